@@ -1,7 +1,6 @@
 package handlers
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -10,7 +9,6 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"comanda/handlers/acts"
-	"comanda/handlers/strictjson"
 	"comanda/store"
 )
 
@@ -36,10 +34,8 @@ func (s *Server) actOn(do string) echo.HandlerFunc {
 		switch {
 		case err != nil:
 			return actProblem(err)
-		case len(r.Refused) > 0 && r.Refused[0].State == "unknown":
-			return notFound(r.Refused[0].Why)
 		case len(r.Refused) > 0:
-			return &Problem{Status: http.StatusConflict, Name: "conflict", State: r.Refused[0].State, Detail: r.Refused[0].Why}
+			return refusalProblem(r.Refused[0].State, r.Refused[0].Why)
 		}
 		return s.getTicket(c)
 	}
@@ -53,12 +49,8 @@ func (s *Server) actOnMany(do string) echo.HandlerFunc {
 		if err != nil {
 			return err
 		}
-		asked, err := previewAsked(c)
-		if err != nil {
-			return err
-		}
 		var r acts.Report
-		if preview || asked {
+		if preview {
 			r, err = act.Preview(c.Request().Context(), s.opt.DB)
 		} else {
 			r, err = act.Carry(c.Request().Context(), s.opt.DB)
@@ -76,6 +68,14 @@ func actProblem(err error) error {
 	return err
 }
 
+// refusalProblem answers an act on one ticket or delivery that was left alone: 404 if there is none, or else 409.
+func refusalProblem(state, why string) error {
+	if state == "unknown" {
+		return notFound(why)
+	}
+	return &Problem{Status: http.StatusConflict, Name: "conflict", State: state, Detail: why}
+}
+
 // actFields are the fields that the body of each act may hold.
 var actFields = map[string][]string{
 	store.ActRetry:   {"confirm", "reason", "seen"},
@@ -87,21 +87,13 @@ var actFields = map[string][]string{
 // must not pass for none.
 func (s *Server) readAct(c echo.Context, do string, more ...string) (act acts.Act, preview bool, err error) {
 	known := append(append([]string{}, actFields[do]...), more...)
-	fields, err := s.readOptional(c, known)
-	if err != nil {
-		return act, false, err
-	}
 	act = acts.Act{TicketAct: store.TicketAct{Do: do, Who: who(c)}, LedgerTypes: s.opt.LedgerTypes}
 	var confirm string
-	for name, into := range map[string]any{"confirm": &confirm, "reason": &act.Reason, "reference": &act.Reference,
-		"happened": &act.Happened, "preview": &preview, "ids": &act.IDs, "seen": &act.Seen} {
-		value, given := fields[name]
-		if !given {
-			continue
-		}
-		if err := json.Unmarshal([]byte(strictjson.Text(value)), into); err != nil || holdsNull(value) {
-			return act, false, badRequest(fmt.Sprintf("%q is not what it should be", name))
-		}
+	var happened *bool
+	preview, err = s.readFields(c, known, map[string]any{"confirm": &confirm, "reason": &act.Reason, "reference": &act.Reference,
+		"happened": &happened, "preview": new(bool), "ids": &act.IDs, "seen": &act.Seen})
+	if err != nil {
+		return act, false, err
 	}
 	for _, version := range act.Seen {
 		if version == "" { // an empty version would match the ticket in any state
@@ -111,8 +103,8 @@ func (s *Server) readAct(c echo.Context, do string, more ...string) (act acts.Ac
 	if confirm != "" && confirm != sendAgain {
 		return act, false, badRequest(fmt.Sprintf("to confirm, %q must be %q", "confirm", sendAgain))
 	}
-	act.SendAgain = confirm != ""
-	if _, given := fields["happened"]; do == store.ActResolve && !given {
+	act.SendAgain, act.Happened = confirm != "", happened != nil && *happened
+	if do == store.ActResolve && happened == nil {
 		return act, false, badRequest(`say whether it happened: "happened" must be true or false`)
 	}
 	return act, preview, nil

@@ -3,7 +3,6 @@ package handlers
 import (
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"strconv"
 
@@ -99,10 +98,8 @@ func (s *Server) retryDelivery(c echo.Context) error {
 	switch {
 	case err != nil:
 		return actProblem(err)
-	case len(r.Refused) > 0 && r.Refused[0].State == "unknown":
-		return notFound(r.Refused[0].Why)
 	case len(r.Refused) > 0:
-		return &Problem{Status: http.StatusConflict, Name: "conflict", State: r.Refused[0].State, Detail: r.Refused[0].Why}
+		return refusalProblem(r.Refused[0].State, r.Refused[0].Why)
 	}
 	s.inbox.Wake()
 	return s.getDelivery(c)
