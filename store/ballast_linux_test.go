@@ -134,6 +134,25 @@ func TestBallastThatCanNotBeFilled(t *testing.T) {
 	}
 }
 
+// Where fallocate succeeds and reserves nothing or too little, orders are taken without a ballast.
+func TestFilesystemThatReservesNothing(t *testing.T) {
+	for name, allocate := range map[string]func(*os.File, int64) error{
+		"nothing":        func(*os.File, int64) error { return nil },
+		"the size alone": (*os.File).Truncate,
+		"a part":         func(f *os.File, _ int64) error { _, err := io.CopyN(f, rand.Reader, 8192); return err },
+	} {
+		db := open(t, migratedPath(t), Options{Ballast: true, Allocate: allocate})
+		for range 3 {
+			if err := db.Accept(t.Context(), credit("a")); err != nil {
+				t.Errorf("%s: %v", name, err)
+			}
+		}
+		if c := db.checkBallast(); c.Level != LevelWarning || !strings.Contains(c.Answer, "reserves no room") {
+			t.Errorf("%s: doctor: %+v", name, c)
+		}
+	}
+}
+
 // A link or a directory at the ballast's path is neither filled nor emptied.
 func TestWhatIsNoBallast(t *testing.T) {
 	for name, put := range map[string]func(t *testing.T, at, elsewhere string) error{

@@ -32,7 +32,7 @@ func judgeBallast(held, want int64, there, room bool) Check {
 		c.Answer = "none yet: `comanda serve` makes one"
 	case held < want && room:
 		c.Level, c.Answer = LevelWarning, fmt.Sprintf("not filled: %d of %d KiB, though there is room", held>>10, want>>10)
-		c.Detail = "a server fills it with the next order; if this stays so it can't: see that its user may write the file, or remove it. Orders are taken meanwhile"
+		c.Detail = "a server fills it with the next order; if this stays so it can't: see that its user may write the file, or remove it. ZFS reserves no room at all. Orders are taken meanwhile"
 	case held < want:
 		c.Level, c.Answer = LevelWrong, fmt.Sprintf("given up: %d of %d KiB", held>>10, want>>10)
 		c.Detail = fmt.Sprintf("the disk was full; orders are refused until %d KiB are free, then it is filled again by itself", engine.RoomForBallast*want>>10)

@@ -24,6 +24,8 @@ const (
 	RoomForBallast = 2
 	// refillEvery is the shortest time between two tries to fill it.
 	refillEvery = time.Second
+	// unreservedEvery replaces it on a filesystem that reserves nothing, where each try is a wasted sync.
+	unreservedEvery = 10 * time.Minute
 )
 
 type ballast struct {
@@ -45,6 +47,9 @@ func BallastPath(file string) string { return file + ".ballast" }
 // errNoRoom is the ErrFull of a ballast that is given up; no write has failed.
 var errNoRoom = fmt.Errorf("%w: the remaining room is kept for accepted orders", ErrFull)
 
+// errUnreserved says that fallocate succeeded and took no blocks.
+var errUnreserved = errors.New("this filesystem reserves no room in advance, as on ZFS; watch its free space")
+
 // Room returns ErrFull while the disk is short of room for new orders. It also refills the ballast once there is room,
 // so no background task is needed. It returns nil without Options.Ballast, and when the refill fails for another
 // reason (NoBallast).
@@ -57,7 +62,7 @@ func (db *DB) Room() error {
 		return b.refusal()
 	}
 	defer b.mu.Unlock()
-	if !b.tried.IsZero() && time.Since(b.tried) < refillEvery {
+	if !b.tried.IsZero() && time.Since(b.tried) < b.refillPause() {
 		return b.refusal()
 	}
 	b.tried = time.Now()
@@ -65,6 +70,13 @@ func (db *DB) Room() error {
 		return fmt.Errorf("%w: %w", errNoRoom, err)
 	}
 	return nil
+}
+
+func (b *ballast) refillPause() time.Duration {
+	if err := b.trouble.Load(); err != nil && errors.Is(*err, errUnreserved) {
+		return unreservedEvery
+	}
+	return refillEvery
 }
 
 // refusal returns errNoRoom while the ballast is given up.
@@ -175,7 +187,13 @@ func (b *ballast) reserve() (err error) {
 	if st, err := f.Stat(); err != nil || !ofItsOwn(st) {
 		return errors.Join(fs.ErrInvalid, err)
 	}
-	return errors.Join(b.allocate(f, b.size), f.Sync())
+	if err := errors.Join(b.allocate(f, b.size), f.Sync()); err != nil {
+		return err
+	}
+	if !b.whole() {
+		return errUnreserved
+	}
+	return nil
 }
 
 // emptyBallast truncates the ballast, which works on a full disk.

@@ -33,13 +33,13 @@ var networkNames = map[uint32]string{
 
 func networkName(fsType int64) string { return networkNames[uint32(fsType)] }
 
-// networkFUSE are the programs that bring a filesystem from another machine in through FUSE, as the mount table
-// names them after "fuse.". All others are taken for local; doctor says that there is FUSE.
-var networkFUSE = map[string]bool{
+// networkMounts are the network filesystems and shared folders that only the mount table names, most of them after
+// "fuse.". All others are taken for local; doctor says that there is FUSE.
+var networkMounts = map[string]bool{
 	"sshfs": true, "rclone": true, "s3fs": true, "goofys": true, "gcsfuse": true, "mount-s3": true, "blobfuse": true, "blobfuse2": true,
 	"davfs": true, "davfs2": true, "curlftpfs": true, "smbnetfs": true, "gvfsd-fuse": true, "kio-fuse": true,
 	"glusterfs": true, "ceph-fuse": true, "ceph": true, "mfs": true, "juicefs": true, "seaweedfs": true, "nfs": true,
-	"vmhgfs-fuse": true, "grpcfuse": true, "osxfs": true,
+	"vmhgfs-fuse": true, "grpcfuse": true, "osxfs": true, "virtiofs": true, "fakeowner": true, "prl_fs": true, "prl_fsd": true,
 }
 
 // networkFilesystem names the network filesystem that dir lies on; "" if it is local or unknown.
@@ -48,25 +48,25 @@ func networkFilesystem(dir string) string {
 	if err := unix.Statfs(dir, &fs); err != nil {
 		return ""
 	}
-	if fs.Type != unix.FUSE_SUPER_MAGIC {
-		return networkName(int64(fs.Type))
+	if name := networkName(int64(fs.Type)); name != "" {
+		return name
 	}
 	var st unix.Stat_t
 	if err := unix.Stat(dir, &st); err != nil {
 		return ""
 	}
-	return fuseName(mounts(), unix.Major(uint64(st.Dev)), unix.Minor(uint64(st.Dev)))
+	return networkMount(mounts(), unix.Major(uint64(st.Dev)), unix.Minor(uint64(st.Dev)))
 }
 
-// fuseName names the program behind a FUSE filesystem if that is a network filesystem.
-func fuseName(table []mount, major, minor uint32) string {
+// networkMount names the filesystem of a device if it is among networkMounts.
+func networkMount(table []mount, major, minor uint32) string {
 	device := fmt.Sprintf("%d:%d", major, minor)
 	for _, m := range table {
 		if m.device != device {
 			continue
 		}
 		program, _ := strings.CutPrefix(m.kind, "fuse.")
-		if networkFUSE[program] || m.kind == "fuse" && strings.Contains(m.source, "://") {
+		if networkMounts[program] || m.kind == "fuse" && strings.Contains(m.source, "://") {
 			return program
 		}
 	}

@@ -48,12 +48,12 @@ func TestMountTable(t *testing.T) {
 		`36 22 254:0 /home/comanda.db /data/comanda.db rw - ext4 /dev/vda rw`,
 		`half a line`, ``,
 	}, "\n")))
-	for minor, want := range map[uint32]string{44: "sshfs", 45: "rclone", 46: "fuse", 47: "", 48: "", 99: ""} {
-		if got := fuseName(table, 0, minor); got != want {
+	for minor, want := range map[uint32]string{44: "sshfs", 45: "rclone", 46: "fuse", 47: "", 48: "virtiofs", 99: ""} {
+		if got := networkMount(table, 0, minor); got != want {
 			t.Errorf("0:%d is the network's %q, want %q", minor, got, want)
 		}
 	}
-	if len(table) != 8 || table[2].point != "/srv/with space" || fuseName(table, 8, 17) != "" {
+	if len(table) != 8 || table[2].point != "/srv/with space" || networkMount(table, 8, 17) != "" {
 		t.Errorf("the table reads %+v", table)
 	}
 }
