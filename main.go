@@ -143,7 +143,9 @@ func (p program) open(ctx context.Context, c cli.RelayConfig, crashPlan string) 
 	}
 	a.metrics = newMetrics()
 	disk := p.disk
-	disk.Committed = a.metrics.Commit
+	progress, started := p.service.Starting(a.log)
+	defer started()
+	disk.Committed, disk.Progress = a.metrics.Commit, progress
 	if a.db, err = store.Open(ctx, c.DB, disk); err != nil {
 		return nil, err
 	}

@@ -155,8 +155,8 @@ func TestNoWriteBeginsDeferred(t *testing.T) {
 		}
 	}
 	want := map[string][]string{
-		sqlBeginRead:  {"copyOnce", "beginRead"},                            // on readers
-		sqlBeginWrite: {"tryBegin", "tryBegin", "migrateStep", "rewriteAt"}, // on the writer; it tries a second time
+		sqlBeginRead:  {"copyOnce", "beginRead"},                              // on readers
+		sqlBeginWrite: {"tryBegin", "tryBegin", "inTransaction", "rewriteAt"}, // on the writer; it tries a second time
 	}
 	if diff := cmp.Diff(want, where); diff != "" {
 		t.Errorf("where transactions begin (-want +got):\n%s", diff)

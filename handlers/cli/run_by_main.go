@@ -20,7 +20,7 @@ func (c *serveCmd) Run(s *session) error {
 	if err := c.checkAddr(s); err != nil {
 		return err
 	}
-	return call(s, s.program.Serve, config)
+	return callUntilStopped(s, s.program.Serve, config)
 }
 
 // understood is the meaning of the settings, with all their faults. No file but those that they name is opened.
@@ -50,13 +50,13 @@ func (c *relayCmd) Run(s *session) error {
 	if err != nil {
 		return err
 	}
-	return call(s, s.program.Relay, RelayConfig{
+	return callUntilStopped(s, s.program.Relay, RelayConfig{
 		DB: c.DB, Schedule: c.Schedule, Batch: c.Batch, Lease: c.Lease, Workers: c.Workers, Remote: remote, Log: c.logFlags.config(),
 	})
 }
 
 func (c *demoCmd) Run(s *session) error {
-	return call(s, s.program.Demo, DemoConfig{Log: LogConfig{Format: c.LogFormat, Level: c.LogLevel}, Lang: c.Lang})
+	return callUntilStopped(s, s.program.Demo, DemoConfig{Log: LogConfig{Format: c.LogFormat, Level: c.LogLevel}, Lang: c.Lang})
 }
 
 func (c *proveCmd) Run(s *session) error {

@@ -3,7 +3,14 @@ package engine
 import (
 	"context"
 	"database/sql"
+	"errors"
 	"fmt"
+	"math"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
 
 	"comanda/schema"
 )
@@ -21,66 +28,177 @@ func (db *DB) checkVersion(tx *Tx) error {
 	return nil
 }
 
-// migrate applies the steps that the file does not have yet and returns the last one's version. Each runs in its
-// own BEGIN IMMEDIATE, inside which the version is read, so that of several processes exactly one applies it.
-func migrate(ctx context.Context, conn *sql.Conn, opt Options) (version int, err error) {
-	steps, err := opt.Steps()
+// A step is one transaction, unless it is slow. Then it commits between its parts, and a killed process loses only the
+// part that it was in. Meanwhile the file has the step's version, which stops older programs, and the step's checksum
+// ends in partsDone and a number, which keeps every program from using the file before the rest is applied.
+const (
+	slowStep  = 100 * time.Millisecond
+	partsDone = " parts done: "
+)
+
+// migration applies schema steps on the writer's connection.
+type migration struct {
+	conn *sql.Conn
+	opt  Options
+	last int           // the version to reach
+	slow time.Duration // slowStep
+}
+
+// migrate applies the steps that the file does not have yet and returns the last one's version.
+func (db *DB) migrate(ctx context.Context) (version int, err error) {
+	steps, err := db.opt.Steps()
 	if err != nil {
 		return 0, err
 	}
-	if current, err := upToDate(ctx, conn, steps); err != nil || current {
-		return len(steps), err
-	}
-	if opt.MustExist {
+	m := migration{conn: db.writer.sql, opt: db.opt, last: len(steps), slow: slowStep}
+	todo, err := m.remaining(ctx, steps)
+	switch {
+	case err != nil || len(todo) == 0:
+		return m.last, err
+	case db.opt.MustExist:
 		return 0, Refuse("the file was made by an older comanda: start `comanda serve` once, which brings it up to date")
+	case len(todo) == len(steps): // a new file has no rows to work through
+		m.opt.Progress, m.slow = nil, math.MaxInt64
+		return m.last, m.applyAll(ctx, todo)
 	}
-	for _, step := range steps {
-		if err := migrateStep(ctx, conn, step, opt.Now().UnixMilli()); err != nil {
-			return 0, fmt.Errorf("schema step %s: %w", step.Name, err)
-		}
-	}
-	return len(steps), nil
+	return m.last, db.forWholeTables(ctx, func() error { return m.applyAll(ctx, todo) })
 }
 
-// upToDate reports whether the file has every step. It takes no write lock, so such a file opens beside a busy writer.
-func upToDate(ctx context.Context, conn *sql.Conn, steps []schema.Step) (bool, error) {
-	version, err := currentVersion(ctx, conn)
-	if err != nil || version < len(steps) {
-		return false, err
+// forWholeTables runs fn with the writer set up for work on all rows. Temporary data goes to nameless files beside the
+// database: in memory, the sort for a large index would have a small box kill the process at every start. CHECKs are
+// off, or one impossible row would refuse a new column.
+func (db *DB) forWholeTables(ctx context.Context, fn func() error) error {
+	dir := strings.ReplaceAll(filepath.Dir(db.path), "'", "''")
+	_, err := db.writer.sql.ExecContext(ctx, `PRAGMA ignore_check_constraints = ON; PRAGMA temp_store = FILE; PRAGMA temp_store_directory = '`+dir+`'`)
+	if err == nil {
+		err = fn()
 	}
-	for _, step := range steps {
-		if err := checkStep(ctx, conn, step); err != nil {
-			return false, err
-		}
-	}
-	return true, nil
+	_, reset := db.writer.sql.ExecContext(context.WithoutCancel(ctx),
+		`PRAGMA ignore_check_constraints = OFF; PRAGMA temp_store = MEMORY; PRAGMA temp_store_directory = ''`)
+	return errors.Join(err, reset)
 }
 
-func migrateStep(ctx context.Context, conn *sql.Conn, step schema.Step, now int64) (err error) {
+// remaining returns the unfinished steps. It takes no write lock, so a file with every step opens beside a busy writer.
+func (m migration) remaining(ctx context.Context, steps []schema.Step) ([]schema.Step, error) {
+	version, err := currentVersion(ctx, m.conn)
+	if err != nil {
+		return nil, err
+	}
+	for i, step := range steps {
+		if _, whole, err := m.applied(ctx, step, version); err != nil || !whole {
+			return steps[i:], err
+		}
+	}
+	return nil, nil
+}
+
+// applied returns whether a file of the given version has the whole step, and otherwise how many of its parts.
+func (m migration) applied(ctx context.Context, step schema.Step, version int) (parts int, whole bool, err error) {
+	if version < step.Version {
+		return 0, false, nil
+	}
+	var sum string
+	if err := m.conn.QueryRowContext(ctx, `SELECT checksum FROM schema_steps WHERE version = $1`, step.Version).Scan(&sum); err != nil {
+		return 0, false, fmt.Errorf("read the step's checksum: %w", err)
+	}
+	sum, done, partial := strings.Cut(sum, partsDone)
+	if sum != step.Checksum {
+		return 0, false, Refuse("schema step %s in the file differs from this program's: the file belongs to another build of comanda; use that one", step.Name)
+	}
+	if partial {
+		parts, err = strconv.Atoi(done)
+	}
+	return parts, !partial, err
+}
+
+func (m migration) applyAll(ctx context.Context, steps []schema.Step) error {
+	for _, step := range steps {
+		for whole := false; !whole; {
+			err := m.opt.whileBusy(ctx, func() error {
+				return inTransaction(ctx, m.conn, func(ctx context.Context) (err error) {
+					whole, err = m.advance(ctx, step)
+					return err
+				})
+			})
+			if err != nil {
+				return fmt.Errorf("schema step %s: %w", step.Name, err)
+			}
+		}
+	}
+	return nil
+}
+
+// inTransaction runs fn in a write transaction. ctx ends only the wait for it, so a stop throws no work away.
+func inTransaction(ctx context.Context, conn *sql.Conn, fn func(context.Context) error) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	ctx = context.WithoutCancel(ctx)
 	if _, err := conn.ExecContext(ctx, sqlBeginWrite); err != nil {
 		return err
 	}
-	ctx = context.WithoutCancel(ctx) // an interrupted statement would undo the others
-	defer func() {
-		if err != nil {
-			_, _ = conn.ExecContext(ctx, sqlRollback)
-		}
-	}()
-	version, err := currentVersion(ctx, conn)
-	if err != nil {
-		return err
-	}
-	if version >= step.Version {
-		err = checkStep(ctx, conn, step)
-	} else {
-		err = applyStep(ctx, conn, step, now)
+	err := fn(ctx)
+	if err == nil {
+		_, err = conn.ExecContext(ctx, sqlCommit)
 	}
 	if err != nil {
-		return err
+		_, _ = conn.ExecContext(ctx, sqlRollback)
 	}
-	_, err = conn.ExecContext(ctx, sqlCommit)
 	return err
 }
+
+const (
+	sqlStepsTable = `CREATE TABLE schema_steps (version INTEGER PRIMARY KEY, name TEXT NOT NULL, checksum TEXT NOT NULL, applied_at INTEGER NOT NULL) STRICT;`
+	sqlNoteStep   = `INSERT OR REPLACE INTO schema_steps (version, name, checksum, applied_at) VALUES ($1, $2, $3, $4)`
+)
+
+// advance applies the next parts of a step. It reads the file's state under the write lock, so that of several processes
+// exactly one applies each part.
+func (m migration) advance(ctx context.Context, step schema.Step) (whole bool, err error) {
+	version, err := currentVersion(ctx, m.conn)
+	if err != nil {
+		return false, err
+	}
+	done, whole, err := m.applied(ctx, step, version)
+	if err != nil || whole {
+		return whole, err
+	}
+	parts, sum := partsOf(step), step.Checksum
+	m.opt.report(fmt.Sprintf("migrating the schema: step %d of %d (%s), from part %d of %d", step.Version, m.last, step.Name, done+1, len(parts)))
+	for began := time.Now(); done < len(parts) && sum == step.Checksum; {
+		if _, err := m.conn.ExecContext(ctx, parts[done]); err != nil {
+			return false, err
+		}
+		if done++; done < len(parts) && time.Since(began) >= m.slow {
+			sum += partsDone + strconv.Itoa(done)
+		}
+	}
+	if err := writeHeader(ctx, m.conn, step.Version); err != nil {
+		return false, err
+	}
+	_, err = m.conn.ExecContext(ctx, sqlNoteStep, step.Version, step.Name, sum, m.opt.Now().UnixMilli())
+	return sum == step.Checksum, err
+}
+
+func writeHeader(ctx context.Context, conn *sql.Conn, version int) error {
+	_, err := conn.ExecContext(ctx, fmt.Sprintf("PRAGMA application_id = %d; PRAGMA user_version = %d", schema.ApplicationID, version))
+	return err
+}
+
+// partsOf cuts a step before each new index or column, since either reads a whole table. Files count these parts, so
+// the rule must not change.
+func partsOf(step schema.Step) (parts []string) {
+	text, from := mutateSchema(step.SQL), 0
+	if step.Version == 1 {
+		return []string{sqlStepsTable + text}
+	}
+	for _, at := range readsTable.FindAllStringIndex(text, -1) {
+		parts, from = append(parts, text[from:at[0]]), at[0]
+	}
+	return append(parts, text[from:])
+}
+
+var readsTable = regexp.MustCompile(`\n(CREATE (UNIQUE )?INDEX|ALTER TABLE \w+ ADD) `)
 
 // currentVersion reads the schema version. It checks the header again, since the file may have changed after probe.
 func currentVersion(ctx context.Context, conn *sql.Conn) (int, error) {
@@ -89,34 +207,4 @@ func currentVersion(ctx context.Context, conn *sql.Conn) (int, error) {
 		return 0, err
 	}
 	return h.version, h.check("the file")
-}
-
-func checkStep(ctx context.Context, conn *sql.Conn, step schema.Step) error {
-	var sum string
-	err := conn.QueryRowContext(ctx, `SELECT checksum FROM schema_steps WHERE version = $1`, step.Version).Scan(&sum)
-	if err != nil {
-		return fmt.Errorf("read the step's checksum: %w", err)
-	}
-	if sum != step.Checksum {
-		return Refuse("schema step %s in the file differs from this program's: the file belongs to another build of comanda; use that one", step.Name)
-	}
-	return nil
-}
-
-func applyStep(ctx context.Context, conn *sql.Conn, step schema.Step, now int64) error {
-	text := step.SQL
-	if step.Version == 1 {
-		text = `CREATE TABLE schema_steps (version INTEGER PRIMARY KEY, name TEXT NOT NULL, checksum TEXT NOT NULL, applied_at INTEGER NOT NULL) STRICT;` +
-			fmt.Sprintf("PRAGMA application_id = %d;", schema.ApplicationID) + text
-	}
-	text = mutateSchema(text)
-	if _, err := conn.ExecContext(ctx, text); err != nil {
-		return err
-	}
-	if _, err := conn.ExecContext(ctx, fmt.Sprintf("PRAGMA user_version = %d", step.Version)); err != nil {
-		return err
-	}
-	_, err := conn.ExecContext(ctx, `INSERT INTO schema_steps (version, name, checksum, applied_at) VALUES ($1, $2, $3, $4)`,
-		step.Version, step.Name, step.Checksum, now)
-	return err
 }

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"bytes"
+	"context"
 	"database/sql"
 	"errors"
 	"fmt"
@@ -9,6 +10,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
+
+	"comanda/schema"
 )
 
 // A step whose checksum differs between file and program is refused.
@@ -62,7 +66,7 @@ func TestMigrateBeginsAnewAfterAFailure(t *testing.T) {
 	}
 	bad := steps(t)[0]
 	bad.SQL += "SELECT oranges;"
-	if err := migrateStep(t.Context(), w.sql, bad, 1); err == nil || !strings.Contains(err.Error(), "oranges") {
+	if err := (migration{conn: w.sql, opt: db.opt}).applyAll(t.Context(), []schema.Step{bad}); err == nil || !strings.Contains(err.Error(), "oranges") {
 		t.Errorf("a bad step: %v", err)
 	}
 	if err := db.closeConns(); err != nil {
@@ -101,5 +105,81 @@ func TestEmptyFileOfAnotherProgramIsRefused(t *testing.T) {
 		if after, err := os.ReadFile(path); err != nil || !bytes.Equal(before, after) {
 			t.Errorf("%s: the file was touched (%v)", text, err)
 		}
+	}
+}
+
+// upTo are the options of a program that knows only the first n steps.
+func upTo(t *testing.T, n int) Options {
+	return Options{Synchronous: "OFF", Steps: func() ([]schema.Step, error) { return steps(t)[:n], nil }}
+}
+
+func schemaText(t *testing.T, db *DB) string {
+	t.Helper()
+	a, err := db.Query(t.Context(), `SELECT sql FROM sqlite_schema WHERE name NOT LIKE 'sqlite_%' ORDER BY name`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return fmt.Sprint(a.Rows)
+}
+
+// A migration that is ended after every part repeats none, and no program uses the file in between.
+func TestSlowStepGoesOnWhereItEnded(t *testing.T) {
+	path := newPath(t)
+	older := open(t, path, upTo(t, 4))
+	conn, err := raw(t, path).Conn(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	for part := 1; part <= 2; part++ {
+		ctx, stop := context.WithCancel(t.Context())
+		var told string
+		m := migration{conn: conn, last: 5, opt: Options{Now: time.Now, Progress: func(doing string) { told = doing; stop() }}}
+		err := m.applyAll(ctx, steps(t)[:5])
+		if want := fmt.Sprintf("step 5 of 5 (0005_counts.sql), from part %d of 3", part); !errors.Is(err, context.Canceled) || !strings.HasSuffix(told, want) {
+			t.Fatalf("%v after %q, want an end after %q", err, told, want)
+		}
+	}
+	if err := older.Update(t.Context(), touch); !errors.Is(err, ErrOtherSchema) {
+		t.Errorf("the older program, in the middle of the step: %v", err)
+	}
+	command := upTo(t, 5)
+	command.MustExist = true
+	if _, err := Open(t.Context(), path, command); !errors.Is(err, ErrRefused) {
+		t.Errorf("a command, in the middle of the step: %v", err)
+	}
+	if schemaText(t, open(t, path, Options{})) != schemaText(t, openNew(t)) {
+		t.Error("the schema differs from a new file's")
+	}
+}
+
+// A migration waits for another process, and keeps its sorts out of memory.
+func TestMigrationWaitsAndSortsOnDisk(t *testing.T) {
+	path := newPath(t)
+	if err := open(t, path, upTo(t, 1)).Close(); err != nil {
+		t.Fatal(err)
+	}
+	other := raw(t, path)
+	mustExec(t, other, `BEGIN IMMEDIATE`)
+	db := open(t, path, Options{
+		BusyTimeout: time.Millisecond,
+		Progress:    func(string) { _, _ = other.Exec(`ROLLBACK`) },
+		Steps: func() ([]schema.Step, error) {
+			return append(steps(t)[:1], schema.Step{Version: 2, SQL: `CREATE TABLE seen AS SELECT * FROM pragma_temp_store`}), nil
+		},
+	})
+	wantNumber(t, db, 1, `SELECT * FROM seen`)
+}
+
+func TestImpossibleRowStopsNoMigration(t *testing.T) {
+	const impossible = `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, status) VALUES ('O', 'e', '{}', random(), 'processing')`
+	path := newPath(t)
+	if err := open(t, path, upTo(t, 1)).Close(); err != nil {
+		t.Fatal(err)
+	}
+	foreign(`PRAGMA ignore_check_constraints = ON`, impossible)(t, path)
+	err := open(t, path, upTo(t, 2)).Update(t.Context(), func(tx *Tx) error { _, err := tx.Exec(impossible); return err })
+	if !AgainstRules(err) {
+		t.Errorf("another such row after the migration: %v", err)
 	}
 }

@@ -142,7 +142,7 @@ func resolve(path string, mustExist bool) (string, error) {
 		return "", Refuse("the file %s is empty: start `comanda serve` once or give --db another path", abs)
 	}
 	if name := networkFilesystem(filepath.Dir(abs)); name != "" {
-		return "", Refuse("%s lies on a network filesystem (%s), where SQLite's locks can't be trusted and orders would be lost: put the file on a local disk", abs, name)
+		return "", Refuse("%s lies on a network filesystem (%s) or in a shared folder, where SQLite's locks can't be trusted and orders would be lost: put the file on a local disk, or in a container's named volume", abs, name)
 	}
 	return abs, nil
 }
@@ -168,7 +168,7 @@ func (db *DB) connect(ctx context.Context) error {
 			return fmt.Errorf("rewrite the -wal of an earlier process: %w", translate(err))
 		}
 	}
-	if db.version, err = migrate(ctx, w.sql, db.opt); err != nil {
+	if db.version, err = db.migrate(ctx); err != nil {
 		return fmt.Errorf("bring %s up to date: %w", db.path, translate(err))
 	}
 	if err := checkPragmas(ctx, w.sql, WantPragmas(db.opt.Synchronous)); err != nil {

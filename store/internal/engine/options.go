@@ -39,6 +39,9 @@ type Options struct {
 	// duration of COMMIT including its fsync, and its error. It must be quick.
 	Committed func(members int, took time.Duration, err error)
 
+	// Progress, if set, is told of each piece of work at a start that may take long on a large file.
+	Progress func(doing string)
+
 	// Ballast reserves disk space so that accepted orders can finish on a full disk (Room, Accept).
 	Ballast bool
 
