@@ -17,12 +17,11 @@ const (
 // step is by how much the wall clock was set, in milliseconds, since the waits in the file last followed it; 0 when that
 // can't be told: after a boot, or without a boot clock.
 func (tx *Tx) step() (boot string, offset, step int64, err error) {
-	boot, ms := tx.boot()
+	boot, offset = tx.sql.ClockOffset()
 	if boot == "" {
 		return "", 0, 0, nil
 	}
 	var known string
-	offset = tx.now - ms
 	var before int64
 	if _, err = tx.find(sqlClock, nil, &known, &before); err != nil {
 		return "", 0, 0, err

@@ -134,7 +134,7 @@ func (db *DB) commitGroup(group []*member) {
 		return
 	}
 	defer db.activity.enter(Idle)
-	tx := &Tx{conn: db.writer, ctx: context.Background(), now: db.opt.Now().UnixMilli()}
+	tx := &Tx{conn: db.writer, ctx: context.Background()}
 	if err := db.begin(tx); err != nil {
 		if db.makeRoom(err) {
 			db.commitGroup(group)
@@ -202,6 +202,7 @@ func (db *DB) begin(tx *Tx) error {
 				return fmt.Errorf("begin to write: %w", err)
 			}
 			db.activity.enter(Working)
+			tx.now = db.readClocks() // under the lock, so that no earlier commit has a later reading
 			if err = db.checkVersion(tx); err != nil {
 				db.rollback(tx)
 			}

@@ -58,7 +58,7 @@ func (c *conn) exec(ctx context.Context, text string) error {
 type Tx struct {
 	conn  *conn
 	ctx   context.Context // the transaction's own, never a caller's: an interrupted statement undoes the others
-	now   int64
+	now   moment
 	err   error
 	next  int64 // the last sequence number taken
 	read  bool  // next was read from the file
@@ -70,7 +70,7 @@ type Tx struct {
 }
 
 // Now is the transaction's one moment in Unix milliseconds.
-func (tx *Tx) Now() int64 { return tx.now }
+func (tx *Tx) Now() int64 { return tx.now.wall }
 
 // OnCommit has the writer call fn once this transaction is on disk, before any of its members returns. fn must be quick.
 func (tx *Tx) OnCommit(fn func()) { tx.onCommit = append(tx.onCommit, fn) }
@@ -195,7 +195,7 @@ func (db *DB) view(ctx context.Context, limit time.Duration, fn func(*Tx) error)
 		return beginErr
 	}
 	defer func() { err = db.endRead(r, err) }()
-	tx := &Tx{conn: r.conn, ctx: r.ctx, now: db.opt.Now().UnixMilli()}
+	tx := &Tx{conn: r.conn, ctx: r.ctx, now: db.readClocks()}
 	if err := db.checkVersion(tx); err != nil {
 		return err
 	}
