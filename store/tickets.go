@@ -147,7 +147,8 @@ func (tx *Tx) Ticket(id int64) (Ticket, error) {
 type Attempt struct {
 	ID         int64   `json:"id"`
 	TicketID   int64   `json:"ticket_id"`
-	Kind       string  `json:"kind"` // "claim", "send" or "lookup"
+	Number     int64   `json:"number"` // which claim of its ticket made it, from 1: the log's "attempt"
+	Kind       string  `json:"kind"`   // "claim", "send" or "lookup"
 	ClaimToken string  `json:"claim_token"`
 	Target     string  `json:"target"`
 	Address    string  `json:"address"`
@@ -162,11 +163,11 @@ type Attempt struct {
 	ClosedSeq  int64   `json:"closed_seq"` // not 0: its outcome was cleared up
 }
 
-const attemptColumns = `id, ticket_id, kind, claim_token, target, address, begun_at, ended_at, outcome, http_status, receipt, detail,
+const attemptColumns = `id, ticket_id, number, kind, claim_token, target, address, begun_at, ended_at, outcome, http_status, receipt, detail,
 	seq, ended_seq, closed_seq`
 
 func scanAttempt(scan func(...any) error, a *Attempt) error {
-	return scan(&a.ID, &a.TicketID, &a.Kind, &a.ClaimToken, &a.Target, &a.Address, &a.BegunAt, &a.EndedAt, &a.Outcome,
+	return scan(&a.ID, &a.TicketID, &a.Number, &a.Kind, &a.ClaimToken, &a.Target, &a.Address, &a.BegunAt, &a.EndedAt, &a.Outcome,
 		&a.HTTPStatus, &a.Receipt, &a.Detail, &a.Seq, &a.EndedSeq, &a.ClosedSeq)
 }
 
@@ -174,7 +175,14 @@ const sqlAttempts = `SELECT ` + attemptColumns + ` FROM attempts WHERE ticket_id
 
 // Attempts lists a ticket's attempts in the order in which they began.
 func (tx *Tx) Attempts(ticketID int64) ([]Attempt, error) {
-	return collect(tx, sqlAttempts, []any{ticketID}, scanAttempt)
+	all, err := collect(tx, sqlAttempts, []any{ticketID}, scanAttempt)
+	claims := map[string]bool{}
+	for i, a := range all {
+		if claims[a.ClaimToken] = true; a.Number == 0 { // written before attempts had numbers
+			all[i].Number = int64(len(claims))
+		}
+	}
+	return all, err
 }
 
 const sqlInsertAttempt = `INSERT INTO attempts (ticket_id, claim_token, begun_at, ended_at, outcome, detail, seq, ended_seq)

@@ -129,7 +129,7 @@ func (s *session) attempts(attempts []store.Attempt) error {
 	return s.table(func(row func(...string)) {
 		row("attempt", "kind", "begun at", "ended at", "outcome", "receipt", "detail")
 		for _, a := range attempts {
-			row(strconv.FormatInt(a.ID, 10), a.Kind, instant(a.BegunAt), instantOr(a.EndedAt, "-"), textOr(a.Outcome, "unknown"), textOrDash(a.Receipt), a.Detail)
+			row(strconv.FormatInt(a.Number, 10), a.Kind, instant(a.BegunAt), instantOr(a.EndedAt, "-"), textOr(a.Outcome, "unknown"), textOrDash(a.Receipt), a.Detail)
 		}
 	})
 }
