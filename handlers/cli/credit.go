@@ -40,7 +40,7 @@ func (c *creditSetCmd) Run(s *session) error {
 	if c.JSON {
 		return s.json(credit)
 	}
-	s.printf("%s has credit up to %s %s\n", s.show(credit.CustomerID), credit.Limit, credit.Currency)
+	s.printf("%s has credit up to %s %s for each order alone: orders do not use it up\n", s.show(credit.CustomerID), credit.Limit, credit.Currency)
 	return nil
 }
 

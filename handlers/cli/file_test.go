@@ -75,8 +75,11 @@ func TestCreditBook(t *testing.T) {
 	b := newBench()
 	path := filepath.Join(t.TempDir(), "new.db")
 	at := func(args ...string) []string { return append(args, "--db", path) }
-	if got := b.must(t, at("credit", "set", "CUS-7", "5000", "MXN")...); got != "CUS-7 has credit up to 5000.00 MXN\n" {
+	if got := b.must(t, at("credit", "set", "CUS-7", "5000", "MXN")...); got != "CUS-7 has credit up to 5000.00 MXN for each order alone: orders do not use it up\n" {
 		t.Errorf("credit set says %q", got)
+	}
+	if got := b.must(t, "credit", "set", "--help"); !strings.Contains(got, "each order alone") {
+		t.Errorf("its help says %q", got)
 	}
 	b.must(t, at("credit", "set", "CUS-7", "5.000", "JPY")...)
 	b.must(t, at("credit", "set", "CUS-7", "4000.50", "MXN")...)

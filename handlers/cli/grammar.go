@@ -175,14 +175,14 @@ type watchCmd struct {
 }
 
 type creditCmd struct {
-	Set  creditSetCmd  `cmd:"" help:"Set a customer's limit in a currency."`
+	Set  creditSetCmd  `cmd:"" help:"Set a customer's limit in a currency. It is for each order alone: orders do not use it up."`
 	Get  creditGetCmd  `cmd:"" help:"Show a customer's limits, or the one in a currency."`
 	List creditListCmd `cmd:"" help:"List all limits."`
 }
 
 type creditSetCmd struct {
 	Customer string `arg:"" help:"The customer's id."`
-	Amount   string `arg:"" help:"The limit, such as 5000.00."`
+	Amount   string `arg:"" help:"The most that one order may cost, such as 5000.00."`
 	Currency string `arg:"" help:"ISO 4217 code, such as MXN."`
 	fileFlag
 	jsonFlag

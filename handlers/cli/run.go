@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/alecthomas/kong"
@@ -19,6 +20,7 @@ const (
 	exitFine   = 0
 	exitFailed = 1
 	exitUsage  = 2
+	exitConfig = 78 // EX_CONFIG of sysexits.h
 )
 
 // Run runs the command that args name (without the program's own name) and returns the exit code. Output goes to p's
@@ -100,9 +102,18 @@ func (p Program) fail(err error, env *environment) int {
 	}
 	fmt.Fprintf(p.Stderr, "comanda: %s\n", text)
 	if isUsage(err) || errors.Is(err, store.ErrRefused) {
-		return exitUsage
+		return p.usageCode()
 	}
 	return exitFailed
+}
+
+// usageCode is the exit code for a wrong setting. Go ends with 2 after a panic or a watchdog's signal too, so a service
+// manager asks for a code that tells them apart.
+func (p Program) usageCode() int {
+	if asked, _ := strconv.ParseBool(newEnvironment(p.Environ).values["COMANDA_SYSEXITS"]); asked {
+		return exitConfig
+	}
+	return exitUsage
 }
 
 // advice is the error's text with what to do about it, where the error does not say so itself.
