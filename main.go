@@ -175,7 +175,7 @@ func (p program) open(ctx context.Context, c cli.RelayConfig, crashPlan string) 
 		a.log.Warn("it is not known whether the last stop was clean; the next start checks again", "error", err)
 	}
 	a.boot = &upkeep.BootReport{DB: a.db, Stop: stop, Log: a.log}
-	a.watchdog = &upkeep.Watchdog{DB: a.db, Loop: a.loop, Log: a.log, Also: a.boot.Troubles}
+	a.watchdog = &upkeep.Watchdog{DB: a.db, Loop: a.loop, Rail: upkeep.NewRail(a.db, a.log), Log: a.log, Also: a.boot.Troubles}
 	return a, nil
 }
 
@@ -435,6 +435,7 @@ func (a *appliance) startUpkeep(ctx context.Context, service *cli.Service) (ende
 	var all sync.WaitGroup
 	all.Go(func() { care.Run(ctx) })
 	all.Go(func() { a.watchdog.Run(ctx) })
+	all.Go(func() { a.watchdog.Rail.Run(ctx) })
 	all.Go(func() { a.boot.Run(ctx) })
 	all.Go(func() { service.Report(ctx, a.serviceLine) })
 	all.Go(func() { upkeep.FreeMemory(ctx, a.db) })

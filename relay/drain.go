@@ -79,6 +79,7 @@ func (r *Runner) runLocal(ctx context.Context, goOnFor time.Duration) (Tally, er
 		if err != nil {
 			return r.settleLast(ctx, b) // the fault may have been the next claim's
 		}
+		r.setBackIgnored(claim.Token, settled)
 		r.watch.Drop(want.Token)
 		claim, want.Token = next, next.Token
 		r.count(b, settled)

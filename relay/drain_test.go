@@ -189,8 +189,8 @@ func TestNextClaimFailsAlone(t *testing.T) {
 	put(t, db, 4)
 	outside(t, db, `CREATE TRIGGER no_claim BEFORE UPDATE OF status ON outbox WHEN NEW.status = 'processing' AND NEW.id > 2
 		BEGIN SELECT RAISE(ABORT, 'no'); END`)
-	if err := r.drain(t.Context(), func() {}); err == nil {
-		t.Error("the claim alone did not fail")
+	if err := r.drain(t.Context(), func() {}); err != nil {
+		t.Error(err)
 	}
 	if c := counts(t, db); c.Done != 2 || c.Pending != 2 {
 		t.Errorf("%+v, want 2 done and 2 pending", c)

@@ -102,5 +102,6 @@ func (r *Runner) freeAndClaim(ctx context.Context, want store.ClaimRequest) (cla
 func (r *Runner) newRequest(limit int) store.ClaimRequest {
 	token := store.NewToken()
 	r.watch.Take(token)
-	return store.ClaimRequest{Limit: limit, Token: token, Lease: r.opt.Lease, Holder: r.opt.Holder.ID, TargetOf: r.targetOf}
+	return store.ClaimRequest{Limit: limit, Token: token, Lease: r.opt.Lease, Holder: r.opt.Holder.ID, TargetOf: r.targetOf,
+		Patience: r.opt.patience(), OnSetback: r.logSetback}
 }

@@ -12,29 +12,43 @@ import (
 	"comanda/store"
 )
 
-// settle records the results of a batch in one transaction. If one ticket makes that fail, each is settled alone, so
-// that it does not hold up the others.
+// settle records the results of a batch in one transaction. If a row or a page makes that fail, each ticket is settled
+// alone, and those that still fail are set back.
 func (r *Runner) settle(b *batch) error {
-	results := b.results
-	err := r.settleSome(b, results)
-	if err == nil || errors.Is(err, store.ErrClosed) {
-		return err
+	err := r.settleSome(b, b.results)
+	if store.IsRowFault(err) {
+		err = r.settleEach(b)
 	}
-	if len(results) == 1 || fileUnavailable(err) {
-		return fmt.Errorf("settle %d tickets: %w", len(results), err)
+	if err != nil {
+		return fmt.Errorf("settle %d tickets: %w", len(b.results), err)
 	}
-	var errs []error
-	for i := range results {
-		errs = append(errs, r.settleSome(b, results[i:i+1]))
-	}
-	if err := errors.Join(errs...); err != nil {
-		return fmt.Errorf("settle tickets one by one: %w", err)
+	return nil
+}
+
+func (r *Runner) settleEach(b *batch) error {
+	for _, res := range b.results {
+		res.err = r.settleSome(b, []result{res})
+		if res.err == nil {
+			continue
+		}
+		if !store.IsRowFault(res.err) {
+			return res.err
+		}
+		outcome, err := r.setBack(b.claim.Token, res.ticket.ID, res.err)
+		if err != nil {
+			return err
+		}
+		r.count(b, []settlement{{res, outcome}})
+		r.log([]settlement{{res, outcome}})
 	}
 	return nil
 }
 
 // fileUnavailable reports whether err is a fault of the file or the disk, and not of a ticket.
 func fileUnavailable(err error) bool {
+	if store.IsRowFault(err) {
+		return false
+	}
 	return errors.Is(err, store.ErrBusy) || errors.Is(err, store.ErrFull) || errors.Is(err, store.ErrUnknownOutcome) || store.IsDiskFault(err)
 }
 
@@ -50,6 +64,7 @@ func (r *Runner) settleSome(b *batch, results []result) error {
 			return err
 		})
 		if err == nil {
+			r.setBackIgnored(b.claim.Token, settled)
 			r.count(b, settled)
 			r.log(settled)
 			return nil
@@ -71,7 +86,7 @@ const (
 // settlement is a result and the outcome that was recorded for it.
 type settlement struct {
 	result
-	outcome string // done, already_done, retried, review, released, lost
+	outcome string // done, already_done, retried, review, released, lost, unsettled
 }
 
 func (r *Runner) write(tx *store.Tx, b *batch, results []result) ([]settlement, error) {
@@ -169,7 +184,7 @@ func (r *Runner) count(b *batch, settled []settlement) {
 		case string(store.Done), string(store.AlreadyDone):
 			b.tally.Done++
 			r.opt.Crash("effect.after_commit")
-		case retried:
+		case retried, unsettled:
 			b.tally.Retried++
 		case review:
 			b.tally.Review++
@@ -184,7 +199,7 @@ func (r *Runner) log(settled []settlement) {
 		switch s.outcome {
 		case retried:
 			level = slog.LevelWarn
-		case review:
+		case review, unsettled:
 			level = slog.LevelError
 		}
 		attrs := []slog.Attr{slog.Int64("id", s.ticket.ID), slog.String("order_id", s.ticket.AggregateID), slog.String("effect", s.ticket.EffectType),

@@ -3,6 +3,7 @@ package store
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -30,6 +31,9 @@ type ClaimRequest struct {
 
 	Scope    Scope             // whose tickets; the zero value is LocalEffects()
 	TargetOf map[string]string // the target of each ticket type; a type that is not in it has none
+
+	Patience  Patience            // with tickets that can't be claimed or freed
+	OnSetback func(Setback, Fate) // is told of each; may be nil
 }
 
 // Claim is a set of tickets that belong to one holder until its lease is void.
@@ -62,17 +66,41 @@ func (c Claim) Left() time.Duration {
 // Claim frees void leases and claims due tickets, oldest first, in one write transaction: 'processing' is on disk
 // before Claim returns, and so before any effect. The lease counts from before the claim, so the holder gives up before
 // another process may take over.
+//
+// If a row makes the claim fail, it is repeated ticket by ticket. The faulty ones are set back, and the others claimed.
 func (db *DB) Claim(ctx context.Context, r ClaimRequest) (Claim, error) {
-	made := readClocks(db.opt.Boot) // it may have to wait for its turn to write
-	var c Claim
-	err := db.Update(ctx, func(tx *Tx) (err error) {
-		c, err = tx.claimSince(r, made)
-		return err
-	})
+	began := time.Now()
+	c, err := db.tryClaim(ctx, r, began, false)
+	for tries := 0; IsRowFault(err) && tries <= mostSkipped; tries++ {
+		var s *Setback
+		if c, err = db.tryClaim(ctx, r, began, true); !IsRowFault(err) || !errors.As(err, &s) {
+			break
+		}
+		fate, err := db.SetBack(ctx, *s, r.Patience)
+		if err != nil {
+			return Claim{}, fmt.Errorf("claim tickets: %w", err)
+		}
+		if fate == FateLost { // only an index shows the ticket in that state, and would offer it again
+			db.skipped.add(*s, r.Patience)
+		}
+		if r.OnSetback != nil {
+			r.OnSetback(*s, fate)
+		}
+	}
 	if err != nil {
 		return Claim{}, fmt.Errorf("claim tickets: %w", err)
 	}
 	return c, nil
+}
+
+func (db *DB) tryClaim(ctx context.Context, r ClaimRequest, began time.Time, oneByOne bool) (c Claim, err error) {
+	made := readClocks(db.opt.Boot) // it may have to wait for its turn to write
+	err = db.Update(ctx, func(tx *Tx) (err error) {
+		tx.claimBegan, tx.oneByOne = began, oneByOne
+		c, err = tx.claimSince(r, made)
+		return err
+	})
+	return c, err
 }
 
 // Claim is DB.Claim as a part of a transaction, such as the one that settles the claim before: 'processing' is on
@@ -122,12 +150,22 @@ func (tx *Tx) claim(r ClaimRequest) (Claim, error) {
 	if err != nil || len(ids) == 0 {
 		return c, err
 	}
+	if ids, err = tx.together(ids); err != nil {
+		return c, err
+	}
 	if c.Probe {
 		if _, err := tx.exec(sqlNextProbe, r.Scope.target, tx.now+probeEvery.Milliseconds()); err != nil {
 			return c, err
 		}
 	}
-	c.Tickets, err = tx.setClaimed(ids, r)
+	err = tx.forTickets(ids, "", func(ids []int64) error {
+		claimed, err := tx.setClaimed(ids, r)
+		if err == nil && len(claimed) < len(ids) {
+			return ErrIgnored
+		}
+		c.Tickets = append(c.Tickets, claimed...)
+		return err
+	})
 	return c, err
 }
 

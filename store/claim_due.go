@@ -1,7 +1,6 @@
 package store
 
 import (
-	"cmp"
 	"slices"
 	"time"
 )
@@ -58,60 +57,66 @@ const sqlPendingTypes = `WITH RECURSIVE kinds(kind) AS (
 ) SELECT kind FROM kinds WHERE kind IS NOT NULL`
 
 // The oldest new tickets of a type: they lie in id order at due_at = 0 in outbox_pending.
-const sqlNew = `SELECT id, crashes FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at = 0 ORDER BY id LIMIT $2`
+const sqlNew = `SELECT id FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at = 0 ORDER BY id LIMIT $2`
 
 // Tickets whose due time has passed, or lies more than LongestWait ahead.
-const sqlDelayed = `SELECT id, crashes FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at > 0 AND due_at <= $2
-	UNION ALL SELECT id, crashes FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at > $3
+const sqlDelayed = `SELECT id FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at > 0 AND due_at <= $2
+	UNION ALL SELECT id FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at > $3
 	ORDER BY id LIMIT $4`
-
-type head struct {
-	id      int64
-	crashes int64
-}
 
 func (tx *Tx) pendingTypes() ([]string, error) {
 	return collect(tx, sqlPendingTypes, nil, func(scan func(...any) error, s *string) error { return scan(s) })
 }
 
-// due returns the ids of the oldest due tickets, at most limit, or the one of an offline probe. A ticket with
-// aloneAfter crashes is claimed alone.
+func scanID(scan func(...any) error, id *int64) error { return scan(id) }
+
+// due returns the ids of the oldest due tickets, at most limit, or the one of an offline probe. It reads the index alone,
+// so a bad row can't make it fail.
 func (tx *Tx) due(kinds []string, limit int, scope Scope) ([]int64, error) {
 	if scope.probing {
 		limit = ProbesInTurn
 	}
-	var heads []head
-	scanHead := func(scan func(...any) error, h *head) error { return scan(&h.id, &h.crashes) }
+	var ids []int64
+	read := limit + tx.db.skipped.len()
 	for _, kind := range kinds {
-		fresh, err := collect(tx, sqlNew, []any{kind, limit}, scanHead)
+		fresh, err := collect(tx, sqlNew, []any{kind, read}, scanID)
 		if err != nil {
 			return nil, err
 		}
-		delayed, err := collect(tx, sqlDelayed, []any{kind, tx.now, tx.now + LongestWait.Milliseconds(), limit}, scanHead)
+		delayed, err := collect(tx, sqlDelayed, []any{kind, tx.now, tx.now + LongestWait.Milliseconds(), read}, scanID)
 		if err != nil {
 			return nil, err
 		}
-		heads = append(append(heads, fresh...), delayed...)
+		ids = append(append(ids, fresh...), delayed...)
 	}
-	slices.SortFunc(heads, func(a, b head) int { return cmp.Compare(a.id, b.id) })
-	if scope.probing && len(heads) > 0 {
-		heads = heads[:min(len(heads), ProbesInTurn)]
-		return []int64{heads[(scope.probe-1)%len(heads)].id}, nil
+	ids = tx.unskipped(ids)
+	slices.Sort(ids)
+	ids = slices.Compact(ids) // a wrong index may hold a ticket twice
+	ids = ids[:min(len(ids), limit)]
+	if scope.probing && len(ids) > 0 {
+		return []int64{ids[(scope.probe-1)%len(ids)]}, nil
 	}
-	return cut(heads, limit), nil
+	return ids, nil
 }
 
-func cut(heads []head, limit int) []int64 {
-	var ids []int64
-	for i, h := range heads {
-		alone := h.crashes >= aloneAfter
-		if i == limit || alone && i > 0 {
-			break
-		}
-		ids = append(ids, h.id)
-		if alone {
-			break
-		}
-	}
-	return ids
+// Those of some tickets that must be claimed alone, or not at all.
+const sqlSuspects = `SELECT id, ` + isImpossible + ` FROM outbox WHERE id IN (SELECT value FROM json_each($1)) AND (crashes >= $2 OR ` + isImpossible + `)`
+
+// together returns the first ids that may share a claim. A ticket with aloneAfter crashes is claimed alone, and an
+// impossible row is an error.
+func (tx *Tx) together(ids []int64) ([]int64, error) {
+	n := len(ids)
+	err := tx.forTickets(ids, "", func(some []int64) error {
+		return tx.each(sqlSuspects, []any{idList(some), aloneAfter}, func(scan func(...any) error) error {
+			var id int64
+			var impossible bool
+			err := scan(&id, &impossible)
+			if impossible {
+				return errImpossible
+			}
+			n = min(n, max(1, slices.Index(ids, id)))
+			return err
+		})
+	})
+	return ids[:n], err
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"comanda/store/internal/engine"
 )
@@ -21,6 +22,8 @@ type DB struct {
 	asking chan struct{} // held while the invariants are checked
 	passes sync.Map      // the last pass of each relay of this process, by holder, in Unix milliseconds
 	minute atomic.Int64  // of the last reading that noteMinute took
+
+	skipped skipList
 }
 
 // Open opens or makes the file at path and brings its schema up to date. Several processes may do so at once. It returns
@@ -80,6 +83,9 @@ type Tx struct {
 	db   *DB
 	now  int64
 	wake bool // a ticket became due
+
+	oneByOne   bool      // see forTickets
+	claimBegan time.Time // pauses that end after it still count, so that one claim tries a skipped ticket once
 }
 
 // Now is the transaction's one moment in Unix milliseconds.

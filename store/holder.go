@@ -225,15 +225,12 @@ func (db *DB) sweepLocks(ctx context.Context) error {
 		return fmt.Errorf("list lock files: %w", err)
 	}
 	held := map[string]bool{}
-	err = db.View(ctx, func(tx *Tx) error {
-		leases, err := tx.leases()
-		for _, l := range leases {
-			held[db.lockPath(l.holder)] = true
-		}
-		return err
-	})
+	leases, err := db.readLeases(ctx)
 	if err != nil {
 		return fmt.Errorf("read leases: %w", err)
+	}
+	for _, l := range leases {
+		held[db.lockPath(l.holder)] = true
 	}
 	for _, name := range names {
 		if held[name] {

@@ -6,11 +6,14 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/gofrs/flock"
+
+	"comanda/store/internal/engine"
 )
 
 // VoidLease is a claim whose lease no longer counts: its tickets may be claimed again.
@@ -90,8 +93,11 @@ func (w *Watch) Drop(token string) {
 	delete(w.inUse, token)
 }
 
-// For every pass of a relay; the partial index holds only claimed tickets.
-const sqlLeases = `SELECT claim_token, lease_holder, max(lease_ms) FROM outbox WHERE status = 'processing' GROUP BY claim_token, lease_holder`
+// For every pass of a relay; the partial index holds only claimed tickets. A row without a whole lease is left to
+// RailCheck.
+const sqlLeases = `SELECT claim_token, lease_holder, max(lease_ms) FROM outbox WHERE status = 'processing' AND ` + hasLease + ` GROUP BY claim_token, lease_holder`
+
+const hasLease = `claim_token <> '' AND lease_holder IS NOT NULL AND lease_ms BETWEEN 1 AND 86400000`
 
 type lease struct {
 	token, holder string
@@ -102,13 +108,40 @@ func (tx *Tx) leases() ([]lease, error) {
 	return collect(tx, sqlLeases, nil, func(scan func(...any) error, l *lease) error { return scan(&l.token, &l.holder, &l.ms) })
 }
 
-// Void returns the leases that are void now. Done must be called with them, whatever became of them.
-func (w *Watch) Void(ctx context.Context) ([]VoidLease, error) {
-	var leases []lease
-	err := w.db.View(ctx, func(tx *Tx) (err error) {
-		leases, err = tx.leases()
+const (
+	sqlClaimedIDs = `SELECT id FROM outbox WHERE status = 'processing'`
+	sqlLeaseOf    = `SELECT claim_token, lease_holder, lease_ms FROM outbox WHERE id = $1 AND ` + hasLease
+)
+
+// readLeases returns the leases that can be read. After a bad page it reads ticket by ticket, and leaves the unreadable
+// ones for RailCheck to report.
+func (db *DB) readLeases(ctx context.Context) (leases []lease, err error) {
+	var ids []int64
+	err = db.View(ctx, func(tx *Tx) (err error) {
+		if ids, err = collect(tx, sqlClaimedIDs, nil, scanID); err == nil {
+			leases, err = tx.leases()
+		}
 		return err
 	})
+	if !engine.IsDamage(err) {
+		return leases, err
+	}
+	for _, id := range ids {
+		_ = db.View(ctx, func(tx *Tx) error {
+			var l lease
+			found, err := tx.find(sqlLeaseOf, []any{id}, &l.token, &l.holder, &l.ms)
+			if found && !slices.Contains(leases, l) {
+				leases = append(leases, l)
+			}
+			return err
+		})
+	}
+	return leases, nil
+}
+
+// Void returns the leases that are void now. Done must be called with them, whatever became of them.
+func (w *Watch) Void(ctx context.Context) ([]VoidLease, error) {
+	leases, err := w.db.readLeases(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("read leases: %w", err)
 	}

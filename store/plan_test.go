@@ -12,15 +12,17 @@ import (
 var plans = []struct{ name, text, want string }{
 	{"pending types", sqlPendingTypes, "CO-ROUTINE kinds | SETUP | SEARCH outbox USING COVERING INDEX outbox_pending | RECURSIVE STEP | SCAN kinds | " +
 		"CORRELATED SCALAR SUBQUERY 2 | SEARCH outbox USING COVERING INDEX outbox_pending (effect_type>?) | SCAN kinds"},
-	{"new heads", sqlNew, "SEARCH outbox USING INDEX outbox_pending (effect_type=? AND due_at=?)"}, // in id order, without sorting
-	{"delayed heads", sqlDelayed, "MERGE (UNION ALL) | LEFT | SEARCH outbox USING INDEX outbox_pending (effect_type=? AND due_at>? AND due_at<?) | USE TEMP B-TREE FOR ORDER BY | " +
-		"RIGHT | SEARCH outbox USING INDEX outbox_pending (effect_type=? AND due_at>?) | USE TEMP B-TREE FOR ORDER BY"},
+	{"new heads", sqlNew, "SEARCH outbox USING COVERING INDEX outbox_pending (effect_type=? AND due_at=?)"}, // in id order, without sorting
+	{"delayed heads", sqlDelayed, "MERGE (UNION ALL) | LEFT | SEARCH outbox USING COVERING INDEX outbox_pending (effect_type=? AND due_at>? AND due_at<?) | USE TEMP B-TREE FOR ORDER BY | " +
+		"RIGHT | SEARCH outbox USING COVERING INDEX outbox_pending (effect_type=? AND due_at>?) | USE TEMP B-TREE FOR ORDER BY"},
 	{"mark", sqlSetClaimed, "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?) | LIST SUBQUERY 1 | SCAN json_each VIRTUAL TABLE INDEX 1:"},
 	{"leases", sqlLeases, "SCAN outbox USING INDEX outbox_processing | USE TEMP B-TREE FOR GROUP BY"},
 	{"in flight", sqlInFlight, "SCAN outbox USING INDEX outbox_processing | USE TEMP B-TREE FOR ORDER BY"},
 	{"charge", sqlCharge, "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?)"},
-	{"free", sqlFree, "SEARCH outbox USING COVERING INDEX outbox_processing (claim_token=?)"},
-	{"park", sqlParkCrashing, "SEARCH outbox USING INDEX outbox_processing (claim_token=?)"},
+	{"free", sqlFree, "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?)"},
+	{"suspects", sqlSuspects, "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?) | LIST SUBQUERY 1 | SCAN json_each VIRTUAL TABLE INDEX 1:"},
+	{"a claim's tickets", sqlOfClaim, "SEARCH outbox USING COVERING INDEX outbox_processing (claim_token=?)"},
+	{"park", sqlParkCrashing, "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?)"},
 	{"done", sqlDone, "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?) | LIST SUBQUERY 1 | SCAN json_each VIRTUAL TABLE INDEX 1:"},
 	{"ledger", sqlInsertLedger, "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?) | LIST SUBQUERY 1 | SCAN json_each VIRTUAL TABLE INDEX 1:"},
 	{"effects", sqlInsertEffects, "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?) | LIST SUBQUERY 1 | SCAN json_each VIRTUAL TABLE INDEX 1:"},

@@ -45,7 +45,7 @@ func (tx *Tx) forgetRelay(holder string) error {
 // Paused reports whether the relays of this file are paused.
 func (tx *Tx) Paused() (bool, error) {
 	var paused bool
-	_, err := tx.find(`SELECT paused FROM relay_state WHERE id = 1`, nil, &paused)
+	_, err := tx.find(`SELECT paused <> 0 FROM relay_state WHERE id = 1`, nil, &paused)
 	return paused, err
 }
 

@@ -78,7 +78,9 @@ func (tx *Tx) count(c *Counts, text string, args ...any) error {
 		if err := scan(&status, &n); err != nil {
 			return err
 		}
-		*into[status] = n // the outbox knows no other state
+		if count := into[status]; count != nil { // an impossible row may name any state
+			*count = n
+		}
 		return nil
 	})
 }

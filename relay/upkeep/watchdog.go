@@ -16,7 +16,8 @@ import (
 // answers even when the file does not.
 type Watchdog struct {
 	DB   *store.DB
-	Loop Loop // nil without a relay
+	Loop Loop  // nil without a relay
+	Rail *Rail // may be nil
 	Log  *slog.Logger
 	// Feed pings the service manager's watchdog. It is called at every check that finds nothing wedged, and may be nil.
 	Feed        func()
@@ -84,6 +85,10 @@ func (w *Watchdog) Troubles() (wrong, warnings []Trouble) {
 			warnings = append(warnings, Trouble{store.Condition{Cause: "target " + name + " without address",
 				Detail: fmt.Sprintf("tickets wait for the target %s, which this file sends to for real, and this process has no address for it: start it with --%s-url", name, name)}, false})
 		}
+	}
+	if w.Rail != nil {
+		railWrong, railWarnings := w.Rail.Troubles()
+		wrong, warnings = append(wrong, railWrong...), append(warnings, railWarnings...)
 	}
 	if w.Also != nil {
 		alsoWrong, alsoWarnings := w.Also()

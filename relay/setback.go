@@ -1,0 +1,38 @@
+package relay
+
+import (
+	"context"
+	"time"
+
+	"comanda/store"
+)
+
+// patience is for tickets whose write the file refuses: pauses of 1, 2, 4, 8 and 16 s, then review. Unlike a target's
+// outage such a fault seldom ends by itself, so the retry settings can only shorten this.
+func (o Options) patience() store.Patience {
+	return store.Patience{First: min(time.Second, o.RetryBase), Tries: int64(min(6, o.RetryBudget))}
+}
+
+// setBack gives a claimed ticket whose write has failed a pause, or parks it, and returns its outcome.
+func (r *Runner) setBack(token string, id int64, cause error) (outcome string, err error) {
+	fate, err := r.opt.DB.SetBack(context.Background(), store.Setback{Ticket: id, Token: token, Cause: cause}, r.opt.patience())
+	return string(fate), err
+}
+
+// logSetback logs a ticket that a claim could not take or free.
+func (r *Runner) logSetback(s store.Setback, fate store.Fate) {
+	r.opt.Log.Error("ticket not claimed", "id", s.Ticket, "outcome", string(fate), "error", s.Cause)
+}
+
+// setBackIgnored examines the settlements that changed nothing. If the claim still stands, the file has ignored the write,
+// and the ticket would be freed and claimed again without a pause.
+func (r *Runner) setBackIgnored(token string, settled []settlement) {
+	for i, s := range settled {
+		if s.outcome != string(store.Lost) {
+			continue
+		}
+		if outcome, err := r.setBack(token, s.ticket.ID, store.ErrIgnored); err == nil && outcome != s.outcome {
+			settled[i].outcome, settled[i].err = outcome, store.ErrIgnored
+		}
+	}
+}

@@ -1,0 +1,104 @@
+package upkeep
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"comanda/relay/internal/routine"
+	"comanda/store"
+)
+
+// Rail searches for accepted tickets that no claim finds. It rebuilds an index that hides them, and parks impossible rows.
+type Rail struct {
+	check   store.RailCheck
+	log     *slog.Logger
+	hidden  atomic.Pointer[string]    // the names of the wrong indexes, or nil
+	rebuilt atomic.Pointer[time.Time] // the last rebuild, or nil
+}
+
+// NewRail returns a Rail. It starts nothing.
+func NewRail(db *store.DB, log *slog.Logger) *Rail {
+	return &Rail{check: store.RailCheck{DB: db}, log: log}
+}
+
+const (
+	railEvery = 5 * time.Second  // between two checks, at the least
+	railShare = 50               // a check is followed by a pause of so many times its length
+	railRest  = 10 * time.Minute // and at the most so long
+	// rebuiltWarnsFor is how long a rebuilt index stays a warning, so that the alerts and the console tell of it.
+	rebuiltWarnsFor = 10 * time.Minute
+)
+
+// Run checks at once and then now and again, until ctx ends. A lasting error is logged once.
+func (r *Rail) Run(ctx context.Context) {
+	for failed := false; ctx.Err() == nil; {
+		began := time.Now()
+		var err error
+		if panicked := routine.Guarded(func() { err = r.runOnce(ctx) }); panicked != nil {
+			err = panicked
+		}
+		if err != nil && !failed && ctx.Err() == nil {
+			r.log.Warn("the check of the rail failed; it is tried again", "error", err)
+		}
+		failed = err != nil
+		routine.Sleep(ctx, min(max(railEvery, railShare*time.Since(began)), railRest))
+	}
+}
+
+func (r *Rail) runOnce(ctx context.Context) error {
+	if err := r.mendIndexes(ctx); err != nil {
+		return err
+	}
+	parked, err := r.check.ParkImpossible(ctx)
+	for _, id := range parked {
+		r.log.Error("a ticket's row was impossible; it is in review", "id", id)
+	}
+	r.check.ForgetEnded(ctx)
+	return err
+}
+
+func (r *Rail) mendIndexes(ctx context.Context) error {
+	wrong, err := r.check.WrongIndexes(ctx)
+	if err != nil {
+		return err
+	}
+	if len(wrong) > 0 {
+		names := strings.Join(wrong, ", ")
+		r.hidden.Store(&names)
+		if err := r.check.Rebuild(ctx, wrong); err != nil {
+			return err
+		}
+		now := time.Now()
+		r.rebuilt.Store(&now)
+		r.log.Error("an index disagreed with the tickets and was rebuilt", "index", names)
+	}
+	r.hidden.Store(nil)
+	return nil
+}
+
+// Troubles returns the findings for the watchdog. A restart mends none of them.
+func (r *Rail) Troubles() (wrong, warnings []Trouble) {
+	trouble := func(cause, format string, args ...any) Trouble {
+		return Trouble{Condition: store.Condition{Cause: cause, Detail: fmt.Sprintf(format, args...)}}
+	}
+	if names := r.hidden.Load(); names != nil {
+		wrong = append(wrong, trouble("tickets hidden", "accepted tickets may be hidden from the relay: they disagree with the index %s; if this lasts, run `comanda doctor`", *names))
+	}
+	if at := r.rebuilt.Load(); at != nil && time.Since(*at) < rebuiltWarnsFor {
+		warnings = append(warnings, trouble("index rebuilt", "an index disagreed with the tickets and was rebuilt; the disk may be failing: run `comanda doctor`"))
+	}
+	skipped := r.check.DB.SkippedTickets()
+	unwritable := trouble("tickets unwritable", "tickets whose rows can't be written are skipped (%d); the log says which and why", len(skipped))
+	switch {
+	case slices.ContainsFunc(skipped, func(s store.Skipped) bool { return s.Lasting }):
+		wrong = append(wrong, unwritable)
+	case len(skipped) > 0:
+		warnings = append(warnings, unwritable)
+	}
+	return wrong, warnings
+}

@@ -1,0 +1,69 @@
+package store
+
+import (
+	"context"
+	"errors"
+)
+
+// brokenRule names the constraint of the outbox that a row breaks, or is NULL. Such a row comes from a flipped bit, or
+// from a client that has switched the checks off. TestImpossibleTicket holds this list to the schema's.
+const brokenRule = `CASE
+	WHEN status = 'done' OR status = 'discarded' THEN NULL
+	WHEN status IS NOT 'pending' AND status IS NOT 'processing' AND status IS NOT 'review' AND status IS NOT 'dead' THEN 'outbox_status'
+	WHEN (status = 'processing') <> (claim_token IS NOT NULL) THEN 'outbox_processing_is_claimed'
+	WHEN (status = 'processing') <> (lease_holder IS NOT NULL) THEN 'outbox_processing_has_holder'
+	WHEN (status = 'processing') <> (lease_ms IS NOT NULL) THEN 'outbox_processing_has_lease'
+	WHEN (status = 'dead') <> (processed_at IS NOT NULL) THEN 'outbox_ended_has_time'
+	WHEN claim_token = '' THEN 'outbox_token_not_empty'
+	WHEN lease_ms NOT BETWEEN 1 AND 86400000 THEN 'outbox_lease_positive'
+	WHEN attempts NOT` + isCount + `THEN 'outbox_attempts'
+	WHEN due_at NOT` + isCount + `THEN 'outbox_due'
+	WHEN failures NOT` + isCount + `THEN 'outbox_failures'
+	WHEN crashes NOT` + isCount + `THEN 'outbox_crashes'
+	WHEN lookups NOT` + isCount + `THEN 'outbox_lookups'
+	WHEN status = 'review' OR status = 'dead' THEN NULL -- parking can't mend the rest
+	WHEN aggregate_id = '' THEN 'outbox_aggregate'
+	WHEN effect_type = '' THEN 'outbox_effect_type'
+	WHEN idempotency_key = '' THEN 'outbox_key'
+	END`
+
+// isCount is false for text too, which SQLite sorts after all numbers.
+const isCount = ` BETWEEN 0 AND 9223372036854775807 `
+
+const isImpossible = `(` + brokenRule + `) IS NOT NULL`
+
+var errImpossible = errors.New("its row is impossible")
+
+// Makes an impossible row a possible one in review. Its detail keeps the state that it named.
+const sqlParkImpossible = `UPDATE outbox SET status = 'review', claim_token = NULL, lease_holder = NULL, lease_ms = NULL, processed_at = NULL, due_at = 0,
+	attempts = max(0, CAST(attempts AS INTEGER)), failures = max(0, CAST(failures AS INTEGER)), crashes = max(0, CAST(crashes AS INTEGER)),
+	lookups = max(0, CAST(lookups AS INTEGER)), ended_seq = $2,
+	detail = 'impossible row: it said ' || quote(status) || ' and broke the rule ' || (` + brokenRule + `) || '; find out whether it happened, then resolve or retry it'
+	WHERE id = $1`
+
+const sqlIsImpossible = `SELECT 1 FROM outbox WHERE id = $1 AND ` + isImpossible
+
+// parkImpossible sends a ticket to review if its row is impossible: no guess at its true state is safe.
+func (tx *Tx) parkImpossible(id int64) (bool, error) {
+	if found, err := tx.find(sqlIsImpossible, []any{id}, new(int64)); err != nil || !found {
+		return false, err
+	}
+	seq, err := tx.seq()
+	if err != nil {
+		return false, err
+	}
+	return true, tx.change(1, sqlParkImpossible, id, seq)
+}
+
+const sqlImpossibleTickets = `SELECT id, status, coalesce(` + brokenRule + `, detail) FROM outbox
+	WHERE ` + isImpossible + ` OR status = 'review' AND detail LIKE 'impossible row:%' LIMIT 1000`
+
+// checkImpossible is the doctor's report of impossible tickets, parked or not.
+func (db *DB) checkImpossible(ctx context.Context) []Check {
+	return []Check{db.ask(ctx, "impossible tickets", sqlImpossibleTickets, func(a Answer, c *Check) {
+		noRow("the disk or another client changed these rows. A running comanda sends them to review and goes on: see `comanda tickets show ID`")(a, c)
+		if c.SQL = ""; c.Level == LevelWrong { // the query is too long to be shown
+			c.Level = LevelWarning
+		}
+	})}
+}
