@@ -4,7 +4,6 @@ import (
 	"context"
 	"log/slog"
 	"maps"
-	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -128,7 +127,7 @@ func openRemote(t *testing.T, targets ...string) *store.DB {
 // openRemoteBy is openRemote with another clock since boot.
 func openRemoteBy(t *testing.T, boot store.BootClock, targets ...string) *store.DB {
 	t.Helper()
-	db, err := store.Open(t.Context(), filepath.Join(t.TempDir(), "t.db"), store.Options{Boot: boot, Readers: 4, Synchronous: "OFF"})
+	db, err := store.Open(t.Context(), migratedPath(t), store.Options{Boot: boot, Readers: 4, Synchronous: "OFF"})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
-	"path/filepath"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -42,7 +41,7 @@ func (e effect) Carry(ctx context.Context, w store.Work) (store.Act, error) {
 
 func openFile(t *testing.T) *store.DB {
 	t.Helper()
-	db, err := store.Open(t.Context(), filepath.Join(t.TempDir(), "t.db"), store.Options{})
+	db, err := store.Open(t.Context(), migratedPath(t), store.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -56,7 +56,7 @@ func (tx *Tx) followClock() error {
 		return err
 	}
 	longest := tx.now - step + LongestWait.Milliseconds()
-	if _, err := tx.exec(sqlStepTickets, step, longest); err != nil {
+	if err := tx.stepTickets(step, longest); err != nil {
 		return err
 	}
 	if _, err := tx.exec(sqlStepTargets, step, longest); err != nil {
@@ -66,6 +66,27 @@ func (tx *Tx) followClock() error {
 		return err
 	}
 	return tx.Log(clockWho, "clock set", "", stepText(step)+"; times up to here were written before that")
+}
+
+const (
+	sqlWaiting    = `SELECT id FROM outbox WHERE status = 'pending' AND due_at > 0`
+	sqlStepTicket = sqlStepTickets + ` AND id = $3`
+)
+
+// stepTickets shifts the tickets' due times. One by one, it leaves out the tickets that take no write.
+func (tx *Tx) stepTickets(step, longest int64) error {
+	if !tx.oneByOne {
+		_, err := tx.exec(sqlStepTickets, step, longest)
+		return err
+	}
+	ids, err := collect(tx, sqlWaiting, nil, scanID)
+	if err != nil {
+		return err
+	}
+	return tx.forTickets(tx.unskipped(ids), "", func(one []int64) error {
+		_, err := tx.exec(sqlStepTicket, step, longest, one[0])
+		return err
+	})
 }
 
 // clockWho is the author of the clock's lines in the operator log.

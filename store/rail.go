@@ -119,13 +119,16 @@ func (c *RailCheck) Rebuild(ctx context.Context, names []string) error {
 			if _, err := tx.exec(`REINDEX ` + name); err != nil {
 				return err
 			}
-			tx.wake = true
 			return tx.Log("relay", "index rebuilt", name, "it disagreed with the tickets")
 		})
 		if err != nil {
 			return fmt.Errorf("rebuild %s: %w", name, err)
 		}
 	}
+	for _, s := range c.DB.SkippedTickets() { // the index may have been their trouble
+		c.DB.skipped.forget(s.Ticket)
+	}
+	c.DB.signal()
 	return nil
 }
 
@@ -177,10 +180,10 @@ func (c *RailCheck) ParkImpossible(ctx context.Context) (parked []int64, err err
 
 const sqlStillOpen = `SELECT 1 FROM outbox WHERE id = $1 AND (status = 'pending' OR status = 'processing' OR ` + isImpossible + `)`
 
-// ForgetEnded takes the tickets that have ended after all off the list of skipped ones.
+// ForgetEnded takes tickets off the list of skipped ones that have ended, or have not failed again since their pause.
 func (c *RailCheck) ForgetEnded(ctx context.Context) {
 	for _, s := range c.DB.SkippedTickets() {
-		if a, err := c.DB.Query(ctx, sqlStillOpen, s.Ticket); err == nil && len(a.Rows) == 0 {
+		if a, err := c.DB.Query(ctx, sqlStillOpen, s.Ticket); err == nil && len(a.Rows) == 0 || time.Since(s.until) > time.Minute {
 			c.DB.skipped.forget(s.Ticket)
 		}
 	}

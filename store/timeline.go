@@ -127,13 +127,13 @@ func (t Ticket) tellEnd(add telling, at int64) {
 // tell adds an attempt's beginning and its result.
 func (a Attempt) tell(add telling) {
 	id := digits(a.TicketID)
-	if a.Kind == "claim" {
+	if a.Kind == "claim" && a.Outcome != nil && a.EndedAt != nil {
 		add(max(a.Seq, a.EndedSeq), *a.EndedAt, "attempt", fmt.Sprintf("ticket %s: %s: %s", id, *a.Outcome, a.Detail), "outcome", a.Detail, "Ticket", id, "Outcome", *a.Outcome)
 		return
 	}
 	what := map[string]string{"send": "sent to", "lookup": "asked whether it happened at"}[a.Kind]
 	add(a.Seq, a.BegunAt, a.Kind, fmt.Sprintf("ticket %s: %s %s", id, what, a.Address), a.Kind, "", "Ticket", id, "Address", a.Address)
-	if a.Outcome == nil {
+	if a.Outcome == nil || a.EndedAt == nil {
 		add(a.Seq, a.BegunAt, a.Kind, "ticket "+id+": nobody knows what came of that", "open", "", "Ticket", id)
 		return
 	}

@@ -1,0 +1,114 @@
+package relay
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"comanda/store"
+)
+
+const (
+	abort  = ` BEGIN SELECT RAISE(ABORT, 'no such stock'); END`
+	ignore = ` BEGIN SELECT RAISE(IGNORE); END`
+)
+
+// refusals are triggers of a shop's own that refuse one write of ticket 1.
+var refusals = map[string]struct{ trigger, reason string }{
+	"its ledger row": {`BEFORE INSERT ON ledger WHEN NEW.order_id = 'O-1'` + abort, "no such stock"},
+	"its claim":      {`BEFORE UPDATE ON outbox WHEN NEW.id = 1 AND NEW.status = 'processing'` + abort, "no such stock"},
+	"all but review": {`BEFORE UPDATE ON outbox WHEN NEW.id = 1 AND NEW.status IN ('done', 'pending')` + abort, "no such stock"},
+	"a broken query": {`AFTER INSERT ON ledger WHEN NEW.order_id = 'O-1' BEGIN SELECT json('{'); END`, "malformed JSON"},
+	"claim ignored":  {`BEFORE UPDATE ON outbox WHEN NEW.id = 1 AND NEW.status = 'processing'` + ignore, "ignored"},
+	"done ignored":   {`BEFORE UPDATE ON outbox WHEN NEW.id = 1 AND NEW.status = 'done'` + ignore, "ignored"},
+	"its commit": {`AFTER INSERT ON ledger WHEN NEW.order_id = 'O-1' BEGIN INSERT INTO report VALUES (99); END;
+		CREATE TABLE report (ticket REFERENCES outbox DEFERRABLE INITIALLY DEFERRED)`, "FOREIGN KEY"},
+}
+
+// fewClaims ends a test whose relay claims without a pause, since a bubble's clock would never move.
+func fewClaims(t *testing.T) func(*Options) {
+	claims := make(chan struct{}, 50)
+	return func(o *Options) {
+		o.Crash = func(point string) {
+			if point != "relay.claimed" {
+				return
+			}
+			select {
+			case claims <- struct{}{}:
+			default:
+				t.Error("claims without a pause")
+				<-t.Context().Done()
+			}
+		}
+	}
+}
+
+func wantParkedAlone(t *testing.T, db *store.DB, reason string) {
+	t.Helper()
+	time.Sleep(500 * time.Millisecond)
+	if c := counts(t, db); c.Done != 4 {
+		t.Fatalf("%+v, want the four others done at once", c)
+	}
+	time.Sleep(40 * time.Second)
+	if got := ticket(t, db, 1); got.Status != "review" || got.Attempts > 6 || !strings.Contains(got.Detail, reason) {
+		t.Errorf("%s after %d claims: %q, want review for %q", got.Status, got.Attempts, got.Detail, reason)
+	}
+}
+
+func TestTicketThatNeverSettles(t *testing.T) {
+	for name, c := range refusals {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				db := openRemote(t)
+				put(t, db, 5)
+				outside(t, db, `CREATE TRIGGER own `+c.trigger)
+				startLoop(t, newRunner(t, db, nil, fewClaims(t), func(o *Options) { o.Batch = 2 }))
+				wantParkedAlone(t, db, c.reason)
+			})
+		})
+	}
+}
+
+func TestPausesOfASetbackGrow(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		db := openRemote(t)
+		put(t, db, 1)
+		outside(t, db, `CREATE TRIGGER own `+refusals["its ledger row"].trigger)
+		startLoop(t, newRunner(t, db, nil, fewClaims(t)))
+		time.Sleep(time.Minute)
+		a, err := db.Query(t.Context(), `SELECT group_concat((begun_at - created_at) / 1000, ' ') FROM attempts, outbox`)
+		if diff := cmp.Diff([][]any{{"0 1 3 7 15 31"}}, a.Rows); err != nil || diff != "" {
+			t.Errorf("seconds of the tries: %v\n%s", err, diff)
+		}
+	})
+}
+
+// A row that takes no write at all is skipped without commits, and carried out once it takes writes again.
+func TestRowThatTakesNoWrite(t *testing.T) {
+	for _, state := range []string{"pending", "processing"} {
+		synctest.Test(t, func(t *testing.T) {
+			db := openRemote(t)
+			put(t, db, 3)
+			outside(t, db, `CREATE TRIGGER own BEFORE UPDATE ON outbox WHEN OLD.id = 1 AND OLD.status = '`+state+`'`+abort)
+			startLoop(t, newRunner(t, db, nil, fewClaims(t), func(o *Options) { o.Batch = 1 }))
+			synctest.Wait()
+			if skipped := db.SkippedTickets(); counts(t, db).Done != 2 || len(skipped) != 1 || skipped[0].Lasting {
+				t.Fatalf("%s: %+v, skipped %+v", state, counts(t, db), skipped)
+			}
+			before := db.Commits()
+			time.Sleep(time.Minute)
+			if n, skipped := db.Commits()-before, db.SkippedTickets(); n > 2 || !skipped[0].Lasting {
+				t.Errorf("%s: %d commits in a minute, skipped %+v", state, n, skipped)
+			}
+			outside(t, db, `DROP TRIGGER own`)
+			time.Sleep(time.Minute)
+			(&store.RailCheck{DB: db}).ForgetEnded(t.Context())
+			if c := counts(t, db); c.Done != 3 || len(db.SkippedTickets()) > 0 {
+				t.Errorf("%s: %+v, skipped %+v after the trigger was dropped", state, c, db.SkippedTickets())
+			}
+		})
+	}
+}

@@ -1,0 +1,50 @@
+package upkeep
+
+import (
+	"log/slog"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"comanda/store"
+)
+
+// An index loses its tickets under a running process. That is a fault for as long as it can't be rebuilt, and a warning
+// afterwards.
+func TestHiddenTicketsAreTold(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		db := openRemote(t, "other")
+		put(t, db, 3)
+		w := &Watchdog{DB: db, Rail: NewRail(db, slog.New(slog.DiscardHandler))}
+		go w.Rail.Run(t.Context())
+		want := func(after time.Duration, want string) {
+			t.Helper()
+			time.Sleep(after)
+			synctest.Wait()
+			got := ""
+			wrong, warnings := w.Troubles()
+			for _, trouble := range wrong {
+				got += "wrong: " + trouble.Cause
+			}
+			for _, trouble := range warnings {
+				got += trouble.Cause
+			}
+			if got != want {
+				t.Fatalf("%q, want %q", got, want)
+			}
+		}
+		want(railEvery, "")
+		outside(t, db, `DROP INDEX outbox_pending; CREATE INDEX outbox_pending ON outbox (effect_type, due_at, id) WHERE status = 'none';
+			PRAGMA writable_schema = ON; UPDATE sqlite_schema SET sql = replace(sql, 'none', 'pending') WHERE name = 'outbox_pending';
+			CREATE TRIGGER own BEFORE INSERT ON operator_log BEGIN SELECT RAISE(ABORT, 'no rebuild'); END`)
+		want(railEvery, "wrong: tickets hidden")
+		outside(t, db, `DROP TRIGGER own`)
+		want(railEvery, "index rebuilt")
+		want(rebuiltWarnsFor, "")
+		outside(t, db, `CREATE TRIGGER own BEFORE UPDATE ON outbox WHEN OLD.id = 1 BEGIN SELECT RAISE(ABORT, 'no'); END`)
+		if c, err := db.Claim(t.Context(), store.ClaimRequest{Limit: 9, Lease: time.Minute, Holder: "h"}); err != nil || len(c.Tickets) != 2 {
+			t.Errorf("%+v, %v", c, err)
+		}
+		want(railEvery, "wrong: tickets unwritable")
+	})
+}

@@ -1,0 +1,92 @@
+package store
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+const wholeLease = `status = 'processing', claim_token = 't', lease_holder = 'h', lease_ms = 1, `
+
+// impossibleRows break each constraint of the outbox. Of two assignments to a column the later one counts.
+var impossibleRows = [][2]string{
+	{"outbox_status", `status = 'pendinf'`},
+	{"outbox_processing_is_claimed", `status = 'processing'`},
+	{"outbox_processing_is_claimed", `claim_token = 't'`},
+	{"outbox_processing_is_claimed", `status = 'review', claim_token = 't'`},
+	{"outbox_processing_has_holder", wholeLease + `lease_holder = NULL`},
+	{"outbox_processing_has_lease", wholeLease + `lease_ms = NULL`},
+	{"outbox_token_not_empty", wholeLease + `claim_token = ''`},
+	{"outbox_lease_positive", wholeLease + `lease_ms = -1`},
+	{"outbox_ended_has_time", `processed_at = 1`},
+	{"outbox_ended_has_time", wholeLease + `processed_at = 1`},
+	{"outbox_ended_has_time", `status = 'dead'`},
+	{"outbox_attempts", `attempts = -5`},
+	{"outbox_due", `due_at = -1`},
+	{"outbox_failures", `failures = -5`},
+	{"outbox_crashes", `crashes = -5`},
+	{"outbox_lookups", `lookups = -5`},
+	{"outbox_aggregate", `aggregate_id = ''`},
+	{"outbox_effect_type", `effect_type = ''`},
+	{"outbox_key", `idempotency_key = ''`},
+}
+
+// Impossible rows stop no start, no count and no claim. None is worked on, and each is parked with the rule that it broke.
+func TestImpossibleTicket(t *testing.T) {
+	db := openNew(t)
+	ids := put(t, db, "refund", len(impossibleRows)+1)
+	client := raw(t, db.Path())
+	for i, row := range impossibleRows {
+		mustExec(t, client, fmt.Sprintf(`PRAGMA ignore_check_constraints = ON; UPDATE outbox SET %s WHERE id = %d`, row[1], ids[i]))
+	}
+	doctorTells := func() {
+		if c := db.checkImpossible(t.Context())[0]; c.Level != LevelWarning || !strings.HasPrefix(c.Answer, rowCount(len(impossibleRows))) {
+			t.Errorf("the doctor says %+v", c)
+		}
+	}
+	doctorTells()
+	if _, err := db.Stats(t.Context()); err != nil {
+		t.Error(err)
+	}
+	if v, err := db.Verify(t.Context()); err != nil || v.Damage != "" {
+		t.Errorf("taken for damage: %+v, %v", v, err)
+	}
+	wantIDs(t, "the claim", startAndClaim(t, db).Tickets, ids[len(impossibleRows)])
+	check := RailCheck{DB: db}
+	wantWrongIndexes(t, &check)
+	for _, some := range []bool{true, false} {
+		if parked, err := check.ParkImpossible(t.Context()); err != nil || len(parked) > 0 != some {
+			t.Errorf("parked %v, %v", parked, err)
+		}
+	}
+	for i, row := range impossibleRows {
+		if got := ticket(t, db, ids[i]); got.Status != "review" || !strings.Contains(got.Detail, row[0]+";") {
+			t.Errorf("%s: %s: %q", row[1], got.Status, got.Detail)
+		}
+	}
+	doctorTells()
+	wantNumber(t, db, int64(len(impossibleRows)), `SELECT sum(n) FROM ticket_counts`)
+
+	table, _ := db.Query(t.Context(), `SELECT sql FROM sqlite_schema WHERE name = 'outbox'`)
+	for _, rule := range regexp.MustCompile(`CONSTRAINT (\w+)\s+CHECK`).FindAllStringSubmatch(firstValue(table), -1) {
+		if !strings.Contains(brokenRule, "'"+rule[1]+"'") {
+			t.Errorf("brokenRule lacks the constraint %s", rule[1])
+		}
+	}
+}
+
+// startAndClaim makes the steps of a relay from its start to its first claim.
+func startAndClaim(t *testing.T, db *DB) Claim {
+	t.Helper()
+	h, err := db.NewHolder(t.Context(), 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = h.Close() })
+	void, err := db.NewWatch(h.ID).Void(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return claim(t, db, ClaimRequest{Holder: h.ID, Void: void, Limit: 1000})
+}
