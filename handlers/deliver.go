@@ -39,14 +39,14 @@ func (s *Server) takeDelivery(c echo.Context, g *intake) error {
 		return err
 	case tooLarge:
 		err := fits(http.Header{echo.HeaderContentType: {"application/json"}}, true)
-		s.keepRefused(err, body)
+		s.keepRefused(err, g, r.Header, body)
 		return err
 	}
 	if g.source.Signed.Ping(signature.Request{Header: r.Header, Query: r.URL.Query(), Body: body}) {
 		return s.received(c, true)
 	}
 	if err := s.verify(c, g, body, from); err != nil {
-		s.keepRefused(err, body)
+		s.keepRefused(err, g, r.Header, body)
 		return err
 	}
 	fresh, err := s.inbox.Keep(r.Context(), g.source, r.Header, body)

@@ -20,6 +20,6 @@
 //     TestCreditFaultKeepsNothing.
 //   - Credit that is not known is never taken for granted nor denied: TestCreditFaultKeepsNothing.
 //   - Every error is application/problem+json and names nothing of the program: TestProblems, FuzzPostOrder.
-//   - Refused bodies are kept, at most one a second, and keeping them never holds up an answer:
+//   - Refused bodies are kept, at a bounded pace, and keeping them never holds up an answer:
 //     TestRefusedBodiesAreKept, TestKeeperNeverWaits.
 package handlers

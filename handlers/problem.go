@@ -25,8 +25,7 @@ type Problem struct {
 	// RetryAfter is in seconds; 0 sends no such header.
 	RetryAfter int
 
-	eventID string // of the event that was refused, when it could be read
-	cause   error
+	cause error
 }
 
 // Error is for the log: it names the cause too.

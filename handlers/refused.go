@@ -1,6 +1,8 @@
 package handlers
 
 import (
+	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -10,18 +12,20 @@ import (
 	"comanda/store"
 )
 
-// The keeper's limits: one body each refusedEvery, refusedQueue of them waiting for the file, each for refusedWait.
+// The keeper's limits: one body each refusedEvery, and refusedBurst different orders more in as many of these periods.
+// refusedQueue of them wait for the file, each for refusedWait.
 const (
 	refusedEvery = time.Second
-	refusedQueue = 4
+	refusedBurst = 100
+	refusedQueue = 2*refusedBurst + 4
 	refusedWait  = 5 * time.Second
 )
 
-// unsignedEvery is how often an unsigned body is kept. Any stranger can send one, and at this pace needs a week to push
+// unsignedEvery is how often an unsigned body is kept. Any stranger can send one, and at this pace needs days to push
 // out the refused bodies of real senders.
 const unsignedEvery = 10 * time.Minute
 
-// keeper stores refused bodies for a person to read. It works in the background and takes one a second at most, so a
+// keeper stores refused bodies for a person to read. It works in the background and at a bounded pace, so a
 // sender gone mad fills neither disk nor memory and delays no answer. Other refusals are only logged.
 type keeper struct {
 	db    *store.DB
@@ -31,8 +35,31 @@ type keeper struct {
 	done  chan struct{}
 
 	mu     sync.Mutex
-	last   [2]time.Time // when one was last taken: of the others, of the unsigned
+	paces  [2]refusalPace // of the others, of the unsigned
 	closed bool
+}
+
+// refusalPace bounds how many refused bodies are kept, and lets each order of a batch through once.
+type refusalPace struct {
+	last   time.Time // when a body was last taken in its turn
+	since  time.Time // when orders was emptied
+	orders map[string]bool
+}
+
+// admits reports whether a body is kept. order tells its order from others; "" if it names none.
+func (p *refusalPace) admits(order string, now time.Time, every time.Duration) bool {
+	if p.orders == nil || now.Sub(p.since).Abs() >= refusedBurst*every {
+		p.since, p.orders = now, map[string]bool{}
+	}
+	fresh := order != "" && !p.orders[order] && len(p.orders) < refusedBurst
+	if fresh {
+		p.orders[order] = true
+	}
+	if now.Sub(p.last).Abs() < every {
+		return fresh
+	}
+	p.last = now
+	return true
 }
 
 // errTight: the room that is left is for orders.
@@ -52,12 +79,16 @@ func (k *keeper) offer(r store.Refused) bool {
 	if r.Problem == problemUnsigned {
 		kind, every = 1, unsignedEvery
 	}
-	if last := k.last[kind]; k.closed || !last.IsZero() && now.Sub(last).Abs() < every {
+	order := cmp.Or(r.OrderID, r.EventID)
+	if r.Source != "" {
+		order = string(r.Digest)
+	}
+	if k.closed || !k.paces[kind].admits(order, now, every) {
 		return false
 	}
+	r.Size, r.Body = len(r.Body), bytes.Clone(r.Body[:min(len(r.Body), store.RefusedBytes)])
 	select {
 	case k.queue <- r:
-		k.last[kind] = now
 		return true
 	default:
 		return false
@@ -67,19 +98,30 @@ func (k *keeper) offer(r store.Refused) bool {
 func (k *keeper) run() {
 	defer close(k.done)
 	for r := range k.queue {
-		if err := k.keep(r); err != nil {
-			k.log.Warn("a refused body was not kept", "problem", r.Problem, "error", err)
+		batch := []store.Refused{r}
+		for range len(k.queue) {
+			batch = append(batch, <-k.queue)
+		}
+		if err := k.keep(batch...); err != nil {
+			k.log.Warn("a refused body was not kept", "problem", r.Problem, "bodies", len(batch), "error", err)
 		}
 	}
 }
 
-func (k *keeper) keep(r store.Refused) error {
+func (k *keeper) keep(batch ...store.Refused) error {
 	if k.db.Tight() {
 		return errTight
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), refusedWait)
 	defer cancel()
-	return k.db.Accept(ctx, func(tx *store.Tx) error { return tx.KeepRefused(r) })
+	return k.db.Accept(ctx, func(tx *store.Tx) error {
+		for _, r := range batch {
+			if err := tx.KeepRefused(r); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
 }
 
 // close writes the queued bodies and takes no more.

@@ -61,7 +61,7 @@ func TestKeeperNeverWaits(t *testing.T) {
 	c := &clock{time.Unix(1_800_000_000, 0)}
 	k := &keeper{db: r.db, log: slog.New(slog.DiscardHandler), now: c.now, queue: make(chan store.Refused, refusedQueue), done: make(chan struct{})}
 	taken := 0
-	for range 100 { // nobody reads the queue yet
+	for range 2 * refusedQueue { // nobody reads the queue yet
 		c.at = c.at.Add(time.Minute)
 		if k.offer(store.Refused{Problem: "bad-json", Body: []byte("{")}) {
 			taken++

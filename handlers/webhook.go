@@ -1,6 +1,7 @@
 package handlers
 
 import (
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -52,7 +53,7 @@ func (s *Server) takeOrder(c echo.Context, g *intake) error {
 		err = triageProblem(err)
 	}
 	if err != nil {
-		s.keepRefused(err, body)
+		s.keepRefused(err, g, r.Header, body)
 		return err
 	}
 	if a.Status == triage.StatusDuplicate {
@@ -71,8 +72,8 @@ func triageProblem(err error) error {
 		}
 		return &Problem{Status: status, Name: bad.Type, Detail: bad.Detail, Faults: bad.Faults}
 	}
-	if reused, is := errors.AsType[triage.EventReusedError](err); is {
-		return &Problem{Status: http.StatusUnprocessableEntity, Name: "event-id-reused", eventID: reused.EventID,
+	if _, is := errors.AsType[triage.EventReusedError](err); is {
+		return &Problem{Status: http.StatusUnprocessableEntity, Name: "event-id-reused",
 			Detail: "this event_id was accepted before with another order; an event_id names one order for ever"}
 	}
 	switch {
@@ -84,12 +85,25 @@ func triageProblem(err error) error {
 	return err
 }
 
-// keepRefused takes down a body that the sender should not have sent. It waits for nothing.
-func (s *Server) keepRefused(err error, body []byte) {
+// keepRefused takes down a body that the sender should not have sent, with the names by which its order is recognised when
+// it comes again. It waits for nothing.
+func (s *Server) keepRefused(err error, g *intake, h http.Header, body []byte) {
 	p := problemOf(err)
-	if p.Status >= 400 && p.Status < 500 && !errors.Is(err, errCutShort) {
-		s.refused.offer(store.Refused{Problem: p.Name, Detail: p.Detail, EventID: p.eventID, Body: body})
+	if p.Status < 400 || p.Status >= 500 || errors.Is(err, errCutShort) {
+		return
 	}
+	r := store.Refused{Problem: p.Name, Detail: p.Detail, Body: body}
+	if g.source != nil {
+		r.Source, r.Digest = g.source.Name, g.source.Digest(h, body)
+	} else {
+		digest := sha256.Sum256(body)
+		r.Digest = digest[:]
+		if p.Name == problemUnsigned { // a stranger's body gets little work
+			body = body[:min(len(body), store.RefusedBytes)]
+		}
+		r.EventID, r.OrderID = order.GuessIDs(body, g.ids)
+	}
+	s.refused.offer(r)
 }
 
 // errCutShort says that the body did not arrive whole. Its sender knows, and will send it again.

@@ -64,6 +64,13 @@ func (tx *Tx) sourceConditions(all []Condition) ([]Condition, error) {
 	if aside > 0 {
 		all = append(all, Condition{"deliveries set aside", fmt.Sprintf("%d deliveries can't be used as they are", aside)})
 	}
+	refused, err := tx.RefusedCount()
+	if err != nil {
+		return nil, err
+	}
+	if refused > 0 {
+		all = append(all, Condition{"orders refused", fmt.Sprintf("%d refused and not sent again correctly; the console says why", refused)})
+	}
 	notices, err := tx.NoticeCount()
 	if err != nil {
 		return nil, err

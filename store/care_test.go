@@ -15,7 +15,7 @@ func growWAL(t *testing.T, db *DB, bytes int64) {
 	defer release()
 	for i := int64(1); db.WALBytes() < bytes; i++ {
 		update(t, db, func(tx *Tx) error {
-			return tx.KeepRefused(Refused{Problem: "bad-json", Body: make([]byte, refusedBytes)})
+			return tx.KeepRefused(Refused{Problem: "bad-json", Body: make([]byte, RefusedBytes)})
 		})
 	}
 }

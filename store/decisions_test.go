@@ -166,7 +166,7 @@ func TestRefusedBodiesAreBounded(t *testing.T) {
 		return tx.KeepRefused(Refused{Problem: "unsigned", EventID: "E"}) // without a body
 	})
 	wantNumber(t, db, refusedKept, `SELECT count(*) FROM refused_bodies`)
-	wantNumber(t, db, refusedBytes, `SELECT max(length(body)) FROM refused_bodies`)
+	wantNumber(t, db, RefusedBytes, `SELECT max(length(body)) FROM refused_bodies`)
 	wantNumber(t, db, (refusedKept+9)*5, `SELECT max(body_bytes) FROM refused_bodies`)
 	wantNumber(t, db, 1, `SELECT count(*) FROM refused_bodies WHERE event_id = 'E' AND body_bytes = 0`)
 	wantNumber(t, db, 11, `SELECT min(detail + 0) FROM refused_bodies WHERE event_id IS NULL`)

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 
 	"comanda/handlers/acts"
@@ -110,4 +111,30 @@ func (s *attentionSheet) readEvents(tx *store.Tx) error {
 	}
 	s.Refusals, err = tx.RefusedCount()
 	return err
+}
+
+// dismissRefused is POST /refused/dismiss with the ids of refused bodies that a person has seen to.
+func (c *Console) dismissRefused(v *visit) error {
+	f, err := v.form()
+	if err != nil {
+		return err
+	}
+	ids := make([]int64, len(f["id"]))
+	for i, text := range f["id"] {
+		if ids[i], err = strconv.ParseInt(text, 10, 64); err != nil || i >= mostRefused {
+			return refusal{http.StatusBadRequest, "error.form", ""}
+		}
+	}
+	err = c.opt.DB.Update(v.Request().Context(), func(tx *store.Tx) error {
+		for _, id := range ids {
+			if err := tx.DismissRefused(id, v.who()); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return v.back("/attention")
 }

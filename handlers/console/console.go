@@ -114,6 +114,7 @@ func (c *Console) Routes(gate *access.Gate, ready func() (reasons, warnings []st
 	post("/deliveries/retry", c.retryDeliveries)
 	post("/waiting/confirm", c.confirmChoice)
 	post("/waiting/act", c.choose)
+	post("/refused/dismiss", c.dismissRefused)
 	post("/truth", c.askTruth)
 	post("/relay", c.setRelay)
 	post("/targets/:id", c.setTarget)

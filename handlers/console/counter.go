@@ -28,6 +28,7 @@ type counterSheet struct {
 	Held     int64 // held orders with an urgent cause
 	Noticed  int64 // decided orders that the shop has changed since
 	Aside    int64 // deliveries that can't be used
+	Refused  int64 // orders that were refused and have not arrived since
 	Waiting  int64
 	Orders   int64 // decided in the last hour
 	Safe     int64 // orders that wait for an offline target
@@ -73,7 +74,7 @@ func (s *counterSheet) read(tx *store.Tx, opt Options) (err error) {
 	if err := s.readSales(tx); err != nil {
 		return err
 	}
-	s.NeedYou = s.Stuck + s.Held + s.Noticed + s.Aside
+	s.NeedYou = s.Stuck + s.Held + s.Noticed + s.Aside + s.Refused
 	if s.Targets, err = acts.Targets(tx, opt.TargetNames); err != nil {
 		return err
 	}
@@ -114,7 +115,7 @@ func (s *counterSheet) read(tx *store.Tx, opt Options) (err error) {
 	return err
 }
 
-// readSales counts held orders, notices and deliveries that were set aside.
+// readSales counts held and refused orders, notices and deliveries that were set aside.
 func (s *counterSheet) readSales(tx *store.Tx) error {
 	causes, err := readCauses(tx)
 	if err != nil {
@@ -124,6 +125,9 @@ func (s *counterSheet) readSales(tx *store.Tx) error {
 		s.Held += c.N
 	}
 	if s.Noticed, err = tx.NoticeCount(); err != nil {
+		return err
+	}
+	if s.Refused, err = tx.RefusedCount(); err != nil {
 		return err
 	}
 	s.Aside, err = tx.AsideCount()
@@ -153,6 +157,9 @@ func (v *visit) sentences(s *counterSheet, reasons, warnings []string) []sentenc
 	}
 	if s.Held > 0 {
 		all = append(all, sentence{"bad", v.lang.say("say.held", "N", s.Held), "", "/waiting"})
+	}
+	if s.Refused > 0 {
+		all = append(all, sentence{"bad", v.lang.say("attention.refused", "N", s.Refused), "", "/attention#refused"})
 	}
 	if s.Aside > 0 {
 		all = append(all, sentence{"bad", v.lang.say("say.aside", "N", s.Aside), "", "/sources"})

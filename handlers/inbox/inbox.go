@@ -78,6 +78,12 @@ func (b *Inbox) Keep(ctx context.Context, s *Source, h http.Header, body []byte)
 	return fresh, err
 }
 
+// Digest is the digest that Keep gives to this delivery.
+func (s *Source) Digest(h http.Header, body []byte) []byte {
+	headers, _ := json.Marshal(s.Kept(h)) // texts always marshal
+	return digestOf(headers, body)
+}
+
 // RunOnce decides every delivery that is due, and returns.
 func (b *Inbox) RunOnce(ctx context.Context) (err error) {
 	for _, s := range b.sources {

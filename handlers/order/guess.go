@@ -1,0 +1,45 @@
+package order
+
+import (
+	"encoding/json"
+	"regexp"
+	"sync"
+)
+
+// guessWithin is how much of a body is searched for ids that JSON does not yield.
+const guessWithin = 4096
+
+var idMember = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(?i)"(?:(event)|order)[_-]?id"\s*:\s*("(?:[^"\\]|\\.)*"|\d+)`)
+})
+
+// GuessIDs reads the ids of a refused body as the sender would have them once it is mended; "" for one that can't be read.
+// It forgives broken JSON, misspelt names and numbers, so nothing may be decided by its result.
+func GuessIDs(body []byte, from Sender) (eventID, orderID string) {
+	var top struct {
+		Event json.RawMessage `json:"event_id"`
+		Order json.RawMessage `json:"order_id"`
+	}
+	_ = json.Unmarshal(body, &top) // on an error both stay nil
+	for _, m := range idMember().FindAllSubmatch(body[:min(len(body), guessWithin)], -1) {
+		id := &top.Order
+		if m[1] != nil {
+			id = &top.Event
+		}
+		if *id == nil {
+			*id = m[2]
+		}
+	}
+	return from.guess(top.Event), from.guess(top.Order)
+}
+
+func (s Sender) guess(value []byte) string {
+	var id string
+	if json.Unmarshal(value, &id) != nil && json.Unmarshal(value, (*json.Number)(&id)) != nil || idFault(id) != "" {
+		return ""
+	}
+	if own, faults := s.own(id); len(faults) == 0 {
+		return own
+	}
+	return ""
+}
