@@ -16,3 +16,17 @@ func (tx *Tx) Orders(before int64, limit int) ([]Order, error) {
 func (tx *Tx) SearchOrders(prefix, after string, limit int) ([]Order, error) {
 	return collect(tx, sqlOrdersSearch, []any{prefix, after, limit}, scanOrder)
 }
+
+// StatusCount is so many tickets in one state.
+type StatusCount struct {
+	Status string
+	N      int64
+}
+
+// By the index of aggregate_id.
+const sqlOrderStatuses = `SELECT status, count(*) FROM outbox WHERE aggregate_id = $1 GROUP BY +status`
+
+// OrderStatuses counts an order's tickets by state.
+func (tx *Tx) OrderStatuses(orderID string) ([]StatusCount, error) {
+	return collect(tx, sqlOrderStatuses, []any{orderID}, func(scan func(...any) error, c *StatusCount) error { return scan(&c.Status, &c.N) })
+}

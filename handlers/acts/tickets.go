@@ -59,6 +59,7 @@ type Report struct {
 	Tickets []One  `json:"tickets"` // those that the act is for
 	Refused []One  `json:"refused"` // those whose state does not allow it
 
+	Waits []Wait            `json:"-"` // of a retry
 	Kinds []Kind            `json:"-"` // of Tickets, by effect
 	Sums  []currency.Amount `json:"-"` // of the refunds among Tickets, one a currency
 }
@@ -102,7 +103,7 @@ func (a Act) Preview(ctx context.Context, db *store.DB) (r Report, err error) {
 	}
 	err = db.View(ctx, func(tx *store.Tx) error {
 		r = Report{Preview: true, Tickets: []One{}, Refused: []One{}}
-		return a.each(func(id int64) (store.Ticket, error) { return tx.MayAct(id, a.on(id)) }, &r)
+		return a.each(tx, func(id int64) (store.Ticket, error) { return tx.MayAct(id, a.on(id)) }, &r)
 	})
 	a.sumUp(&r)
 	return r, err
@@ -116,7 +117,7 @@ func (a Act) Carry(ctx context.Context, db *store.DB) (r Report, err error) {
 	}
 	err = db.Update(ctx, func(tx *store.Tx) error {
 		r = Report{Tickets: []One{}, Refused: []One{}}
-		return a.each(func(id int64) (store.Ticket, error) {
+		return a.each(tx, func(id int64) (store.Ticket, error) {
 			t, err := tx.Ticket(id)
 			if err != nil {
 				return t, err
@@ -143,7 +144,7 @@ func (a Act) sumUp(r *Report) {
 }
 
 // each tries every ticket once and sorts it into the report.
-func (a Act) each(try func(id int64) (store.Ticket, error), r *Report) error {
+func (a Act) each(tx *store.Tx, try func(id int64) (store.Ticket, error), r *Report) (err error) {
 	ids := slices.Clone(a.IDs)
 	slices.Sort(ids)
 	for _, id := range slices.Compact(ids) {
@@ -160,7 +161,8 @@ func (a Act) each(try func(id int64) (store.Ticket, error), r *Report) error {
 			r.Tickets = append(r.Tickets, One{ID: id, Key: t.Key, Effect: t.EffectType, State: t.Status, Version: t.Version(), OrderID: t.AggregateID, SentBefore: t.WireKey != nil, payload: t.Payload})
 		}
 	}
-	return nil
+	r.Waits, err = a.waits(tx, r.Tickets)
+	return err
 }
 
 // says tells the report in a sentence: "this sends 3 calls: 1 refund with the same key, 2 never sent".
@@ -184,6 +186,9 @@ func (a Act) says(r Report) string {
 	}
 	if len(r.Refused) > 0 {
 		s += fmt.Sprintf("; %s left alone", count(len(r.Refused), "ticket"))
+	}
+	for _, w := range r.Waits {
+		s += "; " + w.String()
 	}
 	return s
 }

@@ -31,6 +31,7 @@ type attentionSheet struct {
 	Asides   int64
 	Reasons  []string
 	Warnings []string
+	Paused   bool // all relays
 	Now      int64
 }
 
@@ -42,7 +43,7 @@ type differing struct {
 
 // Nothing reports whether the page is empty.
 func (s *attentionSheet) Nothing() bool {
-	return len(s.Causes)+len(s.Targets)+len(s.Differ)+len(s.Refused)+len(s.Held)+len(s.Notices)+len(s.Aside)+len(s.Reasons)+len(s.Warnings) == 0
+	return !s.Paused && len(s.Causes)+len(s.Targets)+len(s.Differ)+len(s.Refused)+len(s.Held)+len(s.Notices)+len(s.Aside)+len(s.Reasons)+len(s.Warnings) == 0
 }
 
 func (c *Console) attention(v *visit) error {
@@ -50,6 +51,9 @@ func (c *Console) attention(v *visit) error {
 	s.Reasons, s.Warnings = c.ready()
 	err := v.view(func(tx *store.Tx) (err error) {
 		s.Now = tx.Now()
+		if s.Paused, err = tx.Paused(); err != nil {
+			return err
+		}
 		if s.Causes, err = tx.Causes(mostCauses); err != nil {
 			return err
 		}

@@ -1,9 +1,12 @@
 package console
 
 import (
+	"fmt"
 	"net/url"
+	"strings"
 	"testing"
 
+	"comanda/handlers/acts"
 	"comanda/store"
 )
 
@@ -32,4 +35,59 @@ func TestCounterCountsRefusedOrders(t *testing.T) {
 	refuse("ORD-2", "c")
 	s.do("POST", "/refused/dismiss", url.Values{"id": {"4"}}).wants(303) // an old form
 	s.get("/").wants(200, "1 order was refused")
+}
+
+func TestOrdersShowWhatHappened(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.bury(s.decide("ORD-1"), "rejected")
+	s.decide("ORD-2")
+	s.update(func(tx *store.Tx) error {
+		large, _, err := tx.Order("ORD-2")
+		if err != nil {
+			return err
+		}
+		large.OrderID, large.EventID = "ORD-3", "E"
+		d := store.Decision{Order: &large, Event: store.Event{EventID: "E", OrderID: "ORD-3", Body: store.Text("{}"), Digest: make([]byte, 32), Outcome: "decided"}}
+		for i := range mostJudged + 1 {
+			d.Tickets = append(d.Tickets, store.NewTicket{OrderID: "ORD-3", EffectType: "other", Payload: "{}", Key: fmt.Sprint(i)})
+		}
+		_, err = tx.Record(d)
+		return err
+	})
+	s.get("/orders").wants(200, "What happened", "v-needs_person", "v-in_progress", "21 × pending")
+	s.get("/orders?q=ORD-1").wants(200, "v-needs_person")
+}
+
+func TestRetrySaysThatItWillWait(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.bury(s.decide("ORD-1"), "rejected")
+	form := url.Values{"id": {"1"}, "do": {"retry"}, "reason": {"mended"}}
+	s.update(func(tx *store.Tx) error { return tx.PauseTarget("inventory", "test", "") })
+	if strings.Contains(s.do("POST", "/rail/confirm", form).body, "will wait") {
+		t.Error("a refund is said to wait for another target")
+	}
+	s.update(func(tx *store.Tx) error { return tx.PauseTarget("refund", "test", "") })
+	const waits = "refund is paused: its tickets will wait"
+	s.do("POST", "/rail/confirm", form).wants(200, waits)
+	act := acts.Act{TicketAct: store.TicketAct{Do: store.ActRetry}, IDs: []int64{1}, LedgerTypes: s.console.opt.LedgerTypes}
+	if r, err := act.Preview(t.Context(), s.db); err != nil || !strings.Contains(r.Text, waits) {
+		t.Errorf("the command line and the API say %q, %v", r.Text, err)
+	}
+	s.update(func(tx *store.Tx) error { return tx.Pause(true, "test") })
+	form["seen"] = s.shown(form)
+	s.do("POST", "/rail/act", form).wants(200, "on the rail again", waits, "All relays are paused")
+}
+
+func TestPauseAsksFirstAndIsSaidFirst(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.bury(s.decide("ORD-1"), "rejected")
+	s.get("/relay").wants(200, `value="ask">Pause all relays`)
+	s.do("POST", "/relay", url.Values{"do": {"ask"}}).wants(200, "Pause all relays?", `value="pause"`)
+	s.get("/").wants(200, `id="headline">1 ticket needs you`)
+	s.do("POST", "/relay", url.Values{"do": {"pause"}}).wants(303)
+	s.get("/").wants(200, `id="headline">The relay is paused`, "1 ticket needs you")
+	s.get("/attention").wants(200, "Paused: no relay")
 }

@@ -146,9 +146,12 @@ func (s *counterSheet) cutOff(ledgerTypes map[string]string) (types []string) {
 	return types
 }
 
-// sentences returns the status lines, the worst first.
+// sentences returns the status lines, the worst first. A pause of all relays precedes them: no ticket moves until it ends.
 func (v *visit) sentences(s *counterSheet, reasons, warnings []string) []sentence {
 	var all []sentence
+	if s.Paused {
+		all = append(all, sentence{"warn", v.lang.say("say.paused", "N", s.Waiting), "", "/relay"})
+	}
 	for _, r := range reasons {
 		all = append(all, sentence{"bad", v.lang.say("say.not_ready"), r, "/truth"})
 	}
@@ -168,9 +171,6 @@ func (v *visit) sentences(s *counterSheet, reasons, warnings []string) []sentenc
 		all = append(all, sentence{"bad", v.lang.say("say.noticed", "N", s.Noticed), "", "/attention"})
 	}
 	all = append(all, v.targetSentences(s)...)
-	if s.Paused {
-		all = append(all, sentence{"warn", v.lang.say("say.paused", "N", s.Waiting), "", "/relay"})
-	}
 	if !s.Paused && s.Waiting > 0 && s.Oldest > patience && (s.LastPass == nil || *s.LastPass > patience) {
 		all = append(all, sentence{"bad", v.lang.say("say.nobody", "N", s.Waiting), "", "/relay"})
 	}

@@ -43,7 +43,7 @@ type language struct {
 }
 
 var pageNames = []string{"counter", "rail", "ticket", "confirm", "result", "orders", "order", "receipt", "attention", "graph", "truth", "relay", "manual", "login", "sessions", "error",
-	"sources", "deliveries", "delivery", "waiting", "choose", "chosen"}
+	"sources", "deliveries", "delivery", "waiting", "choose", "chosen", "pause"}
 
 // readLanguages loads the catalogues. It runs at the first request, since it would add a tenth to the server's start.
 func readLanguages(zone *time.Location, static map[string]asset) map[string]*language {

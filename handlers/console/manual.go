@@ -22,6 +22,7 @@ var helpSections = map[string]string{
 	"order":      "orders#the-story-and-the-receipt",
 	"receipt":    "orders#the-story-and-the-receipt",
 	"relay":      "gateway",
+	"pause":      "console#the-views",
 	"sessions":   "access",
 	"error":      "operate",
 	"sources":    "connect",

@@ -122,9 +122,10 @@ func (c *Console) ticket(v *visit) error {
 
 // ordersSheet is a page of orders: the newest, or those whose id begins with the query.
 type ordersSheet struct {
-	Query  string
-	Orders []store.Order
-	Next   string // query of the next page; "" on the last one
+	Query    string
+	Orders   []store.Order
+	Outcomes []outcome // of Orders
+	Next     string    // query of the next page; "" on the last one
 }
 
 func (c *Console) orders(v *visit) error {
@@ -144,6 +145,10 @@ func (c *Console) orders(v *visit) error {
 			s.Orders, err = tx.Orders(first, pageRows+1)
 		} else {
 			s.Orders, err = tx.SearchOrders(s.Query, v.QueryParam("after"), pageRows+1)
+		}
+		s.Outcomes = make([]outcome, len(s.Orders))
+		for i := 0; i < len(s.Orders) && err == nil; i++ {
+			s.Outcomes[i], err = readOutcome(tx, s.Orders[i].OrderID)
 		}
 		return err
 	})

@@ -56,9 +56,12 @@ func (c *Console) relay(v *visit) error {
 	return v.show(http.StatusOK, "relay", sheet{Live: first == 0, Every: 15, Body: &s})
 }
 
-// setRelay is POST /relay with do=pause or resume.
+// setRelay is POST /relay with do=pause or resume. The page's button sends do=ask, for the question before a pause.
 func (c *Console) setRelay(v *visit) error {
 	paused, err := v.pauses()
+	if v.Request().PostForm.Get("do") == "ask" {
+		return v.show(http.StatusOK, "pause", sheet{Path: "/relay"})
+	}
 	if err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"time"
 
 	"github.com/labstack/echo/v4"
 
@@ -127,6 +128,7 @@ type sheet struct {
 	Path      string // this page's address, for its refresh and the language links
 	Live      bool   // the page reloads its <main> when the file changes
 	Every     int    // seconds between reloads without a change
+	Clock     string // the shop's time, from which a live page tells since when it has no answer
 	Lang      string
 	Languages []otherLanguage
 	Version   string
@@ -142,6 +144,8 @@ type otherLanguage struct{ Code, Name string }
 func (v *visit) show(status int, name string, s sheet) error {
 	r := v.Request()
 	s.Page, s.Lang, s.Version, s.You = name, v.lang.code, v.console.opt.Version, access.VisitorOf(v.Context)
+	s.Clock = v.lang.time(time.Now().UnixMilli(), "2006-01-02T15:04:05.000")
+	v.Response().Header().Set("Comanda-Clock", s.Clock)
 	s.Sources = v.console.mapped.Load()
 	for _, code := range languages {
 		s.Languages = append(s.Languages, otherLanguage{code, v.console.shown()[code].name})

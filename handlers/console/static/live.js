@@ -41,6 +41,7 @@
       if (m.type === "changed") return this.dispatchEvent(new MessageEvent("changed", { data: m.data }));
       this.readyState = m.type === "open" ? EventSource.OPEN : EventSource.CONNECTING;
       state(m.type === "open" ? "live" : "lost");
+      probe();
       if (m.type === "refused") return refresh(); // the session may have ended: the page then leads to the login
       if (m.type !== "open") return;
       if (this.onopen) this.onopen(new Event("open"));
@@ -105,10 +106,69 @@
   document.addEventListener("htmx:afterRequest", (e) => {
     if (e.target !== page || !under) return;
     under--;
-    restUntil = performance.now() + 10 * (performance.now() - began);
+    const xhr = e.detail.xhr;
+    const outage = mute || !xhr.status; // then the wait says nothing of the page's cost
+    restUntil = outage ? 0 : performance.now() + 10 * (performance.now() - began);
+    setClock(xhr.getResponseHeader("Comanda-Clock"));
+    unread = !answers(xhr.status);
+    if (!unread) mute = false;
+    showSilence();
     if (!stream || stream.readyState !== EventSource.OPEN) return;
     state(e.detail.successful ? "live" : "lost");
   });
+
+  // A hanging server keeps its stream open, so a visible page asks for itself. It is silent while the process does not
+  // answer (mute) or the page can't be read (unread), as with a hanging disk.
+  const probeEvery = 2000, probeWithin = 3000;
+  const answers = (status) => status > 0 && status < 500; // a proxy says 502 for a server that is gone
+  let mute = false, unread = false, probing = false, heard = Date.now();
+  async function probe() {
+    if (probing || document.hidden) return;
+    probing = true;
+    const late = new AbortController();
+    const limit = setTimeout(() => late.abort(), probeWithin);
+    const status = await fetch("/healthz", { signal: late.signal }).then((r) => r.text().then(() => r.status)).catch(() => 0);
+    clearTimeout(limit);
+    probing = false;
+    if (answers(status) && (mute || unread)) refresh();
+    mute = !answers(status);
+    showSilence();
+  }
+
+  // Times are the shop's, whatever the browser's clock and zone are.
+  let ahead = 0;
+  function setClock(time) {
+    if (time) ahead = Date.parse(time + "Z") - Date.now();
+  }
+  const shopTime = (ms) => new Date(ms + ahead).toISOString().slice(0, 19).replace("T", " ");
+
+  // showSilence puts the grey sentence in the place of the counter's, or on top of another page, and takes it away again.
+  let restore = null;
+  function showSilence() {
+    const silent = mute || unread;
+    if (!silent) heard = Date.now();
+    if (silent === !!restore) return;
+    page.classList.toggle("silent", silent);
+    if (silent) {
+      const old = page.querySelector("h1#headline");
+      const grey = old ? old.cloneNode() : document.createElement("p");
+      grey.className = "headline silent";
+      say.textContent = grey.textContent = live.dataset.silent.replace("{time}", shopTime(heard));
+      if (old) old.replaceWith(grey);
+      else page.prepend(grey);
+      restore = () => old ? grey.replaceWith(old) : grey.remove();
+    } else {
+      restore();
+      restore = null;
+      say.textContent = page.querySelector("#headline")?.textContent.trim() ?? "";
+    }
+    state(stream && stream.readyState === EventSource.OPEN ? "live" : "lost");
+  }
+  if (live) {
+    setClock(live.dataset.clock);
+    setInterval(probe, probeEvery);
+    document.addEventListener("visibilitychange", probe);
+  }
 
   // A refresh replaces <main>, so the focus and the open elements are restored after it.
   let focused = null;
@@ -138,6 +198,7 @@
   const box = document.getElementById("livebox");
   function state(name) {
     if (!box) return;
+    if (mute || unread) name = "silent";
     const shown = document.getElementById("livestate");
     shown.textContent = stopped ? shown.dataset.off : shown.dataset[name];
     shown.className = stopped ? "off" : name;
