@@ -108,8 +108,8 @@ func TestEventIDReused(t *testing.T) {
 	r.holds(1, 1, 1)
 	r.post(body("E2", "O2", "1", oneLine)).wants(200, `"accepted"`) // nothing was reserved
 	_ = r.srv.Close()
-	if n := r.count(`SELECT count(*) FROM refused_bodies WHERE problem = 'event-id-reused' AND event_id = 'E'`); n != 1 {
-		t.Errorf("%d refused bodies kept, want 1 in the first second", n)
+	if n := r.count(`SELECT count(DISTINCT order_id) FROM refused_bodies WHERE problem = 'event-id-reused' AND event_id = 'E'`); n != 2 {
+		t.Errorf("refused bodies of %d orders kept, want 2", n)
 	}
 }
 

@@ -45,6 +45,7 @@ var notForPrograms = []string{
 	"GET /graph", "GET /truth", "GET /relay", "GET /search", "GET /manual", "GET /manual/:id", "GET /problems/:id", "GET /language", "GET /events", "GET /static/:id",
 	"POST /rail/confirm", "POST /rail/act", "POST /truth", "POST /relay", "POST /targets/:id", "POST /sample",
 	"GET /sources", "GET /deliveries", "GET /deliveries/:id", "GET /waiting", "POST /deliveries/retry", "POST /waiting/confirm", "POST /waiting/act",
+	"POST /refused/dismiss",
 	"GET /login", "POST /login", "POST /logout", "GET /sessions", "POST /sessions",
 }
 

@@ -98,7 +98,10 @@ var plans = []struct{ name, text, want string }{
 	{"went out", sqlWentOut, "SEARCH ledger USING INDEX ledger_order_id (order_id=?)"},
 	{"tickets that have not begun", sqlStopUnbegun, "SEARCH outbox USING INDEX outbox_order_id (aggregate_id=?) | CORRELATED SCALAR SUBQUERY 1 | SEARCH attempts USING INDEX attempts_unknown (ticket_id=?) | CORRELATED SCALAR SUBQUERY 2 | SEARCH ledger USING PRIMARY KEY (effect_key=?)"},
 	{"unfinished tickets", sqlUnfinished, "SEARCH outbox USING INDEX outbox_order_id (aggregate_id=?)"},
-	{"refused", sqlRefusedPage, "SCAN refused_bodies"},
+	{"refused", sqlRefusedPage, "SEARCH refused_bodies USING INTEGER PRIMARY KEY (rowid=?) | LIST SUBQUERY 4 | SCAN r" +
+		" | CORRELATED SCALAR SUBQUERY 1 | SEARCH d USING COVERING INDEX deliveries_once (source=? AND digest=?)" +
+		" | CORRELATED SCALAR SUBQUERY 2 | SEARCH e USING INDEX events_order_id (order_id=?)" +
+		" | CORRELATED SCALAR SUBQUERY 3 | SEARCH e USING COVERING INDEX sqlite_autoindex_events_1 (event_id=?) | USE TEMP B-TREE FOR GROUP BY"},
 	{"differing", sqlDifferingPage, "SEARCH events USING INDEX events_differing (seq<?)"},
 	{"differing events", sqlDifferingCount, "SCAN events USING INDEX events_differing"},
 	{"operator log", sqlActsPage, "SEARCH operator_log USING INTEGER PRIMARY KEY (rowid<?)"},
