@@ -3,7 +3,6 @@ package relay
 import (
 	"context"
 	"log/slog"
-	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -24,7 +23,7 @@ func sickFile(t *testing.T) (*store.DB, *crashdisk.Disk) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	db, err := store.Open(t.Context(), filepath.Join(t.TempDir(), "t.db"), store.Options{Boot: fakeBoot, Readers: 4, VFS: disk.VFS()})
+	db, err := store.Open(t.Context(), migratedPath(t), store.Options{Boot: fakeBoot, Readers: 4, VFS: disk.VFS()})
 	if err != nil {
 		t.Fatal(err)
 	}
