@@ -72,8 +72,7 @@ func (tx *Tx) Event(id string) (Event, bool, error) {
 	return first(tx, sqlEvent, []any{id}, scanEvent)
 }
 
-// The flags are compared, so that an impossible value makes no list fail.
-const orderColumns = `order_id, event_id, customer_id, amount, currency, category, priority, credit_ok = 1, decision, decided_at, line_items, credit_source, compensating = 1, seq`
+const orderColumns = `order_id, event_id, customer_id, amount, currency, category, priority, credit_ok, decision, decided_at, line_items, credit_source, compensating, seq`
 
 func scanOrder(scan func(...any) error, o *Order) error {
 	return scan(&o.OrderID, &o.EventID, &o.CustomerID, &o.Amount, &o.Currency, &o.Category, &o.Priority,
