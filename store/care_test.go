@@ -147,3 +147,26 @@ func TestDoctorTellsOfTasks(t *testing.T) {
 		t.Errorf("%+v", c)
 	}
 }
+
+// A table that has grown large is not analysed under the write lock. It loses the statistics of its small days, and no
+// hot statement scans it.
+func TestCareLeavesLargeTablesUnread(t *testing.T) {
+	db := openNew(t)
+	analysed := func(want int64) {
+		t.Helper()
+		if err := db.Optimize(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		wantNumber(t, db, want, `SELECT count(DISTINCT tbl) FROM sqlite_stat1 WHERE tbl = 'outbox'`)
+	}
+	put(t, db, TicketIssueRefund, 3)
+	analysed(1)
+	fillDone(t, db, 5000)
+	analysed(0)
+	again := open(t, db.Path(), Options{})
+	for _, p := range plans {
+		if got := plan(t, again, p.text); !passesBy(got) {
+			t.Errorf("%s: %s", p.name, got)
+		}
+	}
+}

@@ -13,7 +13,7 @@ import (
 
 // Time limits of one step of upkeep.
 const (
-	careAtWriter = 2 * time.Second  // on the writer's connection, where commits wait
+	careAtWriter = time.Second      // on the writer's connection, where commits wait
 	careAside    = 10 * time.Minute // on a separate connection
 )
 
@@ -107,24 +107,4 @@ func (db *DB) WALBytes() int64 {
 		return 0
 	}
 	return st.Size()
-}
-
-// analysisRows bounds the rows of an index that are sampled for the planner's statistics.
-const analysisRows = 400
-
-// Optimize refreshes the query planner's statistics where they are stale. ErrBusy is as for Checkpoint.
-func (db *DB) Optimize(ctx context.Context) error {
-	err := db.errand(ctx, careAtWriter, func(ctx context.Context, c *sql.Conn) error {
-		if _, err := c.ExecContext(ctx, fmt.Sprintf(`PRAGMA analysis_limit = %d`, analysisRows)); err != nil {
-			return interrupted(err)
-		}
-		if _, err := c.ExecContext(ctx, `PRAGMA optimize = 0x10002`); err != nil { // all tables, not only those that this connection has queried
-			return interrupted(err)
-		}
-		return nil
-	})
-	if err != nil {
-		return fmt.Errorf("bring the statistics up to date: %w", err)
-	}
-	return nil
 }
