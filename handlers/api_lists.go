@@ -99,10 +99,10 @@ func readPage[T any](ctx context.Context, db *store.DB, l list, kind string, key
 	if err != nil {
 		return page[T]{}, fmt.Errorf("read a list: %w", err)
 	}
+	rows, more := store.Page(rows, l.limit)
 	p := page[T]{Items: rows}
-	if len(rows) > l.limit {
-		p.Items = rows[:l.limit]
-		next := cursor(kind, key(p.Items[l.limit-1]))
+	if more {
+		next := cursor(kind, key(rows[len(rows)-1]))
 		p.Next = &next
 	}
 	return p, nil

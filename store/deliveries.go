@@ -90,8 +90,9 @@ func (tx *Tx) KeepDelivery(d Delivery) (fresh bool, err error) {
 const sqlWaitingDeliveries = `SELECT ` + deliveryColumns + whole + `WHERE source = $1 AND state = 'waiting' AND id > $2 ORDER BY id LIMIT $3`
 
 // WaitingDeliveries lists the deliveries of a source that wait to be decided, oldest first, after the given id.
+// Large ones end the list before its limit.
 func (tx *Tx) WaitingDeliveries(source string, after int64, limit int) ([]Delivery, error) {
-	return collect(tx, sqlWaitingDeliveries, []any{source, after, limit}, scanDelivery)
+	return collectPage(tx, sqlWaitingDeliveries, []any{source, after, limit}, scanDelivery)
 }
 
 const (

@@ -7,14 +7,14 @@ const sqlOrdersPage = `SELECT ` + orderColumns + ` FROM orders WHERE ($1 = 0 OR 
 const sqlOrdersSearch = `SELECT ` + orderColumns + ` FROM orders WHERE order_id >= $1 AND order_id < $1 || char(1114111) AND order_id > $2
 	ORDER BY order_id LIMIT $3`
 
-// Orders lists orders newest first, those with a seq below the given one; 0 means all.
+// Orders lists orders newest first, those with a seq below the given one; 0 means all. Large orders end the list early: see Page.
 func (tx *Tx) Orders(before int64, limit int) ([]Order, error) {
-	return collect(tx, sqlOrdersPage, []any{before, limit}, scanOrder)
+	return collectPage(tx, sqlOrdersPage, []any{before, limit}, scanOrder)
 }
 
 // SearchOrders lists orders whose id begins with prefix, by id, after the given one.
 func (tx *Tx) SearchOrders(prefix, after string, limit int) ([]Order, error) {
-	return collect(tx, sqlOrdersSearch, []any{prefix, after, limit}, scanOrder)
+	return collectPage(tx, sqlOrdersSearch, []any{prefix, after, limit}, scanOrder)
 }
 
 // StatusCount is so many tickets in one state.

@@ -119,12 +119,16 @@ const (
 )
 
 // DifferingEvents lists the events that contradict the standing decision of their order, newest first, those with a
-// seq below the given one; 0 means all.
+// seq below the given one; 0 means all. Their bodies, of up to a megabyte each, are left out.
 func (tx *Tx) DifferingEvents(before int64, limit int) ([]Event, error) {
 	if before == 0 {
 		before = math.MaxInt64
 	}
-	return collect(tx, sqlDifferingPage, []any{before, limit}, scanEvent)
+	return collect(tx, sqlDifferingPage, []any{before, limit}, func(scan func(...any) error, e *Event) error {
+		err := scanEvent(scan, e)
+		e.Body = nil
+		return err
+	})
 }
 
 // DifferingCount is how many there are.

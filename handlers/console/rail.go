@@ -155,9 +155,9 @@ func (c *Console) orders(v *visit) error {
 	if err != nil {
 		return err
 	}
-	if len(s.Orders) > pageRows {
-		s.Orders = s.Orders[:pageRows]
-		last := s.Orders[pageRows-1]
+	var more bool
+	if s.Orders, more = store.Page(s.Orders, pageRows); more {
+		last := s.Orders[len(s.Orders)-1]
 		next := url.Values{"before": {strconv.FormatInt(last.Seq, 10)}}
 		if s.Query != "" {
 			next = url.Values{"q": {s.Query}, "after": {last.OrderID}}

@@ -8,8 +8,10 @@ import (
 	"comanda/store"
 )
 
-// forgetAtOnce is how many deliveries lose their body in one transaction.
-const forgetAtOnce = 200
+const (
+	forgetAtOnce = 200                  // the most deliveries that lose their body in one transaction
+	forgetPause  = 5 * time.Millisecond // between two transactions, so that another process gets the write lock
+)
 
 const defaultKeepBodies = 30 * 24 * time.Hour
 
@@ -27,7 +29,8 @@ func (b *Inbox) Forget(ctx context.Context) (string, error) {
 		if s := b.sources[row.Name]; s != nil {
 			keep = s.KeepBodies.Or(keep)
 		}
-		for n := forgetAtOnce; n == forgetAtOnce && err == nil; total += n {
+		for n := forgetAtOnce; n > 0 && err == nil; total += n {
+			time.Sleep(forgetPause)
 			err = b.director.DB.Update(ctx, func(tx *store.Tx) (err error) {
 				n, err = tx.DropBodies(row.Name, tx.Now()-keep.Milliseconds(), forgetAtOnce)
 				return err

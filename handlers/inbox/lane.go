@@ -13,7 +13,7 @@ import (
 // The bounds of one pass over the waiting deliveries. Further ones are looked through for cancellations alone.
 const (
 	passDeliveries = 1024
-	passBytes      = 32 << 20
+	passBytes      = 8 << 20
 	passPage       = 64
 	passWorkers    = 64 // deliveries settled at the same time, whose commits are then one
 	readWorkers    = 8  // deliveries mapped at the same time

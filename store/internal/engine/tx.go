@@ -111,6 +111,9 @@ func (tx *Tx) Find(text string, args []any, dest ...any) (bool, error) {
 	return true, nil
 }
 
+// ErrEnough, from the function that Each calls, skips the remaining rows. It is no failure.
+var ErrEnough = errors.New("enough rows")
+
 // Each calls row for every row of the answer; row scans it.
 func (tx *Tx) Each(text string, args []any, row func(scan func(...any) error) error) error {
 	s, err := tx.prepare(text)
@@ -123,7 +126,10 @@ func (tx *Tx) Each(text string, args []any, row func(scan func(...any) error) er
 	}
 	defer rows.Close()
 	for rows.Next() {
-		if err := row(rows.Scan); err != nil {
+		switch err := row(rows.Scan); {
+		case errors.Is(err, ErrEnough):
+			return nil
+		case err != nil:
 			return tx.fail(err)
 		}
 	}
