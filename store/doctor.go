@@ -154,7 +154,7 @@ func (db *DB) checkIntegrity(ctx context.Context) []Check {
 func noRow(detail string) func(Answer, *Check) {
 	return func(a Answer, c *Check) {
 		c.Answer = "no row"
-		if n := len(a.Rows); n > 0 {
+		if n := len(a.Rows) + a.More; n > 0 {
 			c.Level, c.Answer, c.Detail = LevelWrong, fmt.Sprintf("%s: %s", rowCount(n), firstRows(a, 5)), detail
 		}
 	}

@@ -22,9 +22,12 @@ GROUP BY order_id HAVING count(DISTINCT effect_type) > 1 AND EXISTS (
   SELECT 1 FROM ledger line WHERE line.order_id = ledger.order_id AND line.effect_type = 'inventory'
   AND NOT EXISTS (SELECT 1 FROM outbox WHERE idempotency_key = 'release:'
     || CASE WHEN line.effect_key LIKE 'inventory:%' THEN substr(line.effect_key, 11) ELSE line.effect_key END));`
-	// The counts that the outbox's triggers keep, beside the true ones.
+	// The counts that the outbox's triggers keep, beside the true ones. Tickets are summed in the order of an index,
+	// since any other GROUP BY sorts them all in memory.
 	sqlNoCountWrong = `SELECT effect_type, status, sum(n) FROM (SELECT effect_type, status, n FROM ticket_counts
-UNION ALL SELECT effect_type, status, -count(*) FROM outbox WHERE status NOT IN ('pending','processing') GROUP BY effect_type, status)
+UNION ALL SELECT effect_type, 'done', -sum(status = 'done') FROM outbox INDEXED BY outbox_effect_type WHERE effect_type <> '' GROUP BY effect_type
+UNION ALL SELECT effect_type, status, -count(*) FROM outbox INDEXED BY outbox_aside
+  WHERE status <> 'pending' AND status <> 'processing' AND status <> 'done' GROUP BY status, effect_type)
 GROUP BY effect_type, status HAVING sum(n) <> 0;`
 
 	sqlEventUndecided = `SELECT event_id, order_id FROM events WHERE order_id NOT IN (SELECT order_id FROM orders);`

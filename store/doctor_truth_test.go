@@ -3,6 +3,7 @@ package store
 import (
 	"context"
 	"errors"
+	"strings"
 	"testing"
 )
 
@@ -18,5 +19,21 @@ func TestInvariantsOneAtATime(t *testing.T) {
 	<-db.asking
 	if _, err := db.AskInvariants(t.Context()); err != nil {
 		t.Error(err)
+	}
+}
+
+// No invariant sorts a table or builds an index in memory. Only the few sums of the counts are sorted.
+func TestInvariantsSortNoTable(t *testing.T) {
+	db := openNew(t)
+	for _, i := range invariants {
+		got := plan(t, db, i.text)
+		if i.text == sqlNoCountWrong {
+			got = strings.TrimSuffix(got, "USE TEMP B-TREE FOR GROUP BY")
+		}
+		for _, step := range []string{"GROUP BY", "ORDER BY", "AUTOMATIC", "MATERIALIZE", "LIST SUBQUERY"} {
+			if strings.Contains(got, step) {
+				t.Errorf("%s: %s", i.name, got)
+			}
+		}
 	}
 }

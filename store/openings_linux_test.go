@@ -93,7 +93,7 @@ func TestNothingOpensAnOpenFile(t *testing.T) {
 	uses := map[string]func() error{
 		"a doctor": func() error { _, err := db.Doctor(ctx); return err },
 		"a query":  func() error { _, err := db.Query(ctx, `SELECT * FROM outbox`); return err },
-		"a peek":   func() error { _, err := db.Peek(ctx, `PRAGMA integrity_check`); return err },
+		"a peek":   func() error { return db.Peek(ctx, `PRAGMA integrity_check`, &Answer{}) },
 		"a claim": func() error {
 			_, err := db.Claim(ctx, ClaimRequest{Limit: 2, Lease: time.Minute, Holder: "gone"})
 			return err

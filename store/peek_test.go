@@ -10,6 +10,11 @@ import (
 	"time"
 )
 
+func peek(ctx context.Context, db *DB, text string) (a Answer, err error) {
+	err = db.Peek(ctx, text, &a)
+	return a, err
+}
+
 func TestPeekOnlyReads(t *testing.T) {
 	db := patient(t)
 	dir := filepath.Dir(db.Path())
@@ -27,7 +32,7 @@ func TestPeekOnlyReads(t *testing.T) {
 		`/* ; */ SELECT ';'; -- that was one
 		DELETE FROM outbox`,
 	} {
-		a, err := db.Peek(t.Context(), text)
+		a, err := peek(t.Context(), db, text)
 		if bySQLite.MatchString(text) && err != nil {
 			continue
 		}
@@ -54,12 +59,12 @@ func TestPeekReads(t *testing.T) {
 		`PRAGMA journal_mode`:                                                                     1, `PRAGMA integrity_check`: 1, `PRAGMA foreign_key_check(outbox)`: 0, `VALUES (1), (2)`: 2,
 		`SELECT name FROM pragma_table_info('relay_state')`: 3, `SELECT name FROM sqlite_schema WHERE name = 'outbox'`: 1,
 	} {
-		a, err := db.Peek(t.Context(), text)
+		a, err := peek(t.Context(), db, text)
 		if err != nil || len(a.Rows) != rows {
 			t.Errorf("%s: %d rows instead of %d: %v", text, len(a.Rows), rows, err)
 		}
 	}
-	if a, err := db.Peek(t.Context(), `EXPLAIN QUERY PLAN SELECT * FROM outbox`); err != nil || len(a.Rows) == 0 {
+	if a, err := peek(t.Context(), db, `EXPLAIN QUERY PLAN SELECT * FROM outbox`); err != nil || len(a.Rows) == 0 {
 		t.Errorf("a query plan: %v", err)
 	}
 }
@@ -69,11 +74,11 @@ func TestPeekIsInterrupted(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
 	began := time.Now()
-	_, err := db.Peek(ctx, `WITH RECURSIVE n(x) AS (SELECT 1 UNION ALL SELECT x + 1 FROM n) SELECT max(x) FROM n`)
+	_, err := peek(ctx, db, `WITH RECURSIVE n(x) AS (SELECT 1 UNION ALL SELECT x + 1 FROM n) SELECT max(x) FROM n`)
 	if err == nil || errors.Is(err, ErrTooLong) {
 		t.Errorf("a query without an end came back after %s: %v", time.Since(began), err)
 	}
-	if a, err := db.Peek(t.Context(), `SELECT 1`); err != nil || len(a.Rows) != 1 {
+	if a, err := peek(t.Context(), db, `SELECT 1`); err != nil || len(a.Rows) != 1 {
 		t.Errorf("the next query: %v", err)
 	}
 }

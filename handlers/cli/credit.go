@@ -83,33 +83,49 @@ func (c *creditGetCmd) Run(s *session) error {
 }
 
 func (c *creditListCmd) Run(s *session) error {
-	var credits []store.Credit
-	err := s.view(c.DB, "", func(tx *store.Tx) (err error) {
-		credits, err = creditsOf(tx, "")
+	out := newStream(s, c.JSON, creditHead(), creditCells)
+	if err := s.withFile(c.DB, func(db *store.DB) error { return s.eachCredit(db, out.add) }); err != nil {
 		return err
-	})
-	switch {
-	case err != nil:
-		return err
-	case c.JSON:
-		return s.json(credits)
-	case len(credits) == 0:
-		s.printf("the credit book is empty: no customer has credit\n")
-		return nil
 	}
-	return s.credits(credits)
+	return out.end("the credit book is empty: no customer has credit")
+}
+
+// eachCredit reads the whole book, each page in a transaction of its own.
+func (s *session) eachCredit(db *store.DB, do func(store.Credit) error) error {
+	var last store.Credit
+	for {
+		var some []store.Credit
+		err := db.View(s.ctx, func(tx *store.Tx) (err error) {
+			some, err = tx.Credits(last.CustomerID, last.Currency, "", page)
+			return err
+		})
+		if err != nil || len(some) == 0 {
+			return err
+		}
+		for _, last = range some {
+			if err := do(last); err != nil {
+				return err
+			}
+		}
+	}
+}
+
+func creditHead() []string { return []string{"customer", "limit", "currency", "updated at"} }
+
+func creditCells(c store.Credit) []string {
+	return []string{c.CustomerID, c.Limit, c.Currency, instant(c.UpdatedAt)}
 }
 
 func (s *session) credits(credits []store.Credit) error {
 	return s.table(func(row func(...string)) {
-		row("customer", "limit", "currency", "updated at")
+		row(creditHead()...)
 		for _, c := range credits {
-			row(c.CustomerID, c.Limit, c.Currency, instant(c.UpdatedAt))
+			row(creditCells(c)...)
 		}
 	})
 }
 
-// creditsOf reads the book page by page; customer "" means all.
+// creditsOf reads a customer's limits page by page.
 func creditsOf(tx *store.Tx, customer string) ([]store.Credit, error) {
 	all := []store.Credit{}
 	var last store.Credit

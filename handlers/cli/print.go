@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"io"
 	"strconv"
 	"strings"
 	"text/tabwriter"
@@ -16,19 +17,25 @@ import (
 // json prints one document, indented, with no HTML escaping. It reads the same wherever it goes; control characters for a
 // terminal are spelled out.
 func (s *session) json(v any) error {
+	text, err := s.jsonText(v, "")
+	s.out.Write(text)
+	return err
+}
+
+// jsonText is v as json prints it, with prefix before every line but the first.
+func (s *session) jsonText(v any, prefix string) ([]byte, error) {
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)
 	e.SetEscapeHTML(false)
-	e.SetIndent("", "  ")
+	e.SetIndent(prefix, "  ")
 	if err := e.Encode(v); err != nil {
-		return fmt.Errorf("the answer can't be written as JSON: %w", err)
+		return nil, fmt.Errorf("the answer can't be written as JSON: %w", err)
 	}
 	text := b.Bytes()
 	if s.program.Terminal {
 		text = spellOut(text)
 	}
-	s.out.Write(text)
-	return nil
+	return text, nil
 }
 
 // spellOut writes invisible characters of a JSON text as \uXXXX. They can only stand inside strings, so the document stays
@@ -54,14 +61,18 @@ func spellOut(text []byte) []byte {
 
 // table prints aligned rows; every cell is made visible.
 func (s *session) table(fill func(row func(...string))) error {
-	w := tabwriter.NewWriter(&s.out, 0, 8, 2, ' ', 0)
-	fill(func(cells ...string) {
-		for i, cell := range cells {
-			cells[i] = s.show(cell)
-		}
-		fmt.Fprintln(w, strings.TrimRight(strings.Join(cells, "\t"), "\t"))
-	})
+	w := newTable(&s.out)
+	fill(func(cells ...string) { fmt.Fprintln(w, s.tableLine(cells)) })
 	return w.Flush()
+}
+
+func newTable(w io.Writer) *tabwriter.Writer { return tabwriter.NewWriter(w, 0, 8, 2, ' ', 0) }
+
+func (s *session) tableLine(cells []string) string {
+	for i, cell := range cells {
+		cells[i] = s.show(cell)
+	}
+	return strings.TrimRight(strings.Join(cells, "\t"), "\t")
 }
 
 // printf prints a line of its own making; values in it are made visible by the caller.

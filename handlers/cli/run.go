@@ -54,7 +54,7 @@ func Run(ctx context.Context, args []string, p Program) int {
 	return p.finish(p.print(s.out.Bytes()), env)
 }
 
-// session is one run of one command. Its output is printed when the command has ended.
+// session is one run of one command. Its output is printed when the command has ended, except that of a stream.
 type session struct {
 	ctx      context.Context
 	program  Program

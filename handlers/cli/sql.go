@@ -18,9 +18,9 @@ func (c *sqlCmd) Run(s *session) error {
 	if strings.TrimSpace(c.Query) == "" {
 		return Usage(errors.New("sql needs a query, such as 'SELECT * FROM outbox_v'"))
 	}
-	var answer store.Answer
-	err := s.withFile(c.DB, func(db *store.DB) (err error) {
-		answer, err = db.Peek(s.ctx, c.Query)
+	out := &sqlAnswer{stream: newStream(s, c.JSON, nil, object.cells)}
+	err := s.withFile(c.DB, func(db *store.DB) error {
+		err := db.Peek(s.ctx, c.Query, out)
 		switch {
 		case s.ctx.Err() != nil:
 			return errors.New("the query was interrupted")
@@ -31,23 +31,24 @@ func (c *sqlCmd) Run(s *session) error {
 		}
 		return nil
 	})
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
-	case c.JSON:
-		return s.json(objects(answer))
 	}
-	return s.table(func(row func(...string)) {
-		row(answer.Columns...)
-		for _, values := range answer.Rows {
-			cells := make([]string, len(values))
-			for i, v := range values {
-				cells[i] = cell(v)
-			}
-			row(cells...)
-		}
-	})
+	return out.end(out.head...)
 }
+
+// sqlAnswer prints the rows of a query as they come.
+type sqlAnswer struct {
+	*stream[object]
+	names []string
+}
+
+func (a *sqlAnswer) Head(columns []string) error {
+	a.head, a.names = columns, distinctNames(columns)
+	return nil
+}
+
+func (a *sqlAnswer) Row(values []any) error { return a.add(object{a.names, values}) }
 
 func cell(v any) string {
 	switch v := v.(type) {
@@ -74,11 +75,19 @@ type object struct {
 	values []any
 }
 
-// objects names equal columns apart, since a JSON object with a name twice reads as one of them.
-func objects(a store.Answer) []object {
-	names := make([]string, len(a.Columns))
+func (o object) cells() []string {
+	cells := make([]string, len(o.values))
+	for i, v := range o.values {
+		cells[i] = cell(v)
+	}
+	return cells
+}
+
+// distinctNames names equal columns apart, since a JSON object with a name twice reads as one of them.
+func distinctNames(columns []string) []string {
+	names := make([]string, len(columns))
 	seen := map[string]bool{}
-	for i, column := range a.Columns {
+	for i, column := range columns {
 		name := column
 		for n := 2; seen[name]; n++ {
 			name = column + ":" + strconv.Itoa(n)
@@ -86,11 +95,7 @@ func objects(a store.Answer) []object {
 		seen[name] = true
 		names[i] = name
 	}
-	all := make([]object, len(a.Rows))
-	for i, row := range a.Rows {
-		all[i] = object{names, row}
-	}
-	return all
+	return names
 }
 
 func (o object) MarshalJSON() ([]byte, error) {

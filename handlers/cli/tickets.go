@@ -17,55 +17,40 @@ func (c *ticketListCmd) Run(s *session) error {
 	if c.Limit < 1 || c.Limit > maxTickets {
 		return Usage(fmt.Errorf("--limit must be between 1 and %d, not %d", maxTickets, c.Limit))
 	}
-	var tickets []store.Ticket
-	err := s.view(c.DB, "", func(tx *store.Tx) (err error) {
-		tickets, err = c.read(tx)
-		return err
+	out, more := newStream(s, c.JSON, ticketHead(), ticketCells), false
+	f := store.TicketFilter{Status: c.Status, EffectType: c.EffectType, OrderID: c.Order, Limit: c.Limit + 1}
+	err := s.withFile(c.DB, func(db *store.DB) error {
+		return db.EachTicket(s.ctx, f, func(t store.Ticket) error {
+			if more = out.rows == c.Limit; more {
+				return nil
+			}
+			return out.add(t)
+		})
 	})
 	if err != nil {
 		return err
 	}
-	more := len(tickets) > c.Limit
-	tickets = tickets[:min(len(tickets), c.Limit)]
-	switch {
-	case c.JSON:
-		return s.json(tickets)
-	case len(tickets) == 0:
-		s.printf("no such tickets\n")
-		return nil
-	}
-	err = s.tickets(tickets)
-	if more {
+	err = out.end("no such tickets")
+	if more && !c.JSON {
 		s.printf("\nthere are older ones: --limit %d shows more\n", min(c.Limit*10, maxTickets))
 	}
 	return err
 }
 
-// read brings the tickets newest first, one more than the limit if there are more.
-func (c *ticketListCmd) read(tx *store.Tx) ([]store.Ticket, error) {
-	all := []store.Ticket{}
-	f := store.TicketFilter{Status: c.Status, EffectType: c.EffectType, OrderID: c.Order}
-	for len(all) <= c.Limit {
-		f.Limit = min(page, c.Limit+1-len(all))
-		some, err := tx.Tickets(f)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, some...)
-		if len(some) < f.Limit {
-			break
-		}
-		f.Before = some[len(some)-1].ID
-	}
-	return all, nil
+func ticketHead() []string {
+	return []string{"ticket", "status", "attempts", "key", "created at", "ended at", "detail"}
+}
+
+func ticketCells(t store.Ticket) []string {
+	return []string{strconv.FormatInt(t.ID, 10), t.Status, strconv.FormatInt(t.Attempts, 10), t.Key,
+		instant(t.CreatedAt), instantOr(t.ProcessedAt, "-"), t.Detail}
 }
 
 func (s *session) tickets(tickets []store.Ticket) error {
 	return s.table(func(row func(...string)) {
-		row("ticket", "status", "attempts", "key", "created at", "ended at", "detail")
+		row(ticketHead()...)
 		for _, t := range tickets {
-			row(strconv.FormatInt(t.ID, 10), t.Status, strconv.FormatInt(t.Attempts, 10), t.Key,
-				instant(t.CreatedAt), instantOr(t.ProcessedAt, "-"), t.Detail)
+			row(ticketCells(t)...)
 		}
 	})
 }

@@ -209,7 +209,7 @@ func checkQueries(t *testing.T, s *shop, r Receipt) {
 		}
 	}
 	for _, text := range r.SQL {
-		a, err := s.db.Peek(t.Context(), text)
+		a, err := s.db.Query(t.Context(), text)
 		if err != nil {
 			t.Fatalf("%s: %v", text, err)
 		}

@@ -10,7 +10,7 @@ import (
 
 // Options are the settings of an open file. The zero value is usable.
 type Options struct {
-	// Readers is the number of read connections; 0 means one for each CPU, at least 4.
+	// Readers is the number of read connections; 0 means one for each CPU, from 4 to 8.
 	Readers int
 	// BusyTimeout is how long a write waits for another process; 0 means 5 s.
 	BusyTimeout time.Duration
@@ -50,7 +50,7 @@ type Options struct {
 
 func (o Options) withDefaults() Options {
 	if o.Readers == 0 {
-		o.Readers = max(4, runtime.NumCPU())
+		o.Readers = min(max(4, runtime.NumCPU()), 8)
 	}
 	if o.BusyTimeout == 0 {
 		o.BusyTimeout = 5 * time.Second

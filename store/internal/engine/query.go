@@ -12,51 +12,101 @@ import (
 type Answer struct {
 	Columns []string
 	Rows    [][]any
+	More    int // rows that QueryWhole has counted and not kept
+}
+
+// RowWriter takes an answer as it is read: the names of the columns, then each row. An error ends the query.
+type RowWriter interface {
+	Head(columns []string) error
+	Row(values []any) error
+}
+
+// Head begins the answer.
+func (a *Answer) Head(columns []string) error {
+	a.Columns, a.Rows = columns, [][]any{}
+	return nil
+}
+
+// Row keeps a row.
+func (a *Answer) Row(values []any) error {
+	a.Rows = append(a.Rows, values)
+	return nil
+}
+
+// wholeBytes is about how much of its answer QueryWhole keeps. In a broken file every row may be a finding.
+const wholeBytes = 1 << 20
+
+// firstRows is an Answer that only counts the rows beyond wholeBytes.
+type firstRows struct {
+	Answer
+	bytes int
+}
+
+func (f *firstRows) Row(values []any) error {
+	if f.bytes >= wholeBytes {
+		f.More++
+		return nil
+	}
+	const perValue = 64
+	f.bytes += perValue*len(values) + len(fmt.Sprint(values...))
+	return f.Answer.Row(values)
 }
 
 // Query runs one read-only query on the file's own SQLite. ctx interrupts it, and so does the end of the 5 s
 // that a read may last (ErrTooLong). A statement that would write is refused by the connection itself.
 func (db *DB) Query(ctx context.Context, text string, args ...any) (Answer, error) {
-	return db.query(ctx, db.opt.ReadFor, text, args)
+	var a Answer
+	err := db.query(ctx, db.opt.ReadFor, text, args, &a)
+	return a, err
 }
 
 // QueryWhole is Query without a time limit, for examinations that read the whole file. The -wal grows meanwhile.
+// It keeps the first megabyte of the answer.
 func (db *DB) QueryWhole(ctx context.Context, text string) (Answer, error) {
-	return db.query(ctx, 0, text, nil)
+	var f firstRows
+	err := db.query(ctx, 0, text, nil, &f)
+	return f.Answer, err
 }
 
 // query is Query with a limit of its own; 0 is none.
-func (db *DB) query(ctx context.Context, limit time.Duration, text string, args []any) (a Answer, err error) {
+func (db *DB) query(ctx context.Context, limit time.Duration, text string, args []any, to RowWriter) error {
 	r, err := db.beginRead(ctx, ctx, limit)
 	if err != nil {
-		return Answer{}, err
+		return err
 	}
-	a, err = r.conn.query(r.ctx, text, args)
+	return db.queryIn(r, text, args, to)
+}
+
+// queryIn runs text in a read, and ends the read.
+func (db *DB) queryIn(r *read, text string, args []any, to RowWriter) error {
+	err := r.conn.query(r.ctx, text, args, to)
 	if code(err) == sqlitelib.SQLITE_READONLY || code(err) == sqlitelib.SQLITE_LOCKED {
 		err = Refuse("only queries that read are allowed here (%v)", err)
 	}
-	return a, translate(db.endRead(r, err))
+	return translate(db.endRead(r, err))
 }
 
 // query runs text in the open read transaction and ends that. It restores query_only, which text may have switched off.
-func (c *conn) query(ctx context.Context, text string, args []any) (Answer, error) {
+func (c *conn) query(ctx context.Context, text string, args []any, to RowWriter) error {
 	defer func() {
 		_ = c.exec(context.Background(), sqlRollback)
 		_, _ = c.sql.ExecContext(context.Background(), `PRAGMA query_only = ON`)
 	}()
 	if err := c.exec(context.Background(), `PRAGMA user_version`); err != nil { // takes the snapshot, inside which SQLite refuses a checkpoint
-		return Answer{}, err
+		return err
 	}
 	rows, err := c.sql.QueryContext(ctx, text, args...)
 	if err != nil {
-		return Answer{}, err
+		return err
 	}
 	defer rows.Close()
 	columns, err := rows.Columns()
 	if err != nil {
-		return Answer{}, fmt.Errorf("read columns: %w", err)
+		return fmt.Errorf("read columns: %w", err)
 	}
-	a := Answer{Columns: columns, Rows: [][]any{}}
+	if err := to.Head(columns); err != nil {
+		return err
+	}
 	for rows.Next() {
 		row := make([]any, len(columns))
 		into := make([]any, len(columns))
@@ -64,9 +114,11 @@ func (c *conn) query(ctx context.Context, text string, args []any) (Answer, erro
 			into[i] = &row[i]
 		}
 		if err := rows.Scan(into...); err != nil {
-			return a, err
+			return err
 		}
-		a.Rows = append(a.Rows, row)
+		if err := to.Row(row); err != nil {
+			return err
+		}
 	}
-	return a, rows.Err()
+	return rows.Err()
 }

@@ -42,7 +42,7 @@ func TestReadsEnd(t *testing.T) {
 			return err
 		}),
 		"a query": func() error { _, err := db.Query(t.Context(), sqlEndlessAfterOne); return err },
-		"a peek":  func() error { _, err := db.Peek(t.Context(), sqlEndless); return err },
+		"a peek":  func() error { return db.Peek(t.Context(), sqlEndless, &Answer{}) },
 	} {
 		began := time.Now()
 		err := ask()
@@ -111,7 +111,7 @@ func TestInterruptHitsNobodyElse(t *testing.T) {
 		if err != nil && !errors.Is(err, ErrTooLong) { // on a busy machine its time may be over before it begins
 			t.Fatalf("a reader that asked nothing: %v", err)
 		}
-		if _, err := db.query(t.Context(), 0, short, nil); err != nil {
+		if err := db.query(t.Context(), 0, short, nil, &Answer{}); err != nil {
 			cut++
 		}
 	}

@@ -29,8 +29,12 @@ const (
 	sqlRollback   = `ROLLBACK`
 )
 
-// cacheKiB is the page cache of one connection. The pragma reads a negative number as KiB.
-const cacheKiB = -8000
+// The page caches of the writer and of one reader. The pragma reads a negative number as KiB, and the driver's allocator
+// takes about twice that. A reader's cache is small because every commit empties it anyway.
+const (
+	cacheKiB       = -8000
+	readerCacheKiB = -1000
+)
 
 // writerDSN opens path for the single writer. It prefers the driver's validated keys, since SQLite silently misreads a
 // wrong value in a _pragma. auto_vacuum is set on a fresh file only, because setting it waits for the write lock.
@@ -58,7 +62,7 @@ func readerDSN(path string, busy time.Duration) string {
 	q.Set("mode", "ro")
 	q.Set("_busy_timeout", strconv.FormatInt(busy.Milliseconds(), 10))
 	q.Set("_query_only", "ON")
-	q.Add("_pragma", fmt.Sprintf("cache_size(%d)", cacheKiB))
+	q.Add("_pragma", fmt.Sprintf("cache_size(%d)", readerCacheKiB))
 	q.Add("_pragma", "temp_store(2)")
 	return FileURI(path, q)
 }

@@ -1,0 +1,25 @@
+package store
+
+import (
+	"slices"
+	"testing"
+)
+
+// A list that is read in pages is the list that is read at once.
+func TestEachTicket(t *testing.T) {
+	db := openNew(t)
+	put(t, db, TicketIssueRefund, ticketsAtOnce+10)
+	fillDone(t, db, ticketsAtOnce)
+	put(t, db, TicketInventorySync, 10)
+	for _, f := range []TicketFilter{
+		{Limit: 1}, {Limit: 1000}, {Limit: 5000}, {Status: "done", Limit: 5000}, {Status: "pending", Limit: 505},
+		{Status: "pending", EffectType: TicketIssueRefund, Before: 505, Limit: 5000}, {Status: "pending", EffectType: "none", Limit: 5000},
+	} {
+		var got []Ticket
+		err := db.EachTicket(t.Context(), f, func(one Ticket) error { got = append(got, one); return nil })
+		want := view(t, db, func(tx *Tx) ([]Ticket, error) { return tx.Tickets(f) })
+		if err != nil || !slices.EqualFunc(got, want, func(a, b Ticket) bool { return a.ID == b.ID }) {
+			t.Errorf("%+v: %d tickets, want %d: %v", f, len(got), len(want), err)
+		}
+	}
+}
