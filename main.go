@@ -233,6 +233,7 @@ func (a *appliance) close() error {
 // serve runs the HTTP server and the relay in one process until ctx ends.
 func (p program) serve(ctx context.Context, c cli.ServeConfig) error {
 	cli.OutliveReaders()
+	upkeep.LimitMemory()
 	return p.serveThen(ctx, c, os.Getenv(e2e.CrashVar), throwaway{})
 }
 

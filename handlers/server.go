@@ -137,6 +137,7 @@ type Server struct {
 	webhooks   *echo.Echo // the senders' addresses alone
 	intakes    []*intake
 	inbox      *inbox.Inbox
+	turns      turns
 	inFlight   atomic.Int64
 	fileChecks fileChecks
 	bodyBytes  atomic.Int64 // of requests under way, see bounded
@@ -154,6 +155,7 @@ func New(opt Options) *Server {
 		gate:       access.New(access.Options{DB: opt.DB, Log: opt.Log, RequireLogin: opt.RequireLogin, AllowOrigins: opt.AllowOrigins}),
 		hosts:      newHosts(opt),
 		intakes:    newIntakes(opt),
+		turns:      newTurns(),
 		fileChecks: fileChecks{wait: checkWait},
 		space:      store.SpaceUnder,
 	}

@@ -1,6 +1,7 @@
 package handlers
 
 import (
+	"context"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -49,8 +50,7 @@ func (s *Server) takeOrder(c echo.Context, g *intake) error {
 	}
 	var a triage.Answer
 	if err == nil {
-		a, err = s.director.Triage(r.Context(), from, body)
-		err = triageProblem(err)
+		a, err = s.triageInTurn(r.Context(), from, body)
 	}
 	if err != nil {
 		s.keepRefused(err, g, r.Header, body)
@@ -61,6 +61,16 @@ func (s *Server) takeOrder(c echo.Context, g *intake) error {
 	}
 	c.Set(keyAnswer, a)
 	return writeJSON(c, http.StatusOK, a)
+}
+
+func (s *Server) triageInTurn(ctx context.Context, from triage.Arrival, body []byte) (triage.Answer, error) {
+	leave, err := s.turns.take(ctx, len(body))
+	if err != nil {
+		return triage.Answer{}, err
+	}
+	defer leave()
+	a, err := s.director.Triage(ctx, from, body)
+	return a, triageProblem(err)
 }
 
 // triageProblem gives the director's own errors their status. Other errors pass unchanged.

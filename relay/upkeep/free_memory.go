@@ -2,11 +2,23 @@ package upkeep
 
 import (
 	"context"
+	"os"
 	"runtime/debug"
 	"time"
 
 	"comanda/store"
 )
+
+// softLimit leaves room for SQLite and the program's own pages on a box of 128 MB.
+const softLimit = 64 << 20
+
+// LimitMemory has Go collect sooner as it nears softLimit, unless GOMEMLIMIT is set. Otherwise the bodies of a rush
+// would take three times their size.
+func LimitMemory() {
+	if os.Getenv("GOMEMLIMIT") == "" {
+		debug.SetMemoryLimit(softLimit)
+	}
+}
 
 // The timing of FreeMemory. A process is idle below idleBelow commits between two checks; the schedule alone makes a
 // few.
