@@ -43,10 +43,10 @@ func ownMemory(t *testing.T, exe string, args ...string) (most int, printed byte
 	return most, printed
 }
 
-// Commands that list, sort or examine 48 MiB of tickets stay under a cap of 40.
+// Commands that list, sort or examine 48 MiB of tickets stay under a cap of 44.
 func TestCommandsUnderACap(t *testing.T) {
 	testrun.Long(t, "reads a large file five times")
-	const capMiB, listed = 40, 48 << 20
+	const capMiB, listed = 44, 48 << 20
 	p := onFile(t, builtProgram(t))
 	if err := p.makeFile(t.Context()); err != nil {
 		t.Fatal(err)

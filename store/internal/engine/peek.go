@@ -9,6 +9,9 @@ import (
 	sqlitelib "modernc.org/sqlite/lib"
 )
 
+// temp_store can't be changed inside the read's transaction, which has no snapshot yet.
+const sqlSortOnDisk = sqlRollback + `; PRAGMA temp_store = FILE; ` + sqlBeginRead
+
 // Peek is Query for a text that an operator typed. It can't write: the connection is read-only and may attach no file,
 // which also stops VACUUM INTO (TestPeekOnlyReads). Writes, several statements and statements without a result return
 // ErrRefused or SQLite's own error.
@@ -25,7 +28,7 @@ func (db *DB) Peek(ctx context.Context, text string, to RowWriter) error {
 	if err != nil {
 		return err
 	}
-	if _, err := r.conn.sql.ExecContext(r.ctx, `PRAGMA temp_store = FILE`); err != nil {
+	if _, err := r.conn.sql.ExecContext(context.Background(), sqlSortOnDisk); err != nil {
 		return translate(db.endRead(r, err))
 	}
 	p := &peek{to: to}
@@ -55,7 +58,7 @@ func (p *peek) Row(values []any) error {
 }
 
 const (
-	peekChecks = 50 // in the time of one read
+	peekChecks = 10 // in the time of one read
 	peekReads  = 12 // a query that keeps giving rows may work as long as so many reads
 )
 
