@@ -65,7 +65,7 @@ func run() int {
 	context.AfterFunc(ctx, stop) // from then on a second signal leaves at once
 	stderr := cli.NewSink(os.Stderr)
 	defer stderr.Close(time.Second)
-	app := program{stdout: os.Stdout, stderr: stderr, terminal: isatty.IsTerminal(os.Stderr.Fd()), disk: store.Options{Ballast: true}, service: cli.NewService()}
+	app := program{stdout: os.Stdout, stderr: stderr, terminal: isatty.IsTerminal(os.Stderr.Fd()), disk: store.Options{Synchronised: store.ClockSynchronised, Ballast: true}, service: cli.NewService()}
 	return cli.Run(ctx, os.Args[1:], cli.Program{
 		Stdin: os.Stdin, Stdout: os.Stdout, Stderr: stderr, Environ: os.Environ(), Terminal: isatty.IsTerminal(os.Stdout.Fd()),
 		Version: cli.ReadVersion(), Graph: dependencyGraph(), TargetNames: targetNames, LedgerTypes: effectsByTicket().LedgerTypes(),
@@ -84,7 +84,7 @@ func letters(ctx context.Context, s *mapping.Sale, creditOK bool, targets []cli.
 				continue
 			}
 			w := store.Work{OrderID: ticket.OrderID, Payload: ticket.Payload, EffectKey: ticket.Key}
-			if l.Request, err = effects.Preview(ctx, targetOf(t), w, kind.LedgerType); err != nil {
+			if l.Request, err = effects.Preview(ctx, targetOf(t), store.Outgoing{Work: w, LedgerType: kind.LedgerType}); err != nil {
 				return nil, err
 			}
 		}
@@ -156,8 +156,7 @@ func (p program) open(ctx context.Context, c cli.RelayConfig, crashPlan string) 
 	if err := cli.MakeReal(ctx, a.db, c.Remote.Targets); err != nil {
 		return nil, errors.Join(err, a.db.Close())
 	}
-	remotes, err := a.remotes(ctx, c.Remote.Targets)
-	if err != nil {
+	if err := cli.NameShop(ctx, a.db, c.Remote.Shop); err != nil {
 		return nil, errors.Join(err, a.db.Close())
 	}
 	if a.holder, err = a.db.NewHolder(ctx, c.Workers); err != nil {
@@ -165,7 +164,7 @@ func (p program) open(ctx context.Context, c cli.RelayConfig, crashPlan string) 
 	}
 	a.runner = relay.NewRunner(relay.Options{
 		DB: a.db, Holder: a.holder, Effects: effectsByTicket(), Batch: c.Batch, Lease: c.Lease, Workers: c.Workers,
-		Remotes: remotes, RetryBase: c.Remote.Retry.Base, RetryMax: c.Remote.Retry.Max, RetryBudget: c.Remote.Retry.Budget,
+		Remotes: remotes(c.Remote.Targets), RetryBase: c.Remote.Retry.Base, RetryMax: c.Remote.Retry.Max, RetryBudget: c.Remote.Retry.Budget,
 		Compensate: c.Remote.Compensate, Crash: a.crash, Log: a.log,
 		Observe: relay.Observer{Settled: a.metrics.Settled, Sent: a.metrics.Sent}, Listen: relay.ListenEvery,
 	})
@@ -187,30 +186,21 @@ func newMetrics() *metrics.Metrics {
 }
 
 // remotes are the targets that have an address, each with the client that sends there.
-func (a *appliance) remotes(ctx context.Context, targets []cli.TargetConfig) ([]relay.Remote, error) {
-	var remotes []relay.Remote
-	err := a.db.View(ctx, func(tx *store.Tx) error {
-		remotes = nil
-		for _, t := range targets {
-			known, err := tx.Target(t.Name)
-			if err != nil {
-				return err
-			}
-			remotes = append(remotes, relay.Remote{
-				Name: t.Name, Address: store.Address(t.URL), Timeout: t.Timeout, KeyTTL: t.KeyTTL, CanLookup: t.LookupURL != "", LookupGrace: t.LookupGrace,
-				Rate: t.Rate, Concurrency: t.Concurrency, Credential: t.Token, Offline: known.OfflineSince != nil,
-				Client: effects.NewTarget(targetOf(t), nil),
-			})
-		}
-		return nil
-	})
-	return remotes, err
+func remotes(targets []cli.TargetConfig) (all []relay.Remote) {
+	for _, t := range targets {
+		all = append(all, relay.Remote{
+			Name: t.Name, Address: store.Address(t.URL), Timeout: t.Timeout, KeyTTL: t.KeyTTL, CanLookup: t.LookupURL != "", LookupGrace: t.LookupGrace,
+			Rate: t.Rate, Concurrency: t.Concurrency, Credential: t.Token, PendingFor: t.PendingFor, Client: effects.NewTarget(targetOf(t), nil),
+		})
+	}
+	return all
 }
 
 func targetOf(t cli.TargetConfig) effects.TargetConfig {
 	return effects.TargetConfig{
 		Name: t.Name, URL: t.URL, Timeout: t.Timeout, Token: t.Token, LookupURL: t.LookupURL,
 		AcceptAny: t.AcceptAny, RejectCodes: t.RejectCodes, QuoteKey: t.QuoteKey, Keep: t.KeptConnections(),
+		KeyHeader: t.KeyHeader, UUIDKey: t.UUIDKey, SuccessWords: t.SuccessWords, Done202: t.Done202,
 	}
 }
 

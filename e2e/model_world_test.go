@@ -229,7 +229,7 @@ func (r *modelRelay) remotes() (remotes []relay.Remote, err error) {
 				conf.LookupURL = "https://" + name + ".example/done/{key}"
 			}
 			remotes = append(remotes, relay.Remote{Name: name, Address: modelAddress(name), Client: effects.NewTarget(conf, modelDoor{r, g}), Timeout: modelTimeout,
-				KeyTTL: g.keyTTL, CanLookup: g.lookup, LookupGrace: modelGrace, Concurrency: 1, Credential: "token", Offline: known.OfflineSince != nil})
+				KeyTTL: g.keyTTL, CanLookup: g.lookup, LookupGrace: modelGrace, Concurrency: 1, Credential: "token"})
 		}
 		return nil
 	})

@@ -9,6 +9,8 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"regexp"
+	"slices"
 	"strings"
 	"time"
 )
@@ -19,6 +21,8 @@ const maxAnswer = 64 << 10
 // answer is a target's HTTP response.
 type answer struct {
 	status     int
+	body       []byte
+	replayed   bool                       // it is marked as a stored answer
 	object     map[string]json.RawMessage // nil when the body is not one JSON object
 	json       bool                       // it is JSON of some kind
 	ambiguous  bool                       // it is an object that names a member twice, and may say anything
@@ -31,7 +35,7 @@ type answer struct {
 
 func (t *Target) read(ctx context.Context, res *http.Response) *answer {
 	a := &answer{status: res.StatusCode, retryAfter: RetryAfter(res.Header, t.now()), secrets: t.secrets,
-		key: strings.Trim(res.Header.Get("Idempotency-Key"), `"`)}
+		key: strings.Trim(res.Header.Get("Idempotency-Key"), `"`), replayed: isReplay(res.Header)}
 	if res.StatusCode >= 300 && res.StatusCode < 400 {
 		a.location = a.hide(whereTo(res))
 	}
@@ -48,11 +52,23 @@ func (t *Target) read(ctx context.Context, res *http.Response) *answer {
 	case len(body) > maxAnswer:
 		a.cut = fmt.Errorf("its answer is longer than %d KiB", maxAnswer>>10)
 	default:
-		a.object = object(body)
+		a.body, a.object = body, object(body)
 		a.json = a.object != nil || json.Valid(body)
 		a.ambiguous = a.json && a.object == nil && bytes.HasPrefix(bytes.TrimSpace(body), []byte("{"))
 	}
 	return a
+}
+
+// replayHeader matches Stripe's Idempotent-Replayed and its spellings elsewhere.
+var replayHeader = regexp.MustCompile(`(?i)^(x-)?idempoten(t|cy)-(key-)?replay(ed)?$`)
+
+func isReplay(h http.Header) bool {
+	for name, values := range h {
+		if replayHeader.MatchString(name) {
+			return !slices.Contains([]string{"false", "0", "no", "?0", ""}, strings.ToLower(values[0]))
+		}
+	}
+	return false
 }
 
 // whereTo is where a redirect points, without a query.
@@ -84,16 +100,6 @@ func object(body []byte) map[string]json.RawMessage {
 	return o
 }
 
-// member returns the raw value of a member, ignoring the case of its name; "" if there is none.
-func (a *answer) member(name string) string {
-	for n, raw := range a.object {
-		if strings.EqualFold(n, name) {
-			return string(raw)
-		}
-	}
-	return ""
-}
-
 // isToAnother reports whether the answer names another key. If a target or a proxy answers one request twice on a
 // reused connection, the second answer would otherwise pass for that of the next request.
 func (a *answer) isToAnother(key string) bool { return a.key != "" && a.key != key }
@@ -102,19 +108,8 @@ func (a *answer) isJSON() bool { return a.object != nil }
 
 func (a *answer) ok() bool { return a.status >= 200 && a.status < 300 }
 
-// text is a member as text: a string, or a number as it stands; "" for anything else.
-func (a *answer) text(name string) string {
-	raw := a.object[name]
-	switch {
-	case len(raw) == 0:
-		return ""
-	case raw[0] == '"':
-		return a.hide(unquoted(raw))
-	case raw[0] == '-' || raw[0] >= '0' && raw[0] <= '9':
-		return string(raw)
-	}
-	return ""
-}
+// text is a member as text, without our secrets.
+func (a *answer) text(name string) string { return a.hide(scalar(a.object[name])) }
 
 // hide removes our secrets from a target's text.
 func (a *answer) hide(s string) string {
@@ -142,49 +137,13 @@ func (c TargetConfig) secrets() (all []string) {
 			_, value, _ := strings.Cut(pair, "=")
 			decoded, _ := url.QueryUnescape(value)
 			for _, v := range []string{value, decoded} {
-				if len(v) >= shortestKey && !strings.Contains(v, "{key}") {
+				if len(v) >= shortestKey && !strings.Contains(v, "{") {
 					all = append(all, v)
 				}
 			}
 		}
 	}
 	return all
-}
-
-// empty are the JSON values that mean "none".
-var empty = map[string]bool{"null": true, "[]": true, "{}": true, "0": true, `""`: true, "false": true}
-
-// failedStatus are the words by which an answer in the 2xx range says that it did not happen.
-var failedStatus = map[string]bool{"failed": true, "declined": true, "rejected": true, "canceled": true, "cancelled": true, "error": true, "failure": true, "voided": true}
-
-// saysOtherwise returns the part of a 2xx body that reports a failure, or "".
-func (a *answer) saysOtherwise() string {
-	if e := a.member("error"); e != "" && e != "null" {
-		return "it names an error"
-	}
-	if e := a.member("errors"); e != "" && !empty[e] {
-		return "it names errors"
-	}
-	for _, name := range []string{"ok", "success"} {
-		if no := strings.ToLower(a.member(name)); no == "false" || no == `"false"` || no == "0" {
-			return name + " is false"
-		}
-	}
-	var s string
-	if _ = json.Unmarshal([]byte(a.member("status")), &s); failedStatus[strings.ToLower(strings.TrimSpace(s))] {
-		return "its status is " + clean(s, 20)
-	}
-	return ""
-}
-
-// receipt is the target's own id of the effect.
-func (a *answer) receipt() string {
-	for _, name := range []string{"id", "reference"} {
-		if s := clean(a.text(name), 200); s != "" {
-			return s
-		}
-	}
-	return ""
 }
 
 // says is the status with the target's message.

@@ -23,7 +23,7 @@ func TestRefusedConnectionIsNotSent(t *testing.T) {
 	if want := "not sent to " + at + why; r.Evidence != store.NotSent || !r.Unreachable || r.Detail != want {
 		t.Errorf("%+v", r)
 	}
-	f := target.Lookup(t.Context(), "k")
+	f := target.Lookup(t.Context(), store.Outgoing{Key: "k"})
 	if want := "asked " + at + why; f.Knowledge != store.CouldNotAsk || !f.Unreachable || f.Detail != want {
 		t.Errorf("%+v", f)
 	}
@@ -55,7 +55,7 @@ func TestTokenGoesToOneHost(t *testing.T) {
 			if r := target.Send(t.Context(), store.Letter{Key: "k", Body: []byte("{}")}); r.Evidence != store.Unknown || r.Status != status || strings.Contains(r.Detail, "t0k3n") {
 				t.Errorf("%d to %s: %+v", status, to, r)
 			}
-			if f := target.Lookup(t.Context(), "k"); f.Knowledge != store.CouldNotAsk || f.Status != status {
+			if f := target.Lookup(t.Context(), store.Outgoing{Key: "k"}); f.Knowledge != store.CouldNotAsk || f.Status != status {
 				t.Errorf("%d to %s: %+v", status, to, f)
 			}
 			if e.requests.Load() != 2 {
@@ -67,7 +67,7 @@ func TestTokenGoesToOneHost(t *testing.T) {
 		t.Errorf("%d redirects were followed", arrived.Load())
 	}
 	e := rawGateway(t, answers(200, `{"id":"1"}`))
-	NewTarget(TargetConfig{URL: e.url, LookupURL: elsewhere + "/{key}", Timeout: time.Second, Token: "t0k3n"}, nil).Lookup(t.Context(), "k")
+	NewTarget(TargetConfig{URL: e.url, LookupURL: elsewhere + "/{key}", Timeout: time.Second, Token: "t0k3n"}, nil).Lookup(t.Context(), store.Outgoing{Key: "k"})
 	if arrived.Load() != 1 || strayed.Load() != 0 {
 		t.Errorf("another host was asked %d times, and saw the token %d times", arrived.Load(), strayed.Load())
 	}

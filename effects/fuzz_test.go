@@ -115,13 +115,13 @@ func FuzzAnswer(f *testing.F) {
 		target := NewTarget(TargetConfig{Name: "refund", URL: "http://127.0.0.1:1/", Token: token, Timeout: time.Second}, nil)
 		a := target.read(t.Context(), &http.Response{StatusCode: status, Body: io.NopCloser(strings.NewReader(body)),
 			Header: http.Header{"Retry-After": {after}, "Location": {location}}})
-		reply, found := target.weigh(a), tell(a)
+		reply, found := target.weigh(a, store.Letter{}), target.tell(a)
 		for _, text := range []string{reply.Detail, reply.Receipt, found.Detail, found.Receipt} {
 			if strings.Contains(text, token) || !utf8.ValidString(text) || len(text) > 4096 {
 				t.Fatalf("%d %q says %q", status, body, text)
 			}
 		}
-		if reply.Evidence == store.Happened && (status < 200 || status > 299 || a.saysOtherwise() != "") {
+		if reply.Evidence == store.Happened && (status < 200 || status > 299 || a.statement(nil).state > stateDone) {
 			t.Fatalf("%d %q is a success", status, body)
 		}
 		if found.Knowledge == store.Found && (status < 200 || status > 299 || found.Receipt == "") {

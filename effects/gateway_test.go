@@ -148,7 +148,7 @@ func TestEvilGateway(t *testing.T) {
 		{"200 and no errors", answers(200, `{"errors":[],"id":"x"}`), nil, want{store.Happened, 200, false}, ""},
 		{"200 and success as text", answers(200, `{"success":"False"}`), nil, want{store.Unknown, 200, false}, "success is false"},
 		{"200 and status error", answers(200, `{"status":"error"}`), nil, want{store.Unknown, 200, false}, "error"},
-		{"200 and cancelled", answers(200, `{"status":"canceled","id":"1"}`), nil, want{store.Unknown, 200, false}, "canceled"},
+		{"200 and cancelled", answers(200, `{"status":"canceled","id":"1"}`), nil, want{store.Failed, 200, false}, "canceled"},
 		{"200 and HTML: a captive portal", answers(200, "<html>Log in</html>", "Content-Type: text/html"), nil, want{store.Unknown, 200, true}, "not a JSON object"},
 		{"200 and nothing", answers(200, ""), nil, want{store.Unknown, 200, true}, ""},
 		{"204", says("HTTP/1.1 204 No Content\r\n\r\n"), nil, want{store.Unknown, 204, true}, ""},
@@ -378,7 +378,10 @@ func TestLookup(t *testing.T) {
 	}{
 		{"found by id", answers(200, `{"id":"rf_1"}`), store.Found, false},
 		{"found by reference", answers(200, `{"reference":7,"status":"done"}`), store.Found, false},
-		{"found and failed", answers(200, `{"id":"rf_1","status":"failed"}`), store.Unclear, false},
+		{"found and failed", answers(200, `{"id":"rf_1","status":"failed"}`), store.FoundFailed, false},
+		{"found and pending", answers(200, `{"refund":{"id":"rf_1","status":"PENDING"}}`), store.FoundPending, false},
+		{"found with an unknown word", answers(200, `{"id":"rf_1","status":"parked"}`), store.Unclear, false},
+		{"a list of others in an object", answers(200, `{"data":[{"id":"rf_9","status":"succeeded"}]}`), store.Unclear, false},
 		{"without an id", answers(200, `{"status":"done"}`), store.Unclear, false},
 		{"with an empty id", answers(200, `{"id":" "}`), store.Unclear, false},
 		{"a list", answers(200, `[{"id":"rf_1"}]`), store.Unclear, false},
@@ -399,7 +402,7 @@ func TestLookup(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			e := rawGateway(t, c.do)
-			f := NewTarget(TargetConfig{URL: e.url, LookupURL: e.url + "/{key}?key={key}", Timeout: 300 * time.Millisecond, Token: "t"}, nil).Lookup(t.Context(), "refund:A%20B&c")
+			f := NewTarget(TargetConfig{URL: e.url, LookupURL: e.url + "/{key}?key={key}", Timeout: 300 * time.Millisecond, Token: "t"}, nil).Lookup(t.Context(), store.Outgoing{Key: "refund:A%20B&c"})
 			if f.Knowledge != c.want || f.Unreachable != c.unreachable {
 				t.Errorf("%+v, want %s", f, c.want)
 			}
@@ -413,7 +416,7 @@ func TestLookup(t *testing.T) {
 			}
 		})
 	}
-	if f := NewTarget(TargetConfig{Timeout: time.Second}, nil).Lookup(t.Context(), "k"); f.Knowledge != store.Unclear {
+	if f := NewTarget(TargetConfig{Timeout: time.Second}, nil).Lookup(t.Context(), store.Outgoing{Key: "k"}); f.Knowledge != store.Unclear {
 		t.Errorf("without an address: %+v", f)
 	}
 }

@@ -73,7 +73,7 @@ func TestConnectionsAreKept(t *testing.T) {
 			t.Errorf("keep %d: %d connections, want %d", keep, n, want)
 		}
 		for range 2 {
-			if f := target.Lookup(t.Context(), "a"); f.Knowledge != store.Found {
+			if f := target.Lookup(t.Context(), store.Outgoing{Key: "a"}); f.Knowledge != store.Found {
 				t.Errorf("%+v", f)
 			}
 		}

@@ -1,19 +1,61 @@
 package effects
 
 import (
+	"cmp"
+	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"encoding/json"
 	"fmt"
+	"regexp"
 	"strings"
 
 	"comanda/store"
 )
 
-// Letter builds the key and the body of a ticket's request; ledgerType is the effect's name in the ledger. Its error
-// wraps store.ErrUndecodable.
-func (t *Target) Letter(w store.Work, ledgerType string) (store.Letter, error) {
-	body, err := Body(w.Payload, w.OrderID, ledgerType, w.EffectKey)
-	return store.Letter{Key: WireKey(w.EffectKey), Body: body}, err
+// Letter builds the key and the body of a ticket's request. Its error wraps store.ErrUndecodable.
+func (t *Target) Letter(_ context.Context, o store.Outgoing) (store.Letter, error) {
+	body, err := Body(o.Payload, o.OrderID, o.LedgerType, o.EffectKey)
+	if t.conf.UUIDKey {
+		return store.Letter{Key: uuidKey(o), Body: body}, err
+	}
+	return store.Letter{Key: plainKey(o), Body: body}, err
+}
+
+// keySum is the SHA-256 of everything that tells one key from another. It holds nothing of the file but the shop's
+// name, so a new file with that name makes the same keys.
+func keySum(o store.Outgoing, payment string) [sha256.Size]byte {
+	return sha256.Sum256(fmt.Appendf(nil, "%s\x00%s\x00%s\x00%d", o.Shop, o.EffectKey, payment, o.Retired))
+}
+
+// uuidKey is a key of 36 letters, digits and hyphens: a UUID of version 8 (RFC 9562, 5.8).
+func uuidKey(o store.Outgoing) string {
+	var p struct {
+		Refs struct{ Payment json.RawMessage }
+	}
+	_ = json.Unmarshal([]byte(o.Payload), &p) // a payload need not name a payment
+	b := keySum(o, scalar(p.Refs.Payment))
+	b[6], b[8] = b[6]&0x0F|0x80, b[8]&0x3F|0x80
+	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:16])
+}
+
+var notInPlainKey = regexp.MustCompile(`[^A-Za-z0-9:-]`)
+
+// plainKey is a readable key of letters, digits, - and _, which is all that some gateways take: centro_refund_ORD-1. A
+// key that loses something on the way, or follows a retired one, gets a hash after two hyphens, which no shop's name has.
+// A shop without a name keeps WireKey.
+func plainKey(o store.Outgoing) string {
+	if o.Shop == "" && o.Retired == 0 {
+		return WireKey(o.EffectKey)
+	}
+	kept := notInPlainKey.ReplaceAllString(o.EffectKey, "-")
+	rest := "_" + strings.ReplaceAll(kept, ":", "_")
+	if kept == o.EffectKey && o.Retired == 0 && len(o.Shop+rest) <= maxWireKey {
+		return o.Shop + rest
+	}
+	sum := keySum(o, "")
+	key := fmt.Sprintf("%s--%x%s", cmp.Or(o.Shop, "none"), sum[:10], rest)
+	return key[:min(len(key), maxWireKey)]
 }
 
 // maxWireKey is how long a key may be on the wire, in bytes; it is what large gateways take

@@ -12,13 +12,13 @@ import (
 
 // Preview is the request by which a ticket would be sent to a target, as it goes over the wire. Nothing is sent, and
 // the token is hidden.
-func Preview(ctx context.Context, c TargetConfig, w store.Work, ledgerType string) ([]byte, error) {
+func Preview(ctx context.Context, c TargetConfig, o store.Outgoing) ([]byte, error) {
 	if c.Token != "" {
 		c.Token = "(hidden)"
 	}
 	var shown show
 	t := NewTarget(c, &shown)
-	letter, err := t.Letter(w, ledgerType)
+	letter, err := t.Letter(ctx, o)
 	if err != nil {
 		return nil, err
 	}

@@ -12,7 +12,7 @@ import (
 func TestPreview(t *testing.T) {
 	c := TargetConfig{Name: "refund", URL: "https://gateway.invalid/refunds?shop=1", Timeout: time.Second, Token: "HUSH"}
 	w := store.Work{OrderID: "shop/1", Payload: `{"amount":5.00,"currency":"USD"}`, EffectKey: "refund:shop/1"}
-	text, err := Preview(t.Context(), c, w, store.LedgerRefund)
+	text, err := Preview(t.Context(), c, store.Outgoing{Work: w, LedgerType: store.LedgerRefund})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,8 +9,8 @@ import (
 	"comanda/store"
 )
 
-// RetryAfter reads the header of that name in both of its forms (RFC 9110, 10.2.3): seconds, or a date. More than 24 h
-// becomes 24 h; a missing, past or unreadable value is 0.
+// RetryAfter reads the header of that name in both of its forms (RFC 9110, 10.2.3): seconds, or a date, which counts from
+// the answer's own Date, since our clock may be wrong. More than 24 h becomes 24 h; a missing, past or unreadable value is 0.
 func RetryAfter(h http.Header, now time.Time) time.Duration {
 	text := strings.TrimSpace(h.Get("Retry-After"))
 	if text == "" {
@@ -26,6 +26,9 @@ func RetryAfter(h http.Header, now time.Time) time.Duration {
 	at, err := http.ParseTime(text)
 	if err != nil {
 		return 0
+	}
+	if theirs, err := http.ParseTime(h.Get("Date")); err == nil {
+		now = theirs
 	}
 	return max(0, min(at.Sub(now), store.LongestWait))
 }

@@ -2,10 +2,10 @@ package effects
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"net/http"
 	"net/url"
-	"slices"
 	"strings"
 
 	"comanda/store"
@@ -14,7 +14,7 @@ import (
 // Send posts a letter once and classifies the outcome.
 func (t *Target) Send(ctx context.Context, l store.Letter) store.Reply {
 	r := t.send(ctx, l)
-	if r.Evidence != store.Happened {
+	if r.Evidence != store.Happened && r.Evidence != store.Accepted {
 		t.startAfresh()
 	}
 	return r
@@ -29,13 +29,13 @@ func (t *Target) send(ctx context.Context, l store.Letter) store.Reply {
 	}
 	t.header(req)
 	req.Header.Set("Content-Type", "application/json")
-	req.Header.Set("Idempotency-Key", t.keyHeader(l.Key))
+	req.Header.Set(cmp.Or(t.conf.KeyHeader, "Idempotency-Key"), t.keyHeader(l.Key))
 	x := t.roundTrip(ctx, t.letters, req)
 	switch {
 	case x.kept && x.answer != nil && x.answer.isToAnother(l.Key):
 		return store.Reply{Evidence: store.Unknown, Status: x.answer.status, Detail: "what came back is the answer to another key", Unreachable: true}
 	case x.answer != nil:
-		return t.weigh(x.answer)
+		return t.weigh(x.answer, l)
 	case !x.sent:
 		return store.Reply{Evidence: store.NotSent, Detail: "not sent to " + host(t.conf.URL) + ": " + plain(x.err), Unreachable: true}
 	}
@@ -62,49 +62,4 @@ func (t *Target) keyHeader(key string) string {
 		return `"` + key + `"`
 	}
 	return key
-}
-
-// weigh classifies one answer, without regard to earlier sends.
-func (t *Target) weigh(a *answer) store.Reply {
-	r := store.Reply{Evidence: store.Unknown, Status: a.status, Detail: a.says(), RetryAfter: a.retryAfter, Unreachable: !a.isJSON()}
-	switch {
-	case a.ok():
-		return t.weighSuccess(a, r)
-	case a.status == http.StatusTooEarly, a.status == http.StatusTooManyRequests:
-		r.Evidence, r.Unreachable = store.NotYet, false
-	case a.status == http.StatusUnauthorized, a.status == http.StatusForbidden:
-		r.Evidence, r.Unreachable = store.Denied, false
-	case a.status == http.StatusNotFound, a.status == http.StatusMethodNotAllowed:
-		r.Evidence = store.NoPlace
-	case a.status >= 500, a.status < 400:
-		r.Unreachable = true
-	case a.isJSON() && t.rejects(a):
-		r.Evidence = store.Rejected
-	}
-	return r
-}
-
-func (t *Target) weighSuccess(a *answer, r store.Reply) store.Reply {
-	against := a.saysOtherwise()
-	switch {
-	case a.isJSON() && against == "", t.conf.AcceptAny && against == "" && !a.ambiguous:
-		r.Evidence, r.Receipt, r.Unreachable = store.Happened, a.receipt(), false
-	case a.isJSON():
-		r.Detail += ", but " + against
-	case a.cut != nil:
-		r.Detail += ", but its body did not arrive whole: " + plain(a.cut)
-	}
-	return r
-}
-
-// rejecting are the statuses of a final rejection, which neither time nor another credential changes.
-var rejecting = []int{http.StatusBadRequest, http.StatusPaymentRequired, http.StatusGone, http.StatusRequestEntityTooLarge,
-	http.StatusUnsupportedMediaType, http.StatusUnprocessableEntity}
-
-func (t *Target) rejects(a *answer) bool {
-	if a.status == http.StatusConflict {
-		code := strings.TrimSpace(a.text("code"))
-		return code != "" && slices.Contains(t.conf.RejectCodes, code)
-	}
-	return slices.Contains(rejecting, a.status)
 }

@@ -19,15 +19,19 @@ import (
 
 // TargetConfig is the settings of a Target.
 type TargetConfig struct {
-	Name        string        // "refund", "inventory", "release"
-	URL         string        // the complete address that is POSTed to
-	Timeout     time.Duration // of one send or lookup, from before its first byte to the last of the answer
-	Token       string        // sent as a bearer token to the host of URL and to no other; "" sends none. It stands in no error and no detail
-	LookupURL   string        // {key} in it becomes the key; "" when the target can't be asked
-	AcceptAny   bool          // a 2xx is done, whatever it says
-	RejectCodes []string      // the values of "code" that make a 409 a rejection
-	QuoteKey    bool          // the key as a structured field string, as draft-ietf-httpapi-idempotency-key-header has it
-	Keep        int           // connections that are kept for the next letters; 0 gives each letter one of its own
+	Name         string        // "refund", "inventory", "release"
+	URL          string        // the complete address that is POSTed to
+	Timeout      time.Duration // of one send or lookup, from before its first byte to the last of the answer
+	Token        string        // sent as a bearer token to the host of URL and to no other; "" sends none. It stands in no error and no detail
+	LookupURL    string        // {key} in it becomes the key; "" when the target can't be asked
+	AcceptAny    bool          // a 2xx is done unless it reports a failure
+	RejectCodes  []string      // the values of "code" that make a 404, 405 or 409 a rejection
+	SuccessWords []string      // states that mean done, beside the usual ones
+	Done202      bool          // a 202 is done, not pending
+	KeyHeader    string        // "" means Idempotency-Key
+	UUIDKey      bool          // the key is a UUID, not readable text
+	QuoteKey     bool          // the key as a structured field string, as draft-ietf-httpapi-idempotency-key-header has it
+	Keep         int           // connections that are kept for the next letters; 0 gives each letter one of its own
 }
 
 // Target sends to one target. It sends once: it repeats nothing by itself, follows no redirect, and takes

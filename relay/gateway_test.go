@@ -27,11 +27,11 @@ type gateway struct {
 
 func newGateway() *gateway { return &gateway{did: map[string]int{}, body: map[string]string{}} }
 
-func (g *gateway) Letter(w store.Work, ledgerType string) (store.Letter, error) {
-	if w.Payload == "poison" {
+func (g *gateway) Letter(_ context.Context, o store.Outgoing) (store.Letter, error) {
+	if o.Payload == "poison" {
 		return store.Letter{}, store.ErrUndecodable
 	}
-	return store.Letter{Key: w.EffectKey, Body: []byte(ledgerType + " " + w.Payload)}, nil
+	return store.Letter{Key: o.EffectKey + strings.Repeat("'", o.Retired), Body: []byte(o.LedgerType + " " + o.Payload)}, nil
 }
 
 func (g *gateway) Send(ctx context.Context, l store.Letter) store.Reply {
@@ -59,7 +59,8 @@ func (g *gateway) perform(l store.Letter) store.Reply {
 	return store.Reply{Evidence: store.Happened, Status: 200, Receipt: "rf_" + l.Key, Detail: "200 OK"}
 }
 
-func (g *gateway) Lookup(ctx context.Context, key string) store.Finding {
+func (g *gateway) Lookup(ctx context.Context, o store.Outgoing) store.Finding {
+	key := o.Key
 	if key == "" {
 		panic("asked for no key at all: a list of everything would be taken for an answer")
 	}

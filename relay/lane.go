@@ -19,7 +19,7 @@ type lane struct {
 	remote       Remote
 	r            *Runner
 	log          *slog.Logger
-	reach        *reach
+	probing      atomic.Bool // a probe is under way, and no other is claimed
 	pace         *rate.Limiter
 	workers      workers
 	poke         chan struct{} // a ticket may have become due
@@ -33,7 +33,6 @@ func newLane(r *Runner, remote Remote) *lane {
 	remote = remote.withDefaults()
 	l := &lane{
 		remote: remote, r: r, log: r.opt.Log.With("target", remote.Name),
-		reach:   newReach(r.opt.RetryBase, r.opt.RetryMax, remote.Offline),
 		pace:    rate.NewLimiter(rate.Inf, 1),
 		workers: make(workers, remote.Concurrency),
 		poke:    make(chan struct{}, 1),
@@ -99,9 +98,6 @@ func (l *lane) nextPoll() time.Duration {
 		return wait
 	}
 	in := time.Duration(l.soon.Load())
-	if offline, _, probe := l.reach.state(); offline {
-		in = probe
-	}
 	if in <= 0 || in > pollEvery {
 		return pollEvery
 	}
@@ -113,14 +109,14 @@ func (l *lane) nextPoll() time.Duration {
 // voidEvery is enough.
 func (l *lane) pass(ctx context.Context, limit int, polled *time.Time, sum *tallies, running *sync.WaitGroup) (claimed int, err error) {
 	mustPoll := time.Since(*polled) > voidEvery
-	scope, due := l.nextScope()
-	if due && (mustPoll || scope.IsOfflineProbe()) {
+	scope, due := store.RealTarget(l.remote.Name, l.remote.Address), !l.probing.Load()
+	if due && mustPoll {
 		due, err = l.poll(ctx, scope)
 	}
 	if !due {
 		return 0, err
 	}
-	workers := l.takeWorkers(ctx, limit, scope)
+	workers := l.takeWorkers(ctx, limit)
 	if workers == 0 {
 		return 0, ctx.Err()
 	}
@@ -135,7 +131,7 @@ func (l *lane) pass(ctx context.Context, limit int, polled *time.Time, sum *tall
 	claim, err := claimTickets(ctx, want)
 	n := len(claim.Tickets)
 	switch {
-	case n < workers:
+	case n < workers || claim.Probe:
 		*polled = time.Time{}
 	case mustPoll:
 		*polled = time.Now()
@@ -150,13 +146,14 @@ func (l *lane) pass(ctx context.Context, limit int, polled *time.Time, sum *tall
 	idle -= n
 	sum.add(Tally{Claimed: n})
 	l.r.opt.Crash("relay.claimed")
-	l.start(ctx, claim, scope, sum, running)
+	l.start(ctx, claim, sum, running)
 	return n, nil
 }
 
 // start gives each ticket of a claim to a worker.
-func (l *lane) start(ctx context.Context, claim store.Claim, scope store.Scope, sum *tallies, running *sync.WaitGroup) {
+func (l *lane) start(ctx context.Context, claim store.Claim, sum *tallies, running *sync.WaitGroup) {
 	sends, cancel := l.r.graceful(ctx, claim)
+	l.probing.Store(claim.Probe)
 	var left sync.WaitGroup
 	for _, t := range claim.Tickets {
 		left.Add(1)
@@ -164,7 +161,10 @@ func (l *lane) start(ctx context.Context, claim store.Claim, scope store.Scope, 
 			defer left.Done()
 			defer offer(l.poke) // a worker is free, and its ticket may be pending again
 			defer l.workers.free(1)
-			sum.add(l.carry(sends, job{claim: claim, ticket: t, offlineProbe: scope.IsOfflineProbe()}))
+			if claim.Probe {
+				defer l.probing.Store(false)
+			}
+			sum.add(l.carry(sends, job{claim: claim, ticket: t}))
 		})
 	}
 	running.Go(func() {
@@ -172,17 +172,6 @@ func (l *lane) start(ctx context.Context, claim store.Claim, scope store.Scope, 
 		cancel()
 		l.r.watch.Drop(claim.Token)
 	})
-}
-
-// nextScope returns the scope of the next claim: the target's tickets, or one probe while it is offline. It returns
-// false between two probes.
-func (l *lane) nextScope() (store.Scope, bool) {
-	scope := store.RealTarget(l.remote.Name, l.remote.Address)
-	offline, nth, in := l.reach.state()
-	if offline {
-		return scope.OfflineProbe(nth), in == 0
-	}
-	return scope, true
 }
 
 // poll reports whether a claim would find a ticket. It only reads, since an idle lane calls it once a second.
@@ -214,31 +203,19 @@ func (l *lane) logHalt(why store.Halt) {
 }
 
 // takeWorkers takes as many free workers as the pace allows now, at least one.
-func (l *lane) takeWorkers(ctx context.Context, limit int, scope store.Scope) (n int) {
+func (l *lane) takeWorkers(ctx context.Context, limit int) (n int) {
 	if limit < 1 || !l.workers.take(ctx) {
 		return 0
 	}
-	if scope.IsOfflineProbe() && !l.mayProbe() || l.pace.Wait(ctx) != nil {
+	if l.pace.Wait(ctx) != nil {
 		l.workers.free(1)
 		return 0
 	}
-	for n = 1; n < limit && !scope.IsOfflineProbe() && l.workers.tryTake(); n++ {
+	for n = 1; n < limit && l.workers.tryTake(); n++ {
 		if !l.pace.Allow() {
 			l.workers.free(1)
 			return n
 		}
 	}
 	return n
-}
-
-// mayProbe reports whether no other probe is running or has just ended. The caller holds one worker.
-func (l *lane) mayProbe() bool {
-	_, _, in := l.reach.state()
-	return l.workers.busy() == 1 && in == 0
-}
-
-// mayBegin reports whether a request may begin. If the target went offline after the claim, only a probe may.
-func (l *lane) mayBegin(ctx context.Context, j *job) bool {
-	offline, _, _ := l.reach.state()
-	return ctx.Err() == nil && (!offline || j.offlineProbe)
 }

@@ -14,7 +14,7 @@ var errNothingSent = errors.New("nothing was sent")
 // planAndBegin reads the ticket's earlier sends and plans its next step. If that is a send, the same transaction
 // writes the attempt's row, which is on disk when planAndBegin returns nil.
 func (l *lane) planAndBegin(ctx context.Context, j *job) (next step, past store.Past, begun store.Begun, err error) {
-	mayBegin := l.mayBegin(ctx, j)
+	mayBegin := ctx.Err() == nil
 	begun, err = l.commitBegin(func(tx *store.Tx) (none store.Begun, err error) {
 		if past, err = tx.Past(j.ticket, l.remote.Name, l.remote.Address); err != nil {
 			return none, err

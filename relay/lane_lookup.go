@@ -1,6 +1,7 @@
 package relay
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,15 +10,24 @@ import (
 	"comanda/store"
 )
 
-// lookupBudget is how many lookups may fail, while the target is reachable, before the ticket goes to review.
-const lookupBudget = 5
+const (
+	// lookupBudget is how many lookups may fail, while the target is reachable, before the ticket goes to review.
+	lookupBudget = 5
+	// keyBudget is how many keys of a ticket the relay retires by itself.
+	keyBudget = 5
+)
+
+// asked is a lookup that has ended.
+type asked struct {
+	store.Finding
+	interrupted bool          // the process was stopped or paused during it
+	tooEarly    time.Duration // the remainder of the lookup grace
+}
 
 // ask looks up whether the effect happened. never means that the target says so and can be believed: the
 // ticket may be sent as if for the first time.
 func (l *lane) ask(ctx context.Context, j *job, past store.Past) (e end, never bool, err error) {
-	limited, cancel := context.WithTimeout(ctx, l.remote.Timeout)
-	defer cancel()
-	asked := time.Now()
+	planned := time.Now()
 	begun, err := l.beginLookup(j)
 	if errors.Is(err, errNothingSent) {
 		e, err = l.release(j)
@@ -26,79 +36,81 @@ func (l *lane) ask(ctx context.Context, j *job, past store.Past) (e end, never b
 	if err != nil {
 		return end{}, false, err
 	}
-	f := l.lookup(limited, begun.Letter.Key)
-	since := time.Duration(past.LastMS)*time.Millisecond + time.Since(asked)
-	if f.Knowledge == store.Absent && since >= l.remote.LookupGrace {
-		f = l.control(ctx, j, f)
+	j.outgoing.Key = begun.Letter.Key
+	tooEarly := l.remote.LookupGrace - time.Duration(past.LastMS)*time.Millisecond - time.Since(planned)
+	a := l.lookup(ctx, j.outgoing)
+	if a.Knowledge == store.Absent && tooEarly <= 0 && !past.Accepted {
+		a = l.control(ctx, j, a)
 	}
-	return l.settleLookup(ctx, j, begun.ID, f, l.remote.LookupGrace-since)
+	a.tooEarly = tooEarly
+	return l.settleLookup(j, past, begun.ID, a)
 }
 
 // control tests a "not found" by asking for a key that is known to be done: a mistyped lookup address finds no key at
 // all.
-func (l *lane) control(ctx context.Context, j *job, f store.Finding) store.Finding {
-	unclear := func(format string, args ...any) store.Finding {
-		return store.Finding{Knowledge: store.Unclear, Status: f.Status, Detail: fmt.Sprintf(format, args...)}
+func (l *lane) control(ctx context.Context, j *job, a asked) asked {
+	instead := func(k store.Knowledge, detail string) asked {
+		return asked{Finding: store.Finding{Knowledge: k, Status: a.Status, Detail: detail}, interrupted: ctx.Err() != nil}
 	}
-	key, err := l.controlKey(j)
-	if err != nil {
-		return store.Finding{Knowledge: store.CouldNotAsk, Detail: "no key to test the lookup with could be read from the file"}
+	done, err := l.controlTicket(j)
+	switch {
+	case errors.Is(err, store.ErrNotFound):
+		return instead(store.Unclear, "the lookup says that it never happened, and there is no finished one to test the lookup with")
+	case err != nil:
+		return instead(store.CouldNotAsk, "no key to test the lookup with could be read from the file")
+	case ctx.Err() != nil || j.claim.Left() < l.remote.Timeout:
+		return instead(store.CouldNotAsk, "no time was left to test the lookup")
 	}
-	if key == "" {
-		return unclear("the lookup says that it never happened, and there is no finished one to test the lookup with")
-	}
-	if ctx.Err() != nil || j.claim.Left() < l.remote.Timeout {
-		return store.Finding{Knowledge: store.CouldNotAsk, Detail: "no time was left to test the lookup"}
-	}
-	ctx, cancel := context.WithTimeout(ctx, l.remote.Timeout)
-	defer cancel()
-	switch c := l.lookup(ctx, key); c.Knowledge {
-	case store.Found:
-		return f
+	switch c := l.lookup(ctx, done); c.Knowledge {
+	case store.Found, store.FoundPending:
+		return a
 	case store.CouldNotAsk:
 		return c
-	default:
-		return unclear("the lookup says that it never happened, but it does not find %s either, which is done", key)
 	}
+	return instead(store.Unclear, "the lookup says that it never happened, but it does not find "+done.Key+" either, which is done")
 }
 
-func (l *lane) controlKey(j *job) (key string, err error) {
-	err = l.r.opt.DB.View(context.Background(), func(tx *store.Tx) (err error) {
-		key, err = tx.ControlKey(j.ticket, l.remote.Name, l.remote.Address, l.remote.LookupGrace.Milliseconds())
+func (l *lane) controlTicket(j *job) (done store.Outgoing, err error) {
+	err = l.r.opt.DB.View(context.Background(), func(tx *store.Tx) error {
+		id, err := tx.ControlTicket(j.ticket, l.remote.Name, l.remote.Address, l.remote.LookupGrace.Milliseconds())
+		if err == nil {
+			done, err = tx.Outgoing(id, j.outgoing.LedgerType)
+		}
 		return err
 	})
-	return key, err
+	return done, err
 }
 
-func (l *lane) lookup(ctx context.Context, key string) store.Finding {
-	began := time.Now()
-	f := l.remote.Client.Lookup(ctx, key)
+func (l *lane) lookup(ctx context.Context, o store.Outgoing) asked {
+	began, interrupted := time.Now(), l.stopwatch(ctx)
+	ctx, cancel := context.WithTimeout(ctx, l.remote.Timeout)
+	defer cancel()
+	f := l.remote.Client.Lookup(ctx, o)
 	l.r.opt.Observe.Sent(l.remote.Name, "lookup", string(f.Knowledge), time.Since(began))
-	return f
+	return asked{Finding: f, interrupted: f.Knowledge == store.CouldNotAsk && interrupted()}
 }
 
-// settleLookup records the result of a lookup and acts on it. tooEarly is the remainder of the lookup grace.
-func (l *lane) settleLookup(ctx context.Context, j *job, attempt int64, f store.Finding, tooEarly time.Duration) (e end, never bool, err error) {
-	stopped := context.Cause(ctx) == errStopped && f.Knowledge == store.CouldNotAsk
-	offline, changed := false, false
-	if !stopped {
-		offline, changed = l.reach.saw(f.Unreachable, true)
-	}
+// settleLookup records the result of a lookup and acts on it.
+func (l *lane) settleLookup(j *job, past store.Past, attempt int64, a asked) (e end, never bool, err error) {
+	var reach store.Reach
 	err = l.writeEvidence(func(tx *store.Tx) (err error) {
-		never = false
-		if err = tx.EndAttempt(store.Ended{ID: attempt, Outcome: string(f.Knowledge), Status: f.Status, Receipt: f.Receipt, Detail: f.Detail}); err != nil {
+		if reach, err = l.noteContact(tx, store.Contact{Missed: a.Unreachable}, a.interrupted); err != nil {
 			return err
 		}
-		if changed {
-			if err = tx.Offline(l.remote.Name, offline); err != nil {
-				return err
-			}
+		ended := store.Ended{ID: attempt, Outcome: string(a.Knowledge), Status: a.Status, Receipt: a.Receipt, Detail: a.Detail, Final: a.Knowledge == store.FoundFailed}
+		if err = tx.EndAttempt(ended); err != nil {
+			return err
 		}
-		e, never, err = l.applyLookup(tx, j, f, tooEarly, offline || stopped)
+		if a.Knowledge == store.Absent && a.tooEarly <= 0 && !past.Accepted && j.outgoing.Retired < keyBudget {
+			never, err = tx.ResetUnknownSends(j.claim.Token, j.ticket.ID)
+			e = end{orLost(never, retried), a.Detail}
+			return err
+		}
+		e, err = l.applyLookup(tx, j, past, a, reach)
 		return err
 	})
-	if changed && err == nil {
-		l.logReach(offline, f.Detail)
+	if err == nil {
+		l.logReach(reach, a.Detail)
 	}
 	if never {
 		j.ticket.Failures, j.ticket.Lookups = 0, 0
@@ -106,39 +118,35 @@ func (l *lane) settleLookup(ctx context.Context, j *job, attempt int64, f store.
 	return e, never, err
 }
 
-func (l *lane) applyLookup(tx *store.Tx, j *job, f store.Finding, tooEarly time.Duration, uncharged bool) (e end, never bool, err error) {
-	id, token := j.ticket.ID, j.claim.Token
-	requeue := func(r store.Requeue) (end, bool, error) {
-		ok, err := tx.Requeue(token, id, r)
-		outcome := retried
-		if uncharged {
-			outcome = offlineOutcome
-		}
-		return end{orLost(ok, outcome), r.Detail}, false, err
-	}
-	park := func(why string) (end, bool, error) {
-		ok, err := tx.Park(token, id, why)
-		return end{orLost(ok, review), why}, false, err
-	}
+// applyLookup settles a ticket that is not to be sent now.
+func (l *lane) applyLookup(tx *store.Tx, j *job, past store.Past, a asked, reach store.Reach) (end, error) {
 	switch {
-	case f.Knowledge == store.Found:
-		e, err = l.closeAndRemember(tx, j)
-		return e, false, err
-	case f.Knowledge == store.Absent && tooEarly > 0:
-		return requeue(store.Requeue{WaitMS: max(1, tooEarly.Milliseconds()), Detail: "the target does not know it yet; asked again after the grace"})
-	case f.Knowledge == store.Absent:
-		never, err = tx.ResetUnknownSends(token, id)
-		return end{orLost(never, retried), f.Detail}, never, err
-	case f.Knowledge == store.CouldNotAsk && uncharged:
-		return requeue(store.Requeue{Detail: f.Detail})
-	case f.Knowledge == store.CouldNotAsk && j.ticket.Lookups+1 >= lookupBudget:
-		return park(fmt.Sprintf("could not ask the target %d times whether it happened, last: %s", lookupBudget, f.Detail))
-	case f.Knowledge == store.CouldNotAsk:
-		wait := f.RetryAfter
-		if wait == 0 {
-			wait = l.r.opt.Backoff(j.ticket.Lookups)
+	case a.Knowledge == store.Found:
+		return l.closeAndRemember(tx, j)
+	case a.Knowledge == store.FoundFailed:
+		e, err := parkIn(tx, j, hasFailed(a.Detail))
+		if err == nil && e.outcome == review {
+			err = tx.CloseUnknown(j.ticket.ID)
 		}
-		return requeue(store.Requeue{WaitMS: max(1, wait.Milliseconds()), Lookups: 1, Detail: f.Detail})
+		return e, err
+	case a.Knowledge == store.Unclear:
+		return parkIn(tx, j, "the target was asked whether it happened and did not say: "+a.Detail)
+	case a.interrupted || reach.Offline:
+		return requeueIn(tx, j, offlineOutcome, store.Requeue{Detail: a.Detail})
+	case a.Knowledge == store.FoundPending || past.Accepted:
+		return l.await(tx, j, past, a.Detail)
+	case a.Knowledge == store.Absent && a.tooEarly > 0:
+		return requeueIn(tx, j, retried, store.Requeue{WaitMS: a.tooEarly.Milliseconds() + 1, Detail: "the target does not know it yet; asked again after the grace"})
+	case a.Knowledge == store.Absent:
+		return parkIn(tx, j, fmt.Sprintf("it has failed under %d keys, and the target does not know it: ask there why", j.outgoing.Retired+1))
 	}
-	return park("the target was asked whether it happened and did not say: " + f.Detail)
+	wait := cmp.Or(a.RetryAfter, l.r.opt.Backoff(max(j.ticket.Lookups, reach.Missed-1)))
+	again := store.Requeue{WaitMS: max(1, wait.Milliseconds()), Detail: a.Detail}
+	if charged(past, reach) {
+		again.Lookups = 1
+	}
+	if j.ticket.Lookups+again.Lookups >= lookupBudget {
+		return parkIn(tx, j, fmt.Sprintf("could not ask the target %d times whether it happened, last: %s", lookupBudget, a.Detail))
+	}
+	return requeueIn(tx, j, retried, again)
 }

@@ -1,70 +1,59 @@
 package relay
 
 import (
-	"sync"
+	"context"
+	"net/http"
 	"time"
+
+	"comanda/store"
 )
 
-// When a target counts as offline, and how it is tried then.
+// The longest time between two probes.
 const (
-	offlineAfter   = 5                // tries in a row that did not reach it
-	longestProbing = 60 * time.Second // between two probes at most
+	offlineProbing = time.Minute
+	refusedProbing = 5 * time.Minute
 )
 
-// reach tracks whether a target is reachable. Being offline is no failure of a ticket: none is counted, and one ticket
-// at a time probes whether the target is back.
-type reach struct {
-	base, most time.Duration // between probes
-
-	mu      sync.Mutex
-	missed  int // tries in a row that did not reach the target
-	offline bool
-	wait    time.Duration
-	next    time.Time // of the next probe
-	nth     int       // which of the oldest tickets is next, from 1
+// refusedPace is the pace of probes after a refusal. A wrong credential is tried rarely, since it may lock an account.
+// Any other refusal may be one ticket's, or a receiver's that is off for a moment.
+func (l *lane) refusedPace(status int) store.Pace {
+	if status == http.StatusUnauthorized {
+		return store.Pace{Least: store.LongestProbeWait, Most: store.LongestProbeWait}
+	}
+	return store.Pace{Least: max(time.Second, l.r.opt.RetryBase), Most: refusedProbing}
 }
 
-func newReach(base, most time.Duration, offline bool) *reach {
-	return &reach{base: base, most: min(most, longestProbing), offline: offline, nth: 1, wait: base}
+// noteContact records whether a request has reached the target. An interrupted one shows nothing.
+func (l *lane) noteContact(tx *store.Tx, c store.Contact, interrupted bool) (store.Reach, error) {
+	if interrupted {
+		return store.Reach{}, nil
+	}
+	c.Pace = store.Pace{Least: l.r.opt.RetryBase, Most: min(l.r.opt.RetryMax, offlineProbing)}
+	return tx.NoteContact(l.remote.Name, c)
 }
 
-// saw records one try. It reports whether the target is offline, and whether that has just changed.
-func (r *reach) saw(unreachable, bytesOut bool) (offline, changed bool) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	was := r.offline
-	if !unreachable {
-		r.missed, r.offline, r.nth, r.wait = 0, false, 1, r.base
-		return false, was
+// overslept is how much later than its timeout a request must end to show that the process did not run meanwhile.
+const overslept = 500 * time.Millisecond
+
+// stopwatch starts timing a request. interrupted reports whether this process was stopped, paused or asleep during it.
+func (l *lane) stopwatch(ctx context.Context) (interrupted func() bool) {
+	up := uptime(l.r.opt.DB.Boot)
+	began := up()
+	return func() bool {
+		return context.Cause(ctx) == errStopped || up()-began > l.remote.Timeout+overslept
 	}
-	r.missed++
-	if !was && r.missed < offlineAfter {
-		return false, false
-	}
-	r.offline = true
-	if was {
-		r.wait = min(r.most, 2*r.wait)
-	}
-	if was && bytesOut {
-		r.nth++
-	}
-	r.next = time.Now().Add(min(r.wait, r.most))
-	return true, !was
 }
 
-// state says whether the target is offline, which ticket is to try it, and how long until then.
-func (r *reach) state() (offline bool, nth int, in time.Duration) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if !r.offline {
-		return false, 0, 0
-	}
-	return true, r.nth, max(0, time.Until(r.next))
-}
+// charged reports whether a request that told nothing counts against its ticket: only if the target was reached since the
+// ticket's last one. So an outage uses up no budget, however many processes and restarts share it.
+func charged(p store.Past, r store.Reach) bool { return r.Missed == 0 || !r.Offline && !p.Unreached }
 
-// missedInARow is the number of consecutive tries that did not reach the target.
-func (r *reach) missedInARow() int64 {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return int64(r.missed)
+func (l *lane) logReach(r store.Reach, why string) {
+	switch {
+	case !r.Changed:
+	case r.Offline:
+		l.log.Warn("target is offline; tickets wait and nothing is charged", "why", why)
+	default:
+		l.log.Info("target is back")
+	}
 }

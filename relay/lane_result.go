@@ -1,46 +1,47 @@
 package relay
 
 import (
-	"context"
+	"fmt"
 	"time"
 
 	"comanda/store"
 )
 
 // settle records the reply to a send. The attempt, the target and a success are always written; any other change of the
-// ticket needs the claim to be still ours.
-func (l *lane) settle(ctx context.Context, j *job, past store.Past, attempt int64, reply store.Reply) (end, error) {
-	stopped := context.Cause(ctx) == errStopped && (reply.Evidence == store.Unknown || reply.Evidence == store.NotSent)
-	offline, changed := false, false
-	if !stopped {
-		offline, changed = l.reach.saw(reply.Unreachable, reply.Evidence != store.NotSent)
-	}
-	v := l.remote.judge(past, reply, l.wait(j, reply), offline)
-	if stopped { // being stopped is not failing
-		v.requeue = store.Requeue{Detail: "the process was stopped before an answer came"}
-	}
-	var e end
-	err := l.writeEvidence(func(tx *store.Tx) (err error) {
-		if err = tx.EndAttempt(store.Ended{ID: attempt, Outcome: v.outcome, Status: reply.Status, Receipt: reply.Receipt, Detail: v.detail}); err != nil {
+// ticket needs the claim to be still ours. interrupted means that the process was stopped or paused during the send.
+func (l *lane) settle(j *job, past store.Past, attempt int64, reply store.Reply, interrupted bool) (e end, err error) {
+	interrupted = interrupted && (reply.Evidence == store.Unknown || reply.Evidence == store.NotSent)
+	contact := store.Contact{Missed: reply.Unreachable, NotYet: reply.Evidence == store.NotYet,
+		Risked: j.claim.Probe && past.Unknown == 0 && reply.Evidence != store.NotSent}
+	var v verdict
+	var reach store.Reach
+	err = l.writeEvidence(func(tx *store.Tx) (err error) {
+		if reach, err = l.noteContact(tx, contact, interrupted); err != nil {
 			return err
 		}
-		if err = l.noteTarget(tx, j, v, reply.Unreachable, changed); err != nil {
+		v = l.remote.judge(past, reply, l.wait(j, reply, reach), reach)
+		if interrupted { // being stopped is not failing
+			v.requeue = store.Requeue{Detail: "the process was stopped before an answer came"}
+		}
+		ended := store.Ended{ID: attempt, Outcome: string(v.outcome), Status: reply.Status, Receipt: reply.Receipt, Detail: v.detail, Replayed: reply.Replayed, Final: v.final}
+		if err = tx.EndAttempt(ended); err != nil {
 			return err
 		}
-		e, err = l.apply(tx, j, v, past, offline)
+		if err = l.noteTarget(tx, j, v, reply); err != nil {
+			return err
+		}
+		e, err = l.apply(tx, j, v, past, reach.Offline)
 		return err
 	})
 	if err == nil {
-		l.logTarget(v, offline, changed, reply.Detail)
+		l.logReach(reach, reply.Detail)
+		l.logTarget(v)
 	}
 	return e, err
 }
 
 // logTarget logs a committed change of the target's state.
-func (l *lane) logTarget(v verdict, offline, changed bool, why string) {
-	if changed {
-		l.logReach(offline, why)
-	}
+func (l *lane) logTarget(v verdict) {
 	if v.pause != "" {
 		l.log.Error("target is paused; its tickets wait until it lets us in", "why", v.pause)
 	}
@@ -51,43 +52,30 @@ func (l *lane) logTarget(v verdict, offline, changed bool, why string) {
 
 // wait is the backoff after a reply. NotSent and NotYet are no failures of the ticket, so its count plays no part in
 // theirs.
-func (l *lane) wait(j *job, reply store.Reply) time.Duration {
+func (l *lane) wait(j *job, reply store.Reply, reach store.Reach) time.Duration {
 	switch reply.Evidence {
 	case store.NotSent:
-		return l.r.opt.Backoff(l.reach.missedInARow())
+		return l.r.opt.Backoff(reach.Missed)
 	case store.NotYet:
 		return l.r.opt.Backoff(0)
 	}
-	return l.r.opt.Backoff(j.ticket.Failures)
+	return l.r.opt.Backoff(max(j.ticket.Failures, reach.Missed-1))
 }
 
-func (l *lane) logReach(offline bool, why string) {
-	if offline {
-		l.log.Warn("target is offline; tickets wait and nothing is charged", "why", why)
-		return
-	}
-	l.log.Info("target is back")
-	offer(l.poke)
-}
-
-// noteTarget records the target's state as a reply shows it. changed means that it went offline or came back.
-func (l *lane) noteTarget(tx *store.Tx, j *job, v verdict, unreachable, changed bool) error {
-	var err error
+// noteTarget records the verdict's consequences for the target.
+func (l *lane) noteTarget(tx *store.Tx, j *job, v verdict, reply store.Reply) (err error) {
 	name := l.remote.Name
-	if changed {
-		err = tx.Offline(name, unreachable)
+	if v.pause != "" {
+		return tx.PauseByAnswer(name, v.pause, l.remote.Credential, l.refusedPace(reply.Status))
 	}
-	if err == nil && v.pause != "" {
-		err = tx.PauseByAnswer(name, v.pause, l.remote.Credential)
-	}
-	if err == nil && v.hold > 0 {
+	if v.hold > 0 {
 		err = tx.HoldTarget(name, v.hold.Milliseconds())
 	}
 	if err == nil && v.proves {
 		err = tx.ProveAddress(name, l.remote.Address)
 	}
-	if err == nil && j.claim.Probe && v.pause == "" && !unreachable {
-		err = tx.Answered(name)
+	if err == nil && j.claim.Probe && !reply.Unreachable {
+		err = tx.Answered(name, v.proves)
 	}
 	return err
 }
@@ -101,9 +89,10 @@ func (l *lane) apply(tx *store.Tx, j *job, v verdict, past store.Past, offline b
 			return l.closeAndRemember(tx, j)
 		}
 		return l.rememberIn(tx, j)
+	case doAwait:
+		return l.await(tx, j, past, v.detail)
 	case doPark:
-		ok, err := tx.Park(token, id, v.detail)
-		return end{orLost(ok, review), v.detail}, err
+		return parkIn(tx, j, v.detail)
 	case doBury:
 		bury := tx.Bury
 		if l.r.opt.Compensate {
@@ -115,12 +104,46 @@ func (l *lane) apply(tx *store.Tx, j *job, v verdict, past store.Past, offline b
 		ok, err := bury(token, id, v.detail)
 		return end{orLost(ok, buried(j)), v.detail}, err
 	}
-	ok, err := tx.Requeue(token, id, v.requeue)
-	outcome := retried
 	if offline {
-		outcome = offlineOutcome
+		return requeueIn(tx, j, offlineOutcome, v.requeue)
 	}
-	return end{orLost(ok, outcome), v.requeue.Detail}, err
+	return requeueIn(tx, j, retried, v.requeue)
+}
+
+func requeueIn(tx *store.Tx, j *job, outcome string, r store.Requeue) (end, error) {
+	ok, err := tx.Requeue(j.claim.Token, j.ticket.ID, r)
+	return end{orLost(ok, outcome), r.Detail}, err
+}
+
+func parkIn(tx *store.Tx, j *job, why string) (end, error) {
+	ok, err := tx.Park(j.claim.Token, j.ticket.ID, why)
+	return end{orLost(ok, review), why}, err
+}
+
+// pendingOutcome is the outcome of a try after which the effect is pending at the target.
+const pendingOutcome = "pending"
+
+// slowestFollowUp is the longest time between two lookups of a pending effect.
+const slowestFollowUp = time.Hour
+
+// await has a ticket whose effect is pending at the target wait for its next lookup, or for the end of PendingFor. After
+// that a person is asked. answer is the target's last word, or "".
+func (l *lane) await(tx *store.Tx, j *job, past store.Past, answer string) (end, error) {
+	if err := tx.Accepted(j.ticket.ID); err != nil {
+		return end{}, err
+	}
+	if answer != "" {
+		answer = "; last: " + answer
+	}
+	wait := l.remote.PendingFor.Milliseconds() - past.AcceptedMS
+	if wait <= 0 {
+		return parkIn(tx, j, fmt.Sprintf("still pending at the target after %s: ask it how this has ended, and resolve it%s", l.remote.PendingFor, answer))
+	}
+	if l.remote.CanLookup {
+		pace := store.Pace{Least: l.r.opt.RetryBase, Most: min(l.r.opt.RetryMax, slowestFollowUp)}
+		wait = min(wait, pace.After(past.AcceptedMS).Milliseconds())
+	}
+	return requeueIn(tx, j, pendingOutcome, store.Requeue{WaitMS: max(1, wait), Detail: "pending at the target: accepted there, and not finished" + answer})
 }
 
 func buried(j *job) string {

@@ -11,12 +11,11 @@ import (
 
 // Client makes the requests to one real target. It never repeats one by itself.
 type Client interface {
-	// Letter builds the key and the body of a ticket's request; ledgerType is the effect's name in the ledger. Its error
-	// wraps store.ErrUndecodable.
-	Letter(w store.Work, ledgerType string) (store.Letter, error)
+	// Letter builds a ticket's request. Its error sends the ticket to review.
+	Letter(ctx context.Context, o store.Outgoing) (store.Letter, error)
 	Send(ctx context.Context, l store.Letter) store.Reply
-	// Lookup asks whether a key, in its form for the wire, is known to have been carried out.
-	Lookup(ctx context.Context, key string) store.Finding
+	// Lookup asks what has become of a ticket's key.
+	Lookup(ctx context.Context, o store.Outgoing) store.Finding
 }
 
 // Remote is the settings of a real target. Name, Address, Client and Timeout are required.
@@ -31,12 +30,15 @@ type Remote struct {
 	Rate        float64       // sends a second; 0 means as fast as they go
 	Concurrency int           // sends at once; 0 means 4
 	Credential  string        // after a refusal, a start with another credential resumes the target
-	Offline     bool          // it could not be reached when it was last tried
+	PendingFor  time.Duration // how long an effect may be pending there before a person is asked; 0 means 72 h
 }
 
 func (r Remote) withDefaults() Remote {
 	if r.Concurrency == 0 {
 		r.Concurrency = 4
+	}
+	if r.PendingFor == 0 {
+		r.PendingFor = 72 * time.Hour
 	}
 	return r
 }
@@ -54,6 +56,8 @@ const (
 	stepLookup   stepKind = "lookup"
 	stepRemember stepKind = "remember"
 	stepPark     stepKind = "park"
+	stepAwait    stepKind = "await"   // the effect is pending at a target that can't be asked
+	stepClock    stepKind = "clock"   // the age of a send can be proven once the clock is synchronised
 	stepRelease  stepKind = "release" // there is no time left for a send or a lookup
 )
 
@@ -67,8 +71,16 @@ func (r Remote) plan(t store.Ticket, p store.Past, budget int64) step {
 		return step{stepSend, ""}
 	case p.Elsewhere != "":
 		return step{stepPark, fmt.Sprintf("sent to an address that is no longer configured (%s): ask there whether it happened", p.Elsewhere)}
-	case r.CanLookup && refused(p):
+	case p.Doubtful != "":
+		return step{stepPark, p.Doubtful}
+	case r.CanLookup && (p.Accepted || p.LastReplayed || refused(p) || p.Age != store.AgeProven):
 		return step{stepLookup, ""}
+	case p.Accepted:
+		return step{stepAwait, ""}
+	case p.LastReplayed:
+		return step{stepPark, "the target repeats a stored failure for this key: ask it whether it happened. If not, resolve it so, and a retry gets a new key; last: " + t.Detail}
+	case p.Age == store.AgeAwaitsClock && r.KeyTTL > 0:
+		return step{stepClock, "sent before the machine restarted; waits for the clock to be synchronised, to prove that its key is still good"}
 	case r.remembers(p) && t.Failures < budget:
 		return step{stepSend, ""}
 	case r.CanLookup:
@@ -104,86 +116,5 @@ func refused(p store.Past) bool {
 func (r Remote) remembers(p store.Past) bool {
 	first := time.Duration(p.FirstMS) * time.Millisecond
 	ttl := min(r.KeyTTL, time.Duration(p.KeyTTL)*time.Millisecond)
-	return !p.Expired && first < ttl/2 && first+r.Timeout < ttl
-}
-
-// verdict is the consequence of a reply for the attempt, the ticket and the target.
-type verdict struct {
-	outcome string // of the attempt
-	do      verdictKind
-	requeue store.Requeue
-	hold    time.Duration // leave the target alone for so long
-	pause   string        // why the target is to be paused; "" when it is not
-	proves  bool          // the address has answered 2xx
-	detail  string
-}
-
-type verdictKind string
-
-const (
-	doRemember verdictKind = "remember"
-	doRequeue  verdictKind = "requeue"
-	doPark     verdictKind = "park"
-	doBury     verdictKind = "bury"
-)
-
-// judge derives the verdict from a reply and the ticket's earlier sends; wait is the backoff. While the target is
-// offline an unknown outcome counts no failure and adds no wait, since probes have their own pace.
-func (r Remote) judge(p store.Past, reply store.Reply, wait time.Duration, offline bool) verdict {
-	v := verdict{outcome: string(reply.Evidence), do: doRequeue, detail: reply.Detail, requeue: store.Requeue{Detail: reply.Detail}}
-	switch reply.Evidence {
-	case store.Happened:
-		v.do, v.proves = doRemember, true
-		return v
-	case store.NotSent:
-		if !offline {
-			v.requeue.WaitMS = max(1, wait.Milliseconds())
-		}
-		return v
-	case store.NotYet:
-		v.hold = wait
-		if reply.RetryAfter > 0 {
-			v.hold = reply.RetryAfter
-		}
-		return v
-	case store.Denied:
-		v.pause = reply.Detail
-		return v
-	case store.NoPlace:
-		if !p.Proven {
-			v.pause = reply.Detail
-			return v
-		}
-		if p.Unknown == 0 && !reply.Unreachable {
-			v.do, v.outcome = doBury, string(store.Rejected)
-			return v
-		}
-	case store.Rejected:
-		if p.Unknown == 0 {
-			v.do = doBury
-			return v
-		}
-		v.detail = "refused, but an earlier try may have been carried out: " + reply.Detail
-		v.requeue.Detail = v.detail
-	}
-	return r.unknown(v, reply, wait, offline)
-}
-
-// unknown completes the verdict for a reply that does not show whether the effect happened.
-func (r Remote) unknown(v verdict, reply store.Reply, wait time.Duration, offline bool) verdict {
-	v.outcome = string(store.Unknown)
-	if r.KeyTTL == 0 && !r.CanLookup {
-		v.do, v.detail = doPark, "nobody knows whether it happened, and the target honours no keys: ask it before it is sent again. "+reply.Detail
-		return v
-	}
-	if offline {
-		v.hold = reply.RetryAfter
-		return v
-	}
-	v.requeue.Failures = 1
-	if reply.RetryAfter > 0 {
-		wait = reply.RetryAfter
-	}
-	v.requeue.WaitMS = max(1, wait.Milliseconds())
-	return v
+	return (p.Age == store.AgeProven || p.Age == store.AgeLikely) && first < ttl/2 && first+r.Timeout < ttl
 }

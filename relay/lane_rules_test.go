@@ -30,8 +30,8 @@ func TestPlan(t *testing.T) {
 		{"unknown and fresh", 24 * time.Hour, false, 1, store.Past{Unknown: 1, FirstMS: day/2 - 1}, stepSend},
 		{"unknown and older than half the time of its key", 24 * time.Hour, false, 1, store.Past{Unknown: 1, FirstMS: day / 2}, stepPark},
 		{"the same with a lookup", 24 * time.Hour, true, 1, store.Past{Unknown: 1, FirstMS: day / 2}, stepLookup},
-		{"of an age that can't be proven", 24 * time.Hour, false, 1, store.Past{Unknown: 1, Expired: true}, stepPark},
-		{"the same with a lookup", 24 * time.Hour, true, 1, store.Past{Unknown: 1, Expired: true}, stepLookup},
+		{"of an age that can't be proven", 24 * time.Hour, false, 1, store.Past{Unknown: 1, Age: store.AgeUnproven}, stepPark},
+		{"the same with a lookup", 24 * time.Hour, true, 1, store.Past{Unknown: 1, Age: store.AgeUnproven}, stepLookup},
 		{"unknown where keys are not honoured", 0, false, 1, store.Past{Unknown: 1}, stepPark},
 		{"the same with a lookup", 0, true, 1, store.Past{Unknown: 1}, stepLookup},
 		{"unknown at another address", 24 * time.Hour, true, 1, store.Past{Unknown: 1, Elsewhere: "https://old.example"}, stepPark},
@@ -80,24 +80,24 @@ func TestJudge(t *testing.T) {
 		{"rejected after an unknown one", rejected, unsure, false, verdict{outcome: "unknown", do: doRequeue, requeue: store.Requeue{WaitMS: 60_000, Failures: 1}}},
 		{"401", denied, unsure, false, verdict{outcome: "denied", do: doRequeue, pause: "401: who are you"}},
 		{"404 at an address that never answered", noPlace, known, false, verdict{outcome: "no place", do: doRequeue, pause: "404"}},
-		{"404 at one that did", noPlace, proven, false, verdict{outcome: "rejected", do: doBury}},
-		{"the same after an unknown one", noPlace, unsure, false, verdict{outcome: "unknown", do: doRequeue, requeue: store.Requeue{WaitMS: 60_000, Failures: 1}}},
+		{"404 at one that did", noPlace, proven, false, verdict{outcome: "no place", do: doRequeue, pause: "404"}},
+		{"the same after an unknown one", noPlace, unsure, false, verdict{outcome: "no place", do: doRequeue, pause: "404"}},
 		{"404 in HTML at one that did", html404, proven, false, verdict{outcome: "unknown", do: doRequeue, requeue: store.Requeue{WaitMS: 60_000, Failures: 1}}},
 		{"409", vague, known, false, verdict{outcome: "unknown", do: doRequeue, requeue: store.Requeue{WaitMS: 60_000, Failures: 1}}},
 		{"503 with a wait", later, known, false, verdict{outcome: "unknown", do: doRequeue, requeue: store.Requeue{WaitMS: 3 * 3600_000, Failures: 1}}},
 		{"503 with a wait, offline", later, known, true, verdict{outcome: "unknown", do: doRequeue, hold: 3 * time.Hour}},
 		{"time-out, offline", timedOut, known, true, verdict{outcome: "unknown", do: doRequeue}},
 	} {
-		got := Remote{KeyTTL: time.Hour}.judge(c.past, c.reply, time.Minute, c.offline)
+		got := Remote{KeyTTL: time.Hour}.judge(c.past, c.reply, time.Minute, store.Reach{Offline: c.offline})
 		got.detail, got.requeue.Detail = "", ""
 		if diff := cmp.Diff(c.want, got, cmp.AllowUnexported(verdict{})); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", c.name, diff)
 		}
 	}
-	if got := (Remote{}).judge(known, timedOut, time.Minute, false); got.do != doPark {
+	if got := (Remote{}).judge(known, timedOut, time.Minute, store.Reach{}); got.do != doPark {
 		t.Errorf("an unknown answer of a target that honours no keys: %+v, want review", got)
 	}
-	if got := (Remote{CanLookup: true}).judge(known, timedOut, time.Minute, false); got.do != doRequeue {
+	if got := (Remote{CanLookup: true}).judge(known, timedOut, time.Minute, store.Reach{}); got.do != doRequeue {
 		t.Errorf("the same where it can be asked: %+v, want another look", got)
 	}
 }

@@ -13,16 +13,16 @@ import (
 
 // job is one ticket of a real target, with the claim under which a worker sends it.
 type job struct {
-	claim        store.Claim
-	ticket       store.Ticket
-	offlineProbe bool // this ticket tries whether an offline target is back
-	effect       Effect
-	letter       store.Letter
+	claim    store.Claim
+	ticket   store.Ticket
+	effect   Effect
+	outgoing store.Outgoing
+	letter   store.Letter // empty if an earlier try has frozen one
 }
 
 // end is the committed outcome of a job.
 type end struct {
-	outcome string // done, already_done, too_late, retried, offline, dead, review, released, lost
+	outcome string // done, already_done, too_late, pending, retried, offline, dead, review, released, lost
 	detail  string
 }
 
@@ -41,10 +41,18 @@ func (l *lane) carry(ctx context.Context, j job) (sum Tally) {
 
 // advance runs the steps of a job. A second step follows only after a lookup has shown that the effect never happened.
 func (l *lane) advance(ctx context.Context, j *job) (end, error) {
-	if e, stop := l.prepare(ctx, j); stop {
-		return e, nil
-	}
+	j.effect = l.r.opt.Effects[j.ticket.EffectType]
 	for {
+		err := l.r.opt.DB.View(context.Background(), func(tx *store.Tx) (err error) {
+			j.outgoing, err = tx.Outgoing(j.ticket.ID, j.effect.Kind().LedgerType)
+			return err
+		})
+		if err != nil {
+			return end{}, err
+		}
+		if err := l.prepare(ctx, j); err != nil {
+			return l.parkAs(*j, "undecodable", err.Error()), nil
+		}
 		e, more, err := l.step(ctx, j)
 		if err != nil || !more {
 			return e, err
@@ -55,6 +63,7 @@ func (l *lane) advance(ctx context.Context, j *job) (end, error) {
 // step plans and makes one step. The timeout of a send starts before its row is written, so the row bounds the time in
 // which bytes can leave.
 func (l *lane) step(ctx context.Context, j *job) (e end, more bool, err error) {
+	interrupted := l.stopwatch(ctx)
 	sending, cancel := timeoutAcrossSleep(ctx, l.remote.Timeout, l.r.opt.DB.Boot)
 	defer cancel()
 	next, past, begun, err := l.planAndBegin(ctx, j)
@@ -71,44 +80,61 @@ func (l *lane) step(ctx context.Context, j *job) (e end, more bool, err error) {
 		return e, false, err
 	case stepPark:
 		return l.park(*j, next.why), false, nil
+	case stepAwait, stepClock:
+		e, err = l.postpone(j, next, past)
+		return e, false, err
 	case stepRelease:
 		e, err = l.release(j)
 		return e, false, err
 	case stepSend:
-		e, err = l.send(sending, j, past, begun)
+		reply := l.send(sending, begun.Letter)
+		e, err = l.settle(j, past, begun.ID, reply, interrupted())
 		return e, false, err
 	}
 	return l.ask(ctx, j, past)
 }
 
-// prepare finds the effect, has it check the payload, and makes the letter.
-func (l *lane) prepare(ctx context.Context, j *job) (end, bool) {
-	j.effect = l.r.opt.Effects[j.ticket.EffectType]
-	w := workOf(&j.ticket)
-	var err error
+// prepare has the effect check the payload and makes the letter, unless one is frozen.
+func (l *lane) prepare(ctx context.Context, j *job) (err error) {
+	if j.outgoing.Key != "" {
+		return nil
+	}
 	switch effect := j.effect.(type) {
 	case Checker:
-		err = effect.Check(w.Payload)
+		err = effect.Check(j.outgoing.Payload)
 	case Carrier: // it shares the key prefix of a target, and Carry is its only check
-		_, err = effect.Carry(ctx, w)
+		_, err = effect.Carry(ctx, j.outgoing.Work)
 	}
 	if err == nil {
-		j.letter, err = l.remote.Client.Letter(w, j.effect.Kind().LedgerType)
+		j.letter, err = l.remote.Client.Letter(ctx, j.outgoing)
 	}
-	if err != nil {
-		return l.parkAs(*j, "undecodable", err.Error()), true
-	}
-	return end{}, false
+	return err
 }
 
-// send sends the frozen letter once and records the reply.
-func (l *lane) send(ctx context.Context, j *job, past store.Past, begun store.Begun) (end, error) {
+// clockPoll is how often a ticket that waits for the clock checks it.
+const clockPoll = 10 * time.Second
+
+// postpone puts a ticket back without a request.
+func (l *lane) postpone(j *job, next step, past store.Past) (e end, err error) {
+	err = l.write(func(tx *store.Tx) (err error) {
+		if next.do == stepAwait {
+			e, err = l.await(tx, j, past, "")
+		} else {
+			e, err = requeueIn(tx, j, released, store.Requeue{WaitMS: min(clockPoll, l.r.opt.RetryMax).Milliseconds(), Detail: next.why})
+		}
+		return err
+	})
+	return e, err
+}
+
+// send sends the frozen letter once.
+func (l *lane) send(ctx context.Context, letter store.Letter) store.Reply {
 	l.r.opt.Crash("effect.before_send")
 	began := time.Now()
-	reply := l.remote.Client.Send(ctx, begun.Letter)
+	reply := l.remote.Client.Send(ctx, letter)
 	l.r.opt.Observe.Sent(l.remote.Name, "send", string(reply.Evidence), time.Since(began))
 	l.r.opt.Crash("effect.after_send")
-	return l.settle(ctx, j, past, begun.ID, reply)
+	return reply
 }
 
 // remember settles a ticket whose effect is known to have happened without another send.

@@ -46,7 +46,7 @@ func TestLaneKeepsToItsConcurrency(t *testing.T) {
 		down.Store(1)
 		time.Sleep(time.Second)
 		// A success that is recorded late restarts the count of failures, and the other workers may have begun.
-		if c := counts(t, db); c.Processing != 0 || c.Done == 200 || down.Load() > 1+2*offlineAfter+3 {
+		if c := counts(t, db); c.Processing != 0 || c.Done == 200 || down.Load() > 1+2*5+3 {
 			t.Errorf("%+v, %d sent to a target that was out of reach", c, down.Load()-1)
 		}
 		stop()
@@ -76,28 +76,4 @@ func TestLooksOnceClaimsAreNotFull(t *testing.T) {
 			running.Wait()
 		}
 	})
-}
-
-// Once the target is offline, a claimed ticket is begun only if it is the probe.
-func TestNothingIsBegunOutOfReach(t *testing.T) {
-	db, g := openRemote(t, "test"), newGateway()
-	put(t, db, 1)
-	l := remoteRunner(t, db, remoteOf(g)).lanes[0]
-	for range offlineAfter {
-		if !l.mayBegin(t.Context(), &job{}) {
-			t.Error("nothing may be begun though the target may be within reach")
-		}
-		l.reach.saw(true, false)
-	}
-	if l.mayBegin(t.Context(), &job{}) {
-		t.Error("a send may be begun though the target is out of reach")
-	}
-	if !l.mayBegin(t.Context(), &job{offlineProbe: true}) {
-		t.Error("the ticket whose turn it is may not try the target")
-	}
-	ended, cancel := context.WithCancel(t.Context())
-	cancel()
-	if l.mayBegin(ended, &job{offlineProbe: true}) {
-		t.Error("a send may be begun though the time for it is over")
-	}
 }

@@ -6,7 +6,7 @@ import "time"
 // target is an effect's key prefix, or "other" for an unknown ticket type.
 type Observer struct {
 	// Settled reports one try at a ticket after its outcome is committed; took runs from its beginning to the commit. Outcome
-	// is done, already_done, too_late, retried, offline, dead, review, released, lost, or unsettled if the commit failed.
+	// is done, already_done, too_late, pending, retried, offline, dead, review, released, lost, or unsettled if the commit failed.
 	Settled func(target, outcome string, took time.Duration)
 	// Sent is one request to a target outside. Kind is "send", with an outcome that is a store.Evidence, or "lookup",
 	// with one that is a store.Knowledge.

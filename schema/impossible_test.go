@@ -87,6 +87,7 @@ var impossible = []struct {
 	{"a second state of the relays", insert("relay_state"), "relay_state_one_row"},
 	{"half paused", "UPDATE relay_state SET paused = 2", "relay_state_paused"},
 	{"a second sequence", insert("sequence"), "sequence_one_row"},
+	{"a second shop", "INSERT INTO shop (id, name) VALUES (2, 'b')", "shop_one_row"},
 	{"a second clock", insert("clock"), "clock_one_row"},
 	{"a sequence below zero", "UPDATE sequence SET value = -1", "sequence_grows"},
 

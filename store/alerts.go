@@ -13,7 +13,7 @@ type Condition struct {
 	Detail string
 }
 
-// longUnreachable is how long a target may be paused by an operator, or offline, before that is worth an alert.
+// longUnreachable is how long a target may be paused by an operator, offline or held, before that is worth an alert.
 const longUnreachable = 15 * time.Minute
 
 // Conditions reads the troubles that a person should hear of. A target that an answer has paused is among them at once,
@@ -47,6 +47,8 @@ func (tx *Tx) Conditions() ([]Condition, error) {
 			all = append(all, Condition{"target " + t.Name + " paused", pausedBy[*t.Paused]})
 		case t.OfflineSince != nil && tx.now-*t.OfflineSince > long:
 			all = append(all, Condition{"target " + t.Name + " offline", "not reached for a while; tickets wait and nothing is lost"})
+		case t.heldLong(tx.now):
+			all = append(all, Condition{"target " + t.Name + " held", "it asks for a long wait; `comanda targets resume " + t.Name + "` ends it"})
 		}
 	}
 	return all, err

@@ -1,5 +1,7 @@
 package store
 
+import "time"
+
 // Begin describes the send or look-up that a worker is about to make for a claimed ticket.
 type Begin struct {
 	Ticket  int64
@@ -10,7 +12,7 @@ type Begin struct {
 	Letter  Letter // frozen now unless an earlier attempt froze another
 	KeyTTL  int64  // how long the target is said to honour a key, in milliseconds
 	Timeout int64  // how long after its row bytes of it can leave at the most, in milliseconds
-	Probe   bool   // goes out although an answer has paused the target
+	Probe   bool   // goes out although the target is offline, or an answer has paused it
 }
 
 // Begun is an attempt whose row is on disk when the transaction has committed.
@@ -18,15 +20,15 @@ type Begun struct {
 	ID     int64
 	Letter Letter // as it was frozen: this goes over the wire and nothing else
 	Lost   bool   // the claim is no longer ours: nothing may be sent
-	Halted bool   // the target was paused or held meanwhile, is real no more, or has another address: nothing may be sent
+	Halted bool   // the target was paused, held or lost meanwhile, is real no more, or has another address: nothing may be sent
 }
 
 // Freezes the letter; the trigger outbox_wire_is_frozen refuses any later change.
 const sqlFreeze = `UPDATE outbox SET wire_key = coalesce(wire_key, $3), wire_body = coalesce(wire_body, $4)
 	WHERE id = $1 AND status = 'processing' AND claim_token = $2 RETURNING wire_key, wire_body`
 
-const sqlBeginAttempt = `INSERT INTO attempts (ticket_id, claim_token, begun_at, seq, kind, target, address, boot, boot_ms, key_ttl_ms, timeout_ms)
-	VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11) RETURNING id`
+const sqlBeginAttempt = `INSERT INTO attempts (ticket_id, claim_token, begun_at, seq, kind, target, address, boot, boot_ms, key_ttl_ms, timeout_ms,
+	clock_synchronised) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12) RETURNING id`
 
 // BeginAttempt writes the row without which no byte leaves. The caller has made sure that its lease
 // outlasts the timeout.
@@ -36,7 +38,8 @@ func (tx *Tx) BeginAttempt(b Begin) (Begun, error) {
 	if err != nil {
 		return begun, err
 	}
-	if target.refuses(b, tx.now) {
+	halt, probe := RealTarget(b.Target, b.Address).halt(target, tx.now)
+	if halt != NotHalted || probe && !b.Probe {
 		begun.Halted = true
 		return begun, nil
 	}
@@ -46,18 +49,18 @@ func (tx *Tx) BeginAttempt(b Begin) (Begun, error) {
 		return begun, err
 	}
 	tx.sql.Wrote()
+	if probe { // no other process probes meanwhile
+		if err := tx.ProbeIn(b.Target, time.Duration(b.Timeout)*time.Millisecond); err != nil {
+			return begun, err
+		}
+	}
 	seq, err := tx.seq()
 	if err != nil {
 		return begun, err
 	}
 	boot, ms := tx.boot()
-	_, err = tx.find(sqlBeginAttempt, []any{b.Ticket, b.Token, tx.now, seq, b.Kind, b.Target, b.Address, boot, ms, b.KeyTTL, b.Timeout}, &begun.ID)
+	_, err = tx.find(sqlBeginAttempt, []any{b.Ticket, b.Token, tx.now, seq, b.Kind, b.Target, b.Address, boot, ms, b.KeyTTL, b.Timeout, tx.synchronised()}, &begun.ID)
 	return begun, err
-}
-
-// refuses says that nothing may be sent to a target now, or not by this process.
-func (t Target) refuses(b Begin, now int64) bool {
-	return !t.Real() || t.Address != b.Address || t.held(now) || t.Paused != nil && (!b.Probe || *t.Paused == "operator")
 }
 
 // Ended is the result of an attempt.
@@ -67,11 +70,13 @@ type Ended struct {
 	Status  int
 	Receipt string
 	Detail  string
+
+	Replayed, Final bool // as in Reply
 }
 
 // An attempt's result is written even if another claim has the ticket by now: evidence is not fenced.
-const sqlEndAttempt = `UPDATE attempts SET outcome = $2, http_status = $3, receipt = $4, detail = $5, ended_at = $6, ended_seq = $7, ended_boot_ms = $8
-	WHERE id = $1 AND ended_at IS NULL`
+const sqlEndAttempt = `UPDATE attempts SET outcome = $2, http_status = $3, receipt = $4, detail = $5, ended_at = $6, ended_seq = $7, ended_boot_ms = $8,
+	replayed = $9, final = $10 WHERE id = $1 AND ended_at IS NULL`
 
 // EndAttempt writes the result of an attempt, late or not.
 func (tx *Tx) EndAttempt(e Ended) error {
@@ -80,109 +85,15 @@ func (tx *Tx) EndAttempt(e Ended) error {
 		return err
 	}
 	_, ms := tx.boot()
-	_, err = tx.exec(sqlEndAttempt, e.ID, e.Outcome, e.Status, e.Receipt, e.Detail, tx.now, seq, ms)
+	_, err = tx.exec(sqlEndAttempt, e.ID, e.Outcome, e.Status, e.Receipt, e.Detail, tx.now, seq, ms, e.Replayed, e.Final)
 	return err
 }
 
-// Past sums up a ticket's earlier sends and the state of its target.
-type Past struct {
-	InLedger   bool   // the effect is known to have happened: by the ledger, or by a send that says so
-	Unknown    int    // sends whose outcome is unknown
-	KeyTTL     int64  // the shortest time for which the target was said to honour a key when one of these went out, in milliseconds
-	LastStatus int    // the HTTP status that the newest of these was answered with; 0 when it was not
-	Elsewhere  string // the address of one of these that is not today's; ""
-	FirstMS    int64  // age of the oldest unknown one
-	Expired    bool   // that age can't be proven: it counts as too old
-	LastMS     int64  // how long ago the last byte of an unknown one can have left, at the least
-	Proven     bool   // today's address has answered 2xx
-}
+// leftOpen are the outcomes of a send that don't tell whether the effect has happened, or will.
+const leftOpen = `(outcome IS NULL OR outcome = 'unknown' OR outcome = 'pending' OR outcome = 'unclear')`
 
 // isUnknown selects the sends whose outcome is unknown. The index attempts_unknown repeats it.
-const isUnknown = `kind = 'send' AND closed_seq = 0 AND (outcome IS NULL OR outcome = 'unknown')`
-
-// For every remote ticket, by attempts_unknown.
-const sqlUnknown = `SELECT address, boot, boot_ms, ended_at IS NOT NULL, ended_boot_ms, key_ttl_ms, timeout_ms, http_status FROM attempts
-	WHERE ticket_id = $1 AND ` + isUnknown + ` ORDER BY id`
-
-type unknownSend struct {
-	address, boot  string
-	begunMS, endMS int64
-	ended          bool
-	keyTTL         int64
-	timeout        int64
-	status         int
-}
-
-// By the ledger's key and attempts_ticket_id.
-const sqlHappened = `SELECT 1 FROM ledger WHERE effect_key = $1 UNION ALL SELECT 1 FROM attempts WHERE ticket_id = $2 AND kind = 'send' AND outcome = 'done' LIMIT 1`
-
-// Past reads the facts that decide whether a ticket may be sent. It runs before every send, so its cost does not depend on
-// other tickets.
-func (tx *Tx) Past(t Ticket, target, address string) (Past, error) {
-	var p Past
-	var err error
-	if p.InLedger, err = tx.find(sqlHappened, []any{t.Key, t.ID}, new(int64)); err != nil {
-		return p, err
-	}
-	unknown, err := collect(tx, sqlUnknown, []any{t.ID}, func(scan func(...any) error, u *unknownSend) error {
-		return scan(&u.address, &u.boot, &u.begunMS, &u.ended, &u.endMS, &u.keyTTL, &u.timeout, &u.status)
-	})
-	if err != nil {
-		return p, err
-	}
-	p.Unknown = len(unknown)
-	for i, u := range unknown {
-		if u.address != address {
-			p.Elsewhere = u.address
-		}
-		age, proven := tx.ageSince(u.boot, u.begunMS)
-		if i == 0 {
-			p.FirstMS = age
-		}
-		p.Expired = p.Expired || !proven
-		if i == 0 || u.keyTTL < p.KeyTTL {
-			p.KeyTTL = u.keyTTL
-		}
-		p.LastStatus = u.status
-		last := tx.sinceLastByte(u)
-		if i == 0 || last < p.LastMS {
-			p.LastMS = last
-		}
-	}
-	known, err := tx.Target(target)
-	p.Proven = known.Proven != "" && known.Proven == address
-	return p, err
-}
-
-// For a lookup that says never, by attempts_done; the key is another ticket's. It passes over sends within the grace.
-const sqlControl = `SELECT o.wire_key FROM attempts AS a JOIN outbox AS o ON o.id = a.ticket_id
-	WHERE a.target = $1 AND a.kind = 'send' AND a.outcome = 'done' AND a.address = $2 AND a.ticket_id <> $3 AND o.wire_key IS NOT NULL
-	AND (a.boot NOT IN ($4, '') OR a.ended_boot_ms <= $5)
-	ORDER BY a.id DESC LIMIT 1`
-
-// ControlKey is a key that a look-up at this address must find to be believed: the wire key of another ticket's newest
-// successful send that is older than graceMS, the time for which a target may not yet list its own work. "" if there is
-// none.
-func (tx *Tx) ControlKey(t Ticket, target, address string, graceMS int64) (key string, err error) {
-	boot, now := tx.boot()
-	_, err = tx.find(sqlControl, []any{target, address, t.ID, boot, now - graceMS}, &key)
-	return key, err
-}
-
-// sinceLastByte is the least time since bytes of a send can have left. A send of an earlier boot is older than this boot;
-// one of an unknown boot may have left just now.
-func (tx *Tx) sinceLastByte(u unknownSend) int64 {
-	boot, now := tx.boot()
-	switch {
-	case boot == "", u.boot == "":
-		return 0
-	case u.boot != boot:
-		return now
-	case u.ended:
-		return max(0, now-u.endMS)
-	}
-	return max(0, now-u.begunMS-u.timeout)
-}
+const isUnknown = `kind = 'send' AND closed_seq = 0 AND ` + leftOpen
 
 const sqlHasUnknown = `SELECT 1 FROM attempts WHERE ticket_id = $1 AND ` + isUnknown + ` LIMIT 1`
 
@@ -192,12 +103,14 @@ func (tx *Tx) HasUnknown(ticket int64) (bool, error) {
 }
 
 // The same, including sends that a look-up or a person has cleared up since.
-const sqlWasSent = `SELECT 1 FROM attempts WHERE ticket_id = $1 AND kind = 'send' AND (outcome IS NULL OR outcome = 'unknown') LIMIT 1`
+const sqlWasSent = `SELECT 1 FROM attempts WHERE ticket_id = $1 AND kind = 'send' AND ` + leftOpen + ` LIMIT 1`
 
 // WasSent reports whether a ticket has, or once had, a send whose outcome was unknown.
 func (tx *Tx) WasSent(ticket int64) (bool, error) {
 	return tx.find(sqlWasSent, []any{ticket}, new(int64))
 }
+
+const sqlAcceptedNoMore = `UPDATE outbox SET accepted_at = NULL WHERE id = $1 AND accepted_at IS NOT NULL`
 
 const sqlCloseUnknown = `UPDATE attempts SET closed_seq = $2 WHERE ticket_id = $1 AND ` + isUnknown
 
@@ -208,6 +121,9 @@ func (tx *Tx) CloseUnknown(ticket int64) error {
 	if err != nil {
 		return err
 	}
-	_, err = tx.exec(sqlCloseUnknown, ticket, seq)
+	if _, err = tx.exec(sqlCloseUnknown, ticket, seq); err != nil {
+		return err
+	}
+	_, err = tx.exec(sqlAcceptedNoMore, ticket)
 	return err
 }

@@ -44,7 +44,7 @@ type Claim struct {
 	Parked  int      // of these, sent to review because they keep crashing the process
 	Paused  bool     // nothing was claimed because the relay is paused
 	Halted  Halt     // why nothing was claimed for a real target
-	Probe   bool     // one ticket was claimed to try a target that an answer has paused
+	Probe   bool     // one ticket was claimed to try a target that is offline, or that an answer has paused
 	// Elsewhere are the real targets whose pending tickets a claim of local effects left alone.
 	Elsewhere []string
 
@@ -144,9 +144,9 @@ func (tx *Tx) claim(r ClaimRequest) (Claim, error) {
 	}
 	limit := r.Limit
 	if c.Probe {
-		limit = 1
+		limit = probesAmong
 	}
-	ids, err := tx.due(kinds, limit, r.Scope)
+	ids, err := tx.due(kinds, limit)
 	if err != nil || len(ids) == 0 {
 		return c, err
 	}
@@ -154,9 +154,11 @@ func (tx *Tx) claim(r ClaimRequest) (Claim, error) {
 		return c, err
 	}
 	if c.Probe {
-		if _, err := tx.exec(sqlNextProbe, r.Scope.target, tx.now+probeEvery.Milliseconds()); err != nil {
+		id, err := tx.chooseProbe(r.Scope.target, ids)
+		if err != nil {
 			return c, err
 		}
+		ids = []int64{id}
 	}
 	err = tx.forTickets(ids, "", func(ids []int64) error {
 		claimed, err := tx.setClaimed(ids, r)
@@ -168,8 +170,6 @@ func (tx *Tx) claim(r ClaimRequest) (Claim, error) {
 	})
 	return c, err
 }
-
-const sqlNextProbe = `UPDATE targets SET probe_at = $2 WHERE name = $1`
 
 // The columns that the relay needs. With all 22 a drain took 6 % more processor time.
 const claimedColumns = `id, aggregate_id, effect_type, payload, idempotency_key, attempts, failures, detail, wire_key, lookups`

@@ -29,10 +29,14 @@ func (tx *Tx) Outlook(scope Scope, targetOf map[string]string) (o Outlook, err e
 	tx.now -= step // due times were written before the clock's step; only a claim shifts them
 	var c Claim
 	kinds, err := tx.typesInScope(r, &c)
-	if err != nil || c.Halted != NotHalted {
-		return Outlook{Halted: c.Halted}, err
+	if err != nil {
+		return o, err
 	}
-	ids, err := tx.due(kinds, 1, scope)
+	if c.Halted != NotHalted {
+		t, err := tx.Target(scope.target)
+		return Outlook{Halted: c.Halted, NextIn: time.Duration(max(t.ProbeAt, t.HoldUntil, tx.now)-tx.now) * time.Millisecond}, err
+	}
+	ids, err := tx.due(kinds, 1)
 	if err != nil || len(ids) > 0 {
 		return Outlook{Due: len(ids) > 0}, err
 	}
@@ -70,12 +74,9 @@ func (tx *Tx) pendingTypes() ([]string, error) {
 
 func scanID(scan func(...any) error, id *int64) error { return scan(id) }
 
-// due returns the ids of the oldest due tickets, at most limit, or the one of an offline probe. It reads the index alone,
+// due returns the ids of the oldest due tickets, at most limit. It reads the index alone,
 // so a bad row can't make it fail.
-func (tx *Tx) due(kinds []string, limit int, scope Scope) ([]int64, error) {
-	if scope.probing {
-		limit = ProbesInTurn
-	}
+func (tx *Tx) due(kinds []string, limit int) ([]int64, error) {
 	var ids []int64
 	read := limit + tx.db.skipped.len()
 	for _, kind := range kinds {
@@ -92,11 +93,7 @@ func (tx *Tx) due(kinds []string, limit int, scope Scope) ([]int64, error) {
 	ids = tx.unskipped(ids)
 	slices.Sort(ids)
 	ids = slices.Compact(ids) // a wrong index may hold a ticket twice
-	ids = ids[:min(len(ids), limit)]
-	if scope.probing && len(ids) > 0 {
-		return []int64{ids[(scope.probe-1)%len(ids)]}, nil
-	}
-	return ids, nil
+	return ids[:min(len(ids), limit)], nil
 }
 
 // Those of some tickets that must be claimed alone, or not at all.

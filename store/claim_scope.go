@@ -6,8 +6,6 @@ import "slices"
 type Scope struct {
 	real            bool
 	target, address string
-	probing         bool
-	probe           int // see OfflineProbe
 }
 
 // LocalEffects is the scope of all targets that are not real in this file.
@@ -17,20 +15,6 @@ func LocalEffects() Scope { return Scope{} }
 // is the address in the file, which is that of the process that was started last.
 func RealTarget(name, address string) Scope { return Scope{real: true, target: name, address: address} }
 
-// ProbesInTurn is how many of the oldest tickets take turns at trying an offline target, so that one ticket that
-// makes the target hang does not hold up the others.
-const ProbesInTurn = 3
-
-// OfflineProbe narrows the scope to the one ticket that tries an offline target: the oldest for nth 1, the next for 2,
-// and the oldest again after ProbesInTurn.
-func (s Scope) OfflineProbe(nth int) Scope {
-	s.probing, s.probe = true, nth
-	return s
-}
-
-// IsOfflineProbe reports whether the scope was made by OfflineProbe.
-func (s Scope) IsOfflineProbe() bool { return s.probing }
-
 // Halt is the reason why no ticket of a real target may be claimed.
 type Halt string
 
@@ -39,6 +23,7 @@ const (
 	NotHalted        Halt = ""
 	HaltPaused       Halt = "paused"        // by an operator, or by an answer such as 401
 	HaltHeld         Halt = "held"          // the target asked for a wait
+	HaltOffline      Halt = "offline"       // and no probe is due
 	HaltNotReal      Halt = "not real"      // the target is simulated in this file
 	HaltOtherAddress Halt = "other address" // another process has given the target another address
 )
@@ -72,7 +57,7 @@ func (tx *Tx) typesInScope(r ClaimRequest, c *Claim) ([]string, error) {
 	return kinds, nil
 }
 
-// halt says why nothing may be claimed for a real target. probe lets one ticket try a target that an answer has paused.
+// halt says why nothing may be claimed for a real target. probe lets one ticket try it all the same.
 func (s Scope) halt(t Target, now int64) (why Halt, probe bool) {
 	switch {
 	case !t.Real():
@@ -85,6 +70,8 @@ func (s Scope) halt(t Target, now int64) (why Halt, probe bool) {
 		return HaltPaused, false
 	case t.held(now):
 		return HaltHeld, false
+	case t.OfflineSince != nil:
+		return HaltOffline, false
 	}
 	return NotHalted, false
 }

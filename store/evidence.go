@@ -1,8 +1,8 @@
 package store
 
 // Makes an open ticket done, also one of another claim, whose token goes with it.
-const sqlDoneByEvidence = `UPDATE outbox SET status = 'done', processed_at = $2, claim_token = NULL, lease_holder = NULL, lease_ms = NULL, detail = '', ended_seq = $3
-	WHERE id = $1 AND status || '' IN ('pending', 'processing', 'review') RETURNING id, effect_type`
+const sqlDoneByEvidence = `UPDATE outbox SET status = 'done', processed_at = $2, claim_token = NULL, lease_holder = NULL, lease_ms = NULL, detail = '', ended_seq = $3,
+	accepted_at = NULL WHERE id = $1 AND status || '' IN ('pending', 'processing', 'review') RETURNING id, effect_type`
 
 const sqlLedgerByEvidence = `INSERT INTO ledger (effect_key, order_id, effect_type, status, created_at, how, seq)
 	SELECT idempotency_key, aggregate_id, $2, 'done', $3, $4, $5 FROM outbox WHERE id = $1
@@ -45,12 +45,66 @@ func (tx *Tx) noteTooLate(ticket int64) error {
 const sqlResetCharges = `UPDATE outbox SET failures = 0, lookups = 0 WHERE id = $1 AND status = 'processing' AND claim_token = $2`
 
 // ResetUnknownSends closes the unknown sends of a claimed ticket because the target says that none of them happened: the next
-// send goes out as the first. False means that the claim was lost: another worker may have sent the ticket since the
+// send goes out as the first, under a new key if the old one is spent. False means that the claim was lost: another worker may have sent the ticket since the
 // target was asked, so nothing is closed.
 func (tx *Tx) ResetUnknownSends(token string, ticket int64) (bool, error) {
 	n, err := tx.exec(sqlResetCharges, ticket, token)
 	if err != nil || n == 0 {
 		return false, err
 	}
-	return true, tx.CloseUnknown(ticket)
+	if err := tx.CloseUnknown(ticket); err != nil {
+		return false, err
+	}
+	spent, err := tx.Spent(ticket)
+	if err != nil || !spent {
+		return true, err
+	}
+	return true, tx.retireKey(ticket)
+}
+
+const sqlAccepted = `UPDATE outbox SET accepted_at = $2 WHERE id = $1 AND accepted_at IS NULL
+	AND EXISTS (SELECT 1 FROM attempts WHERE ticket_id = $1 AND ` + isUnknown + `)`
+
+// Accepted records that the target has taken a ticket's effect and has not finished it. Like a success, that needs no token.
+func (tx *Tx) Accepted(ticket int64) error {
+	_, err := tx.exec(sqlAccepted, ticket, tx.now)
+	return err
+}
+
+// FailedLater is the outcome of the attempt that failLater adds to a ticket's story.
+const FailedLater = "failed later"
+
+// AdviceAfterFailure ends the detail of a ticket whose effect has failed at the target.
+const AdviceAfterFailure = "mend the cause and send it again, or do it by hand and resolve it as happened"
+
+const (
+	sqlNoteFailure = `INSERT INTO attempts (ticket_id, claim_token, begun_at, ended_at, outcome, detail, seq, ended_seq, final)
+	VALUES ($1, 'none', $2, $2, '` + FailedLater + `', $3, $4, $4, 1)`
+	sqlCloseSuccess = `UPDATE attempts SET closed_seq = $2 WHERE ticket_id = $1 AND closed_seq = 0 AND outcome IN ('done', 'found')`
+	sqlUnledger     = `DELETE FROM ledger WHERE effect_key = (SELECT idempotency_key FROM outbox WHERE id = $1)`
+	sqlReopen       = `UPDATE outbox SET status = 'review', processed_at = NULL, claim_token = NULL, lease_holder = NULL, lease_ms = NULL,
+	detail = $2, ended_seq = $3 WHERE id = $1`
+)
+
+// failLater records that an effect which the target had accepted or confirmed has failed there. The ledger holds only
+// effects that stand, so its row goes; the attempts keep the story. The ticket goes to review with its key spent.
+func (tx *Tx) failLater(ticket int64, why string) error {
+	if err := tx.CloseUnknown(ticket); err != nil {
+		return err
+	}
+	seq, err := tx.seq()
+	if err != nil {
+		return err
+	}
+	if _, err := tx.exec(sqlNoteFailure, ticket, tx.now, why, seq); err != nil {
+		return err
+	}
+	if _, err := tx.exec(sqlCloseSuccess, ticket, seq); err != nil {
+		return err
+	}
+	if _, err := tx.exec(sqlUnledger, ticket); err != nil {
+		return err
+	}
+	_, err = tx.exec(sqlReopen, ticket, "it has failed after all ("+why+"): "+AdviceAfterFailure, seq)
+	return err
 }

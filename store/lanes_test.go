@@ -113,39 +113,3 @@ func TestPausedLab(t *testing.T) {
 	wantDue(t, db, "resumed", "", true)
 	wantIDs(t, "resumed", lane(t, db, "").Tickets, refunds...)
 }
-
-// While a target can't be reached its three oldest due tickets try it in turn, one at a time.
-func TestTurns(t *testing.T) {
-	db, clock := openAt(t)
-	makeAllReal(t, db, TargetAddress{Name: "refund", URL: gate})
-	put(t, db, TicketInventorySync, 1)
-	ids := put(t, db, TicketIssueRefund, 5)
-	turn := func(what string, n int, want int64) {
-		t.Helper()
-		c := claim(t, db, ClaimRequest{Scope: scopeOf(t, db, "refund").OfflineProbe(n), TargetOf: targetOf})
-		wantIDs(t, what, c.Tickets, want)
-		update(t, db, func(tx *Tx) error { _, err := tx.Release(c.Token, idsOf(c.Tickets)); return err })
-	}
-	for i := range 2 * ProbesInTurn {
-		turn("in turn", i+1, ids[i%ProbesInTurn])
-	}
-	c := lane(t, db, "refund")
-	update(t, db, func(tx *Tx) error { // the oldest waits, and comes back to the head
-		_, err := tx.Release(c.Token, ids[1:])
-		if err == nil {
-			_, err = tx.Requeue(c.Token, ids[0], Requeue{WaitMS: 1000})
-		}
-		return err
-	})
-	turn("the oldest waits", 1, ids[1])
-	turn("the oldest waits", 3, ids[3])
-	clock.pass(time.Second)
-	turn("it is due again", 1, ids[0])
-	turn("it is due again", 3, ids[2])
-	turn("it is due again", 4, ids[0]) // and not the fourth
-	c = lane(t, db, "refund")
-	update(t, db, func(tx *Tx) error { _, err := tx.Release(c.Token, ids[3:]); return err })
-	for n, want := range map[int]int64{1: ids[3], 2: ids[4], 3: ids[3]} {
-		turn("two are left", n, want)
-	}
-}

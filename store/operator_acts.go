@@ -30,7 +30,8 @@ const (
 	resolveFirst     Objection = "resolve_first"
 	resolveIt        Objection = "resolve"
 	nothingOpen      Objection = "nothing_open"
-	changedSince     Objection = "changed" // since the operator saw it
+	notConfirmed     Objection = "not_confirmed" // against a later failure
+	changedSince     Objection = "changed"       // since the operator saw it
 )
 
 // sentences say each objection of a ticket.
@@ -47,6 +48,7 @@ var sentences = map[Objection]string{
 	resolveFirst:     "has a send whose outcome is unknown: resolve it first",
 	resolveIt:        "is in review: resolve it",
 	changedSince:     "is not as it was when you looked: look again",
+	notConfirmed:     "is no refund that a gateway has accepted or confirmed, so it can't have failed there",
 	nothingOpen:      "has nothing to resolve: its outcome is known",
 }
 
@@ -60,11 +62,12 @@ const (
 	ActRetry   = "retry"
 	ActDiscard = "discard"
 	ActResolve = "resolve"
+	ActFail    = "fail" // a refund that was done or pending has failed at the gateway
 )
 
 // TicketAct is an operator's act on one ticket.
 type TicketAct struct {
-	Do         string // ActRetry, ActDiscard, ActResolve
+	Do         string // ActRetry, ActDiscard, ActResolve, ActFail
 	SendAgain  bool   // retry: the operator has confirmed that it may go out a second time
 	Happened   bool   // resolve
 	Reference  string // resolve: the target's own id, or whom was asked
@@ -83,10 +86,11 @@ type standing struct {
 	ticket       Ticket
 	unknown      bool
 	inLedger     bool
+	simulated    bool // its ledger row is of an effect in this file
 	compensating bool
 }
 
-const sqlInLedger = `SELECT 1 FROM ledger WHERE effect_key = $1`
+const sqlInLedger = `SELECT how = 'local' FROM ledger WHERE effect_key = $1`
 
 func (tx *Tx) standing(id int64) (s standing, err error) {
 	if s.ticket, err = tx.Ticket(id); err != nil {
@@ -95,7 +99,7 @@ func (tx *Tx) standing(id int64) (s standing, err error) {
 	if s.unknown, err = tx.HasUnknown(id); err != nil {
 		return s, err
 	}
-	if s.inLedger, err = tx.find(sqlInLedger, []any{s.ticket.Key}, new(int64)); err != nil {
+	if s.inLedger, err = tx.find(sqlInLedger, []any{s.ticket.Key}, &s.simulated); err != nil {
 		return s, err
 	}
 	s.compensating, err = tx.Compensating(s.ticket.AggregateID)
@@ -119,6 +123,9 @@ func (s standing) against(a TicketAct) (o Objection, state string) {
 	state = s.ticket.Status
 	if a.Seen != "" && a.Seen != s.ticket.Version() {
 		return changedSince, state
+	}
+	if a.Do == ActFail && state != "processing" {
+		return s.againstFail(), state
 	}
 	switch state {
 	case "done":
@@ -165,6 +172,14 @@ func (s standing) againstRetry(a TicketAct) Objection {
 	return ""
 }
 
+func (s standing) againstFail() Objection {
+	taken := s.ticket.Status == "done" && !s.simulated || s.ticket.AcceptedAt != nil
+	if !taken || s.ticket.EffectType != TicketIssueRefund {
+		return notConfirmed
+	}
+	return ""
+}
+
 func (s standing) againstDiscard() Objection {
 	switch {
 	case s.unknown && s.ticket.Status == "pending":
@@ -189,7 +204,7 @@ func (s standing) againstResolve() Objection {
 
 // mayResolve reports whether a person may state the ticket's outcome.
 func (s standing) mayResolve() bool {
-	return s.ticket.Status == "review" || s.ticket.Status == "dead" && (s.unknown || s.inLedger)
+	return s.ticket.Status == "review" || s.ticket.AcceptedAt != nil || s.ticket.Status == "dead" && (s.unknown || s.inLedger)
 }
 
 // Act carries out an operator's act on one ticket and returns the ticket as it stands then. It returns a
@@ -219,6 +234,8 @@ func (tx *Tx) act(t Ticket, a TicketAct) (action string, do func() error) {
 		return "ticket retried", func() error { return tx.retryByOperator(t, a) }
 	case a.Do == ActDiscard:
 		return "ticket discarded", func() error { return tx.endByOperator(t, "discarded", a.Reason) }
+	case a.Do == ActFail:
+		return "ticket failed at the target", func() error { return tx.failLater(t.ID, a.Reason) }
 	case a.Do == ActResolve && a.Happened:
 		return "ticket resolved: it happened", func() error { return tx.itHappened(t, a) }
 	case a.Do == ActResolve:
@@ -251,14 +268,30 @@ func (a TicketAct) detail(was Ticket) string {
 const sqlRetryByOperator = `UPDATE outbox SET status = 'pending', due_at = 0, failures = 0, lookups = 0, crashes = 0, processed_at = NULL, detail = ''
 	WHERE id = $1 AND status = $2`
 
-// retryByOperator makes a ticket due now. The letter stays frozen: the same key and bytes go out.
-func (tx *Tx) retryByOperator(t Ticket, a TicketAct) error {
-	if a.SendAgain {
-		if err := tx.CloseUnknown(t.ID); err != nil {
-			return err
-		}
+// RetryRenewsKey reports whether a retry would send a ticket under a new key: its key is spent, and no send of it is in
+// doubt. Otherwise the same key and bytes go out.
+func (tx *Tx) RetryRenewsKey(t Ticket) (bool, error) {
+	unknown, err := tx.HasUnknown(t.ID)
+	if err != nil || unknown || t.Status == "pending" {
+		return false, err
 	}
-	_, err := tx.exec(sqlRetryByOperator, t.ID, t.Status)
+	return tx.Spent(t.ID)
+}
+
+// retryByOperator makes a ticket due now. One that is still pending at its target is looked up, not sent.
+func (tx *Tx) retryByOperator(t Ticket, a TicketAct) error {
+	renew, err := tx.RetryRenewsKey(t)
+	switch {
+	case err != nil:
+	case renew:
+		err = tx.retireKey(t.ID)
+	case a.SendAgain && (t.AcceptedAt == nil || t.Status != "pending"):
+		err = tx.CloseUnknown(t.ID)
+	}
+	if err != nil {
+		return err
+	}
+	_, err = tx.exec(sqlRetryByOperator, t.ID, t.Status)
 	tx.wake = true
 	return err
 }

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/go-cmp/cmp/cmpopts"
+
 	"github.com/google/go-cmp/cmp"
 )
 
@@ -119,7 +121,9 @@ func TestPauses(t *testing.T) {
 			update(t, db, func(tx *Tx) error { _, err := tx.Release(c.Token, idsOf(c.Tickets)); return err })
 		}
 	}
-	byAnswer := func() { update(t, db, func(tx *Tx) error { return tx.PauseByAnswer(LedgerRefund, "401", "old") }) }
+	byAnswer := func() {
+		update(t, db, func(tx *Tx) error { return tx.PauseByAnswer(LedgerRefund, "401", "old", hourly) })
+	}
 	want("open", "", false, 2)
 	byAnswer()
 	want("paused by an answer", "paused", false, 0)
@@ -127,9 +131,11 @@ func TestPauses(t *testing.T) {
 	want("before the hour is over", "paused", false, 0)
 	m.pass(2 * time.Minute)
 	want("after it", "", true, 1)
+	byAnswer()
 	want("the next probe is an hour away", "paused", false, 0)
 	m.wall = m.wall.Add(-48 * time.Hour)
 	want("the clock was set back by two days", "", true, 1)
+	byAnswer()
 	markRefund(t, db) // a start with the same credential
 	want("started with the same credential", "paused", false, 0)
 	update(t, db, func(tx *Tx) error {
@@ -145,7 +151,7 @@ func TestPauses(t *testing.T) {
 	if got := targetNow(t, db, LedgerRefund); *got.Paused != "operator" {
 		t.Errorf("an answer took over from the operator: %+v", got)
 	}
-	update(t, db, func(tx *Tx) error { return tx.Answered(LedgerRefund) })
+	update(t, db, func(tx *Tx) error { return tx.Answered(LedgerRefund, true) })
 	want("nor does an answer end it", "paused", false, 0)
 	update(t, db, func(tx *Tx) error { return tx.ResumeTarget(LedgerRefund, "me") })
 	want("resumed", "", false, 2)
@@ -172,11 +178,6 @@ func TestLanes(t *testing.T) {
 	}
 	if c := claim(t, db, ClaimRequest{Scope: RealTarget(LedgerRefund, gate+"/old"), TargetOf: targetOf}); c.Halted != HaltOtherAddress || len(c.Tickets) > 0 {
 		t.Errorf("a process with another address: %+v", c)
-	}
-	for turn, want := range map[int]int64{1: refunds[0], 2: refunds[1], 3: refunds[2], 4: refunds[0]} {
-		c := claim(t, db, ClaimRequest{Limit: 4, Scope: scopeOf(t, db, LedgerRefund).OfflineProbe(turn), TargetOf: targetOf})
-		wantIDs(t, fmt.Sprintf("turn %d", turn), c.Tickets, want)
-		update(t, db, func(tx *Tx) error { _, err := tx.Release(c.Token, idsOf(c.Tickets)); return err })
 	}
 	wantIDs(t, "the lane", claim(t, db, ClaimRequest{Limit: 3, Scope: scopeOf(t, db, LedgerRefund), TargetOf: targetOf}).Tickets, refunds[:3]...)
 	update(t, db, func(tx *Tx) error { return tx.PauseTarget(LedgerInventory, "me", "") })
@@ -214,18 +215,24 @@ func TestBeginAttempt(t *testing.T) {
 			_, err := tx.MakeReal([]TargetAddress{{Name: LedgerRefund, URL: gate + "/new"}}, "another")
 			return err
 		},
-		"denied": func(tx *Tx, _ *Begin) error { return tx.PauseByAnswer(LedgerRefund, "401", "old") },
+		"offline": func(tx *Tx, _ *Begin) error { return tx.Offline(LedgerRefund, true) },
+		"denied":  func(tx *Tx, _ *Begin) error { return tx.PauseByAnswer(LedgerRefund, "401", "old", hourly) },
 	} {
-		_, db, _, b := sending(t)
+		m, db, _, b := sending(t)
 		update(t, db, func(tx *Tx) error { return change(tx, &b) })
 		if got := begin(t, db, b); got.ID != 0 || got.Lost == got.Halted || got.Lost != (name == "lost") {
 			t.Errorf("%s: %+v", name, got)
 		}
 		wantNumber(t, db, 0, `SELECT count(*) FROM attempts`)
-		if name == "denied" {
+		if name == "denied" || name == "offline" {
+			m.pass(time.Hour)
+			b.Timeout = 1000
 			b.Probe = true
 			if got := begin(t, db, b); got.ID == 0 {
 				t.Errorf("a probe: %+v", got)
+			}
+			if got := begin(t, db, b); !got.Halted {
+				t.Errorf("a second probe beside it: %+v", got)
 			}
 		}
 	}
@@ -250,7 +257,7 @@ func TestPast(t *testing.T) {
 	}
 	want := func(what, address string, want Past) {
 		t.Helper()
-		if diff := cmp.Diff(want, past(address)); diff != "" {
+		if diff := cmp.Diff(want, past(address), cmpopts.IgnoreFields(Past{}, "MayBeStored", "Unreached")); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", what, diff)
 		}
 	}
@@ -275,11 +282,11 @@ func TestPast(t *testing.T) {
 	update(t, db, func(tx *Tx) error { return tx.EndAttempt(Ended{ID: two.ID, Outcome: string(NotSent)}) })
 	want("not sent is not unknown", gate, Past{Unknown: 1, FirstMS: 3660_000, LastMS: 60_000})
 	m.boot, m.bootMS = "boot 2", 5000
-	want("after another boot", gate, Past{Unknown: 1, Expired: true, LastMS: 5000})
+	want("after another boot", gate, Past{Unknown: 1, Age: AgeUnproven, LastMS: 5000})
 	m.boot = ""
-	want("on a machine without such a clock", gate, Past{Unknown: 1, Expired: true})
+	want("on a machine without such a clock", gate, Past{Unknown: 1, Age: AgeUnproven})
 	m.boot, m.bootMS = "boot 1", 500
-	want("a clock that went back", gate, Past{Unknown: 1, Expired: true})
+	want("a clock that went back", gate, Past{Unknown: 1, Age: AgeUnproven})
 	update(t, db, func(tx *Tx) error { return tx.CloseUnknown(b.Ticket) })
 	want("closed", gate, Past{})
 	update(t, db, func(tx *Tx) error { return tx.ProveAddress(LedgerRefund, gate) })
@@ -311,7 +318,8 @@ func TestControlKey(t *testing.T) {
 			if p, err = tx.Past(c.Tickets[i], LedgerRefund, gate); err != nil {
 				return err
 			}
-			key, err = tx.ControlKey(c.Tickets[i], LedgerRefund, gate, 60_000)
+			id, err := tx.ControlTicket(c.Tickets[i], LedgerRefund, gate, 60_000)
+			key = fmt.Sprint("k", slices.Index(ids, id))
 			return err
 		})
 		if err != nil || key != want {

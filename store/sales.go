@@ -127,7 +127,7 @@ func (tx *Tx) FoundByPull(source string) (n int64, err error) {
 // By outbox_order_id and attempts_unknown. A try that surely did nothing, as at a target that was offline, is no beginning.
 const sqlStopUnbegun = `UPDATE outbox SET status = 'dead', processed_at = $2, detail = $3, ended_seq = $4
 	WHERE aggregate_id = $1 AND status = 'pending' AND NOT EXISTS (SELECT 1 FROM attempts
-		WHERE ticket_id = outbox.id AND kind = 'send' AND closed_seq = 0 AND (outcome IS NULL OR outcome = 'unknown'))
+		WHERE ticket_id = outbox.id AND ` + isUnknown + `)
 	AND NOT EXISTS (SELECT 1 FROM ledger WHERE effect_key = idempotency_key)`
 
 // StopUnbegun ends an order's pending tickets that can't have had an effect, and returns how many. They are dead: a person

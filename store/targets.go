@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
-	"time"
 )
 
 // Target is where the effects of one key prefix go, as the file knows it.
@@ -17,12 +16,15 @@ type Target struct {
 	Paused       *string `json:"paused"` // "operator" or "answer"; nil when it is not
 	PausedAt     *int64  `json:"paused_at"`
 	PausedWhy    string  `json:"paused_why"`
-	ProbeAt      int64   `json:"probe_at"`   // when one ticket may try a target that an answer has paused
+	ProbeAt      int64   `json:"probe_at"`   // when one ticket may try a target that is offline, or that an answer has paused
 	HoldUntil    int64   `json:"hold_until"` // the target asked to be left alone until then
 	OfflineSince *int64  `json:"offline_since"`
 	Proven       string  `json:"proven"` // the address that has answered 2xx
 
-	credential []byte
+	credential              []byte
+	missed, risked          int64
+	reachedSeq, admittedSeq int64
+	heldSince               int64
 }
 
 // Real reports whether this file sends the target's effects out for real.
@@ -46,14 +48,6 @@ func (t Target) held(now int64) bool {
 	return now < t.HoldUntil && t.HoldUntil <= now+LongestWait.Milliseconds()
 }
 
-// probeDue says whether a paused target may be tried by one ticket: an operator's pause never is.
-func (t Target) probeDue(now int64) bool {
-	return t.Paused != nil && *t.Paused == "answer" && (now >= t.ProbeAt || t.ProbeAt > now+probeEvery.Milliseconds())
-}
-
-// probeEvery is how long a target that an answer has paused is left alone before one ticket tries it.
-const probeEvery = time.Hour
-
 // Address is how an address is kept and shown: without its query, which may hold a secret, but telling
 // two queries apart.
 func Address(raw string) string {
@@ -66,10 +60,12 @@ func Address(raw string) string {
 	return fmt.Sprintf("%s?…%x", u, sum[:4])
 }
 
-const targetColumns = `name, mode, url, paused, paused_at, paused_why, probe_at, hold_until, offline_since, proven_url, paused_credential`
+const targetColumns = `name, mode, url, paused, paused_at, paused_why, probe_at, hold_until, offline_since, proven_url, paused_credential,
+	missed, risked, reached_seq, admitted_seq, held_since`
 
 func scanTarget(scan func(...any) error, t *Target) error {
-	return scan(&t.Name, &t.Mode, &t.Address, &t.Paused, &t.PausedAt, &t.PausedWhy, &t.ProbeAt, &t.HoldUntil, &t.OfflineSince, &t.Proven, &t.credential)
+	return scan(&t.Name, &t.Mode, &t.Address, &t.Paused, &t.PausedAt, &t.PausedWhy, &t.ProbeAt, &t.HoldUntil, &t.OfflineSince, &t.Proven, &t.credential,
+		&t.missed, &t.risked, &t.reachedSeq, &t.admittedSeq, &t.heldSince)
 }
 
 const sqlTargets = `SELECT ` + targetColumns + ` FROM targets ORDER BY name`
@@ -137,6 +133,9 @@ func (tx *Tx) MakeReal(addresses []TargetAddress, who string) (missing []string,
 // targetIsReal is the operator log's line from which on a target's effects really go out.
 const targetIsReal = "target is real"
 
+// A start tries an offline target at once.
+const sqlProbeAtStart = `UPDATE targets SET probe_at = 0 WHERE name = $1 AND paused IS NULL AND probe_at <> 0`
+
 func (tx *Tx) makeOneReal(m TargetAddress, who string) error {
 	n, err := tx.exec(sqlMakeReal, m.Name, Address(m.URL))
 	if err != nil {
@@ -146,6 +145,9 @@ func (tx *Tx) makeOneReal(m TargetAddress, who string) error {
 		if err := tx.Log(who, targetIsReal, m.Name, Address(m.URL)); err != nil {
 			return err
 		}
+	}
+	if _, err := tx.exec(sqlProbeAtStart, m.Name); err != nil {
+		return err
 	}
 	t, err := tx.Target(m.Name)
 	if err != nil || t.Paused == nil || *t.Paused != "answer" || bytes.Equal(t.credential, fingerprint(m.Credential)) {
@@ -160,7 +162,7 @@ func fingerprint(credential string) []byte {
 }
 
 const sqlTargetLocal = `UPDATE targets SET mode = 'lab', url = '', paused = NULL, paused_at = NULL, paused_why = '', paused_credential = NULL,
-	probe_at = 0, hold_until = 0, offline_since = NULL, proven_url = '' WHERE name = $1 AND mode = 'real'`
+	probe_at = 0, hold_until = 0, offline_since = NULL, proven_url = '', missed = 0, risked = 0, held_since = 0 WHERE name = $1 AND mode = 'real'`
 
 // TargetLocal undoes MakeReal: from now on the effect is simulated. False means that it was not real.
 func (tx *Tx) TargetLocal(name, who string) (bool, error) {
@@ -187,90 +189,4 @@ func (tx *Tx) MakeLab(who string) error {
 		}
 	}
 	return tx.Pause(false, who)
-}
-
-const sqlPauseTarget = `INSERT INTO targets (name, paused, paused_at, paused_why, paused_credential, probe_at) VALUES ($1, $2, $3, $4, $5, $6)
-	ON CONFLICT (name) DO UPDATE SET paused = excluded.paused, paused_at = excluded.paused_at, paused_why = excluded.paused_why,
-	paused_credential = excluded.paused_credential, probe_at = excluded.probe_at WHERE paused IS NULL OR (paused = 'answer' AND excluded.paused = 'operator')`
-
-// PauseTarget keeps everything from being sent to a target, until an operator resumes it.
-func (tx *Tx) PauseTarget(name, who, why string) error {
-	n, err := tx.exec(sqlPauseTarget, name, "operator", tx.now, why, nil, 0)
-	if err != nil || n == 0 {
-		return err
-	}
-	return tx.Log(who, "target paused", name, why)
-}
-
-// PauseByAnswer pauses a target that does not let us in, until it is resumed by hand, by a start with another credential,
-// or by one ticket an hour that is let in.
-func (tx *Tx) PauseByAnswer(name, why, credential string) error {
-	n, err := tx.exec(sqlPauseTarget, name, "answer", tx.now, why, fingerprint(credential), tx.now+probeEvery.Milliseconds())
-	if err != nil || n == 0 {
-		return err
-	}
-	return tx.Log("relay", "target paused", name, why)
-}
-
-// ResumeTarget lets things go out to a target again.
-func (tx *Tx) ResumeTarget(name, who string) error { return tx.resume(name, who, "") }
-
-const sqlResumeTarget = `UPDATE targets SET paused = NULL, paused_at = NULL, paused_why = '', paused_credential = NULL, probe_at = 0
-	WHERE name = $1 AND paused IS NOT NULL`
-
-func (tx *Tx) resume(name, who, why string) error {
-	n, err := tx.exec(sqlResumeTarget, name)
-	if err != nil || n == 0 {
-		return err
-	}
-	tx.wake = true
-	return tx.Log(who, "target resumed", name, why)
-}
-
-// Answered notes that a target let us in: a pause by answer ends.
-func (tx *Tx) Answered(name string) error {
-	t, err := tx.Target(name)
-	if err != nil || t.Paused == nil || *t.Paused != "answer" {
-		return err
-	}
-	return tx.resume(name, "relay", "it answered")
-}
-
-const sqlHold = `INSERT INTO targets (name, hold_until) VALUES ($1, $2)
-	ON CONFLICT (name) DO UPDATE SET hold_until = excluded.hold_until WHERE hold_until < excluded.hold_until OR hold_until > $3`
-
-// HoldTarget leaves a target alone for some time because it asked for that.
-func (tx *Tx) HoldTarget(name string, waitMS int64) error {
-	until := tx.now + max(0, min(waitMS, LongestWait.Milliseconds()))
-	_, err := tx.exec(sqlHold, name, until, tx.now+LongestWait.Milliseconds())
-	return err
-}
-
-const (
-	sqlOffline = `INSERT INTO targets (name, offline_since) VALUES ($1, $2)
-	ON CONFLICT (name) DO UPDATE SET offline_since = excluded.offline_since WHERE offline_since IS NULL`
-	sqlOnline = `UPDATE targets SET offline_since = NULL WHERE name = $1 AND offline_since IS NOT NULL`
-)
-
-// Offline notes that a target is, or is no longer, out of reach; relays tell it to other eyes.
-func (tx *Tx) Offline(name string, offline bool) error {
-	if offline {
-		_, err := tx.exec(sqlOffline, name, tx.now)
-		return err
-	}
-	n, err := tx.exec(sqlOnline, name)
-	tx.wake = tx.wake || n > 0
-	return err
-}
-
-const sqlProven = `UPDATE targets SET proven_url = $2 WHERE name = $1 AND proven_url <> $2`
-
-// ProveAddress notes that an address has answered 2xx.
-func (tx *Tx) ProveAddress(name, address string) error {
-	t, err := tx.Target(name)
-	if err != nil || t.Proven == address {
-		return err
-	}
-	_, err = tx.exec(sqlProven, name, address)
-	return err
 }

@@ -73,7 +73,7 @@ func TestMarkTargets(t *testing.T) {
 func TestMarkTargetsMissing(t *testing.T) {
 	db := openNew(t)
 	makeAllReal(t, db, TargetAddress{Name: "refund", URL: gate})
-	update(t, db, func(tx *Tx) error { return tx.PauseByAnswer("refund", "401", "old") })
+	update(t, db, func(tx *Tx) error { return tx.PauseByAnswer("refund", "401", "old", hourly) })
 	for what, addresses := range map[string][]TargetAddress{
 		"none": nil, "another": {{Name: "inventory", URL: stockURL}}, "no address": {{Name: "inventory", URL: stockURL}, {Name: "refund", Credential: "new"}},
 	} {
@@ -109,7 +109,7 @@ func TestStartWithAnotherCredentialResumes(t *testing.T) {
 		makeAllReal(t, db, TargetAddress{Name: "refund", URL: gate, Credential: credential})
 	}
 	start("sesame-1")
-	update(t, db, func(tx *Tx) error { return tx.PauseByAnswer("refund", "401: who are you", "sesame-1") })
+	update(t, db, func(tx *Tx) error { return tx.PauseByAnswer("refund", "401: who are you", "sesame-1", hourly) })
 	start("sesame-1")
 	wantPaused(t, db, "with the same", "refund", "answer")
 	wantNumber(t, db, 1, `SELECT length(paused_credential) = 32 AND instr(paused_credential, CAST('sesame' AS BLOB)) = 0 FROM targets`)
@@ -117,7 +117,7 @@ func TestStartWithAnotherCredentialResumes(t *testing.T) {
 	wantPaused(t, db, "with another", "refund", "")
 	wantNumber(t, db, 1, `SELECT count(*) FROM operator_log WHERE action = 'target resumed' AND subject = 'refund' AND who = 'tester' AND detail LIKE '%another credential'`)
 	wantNumber(t, db, 1, `SELECT paused_credential IS NULL AND paused_at IS NULL AND paused_why = '' AND probe_at = 0 FROM targets`)
-	update(t, db, func(tx *Tx) error { return tx.PauseByAnswer("refund", "401", "") })
+	update(t, db, func(tx *Tx) error { return tx.PauseByAnswer("refund", "401", "", hourly) })
 	start("")
 	wantPaused(t, db, "with none again", "refund", "answer")
 	start("sesame-3")
@@ -131,7 +131,7 @@ func TestTargetLocal(t *testing.T) {
 	db := openNew(t)
 	makeAllReal(t, db, TargetAddress{Name: "refund", URL: gate})
 	update(t, db, func(tx *Tx) error {
-		for _, err := range []error{tx.PauseByAnswer("refund", "401", "k"), tx.HoldTarget("refund", 5000), tx.Offline("refund", true), tx.ProveAddress("refund", gate)} {
+		for _, err := range []error{tx.PauseByAnswer("refund", "401", "k", hourly), tx.HoldTarget("refund", 5000), tx.Offline("refund", true), tx.ProveAddress("refund", gate)} {
 			if err != nil {
 				return err
 			}
@@ -166,11 +166,11 @@ func TestOperatorBeatsAnswer(t *testing.T) {
 	db, clock := openAt(t)
 	makeAllReal(t, db, TargetAddress{Name: "refund", URL: gate})
 	put(t, db, TicketIssueRefund, 1)
-	update(t, db, func(tx *Tx) error { return tx.PauseByAnswer("refund", "403", "k") })
+	update(t, db, func(tx *Tx) error { return tx.PauseByAnswer("refund", "403", "k", hourly) })
 	update(t, db, func(tx *Tx) error { return tx.PauseTarget("refund", "olga", "stocktaking") })
 	wantPaused(t, db, "operator after answer", "refund", "operator")
-	update(t, db, func(tx *Tx) error { return tx.PauseByAnswer("refund", "403 again", "k") })
-	update(t, db, func(tx *Tx) error { return tx.Answered("refund") })
+	update(t, db, func(tx *Tx) error { return tx.PauseByAnswer("refund", "403 again", "k", hourly) })
+	update(t, db, func(tx *Tx) error { return tx.Answered("refund", true) })
 	got := targetNow(t, db, "refund")
 	wantPaused(t, db, "answer after operator", "refund", "operator")
 	if got.PausedWhy != "stocktaking" || got.ProbeAt != 0 || got.credential != nil || *got.PausedAt != clock.wall.UnixMilli() {
@@ -191,17 +191,20 @@ func TestOperatorBeatsAnswer(t *testing.T) {
 	wantNumber(t, db, 1, `SELECT count(*) FROM outbox WHERE status = 'pending'`)
 }
 
-// A target that an answer has paused is tried by one ticket an hour, and a clock that jumps costs at most one try.
+var hourly = Pace{Least: time.Hour, Most: time.Hour}
+
+// A target that an answer has paused is tried by its tickets in turn, and a clock that jumps costs at most one try.
 func TestProbeOnceAnHour(t *testing.T) {
 	db, clock := openAt(t)
 	clock.boot = "" // it has only a wall clock
 	makeAllReal(t, db, TargetAddress{Name: "refund", URL: gate})
-	update(t, db, func(tx *Tx) error { return tx.PauseByAnswer("refund", "401", "k") })
+	update(t, db, func(tx *Tx) error { return tx.PauseByAnswer("refund", "401", "k", hourly) })
 	clock.wall = clock.wall.Add(time.Hour)
 	if c := lane(t, db, "refund"); !c.Probe || len(c.Tickets) > 0 {
 		t.Fatalf("with nothing to send the claim was %+v", c)
 	}
 	ids := put(t, db, TicketIssueRefund, 3)
+	turn := 0
 	probes := func(what string, jump time.Duration, want bool) {
 		t.Helper()
 		clock.wall = clock.wall.Add(jump)
@@ -210,7 +213,9 @@ func TestProbeOnceAnHour(t *testing.T) {
 			t.Errorf("%s: the claim is %+v", what, c)
 		}
 		if want {
-			wantIDs(t, what, c.Tickets, ids[0])
+			wantIDs(t, what, c.Tickets, ids[turn%len(ids)])
+			turn++
+			update(t, db, func(tx *Tx) error { return tx.PauseByAnswer("refund", "401 still", "k", hourly) })
 		}
 		update(t, db, func(tx *Tx) error { _, err := tx.Release(c.Token, idsOf(c.Tickets)); return err })
 	}
@@ -224,15 +229,14 @@ func TestProbeOnceAnHour(t *testing.T) {
 	probes("and then", 59*time.Minute, false)
 	probes("the clock is set ahead by ten days", 240*time.Hour, true)
 	probes("and then", 59*time.Minute, false)
-	update(t, db, func(tx *Tx) error { return tx.PauseByAnswer("refund", "401 still", "k") })
 	if got := targetNow(t, db, "refund"); got.PausedWhy != "401" {
 		t.Errorf("a second refusal changed the pause to %+v", got)
 	}
-	probes("a second refusal puts nothing off", time.Minute, true)
+	probes("the hour is over", time.Minute, true)
 	update(t, db, func(tx *Tx) error { return tx.HoldTarget("refund", 2*time.Hour.Milliseconds()) })
 	probes("it asked to be left alone", 61*time.Minute, false)
 	probes("that is over, and the turn was kept", 60*time.Minute, true)
-	update(t, db, func(tx *Tx) error { return tx.Answered("refund") })
+	update(t, db, func(tx *Tx) error { return tx.Answered("refund", true) })
 	wantPaused(t, db, "it let us in", "refund", "")
 	wantIDs(t, "then all go", lane(t, db, "refund").Tickets, ids...)
 }

@@ -21,20 +21,21 @@ type Ticket struct {
 	Failures    int64   `json:"failures"`
 	Crashes     int64   `json:"crashes"`
 	Detail      string  `json:"detail"`
-	WireKey     *string `json:"wire_key"` // as it goes over the wire; nil before the first send
-	Lookups     int64   `json:"lookups"`  // that could not be asked while the target was up
+	WireKey     *string `json:"wire_key"`    // as it goes over the wire; nil before the first send
+	Lookups     int64   `json:"lookups"`     // that could not be asked while the target was up
+	AcceptedAt  *int64  `json:"accepted_at"` // since when the effect is pending at the target: accepted there, and not finished
 	Seq         int64   `json:"seq"`
 	ClaimedSeq  int64   `json:"claimed_seq"`
 	EndedSeq    int64   `json:"ended_seq"`
 }
 
 const ticketColumns = `id, aggregate_id, effect_type, payload, idempotency_key, status, attempts, created_at, processed_at,
-	due_at, claim_token, lease_holder, lease_ms, claimed_at, failures, crashes, detail, wire_key, lookups, seq, claimed_seq, ended_seq`
+	due_at, claim_token, lease_holder, lease_ms, claimed_at, failures, crashes, detail, wire_key, lookups, accepted_at, seq, claimed_seq, ended_seq`
 
 func scanTicket(scan func(...any) error, t *Ticket) error {
 	return scan(&t.ID, &t.AggregateID, &t.EffectType, &t.Payload, &t.Key, &t.Status, &t.Attempts, &t.CreatedAt, &t.ProcessedAt,
 		&t.DueAt, &t.ClaimToken, &t.LeaseHolder, &t.LeaseMS, &t.ClaimedAt, &t.Failures, &t.Crashes, &t.Detail,
-		&t.WireKey, &t.Lookups, &t.Seq, &t.ClaimedSeq, &t.EndedSeq)
+		&t.WireKey, &t.Lookups, &t.AcceptedAt, &t.Seq, &t.ClaimedSeq, &t.EndedSeq)
 }
 
 // TicketFilter chooses tickets; an empty field chooses all.

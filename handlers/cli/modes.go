@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"comanda/store"
@@ -51,4 +52,20 @@ func MakeReal(ctx context.Context, db *store.DB, targets []TargetConfig) error {
 		return Usage(fmt.Errorf("this file sends its %[1]s effects out for real, and nothing may simulate them: give --%[1]s-url, or make them local with `comanda targets local %[1]s --i-know`", missing[0]))
 	}
 	return nil
+}
+
+// NameShop gives the file the name of --shop, if there is one. The error is a *UsageError if the file must keep another.
+func NameShop(ctx context.Context, db *store.DB, given string) error {
+	name := given
+	switch given {
+	case "":
+		return nil
+	case "none":
+		name = ""
+	}
+	err := db.Update(ctx, func(tx *store.Tx) error { return tx.NameShop(name, "start") })
+	if errors.Is(err, store.ErrShopNamed) {
+		return Usage(fmt.Errorf("--shop %s: %w, and must keep it: leave --shop out", given, err))
+	}
+	return err
 }

@@ -3,7 +3,9 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/alecthomas/kong"
@@ -16,6 +18,7 @@ type remoteFlags struct {
 	Targets kong.Plugins `embed:""` // one set of flags a target, see addTargets
 	targets []namedTarget
 
+	Shop          string        `placeholder:"NAME" help:"The shop's own part of its keys on the wire, kept in the file; a new file has a random one. none sends keys without one."`
 	RetryBase     time.Duration `group:"Retries" default:"5s" placeholder:"DURATION" help:"The longest first wait after a try that came to nothing; it doubles with each."`
 	RetryMax      time.Duration `group:"Retries" default:"6h" placeholder:"DURATION" help:"The longest wait there is, at most 24h."`
 	RetryBudget   int           `group:"Retries" default:"12" placeholder:"N" help:"Unknown answers before the target is asked, or a person, 1 to 1000."`
@@ -34,6 +37,7 @@ type RetryConfig struct {
 // RemoteConfig is the checked form of remoteFlags.
 type RemoteConfig struct {
 	Targets    []TargetConfig // only those with an address
+	Shop       string         // as given: "" leaves the file's name as it is
 	Retry      RetryConfig
 	Compensate bool
 	AlertURL   string
@@ -41,6 +45,8 @@ type RemoteConfig struct {
 
 	AlertInsecureHTTP bool // plain http will do for AlertURL
 }
+
+var shopName = regexp.MustCompile(`^[a-z0-9]+(-[a-z0-9]+)*$`)
 
 // config checks the flags against each other and against the lease.
 func (f remoteFlags) config(lease time.Duration) (c RemoteConfig, err error) {
@@ -52,6 +58,9 @@ func (f remoteFlags) config(lease time.Duration) (c RemoteConfig, err error) {
 		if target.URL != "" {
 			c.Targets = append(c.Targets, target)
 		}
+	}
+	if c.Shop = strings.ToLower(f.Shop); c.Shop != "" && (len(c.Shop) > 40 || !shopName.MatchString(c.Shop)) {
+		return c, Usage(fmt.Errorf("--shop %q can't be part of a key: take at most 40 letters a to z, digits and single hyphens, such as centro-2", f.Shop))
 	}
 	if f.RetryBase < time.Millisecond || f.RetryMax < f.RetryBase || f.RetryMax > 24*time.Hour {
 		return c, Usage(fmt.Errorf("--retry-base %s and --retry-max %s must be in order, from 1ms to 24h", f.RetryBase, f.RetryMax))

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/net/http/httpguts"
+
 	"comanda/store"
 )
 
@@ -21,8 +23,14 @@ type targetFlags struct {
 	Rate        string        `default:"20/s" placeholder:"N/s" help:"Requests a second, N/s, N/m or N/h; 0 is without limit."`
 	Concurrency int           `default:"4" placeholder:"N" help:"Requests at the same time, 1 to 256."`
 	Accept      string        `enum:"json,any" default:"json" placeholder:"WHAT" help:"What counts as done besides a status of 2xx: json, an object that does not say otherwise, or any."`
-	RejectCodes []string      `placeholder:"CODE" help:"Which code in a 409 says no for good, by commas; for inventory out_of_stock unless given."`
+	RejectCodes []string      `placeholder:"CODE" help:"Which code in a 404, 405 or 409 says no for good, by commas; for inventory out_of_stock unless given."`
 	QuoteKey    bool          `help:"Send the key in double quotes, as the IETF draft has it."`
+
+	KeyHeader    string        `default:"Idempotency-Key" placeholder:"NAME" help:"The header that carries the key."`
+	KeyForm      string        `enum:"plain,uuid" default:"plain" placeholder:"FORM" help:"The key on the wire: plain, such as centro_refund_ORD-1, or uuid, 36 letters, digits and hyphens."`
+	SuccessWords []string      `placeholder:"WORD" help:"Further states in an answer that mean done, by commas."`
+	On202        string        `name:"on-202" placeholder:"WHAT" help:"What a 202 means: done or pending; pending for refunds and done for others unless given."`
+	PendingFor   time.Duration `default:"72h" placeholder:"DURATION" help:"How long an effect may be pending at the target before a person is asked, 1s to 8760h."`
 
 	InsecureHTTP bool `name:"insecure-http" help:"Take an address with plain http, which anybody on the way reads and answers; for this machine it is taken anyway."`
 }
@@ -74,6 +82,12 @@ type TargetConfig struct {
 	RejectCodes []string
 	QuoteKey    bool
 
+	KeyHeader    string
+	UUIDKey      bool
+	SuccessWords []string
+	Done202      bool
+	PendingFor   time.Duration
+
 	InsecureHTTP bool // plain http will do for URL and LookupURL
 }
 
@@ -89,7 +103,9 @@ func (t TargetConfig) KeptConnections() int {
 // config checks the flags. A value out of bounds is a typing error even for a target without an address.
 func (f targetFlags) config(name string, lease time.Duration) (c TargetConfig, err error) {
 	c = TargetConfig{Name: name, URL: f.URL, Timeout: f.Timeout, KeyTTL: f.KeyTTL, LookupURL: f.LookupURL, LookupGrace: f.LookupGrace,
-		Concurrency: f.Concurrency, AcceptAny: f.Accept == "any", RejectCodes: f.RejectCodes, QuoteKey: f.QuoteKey, InsecureHTTP: f.InsecureHTTP}
+		Concurrency: f.Concurrency, AcceptAny: f.Accept == "any", RejectCodes: f.RejectCodes, QuoteKey: f.QuoteKey, InsecureHTTP: f.InsecureHTTP,
+		KeyHeader: f.KeyHeader, UUIDKey: f.KeyForm == "uuid", SuccessWords: f.SuccessWords, PendingFor: f.PendingFor,
+		Done202: f.On202 == "done" || f.On202 == "" && name != store.LedgerRefund}
 	flag := func(s string) string { return "--" + name + "-" + s }
 	if c.Rate, err = parseRate(f.Rate); err != nil {
 		return c, fmt.Errorf("%s %q %w", flag("rate"), f.Rate, err)
@@ -120,7 +136,7 @@ func (f targetFlags) checkAddresses(flag func(string) string) error {
 	if err := checkURL(flag("url"), f.URL); err != nil || f.LookupURL == "" {
 		return err
 	}
-	if !strings.Contains(f.LookupURL, "{key}") {
+	if !strings.Contains(f.LookupURL, "{key}") && !strings.Contains(f.LookupURL, "{effect_key}") {
 		return fmt.Errorf("%s must have {key} where the key goes", flag("lookup-url"))
 	}
 	if err := checkURL(flag("lookup-url"), strings.ReplaceAll(f.LookupURL, "{key}", "key")); err != nil {
@@ -132,6 +148,9 @@ func (f targetFlags) checkAddresses(flag func(string) string) error {
 	return nil
 }
 
+// ownHeaders are those that a request needs for itself.
+var ownHeaders = strings.Fields("accept authorization connection content-length content-type host te trailer transfer-encoding upgrade user-agent")
+
 func (f targetFlags) check(flag func(string) string) error {
 	switch {
 	case f.Timeout < 100*time.Millisecond || f.Timeout > 10*time.Minute:
@@ -140,6 +159,12 @@ func (f targetFlags) check(flag func(string) string) error {
 		return fmt.Errorf("%s must be between 0 and 8760h, not %s", flag("key-ttl"), f.KeyTTL)
 	case f.LookupGrace < 0 || f.LookupGrace > 24*time.Hour:
 		return fmt.Errorf("%s must be between 0 and 24h, not %s", flag("lookup-grace"), f.LookupGrace)
+	case f.PendingFor < time.Second || f.PendingFor > 8760*time.Hour:
+		return fmt.Errorf("%s must be between 1s and 8760h, not %s", flag("pending-for"), f.PendingFor)
+	case !slices.Contains([]string{"", "done", "pending"}, f.On202):
+		return fmt.Errorf("%s must be done or pending, not %q", flag("on-202"), f.On202)
+	case !httpguts.ValidHeaderFieldName(f.KeyHeader) || slices.Contains(ownHeaders, strings.ToLower(f.KeyHeader)):
+		return fmt.Errorf("%s must be the name of a header that has no other job, such as X-Idempotency-Key, not %q", flag("key-header"), f.KeyHeader)
 	case f.Concurrency < 1 || f.Concurrency > 256:
 		return fmt.Errorf("%s must be between 1 and 256, not %d", flag("concurrency"), f.Concurrency)
 	case slices.ContainsFunc(f.RejectCodes, func(code string) bool { return code == "" || code != strings.TrimSpace(code) }):

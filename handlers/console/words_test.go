@@ -238,7 +238,9 @@ func TestWordsOfOthers(t *testing.T) {
 		t.Error("the page shows where something lies in memory")
 	}
 	s.get("/tickets/1").wants(200, `>rechazado <`)
-	s.update(func(tx *store.Tx) error { return tx.PauseByAnswer("refund", "401 bad token", "") })
+	s.update(func(tx *store.Tx) error {
+		return tx.PauseByAnswer("refund", "401 bad token", "", store.Pace{Least: time.Hour, Most: time.Hour})
+	})
 	s.get("/").wants(200, "reembolso no nos deja entrar", `<span class="said" lang="en">401 bad token</span>`)
 	s.update(func(tx *store.Tx) error { return tx.PauseTarget("refund", "me", "inventario anual") })
 	s.get("/").wants(200, "reembolso está en pausa", `<span class="said" lang="">inventario anual</span>`)

@@ -110,7 +110,9 @@ func TestAlertCauses(t *testing.T) {
 		}
 		outside(t, db, `UPDATE outbox SET status = 'review' WHERE id = 1`)
 		step(time.Minute, "onset review")
-		act(func(tx *store.Tx) error { return tx.PauseByAnswer("test", "401: no such card 4111", "token") })
+		act(func(tx *store.Tx) error {
+			return tx.PauseByAnswer("test", "401: no such card 4111", "token", store.Pace{Least: time.Hour, Most: time.Hour})
+		})
 		step(time.Minute, "onset target test paused")
 		act(func(tx *store.Tx) error { return tx.ResumeTarget("test", "me") })
 		step(time.Minute, "over target test paused")

@@ -24,6 +24,8 @@ type Options struct {
 	Now func() time.Time
 	// Boot is the clock that measures the age of a send; nil means the machine's own.
 	Boot BootClock
+	// Synchronised reports whether the wall clock is kept right, as store.ClockSynchronised does; nil means never.
+	Synchronised func() (bool, error)
 	// Space says how full the disk of a directory is; nil asks the disk.
 	Space func(dir string) (Space, error)
 	// MustExist refuses to make a new file or to migrate an older one. It is for commands that inspect a file.
@@ -69,6 +71,9 @@ func (o Options) withDefaults() Options {
 	}
 	if o.Now == nil {
 		o.Now = time.Now
+	}
+	if o.Synchronised == nil {
+		o.Synchronised = func() (bool, error) { return false, nil }
 	}
 	if o.Steps == nil {
 		o.Steps = schema.Steps

@@ -1,0 +1,185 @@
+package effects
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"slices"
+	"strings"
+)
+
+// state is the word of a 2xx body on its effect. Of several the highest counts.
+type state int
+
+const (
+	stateUnnamed  state = iota
+	stateDone           // doneWords
+	stateReceived       // receivedWords, which say no more than a 202
+	statePending        // pendingWords
+	stateStrange        // any other word
+	stateError          // it names an error, or says that the request was not ok
+	stateFailed         // failedWords
+)
+
+// The words of states, as bare writes them. The manual lists them (TestOutcomesInTheManual).
+var (
+	doneWords = strings.Fields(`ok done success succeeded successful complete completed approved refunded partiallyrefunded processed
+		settled confirmed applied reserved released true 200 201`)
+	receivedWords = strings.Fields(`received accepted queued created 202`)
+	pendingWords  = strings.Fields(`pending processing inprocess inprogress requiresaction submitted submittedforsettlement settling
+		initiated scheduled waiting onhold`)
+	failedWords = strings.Fields(`failed fail failure declined denied refused rejected canceled cancelled voided expired`)
+)
+
+// The names of members, as bare writes them.
+var (
+	stateNames  = strings.Fields(`status state resultcode refundstatus refundstate transactionstatus`)
+	resultNames = strings.Fields(`result outcome response`) // these may also hold an id or a sentence
+	okNames     = strings.Fields(`ok success succeeded successful`)
+	yesNames    = strings.Fields(`approved accepted refunded`)
+	errorNames  = strings.Fields(`error errors usererrors errorcode`)
+	idNames     = strings.Fields(`id reference refundid pspreference`)
+	// Objects that hold the effect itself, with its id.
+	envelopeNames = strings.Fields(`refund data result response transaction movement`)
+	// Objects whose states are never the effect's: "state" is also a part of an address.
+	foreignNames = strings.Fields(`metadata refs address billing shipping customer payer`)
+	// Objects whose states count only if no other is named: a refunded order may well be "cancelled".
+	relatedNames = strings.Fields(`order charge payment paymentintent balancetransaction product`)
+)
+
+// bare is a name or a word without case and separators: IN_PROCESS, in-process and InProcess are one.
+func bare(s string) string {
+	return strings.Map(func(r rune) rune {
+		if r == '_' || r == '-' || r == ' ' {
+			return -1
+		}
+		return r
+	}, fold(s))
+}
+
+// statement is the reading of a body.
+type statement struct {
+	state   state
+	because string // the part of the body that says so
+	receipt string // the target's own id of the effect
+	amount  string // as written
+}
+
+func (s *statement) note(is state, because string) {
+	if is > s.state {
+		s.state, s.because = is, because
+	}
+}
+
+// stateDepth is how many levels below the top a state is looked for: data.refundCreate.refund.transactions[0].
+const stateDepth = 5
+
+// statement reads the states that an answer names. more are further words of success.
+func (a *answer) statement(more []string) statement {
+	var s statement
+	if a.json {
+		s.read(bytes.TrimSpace(a.body), more, stateDepth)
+	}
+	s.because, s.receipt = clean(a.hide(s.because), 80), clean(a.hide(s.receipt), 200)
+	return s
+}
+
+func (s *statement) read(value []byte, more []string, depth int) {
+	var items []json.RawMessage
+	if value[0] == '[' && depth > 0 && json.Unmarshal(value, &items) == nil {
+		var listed statement // a list may hold other effects, so its ids are no receipt
+		for _, item := range items {
+			listed.read(item, more, depth-1)
+		}
+		s.note(listed.state, listed.because)
+	}
+	if value[0] != '{' {
+		return
+	}
+	members, _, _ := objectMembers(value)
+	scalars := map[string]string{}
+	for _, m := range members {
+		scalars[bare(m.name)] = scalar(m.value)
+		s.readMember(m, more)
+	}
+	for _, name := range idNames {
+		s.receipt = cmp.Or(s.receipt, scalars[name])
+	}
+	s.amount = cmp.Or(s.amount, scalars["amount"])
+	var related statement
+	for _, m := range members {
+		switch name := bare(m.name); {
+		case depth == 0, slices.ContainsFunc(foreignNames, func(f string) bool { return strings.Contains(name, f) }):
+		case slices.Contains(relatedNames, name):
+			related.read(m.value, more, depth-1)
+		case slices.Contains(envelopeNames, name):
+			s.read(m.value, more, depth-1)
+		default:
+			var inner statement
+			inner.read(m.value, more, depth-1)
+			s.note(inner.state, inner.because)
+		}
+	}
+	if s.state == stateUnnamed || slices.Contains([]string{"ok", "success", "200"}, bare(scalars["status"])) && s.receipt == "" { // a mere envelope
+		s.note(related.state, related.because)
+	}
+}
+
+func (s *statement) readMember(m member, more []string) {
+	name, text := bare(m.name), scalar(m.value)
+	if m.value[0] == 't' || m.value[0] == 'f' {
+		text = string(m.value)
+	}
+	word := bare(text)
+	no := word == "false" || word == "0" || word == "no"
+	switch is := stateOf(word, more); {
+	case slices.Contains(errorNames, name):
+		if !no && !slices.Contains([]string{"null", "[]", "{}", `""`}, string(m.value)) {
+			s.note(stateError, "it names "+m.folded)
+		}
+	case slices.Contains(okNames, name) && no:
+		s.note(stateError, m.folded+" is false")
+	case slices.Contains(yesNames, name) && no:
+		s.note(stateFailed, m.folded+" is false")
+	case slices.Contains(stateNames, name) && m.value[0] == '{': // {"status":{"code":"FAILED"}}
+		var inner struct{ Code, Value, Name json.RawMessage }
+		_ = json.Unmarshal(m.value, &inner) // an object always fits
+		text = cmp.Or(scalar(inner.Value), scalar(inner.Name), scalar(inner.Code))
+		s.note(stateOf(bare(text), more), "its "+m.name+" is "+text)
+	case slices.Contains(stateNames, name), slices.Contains(resultNames, name) && is != stateStrange:
+		s.note(is, "its "+m.name+" is "+text)
+	case word == "true" && (slices.Contains(pendingWords, name) || slices.Contains(failedWords, name)):
+		s.note(stateOf(name, more), m.folded+" is true")
+	}
+}
+
+func stateOf(word string, more []string) state {
+	switch {
+	case word == "":
+		return stateUnnamed
+	case slices.Contains(doneWords, word), slices.ContainsFunc(more, func(w string) bool { return bare(w) == word }):
+		return stateDone
+	case slices.Contains(receivedWords, word):
+		return stateReceived
+	case slices.Contains(pendingWords, word):
+		return statePending
+	case slices.Contains(failedWords, word):
+		return stateFailed
+	case word == "error", word == "false":
+		return stateError
+	}
+	return stateStrange
+}
+
+// scalar is a string's text, or a number as it stands; "" for any other JSON value.
+func scalar(raw []byte) string {
+	switch {
+	case len(raw) == 0:
+		return ""
+	case raw[0] == '"':
+		return strings.TrimSpace(unquoted(raw))
+	case raw[0] == '-' || raw[0] >= '0' && raw[0] <= '9':
+		return string(raw)
+	}
+	return ""
+}

@@ -1,0 +1,271 @@
+package relay
+
+import (
+	"context"
+	"slices"
+	"testing"
+	"time"
+
+	"comanda/store"
+)
+
+var (
+	accepted     = store.Reply{Evidence: store.Accepted, Status: 202, Receipt: "re_2", Detail: "202"}
+	broken       = store.Reply{Evidence: store.Unknown, Status: 500, Detail: "500", Unreachable: true}
+	keptFailure  = store.Reply{Evidence: store.Unknown, Status: 500, Detail: "500", Replayed: true, Final: true}
+	keptSuccess  = store.Reply{Evidence: store.Happened, Status: 200, Detail: "200", Replayed: true}
+	forbidden    = store.Reply{Evidence: store.Denied, Status: 403, Detail: "403"}
+	retry        = store.TicketAct{Do: store.ActRetry}
+	sendAgain    = store.TicketAct{Do: store.ActRetry, SendAgain: true}
+	didNotHappen = store.TicketAct{Do: store.ActResolve}
+)
+
+func TestPendingIsNeverSentAgain(t *testing.T) {
+	for end, want := range map[store.Knowledge]string{store.Found: "done", store.FoundFailed: "review", store.Unclear: "review", store.Absent: "pending", store.CouldNotAsk: "pending"} {
+		inShop(t, string(end), func(s *shop) {
+			s.answers(accepted)
+			s.finds(store.FoundPending)
+			s.passes(10, time.Hour)
+			s.act(sendAgain)
+			s.passes(1, time.Hour)
+			s.want("pending", "2")
+			s.finds(end)
+			s.passes(7, time.Hour)
+			s.want(want, "2")
+		})
+	}
+	inShop(t, "without a lookup a person is asked in time", func(s *shop) {
+		s.answers(accepted)
+		s.remote.PendingFor = 30 * time.Hour
+		s.passes(3, 10*time.Hour)
+		s.want("pending", "2")
+		s.passes(1, 0)
+		s.want("review", "2")
+	})
+	inShop(t, "learnt by a lookup", func(s *shop) {
+		s.answers(timedOut)
+		s.finds(store.FoundPending)
+		s.remote.KeyTTL = 0
+		s.passes(2, time.Hour)
+		s.finds(store.Absent)
+		s.passes(2, time.Hour)
+		s.want("pending", "2")
+		s.act(store.TicketAct{Do: store.ActResolve, Happened: true})
+		s.want("done", "2")
+	})
+	inShop(t, "an unknown word, even if its ticket is put back", func(s *shop) {
+		s.answers(store.Reply{Evidence: store.Doubtful, Detail: "parked"})
+		s.passes(1, time.Minute)
+		setTicket(s.T, s.db, `status = 'pending'`, 2)
+		s.passes(2, time.Minute)
+		s.want("review", "2")
+	})
+}
+
+func TestReplayOfAFirstSend(t *testing.T) {
+	inShop(t, "is another shop's", func(s *shop) {
+		s.finds(store.Found)
+		s.answers(notSent, keptSuccess)
+		s.passes(4, time.Minute)
+		s.want("review", "2 2")
+		s.act(sendAgain)
+		s.passes(2, time.Minute)
+		s.want("review", "2 2 2")
+		s.act(didNotHappen)
+		s.act(retry)
+		s.passes(1, 0)
+		s.want("done", "2 2 2 2'")
+	})
+	inShop(t, "after an unknown one it is ours", func(s *shop) {
+		s.answers(timedOut, keptSuccess)
+		s.passes(2, time.Minute)
+		s.want("done", "2 2")
+	})
+}
+
+func TestNewKeyOnlyAfterAFinalAnswer(t *testing.T) {
+	inShop(t, "a refusal and a person", func(s *shop) {
+		s.answers(rejected)
+		s.passes(2, time.Minute)
+		s.act(retry)
+		s.passes(1, 0)
+		s.want("done", "2 2'")
+	})
+	inShop(t, "a stored failure and a person", func(s *shop) {
+		s.answers(broken, keptFailure)
+		s.passes(5, time.Minute)
+		s.want("review", "2 2")
+		s.act(didNotHappen)
+		s.act(retry)
+		s.passes(1, 0)
+		s.want("done", "2 2 2'")
+	})
+	for found, sent := range map[store.Knowledge]string{store.Absent: "2 2 2'", store.Found: "2 2"} {
+		inShop(t, "a stored failure that is "+string(found), func(s *shop) {
+			s.answers(broken, keptFailure)
+			s.finds(found)
+			s.passes(5, time.Minute)
+			s.want("done", sent)
+		})
+	}
+	for _, open := range []store.Reply{timedOut, vague, broken} {
+		inShop(t, open.Detail, func(s *shop) {
+			s.answers(open)
+			s.finds(store.Absent)
+			s.passes(2, 13*time.Hour)
+			s.remote.CanLookup = false
+			s.passes(1, 0)
+			s.act(didNotHappen)
+			s.act(retry)
+			s.passes(1, 0)
+			s.want("pending", "2 2 2")
+		})
+	}
+	inShop(t, "not for ever", func(s *shop) {
+		s.finds(store.Absent)
+		s.g.set(func(_ context.Context, l store.Letter) store.Reply {
+			if slices.Index(s.g.sent, l.Key) < len(s.g.sent)-1 {
+				return keptFailure
+			}
+			return broken
+		})
+		s.passes(20, time.Minute)
+		if got := ticket(s.T, s.db, 2); got.Status != "review" || len(s.g.sent) != 2*(keyBudget+1) {
+			s.Errorf("%s after %v", got.Status, s.g.sent)
+		}
+	})
+}
+
+func TestProbesPreferTicketsNeverSent(t *testing.T) {
+	inShop(t, "each key keeps its 500", func(s *shop) {
+		put(s.T, s.db, 9)
+		s.g.set(func(_ context.Context, l store.Letter) store.Reply {
+			if l.Key < "test:O-9" {
+				return broken
+			}
+			return s.g.perform(l)
+		})
+		s.passes(5, 0)
+		time.Sleep(time.Hour)
+		s.passes(3, time.Minute)
+		s.want("pending", "2 3 4 5 6 7 8 9")
+	})
+	inShop(t, "a long outage puts few in doubt", func(s *shop) {
+		put(s.T, s.db, 100)
+		s.g.set(always(timedOut))
+		s.passes(100, time.Minute)
+		if n := len(slices.Compact(slices.Sorted(slices.Values(s.g.sent)))); n < 12 || n > 25 {
+			s.Errorf("100 probes were made by %d tickets", n)
+		}
+	})
+}
+
+func TestReceiverSwitchedOff(t *testing.T) {
+	inShop(t, "its tickets wait and take turns", func(s *shop) {
+		put(s.T, s.db, 3)
+		s.g.set(always(noPlace))
+		s.passes(4, 5*time.Minute)
+		s.want("pending", "2 3 2 3")
+		s.g.set(nil)
+		s.passes(2, 0)
+		s.want("done", "2 3 2 3 2 3")
+	})
+}
+
+func TestRefusalOfOneTicket(t *testing.T) {
+	for _, refusal := range []store.Reply{forbidden, noPlace} {
+		inShop(t, refusal.Detail, func(s *shop) {
+			put(s.T, s.db, 4)
+			s.answers(refusal)
+			s.passes(5, 5*time.Second)
+			s.want("review", "2 3 2 4")
+		})
+	}
+}
+
+func TestPowerCutDuringASend(t *testing.T) {
+	for name, c := range map[string]struct {
+		before, after bool
+		off           time.Duration
+		status, sent  string
+	}{
+		"synchronised before and after":     {true, true, 11 * time.Hour, "done", "2 2"},
+		"and off for half the key's life":   {true, true, 12 * time.Hour, "review", "2"},
+		"only after, and off for a minute":  {false, true, time.Minute, "done", "2 2"},
+		"only after, and off for some time": {false, true, 10 * time.Minute, "review", "2"},
+		"never":                             {false, false, time.Minute, "review", "2"},
+		"not yet again":                     {true, false, time.Minute, "pending", "2"},
+	} {
+		inShop(t, name, func(s *shop) {
+			s.answers(timedOut, keptSuccess)
+			s.synchronised = c.before
+			s.passes(1, c.off)
+			s.boot, s.bootedAt, s.synchronised = "second", time.Now(), c.after
+			s.passes(2, 30*time.Minute)
+			s.want(c.status, c.sent)
+			if c.status == "pending" {
+				s.passes(1, 0)
+				s.want("review", "2")
+			}
+		})
+	}
+}
+
+func TestLongHoldIsToldAndEnded(t *testing.T) {
+	for _, each := range []time.Duration{5 * time.Minute, 20 * time.Hour} {
+		inShop(t, each.String(), func(s *shop) {
+			s.answers(store.Reply{Evidence: store.NotYet, Status: 429, RetryAfter: each})
+			s.passes(3, 5*time.Minute)
+			s.passes(1, 0)
+			write(s.T, s.db, func(tx *store.Tx) error {
+				if told, err := tx.Conditions(); len(told) != 1 || told[0].Cause != "target test held" {
+					s.Errorf("told %v, %v", told, err)
+				}
+				return tx.ResumeTarget("test", "ana")
+			})
+			s.g.set(nil)
+			s.g.forget()
+			s.passes(1, 0)
+			s.want("done", "2")
+		})
+	}
+}
+
+// Every pass is made by another process.
+func TestOutageUsesUpNoBudget(t *testing.T) {
+	inShop(t, "lookups", func(s *shop) {
+		s.answers(timedOut)
+		s.finds(store.CouldNotAsk)
+		s.remote.KeyTTL = 0
+		for range 12 {
+			s.passes(1, time.Minute)
+		}
+		if got := ticket(s.T, s.db, 2); got.Lookups != 0 || target(s.T, s.db).OfflineSince == nil {
+			s.Errorf("%d lookups were charged, at %+v", got.Lookups, target(s.T, s.db))
+		}
+		s.finds(store.Found)
+		s.passes(1, 0)
+		s.want("done", "2")
+	})
+	inShop(t, "sends, until another ticket gets through", func(s *shop) {
+		s.answers(timedOut)
+		for range 8 {
+			s.passes(1, time.Minute)
+		}
+		put(s.T, s.db, 3)
+		s.passes(2, time.Minute)
+		if got := ticket(s.T, s.db, 2); got.Failures != 2 {
+			s.Errorf("%d of the sends %v were charged, want the first and the last", got.Failures, s.g.sent)
+		}
+	})
+}
+
+func TestPausedProcessIsNoOutage(t *testing.T) {
+	inShop(t, "six sends wake up late", func(s *shop) {
+		s.g.set(func(context.Context, store.Letter) store.Reply { time.Sleep(2 * s.remote.Timeout); return timedOut })
+		s.passes(6, time.Minute)
+		if got := ticket(s.T, s.db, 2); got.Failures != 0 || target(s.T, s.db).OfflineSince != nil {
+			s.Errorf("%d failures, at %+v", got.Failures, target(s.T, s.db))
+		}
+	})
+}

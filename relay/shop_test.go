@@ -1,0 +1,102 @@
+package relay
+
+import (
+	"context"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"comanda/store"
+)
+
+// shop is a file with one real target, on a machine whose clocks a test can move.
+type shop struct {
+	*testing.T
+	db     *store.DB
+	g      *gateway
+	remote Remote
+
+	boot         string
+	bootedAt     time.Time
+	synchronised bool
+}
+
+// inShop runs a story in simulated time. Ticket 1 is done before it begins, so lookups can be tested.
+func inShop(t *testing.T, name string, story func(s *shop)) {
+	t.Run(name, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			s := &shop{T: t, g: newGateway(), boot: "first", bootedAt: time.Now()}
+			var err error
+			s.db, err = store.Open(t.Context(), filepath.Join(t.TempDir(), "t.db"), store.Options{Readers: 1, Synchronous: "OFF",
+				Boot:         func() (string, int64) { return s.boot, time.Since(s.bootedAt).Milliseconds() },
+				Synchronised: func() (bool, error) { return s.synchronised, nil }})
+			if err != nil {
+				t.Fatal(err)
+			}
+			t.Cleanup(func() { _ = s.db.Close() })
+			markReal(t, s.db, "test")
+			s.remote = remoteOf(s.g)
+			put(t, s.db, 2)
+			s.passes(1, time.Minute)
+			s.g.forget()
+			story(s)
+		})
+	})
+}
+
+// passes starts a new process that makes n passes, with a pause after each.
+func (s *shop) passes(n int, pause time.Duration) {
+	s.Helper()
+	r := remoteRunner(s.T, s.db, s.remote)
+	for range n {
+		runOnce(s.T, r)
+		time.Sleep(pause)
+	}
+}
+
+// want checks the state of ticket 2, and the orders of all sends so far; a prime marks a new key.
+func (s *shop) want(status, sent string) {
+	s.Helper()
+	got := strings.ReplaceAll(strings.Join(s.g.sent, " "), "test:O-", "")
+	if t := ticket(s.T, s.db, 2); t.Status != status || got != sent {
+		s.Fatalf("%s after the sends %q, want %s after %q: %s; %v", t.Status, got, status, sent, t.Detail, attempts(s.T, s.db, 2))
+	}
+}
+
+func (s *shop) act(a store.TicketAct) {
+	s.Helper()
+	a.Who, a.LedgerType = "ana", "test"
+	write(s.T, s.db, func(tx *store.Tx) error { _, err := tx.Act(2, a); return err })
+}
+
+// answers has the gateway give these replies to ticket 2's first key, the last one for ever. It performs any other key.
+func (s *shop) answers(replies ...store.Reply) {
+	s.g.set(func(_ context.Context, l store.Letter) store.Reply {
+		if l.Key != "test:O-2" {
+			return s.g.perform(l)
+		}
+		r := replies[0]
+		replies = replies[min(1, len(replies)-1):]
+		return r
+	})
+}
+
+// finds gives the target a lookup with this finding for ticket 2.
+func (s *shop) finds(k store.Knowledge) {
+	s.remote.CanLookup = true
+	s.g.lookup = func(_ context.Context, key string) store.Finding {
+		if key == "test:O-1" {
+			return store.Finding{Knowledge: store.Found}
+		}
+		return store.Finding{Knowledge: k, Unreachable: k == store.CouldNotAsk, Detail: string(k)}
+	}
+}
+
+func write(t *testing.T, db *store.DB, fn func(*store.Tx) error) {
+	t.Helper()
+	if err := db.Update(t.Context(), fn); err != nil {
+		t.Fatal(err)
+	}
+}

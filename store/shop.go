@@ -1,0 +1,43 @@
+package store
+
+import (
+	"errors"
+	"fmt"
+)
+
+const sqlShop = `SELECT name FROM shop WHERE id = 1`
+
+// Shop is the shop's own part of its keys on the wire, by which two files on one gateway account differ. A new file has
+// a random one. It is "" in a file from before shops had names.
+func (tx *Tx) Shop() (name string, err error) {
+	_, err = tx.find(sqlShop, nil, &name)
+	return name, err
+}
+
+// ErrShopNamed says that keys have gone out under the shop's name. A backup and the file must make the same keys, so it stays.
+var ErrShopNamed = errors.New("this file has sent keys under another name")
+
+const (
+	sqlAnySend  = `SELECT 1 FROM attempts WHERE kind = 'send' LIMIT 1`
+	sqlNameShop = `INSERT INTO shop (id, name) VALUES (1, $1) ON CONFLICT (id) DO UPDATE SET name = excluded.name`
+)
+
+// NameShop names a shop that has no name, or has sent nothing yet. Frozen letters keep their keys. The error wraps
+// ErrShopNamed for any other.
+func (tx *Tx) NameShop(name, who string) error {
+	was, err := tx.Shop()
+	if err != nil || was == name {
+		return err
+	}
+	sent, err := tx.find(sqlAnySend, nil, new(int64))
+	if err != nil {
+		return err
+	}
+	if sent && was != "" {
+		return fmt.Errorf("%w, %s", ErrShopNamed, was)
+	}
+	if _, err := tx.exec(sqlNameShop, name); err != nil {
+		return err
+	}
+	return tx.Log(who, "shop named", "", name)
+}
