@@ -175,6 +175,7 @@ func (p program) open(ctx context.Context, c cli.RelayConfig, crashPlan string) 
 	}
 	a.boot = &upkeep.BootReport{DB: a.db, Stop: stop, Log: a.log}
 	a.watchdog = &upkeep.Watchdog{DB: a.db, Loop: a.loop, Rail: upkeep.NewRail(a.db, a.log), Log: a.log, Also: a.boot.Troubles}
+	a.boot.Before(ctx, progress)
 	return a, nil
 }
 
@@ -428,6 +429,7 @@ func (a *appliance) startUpkeep(ctx context.Context, service *cli.Service) (ende
 	all.Go(func() { a.watchdog.Run(ctx) })
 	all.Go(func() { a.watchdog.Rail.Run(ctx) })
 	all.Go(func() { a.boot.Run(ctx) })
+	all.Go(func() { upkeep.WatchDamage(ctx, a.db, a.log) })
 	all.Go(func() { service.Report(ctx, a.serviceLine) })
 	all.Go(func() { upkeep.FreeMemory(ctx, a.db) })
 	return all.Wait

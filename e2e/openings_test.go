@@ -106,9 +106,6 @@ var allowed = map[string]map[string]string{
 		`TimeSyncs: os.CreateTemp(dir, ".comanda-sync-*")`: "a new file under a name of its own",
 		"TimeSyncs: os.Remove(f.Name())":                   "the same",
 	},
-	"store/doctor_schema.go": {
-		`schemaOfSteps: sql.Open(engine.DriverName, ":memory:")`: "SQLite itself, in memory",
-	},
 	"store/holder.go": {
 		"alive: flock.New(path, flock.SetFlag(os.O_RDWR))":        "a relay's lock file: its name is the database's with more behind it",
 		"makeSlots: os.OpenFile(h.path, os.O_RDWR, 0)":            "this relay's own lock file",
@@ -133,6 +130,17 @@ var allowed = map[string]map[string]string{
 		"Copy: os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)": "a new file: O_EXCL opens none that is there",
 		"Copy: os.Remove(to)": "the same, unfinished",
 		"copyOnce: sql.Open(DriverName, probeDSN(from, quiet))": "SQLite itself",
+	},
+	"store/internal/engine/damage.go": {
+		"writeNote: os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC|noFollow, private)": "a note: its name is the database's with more behind it",
+		"removeNote: os.Remove(path)":                "the same",
+		"Damage: os.ReadFile(db.path + damagedNote)": "the same",
+	},
+	"store/internal/engine/restored.go": {
+		`SchemaOf: sql.Open(DriverName, ":memory:")`: "SQLite itself, in memory",
+	},
+	"store/internal/engine/stray_wal.go": {
+		"isWhole: sql.Open(DriverName, dsn)": "SQLite itself",
 	},
 	"store/internal/engine/fs_linux.go": {
 		`mounts: os.ReadFile("/proc/self/mountinfo")`: "the kernel's",

@@ -63,6 +63,9 @@ func (s *Server) notReady() (reasons, warnings []string) {
 // checkFile says why no order can be taken, or "". After a failed commit it tries a small one: an idle server without a
 // relay would never learn otherwise that the disk works again. It may hang with the disk.
 func (s *Server) checkFile() string {
+	if err := s.opt.DB.Damage(); err != nil {
+		return err.Error()
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), probeWait)
 	defer cancel()
 	err := s.opt.DB.View(ctx, func(*store.Tx) error { return nil })

@@ -3,6 +3,7 @@ package store
 import (
 	"context"
 	"errors"
+	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -33,7 +34,13 @@ func Open(ctx context.Context, path string, opt Options) (*DB, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &DB{file: f, opt: f.Options(), wake: make(chan struct{}, 1), asking: make(chan struct{}, 1)}, nil
+	db := &DB{file: f, opt: f.Options(), wake: make(chan struct{}, 1), asking: make(chan struct{}, 1)}
+	if !opt.MustExist && db.Restored() {
+		if err := db.Update(ctx, (*Tx).deriveRows); err != nil {
+			return nil, errors.Join(fmt.Errorf("take %s back: %w", db.Path(), err), db.Close())
+		}
+	}
+	return db, nil
 }
 
 // Update runs fn in a write transaction and returns after the commit. fn may run more than once, so it sets its results
@@ -42,7 +49,7 @@ func (db *DB) Update(ctx context.Context, fn func(*Tx) error) error {
 	return db.file.Update(ctx, db.inTx(fn))
 }
 
-// Accept is Update for new orders. On a disk that is short of room it returns ErrFull.
+// Accept is Update for new orders. On a disk that is short of room it returns ErrFull, on a damaged file ErrDamaged.
 func (db *DB) Accept(ctx context.Context, fn func(*Tx) error) error {
 	return db.file.Accept(ctx, db.inTx(fn))
 }

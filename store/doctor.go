@@ -38,6 +38,9 @@ func Examine(ctx context.Context, path string, opt Options) ([]Check, error) {
 		return whyClosed(ctx, path, err)
 	}
 	checks, err := db.Doctor(ctx)
+	if err == nil {
+		checks = db.shareVerdict(ctx, checks)
+	}
 	if closeErr := db.Close(); err == nil && closeErr != nil {
 		checks = append(checks, Check{Name: "close", Level: LevelWrong, Answer: closeErr.Error()})
 	}
@@ -143,11 +146,25 @@ func (db *DB) checkIntegrity(ctx context.Context) []Check {
 	return []Check{
 		db.ask(ctx, "integrity", "PRAGMA integrity_check", func(a Answer, c *Check) {
 			if c.Answer = firstRows(a, 5); c.Answer != "ok" {
-				c.Level, c.Detail = LevelWrong, "the file is damaged: stop every comanda on it and restore it from a backup"
+				c.Level, c.Detail = LevelWrong, integrityAdvice(a)
 			}
 		}),
 		db.ask(ctx, "foreign keys", "PRAGMA foreign_key_check", noRow("a row points to one that is not there")),
 	}
+}
+
+func integrityAdvice(a Answer) string {
+	var found engine.Findings
+	for _, row := range a.Rows {
+		found.Add(fmt.Sprint(row[0]))
+	}
+	switch {
+	case found.None():
+		return "no page is broken, and orders go on; correct a row that breaks a rule with any SQLite client"
+	case len(found.Pages) == 0 && len(found.Indexes) > 0:
+		return "an index disagrees with its table; if a running server does not rebuild it, stop it and run REINDEX with sqlite3"
+	}
+	return "the file is damaged: " + WayOut
 }
 
 // noRow judges a query that must find nothing.

@@ -2,7 +2,6 @@ package store
 
 import (
 	"context"
-	"database/sql"
 	"fmt"
 	"strings"
 
@@ -25,9 +24,9 @@ func (db *DB) checkSchema(ctx context.Context) []Check {
 			have[fmt.Sprint(row[0])] = fmt.Sprint(row[1])
 		}
 		var wrong []string
-		for name, text := range want {
-			if have[name] != text {
-				wrong = append(wrong, name)
+		for _, o := range want {
+			if have[o.Name] != o.SQL {
+				wrong = append(wrong, o.Name)
 			}
 		}
 		c.Answer = fmt.Sprintf("%d objects as they should be", len(want)-len(wrong))
@@ -37,35 +36,10 @@ func (db *DB) checkSchema(ctx context.Context) []Check {
 	})}
 }
 
-// schemaOfSteps applies the steps in memory and reads the resulting schema.
-func schemaOfSteps(ctx context.Context) (map[string]string, error) {
+func schemaOfSteps(ctx context.Context) ([]engine.Object, error) {
 	steps, err := schema.Steps()
 	if err != nil {
 		return nil, err
 	}
-	mem, err := sql.Open(engine.DriverName, ":memory:")
-	if err != nil {
-		return nil, fmt.Errorf("open SQLite: %w", err)
-	}
-	defer mem.Close()
-	mem.SetMaxOpenConns(1) // each connection has a memory of its own
-	for _, step := range steps {
-		if _, err := mem.ExecContext(ctx, step.SQL); err != nil {
-			return nil, fmt.Errorf("apply %s in memory: %w", step.Name, err)
-		}
-	}
-	rows, err := mem.QueryContext(ctx, sqlSchema)
-	if err != nil {
-		return nil, fmt.Errorf("read the schema: %w", err)
-	}
-	defer rows.Close()
-	want := map[string]string{}
-	for rows.Next() {
-		var name, text string
-		if err := rows.Scan(&name, &text); err != nil {
-			return nil, fmt.Errorf("read the schema: %w", err)
-		}
-		want[name] = text
-	}
-	return want, rows.Err()
+	return engine.SchemaOf(ctx, steps)
 }

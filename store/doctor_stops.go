@@ -23,7 +23,7 @@ func (db *DB) checkStops(ctx context.Context) []Check {
 			open, report, damage, lost, contradicts := a.Rows[0][0] != int64(0), fmt.Sprint(a.Rows[0][1]), fmt.Sprint(a.Rows[0][2]), a.Rows[0][3] != int64(0), a.Rows[0][4] != int64(0)
 			switch c.Answer = report; {
 			case damage != "":
-				c.Level, c.Detail = LevelWrong, "the file was found damaged: "+damage+": stop every comanda on it and restore it from a backup"
+				c.Level, c.Detail = LevelWrong, "the file was found damaged: "+damage+": "+WayOut
 			case open:
 				c.Level, c.Answer, c.Detail = LevelWarning, "not looked into yet", "a server that runs does, or the next start"
 			case lost:
@@ -81,7 +81,9 @@ func (db *DB) unheard() (all []testimony) {
 func (db *DB) missing(ctx context.Context, heard []testimony) (n int64) {
 	_ = db.View(ctx, func(tx *Tx) error {
 		reached, err := tx.sql.CommittedSeq()
-		n = missing(heard, reached)
+		if err == nil {
+			n = missing(heard, reached)
+		}
 		return err
 	})
 	return n

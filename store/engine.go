@@ -19,6 +19,7 @@ type (
 // The constants of the engine that other packages need.
 const (
 	EngineVersion = engine.EngineVersion
+	WayOut        = engine.WayOut
 	TooFull       = engine.TooFull
 	Idle          = engine.Idle
 	Locked        = engine.Locked
@@ -31,6 +32,7 @@ var (
 	ErrBusy           = engine.ErrBusy
 	ErrFull           = engine.ErrFull
 	ErrUnknownOutcome = engine.ErrUnknownOutcome
+	ErrDamaged        = engine.ErrDamaged
 	ErrMoved          = engine.ErrMoved
 	ErrOtherSchema    = engine.ErrOtherSchema
 	ErrClosed         = engine.ErrClosed
@@ -40,6 +42,9 @@ var (
 
 // IsDiskFault reports whether err blames the disk or the file rather than the program.
 func IsDiskFault(err error) bool { return engine.IsDiskFault(err) }
+
+// IsDamage reports whether SQLite met a page that it can't read.
+func IsDamage(err error) bool { return engine.IsDamage(err) }
 
 // AgainstRules reports whether a constraint or a trigger has refused a write, and will again.
 func AgainstRules(err error) bool { return engine.AgainstRules(err) }

@@ -31,7 +31,8 @@ type Holder struct {
 	lock *flock.Flock
 	file *os.File
 
-	slots int // one a worker
+	slots   int  // one a worker
+	witness bool // Close leaves the lock file
 
 	mu   sync.Mutex
 	free []int // slots
@@ -155,6 +156,9 @@ func (h *Holder) note(slot int, ticket int64) error {
 
 // Close gives the lock back and removes the lock file.
 func (h *Holder) Close() error {
+	if h.witness {
+		return errors.Join(h.file.Close(), h.lock.Unlock())
+	}
 	err := os.Remove(h.path)
 	if errors.Is(err, os.ErrNotExist) { // removed already
 		err = nil

@@ -49,6 +49,9 @@ func (tx *Tx) processes() ([]process, error) {
 func (db *DB) Arrive(ctx context.Context, h *Holder) (stop UncleanStop, err error) {
 	flights := db.inFlight(ctx)
 	heard := db.testimonies()
+	if n := db.missing(ctx, heard); n > 0 { // also if the write below fails
+		db.markLoss(n)
+	}
 	err = db.Update(ctx, func(tx *Tx) (err error) {
 		stop, err = db.arrive(tx, h, flights, heard)
 		return err
@@ -91,6 +94,11 @@ func (db *DB) arrive(tx *Tx, h *Holder, flights map[string][]Flight, heard []tes
 		return stop, err
 	}
 	stop.Missing = missing(heard, reached) // before any write hides the gap
+	if stop.Missing > 0 {
+		if _, err := tx.exec(sqlNoteMissing, stop.Missing); err != nil {
+			return stop, err
+		}
+	}
 	for _, p := range all {
 		if !spoke(heard, p.holder) && db.lives(p.holder) {
 			continue
@@ -152,7 +160,8 @@ func (tx *Tx) noteStop(stop *UncleanStop, h *Holder) error {
 	return err
 }
 
-// Depart undoes Arrive: the process of h stops.
+// Depart undoes Arrive: the process of h stops. If that fails the file may have been replaced, so h leaves its witness
+// line for the next start.
 func (db *DB) Depart(ctx context.Context, h *Holder) error {
 	db.OnSeq(nil)
 	err := db.Update(ctx, func(tx *Tx) error {
@@ -160,6 +169,7 @@ func (db *DB) Depart(ctx context.Context, h *Holder) error {
 		return err
 	})
 	if err != nil {
+		h.witness = true
 		return fmt.Errorf("note that this process stops: %w", err)
 	}
 	return nil

@@ -15,7 +15,11 @@ import (
 type Verified struct {
 	Lost        int64  // events, decisions or tickets that were answered for and are not there
 	Contradicts int64  // rows that contradict others
-	Damage      string // the findings of SQLite's quick_check, or ""
+	Damage      string // the broken pages that SQLite's quick_check found, or ""
+	Rebuilt     int    // indexes that CheckFile made anew
+
+	unclear    string // a finding that is damage unless new indexes end it
+	miscounted bool   // an index has more or fewer entries than its table
 }
 
 // verifyRows is how many rows one read covers. An endless read would keep the -wal from being reused.
@@ -62,58 +66,42 @@ const (
 // connection of its own and in slices, so it holds up no order; ctx ends it at any moment.
 func (db *DB) Verify(ctx context.Context) (v Verified, err error) {
 	c, done, err := db.OwnReader(ctx)
+	if engine.IsDamage(err) {
+		return Verified{Damage: engine.Unreadable}, nil
+	}
 	if err != nil {
 		return v, fmt.Errorf("look through the file: %w", err)
 	}
 	defer func() { err = errors.Join(err, done()) }()
-	if v.Damage, err = quickCheck(ctx, c); err != nil || v.Damage != "" {
+	found, err := quickCheck(ctx, c)
+	v.Damage, v.unclear, v.miscounted = firstFindings(found.Pages), firstFindings(found.Gaps), len(found.Indexes) > 0
+	if err != nil || v.Damage != "" {
 		return v, err
 	}
 	if err = compareTables(ctx, c, &v); engine.IsDamage(err) {
-		v.Damage, err = damageInWords, nil
+		v.unclear, err = engine.Unreadable, nil
 	}
 	return v, err
 }
 
-// damageInWords is the finding when SQLite can't even go on.
-const damageInWords = "pages of it can't be read as what they should be"
+func firstFindings(all []string) string { return strings.Join(all[:min(len(all), 3)], "; ") }
 
-// quickCheck goes through the file table by table, each with its indexes in a read of its own.
-func quickCheck(ctx context.Context, c *sql.Conn) (damage string, err error) {
-	tables, err := texts(ctx, c, sqlTables)
-	for _, table := range tables {
-		if err != nil {
-			break
-		}
-		var found []string
-		found, err = texts(ctx, c, `PRAGMA quick_check("`+strings.ReplaceAll(table, `"`, `""`)+`")`)
-		if err == nil && strings.Join(found, "; ") != "ok" {
-			return strings.Join(found[:min(len(found), 5)], "; "), nil
+// quickCheck goes through the file table by table, each with its indexes in a read of its own. The check of
+// sqlite_schema covers the free pages.
+func quickCheck(ctx context.Context, c *sql.Conn) (found engine.Findings, err error) {
+	tables, err := engine.Texts(ctx, c, sqlTables)
+	for _, table := range append(tables, "sqlite_schema") {
+		if err == nil && len(found.Pages) == 0 {
+			err = found.Check(ctx, c, `PRAGMA quick_check(`+engine.Quote(table)+`)`)
 		}
 	}
 	if engine.IsDamage(err) {
-		return damageInWords, nil
+		return engine.Findings{Pages: []string{engine.Unreadable}}, nil
 	}
 	if err != nil {
-		return "", fmt.Errorf("check the pages: %w", err)
+		return found, fmt.Errorf("check the pages: %w", err)
 	}
-	return "", nil
-}
-
-func texts(ctx context.Context, c *sql.Conn, query string) (all []string, err error) {
-	rows, err := c.QueryContext(ctx, query)
-	if err != nil {
-		return nil, err
-	}
-	defer rows.Close()
-	for rows.Next() {
-		var one string
-		if err := rows.Scan(&one); err != nil {
-			return nil, err
-		}
-		all = append(all, one)
-	}
-	return all, rows.Err()
+	return found, nil
 }
 
 func compareTables(ctx context.Context, c *sql.Conn, v *Verified) error {

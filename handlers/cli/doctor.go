@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"os"
 	"regexp"
 	"strings"
 	"time"
@@ -10,6 +11,9 @@ import (
 )
 
 func (c *doctorCmd) Run(s *session) error {
+	if c.AcceptLoss {
+		return c.acceptLoss(s)
+	}
 	ofWire, err := c.checkCertificate(time.Now())
 	if err != nil {
 		return err
@@ -40,6 +44,21 @@ func (c *doctorCmd) Run(s *session) error {
 	return err
 }
 
+// acceptLoss also takes an older or a restored file, since a backup may be either.
+func (c *doctorCmd) acceptLoss(s *session) error {
+	_, missing := os.Stat(c.DB)
+	return s.open(c.DB, store.Options{Readers: readers, MustExist: missing != nil}, func(db *store.DB) error {
+		if err := db.AcceptLoss(s.ctx, who()); err != nil {
+			return err
+		}
+		if c.JSON {
+			return s.json(map[string]bool{"ok": true})
+		}
+		s.printf("%s takes orders\n", s.show(db.Path()))
+		return nil
+	})
+}
+
 type doctorReport struct {
 	OK       bool          `json:"ok"` // nothing is wrong; warnings may be there
 	Wrong    int           `json:"wrong"`
@@ -54,7 +73,12 @@ func onFile(detail, db string) string {
 	if db == "comanda.db" {
 		return detail
 	}
-	return command.ReplaceAllStringFunc(detail, func(c string) string { return c + " --db " + shellQuote(db) })
+	return command.ReplaceAllStringFunc(detail, func(c string) string {
+		if strings.HasPrefix(c, "`comanda help") { // takes no file
+			return c
+		}
+		return c + " --db " + shellQuote(db)
+	})
 }
 
 // doctor prints each check with its answer, and below it its SQL and what to do.

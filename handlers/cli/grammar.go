@@ -153,6 +153,7 @@ type graphCmd struct {
 
 type doctorCmd struct {
 	fileFlag
+	AcceptLoss bool `env:"-" help:"Take orders again although acknowledged rows are missing from the file. A missing order that is sent again is carried out again."`
 	tlsFlags
 	jsonFlag
 }

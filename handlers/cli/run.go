@@ -123,6 +123,8 @@ func advice(err error) string {
 		return "another process is writing to the file and did not make room: try again in a moment (" + err.Error() + ")"
 	case errors.Is(err, store.ErrFull):
 		return "the disk is full, nothing was written: free some space and try again (" + err.Error() + ")"
+	case store.IsDamage(err):
+		return "the file is damaged: " + store.WayOut + " (" + err.Error() + ")"
 	case errors.Is(err, store.ErrUnknownOutcome):
 		return err.Error() + ": look whether it was written before you try again"
 	}

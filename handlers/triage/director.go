@@ -135,6 +135,9 @@ type findings struct {
 
 // readStanding makes the look-ups in a read transaction of their own.
 func (d *Director) readStanding(ctx context.Context, in incoming) (seen findings, err error) {
+	if err := d.DB.Damage(); err != nil { // a duplicate is a promise too, and its tickets may be gone
+		return seen, err
+	}
 	err = d.DB.View(ctx, func(tx *store.Tx) (err error) {
 		seen, err = in.lookUp(tx)
 		return err

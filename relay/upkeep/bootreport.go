@@ -11,15 +11,36 @@ import (
 	"comanda/store"
 )
 
-// BootReport verifies the file after an unclean stop and logs the result in one line. Orders are accepted meanwhile.
+// BootReport verifies the file after an unclean stop and logs the result in one line.
 type BootReport struct {
 	DB     *store.DB
 	Stop   store.UncleanStop // ID 0 means that the stop was clean, and Run does nothing
 	Log    *slog.Logger
 	Within time.Duration // how long tickets that were in flight are waited for; 0 means 15 s
 
-	mu   sync.Mutex
-	seen store.Verified
+	mu      sync.Mutex
+	seen    store.Verified
+	checked bool
+}
+
+// Before verifies the file ahead of the first order, if it was damaged or restored, or if that is quick. A large file
+// after a mere kill is left to Run, and takes orders meanwhile.
+func (b *BootReport) Before(ctx context.Context, progress func(doing string)) {
+	if b.DB.Damage() != nil || b.DB.Restored() || b.Stop.ID != 0 && b.DB.Small() {
+		progress("verifying the file")
+		b.verify(ctx)
+	}
+}
+
+// verify checks the file unless that was done, and reports whether there is a result.
+func (b *BootReport) verify(ctx context.Context) bool {
+	if !b.checked {
+		found, ok := checkFile(ctx, b.DB, b.Log, false)
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		b.seen, b.checked = found, ok
+	}
+	return b.checked
 }
 
 // Run verifies the file, waits for the interrupted tickets to be resumed, and logs the report. If ctx ends first, the
@@ -32,17 +53,10 @@ func (b *BootReport) Run(ctx context.Context) {
 		b.Within = 15 * time.Second
 	}
 	began := time.Now()
-	found, err := b.DB.Verify(ctx)
-	if err != nil {
-		if ctx.Err() == nil {
-			b.Log.Error("the file could not be verified after an unclean stop; the next start tries again", "error", err)
-		}
+	if !b.verify(ctx) {
 		return
 	}
-	b.mu.Lock()
-	b.seen = found
-	b.seen.Lost += b.Stop.Missing
-	b.mu.Unlock()
+	found := b.seen
 	resumed, parked, err := b.whereabouts(ctx)
 	if err != nil {
 		if ctx.Err() == nil {
@@ -121,17 +135,13 @@ func inFlight(n, resumed, parked int) string {
 	return line
 }
 
-// Troubles returns the findings for the watchdog. None is Wedged, since a restart repairs neither damage nor loss.
+// Troubles returns the warnings for the watchdog, which learns of damage from the file.
 func (b *BootReport) Troubles() (wrong, warnings []Trouble) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.seen.Damage != "" {
-		wrong = append(wrong, Trouble{store.Condition{Cause: "file damaged",
-			Detail: "the file is damaged: stop every comanda on it and restore it from a backup; `comanda doctor` says what was found"}, false})
-	}
-	if b.seen.Lost > 0 {
+	if lost := b.seen.Lost + b.Stop.Missing; lost > 0 {
 		warnings = append(warnings, Trouble{store.Condition{Cause: "acknowledged orders lost",
-			Detail: fmt.Sprintf("after an unclean stop at least %d acknowledged changes are not in the file: the disk forgot them, or the file was replaced", b.seen.Lost)}, false})
+			Detail: fmt.Sprintf("at least %d acknowledged changes are not in the file: the disk forgot them, or the file was replaced", lost)}, false})
 	}
 	if b.seen.Contradicts > 0 {
 		warnings = append(warnings, Trouble{store.Condition{Cause: "rows contradict each other",

@@ -74,7 +74,10 @@ func TestBootReportOfAWorseKind(t *testing.T) {
 	if got := causes(w); got != "?acknowledged orders lost, ?rows contradict each other" {
 		t.Errorf("saw %s", got)
 	}
-	b.seen.Damage = "row 1 missing"
+	go w.watchSpace(t.Context(), time.Hour)
+	for w.damage.Load() == nil {
+		time.Sleep(time.Millisecond)
+	}
 	if got := causes(w); !strings.HasPrefix(got, "(file damaged)") {
 		t.Errorf("saw %s", got)
 	}

@@ -27,6 +27,7 @@ type Watchdog struct {
 
 	warners []func() (causes, details []string)
 	space   atomic.Pointer[store.Space] // the disk's last answer
+	damage  atomic.Pointer[error]       // the last answer of DB.Damage, which asks the disk
 	asked   atomic.Pointer[time.Time]   // start of the unanswered question to the disk, or nil
 }
 
@@ -68,6 +69,9 @@ func (w *Watchdog) Troubles() (wrong, warnings []Trouble) {
 			cause = "disk too full"
 		}
 		warnings = append(warnings, Trouble{store.Condition{Cause: cause, Detail: space.Words()}, false})
+	}
+	if err := w.damage.Load(); err != nil && *err != nil {
+		wrong = append(wrong, Trouble{store.Condition{Cause: "file damaged", Detail: (*err).Error()}, false})
 	}
 	if err := w.DB.NoBallast(); err != nil {
 		warnings = append(warnings, Trouble{store.Condition{Cause: "no ballast", Detail: "no room is kept for a full disk: " + err.Error()}, false})
@@ -148,7 +152,7 @@ func (w *Watchdog) Run(ctx context.Context) {
 	}
 }
 
-// watchSpace polls the free space of the disk.
+// watchSpace polls the free space of the disk, and the note of damage.
 func (w *Watchdog) watchSpace(ctx context.Context, every time.Duration) {
 	for ctx.Err() == nil {
 		now := time.Now()
@@ -156,6 +160,8 @@ func (w *Watchdog) watchSpace(ctx context.Context, every time.Duration) {
 		if space, err := w.DB.MeasureSpace(); err == nil {
 			w.space.Store(&space)
 		}
+		damage := w.DB.Damage()
+		w.damage.Store(&damage)
 		w.asked.Store(nil)
 		routine.Sleep(ctx, every)
 	}

@@ -96,7 +96,8 @@ func (db *DB) NoBallast() error {
 	return nil
 }
 
-// Accept is Update for new work. It returns ErrFull while the disk is short of room, so that accepted work can finish.
+// Accept is Update for new work. It returns ErrFull while the disk is short of room, so that accepted work can finish,
+// and ErrDamaged once the file is known to be damaged.
 func (db *DB) Accept(ctx context.Context, fn func(*Tx) error) error {
 	if err := db.Room(); err != nil {
 		return err
@@ -104,6 +105,11 @@ func (db *DB) Accept(ctx context.Context, fn func(*Tx) error) error {
 	return db.Update(ctx, func(tx *Tx) error {
 		if !tx.roomy && db.ballast.givenUp() { // while this call was queued
 			return errNoRoom
+		}
+		if !tx.roomy {
+			if err := db.Damage(); err != nil {
+				return err
+			}
 		}
 		tx.roomy = true
 		return fn(tx)

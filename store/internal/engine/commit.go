@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -140,6 +141,7 @@ func (db *DB) commitGroup(group []*member) {
 			db.commitGroup(group)
 			return
 		}
+		db.suspect(err)
 		db.health.commit(err, false)
 		answer(group, err)
 		return
@@ -150,6 +152,7 @@ func (db *DB) commitGroup(group []*member) {
 			continue
 		}
 		db.rollback(tx)
+		db.suspect(cmp.Or(tx.err, err))
 		again := db.makeRoom(err)
 		if len(group) == 1 && !again {
 			db.health.member(err)
@@ -167,8 +170,10 @@ func (db *DB) commitGroup(group []*member) {
 		db.opt.Committed(len(group), time.Since(began), err)
 	}
 	db.makeRoom(err) // for later groups: this one's outcome is unknown
+	db.suspect(err)
 	db.health.commit(err, tx.wrote)
 	if err == nil {
+		db.reached.seq = max(db.reached.seq, tx.next)
 		db.announce(tx)
 	}
 	answer(group, err)
@@ -203,7 +208,7 @@ func (db *DB) begin(tx *Tx) error {
 			}
 			db.activity.enter(Working)
 			tx.now = db.readClocks() // under the lock, so that no earlier commit has a later reading
-			if err = db.checkVersion(tx); err != nil {
+			if err = cmp.Or(db.checkOverwritten(tx), db.checkVersion(tx)); err != nil {
 				db.rollback(tx)
 			}
 			return err

@@ -22,7 +22,7 @@ func Copy(ctx context.Context, from, to string) (err error) {
 	if err != nil {
 		return err
 	}
-	if err := probe(ctx, full); err != nil {
+	if _, err := probe(ctx, full); err != nil {
 		return unlessInterrupted(ctx, full, err)
 	}
 	mine, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600) // private

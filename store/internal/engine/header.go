@@ -14,25 +14,25 @@ import (
 )
 
 // probe checks a file's header before the file is opened for writing. A missing or empty file passes.
-func probe(ctx context.Context, path string) error {
+func probe(ctx context.Context, path string) (h header, err error) {
 	st, err := os.Stat(path)
 	if errors.Is(err, os.ErrNotExist) || err == nil && st.Size() == 0 {
-		return nil
+		return h, nil
 	}
 	if err != nil {
-		return Refuse("%s can't be read: %v", path, err)
+		return h, Refuse("%s can't be read: %v", path, err)
 	}
-	h, err := headerOf(ctx, path)
+	h, err = headerOf(ctx, path)
 	if err != nil {
 		if err = translate(err); errors.Is(err, ErrBusy) {
-			return fmt.Errorf("read the header of %s: %w", path, err)
+			return h, fmt.Errorf("read the header of %s: %w", path, err)
 		}
 		if code(err) == sqlitelib.SQLITE_CANTOPEN {
-			return Refuse("%s can't be opened (%v): run comanda as the user whose file it is, or let this one read and write it and its directory; it was not touched", path, err)
+			return h, Refuse("%s can't be opened (%v): run comanda as the user whose file it is, or let this one read and write it and its directory; it was not touched", path, err)
 		}
-		return Refuse("%s is not a SQLite file that can be read (%v): give --db another path; it was not touched", path, err)
+		return h, Refuse("%s is not a SQLite file that can be read (%v): if it is the shop's file, %s; otherwise give --db another path; it was not touched", path, err, WayOut)
 	}
-	return h.check(path)
+	return h, h.check(path)
 }
 
 // headerOf reads a file's header as the next transaction would see it.
@@ -71,11 +71,37 @@ const incremental = 2
 // header tells which program a file belongs to.
 type header struct {
 	app, version, tables int
-	vacuum               int // auto_vacuum, which we set before anything else
+	vacuum               int  // auto_vacuum, which we set before anything else
+	wal                  bool // the file is in WAL mode
+	dumped               bool // app and version were told by the tables
 }
 
-const sqlHeader = `SELECT a.application_id, v.user_version, (SELECT count(*) FROM sqlite_schema), av.auto_vacuum
+// Byte 18 of the first page is 2 in WAL mode, which an immutable connection would not report.
+const (
+	sqlHeader = `SELECT a.application_id, v.user_version, (SELECT count(*) FROM sqlite_schema), av.auto_vacuum,
+	EXISTS (SELECT 1 FROM sqlite_dbpage WHERE pgno = 1 AND substr(data, 19, 1) = X'02')
 	FROM pragma_application_id AS a, pragma_user_version AS v, pragma_auto_vacuum AS av`
+	sqlOurTables = `SELECT EXISTS (SELECT 1 FROM sqlite_schema WHERE instr(sql, 'CONSTRAINT outbox_processing_is_claimed') OR instr(sql, 'CONSTRAINT ledger_how')),
+	EXISTS (SELECT 1 FROM sqlite_schema WHERE name = 'schema_steps')`
+	sqlLastStep = `SELECT coalesce(max(version), 0) FROM schema_steps`
+)
+
+// scanHeader reads the header. A dump carries none, so a file made from one is known by its tables.
+func scanHeader(ctx context.Context, c Querier) (h header, err error) {
+	err = c.QueryRowContext(ctx, sqlHeader).Scan(&h.app, &h.version, &h.tables, &h.vacuum, &h.wal)
+	ours := h.app == schema.ApplicationID
+	if err != nil || h.tables == 0 || ours && h.version > 0 || !ours && h.app != 0 {
+		return h, err
+	}
+	var hasSteps bool
+	if err := c.QueryRowContext(ctx, sqlOurTables).Scan(&h.dumped, &hasSteps); err != nil || !h.dumped {
+		return h, err
+	}
+	if h.app, h.version = schema.ApplicationID, 0; hasSteps {
+		err = c.QueryRowContext(ctx, sqlLastStep).Scan(&h.version)
+	}
+	return h, err
+}
 
 func readHeader(ctx context.Context, dsn string) (h header, err error) {
 	db, err := sql.Open(DriverName, dsn)
@@ -83,15 +109,17 @@ func readHeader(ctx context.Context, dsn string) (h header, err error) {
 		return h, err
 	}
 	defer db.Close()
-	err = db.QueryRowContext(ctx, sqlHeader).Scan(&h.app, &h.version, &h.tables, &h.vacuum)
-	return h, err
+	return scanHeader(ctx, db)
 }
 
 // check refuses a file of another or a newer program. A file without tables but with our auto_vacuum is one that
 // comanda is just making.
 func (h header) check(path string) error {
-	if h == (header{vacuum: incremental}) {
+	if h == (header{vacuum: incremental, wal: h.wal}) {
 		return nil
+	}
+	if h.dumped && h.version == 0 {
+		return lacksTable("schema_steps")
 	}
 	return checkHeader(path, h.app, h.version)
 }
@@ -130,7 +158,7 @@ func ReadAsItIs(ctx context.Context, path string, fn func(*sql.DB) error) error 
 	if st, err := os.Stat(full); errors.Is(err, os.ErrNotExist) || err == nil && empty(st, full) {
 		return nil
 	}
-	if err := probe(ctx, full); err != nil {
+	if _, err := probe(ctx, full); err != nil {
 		return err
 	}
 	db, err := sql.Open(DriverName, probeDSN(full, false))

@@ -202,8 +202,8 @@ var readsTable = regexp.MustCompile(`\n(CREATE (UNIQUE )?INDEX|ALTER TABLE \w+ A
 
 // currentVersion reads the schema version. It checks the header again, since the file may have changed after probe.
 func currentVersion(ctx context.Context, conn *sql.Conn) (int, error) {
-	var h header
-	if err := conn.QueryRowContext(ctx, sqlHeader).Scan(&h.app, &h.version, &h.tables, &h.vacuum); err != nil {
+	h, err := scanHeader(ctx, conn)
+	if err != nil {
 		return 0, err
 	}
 	return h.version, h.check("the file")

@@ -183,3 +183,18 @@ func TestImpossibleRowStopsNoMigration(t *testing.T) {
 		t.Errorf("another such row after the migration: %v", err)
 	}
 }
+
+func TestDumpOfAnOlderSchemaIsMigrated(t *testing.T) {
+	path := newPath(t)
+	older := open(t, path, upTo(t, 10))
+	update(t, older, credit("a"))
+	if err := older.Close(); err != nil {
+		t.Fatal(err)
+	}
+	foreign(`PRAGMA application_id = 0; PRAGMA user_version = 0; PRAGMA journal_mode = DELETE; PRAGMA auto_vacuum = NONE; DROP INDEX outbox_pending; VACUUM`)(t, path)
+	db := open(t, path, Options{})
+	wantNumber(t, db, 1, sqlCreditCount)
+	if schemaText(t, db) != schemaText(t, openNew(t)) {
+		t.Error("the schema differs from a new file's")
+	}
+}

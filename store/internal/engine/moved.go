@@ -4,6 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"sync/atomic"
+
+	"comanda/schema"
 )
 
 // identity identifies the file, its -wal and its -shm as they were opened. SQLite keeps using open files after they
@@ -23,7 +26,7 @@ func (db *DB) noteIdentity() error {
 	if db.identity.file != nil && !os.SameFile(file, db.identity.file) {
 		return fmt.Errorf("%w: %s", ErrMoved, db.path)
 	}
-	db.identity.file = file
+	db.identity.file, db.reached.size = file, file.Size()
 	if wal, err := os.Stat(db.path + "-wal"); err == nil {
 		db.identity.wal = wal
 	}
@@ -36,6 +39,9 @@ func (db *DB) noteIdentity() error {
 // CheckPath returns ErrMoved when the file, its -wal or its -shm was removed, moved or replaced since Open. It opens
 // nothing.
 func (db *DB) CheckPath() error {
+	if db.reached.overwritten.Load() {
+		return fmt.Errorf("%w: an older copy was written over %s", ErrMoved, db.path)
+	}
 	names := db.Paths()
 	for i, was := range []os.FileInfo{db.identity.file, db.identity.wal, db.identity.shm} {
 		if was != nil && !isAt(names[i], was) {
@@ -43,6 +49,32 @@ func (db *DB) CheckPath() error {
 		}
 	}
 	return nil
+}
+
+// reached is how far the writer has seen the file come. cp keeps a file's identity, but an older copy sets these back.
+type reached struct {
+	size, seq   int64
+	overwritten atomic.Bool
+}
+
+// checkOverwritten returns ErrMoved, for good, once an older copy was written over the open file. SQLite would go on
+// from the pages in its cache.
+func (db *DB) checkOverwritten(tx *Tx) error {
+	seq, err := tx.CommittedSeq()
+	older := err == nil && seq < db.reached.seq
+	if st, statErr := os.Stat(db.path); statErr == nil && os.SameFile(st, db.identity.file) {
+		if st.Size() < db.reached.size { // after a VACUUM the database has fewer pages too
+			var pages int64
+			_, err = tx.Find(`PRAGMA page_count`, nil, &pages)
+			older = older || IsDamage(err) || pages*schema.PageSize >= db.reached.size
+		}
+		db.reached.size = st.Size()
+	}
+	if older {
+		db.reached.overwritten.Store(true)
+		return db.CheckPath()
+	}
+	return err
 }
 
 func isAt(name string, was os.FileInfo) bool {
@@ -59,7 +91,7 @@ func (db *DB) mayClose() error {
 	if err == nil || db.identity.file == nil { // never opened
 		return nil
 	}
-	if db.identity.shm == nil || !isAt(db.path, db.identity.file) || !isAt(db.path+"-shm", db.identity.shm) {
+	if db.reached.overwritten.Load() || db.identity.shm == nil || !isAt(db.path, db.identity.file) || !isAt(db.path+"-shm", db.identity.shm) {
 		return err
 	}
 	if st, statErr := os.Stat(db.path + "-wal"); errors.Is(statErr, os.ErrNotExist) || statErr == nil && st.Size() == 0 {

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -41,6 +42,8 @@ type DB struct {
 	identity identity
 	version  int // of the schema at Open
 	ballast  ballast
+	damage   damage
+	reached  reached
 }
 
 // Open opens or makes the file at path and brings its schema up to date. Several processes may do
@@ -52,7 +55,7 @@ func Open(ctx context.Context, path string, opt Options) (*DB, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := probe(ctx, full); err != nil {
+	if err := admit(ctx, full, opt); err != nil {
 		return nil, unlessInterrupted(ctx, full, err)
 	}
 	db, err := openOnce(ctx, full, opt)
@@ -68,6 +71,18 @@ func Open(ctx context.Context, path string, opt Options) (*DB, error) {
 	return db, nil
 }
 
+// admit makes the checks that come before the first write.
+func admit(ctx context.Context, path string, opt Options) error {
+	if err := cmp.Or(checkPair(ctx, path, opt), checkEmptied(path), ctx.Err()); err != nil {
+		return err
+	}
+	h, err := probe(ctx, path)
+	if err != nil {
+		return err
+	}
+	return noteRestored(path, h, opt)
+}
+
 func openOnce(ctx context.Context, full string, opt Options) (*DB, error) {
 	db := &DB{
 		path: full, opt: opt,
@@ -77,6 +92,7 @@ func openOnce(ctx context.Context, full string, opt Options) (*DB, error) {
 		others:  listening{poll: make(chan struct{}), changed: make(chan struct{}, 1)},
 		closing: make(chan struct{}), stopped: make(chan struct{}),
 		activity: activity{born: time.Now()},
+		damage:   damage{suspected: make(chan struct{}, 1)},
 	}
 	if err := db.connect(ctx); err != nil {
 		return nil, errors.Join(unlessInterrupted(ctx, full, err), db.closeConns())
@@ -166,6 +182,12 @@ func (db *DB) connect(ctx context.Context) error {
 	if !db.opt.MustExist {
 		if err := db.rewriteWAL(ctx); err != nil {
 			return fmt.Errorf("rewrite the -wal of an earlier process: %w", translate(err))
+		}
+	}
+	if !db.opt.MustExist && db.Restored() {
+		takeBack := func() error { return db.takeBack(ctx) }
+		if err := db.forWholeTables(ctx, func() error { return db.opt.whileBusy(ctx, takeBack) }); err != nil {
+			return fmt.Errorf("take %s back: %w", db.path, translate(err))
 		}
 	}
 	if db.version, err = db.migrate(ctx); err != nil {

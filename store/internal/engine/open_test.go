@@ -74,7 +74,21 @@ var refusals = []struct {
 	{"another program was killed", killed(`CREATE TABLE a (b)`), "another program", Options{}},
 	{"a newer schema", ours(`PRAGMA user_version = 999`), "newer comanda (schema 999", Options{}},
 	{"a newer program was killed", killed(`PRAGMA application_id = `+strconv.Itoa(schema.ApplicationID), `PRAGMA user_version = 999`), "newer comanda", Options{}},
-	{"a changed auto_vacuum", ours(`PRAGMA auto_vacuum = NONE`, `VACUUM`), "auto_vacuum is 0 where comanda needs 2", Options{}},
+	{"a changed auto_vacuum", ours(`PRAGMA auto_vacuum = NONE`, `VACUUM`), "start `comanda serve` once", Options{MustExist: true}},
+	{"a newer program's dump", ours(`PRAGMA application_id = 0`, `INSERT INTO schema_steps VALUES (999, '', '', 0)`), "newer comanda (schema 999", Options{}},
+	{"a dump of some tables", ours(`PRAGMA application_id = 0`, `DROP TABLE schema_steps`), "lacks the table schema_steps", Options{}},
+	{"another program's outbox", foreign(`CREATE TABLE outbox (a)`, `CREATE TABLE schema_steps (version)`), "another program", Options{}},
+	{"a dump that was rolled back", func(t *testing.T, path string) {
+		if err := errors.Join(os.WriteFile(path, nil, 0o600), os.WriteFile(BallastPath(path), nil, 0o600)); err != nil {
+			t.Fatal(err)
+		}
+	}, "use .recover", Options{}},
+	{"a -wal without its file", func(t *testing.T, path string) {
+		killed(`CREATE TABLE a (b)`)(t, path)
+		if err := os.Remove(path); err != nil {
+			t.Fatal(err)
+		}
+	}, "put the file back", Options{}},
 	{"not SQLite", func(t *testing.T, path string) {
 		if err := os.WriteFile(path, []byte(strings.Repeat("a list of oranges\n", 500)), 0o600); err != nil {
 			t.Fatal(err)

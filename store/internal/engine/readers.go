@@ -96,6 +96,7 @@ func (c *conn) rollback() error {
 // end.
 func (db *DB) endRead(r *read, err error) error {
 	db.reads.remove(r)
+	db.suspect(err)
 	cut := !r.unhook()
 	if cut {
 		<-r.cut // the interrupt must not hit the next read

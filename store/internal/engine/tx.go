@@ -64,7 +64,7 @@ type Tx struct {
 	read  bool  // next was read from the file
 	used  bool  // next must be written back
 	wrote bool  // a statement changed a row: the commit is a sync
-	roomy bool  // Accept has checked the ballast for this group
+	roomy bool  // Accept has checked for room and damage for this group
 
 	onCommit []func()
 }

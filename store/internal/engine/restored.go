@@ -1,0 +1,136 @@
+package engine
+
+import (
+	"context"
+	"database/sql"
+	"fmt"
+	"os"
+	"slices"
+
+	"comanda/schema"
+)
+
+// A restored file is one that sqlite3 has rebuilt from a .dump or a .recover. It has the rows, schema_steps among them.
+// It may lack the header, the settings, and any part that could not be read from a damaged original.
+
+// Restored reports whether the file was rebuilt by another program and has not been checked since.
+func (db *DB) Restored() bool { return exists(db.path + restoredNote) }
+
+// RestoreChecked ends Restored.
+func (db *DB) RestoreChecked() error { return removeNote(db.path + restoredNote) }
+
+// noteRestored runs before the writer opens, since the switch to WAL removes the only sign of a .recover.
+func noteRestored(path string, h header, opt Options) error {
+	switch lacks := h.dumped || h.vacuum != incremental; {
+	case h.version == 0 || !lacks && h.wal:
+		return nil
+	case lacks && opt.MustExist:
+		return Refuse("%s was rebuilt from a dump: start `comanda serve` once, which takes it back with all its rows", path)
+	}
+	if err := writeNote(path+restoredNote, ""); err != nil && !exists(path+restoredNote) {
+		return Refuse("%s can't be taken back: %v: check that its directory can be written", path, err)
+	}
+	return nil
+}
+
+// checkEmptied refuses an empty file in the place of one that was in use, which a ballast or a note beside it shows.
+func checkEmptied(path string) error {
+	used := exists(BallastPath(path)) || exists(path+damagedNote)
+	if st, err := os.Stat(path); err != nil || st.Size() > 0 || !used {
+		return nil
+	}
+	return Refuse("%s is empty, and a shop's file was here before. The .dump of a damaged file ends in ROLLBACK and restores nothing: "+
+		"use .recover or change that line, as `comanda help file` shows. To begin anew and forget every refund, remove the empty file", path)
+}
+
+// takeBack gives a restored file its settings, its header and its missing indexes, triggers and views. It can be repeated.
+func (db *DB) takeBack(ctx context.Context) error {
+	db.opt.report("taking back a file that was rebuilt from a dump")
+	conn := db.writer.sql
+	h, err := scanHeader(ctx, conn)
+	if err != nil || h.version == 0 {
+		return err
+	}
+	if h.vacuum != incremental {
+		if _, err := conn.ExecContext(ctx, `PRAGMA auto_vacuum = INCREMENTAL; VACUUM; `+sqlEmptyWAL); err != nil {
+			return err
+		}
+	}
+	steps, err := db.opt.Steps()
+	if err != nil {
+		return err
+	}
+	return inTransaction(ctx, conn, func(ctx context.Context) error {
+		version, err := currentVersion(ctx, conn) // another process may have migrated meanwhile
+		if err != nil {
+			return err
+		}
+		steps := steps[:min(version, len(steps))]
+		unfinished, err := migration{conn: conn}.remaining(ctx, steps)
+		if err == nil && len(unfinished) == 0 {
+			err = completeSchema(ctx, conn, steps)
+		}
+		if err != nil {
+			return err
+		}
+		return writeHeader(ctx, conn, version)
+	})
+}
+
+func completeSchema(ctx context.Context, conn *sql.Conn, steps []schema.Step) error {
+	want, err := SchemaOf(ctx, steps)
+	if err != nil {
+		return err
+	}
+	have, err := Texts(ctx, conn, `SELECT name FROM sqlite_schema`)
+	if err != nil {
+		return err
+	}
+	for _, o := range want {
+		if slices.Contains(have, o.Name) {
+			continue
+		}
+		if o.Kind == "table" {
+			return lacksTable(o.Name)
+		}
+		if _, err := conn.ExecContext(ctx, o.SQL); err != nil {
+			return fmt.Errorf("make %s again: %w", o.Name, err)
+		}
+	}
+	return nil
+}
+
+func lacksTable(name string) error {
+	return Refuse("the file was rebuilt from a dump that lacks the table %s: save the whole original as `comanda help file` shows, or restore a backup", name)
+}
+
+// Object is a table, an index, a trigger or a view.
+type Object struct{ Kind, Name, SQL string }
+
+// SchemaOf applies steps in memory and returns the objects that they make, tables first.
+func SchemaOf(ctx context.Context, steps []schema.Step) (all []Object, err error) {
+	mem, err := sql.Open(DriverName, ":memory:")
+	if err != nil {
+		return nil, fmt.Errorf("open SQLite: %w", err)
+	}
+	defer mem.Close()
+	mem.SetMaxOpenConns(1) // each connection has a memory of its own
+	for _, step := range steps {
+		if _, err := mem.ExecContext(ctx, step.SQL); err != nil {
+			return nil, fmt.Errorf("apply %s in memory: %w", step.Name, err)
+		}
+	}
+	rows, err := mem.QueryContext(ctx, `SELECT type, name, sql FROM sqlite_schema WHERE sql IS NOT NULL ORDER BY type <> 'table', rowid`)
+	if err != nil {
+		return nil, fmt.Errorf("read the schema: %w", err)
+	}
+	defer rows.Close()
+	for rows.Next() {
+		var o Object
+		if err := rows.Scan(&o.Kind, &o.Name, &o.SQL); err != nil {
+			return nil, fmt.Errorf("read the schema: %w", err)
+		}
+		all = append(all, o)
+	}
+	return all, rows.Err()
+}

@@ -1,0 +1,23 @@
+package store
+
+// The rows that follow from others, made anew for a file that was rebuilt from a dump: any page of its original may have
+// been unreadable. Tickets are counted one by one, since a GROUP BY would sort them all in memory.
+var sqlDerivedRows = []string{
+	`INSERT INTO sequence (id, value) SELECT 1, (SELECT coalesce(max(seq), 0) FROM (SELECT max(seq, claimed_seq, ended_seq) AS seq FROM outbox
+		UNION ALL SELECT max(seq, ended_seq, closed_seq) FROM attempts UNION ALL SELECT seq FROM events UNION ALL SELECT seq FROM operator_log
+		UNION ALL SELECT seq FROM deliveries UNION ALL SELECT seq FROM sales)) WHERE NOT EXISTS (SELECT 1 FROM sequence)`,
+	`INSERT OR IGNORE INTO relay_state (id, paused) VALUES (1, 0)`,
+	`INSERT OR IGNORE INTO clock (id) VALUES (1)`,
+	`DELETE FROM ticket_counts`,
+	`INSERT INTO ticket_counts (effect_type, status, n) SELECT effect_type, status, 1 FROM outbox NOT INDEXED WHERE status IN ('done', 'dead', 'review', 'discarded')
+		ON CONFLICT (effect_type, status) DO UPDATE SET n = n + 1`,
+}
+
+func (tx *Tx) deriveRows() error {
+	for _, text := range sqlDerivedRows {
+		if _, err := tx.exec(text); err != nil {
+			return err
+		}
+	}
+	return nil
+}
