@@ -8,7 +8,6 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
-	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -17,6 +16,7 @@ import (
 	"comanda/handlers/strictjson"
 	"comanda/handlers/triage"
 	"comanda/store"
+	"comanda/store/storetest"
 )
 
 // contractBody is the example of the contract, byte for byte.
@@ -63,7 +63,7 @@ func newRig(t testing.TB, change ...func(*Options)) *rig {
 // newClosedRig has no listener: requests go straight to the handler.
 func newClosedRig(t testing.TB, change ...func(*Options)) *rig {
 	t.Helper()
-	db, err := store.Open(context.Background(), filepath.Join(t.TempDir(), "comanda.db"), store.Options{BusyTimeout: 50 * time.Millisecond})
+	db, err := store.Open(context.Background(), storetest.Path(t), store.Options{BusyTimeout: 50 * time.Millisecond})
 	if err != nil {
 		t.Fatal(err)
 	}

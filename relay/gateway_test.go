@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/storetest"
 )
 
 // gateway is the far side of a Client: what it was sent, what it did, and how it answers.
@@ -128,7 +129,7 @@ func openRemote(t *testing.T, targets ...string) *store.DB {
 // openRemoteBy is openRemote with another clock since boot.
 func openRemoteBy(t *testing.T, boot store.BootClock, targets ...string) *store.DB {
 	t.Helper()
-	db, err := store.Open(t.Context(), migratedPath(t), store.Options{Boot: boot, Readers: 4, Synchronous: "OFF"})
+	db, err := store.Open(t.Context(), storetest.Path(t), store.Options{Boot: boot, Readers: 4, Synchronous: "OFF"})
 	if err != nil {
 		t.Fatal(err)
 	}

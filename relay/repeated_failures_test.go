@@ -14,6 +14,7 @@ import (
 
 	"comanda/store"
 	"comanda/store/crashdisk"
+	"comanda/store/storetest"
 )
 
 // sickFile is a file with a real target on a disk that can be made to fail.
@@ -23,7 +24,7 @@ func sickFile(t *testing.T) (*store.DB, *crashdisk.Disk) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	db, err := store.Open(t.Context(), migratedPath(t), store.Options{Boot: fakeBoot, Readers: 4, VFS: disk.VFS()})
+	db, err := store.Open(t.Context(), storetest.Path(t), store.Options{Boot: fakeBoot, Readers: 4, VFS: disk.VFS()})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -56,7 +56,7 @@ func noBoot() (string, int64) { return "", 0 }
 // A ticket is not due before its time, unless that lies beyond the longest wait and so comes from a wrong clock.
 func TestDueRules(t *testing.T) {
 	now := time.UnixMilli(1_800_000_000_000)
-	db := open(t, newPath(t), Options{Now: func() time.Time { return now }, Boot: noBoot})
+	db := open(t, migratedPath(t), Options{Now: func() time.Time { return now }, Boot: noBoot})
 	ids := put(t, db, TicketIssueRefund, 7)
 	day := LongestWait.Milliseconds()
 	first := claim(t, db, ClaimRequest{})
@@ -83,7 +83,7 @@ func TestDueRules(t *testing.T) {
 // New tickets and those whose wait is over are claimed by id, however long they waited.
 func TestDelayedAndNewGoById(t *testing.T) {
 	now := time.UnixMilli(1_800_000_000_000)
-	db := open(t, newPath(t), Options{Now: func() time.Time { return now }, Boot: noBoot})
+	db := open(t, migratedPath(t), Options{Now: func() time.Time { return now }, Boot: noBoot})
 	old := put(t, db, TicketIssueRefund, 2)
 	c := claim(t, db, ClaimRequest{})
 	update(t, db, func(tx *Tx) error {

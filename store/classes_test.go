@@ -23,7 +23,7 @@ func decideOrders(t *testing.T, db *DB, clock *int64, n int) {
 // Orders are asked about from the oldest of the span on, each until it has a label or its tries are used up.
 func TestUnclassified(t *testing.T) {
 	clock := int64(1_796_000_000_000)
-	db := open(t, newPath(t), Options{Now: func() time.Time { return time.UnixMilli(clock) }})
+	db := open(t, migratedPath(t), Options{Now: func() time.Time { return time.UnixMilli(clock) }})
 	begun := clock
 	decideOrders(t, db, &clock, 4)
 	from := int64(0)

@@ -28,7 +28,7 @@ type shop struct {
 
 func newShop(t *testing.T) *shop {
 	t.Helper()
-	return fillShop(t, open(t, newPath(t), Options{Synchronous: "OFF", Readers: 1}))
+	return fillShop(t, open(t, migratedPath(t), Options{Synchronous: "OFF", Readers: 1}))
 }
 
 func fillShop(t *testing.T, db *DB) *shop {

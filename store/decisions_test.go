@@ -175,7 +175,7 @@ func TestRefusedBodiesAreBounded(t *testing.T) {
 // The timeline of an order runs by the one sequence, even when the clock goes backwards.
 func TestStoryRunsBySequence(t *testing.T) {
 	now := int64(2_000_000_000_000)
-	db := open(t, newPath(t), Options{Now: func() time.Time { now -= 3_600_000; return time.UnixMilli(now) }})
+	db := open(t, migratedPath(t), Options{Now: func() time.Time { now -= 3_600_000; return time.UnixMilli(now) }})
 	update(t, db, func(tx *Tx) error { return accept(tx, "1") })
 	c := claim(t, db, ClaimRequest{})
 	update(t, db, func(tx *Tx) error { _, err := tx.Retry(c.Token, c.Tickets[0].ID, 0, "later"); return err })

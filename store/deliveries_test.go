@@ -45,7 +45,7 @@ func TestDeliveriesOnce(t *testing.T) {
 // A go-live that was stored by a wrong clock moves when that clock is set; one of an earlier boot was right.
 func TestSourcesFollowTheClock(t *testing.T) {
 	m := &machine{time.Unix(1_000_000, 0), "boot 1", 40_000}
-	db := open(t, newPath(t), m.options())
+	db := open(t, migratedPath(t), m.options())
 	claim(t, db, ClaimRequest{Limit: 1}) // the file learns of this boot
 	live := func(name string) int64 {
 		t.Helper()

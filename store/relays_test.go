@@ -31,7 +31,7 @@ func TestPassesAreNotedNowAndThen(t *testing.T) {
 // A pass whose transaction came to nothing is none: a relay whose claims all fail does not look alive.
 func TestFailedPassIsNone(t *testing.T) {
 	now := time.UnixMilli(1_000_000)
-	db := open(t, newPath(t), Options{Now: func() time.Time { return now }})
+	db := open(t, migratedPath(t), Options{Now: func() time.Time { return now }})
 	update(t, db, func(tx *Tx) error { return tx.notePass("h", 1) })
 	now = now.Add(10 * time.Second)
 	failed := errors.New("the claim failed")

@@ -108,7 +108,7 @@ func TestMarks(t *testing.T) {
 func TestPauses(t *testing.T) {
 	m := newMachine()
 	m.boot = "" // it has only a wall clock
-	db := open(t, newPath(t), m.options())
+	db := open(t, migratedPath(t), m.options())
 	markRefund(t, db)
 	put(t, db, TicketIssueRefund, 3)
 	want := func(what string, halted Halt, probe bool, n int) {
@@ -197,7 +197,7 @@ func begin(t *testing.T, db *DB, b Begin) (begun Begun) {
 func sending(t *testing.T) (m *machine, db *DB, c Claim, b Begin) {
 	t.Helper()
 	m = newMachine()
-	db = open(t, newPath(t), m.options())
+	db = open(t, migratedPath(t), m.options())
 	markRefund(t, db)
 	put(t, db, TicketIssueRefund, 1)
 	c = claim(t, db, ClaimRequest{Limit: 1, Scope: scopeOf(t, db, LedgerRefund), TargetOf: targetOf})
@@ -298,7 +298,7 @@ func TestPast(t *testing.T) {
 // ticket's own.
 func TestControlKey(t *testing.T) {
 	m := newMachine()
-	db := open(t, newPath(t), m.options())
+	db := open(t, migratedPath(t), m.options())
 	markRefund(t, db)
 	ids := put(t, db, TicketIssueRefund, 6)
 	c := claim(t, db, ClaimRequest{Limit: 6, Scope: scopeOf(t, db, LedgerRefund), TargetOf: targetOf})
@@ -404,7 +404,7 @@ func TestRemember(t *testing.T) {
 
 // The ledger is asked by the key as it lies there, whatever its bytes are.
 func TestInLedger(t *testing.T) {
-	db := open(t, newPath(t), Options{})
+	db := open(t, migratedPath(t), Options{})
 	ids := put(t, db, TicketIssueRefund, 3)
 	other := raw(t, db.Path())
 	mustExec(t, other, `UPDATE outbox SET idempotency_key = CAST(X'FF' || id AS TEXT)`)

@@ -265,7 +265,7 @@ func endAll(tx *Tx, id int64, outcome string) error {
 // Whatever is done to the lines of an order, in whatever sequence: once one was rejected there is a release for
 // each line that went out, and the refund as soon as no line is open; before that there is neither.
 func TestCompensationHoldsAlways(t *testing.T) {
-	db := open(t, newPath(t), Options{Synchronous: "OFF", Readers: 1})
+	db := open(t, migratedPath(t), Options{Synchronous: "OFF", Readers: 1})
 	update(t, db, func(tx *Tx) error {
 		_, err := tx.MakeReal([]TargetAddress{{Name: LedgerInventory, URL: gate}}, "tester")
 		return err

@@ -10,7 +10,7 @@ import (
 func openAt(t testing.TB) (*DB, *machine) {
 	t.Helper()
 	m := newMachine()
-	return open(t, newPath(t), m.options()), m
+	return open(t, migratedPath(t), m.options()), m
 }
 
 // view reads one thing in a transaction of its own.

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/storetest"
 )
 
 const goodPassword = "correct horse battery"
@@ -31,7 +32,7 @@ type house struct {
 }
 
 func newHouse(t *testing.T, accounts ...string) *house {
-	h := &house{T: t, path: filepath.Join(t.TempDir(), "comanda.db"), wall: time.UnixMilli(1_800_000_000_000), up: time.Hour}
+	h := &house{T: t, path: storetest.Path(t), wall: time.UnixMilli(1_800_000_000_000), up: time.Hour}
 	h.open()
 	t.Cleanup(func() { h.gate.Close(); _ = h.db.Close() })
 	for _, name := range accounts {

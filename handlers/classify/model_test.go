@@ -18,6 +18,7 @@ import (
 	"comanda/handlers/source"
 	"comanda/handlers/triage"
 	"comanda/store"
+	"comanda/store/storetest"
 )
 
 // shop is a real file whose orders are decided and carried out.
@@ -34,7 +35,7 @@ func openShop(t *testing.T) *shop {
 	t.Helper()
 	s := &shop{t: t, committed: make(chan struct{}, 1)}
 	s.clock.Store(1_796_000_000_000)
-	db, err := store.Open(t.Context(), filepath.Join(t.TempDir(), "comanda.db"), store.Options{Now: s.now, Committed: func(int, time.Duration, error) {
+	db, err := store.Open(t.Context(), storetest.Path(t), store.Options{Now: s.now, Committed: func(int, time.Duration, error) {
 		select {
 		case s.committed <- struct{}{}:
 		default:

@@ -8,12 +8,13 @@ import (
 	"testing"
 
 	"comanda/store"
+	"comanda/store/storetest"
 )
 
 // deadTickets is a file with n dead refunds.
 func deadTickets(t *testing.T, n int) string {
 	t.Helper()
-	path := filepath.Join(t.TempDir(), "shop.db")
+	path := storetest.Path(t)
 	db, err := store.Open(t.Context(), path, store.Options{})
 	if err != nil {
 		t.Fatal(err)

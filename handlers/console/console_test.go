@@ -9,7 +9,6 @@ import (
 	"net/url"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -21,6 +20,7 @@ import (
 	"comanda/handlers/access"
 	"comanda/handlers/graph"
 	"comanda/store"
+	"comanda/store/storetest"
 )
 
 // shop is a console over a real file, behind a real server.
@@ -40,7 +40,7 @@ func newShop(t *testing.T, change ...func(*Options)) *shop {
 // newShopWithin is newShop with a server that gives a request, and its answer, so much time; 0 is without a limit.
 func newShopWithin(t *testing.T, within time.Duration, change ...func(*Options)) *shop {
 	t.Helper()
-	db, err := store.Open(t.Context(), filepath.Join(t.TempDir(), "c.db"), store.Options{Synchronous: "OFF"})
+	db, err := store.Open(t.Context(), storetest.Path(t), store.Options{Synchronous: "OFF"})
 	if err != nil {
 		t.Fatal(err)
 	}

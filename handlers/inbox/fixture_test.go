@@ -2,13 +2,13 @@ package inbox
 
 import (
 	"database/sql"
-	"path/filepath"
 	"testing"
 
 	"comanda/handlers/inbox/shoptest"
 	"comanda/handlers/source"
 	"comanda/handlers/triage"
 	"comanda/store"
+	"comanda/store/storetest"
 )
 
 // rig is an inbox on a real file. It decides only when a test tells it to.
@@ -20,7 +20,7 @@ type rig struct {
 
 func newShop(t testing.TB, sources ...*Source) *rig {
 	t.Helper()
-	db, err := store.Open(t.Context(), filepath.Join(t.TempDir(), "comanda.db"), store.Options{})
+	db, err := store.Open(t.Context(), storetest.Path(t), store.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -4,13 +4,13 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"testing"
 	"time"
 
 	_ "modernc.org/sqlite" // plays an outside client
 
 	"comanda/store"
+	"comanda/store/storetest"
 )
 
 // noon is when everything of these tests begins.
@@ -26,7 +26,7 @@ type shop struct {
 
 func newShop(t *testing.T) *shop {
 	t.Helper()
-	s := &shop{t: t, path: filepath.Join(t.TempDir(), "shop.db"), now: noon}
+	s := &shop{t: t, path: storetest.Path(t), now: noon}
 	s.open()
 	return s
 }

@@ -3,18 +3,18 @@ package triage
 import (
 	"context"
 	"fmt"
-	"path/filepath"
 	"testing"
 
 	"comanda/handlers/mapping"
 	"comanda/handlers/order"
 	"comanda/store"
+	"comanda/store/storetest"
 )
 
 // held is a file in which orders wait for a person: each `id payment amount given_back`, in USD.
 func held(t *testing.T, orders ...[4]string) *store.DB {
 	t.Helper()
-	db, err := store.Open(t.Context(), filepath.Join(t.TempDir(), "comanda.db"), store.Options{})
+	db, err := store.Open(t.Context(), storetest.Path(t), store.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -4,11 +4,11 @@ import (
 	"database/sql"
 	"fmt"
 	"os"
-	"path/filepath"
 	"testing"
 	"time"
 
 	"comanda/store"
+	"comanda/store/storetest"
 )
 
 func TestMain(m *testing.M) {
@@ -20,7 +20,7 @@ func TestMain(m *testing.M) {
 
 func openFile(t *testing.T) *store.DB {
 	t.Helper()
-	db, err := store.Open(t.Context(), filepath.Join(t.TempDir(), "t.db"), store.Options{})
+	db, err := store.Open(t.Context(), storetest.Path(t), store.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -71,7 +71,7 @@ func zone(t *testing.T, name string) *time.Location {
 func openRemote(t *testing.T, target string) *store.DB {
 	t.Helper()
 	boot := func() (string, int64) { return "this boot", time.Now().UnixMilli() }
-	db, err := store.Open(t.Context(), filepath.Join(t.TempDir(), "t.db"), store.Options{Boot: boot, Readers: 4, Synchronous: "OFF"})
+	db, err := store.Open(t.Context(), storetest.Path(t), store.Options{Boot: boot, Readers: 4, Synchronous: "OFF"})
 	if err != nil {
 		t.Fatal(err)
 	}
