@@ -37,7 +37,7 @@ func TestTimesInTheFile(t *testing.T) {
 	if zone := os.Getenv("STORE_TEST_ZONE"); zone != "" && time.Local.String() != zone {
 		t.Fatalf("not in %s but in %s", zone, time.Local)
 	}
-	db := open(t, migratedPath(t), Options{})
+	db := open(t, newPath(t), Options{})
 	before := time.Now().UnixMilli()
 	markRefund(t, db)
 	ids := put(t, db, TicketInventorySync, 5)
