@@ -53,11 +53,11 @@ func TestAddedEffectIsSent(t *testing.T) {
 		_, _ = io.WriteString(w, `{"id":"mail-1"}`)
 	}))
 	defer mail.Close()
-	settleAdded(t, withEffect(t, code[0], code[1]), insert, "remote", "--receipt-url", mail.URL)
+	settleAdded(t, withEffect(t, code[0], code[1]), insert, "remote", "--receipt-url", mail.URL, "--shop", "centro")
 	if len(requests) != 1 {
 		t.Fatalf("%d requests, want 1", len(requests))
 	}
-	const want = `receipt:ORD-1 {"order_id":"ORD-1","effect_type":"receipt","effect_key":"receipt:ORD-1","email":"ana@example.com"}`
+	const want = `centro_receipt_ORD-1 {"order_id":"ORD-1","effect_type":"receipt","effect_key":"receipt:ORD-1","email":"ana@example.com"}`
 	if got := <-requests; got != want {
 		t.Errorf("the request is %s, want %s", got, want)
 	}

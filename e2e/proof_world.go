@@ -12,75 +12,6 @@ import (
 
 const claimWorld message = "world.claim"
 
-// gatewayKind is a gateway's real behaviour together with comanda's settings for it.
-type gatewayKind struct {
-	name  string
-	says  message
-	ttl   string   // how long the world honours keys
-	flags []string // the relay's settings
-	// want returns a refund's expected outcome: its effects in the world, and its ticket's state.
-	want func(fault, crash string) string
-}
-
-// The faults of the table, and whether the world carries the effect out all the same.
-var worldFaults = []struct {
-	name     string
-	performs bool
-}{
-	{"", true}, {"500", false}, {"perform-then-500", true}, {"reset", false}, {"perform-then-reset", true},
-	{"hang", false}, {"perform-then-hang", true}, {"captive", false}, {"wrong-json", true},
-}
-
-var worldCrashes = []string{"", "effect.before_send", "effect.after_send"}
-
-func performed(fault string) bool {
-	for _, f := range worldFaults {
-		if f.name == fault {
-			return f.performs
-		}
-	}
-	return false
-}
-
-// safe is the outcome where the gateway honours the key or can be asked.
-func safe(string, string) string { return "1 done" }
-
-// blind is the outcome where the gateway does neither: a send with an unknown result is never repeated.
-func blind(fault, crash string) string {
-	switch {
-	case crash == "effect.before_send":
-		return "0 review"
-	case crash == "" && fault == "":
-		return "1 done"
-	case performed(fault):
-		return "1 review"
-	}
-	return "0 review"
-}
-
-// deceived is the outcome where the settings say that keys are honoured, and they are not.
-func deceived(fault, crash string) string {
-	switch {
-	case crash == "effect.before_send" && performed(fault) && fault != "",
-		crash == "effect.after_send" && performed(fault),
-		crash == "" && performed(fault) && fault != "":
-		return "2 done"
-	}
-	return "1 done"
-}
-
-func gatewayKinds() []gatewayKind {
-	const ask = "--refund-lookup-url"
-	return []gatewayKind{
-		{"keys", "world.keys", "24h", nil, safe},
-		{"keys-expired", "world.keys-expired", "24h", []string{"--refund-key-ttl", "1ms"}, blind},
-		{"keys-expired-lookup", "world.lookup", "24h", []string{"--refund-key-ttl", "1ms", ask}, safe},
-		{"no-keys", "world.no-keys", "0", []string{"--refund-key-ttl", "0"}, blind},
-		{"no-keys-lookup", "world.lookup", "0", []string{"--refund-key-ttl", "0", ask}, safe},
-		{"told-wrong", "world.told-wrong", "0", nil, deceived},
-	}
-}
-
 func proveWorld(ctx context.Context, p *proof) error {
 	if err := proveLessonCrash(ctx, p); err != nil {
 		return err
@@ -101,7 +32,7 @@ func proveWorld(ctx context.Context, p *proof) error {
 			return fmt.Errorf("with %s: %w", all[i].name, errs[i])
 		}
 		p.say(all[i].says)
-		p.add(Step{Text: fmt.Sprintf("%-20s", p.text("world.fault")), row: true, OK: true, Answer: fmt.Sprintf(worldRow, p.text("world.not-killed"), "before_send", "after_send")})
+		p.add(Step{Text: fmt.Sprintf("%-21s", p.text("world.fault")), row: true, OK: true, Answer: fmt.Sprintf(worldRow, p.text("world.not-killed"), "before_send", "after_send")})
 		for _, row := range t.rows {
 			p.add(row)
 		}

@@ -29,20 +29,20 @@ type cell struct {
 }
 
 // worldCells lists the cells of a table, row by row.
-func worldCells() (cells []cell) {
-	for _, f := range worldFaults {
+func worldCells(rows []wantedRow) (cells []cell) {
+	for _, f := range rows {
 		timeout := longTimeout
-		if strings.HasSuffix(f.name, "hang") {
+		if strings.HasSuffix(f.fault, "hang") {
 			timeout = hangTimeout
 		}
 		for _, crash := range worldCrashes {
-			cells = append(cells, cell{f.name, crash, timeout})
+			cells = append(cells, cell{f.fault, crash, timeout})
 		}
 	}
 	return cells
 }
 
-// table tries every fault with every crash point against one kind of gateway. Starting a process is most of the cost, so the
+// table tries each of its faults with every crash point against one kind of gateway. Starting a process is most of the cost, so the
 // relay that recovers from one kill also serves the following cells, until it is armed and killed in its turn.
 type table struct {
 	*proof
@@ -66,8 +66,8 @@ func (t *table) fill(ctx context.Context) (err error) {
 	if err := t.startGateway(); err != nil {
 		return err
 	}
-	cells := worldCells()
-	if _, err := t.outcome(ctx, cells[0], cells); err != nil { // a relay tests its lookups with a finished refund
+	cells := worldCells(t.kind.rows)
+	if _, err := t.outcome(ctx, cell{timeout: longTimeout}, cells); err != nil { // a relay tests its lookups with a finished refund
 		return fmt.Errorf("a refund without any fault: %w", err)
 	}
 	var got, want []any
@@ -77,7 +77,7 @@ func (t *table) fill(ctx context.Context) (err error) {
 			return fmt.Errorf("fault %q, killed at %q: %w", c.fault, c.crash, err)
 		}
 		t.count(outcome)
-		if got, want = append(got, outcome), append(want, t.kind.want(c.fault, c.crash)); len(got) == len(worldCrashes) {
+		if got, want = append(got, outcome), append(want, t.kind.rows[len(t.rows)].want[len(want)]); len(got) == len(worldCrashes) {
 			t.addRow(c.fault, fmt.Sprintf(worldRow, got...), fmt.Sprintf(worldRow, want...))
 			got, want = nil, nil
 		}
@@ -104,7 +104,7 @@ func (t *table) close(ctx context.Context) (err error) {
 }
 
 func (t *table) addRow(fault, got, want string) {
-	name := fmt.Sprintf("%-20s", cmp.Or(fault, t.text("world.none")))
+	name := fmt.Sprintf("%-21s", cmp.Or(fault, t.text("world.none")))
 	t.rows = append(t.rows, Step{Text: name, Answer: got, Want: want, OK: got == want, row: true, table: t.kind.name + ":"})
 }
 
@@ -230,10 +230,18 @@ func (t *table) awaitDeath(ctx context.Context) error {
 const sqlRequests = `SELECT kind, coalesce(ended_at, $2), coalesce(http_status, 0) > 0 FROM attempts
 WHERE ticket_id = (SELECT id FROM outbox WHERE idempotency_key = $1) AND kind IN ('send', 'lookup') ORDER BY id`
 
+// The key of a ticket's first send.
+const sqlFirstKey = `SELECT coalesce((SELECT wire_key FROM retired_keys WHERE ticket_id = outbox.id ORDER BY seq LIMIT 1), wire_key)
+FROM outbox WHERE idempotency_key = $1`
+
 // checkStaged returns errNotStaged unless the fault struck the refund's first send before the relay gave that send up, and
 // every other request was answered.
 func (t *table) checkStaged(ctx context.Context, key string, c cell, killed time.Time) error {
 	requests, err := t.rail.query(ctx, sqlRequests, key, killed.UnixMilli())
+	if err != nil {
+		return err
+	}
+	wireKey, err := t.rail.query(ctx, sqlFirstKey, key)
 	if err != nil {
 		return err
 	}
@@ -246,7 +254,7 @@ func (t *table) checkStaged(ctx context.Context, key string, c cell, killed time
 		switch {
 		case kind == "send" && !sent:
 			sent = true
-			struck, err := t.gatewayLog.query(ctx, `SELECT fault FROM requests WHERE method = 'POST' AND key = $1 AND at <= $2 ORDER BY id LIMIT 1`, key, ended)
+			struck, err := t.gatewayLog.query(ctx, `SELECT fault FROM requests WHERE method = 'POST' AND key = $1 AND at <= $2 ORDER BY id LIMIT 1`, rowsText(wireKey), ended)
 			if err != nil {
 				return err
 			}

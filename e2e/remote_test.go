@@ -219,7 +219,7 @@ func TestRealFileIsNotSimulated(t *testing.T) {
 	}
 }
 
-// Whatever is done to a ticket, what goes over the wire is the same, byte for byte.
+// Whatever is done to a ticket, its body stays the same, byte for byte. Its key changes only with the retry of a refusal.
 func TestSameLetterWhateverHappens(t *testing.T) {
 	p := onFile(t, builtProgram(t))
 	s := must(p.serve("", "--no-relay"))(t)
@@ -236,7 +236,7 @@ func TestSameLetterWhateverHappens(t *testing.T) {
 	}
 	relayUntil := func(state, crash string) {
 		t.Helper()
-		r := must(p.relay("relay", crash, p.toWorld(w, nil)...))(t)
+		r := must(p.relay("relay", crash, p.toWorld(w, []string{"--shop", "none"})...))(t)
 		if crash != "" {
 			if err := r.waitKilled(t.Context()); err != nil {
 				t.Fatal(err)
@@ -275,10 +275,11 @@ func TestSameLetterWhateverHappens(t *testing.T) {
 		t.Fatal(err)
 	}
 	seen := map[string]int{}
-	for _, r := range requests {
+	for _, r := range requests[1:] {
 		seen[r.Key+" "+r.Hash]++
 	}
-	if len(seen) != 1 || len(requests) < 5 || requests[0].Key != "refund:ORD%20%221%22%20%C3%B1" {
+	if len(seen) != 1 || len(requests) < 5 || requests[0].Key != "refund:ORD%20%221%22%20%C3%B1" ||
+		requests[1].Key == requests[0].Key || requests[1].Hash != requests[0].Hash {
 		t.Errorf("%d requests, letters %v", len(requests), seen)
 	}
 	if did := worldEffects(t, w); did["refund:"+order] != 1 {

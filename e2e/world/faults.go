@@ -30,7 +30,19 @@ var performs = map[string]bool{
 	"500": false, "perform-then-500": true, "hang": false, "perform-then-hang": true, "reset": false, "perform-then-reset": true,
 	"drip": true, "endless": true, "redirect": false, "redirect-307": false, "captive": false, "429": false, "425": false,
 	"wrong-json": true, "not-json": true, "says-failed": false, "401": false, "403": false, "404": false, "405": false,
-	"400": false, "408": false, "409": false, "422": false, "amnesia": true, "ignore-key": true,
+	"400": false, "408": false, "409": false, "422": false, "amnesia": true, "ignore-key": true, "switched-off": false,
+	"kept-500": false, "perform-then-kept-500": true, "kept-402": false, "pending-then-done": false, "pending-then-failed": false,
+}
+
+// keptFailures are the faults whose status is stored under the key and replayed, as Stripe does.
+var keptFailures = map[string]int{"kept-500": 500, "perform-then-kept-500": 500, "kept-402": 402}
+
+// pendingEnds are the faults that leave an effect pending, each with the state in which it ends.
+var pendingEnds = map[string]string{"pending-then-done": "done", "pending-then-failed": "failed"}
+
+// behindKey reports whether a request's answer comes from the handling of its key. Other faults answer in its place.
+func behindKey(fault string) bool {
+	return fault == "" || fault == "amnesia" || fault == "ignore-key" || keptFailures[fault] != 0 || pendingEnds[fault] != ""
 }
 
 // Kinds lists the faults that there are, sorted.
@@ -107,6 +119,9 @@ func (p *plan) strike(target string) string {
 	defer p.mu.Unlock()
 	for i, f := range p.faults {
 		if f.Left == 0 || f.Target != target && f.Target != "all" {
+			continue
+		}
+		if behindKey(f.Kind) && (target == "lookup" || target == "credit") { // these have no key to handle
 			continue
 		}
 		if f.Left > 0 {

@@ -33,6 +33,8 @@ func (w *World) misbehave(out http.ResponseWriter, r *http.Request, fault string
 		_, _ = io.WriteString(out, "OK")
 	case "says-failed":
 		reply(out, http.StatusOK, map[string]string{"status": "failed"})
+	case "switched-off": // n8n's answer for a workflow that is not active
+		reply(out, http.StatusNotFound, map[string]any{"code": http.StatusNotFound, "message": "The requested webhook is not registered."})
 	default:
 		status, _ := strconv.Atoi(strings.TrimPrefix(fault, "perform-then-")) // every other fault is a status
 		if status == http.StatusTooManyRequests || status == http.StatusTooEarly {

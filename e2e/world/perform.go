@@ -14,7 +14,7 @@ import (
 func (w *World) effect(out http.ResponseWriter, r *http.Request, kind string) {
 	q, wrong := read(r, kind)
 	fault := w.plan.strike(kind)
-	if fault != "" && !performs[fault] {
+	if !behindKey(fault) && !performs[fault] {
 		w.note(r, q, fault, false)
 		w.misbehave(out, r, fault)
 		return
@@ -26,7 +26,7 @@ func (w *World) effect(out http.ResponseWriter, r *http.Request, kind string) {
 	}
 	done, performed := w.carryOut(q, fault)
 	w.note(r, q, fault, performed)
-	if fault != "" && fault != "amnesia" && fault != "ignore-key" {
+	if !behindKey(fault) {
 		w.misbehave(out, r, fault)
 		return
 	}
@@ -60,7 +60,7 @@ func (w *World) carryOut(q request, fault string) (o outcome, performed bool) {
 		key = ""
 	}
 	if key == "" {
-		return w.perform(q, "")
+		return w.perform(q, "", fault)
 	}
 	if !w.takeOff(key) {
 		return refusal(http.StatusConflict, "in_flight"), false
@@ -76,7 +76,7 @@ func (w *World) carryOut(q request, fault string) (o outcome, performed bool) {
 	case err != nil:
 		return refusal(http.StatusInternalServerError, "internal"), false
 	case hash == "":
-		return w.perform(q, key)
+		return w.perform(q, key, fault)
 	case hash != q.hash:
 		return refusal(http.StatusUnprocessableEntity, "key_reused"), false
 	}
@@ -110,8 +110,8 @@ func (w *World) remembered(key string) (o outcome, hash string, err error) {
 	return o, hash, err
 }
 
-// perform does the effect and keeps the answer under the key, in one transaction.
-func (w *World) perform(q request, key string) (outcome, bool) {
+// perform does the effect, as far as the fault lets it, and keeps the answer under the key, in one transaction.
+func (w *World) perform(q request, key, fault string) (outcome, bool) {
 	if o, no := q.refused(); no {
 		return o, false
 	}
@@ -121,13 +121,10 @@ func (w *World) perform(q request, key string) (outcome, bool) {
 	}
 	defer func() { _ = tx.Rollback() }() // after a commit it does nothing
 	now := w.opt.Now().UnixMilli()
-	res, err := tx.Exec(`INSERT INTO external_effects_log (effect_key, effect_type, order_id, occurred_at, body) VALUES ($1, $2, $3, $4, $5)`,
-		q.text("effect_key"), q.kind, q.text("order_id"), now, string(q.body))
+	o, err := record(tx, q, fault, now)
 	if err != nil {
 		return refusal(http.StatusInternalServerError, "internal"), false
 	}
-	id, _ := res.LastInsertId() // known to SQLite
-	o := outcome{status: http.StatusOK, body: fmt.Sprintf(`{"id":"%s_%06d","status":"done"}`, q.kind, id)}
 	if key != "" {
 		if _, err := tx.Exec(`INSERT INTO keys (key, body_hash, status, answer, made_at) VALUES ($1, $2, $3, $4, $5)
 			ON CONFLICT (key) DO UPDATE SET body_hash = $2, status = $3, answer = $4, made_at = $5`, key, q.hash, o.status, o.body, now); err != nil {
@@ -137,7 +134,7 @@ func (w *World) perform(q request, key string) (outcome, bool) {
 	if tx.Commit() != nil {
 		return refusal(http.StatusInternalServerError, "internal"), false
 	}
-	return o, true
+	return o, fault == "" || performs[fault]
 }
 
 // refused returns the refusal of an invalid request, or of a SKU that begins with OUT-.
@@ -160,30 +157,4 @@ func (q request) refused() (outcome, bool) {
 func isNumber(raw json.RawMessage) bool {
 	_, err := strconv.ParseFloat(string(raw), 64)
 	return err == nil
-}
-
-// lookup is GET /refunds?key=: whether an effect with this key was carried out.
-func (w *World) lookup(out http.ResponseWriter, r *http.Request) {
-	q := request{key: r.URL.Query().Get("key")}
-	if q.key == "" {
-		reply(out, http.StatusBadRequest, map[string]string{"code": "no_key", "message": "ask with ?key="})
-		return
-	}
-	fault := w.plan.strike("lookup")
-	w.note(r, q, fault, false)
-	if fault != "" {
-		w.misbehave(out, r, fault)
-		return
-	}
-	var id int64
-	var kind string
-	err := w.db.QueryRowContext(r.Context(), `SELECT id, effect_type FROM external_effects_log WHERE effect_key = $1 ORDER BY id LIMIT 1`, q.key).Scan(&id, &kind)
-	switch {
-	case errors.Is(err, sql.ErrNoRows):
-		refuse(out, http.StatusNotFound, "not_found")
-	case err != nil:
-		refuse(out, http.StatusInternalServerError, "internal")
-	default:
-		reply(out, http.StatusOK, map[string]string{"id": fmt.Sprintf("%s_%06d", kind, id), "status": "done"})
-	}
 }

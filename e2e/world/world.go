@@ -71,6 +71,14 @@ CREATE TABLE IF NOT EXISTS external_effects_log (
 CREATE INDEX IF NOT EXISTS effects_by_key ON external_effects_log (effect_key);
 CREATE TABLE IF NOT EXISTS keys (
   key TEXT NOT NULL PRIMARY KEY, body_hash TEXT NOT NULL, status INTEGER NOT NULL, answer TEXT NOT NULL, made_at INTEGER NOT NULL) STRICT;
+CREATE TABLE IF NOT EXISTS records (
+  id INTEGER PRIMARY KEY AUTOINCREMENT, wire_key TEXT NOT NULL, effect_key TEXT NOT NULL, effect_type TEXT NOT NULL, order_id TEXT NOT NULL,
+  body TEXT NOT NULL, state TEXT NOT NULL, ends_as TEXT NOT NULL) STRICT;
+CREATE INDEX IF NOT EXISTS records_by_wire_key ON records (wire_key);
+CREATE INDEX IF NOT EXISTS records_by_effect_key ON records (effect_key);
+-- A file from before the table records has its effects in the log alone.
+INSERT INTO records SELECT id, effect_key, effect_key, effect_type, order_id, body, 'done', 'done' FROM external_effects_log
+  WHERE NOT EXISTS (SELECT 1 FROM records);
 CREATE TABLE IF NOT EXISTS requests (
   id INTEGER PRIMARY KEY AUTOINCREMENT, at INTEGER NOT NULL, method TEXT NOT NULL, path TEXT NOT NULL, key TEXT NOT NULL,
   body_hash TEXT NOT NULL, fault TEXT NOT NULL, performed INTEGER NOT NULL) STRICT;

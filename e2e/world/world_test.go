@@ -192,12 +192,16 @@ func TestFaults(t *testing.T) {
 				if status != 302 && status != 307 {
 					t.Errorf("%d", status)
 				}
-			case "captive", "wrong-json", "not-json", "says-failed", "amnesia", "ignore-key":
+			case "captive", "wrong-json", "not-json", "says-failed", "amnesia", "ignore-key", "pending-then-done", "pending-then-failed":
 				if status != 200 {
 					t.Errorf("%d %s", status, text)
 				}
+			case "switched-off":
+				if status != 404 || !json.Valid([]byte(text)) {
+					t.Errorf("%d %s", status, text)
+				}
 			default:
-				if want := strings.TrimPrefix(kind, "perform-then-"); fmt.Sprint(status) != want {
+				if want := kind[len(kind)-3:]; fmt.Sprint(status) != want {
 					t.Errorf("%d, want %s", status, want)
 				}
 			}

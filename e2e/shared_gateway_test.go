@@ -1,0 +1,85 @@
+package e2e
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"comanda/store/testrun"
+)
+
+// Two shops on one gateway account each refund their order 1001. A third file under the first one's name gets the first
+// one's answer, and does not take it for its own.
+func TestFilesThatShareAGateway(t *testing.T) {
+	t.Parallel()
+	ctx := t.Context()
+	for _, form := range testrun.Size([]string{"plain"}, []string{"plain", "uuid"}) {
+		w := must(onFile(t, builtProgram(t)).world("24h"))(t)
+		refund := func(want string, effects int, flags ...string) (shop string) {
+			t.Helper()
+			p := onFile(t, builtProgram(t))
+			flags = append(flags, "--refund-lookup-url", "--refund-key-form", form)
+			must(p.relay("relay", "", p.toWorld(w, append(timeoutFlags(longTimeout), flags...))...))(t)
+			if err := p.insertRefund(ctx, "refund:1001", "1001"); err != nil {
+				t.Fatal(err)
+			}
+			if err := p.untilDrained(ctx); err != nil {
+				t.Fatal(err)
+			}
+			got := must(p.query(ctx, `SELECT status, (SELECT count(*) FROM ledger WHERE effect_key = 'refund:1001') FROM outbox`))(t)
+			if did := worldEffects(t, w)["refund:1001"]; got != want || did != effects {
+				t.Errorf("%v: state and ledger rows %q after %d refunds, want %q after %d", flags, got, did, want, effects)
+			}
+			return must(p.query(ctx, `SELECT name FROM shop`))(t)
+		}
+		first := refund("done | 1", 1)
+		refund("done | 1", 2)
+		refund("review | 0", 2, "--shop", first)
+	}
+}
+
+// A relay is stopped for longer than its time-out, with more sends under way than make a target offline.
+func TestPausedRelayIsNoOutage(t *testing.T) {
+	testrun.Long(t, "a pause longer than a time-out")
+	t.Parallel()
+	const refunds, timeout = 8, 3 * time.Second
+	var sends atomic.Int64
+	underWay := make(chan struct{})
+	gateway := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		_, _ = io.Copy(io.Discard, r.Body)
+		n := sends.Add(1)
+		if n == refunds {
+			close(underWay)
+		}
+		if n <= refunds { // an answer would race with the time-out when the relay goes on
+			<-r.Context().Done()
+			return
+		}
+		_, _ = io.WriteString(w, `{"id":"re_1"}`)
+	}))
+	t.Cleanup(gateway.Close)
+	ctx, p := t.Context(), onFile(t, builtProgram(t))
+	r := must(p.relay("relay", "", append(timeoutFlags(timeout), "--refund-url", gateway.URL, "--refund-rate", "0", "--refund-concurrency", "8", "--retry-base", "10ms")...))(t)
+	offline := r.watch("target is offline")
+	if err := p.execOutside(ctx, manyRefunds(refunds), refunds); err != nil {
+		t.Fatal(err)
+	}
+	select {
+	case <-underWay:
+	case <-time.After(patience):
+		t.Fatalf("only %d sends arrived", sends.Load())
+	}
+	r.halt()
+	time.Sleep(timeout + time.Second)
+	r.resume()
+	if err := p.untilDrained(ctx); err != nil {
+		t.Fatal(err)
+	}
+	got := must(p.query(ctx, `SELECT DISTINCT status, failures, (SELECT missed + reached_seq FROM targets WHERE name = 'refund') FROM outbox`))(t)
+	if got != "done | 0 | 0" || len(offline) > 0 {
+		t.Errorf("state, failures and traces of a miss: %s; logged as offline: %t", got, len(offline) > 0)
+	}
+}
