@@ -10,9 +10,10 @@ import (
 
 const (
 	sqlModelTickets = `SELECT id, idempotency_key, status, coalesce(claim_token, ''), coalesce(lease_holder, ''), attempts, due_at,
-	EXISTS (SELECT 1 FROM attempts AS a WHERE a.ticket_id = outbox.id AND kind = 'send' AND closed_seq = 0 AND (outcome IS NULL OR outcome = 'unknown')),
+	EXISTS (SELECT 1 FROM attempts AS a WHERE a.ticket_id = outbox.id AND kind = 'send' AND closed_seq = 0 AND (outcome IS NULL OR outcome IN ('unknown', 'pending', 'unclear'))),
 	coalesce((SELECT how FROM ledger WHERE effect_key = idempotency_key), ''),
-	(SELECT count(*) FROM external_effects_log WHERE effect_key = idempotency_key), coalesce(processed_at, 0) || ' ' || ended_seq FROM outbox ORDER BY id`
+	(SELECT count(*) FROM external_effects_log WHERE effect_key = idempotency_key), coalesce(processed_at, 0) || ' ' || ended_seq,
+	accepted_at IS NOT NULL FROM outbox ORDER BY id`
 	sqlModelEvents = `SELECT event_id, order_id FROM events`
 	sqlModelOrders = `SELECT order_id, event_id, decision FROM orders`
 	sqlModelOrphan = `SELECT effect_key FROM ledger WHERE effect_key NOT IN (SELECT idempotency_key FROM outbox)`
@@ -43,6 +44,10 @@ func (m *model) lookAt(t *mTicket, row []any, by *modelRelay) error {
 	now := *t
 	now.id, now.status, now.token, now.attempts, now.due = row[0].(int64), row[2].(string), row[3].(string), row[5].(int64), row[6].(int64)
 	now.unknown, now.ledger = row[7].(int64) == 1, row[8].(string)
+	longestWait := modelBackoff + modelGrace
+	if now.accepted = row[11].(int64) == 1; now.accepted {
+		longestWait = modelPatience
+	}
 	if now.id != t.id || row[1] != t.key {
 		return fmt.Errorf("ticket %d is %v, the model has %d %s", now.id, row[1], t.id, t.key)
 	}
@@ -67,7 +72,7 @@ func (m *model) lookAt(t *mTicket, row []any, by *modelRelay) error {
 		return fmt.Errorf("%s is in the ledger and never happened", t.key)
 	case by != nil && now.ledger == "" && t.remote && m.heard(by, t) && !by.running:
 		return fmt.Errorf("%s was told that %s happened, and the ledger does not know it", by.name, t.key)
-	case now.status == "pending" && now.due > 0 && now.due != t.due && now.due > m.w.wall().Add(modelBackoff+modelGrace).UnixMilli():
+	case now.status == "pending" && now.due > 0 && now.due != t.due && now.due > m.w.wall().Add(longestWait).UnixMilli():
 		return fmt.Errorf("%s waits until %d, longer than any wait there is", t.key, now.due)
 	}
 	if now.status != "done" {
@@ -102,6 +107,8 @@ func (m *model) reached(t, now *mTicket, by *modelRelay) {
 	did := m.did(t)
 	for state, is := range map[string]bool{
 		"the ledger knew it":          t.noted && now.status == "done" && t.status != "done",
+		"pending, then done":          t.accepted && now.status == "done",
+		"pending, then review":        t.accepted && now.status == "review" && t.status != "review",
 		"review":                      now.status == "review" && t.status != "review",
 		"dead":                        now.status == "dead" && t.status != "dead",
 		"done in the lab":             now.status == "done" && t.status != "done" && !t.remote,

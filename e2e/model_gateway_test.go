@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -14,12 +15,14 @@ import (
 
 // The times of the model's targets.
 const (
-	modelTimeout = 20 * time.Second
-	modelGrace   = 30 * time.Second
-	modelLease   = 2 * time.Minute
-	modelBackoff = 30 * time.Second
-	modelHold    = 90 * time.Second // what a 429 asks for
-	modelLate    = 10 * time.Second // how long after the time-out a slow target still acts; less than the grace
+	modelTimeout  = 20 * time.Second
+	modelGrace    = 30 * time.Second
+	modelLease    = 2 * time.Minute
+	modelBackoff  = 30 * time.Second
+	modelHold     = 90 * time.Second // what a 429 asks for
+	modelLate     = 10 * time.Second // how long after the time-out a slow target still acts; less than the grace
+	modelPending  = 3 * time.Minute  // how long an effect is pending
+	modelPatience = 10 * time.Minute // after which a pending effect goes to a person
 )
 
 // fault is one way in which an exchange with a target can go, and what its sender can know of it then.
@@ -28,13 +31,19 @@ type fault struct {
 	does        bool   // the effect happens before the answer
 	late        bool   // the effect happens, and only after the sender has given up
 	silent      bool   // there is no answer
+	kept        bool   // the answer is stored under the key
+	replayed    bool   // the answer is a stored one
+	fails       bool   // the pending effect fails in the end
 	status      int    // of the answer
 	body        string // of the answer
-	heard       string // done, unknown, not sent, rejected, denied, not yet, no place
+	heard       string // done, pending, unknown, not sent, rejected, denied, not yet, no place
 	unreachable bool   // as far as the sender can tell, nobody who speaks for the target was there
 }
 
-const modelReceipt = `{"id":"rf_1"}`
+const (
+	modelReceipt  = `{"id":"rf_1"}`
+	modelAccepted = `{"id":"rf_1","status":"pending"}`
+)
 
 var fine = fault{name: "ok", does: true, status: 200, body: modelReceipt, heard: "done"}
 
@@ -56,11 +65,17 @@ var faults = []fault{
 	{name: "302", status: 302, body: "moved", heard: "unknown", unreachable: true},
 	{name: "200 in HTML", status: 200, body: "<html>log in</html>", heard: "unknown", unreachable: true},
 	{name: "200 that names an error", status: 200, body: `{"error":"declined"}`, heard: "unknown"},
+	{name: "500 that is kept", kept: true, status: 500, body: `{"error":"oops"}`, heard: "unknown", unreachable: true},
+	{name: "did it and 500 that is kept", does: true, kept: true, status: 500, body: `{"error":"oops"}`, heard: "unknown", unreachable: true},
+	{name: "402 that is kept", kept: true, status: 402, body: `{"error":"no funds"}`, heard: "rejected"},
+	{name: "pending, then done", kept: true, status: 200, body: modelAccepted, heard: "pending"},
+	{name: "pending, then failed", kept: true, fails: true, status: 200, body: modelAccepted, heard: "pending"},
 }
 
 var (
 	noAnswer          = faults[2]
 	refusedConnection = faults[4]
+	conflict          = faults[8]
 	rejection         = faults[9]
 )
 
@@ -77,7 +92,8 @@ var lookupFaults = []fault{
 type letter struct {
 	relay  *modelRelay
 	target string
-	key    string
+	key    string // of the effect
+	wire   *wireKey
 	lookup bool
 	fault  fault
 	at     time.Time
@@ -90,52 +106,14 @@ type modelGateway struct {
 	name    string
 	keyTTL  time.Duration
 	lookup  bool
-	did     map[string]int       // effects, by key
-	since   map[string]time.Time // of the first one
-	body    map[string]string    // as it came first
-	slow    map[string]time.Time // effects that happen then
+	did     map[string]int // effects, by key
+	keys    map[string]*wireKey
+	newest  map[string]*wireKey // by the effect's key
 	letters []*letter
 }
 
 func newModelGateway(w *modelWorld, name string, keyTTL time.Duration, lookup bool) *modelGateway {
-	return &modelGateway{w: w, name: name, keyTTL: keyTTL, lookup: lookup, did: map[string]int{}, since: map[string]time.Time{}, body: map[string]string{}, slow: map[string]time.Time{}}
-}
-
-// honours reports whether a repeated key would be known here.
-func (g *modelGateway) honours(key string) bool {
-	since, known := g.since[key]
-	return known && time.Since(since) < g.keyTTL
-}
-
-// perform does the effect of a key, unless the key is known.
-func (g *modelGateway) perform(key string) {
-	if g.honours(key) {
-		g.w.saw("gateway knew the key")
-		return
-	}
-	if g.did[key]++; g.did[key] > 1 {
-		g.w.breaks("%s happened %d times at the gateway", key, g.did[key])
-	}
-	if _, known := g.since[key]; !known {
-		g.since[key] = time.Now()
-	}
-}
-
-// catchUp does what a slow target has done by now.
-func (g *modelGateway) catchUp() {
-	for key, at := range g.slow {
-		if !time.Now().Before(at) {
-			delete(g.slow, key)
-			g.perform(key)
-		}
-	}
-}
-
-// happened is the truth about a key; settled is false while it can still happen.
-func (g *modelGateway) happened(key string) (did, settled bool) {
-	g.catchUp()
-	_, slow := g.slow[key]
-	return g.did[key] > 0, !slow
+	return &modelGateway{w: w, name: name, keyTTL: keyTTL, lookup: lookup, did: map[string]int{}, keys: map[string]*wireKey{}, newest: map[string]*wireKey{}}
 }
 
 // modelDoor is the network between one relay and one target.
@@ -168,22 +146,28 @@ func (g *modelGateway) arrives(r *modelRelay, req *http.Request) *letter {
 	g.catchUp()
 	l := &letter{relay: r, target: g.name, at: time.Now(), lookup: req.Method == http.MethodGet}
 	if l.lookup {
-		l.key, l.fault = path.Base(req.URL.Path), g.tells(path.Base(req.URL.Path), r.luck[g.name])
+		l.key = path.Base(req.URL.Path)
+		l.wire = g.wireKey(req.URL.Query().Get("key"), l.key)
+		l.fault = g.tells(l.wire, r.luck[g.name])
 	} else {
 		body, _ := io.ReadAll(req.Body)
-		l.key, l.fault = req.Header.Get("Idempotency-Key"), g.w.weather.send(r.luck[g.name])
+		var named struct {
+			Key string `json:"effect_key"`
+		}
+		_ = json.Unmarshal(body, &named) // checkBody reports any other body
+		l.key, l.fault = named.Key, g.w.weather.send(r.luck[g.name])
+		l.wire = g.wireKey(req.Header.Get("Idempotency-Key"), l.key)
 		g.checkBody(l.key, string(body))
 		g.checkBlind(l.key)
+		if t := g.w.m.byKey[l.key]; t != nil && t.accepted && !r.stood { // a relay that stood still began its send earlier
+			g.w.breaks("%s was sent again while it was pending", l.key)
+		}
 	}
 	g.letters = append(g.letters, l)
 	return l
 }
 
 func (g *modelGateway) checkBody(key, body string) {
-	if first, ok := g.body[key]; ok && first != body {
-		g.w.breaks("%s was sent with %s and with %s", key, first, body)
-	}
-	g.body[key] = body
 	if t := g.w.m.byKey[key]; t != nil && t.noted {
 		g.w.breaks("%s was sent, and the ledger knew it", key)
 	}
@@ -199,9 +183,9 @@ func (g *modelGateway) checkBlind(key string) {
 	for _, l := range g.letters {
 		switch {
 		case l.key != key:
-		case l.lookup && l.fault.heard == "absent":
+		case l.lookup && (l.fault.heard == "absent" || l.fault.heard == "failed"):
 			open = nil
-		case !l.lookup && (l.fault.heard == "unknown" || !l.ended) && open == nil && l.at.After(g.w.m.byKey[key].cleared):
+		case !l.lookup && (l.fault.heard == "unknown" || l.fault.heard == "pending" || !l.ended) && open == nil && l.at.After(g.w.m.byKey[key].cleared):
 			open = l
 		}
 	}
@@ -211,12 +195,18 @@ func (g *modelGateway) checkBlind(key string) {
 }
 
 // tells is the truth about a key, or a fault that hides it.
-func (g *modelGateway) tells(key string, luck *rand.Rand) fault {
+func (g *modelGateway) tells(k *wireKey, luck *rand.Rand) fault {
 	if f, bad := g.w.weather.lookup(luck); bad {
 		return f
 	}
-	if g.did[key] > 0 {
+	switch k.state {
+	case "done":
 		return fault{name: "found", status: 200, body: modelReceipt, heard: "found"}
+	case "pending":
+		return fault{name: "pending", status: 200, body: modelAccepted, heard: "pending"}
+	case "failed":
+		k.spent = true
+		return fault{name: "failed", status: 200, body: `{"id":"rf_1","status":"failed"}`, heard: "failed"}
 	}
 	return fault{name: "absent", status: 404, body: `{"error":"never seen"}`, heard: "absent"}
 }
@@ -233,11 +223,9 @@ func (d modelDoor) answer(l *letter, req *http.Request) (*http.Response, error) 
 		f = fault{name: "stood still past the time-out", silent: true, heard: silence(l), unreachable: true}
 		l.fault = f
 	}
-	if f.does {
-		d.g.perform(l.key)
-	}
-	if f.late {
-		d.g.slow[l.key] = l.at.Add(modelTimeout + modelLate)
+	if !l.lookup {
+		f = d.g.takes(l)
+		l.fault = f
 	}
 	d.g.w.mu.Unlock()
 	if f.does {
@@ -273,6 +261,9 @@ func respond(req *http.Request, f fault) *http.Response {
 	h := http.Header{"Content-Type": {"application/json"}}
 	if f.status == http.StatusTooManyRequests {
 		h.Set("Retry-After", fmt.Sprint(int(modelHold.Seconds())))
+	}
+	if f.replayed {
+		h.Set("Idempotent-Replayed", "true")
 	}
 	if f.status == http.StatusFound {
 		h.Set("Location", "https://elsewhere.example/login")

@@ -49,6 +49,7 @@ type mTicket struct {
 	holder                   *modelRelay // of its claim
 	attempts, due            int64
 	unknown                  bool      // sends of which nobody knows what came
+	accepted                 bool      // its effect is pending at the target
 	ledger                   string    // how it got into the ledger
 	ended                    string    // when it was done
 	cleared                  time.Time // when an operator said what came of its sends
@@ -170,7 +171,7 @@ func (m *model) heard(r *modelRelay, t *mTicket) bool {
 func (m *model) refused(t *mTicket) bool {
 	g := m.w.gates[t.target]
 	return g != nil && slices.ContainsFunc(g.letters, func(l *letter) bool {
-		return l.key == t.key && (l.fault.heard == "rejected" || l.fault.heard == "no place")
+		return l.key == t.key && l.fault.heard == "rejected"
 	})
 }
 

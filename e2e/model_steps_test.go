@@ -391,6 +391,11 @@ func (w *modelWorld) pauseTarget(s step) error {
 	name := pick([]string{store.LedgerRefund, store.LedgerInventory}, s.a)
 	pause := s.b%3 == 0
 	w.m.held[name] = pause
+	for _, t := range w.m.tickets {
+		if !pause && t.target == name && t.status == "pending" { // a resume ends backoffs too
+			t.due = 0
+		}
+	}
 	w.note("%s paused: %v", name, pause)
 	return w.serve.Update(w.ctx, func(tx *store.Tx) error {
 		if pause {
@@ -482,7 +487,7 @@ func (m *model) mayAct(t *mTicket, a store.TicketAct) (status string, may bool) 
 	case store.ActDiscard:
 		return "discarded", !known && !t.unknown && (t.status == "pending" || t.status == "dead")
 	}
-	may = t.status == "review" || t.status == "dead" && (t.unknown || known)
+	may = t.status == "review" || t.status == "pending" && t.accepted || t.status == "dead" && (t.unknown || known)
 	if a.Happened {
 		return "done", may
 	}

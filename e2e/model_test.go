@@ -32,6 +32,7 @@ var sometimes = []string{
 	"done in the lab", "done outside", "review", "dead", "retry of dead", "retry of review", "retry of pending", "discard of pending", "discard of dead", "resolve of review",
 	"clock set back with a lease out", "reboot with an unknown send", "gateway did it, answer lost", "gateway knew the key",
 	"paused target with due tickets", "weather offline", "lookup found", "lookup absent", "the ledger knew it", "key expired", "target paused by an answer",
+	"new key", "stored answer replayed", "pending, then done", "pending, then review",
 }
 
 // TestModel runs the store, the director, the relays and the effects through random commands and compares them

@@ -226,10 +226,10 @@ func (r *modelRelay) remotes() (remotes []relay.Remote, err error) {
 			}
 			conf := effects.TargetConfig{Name: name, URL: modelAddress(name), Timeout: modelTimeout, Token: "token"}
 			if g.lookup {
-				conf.LookupURL = "https://" + name + ".example/done/{key}"
+				conf.LookupURL = "https://" + name + ".example/done/{effect_key}?key={key}"
 			}
 			remotes = append(remotes, relay.Remote{Name: name, Address: modelAddress(name), Client: effects.NewTarget(conf, modelDoor{r, g}), Timeout: modelTimeout,
-				KeyTTL: g.keyTTL, CanLookup: g.lookup, LookupGrace: modelGrace, Concurrency: 1, Credential: "token"})
+				KeyTTL: g.keyTTL, CanLookup: g.lookup, LookupGrace: modelGrace, PendingFor: modelPatience, Concurrency: 1, Credential: "token"})
 		}
 		return nil
 	})
