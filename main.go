@@ -30,7 +30,6 @@ import (
 	"comanda/handlers/graph"
 	"comanda/handlers/inbox"
 	"comanda/handlers/keys"
-	"comanda/handlers/mapping"
 	"comanda/handlers/metrics"
 	"comanda/handlers/triage"
 	"comanda/relay"
@@ -47,8 +46,16 @@ func effectsByTicket() relay.Effects {
 	}
 }
 
-// targetNames are the targets that can be given an address, in the order in which they are shown.
-var targetNames = effectsByTicket().Targets()
+// effectsOf are the effects in code, and those of the settings.
+func effectsOf(targets []cli.TargetConfig) relay.Effects {
+	all := effectsByTicket()
+	for _, t := range targets {
+		if t.Effect {
+			all[t.Name] = effects.Configured{Name: t.Name, About: t.Dialect.Config.About, Host: t.Host()}
+		}
+	}
+	return all
+}
 
 func main() { os.Exit(run()) }
 
@@ -68,29 +75,19 @@ func run() int {
 	app := program{stdout: os.Stdout, stderr: stderr, terminal: isatty.IsTerminal(os.Stderr.Fd()), disk: store.Options{Synchronised: store.ClockSynchronised, Ballast: true}, service: cli.NewService()}
 	return cli.Run(ctx, os.Args[1:], cli.Program{
 		Stdin: os.Stdin, Stdout: os.Stdout, Stderr: stderr, Environ: os.Environ(), Terminal: isatty.IsTerminal(os.Stdout.Fd()),
-		Version: cli.ReadVersion(), Graph: dependencyGraph(), TargetNames: targetNames, LedgerTypes: effectsByTicket().LedgerTypes(),
-		Letters: letters,
+		Version: cli.ReadVersion(), Graph: dependencyGraph(nil), TargetNames: effectsByTicket().Targets(), LedgerTypes: effectsByTicket().LedgerTypes(),
+		Preview: preview,
 		Serve:   app.serve, Relay: app.relay, Demo: app.demo, Prove: app.prove, Drill: app.drill, World: app.world,
 	})
 }
 
-// letters previews the requests that an order from a source would cause. None is sent.
-func letters(ctx context.Context, s *mapping.Sale, creditOK bool, targets []cli.TargetConfig) (all []cli.Letter, err error) {
-	for _, ticket := range (triage.Sale{Sale: s}).Decide(creditOK).Tickets {
-		kind := effectsByTicket()[ticket.EffectType].Kind()
-		l := cli.Letter{Target: kind.KeyPrefix, Ticket: ticket.Payload}
-		for _, t := range targets {
-			if t.Name != kind.KeyPrefix {
-				continue
-			}
-			w := store.Work{OrderID: ticket.OrderID, Payload: ticket.Payload, EffectKey: ticket.Key}
-			if l.Request, err = effects.Preview(ctx, targetOf(t), store.Outgoing{Work: w, LedgerType: kind.LedgerType}); err != nil {
-				return nil, err
-			}
-		}
-		all = append(all, l)
+// preview is the request by which a ticket would go to a target. It is not sent.
+func preview(ctx context.Context, t cli.TargetConfig, o store.Outgoing) ([]byte, error) {
+	client, err := clientOf(t)
+	if err != nil {
+		return nil, err
 	}
-	return all, nil
+	return effects.Preview(ctx, client, o)
 }
 
 // program holds the streams and settings that all commands share.
@@ -102,9 +99,9 @@ type program struct {
 	service        *cli.Service  // nil unless a service manager wants notifications
 }
 
-func dependencyGraph() graph.Graph {
+func dependencyGraph(targets []cli.TargetConfig) graph.Graph {
 	var kinds []graph.Effect
-	for _, e := range effectsByTicket() {
+	for _, e := range effectsOf(targets) {
 		k := e.Kind()
 		kinds = append(kinds, graph.Effect{
 			Name: k.Name, TicketType: k.TicketType, LedgerType: k.LedgerType, KeyPrefix: k.KeyPrefix,
@@ -117,6 +114,8 @@ func dependencyGraph() graph.Graph {
 // appliance is one open file with a runner that may work on it.
 type appliance struct {
 	db       *store.DB
+	effects  relay.Effects
+	targets  []string // their names, in the order in which they are shown
 	holder   *store.Holder
 	runner   *relay.Runner
 	loop     *relay.Loop // nil with --no-relay
@@ -133,7 +132,11 @@ func (p program) open(ctx context.Context, c cli.RelayConfig, crashPlan string) 
 	if err := c.Remote.CheckAddresses(effects.CheckAddress); err != nil {
 		return nil, err
 	}
-	a = &appliance{log: c.Log.Logger(p.stderr)}
+	lanes, err := remotes(c.Remote.Targets)
+	if err != nil {
+		return nil, err
+	}
+	a = &appliance{log: c.Log.Logger(p.stderr), effects: effectsOf(c.Remote.Targets), targets: cli.TargetNames(effectsByTicket().Targets(), c.Remote.Targets)}
 	schedule, err := relay.ParseSchedule(c.Schedule)
 	if err != nil {
 		return nil, cli.Usage(err)
@@ -141,7 +144,7 @@ func (p program) open(ctx context.Context, c cli.RelayConfig, crashPlan string) 
 	if a.crash, err = e2e.CrashPoints(crashPlan, p.stderr, func(fn func()) { a.db.BetweenWrites(fn) }); err != nil {
 		return nil, cli.Usage(err)
 	}
-	a.metrics = newMetrics()
+	a.metrics = a.newMetrics()
 	disk := p.disk
 	progress, started := p.service.Starting(a.log)
 	defer started()
@@ -163,8 +166,8 @@ func (p program) open(ctx context.Context, c cli.RelayConfig, crashPlan string) 
 		return nil, errors.Join(err, a.db.Close())
 	}
 	a.runner = relay.NewRunner(relay.Options{
-		DB: a.db, Holder: a.holder, Effects: effectsByTicket(), Batch: c.Batch, Lease: c.Lease, Workers: c.Workers,
-		Remotes: remotes(c.Remote.Targets), RetryBase: c.Remote.Retry.Base, RetryMax: c.Remote.Retry.Max, RetryBudget: c.Remote.Retry.Budget,
+		DB: a.db, Holder: a.holder, Effects: a.effects, Batch: c.Batch, Lease: c.Lease, Workers: c.Workers,
+		Remotes: lanes, RetryBase: c.Remote.Retry.Base, RetryMax: c.Remote.Retry.Max, RetryBudget: c.Remote.Retry.Budget,
 		Compensate: c.Remote.Compensate, Crash: a.crash, Log: a.log,
 		Observe: relay.Observer{Settled: a.metrics.Settled, Sent: a.metrics.Sent}, Listen: relay.ListenEvery,
 	})
@@ -180,29 +183,39 @@ func (p program) open(ctx context.Context, c cli.RelayConfig, crashPlan string) 
 }
 
 // newMetrics builds the metrics. They come first, to count the commits of opening the file.
-func newMetrics() *metrics.Metrics {
+func (a *appliance) newMetrics() *metrics.Metrics {
 	v := cli.ReadVersion()
-	return metrics.New(metrics.Options{Targets: effectsByTicket().TargetOf(), Names: targetNames,
+	return metrics.New(metrics.Options{Targets: a.effects.TargetOf(), Names: a.targets,
 		Build: map[string]string{"version": v.Version, "commit": v.Commit, "go": v.Go, "sqlite": v.SQLite}})
 }
 
 // remotes are the targets that have an address, each with the client that sends there.
-func remotes(targets []cli.TargetConfig) (all []relay.Remote) {
+func remotes(targets []cli.TargetConfig) (all []relay.Remote, err error) {
 	for _, t := range targets {
+		client, err := clientOf(t)
+		if err != nil {
+			return nil, cli.Usage(err)
+		}
 		all = append(all, relay.Remote{
 			Name: t.Name, Address: store.Address(t.URL), Timeout: t.Timeout, KeyTTL: t.KeyTTL, CanLookup: t.LookupURL != "", LookupGrace: t.LookupGrace,
-			Rate: t.Rate, Concurrency: t.Concurrency, Credential: t.Token, PendingFor: t.PendingFor, Client: effects.NewTarget(targetOf(t), nil),
+			Rate: t.Rate, Concurrency: t.Concurrency, Credential: t.Credential, PendingFor: t.PendingFor, Client: effects.NewTarget(client, nil),
+			CanFollow: t.Dialect != nil && t.Dialect.At.Follow != "", Serves: t.Serves(),
 		})
 	}
-	return all
+	return all, nil
 }
 
-func targetOf(t cli.TargetConfig) effects.TargetConfig {
-	return effects.TargetConfig{
+func clientOf(t cli.TargetConfig) (c effects.TargetConfig, err error) {
+	c = effects.TargetConfig{
 		Name: t.Name, URL: t.URL, Timeout: t.Timeout, Token: t.Token, LookupURL: t.LookupURL,
 		AcceptAny: t.AcceptAny, RejectCodes: t.RejectCodes, QuoteKey: t.QuoteKey, Keep: t.KeptConnections(),
 		KeyHeader: t.KeyHeader, UUIDKey: t.UUIDKey, SuccessWords: t.SuccessWords, Done202: t.Done202,
 	}
+	if t.Dialect != nil {
+		c.Dialect, c.Auth = t.Dialect, t.Dialect.Config.Auth
+	}
+	c.Tokens, err = t.Tokens(effects.NewPooledTransport(1))
+	return c, err
 }
 
 // close releases the holder's lock only if no effect is still running. Otherwise the kernel releases it when the
@@ -282,7 +295,7 @@ func (p program) serveThen(ctx context.Context, c cli.ServeConfig, crashPlan str
 	}
 	base = endpoints[0].Base
 	defer a.startUpkeep(ctx, p.service)() // after listening, since it reports readiness
-	c.LogListening(a.log, endpoints, a.db.Path(), cli.Modes(targetNames, c.Remote.Targets))
+	c.LogListening(a.log, endpoints, a.db.Path(), cli.Modes(effectsByTicket().Targets(), c.Remote.Targets))
 	if p.terminal {
 		cli.Banner(p.stderr, p.banner(c, k, endpoints, a.db.Path(), more))
 	}
@@ -331,13 +344,13 @@ func (t throwaway) sampleAt(base *string) func(context.Context) (string, error) 
 func (p program) banner(c cli.ServeConfig, k keys.Set, endpoints []cli.Endpoint, file string, more throwaway) cli.BannerInfo {
 	all, webhooks := endpoints[0], endpoints[len(endpoints)-1]
 	return cli.BannerInfo{URL: all.Base, Cert: c.TLS.Cert, Name: k.Pair.NameFor(all.Addr()), WebhookURL: webhooks.Base, Webhooks: c.Webhooks, File: file,
-		Targets: cli.Modes(targetNames, c.Remote.Targets), Words: p.words, Throwaway: more.opened != nil, Insecure: c.Exposed(), RequireLogin: c.RequireLogin}
+		Targets: cli.Modes(effectsByTicket().Targets(), c.Remote.Targets), Words: p.words, Throwaway: more.opened != nil, Insecure: c.Exposed(), RequireLogin: c.RequireLogin}
 }
 
 // options wires the HTTP handlers.
 func (a *appliance) options(serving context.Context, c cli.ServeConfig, k keys.Set, shown handlers.Pages) handlers.Options {
 	opt := handlers.Options{
-		DB: a.db, Graph: dependencyGraph(), Rules: classify.New(c.Classify), Crash: a.crash, Log: a.log, TargetNames: targetNames, LedgerTypes: effectsByTicket().LedgerTypes(),
+		DB: a.db, Graph: dependencyGraph(c.Remote.Targets), Rules: classify.New(c.Classify), Crash: a.crash, Log: a.log, TargetNames: a.targets, LedgerTypes: a.effects.LedgerTypes(),
 		Metrics: a.metrics.Handler(), Observe: func(s handlers.Seen) { a.metrics.Request(s.Route, s.Method, s.Status, s.Accept, s.Took) },
 		Watch: c.WarnOfExposure(a.watchdog.Details), RunRelay: a.runOnce(serving), Hosts: c.Hosts, RequireLogin: c.RequireLogin, Console: shown,
 		Senders: k.Senders, Sources: k.Sources, SignatureWindow: c.Webhooks.Window, SenderRate: c.Webhooks.Rate, SenderConcurrency: c.Webhooks.Concurrency, AllowOrigins: c.Webhooks.AllowOrigins,
@@ -370,7 +383,7 @@ func (a *appliance) runOnce(serving context.Context) func(context.Context) (hand
 
 // consoleOptions wires the operator's console.
 func (a *appliance) consoleOptions(c cli.ServeConfig, sample func(context.Context) (string, error)) console.Options {
-	opt := console.Options{DB: a.db, Graph: dependencyGraph(), TargetNames: targetNames, LedgerTypes: effectsByTicket().LedgerTypes(), Zone: c.Zone,
+	opt := console.Options{DB: a.db, Graph: dependencyGraph(c.Remote.Targets), TargetNames: a.targets, LedgerTypes: a.effects.LedgerTypes(), Zone: c.Zone,
 		Version: cli.ReadVersion().Line(), Rules: classify.New(c.Classify), Log: a.log, Sample: sample}
 	for _, s := range c.Settings {
 		opt.Settings = append(opt.Settings, console.Setting(s))

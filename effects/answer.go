@@ -7,12 +7,19 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"mime"
 	"net/http"
 	"net/url"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/charmap"
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 )
 
 // maxAnswer is how much of an answer is read, in bytes.
@@ -21,6 +28,8 @@ const maxAnswer = 64 << 10
 // answer is a target's HTTP response.
 type answer struct {
 	status     int
+	header     http.Header
+	tooLong    bool
 	body       []byte
 	replayed   bool                       // it is marked as a stored answer
 	object     map[string]json.RawMessage // nil when the body is not one JSON object
@@ -34,7 +43,7 @@ type answer struct {
 }
 
 func (t *Target) read(ctx context.Context, res *http.Response) *answer {
-	a := &answer{status: res.StatusCode, retryAfter: RetryAfter(res.Header, t.now()), secrets: t.secrets,
+	a := &answer{status: res.StatusCode, header: res.Header, retryAfter: RetryAfter(res.Header, t.now()), secrets: t.secrets,
 		key: strings.Trim(res.Header.Get("Idempotency-Key"), `"`), replayed: isReplay(res.Header)}
 	if res.StatusCode >= 300 && res.StatusCode < 400 {
 		a.location = a.hide(whereTo(res))
@@ -50,13 +59,34 @@ func (t *Target) read(ctx context.Context, res *http.Response) *answer {
 	case err != nil:
 		a.cut = err
 	case len(body) > maxAnswer:
-		a.cut = fmt.Errorf("its answer is longer than %d KiB", maxAnswer>>10)
+		a.tooLong, a.cut = true, fmt.Errorf("its answer is longer than %d KiB", maxAnswer>>10)
 	default:
+		body = inUTF8(body, res.Header.Get("Content-Type"))
 		a.body, a.object = body, object(body)
-		a.json = a.object != nil || json.Valid(body)
+		a.json = a.object != nil || json.Valid(body) && utf8.Valid(body)
 		a.ambiguous = a.json && a.object == nil && bytes.HasPrefix(bytes.TrimSpace(body), []byte("{"))
 	}
 	return a
+}
+
+// inUTF8 converts a body that names another character set, or begins with a byte order mark, as PHP and .NET send them.
+func inUTF8(body []byte, contentType string) []byte {
+	if utf8.Valid(body) && bytes.IndexByte(body, 0) < 0 {
+		return bytes.TrimPrefix(body, []byte("\ufeff"))
+	}
+	named := encoding.Nop
+	switch _, params, _ := mime.ParseMediaType(contentType); bare(params["charset"]) {
+	case "iso88591", "latin1", "windows1252":
+		named = charmap.Windows1252
+	case "utf16", "utf16le":
+		named = unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM)
+	case "utf16be":
+		named = unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM)
+	}
+	if converted, _, err := transform.Bytes(unicode.BOMOverride(named.NewDecoder()), body); err == nil {
+		return converted
+	}
+	return body
 }
 
 // replayHeader matches Stripe's Idempotent-Replayed and its spellings elsewhere.
@@ -146,23 +176,32 @@ func (c TargetConfig) secrets() (all []string) {
 	return all
 }
 
+func (a *answer) statusLine() string {
+	return strings.TrimSpace(fmt.Sprintf("%d %s", a.status, http.StatusText(a.status)))
+}
+
 // says is the status with the target's message.
 func (a *answer) says() string {
-	s := fmt.Sprintf("%d %s", a.status, http.StatusText(a.status))
+	s := a.statusLine()
 	if a.location != "" {
-		return fmt.Sprintf("the target moved to %s (%s)", a.location, strings.TrimSpace(s))
+		return fmt.Sprintf("the target moved to %s (%s)", a.location, s)
 	}
 	for _, name := range []string{"message", "error", "detail", "title", "code"} {
 		if m := clean(a.text(name), 200); m != "" {
-			return strings.TrimSpace(s) + ": " + m
+			return s + ": " + m
 		}
 	}
 	var inner struct{ Message string }
 	if json.Unmarshal(a.object["error"], &inner) == nil && inner.Message != "" {
-		return strings.TrimSpace(s) + ": " + clean(a.hide(inner.Message), 200)
+		return s + ": " + clean(a.hide(inner.Message), 200)
 	}
-	if a.cut == nil && !a.isJSON() && a.status != http.StatusNoContent {
+	switch {
+	case a.cut != nil:
+		s += ", but its body did not arrive whole: " + plain(a.cut)
+	case !utf8.Valid(a.body):
+		s += ", in an unknown character set"
+	case !a.isJSON() && a.status != http.StatusNoContent:
 		s += ", and not a JSON object"
 	}
-	return strings.TrimSpace(s)
+	return s
 }

@@ -115,7 +115,7 @@ func FuzzAnswer(f *testing.F) {
 		target := NewTarget(TargetConfig{Name: "refund", URL: "http://127.0.0.1:1/", Token: token, Timeout: time.Second}, nil)
 		a := target.read(t.Context(), &http.Response{StatusCode: status, Body: io.NopCloser(strings.NewReader(body)),
 			Header: http.Header{"Retry-After": {after}, "Location": {location}}})
-		reply, found := target.weigh(a, store.Letter{}), target.tell(a)
+		reply, found := target.weigh(a, store.Letter{}), target.tell(a, store.Outgoing{})
 		for _, text := range []string{reply.Detail, reply.Receipt, found.Detail, found.Receipt} {
 			if strings.Contains(text, token) || !utf8.ValidString(text) || len(text) > 4096 {
 				t.Fatalf("%d %q says %q", status, body, text)

@@ -1,85 +1,60 @@
 package effects
 
 import (
+	"bytes"
 	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
-	"encoding/json"
-	"fmt"
-	"regexp"
+	"errors"
+	"maps"
+	"net/http"
+	"net/url"
 	"strings"
 
 	"comanda/store"
 )
 
-// Letter builds the key and the body of a ticket's request. Its error wraps store.ErrUndecodable.
-func (t *Target) Letter(_ context.Context, o store.Outgoing) (store.Letter, error) {
-	body, err := Body(o.Payload, o.OrderID, o.LedgerType, o.EffectKey)
+// KeyInBody is the KeyHeader of a target that takes the key in the body.
+const KeyInBody = "body"
+
+// Letter builds a ticket's request, after the dialect's question if there is one. Its error is a *store.Unprepared, or
+// says why a person must see to the ticket.
+func (t *Target) Letter(ctx context.Context, o store.Outgoing) (store.Letter, error) {
+	o.Key = t.key(o)
+	asked, err := t.ask(ctx, o)
+	if err != nil {
+		return store.Letter{}, err
+	}
+	l, err := t.conf.Dialect.Letter(o, asked)
+	if err == nil && !l.Mapped {
+		l.Body, err = Body(o.Payload, o.OrderID, o.LedgerType, o.EffectKey)
+	}
+	if err == nil && t.conf.KeyHeader == KeyInBody && !bytes.Contains(l.Body, []byte(o.Key)) && !bytes.Contains(l.Body, []byte(url.QueryEscape(o.Key))) {
+		err = errors.New(`nothing was sent: key = "body", and send does not write .key into it`)
+	}
+	l.Key = o.Key
+	return t.addressed(l), err
+}
+
+func (t *Target) key(o store.Outgoing) string {
 	if t.conf.UUIDKey {
-		return store.Letter{Key: uuidKey(o), Body: body}, err
+		return uuidKey(o)
 	}
-	return store.Letter{Key: plainKey(o), Body: body}, err
+	return plainKey(o)
 }
 
-// keySum is the SHA-256 of everything that tells one key from another. It holds nothing of the file but the shop's
-// name, so a new file with that name makes the same keys.
-func keySum(o store.Outgoing, payment string) [sha256.Size]byte {
-	return sha256.Sum256(fmt.Appendf(nil, "%s\x00%s\x00%s\x00%d", o.Shop, o.EffectKey, payment, o.Retired))
-}
-
-// uuidKey is a key of 36 letters, digits and hyphens: a UUID of version 8 (RFC 9562, 5.8).
-func uuidKey(o store.Outgoing) string {
-	var p struct {
-		Refs struct{ Payment json.RawMessage }
+// addressed completes a letter's method, address and headers. A wire key holds no quote and no backslash.
+func (t *Target) addressed(l store.Letter) store.Letter {
+	l.Method = cmp.Or(l.Method, http.MethodPost)
+	l.URL, _, _ = strings.Cut(cmp.Or(l.URL, t.conf.URL), "?")
+	header := map[string]string{"Content-Type": "application/json"}
+	maps.Copy(header, l.Header)
+	switch name := http.CanonicalHeaderKey(cmp.Or(t.conf.KeyHeader, "Idempotency-Key")); {
+	case t.conf.KeyHeader == KeyInBody:
+	case t.conf.QuoteKey:
+		header[name] = `"{key}"`
+	default:
+		header[name] = "{key}"
 	}
-	_ = json.Unmarshal([]byte(o.Payload), &p) // a payload need not name a payment
-	b := keySum(o, scalar(p.Refs.Payment))
-	b[6], b[8] = b[6]&0x0F|0x80, b[8]&0x3F|0x80
-	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:16])
-}
-
-var notInPlainKey = regexp.MustCompile(`[^A-Za-z0-9:-]`)
-
-// plainKey is a readable key of letters, digits, - and _, which is all that some gateways take: centro_refund_ORD-1. A
-// key that loses something on the way, or follows a retired one, gets a hash after two hyphens, which no shop's name has.
-// A shop without a name keeps WireKey.
-func plainKey(o store.Outgoing) string {
-	if o.Shop == "" && o.Retired == 0 {
-		return WireKey(o.EffectKey)
-	}
-	kept := notInPlainKey.ReplaceAllString(o.EffectKey, "-")
-	rest := "_" + strings.ReplaceAll(kept, ":", "_")
-	if kept == o.EffectKey && o.Retired == 0 && len(o.Shop+rest) <= maxWireKey {
-		return o.Shop + rest
-	}
-	sum := keySum(o, "")
-	key := fmt.Sprintf("%s--%x%s", cmp.Or(o.Shop, "none"), sum[:10], rest)
-	return key[:min(len(key), maxWireKey)]
-}
-
-// maxWireKey is how long a key may be on the wire, in bytes; it is what large gateways take
-// (https://docs.stripe.com/api/idempotent_requests).
-const maxWireKey = 255
-
-// WireKey is an idempotency key as it goes over the wire, where header values are trimmed and held to visible
-// ASCII: every byte outside 0x21–0x7E and '"' and '\' is percent-encoded, and what is longer than 255 bytes
-// then becomes "comanda-" and the hex SHA-256 of the key.
-//
-// A '%' stays as it is: in the keys that the director makes it already begins an escape (store.Key), so two
-// of these never share a wire form. Keys of tickets put in by hand may: "a b" and "a%20b" do.
-func WireKey(key string) string {
-	var b strings.Builder
-	for i := range len(key) {
-		if c := key[i]; c < 0x21 || c > 0x7E || c == '"' || c == '\\' {
-			fmt.Fprintf(&b, "%%%02X", c)
-		} else {
-			b.WriteByte(c)
-		}
-	}
-	if b.Len() <= maxWireKey {
-		return b.String()
-	}
-	sum := sha256.Sum256([]byte(key))
-	return "comanda-" + hex.EncodeToString(sum[:])
+	l.Header = header
+	return l
 }

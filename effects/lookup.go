@@ -2,6 +2,7 @@ package effects
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"net/url"
 	"strings"
@@ -11,21 +12,26 @@ import (
 
 // Lookup asks the target what has become of a ticket's key.
 func (t *Target) Lookup(ctx context.Context, o store.Outgoing) store.Finding {
-	if t.conf.LookupURL == "" {
-		return store.Finding{Knowledge: store.Unclear, Detail: "no lookup is configured"}
-	}
-	ctx, cancel := context.WithTimeout(ctx, t.conf.Timeout)
-	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, lookupAddress(t.conf.LookupURL, o), nil)
+	q, err := t.lookupRequest(o)
 	if err != nil {
-		return store.Finding{Knowledge: store.Unclear, Detail: "the lookup's address can't be read"}
+		return store.Finding{Knowledge: store.Unclear, Detail: clean(err.Error(), 300)}
 	}
-	t.header(req)
-	x := t.roundTrip(ctx, t.lookups, req)
+	x := t.request(ctx, t.lookups, q)
 	if x.answer == nil {
-		return store.Finding{Knowledge: store.CouldNotAsk, Detail: "asked " + host(t.conf.LookupURL) + ": " + plain(x.err), Unreachable: true}
+		return store.Finding{Knowledge: store.CouldNotAsk, Detail: "asked " + host(q.URL) + ": " + plain(x.err), Unreachable: x.unanswered(q.URL).Unreachable}
 	}
-	return t.tell(x.answer)
+	return t.tell(x.answer, o)
+}
+
+func (t *Target) lookupRequest(o store.Outgoing) (store.Letter, error) {
+	q, err := t.conf.Dialect.Lookup(o)
+	switch {
+	case err != nil || q.URL != "":
+		return q, err
+	case t.conf.LookupURL == "":
+		return q, errors.New("no lookup is configured")
+	}
+	return store.Letter{Method: http.MethodGet, URL: lookupAddress(t.conf.LookupURL, o)}, nil
 }
 
 // lookupAddress fills in {key} and {effect_key}, escaped for the path or the query.
@@ -47,17 +53,24 @@ var couldNotAsk = map[int]bool{
 }
 
 // tell interprets the answer to a lookup.
-func (t *Target) tell(a *answer) store.Finding {
+func (t *Target) tell(a *answer, o store.Outgoing) store.Finding {
 	f := store.Finding{Knowledge: store.Unclear, Status: a.status, Detail: "the lookup answered " + a.says(), RetryAfter: a.retryAfter}
 	switch {
 	case couldNotAsk[a.status]:
 		f.Knowledge, f.Unreachable = store.CouldNotAsk, a.status == http.StatusRequestTimeout
+	case a.ok() && a.tooLong: // it will be as long the next time
 	case a.status >= 500, a.status >= 300 && a.status < 400, !a.json:
 		f.Knowledge, f.Unreachable = store.CouldNotAsk, true
-	case a.ok() && a.isJSON():
-		return t.tellFound(a, f)
-	case a.status == http.StatusNotFound:
-		f.Knowledge = store.Absent
+	default:
+		if word, judged := t.tellWord(a, o, f); judged {
+			return word
+		}
+		if a.ok() && a.isJSON() {
+			return t.tellFound(a, f)
+		}
+		if a.status == http.StatusNotFound {
+			f.Knowledge = store.Absent
+		}
 	}
 	return f
 }

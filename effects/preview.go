@@ -13,12 +13,15 @@ import (
 // Preview is the request by which a ticket would be sent to a target, as it goes over the wire. Nothing is sent, and
 // the token is hidden.
 func Preview(ctx context.Context, c TargetConfig, o store.Outgoing) ([]byte, error) {
-	if c.Token != "" {
-		c.Token = "(hidden)"
+	if c.Token != "" || c.Tokens != nil {
+		c.Token, c.Tokens = "(hidden)", nil
 	}
 	var shown show
 	t := NewTarget(c, &shown)
 	letter, err := t.Letter(ctx, o)
+	if shown.text != nil {
+		return append(shown.text, "\n(this only asks; the request itself is made from its answer)"...), shown.err
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -1,17 +1,14 @@
 package effects
 
 import (
-	"bytes"
-	"cmp"
 	"context"
-	"net/http"
-	"net/url"
+	"maps"
 	"strings"
 
 	"comanda/store"
 )
 
-// Send posts a letter once and classifies the outcome.
+// Send sends a letter once and classifies the outcome.
 func (t *Target) Send(ctx context.Context, l store.Letter) store.Reply {
 	r := t.send(ctx, l)
 	if r.Evidence != store.Happened && r.Evidence != store.Accepted {
@@ -21,45 +18,27 @@ func (t *Target) Send(ctx context.Context, l store.Letter) store.Reply {
 }
 
 func (t *Target) send(ctx context.Context, l store.Letter) store.Reply {
-	ctx, cancel := context.WithTimeout(ctx, t.conf.Timeout)
-	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, t.conf.URL, bytes.NewReader(l.Body))
-	if err != nil {
-		return store.Reply{Evidence: store.NotSent, Detail: "the request can't be made for " + host(t.conf.URL), Unreachable: true}
-	}
-	t.header(req)
-	req.Header.Set("Content-Type", "application/json")
-	req.Header.Set(cmp.Or(t.conf.KeyHeader, "Idempotency-Key"), t.keyHeader(l.Key))
-	x := t.roundTrip(ctx, t.letters, req)
+	x := t.request(ctx, t.letters, t.posted(l))
 	switch {
-	case x.kept && x.answer != nil && x.answer.isToAnother(l.Key):
+	case x.answer == nil:
+		return x.unanswered(t.conf.URL)
+	case x.kept && x.answer.isToAnother(l.Key):
 		return store.Reply{Evidence: store.Unknown, Status: x.answer.status, Detail: "what came back is the answer to another key", Unreachable: true}
-	case x.answer != nil:
-		return t.weigh(x.answer, l)
-	case !x.sent:
-		return store.Reply{Evidence: store.NotSent, Detail: "not sent to " + host(t.conf.URL) + ": " + plain(x.err), Unreachable: true}
 	}
-	return store.Reply{Evidence: store.Unknown, Detail: "sent to " + host(t.conf.URL) + ": " + plain(x.err), Unreachable: true}
+	return t.weigh(x.answer, l)
 }
 
-func (t *Target) header(req *http.Request) {
-	req.Header.Set("Accept", "application/json")
-	req.Header.Set("User-Agent", "comanda")
-	if t.conf.Token != "" && sameHost(req.URL, t.conf.URL) {
-		req.Header.Set("Authorization", "Bearer "+t.conf.Token)
+// posted is a frozen letter with its key filled in, and with the query of the target's address.
+func (t *Target) posted(l store.Letter) store.Letter {
+	if l.URL == "" {
+		l = t.addressed(l)
 	}
-}
-
-// sameHost reports whether u is at the host of an address, at whatever port.
-func sameHost(u *url.URL, address string) bool {
-	a, err := url.Parse(address)
-	return err == nil && strings.EqualFold(u.Hostname(), a.Hostname())
-}
-
-// keyHeader is the key as the header's value. A wire key holds no quote and no backslash.
-func (t *Target) keyHeader(key string) string {
-	if t.conf.QuoteKey {
-		return `"` + key + `"`
+	l.Header = maps.Clone(l.Header)
+	for name, value := range l.Header {
+		l.Header[name] = strings.ReplaceAll(value, "{key}", l.Key)
 	}
-	return key
+	if _, query, has := strings.Cut(t.conf.URL, "?"); has {
+		l.URL += "?" + query
+	}
+	return l
 }

@@ -22,14 +22,17 @@ type TargetConfig struct {
 	Name         string        // "refund", "inventory", "release"
 	URL          string        // the complete address that is POSTed to
 	Timeout      time.Duration // of one send or lookup, from before its first byte to the last of the answer
-	Token        string        // sent as a bearer token to the host of URL and to no other; "" sends none. It stands in no error and no detail
+	Token        string        // sent to the host of URL and to no other; "" sends none. It stands in no error and no detail
 	LookupURL    string        // {key} in it becomes the key; "" when the target can't be asked
 	AcceptAny    bool          // a 2xx is done unless it reports a failure
 	RejectCodes  []string      // the values of "code" that make a 404, 405 or 409 a rejection
 	SuccessWords []string      // states that mean done, beside the usual ones
 	Done202      bool          // a 202 is done, not pending
-	KeyHeader    string        // "" means Idempotency-Key
+	KeyHeader    string        // "" means Idempotency-Key; with KeyInBody there is none
 	UUIDKey      bool          // the key is a UUID, not readable text
+	Auth         string        // how the token is sent: "bearer" or "", "basic", or a header's name
+	Tokens       Tokens        // in place of Token; may be nil
+	Dialect      Dialect       // nil means comanda's own format
 	QuoteKey     bool          // the key as a structured field string, as draft-ietf-httpapi-idempotency-key-header has it
 	Keep         int           // connections that are kept for the next letters; 0 gives each letter one of its own
 }
@@ -46,6 +49,9 @@ type Target struct {
 
 // NewTarget returns a Target. rt nil means transports of its own, which keep connections as c says.
 func NewTarget(c TargetConfig, rt http.RoundTripper) *Target {
+	if c.Dialect == nil {
+		c.Dialect = ownFormat{}
+	}
 	t := &Target{conf: c, letters: rt, lookups: rt, now: time.Now, secrets: c.secrets()}
 	if rt == nil {
 		t.letters, t.lookups = NewTransport(c.Keep), NewTransport(0)

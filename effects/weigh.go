@@ -13,8 +13,12 @@ import (
 // weigh classifies the answer to a letter, without regard to earlier sends.
 func (t *Target) weigh(a *answer, l store.Letter) store.Reply {
 	r := t.weighStatus(a)
-	if a.ok() {
+	r, judged := t.weighWord(a, l.Key, r)
+	if !judged && a.ok() {
 		r = t.weighSuccess(a, l, r)
+	}
+	if l.Own && a.status == http.StatusNotFound && r.Evidence == store.NoPlace {
+		r.OwnPlace, r.Unreachable = true, false
 	}
 	if a.replayed {
 		r = asStored(r)
@@ -81,7 +85,6 @@ func (t *Target) weighSuccess(a *answer, l store.Letter, r store.Reply) store.Re
 	case t.conf.AcceptAny:
 		return is(store.Happened, "")
 	case a.cut != nil:
-		r.Detail += ", but its body did not arrive whole: " + plain(a.cut)
 		return r
 	case only202 && len(bytes.TrimSpace(a.body)) == 0:
 		return is(store.Accepted, "")

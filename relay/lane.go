@@ -109,7 +109,7 @@ func (l *lane) nextPoll() time.Duration {
 // voidEvery is enough.
 func (l *lane) pass(ctx context.Context, limit int, polled *time.Time, sum *tallies, running *sync.WaitGroup) (claimed int, err error) {
 	mustPoll := time.Since(*polled) > voidEvery
-	scope, due := store.RealTarget(l.remote.Name, l.remote.Address), !l.probing.Load()
+	scope, due := store.RealTarget(l.remote.Name, l.remote.Address).Serving(l.remote.Serves), !l.probing.Load()
 	if due && mustPoll {
 		due, err = l.poll(ctx, scope)
 	}

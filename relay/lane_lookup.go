@@ -39,7 +39,7 @@ func (l *lane) ask(ctx context.Context, j *job, past store.Past) (e end, never b
 	j.outgoing.Key = begun.Letter.Key
 	tooEarly := l.remote.LookupGrace - time.Duration(past.LastMS)*time.Millisecond - time.Since(planned)
 	a := l.lookup(ctx, j.outgoing)
-	if a.Knowledge == store.Absent && tooEarly <= 0 && !past.Accepted {
+	if a.Knowledge == store.Absent && tooEarly <= 0 && !past.Accepted && !past.MadeBefore {
 		a = l.control(ctx, j, a)
 	}
 	a.tooEarly = tooEarly
@@ -61,6 +61,7 @@ func (l *lane) control(ctx context.Context, j *job, a asked) asked {
 	case ctx.Err() != nil || j.claim.Left() < l.remote.Timeout:
 		return instead(store.CouldNotAsk, "no time was left to test the lookup")
 	}
+	done.Receipt = "" // it must be found in the same way, by its key
 	switch c := l.lookup(ctx, done); c.Knowledge {
 	case store.Found, store.FoundPending:
 		return a
@@ -101,13 +102,15 @@ func (l *lane) settleLookup(j *job, past store.Past, attempt int64, a asked) (e 
 		if err = tx.EndAttempt(ended); err != nil {
 			return err
 		}
-		if a.Knowledge == store.Absent && a.tooEarly <= 0 && !past.Accepted && j.outgoing.Retired < keyBudget {
+		if a.Knowledge == store.Absent && a.tooEarly <= 0 && !past.Accepted && !past.MadeBefore && j.outgoing.Retired < keyBudget {
 			never, err = tx.ResetUnknownSends(j.claim.Token, j.ticket.ID)
 			e = end{orLost(never, retried), a.Detail}
 			return err
 		}
-		e, err = l.applyLookup(tx, j, past, a, reach)
-		return err
+		if e, err = l.applyLookup(tx, j, past, a, reach); err != nil {
+			return err
+		}
+		return applyNews(tx, j)
 	})
 	if err == nil {
 		l.logReach(reach, a.Detail)
@@ -137,6 +140,8 @@ func (l *lane) applyLookup(tx *store.Tx, j *job, past store.Past, a asked, reach
 		return l.await(tx, j, past, a.Detail)
 	case a.Knowledge == store.Absent && a.tooEarly > 0:
 		return requeueIn(tx, j, retried, store.Requeue{WaitMS: a.tooEarly.Milliseconds() + 1, Detail: "the target does not know it yet; asked again after the grace"})
+	case a.Knowledge == store.Absent && past.MadeBefore:
+		return parkIn(tx, j, madeBefore+a.Detail)
 	case a.Knowledge == store.Absent:
 		return parkIn(tx, j, fmt.Sprintf("it has failed under %d keys, and the target does not know it: ask there why", j.outgoing.Retired+1))
 	}

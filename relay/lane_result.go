@@ -23,20 +23,54 @@ func (l *lane) settle(j *job, past store.Past, attempt int64, reply store.Reply,
 		if interrupted { // being stopped is not failing
 			v.requeue = store.Requeue{Detail: "the process was stopped before an answer came"}
 		}
-		ended := store.Ended{ID: attempt, Outcome: string(v.outcome), Status: reply.Status, Receipt: reply.Receipt, Detail: v.detail, Replayed: reply.Replayed, Final: v.final}
+		ended := store.Ended{ID: attempt, Outcome: string(v.outcome), Status: reply.Status, Receipt: reply.Receipt, Detail: v.detail, Replayed: reply.Replayed, Final: v.final, MadeBefore: reply.MadeBefore}
 		if err = tx.EndAttempt(ended); err != nil {
 			return err
 		}
 		if err = l.noteTarget(tx, j, v, reply); err != nil {
 			return err
 		}
-		e, err = l.apply(tx, j, v, past, reach.Offline)
-		return err
+		if e, err = l.apply(tx, j, v, past, reach.Offline); err != nil {
+			return err
+		}
+		return applyNews(tx, j)
 	})
 	if err == nil {
 		l.logReach(reach, reply.Detail)
 		l.logTarget(v)
 	}
+	return e, err
+}
+
+// applyNews applies a gateway's webhooks that came before the answer which named their refund.
+func applyNews(tx *store.Tx, j *job) error {
+	if j.ticket.EffectType != store.TicketIssueRefund {
+		return nil
+	}
+	return tx.ApplyNews(j.ticket.ID)
+}
+
+// settleUnprepared records that the target did not answer the question that a letter needs. Nothing was sent. It counts
+// against the ticket only while other requests get through.
+func (l *lane) settleUnprepared(j *job, reply store.Reply, interrupted bool) (e end, err error) {
+	var reach store.Reach
+	err = l.write(func(tx *store.Tx) (err error) {
+		if reach, err = l.noteContact(tx, store.Contact{Missed: reply.Unreachable, NotYet: reply.Evidence == store.NotYet}, interrupted); err != nil {
+			return err
+		}
+		v := l.remote.judge(store.Past{}, reply, l.r.opt.Backoff(max(j.ticket.Failures, reach.Missed)), reach)
+		if reach.Missed == 1 || v.pause != "" && !j.claim.Probe {
+			v.requeue.Failures = 1
+		}
+		if j.ticket.Failures+v.requeue.Failures >= int64(l.r.opt.RetryBudget) {
+			v.do = doPark
+		}
+		if err = l.noteTarget(tx, j, v, reply); err == nil {
+			e, err = l.apply(tx, j, v, store.Past{}, reach.Offline)
+		}
+		return err
+	})
+	l.logReach(reach, reply.Detail)
 	return e, err
 }
 
@@ -139,7 +173,7 @@ func (l *lane) await(tx *store.Tx, j *job, past store.Past, answer string) (end,
 	if wait <= 0 {
 		return parkIn(tx, j, fmt.Sprintf("still pending at the target after %s: ask it how this has ended, and resolve it%s", l.remote.PendingFor, answer))
 	}
-	if l.remote.CanLookup {
+	if l.remote.CanLookup || l.remote.CanFollow {
 		pace := store.Pace{Least: l.r.opt.RetryBase, Most: min(l.r.opt.RetryMax, slowestFollowUp)}
 		wait = min(wait, pace.After(past.AcceptedMS).Milliseconds())
 	}

@@ -11,7 +11,8 @@ import (
 
 // Client makes the requests to one real target. It never repeats one by itself.
 type Client interface {
-	// Letter builds a ticket's request. Its error sends the ticket to review.
+	// Letter builds a ticket's request. After a *store.Unprepared it is tried again; any other error sends the
+	// ticket to review.
 	Letter(ctx context.Context, o store.Outgoing) (store.Letter, error)
 	Send(ctx context.Context, l store.Letter) store.Reply
 	// Lookup asks what has become of a ticket's key.
@@ -20,17 +21,19 @@ type Client interface {
 
 // Remote is the settings of a real target. Name, Address, Client and Timeout are required.
 type Remote struct {
-	Name        string // the key prefix of its effects
+	Name        string // the key prefix of its effects, or one of that store.Family
 	Address     string // as store.Address makes it
 	Client      Client
 	Timeout     time.Duration // of one send or lookup, which the lease must outlast
 	KeyTTL      time.Duration // how long the target honours a key; 0 means that it honours none
 	CanLookup   bool
-	LookupGrace time.Duration // how long after a send a lookup may still miss it
-	Rate        float64       // sends a second; 0 means as fast as they go
-	Concurrency int           // sends at once; 0 means 4
-	Credential  string        // after a refusal, a start with another credential resumes the target
-	PendingFor  time.Duration // how long an effect may be pending there before a person is asked; 0 means 72 h
+	CanFollow   bool                      // a pending effect can be looked up by the target's own id
+	Serves      func(gateway string) bool // see store.Scope.Serving
+	LookupGrace time.Duration             // how long after a send a lookup may still miss it
+	Rate        float64                   // sends a second; 0 means as fast as they go
+	Concurrency int                       // sends at once; 0 means 4
+	Credential  string                    // after a refusal, a start with another credential resumes the target
+	PendingFor  time.Duration             // how long an effect may be pending there before a person is asked; 0 means 72 h
 }
 
 func (r Remote) withDefaults() Remote {
@@ -73,10 +76,12 @@ func (r Remote) plan(t store.Ticket, p store.Past, budget int64) step {
 		return step{stepPark, fmt.Sprintf("sent to an address that is no longer configured (%s): ask there whether it happened", p.Elsewhere)}
 	case p.Doubtful != "":
 		return step{stepPark, p.Doubtful}
-	case r.CanLookup && (p.Accepted || p.LastReplayed || refused(p) || p.Age != store.AgeProven):
+	case r.CanFollow && p.Accepted, r.CanLookup && (p.Accepted || p.MadeBefore || p.LastReplayed || refused(p) || p.Age != store.AgeProven):
 		return step{stepLookup, ""}
 	case p.Accepted:
 		return step{stepAwait, ""}
+	case p.MadeBefore:
+		return step{stepPark, madeBefore + t.Detail}
 	case p.LastReplayed:
 		return step{stepPark, "the target repeats a stored failure for this key: ask it whether it happened. If not, resolve it so, and a retry gets a new key; last: " + t.Detail}
 	case p.Age == store.AgeAwaitsClock && r.KeyTTL > 0:
@@ -88,6 +93,8 @@ func (r Remote) plan(t store.Ticket, p store.Past, budget int64) step {
 	}
 	return step{stepPark, r.whyPark(t, budget)}
 }
+
+const madeBefore = "the target says that this was done before, and it is not known to be ours: look there, and resolve it; last: "
 
 // whyPark tells the operator why the ticket is not sent again, with the last answer.
 func (r Remote) whyPark(t store.Ticket, budget int64) string {

@@ -50,7 +50,11 @@ func (l *lane) advance(ctx context.Context, j *job) (end, error) {
 		if err != nil {
 			return end{}, err
 		}
-		if err := l.prepare(ctx, j); err != nil {
+		var unprepared *store.Unprepared
+		interrupted := l.stopwatch(ctx)
+		if err := l.prepare(ctx, j); errors.As(err, &unprepared) {
+			return l.settleUnprepared(j, unprepared.Reply, interrupted())
+		} else if err != nil {
 			return l.parkAs(*j, "undecodable", err.Error()), nil
 		}
 		e, more, err := l.step(ctx, j)
@@ -96,7 +100,7 @@ func (l *lane) step(ctx context.Context, j *job) (e end, more bool, err error) {
 
 // prepare has the effect check the payload and makes the letter, unless one is frozen.
 func (l *lane) prepare(ctx context.Context, j *job) (err error) {
-	if j.outgoing.Key != "" {
+	if j.outgoing.FrozenFor == l.remote.Address {
 		return nil
 	}
 	switch effect := j.effect.(type) {

@@ -52,9 +52,12 @@ func (r Remote) judge(p store.Past, reply store.Reply, wait time.Duration, reach
 	case store.NotYet:
 		v.hold = cmp.Or(reply.RetryAfter, wait)
 	case store.Denied, store.NoPlace:
-		if p.RefusedAlone {
+		switch {
+		case reply.OwnPlace:
+			v.do, v.detail = doPark, "the target does not know the payment or article in the address: check the order there, and the target's url: "+reply.Detail
+		case p.RefusedAlone:
 			v.do, v.detail = doPark, "the target takes other tickets and refuses this one: "+reply.Detail
-		} else {
+		default:
 			v.pause = reply.Detail
 		}
 	default:
@@ -86,6 +89,7 @@ func inLightOf(p store.Past, reply store.Reply) store.Reply {
 // unknown completes the verdict for a reply that does not show whether the effect happened.
 func (r Remote) unknown(v verdict, p store.Past, reply store.Reply, wait time.Duration, reach store.Reach) verdict {
 	switch {
+	case reply.MadeBefore: // due at once, for its lookup
 	case r.KeyTTL == 0 && !r.CanLookup:
 		v.do, v.detail = doPark, "nobody knows whether it happened, and the target honours no keys: ask it before it is sent again. "+reply.Detail
 	case reach.Offline:

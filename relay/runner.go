@@ -60,7 +60,7 @@ func (r *Runner) RunOnce(ctx context.Context) (Tally, error) {
 // noteUnaddressed records for the watchdog those of the targets that have no lane in this process.
 func (r *Runner) noteUnaddressed(targets []string) {
 	targets = slices.DeleteFunc(slices.Clone(targets), func(name string) bool {
-		return slices.ContainsFunc(r.lanes, func(l *lane) bool { return l.remote.Name == name })
+		return slices.ContainsFunc(r.lanes, func(l *lane) bool { return store.Family(l.remote.Name) == name })
 	})
 	r.elsewhere.Store(&targets)
 }

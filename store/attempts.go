@@ -23,10 +23,6 @@ type Begun struct {
 	Halted bool   // the target was paused, held or lost meanwhile, is real no more, or has another address: nothing may be sent
 }
 
-// Freezes the letter; the trigger outbox_wire_is_frozen refuses any later change.
-const sqlFreeze = `UPDATE outbox SET wire_key = coalesce(wire_key, $3), wire_body = coalesce(wire_body, $4)
-	WHERE id = $1 AND status = 'processing' AND claim_token = $2 RETURNING wire_key, wire_body`
-
 const sqlBeginAttempt = `INSERT INTO attempts (ticket_id, claim_token, begun_at, seq, kind, target, address, boot, boot_ms, key_ttl_ms, timeout_ms,
 	clock_synchronised) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12) RETURNING id`
 
@@ -34,16 +30,17 @@ const sqlBeginAttempt = `INSERT INTO attempts (ticket_id, claim_token, begun_at,
 // outlasts the timeout.
 func (tx *Tx) BeginAttempt(b Begin) (Begun, error) {
 	var begun Begun
-	target, err := tx.Target(b.Target)
+	targets, err := tx.targetsByName()
 	if err != nil {
 		return begun, err
 	}
-	halt, probe := RealTarget(b.Target, b.Address).halt(target, tx.now)
+	halt, probe := RealTarget(b.Target, b.Address).halt(targets, tx.now)
 	if halt != NotHalted || probe && !b.Probe {
 		begun.Halted = true
 		return begun, nil
 	}
-	ours, err := tx.find(sqlFreeze, []any{b.Ticket, b.Token, b.Letter.Key, b.Letter.Body}, &begun.Letter.Key, &begun.Letter.Body)
+	letter, ours, err := tx.freeze(b)
+	begun.Letter = letter
 	if err != nil || !ours {
 		begun.Lost = !ours
 		return begun, err
@@ -71,12 +68,12 @@ type Ended struct {
 	Receipt string
 	Detail  string
 
-	Replayed, Final bool // as in Reply
+	Replayed, Final, MadeBefore bool // as in Reply
 }
 
 // An attempt's result is written even if another claim has the ticket by now: evidence is not fenced.
 const sqlEndAttempt = `UPDATE attempts SET outcome = $2, http_status = $3, receipt = $4, detail = $5, ended_at = $6, ended_seq = $7, ended_boot_ms = $8,
-	replayed = $9, final = $10 WHERE id = $1 AND ended_at IS NULL`
+	replayed = $9, final = $10, made_before = $11 WHERE id = $1 AND ended_at IS NULL`
 
 // EndAttempt writes the result of an attempt, late or not.
 func (tx *Tx) EndAttempt(e Ended) error {
@@ -85,7 +82,7 @@ func (tx *Tx) EndAttempt(e Ended) error {
 		return err
 	}
 	_, ms := tx.boot()
-	_, err = tx.exec(sqlEndAttempt, e.ID, e.Outcome, e.Status, e.Receipt, e.Detail, tx.now, seq, ms, e.Replayed, e.Final)
+	_, err = tx.exec(sqlEndAttempt, e.ID, e.Outcome, e.Status, e.Receipt, e.Detail, tx.now, seq, ms, e.Replayed, e.Final, e.MadeBefore)
 	return err
 }
 

@@ -146,7 +146,7 @@ func (tx *Tx) claim(r ClaimRequest) (Claim, error) {
 	if c.Probe {
 		limit = probesAmong
 	}
-	ids, err := tx.due(kinds, limit)
+	ids, err := tx.dueIn(r.Scope, kinds, limit)
 	if err != nil || len(ids) == 0 {
 		return c, err
 	}

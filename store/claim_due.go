@@ -36,7 +36,7 @@ func (tx *Tx) Outlook(scope Scope, targetOf map[string]string) (o Outlook, err e
 		t, err := tx.Target(scope.target)
 		return Outlook{Halted: c.Halted, NextIn: time.Duration(max(t.ProbeAt, t.HoldUntil, tx.now)-tx.now) * time.Millisecond}, err
 	}
-	ids, err := tx.due(kinds, 1)
+	ids, err := tx.dueIn(scope, kinds, 1)
 	if err != nil || len(ids) > 0 {
 		return Outlook{Due: len(ids) > 0}, err
 	}

@@ -1,11 +1,15 @@
 package store
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // Scope says whose tickets a claim takes.
 type Scope struct {
 	real            bool
 	target, address string
+	serves          func(gateway string) bool // see Serving
 }
 
 // LocalEffects is the scope of all targets that are not real in this file.
@@ -40,14 +44,14 @@ func (tx *Tx) typesInScope(r ClaimRequest, c *Claim) ([]string, error) {
 		return nil, err
 	}
 	if r.Scope.real {
-		if c.Halted, c.Probe = r.Scope.halt(targets[r.Scope.target], tx.now); c.Halted != NotHalted {
+		if c.Halted, c.Probe = r.Scope.halt(targets, tx.now); c.Halted != NotHalted {
 			return nil, nil
 		}
-		return slices.DeleteFunc(pending, func(kind string) bool { return r.TargetOf[kind] != r.Scope.target }), nil
+		return slices.DeleteFunc(pending, func(kind string) bool { return r.TargetOf[kind] != Family(r.Scope.target) }), nil
 	}
 	var kinds []string
 	for _, kind := range pending {
-		switch target := targets[r.TargetOf[kind]]; {
+		switch target := targets[cmp.Or(r.TargetOf[kind], kind)]; { // an effect of the settings has its type's name
 		case target.Real():
 			c.Elsewhere = append(c.Elsewhere, target.Name)
 		case target.Paused == nil:
@@ -58,12 +62,15 @@ func (tx *Tx) typesInScope(r ClaimRequest, c *Claim) ([]string, error) {
 }
 
 // halt says why nothing may be claimed for a real target. probe lets one ticket try it all the same.
-func (s Scope) halt(t Target, now int64) (why Halt, probe bool) {
+func (s Scope) halt(all map[string]Target, now int64) (why Halt, probe bool) {
+	t, family := all[s.target], all[Family(s.target)]
 	switch {
-	case !t.Real():
+	case !t.Real() || !family.Real():
 		return HaltNotReal, false
 	case t.Address != s.address:
 		return HaltOtherAddress, false
+	case family.Paused != nil && *family.Paused == "operator":
+		return HaltPaused, false
 	case t.probeDue(now) && !t.held(now):
 		return NotHalted, true
 	case t.Paused != nil:

@@ -80,7 +80,7 @@ const AdviceAfterFailure = "mend the cause and send it again, or do it by hand a
 const (
 	sqlNoteFailure = `INSERT INTO attempts (ticket_id, claim_token, begun_at, ended_at, outcome, detail, seq, ended_seq, final)
 	VALUES ($1, 'none', $2, $2, '` + FailedLater + `', $3, $4, $4, 1)`
-	sqlCloseSuccess = `UPDATE attempts SET closed_seq = $2 WHERE ticket_id = $1 AND closed_seq = 0 AND outcome IN ('done', 'found')`
+	sqlCloseSuccess = `UPDATE attempts SET closed_seq = $2 WHERE ticket_id = $1 AND closed_seq = 0 AND outcome IN ('done', 'found', '` + Confirmed + `')`
 	sqlUnledger     = `DELETE FROM ledger WHERE effect_key = (SELECT idempotency_key FROM outbox WHERE id = $1)`
 	sqlReopen       = `UPDATE outbox SET status = 'review', processed_at = NULL, claim_token = NULL, lease_holder = NULL, lease_ms = NULL,
 	detail = $2, ended_seq = $3 WHERE id = $1`

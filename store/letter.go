@@ -1,89 +1,118 @@
 package store
 
-import "time"
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+)
 
-// Letter is the request to a target: the body and the key as they were frozen with the ticket's first attempt. The same
-// letter goes out at every try.
+// Letter is the request to a target, as it was frozen with the ticket's first attempt. The same letter goes out at every
+// try. It holds no credential.
 type Letter struct {
-	Key  string // the idempotency key in its form for the wire
-	Body []byte
+	Key  string `json:"-"` // the idempotency key in its form for the wire
+	Body []byte `json:"-"`
+
+	Method string            `json:"method"`
+	URL    string            `json:"url"` // without the query, which may hold a secret
+	Header map[string]string `json:"header"`
+	Mapped bool              `json:"mapped,omitempty"`    // its body is in a vendor's own format
+	Own    bool              `json:"own_place,omitempty"` // its path names the ticket's payment or article
+	For    string            `json:"for"`                 // the target's address when it was frozen
 }
 
 // Outgoing is a ticket as a target's client sees it, to make its letter or to look it up.
 type Outgoing struct {
 	Work
 	LedgerType string // the effect's name in the ledger
+	CreatedAt  int64  // Unix milliseconds
+	SaleRefs   string // the vendor's ids of its order, as a JSON object; "" for an order of no source
 	Shop       string // see Tx.Shop
 	Retired    int    // how many keys of this ticket were retired; each makes the next key another one
 	Key        string // of its frozen letter; "" before the first send
+	FrozenFor  string // Letter.For of that letter
 	Receipt    string // the target's own id of the effect, if an answer to this key has named one
 }
 
-// A ticket has few retired keys, and its attempts are found by attempts_ticket_id.
-const sqlOutgoing = `SELECT aggregate_id, payload, idempotency_key, coalesce(wire_key, ''), coalesce((` + sqlShop + `), ''),
-	(SELECT count(*) FROM retired_keys WHERE ticket_id = $1),
-	coalesce((SELECT receipt FROM attempts WHERE ` + underKey + ` AND receipt <> '' ORDER BY id DESC LIMIT 1), '')
-	FROM outbox WHERE id = $1`
+// Refs are the vendor's ids for a ticket: its order's, and over them those in its payload. None is "".
+func (o Outgoing) Refs() map[string]string {
+	var own struct{ Refs json.RawMessage }
+	_ = json.Unmarshal([]byte(o.Payload), &own) // a payload need not name any
+	refs := map[string]string{}
+	for _, text := range [][]byte{[]byte(o.SaleRefs), own.Refs} {
+		var some map[string]any
+		d := json.NewDecoder(bytes.NewReader(text))
+		d.UseNumber()
+		_ = d.Decode(&some)
+		for name, value := range some {
+			switch value.(type) {
+			case string, json.Number:
+				if value != "" {
+					refs[name] = fmt.Sprint(value)
+				}
+			}
+		}
+	}
+	return refs
+}
+
+// saleRefs is Outgoing.SaleRefs for a row of outbox.
+const saleRefs = `coalesce((SELECT CASE WHEN json_valid(CAST(sale AS TEXT)) THEN json_extract(CAST(sale AS TEXT), '$.refs') END
+	FROM sales WHERE order_id = outbox.aggregate_id), '')`
+
+// lastReceipt is Outgoing.Receipt for ticket $1, by attempts_ticket_id.
+const lastReceipt = `coalesce((SELECT receipt FROM attempts WHERE ` + underKey + ` AND +receipt <> '' ORDER BY id DESC LIMIT 1), '')`
+
+const sqlOutgoing = `SELECT aggregate_id, payload, idempotency_key, created_at, ` + saleRefs + `, coalesce(wire_key, ''),
+	coalesce(json_extract(wire_head, '$.for'), ''), coalesce((` + sqlShop + `), ''), (SELECT count(*) FROM retired_keys WHERE ticket_id = $1),
+	` + lastReceipt + ` FROM outbox WHERE id = $1`
 
 // Outgoing reads a ticket for its target's client, or returns ErrNotFound.
 func (tx *Tx) Outgoing(ticket int64, ledgerType string) (Outgoing, error) {
 	o := Outgoing{LedgerType: ledgerType}
-	found, err := tx.find(sqlOutgoing, []any{ticket}, &o.OrderID, &o.Payload, &o.EffectKey, &o.Key, &o.Shop, &o.Retired, &o.Receipt)
+	found, err := tx.find(sqlOutgoing, []any{ticket}, &o.OrderID, &o.Payload, &o.EffectKey, &o.CreatedAt, &o.SaleRefs, &o.Key, &o.FrozenFor, &o.Shop, &o.Retired, &o.Receipt)
 	if err == nil && !found {
 		err = ErrNotFound
 	}
 	return o, err
 }
 
-// Evidence is one send's finding about whether the effect happened. The relay weighs it with the findings of earlier
-// sends.
-type Evidence string
-
-// The kinds of evidence.
 const (
-	NotSent  Evidence = "not sent" // no byte of the letter left: nothing happened
-	Happened Evidence = "done"     // the target says that it did it
-	Accepted Evidence = "pending"  // it has taken the letter and has not finished
-	Failed   Evidence = "failed"   // it has made a record of the effect, and that has failed
-	Doubtful Evidence = "unclear"  // its answer needs a person, and another send would get the same
-	NotYet   Evidence = "not yet"  // 425, 429: the target has not read the letter
-	Rejected Evidence = "rejected" // it says that it will not do this
-	Denied   Evidence = "denied"   // 401, 403: it does not let us in
-	NoPlace  Evidence = "no place" // 404, 405: there is nothing at this address
-	Unknown  Evidence = "unknown"  // bytes left, and the outcome is unknown
+	sqlFrozen = `SELECT coalesce(wire_key, ''), wire_body, coalesce(wire_head, '{}') FROM outbox WHERE id = $1 AND status = 'processing' AND claim_token = $2`
+	// The trigger outbox_wire_is_frozen guards the letter from then on.
+	sqlFreeze = `UPDATE outbox SET wire_key = $2, wire_body = $3, wire_head = $4 WHERE id = $1`
 )
 
-// Reply is the outcome of one send.
-type Reply struct {
-	Evidence    Evidence
-	Status      int           // the HTTP status; 0 when no answer came
-	Receipt     string        // the target's own id of the effect
-	Detail      string        // one sentence, without secrets, for the story of the ticket
-	RetryAfter  time.Duration // how long the target asks to wait, at most 24 h; 0 when it does not
-	Unreachable bool          // it counts towards the target being offline
-	Replayed    bool          // the answer is marked as one that the target had stored for this key
-	Final       bool          // the target has answered this key for good: a refusal, or a stored answer
+// freeze returns the letter that a claimed ticket must send: the frozen one, or b's if none was frozen for this address.
+// A letter in comanda's own format keeps its key and body at a new address, as does any that is in doubt.
+func (tx *Tx) freeze(b Begin) (l Letter, ours bool, err error) {
+	var was Letter
+	var head []byte
+	if ours, err = tx.find(sqlFrozen, []any{b.Ticket, b.Token}, &was.Key, &was.Body, &head); err != nil || !ours {
+		return l, false, err
+	}
+	l = b.Letter
+	if was.Key != "" {
+		if err := json.Unmarshal(head, &was); err != nil || was.For == b.Address {
+			return was, true, err
+		}
+		doubt, err := tx.HasUnknown(b.Ticket)
+		if err != nil {
+			return l, true, err
+		}
+		if doubt || !was.Mapped && !l.Mapped {
+			l.Key, l.Body = was.Key, was.Body
+		}
+	}
+	l.For = b.Address
+	head, _ = json.Marshal(l) // texts always can be
+	n, err := tx.exec(sqlFreeze, b.Ticket, l.Key, l.Body, string(head))
+	return l, n > 0, err
 }
 
-// Knowledge is the finding of a look-up: whether the target knows a key.
-type Knowledge string
+const sqlThaw = `UPDATE outbox SET wire_head = json_set(wire_head, '$.for', '') WHERE id = $1 AND wire_head IS NOT NULL AND NOT EXISTS (` + sqlWasSent + `)`
 
-// The answers to a lookup.
-const (
-	Found        Knowledge = "found"         // it did it
-	FoundPending Knowledge = "pending"       // it has it, and has not finished
-	FoundFailed  Knowledge = "failed"        // it has it, and it has failed
-	Absent       Knowledge = "absent"        // it says that it never did
-	CouldNotAsk  Knowledge = "could not ask" // no answer that means anything: asked again later
-	Unclear      Knowledge = "unclear"       // an answer that is neither
-)
-
-// Finding is the outcome of one lookup.
-type Finding struct {
-	Knowledge   Knowledge
-	Status      int
-	Receipt     string
-	Detail      string
-	RetryAfter  time.Duration
-	Unreachable bool
+// thaw has a letter that the target has never read made anew, so that mended settings count.
+func (tx *Tx) thaw(ticket int64) error {
+	_, err := tx.exec(sqlThaw, ticket)
+	return err
 }

@@ -288,6 +288,9 @@ func (tx *Tx) retryByOperator(t Ticket, a TicketAct) error {
 	case a.SendAgain && (t.AcceptedAt == nil || t.Status != "pending"):
 		err = tx.CloseUnknown(t.ID)
 	}
+	if err == nil {
+		err = tx.thaw(t.ID)
+	}
 	if err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ type Past struct {
 	KeyTTL       int64  // the shortest time for which the target was said to honour a key when one went out
 	LastStatus   int    // the HTTP status that the newest was answered with; 0 when it was not
 	LastReplayed bool   // that answer was a stored one, and final
+	MadeBefore   bool   // that answer said that the effect was made before
 	Doubtful     string // the answer to one of them that needs a person; ""
 	Elsewhere    string // the address of one that is not today's; ""
 	FirstMS      int64  // age of the oldest
@@ -62,7 +63,7 @@ func (tx *Tx) Past(t Ticket, target, address string) (p Past, err error) {
 
 // By attempts_unknown.
 const sqlUnknown = `SELECT address, boot, boot_ms, begun_at, clock_synchronised, ended_at IS NOT NULL, ended_boot_ms, key_ttl_ms, timeout_ms,
-	http_status, replayed AND final, CASE outcome WHEN 'unclear' THEN detail ELSE '' END FROM attempts WHERE ticket_id = $1 AND ` + isUnknown + ` ORDER BY id`
+	http_status, replayed AND final, made_before, CASE outcome WHEN 'unclear' THEN detail ELSE '' END FROM attempts WHERE ticket_id = $1 AND ` + isUnknown + ` ORDER BY id`
 
 type unknownSend struct {
 	stamp
@@ -76,7 +77,7 @@ func (tx *Tx) sumUnknown(p *Past, ticket int64, address string) error {
 	return tx.each(sqlUnknown, []any{ticket}, func(scan func(...any) error) error {
 		var u unknownSend
 		err := scan(&u.address, &u.boot, &u.bootMS, &u.wall, &u.synchronised, &u.ended, &u.endMS, &u.keyTTL, &u.timeout,
-			&p.LastStatus, &p.LastReplayed, &u.doubtful)
+			&p.LastStatus, &p.LastReplayed, &p.MadeBefore, &u.doubtful)
 		last := tx.sinceLastByte(u)
 		if p.Unknown++; p.Unknown == 1 {
 			p.FirstMS, p.Age = tx.ageOf(u.stamp)

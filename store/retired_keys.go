@@ -20,7 +20,7 @@ func (tx *Tx) Spent(ticket int64) (spent bool, err error) {
 const (
 	sqlRetireKey = `INSERT INTO retired_keys (ticket_id, wire_key, wire_body, retired_at, seq)
 	SELECT id, wire_key, wire_body, $2, $3 FROM outbox WHERE id = $1 AND wire_key IS NOT NULL`
-	sqlUnfreeze = `UPDATE outbox SET wire_key = NULL, wire_body = NULL WHERE id = $1`
+	sqlUnfreeze = `UPDATE outbox SET wire_key = NULL, wire_body = NULL, wire_head = NULL WHERE id = $1`
 )
 
 // retireKey puts a ticket's letter aside, so that its next send freezes another.

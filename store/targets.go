@@ -115,7 +115,7 @@ func (tx *Tx) MakeReal(addresses []TargetAddress, who string) (missing []string,
 	}
 	for _, t := range known {
 		here := slices.ContainsFunc(addresses, func(m TargetAddress) bool { return m.Name == t.Name && m.URL != "" })
-		if t.Real() && t.Address != "" && !here {
+		if t.Real() && t.Address != "" && !here && Family(t.Name) == t.Name {
 			missing = append(missing, t.Name)
 		}
 	}
@@ -127,7 +127,7 @@ func (tx *Tx) MakeReal(addresses []TargetAddress, who string) (missing []string,
 			return nil, err
 		}
 	}
-	return nil, nil
+	return nil, tx.forgetGateways(known, addresses, who)
 }
 
 // targetIsReal is the operator log's line from which on a target's effects really go out.

@@ -125,10 +125,11 @@ func (t Target) mayRisk() bool {
 // probesAmong is how many of the oldest due tickets a probe is chosen from.
 const probesAmong = 300
 
-// Tickets in doubt come last or first ($2). Those take turns, as all do at a paused target ($3); else the oldest goes.
-const sqlProbe = `SELECT id FROM (SELECT id, claimed_seq, EXISTS (SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND ` + isUnknown + `) AS doubt
+// Tickets in doubt come last or first ($2). Those take turns, as do those without a letter, and all at a paused target
+// ($3); else the oldest goes.
+const sqlProbe = `SELECT id FROM (SELECT id, claimed_seq, wire_key, EXISTS (SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND ` + isUnknown + `) AS doubt
 	FROM outbox WHERE id IN (SELECT value FROM json_each($1)))
-	ORDER BY NOT $3 AND doubt = $2, CASE WHEN doubt OR $3 THEN claimed_seq ELSE 0 END, id LIMIT 1`
+	ORDER BY NOT $3 AND doubt = $2, CASE WHEN doubt OR $3 OR wire_key IS NULL THEN claimed_seq ELSE 0 END, id LIMIT 1`
 
 // chooseProbe picks the ticket that tries a target from the due ones.
 func (tx *Tx) chooseProbe(name string, due []int64) (id int64, err error) {

@@ -115,7 +115,7 @@ func (e *environment) contradiction(parsed *kong.Context) error {
 		if typed[f.Name] {
 			other = "the command line"
 		}
-		if !ok || other == e.origin(setting) {
+		if !ok || setting.OfPreset || other == e.origin(setting) {
 			continue
 		}
 		same, err := isSame(f, setting)
@@ -156,7 +156,7 @@ func (s *session) addFile(to *ServeConfig) error {
 		}
 	}
 	if len(to.Remote.Targets) > 0 {
-		refunds := slices.ContainsFunc(to.Remote.Targets, func(t TargetConfig) bool { return t.Name == store.LedgerRefund })
+		refunds := slices.ContainsFunc(to.Remote.Targets, func(t TargetConfig) bool { return store.Family(t.Name) == store.LedgerRefund })
 		for _, says := range source.CheckReal(to.Sources, refunds) {
 			wrong = append(wrong, errors.New(says))
 		}

@@ -15,7 +15,7 @@ func Modes(names []string, targets []TargetConfig) map[string]string {
 		modes[name] = "lab"
 	}
 	for _, t := range targets {
-		modes[t.Name] = "real"
+		modes[t.Name], modes[store.Family(t.Name)] = "real", "real"
 		if t.Name == store.LedgerInventory { // see targetAddresses
 			modes[store.LedgerRelease] = "real"
 		}
@@ -29,7 +29,11 @@ func targetAddresses(targets []TargetConfig) (all []store.TargetAddress) {
 	given := map[string]bool{}
 	for _, t := range targets {
 		given[t.Name] = true
-		all = append(all, store.TargetAddress{Name: t.Name, URL: t.URL, Credential: t.Token})
+		all = append(all, store.TargetAddress{Name: t.Name, URL: t.URL, Credential: t.Credential})
+		if family := store.Family(t.Name); !given[family] {
+			given[family] = true
+			all = append(all, store.TargetAddress{Name: family, URL: store.SeveralGateways})
+		}
 	}
 	if given[store.LedgerInventory] && !given[store.LedgerRelease] {
 		all = append(all, store.TargetAddress{Name: store.LedgerRelease})
@@ -49,7 +53,7 @@ func MakeReal(ctx context.Context, db *store.DB, targets []TargetConfig) error {
 		return fmt.Errorf("mark the targets: %w", err)
 	}
 	if len(missing) > 0 {
-		return Usage(fmt.Errorf("this file sends its %[1]s effects out for real, and nothing may simulate them: give --%[1]s-url, or make them local with `comanda targets local %[1]s --i-know`", missing[0]))
+		return Usage(fmt.Errorf("this file sends its %[1]s effects out for real, and nothing may simulate them: give --%[1]s-url or its table in the settings, or make them local with `comanda targets local %[1]s --i-know`", missing[0]))
 	}
 	return nil
 }

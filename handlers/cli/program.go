@@ -8,8 +8,8 @@ import (
 
 	"comanda/handlers/classify"
 	"comanda/handlers/graph"
-	"comanda/handlers/mapping"
 	"comanda/handlers/source"
+	"comanda/store"
 )
 
 // Program comes from main: the streams, the environment, and the functions that commands call.
@@ -23,8 +23,8 @@ type Program struct {
 	TargetNames    []string          // in the order in which they are listed
 	LedgerTypes    map[string]string // the ledger's effect type for each ticket type
 
-	// Letters are the requests that an order of a source leads to, as targets get them; none is sent. nil can't tell.
-	Letters func(ctx context.Context, sale *mapping.Sale, creditOK bool, targets []TargetConfig) ([]Letter, error)
+	// Preview is the request by which a ticket would go to a target, with the token hidden. It is not sent.
+	Preview func(context.Context, TargetConfig, store.Outgoing) ([]byte, error)
 
 	Serve func(context.Context, ServeConfig) error
 	Relay func(context.Context, RelayConfig) error
@@ -32,13 +32,6 @@ type Program struct {
 	Prove func(context.Context, ProveConfig) error
 	Drill func(context.Context, DrillConfig) error
 	World func(context.Context, WorldConfig) error
-}
-
-// Letter is the request that one ticket of an order would send.
-type Letter struct {
-	Target  string // "refund", "inventory" or "release"
-	Request []byte // as it goes over the wire, the token hidden; nil where the target is simulated
-	Ticket  string // its payload as JSON
 }
 
 // Version is the output of `comanda version`.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"comanda/handlers/config"
 	"comanda/store"
 )
 
@@ -49,15 +50,9 @@ type RemoteConfig struct {
 var shopName = regexp.MustCompile(`^[a-z0-9]+(-[a-z0-9]+)*$`)
 
 // config checks the flags against each other and against the lease.
-func (f remoteFlags) config(lease time.Duration) (c RemoteConfig, err error) {
-	for _, t := range f.targets {
-		target, err := t.flags.config(t.name, lease)
-		if err != nil {
-			return c, Usage(err)
-		}
-		if target.URL != "" {
-			c.Targets = append(c.Targets, target)
-		}
+func (f remoteFlags) config(file *config.File, lease time.Duration) (c RemoteConfig, err error) {
+	if c.Targets, err = f.allTargets(file, lease); err != nil {
+		return c, Usage(err)
 	}
 	if c.Shop = strings.ToLower(f.Shop); c.Shop != "" && (len(c.Shop) > 40 || !shopName.MatchString(c.Shop)) {
 		return c, Usage(fmt.Errorf("--shop %q can't be part of a key: take at most 40 letters a to z, digits and single hyphens, such as centro-2", f.Shop))

@@ -35,7 +35,7 @@ func (c *serveCmd) understood(s *session) (ServeConfig, error) {
 	settings.Zone, wrong[1] = readZone(c.Zone)
 	settings.TLS, wrong[2] = c.tlsFlags.config()
 	settings.Hosts, wrong[3] = c.hosts()
-	settings.Remote, wrong[4] = c.remoteFlags.config(c.Lease)
+	settings.Remote, wrong[4] = c.remoteFlags.config(s.file, c.Lease)
 	settings.Credit, wrong[5] = c.Credit.config()
 	settings.Webhooks, wrong[6] = c.webhooks()
 	wrong[7] = s.addFile(&settings)
@@ -46,7 +46,7 @@ func (c *relayCmd) Run(s *session) error {
 	if err := c.check(); err != nil {
 		return err
 	}
-	remote, err := c.remoteFlags.config(c.Lease)
+	remote, err := c.remoteFlags.config(s.file, c.Lease)
 	if err != nil {
 		return err
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -11,6 +12,9 @@ import (
 	"comanda/handlers/order"
 	"comanda/handlers/signature"
 	"comanda/handlers/source"
+	"comanda/handlers/strictjson"
+	"comanda/handlers/triage"
+	"comanda/store"
 )
 
 // trial is one delivery that `comanda source test` tries.
@@ -159,27 +163,36 @@ func (t *trial) outcomes(s *mapping.Sale) error {
 }
 
 func (t *trial) outcome(what string, s *mapping.Sale, creditOK bool) error {
-	if t.program.Letters == nil {
+	if t.program.Preview == nil {
 		t.line(what, map[bool]string{true: "the stock of each line is moved", false: "the money goes back"}[creditOK])
 		return nil
 	}
-	letters, err := t.program.Letters(t.ctx, s, creditOK, t.targets)
-	if err != nil {
-		return err
-	}
-	if len(letters) == 0 {
+	tickets := triage.Sale{Sale: s}.Decide(creditOK).Tickets
+	if len(tickets) == 0 {
 		t.line(what, "nothing goes out: the order has no lines")
 	}
-	for _, l := range letters {
-		if l.Request == nil {
-			t.line(what, fmt.Sprintf("nothing goes out: no [%s], so this is simulated: %s", l.Target, l.Ticket))
-			continue
-		}
-		first, rest, _ := strings.Cut(strings.ReplaceAll(string(l.Request), "\r\n", "\n"), "\n")
-		t.line(what, first)
-		for line := range strings.Lines(rest) {
-			t.line("", strings.TrimRight(line, "\n"))
-		}
+	for _, ticket := range tickets {
+		t.request(what, store.Outgoing{Work: store.Work{OrderID: ticket.OrderID, Payload: ticket.Payload, EffectKey: ticket.Key},
+			LedgerType: t.program.LedgerTypes[ticket.EffectType], SaleRefs: strictjson.Text(s.Refs), CreatedAt: time.Now().UnixMilli()})
 	}
 	return nil
+}
+
+// request shows the request that one ticket would send.
+func (t *trial) request(what string, o store.Outgoing) {
+	i := slices.IndexFunc(t.targets, func(c TargetConfig) bool {
+		return store.Family(c.Name) == o.LedgerType && (c.Serves() == nil || c.Serves()(o.Refs()["gateway"]))
+	})
+	if i < 0 {
+		t.line(what, fmt.Sprintf("nothing goes out: no [%s], so this is simulated: %s", o.LedgerType, o.Payload))
+		return
+	}
+	request, err := t.program.Preview(t.ctx, t.targets[i], o)
+	if err != nil {
+		t.line(what, "it would go to review: "+err.Error())
+	}
+	for line := range strings.Lines(string(request)) {
+		t.line(what, strings.TrimRight(line, "\r\n"))
+		what = ""
+	}
 }

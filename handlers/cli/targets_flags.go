@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/net/http/httpguts"
 
+	"comanda/handlers/target"
 	"comanda/store"
 )
 
@@ -88,6 +89,10 @@ type TargetConfig struct {
 	Done202      bool
 	PendingFor   time.Duration
 
+	Dialect    *target.Dialect // of its table in the file; nil without one
+	Effect     bool            // it is an [effect.NAME]
+	Credential string          // its token, or its client's id and secret
+
 	InsecureHTTP bool // plain http will do for URL and LookupURL
 }
 
@@ -101,11 +106,11 @@ func (t TargetConfig) KeptConnections() int {
 }
 
 // config checks the flags. A value out of bounds is a typing error even for a target without an address.
-func (f targetFlags) config(name string, lease time.Duration) (c TargetConfig, err error) {
-	c = TargetConfig{Name: name, URL: f.URL, Timeout: f.Timeout, KeyTTL: f.KeyTTL, LookupURL: f.LookupURL, LookupGrace: f.LookupGrace,
+func (f targetFlags) config(name string, lease time.Duration, d *target.Dialect) (c TargetConfig, err error) {
+	c = TargetConfig{Name: name, Dialect: d, URL: f.URL, Timeout: f.Timeout, KeyTTL: f.KeyTTL, LookupURL: f.LookupURL, LookupGrace: f.LookupGrace,
 		Concurrency: f.Concurrency, AcceptAny: f.Accept == "any", RejectCodes: f.RejectCodes, QuoteKey: f.QuoteKey, InsecureHTTP: f.InsecureHTTP,
 		KeyHeader: f.KeyHeader, UUIDKey: f.KeyForm == "uuid", SuccessWords: f.SuccessWords, PendingFor: f.PendingFor,
-		Done202: f.On202 == "done" || f.On202 == "" && name != store.LedgerRefund}
+		Done202: f.On202 == "done" || f.On202 == "" && store.Family(name) != store.LedgerRefund}
 	flag := func(s string) string { return "--" + name + "-" + s }
 	if c.Rate, err = parseRate(f.Rate); err != nil {
 		return c, fmt.Errorf("%s %q %w", flag("rate"), f.Rate, err)
@@ -122,21 +127,23 @@ func (f targetFlags) config(name string, lease time.Duration) (c TargetConfig, e
 	if name == store.LedgerInventory && len(f.RejectCodes) == 0 {
 		c.RejectCodes = []string{"out_of_stock"}
 	}
-	if err := f.checkAddresses(flag); err != nil {
+	if err := f.checkAddresses(flag, d != nil && d.Config.Found != ""); err != nil {
 		return c, err
 	}
 	if lease < 2*f.Timeout {
 		return c, fmt.Errorf("--lease %s is under twice %s %s, and a claim must outlast its request: make the lease longer or the timeout shorter", lease, flag("timeout"), f.Timeout)
 	}
 	c.Token, err = secret(flag("token-file"), f.TokenFile)
+	c.Credential = c.Token
 	return c, err
 }
 
-func (f targetFlags) checkAddresses(flag func(string) string) error {
+// checkAddresses checks url and lookup-url. searched means that found picks the effect from the lookup's answer.
+func (f targetFlags) checkAddresses(flag func(string) string, searched bool) error {
 	if err := checkURL(flag("url"), f.URL); err != nil || f.LookupURL == "" {
 		return err
 	}
-	if !strings.Contains(f.LookupURL, "{key}") && !strings.Contains(f.LookupURL, "{effect_key}") {
+	if !searched && !strings.Contains(f.LookupURL, "{key}") && !strings.Contains(f.LookupURL, "{effect_key}") {
 		return fmt.Errorf("%s must have {key} where the key goes", flag("lookup-url"))
 	}
 	if err := checkURL(flag("lookup-url"), strings.ReplaceAll(f.LookupURL, "{key}", "key")); err != nil {

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -24,6 +25,7 @@ const MostBytes = 1 << 20
 type File struct {
 	Path     string             // absolute
 	Sources  []source.Config    // with their presets merged; the files that they name are absolute
+	Targets  []Target           // by line
 	Classify classify.Config    // the file that it names is absolute
 	Settings map[string]Setting // flag name → value: [refund] url = "…" is refund-url
 	Warnings []string           // faults that don't stop a start
@@ -99,13 +101,18 @@ func (f *File) take(text []byte, flags []Flag, problems *Problems) {
 	}
 	d := &decoder{dir: filepath.Dir(f.Path), keyLines: findKeyLines(text), problems: problems}
 	for key, value := range top {
-		switch key {
-		case "source":
+		switch {
+		case isTarget(key, flags):
+			d.targets(key, value, flags, f)
+		case key == "effect":
+			d.effects(value, flags, f)
+		case key == "source":
 			f.Sources = d.sources(value)
-		case "classify":
+		case key == "classify":
 			f.Classify = d.classification(value)
 		default:
 			d.settings(key, key, value, flags, f.Settings)
 		}
 	}
+	slices.SortStableFunc(f.Targets, func(a, b Target) int { return a.Line - b.Line })
 }

@@ -49,7 +49,7 @@ func TestRead(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
-		want := map[string]Setting{"addr": {"127.0.0.1:9", 1}, "host": {[]any{"a", "b,c"}, 2}, "batch": {"5", 3}, "no-relay": {"true", 4},
+		want := map[string]Setting{"addr": {Value: "127.0.0.1:9", 1}, "host": {[]any{"a", "b,c"}, 2}, "batch": {"5", 3}, "no-relay": {"true", Line: 4},
 			"refund-url": {"https://gateway.example/refunds", 17}, "refund-token-file": {"/etc/refund.token", 18}, "refund-reject-codes": {[]any{"gone"}, 19}}
 		if diff := cmp.Diff(want, f.Settings); diff != "" || len(f.Warnings) > 0 {
 			t.Errorf("%s: %s%q", name, diff, f.Warnings)

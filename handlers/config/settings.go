@@ -19,6 +19,8 @@ type Flag struct {
 type Setting struct {
 	Value any // a text, or []any of texts for a list
 	Line  int
+
+	OfPreset bool // a flag or a variable may give another value
 }
 
 // Text is the value as it would stand on the command line.
@@ -53,7 +55,7 @@ func (d *decoder) settings(path, name string, value any, flags []Flag, into map[
 		d.problems.add(line, "%s", noSetting(path, name, flags))
 		return
 	}
-	if before, twice := into[name]; twice {
+	if before, twice := into[name]; twice && !before.OfPreset {
 		d.problems.add(max(line, before.Line), "%s is given in line %d too: leave one of them out", name, min(line, before.Line))
 		return
 	}
@@ -62,7 +64,7 @@ func (d *decoder) settings(path, name string, value any, flags []Flag, into map[
 		d.problems.add(line, "%s %s", name, err)
 		return
 	}
-	into[name] = Setting{v, line}
+	into[name] = Setting{Value: v, Line: line}
 }
 
 // noSetting suggests a key of the same table, as it would be written there.
@@ -90,7 +92,7 @@ func noSetting(path, name string, flags []Flag) string {
 const whereSettingsAre = "`comanda serve --help` names the settings, and --refund-url is url in [refund]"
 
 func noSuchTable(table string, flags []Flag) string {
-	known := []string{"source", "classify"}
+	known := []string{"source", "classify", "effect"}
 	for _, f := range flags {
 		name, _, _ := strings.Cut(f.Name, "-")
 		known = append(known, name)

@@ -2,6 +2,7 @@ package inbox
 
 import (
 	"slices"
+	"strings"
 
 	"comanda/handlers/mapping"
 	"comanda/handlers/strictjson"
@@ -9,7 +10,8 @@ import (
 	"comanda/store"
 )
 
-// tellNews stores the shop's news of a refund, and applies it to the sales with its order id or its payment.
+// tellNews stores the shop's news of a refund, and applies it: to its ticket if comanda made it, or else to the
+// sales with its order id or its payment.
 func (r reading) tellNews(tx *store.Tx) error {
 	d, news := r.delivery, r.result.News
 	rows, err := tx.SalesPaidBy(news.Payment)
@@ -28,8 +30,13 @@ func (r reading) tellNews(tx *store.Tx) error {
 		d.OrderID = rows[0].OrderID
 	}
 	first, err := tx.SettleDelivery(d)
+	if err != nil || !first {
+		return err
+	}
+	ours, err := tx.Hear(store.News{Key: news.Key, Receipt: news.Refund, Payment: news.Payment, Outcome: store.Evidence(news.Outcome()),
+		Says: strings.TrimSuffix(news.State+": "+news.Says, ": ")})
 	for _, row := range rows {
-		if err == nil && first {
+		if err == nil && !ours {
 			err = r.applyNews(tx, row)
 		}
 	}

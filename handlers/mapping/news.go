@@ -3,6 +3,8 @@ package mapping
 import (
 	"errors"
 	"fmt"
+	"regexp"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -16,12 +18,32 @@ type NewsItem struct {
 	Refund   string // the vendor's id of the refund
 	Key      string // our key of the refund
 	State    string // in the vendor's own word
+	Is       string `json:",omitempty"` // done, pending or failed; "" leaves it to State
 	Amount   string // in major units
 	Currency string // ISO 4217, upper case
 	Says     string
 }
 
-const newsFields = "order_id payment refund key state amount amount_minor currency says"
+// The vendors' words for the ends of a refund.
+var (
+	refundFailed = regexp.MustCompile(`(?i)fail|cancel|reject|declin|refus|revers|false`)
+	refundDone   = regexp.MustCompile(`(?i)^(succeeded|success|completed|approved|refunded|done|refund true)$`)
+)
+
+// Outcome is "done", "failed" or "pending". A state that is not known is pending: it ends nothing.
+func (n NewsItem) Outcome() string {
+	switch {
+	case n.Is != "":
+		return n.Is
+	case refundFailed.MatchString(n.State):
+		return "failed"
+	case refundDone.MatchString(n.State):
+		return "done"
+	}
+	return "pending"
+}
+
+const newsFields = "order_id payment refund key state is amount amount_minor currency says"
 
 // newsItem reads the argument of news.
 func newsItem(v any, from order.Sender, u units) (*NewsItem, error) {
@@ -31,7 +53,10 @@ func newsItem(v any, from order.Sender, u units) (*NewsItem, error) {
 	}
 	r := reader{fields: fields, from: from, units: u}
 	r.note(known(fields, "news", newsFields))
-	n := &NewsItem{Payment: r.word("payment"), Refund: r.word("refund"), Key: r.word("key"), State: r.word("state"), Says: r.says()}
+	n := &NewsItem{Payment: r.word("payment"), Refund: r.word("refund"), Key: r.word("key"), State: r.word("state"), Is: r.word("is"), Says: r.says()}
+	if !slices.Contains([]string{"", "done", "pending", "failed"}, n.Is) {
+		r.note(fmt.Errorf(`news is %q: give "done", "pending" or "failed", or leave is out`, n.Is))
+	}
 	if n.State == "" {
 		r.note(errors.New("news has no state: give the vendor's own word, such as state: .status"))
 	}

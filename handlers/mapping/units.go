@@ -16,6 +16,8 @@ var unitTables = map[string]units{
 	"stripe": {"ISK": 2, "UGX": 2, "MGA": 0},
 	// docs.adyen.com/development-resources/currency-codes, "differs from standard".
 	"adyen": {"CLP": 2, "ISK": 2, "CVE": 0, "IDR": 0},
+	// developer.paypal.com/reference/currency-codes, currencies without decimals.
+	"paypal": {"HUF": 0, "TWD": 0},
 }
 
 func unitsOf(name string) (units, error) {
@@ -24,7 +26,7 @@ func unitsOf(name string) (units, error) {
 	}
 	table, known := unitTables[name]
 	if !known {
-		return nil, fmt.Errorf("minor-units %q is not known: use iso, stripe or adyen", name)
+		return nil, fmt.Errorf("minor-units %q is not known: use iso, stripe, paypal or adyen", name)
 	}
 	return table, nil
 }

@@ -11,11 +11,8 @@ import (
 	"comanda/store"
 )
 
-// The vendors' words for a cancellation after which no money is left to refund, and for a refund that did not happen.
-var (
-	moneyIsBack  = regexp.MustCompile(`(?i)refund|charged.back|payment failed`)
-	refundFailed = regexp.MustCompile(`(?i)fail|cancel|reject|revers|false`)
-)
+// moneyIsBack matches the vendors' words for a cancellation after which no money is left to refund.
+var moneyIsBack = regexp.MustCompile(`(?i)refund|charged.back|payment failed`)
 
 // CountShopRefunds raises s.GivenBack to all that any source has reported as refunded of this order or its payment. The sum
 // never shrinks: vendors deliver out of order, and a sum that is too small makes a refund of the rest too large. unclear
@@ -35,14 +32,14 @@ func (s Sale) CountShopRefunds(tx *store.Tx) (unclear bool, err error) {
 		}
 		var news mapping.NewsItem
 		_ = json.Unmarshal([]byte(d.News), &news) // unreadable news has no amount
-		if id := cmp.Or(news.Refund, fmt.Sprint("delivery ", d.ID)); !refundFailed.MatchString(refunds[id].State) {
+		if id := cmp.Or(news.Refund, fmt.Sprint("delivery ", d.ID)); refunds[id].Outcome() != "failed" {
 			refunds[id] = news
 		}
 	}
 	var sum order.Amount
 	for _, news := range refunds {
 		switch amount, err := order.ParseAmount(news.Amount, s.Order.Currency); {
-		case refundFailed.MatchString(news.State):
+		case news.Outcome() == "failed":
 		case err != nil || news.Currency != s.Order.Currency:
 			unclear = true
 		default:

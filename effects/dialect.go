@@ -1,0 +1,130 @@
+package effects
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+	"strings"
+
+	"comanda/store"
+)
+
+// Dialect is a vendor's own form of requests and answers. It makes no connection. Where it has nothing to say it returns
+// zero values, and comanda's own format counts. Its errors are sentences for a person.
+type Dialect interface {
+	// Question is the read-only request whose answer Letter needs. It also refuses tickets that the target does not serve.
+	Question(o store.Outgoing) (store.Letter, error)
+	// Letter is the request for a ticket, whose Key is set. asked is the answer to Question.
+	Letter(o store.Outgoing, asked []byte) (store.Letter, error)
+	Answer(key string, status int, h http.Header, body []byte) (store.Word, error)
+	Lookup(o store.Outgoing) (store.Letter, error)
+	Found(o store.Outgoing, status int, h http.Header, body []byte) (store.Word, error)
+	// Trial is a read-only request that succeeds if address and credential are right.
+	Trial() (store.Letter, error)
+}
+
+// ownFormat is the Dialect of a target that flags alone describe.
+type ownFormat struct{}
+
+func (ownFormat) Question(store.Outgoing) (l store.Letter, _ error)               { return l, nil }
+func (ownFormat) Letter(store.Outgoing, []byte) (l store.Letter, _ error)         { return l, nil }
+func (ownFormat) Lookup(store.Outgoing) (l store.Letter, _ error)                 { return l, nil }
+func (ownFormat) Trial() (l store.Letter, _ error)                                { return l, nil }
+func (ownFormat) Answer(string, int, http.Header, []byte) (w store.Word, _ error) { return w, nil }
+func (ownFormat) Found(store.Outgoing, int, http.Header, []byte) (w store.Word, _ error) {
+	return w, nil
+}
+
+// readable reports whether a dialect may judge an answer: whole, and JSON or empty. A captive portal answers 200 too.
+func (a *answer) readable() bool {
+	return a.cut == nil && !a.ambiguous && (a.json || len(bytes.TrimSpace(a.body)) == 0)
+}
+
+// told is a word's detail and receipt, fit for a ticket's story. An expression that failed is the word "unknown".
+func (a *answer) told(w store.Word, err error) (is, detail, receipt string) {
+	if err != nil {
+		w = store.Word{Is: "unknown", Says: err.Error()}
+	}
+	if detail = a.says(); w.Says != "" {
+		detail = a.statusLine() + ": " + clean(a.hide(w.Says), 300)
+	}
+	return w.Is, detail, clean(a.hide(w.Receipt), 200)
+}
+
+// weighWord corrects the reply r, which the status alone gave, by the dialect's word; false means that it has none. A word
+// can take a success or a rejection away, and can give one only where the status allows it (TestWordsWithinTheStatus).
+func (t *Target) weighWord(a *answer, key string, r store.Reply) (store.Reply, bool) {
+	if !a.readable() {
+		return r, false
+	}
+	is, detail, receipt := a.told(t.conf.Dialect.Answer(key, a.status, a.header, a.body))
+	if is == "" {
+		return r, false
+	}
+	r.Detail = detail
+	decisive := a.ok() || r.Evidence == store.Rejected
+	heard := decisive || a.status == http.StatusConflict || a.status == http.StatusNotFound && a.json
+	as := func(e store.Evidence) (store.Reply, bool) {
+		r.Evidence, r.Receipt, r.Unreachable, r.Final = e, receipt, false, e == store.Rejected || e == store.Failed
+		return r, true
+	}
+	switch {
+	case is == "done" && a.ok(), decisive && (is == "pending" || is == "failed" || is == "rejected"), heard && (is == "unclear" || is == "not yet"):
+		return as(store.Evidence(is))
+	case is == "ask" && heard:
+		r.MadeBefore = true
+		return as(store.Unknown)
+	case decisive:
+		return as(store.Unknown)
+	}
+	return r, true
+}
+
+// tellWord is weighWord for the answer to a lookup, which is JSON and does not concern the request.
+func (t *Target) tellWord(a *answer, o store.Outgoing, f store.Finding) (store.Finding, bool) {
+	if a.ambiguous {
+		return f, true
+	}
+	is, detail, receipt := a.told(t.conf.Dialect.Found(o, a.status, a.header, a.body))
+	if is == "" {
+		return f, false
+	}
+	f.Detail = "the lookup answered " + detail
+	if a.ok() || a.status == http.StatusNotFound && is == "absent" {
+		f.Knowledge, f.Receipt = cmp.Or(findings[is], store.Unclear), receipt
+	}
+	return f, true
+}
+
+var findings = map[string]store.Knowledge{"done": store.Found, "pending": store.FoundPending, "failed": store.FoundFailed,
+	"rejected": store.FoundFailed, "absent": store.Absent, "not yet": store.CouldNotAsk}
+
+// ask puts the dialect's question, if it has one, and returns the answer. The error is a *store.Unprepared if another
+// try may help.
+func (t *Target) ask(ctx context.Context, o store.Outgoing) ([]byte, error) {
+	q, err := t.conf.Dialect.Question(o)
+	if err != nil || q.URL == "" {
+		return nil, err
+	}
+	x := t.request(ctx, t.lookups, q)
+	r := x.unanswered(q.URL)
+	if a := x.answer; a != nil {
+		r = t.weighStatus(a)
+		word, _ := t.weighWord(a, o.Key, r)
+		switch {
+		case word.Evidence == store.NotYet: // GraphQL throttles with a 200
+			r = word
+		case a.ok() && a.json:
+			return a.body, nil
+		case r.Evidence != store.Denied && !r.Unreachable && a.status != http.StatusRequestTimeout, a.tooLong:
+			return nil, errors.New("nothing was sent: ask was answered " + r.Detail)
+		}
+	}
+	if r.Evidence != store.NotYet && r.Evidence != store.Denied {
+		r.Evidence, r.Unreachable = store.NotSent, true
+	}
+	r.Detail = "nothing was sent, since ask failed: " + strings.TrimPrefix(r.Detail, "sent to ")
+	return nil, &store.Unprepared{Reply: r}
+}

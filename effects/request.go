@@ -1,0 +1,95 @@
+package effects
+
+import (
+	"bytes"
+	"context"
+	"encoding/base64"
+	"errors"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"comanda/store"
+)
+
+// Tokens returns a token that expires: the one in force, or a new one if that was refused. An error with a method
+// Later() bool that is false says that the client's id or secret is wrong.
+type Tokens func(ctx context.Context, refused string) (string, error)
+
+// request makes one request with the target's credential, within its timeout. A 401 has done nothing, so a token that
+// expires is then renewed and the request made once more.
+func (t *Target) request(ctx context.Context, rt http.RoundTripper, l store.Letter) (x exchange) {
+	ctx, cancel := context.WithTimeout(ctx, t.conf.Timeout)
+	defer cancel()
+	if t.conf.Tokens == nil {
+		return t.requestWith(ctx, rt, l, t.conf.Token)
+	}
+	token := ""
+	for range 2 {
+		var err error
+		if token, err = t.conf.Tokens(ctx, token); err != nil {
+			return exchange{err: err}
+		}
+		if x = t.requestWith(ctx, rt, l, token); x.answer == nil || x.answer.status != http.StatusUnauthorized {
+			break
+		}
+	}
+	return x
+}
+
+func (t *Target) requestWith(ctx context.Context, rt http.RoundTripper, l store.Letter, token string) exchange {
+	req, err := http.NewRequestWithContext(ctx, l.Method, l.URL, bytes.NewReader(l.Body))
+	if err != nil {
+		return exchange{err: errors.New("its address can't be read")}
+	}
+	req.Header.Set("Accept", "application/json")
+	req.Header.Set("User-Agent", "comanda")
+	for name, value := range l.Header {
+		req.Header.Set(name, value)
+	}
+	if token == "" || !sameHost(req.URL, t.conf.URL) {
+		return t.roundTrip(ctx, rt, req)
+	}
+	secrets := t.sign(req, token)
+	x := t.roundTrip(ctx, rt, req)
+	if x.answer != nil {
+		x.answer.secrets = slices.Concat(x.answer.secrets, secrets)
+	}
+	return x
+}
+
+// sign adds a token to a request, and returns the forms in which an answer might repeat it.
+func (t *Target) sign(req *http.Request, token string) []string {
+	switch strings.ToLower(t.conf.Auth) {
+	case "", "bearer":
+		req.Header.Set("Authorization", "Bearer "+token)
+	case "basic":
+		encoded := base64.StdEncoding.EncodeToString([]byte(token))
+		req.Header.Set("Authorization", "Basic "+encoded)
+		return slices.DeleteFunc(append(strings.Split(token, ":"), encoded), func(s string) bool { return len(s) < shortestKey })
+	default:
+		req.Header.Set(t.conf.Auth, token)
+	}
+	return []string{token}
+}
+
+// sameHost reports whether u is at the host of an address, at whatever port.
+func sameHost(u *url.URL, address string) bool {
+	a, err := url.Parse(address)
+	return err == nil && strings.EqualFold(u.Hostname(), a.Hostname())
+}
+
+// unanswered is the reply of an exchange that has no answer.
+func (x exchange) unanswered(address string) store.Reply {
+	var grant interface{ Later() bool }
+	switch {
+	case x.err == nil:
+		return store.Reply{}
+	case errors.As(x.err, &grant) && !grant.Later():
+		return store.Reply{Evidence: store.Denied, Status: http.StatusUnauthorized, Detail: plain(x.err)}
+	case !x.sent:
+		return store.Reply{Evidence: store.NotSent, Detail: "not sent to " + host(address) + ": " + plain(x.err), Unreachable: true}
+	}
+	return store.Reply{Evidence: store.Unknown, Detail: "sent to " + host(address) + ": " + plain(x.err), Unreachable: true}
+}

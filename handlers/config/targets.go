@@ -1,0 +1,148 @@
+package config
+
+import (
+	"cmp"
+	"maps"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+
+	"comanda/handlers/target"
+	"comanda/store"
+)
+
+// Target is the table of one target, with its preset merged.
+type Target struct {
+	Name   string // refund; refund.stripe for one of several [[refund]]; NAME for [effect.NAME]
+	Effect bool   // it is an [effect.NAME]
+	Line   int
+	Config target.Config
+	// Flags are its settings, such as url. They are nil for a target with flags of its own, and stand in File.Settings then.
+	Flags map[string]Setting
+}
+
+// isTarget reports whether a top-level key is the name of a target with flags.
+func isTarget(key string, flags []Flag) bool {
+	return slices.ContainsFunc(flags, func(f Flag) bool { return f.Name == key+"-key-ttl" })
+}
+
+// targetName is the form of a name that the file gives to a target.
+var targetName = regexp.MustCompile(`^[a-z][a-z0-9_-]{0,39}$`)
+
+// targets reads [refund] or its like, or several [[refund]].
+func (d *decoder) targets(kind string, value any, flags []Flag, f *File) {
+	list, several := value.([]any)
+	switch {
+	case !several:
+		f.Targets = append(f.Targets, d.target(kind, kind, Target{Name: kind}, value, flags, f))
+		return
+	case len(list) == 1:
+		f.Targets = append(f.Targets, d.target(item(kind, 0), kind, Target{Name: kind}, list[0], flags, f))
+		return
+	case kind != store.LedgerRefund:
+		d.problems.add(d.keyLines.line(item(kind, 1)), "only [[refund]] may stand more than once: write one [%s]", kind)
+		return
+	}
+	taken := map[string]int{}
+	for i, one := range list {
+		t := d.target(item(kind, i), kind, Target{Flags: map[string]Setting{}}, one, flags, f)
+		preset, _, _ := strings.Cut(t.Config.Preset, "@")
+		name := cmp.Or(t.Config.Name, preset)
+		if name == "" && len(t.Config.Serves) > 0 {
+			name = t.Config.Serves[0]
+		}
+		if t.Name = kind + "." + name; !targetName.MatchString(name) || taken[t.Name] > 0 {
+			d.problems.add(t.Line, `each of several [[refund]] needs a name of its own, in lower case: write name = "…"`)
+		}
+		taken[t.Name] = t.Line
+		d.checkServes(t, taken)
+		f.Targets = append(f.Targets, t)
+	}
+}
+
+// checkServes refuses a gateway's name that an earlier table serves too.
+func (d *decoder) checkServes(t Target, taken map[string]int) {
+	serves := t.Config.Serves
+	if len(serves) == 0 {
+		serves = []string{"*"}
+	}
+	for _, name := range serves {
+		if line := taken[name]; line > 0 && line != t.Line && !strings.HasPrefix(name, "!") {
+			d.problems.add(t.Line, `the [[refund]] in line %d serves %q too: say by serves = ["…"] which payments each gives back`, line, name)
+			return
+		}
+		taken[name] = t.Line
+	}
+}
+
+// effects reads the tables [effect.NAME].
+func (d *decoder) effects(value any, flags []Flag, f *File) {
+	tables, ok := value.(map[string]any)
+	if !ok {
+		d.problems.add(d.keyLines.line("effect"), "write each effect as a table with its name, such as [effect.receipt]")
+	}
+	builtIn := []string{store.TicketIssueRefund, store.TicketInventorySync, store.TicketInventoryRelease}
+	for _, name := range slices.Sorted(maps.Keys(tables)) {
+		t := d.target(at("effect", name), "effect", Target{Name: name, Effect: true, Flags: map[string]Setting{}}, tables[name], flags, f)
+		if !targetName.MatchString(name) || isTarget(name, flags) || slices.Contains(builtIn, name) {
+			d.problems.add(t.Line, "an effect can't be called %.50q: take a name in lower case, of at most 40 letters, digits, - and _, that no built-in one has", name)
+			continue
+		}
+		f.Targets = append(f.Targets, t)
+	}
+}
+
+// target reads one table into t. Keys that are flags go to t.Flags, or to the file's settings if that is nil.
+func (d *decoder) target(path, kind string, t Target, value any, flags []Flag, f *File) Target {
+	t.Line = d.keyLines.line(path)
+	own, ok := value.(map[string]any)
+	if !ok {
+		d.problems.add(t.Line, "write %s as a table, with a header such as [refund] or [effect.receipt]", cmp.Or(t.Name, kind))
+		return t
+	}
+	table, err := target.Merged(kind, own)
+	if err != nil {
+		d.problems.add(d.keyLines.line(at(path, "preset")), "%s", err)
+	}
+	prefix, into := kind+"-", f.Settings
+	if t.Flags != nil {
+		prefix, into = "", t.Flags
+	}
+	keys := keysOf(reflect.TypeFor[target.Config]())
+	known := targetKeys(kind, prefix, flags, keys)
+	for _, key := range slices.Sorted(maps.Keys(table)) {
+		name := prefix + cmp.Or(map[string]string{"key": "key-header"}[key], key)
+		_, given := into[name]
+		switch {
+		case slices.Contains(keys, key):
+			d.table(path, map[string]any{key: table[key]}, &t.Config)
+		case own[key] != nil:
+			d.settings(at(path, key), name, table[key], known, into)
+		case !given:
+			d.settings(at(path, "preset"), name, table[key], known, into)
+			into[name] = Setting{Value: into[name].Value, Line: into[name].Line, OfPreset: true}
+		}
+	}
+	for _, p := range t.Config.Check() {
+		d.problems.add(d.keyLines.line(at(path, p.Key)), "%s: %s", cmp.Or(t.Name, kind), p.Says)
+	}
+	return t
+}
+
+// targetKeys are all keys of a table under a prefix: the flags of its kind, and more. An effect has those of stock.
+func targetKeys(kind, prefix string, flags []Flag, more []string) (known []Flag) {
+	if prefix == "" {
+		kind = store.LedgerInventory
+	}
+	for _, f := range flags {
+		if key, ok := strings.CutPrefix(f.Name, kind+"-"); ok {
+			f.Name = prefix + key
+			known = append(known, f)
+		}
+	}
+	for _, key := range more {
+		known = append(known, Flag{Name: prefix + key})
+	}
+	return known
+}

@@ -1,0 +1,142 @@
+// Package target holds the settings by which a target speaks a vendor's own API: the tables [refund], [inventory],
+// [release] and [effect.NAME] of comanda.toml, and the presets, which are such tables too. A Dialect makes requests from
+// them and reads answers; package effects sends the requests and bounds what an answer may mean.
+package target
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"net/http"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"golang.org/x/net/http/httpguts"
+
+	"comanda/handlers/mapping"
+)
+
+// Config is the part of a target's table that no flag can give. The rest, such as url and key-ttl, are its flags.
+//
+// Addresses that begin with / are below the target's base: see Addresses. {name} in one is a value of With, or else of the
+// ticket: key, effect_key, order_id, sku, receipt, or a ref. A part of a path in (/…) is left out if it lacks a value.
+//
+// Ask, Refs, Send and Lookup see the ticket: its payload with key, effect_key, effect_type, order_id, at and refs, and
+// beside an amount and a currency amount_minor and amount_text. Answer and Found see {status, headers, body}, and give
+// one of store.Words, or {is, receipt, says}. All have $with, $key, $receipt, $asked and $ticket, where these are known.
+type Config struct {
+	Name   string `toml:"name"`   // tells several [[refund]] apart; the preset's name unless given
+	Preset string `toml:"preset"` // with its version, once it is merged
+	About  string `toml:"about"`
+	Vendor string `toml:"vendor"` // the source preset of the same system
+
+	Serves     []string          `toml:"serves"`      // names in refs.gateway; * is any text, and ! in front excludes
+	NeedsRefs  []string          `toml:"needs-refs"`  // a ticket without one of these goes to review
+	Needs      []string          `toml:"needs"`       // names that With must have
+	With       map[string]string `toml:"with"`        // $with, and placeholders
+	TakesStock *bool             `toml:"takes-stock"` // false: the vendor has not moved the stock of its own orders
+
+	Path       string            `toml:"path"`   // below url
+	Method     string            `toml:"method"` // POST unless given
+	Encode     string            `toml:"encode"` // json unless given, or form
+	Headers    map[string]string `toml:"headers"`
+	MinorUnits string            `toml:"minor-units"`
+
+	Auth       string `toml:"auth"`        // bearer unless given, basic, or a header's name
+	ClientFile string `toml:"client-file"` // a client id and its secret, a line each, for tokens that expire
+	TokenURL   string `toml:"token-url"`
+	TokenAuth  string `toml:"token-auth"` // how the client names itself there: form unless given, or basic
+
+	AskURL    string `toml:"ask-url"`    // a GET before the letter is made; with Ask a POST, by default to url
+	Ask       string `toml:"ask"`        // jq: its JSON body; null asks nothing
+	Refs      string `toml:"refs"`       // jq: further refs, from $asked
+	Send      string `toml:"send"`       // jq: the body
+	Answer    string `toml:"answer"`     // jq: the outcome of a send
+	Lookup    string `toml:"lookup"`     // jq: the JSON body that makes a lookup a POST, by default to url
+	FollowURL string `toml:"follow-url"` // in place of lookup-url once {receipt} is known
+	Found     string `toml:"found"`      // jq: the outcome of a lookup
+	TestURL   string `toml:"test-url"`   // a GET that needs the credential and changes nothing; with Test a POST
+	Test      string `toml:"test"`       // jq: its JSON body
+}
+
+// Problem is a fault of one key of a table.
+type Problem struct{ Key, Says string }
+
+// Check lists the faults of a table.
+func (c Config) Check() (all []Problem) {
+	add := func(key, format string, args ...any) { all = append(all, Problem{key, fmt.Sprintf(format, args...)}) }
+	oneOf := func(key, value string, allowed ...string) {
+		if value != "" && !slices.Contains(allowed, value) {
+			add(key, "%s must be one of %s, not %q", key, strings.Join(allowed, ", "), value)
+		}
+	}
+	oneOf("method", strings.ToUpper(c.Method), "POST", "PUT", "PATCH", "DELETE")
+	oneOf("encode", c.Encode, "json", "form")
+	oneOf("token-auth", c.TokenAuth, "form", "basic")
+	if c.Encode == "form" && c.Send == "" {
+		add("encode", "a form needs send, which gives its fields")
+	}
+	if c.Path != "" && c.Path[0] != '/' {
+		add("path", "path must begin with /")
+	}
+	if !httpguts.ValidHeaderFieldName(cmp.Or(c.Auth, "bearer")) {
+		add("auth", "auth must be bearer, basic, or the name of the header that carries the token")
+	}
+	if _, err := mapping.MinorDigits(c.MinorUnits, ""); err != nil {
+		add("minor-units", "%s", err)
+	}
+	for _, name := range c.Needs {
+		if c.With[name] == "" {
+			add("with", `%s is missing: write with = { %s = "…" }`, name, name)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.Headers)) {
+		switch {
+		case !httpguts.ValidHeaderFieldName(name) || !httpguts.ValidHeaderFieldValue(c.Headers[name]):
+			add("headers", "headers: %q is no header that can be sent", name)
+		case strings.EqualFold(name, c.Auth) || credentialHeader.MatchString(name):
+			add("headers", "headers: %s carries a secret, and headers are kept with each ticket: put it into a token-file, and write auth = %q", name, http.CanonicalHeaderKey(name))
+		}
+	}
+	_, faults := c.compile()
+	return append(all, faults...)
+}
+
+var credentialHeader = regexp.MustCompile(`(?i)authorization|cookie|api-?key|token|secret|password`)
+
+// fit is how well a target serves a gateway's name: 0 not at all, 1 as one of any, 2 by name.
+func (c Config) fit(gateway string) (best int) {
+	if len(c.Serves) == 0 {
+		return 1
+	}
+	for _, pattern := range c.Serves {
+		pattern, excludes := strings.CutPrefix(strings.ToLower(pattern), "!")
+		switch matches, _ := path.Match(pattern, strings.ToLower(strings.ReplaceAll(gateway, "/", " "))); {
+		case !matches:
+		case excludes:
+			return 0
+		case pattern == "*":
+			best = max(best, 1)
+		case !strings.Contains(gateway, ","): // "stripe, gift_card" was paid in two ways
+			best = 2
+		}
+	}
+	return best
+}
+
+// Route is the index of the target that serves a gateway's name best, or -1. A shop's only target also takes the tickets
+// that name no gateway.
+func Route(all []Config, gateway string) int {
+	if len(all) == 1 && gateway == "" {
+		return 0
+	}
+	chosen, best := -1, 0
+	for i, c := range all {
+		if fit := c.fit(gateway); fit > best {
+			chosen, best = i, fit
+		}
+	}
+	return chosen
+}

@@ -1,0 +1,197 @@
+package target
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"comanda/handlers/mapping"
+	"comanda/store"
+)
+
+// Dialect is a compiled table. It implements effects.Dialect, where its methods are described, and is safe for concurrent use.
+type Dialect struct {
+	Config Config
+	At     Addresses
+
+	family   []Config
+	index    int
+	formulas map[string]*mapping.Formula // by key
+	with     map[string]any
+}
+
+// New compiles family[index], with its flags url and lookup-url. family are the tables that share one kind of tickets.
+func New(family []Config, index int, url, lookupURL string) (d *Dialect, err error) {
+	c := family[index]
+	formulas, faults := c.compile()
+	if len(faults) > 0 {
+		return nil, errors.New(faults[0].Says)
+	}
+	d = &Dialect{Config: c, family: family, index: index, formulas: formulas, with: object(c.With)}
+	d.At, err = c.addresses(url, lookupURL)
+	return d, err
+}
+
+func (c Config) compile() (map[string]*mapping.Formula, []Problem) {
+	formulas := map[string]*mapping.Formula{}
+	var faults []Problem
+	for _, f := range [][2]string{{"ask", c.Ask}, {"refs", c.Refs}, {"send", c.Send}, {"answer", c.Answer}, {"lookup", c.Lookup}, {"found", c.Found}, {"test", c.Test}} {
+		var err error
+		if formulas[f[0]], err = mapping.NewFormula(f[0], f[1], "$with", "$key", "$receipt", "$asked", "$ticket"); err != nil {
+			faults = append(faults, Problem{f[0], err.Error()})
+		}
+	}
+	return formulas, faults
+}
+
+func (d *Dialect) run(formula string, input any, t ticket) (any, error) {
+	var receipt any
+	if t.Receipt != "" {
+		receipt = t.Receipt
+	}
+	return d.formulas[formula].Run(input, d.with, t.Key, receipt, t.asked, t.fields)
+}
+
+// Claims reports whether this target's lane takes the tickets of a gateway. The first one also takes those that none
+// serves, to send them to review.
+func (d *Dialect) Claims(gateway string) bool { return max(0, Route(d.family, gateway)) == d.index }
+
+// Question implements effects.Dialect.
+func (d *Dialect) Question(o store.Outgoing) (none store.Letter, err error) {
+	refs, byHand := o.Refs(), "see to it by hand"
+	if o.LedgerType == store.LedgerRefund {
+		byHand = "give it back by hand"
+	}
+	if Route(d.family, refs["gateway"]) != d.index {
+		return none, fmt.Errorf("nothing was sent: no gateway of the settings serves payments by %q: %s, or add the name to serves", refs["gateway"], byHand)
+	}
+	for _, name := range d.Config.NeedsRefs {
+		if refs[name] == "" {
+			return none, fmt.Errorf("nothing was sent: its order names no %s id: %s", name, byHand)
+		}
+	}
+	q, err := d.readOnly(d.At.Ask, "ask", o)
+	return q, unsent(err)
+}
+
+func unsent(err error) error {
+	if err != nil {
+		return fmt.Errorf("nothing was sent: %w", err)
+	}
+	return nil
+}
+
+// Lookup implements effects.Dialect.
+func (d *Dialect) Lookup(o store.Outgoing) (store.Letter, error) {
+	if d.At.Follow != "" && (o.Receipt != "" || d.At.Lookup == "") {
+		return d.readOnly(d.At.Follow, "", o)
+	}
+	return d.readOnly(d.At.Lookup, "lookup", o)
+}
+
+// Trial implements effects.Dialect.
+func (d *Dialect) Trial() (store.Letter, error) {
+	return d.readOnly(d.At.Test, "test", store.Outgoing{Work: store.Work{Payload: "{}"}})
+}
+
+// readOnly is a GET of an address, or a POST of the formula's result if the table has that formula.
+func (d *Dialect) readOnly(address, formula string, o store.Outgoing) (l store.Letter, err error) {
+	if address == "" {
+		return l, nil
+	}
+	t, err := d.ticket(o)
+	if err != nil {
+		return l, err
+	}
+	l.Method, l.Header = http.MethodGet, d.headers()
+	if d.formulas[formula] != nil {
+		body, err := d.run(formula, t.fields, t)
+		if err != nil || body == nil {
+			return l, err
+		}
+		l.Method, l.Header["Content-Type"] = http.MethodPost, "application/json"
+		if l.Body, err = asJSON(formula, body); err != nil {
+			return l, err
+		}
+	}
+	l.URL, err = fill(address, t.values())
+	return l, err
+}
+
+func (d *Dialect) headers() map[string]string {
+	all := map[string]string{}
+	for name, value := range d.Config.Headers {
+		all[http.CanonicalHeaderKey(name)] = d.Config.withValues(value)
+	}
+	return all
+}
+
+// Letter implements effects.Dialect.
+func (d *Dialect) Letter(o store.Outgoing, asked []byte) (l store.Letter, err error) {
+	defer func() { err = unsent(err) }()
+	t, err := d.ticket(o)
+	if err == nil {
+		err = d.addAsked(&t, asked)
+	}
+	if err != nil {
+		return l, err
+	}
+	l = store.Letter{Method: strings.ToUpper(d.Config.Method), Header: d.headers(), Mapped: d.Config.Send != "", Own: placeholder.MatchString(d.At.Send)}
+	if l.URL, err = fill(d.At.Send, t.values()); err != nil || !l.Mapped {
+		return l, err
+	}
+	body, err := d.run("send", t.fields, t)
+	switch {
+	case err != nil:
+	case d.Config.Encode == "form":
+		l.Header["Content-Type"] = "application/x-www-form-urlencoded"
+		l.Body, err = asForm(body)
+	default:
+		l.Body, err = asJSON("send", body)
+	}
+	return l, err
+}
+
+// Answer implements effects.Dialect.
+func (d *Dialect) Answer(key string, status int, h http.Header, body []byte) (store.Word, error) {
+	return d.word("answer", ticket{Outgoing: store.Outgoing{Key: key}}, status, h, body)
+}
+
+// Found implements effects.Dialect. A table with answer alone follows a pending effect by that.
+func (d *Dialect) Found(o store.Outgoing, status int, h http.Header, body []byte) (store.Word, error) {
+	t, err := d.ticket(o)
+	switch {
+	case err != nil:
+		return store.Word{}, err
+	case d.Config.Found == "" && status < 300 && o.Receipt != "":
+		return d.word("answer", t, status, h, body)
+	}
+	return d.word("found", t, status, h, body)
+}
+
+func (d *Dialect) word(formula string, t ticket, status int, h http.Header, body []byte) (w store.Word, err error) {
+	if d.formulas[formula] == nil {
+		return w, nil
+	}
+	headers := make(map[string]any, len(h))
+	for name, values := range h {
+		headers[strings.ToLower(name)] = values[0]
+	}
+	response := map[string]any{"status": status, "headers": headers, "body": nil}
+	if len(bytes.TrimSpace(body)) > 0 {
+		if response["body"], err = mapping.Decode(body); err != nil {
+			return w, err
+		}
+	}
+	result, err := d.run(formula, response, t)
+	fields, _ := result.(map[string]any)
+	w = store.Word{Is: cmp.Or(text(result), text(fields["is"])), Receipt: text(fields["receipt"]), Says: text(fields["says"])}
+	if err == nil && !slices.Contains(store.Words, w.Is) {
+		err = fmt.Errorf(`%s gave %.40q: give { is: … } with one of %s`, formula, w.Is, strings.Join(store.Words, ", "))
+	}
+	return w, err
+}

@@ -1,0 +1,113 @@
+package target
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"math/big"
+	"regexp"
+	"strings"
+	"time"
+
+	"comanda/handlers/mapping"
+	"comanda/handlers/order"
+	"comanda/store"
+)
+
+// ticket is a ticket as formulas see it.
+type ticket struct {
+	store.Outgoing
+	fields map[string]any
+	refs   map[string]string
+	asked  any
+}
+
+func (d *Dialect) ticket(o store.Outgoing) (ticket, error) {
+	payload, _ := mapping.Decode([]byte(o.Payload))
+	fields, isObject := payload.(map[string]any)
+	if !isObject {
+		return ticket{}, errors.New("its payload is no JSON object")
+	}
+	t := ticket{Outgoing: o, fields: fields, refs: o.Refs()}
+	fields["key"], fields["effect_key"], fields["effect_type"], fields["order_id"] = o.Key, o.EffectKey, o.LedgerType, o.OrderID
+	fields["at"], fields["refs"] = time.UnixMilli(o.CreatedAt).UTC().Format(time.RFC3339), object(t.refs)
+	if err := d.addAmounts(fields); err != nil && d.Config.Send != "" && o.LedgerType == store.LedgerRefund {
+		return t, err // a refund without an amount is a refund of everything at most gateways
+	}
+	return t, nil
+}
+
+var decimal = regexp.MustCompile(`^([0-9]{1,30})(?:\.([0-9]+))?$`)
+
+// addAmounts adds the amount in the vendor's minor units, and as text with the decimals that the vendor takes. No digit is
+// rounded away.
+func (d *Dialect) addAmounts(fields map[string]any) error {
+	amount, currency := text(fields["amount"]), strings.ToUpper(text(fields["currency"]))
+	parts := decimal.FindStringSubmatch(amount)
+	iso, known := order.Digits(currency)
+	if parts == nil || !known {
+		return fmt.Errorf("%.40q of %.10q is no amount of a known currency", amount, currency)
+	}
+	digits, _ := mapping.MinorDigits(d.Config.MinorUnits, currency) // Check has seen the table
+	whole, part, decimals := parts[1], strings.TrimRight(parts[2], "0"), min(iso, digits)
+	if len(part) > decimals {
+		return fmt.Errorf("the gateway takes %s with %d decimals, and the amount is %.40s: give it back by hand", currency, decimals, amount)
+	}
+	part += strings.Repeat("0", digits-len(part))
+	fields["amount_minor"] = json.Number(cmp.Or(strings.TrimLeft(whole+part, "0"), "0"))
+	fields["amount_text"] = strings.TrimSuffix(whole+"."+part[:decimals], ".")
+	return nil
+}
+
+// addAsked adds the answer to the question, and the refs that the table takes from it. A null removes a ref.
+func (d *Dialect) addAsked(t *ticket, asked []byte) (err error) {
+	if asked != nil {
+		t.asked, err = mapping.Decode(asked)
+	}
+	if err != nil || d.Config.Refs == "" {
+		return err
+	}
+	result, err := d.run("refs", t.fields, *t)
+	more, isObject := result.(map[string]any)
+	if !isObject {
+		return cmp.Or(err, errors.New("refs gave no object: give one such as { product: $asked[0].id }"))
+	}
+	for name, value := range more {
+		if t.refs[name] = text(value); t.refs[name] == "" {
+			delete(t.refs, name)
+		}
+	}
+	t.fields["refs"] = object(t.refs)
+	return nil
+}
+
+// values are those of a ticket's placeholders.
+func (t ticket) values() map[string]string {
+	all := maps.Clone(t.refs)
+	all["receipt"] = t.Receipt
+	for _, name := range []string{"key", "effect_key", "order_id", "sku", "at"} {
+		all[name] = text(t.fields[name])
+	}
+	return all
+}
+
+func object(texts map[string]string) map[string]any {
+	all := make(map[string]any, len(texts))
+	for name, value := range texts {
+		all[name] = value
+	}
+	return all
+}
+
+// text is a string, a boolean or an exact number as text; "" for any other of jq's values.
+func text(v any) string {
+	switch v := v.(type) {
+	case string:
+		return v
+	case json.Number, int, *big.Int, bool:
+		return fmt.Sprint(v)
+	}
+	return ""
+}

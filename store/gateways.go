@@ -1,0 +1,75 @@
+package store
+
+import (
+	"slices"
+	"strings"
+
+	"comanda/store/internal/engine"
+)
+
+// A shop with several gateways has a target for each, such as refund.stripe, so that one outage holds up no other. They
+// share the tickets of their family, refund, and an operator's pause of it.
+
+// Family is the target whose tickets a target takes: refund for refund.stripe, and any other name itself.
+func Family(target string) string {
+	family, _, _ := strings.Cut(target, ".")
+	return family
+}
+
+// SeveralGateways is the address of a family that has no lane of its own.
+const SeveralGateways = "several gateways"
+
+// Serving narrows a scope to the tickets for whose refs.gateway, which may be "", serves is true. nil takes all.
+func (s Scope) Serving(serves func(gateway string) bool) Scope {
+	s.serves = serves
+	return s
+}
+
+// By outbox_pending, tickets that have waited first. It reads past the due tickets of other gateways.
+const sqlDueWithRefs = `SELECT id, payload, ` + saleRefs + ` FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at > 0 AND (due_at <= $2 OR due_at > $3)
+	UNION ALL SELECT id, payload, ` + saleRefs + ` FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at = 0`
+
+// dueIn is due within a scope.
+func (tx *Tx) dueIn(s Scope, kinds []string, limit int) (ids []int64, err error) {
+	if s.serves == nil {
+		return tx.due(kinds, limit)
+	}
+	for _, kind := range kinds {
+		err := tx.each(sqlDueWithRefs, []any{kind, tx.now, tx.now + LongestWait.Milliseconds()}, func(scan func(...any) error) error {
+			var id int64
+			var o Outgoing
+			if len(ids) == limit {
+				return engine.ErrEnough
+			}
+			err := scan(&id, &o.Payload, &o.SaleRefs)
+			if s.serves(o.Refs()["gateway"]) {
+				ids = append(ids, tx.unskipped([]int64{id})...)
+			}
+			return err
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	slices.Sort(ids)
+	return ids, nil
+}
+
+const sqlForgetTarget = `DELETE FROM targets WHERE name = $1`
+
+// forgetGateways removes the gateways that a start no longer names. Their family stays real, so their tickets go to
+// another gateway that serves them, or to review.
+func (tx *Tx) forgetGateways(known []Target, given []TargetAddress, who string) error {
+	for _, t := range known {
+		if Family(t.Name) == t.Name || slices.ContainsFunc(given, func(m TargetAddress) bool { return m.Name == t.Name }) {
+			continue
+		}
+		if _, err := tx.exec(sqlForgetTarget, t.Name); err != nil {
+			return err
+		}
+		if err := tx.Log(who, "target removed", t.Name, t.Address); err != nil {
+			return err
+		}
+	}
+	return nil
+}

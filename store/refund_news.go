@@ -1,0 +1,136 @@
+package store
+
+// News is a gateway's own word on a refund, by webhook. It belongs to a ticket by our key or by the gateway's id of the
+// refund, never by the payment alone: a person may have refunded the same payment by hand.
+type News struct {
+	Key     string   // as it went over the wire; ""
+	Receipt string   // the gateway's id of the refund; ""
+	Payment string   // "", or else it must be the ticket's: two gateways may give one id
+	Outcome Evidence // Happened, Accepted or Failed
+	Says    string
+}
+
+// Confirmed is the outcome of the attempt that news of a success adds to a ticket's story.
+const Confirmed = "confirmed"
+
+const (
+	sqlKeepNews = `INSERT INTO refund_news (wire_key, receipt, outcome, payment_id, says, received_at) VALUES ($1, $2, $3, $4, $5, $6) ON CONFLICT DO NOTHING`
+	// By outbox_refund_key and attempts_receipt.
+	sqlNewsTickets = `SELECT id FROM outbox WHERE wire_key = $1 AND effect_type = '` + TicketIssueRefund + `'
+	UNION SELECT o.id FROM attempts AS a CROSS JOIN outbox AS o ON o.id = a.ticket_id WHERE receipt = $2 AND receipt <> '' AND effect_type = '` + TicketIssueRefund + `'`
+)
+
+// Hear keeps news and applies it to its refund. ours reports whether there is one; news without one is tried again
+// whenever an attempt ends (ApplyNews).
+func (tx *Tx) Hear(n News) (ours bool, err error) {
+	if n.Key == "" && n.Receipt == "" {
+		return false, nil
+	}
+	fresh, err := tx.exec(sqlKeepNews, n.Key, n.Receipt, string(n.Outcome), n.Payment, n.Says, tx.now)
+	if err != nil {
+		return false, err
+	}
+	tickets, err := collect(tx, sqlNewsTickets, []any{n.Key, n.Receipt}, scanID)
+	if err != nil {
+		return false, err
+	}
+	for _, id := range tickets {
+		o, err := tx.Outgoing(id, LedgerRefund)
+		if err != nil {
+			return false, err
+		}
+		ours = ours || n.fits(o)
+		if err := tx.ApplyNews(id); err != nil {
+			return false, err
+		}
+	}
+	if fresh > 0 && n.Outcome == Happened {
+		err = tx.hearOfRetired(n)
+	}
+	return ours, err
+}
+
+// fits reports whether news that was found by key or receipt is about a ticket.
+func (n News) fits(o Outgoing) bool {
+	payment := o.Refs()["payment"]
+	return n.Payment == "" || payment == "" || n.Payment == payment
+}
+
+// The news under a ticket's present key and receipt. Webhooks come in any order, and a failure is the last word.
+const sqlTicketNews = `SELECT receipt, payment_id, outcome, says FROM refund_news
+	WHERE wire_key = (SELECT wire_key FROM outbox WHERE id = $1) OR receipt = nullif(` + lastReceipt + `, '')
+	ORDER BY outcome = 'failed' DESC, outcome = 'done' DESC`
+
+// ApplyNews brings a refund's ticket in line with the news of it. Applying it again changes nothing.
+func (tx *Tx) ApplyNews(ticket int64) error {
+	all, err := collect(tx, sqlTicketNews, []any{ticket}, func(scan func(...any) error, n *News) error {
+		return scan(&n.Receipt, &n.Payment, (*string)(&n.Outcome), &n.Says)
+	})
+	if err != nil || len(all) == 0 {
+		return err
+	}
+	o, err := tx.Outgoing(ticket, LedgerRefund)
+	for _, n := range all {
+		if err == nil && n.fits(o) {
+			return tx.applyNews(ticket, n)
+		}
+	}
+	return err
+}
+
+// How the ticket is in the ledger, whether a failure of its key is known, and whether that key may be another shop's.
+const sqlNewsStanding = `SELECT status, coalesce((SELECT how FROM ledger WHERE effect_key = idempotency_key), ''),
+	EXISTS (SELECT 1 FROM attempts WHERE ` + underKey + ` AND final = 1 AND outcome IN ('failed', '` + FailedLater + `')),
+	EXISTS (SELECT 1 FROM attempts WHERE ` + underKey + ` AND final = 1 AND outcome = 'unclear') FROM outbox WHERE id = $1`
+
+func (tx *Tx) applyNews(ticket int64, n News) error {
+	var status, how string
+	var failed, foreign bool
+	if _, err := tx.find(sqlNewsStanding, []any{ticket}, &status, &how, &failed, &foreign); err != nil {
+		return err
+	}
+	givenUp := status == "dead" || status == "discarded"
+	switch {
+	case n.Outcome == Failed && (how == "remote" || !failed && !givenUp):
+		return tx.failLater(ticket, "the gateway's webhook says "+n.Says)
+	case n.Outcome == Failed, failed, foreign, how != "":
+		return nil
+	case n.Outcome == Accepted:
+		return tx.Accepted(ticket)
+	}
+	if err := tx.CloseUnknown(ticket); err != nil {
+		return err
+	}
+	if _, err := tx.noteNews(ticket, Confirmed, n); err != nil {
+		return err
+	}
+	_, err := tx.Remember(ticket, LedgerRefund, "remote")
+	return err
+}
+
+const sqlNoteNews = `INSERT INTO attempts (ticket_id, claim_token, begun_at, ended_at, outcome, receipt, detail, seq, ended_seq)
+	VALUES ($1, 'none', $2, $2, $3, $4, $5, $6, $6)`
+
+func (tx *Tx) noteNews(ticket int64, outcome string, n News) (seq int64, err error) {
+	if seq, err = tx.seq(); err == nil {
+		_, err = tx.exec(sqlNoteNews, ticket, tx.now, outcome, n.Receipt, "the gateway's webhook says "+n.Says, seq)
+	}
+	return seq, err
+}
+
+// Retired keys are few. One whose refund is known to have failed may still have an older success on its way.
+const sqlRetiredUnfailed = `SELECT ticket_id FROM retired_keys AS k WHERE wire_key = $1
+	AND NOT EXISTS (SELECT 1 FROM attempts WHERE ticket_id = k.ticket_id AND seq < k.seq AND outcome IN ('failed', '` + FailedLater + `'))`
+
+// hearOfRetired asks a person if a refund was made under a key of which a look-up or a person had said that it was not.
+func (tx *Tx) hearOfRetired(n News) error {
+	ticket, found, err := first(tx, sqlRetiredUnfailed, []any{n.Key}, scanID)
+	if err != nil || !found {
+		return err
+	}
+	seq, err := tx.noteNews(ticket, string(Doubtful), News{Says: n.Says + " of " + n.Receipt + ", under the retired key " + n.Key})
+	if err == nil {
+		_, err = tx.exec(sqlReopen, ticket, "the gateway has made this refund under an earlier key after all: look there whether it went out twice", seq)
+	}
+	return err
+}
