@@ -37,7 +37,7 @@ var bugs = []bug{
 	{"something unknown is sent again when the key may be forgotten", "relay/lane_rules.go", "case r.remembers(p) && t.Failures < budget:", "case t.Failures < budget:", "./relay TestKeyExpires"},
 	{"redirects are followed", "effects/target.go", "res, err := rt.RoundTrip(req)", "res, err := (&http.Client{Transport: rt}).Do(req)", "./effects TestEvilGateway"},
 	{"the HTTP client repeats a request by itself", "effects/target.go", "req.GetBody = nil", "_ = req.GetBody", "./effects TestNothingIsSentTwice"},
-	{"a captive portal's 200 is a success", "effects/send.go", "case a.isJSON() && against == \"\",", "case against == \"\",", "./effects TestEvilGateway"},
+	{"a captive portal's 200 is a success", "effects/weigh.go", "case !a.isJSON():", "case false:", "./effects TestEvilGateway"},
 }
 
 // Each bug is built in, and the test that is to see it is run: it must fail. A test that can't fail would prove nothing.

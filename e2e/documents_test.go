@@ -106,7 +106,7 @@ func TestDocumentsNameRealFlags(t *testing.T) {
 	for _, f := range must(cli.Flags())(t) {
 		known[f.Name] = true
 	}
-	code, flag := regexp.MustCompile("(?m)(?:`--|(?:`|^)comanda )[^`|\n]*"), regexp.MustCompile(`--[a-z][a-z…-]*`)
+	code, flag := regexp.MustCompile("(?m)(?:`--|(?:`|^)comanda )[^`|\n]*"), regexp.MustCompile(`--[a-z][a-z0-9…-]*`)
 	for _, path := range append(must(filepath.Glob("../handlers/manual/*.md"))(t), readmePath) {
 		for _, name := range flag.FindAllString(strings.Join(code.FindAllString(readText(t, path), -1), " "), -1) {
 			if !known[name] && !strings.Contains(name, "…") {

@@ -44,6 +44,9 @@ func (m *model) lookAt(t *mTicket, row []any, by *modelRelay) error {
 	now := *t
 	now.id, now.status, now.token, now.attempts, now.due = row[0].(int64), row[2].(string), row[3].(string), row[5].(int64), row[6].(int64)
 	now.unknown, now.ledger = row[7].(int64) == 1, row[8].(string)
+	if now.due != t.due {
+		now.skew = m.w.skew
+	}
 	longestWait := modelBackoff + modelGrace
 	if now.accepted = row[11].(int64) == 1; now.accepted {
 		longestWait = modelPatience

@@ -65,6 +65,10 @@ var faults = []fault{
 	{name: "302", status: 302, body: "moved", heard: "unknown", unreachable: true},
 	{name: "200 in HTML", status: 200, body: "<html>log in</html>", heard: "unknown", unreachable: true},
 	{name: "200 that names an error", status: 200, body: `{"error":"declined"}`, heard: "unknown"},
+}
+
+// The faults whose answer is stored under the key.
+var keptFaults = []fault{
 	{name: "500 that is kept", kept: true, status: 500, body: `{"error":"oops"}`, heard: "unknown", unreachable: true},
 	{name: "did it and 500 that is kept", does: true, kept: true, status: 500, body: `{"error":"oops"}`, heard: "unknown", unreachable: true},
 	{name: "402 that is kept", kept: true, status: 402, body: `{"error":"no funds"}`, heard: "rejected"},
@@ -288,6 +292,8 @@ func (w weather) send(luck *rand.Rand) fault {
 		return rejection
 	case w == stormy, luck.IntN(10) < 3:
 		return faults[luck.IntN(len(faults))]
+	case luck.IntN(3) == 0:
+		return keptFaults[luck.IntN(len(keptFaults))]
 	}
 	return fine
 }

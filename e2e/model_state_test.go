@@ -10,10 +10,7 @@ import (
 	"comanda/store"
 )
 
-const (
-	modelBudget  = 4 // failed tries before a person is asked
-	modelOffline = 5 // tries in a row after which a target counts as out of reach
-)
+const modelBudget = 4 // failed tries before a person is asked
 
 // model is what the appliance must be, told in a few maps. Where the product is free to choose it allows a set.
 type model struct {
@@ -48,12 +45,13 @@ type mTicket struct {
 	status, token            string
 	holder                   *modelRelay // of its claim
 	attempts, due            int64
-	unknown                  bool      // sends of which nobody knows what came
-	accepted                 bool      // its effect is pending at the target
-	ledger                   string    // how it got into the ledger
-	ended                    string    // when it was done
-	cleared                  time.Time // when an operator said what came of its sends
-	noted                    bool      // another client put it into the ledger; it is not to be carried out
+	unknown                  bool          // sends of which nobody knows what came
+	accepted                 bool          // its effect is pending at the target
+	ledger                   string        // how it got into the ledger
+	skew                     time.Duration // of the wall clock, when due was written
+	ended                    string        // when it was done
+	cleared                  time.Time     // when an operator said what came of its sends
+	noted                    bool          // another client put it into the ledger; it is not to be carried out
 }
 
 func newModel(w *modelWorld) *model {
@@ -190,10 +188,10 @@ func (m *model) watches(r *modelRelay) {
 	}
 }
 
-// open reports whether a pending ticket may be claimed now.
+// open reports whether a pending ticket may be claimed now. A wait keeps its length when the clock is set.
 func (m *model) open(t *mTicket) bool {
 	now := m.w.wall().UnixMilli()
-	return !m.paused && !m.held[t.target] && (t.due <= now || t.due > now+store.LongestWait.Milliseconds())
+	return !m.paused && !m.held[t.target] && (t.due <= now || t.due+(m.w.skew-t.skew).Milliseconds() <= now || t.due > now+store.LongestWait.Milliseconds())
 }
 
 // moves says what is wrong with what became of one ticket in a move of a relay; nil is a command of another kind.

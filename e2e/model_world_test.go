@@ -87,7 +87,6 @@ type modelRelay struct {
 	done    chan error
 
 	sure, maybe map[string]time.Time // tokens, and since when it has, or may have, seen them
-	missed      map[string]int       // exchanges in a row that did not reach the target
 	begun       string               // the key of the local ticket that it carries out
 }
 
@@ -187,7 +186,7 @@ func (w *modelWorld) open() (err error) {
 
 func (w *modelWorld) startRelay() (err error) {
 	r := &modelRelay{w: w, name: fmt.Sprintf("relay %d", w.named), luck: map[string]*rand.Rand{}, stops: make(chan *stand), done: make(chan error, 1),
-		sure: map[string]time.Time{}, maybe: map[string]time.Time{}, missed: map[string]int{}}
+		sure: map[string]time.Time{}, maybe: map[string]time.Time{}}
 	w.named++
 	if r.db, err = store.Open(w.ctx, w.path, w.options()); err != nil {
 		return err
@@ -199,41 +198,27 @@ func (w *modelWorld) startRelay() (err error) {
 	for _, e := range []relay.Checker{effects.IssueRefund{}, effects.InventorySync{}} {
 		carry[e.Kind().TicketType] = stoppable{e, r}
 	}
-	remotes, err := r.remotes()
-	if err != nil {
-		return err
-	}
 	r.runner = relay.NewRunner(relay.Options{DB: r.db, Holder: r.holder, Effects: carry, Batch: w.conf.batch, Lease: modelLease, Workers: 1,
-		Remotes: remotes, RetryBudget: modelBudget, Backoff: func(int64) time.Duration { return modelBackoff }, Crash: r.point})
+		Remotes: r.remotes(), RetryBudget: modelBudget, Backoff: func(int64) time.Duration { return modelBackoff }, Crash: r.point})
 	w.relays = append(w.relays, r)
 	w.note("%s starts", r.name)
 	return nil
 }
 
-func (r *modelRelay) remotes() (remotes []relay.Remote, err error) {
-	err = r.db.View(r.w.ctx, func(tx *store.Tx) error {
-		for _, name := range []string{store.LedgerInventory, store.LedgerRefund} {
-			g := r.w.gates[name]
-			if g == nil {
-				continue
-			}
-			known, err := tx.Target(name)
-			if err != nil {
-				return err
-			}
-			if known.OfflineSince != nil {
-				r.missed[name] = modelOffline
-			}
-			conf := effects.TargetConfig{Name: name, URL: modelAddress(name), Timeout: modelTimeout, Token: "token"}
-			if g.lookup {
-				conf.LookupURL = "https://" + name + ".example/done/{effect_key}?key={key}"
-			}
-			remotes = append(remotes, relay.Remote{Name: name, Address: modelAddress(name), Client: effects.NewTarget(conf, modelDoor{r, g}), Timeout: modelTimeout,
-				KeyTTL: g.keyTTL, CanLookup: g.lookup, LookupGrace: modelGrace, PendingFor: modelPatience, Concurrency: 1, Credential: "token"})
+func (r *modelRelay) remotes() (remotes []relay.Remote) {
+	for _, name := range []string{store.LedgerInventory, store.LedgerRefund} {
+		g := r.w.gates[name]
+		if g == nil {
+			continue
 		}
-		return nil
-	})
-	return remotes, err
+		conf := effects.TargetConfig{Name: name, URL: modelAddress(name), Timeout: modelTimeout, Token: "token"}
+		if g.lookup {
+			conf.LookupURL = "https://" + name + ".example/done/{effect_key}?key={key}"
+		}
+		remotes = append(remotes, relay.Remote{Name: name, Address: modelAddress(name), Client: effects.NewTarget(conf, modelDoor{r, g}), Timeout: modelTimeout,
+			KeyTTL: g.keyTTL, CanLookup: g.lookup, LookupGrace: modelGrace, PendingFor: modelPatience, Concurrency: 1, Credential: "token"})
+	}
+	return remotes
 }
 
 // pass has a relay make one pass; it may stand still at stopAt.
