@@ -39,6 +39,7 @@ type RetryConfig struct {
 type RemoteConfig struct {
 	Targets    []TargetConfig // only those with an address
 	Shop       string         // as given: "" leaves the file's name as it is
+	Rules      []store.Rule
 	Retry      RetryConfig
 	Compensate bool
 	AlertURL   string
@@ -51,6 +52,9 @@ var shopName = regexp.MustCompile(`^[a-z0-9]+(-[a-z0-9]+)*$`)
 
 // config checks the flags against each other and against the lease.
 func (f remoteFlags) config(file *config.File, lease time.Duration) (c RemoteConfig, err error) {
+	if file != nil {
+		c.Rules = file.Rules
+	}
 	if c.Targets, err = f.allTargets(file, lease); err != nil {
 		return c, Usage(err)
 	}

@@ -14,6 +14,7 @@ import (
 
 	"comanda/handlers/classify"
 	"comanda/handlers/source"
+	"comanda/store"
 
 	"github.com/pelletier/go-toml/v2"
 )
@@ -26,6 +27,7 @@ type File struct {
 	Path     string             // absolute
 	Sources  []source.Config    // with their presets merged; the files that they name are absolute
 	Targets  []Target           // by line
+	Rules    []store.Rule       // by line
 	Classify classify.Config    // the file that it names is absolute
 	Settings map[string]Setting // flag name → value: [refund] url = "…" is refund-url
 	Warnings []string           // faults that don't stop a start
@@ -106,6 +108,7 @@ func (f *File) take(text []byte, flags []Flag, problems *Problems) {
 			d.targets(key, value, flags, f)
 		case key == "effect":
 			d.effects(value, flags, f)
+		case key == "rule": // after the effects that they name
 		case key == "source":
 			f.Sources = d.sources(value)
 		case key == "classify":
@@ -114,5 +117,6 @@ func (f *File) take(text []byte, flags []Flag, problems *Problems) {
 			d.settings(key, key, value, flags, f.Settings)
 		}
 	}
+	f.Rules = d.rules(top["rule"], f.Targets)
 	slices.SortStableFunc(f.Targets, func(a, b Target) int { return a.Line - b.Line })
 }

@@ -92,7 +92,7 @@ func noSetting(path, name string, flags []Flag) string {
 const whereSettingsAre = "`comanda serve --help` names the settings, and --refund-url is url in [refund]"
 
 func noSuchTable(table string, flags []Flag) string {
-	known := []string{"source", "classify", "effect"}
+	known := []string{"source", "classify", "effect", "rule"}
 	for _, f := range flags {
 		name, _, _ := strings.Cut(f.Name, "-")
 		known = append(known, name)
