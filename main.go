@@ -162,6 +162,7 @@ func (p program) open(ctx context.Context, c cli.RelayConfig, crashPlan string) 
 	if err := cli.NameShop(ctx, a.db, c.Remote.Shop); err != nil {
 		return nil, errors.Join(err, a.db.Close())
 	}
+	cli.LogShop(ctx, a.db, a.log)
 	if a.holder, err = a.db.NewHolder(ctx, c.Workers); err != nil {
 		return nil, errors.Join(err, a.db.Close())
 	}

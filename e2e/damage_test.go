@@ -192,8 +192,10 @@ func TestDumpIsTakenBack(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := newPatient(t)
+			p.byHand(`UPDATE shop SET name = 'centro'`)
 			c.save(p)
 			s := p.up()
+			p.ok(p.until(t.Context(), `SELECT name FROM shop`, "centro"))
 			if c.loss {
 				p.answers(s, 4, "is damaged")
 				p.ok(p.doctor("--accept-loss"))

@@ -15,7 +15,7 @@ import (
 // sendAgain is the confirmation for sending a ticket again whose outcome is unknown.
 const sendAgain = "send again"
 
-// actOn is POST /api/tickets/{id}/retry|discard|resolve: it answers the ticket as it stands then, or 409.
+// actOn is POST /api/tickets/{id}/retry|discard|resolve|fail: it answers the ticket as it stands then, or 409.
 func (s *Server) actOn(do string) echo.HandlerFunc {
 	return func(c echo.Context) error {
 		id, err := strconv.ParseInt(pathID(c), 10, 64)
@@ -41,7 +41,7 @@ func (s *Server) actOn(do string) echo.HandlerFunc {
 	}
 }
 
-// actOnMany is POST /api/tickets/retry|discard|resolve {"ids":[…]}: over exactly these tickets, each of which
+// actOnMany is POST /api/tickets/retry|discard|resolve|fail {"ids":[…]}: over exactly these tickets, each of which
 // may be refused for itself; with "preview":true or ?preview=1 it only tells what it would do.
 func (s *Server) actOnMany(do string) echo.HandlerFunc {
 	return func(c echo.Context) error {
@@ -80,6 +80,7 @@ func refusalProblem(state, why string) error {
 var actFields = map[string][]string{
 	store.ActRetry:   {"confirm", "reason", "seen"},
 	store.ActDiscard: {"reason", "seen"},
+	store.ActFail:    {"reason", "seen"},
 	store.ActResolve: {"happened", "reference", "reason", "seen"},
 }
 

@@ -183,3 +183,16 @@ func TestCompensatingLineIsNotRetried(t *testing.T) {
 	r.exec(`UPDATE orders SET compensating = 1`)
 	r.act("/api/tickets/1/retry", ``).wants(409, `"state":"compensating"`)
 }
+
+func TestRefundFailsAfterItWasDone(t *testing.T) {
+	r := newHandsRig(t)
+	r.post(contractBody).wants(200)
+	r.state(1, "pending", true)
+	r.exec(`UPDATE outbox SET accepted_at = 1, created_at = 1, wire_key = 'k-1', wire_body = X'7B7D'`)
+	r.get("/api/stats").wants(200, `"oldest_pending_ms":0,"pending_at_target":1`)
+	r.act("/api/tickets/1/resolve", `{"happened":true,"reason":"r"}`).wants(200, `"status":"done"`, `"accepted_at":null`)
+	r.act("/api/tickets/1/fail", `{}`).wants(400, "give a reason")
+	r.act("/api/tickets/fail", `{"ids":[1,9],"reason":"card closed"}`).wants(200, "1 refund as failed", `"state":"review"`, "1 ticket left alone")
+	r.act("/api/tickets/1/retry", `{"confirm":"send again"}`).wants(200, `"wire_key":null`, `"wire_key":"k-1"`)
+	r.get("/api/orders/ORD-2041").wants(200, `"ledger":[]`, `"wire_key":"k-1"`, `"kind":"key_retired"`)
+}

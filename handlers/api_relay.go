@@ -41,6 +41,7 @@ func who(c echo.Context) string { return "api " + access.VisitorOf(c).Who }
 type stats struct {
 	Outbox           store.Counts           `json:"outbox"`
 	OldestPendingMS  int64                  `json:"oldest_pending_ms"`
+	AtTarget         int64                  `json:"pending_at_target"`
 	DuplicateEffects int64                  `json:"duplicate_effects"`
 	DatabaseBytes    int64                  `json:"database_bytes"`
 	WALBytes         int64                  `json:"wal_bytes"`
@@ -63,6 +64,7 @@ func (s *Server) getStats(c echo.Context) error {
 	return ok(c, stats{
 		Outbox:           st.Outbox,
 		OldestPendingMS:  st.OldestPendingMS,
+		AtTarget:         st.AtTarget,
 		DuplicateEffects: st.DuplicateEffects,
 		DatabaseBytes:    st.DatabaseBytes,
 		WALBytes:         st.WALBytes,

@@ -40,7 +40,8 @@ func (s *Server) getOrder(c echo.Context) error {
 // ticketStory is a ticket's row with its attempts; the column attempts is their number.
 type ticketStory struct {
 	store.Ticket
-	History []store.Attempt `json:"history"`
+	History []store.Attempt    `json:"history"`
+	Retired []store.RetiredKey `json:"retired_keys"`
 }
 
 // getTicket is GET /api/tickets/{id}: the ticket's row, and its attempts as "history".
@@ -52,6 +53,9 @@ func (s *Server) getTicket(c echo.Context) error {
 	var t ticketStory
 	err = s.opt.DB.View(c.Request().Context(), func(tx *store.Tx) (err error) {
 		if t.Ticket, err = tx.Ticket(id); err != nil {
+			return err
+		}
+		if t.Retired, err = tx.RetiredKeys(id); err != nil {
 			return err
 		}
 		t.History, err = tx.Attempts(id)

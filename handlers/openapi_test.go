@@ -252,7 +252,7 @@ func (a answered) tickets() {
 		a.do("GET", path, "", 200)
 	}
 	a.do("GET", "/api/tickets/99", "", 404)
-	for act, body := range map[string]string{"retry": `{}`, "discard": `{"reason":"r"}`, "resolve": `{"happened":true,"reference":"x","reason":"r"}`} {
+	for act, body := range map[string]string{"retry": `{}`, "discard": `{"reason":"r"}`, "fail": `{"reason":"r"}`, "resolve": `{"happened":true,"reference":"x","reason":"r"}`} {
 		a.do("POST", "/api/tickets/99/"+act, body, 404)
 		a.do("POST", "/api/tickets/"+act+"?preview=1", `{"ids":[1,99],`+strings.TrimPrefix(strings.Replace(body, "{}", `{"reason":"r"}`, 1), "{"), 200)
 	}
@@ -264,6 +264,10 @@ func (a answered) tickets() {
 	a.r.exec(`UPDATE outbox SET status = 'review' WHERE id = 3`)
 	a.do("POST", "/api/tickets/3/resolve", `{"happened":true,"reference":"x","reason":"r"}`, 200)
 	a.do("GET", "/api/orders/ORD-3", "", 200)
+	a.do("POST", "/api/tickets/3/fail", `{"reason":"r"}`, 409)
+	a.r.exec(`UPDATE outbox SET accepted_at = 1 WHERE id = 1`)
+	a.do("POST", "/api/tickets/1/fail", `{"reason":"r"}`, 200)
+	a.do("POST", "/api/tickets/1/retry", `{"confirm":"send again"}`, 200)
 }
 
 // sales asks a server to which a shop's own system has told of an order that waits for a person, and of nonsense.

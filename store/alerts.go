@@ -28,7 +28,7 @@ func (tx *Tx) Conditions() ([]Condition, error) {
 		all = append(all, Condition{"dead letters", fmt.Sprintf("%d dead, rejected for good", counts.Dead)})
 	}
 	if counts.Review > 0 {
-		all = append(all, Condition{"review", fmt.Sprintf("%d in review, whose outcome a person must find out", counts.Review)})
+		all = append(all, Condition{"review", fmt.Sprintf("%d in review, failed or in doubt, for a person to decide", counts.Review)})
 	}
 	late, err := tx.countTooLate()
 	if err != nil {
@@ -47,7 +47,7 @@ func (tx *Tx) Conditions() ([]Condition, error) {
 			all = append(all, Condition{"target " + t.Name + " paused", pausedBy[*t.Paused]})
 		case t.OfflineSince != nil && tx.now-*t.OfflineSince > long:
 			all = append(all, Condition{"target " + t.Name + " offline", "not reached for a while; tickets wait and nothing is lost"})
-		case t.heldLong(tx.now):
+		case t.HeldLong(tx.now):
 			all = append(all, Condition{"target " + t.Name + " held", "it asks for a long wait; `comanda targets resume " + t.Name + "` ends it"})
 		}
 	}

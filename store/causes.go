@@ -9,16 +9,17 @@ import (
 // Cause is why tickets are dead or in review: those of one effect type whose details differ in nothing but numbers
 // and ids.
 type Cause struct {
-	Status     string // "dead" or "review"
-	EffectType string
-	Detail     string // the common part of the details; "…" stands for the parts that differ
-	Tickets    int64
-	First      int64   // Unix milliseconds at which the oldest of them was put on the rail: review has no time of its own
-	Last       int64   // and the newest
-	FirstID    int64   // the oldest ticket
-	LastID     int64   // the newest
-	IDs        []int64 // of the newest ones, 1,000 at most: as many as one act may name
-	AtLeast    bool    // only the newest 20,000 of this state were read, and there are more
+	Status      string // "dead" or "review"
+	EffectType  string
+	Detail      string      // the common part of the details; "…" stands for the parts that differ
+	EffectState EffectState // of the newest one's effect
+	Tickets     int64
+	First       int64   // Unix milliseconds at which the oldest of them was put on the rail: review has no time of its own
+	Last        int64   // and the newest
+	FirstID     int64   // the oldest ticket
+	LastID      int64   // the newest
+	IDs         []int64 // of the newest ones, 1,000 at most: as many as one act may name
+	AtLeast     bool    // only the newest 20,000 of this state were read, and there are more
 }
 
 // causeIDs is how many tickets of a cause are named.
@@ -47,7 +48,42 @@ func (tx *Tx) Causes(limit int) ([]Cause, error) {
 	slices.SortFunc(all, func(a, b Cause) int {
 		return cmp.Or(cmp.Compare(b.Tickets, a.Tickets), cmp.Compare(b.LastID, a.LastID))
 	})
-	return all[:min(max(limit, 0), len(all))], nil
+	all = all[:min(max(limit, 0), len(all))]
+	for i := range all {
+		t, err := tx.Ticket(all[i].LastID)
+		if err == nil {
+			all[i].EffectState, err = tx.EffectState(t)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+// EffectState is how much the attempts of a ticket that is not done tell of its effect. The advice to a person depends on it.
+type EffectState string
+
+// The states of an effect.
+const (
+	EffectPending EffectState = "accepted" // the target has accepted it, and its end is not known
+	EffectInDoubt EffectState = "in_doubt" // a send may have had an effect
+	EffectFailed  EffectState = "failed"   // the target has refused it for good, or it has failed there
+	EffectUntaken EffectState = "untaken"  // no target has taken it
+)
+
+// EffectState reads how much is known of a ticket's effect.
+func (tx *Tx) EffectState(t Ticket) (EffectState, error) {
+	if t.AcceptedAt != nil {
+		return EffectPending, nil
+	}
+	if unknown, err := tx.HasUnknown(t.ID); err != nil || unknown {
+		return EffectInDoubt, err
+	}
+	if spent, err := tx.Spent(t.ID); err != nil || spent {
+		return EffectFailed, err
+	}
+	return EffectUntaken, nil
 }
 
 func (tx *Tx) causesOf(status, text string) ([]Cause, error) {

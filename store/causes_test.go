@@ -23,10 +23,10 @@ func TestCauses(t *testing.T) {
 	add("dead", "issue_refund", "422 Unprocessable Entity: order 7f3c9a1e-22b1-4c55-9f0e-aa11bb22cc33 is unknown")
 	causes := view(t, db, func(tx *Tx) ([]Cause, error) { return tx.Causes(10) })
 	want := []Cause{
-		{"dead", "issue_refund", "422 Unprocessable Entity: order … is unknown", 3, 1000, 1006, 1, 7, []int64{7, 2, 1}, false},
-		{"review", "issue_refund", "gave up after … answers that tell nothing: ask the target whether it happened; last: 503 Service Unavailable", 2, 1004, 1005, 5, 6, []int64{6, 5}, false},
-		{"dead", "inventory_sync", "404 Not Found", 1, 1003, 1003, 4, 4, []int64{4}, false},
-		{"dead", "issue_refund", "404 Not Found", 1, 1002, 1002, 3, 3, []int64{3}, false},
+		{"dead", "issue_refund", "422 Unprocessable Entity: order … is unknown", EffectUntaken, 3, 1000, 1006, 1, 7, []int64{7, 2, 1}, false},
+		{"review", "issue_refund", "gave up after … answers that tell nothing: ask the target whether it happened; last: 503 Service Unavailable", EffectUntaken, 2, 1004, 1005, 5, 6, []int64{6, 5}, false},
+		{"dead", "inventory_sync", "404 Not Found", EffectUntaken, 1, 1003, 1003, 4, 4, []int64{4}, false},
+		{"dead", "issue_refund", "404 Not Found", EffectUntaken, 1, 1002, 1002, 3, 3, []int64{3}, false},
 	}
 	if diff := gocmp.Diff(want, causes); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)

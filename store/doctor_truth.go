@@ -104,8 +104,10 @@ func (db *DB) checkTickets(ctx context.Context) []Check {
 		}
 	}
 	return []Check{
-		db.ask(ctx, "tickets waiting", `SELECT count(*) FROM outbox WHERE status IN ('pending', 'processing')`,
+		db.ask(ctx, "tickets waiting", `SELECT count(*) FROM outbox WHERE status IN ('pending', 'processing') AND accepted_at IS NULL`,
 			some(LevelWarning, "`comanda serve` or `comanda relay` carries them out")),
+		db.ask(ctx, "tickets pending at their target", sqlAtTarget,
+			some(LevelOK, "accepted there and not finished: a lookup settles them, or `comanda tickets resolve`")),
 		db.ask(ctx, "tickets dead", `SELECT count(*) FROM outbox WHERE status = 'dead'`,
 			some(LevelWarning, "they need attention: `comanda tickets list --status dead`")),
 		db.ask(ctx, "tickets in review", `SELECT count(*) FROM outbox WHERE status = 'review'`,
@@ -116,7 +118,7 @@ func (db *DB) checkTickets(ctx context.Context) []Check {
 			some(LevelWarning, "they need attention: `comanda sql \"SELECT event_id, order_id, differs FROM events WHERE differs <> '[]'\"`")),
 		db.ask(ctx, "effects that happened though their ticket had ended otherwise", `SELECT count(*) FROM outbox JOIN ledger ON effect_key = idempotency_key WHERE outbox.status IN ('dead', 'discarded')`,
 			some(LevelWarning, "they need attention (a dead one: `comanda tickets resolve ID --happened`): `comanda sql \"SELECT id, idempotency_key FROM outbox JOIN ledger ON effect_key = idempotency_key WHERE outbox.status IN ('dead', 'discarded')\"`")),
-		db.ask(ctx, "sends of which nobody knows what came", `SELECT count(DISTINCT ticket_id) FROM attempts JOIN outbox ON outbox.id = ticket_id WHERE `+isUnknown+` AND outbox.status <> 'done'`,
+		db.ask(ctx, "sends of which nobody knows what came", `SELECT count(DISTINCT ticket_id) FROM attempts JOIN outbox ON outbox.id = ticket_id WHERE `+isUnknown+` AND outbox.status <> 'done' AND accepted_at IS NULL`,
 			some(LevelWarning, "the relay clears them up, or leaves them in review")),
 		db.ask(ctx, "targets out of reach or paused", `SELECT count(*) FROM targets WHERE offline_since IS NOT NULL OR paused IS NOT NULL`,
 			some(LevelWarning, "their tickets wait: `comanda targets list` says since when and why")),

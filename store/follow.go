@@ -70,8 +70,8 @@ const (
 	sqlAttemptsFrom = `SELECT id, ended_at IS NULL OR ended_seq > $2 FROM attempts WHERE id > $1 ORDER BY id LIMIT $3`
 )
 
-func (tx *Tx) ids(text string, into map[int64]struct{}) error {
-	return tx.each(text, nil, func(scan func(...any) error) error {
+func (tx *Tx) ids(text string, into map[int64]struct{}, args ...any) error {
+	return tx.each(text, args, func(scan func(...any) error) error {
 		var id int64
 		err := scan(&id)
 		into[id] = struct{}{}
@@ -167,6 +167,9 @@ func (f *Follower) advance(ctx context.Context, now position, tell func([]Change
 func (f *Follower) catchUp(ctx context.Context, to int64, tell func([]Change) error) error {
 	all, err := f.addedRows(ctx, to)
 	if err != nil {
+		return err
+	}
+	if err := f.watchReopened(ctx); err != nil {
 		return err
 	}
 	tickets, endedTickets, err := f.changedAmong(ctx, to, sqlTicketSeqs, f.open, ticketTellers)

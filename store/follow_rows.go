@@ -2,6 +2,7 @@ package store
 
 import (
 	"context"
+	"maps"
 	"math"
 	"slices"
 )
@@ -67,6 +68,18 @@ func (f *Follower) scanBack(ctx context.Context, text string, row func(id, seq i
 			return err
 		}
 		more = more && n == page
+	}
+	return nil
+}
+
+const sqlReopened = `SELECT ticket_id FROM attempts WHERE id IN (SELECT value FROM json_each($1)) AND outcome = '` + FailedLater + `'`
+
+// watchReopened watches done tickets again that a new attempt reports as failed.
+func (f *Follower) watchReopened(ctx context.Context) error {
+	for page := range slices.Chunk(slices.Collect(maps.Keys(f.tries)), followRows) {
+		if err := f.db.View(ctx, func(tx *Tx) error { return tx.ids(sqlReopened, f.open, idList(page)) }); err != nil {
+			return err
+		}
 	}
 	return nil
 }

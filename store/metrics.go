@@ -14,8 +14,8 @@ type Depth struct {
 // Metrics are the figures of a file and its machine at one moment. Their cost does not grow with the file: finished
 // tickets are counted already, and open ones stand in partial indexes.
 type Metrics struct {
-	Depths        []Depth          // only those above 0
-	OldestPending map[string]int64 // by effect type: the age of the ticket that was put first, in milliseconds
+	Depths        []Depth          // only those above 0; PendingAtTarget counts tickets that pending and processing count too
+	OldestPending map[string]int64 // by effect type: see Tx.OldestPending
 	Paused        bool             // the relays are paused
 	PassAges      []int64          // since each relay's last pass, as Relays tells it, in milliseconds
 	Targets       []Target         // those that were asked for
@@ -32,7 +32,8 @@ type Metrics struct {
 // Open tickets by effect type, and the first of each, in their partial indexes. The plus keeps SQLite from grouping the
 // few claimed tickets along the index of all tickets.
 const (
-	sqlDepthPending    = `SELECT effect_type, count(*), min(id) FROM outbox WHERE status = 'pending' GROUP BY effect_type`
+	sqlDepthPending = `SELECT effect_type, count(*), coalesce(min(id) FILTER (WHERE ` + notAccepted + `), 0)
+	FROM outbox WHERE status = 'pending' GROUP BY effect_type`
 	sqlDepthProcessing = `SELECT effect_type, 'processing', count(*) FROM outbox WHERE status = 'processing' GROUP BY +effect_type`
 	sqlDepthRest       = `SELECT effect_type, status, n FROM ticket_counts`
 	sqlCreatedAt       = `SELECT created_at FROM outbox WHERE id = $1`
@@ -102,13 +103,13 @@ func (tx *Tx) depths(d *Metrics) (err error) {
 	}
 	d.Depths, d.OldestPending = pending, map[string]int64{}
 	for kind, id := range first {
-		var created int64
+		created := tx.now // stays if the target has accepted them all
 		if _, err := tx.find(sqlCreatedAt, []any{id}, &created); err != nil {
 			return err
 		}
 		d.OldestPending[kind] = max(0, tx.now-created)
 	}
-	for _, text := range []string{sqlDepthProcessing, sqlDepthRest} {
+	for _, text := range []string{sqlDepthProcessing, sqlDepthAtTarget, sqlDepthRest} {
 		some, err := collect(tx, text, nil, func(scan func(...any) error, one *Depth) error {
 			return scan(&one.EffectType, &one.Status, &one.N)
 		})

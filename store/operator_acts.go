@@ -27,6 +27,8 @@ const (
 	underReview      Objection = "review"  // against a retry
 	unclearSend      Objection = "unknown" // against a retry
 	findingOut       Objection = "finding_out"
+	stillPending     Objection = "at_target"
+	hasFailed        Objection = "failed"
 	resolveFirst     Objection = "resolve_first"
 	resolveIt        Objection = "resolve"
 	nothingOpen      Objection = "nothing_open"
@@ -45,6 +47,8 @@ var sentences = map[Objection]string{
 	underReview:      `is in review: ask the target whether it happened and resolve it, or confirm with "send again" that it may go out a second time`,
 	unclearSend:      `has a send whose outcome is unknown: resolve it, or confirm with "send again"`,
 	findingOut:       "has a send whose outcome is unknown, and the relay is finding out: look again when that has ended",
+	stillPending:     "is pending at the target: wait for its end, or resolve it",
+	hasFailed:        `has failed at the target: mend the cause and retry it with "send again", or do it by hand and resolve it`,
 	resolveFirst:     "has a send whose outcome is unknown: resolve it first",
 	resolveIt:        "is in review: resolve it",
 	changedSince:     "is not as it was when you looked: look again",
@@ -85,6 +89,7 @@ func (t Ticket) Version() string { return fmt.Sprintf("%s.%d.%d", t.Status, t.At
 type standing struct {
 	ticket       Ticket
 	unknown      bool
+	effect       EffectState
 	inLedger     bool
 	simulated    bool // its ledger row is of an effect in this file
 	compensating bool
@@ -97,6 +102,9 @@ func (tx *Tx) standing(id int64) (s standing, err error) {
 		return s, err
 	}
 	if s.unknown, err = tx.HasUnknown(id); err != nil {
+		return s, err
+	}
+	if s.effect, err = tx.EffectState(s.ticket); err != nil {
 		return s, err
 	}
 	if s.inLedger, err = tx.find(sqlInLedger, []any{s.ticket.Key}, &s.simulated); err != nil {
@@ -164,6 +172,8 @@ func (s standing) happened() Objection {
 
 func (s standing) againstRetry(a TicketAct) Objection {
 	switch {
+	case s.failed() && !a.SendAgain:
+		return hasFailed
 	case s.ticket.Status == "review" && !a.SendAgain:
 		return underReview
 	case s.ticket.Status == "dead" && s.unknown && !a.SendAgain:
@@ -172,7 +182,12 @@ func (s standing) againstRetry(a TicketAct) Objection {
 	return ""
 }
 
+func (s standing) failed() bool { return s.ticket.Status == "review" && s.effect == EffectFailed }
+
 func (s standing) againstFail() Objection {
+	if s.failed() {
+		return hasFailed
+	}
 	taken := s.ticket.Status == "done" && !s.simulated || s.ticket.AcceptedAt != nil
 	if !taken || s.ticket.EffectType != TicketIssueRefund {
 		return notConfirmed
@@ -182,6 +197,8 @@ func (s standing) againstFail() Objection {
 
 func (s standing) againstDiscard() Objection {
 	switch {
+	case s.ticket.AtTarget():
+		return stillPending
 	case s.unknown && s.ticket.Status == "pending":
 		return findingOut
 	case s.unknown:

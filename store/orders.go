@@ -24,9 +24,10 @@ type StatusCount struct {
 }
 
 // By the index of aggregate_id.
-const sqlOrderStatuses = `SELECT status, count(*) FROM outbox WHERE aggregate_id = $1 GROUP BY +status`
+const sqlOrderStatuses = `SELECT CASE WHEN ` + isAtTarget + ` THEN '` + PendingAtTarget + `' ELSE status END, count(*)
+	FROM outbox WHERE aggregate_id = $1 GROUP BY 1`
 
-// OrderStatuses counts an order's tickets by state.
+// OrderStatuses counts an order's tickets by Ticket.State.
 func (tx *Tx) OrderStatuses(orderID string) ([]StatusCount, error) {
 	return collect(tx, sqlOrderStatuses, []any{orderID}, func(scan func(...any) error, c *StatusCount) error { return scan(&c.Status, &c.N) })
 }

@@ -51,7 +51,9 @@ var plans = []struct{ name, text, want string }{
 	{"order's effects", sqlOrderEffects, "SEARCH external_effects_log USING INDEX external_effects_log_order_id (order_id=?)"},
 	{"order's ledger", sqlOrderLedger, "SEARCH ledger USING INDEX ledger_order_id (order_id=?) | USE TEMP B-TREE FOR ORDER BY"},
 	{"duplicates", sqlDuplicateEffects, "SCAN d | CORRELATED SCALAR SUBQUERY 2 | CO-ROUTINE (subquery-1) | SEARCH external_effects_log USING COVERING INDEX external_effects_log_key (effect_key=?) | SCAN (subquery-1)"},
-	{"oldest pending", sqlOldestPending, "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?) | SCALAR SUBQUERY 1 | SEARCH outbox USING COVERING INDEX outbox_pending"},
+	{"oldest pending", sqlOldestPending, "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?) | SCALAR SUBQUERY 2 | SEARCH outbox USING COVERING INDEX outbox_pending | LIST SUBQUERY 1 | SCAN outbox USING INDEX outbox_accepted | CREATE BLOOM FILTER"},
+	{"pending at the target", sqlAtTarget, "SCAN outbox USING INDEX outbox_accepted"},
+	{"depth at the target", sqlDepthAtTarget, "SCAN outbox USING INDEX outbox_accepted"},
 	{"tickets", ticketLists[""].all, "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?) | LIST SUBQUERY 1 | SEARCH outbox USING INTEGER PRIMARY KEY (rowid<?)"},
 	{"tickets of a type", ticketLists[""].ofType,
 		"SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?) | LIST SUBQUERY 1 | SEARCH outbox USING COVERING INDEX outbox_effect_type (effect_type=? AND id<?)"},
@@ -108,7 +110,7 @@ var plans = []struct{ name, text, want string }{
 	{"a ticket by its key", sqlKeyTicket, "SEARCH outbox USING COVERING INDEX sqlite_autoindex_outbox_1 (idempotency_key=?)"},
 	{"an order by a key", sqlKeyOrder, "COMPOUND QUERY | LEFT-MOST SUBQUERY | SEARCH ledger USING PRIMARY KEY (effect_key=?) | UNION ALL | SEARCH external_effects_log USING INDEX external_effects_log_key (effect_key=?)"},
 	{"done of a type", sqlDoneOf, "SCAN ticket_counts"},
-	{"depth of what waits", sqlDepthPending, "SCAN outbox USING COVERING INDEX outbox_pending"},
+	{"depth of what waits", sqlDepthPending, "SCAN outbox USING COVERING INDEX outbox_pending | LIST SUBQUERY 1 | SCAN outbox USING INDEX outbox_accepted | CREATE BLOOM FILTER"},
 	{"depth of what is carried out", sqlDepthProcessing, "SCAN outbox USING INDEX outbox_processing | USE TEMP B-TREE FOR GROUP BY"},
 	{"when a ticket was put", sqlCreatedAt, "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?)"},
 }
@@ -130,7 +132,7 @@ func passesBy(plan string) bool {
 		named := strings.Contains(step, "PRIMARY KEY (") || strings.Contains(step, "INDEX sqlite_autoindex") || strings.Contains(step, "_id=?") ||
 			strings.Contains(step, "INDEX outbox_effect_type (effect_type=? AND id<?)") || step == "SEARCH outbox" // its largest id
 		waiting := strings.Contains(step, "INDEX outbox_pending") || strings.Contains(step, "INDEX outbox_processing") || strings.Contains(step, "INDEX outbox_dead") ||
-			strings.Contains(step, "INDEX outbox_review") || strings.Contains(step, "INDEX outbox_aside")
+			strings.Contains(step, "INDEX outbox_review") || strings.Contains(step, "INDEX outbox_aside") || strings.Contains(step, "INDEX outbox_accepted")
 		if strings.Contains(step+" ", " outbox ") && !named && !waiting {
 			return false
 		}

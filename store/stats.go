@@ -21,7 +21,8 @@ func (c Counts) Waiting() int64 { return c.Pending + c.Processing }
 // Stats is the state of the file at one moment.
 type Stats struct {
 	Outbox           Counts
-	OldestPendingMS  int64  // age of the oldest pending ticket, 0 when there is none
+	OldestPendingMS  int64  // see Tx.OldestPending
+	AtTarget         int64  // see Tx.CountAtTarget
 	DuplicateEffects int64  // effect keys that stand more than once in the world: must be 0
 	DatabaseBytes    int64  // pages times page size, without the WAL
 	WALBytes         int64  // size of the -wal file
@@ -104,9 +105,9 @@ func (tx *Tx) WaitingOrders(effectTypes ...string) (n int64, err error) {
 }
 
 // The plus keeps SQLite from looking for the smallest id along the primary key, past all that is done.
-const sqlOldestPending = `SELECT created_at FROM outbox WHERE id = (SELECT min(+id) FROM outbox WHERE status = 'pending')`
+const sqlOldestPending = `SELECT created_at FROM outbox WHERE id = (SELECT min(+id) FROM outbox WHERE status = 'pending' AND ` + notAccepted + `)`
 
-// OldestPending is the age of the oldest pending ticket in milliseconds; 0 when there is none.
+// OldestPending is the age of the oldest pending ticket that no target has accepted, in milliseconds; 0 when there is none.
 func (tx *Tx) OldestPending() (int64, error) {
 	var created int64
 	found, err := tx.find(sqlOldestPending, nil, &created)
@@ -135,6 +136,9 @@ func (db *DB) Stats(ctx context.Context, targets ...string) (Stats, error) {
 			s.Targets = append(s.Targets, t)
 		}
 		if s.Outbox, err = tx.Counts(); err != nil {
+			return err
+		}
+		if s.AtTarget, err = tx.CountAtTarget(); err != nil {
 			return err
 		}
 		if s.OldestPendingMS, err = tx.OldestPending(); err != nil {

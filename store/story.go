@@ -7,6 +7,7 @@ type Story struct {
 	Events   []Event       `json:"events"`
 	Tickets  []Ticket      `json:"tickets"`
 	Attempts []Attempt     `json:"attempts"`
+	Retired  []RetiredKey  `json:"retired_keys"`
 	Ledger   []LedgerRow   `json:"ledger"`
 	Effects  []EffectRow   `json:"effects"`
 	Sale     *Sale         `json:"sale"`       // as the shop's own system told of it; nil for other senders
@@ -111,9 +112,9 @@ func (tx *Tx) simulated(s *Story) error {
 	return nil
 }
 
-// ticketStories adds the tickets' attempts and the operators' acts.
+// ticketStories adds the tickets' attempts and retired keys, and the operators' acts.
 func (tx *Tx) ticketStories(s *Story, orderID string) (err error) {
-	s.Attempts = []Attempt{}
+	s.Attempts, s.Retired = []Attempt{}, []RetiredKey{}
 	if s.Acts, err = tx.acts("order ", orderID); err != nil {
 		return err
 	}
@@ -127,6 +128,14 @@ func (tx *Tx) ticketStories(s *Story, orderID string) (err error) {
 			return err
 		}
 		s.Attempts, s.Acts = append(s.Attempts, attempts...), append(s.Acts, acts...)
+		if len(attempts) == 0 {
+			continue
+		}
+		retired, err := tx.RetiredKeys(t.ID)
+		if err != nil {
+			return err
+		}
+		s.Retired = append(s.Retired, retired...)
 	}
 	return nil
 }

@@ -73,8 +73,16 @@ func (tx *Tx) HoldTarget(name string, waitMS int64) error {
 	return err
 }
 
-// heldLong reports whether one hold, or several in a row, last long enough for an alert. The gap between two counts too.
-func (t Target) heldLong(now int64) bool {
+// HoldEnds is the end of the target's hold in Unix milliseconds, also behind a pause or an outage; 0 without one.
+func (t Target) HoldEnds(now int64) int64 {
+	if !t.held(now) {
+		return 0
+	}
+	return t.HoldUntil
+}
+
+// HeldLong reports whether one hold, or several in a row, last long enough for an alert. The gap between two counts too.
+func (t Target) HeldLong(now int64) bool {
 	since := t.heldSince
 	if since == 0 {
 		since = now
@@ -91,17 +99,27 @@ const (
 
 // ResumeTarget ends every wait for a target: a pause, a hold, the time until the next probe, and its tickets' backoffs.
 func (tx *Tx) ResumeTarget(name, who string) error {
+	_, err := tx.EndWaits(name, who)
+	return err
+}
+
+// EndWaits is ResumeTarget, and reports whether there was a wait to end.
+func (tx *Tx) EndWaits(name, who string) (bool, error) {
+	was, err := tx.Target(name)
+	if err != nil {
+		return false, err
+	}
 	if err := tx.resume(name, who, ""); err != nil {
-		return err
+		return false, err
 	}
 	held, err := tx.exec(sqlEndWaits, name, tx.now)
 	if err != nil {
-		return err
+		return false, err
 	}
 	due, err := tx.exec(sqlDueAtOnce, name, tx.now)
 	if err != nil || held+due == 0 {
-		return err
+		return was.Paused != nil, err
 	}
 	tx.wake = true
-	return tx.Log(who, "target resumed", name, "its wait was ended")
+	return true, tx.Log(who, "target resumed", name, "its wait was ended")
 }

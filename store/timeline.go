@@ -55,6 +55,10 @@ func (s *Story) timeline() []Moment {
 	for _, a := range s.Attempts {
 		a.tell(add)
 	}
+	for _, k := range s.Retired {
+		id := digits(k.TicketID)
+		add(k.Seq, k.RetiredAt, "key_retired", "ticket "+id+": key "+k.WireKey+" retired; the next send has a new one", "key_retired", "", "Ticket", id, "Key", k.WireKey)
+	}
 	for _, e := range s.Effects {
 		if s.Simulated[e.EffectKey] {
 			add(e.Seq, e.OccurredAt, "effect", e.EffectType+" "+e.EffectKey+" simulated: stock not moved by comanda", "simulated", "", "Key", e.EffectKey)

@@ -6,6 +6,7 @@ import "comanda/store"
 type Target struct {
 	store.Target
 	State string `json:"state"` // "up", "paused", "offline" or "held"
+	Until int64  `json:"-"`     // see store.Target.HoldEnds
 }
 
 // Targets are the named targets as they stand; one that the file does not know is in the lab.
@@ -16,7 +17,7 @@ func Targets(tx *store.Tx, names []string) ([]Target, error) {
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, Target{t, t.State(tx.Now())})
+		all = append(all, Target{t, t.State(tx.Now()), t.HoldEnds(tx.Now())})
 	}
 	return all, nil
 }

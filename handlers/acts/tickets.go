@@ -36,21 +36,14 @@ type One struct {
 	Version string `json:"mark,omitempty"`  // how it stands: another one when anything has happened to it
 	Why     string `json:"reason,omitzero"` // of a refusal
 
-	OrderID    string          `json:"-"`
-	SentBefore bool            `json:"-"` // the target may have seen its key
-	Objection  store.Objection `json:"-"` // the same as Why, as a word; NoTicket, or "" for no refusal
-	payload    string
+	OrderID   string          `json:"-"`
+	Objection store.Objection `json:"-"` // the same as Why, as a word; NoTicket, or "" for no refusal
+	payload   string
+	retry     retry
 }
 
 // NoTicket is the objection against an act on a ticket that does not exist.
 const NoTicket store.Objection = "no_ticket"
-
-// Kind is so many tickets of one effect, of which the target has or has not seen the keys.
-type Kind struct {
-	Effect     string // as the ledger calls it
-	SentBefore bool
-	N          int
-}
 
 // Report is the result of an act, or its preview.
 type Report struct {
@@ -59,9 +52,12 @@ type Report struct {
 	Tickets []One  `json:"tickets"` // those that the act is for
 	Refused []One  `json:"refused"` // those whose state does not allow it
 
-	Waits []Wait            `json:"-"` // of a retry
-	Kinds []Kind            `json:"-"` // of Tickets, by effect
-	Sums  []currency.Amount `json:"-"` // of the refunds among Tickets, one a currency
+	Waits    []Wait            `json:"-"` // of a retry
+	Kinds    []Kind            `json:"-"` // the calls of a retry, by effect
+	LookedUp int               `json:"-"` // tickets of a retry that are pending at their target, and not sent
+	Stored   bool              `json:"-"` // a retry repeats a key whose answer the target may have stored
+	InDoubt  bool              `json:"-"` // a retry sends an effect that may have happened
+	Sums     []currency.Amount `json:"-"` // of the refunds among Tickets, one a currency
 }
 
 // Problem says that an act is invalid in itself.
@@ -139,7 +135,10 @@ func (a Act) on(id int64) store.TicketAct {
 }
 
 func (a Act) sumUp(r *Report) {
-	r.Kinds, r.Sums = a.kinds(r.Tickets), amounts(r.Tickets)
+	if a.Do == store.ActRetry {
+		a.sumUpRetry(r)
+	}
+	r.Sums = amounts(r.Tickets)
 	r.Text = a.says(*r)
 }
 
@@ -148,6 +147,10 @@ func (a Act) each(tx *store.Tx, try func(id int64) (store.Ticket, error), r *Rep
 	ids := slices.Clone(a.IDs)
 	slices.Sort(ids)
 	for _, id := range slices.Compact(ids) {
+		plan, err := a.planRetry(tx, id) // first: the act retires the key
+		if err != nil && !errors.Is(err, store.ErrNotFound) {
+			return err
+		}
 		t, err := try(id)
 		var conflict *store.Conflict
 		switch {
@@ -158,7 +161,7 @@ func (a Act) each(tx *store.Tx, try func(id int64) (store.Ticket, error), r *Rep
 		case err != nil:
 			return err
 		default:
-			r.Tickets = append(r.Tickets, One{ID: id, Key: t.Key, Effect: t.EffectType, State: t.Status, Version: t.Version(), OrderID: t.AggregateID, SentBefore: t.WireKey != nil, payload: t.Payload})
+			r.Tickets = append(r.Tickets, One{ID: id, Key: t.Key, Effect: t.EffectType, State: t.Status, Version: t.Version(), OrderID: t.AggregateID, retry: plan, payload: t.Payload})
 		}
 	}
 	r.Waits, err = a.waits(tx, r.Tickets)
@@ -173,7 +176,9 @@ func (a Act) says(r Report) string {
 	case n == 0:
 		s = "this does nothing"
 	case a.Do == store.ActRetry:
-		s = fmt.Sprintf("this sends %s: %s", count(n, "call"), kindsText(r.Kinds))
+		s = r.retryText()
+	case a.Do == store.ActFail:
+		s = fmt.Sprintf("this notes %s as failed at the gateway; the tickets go to review, and nothing is sent for them", count(n, "refund"))
 	case a.Do == store.ActDiscard:
 		s = fmt.Sprintf("this discards %s, and nothing is sent for them", count(n, "ticket"))
 	case a.Happened:
@@ -187,6 +192,9 @@ func (a Act) says(r Report) string {
 	if len(r.Refused) > 0 {
 		s += fmt.Sprintf("; %s left alone", count(len(r.Refused), "ticket"))
 	}
+	if r.Stored {
+		s += "; the same key may get the target's stored answer again"
+	}
 	for _, w := range r.Waits {
 		s += "; " + w.String()
 	}
@@ -198,40 +206,10 @@ func (a Act) ledgerType(effectType string) string {
 	return cmp.Or(a.LedgerTypes[effectType], effectType)
 }
 
-// kinds counts the calls by effect, and by whether the target has seen their key.
-func (a Act) kinds(tickets []One) (kinds []Kind) {
-	for _, t := range tickets {
-		name := a.ledgerType(t.Effect)
-		i := slices.IndexFunc(kinds, func(k Kind) bool { return k.Effect == name && k.SentBefore == t.SentBefore })
-		if i < 0 {
-			i = len(kinds)
-			kinds = append(kinds, Kind{Effect: name, SentBefore: t.SentBefore})
-		}
-		kinds[i].N++
-	}
-	slices.SortFunc(kinds, func(a, b Kind) int { return cmp.Compare(a.words(), b.words()) })
-	return kinds
-}
-
-func (k Kind) words() string {
-	if k.SentBefore {
-		return k.Effect + " with the same key"
-	}
-	return k.Effect + " never sent"
-}
-
-func kindsText(kinds []Kind) string {
-	parts := make([]string, len(kinds))
-	for i, k := range kinds {
-		parts[i] = fmt.Sprintf("%d %s", k.N, k.words())
-	}
-	return strings.Join(parts, ", ")
-}
-
 // amounts sums up the money of refunds, by currency.
 func amounts(tickets []One) (sums []currency.Amount) {
 	for _, t := range tickets {
-		if t.Effect != store.TicketIssueRefund {
+		if t.Effect != store.TicketIssueRefund || t.retry.way == lookedUp {
 			continue
 		}
 		money, ok := payloadMoney(t.payload)

@@ -235,7 +235,8 @@ type ticketsCmd struct {
 
 	Retry   ticketRetryCmd   `cmd:"" help:"Retry dead tickets, or waiting ones at once; tickets in review need --confirm."`
 	Discard ticketDiscardCmd `cmd:"" help:"Give up on tickets that were not carried out."`
-	Resolve ticketResolveCmd `cmd:"" help:"State whether tickets with an unknown outcome happened."`
+	Resolve ticketResolveCmd `cmd:"" help:"State whether tickets with an unknown or pending outcome happened."`
+	Fail    ticketFailCmd    `cmd:"" help:"State that done or pending refunds have failed at the gateway; they go to review."`
 }
 
 type ticketListCmd struct {

@@ -1,9 +1,11 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 
 	"comanda/store"
 )
@@ -72,4 +74,18 @@ func NameShop(ctx context.Context, db *store.DB, given string) error {
 		return Usage(fmt.Errorf("--shop %s: %w, and must keep it: leave --shop out", given, err))
 	}
 	return err
+}
+
+// LogShop writes the shop's name into the log, where it outlives a lost file.
+func LogShop(ctx context.Context, db *store.DB, log *slog.Logger) {
+	var name string
+	err := db.View(ctx, func(tx *store.Tx) (err error) {
+		name, err = tx.Shop()
+		return err
+	})
+	if err != nil {
+		log.Warn("the shop's name can't be read: run `comanda doctor`", "error", err)
+		return
+	}
+	log.Info("name in this file's keys", "shop", cmp.Or(name, "none"))
 }

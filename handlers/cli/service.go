@@ -135,7 +135,14 @@ func railLine(tx *store.Tx) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+	accepted, err := tx.CountAtTarget()
+	if err != nil {
+		return nil, err
+	}
 	words := []string{waitingLine(counts.Waiting(), oldest)}
+	if accepted > 0 {
+		words = append(words, fmt.Sprintf("%d pending at the target", accepted))
+	}
 	if n := counts.Dead + counts.Review; n > 0 {
 		words = append(words, fmt.Sprintf("%s for a person", plural(int(n), "ticket")))
 	}
@@ -144,7 +151,7 @@ func railLine(tx *store.Tx) ([]string, error) {
 	}
 	targets, err := tx.Targets()
 	for _, t := range targets {
-		if state := t.State(tx.Now()); state == "paused" || state == "offline" {
+		if state := t.State(tx.Now()); state == "paused" || state == "offline" || state == "held" && t.HeldLong(tx.Now()) {
 			words = append(words, t.Name+" is "+state)
 		}
 	}

@@ -18,18 +18,27 @@ const outside = `--refund-url https://g.example/refunds --refund-timeout 7s --re
 	--inventory-lookup-grace 0 --inventory-rate 0 --inventory-concurrency 256 --inventory-accept any --inventory-reject-codes sold --inventory-quote-key --inventory-insecure-http
 	--release-url http://[::1]:9/ --release-timeout 60s --release-key-ttl 8760h --release-lookup-url http://[::1]:9/{key}
 	--release-lookup-grace 24h --release-rate 7200/h --release-concurrency 1 --release-accept any --release-reject-codes shut --release-quote-key --release-insecure-http
-	--retry-base 1ms --retry-max 24h --retry-budget 1000 --on-line-failure compensate --alert-url https://ntfy.example/shop --alert-format text --alert-insecure-http`
+	--refund-key-header X-refund --refund-key-form uuid --refund-success-words paid,sent --refund-on-202 done --refund-pending-for 1h
+	--inventory-key-header X-inventory --inventory-key-form uuid --inventory-success-words paid,sent --inventory-on-202 pending --inventory-pending-for 1h
+	--release-key-header X-release --release-key-form uuid --release-success-words paid,sent --release-on-202 pending --release-pending-for 1h
+	--shop Centro-2 --retry-base 1ms --retry-max 24h --retry-budget 1000 --on-line-failure compensate --alert-url https://ntfy.example/shop --alert-format text --alert-insecure-http`
 
 const creditOutside = ` --credit-url https://c.example/credit --credit-timeout 15s --credit-fallback book --credit-insecure-http`
 
 func outsideConfig(tokens [3]string) RemoteConfig {
 	return RemoteConfig{
 		Targets: []TargetConfig{
-			{"refund", "https://g.example/refunds", 7 * time.Second, tokens[0], 0, "https://g.example/refunds?key={key}", 3 * time.Second, 0.5, 9, true, []string{"gone", "closed"}, true, true},
-			{"inventory", "http://w.example:8443/moves", 8 * time.Second, tokens[1], time.Hour, "http://w.example/moves/{key}", 0, 0, 256, true, []string{"sold"}, true, true},
-			{"release", "http://[::1]:9/", time.Minute, tokens[2], 8760 * time.Hour, "http://[::1]:9/{key}", 24 * time.Hour, 2, 1, true, []string{"shut"}, true, true},
+			{Name: "refund", URL: "https://g.example/refunds", Timeout: 7 * time.Second, Token: tokens[0], KeyTTL: 0, LookupURL: "https://g.example/refunds?key={key}",
+				LookupGrace: 3 * time.Second, Rate: 0.5, Concurrency: 9, AcceptAny: true, RejectCodes: []string{"gone", "closed"}, QuoteKey: true, InsecureHTTP: true,
+				KeyHeader: "X-refund", UUIDKey: true, SuccessWords: []string{"paid", "sent"}, Done202: true, PendingFor: time.Hour},
+			{Name: "inventory", URL: "http://w.example:8443/moves", Timeout: 8 * time.Second, Token: tokens[1], KeyTTL: time.Hour, LookupURL: "http://w.example/moves/{key}",
+				LookupGrace: 0, Rate: 0, Concurrency: 256, AcceptAny: true, RejectCodes: []string{"sold"}, QuoteKey: true, InsecureHTTP: true,
+				KeyHeader: "X-inventory", UUIDKey: true, SuccessWords: []string{"paid", "sent"}, Done202: false, PendingFor: time.Hour},
+			{Name: "release", URL: "http://[::1]:9/", Timeout: time.Minute, Token: tokens[2], KeyTTL: 8760 * time.Hour, LookupURL: "http://[::1]:9/{key}",
+				LookupGrace: 24 * time.Hour, Rate: 2, Concurrency: 1, AcceptAny: true, RejectCodes: []string{"shut"}, QuoteKey: true, InsecureHTTP: true,
+				KeyHeader: "X-release", UUIDKey: true, SuccessWords: []string{"paid", "sent"}, Done202: false, PendingFor: time.Hour},
 		},
-		Retry: RetryConfig{Base: time.Millisecond, Max: 24 * time.Hour, Budget: 1000}, Compensate: true, AlertURL: "https://ntfy.example/shop", AlertPlain: true, AlertInsecureHTTP: true,
+		Shop: "centro-2", Retry: RetryConfig{Base: time.Millisecond, Max: 24 * time.Hour, Budget: 1000}, Compensate: true, AlertURL: "https://ntfy.example/shop", AlertPlain: true, AlertInsecureHTTP: true,
 	}
 }
 
@@ -107,13 +116,14 @@ func TestOutsideDoesNotReachTheLab(t *testing.T) {
 
 func TestTargetDefaults(t *testing.T) {
 	b := newBench()
-	if code := b.run("relay", "--release-url", "http://w/r", "--inventory-url", "http://w/i"); code != 0 {
+	if code := b.run("relay", "--release-url", "http://w/r", "--inventory-url", "http://w/i", "--refund-url", "http://g/"); code != 0 {
 		t.Fatal(b.err.String())
 	}
 	plain := func(name, url string, codes ...string) TargetConfig {
-		return TargetConfig{Name: name, URL: url, Timeout: 20 * time.Second, KeyTTL: 24 * time.Hour, LookupGrace: time.Minute, Rate: 20, Concurrency: 4, RejectCodes: codes}
+		return TargetConfig{Name: name, URL: url, Timeout: 20 * time.Second, KeyTTL: 24 * time.Hour, LookupGrace: time.Minute, Rate: 20, Concurrency: 4, RejectCodes: codes,
+			KeyHeader: "Idempotency-Key", Done202: name != "refund", PendingFor: 72 * time.Hour}
 	}
-	want := []TargetConfig{plain("inventory", "http://w/i", "out_of_stock"), plain("release", "http://w/r")}
+	want := []TargetConfig{plain("refund", "http://g/"), plain("inventory", "http://w/i", "out_of_stock"), plain("release", "http://w/r")}
 	if diff := cmp.Diff(want, b.asked.(RelayConfig).Remote.Targets); diff != "" {
 		t.Error(diff)
 	}
@@ -123,7 +133,8 @@ func TestTargetDefaults(t *testing.T) {
 func TestBoundsHoldWithoutAnAddress(t *testing.T) {
 	b := newBench()
 	for _, name := range []string{"refund", "inventory", "release"} {
-		for _, setting := range []string{"timeout 99ms", "timeout 10m1s", "key-ttl 8760h1s", "lookup-grace 24h1s", "rate fast", "rate 1/d", "rate -1/s", "concurrency 0", "concurrency 257", "reject-codes a,,b", "reject-codes ,"} {
+		for _, setting := range []string{"timeout 99ms", "timeout 10m1s", "key-ttl 8760h1s", "lookup-grace 24h1s", "rate fast", "rate 1/d", "rate -1/s", "concurrency 0", "concurrency 257", "reject-codes a,,b", "reject-codes ,",
+			"key-header a:b", "key-header Authorization", "key-form hex", "on-202 maybe", "pending-for 999ms", "pending-for 8761h"} {
 			flag, value, _ := strings.Cut(setting, " ")
 			b.failed(t, exitUsage, "--"+name+"-"+flag, "relay", "--"+name+"-"+flag, value)
 		}

@@ -27,6 +27,8 @@ type ticketRetryCmd struct {
 
 type ticketDiscardCmd struct{ actFlags }
 
+type ticketFailCmd struct{ actFlags }
+
 type ticketResolveCmd struct {
 	actFlags
 	Happened    bool   `env:"-" help:"It happened: the ledger is written and the ticket is done." xor:"what" required:""`
@@ -47,6 +49,10 @@ func (c *ticketDiscardCmd) Run(s *session) error {
 
 func (c *ticketResolveCmd) Run(s *session) error {
 	return s.act(c.actFlags, store.TicketAct{Do: store.ActResolve, Happened: c.Happened, Reference: c.Reference, Reason: c.Reason})
+}
+
+func (c *ticketFailCmd) Run(s *session) error {
+	return s.act(c.actFlags, store.TicketAct{Do: store.ActFail, Reason: c.Reason})
 }
 
 // act previews or carries out an act, and prints the result for each ticket.
@@ -105,7 +111,7 @@ func (s *session) report(r acts.Report) error {
 type targetsCmd struct {
 	List   targetListCmd   `cmd:"" help:"List the targets and how they fare."`
 	Pause  targetPauseCmd  `cmd:"" help:"Send nothing to a target until it is resumed."`
-	Resume targetResumeCmd `cmd:"" help:"Send to a target again."`
+	Resume targetResumeCmd `cmd:"" help:"Send to a target again: end its pause, its hold and its tickets' waits."`
 	Local  targetLocalCmd  `cmd:"" help:"Make a target local again: its effects are simulated in this file from then on."`
 }
 
@@ -147,9 +153,24 @@ func (c *targetListCmd) Run(s *session) error {
 	return s.table(func(line func(...string)) {
 		line("target", "mode", "state", "address", "why")
 		for _, t := range rows {
-			line(t.Name, strings.ToUpper(t.Mode), t.State, textOrDash(t.Address), t.PausedWhy)
+			line(t.Name, strings.ToUpper(t.Mode), t.State, textOrDash(t.Address), whyWaiting(t))
 		}
 	})
+}
+
+// whyWaiting names each reason for which a target is not sent to.
+func whyWaiting(t acts.Target) string {
+	var all []string
+	if t.PausedWhy != "" {
+		all = append(all, t.PausedWhy)
+	}
+	if t.OfflineSince != nil {
+		all = append(all, "not reached since "+instant(*t.OfflineSince))
+	}
+	if t.Until > 0 {
+		all = append(all, "it asked for a wait until "+instant(t.Until))
+	}
+	return strings.Join(all, "; ")
 }
 
 func (s *session) jsonIf(yes bool, v any) error {
@@ -167,31 +188,57 @@ func textOrDash(s string) string {
 }
 
 func (c *targetPauseCmd) Run(s *session) error {
-	return s.target(c.targetFlag, c.DB, "paused", func(tx *store.Tx) error { return tx.PauseTarget(c.Name, who(), c.Reason) })
+	return s.target(c.targetFlag, c.DB, func(tx *store.Tx) (string, error) { return "paused", tx.PauseTarget(c.Name, who(), c.Reason) })
 }
 
 func (c *targetResumeCmd) Run(s *session) error {
-	return s.target(c.targetFlag, c.DB, "resumed", func(tx *store.Tx) error { return tx.ResumeTarget(c.Name, who()) })
+	return s.target(c.targetFlag, c.DB, func(tx *store.Tx) (string, error) {
+		ended, err := tx.EndWaits(c.Name, who())
+		if err != nil {
+			return "", err
+		}
+		is := "resumed"
+		if !ended {
+			is = "neither paused nor held: there was no wait to end"
+		}
+		t, err := tx.Target(c.Name)
+		if err != nil {
+			return "", err
+		}
+		if t.OfflineSince != nil {
+			is += "; it stays offline until a ticket reaches it"
+		}
+		paused, err := tx.Paused()
+		if paused {
+			is += "; all relays are still paused"
+		}
+		return is, err
+	})
 }
 
 func (c *targetLocalCmd) Run(s *session) error {
 	if !c.IKnow {
 		return Usage(fmt.Errorf("targets local %s makes %s effects a simulation in this file, and no request leaves for them any more: add --i-know if that is what you want", c.Name, c.Name))
 	}
-	return s.target(c.targetFlag, c.DB, "local", func(tx *store.Tx) error {
+	return s.target(c.targetFlag, c.DB, func(tx *store.Tx) (string, error) {
 		changed, err := tx.TargetLocal(c.Name, who())
 		if err == nil && !changed {
 			err = fmt.Errorf("%s is local already", c.Name)
 		}
-		return err
+		return "local", err
 	})
 }
 
-func (s *session) target(f targetFlag, path, becomes string, do func(*store.Tx) error) error {
+// target changes a target and prints the state that do returns.
+func (s *session) target(f targetFlag, path string, do func(*store.Tx) (string, error)) error {
 	if !slices.Contains(s.program.TargetNames, f.Name) {
 		return Usage(fmt.Errorf("there is no target %q: the targets are %s", f.Name, strings.Join(s.program.TargetNames, ", ")))
 	}
-	err := s.update(path, do)
+	var becomes string
+	err := s.update(path, func(tx *store.Tx) (err error) {
+		becomes, err = do(tx)
+		return err
+	})
 	if err == nil {
 		s.printf("%s is %s\n", f.Name, becomes)
 	}

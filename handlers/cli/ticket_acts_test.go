@@ -30,15 +30,8 @@ func deadTickets(t *testing.T, n int) string {
 }
 
 func TestHands(t *testing.T) {
-	b, path := newBench(), deadTickets(t, 3)
-	db := []string{"--db", path}
-	run := func(code int, want string, args ...string) {
-		t.Helper()
-		got := b.run(append(args, db...)...)
-		if said := b.out.String() + b.err.String(); got != code || !strings.Contains(said, want) {
-			t.Errorf("%q exits %d and says %q; want %d, %q", args, got, said, code, want)
-		}
-	}
+	path := deadTickets(t, 3)
+	run := commandsOn(t, path)
 	run(1, "this sends 3 calls: 3 refund never sent; 7.50 MXN in all", "tickets", "retry", "1", "2", "3")
 	run(1, "nothing was done: add --yes", "tickets", "retry", "1", "2", "3")
 	run(0, "ticket 1: dead", "tickets", "show", "1")

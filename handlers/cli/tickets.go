@@ -42,7 +42,7 @@ func ticketHead() []string {
 }
 
 func ticketCells(t store.Ticket) []string {
-	return []string{strconv.FormatInt(t.ID, 10), t.Status, strconv.FormatInt(t.Attempts, 10), t.Key,
+	return []string{strconv.FormatInt(t.ID, 10), t.State(), strconv.FormatInt(t.Attempts, 10), t.Key,
 		instant(t.CreatedAt), instantOr(t.ProcessedAt, "-"), t.Detail}
 }
 
@@ -57,11 +57,15 @@ func (s *session) tickets(tickets []store.Ticket) error {
 
 func (c *ticketShowCmd) Run(s *session) error {
 	var answer struct {
-		Ticket   store.Ticket    `json:"ticket"`
-		Attempts []store.Attempt `json:"attempts"`
+		Ticket   store.Ticket       `json:"ticket"`
+		Attempts []store.Attempt    `json:"attempts"`
+		Retired  []store.RetiredKey `json:"retired_keys"`
 	}
 	err := s.view(c.DB, fmt.Sprintf("there is no ticket %d in %s: see `comanda tickets list`", c.ID, c.DB), func(tx *store.Tx) (err error) {
 		if answer.Ticket, err = tx.Ticket(c.ID); err != nil {
+			return err
+		}
+		if answer.Retired, err = tx.RetiredKeys(c.ID); err != nil {
 			return err
 		}
 		answer.Attempts, err = tx.Attempts(c.ID)
@@ -73,11 +77,11 @@ func (c *ticketShowCmd) Run(s *session) error {
 	case c.JSON:
 		return s.json(answer)
 	}
-	return errors.Join(s.ticket(answer.Ticket), s.attempts(answer.Attempts))
+	return errors.Join(s.ticket(answer.Ticket, answer.Retired), s.attempts(answer.Attempts))
 }
 
-func (s *session) ticket(t store.Ticket) error {
-	s.printf("ticket %d: %s\n", t.ID, t.Status)
+func (s *session) ticket(t store.Ticket, retired []store.RetiredKey) error {
+	s.printf("ticket %d: %s\n", t.ID, t.State())
 	return s.table(func(row func(...string)) {
 		row("  order", t.AggregateID)
 		row("  effect", t.EffectType)
@@ -91,6 +95,9 @@ func (s *session) ticket(t store.Ticket) error {
 		if t.ClaimToken != nil {
 			row("  claimed by", textOr(t.LeaseHolder, "-")+", token "+*t.ClaimToken)
 		}
+		if t.AcceptedAt != nil {
+			row("  accepted at", instant(*t.AcceptedAt))
+		}
 		if t.Status == "pending" && t.DueAt > 0 {
 			row("  due at", instant(t.DueAt))
 		}
@@ -99,6 +106,9 @@ func (s *session) ticket(t store.Ticket) error {
 		}
 		if t.WireKey != nil && *t.WireKey != t.Key {
 			row("  key sent", *t.WireKey)
+		}
+		for _, k := range retired {
+			row("  retired key", k.WireKey+", until "+instant(k.RetiredAt))
 		}
 		if t.Detail != "" {
 			row("  detail", t.Detail)

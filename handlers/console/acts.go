@@ -15,7 +15,7 @@ import (
 // sendAgain is the value of the checkbox that allows sending a ticket with an unknown outcome.
 const sendAgain = "send again"
 
-var doable = []string{store.ActRetry, store.ActDiscard, store.ActResolve}
+var doable = []string{store.ActRetry, store.ActDiscard, store.ActResolve, store.ActFail}
 
 // actSheet is an act over tickets, before it is done or after.
 type actSheet struct {
@@ -28,7 +28,7 @@ type actSheet struct {
 	Reference string
 	Happened  string // "yes", "no" or "" for not said
 	SendAgain bool
-	Unsure    bool   // some outcomes are unknown, so a retry needs sendAgain
+	Unsure    bool   // some tickets are in review or in doubt, so a retry needs sendAgain
 	Wrong     string // the form's error, or ""
 	Back      string // where the visitor came from
 }

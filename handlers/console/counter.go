@@ -30,6 +30,8 @@ type counterSheet struct {
 	Aside    int64 // deliveries that can't be used
 	Refused  int64 // orders that were refused and have not arrived since
 	Waiting  int64
+	AtTarget int64 // of Waiting
+	Shop     string
 	Orders   int64 // decided in the last hour
 	Safe     int64 // orders that wait for an offline target
 	Oldest   int64 // age of the oldest pending ticket, ms; 0 for none
@@ -82,6 +84,12 @@ func (s *counterSheet) read(tx *store.Tx, opt Options) (err error) {
 	if s.Safe, err = tx.WaitingOrders(s.cutOff(opt.LedgerTypes)...); err != nil {
 		return err
 	}
+	if s.AtTarget, err = tx.CountAtTarget(); err != nil {
+		return err
+	}
+	if s.Shop, err = tx.Shop(); err != nil {
+		return err
+	}
 	if s.Oldest, err = tx.OldestPending(); err != nil {
 		return err
 	}
@@ -97,6 +105,11 @@ func (s *counterSheet) read(tx *store.Tx, opt Options) (err error) {
 			s.LastPass = &ago
 		}
 	}
+	return s.readOrders(tx)
+}
+
+// readOrders reads the chart, and whether the first order is still to come.
+func (s *counterSheet) readOrders(tx *store.Tx) error {
 	end := s.Now - s.Now%(chartSpan/chartColumns) + chartSpan/chartColumns // aligned, so that columns don't shift between refreshes
 	buckets, err := tx.Activity(end-chartSpan, end, chartColumns)
 	if err != nil {
@@ -177,6 +190,9 @@ func (v *visit) sentences(s *counterSheet, reasons, warnings []string) []sentenc
 	for _, w := range warnings {
 		all = append(all, sentence{"warn", "", w, "/truth"})
 	}
+	if s.AtTarget > 0 {
+		all = append(all, sentence{"good", v.lang.say("say.at_target", "N", s.AtTarget), "", "/rail?status=pending"})
+	}
 	if len(all) > 0 {
 		return all
 	}
@@ -203,6 +219,9 @@ func (v *visit) targetSentences(s *counterSheet) (all []sentence) {
 			all = append(all, sentence{"warn", v.lang.say("say.target_paused", "Target", v.target(t.Name)), "", "/relay"})
 		case t.OfflineSince != nil:
 			offline = append(offline, t)
+		case t.Until > 0 && t.HeldLong(s.Now):
+			until := v.lang.time(t.Until, "2006-01-02 15:04")
+			all = append(all, sentence{"warn", v.lang.say("say.target_held", "Target", v.target(t.Name), "Until", until), "", "/relay#t-" + t.Name})
 		}
 	}
 	if len(offline) == 0 {

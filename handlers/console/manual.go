@@ -14,7 +14,7 @@ var helpSections = map[string]string{
 	"graph":      "console#the-views",
 	"truth":      "console#the-views",
 	"rail":       "file#states-of-a-ticket",
-	"ticket":     "gateway#what-each-answer-means",
+	"ticket":     "answers",
 	"confirm":    "console#acting-on-tickets",
 	"result":     "console#acting-on-tickets",
 	"attention":  "operate#tickets-that-need-a-person",

@@ -96,6 +96,8 @@ func before(v *visit) (int64, error) {
 type ticketSheet struct {
 	Ticket   store.Ticket
 	Attempts []store.Attempt
+	Retired  []store.RetiredKey
+	MayFail  bool
 	Now      int64
 }
 
@@ -110,6 +112,11 @@ func (c *Console) ticket(v *visit) error {
 		if s.Ticket, err = tx.Ticket(id); err != nil {
 			return err
 		}
+		if s.Retired, err = tx.RetiredKeys(id); err != nil {
+			return err
+		}
+		_, objection := tx.MayAct(id, store.TicketAct{Do: store.ActFail})
+		s.MayFail = objection == nil
 		s.Attempts, err = tx.Attempts(id)
 		return err
 	})

@@ -21,6 +21,7 @@ type relaySheet struct {
 	Older      int64 // the number below which the log's next page begins; 0 on the last
 	Now        int64
 	File       string
+	Shop       string
 }
 
 func (c *Console) relay(v *visit) error {
@@ -31,6 +32,9 @@ func (c *Console) relay(v *visit) error {
 	}
 	err = v.view(func(tx *store.Tx) (err error) {
 		s.Now = tx.Now()
+		if s.Shop, err = tx.Shop(); err != nil {
+			return err
+		}
 		if s.Relays, err = tx.Relays(); err != nil {
 			return err
 		}

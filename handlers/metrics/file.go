@@ -39,7 +39,8 @@ var metrics = []struct {
 }{
 	{"file_readable", "1 if the file could be read for this scrape; if 0 the series that come from it are missing.", nil},
 	{"outbox_tickets", "Tickets of the file by target and state.", []string{"target", "state"}},
-	{"outbox_oldest_pending_seconds", "Age of the pending ticket that was put first; 0 when none is pending.", []string{"target"}},
+	{"outbox_oldest_pending_seconds", "Age of the pending ticket that was put first, without those pending at the target; 0 when there is none.", []string{"target"}},
+	{"outbox_pending_at_target", "Pending and processing tickets that the target has accepted and not finished.", []string{"target"}},
 	{"outbox_tickets_created_total", "Tickets put on the rail since the file was made.", nil},
 	{"lab_effects_total", "Effects of the lab's own world since the file was made.", nil},
 	{"recorded_attempts_total", "Attempts recorded since the file was made.", nil},
@@ -48,6 +49,7 @@ var metrics = []struct {
 	{"relay_last_pass_seconds", "How long ago the last pass of a relay was: the newest and the oldest; those of other processes are heard of every 30 s.", []string{"relay"}},
 	{"target_real", "1 if the target's effects go out for real.", []string{"target"}},
 	{"target_state", "1 for the state in which the target is: up, paused, offline or held.", []string{"target", "state"}},
+	{"target_hold_seconds", "Time until the end of the wait that the target asked for; 0 without one.", []string{"target"}},
 	{"database_bytes", "Size of the file without its WAL.", nil},
 	{"wal_bytes", "Size of the WAL.", nil},
 	{"disk_free_bytes", "Free room on the file's disk.", nil},
@@ -115,6 +117,7 @@ func (f *file) Collect(ch chan<- prometheus.Metric) {
 	f.depths(d, gauge)
 	for _, t := range d.Targets {
 		gauge("target_real", truth(t.Real()), t.Name)
+		gauge("target_hold_seconds", float64(max(0, t.HoldEnds(d.At)-d.At))/1000, t.Name)
 		for _, state := range targetStates {
 			gauge("target_state", truth(t.State(d.At) == state), t.Name, state)
 		}
@@ -141,6 +144,7 @@ func (f *file) depths(d store.Metrics, gauge func(name string, value float64, la
 		for _, state := range ticketStates {
 			gauge("outbox_tickets", float64(states[state]), target, state)
 		}
+		gauge("outbox_pending_at_target", float64(states[store.PendingAtTarget]), target)
 		gauge("outbox_oldest_pending_seconds", float64(oldest[target])/1000, target)
 	}
 }

@@ -134,3 +134,13 @@ func TestManualNamesTheMetrics(t *testing.T) {
 		t.Errorf("%d metrics, %d rules", len(named), strings.Count(section, "- alert:"))
 	}
 }
+
+func TestHoldHasItsEnd(t *testing.T) {
+	m, db := newMetrics(t)
+	if err := db.Update(t.Context(), func(tx *store.Tx) error { return tx.HoldTarget("refund", 9_900_000) }); err != nil {
+		t.Fatal(err)
+	}
+	if text := scrape(t, m); !regexp.MustCompile(`comanda_target_hold_seconds{target="refund"} 9\d{3}\b`).MatchString(text) {
+		t.Error(text)
+	}
+}

@@ -20,7 +20,7 @@ func (f facts) doubled() (Verdict, bool) {
 	for _, t := range f.Tickets {
 		receipts := map[string]bool{}
 		for _, a := range f.Attempts {
-			if a.TicketID == t.ID && a.Kind == "send" && a.Receipt != "" && is(a, store.Happened) {
+			if a.TicketID == t.ID && a.Kind == "send" && a.Receipt != "" && f.stands(a) {
 				receipts[a.Receipt] = true
 			}
 		}
@@ -70,7 +70,7 @@ func (f facts) outside(key string) (did, doubt bool) {
 		if !ok || a.TicketID != t.ID {
 			continue
 		}
-		did = did || a.Kind == "send" && is(a, store.Happened) || a.Kind == "lookup" && is(a, store.Evidence(store.Found))
+		did = did || f.stands(a)
 		doubt = doubt || unclear(a) && a.ClosedSeq == 0
 	}
 	return did, doubt

@@ -11,7 +11,7 @@
 // Invariants, and the tests that hold them:
 //
 //   - the form of version 1 doesn't change: TestGolden
-//   - a finished order has one receipt for ever: TestTheReceiptStays
+//   - a finished order has one receipt for ever, unless its refund fails later: TestTheReceiptStays
 //   - no text of a row can make a line, a field or another row's line: TestForgedIDs, FuzzQuote
 //   - a line a row, and the queries list the very rows: TestQueriesListTheRows
 //   - "exactly once" is said only where the file proves it: TestNeverOnceWithoutProof

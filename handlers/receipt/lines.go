@@ -44,7 +44,7 @@ func rowLines(s store.Story) []string {
 	wire := wireKeys(s)
 	for _, a := range s.Attempts {
 		add(a.Seq, instant(a.BegunAt), "%s %d ticket=%d key=%s target=%s address=%s ended=%s outcome=%s http=%d receipt=%s detail=%s cleared_up=%t",
-			kind(a.Kind), a.ID, a.TicketID, quoteOr(wire[a.TicketID]), quote(a.Target), quote(a.Address), instantOr(a.EndedAt),
+			kind(a.Kind), a.ID, a.TicketID, quoteOr(cmp.Or(retiredKey(s, a), wire[a.TicketID])), quote(a.Target), quote(a.Address), instantOr(a.EndedAt),
 			quoteOr(a.Outcome), a.HTTPStatus, quote(a.Receipt), quote(a.Detail), a.ClosedSeq != 0)
 	}
 	for _, e := range s.Effects {
@@ -78,6 +78,16 @@ func wireKeys(s store.Story) map[int64]*string {
 		keys[t.ID] = t.WireKey
 	}
 	return keys
+}
+
+// retiredKey is the key of an attempt whose ticket has gone on under another; nil for an attempt under the present key.
+func retiredKey(s store.Story, a store.Attempt) *string {
+	for _, k := range s.Retired {
+		if k.TicketID == a.TicketID && k.Seq > a.Seq {
+			return &k.WireKey
+		}
+	}
+	return nil
 }
 
 // kind is a word of the form, and in quotes if it is none of the three.

@@ -22,6 +22,8 @@ type shop struct {
 	db   *store.DB
 	path string
 	now  time.Time
+
+	keySuffix string // of the next key that is frozen
 }
 
 func newShop(t *testing.T) *shop {
@@ -171,7 +173,7 @@ func (s *shop) send(target string, outcome store.Evidence, receipt string) store
 	t, token := s.claim(target)
 	var b store.Begun
 	s.do(func(tx *store.Tx) (err error) {
-		b, err = tx.BeginAttempt(store.Begin{Ticket: t.ID, Token: token, Kind: "send", Target: target, Address: warehouse, Letter: store.Letter{Key: t.Key, Body: []byte("{}")}})
+		b, err = tx.BeginAttempt(store.Begin{Ticket: t.ID, Token: token, Kind: "send", Target: target, Address: warehouse, Letter: store.Letter{Key: t.Key + s.keySuffix, Body: []byte("{}")}})
 		if err == nil && (b.Lost || b.Halted) {
 			err = fmt.Errorf("not begun: %+v", b)
 		}
@@ -189,6 +191,9 @@ func (s *shop) send(target string, outcome store.Evidence, receipt string) store
 		switch outcome {
 		case store.Happened:
 			_, err = tx.Remember(t.ID, target, "remote")
+		case store.Accepted:
+			_, err = tx.Requeue(token, t.ID, store.Requeue{})
+			err = errors.Join(err, tx.Accepted(t.ID))
 		case store.Rejected:
 			_, err = tx.BuryLine(token, t.ID, "no such SKU")
 		default:

@@ -28,12 +28,13 @@ const (
 	DoneSentAgain = "done_sent_again"
 	DoneMixed     = "done_mixed"
 
-	InProgress    = "in_progress"   // N tickets are on the rail
-	NeedsPerson   = "needs_person"  // N tickets are in review or dead
-	TakenBack     = "taken_back"    // a line was rejected; N lines that had gone out were released, and the deposit refunded
-	Discarded     = "discarded"     // N tickets were given up
-	Doubled       = "doubled"       // one effect N times
-	Contradiction = "contradiction" // the rows can't all be true
+	InProgress    = "in_progress"       // N tickets are on the rail
+	AtTarget      = "pending_at_target" // N tickets are on the rail, and the target has accepted them all
+	NeedsPerson   = "needs_person"      // N tickets are in review or dead
+	TakenBack     = "taken_back"        // a line was rejected; N lines that had gone out were released, and the deposit refunded
+	Discarded     = "discarded"         // N tickets were given up
+	Doubled       = "doubled"           // one effect N times
+	Contradiction = "contradiction"     // the rows can't all be true
 )
 
 // Verdict is the conclusion from an order's story.
@@ -87,10 +88,17 @@ type facts struct {
 	ledger  map[string]store.LedgerRow
 	effects map[string]int
 	kinds   map[string]int // ledger rows by effect type
+
+	failedAt map[int64]int64 // by ticket: the sequence number of its last store.FailedLater
 }
 
 func read(s store.Story) facts {
-	f := facts{s, map[string]store.Ticket{}, map[string]store.LedgerRow{}, map[string]int{}, map[string]int{}}
+	f := facts{s, map[string]store.Ticket{}, map[string]store.LedgerRow{}, map[string]int{}, map[string]int{}, map[int64]int64{}}
+	for _, a := range s.Attempts {
+		if is(a, store.FailedLater) {
+			f.failedAt[a.TicketID] = a.Seq
+		}
+	}
 	for _, t := range s.Tickets {
 		f.tickets[t.Key] = t
 	}
@@ -106,9 +114,16 @@ func read(s store.Story) facts {
 
 func (f facts) compensating() bool { return f.Order != nil && f.Order.Compensating }
 
-// unclear is a send whose outcome was unknown, whether or not it was cleared up since.
+// unclear is a send whose outcome was unknown or not final, whether or not it was cleared up since.
 func unclear(a store.Attempt) bool {
-	return a.Kind == "send" && (a.Outcome == nil || is(a, store.Unknown))
+	return a.Kind == "send" && (a.Outcome == nil || is(a, store.Unknown) || is(a, store.Accepted) || is(a, store.Doubtful))
+}
+
+// stands reports whether an attempt is a success that has not failed since. ClosedSeq can't tell: a send that was closed
+// while it ran, and then succeeded, has one too.
+func (f facts) stands(a store.Attempt) bool {
+	success := a.Kind == "send" && is(a, store.Happened) || a.Kind == "lookup" && is(a, store.Evidence(store.Found))
+	return success && a.EndedSeq >= f.failedAt[a.TicketID]
 }
 
 func is(a store.Attempt, outcome store.Evidence) bool {
@@ -133,9 +148,11 @@ func wantsPerson(s store.Story, t store.Ticket) bool {
 }
 
 func (f facts) open() (Verdict, bool) {
-	var waiting, working, review, dead int
+	var waiting, working, accepted, review, dead int
 	for _, t := range f.Tickets {
 		switch {
+		case t.AtTarget():
+			accepted++
 		case t.Status == "pending":
 			waiting++
 		case t.Status == "processing":
@@ -146,7 +163,7 @@ func (f facts) open() (Verdict, bool) {
 			dead++
 		}
 	}
-	rail := counted{{waiting, "waiting"}, {working, "being carried out"}}.String()
+	rail := counted{{waiting, "waiting"}, {working, "being carried out"}, {accepted, "pending at the target"}}.String()
 	switch {
 	case review+dead > 0:
 		text := "needs a person: " + counted{{review, "in review"}, {dead, "dead"}}.String()
@@ -155,7 +172,9 @@ func (f facts) open() (Verdict, bool) {
 		}
 		return Verdict{Code: NeedsPerson, N: review + dead, Text: text}, true
 	case waiting+working > 0:
-		return Verdict{Code: InProgress, N: waiting + working, Text: "not finished: " + rail}, true
+		return Verdict{Code: InProgress, N: waiting + working + accepted, Text: "not finished: " + rail}, true
+	case accepted > 0:
+		return Verdict{Code: AtTarget, N: accepted, Text: "not finished: " + rail}, true
 	}
 	return Verdict{}, false
 }
@@ -253,8 +272,7 @@ func (f facts) receipt(effectType string) string {
 	for _, l := range f.Ledger {
 		t, ok := f.tickets[l.EffectKey]
 		for _, a := range f.Attempts {
-			if ok && l.EffectType == effectType && l.How == "remote" && a.TicketID == t.ID && a.Receipt != "" &&
-				(is(a, store.Happened) || is(a, store.Evidence(store.Found))) {
+			if ok && l.EffectType == effectType && l.How == "remote" && a.TicketID == t.ID && a.Receipt != "" && f.stands(a) {
 				return a.Receipt
 			}
 		}

@@ -1,7 +1,6 @@
 package receipt
 
 import (
-	"math"
 	"strings"
 
 	"comanda/store"
@@ -17,7 +16,7 @@ func (f facts) ways(effectType string) (w ways) {
 		case effectType != "" && l.EffectType != effectType:
 		case f.Simulated[l.EffectKey]:
 			w.unmoved++
-		case l.How == "local" && f.effects[l.EffectKey] == 1 && !f.wasUnclear(f.tickets[l.EffectKey].ID, math.MaxInt64):
+		case l.How == "local" && f.effects[l.EffectKey] == 1 && !f.wasUnclear(f.tickets[l.EffectKey].ID):
 			w.once++
 		case l.How == "remote" && f.sentAgain(l.EffectKey):
 			w.again++
@@ -34,17 +33,35 @@ func (f facts) ways(effectType string) (w ways) {
 func (f facts) sentAgain(key string) bool {
 	t := f.tickets[key]
 	for _, act := range f.Acts {
-		if act.Subject == store.TicketSubject(t.ID) && act.Action == "ticket retried" && strings.HasSuffix(act.Detail, " (send again)") && f.wasUnclear(t.ID, act.Seq) {
+		if act.Subject == store.TicketSubject(t.ID) && act.Action == "ticket retried" && strings.HasSuffix(act.Detail, " (send again)") && f.risked(t.ID, act.Seq) {
 			return true
 		}
 	}
 	return false
 }
 
-// wasUnclear reports whether a ticket had an unclear send before a sequence number.
-func (f facts) wasUnclear(ticket, before int64) bool {
+// risked reports whether a retry at a sequence number may have repeated an effect. It can't if the effect was known to
+// have failed, or if it was pending at the target and no send followed.
+func (f facts) risked(ticket, retry int64) bool {
+	var doubt, accepted, sent bool
 	for _, a := range f.Attempts {
-		if a.TicketID == ticket && a.Seq < before && unclear(a) {
+		switch {
+		case a.TicketID != ticket:
+		case a.Seq >= retry:
+			sent = sent || a.Kind == "send"
+		case is(a, store.FailedLater) || a.Kind == "lookup" && is(a, store.Evidence(store.FoundFailed)):
+			doubt, accepted = false, false
+		default:
+			doubt, accepted = doubt || unclear(a), accepted || is(a, store.Accepted)
+		}
+	}
+	return doubt && (sent || !accepted)
+}
+
+// wasUnclear reports whether a ticket had an unclear send.
+func (f facts) wasUnclear(ticket int64) bool {
+	for _, a := range f.Attempts {
+		if a.TicketID == ticket && unclear(a) {
 			return true
 		}
 	}

@@ -1,0 +1,99 @@
+package acts
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"comanda/store"
+)
+
+// Way is how a retried ticket goes out: a key for translations.
+type Way string
+
+const (
+	neverSent Way = "never_sent"
+	sameKey   Way = "same_key"
+	newKey    Way = "new_key"
+	lookedUp  Way = "looked_up"
+)
+
+var wayWords = map[Way]string{neverSent: "never sent", sameKey: "with the same key", newKey: "with a new key"}
+
+// Kind is so many calls of one effect that go out in one way.
+type Kind struct {
+	Effect string // as the ledger calls it
+	Way    Way
+	N      int
+}
+
+func (k Kind) words() string { return k.Effect + " " + wayWords[k.Way] }
+
+// retry is the consequence of a retry for one ticket. See Report for stored and inDoubt.
+type retry struct {
+	way             Way
+	stored, inDoubt bool
+}
+
+// planRetry reads how a ticket would go out, if the act is a retry.
+func (a Act) planRetry(tx *store.Tx, id int64) (retry, error) {
+	if a.Do != store.ActRetry {
+		return retry{}, nil
+	}
+	t, err := tx.Ticket(id)
+	if err != nil || t.AtTarget() {
+		return retry{way: lookedUp}, err
+	}
+	if t.WireKey == nil {
+		if retired, err := tx.RetiredKeys(id); err != nil || len(retired) > 0 {
+			return retry{way: newKey}, err
+		}
+		return retry{way: neverSent}, nil
+	}
+	if renews, err := tx.RetryRenewsKey(t); err != nil || renews {
+		return retry{way: newKey}, err
+	}
+	r := retry{way: sameKey}
+	if r.stored, err = tx.WasSent(id); err == nil {
+		r.inDoubt, err = tx.HasUnknown(id)
+	}
+	return r, err
+}
+
+// sumUpRetry counts the calls by effect and way.
+func (a Act) sumUpRetry(r *Report) {
+	for _, t := range r.Tickets {
+		if t.retry.way == lookedUp {
+			r.LookedUp++
+			continue
+		}
+		r.Stored, r.InDoubt = r.Stored || t.retry.stored, r.InDoubt || t.retry.inDoubt
+		name := a.ledgerType(t.Effect)
+		i := slices.IndexFunc(r.Kinds, func(k Kind) bool { return k.Effect == name && k.Way == t.retry.way })
+		if i < 0 {
+			i = len(r.Kinds)
+			r.Kinds = append(r.Kinds, Kind{Effect: name, Way: t.retry.way})
+		}
+		r.Kinds[i].N++
+	}
+	slices.SortFunc(r.Kinds, func(a, b Kind) int { return cmp.Compare(a.words(), b.words()) })
+}
+
+// Calls is how many tickets a retry sends.
+func (r Report) Calls() int { return len(r.Tickets) - r.LookedUp }
+
+func (r Report) retryText() string {
+	parts := make([]string, len(r.Kinds))
+	for i, k := range r.Kinds {
+		parts[i] = fmt.Sprintf("%d %s", k.N, k.words())
+	}
+	s := "this sends nothing"
+	if len(parts) > 0 {
+		s = fmt.Sprintf("this sends %s: %s", count(r.Calls(), "call"), strings.Join(parts, ", "))
+	}
+	if r.LookedUp > 0 {
+		s += fmt.Sprintf("; %s pending at the target will only be looked up, if there is a lookup address", count(r.LookedUp, "ticket"))
+	}
+	return s
+}

@@ -1,0 +1,101 @@
+package console
+
+import (
+	"errors"
+	"net/url"
+	"strings"
+	"testing"
+	"time"
+
+	"comanda/store"
+)
+
+// pendingRefund is a shop whose ticket 1 the gateway has accepted under the key k-1.
+func pendingRefund(t *testing.T) *shop {
+	const gate = "https://pay.example/x"
+	s := newShop(t)
+	s.claim(s.decide("ORD-1"), func(tx *store.Tx, token string) (bool, error) {
+		if _, err := tx.MakeReal([]store.TargetAddress{{Name: "refund", URL: gate}}, "test"); err != nil {
+			return false, err
+		}
+		a, err := tx.BeginAttempt(store.Begin{Ticket: 1, Token: token, Kind: "send", Target: "refund", Address: gate, Letter: store.Letter{Key: "k-1"}})
+		if err = errors.Join(err, tx.EndAttempt(store.Ended{ID: a.ID, Outcome: "pending"}), tx.Accepted(1)); err != nil {
+			return false, err
+		}
+		return tx.Requeue(token, 1, store.Requeue{})
+	})
+	return s
+}
+
+func actForm(do string) url.Values {
+	return url.Values{"id": {"1"}, "do": {do}, "reason": {"asked the bank"}, "happened": {"yes"}}
+}
+
+// confirmed previews an act on ticket 1 and carries it out.
+func (s *shop) confirmed(form url.Values) page {
+	_, seen, _ := strings.Cut(s.do("POST", "/rail/confirm", form).body, `name="seen" value="`)
+	seen, _, _ = strings.Cut(seen, `"`)
+	form.Set("seen", seen)
+	return s.do("POST", "/rail/act", form)
+}
+
+func (p page) never(text string) {
+	p.Helper()
+	if strings.Contains(p.body, text) {
+		p.Errorf("the page says %q", text)
+	}
+}
+
+func TestPendingAtTheTargetIsToldApart(t *testing.T) {
+	t.Parallel()
+	s := pendingRefund(t)
+	s.get("/").wants(200, `id="headline">1 ticket is pending at its target`)
+	for _, path := range []string{"/rail", "/orders", "/orders/ORD-1", "/tickets/1"} {
+		s.get(path).wants(200, "pending at the target")
+	}
+	s.do("POST", "/rail/confirm", actForm("retry")).wants(200, "is not sent again").never("This sends")
+	s.claim(1, func(tx *store.Tx, token string) (bool, error) { return tx.Park(token, 1, "too long") })
+	s.get("/attention").wants(200, "has not said how it ended")
+	s.do("POST", "/rail/confirm", actForm("retry")).wants(200, "with the same key", "stored answer again", "may happen twice")
+	s.lang = "es"
+	s.get("/tickets/1").wants(200, "aceptado, sin terminar")
+}
+
+func TestDoneRefundFails(t *testing.T) {
+	t.Parallel()
+	s := pendingRefund(t)
+	s.confirmed(actForm("resolve")).wants(200, "has its answer")
+	s.get("/tickets/1").wants(200, `value="fail"`).never(`value="retry"`)
+	s.confirmed(actForm("fail")).wants(200, "the money is still owed")
+	s.get("/attention").wants(200, "it has failed at the target", `value="retry"`).never("whether it happened")
+	retry := actForm("retry")
+	s.do("POST", "/rail/confirm", retry).wants(200, "with a new key", `value="send again"`).never("Nobody knows")
+	retry.Set("confirm", sendAgain)
+	s.confirmed(retry).wants(200, "on the rail again")
+	s.get("/tickets/1").wants(200, "Earlier key", "k-1").never(`value="fail"`)
+	s.lang = "es"
+	s.get("/orders/ORD-1").wants(200, "clave k-1 retirada", "falló después", "fallo en el destino anotado")
+}
+
+func TestHoldIsShownAndEnded(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	hold := func(d time.Duration) {
+		s.update(func(tx *store.Tx) error { return tx.HoldTarget("refund", d.Milliseconds()) })
+	}
+	hold(10 * time.Minute)
+	s.get("/").wants(200, `id="headline">Ready`, "asked to wait until 2")
+	hold(time.Hour)
+	s.get("/").wants(200, `id="headline">refund asked us to wait until 2`)
+	s.get("/relay").wants(200, "Resume refund")
+	s.do("POST", "/targets/refund", url.Values{"do": {"resume"}}).wants(303)
+	s.get("/").never("to wait")
+}
+
+func TestShopNameIsShown(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.update(func(tx *store.Tx) error { return tx.NameShop("centro", "test") })
+	s.get("/").wants(200, "<code>centro</code>")
+	s.get("/relay").wants(200, "centro · Write it down")
+}

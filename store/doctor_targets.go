@@ -1,0 +1,31 @@
+package store
+
+import (
+	"context"
+	"time"
+)
+
+// checkTargets reports the name that targets see in this file's keys, and each hold with its end.
+func (db *DB) checkTargets(ctx context.Context) []Check {
+	all := []Check{db.ask(ctx, "shop", sqlShop, func(a Answer, c *Check) {
+		c.Answer, c.Detail = firstValue(a), "write it down: after a lost file, --shop with this name gives a new one the same keys"
+		if c.Answer == "" {
+			c.Answer, c.Detail = "none", "its keys have no part of their own: give it --shop NAME before another file uses the same gateway account"
+		}
+	})}
+	err := db.View(ctx, func(tx *Tx) error {
+		targets, err := tx.Targets()
+		for _, t := range targets {
+			if t.held(tx.now) {
+				all = append(all, Check{Name: "target " + t.Name + " held", Level: LevelWarning,
+					Answer: "until " + time.UnixMilli(t.HoldUntil).UTC().Format(time.RFC3339),
+					Detail: "it asked for this wait; `comanda targets resume " + t.Name + "` ends it"})
+			}
+		}
+		return err
+	})
+	if err != nil {
+		all = append(all, Check{Name: "targets held", Level: LevelWrong, Answer: "can't be read: " + err.Error()})
+	}
+	return all
+}

@@ -1,0 +1,111 @@
+package store
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// sendRefund sends the one due refund under a key, unless it has a frozen one, and settles it as done or pending.
+func sendRefund(t *testing.T, db *DB, key string, outcome Evidence) (sent string) {
+	t.Helper()
+	markRefund(t, db)
+	c := claim(t, db, ClaimRequest{Scope: RealTarget(LedgerRefund, gate), TargetOf: targetOf})
+	id := c.Tickets[0].ID
+	update(t, db, func(tx *Tx) error {
+		b, err := tx.BeginAttempt(Begin{Ticket: id, Token: c.Token, Kind: "send", Target: LedgerRefund, Address: gate, Letter: Letter{Key: key, Body: []byte("{}")}})
+		if err = errors.Join(err, tx.EndAttempt(Ended{ID: b.ID, Outcome: string(outcome)})); err != nil {
+			return err
+		}
+		if sent = b.Letter.Key; outcome == Happened {
+			_, err = tx.Remember(id, LedgerRefund, "remote")
+			return err
+		}
+		_, err = tx.Requeue(c.Token, id, Requeue{WaitMS: time.Hour.Milliseconds()})
+		return errors.Join(err, tx.Accepted(id))
+	})
+	return sent
+}
+
+// wantAct tries an act on ticket 1; "" means that it is allowed.
+func wantAct(t *testing.T, db *DB, a TicketAct, want Objection) {
+	t.Helper()
+	_, err := byHand1(t, db, 1, a)
+	conflict := &Conflict{}
+	if err != nil && !errors.As(err, &conflict) || conflict.Objection != want {
+		t.Fatalf("%+v: %v, want the objection %q", a, err, want)
+	}
+}
+
+// wantSoundWith checks the counts, the doctor's invariants and the examination after a crash.
+func wantSoundWith(t *testing.T, db *DB, want Counts) {
+	t.Helper()
+	if s, err := db.Stats(t.Context()); err != nil || s.Outbox != want || s.AtTarget != 0 {
+		t.Errorf("%+v, %v; want %+v", s, err, want)
+	}
+	wantNumber(t, db, want.Done, `SELECT count(*) FROM ledger`)
+	for _, c := range slices.Concat(db.checkTruth(t.Context()), db.checkImpossible(t.Context())) {
+		if c.Level != LevelOK {
+			t.Errorf("%+v", c)
+		}
+	}
+	if v, err := db.Verify(t.Context()); err != nil || v != (Verified{}) {
+		t.Errorf("%+v, %v", v, err)
+	}
+}
+
+func TestRefundFailsLater(t *testing.T) {
+	fail := TicketAct{Do: ActFail, Reason: "card closed"}
+	for _, outcome := range []Evidence{Happened, Accepted} {
+		db := openNew(t)
+		put(t, db, TicketIssueRefund, 1)
+		wantAct(t, db, fail, notConfirmed)
+		sendRefund(t, db, "first", outcome)
+		wantAct(t, db, fail, "")
+		wantSoundWith(t, db, Counts{Review: 1})
+		wantAct(t, db, fail, hasFailed)
+		wantAct(t, db, TicketAct{Do: ActRetry}, hasFailed)
+		wantAct(t, db, TicketAct{Do: ActRetry, SendAgain: true}, "")
+		if key := sendRefund(t, db, "second", Happened); key != "second" {
+			t.Errorf("after %s it went out again under the %s key", outcome, key)
+		}
+		wantAct(t, db, fail, "")
+		wantAct(t, db, TicketAct{Do: ActResolve, Happened: true}, "")
+		wantSoundWith(t, db, Counts{Done: 1})
+	}
+}
+
+func TestSimulatedRefundCannotFail(t *testing.T) {
+	db := openNew(t)
+	put(t, db, TicketIssueRefund, 1)
+	c := claim(t, db, ClaimRequest{})
+	update(t, db, func(tx *Tx) error { _, err := settle(tx, c.Token, c.Tickets[0]); return err })
+	wantAct(t, db, TicketAct{Do: ActFail}, notConfirmed)
+}
+
+func TestFollowerSeesADoneTicketReopened(t *testing.T) {
+	db := openNew(t)
+	put(t, db, TicketIssueRefund, 1)
+	sendRefund(t, db, "first", Happened)
+	f, err := db.Follow(t.Context(), -1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	next := func(want string) {
+		t.Helper()
+		var all []Change
+		err := f.Next(t.Context(), func(c []Change) error { all = append(all, c...); return nil })
+		if err != nil || !slices.ContainsFunc(all, func(c Change) bool { return strings.Contains(c.Text, want) }) {
+			t.Errorf("no %q in %+v, %v", want, all, err)
+		}
+	}
+	wantAct(t, db, TicketAct{Do: ActFail}, "")
+	next("ticket 1 is in review")
+	wantAct(t, db, TicketAct{Do: ActRetry, SendAgain: true}, "")
+	sendRefund(t, db, "second", Accepted)
+	next("ticket 1: pending")
+	wantAct(t, db, TicketAct{Do: ActResolve, Happened: true}, "")
+	next("ticket 1 is done")
+}

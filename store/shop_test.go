@@ -1,0 +1,50 @@
+package store
+
+import (
+	"errors"
+	"testing"
+)
+
+func shopOf(t *testing.T, db *DB) (name string) {
+	t.Helper()
+	update(t, db, func(tx *Tx) (err error) { name, err = tx.Shop(); return err })
+	return name
+}
+
+func TestShopName(t *testing.T) {
+	quick := Options{Synchronous: "OFF", Readers: 1}
+	db := open(t, newPath(t), quick)
+	if name := shopOf(t, db); name == "" || name == shopOf(t, openNew(t)) {
+		t.Errorf("two new files, and the name %q", name)
+	}
+	update(t, db, func(tx *Tx) error { return tx.NameShop("centro", "test") })
+	put(t, db, TicketIssueRefund, 1)
+	sendRefund(t, db, "k", Happened)
+	for name, want := range map[string]error{"centro": nil, "norte": ErrShopNamed, "": ErrShopNamed} {
+		if err := db.Update(t.Context(), func(tx *Tx) error { return tx.NameShop(name, "test") }); !errors.Is(err, want) {
+			t.Errorf("%q after a send: %v, want %v", name, err, want)
+		}
+	}
+	backup := newPath(t)
+	if err := Copy(t.Context(), db.Path(), backup); err != nil {
+		t.Fatal(err)
+	}
+	if name := shopOf(t, open(t, backup, quick)); name != "centro" {
+		t.Errorf("the copy is named %q", name)
+	}
+}
+
+func TestOldFileHasNoShopName(t *testing.T) {
+	path := newPath(t)
+	mustMigrate(t, path, steps(t)[:10])
+	byHand(t, path, insertTicket)
+	db := open(t, path, Options{Synchronous: "OFF", Readers: 1})
+	if name := shopOf(t, db); name != "" {
+		t.Fatalf("its keys would begin with %q", name)
+	}
+	sendRefund(t, db, "refund:ORD-1", Accepted)
+	update(t, db, func(tx *Tx) error { return tx.NameShop("centro", "test") })
+	if key := *ticket(t, db, 1).WireKey; key != "refund:ORD-1" {
+		t.Errorf("a later name has changed a sent key to %q", key)
+	}
+}
