@@ -203,6 +203,7 @@ func TestDumpIsTakenBack(t *testing.T) {
 			if err := p.doctor(); c.sound {
 				p.ok(err)
 			}
+			p.ok(p.until(t.Context(), `SELECT name FROM shop`, "centro"))
 			p.answers(s, 1, "duplicate")
 			p.answers(s, 4, "accepted")
 			p.ok(p.until(t.Context(), `SELECT count(*) FROM external_effects_log`, "4"))

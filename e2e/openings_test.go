@@ -139,6 +139,9 @@ var allowed = map[string]map[string]string{
 	"store/internal/engine/restored.go": {
 		`SchemaOf: sql.Open(DriverName, ":memory:")`: "SQLite itself, in memory",
 	},
+	"store/internal/engine/wal_frames.go": {
+		"needLaterSequence: sql.Open(DriverName, probeDSN(path, true))": "SQLite itself",
+	},
 	"store/internal/engine/stray_wal.go": {
 		"isWhole: sql.Open(DriverName, dsn)": "SQLite itself",
 	},

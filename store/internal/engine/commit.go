@@ -173,7 +173,7 @@ func (db *DB) commitGroup(group []*member) {
 	db.suspect(err)
 	db.health.commit(err, tx.wrote)
 	if err == nil {
-		db.reached.seq = max(db.reached.seq, tx.next)
+		db.noteCommit(tx)
 		db.announce(tx)
 	}
 	answer(group, err)

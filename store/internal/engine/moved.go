@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"sync/atomic"
+	"time"
 
 	"comanda/schema"
 )
@@ -26,7 +27,7 @@ func (db *DB) noteIdentity() error {
 	if db.identity.file != nil && !os.SameFile(file, db.identity.file) {
 		return fmt.Errorf("%w: %s", ErrMoved, db.path)
 	}
-	db.identity.file, db.reached.size = file, file.Size()
+	db.identity.file, db.reached.size, db.reached.written = file, file.Size(), file.ModTime()
 	if wal, err := os.Stat(db.path + "-wal"); err == nil {
 		db.identity.wal = wal
 	}
@@ -54,13 +55,28 @@ func (db *DB) CheckPath() error {
 // reached is how far the writer has seen the file come. cp keeps a file's identity, but an older copy sets these back.
 type reached struct {
 	size, seq   int64
+	written     time.Time
 	overwritten atomic.Bool
+}
+
+// stepOfPrevious is the schema step that adds sequence.previous.
+const stepOfPrevious = 20
+
+// noteCommit records the state after a commit, whose checkpoint may have written to the file.
+func (db *DB) noteCommit(tx *Tx) {
+	db.reached.seq = max(db.reached.seq, tx.next)
+	if st, err := os.Stat(db.path); err == nil && os.SameFile(st, db.identity.file) {
+		db.reached.size, db.reached.written = max(db.reached.size, st.Size()), st.ModTime()
+	}
 }
 
 // checkOverwritten returns ErrMoved, for good, once an older copy was written over the open file. SQLite would go on
 // from the pages in its cache.
 func (db *DB) checkOverwritten(tx *Tx) error {
 	seq, err := tx.CommittedSeq()
+	if db.version >= stepOfPrevious {
+		tx.previous = seq
+	}
 	older := err == nil && seq < db.reached.seq
 	if st, statErr := os.Stat(db.path); statErr == nil && os.SameFile(st, db.identity.file) {
 		if st.Size() < db.reached.size { // after a VACUUM the database has fewer pages too
@@ -68,7 +84,10 @@ func (db *DB) checkOverwritten(tx *Tx) error {
 			_, err = tx.Find(`PRAGMA page_count`, nil, &pages)
 			older = older || IsDamage(err) || pages*schema.PageSize >= db.reached.size
 		}
-		db.reached.size = st.Size()
+		if !older && !st.ModTime().Equal(db.reached.written) && behindWAL(tx.ctx, db.path) {
+			older = behindWAL(tx.ctx, db.path) // again, since another process's checkpoint can tear a read
+		}
+		db.reached.size, db.reached.written = st.Size(), st.ModTime()
 	}
 	if older {
 		db.reached.overwritten.Store(true)

@@ -1,10 +1,8 @@
 package engine
 
 import (
-	"bytes"
 	"context"
 	"database/sql"
-	"encoding/binary"
 	"errors"
 	"os"
 	"time"
@@ -28,14 +26,14 @@ func checkPair(ctx context.Context, path string, opt Options) error {
 	if errors.Is(err, os.ErrNotExist) || err == nil && file.Size() == 0 { // SQLite would delete the -wal
 		return Refuse("%[1]s is missing or empty, and %[1]s-wal holds its latest commits: put the file back, or move the -wal away to begin anew; nothing was touched", path)
 	}
-	if err != nil || !changedAfter(file, wal) && !lacksPages(path) {
+	if err != nil || !changedAfter(file, wal) && !behindWAL(ctx, path) {
 		return nil
 	}
 	opt.report("checking that the file and its -wal belong together")
 	if whole, err := isWhole(ctx, probeDSN(path, false)); err != nil || whole {
 		return nil // Open reports other errors
 	}
-	if whole, err := isWhole(ctx, probeDSN(path, true)); (err != nil || !whole) && !lacksPages(path) {
+	if whole, err := isWhole(ctx, probeDSN(path, true)); (err != nil || !whole) && !behindWAL(ctx, path) {
 		return nil // the file's own damage
 	}
 	return Refuse("%[1]s does not belong to the -wal beside it: another copy was put in its place, and together they are damaged. "+
@@ -59,51 +57,4 @@ func isWhole(ctx context.Context, dsn string) (bool, error) {
 	var found Findings
 	err = found.Check(ctx, db, `PRAGMA integrity_check`)
 	return found.None(), err
-}
-
-// The layout of a -wal, and the one page of a file that is never written (https://sqlite.org/fileformat2.html).
-const (
-	walHeader   = 32
-	frameHeader = 24
-	lockByte    = 1 << 30
-)
-
-// lacksPages reports whether the last commit counts on pages that are neither in the file nor in its -wal. An older copy
-// is shorter, so it does.
-func lacksPages(path string) bool {
-	inWAL, pages, pageSize := readFrames(path + "-wal")
-	file, err := os.Stat(path) // afterwards, since a checkpoint may run meanwhile
-	if err != nil || pageSize == 0 {
-		return false
-	}
-	for page := file.Size()/pageSize + 1; page <= pages; page++ {
-		if !inWAL[page] && page != lockByte/pageSize+1 {
-			return true
-		}
-	}
-	return false
-}
-
-// readFrames returns the pages in a -wal, and how many the database has after its last commit.
-func readFrames(name string) (inWAL map[int64]bool, pages, pageSize int64) {
-	wal, err := openWAL(name)
-	if err != nil {
-		return nil, 0, 0
-	}
-	defer wal.Close()
-	head, frame := make([]byte, walHeader), make([]byte, frameHeader)
-	if _, err := wal.ReadAt(head, 0); err != nil {
-		return nil, 0, 0
-	}
-	number := func(b []byte) int64 { return int64(binary.BigEndian.Uint32(b)) }
-	inWAL, pageSize = map[int64]bool{}, number(head[8:])
-	for at := int64(walHeader); ; at += frameHeader + pageSize {
-		if _, err := wal.ReadAt(frame, at); err != nil || !bytes.Equal(frame[8:16], head[16:24]) { // other salts mark a stale frame
-			return inWAL, pages, pageSize
-		}
-		inWAL[number(frame)] = true
-		if after := number(frame[4:]); after > 0 {
-			pages = after
-		}
-	}
 }

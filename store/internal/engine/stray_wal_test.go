@@ -33,20 +33,26 @@ func twoDays(t *testing.T, before, between string) (db *DB, old string) {
 	return db, old
 }
 
-func grow(tx *Tx) error { _, err := tx.Exec(sqlGrow); return errors.Join(err, credit("a")(tx)) }
+// sqlFreePages lets later rows fit without a longer file.
+const sqlFreePages = `CREATE TABLE a AS SELECT zeroblob(200000); DROP TABLE a`
+
+func growByHand(tx *Tx) error { _, err := tx.Exec(sqlGrow); return err }
+func grow(tx *Tx) error       { return errors.Join(growByHand(tx), credit("a")(tx)) }
 
 // An old copy beside a later -wal is refused untouched, by commands too. The right file then opens whole.
 func TestOldCopyBesideANewWAL(t *testing.T) {
 	for name, c := range map[string]struct {
 		before string
+		last   func(*Tx) error
 		walAge time.Duration
 	}{
-		"shorter, and the clock tells nothing": {sqlTouch, -time.Hour},
-		"as long, since pages were free":       {`CREATE TABLE a AS SELECT zeroblob(200000); DROP TABLE a`, time.Hour},
+		"told by its length":   {sqlTouch, growByHand, -time.Hour},
+		"told by the sequence": {sqlFreePages, grow, -time.Hour},
+		"told by its time":     {sqlFreePages, growByHand, time.Hour},
 	} {
 		t.Run(name, func(t *testing.T) {
 			db, old := twoDays(t, c.before, sqlGrow)
-			update(t, db, grow)
+			update(t, db, c.last)
 			today, path := folder(t, filepath.Dir(db.path)), newPath(t)
 			writeFile(t, path, old)
 			writeFile(t, path+"-wal", today["comanda.db-wal"])
@@ -70,12 +76,33 @@ func TestOldCopyBesideANewWAL(t *testing.T) {
 }
 
 func TestOldCopyWrittenOverTheOpenFile(t *testing.T) {
-	db, old := twoDays(t, sqlTouch, sqlGrow)
-	update(t, db, grow)
-	writeFile(t, db.path, old)
-	for _, err := range []error{db.Update(t.Context(), touch), db.Update(t.Context(), touch), db.Close()} {
-		if !errors.Is(err, ErrMoved) {
-			t.Errorf("%v, want ErrMoved", err)
+	for _, before := range []string{sqlTouch, sqlFreePages} {
+		db, old := twoDays(t, before, sqlGrow)
+		update(t, db, grow)
+		writeFile(t, db.path, old)
+		if err := os.Chtimes(db.path, time.Time{}, time.Unix(1, 0)); err != nil { // the clock may not have ticked
+			t.Fatal(err)
+		}
+		for _, err := range []error{db.Update(t.Context(), touch), db.Update(t.Context(), touch), db.Close()} {
+			if !errors.Is(err, ErrMoved) {
+				t.Errorf("%s: %v, want ErrMoved", before, err)
+			}
+		}
+	}
+}
+
+// The right file is never behind its -wal, at any width of the sequence and whichever process checkpoints.
+func TestRightFileIsNotBehind(t *testing.T) {
+	first := openNew(t)
+	both := []*DB{first, open(t, first.path, Options{})}
+	for i := range 18 {
+		db := both[i%2]
+		update(t, db, func(tx *Tx) error { _, err := tx.Seqs(1 << (3 * i)); return errors.Join(err, growByHand(tx)) })
+		if behindWAL(t.Context(), db.path) {
+			t.Fatalf("after commit %d", i)
+		}
+		if i%3 > 0 {
+			_ = db.checkpointAside(t.Context())
 		}
 	}
 }

@@ -66,6 +66,7 @@ type Tx struct {
 	wrote bool  // a statement changed a row: the commit is a sync
 	roomy bool  // Accept has checked for room and damage for this group
 
+	previous int64 // the sequence when this write began, for behindWAL
 	onCommit []func()
 }
 
@@ -183,6 +184,10 @@ func (tx *Tx) CommittedSeq() (seq int64, err error) {
 func (tx *Tx) writeSeq() error {
 	if !tx.used {
 		return tx.err
+	}
+	if tx.previous > 0 {
+		_, err := tx.Exec(`UPDATE sequence SET value = $1, previous = $2 WHERE id = 1`, tx.next, tx.previous)
+		return err
 	}
 	_, err := tx.Exec(`UPDATE sequence SET value = $1 WHERE id = 1`, tx.next)
 	return err
