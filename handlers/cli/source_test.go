@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/handlers/mapping"
+	"comanda/store"
 )
 
 const testSource = `[[source]]
@@ -38,16 +38,13 @@ secret-file = "shop.secret"
 
 func testBench(t *testing.T) (b *bench, args func(string, ...string) []string) {
 	t.Helper()
-	dir := folder(t, "shop.toml", testSource)
+	dir := folder(t, "shop.toml", testSource+"[refund]\nurl = \"https://gateway.example\"\n")
 	if err := os.WriteFile(filepath.Join(dir, "shop.secret"), []byte("a-secret-of-the-shop"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	b = newBench()
-	b.program.Letters = func(_ context.Context, s *mapping.Sale, creditOK bool, _ []TargetConfig) ([]Letter, error) {
-		if creditOK {
-			return []Letter{{Target: "inventory", Ticket: "{ticket}"}}, nil
-		}
-		return []Letter{{Target: "refund", Request: []byte("POST https://gateway.example HTTP/1.1\r\nA: b\r\n\r\n{}")}}, nil
+	b.program.Preview = func(_ context.Context, to TargetConfig, _ store.Outgoing) ([]byte, error) {
+		return []byte("POST " + to.URL + " HTTP/1.1\r\nA: b\r\n\r\n{}"), nil
 	}
 	return b, func(name string, more ...string) []string {
 		return append([]string{"source", "test", name, "--config", filepath.Join(dir, "shop.toml")}, more...)
