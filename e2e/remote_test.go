@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -73,7 +74,7 @@ func TestCompensationSurvivesKills(t *testing.T) {
 			select {
 			case <-r.gone:
 				kills++
-			case <-waitDrained(t, p): // it never came to its n-th
+			case <-waitDrained(t, p, r): // it never came to its n-th
 				r.kill()
 				<-r.gone
 			}
@@ -111,14 +112,20 @@ func TestCompensationSurvivesKills(t *testing.T) {
 	}
 }
 
-// waitDrained is closed when nothing waits any more.
-func waitDrained(t *testing.T, p *proof) <-chan struct{} {
+// waitDrained is closed when no ticket waits any more. Its polling ends with the relay, and it then stays open.
+func waitDrained(t *testing.T, p *proof, relay *child) <-chan struct{} {
+	ctx, cancel := context.WithCancel(t.Context())
+	go func() { <-relay.gone; cancel() }()
 	drained := make(chan struct{})
 	go func() {
-		defer close(drained)
-		if err := p.untilDrained(t.Context()); err != nil && t.Context().Err() == nil {
+		err := p.untilDrained(ctx)
+		if ctx.Err() != nil {
+			return
+		}
+		if err != nil {
 			t.Error(err)
 		}
+		close(drained)
 	}()
 	return drained
 }
@@ -310,7 +317,7 @@ func TestKilledAfterEveryAnswer(t *testing.T) {
 		case <-r.gone:
 			kills++
 			continue
-		case <-waitDrained(t, p):
+		case <-waitDrained(t, p, r):
 		}
 		r.kill()
 		<-r.gone
