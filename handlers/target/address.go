@@ -15,7 +15,7 @@ type Addresses struct{ Send, Ask, Lookup, Follow, Test, Token string }
 
 var (
 	placeholder  = regexp.MustCompile(`\{[A-Za-z0-9_-]+\}`)
-	optionalPart = regexp.MustCompile(`\(/[^()]*\)`)
+	optionalPart = regexp.MustCompile(`\([/&][^()]*\)`)
 	originPart   = regexp.MustCompile(`^[A-Za-z]+://[^/?]*`)
 )
 
@@ -76,13 +76,13 @@ func (c Config) withValues(address string) string {
 
 // fill puts a ticket's values into an address, escaped, so that none can lead to another path.
 func fill(address string, values map[string]string) (string, error) {
-	front, query, hasQuery := strings.Cut(address, "?")
-	front = optionalPart.ReplaceAllStringFunc(front, func(part string) string {
+	address = optionalPart.ReplaceAllStringFunc(address, func(part string) string {
 		if _, err := fillPart(part, values, url.PathEscape); err != nil {
 			return ""
 		}
 		return part[1 : len(part)-1]
 	})
+	front, query, hasQuery := strings.Cut(address, "?")
 	front, err := fillPart(front, values, url.PathEscape)
 	if err != nil || !hasQuery {
 		return front, err

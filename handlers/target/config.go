@@ -21,7 +21,7 @@ import (
 // Config is the part of a target's table that no flag can give. The rest, such as url and key-ttl, are its flags.
 //
 // Addresses that begin with / are below the target's base: see Addresses. {name} in one is a value of With, or else of the
-// ticket: key, effect_key, order_id, sku, receipt, or a ref. A part of a path in (/…) is left out if it lacks a value.
+// ticket: key, effect_key, order_id, sku, receipt, or a ref. A part in (/…) or (&…) is left out if it lacks a value.
 //
 // Ask, Refs, Send and Lookup see the ticket: its payload with key, effect_key, effect_type, order_id, at and refs, and
 // beside an amount and a currency amount_minor and amount_text. Answer and Found see {status, headers, body}, and give
@@ -51,9 +51,9 @@ type Config struct {
 
 	AskURL    string `toml:"ask-url"`    // a GET before the letter is made; with Ask a POST, by default to url
 	Ask       string `toml:"ask"`        // jq: its JSON body; null asks nothing
-	Refs      string `toml:"refs"`       // jq: further refs, from $asked
+	Refs      string `toml:"refs"`       // jq: further refs, from $asked; in a table that asks nothing, for lookups too
 	Send      string `toml:"send"`       // jq: the body
-	Answer    string `toml:"answer"`     // jq: the outcome of a send
+	Answer    string `toml:"answer"`     // jq: the outcome of a send; "as usual" reads it as comanda's own format
 	Lookup    string `toml:"lookup"`     // jq: the JSON body that makes a lookup a POST, by default to url
 	FollowURL string `toml:"follow-url"` // in place of lookup-url once {receipt} is known
 	Found     string `toml:"found"`      // jq: the outcome of a lookup

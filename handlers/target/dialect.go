@@ -104,6 +104,9 @@ func (d *Dialect) readOnly(address, formula string, o store.Outgoing) (l store.L
 		return l, nil
 	}
 	t, err := d.ticket(o)
+	if err == nil && d.At.Ask == "" && formula != "test" {
+		err = d.addAsked(&t, nil)
+	}
 	if err != nil {
 		return l, err
 	}
@@ -188,6 +191,9 @@ func (d *Dialect) word(formula string, t ticket, status int, h http.Header, body
 		}
 	}
 	result, err := d.run(formula, response, t)
+	if result == "as usual" {
+		return w, nil
+	}
 	fields, _ := result.(map[string]any)
 	w = store.Word{Is: cmp.Or(text(result), text(fields["is"])), Receipt: text(fields["receipt"]), Says: text(fields["says"])}
 	if err == nil && !slices.Contains(store.Words, w.Is) {
