@@ -76,8 +76,8 @@ func run() int {
 	return cli.Run(ctx, os.Args[1:], cli.Program{
 		Stdin: os.Stdin, Stdout: os.Stdout, Stderr: stderr, Environ: os.Environ(), Terminal: isatty.IsTerminal(os.Stdout.Fd()),
 		Version: cli.ReadVersion(), Graph: dependencyGraph(nil), TargetNames: effectsByTicket().Targets(), LedgerTypes: effectsByTicket().LedgerTypes(),
-		Preview: preview,
-		Serve:   app.serve, Relay: app.relay, Demo: app.demo, Prove: app.prove, Drill: app.drill, World: app.world,
+		Preview: preview, Try: try,
+		Serve: app.serve, Relay: app.relay, Demo: app.demo, Prove: app.prove, Drill: app.drill, World: app.world,
 	})
 }
 
@@ -88,6 +88,15 @@ func preview(ctx context.Context, t cli.TargetConfig, o store.Outgoing) ([]byte,
 		return nil, err
 	}
 	return effects.Preview(ctx, client, o)
+}
+
+// try sends a target one read-only request.
+func try(ctx context.Context, t cli.TargetConfig) (string, error) {
+	client, err := clientOf(t)
+	if err = errors.Join(err, cli.RemoteConfig{Targets: []cli.TargetConfig{t}}.CheckAddresses(effects.CheckAddress)); err != nil {
+		return "", err
+	}
+	return effects.NewTarget(client, nil).Try(ctx)
 }
 
 // program holds the streams and settings that all commands share.
@@ -169,7 +178,7 @@ func (p program) open(ctx context.Context, c cli.RelayConfig, crashPlan string) 
 	a.runner = relay.NewRunner(relay.Options{
 		DB: a.db, Holder: a.holder, Effects: a.effects, Batch: c.Batch, Lease: c.Lease, Workers: c.Workers,
 		Remotes: lanes, RetryBase: c.Remote.Retry.Base, RetryMax: c.Remote.Retry.Max, RetryBudget: c.Remote.Retry.Budget,
-		Compensate: c.Remote.Compensate, Crash: a.crash, Log: a.log,
+		Compensate: c.Remote.Compensate, RefundLimits: c.Remote.RefundLimits, Crash: a.crash, Log: a.log,
 		Observe: relay.Observer{Settled: a.metrics.Settled, Sent: a.metrics.Sent}, Listen: relay.ListenEvery,
 	})
 	a.loop = relay.NewLoop(a.runner, schedule)

@@ -4,64 +4,72 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"os"
+	"path/filepath"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 )
 
-// The time that the gateway of BenchmarkRemote takes for a refund, and how many are under way at once.
-const (
-	gatewayTakes   = 5 * time.Millisecond
-	gatewayWorkers = 64
-)
+// The time that the gateway of BenchmarkRemote takes for a refund.
+const gatewayTakes = 5 * time.Millisecond
 
 func answerGateway(w http.ResponseWriter, r *http.Request) {
 	_, _ = io.Copy(io.Discard, r.Body)
 	time.Sleep(gatewayTakes)
 	w.Header().Set("Content-Type", "application/json")
-	_, _ = io.WriteString(w, `{"id":"`+r.Header.Get("Idempotency-Key")+`"}`)
+	_, _ = io.WriteString(w, `{"id":"`+r.Header.Get("Idempotency-Key")+`","object":"refund","status":"succeeded"}`)
 }
 
-// Refunds a second to a gateway that takes 5 ms for each, 64 at once and no limit of rate, each with the row of its
-// attempt on disk before a byte leaves. "/ceiling" is the part of what the gateway answers to a bare client with as
-// many connections that sends the same and writes nothing down, in turns with the relay. What counts is from the first
-// row of an attempt to the last answer that was written down; the start of the process is BenchmarkStart's.
+// Refunds a second to a gateway that takes 5 ms for each, without a limit of rate, each with the row of its attempt on
+// disk before a byte leaves: by flags, by the preset for Stripe, and by a bare client that writes nothing down, in turns.
+// The time runs from the first row of an attempt to the last answer that was written down.
 func BenchmarkRemote(b *testing.B) {
-	addr := beside(b, "gateway")
-	n := 20_000
-	if testing.Short() {
-		n = 5_000
+	addr, dir := beside(b, "gateway"), b.TempDir()
+	for name, text := range map[string]string{"token": "sk_test_1", "stripe.toml": "[refund]\npreset = 'stripe'\ntoken-file = 'token'\nurl = 'http://" + addr + "'"} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
+			b.Fatal(err)
+		}
 	}
 	bare := load{addr: addr, request: refundRequest, wants: `{"id":"refund:`}
-	for range b.N {
-		var rates, ceilings, parts []float64
-		for range min(3, rounds()) {
-			rate := drainedTo(b, addr, n)
-			_, took, err := bare.closed(b.Context(), gatewayWorkers, 0, n)
-			if err != nil {
-				b.Fatal(err)
-			}
-			ceiling := float64(n) / took.Seconds()
-			rates, ceilings, parts = append(rates, rate), append(ceilings, ceiling), append(parts, rate/ceiling)
+	for _, connections := range []int{4, 64} {
+		n := min(20_000, 1000*connections)
+		if testing.Short() {
+			n /= 4
 		}
-		b.ReportMetric(median(parts), "/ceiling")
-		b.ReportMetric(median(rates), "tickets/s")
-		b.ReportMetric(median(ceilings), "ceiling/s")
-		b.ReportMetric(0, "ns/op")
+		b.Run(fmt.Sprint("connections=", connections), func(b *testing.B) {
+			figures := map[string][]float64{}
+			for range b.N * min(3, rounds()) {
+				flags := drainedTo(b, n, connections, "--refund-url", "http://"+addr+"/refunds")
+				preset := drainedTo(b, n, connections, "--config", filepath.Join(dir, "stripe.toml"))
+				_, took, err := bare.closed(b.Context(), connections, 0, n)
+				if err != nil {
+					b.Fatal(err)
+				}
+				for unit, value := range map[string]float64{"tickets/s": flags, "preset/s": preset, "preset/flags": preset / flags, "/ceiling": flags * took.Seconds() / float64(n)} {
+					figures[unit] = append(figures[unit], value)
+				}
+			}
+			for unit, values := range figures {
+				b.ReportMetric(median(values), unit)
+			}
+			b.ReportMetric(0, "ns/op")
+		})
 	}
 }
 
 // drainedTo is how many of n refunds a second a relay of its own, with a file of its own, brings to a gateway.
-func drainedTo(b *testing.B, addr string, n int) float64 {
+func drainedTo(b *testing.B, n, connections int, target ...string) float64 {
 	b.Helper()
 	p := onFile(b, builtProgram(b))
 	if err := p.endAll(b.Context(), must(p.serve("", "--no-relay"))(b)); err != nil {
 		b.Fatal(err)
 	}
-	if err := p.execOutside(b.Context(), manyRefunds(n), int64(n)); err != nil {
+	if err := p.execOutside(b.Context(), strings.Replace(manyRefunds(n), `"MXN"`, `"MXN","refs":{"payment":"pi_1"}`, 1), int64(n)); err != nil {
 		b.Fatal(err)
 	}
-	r := must(p.relay("relay", "", "--refund-url", "http://"+addr+"/refunds", "--refund-rate", "0", "--refund-concurrency", strconv.Itoa(gatewayWorkers)))(b)
+	r := must(p.relay("relay", "", append(target, "--refund-rate", "0", "--refund-concurrency", strconv.Itoa(connections))...))(b)
 	if err := p.untilDrained(b.Context()); err != nil {
 		b.Fatal(err)
 	}

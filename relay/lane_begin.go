@@ -24,12 +24,24 @@ func (l *lane) planAndBegin(ctx context.Context, j *job) (next step, past store.
 		if (next.do == stepSend || next.do == stepLookup) && !inTime {
 			next.do = stepRelease
 		}
-		if next.do != stepSend {
-			return none, nil
+		if next.do == stepSend && past.Unknown == 0 { // a repeat gives nothing more back
+			next, err = l.withinLimits(tx, j)
+		}
+		if err != nil || next.do != stepSend {
+			return none, err
 		}
 		return tx.BeginAttempt(l.attempt(j, "send"))
 	})
 	return next, past, begun, err
+}
+
+// withinLimits is the step for a refund that is ready to be sent.
+func (l *lane) withinLimits(tx *store.Tx, j *job) (step, error) {
+	limit, err := tx.OverLimit(j.ticket, l.r.opt.RefundLimits)
+	if limit != "" {
+		return step{stepPark, "nothing was sent: it would exceed the refund limit of " + limit + `. If it is right, retry it with "send again"`}, err
+	}
+	return step{stepSend, ""}, err
 }
 
 // beginLookup writes a lookup's row. When it returns nil, the row is on disk and the letter is the frozen one.

@@ -22,12 +22,13 @@ type Options struct {
 
 	Listen time.Duration // between polls for commits of other processes, see ListenEvery; 0 leaves them to the schedule
 
-	Remotes     []Remote      // the targets that have an address; the effects of others are local
-	RetryBase   time.Duration // 0 means 5 s
-	RetryMax    time.Duration // 0 means 6 h
-	RetryBudget int           // failed tries before a person is asked; 0 means 12
-	Compensate  bool          // a rejected line takes its whole order back
-	Backoff     func(failures int64) time.Duration
+	Remotes      []Remote      // the targets that have an address; the effects of others are local
+	RetryBase    time.Duration // 0 means 5 s
+	RetryMax     time.Duration // 0 means 6 h
+	RetryBudget  int           // failed tries before a person is asked; 0 means 12
+	Compensate   bool          // a rejected line takes its whole order back
+	RefundLimits []store.Limit // a refund beyond one of them goes to review
+	Backoff      func(failures int64) time.Duration
 }
 
 func (o Options) withDefaults() Options {

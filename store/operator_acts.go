@@ -308,6 +308,9 @@ func (tx *Tx) retryByOperator(t Ticket, a TicketAct) error {
 	if err == nil {
 		err = tx.thaw(t.ID)
 	}
+	if err == nil {
+		_, err = tx.exec(sqlReleaseHeld, t.ID)
+	}
 	if err != nil {
 		return err
 	}

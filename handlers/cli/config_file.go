@@ -46,7 +46,7 @@ func (e *environment) readFile(k *kong.Context) error {
 	}
 	file, err := config.Read(path, fileSettings(k.Model.Node))
 	var problems *config.Problems
-	if errors.As(err, &problems) && (e.lenient || command.Name != "serve" && command.Name != "relay") {
+	if errors.As(err, &problems) && (e.lenient || command.Name != "serve" && command.Name != "relay" && command.Path() != "targets test") {
 		e.problems, err = problems.List, nil
 	}
 	if file != nil && !named {
@@ -161,5 +161,6 @@ func (s *session) addFile(to *ServeConfig) error {
 			wrong = append(wrong, errors.New(says))
 		}
 	}
-	return Usage(errors.Join(wrong...))
+	to.Warnings = append(to.Warnings, stillPacked(to.Sources, to.Remote)...)
+	return Usage(errors.Join(append(wrong, misfits(to.Sources, to.Remote.Targets)...)...))
 }

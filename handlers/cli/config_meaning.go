@@ -1,10 +1,13 @@
 package cli
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 
 	"comanda/handlers/config"
 	"comanda/handlers/source"
+	"comanda/store"
 )
 
 // meaning describes the settings as a server would use them.
@@ -32,9 +35,10 @@ type sourceMeaning struct {
 }
 
 type targetMeaning struct {
-	Name    string `json:"name"`
-	Mode    string `json:"mode"` // "real" or "simulated"
-	Address string `json:"address,omitempty"`
+	Name    string   `json:"name"`
+	Mode    string   `json:"mode"` // "real" or "simulated"
+	Address string   `json:"address,omitempty"`
+	Notes   []string `json:"notes,omitempty"` // its preset, and how it is kept from acting twice
 }
 
 // tell says what a server would do with its settings.
@@ -43,10 +47,18 @@ func (m *meaning) tell(c ServeConfig, targets []string) {
 	for _, one := range c.Sources {
 		m.Sources = append(m.Sources, meaningOf(one))
 	}
-	for _, name := range targets {
+	for _, name := range TargetNames(targets, c.Remote.Targets) {
 		t := targetMeaning{Name: name, Mode: "simulated"}
 		if i := slices.IndexFunc(c.Remote.Targets, func(t TargetConfig) bool { return t.Name == name }); i >= 0 {
 			t.Mode, t.Address = "real", withoutSecret(name+"-url", c.Remote.Targets[i].URL)
+			t.Notes = c.Remote.Targets[i].notes()
+		} else if name == store.LedgerRefund && len(gateways(c.Remote.Targets)) > 0 {
+			t.Mode, t.Address = "real", store.SeveralGateways
+		}
+		for _, limit := range c.Remote.RefundLimits {
+			if name == store.LedgerRefund {
+				t.Notes = append(t.Notes, "refunds beyond "+limit.Text+" wait for a person")
+			}
 		}
 		m.Targets = append(m.Targets, t)
 	}
@@ -61,6 +73,24 @@ func (m *meaning) tell(c ServeConfig, targets []string) {
 	if m.Problems == nil {
 		m.Problems = []config.Problem{}
 	}
+}
+
+func (t TargetConfig) notes() (all []string) {
+	c := t.table()
+	if c.Preset != "" {
+		all = append(all, "preset "+c.Preset)
+	}
+	if len(c.Serves) > 0 {
+		all = append(all, "serves payments by "+strings.Join(c.Serves, ", ")+"; others go to another gateway, or to review")
+	}
+	steps := "after a lost answer:"
+	if t.KeyTTL > 0 {
+		steps += fmt.Sprintf(" the same key again within %s, then", t.KeyTTL/2)
+	}
+	if t.LookupURL != "" {
+		steps += " a look-up, then"
+	}
+	return append(all, steps+" a person")
 }
 
 func meaningOf(c source.Config) sourceMeaning {
@@ -98,6 +128,9 @@ func (s *session) explain(m meaning) {
 			what = "REAL: " + t.Address
 		}
 		s.printf("%-22s %s\n", "target "+t.Name, s.show(what))
+		for _, note := range t.Notes {
+			s.printf("%-22s %s\n", "", s.show(note))
+		}
 	}
 	s.printf("%-22s %s\n", "classification", s.show(m.Classify))
 	for _, w := range m.Warnings {

@@ -52,7 +52,7 @@ func (e *environment) resolve(_ *kong.Context, _ *kong.Path, flag *kong.Flag) (a
 // misspelt is an error if a variable begins like the address of something outside that the command goes to, and is none of
 // its settings: with COMANDA_REFUND_ULR refunds would only be simulated, unnoticed.
 func (e *environment) misspelt(command *kong.Node) error {
-	var known, outside []string
+	known, outside := []string{"COMANDA_REFUND_LIMIT"}, []string(nil) // `targets test` shares a server's environment, and has no limit
 	for _, f := range command.Flags {
 		known = append(known, f.Envs...)
 		for _, variable := range f.Envs {

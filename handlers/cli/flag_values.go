@@ -4,11 +4,17 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"math/big"
 	"net/url"
 	"os"
+	"regexp"
 	"strconv"
 	"strings"
+	"time"
 	"unicode"
+
+	"comanda/handlers/order"
+	"comanda/store"
 )
 
 // checkURL accepts plain http and https addresses only. Its errors omit the address, which may hold a secret.
@@ -81,4 +87,23 @@ func secret(flag, path string) (string, error) {
 		return "", fmt.Errorf("%s holds more than one token of visible ASCII: put the token alone into it", flag)
 	}
 	return s, nil
+}
+
+var limitForm = regexp.MustCompile(`(?i)^\s*([^\sa-z/]+)\s*([a-z]{3})?\s*/\s*(hour|day|week)\s*$`)
+
+// parseLimit reads "5000 MXN/day" or "20/day". The error continues a sentence about the text.
+func parseLimit(text string) (l store.Limit, err error) {
+	m := limitForm.FindStringSubmatch(text)
+	if m == nil {
+		return l, errors.New("must be like '5000 MXN/day' or 20/day, by the hour, day or week")
+	}
+	hours := map[string]time.Duration{"hour": 1, "day": 24, "week": 168}[strings.ToLower(m[3])]
+	l = store.Limit{Text: strings.TrimSpace(text), Currency: strings.ToUpper(m[2]), Within: hours * time.Hour}
+	if l.Currency != "" {
+		_, err = order.ParseAmount(m[1], l.Currency)
+	} else if _, wrong := strconv.ParseUint(m[1], 10, 31); wrong != nil {
+		err = errors.New("must be a whole number of refunds, or name a currency: '5000 MXN/day'")
+	}
+	l.Most, _ = new(big.Rat).SetString(m[1])
+	return l, err
 }

@@ -3,26 +3,56 @@ package cli
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"comanda/handlers/source"
+	"comanda/handlers/target"
 )
 
 type presetCmd struct {
-	Name string `arg:"" optional:"" help:"The preset to print, such as shopify, or shopify@1 for that version."`
+	Name string `arg:"" optional:"" help:"The preset to print, such as shopify, shopify@1 for that version, or refund/stripe for a target."`
 }
 
-// Run lists the presets, or prints one as a [[source]].
+// Run lists the presets, or prints one as its table in comanda.toml.
 func (c *presetCmd) Run(s *session) error {
 	if c.Name == "" {
 		return s.listPresets()
 	}
 	text, err := source.PresetText(c.Name)
 	if err != nil {
-		return Usage(err)
+		return s.targetPreset(c.Name, err)
 	}
 	s.printf("%s", asSource(c.Name, text))
+	for _, kind := range presetKinds {
+		if slices.Contains(target.Presets(kind), source.Versioned(c.Name)) {
+			s.printf("\n# For [%s]: comanda preset %[1]s/%s\n", kind, c.Name)
+		}
+	}
 	return nil
+}
+
+// presetKinds are the tables of targets that take a preset.
+var presetKinds = []string{"refund", "inventory", "release", "effect"}
+
+// targetPreset prints refund/stripe, or the first target's preset of a name. notSource is the error if there is none.
+func (s *session) targetPreset(given string, notSource error) error {
+	for _, kind := range presetKinds {
+		name, named := strings.CutPrefix(given, kind+"/")
+		text, err := target.PresetText(kind, name)
+		if err != nil && named {
+			return Usage(err)
+		}
+		if err != nil {
+			continue
+		}
+		if short, _, _ := strings.Cut(name, "@"); kind == "effect" {
+			kind += "." + short
+		}
+		s.printf("[%s]\n%s", kind, headers.ReplaceAllString(text, "["+kind+".$1]"))
+		return nil
+	}
+	return Usage(fmt.Errorf("%w; `comanda preset` lists those for targets too", notSource))
 }
 
 func (s *session) listPresets() error {
@@ -36,8 +66,16 @@ func (s *session) listPresets() error {
 			}
 			row(name, c.About)
 		}
+		row("", "")
+		row("for a target", "what it does")
+		for _, kind := range presetKinds {
+			for _, name := range target.Presets(kind) {
+				table, _ := target.Merged(kind, map[string]any{"preset": name}) // it was just listed
+				row(kind+"/"+name, fmt.Sprint(table["about"]))
+			}
+		}
 	})
-	s.printf("\nWrite preset = \"shopify\" into a [[source]] of comanda.toml. Without a version it is version 1 for good.\n`comanda preset shopify` prints one to copy and change.\n")
+	s.printf("\nWrite preset = \"shopify\" into a [[source]] or a [refund] of comanda.toml. Without a version it is version 1 for good.\n`comanda preset shopify` prints one to copy and change.\n")
 	return err
 }
 

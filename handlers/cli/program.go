@@ -25,6 +25,8 @@ type Program struct {
 
 	// Preview is the request by which a ticket would go to a target, with the token hidden. It is not sent.
 	Preview func(context.Context, TargetConfig, store.Outgoing) ([]byte, error)
+	// Try sends a target one read-only request, and says what that shows. The error says what is wrong.
+	Try func(context.Context, TargetConfig) (string, error)
 
 	Serve func(context.Context, ServeConfig) error
 	Relay func(context.Context, RelayConfig) error

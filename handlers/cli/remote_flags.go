@@ -8,16 +8,15 @@ import (
 	"strings"
 	"time"
 
-	"github.com/alecthomas/kong"
-
 	"comanda/handlers/config"
 	"comanda/store"
 )
 
 // remoteFlags are the flags of serve and relay for targets, retries and alerts.
 type remoteFlags struct {
-	Targets kong.Plugins `embed:""` // one set of flags a target, see addTargets
-	targets []namedTarget
+	targetSets
+
+	RefundLimit []string `sep:"none" placeholder:"LIMIT" help:"Hold refunds beyond this for a person, such as '5000 MXN/day' or 20/day; may be given more than once."`
 
 	Shop          string        `placeholder:"NAME" help:"The shop's own part of its keys on the wire, kept in the file; a new file has a random one. none sends keys without one."`
 	RetryBase     time.Duration `group:"Retries" default:"5s" placeholder:"DURATION" help:"The longest first wait after a try that came to nothing; it doubles with each."`
@@ -37,13 +36,14 @@ type RetryConfig struct {
 
 // RemoteConfig is the checked form of remoteFlags.
 type RemoteConfig struct {
-	Targets    []TargetConfig // only those with an address
-	Shop       string         // as given: "" leaves the file's name as it is
-	Rules      []store.Rule
-	Retry      RetryConfig
-	Compensate bool
-	AlertURL   string
-	AlertPlain bool // the text itself instead of JSON
+	Targets      []TargetConfig // only those with an address
+	Shop         string         // as given: "" leaves the file's name as it is
+	Rules        []store.Rule
+	Retry        RetryConfig
+	Compensate   bool
+	RefundLimits []store.Limit
+	AlertURL     string
+	AlertPlain   bool // the text itself instead of JSON
 
 	AlertInsecureHTTP bool // plain http will do for AlertURL
 }
@@ -60,6 +60,13 @@ func (f remoteFlags) config(file *config.File, lease time.Duration) (c RemoteCon
 	}
 	if c.Shop = strings.ToLower(f.Shop); c.Shop != "" && (len(c.Shop) > 40 || !shopName.MatchString(c.Shop)) {
 		return c, Usage(fmt.Errorf("--shop %q can't be part of a key: take at most 40 letters a to z, digits and single hyphens, such as centro-2", f.Shop))
+	}
+	for _, text := range f.RefundLimit {
+		limit, err := parseLimit(text)
+		if err != nil {
+			return c, Usage(fmt.Errorf("--refund-limit %q %w", text, err))
+		}
+		c.RefundLimits = append(c.RefundLimits, limit)
 	}
 	if f.RetryBase < time.Millisecond || f.RetryMax < f.RetryBase || f.RetryMax > 24*time.Hour {
 		return c, Usage(fmt.Errorf("--retry-base %s and --retry-max %s must be in order, from 1ms to 24h", f.RetryBase, f.RetryMax))

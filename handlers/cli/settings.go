@@ -80,7 +80,7 @@ func withoutSecret(flag, value string) string {
 	if flag == "alert-url" {
 		return short + "/…"
 	}
-	short += u.EscapedPath()
+	short += strings.NewReplacer("%7B", "{", "%7D", "}").Replace(u.EscapedPath()) // placeholders
 	if u.RawQuery != "" {
 		short += "?…"
 	}

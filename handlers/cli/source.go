@@ -47,6 +47,9 @@ func (c *sourceTestCmd) Run(s *session) error {
 	if err := t.orders(); err != nil {
 		return err
 	}
+	for _, warning := range stillPacked(settings.Sources[i:i+1], settings.Remote) {
+		t.line("warning", warning)
+	}
 	s.printf("nothing was sent\n")
 	return nil
 }

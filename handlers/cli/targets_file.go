@@ -22,7 +22,7 @@ import (
 
 // allTargets are the targets that have an address, by flags and by the tables of the file, which may be nil. The error
 // has the first fault of each.
-func (f remoteFlags) allTargets(file *config.File, lease time.Duration) (all []TargetConfig, err error) {
+func (f targetSets) allTargets(file *config.File, lease time.Duration) (all []TargetConfig, err error) {
 	var tables []config.Target
 	if file != nil {
 		tables = file.Targets

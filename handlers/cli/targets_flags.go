@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/alecthomas/kong"
+
 	"golang.org/x/net/http/httpguts"
 
 	"comanda/handlers/target"
@@ -42,9 +44,15 @@ type namedTarget struct {
 	flags *targetFlags
 }
 
+// targetSets are the flags of all targets.
+type targetSets struct {
+	Targets kong.Plugins `embed:""` // one set of flags a target, see addTargets
+	targets []namedTarget
+}
+
 // addTargets gives each target its flags. kong reads a prefix from a struct tag only, so the struct that embeds them
 // is made here.
-func (f *remoteFlags) addTargets(names []string) {
+func (f *targetSets) addTargets(names []string) {
 	for _, name := range names {
 		tag := fmt.Sprintf(`embed:"" prefix:"%s-" group:"%s target"`, name, strings.ToUpper(name[:1])+name[1:])
 		field := reflect.StructField{Name: "Flags", Type: reflect.TypeFor[targetFlags](), Tag: reflect.StructTag(tag)}
@@ -62,6 +70,7 @@ func (g *serveGrammar) addTargets(names []string) { g.Serve.addTargets(names) }
 func (g *grammar) addTargets(names []string) {
 	g.Serve.addTargets(names)
 	g.Relay.addTargets(names)
+	g.Targets.Test.addTargets(names)
 }
 
 // documentedTargets are the targets that the manual describes. Help, Flags and Commands, which check documents, use

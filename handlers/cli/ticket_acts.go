@@ -110,6 +110,7 @@ func (s *session) report(r acts.Report) error {
 
 type targetsCmd struct {
 	List   targetListCmd   `cmd:"" help:"List the targets and how they fare."`
+	Test   targetTestCmd   `cmd:"" help:"Say whether a target's address and token are right. Nothing is sent but a look-up."`
 	Pause  targetPauseCmd  `cmd:"" help:"Send nothing to a target until it is resumed."`
 	Resume targetResumeCmd `cmd:"" help:"Send to a target again: end its pause, its hold and its tickets' waits."`
 	Local  targetLocalCmd  `cmd:"" help:"Make a target local again: its effects are simulated in this file from then on."`

@@ -49,8 +49,8 @@ func TestRead(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
-		want := map[string]Setting{"addr": {Value: "127.0.0.1:9", 1}, "host": {[]any{"a", "b,c"}, 2}, "batch": {"5", 3}, "no-relay": {"true", Line: 4},
-			"refund-url": {"https://gateway.example/refunds", 17}, "refund-token-file": {"/etc/refund.token", 18}, "refund-reject-codes": {[]any{"gone"}, 19}}
+		want := map[string]Setting{"addr": {Value: "127.0.0.1:9", Line: 1}, "host": {Value: []any{"a", "b,c"}, Line: 2}, "batch": {Value: "5", Line: 3}, "no-relay": {Value: "true", Line: 4},
+			"refund-url": {Value: "https://gateway.example/refunds", Line: 17}, "refund-token-file": {Value: "/etc/refund.token", Line: 18}, "refund-reject-codes": {Value: []any{"gone"}, Line: 19}}
 		if diff := cmp.Diff(want, f.Settings); diff != "" || len(f.Warnings) > 0 {
 			t.Errorf("%s: %s%q", name, diff, f.Warnings)
 		}

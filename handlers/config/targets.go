@@ -117,6 +117,8 @@ func (d *decoder) target(path, kind string, t Target, value any, flags []Flag, f
 		switch {
 		case slices.Contains(keys, key):
 			d.table(path, map[string]any{key: table[key]}, &t.Config)
+		case key == "limit" && kind == store.LedgerRefund: // one for all gateways
+			d.settings(at(path, key), "refund-limit", table[key], flags, f.Settings)
 		case own[key] != nil:
 			d.settings(at(path, key), name, table[key], known, into)
 		case !given:

@@ -122,7 +122,7 @@ func unclear(a store.Attempt) bool {
 // stands reports whether an attempt is a success that has not failed since. ClosedSeq can't tell: a send that was closed
 // while it ran, and then succeeded, has one too.
 func (f facts) stands(a store.Attempt) bool {
-	success := a.Kind == "send" && is(a, store.Happened) || a.Kind == "lookup" && is(a, store.Evidence(store.Found))
+	success := a.Kind == "send" && is(a, store.Happened) || a.Kind == "lookup" && is(a, store.Evidence(store.Found)) || is(a, store.Confirmed)
 	return success && a.EndedSeq >= f.failedAt[a.TicketID]
 }
 

@@ -31,6 +31,7 @@ type Config struct {
 	Credit     *bool    `toml:"credit"`      // false: everything is paid at once, and no credit is asked for
 	Unknown    string   `toml:"unknown"`     // customers without a limit: refund, review or accept
 	Trial      bool     `toml:"trial"`       // store and map, decide nothing
+	TakesStock *bool    `toml:"takes-stock"` // false: the vendor does not move the stock of these orders
 	OwnSales   bool     `toml:"own-sales"`   // no other source reports the same sales
 	CatchUp    Duration `toml:"catch-up"`    // after a stop longer than this a person decides the orders paid meanwhile; 24h unless given
 	KeepBodies Duration `toml:"keep-bodies"` // how long a body is kept after its decision; 720h unless given

@@ -1,6 +1,9 @@
 package source
 
-import "fmt"
+import (
+	"fmt"
+	"strings"
+)
 
 // CheckReal lists the settings that these sources lack for real effects: money and stock outside move once for each sale,
 // and for customers without a limit as the shop has said.
@@ -14,4 +17,14 @@ func CheckReal(all []Config, refunds bool) (problems []string) {
 		}
 	}
 	return problems
+}
+
+// MayNamePayments reports whether the source's mapping can give a payment id. A preset says so; of a shop's own map only
+// its text is known.
+func (c Config) MayNamePayments() bool {
+	if c.PaymentIDs != nil && *c.PaymentIDs {
+		return true
+	}
+	preset, _ := Preset(c.Preset) // without one, the map is the shop's own
+	return c.Map != preset.Map && strings.Contains(c.Map, "payment")
 }

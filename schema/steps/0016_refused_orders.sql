@@ -5,6 +5,6 @@ ALTER TABLE refused_bodies ADD COLUMN digest BLOB;
 ALTER TABLE refused_bodies ADD COLUMN source TEXT;
 ALTER TABLE refused_bodies ADD COLUMN dismissed INTEGER NOT NULL DEFAULT 0;
 
-UPDATE refused_bodies SET order_id = nullif(CAST(body AS TEXT) ->> 'order_id', ''),
-  event_id = coalesce(event_id, nullif(CAST(body AS TEXT) ->> 'event_id', ''))
+UPDATE refused_bodies SET order_id = nullif(json_extract(CAST(body AS TEXT), '$.order_id'), ''),
+  event_id = coalesce(event_id, nullif(json_extract(CAST(body AS TEXT), '$.event_id'), ''))
 WHERE json_valid(CAST(body AS TEXT));

@@ -1,0 +1,73 @@
+package effects
+
+import (
+	"fmt"
+	"net"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"comanda/store"
+)
+
+// stubborn is a dialect that has one word for every answer.
+type stubborn struct {
+	ownFormat
+	word string
+}
+
+func (s stubborn) Answer(string, int, http.Header, []byte) (store.Word, error) {
+	return store.Word{Is: s.word}, nil
+}
+
+func (s stubborn) Found(store.Outgoing, int, http.Header, []byte) (store.Word, error) {
+	return store.Word{Is: s.word}, nil
+}
+
+func TestWordsWithinTheStatus(t *testing.T) {
+	for _, word := range store.Words {
+		conf := TargetConfig{Dialect: stubborn{word: word}}
+		for status := 200; status < 600; status++ {
+			text, ok := strconv.Itoa(status)+" {}", status < 300
+			got, plain := weighed(t, conf, text, nil), weighed(t, TargetConfig{}, text, nil)
+			mayReject := ok || slices.Contains([]int{400, 402, 410, 413, 415, 422}, status)
+			if (got.Evidence == store.Happened) != (ok && word == "done") || (got.Evidence == store.Rejected) != (mayReject && word == "rejected") ||
+				!mayReject && got.Final || !mayReject && status != 404 && status != 409 && got.Evidence != plain.Evidence {
+				t.Errorf("%q makes %+v of %d", word, got, status)
+			}
+			f := NewTarget(conf, failing{}).tell(&answer{status: status, json: true}, store.Outgoing{})
+			if (f.Knowledge == store.Found) != (ok && word == "done") || (f.Knowledge == store.Absent) != ((ok || status == 404) && word == "absent") {
+				t.Errorf("%q makes %+v of a lookup's %d", word, f, status)
+			}
+		}
+	}
+}
+
+func TestAnswersThatADialectCannotRead(t *testing.T) {
+	sized := func(n int) string { return `{"a":"` + strings.Repeat("x", n-8) + `"}` }
+	for _, c := range []struct{ body, charset, says string }{
+		{sized(maxAnswer), "", ""}, {sized(maxAnswer + 1), "", "longer than 64 KiB"}, {"<html>", "", "not a JSON object"},
+		{"\ufeff{}", "", ""}, {"{\"a\":\"\xf1\"}", "ISO-8859-1", ""}, {"\xff\xfe{\x00}\x00", "", ""}, {"{\"a\":\"\x82\xa0\"}", "Shift_JIS", "character set"},
+	} {
+		r := weighed(t, TargetConfig{Dialect: stubborn{word: "done"}}, "200 "+c.body, http.Header{"Content-Type": {"application/json; charset=" + c.charset}})
+		if want := map[bool]store.Evidence{true: store.Happened, false: store.Unknown}[c.says == ""]; r.Evidence != want || !strings.Contains(r.Detail, c.says) {
+			t.Errorf("%.20q is %+v, want %s and %q", c.body, r, want, c.says)
+		}
+	}
+}
+
+func TestTry(t *testing.T) {
+	for want, do := range map[string]func(net.Conn, *evil){
+		"are right": answers(200, `{"errors":[]}`), "seem right": answers(404, `{}`), "token is wrong": answers(401, `{}`), "lacks a right": answers(403, `{}`),
+		"check the address": answers(200, `<html>`), "ACCESS_DENIED": answers(200, `{"errors":["ACCESS_DENIED"]}`),
+	} {
+		e := rawGateway(t, do)
+		says, err := NewTarget(TargetConfig{URL: e.url, LookupURL: e.url + "/{key}", Timeout: time.Minute}, nil).Try(t.Context())
+		if good := want == "are right" || want == "seem right"; good != (err == nil) || !strings.Contains(fmt.Sprint(says, err), want) || e.requests.Load() != 1 || e.last.Method != "GET" {
+			t.Errorf("%q, %v after %d requests, want %q after one GET", says, err, e.requests.Load(), want)
+		}
+	}
+}

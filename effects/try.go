@@ -1,0 +1,48 @@
+package effects
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+
+	"comanda/store"
+)
+
+// Try makes one read-only request, the dialect's trial or else a lookup of a key that no ticket has, and says what its
+// answer shows. The error says what is wrong with the address or the credential.
+func (t *Target) Try(ctx context.Context) (string, error) {
+	q, err := t.conf.Dialect.Trial()
+	madeUp := q.URL == ""
+	if err == nil && madeUp {
+		if t.conf.LookupURL == "" {
+			return "", errors.New("it has no lookup-url and no test-url, so it can't be tried without an effect: give one of them")
+		}
+		q, err = t.lookupRequest(store.Outgoing{Key: "comanda-test", SaleRefs: `{"payment":"comanda-test","order":"comanda-test"}`,
+			Work: store.Work{OrderID: "comanda-test", EffectKey: "comanda-test", Payload: "{}"}})
+	}
+	if err != nil {
+		return "", err
+	}
+	x, at := t.request(ctx, t.lookups, q), host(q.URL)
+	switch a := x.answer; {
+	case a == nil && x.unanswered(q.URL).Evidence == store.Denied:
+		return "", fmt.Errorf("the client gets no token: %s", plain(x.err))
+	case a == nil:
+		return "", fmt.Errorf("%s can't be reached (%s): check the address and the network", at, plain(x.err))
+	case a.status == http.StatusUnauthorized:
+		return "", fmt.Errorf("the token is wrong, or has ended: %s answered %s", at, a.statusLine())
+	case a.status == http.StatusForbidden:
+		return "", fmt.Errorf("the token is wrong, or lacks a right: %s answered %s", at, a.says())
+	case a.status == http.StatusTooManyRequests, a.status >= 500:
+		return "", fmt.Errorf("%s answered %s: try again later", at, a.says())
+	case a.ok() && len(a.object["errors"]) > len("null"): // GraphQL
+		return "", fmt.Errorf("%s answered with errors, so check the token's rights: %s", at, clean(a.hide(string(a.object["errors"])), 200))
+	case a.ok() && a.json:
+		return fmt.Sprintf("address and token are right: %s answered %s", at, a.statusLine()), nil
+	case a.status == http.StatusNotFound && a.json && madeUp:
+		return fmt.Sprintf("address and token seem right: %s does not know a made-up key. A wrong path may answer 404 too", at), nil
+	default:
+		return "", fmt.Errorf("%s answered %s: check the address", at, a.says())
+	}
+}

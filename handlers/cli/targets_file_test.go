@@ -1,0 +1,106 @@
+package cli
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"comanda/handlers/config"
+	"comanda/handlers/target"
+)
+
+// withTables writes settings beside a file "token", and returns their path. A | ends a line.
+func withTables(t *testing.T, text string) string {
+	t.Helper()
+	dir := folder(t, "c.toml", strings.ReplaceAll(text, "|", "\n"))
+	if err := os.WriteFile(filepath.Join(dir, "token"), []byte("name:0123456789abcdef"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return filepath.Join(dir, "c.toml")
+}
+
+const (
+	atStripe    = `preset="stripe"|token-file="token"|`
+	atShopify   = `preset="shopify"|url="https://a.example"|token-file="token"|with={location="1"}|`
+	fromShopify = `[[source]]|name="shop"|preset="shopify"|secret-file="token"|credit=false|`
+)
+
+func TestTablesOfTargets(t *testing.T) {
+	for text, want := range map[string]string{
+		`[refund]|` + atStripe + `limit=["5000 mxn/day"]`:                                        "refund 1h0m0s 20s",
+		`[[refund]]|` + atStripe + `timeout="5s"|[[refund]]|name="rest"|url="https://a.example"`: "refund.stripe 24h0m0s 5s refund.rest 1h0m0s 20s",
+		`[effect.receipt]|url="https://a.example"|key-ttl=0`:                                     "receipt 0s 20s",
+	} {
+		b := newBench()
+		if b.run("relay", "--config", withTables(t, text), "--refund-key-ttl", "1h") != 0 {
+			t.Fatalf("%s: %s", text, &b.err)
+		}
+		var got []string
+		for _, c := range b.asked.(RelayConfig).Remote.Targets {
+			got = append(got, c.Name, c.KeyTTL.String(), c.Timeout.String())
+		}
+		if strings.Join(got, " ") != want {
+			t.Errorf("%s gives %v, want %s", text, got, want)
+		}
+	}
+}
+
+func TestTablesThatAreRefused(t *testing.T) {
+	for text, want := range map[string]string{
+		`[refund]|preset="stripe@9"`:                                 "take one of",
+		`[refund]|preset="stripe"`:                                   "token-file is missing",
+		`[refund]|send="{amount}"`:                                   "url is missing",
+		`[refund]|` + atStripe + `anser="."`:                         "did you mean answer?",
+		`[refund]|` + atStripe + `send="{a"`:                         "line 4",
+		`[refund]|` + atStripe + `headers={X-Api-Key="s"}`:           "carries a secret",
+		`[refund]|` + atStripe + `ask-url="https://b.example"`:       "at the host of url",
+		`[refund]|` + atStripe + `limit="5,000 MXN/day"`:             "--refund-limit",
+		`[refund]|` + atStripe + `limit="5000 MXN"`:                  "20/day",
+		`[[refund]]|` + atStripe + `[[refund]]|name="b"|` + atStripe: "serves",
+		`[effect.refund]|url="https://a.example"`:                    "can't be called",
+		`[effect.a]|url="https://a.example"|key-form="guid"`:         "target a, line 1: key-form must be one of",
+		fromShopify + `[refund]|` + atStripe:                         "never gives a payment id",
+		fromShopify + `[inventory]|` + atShopify:                     "count each sale twice",
+	} {
+		newBench().failed(t, exitUsage, want, "serve", "--config", withTables(t, text))
+	}
+}
+
+func TestRefundedAndStillPackedIsSaid(t *testing.T) {
+	elsewhere := `[refund]|url="https://b.example"|`
+	tag := `[effect.tag]|` + strings.Replace(atShopify, "shopify", "shopify-tag", 1)
+	for text, warns := range map[string]bool{
+		elsewhere: true, elsewhere + tag: true, elsewhere + tag + `[[rule]]|on="refund.done"|ticket="tag"`: false,
+		`[refund]|` + atShopify + `[inventory]|takes-stock=false|` + atShopify: false,
+	} {
+		for _, command := range [][]string{{"config", "check"}, {"source", "test", "shop"}} {
+			b := newBench()
+			b.program.Stdin = strings.NewReader(`{"financial_status":"pending"}`)
+			code := b.run(append(command, "--config", withTables(t, fromShopify+text))...)
+			if code != 0 || strings.Contains(b.out.String(), "still shows a refunded order as paid") != warns {
+				t.Errorf("%v of %s exits %d, and should warn: %t\n%s%s", command, text, code, warns, &b.out, &b.err)
+			}
+		}
+	}
+}
+
+// The output of `comanda preset KIND/NAME` is a table that means the same as the preset.
+func TestPresetsOfTargetsCanBeCopied(t *testing.T) {
+	k, _, err := parser(&serveGrammar{}, documentedTargets, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, kind := range presetKinds {
+		for _, name := range target.Presets(kind) {
+			b := newBench()
+			b.run("preset", kind+"/"+name)
+			want, _ := target.Merged(kind, map[string]any{"preset": name})
+			send, _ := want["send"].(string)
+			f, err := config.Read(filepath.Join(folder(t, "c.toml", b.out.String()), "c.toml"), fileSettings(k.Model.Node))
+			if len(f.Targets) != 1 || f.Targets[0].Config.Send != send || err != nil && want["needs"] == nil {
+				t.Errorf("%s/%s can't be copied: %v", kind, name, err)
+			}
+		}
+	}
+}

@@ -1,0 +1,65 @@
+package store
+
+import (
+	"strings"
+	"testing"
+)
+
+// Each story is of one refund of the payment "pay", which was sent under the key k and has no answer yet.
+func TestNewsOfARefund(t *testing.T) {
+	for story, want := range map[string]string{
+		"key:done":                              "done",
+		"pending id:done":                       "done",
+		"id:done":                               "processing",
+		"id:done pending":                       "done",
+		"pending id:failed":                     "review",
+		"succeeded id:done id:failed id:done":   "review",
+		"key:failed succeeded":                  "review",
+		"pending payment:done payment:failed":   "processing",
+		"pending elsewhere:done":                "processing",
+		"succeeded id:failed by-hand id:failed": "done",
+		"succeeded id:failed again key:done":    "pending",
+		"stored-500 absent key:done":            "review",
+		"foreign key:done":                      "processing",
+	} {
+		_, db, _, b := sending(t)
+		mustExec(t, raw(t, db.Path()), `UPDATE outbox SET payload = '{"refs":{"payment":"pay"}}'`)
+		attempt := begin(t, db, b).ID
+		for step := range strings.FieldsSeq(story) {
+			update(t, db, func(tx *Tx) error { return newsStep(tx, b, attempt, step) })
+		}
+		if got := view(t, db, func(tx *Tx) (Ticket, error) { return tx.Ticket(b.Ticket) }); got.Status != want {
+			t.Errorf("%s: %s (%s), want %s", story, got.Status, got.Detail, want)
+		}
+		wantNumber(t, db, 0, `SELECT (SELECT count(*) FROM ledger) - (SELECT count(*) FROM outbox WHERE status = 'done')`)
+		wantNumber(t, db, 0, `SELECT count(*) FROM (`+strings.TrimSuffix(sqlNoCountWrong, ";")+`)`)
+	}
+}
+
+func newsStep(tx *Tx, b Begin, attempt int64, step string) (err error) {
+	by, outcome, isNews := strings.Cut(step, ":")
+	switch {
+	case isNews:
+		n := map[string]News{"key": {Key: "k"}, "id": {Receipt: "re_1", Payment: "pay"},
+			"payment": {Receipt: "re_by_hand", Payment: "pay"}, "elsewhere": {Receipt: "re_1", Payment: "other"}}[by]
+		n.Outcome = Evidence(outcome)
+		_, err = tx.Hear(n)
+	case step == "by-hand":
+		_, err = tx.Act(b.Ticket, TicketAct{Do: ActResolve, Happened: true, LedgerType: LedgerRefund})
+	case step == "again":
+		_, err = tx.Act(b.Ticket, TicketAct{Do: ActRetry, SendAgain: true})
+	case step == "absent":
+		_, err = tx.ResetUnknownSends(b.Token, b.Ticket)
+	default:
+		e := map[string]Ended{"pending": {Outcome: "pending", Receipt: "re_1"}, "succeeded": {Outcome: "done", Receipt: "re_1"},
+			"stored-500": {Outcome: "unknown", Final: true}, "foreign": {Outcome: "unclear", Final: true}}[step]
+		e.ID = attempt
+		if err = tx.EndAttempt(e); err == nil && step == "succeeded" {
+			_, err = tx.Remember(b.Ticket, LedgerRefund, "remote")
+		}
+		if err == nil {
+			err = tx.ApplyNews(b.Ticket)
+		}
+	}
+	return err
+}
