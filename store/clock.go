@@ -68,6 +68,12 @@ func (tx *Tx) followClock() error {
 	return tx.Log(clockWho, "clock set", "", stepText(step)+"; times up to here were written before that")
 }
 
+// endOfWait is the time at which a wait that begins now ends. It follows the clock first, or a step since the last claim
+// would be added to this wait too.
+func (tx *Tx) endOfWait(ms int64) (int64, error) {
+	return tx.now + max(0, min(ms, LongestWait.Milliseconds())), tx.followClock()
+}
+
 const (
 	sqlWaiting    = `SELECT id FROM outbox WHERE status = 'pending' AND due_at > 0`
 	sqlStepTicket = sqlStepTickets + ` AND id = $3`

@@ -145,3 +145,24 @@ func text(t testing.TB, db *DB, query string, args ...any) string {
 		return s, err
 	})
 }
+
+// A wait that begins after a step, and before the next claim, is not shifted by it.
+func TestClockSetDuringASend(t *testing.T) {
+	m := &machine{time.Date(2027, 6, 1, 12, 0, 0, 0, time.UTC), "boot 1", 40_000}
+	db := open(t, migratedPath(t), m.options())
+	markRefund(t, db)
+	id := put(t, db, TicketInventorySync, 1)[0]
+	c := claim(t, db, ClaimRequest{Limit: 1})
+	for column, wait := range map[string]func(*Tx) error{
+		"max(due_at) FROM outbox":      func(tx *Tx) error { _, err := tx.Requeue(c.Token, id, Requeue{WaitMS: 60_000}); return err },
+		"max(hold_until) FROM targets": func(tx *Tx) error { return tx.HoldTarget(LedgerRefund, 60_000) },
+		"max(probe_at) FROM targets":   func(tx *Tx) error { return tx.ProbeIn(LedgerRefund, time.Minute) },
+	} {
+		m.wall = m.wall.Add(time.Hour)
+		update(t, db, wait)
+		update(t, db, (*Tx).followClock)
+		if got, want := text(t, db, "SELECT '' || "+column), fmt.Sprint(m.wall.Add(time.Minute).UnixMilli()); got != want {
+			t.Errorf("%s is %s, want %s", column, got, want)
+		}
+	}
+}

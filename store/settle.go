@@ -146,10 +146,12 @@ type Requeue struct {
 }
 
 // Requeue puts a claimed ticket back on the rail; false means that the claim was lost.
-func (tx *Tx) Requeue(token string, id int64, r Requeue) (bool, error) {
+func (tx *Tx) Requeue(token string, id int64, r Requeue) (ours bool, err error) {
 	var due int64
 	if r.WaitMS > 0 {
-		due = tx.now + min(r.WaitMS, LongestWait.Milliseconds())
+		if due, err = tx.endOfWait(r.WaitMS); err != nil {
+			return false, err
+		}
 	}
 	n, err := tx.exec(sqlRequeue, id, token, r.Failures, r.Lookups, due, r.Detail)
 	return n > 0, err

@@ -68,8 +68,11 @@ const sqlHold = `INSERT INTO targets (name, hold_until, held_since) VALUES ($1, 
 
 // HoldTarget leaves a target alone for some time because it asked for that.
 func (tx *Tx) HoldTarget(name string, waitMS int64) error {
-	until := tx.now + max(0, min(waitMS, LongestWait.Milliseconds()))
-	_, err := tx.exec(sqlHold, name, until, tx.now+LongestWait.Milliseconds(), tx.now)
+	until, err := tx.endOfWait(waitMS)
+	if err != nil {
+		return err
+	}
+	_, err = tx.exec(sqlHold, name, until, tx.now+LongestWait.Milliseconds(), tx.now)
 	return err
 }
 

@@ -105,7 +105,11 @@ const sqlNextProbe = `UPDATE targets SET probe_at = $2 WHERE name = $1`
 
 // ProbeIn sets the time of a target's next probe.
 func (tx *Tx) ProbeIn(name string, wait time.Duration) error {
-	_, err := tx.exec(sqlNextProbe, name, tx.now+min(wait, LongestProbeWait).Milliseconds())
+	at, err := tx.endOfWait(min(wait, LongestProbeWait).Milliseconds())
+	if err != nil {
+		return err
+	}
+	_, err = tx.exec(sqlNextProbe, name, at)
 	return err
 }
 
