@@ -70,7 +70,7 @@ func TestStory(t *testing.T) {
 			t.Errorf("no %s in %s", name, a.body)
 		}
 	}
-	if len(m) != 10 {
+	if len(m) != 11 {
 		t.Errorf("%d members", len(m))
 	}
 }
@@ -141,7 +141,7 @@ func TestLists(t *testing.T) {
 func TestTicket(t *testing.T) {
 	r := newRig(t)
 	r.post(contractBody).wants(200)
-	r.get("/api/tickets/1").wants(200, `{"id":1,"aggregate_id":"ORD-2041",`, `"attempts":0,`, `"history":[]}`)
+	r.get("/api/tickets/1").wants(200, `{"id":1,"aggregate_id":"ORD-2041",`, `"attempts":0,`, `"history":[],"retired_keys":[]}`)
 	for _, id := range []string{"2", "x", "1.0", "99999999999999999999", "%31%2F"} {
 		r.get("/api/tickets/"+id).problem(404, "not-found")
 	}
@@ -184,7 +184,7 @@ func TestStatsAndGraph(t *testing.T) {
 		`"duplicate_effects":0,"database_bytes":`, `"wal_bytes":`, `"targets":{"refund":{"mode":"lab","state":"up"}}`)
 	var m map[string]any
 	a.into(&m)
-	if len(m) != 7 || m["database_bytes"].(float64) < 4096 || m["wal_bytes"].(float64) == 0 {
+	if len(m) != 8 || m["database_bytes"].(float64) < 4096 || m["wal_bytes"].(float64) == 0 {
 		t.Errorf("stats %s", a.body)
 	}
 	r.get("/api/graph").is(200, `{"edges":[],"nodes":[{"does":"","id":"<b>","kind":"table"}],"resources":[]}`)
