@@ -293,3 +293,28 @@ func describeSale(s *mapping.Sale) string {
 	}
 	return fmt.Sprintf("%s of %s: %s for %s; %s; %s", o.OrderID, whose, money, cmp.Or(strings.Join(lines, ", "), "nothing"), by, when)
 }
+
+// Buyers can write note attributes, so one counts as the payment's id only if the shop names it.
+func TestShopifyPaymentAttribute(t *testing.T) {
+	const note = `{"name": "payment", "value": "pi_1"}`
+	for _, c := range []struct{ attribute, gateways, notes, want string }{
+		{"payment", `"stripe"`, note, "by stripe pi_1;"},
+		{"", `"stripe"`, note + `, {"value": "pi_2"}`, "by stripe;"},
+		{"intent", `"stripe"`, note, "by stripe;"},
+		{"payment", `"stripe"`, note + "," + note, "by stripe;"},
+		{"payment", `"gift_card", "stripe"`, note, "by gift_card, stripe;"},
+	} {
+		config, _ := source.Config{Name: "s", Preset: "shopify"}.Merged()
+		if c.attribute != "" {
+			config.With = map[string]string{"payment-attribute": c.attribute}
+		}
+		m, err := mapping.Compile(config.Rules())
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := mapped(t, m, delivery{body: `shopify {"payment_gateway_names": [` + c.gateways + `], "note_attributes": [` + c.notes + `]}`})
+		if !strings.Contains(got, c.want) {
+			t.Errorf("%+v: got %s", c, got)
+		}
+	}
+}

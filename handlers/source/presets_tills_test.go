@@ -48,8 +48,8 @@ func TestSquare(t *testing.T) {
 		{"a test", `.body = {type: "webhooks.test_notification", event_id: "e", data: {type: "webhooks", id: "x"}}`, "skip: event webhooks.test_notification"},
 	})
 	testEdited(t, "square-refund", []edited{
-		{"a refund", ".", "news PAYtest0001 PAYtest0001_REF01 refund:shop/ORDtest0001: COMPLETED, 12.00 USD, refund:shop/ORDtest0001"},
-		{"a refund that failed", `.body.data.object.refund.status = "FAILED"`, "news PAYtest0001 PAYtest0001_REF01 refund:shop/ORDtest0001: FAILED, 12.00 USD, refund:shop/ORDtest0001"},
+		{"a refund", ".", "news PAYtest0001 PAYtest0001_REF01 KEY-1: COMPLETED, 12.00 USD, comanda KEY-1"},
+		{"a refund that failed", `.body.data.object.refund.status = "FAILED"`, "news PAYtest0001 PAYtest0001_REF01 KEY-1: FAILED, 12.00 USD, comanda KEY-1"},
 	})
 }
 
