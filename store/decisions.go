@@ -75,9 +75,12 @@ func (tx *Tx) Event(id string) (Event, bool, error) {
 const orderColumns = `order_id, event_id, customer_id, amount, currency, category, priority, credit_ok, decision, decided_at, line_items, credit_source, compensating, seq`
 
 func scanOrder(scan func(...any) error, o *Order) error {
-	return scan(&o.OrderID, &o.EventID, &o.CustomerID, &o.Amount, &o.Currency, &o.Category, &o.Priority,
-		&o.CreditOK, &o.Decision, &o.DecidedAt, (*[]byte)(&o.LineItems),
-		&o.CreditSource, &o.Compensating, &o.Seq)
+	var creditOK, compensating int64 // not bools, so that an impossible value makes no list fail
+	err := scan(&o.OrderID, &o.EventID, &o.CustomerID, &o.Amount, &o.Currency, &o.Category, &o.Priority,
+		&creditOK, &o.Decision, &o.DecidedAt, (*[]byte)(&o.LineItems),
+		&o.CreditSource, &compensating, &o.Seq)
+	o.CreditOK, o.Compensating = creditOK == 1, compensating == 1
+	return err
 }
 
 // For the director's second look-up, by primary key.
