@@ -31,9 +31,9 @@ import (
 
 const (
 	coreFiles = `store/claim.go store/claim_due.go store/claim_free.go store/claim_scope.go store/lease.go store/settle.go store/setback.go
-		store/attempts.go store/evidence.go relay/settle.go relay/lane_rules.go`
+		store/attempts.go store/past.go store/evidence.go relay/settle.go relay/lane_rules.go relay/lane_verdict.go`
 	testFiles = `store/claim* store/lease* store/sleep* store/settle* store/lanes* store/remote* store/targets* store/takeback* store/clock*
-		store/compensate* store/impossible* store/rail* store/guards* relay/relay* relay/drain* relay/lane* relay/setback* relay/guards* relay/repeated*`
+		store/compensate* store/impossible* store/rail* store/guards* store/operator* relay/relay* relay/drain* relay/lane* relay/setback* relay/guards* relay/repeated* relay/jump*`
 )
 
 var (

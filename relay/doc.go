@@ -8,6 +8,7 @@
 //
 //   - A panic or an unreadable payload parks that ticket and nothing else: TestPoisonParksOneTicket.
 //   - A ticket that kills the process is found out and parked, the others flow: TestTicketThatKillsTheProcess.
+//   - A ticket whose write fails gets growing pauses and holds up no other: TestTicketThatNeverSettles, TestSendThatCantBeWritten.
 //   - Being stopped is not failing: tickets that were not begun are released: TestStopReleasesWhatWasNotBegun.
 //   - A late worker settles nothing: TestLateRelayChangesNothing.
 //   - A loop that panics is started again and says so: TestLoopOutlivesAPanic.

@@ -93,3 +93,25 @@ func TestSettlementIsNotTriedAfterItsLease(t *testing.T) {
 		})
 	}
 }
+
+// Faults of the whole file are waited out, and never charged to a ticket.
+func TestFaultsOfTheFileAreNoTicketsFault(t *testing.T) {
+	for err, waits := range map[error]bool{store.ErrBusy: true, store.ErrFull: true, store.ErrUnknownOutcome: true, store.ErrClosed: false, store.ErrMoved: false} {
+		if store.IsRowFault(err) || fileUnavailable(err) != waits {
+			t.Errorf("%v: a row's fault %t, waited for %t", err, store.IsRowFault(err), fileUnavailable(err))
+		}
+	}
+}
+
+// A failure that is settled after another relay has taken the ticket is not counted as a retry.
+func TestLateFailureIsLost(t *testing.T) {
+	db := openFile(t)
+	put(t, db, 1)
+	r := newRunner(t, db, func(context.Context, store.Work) error {
+		setTicket(t, db, `claim_token = 'another'`, 1)
+		return context.DeadlineExceeded
+	})
+	if got := runOnce(t, r); got != (Tally{Claimed: 1}) || ticket(t, db, 1).Status != "processing" {
+		t.Errorf("%+v, %+v", got, ticket(t, db, 1))
+	}
+}

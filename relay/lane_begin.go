@@ -8,7 +8,7 @@ import (
 	"comanda/store"
 )
 
-// errNothingSent means that the claim was lost, or the target was halted, before a request could be sent.
+// errNothingSent means that the target was halted, or the commit failed, before a request could be sent.
 var errNothingSent = errors.New("nothing was sent")
 
 // planAndBegin reads the ticket's earlier sends and plans its next step. If that is a send, the same transaction
@@ -56,9 +56,11 @@ func (l *lane) commitBegin(begin func(*store.Tx) (store.Begun, error)) (begun st
 		return err
 	})
 	switch {
-	case errors.Is(err, store.ErrUnknownOutcome):
+	case errors.Is(err, store.ErrUnknownOutcome) && !store.IsRowFault(err):
 		err = fmt.Errorf("%w: %w", errNothingSent, err) // if the row is on disk, it counts as an unknown send
-	case err == nil && (begun.Lost || begun.Halted):
+	case err == nil && begun.Lost:
+		err = store.ErrIgnored // orSetBack finds out whether the claim is really lost
+	case err == nil && begun.Halted:
 		err = errNothingSent
 	}
 	return begun, err

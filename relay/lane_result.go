@@ -14,6 +14,7 @@ func (l *lane) settle(j *job, past store.Past, attempt int64, reply store.Reply,
 	contact := store.Contact{Missed: reply.Unreachable, NotYet: reply.Evidence == store.NotYet,
 		Risked: j.claim.Probe && past.Unknown == 0 && reply.Evidence != store.NotSent}
 	var v verdict
+	var ended store.Ended
 	var reach store.Reach
 	err = l.writeEvidence(func(tx *store.Tx) (err error) {
 		if reach, err = l.noteContact(tx, contact, interrupted); err != nil {
@@ -23,7 +24,7 @@ func (l *lane) settle(j *job, past store.Past, attempt int64, reply store.Reply,
 		if interrupted { // being stopped is not failing
 			v.requeue = store.Requeue{Detail: "the process was stopped before an answer came"}
 		}
-		ended := store.Ended{ID: attempt, Outcome: string(v.outcome), Status: reply.Status, Receipt: reply.Receipt, Detail: v.detail, Replayed: reply.Replayed, Final: v.final, MadeBefore: reply.MadeBefore}
+		ended = store.Ended{ID: attempt, Outcome: string(v.outcome), Status: reply.Status, Receipt: reply.Receipt, Detail: v.detail, Replayed: reply.Replayed, Final: v.final, MadeBefore: reply.MadeBefore}
 		if err = tx.EndAttempt(ended); err != nil {
 			return err
 		}
@@ -38,6 +39,10 @@ func (l *lane) settle(j *job, past store.Past, attempt int64, reply store.Reply,
 	if err == nil {
 		l.logReach(reach, reply.Detail)
 		l.logTarget(v)
+	}
+	if store.IsRowFault(err) && ended.ID != 0 { // the reply alone may still be written, and spares the next try a send
+		_ = l.writeEvidence(func(tx *store.Tx) error { return tx.EndAttempt(ended) })
+		err = fmt.Errorf("its send ended as %q: %w", ended.Outcome, err)
 	}
 	return e, err
 }

@@ -36,6 +36,7 @@ func (l *lane) carry(ctx context.Context, j job) (sum Tally) {
 		}
 	}()
 	e, err := l.advance(ctx, &j)
+	e, err = l.orSetBack(j, e, err)
 	return l.report(j, e, err, began)
 }
 
@@ -153,21 +154,21 @@ func (l *lane) remember(j *job, why string) (e end, err error) {
 
 // park sends the ticket to review when the rows of its attempts already tell the cause.
 func (l *lane) park(j job, why string) end {
-	return l.toReview(why, func(tx *store.Tx) (bool, error) { return tx.Park(j.claim.Token, j.ticket.ID, why) })
+	return l.toReview(j, why, func(tx *store.Tx) (bool, error) { return tx.Park(j.claim.Token, j.ticket.ID, why) })
 }
 
 // parkAs sends the ticket to review and adds an attempt with the given outcome to its story.
 func (l *lane) parkAs(j job, outcome, why string) end {
-	return l.toReview(why, func(tx *store.Tx) (bool, error) { return tx.Review(j.claim.Token, j.ticket.ID, outcome, why) })
+	return l.toReview(j, why, func(tx *store.Tx) (bool, error) { return tx.Review(j.claim.Token, j.ticket.ID, outcome, why) })
 }
 
-func (l *lane) toReview(why string, park func(*store.Tx) (bool, error)) (e end) {
+func (l *lane) toReview(j job, why string, park func(*store.Tx) (bool, error)) (e end) {
 	err := l.write(func(tx *store.Tx) error {
 		ours, err := park(tx)
 		e = end{orLost(ours, review), why}
 		return err
 	})
-	if err != nil {
+	if e, err = l.orSetBack(j, e, err); err != nil {
 		return end{detail: err.Error()}
 	}
 	return e
@@ -215,7 +216,7 @@ func (l *lane) report(j job, e end, err error, began time.Time) (sum Tally) {
 		sum.Dead, level = 1, slog.LevelError
 	case review:
 		sum.Review, level = 1, slog.LevelError
-	case string(store.TooLate):
+	case string(store.TooLate), unsettled:
 		level = slog.LevelError
 	}
 	attrs := []slog.Attr{slog.Int64("id", j.ticket.ID), slog.String("order_id", j.ticket.AggregateID), slog.String("effect", j.ticket.EffectType),

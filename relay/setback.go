@@ -2,6 +2,7 @@ package relay
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"comanda/store"
@@ -35,4 +36,24 @@ func (r *Runner) setBackIgnored(token string, settled []settlement) {
 			settled[i].outcome, settled[i].err = outcome, store.ErrIgnored
 		}
 	}
+}
+
+// orSetBack passes on the end of a job, unless the file has refused or ignored one of its writes: then it sets the
+// ticket back.
+func (l *lane) orSetBack(j job, e end, err error) (end, error) {
+	cause := err
+	if err == nil && (e.outcome == string(store.Lost) || e.outcome == string(store.TooLate)) {
+		cause = store.ErrIgnored
+	}
+	if !store.IsRowFault(cause) {
+		return e, err
+	}
+	outcome, failed := l.r.setBack(j.claim.Token, j.ticket.ID, cause)
+	switch {
+	case failed == nil && outcome != string(store.Lost):
+		return end{outcome, cause.Error()}, nil
+	case failed == nil && errors.Is(err, store.ErrIgnored):
+		return end{outcome: outcome}, nil
+	}
+	return e, err
 }

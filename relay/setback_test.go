@@ -1,6 +1,7 @@
 package relay
 
 import (
+	"maps"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -21,6 +22,7 @@ var refusals = map[string]struct{ trigger, reason string }{
 	"its ledger row": {`BEFORE INSERT ON ledger WHEN NEW.order_id = 'O-1'` + abort, "no such stock"},
 	"its claim":      {`BEFORE UPDATE ON outbox WHEN NEW.id = 1 AND NEW.status = 'processing'` + abort, "no such stock"},
 	"all but review": {`BEFORE UPDATE ON outbox WHEN NEW.id = 1 AND NEW.status IN ('done', 'pending')` + abort, "no such stock"},
+	"its story too":  {`BEFORE INSERT ON ledger WHEN NEW.order_id = 'O-1'` + abort + `; CREATE TRIGGER too BEFORE INSERT ON attempts WHEN NEW.ticket_id = 1` + abort, "no such stock"},
 	"a broken query": {`AFTER INSERT ON ledger WHEN NEW.order_id = 'O-1' BEGIN SELECT json('{'); END`, "malformed JSON"},
 	"claim ignored":  {`BEFORE UPDATE ON outbox WHEN NEW.id = 1 AND NEW.status = 'processing'` + ignore, "ignored"},
 	"done ignored":   {`BEFORE UPDATE ON outbox WHEN NEW.id = 1 AND NEW.status = 'done'` + ignore, "ignored"},
@@ -67,6 +69,33 @@ func TestTicketThatNeverSettles(t *testing.T) {
 				outside(t, db, `CREATE TRIGGER own `+c.trigger)
 				startLoop(t, newRunner(t, db, nil, fewClaims(t), func(o *Options) { o.Batch = 2 }))
 				wantParkedAlone(t, db, c.reason)
+			})
+		})
+	}
+}
+
+// The same for a real target that honours no keys: whichever write fails, no request goes out twice, nor without its row.
+func TestSendThatCantBeWritten(t *testing.T) {
+	all := map[string]struct{ trigger, reason string }{
+		"begin ignored":  {`BEFORE INSERT ON attempts WHEN NEW.ticket_id = 1` + ignore, "ignored"},
+		"letter ignored": {`BEFORE UPDATE OF wire_key ON outbox WHEN NEW.id = 1` + ignore, "ignored"},
+		"its reply":      {`BEFORE UPDATE OF outcome ON attempts WHEN NEW.ticket_id = 1` + abort, "no such stock"},
+	}
+	maps.Copy(all, refusals)
+	for name, c := range all {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				db, g := openRemote(t, "test"), newGateway()
+				put(t, db, 5)
+				outside(t, db, `CREATE TRIGGER own `+c.trigger)
+				remote := remoteOf(g)
+				remote.KeyTTL = 0
+				startLoop(t, remoteRunner(t, db, remote, fewClaims(t)))
+				wantParkedAlone(t, db, c.reason)
+				story := strings.Join(attempts(t, db, 1), ", ")
+				if sent, _, _ := g.seen(); sent > 5 || sent-4 != strings.Count(story, "send") || strings.Contains(story, "open") != (name == "its reply") {
+					t.Errorf("%d requests for five tickets; the first: %s", sent, story)
+				}
 			})
 		})
 	}

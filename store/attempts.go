@@ -56,7 +56,10 @@ func (tx *Tx) BeginAttempt(b Begin) (Begun, error) {
 		return begun, err
 	}
 	boot, ms := tx.boot()
-	_, err = tx.find(sqlBeginAttempt, []any{b.Ticket, b.Token, tx.now, seq, b.Kind, b.Target, b.Address, boot, ms, b.KeyTTL, b.Timeout, tx.synchronised()}, &begun.ID)
+	written, err := tx.find(sqlBeginAttempt, []any{b.Ticket, b.Token, tx.now, seq, b.Kind, b.Target, b.Address, boot, ms, b.KeyTTL, b.Timeout, tx.synchronised()}, &begun.ID)
+	if err == nil && !written {
+		err = ErrIgnored
+	}
 	return begun, err
 }
 

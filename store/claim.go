@@ -146,15 +146,16 @@ func (tx *Tx) claim(r ClaimRequest) (Claim, error) {
 	if c.Probe {
 		limit = probesAmong
 	}
-	ids, err := tx.dueIn(r.Scope, kinds, limit)
-	if err != nil || len(ids) == 0 {
+	due, err := tx.dueIn(r.Scope, kinds, limit)
+	if err != nil || len(due) == 0 {
 		return c, err
 	}
-	if ids, err = tx.together(ids); err != nil {
+	ids, err := tx.together(due)
+	if err != nil {
 		return c, err
 	}
 	if c.Probe {
-		id, err := tx.chooseProbe(r.Scope.target, ids)
+		id, err := tx.chooseProbe(r.Scope.target, due)
 		if err != nil {
 			return c, err
 		}

@@ -109,15 +109,8 @@ func (db *DB) rebuildIndexes(ctx context.Context) (int, error) {
 		return 0, fmt.Errorf("compare the indexes with their tables: %w", err)
 	}
 	for i, name := range names {
-		err := db.Update(ctx, func(tx *Tx) error {
-			if _, err := tx.exec(`REINDEX ` + engine.Quote(name)); err != nil {
-				return err
-			}
-			tx.wake = true
-			return tx.Log("relay", "index rebuilt", name, "it disagreed with its table")
-		})
-		if err != nil {
-			return i, fmt.Errorf("rebuild %s: %w", name, err)
+		if err := db.reindex(ctx, name); err != nil {
+			return i, err
 		}
 	}
 	return len(names), nil

@@ -25,6 +25,7 @@ type DB struct {
 	minute atomic.Int64  // of the last reading that noteMinute took
 
 	skipped skipList
+	rebuilt atomic.Pointer[time.Time] // see RebuiltWithin
 }
 
 // Open opens or makes the file at path and brings its schema up to date. Several processes may do so at once. It returns

@@ -1,6 +1,10 @@
 package store
 
-import "testing"
+import (
+	"os"
+	"testing"
+	"time"
+)
 
 // A later setting does not make the target remember an earlier send for longer, nor an earlier setting a later one.
 func TestShortestKeyLifeCounts(t *testing.T) {
@@ -20,5 +24,79 @@ func TestShortestKeyLifeCounts(t *testing.T) {
 			}
 			return err
 		})
+	}
+}
+
+// A process leaves its own claim alone while it works on it, and frees it at once afterwards.
+func TestOwnClaimInUseIsNotVoid(t *testing.T) {
+	db := openNew(t)
+	put(t, db, "refund", 1)
+	h, err := db.NewHolder(t.Context(), 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer h.Close()
+	w := db.NewWatch(h.ID)
+	w.Take("mine")
+	claim(t, db, ClaimRequest{Holder: h.ID, Token: "mine"})
+	if v := lookForVoid(t, w); len(v) != 0 {
+		t.Errorf("void while in use: %+v", v)
+	}
+	w.Drop("mine")
+	if v := lookForVoid(t, w); len(v) != 1 || v[0].Dead {
+		t.Errorf("void after use: %+v", v)
+	}
+}
+
+// All claims of a dead holder are void together. Its lock file names the tickets that it had begun and its last
+// commit, so it stays until the claims are freed and a start has read it.
+func TestLockFileOfADeadHolder(t *testing.T) {
+	for _, c := range []struct{ freed, witness, stays bool }{{true, false, false}, {false, false, true}, {true, true, true}} {
+		db := openNew(t)
+		put(t, db, "refund", 2)
+		h, err := db.NewHolder(t.Context(), 1)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for range 2 {
+			claim(t, db, ClaimRequest{Holder: h.ID, Limit: 1})
+		}
+		if c.witness {
+			h.testify(1)
+		}
+		_, _ = h.file.Close(), h.lock.Unlock()
+		w := db.NewWatch("other")
+		v := lookForVoid(t, w)
+		w.Done(v, c.freed)
+		if _, err := os.Stat(h.path); len(v) != 2 || (err == nil) != c.stays {
+			t.Errorf("%+v: %d void leases, the lock file: %v", c, len(v), err)
+		}
+	}
+}
+
+// A late worker neither requeues nor sets back the ticket of another claim.
+func TestSetbackIsFenced(t *testing.T) {
+	db := openNew(t)
+	put(t, db, "refund", 1)
+	claim(t, db, ClaimRequest{})
+	before := dump(t, db)
+	update(t, db, func(tx *Tx) error { _, err := tx.Requeue("late", 1, Requeue{}); return err })
+	for _, token := range []string{"late", ""} {
+		if fate, err := db.SetBack(t.Context(), Setback{1, token, ErrIgnored}, Patience{}); err != nil || fate != FateLost || dump(t, db) != before {
+			t.Errorf("token %q: %s, %v", token, fate, err)
+		}
+	}
+}
+
+// A void claim is freed although the file refuses the story of one ticket, and ignores every change of another.
+func TestVoidClaimWithUnwritableTickets(t *testing.T) {
+	db := openNew(t)
+	put(t, db, "refund", 3)
+	late := claim(t, db, ClaimRequest{})
+	mustExec(t, raw(t, db.Path()), `CREATE TRIGGER a BEFORE INSERT ON attempts WHEN NEW.ticket_id = 1 BEGIN SELECT RAISE(ABORT, 'no'); END;
+		CREATE TRIGGER b BEFORE UPDATE ON outbox WHEN NEW.id = 2 BEGIN SELECT RAISE(IGNORE); END`)
+	wantIDs(t, "the claim", claim(t, db, ClaimRequest{Void: []VoidLease{{Token: late.Token}}, Patience: Patience{time.Minute, 3}}).Tickets, 3)
+	if skipped := db.SkippedTickets(); ticket(t, db, 1).Status != "pending" || len(skipped) != 1 || skipped[0].Ticket != 2 {
+		t.Errorf("%+v, skipped %+v", ticket(t, db, 1), skipped)
 	}
 }

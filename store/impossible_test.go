@@ -76,6 +76,18 @@ func TestImpossibleTicket(t *testing.T) {
 	}
 }
 
+func TestImpossibleRowsOfOtherTables(t *testing.T) {
+	db := openNew(t)
+	put(t, db, TicketIssueRefund, 1)
+	mustExec(t, raw(t, db.Path()), `PRAGMA ignore_check_constraints = ON;
+		INSERT INTO targets (name, mode, paused) VALUES ('refund', 'reak', NULL), ('inventory', 'lab', 'operator');
+		INSERT INTO orders (order_id, event_id, customer_id, amount, currency, category, priority, credit_ok, decision, decided_at)
+		VALUES ('O', 'E', 'C', '1', 'MXN', '', '', 2, 'refund', 1)`)
+	wantIDs(t, "simulated", claim(t, db, ClaimRequest{TargetOf: targetOf}).Tickets)
+	update(t, db, func(tx *Tx) error { _, err := tx.Conditions(); return err })
+	update(t, db, func(tx *Tx) error { _, err := tx.Orders(0, 9); return err })
+}
+
 // startAndClaim makes the steps of a relay from its start to its first claim.
 func startAndClaim(t *testing.T, db *DB) Claim {
 	t.Helper()

@@ -115,21 +115,36 @@ func (c *RailCheck) Rebuild(ctx context.Context, names []string) error {
 		return err
 	}
 	for _, name := range names {
-		err := c.DB.Update(ctx, func(tx *Tx) error {
-			if _, err := tx.exec(`REINDEX ` + name); err != nil {
-				return err
-			}
-			return tx.Log("relay", "index rebuilt", name, "it disagreed with the tickets")
-		})
-		if err != nil {
-			return fmt.Errorf("rebuild %s: %w", name, err)
+		if err := c.DB.reindex(ctx, name); err != nil {
+			return err
 		}
 	}
-	for _, s := range c.DB.SkippedTickets() { // the index may have been their trouble
-		c.DB.skipped.forget(s.Ticket)
-	}
-	c.DB.signal()
 	return nil
+}
+
+func (db *DB) reindex(ctx context.Context, name string) error {
+	err := db.Update(ctx, func(tx *Tx) error {
+		if _, err := tx.exec(`REINDEX ` + engine.Quote(name)); err != nil {
+			return err
+		}
+		return tx.Log("relay", "index rebuilt", name, "it disagreed with its table")
+	})
+	if err != nil {
+		return fmt.Errorf("rebuild %s: %w", name, err)
+	}
+	for _, s := range db.SkippedTickets() { // the index may have been their trouble
+		db.skipped.forget(s.Ticket)
+	}
+	now := time.Now()
+	db.rebuilt.Store(&now)
+	db.signal()
+	return nil
+}
+
+// RebuiltWithin reports whether this process has rebuilt an index in the last d.
+func (db *DB) RebuiltWithin(d time.Duration) bool {
+	at := db.rebuilt.Load()
+	return at != nil && time.Since(*at) < d
 }
 
 // pagesAreSound returns an error if the trees of the outbox are damaged. REINDEX frees every page that the old index

@@ -69,6 +69,23 @@ func TestIndexThatHidesTickets(t *testing.T) {
 	}
 }
 
+// An index still offers a ticket that is claimed. The tickets behind it go on before it is rebuilt.
+func TestStaleEntryHoldsUpNoOther(t *testing.T) {
+	db := openNew(t)
+	put(t, db, "refund", 2)
+	root := rootOf(t, db, "outbox_pending")
+	var old []byte
+	db = withBytes(t, db, func(file []byte) { old = root(file) })
+	first := claim(t, db, ClaimRequest{Limit: 1})
+	db = withBytes(t, db, func(file []byte) { copy(root(file), old) })
+	told := 0
+	wantIDs(t, "the claim", claim(t, db, ClaimRequest{Limit: 1, OnSetback: func(Setback, Fate) { told++ }}).Tickets, 2)
+	wantNumber(t, db, 1, `SELECT count(*) FROM outbox WHERE claim_token = $1`, first.Token)
+	if told != 1 {
+		t.Errorf("told of %d setbacks, want 1", told)
+	}
+}
+
 // A bit flips in a ticket's state, and no index follows it.
 func TestFlippedState(t *testing.T) {
 	db := openNew(t)

@@ -64,8 +64,16 @@ const targetColumns = `name, mode, url, paused, paused_at, paused_why, probe_at,
 	missed, risked, reached_seq, admitted_seq, held_since`
 
 func scanTarget(scan func(...any) error, t *Target) error {
-	return scan(&t.Name, &t.Mode, &t.Address, &t.Paused, &t.PausedAt, &t.PausedWhy, &t.ProbeAt, &t.HoldUntil, &t.OfflineSince, &t.Proven, &t.credential,
+	err := scan(&t.Name, &t.Mode, &t.Address, &t.Paused, &t.PausedAt, &t.PausedWhy, &t.ProbeAt, &t.HoldUntil, &t.OfflineSince, &t.Proven, &t.credential,
 		&t.missed, &t.risked, &t.reachedSeq, &t.admittedSeq, &t.heldSince)
+	// An impossible row is read the safe way: nothing is simulated, and a pause stands.
+	if t.Mode != "lab" {
+		t.Mode = "real"
+	}
+	if t.Paused != nil && t.PausedAt == nil {
+		t.PausedAt = new(int64)
+	}
+	return err
 }
 
 const sqlTargets = `SELECT ` + targetColumns + ` FROM targets ORDER BY name`

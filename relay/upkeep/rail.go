@@ -15,10 +15,9 @@ import (
 
 // Rail searches for accepted tickets that no claim finds. It rebuilds an index that hides them, and parks impossible rows.
 type Rail struct {
-	check   store.RailCheck
-	log     *slog.Logger
-	hidden  atomic.Pointer[string]    // the names of the wrong indexes, or nil
-	rebuilt atomic.Pointer[time.Time] // the last rebuild, or nil
+	check  store.RailCheck
+	log    *slog.Logger
+	hidden atomic.Pointer[string] // the names of the wrong indexes, or nil
 }
 
 // NewRail returns a Rail. It starts nothing.
@@ -73,8 +72,6 @@ func (r *Rail) mendIndexes(ctx context.Context) error {
 		if err := r.check.Rebuild(ctx, wrong); err != nil {
 			return err
 		}
-		now := time.Now()
-		r.rebuilt.Store(&now)
 		r.log.Error("an index disagreed with the tickets and was rebuilt", "index", names)
 	}
 	r.hidden.Store(nil)
@@ -89,8 +86,8 @@ func (r *Rail) Troubles() (wrong, warnings []Trouble) {
 	if names := r.hidden.Load(); names != nil {
 		wrong = append(wrong, trouble("tickets hidden", "accepted tickets may be hidden from the relay: they disagree with the index %s; if this lasts, run `comanda doctor`", *names))
 	}
-	if at := r.rebuilt.Load(); at != nil && time.Since(*at) < rebuiltWarnsFor {
-		warnings = append(warnings, trouble("index rebuilt", "an index disagreed with the tickets and was rebuilt; the disk may be failing: run `comanda doctor`"))
+	if r.check.DB.RebuiltWithin(rebuiltWarnsFor) {
+		warnings = append(warnings, trouble("index rebuilt", "an index disagreed with its table and was rebuilt; the disk may be failing: run `comanda doctor`"))
 	}
 	skipped := r.check.DB.SkippedTickets()
 	unwritable := trouble("tickets unwritable", "tickets whose rows can't be written are skipped (%d); the log says which and why", len(skipped))
