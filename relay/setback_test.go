@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"comanda/store"
+	"comanda/store/testrun"
 )
 
 const (
@@ -81,7 +82,8 @@ func TestSendThatCantBeWritten(t *testing.T) {
 		"letter ignored": {`BEFORE UPDATE OF wire_key ON outbox WHEN NEW.id = 1` + ignore, "ignored"},
 		"its reply":      {`BEFORE UPDATE OF outcome ON attempts WHEN NEW.ticket_id = 1` + abort, "no such stock"},
 	}
-	maps.Copy(all, refusals)
+	all["its ledger row"] = refusals["its ledger row"]
+	maps.Copy(all, testrun.Size(nil, refusals))
 	for name, c := range all {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -99,6 +101,15 @@ func TestSendThatCantBeWritten(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestPendingThatCantBeNotedIsNotSentAgain(t *testing.T) {
+	inShop(t, "refused", func(s *shop) {
+		outside(s.T, s.db, `CREATE TRIGGER own BEFORE UPDATE OF accepted_at ON outbox`+abort)
+		s.answers(store.Reply{Evidence: store.Accepted, Status: 202})
+		s.passes(6, time.Minute)
+		s.want("review", "2")
+	})
 }
 
 func TestPausesOfASetbackGrow(t *testing.T) {

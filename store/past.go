@@ -63,12 +63,13 @@ func (tx *Tx) Past(t Ticket, target, address string) (p Past, err error) {
 
 // By attempts_unknown.
 const sqlUnknown = `SELECT address, boot, boot_ms, begun_at, clock_synchronised, ended_at IS NOT NULL, ended_boot_ms, key_ttl_ms, timeout_ms,
-	http_status, replayed AND final, made_before, CASE outcome WHEN 'unclear' THEN detail ELSE '' END FROM attempts WHERE ticket_id = $1 AND ` + isUnknown + ` ORDER BY id`
+	http_status, replayed AND final, made_before, CASE outcome WHEN 'unclear' THEN detail ELSE '' END, outcome IS 'pending'
+	FROM attempts WHERE ticket_id = $1 AND ` + isUnknown + ` ORDER BY id`
 
 type unknownSend struct {
 	stamp
 	address, doubtful      string
-	ended                  bool
+	ended, pending         bool
 	endMS, keyTTL, timeout int64
 }
 
@@ -77,7 +78,8 @@ func (tx *Tx) sumUnknown(p *Past, ticket int64, address string) error {
 	return tx.each(sqlUnknown, []any{ticket}, func(scan func(...any) error) error {
 		var u unknownSend
 		err := scan(&u.address, &u.boot, &u.bootMS, &u.wall, &u.synchronised, &u.ended, &u.endMS, &u.keyTTL, &u.timeout,
-			&p.LastStatus, &p.LastReplayed, &p.MadeBefore, &u.doubtful)
+			&p.LastStatus, &p.LastReplayed, &p.MadeBefore, &u.doubtful, &u.pending)
+		p.Accepted = p.Accepted || u.pending // also if the ticket's own row has refused the note
 		last := tx.sinceLastByte(u)
 		if p.Unknown++; p.Unknown == 1 {
 			p.FirstMS, p.Age = tx.ageOf(u.stamp)

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"strings"
 	"time"
 
 	"comanda/store/internal/engine"
@@ -154,13 +153,12 @@ func (db *DB) pagesAreSound(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("check the pages: %w", err)
 	}
+	var found engine.Findings
 	for _, row := range a.Rows {
-		findings, ofPages := strings.CutPrefix(fmt.Sprint(row[0]), "*** in database main ***\n")
-		for finding := range strings.Lines(findings) {
-			if ofPages && !strings.Contains(finding, "Fragmentation of") && !strings.Contains(finding, "never used") {
-				return fmt.Errorf("a page is damaged: %s", strings.TrimSpace(finding))
-			}
-		}
+		found.Add(fmt.Sprint(row[0]))
+	}
+	if len(found.Pages) > 0 {
+		return fmt.Errorf("a page is damaged: %s", found.Pages[0])
 	}
 	return nil
 }

@@ -29,7 +29,7 @@ type Ticket struct {
 	EndedSeq    int64   `json:"ended_seq"`
 }
 
-const ticketColumns = `id, aggregate_id, effect_type, payload, idempotency_key, status, attempts, created_at, processed_at,
+const ticketColumns = `id, aggregate_id, effect_type, coalesce(payload, ''), idempotency_key, status, attempts, created_at, processed_at,
 	due_at, claim_token, lease_holder, lease_ms, claimed_at, failures, crashes, detail, wire_key, lookups, accepted_at, seq, claimed_seq, ended_seq`
 
 func scanTicket(scan func(...any) error, t *Ticket) error {

@@ -66,16 +66,20 @@ func (r *Rail) mendIndexes(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if len(wrong) > 0 {
-		names := strings.Join(wrong, ", ")
-		r.hidden.Store(&names)
-		if err := r.check.Rebuild(ctx, wrong); err != nil {
-			return err
-		}
+	if len(wrong) == 0 {
+		r.hidden.Store(nil)
+		return nil
+	}
+	names := strings.Join(wrong, ", ")
+	r.hidden.Store(&names)
+	if err = r.check.Rebuild(ctx, wrong); err == nil {
+		r.hidden.Store(nil)
 		r.log.Error("an index disagreed with the tickets and was rebuilt", "index", names)
 	}
-	r.hidden.Store(nil)
-	return nil
+	if r.check.DB.Damage() == nil { // it may have been the table that lost rows, and other indexes may be wrong too
+		_, _ = checkFile(ctx, r.check.DB, r.log, true)
+	}
+	return err
 }
 
 // Troubles returns the findings for the watchdog. A restart mends none of them.

@@ -36,7 +36,7 @@ func TestHiddenTicketsAreTold(t *testing.T) {
 		want(railEvery, "")
 		outside(t, db, `DROP INDEX outbox_pending; CREATE INDEX outbox_pending ON outbox (effect_type, due_at, id) WHERE status = 'none';
 			PRAGMA writable_schema = ON; UPDATE sqlite_schema SET sql = replace(sql, 'none', 'pending') WHERE name = 'outbox_pending';
-			CREATE TRIGGER own BEFORE INSERT ON operator_log BEGIN SELECT RAISE(ABORT, 'no rebuild'); END`)
+			CREATE TRIGGER own BEFORE INSERT ON operator_log BEGIN SELECT json('no rebuild'); END`)
 		want(railEvery, "wrong: tickets hidden")
 		outside(t, db, `DROP TRIGGER own`)
 		want(railEvery, "index rebuilt")
