@@ -518,7 +518,7 @@ func (p program) prove(ctx context.Context, c cli.ProveConfig) error {
 		return fmt.Errorf("find this program's own file: %w", err)
 	}
 	return e2e.Prove(ctx, e2e.Config{
-		Exe: exe, Names: c.Names, All: c.All, Dir: c.Dir, Keep: c.Keep, JSON: c.JSON, Lang: c.Lang, Stdout: p.stdout, Appliance: laboratory,
+		Exe: exe, Names: c.Names, As: c.As, All: c.All, Dir: c.Dir, Keep: c.Keep, JSON: c.JSON, Lang: c.Lang, Stdout: p.stdout, Appliance: laboratory,
 	})
 }
 
@@ -549,7 +549,7 @@ func labConfig(file string) cli.ServeConfig {
 
 // world runs the lab's outside world until ctx ends.
 func (p program) world(ctx context.Context, c cli.WorldConfig) (err error) {
-	w, err := world.Open(ctx, world.Options{DB: c.DB, KeyTTL: c.KeyTTL, Faults: c.Faults, Log: p.stdout})
+	w, err := world.Open(ctx, world.Options{DB: c.DB, KeyTTL: c.KeyTTL, Faults: c.Faults, As: world.As(c.As), Log: p.stdout})
 	if err != nil {
 		return cli.Usage(err)
 	}

@@ -35,6 +35,7 @@ type proof struct {
 	exe     string
 	mutant  string
 	without string
+	as      []string
 	dir     string
 	file    string
 	out     io.Writer
@@ -49,7 +50,7 @@ type proof struct {
 }
 
 func newProof(c Config, e entry, dir string) *proof {
-	p := &proof{words: c.words, exe: c.Exe, mutant: c.Mutant, without: c.without, dir: dir, file: filepath.Join(dir, e.name+".db"), out: io.Discard, client: newClient(), appliance: c.Appliance}
+	p := &proof{words: c.words, exe: c.Exe, mutant: c.Mutant, without: c.without, as: c.As, dir: dir, file: filepath.Join(dir, e.name+".db"), out: io.Discard, client: newClient(), appliance: c.Appliance}
 	if !c.JSON && c.Stdout != nil {
 		p.out = c.Stdout
 	}

@@ -13,11 +13,18 @@ import (
 const claimWorld message = "world.claim"
 
 func proveWorld(ctx context.Context, p *proof) error {
+	if len(p.as) > 0 {
+		return proveWorldAs(ctx, p)
+	}
 	if err := proveLessonCrash(ctx, p); err != nil {
 		return err
 	}
+	return p.fillTables(ctx, gatewayKinds())
+}
+
+// fillTables runs and prints the table of each kind, and their sums.
+func (p *proof) fillTables(ctx context.Context, all []gatewayKind) error {
 	p.say("world.table")
-	all := gatewayKinds()
 	tables := make([]*table, len(all))
 	errs := make([]error, len(all))
 	var running sync.WaitGroup
@@ -106,21 +113,22 @@ func (p *proof) sub(name string) *proof {
 func (p *proof) worldFile() string { return strings.TrimSuffix(p.file, ".db") + "-world.db" }
 
 // world starts the lab's world for this proof.
-func (p *proof) world(ttl string) (*child, error) {
+func (p *proof) world(ttl string, flags ...string) (*child, error) {
 	if err := p.closeFile(); err != nil {
 		return nil, err
 	}
-	c, err := command{exe: p.exe, dir: p.dir, name: "world", args: []string{"world", "--addr", "127.0.0.1:0", "--key-ttl", ttl, "--db", p.worldFile()}}.start()
+	c, err := command{exe: p.exe, dir: p.dir, name: "world", args: append([]string{"world", "--addr", "127.0.0.1:0", "--key-ttl", ttl, "--db", p.worldFile()}, flags...)}.start()
 	if c != nil {
 		p.children = append(p.children, c)
 	}
 	return c, err
 }
 
+var shortWaits = []string{"--refund-rate", "0", "--refund-lookup-grace", "0s", "--refund-concurrency", "1", "--retry-base", "10ms", "--retry-max", "50ms"}
+
 // toWorld returns a relay's flags for a world, followed by flags. A --refund-lookup-url among them gets its address.
 func (p *proof) toWorld(w *child, flags []string) []string {
-	args := []string{"--refund-url", w.url + "/refunds", "--refund-timeout", "300ms", "--refund-rate", "0", "--refund-lookup-grace", "0s",
-		"--refund-concurrency", "1", "--lease", "2s", "--retry-base", "10ms", "--retry-max", "50ms"}
+	args := append([]string{"--refund-url", w.url + "/refunds", "--refund-timeout", "300ms", "--lease", "2s"}, shortWaits...)
 	for _, f := range flags {
 		args = append(args, f)
 		if f == "--refund-lookup-url" {
@@ -135,10 +143,17 @@ func (p *proof) insertRefund(ctx context.Context, key, order string) error {
 	return p.execOutside(ctx, sqlRefund(key, order), 1)
 }
 
-func sqlRefund(key, order string) string {
+func sqlRefund(key, order string) string { return sqlRefundOf(key, order, "") }
+
+// sqlRefundOf is the INSERT of a refund that names its payment, unless that is "".
+func sqlRefundOf(key, order, payment string) string {
+	refs := ""
+	if payment != "" {
+		refs = fmt.Sprintf(`,"refs":{"payment":%q,"order":%[1]q}`, payment)
+	}
 	return fmt.Sprintf(`INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, status)
-VALUES ('%s', 'issue_refund', '{"amount":2154.00,"currency":"MXN"}', '%s', 'pending')
-ON CONFLICT (idempotency_key) DO NOTHING;`, order, key)
+VALUES ('%s', 'issue_refund', '{"amount":2154.00,"currency":"MXN"%s}', '%s', 'pending')
+ON CONFLICT (idempotency_key) DO NOTHING;`, order, refs, key)
 }
 
 // worldCount asks the world how often an effect happened.

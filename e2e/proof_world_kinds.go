@@ -7,6 +7,7 @@ type gatewayKind struct {
 	ttl   string   // how long the world honours keys
 	flags []string // the relay's settings
 	rows  []wantedRow
+	as    *standIn // nil for the world's own format
 }
 
 // wantedRow is a fault with the expected outcome at each of worldCrashes: a refund's effects in the world, and its
@@ -100,13 +101,13 @@ var keptAsked = []wantedRow{
 func gatewayKinds() []gatewayKind {
 	const ask = "--refund-lookup-url"
 	return []gatewayKind{
-		{"keys", "world.keys", "24h", nil, byRule(safe)},
-		{"keys-expired", "world.keys-expired", "24h", []string{"--refund-key-ttl", "1ms"}, byRule(blind)},
-		{"keys-expired-lookup", "world.lookup", "24h", []string{"--refund-key-ttl", "1ms", ask}, byRule(safe)},
-		{"no-keys", "world.no-keys", "0", []string{"--refund-key-ttl", "0"}, byRule(blind)},
-		{"no-keys-lookup", "world.lookup", "0", []string{"--refund-key-ttl", "0", ask}, append(byRule(safe), always("pending-then-done", "1 done"))},
-		{"keeps", "world.keeps", "24h", []string{"--refund-pending-for", "1s"}, keptUnasked},
-		{"keeps-lookup", "world.lookup", "24h", []string{ask}, keptAsked},
-		{"told-wrong", "world.told-wrong", "0", nil, byRule(deceived)},
+		{"keys", "world.keys", "24h", nil, byRule(safe), nil},
+		{"keys-expired", "world.keys-expired", "24h", []string{"--refund-key-ttl", "1ms"}, byRule(blind), nil},
+		{"keys-expired-lookup", "world.lookup", "24h", []string{"--refund-key-ttl", "1ms", ask}, byRule(safe), nil},
+		{"no-keys", "world.no-keys", "0", []string{"--refund-key-ttl", "0"}, byRule(blind), nil},
+		{"no-keys-lookup", "world.lookup", "0", []string{"--refund-key-ttl", "0", ask}, append(byRule(safe), always("pending-then-done", "1 done")), nil},
+		{"keeps", "world.keeps", "24h", []string{"--refund-pending-for", "1s"}, keptUnasked, nil},
+		{"keeps-lookup", "world.lookup", "24h", []string{ask}, keptAsked, nil},
+		{"told-wrong", "world.told-wrong", "0", nil, byRule(deceived), nil},
 	}
 }

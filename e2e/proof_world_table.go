@@ -70,6 +70,11 @@ func (t *table) fill(ctx context.Context) (err error) {
 	if _, err := t.outcome(ctx, cell{timeout: longTimeout}, cells); err != nil { // a relay tests its lookups with a finished refund
 		return fmt.Errorf("a refund without any fault: %w", err)
 	}
+	if t.kind.as != nil {
+		if err := t.showDouble(ctx, cells); err != nil {
+			return err
+		}
+	}
 	var got, want []any
 	for i, c := range cells {
 		outcome, err := t.outcome(ctx, c, cells[i+1:])
@@ -86,7 +91,12 @@ func (t *table) fill(ctx context.Context) (err error) {
 }
 
 func (t *table) startGateway() (err error) {
-	if t.gateway, err = t.world(t.kind.ttl); err != nil {
+	if t.kind.as != nil {
+		err = t.startStandIn()
+	} else {
+		t.gateway, err = t.world(t.kind.ttl)
+	}
+	if err != nil {
 		return err
 	}
 	t.gatewayLog, err = openOutside(t.worldFile())
@@ -140,12 +150,16 @@ func (t *table) outcome(ctx context.Context, c cell, later []cell) (string, erro
 	if err != nil {
 		return "", err
 	}
-	effects, err := t.gatewayLog.answer(ctx, "SELECT count(*) FROM external_effects_log WHERE effect_key='"+key+"'")
+	state, err := t.rail.answer(ctx, "SELECT status FROM outbox WHERE idempotency_key='"+key+"'")
 	if err != nil {
 		return "", err
 	}
-	state, err := t.rail.answer(ctx, "SELECT status FROM outbox WHERE idempotency_key='"+key+"'")
-	return effects + " " + state, err
+	query, args := `SELECT count(*) FROM external_effects_log WHERE effect_key = $1`, []any{key}
+	if t.kind.as != nil {
+		query, args = sqlStandInRefunds, []any{t.payment(), state}
+	}
+	effects, err := t.gatewayLog.query(ctx, query, args...)
+	return rowsText(effects) + " " + state, err
 }
 
 // stage takes one refund through its fault, its kill and the restart, until its ticket is neither pending nor processing.
@@ -159,7 +173,7 @@ func (t *table) stage(ctx context.Context, key string, c cell, later []cell) err
 			return err
 		}
 	}
-	if _, err := t.rail.exec(ctx, sqlRefund(key, strings.TrimPrefix(key, "refund:"))); err != nil {
+	if _, err := t.rail.exec(ctx, sqlRefundOf(key, strings.TrimPrefix(key, "refund:"), t.payment())); err != nil {
 		return err
 	}
 	var killed time.Time
@@ -169,6 +183,11 @@ func (t *table) stage(ctx context.Context, key string, c cell, later []cell) err
 		}
 		killed = time.Now()
 		if err := t.useRelay(ctx, next); err != nil {
+			return err
+		}
+	}
+	if t.kind.as != nil && t.kind.as.webhooks {
+		if err := t.awaitWebhooks(ctx); err != nil {
 			return err
 		}
 	}
@@ -187,7 +206,11 @@ func nextCrash(cells []cell) (point string) {
 }
 
 func (t *table) setFault(ctx context.Context, fault string) error {
-	if fault != "" {
+	switch fault {
+	case "":
+	case "already-refunded": // the payment stays so
+		fault = `"refund:` + fault + `:*"`
+	default:
 		fault = `"refund:` + fault + `:1"`
 	}
 	_, err := t.client.do(ctx, http.MethodPut, t.gateway.url+"/faults", `{"faults":[`+fault+`]}`)
@@ -213,7 +236,11 @@ func (t *table) useRelay(ctx context.Context, plan cell) (err error) {
 		crash = plan.crash + "@" + filepath.Base(t.trigger())
 	}
 	t.plan = plan
-	if t.running, err = t.relay("relay", crash, t.toWorld(t.gateway, append(timeoutFlags(plan.timeout), t.kind.flags...))...); err != nil {
+	flags := append(timeoutFlags(plan.timeout), shortWaits...)
+	if t.kind.as == nil {
+		flags = t.toWorld(t.gateway, append(timeoutFlags(plan.timeout), t.kind.flags...))
+	}
+	if t.running, err = t.relay("relay", crash, flags...); err != nil {
 		return err
 	}
 	t.rail, err = openOutside(t.file)
@@ -233,6 +260,9 @@ WHERE ticket_id = (SELECT id FROM outbox WHERE idempotency_key = $1) AND kind IN
 // The key of a ticket's first send.
 const sqlFirstKey = `SELECT coalesce((SELECT wire_key FROM retired_keys WHERE ticket_id = outbox.id ORDER BY seq LIMIT 1), wire_key)
 FROM outbox WHERE idempotency_key = $1`
+
+// The fault of the first send with a key or, since WooCommerce takes none, with a payment in its path.
+const sqlFirstFault = `SELECT fault FROM requests WHERE method = 'POST' AND at <= $2 AND (key = $1 OR path LIKE '%/' || $3 || '/%') ORDER BY id LIMIT 1`
 
 // checkStaged returns errNotStaged unless the fault struck the refund's first send before the relay gave that send up, and
 // every other request was answered.
@@ -254,7 +284,7 @@ func (t *table) checkStaged(ctx context.Context, key string, c cell, killed time
 		switch {
 		case kind == "send" && !sent:
 			sent = true
-			struck, err := t.gatewayLog.query(ctx, `SELECT fault FROM requests WHERE method = 'POST' AND key = $1 AND at <= $2 ORDER BY id LIMIT 1`, rowsText(wireKey), ended)
+			struck, err := t.gatewayLog.query(ctx, sqlFirstFault, rowsText(wireKey), ended, t.payment())
 			if err != nil {
 				return err
 			}

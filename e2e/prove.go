@@ -17,6 +17,7 @@ type Config struct {
 	Exe    string    // the built program
 	Names  []string  // the proofs to run; empty means the five of the lesson
 	All    bool      // every proof there is
+	As     []string  // the gateways whose presets the proof world tries, or "all"; empty tries comanda's own format
 	Dir    string    // for the temporary files; empty means the system's temporary directory
 	Keep   string    // where the proofs' files are left, closed and checkpointed; empty keeps none
 	JSON   bool      // one machine-readable document instead of text

@@ -10,7 +10,7 @@ import (
 
 // Fault is one way to go wrong, and how many requests it strikes.
 type Fault struct {
-	Target string // "refund", "inventory", "release", "lookup", "credit" or "all"
+	Target string // "refund", "inventory", "release", "order", "lookup", "credit" or "all"
 	Kind   string
 	Left   int // -1 strikes for ever
 }
@@ -23,7 +23,7 @@ func (f Fault) String() string {
 	return fmt.Sprintf("%s:%s:%d", f.Target, f.Kind, f.Left)
 }
 
-var targets = []string{"refund", "inventory", "release", "lookup", "credit", "all"}
+var targets = []string{"refund", "inventory", "release", "order", "lookup", "credit", "all"}
 
 // performs tells for each fault whether the effect is carried out all the same.
 var performs = map[string]bool{
@@ -40,9 +40,12 @@ var keptFailures = map[string]int{"kept-500": 500, "perform-then-kept-500": 500,
 // pendingEnds are the faults that leave an effect pending, each with the state in which it ends.
 var pendingEnds = map[string]string{"pending-then-done": "done", "pending-then-failed": "failed"}
 
+// gatewayFaults need a real gateway's words: see As.
+var gatewayFaults = []string{"already-refunded", "done-then-failed"}
+
 // behindKey reports whether a request's answer comes from the handling of its key. Other faults answer in its place.
 func behindKey(fault string) bool {
-	return fault == "" || fault == "amnesia" || fault == "ignore-key" || keptFailures[fault] != 0 || pendingEnds[fault] != ""
+	return fault == "" || fault == "amnesia" || fault == "ignore-key" || keptFailures[fault] != 0 || pendingEnds[fault] != "" || slices.Contains(gatewayFaults, fault)
 }
 
 // Kinds lists the faults that there are, sorted.
@@ -65,7 +68,7 @@ func ParseFault(s string) (Fault, error) {
 	if !slices.Contains(targets, f.Target) {
 		return f, fmt.Errorf("fault %q is for no target: take one of %s", s, strings.Join(targets, ", "))
 	}
-	if _, known := performs[f.Kind]; !known {
+	if _, known := performs[f.Kind]; !known && !slices.Contains(gatewayFaults, f.Kind) {
 		return f, fmt.Errorf("there is no fault %q: take one of %s", f.Kind, strings.Join(Kinds(), ", "))
 	}
 	if len(parts) == 3 && parts[2] == "*" {
@@ -82,6 +85,8 @@ func ParseFault(s string) (Fault, error) {
 
 // plan is the list of faults still to strike. It is safe for concurrent use.
 type plan struct {
+	standsIn bool // for a real gateway
+
 	mu     sync.Mutex
 	faults []Fault
 }
@@ -92,6 +97,9 @@ func (p *plan) set(texts []string) error {
 		f, err := ParseFault(s)
 		if err != nil {
 			return err
+		}
+		if !p.standsIn && (f.Target == "order" || slices.Contains(gatewayFaults, f.Kind)) {
+			return fmt.Errorf("fault %q is one of a real gateway: name that with --as", s)
 		}
 		faults = append(faults, f)
 	}

@@ -19,9 +19,16 @@ var effectTypes = map[string]string{"/refunds": "refund", "/inventory-movements"
 // Handler answers the world's requests.
 func (w *World) Handler() http.Handler {
 	mux := http.NewServeMux()
-	for path, kind := range effectTypes {
-		mux.HandleFunc("POST "+path, func(out http.ResponseWriter, r *http.Request) { w.effect(out, r, kind) })
-		mux.HandleFunc("GET "+path, w.lookup)
+	index := map[string]any{"what was done": "/effects", "what came": "/requests", "put a limit": "/credit/CUSTOMER {\"limit\":\"1000.00\"}",
+		"put faults": "/faults {\"faults\":[\"refund:hang:2\"]}", "kinds of faults": Kinds()}
+	if w.gateway != nil {
+		index["as"], index["routes"], index["kinds of faults"] = w.opt.As.Name, w.routeGateway(mux), append(Kinds(), gatewayFaults...)
+	} else {
+		index["post"], index["look up"] = []string{"/refunds", "/inventory-movements", "/releases", "/credit"}, "/refunds?key="
+		for path, kind := range effectTypes {
+			mux.HandleFunc("POST "+path, func(out http.ResponseWriter, r *http.Request) { w.effect(out, r, kind) })
+			mux.HandleFunc("GET "+path, w.lookup)
+		}
 	}
 	mux.HandleFunc("POST /credit", w.credit)
 	mux.HandleFunc("PUT /credit/{customer}", w.setCredit)
@@ -40,12 +47,7 @@ func (w *World) Handler() http.Handler {
 		reply(out, http.StatusOK, map[string]any{"faults": []string{}})
 	})
 	mux.HandleFunc("GET /healthz", func(out http.ResponseWriter, _ *http.Request) { reply(out, http.StatusOK, map[string]any{"ok": true}) })
-	mux.HandleFunc("GET /{$}", func(out http.ResponseWriter, _ *http.Request) {
-		reply(out, http.StatusOK, map[string]any{
-			"post": []string{"/refunds", "/inventory-movements", "/releases", "/credit"}, "look up": "/refunds?key=", "what was done": "/effects",
-			"what came": "/requests", "put a limit": "/credit/CUSTOMER {\"limit\":\"1000.00\"}", "put faults": "/faults {\"faults\":[\"refund:hang:2\"]}", "kinds of faults": Kinds(),
-		})
-	})
+	mux.HandleFunc("GET /{$}", func(out http.ResponseWriter, _ *http.Request) { reply(out, http.StatusOK, index) })
 	mux.HandleFunc("GET /login", func(out http.ResponseWriter, _ *http.Request) { page(out) })
 	return mux
 }

@@ -22,6 +22,8 @@ import (
 	"time"
 
 	_ "modernc.org/sqlite" // the driver named sqlite
+
+	"comanda/e2e/world/standin"
 )
 
 // Options are the settings of a World. DB is required.
@@ -31,6 +33,7 @@ type Options struct {
 	Faults []string         // TARGET:FAULT[:N]
 	Log    io.Writer        // one line a request; nil discards
 	Now    func() time.Time // nil means time.Now
+	As     As
 }
 
 // World is a gateway and a warehouse.
@@ -44,6 +47,10 @@ type World struct {
 	mu     sync.Mutex
 	flying map[string]bool // keys of requests that are under way
 	log    sync.Mutex
+
+	gateway    standin.Gateway // of Options.As; nil for the world's own format
+	settling   sync.Mutex
+	background sync.WaitGroup
 }
 
 // applicationID stands in the header of the world's file. It spells "WRLD".
@@ -93,6 +100,9 @@ func Open(ctx context.Context, o Options) (*World, error) {
 		o.Now = time.Now
 	}
 	w := &World{opt: o, plan: &plan{}, closing: make(chan struct{}), flying: map[string]bool{}}
+	if err := w.chooseGateway(); err != nil {
+		return nil, err
+	}
 	if err := w.plan.set(o.Faults); err != nil {
 		return nil, err
 	}
@@ -109,10 +119,13 @@ func Open(ctx context.Context, o Options) (*World, error) {
 	if err := checkHeader(ctx, db, o.DB); err != nil {
 		return nil, errors.Join(err, db.Close())
 	}
-	if _, err := db.ExecContext(ctx, tables); err != nil {
+	if _, err := db.ExecContext(ctx, tables+gatewayTables); err != nil {
 		return nil, errors.Join(fmt.Errorf("make the world's tables in %s: %w", o.DB, err), db.Close())
 	}
 	w.db = db
+	if o.As.SettleAfter > 0 {
+		w.background.Go(w.keepSettling)
+	}
 	return w, nil
 }
 
@@ -132,6 +145,7 @@ func makePrivate(path string) error {
 // Close ends hanging requests and closes the file. Call it after the server has stopped taking requests.
 func (w *World) Close() error {
 	w.Release()
+	w.background.Wait()
 	return w.db.Close()
 }
 

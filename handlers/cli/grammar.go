@@ -133,6 +133,7 @@ type demoCmd struct {
 type proveCmd struct {
 	Names []string `arg:"" optional:"" name:"proof" help:"A, B, C, D, relays, world, sources, kills, power or disk; the first five when none is named."`
 	All   bool     `env:"-" help:"Run every proof there is."`
+	As    []string `env:"-" placeholder:"GATEWAY" help:"For the proof world: try the presets of these gateways, by commas, or of all."`
 	JSON  bool     `name:"json" env:"-" help:"Print one JSON document."`
 	Dir   string   `env:"-" placeholder:"DIR" help:"Where the temporary files go; the system's place if not given."`
 	Keep  string   `env:"-" placeholder:"DIR" help:"Keep the closed files of the proofs in this directory."`

@@ -61,6 +61,9 @@ func (c *demoCmd) Run(s *session) error {
 
 func (c *proveCmd) Run(s *session) error {
 	names, err := checkProofs(c.Names, c.All)
+	if err == nil {
+		err = c.checkAs(names)
+	}
 	if err != nil {
 		return err
 	}
@@ -72,7 +75,7 @@ func (c *proveCmd) Run(s *session) error {
 	if err != nil {
 		return err
 	}
-	return call(s, s.program.Prove, ProveConfig{Names: names, All: c.All, JSON: c.JSON, Dir: dir, Keep: keep, Lang: c.Lang})
+	return call(s, s.program.Prove, ProveConfig{Names: names, As: c.As, All: c.All, JSON: c.JSON, Dir: dir, Keep: keep, Lang: c.Lang})
 }
 
 func (c *drillCmd) Run(s *session) error {

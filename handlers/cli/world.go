@@ -1,8 +1,13 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
+
+	"github.com/alecthomas/kong"
 
 	"comanda/handlers/access"
 )
@@ -12,8 +17,16 @@ type worldCmd struct {
 	Addr   string        `env:"-" default:"127.0.0.1:8090" placeholder:"HOST:PORT" help:"Where to listen; this machine only."`
 	DB     string        `name:"db" env:"-" default:"world.db" placeholder:"FILE" help:"The world's own file."`
 	KeyTTL time.Duration `name:"key-ttl" env:"-" default:"24h" placeholder:"DURATION" help:"How long a key is honoured; 0 honours none."`
-	Fault  []string      `env:"-" sep:"none" placeholder:"TARGET:FAULT[:N]" help:"What goes wrong, and how often: refund:perform-then-500:2, or * for ever. Targets are refund, inventory, release, lookup, credit, all; GET / lists the faults. Can be given more than once."`
+	Fault  []string      `env:"-" sep:"none" placeholder:"TARGET:FAULT[:N]" help:"What goes wrong, and how often: refund:perform-then-500:2, or * for ever. Targets are refund, inventory, release, order, lookup, credit, all; GET / lists the faults. Can be given more than once."`
 	TLS    string        `name:"tls" env:"-" enum:",expired" default:"" placeholder:"expired" help:"Speak TLS with a certificate that has expired."`
+
+	As                string        `env:"-" placeholder:"GATEWAY" help:"Answer in the words and by the rules of stripe, square, mercadopago, paypal, adyen, shopify or woocommerce. --key-ttl is then the gateway's own, unless given."`
+	SettleAfter       time.Duration `env:"-" default:"5s" placeholder:"DURATION" help:"With --as: how long a refund stays pending if it is not looked up; 0 waits for POST /settle."`
+	TokenTTL          time.Duration `name:"token-ttl" env:"-" placeholder:"DURATION" help:"With --as paypal or shopify: how long a granted token lasts; the gateway's own time if not given."`
+	WebhookURL        string        `name:"webhook-url" env:"-" placeholder:"URL" help:"With --as adyen, stripe or square: where signed news of refunds goes; a loopback address only."`
+	WebhookSecretFile string        `env:"-" placeholder:"FILE" help:"The file with the secret that signs this news: the secret-file of the source."`
+	Currency          string        `env:"-" default:"MXN" placeholder:"CODE" help:"With --as: the currency of a payment that is asked for."`
+	PaidBy            string        `env:"-" placeholder:"NAME" help:"With --as shopify or woocommerce: the payment method of an order that is asked for; the shop's own if not given."`
 }
 
 // WorldConfig are the settings of `comanda world`.
@@ -23,9 +36,56 @@ type WorldConfig struct {
 	KeyTTL time.Duration
 	Faults []string
 	TLS    string // "" or "expired"
+	As     WorldAs
 }
 
-func (c *worldCmd) Run(s *session) error {
+// WorldAs is the real gateway that the world stands in for; the zero value is none. The world checks name and address.
+type WorldAs struct {
+	Name          string
+	OwnKeyTTL     bool // --key-ttl was not given
+	TokenTTL      time.Duration
+	SettleAfter   time.Duration
+	WebhookURL    string
+	WebhookSecret string
+	Currency      string
+	PaidBy        string
+}
+
+var standIns = []string{"stripe", "square", "mercadopago", "paypal", "adyen", "shopify", "woocommerce"}
+
+// checkAs checks the --as of prove.
+func (c *proveCmd) checkAs(proofs []string) error {
+	for _, name := range c.As {
+		if name != "all" && !slices.Contains(standIns, name) {
+			return Usage(fmt.Errorf("--as %q is no gateway that the world knows: take all, or some of %s", name, strings.Join(standIns, ", ")))
+		}
+		if !slices.Contains(proofs, "world") {
+			return Usage(fmt.Errorf("--as belongs to one proof: write comanda prove world --as %s", name))
+		}
+	}
+	return nil
+}
+
+func (c *worldCmd) gateway(line *kong.Context) (WorldAs, error) {
+	given := func(names ...string) bool {
+		return slices.ContainsFunc(line.Path, func(p *kong.Path) bool { return p.Flag != nil && slices.Contains(names, p.Flag.Name) })
+	}
+	switch {
+	case c.As == "" && given("settle-after", "token-ttl", "webhook-url", "webhook-secret-file", "currency", "paid-by"):
+		return WorldAs{}, errors.New("--settle-after, --token-ttl, --currency, --paid-by and the webhook's flags belong to a real gateway: name it, such as --as adyen")
+	case c.As == "":
+		return WorldAs{}, nil
+	case c.SettleAfter < 0:
+		return WorldAs{}, fmt.Errorf("--settle-after must not be negative: %s", c.SettleAfter)
+	case given("token-ttl") && c.TokenTTL < time.Second:
+		return WorldAs{}, fmt.Errorf("--token-ttl must be 1s or more: %s", c.TokenTTL)
+	}
+	key, err := secret("--webhook-secret-file", c.WebhookSecretFile)
+	return WorldAs{Name: c.As, OwnKeyTTL: !given("key-ttl"), TokenTTL: c.TokenTTL, SettleAfter: c.SettleAfter,
+		WebhookURL: c.WebhookURL, WebhookSecret: key, Currency: c.Currency, PaidBy: c.PaidBy}, err
+}
+
+func (c *worldCmd) Run(s *session, line *kong.Context) error {
 	host, err := checkHostPort("--addr", c.Addr)
 	if err != nil {
 		return err
@@ -36,5 +96,9 @@ func (c *worldCmd) Run(s *session) error {
 	if c.KeyTTL < 0 {
 		return Usage(fmt.Errorf("--key-ttl must not be negative: %s", c.KeyTTL))
 	}
-	return call(s, s.program.World, WorldConfig{Addr: c.Addr, DB: c.DB, KeyTTL: c.KeyTTL, Faults: c.Fault, TLS: c.TLS})
+	as, err := c.gateway(line)
+	if err != nil {
+		return Usage(err)
+	}
+	return call(s, s.program.World, WorldConfig{Addr: c.Addr, DB: c.DB, KeyTTL: c.KeyTTL, Faults: c.Fault, TLS: c.TLS, As: as})
 }
