@@ -5,7 +5,7 @@ package store
 type News struct {
 	Key     string   // as it went over the wire; ""
 	Receipt string   // the gateway's id of the refund; ""
-	Payment string   // "", or else it must be the ticket's: two gateways may give one id
+	Payment string   // "", or without our key it must be the ticket's: two gateways may give one id
 	Outcome Evidence // Happened, Accepted or Failed
 	Says    string
 }
@@ -50,21 +50,22 @@ func (tx *Tx) Hear(n News) (ours bool, err error) {
 	return ours, err
 }
 
-// fits reports whether news that was found by key or receipt is about a ticket.
+// fits reports whether news that was found by key or receipt is about a ticket. Our key is enough: Stripe's news
+// names the intent of a payment that a ticket may know by its charge.
 func (n News) fits(o Outgoing) bool {
 	payment := o.Refs()["payment"]
-	return n.Payment == "" || payment == "" || n.Payment == payment
+	return n.Key != "" && n.Key == o.Key || n.Payment == "" || payment == "" || n.Payment == payment
 }
 
 // The news under a ticket's present key and receipt. Webhooks come in any order, and a failure is the last word.
-const sqlTicketNews = `SELECT receipt, payment_id, outcome, says FROM refund_news
+const sqlTicketNews = `SELECT wire_key, receipt, payment_id, outcome, says FROM refund_news
 	WHERE wire_key = (SELECT wire_key FROM outbox WHERE id = $1) OR receipt = nullif(` + lastReceipt + `, '')
 	ORDER BY outcome = 'failed' DESC, outcome = 'done' DESC`
 
 // ApplyNews brings a refund's ticket in line with the news of it. Applying it again changes nothing.
 func (tx *Tx) ApplyNews(ticket int64) error {
 	all, err := collect(tx, sqlTicketNews, []any{ticket}, func(scan func(...any) error, n *News) error {
-		return scan(&n.Receipt, &n.Payment, (*string)(&n.Outcome), &n.Says)
+		return scan(&n.Key, &n.Receipt, &n.Payment, (*string)(&n.Outcome), &n.Says)
 	})
 	if err != nil || len(all) == 0 {
 		return err

@@ -10,6 +10,7 @@ func TestNewsOfARefund(t *testing.T) {
 	for story, want := range map[string]string{
 		"key:done":                              "done",
 		"pending id:done":                       "done",
+		"succeeded intent:failed":               "review",
 		"id:done":                               "processing",
 		"id:done pending":                       "done",
 		"pending id:failed":                     "review",
@@ -40,7 +41,7 @@ func newsStep(tx *Tx, b Begin, attempt int64, step string) (err error) {
 	by, outcome, isNews := strings.Cut(step, ":")
 	switch {
 	case isNews:
-		n := map[string]News{"key": {Key: "k"}, "id": {Receipt: "re_1", Payment: "pay"},
+		n := map[string]News{"key": {Key: "k"}, "id": {Receipt: "re_1", Payment: "pay"}, "intent": {Key: "k", Payment: "pi_of_pay"},
 			"payment": {Receipt: "re_by_hand", Payment: "pay"}, "elsewhere": {Receipt: "re_1", Payment: "other"}}[by]
 		n.Outcome = Evidence(outcome)
 		_, err = tx.Hear(n)
