@@ -1,0 +1,135 @@
+package e2e
+
+import (
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/base64"
+	"net/http"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+)
+
+// The three shops of the manual's page, each with a paid order of the customer 7, whose credit is too small.
+// The keys were computed apart from this program, from the shop's name, the effect's key and the payment's id.
+var threeShops = []struct {
+	name, header, signedBefore, webhook string
+	answers                             map[string]string // by method and path
+	requests                            []string          // with the headers that are not the same in all
+}{{
+	name: "Shopify and Stripe", header: "X-Shopify-Hmac-SHA256",
+	webhook: `{"id":820982911946154508,"financial_status":"paid","processed_at":"NOWZ","customer":{"id":7},"payment_gateway_names":["stripe"],
+		"note_attributes":[{"name":"payment","value":"pi_1"}],"line_items":[{"sku":"A","quantity":1}],
+		"total_price_set":{"shop_money":{"amount":"1.08","currency_code":"USD"},"presentment_money":{"amount":"19.90","currency_code":"MXN"}}}`,
+	answers: map[string]string{"POST /v1/refunds": `{"id":"re_1","status":"succeeded"}`, "POST /admin/oauth/access_token": `{"access_token":"granted"}`,
+		"POST /admin/api/2026-10/graphql.json": `{"data":{"tagsAdd":{"node":{"id":"gid://shopify/Order/820982911946154508"},"userErrors":[]}}}`},
+	requests: []string{
+		`POST /v1/refunds amount=1990&metadata%5Bcomanda%5D=b8b4249e-4404-8e7e-9d2f-7d51523fec60&metadata%5Border%5D=shop%2F820982911946154508&payment_intent=pi_1
+Authorization: Bearer a:token
+Content-Type: application/x-www-form-urlencoded
+Idempotency-Key: b8b4249e-4404-8e7e-9d2f-7d51523fec60
+Stripe-Version: 2026-07-29.dahlia`,
+		`POST /admin/oauth/access_token client_id=id&client_secret=secret&grant_type=client_credentials
+Content-Type: application/x-www-form-urlencoded`,
+		`POST /admin/api/2026-10/graphql.json {"query":"mutation($id: ID!, $tags: [String!]!) { tagsAdd(id: $id, tags: $tags) { node { id } userErrors { message } } }","variables":{"id":"gid://shopify/Order/820982911946154508","tags":["refunded-by-comanda"]}}
+Content-Type: application/json
+Idempotency-Key: SECOND
+X-Shopify-Access-Token: granted`},
+}, {
+	name: "WooCommerce and Mercado Pago", header: "X-WC-Webhook-Signature",
+	webhook: `{"id":727,"status":"processing","date_paid_gmt":"NOW","date_created_gmt":"NOW","customer_id":7,"total":"19.90","currency":"MXN",
+		"payment_method":"woo-mercado-pago-custom","meta_data":[{"key":"_Mercado_Pago_Payment_IDs","value":"1234"}],"line_items":[{"sku":"A","quantity":1}]}`,
+	answers: map[string]string{"POST /v1/payments/1234/refunds": `{"id":9,"status":"approved"}`, "PUT /wp-json/wc/v3/orders/727": `{"id":727,"status":"cancelled"}`,
+		"GET /wp-json/wc/v3/orders/727": `{"id":727,"status":"processing","payment_method":"woo-mercado-pago-custom"}`},
+	requests: []string{
+		`POST /v1/payments/1234/refunds {"amount":19.90}
+Authorization: Bearer a:token
+Content-Type: application/json
+X-Idempotency-Key: e7de1ba5-5d83-8780-aa8f-c4ac1a00dab1
+X-Render-In-Process-Refunds: true`,
+		`GET /wp-json/wc/v3/orders/727?_fields=id,status,payment_method
+Authorization: Basic YTp0b2tlbg==`,
+		`PUT /wp-json/wc/v3/orders/727?_fields=id,status {"status":"cancelled"}
+Authorization: Basic YTp0b2tlbg==
+Content-Type: application/json
+Idempotency-Key: SECOND`},
+}, {
+	name: "Square alone", header: "X-Square-Hmacsha256-Signature", signedBefore: "https://orders.shop.example/webhooks/shop/orders",
+	webhook: `{"event_id":"E1","type":"payment.updated","data":{"object":{"payment":{"id":"P1","order_id":"O1","status":"COMPLETED","source_type":"CARD",
+		"created_at":"NOWZ","total_money":{"amount":1990,"currency":"MXN"}}}}}`,
+	answers: map[string]string{"GET /v2/orders/O1": `{"order":{"id":"O1","customer_id":"7","tenders":[{}],"total_money":{"amount":1990}}}`,
+		"POST /v2/refunds": `{"refund":{"id":"R1","status":"PENDING"}}`, "GET /v2/refunds/R1": `{"refund":{"id":"R1","status":"COMPLETED"}}`},
+	requests: []string{
+		"GET /v2/orders/O1\nAuthorization: Bearer a:token\nSquare-Version: 2025-08-20",
+		`POST /v2/refunds {"amount_money":{"amount":1990,"currency":"MXN"},"idempotency_key":"14743399-959b-8a0f-9b67-0de10a5a6303","payment_id":"P1","reason":"comanda 14743399-959b-8a0f-9b67-0de10a5a6303"}
+Authorization: Bearer a:token
+Content-Type: application/json
+Square-Version: 2025-08-20`,
+		"GET /v2/refunds/R1\nAuthorization: Bearer a:token\nSquare-Version: 2025-08-20"},
+}}
+
+// A signed webhook goes in, and the requests come out byte for byte. The settings are the page's, with our gateway as each url.
+func TestThreeShops(t *testing.T) {
+	t.Parallel()
+	page, secret := readText(t, "../handlers/manual/gateway.md"), strings.Repeat("0a", 32)
+	for _, shop := range threeShops {
+		t.Run(shop.name, func(t *testing.T) {
+			var requests []string
+			s := withGateway(t, func(r *http.Request, text string) (int, string) {
+				var head strings.Builder
+				_ = r.Header.WriteSubset(&head, map[string]bool{"Accept": true, "Accept-Encoding": true, "Connection": true, "Content-Length": true, "User-Agent": true})
+				if r.URL.Path == "/v2/payments" { // the search for missed orders, whenever it comes
+					return 200, `{}`
+				}
+				requests = append(requests, strings.TrimSpace(text+"\n"+strings.ReplaceAll(head.String(), "\r", "")))
+				return 200, shop.answers[r.Method+" "+r.URL.Path]
+			})
+			settings := regexp.MustCompile("(?s)### " + shop.name + "\n.*?```toml\n(.*?)```").FindStringSubmatch(page)[1]
+			for _, name := range regexp.MustCompile(`\w+\.(secret|token|client)`).FindAllStringSubmatch(settings, -1) {
+				s.write(name[0], map[string]string{"secret": secret, "token": "a:token", "client": "id\nsecret"}[name[1]])
+			}
+			out, err := exec.Command(s.exe, "config", "check", s.write("page.toml", settings)).CombinedOutput()
+			if err != nil || strings.Contains(string(out), "warning") {
+				t.Fatalf("%v: %s", err, out)
+			}
+			settings = regexp.MustCompile(`(?m)^url .*`).ReplaceAllString(settings, "")
+			settings = regexp.MustCompile(`(?m)^(token|client)-file`).ReplaceAllString(settings, "url = 'GATEWAY'\n$0")
+			server := s.serveWith("shop = 'centro'\n"+settings, "")
+			s.need(exec.Command(s.exe, "credit", "set", "shop/7", "1.00", "MXN", "--db", s.file).Run())
+
+			body := strings.ReplaceAll(shop.webhook, "NOW", time.Now().UTC().Add(time.Second).Format("2006-01-02T15:04:05"))
+			mac := hmac.New(sha256.New, []byte(secret))
+			mac.Write([]byte(shop.signedBefore + body))
+			r := must(http.NewRequestWithContext(t.Context(), http.MethodPost, server.url+"/webhooks/shop/orders", strings.NewReader(body)))(t)
+			r.Header.Set("Content-Type", "application/json")
+			r.Header.Set(shop.header, base64.StdEncoding.EncodeToString(mac.Sum(nil)))
+			s.need(must(s.client.http.Do(r))(t).Body.Close())
+			s.become("done" + strings.Repeat(" done", strings.Count(settings, "[[rule]]")))
+
+			second := must(s.query(t.Context(), `SELECT wire_key FROM outbox WHERE effect_type <> 'issue_refund'`))(t)
+			if got, want := strings.Join(requests, "\n\n"), strings.Replace(strings.Join(shop.requests, "\n\n"), "SECOND", second, 1); got != want {
+				t.Errorf("the requests were\n%s\n\nwant\n%s", got, want)
+			}
+		})
+	}
+}
+
+// The table that the page about targets shows sends a refund and follows it. Trying it first sends only a lookup.
+func TestTableOfThePage(t *testing.T) {
+	t.Parallel()
+	s := withGateway(t, func(r *http.Request, _ string) (int, string) {
+		return 200, map[string]string{"POST": `{"id":1,"state":"WAIT"}`, "GET": `{"state":"OK"}`}[r.Method]
+	})
+	s.write("pay.token", "token")
+	s.serveWith("shop = 'a'\n"+strings.Replace(lastBlock(readText(t, "../handlers/manual/targets.md"), "toml"), "https://pay.example", "GATEWAY", 1), "")
+	if out, err := exec.Command(s.exe, "targets", "test", "refund", "--config", filepath.Join(s.dir, "settings.toml")).CombinedOutput(); err != nil {
+		t.Errorf("%v: %s", err, out)
+	}
+	s.got("", "GET /v1/refunds/comanda-test")
+	s.refunds("x/p")
+	s.become("done")
+	s.got("POST", `POST /v1/payments/p/refunds {"cents":500,"currency":"MXN","reference":"`+must(s.query(t.Context(), `SELECT wire_key FROM outbox`))(t)+`"}`)
+}
