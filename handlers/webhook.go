@@ -111,7 +111,7 @@ func (s *Server) keepRefused(err error, g *intake, h http.Header, body []byte) {
 		if p.Name == problemUnsigned { // a stranger's body gets little work
 			body = body[:min(len(body), store.RefusedBytes)]
 		}
-		r.EventID, r.OrderID = order.GuessIDs(body, g.ids)
+		r.EventID, r.OrderID = guessIDs(body, g.ids)
 	}
 	s.refused.offer(r)
 }

@@ -16,7 +16,7 @@ import (
 type remoteFlags struct {
 	targetSets
 
-	RefundLimit []string `sep:"none" placeholder:"LIMIT" help:"Hold refunds beyond this for a person, such as '5000 MXN/day' or 20/day; may be given more than once."`
+	RefundLimit []string `group:"Refund target" sep:"none" placeholder:"LIMIT" help:"Hold refunds beyond this for a person, such as '5000 MXN/day' or 20/day; may be given more than once."`
 
 	Shop          string        `placeholder:"NAME" help:"The shop's own part of its keys on the wire, kept in the file; a new file has a random one. none sends keys without one."`
 	RetryBase     time.Duration `group:"Retries" default:"5s" placeholder:"DURATION" help:"The longest first wait after a try that came to nothing; it doubles with each."`

@@ -99,3 +99,11 @@ func shorten(text string) string {
 	}
 	return text[:cut] + "…"
 }
+
+// Kept is a sender's id as comanda would keep it; "" if it is no valid one.
+func (s Sender) Kept(id string) string {
+	if own, faults := s.own(id); idFault(id) == "" && len(faults) == 0 {
+		return own
+	}
+	return ""
+}

@@ -156,11 +156,11 @@ func TestRawBytes(t *testing.T) {
 // The time of a refusal does not tell its cause: a request without any header costs the same hashes.
 func TestSameWork(t *testing.T) {
 	r := ring(t, oldSecret, newSecret)
-	body := make([]byte, 1<<20)
+	body := make([]byte, 64<<10) // short rounds, so that some run undisturbed on a busy machine
 	good := signed(t, oldSecret, "msg_1", now, body)
 	fastest := func(h http.Header, at time.Time) time.Duration {
 		var took []time.Duration
-		for range 15 {
+		for range 240 {
 			begun := time.Now()
 			_ = r.Verify(h, body, at, time.Minute)
 			took = append(took, time.Since(begun))

@@ -1,9 +1,11 @@
-package order
+package handlers
 
 import (
 	"encoding/json"
 	"regexp"
 	"sync"
+
+	"comanda/handlers/order"
 )
 
 // guessWithin is how much of a body is searched for ids that JSON does not yield.
@@ -13,9 +15,9 @@ var idMember = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`(?i)"(?:(event)|order)[_-]?id"\s*:\s*("(?:[^"\\]|\\.)*"|\d+)`)
 })
 
-// GuessIDs reads the ids of a refused body as the sender would have them once it is mended; "" for one that can't be read.
+// guessIDs reads the ids of a refused body as the sender would have them once it is mended; "" for one that can't be read.
 // It forgives broken JSON, misspelt names and numbers, so nothing may be decided by its result.
-func GuessIDs(body []byte, from Sender) (eventID, orderID string) {
+func guessIDs(body []byte, from order.Sender) (eventID, orderID string) {
 	var top struct {
 		Event json.RawMessage `json:"event_id"`
 		Order json.RawMessage `json:"order_id"`
@@ -30,16 +32,13 @@ func GuessIDs(body []byte, from Sender) (eventID, orderID string) {
 			*id = m[2]
 		}
 	}
-	return from.guess(top.Event), from.guess(top.Order)
+	return from.Kept(idText(top.Event)), from.Kept(idText(top.Order))
 }
 
-func (s Sender) guess(value []byte) string {
-	var id string
-	if json.Unmarshal(value, &id) != nil && json.Unmarshal(value, (*json.Number)(&id)) != nil || idFault(id) != "" {
-		return ""
+// idText is a JSON string or number as text; "" for any other value.
+func idText(value []byte) (id string) {
+	if json.Unmarshal(value, &id) != nil {
+		_ = json.Unmarshal(value, (*json.Number)(&id))
 	}
-	if own, faults := s.own(id); len(faults) == 0 {
-		return own
-	}
-	return ""
+	return id
 }
