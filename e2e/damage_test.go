@@ -164,12 +164,16 @@ func TestOldCopyWaitsForTheOperator(t *testing.T) {
 
 // rebuild pipes the file through the sqlite3 shell, as the manual does.
 func (p patient) rebuild(command string) {
-	text, err := exec.Command("sqlite3", p.file, command).Output()
+	shell := "sqlite3"
+	if installed, err := exec.LookPath(os.ExpandEnv("$HOME/.cache/comanda-sqlite/bin/sqlite3")); err == nil && command == ".recover" {
+		shell = installed // by .ci/tools
+	}
+	text, err := exec.Command(shell, p.file, command).Output()
 	if err != nil {
 		p.t.Skipf("no sqlite3 shell with %s: %v", command, err)
 	}
 	p.ok(os.Remove(p.file))
-	load := exec.Command("sqlite3", "-cmd", "PRAGMA ignore_check_constraints=ON", p.file)
+	load := exec.Command(shell, "-cmd", "PRAGMA ignore_check_constraints=ON", p.file)
 	load.Stdin = bytes.NewReader(bytes.Replace(text, []byte("\nROLLBACK;"), []byte("\nCOMMIT;"), 1))
 	must(load.Output())(p.t)
 }
