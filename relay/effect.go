@@ -75,3 +75,11 @@ func (all Effects) LedgerTypes() map[string]string {
 func workOf(t *store.Ticket) store.Work {
 	return store.Work{OrderID: t.AggregateID, Payload: t.Payload, EffectKey: t.Key}
 }
+
+// Check validates the payload of a ticket type, if its effect is a Checker.
+func (all Effects) Check(ticketType, payload string) error {
+	if checker, ok := all[ticketType].(Checker); ok {
+		return checker.Check(payload)
+	}
+	return nil
+}

@@ -127,11 +127,7 @@ func (l *lane) applyLookup(tx *store.Tx, j *job, past store.Past, a asked, reach
 	case a.Knowledge == store.Found:
 		return l.closeAndRemember(tx, j)
 	case a.Knowledge == store.FoundFailed:
-		e, err := parkIn(tx, j, hasFailed(a.Detail))
-		if err == nil && e.outcome == review {
-			err = tx.CloseUnknown(j.ticket.ID)
-		}
-		return e, err
+		return failIn(tx, j, hasFailed(a.Detail))
 	case a.Knowledge == store.Unclear:
 		return parkIn(tx, j, "the target was asked whether it happened and did not say: "+a.Detail)
 	case a.interrupted || reach.Offline:

@@ -132,6 +132,8 @@ func (l *lane) apply(tx *store.Tx, j *job, v verdict, past store.Past, offline b
 		return l.await(tx, j, past, v.detail)
 	case doPark:
 		return parkIn(tx, j, v.detail)
+	case doFail:
+		return failIn(tx, j, v.detail)
 	case doBury:
 		bury := tx.Bury
 		if l.r.opt.Compensate {
@@ -156,6 +158,11 @@ func requeueIn(tx *store.Tx, j *job, outcome string, r store.Requeue) (end, erro
 
 func parkIn(tx *store.Tx, j *job, why string) (end, error) {
 	ok, err := tx.Park(j.claim.Token, j.ticket.ID, why)
+	return end{orLost(ok, review), why}, err
+}
+
+func failIn(tx *store.Tx, j *job, why string) (end, error) {
+	ok, err := tx.ParkFailed(j.claim.Token, j.ticket.ID, why)
 	return end{orLost(ok, review), why}, err
 }
 

@@ -26,6 +26,7 @@ const (
 	doAwait    verdictKind = "await"
 	doRequeue  verdictKind = "requeue"
 	doPark     verdictKind = "park"
+	doFail     verdictKind = "fail" // park, and it is known not to have happened
 	doBury     verdictKind = "bury"
 )
 
@@ -42,7 +43,7 @@ func (r Remote) judge(p store.Past, reply store.Reply, wait time.Duration, reach
 	case store.Rejected:
 		v.do = doBury
 	case store.Failed:
-		v.do, v.detail = doPark, hasFailed(reply.Detail)
+		v.do, v.detail = doFail, hasFailed(reply.Detail)
 	case store.Doubtful:
 		v.do = doPark
 	case store.NotSent:

@@ -17,6 +17,7 @@ type shop struct {
 	db     *store.DB
 	g      *gateway
 	remote Remote
+	change []func(*Options)
 
 	boot         string
 	bootedAt     time.Time
@@ -49,7 +50,7 @@ func inShop(t *testing.T, name string, story func(s *shop)) {
 // passes starts a new process that makes n passes, with a pause after each.
 func (s *shop) passes(n int, pause time.Duration) {
 	s.Helper()
-	r := remoteRunner(s.T, s.db, s.remote)
+	r := remoteRunner(s.T, s.db, s.remote, s.change...)
 	for range n {
 		runOnce(s.T, r)
 		time.Sleep(pause)

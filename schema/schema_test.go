@@ -125,6 +125,7 @@ var good = map[string][]string{
 	"retired_keys":    {"ticket_id", "1", "wire_key", "'k'", "retired_at", "1", "seq", "1"},
 	"refund_news":     {"wire_key", "'k'", "receipt", "'r'", "outcome", "'done'", "payment_id", "''", "says", "''", "received_at", "1"},
 	"limited_refunds": {"ticket_id", "1"},
+	"rules":           {"moment", "'refund.done'", "ticket", "'receipt'"},
 	"clock":           {"id", "2"},
 	"targets":         {"name", "'refund'", "mode", "'real'", "url", "'https://g'", "paused", "NULL", "paused_at", "NULL", "probe_at", "0", "hold_until", "0", "offline_since", "NULL"},
 	"task_runs":       {"task", "'t'", "run_at", "1", "started_at", "1", "finished_at", "2", "outcome", "'done'"},

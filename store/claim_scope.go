@@ -69,7 +69,7 @@ func (s Scope) halt(all map[string]Target, now int64) (why Halt, probe bool) {
 		return HaltNotReal, false
 	case t.Address != s.address:
 		return HaltOtherAddress, false
-	case family.Paused != nil && *family.Paused == "operator":
+	case family.pausedByOperator():
 		return HaltPaused, false
 	case t.probeDue(now) && !t.held(now):
 		return NotHalted, true

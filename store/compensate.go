@@ -89,7 +89,7 @@ const sqlCompensatingLines = `SELECT ` + ticketColumns + ` FROM outbox WHERE id 
 
 const sqlAnyCompensating = `SELECT 1 FROM orders WHERE compensating = 1 LIMIT 1`
 
-// linesDone is told of every ticket that became done.
+// linesDone releases those of the done tickets that are lines of a compensating order.
 func (tx *Tx) linesDone(ids []int64) error {
 	some, err := tx.find(sqlAnyCompensating, nil, new(int64))
 	if err != nil || !some {

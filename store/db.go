@@ -26,6 +26,7 @@ type DB struct {
 
 	skipped skipList
 	rebuilt atomic.Pointer[time.Time] // see RebuiltWithin
+	rules   atomic.Pointer[rulesRead]
 }
 
 // Open opens or makes the file at path and brings its schema up to date. Several processes may do so at once. It returns

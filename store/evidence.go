@@ -25,9 +25,9 @@ func (tx *Tx) Remember(ticket int64, ledgerType, how string) (Settled, error) {
 	case err != nil:
 		return "", err
 	case len(done) > 0 && fresh > 0:
-		return Done, tx.linesDone(done)
+		return Done, tx.ticketsDone(done)
 	case len(done) > 0:
-		return AlreadyDone, tx.linesDone(done)
+		return AlreadyDone, tx.ticketsDone(done)
 	case fresh > 0:
 		return TooLate, tx.noteTooLate(ticket)
 	}
@@ -38,6 +38,9 @@ const sqlTooLate = `UPDATE outbox SET detail = 'it happened after all, and this 
 	WHERE id = $1 AND status IN ('dead', 'discarded')`
 
 func (tx *Tx) noteTooLate(ticket int64) error {
+	if err := tx.applyRules(stageDone, ticket); err != nil {
+		return err
+	}
 	_, err := tx.exec(sqlTooLate, ticket)
 	return err
 }
@@ -105,6 +108,8 @@ func (tx *Tx) failLater(ticket int64, why string) error {
 	if _, err := tx.exec(sqlUnledger, ticket); err != nil {
 		return err
 	}
-	_, err = tx.exec(sqlReopen, ticket, "it has failed after all ("+why+"): "+AdviceAfterFailure, seq)
-	return err
+	if _, err := tx.exec(sqlReopen, ticket, "it has failed after all ("+why+"): "+AdviceAfterFailure, seq); err != nil {
+		return err
+	}
+	return tx.rulesOnFailedLater(ticket, seq)
 }

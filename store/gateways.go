@@ -19,6 +19,30 @@ func Family(target string) string {
 // SeveralGateways is the address of a family that has no lane of its own.
 const SeveralGateways = "several gateways"
 
+// The outage or refusal of a shop's one gateway ends when it gets several: no probe would ever end it.
+const sqlFamilyHasNoLane = `UPDATE targets SET offline_since = NULL, hold_until = 0, held_since = 0, missed = 0, risked = 0, paused_credential = NULL
+	WHERE name = $1 AND url = '` + SeveralGateways + `'`
+
+func (t Target) gatewayOf(family string) bool { return t.Name != family && Family(t.Name) == family }
+
+func (tx *Tx) gateways(family string) ([]Target, error) {
+	all, err := tx.Targets()
+	return slices.DeleteFunc(all, func(t Target) bool { return !t.gatewayOf(family) }), err
+}
+
+// resumeGateways resumes the gateways of a family, but for those that an operator has paused by their own name.
+func (tx *Tx) resumeGateways(family, who string) (waited bool, err error) {
+	all, err := tx.gateways(family)
+	for _, t := range all {
+		if err == nil && !t.pausedByOperator() {
+			var ended bool
+			ended, err = tx.EndWaits(t.Name, who)
+			waited = waited || ended
+		}
+	}
+	return waited, err
+}
+
 // Serving narrows a scope to the tickets for whose refs.gateway, which may be "", serves is true. nil takes all.
 func (s Scope) Serving(serves func(gateway string) bool) Scope {
 	s.serves = serves

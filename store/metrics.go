@@ -18,7 +18,7 @@ type Metrics struct {
 	OldestPending map[string]int64 // by effect type: see Tx.OldestPending
 	Paused        bool             // the relays are paused
 	PassAges      []int64          // since each relay's last pass, as Relays tells it, in milliseconds
-	Targets       []Target         // those that were asked for
+	Targets       []Target         // see AllTargets
 	TicketsEver   int64            // put on the rail since the file was made
 	EffectsEver   int64            // of the lab's world
 	AttemptsEver  int64
@@ -59,12 +59,8 @@ func (db *DB) Metrics(ctx context.Context, targets ...string) (d Metrics, err er
 
 func (tx *Tx) metrics(targets []string) (d Metrics, err error) {
 	d.At = tx.now
-	for _, name := range targets {
-		t, err := tx.Target(name)
-		if err != nil {
-			return d, err
-		}
-		d.Targets = append(d.Targets, t)
+	if d.Targets, err = tx.AllTargets(targets); err != nil {
+		return d, err
 	}
 	if err = tx.depths(&d); err != nil {
 		return d, err

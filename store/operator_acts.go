@@ -350,5 +350,8 @@ func (tx *Tx) itDidNot(t Ticket, a TicketAct) error {
 	if err := tx.CloseUnknown(t.ID); err != nil {
 		return err
 	}
-	return tx.endByOperator(t, "dead", "it did not happen: "+a.Reason)
+	if err := tx.endByOperator(t, "dead", "it did not happen: "+a.Reason); err != nil {
+		return err
+	}
+	return tx.rulesOnFailed(t.ID)
 }

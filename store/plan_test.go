@@ -98,8 +98,10 @@ var plans = []struct{ name, text, want string }{
 	{"notices", sqlNotices, "SEARCH sales USING INDEX sales_notices (seq<?)"},
 	{"found by pull", sqlFoundByPull, "SEARCH sales USING INDEX sales_pulled (source=?) | CORRELATED SCALAR SUBQUERY 1 | SEARCH d USING INDEX deliveries_order (order_id=?)"},
 	{"went out", sqlWentOut, "SEARCH ledger USING INDEX ledger_order_id (order_id=?)"},
-	{"tickets that have not begun", sqlStopUnbegun, "SEARCH outbox USING INDEX outbox_order_id (aggregate_id=?) | CORRELATED SCALAR SUBQUERY 1 | SEARCH attempts USING INDEX attempts_unknown (ticket_id=?) | CORRELATED SCALAR SUBQUERY 2 | SEARCH ledger USING PRIMARY KEY (effect_key=?)"},
-	{"unfinished tickets", sqlUnfinished, "SEARCH outbox USING INDEX outbox_order_id (aggregate_id=?)"},
+	{"tickets that have not begun", sqlStopUnbegun, "SEARCH outbox USING INDEX outbox_order_id (aggregate_id=?) | USING INDEX sqlite_autoindex_targets_1 FOR IN-OPERATOR | CORRELATED SCALAR SUBQUERY 1 | SEARCH attempts USING INDEX attempts_unknown (ticket_id=?) | CORRELATED SCALAR SUBQUERY 2 | SEARCH ledger USING PRIMARY KEY (effect_key=?)"},
+	{"tickets to withdraw", sqlWithdraw, "SEARCH outbox USING INDEX outbox_order_id (aggregate_id=?) | CORRELATED SCALAR SUBQUERY 1 | SEARCH attempts USING INDEX attempts_unknown (ticket_id=?) | CORRELATED SCALAR SUBQUERY 2 | SEARCH ledger USING PRIMARY KEY (effect_key=?)"},
+	{"tickets of a stopped decision", sqlStopAnnounced, "SEARCH outbox USING INDEX outbox_order_id (aggregate_id=?) | LIST SUBQUERY 3 | SEARCH c USING INDEX outbox_order_id (aggregate_id=?) | CREATE BLOOM FILTER | CORRELATED SCALAR SUBQUERY 1 | SEARCH attempts USING INDEX attempts_unknown (ticket_id=?) | CORRELATED SCALAR SUBQUERY 2 | SEARCH ledger USING PRIMARY KEY (effect_key=?)"},
+	{"unfinished tickets", sqlUnfinished, "SEARCH outbox USING INDEX outbox_order_id (aggregate_id=?) | USING INDEX sqlite_autoindex_targets_1 FOR IN-OPERATOR"},
 	{"refused", sqlRefusedPage, "SEARCH refused_bodies USING INTEGER PRIMARY KEY (rowid=?) | LIST SUBQUERY 4 | SCAN r" +
 		" | CORRELATED SCALAR SUBQUERY 1 | SEARCH d USING COVERING INDEX deliveries_once (source=? AND digest=?)" +
 		" | CORRELATED SCALAR SUBQUERY 2 | SEARCH e USING INDEX events_order_id (order_id=?)" +

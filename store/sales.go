@@ -124,20 +124,36 @@ func (tx *Tx) FoundByPull(source string) (n int64, err error) {
 	return n, err
 }
 
-// By outbox_order_id and attempts_unknown. A try that surely did nothing, as at a target that was offline, is no beginning.
-const sqlStopUnbegun = `UPDATE outbox SET status = 'dead', processed_at = $2, detail = $3, ended_seq = $4
-	WHERE aggregate_id = $1 AND status = 'pending' AND NOT EXISTS (SELECT 1 FROM attempts
-		WHERE ticket_id = outbox.id AND ` + isUnknown + `)
-	AND NOT EXISTS (SELECT 1 FROM ledger WHERE effect_key = idempotency_key)`
+// isUnbegun selects pending tickets that can't have had an effect, by attempts_unknown. A try that surely did nothing, as at
+// a target that was offline, is no beginning.
+const isUnbegun = `status = 'pending' AND NOT EXISTS (SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND ` + isUnknown + `)
+	AND NOT EXISTS (SELECT 1 FROM ledger WHERE effect_key = outbox.idempotency_key)`
 
-// StopUnbegun ends an order's pending tickets that can't have had an effect, and returns how many. They are dead: a person
-// sends them after all, or discards them.
+// isInCode leaves out the tickets of the settings' effects, whose type is their target's name. A shop's "refunded" is no
+// reason to hold back the receipt of that very refund.
+const isInCode = `+effect_type NOT IN (SELECT name FROM targets)`
+
+// By outbox_order_id. The second stops the tickets that rules gave for the decision of those that the first has stopped.
+const (
+	stopUnbegun      = `UPDATE outbox SET status = 'dead', processed_at = $2, detail = $3, ended_seq = $4 WHERE aggregate_id = $1 AND ` + isUnbegun
+	sqlStopUnbegun   = stopUnbegun + ` AND ` + isInCode
+	sqlStopAnnounced = stopUnbegun + ` AND substr(idempotency_key, length(effect_type) + 1) IN
+		(SELECT ':` + stageDecided + `:' || c.idempotency_key FROM outbox AS c WHERE c.aggregate_id = $1 AND c.ended_seq = $4)`
+)
+
+// StopUnbegun ends the tickets of an order's decision that can't have had an effect, and returns how many. They are dead: a
+// person sends them after all, or discards them.
 func (tx *Tx) StopUnbegun(orderID, why string) (int64, error) {
 	seq, err := tx.seq()
 	if err != nil {
 		return 0, err
 	}
-	return tx.exec(sqlStopUnbegun, orderID, tx.now, why, seq)
+	n, err := tx.exec(sqlStopUnbegun, orderID, tx.now, why, seq)
+	if err != nil || n == 0 {
+		return 0, err
+	}
+	more, err := tx.exec(sqlStopAnnounced, orderID, tx.now, why, seq)
+	return n + more, err
 }
 
 // By ledger_order_id.
@@ -150,9 +166,9 @@ func (tx *Tx) WentOut(orderID string) (n int64, err error) {
 }
 
 // By outbox_order_id.
-const sqlUnfinished = `SELECT count(*) FROM outbox WHERE aggregate_id = $1 AND +status IN ('pending', 'processing', 'review')`
+const sqlUnfinished = `SELECT count(*) FROM outbox WHERE aggregate_id = $1 AND +status IN ('pending', 'processing', 'review') AND ` + isInCode
 
-// Unfinished is how many tickets of an order are pending, processing or in review.
+// Unfinished is how many tickets of an order's decision are pending, processing or in review.
 func (tx *Tx) Unfinished(orderID string) (n int64, err error) {
 	_, err = tx.find(sqlUnfinished, []any{orderID}, &n)
 	return n, err

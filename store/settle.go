@@ -71,7 +71,15 @@ func (tx *Tx) SettleLocal(token string, tickets []Ticket, ledgerType string) (ma
 	if _, err = tx.exec(sqlInsertEffects, idList(out), ledgerType, tx.now, seq); err != nil {
 		return nil, err
 	}
-	return settled, tx.linesDone(ours)
+	return settled, tx.ticketsDone(ours)
+}
+
+// ticketsDone is told of every ticket that became done, once its ledger row stands.
+func (tx *Tx) ticketsDone(ids []int64) error {
+	if err := tx.applyRules(stageDone, ids...); err != nil {
+		return err
+	}
+	return tx.linesDone(ids)
 }
 
 // insertLedger writes the ledger rows of tickets and returns the tickets whose row is new. Nearly always that is all of
@@ -179,6 +187,17 @@ func (tx *Tx) Park(token string, id int64, detail string) (bool, error) {
 	return n > 0, err
 }
 
+// ParkFailed is Park for an effect of which the target says that it has failed. That clears up its unknown sends.
+func (tx *Tx) ParkFailed(token string, id int64, detail string) (bool, error) {
+	if ok, err := tx.Park(token, id, detail); err != nil || !ok {
+		return false, err
+	}
+	if err := tx.CloseUnknown(id); err != nil {
+		return false, err
+	}
+	return true, tx.rulesOnFailed(id)
+}
+
 // Review parks a ticket that a claim came to nothing with, and notes the outcome of that claim; false
 // means that the claim was lost.
 func (tx *Tx) Review(token string, id int64, outcome, detail string) (bool, error) {
@@ -210,6 +229,9 @@ func (tx *Tx) Bury(token string, id int64, detail string) (bool, error) {
 		return false, err
 	}
 	tx.sql.Wrote()
+	if err := tx.rulesOnFailed(id); err != nil {
+		return false, err
+	}
 	return true, tx.lineEnded(orderID)
 }
 

@@ -128,12 +128,8 @@ func (db *DB) Stats(ctx context.Context, targets ...string) (Stats, error) {
 	var s Stats
 	err := db.View(ctx, func(tx *Tx) (err error) {
 		s.At = tx.now
-		for _, name := range targets {
-			t, err := tx.Target(name)
-			if err != nil {
-				return err
-			}
-			s.Targets = append(s.Targets, t)
+		if s.Targets, err = tx.AllTargets(targets); err != nil {
+			return err
 		}
 		if s.Outbox, err = tx.Counts(); err != nil {
 			return err

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"fmt"
+	"maps"
 	"net/url"
 	"slices"
 )
@@ -25,6 +26,7 @@ type Target struct {
 	missed, risked          int64
 	reachedSeq, admittedSeq int64
 	heldSince               int64
+	familyPaused            bool // set by AllTargets
 }
 
 // Real reports whether this file sends the target's effects out for real.
@@ -33,7 +35,7 @@ func (t Target) Real() bool { return t.Mode == "real" }
 // State is one word for how the target fares: "paused", "offline", "held" or "up".
 func (t Target) State(now int64) string {
 	switch {
-	case t.Paused != nil:
+	case t.Paused != nil || t.familyPaused:
 		return "paused"
 	case t.OfflineSince != nil:
 		return "offline"
@@ -92,6 +94,33 @@ func (tx *Tx) Target(name string) (Target, error) {
 	}
 	return t, err
 }
+
+// AllTargets lists the program's targets in the order of names, then those that only the file knows. A family's gateways
+// follow it.
+func (tx *Tx) AllTargets(names []string) ([]Target, error) {
+	known, err := tx.targetsByName()
+	inFile := slices.Sorted(maps.Keys(known))
+	all, listed := []Target{}, map[string]bool{}
+	for _, name := range slices.Concat(names, inFile) {
+		if name = Family(name); listed[name] {
+			continue
+		}
+		family, found := known[name]
+		if !found {
+			family = Target{Name: name, Mode: "lab"}
+		}
+		all, listed[name] = append(all, family), true
+		for _, other := range inFile {
+			if t := known[other]; t.gatewayOf(name) {
+				t.familyPaused = family.pausedByOperator()
+				all = append(all, t)
+			}
+		}
+	}
+	return all, err
+}
+
+func (t Target) pausedByOperator() bool { return t.Paused != nil && *t.Paused == "operator" }
 
 func (tx *Tx) targetsByName() (map[string]Target, error) {
 	byName := map[string]Target{}
@@ -154,6 +183,9 @@ func (tx *Tx) makeOneReal(m TargetAddress, who string) error {
 			return err
 		}
 	}
+	if _, err := tx.exec(sqlFamilyHasNoLane, m.Name); err != nil {
+		return err
+	}
 	if _, err := tx.exec(sqlProbeAtStart, m.Name); err != nil {
 		return err
 	}
@@ -178,8 +210,25 @@ func (tx *Tx) TargetLocal(name, who string) (bool, error) {
 	if err != nil || n == 0 {
 		return false, err
 	}
+	gateways, err := tx.gateways(name)
+	if err != nil {
+		return false, err
+	}
+	if err := tx.forgetGateways(gateways, nil, who); err != nil {
+		return false, err
+	}
 	tx.wake = true
-	return true, tx.Log(who, "target is local", name, "from now on its effects are simulated in this file")
+	return true, tx.Log(who, targetIsLocal, name, "from now on its effects are simulated in this file")
+}
+
+const targetIsLocal = "target is local"
+
+// By operator_log_subject.
+const sqlMadeLocal = `SELECT name FROM targets WHERE mode = 'lab' AND EXISTS (SELECT 1 FROM operator_log WHERE subject = name AND action = '` + targetIsLocal + `')`
+
+// MadeLocal names the targets that are simulated because an operator said so.
+func (tx *Tx) MadeLocal() ([]string, error) {
+	return collect(tx, sqlMadeLocal, nil, func(scan func(...any) error, name *string) error { return scan(name) })
 }
 
 // MakeLab makes a private copy of a shop's file one that sends nothing: every target is local, and nothing is paused.

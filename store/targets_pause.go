@@ -115,13 +115,17 @@ func (tx *Tx) EndWaits(name, who string) (bool, error) {
 	if err := tx.resume(name, who, ""); err != nil {
 		return false, err
 	}
+	gateways, err := tx.resumeGateways(name, who)
+	if err != nil {
+		return false, err
+	}
 	held, err := tx.exec(sqlEndWaits, name, tx.now)
 	if err != nil {
 		return false, err
 	}
 	due, err := tx.exec(sqlDueAtOnce, name, tx.now)
 	if err != nil || held+due == 0 {
-		return was.Paused != nil, err
+		return was.Paused != nil || gateways, err
 	}
 	tx.wake = true
 	return true, tx.Log(who, "target resumed", name, "its wait was ended")

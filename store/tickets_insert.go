@@ -68,5 +68,30 @@ func (tx *Tx) insertRows(text string, tickets []NewTicket) (int64, error) {
 	for _, t := range tickets {
 		args = append(args, t.OrderID, t.EffectType, t.Payload, t.Key)
 	}
-	return tx.exec(text, args...)
+	n, err := tx.exec(text, args...)
+	if err != nil {
+		return 0, err
+	}
+	return n, tx.rulesOnDecided(tickets, first)
+}
+
+const sqlTicketByKey = `SELECT ` + ticketColumns + ` FROM outbox WHERE idempotency_key = $1`
+
+func (tx *Tx) ticketByKey(key string) (Ticket, bool, error) {
+	return first(tx, sqlTicketByKey, []any{key}, scanTicket)
+}
+
+// AddTicket puts an operator's ticket on the rail unless its key is taken, and returns the ticket that has the key.
+func (tx *Tx) AddTicket(n NewTicket, who string) (t Ticket, added bool, err error) {
+	t, found, err := tx.ticketByKey(n.Key)
+	if err != nil || found {
+		return t, false, err
+	}
+	if _, err = tx.InsertTickets(n); err != nil {
+		return t, false, err
+	}
+	if t, _, err = tx.ticketByKey(n.Key); err != nil {
+		return t, false, err
+	}
+	return t, true, tx.Log(who, "ticket added", TicketSubject(t.ID), n.Key)
 }

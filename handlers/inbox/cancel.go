@@ -71,7 +71,7 @@ func (r reading) cancelDecided(tx *store.Tx, row store.Sale, standing store.Orde
 		return err
 	}
 	told, err := r.cancelledBefore(tx, row)
-	ownRefund := standing.Decision == triage.Refund && underWay == 0 // the shop reports the refund that comanda made
+	ownRefund := (standing.Decision == triage.Refund || standing.Compensating) && underWay == 0 // the shop reports the refund that comanda made
 	if err != nil || stopped == 0 && (told || ownRefund) {
 		return err
 	}

@@ -66,3 +66,18 @@ func TestCancellationIsToldOnce(t *testing.T) {
 		t.Errorf("told again: %s", notice)
 	}
 }
+
+// The shop reports comanda's own refund while the receipt of it is still on the rail.
+func TestOwnRefundKeepsItsReceipt(t *testing.T) {
+	for _, later := range []string{`{"id":1,"gone":"refunded"}`, `{"id":1,"given_back":"1.00"}`} {
+		r := newShop(t, shopSource(t, func(c *source.Config) { c.Credit, c.Unknown = nil, UnknownRefund }))
+		r.exec(`INSERT INTO rules VALUES ('refund.done', 'receipt'), ('refund.decided', 'receipt')`)
+		r.exec(`INSERT INTO targets (name, mode) VALUES ('receipt', 'real')`)
+		r.deliver(`{"id":1}`)
+		r.update(func(tx *store.Tx) error { _, err := tx.Remember(1, store.LedgerRefund, "remote"); return err })
+		r.deliver(later)
+		if n, notice := r.count(`SELECT count(*) FROM outbox WHERE status = 'pending'`), r.value(`SELECT notice FROM sales`); n != 2 || notice != "" {
+			t.Errorf("after %s, %d of 2 receipts are pending, with the notice %q", later, n, notice)
+		}
+	}
+}

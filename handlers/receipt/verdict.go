@@ -201,7 +201,7 @@ func (f facts) takenBack() (Verdict, bool) {
 		return Verdict{}, false
 	}
 	for _, t := range f.Tickets {
-		if t.Status == "discarded" && t.EffectType != store.TicketInventorySync {
+		if t.Status == "discarded" && t.EffectType != store.TicketInventorySync && !t.Withdrawn() {
 			return Verdict{Code: Discarded, N: 1, Text: "discarded: the order was to be taken back, and " + quote(t.Key) + " was given up"}, true
 		}
 	}
@@ -220,7 +220,7 @@ func (f facts) takenBack() (Verdict, bool) {
 func (f facts) discarded() (Verdict, bool) {
 	n := 0
 	for _, t := range f.Tickets {
-		if t.Status == "discarded" {
+		if t.Status == "discarded" && !t.Withdrawn() {
 			n++
 		}
 	}
