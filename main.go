@@ -14,6 +14,7 @@ import (
 	"os/signal"
 	"path/filepath"
 	"runtime/debug"
+	"slices"
 	"sync"
 	"time"
 	_ "time/tzdata" // the shop's zone, on a box without the database
@@ -75,7 +76,7 @@ func run() int {
 	app := program{stdout: os.Stdout, stderr: stderr, terminal: isatty.IsTerminal(os.Stderr.Fd()), disk: store.Options{Synchronised: store.ClockSynchronised, Ballast: true}, service: cli.NewService()}
 	return cli.Run(ctx, os.Args[1:], cli.Program{
 		Stdin: os.Stdin, Stdout: os.Stdout, Stderr: stderr, Environ: os.Environ(), Terminal: isatty.IsTerminal(os.Stdout.Fd()),
-		Version: cli.ReadVersion(), Graph: dependencyGraph(nil), TargetNames: effectsByTicket().Targets(), LedgerTypes: effectsByTicket().LedgerTypes(),
+		Version: cli.ReadVersion(), Graph: dependencyGraph, TargetNames: effectsByTicket().Targets(), LedgerTypes: effectsByTicket().LedgerTypes(),
 		Preview: preview, Try: try,
 		Serve: app.serve, Relay: app.relay, Demo: app.demo, Prove: app.prove, Drill: app.drill, World: app.world,
 	})
@@ -108,16 +109,25 @@ type program struct {
 	service        *cli.Service  // nil unless a service manager wants notifications
 }
 
-func dependencyGraph(targets []cli.TargetConfig) graph.Graph {
+func dependencyGraph(c cli.RemoteConfig) graph.Graph {
 	var kinds []graph.Effect
-	for _, e := range effectsOf(targets) {
+	for _, e := range effectsOf(c.Targets) {
 		k := e.Kind()
 		kinds = append(kinds, graph.Effect{
 			Name: k.Name, TicketType: k.TicketType, LedgerType: k.LedgerType, KeyPrefix: k.KeyPrefix,
 			Mark: k.Mark, Does: k.Does, Resource: k.Resource, SharedWith: k.SharedWith,
 		})
 	}
-	return graph.New(kinds)
+	g := graph.New(kinds)
+	for _, t := range c.Targets {
+		if store.Family(t.Name) != t.Name {
+			g = g.WithGateway(t.Name, t.Host())
+		}
+	}
+	for _, r := range c.Rules {
+		g = g.WithRule(r.On, r.Ticket)
+	}
+	return g
 }
 
 // appliance is one open file with a runner that may work on it.
@@ -172,6 +182,9 @@ func (p program) open(ctx context.Context, c cli.RelayConfig, crashPlan string) 
 		return nil, errors.Join(err, a.db.Close())
 	}
 	cli.LogShop(ctx, a.db, a.log)
+	if err := errors.Join(cli.SetRules(ctx, a.db, c.Remote.Rules, a.log), a.db.View(ctx, a.addFormerEffects)); err != nil {
+		return nil, errors.Join(err, a.db.Close())
+	}
 	if a.holder, err = a.db.NewHolder(ctx, c.Workers); err != nil {
 		return nil, errors.Join(err, a.db.Close())
 	}
@@ -190,6 +203,17 @@ func (p program) open(ctx context.Context, c cli.RelayConfig, crashPlan string) 
 	a.watchdog = &upkeep.Watchdog{DB: a.db, Loop: a.loop, Rail: upkeep.NewRail(a.db, a.log), Log: a.log, Also: a.boot.Troubles}
 	a.boot.Before(ctx, progress)
 	return a, nil
+}
+
+// addFormerEffects adds the effects of earlier settings, which an operator has made local: their tickets are simulated.
+func (a *appliance) addFormerEffects(tx *store.Tx) error {
+	names, err := tx.MadeLocal()
+	for _, name := range names {
+		if a.effects[name] == nil && !slices.Contains(a.targets, name) {
+			a.effects[name] = effects.Configured{Name: name}
+		}
+	}
+	return err
 }
 
 // newMetrics builds the metrics. They come first, to count the commits of opening the file.
@@ -360,11 +384,11 @@ func (p program) banner(c cli.ServeConfig, k keys.Set, endpoints []cli.Endpoint,
 // options wires the HTTP handlers.
 func (a *appliance) options(serving context.Context, c cli.ServeConfig, k keys.Set, shown handlers.Pages) handlers.Options {
 	opt := handlers.Options{
-		DB: a.db, Graph: dependencyGraph(c.Remote.Targets), Rules: classify.New(c.Classify), Crash: a.crash, Log: a.log, TargetNames: a.targets, LedgerTypes: a.effects.LedgerTypes(),
+		DB: a.db, Graph: dependencyGraph(c.Remote), Rules: classify.New(c.Classify), Crash: a.crash, Log: a.log, TargetNames: a.targets, LedgerTypes: a.effects.LedgerTypes(),
 		Metrics: a.metrics.Handler(), Observe: func(s handlers.Seen) { a.metrics.Request(s.Route, s.Method, s.Status, s.Accept, s.Took) },
 		Watch: c.WarnOfExposure(a.watchdog.Details), RunRelay: a.runOnce(serving), Hosts: c.Hosts, RequireLogin: c.RequireLogin, Console: shown,
 		Senders: k.Senders, Sources: k.Sources, SignatureWindow: c.Webhooks.Window, SenderRate: c.Webhooks.Rate, SenderConcurrency: c.Webhooks.Concurrency, AllowOrigins: c.Webhooks.AllowOrigins,
-		ClockDoubt: store.NewClockDoubt(a.db, cli.Built()).Reason,
+		CheckPayload: a.effects.Check, ClockDoubt: store.NewClockDoubt(a.db, cli.Built()).Reason,
 	}
 	if k.Pair != nil {
 		opt.Certified = k.Pair.Certifies
@@ -393,7 +417,7 @@ func (a *appliance) runOnce(serving context.Context) func(context.Context) (hand
 
 // consoleOptions wires the operator's console.
 func (a *appliance) consoleOptions(c cli.ServeConfig, sample func(context.Context) (string, error)) console.Options {
-	opt := console.Options{DB: a.db, Graph: dependencyGraph(c.Remote.Targets), TargetNames: a.targets, LedgerTypes: a.effects.LedgerTypes(), Zone: c.Zone,
+	opt := console.Options{DB: a.db, Graph: dependencyGraph(c.Remote), TargetNames: a.targets, LedgerTypes: a.effects.LedgerTypes(), Zone: c.Zone,
 		Version: cli.ReadVersion().Line(), Rules: classify.New(c.Classify), Log: a.log, Sample: sample}
 	for _, s := range c.Settings {
 		opt.Settings = append(opt.Settings, console.Setting(s))

@@ -44,6 +44,17 @@ type ticketStory struct {
 	Retired []store.RetiredKey `json:"retired_keys"`
 }
 
+func (t *ticketStory) read(tx *store.Tx, id int64) (err error) {
+	if t.Ticket, err = tx.Ticket(id); err != nil {
+		return err
+	}
+	if t.Retired, err = tx.RetiredKeys(id); err != nil {
+		return err
+	}
+	t.History, err = tx.Attempts(id)
+	return err
+}
+
 // getTicket is GET /api/tickets/{id}: the ticket's row, and its attempts as "history".
 func (s *Server) getTicket(c echo.Context) error {
 	id, err := strconv.ParseInt(pathID(c), 10, 64)
@@ -51,16 +62,7 @@ func (s *Server) getTicket(c echo.Context) error {
 		return notFound("a ticket's id is a whole number")
 	}
 	var t ticketStory
-	err = s.opt.DB.View(c.Request().Context(), func(tx *store.Tx) (err error) {
-		if t.Ticket, err = tx.Ticket(id); err != nil {
-			return err
-		}
-		if t.Retired, err = tx.RetiredKeys(id); err != nil {
-			return err
-		}
-		t.History, err = tx.Attempts(id)
-		return err
-	})
+	err = s.opt.DB.View(c.Request().Context(), func(tx *store.Tx) error { return t.read(tx, id) })
 	if errors.Is(err, store.ErrNotFound) {
 		return notFound("there is no ticket with this id")
 	}

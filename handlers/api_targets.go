@@ -1,8 +1,7 @@
 package handlers
 
 import (
-	"fmt"
-	"slices"
+	"errors"
 
 	"github.com/labstack/echo/v4"
 
@@ -10,7 +9,7 @@ import (
 	"comanda/store"
 )
 
-// listTargets is GET /api/targets: every target of this program with its state.
+// listTargets is GET /api/targets: every target of this program and its file with its state.
 func (s *Server) listTargets(c echo.Context) error {
 	var rows []acts.Target
 	err := s.opt.DB.View(c.Request().Context(), func(tx *store.Tx) (err error) {
@@ -28,9 +27,6 @@ func (s *Server) resumeTarget(c echo.Context) error { return s.setTarget(c, fals
 
 func (s *Server) setTarget(c echo.Context, pause bool) error {
 	name := pathID(c)
-	if !slices.Contains(s.opt.TargetNames, name) {
-		return notFound(fmt.Sprintf("there is no such target; the targets are %v", s.opt.TargetNames))
-	}
 	fields, err := s.readOptional(c, []string{"reason"})
 	if err != nil {
 		return err
@@ -42,8 +38,11 @@ func (s *Server) setTarget(c echo.Context, pause bool) error {
 	if err := acts.CheckReason(reason); err != nil {
 		return actProblem(err)
 	}
-	var rows []acts.Target
+	var t acts.Target
 	err = s.opt.DB.Update(c.Request().Context(), func(tx *store.Tx) (err error) {
+		if _, err = acts.FindTarget(tx, s.opt.TargetNames, name); err != nil {
+			return err
+		}
 		if pause {
 			err = tx.PauseTarget(name, who(c), reason)
 		} else {
@@ -52,11 +51,11 @@ func (s *Server) setTarget(c echo.Context, pause bool) error {
 		if err != nil {
 			return err
 		}
-		rows, err = acts.Targets(tx, []string{name})
+		t, err = acts.FindTarget(tx, s.opt.TargetNames, name)
 		return err
 	})
-	if err != nil {
-		return err
+	if errors.Is(err, store.ErrNotFound) {
+		return notFound(err.Error())
 	}
-	return ok(c, rows[0], nil)
+	return ok(c, t, err)
 }

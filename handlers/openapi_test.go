@@ -264,6 +264,10 @@ func (a answered) tickets() {
 	a.r.exec(`UPDATE outbox SET status = 'review' WHERE id = 3`)
 	a.do("POST", "/api/tickets/3/resolve", `{"happened":true,"reference":"x","reason":"r"}`, 200)
 	a.do("GET", "/api/orders/ORD-3", "", 200)
+	a.r.srv.opt.LedgerTypes = map[string]string{"receipt": "receipt"}
+	a.do("POST", "/api/tickets", receiptTicket, 201)
+	a.do("POST", "/api/tickets", receiptTicket, 200)
+	a.do("POST", "/api/tickets", strings.Replace(receiptTicket, "ana", "eva", 1), 409)
 	a.do("POST", "/api/tickets/3/fail", `{"reason":"r"}`, 409)
 	a.r.exec(`UPDATE outbox SET accepted_at = 1 WHERE id = 1`)
 	a.do("POST", "/api/tickets/1/fail", `{"reason":"r"}`, 200)

@@ -39,6 +39,7 @@ func (s *Server) routes() []access.Route {
 		view("/api/deliveries/:id", s.getDelivery),
 		view("/api/sales", s.listSales),
 
+		act(http.MethodPost, "/api/tickets", s.postTicket),
 		act(http.MethodPut, "/api/customers/:id/credit", s.putCredit),
 		act(http.MethodPost, "/api/targets/:id/pause", s.pauseTarget),
 		act(http.MethodPost, "/api/targets/:id/resume", s.resumeTarget),

@@ -36,6 +36,8 @@ type Options struct {
 	TargetNames []string
 	// LedgerTypes maps each ticket type to its effect type in the ledger.
 	LedgerTypes map[string]string
+	// CheckPayload refuses the payload of a new ticket that its effect could not read; nil takes any object.
+	CheckPayload func(effectType, payload string) error
 	// Graph is answered by /api/graph as JSON; nil answers 404.
 	Graph any
 	// Console answers / and the pages below it; nil answers 404 there.

@@ -1,6 +1,11 @@
 package acts
 
-import "comanda/store"
+import (
+	"fmt"
+	"strings"
+
+	"comanda/store"
+)
 
 // Target is a target as it is shown.
 type Target struct {
@@ -9,15 +14,33 @@ type Target struct {
 	Until int64  `json:"-"`     // see store.Target.HoldEnds
 }
 
-// Targets are the named targets as they stand; one that the file does not know is in the lab.
+// Targets are the program's targets, which names lists, and those of the file, as they stand.
 func Targets(tx *store.Tx, names []string) ([]Target, error) {
-	all := make([]Target, 0, len(names))
-	for _, name := range names {
-		t, err := tx.Target(name)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, Target{t, t.State(tx.Now()), t.HoldEnds(tx.Now())})
+	known, err := tx.AllTargets(names)
+	all := make([]Target, len(known))
+	for i, t := range known {
+		all[i] = Target{t, t.State(tx.Now()), t.HoldEnds(tx.Now())}
 	}
-	return all, nil
+	return all, err
 }
+
+// FindTarget returns one of Targets, or an error that lists them and is store.ErrNotFound.
+func FindTarget(tx *store.Tx, names []string, name string) (Target, error) {
+	all, err := Targets(tx, names)
+	if err != nil {
+		return Target{}, err
+	}
+	var others []string
+	for _, t := range all {
+		if t.Name == name {
+			return t, nil
+		}
+		others = append(others, t.Name)
+	}
+	return Target{}, noTarget(fmt.Sprintf("there is no target %.50q: the targets are %s", name, strings.Join(others, ", ")))
+}
+
+type noTarget string
+
+func (e noTarget) Error() string { return string(e) }
+func (noTarget) Unwrap() error   { return store.ErrNotFound }

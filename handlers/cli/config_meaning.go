@@ -15,6 +15,7 @@ type meaning struct {
 	File     string           `json:"file,omitempty"` // "" without one
 	Sources  []sourceMeaning  `json:"sources"`
 	Targets  []targetMeaning  `json:"targets"`
+	Rules    []store.Rule     `json:"rules,omitempty"`
 	Classify string           `json:"classify"`
 	Warnings []string         `json:"warnings"`
 	Problems []config.Problem `json:"problems"`
@@ -62,6 +63,7 @@ func (m *meaning) tell(c ServeConfig, targets []string) {
 		}
 		m.Targets = append(m.Targets, t)
 	}
+	m.Rules = c.Remote.Rules
 	m.Classify = "by the built-in rules"
 	if c.Classify.Families != nil || c.Classify.NormalFrom != nil || c.Classify.HighFrom != nil {
 		m.Classify = "by the rules of this file"
@@ -131,6 +133,9 @@ func (s *session) explain(m meaning) {
 		for _, note := range t.Notes {
 			s.printf("%-22s %s\n", "", s.show(note))
 		}
+	}
+	for _, r := range m.Rules {
+		s.printf("%-22s gives a ticket for %s\n", "rule "+r.On, r.Ticket)
 	}
 	s.printf("%-22s %s\n", "classification", s.show(m.Classify))
 	for _, w := range m.Warnings {

@@ -149,6 +149,7 @@ type drillCmd struct {
 
 type graphCmd struct {
 	Format string `enum:"text,mermaid,svg,json" default:"text" placeholder:"FORMAT" help:"text, mermaid, svg or json."`
+	fileFlag
 	langFlag
 }
 

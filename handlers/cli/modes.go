@@ -60,6 +60,23 @@ func MakeReal(ctx context.Context, db *store.DB, targets []TargetConfig) error {
 	return nil
 }
 
+// SetRules makes the settings' rules those of the file. It follows MakeReal, which refuses a start that lacks their effects,
+// so a forgotten --config removes none.
+func SetRules(ctx context.Context, db *store.DB, rules []store.Rule, log *slog.Logger) error {
+	var removed []store.Rule
+	err := db.Update(ctx, func(tx *store.Tx) (err error) {
+		removed, err = tx.SetRules(rules, "start")
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("keep the rules: %w", err)
+	}
+	for _, r := range removed {
+		log.Warn("a rule is no longer in the settings, and ends for every process of this file", "on", r.On, "ticket", r.Ticket)
+	}
+	return nil
+}
+
 // NameShop gives the file the name of --shop, if there is one. The error is a *UsageError if the file must keep another.
 func NameShop(ctx context.Context, db *store.DB, given string) error {
 	name := given

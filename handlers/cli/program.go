@@ -19,7 +19,7 @@ type Program struct {
 	Environ        []string // KEY=value, looked up by the flags' twins; an empty value is no value
 	Terminal       bool     // Stdout is a terminal: values are shown with bidi marks made visible
 	Version        Version
-	Graph          graph.Graph
+	Graph          func(RemoteConfig) graph.Graph
 	TargetNames    []string          // in the order in which they are listed
 	LedgerTypes    map[string]string // the ledger's effect type for each ticket type
 

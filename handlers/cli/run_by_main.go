@@ -117,7 +117,7 @@ func (c *graphCmd) Run(s *session) error {
 	if err != nil {
 		return Usage(err)
 	}
-	switch g := s.program.Graph; c.Format {
+	switch g := s.program.Graph(outline(s.file)); c.Format {
 	case "mermaid":
 		s.out.WriteString(g.In(words).Mermaid())
 	case "svg":

@@ -31,7 +31,9 @@ func newBench(environ ...string) *bench {
 	b.program = Program{
 		Stdout: &b.out, Stderr: &b.err, Environ: environ,
 		Version: Version{Version: "1.2.3", Commit: "unknown", Go: "go1.26", SQLite: "3.54.1"},
-		Graph:   graph.New([]graph.Effect{{Name: "issue-refund", Mark: "E", Does: "moves money", Resource: "payment gateway"}}),
+		Graph: func(RemoteConfig) graph.Graph {
+			return graph.New([]graph.Effect{{Name: "issue-refund", Mark: "E", Does: "moves money", Resource: "payment gateway"}})
+		},
 		Serve: func(_ context.Context, c ServeConfig) error {
 			b.settings, c.Settings = c.Settings, nil
 			b.asked = c
@@ -135,7 +137,7 @@ func TestSettingsAreChecked(t *testing.T) {
 		"bogus": "bogus", "serve now": "now", "tickets": "", "credit": "", "order ORD-1": "", "--nonsense": "--nonsense", "version --nonsense": "--nonsense",
 		"credit set CUS-7 5000.001 MXN": "AMOUNT", "credit set CUS-7 1e3 MXN": "AMOUNT", "credit set CUS-7 5 mxn": "CURRENCY", "credit set CUS-7 5 XXQ": "CURRENCY", "credit set CUS-7 5": "", "credit get CUS-7 pesos": "CURRENCY",
 		"tickets retry": "", "tickets retry x": "", "tickets retry 1 --confirm yes": "send again", "tickets resolve 1 --reason r": "happened", "tickets resolve 1 --happened --not-happened --reason r": "happened",
-		"targets pause shop": "refund, inventory, release", "targets local refund": "--i-know", "replay EVT-1": "", "backup f": "", "restore f": "", "prune --older-than 90d": "", "drill --time 1s": "--time 1s", "world --addr 0.0.0.0:80": "--addr", "world --tls new": "--tls", "world --key-ttl -1s": "--key-ttl",
+		"targets pause shop": "there is no file", "targets local refund": "--i-know", "replay EVT-1": "", "backup f": "", "restore f": "", "prune --older-than 90d": "", "drill --time 1s": "--time 1s", "world --addr 0.0.0.0:80": "--addr", "world --tls new": "--tls", "world --key-ttl -1s": "--key-ttl",
 	} {
 		b.failed(t, exitUsage, what, strings.Fields(args)...)
 	}

@@ -53,6 +53,21 @@ func (f targetSets) allTargets(file *config.File, lease time.Duration) (all []Ta
 	return all, err
 }
 
+// outline has the rules of a file, which may be nil, and the names and addresses of the targets that it adds. It reads no
+// secret, and is only fit to be shown.
+func outline(file *config.File) (c RemoteConfig) {
+	if file == nil {
+		return c
+	}
+	c.Rules = file.Rules
+	for _, t := range file.Targets {
+		if t.Flags != nil {
+			c.Targets = append(c.Targets, TargetConfig{Name: t.Name, Effect: t.Effect, URL: t.Flags["url"].Text(), Dialect: &target.Dialect{Config: t.Config}})
+		}
+	}
+	return c
+}
+
 // ofTable is the target of one table of a family. The table's own settings go over the flags f.
 func (f targetFlags) ofTable(family []config.Target, i int, lease time.Duration) (c TargetConfig, err error) {
 	table := family[i]

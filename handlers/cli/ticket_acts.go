@@ -3,7 +3,6 @@ package cli
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -122,7 +121,7 @@ type targetListCmd struct {
 }
 
 type targetFlag struct {
-	Name string `arg:"" help:"The target: refund, inventory or release."`
+	Name string `arg:"" help:"The target: refund, inventory, release, an effect of the settings, or a gateway such as refund.stripe."`
 }
 
 type targetPauseCmd struct {
@@ -145,7 +144,7 @@ type targetLocalCmd struct {
 func (c *targetListCmd) Run(s *session) error {
 	var rows []acts.Target
 	err := s.view(c.DB, "", func(tx *store.Tx) (err error) {
-		rows, err = acts.Targets(tx, s.program.TargetNames)
+		rows, err = acts.Targets(tx, s.targetNames())
 		return err
 	})
 	if err != nil || c.JSON {
@@ -218,6 +217,9 @@ func (c *targetResumeCmd) Run(s *session) error {
 }
 
 func (c *targetLocalCmd) Run(s *session) error {
+	if family := store.Family(c.Name); family != c.Name {
+		return Usage(fmt.Errorf("one gateway can't be simulated beside real ones: pause %s, take its table out of the settings, or make all of %s local", c.Name, family))
+	}
 	if !c.IKnow {
 		return Usage(fmt.Errorf("targets local %s makes %s effects a simulation in this file, and no request leaves for them any more: add --i-know if that is what you want", c.Name, c.Name))
 	}
@@ -232,16 +234,29 @@ func (c *targetLocalCmd) Run(s *session) error {
 
 // target changes a target and prints the state that do returns.
 func (s *session) target(f targetFlag, path string, do func(*store.Tx) (string, error)) error {
-	if !slices.Contains(s.program.TargetNames, f.Name) {
-		return Usage(fmt.Errorf("there is no target %q: the targets are %s", f.Name, strings.Join(s.program.TargetNames, ", ")))
-	}
+	var t acts.Target
 	var becomes string
 	err := s.update(path, func(tx *store.Tx) (err error) {
-		becomes, err = do(tx)
+		if _, err = acts.FindTarget(tx, s.targetNames(), f.Name); err == nil {
+			becomes, err = do(tx)
+		}
+		if err == nil {
+			t, err = acts.FindTarget(tx, s.targetNames(), f.Name)
+		}
 		return err
 	})
-	if err == nil {
+	switch {
+	case errors.Is(err, store.ErrNotFound):
+		return Usage(err)
+	case err == nil && t.Paused == nil && t.State == "paused":
+		s.printf("%s still waits, since all of %[2]s is paused: `comanda targets resume %[2]s` ends that\n", f.Name, store.Family(f.Name))
+	case err == nil:
 		s.printf("%s is %s\n", f.Name, becomes)
 	}
 	return err
+}
+
+// targetNames includes the effects of the settings, so that one can be paused before its first start.
+func (s *session) targetNames() []string {
+	return TargetNames(s.program.TargetNames, outline(s.file).Targets)
 }

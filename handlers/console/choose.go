@@ -49,11 +49,11 @@ func (v *visit) askForChoice(status int, s *choiceSheet) error {
 // readTargets finds out whether the choice reaches a real target.
 func (s *choiceSheet) readTargets(v *visit) error {
 	return v.view(func(tx *store.Tx) error {
-		targets, err := acts.Targets(tx, []string{store.LedgerRefund, store.LedgerInventory})
+		targets, err := acts.Targets(tx, []string{store.LedgerInventory, store.LedgerRefund}) // refund last: its gateways follow it
 		if err != nil {
 			return err
 		}
-		refund, stock := targets[0], targets[1]
+		stock, refund := targets[0], targets[1]
 		switch s.Do {
 		case triage.ChooseRefund:
 			s.Target = &refund

@@ -150,8 +150,12 @@ func (s *counterSheet) readSales(tx *store.Tx) error {
 // cutOff are the ticket types whose target is out of reach.
 func (s *counterSheet) cutOff(ledgerTypes map[string]string) (types []string) {
 	for _, t := range s.Targets {
+		if t.OfflineSince == nil {
+			continue
+		}
+		types = append(types, t.Name) // an effect of the settings, which may be another process's
 		for ticket, target := range ledgerTypes {
-			if t.OfflineSince != nil && t.Name == target {
+			if store.Family(t.Name) == target {
 				types = append(types, ticket)
 			}
 		}
@@ -209,19 +213,19 @@ func (v *visit) sentences(s *counterSheet, reasons, warnings []string) []sentenc
 func (v *visit) targetSentences(s *counterSheet) (all []sentence) {
 	var real, offline []acts.Target
 	for _, t := range s.Targets {
-		if t.Real() {
+		if t.Real() && t.Address != store.SeveralGateways {
 			real = append(real, t)
 		}
 		switch {
 		case t.Paused != nil && *t.Paused == "answer":
-			all = append(all, sentence{"bad", v.lang.say("say.target_refuses", "Target", v.target(t.Name)), "", "/attention"})
+			all = append(all, sentence{"bad", v.lang.say("say.target_refuses", "Target", v.lang.target(t.Name)), "", "/attention"})
 		case t.Paused != nil:
-			all = append(all, sentence{"warn", v.lang.say("say.target_paused", "Target", v.target(t.Name)), "", "/relay"})
+			all = append(all, sentence{"warn", v.lang.say("say.target_paused", "Target", v.lang.target(t.Name)), "", "/relay"})
 		case t.OfflineSince != nil:
 			offline = append(offline, t)
 		case t.Until > 0 && t.HeldLong(s.Now):
 			until := v.lang.time(t.Until, "2006-01-02 15:04")
-			all = append(all, sentence{"warn", v.lang.say("say.target_held", "Target", v.target(t.Name), "Until", until), "", "/relay#t-" + t.Name})
+			all = append(all, sentence{"warn", v.lang.say("say.target_held", "Target", v.lang.target(t.Name), "Until", until), "", "/relay#t-" + t.Name})
 		}
 	}
 	if len(offline) == 0 {
@@ -233,10 +237,7 @@ func (v *visit) targetSentences(s *counterSheet) (all []sentence) {
 		return append([]sentence{{"warn", v.lang.say("say.internet_down", "Since", at, "N", s.Safe), "", "/rail?status=pending"}}, all...)
 	}
 	for _, t := range offline {
-		all = append(all, sentence{"warn", v.lang.say("say.target_offline", "Target", v.target(t.Name), "Since", at, "N", s.Safe), "", "/rail?status=pending"})
+		all = append(all, sentence{"warn", v.lang.say("say.target_offline", "Target", v.lang.target(t.Name), "Since", at, "N", s.Safe), "", "/rail?status=pending"})
 	}
 	return all
 }
-
-// target returns a target's translated name.
-func (v *visit) target(name string) string { return v.lang.sayOr("ledger."+name, name) }

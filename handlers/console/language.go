@@ -121,6 +121,14 @@ func (l *language) sayOr(id, text string, pairs ...any) string {
 	return text
 }
 
+// target returns a target's translated name: "reembolso (stripe)" for refund.stripe. An effect of the settings keeps its own.
+func (l *language) target(name string) string {
+	if family, gateway, several := strings.Cut(name, "."); several {
+		return l.target(family) + " (" + gateway + ")"
+	}
+	return l.sayOr("ledger."+name, name)
+}
+
 func (l *language) number(n int64) string { return l.numbers.Sprintf("%d", n) }
 
 // languageOf returns the language that the visitor chose, or else the browser's.

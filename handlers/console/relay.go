@@ -2,7 +2,6 @@ package console
 
 import (
 	"net/http"
-	"slices"
 
 	"comanda/handlers/acts"
 	"comanda/store"
@@ -79,9 +78,6 @@ func (c *Console) setRelay(v *visit) error {
 // setTarget is POST /targets/{name} with do=pause or resume, and a reason for a pause.
 func (c *Console) setTarget(v *visit) error {
 	name := v.id()
-	if !slices.Contains(c.opt.TargetNames, name) {
-		return store.ErrNotFound
-	}
 	paused, err := v.pauses()
 	if err != nil {
 		return err
@@ -91,6 +87,9 @@ func (c *Console) setTarget(v *visit) error {
 		return actRefusal(err)
 	}
 	err = c.opt.DB.Update(v.Request().Context(), func(tx *store.Tx) error {
+		if _, err := acts.FindTarget(tx, c.opt.TargetNames, name); err != nil {
+			return err
+		}
 		if paused {
 			return tx.PauseTarget(name, v.who(), reason)
 		}

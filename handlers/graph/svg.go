@@ -194,6 +194,13 @@ func (s *sheet) notes() {
 	for _, line := range append(strings.Split(g.word(legendMarks), "   "), g.word(legendHalves)) {
 		s.paragraph("legend", edgeOfAll, smallSize, "", line)
 	}
+	for i, line := range g.ruleLines() {
+		if i == 0 {
+			s.y += lineStep / 2
+			s.paragraph("heading", edgeOfAll, textSize, `font-weight="600"`, g.word(rulesHeading))
+		}
+		s.paragraph("label", edgeOfAll+pad, smallSize, "", line)
+	}
 	s.y += lineStep / 2
 	s.paragraph("heading", edgeOfAll, textSize, `font-weight="600"`, g.word(sharedHeading))
 	s.y += 4

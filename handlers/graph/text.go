@@ -40,7 +40,15 @@ func (g Graph) Text() string {
 		boxes[i] = g.lines(n)
 	}
 	c.fan(margin+leftWidth-1, rightX, y, rightWidth, boxes, g.label(relay, ""))
-	return c.String() + "\n" + g.legend() + "\n" + g.resourceLines()
+	return c.String() + "\n" + g.legend() + "\n" + g.rulesText() + g.resourceLines()
+}
+
+func (g Graph) rulesText() string {
+	lines := g.ruleLines()
+	if len(lines) == 0 {
+		return ""
+	}
+	return g.word(rulesHeading) + "\n  " + strings.Join(lines, "\n  ") + "\n\n"
 }
 
 func (g Graph) legend() string {

@@ -17,6 +17,7 @@ const (
 	legendMarks   = "[L] only reads: safe to repeat   [E] changes the world: once for each Idempotency-Key"
 	legendHalves  = "Above the outbox everything decides and touches no effect; below it everything may be repeated."
 	sharedHeading = "Shared resources (hidden dependencies):"
+	rulesHeading  = "Rules (a ticket in the transaction of a moment):"
 	everyPiece    = "every piece depends on it"
 	wordAnd       = "and"
 	wordAlso      = "also:"

@@ -127,18 +127,18 @@ func (f *file) Collect(ch chan<- prometheus.Metric) {
 // depths sums up the effect types of each target.
 func (f *file) depths(d store.Metrics, gauge func(name string, value float64, labels ...string)) {
 	counts, oldest := map[string]map[string]int64{}, map[string]int64{}
-	for _, name := range f.opt.Names {
-		counts[name] = map[string]int64{}
+	for _, t := range d.Targets {
+		counts[store.Family(t.Name)] = map[string]int64{} // gateways share their family's tickets
 	}
 	for _, depth := range d.Depths {
-		target := f.target(depth.EffectType)
+		target := f.target(d, depth.EffectType)
 		if counts[target] == nil {
 			counts[target] = map[string]int64{}
 		}
 		counts[target][depth.Status] += depth.N
 	}
 	for kind, age := range d.OldestPending {
-		oldest[f.target(kind)] = max(oldest[f.target(kind)], age)
+		oldest[f.target(d, kind)] = max(oldest[f.target(d, kind)], age)
 	}
 	for target, states := range counts {
 		for _, state := range ticketStates {
@@ -149,9 +149,12 @@ func (f *file) depths(d store.Metrics, gauge func(name string, value float64, la
 	}
 }
 
-func (f *file) target(effectType string) string {
+func (f *file) target(d store.Metrics, effectType string) string {
 	if target := f.opt.Targets[effectType]; target != "" {
 		return target
+	}
+	if slices.ContainsFunc(d.Targets, func(t store.Target) bool { return t.Name == effectType }) && !slices.Contains(f.opt.Names, effectType) {
+		return effectType // an effect of other settings than this process's
 	}
 	return "other"
 }

@@ -1,0 +1,126 @@
+package handlers
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/http"
+	"reflect"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/labstack/echo/v4"
+
+	"comanda/handlers/order"
+	"comanda/handlers/strictjson"
+	"comanda/store"
+)
+
+// postTicket is POST /api/tickets: 201 with a new ticket, 200 with the same one as it stands now, and 409 if its key
+// belongs to another.
+func (s *Server) postTicket(c echo.Context) error {
+	asked, err := readTicket(c)
+	if err != nil {
+		return err
+	}
+	if err := s.checkTicket(asked); err != nil {
+		return err
+	}
+	var t ticketStory
+	var added bool
+	err = s.opt.DB.Accept(c.Request().Context(), func(tx *store.Tx) (err error) {
+		if t.Ticket, added, err = tx.AddTicket(asked, who(c)); err == nil {
+			err = t.read(tx, t.ID)
+		}
+		return err
+	})
+	switch {
+	case err != nil:
+		return err
+	case added:
+		return writeJSON(c, http.StatusCreated, t)
+	case !sameTicket(asked, t.Ticket):
+		return refusalProblem(t.Status, fmt.Sprintf("ticket %d has this key and other content: a new ticket needs a key of its own", t.ID))
+	}
+	return ok(c, t, nil)
+}
+
+// ticketFields are the columns of the outbox that a program fills.
+var ticketFields = []string{"aggregate_id", "effect_type", "idempotency_key", "payload"}
+
+// readTicket reads a new ticket. Its payload is an object, or the text of one as the API shows it.
+func readTicket(c echo.Context) (t store.NewTicket, err error) {
+	body, err := readJSON(c.Request())
+	if err != nil {
+		return t, err
+	}
+	fields, err := readObject(body, ticketFields...)
+	if err != nil {
+		return t, err
+	}
+	if !slices.Equal(slices.Sorted(maps.Keys(fields)), ticketFields) || c.QueryString() != "" {
+		return t, badRequest("give exactly these fields, and no query: " + strings.Join(ticketFields, ", "))
+	}
+	if _, isText := fields["payload"].(string); !isText {
+		var raw struct{ Payload json.RawMessage }
+		var compact bytes.Buffer
+		_ = json.Unmarshal(body, &raw) // a failure leaves the payload empty, which is refused
+		_ = json.Compact(&compact, raw.Payload)
+		fields["payload"] = compact.String()
+	}
+	for i, into := range []*string{&t.OrderID, &t.EffectType, &t.Key, &t.Payload} {
+		if *into, _ = fields[ticketFields[i]].(string); *into == "" {
+			return t, badRequest(fmt.Sprintf("%q must be a string that is not empty", ticketFields[i]))
+		}
+	}
+	return t, nil
+}
+
+// checkTicket refuses a ticket that could only go to review.
+func (s *Server) checkTicket(t store.NewTicket) error {
+	if _, known := s.opt.LedgerTypes[t.EffectType]; !known {
+		return badRequest(fmt.Sprintf("there is no effect_type %.50q: take one of %s, or add an [effect.NAME] to the settings",
+			t.EffectType, strings.Join(slices.Sorted(maps.Keys(s.opt.LedgerTypes)), ", ")))
+	}
+	if fault := order.CheckID("aggregate_id", t.OrderID); fault != "" {
+		return badRequest(fault)
+	}
+	if _, err := strictjson.Object([]byte(t.Payload)); err != nil {
+		return badRequest("payload must be one JSON object in which no key stands twice")
+	}
+	if s.opt.CheckPayload != nil {
+		if err := s.opt.CheckPayload(t.EffectType, t.Payload); err != nil {
+			return badRequest(fmt.Sprintf("this is no payload for %s: %.200s", t.EffectType, err))
+		}
+	}
+	return s.checkKey(t)
+}
+
+// longestKey is in bytes. It leaves room for the longest order id and SKU.
+const longestKey = 1000
+
+// checkKey refuses a key by which an effect would be lost or doubled: that of a later ticket of another effect, which would
+// count as on the rail already, and a second key for an order's refund.
+func (s *Server) checkKey(t store.NewTicket) error {
+	prefix, _, _ := strings.Cut(t.Key, ":")
+	switch refundKey := store.Key(store.LedgerRefund, t.OrderID); {
+	case len(t.Key) > longestKey || strings.TrimSpace(t.Key) == "" || strings.ContainsFunc(t.Key, unicode.IsControl):
+		return badRequest(fmt.Sprintf("idempotency_key must be visible text of at most %d bytes", longestKey))
+	case strings.ContainsRune(t.Key+t.OrderID, unicode.ReplacementChar): // every half of a surrogate pair is read as this
+		return badRequest("aggregate_id and idempotency_key must be valid Unicode, without half of a surrogate pair")
+	case t.EffectType == store.TicketIssueRefund && t.Key != refundKey:
+		return badRequest(fmt.Sprintf("an order is refunded once: the idempotency_key of this refund must be %q", refundKey))
+	case prefix != s.opt.LedgerTypes[t.EffectType] && slices.Contains([]string{store.LedgerRefund, store.LedgerInventory, store.LedgerRelease}, prefix):
+		return badRequest(fmt.Sprintf("keys that begin with %q are another effect's: begin this one with %q", prefix+":", s.opt.LedgerTypes[t.EffectType]+":"))
+	}
+	return nil
+}
+
+// sameTicket ignores white space and the order of a payload's members. Numbers must have the same digits.
+func sameTicket(asked store.NewTicket, t store.Ticket) bool {
+	a, _ := strictjson.Object([]byte(asked.Payload))
+	b, _ := strictjson.Object([]byte(t.Payload))
+	return asked.OrderID == t.AggregateID && asked.EffectType == t.EffectType && reflect.DeepEqual(a, b)
+}

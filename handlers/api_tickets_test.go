@@ -1,0 +1,53 @@
+package handlers
+
+import (
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+)
+
+const (
+	receiptPayload = `{"to": "ana", "amount": 5.10}`
+	receiptTicket  = `{"aggregate_id":"O","effect_type":"receipt","idempotency_key":"receipt:O","payload":` + receiptPayload + `}`
+)
+
+func TestPostTicket(t *testing.T) {
+	r := newHandsRig(t)
+	r.srv.opt.LedgerTypes["receipt"] = "receipt"
+	var copies sync.WaitGroup
+	var created atomic.Int64
+	for range 8 {
+		copies.Go(func() { created.Add(int64(r.act("/api/tickets", receiptTicket).status - 200)) })
+	}
+	if copies.Wait(); created.Load() != 1 {
+		t.Error("of 8 copies not one got 201 and the others 200")
+	}
+	for _, c := range []struct {
+		old, new string
+		status   int
+		says     string
+	}{
+		{receiptPayload, `{"amount":5.10,"to":"ana"}`, 200, `{\"to\":\"ana\",\"amount\":5.10}`},
+		{receiptPayload, `"{\"to\":\"ana\",\"amount\":5.10}"`, 200, `"id":1`},
+		{"5.10", "5.1000000000000000001", 409, "other content"},
+		{`"O"`, `"P"`, 409, "other content"},
+		{`"receipt"`, `"inventory_sync"`, 409, "other content"},
+		{`"receipt"`, `"reciept"`, 400, "take one of"},
+		{`"receipt"`, `"issue_refund"`, 400, "refunded once"},
+		{"receipt:O", "refund:O", 400, "another effect's"},
+		{"receipt:O", `\ud800`, 400, "valid Unicode"},
+		{"receipt:O", strings.Repeat("k", longestKey+1), 400, "at most"},
+		{`"O"`, `7`, 400, "must be a string"},
+		{`"O"`, `"O","status":"done"`, 400, "exactly these fields"},
+		{receiptPayload, `null`, 400, "one JSON object"},
+		{receiptPayload, `{"a":1,"a":2}`, 400, "one JSON object"},
+	} {
+		r.act("/api/tickets", strings.Replace(receiptTicket, c.old, c.new, 1)).wants(c.status, c.says)
+	}
+	r.act("/api/tickets?preview=1", strings.Replace(receiptTicket, ":O", ":P", 1)).wants(400)
+	r.holds(0, 0, 1)
+	if n := r.count(`SELECT count(*) FROM operator_log WHERE action = 'ticket added'`); n != 1 {
+		t.Errorf("%d lines in the operator log, want 1", n)
+	}
+}

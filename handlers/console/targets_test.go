@@ -1,0 +1,31 @@
+package console
+
+import (
+	"net/url"
+	"testing"
+
+	"comanda/store"
+)
+
+// The console knows these targets from the file alone.
+func TestTargetsOfTheSettings(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.decide("ORD-1")
+	s.update(func(tx *store.Tx) error {
+		_, err := tx.MakeReal([]store.TargetAddress{{Name: "refund", URL: store.SeveralGateways}, {Name: "refund.stripe", URL: "http://127.0.0.1/a"}, {Name: "receipt", URL: "http://127.0.0.1/b"}}, "test")
+		if err == nil {
+			_, err = tx.InsertTickets(store.NewTicket{OrderID: "ORD-2", EffectType: "receipt", Payload: "{}", Key: "receipt:ORD-2"})
+		}
+		return err
+	})
+	cutOff := func(name string) { s.update(func(tx *store.Tx) error { return tx.Offline(name, true) }) }
+	cutOff("refund.stripe")
+	s.get("/").wants(200, "refund (stripe) out of reach", "1 order safe here")
+	cutOff("receipt")
+	s.get("/").wants(200, "Internet down", "2 orders safe here")
+	s.do("POST", "/targets/receipt", url.Values{"do": {"pause"}}).wants(303)
+	s.get("/").wants(200, "receipt is paused")
+	s.lang = "es"
+	s.get("/relay").wants(200, "reembolso (stripe)", `action="/targets/refund.stripe"`)
+}
