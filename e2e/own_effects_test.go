@@ -1,0 +1,149 @@
+package e2e
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+
+	"comanda/store/testrun"
+)
+
+// mailShop is a server with the settings of the manual's page on effects, beside a mail service and a gateway.
+type mailShop struct {
+	*proof
+	t      *testing.T
+	term   *terminal
+	page   string
+	server *child
+
+	mu    sync.Mutex
+	mails []string // their bodies
+}
+
+// newMailShop adds more to the page's settings. GATEWAY in it is the gateway's address.
+func newMailShop(t *testing.T, more string) *mailShop {
+	s := &mailShop{t: t, term: newTerminal(t), page: readText(t, "../handlers/manual/effects.md")}
+	service := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if r.URL.Path == "/send" {
+			s.mails = append(s.mails, string(body))
+		}
+		_, _ = io.WriteString(w, `{"id":"re_1"}`)
+	}))
+	t.Cleanup(service.Close)
+	s.proof = onFile(t, builtProgram(t))
+	s.file = filepath.Join(s.term.dir, "comanda.db")
+	intro, _, _ := strings.Cut(s.page, "\n## ")
+	settings := lastBlock(s.page, "toml") + lastBlock(intro, "toml") + more
+	s.write("comanda.toml", strings.NewReplacer("https://mail.example", service.URL, "GATEWAY", service.URL).Replace(settings))
+	s.write("mail.token", "token-of-the-mail-service")
+	s.server = must(s.serve(""))(t)
+	return s
+}
+
+func (s *mailShop) write(name, text string) string {
+	path := filepath.Join(s.term.dir, name)
+	writeText(s.t, path, text)
+	return path
+}
+
+// types runs a shell line, in which $URL is the server, and looks for texts in its output. Runs of spaces count as one.
+func (s *mailShop) types(line string, wants ...string) {
+	s.t.Helper()
+	out, errs := s.term.shell("URL="+s.server.url+"\n"+line, "")
+	for _, want := range wants {
+		if !strings.Contains(strings.Join(strings.Fields(out+errs), " "), want) {
+			s.t.Errorf("$ %s\nlacks %q:\n%s%s", line, want, out, errs)
+		}
+	}
+}
+
+// mailed waits for the rail to empty, and returns the mails so far.
+func (s *mailShop) mailed() []string {
+	s.t.Helper()
+	await(s.t, s.file, sqlWaiting, "0")
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.mails
+}
+
+func (s *mailShop) wantMails(refunded ...string) {
+	s.t.Helper()
+	want := ""
+	for _, one := range refunded {
+		want += `{"customer":"CUS-7","text":"We have refunded ` + one + `."}`
+	}
+	if got := strings.Join(s.mailed(), ""); got != want {
+		s.t.Errorf("the mails are %s, want %s", got, want)
+	}
+}
+
+func (s *mailShop) order(id string) answer {
+	return must(s.client.order(s.t.Context(), s.server.url, orderBody("EVT-"+id, id, "CUS-7", "2154.00", line{"SKU", 1})))(s.t)
+}
+
+const stripeAndOthers = `[[refund]]
+url = "GATEWAY/stripe"
+serves = ["stripe"]
+[[refund]]
+name = "others"
+url = "GATEWAY/others"
+`
+
+func TestOwnEffectByAPIAndRule(t *testing.T) {
+	t.Parallel()
+	s := newMailShop(t, stripeAndOthers)
+	curl := strings.Replace(lastBlock(s.page, "sh"), "http://127.0.0.1:8080", "$URL", 1)
+	s.types(curl, `"status":"pending"`)
+	s.wantMails("5.00 MXN of order ORD-1")
+	s.types(curl, `"status":"done"`)
+	s.types(strings.Replace(curl, `"receipt"`, `"inventory_sync"`, 1), "this is no payload for inventory_sync")
+	s.order("ORD-2041")
+	s.wantMails("5.00 MXN of order ORD-1", "2154.00 MXN of order ORD-2041")
+	await(t, s.file, `SELECT payload FROM outbox WHERE idempotency_key = 'receipt:done:refund:ORD-2041'`, strings.TrimSpace(lastBlock(s.page, "json")))
+
+	s.types("comanda receipt ORD-2041", "refunded effectively once", "1 other effect", "/others")
+	s.types("comanda config check", "rule refund.done gives a ticket for receipt")
+	s.types("comanda graph", "receipt [E]", "issue-refund → receipt: refund.done", "refund.stripe (127.0.0.1)")
+	s.types("curl -sS $URL/api/graph $URL/graph", `{"from":"issue-refund","to":"receipt","kind":"write","label":"refund.done"}`, ">issue-refund → receipt: refund.done<")
+	s.types("curl -sS -X POST $URL/api/targets/refund.stripe/pause", `"name":"refund.stripe"`, `"state":"paused"`)
+	s.types("comanda targets pause shop; echo exit $?", "exit 2", "refund, refund.others, refund.stripe, inventory, release, receipt")
+	s.types("comanda targets list", "refund.others REAL up", "refund.stripe REAL paused", "receipt REAL up")
+	s.types("curl -sS $URL/metrics", `comanda_outbox_tickets{state="done",target="receipt"} 2`, `comanda_target_state{state="paused",target="refund.stripe"} 1`,
+		`comanda_target_request_duration_seconds_count{kind="send",outcome="done",target="refund.others"} 1`)
+}
+
+// The settings are lost while a receipt is pending.
+func TestOwnEffectWithoutItsTable(t *testing.T) {
+	testrun.Long(t, "several starts and a drill")
+	t.Parallel()
+	s := newMailShop(t, "")
+	const receipts = `SELECT count(*), status, (SELECT count(*) FROM rules) FROM outbox WHERE effect_type = 'receipt' GROUP BY status`
+	s.types("comanda targets pause receipt")
+	const refunds = `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key)
+		VALUES ('A', 'issue_refund', 'null', 'refund:A'), ('B', 'issue_refund', '{"amount":1,"currency":"MXN"}', 'refund:B')`
+	if err := s.execOutside(t.Context(), refunds, 2); err != nil {
+		t.Fatal(err)
+	}
+	await(t, s.file, receipts, "1 | pending | 1")
+	if err := s.endAll(t.Context(), s.server); err != nil {
+		t.Fatal(err)
+	}
+	s.types("comanda drill --time 2s", "0 lost · 0 doubled")
+	s.types("rm comanda.toml; ! comanda relay", "comanda targets local receipt")
+	s.types("comanda tickets resolve 1 --happened --reason cash --reference Ana")
+	await(t, s.file, receipts, "2 | pending | 1")
+	s.types("comanda targets list; comanda targets resume receipt", "receipt REAL paused", "receipt is resumed")
+	s.types("! comanda targets local refund.stripe --i-know", "can't be simulated")
+	s.types("comanda targets local receipt --i-know")
+	s.server = must(s.serve(""))(t)
+	await(t, s.file, receipts, "2 | done | 0")
+	s.types("curl -sS $URL/metrics", `comanda_outbox_tickets{state="done",target="receipt"} 2`)
+	s.wantMails()
+}

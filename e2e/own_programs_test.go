@@ -1,0 +1,122 @@
+package e2e
+
+import (
+	"bufio"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"comanda/store/testrun"
+)
+
+func needTool(t *testing.T, check string) {
+	t.Helper()
+	if err := exec.Command("sh", "-c", check).Run(); err != nil {
+		t.Skipf("%s fails (%v): .ci/tools installs it", check, err)
+	}
+}
+
+// Each program of the manual, run twice as it is written, has one mail sent.
+func TestInsertExamples(t *testing.T) {
+	testrun.Long(t, "programs in three languages")
+	const node = `NODE_PATH="$HOME/.cache/comanda-tools/node_modules" node`
+	for _, c := range []struct{ language, needs, run string }{
+		{"python", "python3 -c 'import sqlite3'", "python3 example.python"},
+		{"js", node + ` -e 'require("better-sqlite3")(":memory:")'`, node + " example.js"},
+		{"go", "go version", "./example"},
+	} {
+		t.Run(c.language, func(t *testing.T) {
+			needTool(t, c.needs)
+			t.Parallel()
+			s := newMailShop(t, "")
+			source := s.write("example."+c.language, lastBlock(s.page, c.language))
+			if c.language == "go" {
+				goTool(t, "..", "build", "-o", filepath.Join(s.term.dir, "example"), source)
+			}
+			for range 2 {
+				s.types(c.run)
+				s.wantMails("5.00 MXN of order ORD-1")
+			}
+			await(t, s.file, `SELECT order_id FROM my_returns`, "ORD-1")
+			s.types("comanda doctor")
+		})
+	}
+}
+
+// python runs the manual's example and keeps its connection open. tell gives it a line of code, and hear waits for that
+// line's value.
+func (s *mailShop) python() (tell func(code string), hear func() string, kill func()) {
+	needTool(s.t, "python3 -c 'import sqlite3'")
+	cmd := exec.Command("python3", "-u", "-c", lastBlock(s.page, "python")+"import sys\nfor code in sys.stdin: print(eval(code))")
+	cmd.Dir, cmd.Stderr = s.term.dir, os.Stderr
+	in, out := must(cmd.StdinPipe())(s.t), bufio.NewScanner(must(cmd.StdoutPipe())(s.t))
+	if err := cmd.Start(); err != nil {
+		s.t.Fatal(err)
+	}
+	kill = func() { _, _ = cmd.Process.Kill(), cmd.Wait() }
+	s.t.Cleanup(kill)
+	return func(code string) { must(io.WriteString(in, code+"\n"))(s.t) }, func() string {
+		if !out.Scan() {
+			s.t.Fatal("python has ended")
+		}
+		return out.Text()
+	}, kill
+}
+
+// The system's SQLite keeps one connection and writes while the server takes orders and its -wal is emptied.
+func TestOldClientBesideAServer(t *testing.T) {
+	testrun.Long(t, "two writers under load")
+	t.Parallel()
+	const rounds, each = 30, 10
+	s := newMailShop(t, "rate = '0'\n")
+	tell, hear, _ := s.python()
+	tell(`sqlite3.sqlite_version, sqlite3.sqlite_version_info < (3, 51, 3)`)
+	t.Log("the client's version, and whether it has the fault:", hear())
+	if tell(`db.execute("PRAGMA wal_autocheckpoint").fetchone()[0]`); hear() != "0" {
+		t.Error("the example makes checkpoints of its own")
+	}
+	ours := must(openOutside(s.file))(t)
+	defer ours.close()
+	for round := range rounds {
+		tell(fmt.Sprintf(`[returned(f"OLD-%d-{i}") for i in range(%d)]`, round, each))
+		for i := range each {
+			if a := s.order(fmt.Sprintf("NEW-%d-%d", round, i)); a.code != http.StatusOK {
+				t.Fatal(a)
+			}
+			if i == 0 {
+				must(ours.query(t.Context(), `PRAGMA wal_checkpoint(RESTART)`))(t)
+			}
+		}
+		hear()
+	}
+	mails := slices.Sorted(slices.Values(s.mailed()))
+	if all, different, want := len(mails), len(slices.Compact(mails)), 2*rounds*each+1; all != want || different != want {
+		t.Errorf("%d mails, %d different ones, want %d", all, different, want)
+	}
+	await(t, s.file, `PRAGMA integrity_check`, "ok")
+	s.types("comanda doctor")
+}
+
+// Orders get 503 while another program keeps its transaction open. When it dies there, its ticket never goes out.
+func TestLongTransactionOfAnotherProgram(t *testing.T) {
+	testrun.Long(t, "the whole busy timeout")
+	t.Parallel()
+	s := newMailShop(t, "")
+	tell, hear, kill := s.python()
+	tell("1")
+	hear()
+	s.wantMails("5.00 MXN of order ORD-1")
+	tell(`db.executescript("BEGIN IMMEDIATE; INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key) VALUES ('X', 'receipt', '{}', 'receipt:X')")`)
+	hear()
+	if a := s.order("ORD-2"); a.code != http.StatusServiceUnavailable {
+		t.Errorf("an order beside an open transaction: %s", a)
+	}
+	kill()
+	s.order("ORD-2")
+	s.wantMails("5.00 MXN of order ORD-1", "2154.00 MXN of order ORD-2")
+}
