@@ -94,6 +94,9 @@ func (t *table) awaitWebhooks(ctx context.Context) error {
 	if err := t.poll(ctx, t.rail.answer, sqlNotAccepted, "0"); err != nil {
 		return err
 	}
+	if state, err := t.rail.answer(ctx, `SELECT status FROM outbox ORDER BY id DESC LIMIT 1`); err != nil || state == "done" {
+		return err // it is falsely done, and news would hide that
+	}
 	for range 2 { // pending, done, failed
 		a, err := t.client.do(ctx, http.MethodPost, t.gateway.url+"/settle", "")
 		if err != nil || a.code != http.StatusOK {
