@@ -18,7 +18,8 @@ func (t *Target) Lookup(ctx context.Context, o store.Outgoing) store.Finding {
 	}
 	x := t.request(ctx, t.lookups, q)
 	if x.answer == nil {
-		return store.Finding{Knowledge: store.CouldNotAsk, Detail: "asked " + host(q.URL) + ": " + plain(x.err), Unreachable: x.unanswered(q.URL).Unreachable}
+		r := x.unanswered(q.URL)
+		return store.Finding{Knowledge: store.CouldNotAsk, Detail: "asked " + host(q.URL) + ": " + plain(x.err), Status: r.Status, Unreachable: r.Unreachable}
 	}
 	return t.tell(x.answer, o)
 }

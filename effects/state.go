@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -71,6 +72,9 @@ func (s *statement) note(is state, because string) {
 	}
 }
 
+// oneWord tells a state from an id or a sentence.
+var oneWord = regexp.MustCompile(`^[A-Za-z_-]{1,30}$`)
+
 // stateDepth is how many levels below the top a state is looked for: data.refundCreate.refund.transactions[0].
 const stateDepth = 5
 
@@ -108,7 +112,9 @@ func (s *statement) read(value []byte, more []string, depth int) {
 	s.amount = cmp.Or(s.amount, scalars["amount"])
 	var related statement
 	for _, m := range members {
-		switch name := bare(m.name); {
+		switch name, text := bare(m.name), scalar(m.value); {
+		case (strings.HasSuffix(name, "status") || name == "result" || name == "outcome") && oneWord.MatchString(text) && depth == stateDepth:
+			related.note(stateOf(bare(text), more), "its "+m.name+" is "+text)
 		case depth == 0, slices.ContainsFunc(foreignNames, func(f string) bool { return strings.Contains(name, f) }):
 		case slices.Contains(relatedNames, name):
 			related.read(m.value, more, depth-1)

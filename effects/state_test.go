@@ -36,9 +36,9 @@ func TestStatesInASuccess(t *testing.T) {
 		{TargetConfig{}, store.Accepted, []string{`201 {"status":"received"}`, `202 {"status":"ok"}`, `200 {"State":"IN-PROCESS"}`, `200 {"pending":true}`,
 			`200 {"status":"ok","data":{"refund":{"status":"requires_action"}}}`, `200 {"status":"ok","payment":{"status":"pending"}}`}},
 		{TargetConfig{}, store.Failed, []string{`200 {"pspReference":"p","resultCode":"Refused"}`, `200 {"id":1,"approved":false}`, `200 {"id":1,"status":{"code":"DECLINED"}}`,
-			`200 {"id":1,"status":"ok","refunds":[{"status":"failed"}]}`, `202 {"id":1,"result":"denied"}`}},
+			`200 {"id":1,"status":"ok","refunds":[{"status":"failed"}]}`, `202 {"id":1,"result":"denied"}`, `200 {"id":1,"payment_status":"failed"}`}},
 		{TargetConfig{}, store.Unknown, []string{`200 {"data":{"refundCreate":{"userErrors":[{"message":"no"}]}}}`, `200 {"data":{"success":false}}`, `202 <html>`}},
-		{TargetConfig{}, store.Doubtful, []string{`200 {"status":3}`, `200 {"refund":{"state":"hecho"}}`}},
+		{TargetConfig{}, store.Doubtful, []string{`200 {"status":3}`, `200 {"id":1,"result":"insufficient_funds"}`, `200 {"refund":{"state":"hecho"}}`}},
 		{TargetConfig{SuccessWords: []string{"Hecho", "received"}}, store.Happened, []string{`200 {"refund":{"state":"HECHO"}}`, `201 {"status":"received"}`}},
 		{TargetConfig{AcceptAny: true}, store.Happened, []string{`202`, `200 {"status":"pending"}`, `200 {"status":"hecho"}`}},
 		{TargetConfig{Done202: true}, store.Happened, []string{`202 {}`, `202 {"status":"queued"}`}},
@@ -55,7 +55,7 @@ func TestStatesInASuccess(t *testing.T) {
 func TestStoredAnswers(t *testing.T) {
 	for text, want := range map[string]store.Reply{
 		`500 {}`: {Evidence: store.Unknown, Final: true}, `403 {}`: {Evidence: store.Unknown, Final: true}, `409 {}`: {Evidence: store.Unknown},
-		`202 {}`: {Evidence: store.Accepted}, `200 {"amount":2150}`: {Evidence: store.Happened}, `200 {"amount":"99.00"}`: {Evidence: store.Doubtful, Final: true},
+		`202 {}`: {Evidence: store.Accepted}, `200 {"amount":2150}`: {Evidence: store.Happened}, `200 {"amount":"215.00"}`: {Evidence: store.Doubtful, Final: true},
 	} {
 		r := weighed(t, TargetConfig{}, text, http.Header{"Idempotent-Replayed": {"true"}})
 		if r.Evidence != want.Evidence || r.Final != want.Final || !r.Replayed || r.Unreachable {

@@ -106,9 +106,12 @@ func (t *Target) strangeWord() string {
 
 // otherAmount reports whether an answer names an amount that is not the letter's, in major or minor units.
 func otherAmount(amount string, l store.Letter) bool {
-	digits := func(s string) string { return strings.Trim(strings.ReplaceAll(s, ".", ""), "-0") }
 	ours := scalar(object(l.Body)["amount"])
-	return amount != "" && ours != "" && digits(amount) != digits(ours)
+	digits := func(s string) string {
+		whole, part, _ := strings.Cut(s, ".")
+		return strings.TrimLeft(whole, "-0") + "." + strings.TrimRight(part, "0")
+	}
+	return amount != "" && ours != "" && digits(amount) != digits(ours) && digits(amount) != digits(strings.Replace(ours, ".", "", 1))
 }
 
 // rejecting are the statuses of a final rejection, which neither time nor another credential changes.

@@ -30,7 +30,11 @@ func (s *Server) postTicket(c echo.Context) error {
 	}
 	var t ticketStory
 	var added bool
+	var decided string
 	err = s.opt.DB.Accept(c.Request().Context(), func(tx *store.Tx) (err error) {
+		if decided, err = otherwiseDecided(tx, asked); err != nil || decided != "" {
+			return err
+		}
 		if t.Ticket, added, err = tx.AddTicket(asked, who(c)); err == nil {
 			err = t.read(tx, t.ID)
 		}
@@ -39,12 +43,24 @@ func (s *Server) postTicket(c echo.Context) error {
 	switch {
 	case err != nil:
 		return err
+	case decided != "":
+		return refusalProblem("done", "this order was decided as "+decided+", and an order is refunded or delivered, never both: see to it by hand")
 	case added:
 		return writeJSON(c, http.StatusCreated, t)
 	case !sameTicket(asked, t.Ticket):
 		return refusalProblem(t.Status, fmt.Sprintf("ticket %d has this key and other content: a new ticket needs a key of its own", t.ID))
 	}
 	return ok(c, t, nil)
+}
+
+// otherwiseDecided is the decision on a ticket's order if the ticket would contradict it, or "".
+func otherwiseDecided(tx *store.Tx, t store.NewTicket) (string, error) {
+	o, _, err := tx.Order(t.OrderID)
+	against := map[string]string{store.LedgerRefund: store.TicketInventorySync, store.LedgerInventory: store.TicketIssueRefund}
+	if against[o.Decision] != t.EffectType {
+		return "", err
+	}
+	return o.Decision, err
 }
 
 // ticketFields are the columns of the outbox that a program fills.

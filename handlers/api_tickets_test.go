@@ -51,3 +51,9 @@ func TestPostTicket(t *testing.T) {
 		t.Errorf("%d lines in the operator log, want 1", n)
 	}
 }
+
+func TestPostedTicketContradictsNoDecision(t *testing.T) {
+	r := newHandsRig(t)
+	r.post(body("E-9", "O-9", "5.00", `{"sku":"A","quantity":1}`)).wants(200, `"refund"`)
+	r.act("/api/tickets", `{"aggregate_id":"O-9","effect_type":"inventory_sync","idempotency_key":"inventory:O-9:A","payload":{"sku":"A","quantity":1}}`).wants(409, "never both")
+}

@@ -3,6 +3,7 @@ package relay
 import (
 	"context"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -36,11 +37,33 @@ func TestPendingIsNeverSentAgain(t *testing.T) {
 	}
 	inShop(t, "without a lookup a person is asked in time", func(s *shop) {
 		s.answers(accepted)
-		s.remote.PendingFor = 30 * time.Hour
+		s.remote.PendingFor, s.remote.KeyTTL = 30*time.Hour, 1000*time.Hour
 		s.passes(3, 10*time.Hour)
 		s.want("pending", "2")
 		s.passes(1, 0)
 		s.want("review", "2")
+		s.act(sendAgain)
+		s.passes(1, 0)
+		s.want("review", "2")
+	})
+	inShop(t, "a lookup that is not let in is told", func(s *shop) {
+		s.answers(accepted)
+		s.remote.CanLookup = true
+		s.g.lookup = func(context.Context, string) store.Finding {
+			return store.Finding{Knowledge: store.CouldNotAsk, Status: 401}
+		}
+		s.passes(6, time.Minute)
+		s.want("review", "2")
+	})
+	inShop(t, "its gateway is removed from the settings", func(s *shop) {
+		s.answers(accepted)
+		s.passes(1, 24*time.Hour)
+		s.remote.Address = "https://other.example"
+		outside(s.T, s.db, `UPDATE targets SET url = 'https://other.example'; UPDATE outbox SET payload = 'poison'`)
+		s.passes(1, 0)
+		if got := ticket(s.T, s.db, 2); got.Status != "review" || !strings.Contains(got.Detail, "ask there whether it happened") {
+			s.Errorf("%s: %s", got.Status, got.Detail)
+		}
 	})
 	inShop(t, "learnt by a lookup", func(s *shop) {
 		s.answers(timedOut)
@@ -121,6 +144,27 @@ func TestNewKeyOnlyAfterAFinalAnswer(t *testing.T) {
 			s.want("pending", "2 2 2")
 		})
 	}
+	inShop(t, "a lookup finds the failure of the old key", func(s *shop) {
+		s.answers(store.Reply{Evidence: store.Failed, Receipt: "re_1", Final: true})
+		s.remote.CanLookup, s.remote.KeyTTL = true, 0
+		s.g.lookup = func(context.Context, string) store.Finding {
+			return store.Finding{Knowledge: store.FoundFailed, Receipt: "re_1"}
+		}
+		s.passes(1, 0)
+		s.g.set(always(timedOut))
+		for range 2 {
+			s.act(sendAgain)
+			s.passes(2, time.Minute)
+		}
+		s.want("review", "2 2' 2'")
+	})
+	inShop(t, "nor the same key for ever", func(s *shop) {
+		s.answers(broken)
+		s.finds(store.Absent)
+		s.remote.KeyTTL = 0
+		s.passes(restartBudget+3, time.Minute)
+		s.want("review", "2"+strings.Repeat(" 2", restartBudget))
+	})
 	inShop(t, "not for ever", func(s *shop) {
 		s.finds(store.Absent)
 		s.g.set(func(_ context.Context, l store.Letter) store.Reply {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"time"
 
 	"comanda/store"
@@ -15,6 +16,8 @@ const (
 	lookupBudget = 5
 	// keyBudget is how many keys of a ticket the relay retires by itself.
 	keyBudget = 5
+	// restartBudget is how often a ticket is sent anew because its target does not know it.
+	restartBudget = 12
 )
 
 // asked is a lookup that has ended.
@@ -24,9 +27,9 @@ type asked struct {
 	tooEarly    time.Duration // the remainder of the lookup grace
 }
 
-// ask looks up whether the effect happened. never means that the target says so and can be believed: the
+// findOut looks up whether the effect happened. never means that the target says so and can be believed: the
 // ticket may be sent as if for the first time.
-func (l *lane) ask(ctx context.Context, j *job, past store.Past) (e end, never bool, err error) {
+func (l *lane) findOut(ctx context.Context, j *job, past store.Past) (e end, never bool, err error) {
 	planned := time.Now()
 	begun, err := l.beginLookup(j)
 	if errors.Is(err, errNothingSent) {
@@ -83,7 +86,7 @@ func (l *lane) controlTicket(j *job) (done store.Outgoing, err error) {
 }
 
 func (l *lane) lookup(ctx context.Context, o store.Outgoing) asked {
-	began, interrupted := time.Now(), l.stopwatch(ctx)
+	began, interrupted := time.Now(), l.timeRequest(ctx)
 	ctx, cancel := context.WithTimeout(ctx, l.remote.Timeout)
 	defer cancel()
 	f := l.remote.Client.Lookup(ctx, o)
@@ -98,11 +101,17 @@ func (l *lane) settleLookup(j *job, past store.Past, attempt int64, a asked) (e 
 		if reach, err = l.noteContact(tx, store.Contact{Missed: a.Unreachable}, a.interrupted); err != nil {
 			return err
 		}
+		if old, err := tx.OfRetiredKey(j.ticket.ID, a.Receipt); err != nil {
+			return err
+		} else if old { // a lookup that does not go by the wire key
+			a.Finding = store.Finding{Knowledge: store.Unclear, Status: a.Status, Detail: "the lookup finds " + a.Receipt + ", which is of an earlier key"}
+		}
 		ended := store.Ended{ID: attempt, Outcome: string(a.Knowledge), Status: a.Status, Receipt: a.Receipt, Detail: a.Detail, Final: a.Knowledge == store.FoundFailed}
 		if err = tx.EndAttempt(ended); err != nil {
 			return err
 		}
-		if a.Knowledge == store.Absent && a.tooEarly <= 0 && !past.Accepted && !past.MadeBefore && j.outgoing.Retired < keyBudget {
+		withinBudget := j.outgoing.Retired < keyBudget && past.Restarts < restartBudget
+		if a.Knowledge == store.Absent && a.tooEarly <= 0 && !past.Accepted && !past.MadeBefore && withinBudget {
 			never, err = tx.ResetUnknownSends(j.claim.Token, j.ticket.ID)
 			e = end{orLost(never, retried), a.Detail}
 			return err
@@ -132,14 +141,14 @@ func (l *lane) applyLookup(tx *store.Tx, j *job, past store.Past, a asked, reach
 		return parkIn(tx, j, "the target was asked whether it happened and did not say: "+a.Detail)
 	case a.interrupted || reach.Offline:
 		return requeueIn(tx, j, offlineOutcome, store.Requeue{Detail: a.Detail})
-	case a.Knowledge == store.FoundPending || past.Accepted:
+	case a.Knowledge == store.FoundPending || past.Accepted && a.Status != http.StatusUnauthorized && a.Status != http.StatusForbidden:
 		return l.await(tx, j, past, a.Detail)
 	case a.Knowledge == store.Absent && a.tooEarly > 0:
 		return requeueIn(tx, j, retried, store.Requeue{WaitMS: a.tooEarly.Milliseconds() + 1, Detail: "the target does not know it yet; asked again after the grace"})
 	case a.Knowledge == store.Absent && past.MadeBefore:
 		return parkIn(tx, j, madeBefore+a.Detail)
 	case a.Knowledge == store.Absent:
-		return parkIn(tx, j, fmt.Sprintf("it has failed under %d keys, and the target does not know it: ask there why", j.outgoing.Retired+1))
+		return parkIn(tx, j, "it was sent again and again, and the target does not know it: ask there why")
 	}
 	wait := cmp.Or(a.RetryAfter, l.r.opt.Backoff(max(j.ticket.Lookups, reach.Missed-1)))
 	again := store.Requeue{WaitMS: max(1, wait.Milliseconds()), Detail: a.Detail}

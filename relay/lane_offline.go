@@ -35,8 +35,8 @@ func (l *lane) noteContact(tx *store.Tx, c store.Contact, interrupted bool) (sto
 // overslept is how much later than its timeout a request must end to show that the process did not run meanwhile.
 const overslept = 500 * time.Millisecond
 
-// stopwatch starts timing a request. interrupted reports whether this process was stopped, paused or asleep during it.
-func (l *lane) stopwatch(ctx context.Context) (interrupted func() bool) {
+// timeRequest starts timing a request. interrupted reports whether this process was stopped, paused or asleep during it.
+func (l *lane) timeRequest(ctx context.Context) (interrupted func() bool) {
 	up := uptime(l.r.opt.DB.Boot)
 	began := up()
 	return func() bool {

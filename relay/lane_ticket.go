@@ -52,7 +52,7 @@ func (l *lane) advance(ctx context.Context, j *job) (end, error) {
 			return end{}, err
 		}
 		var unprepared *store.Unprepared
-		interrupted := l.stopwatch(ctx)
+		interrupted := l.timeRequest(ctx)
 		if err := l.prepare(ctx, j); errors.As(err, &unprepared) {
 			return l.settleUnprepared(j, unprepared.Reply, interrupted())
 		} else if err != nil {
@@ -68,7 +68,7 @@ func (l *lane) advance(ctx context.Context, j *job) (end, error) {
 // step plans and makes one step. The timeout of a send starts before its row is written, so the row bounds the time in
 // which bytes can leave.
 func (l *lane) step(ctx context.Context, j *job) (e end, more bool, err error) {
-	interrupted := l.stopwatch(ctx)
+	interrupted := l.timeRequest(ctx)
 	sending, cancel := timeoutAcrossSleep(ctx, l.remote.Timeout, l.r.opt.DB.Boot)
 	defer cancel()
 	next, past, begun, err := l.planAndBegin(ctx, j)
@@ -96,12 +96,13 @@ func (l *lane) step(ctx context.Context, j *job) (e end, more bool, err error) {
 		e, err = l.settle(j, past, begun.ID, reply, interrupted())
 		return e, false, err
 	}
-	return l.ask(ctx, j, past)
+	return l.findOut(ctx, j, past)
 }
 
-// prepare has the effect check the payload and makes the letter, unless one is frozen.
+// prepare has the effect check the payload and makes the letter, unless one is frozen. Its errors say that nothing was
+// sent, so a ticket that may have gone out is left to plan.
 func (l *lane) prepare(ctx context.Context, j *job) (err error) {
-	if j.outgoing.FrozenFor == l.remote.Address {
+	if j.outgoing.FrozenFor == l.remote.Address || j.outgoing.WentOut {
 		return nil
 	}
 	switch effect := j.effect.(type) {

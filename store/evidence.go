@@ -2,7 +2,8 @@ package store
 
 // Makes an open ticket done, also one of another claim, whose token goes with it.
 const sqlDoneByEvidence = `UPDATE outbox SET status = 'done', processed_at = $2, claim_token = NULL, lease_holder = NULL, lease_ms = NULL, detail = '', ended_seq = $3,
-	accepted_at = NULL WHERE id = $1 AND status || '' IN ('pending', 'processing', 'review') RETURNING id, effect_type`
+	accepted_at = NULL WHERE id = $1 AND status || '' IN ('pending', 'processing', 'review') AND ($4 = 'by hand' OR detail <> '` + perhapsTwice + `')
+	RETURNING id, effect_type`
 
 const sqlLedgerByEvidence = `INSERT INTO ledger (effect_key, order_id, effect_type, status, created_at, how, seq)
 	SELECT idempotency_key, aggregate_id, $2, 'done', $3, $4, $5 FROM outbox WHERE id = $1
@@ -20,7 +21,7 @@ func (tx *Tx) Remember(ticket int64, ledgerType, how string) (Settled, error) {
 	if err != nil {
 		return "", err
 	}
-	done, err := tx.makeDone(sqlDoneByEvidence, ticket, tx.now, seq)
+	done, err := tx.makeDone(sqlDoneByEvidence, ticket, tx.now, seq, how)
 	switch {
 	case err != nil:
 		return "", err

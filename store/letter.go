@@ -30,6 +30,7 @@ type Outgoing struct {
 	Retired    int    // how many keys of this ticket were retired; each makes the next key another one
 	Key        string // of its frozen letter; "" before the first send
 	FrozenFor  string // Letter.For of that letter
+	WentOut    bool   // a send of it is in doubt, or its effect is in the ledger
 	Receipt    string // the target's own id of the effect, if an answer to this key has named one
 }
 
@@ -64,12 +65,12 @@ const lastReceipt = `coalesce((SELECT receipt FROM attempts WHERE ` + underKey +
 
 const sqlOutgoing = `SELECT aggregate_id, payload, idempotency_key, created_at, ` + saleRefs + `, coalesce(wire_key, ''),
 	coalesce(json_extract(wire_head, '$.for'), ''), coalesce((` + sqlShop + `), ''), (SELECT count(*) FROM retired_keys WHERE ticket_id = $1),
-	` + lastReceipt + ` FROM outbox WHERE id = $1`
+	` + lastReceipt + `, EXISTS (` + sqlHasUnknown + `) OR EXISTS (SELECT 1 FROM ledger WHERE effect_key = idempotency_key) FROM outbox WHERE id = $1`
 
 // Outgoing reads a ticket for its target's client, or returns ErrNotFound.
 func (tx *Tx) Outgoing(ticket int64, ledgerType string) (Outgoing, error) {
 	o := Outgoing{LedgerType: ledgerType}
-	found, err := tx.find(sqlOutgoing, []any{ticket}, &o.OrderID, &o.Payload, &o.EffectKey, &o.CreatedAt, &o.SaleRefs, &o.Key, &o.FrozenFor, &o.Shop, &o.Retired, &o.Receipt)
+	found, err := tx.find(sqlOutgoing, []any{ticket}, &o.OrderID, &o.Payload, &o.EffectKey, &o.CreatedAt, &o.SaleRefs, &o.Key, &o.FrozenFor, &o.Shop, &o.Retired, &o.Receipt, &o.WentOut)
 	if err == nil && !found {
 		err = ErrNotFound
 	}
@@ -99,7 +100,7 @@ func (tx *Tx) freeze(b Begin) (l Letter, ours bool, err error) {
 		if err != nil {
 			return l, true, err
 		}
-		if doubt || !was.Mapped && !l.Mapped {
+		if doubt || l.Key == "" || !was.Mapped && !l.Mapped {
 			l.Key, l.Body = was.Key, was.Body
 		}
 	}

@@ -302,7 +302,7 @@ func (tx *Tx) retryByOperator(t Ticket, a TicketAct) error {
 	case err != nil:
 	case renew:
 		err = tx.retireKey(t.ID)
-	case a.SendAgain && (t.AcceptedAt == nil || t.Status != "pending"):
+	case a.SendAgain && t.AcceptedAt == nil:
 		err = tx.CloseUnknown(t.ID)
 	}
 	if err == nil {

@@ -20,6 +20,7 @@ type Past struct {
 	Accepted   bool  // the target has accepted the effect and has not finished
 	AcceptedMS int64 // how long ago, by the wall clock
 
+	Restarts     int  // how often a look-up has had it sent anew since a person last saw it
 	MayBeStored  bool // the target may have stored an answer to an earlier send of this key
 	RefusedAlone bool // its last request was refused, and the target has taken another ticket since
 	Unreached    bool // it was tried before, and no request has reached the target after a miss since
@@ -31,7 +32,8 @@ const sqlHappened = `SELECT 1 FROM ledger WHERE effect_key = $1
 
 // The newest request of a ticket, by attempts_ticket_id.
 const sqlLastRequest = `SELECT max(seq, ended_seq), outcome IS 'denied' OR outcome IS 'no place', (SELECT accepted_at FROM outbox WHERE id = $1),
-	EXISTS (SELECT 1 FROM attempts WHERE ` + underKey + ` AND kind = 'send' AND replayed = 0 AND ` + leftOpen + `)
+	EXISTS (SELECT 1 FROM attempts WHERE ` + underKey + ` AND kind = 'send' AND replayed = 0 AND ` + leftOpen + `),
+	(SELECT count(DISTINCT closed_seq) FROM attempts WHERE ticket_id = $1 AND closed_seq > 0 AND seq > (SELECT ended_seq FROM outbox WHERE id = $1))
 	FROM attempts WHERE ticket_id = $1 AND kind <> 'claim' ORDER BY id DESC LIMIT 1`
 
 // Past reads the facts that decide whether a ticket may be sent. It runs before every send, so its cost does not depend on
@@ -48,7 +50,7 @@ func (tx *Tx) Past(t Ticket, target, address string) (p Past, err error) {
 	var seq int64
 	var refused bool
 	var accepted *int64
-	tried, err := tx.find(sqlLastRequest, []any{t.ID}, &seq, &refused, &accepted, &p.MayBeStored)
+	tried, err := tx.find(sqlLastRequest, []any{t.ID}, &seq, &refused, &accepted, &p.MayBeStored, &p.Restarts)
 	if err != nil || !tried {
 		return p, err
 	}

@@ -123,6 +123,9 @@ func (tx *Tx) noteNews(ticket int64, outcome string, n News) (seq int64, err err
 const sqlRetiredUnfailed = `SELECT ticket_id FROM retired_keys AS k WHERE wire_key = $1
 	AND NOT EXISTS (SELECT 1 FROM attempts WHERE ticket_id = k.ticket_id AND seq < k.seq AND outcome IN ('failed', '` + FailedLater + `'))`
 
+// perhapsTwice is the detail of a ticket that stays in review even if its present key succeeds.
+const perhapsTwice = "the gateway has made this refund under an earlier key after all: look there whether it went out twice"
+
 // hearOfRetired asks a person if a refund was made under a key of which a look-up or a person had said that it was not.
 func (tx *Tx) hearOfRetired(n News) error {
 	ticket, found, err := first(tx, sqlRetiredUnfailed, []any{n.Key}, scanID)
@@ -131,7 +134,7 @@ func (tx *Tx) hearOfRetired(n News) error {
 	}
 	seq, err := tx.noteNews(ticket, string(Doubtful), News{Says: n.Says + " of " + n.Receipt + ", under the retired key " + n.Key})
 	if err == nil {
-		_, err = tx.exec(sqlReopen, ticket, "the gateway has made this refund under an earlier key after all: look there whether it went out twice", seq)
+		_, err = tx.exec(sqlReopen, ticket, perhapsTwice, seq)
 	}
 	return err
 }

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 )
@@ -21,6 +22,7 @@ func TestNewsOfARefund(t *testing.T) {
 		"succeeded id:failed by-hand id:failed": "done",
 		"succeeded id:failed again key:done":    "pending",
 		"stored-500 absent key:done":            "review",
+		"stored-500 absent key:done confirmed":  "review",
 		"foreign key:done":                      "processing",
 	} {
 		_, db, _, b := sending(t)
@@ -32,7 +34,7 @@ func TestNewsOfARefund(t *testing.T) {
 		if got := view(t, db, func(tx *Tx) (Ticket, error) { return tx.Ticket(b.Ticket) }); got.Status != want {
 			t.Errorf("%s: %s (%s), want %s", story, got.Status, got.Detail, want)
 		}
-		wantNumber(t, db, 0, `SELECT (SELECT count(*) FROM ledger) - (SELECT count(*) FROM outbox WHERE status = 'done')`)
+		wantNumber(t, db, 0, `SELECT (SELECT count(*) FROM ledger) - (SELECT count(*) FROM outbox WHERE status = 'done' OR `+fmt.Sprint(strings.HasSuffix(story, "confirmed"))+`)`)
 		wantNumber(t, db, 0, `SELECT count(*) FROM (`+strings.TrimSuffix(sqlNoCountWrong, ";")+`)`)
 	}
 }
@@ -49,6 +51,8 @@ func newsStep(tx *Tx, b Begin, attempt int64, step string) (err error) {
 		_, err = tx.Act(b.Ticket, TicketAct{Do: ActResolve, Happened: true, LedgerType: LedgerRefund})
 	case step == "again":
 		_, err = tx.Act(b.Ticket, TicketAct{Do: ActRetry, SendAgain: true})
+	case step == "confirmed":
+		_, err = tx.Remember(b.Ticket, LedgerRefund, "remote")
 	case step == "absent":
 		_, err = tx.ResetUnknownSends(b.Token, b.Ticket)
 	default:

@@ -257,7 +257,7 @@ func TestPast(t *testing.T) {
 	}
 	want := func(what, address string, want Past) {
 		t.Helper()
-		if diff := cmp.Diff(want, past(address), cmpopts.IgnoreFields(Past{}, "MayBeStored", "Unreached")); diff != "" {
+		if diff := cmp.Diff(want, past(address), cmpopts.IgnoreFields(Past{}, "MayBeStored", "Restarts", "Unreached")); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", what, diff)
 		}
 	}

@@ -52,3 +52,13 @@ func (tx *Tx) RetiredKeys(ticket int64) ([]RetiredKey, error) {
 		return scan(&k.TicketID, &k.WireKey, &k.RetiredAt, &k.Seq)
 	})
 }
+
+const sqlRetiredReceipt = `SELECT 1 FROM attempts WHERE ticket_id = $1 AND +receipt = $2 AND seq < (SELECT max(seq) FROM retired_keys WHERE ticket_id = $1)`
+
+// OfRetiredKey reports whether a receipt was given for an earlier key of a ticket.
+func (tx *Tx) OfRetiredKey(ticket int64, receipt string) (bool, error) {
+	if receipt == "" {
+		return false, nil
+	}
+	return tx.find(sqlRetiredReceipt, []any{ticket, receipt}, new(int64))
+}

@@ -42,7 +42,7 @@ func (a Act) planRetry(tx *store.Tx, id int64) (retry, error) {
 		return retry{}, nil
 	}
 	t, err := tx.Ticket(id)
-	if err != nil || t.AtTarget() {
+	if err != nil || t.AcceptedAt != nil {
 		return retry{way: lookedUp}, err
 	}
 	if t.WireKey == nil {
