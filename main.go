@@ -140,6 +140,7 @@ type appliance struct {
 	loop     *relay.Loop // nil with --no-relay
 	boot     *upkeep.BootReport
 	watchdog *upkeep.Watchdog
+	backups  *upkeep.Backups // of a server
 	metrics  *metrics.Metrics
 	tasks    []upkeep.Task // nightly tasks besides upkeep.FileTasks
 	crash    func(string)
@@ -195,11 +196,7 @@ func (p program) open(ctx context.Context, c cli.RelayConfig, crashPlan string) 
 		Observe: relay.Observer{Settled: a.metrics.Settled, Sent: a.metrics.Sent}, Listen: relay.ListenEvery,
 	})
 	a.loop = relay.NewLoop(a.runner, schedule)
-	stop, err := a.db.Arrive(ctx, a.holder)
-	if err != nil {
-		a.log.Warn("it is not known whether the last stop was clean; the next start checks again", "error", err)
-	}
-	a.boot = &upkeep.BootReport{DB: a.db, Stop: stop, Log: a.log}
+	a.boot = upkeep.Arrive(ctx, a.db, a.holder, c.Home.Machine, c.Home.Adopt, a.log)
 	a.watchdog = &upkeep.Watchdog{DB: a.db, Loop: a.loop, Rail: upkeep.NewRail(a.db, a.log), Log: a.log, Also: a.boot.Troubles}
 	a.boot.Before(ctx, progress)
 	return a, nil
@@ -290,7 +287,7 @@ func (p program) serveThen(ctx context.Context, c cli.ServeConfig, crashPlan str
 	if err != nil {
 		return err
 	}
-	a, err := p.open(ctx, cli.RelayConfig{DB: c.DB, Schedule: c.Schedule, Batch: c.Batch, Lease: c.Lease, Workers: c.Workers, Remote: c.Remote, Log: c.Log}, crashPlan)
+	a, err := p.open(ctx, cli.RelayConfig{DB: c.DB, Schedule: c.Schedule, Batch: c.Batch, Lease: c.Lease, Workers: c.Workers, Remote: c.Remote, Home: c.Home, Log: c.Log}, crashPlan)
 	if err != nil {
 		return err
 	}
@@ -358,6 +355,8 @@ func (a *appliance) prepare(ctx context.Context, c cli.ServeConfig, k keys.Set) 
 		a.loop, a.watchdog.Loop = nil, nil
 	}
 	a.watchdog.WarnOf(k.Troubles)
+	a.backups = upkeep.NewBackups(a.db, c.Backup.Dir, c.Backup.Every, c.Backup.Keep, a.log)
+	a.watchdog.WarnOf(a.backups.Troubles)
 	if err := a.db.Update(ctx, (*store.Tx).Touch); err != nil {
 		return fmt.Errorf("sync the commits of an earlier process: %w", err)
 	}
@@ -418,7 +417,7 @@ func (a *appliance) runOnce(serving context.Context) func(context.Context) (hand
 // consoleOptions wires the operator's console.
 func (a *appliance) consoleOptions(c cli.ServeConfig, sample func(context.Context) (string, error)) console.Options {
 	opt := console.Options{DB: a.db, Graph: dependencyGraph(c.Remote), TargetNames: a.targets, LedgerTypes: a.effects.LedgerTypes(), Zone: c.Zone,
-		Version: cli.ReadVersion().Line(), Rules: classify.New(c.Classify), Log: a.log, Sample: sample}
+		Version: cli.ReadVersion().Line(), Rules: classify.New(c.Classify), Log: a.log, Sample: sample, Backups: a.backups}
 	for _, s := range c.Settings {
 		opt.Settings = append(opt.Settings, console.Setting(s))
 	}
@@ -476,6 +475,10 @@ func (a *appliance) startUpkeep(ctx context.Context, service *cli.Service) (ende
 	all.Go(func() { a.watchdog.Run(ctx) })
 	all.Go(func() { a.watchdog.Rail.Run(ctx) })
 	all.Go(func() { a.boot.Run(ctx) })
+	all.Go(func() { a.boot.WatchEpoch(ctx) })
+	if a.backups != nil {
+		all.Go(func() { a.backups.Run(ctx) })
+	}
 	all.Go(func() { upkeep.WatchDamage(ctx, a.db, a.log) })
 	all.Go(func() { service.Report(ctx, a.serviceLine) })
 	all.Go(func() { upkeep.FreeMemory(ctx, a.db) })

@@ -127,7 +127,7 @@ func (d *drill) copy(ctx context.Context) error {
 	if d.r.Bytes, err = sizeOf(d.copied); err != nil {
 		return err
 	}
-	db, err := store.Open(ctx, d.copied, store.Options{ReadFor: examineFor})
+	db, err := store.Open(ctx, d.copied, store.Options{ReadFor: examineFor, BeforeUpgrade: store.NoBackup})
 	if err != nil {
 		return err
 	}

@@ -96,6 +96,35 @@ var allowed = map[string]map[string]string{
 		`demo: os.MkdirTemp("", "comanda-demo-")`: "a new directory",
 		"demo: os.RemoveAll(dir)":                 "the same, after the server has closed its file",
 	},
+	"store/backup_manifest.go": {
+		"readManifest: os.ReadFile(backup + ManifestSuffix)": "a manifest, by its ending",
+		"removeBackup: os.Remove(path + ManifestSuffix)":     "the same",
+		"removeBackup: os.Remove(path)":                      "a backup that has a manifest and a name that we gave",
+		"readBack: os.OpenFile(path, os.O_RDWR, 0)":          "a closed copy in a scratch directory",
+	},
+	"store/backup_scratch.go": {
+		"newScratch: os.MkdirTemp(parent, scratchPrefix)":                          "a new directory",
+		"remove: os.RemoveAll(s.dir)":                                              "the same",
+		`scratchAt: flock.New(filepath.Join(dir, "lock"))`:                         "its lock file",
+		"writeSynced: os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)": "a new file in it",
+		"renameSynced: os.Rename(from, to)":                                        "to a backup's name, or a file that checkVacant found unused",
+		"renameSynced: os.Open(filepath.Dir(to))":                                  "a directory",
+	},
+	"store/backup_series.go": {
+		"makeDir: os.Mkdir(s.Dir, 0o700)": "a directory",
+	},
+	"store/home.go": {
+		"Machine: os.ReadFile(path)": "the system's id",
+	},
+	"store/restore.go": {
+		"served: flock.New(name, flock.SetFlag(os.O_RDONLY))": "a relay's lock file",
+		"copyIn: os.Open(from)":                               "the source, while restore has no database open",
+		"replace: os.Link(done.File, done.Replaced)":          "a file that checkVacant found unused",
+		"replace: os.Remove(name)":                            "the files beside it",
+	},
+	"store/internal/engine/closed_file.go": {
+		"withConn: sql.Open(DriverName, dsn)": "SQLite itself",
+	},
 	"store/crashdisk/vfs.go": {
 		"register: vfs.FxOpen":   "what SQLite itself calls, on a disk of the tests and the drill",
 		"register: vfs.FxDelete": "the same",

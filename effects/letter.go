@@ -19,7 +19,7 @@ const KeyInBody = "body"
 // Letter builds a ticket's request, after the dialect's question if there is one. Its error is a *store.Unprepared, or
 // says why a person must see to the ticket.
 func (t *Target) Letter(ctx context.Context, o store.Outgoing) (store.Letter, error) {
-	o.Key = t.key(o)
+	o.Key = t.Key(o)
 	asked, err := t.ask(ctx, o)
 	if err != nil {
 		return store.Letter{}, err
@@ -35,7 +35,8 @@ func (t *Target) Letter(ctx context.Context, o store.Outgoing) (store.Letter, er
 	return t.addressed(l), err
 }
 
-func (t *Target) key(o store.Outgoing) string {
+// Key is a ticket's key on the wire, after o.Retired earlier ones.
+func (t *Target) Key(o store.Outgoing) string {
 	if t.conf.UUIDKey {
 		return uuidKey(o)
 	}

@@ -32,8 +32,10 @@ func (g *gateway) Letter(_ context.Context, o store.Outgoing) (store.Letter, err
 	if o.Payload == "poison" {
 		return store.Letter{}, store.ErrUndecodable
 	}
-	return store.Letter{Key: o.EffectKey + strings.Repeat("'", o.Retired), Body: []byte(o.LedgerType + " " + o.Payload)}, nil
+	return store.Letter{Key: g.Key(o), Body: []byte(o.LedgerType + " " + o.Payload)}, nil
 }
+
+func (g *gateway) Key(o store.Outgoing) string { return o.EffectKey + strings.Repeat("'", o.Retired) }
 
 func (g *gateway) Send(ctx context.Context, l store.Letter) store.Reply {
 	g.mu.Lock()

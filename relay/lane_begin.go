@@ -16,6 +16,9 @@ var errNothingSent = errors.New("nothing was sent")
 func (l *lane) planAndBegin(ctx context.Context, j *job) (next step, past store.Past, begun store.Begun, err error) {
 	mayBegin := ctx.Err() == nil
 	begun, err = l.commitBegin(func(tx *store.Tx) (none store.Begun, err error) {
+		if err = tx.MindGap(j.ticket.ID, l.remote.CanLookup); err != nil {
+			return none, err
+		}
 		if past, err = tx.Past(j.ticket, l.remote.Name, l.remote.Address); err != nil {
 			return none, err
 		}

@@ -28,7 +28,7 @@ type asked struct {
 }
 
 // findOut looks up whether the effect happened. never means that the target says so and can be believed: the
-// ticket may be sent as if for the first time.
+// ticket may be sent as if for the first time, or is to be looked up under a later key.
 func (l *lane) findOut(ctx context.Context, j *job, past store.Past) (e end, never bool, err error) {
 	planned := time.Now()
 	begun, err := l.beginLookup(j)
@@ -42,6 +42,12 @@ func (l *lane) findOut(ctx context.Context, j *job, past store.Past) (e end, nev
 	j.outgoing.Key = begun.Letter.Key
 	tooEarly := l.remote.LookupGrace - time.Duration(past.LastMS)*time.Millisecond - time.Since(planned)
 	a := l.lookup(ctx, j.outgoing)
+	if past.Presumed && l.remote.CanLookup && (a.Knowledge == store.Absent && tooEarly <= 0 || a.Knowledge == store.FoundFailed) {
+		var keys []string
+		if a, keys = l.laterKeys(ctx, j, a); keys != nil {
+			return l.skipKeys(j, begun.ID, a, keys)
+		}
+	}
 	if a.Knowledge == store.Absent && tooEarly <= 0 && !past.Accepted && !past.MadeBefore {
 		a = l.control(ctx, j, a)
 	}
@@ -118,6 +124,11 @@ func (l *lane) settleLookup(j *job, past store.Past, attempt int64, a asked) (e 
 		}
 		if e, err = l.applyLookup(tx, j, past, a, reach); err != nil {
 			return err
+		}
+		if past.Presumed {
+			if err := tx.WarnOfGap(j.ticket.ID); err != nil {
+				return err
+			}
 		}
 		return applyNews(tx, j)
 	})

@@ -14,6 +14,8 @@ type Client interface {
 	// Letter builds a ticket's request. After a *store.Unprepared it is tried again; any other error sends the
 	// ticket to review.
 	Letter(ctx context.Context, o store.Outgoing) (store.Letter, error)
+	// Key is the key that Letter would give the ticket. It makes no request.
+	Key(o store.Outgoing) string
 	Send(ctx context.Context, l store.Letter) store.Reply
 	// Lookup asks what has become of a ticket's key.
 	Lookup(ctx context.Context, o store.Outgoing) store.Finding
@@ -80,6 +82,8 @@ func (r Remote) plan(t store.Ticket, p store.Past, budget int64) step {
 		return step{stepLookup, ""}
 	case p.Accepted:
 		return step{stepAwait, ""}
+	case p.Presumed:
+		return step{stepPark, store.PerhapsSent}
 	case p.MadeBefore:
 		return step{stepPark, madeBefore + t.Detail}
 	case p.LastReplayed:

@@ -15,7 +15,7 @@ const sqlStartCompensating = `UPDATE orders SET compensating = 1 WHERE order_id 
 // out, and is released when its worker finds that.
 const sqlDiscardLines = `UPDATE outbox SET status = 'discarded', processed_at = $2, detail = 'another line of its order was rejected', ended_seq = $3
 	WHERE aggregate_id = $1 AND effect_type = '` + TicketInventorySync + `' AND status = 'pending'
-	AND NOT EXISTS (SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND ` + isUnknown + `)
+	AND NOT EXISTS (SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND ` + isUnknown + `) AND NOT ` + awaitsPresumed + `
 	AND NOT EXISTS (SELECT 1 FROM ledger WHERE effect_key = outbox.idempotency_key)`
 
 // Lines that went out already.

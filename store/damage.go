@@ -76,7 +76,7 @@ func (db *DB) markLoss(n int64) {
 		"could be carried out twice. Stop comanda and put the right file back (see `comanda help file`), or ask the gateway and the warehouse what they did and run `comanda doctor --accept-loss`", n))
 }
 
-// AcceptLoss lets a file that lacks acknowledged rows take orders again, and notes that in the operator log. It returns
+// AcceptLoss lets a file that lacks acknowledged rows take orders again, in a new epoch. It returns
 // ErrDamaged for a file with broken pages.
 func (db *DB) AcceptLoss(ctx context.Context, who string) error {
 	v, err := db.CheckFile(ctx, false)
@@ -91,6 +91,9 @@ func (db *DB) AcceptLoss(ctx context.Context, who string) error {
 			return err
 		}
 		if _, err := tx.exec(sqlAcceptLoss, v.Lost); err != nil {
+			return err
+		}
+		if _, err := tx.beginEpoch(byLoss, 0, who); err != nil {
 			return err
 		}
 		return tx.Log(who, "loss accepted", "", fmt.Sprintf("%d acknowledged changes are missing, %d orders are incomplete", max(missing, unheard), v.Lost))

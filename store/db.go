@@ -26,17 +26,25 @@ type DB struct {
 
 	skipped skipList
 	rebuilt atomic.Pointer[time.Time] // see RebuiltWithin
-	rules   atomic.Pointer[rulesRead]
+
+	alone    bool // neither a -wal nor a lock file lay beside the file
+	movedIn  atomic.Bool
+	grounded atomic.Pointer[string]
+	rules    atomic.Pointer[rulesRead]
 }
 
 // Open opens or makes the file at path and brings its schema up to date. Several processes may do so at once. It returns
 // ErrRefused, and touches nothing, for a file that is not ours, is newer than this program, or lies on a network filesystem.
 func Open(ctx context.Context, path string, opt Options) (*DB, error) {
+	if opt.BeforeUpgrade == nil && opt.VFS == "" { // a backup would bypass a simulated disk
+		opt.BeforeUpgrade = backUpForUpgrade
+	}
 	f, err := engine.Open(ctx, path, opt)
 	if err != nil {
 		return nil, err
 	}
 	db := &DB{file: f, opt: f.Options(), wake: make(chan struct{}, 1), asking: make(chan struct{}, 1)}
+	db.alone = !f.HadWAL() && len(locksBeside(f.Path())) == 0
 	if !opt.MustExist && db.Restored() {
 		if err := db.Update(ctx, (*Tx).deriveRows); err != nil {
 			return nil, errors.Join(fmt.Errorf("take %s back: %w", db.Path(), err), db.Close())

@@ -60,7 +60,7 @@ func whyClosed(ctx context.Context, path string, cause error) ([]Check, error) {
 func (db *DB) Doctor(ctx context.Context) ([]Check, error) {
 	var all []Check
 	for _, check := range []func(context.Context) []Check{
-		db.checkPragmas, db.checkSchema, db.checkIntegrity, db.checkTruth, db.checkTickets, db.checkTargets, db.checkImpossible, db.checkLeases, db.checkStops, db.checkTasks, db.checkDisk, db.checkClock,
+		db.checkPragmas, db.checkSchema, db.checkIntegrity, db.checkTruth, db.checkTickets, db.checkTargets, db.checkImpossible, db.checkLeases, db.checkStops, db.checkEpoch, db.checkTasks, db.checkDisk, db.checkClock,
 	} {
 		all = append(all, check(ctx)...)
 		if err := ctx.Err(); err != nil {

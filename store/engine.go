@@ -53,4 +53,6 @@ func AgainstRules(err error) bool { return engine.AgainstRules(err) }
 func SpaceUnder(dir string) (Space, error) { return engine.SpaceUnder(dir) }
 
 // Copy copies a file, which may be in use, into a new one: see [engine.Copy].
-func Copy(ctx context.Context, from, to string) error { return engine.Copy(ctx, from, to) }
+func Copy(ctx context.Context, from, to string) error {
+	return engine.Copy(ctx, from, to, func(string) {})
+}

@@ -112,5 +112,8 @@ func (tx *Tx) failLater(ticket int64, why string) error {
 	if _, err := tx.exec(sqlReopen, ticket, "it has failed after all ("+why+"): "+AdviceAfterFailure, seq); err != nil {
 		return err
 	}
+	if err := tx.WarnOfGap(ticket); err != nil {
+		return err
+	}
 	return tx.rulesOnFailedLater(ticket, seq)
 }

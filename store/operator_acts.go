@@ -104,6 +104,11 @@ func (tx *Tx) standing(id int64) (s standing, err error) {
 	if s.unknown, err = tx.HasUnknown(id); err != nil {
 		return s, err
 	}
+	if !s.unknown && s.ticket.Status == "pending" {
+		if s.unknown, err = tx.find(sqlAwaitsPresumed, []any{id}, new(int64)); err != nil {
+			return s, err
+		}
+	}
 	if s.effect, err = tx.EffectState(s.ticket); err != nil {
 		return s, err
 	}
@@ -285,10 +290,13 @@ func (a TicketAct) detail(was Ticket) string {
 const sqlRetryByOperator = `UPDATE outbox SET status = 'pending', due_at = 0, failures = 0, lookups = 0, crashes = 0, processed_at = NULL, detail = ''
 	WHERE id = $1 AND status = $2`
 
+// A presumed send does not count: the original file would not have used a spent key either.
+const sqlOwnUnknown = `SELECT 1 FROM attempts WHERE ticket_id = $1 AND ` + isUnknown + ` AND NOT ` + isPresumed + ` LIMIT 1`
+
 // RetryRenewsKey reports whether a retry would send a ticket under a new key: its key is spent, and no send of it is in
 // doubt. Otherwise the same key and bytes go out.
 func (tx *Tx) RetryRenewsKey(t Ticket) (bool, error) {
-	unknown, err := tx.HasUnknown(t.ID)
+	unknown, err := tx.find(sqlOwnUnknown, []any{t.ID}, new(int64))
 	if err != nil || unknown || t.Status == "pending" {
 		return false, err
 	}
@@ -301,7 +309,9 @@ func (tx *Tx) retryByOperator(t Ticket, a TicketAct) error {
 	switch {
 	case err != nil:
 	case renew:
-		err = tx.retireKey(t.ID)
+		if err = tx.retireKey(t.ID); err == nil && a.SendAgain {
+			err = tx.CloseUnknown(t.ID)
+		}
 	case a.SendAgain && t.AcceptedAt == nil:
 		err = tx.CloseUnknown(t.ID)
 	}

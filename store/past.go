@@ -7,6 +7,7 @@ type Past struct {
 
 	// Of the sends whose outcome is unknown.
 	Unknown      int    // their number
+	Presumed     bool   // one of them is a presumed send
 	KeyTTL       int64  // the shortest time for which the target was said to honour a key when one went out
 	LastStatus   int    // the HTTP status that the newest was answered with; 0 when it was not
 	LastReplayed bool   // that answer was a stored one, and final
@@ -59,14 +60,16 @@ func (tx *Tx) Past(t Ticket, target, address string) (p Past, err error) {
 	if accepted != nil { // a clock that was set back must not keep a person waiting for ever
 		p.Accepted, p.AcceptedMS = true, max(tx.now-*accepted, *accepted-tx.now)
 	}
-	err = tx.sumUnknown(&p, t.ID, address)
+	if err = tx.sumUnknown(&p, t.ID, address); err == nil {
+		err = tx.addPresumed(&p, t.ID, target, address)
+	}
 	return p, err
 }
 
 // By attempts_unknown.
 const sqlUnknown = `SELECT address, boot, boot_ms, begun_at, clock_synchronised, ended_at IS NOT NULL, ended_boot_ms, key_ttl_ms, timeout_ms,
 	http_status, replayed AND final, made_before, CASE outcome WHEN 'unclear' THEN detail ELSE '' END, outcome IS 'pending'
-	FROM attempts WHERE ticket_id = $1 AND ` + isUnknown + ` ORDER BY id`
+	FROM attempts WHERE ticket_id = $1 AND ` + isUnknown + ` AND NOT ` + isPresumed + ` ORDER BY id`
 
 type unknownSend struct {
 	stamp

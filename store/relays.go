@@ -42,11 +42,11 @@ func (tx *Tx) forgetRelay(holder string) error {
 	return err
 }
 
-// Paused reports whether the relays of this file are paused.
+// Paused reports whether the relays of this file are paused, or this process is Grounded.
 func (tx *Tx) Paused() (bool, error) {
 	var paused bool
 	_, err := tx.find(`SELECT paused <> 0 FROM relay_state WHERE id = 1`, nil, &paused)
-	return paused, err
+	return paused || tx.db.Grounded() != "", err
 }
 
 // Pause pauses or resumes every relay of the file; who is noted in the operator log.

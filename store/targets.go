@@ -233,6 +233,9 @@ func (tx *Tx) MadeLocal() ([]string, error) {
 
 // MakeLab makes a private copy of a shop's file one that sends nothing: every target is local, and nothing is paused.
 func (tx *Tx) MakeLab(who string) error {
+	if _, err := tx.exec(sqlNoHome); err != nil { // it runs on any machine
+		return err
+	}
 	targets, err := tx.Targets()
 	if err != nil {
 		return err

@@ -165,8 +165,10 @@ func (tx *Tx) noteStop(stop *UncleanStop, h *Holder) error {
 func (db *DB) Depart(ctx context.Context, h *Holder) error {
 	db.OnSeq(nil)
 	err := db.Update(ctx, func(tx *Tx) error {
-		_, err := tx.exec(sqlDepart, h.ID)
-		return err
+		if _, err := tx.exec(sqlDepart, h.ID); err != nil {
+			return err
+		}
+		return tx.moveOut()
 	})
 	if err != nil {
 		h.witness = true

@@ -31,6 +31,10 @@ type grammar struct {
 	World   worldCmd   `cmd:"" help:"Run the lab's outside world: a payment gateway and a warehouse over HTTP, with faults on demand."`
 	SQL     sqlCmd     `cmd:"" name:"sql" help:"Run one query that reads on the live file."`
 
+	Backup  backupCmd  `cmd:"" help:"Make a checked copy of the file, also while the shop runs."`
+	Restore restoreCmd `cmd:"" help:"Make a backup the shop's file, without sending anything twice."`
+	Upgrade upgradeCmd `cmd:"" help:"Bring the file up to this program's schema, after a backup. A start does the same."`
+
 	Config configCmd `cmd:"" help:"The file of settings."`
 	Source sourceCmd `cmd:"" help:"Sources of orders."`
 	Preset presetCmd `cmd:"" help:"List the vendors that there are presets for, or print a preset to copy and change."`
@@ -97,6 +101,7 @@ type relayFlags struct {
 	Lease    time.Duration `default:"2m" placeholder:"DURATION" help:"How long a claim lasts, 100ms to 24h."`
 	Workers  int           `default:"4" placeholder:"N" help:"Added effects that work in code and run at the same time, 1 to 256."`
 	remoteFlags
+	HomeConfig
 }
 
 type serveCmd struct {
@@ -106,6 +111,7 @@ type serveCmd struct {
 	relayFlags
 	Credit  creditFlags  `embed:"" prefix:"credit-" group:"Credit"`
 	Webhook webhookFlags `embed:"" prefix:"webhook-" group:"Webhooks"`
+	Backup  BackupConfig `embed:"" prefix:"backup-" group:"Backups"`
 	sourceFlag
 	originFlags
 	NoRelay           bool   `help:"Take orders only; another process carries them out."`
@@ -155,7 +161,7 @@ type graphCmd struct {
 
 type doctorCmd struct {
 	fileFlag
-	AcceptLoss bool `env:"-" help:"Take orders again although acknowledged rows are missing from the file. A missing order that is sent again is carried out again."`
+	AcceptLoss bool `env:"-" help:"Take orders again although acknowledged rows are missing from the file. An epoch begins, as after a restore."`
 	tlsFlags
 	jsonFlag
 }

@@ -63,6 +63,8 @@ type ServeConfig struct {
 	Zone              *time.Location // the shop's, for eyes; nil is the machine's
 	Remote            RemoteConfig
 	Credit            CreditConfig
+	Backup            BackupConfig
+	Home              HomeConfig
 	Webhooks          WebhookConfig
 	Log               LogConfig
 	Settings          []Setting // as they were given, for the console
@@ -81,6 +83,7 @@ type RelayConfig struct {
 	Lease    time.Duration
 	Workers  int
 	Remote   RemoteConfig
+	Home     HomeConfig
 	Log      LogConfig
 }
 

@@ -28,9 +28,9 @@ func (c *serveCmd) understood(s *session) (ServeConfig, error) {
 	settings := ServeConfig{
 		DB: c.DB, Addr: c.Addr, Schedule: c.Schedule, Batch: c.Batch, Lease: c.Lease, Workers: c.Workers,
 		NoRelay: c.NoRelay, Insecure: c.Insecure, RequireLogin: c.RequireLogin, AdminPasswordFile: c.AdminPasswordFile,
-		Log: c.logFlags.config(), Settings: s.settings,
+		Log: c.logFlags.config(), Settings: s.settings, Home: c.HomeConfig,
 	}
-	var wrong [8]error
+	var wrong [9]error
 	wrong[0] = c.check()
 	settings.Zone, wrong[1] = readZone(c.Zone)
 	settings.TLS, wrong[2] = c.tlsFlags.config()
@@ -39,6 +39,7 @@ func (c *serveCmd) understood(s *session) (ServeConfig, error) {
 	settings.Credit, wrong[5] = c.Credit.config()
 	settings.Webhooks, wrong[6] = c.webhooks()
 	wrong[7] = s.addFile(&settings)
+	settings.Backup, wrong[8] = c.Backup.checked()
 	return settings, errors.Join(wrong[:]...)
 }
 
@@ -51,7 +52,7 @@ func (c *relayCmd) Run(s *session) error {
 		return err
 	}
 	return callUntilStopped(s, s.program.Relay, RelayConfig{
-		DB: c.DB, Schedule: c.Schedule, Batch: c.Batch, Lease: c.Lease, Workers: c.Workers, Remote: remote, Log: c.logFlags.config(),
+		DB: c.DB, Schedule: c.Schedule, Batch: c.Batch, Lease: c.Lease, Workers: c.Workers, Remote: remote, Home: c.HomeConfig, Log: c.logFlags.config(),
 	})
 }
 

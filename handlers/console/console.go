@@ -26,8 +26,9 @@ type Options struct {
 	// Zone is the time zone of the pages; nil means the machine's.
 	Zone *time.Location
 	// Sample sends a sample order and returns its id; nil hides the button.
-	Sample func(context.Context) (orderID string, err error)
-	Log    *slog.Logger // nil discards
+	Sample  func(context.Context) (orderID string, err error)
+	Backups Backups      // nil hides the button
+	Log     *slog.Logger // nil discards
 }
 
 // Setting is one setting of the process. For a secret, Value only says that it is set.
@@ -117,6 +118,7 @@ func (c *Console) Routes(gate *access.Gate, ready func() (reasons, warnings []st
 	post("/refused/dismiss", c.dismissRefused)
 	post("/truth", c.askTruth)
 	post("/relay", c.setRelay)
+	post("/backup", c.backUp)
 	post("/targets/:id", c.setTarget)
 	post("/sample", c.sendSample)
 

@@ -21,6 +21,7 @@ type relaySheet struct {
 	Now        int64
 	File       string
 	Shop       string
+	Backup     store.BackupState
 }
 
 func (c *Console) relay(v *visit) error {
@@ -56,7 +57,13 @@ func (c *Console) relay(v *visit) error {
 		s.Log = s.Log[:logRows]
 		s.Older = s.Log[logRows-1].ID
 	}
-	return v.show(http.StatusOK, "relay", sheet{Live: first == 0, Every: 15, Body: &s})
+	every := 15
+	if c.opt.Backups != nil {
+		if s.Backup = c.opt.Backups.State(); s.Backup.Doing != "" {
+			every = 2
+		}
+	}
+	return v.show(http.StatusOK, "relay", sheet{Live: first == 0, Every: every, Body: &s})
 }
 
 // setRelay is POST /relay with do=pause or resume. The page's button sends do=ask, for the question before a pause.

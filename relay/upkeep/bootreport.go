@@ -15,12 +15,14 @@ import (
 type BootReport struct {
 	DB     *store.DB
 	Stop   store.UncleanStop // ID 0 means that the stop was clean, and Run does nothing
+	Copied bool              // the file is a copy, so its losses can't be counted
 	Log    *slog.Logger
 	Within time.Duration // how long tickets that were in flight are waited for; 0 means 15 s
 
 	mu      sync.Mutex
 	seen    store.Verified
 	checked bool
+	epoch   store.Epoch
 }
 
 // Before verifies the file ahead of the first order, if it was damaged or restored, or if that is quick. A large file
@@ -101,6 +103,8 @@ func (b *BootReport) words(began time.Time, found store.Verified, resumed, parke
 		return line + " · THE FILE IS DAMAGED: " + found.Damage
 	case found.Lost+b.Stop.Missing > 0:
 		line += fmt.Sprintf(" · acknowledged lost AT LEAST %d (checked)", found.Lost+b.Stop.Missing)
+	case b.Copied:
+		line += " · THE FILE IS A COPY, and may have forgotten acknowledged orders and refunds"
 	default:
 		line += " · acknowledged lost 0 (checked)"
 	}
@@ -135,10 +139,16 @@ func inFlight(n, resumed, parked int) string {
 	return line
 }
 
-// Troubles returns the warnings for the watchdog, which learns of damage from the file.
+// Troubles returns the findings for the watchdog, which learns of damage from the file.
 func (b *BootReport) Troubles() (wrong, warnings []Trouble) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	if why := b.DB.Grounded(); why != "" {
+		wrong = append(wrong, Trouble{store.Condition{Cause: "file not adopted", Detail: why}, false})
+	}
+	if b.epoch.Open() {
+		warnings = append(warnings, Trouble{store.Condition{Cause: "file restored", Detail: b.epoch.Words()}, false})
+	}
 	if lost := b.seen.Lost + b.Stop.Missing; lost > 0 {
 		warnings = append(warnings, Trouble{store.Condition{Cause: "acknowledged orders lost",
 			Detail: fmt.Sprintf("at least %d acknowledged changes are not in the file: the disk forgot them, or the file was replaced", lost)}, false})

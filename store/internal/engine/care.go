@@ -25,7 +25,7 @@ type Checkpointed struct{ Before, After int64 }
 // nothing is lost, and it can be tried again.
 func (db *DB) Checkpoint(ctx context.Context) (done Checkpointed, err error) {
 	done.Before = db.WALBytes()
-	if err := db.checkpointAside(ctx); err != nil {
+	if err := db.WriteBack(ctx); err != nil {
 		return done, fmt.Errorf("write the wal back: %w", err)
 	}
 	err = db.errand(ctx, careAtWriter, func(ctx context.Context, c *sql.Conn) error {
@@ -38,8 +38,8 @@ func (db *DB) Checkpoint(ctx context.Context) (done Checkpointed, err error) {
 	return done, nil
 }
 
-// checkpointAside copies pages from the -wal into the file as far as readers allow, and syncs the file.
-func (db *DB) checkpointAside(ctx context.Context) (err error) {
+// WriteBack copies pages from the -wal into the file as far as readers allow, and syncs the file.
+func (db *DB) WriteBack(ctx context.Context) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, careAside)
 	defer cancel()
 	c, done, err := db.aside(ctx, writerDSN(db.path, 0, db.opt.Synchronous, false))

@@ -9,16 +9,30 @@ import (
 	"time"
 
 	"modernc.org/sqlite"
+
+	"comanda/schema"
 )
 
-// pagesAtOnce is how many pages are copied between two checks of the context.
-const pagesAtOnce = 1024
+// pagesAtOnce is how many pages are copied between two syncs. One sync at the end would hold up the shop's own.
+const pagesAtOnce = 256
+
+// copyingNote is renewed while a copy advances. Writers then let the -wal grow, instead of making orders wait for a
+// reader that can't hurry. The note of a copy that hangs or was killed goes stale.
+const (
+	copyingNote  = ".copying"
+	copyingStale = 15 * time.Second
+)
+
+func (db *DB) beingCopied() bool {
+	st, err := os.Stat(db.path + copyingNote)
+	return err == nil && time.Since(st.ModTime()).Abs() < copyingStale && !db.Tight()
+}
 
 // Copy writes a snapshot of the file at from to a new file at to, through SQLite's backup
 // (https://sqlite.org/backup.html). The source is opened read-only, and other processes may go on writing to it. It
 // returns ErrRefused as Open does. An unfinished copy is removed.
-func Copy(ctx context.Context, from, to string) (err error) {
-	full, err := resolve(from, true)
+func Copy(ctx context.Context, from, to string, progress func(string)) (err error) {
+	full, err := Resolve(from, true)
 	if err != nil {
 		return err
 	}
@@ -29,20 +43,26 @@ func Copy(ctx context.Context, from, to string) (err error) {
 	if err != nil {
 		return Refuse("the copy can't be made: %v", err)
 	}
-	if err := mine.Close(); err != nil {
-		return err
-	}
 	defer func() {
-		if err != nil {
+		if err = errors.Join(err, mine.Close()); err != nil {
 			err = errors.Join(unlessInterrupted(ctx, full, translate(err)), os.Remove(to))
 		}
 	}()
 	before, quiet := stillnessOf(full)
-	if err := copyOnce(ctx, full, to, quiet); err != nil {
+	defer removeNote(full + copyingNote)
+	advanced := func(done, all int) error {
+		if !quiet {
+			_ = writeNote(full+copyingNote, "") // without it orders may wait
+		}
+		progress(fmt.Sprintf("copying the file: %d %% of %d MiB", 100*int64(done)/int64(max(all, 1)), int64(all)*schema.PageSize>>20))
+		return mine.Sync()
+	}
+	if err := copyOnce(ctx, full, to, quiet, advanced); err != nil {
 		return err
 	}
 	if after, still := stillnessOf(full); quiet && (!still || after != before) { // another process opened it meanwhile
-		return copyOnce(ctx, full, to, false)
+		quiet = false
+		return copyOnce(ctx, full, to, quiet, advanced)
 	}
 	return nil
 }
@@ -66,7 +86,7 @@ func stillnessOf(path string) (stillness, bool) {
 }
 
 // copyOnce copies in one read transaction. A quiet file is read without locks and without making a -wal.
-func copyOnce(ctx context.Context, from, to string, quiet bool) (err error) {
+func copyOnce(ctx context.Context, from, to string, quiet bool, advanced func(done, all int) error) (err error) {
 	pool, err := sql.Open(DriverName, probeDSN(from, quiet))
 	if err != nil {
 		return err
@@ -83,12 +103,12 @@ func copyOnce(ctx context.Context, from, to string, quiet bool) (err error) {
 	if _, err := conn.ExecContext(ctx, `SELECT count(*) FROM sqlite_schema`); err != nil {
 		return err
 	}
-	err = conn.Raw(func(driverConn any) error { return copyPages(ctx, driverConn, to) })
+	err = conn.Raw(func(driverConn any) error { return copyPages(ctx, driverConn, to, advanced) })
 	_, rollback := conn.ExecContext(context.WithoutCancel(ctx), sqlRollback)
 	return errors.Join(err, rollback)
 }
 
-func copyPages(ctx context.Context, driverConn any, to string) (err error) {
+func copyPages(ctx context.Context, driverConn any, to string, advanced func(done, all int) error) (err error) {
 	source, ok := driverConn.(interface {
 		NewBackup(string) (*sqlite.Backup, error)
 	})
@@ -105,6 +125,9 @@ func copyPages(ctx context.Context, driverConn any, to string) (err error) {
 		}
 		if more, err = b.Step(pagesAtOnce); err != nil {
 			return errors.Join(fmt.Errorf("copy pages: %w", err), b.Finish())
+		}
+		if err := advanced(b.PageCount()-b.Remaining(), b.PageCount()); err != nil {
+			return errors.Join(err, b.Finish())
 		}
 	}
 	return b.Finish()

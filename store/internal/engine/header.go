@@ -140,7 +140,7 @@ func checkHeader(path string, app, version int) error {
 
 // MayBeOurs reports whether path is a file that Open would try, and whose header is comanda's or unreadable.
 func MayBeOurs(ctx context.Context, path string) bool {
-	full, err := resolve(path, true)
+	full, err := Resolve(path, true)
 	if err != nil {
 		return false
 	}
@@ -151,7 +151,7 @@ func MayBeOurs(ctx context.Context, path string) bool {
 // ReadAsItIs runs fn on a read-only connection to the file at path, whatever its schema version. It makes and migrates
 // nothing, and skips fn if the file is missing or empty. It returns ErrRefused as Open does.
 func ReadAsItIs(ctx context.Context, path string, fn func(*sql.DB) error) error {
-	full, err := resolve(path, false)
+	full, err := Resolve(path, false)
 	if err != nil {
 		return err
 	}

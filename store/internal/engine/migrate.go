@@ -61,8 +61,31 @@ func (db *DB) migrate(ctx context.Context) (version int, err error) {
 		m.opt.Progress, m.slow = nil, math.MaxInt64
 		return m.last, m.applyAll(ctx, todo)
 	}
+	if err := m.opt.whileBusy(ctx, func() error { return m.announce(ctx, db.path) }); err != nil {
+		return 0, err
+	}
 	return m.last, db.forWholeTables(ctx, func() error { return m.applyAll(ctx, todo) })
 }
+
+// announce calls BeforeUpgrade. Under the write lock its backup misses no commit, and no other process migrates meanwhile.
+func (m migration) announce(ctx context.Context, path string) error {
+	if m.opt.BeforeUpgrade == nil {
+		return nil
+	}
+	return inTransaction(ctx, m.conn, func(locked context.Context) error {
+		version, err := currentVersion(locked, m.conn)
+		if err != nil || version >= m.last {
+			return err
+		}
+		var used bool
+		if err := m.conn.QueryRowContext(locked, sqlUsed).Scan(&used); err == nil && !used { // another process is just making it
+			return nil
+		}
+		return m.opt.BeforeUpgrade(ctx, path, version, m.last, m.opt)
+	})
+}
+
+const sqlUsed = `SELECT value > 0 OR touched <> 0 OR EXISTS (SELECT 1 FROM credit_limits) OR EXISTS (SELECT 1 FROM outbox) FROM sequence, relay_state`
 
 // forWholeTables runs fn with the writer set up for work on all rows. Temporary data goes to nameless files beside the
 // database: in memory, the sort for a large index would have a small box kill the process at every start. CHECKs are
@@ -164,7 +187,7 @@ func (m migration) advance(ctx context.Context, step schema.Step) (whole bool, e
 		return whole, err
 	}
 	parts, sum := partsOf(step), step.Checksum
-	m.opt.report(fmt.Sprintf("migrating the schema: step %d of %d (%s), from part %d of %d", step.Version, m.last, step.Name, done+1, len(parts)))
+	m.opt.Report(fmt.Sprintf("migrating the schema: step %d of %d (%s), from part %d of %d", step.Version, m.last, step.Name, done+1, len(parts)))
 	for began := time.Now(); done < len(parts) && sum == step.Checksum; {
 		if _, err := m.conn.ExecContext(ctx, parts[done]); err != nil {
 			return false, err

@@ -59,7 +59,7 @@ func TestMigrateWritesDownItsSteps(t *testing.T) {
 // A step that fails, or a process that dies in it, leaves a file that the next start brings up to date.
 func TestMigrateBeginsAnewAfterAFailure(t *testing.T) {
 	path := newPath(t)
-	db := &DB{path: path, opt: Options{}.withDefaults()}
+	db := &DB{path: path, opt: Options{}.WithDefaults()}
 	w, err := db.openConn(t.Context(), writerDSN(path, db.opt.BusyTimeout, "FULL", true))
 	if err != nil {
 		t.Fatal(err)

@@ -44,14 +44,15 @@ type DB struct {
 	ballast  ballast
 	damage   damage
 	reached  reached
+	hadWAL   bool
 }
 
 // Open opens or makes the file at path and brings its schema up to date. Several processes may do
 // so at once. It returns ErrRefused for a file that is not ours, is newer than this program, or
 // lies on a network filesystem; such a file is not touched.
 func Open(ctx context.Context, path string, opt Options) (*DB, error) {
-	opt = opt.withDefaults()
-	full, err := resolve(path, opt.MustExist)
+	opt = opt.WithDefaults()
+	full, err := Resolve(path, opt.MustExist)
 	if err != nil {
 		return nil, err
 	}
@@ -94,6 +95,7 @@ func openOnce(ctx context.Context, full string, opt Options) (*DB, error) {
 		activity: activity{born: time.Now()},
 		damage:   damage{suspected: make(chan struct{}, 1)},
 	}
+	db.hadWAL = db.WALBytes() > 0
 	if err := db.connect(ctx); err != nil {
 		return nil, errors.Join(unlessInterrupted(ctx, full, err), db.closeConns())
 	}
@@ -112,12 +114,15 @@ func unlessInterrupted(ctx context.Context, path string, err error) error {
 // Path returns the file's absolute path with symbolic links resolved.
 func (db *DB) Path() string { return db.path }
 
+// HadWAL reports whether a -wal with contents lay beside the file before Open.
+func (db *DB) HadWAL() bool { return db.hadWAL }
+
 // Options returns the settings of the file, with their defaults filled in.
 func (db *DB) Options() Options { return db.opt }
 
-// resolve makes path absolute and follows links, so that all processes use the same -wal and lock files. It refuses
+// Resolve makes path absolute and follows links, so that all processes use the same -wal and lock files. It refuses
 // paths on which SQLite's locks would not hold.
-func resolve(path string, mustExist bool) (string, error) {
+func Resolve(path string, mustExist bool) (string, error) {
 	if path == "" || path == ":memory:" {
 		return "", Refuse("comanda keeps its orders in a file: give --db a path")
 	}
@@ -138,7 +143,7 @@ func resolve(path string, mustExist bool) (string, error) {
 			if !filepath.IsAbs(target) {
 				target = filepath.Join(dir, target)
 			}
-			return resolve(target, mustExist)
+			return Resolve(target, mustExist)
 		}
 		abs = filepath.Join(dir, filepath.Base(abs))
 	case errors.Is(err, os.ErrNotExist):

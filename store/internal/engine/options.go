@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"context"
 	"os"
 	"runtime"
 	"time"
@@ -44,13 +45,18 @@ type Options struct {
 	// Progress, if set, is told of each piece of work at a start that may take long on a large file.
 	Progress func(doing string)
 
+	// BeforeUpgrade runs under the write lock before a file goes from one schema version to another. Its error stops
+	// the upgrade. For nil, package store makes a backup.
+	BeforeUpgrade func(ctx context.Context, path string, from, to int, opt Options) error
+
 	// Ballast reserves disk space so that accepted orders can finish on a full disk (Room, Accept).
 	Ballast bool
 
 	Allocate func(*os.File, int64) error // reserves room for the ballast; nil asks the filesystem
 }
 
-func (o Options) withDefaults() Options {
+// WithDefaults fills in the zero fields.
+func (o Options) WithDefaults() Options {
 	if o.Readers == 0 {
 		o.Readers = min(max(4, runtime.NumCPU()), 8)
 	}

@@ -9,7 +9,8 @@ import (
 // upgradeWait is how long a start waits for another process that may be upgrading a large file.
 const upgradeWait = 30 * time.Minute
 
-func (o Options) report(doing string) {
+// Report tells Progress, if it is set.
+func (o Options) Report(doing string) {
 	if o.Progress != nil {
 		o.Progress(doing)
 	}
@@ -22,6 +23,6 @@ func (o Options) whileBusy(ctx context.Context, fn func() error) error {
 		if !errors.Is(translate(err), ErrBusy) || o.Progress == nil || ctx.Err() != nil || time.Since(began) > upgradeWait {
 			return err
 		}
-		o.report("waiting for another process that holds the file")
+		o.Report("waiting for another process that holds the file")
 	}
 }

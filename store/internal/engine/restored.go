@@ -45,7 +45,7 @@ func checkEmptied(path string) error {
 
 // takeBack gives a restored file its settings, its header and its missing indexes, triggers and views. It can be repeated.
 func (db *DB) takeBack(ctx context.Context) error {
-	db.opt.report("taking back a file that was rebuilt from a dump")
+	db.opt.Report("taking back a file that was rebuilt from a dump")
 	conn := db.writer.sql
 	h, err := scanHeader(ctx, conn)
 	if err != nil || h.version == 0 {

@@ -29,7 +29,7 @@ func checkPair(ctx context.Context, path string, opt Options) error {
 	if err != nil || !changedAfter(file, wal) && !behindWAL(ctx, path) {
 		return nil
 	}
-	opt.report("checking that the file and its -wal belong together")
+	opt.Report("checking that the file and its -wal belong together")
 	if whole, err := isWhole(ctx, probeDSN(path, false)); err != nil || whole {
 		return nil // Open reports other errors
 	}

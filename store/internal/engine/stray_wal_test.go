@@ -102,7 +102,7 @@ func TestRightFileIsNotBehind(t *testing.T) {
 			t.Fatalf("after commit %d", i)
 		}
 		if i%3 > 0 {
-			_ = db.checkpointAside(t.Context())
+			_ = db.WriteBack(t.Context())
 		}
 	}
 }

@@ -31,10 +31,10 @@ type walKeeper struct {
 	pause time.Duration // length of the last rest
 }
 
-// due reports whether the -wal should be emptied. It is false during a check of the whole file, which can't be cut
-// short.
+// due reports whether the -wal should be emptied. It is false during a check or a copy of the whole file, which
+// can't be cut short.
 func (k *walKeeper) due() bool {
-	return k.db.WALBytes() >= walLong && !time.Now().Before(k.rest) && !k.db.reads.endless()
+	return k.db.WALBytes() >= walLong && !time.Now().Before(k.rest) && !k.db.reads.endless() && !k.db.beingCopied()
 }
 
 // holdsUp reports whether commits must wait until the -wal is empty.

@@ -1,0 +1,182 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"comanda/store"
+)
+
+// BackupConfig are the settings of a server's backups.
+type BackupConfig struct {
+	Dir   string        `placeholder:"DIR" help:"Make checked backups in this directory, best on another disk."`
+	Every time.Duration `default:"24h" placeholder:"DURATION" help:"The time between backups in --backup-dir, at least 1s; 0 leaves them to the console's button."`
+	Keep  int           `default:"7" placeholder:"N" help:"How many backups to keep, at least 1."`
+}
+
+func (c BackupConfig) checked() (_ BackupConfig, err error) {
+	switch {
+	case c.Every != 0 && c.Every < time.Second:
+		return c, Usage(fmt.Errorf("--backup-every must be 0 or at least 1s, not %s", c.Every))
+	case c.Keep < 1:
+		return c, Usage(fmt.Errorf("--backup-keep must be at least 1, not %d", c.Keep))
+	case c.Dir == "" && c.Every != 0 && c.Every != 24*time.Hour:
+		return c, Usage(errors.New("--backup-every needs --backup-dir: no backup would be made"))
+	}
+	c.Dir, err = absolute(c.Dir)
+	return c, err
+}
+
+// HomeConfig says which machine this is. Adopt has no twin: left in the settings, it would adopt every copy.
+type HomeConfig struct {
+	Machine string `placeholder:"NAME" help:"This machine's name, where the system's id changes, as in containers."`
+	Adopt   bool   `env:"-" help:"Take over a file from another machine. The old box must stay off."`
+}
+
+type backupCmd struct {
+	File string `arg:"" help:"The new file. Its manifest goes beside it."`
+	fileFlag
+	jsonFlag
+}
+
+func (c *backupCmd) Run(s *session) error {
+	opt, done := s.withProgress()
+	defer done()
+	m, err := store.Backup(s.ctx, c.DB, c.File, opt)
+	switch {
+	case err != nil && !errors.Is(err, store.ErrFindings):
+	case c.JSON:
+		err = errors.Join(err, s.json(m))
+	case err == nil:
+		s.printf("backup %s: %s of the shop %q, %d KiB, verified\n", s.show(m.File), plural(int(m.Orders), "order"), m.Shop, m.Bytes>>10)
+	}
+	return err
+}
+
+// withProgress returns options that tell of long work on stderr, once a second, until done is called.
+func (s *session) withProgress() (opt store.Options, done func()) {
+	work, ended := make(chan string), make(chan struct{})
+	go func() {
+		defer close(ended)
+		began, tick := time.Now(), time.Tick(time.Second)
+		for doing, more := "beginning", true; more; {
+			select {
+			case doing, more = <-work:
+			case <-tick:
+				fmt.Fprintf(s.program.Stderr, "%s (%s)\n", visible(doing, true), time.Since(began).Round(time.Second))
+			}
+		}
+	}()
+	opt = store.Options{Readers: readers, Synchronised: store.ClockSynchronised, Progress: func(doing string) { work <- doing }}
+	return opt, func() { close(work); <-ended }
+}
+
+type restoreCmd struct {
+	File     string `arg:"" optional:"" help:"A backup, any other copy of the file, or a dump."`
+	CaughtUp bool   `env:"-" help:"Without FILE: state that the senders have repeated their old orders, so that new ones without a time are carried out as usual."`
+	HomeConfig
+	fileFlag
+	jsonFlag
+}
+
+func (c *restoreCmd) Run(s *session) error {
+	switch {
+	case c.CaughtUp && (c.File != "" || c.Adopt):
+		return Usage(errors.New("--caught-up stands alone: give it later, when the senders have repeated their old orders"))
+	case c.File == "" && !c.CaughtUp && !c.Adopt:
+		return Usage(errors.New("name the backup: `comanda restore FILE`"))
+	case c.File == "":
+		return c.afterwards(s)
+	}
+	opt, done := s.withProgress()
+	defer done()
+	r, err := store.Restore(s.ctx, store.RestoreRequest{From: c.File, To: c.DB, Machine: store.Machine(c.Machine), Adopt: c.Adopt, Who: who()}, opt)
+	if err != nil {
+		return err
+	}
+	if c.JSON {
+		return s.json(r)
+	}
+	s.printf("restored %s: %s of the shop %q, checked; epoch %d begins\n", s.show(r.File), plural(int(r.Orders), "order"), r.Shop, r.Epoch.Number)
+	say := func(when bool, text string) {
+		if when {
+			s.printf("- %s\n", s.show(onFile(text, c.DB)))
+		}
+	}
+	say(!r.Manifest, "the copy has no manifest, so its age is taken from its newest rows")
+	say(true, r.Epoch.Words())
+	say(r.InDoubt > 0, "perhaps sent since the backup: "+plural(r.InDoubt, "ticket"))
+	say(true, "accounts, tokens and credit limits are those of the backup: repeat later changes")
+	say(r.Replaced != "", "the file that was there is now "+r.Replaced)
+	say(r.Forgotten > 0, "that file has "+plural(int(r.Forgotten), "order")+" more")
+	say(r.Loss != "", r.Loss)
+	say(r.Foreign, store.NotAdopted)
+	say(c.Adopt, store.OldBoxOff)
+	return nil
+}
+
+// afterwards is restore without a file.
+func (c *restoreCmd) afterwards(s *session) error {
+	var says string
+	err := s.update(c.DB, func(tx *store.Tx) error {
+		if c.Adopt {
+			says = "the file belongs to the machine that starts it next: restart comanda here; " + store.OldBoxOff
+			return tx.Adopt(who())
+		}
+		changed, err := tx.CatchUp(who())
+		if says = "there was nothing to catch up with"; changed {
+			says = "orders without a time that come from now on are carried out as usual"
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	if c.JSON {
+		return s.json(map[string]any{"ok": true, "detail": says})
+	}
+	s.printf("%s\n", says)
+	return nil
+}
+
+type upgradeCmd struct {
+	Check    bool `env:"-" help:"Change nothing: name the steps, and try them on a private copy. The shop can keep running."`
+	NoBackup bool `env:"-" help:"Make no backup beside the file first."`
+	fileFlag
+	jsonFlag
+}
+
+func (c *upgradeCmd) Run(s *session) error {
+	opt, done := s.withProgress()
+	defer done()
+	plan, outcome := store.PlanUpgrade, "was upgraded"
+	if c.Check {
+		plan, outcome = store.TryUpgrade, "is unchanged; tried on a copy, it can be upgraded"
+	}
+	u, err := plan(s.ctx, c.DB, opt)
+	if c.NoBackup {
+		opt.BeforeUpgrade, u.Backup = store.NoBackup, ""
+	}
+	if err == nil && !c.Check && len(u.Steps) > 0 {
+		err = s.open(c.DB, opt, func(*store.DB) error { return nil })
+	}
+	switch {
+	case err != nil:
+		return err
+	case c.JSON:
+		return s.json(u)
+	case len(u.Steps) == 0:
+		s.printf("%s is up to date (schema %d)\n", s.show(c.DB), u.To)
+		return nil
+	}
+	s.printf("%s %s from schema %d to %d\nsteps: %s\n", s.show(c.DB), outcome, u.From, u.To, strings.Join(u.Steps, ", "))
+	if u.Backup != "" {
+		s.printf("the upgrade's backup: %s\n", s.show(u.Backup))
+	}
+	for _, finding := range u.Findings {
+		s.printf("%s: run `comanda doctor`\n", finding)
+	}
+	return nil
+}

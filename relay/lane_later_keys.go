@@ -1,0 +1,45 @@
+package relay
+
+import (
+	"context"
+
+	"comanda/store"
+)
+
+// laterKeys continues the lookup of a presumed send whose present key has had no effect. The original file may have
+// retired that key, and a refused key leaves no trace, so the next keyBudget keys are all asked for. keys ends with the
+// first one that the target knows, and is nil if it knows none.
+func (l *lane) laterKeys(ctx context.Context, j *job, present asked) (a asked, keys []string) {
+	o := j.outgoing
+	o.Receipt = ""
+	for range keyBudget {
+		if ctx.Err() != nil || j.claim.Left() < l.remote.Timeout {
+			return asked{Finding: store.Finding{Knowledge: store.CouldNotAsk, Detail: "no time was left to ask for later keys"}, interrupted: ctx.Err() != nil}, nil
+		}
+		o.Retired++
+		o.Key = l.remote.Client.Key(o)
+		keys = append(keys, o.Key)
+		switch a = l.lookup(ctx, o); {
+		case a.Knowledge == store.Absent:
+		case a.Knowledge == present.Knowledge && a.Receipt == present.Receipt: // this lookup does not go by the key
+		case a.Knowledge == store.CouldNotAsk, a.Knowledge == store.Unclear:
+			return a, nil
+		default:
+			return present, keys
+		}
+	}
+	return present, nil
+}
+
+// skipKeys moves a ticket on to the last of keys, under which its next step looks it up.
+func (l *lane) skipKeys(j *job, attempt int64, a asked, keys []string) (e end, more bool, err error) {
+	last := len(keys) - 1
+	detail := a.Detail + "; the target knows the later key " + keys[last]
+	err = l.write(func(tx *store.Tx) (err error) {
+		if err = tx.EndAttempt(store.Ended{ID: attempt, Outcome: string(a.Knowledge), Status: a.Status, Receipt: a.Receipt, Detail: detail}); err == nil {
+			more, err = tx.SkipKeys(j.claim.Token, j.ticket.ID, keys[:last])
+		}
+		return err
+	})
+	return end{orLost(more, retried), detail}, more, err
+}

@@ -1,0 +1,99 @@
+package relay
+
+import (
+	"context"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"comanda/store"
+	"comanda/store/testrun"
+)
+
+// restore goes on with a restored backup of the file as it is now.
+func (s *shop) restore() {
+	s.Helper()
+	dir, opt := s.TempDir(), s.db.Options()
+	r := store.RestoreRequest{From: filepath.Join(dir, "backup"), To: filepath.Join(dir, "comanda.db")}
+	_, err := store.Backup(s.Context(), s.db.Path(), r.From, opt)
+	if err == nil {
+		_, err = store.Restore(s.Context(), r, opt)
+	}
+	if _ = s.db.Close(); err == nil {
+		s.db, err = store.Open(s.Context(), r.To, opt)
+	}
+	if err != nil {
+		s.Fatal(err)
+	}
+	s.g.forget()
+}
+
+func TestRestoredTicketIsFoundUnderALaterKey(t *testing.T) {
+	inShop(t, "two refused keys left no trace", func(s *shop) {
+		s.restore()
+		s.remote.CanLookup, s.g.did["test:O-2''"] = true, 1
+		s.passes(1, time.Minute)
+		s.want("done", "")
+		write(s.T, s.db, func(tx *store.Tx) error {
+			_, err := tx.InsertTickets(store.NewTicket{OrderID: "O-3", EffectType: "test", Payload: "{}", Key: "test:O-3"},
+				store.NewTicket{OrderID: "O-4", EffectType: "test", Payload: "{}", Key: "test:O-4"})
+			return err
+		})
+		s.g.did["test:O-4"] = 1
+		s.passes(2, time.Minute)
+		s.want("done", "3") // ticket 2, by its later key, has proven the lookup
+	})
+}
+
+func TestRestoredTicketIsNeverSentBlindly(t *testing.T) {
+	testrun.Long(t, "copies and checks many files")
+	sendAgain := store.TicketAct{Do: store.ActRetry, SendAgain: true}
+	inShop(t, "no lookup, though its own send is young", func(s *shop) {
+		s.answers(vague)
+		s.passes(1, 2*time.Minute)
+		s.restore()
+		s.g.set(nil)
+		s.passes(2, time.Minute)
+		s.want("review", "")
+		s.act(sendAgain)
+		s.passes(1, time.Minute)
+		s.want("done", "2")
+	})
+	inShop(t, "absent, after the grace", func(s *shop) {
+		s.restore()
+		s.remote.CanLookup, s.remote.LookupGrace = true, time.Minute
+		s.passes(1, 2*time.Minute)
+		s.want("pending", "")
+		s.passes(1, time.Minute)
+		s.want("done", "2")
+	})
+	for since, sent := range []string{"2'", ""} {
+		inShop(t, "dead in the backup, and retried", func(s *shop) {
+			s.answers(rejected)
+			s.passes(1, time.Minute)
+			s.restore()
+			if got := ticket(s.T, s.db, 2).Detail; !strings.HasPrefix(got, store.PerhapsSent) {
+				s.Error(got)
+			}
+			s.remote.CanLookup, s.g.did["test:O-2'"] = true, since
+			s.act(sendAgain)
+			s.passes(1, time.Minute)
+			s.want("done", sent)
+		})
+	}
+	for later, want := range map[store.Knowledge]string{store.Found: "done", store.FoundPending: "pending", store.FoundFailed: "review", store.Unclear: "review"} {
+		inShop(t, "failed, and later keys are "+string(later), func(s *shop) {
+			s.restore()
+			s.remote.CanLookup = true
+			s.g.lookup = func(_ context.Context, key string) store.Finding {
+				if key == "test:O-2" {
+					return store.Finding{Knowledge: store.FoundFailed}
+				}
+				return store.Finding{Knowledge: later}
+			}
+			s.passes(3, time.Hour)
+			s.want(want, "")
+		})
+	}
+}

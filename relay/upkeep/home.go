@@ -1,0 +1,54 @@
+package upkeep
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"comanda/relay/internal/routine"
+	"comanda/store"
+)
+
+// Arrive registers this process on the file, and returns the report on how it found the file. machine is the machine's
+// name, or "" for the system's id.
+func Arrive(ctx context.Context, db *store.DB, h *store.Holder, machine string, adopt bool, log *slog.Logger) *BootReport {
+	stop, err := db.Arrive(ctx, h)
+	if err != nil {
+		log.Warn("it is not known whether the last stop was clean; the next start checks again", "error", err)
+	}
+	found, err := db.MoveIn(ctx, h, store.Machine(machine), adopt)
+	switch {
+	case err != nil:
+		log.Warn("this start could not be recorded in the file", "error", err)
+	case adopt && found.Foreign:
+		log.Warn("this machine has adopted the file; " + store.OldBoxOff)
+	case adopt:
+		log.Warn("the file belongs to this machine already: leave --adopt out; " + store.OldBoxOff)
+	}
+	b := &BootReport{DB: db, Stop: stop, Copied: found.Copied, Log: log}
+	b.readEpoch(ctx)
+	return b
+}
+
+// readEpoch refreshes the epoch that Troubles warns of, and reports whether it is open.
+func (b *BootReport) readEpoch(ctx context.Context) bool {
+	var e store.Epoch
+	err := b.DB.View(ctx, func(tx *store.Tx) (err error) { e, err = tx.Epoch(); return err })
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if err == nil {
+		b.epoch = e
+	}
+	return b.epoch.Open()
+}
+
+// WatchEpoch keeps the warning of an open epoch current until ctx ends. Another process may end it, or accept a loss.
+func (b *BootReport) WatchEpoch(ctx context.Context) {
+	for ctx.Err() == nil {
+		pause := time.Minute
+		if b.readEpoch(ctx) {
+			pause = time.Second
+		}
+		routine.Sleep(ctx, pause)
+	}
+}

@@ -1,0 +1,136 @@
+package store
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"comanda/store/internal/engine"
+)
+
+// ErrFindings says that a backup was made, of a file whose rows break an invariant.
+var ErrFindings = errors.New("the backup was made, but it is not verified")
+
+// Backup copies the file at from, which may be in use and of an older schema, to the new file to. The copy gets its
+// name only when it is synced and checked and has its manifest. Of opt it uses Now, Space and Progress.
+func Backup(ctx context.Context, from, to string, opt Options) (Manifest, error) {
+	from, err := engine.Resolve(from, true)
+	if err != nil {
+		return Manifest{}, err
+	}
+	if to, err = freeName(from, to); err != nil {
+		return Manifest{}, err
+	}
+	m, err := backUp(ctx, from, to, opt.WithDefaults(), false)
+	switch {
+	case err != nil:
+		return m, fmt.Errorf("no backup was made in %s, and earlier ones are untouched: %w", filepath.Dir(to), err)
+	case !m.Verified:
+		return m, fmt.Errorf("%w: %s; run `comanda doctor`", ErrFindings, strings.Join(m.Findings, "; "))
+	}
+	return m, nil
+}
+
+// freeName returns the absolute path of a backup that overwrites nothing.
+func freeName(from, to string) (string, error) {
+	to, err := filepath.Abs(to)
+	if err != nil {
+		return "", err
+	}
+	dir, err := filepath.EvalSymlinks(filepath.Dir(to))
+	if err != nil {
+		return "", engine.Refuse("the directory %s can't be reached: make it, or plug its disk in", filepath.Dir(to))
+	}
+	to = filepath.Join(dir, filepath.Base(to))
+	if _, err := os.Lstat(to); err == nil || sizeOf(to+"-wal") > 0 || slices.Contains(engine.Companions(from), to) {
+		return "", engine.Refuse("the name %s is taken, and a backup overwrites nothing: name a new file", to)
+	}
+	return to, nil
+}
+
+func backUp(ctx context.Context, from, to string, opt Options, evenDamaged bool) (m Manifest, err error) {
+	s, err := newScratch(filepath.Dir(to), sizeWithWAL(from), opt)
+	if err != nil {
+		return m, err
+	}
+	defer s.remove()
+	m = Manifest{File: to, MadeAt: opt.Now().UTC(), Findings: []string{}}
+	if err := engine.Copy(ctx, from, s.file, opt.Report); err != nil {
+		return m, err
+	}
+	if err := markBackup(ctx, s.file); err != nil && !IsDamage(err) { // the check names damage
+		return m, err
+	}
+	opt.Report("reading the backup back")
+	if m.Bytes, m.SHA256, err = readBack(ctx, s.file); err != nil {
+		return m, err
+	}
+	opt.Report("checking the backup")
+	err = engine.Inspect(ctx, s.file, func(c *sql.Conn) error { return m.check(ctx, c) })
+	if evenDamaged && (errors.Is(err, ErrDamaged) || IsDamage(err)) {
+		m.Findings, err = append(m.Findings, err.Error()), nil
+	}
+	if err != nil {
+		return m, err
+	}
+	m.Verified = len(m.Findings) == 0
+	return m, s.publish(m)
+}
+
+// markBackup has the copy begin an epoch even if it is put in place by hand.
+func markBackup(ctx context.Context, path string) error {
+	return engine.Edit(ctx, path, func(c *sql.Conn) error {
+		_, err := c.ExecContext(ctx, sqlMarkBackup)
+		return unlessOlder(err)
+	})
+}
+
+// unlessOlder drops the error of a statement that an older schema can't prepare.
+func unlessOlder(err error) error {
+	if engine.Unprepared(err) {
+		return nil
+	}
+	return err
+}
+
+const sqlOrphans = `SELECT count(*) FROM pragma_foreign_key_check`
+
+// check describes the copy and adds its broken invariants to the findings. Broken pages or indexes are ErrDamaged.
+func (m *Manifest) check(ctx context.Context, c *sql.Conn) error {
+	described := m.describe(ctx, c)
+	var found engine.Findings
+	if err := found.Check(ctx, c, `PRAGMA integrity_check`); err != nil {
+		return err
+	}
+	if !found.None() {
+		return fmt.Errorf("%w, or the backup's disk is (%s): `comanda doctor` tells which", ErrDamaged, firstFindings(slices.Concat(found.Pages, found.Gaps, found.Indexes)))
+	}
+	var v Verified
+	var orphans, accepted int64
+	_ = c.QueryRowContext(ctx, sqlLosses).Scan(new(int64), &accepted) // most files have no such row
+	if err := errors.Join(described, c.QueryRowContext(ctx, sqlOrphans).Scan(&orphans), unlessOlder(compareTables(ctx, c, &v))); err != nil {
+		return err
+	}
+	if v.Lost > accepted {
+		m.Findings = append(m.Findings, fmt.Sprintf("%d orders are incomplete", v.Lost))
+	}
+	if n := v.Contradicts + orphans; n > 0 {
+		m.Findings = append(m.Findings, fmt.Sprintf("%d rows contradict others", n))
+	}
+	return nil
+}
+
+func sizeOf(path string) int64 {
+	st, err := os.Stat(path)
+	if err != nil {
+		return 0
+	}
+	return st.Size()
+}
+
+func sizeWithWAL(path string) int64 { return sizeOf(path) + sizeOf(path+"-wal") }

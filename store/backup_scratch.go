@@ -1,0 +1,115 @@
+package store
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"syscall"
+
+	"github.com/gofrs/flock"
+)
+
+// scratch is a private directory in which a backup or a restored file is finished, on the disk where it will lie.
+type scratch struct {
+	dir, file string
+	lock      *flock.Flock // tells it from one that a killed process left
+}
+
+const scratchPrefix = ".comanda-partial-"
+
+func scratchAt(dir string) scratch {
+	return scratch{dir, filepath.Join(dir, "copy"), flock.New(filepath.Join(dir, "lock"))}
+}
+
+// newScratch removes abandoned scratch directories in parent, checks the room for need bytes, and makes a new one.
+func newScratch(parent string, need int64, opt Options) (scratch, error) {
+	for _, dir := range withPrefix(filepath.Join(parent, scratchPrefix)) {
+		if old := scratchAt(dir); sizeOf(old.file) > 0 { // an empty one may not be locked yet
+			if free, _ := old.lock.TryLock(); free {
+				old.remove()
+			}
+		}
+	}
+	if err := checkRoom(parent, need, opt); err != nil {
+		return scratch{}, err
+	}
+	dir, err := os.MkdirTemp(parent, scratchPrefix)
+	if err != nil {
+		return scratch{}, err
+	}
+	s := scratchAt(dir)
+	_, _ = s.lock.TryLock() // on a disk without locks no other process gets it either
+	return s, nil
+}
+
+func (s scratch) remove() {
+	_ = s.lock.Close()
+	_ = os.RemoveAll(s.dir) // or the next backup does
+}
+
+// withPrefix lists the paths that begin with prefix, sorted. Unlike a glob, it takes any character literally.
+func withPrefix(prefix string) (paths []string) {
+	dir, name := filepath.Split(prefix)
+	entries, _ := os.ReadDir(filepath.Clean(dir))
+	for _, e := range entries {
+		if strings.HasPrefix(e.Name(), name) {
+			paths = append(paths, dir+e.Name())
+		}
+	}
+	return paths
+}
+
+// checkRoom asks for a little more than need, since the disk may be the one that takes the orders.
+func checkRoom(dir string, need int64, opt Options) error {
+	space, err := opt.Space(dir)
+	switch want := uint64(need + need/16 + 1<<20); {
+	case err != nil || space.Total == 0: // the system can't tell
+	case space.Filesystem == "FAT" && need >= 1<<32:
+		return fmt.Errorf("%s is on FAT, which has no room for a file of 4 GiB: format it as ext4 or exFAT", dir)
+	case space.Free < want:
+		return fmt.Errorf("there is no room in %s: %d MiB are needed and %d MiB are free; free some space", dir, want>>20+1, space.Free>>20)
+	}
+	return nil
+}
+
+// publish gives the copy its name. The manifest goes first, so that no backup is ever without one.
+func (s scratch) publish(m Manifest) error {
+	text, _ := json.MarshalIndent(m, "", "  ") // its fields always can be
+	if err := writeSynced(s.file+ManifestSuffix, bytes.NewReader(append(text, '\n'))); err != nil {
+		return err
+	}
+	if err := renameSynced(s.file+ManifestSuffix, m.File+ManifestSuffix); err != nil {
+		return err
+	}
+	return renameSynced(s.file, m.File)
+}
+
+func writeSynced(path string, from io.Reader) error {
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(f, from)
+	return errors.Join(err, f.Sync(), f.Close())
+}
+
+func renameSynced(from, to string) error {
+	if err := os.Rename(from, to); err != nil || runtime.GOOS == "windows" {
+		return err
+	}
+	dir, err := os.Open(filepath.Dir(to))
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	if err := dir.Sync(); !errors.Is(err, syscall.EINVAL) && !errors.Is(err, errors.ErrUnsupported) { // some shares sync no directory
+		return err
+	}
+	return nil
+}

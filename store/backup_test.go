@@ -1,0 +1,234 @@
+package store
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"comanda/schema"
+	"comanda/store/internal/filetest"
+	"comanda/store/testrun"
+)
+
+func noError(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func wantError(t *testing.T, err error, part string) {
+	t.Helper()
+	if err == nil || !strings.Contains(err.Error(), part) {
+		t.Errorf("got %v, want an error with %q", err, part)
+	}
+}
+
+func backupOf(t *testing.T, db *DB) Manifest {
+	t.Helper()
+	m, err := Backup(t.Context(), db.Path(), filetest.NewPath(t), Options{})
+	noError(t, err)
+	return m
+}
+
+// bareCopy copies a closed file without its manifest, and runs a statement on the copy.
+func bareCopy(t *testing.T, from, change string) string {
+	t.Helper()
+	to := filetest.NewPath(t)
+	noError(t, copyIn(t.Context(), from, to))
+	c := filetest.Client(t, to)
+	filetest.Exec(t, c, change)
+	noError(t, c.Close())
+	return to
+}
+
+func TestBackupIsWholeOrAbsent(t *testing.T) {
+	db, dir := openNew(t), t.TempDir()
+	put(t, db, "test", 3)
+	try := func(ctx context.Context, opt Options, want string) {
+		t.Helper()
+		_, err := Backup(ctx, db.Path(), filepath.Join(dir, "b"), opt)
+		if wantError(t, err, want); len(withPrefix(dir+"/")) > 0 {
+			t.Fatalf("%s: left %v", want, withPrefix(dir+"/"))
+		}
+	}
+	at := func(stage string, do func()) Options {
+		return Options{Progress: func(doing string) {
+			if strings.HasPrefix(doing, stage) {
+				do()
+			}
+		}}
+	}
+	try(t.Context(), Options{Space: func(string) (Space, error) { return Space{Free: 1 << 20, Total: 1 << 30}, nil }}, "no room")
+	stopped, stop := context.WithCancel(t.Context())
+	try(stopped, at("copying", stop), "canceled")
+	try(t.Context(), at("reading", func() { // a stick that keeps other bytes
+		path := scratchAt(withPrefix(dir + "/")[0]).file
+		body, _ := os.ReadFile(path)
+		root := number(t, db, `SELECT rootpage FROM sqlite_schema WHERE name = 'attempts'`)
+		clear(body[(root-1)*schema.PageSize:][:schema.PageSize])
+		noError(t, os.WriteFile(path, body, 0o600))
+	}), "damaged")
+	var stick string
+	for _, stage := range []string{"copying", "reading", "checking"} { // pulled out: an empty mount point stays
+		stick = filepath.Join(t.TempDir(), "stick")
+		try(t.Context(), at(stage, func() { _, _ = os.Rename(dir, stick), os.Mkdir(dir, 0o700) }), "no backup was made")
+	}
+
+	m, err := Backup(t.Context(), db.Path(), filepath.Join(stick, "b"), Options{})
+	noError(t, err)
+	left := withPrefix(stick + "/")
+	if !slices.Equal(left, []string{m.File, m.File + ManifestSuffix}) || m.Shop == "" || m.Seq < 3 || !m.Verified {
+		t.Errorf("%v: %+v", left, m)
+	}
+	for _, name := range left {
+		if st, _ := os.Stat(name); st.Mode().Perm() != 0o600 {
+			t.Errorf("%s has mode %v", name, st.Mode())
+		}
+	}
+	for _, name := range []string{m.File, db.Path(), db.Path() + "-journal"} {
+		_, err := Backup(t.Context(), db.Path(), name, Options{})
+		wantError(t, err, "is taken")
+	}
+}
+
+func TestBackupSeries(t *testing.T) {
+	testrun.Long(t, "copies and checks many files")
+	now := time.Now()
+	db := open(t, filetest.NewPath(t), Options{Now: func() time.Time { return now }})
+	put(t, db, "test", 1)
+	s := Series{DB: db, Dir: filepath.Join(t.TempDir(), "backups"), Keep: 2}
+	var want []string
+	for i := range 5 {
+		if now = now.Add(-time.Hour); i == 2 {
+			filetest.Exec(t, filetest.Client(t, db.Path()), `UPDATE outbox SET status = 'done', processed_at = 1`)
+		}
+		m, err := s.Add(t.Context(), nil)
+		if errors.Is(err, ErrFindings) != (i >= 2) {
+			t.Fatal(i, err)
+		}
+		if i == 1 || i >= 3 { // the last verified one, and the newest two
+			want = append(want, m.File, m.File+ManifestSuffix)
+		}
+	}
+	if got := withPrefix(s.Dir + "/"); !slices.Equal(got, want) {
+		t.Errorf("kept %v, want %v", got, want)
+	}
+	noError(t, os.RemoveAll(s.Dir))
+	_, err := s.Add(t.Context(), nil)
+	wantError(t, err, "plug its disk in")
+}
+
+func TestRestoreRefuses(t *testing.T) {
+	testrun.Long(t, "copies and checks many files")
+	db := openNew(t)
+	good := backupOf(t, db).File
+	withFile := func(path, suffix, text string) string {
+		noError(t, os.WriteFile(path+suffix, []byte(text), 0o600))
+		return path
+	}
+	fresh := func() string { return filetest.NewPath(t) }
+	cut := bareCopy(t, good, `SELECT 1`)
+	noError(t, os.Truncate(cut, sizeOf(cut)/2))
+	for _, c := range []struct{ from, to, want string }{
+		{good, open(t, bareCopy(t, good, `SELECT 1`), Options{MustExist: true}).Path(), "in use"},
+		{good, withFile(fresh(), "-wal", "x"), "-wal holds"},
+		{good, bareCopy(t, good, `PRAGMA application_id = 7`), "another program"},
+		{good, bareCopy(t, good, `UPDATE shop SET name = 'other'; INSERT INTO orders (order_id, event_id, customer_id, amount, currency, category, priority, credit_ok, decision, decided_at)
+			VALUES ('o', 'e', 'c', '1', 'MXN', '', '', 0, 'refund', 1)`), `the shop "other"`},
+		{withFile(backupOf(t, db).File, "-wal", "x"), fresh(), "no part of the backup"},
+		{bareCopy(t, good, `PRAGMA application_id = 7`), fresh(), "another program"},
+		{bareCopy(t, good, `PRAGMA user_version = 999`), fresh(), "newer comanda"},
+		{withFile(bareCopy(t, good, `SELECT 1`), ManifestSuffix, `{"sha256":"0"}`), fresh(), "SHA-256"},
+		{cut, fresh(), "damaged"},
+		{withFile(fresh(), "", ""), fresh(), "no tables"},
+		{withFile(fresh(), "", "BEGIN;\nCREATE TABLE t (a);\n"), fresh(), "no tables"},
+		{fresh(), fresh(), "there is no file"},
+	} {
+		before := withPrefix(filepath.Dir(c.to) + "/")
+		_, err := Restore(t.Context(), RestoreRequest{From: c.from, To: c.to}, Options{})
+		wantError(t, err, c.want)
+		if after := withPrefix(filepath.Dir(c.to) + "/"); !errors.Is(err, ErrRefused) || !slices.Equal(before, after) {
+			t.Errorf("%s: %v; %v became %v", c.want, err, before, after)
+		}
+	}
+}
+
+func TestRestoreWithoutAManifest(t *testing.T) {
+	testrun.Long(t, "copies and checks many files")
+	db := openNew(t)
+	put(t, db, "test", 3)
+	good := backupOf(t, db).File
+	pair, text, inPlace := filetest.NewPath(t), filetest.NewPath(t), bareCopy(t, good, `SELECT 1`)
+	noError(t, exec.Command("cp", db.Path(), db.Path()+"-wal", filepath.Dir(pair)).Run())
+	dumped, err := exec.Command("sqlite3", good, ".dump").Output()
+	noError(t, errors.Join(err, os.WriteFile(text, dumped, 0o600)))
+	load := exec.Command("sqlite3", text+".loaded")
+	load.Stdin = bytes.NewReader(dumped)
+	noError(t, load.Run())
+	for _, from := range []string{inPlace, pair, text, text + ".loaded", olderFile(t, 10)} {
+		r, err := Restore(t.Context(), RestoreRequest{From: from, To: inPlace}, Options{})
+		if err != nil || r.Manifest || !r.Epoch.Open() || sizeOf(r.Replaced) == 0 {
+			t.Fatalf("%s: %+v, %v", from, r, err)
+		}
+		back := open(t, inPlace, Options{MustExist: true})
+		wantNumber(t, back, 3, `SELECT count(*) FROM outbox`)
+		noError(t, back.Close())
+	}
+}
+
+// olderFile has an older schema and three tickets.
+func olderFile(t *testing.T, version int) string {
+	path := filetest.NewPath(t)
+	mustMigrate(t, path, filetest.Steps(t)[:version])
+	return bareCopy(t, path, `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key) SELECT value, 'test', '{}', value FROM json_each('["a","b","c"]')`)
+}
+
+func TestBackupBeforeAnUpgrade(t *testing.T) {
+	testrun.Long(t, "copies and checks many files")
+	path := olderFile(t, 10)
+	_, err := Open(t.Context(), path, Options{Space: func(string) (Space, error) { return Space{Total: 1}, nil }})
+	wantError(t, err, "--no-backup")
+	u, err := TryUpgrade(t.Context(), path, Options{})
+	if left := withPrefix(filepath.Dir(path) + "/"); err != nil || u.From != 10 || len(left) != 1 {
+		t.Fatalf("%+v, %v, %v", u, err, left)
+	}
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	_, err = Open(ctx, path, Options{Progress: func(doing string) {
+		if strings.Contains(doing, "step 13") {
+			stop()
+		}
+	}})
+	wantError(t, err, "interrupted")
+	open(t, path, Options{})
+	if m, err := readManifest(u.Backup); err != nil || m.Schema != 10 || !m.Verified {
+		t.Errorf("%+v, %v", m, err)
+	}
+}
+
+func TestMachineOfAFile(t *testing.T) {
+	db := openNew(t)
+	for i, c := range []struct {
+		machine         string
+		adopt, grounded bool
+		epochs          int64
+	}{{}, {machine: "a"}, {}, {"b", false, true, 0}, {"b", false, true, 0}, {"a", true, false, 0}, {"b", true, false, 1}, {"b", false, false, 1}, {"a", false, true, 1}} {
+		db.grounded.Store(nil)
+		h, err := db.NewHolder(t.Context(), 1)
+		noError(t, err)
+		_, err = db.MoveIn(t.Context(), h, c.machine, c.adopt)
+		noError(t, errors.Join(err, db.Depart(t.Context(), h), h.Close()))
+		if got := claim(t, db, ClaimRequest{Limit: 1}).Paused; got != c.grounded {
+			t.Errorf("start %d: grounded %v", i, got)
+		}
+		wantNumber(t, db, c.epochs, `SELECT count(*) FROM epochs`)
+	}
+}

@@ -1,0 +1,102 @@
+package store
+
+import (
+	"fmt"
+	"time"
+)
+
+// Epoch begins when a copy takes the place of the original file. It is never part of a key: the copy must make the keys
+// that the original made.
+type Epoch struct {
+	Number   int64  `json:"number"` // 0 in a file that never was a copy
+	Cause    string `json:"cause"`
+	KnownAt  int64  `json:"known_at"` // the file knows nothing from then until BeganAt; Unix milliseconds
+	BeganAt  int64  `json:"began_at"`
+	CaughtUp bool   `json:"caught_up"`
+}
+
+// The causes of an epoch. Each completes "this file was".
+const (
+	byRestore  = "restored from a backup"
+	byHandCopy = "copied from a running shop"
+	byAdoption = "adopted from another machine"
+	byLoss     = "found to lack acknowledged changes"
+)
+
+// Open reports whether orders without a time of their own still count as perhaps carried out.
+func (e Epoch) Open() bool { return e.Number > 0 && !e.CaughtUp }
+
+// Words says what the file may have forgotten, and what follows.
+func (e Epoch) Words() string {
+	at := func(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339) }
+	return fmt.Sprintf("this file was %s and may have forgotten orders and refunds: it does not know what happened from %s to %s. "+
+		"Tickets that may have been sent then are looked up or left to a person. So are those of every new order without a time of its own, "+
+		"until the senders have repeated their old orders and you run `comanda restore --caught-up`", e.Cause, at(e.KnownAt), at(e.BeganAt))
+}
+
+const sqlEpoch = `SELECT id, cause, known_at, began_at, caught_up_seq IS NOT NULL FROM epochs ORDER BY id DESC LIMIT 1`
+
+// Epoch returns the latest epoch.
+func (tx *Tx) Epoch() (e Epoch, err error) {
+	_, err = tx.find(sqlEpoch, nil, &e.Number, &e.Cause, &e.KnownAt, &e.BeganAt, &e.CaughtUp)
+	return e, err
+}
+
+const (
+	lastKnown = `max(coalesce((SELECT created_at FROM outbox ORDER BY id DESC LIMIT 1), (SELECT min(applied_at) FROM schema_steps)),
+	coalesce((SELECT begun_at FROM attempts ORDER BY id DESC LIMIT 1), 0))`
+	sqlBeginEpoch = `INSERT INTO epochs (cause, known_at, began_at, boot, boot_ms, synchronised, seq, addresses)
+	VALUES ($1, coalesce(nullif($2, 0), ` + lastKnown + `), $3, $4, $5, $6, $7, (SELECT json_group_object(name, url) FROM targets WHERE mode = 'real'))`
+	sqlUnfinishedReal = `SELECT id FROM outbox WHERE status IN ('pending', 'processing', 'dead', 'review') AND ` + ofRealTarget
+)
+
+// beginEpoch returns how many tickets it has put in doubt. A knownAt of 0 is taken from the newest rows.
+func (tx *Tx) beginEpoch(cause string, knownAt int64, who string) (doubted int, err error) {
+	seq, err := tx.seq()
+	if err != nil {
+		return 0, err
+	}
+	boot, ms := tx.boot()
+	if _, err := tx.exec(sqlBeginEpoch, cause, knownAt, tx.now, boot, ms, tx.synchronised(), seq); err != nil {
+		return 0, err
+	}
+	tickets, err := collect(tx, sqlUnfinishedReal, nil, scanID)
+	if err != nil {
+		return 0, err
+	}
+	for _, id := range tickets {
+		if err := tx.presumeSend(id); err != nil {
+			return 0, err
+		}
+		if err := tx.WarnOfGap(id); err != nil {
+			return 0, err
+		}
+	}
+	return len(tickets), tx.Log(who, "epoch begun", "", "the file was "+cause)
+}
+
+// An epoch whose clock was plainly wrong has no better beginning than this moment.
+const sqlCatchUp = `UPDATE epochs SET caught_up_at = $1, caught_up_seq = $2, began_at = iif(began_at < known_at, $1, began_at) WHERE caught_up_seq IS NULL`
+
+// CatchUp notes that orders without a time which come from now on are new. It reports whether that changes anything.
+func (tx *Tx) CatchUp(who string) (bool, error) {
+	seq, err := tx.seq()
+	if err != nil {
+		return false, err
+	}
+	if n, err := tx.exec(sqlCatchUp, tx.now, seq); err != nil || n == 0 {
+		return false, err
+	}
+	return true, tx.Log(who, "epoch caught up", "", "")
+}
+
+const sqlDateEpochs = `UPDATE epochs SET began_at = $1 - ($3 - boot_ms), synchronised = 1 WHERE synchronised = 0 AND boot = $2 AND boot <> ''`
+
+// dateEpochs corrects the beginning of this boot's epochs once the clock is right. A new box often starts in the past,
+// and old orders would pass for new ones.
+func (tx *Tx) dateEpochs() (err error) {
+	if boot, ms := tx.boot(); tx.synchronised() {
+		_, err = tx.exec(sqlDateEpochs, tx.now, boot, ms)
+	}
+	return err
+}

@@ -1,0 +1,111 @@
+package store
+
+import (
+	"cmp"
+	"fmt"
+	"testing"
+	"time"
+
+	"comanda/store/internal/filetest"
+)
+
+// gapShop is a file with real targets whose clock a test sets.
+type gapShop struct {
+	*testing.T
+	db           *DB
+	now          time.Time
+	synchronised bool
+	tickets      int
+}
+
+func newGapShop(t *testing.T) *gapShop {
+	s := &gapShop{T: t, now: time.Date(2030, 1, 2, 0, 0, 0, 0, time.UTC)}
+	s.db = open(t, filetest.NewPath(t), Options{Now: func() time.Time { return s.now }, Synchronous: "OFF",
+		Boot: func() (string, int64) { return "boot", 1 }, Synchronised: func() (bool, error) { return s.synchronised, nil }})
+	s.exec(`INSERT INTO targets (name, mode, url) VALUES ('refund', 'real', 'https://a.example')`)
+	return s
+}
+
+func (s *gapShop) exec(text string, args ...any) {
+	s.Helper()
+	filetest.Exec(s.T, filetest.Client(s.T, s.db.Path()), text, args...)
+}
+
+func (s *gapShop) begin() {
+	update(s.T, s.db, func(tx *Tx) error { _, err := tx.beginEpoch(byRestore, 0, "ana"); return err })
+}
+
+func (s *gapShop) sale(order, sale string, paidAt *int64) {
+	update(s.T, s.db, func(tx *Tx) error {
+		return tx.PutSale(Sale{OrderID: order, Source: "s", State: SaleDecided, Sale: JSON(sale), PaidAt: paidAt})
+	})
+}
+
+// insert adds a refund as another program would.
+func (s *gapShop) insert(order string) int64 {
+	s.tickets++
+	s.exec(`INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, created_at) VALUES ($1, 'issue_refund', '{}', $2, $3)`, order, fmt.Sprint("k", s.tickets), s.now.UnixMilli())
+	return int64(s.tickets)
+}
+
+// doubts checks whether a new ticket of an order counts as perhaps sent.
+func (s *gapShop) doubts(order string, want bool) {
+	s.Helper()
+	id := s.insert(order)
+	var p Past
+	update(s.T, s.db, func(tx *Tx) error {
+		minded := tx.MindGap(id, false)
+		var err error
+		p, err = tx.Past(Ticket{ID: id}, "refund", "https://b.example")
+		return cmp.Or(minded, err)
+	})
+	if p.Presumed != want || (p.Elsewhere != "") != want {
+		s.Errorf("%s: want doubt %v: %+v", order, want, p)
+	}
+}
+
+func TestWhichOrdersFallIntoTheGap(t *testing.T) {
+	s := newGapShop(t)
+	s.doubts("in the backup", false)
+	s.begin()
+	wantNumber(t, s.db, 1, `SELECT count(*) FROM attempts WHERE `+isUnknown)
+	s.sale("paid before", "", new(s.now.UnixMilli()-1))
+	s.sale("paid after", "", new(s.now.UnixMilli()+1))
+	s.sale("made after", `{"created_at":"2030-01-02T00:00:05.123456789Z"}`, nil)
+	s.sale("held, no time", `{}`, nil)
+	s.doubts("paid after", false)
+	s.doubts("made after", false)
+	s.doubts("no time", true)
+
+	id := s.insert("cancelled")
+	update(t, s.db, func(tx *Tx) error {
+		if _, err := tx.MayAct(id, TicketAct{Do: ActDiscard}); err == nil {
+			t.Error("a ticket in doubt may be discarded")
+		}
+		_, err := tx.StopUnbegun("cancelled", "by the shop")
+		return err
+	})
+	wantNumber(t, s.db, 0, `SELECT count(*) FROM outbox WHERE status = 'dead'`)
+
+	s.now = s.now.Add(time.Hour)
+	update(t, s.db, func(tx *Tx) error { _, err := tx.CatchUp("ana"); return err })
+	s.sale("made before", `{"created_at":"2030-01-01T00:00:00Z"}`, nil)
+	for _, order := range []string{"in the backup", "no time", "held, no time", "paid before", "made before"} {
+		s.doubts(order, true)
+	}
+	s.doubts("new, no time", false)
+}
+
+func TestEpochOnABoxWithASlowClock(t *testing.T) {
+	s := newGapShop(t)
+	s.insert("in the backup")
+	paid := s.now.Add(time.Hour)
+	s.now = time.Unix(60, 0)
+	s.begin()
+	s.sale("old", "", new(paid.UnixMilli()))
+	s.doubts("old", true)
+	s.now, s.synchronised = paid.Add(time.Hour), true
+	s.sale("new", "", new(s.now.UnixMilli()+1))
+	s.doubts("old", true)
+	s.doubts("new", false)
+}

@@ -1,0 +1,143 @@
+package store
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+)
+
+// Machine identifies this machine by the given name, or else by the system's id; "" if there is neither. It is a hash,
+// since machine-id(5) asks that the id be kept private.
+func Machine(name string) string {
+	for _, path := range []string{"/etc/machine-id", "/var/lib/dbus/machine-id"} {
+		if id, _ := os.ReadFile(path); name == "" && !strings.HasPrefix(string(id), "uninitialized") {
+			name = strings.TrimSpace(string(id))
+		}
+	}
+	if name == "" {
+		return ""
+	}
+	return fmt.Sprintf("%.16x", sha256.Sum256([]byte("comanda machine "+name)))
+}
+
+// OldBoxOff is the warning that goes with an adoption.
+const OldBoxOff = "the old box must stay off: two boxes with copies of one file would both send its refunds"
+
+// NotAdopted says why a file from another machine has no relay.
+const NotAdopted = "this file comes from another machine, so its relay is off. To move the shop here, start once with --adopt, " +
+	"or run `comanda restore --adopt` and restart; " + OldBoxOff + ". In a container, name the machine with COMANDA_MACHINE"
+
+// Arrival is how a start has found the file.
+type Arrival struct {
+	Copied  bool // it is a copy that did not come through Restore
+	Foreign bool // it was last used on another machine
+}
+
+const (
+	sqlHome       = `SELECT machine, inode, used_by FROM home`
+	sqlMoveIn     = `INSERT INTO home (id, machine, inode, used_by) VALUES (1, $1, $2, $3) ON CONFLICT (id) DO UPDATE SET machine = iif($1 = '', machine, $1), inode = $2, used_by = $3`
+	sqlMoveOut    = `UPDATE home SET used_by = ''`
+	sqlMarkBackup = `INSERT INTO home (id, used_by) VALUES (1, 'backup') ON CONFLICT (id) DO UPDATE SET used_by = 'backup'`
+	sqlAnyMachine = `UPDATE home SET machine = '' WHERE machine <> ''`
+	sqlNoHome     = `DELETE FROM home`
+)
+
+// MoveIn follows Arrive. It begins an epoch if the file is a copy or is adopted, and records the machine. On another
+// machine's file that is not adopted, and on a copy whose epoch can't be written, this process claims nothing (Grounded).
+func (db *DB) MoveIn(ctx context.Context, h *Holder, machine string, adopt bool) (a Arrival, err error) {
+	inode := db.Inode()
+	err = db.Update(ctx, func(tx *Tx) (err error) {
+		var cause string
+		if a, cause, err = tx.arrival(machine, inode); err != nil {
+			return err
+		}
+		record := machine
+		if a.Foreign && adopt {
+			cause = byAdoption
+		} else if a.Foreign {
+			record = ""
+		}
+		if cause != "" {
+			if _, err := tx.beginEpoch(cause, 0, "start"); err != nil {
+				return err
+			}
+		}
+		_, err = tx.exec(sqlMoveIn, record, inode, h.ID)
+		return err
+	})
+	if err != nil { // the write may not have come as far as reading
+		_ = db.View(ctx, func(tx *Tx) (err error) { a, _, err = tx.arrival(machine, inode); return err })
+	}
+	switch {
+	case err != nil && a != Arrival{}:
+		db.grounded.Store(new("this file is a copy, and that could not be recorded, so its relay is off: mend the cause and restart (" + err.Error() + ")"))
+	case a.Foreign && !adopt:
+		db.grounded.Store(new(NotAdopted))
+	}
+	if db.movedIn.Store(err == nil); err == nil && db.Damage() == nil {
+		err = db.WriteBack(ctx) // a copy without the -wal must show that the file was in use
+	}
+	return a, err
+}
+
+// arrival tells a copy from a crash. Both leave a file that says it is in use, but after a crash it is the same file,
+// with a -wal or a lock file beside it.
+func (tx *Tx) arrival(machine string, inode int64) (a Arrival, cause string, err error) {
+	var was, usedBy string
+	var wasInode int64
+	if _, err := tx.find(sqlHome, nil, &was, &wasInode, &usedBy); err != nil {
+		return a, "", err
+	}
+	switch {
+	case usedBy == "":
+	case usedBy == "backup":
+		cause = byRestore
+	case inode != 0 && wasInode != 0 && inode != wasInode, tx.db.alone && !tx.db.lives(usedBy):
+		cause = byHandCopy
+	}
+	return Arrival{Copied: cause != "", Foreign: was != "" && machine != "" && was != machine}, cause, nil
+}
+
+// moveOut notes the clean stop of the last process.
+func (tx *Tx) moveOut() error {
+	others, err := tx.processes()
+	if err != nil || !tx.db.movedIn.Load() || slices.ContainsFunc(others, func(p process) bool { return tx.db.lives(p.holder) }) {
+		return err
+	}
+	_, err = tx.exec(sqlMoveOut)
+	return err
+}
+
+// Grounded says why this process claims no ticket, or is "". It does not block.
+func (db *DB) Grounded() string {
+	if why := db.grounded.Load(); why != nil {
+		return *why
+	}
+	return ""
+}
+
+// Adopt gives the file to the machine that starts it next, in a new epoch.
+func (tx *Tx) Adopt(who string) error {
+	n, err := tx.exec(sqlAnyMachine)
+	if err == nil && n > 0 {
+		_, err = tx.beginEpoch(byAdoption, 0, who)
+	}
+	return err
+}
+
+func (db *DB) checkEpoch(ctx context.Context) (all []Check) {
+	_ = db.View(ctx, func(tx *Tx) error { // other checks report a file that can't be read
+		if e, _ := tx.Epoch(); e.Open() {
+			all = append(all, Check{Name: "epoch", SQL: sqlEpoch, Level: LevelWarning, Answer: fmt.Sprint(e.Number), Detail: e.Words()})
+		}
+		if _, cause, _ := tx.arrival("", db.Inode()); cause == byHandCopy {
+			all = append(all, Check{Name: "copy", SQL: sqlHome, Level: LevelWarning, Answer: "this file was " + cause,
+				Detail: "it may have forgotten the orders and refunds that were in the -wal, and knows no later ones: see `comanda help backup`"})
+		}
+		return nil
+	})
+	return all
+}
