@@ -16,9 +16,6 @@ var errNothingSent = errors.New("nothing was sent")
 func (l *lane) planAndBegin(ctx context.Context, j *job) (next step, past store.Past, begun store.Begun, err error) {
 	mayBegin := ctx.Err() == nil
 	begun, err = l.commitBegin(func(tx *store.Tx) (none store.Begun, err error) {
-		if err = tx.MindGap(j.ticket.ID, l.remote.CanLookup); err != nil {
-			return none, err
-		}
 		if past, err = tx.Past(j.ticket, l.remote.Name, l.remote.Address); err != nil {
 			return none, err
 		}
@@ -49,7 +46,9 @@ func (l *lane) withinLimits(tx *store.Tx, j *job) (step, error) {
 
 // beginLookup writes a lookup's row. When it returns nil, the row is on disk and the letter is the frozen one.
 func (l *lane) beginLookup(j *job) (store.Begun, error) {
-	return l.commitBegin(func(tx *store.Tx) (store.Begun, error) { return tx.BeginAttempt(l.attempt(j, "lookup")) })
+	b := l.attempt(j, "lookup")
+	b.Letter = store.Letter{Key: l.remote.Client.Key(j.outgoing)} // for a ticket that has none yet
+	return l.commitBegin(func(tx *store.Tx) (store.Begun, error) { return tx.BeginAttempt(b) })
 }
 
 // commitBegin runs the transaction that precedes a request. After any error the request must not be sent.

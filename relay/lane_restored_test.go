@@ -67,6 +67,9 @@ func TestRestoredTicketIsNeverSentBlindly(t *testing.T) {
 		s.want("pending", "")
 		s.passes(1, time.Minute)
 		s.want("done", "2")
+		if s.g.body["test:O-2"] == "" {
+			s.Error("the key went out without a letter")
+		}
 	})
 	for since, sent := range []string{"2'", ""} {
 		inShop(t, "dead in the backup, and retried", func(s *shop) {

@@ -44,11 +44,7 @@ func (l *lane) carry(ctx context.Context, j job) (sum Tally) {
 func (l *lane) advance(ctx context.Context, j *job) (end, error) {
 	j.effect = l.r.opt.Effects[j.ticket.EffectType]
 	for {
-		err := l.r.opt.DB.View(context.Background(), func(tx *store.Tx) (err error) {
-			j.outgoing, err = tx.Outgoing(j.ticket.ID, j.effect.Kind().LedgerType)
-			return err
-		})
-		if err != nil {
+		if err := l.load(j); err != nil {
 			return end{}, err
 		}
 		var unprepared *store.Unprepared
@@ -63,6 +59,26 @@ func (l *lane) advance(ctx context.Context, j *job) (end, error) {
 			return e, err
 		}
 	}
+}
+
+// load reads the ticket for its next step. In a restored file it may first get a presumed send.
+func (l *lane) load(j *job) error {
+	var epoch store.Epoch
+	read := func(tx *store.Tx) (err error) {
+		if epoch, err = tx.Epoch(); err == nil {
+			j.outgoing, err = tx.Outgoing(j.ticket.ID, j.effect.Kind().LedgerType)
+		}
+		return err
+	}
+	if err := l.r.opt.DB.View(context.Background(), read); err != nil || epoch.Number == 0 {
+		return err
+	}
+	return l.write(func(tx *store.Tx) error {
+		if err := tx.MindGap(j.ticket.ID, l.remote.CanLookup); err != nil {
+			return err
+		}
+		return read(tx)
+	})
 }
 
 // step plans and makes one step. The timeout of a send starts before its row is written, so the row bounds the time in

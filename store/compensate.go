@@ -15,7 +15,7 @@ const sqlStartCompensating = `UPDATE orders SET compensating = 1 WHERE order_id 
 // out, and is released when its worker finds that.
 const sqlDiscardLines = `UPDATE outbox SET status = 'discarded', processed_at = $2, detail = 'another line of its order was rejected', ended_seq = $3
 	WHERE aggregate_id = $1 AND effect_type = '` + TicketInventorySync + `' AND status = 'pending'
-	AND NOT EXISTS (SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND ` + isUnknown + `) AND NOT ` + awaitsPresumed + `
+	AND NOT EXISTS (SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND ` + isUnknown + `)
 	AND NOT EXISTS (SELECT 1 FROM ledger WHERE effect_key = outbox.idempotency_key)`
 
 // Lines that went out already.
@@ -34,6 +34,9 @@ func (tx *Tx) BuryLine(token string, id int64, detail string) (bool, error) {
 	}
 	n, err := tx.exec(sqlStartCompensating, t.AggregateID)
 	if err != nil || n == 0 {
+		return true, err
+	}
+	if err := tx.mindGapOf(t.AggregateID); err != nil {
 		return true, err
 	}
 	if err := tx.Log("relay", "order compensating", t.AggregateID, t.Key+" was rejected: "+detail); err != nil {

@@ -85,6 +85,7 @@ const (
 
 // freeze returns the letter that a claimed ticket must send: the frozen one, or b's if none was frozen for this address.
 // A letter in comanda's own format keeps its key and body at a new address, as does any that is in doubt.
+// The look-up of a presumed send fixes only the key: a vendor may refuse the facts for a letter once it has refunded.
 func (tx *Tx) freeze(b Begin) (l Letter, ours bool, err error) {
 	var was Letter
 	var head []byte
@@ -92,7 +93,14 @@ func (tx *Tx) freeze(b Begin) (l Letter, ours bool, err error) {
 		return l, false, err
 	}
 	l = b.Letter
-	if was.Key != "" {
+	switch {
+	case b.Kind == "lookup" && was.Key != "":
+		err = json.Unmarshal(head, &was)
+		return was, true, err
+	case b.Kind == "lookup":
+		n, err := tx.exec(sqlTakeKey, b.Ticket, l.Key)
+		return l, n > 0, err
+	case was.Key != "" && (was.Body != nil || string(head) != "{}"):
 		if err := json.Unmarshal(head, &was); err != nil || was.For == b.Address {
 			return was, true, err
 		}

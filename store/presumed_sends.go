@@ -39,9 +39,6 @@ const (
 // MindGap gives a ticket of a real target its presumed send, if it is due one. A target with a look-up is asked once
 // even after a person's "send again", which is also the everyday answer to other troubles.
 func (tx *Tx) MindGap(ticket int64, canLookup bool) error {
-	if e, err := tx.Epoch(); err != nil || e.Number == 0 {
-		return err
-	}
 	if err := tx.dateEpochs(); err != nil {
 		return err
 	}
@@ -49,6 +46,19 @@ func (tx *Tx) MindGap(ticket int64, canLookup bool) error {
 		return err
 	}
 	return tx.presumeSend(ticket)
+}
+
+const sqlOrderAwaitsPresumed = `SELECT id FROM outbox WHERE aggregate_id = $1 AND +status = 'pending' AND ` + awaitsPresumed
+
+// mindGapOf is MindGap for an order's pending tickets, before any of them is ended as never sent.
+func (tx *Tx) mindGapOf(order string) error {
+	tickets, err := collect(tx, sqlOrderAwaitsPresumed, []any{order}, scanID)
+	for _, id := range tickets {
+		if err == nil {
+			err = tx.presumeSend(id)
+		}
+	}
+	return err
 }
 
 func (tx *Tx) presumeSend(ticket int64) error {

@@ -133,6 +133,9 @@ func (tx *Tx) rulesOnFailedLater(id, seq int64) error {
 	if err != nil {
 		return err
 	}
+	if err := tx.mindGapOf(cause.AggregateID); err != nil {
+		return err
+	}
 	if _, err := tx.exec(sqlWithdraw, cause.AggregateID, ":"+cause.Key, tx.now, seq); err != nil {
 		return err
 	}

@@ -126,7 +126,7 @@ func (tx *Tx) FoundByPull(source string) (n int64, err error) {
 
 // isUnbegun selects pending tickets that can't have had an effect, by attempts_unknown. A try that surely did nothing, as at
 // a target that was offline, is no beginning.
-const isUnbegun = `status = 'pending' AND NOT EXISTS (SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND ` + isUnknown + `) AND NOT ` + awaitsPresumed + `
+const isUnbegun = `status = 'pending' AND NOT EXISTS (SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND ` + isUnknown + `)
 	AND NOT EXISTS (SELECT 1 FROM ledger WHERE effect_key = outbox.idempotency_key)`
 
 // isInCode leaves out the tickets of the settings' effects, whose type is their target's name. A shop's "refunded" is no
@@ -144,6 +144,9 @@ const (
 // StopUnbegun ends the tickets of an order's decision that can't have had an effect, and returns how many. They are dead: a
 // person sends them after all, or discards them.
 func (tx *Tx) StopUnbegun(orderID, why string) (int64, error) {
+	if err := tx.mindGapOf(orderID); err != nil {
+		return 0, err
+	}
 	seq, err := tx.seq()
 	if err != nil {
 		return 0, err
