@@ -54,6 +54,6 @@ func TestPostTicket(t *testing.T) {
 
 func TestPostedTicketContradictsNoDecision(t *testing.T) {
 	r := newHandsRig(t)
-	r.post(body("E-9", "O-9", "5.00", `{"sku":"A","quantity":1}`)).wants(200, `"refund"`)
+	r.post(body("E-9", "O-9", "5.00", oneLine)).wants(200, `"refund"`)
 	r.act("/api/tickets", `{"aggregate_id":"O-9","effect_type":"inventory_sync","idempotency_key":"inventory:O-9:A","payload":{"sku":"A","quantity":1}}`).wants(409, "never both")
 }
