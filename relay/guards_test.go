@@ -115,3 +115,29 @@ func TestLateFailureIsLost(t *testing.T) {
 		t.Errorf("%+v, %+v", got, ticket(t, db, 1))
 	}
 }
+
+// Each of these pasts forbids a plain repeat, although the key is fresh.
+func TestPlanAfterAnAnswerThatSaysMore(t *testing.T) {
+	for name, c := range map[string]struct {
+		past          store.Past
+		blind, asking stepKind // without a lookup, and with one
+	}{
+		"pending":          {store.Past{Accepted: true}, stepAwait, stepLookup},
+		"made before":      {store.Past{MadeBefore: true}, stepPark, stepLookup},
+		"a stored failure": {store.Past{LastReplayed: true}, stepPark, stepLookup},
+		"doubtful":         {store.Past{Doubtful: "why"}, stepPark, stepPark},
+		"awaits the clock": {store.Past{Age: store.AgeAwaitsClock}, stepClock, stepLookup},
+	} {
+		c.past.Unknown, c.past.KeyTTL = 1, time.Hour.Milliseconds()
+		followed := c.blind
+		if c.past.Accepted {
+			followed = stepLookup
+		}
+		for i, r := range []Remote{{}, {CanLookup: true}, {CanFollow: true}} {
+			r.KeyTTL = time.Hour
+			if got, want := r.plan(store.Ticket{}, c.past, 12).do, []stepKind{c.blind, c.asking, followed}[i]; got != want {
+				t.Errorf("%s, lookup %t, follow %t: %s, want %s", name, r.CanLookup, r.CanFollow, got, want)
+			}
+		}
+	}
+}
