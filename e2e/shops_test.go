@@ -124,7 +124,7 @@ func TestTableOfThePage(t *testing.T) {
 		return 200, map[string]string{"POST": `{"id":1,"state":"WAIT"}`, "GET": `{"state":"OK"}`}[r.Method]
 	})
 	s.write("pay.token", "token")
-	s.serveWith("shop = 'a'\n"+strings.Replace(lastBlock(readText(t, "../handlers/manual/targets.md"), "toml"), "https://pay.example", "GATEWAY", 1), "")
+	s.serveWith("shop = 'a'\n"+strings.Replace(lastBlock(readText(t, "../handlers/manual/services.md"), "toml"), "https://pay.example", "GATEWAY", 1), "")
 	if out, err := exec.Command(s.exe, "targets", "test", "refund", "--config", filepath.Join(s.dir, "settings.toml")).CombinedOutput(); err != nil {
 		t.Errorf("%v: %s", err, out)
 	}
