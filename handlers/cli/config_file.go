@@ -162,5 +162,5 @@ func (s *session) addFile(to *ServeConfig) error {
 		}
 	}
 	to.Warnings = append(to.Warnings, stillPacked(to.Sources, to.Remote)...)
-	return Usage(errors.Join(append(wrong, misfits(to.Sources, to.Remote.Targets)...)...))
+	return Usage(errors.Join(append(wrong, misfits(to.Sources, to.Remote)...)...))
 }

@@ -35,7 +35,13 @@ func gateways(targets []TargetConfig) []TargetConfig {
 }
 
 // misfits are the pairs with which a server does not start.
-func misfits(sources []source.Config, targets []TargetConfig) (all []error) {
+func misfits(sources []source.Config, remote RemoteConfig) (all []error) {
+	targets := remote.Targets
+	for _, t := range targets {
+		if strings.Contains(t.table().Preset, "-cancel@") && slices.Contains(remote.Rules, store.Rule{On: "refund.decided", Ticket: t.Name}) {
+			all = append(all, fmt.Errorf(`effect %s: an order that is cancelled before its refund is sent stops that refund: write on = "refund.done"`, t.Name))
+		}
+	}
 	refunds := gateways(targets)
 	needPayment := len(refunds) > 0 && !slices.ContainsFunc(refunds, func(t TargetConfig) bool { return !t.needsPayment() })
 	for _, s := range sources {

@@ -61,7 +61,8 @@ func TestTablesThatAreRefused(t *testing.T) {
 		`[effect.refund]|url="https://a.example"`:                    "can't be called",
 		`[effect.a]|url="https://a.example"|key-form="guid"`:         "target a, line 1: key-form must be one of",
 		fromShopify + `[refund]|` + atStripe:                         "never gives a payment id",
-		fromShopify + `[inventory]|` + atShopify:                     "count each sale twice",
+		`[[rule]]|on="refund.decided"|ticket="c"|[effect.c]|` + strings.Replace(atShopify, "shopify", "shopify-cancel", 1): "stops that refund",
+		fromShopify + `[inventory]|` + atShopify: "count each sale twice",
 	} {
 		newBench().failed(t, exitUsage, want, "serve", "--config", withTables(t, text))
 	}

@@ -44,7 +44,7 @@ func (c Config) addresses(given, lookup string) (a Addresses, err error) {
 		}
 		return c.withValues(address)
 	}
-	a.Ask, a.Lookup, a.Test = complete(c.AskURL, c.Ask), complete(lookup, c.Lookup), complete(c.TestURL, c.Test)
+	a.Ask, a.Lookup, a.Test = complete(c.AskURL, c.Ask), complete(lookup, c.Lookup), complete(c.TrialURL, c.Test)
 	a.Follow, a.Token = complete(c.FollowURL, ""), complete(c.TokenURL, "")
 	if strings.Contains(a.Lookup, "{receipt}") {
 		a.Follow, a.Lookup = a.Lookup, ""

@@ -57,7 +57,7 @@ type Config struct {
 	Lookup    string `toml:"lookup"`     // jq: the JSON body that makes a lookup a POST, by default to url
 	FollowURL string `toml:"follow-url"` // in place of lookup-url once {receipt} is known
 	Found     string `toml:"found"`      // jq: the outcome of a lookup
-	TestURL   string `toml:"test-url"`   // a GET that needs the credential and changes nothing; with Test a POST
+	TrialURL  string `toml:"test-url"`   // a GET that needs the credential and changes nothing; with Test a POST
 	Test      string `toml:"test"`       // jq: its JSON body
 }
 
