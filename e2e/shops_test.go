@@ -117,19 +117,20 @@ func TestThreeShops(t *testing.T) {
 	}
 }
 
-// The table that the page about targets shows sends a refund and follows it. Trying it first sends only a lookup.
+// The table that the page about targets shows refunds an order in comanda's own format, and follows the refund.
+// Trying it first sends only a lookup.
 func TestTableOfThePage(t *testing.T) {
 	t.Parallel()
 	s := withGateway(t, func(r *http.Request, _ string) (int, string) {
 		return 200, map[string]string{"POST": `{"id":1,"state":"WAIT"}`, "GET": `{"state":"OK"}`}[r.Method]
 	})
 	s.write("pay.token", "token")
-	s.serveWith("shop = 'a'\n"+strings.Replace(lastBlock(readText(t, "../handlers/manual/services.md"), "toml"), "https://pay.example", "GATEWAY", 1), "")
+	server := s.serveWith("shop = 'a'\n"+strings.Replace(lastBlock(readText(t, "../handlers/manual/services.md"), "toml"), "https://pay.example", "GATEWAY", 1), "")
 	if out, err := exec.Command(s.exe, "targets", "test", "refund", "--config", filepath.Join(s.dir, "settings.toml")).CombinedOutput(); err != nil {
 		t.Errorf("%v: %s", err, out)
 	}
 	s.got("", "GET /v1/refunds/comanda-test")
-	s.refunds("x/p")
+	must(s.client.order(t.Context(), server.url, strings.Replace(orderBody("E", "O", "C", "5.00", line{"A", 1}), "{", `{"refs":{"payment":"p"},`, 1)))(t)
 	s.become("done")
 	s.got("POST", `POST /v1/payments/p/refunds {"cents":500,"currency":"MXN","reference":"`+must(s.query(t.Context(), `SELECT wire_key FROM outbox`))(t)+`"}`)
 }

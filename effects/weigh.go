@@ -89,6 +89,7 @@ func (t *Target) weighSuccess(a *answer, l store.Letter, r store.Reply) store.Re
 	case only202 && len(bytes.TrimSpace(a.body)) == 0:
 		return is(store.Accepted, "")
 	case !a.isJSON():
+		r.Detail += `: if the target itself answers so, give it accept = "any"`
 		return r
 	case s.state == stateStrange:
 		return is(store.Doubtful, s.because+t.strangeWord())

@@ -39,7 +39,7 @@ func (l *lane) planAndBegin(ctx context.Context, j *job) (next step, past store.
 func (l *lane) withinLimits(tx *store.Tx, j *job) (step, error) {
 	limit, err := tx.OverLimit(j.ticket, l.r.opt.RefundLimits)
 	if limit != "" {
-		return step{stepPark, "nothing was sent: it would exceed the refund limit of " + limit + `. If it is right, retry it with "send again"`}, err
+		return step{stepPark, "nothing was sent: it would exceed the refund limit of " + limit + ". If it is right, retry it with --confirm 'send again', or in the console"}, err
 	}
 	return step{stepSend, ""}, err
 }

@@ -189,7 +189,7 @@ func (l *lane) await(tx *store.Tx, j *job, past store.Past, answer string) (end,
 		pace := store.Pace{Least: l.r.opt.RetryBase, Most: min(l.r.opt.RetryMax, slowestFollowUp)}
 		wait = min(wait, pace.After(past.AcceptedMS).Milliseconds())
 	}
-	return requeueIn(tx, j, pendingOutcome, store.Requeue{WaitMS: max(1, wait), Detail: "pending at the target: accepted there, and not finished" + answer})
+	return requeueIn(tx, j, pendingOutcome, store.Requeue{WaitMS: max(1, wait), Detail: "accepted there, and not finished" + answer})
 }
 
 func buried(j *job) string {

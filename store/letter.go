@@ -25,7 +25,7 @@ type Outgoing struct {
 	Work
 	LedgerType string // the effect's name in the ledger
 	CreatedAt  int64  // Unix milliseconds
-	SaleRefs   string // the vendor's ids of its order, as a JSON object; "" for an order of no source
+	SaleRefs   string // the vendor's ids of its order, as a JSON object; "" if it names none
 	Shop       string // see Tx.Shop
 	Retired    int    // how many keys of this ticket were retired; each makes the next key another one
 	Key        string // of its frozen letter; "" before the first send
@@ -56,9 +56,11 @@ func (o Outgoing) Refs() map[string]string {
 	return refs
 }
 
-// saleRefs is Outgoing.SaleRefs for a row of outbox.
+// saleRefs is Outgoing.SaleRefs for a row of outbox: those that a mapping gave, or those in an event of comanda's own format.
 const saleRefs = `coalesce((SELECT CASE WHEN json_valid(CAST(sale AS TEXT)) THEN json_extract(CAST(sale AS TEXT), '$.refs') END
-	FROM sales WHERE order_id = outbox.aggregate_id), '')`
+	FROM sales WHERE order_id = outbox.aggregate_id),
+	(SELECT CASE WHEN json_valid(CAST(body AS TEXT)) THEN json_extract(CAST(body AS TEXT), '$.refs') END
+	FROM events WHERE event_id = (SELECT event_id FROM orders WHERE order_id = outbox.aggregate_id)), '')`
 
 // lastReceipt is Outgoing.Receipt for ticket $1, by attempts_ticket_id.
 const lastReceipt = `coalesce((SELECT receipt FROM attempts WHERE ` + underKey + ` AND +receipt <> '' ORDER BY id DESC LIMIT 1), '')`

@@ -44,7 +44,7 @@ var sentences = map[Objection]string{
 	didHappen:        "has its effect in the ledger: it happened; resolve it as that",
 	willBeDone:       "has its effect in the ledger: it happened, and the relay notes it as done when its turn comes",
 	beingTakenBack:   "is a line of an order that is being taken back",
-	underReview:      `is in review: ask the target whether it happened and resolve it, or confirm with "send again" that it may go out a second time`,
+	underReview:      `is in review: if it was sent, ask the target whether it happened and resolve it; to have it go out, confirm with "send again" (--confirm)`,
 	unclearSend:      `has a send whose outcome is unknown: resolve it, or confirm with "send again"`,
 	findingOut:       "has a send whose outcome is unknown, and the relay is finding out: look again when that has ended",
 	stillPending:     "is pending at the target: wait for its end, or resolve it",

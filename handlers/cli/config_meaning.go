@@ -128,6 +128,8 @@ func (s *session) explain(m meaning) {
 		what := "simulated: nothing leaves this file"
 		if t.Mode == "real" {
 			what = "REAL: " + t.Address
+		} else if len(m.Problems) > 0 {
+			what = "simulated, unless a problem below is about it"
 		}
 		s.printf("%-22s %s\n", "target "+t.Name, s.show(what))
 		for _, note := range t.Notes {

@@ -36,6 +36,8 @@ func (c *targetTestCmd) Run(s *session) error {
 	if tried == 0 {
 		return Usage(fmt.Errorf("the settings give no address to a target %q: `comanda config check` lists the targets, and --config names another file", c.Name))
 	}
-	s.printf("nothing was sent but a look-up\n")
+	if wrong == nil {
+		s.printf("nothing was sent but a look-up\n")
+	}
 	return errors.Join(wrong...)
 }

@@ -67,6 +67,9 @@ func (d *Dialect) Question(o store.Outgoing) (none store.Letter, err error) {
 		byHand = "give it back by hand"
 	}
 	if Route(d.family, refs["gateway"]) != d.index {
+		if refs["gateway"] == "" {
+			return none, fmt.Errorf(`nothing was sent: its order has no refs.gateway: %s, or add "" to the serves of one gateway`, byHand)
+		}
 		return none, fmt.Errorf("nothing was sent: no gateway of the settings serves payments by %q: %s, or add the name to serves", refs["gateway"], byHand)
 	}
 	for _, name := range d.Config.NeedsRefs {
