@@ -141,3 +141,32 @@ func TestPlanAfterAnAnswerThatSaysMore(t *testing.T) {
 		}
 	}
 }
+
+// Only a 4xx to a repeat, other than a time-out, is a refusal that a lookup must clear up.
+func TestRefusedRepeat(t *testing.T) {
+	for status, want := range map[int]bool{0: false, 200: false, 400: true, 408: false, 422: true, 500: false} {
+		if refused(store.Past{Unknown: 2, LastStatus: status}) != want || refused(store.Past{Unknown: 1, LastStatus: status}) {
+			t.Errorf("status %d: want %t for a repeat, and false for a first send", status, want)
+		}
+	}
+}
+
+// The same reply means different things after different pasts.
+func TestReplyInLightOfItsPast(t *testing.T) {
+	for name, c := range map[string]struct {
+		past    store.Past
+		reply   store.Reply
+		outcome store.Evidence
+		do      verdictKind
+	}{
+		"a 404 about its own payment":     {store.Past{}, store.Reply{Evidence: store.NoPlace, OwnPlace: true}, store.NoPlace, doPark},
+		"a failure after an unknown send": {store.Past{Unknown: 1}, store.Reply{Evidence: store.Failed}, store.Unknown, doPark},
+		"a stored refusal":                {store.Past{}, store.Reply{Evidence: store.Rejected, Replayed: true}, store.Rejected, doBury},
+		"a proxy's 404, never proven":     {store.Past{}, store.Reply{Evidence: store.NoPlace, Unreachable: true}, store.NoPlace, doRequeue},
+		"made before":                     {store.Past{}, store.Reply{Evidence: store.Unknown, MadeBefore: true}, store.Unknown, doRequeue},
+	} {
+		if v := (Remote{}).judge(c.past, c.reply, time.Second, store.Reach{}); v.outcome != c.outcome || v.do != c.do {
+			t.Errorf("%s: %+v", name, v)
+		}
+	}
+}

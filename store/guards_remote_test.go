@@ -76,3 +76,16 @@ func TestAcceptedKeepsItsFirstTime(t *testing.T) {
 	}
 	wantNumber(t, db, first, `SELECT accepted_at FROM outbox`)
 }
+
+// A gateway is halted with its family.
+func TestHaltOfAGateway(t *testing.T) {
+	operator, up := "operator", Target{Mode: "real", Address: gate}
+	for _, c := range []struct {
+		family, gateway Target
+		want            Halt
+	}{{up, up, NotHalted}, {Target{}, up, HaltNotReal}, {up, Target{Address: gate}, HaltNotReal}, {Target{Mode: "real", Paused: &operator}, up, HaltPaused}} {
+		if got, _ := RealTarget("refund.a", gate).halt(map[string]Target{"refund": c.family, "refund.a": c.gateway}, 1); got != c.want {
+			t.Errorf("%+v: %q", c, got)
+		}
+	}
+}
