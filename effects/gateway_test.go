@@ -382,6 +382,8 @@ func TestLookup(t *testing.T) {
 		{"found and pending", answers(200, `{"refund":{"id":"rf_1","status":"PENDING"}}`), store.FoundPending, false},
 		{"found with an unknown word", answers(200, `{"id":"rf_1","status":"parked"}`), store.Unclear, false},
 		{"a list of others in an object", answers(200, `{"data":[{"id":"rf_9","status":"succeeded"}]}`), store.Unclear, false},
+		{"the request's id, and not found", answers(200, `{"id":"q","found":false}`), store.Unclear, false},
+		{"the request's id, and nothing", answers(200, `{"id":"q","refunds":[]}`), store.Unclear, false},
 		{"without an id", answers(200, `{"status":"done"}`), store.Unclear, false},
 		{"with an empty id", answers(200, `{"id":" "}`), store.Unclear, false},
 		{"a list", answers(200, `[{"id":"rf_1"}]`), store.Unclear, false},

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 
 	"comanda/store"
@@ -83,7 +84,7 @@ func (t *Target) tellFound(a *answer, f store.Finding) store.Finding {
 		f.Detail += ", but " + s.because
 	}
 	switch {
-	case s.receipt == "", s.state == stateError:
+	case s.receipt == "", s.state == stateError, a.holdsNothing():
 	case s.state == stateFailed:
 		f.Knowledge = store.FoundFailed
 	case t.conf.AcceptAny:
@@ -96,4 +97,14 @@ func (t *Target) tellFound(a *answer, f store.Finding) store.Finding {
 		f.Knowledge = store.Found
 	}
 	return f
+}
+
+// holdsNothing reports whether an answer has an empty place for the effect. Its id is then the request's.
+func (a *answer) holdsNothing() bool {
+	for name, value := range a.object {
+		if slices.Contains(envelopeNames, strings.TrimSuffix(bare(name), "s")) && slices.Contains([]string{"null", "[]", "{}"}, string(value)) {
+			return true
+		}
+	}
+	return false
 }

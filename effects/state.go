@@ -36,9 +36,9 @@ var (
 var (
 	stateNames  = strings.Fields(`status state resultcode refundstatus refundstate transactionstatus`)
 	resultNames = strings.Fields(`result outcome response`) // these may also hold an id or a sentence
-	okNames     = strings.Fields(`ok success succeeded successful`)
+	okNames     = strings.Fields(`ok success succeeded successful issuccess issuccessful found exists`)
 	yesNames    = strings.Fields(`approved accepted refunded`)
-	errorNames  = strings.Fields(`error errors usererrors errorcode`)
+	errorNames  = strings.Fields(`error errors usererrors errorcode errormessage failurereason failurecode`)
 	idNames     = strings.Fields(`id reference refundid pspreference`)
 	// Objects that hold the effect itself, with its id.
 	envelopeNames = strings.Fields(`refund data result response transaction movement`)
@@ -72,11 +72,16 @@ func (s *statement) note(is state, because string) {
 	}
 }
 
+// likeState matches the names that count as a state if no other is named, and always as a failure.
+var likeState = regexp.MustCompile(`(status|state|statuscode|^result|^outcome|^ack|^estado)$`)
+
+var httpFault = regexp.MustCompile(`^[45][0-9][0-9]$`)
+
 // oneWord tells a state from an id or a sentence.
 var oneWord = regexp.MustCompile(`^[A-Za-z_-]{1,30}$`)
 
-// stateDepth is how many levels below the top a state is looked for: data.refundCreate.refund.transactions[0].
-const stateDepth = 5
+// stateDepth is how many levels below the top a state is looked for.
+const stateDepth = 12
 
 // statement reads the states that an answer names. more are further words of success.
 func (a *answer) statement(more []string) statement {
@@ -113,7 +118,10 @@ func (s *statement) read(value []byte, more []string, depth int) {
 	var related statement
 	for _, m := range members {
 		switch name, text := bare(m.name), scalar(m.value); {
-		case (strings.HasSuffix(name, "status") || name == "result" || name == "outcome") && oneWord.MatchString(text) && depth == stateDepth:
+		case likeState.MatchString(name) && oneWord.MatchString(text) && depth == stateDepth:
+			if is := stateOf(bare(text), more); is == stateFailed && !strings.HasPrefix(name, "order") {
+				s.note(is, "its "+m.name+" is "+text)
+			}
 			related.note(stateOf(bare(text), more), "its "+m.name+" is "+text)
 		case depth == 0, slices.ContainsFunc(foreignNames, func(f string) bool { return strings.Contains(name, f) }):
 		case slices.Contains(relatedNames, name):
@@ -147,6 +155,10 @@ func (s *statement) readMember(m member, more []string) {
 		s.note(stateError, m.folded+" is false")
 	case slices.Contains(yesNames, name) && no:
 		s.note(stateFailed, m.folded+" is false")
+	case (name == "code" || name == "statuscode") && httpFault.MatchString(word):
+		s.note(stateError, "its "+m.name+" is "+text)
+	case slices.Contains(stateNames, name) && m.value[0] == '[':
+		s.note(stateStrange, "its "+m.name+" is a list")
 	case slices.Contains(stateNames, name) && m.value[0] == '{': // {"status":{"code":"FAILED"}}
 		var inner struct{ Code, Value, Name json.RawMessage }
 		_ = json.Unmarshal(m.value, &inner) // an object always fits

@@ -59,16 +59,12 @@ func TestHeldFileStarvesNobody(t *testing.T) {
 		return errors.Is(db.Update(t.Context(), (*store.Tx).Touch), store.ErrBusy) && causes(w) == "(file held)"
 	})
 	l.pulse.began = l.pulse.began.Add(-time.Hour) // the loop is late for the same reason
-	if got := causes(w); got != "(file held), (relay stalled)" {
-		t.Errorf("saw %s", got)
-	}
+	awaitTrue(t, "both to be told, and neither as wedged", func() bool { return causes(w) == "(file held), (relay stalled)" })
 	other()
 	if err := db.Update(t.Context(), (*store.Tx).Touch); err != nil {
 		t.Fatal(err)
 	}
-	if got := causes(w); got != "relay stalled" {
-		t.Errorf("saw %s", got)
-	}
+	awaitTrue(t, "the stalled relay alone", func() bool { return causes(w) == "relay stalled" }) // the writer goes idle after its answer
 }
 
 // A relay's goroutine that panics, or ends without a word, is begun again and carries on; that is told for a while.

@@ -91,6 +91,11 @@ func (tx *Tx) forgetGateways(known []Target, given []TargetAddress, who string) 
 		if _, err := tx.exec(sqlForgetTarget, t.Name); err != nil {
 			return err
 		}
+		if t.Paused != nil && *t.Paused == "operator" { // its tickets must not go out under another name
+			if err := tx.PauseTarget(Family(t.Name), who, t.Name+" was paused when it left the settings"); err != nil {
+				return err
+			}
+		}
 		if err := tx.Log(who, "target removed", t.Name, t.Address); err != nil {
 			return err
 		}

@@ -156,6 +156,23 @@ func (tx *Tx) StopUnbegun(orderID, why string) (int64, error) {
 	return n + more, err
 }
 
+// changedAtShop begins the detail of a refund that DoubtRefund has marked.
+const changedAtShop = "the shop has refunded or cancelled this order since: check the sum at the gateway before it is sent; "
+
+// By outbox_order_id. A ticket that the shop's word has stopped or marked says so already.
+const sqlDoubtRefund = `UPDATE outbox SET status = 'review', processed_at = NULL, detail = $2 || detail, ended_seq = $3
+	WHERE aggregate_id = $1 AND +effect_type = '` + TicketIssueRefund + `' AND +status IN ('dead', 'review') AND instr(detail, 'the shop') = 0 AND detail <> $4`
+
+// DoubtRefund marks an order's refund that waits for a person, after the shop has given money back itself. A retry then
+// needs a confirmation.
+func (tx *Tx) DoubtRefund(orderID string) error {
+	seq, err := tx.seq()
+	if err == nil {
+		_, err = tx.exec(sqlDoubtRefund, orderID, changedAtShop, seq, perhapsTwice)
+	}
+	return err
+}
+
 // By ledger_order_id.
 const sqlWentOut = `SELECT count(*) FROM ledger WHERE order_id = $1 AND how = 'remote'`
 

@@ -354,3 +354,11 @@ func TestOfflineAndProven(t *testing.T) {
 		t.Errorf("the file knows %+v", all)
 	}
 }
+
+func TestPauseOutlivesItsGatewaysName(t *testing.T) {
+	db := openNew(t)
+	makeAllReal(t, db, TargetAddress{Name: "refund", URL: SeveralGateways}, TargetAddress{Name: "refund.a", URL: gate})
+	update(t, db, func(tx *Tx) error { return tx.PauseTarget("refund.a", "ana", "") })
+	makeAllReal(t, db, TargetAddress{Name: "refund", URL: gate})
+	wantPaused(t, db, "it is the only one now", "refund", "operator")
+}

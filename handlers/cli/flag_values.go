@@ -99,7 +99,9 @@ func parseLimit(text string) (l store.Limit, err error) {
 	}
 	hours := map[string]time.Duration{"hour": 1, "day": 24, "week": 168}[strings.ToLower(m[3])]
 	l = store.Limit{Text: strings.TrimSpace(text), Currency: strings.ToUpper(m[2]), Within: hours * time.Hour}
-	if l.Currency != "" {
+	if digits, known := order.Digits(l.Currency); known && strings.Contains(m[1][:max(0, len(m[1])-digits-1)], ".") {
+		err = errors.New("has too many decimals: write thousands without a separator, as in 5000")
+	} else if l.Currency != "" {
 		_, err = order.ParseAmount(m[1], l.Currency)
 	} else if _, wrong := strconv.ParseUint(m[1], 10, 31); wrong != nil {
 		err = errors.New("must be a whole number of refunds, or name a currency: '5000 MXN/day'")

@@ -118,6 +118,8 @@ func (d *decoder) target(path, kind string, t Target, value any, flags []Flag, f
 		switch {
 		case slices.Contains(keys, key):
 			d.table(path, map[string]any{key: table[key]}, &t.Config)
+		case reflect.TypeOf(table[key]).Kind() == reflect.Map && slices.Contains(target.Presets(kind), key+"@1"):
+			d.problems.add(d.keyLines.line(at(path, key)), "write [[%s]] with preset = %q, once for each gateway", kind, key)
 		case key == "limit" && kind == store.LedgerRefund: // one for all gateways
 			d.settings(at(path, key), "refund-limit", table[key], flags, f.Settings)
 		case own[key] != nil:

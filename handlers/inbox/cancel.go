@@ -97,6 +97,9 @@ func (r reading) cancelledBefore(tx *store.Tx, row store.Sale) (bool, error) {
 
 // stop ends the tickets of an order that have not begun. underWay counts those that it came too late for.
 func stop(tx *store.Tx, orderID, why string) (stopped, underWay int64, err error) {
+	if err := tx.DoubtRefund(orderID); err != nil {
+		return 0, 0, err
+	}
 	if stopped, err = tx.StopUnbegun(orderID, why); err == nil {
 		underWay, err = tx.Unfinished(orderID)
 	}
@@ -114,7 +117,7 @@ func stopRefund(tx *store.Tx, row *store.Sale, standing store.Order, gave string
 	case stopped > 0:
 		row.Notice = notice + ": the refund was stopped"
 	case underWay > 0:
-		row.Notice = notice + ": the refund was under way, so check the sum at the gateway"
+		row.Notice = notice + ": the refund was under way or in review, so check the sum at the gateway"
 	}
 	return err
 }

@@ -30,6 +30,12 @@ func (c Config) addresses(given, lookup string) (a Addresses, err error) {
 		base = strings.TrimSuffix(given, below)
 	case path.Base(given) != path.Base(below) && !placeholder.MatchString(given):
 		base = strings.TrimSuffix(given, "/")
+		for dir := path.Dir(below); len(dir) > 1; dir = path.Dir(dir) { // vendors often print their address with /v1
+			if strings.HasSuffix(base, dir) {
+				base = strings.TrimSuffix(base, dir)
+				break
+			}
+		}
 		a.Send = base + below
 	}
 	if hasQuery {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"regexp"
 	"strconv"
 
 	"github.com/itchyny/gojq"
@@ -64,4 +65,14 @@ func leaves(formula string, body any, visit func(name string, value any) error) 
 		return errors.New(formula + " gave no body: let it give an object with at least one value")
 	}
 	return err
+}
+
+var moneyName = regexp.MustCompile(`(?i)amount|cents|total|value|payment`)
+
+// namesItsMoney refuses a null for a refund's amount or payment, as a misspelt name gives it.
+func namesItsMoney(name string, value any) error {
+	if value == nil && moneyName.MatchString(name) {
+		return fmt.Errorf("send gave null for %s: the ticket has .amount, .amount_minor, .amount_text and its .refs", name)
+	}
+	return nil
 }

@@ -78,6 +78,9 @@ func (c Config) Check() (all []Problem) {
 	if c.Encode == "form" && c.Send == "" {
 		add("encode", "a form needs send, which gives its fields")
 	}
+	if c.Serves != nil && len(c.Serves) == 0 {
+		add("serves", `serves is empty: name some gateways, or write ["*"] for all`)
+	}
 	if c.Path != "" && c.Path[0] != '/' {
 		add("path", "path must begin with /")
 	}

@@ -151,6 +151,9 @@ func (d *Dialect) Letter(o store.Outgoing, asked []byte) (l store.Letter, err er
 		return l, err
 	}
 	body, err := d.run("send", t.fields, t)
+	if err == nil && o.LedgerType == store.LedgerRefund {
+		err = leaves("send", body, namesItsMoney)
+	}
 	switch {
 	case err != nil:
 	case d.Config.Encode == "form":

@@ -27,6 +27,7 @@ func TestLettersAndTheirFaults(t *testing.T) {
 		{Config{Send: `{a: .amount_minor}`}, `"currency":"ZZZ"`, `no amount of a known currency`},
 		{Config{Send: `{a: (.amount * 100)}`}, `"amount":19.90`, `calculated a`},
 		{Config{Send: `{a: .refs.charge, b: 1}`, Encode: "form"}, ``, `null for a`},
+		{Config{Send: `{amount: .amount_cents, key}`}, ``, `null for amount`},
 		{Config{Send: `empty`}, ``, `gave no result`},
 		{Config{Send: `null`}, ``, `gave no body`},
 		{Config{Send: `{amont}`}, ``, `gave no body`},
@@ -47,6 +48,7 @@ func TestLettersAndTheirFaults(t *testing.T) {
 func TestAddressesBelowTheBase(t *testing.T) {
 	for given, want := range map[string]string{
 		"https://a.example/":                      "https://a.example/v1/refunds https://a.example/find",
+		"https://a.example/v1/":                   "https://a.example/v1/refunds https://a.example/find",
 		"https://a.example/shop":                  "https://a.example/shop/v1/refunds https://a.example/shop/find",
 		"https://a.example/shop/v1/refunds":       "https://a.example/shop/v1/refunds https://a.example/shop/find",
 		"https://{prefix}.example/v2/refunds?x=1": "https://b.example/v2/refunds?x=1 https://b.example/find",
