@@ -115,3 +115,58 @@ func TestLateFailureIsLost(t *testing.T) {
 		t.Errorf("%+v, %+v", got, ticket(t, db, 1))
 	}
 }
+
+// Each of these pasts forbids a plain repeat, although the key is fresh.
+func TestPlanAfterAnAnswerThatSaysMore(t *testing.T) {
+	for name, c := range map[string]struct {
+		past          store.Past
+		blind, asking stepKind // without a lookup, and with one
+	}{
+		"pending":          {store.Past{Accepted: true}, stepAwait, stepLookup},
+		"made before":      {store.Past{MadeBefore: true}, stepPark, stepLookup},
+		"a stored failure": {store.Past{LastReplayed: true}, stepPark, stepLookup},
+		"doubtful":         {store.Past{Doubtful: "why"}, stepPark, stepPark},
+		"awaits the clock": {store.Past{Age: store.AgeAwaitsClock}, stepClock, stepLookup},
+	} {
+		c.past.Unknown, c.past.KeyTTL = 1, time.Hour.Milliseconds()
+		followed := c.blind
+		if c.past.Accepted {
+			followed = stepLookup
+		}
+		for i, r := range []Remote{{}, {CanLookup: true}, {CanFollow: true}} {
+			r.KeyTTL = time.Hour
+			if got, want := r.plan(store.Ticket{}, c.past, 12).do, []stepKind{c.blind, c.asking, followed}[i]; got != want {
+				t.Errorf("%s, lookup %t, follow %t: %s, want %s", name, r.CanLookup, r.CanFollow, got, want)
+			}
+		}
+	}
+}
+
+// Only a 4xx to a repeat, other than a time-out, is a refusal that a lookup must clear up.
+func TestRefusedRepeat(t *testing.T) {
+	for status, want := range map[int]bool{0: false, 200: false, 400: true, 408: false, 422: true, 500: false} {
+		if refused(store.Past{Unknown: 2, LastStatus: status}) != want || refused(store.Past{Unknown: 1, LastStatus: status}) {
+			t.Errorf("status %d: want %t for a repeat, and false for a first send", status, want)
+		}
+	}
+}
+
+// The same reply means different things after different pasts.
+func TestReplyInLightOfItsPast(t *testing.T) {
+	for name, c := range map[string]struct {
+		past    store.Past
+		reply   store.Reply
+		outcome store.Evidence
+		do      verdictKind
+	}{
+		"a 404 about its own payment":     {store.Past{}, store.Reply{Evidence: store.NoPlace, OwnPlace: true}, store.NoPlace, doPark},
+		"a failure after an unknown send": {store.Past{Unknown: 1}, store.Reply{Evidence: store.Failed}, store.Unknown, doPark},
+		"a stored refusal":                {store.Past{}, store.Reply{Evidence: store.Rejected, Replayed: true}, store.Rejected, doBury},
+		"a proxy's 404, never proven":     {store.Past{}, store.Reply{Evidence: store.NoPlace, Unreachable: true}, store.NoPlace, doRequeue},
+		"made before":                     {store.Past{}, store.Reply{Evidence: store.Unknown, MadeBefore: true}, store.Unknown, doRequeue},
+	} {
+		if v := (Remote{}).judge(c.past, c.reply, time.Second, store.Reach{}); v.outcome != c.outcome || v.do != c.do {
+			t.Errorf("%s: %+v", name, v)
+		}
+	}
+}

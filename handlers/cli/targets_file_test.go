@@ -58,10 +58,14 @@ func TestTablesThatAreRefused(t *testing.T) {
 		`[refund]|` + atStripe + `limit="5,000 MXN/day"`:             "--refund-limit",
 		`[refund]|` + atStripe + `limit="5000 MXN"`:                  "20/day",
 		`[[refund]]|` + atStripe + `[[refund]]|name="b"|` + atStripe: "serves",
+		`[refund]|` + atStripe + `limit="5.000 MXN/day"`:             "without a separator",
+		`[refund]|` + atStripe + `serves=[]`:                         "serves is empty",
+		`[refund.stripe]|token-file="token"`:                         "write [[refund]] with preset",
 		`[effect.refund]|url="https://a.example"`:                    "can't be called",
 		`[effect.a]|url="https://a.example"|key-form="guid"`:         "target a, line 1: key-form must be one of",
 		fromShopify + `[refund]|` + atStripe:                         "never gives a payment id",
-		fromShopify + `[inventory]|` + atShopify:                     "count each sale twice",
+		`[[rule]]|on="refund.decided"|ticket="c"|[effect.c]|` + strings.Replace(atShopify, "shopify", "shopify-cancel", 1): "stops that refund",
+		fromShopify + `[inventory]|` + atShopify: "count each sale twice",
 	} {
 		newBench().failed(t, exitUsage, want, "serve", "--config", withTables(t, text))
 	}

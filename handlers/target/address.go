@@ -30,6 +30,12 @@ func (c Config) addresses(given, lookup string) (a Addresses, err error) {
 		base = strings.TrimSuffix(given, below)
 	case path.Base(given) != path.Base(below) && !placeholder.MatchString(given):
 		base = strings.TrimSuffix(given, "/")
+		for dir := path.Dir(below); len(dir) > 1; dir = path.Dir(dir) { // vendors often print their address with /v1
+			if strings.HasSuffix(base, dir) {
+				base = strings.TrimSuffix(base, dir)
+				break
+			}
+		}
 		a.Send = base + below
 	}
 	if hasQuery {
@@ -44,7 +50,7 @@ func (c Config) addresses(given, lookup string) (a Addresses, err error) {
 		}
 		return c.withValues(address)
 	}
-	a.Ask, a.Lookup, a.Test = complete(c.AskURL, c.Ask), complete(lookup, c.Lookup), complete(c.TestURL, c.Test)
+	a.Ask, a.Lookup, a.Test = complete(c.AskURL, c.Ask), complete(lookup, c.Lookup), complete(c.TrialURL, c.Test)
 	a.Follow, a.Token = complete(c.FollowURL, ""), complete(c.TokenURL, "")
 	if strings.Contains(a.Lookup, "{receipt}") {
 		a.Follow, a.Lookup = a.Lookup, ""

@@ -57,7 +57,7 @@ type Config struct {
 	Lookup    string `toml:"lookup"`     // jq: the JSON body that makes a lookup a POST, by default to url
 	FollowURL string `toml:"follow-url"` // in place of lookup-url once {receipt} is known
 	Found     string `toml:"found"`      // jq: the outcome of a lookup
-	TestURL   string `toml:"test-url"`   // a GET that needs the credential and changes nothing; with Test a POST
+	TrialURL  string `toml:"test-url"`   // a GET that needs the credential and changes nothing; with Test a POST
 	Test      string `toml:"test"`       // jq: its JSON body
 }
 
@@ -77,6 +77,9 @@ func (c Config) Check() (all []Problem) {
 	oneOf("token-auth", c.TokenAuth, "form", "basic")
 	if c.Encode == "form" && c.Send == "" {
 		add("encode", "a form needs send, which gives its fields")
+	}
+	if c.Serves != nil && len(c.Serves) == 0 {
+		add("serves", `serves is empty: name some gateways, or write ["*"] for all`)
 	}
 	if c.Path != "" && c.Path[0] != '/' {
 		add("path", "path must begin with /")
