@@ -11,10 +11,11 @@ import (
 	"strings"
 	"testing"
 	"text/tabwriter"
+	"time"
 )
 
 // The bytes that a lone order with three tickets writes until it is carried out, read from the -wal of the built program.
-// They do not depend on the machine's load. The table gives frames an order, by b-tree and commit.
+// The box is idle before each order. The table gives frames an order, by b-tree and commit.
 func BenchmarkWritten(b *testing.B) {
 	const earlier, orders = 200, 500 // the earlier ones take each b-tree beyond its first page
 	s := newUnderLoad(b, "")
@@ -25,6 +26,9 @@ func BenchmarkWritten(b *testing.B) {
 	for i := range earlier + orders {
 		if i == earlier {
 			wal.commits, wal.blocks = nil, 0
+		}
+		if i >= earlier {
+			time.Sleep(latencyPause)
 		}
 		id := 1000 + i
 		done := s.server.watch(fmt.Sprintf(`"key":"inventory:ORD-%d:MOL-01"`, id))

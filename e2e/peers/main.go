@@ -4,7 +4,7 @@
 // and the medians are told, ratios first. It is a module of its own, so that none of them is ever a
 // dependency of comanda.
 //
-//	cd e2e/peers && go run . [-short] [-dir DIR]
+//	cd e2e/peers && go run . [-short | -lone] [-dir DIR]
 package main
 
 import (
@@ -32,15 +32,20 @@ type plan struct {
 var (
 	full  = plan{rounds: 5, accept: 2 * time.Second, tickets: 6_000, ours: 60_000, pocketbase: true}
 	short = plan{rounds: 3, accept: 350 * time.Millisecond, tickets: 1_500, ours: 15_000}
+	lone  = plan{rounds: 7, accept: 700 * time.Millisecond, tickets: 300, ours: 3_000}
 )
 
 func main() {
 	brief := flag.Bool("short", false, "less of everything, without PocketBase, in under a minute")
+	alone := flag.Bool("lone", false, "one caller only, without PocketBase, in about a minute")
 	dir := flag.String("dir", "", "directory of the files; its disk is what is measured (default: the system's for temporary files)")
 	flag.Parse()
 	p := full
 	if *brief {
 		p = short
+	}
+	if *alone {
+		p, callers, columns = lone, callers[:1], 2
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
