@@ -102,6 +102,9 @@ func interrupted(err error) error {
 }
 
 func (db *DB) WALBytes() int64 {
+	if size, same := sizeIfSame(db.path+"-wal", db.identity.wal); same {
+		return size
+	}
 	st, err := os.Stat(db.path + "-wal")
 	if err != nil {
 		return 0

@@ -135,3 +135,16 @@ func changedAt(st os.FileInfo) time.Time {
 	}
 	return st.ModTime()
 }
+
+// sizeIfSame returns the size of the file at name, if that surely is the file was. Unlike os.Stat it asks for no times.
+// Since Linux 6.13 a file whose times were read gets new ones at its next write, and every sync of the -wal would wait
+// for its inode too.
+func sizeIfSame(name string, was os.FileInfo) (size int64, same bool) {
+	const mask = unix.STATX_INO | unix.STATX_SIZE
+	var now unix.Statx_t
+	if was == nil || unix.Statx(unix.AT_FDCWD, name, 0, mask, &now) != nil || now.Mask&mask != mask {
+		return 0, false
+	}
+	st, ok := was.Sys().(*syscall.Stat_t)
+	return int64(now.Size), ok && st.Ino == now.Ino && uint64(st.Dev) == unix.Mkdev(now.Dev_major, now.Dev_minor)
+}

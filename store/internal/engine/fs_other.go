@@ -14,3 +14,6 @@ func networkFilesystem(string) string { return "" }
 func mountedAlone(string) bool { return false }
 
 func changedAt(st os.FileInfo) time.Time { return st.ModTime() }
+
+// sizeIfSame leaves the question to os.Stat.
+func sizeIfSame(string, os.FileInfo) (size int64, same bool) { return 0, false }

@@ -97,6 +97,9 @@ func (db *DB) checkOverwritten(tx *Tx) error {
 }
 
 func isAt(name string, was os.FileInfo) bool {
+	if _, same := sizeIfSame(name, was); same {
+		return true
+	}
 	now, err := os.Stat(name)
 	return err == nil && os.SameFile(now, was)
 }
