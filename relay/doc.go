@@ -10,6 +10,7 @@
 //   - A ticket that kills the process is found out and parked, the others flow: TestTicketThatKillsTheProcess.
 //   - A ticket whose write fails gets growing pauses and holds up no other: TestTicketThatNeverSettles, TestSendThatCantBeWritten.
 //   - Being stopped is not failing: tickets that were not begun are released: TestStopReleasesWhatWasNotBegun.
+//   - A claim that shares an order's commit never makes that order fail: TestFaultyClaimFailsNoOrder.
 //   - A late worker settles nothing: TestLateRelayChangesNothing.
 //   - A loop that panics is started again and says so: TestLoopOutlivesAPanic.
 //   - Nothing is sent blindly after the target may have forgotten the key: TestPlan, TestKeyExpires.

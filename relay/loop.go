@@ -9,6 +9,7 @@ import (
 	"github.com/robfig/cron/v3"
 
 	"comanda/relay/internal/routine"
+	"comanda/store"
 )
 
 // Loop drives a Runner: at its start, at every tick of the schedule, and after any process has committed new tickets.
@@ -102,22 +103,31 @@ func offer(tick chan<- struct{}) {
 // rounds drains, waits, drains … until ctx ends. It returns an error only for a panic.
 func (l *Loop) rounds(ctx context.Context, tick <-chan struct{}) (err error) {
 	return routine.Guarded(func() {
+		var claim store.Claim // made on standby
 		for {
 			l.pokeLanes()
-			switch err := l.runner.drain(ctx, l.pulse.beat); {
+			err := l.runner.runClaimed(ctx, claim)
+			if ctx.Err() != nil {
+				return
+			}
+			if err == nil {
+				err = l.runner.drain(ctx, l.pulse.beat)
+			}
+			switch {
 			case err == nil:
 				l.failedPasses.passed()
 				l.pulse.beat()
 			case ctx.Err() == nil:
 				l.failedPasses.failed(err)
 			}
-			select {
-			case <-ctx.Done():
-				return
-			case <-tick:
-			case <-l.runner.opt.DB.Wake():
-			case <-l.failedPasses.again():
-			}
+			claim = l.runner.onStandby(ctx, func() {
+				select {
+				case <-ctx.Done():
+				case <-tick:
+				case <-l.runner.opt.DB.Wake():
+				case <-l.failedPasses.again():
+				}
+			})
 		}
 	})
 }

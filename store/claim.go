@@ -109,6 +109,15 @@ func (tx *Tx) Claim(r ClaimRequest) (Claim, error) {
 	return tx.claimSince(r, readClocks(tx.boot))
 }
 
+// Standby has fn run at the end of this process's next transaction that inserts tickets, so that their claim needs no
+// commit of its own. Wake is signalled once fn's writes are on disk. [engine.DB.Standby] describes end.
+func (db *DB) Standby(fn func(*Tx) error) (end func() (committed bool)) {
+	return db.file.Standby(db.inTx(func(tx *Tx) error {
+		tx.wake = true
+		return fn(tx)
+	}))
+}
+
 func (tx *Tx) claimSince(r ClaimRequest, made reading) (Claim, error) {
 	if r.Token == "" {
 		r.Token = NewToken()

@@ -54,7 +54,10 @@ func (tx *Tx) InsertTickets(tickets ...NewTicket) (added int, err error) {
 			added, tickets = added+int(n), tickets[insert.rows:]
 		}
 	}
-	tx.wake = tx.wake || added > 0
+	if added > 0 {
+		tx.wake = true
+		tx.sql.InviteStandby()
+	}
 	return added, nil
 }
 

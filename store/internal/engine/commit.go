@@ -146,9 +146,10 @@ func (db *DB) commitGroup(group []*member) {
 		answer(group, err)
 		return
 	}
-	for _, m := range group {
-		err := runMember(tx, m)
+	for i := 0; i < len(group); i++ {
+		err := runMember(tx, group[i])
 		if err == nil {
+			group = db.withStandby(tx, group)
 			continue
 		}
 		db.rollback(tx)
@@ -159,13 +160,15 @@ func (db *DB) commitGroup(group []*member) {
 			answer(group, err)
 			return
 		}
-		for _, alone := range group {
-			db.commitGroup([]*member{alone})
-		}
+		db.commitEach(group)
 		return
 	}
 	began := time.Now()
 	err := db.commit(tx)
+	if len(group) > 1 && AgainstRules(err) { // one member broke a deferred constraint, and nothing was written
+		db.commitEach(group)
+		return
+	}
 	if db.opt.Committed != nil && (tx.wrote || err != nil) {
 		db.opt.Committed(len(group), time.Since(began), err)
 	}
@@ -177,6 +180,12 @@ func (db *DB) commitGroup(group []*member) {
 		db.announce(tx)
 	}
 	answer(group, err)
+}
+
+func (db *DB) commitEach(group []*member) {
+	for _, alone := range group {
+		db.commitGroup([]*member{alone})
+	}
 }
 
 // OnSeq has the writer call fn with the last sequence number of each commit, before any of its members returns. nil ends that.

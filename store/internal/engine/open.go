@@ -30,6 +30,7 @@ type DB struct {
 	reads   reads
 
 	queue    chan *member
+	standby  atomic.Pointer[member] // see Standby
 	errands  chan *errand
 	others   listening
 	once     sync.Once // closes closing

@@ -67,6 +67,7 @@ type Tx struct {
 	roomy bool  // Accept has checked for room and damage for this group
 
 	previous int64 // the sequence when this write began, for behindWAL
+	invited  bool  // see InviteStandby
 	onCommit []func()
 }
 

@@ -1,0 +1,45 @@
+package relay
+
+import (
+	"context"
+
+	"comanda/store"
+)
+
+// onStandby calls wait. If this process inserts tickets meanwhile, their transaction also claims a batch of local effects,
+// which saves a lone order a commit. The caller must pass the claim to runClaimed.
+//
+// A claim that fails is not reported: the next pass meets the same fault, and sets its ticket back.
+func (r *Runner) onStandby(ctx context.Context, wait func()) (claim store.Claim) {
+	want := r.newRequest(r.opt.Batch)
+	end := r.opt.DB.Standby(func(tx *store.Tx) (err error) {
+		claim = store.Claim{}
+		// Behind another pass the lease would run out unused. For batches of one see mayGoOn.
+		if ctx.Err() == nil && len(r.local) == 0 && r.opt.Batch > 1 {
+			claim, err = tx.Claim(want)
+		}
+		return err
+	})
+	wait()
+	if !end() || len(claim.Tickets) == 0 {
+		r.watch.Drop(want.Token)
+		return store.Claim{}
+	}
+	return claim
+}
+
+// runClaimed carries out and settles a claim of onStandby. Once ctx has ended it releases the tickets.
+func (r *Runner) runClaimed(ctx context.Context, claim store.Claim) error {
+	if len(claim.Tickets) == 0 {
+		return nil
+	}
+	defer r.watch.Drop(claim.Token)
+	b := newBatch(claim)
+	if r.lockLocal(ctx) == nil {
+		defer r.unlockLocal()
+		r.opt.Crash("relay.claimed")
+		r.carryAll(ctx, b)
+	}
+	_, err := r.settleLast(ctx, b)
+	return err
+}

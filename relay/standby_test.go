@@ -1,0 +1,73 @@
+package relay
+
+import (
+	"context"
+	"testing"
+	"testing/synctest"
+
+	"comanda/store"
+)
+
+func TestLoneOrderIsClaimedInItsOwnCommit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		db := openFile(t)
+		_, stop := startLoop(t, newRunner(t, db, func(context.Context, store.Work) error {
+			if c := counts(t, db); c.Processing != 3 {
+				t.Errorf("%+v during an effect, want its claim committed", c)
+			}
+			return nil
+		}))
+		defer stop()
+		synctest.Wait()
+		before := db.Commits()
+		put(t, db, 3)
+		synctest.Wait()
+		if c, commits := counts(t, db), db.Commits()-before; c.Done != 3 || commits != 2 {
+			t.Errorf("%+v after %d commits, want 3 done after 2", c, commits)
+		}
+	})
+}
+
+func TestFaultyClaimFailsNoOrder(t *testing.T) {
+	for name, body := range map[string]string{
+		"refused": abort, "ignored": ignore,
+		"at the commit": ` BEGIN INSERT INTO report VALUES (99); END; CREATE TABLE report (ticket REFERENCES outbox DEFERRABLE INITIALLY DEFERRED)`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			db := openFile(t)
+			outside(t, db, `CREATE TRIGGER own BEFORE UPDATE ON outbox`+body)
+			claim := newRunner(t, db, nil).onStandby(t.Context(), func() { put(t, db, 3) })
+			if c := counts(t, db); c.Pending != 3 || len(claim.Tickets) > 0 {
+				t.Errorf("%+v and a claim of %d, want 3 pending and none", c, len(claim.Tickets))
+			}
+		})
+	}
+}
+
+func TestStandbyLeavesNoTicketClaimed(t *testing.T) {
+	db := openFile(t)
+	r := newRunner(t, db, nil)
+	wantPending := func(when string, n int64) {
+		t.Helper()
+		if c := counts(t, db); c.Pending != n {
+			t.Errorf("%s: %+v, want %d pending", when, c, n)
+		}
+	}
+	r.onStandby(t.Context(), func() {})
+	put(t, db, 1)
+	wantPending("after the standby", 1)
+
+	r.local <- struct{}{}
+	r.onStandby(t.Context(), func() { put(t, db, 2) })
+	r.unlockLocal()
+	wantPending("beside another pass", 2)
+
+	ctx, stop := context.WithCancel(t.Context())
+	claim := r.onStandby(ctx, func() { put(t, db, 3) })
+	wantPending("on standby", 0)
+	stop()
+	if err := r.runClaimed(ctx, claim); err != nil {
+		t.Fatal(err)
+	}
+	wantPending("after a stop", 3)
+}
