@@ -3,6 +3,7 @@ package store
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 )
 
@@ -15,13 +16,6 @@ const (
 WHERE o.status='done' AND l.effect_key IS NULL;`
 	sqlNoEntryWithoutAct = `SELECT l.effect_key FROM ledger l LEFT JOIN external_effects_log e USING (effect_key)
 WHERE l.how='local' AND e.effect_key IS NULL;`
-	// Both only where every line that went out is taken back: a compensation. Only these two exclude each
-	// other; an effect that was added may stand beside either.
-	sqlNoOrderBothWays = `SELECT order_id FROM ledger WHERE effect_type IN ('refund','inventory')
-GROUP BY order_id HAVING count(DISTINCT effect_type) > 1 AND EXISTS (
-  SELECT 1 FROM ledger line WHERE line.order_id = ledger.order_id AND line.effect_type = 'inventory'
-  AND NOT EXISTS (SELECT 1 FROM outbox WHERE idempotency_key = 'release:'
-    || CASE WHEN line.effect_key LIKE 'inventory:%' THEN substr(line.effect_key, 11) ELSE line.effect_key END));`
 	// The counts that the outbox's triggers keep, beside the true ones. Tickets are summed in the order of an index,
 	// since any other GROUP BY sorts them all in memory.
 	sqlNoCountWrong = `SELECT effect_type, status, sum(n) FROM (SELECT effect_type, status, n FROM ticket_counts
@@ -33,6 +27,14 @@ GROUP BY effect_type, status HAVING sum(n) <> 0;`
 	sqlEventUndecided = `SELECT event_id, order_id FROM events WHERE order_id NOT IN (SELECT order_id FROM orders);`
 	sqlOrderInPart    = `SELECT order_id FROM orders AS o WHERE event_id NOT IN (SELECT event_id FROM events) OR ` + lacksTickets + `;`
 )
+
+// Both only where every line that went out is taken back: a compensation. Only these two exclude each other; an effect
+// that was added may stand beside either. The pluses keep SQLite from building an index of the whole ledger.
+var sqlNoOrderBothWays = strings.ReplaceAll(`SELECT DISTINCT order_id FROM ledger refund WHERE effect_type = 'refund' AND EXISTS (
+  SELECT 1 FROM ledger line WHERE +effect_type = 'inventory'
+  AND +`+effectOfOrder+`
+  AND NOT EXISTS (SELECT 1 FROM outbox WHERE idempotency_key = 'release:'
+    || CASE WHEN line.effect_key LIKE 'inventory:%' THEN substr(line.effect_key, 11) ELSE line.effect_key END));`, "$1", "refund.order_id")
 
 // Invariants are the queries that must never find a row, whatever happened to a file.
 func Invariants() (texts []string) {

@@ -22,8 +22,8 @@ func (tx *Tx) NoteCopies(c Copies) error {
 	return err
 }
 
-// By events_order_id, then each by its key.
-const sqlOrderCopies = `SELECT c.event_id, c.copies, c.first_at, c.last_at, c.seq FROM events AS e CROSS JOIN event_copies AS c ON c.event_id = e.event_id WHERE e.order_id = $1`
+const sqlOrderCopies = `SELECT event_id, copies, first_at, last_at, seq FROM event_copies
+	WHERE event_id IN (SELECT event_id FROM events WHERE ` + eventOfOrder + `)`
 
 func (tx *Tx) copiesOf(orderID string) ([]Copies, error) {
 	return collect(tx, sqlOrderCopies, []any{orderID}, func(scan func(...any) error, c *Copies) error {
@@ -33,4 +33,4 @@ func (tx *Tx) copiesOf(orderID string) ([]Copies, error) {
 
 // The bodies that name one of the order's events and were refused: of at most 1,000 rows.
 const sqlOrderRefused = `SELECT ` + refusedColumns + ` FROM refused_bodies
-	WHERE event_id IN (SELECT event_id FROM events WHERE order_id = $1) ORDER BY id`
+	WHERE event_id IN (SELECT event_id FROM events WHERE ` + eventOfOrder + `) ORDER BY id`

@@ -15,9 +15,9 @@ type Hit struct {
 const sqlAnyOfOrder = `SELECT 1 FROM orders WHERE order_id = $1
 	UNION ALL SELECT 1 FROM sales WHERE order_id = $1
 	UNION ALL SELECT 1 FROM outbox WHERE aggregate_id = $1
-	UNION ALL SELECT 1 FROM events WHERE order_id = $1
-	UNION ALL SELECT 1 FROM ledger WHERE order_id = $1
-	UNION ALL SELECT 1 FROM external_effects_log WHERE order_id = $1 LIMIT 1`
+	UNION ALL SELECT 1 FROM events WHERE order_id = $1 AND ` + otherEvent + `
+	UNION ALL SELECT 1 FROM ledger WHERE ` + effectOfOrder + `
+	UNION ALL SELECT 1 FROM external_effects_log WHERE ` + effectOfOrder + ` LIMIT 1`
 
 const (
 	sqlIsTicket  = `SELECT 1 FROM outbox WHERE id = $1`

@@ -48,8 +48,6 @@ var plans = []struct{ name, text, want string }{
 	{"ticket", sqlTicket, "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?)"},
 	{"attempts", sqlAttempts, "SEARCH attempts USING INDEX attempts_ticket_id (ticket_id=?)"},
 	{"order's tickets", sqlOrderTickets, "SEARCH outbox USING INDEX outbox_order_id (aggregate_id=?)"},
-	{"order's effects", sqlOrderEffects, "SEARCH external_effects_log USING INDEX external_effects_log_order_id (order_id=?)"},
-	{"order's ledger", sqlOrderLedger, "SEARCH ledger USING INDEX ledger_order_id (order_id=?) | USE TEMP B-TREE FOR ORDER BY"},
 	{"duplicates", sqlDuplicateEffects, "SCAN d | CORRELATED SCALAR SUBQUERY 2 | CO-ROUTINE (subquery-1) | SEARCH external_effects_log USING COVERING INDEX external_effects_log_key (effect_key=?) | SCAN (subquery-1)"},
 	{"oldest pending", sqlOldestPending, "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?) | SCALAR SUBQUERY 2 | SEARCH outbox USING COVERING INDEX outbox_pending | LIST SUBQUERY 1 | SCAN outbox USING INDEX outbox_accepted | CREATE BLOOM FILTER"},
 	{"pending at the target", sqlAtTarget, "SCAN outbox USING INDEX outbox_accepted"},
@@ -76,7 +74,6 @@ var plans = []struct{ name, text, want string }{
 	{"waiting orders", sqlWaitingOrders, "SCAN CONSTANT ROW | SCALAR SUBQUERY 2 | USE TEMP B-TREE FOR count(DISTINCT) | SEARCH outbox USING INDEX outbox_pending (effect_type=?) | LIST SUBQUERY 1 | SCAN json_each VIRTUAL TABLE INDEX 1: | SCALAR SUBQUERY 7 | USE TEMP B-TREE FOR count(DISTINCT) | SEARCH p USING INTEGER PRIMARY KEY (rowid=?) | LIST SUBQUERY 3 | SCAN outbox USING COVERING INDEX outbox_processing | LIST SUBQUERY 4 | SCAN json_each VIRTUAL TABLE INDEX 1: | CREATE BLOOM FILTER | CORRELATED SCALAR SUBQUERY 6 | SEARCH o USING INDEX outbox_order_id (aggregate_id=?) | LIST SUBQUERY 5 | SCAN json_each VIRTUAL TABLE INDEX 1: | CREATE BLOOM FILTER"},
 	{"why dead", sqlWhyDead, "SCAN outbox USING INDEX outbox_dead"},
 	{"why in review", sqlWhyReview, "SCAN outbox USING INDEX outbox_review"},
-	{"anything of an order", sqlAnyOfOrder, "COMPOUND QUERY | LEFT-MOST SUBQUERY | SEARCH orders USING COVERING INDEX sqlite_autoindex_orders_1 (order_id=?) | UNION ALL | SEARCH sales USING COVERING INDEX sqlite_autoindex_sales_1 (order_id=?) | UNION ALL | SEARCH outbox USING COVERING INDEX outbox_order_id (aggregate_id=?) | UNION ALL | SEARCH events USING COVERING INDEX events_order_id (order_id=?) | UNION ALL | SEARCH ledger USING COVERING INDEX ledger_order_id (order_id=?) | UNION ALL | SEARCH external_effects_log USING COVERING INDEX external_effects_log_order_id (order_id=?)"},
 	{"waiting deliveries", sqlWaitingDeliveries, "SEARCH deliveries USING INDEX deliveries_of (source=? AND state=? AND id>?) | SEARCH b USING INTEGER PRIMARY KEY (rowid=?) LEFT-JOIN | SEARCH a USING INTEGER PRIMARY KEY (rowid=?) LEFT-JOIN"},
 	{"settle a delivery", sqlSettleDelivery, "SEARCH deliveries USING INTEGER PRIMARY KEY (rowid=?)"},
 	{"settle an order's deliveries", sqlSettleHeld, "SEARCH deliveries USING INDEX deliveries_order (order_id=?)"},
@@ -97,15 +94,15 @@ var plans = []struct{ name, text, want string }{
 	{"orders that wait for a person", sqlHeldSales, "SEARCH sales USING INDEX sales_held (seq<?)"},
 	{"notices", sqlNotices, "SEARCH sales USING INDEX sales_notices (seq<?)"},
 	{"found by pull", sqlFoundByPull, "SEARCH sales USING INDEX sales_pulled (source=?) | CORRELATED SCALAR SUBQUERY 1 | SEARCH d USING INDEX deliveries_order (order_id=?)"},
-	{"went out", sqlWentOut, "SEARCH ledger USING INDEX ledger_order_id (order_id=?)"},
 	{"tickets that have not begun", sqlStopUnbegun, "SEARCH outbox USING INDEX outbox_order_id (aggregate_id=?) | USING INDEX sqlite_autoindex_targets_1 FOR IN-OPERATOR | CORRELATED SCALAR SUBQUERY 1 | SEARCH attempts USING INDEX attempts_unknown (ticket_id=?) | CORRELATED SCALAR SUBQUERY 2 | SEARCH ledger USING PRIMARY KEY (effect_key=?)"},
 	{"tickets to withdraw", sqlWithdraw, "SEARCH outbox USING INDEX outbox_order_id (aggregate_id=?) | CORRELATED SCALAR SUBQUERY 1 | SEARCH attempts USING INDEX attempts_unknown (ticket_id=?) | CORRELATED SCALAR SUBQUERY 2 | SEARCH ledger USING PRIMARY KEY (effect_key=?)"},
 	{"tickets of a stopped decision", sqlStopAnnounced, "SEARCH outbox USING INDEX outbox_order_id (aggregate_id=?) | LIST SUBQUERY 3 | SEARCH c USING INDEX outbox_order_id (aggregate_id=?) | CREATE BLOOM FILTER | CORRELATED SCALAR SUBQUERY 1 | SEARCH attempts USING INDEX attempts_unknown (ticket_id=?) | CORRELATED SCALAR SUBQUERY 2 | SEARCH ledger USING PRIMARY KEY (effect_key=?)"},
 	{"unfinished tickets", sqlUnfinished, "SEARCH outbox USING INDEX outbox_order_id (aggregate_id=?) | USING INDEX sqlite_autoindex_targets_1 FOR IN-OPERATOR"},
-	{"refused", sqlRefusedPage, "SEARCH refused_bodies USING INTEGER PRIMARY KEY (rowid=?) | LIST SUBQUERY 4 | SCAN r" +
+	{"refused", sqlRefusedPage, "SEARCH refused_bodies USING INTEGER PRIMARY KEY (rowid=?) | LIST SUBQUERY 6 | SCAN r" +
 		" | CORRELATED SCALAR SUBQUERY 1 | SEARCH d USING COVERING INDEX deliveries_once (source=? AND digest=?)" +
-		" | CORRELATED SCALAR SUBQUERY 2 | SEARCH e USING INDEX events_order_id (order_id=?)" +
-		" | CORRELATED SCALAR SUBQUERY 3 | SEARCH e USING COVERING INDEX sqlite_autoindex_events_1 (event_id=?) | USE TEMP B-TREE FOR GROUP BY"},
+		" | CORRELATED SCALAR SUBQUERY 4 | COMPOUND QUERY | LEFT-MOST SUBQUERY | SEARCH orders USING INDEX sqlite_autoindex_orders_1 (order_id=?)" +
+		" | UNION ALL | SEARCH events USING INDEX events_order_id (order_id=?)" +
+		" | CORRELATED SCALAR SUBQUERY 5 | SEARCH e USING COVERING INDEX sqlite_autoindex_events_1 (event_id=?) | USE TEMP B-TREE FOR GROUP BY"},
 	{"differing", sqlDifferingPage, "SEARCH events USING INDEX events_differing (seq<?)"},
 	{"differing events", sqlDifferingCount, "SCAN events USING INDEX events_differing"},
 	{"operator log", sqlActsPage, "SEARCH operator_log USING INTEGER PRIMARY KEY (rowid<?)"},

@@ -77,8 +77,9 @@ func scanRefused(scan func(...any) error, r *RefusedBody) error {
 // The event whose id was reused settles nothing. An unsigned body that names no order and no source is a stranger's.
 const sqlOpenRefusals = `SELECT max(id) FROM refused_bodies AS r WHERE dismissed = 0 AND CASE
 	WHEN r.source IS NOT NULL THEN NOT EXISTS (SELECT 1 FROM deliveries AS d WHERE d.source = r.source AND d.digest = r.digest)
-	WHEN r.order_id IS NOT NULL THEN NOT EXISTS (SELECT 1 FROM events AS e WHERE e.order_id = r.order_id
-		AND (r.problem <> 'event-id-reused' OR e.event_id <> r.event_id))
+	WHEN r.order_id IS NOT NULL THEN NOT EXISTS (SELECT 1 FROM (SELECT event_id FROM orders WHERE order_id = r.order_id
+		UNION ALL SELECT event_id FROM events WHERE order_id = r.order_id AND ` + otherEvent + `) AS e
+		WHERE r.problem <> 'event-id-reused' OR e.event_id <> r.event_id)
 	WHEN r.event_id IS NOT NULL THEN r.problem = 'event-id-reused' OR NOT EXISTS (SELECT 1 FROM events AS e WHERE e.event_id = r.event_id)
 	ELSE r.problem <> 'unsigned' END
 	GROUP BY coalesce('order ' || r.order_id, 'event ' || r.event_id, id)`

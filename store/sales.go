@@ -176,8 +176,7 @@ func (tx *Tx) DoubtRefund(orderID string) error {
 	return err
 }
 
-// By ledger_order_id.
-const sqlWentOut = `SELECT count(*) FROM ledger WHERE order_id = $1 AND how = 'remote'`
+const sqlWentOut = `SELECT count(*) FROM ledger WHERE ` + effectOfOrder + ` AND how = 'remote'`
 
 // WentOut is how many effects of an order went out to real targets.
 func (tx *Tx) WentOut(orderID string) (n int64, err error) {

@@ -22,12 +22,12 @@ type Story struct {
 	Simulated map[string]bool `json:"-"`
 }
 
-// The rows of an order, by the index of its id in each table.
+// The rows of an order, by index in each table.
 const (
-	sqlOrderEvents  = `SELECT ` + eventColumns + ` FROM events WHERE order_id = $1 ORDER BY seq`
+	sqlOrderEvents  = `SELECT ` + eventColumns + ` FROM events WHERE ` + eventOfOrder + ` ORDER BY seq`
 	sqlOrderTickets = `SELECT ` + ticketColumns + ` FROM outbox WHERE aggregate_id = $1 ORDER BY id`
-	sqlOrderLedger  = `SELECT ` + ledgerColumns + ` FROM ledger WHERE order_id = $1 ORDER BY seq, effect_key`
-	sqlOrderEffects = `SELECT ` + effectColumns + ` FROM external_effects_log WHERE order_id = $1 ORDER BY id`
+	sqlOrderLedger  = `SELECT ` + ledgerColumns + ` FROM ledger WHERE ` + effectOfOrder + ` ORDER BY seq, effect_key`
+	sqlOrderEffects = `SELECT ` + effectColumns + ` FROM external_effects_log WHERE ` + effectOfOrder + ` ORDER BY +id`
 )
 
 // Story returns the story of an order, or ErrNotFound.

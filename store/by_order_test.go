@@ -1,0 +1,52 @@
+package store
+
+import (
+	"regexp"
+	"testing"
+)
+
+// Rows of another client are found under their order, whatever their keys say.
+func TestRowsOfAnOrder(t *testing.T) {
+	path := migratedPath(t)
+	db, other := open(t, path, Options{}), raw(t, path)
+	mustExec(t, other, `INSERT INTO ledger (order_id, effect_key, effect_type, status) SELECT *, 'any', 'done' FROM (VALUES
+		('A', 'refund:A'), ('A', 'inventory:A:1'), ('A', 'inventory:A;'), ('A', 'inventory:A'), ('A', 'release:A:1'), ('A', 'refund:B'),
+		('A1', 'inventory:A1:1'), ('A:1', 'inventory:A:1:2'), ('A:1', 'inventory:A%3A1:2'), ('B', 'inventory:A:3'), ('ñ', 'inventory:ñ:ü'));
+		INSERT INTO external_effects_log (order_id, effect_key, effect_type) SELECT order_id, effect_key, effect_type FROM ledger;
+		INSERT INTO events (order_id, event_id, body, received_at) SELECT order_id, effect_key, X'', 1 FROM ledger`)
+	for id, want := range map[string]int{"A": 6, "A1": 1, "A:1": 2, "B": 1, "ñ": 1} {
+		update(t, db, func(tx *Tx) error {
+			s, err := tx.Story(id)
+			if len(s.Ledger) != want || len(s.Effects) != want || len(s.Events) != want {
+				t.Errorf("%s has %d ledger rows, %d effects and %d events, want %d each", id, len(s.Ledger), len(s.Effects), len(s.Events), want)
+			}
+			return err
+		})
+	}
+}
+
+func TestOrdinaryOrderIsInNoIndexOnItsID(t *testing.T) {
+	db := openNew(t)
+	update(t, db, func(tx *Tx) error {
+		if _, err := tx.InsertTickets(NewTicket{"shop/2", TicketInventorySync, "{}", Key(LedgerInventory, "shop/2", "SKU")}); err != nil {
+			return err
+		}
+		return accept(tx, "1")
+	})
+	c := claim(t, db, ClaimRequest{})
+	settleAll(t, db, c, c.Tickets...)
+	wantNumber(t, db, 2, `SELECT count(*) FROM ledger`)
+	wantNumber(t, db, 0, `SELECT sum(ncell) FROM dbstat WHERE name IN ('events_order_id', 'ledger_order_id', 'external_effects_log_order_id')`)
+}
+
+// A bare order_id = $1 on these tables gives the right rows, so only its plan shows the mistake.
+func TestPlansByOrderScanNoTable(t *testing.T) {
+	db := openNew(t)
+	byOrder := regexp.MustCompile(`(?s)^\s*(SELECT|INSERT|UPDATE|DELETE|WITH)\b.*\b(events|ledger|external_effects_log)\b.*order_id (=|IN) [$(]`)
+	scan := regexp.MustCompile(`SCAN (events|ledger|external_effects_log|outbox|orders|sales|e|line)\b|AUTOMATIC`)
+	for _, text := range append(readSource(t).texts(byOrder), sqlNoOrderBothWays) {
+		if got := plan(t, db, text); scan.MatchString(got) {
+			t.Errorf("use eventOfOrder or effectOfOrder in\n%s\n%s", text, got)
+		}
+	}
+}
