@@ -160,8 +160,10 @@ func TestCareLeavesLargeTablesUnread(t *testing.T) {
 		wantNumber(t, db, want, `SELECT count(DISTINCT tbl) FROM sqlite_stat1 WHERE tbl = 'outbox'`)
 	}
 	put(t, db, TicketIssueRefund, 3)
+	analysed(0) // statistics of three rows would have every settlement scan the table
+	fillDone(t, db, 4997)
 	analysed(1)
-	fillDone(t, db, 5000)
+	put(t, db, TicketInventorySync, 1)
 	analysed(0)
 	again := open(t, db.Path(), Options{})
 	for _, p := range plans {

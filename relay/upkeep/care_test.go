@@ -261,7 +261,7 @@ func TestTaskRunsOnceOverProcesses(t *testing.T) {
 // The tasks of a real file: the -wal is empty afterwards, and the planner knows the tables.
 func TestFileTasks(t *testing.T) {
 	db := openFile(t)
-	put(t, db, 300)
+	put(t, db, 1000)
 	k := newCare(t, db, "30 3 * * *", someDay)
 	k.Tasks = FileTasks(db)
 	for _, at := range []time.Time{someDay, someDay.Add(24 * time.Hour)} {

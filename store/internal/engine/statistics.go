@@ -9,8 +9,10 @@ import (
 
 // ANALYZE holds the write lock and reads every page of every index, whatever analysis_limit says. So only tables of up to
 // smallTable rows are analysed. A larger one needs no statistics: without them SQLite assumes a million rows, and chooses
-// the plans that TestQueryPlans pins.
+// the plans that TestQueryPlans pins. A table under tinyTable rows gets none either: they would have it scanned, and a
+// reader keeps them for as long as it is open, however the table grows.
 const (
+	tinyTable    = 1000
 	smallTable   = 5000
 	analysisRows = 400 // of an index, that are compared
 )
@@ -34,8 +36,8 @@ func (db *DB) Optimize(ctx context.Context) error {
 
 // The statements about one table; 'outbox' stands for its name.
 const (
-	sqlRowAfter = `SELECT 1 FROM 'outbox' LIMIT 1 OFFSET $1`
-	sqlAnalyze  = `ANALYZE 'outbox'`
+	sqlIsSmall = `SELECT 1 WHERE (SELECT count(*) FROM (SELECT 1 FROM 'outbox' LIMIT $2 + 1)) BETWEEN $1 AND $2`
+	sqlAnalyze = `ANALYZE 'outbox'`
 	// Statistics from the days when a table was small would have it scanned. ANALYZE sqlite_schema first makes the two
 	// tables, and then reloads them.
 	sqlForgetStatistics = `ANALYZE sqlite_schema; DELETE FROM sqlite_stat1 WHERE tbl = 'outbox';
@@ -44,12 +46,12 @@ const (
 
 func (db *DB) optimizeTable(ctx context.Context, table string) error {
 	named := strings.NewReplacer(`'outbox'`, `'`+strings.ReplaceAll(table, `'`, `''`)+`'`).Replace
-	beyond, err := db.Query(ctx, named(sqlRowAfter), smallTable)
+	small, err := db.Query(ctx, named(sqlIsSmall), tinyTable, smallTable)
 	if err != nil {
 		return err
 	}
 	text := sqlAnalyze
-	if len(beyond.Rows) > 0 {
+	if len(small.Rows) == 0 {
 		text = sqlForgetStatistics
 	}
 	return db.errand(ctx, careAtWriter, func(ctx context.Context, c *sql.Conn) error {
