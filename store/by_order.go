@@ -7,14 +7,14 @@ import "strings"
 const (
 	eventOfOrder = `order_id = $1 AND (event_id = (SELECT event_id FROM orders WHERE order_id = $1) OR order_id = $1 AND ` + otherEvent + `)`
 	// For the ledger and external_effects_log.
-	effectOfOrder = `order_id = $1 AND (effect_key = 'refund:' || $1 OR effect_key BETWEEN 'inventory:' || $1 || ':' AND 'inventory:' || $1 || ';'` +
+	effectOfOrder = `order_id = $1 AND (effect_key = 'refund:' || $1 OR effect_key BETWEEN 'inventory:' || $1 || ':' AND 'inventory:' || $1 || ':~'` +
 		` OR order_id = $1 AND ` + otherKey + `)`
 )
 
 // The predicates of those indexes, word for word.
 const (
 	otherEvent = `(outcome <> 'decided' OR seq = 0)`
-	otherKey   = `effect_key NOT BETWEEN 'inventory:' || order_id || ':' AND 'inventory:' || order_id || ';' AND effect_key <> 'refund:' || order_id`
+	otherKey   = `effect_key NOT BETWEEN 'inventory:' || order_id || ':' AND 'inventory:' || order_id || ':~' AND effect_key <> 'refund:' || order_id`
 )
 
 // WhereEventOf is the condition that finds an order's events by index. id is an SQL expression.

@@ -10,7 +10,7 @@ func TestRowsOfAnOrder(t *testing.T) {
 	path := migratedPath(t)
 	db, other := open(t, path, Options{}), raw(t, path)
 	mustExec(t, other, `INSERT INTO ledger (order_id, effect_key, effect_type, status) SELECT *, 'any', 'done' FROM (VALUES
-		('A', 'refund:A'), ('A', 'inventory:A:1'), ('A', 'inventory:A;'), ('A', 'inventory:A'), ('A', 'release:A:1'), ('A', 'refund:B'),
+		('A', 'refund:A'), ('A', 'inventory:A:1'), ('A', 'inventory:A:~'), ('A', 'inventory:A'), ('A', 'release:A:1'), ('A', 'refund:B'),
 		('A1', 'inventory:A1:1'), ('A:1', 'inventory:A:1:2'), ('A:1', 'inventory:A%3A1:2'), ('B', 'inventory:A:3'), ('ñ', 'inventory:ñ:ü'));
 		INSERT INTO external_effects_log (order_id, effect_key, effect_type) SELECT order_id, effect_key, effect_type FROM ledger;
 		INSERT INTO events (order_id, event_id, body, received_at) SELECT order_id, effect_key, X'', 1 FROM ledger`)
