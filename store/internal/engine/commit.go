@@ -146,6 +146,7 @@ func (db *DB) commitGroup(group []*member) {
 		answer(group, err)
 		return
 	}
+	queued := len(group)
 	for i := 0; i < len(group); i++ {
 		err := runMember(tx, group[i])
 		if err == nil {
@@ -165,7 +166,7 @@ func (db *DB) commitGroup(group []*member) {
 	}
 	began := time.Now()
 	err := db.commit(tx)
-	if len(group) > 1 && AgainstRules(err) { // one member broke a deferred constraint, and nothing was written
+	if len(group) > queued && AgainstRules(err) { // the standby may have broken a deferred constraint; nothing was written
 		db.commitEach(group)
 		return
 	}
