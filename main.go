@@ -469,6 +469,7 @@ func (a *appliance) startUpkeep(ctx context.Context, service *cli.Service) (ende
 	a.watchdog.Feed, a.watchdog.Every = service.Feed(), service.Every()
 	service.Tell(cli.ServiceReady)
 	context.AfterFunc(ctx, func() { service.Tell(cli.ServiceStopping) })
+	a.tasks = append(a.tasks, upkeep.Task{Name: "prune", Do: cli.PruneNightly(a.db)})
 	care := upkeep.Care{DB: a.db, Schedule: relay.Nightly(), Tasks: append(a.tasks, upkeep.FileTasks(a.db)...), Log: a.log, Settle: 10 * time.Second}
 	var all sync.WaitGroup
 	all.Go(func() { care.Run(ctx) })

@@ -88,6 +88,8 @@ var impossible = []struct {
 	{"half paused", "UPDATE relay_state SET paused = 2", "relay_state_paused"},
 	{"a second sequence", insert("sequence"), "sequence_one_row"},
 	{"a second shop", "INSERT INTO shop (id, name) VALUES (2, 'b')", "shop_one_row"},
+	{"a second retention", `INSERT INTO retention VALUES (2, 1, 30, 400)`, "retention_one_row"},
+	{"tickets that go before their bodies", `UPDATE retention SET tickets_days = 29`, "retention_days"},
 	{"a second row of losses", `INSERT INTO losses (id) VALUES (2)`, "losses_one_row"},
 	{"a second clock", insert("clock"), "clock_one_row"},
 	{"a sequence below zero", "UPDATE sequence SET value = -1", "sequence_grows"},

@@ -125,6 +125,8 @@ var good = map[string][]string{
 	"retired_keys":    {"ticket_id", "1", "wire_key", "'k'", "retired_at", "1", "seq", "1"},
 	"refund_news":     {"wire_key", "'k'", "receipt", "'r'", "outcome", "'done'", "payment_id", "''", "says", "''", "received_at", "1"},
 	"limited_refunds": {"ticket_id", "1"},
+	"nights":          {"at", "1"},
+	"pruned_orders":   {"order_id", "'O'", "receipt_sha256", "X''", "pruned_at", "1", "seq", "1"},
 	"rules":           {"moment", "'refund.done'", "ticket", "'receipt'"},
 	"clock":           {"id", "2"},
 	"targets":         {"name", "'refund'", "mode", "'real'", "url", "'https://g'", "paused", "NULL", "paused_at", "NULL", "probe_at", "0", "hold_until", "0", "offline_since", "NULL"},

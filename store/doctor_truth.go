@@ -34,6 +34,8 @@ var sqlNoOrderBothWays = strings.ReplaceAll(`SELECT DISTINCT order_id FROM ledge
   SELECT 1 FROM ledger line WHERE +effect_type = 'inventory'
   AND +`+effectOfOrder+`
   AND NOT EXISTS (SELECT 1 FROM outbox WHERE idempotency_key = 'release:'
+    || CASE WHEN line.effect_key LIKE 'inventory:%' THEN substr(line.effect_key, 11) ELSE line.effect_key END)
+  AND NOT EXISTS (SELECT 1 FROM ledger back WHERE back.effect_key = 'release:'
     || CASE WHEN line.effect_key LIKE 'inventory:%' THEN substr(line.effect_key, 11) ELSE line.effect_key END));`, "$1", "refund.order_id")
 
 // Invariants are the queries that must never find a row, whatever happened to a file.

@@ -93,6 +93,9 @@ const (
 // failLater records that an effect which the target had accepted or confirmed has failed there. The ledger holds only
 // effects that stand, so its row goes; the attempts keep the story. The ticket goes to review with its key spent.
 func (tx *Tx) failLater(ticket int64, why string) error {
+	if err := tx.revive(sqlPrunedByTicket, ticket); err != nil {
+		return err
+	}
 	if err := tx.CloseUnknown(ticket); err != nil {
 		return err
 	}

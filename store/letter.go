@@ -60,7 +60,8 @@ func (o Outgoing) Refs() map[string]string {
 const saleRefs = `coalesce((SELECT CASE WHEN json_valid(CAST(sale AS TEXT)) THEN json_extract(CAST(sale AS TEXT), '$.refs') END
 	FROM sales WHERE order_id = outbox.aggregate_id),
 	(SELECT CASE WHEN json_valid(CAST(body AS TEXT)) THEN json_extract(CAST(body AS TEXT), '$.refs') END
-	FROM events WHERE event_id = (SELECT event_id FROM orders WHERE order_id = outbox.aggregate_id)), '')`
+	FROM events WHERE event_id = (SELECT event_id FROM orders WHERE order_id = outbox.aggregate_id)),
+	(SELECT refs FROM pruned_orders WHERE order_id = outbox.aggregate_id), '')`
 
 // lastReceipt is Outgoing.Receipt for ticket $1, by attempts_ticket_id.
 const lastReceipt = `coalesce((SELECT receipt FROM attempts WHERE ` + underKey + ` AND +receipt <> '' ORDER BY id DESC LIMIT 1), '')`

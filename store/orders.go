@@ -1,5 +1,7 @@
 package store
 
+import "context"
+
 // The list of orders runs newest decision first; rowid is the order of insertion.
 const sqlOrdersPage = `SELECT ` + orderColumns + ` FROM orders WHERE ($1 = 0 OR seq < $1) ORDER BY rowid DESC LIMIT $2`
 
@@ -30,4 +32,18 @@ const sqlOrderStatuses = `SELECT CASE WHEN ` + isAtTarget + ` THEN '` + PendingA
 // OrderStatuses counts an order's tickets by Ticket.State.
 func (tx *Tx) OrderStatuses(orderID string) ([]StatusCount, error) {
 	return collect(tx, sqlOrderStatuses, []any{orderID}, func(scan func(...any) error, c *StatusCount) error { return scan(&c.Status, &c.N) })
+}
+
+const sqlOrdersSince = `SELECT order_id FROM orders WHERE rowid > $1 AND rowid <= $2 AND decided_at >= $3`
+
+// OrdersSince hands take the id of each order that was decided at or after a time, oldest first, outside any transaction.
+func (db *DB) OrdersSince(ctx context.Context, since int64, take func(orderID string) error) error {
+	return db.bySlice(ctx, sqlOrderSlice, sqlOrdersSince, []any{since}, func(ids []string) error {
+		for _, id := range ids {
+			if err := take(id); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
 }

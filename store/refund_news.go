@@ -30,6 +30,9 @@ func (tx *Tx) Hear(n News) (ours bool, err error) {
 	if err != nil {
 		return false, err
 	}
+	if err := tx.revive(sqlPrunedByNews, n.Key, n.Receipt); err != nil {
+		return false, err
+	}
 	tickets, err := collect(tx, sqlNewsTickets, []any{n.Key, n.Receipt}, scanID)
 	if err != nil {
 		return false, err

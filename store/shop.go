@@ -18,7 +18,7 @@ func (tx *Tx) Shop() (name string, err error) {
 var ErrShopNamed = errors.New("this file has sent keys under another name")
 
 const (
-	sqlAnySend  = `SELECT 1 FROM attempts WHERE kind = 'send' AND NOT ` + isPresumed + ` LIMIT 1`
+	sqlAnySend  = `SELECT 1 FROM attempts WHERE kind = 'send' AND NOT ` + isPresumed + ` UNION ALL SELECT 1 FROM pruned_tickets LIMIT 1`
 	sqlNameShop = `INSERT INTO shop (id, name) VALUES (1, $1) ON CONFLICT (id) DO UPDATE SET name = excluded.name`
 )
 

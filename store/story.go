@@ -16,6 +16,7 @@ type Story struct {
 	Copies   []Copies      `json:"-"`          // of its events, that came after them: lines of the timeline
 	Refused  []RefusedBody `json:"-"`          // that name one of its events: lines of the timeline
 	Timeline []Moment      `json:"timeline"`
+	Pruned   *Pruned       `json:"pruned,omitempty"` // nil while the order is whole
 
 	// Simulated are the keys of stock movements that were carried out in this file alone while refunds went out for real:
 	// the shop's stock was not moved by them.
@@ -69,6 +70,9 @@ func (tx *Tx) Story(orderID string) (Story, error) {
 		return s, ErrNotFound
 	}
 	if err := tx.simulated(&s); err != nil {
+		return s, err
+	}
+	if s.Pruned, err = tx.pruned(orderID); err != nil {
 		return s, err
 	}
 	s.Timeline = s.timeline()

@@ -79,6 +79,9 @@ func (s *Story) timeline() []Moment {
 	for _, t := range s.Tickets {
 		t.tellEnd(add, s.lastAt(t))
 	}
+	if p := s.Pruned; p != nil {
+		add(p.Seq, p.At, "pruned", "pruned; the whole receipt had the SHA-256 "+p.ReceiptSHA256, "pruned", "", "Key", p.ReceiptSHA256)
+	}
 	slices.SortStableFunc(m, func(a, b Moment) int { return cmp.Compare(a.Seq, b.Seq) })
 	return m
 }

@@ -39,6 +39,10 @@ type grammar struct {
 	Source sourceCmd `cmd:"" help:"Sources of orders."`
 	Preset presetCmd `cmd:"" help:"List the vendors that there are presets for, or print a preset to copy and change."`
 
+	Prune  pruneCmd  `cmd:"" help:"Remove old bodies, attempts and done tickets of finished orders, and shrink the file."`
+	Replay replayCmd `cmd:"" help:"Decide past orders again on a private copy, by today's settings, and tell the difference. Nothing is sent."`
+	Forget forgetCmd `cmd:"" help:"Remove the personal data of one customer. Ids of orders, keys and sums stay."`
+
 	Completion completionCmd `cmd:"" help:"Print the completion script of a shell."`
 	Man        manCmd        `cmd:"" help:"Print the manual page in roff."`
 

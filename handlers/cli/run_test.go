@@ -206,6 +206,8 @@ func TestEveryFlagHasATwin(t *testing.T) {
 		} else if f.Command == "prove" || f.Command == "demo" || f.Command == "drill" || f.Command == "world" || typedOnly[f.Name] ||
 			(f.Command == "source retry" || f.Command == "source close") && (f.Name == "--source" || f.Name == "--state") { // over what it acts
 			want = ""
+		} else if (f.Command == "prune" || f.Command == "replay") && f.Name != "--db" && f.Name != "--config" && f.Name != "--json" {
+			want = ""
 		}
 		if f.Twin != want {
 			t.Errorf("%s of %s has the twin %q instead of %q", f.Name, f.Command, f.Twin, want)
@@ -303,7 +305,7 @@ func TestProveAndDemoReadOnlyTheLanguage(t *testing.T) {
 func TestHelpListsWhatExists(t *testing.T) {
 	want := []string{"serve", "relay", "demo", "prove", "drill", "graph", "health", "watch", "doctor", "credit set", "credit get", "credit list",
 		"order show", "order held", "order decide", "receipt", "events show", "tickets list", "tickets show", "tickets retry", "tickets discard", "tickets resolve", "tickets fail",
-		"targets list", "targets test", "targets pause", "targets resume", "targets local", "passwd", "token add", "token list", "token revoke", "world", "sql", "config check", "source list", "source save", "source retry", "source close", "source test", "preset", "completion", "man", "help", "version"}
+		"targets list", "targets test", "targets pause", "targets resume", "targets local", "passwd", "token add", "token list", "token revoke", "world", "sql", "config check", "source list", "source save", "source retry", "source close", "source test", "preset", "prune", "replay", "forget", "completion", "man", "help", "version"}
 	got, err := Commands()
 	if diff := cmp.Diff(want, got); diff != "" || err != nil {
 		t.Error(diff, err)
@@ -320,11 +322,6 @@ func TestHelpListsWhatExists(t *testing.T) {
 		args := append(strings.Fields(name), "--help")
 		if code := b.run(args...); code != 0 || !strings.HasPrefix(b.out.String(), "Usage: comanda "+name) || b.asked != nil {
 			t.Errorf("%q exits %d: %s%s", args, code, b.out.String(), b.err.String())
-		}
-	}
-	for _, no := range []string{"replay", "backup", "restore", "prune"} {
-		if strings.Contains(whole, no) {
-			t.Errorf("--help tells of %s, which does not exist yet", no)
 		}
 	}
 	for line := range strings.Lines(whole) {

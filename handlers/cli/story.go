@@ -211,7 +211,11 @@ func (s *session) event(e store.Event, decided *store.Order) error {
 	if err != nil {
 		return err
 	}
-	s.printf("\nbody (%d bytes, as it came):\n", len(e.Body))
+	if len(e.Body) == 0 {
+		s.printf("\nits body was pruned\n")
+	} else {
+		s.printf("\nbody (%d bytes, as it came):\n", len(e.Body))
+	}
 	for line := range strings.Lines(string(e.Body)) {
 		s.printf("  %s\n", s.show(strings.TrimRight(line, "\r\n")))
 	}

@@ -29,10 +29,14 @@ func (b *Inbox) Forget(ctx context.Context) (string, error) {
 		if s := b.sources[row.Name]; s != nil {
 			keep = s.KeepBodies.Or(keep)
 		}
+		var old store.Horizon
+		if err == nil {
+			old, err = b.director.DB.Horizon(ctx, keep)
+		}
 		for n := forgetAtOnce; n > 0 && err == nil; total += n {
 			time.Sleep(forgetPause)
 			err = b.director.DB.Update(ctx, func(tx *store.Tx) (err error) {
-				n, err = tx.DropBodies(row.Name, tx.Now()-keep.Milliseconds(), forgetAtOnce)
+				n, err = tx.DropBodies(row.Name, old.Before(), forgetAtOnce)
 				return err
 			})
 		}

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"comanda/handlers/mapping"
+	"comanda/store"
 )
 
 // largeBody is the number of bytes from which deliveries are mapped one after the other: as jq's values a body can take a
@@ -58,4 +59,11 @@ func (b *Inbox) mapOne(ctx context.Context, r reading) (mapping.Result, error) {
 	defer b.room(r)()
 	result, err := r.source.Mapping.Map(ctx, r.mapped(), r.source.ids())
 	return result, r.orLater(err)
+}
+
+// MapAgain reads a stored delivery as if it came now, and writes nothing. batch is the body that it was a part of, or
+// nil. A source without an API makes no look-up.
+func MapAgain(ctx context.Context, s *Source, d store.Delivery, batch []byte) (mapping.Result, error) {
+	r := New(Options{Sources: []*Source{s}}).read(ctx, d, batch)
+	return r.result, r.err
 }

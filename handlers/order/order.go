@@ -5,6 +5,8 @@ import (
 	"encoding/binary"
 	"slices"
 	"strings"
+
+	"comanda/store"
 )
 
 // Order is one decoded and checked order. Decode makes it; code that builds one keeps to the same rules, above all one
@@ -100,7 +102,7 @@ func bySKU(lines []Line) []Line {
 // "line_items" (quantity per SKU, whatever the order of lines). It returns nil when b says the same.
 func Differs(a, b *Order) []string {
 	var names []string
-	if a.CustomerID != b.CustomerID {
+	if a.CustomerID != b.CustomerID && a.CustomerID != store.Forgotten {
 		names = append(names, "customer_id")
 	}
 	if a.Amount.Cmp(b.Amount) != 0 {

@@ -28,6 +28,10 @@ func rowLines(s store.Story) []string {
 		all = append(all, seqLine{seq, fmt.Sprintf("%d %s ", seq, at) + fmt.Sprintf(format, args...)})
 	}
 	for _, e := range s.Events {
+		if s.Pruned != nil && len(e.Body) == 0 {
+			add(e.Seq, instant(e.ReceivedAt), "event %s outcome=%s differs=%s body=pruned", quote(e.EventID), quote(e.Outcome), quote(string(e.Differs)))
+			continue
+		}
 		sum := sha256.Sum256(e.Body)
 		add(e.Seq, instant(e.ReceivedAt), "event %s outcome=%s differs=%s body_bytes=%d body_sha256=%s",
 			quote(e.EventID), quote(e.Outcome), quote(string(e.Differs)), len(e.Body), hex.EncodeToString(sum[:]))

@@ -25,6 +25,7 @@ type Receipt struct {
 func Of(s store.Story) Receipt {
 	r := Receipt{OrderID: orderID(s), Verdict: Judge(s)}
 	r.Lines = append([]string{form, "order " + quote(r.OrderID)}, rowLines(s)...)
+	r.Lines = append(r.Lines, prunedLines(s.Pruned)...)
 	if open := openLine(s); open != "" {
 		r.Lines = append(r.Lines, open)
 	}

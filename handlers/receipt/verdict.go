@@ -270,6 +270,9 @@ func (f facts) happened() Verdict {
 // receipt is the target's own id of the first effect of a type that it confirmed.
 func (f facts) receipt(effectType string) string {
 	for _, l := range f.Ledger {
+		if t, ok := f.prunedSuccess(l.EffectKey); ok && l.EffectType == effectType {
+			return t.Receipt
+		}
 		t, ok := f.tickets[l.EffectKey]
 		for _, a := range f.Attempts {
 			if ok && l.EffectType == effectType && l.How == "remote" && a.TicketID == t.ID && a.Receipt != "" && f.stands(a) {

@@ -82,7 +82,9 @@ func (db *DB) checkOverwritten(tx *Tx) error {
 		if st.Size() < db.reached.size { // after a VACUUM the database has fewer pages too
 			var pages int64
 			_, err = tx.Find(`PRAGMA page_count`, nil, &pages)
-			older = older || IsDamage(err) || pages*schema.PageSize >= db.reached.size
+			// A file that another process has shrunk may have grown again, in the -wal alone.
+			size := pages * schema.PageSize
+			older = older || IsDamage(err) || size >= db.reached.size && size > st.Size()+db.WALBytes()
 		}
 		if !older && !st.ModTime().Equal(db.reached.written) && behindWAL(tx.ctx, db.path) {
 			older = behindWAL(tx.ctx, db.path) // again, since another process's checkpoint can tear a read

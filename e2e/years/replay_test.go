@@ -1,0 +1,52 @@
+package years
+
+import (
+	"strings"
+	"testing"
+
+	"comanda/handlers/inbox/shoptest"
+	"comanda/handlers/replay"
+	"comanda/handlers/source"
+	"comanda/handlers/triage"
+	"comanda/store"
+)
+
+func TestReplayFindsEveryOtherDecision(t *testing.T) {
+	s := newOldShop(t)
+	rules, shop := []store.Rule{{On: "refund.decided", Ticket: "mail"}}, onCredit("review")
+	s.update(func(tx *store.Tx) error { _, err := tx.SetRules(rules, "test"); return err })
+	s.limit("shop/c", "6.00")
+	s.order("goods", "rich")
+	s.order("refund", "poor")
+	s.deliver(shop, `[{"id":"1","customer":"c"},{"id":"2","customer":"new"}]`)
+	_, err := triage.Choice{Orders: []string{"shop/2"}, Do: "refund", Who: "test"}.Carry(t.Context(), s.db)
+	s.must(err)
+	s.carry()
+	finds := func(today replay.Today, shop source.Config, want ...string) {
+		t.Helper()
+		var got []string
+		today.Sources = []source.Config{shop}
+		s.must(today.Since(t.Context(), s.db, 0, func(r replay.Result) error {
+			for _, d := range r.Differences {
+				got = append(got, r.OrderID+": "+d)
+			}
+			return nil
+		}))
+		if strings.Join(got, "\n") != strings.Join(want, "\n") {
+			t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
+		}
+	}
+	same, dearer := replay.Today{Rules: rules}, shop
+	dearer.Map = strings.Replace(shop.Map, "5.00", "7.00", 1)
+	finds(same, shop)
+	finds(replay.Today{}, shop, "refund: it would not get the ticket mail:decided:refund:refund", "shop/2: it would not get the ticket mail:decided:refund:shop/2")
+	finds(same, shoptest.Config(), "shop/2: it was refunded; today its goods would be reserved: no credit is asked for")
+	finds(same, dearer, "shop/1: its goods were reserved; today it would be refunded: 7.00 USD is above shop/c's limit of 6.00",
+		`shop/1: its amount would be "7.00 USD" instead of "5.00 USD"`, `shop/2: its amount would be "7.00 USD" instead of "5.00 USD"`)
+	s.pass(401)
+	s.prune()
+	finds(same, shop)
+	s.limit("poor", "21.50")
+	finds(same, shop, "refund: it was refunded; today its goods would be reserved: 21.50 USD is within poor's limit of 21.50")
+	finds(replay.Today{Rules: rules, RemoteCredit: true}, shop)
+}

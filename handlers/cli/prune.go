@@ -1,0 +1,119 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"comanda/handlers/receipt"
+	"comanda/store"
+)
+
+type pruneCmd struct {
+	Nightly     string `env:"-" placeholder:"on|off" help:"Prune nothing now: switch the nightly pruning on or off, and keep the given days in the file."`
+	BodiesDays  *int   `env:"-" placeholder:"N" help:"Keep bodies and attempts for so many days instead of the file's setting, at first 30."`
+	TicketsDays *int   `env:"-" placeholder:"N" help:"Keep done tickets for so many days instead of the file's setting, at first 400."`
+	TrustClock  bool   `env:"-" help:"The clock is and was right: count weeks without orders or nightly care too."`
+	DryRun      bool   `env:"-" help:"Only count."`
+	Yes         bool   `env:"-" help:"Prune once, although the nightly pruning is off."`
+	fileFlag
+	jsonFlag
+}
+
+// Run prunes the file, or changes its setting.
+func (c *pruneCmd) Run(s *session) error {
+	if c.Nightly != "" && (c.Nightly != "on" && c.Nightly != "off" || c.DryRun || c.TrustClock) {
+		return Usage(errors.New("--nightly takes on or off, and goes with neither --dry-run nor --trust-clock"))
+	}
+	return s.withFile(c.DB, func(db *store.DB) error {
+		keep, err := c.retention(s.ctx, db)
+		if err != nil {
+			return err
+		}
+		if c.Nightly == "" {
+			return c.prune(s, db, keep)
+		}
+		keep.Nightly = c.Nightly == "on"
+		if err := db.Update(s.ctx, func(tx *store.Tx) error { return tx.SetRetention(keep, who()) }); err != nil {
+			return err
+		}
+		return s.told(c.JSON, keep, keep.String(), func(func(...string)) {})
+	})
+}
+
+// retention is the file's setting with the days of the flags.
+func (c *pruneCmd) retention(ctx context.Context, db *store.DB) (keep store.Retention, err error) {
+	err = db.View(ctx, func(tx *store.Tx) (err error) {
+		keep, err = tx.Retention()
+		return err
+	})
+	if c.BodiesDays != nil {
+		keep.BodiesDays = *c.BodiesDays
+	}
+	if c.TicketsDays != nil {
+		keep.TicketsDays = *c.TicketsDays
+	}
+	if err == nil && (keep.BodiesDays < 0 || keep.BodiesDays > keep.TicketsDays || keep.TicketsDays > 36500) {
+		err = Usage(fmt.Errorf("--bodies-days (%d) and --tickets-days (%d) must be from 0 to 36500, and the first no more than the second", keep.BodiesDays, keep.TicketsDays))
+	}
+	return keep, err
+}
+
+func (c *pruneCmd) prune(s *session, db *store.DB, keep store.Retention) error {
+	p := store.Pruning{Retention: keep, Seal: receipt.Seal, TrustClock: c.TrustClock, DryRun: c.DryRun || !keep.Nightly && !c.Yes}
+	r, err := db.Prune(s.ctx, p)
+	if err == nil && !p.DryRun && r.Orders > 0 {
+		err = db.Update(s.ctx, func(tx *store.Tx) error { return tx.Log(who(), "file pruned", "", r.String()) })
+	}
+	if err != nil {
+		return err
+	}
+	text := "pruned: "
+	if p.DryRun {
+		text = "would prune: "
+	}
+	answer := struct {
+		store.PruneReport
+		store.Retention
+		DryRun bool `json:"dry_run"`
+	}{r, keep, p.DryRun}
+	err = s.told(c.JSON, answer, text+r.String(), func(row func(...string)) {
+		row(fmt.Sprintf("kept: bodies and attempts of %d days, done tickets of %d", keep.BodiesDays, keep.TicketsDays))
+		if r.UncountedDays > 0 {
+			row(fmt.Sprintf("not counted: %d days without orders or nightly care; if the clock did not jump, add --trust-clock", r.UncountedDays))
+		}
+	})
+	if err == nil && p.DryRun && !c.DryRun {
+		return errors.New("nothing was done, since pruning is off in this file: add --yes to prune once, or run `comanda prune --nightly on`")
+	}
+	return err
+}
+
+// PruneNightly is the nightly task that prunes a file by its own setting.
+func PruneNightly(db *store.DB) func(context.Context) (string, error) {
+	return func(ctx context.Context) (string, error) { return db.PruneNightly(ctx, receipt.Seal) }
+}
+
+type forgetCmd struct {
+	Customer string `arg:"" help:"The customer's id; that of a connected shop begins with its source, as in shop/207."`
+	fileFlag
+	jsonFlag
+}
+
+// Run removes one customer's personal data.
+func (c *forgetCmd) Run(s *session) error {
+	if c.Customer == "" || c.Customer == store.Forgotten {
+		return Usage(errors.New("name a customer's id, as `comanda order show` prints it"))
+	}
+	return s.withFile(c.DB, func(db *store.DB) error {
+		r, err := db.Forget(s.ctx, c.Customer, who(), receipt.Seal)
+		if err != nil {
+			return err
+		}
+		if r == (store.ForgetReport{}) {
+			return fmt.Errorf("there is no customer %s in %s, or no longer: check --db, and the id, which for a shop's customer begins with its source, as in shop/207", c.Customer, c.DB)
+		}
+		text := fmt.Sprintf("forgotten: orders %d, other deliveries %d, refused bodies %d, credit limits %d", r.Orders, r.Deliveries, r.Refused, r.Limits)
+		return s.told(c.JSON, r, text, func(row func(...string)) { row("logs and earlier backups, that of the last upgrade too, may still hold this customer") })
+	})
+}

@@ -1,0 +1,42 @@
+package cli
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestPruneForgetAndReplayCommands(t *testing.T) {
+	b, path := shop(t)
+	for _, step := range []struct {
+		args string
+		code int
+		says string
+	}{
+		{"replay EVT-1", 0, "its body would be refused"},
+		{"replay EVT-2", 1, "there is no event EVT-2"},
+		{"replay", 2, "name one event"},
+		{"replay --all --since soon", 2, "30d"},
+		{"replay --all --since 2999-01-01", 0, "0 of 0 orders"},
+		{"prune", 0, "pruned: orders 0"},
+		{"prune --bodies-days 500", 2, "no more than"},
+		{"prune --nightly maybe", 2, "on or off"},
+		{"prune --nightly off --bodies-days 0", 0, "is off"},
+		{"prune", 1, "would prune: orders 1"},
+		{"prune --yes --tickets-days 0", 0, "pruned: orders 1 (bodies 1, attempts 0, tickets 1)"},
+		{"receipt ORD-1", 0, "verdict: refunded exactly once"},
+		{"events show EVT-1", 0, "its body was pruned"},
+		{"credit set CUS-7 21.00 MXN", 0, ""},
+		{"replay --all --since 1d", 0, "today its goods would be reserved"},
+		{"forget CUS-7", 0, "orders 1"},
+		{"forget CUS-7", 1, "there is no customer"},
+		{"doctor", 0, ""},
+	} {
+		if code := b.run(strings.Fields(step.args)...); code != step.code || !strings.Contains(b.out.String()+b.err.String(), step.says) {
+			t.Errorf("%s exits %d: %s%s", step.args, code, b.out.String(), b.err.String())
+		}
+	}
+	if copies, _ := filepath.Glob(filepath.Join(filepath.Dir(path), ".comanda-*")); len(copies) > 0 {
+		t.Errorf("left behind: %v", copies)
+	}
+}

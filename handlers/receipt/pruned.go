@@ -1,0 +1,42 @@
+package receipt
+
+import (
+	"crypto/sha256"
+	"fmt"
+
+	"comanda/store"
+)
+
+// Seal is the store.Seal of receipts. An order that is doubled or contradicts itself counts as open: its rows are evidence.
+func Seal(s store.Story) (sum []byte, open string) {
+	r := Of(s)
+	switch r.Verdict.Code {
+	case InProgress, AtTarget, NeedsPerson, Doubled, Contradiction:
+		return nil, r.Verdict.Text
+	}
+	hash := sha256.Sum256([]byte(r.Text))
+	return hash[:], ""
+}
+
+func prunedLines(p *store.Pruned) []string {
+	if p == nil {
+		return nil
+	}
+	lines := []string{fmt.Sprintf("pruned %s whole_receipt_sha256=%s", instant(p.At), p.ReceiptSHA256)}
+	for _, t := range p.Tickets {
+		lines = append(lines, fmt.Sprintf("pruned ticket %d %s key=%s receipt=%s refund=%s", t.ID, quote(t.Key), quote(t.WireKey), quote(t.Receipt), quote(t.Refund)))
+	}
+	return lines
+}
+
+// prunedSuccess returns the remains of the attempts by which a target confirmed a key's effect.
+func (f facts) prunedSuccess(key string) (store.PrunedTicket, bool) {
+	if f.Pruned != nil && f.ledger[key].How == "remote" {
+		for _, t := range f.Pruned.Tickets {
+			if t.Key == key {
+				return t, true
+			}
+		}
+	}
+	return store.PrunedTicket{}, false
+}

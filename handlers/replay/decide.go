@@ -1,0 +1,187 @@
+package replay
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"comanda/handlers/inbox"
+	"comanda/handlers/mapping"
+	"comanda/handlers/order"
+	"comanda/handlers/source"
+	"comanda/handlers/triage"
+	"comanda/store"
+)
+
+// hearing is one order on its way to today's decision.
+type hearing struct {
+	*Today
+	tx     *store.Tx
+	story  store.Story
+	event  store.Event   // the one that decided
+	source source.Config // zero for a sender without a [[source]]
+	notes  []string
+}
+
+func undecided(decision, why string) Outcome {
+	return Outcome{Decision: decision, Why: why, Tickets: []string{}}
+}
+
+func (h *hearing) decide(ctx context.Context) (Outcome, error) {
+	for _, e := range h.story.Events {
+		if e.EventID == h.story.Order.EventID {
+			h.event = e
+		}
+	}
+	if i := slices.IndexFunc(h.Sources, func(c source.Config) bool { return c.Name == h.event.Source }); i >= 0 {
+		h.source = h.Sources[i]
+	}
+	sale, whyNot, err := h.read(ctx)
+	if err != nil || whyNot != "" {
+		return undecided(None, whyNot), err
+	}
+	o := triage.Sale{Sale: sale}.Left()
+	decision, why, err := h.credit(ctx, o, sale.Guest)
+	if h.source.Trial {
+		decision, why = Held, "its source is on trial"
+	}
+	// Most causes for asking a person are facts of that day, which no setting changes.
+	if then := h.story.Order; then.CreditSource == triage.SourcePerson && (decision == Held || !h.heldBySetting()) {
+		decision, why = then.Decision, "it would be left to a person again"
+	}
+	if err != nil || decision == Held {
+		return undecided(Held, why), err
+	}
+	d := triage.Decide(o, decision == triage.Inventory)
+	var ruled []string
+	for _, r := range h.Rules {
+		for _, key := range d.Keys() {
+			if r.On == d.Name+".decided" {
+				ruled = append(ruled, r.Ticket+decidedMark+key)
+			}
+		}
+	}
+	return outcomeOf(*triage.Row(o, d, "", h.Classes), why, ruled), nil
+}
+
+func (h *hearing) heldBySetting() bool {
+	s := h.story.Sale
+	return s != nil && (s.Cause == inbox.CauseUnknownCustomer || s.Cause == inbox.CauseTrial)
+}
+
+// read makes the order from the rawest form that the file still has, or says why it would be none today.
+func (h *hearing) read(ctx context.Context) (sale *mapping.Sale, whyNot string, err error) {
+	stored := &mapping.Sale{Order: triage.Standing(*h.story.Order)}
+	switch {
+	case len(h.event.Body) == 0:
+		h.notes = append(h.notes, "its body was pruned: the order is taken as it was read then")
+		return stored, "", nil
+	case h.story.Sale != nil:
+		if then, err := mapping.Read(h.event.Body); err == nil {
+			stored = then
+		}
+		return h.mapAgain(ctx, stored)
+	}
+	if stored.Order, err = order.DecodeFrom(h.event.Body, order.Sender{Prefix: triage.IDPrefix(h.event.Source)}); err != nil {
+		return nil, "its body would be refused: " + err.Error(), nil
+	}
+	return stored, "", nil
+}
+
+// mapAgain reads the delivery that decided by today's mapping.
+func (h *hearing) mapAgain(ctx context.Context, then *mapping.Sale) (sale *mapping.Sale, whyNot string, err error) {
+	if h.source.Map == "" {
+		return nil, "the settings no longer map its source " + h.event.Source, nil
+	}
+	d, batch, err := h.delivery()
+	if err != nil {
+		return nil, "", err
+	}
+	if len(d.Body) == 0 || d.Batch != 0 && len(batch.Body) == 0 {
+		h.notes = append(h.notes, "its delivery's body is gone: the order is taken as it was mapped then")
+		return then, "", nil
+	}
+	m, err := h.mappingOf(h.source)
+	if err != nil {
+		return nil, "", err
+	}
+	result, err := inbox.MapAgain(ctx, &inbox.Source{Config: h.source, Mapping: m}, d, batch.Body)
+	switch {
+	case err != nil:
+		return nil, "its delivery can't be mapped: " + err.Error(), ctx.Err()
+	case result.Kind != mapping.Order:
+		return nil, fmt.Sprintf("its delivery would be no paid order (%s %s)", result.Kind, result.Why), nil
+	}
+	sale = result.Sale
+	if order.CameUnder(then.Order.OrderID, sale.Order.OrderID) {
+		sale.Order.OrderID = then.Order.OrderID
+	}
+	if then.GivenBack.Cmp(sale.GivenBack) > 0 { // told by other deliveries
+		sale.GivenBack = then.GivenBack
+	}
+	return sale, "", nil
+}
+
+func (h *hearing) delivery() (d, batch store.Delivery, err error) {
+	for _, told := range h.story.Told {
+		if told.State == store.DeliveryDecided {
+			d = told
+		}
+	}
+	if d.ID != 0 {
+		d, err = h.tx.Delivery(d.ID)
+	}
+	if err == nil && d.Batch != 0 {
+		batch, err = h.tx.Delivery(d.Batch)
+	}
+	return d, batch, err
+}
+
+func (t *Today) mappingOf(c source.Config) (_ *mapping.Mapping, err error) {
+	if t.mappings == nil {
+		t.mappings = map[string]*mapping.Mapping{}
+	}
+	if t.mappings[c.Name] == nil {
+		t.mappings[c.Name], err = mapping.Compile(c.Rules())
+	}
+	return t.mappings[c.Name], err
+}
+
+func (h *hearing) credit(ctx context.Context, o *order.Order, guest bool) (decision, why string, err error) {
+	switch {
+	case h.source.Credit != nil && !*h.source.Credit || o.Amount.IsZero():
+		return triage.Inventory, "no credit is asked for", nil
+	case guest:
+		return h.unknownCustomer(), "the customer is a guest", nil
+	case o.CustomerID == store.Forgotten:
+		h.notes = append(h.notes, "its customer was forgotten, so credit is not checked")
+		return h.story.Order.Decision, "credit is taken as it was then", nil
+	case h.RemoteCredit:
+		h.notes = append(h.notes, "the credit source is not asked")
+		return h.story.Order.Decision, "credit is taken as it was then", nil
+	}
+	verdict, err := new(triage.Director).AskCredit(ctx, o) // the local book
+	if err != nil {
+		return "", "", err
+	}
+	credit, err := verdict(h.tx)
+	if err != nil || credit.Unknown {
+		return h.unknownCustomer(), fmt.Sprintf("%s has no limit in %s", o.CustomerID, o.Currency), err
+	}
+	limit, _, err := h.tx.CreditLimit(o.CustomerID, o.Currency)
+	decision, side := triage.Refund, "above"
+	if credit.OK {
+		decision, side = triage.Inventory, "within"
+	}
+	return decision, fmt.Sprintf("%s %s is %s %s's limit of %s", o.Amount, o.Currency, side, o.CustomerID, limit), err
+}
+
+func (h *hearing) unknownCustomer() (decision string) {
+	switch {
+	case h.source.Unknown == inbox.UnknownAccept:
+		return triage.Inventory
+	case h.source.Unknown == inbox.UnknownReview && h.source.Map != "":
+		return Held
+	}
+	return triage.Refund
+}

@@ -1,0 +1,195 @@
+package store
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+)
+
+// Forgotten stands in the place of a forgotten customer's id, and of free words about the customer's orders.
+const Forgotten = "(forgotten)"
+
+// ErrStillOpen is wrapped by Forget's refusal.
+var ErrStillOpen = errors.New("the customer can't be forgotten yet")
+
+// ForgetReport counts the rows in which a customer was forgotten.
+type ForgetReport struct {
+	Orders     int `json:"orders"`
+	Deliveries int `json:"deliveries"` // that belong to none of those orders
+	Refused    int `json:"refused_bodies"`
+	Limits     int `json:"credit_limits"`
+}
+
+// The searches for customer $3, slice by slice, since an index would cost every order a page.
+const (
+	sqlSaleSlice    = `SELECT max(n) FROM (SELECT rowid AS n FROM sales WHERE rowid > $1 ORDER BY rowid LIMIT $2)`
+	sqlBodySlice    = `SELECT max(n) FROM (SELECT delivery_id AS n FROM delivery_bodies WHERE delivery_id > $1 ORDER BY delivery_id LIMIT $2)`
+	sqlRefusedSlice = `SELECT max(n) FROM (SELECT id AS n FROM refused_bodies WHERE id > $1 ORDER BY id LIMIT $2)`
+
+	sqlOrdersOf = `SELECT order_id FROM orders WHERE rowid > $1 AND rowid <= $2 AND customer_id = $3`
+	sqlSalesOf  = `SELECT order_id FROM sales WHERE rowid > $1 AND rowid <= $2 AND CASE WHEN json_valid(sale) THEN json_extract(sale, '$.customer_id') = $3 END`
+	sqlLateOf   = `SELECT order_id FROM (SELECT order_id, source, CAST(body AS TEXT) AS doc FROM events WHERE rowid > $1 AND rowid <= $2 AND outcome <> 'decided')
+	WHERE CASE WHEN json_valid(doc) THEN json_extract(doc, '$.customer_id') IN ($3, ` + idAtSource + `) END`
+	// Deliveries that are not known to be another customer's: of unpaid orders, for example.
+	sqlLooseOf = `SELECT id FROM (SELECT id, ` + idAtSource + ` AS wanted, CAST(CASE part WHEN 0 THEN body ELSE answer END AS TEXT) AS doc
+		FROM deliveries AS d JOIN delivery_bodies AS b ON b.delivery_id = id LEFT JOIN delivery_answers AS a ON a.delivery_id = id, (SELECT 0 AS part UNION SELECT 1)
+		WHERE id > $1 AND id <= $2 AND state <> 'held' AND NOT EXISTS (SELECT 1 FROM orders WHERE order_id = d.order_id AND customer_id <> '` + Forgotten + `'))
+	WHERE ` + namesWanted + ` GROUP BY id`
+	// A body that was refused may not name its source.
+	sqlRefusedOf = `SELECT id FROM (SELECT id, wanted, CAST(body AS TEXT) AS doc FROM refused_bodies, (SELECT $3 AS wanted UNION SELECT substr($3, instr($3, '/') + 1))
+		WHERE id > $1 AND id <= $2) WHERE ` + namesWanted + ` GROUP BY id`
+
+	// The id as the row's source writes it; NULL for a customer of another source.
+	idAtSource = `CASE WHEN instr($3, source || '/') = 1 THEN substr($3, length(source) + 2) END`
+	// Text that is no JSON, such as a body that was cut off, is searched as it is.
+	namesWanted = `wanted <> '' AND CASE WHEN json_valid(doc) THEN EXISTS (SELECT 1 FROM json_tree(doc) WHERE CAST(atom AS TEXT) = wanted AND key IS NOT 'quantity')
+		ELSE instr(doc, wanted) > 0 END`
+)
+
+// traces are the ids of the rows that name a customer.
+type traces struct{ orders, deliveries, refused []string }
+
+func (db *DB) tracesOf(ctx context.Context, customer string) (t traces, err error) {
+	for _, search := range []struct {
+		slice, query string
+		into         *[]string
+	}{
+		{sqlOrderSlice, sqlOrdersOf, &t.orders}, {sqlSaleSlice, sqlSalesOf, &t.orders}, {sqlEventSlice, sqlLateOf, &t.orders},
+		{sqlBodySlice, sqlLooseOf, &t.deliveries}, {sqlRefusedSlice, sqlRefusedOf, &t.refused},
+	} {
+		err := db.bySlice(ctx, search.slice, search.query, []any{customer}, func(ids []string) error {
+			*search.into = append(*search.into, ids...)
+			return nil
+		})
+		if err != nil {
+			return t, err
+		}
+	}
+	slices.Sort(t.orders)
+	t.orders = slices.Compact(t.orders)
+	return t, nil
+}
+
+// Forget removes a customer's personal data from the file and its -wal. It changes nothing, and wraps ErrStillOpen,
+// while money or a ticket of the customer is open. A run that was cut short is finished by the next.
+func (db *DB) Forget(ctx context.Context, customer, who string, seal Seal) (ForgetReport, error) {
+	t, err := db.tracesOf(ctx, customer)
+	if err != nil {
+		return ForgetReport{}, fmt.Errorf("search for the customer: %w", err)
+	}
+	r := ForgetReport{Orders: len(t.orders), Deliveries: len(t.deliveries), Refused: len(t.refused)}
+	for _, checkOnly := range []bool{true, false} {
+		err := db.inBatches(ctx, func(tx *Tx, i int) (bool, error) {
+			switch {
+			case i < r.Orders:
+				return true, tx.forgetOrder(t.orders[i], customer, seal, checkOnly)
+			case i < r.Orders+r.Deliveries:
+				id, _ := strconv.ParseInt(t.deliveries[i-r.Orders], 10, 64) // a rowid
+				return true, tx.forgetDelivery(id, checkOnly)
+			case checkOnly:
+				return false, nil
+			}
+			return false, tx.forgetRest(customer, who, t.refused, &r)
+		})
+		if err != nil {
+			return ForgetReport{}, err
+		}
+	}
+	return r, db.shrink(ctx)
+}
+
+const (
+	// The vendors' ids of payments and articles, which refunds and look-ups need. Any other ref may be personal.
+	keptRefs = `('order', 'payment', 'charge', 'intent', 'gateway', 'location', 'variant', 'product')`
+	// The JSON text doc without its customer, free words and other refs. SQLite copies numbers digit by digit here.
+	impersonal = `CASE WHEN json_valid(doc) THEN json_replace(json_remove(doc, '$.reason'), '$.customer_id', '` + Forgotten + `',
+	'$.refs', json((SELECT json_group_object(key, value) FROM json_each(doc, '$.refs') WHERE key IN ` + keptRefs + `))) ELSE '' END`
+	ticketsOfOrder = `FROM outbox WHERE aggregate_id = $1`
+)
+
+// The statements for order $1 of customer $2.
+var sqlForgetOrder = []string{
+	`UPDATE orders SET customer_id = '` + Forgotten + `' WHERE order_id = $1 AND customer_id = $2`,
+	`UPDATE sales SET sale = (SELECT ` + impersonal + ` FROM (SELECT sale AS doc)) WHERE order_id = $1`,
+	`UPDATE outbox SET payload = (SELECT ` + impersonal + ` FROM (SELECT payload AS doc)),
+		detail = CASE WHEN detail = '` + withdrawn + `' THEN detail ELSE '' END WHERE aggregate_id = $1`,
+	`UPDATE pruned_tickets SET refund = (SELECT ` + impersonal + ` FROM (SELECT refund AS doc)) WHERE order_id = $1 AND refund IS NOT NULL`,
+	`UPDATE pruned_orders SET refs = (SELECT json_group_object(key, value) FROM json_each(refs) WHERE key IN ` + keptRefs + `) WHERE order_id = $1 AND refs IS NOT NULL`,
+	`UPDATE attempts SET detail = '' WHERE ticket_id IN (SELECT id ` + ticketsOfOrder + `)`,
+	`UPDATE retired_keys SET wire_body = NULL WHERE ticket_id IN (SELECT id ` + ticketsOfOrder + `)`,
+	`UPDATE refund_news SET says = '' WHERE wire_key IN (SELECT wire_key ` + ticketsOfOrder + ` UNION SELECT wire_key FROM pruned_tickets WHERE order_id = $1
+			UNION SELECT wire_key FROM retired_keys WHERE ticket_id IN (SELECT id ` + ticketsOfOrder + `))
+		OR receipt IN (SELECT nullif(receipt, '') FROM attempts WHERE ticket_id IN (SELECT id ` + ticketsOfOrder + `)
+			UNION SELECT nullif(receipt, '') FROM pruned_tickets WHERE order_id = $1)`,
+	`UPDATE deliveries SET news = json_remove(news, '$.Says') WHERE order_id = $1 AND order_id <> '' AND json_valid(news)`,
+	`UPDATE refused_bodies SET body = X'', detail = '' WHERE order_id = $1`,
+	`UPDATE operator_log SET detail = '` + Forgotten + `' || CASE WHEN detail GLOB '* (send again)' THEN ' (send again)' ELSE '' END
+		WHERE subject = $1 AND action GLOB 'order *' OR action GLOB 'ticket *'
+		AND subject IN (SELECT 'ticket ' || id ` + ticketsOfOrder + ` UNION SELECT 'ticket ' || ticket_id FROM pruned_tickets WHERE order_id = $1)`,
+}
+
+func (tx *Tx) forgetOrder(orderID, customer string, seal Seal, checkOnly bool) error {
+	s, err := tx.Story(orderID)
+	if err != nil {
+		return err
+	}
+	sum, open := s.sealed(seal)
+	if open != "" {
+		return fmt.Errorf("%w: order %s is open (%s): see `comanda order show`", ErrStillOpen, orderID, open)
+	}
+	for _, d := range s.Told {
+		if err := errors.Join(tx.forgetDelivery(d.ID, checkOnly), tx.forgetDelivery(d.Batch, checkOnly)); err != nil {
+			return err
+		}
+	}
+	if checkOnly {
+		return nil
+	}
+	cut, err := tx.planCut(s, byClockAlone(tx.now, 0), false)
+	if err == nil {
+		err = tx.applyCut(orderID, sum, cut)
+	}
+	if err != nil {
+		return err
+	}
+	return tx.execAll(sqlForgetOrder, orderID, customer)
+}
+
+// A part of a batch is read together with the batch's body. By deliveries_of.
+const sqlUnsettled = `SELECT id FROM deliveries WHERE source = (SELECT source FROM deliveries WHERE id = $1) AND state IN ('waiting', 'aside')
+	AND $1 IN (id, batch) LIMIT 1`
+
+func (tx *Tx) forgetDelivery(id int64, checkOnly bool) error {
+	unsettled, found, err := first(tx, sqlUnsettled, []any{id}, scanID)
+	if found {
+		return fmt.Errorf("%w: delivery %d may be an order of theirs and is not settled: see `comanda source list`", ErrStillOpen, unsettled)
+	}
+	if err == nil && !checkOnly {
+		_, err = tx.dropBody(id)
+	}
+	return err
+}
+
+const (
+	sqlForgetRefused = `UPDATE refused_bodies SET body = X'', detail = '' WHERE id = $1`
+	sqlForgetLimits  = `DELETE FROM credit_limits WHERE customer_id = $1`
+	sqlForgetActs    = `UPDATE operator_log SET subject = '` + Forgotten + `', detail = '` + Forgotten + `' WHERE subject = $1 AND action = 'credit set'`
+)
+
+func (tx *Tx) forgetRest(customer, who string, refused []string, r *ForgetReport) error {
+	for _, id := range refused {
+		if _, err := tx.exec(sqlForgetRefused, id); err != nil {
+			return err
+		}
+	}
+	if _, err := tx.exec(sqlForgetActs, customer); err != nil {
+		return err
+	}
+	limits, err := tx.exec(sqlForgetLimits, customer)
+	if r.Limits = int(limits); err != nil || *r == (ForgetReport{}) {
+		return err
+	}
+	return tx.Log(who, "customer forgotten", "", fmt.Sprintf("orders: %d", r.Orders))
+}

@@ -1,0 +1,111 @@
+package store
+
+import "slices"
+
+// cut lists the rows that one order loses. Its events, decision, ledger rows and simulated effects always stay: they
+// answer a repeated event, and keep a key from going out again.
+type cut struct {
+	PruneReport
+	letters, attempts, tickets []int64 // ids of tickets
+	events                     []string
+}
+
+const (
+	// A disputed ticket has failed, changed its key or was judged by a person. Its verdict and any later news rest on
+	// its attempts.
+	isDisputed = `EXISTS (SELECT 1 FROM retired_keys WHERE ticket_id = $1)
+	OR EXISTS (SELECT 1 FROM attempts WHERE ticket_id = $1 AND outcome IN ('failed', 'unclear', '` + FailedLater + `'))
+	OR EXISTS (SELECT 1 FROM operator_log WHERE subject = 'ticket ' || $1 AND (action GLOB 'ticket resolved*' OR detail GLOB '* (send again)'))`
+	// The last success at an address is the ControlTicket of its look-ups, until a later one is beyond their grace. By attempts_done.
+	isControl = `EXISTS (SELECT 1 FROM attempts AS a WHERE a.ticket_id = $1 AND +a.outcome IN ('done', 'found') AND a.closed_seq = 0
+	AND NOT EXISTS (SELECT 1 FROM attempts AS b WHERE b.target = a.target AND b.id > a.id AND (b.outcome = 'done' OR b.outcome = 'found')
+		AND b.closed_seq = 0 AND b.address = a.address AND (b.seq < $2 OR b.begun_at < $3 - 86400000)))`
+	// A refund of the last week may count against a limit.
+	isCounted = `EXISTS (SELECT 1 FROM limited_refunds WHERE ticket_id = $1 AND counted_at > $3 - 7 * 86400000)`
+
+	sqlTicketNeeds = `SELECT wire_body IS NOT NULL, ` + isDisputed + ` OR ` + isControl + `, ` + isCounted + `,
+	(SELECT count(*) FROM attempts WHERE ticket_id = $1) FROM outbox WHERE id = $1`
+)
+
+func (tx *Tx) planCut(s Story, bodies Horizon, ticketsToo bool) (c cut, err error) {
+	for _, e := range s.Events {
+		if len(e.Body) > 0 {
+			c.events = append(c.events, e.EventID)
+		}
+	}
+	for _, t := range s.Tickets {
+		var letter, needed, counted bool
+		var attempts int
+		if _, err := tx.find(sqlTicketNeeds, []any{t.ID, bodies.youngSeq, tx.now}, &letter, &needed, &counted, &attempts); err != nil {
+			return c, err
+		}
+		if letter || slices.ContainsFunc(s.Retired, func(k RetiredKey) bool { return k.TicketID == t.ID && s.Pruned == nil }) {
+			c.letters = append(c.letters, t.ID)
+		}
+		if !needed && attempts > 0 {
+			c.attempts, c.Attempts = append(c.attempts, t.ID), c.Attempts+attempts
+		}
+		if !needed && !counted && ticketsToo && t.Status == "done" { // any other has no ledger row to guard its key
+			c.tickets = append(c.tickets, t.ID)
+		}
+	}
+	c.Bodies, c.Tickets = len(c.events)+len(c.letters), len(c.tickets)
+	c.Orders = min(1, c.Bodies+c.Attempts+c.Tickets)
+	return c, nil
+}
+
+// Setting a rowid to itself has SQLite delete and insert the row. Only then does it merge pages that have become empty.
+const (
+	sqlSealOrder = `INSERT INTO pruned_orders (order_id, receipt_sha256, pruned_at, seq, refs) VALUES ($1, $2, $3, $4,
+	(SELECT CASE WHEN json_valid(CAST(body AS TEXT)) THEN CAST(body AS TEXT) -> '$.refs' END FROM events
+		WHERE event_id = (SELECT event_id FROM orders WHERE order_id = $1) AND NOT EXISTS (SELECT 1 FROM sales WHERE order_id = $1))) ON CONFLICT DO NOTHING`
+	sqlPruneEvents = `UPDATE events SET rowid = rowid, body = X'' WHERE event_id = $1`
+)
+
+// The statements for one ticket.
+var (
+	sqlPruneAttempts = []string{
+		`INSERT INTO pruned_tickets (order_id, effect_key, ticket_id, wire_key, receipt, refund)
+		SELECT aggregate_id, idempotency_key, id, wire_key, ` + lastReceipt + `, CASE effect_type WHEN '` + TicketIssueRefund + `' THEN payload END
+		FROM outbox WHERE id = $1 AND wire_key IS NOT NULL ON CONFLICT DO NOTHING`,
+		`DELETE FROM attempts WHERE ticket_id = $1`,
+	}
+	// The letter is never sent again: a refund that fails later gets a new key. outbox_wire_is_frozen lets a body go
+	// together with its head, once no send is in doubt.
+	sqlPruneLetter = []string{
+		`UPDATE attempts SET closed_seq = (SELECT ended_seq + 1 FROM outbox WHERE id = $1) WHERE ticket_id = $1 AND ` + isUnknown,
+		`UPDATE outbox SET id = id, wire_body = NULL, wire_head = json_object('for', coalesce(json_extract(wire_head, '$.for'), ''))
+		WHERE id = $1 AND wire_body IS NOT NULL`,
+		`UPDATE retired_keys SET wire_body = NULL WHERE ticket_id = $1`,
+	}
+	sqlPruneTicket = []string{
+		`DELETE FROM limited_refunds WHERE ticket_id = $1`,
+		`DELETE FROM outbox WHERE id = $1`,
+	}
+)
+
+func (tx *Tx) applyCut(orderID string, receipt []byte, c cut) error {
+	seq, err := tx.seq()
+	if err != nil {
+		return err
+	}
+	if _, err := tx.exec(sqlSealOrder, orderID, receipt, tx.now, seq); err != nil {
+		return err
+	}
+	for _, part := range []struct {
+		tickets []int64
+		texts   []string
+	}{{c.attempts, sqlPruneAttempts}, {c.tickets, sqlPruneTicket}, {c.letters, sqlPruneLetter}} {
+		for _, id := range part.tickets {
+			if err := tx.execAll(part.texts, id); err != nil {
+				return err
+			}
+		}
+	}
+	for _, id := range c.events {
+		if _, err := tx.exec(sqlPruneEvents, id); err != nil {
+			return err
+		}
+	}
+	return nil
+}
