@@ -23,8 +23,8 @@ type worldCmd struct {
 	As                string        `env:"-" placeholder:"GATEWAY" help:"Answer in the words and by the rules of stripe, square, mercadopago, paypal, adyen, shopify or woocommerce. --key-ttl is then the gateway's own, unless given."`
 	SettleAfter       time.Duration `env:"-" default:"5s" placeholder:"DURATION" help:"With --as: how long a refund stays pending if it is not looked up; 0 waits for POST /settle."`
 	TokenTTL          time.Duration `name:"token-ttl" env:"-" placeholder:"DURATION" help:"With --as paypal or shopify: how long a granted token lasts; the gateway's own time if not given."`
-	WebhookURL        string        `name:"webhook-url" env:"-" placeholder:"URL" help:"With --as adyen, stripe or square: where signed news of refunds goes; a loopback address only."`
-	WebhookSecretFile string        `env:"-" placeholder:"FILE" help:"The file with the secret that signs this news: the secret-file of the source."`
+	WebhookURL        string        `group:"Webhooks" name:"webhook-url" env:"-" placeholder:"URL" help:"With --as adyen, stripe or square: where signed news of refunds goes; a loopback address only."`
+	WebhookSecretFile string        `group:"Webhooks" env:"-" placeholder:"FILE" help:"The file with the secret that signs this news: the secret-file of the source."`
 	Currency          string        `env:"-" default:"MXN" placeholder:"CODE" help:"With --as: the currency of a payment that is asked for."`
 	PaidBy            string        `env:"-" placeholder:"NAME" help:"With --as shopify or woocommerce: the payment method of an order that is asked for; the shop's own if not given."`
 }

@@ -56,7 +56,9 @@ func TestPendingAtTheTargetIsToldApart(t *testing.T) {
 	s.do("POST", "/rail/confirm", actForm("retry")).wants(200, "is not sent again").never("This sends")
 	s.claim(1, func(tx *store.Tx, token string) (bool, error) { return tx.Park(token, 1, "too long") })
 	s.get("/attention").wants(200, "has not said how it ended")
-	s.do("POST", "/rail/confirm", actForm("retry")).wants(200, "with the same key", "stored answer again", "may happen twice")
+	s.do("POST", "/rail/confirm", actForm("retry")).wants(200, "is not sent again").never("This sends")
+	s.update(func(tx *store.Tx) error { _, err := tx.Act(1, store.TicketAct{Do: store.ActResolve}); return err })
+	s.do("POST", "/rail/confirm", actForm("retry")).wants(200, "with the same key", "stored answer again")
 	s.lang = "es"
 	s.get("/tickets/1").wants(200, "aceptado, sin terminar")
 }
