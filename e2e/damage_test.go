@@ -173,7 +173,7 @@ func (p patient) rebuild(command string) {
 		p.t.Skipf("no sqlite3 shell with %s: %v", command, err)
 	}
 	p.ok(os.Remove(p.file))
-	load := exec.Command(shell, "-cmd", "PRAGMA ignore_check_constraints=ON", p.file)
+	load := exec.Command("sqlite3", "-cmd", ".dbconfig defensive off", "-cmd", "PRAGMA ignore_check_constraints=ON", p.file)
 	load.Stdin = bytes.NewReader(bytes.Replace(text, []byte("\nROLLBACK;"), []byte("\nCOMMIT;"), 1))
 	must(load.Output())(p.t)
 }

@@ -127,7 +127,7 @@ func (t Target) mayRisk() bool {
 }
 
 // probesAmong is how many of the oldest due tickets a probe is chosen from.
-const probesAmong = 300
+const probesAmong = 128
 
 // Tickets in doubt come last or first ($2). Those take turns, as do those without a letter, and all at a paused target
 // ($3); else the oldest goes.
