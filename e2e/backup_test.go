@@ -1,12 +1,15 @@
 package e2e
 
 import (
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -126,4 +129,75 @@ func TestScheduledBackupsAndTheButton(t *testing.T) {
 	p.bodyOf(http.PostForm(s.url+"/backup", nil))
 	p.shows(s, "/relay", "_0000002_")
 	p.down(s)
+}
+
+// Each upgrade is killed a little later than the one before, until one comes to its end.
+func TestUpgradeKilledAnywhere(t *testing.T) {
+	testrun.Long(t, "kills many upgrades")
+	t.Parallel()
+	p := patient{onFile(t, builtProgram(t)), t}
+	before := unpack(t, filepath.Join(t.TempDir(), "before.db"))
+	unpack(t, p.file)
+	p.says("can be upgraded from schema 10", "upgrade", "--check")
+	for life, kills := 10*time.Millisecond, 0; ; life, kills = life+life/10, kills+1 {
+		cmd := exec.Command(p.exe, "upgrade", "--db", p.file)
+		cmd.Env, cmd.Stderr = scrubbed(), t.Output()
+		p.ok(cmd.Start())
+		time.AfterFunc(life, func() { _ = cmd.Process.Kill() })
+		if err := cmd.Wait(); cmd.ProcessState.Exited() {
+			p.ok(err)
+			t.Log(kills, "kills")
+			break
+		}
+	}
+	p.ok(p.doctor())
+	sameRows(t, before, p.file)
+	backup := must(filepath.Glob(p.file + ".before-schema-*"))(t)[0]
+	await(t, backup, `PRAGMA user_version`, "10")
+	sameRows(t, before, backup)
+	p.says("epoch 1 begins", "restore", backup)
+}
+
+// The time to accept an order, at up to 500 a second, alone and beside `comanda backup` of a file of 40,000 orders.
+// The two alternate, b.N times, so that both meet the same noise. Every backup must pass its checks.
+func BenchmarkAcceptBesideBackup(b *testing.B) {
+	p := onFile(b, builtProgram(b))
+	s := must(p.serve(""))(b)
+	var sent atomic.Int64
+	send := func() time.Duration {
+		n, began := sent.Add(1), time.Now()
+		if a, err := p.client.order(b.Context(), s.url, orderBody(fmt.Sprint("EVT-", n), fmt.Sprint("ORD-", n), "CUS-7", "12.00", line{"A", 1})); err != nil || a.code != http.StatusOK {
+			b.Error(a, err)
+		}
+		return time.Since(began)
+	}
+	var filling sync.WaitGroup
+	for range 32 {
+		filling.Go(func() {
+			for sent.Load() < 40_000 {
+				send()
+			}
+		})
+	}
+	filling.Wait()
+	await(b, p.file, sqlNotDone, "0")
+	var alone, beside []time.Duration
+	for pace, to := time.Tick(2*time.Millisecond), filepath.Join(b.TempDir(), "b.db"); b.Loop(); _ = os.Remove(to) {
+		cmd, ended := exec.Command(p.exe, "backup", to, "--db", p.file), make(chan error, 1)
+		cmd.Env = scrubbed()
+		go func() { ended <- cmd.Run() }()
+		for ; len(ended) == 0; <-pace {
+			beside = append(beside, send())
+		}
+		if err := <-ended; err != nil {
+			b.Fatal(err)
+		}
+		for ; len(alone) < len(beside); <-pace {
+			alone = append(alone, send())
+		}
+	}
+	for name, took := range map[string][]time.Duration{"alone": alone, "beside": beside} {
+		slices.Sort(took)
+		b.ReportMetric(ms(took[len(took)*99/100]), "p99-ms-"+name)
+	}
 }

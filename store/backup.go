@@ -111,10 +111,13 @@ func (m *Manifest) check(ctx context.Context, c *sql.Conn) error {
 		return fmt.Errorf("%w, or the backup's disk is (%s): `comanda doctor` tells which", ErrDamaged, firstFindings(slices.Concat(found.Pages, found.Gaps, found.Indexes)))
 	}
 	var v Verified
-	var orphans, accepted int64
-	_ = c.QueryRowContext(ctx, sqlLosses).Scan(new(int64), &accepted) // most files have no such row
+	var orphans, missing, accepted int64
+	_ = c.QueryRowContext(ctx, sqlLosses).Scan(&missing, &accepted) // most files have no such row
 	if err := errors.Join(described, c.QueryRowContext(ctx, sqlOrphans).Scan(&orphans), unlessOlder(compareTables(ctx, c, &v))); err != nil {
 		return err
+	}
+	if missing > 0 {
+		m.Findings = append(m.Findings, fmt.Sprintf("%d acknowledged changes are missing", missing))
 	}
 	if v.Lost > accepted {
 		m.Findings = append(m.Findings, fmt.Sprintf("%d orders are incomplete", v.Lost))

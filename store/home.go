@@ -68,8 +68,9 @@ func (db *DB) MoveIn(ctx context.Context, h *Holder, machine string, adopt bool)
 		_, err = tx.exec(sqlMoveIn, record, inode, h.ID)
 		return err
 	})
+	var unread error
 	if err != nil { // the write may not have come as far as reading
-		_ = db.View(ctx, func(tx *Tx) (err error) { a, _, err = tx.arrival(machine, inode); return err })
+		unread = db.View(context.WithoutCancel(ctx), func(tx *Tx) (err error) { a, _, err = tx.arrival(machine, inode); return err })
 	}
 	switch {
 	case err != nil && a != Arrival{}:
@@ -77,7 +78,8 @@ func (db *DB) MoveIn(ctx context.Context, h *Holder, machine string, adopt bool)
 	case a.Foreign && !adopt:
 		db.grounded.Store(new(NotAdopted))
 	}
-	if db.movedIn.Store(err == nil); err == nil && db.Damage() == nil {
+	db.movedIn.Store(err == nil || unread == nil && !a.Copied) // otherwise a clean stop would hide the copy
+	if err == nil && db.Damage() == nil {
 		err = db.WriteBack(ctx) // a copy without the -wal must show that the file was in use
 	}
 	return a, err
