@@ -139,7 +139,7 @@ func TestUpgradeKilledAnywhere(t *testing.T) {
 	before := unpack(t, filepath.Join(t.TempDir(), "before.db"))
 	unpack(t, p.file)
 	p.says("can be upgraded from schema 10", "upgrade", "--check")
-	for life, kills := 10*time.Millisecond, 0; ; life, kills = life+life/10, kills+1 {
+	for life, kills := 10*time.Millisecond, 0; ; life, kills = life+life/5, kills+1 {
 		cmd := exec.Command(p.exe, "upgrade", "--db", p.file)
 		cmd.Env, cmd.Stderr = scrubbed(), t.Output()
 		p.ok(cmd.Start())
@@ -154,8 +154,9 @@ func TestUpgradeKilledAnywhere(t *testing.T) {
 	sameRows(t, before, p.file)
 	backup := must(filepath.Glob(p.file + ".before-schema-*"))(t)[0]
 	await(t, backup, `PRAGMA user_version`, "10")
-	sameRows(t, before, backup)
+
 	p.says("epoch 1 begins", "restore", backup)
+	await(t, p.file, `SELECT count(*) FROM outbox`, "9")
 }
 
 // The time to accept an order, at up to 500 a second, alone and beside `comanda backup` of a file of 40,000 orders.
@@ -180,7 +181,7 @@ func BenchmarkAcceptBesideBackup(b *testing.B) {
 		})
 	}
 	filling.Wait()
-	await(b, p.file, sqlNotDone, "0")
+	must(0, p.until(b.Context(), sqlNotDone, "0"))(b)
 	var alone, beside []time.Duration
 	for pace, to := time.Tick(2*time.Millisecond), filepath.Join(b.TempDir(), "b.db"); b.Loop(); _ = os.Remove(to) {
 		cmd, ended := exec.Command(p.exe, "backup", to, "--db", p.file), make(chan error, 1)

@@ -43,7 +43,7 @@ var document = sync.OnceValue(func() *openapi3.T {
 var notForPrograms = []string{
 	"GET /", "GET /rail", "GET /tickets/:id", "GET /orders", "GET /orders/:id", "GET /orders/:id/receipt", "GET /attention",
 	"GET /graph", "GET /truth", "GET /relay", "GET /search", "GET /manual", "GET /manual/:id", "GET /problems/:id", "GET /language", "GET /events", "GET /static/:id",
-	"POST /rail/confirm", "POST /rail/act", "POST /truth", "POST /relay", "POST /targets/:id", "POST /sample",
+	"POST /rail/confirm", "POST /rail/act", "POST /truth", "POST /relay", "POST /backup", "POST /targets/:id", "POST /sample",
 	"GET /sources", "GET /deliveries", "GET /deliveries/:id", "GET /waiting", "POST /deliveries/retry", "POST /waiting/confirm", "POST /waiting/act",
 	"POST /refused/dismiss",
 	"GET /login", "POST /login", "POST /logout", "GET /sessions", "POST /sessions",

@@ -87,6 +87,7 @@ var impossible = []struct {
 	{"a second state of the relays", insert("relay_state"), "relay_state_one_row"},
 	{"half paused", "UPDATE relay_state SET paused = 2", "relay_state_paused"},
 	{"a second sequence", insert("sequence"), "sequence_one_row"},
+	{"a second home", "INSERT INTO home (id) VALUES (2)", "home_one_row"},
 	{"a second shop", "INSERT INTO shop (id, name) VALUES (2, 'b')", "shop_one_row"},
 	{"a second retention", `INSERT INTO retention VALUES (2, 1, 30, 400)`, "retention_one_row"},
 	{"tickets that go before their bodies", `UPDATE retention SET tickets_days = 29`, "retention_days"},

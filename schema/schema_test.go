@@ -107,6 +107,7 @@ func TestSchemaKnowsOnlyOldSQLite(t *testing.T) {
 
 // A good row of each table that has constraints, as column, value, column, value …
 var good = map[string][]string{
+	"epochs": {"cause", "'c'", "known_at", "1", "began_at", "1", "boot", "''", "boot_ms", "0", "synchronised", "0", "addresses", "'{}'", "seq", "1"},
 	"ledger": {"effect_key", "'k'", "order_id", "'o'", "effect_type", "'refund'", "status", "'done'", "created_at", "1"},
 	"outbox": {"aggregate_id", "'o'", "effect_type", "'issue_refund'", "payload", "'{}'", "idempotency_key", "'k'", "status", "'pending'",
 		"attempts", "0", "created_at", "1", "processed_at", "NULL", "due_at", "0", "claim_token", "NULL", "lease_holder", "NULL", "lease_ms", "NULL",

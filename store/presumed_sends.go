@@ -70,13 +70,13 @@ func (tx *Tx) presumeSend(ticket int64) error {
 }
 
 // OR IGNORE passes over an impossible row.
-const sqlWarnOfGap = `UPDATE OR IGNORE outbox SET detail = $2 || '; last: ' || detail WHERE id = $1 AND status IN ('dead', 'review') AND NOT instr(detail, $2)
+const sqlWarnOfGap = `UPDATE OR IGNORE outbox SET detail = $2 || '; last: ' || detail WHERE id = $1 AND status IN ('dead', 'review') AND NOT instr(detail, $2) AND detail <> $3
 	AND EXISTS (SELECT 1 FROM attempts WHERE ticket_id = $1 AND ` + isPresumed + `)`
 
 // WarnOfGap puts PerhapsSent before the detail of a ticket that waits for a person and has a presumed send. The detail
 // alone may advise to send it again.
 func (tx *Tx) WarnOfGap(ticket int64) error {
-	_, err := tx.exec(sqlWarnOfGap, ticket, PerhapsSent)
+	_, err := tx.exec(sqlWarnOfGap, ticket, PerhapsSent, perhapsTwice)
 	return err
 }
 

@@ -45,19 +45,21 @@ func (a Act) planRetry(tx *store.Tx, id int64) (retry, error) {
 	if err != nil || t.AcceptedAt != nil {
 		return retry{way: lookedUp}, err
 	}
-	if t.WireKey == nil {
+	inDoubt, err := tx.HasUnknown(id) // after a restore even without a send of this file's own
+	if err != nil {
+		return retry{}, err
+	}
+	if t.WireKey == nil && !inDoubt {
 		if retired, err := tx.RetiredKeys(id); err != nil || len(retired) > 0 {
 			return retry{way: newKey}, err
 		}
 		return retry{way: neverSent}, nil
 	}
 	if renews, err := tx.RetryRenewsKey(t); err != nil || renews {
-		return retry{way: newKey}, err
+		return retry{way: newKey, inDoubt: inDoubt}, err
 	}
-	r := retry{way: sameKey}
-	if r.stored, err = tx.WasSent(id); err == nil {
-		r.inDoubt, err = tx.HasUnknown(id)
-	}
+	r := retry{way: sameKey, inDoubt: inDoubt}
+	r.stored, err = tx.WasSent(id)
 	return r, err
 }
 

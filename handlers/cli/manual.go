@@ -64,3 +64,9 @@ func inLines(text string) string {
 	}
 	return b.String()
 }
+
+// isTopic reports whether the manual has a page of this name, which `help` prefers to a command of the same.
+func isTopic(name string) bool {
+	_, found := manual.Find(name, "en")
+	return found
+}

@@ -73,9 +73,11 @@ func (b *bench) failed(t *testing.T, code int, what string, args ...string) {
 	}
 }
 
+var backupDefaults = BackupConfig{Every: 24 * time.Hour, Keep: 7}
+
 var serveDefaults = ServeConfig{
 	DB: "comanda.db", Addr: "127.0.0.1:8080", Schedule: "@every 10s", Batch: 100, Lease: 2 * time.Minute, Workers: 4,
-	Remote: RemoteConfig{Retry: retryDefaults}, Webhooks: webhookDefaults, Log: LogConfig{Format: "text", Level: "info"},
+	Remote: RemoteConfig{Retry: retryDefaults}, Webhooks: webhookDefaults, Backup: backupDefaults, Log: LogConfig{Format: "text", Level: "info"},
 }
 
 var webhookDefaults = WebhookConfig{Window: 5 * time.Minute, Concurrency: 768}
@@ -105,8 +107,8 @@ func TestFlagsReachTheCommands(t *testing.T) {
 	}{
 		{"serve --db a.db --addr [::1]:0 --host Shop.LAN --host 192.168.1.5 --tls-cert c.pem --tls-key k.pem --schedule @daily --batch 1 --lease 100ms --workers 256 --no-relay --insecure --log-format json --log-level debug",
 			ServeConfig{DB: "a.db", Addr: "[::1]:0", Hosts: []string{"shop.lan", "192.168.1.5"}, TLS: TLSConfig{"c.pem", "k.pem"}, Schedule: "@daily", Batch: 1, Lease: 100 * time.Millisecond, Workers: 256, NoRelay: true, Insecure: true,
-				Remote: RemoteConfig{Retry: retryDefaults}, Webhooks: webhookDefaults, Log: LogConfig{"json", "debug"}}},
-		{"relay --db a.db --batch 10000 --lease 24h", RelayConfig{"a.db", "@every 10s", 10000, 24 * time.Hour, 4, RemoteConfig{Retry: retryDefaults}, LogConfig{"text", "info"}}},
+				Remote: RemoteConfig{Retry: retryDefaults}, Webhooks: webhookDefaults, Backup: backupDefaults, Log: LogConfig{"json", "debug"}}},
+		{"relay --db a.db --batch 10000 --lease 24h", RelayConfig{"a.db", "@every 10s", 10000, 24 * time.Hour, 4, RemoteConfig{Retry: retryDefaults}, HomeConfig{}, LogConfig{"text", "info"}}},
 		{"demo --log-level warn --lang es", DemoConfig{LogConfig{"text", "warn"}, "es"}},
 		{"prove", ProveConfig{Lang: "en"}},
 		{"prove c RELAYS A C --json --dir /d --keep /k", ProveConfig{Names: []string{"C", "relays", "A"}, JSON: true, Dir: "/d", Keep: "/k", Lang: "en"}},
@@ -190,7 +192,7 @@ func TestExitCodesOfWhatMainHandsIn(t *testing.T) {
 }
 
 // typedOnly are the flags of an operator's act: what says yes must be typed.
-var typedOnly = map[string]bool{"--reason": true, "--yes": true, "--confirm": true, "--happened": true, "--not-happened": true, "--reference": true, "--i-know": true,
+var typedOnly = map[string]bool{"--adopt": true, "--caught-up": true, "--check": true, "--no-backup": true, "--reason": true, "--yes": true, "--confirm": true, "--happened": true, "--not-happened": true, "--reference": true, "--i-know": true,
 	"--role": true, "--remove": true, "--list": true, "--header": true, "--asked": true, "--accept-loss": true}
 
 func TestEveryFlagHasATwin(t *testing.T) {
@@ -227,7 +229,7 @@ func TestTwins(t *testing.T) {
 		"COMANDA_WORKERS=2", "COMANDA_NO_RELAY=1", "COMANDA_INSECURE=true", "COMANDA_LOG_FORMAT=json", "COMANDA_LOG_LEVEL=error", "DB=other",
 		"COMANDA_HOST=shop.lan,fd12::1", "COMANDA_TLS_CERT=c.pem", "COMANDA_TLS_KEY=k.pem")
 	want := ServeConfig{DB: "t.db", Addr: "127.0.0.1:9", Hosts: []string{"shop.lan", "fd12::1"}, TLS: TLSConfig{"c.pem", "k.pem"}, Schedule: "@every 1m", Batch: 7, Lease: 3 * time.Second, Workers: 2, NoRelay: true, Insecure: true,
-		Remote: RemoteConfig{Retry: retryDefaults}, Webhooks: webhookDefaults, Log: LogConfig{"json", "error"}}
+		Remote: RemoteConfig{Retry: retryDefaults}, Webhooks: webhookDefaults, Backup: backupDefaults, Log: LogConfig{"json", "error"}}
 	if b.run(); !cmp.Equal(any(want), b.asked) {
 		t.Errorf("from the environment: %s", cmp.Diff(any(want), b.asked))
 	}

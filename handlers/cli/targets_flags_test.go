@@ -78,7 +78,7 @@ func TestOutsideReachesServeAndRelay(t *testing.T) {
 	tokens := tokenFlags(t)
 	relayArgs := append(strings.Fields(outside), tokens[:6]...)
 	serveArgs := append(strings.Fields(outside+creditOutside), tokens...)
-	serve, relay := serveDefaults, RelayConfig{"comanda.db", "@every 10s", 100, 2 * time.Minute, 4, RemoteConfig{}, LogConfig{"text", "info"}}
+	serve, relay := serveDefaults, RelayConfig{"comanda.db", "@every 10s", 100, 2 * time.Minute, 4, RemoteConfig{}, HomeConfig{}, LogConfig{"text", "info"}}
 	serve.Remote = outsideConfig([3]string{"token-of-refund", "token-of-inventory", "token-of-release"})
 	serve.Credit = CreditConfig{URL: "https://c.example/credit", Timeout: 15 * time.Second, Token: "token-of-credit", FallbackToBook: true, InsecureHTTP: true}
 	relay.Remote = serve.Remote
