@@ -108,7 +108,7 @@ func (c *restoreCmd) Run(s *session) error {
 	say(!r.Manifest, "the copy has no manifest, so its age is taken from its newest rows")
 	say(true, r.Epoch.Words())
 	say(r.InDoubt > 0, "perhaps sent since the backup: "+plural(r.InDoubt, "ticket"))
-	say(true, "accounts, tokens and credit limits are those of the backup: repeat later changes")
+	say(true, "accounts, tokens, credit limits and forgotten customers are as in the backup: repeat later changes")
 	say(r.Replaced != "", "the file that was there is now "+r.Replaced)
 	say(r.Forgotten > 0, "that file has "+plural(int(r.Forgotten), "order")+" more")
 	say(r.Loss != "", r.Loss)

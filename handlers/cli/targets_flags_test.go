@@ -218,7 +218,7 @@ func TestWorldFlags(t *testing.T) {
 func TestHelpIsGrouped(t *testing.T) {
 	targets := []string{"Flags:", "Refund target:", "Inventory target:", "Release target:", "Retries:"}
 	for command, want := range map[string][]string{
-		"serve": append(slices.Clone(targets), "Credit:", "Webhooks:", "Operators:"), "relay": targets, "world": {"Flags:"}, "demo": {"Flags:"}, "": {"Commands:"},
+		"serve": append(slices.Clone(targets), "Credit:", "Webhooks:", "Backups:", "Operators:"), "relay": targets, "world": {"Flags:"}, "demo": {"Flags:"}, "": {"Commands:"},
 	} {
 		text, err := Help(strings.Fields(command)...)
 		if err != nil {
@@ -247,7 +247,7 @@ func TestHelpIsGrouped(t *testing.T) {
 
 func headingOf(flag string) string {
 	kind, _, _ := strings.Cut(strings.TrimPrefix(flag, "--"), "-")
-	heading := map[string]string{"refund": "Refund target:", "inventory": "Inventory target:", "release": "Release target:", "retry": "Retries:", "credit": "Credit:", "webhook": "Webhooks:", "source": "Webhooks:", "allow": "Webhooks:", "admin": "Operators:", "require": "Operators:", "insecure": "Operators:"}[kind]
+	heading := map[string]string{"refund": "Refund target:", "inventory": "Inventory target:", "release": "Release target:", "retry": "Retries:", "credit": "Credit:", "webhook": "Webhooks:", "backup": "Backups:", "source": "Webhooks:", "allow": "Webhooks:", "admin": "Operators:", "require": "Operators:", "insecure": "Operators:"}[kind]
 	if heading == "" {
 		return "Flags:"
 	}
