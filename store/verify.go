@@ -44,11 +44,13 @@ const (
 		(SELECT 1 FROM external_effects_log AS e WHERE e.effect_key = l.effect_key) AS unacted FROM ledger AS l WHERE l.effect_key > $1 ORDER BY l.effect_key LIMIT $2)`
 )
 
-// An order o that has effects and no ticket, or lacks one that its decision asks for: a refund, or one for each SKU of its
+// An order o that has effects and no ticket without being pruned, or lacks one that its decision asks for: a refund, or one for each SKU of its
 // lines. They are counted by the order's id; only where they are too few is each looked for by its key, as a ticket
 // that was there before under another id, or in the ledger. Lines that can't be read ask for nothing.
 const (
-	lacksTickets = `NOT EXISTS (SELECT 1 FROM outbox AS t WHERE t.aggregate_id = o.order_id) AND EXISTS (SELECT 1 FROM ledger AS e WHERE e.order_id = o.order_id)
+	lacksTickets = `NOT EXISTS (SELECT 1 FROM outbox AS t WHERE t.aggregate_id = o.order_id) AND NOT EXISTS (SELECT 1 FROM pruned_orders AS p WHERE p.order_id = o.order_id)
+		AND EXISTS (SELECT 1 FROM ledger AS e WHERE +e.order_id = o.order_id AND (e.effect_key = ` + refundKey + `
+			OR e.effect_key BETWEEN '` + LedgerInventory + `:' || ` + orderInKey + ` || ':' AND '` + LedgerInventory + `:' || ` + orderInKey + ` || char(59)))
 		OR CASE o.decision
 		WHEN 'refund' THEN NOT EXISTS (SELECT 1 FROM outbox AS t WHERE t.aggregate_id = o.order_id AND t.effect_type = '` + TicketIssueRefund + `') AND ` + noRefundKey + `
 		ELSE (SELECT count(*) FROM outbox AS t WHERE t.aggregate_id = o.order_id AND t.effect_type = '` + TicketInventorySync + `') < (SELECT count(DISTINCT ` + lineSKU + `) FROM ` + orderLines + `)
