@@ -100,12 +100,15 @@ func TimeSyncs(dir string, n int) (times []time.Duration, err error) {
 }
 
 func (db *DB) checkWAL() Check {
-	st, err := os.Stat(db.Path() + "-wal") // never opened
+	st, err := os.Stat(db.Path() + "-wal")
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return Check{Name: "wal", Level: LevelWarning, Answer: err.Error()}
 	}
 	if err != nil {
 		return judgeWAL(0)
+	}
+	if st.Size() > largestWAL && !db.WALReaches(largestWAL) {
+		return Check{Name: "wal", Level: LevelOK, Answer: fmt.Sprintf("%d KiB, not all in use", st.Size()>>10)}
 	}
 	return judgeWAL(st.Size())
 }

@@ -25,6 +25,9 @@ func FileTasks(db *store.DB) []Task {
 	return []Task{
 		{"checkpoint", func(ctx context.Context) (string, error) {
 			done, err := db.Checkpoint(ctx)
+			if done.Litestream && errors.Is(err, store.ErrBusy) {
+				return "left to Litestream", nil
+			}
 			return fmt.Sprintf("wal %d KiB, now %d KiB", done.Before>>10, done.After>>10), err
 		}},
 		{"optimize", func(ctx context.Context) (string, error) {

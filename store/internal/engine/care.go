@@ -18,7 +18,12 @@ const (
 )
 
 // Checkpointed is the size of the -wal in bytes before and after a checkpoint.
-type Checkpointed struct{ Before, After int64 }
+type Checkpointed struct {
+	Before, After int64
+	Litestream    bool // the file has Litestream's table; while that program runs, its read makes every Checkpoint busy
+}
+
+const sqlLitestream = `SELECT EXISTS (SELECT 1 FROM sqlite_schema WHERE name = '_litestream_seq')`
 
 // Checkpoint writes the -wal back into the file and empties it. Most of the work runs on a separate connection while
 // commits go on; the writer does the short rest. It returns ErrBusy when a reader or another process was in the way:
@@ -29,6 +34,9 @@ func (db *DB) Checkpoint(ctx context.Context) (done Checkpointed, err error) {
 		return done, fmt.Errorf("write the wal back: %w", err)
 	}
 	err = db.errand(ctx, careAtWriter, func(ctx context.Context, c *sql.Conn) error {
+		if err := c.QueryRowContext(ctx, sqlLitestream).Scan(&done.Litestream); err != nil {
+			return interrupted(err)
+		}
 		return checkpoint(ctx, c, sqlEmptyWAL)
 	})
 	done.After = db.WALBytes()

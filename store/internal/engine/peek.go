@@ -67,7 +67,7 @@ const (
 func (db *DB) watchPeek(r *read, p *peek) {
 	limit := db.opt.ReadFor
 	grace := limit
-	if db.WALBytes() >= walLong {
+	if db.WALReaches(walLong) {
 		grace = min(limit, walHurry)
 	}
 	ticker := time.NewTicker(limit / peekChecks)
@@ -89,7 +89,7 @@ func (db *DB) watchPeek(r *read, p *peek) {
 			r.cancel(tooLong{limit, ""})
 		case worked >= peekReads*peekChecks:
 			r.cancel(tooLong{peekReads * limit, ""})
-		case time.Since(r.began) > grace && db.WALBytes() >= walLong:
+		case time.Since(r.began) > grace && db.WALReaches(walLong):
 			r.cancel(tooLong{grace, walWhy})
 		}
 	}

@@ -56,7 +56,7 @@ func (db *DB) beginRead(ctx, within context.Context, limit time.Duration) (*read
 	}
 	r.began = time.Now()
 	why := ""
-	if limit > walHurry && db.WALBytes() >= walLong { // perhaps another process waits for this one's reads
+	if limit > walHurry && db.WALReaches(walLong) { // perhaps another process waits for this one's reads
 		limit, why = walHurry, walWhy
 	}
 	r.ctx, r.cancel = context.WithCancelCause(within)

@@ -86,10 +86,10 @@ func TestSnapshotEnds(t *testing.T) {
 			return err
 		}
 		update(t, db, touch)
-		if db.emptyWAL() {
+		if db.emptyWAL(walTry) {
 			t.Error("the -wal was emptied under a reader: this test proves nothing")
 		}
-		waitFor(t, "the snapshot's end", func() bool { return db.emptyWAL() })
+		waitFor(t, "the snapshot's end", func() bool { return db.emptyWAL(walTry) })
 		return nil
 	})
 	if err != nil {

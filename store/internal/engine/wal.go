@@ -25,21 +25,26 @@ const walWhy = " while the -wal had to be emptied"
 
 // walKeeper is the writer's part in keeping the -wal short. Only the commit loop uses it.
 type walKeeper struct {
-	db    *DB
-	full  time.Time     // since when commits wait; zero if they don't
-	rest  time.Time     // no try before this time
-	pause time.Duration // length of the last rest
+	db     *DB
+	full   time.Time     // since when commits wait; zero if they don't
+	rest   time.Time     // no try before this time
+	waited time.Time     // when the last try began that waited for readers
+	pause  time.Duration // length of the last rest
 }
 
 // due reports whether the -wal should be emptied. It is false during a check or a copy of the whole file, which
 // can't be cut short.
 func (k *walKeeper) due() bool {
-	return k.db.WALBytes() >= walLong && !time.Now().Before(k.rest) && !k.db.reads.endless() && !k.db.beingCopied()
+	if !k.db.WALReaches(walLong) {
+		k.full, k.pause = time.Time{}, 0 // another process may have restarted it
+		return false
+	}
+	return !time.Now().Before(k.rest) && !k.db.reads.endless() && !k.db.beingCopied()
 }
 
 // holdsUp reports whether commits must wait until the -wal is empty.
 func (k *walKeeper) holdsUp() bool {
-	if k.db.WALBytes() < walFull {
+	if !k.db.WALReaches(walFull) {
 		return false
 	}
 	if k.full.IsZero() {
@@ -48,11 +53,16 @@ func (k *walKeeper) holdsUp() bool {
 	return true
 }
 
-// empty tries once. A reader in another process can make it fail.
+// empty tries once. A reader in another process can make it fail. Only one try in walHurry waits for readers:
+// Litestream ends its read only once it has the write lock, which a waiting try holds.
 func (k *walKeeper) empty() {
 	k.db.reads.hurry(walHurry, walWhy)
+	var wait time.Duration
+	if time.Since(k.waited) >= walHurry {
+		wait, k.waited = walTry, time.Now()
+	}
 	switch {
-	case k.db.emptyWAL():
+	case k.db.emptyWAL(wait):
 		k.full, k.pause = time.Time{}, 0
 	case !k.full.IsZero() && time.Since(k.full) > walPatience:
 		k.pause = min(max(2*k.pause, walFirstRest), walLastRest)
@@ -61,13 +71,13 @@ func (k *walKeeper) empty() {
 }
 
 // emptyWAL checkpoints the whole -wal and reports whether it is empty.
-func (db *DB) emptyWAL() bool {
+func (db *DB) emptyWAL(wait time.Duration) bool {
 	if db.CheckPath() != nil { // the open -wal may not belong to the files at the path
 		return false
 	}
 	defer db.activity.enter(Idle)
 	db.activity.enter(Syncing)
-	db.writerWaits(walTry)
+	db.writerWaits(wait)
 	defer db.writerWaits(0)
 	return checkpoint(context.Background(), db.writer.sql, sqlEmptyWAL) == nil
 }

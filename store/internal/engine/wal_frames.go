@@ -16,6 +16,29 @@ const (
 	lockByte    = 1 << 30
 )
 
+// WALReaches reports whether the frames in use fill the first n bytes of the -wal. Its size does not tell: a -wal that is
+// restarted without being emptied, as Litestream does it, keeps its stale frames (TestRestartedWALIsShort).
+func (db *DB) WALReaches(n int64) bool {
+	if db.WALBytes() < n {
+		return false
+	}
+	wal, err := openWAL(db.path + "-wal")
+	if err != nil {
+		return true
+	}
+	defer wal.Close()
+	head, frame := make([]byte, walHeader), make([]byte, frameHeader)
+	if _, err := wal.ReadAt(head, 0); err != nil {
+		return true
+	}
+	size := frameHeader + int64(binary.BigEndian.Uint32(head[8:]))
+	_, err = wal.ReadAt(frame, walHeader+(n-walHeader-frameHeader)/size*size)
+	return err != nil || sameSalts(head, frame)
+}
+
+// sameSalts is false for a stale frame, which was written before the last restart of the -wal.
+func sameSalts(head, frame []byte) bool { return bytes.Equal(frame[8:16], head[16:24]) }
+
 // behindWAL reports whether the file is older than the state at which its -wal begins. SQLite keeps no such link between
 // the two. It reads the heads of the frames and a few pages, whatever the file's size.
 func behindWAL(ctx context.Context, path string) bool {
@@ -44,7 +67,7 @@ func readFrames(wal io.ReaderAt) frames {
 		return f
 	}
 	for at := int64(walHeader); ; at += frameHeader + f.pageSize {
-		if _, err := wal.ReadAt(frame, at); err != nil || !bytes.Equal(frame[8:16], head[16:24]) { // other salts mark a stale frame
+		if _, err := wal.ReadAt(frame, at); err != nil || !sameSalts(head, frame) {
 			return f
 		}
 		if page := number(frame); f.first[page] == 0 {

@@ -198,3 +198,20 @@ func writeMuch(t *testing.T, db *DB, quarters int) {
 		return err
 	})
 }
+
+// A -wal that another program has restarted counts as short, though its file stays long.
+func TestRestartedWALIsShort(t *testing.T) {
+	const length = 256 << 10
+	db := open(t, migratedPath(t), Options{})
+	writeMuch(t, db, 2)
+	if !db.WALReaches(length) || !db.WALReaches(db.WALBytes()) {
+		t.Fatalf("a -wal with %d bytes in use counts as shorter", db.WALBytes())
+	}
+	if err := db.checkpointAside(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	update(t, db, func(tx *Tx) error { _, err := tx.Exec(`INSERT INTO much VALUES (2, NULL)`); return err })
+	if db.WALBytes() < length || db.WALReaches(length) {
+		t.Errorf("after its restart the -wal has %d bytes, and counts as long: %v", db.WALBytes(), db.WALReaches(length))
+	}
+}
