@@ -1,0 +1,27 @@
+# The Debian package. Sources are relative to the directory that ./build prepares.
+name: comanda
+arch: ${ARCH}
+version: ${VERSION}
+version_schema: none
+section: net
+priority: optional
+maintainer: The comanda authors
+license: MIT
+description: |-
+  outbox for a shop's refunds and stock movements
+  Takes orders by webhook and carries out each effect once.
+  "comanda help box" shows the first steps.
+depends: [ca-certificates, passwd, init-system-helpers]
+contents:
+  - {src: comanda, dst: /usr/bin/comanda}
+  - {src: comanda.service, dst: /lib/systemd/system/comanda.service}
+  - {src: comanda.toml, dst: /etc/comanda/comanda.toml, type: config|noreplace}
+  - {src: comanda.1.gz, dst: /usr/share/man/man1/comanda.1.gz}
+  - {src: completions/comanda.bash, dst: /usr/share/bash-completion/completions/comanda}
+  - {src: completions/comanda.zsh, dst: /usr/share/zsh/vendor-completions/_comanda}
+  - {src: completions/comanda.fish, dst: /usr/share/fish/vendor_completions.d/comanda.fish}
+  - {src: LICENSE, dst: /usr/share/doc/comanda/copyright}
+scripts:
+  postinstall: postinst
+  preremove: prerm
+  postremove: postrm

@@ -1,0 +1,97 @@
+//go:build comanda_release
+
+package box
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+const (
+	install  = "sudo apt-get install -y /given/new/comanda_*_amd64.deb\n"
+	password = "a long enough password"
+	once     = "refunded exactly once"
+)
+
+// The page's ten commands lead from an empty machine to a backup that holds the first order.
+func TestBoxPage(t *testing.T) {
+	page := blocks(t, "box", "sh")
+	ten := strings.Split(page[0], "\n")
+	if len(ten) != 10 {
+		t.Fatalf("the page has %d commands", len(ten))
+	}
+	for file, commands := range map[string][]string{
+		"amd64.deb":          ten,
+		"linux_amd64.tar.gz": slices.Concat(ten[:1], page[1:2], ten[2:]),
+	} {
+		t.Run(file, func(t *testing.T) {
+			b := boot(t)
+			b.run("cp /given/new/{SHA256SUMS,*_" + file + "} .")
+			typed := strings.Replace(strings.Join(commands, "\n"), "comanda passwd", "comanda passwd <<<'"+password+"'", 1)
+			b.run(typed, file+": OK", "admin may log in", `"accepted"`, "TRY-1")
+			b.run(alias(t)+`systemctl is-enabled comanda; comanda health --wait 1m
+				soon 'comanda receipt TRY-1 | grep "`+once+`"'
+				sudo stat -c '%U %a' /var/backups/comanda/first.db
+				sudo -u comanda comanda restore /var/backups/comanda/first.db --db /var/tmp/back.db
+				sudo -u comanda comanda sql --db /var/tmp/back.db "SELECT 'holds ' || order_id FROM orders"`, "comanda 600", "holds TRY-1")
+		})
+	}
+}
+
+// Orders and settings outlive an upgrade and a removal, and orders a purge too.
+func TestBoxUpgradeAndRemoval(t *testing.T) {
+	b := boot(t)
+	b.run("sudo apt-get install -y /given/old/comanda_*_amd64.deb\n"+order("OLD")+
+		"echo 'batch = 7' | sudo tee -a /etc/comanda/comanda.toml", `"accepted"`)
+	b.run(install+order("OLD")+order("NEW"), "1 upgraded", `"duplicate"`, `"accepted"`)
+	b.run(alias(t) + `sudo cmp /usr/bin/comanda /proc/$(systemctl show -P MainPID comanda)/exe
+		comanda version | grep -F "$(dpkg-query -Wf '${Version}' comanda | tr '~' -)"
+		comanda doctor; soon 'comanda receipt OLD | grep "` + once + `"'
+		zgrep '^\.TH' /usr/share/man/man1/comanda.1.gz
+		. /usr/share/bash-completion/completions/comanda; complete -p comanda
+		grep -c comanda /usr/share/zsh/vendor-completions/_comanda /usr/share/fish/vendor_completions.d/comanda.fish`)
+
+	b.run(`sudo apt-get remove -y comanda; test ! -e /usr/bin/comanda
+		systemctl show -p ActiveState comanda; sudo cat /etc/comanda/comanda.toml`, "=inactive", "batch = 7")
+	b.run(install+order("NEW"), `"duplicate"`)
+	b.run("sudo apt-get purge -y comanda; sudo test ! -e /etc/comanda/comanda.toml\n"+install+order("NEW"), `"duplicate"`)
+
+	// A box that was switched off for a move stays off.
+	b.run(`sudo systemctl disable --now comanda; sudo dpkg -i /given/new/comanda_*_amd64.deb
+		systemctl show -p ActiveState -p UnitFileState comanda`, "=inactive", "=disabled")
+}
+
+// The hardening is in force, and doctor learns as much of the clock within it as outside. A wrong setting keeps the unit down.
+func TestBoxUnit(t *testing.T) {
+	b := boot(t)
+	b.run(install + "sudo install -d -o comanda /srv/other /mnt/stick")
+	b.write("/etc/systemd/system/comanda.service.d/test.conf", `[Service]
+ExecStartPost=sh -ec 'comanda doctor >doctor.txt; cat /proc/sys/kernel/random/boot_id /etc/machine-id; test ! -w /srv/other'
+ExecStartPost=comanda backup /mnt/stick/one.db
+ExecStartPost=comanda backup /var/backups/comanda/one.db`)
+	b.run(alias(t)+`sudo systemctl daemon-reload; sudo systemctl restart comanda
+		comanda doctor | grep -i synchronised >outside
+		sudo grep -i synchronised /var/lib/comanda/doctor.txt | diff -b - outside
+		test "$(sudo grep -c 'not permitted' /var/lib/comanda/doctor.txt)" = 0
+		sudo stat -c '%U %a' /var/lib/comanda{,/comanda.db}
+		cat /proc/$(systemctl show -P MainPID comanda)/status`, "comanda 700", "comanda 600", "NoNewPrivs:\t1", "CapBnd:\t0000000000000000")
+	t.Log(b.as("root", "systemd-analyze security --threshold 20 comanda | tail -1"))
+	b.run(`echo 'batch = 0' | sudo tee -a /etc/comanda/comanda.toml; sudo systemctl restart comanda || true
+		systemctl show -p ExecMainStatus -p SubState comanda`, "=78", "=failed")
+}
+
+// The page's unit replicates, its commands restore, and the restored file is replicated again.
+func TestBoxLitestreamPage(t *testing.T) {
+	b, commands := boot(t), blocks(t, "litestream", "sh")
+	replicated := func(id string) string {
+		return order(id) + `soon 'sudo rm -f /var/tmp/copy.db &&
+			sudo -u comanda litestream restore -o /var/tmp/copy.db /var/lib/comanda/comanda.db && sudo grep refund:` + id + ` /var/tmp/copy.db'`
+	}
+	b.write("/etc/litestream.yml", blocks(t, "litestream", "yaml")[0])
+	b.write("/etc/systemd/system/litestream.service", blocks(t, "litestream", "ini")[0])
+	b.run(install + commands[0] + "\n" + replicated("FIRST"))
+	b.run("sudo systemctl restart comanda\n" + replicated("SECOND"))
+	b.run(alias(t)+commands[1]+"\ncomanda doctor\n"+order("SECOND"), `"duplicate"`)
+	b.run(replicated("THIRD"), `"accepted"`)
+}
