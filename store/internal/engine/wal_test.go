@@ -207,7 +207,7 @@ func TestRestartedWALIsShort(t *testing.T) {
 	if !db.WALReaches(length) || !db.WALReaches(db.WALBytes()) {
 		t.Fatalf("a -wal with %d bytes in use counts as shorter", db.WALBytes())
 	}
-	if err := db.checkpointAside(t.Context()); err != nil {
+	if err := db.WriteBack(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	update(t, db, func(tx *Tx) error { _, err := tx.Exec(`INSERT INTO much VALUES (2, NULL)`); return err })
