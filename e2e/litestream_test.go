@@ -46,6 +46,7 @@ func TestLitestream(t *testing.T) {
 	r.replicate()
 	r.awaitReplica(r.more(300))
 	r.fallBehind()
+	r.comanda("prune", "--db", p.file)
 	safe := r.more(300)
 	r.awaitReplica(safe)
 	r.note(func() {

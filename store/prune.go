@@ -2,6 +2,7 @@ package store
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -79,7 +80,7 @@ func (db *DB) Prune(ctx context.Context, p Pruning) (r PruneReport, err error) {
 	if err == nil {
 		err = db.shrink(ctx)
 	}
-	if err == nil {
+	if err == nil || errors.Is(err, errLitestreamReads) { // Litestream's own checkpoint shrinks the file
 		r.BytesAfter, err = db.bytes(ctx)
 	}
 	return r, err

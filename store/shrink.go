@@ -76,6 +76,9 @@ func (tx *Tx) execAll(texts []string, args ...any) error {
 	return nil
 }
 
+var errLitestreamReads = errors.New("the rows are deleted, and their bytes stay in the -wal and in the replica: " +
+	"stop Litestream, run this again, and begin a new replica")
+
 // shrink removes every trace of deleted rows from the file and its -wal, and gives free pages back to the filesystem.
 func (db *DB) shrink(ctx context.Context) error {
 	wipe := func(tx *Tx, i int) (bool, error) { return tx.sql.WipePage(int64(i) + 1) }
@@ -86,10 +89,13 @@ func (db *DB) shrink(ctx context.Context) error {
 		}
 	}
 	const tries, pause = 200, 50 * time.Millisecond // longer than a read may last
-	_, err := db.Checkpoint(ctx)
+	done, err := db.Checkpoint(ctx)
 	for try := 1; errors.Is(err, ErrBusy) && try < tries; try++ {
 		time.Sleep(pause)
-		_, err = db.Checkpoint(ctx)
+		done, err = db.Checkpoint(ctx)
+	}
+	if done.Litestream && errors.Is(err, ErrBusy) {
+		return errLitestreamReads
 	}
 	if err != nil {
 		return fmt.Errorf("the rows are deleted, and their bytes stay until the -wal is emptied: end other programs' reads and run this again: %w", err)
