@@ -66,7 +66,7 @@ func (c *pruneCmd) prune(s *session, db *store.DB, keep store.Retention) error {
 		err = db.Update(s.ctx, func(tx *store.Tx) error { return tx.Log(who(), "file pruned", "", r.String()) })
 	}
 	if err != nil {
-		return err
+		return unfinished(err)
 	}
 	text := "pruned: "
 	if p.DryRun {
@@ -85,6 +85,14 @@ func (c *pruneCmd) prune(s *session, db *store.DB, keep store.Retention) error {
 	})
 	if err == nil && p.DryRun && !c.DryRun {
 		return errors.New("nothing was done, since pruning is off in this file: add --yes to prune once, or run `comanda prune --nightly on`")
+	}
+	return err
+}
+
+// unfinished says what to do after Ctrl-C.
+func unfinished(err error) error {
+	if errors.Is(err, context.Canceled) {
+		return errors.New("stopped before the end: run it again to finish")
 	}
 	return err
 }
@@ -108,7 +116,7 @@ func (c *forgetCmd) Run(s *session) error {
 	return s.withFile(c.DB, func(db *store.DB) error {
 		r, err := db.Forget(s.ctx, c.Customer, who(), receipt.Seal)
 		if err != nil {
-			return err
+			return unfinished(err)
 		}
 		if r == (store.ForgetReport{}) {
 			return fmt.Errorf("there is no customer %s in %s, or no longer: check --db, and the id, which for a shop's customer begins with its source, as in shop/207", c.Customer, c.DB)
