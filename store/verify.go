@@ -48,13 +48,15 @@ const (
 // lines. They are counted by the order's id; only where they are too few is each looked for by its key, as a ticket
 // that was there before under another id, or in the ledger. Lines that can't be read ask for nothing.
 const (
-	lacksTickets = `NOT EXISTS (SELECT 1 FROM outbox AS t WHERE t.aggregate_id = o.order_id) AND NOT EXISTS (SELECT 1 FROM pruned_orders AS p WHERE p.order_id = o.order_id)
+	lacksTickets = `NOT EXISTS (SELECT 1 FROM outbox AS t WHERE t.aggregate_id = o.order_id) AND NOT ` + isPruned + `
 		AND EXISTS (SELECT 1 FROM ledger AS e WHERE +e.order_id = o.order_id AND (e.effect_key = ` + refundKey + `
 			OR e.effect_key BETWEEN '` + LedgerInventory + `:' || ` + orderInKey + ` || ':' AND '` + LedgerInventory + `:' || ` + orderInKey + ` || char(59)))
 		OR CASE o.decision
 		WHEN 'refund' THEN NOT EXISTS (SELECT 1 FROM outbox AS t WHERE t.aggregate_id = o.order_id AND t.effect_type = '` + TicketIssueRefund + `') AND ` + noRefundKey + `
 		ELSE (SELECT count(*) FROM outbox AS t WHERE t.aggregate_id = o.order_id AND t.effect_type = '` + TicketInventorySync + `') < (SELECT count(DISTINCT ` + lineSKU + `) FROM ` + orderLines + `)
 		AND EXISTS (SELECT 1 FROM ` + orderLines + ` WHERE ` + noLineKey + `) END`
+	// Told by the empty body, since the backup before an upgrade is checked too, and may have no pruned_orders.
+	isPruned    = `EXISTS (SELECT 1 FROM events AS e WHERE e.event_id = o.event_id AND length(e.body) = 0)`
 	orderLines  = `json_each(CASE WHEN json_valid(o.line_items) THEN o.line_items ELSE '[]' END) AS l`
 	lineSKU     = `CASE l.type WHEN 'object' THEN json_extract(l.value, '$.sku') END`
 	orderInKey  = `replace(replace(o.order_id, '%', '%25'), ':', '%3A')`
