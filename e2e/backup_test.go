@@ -202,3 +202,26 @@ func BenchmarkAcceptBesideBackup(b *testing.B) {
 		b.ReportMetric(ms(took[len(took)*99/100]), "p99-ms-"+name)
 	}
 }
+
+// The gateway honours no keys, so only the lookup keeps a repeated order from a second refund.
+func TestRestoreAsksTheGateway(t *testing.T) {
+	testrun.Long(t, "starts several servers")
+	p, backup := newPatient(t), filepath.Join(t.TempDir(), "b.db")
+	w := must(p.world("0"))(t)
+	flags := p.toWorld(w, []string{"--refund-lookup-url", "--refund-lookup-grace", "1ms"})
+	day := func(orders ...int) {
+		s := must(p.serve("", flags...))(t)
+		for _, n := range orders {
+			p.answers(s, n, "accepted")
+			p.ok(p.until(t.Context(), sqlNotDone, "0"))
+			if got := must(p.worldCount(t.Context(), w, fmt.Sprint("refund:ORD-", n)))(t); got != "1" {
+				t.Errorf("order %d was refunded %s times", n, got)
+			}
+		}
+		p.down(s)
+	}
+	p.says("verified", "backup", backup)
+	day(4)
+	p.says("epoch 1 begins", "restore", backup)
+	day(4, 5)
+}
