@@ -79,5 +79,5 @@ func TestBoxFromGit(t *testing.T) {
 	line := strings.Replace(found(t, "../../README.md", "`(git clone URL.*?)`")[0], "URL", "comanda.git", 1)
 	out := output(t, "bash", "-ec", `cd "$1"; git clone -q --bare "$2" comanda.git; export GOBIN=$1/bin GOFLAGS=-buildvcs=auto
 		`+line+"\nbin/comanda version", "-", t.TempDir(), source)
-	says(t, out, "comanda v", output(t, "git", "rev-parse", "HEAD")[:12])
+	says(t, out, "comanda  v", output(t, "git", "rev-parse", "HEAD")[:12])
 }
