@@ -45,5 +45,3 @@ func (w workers) free(n int) {
 		<-w
 	}
 }
-
-func (w workers) busy() int { return len(w) }

@@ -43,6 +43,9 @@ func newScratch(parent string, need int64, opt Options) (scratch, error) {
 	if err != nil {
 		return scratch{}, err
 	}
+	if dir, err = filepath.Abs(dir); err != nil { // SQLite takes no relative path in a URI
+		return scratch{}, err
+	}
 	s := scratchAt(dir)
 	_, _ = s.lock.TryLock() // on a disk without locks no other process gets it either
 	return s, nil

@@ -122,6 +122,8 @@ func (c *forgetCmd) Run(s *session) error {
 			return fmt.Errorf("there is no customer %s in %s, or no longer: check --db, and the id, which for a shop's customer begins with its source, as in shop/207", c.Customer, c.DB)
 		}
 		text := fmt.Sprintf("forgotten: orders %d, other deliveries %d, refused bodies %d, credit limits %d", r.Orders, r.Deliveries, r.Refused, r.Limits)
-		return s.told(c.JSON, r, text, func(row func(...string)) { row("logs and earlier backups, that of the last upgrade too, may still hold this customer") })
+		return s.told(c.JSON, r, text, func(row func(...string)) {
+			row("logs and earlier backups, that of the last upgrade too, may still hold this customer")
+		})
 	})
 }

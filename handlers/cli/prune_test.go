@@ -8,12 +8,14 @@ import (
 
 func TestPruneForgetAndReplayCommands(t *testing.T) {
 	b, path := shop(t)
+	t.Chdir(filepath.Dir(path))
 	for _, step := range []struct {
 		args string
 		code int
 		says string
 	}{
 		{"replay EVT-1", 0, "its body would be refused"},
+		{"replay EVT-1 --dir .", 0, "its body would be refused"},
 		{"replay EVT-2", 1, "there is no event EVT-2"},
 		{"replay", 2, "name one event"},
 		{"replay --all --since soon", 2, "30d"},
