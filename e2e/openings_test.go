@@ -191,6 +191,9 @@ var allowed = map[string]map[string]string{
 		`newModel: os.CreateTemp(filepath.Dir(path), ".comanda-new-*")`: "a new file under a name of its own",
 		"remove: os.Remove(string(m))":                                  "the same",
 	},
+	"store/internal/engine/links_unix.go": {
+		"InheritOwner: os.Lchown(path, int(st.Uid), int(st.Gid))": "by name, without a descriptor",
+	},
 	"store/internal/engine/open.go": {
 		"openConn: sql.Open(DriverName, dsn)": "SQLite itself",
 	},

@@ -54,7 +54,7 @@ func freeName(from, to string) (string, error) {
 }
 
 func backUp(ctx context.Context, from, to string, opt Options, evenDamaged bool) (m Manifest, err error) {
-	s, err := newScratch(filepath.Dir(to), sizeWithWAL(from), opt)
+	s, err := newScratch(filepath.Dir(to), roomForCopy(from, filepath.Dir(to), opt), opt)
 	if err != nil {
 		return m, err
 	}

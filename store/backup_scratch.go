@@ -13,6 +13,8 @@ import (
 	"syscall"
 
 	"github.com/gofrs/flock"
+
+	"comanda/store/internal/engine"
 )
 
 // scratch is a private directory in which a backup or a restored file is finished, on the disk where it will lie.
@@ -68,7 +70,18 @@ func withPrefix(prefix string) (paths []string) {
 	return paths
 }
 
-// checkRoom asks for a little more than need, since the disk may be the one that takes the orders.
+// roomForCopy is the room that a copy of a shop's file needs in dir. On the file's own disk it has a reserve for orders.
+func roomForCopy(path, dir string, opt Options) int64 {
+	need := sizeWithWAL(path)
+	if space, err := opt.Space(dir); err == nil && engine.SameDisk(filepath.Dir(path), dir) {
+		need += int64(min(space.Total/10, 256<<20))
+	}
+	return need
+}
+
+var errNoRoom = errors.New("there is no room")
+
+// checkRoom asks for a little more than need, since the file may grow meanwhile.
 func checkRoom(dir string, need int64, opt Options) error {
 	space, err := opt.Space(dir)
 	switch want := uint64(need + need/16 + 1<<20); {
@@ -76,7 +89,7 @@ func checkRoom(dir string, need int64, opt Options) error {
 	case space.Filesystem == "FAT" && need >= 1<<32:
 		return fmt.Errorf("%s is on FAT, which has no room for a file of 4 GiB: format it as ext4 or exFAT", dir)
 	case space.Free < want:
-		return fmt.Errorf("there is no room in %s: %d MiB are needed and %d MiB are free; free some space", dir, want>>20+1, space.Free>>20)
+		return fmt.Errorf("%w in %s: %d MiB are needed and %d MiB are free; free some space", errNoRoom, dir, want>>20+1, space.Free>>20)
 	}
 	return nil
 }

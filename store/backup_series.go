@@ -46,7 +46,8 @@ func (s Series) Latest(ctx context.Context) (Manifest, error) {
 	return all[len(all)-1], err
 }
 
-// Add makes a backup, and then removes the oldest beyond Keep, except the newest verified one.
+// Add makes a backup, and then removes the oldest beyond Keep, except the newest verified one. Without room it
+// removes those first, but never the newest.
 func (s Series) Add(ctx context.Context, progress func(string)) (Manifest, error) {
 	all, next, err := s.list(ctx)
 	if err = errors.Join(err, s.DB.CheckPath(), s.makeDir(ctx)); err != nil {
@@ -54,18 +55,36 @@ func (s Series) Add(ctx context.Context, progress func(string)) (Manifest, error
 	}
 	opt := s.DB.opt
 	opt.Progress = progress
-	m, err := Backup(ctx, s.DB.Path(), next+opt.Now().UTC().Format(timeInName)+".db", opt)
+	name := next + opt.Now().UTC().Format(timeInName) + ".db"
+	m, err := Backup(ctx, s.DB.Path(), name, opt)
+	for _, old := range s.surplus(all, false) {
+		if !errors.Is(err, errNoRoom) || old == all[len(all)-1].File || removeBackup(old) != nil {
+			break
+		}
+		all = slices.DeleteFunc(all, func(m Manifest) bool { return m.File == old })
+		if m, err = Backup(ctx, s.DB.Path(), name, opt); err != nil {
+			err = fmt.Errorf("after %s was removed for room: %w", old, err)
+		}
+	}
 	if err != nil && !errors.Is(err, ErrFindings) {
 		return Manifest{}, err
 	}
-	verified := m.Verified
+	for _, old := range s.surplus(all, m.Verified) {
+		err = errors.Join(err, removeBackup(old))
+	}
+	return m, err
+}
+
+// surplus lists the backups that go once another is made, oldest first.
+func (s Series) surplus(all []Manifest, verified bool) (files []string) {
 	for i, old := range slices.Backward(all) {
 		if len(all)-i >= s.Keep && (verified || !old.Verified) {
-			err = errors.Join(err, removeBackup(old.File))
+			files = append(files, old.File)
 		}
 		verified = verified || old.Verified
 	}
-	return m, err
+	slices.Reverse(files)
+	return files
 }
 
 const timeInName = "20060102T150405Z"

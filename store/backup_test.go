@@ -232,3 +232,37 @@ func TestMachineOfAFile(t *testing.T) {
 		wantNumber(t, db, c.epochs, `SELECT count(*) FROM epochs`)
 	}
 }
+
+func TestUpgradeReusesTheBackupOfAnUnchangedFile(t *testing.T) {
+	path := olderFile(t, 10)
+	full := Options{Space: func(string) (Space, error) { return Space{Free: 100 << 20, Total: 8 << 30}, nil }}.WithDefaults() // but for the reserve
+	noError(t, backUpForUpgrade(t.Context(), path, 10, 11, Options{}.WithDefaults()))
+	noError(t, backUpForUpgrade(t.Context(), path, 10, 11, full))
+	filetest.Exec(t, filetest.Client(t, path), `UPDATE sequence SET value = value + 1`)
+	wantError(t, backUpForUpgrade(t.Context(), path, 10, 11, full), "--no-backup")
+}
+
+func TestFullStickRotates(t *testing.T) {
+	testrun.Long(t, "copies and checks many files")
+	dir, fits := t.TempDir(), 2
+	s := Series{Dir: dir, Keep: 2, DB: open(t, filetest.NewPath(t), Options{Space: func(string) (Space, error) {
+		return Space{Free: uint64(max(0, fits-len(withPrefix(dir+"/"))/2)) << 30, Total: 2 << 30}, nil
+	}})}
+	for range 3 {
+		_, err := s.Add(t.Context(), nil)
+		noError(t, err)
+	}
+	fits, s.Keep = 1, 1
+	_, err := s.Add(t.Context(), nil)
+	wantError(t, err, "no room")
+	if left := withPrefix(dir + "/"); len(left) != 2 || !strings.Contains(left[0], "_0000003_") {
+		t.Errorf("left %v, want the newest", left)
+	}
+}
+
+func TestKilledRestoreNamesItsLink(t *testing.T) {
+	path := filetest.NewPath(t)
+	noError(t, errors.Join(os.WriteFile(path, nil, 0o600), os.Link(path, path+".before-restore-1")))
+	_, err := Open(t.Context(), path, Options{})
+	wantError(t, err, ".before-restore-1")
+}

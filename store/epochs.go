@@ -30,7 +30,7 @@ func (e Epoch) Open() bool { return e.Number > 0 && !e.CaughtUp }
 func (e Epoch) Words() string {
 	at := func(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339) }
 	return fmt.Sprintf("this file was %s and may have forgotten orders and refunds: it does not know what happened from %s to %s. "+
-		"Tickets that may have been sent then are looked up or left to a person. So are those of every new order without a time of its own, "+
+		"Tickets that may have been sent then are looked up or left to a person. So are those of every new order without a time of its own (or with one, if the clock was not synchronised), "+
 		"until the senders have repeated their old orders and you run `comanda restore --caught-up`", e.Cause, at(e.KnownAt), at(e.BeganAt))
 }
 
@@ -75,11 +75,15 @@ func (tx *Tx) beginEpoch(cause string, knownAt int64, who string) (doubted int, 
 	return len(tickets), tx.Log(who, "epoch begun", "", "the file was "+cause)
 }
 
-// An epoch whose clock was plainly wrong has no better beginning than this moment.
-const sqlCatchUp = `UPDATE epochs SET caught_up_at = $1, caught_up_seq = $2, began_at = iif(began_at < known_at, $1, began_at) WHERE caught_up_seq IS NULL`
+// An epoch whose clock was never synchronised, or plainly wrong, has no better beginning than this moment.
+const sqlCatchUp = `UPDATE epochs SET caught_up_at = $1, caught_up_seq = $2, began_at = iif(began_at < known_at OR NOT synchronised, $1, began_at)
+	WHERE caught_up_seq IS NULL`
 
 // CatchUp notes that orders without a time which come from now on are new. It reports whether that changes anything.
 func (tx *Tx) CatchUp(who string) (bool, error) {
+	if err := tx.dateEpochs(); err != nil {
+		return false, err
+	}
 	seq, err := tx.seq()
 	if err != nil {
 		return false, err
@@ -99,4 +103,19 @@ func (tx *Tx) dateEpochs() (err error) {
 		_, err = tx.exec(sqlDateEpochs, tx.now, boot, ms)
 	}
 	return err
+}
+
+const (
+	tookOver    = "copy took over"
+	sqlTakeOver = `UPDATE epochs SET began_at = iif($4, $1, max($1, began_at)), boot = $2, boot_ms = $3, synchronised = $4 WHERE cause <> '` + byLoss + `'
+	AND NOT EXISTS (SELECT 1 FROM operator_log AS l WHERE subject = '' AND action = '` + tookOver + `' AND l.seq > epochs.seq)`
+)
+
+// takeOver moves an epoch's beginning to the first start after it. The original may have sold on since the restore.
+func (tx *Tx) takeOver() error {
+	boot, ms := tx.boot()
+	if n, err := tx.exec(sqlTakeOver, tx.now, boot, ms, tx.synchronised()); err != nil || n == 0 {
+		return err
+	}
+	return tx.Log("start", tookOver, "", "")
 }

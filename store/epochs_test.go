@@ -2,6 +2,7 @@ package store
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"testing"
 	"time"
@@ -66,6 +67,7 @@ func (s *gapShop) doubts(order string, want bool) {
 
 func TestWhichOrdersFallIntoTheGap(t *testing.T) {
 	s := newGapShop(t)
+	s.synchronised = true
 	s.doubts("in the backup", false)
 	s.begin()
 	wantNumber(t, s.db, 1, `SELECT count(*) FROM attempts WHERE `+isUnknown)
@@ -108,4 +110,54 @@ func TestEpochOnABoxWithASlowClock(t *testing.T) {
 	s.sale("new", "", new(s.now.UnixMilli()+1))
 	s.doubts("old", true)
 	s.doubts("new", false)
+}
+
+func TestGapLastsUntilTheFirstStart(t *testing.T) {
+	s := newGapShop(t)
+	s.synchronised = true
+	s.begin()
+	for _, order := range []string{"afternoon", "night"} {
+		s.now = s.now.Add(6 * time.Hour)
+		h, err := s.db.NewHolder(t.Context(), 1)
+		noError(t, err)
+		_, err = s.db.MoveIn(t.Context(), h, "a", false)
+		noError(t, errors.Join(err, s.db.Depart(t.Context(), h), h.Close()))
+		s.sale(order, "", new(s.now.UnixMilli()-1))
+		s.doubts(order, order == "afternoon")
+	}
+}
+
+func TestUnsynchronisedEpochAfterAReboot(t *testing.T) {
+	s := newGapShop(t)
+	s.begin()
+	s.exec(`UPDATE epochs SET boot = 'earlier'`)
+	s.now, s.synchronised = s.now.Add(time.Hour), true
+	s.sale("old", "", new(s.now.UnixMilli()-1))
+	s.doubts("old", true)
+	update(t, s.db, func(tx *Tx) error { _, err := tx.CatchUp("ana"); return err })
+	s.sale("new", "", new(s.now.UnixMilli()+1))
+	s.doubts("old", true)
+	s.doubts("new", false)
+}
+
+func TestRenamedCopyAsksAPersonOnce(t *testing.T) {
+	for _, byHand := range []bool{false, true} {
+		s := newGapShop(t)
+		id := s.insert("in the backup")
+		if byHand {
+			s.exec(sqlMarkBackup)
+		} else {
+			s.begin()
+		}
+		for _, want := range []string{renamedSince, ""} {
+			update(t, s.db, func(tx *Tx) error {
+				before := errors.Join(tx.NameShop("x", "start"), tx.MindGap(id, true))
+				p, err := tx.Past(Ticket{ID: id}, "refund", "https://a.example")
+				if !p.Presumed || p.Doubtful != want {
+					t.Errorf("by hand %v: want %q: %+v", byHand, want, p)
+				}
+				return errors.Join(before, err, tx.CloseUnknown(id))
+			})
+		}
+	}
 }

@@ -37,15 +37,21 @@ const (
 		FROM deliveries AS d JOIN delivery_bodies AS b ON b.delivery_id = id LEFT JOIN delivery_answers AS a ON a.delivery_id = id, (SELECT 0 AS part UNION SELECT 1)
 		WHERE id > $1 AND id <= $2 AND state <> 'held' AND NOT EXISTS (SELECT 1 FROM orders WHERE order_id = d.order_id AND customer_id <> '` + Forgotten + `'))
 	WHERE ` + namesWanted + ` GROUP BY id`
-	// A body that was refused may not name its source.
-	sqlRefusedOf = `SELECT id FROM (SELECT id, wanted, CAST(body AS TEXT) AS doc FROM refused_bodies, (SELECT $3 AS wanted UNION SELECT substr($3, instr($3, '/') + 1))
-		WHERE id > $1 AND id <= $2) WHERE ` + namesWanted + ` GROUP BY id`
+	// A refused body that names no source, event or order may be of any source.
+	sqlRefusedOf = `SELECT id FROM (SELECT id, CAST(body AS TEXT) AS doc, CASE WHEN source IS NOT NULL THEN ` + idAtSource + `
+			WHEN bare AND coalesce(event_id, order_id) IS NULL THEN substr($3, instr($3, '/') + 1) ELSE $3 END AS wanted
+		FROM refused_bodies, (SELECT 0 AS bare UNION SELECT 1) WHERE id > $1 AND id <= $2) WHERE ` + namesWanted + ` GROUP BY id`
 
 	// The id as the row's source writes it; NULL for a customer of another source.
 	idAtSource = `CASE WHEN instr($3, source || '/') = 1 THEN substr($3, length(source) + 2) END`
-	// Text that is no JSON, such as a body that was cut off, is searched as it is.
-	namesWanted = `wanted <> '' AND CASE WHEN json_valid(doc) THEN EXISTS (SELECT 1 FROM json_tree(doc) WHERE CAST(atom AS TEXT) = wanted AND key IS NOT 'quantity')
-		ELSE instr(doc, wanted) > 0 END`
+	// The ends of the paths under which senders name a customer. Elsewhere the same value is a quantity or another id.
+	customerPaths = `json_each('["customer", "customer_id", "customerId", "customer.id", "payer.id", "shopperReference"]') AS known`
+	// Text that is no JSON, such as a body that was cut off, in the form customer.id:7,
+	flatDoc = `replace(replace(replace(replace(replace(replace(replace(doc || iif(doc GLOB '*"', ',', ''),
+		' ', ''), char(9), ''), char(10), ''), char(13), ''), '"', ''), ':{', '.'), '}', ',')`
+	namesWanted = `wanted <> '' AND CASE WHEN json_valid(doc) THEN EXISTS (SELECT 1 FROM json_tree(doc) AS node CROSS JOIN ` + customerPaths + `
+			WHERE CAST(node.atom AS TEXT) = wanted AND replace(node.fullkey, '"', '') LIKE '%' || known.value)
+		ELSE EXISTS (SELECT 1 FROM ` + customerPaths + ` WHERE instr(` + flatDoc + `, known.value || ':' || replace(wanted, ' ', '') || ',')) END`
 )
 
 // traces are the ids of the rows that name a customer.
@@ -73,7 +79,7 @@ func (db *DB) tracesOf(ctx context.Context, customer string) (t traces, err erro
 }
 
 // Forget removes a customer's personal data from the file and its -wal. It changes nothing, and wraps ErrStillOpen,
-// while money or a ticket of the customer is open. A run that was cut short is finished by the next.
+// while money, a ticket or a refusal of the customer is open. A run that was cut short is finished by the next.
 func (db *DB) Forget(ctx context.Context, customer, who string, seal Seal) (ForgetReport, error) {
 	t, err := db.tracesOf(ctx, customer)
 	if err != nil {
@@ -89,7 +95,7 @@ func (db *DB) Forget(ctx context.Context, customer, who string, seal Seal) (Forg
 				id, _ := strconv.ParseInt(t.deliveries[i-r.Orders], 10, 64) // a rowid
 				return true, tx.forgetDelivery(id, checkOnly)
 			case checkOnly:
-				return false, nil
+				return false, tx.checkRefusals(t)
 			}
 			return false, tx.forgetRest(customer, who, t.refused, &r)
 		})
@@ -97,7 +103,7 @@ func (db *DB) Forget(ctx context.Context, customer, who string, seal Seal) (Forg
 			return ForgetReport{}, err
 		}
 	}
-	return r, db.shrink(ctx)
+	return r, db.wipe(ctx)
 }
 
 const (
@@ -155,6 +161,17 @@ func (tx *Tx) forgetOrder(orderID, customer string, seal Seal, checkOnly bool) e
 		return err
 	}
 	return tx.execAll(sqlForgetOrder, orderID, customer)
+}
+
+// checkRefusals keeps the body of an open refusal, which may be an order's only copy.
+func (tx *Tx) checkRefusals(t traces) error {
+	open, err := tx.RefusedBodies(0, refusedKept)
+	for _, r := range open {
+		if slices.Contains(t.refused, strconv.FormatInt(r.ID, 10)) || slices.Contains(t.orders, r.OrderID) {
+			return fmt.Errorf("%w: refused body %d may be an order of theirs: have it sent again, or dismiss it in the console", ErrStillOpen, r.ID)
+		}
+	}
+	return err
 }
 
 // A part of a batch is read together with the batch's body. By deliveries_of.

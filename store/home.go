@@ -65,8 +65,10 @@ func (db *DB) MoveIn(ctx context.Context, h *Holder, machine string, adopt bool)
 				return err
 			}
 		}
-		_, err = tx.exec(sqlMoveIn, record, inode, h.ID)
-		return err
+		if _, err = tx.exec(sqlMoveIn, record, inode, h.ID); err != nil || a.Foreign && !adopt {
+			return err
+		}
+		return tx.takeOver()
 	})
 	var unread error
 	if err != nil { // the write may not have come as far as reading

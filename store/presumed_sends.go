@@ -20,7 +20,7 @@ const (
 	// The original may have known the order: it is older than epoch e by the file or by its own time, or it has no
 	// time to compare and came before the senders had caught up.
 	inGap = `(min(outbox.seq, ` + orderCame + `) < e.seq OR coalesce(
-		CASE WHEN e.began_at >= e.known_at OR e.caught_up_seq IS NOT NULL THEN ` + orderTime + ` <= e.began_at END,
+		CASE WHEN e.synchronised AND e.began_at >= e.known_at OR e.caught_up_seq IS NOT NULL THEN ` + orderTime + ` <= e.began_at END,
 		e.caught_up_seq IS NULL OR ` + orderCame + ` < e.caught_up_seq
 			OR EXISTS (SELECT 1 FROM sales WHERE order_id = outbox.aggregate_id AND first_at < e.caught_up_at)))`
 	lacksPresumed = `EXISTS (SELECT 1 FROM epochs AS e WHERE ` + inGap + `
@@ -80,13 +80,19 @@ func (tx *Tx) WarnOfGap(ticket int64) error {
 	return err
 }
 
-const sqlGap = `SELECT boot, boot_ms, began_at, coalesce((SELECT value FROM json_each(addresses) WHERE key = $2), '') FROM epochs
+const renamedSince = PerhapsSent + ". The shop's name has changed since, so a lookup may ask for the wrong key"
+
+const sqlGap = `SELECT boot, boot_ms, began_at, coalesce((SELECT value FROM json_each(addresses) WHERE key = $2), ''),
+	EXISTS (SELECT 1 FROM outbox, epochs AS e WHERE outbox.id = $1 AND ` + inGap + `
+		AND EXISTS (SELECT 1 FROM operator_log AS l WHERE subject = '' AND action = '` + shopNamed + `' AND l.seq > e.seq)),
+	EXISTS (SELECT 1 FROM attempts WHERE ticket_id = $1 AND ` + isPresumed + ` AND closed_seq > epochs.seq) FROM epochs
 	WHERE EXISTS (SELECT 1 FROM attempts WHERE ticket_id = $1 AND ` + isUnknown + ` AND ` + isPresumed + `) ORDER BY id DESC LIMIT 1`
 
 // addPresumed adds an open presumed send to p. It has no age, and its last byte left before the epoch began.
 func (tx *Tx) addPresumed(p *Past, ticket int64, target, address string) (err error) {
 	u := unknownSend{ended: true}
-	if p.Presumed, err = tx.find(sqlGap, []any{ticket, target}, &u.boot, &u.endMS, &u.wall, &u.address); err != nil || !p.Presumed {
+	var renamed, answered bool
+	if p.Presumed, err = tx.find(sqlGap, []any{ticket, target}, &u.boot, &u.endMS, &u.wall, &u.address, &renamed, &answered); err != nil || !p.Presumed {
 		return err
 	}
 	last := tx.sinceLastByte(u)
@@ -96,7 +102,13 @@ func (tx *Tx) addPresumed(p *Past, ticket int64, target, address string) (err er
 	if p.Unknown++; p.Unknown == 1 || last < p.LastMS {
 		p.LastMS = last
 	}
-	if p.Age = AgeUnproven; u.address != "" && u.address != address {
+	if p.Age = AgeUnproven; answered { // or a person's "send again" would come back to them for ever
+		return nil
+	}
+	if renamed {
+		p.Doubtful = renamedSince
+	}
+	if u.address != "" && u.address != address {
 		p.Elsewhere = u.address
 	}
 	return nil

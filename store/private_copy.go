@@ -15,7 +15,7 @@ func WithCopy(ctx context.Context, path, dir string, do func(*DB) error) error {
 		return err
 	}
 	opt := Options{Readers: 1, Synchronous: "OFF", ReadFor: time.Minute, BeforeUpgrade: NoBackup}.WithDefaults()
-	s, err := newScratch(dir, sizeWithWAL(path), opt)
+	s, err := newScratch(dir, roomForCopy(path, dir, opt), opt)
 	if err != nil {
 		return err
 	}

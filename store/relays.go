@@ -49,6 +49,9 @@ func (tx *Tx) Paused() (bool, error) {
 	return paused || tx.db.Grounded() != "", err
 }
 
+// Grounded is DB.Grounded.
+func (tx *Tx) Grounded() string { return tx.db.Grounded() }
+
 // Pause pauses or resumes every relay of the file; who is noted in the operator log.
 func (tx *Tx) Pause(paused bool, who string) error {
 	n, err := tx.exec(`UPDATE relay_state SET paused = $1 WHERE id = 1 AND paused <> $1`, paused)

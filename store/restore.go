@@ -196,6 +196,7 @@ func (done *Restoration) replace(ctx context.Context, finished string) error {
 		return err
 	}
 	done.Shop, done.Orders = now.Shop, now.Orders
+	engine.InheritOwner(finished, done.File)
 	if sizeOf(done.File) > 0 {
 		old, _ := describeFile(ctx, done.File) // it may be beyond reading
 		if old.Orders > 0 && old.Shop != now.Shop {
@@ -218,7 +219,10 @@ func (done *Restoration) replace(ctx context.Context, finished string) error {
 		_ = os.Remove(name)
 	}
 	if done.Loss != "" {
-		return engine.CheckAtStart(done.File)
+		err = engine.CheckAtStart(done.File)
+		for _, name := range engine.Companions(done.File) {
+			engine.InheritOwner(name, done.File)
+		}
 	}
-	return nil
+	return err
 }

@@ -18,6 +18,7 @@ func (tx *Tx) Shop() (name string, err error) {
 var ErrShopNamed = errors.New("this file has sent keys under another name")
 
 const (
+	shopNamed   = "shop named"
 	sqlAnySend  = `SELECT 1 FROM attempts WHERE kind = 'send' AND NOT ` + isPresumed + ` UNION ALL SELECT 1 FROM pruned_tickets LIMIT 1`
 	sqlNameShop = `INSERT INTO shop (id, name) VALUES (1, $1) ON CONFLICT (id) DO UPDATE SET name = excluded.name`
 )
@@ -36,8 +37,15 @@ func (tx *Tx) NameShop(name, who string) error {
 	if sent && was != "" {
 		return fmt.Errorf("%w, %s", ErrShopNamed, was)
 	}
+	_, cause, err := tx.arrival("", tx.db.Inode())
+	if err == nil && cause != "" { // a copy that MoveIn has yet to see: its gap lies under the old name
+		_, err = tx.beginEpoch(cause, 0, who)
+	}
+	if err != nil {
+		return err
+	}
 	if _, err := tx.exec(sqlNameShop, name); err != nil {
 		return err
 	}
-	return tx.Log(who, "shop named", "", name)
+	return tx.Log(who, shopNamed, "", name)
 }

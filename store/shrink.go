@@ -79,18 +79,27 @@ func (tx *Tx) execAll(texts []string, args ...any) error {
 var errLitestreamReads = errors.New("the rows are deleted, and their bytes stay in the -wal and in the replica: " +
 	"stop Litestream, run this again, and begin a new replica")
 
-// shrink removes every trace of deleted rows from the file and its -wal, and gives free pages back to the filesystem.
-func (db *DB) shrink(ctx context.Context) error {
-	wipe := func(tx *Tx, i int) (bool, error) { return tx.sql.WipePage(int64(i) + 1) }
+// wipe removes every trace of deleted rows from the file and its -wal. It reads every page.
+func (db *DB) wipe(ctx context.Context) error {
+	page := func(tx *Tx, i int) (bool, error) { return tx.sql.WipePage(int64(i) + 1) }
 	// Free pages go first, or an order might take one into use behind the wipe. They go again for those freed meanwhile.
-	for _, step := range []func(*Tx, int) (bool, error){(*Tx).dropFreePages, wipe, (*Tx).dropFreePages} {
+	for _, step := range []func(*Tx, int) (bool, error){(*Tx).dropFreePages, page} {
 		if err := db.inBatches(ctx, step); err != nil {
 			return fmt.Errorf("the rows are deleted, and their bytes not yet overwritten: %w", err)
 		}
 	}
+	return db.shrink(ctx)
+}
+
+// shrink gives free pages back to the filesystem, and empties the -wal.
+func (db *DB) shrink(ctx context.Context) error {
+	if err := db.inBatches(ctx, (*Tx).dropFreePages); err != nil {
+		return fmt.Errorf("the rows are deleted, and their pages not yet given back: %w", err)
+	}
+	const litestreamTries = 5                       // its read never ends
 	const tries, pause = 200, 50 * time.Millisecond // longer than a read may last
 	done, err := db.Checkpoint(ctx)
-	for try := 1; errors.Is(err, ErrBusy) && try < tries; try++ {
+	for try := 1; errors.Is(err, ErrBusy) && try < tries && (!done.Litestream || try < litestreamTries); try++ {
 		time.Sleep(pause)
 		done, err = db.Checkpoint(ctx)
 	}

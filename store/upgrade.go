@@ -12,7 +12,10 @@ import (
 	"comanda/store/internal/engine"
 )
 
-const beforeSchema = ".before-schema-"
+const (
+	beforeSchema       = ".before-schema-"
+	upgradeWithoutRoom = "Or run `comanda backup` to another disk, and then `comanda upgrade --no-backup`"
+)
 
 func upgradeBackup(path string, to int) string { return fmt.Sprint(path, beforeSchema, to) }
 
@@ -20,13 +23,13 @@ func upgradeBackup(path string, to int) string { return fmt.Sprint(path, beforeS
 // is saved as it is, since only the upgraded one can be examined and mended.
 func backUpForUpgrade(ctx context.Context, path string, from, to int, opt Options) error {
 	name := upgradeBackup(path, to)
-	if m, err := readManifest(name); err == nil && m.Schema < from && sizeOf(name) == m.Bytes {
+	if m, err := readManifest(name); err == nil && sizeOf(name) == m.Bytes && (m.Schema < from || m.Verified && sameState(ctx, name, path)) {
 		return nil // an interrupted upgrade goes on
 	}
 	opt.Report("making a backup before the upgrade: " + name)
 	m, err := backUp(ctx, path, name, opt, true)
 	if err != nil {
-		return fmt.Errorf("the file was not upgraded, since its backup failed: %w. Or run `comanda backup` to another disk, and then `comanda upgrade --no-backup`", err)
+		return fmt.Errorf("the file was not upgraded, since its backup failed: %w. %s", err, upgradeWithoutRoom)
 	}
 	if !m.Verified {
 		opt.Report("the backup is not verified: " + strings.Join(m.Findings, "; "))
@@ -38,6 +41,13 @@ func backUpForUpgrade(ctx context.Context, path string, from, to int, opt Option
 		}
 	}
 	return nil
+}
+
+// sameState reports whether a file has not changed since its backup.
+func sameState(ctx context.Context, backup, path string) bool {
+	then, unread := describeFile(ctx, backup)
+	now, err := describeFile(ctx, path)
+	return unread == nil && err == nil && then.Schema == now.Schema && then.Seq == now.Seq && then.Shop == now.Shop && then.Orders == now.Orders
 }
 
 // NoBackup is the Options.BeforeUpgrade for a file that is a copy itself.
@@ -77,9 +87,9 @@ func TryUpgrade(ctx context.Context, path string, opt Options) (Upgrade, error) 
 	}
 	opt = opt.WithDefaults()
 	opt.BeforeUpgrade = NoBackup
-	s, err := newScratch(filepath.Dir(u.Backup), sizeWithWAL(path), opt)
+	s, err := newScratch(filepath.Dir(u.Backup), roomForCopy(path, filepath.Dir(u.Backup), opt), opt)
 	if err != nil {
-		return u, err
+		return u, fmt.Errorf("%w. %s", err, upgradeWithoutRoom)
 	}
 	defer s.remove()
 	if err := engine.Copy(ctx, path, s.file, opt.Report); err != nil {

@@ -1,5 +1,6 @@
 # comanda listens beyond its container only with an account. Write the password of "admin" into admin.secret, then:
 #   chmod 600 admin.secret && sudo chown 65532 admin.secret
+#   export COMANDA_MACHINE=$(cat /etc/machine-id)
 #   docker compose up -d --build
 name: comanda # names the volume, so that the next release's directory finds the same data
 services:
@@ -14,8 +15,8 @@ services:
     ports: ["127.0.0.1:8080:8080"]
     environment:
       COMANDA_ADMIN_PASSWORD_FILE: /run/secrets/admin
-      # Give each box a name of its own: it tells the file from a copy on another box.
-      COMANDA_MACHINE: box-1
+      # It tells the file from a copy on another box, so keep it out of this file and of .env, which get copied too.
+      COMANDA_MACHINE: ${COMANDA_MACHINE:?export a name that only this box has}
     secrets: [admin]
     volumes: ["data:/data"]
 secrets:

@@ -53,6 +53,7 @@ func TestBoxImage(t *testing.T) {
 	b.run("sudo "+within("", serve)+" || echo exit $?", "exit 2", "passwd")
 
 	env := strings.ReplaceAll(strings.Join(found(t, compose, `(?m)^ +(COMANDA_\w+: .*)`), " "), ": ", "=")
+	env = strings.Replace(env, found(t, compose, `(\$\{COMANDA_MACHINE:\?.*\})`)[0], "box-1", 1)
 	b.run("sudo systemd-run --unit comanda "+within(env, serve)+"\nsoon 'sudo "+within(env, set["HEALTHCHECK"])+"'\n"+
 		order("ONE")+"sudo "+within(env, "comanda passwd --list"), `"accepted"`, "admin")
 }

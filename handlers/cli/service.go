@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -147,7 +148,7 @@ func railLine(tx *store.Tx) ([]string, error) {
 		words = append(words, fmt.Sprintf("%s for a person", plural(int(n), "ticket")))
 	}
 	if paused {
-		words = append(words, "the relay is paused")
+		words = append(words, cmp.Or(tx.Grounded(), "the relay is paused"))
 	}
 	targets, err := tx.Targets()
 	for _, t := range targets {

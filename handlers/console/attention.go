@@ -54,6 +54,7 @@ func (c *Console) attention(v *visit) error {
 		if s.Paused, err = tx.Paused(); err != nil {
 			return err
 		}
+		s.Paused = s.Paused && c.opt.DB.Grounded() == "" // that is among the reasons
 		if s.Causes, err = tx.Causes(mostCauses); err != nil {
 			return err
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net/http"
 	"slices"
+	"strings"
 
 	"comanda/handlers/acts"
 	"comanda/store"
@@ -166,7 +167,7 @@ func (s *counterSheet) cutOff(ledgerTypes map[string]string) (types []string) {
 // sentences returns the status lines, the worst first. A pause of all relays precedes them: no ticket moves until it ends.
 func (v *visit) sentences(s *counterSheet, reasons, warnings []string) []sentence {
 	var all []sentence
-	if s.Paused {
+	if s.Paused && !slices.ContainsFunc(reasons, func(r string) bool { return strings.Contains(r, store.NotAdopted) }) {
 		all = append(all, sentence{"warn", v.lang.say("say.paused", "N", s.Waiting), "", "/relay"})
 	}
 	for _, r := range reasons {

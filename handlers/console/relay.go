@@ -13,6 +13,7 @@ const logRows = 50
 type relaySheet struct {
 	Relays     []store.Relay
 	Paused     bool
+	Grounded   string         // why no resume would help, or ""
 	Processing []store.Ticket // the newest tickets first, pageRows at the most
 	Targets    []acts.Target
 	Settings   []Setting
@@ -25,7 +26,7 @@ type relaySheet struct {
 }
 
 func (c *Console) relay(v *visit) error {
-	s := relaySheet{Settings: c.opt.Settings, File: c.opt.DB.Path()}
+	s := relaySheet{Settings: c.opt.Settings, File: c.opt.DB.Path(), Grounded: c.opt.DB.Grounded()}
 	first, err := before(v)
 	if err != nil {
 		return err

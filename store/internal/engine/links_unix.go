@@ -4,6 +4,7 @@ package engine
 
 import (
 	"os"
+	"path/filepath"
 	"syscall"
 )
 
@@ -14,4 +15,18 @@ func links(st os.FileInfo) uint64 {
 		return uint64(s.Nlink)
 	}
 	return 1
+}
+
+// SameDisk reports whether two paths may be on one filesystem.
+func SameDisk(a, b string) bool {
+	var x, y syscall.Stat_t
+	return syscall.Stat(a, &x) != nil || syscall.Stat(b, &y) != nil || x.Dev == y.Dev
+}
+
+// InheritOwner gives a file that root has made the owner of the file like, or else of like's directory.
+func InheritOwner(path, like string) {
+	var st syscall.Stat_t
+	if os.Geteuid() == 0 && (syscall.Stat(like, &st) == nil || syscall.Stat(filepath.Dir(like), &st) == nil) {
+		_ = os.Lchown(path, int(st.Uid), int(st.Gid)) // FAT has no owners
+	}
 }

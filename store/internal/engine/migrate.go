@@ -56,7 +56,7 @@ func (db *DB) migrate(ctx context.Context) (version int, err error) {
 	case err != nil || len(todo) == 0:
 		return m.last, err
 	case db.opt.MustExist:
-		return 0, Refuse("the file was made by an older comanda: start `comanda serve` once, which brings it up to date")
+		return 0, Refuse("the file was made by an older comanda: run `comanda upgrade` or start `comanda serve` once, which brings it up to date")
 	case len(todo) == len(steps): // a new file has no rows to work through
 		m.opt.Progress, m.slow = nil, math.MaxInt64
 		return m.last, m.applyAll(ctx, todo)

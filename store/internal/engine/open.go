@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -157,7 +158,7 @@ func Resolve(path string, mustExist bool) (string, error) {
 	case err == nil && !st.Mode().IsRegular():
 		return "", Refuse("%s is not a regular file: give --db the path of a file", abs)
 	case err == nil && links(st) > 1:
-		return "", Refuse("%s has %d names (hard links): two programs that open it under different ones would each write a -wal of their own, and orders would be lost; remove the other name", abs, links(st))
+		return "", Refuse("%s has %d names (hard links): two programs that open it under different ones would each write a -wal of their own, and orders would be lost; remove the other name%s", abs, links(st), otherName(abs, st))
 	case err == nil && mountedAlone(abs):
 		return "", Refuse("%s is mounted as a single file: its -wal would lie outside of the mount, where other processes can't find it; mount its directory instead", abs)
 	case err == nil && mustExist && empty(st, abs):
@@ -302,4 +303,16 @@ func (db *DB) closeConns() error {
 		errs = append(errs, db.pools[i].Close())
 	}
 	return errors.Join(errs...)
+}
+
+// otherName words a second name beside the file, such as a killed restore leaves, or is "".
+func otherName(path string, file os.FileInfo) string {
+	entries, _ := os.ReadDir(filepath.Dir(path))
+	for _, e := range entries {
+		name := filepath.Join(filepath.Dir(path), e.Name())
+		if st, err := e.Info(); err == nil && name != path && strings.HasPrefix(name, path) && os.SameFile(st, file) {
+			return ", " + name + ", and if a restore was interrupted, run it again"
+		}
+	}
+	return ""
 }
