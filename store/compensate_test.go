@@ -187,7 +187,7 @@ func TestCompensationMatrix(t *testing.T) {
 					s.check(name + ", at the end")
 					wantNumber(t, s.db, 0, `SELECT count(*) FROM (`+sqlNoOrderBothWays[:len(sqlNoOrderBothWays)-1]+`)`)
 					if number(t, s.db, `SELECT count(*) FROM outbox WHERE effect_type = 'inventory_release'`) > 0 {
-						mustExec(t, raw(t, s.db.Path()), `DELETE FROM outbox WHERE effect_type = 'inventory_release'`)
+						mustExec(t, raw(t, s.db.Path()), `DELETE FROM outbox WHERE effect_type = 'inventory_release'; DELETE FROM ledger WHERE effect_key LIKE 'release:%'`)
 						wantNumber(t, s.db, 1, `SELECT count(*) FROM (`+sqlNoOrderBothWays[:len(sqlNoOrderBothWays)-1]+`)`)
 					}
 				}

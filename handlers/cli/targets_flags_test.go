@@ -218,7 +218,7 @@ func TestWorldFlags(t *testing.T) {
 func TestHelpIsGrouped(t *testing.T) {
 	targets := []string{"Flags:", "Refund target:", "Inventory target:", "Release target:", "Retries:"}
 	for command, want := range map[string][]string{
-		"serve": append(slices.Clone(targets), "Credit:", "Webhooks:", "Backups:", "Operators:"), "relay": targets, "world": {"Flags:"}, "demo": {"Flags:"}, "": {"Commands:"},
+		"serve": append(slices.Clone(targets), "Credit:", "Webhooks:", "Backups:", "Operators:"), "relay": targets, "world": {"Flags:", "Webhooks:"}, "demo": {"Flags:"}, "": {"Commands:"},
 	} {
 		text, err := Help(strings.Fields(command)...)
 		if err != nil {
