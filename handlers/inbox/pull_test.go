@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -19,6 +20,7 @@ type orderList struct {
 	items  []string
 	failed error
 	since  time.Time
+	mu     sync.Mutex // look-ups run side by side
 	asked  []string
 	answer func(address string) ([]byte, error)
 }
@@ -34,7 +36,9 @@ func (l *orderList) Pull(_ context.Context, since time.Time, take func([]byte, m
 }
 
 func (l *orderList) Ask(_ context.Context, address string) ([]byte, error) {
+	l.mu.Lock()
 	l.asked = append(l.asked, address)
+	l.mu.Unlock()
 	return l.answer(address)
 }
 

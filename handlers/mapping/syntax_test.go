@@ -18,7 +18,7 @@ func TestCompileSaysWhere(t *testing.T) {
 		{Rules{Map: "input"}, "map: input(s)/0 is not allowed: the body is ."},
 		{Rules{Map: `import "a" as a; .`}, `map: cannot load module: "a": everything stands in the expression itself`},
 		{Rules{Map: "skip"}, "map, line 1: function not defined: skip/0, in: skip"},
-		{Rules{Map: ".", MinorUnits: "paypal"}, `minor-units "paypal" is not known: use iso, stripe or adyen`},
+		{Rules{Map: ".", MinorUnits: "venmo"}, `minor-units "venmo" is not known: use iso, stripe, paypal or adyen`},
 		{Rules{Map: ".a b", Each: ".c d"}, "each, line 1: unexpected token \"d\", in: .c d\nmap, line 1: unexpected token \"b\", in: .a b"},
 	} {
 		m, err := Compile(c.rules)

@@ -5,8 +5,6 @@ import (
 	"encoding/binary"
 	"slices"
 	"strings"
-
-	"comanda/store"
 )
 
 // Order is one decoded and checked order. Decode makes it; code that builds one keeps to the same rules, above all one
@@ -20,6 +18,9 @@ type Order struct {
 	Lines      []Line // one per SKU, quantities summed, in order of the SKU's first appearance
 	RawLines   int    // lines as they were sent, before summing: 1 to 1,000; 0 too for an order that a mapping made
 }
+
+// Forgotten stands for a customer whose id was erased. It differs from no customer.
+const Forgotten = "(forgotten)"
 
 // Sender holds the rules for the ids of one sender.
 type Sender struct {
@@ -102,7 +103,7 @@ func bySKU(lines []Line) []Line {
 // "line_items" (quantity per SKU, whatever the order of lines). It returns nil when b says the same.
 func Differs(a, b *Order) []string {
 	var names []string
-	if a.CustomerID != b.CustomerID && a.CustomerID != store.Forgotten {
+	if a.CustomerID != b.CustomerID && a.CustomerID != Forgotten {
 		names = append(names, "customer_id")
 	}
 	if a.Amount.Cmp(b.Amount) != 0 {

@@ -129,3 +129,10 @@ func TestChoicesThatMakeNoSense(t *testing.T) {
 		}
 	}
 }
+
+// Package order imports nothing of ours, so it has the word too.
+func TestForgottenCustomerDiffersFromNone(t *testing.T) {
+	if differs := order.Differs(Standing(store.Order{CustomerID: store.Forgotten}), &order.Order{CustomerID: "7"}); differs != nil {
+		t.Error(differs)
+	}
+}
