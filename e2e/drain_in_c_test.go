@@ -50,7 +50,7 @@ PRAGMA synchronous = FULL; PRAGMA foreign_keys = ON; PRAGMA cache_size = -8000; 
 			for _, kind := range kinds {
 				s.write(&script, "sqlNew", kind[0], claimBatch)
 			}
-			s.write(&script, "sqlMark", idList(ids), "token", "holder", 60_000, 1, from)
+			s.write(&script, "sqlSetClaimed", idList(ids), "token", "holder", 60_000, 1, from)
 		}
 		fmt.Fprintf(&script, "UPDATE sequence SET value = %d WHERE id = 1;\nCOMMIT;\n", from)
 	}
