@@ -38,6 +38,9 @@ func Backup(ctx context.Context, from, to string, opt Options) (Manifest, error)
 
 // freeName returns the absolute path of a backup that overwrites nothing.
 func freeName(from, to string) (string, error) {
+	if _, name := filepath.Split(to); name == "" {
+		return "", engine.Refuse("%s names a directory: name a new file in it", to)
+	}
 	to, err := filepath.Abs(to)
 	if err != nil {
 		return "", err

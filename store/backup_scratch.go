@@ -31,13 +31,7 @@ func scratchAt(dir string) scratch {
 
 // newScratch removes abandoned scratch directories in parent, checks the room for need bytes, and makes a new one.
 func newScratch(parent string, need int64, opt Options) (scratch, error) {
-	for _, dir := range withPrefix(filepath.Join(parent, scratchPrefix)) {
-		if old := scratchAt(dir); sizeOf(old.file) > 0 { // an empty one may not be locked yet
-			if free, _ := old.lock.TryLock(); free {
-				old.remove()
-			}
-		}
-	}
+	removeAbandoned(parent)
 	if err := checkRoom(parent, need, opt); err != nil {
 		return scratch{}, err
 	}
@@ -51,6 +45,17 @@ func newScratch(parent string, need int64, opt Options) (scratch, error) {
 	s := scratchAt(dir)
 	_, _ = s.lock.TryLock() // on a disk without locks no other process gets it either
 	return s, nil
+}
+
+// removeAbandoned removes the scratch directories that killed processes have left in parent.
+func removeAbandoned(parent string) {
+	for _, dir := range withPrefix(filepath.Join(parent, scratchPrefix)) {
+		if old := scratchAt(dir); sizeOf(old.file) > 0 { // an empty one may not be locked yet
+			if free, _ := old.lock.TryLock(); free {
+				old.remove()
+			}
+		}
+	}
 }
 
 func (s scratch) remove() {

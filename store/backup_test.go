@@ -266,3 +266,8 @@ func TestKilledRestoreNamesItsLink(t *testing.T) {
 	_, err := Open(t.Context(), path, Options{})
 	wantError(t, err, ".before-restore-1")
 }
+
+func TestBackupNeedsAFilesName(t *testing.T) {
+	_, err := Backup(t.Context(), openNew(t).Path(), t.TempDir()+"/stick/", Options{})
+	wantError(t, err, "names a directory")
+}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strconv"
 )
@@ -81,6 +82,7 @@ func (db *DB) tracesOf(ctx context.Context, customer string) (t traces, err erro
 // Forget removes a customer's personal data from the file and its -wal. It changes nothing, and wraps ErrStillOpen,
 // while money, a ticket or a refusal of the customer is open. A run that was cut short is finished by the next.
 func (db *DB) Forget(ctx context.Context, customer, who string, seal Seal) (ForgetReport, error) {
+	removeAbandoned(filepath.Dir(db.Path())) // a killed replay leaves a whole copy
 	t, err := db.tracesOf(ctx, customer)
 	if err != nil {
 		return ForgetReport{}, fmt.Errorf("search for the customer: %w", err)

@@ -1,6 +1,9 @@
 package store
 
 import (
+	"errors"
+	"os"
+	"path/filepath"
 	"testing"
 
 	"comanda/store/internal/filetest"
@@ -45,4 +48,14 @@ func TestPruneAndForgetBesideLitestream(t *testing.T) {
 	noError(t, err)
 	_, err = db.Forget(t.Context(), "7", "ana", nil)
 	wantError(t, err, "stay in the -wal")
+}
+
+func TestForgetRemovesAnAbandonedCopy(t *testing.T) {
+	db := openNew(t)
+	left := scratchAt(filepath.Join(filepath.Dir(db.Path()), scratchPrefix+"1"))
+	noError(t, errors.Join(os.Mkdir(left.dir, 0o700), os.WriteFile(left.file, []byte("CUS-7"), 0o600)))
+	_, err := db.Forget(t.Context(), "CUS-7", "ana", nil)
+	if noError(t, err); sizeOf(left.file) > 0 {
+		t.Error("the copy of a killed process is still there")
+	}
 }
