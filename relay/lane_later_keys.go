@@ -9,12 +9,12 @@ import (
 // laterKeys continues the lookup of a presumed send whose present key has had no effect. The original file may have
 // retired that key, and a refused key leaves no trace, so the next keyBudget keys are all asked for. keys ends with the
 // first one that the target knows, and is nil if it knows none.
-func (l *lane) laterKeys(ctx context.Context, j *job, present asked) (a asked, keys []string) {
+func (l *lane) laterKeys(ctx context.Context, j *job, present lookupResult) (a lookupResult, keys []string) {
 	o := j.outgoing
 	o.Receipt = ""
 	for range keyBudget {
 		if ctx.Err() != nil || j.claim.Left() < l.remote.Timeout {
-			return asked{Finding: store.Finding{Knowledge: store.CouldNotAsk, Detail: "no time was left to ask for later keys"}, interrupted: ctx.Err() != nil}, nil
+			return lookupResult{Finding: store.Finding{Knowledge: store.CouldNotAsk, Detail: "no time was left to ask for later keys"}, interrupted: ctx.Err() != nil}, nil
 		}
 		o.Retired++
 		o.Key = l.remote.Client.Key(o)
@@ -32,7 +32,7 @@ func (l *lane) laterKeys(ctx context.Context, j *job, present asked) (a asked, k
 }
 
 // skipKeys moves a ticket on to the last of keys, under which its next step looks it up.
-func (l *lane) skipKeys(j *job, attempt int64, a asked, keys []string) (e end, more bool, err error) {
+func (l *lane) skipKeys(j *job, attempt int64, a lookupResult, keys []string) (e end, more bool, err error) {
 	last := len(keys) - 1
 	detail := a.Detail + "; the target knows the later key " + keys[last]
 	err = l.write(func(tx *store.Tx) (err error) {

@@ -20,8 +20,8 @@ const (
 	restartBudget = 12
 )
 
-// asked is a lookup that has ended.
-type asked struct {
+// lookupResult is a lookup that has ended.
+type lookupResult struct {
 	store.Finding
 	interrupted bool          // the process was stopped or paused during it
 	tooEarly    time.Duration // the remainder of the lookup grace
@@ -57,9 +57,9 @@ func (l *lane) findOut(ctx context.Context, j *job, past store.Past) (e end, nev
 
 // control tests a "not found" by asking for a key that is known to be done: a mistyped lookup address finds no key at
 // all.
-func (l *lane) control(ctx context.Context, j *job, a asked) asked {
-	instead := func(k store.Knowledge, detail string) asked {
-		return asked{Finding: store.Finding{Knowledge: k, Status: a.Status, Detail: detail}, interrupted: ctx.Err() != nil}
+func (l *lane) control(ctx context.Context, j *job, a lookupResult) lookupResult {
+	instead := func(k store.Knowledge, detail string) lookupResult {
+		return lookupResult{Finding: store.Finding{Knowledge: k, Status: a.Status, Detail: detail}, interrupted: ctx.Err() != nil}
 	}
 	done, err := l.controlTicket(j)
 	switch {
@@ -91,17 +91,17 @@ func (l *lane) controlTicket(j *job) (done store.Outgoing, err error) {
 	return done, err
 }
 
-func (l *lane) lookup(ctx context.Context, o store.Outgoing) asked {
+func (l *lane) lookup(ctx context.Context, o store.Outgoing) lookupResult {
 	began, interrupted := time.Now(), l.timeRequest(ctx)
 	ctx, cancel := context.WithTimeout(ctx, l.remote.Timeout)
 	defer cancel()
 	f := l.remote.Client.Lookup(ctx, o)
 	l.r.opt.Observe.Sent(l.remote.Name, "lookup", string(f.Knowledge), time.Since(began))
-	return asked{Finding: f, interrupted: f.Knowledge == store.CouldNotAsk && interrupted()}
+	return lookupResult{Finding: f, interrupted: f.Knowledge == store.CouldNotAsk && interrupted()}
 }
 
 // settleLookup records the result of a lookup and acts on it.
-func (l *lane) settleLookup(j *job, past store.Past, attempt int64, a asked) (e end, never bool, err error) {
+func (l *lane) settleLookup(j *job, past store.Past, attempt int64, a lookupResult) (e end, never bool, err error) {
 	var reach store.Reach
 	err = l.writeEvidence(func(tx *store.Tx) (err error) {
 		if reach, err = l.noteContact(tx, store.Contact{Missed: a.Unreachable}, a.interrupted); err != nil {
@@ -142,7 +142,7 @@ func (l *lane) settleLookup(j *job, past store.Past, attempt int64, a asked) (e 
 }
 
 // applyLookup settles a ticket that is not to be sent now.
-func (l *lane) applyLookup(tx *store.Tx, j *job, past store.Past, a asked, reach store.Reach) (end, error) {
+func (l *lane) applyLookup(tx *store.Tx, j *job, past store.Past, a lookupResult, reach store.Reach) (end, error) {
 	switch {
 	case a.Knowledge == store.Found:
 		return l.closeAndRemember(tx, j)
