@@ -116,6 +116,36 @@ func TestCopyByHandIsToldFromACrash(t *testing.T) {
 	}
 }
 
+// The copy keeps the inode, and brings its own -wal and lock file.
+func TestFilesCopiedBackOverThePresentOnes(t *testing.T) {
+	testrun.Long(t, "starts several servers")
+	for name, c := range map[string]struct{ copiedAtRest, killed bool }{"of a running shop": {}, "after a kill": {killed: true}, "of a stopped shop": {copiedAtRest: true}} {
+		t.Run(name, func(t *testing.T) {
+			p, kept := newPatient(t), t.TempDir()
+			cp := func(from, to string) { p.ok(exec.Command("cp", "-a", from+"/.", to).Run()) }
+			if c.copiedAtRest {
+				cp(filepath.Dir(p.file), kept)
+			}
+			s := p.up()
+			if !c.copiedAtRest {
+				cp(filepath.Dir(p.file), kept)
+			}
+			p.answers(s, 4, "accepted")
+			if c.killed {
+				s.kill()
+				p.ok(s.waitGone(t.Context()))
+			} else {
+				p.down(s)
+			}
+			cp(kept, filepath.Dir(p.file))
+			for range 2 { // the second start begins no further epoch
+				p.down(p.up())
+				await(t, p.file, `SELECT count(*) FROM epochs`, "1")
+			}
+		})
+	}
+}
+
 func TestScheduledBackupsAndTheButton(t *testing.T) {
 	testrun.Long(t, "starts several servers")
 	p, dir := newPatient(t), filepath.Join(t.TempDir(), "backups")

@@ -27,10 +27,11 @@ type DB struct {
 	skipped skipList
 	rebuilt atomic.Pointer[time.Time] // see RebuiltWithin
 
-	alone    bool // neither a -wal nor a lock file lay beside the file
-	movedIn  atomic.Bool
-	grounded atomic.Pointer[string]
-	rules    atomic.Pointer[rulesRead]
+	alone       bool        // neither a -wal nor a lock file lay beside the file
+	overwritten atomic.Bool // by an older copy, and no epoch has begun for it
+	movedIn     atomic.Bool
+	grounded    atomic.Pointer[string]
+	rules       atomic.Pointer[rulesRead]
 }
 
 // Open opens or makes the file at path and brings its schema up to date. Several processes may do so at once. It returns
@@ -45,6 +46,7 @@ func Open(ctx context.Context, path string, opt Options) (*DB, error) {
 	}
 	db := &DB{file: f, opt: f.Options(), wake: make(chan struct{}, 1), asking: make(chan struct{}, 1)}
 	db.alone = !f.HadWAL() && len(locksBeside(f.Path())) == 0
+	db.overwritten.Store(db.behindWatermark(ctx))
 	if !opt.MustExist && db.Restored() {
 		if err := db.Update(ctx, (*Tx).deriveRows); err != nil {
 			return nil, errors.Join(fmt.Errorf("take %s back: %w", db.Path(), err), db.Close())

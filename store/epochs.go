@@ -17,10 +17,11 @@ type Epoch struct {
 
 // The causes of an epoch. Each completes "this file was".
 const (
-	byRestore  = "restored from a backup"
-	byHandCopy = "copied from a running shop"
-	byAdoption = "adopted from another machine"
-	byLoss     = "found to lack acknowledged changes"
+	byRestore     = "restored from a backup"
+	byHandCopy    = "copied from a running shop"
+	byOverwriting = "overwritten with an older copy"
+	byAdoption    = "adopted from another machine"
+	byLoss        = "found to lack acknowledged changes"
 )
 
 // Open reports whether orders without a time of their own still count as perhaps carried out.

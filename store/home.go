@@ -65,6 +65,10 @@ func (db *DB) MoveIn(ctx context.Context, h *Holder, machine string, adopt bool)
 				return err
 			}
 		}
+		if err := tx.watermarkOnCommit(); err != nil {
+			return err
+		}
+		tx.sql.OnCommit(func() { db.overwritten.Store(false) })
 		if _, err = tx.exec(sqlMoveIn, record, inode, h.ID); err != nil || a.Foreign && !adopt {
 			return err
 		}
@@ -96,9 +100,11 @@ func (tx *Tx) arrival(machine string, inode int64) (a Arrival, cause string, err
 		return a, "", err
 	}
 	switch {
-	case usedBy == "":
 	case usedBy == "backup":
 		cause = byRestore
+	case tx.db.overwritten.Load():
+		cause = byOverwriting
+	case usedBy == "":
 	case inode != 0 && wasInode != 0 && inode != wasInode, tx.db.alone && !tx.db.lives(usedBy):
 		cause = byHandCopy
 	}
@@ -111,8 +117,10 @@ func (tx *Tx) moveOut() error {
 	if err != nil || !tx.db.movedIn.Load() || slices.ContainsFunc(others, func(p process) bool { return tx.db.lives(p.holder) }) {
 		return err
 	}
-	_, err = tx.exec(sqlMoveOut)
-	return err
+	if _, err = tx.exec(sqlMoveOut); err != nil {
+		return err
+	}
+	return tx.watermarkOnCommit()
 }
 
 // Grounded says why this process claims no ticket, or is "". It does not block.
@@ -137,7 +145,7 @@ func (db *DB) checkEpoch(ctx context.Context) (all []Check) {
 		if e, _ := tx.Epoch(); e.Open() {
 			all = append(all, Check{Name: "epoch", SQL: sqlEpoch, Level: LevelWarning, Answer: fmt.Sprint(e.Number), Detail: e.Words()})
 		}
-		if _, cause, _ := tx.arrival("", db.Inode()); cause == byHandCopy {
+		if _, cause, _ := tx.arrival("", db.Inode()); cause == byHandCopy || cause == byOverwriting {
 			all = append(all, Check{Name: "copy", SQL: sqlHome, Level: LevelWarning, Answer: "this file was " + cause,
 				Detail: "it may have forgotten the orders and refunds that were in the -wal, and knows no later ones: see `comanda help backup`"})
 		}

@@ -60,7 +60,7 @@ func (db *DB) Arrive(ctx context.Context, h *Holder) (stop UncleanStop, err erro
 	if err != nil {
 		return UncleanStop{}, fmt.Errorf("look for processes that did not stop: %w", err)
 	}
-	db.OnSeq(h.testify)
+	db.recordCommits(h)
 	if len(heard) > 0 {
 		_ = db.sweepLocks(ctx) // the rest is swept at the next start
 	}

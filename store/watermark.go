@@ -1,0 +1,42 @@
+package store
+
+import (
+	"context"
+	"slices"
+	"time"
+)
+
+// watermarkEvery bounds the cost of watermarks. After a kill, a copy that lacks less work than this is taken for the original.
+const watermarkEvery = time.Second
+
+// behindWatermark reports whether an older copy was written over the file. The watermarks are read before the snapshot, since
+// another process may commit and watermark in between.
+func (db *DB) behindWatermark(ctx context.Context) (behind bool) {
+	if all := watermarks(db.Path()); len(all) > 0 {
+		_ = db.View(ctx, func(tx *Tx) error { // other checks report a file that can't be read
+			seq, err := tx.sql.CommittedSeq()
+			behind = err == nil && seq < slices.Max(all)
+			return err
+		})
+	}
+	return behind
+}
+
+// watermarkOnCommit watermarks the file with the state before this transaction.
+func (tx *Tx) watermarkOnCommit() error {
+	seq, err := tx.sql.CommittedSeq()
+	tx.sql.OnCommit(func() { watermark(tx.db.Path(), seq) })
+	return err
+}
+
+// recordCommits has each commit noted outside the file's bytes: in h's witness line, and now and then in a watermark.
+func (db *DB) recordCommits(h *Holder) {
+	var last time.Time // only the writer uses it
+	db.OnSeq(func(seq int64) {
+		h.testify(seq)
+		if db.movedIn.Load() && time.Since(last) >= watermarkEvery {
+			last = time.Now()
+			watermark(db.Path(), seq)
+		}
+	})
+}
