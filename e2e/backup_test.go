@@ -140,7 +140,7 @@ func TestFilesCopiedBackOverThePresentOnes(t *testing.T) {
 			cp(kept, filepath.Dir(p.file))
 			for range 2 { // the second start begins no further epoch
 				p.down(p.up())
-				await(t, p.file, `SELECT count(*) FROM epochs`, "1")
+				p.says("epochs 1", "sql", `SELECT 'epochs ' || count(*) FROM epochs`)
 			}
 		})
 	}

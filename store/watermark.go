@@ -3,11 +3,12 @@ package store
 import (
 	"context"
 	"slices"
-	"time"
+
+	"golang.org/x/time/rate"
 )
 
-// watermarkEvery bounds the cost of watermarks. After a kill, a copy that lacks less work than this is taken for the original.
-const watermarkEvery = time.Second
+// watermarksPerSecond bounds the cost under load. Only then may the last commits before a kill go without a watermark.
+const watermarksPerSecond = 20
 
 // behindWatermark reports whether an older copy was written over the file. The watermarks are read before the snapshot, since
 // another process may commit and watermark in between.
@@ -29,13 +30,12 @@ func (tx *Tx) watermarkOnCommit() error {
 	return err
 }
 
-// recordCommits has each commit noted outside the file's bytes: in h's witness line, and now and then in a watermark.
+// recordCommits has each commit noted outside the file's bytes: in h's witness line, and in a watermark.
 func (db *DB) recordCommits(h *Holder) {
-	var last time.Time // only the writer uses it
+	pace := rate.NewLimiter(watermarksPerSecond, watermarksPerSecond)
 	db.OnSeq(func(seq int64) {
 		h.testify(seq)
-		if db.movedIn.Load() && time.Since(last) >= watermarkEvery {
-			last = time.Now()
+		if db.movedIn.Load() && pace.Allow() {
 			watermark(db.Path(), seq)
 		}
 	})
