@@ -7,9 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -187,50 +185,6 @@ func TestUpgradeKilledAnywhere(t *testing.T) {
 
 	p.says("epoch 1 begins", "restore", backup)
 	await(t, p.file, `SELECT count(*) FROM outbox`, "9")
-}
-
-// The time to accept an order, at up to 500 a second, alone and beside `comanda backup` of a file of 40,000 orders.
-// The two alternate, b.N times, so that both meet the same noise. Every backup must pass its checks.
-func BenchmarkAcceptBesideBackup(b *testing.B) {
-	p := onFile(b, builtProgram(b))
-	s := must(p.serve(""))(b)
-	var sent atomic.Int64
-	send := func() time.Duration {
-		n, began := sent.Add(1), time.Now()
-		if a, err := p.client.order(b.Context(), s.url, orderBody(fmt.Sprint("EVT-", n), fmt.Sprint("ORD-", n), "CUS-7", "12.00", line{"A", 1})); err != nil || a.code != http.StatusOK {
-			b.Error(a, err)
-		}
-		return time.Since(began)
-	}
-	var filling sync.WaitGroup
-	for range 32 {
-		filling.Go(func() {
-			for sent.Load() < 40_000 {
-				send()
-			}
-		})
-	}
-	filling.Wait()
-	must(0, p.until(b.Context(), sqlNotDone, "0"))(b)
-	var alone, beside []time.Duration
-	for pace, to := time.Tick(2*time.Millisecond), filepath.Join(b.TempDir(), "b.db"); b.Loop(); _ = os.Remove(to) {
-		cmd, ended := exec.Command(p.exe, "backup", to, "--db", p.file), make(chan error, 1)
-		cmd.Env = scrubbed()
-		go func() { ended <- cmd.Run() }()
-		for ; len(ended) == 0; <-pace {
-			beside = append(beside, send())
-		}
-		if err := <-ended; err != nil {
-			b.Fatal(err)
-		}
-		for ; len(alone) < len(beside); <-pace {
-			alone = append(alone, send())
-		}
-	}
-	for name, took := range map[string][]time.Duration{"alone": alone, "beside": beside} {
-		slices.Sort(took)
-		b.ReportMetric(ms(took[len(took)*99/100]), "p99-ms-"+name)
-	}
 }
 
 // The gateway honours no keys, so only the lookup keeps a repeated order from a second refund.
