@@ -26,7 +26,7 @@ func Backup(ctx context.Context, from, to string, opt Options) (Manifest, error)
 	if to, err = freeName(from, to); err != nil {
 		return Manifest{}, err
 	}
-	m, err := backUp(ctx, from, to, opt.WithDefaults(), false)
+	m, err := backUp(ctx, from, to, opt.WithDefaults(), engine.ThrottleBeside(from), false)
 	switch {
 	case err != nil:
 		return m, fmt.Errorf("no backup was made in %s, and earlier ones are untouched: %w", filepath.Dir(to), err)
@@ -56,25 +56,31 @@ func freeName(from, to string) (string, error) {
 	return to, nil
 }
 
-func backUp(ctx context.Context, from, to string, opt Options, evenDamaged bool) (m Manifest, err error) {
+func backUp(ctx context.Context, from, to string, opt Options, throttle *engine.Throttle, evenDamaged bool) (m Manifest, err error) {
 	s, err := newScratch(filepath.Dir(to), roomForCopy(from, filepath.Dir(to), opt), opt)
 	if err != nil {
 		return m, err
 	}
 	defer s.remove()
 	m = Manifest{File: to, MadeAt: opt.Now().UTC(), Findings: []string{}}
-	if err := engine.Copy(ctx, from, s.file, opt.Report); err != nil {
+	advanced := func(doing string) {
+		opt.Report(doing)
+		throttle.Pause()
+	}
+	if err := engine.Copy(ctx, from, s.file, advanced); err != nil {
 		return m, err
 	}
 	if err := markBackup(ctx, s.file); err != nil && !IsDamage(err) { // the check names damage
 		return m, err
 	}
 	opt.Report("reading the backup back")
-	if m.Bytes, m.SHA256, err = readBack(ctx, s.file); err != nil {
+	if m.Bytes, m.SHA256, err = readBack(ctx, s.file, throttle); err != nil {
 		return m, err
 	}
 	opt.Report("checking the backup")
-	err = engine.Inspect(ctx, s.file, func(c *sql.Conn) error { return m.check(ctx, c) })
+	err = engine.Inspect(ctx, s.file, func(c *sql.Conn) error {
+		return throttle.During(c, func() error { return m.check(ctx, c) })
+	})
 	if evenDamaged && (errors.Is(err, ErrDamaged) || IsDamage(err)) {
 		m.Findings, err = append(m.Findings, err.Error()), nil
 	}

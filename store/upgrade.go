@@ -27,7 +27,7 @@ func backUpForUpgrade(ctx context.Context, path string, from, to int, opt Option
 		return nil // an interrupted upgrade goes on
 	}
 	opt.Report("making a backup before the upgrade: " + name)
-	m, err := backUp(ctx, path, name, opt, true)
+	m, err := backUp(ctx, path, name, opt, nil, true)
 	if err != nil {
 		return fmt.Errorf("the file was not upgraded, since its backup failed: %w. %s", err, upgradeWithoutRoom)
 	}

@@ -14,7 +14,7 @@ import (
 )
 
 // pagesAtOnce is how many pages are copied between two syncs. One sync at the end would hold up the shop's own.
-const pagesAtOnce = 256
+const pagesAtOnce = 64
 
 // copyingNote is renewed while a copy advances. Writers then let the -wal grow, instead of making orders wait for a
 // reader that can't hurry. The note of a copy that hangs or was killed goes stale.
