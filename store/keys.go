@@ -12,6 +12,10 @@ const (
 	// The effect with which a compensation takes back a line that went out.
 	TicketInventoryRelease = "inventory_release"
 	LedgerRelease          = "release"
+
+	// A refund of a part of a delivered order. An order may have several.
+	TicketPartRefund = "part_refund"
+	LedgerPartRefund = "part_refund"
 )
 
 // Key builds an idempotency key: the prefix and its parts joined by colons, "inventory:ORD-1:SKU-9".

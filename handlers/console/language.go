@@ -5,8 +5,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"html/template"
+	"io/fs"
 	"net/http"
 	"net/url"
+	"path"
 	"strings"
 	"sync"
 	"time"
@@ -42,8 +44,23 @@ type language struct {
 	pages   map[string]func() *template.Template // parsed on first use; TestEveryPageCanBeRead
 }
 
-var pageNames = []string{"counter", "rail", "ticket", "confirm", "result", "orders", "order", "receipt", "attention", "graph", "truth", "relay", "manual", "login", "sessions", "error",
-	"sources", "deliveries", "delivery", "waiting", "choose", "chosen", "pause"}
+// pageNames lists the templates that are pages. The layout and the files *parts.html are shared by all of them.
+func pageNames() (names []string) {
+	for _, file := range embeddedFiles("templates/*.html") {
+		if name := strings.TrimSuffix(path.Base(file), ".html"); name != "layout" && !strings.HasSuffix(name, "parts") {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// wordFiles lists the catalogues of a language: en.json with the common words, and TOPIC.en.json for each topic.
+func wordFiles(code string) []string { return embeddedFiles("words/*" + code + ".json") }
+
+func embeddedFiles(pattern string) []string {
+	files, _ := fs.Glob(embedded, pattern) // only a malformed pattern fails
+	return files
+}
 
 // readLanguages loads the catalogues. It runs at the first request, since it would add a tenth to the server's start.
 func readLanguages(zone *time.Location, static map[string]asset) map[string]*language {
@@ -51,8 +68,10 @@ func readLanguages(zone *time.Location, static map[string]asset) map[string]*lan
 	bundle.RegisterUnmarshalFunc("json", json.Unmarshal)
 	all := map[string]*language{}
 	for _, code := range languages {
-		if _, err := bundle.LoadMessageFileFS(embedded, "words/"+code+".json"); err != nil {
-			panic(fmt.Errorf("the words of the console: %w", err))
+		for _, file := range wordFiles(code) {
+			if _, err := bundle.LoadMessageFileFS(embedded, file); err != nil {
+				panic(fmt.Errorf("the words of the console: %w", err))
+			}
 		}
 		l := &language{code: code, zone: zone, numbers: message.NewPrinter(textlanguage.MustParse(locales[code])), pages: map[string]func() *template.Template{}}
 		l.money = currency.NewFormatter(currency.NewLocale(locales[code]))
@@ -74,9 +93,9 @@ func readLanguages(zone *time.Location, static map[string]asset) map[string]*lan
 func (l *language) readPages(static map[string]asset) {
 	base := sync.OnceValue(func() *template.Template {
 		t := template.New("").Funcs(l.funcs()).Funcs(template.FuncMap{"static": func(name string) string { return static[name].path }})
-		return template.Must(t.ParseFS(embedded, "templates/layout.html", "templates/parts.html"))
+		return template.Must(t.ParseFS(embedded, "templates/layout.html", "templates/*parts.html"))
 	})
-	for _, name := range pageNames {
+	for _, name := range pageNames() {
 		l.pages[name] = sync.OnceValue(func() *template.Template {
 			return template.Must(template.Must(base().Clone()).ParseFS(embedded, "templates/"+name+".html"))
 		})

@@ -14,7 +14,7 @@ func TestEveryViewLinksToTheManual(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	for _, s.lang = range languages {
-		for _, name := range pageNames {
+		for _, name := range pageNames() {
 			section, has := helpSections[name]
 			if !has {
 				if name != "manual" && name != "login" {

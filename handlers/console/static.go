@@ -32,12 +32,25 @@ func readStatic() map[string]asset {
 		if err != nil {
 			panic(err)
 		}
+		if e.Name() == "console.css" {
+			body = append(body, topicStyles()...)
+		}
 		sum := sha256.Sum256(body)
 		kind := map[string]string{".js": "text/javascript; charset=utf-8", ".css": "text/css; charset=utf-8", ".svg": "image/svg+xml"}[path.Ext(e.Name())]
 		if kind == "" {
 			kind = "text/plain; charset=utf-8"
 		}
 		all[e.Name()] = asset{"/static/" + hex.EncodeToString(sum[:4]) + "-" + e.Name(), kind, body}
+	}
+	return all
+}
+
+// topicStyles joins the files console.TOPIC.css, so that a page loads one style sheet.
+func topicStyles() (all []byte) {
+	names, _ := fs.Glob(staticFiles, "static/console.*.css") // only a malformed pattern fails
+	for _, name := range names {
+		text, _ := staticFiles.ReadFile(name) // it is part of the program
+		all = append(all, text...)
 	}
 	return all
 }

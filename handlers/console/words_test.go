@@ -23,16 +23,22 @@ import (
 	"comanda/store"
 )
 
-func readWords(t *testing.T, code string) (words map[string]any) {
+func readWords(t *testing.T, code string) map[string]any {
 	t.Helper()
-	raw, err := embedded.ReadFile("words/" + code + ".json")
-	if err == nil {
-		err = json.Unmarshal(raw, &words)
+	all := map[string]any{}
+	for _, file := range wordFiles(code) {
+		var words map[string]any
+		if err := json.Unmarshal([]byte(readFile(t, file)), &words); err != nil {
+			t.Fatal(file, err)
+		}
+		for id, message := range words {
+			if all[id] != nil {
+				t.Errorf("%s repeats %q", file, id)
+			}
+			all[id] = message
+		}
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	return words
+	return all
 }
 
 // Both catalogues say everything, with the same placeholders; and what the templates and the code ask for is there.
@@ -262,7 +268,7 @@ func readFile(t *testing.T, name string) string {
 func TestEveryPageCanBeRead(t *testing.T) {
 	t.Parallel()
 	for code, l := range readLanguages(time.UTC, nil) {
-		for _, name := range pageNames {
+		for _, name := range pageNames() {
 			if l.pages[name]().Lookup("page") == nil {
 				t.Errorf("%s in %s is no page", name, code)
 			}
