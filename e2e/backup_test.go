@@ -67,7 +67,7 @@ func TestMovingHouse(t *testing.T) {
 	p.says("in use", "restore", backup)
 	p.down(s)
 
-	p.says("1 order more", "restore", backup)
+	p.says("1 order more: ORD-4", "restore", backup)
 	s = on("--machine=new")
 	p.answers(s, 4, "accepted")
 	p.shows(s, "/readyz", "old box must stay off")
@@ -83,6 +83,8 @@ func TestMovingHouse(t *testing.T) {
 	p.answers(s, 5, "accepted")
 	becomes("ORD-5", "done")
 	p.ok(p.doctor())
+	p.says("perhaps sent by the original file", "order", "show", "ORD-4")
+	p.shows(s, "/orders/ORD-4", "perhaps sent by the original file")
 	p.says("ORD-4", "receipt", "ORD-4")
 	p.down(s)
 	if refunds.Load() != 2 {

@@ -42,7 +42,7 @@ func TestCopy(t *testing.T) {
 		if beside(from) != before {
 			t.Errorf("copying changed %s or its -wal", from)
 		}
-		checks, err := Examine(t.Context(), to, Options{MustExist: true})
+		checks, err := Examine(t.Context(), to, "", Options{MustExist: true})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -31,12 +31,13 @@ type Check struct {
 }
 
 // Examine opens the file at path, runs Doctor and closes it. A file of ours that can't be opened is an answer too: one
-// check that is wrong. A foreign file returns the error of Open (ErrRefused).
-func Examine(ctx context.Context, path string, opt Options) ([]Check, error) {
+// check that is wrong. A foreign file returns the error of Open (ErrRefused). For machine see Machine.
+func Examine(ctx context.Context, path, machine string, opt Options) ([]Check, error) {
 	db, err := Open(ctx, path, opt)
 	if err != nil {
 		return whyClosed(ctx, path, err)
 	}
+	db.groundIfForeign(ctx, machine)
 	checks, err := db.Doctor(ctx)
 	if err == nil {
 		checks = db.shareVerdict(ctx, checks)

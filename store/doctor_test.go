@@ -239,7 +239,7 @@ func TestDoctorTellsADamagedFileFromAnothersFile(t *testing.T) {
 	for name, path := range map[string]string{
 		"header": damaged(0, 16), "schema": damaged(100, 4096), "everything but the schema": damaged(4096, len(whole)),
 	} {
-		checks, err := Examine(t.Context(), path, Options{Readers: 1, MustExist: true})
+		checks, err := Examine(t.Context(), path, "", Options{Readers: 1, MustExist: true})
 		wrong := 0
 		for _, c := range checks {
 			if c.Level == LevelWrong {
@@ -253,7 +253,7 @@ func TestDoctorTellsADamagedFileFromAnothersFile(t *testing.T) {
 	foreign := filepath.Join(dir, "foreign.db")
 	byHand(t, foreign, `CREATE TABLE theirs (a)`)
 	for name, path := range map[string]string{"foreign": foreign, "missing": filepath.Join(dir, "none.db"), "directory": dir} {
-		if checks, err := Examine(t.Context(), path, Options{Readers: 1, MustExist: true}); !errors.Is(err, ErrRefused) {
+		if checks, err := Examine(t.Context(), path, "", Options{Readers: 1, MustExist: true}); !errors.Is(err, ErrRefused) {
 			t.Errorf("a %s file: %v, %v", name, checks, err)
 		}
 	}
@@ -264,7 +264,7 @@ func TestDoctorTellsADamagedFileFromAnothersFile(t *testing.T) {
 func TestDoctorRefusesANewerFileInUse(t *testing.T) {
 	db := patient(t)
 	byHand(t, db.Path(), `PRAGMA user_version = 99`)
-	checks, err := Examine(t.Context(), db.Path(), Options{Readers: 1, MustExist: true})
+	checks, err := Examine(t.Context(), db.Path(), "", Options{Readers: 1, MustExist: true})
 	if !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), "newer comanda") {
 		t.Errorf("%v, %v", checks, err)
 	}

@@ -3,6 +3,8 @@ package store
 import (
 	"fmt"
 	"time"
+
+	"comanda/store/internal/engine"
 )
 
 // Epoch begins when a copy takes the place of the original file. It is never part of a key: the copy must make the keys
@@ -35,9 +37,10 @@ func (e Epoch) Words() string {
 		"until the senders have repeated their old orders and you run `comanda restore --caught-up`", e.Cause, at(e.KnownAt), at(e.BeganAt))
 }
 
-const sqlEpoch = `SELECT id, cause, known_at, began_at, caught_up_seq IS NOT NULL FROM epochs ORDER BY id DESC LIMIT 1`
+const sqlEpoch = `SELECT id, cause, coalesce((SELECT min(known_at) FROM epochs WHERE caught_up_seq IS NULL), known_at),
+	began_at, caught_up_seq IS NOT NULL FROM epochs ORDER BY id DESC LIMIT 1`
 
-// Epoch returns the latest epoch.
+// Epoch returns the latest epoch. Its gap includes those of earlier epochs that are still open.
 func (tx *Tx) Epoch() (e Epoch, err error) {
 	_, err = tx.find(sqlEpoch, nil, &e.Number, &e.Cause, &e.KnownAt, &e.BeganAt, &e.CaughtUp)
 	return e, err
@@ -80,8 +83,20 @@ func (tx *Tx) beginEpoch(cause string, knownAt int64, who string) (doubted int, 
 const sqlCatchUp = `UPDATE epochs SET caught_up_at = $1, caught_up_seq = $2, began_at = iif(began_at < known_at OR NOT synchronised, $1, began_at)
 	WHERE caught_up_seq IS NULL`
 
+const sqlAwaitsStart = `SELECT 1 FROM epochs WHERE caught_up_seq IS NULL AND ` + awaitsStart
+
+// EarlyCatchUp is the cost of catching up too early.
+const EarlyCatchUp = "an old order without a time that is repeated after --caught-up counts as new, and its refund may go out twice"
+
 // CatchUp notes that orders without a time which come from now on are new. It reports whether that changes anything.
+// It returns ErrRefused before the copy's first start, when no sender can have repeated an order.
 func (tx *Tx) CatchUp(who string) (bool, error) {
+	if early, err := tx.find(sqlAwaitsStart, nil, new(int64)); err != nil {
+		return false, err
+	} else if early {
+		return false, engine.Refuse("this file has not been started on its own machine since it was restored or adopted: start comanda (on a new machine with --adopt), "+
+			"and have the senders repeat their old orders first; %s", EarlyCatchUp)
+	}
 	if err := tx.dateEpochs(); err != nil {
 		return false, err
 	}
@@ -108,7 +123,8 @@ func (tx *Tx) dateEpochs() (err error) {
 
 const (
 	tookOver    = "copy took over"
-	sqlTakeOver = `UPDATE epochs SET began_at = iif($4, $1, max($1, began_at)), boot = $2, boot_ms = $3, synchronised = $4 WHERE cause <> '` + byLoss + `'
+	sqlTakeOver = `UPDATE epochs SET began_at = iif($4, $1, max($1, began_at)), boot = $2, boot_ms = $3, synchronised = $4 WHERE ` + awaitsStart
+	awaitsStart = `cause <> '` + byLoss + `'
 	AND NOT EXISTS (SELECT 1 FROM operator_log AS l WHERE subject = '' AND action = '` + tookOver + `' AND l.seq > epochs.seq)`
 )
 

@@ -70,6 +70,7 @@ func TestWhichOrdersFallIntoTheGap(t *testing.T) {
 	s.synchronised = true
 	s.doubts("in the backup", false)
 	s.begin()
+	update(t, s.db, (*Tx).takeOver)
 	wantNumber(t, s.db, 1, `SELECT count(*) FROM attempts WHERE `+isUnknown)
 	s.sale("paid before", "", new(s.now.UnixMilli()-1))
 	s.sale("paid after", "", new(s.now.UnixMilli()+1))
@@ -130,6 +131,7 @@ func TestGapLastsUntilTheFirstStart(t *testing.T) {
 func TestUnsynchronisedEpochAfterAReboot(t *testing.T) {
 	s := newGapShop(t)
 	s.begin()
+	update(t, s.db, (*Tx).takeOver)
 	s.exec(`UPDATE epochs SET boot = 'earlier'`)
 	s.now, s.synchronised = s.now.Add(time.Hour), true
 	s.sale("old", "", new(s.now.UnixMilli()-1))
@@ -160,4 +162,22 @@ func TestRenamedCopyAsksAPersonOnce(t *testing.T) {
 			})
 		}
 	}
+}
+
+func TestGapBeginsWithTheOldestOpenEpoch(t *testing.T) {
+	s := newGapShop(t)
+	adopt := func(knownAt, want int64) {
+		update(t, s.db, func(tx *Tx) error {
+			_, begun := tx.beginEpoch(byAdoption, knownAt, "ana")
+			e, err := tx.Epoch()
+			if e.KnownAt != want {
+				t.Errorf("want a gap from %d: %+v", want, e)
+			}
+			return errors.Join(begun, err, tx.takeOver())
+		})
+	}
+	adopt(1, 1)
+	adopt(2, 1)
+	update(t, s.db, func(tx *Tx) error { _, err := tx.CatchUp("ana"); return err })
+	adopt(3, 3)
 }

@@ -41,7 +41,7 @@ const (
 	sqlMoveIn     = `INSERT INTO home (id, machine, inode, used_by) VALUES (1, $1, $2, $3) ON CONFLICT (id) DO UPDATE SET machine = iif($1 = '', machine, $1), inode = $2, used_by = $3`
 	sqlMoveOut    = `UPDATE home SET used_by = ''`
 	sqlMarkBackup = `INSERT INTO home (id, used_by) VALUES (1, 'backup') ON CONFLICT (id) DO UPDATE SET used_by = 'backup'`
-	sqlAnyMachine = `UPDATE home SET machine = '' WHERE machine <> ''`
+	sqlSetMachine = `UPDATE home SET machine = $1 WHERE machine <> $1`
 	sqlNoHome     = `DELETE FROM home`
 )
 
@@ -131,16 +131,30 @@ func (db *DB) Grounded() string {
 	return ""
 }
 
-// Adopt gives the file to the machine that starts it next, in a new epoch.
-func (tx *Tx) Adopt(who string) error {
-	n, err := tx.exec(sqlAnyMachine)
+// Adopt gives the file to a machine, in a new epoch; "" is the machine that starts it next.
+func (tx *Tx) Adopt(machine, who string) error {
+	n, err := tx.exec(sqlSetMachine, machine)
 	if err == nil && n > 0 {
 		_, err = tx.beginEpoch(byAdoption, 0, who)
 	}
 	return err
 }
 
+// groundIfForeign lets the doctor see another machine's file as a start would.
+func (db *DB) groundIfForeign(ctx context.Context, machine string) {
+	_ = db.View(ctx, func(tx *Tx) error { // the doctor reports a file that can't be read
+		a, _, err := tx.arrival(machine, 0)
+		if a.Foreign {
+			db.grounded.Store(new(NotAdopted))
+		}
+		return err
+	})
+}
+
 func (db *DB) checkEpoch(ctx context.Context) (all []Check) {
+	if why := db.Grounded(); why != "" {
+		all = append(all, Check{Name: "machine", SQL: sqlHome, Level: LevelWarning, Answer: "no ticket is carried out here", Detail: why})
+	}
 	_ = db.View(ctx, func(tx *Tx) error { // other checks report a file that can't be read
 		if e, _ := tx.Epoch(); e.Open() {
 			all = append(all, Check{Name: "epoch", SQL: sqlEpoch, Level: LevelWarning, Answer: fmt.Sprint(e.Number), Detail: e.Words()})

@@ -129,7 +129,7 @@ func TestNothingOpensAnOpenFile(t *testing.T) {
 	for name, use := range map[string]func() error{
 		"a second opening":                  func() error { return open(t, path, Options{MustExist: true}).Close() },
 		"an opening that rewrites the -wal": func() error { return open(t, path, Options{}).Close() },
-		"an examination":                    func() error { _, err := Examine(ctx, path, Options{Readers: 1}); return err },
+		"an examination":                    func() error { _, err := Examine(ctx, path, "", Options{Readers: 1}); return err },
 		"a refused opening": func() error {
 			cancelled, cancel := context.WithCancel(ctx)
 			cancel()

@@ -7,8 +7,12 @@ package store
 // PerhapsSent tells a person of a presumed send.
 const PerhapsSent = "this file was restored or copied, and the original may have sent this since, also under a later key: ask the target whether it happened"
 
+// Presumed reports whether the attempt is a presumed send, which has no address.
+func (a Attempt) Presumed() bool { return a.ClaimToken == presumedToken }
+
 const (
-	isPresumed = `claim_token = 'epoch'`
+	presumedToken = "epoch"
+	isPresumed    = `claim_token = '` + presumedToken + `'`
 
 	// The rest are conditions on a row of outbox.
 	ofRealTarget = `EXISTS (SELECT 1 FROM targets WHERE mode = 'real' AND name IN (outbox.effect_type, CASE outbox.effect_type
@@ -33,7 +37,7 @@ const (
 	sqlNeedsPresumed  = `SELECT 1 FROM outbox WHERE id = $1 AND (` + lacksPresumed + `
 	OR $2 AND (SELECT ` + isPresumed + ` AND closed_seq > 0 FROM attempts WHERE ticket_id = $1 AND kind <> 'claim' ORDER BY id DESC LIMIT 1))`
 	sqlPresumeSend = `INSERT INTO attempts (ticket_id, claim_token, kind, begun_at, ended_at, outcome, detail, seq, ended_seq)
-	VALUES ($1, 'epoch', 'send', $2, $2, 'unknown', '` + PerhapsSent + `', $3, $3)`
+	VALUES ($1, '` + presumedToken + `', 'send', $2, $2, 'unknown', '` + PerhapsSent + `', $3, $3)`
 )
 
 // MindGap gives a ticket of a real target its presumed send, if it is due one. A target with a look-up is asked once

@@ -3,10 +3,13 @@ package store
 import (
 	"bufio"
 	"context"
+	"database/sql"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 
 	"github.com/gofrs/flock"
 
@@ -24,16 +27,17 @@ type RestoreRequest struct {
 
 // Restoration is the result of Restore.
 type Restoration struct {
-	File      string `json:"file"`
-	Shop      string `json:"shop"`
-	Orders    int64  `json:"orders"`
-	Manifest  bool   `json:"manifest"` // the copy had one, and fits it
-	Epoch     Epoch  `json:"epoch"`
-	InDoubt   int    `json:"in_doubt"`         // tickets that count as perhaps sent
-	Foreign   bool   `json:"needs_adopt"`      // see NotAdopted
-	Replaced  string `json:"replaced"`         // the new name of the file that was there, or ""
-	Forgotten int64  `json:"forgotten_orders"` // how many more orders that file has
-	Loss      string `json:"loss"`             // why the restored file takes no orders yet, or ""
+	File         string   `json:"file"`
+	Shop         string   `json:"shop"`
+	Orders       int64    `json:"orders"`
+	Manifest     bool     `json:"manifest"` // the copy had one, and fits it
+	Epoch        Epoch    `json:"epoch"`
+	InDoubt      int      `json:"in_doubt"`            // tickets that count as perhaps sent
+	Foreign      bool     `json:"needs_adopt"`         // see NotAdopted
+	Replaced     string   `json:"replaced"`            // the new name of the file that was there, or ""
+	Forgotten    int64    `json:"forgotten_orders"`    // how many orders only that file has
+	ForgottenIDs []string `json:"forgotten_order_ids"` // their ids, oldest first, as far as it can be read
+	Loss         string   `json:"loss"`                // why the restored file takes no orders yet, or ""
 }
 
 // Restore checks and upgrades a private copy of r.From, begins an epoch in it, and only then puts it at r.To. A file that
@@ -68,6 +72,10 @@ func Restore(ctx context.Context, r RestoreRequest, opt Options) (done Restorati
 	if sizeOf(s.file+"-wal") > 0 { // closing reports no failed checkpoint
 		return done, errors.New("the restored file could not be written whole, and nothing was replaced: free some space, or check the disk")
 	}
+	done.ForgottenIDs = []string{}
+	_ = engine.Inspect(ctx, done.File, func(replaced *sql.Conn) error { // it may be missing, or beyond reading
+		return engine.Inspect(ctx, s.file, func(restored *sql.Conn) error { return done.listForgotten(ctx, replaced, restored) })
+	})
 	err = done.replace(ctx, s.file)
 	return done, err
 }
@@ -108,6 +116,10 @@ func fetch(ctx context.Context, from, to string) (*Manifest, error) {
 	m, err := readManifest(from)
 	listed, wal := !errors.Is(err, os.ErrNotExist), sizeOf(from+"-wal") > 0
 	switch st, missing := os.Stat(from); {
+	case missing == nil && st.IsDir():
+		return nil, engine.Refuse("%s is a directory: name one backup in it", from)
+	case strings.HasSuffix(from, ManifestSuffix):
+		return nil, engine.Refuse("%s is a manifest: name its backup, %s", from, strings.TrimSuffix(from, ManifestSuffix))
 	case missing != nil || !st.Mode().IsRegular():
 		return nil, engine.Refuse("there is no file %s that can be read: name a backup", from)
 	case served(from):
@@ -146,7 +158,10 @@ func copyIn(ctx context.Context, from, to string) error {
 	return engine.LoadDump(ctx, source, to)
 }
 
-const sqlNoProcesses = `DELETE FROM processes`
+const (
+	sqlNoProcesses = `DELETE FROM processes`
+	sqlNewHome     = `INSERT OR REPLACE INTO home (id, machine) VALUES (1, $1)`
+)
 
 // prepare checks the private copy and begins its epoch.
 func (done *Restoration) prepare(ctx context.Context, db *DB, r RestoreRequest, m *Manifest) error {
@@ -172,11 +187,12 @@ func (done *Restoration) prepare(ctx context.Context, db *DB, r RestoreRequest, 
 		if done.Manifest || cause == "" {
 			cause = byRestore
 		}
-		leave := sqlMoveOut
 		if done.Foreign = a.Foreign && !r.Adopt; r.Adopt {
-			leave = sqlNoHome
+			if _, err := tx.exec(sqlNewHome, r.Machine); err != nil {
+				return err
+			}
 		}
-		for _, text := range []string{leave, sqlNoProcesses} {
+		for _, text := range []string{sqlMoveOut, sqlNoProcesses} {
 			if _, err := tx.exec(text); err != nil {
 				return err
 			}
@@ -202,9 +218,9 @@ func (done *Restoration) replace(ctx context.Context, finished string) error {
 		if old.Orders > 0 && old.Shop != now.Shop {
 			return engine.Refuse("the backup is of the shop %q, and %s has orders of the shop %q: take that shop's backup, or move the file away; nothing was touched", now.Shop, done.File, old.Shop)
 		}
-		done.Forgotten = max(0, old.Orders-now.Orders)
+		done.Forgotten = max(int64(len(done.ForgottenIDs)), old.Orders-now.Orders)
 		for n := 1; done.Replaced == "" || sizeOf(done.Replaced) > 0; n++ {
-			done.Replaced = fmt.Sprint(done.File, ".before-restore-", n)
+			done.Replaced = fmt.Sprint(done.File, beforeRestore, n)
 		}
 		if os.Link(done.File, done.Replaced) != nil { // FAT has no links
 			if err := renameSynced(done.File, done.Replaced); err != nil {
@@ -225,4 +241,45 @@ func (done *Restoration) replace(ctx context.Context, finished string) error {
 		}
 	}
 	return err
+}
+
+const (
+	sqlEveryOrderID = `SELECT order_id FROM orders ORDER BY rowid`
+	sqlKnowsOrder   = `SELECT EXISTS (SELECT 1 FROM orders WHERE order_id = $1)`
+)
+
+// listForgotten compares every id, since orders that were repeated after an earlier restore lie in another sequence.
+func (done *Restoration) listForgotten(ctx context.Context, replaced, restored *sql.Conn) error {
+	knows, err := restored.PrepareContext(ctx, sqlKnowsOrder)
+	if err != nil {
+		return err
+	}
+	defer knows.Close()
+	rows, err := replaced.QueryContext(ctx, sqlEveryOrderID)
+	if err != nil {
+		return err
+	}
+	defer rows.Close()
+	for rows.Next() {
+		var id string
+		var known bool
+		if err := rows.Scan(&id); err != nil {
+			return err
+		}
+		if err := knows.QueryRowContext(ctx, id).Scan(&known); err != nil {
+			return err
+		}
+		if !known {
+			done.ForgottenIDs = append(done.ForgottenIDs, id)
+		}
+	}
+	return rows.Err()
+}
+
+const beforeRestore = ".before-restore-"
+
+// EarlierFiles returns the paths of the files that restores and upgrades have kept beside this one.
+func (db *DB) EarlierFiles() []string {
+	all := slices.Concat(withPrefix(db.Path()+beforeRestore), withPrefix(db.Path()+beforeSchema))
+	return slices.DeleteFunc(all, func(path string) bool { return strings.HasSuffix(path, ManifestSuffix) })
 }

@@ -13,7 +13,11 @@ func (r Retention) String() string {
 	if !r.Nightly {
 		return "nightly pruning is off"
 	}
-	return fmt.Sprintf("nightly pruning is on: bodies and attempts after %d days, done tickets after %d", r.BodiesDays, r.TicketsDays)
+	days := "days"
+	if r.BodiesDays == 1 {
+		days = "day"
+	}
+	return fmt.Sprintf("nightly pruning is on: bodies and attempts after %d %s, done tickets after %d", r.BodiesDays, days, r.TicketsDays)
 }
 
 const (

@@ -139,7 +139,11 @@ func (a Attempt) tell(add telling) {
 		return
 	}
 	what := map[string]string{"send": "sent to", "lookup": "asked whether it happened at"}[a.Kind]
-	add(a.Seq, a.BegunAt, a.Kind, fmt.Sprintf("ticket %s: %s %s", id, what, a.Address), a.Kind, "", "Ticket", id, "Address", a.Address)
+	if a.Presumed() {
+		add(a.Seq, a.BegunAt, a.Kind, "ticket "+id+": perhaps sent by the original file", "presumed", "", "Ticket", id)
+	} else {
+		add(a.Seq, a.BegunAt, a.Kind, fmt.Sprintf("ticket %s: %s %s", id, what, a.Address), a.Kind, "", "Ticket", id, "Address", a.Address)
+	}
 	if a.Outcome == nil || a.EndedAt == nil {
 		add(a.Seq, a.BegunAt, a.Kind, "ticket "+id+": nobody knows what came of that", "open", "", "Ticket", id)
 		return

@@ -3,6 +3,7 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"os"
 	"strings"
 	"time"
 
@@ -42,6 +43,9 @@ type backupCmd struct {
 }
 
 func (c *backupCmd) Run(s *session) error {
+	if st, err := os.Stat(c.File); err == nil && st.IsDir() {
+		return Usage(fmt.Errorf("%s is a directory: name a new file in it", c.File))
+	}
 	opt, done := s.withProgress()
 	defer done()
 	m, err := store.Backup(s.ctx, c.DB, c.File, opt)
@@ -107,27 +111,44 @@ func (c *restoreCmd) Run(s *session) error {
 	}
 	say(!r.Manifest, "the copy has no manifest, so its age is taken from its newest rows")
 	say(true, r.Epoch.Words())
+	say(true, "wait for the senders: "+store.EarlyCatchUp)
 	say(r.InDoubt > 0, "perhaps sent since the backup: "+plural(r.InDoubt, "ticket"))
 	say(true, "accounts, tokens, credit limits and forgotten customers are as in the backup: repeat later changes")
 	say(r.Replaced != "", "the file that was there is now "+r.Replaced)
-	say(r.Forgotten > 0, "that file has "+plural(int(r.Forgotten), "order")+" more")
+	say(r.Forgotten > 0, "that file has "+plural(int(r.Forgotten), "order")+" more"+firstIDs(r.ForgottenIDs))
 	say(r.Loss != "", r.Loss)
 	say(r.Foreign, store.NotAdopted)
 	say(c.Adopt, store.OldBoxOff)
 	return nil
 }
 
+// firstIDs ends the line that counts a replaced file's further orders.
+func firstIDs(ids []string) string {
+	const shown = 100
+	switch {
+	case len(ids) == 0:
+		return ""
+	case len(ids) > shown:
+		return ": " + strings.Join(ids[:shown], ", ") + ", …, " + ids[len(ids)-1]
+	}
+	return ": " + strings.Join(ids, ", ")
+}
+
 // afterwards is restore without a file.
 func (c *restoreCmd) afterwards(s *session) error {
 	var says string
 	err := s.update(c.DB, func(tx *store.Tx) error {
+		if c.Adopt && c.Machine != "" {
+			says = fmt.Sprintf("the file belongs to the machine %q: restart comanda there; %s", c.Machine, store.OldBoxOff)
+			return tx.Adopt(store.Machine(c.Machine), who())
+		}
 		if c.Adopt {
 			says = "the file belongs to the machine that starts it next: restart comanda here; " + store.OldBoxOff
-			return tx.Adopt(who())
+			return tx.Adopt("", who())
 		}
 		changed, err := tx.CatchUp(who())
 		if says = "there was nothing to catch up with"; changed {
-			says = "orders without a time that come from now on are carried out as usual"
+			says = "orders without a time that come from now on are carried out as usual; " + store.EarlyCatchUp
 		}
 		return err
 	})

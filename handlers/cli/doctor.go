@@ -18,7 +18,7 @@ func (c *doctorCmd) Run(s *session) error {
 	if err != nil {
 		return err
 	}
-	checks, err := store.Examine(s.ctx, c.DB, store.Options{Readers: readers, MustExist: true})
+	checks, err := store.Examine(s.ctx, c.DB, store.Machine(c.Machine), store.Options{Readers: readers, MustExist: true})
 	if err != nil {
 		return err
 	}

@@ -58,7 +58,4 @@ func (c ServeConfig) LogListening(log *slog.Logger, all []Endpoint, file string,
 			log.Warn("any caller that reaches this address may send orders: /webhooks/orders asks for no signature; give --webhook-secret-file", "url", e.Base)
 		}
 	}
-	for _, warning := range c.Warnings {
-		log.Warn(warning)
-	}
 }

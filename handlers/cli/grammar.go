@@ -165,7 +165,8 @@ type graphCmd struct {
 
 type doctorCmd struct {
 	fileFlag
-	AcceptLoss bool `env:"-" help:"Take orders again although acknowledged rows are missing from the file. An epoch begins, as after a restore."`
+	AcceptLoss bool   `env:"-" help:"Take orders again although acknowledged rows are missing from the file. An epoch begins, as after a restore."`
+	Machine    string `placeholder:"NAME" help:"This machine's name, where the system's id changes, as in containers."`
 	tlsFlags
 	jsonFlag
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"comanda/handlers/receipt"
 	"comanda/store"
@@ -78,9 +79,9 @@ func (c *pruneCmd) prune(s *session, db *store.DB, keep store.Retention) error {
 		DryRun bool `json:"dry_run"`
 	}{r, keep, p.DryRun}
 	err = s.told(c.JSON, answer, text+r.String(), func(row func(...string)) {
-		row(fmt.Sprintf("kept: bodies and attempts of %d days, done tickets of %d", keep.BodiesDays, keep.TicketsDays))
+		row(fmt.Sprintf("kept: bodies and attempts of %s, done tickets of %d", plural(keep.BodiesDays, "day"), keep.TicketsDays))
 		if r.UncountedDays > 0 {
-			row(fmt.Sprintf("not counted: %d days without orders or nightly care; if the clock did not jump, add --trust-clock", r.UncountedDays))
+			row(fmt.Sprintf("not counted: %s without orders or nightly care; if the clock did not jump, add --trust-clock", plural(int(r.UncountedDays), "day")))
 		}
 	})
 	if err == nil && p.DryRun && !c.DryRun {
@@ -118,12 +119,18 @@ func (c *forgetCmd) Run(s *session) error {
 		if err != nil {
 			return unfinished(err)
 		}
+		answer := struct {
+			store.ForgetReport
+			EarlierFiles []string `json:"earlier_files"`
+		}{r, append([]string{}, db.EarlierFiles()...)}
+		elsewhere := "logs and earlier backups may still hold this customer"
+		if len(answer.EarlierFiles) > 0 {
+			elsewhere += "; so may these files, until you delete them (`comanda help forget` says when): " + strings.Join(answer.EarlierFiles, ", ")
+		}
 		if r == (store.ForgetReport{}) {
-			return fmt.Errorf("there is no customer %s in %s, or no longer: check --db, and the id, which for a shop's customer begins with its source, as in shop/207", c.Customer, c.DB)
+			return fmt.Errorf("there is no customer %s in %s, or no longer: check --db, and the id, which for a shop's customer begins with its source, as in shop/207; %s", c.Customer, c.DB, elsewhere)
 		}
 		text := fmt.Sprintf("forgotten: orders %d, other deliveries %d, refused bodies %d, credit limits %d", r.Orders, r.Deliveries, r.Refused, r.Limits)
-		return s.told(c.JSON, r, text, func(row func(...string)) {
-			row("logs and earlier backups, that of the last upgrade too, may still hold this customer")
-		})
+		return s.told(c.JSON, answer, text, func(row func(...string)) { row(elsewhere) })
 	})
 }

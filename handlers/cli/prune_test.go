@@ -16,6 +16,8 @@ func TestPruneForgetAndReplayCommands(t *testing.T) {
 	}{
 		{"replay EVT-1", 0, "its body would be refused"},
 		{"replay EVT-1 --dir .", 0, "its body would be refused"},
+		{"replay ORD-1", 0, "order ORD-1, event EVT-1"},
+		{"prune --bodies-days 1", 0, "of 1 day,"},
 		{"replay EVT-2", 1, "there is no event EVT-2"},
 		{"replay", 2, "name one event"},
 		{"replay --all --since soon", 2, "30d"},

@@ -16,7 +16,7 @@ import (
 )
 
 type replayCmd struct {
-	Event string `arg:"" optional:"" name:"event-id" help:"The event's id."`
+	Event string `arg:"" optional:"" name:"event-id" help:"The event's id, or else an order's."`
 	All   bool   `env:"-" help:"List every order that would be decided otherwise today."`
 	Since string `env:"-" placeholder:"WHEN" help:"With --all: only orders since a date (2026-11-30), a time in RFC 3339, or for so long (30d, 12h)."`
 	Dir   string `env:"-" placeholder:"DIR" help:"Where the copy lies meanwhile; beside the file if not given."`
@@ -27,7 +27,7 @@ type replayCmd struct {
 // Run compares past decisions with those of today's settings.
 func (c *replayCmd) Run(s *session) error {
 	if c.All == (c.Event != "") || c.Since != "" && !c.All {
-		return Usage(errors.New("name one event, or give --all, perhaps with --since"))
+		return Usage(errors.New("name one event or order, or give --all, perhaps with --since"))
 	}
 	settings, _, err := s.asServer(c.fileFlag, "")
 	if err != nil {
@@ -43,9 +43,12 @@ func (c *replayCmd) Run(s *session) error {
 			return c.all(s, today, db, since)
 		}
 		r, err := today.Event(s.ctx, db, c.Event)
+		if errors.Is(err, store.ErrNotFound) {
+			r, err = today.Order(s.ctx, db, c.Event)
+		}
 		switch {
 		case errors.Is(err, store.ErrNotFound):
-			return fmt.Errorf("there is no event %s in %s: `comanda order show` names the event of an order", c.Event, c.DB)
+			return fmt.Errorf("there is no event %s in %s, and no decided order of that id: check --db, and the id", c.Event, c.DB)
 		case err != nil:
 			return err
 		}

@@ -73,6 +73,22 @@ func (t *Today) Event(ctx context.Context, db *store.DB, eventID string) (r Resu
 	return r, err
 }
 
+// Order replays a decided order. It returns store.ErrNotFound for any other id.
+func (t *Today) Order(ctx context.Context, db *store.DB, id string) (r Result, err error) {
+	err = db.View(ctx, func(tx *store.Tx) error {
+		_, found, err := tx.Order(id)
+		if err != nil {
+			return err
+		}
+		if !found {
+			return store.ErrNotFound
+		}
+		r, err = t.order(ctx, tx, id)
+		return err
+	})
+	return r, err
+}
+
 // Since replays every order that was decided at or after a time in Unix milliseconds, oldest first.
 func (t *Today) Since(ctx context.Context, db *store.DB, since int64, take func(Result) error) error {
 	return db.OrdersSince(ctx, since, func(id string) error {
