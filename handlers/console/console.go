@@ -43,7 +43,7 @@ type Console struct {
 	opt    Options
 	gate   *access.Gate
 	ready  func() (reasons, warnings []string)
-	shown  func() map[string]*language // by code, "en" and "es"
+	shown  func() map[string]*language // by code and by region: "es", "es-AR"
 	hub    *hub
 	truth  truth
 	static map[string]asset

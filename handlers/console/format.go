@@ -24,6 +24,8 @@ func (l *language) funcs() template.FuncMap {
 		"query":  queryWith,
 		"moment": l.moment, "toint64": func(n int) int64 { return int64(n) },
 		"ids": idList, "shell": shellQuoted, "orderpath": orderPath, "receiptpath": receiptPath,
+		"date": l.date, "minute": l.minute, "datelayout": func() string { return l.region.day },
+		"region": func() region { return l.region }, "regions": regionsOf,
 		"deref": func(n *int64) int64 {
 			if n == nil {
 				return 0
@@ -86,16 +88,24 @@ func (l *language) amount(number, code string) string {
 const isoMillis = "2006-01-02T15:04:05.000Z07:00"
 
 // when renders Unix milliseconds as a <time> element in the shop's zone.
-func (l *language) when(ms int64) template.HTML { return l.at(ms, "2006-01-02 15:04:05") }
+func (l *language) when(ms int64) template.HTML {
+	return l.at(ms, l.region.day+" "+strings.Replace(l.region.hours, "04", "04:05", 1))
+}
+
+// minute is when without the seconds.
+func (l *language) minute(ms int64) template.HTML { return l.at(ms, l.region.day+" "+l.region.hours) }
+
+// date is when without the time of day.
+func (l *language) date(ms int64) template.HTML { return l.at(ms, l.region.day) }
 
 // clock is when without the date.
-func (l *language) clock(ms int64) template.HTML { return l.at(ms, "15:04") }
+func (l *language) clock(ms int64) template.HTML { return l.at(ms, l.region.hours) }
 
 func (l *language) at(ms int64, layout string) template.HTML {
 	if ms <= 0 {
 		return "–"
 	}
-	return template.HTML(fmt.Sprintf(`<time datetime="%s">%s</time>`, time.UnixMilli(ms).UTC().Format(isoMillis), l.time(ms, layout))) // nothing but digits
+	return template.HTML(fmt.Sprintf(`<time datetime="%s">%s</time>`, time.UnixMilli(ms).UTC().Format(isoMillis), l.time(ms, layout))) // the layouts hold no markup
 }
 
 func (l *language) time(ms int64, layout string) string {

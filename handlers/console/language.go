@@ -27,15 +27,13 @@ var embedded embed.FS
 // languages are the console's languages. The first is the default.
 var languages = []string{"en", "es"}
 
-// locales say how each writes numbers and money: the lesson's shop is in Mexico.
-var locales = map[string]string{"en": "en", "es": "es-MX"}
-
 const languageCookie = "comanda_lang"
 
-// language is one that the console speaks, with its pages.
+// language is one that the console speaks, as one region writes it, with its pages.
 type language struct {
 	code    string
 	name    string // as it calls itself
+	region  region
 	local   *i18n.Localizer
 	numbers *message.Printer
 	money   *currency.Formatter
@@ -73,17 +71,21 @@ func readLanguages(zone *time.Location, static map[string]asset) map[string]*lan
 				panic(fmt.Errorf("the words of the console: %w", err))
 			}
 		}
-		l := &language{code: code, zone: zone, numbers: message.NewPrinter(textlanguage.MustParse(locales[code])), pages: map[string]func() *template.Template{}}
-		l.money = currency.NewFormatter(currency.NewLocale(locales[code]))
-		l.money.CurrencyDisplay = currency.DisplayCode
-		l.local = i18n.NewLocalizer(bundle, code)
-		l.name = l.say("language")
-		var err error
-		if l.graph, err = graph.Words(code); err != nil {
+		labels, err := graph.Words(code)
+		if err != nil {
 			panic(err)
 		}
-		l.readPages(static)
-		all[code] = l
+		local := i18n.NewLocalizer(bundle, code)
+		for _, r := range regionsOf(code) {
+			l := &language{code: code, region: r, zone: zone, local: local, graph: labels, pages: map[string]func() *template.Template{}}
+			l.numbers = message.NewPrinter(textlanguage.MustParse(r.Tag))
+			l.money = currency.NewFormatter(currency.NewLocale(r.Tag))
+			l.money.CurrencyDisplay = currency.DisplayCode
+			l.name = l.say("language")
+			l.readPages(static)
+			all[r.Tag] = l
+		}
+		all[code] = all[regionsOf(code)[0].Tag]
 	}
 	return all
 }
@@ -150,27 +152,7 @@ func (l *language) target(name string) string {
 
 func (l *language) number(n int64) string { return l.numbers.Sprintf("%d", n) }
 
-// languageOf returns the language that the visitor chose, or else the browser's.
-func (c *Console) languageOf(r *http.Request) *language {
-	if cookie, err := r.Cookie(languageCookie); err == nil {
-		if l := c.shown()[cookie.Value]; l != nil {
-			return l
-		}
-	}
-	tags, _, err := textlanguage.ParseAcceptLanguage(r.Header.Get("Accept-Language"))
-	if err != nil {
-		return c.shown()[languages[0]]
-	}
-	for _, tag := range tags {
-		base, _ := tag.Base()
-		if l := c.shown()[base.String()]; l != nil {
-			return l
-		}
-	}
-	return c.shown()[languages[0]]
-}
-
-// chooseLanguage is GET /language?code=es&from=/rail.
+// chooseLanguage is GET /language?code=es&from=/rail. The code may name a region: es-AR.
 func (c *Console) chooseLanguage(v *visit) error {
 	code := v.QueryParam("code")
 	if c.shown()[code] == nil {

@@ -267,7 +267,9 @@ func readFile(t *testing.T, name string) string {
 // Templates are parsed on first use, so this test parses them all.
 func TestEveryPageCanBeRead(t *testing.T) {
 	t.Parallel()
-	for code, l := range readLanguages(time.UTC, nil) {
+	all := readLanguages(time.UTC, nil)
+	for _, code := range languages {
+		l := all[code]
 		for _, name := range pageNames() {
 			if l.pages[name]().Lookup("page") == nil {
 				t.Errorf("%s in %s is no page", name, code)
