@@ -51,6 +51,8 @@ type Console struct {
 	close  context.CancelFunc
 	under  sync.WaitGroup // background goroutines
 	mapped atomic.Bool    // the file has a source; sources are never removed
+
+	flashes flashes
 }
 
 // New builds the console. It panics if its own templates or words can't be read.

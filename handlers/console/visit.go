@@ -2,6 +2,7 @@ package console
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"net/http"
@@ -134,6 +135,8 @@ type sheet struct {
 	Version   string
 	Query     string // in the search field
 	Sources   bool   // the navigation links to /sources
+	Needs     string // the number of items that need a person; "" for none
+	Flash     *flash
 	You       access.Visitor
 	Body      any
 }
@@ -146,6 +149,10 @@ func (v *visit) show(status int, name string, s sheet) error {
 	s.Page, s.Lang, s.Version, s.You = name, v.lang.code, v.console.opt.Version, access.VisitorOf(v.Context)
 	s.Clock = v.lang.time(time.Now().UnixMilli(), "2006-01-02T15:04:05.000")
 	v.Response().Header().Set("Comanda-Clock", s.Clock)
+	if s.You.Role != "" && name != "login" && status < http.StatusInternalServerError {
+		s.Needs = v.badge()
+		v.Response().Header().Set("Comanda-Needs", cmp.Or(s.Needs, "0"))
+	}
 	s.Sources = v.console.mapped.Load()
 	for _, code := range languages {
 		s.Languages = append(s.Languages, otherLanguage{code, v.console.shown()[code].name})
@@ -163,6 +170,8 @@ func (v *visit) show(status int, name string, s sheet) error {
 	part := "layout"
 	if r.Header.Get("HX-Request") == "true" {
 		part = "page"
+	} else {
+		s.Flash = v.takeFlash()
 	}
 	var b bytes.Buffer
 	if err := v.lang.pages[name]().ExecuteTemplate(&b, part, s); err != nil {

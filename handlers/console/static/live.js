@@ -110,6 +110,7 @@
     const outage = mute || !xhr.status; // then the wait says nothing of the page's cost
     restUntil = outage ? 0 : performance.now() + 10 * (performance.now() - began);
     setClock(xhr.getResponseHeader("Comanda-Clock"));
+    setNeeds(xhr.getResponseHeader("Comanda-Needs"));
     unread = !answers(xhr.status);
     if (!unread) mute = false;
     showSilence();
@@ -133,6 +134,14 @@
     if (answers(status) && (mute || unread)) refresh();
     mute = !answers(status);
     showSilence();
+  }
+
+  // The count in the title and the navigation lies outside <main>, so each refresh brings it in a header.
+  function setNeeds(count) {
+    if (!count) return;
+    const shown = count === "0" ? "" : count;
+    document.title = (shown && `(${shown}) `) + document.title.replace(/^\(\d+\+?\) /, "");
+    document.querySelectorAll("[data-needs]").forEach((b) => { b.textContent = shown; });
   }
 
   // Times are the shop's, whatever the browser's clock and zone are.
