@@ -1,0 +1,252 @@
+package store
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"slices"
+)
+
+// The states of an order, as a shop tells them.
+const (
+	OrderNeedsYou       = "needs_you"
+	OrderWaitsGateway   = "waits_gateway"
+	OrderWaitsWarehouse = "waits_warehouse"
+	OrderRefunded       = "refunded"
+	OrderPartRefunded   = "part_refunded"
+	OrderClosed         = "closed" // a person discarded its refund or a line
+	OrderDelivered      = "delivered"
+)
+
+// OrderStates lists the states. An order is in the first that applies.
+var OrderStates = []string{OrderNeedsYou, OrderWaitsGateway, OrderWaitsWarehouse, OrderRefunded, OrderPartRefunded, OrderClosed, OrderDelivered}
+
+// Where the money of a refund stands.
+const (
+	moneyReturned = "returned" // in the ledger
+	moneyWaiting  = "waiting"
+	moneyFailed   = "failed" // dead or in review
+	moneyKept     = "kept"   // discarded
+)
+
+// OrderSummary is an order and its outcome, the same before and after pruning.
+type OrderSummary struct {
+	Order
+	Source     string
+	State      string
+	Refunds    []RefundSummary
+	References []string // the gateway's ids of the payment and the refunds
+
+	number int64 // the order's rowid
+	pruned bool
+	open   []openTicket
+}
+
+// RefundSummary is a whole or part refund of an order.
+type RefundSummary struct {
+	Key, Amount, Currency string
+	Standing              string // "returned", "waiting", "failed" or "kept"
+	At                    int64  // when it was returned, or else asked for
+}
+
+// openTicket is a ticket that may still change its order's summary.
+type openTicket struct {
+	id    int64
+	phase string
+}
+
+// Returned is the sum that has gone back to the customer, as decimal text.
+func (s OrderSummary) Returned() string {
+	var sum exactSum
+	for _, r := range s.Refunds {
+		if r.Standing == moneyReturned && r.Currency == s.Currency {
+			sum = sum.plus(exactSumOf(r.Amount), 1)
+		}
+	}
+	return sum.text(s.Currency)
+}
+
+func (s *OrderSummary) raise(state string) {
+	if slices.Index(OrderStates, state) < slices.Index(OrderStates, s.State) {
+		s.State = state
+	}
+}
+
+func (s *OrderSummary) addReference(id string) {
+	if id != "" && !slices.Contains(s.References, id) {
+		s.References = append(s.References, id)
+	}
+}
+
+const sqlOrderNumber = `SELECT rowid FROM orders WHERE order_id = $1`
+
+// Summary returns the summary of a decided order.
+func (tx *Tx) Summary(orderID string) (OrderSummary, bool, error) {
+	numbers, err := collect(tx, sqlOrderNumber, []any{orderID}, scanID)
+	if err != nil {
+		return OrderSummary{}, false, err
+	}
+	all, err := tx.summaries(numbers)
+	if err != nil || len(all) == 0 {
+		return OrderSummary{}, false, err
+	}
+	return all[0], true, nil
+}
+
+// An order in comanda's own format has its payment's id in the body alone.
+const sqlSummaries = `SELECT o.rowid, o.order_id, o.customer_id, o.amount, o.currency, o.decision, o.decided_at, o.line_items, o.compensating,
+	coalesce(e.source, ''), coalesce(s.payment_id, ''), CASE WHEN s.order_id IS NULL AND length(e.body) < 65536 THEN e.body END,
+	CASE WHEN p.order_id IS NOT NULL THEN coalesce(p.refs, '{}') END
+	FROM orders AS o LEFT JOIN events AS e ON e.event_id = o.event_id LEFT JOIN sales AS s ON s.order_id = o.order_id
+	LEFT JOIN pruned_orders AS p ON p.order_id = o.order_id WHERE o.rowid IN (SELECT value FROM json_each($1)) ORDER BY o.rowid`
+
+// scanSummary fills only the fields of the Order that a shop's pages show.
+func scanSummary(scan func(...any) error, s *OrderSummary) error {
+	var compensating int64
+	var payment string
+	var body, prunedRefs []byte
+	err := scan(&s.number, &s.OrderID, &s.CustomerID, &s.Amount, &s.Currency, &s.Decision, &s.DecidedAt, (*[]byte)(&s.LineItems), &compensating,
+		&s.Source, &payment, &body, &prunedRefs)
+	var sent struct{ Refs struct{ Payment string } }
+	if s.pruned = prunedRefs != nil; s.pruned {
+		_ = json.Unmarshal(prunedRefs, &sent.Refs) // unreadable refs name no payment
+	} else if bytes.Contains(body, []byte(`"refs"`)) {
+		_ = json.Unmarshal(body, &sent)
+	}
+	s.addReference(cmp.Or(payment, sent.Refs.Payment))
+	s.Compensating, s.CreditOK, s.State = compensating == 1, s.Decision == "inventory", OrderDelivered
+	if s.Compensating || !s.CreditOK {
+		s.State = OrderClosed // until its refund is read
+	}
+	return err
+}
+
+// summaries reads orders by their numbers, oldest first.
+func (tx *Tx) summaries(numbers []int64) ([]OrderSummary, error) {
+	if len(numbers) == 0 {
+		return nil, nil
+	}
+	args := []any{idList(numbers)}
+	all, err := collect(tx, sqlSummaries, args, scanSummary)
+	if err != nil {
+		return nil, err
+	}
+	err = tx.each(sqlSummaryTickets, args, func(scan func(...any) error) error {
+		var t summaryTicket
+		err := scan(&t.order, &t.id, &t.phase, &t.effect, &t.key, &t.payload, &t.createdAt, &t.happenedAt, &t.receipt)
+		if i, found := slices.BinarySearchFunc(all, t.order, func(s OrderSummary, n int64) int { return cmp.Compare(s.number, n) }); found {
+			all[i].addTicket(t)
+		}
+		return err
+	})
+	for i := 0; i < len(all) && err == nil; i++ {
+		s := &all[i]
+		if s.pruned {
+			err = tx.addPrunedRefunds(s)
+		}
+		if s.State == OrderPartRefunded && exactSumOf(s.Returned()) == exactSumOf(s.Amount) {
+			s.State = OrderRefunded
+		}
+	}
+	return all, err
+}
+
+const (
+	// The status of ticket t, which a claim does not change.
+	ticketPhase  = `CASE WHEN t.status NOT IN ('pending', 'processing') THEN t.status WHEN t.accepted_at IS NULL THEN 'pending' ELSE 'accepted' END`
+	returnsMoney = `t.effect_type IN ('` + TicketIssueRefund + `', '` + TicketPartRefund + `')`
+
+	// Refunds, once for each receipt, and other tickets that are not done. By outbox_order_id.
+	sqlSummaryTickets = `SELECT o.rowid, t.id, ` + ticketPhase + `, t.effect_type, t.idempotency_key, t.payload, t.created_at, l.created_at, coalesce(a.receipt, '')
+	FROM orders AS o CROSS JOIN outbox AS t LEFT JOIN ledger AS l ON l.effect_key = t.idempotency_key
+	LEFT JOIN attempts AS a ON a.ticket_id = t.id AND length(a.receipt) > 0 AND ` + returnsMoney + `
+	WHERE o.rowid IN (SELECT value FROM json_each($1)) AND t.aggregate_id = o.order_id AND (t.status <> 'done' OR ` + returnsMoney + `)`
+)
+
+type summaryTicket struct {
+	openTicket
+	order, createdAt              int64
+	happenedAt                    *int64
+	effect, key, payload, receipt string
+}
+
+func (s *OrderSummary) addTicket(t summaryTicket) {
+	s.addReference(t.receipt)
+	if slices.ContainsFunc(s.Refunds, func(r RefundSummary) bool { return r.Key == t.key }) {
+		return
+	}
+	refund, line := t.effect == TicketIssueRefund || t.effect == TicketPartRefund, t.effect == TicketInventorySync
+	standing := moneyKept
+	switch t.phase {
+	case "pending", "accepted":
+		standing, s.open = moneyWaiting, append(s.open, t.openTicket)
+		if refund {
+			s.raise(OrderWaitsGateway)
+		} else if line || t.effect == TicketInventoryRelease {
+			s.raise(OrderWaitsWarehouse)
+		}
+	case "dead", "review":
+		standing, s.open = moneyFailed, append(s.open, t.openTicket)
+		if takenBack := line && s.Compensating && t.phase == "dead" && t.happenedAt == nil; !takenBack {
+			s.raise(OrderNeedsYou)
+		}
+	case "discarded":
+		if line {
+			s.raise(OrderClosed)
+		}
+	}
+	if refund {
+		s.addRefund(t, standing)
+	}
+}
+
+func (s *OrderSummary) addRefund(t summaryTicket, standing string) {
+	var p struct {
+		Amount   json.Number
+		Currency string
+	}
+	_ = json.Unmarshal([]byte(t.payload), &p) // an unreadable refund counts without a sum
+	r := RefundSummary{Key: t.key, Currency: cmp.Or(p.Currency, s.Currency), Standing: standing, At: t.createdAt}
+	r.Amount = exactSumOf(p.Amount.String()).text(r.Currency)
+	if t.happenedAt != nil {
+		r.Standing, r.At = moneyReturned, *t.happenedAt
+		s.raise(OrderPartRefunded)
+		if t.effect == TicketIssueRefund {
+			s.raise(OrderRefunded)
+		}
+	}
+	s.Refunds = append(s.Refunds, r)
+}
+
+// Part refunds come first.
+const sqlPrunedRefunds = `SELECT l.effect_key, l.effect_type, l.created_at, coalesce(p.refund, ''), coalesce(p.receipt, '')
+	FROM (SELECT effect_key, effect_type, created_at FROM ledger WHERE ` + effectOfOrder + `) AS l
+	LEFT JOIN pruned_tickets AS p ON p.order_id = $1 AND p.effect_key = l.effect_key
+	WHERE l.effect_type IN ('` + LedgerPartRefund + `', '` + LedgerRefund + `') ORDER BY l.effect_type`
+
+// addPrunedRefunds adds the refunds and receipts that pruning has taken from the outbox.
+func (tx *Tx) addPrunedRefunds(s *OrderSummary) error {
+	return tx.each(sqlPrunedRefunds, []any{s.OrderID}, func(scan func(...any) error) error {
+		var t summaryTicket
+		err := scan(&t.key, &t.effect, &t.happenedAt, &t.payload, &t.receipt)
+		if t.effect == LedgerRefund { // a simulated one has left no payload
+			rest := exactSumOf(s.Amount).plus(exactSumOf(s.Returned()), -1)
+			t.effect, t.payload = TicketIssueRefund, cmp.Or(t.payload, RefundPayload(rest.text(s.Currency), s.Currency))
+		}
+		s.addTicket(t)
+		return err
+	})
+}
+
+// article is one of an order's line_items.
+type article struct {
+	SKU      string      `json:"sku"`
+	Quantity json.Number `json:"quantity"`
+}
+
+// articles lists an order's lines by SKU; none if they can't be read.
+func (o Order) articles() (all []article) {
+	_ = json.Unmarshal(o.LineItems, &all)
+	slices.SortFunc(all, func(a, b article) int { return cmp.Compare(a.SKU, b.SKU) })
+	return all
+}
