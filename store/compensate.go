@@ -117,7 +117,7 @@ const sqlOpenLine = `SELECT 1 FROM outbox WHERE aggregate_id = $1 AND effect_typ
 	AND status IN ('pending', 'processing', 'review') LIMIT 1`
 
 // lineEnded is told when a line of an order came to its end: in a compensating order the last one has the
-// deposit refunded.
+// deposit refunded, or the share of an unpaid order returned.
 func (tx *Tx) lineEnded(orderID string) error {
 	compensating, err := tx.Compensating(orderID)
 	if err != nil || !compensating {
@@ -130,6 +130,9 @@ func (tx *Tx) lineEnded(orderID string) error {
 	o, found, err := first(tx, sqlOrder, []any{orderID}, scanOrder)
 	if err != nil || !found {
 		return err
+	}
+	if o.Unpaid {
+		return tx.ReturnWholeShare(o)
 	}
 	_, err = tx.InsertTickets(NewTicket{
 		OrderID: orderID, EffectType: TicketIssueRefund, Payload: RefundPayload(o.Amount, o.Currency), Key: Key(LedgerRefund, orderID),

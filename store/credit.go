@@ -1,5 +1,7 @@
 package store
 
+import "comanda/store/internal/engine"
+
 // Credit is one limit in the local credit book.
 type Credit struct {
 	CustomerID string `json:"customer_id"`
@@ -16,7 +18,10 @@ func (tx *Tx) SetCredit(c Credit, who string) error {
 	if _, err := tx.exec(sqlSetCredit, c.CustomerID, c.Currency, c.Limit, tx.now); err != nil {
 		return err
 	}
-	return tx.Log(who, "credit set", c.CustomerID, c.Limit+" "+c.Currency)
+	if err := tx.addCustomer(c.CustomerID, nameIn(c.CustomerID)); err != nil {
+		return err
+	}
+	return tx.Log(who, actCreditSet, c.CustomerID, c.Limit+" "+c.Currency)
 }
 
 // For `credit list`, in the order of the primary key. $1, $2 is the pair after which the page begins.
@@ -39,7 +44,7 @@ func (tx *Tx) HasCreditLimits() (bool, error) {
 	return tx.find(sqlAnyLimit, nil, &one)
 }
 
-// For check-credit, by primary key.
+// By primary key.
 const sqlCreditLimit = `SELECT limit_amount FROM credit_limits WHERE customer_id = $1 AND currency = $2`
 
 // CreditLimit returns a customer's limit in a currency as exact decimal text; false means that the
@@ -48,4 +53,44 @@ func (tx *Tx) CreditLimit(customerID, currency string) (string, bool, error) {
 	var limit string
 	ok, err := tx.find(sqlCreditLimit, []any{customerID, currency}, &limit)
 	return limit, ok, err
+}
+
+// Terms are the book's conditions for an order.
+type Terms struct {
+	CustomerID string // as the book writes it
+	Limit      string // "" if there is none in the currency
+	Account    bool
+	Doubt      bool // the order's customer is no id, and the name of several customers
+}
+
+// The one statement of check-credit: a row for the id $1, and one for each customer named $3, by customers_by_name.
+const sqlTerms = `SELECT k.id, c.customer_id IS NOT NULL, coalesce(l.limit_amount, ''), ` + modeInForce + ` FROM (SELECT CAST($1 AS TEXT) AS id) AS k
+	LEFT JOIN customers AS c ON c.customer_id = k.id LEFT JOIN credit_limits AS l ON l.customer_id = k.id AND l.currency = $2
+	UNION ALL SELECT c.customer_id, TRUE, coalesce(l.limit_amount, ''), ` + modeInForce + ` FROM customers AS c
+	LEFT JOIN credit_limits AS l ON l.customer_id = c.customer_id AND l.currency = $2 WHERE c.name_fold = $3 AND c.name_fold <> ''`
+
+// Terms finds an order's customer by id, byte for byte, or else by folded name.
+func (tx *Tx) Terms(customer, currency string) (terms Terms, err error) {
+	var named []Terms
+	err = tx.each(sqlTerms, []any{customer, currency, Fold(customer)}, func(scan func(...any) error) error {
+		var t Terms
+		var inBook bool
+		var mode string
+		if err := scan(&t.CustomerID, &inBook, &t.Limit, &mode); err != nil {
+			return err
+		}
+		t.Account = mode == ModeAccount
+		if t.CustomerID != customer {
+			named = append(named, t)
+		} else if terms = t; inBook || t.Limit != "" {
+			named = nil
+			return engine.ErrEnough
+		}
+		return nil
+	})
+	if len(named) == 1 {
+		return named[0], err
+	}
+	terms.Doubt = len(named) > 1
+	return terms, err
 }

@@ -44,6 +44,8 @@ type Order struct {
 	CreditSource string `json:"credit_source"`
 	Compensating bool   `json:"compensating"` // a line was rejected and the order is, or was, taken back
 	Seq          int64  `json:"seq"`
+	// Unpaid says that the shop has no money for the order, so none goes back: the decision "refund" declines it without a ticket.
+	Unpaid bool `json:"unpaid,omitempty"`
 }
 
 // Decision is everything that one event brings about. Order is nil for an event whose order had
@@ -52,6 +54,7 @@ type Decision struct {
 	Event   Event
 	Order   *Order
 	Tickets []NewTicket
+	Draws   bool // the order's amount goes on its customer's account
 }
 
 const eventColumns = `event_id, order_id, body, received_at, digest, outcome, differs, seq, source, webhook_id, clock_untrusted`
@@ -72,14 +75,14 @@ func (tx *Tx) Event(id string) (Event, bool, error) {
 	return first(tx, sqlEvent, []any{id}, scanEvent)
 }
 
-const orderColumns = `order_id, event_id, customer_id, amount, currency, category, priority, credit_ok, decision, decided_at, line_items, credit_source, compensating, seq`
+const orderColumns = `order_id, event_id, customer_id, amount, currency, category, priority, credit_ok, decision, decided_at, line_items, credit_source, compensating, seq, unpaid`
 
 func scanOrder(scan func(...any) error, o *Order) error {
-	var creditOK, compensating int64 // not bools, so that an impossible value makes no list fail
+	var creditOK, compensating, unpaid int64 // not bools, so that an impossible value makes no list fail
 	err := scan(&o.OrderID, &o.EventID, &o.CustomerID, &o.Amount, &o.Currency, &o.Category, &o.Priority,
 		&creditOK, &o.Decision, &o.DecidedAt, (*[]byte)(&o.LineItems),
-		&o.CreditSource, &compensating, &o.Seq)
-	o.CreditOK, o.Compensating = creditOK == 1, compensating == 1
+		&o.CreditSource, &compensating, &o.Seq, &unpaid)
+	o.CreditOK, o.Compensating, o.Unpaid = creditOK == 1, compensating == 1, unpaid == 1
 	return err
 }
 
@@ -119,6 +122,11 @@ func (tx *Tx) Record(d Decision) (int, error) {
 			return 0, err
 		}
 	}
+	if d.Draws {
+		if err := tx.changeShare(*d.Order, EntryOrder, Key(EntryOrder, d.Order.OrderID), d.Order.Amount); err != nil {
+			return 0, err
+		}
+	}
 	if err := tx.sql.SplitDecision(); err != nil { // does nothing, except in the test build without guards
 		return 0, err
 	}
@@ -142,7 +150,7 @@ func (tx *Tx) insertEvent(e Event) error {
 	return oneRow(n, err, "event", e.EventID)
 }
 
-const sqlInsertOrder = `INSERT INTO orders (` + orderColumns + `) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, 0, $13)
+const sqlInsertOrder = `INSERT INTO orders (` + orderColumns + `) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, 0, $13, $14)
 	ON CONFLICT (order_id) DO NOTHING`
 
 func (tx *Tx) insertOrder(o Order) error {
@@ -154,7 +162,7 @@ func (tx *Tx) insertOrder(o Order) error {
 		return err
 	}
 	n, err := tx.exec(sqlInsertOrder, o.OrderID, o.EventID, o.CustomerID, o.Amount, o.Currency, o.Category, o.Priority,
-		o.CreditOK, o.Decision, tx.now, string(o.LineItems), o.CreditSource, seq)
+		o.CreditOK, o.Decision, tx.now, string(o.LineItems), o.CreditSource, seq, o.Unpaid)
 	return oneRow(n, err, "order", o.OrderID)
 }
 

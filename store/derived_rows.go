@@ -6,7 +6,7 @@ var sqlDerivedRows = []string{
 	`INSERT INTO sequence (id, value) SELECT 1, (SELECT coalesce(max(seq), 0) FROM (SELECT max(seq, claimed_seq, ended_seq) AS seq FROM outbox
 		UNION ALL SELECT max(seq, ended_seq, closed_seq) FROM attempts UNION ALL SELECT seq FROM events UNION ALL SELECT seq FROM operator_log
 		UNION ALL SELECT seq FROM deliveries UNION ALL SELECT seq FROM sales UNION ALL SELECT seq FROM ledger UNION ALL SELECT seq FROM nights
-		UNION ALL SELECT seq FROM pruned_orders)) WHERE NOT EXISTS (SELECT 1 FROM sequence)`,
+		UNION ALL SELECT seq FROM credit_entries UNION ALL SELECT seq FROM pruned_orders)) WHERE NOT EXISTS (SELECT 1 FROM sequence)`,
 	`INSERT OR IGNORE INTO relay_state (id, paused) VALUES (1, 0)`,
 	`INSERT OR IGNORE INTO clock (id) VALUES (1)`,
 	`DELETE FROM ticket_counts`,

@@ -34,8 +34,9 @@ const (
 	sqlTicketSlice = `SELECT max(n) FROM (SELECT id AS n FROM outbox WHERE id > $1 ORDER BY id LIMIT $2)`
 	sqlEffectSlice = `SELECT max(n) FROM (SELECT id AS n FROM external_effects_log WHERE id > $1 ORDER BY id LIMIT $2)`
 
-	sqlUndecided  = `SELECT count(*) FROM events AS e WHERE e.rowid > $1 AND e.rowid <= $2 AND NOT EXISTS (SELECT 1 FROM orders AS o WHERE o.order_id = e.order_id)`
-	sqlUnticketed = `SELECT count(*) FROM orders AS o WHERE o.rowid > $1 AND o.rowid <= $2 AND (` + lacksTickets + `)`
+	sqlUndecided = `SELECT count(*) FROM events AS e WHERE e.rowid > $1 AND e.rowid <= $2 AND NOT EXISTS (SELECT 1 FROM orders AS o WHERE o.order_id = e.order_id)`
+	// The outer unpaid stands in for the column, which the backup before an upgrade may lack.
+	sqlUnticketed = `SELECT (SELECT count(*) FROM orders AS o WHERE o.rowid > $1 AND o.rowid <= $2 AND (` + lacksTickets + `)) FROM (SELECT 0 AS unpaid) AS older`
 	sqlUncaused   = `SELECT count(*) FROM orders AS o WHERE o.rowid > $1 AND o.rowid <= $2 AND NOT EXISTS (SELECT 1 FROM events AS e WHERE e.event_id = o.event_id)`
 	sqlUnledgered = `SELECT count(*) FROM outbox AS t WHERE t.id > $1 AND t.id <= $2 AND t.status = 'done' AND NOT EXISTS (SELECT 1 FROM ledger AS l WHERE l.effect_key = t.idempotency_key)`
 	sqlTwice      = `SELECT count(*) FROM external_effects_log AS e WHERE e.id > $1 AND e.id <= $2 AND EXISTS (SELECT 1 FROM external_effects_log AS f WHERE f.effect_key = e.effect_key AND f.id < e.id)`
@@ -52,7 +53,7 @@ const (
 		AND EXISTS (SELECT 1 FROM ledger AS e WHERE +e.order_id = o.order_id AND (e.effect_key = ` + refundKey + `
 			OR e.effect_key BETWEEN '` + LedgerInventory + `:' || ` + orderInKey + ` || ':' AND '` + LedgerInventory + `:' || ` + orderInKey + ` || char(59)))
 		OR CASE o.decision
-		WHEN 'refund' THEN NOT EXISTS (SELECT 1 FROM outbox AS t WHERE t.aggregate_id = o.order_id AND t.effect_type = '` + TicketIssueRefund + `') AND ` + noRefundKey + `
+		WHEN 'refund' THEN unpaid = 0 AND NOT EXISTS (SELECT 1 FROM outbox AS t WHERE t.aggregate_id = o.order_id AND t.effect_type = '` + TicketIssueRefund + `') AND ` + noRefundKey + `
 		ELSE (SELECT count(*) FROM outbox AS t WHERE t.aggregate_id = o.order_id AND t.effect_type = '` + TicketInventorySync + `') < (SELECT count(DISTINCT ` + lineSKU + `) FROM ` + orderLines + `)
 		AND EXISTS (SELECT 1 FROM ` + orderLines + ` WHERE ` + noLineKey + `) END`
 	// Told by the empty body, since the backup before an upgrade is checked too, and may have no pruned_orders.

@@ -1,0 +1,152 @@
+package store
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+	"math/big"
+	"strings"
+)
+
+// The kinds of an Entry.
+const (
+	EntryOrder   = "order"   // an unpaid order's share of the limit
+	EntryReturn  = "return"  // a share, or a part of it, came back
+	EntryPayment = "payment" // the customer paid
+	EntryCharge  = "charge"  // a debt without an order
+)
+
+// Entry is one change of a customer's balance. Entries are never edited, and pruning keeps them.
+type Entry struct {
+	Seq        int64  `json:"seq"`
+	Key        string `json:"key"`
+	CustomerID string `json:"customer_id"`
+	Currency   string `json:"currency"`
+	Kind       string `json:"kind"`
+	OrderID    string `json:"order_id"`
+	Amount     string `json:"amount"`  // exact decimal text; negative for a return or a payment
+	Balance    string `json:"balance"` // after this entry
+	Note       string `json:"note"`
+	Who        string `json:"who"`
+	At         int64  `json:"at"`
+}
+
+const entryColumns = `seq, entry_key, customer_id, currency, kind, order_id, amount, balance, note, who, at`
+
+func scanEntry(scan func(...any) error, e *Entry) error {
+	return scan(&e.Seq, &e.Key, &e.CustomerID, &e.Currency, &e.Kind, &e.OrderID, &e.Amount, &e.Balance, &e.Note, &e.Who, &e.At)
+}
+
+// AddSigned adds signed decimal texts exactly. The sum has as many decimals as the finest of them.
+func AddSigned(amounts ...string) (string, error) {
+	sum, decimals := new(big.Rat), 0
+	for _, text := range amounts {
+		n, ok := new(big.Rat).SetString(text)
+		if !ok {
+			return "", fmt.Errorf("the credit book has %q in place of an amount: run `comanda doctor`", text)
+		}
+		_, fraction, _ := strings.Cut(text, ".")
+		sum, decimals = sum.Add(sum, n), max(decimals, len(fraction))
+	}
+	return sum.FloatString(decimals), nil
+}
+
+// Negated turns the sign of a decimal text.
+func Negated(amount string) string { return strings.TrimPrefix("-"+amount, "--") }
+
+// SignOf is -1, 0 or 1 for a decimal text.
+func SignOf(amount string) int {
+	switch {
+	case strings.Trim(amount, "-0.") == "":
+		return 0
+	case amount[0] == '-':
+		return -1
+	}
+	return 1
+}
+
+const sqlBalance = `SELECT balance FROM credit_balances WHERE customer_id = $1 AND currency = $2`
+
+// Balance is a customer's debt in a currency.
+func (tx *Tx) Balance(customerID, currency string) (string, error) {
+	balance := "0"
+	_, err := tx.find(sqlBalance, []any{customerID, currency}, &balance)
+	return balance, err
+}
+
+// By credit_entries_customer.
+const sqlBalanceBefore = `SELECT balance FROM credit_entries WHERE customer_id = $1 AND currency = $2 AND seq < $3 ORDER BY seq DESC LIMIT 1`
+
+// BalanceBefore is Balance as it stood before a sequence number.
+func (tx *Tx) BalanceBefore(customerID, currency string, seq int64) (string, error) {
+	balance := "0"
+	_, err := tx.find(sqlBalanceBefore, []any{customerID, currency, seq}, &balance)
+	return balance, err
+}
+
+const (
+	sqlInsertEntry = `INSERT INTO credit_entries (` + entryColumns + `) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11)`
+	sqlSetBalance  = `INSERT INTO credit_balances (customer_id, currency, balance) VALUES ($1, $2, $3)
+	ON CONFLICT (customer_id, currency) DO UPDATE SET balance = excluded.balance`
+	sqlClearBalance = `DELETE FROM credit_balances WHERE customer_id = $1 AND currency = $2`
+)
+
+// addEntry is the only writer of balances. It fills in e's balance, time and sequence number.
+func (tx *Tx) addEntry(e *Entry) error {
+	before, err := tx.Balance(e.CustomerID, e.Currency)
+	if err != nil {
+		return err
+	}
+	if e.Balance, err = AddSigned(before, e.Amount); err != nil {
+		return err
+	}
+	if e.Seq, err = tx.seq(); err != nil {
+		return err
+	}
+	e.At = tx.now
+	if _, err := tx.exec(sqlInsertEntry, e.Seq, e.Key, e.CustomerID, e.Currency, e.Kind, e.OrderID, e.Amount, e.Balance, e.Note, e.Who, e.At); err != nil {
+		return err
+	}
+	if SignOf(e.Balance) == 0 {
+		_, err = tx.exec(sqlClearBalance, e.CustomerID, e.Currency)
+		return err
+	}
+	if _, err = tx.exec(sqlSetBalance, e.CustomerID, e.Currency, e.Balance); err != nil || SignOf(before) != 0 {
+		return err
+	}
+	return tx.addCustomer(e.CustomerID, "") // a debtor without a limit is listed too
+}
+
+// ErrEntryReused is wrapped by NoteEntry when an id comes again with another customer or sum.
+var ErrEntryReused = errors.New("this id was used before")
+
+const sqlEntryByKey = `SELECT ` + entryColumns + ` FROM credit_entries WHERE entry_key = $1`
+
+// NoteEntry writes a person's payment or charge once for its id, and returns the entry that stands. e.Amount is positive
+// and has the currency's decimals.
+func (tx *Tx) NoteEntry(id string, e Entry) (_ Entry, added bool, err error) {
+	sum := e.Amount + " " + e.Currency
+	if e.Key = e.Kind + ":" + id; e.Kind == EntryPayment {
+		e.Amount = Negated(e.Amount)
+	}
+	old, found, err := first(tx, sqlEntryByKey, []any{e.Key}, scanEntry)
+	if found && (old.CustomerID != e.CustomerID || old.Amount != e.Amount || old.Currency != e.Currency) {
+		err = fmt.Errorf("%w, for %s %s of %q: give this %s an id of its own", ErrEntryReused, strings.TrimPrefix(old.Amount, "-"), old.Currency, old.CustomerID, e.Kind)
+	}
+	if err != nil || found {
+		return old, false, err
+	}
+	if err := tx.addEntry(&e); err != nil {
+		return e, false, err
+	}
+	return e, true, tx.Log(e.Who, "credit "+e.Kind, "entry "+digits(e.Seq), sum) // nothing personal: the log is kept for ever
+}
+
+// By credit_entries_customer.
+const sqlEntries = `SELECT ` + entryColumns + ` FROM credit_entries WHERE customer_id = $1 AND seq < $2 ORDER BY seq DESC LIMIT $3`
+
+// Entries lists a customer's entries, newest first, below a sequence number; 0 means all.
+func (tx *Tx) Entries(customerID string, before int64, limit int) ([]Entry, error) {
+	return collect(tx, sqlEntries, []any{customerID, cmp.Or(before, math.MaxInt64), limit}, scanEntry)
+}
