@@ -11,6 +11,7 @@ import (
 	"runtime"
 	"strings"
 	"syscall"
+	"time"
 
 	"github.com/gofrs/flock"
 
@@ -50,7 +51,8 @@ func newScratch(parent string, need int64, opt Options) (scratch, error) {
 // removeAbandoned removes the scratch directories that killed processes have left in parent.
 func removeAbandoned(parent string) {
 	for _, dir := range withPrefix(filepath.Join(parent, scratchPrefix)) {
-		if old := scratchAt(dir); sizeOf(old.file) > 0 { // an empty one may not be locked yet
+		st, err := os.Lstat(dir)
+		if old := scratchAt(dir); err == nil && (sizeOf(old.file) > 0 || time.Since(st.ModTime()) > time.Hour) { // a new, empty one may not be locked yet
 			if free, _ := old.lock.TryLock(); free {
 				old.remove()
 			}

@@ -271,3 +271,12 @@ func TestBackupNeedsAFilesName(t *testing.T) {
 	_, err := Backup(t.Context(), openNew(t).Path(), t.TempDir()+"/stick/", Options{})
 	wantError(t, err, "names a directory")
 }
+
+func TestEmptyScratchGoesOnceItIsOld(t *testing.T) {
+	prefix := filepath.Join(t.TempDir(), scratchPrefix)
+	noError(t, errors.Join(os.Mkdir(prefix+"new", 0o700), os.Mkdir(prefix+"old", 0o700), os.Chtimes(prefix+"old", time.Time{}, time.Now().Add(-2*time.Hour))))
+	removeAbandoned(filepath.Dir(prefix))
+	if left := withPrefix(prefix); len(left) != 1 || left[0] != prefix+"new" {
+		t.Error(left)
+	}
+}
