@@ -42,6 +42,7 @@ import (
 func effectsByTicket() relay.Effects {
 	return map[string]relay.Effect{
 		store.TicketIssueRefund:      effects.IssueRefund{},
+		store.TicketPartRefund:       effects.PartRefund{},
 		store.TicketInventorySync:    effects.InventorySync{},
 		store.TicketInventoryRelease: effects.InventoryRelease{},
 	}

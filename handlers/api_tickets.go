@@ -96,6 +96,9 @@ func readTicket(c echo.Context) (t store.NewTicket, err error) {
 
 // checkTicket refuses a ticket that could only go to review.
 func (s *Server) checkTicket(t store.NewTicket) error {
+	if t.EffectType == store.TicketPartRefund {
+		return badRequest("a part refund is weighed against its order: POST /api/orders/{id}/refunds")
+	}
 	if _, known := s.opt.LedgerTypes[t.EffectType]; !known {
 		return badRequest(fmt.Sprintf("there is no effect_type %.50q: take one of %s, or add an [effect.NAME] to the settings",
 			t.EffectType, strings.Join(slices.Sorted(maps.Keys(s.opt.LedgerTypes)), ", ")))
@@ -128,7 +131,7 @@ func (s *Server) checkKey(t store.NewTicket) error {
 		return badRequest("aggregate_id and idempotency_key must be valid Unicode, without half of a surrogate pair")
 	case t.EffectType == store.TicketIssueRefund && t.Key != refundKey:
 		return badRequest(fmt.Sprintf("an order is refunded once: the idempotency_key of this refund must be %q", refundKey))
-	case prefix != s.opt.LedgerTypes[t.EffectType] && slices.Contains([]string{store.LedgerRefund, store.LedgerInventory, store.LedgerRelease}, prefix):
+	case prefix != s.opt.LedgerTypes[t.EffectType] && slices.Contains([]string{store.LedgerRefund, store.LedgerPartRefund, store.LedgerInventory, store.LedgerRelease}, prefix):
 		return badRequest(fmt.Sprintf("keys that begin with %q are another effect's: begin this one with %q", prefix+":", s.opt.LedgerTypes[t.EffectType]+":"))
 	}
 	return nil

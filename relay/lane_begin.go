@@ -37,6 +37,9 @@ func (l *lane) planAndBegin(ctx context.Context, j *job) (next step, past store.
 
 // withinLimits is the step for a refund that is ready to be sent.
 func (l *lane) withinLimits(tx *store.Tx, j *job) (step, error) {
+	if why, err := tx.HoldPart(j.ticket); err != nil || why != "" {
+		return step{stepPark, why}, err
+	}
 	limit, err := tx.OverLimit(j.ticket, l.r.opt.RefundLimits)
 	if limit != "" {
 		return step{stepPark, "nothing was sent: it would exceed the refund limit of " + limit + ". If it is right, retry it with --confirm 'send again', or in the console"}, err

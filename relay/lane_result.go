@@ -49,7 +49,7 @@ func (l *lane) settle(j *job, past store.Past, attempt int64, reply store.Reply,
 
 // applyNews applies a gateway's webhooks that came before the answer which named their refund.
 func applyNews(tx *store.Tx, j *job) error {
-	if j.ticket.EffectType != store.TicketIssueRefund {
+	if !store.IsRefund(j.ticket.EffectType) {
 		return nil
 	}
 	return tx.ApplyNews(j.ticket.ID)

@@ -70,8 +70,12 @@ func (tx *Tx) Compensating(orderID string) (bool, error) {
 
 // release puts the opposite of a line that went out on the rail.
 func (tx *Tx) release(line Ticket) error {
-	_, err := tx.InsertTickets(NewTicket{
-		OrderID: line.AggregateID, EffectType: TicketInventoryRelease, Payload: line.Payload, Key: releaseKey(line.Key),
+	payload, err := tx.stockStillOut(line)
+	if err != nil || payload == "" {
+		return err
+	}
+	_, err = tx.InsertTickets(NewTicket{
+		OrderID: line.AggregateID, EffectType: TicketInventoryRelease, Payload: payload, Key: releaseKey(line.Key),
 	})
 	return err
 }
@@ -90,12 +94,15 @@ const sqlCompensatingLines = `SELECT ` + ticketColumns + ` FROM outbox WHERE id 
 	AND effect_type = '` + TicketInventorySync + `' AND status = 'done'
 	AND aggregate_id IN (SELECT order_id FROM orders WHERE compensating = 1) ORDER BY id`
 
-const sqlAnyCompensating = `SELECT 1 FROM orders WHERE compensating = 1 LIMIT 1`
+const sqlAnyCompensating = `SELECT 1 FROM orders WHERE compensating = 1 UNION ALL SELECT 1 FROM part_refunds WHERE awaits_stock = 1 LIMIT 1`
 
-// linesDone releases those of the done tickets that are lines of a compensating order.
+// linesDone releases those of the done tickets that are lines of a compensating order, or that a part refund puts back.
 func (tx *Tx) linesDone(ids []int64) error {
 	some, err := tx.find(sqlAnyCompensating, nil, new(int64))
 	if err != nil || !some {
+		return err
+	}
+	if err := tx.restockAwaiting(ids); err != nil {
 		return err
 	}
 	lines, err := collect(tx, sqlCompensatingLines, []any{idList(ids)}, scanTicket)
@@ -117,7 +124,7 @@ const sqlOpenLine = `SELECT 1 FROM outbox WHERE aggregate_id = $1 AND effect_typ
 	AND status IN ('pending', 'processing', 'review') LIMIT 1`
 
 // lineEnded is told when a line of an order came to its end: in a compensating order the last one has the
-// deposit refunded, or the share of an unpaid order returned.
+// rest of the deposit refunded, or the share of an unpaid order returned.
 func (tx *Tx) lineEnded(orderID string) error {
 	compensating, err := tx.Compensating(orderID)
 	if err != nil || !compensating {
@@ -134,8 +141,12 @@ func (tx *Tx) lineEnded(orderID string) error {
 	if o.Unpaid {
 		return tx.ReturnWholeShare(o)
 	}
+	back, err := tx.GivenBack(o)
+	if err != nil || back.All() {
+		return err
+	}
 	_, err = tx.InsertTickets(NewTicket{
-		OrderID: orderID, EffectType: TicketIssueRefund, Payload: RefundPayload(o.Amount, o.Currency), Key: Key(LedgerRefund, orderID),
+		OrderID: orderID, EffectType: TicketIssueRefund, Payload: RefundPayload(back.Left, o.Currency), Key: Key(LedgerRefund, orderID),
 	})
 	return err
 }

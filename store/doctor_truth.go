@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// The truth: a measure, and five queries that must never find a row.
+// The truth: a measure, and queries that must never find a row.
 const (
 	sqlMeasureDrained = `SELECT count(*) FROM outbox WHERE status <> 'done';`
 
@@ -36,7 +36,20 @@ var sqlNoOrderBothWays = strings.ReplaceAll(`SELECT DISTINCT order_id FROM ledge
   AND NOT EXISTS (SELECT 1 FROM outbox WHERE idempotency_key = 'release:'
     || CASE WHEN line.effect_key LIKE 'inventory:%' THEN substr(line.effect_key, 11) ELSE line.effect_key END)
   AND NOT EXISTS (SELECT 1 FROM ledger back WHERE back.effect_key = 'release:'
-    || CASE WHEN line.effect_key LIKE 'inventory:%' THEN substr(line.effect_key, 11) ELSE line.effect_key END));`, "$1", "refund.order_id")
+    || CASE WHEN line.effect_key LIKE 'inventory:%' THEN substr(line.effect_key, 11) ELSE line.effect_key END)
+  AND NOT EXISTS (SELECT 1 FROM part_refunds p JOIN orders o ON o.order_id = p.order_id WHERE p.order_id = line.order_id AND o.compensating = 1
+    AND (EXISTS (SELECT 1 FROM outbox WHERE idempotency_key = `+partsRelease+`)
+      OR EXISTS (SELECT 1 FROM ledger back WHERE back.effect_key = `+partsRelease+`))));`, "$1", "refund.order_id")
+
+// The key under which part p puts a line back.
+const partsRelease = `'release:' || substr(line.effect_key, 11) || ':' || replace(replace(p.refund_id, '%', '%25'), ':', '%3A')`
+
+// In minor units: a part has the decimals of its order. The amount of the rest is read from its ticket, as RefundPayload writes it.
+const sqlNoMoreThanPaid = `SELECT o.order_id FROM (SELECT p.order_id, sum(CAST(replace(p.amount, '.', '') AS NUMERIC)) AS back FROM part_refunds p
+  WHERE p.state = 'standing' OR EXISTS (SELECT 1 FROM ledger l WHERE l.effect_key = p.effect_key) GROUP BY p.order_id) AS parts
+CROSS JOIN orders o WHERE o.order_id = parts.order_id AND CAST(replace(o.amount, '.', '') AS NUMERIC) < parts.back
+  + coalesce((SELECT CAST(replace(substr(t.payload, 11, length(t.payload) - 28), '.', '') AS NUMERIC) FROM outbox t
+    WHERE t.idempotency_key = ` + refundKey + ` AND t.status <> 'discarded' AND t.payload LIKE '{"amount":%,"currency":"___"}'), 0);`
 
 // Invariants are the queries that must never find a row, whatever happened to a file.
 func Invariants() (texts []string) {
@@ -58,6 +71,7 @@ var invariants = []invariant{
 	{"the counts are those of the tickets", sqlNoCountWrong, "these counts are off by so much: another client changed ticket_counts, or dropped a trigger"},
 	{"an event has its decision", sqlEventUndecided, "these events were answered and their decisions are gone"},
 	{"a decision has its event and its tickets", sqlOrderInPart, "these orders were decided; what they came from or led to is gone"},
+	{"no more is given back than was paid", sqlNoMoreThanPaid, "the refunds of these orders add up to more than their amount: compare `comanda order show` with the gateway"},
 }
 
 func (db *DB) askInvariant(ctx context.Context, i invariant) Check {

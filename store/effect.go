@@ -7,7 +7,7 @@ type Kind struct {
 	Name       string // "issue-refund"
 	TicketType string // outbox.effect_type, "issue_refund"
 	LedgerType string // ledger.effect_type, "refund"
-	KeyPrefix  string // of the idempotency keys, and the name of its target: "refund"
+	KeyPrefix  string // the name of its target, "refund", with which all keys but those of part refunds begin
 	Mark       string // "E" acts on the world, "L" only reads
 	Does       string // "moves money"
 	Resource   string // the system that it shares with others: "payment gateway"
@@ -37,5 +37,5 @@ var ErrUndecodable = errors.New("undecodable payload")
 // inLabWorld reports whether the lab's gateway and warehouse stand in for the target of a ledger type. The row of any
 // other local effect shows only that its ticket was settled, and a story must not say that it went out.
 func inLabWorld(ledgerType string) bool {
-	return ledgerType == LedgerRefund || ledgerType == LedgerInventory || ledgerType == LedgerRelease
+	return TargetOf(ledgerType) == LedgerRefund || ledgerType == LedgerInventory || ledgerType == LedgerRelease
 }

@@ -122,7 +122,7 @@ var sqlForgetOrder = []string{
 	`UPDATE orders SET customer_id = '` + Forgotten + `' WHERE order_id = $1 AND customer_id = $2`,
 	`UPDATE sales SET sale = (SELECT ` + impersonal + ` FROM (SELECT sale AS doc)) WHERE order_id = $1`,
 	`UPDATE outbox SET payload = (SELECT ` + impersonal + ` FROM (SELECT payload AS doc)),
-		detail = CASE WHEN detail = '` + withdrawn + `' THEN detail ELSE '' END WHERE aggregate_id = $1`,
+		detail = CASE WHEN detail IN ('` + withdrawn + `', '` + undoneDetail + `') THEN detail ELSE '' END WHERE aggregate_id = $1`,
 	`UPDATE pruned_tickets SET refund = (SELECT ` + impersonal + ` FROM (SELECT refund AS doc)) WHERE order_id = $1 AND refund IS NOT NULL`,
 	`UPDATE pruned_orders SET refs = (SELECT json_group_object(key, value) FROM json_each(refs) WHERE key IN ` + keptRefs + `) WHERE order_id = $1 AND refs IS NOT NULL`,
 	`UPDATE attempts SET detail = '' WHERE ticket_id IN (SELECT id ` + ticketsOfOrder + `)`,

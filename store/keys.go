@@ -18,6 +18,22 @@ const (
 	LedgerPartRefund = "part_refund"
 )
 
+// IsRefund reports whether tickets of a type give money back.
+func IsRefund(ticketType string) bool {
+	return ticketType == TicketIssueRefund || ticketType == TicketPartRefund
+}
+
+// isRefundType is IsRefund for a row of outbox. The concatenation keeps the planner from the indexes by type.
+const isRefundType = `effect_type || '' IN ('` + TicketIssueRefund + `', '` + TicketPartRefund + `')`
+
+// TargetOf is the target of a built-in or configured effect, by its name in the ledger.
+func TargetOf(ledgerType string) string {
+	if ledgerType == LedgerPartRefund {
+		return LedgerRefund
+	}
+	return ledgerType
+}
+
 // Key builds an idempotency key: the prefix and its parts joined by colons, "inventory:ORD-1:SKU-9".
 // '%' and ':' inside a part are percent-encoded, so that two lists of parts never share a key
 // (TestKeyIsInjective).

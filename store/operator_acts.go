@@ -33,7 +33,8 @@ const (
 	resolveIt        Objection = "resolve"
 	nothingOpen      Objection = "nothing_open"
 	notConfirmed     Objection = "not_confirmed" // against a later failure
-	changedSince     Objection = "changed"       // since the operator saw it
+	moreThanPaid     Objection = "more_than_paid"
+	changedSince     Objection = "changed" // since the operator saw it
 )
 
 // sentences say each objection of a ticket.
@@ -53,6 +54,7 @@ var sentences = map[Objection]string{
 	resolveIt:        "is in review: resolve it",
 	changedSince:     "is not as it was when you looked: look again",
 	notConfirmed:     "is no refund that a gateway has accepted or confirmed, so it can't have failed there",
+	moreThanPaid:     "would give back more than is left of its order: undo or discard it, and give back the rest with `comanda order refund`",
 	nothingOpen:      "has nothing to resolve: its outcome is known",
 }
 
@@ -93,6 +95,7 @@ type standing struct {
 	inLedger     bool
 	simulated    bool // its ledger row is of an effect in this file
 	compensating bool
+	exceedsPaid  bool
 }
 
 const sqlInLedger = `SELECT how = 'local' FROM ledger WHERE effect_key = $1`
@@ -113,6 +116,9 @@ func (tx *Tx) standing(id int64) (s standing, err error) {
 		return s, err
 	}
 	if s.inLedger, err = tx.find(sqlInLedger, []any{s.ticket.Key}, &s.simulated); err != nil {
+		return s, err
+	}
+	if s.exceedsPaid, err = tx.exceedsPaid(s.ticket); err != nil {
 		return s, err
 	}
 	s.compensating, err = tx.Compensating(s.ticket.AggregateID)
@@ -177,6 +183,8 @@ func (s standing) happened() Objection {
 
 func (s standing) againstRetry(a TicketAct) Objection {
 	switch {
+	case s.exceedsPaid && s.ticket.AcceptedAt == nil:
+		return moreThanPaid
 	case s.failed() && !a.SendAgain:
 		return hasFailed
 	case s.ticket.Status == "review" && !a.SendAgain:
@@ -194,7 +202,7 @@ func (s standing) againstFail() Objection {
 		return hasFailed
 	}
 	taken := s.ticket.Status == "done" && !s.simulated || s.ticket.AcceptedAt != nil
-	if !taken || s.ticket.EffectType != TicketIssueRefund {
+	if !taken || !IsRefund(s.ticket.EffectType) {
 		return notConfirmed
 	}
 	return ""
@@ -255,7 +263,7 @@ func (tx *Tx) act(t Ticket, a TicketAct) (action string, do func() error) {
 	case a.Do == ActRetry:
 		return "ticket retried", func() error { return tx.retryByOperator(t, a) }
 	case a.Do == ActDiscard:
-		return "ticket discarded", func() error { return tx.endByOperator(t, "discarded", a.Reason) }
+		return "ticket discarded", func() error { return tx.discardByOperator(t, a.Reason) }
 	case a.Do == ActFail:
 		return "ticket failed at the target", func() error { return tx.failLater(t.ID, a.Reason) }
 	case a.Do == ActResolve && a.Happened:

@@ -17,6 +17,7 @@ const (
 	// The rest are conditions on a row of outbox.
 	ofRealTarget = `EXISTS (SELECT 1 FROM targets WHERE mode = 'real' AND name IN (outbox.effect_type, CASE outbox.effect_type
 		WHEN '` + TicketIssueRefund + `' THEN '` + LedgerRefund + `' WHEN '` + TicketInventorySync + `' THEN '` + LedgerInventory + `'
+		WHEN '` + TicketPartRefund + `' THEN '` + LedgerRefund + `'
 		WHEN '` + TicketInventoryRelease + `' THEN '` + LedgerRelease + `' ELSE substr(outbox.idempotency_key, 1, instr(outbox.idempotency_key, ':') - 1) END))`
 
 	orderCame = `coalesce((SELECT seq FROM orders WHERE order_id = outbox.aggregate_id), (SELECT min(+t.seq) FROM outbox AS t WHERE t.aggregate_id = outbox.aggregate_id))`

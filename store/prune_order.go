@@ -66,7 +66,7 @@ const (
 var (
 	sqlPruneAttempts = []string{
 		`INSERT INTO pruned_tickets (order_id, effect_key, ticket_id, wire_key, receipt, refund)
-		SELECT aggregate_id, idempotency_key, id, wire_key, ` + lastReceipt + `, CASE effect_type WHEN '` + TicketIssueRefund + `' THEN payload END
+		SELECT aggregate_id, idempotency_key, id, wire_key, ` + lastReceipt + `, CASE WHEN ` + isRefundType + ` THEN payload END
 		FROM outbox WHERE id = $1 AND wire_key IS NOT NULL ON CONFLICT DO NOTHING`,
 		`DELETE FROM attempts WHERE ticket_id = $1`,
 	}

@@ -49,7 +49,8 @@ const (
 // Another client may have put a ticket under the key meanwhile. It then takes the place of the pruned one.
 var sqlRevive = []string{
 	`INSERT INTO outbox (id, aggregate_id, effect_type, payload, idempotency_key, status, created_at, processed_at, seq, ended_seq)
-	SELECT (SELECT $3 WHERE NOT EXISTS (SELECT 1 FROM outbox WHERE id = $3)), $1, '` + TicketIssueRefund + `', $4, $2, 'done', created_at, created_at, seq, seq
+	SELECT (SELECT $3 WHERE NOT EXISTS (SELECT 1 FROM outbox WHERE id = $3)), $1,
+		CASE effect_type WHEN '` + LedgerPartRefund + `' THEN '` + TicketPartRefund + `' ELSE '` + TicketIssueRefund + `' END, $4, $2, 'done', created_at, created_at, seq, seq
 	FROM ledger WHERE effect_key = $2 AND NOT EXISTS (SELECT 1 FROM outbox WHERE idempotency_key = $2)`,
 	`UPDATE outbox SET wire_key = $5 WHERE idempotency_key = $2 AND wire_key IS NULL`,
 	`INSERT INTO attempts (ticket_id, claim_token, begun_at, ended_at, outcome, receipt, detail, seq, ended_seq)

@@ -44,7 +44,7 @@ const (
 // OverLimit counts a refund that is about to be sent, or returns the text of a limit that it would exceed. Called in the
 // transaction that begins the send, it lets no two workers take the same remainder.
 func (tx *Tx) OverLimit(t Ticket, limits []Limit) (exceeded string, err error) {
-	if len(limits) == 0 || t.EffectType != TicketIssueRefund {
+	if len(limits) == 0 || !IsRefund(t.EffectType) {
 		return "", nil
 	}
 	released, err := tx.find(sqlReleased, []any{t.ID}, new(int64))

@@ -15,9 +15,10 @@ const Confirmed = "confirmed"
 
 const (
 	sqlKeepNews = `INSERT INTO refund_news (wire_key, receipt, outcome, payment_id, says, received_at) VALUES ($1, $2, $3, $4, $5, $6) ON CONFLICT DO NOTHING`
-	// By outbox_refund_key and attempts_receipt.
+	// By outbox_refund_key, outbox_part_refund_key and attempts_receipt.
 	sqlNewsTickets = `SELECT id FROM outbox WHERE wire_key = $1 AND effect_type = '` + TicketIssueRefund + `'
-	UNION SELECT o.id FROM attempts AS a CROSS JOIN outbox AS o ON o.id = a.ticket_id WHERE receipt = $2 AND receipt <> '' AND effect_type = '` + TicketIssueRefund + `'`
+	UNION SELECT id FROM outbox WHERE wire_key = $1 AND effect_type = '` + TicketPartRefund + `'
+	UNION SELECT o.id FROM attempts AS a CROSS JOIN outbox AS o ON o.id = a.ticket_id WHERE receipt = $2 AND receipt <> '' AND ` + isRefundType
 )
 
 // Hear keeps news and applies it to its refund. ours reports whether there is one; news without one is tried again
@@ -83,14 +84,14 @@ func (tx *Tx) ApplyNews(ticket int64) error {
 }
 
 // How the ticket is in the ledger, whether a failure of its key is known, and whether that key may be another shop's.
-const sqlNewsStanding = `SELECT status, coalesce((SELECT how FROM ledger WHERE effect_key = idempotency_key), ''),
+const sqlNewsStanding = `SELECT effect_type, status, coalesce((SELECT how FROM ledger WHERE effect_key = idempotency_key), ''),
 	EXISTS (SELECT 1 FROM attempts WHERE ` + underKey + ` AND final = 1 AND outcome IN ('failed', '` + FailedLater + `')),
 	EXISTS (SELECT 1 FROM attempts WHERE ` + underKey + ` AND final = 1 AND outcome = 'unclear') FROM outbox WHERE id = $1`
 
 func (tx *Tx) applyNews(ticket int64, n News) error {
-	var status, how string
+	var kind, status, how string
 	var failed, foreign bool
-	if _, err := tx.find(sqlNewsStanding, []any{ticket}, &status, &how, &failed, &foreign); err != nil {
+	if _, err := tx.find(sqlNewsStanding, []any{ticket}, &kind, &status, &how, &failed, &foreign); err != nil {
 		return err
 	}
 	givenUp := status == "dead" || status == "discarded"
@@ -108,7 +109,7 @@ func (tx *Tx) applyNews(ticket int64, n News) error {
 	if _, err := tx.noteNews(ticket, Confirmed, n); err != nil {
 		return err
 	}
-	_, err := tx.Remember(ticket, LedgerRefund, "remote")
+	_, err := tx.Remember(ticket, ruled[kind], "remote")
 	return err
 }
 

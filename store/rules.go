@@ -15,7 +15,8 @@ type Rule struct {
 
 // Moments are the values of Rule.On: an effect's name in the ledger, and a stage of one of its tickets.
 func Moments() []string {
-	return []string{"refund.decided", "refund.done", "refund.failed", "inventory.decided", "inventory.done", "inventory.failed"}
+	return []string{"refund.decided", "refund.done", "refund.failed", "inventory.decided", "inventory.done", "inventory.failed",
+		"part_refund.decided", "part_refund.done", "part_refund.failed"}
 }
 
 const (

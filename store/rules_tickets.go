@@ -13,8 +13,8 @@ const (
 	stageFailed  = "failed"
 )
 
-// ruled are the ticket types that have moments, with their name in one. No rule's ticket has any, so rules can't loop.
-var ruled = map[string]string{TicketIssueRefund: LedgerRefund, TicketInventorySync: LedgerInventory}
+// ruled are the ticket types that have moments, with their name in the ledger. No rule's ticket has any, so rules can't loop.
+var ruled = map[string]string{TicketIssueRefund: LedgerRefund, TicketPartRefund: LedgerPartRefund, TicketInventorySync: LedgerInventory}
 
 // rulesOnDecided applies the rules to those of the tickets that are new: their sequence number is first or later.
 func (tx *Tx) rulesOnDecided(tickets []NewTicket, first int64) error {
@@ -119,8 +119,11 @@ func (tx *Tx) rulePayload(r Rule, cause Ticket) (string, error) {
 // withdrawn is the detail of a rule's ticket whose news is no longer true.
 const withdrawn = "withdrawn before it was sent: the refund that it tells of has failed after all"
 
-// Withdrawn reports whether a rule's ticket was discarded because its cause failed after it had been done.
-func (t Ticket) Withdrawn() bool { return t.Status == "discarded" && t.Detail == withdrawn }
+// Withdrawn reports whether a rule's ticket was discarded because its cause failed after it had been done, or any
+// ticket because its part refund was undone.
+func (t Ticket) Withdrawn() bool {
+	return t.Status == "discarded" && (t.Detail == withdrawn || t.Detail == undoneDetail)
+}
 
 // By outbox_order_id.
 const sqlWithdraw = `UPDATE outbox SET status = 'discarded', processed_at = $3, detail = '` + withdrawn + `', ended_seq = $4

@@ -144,6 +144,10 @@ const (
 // StopUnbegun ends the tickets of an order's decision that can't have had an effect, and returns how many. They are dead: a
 // person sends them after all, or discards them.
 func (tx *Tx) StopUnbegun(orderID, why string) (int64, error) {
+	return tx.stopTickets(sqlStopUnbegun, orderID, why)
+}
+
+func (tx *Tx) stopTickets(statement, orderID, why string) (int64, error) {
 	if err := tx.mindGapOf(orderID); err != nil {
 		return 0, err
 	}
@@ -151,7 +155,7 @@ func (tx *Tx) StopUnbegun(orderID, why string) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	n, err := tx.exec(sqlStopUnbegun, orderID, tx.now, why, seq)
+	n, err := tx.exec(statement, orderID, tx.now, why, seq)
 	if err != nil || n == 0 {
 		return 0, err
 	}
@@ -164,7 +168,7 @@ const changedAtShop = "the shop has refunded or cancelled this order since: chec
 
 // By outbox_order_id. A ticket that the shop's word has stopped or marked says so already.
 const sqlDoubtRefund = `UPDATE outbox SET status = 'review', processed_at = NULL, detail = $2 || detail, ended_seq = $3
-	WHERE aggregate_id = $1 AND +effect_type = '` + TicketIssueRefund + `' AND +status IN ('dead', 'review') AND instr(detail, 'the shop') = 0 AND detail <> $4`
+	WHERE aggregate_id = $1 AND ` + isRefundType + ` AND +status IN ('dead', 'review') AND instr(detail, 'the shop') = 0 AND detail <> $4`
 
 // DoubtRefund marks an order's refund that waits for a person, after the shop has given money back itself. A retry then
 // needs a confirmation.

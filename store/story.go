@@ -16,7 +16,8 @@ type Story struct {
 	Copies   []Copies      `json:"-"`          // of its events, that came after them: lines of the timeline
 	Refused  []RefusedBody `json:"-"`          // that name one of its events: lines of the timeline
 	Timeline []Moment      `json:"timeline"`
-	Pruned   *Pruned       `json:"pruned,omitempty"` // nil while the order is whole
+	Pruned   *Pruned       `json:"pruned,omitempty"`     // nil while the order is whole
+	Back     *GivenBack    `json:"given_back,omitempty"` // nil unless the order has parts or is taken back
 
 	// Simulated are the keys of stock movements that were carried out in this file alone while refunds went out for real:
 	// the shop's stock was not moved by them.
@@ -75,8 +76,19 @@ func (tx *Tx) Story(orderID string) (Story, error) {
 	if s.Pruned, err = tx.pruned(orderID); err != nil {
 		return s, err
 	}
+	if s.Back, err = tx.backStory(o); err != nil {
+		return s, err
+	}
 	s.Timeline = s.timeline()
 	return s, nil
+}
+
+func (tx *Tx) backStory(o Order) (*GivenBack, error) {
+	if some, err := tx.HasParts(o.OrderID); err != nil || !some && !o.Compensating {
+		return nil, err
+	}
+	back, err := tx.GivenBack(o)
+	return &back, err
 }
 
 // shopStory adds the order's sale and deliveries.

@@ -71,7 +71,7 @@ func (a Act) sumUpRetry(r *Report) {
 			continue
 		}
 		r.Stored, r.InDoubt = r.Stored || t.retry.stored, r.InDoubt || t.retry.inDoubt
-		name := a.ledgerType(t.Effect)
+		name := store.TargetOf(a.ledgerType(t.Effect))
 		i := slices.IndexFunc(r.Kinds, func(k Kind) bool { return k.Effect == name && k.Way == t.retry.way })
 		if i < 0 {
 			i = len(r.Kinds)

@@ -209,7 +209,7 @@ func (a Act) ledgerType(effectType string) string {
 // amounts sums up the money of refunds, by currency.
 func amounts(tickets []One) (sums []currency.Amount) {
 	for _, t := range tickets {
-		if t.Effect != store.TicketIssueRefund || t.retry.way == lookedUp {
+		if !store.IsRefund(t.Effect) || t.retry.way == lookedUp {
 			continue
 		}
 		money, ok := payloadMoney(t.payload)

@@ -36,7 +36,7 @@ func (a Act) waits(tx *store.Tx, tickets []One) (all []Wait, err error) {
 	}
 	targets, err := tx.Targets()
 	for _, t := range targets {
-		goesThere := func(o One) bool { return a.ledgerType(o.Effect) == store.Family(t.Name) }
+		goesThere := func(o One) bool { return store.TargetOf(a.ledgerType(o.Effect)) == store.Family(t.Name) }
 		if state := t.State(tx.Now()); state != "up" && slices.ContainsFunc(tickets, goesThere) {
 			all = append(all, Wait{t.Name, state})
 		}

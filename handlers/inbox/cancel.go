@@ -65,6 +65,10 @@ func (r reading) cancelOne(tx *store.Tx, row store.Sale, known bool) error {
 
 // cancelDecided stops the tickets that have not begun and tells a person, once.
 func (r reading) cancelDecided(tx *store.Tx, row store.Sale, standing store.Order) error {
+	said := store.Delivery{State: store.DeliveryGone, Reason: r.result.Why, PaymentID: r.result.Payment}
+	if echo, err := tx.WeighShopRefunds(standing.OrderID); err != nil || echo && said.MoneyIsBack() { // our parts add up to the whole
+		return err
+	}
 	why := "the shop says: " + r.result.Why
 	stopped, underWay, err := stop(tx, standing.OrderID, why+"; nothing was sent: discard it, or send it after all")
 	if err != nil || len(row.Sale) == 0 { // decided before this source had a mapping

@@ -36,7 +36,11 @@ func (r reading) tellNews(tx *store.Tx) error {
 	ours, err := tx.Hear(store.News{Key: news.Key, Receipt: news.Refund, Payment: news.Payment, Outcome: store.Evidence(news.Outcome()),
 		Says: strings.TrimSuffix(news.State+": "+news.Says, ": ")})
 	for _, row := range rows {
-		if err == nil && !ours {
+		parted := false // the sum at the vendor must hold our parts, or a refund by the shop of the same amount would pass for one
+		if err == nil && ours {
+			parted, err = hasOnlyParts(tx, row.OrderID)
+		}
+		if err == nil && (!ours || parted) {
 			err = r.applyNews(tx, row)
 		}
 	}
@@ -70,5 +74,22 @@ func (r reading) applyNews(tx *store.Tx, row store.Sale) error {
 	if err := stopRefund(tx, &row, standing, "a part was given back at the shop"); err != nil {
 		return err
 	}
-	return tx.PutSale(row)
+	return putReported(tx, row)
+}
+
+// hasOnlyParts reports whether comanda's refunds of an order are parts of it.
+func hasOnlyParts(tx *store.Tx, orderID string) (bool, error) {
+	if takenBack, err := tx.Compensating(orderID); err != nil || takenBack {
+		return false, err
+	}
+	return tx.HasParts(orderID)
+}
+
+// putReported stores a sale whose refunds may have grown, and weighs them against the order's parts.
+func putReported(tx *store.Tx, row store.Sale) error {
+	err := tx.PutSale(row)
+	if err == nil {
+		_, err = tx.WeighShopRefunds(row.OrderID)
+	}
+	return err
 }

@@ -79,7 +79,7 @@ func (s *sale) decidedBefore(tx *store.Tx, row store.Sale, standing store.Order)
 		return nil
 	}
 	row.Sale, row.DeliveryID, row.PaymentID = s.JSON(), s.delivery.ID, s.payment()
-	return tx.PutSale(row)
+	return putReported(tx, row)
 }
 
 // stopSecond stops the tickets of an order whose payment turns out to be that of another order: it is one sale, told twice.

@@ -34,7 +34,7 @@ func (f facts) doubled() (Verdict, bool) {
 // contradiction finds the first thing that can't be true together with the rest.
 func (f facts) contradiction() (Verdict, bool) {
 	text := ""
-	for _, find := range []func() string{f.ledgerAgainst, f.effectsAgainst, f.ticketsAgainst, f.decisionAgainst} {
+	for _, find := range []func() string{f.ledgerAgainst, f.effectsAgainst, f.ticketsAgainst, f.decisionAgainst, f.partsAgainst} {
 		if text == "" {
 			text = find()
 		}
@@ -110,7 +110,7 @@ func (f facts) decisionAgainst() string {
 	if f.Order == nil || f.compensating() {
 		return ""
 	}
-	decided := map[string]bool{}
+	decided := f.partKeys()
 	for _, key := range f.decidedKeys() {
 		decided[key] = true
 		_, ticket := f.tickets[key]

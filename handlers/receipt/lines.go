@@ -41,6 +41,9 @@ func rowLines(s store.Story) []string {
 			quote(o.Decision), quote(why(*o)), quote(o.CreditSource), quote(o.CustomerID), quote(o.Amount), quote(o.Currency),
 			quote(o.EventID), quote(o.Category), quote(o.Priority))
 	}
+	for _, p := range partsOf(s) {
+		add(p.Seq, instant(p.CreatedAt), "part %s amount=%s to_account=%s articles=%s counts=%t", quote(p.ID), quote(p.Amount), quote(p.ToAccount), quote(articles(p)), p.Counts())
+	}
 	for _, t := range s.Tickets {
 		add(t.Seq, instant(t.CreatedAt), "ticket %d %s effect=%s payload=%s state=%s ended=%s detail=%s",
 			t.ID, quote(t.Key), quote(t.EffectType), quote(t.Payload), quote(t.Status), instantOr(t.ProcessedAt), endDetail(t))

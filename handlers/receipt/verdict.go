@@ -59,6 +59,7 @@ func Judge(s store.Story) Verdict {
 	if !found {
 		v = f.happened()
 	}
+	v.Text += f.partsText()
 	if n := len(s.Ledger); n > 0 {
 		v.At = s.Ledger[n-1].CreatedAt // the ledger of a story runs by seq
 	}
@@ -205,7 +206,7 @@ func (f facts) takenBack() (Verdict, bool) {
 			return Verdict{Code: Discarded, N: 1, Text: "discarded: the order was to be taken back, and " + quote(t.Key) + " was given up"}, true
 		}
 	}
-	out, back := f.kinds[store.LedgerInventory], f.kinds[store.LedgerRelease]
+	out, back := f.kinds[store.LedgerInventory], f.linesReleased()
 	if out != back || f.kinds[store.LedgerRefund] != 1 {
 		return Verdict{Code: Contradiction, N: 1, Text: fmt.Sprintf("contradiction: taken back with %s out, %d released, and %s",
 			plural(out, "line"), back, plural(f.kinds[store.LedgerRefund], "refund"))}, true
@@ -237,7 +238,7 @@ func (f facts) discarded() (Verdict, bool) {
 // happened is the verdict on an order that ended well.
 func (f facts) happened() Verdict {
 	refunds, lines := f.kinds[store.LedgerRefund], f.kinds[store.LedgerInventory]
-	others := len(f.Ledger) - refunds - lines
+	others := len(f.Ledger) - refunds - lines - f.kinds[store.LedgerPartRefund] - f.partReleases()
 	v := Verdict{N: refunds + lines}
 	switch {
 	case refunds > 0:

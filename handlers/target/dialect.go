@@ -63,7 +63,7 @@ func (d *Dialect) Claims(gateway string) bool { return max(0, Route(d.family, ga
 // Question implements effects.Dialect.
 func (d *Dialect) Question(o store.Outgoing) (none store.Letter, err error) {
 	refs, byHand := o.Refs(), "see to it by hand"
-	if o.LedgerType == store.LedgerRefund {
+	if store.TargetOf(o.LedgerType) == store.LedgerRefund {
 		byHand = "give it back by hand"
 	}
 	if Route(d.family, refs["gateway"]) != d.index {
@@ -92,6 +92,9 @@ func unsent(err error) error {
 func (d *Dialect) Lookup(o store.Outgoing) (store.Letter, error) {
 	if d.At.Follow != "" && (o.Receipt != "" || d.At.Lookup == "") {
 		return d.readOnly(d.At.Follow, "", o)
+	}
+	if o.LedgerType == store.LedgerPartRefund && !d.looksUpByKey() {
+		return store.Letter{}, errors.New("the lookup goes by neither key nor receipt, so it can't tell one refund of an order from another")
 	}
 	return d.readOnly(d.At.Lookup, "lookup", o)
 }
@@ -151,8 +154,11 @@ func (d *Dialect) Letter(o store.Outgoing, asked []byte) (l store.Letter, err er
 		return l, err
 	}
 	body, err := d.run("send", t.fields, t)
-	if err == nil && o.LedgerType == store.LedgerRefund {
+	if err == nil && store.TargetOf(o.LedgerType) == store.LedgerRefund {
 		err = leaves("send", body, namesItsMoney)
+	}
+	if err == nil && o.LedgerType == store.LedgerPartRefund {
+		err = d.checkAmountIsSent(t, body)
 	}
 	switch {
 	case err != nil:

@@ -33,7 +33,7 @@ func (d *Dialect) ticket(o store.Outgoing) (ticket, error) {
 	t := ticket{Outgoing: o, fields: fields, refs: o.Refs()}
 	fields["key"], fields["effect_key"], fields["effect_type"], fields["order_id"] = o.Key, o.EffectKey, o.LedgerType, o.OrderID
 	fields["at"], fields["refs"] = time.UnixMilli(o.CreatedAt).UTC().Format(time.RFC3339), object(t.refs)
-	if err := d.addAmounts(fields); err != nil && d.Config.Send != "" && o.LedgerType == store.LedgerRefund {
+	if err := d.addAmounts(fields); err != nil && d.Config.Send != "" && store.TargetOf(o.LedgerType) == store.LedgerRefund {
 		return t, err // a refund without an amount is a refund of everything at most gateways
 	}
 	return t, nil

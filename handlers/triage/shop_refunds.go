@@ -4,15 +4,11 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"regexp"
 
 	"comanda/handlers/mapping"
 	"comanda/handlers/order"
 	"comanda/store"
 )
-
-// moneyIsBack matches the vendors' words for a cancellation after which no money is left to refund.
-var moneyIsBack = regexp.MustCompile(`(?i)refund|charged.back|payment failed`)
 
 // CountShopRefunds raises s.GivenBack to all that any source has reported as refunded of this order or its payment. The sum
 // never shrinks: vendors deliver out of order, and a sum that is too small makes a refund of the rest too large. unclear
@@ -25,7 +21,7 @@ func (s Sale) CountShopRefunds(tx *store.Tx) (unclear bool, err error) {
 	refunds := map[string]mapping.NewsItem{} // by the vendor's id: one refund is reported in each of its states
 	for _, d := range deliveries {
 		if d.State == store.DeliveryGone {
-			if d.PaymentID != "" || moneyIsBack.MatchString(d.Reason) {
+			if d.MoneyIsBack() {
 				s.raise(s.Order.Amount)
 			}
 			continue

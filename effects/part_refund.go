@@ -1,0 +1,13 @@
+package effects
+
+import "comanda/store"
+
+// PartRefund gives back some of a delivered order's money, by the target and with the payload of IssueRefund.
+type PartRefund struct{ IssueRefund }
+
+// Kind implements relay.Effect.
+func (p PartRefund) Kind() store.Kind {
+	k := p.IssueRefund.Kind()
+	k.Name, k.TicketType, k.LedgerType = "part-refund", store.TicketPartRefund, store.LedgerPartRefund
+	return k
+}
