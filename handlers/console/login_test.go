@@ -182,7 +182,7 @@ func TestSessionsPage(t *testing.T) {
 	s.do("GET", "/sessions", nil, keyed(ana)).wants(200, "prometheus", "eve may look", "ana may act", "this one", "203.0.113.9")
 	seen := s.do("GET", "/sessions", nil, keyed(eve)).wants(200, "eve may look", "this one").body
 	for _, hidden := range []string{"prometheus", "ana"} {
-		if strings.Contains(seen, hidden) {
+		if strings.Contains(strings.ReplaceAll(seen, "Canada", ""), hidden) { // the footer lists regions
 			t.Errorf("the role view sees %s", hidden)
 		}
 	}
