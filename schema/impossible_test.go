@@ -136,6 +136,8 @@ var impossible = []struct {
 	{"a token that may do anything", insert("tokens", "role", "'root'"), "tokens_role"},
 	{"a token of half a key", insert("tokens", "secret", "zeroblob(16)"), "tokens_secret"},
 	{"two tokens of one key", insert("tokens") + "; " + insert("tokens", "name", "'other'"), "UNIQUE constraint failed: tokens.secret"},
+	{"a second letterhead", insert("letterhead", "id", "2"), "letterhead_one"},
+	{"an unknown paper", insert("letterhead", "paper", "'58'"), "letterhead_paper"},
 	{"a debt of neither", insert("login_debts", "kind", "'planet'"), "login_debts_kind"},
 	{"a debt of nobody", insert("login_debts", "subject", "''"), "login_debts_subject"},
 	{"a debt of nothing", insert("login_debts", "debt_ms", "0"), "login_debts_some"},

@@ -147,6 +147,7 @@ var good = map[string][]string{
 	"delivery_answers": {"delivery_id", "1", "answer", "X'7B7D'"},
 	"sales":            {"order_id", "'shop/1'", "source", "'shop'", "payment_id", "NULL", "paid_at", "NULL", "state", "'held'", "cause", "'trial'", "first_at", "1", "settled_at", "NULL"},
 	"classes":          {"order_id", "'o'", "class", "'tea'", "classified_by", "'model m'", "failure", "''", "tries", "1", "classified_at", "1"},
+	"letterhead":       {"id", "1", "name", "''", "note", "''", "language", "''", "paper", "'80'"},
 	"login_debts":      {"kind", "'account'", "subject", "'ana'", "debt_ms", "1", "boot", "'b'", "asked_ms", "1", "told", "0"},
 }
 

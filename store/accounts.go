@@ -58,6 +58,17 @@ func (tx *Tx) SetAccount(name, role, password, who string) error {
 	return tx.Log(who, "password set", "account "+name, "role "+role)
 }
 
+const sqlSetRole = `UPDATE accounts SET role = $2 WHERE name = $1 AND role <> $2`
+
+// SetRole gives an account another role. Its sessions go on with that role.
+func (tx *Tx) SetRole(name, role, who string) error {
+	n, err := tx.exec(sqlSetRole, name, role)
+	if err != nil || n == 0 {
+		return err
+	}
+	return tx.Log(who, "role set", "account "+name, "role "+role)
+}
+
 const sqlRemoveAccount = `DELETE FROM accounts WHERE name = $1`
 
 // RemoveAccount takes an account away, and its sessions with it. False means that there was none.

@@ -150,13 +150,7 @@ func (tx *Tx) MakeReal(addresses []TargetAddress, who string) (missing []string,
 	if err != nil {
 		return nil, err
 	}
-	for _, t := range known {
-		here := slices.ContainsFunc(addresses, func(m TargetAddress) bool { return m.Name == t.Name && m.URL != "" })
-		if t.Real() && t.Address != "" && !here && Family(t.Name) == t.Name {
-			missing = append(missing, t.Name)
-		}
-	}
-	if len(missing) > 0 {
+	if missing = MissingAddresses(known, addresses); len(missing) > 0 {
 		return missing, nil
 	}
 	for _, m := range addresses {
@@ -165,6 +159,17 @@ func (tx *Tx) MakeReal(addresses []TargetAddress, who string) (missing []string,
 		}
 	}
 	return nil, tx.forgetGateways(known, addresses, who)
+}
+
+// MissingAddresses lists the known targets that have an address in the file and none among addresses.
+func MissingAddresses(known []Target, addresses []TargetAddress) (missing []string) {
+	for _, t := range known {
+		here := slices.ContainsFunc(addresses, func(m TargetAddress) bool { return m.Name == t.Name && m.URL != "" })
+		if t.Real() && t.Address != "" && !here && Family(t.Name) == t.Name {
+			missing = append(missing, t.Name)
+		}
+	}
+	return missing
 }
 
 // targetIsReal is the operator log's line from which on a target's effects really go out.
