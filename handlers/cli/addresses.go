@@ -25,6 +25,10 @@ func (c ServeConfig) CheckAddresses(check AddressCheck) error {
 			return err
 		}
 	}
+	return c.checkServices(check)
+}
+
+func (c ServeConfig) checkServices(check AddressCheck) error {
 	return Usage(cmp.Or(check("--credit-url", c.Credit.URL, "--credit-insecure-http", c.Credit.InsecureHTTP),
 		check("url of [classify]", c.Classify.URL, "", true)))
 }

@@ -61,12 +61,17 @@ func (s *session) asServer(f fileFlag, file string) (settings ServeConfig, read 
 	if file = cmp.Or(file, f.Config); file != "" {
 		args = []string{"serve", "--config", file}
 	}
+	return s.asStart(args, nil)
+}
+
+// asStart is asServer for a command line. A draft, if there is one, takes the place of the file on disk.
+func (s *session) asStart(args []string, draft *config.File) (settings ServeConfig, read *config.File, err error) {
 	serve := &serveGrammar{}
 	k, env, err := parser(serve, s.program.TargetNames, s.program.Environ)
 	if err != nil {
 		return settings, nil, err
 	}
-	env.lenient = true
+	env.lenient, env.draft = true, draft
 	parsed, err := k.Parse(args)
 	if env.fault != nil {
 		return settings, nil, Usage(env.fault)

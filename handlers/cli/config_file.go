@@ -41,10 +41,10 @@ func (e *environment) readFile(k *kong.Context) error {
 	}
 	e.searched = true
 	path, named := e.filePath(k, command)
-	if path == "" {
+	if path == "" && e.draft == nil {
 		return nil
 	}
-	file, err := config.Read(path, fileSettings(k.Model.Node))
+	file, err := e.load(path, fileSettings(k.Model.Node))
 	var problems *config.Problems
 	if errors.As(err, &problems) && (e.lenient || command.Name != "serve" && command.Name != "relay" && command.Path() != "targets test") {
 		e.problems, err = problems.List, nil
@@ -56,6 +56,13 @@ func (e *environment) readFile(k *kong.Context) error {
 	}
 	e.file, e.fault = file, err
 	return err
+}
+
+func (e *environment) load(path string, flags []config.Flag) (*config.File, error) {
+	if e.draft != nil {
+		return config.Parse(e.draft.Path, e.draft.Text, flags)
+	}
+	return config.Read(path, flags)
 }
 
 func takesFile(command *kong.Node) bool {

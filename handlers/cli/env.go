@@ -20,6 +20,8 @@ type environment struct {
 	searched bool              // for the file
 	fault    error             // why the file can't be used
 
+	draft *config.File // its Path and Text take the place of the file on disk; may be nil
+
 	lenient  bool // serve too takes the valid settings of a faulty file
 	problems []config.Problem
 }

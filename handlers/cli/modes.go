@@ -54,6 +54,11 @@ func MakeReal(ctx context.Context, db *store.DB, targets []TargetConfig) error {
 	if err != nil {
 		return fmt.Errorf("mark the targets: %w", err)
 	}
+	return refuseMissing(missing)
+}
+
+// refuseMissing is the error of a start that lacks the addresses of real targets.
+func refuseMissing(missing []string) error {
 	if len(missing) > 0 {
 		return Usage(fmt.Errorf("this file sends its %[1]s effects out for real, and nothing may simulate them: give --%[1]s-url or its table in the settings, or make them local with `comanda targets local %[1]s --i-know`", missing[0]))
 	}

@@ -68,6 +68,7 @@ type ServeConfig struct {
 	Webhooks          WebhookConfig
 	Log               LogConfig
 	Settings          []Setting // as they were given, for the console
+	Start             *Start    // nil in a demo or a proof
 	// Sources are those of comanda.toml: checked, with their presets merged, the files that they name absolute.
 	Sources  []source.Config
 	Classify classify.Config // of comanda.toml; the zero value is the built-in rules

@@ -46,7 +46,7 @@ func Run(ctx context.Context, args []string, p Program) int {
 	if err := env.contradiction(kctx); err != nil {
 		return p.fail(err, env)
 	}
-	s := &session{ctx: ctx, program: p, settings: settingsOf(kctx, env), file: env.file}
+	s := &session{ctx: ctx, program: p, args: args, settings: settingsOf(kctx, env), file: env.file}
 	if err := kctx.Run(s); err != nil {
 		_ = p.print(s.out.Bytes()) // the output up to the failure
 		return p.fail(err, env)
@@ -58,6 +58,7 @@ func Run(ctx context.Context, args []string, p Program) int {
 type session struct {
 	ctx      context.Context
 	program  Program
+	args     []string
 	settings []Setting    // of the command
 	file     *config.File // comanda.toml, or nil
 	out      bytes.Buffer

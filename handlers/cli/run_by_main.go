@@ -20,6 +20,7 @@ func (c *serveCmd) Run(s *session) error {
 	if err := c.checkAddr(s); err != nil {
 		return err
 	}
+	config.Start = &Start{s}
 	return callUntilStopped(s, s.program.Serve, config)
 }
 

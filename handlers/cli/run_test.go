@@ -35,7 +35,7 @@ func newBench(environ ...string) *bench {
 			return graph.New([]graph.Effect{{Name: "issue-refund", Mark: "E", Does: "moves money", Resource: "payment gateway"}})
 		},
 		Serve: func(_ context.Context, c ServeConfig) error {
-			b.settings, c.Settings = c.Settings, nil
+			b.settings, c.Settings, c.Start = c.Settings, nil, nil
 			b.asked = c
 			return b.answer
 		},

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -25,6 +26,7 @@ const MostBytes = 1 << 20
 // File is the content of a comanda.toml.
 type File struct {
 	Path     string             // absolute
+	Text     []byte             // as it was read
 	Sources  []source.Config    // with their presets merged; the files that they name are absolute
 	Targets  []Target           // by line
 	Rules    []store.Rule       // by line
@@ -40,21 +42,33 @@ func Read(path string, flags []Flag) (*File, error) {
 	if err != nil {
 		return nil, fmt.Errorf("find the settings: %w", err)
 	}
-	text, mode, err := read(path)
+	text, mode, err := ReadText(path)
 	if err != nil {
 		return nil, err
 	}
-	f := &File{Path: path, Settings: map[string]Setting{}}
+	f, err := Parse(path, text, flags)
 	if mode.Perm()&0o022 != 0 {
 		f.Warnings = append(f.Warnings, fmt.Sprintf("others may write to %s, and so redirect refunds: chmod go-w the file", path))
 	}
+	return f, err
+}
+
+// Parse is Read for a text that is taken to stand at an absolute path.
+func Parse(path string, text []byte, flags []Flag) (*File, error) {
+	f := &File{Path: path, Text: text, Settings: map[string]Setting{}}
 	problems := &Problems{Path: path}
-	f.take(text, flags, problems)
+	text = bytes.ReplaceAll(bytes.TrimPrefix(text, []byte("\ufeff")), []byte("\r\n"), []byte("\n"))
+	f.take(bytes.ReplaceAll(text, []byte("\r"), []byte("\n")), flags, problems)
 	return f, problems.sorted()
 }
 
-// read returns the text of a plain file, without a byte order mark.
-func read(path string) ([]byte, fs.FileMode, error) {
+var managedLine = regexp.MustCompile(`^\x{feff}?[ \t]*managed[ \t]*=[ \t]*true[ \t]*(#|\r|\n|$)`)
+
+// Managed reports whether a file's first line is managed = true, which lets the console write it.
+func Managed(text []byte) bool { return managedLine.Match(text) }
+
+// ReadText returns the bytes of a plain file in UTF-8.
+func ReadText(path string) ([]byte, fs.FileMode, error) {
 	info, err := os.Stat(path)
 	switch {
 	case err != nil:
@@ -73,12 +87,10 @@ func read(path string) ([]byte, fs.FileMode, error) {
 	if err != nil {
 		return nil, 0, unread(path, err)
 	}
-	text = bytes.TrimPrefix(text, []byte("\ufeff"))
 	if !utf8.Valid(text) || bytes.IndexByte(text, 0) >= 0 {
 		return nil, 0, fmt.Errorf("%s is not in UTF-8: save it as UTF-8 (in Notepad, Save as, Encoding)", path)
 	}
-	text = bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n"))
-	return bytes.ReplaceAll(text, []byte("\r"), []byte("\n")), info.Mode(), nil
+	return text, info.Mode(), nil
 }
 
 func unread(path string, err error) error {
@@ -106,6 +118,12 @@ func (f *File) take(text []byte, flags []Flag, problems *Problems) {
 		switch {
 		case isTarget(key, flags):
 			d.targets(key, value, flags, f)
+		case key == "managed":
+			if on, ok := value.(bool); !ok {
+				problems.add(d.keyLines.line(key), "managed must be true or false, without quotes")
+			} else if on && !Managed(text) {
+				f.Warnings = append(f.Warnings, "managed = true counts only as the first line: move it there if the console may write this file")
+			}
 		case key == "effect":
 			d.effects(value, flags, f)
 		case key == "rule": // after the effects that they name

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"comanda/handlers/order"
 	"comanda/handlers/source"
 	"comanda/handlers/strictjson"
+	"comanda/handlers/triage"
 	"comanda/store"
 )
 
@@ -25,13 +27,8 @@ const (
 // Start records the sources in the file, gives each its go-live at its first start without a trial, and tries a changed
 // mapping on decided deliveries. Its error refuses the start and says what to do.
 func (b *Inbox) Start(ctx context.Context) error {
-	if err := b.checkReal(ctx); err != nil {
+	if err := b.check(ctx); err != nil {
 		return err
-	}
-	for _, s := range b.sources {
-		if err := b.checkMapping(ctx, s); err != nil {
-			return err
-		}
 	}
 	b.findTroubles(ctx)
 	for _, s := range b.sources {
@@ -43,6 +40,31 @@ func (b *Inbox) Start(ctx context.Context) error {
 			}
 			row.PullAt, row.Mapping = 0, s.fingerprint()
 		}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// CheckSources returns the error with which Start would refuse sources. It writes nothing.
+func CheckSources(ctx context.Context, db *store.DB, sources []source.Config, rt http.RoundTripper) error {
+	opt := Options{Director: &triage.Director{DB: db}}
+	for _, c := range sources {
+		s, err := OpenSource(c, rt)
+		if err != nil {
+			return err
+		}
+		opt.Sources = append(opt.Sources, s)
+	}
+	return New(opt).check(ctx)
+}
+
+func (b *Inbox) check(ctx context.Context) error {
+	if err := b.checkReal(ctx); err != nil {
+		return err
+	}
+	for _, s := range b.sources {
+		if err := b.checkMapping(ctx, s); err != nil {
 			return err
 		}
 	}

@@ -1,0 +1,11 @@
+// Package setup changes comanda.toml for the console: its sources, targets and alerts, one table at a time.
+//
+// Invariants, and the tests that hold them, here and in package console:
+//
+//   - only a file whose first line is managed = true is written: TestOnlyAManagedFileIsWritten
+//   - a text that a start would refuse is not written: TestSettingsAreCheckedAsAtAStart
+//   - every byte outside the changed keys stays: TestEditKeepsTheRest
+//   - another writer's change is not overwritten: TestConcurrentEditStands
+//   - no form names a file, and no secret is shown: TestSecretsOnlyGoIn
+//   - a stored secret never goes to a new address: TestStoredSecretStaysAtItsAddress
+package setup

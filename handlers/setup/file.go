@@ -1,0 +1,151 @@
+package setup
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/gofrs/flock"
+	"github.com/pelletier/go-toml/v2"
+
+	"comanda/handlers/config"
+)
+
+// The states of the file. Only a Managed one is written.
+const (
+	Managed    = "managed"
+	Unmanaged  = "unmanaged"
+	ReadOnly   = "read_only" // it says managed = true, but this process may not replace it
+	Absent     = "absent"
+	Unreadable = "unreadable"
+)
+
+// File is the file of settings at one moment.
+type File struct {
+	Path, State string
+	Version     string // changes with its text and its state
+
+	text string
+}
+
+// version covers the state, since the inputs for secrets mean another thing in a form that only shows lines.
+func version(text, state string) string { return hash(state + text) }
+
+// read returns a *Refusal for a file that can't be read. It quotes nothing of the text.
+func (e *Editor) read() (File, document, error) {
+	text, _, err := config.ReadText(e.opt.Path)
+	f := File{Path: e.opt.Path, State: Managed, text: string(text)}
+	d, wrong := decode(f.text)
+	if wrong != nil {
+		err = errors.New("the file is no TOML")
+		if at, ok := errors.AsType[*toml.DecodeError](wrong); ok {
+			line, _ := at.Position()
+			err = fmt.Errorf("line %d is no TOML", line)
+		}
+	}
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		f.State, err = Absent, nil
+	case err != nil:
+		f.State = Unreadable
+	case !config.Managed(text):
+		f.State = Unmanaged
+	case !replaceable(f.Path):
+		f.State = ReadOnly
+	}
+	f.Version = version(f.text, f.State)
+	return f, d, refusal(Unreadable, err)
+}
+
+// replaceable reports whether this process may replace the file, and put secrets beside its name.
+func replaceable(path string) bool {
+	real, err := filepath.EvalSymlinks(path)
+	if err != nil {
+		return false
+	}
+	info, err := os.Stat(real)
+	return err == nil && info.Mode()&0o222 != 0 && writable(real) && writable(filepath.Dir(real)) && writable(filepath.Dir(path))
+}
+
+// save writes the new secrets, checks the draft and replaces the file. After an error the secrets are gone again.
+func (e *Editor) save(ctx context.Context, d *draft) (err error) {
+	for _, f := range d.files {
+		if err := create(f.Path, f.content, nil); err != nil {
+			return err
+		}
+		defer func() {
+			if err != nil {
+				_ = os.Remove(f.Path) // no setting names it
+			}
+		}()
+	}
+	syncDir(e.opt.Path)
+	if _, err := e.opt.Next.Check(ctx, []byte(d.after)); err != nil {
+		return refusal("no_start", err)
+	}
+	real, err := filepath.EvalSymlinks(e.opt.Path)
+	if err != nil {
+		return err
+	}
+	return d.replace(ctx, real)
+}
+
+// replace renames the new text over the file, if that still has the old one. The lock keeps other servers out. A text
+// editor takes no lock, so the comparison comes last.
+func (d *draft) replace(ctx context.Context, path string) error {
+	info, err := os.Stat(path)
+	if err != nil {
+		return err
+	}
+	mode := info.Mode().Perm()
+	if slices.ContainsFunc(d.assignments, func(a assignment) bool { return holdsSecret(d.table.kind, a.key, plain(a.value)) }) {
+		mode &^= 0o007
+	}
+	hidden := filepath.Join(filepath.Dir(path), "."+filepath.Base(path))
+	next := hidden + "." + rand.Text()
+	if err := create(next, d.after, func(f *os.File) error { keepOwner(f, info); return f.Chmod(mode) }); err != nil {
+		return err
+	}
+	defer os.Remove(next)
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	lock := flock.New(hidden + ".lock")
+	if _, err := lock.TryLockContext(ctx, 20*time.Millisecond); err != nil {
+		return fmt.Errorf("lock the settings: %w", err)
+	}
+	defer lock.Close()
+	if now, _, err := config.ReadText(path); err != nil || string(now) != d.before {
+		return ErrChanged
+	}
+	defer syncDir(path)
+	return os.Rename(next, path)
+}
+
+// create writes and syncs a new private file, or leaves none. prepare may be nil.
+func create(path, text string, prepare func(*os.File) error) error {
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	if _, err = f.WriteString(text); err == nil && prepare != nil {
+		err = prepare(f)
+	}
+	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
+		_ = os.Remove(path)
+	}
+	return err
+}
+
+// syncDir makes the names beside a file outlast a power cut, on systems that can sync a folder.
+func syncDir(file string) {
+	if dir, err := os.Open(filepath.Dir(file)); err == nil {
+		_ = dir.Sync()
+		_ = dir.Close()
+	}
+}

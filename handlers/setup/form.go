@@ -1,0 +1,198 @@
+package setup
+
+import (
+	"cmp"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+
+	"comanda/handlers/source"
+	"comanda/handlers/target"
+	"comanda/store"
+)
+
+// The types of fields.
+const (
+	typeText    = "text"
+	typeAddress = "address"
+	typeList    = "list" // texts with commas between
+	typeSwitch  = "switch"
+	typeChoice  = "choice"
+	typeSecret  = "secret" // goes into a file of its own, which the key KEY-file names
+)
+
+// Field is one input of a form. Keys that are no field can't be changed from the console.
+type Field struct {
+	Key, Type string
+	Value     string // never a secret
+	Default   string
+	Choices   []string
+	Required  bool
+	Rare      bool     // few shops need it
+	Stored    bool     // it has a secret value, which an empty input keeps
+	Override  Override // if By is set, the field can't be changed
+}
+
+// Ref names a table. Without a Name it is a further source or gateway.
+type Ref struct {
+	Kind, Name string
+	Preset     string // of a new table, or another one for a target; "" keeps the table's
+}
+
+// Form is the form of one table.
+type Form struct {
+	Ref
+	File
+	Exists bool
+	Vendor string // the preset in effect, or ""
+	About  string // the preset's own words
+	Fields []Field
+
+	table table
+}
+
+// Presets lists the presets for a kind of table.
+func Presets(kind string) []string {
+	if kind == Source {
+		return source.Presets()
+	}
+	return target.Presets(kind)
+}
+
+// Form returns a table's form, store.ErrNotFound, or a *Refusal if the file can't be read.
+func (e *Editor) Form(r Ref) (*Form, error) {
+	file, d, err := e.read()
+	if err != nil {
+		return nil, err
+	}
+	if !slices.Contains(e.kinds(), r.Kind) {
+		return nil, store.ErrNotFound
+	}
+	t, err := d.find(r.Kind, r.Name)
+	if err != nil {
+		return nil, err
+	}
+	if r.Kind == Alert || r.Kind == Source && r.Name != "" || r.Preset == source.Versioned(t.values["preset"]) {
+		r.Preset = ""
+	}
+	if (r.Preset != "" || r.Name == "") && !slices.Contains(Presets(r.Kind), r.Preset) {
+		return nil, store.ErrNotFound
+	}
+	f := &Form{Ref: r, File: file, Exists: len(t.values) > 0, Vendor: cmp.Or(r.Preset, t.values["preset"]), table: t}
+	switch r.Kind {
+	case Source:
+		f.sourceFields()
+	case Alert:
+		f.Fields = []Field{{Key: "url", Type: typeAddress, Required: true}, {Key: "format", Type: typeChoice, Choices: []string{"json", "text"}, Default: "json"}}
+	default:
+		f.targetFields()
+	}
+	for i := range f.Fields {
+		f.fill(&f.Fields[i], e.opt.Overrides)
+	}
+	return f, nil
+}
+
+// add adds a field if it is wanted, or the table has its key already.
+func (f *Form) add(wanted bool, field Field) {
+	if wanted || f.table.values[field.fileKey()] != "" {
+		f.Fields = append(f.Fields, field)
+	}
+}
+
+func (f Field) fileKey() string {
+	if f.Type == typeSecret {
+		return f.Key + "-file"
+	}
+	return flat(f.Key)
+}
+
+// paidAtOnce is the choice for the key unknown that stands for credit = false.
+const paidAtOnce = "paid"
+
+func (f *Form) sourceFields() {
+	p, _ := source.Preset(f.Vendor) // a source with a map of its own has none
+	f.About = p.About
+	mapped, hasAPI := p.Map != "" || f.Vendor == "", p.Auth != ""
+	if f.Name == "" {
+		f.add(true, Field{Key: "name", Type: typeText, Required: true})
+	}
+	f.add(cmp.Or(f.table.values["signature"], p.Signature) != "none", Field{Key: "secret", Type: typeSecret, Required: true})
+	f.add(p.Signature == "square", Field{Key: "webhook-url", Type: typeText, Required: true})
+	for _, name := range p.Needs {
+		f.add(true, Field{Key: "with." + name, Type: typeText, Required: true})
+	}
+	f.add(hasAPI, Field{Key: "url", Type: typeAddress, Default: p.URL, Rare: p.URL != ""})
+	f.add(hasAPI, Field{Key: "token", Type: typeSecret, Required: p.Ask != ""})
+	f.add(p.TokenURL != "", Field{Key: "client", Type: typeSecret})
+	choices := []string{paidAtOnce, "accept", "refund"}
+	if mapped {
+		choices = append(choices, "review")
+	}
+	f.add(true, Field{Key: "unknown", Type: typeChoice, Choices: choices, Required: !f.Exists})
+	f.add(mapped, Field{Key: "trial", Type: typeSwitch})
+	f.add(p.PaymentIDs == nil || !*p.PaymentIDs, Field{Key: "own-sales", Type: typeSwitch})
+}
+
+var hostPlaceholder = regexp.MustCompile(`^https?://[^/]*\{(\w+)\}`)
+
+func (f *Form) targetFields() {
+	p, _ := target.Merged(f.Kind, map[string]any{"preset": f.Vendor}) // a table may have no preset
+	f.About = plain(p["about"])
+	address, refunds := plain(p["url"]), f.Kind == store.LedgerRefund
+	f.add(true, Field{Key: "url", Type: typeAddress, Default: address, Required: address == "", Rare: address != ""})
+	f.add(true, Field{Key: "token", Type: typeSecret, Required: p["auth"] != nil && p["token-url"] == nil})
+	f.add(p["token-url"] != nil, Field{Key: "client", Type: typeSecret})
+	needs, _ := p["needs"].([]any)
+	for _, name := range needs {
+		f.add(true, Field{Key: "with." + plain(name), Type: typeText, Required: true})
+	}
+	if m := hostPlaceholder.FindStringSubmatch(address); m != nil {
+		f.add(true, Field{Key: "with." + m[1], Type: typeText})
+	}
+	f.add(p["auth"] == nil, Field{Key: "lookup-url", Type: typeAddress})
+	f.add(refunds, Field{Key: "limit", Type: typeList})
+	f.add(refunds, Field{Key: "name", Type: typeText, Rare: true})
+	f.add(refunds, Field{Key: "serves", Type: typeList, Default: plain(p["serves"]), Rare: true})
+	for _, key := range []string{"timeout", "rate", "key-ttl"} {
+		f.add(true, Field{Key: key, Type: typeText, Default: plain(p[key]), Rare: true})
+	}
+}
+
+// fill gives a field its value of today.
+func (f *Form) fill(field *Field, overrides map[string]Override) {
+	value := f.table.values[field.fileKey()]
+	field.Override = overrides[f.Kind+"-"+field.fileKey()]
+	switch {
+	case f.Preset != "" && (field.Type == typeAddress || field.Type == typeSecret): // those of the former vendor
+	case field.Type == typeSecret || holdsSecret(f.Kind, field.Key, value):
+		field.Stored = value != ""
+	case field.Key == "unknown" && f.table.values["credit"] == "false":
+		field.Value = paidAtOnce
+	case field.Key == "trial" && !f.Exists:
+		field.Value = "true"
+	case field.Type == typeChoice:
+		field.Value = cmp.Or(value, field.Default)
+	default:
+		field.Value = value
+	}
+	field.Required = field.Required && !field.Stored
+}
+
+// Refill puts the inputs of a refused form back, without their secrets.
+func (f *Form) Refill(inputs url.Values) {
+	for i, field := range f.Fields {
+		if value := inputs.Get(field.Key); field.Type != typeSecret && !holdsSecret(f.Kind, field.Key, value) {
+			f.Fields[i].Value = value
+		}
+	}
+}
+
+// holdsSecret reports whether a value is an address with a password or a query, or a chat's, whose path is its secret.
+func holdsSecret(kind, key, value string) bool {
+	return strings.HasSuffix(key, "url") && (kind == Alert || strings.ContainsAny(keyQuery.ReplaceAllString(value, ""), "?@#"))
+}
+
+// keyQuery is a query that only carries a placeholder.
+var keyQuery = regexp.MustCompile(`\?\w+=\{\w+\}$`)

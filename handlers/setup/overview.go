@@ -1,0 +1,82 @@
+package setup
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"net/url"
+	"slices"
+	"strings"
+
+	"comanda/handlers/target"
+)
+
+// Overview is the file as it stands, without secrets.
+type Overview struct {
+	File
+	Pending            bool // the file differs from the one that the server started with
+	Sources, Targets   []Entry
+	Alerts             Entry
+	Senders            []Override // sources that flags give
+	Problems, Warnings []string   // of the next start, in English
+}
+
+// Entry is one table in the overview.
+type Entry struct {
+	Ref
+	Host      string // "" without an address
+	Trial     bool
+	Pending   bool
+	Overrides []Override
+}
+
+// Overview lists the tables, and checks the file.
+func (e *Editor) Overview(ctx context.Context) Overview {
+	file, d, err := e.read()
+	o := Overview{File: file, Pending: file.text != string(e.opt.Started)}
+	if why, unread := err.(*Refusal); unread {
+		o.Problems = why.Says
+		return o
+	}
+	if o.Warnings, err = e.opt.Next.Check(ctx, []byte(file.text)); err != nil {
+		o.Problems = sentences(err)
+	}
+	started, _ := decode(string(e.opt.Started)) // the server runs with it
+	for _, kind := range e.kinds() {
+		for _, t := range d.tables(kind) {
+			switch entry := e.entry(t, started); kind {
+			case Source:
+				o.Sources = append(o.Sources, entry)
+			case Alert:
+				o.Alerts = entry
+			default:
+				o.Targets = append(o.Targets, entry)
+			}
+		}
+	}
+	if senders, given := e.opt.Overrides[Source]; given {
+		o.Senders = []Override{senders}
+	}
+	return o
+}
+
+func (e *Editor) entry(t table, started document) Entry {
+	before, _ := started.find(t.kind, t.name) // a new table has no values there
+	entry := Entry{Ref: Ref{t.kind, t.name, t.values["preset"]}, Trial: t.values["trial"] == "true", Pending: !maps.Equal(before.values, t.values)}
+	preset, _ := target.Merged(t.kind, map[string]any{"preset": entry.Preset}) // a table may have none
+	entry.Host = host(cmp.Or(e.opt.Overrides[t.kind+"-url"].Value, t.values["url"], plain(preset["url"])))
+	for _, name := range slices.Sorted(maps.Keys(e.opt.Overrides)) {
+		if strings.HasPrefix(name, t.kind+"-") {
+			entry.Overrides = append(entry.Overrides, e.opt.Overrides[name])
+		}
+	}
+	return entry
+}
+
+// host is the part of an address that holds no secret.
+func host(address string) string {
+	if u, err := url.Parse(address); err == nil && (u.Host != "" || address == "") {
+		return u.Host
+	}
+	return "…"
+}
