@@ -101,6 +101,11 @@ func try(ctx context.Context, t cli.TargetConfig) (string, error) {
 	return effects.NewTarget(client, nil).Try(ctx)
 }
 
+// tryAlert sends one alert that is only a test.
+func tryAlert(ctx context.Context, c cli.RemoteConfig, text string) error {
+	return effects.NewNotifier(c.AlertURL, c.AlertPlain, nil).Notify(ctx, "test", "test", text, time.Now())
+}
+
 // program holds the streams and settings that all commands share.
 type program struct {
 	stdout, stderr io.Writer
@@ -418,7 +423,8 @@ func (a *appliance) runOnce(serving context.Context) func(context.Context) (hand
 // consoleOptions wires the operator's console.
 func (a *appliance) consoleOptions(c cli.ServeConfig, sample func(context.Context) (string, error)) console.Options {
 	opt := console.Options{DB: a.db, Graph: dependencyGraph(c.Remote), TargetNames: a.targets, LedgerTypes: a.effects.LedgerTypes(), Zone: c.Zone,
-		Version: cli.ReadVersion().Line(), Rules: classify.New(c.Classify), Log: a.log, Sample: sample, Backups: a.backups}
+		Version: cli.ReadVersion().Line(), Rules: classify.New(c.Classify), Log: a.log, Sample: sample, Backups: a.backups,
+		Setup: c.Editor(a.db, effects.CheckAddress, tryAlert)}
 	for _, s := range c.Settings {
 		opt.Settings = append(opt.Settings, console.Setting(s))
 	}

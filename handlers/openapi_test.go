@@ -47,6 +47,8 @@ var notForPrograms = []string{
 	"GET /sources", "GET /deliveries", "GET /deliveries/:id", "GET /waiting", "POST /deliveries/retry", "POST /waiting/confirm", "POST /waiting/act",
 	"POST /refused/dismiss",
 	"GET /login", "POST /login", "POST /logout", "GET /sessions", "POST /sessions",
+	"GET /orders/:id/slip", "GET /settings", "GET /settings/logo", "GET /settings/shop", "GET /settings/edit",
+	"POST /settings/shop", "POST /settings/edit", "POST /settings/test", "POST /settings/accounts", "POST /settings/tokens",
 }
 
 // fullRig has all that a server can have.

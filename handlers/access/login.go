@@ -206,6 +206,16 @@ func (h hashing) enter(ctx context.Context) (leave func(), err error) {
 	}
 }
 
+// Hash is HashPassword within the gate's bound on memory. It returns ErrBusy as Login does.
+func (g *Gate) Hash(ctx context.Context, password string) (string, error) {
+	leave, err := g.hashing.enter(ctx)
+	if err != nil {
+		return "", err
+	}
+	defer leave()
+	return HashPassword(password), nil
+}
+
 // NewToken makes a token and the hash that the file keeps.
 func NewToken() (token string, secret [32]byte) {
 	token = tokenPrefix + rand.Text() + rand.Text()

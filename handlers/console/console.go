@@ -11,6 +11,7 @@ import (
 	"comanda/handlers/access"
 	"comanda/handlers/classify"
 	"comanda/handlers/graph"
+	"comanda/handlers/setup"
 	"comanda/store"
 )
 
@@ -22,6 +23,7 @@ type Options struct {
 	LedgerTypes map[string]string // the ledger's effect type for each ticket type
 	Settings    []Setting         // as this process was started
 	Rules       *classify.Rules   // classify an order that a person accepts; nil means the built-in rules
+	Setup       *setup.Editor     // of comanda.toml; nil hides its sources, targets and alerts
 	Version     string            // one line
 	// Zone is the time zone of the pages; nil means the machine's.
 	Zone *time.Location
@@ -53,6 +55,8 @@ type Console struct {
 	mapped atomic.Bool    // the file has a source; sources are never removed
 
 	flashes flashes
+
+	testedAlert testedAlert
 }
 
 // New builds the console. It panics if its own templates or words can't be read.
@@ -129,6 +133,17 @@ func (c *Console) Routes(gate *access.Gate, ready func() (reasons, warnings []st
 	put(http.MethodPost, "/logout", access.View, c.logout)
 	get("/sessions", c.sessions)
 	put(http.MethodPost, "/sessions", access.View, c.endSession) // endSession requires the role operate for another account's session
+
+	get("/orders/:id/slip", c.slip)
+	get("/settings", c.settings)
+	get("/settings/logo", c.logo)
+	put(http.MethodGet, "/settings/shop", access.Operate, c.letterhead)
+	put(http.MethodGet, "/settings/edit", access.Operate, c.setting)
+	post("/settings/shop", c.setLetterhead)
+	post("/settings/edit", c.changeSetting)
+	post("/settings/test", c.testSetting)
+	post("/settings/accounts", c.changeAccount)
+	post("/settings/tokens", c.addToken)
 
 	get("/events", c.events)
 	put(http.MethodGet, "/static/:id", access.Open, c.file)

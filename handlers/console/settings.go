@@ -1,0 +1,210 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+	"net/url"
+	"strings"
+	"sync"
+	"time"
+
+	"comanda/handlers/access"
+	"comanda/handlers/setup"
+	"comanda/store"
+)
+
+// settingsSheet is the overview of the settings.
+type settingsSheet struct {
+	*setup.Overview // nil for the role view
+	Shop            store.Letterhead
+}
+
+// vendor is a preset with the name by which a shop knows it.
+type vendor struct{ Preset, Name string }
+
+var vendorNames = map[string]string{"woocommerce": "WooCommerce", "mercadopago": "Mercado Pago", "paypal": "PayPal", "rest": "REST API", "n8n": "n8n"}
+
+func vendorName(preset string) string {
+	name, _, _ := strings.Cut(preset, "@")
+	if known := vendorNames[name]; known != "" || name == "" {
+		return known
+	}
+	return strings.ToUpper(name[:1]) + name[1:]
+}
+
+func vendors(kind string) (all []vendor) {
+	for _, preset := range setup.Presets(kind) {
+		all = append(all, vendor{preset, vendorName(preset)})
+	}
+	return all
+}
+
+// settings is GET /settings.
+func (c *Console) settings(v *visit) error {
+	var s settingsSheet
+	if err := v.view(func(tx *store.Tx) (err error) { s.Shop, err = tx.Letterhead(); return err }); err != nil {
+		return err
+	}
+	if c.opt.Setup != nil && access.VisitorOf(v.Context).MayOperate() {
+		s.Overview = new(c.opt.Setup.Overview(v.Request().Context()))
+	}
+	return v.show(http.StatusOK, "settings", sheet{Body: &s})
+}
+
+// settingSheet is the form of a source, a target or the alerts.
+type settingSheet struct {
+	*setup.Form
+	Refusal *setup.Refusal
+	Paste   *setup.Paste
+}
+
+// settingField is a field as its template needs it.
+type settingField struct {
+	setup.Field
+	Label   string // the id of its word
+	Hint    string
+	Managed bool
+	Wrong   bool
+}
+
+// presetValues are the words for the values that presets need. Any other is shown by its key.
+var presetValues = map[string]string{"with.currency": "currency", "with.location": "location", "with.merchant": "merchant", "with.prefix": "prefix"}
+
+// Group returns the usual fields, or the rare ones. A rare field that is filled in counts as usual.
+func (s settingSheet) Group(rare bool) (all []settingField) {
+	for _, f := range s.Fields {
+		wrong := s.Refusal != nil && s.Refusal.Key == f.Key
+		word := cmp.Or(presetValues[f.Key], f.Key)
+		one := settingField{f, "setting.field." + word, "setting.hint." + word, s.State == setup.Managed, wrong}
+		switch {
+		case s.Kind == setup.Alert && word == "url":
+			one.Hint = "setting.alert_hint"
+		case s.Kind == setup.Source && word == "url":
+			one.Hint = "setting.source_hint"
+		}
+		if rare == (f.Rare && f.Value == "" && !f.Stored && f.Override.By == "" && !wrong) {
+			all = append(all, one)
+		}
+	}
+	return all
+}
+
+func settingRef(q url.Values) setup.Ref {
+	return setup.Ref{Kind: q.Get("kind"), Name: q.Get("name"), Preset: q.Get("preset")}
+}
+
+// setting is GET /settings/edit?kind=refund&name=refund&preset=stripe@1.
+func (c *Console) setting(v *visit) error {
+	return c.showSetting(v, http.StatusOK, settingSheet{}, nil)
+}
+
+// showSetting shows the form that the address names, with the inputs of a form that was sent, if any.
+func (c *Console) showSetting(v *visit, status int, s settingSheet, inputs url.Values) (err error) {
+	if c.opt.Setup == nil {
+		return store.ErrNotFound
+	}
+	if s.Form, err = c.opt.Setup.Form(settingRef(v.QueryParams())); err != nil {
+		return v.warnOfSettings(err)
+	}
+	if inputs != nil {
+		s.Refill(inputs)
+	}
+	title := v.lang.sayOr("settings.kind."+s.Kind, s.Kind)
+	return v.show(status, "setting", sheet{Title: title, Path: v.Request().URL.RequestURI(), Body: s})
+}
+
+// warnOfSettings shows a *setup.Refusal above the overview, and returns any other error.
+func (v *visit) warnOfSettings(err error) error {
+	if why, refused := errors.AsType[*setup.Refusal](err); refused {
+		return v.tell("/settings", &flash{Text: v.lang.say("setting.refused." + why.Code), Warn: true, Notes: why.Says})
+	}
+	return err
+}
+
+// changeSetting is POST /settings/edit, with the query of its GET.
+func (c *Console) changeSetting(v *visit) error {
+	f, err := v.form()
+	if err != nil {
+		return err
+	}
+	if c.opt.Setup == nil {
+		return store.ErrNotFound
+	}
+	ref := settingRef(v.QueryParams())
+	result, err := c.opt.Setup.Apply(v.Request().Context(), setup.Change{Ref: ref, Version: f.Get("version"), Inputs: f, Remove: f.Has("remove")})
+	if f.Has("remove") {
+		f = nil
+	}
+	why, refused := errors.AsType[*setup.Refusal](err)
+	switch {
+	case errors.Is(err, setup.ErrChanged): // the old inputs would undo the other change
+		return c.showSetting(v, http.StatusConflict, settingSheet{Refusal: why}, nil)
+	case refused:
+		return c.showSetting(v, http.StatusUnprocessableEntity, settingSheet{Refusal: why}, f)
+	case err != nil:
+		return err
+	case result.Paste != nil:
+		return c.showSetting(v, http.StatusOK, settingSheet{Paste: result.Paste}, f)
+	case !result.Saved:
+		return v.done("/settings", v.lang.say("settings.unchanged"))
+	case result.Summary != "":
+		v.logOutside("settings changed", strings.TrimSpace("["+ref.Kind+"] "+ref.Name), result.Summary)
+	}
+	return v.done("/settings", v.lang.say("settings.saved"))
+}
+
+// logOutside logs an act outside the database. The act stands even if the operator log can't be written.
+func (v *visit) logOutside(action, subject, detail string) {
+	opt, who := v.console.opt, v.who()
+	err := opt.DB.Update(context.WithoutCancel(v.Request().Context()), func(tx *store.Tx) error { return tx.Log(who, action, subject, detail) })
+	if err != nil {
+		opt.Log.Warn("an act is missing from the operator log", "who", who, "action", action, "subject", subject, "detail", detail, "error", err)
+	}
+}
+
+// testWithin ends a test before the server would end its request.
+const testWithin = 25 * time.Second
+
+// testSetting is POST /settings/test with target=NAME or alert=TIME.
+func (c *Console) testSetting(v *visit) error {
+	f, err := v.form()
+	if err != nil {
+		return err
+	}
+	if c.opt.Setup == nil {
+		return store.ErrNotFound
+	}
+	ctx, cancel := context.WithTimeout(v.Request().Context(), testWithin)
+	defer cancel()
+	if f.Has("alert") {
+		return c.testAlert(ctx, v, f.Get("alert"))
+	}
+	says, err := c.opt.Setup.Try(ctx, f.Get("target"))
+	if err != nil {
+		return v.warnOfSettings(err)
+	}
+	v.logOutside("settings tested", f.Get("target"), "")
+	return v.tell("/settings", &flash{Text: v.lang.say("settings.tested"), Notes: []string{says}})
+}
+
+// testAlert sends one alert for each showing of the button.
+func (c *Console) testAlert(ctx context.Context, v *visit, shown string) error {
+	c.testedAlert.Lock()
+	defer c.testedAlert.Unlock()
+	if shown == "" || shown != c.testedAlert.shown {
+		if err := c.opt.Setup.Alert(ctx, v.lang.say("settings.alert_text")); err != nil {
+			return v.warnOfSettings(err)
+		}
+		c.testedAlert.shown = shown
+		v.logOutside("settings tested", setup.Alert, "")
+	}
+	return v.done("/settings", v.lang.say("settings.alerted"))
+}
+
+// testedAlert remembers the form of the last test alert, by the time at which its page was shown.
+type testedAlert struct {
+	sync.Mutex
+	shown string
+}

@@ -1,0 +1,112 @@
+package console
+
+import (
+	"bytes"
+	"errors"
+	"image"
+	"image/png"
+	"io"
+	"mime/multipart"
+	"net/http"
+	"regexp"
+	"testing"
+
+	"comanda/store"
+)
+
+const (
+	slipOfFirst   = "/orders/ORD-1/slip"
+	saysConfirmed = "has confirmed this refund"
+)
+
+// gatewayConfirms has a gateway make a ticket's refund under a reference.
+func (s *shop) gatewayConfirms(ticket int64, ledgerType, reference string) {
+	s.claim(ticket, func(tx *store.Tx, token string) (bool, error) {
+		const gate = "https://pay.example/x"
+		_, marked := tx.MakeReal([]store.TargetAddress{{Name: "refund", URL: gate}}, "test")
+		a, begun := tx.BeginAttempt(store.Begin{Ticket: ticket, Token: token, Kind: "send", Target: "refund", Address: gate, Letter: store.Letter{Key: "k-1"}})
+		ended := tx.EndAttempt(store.Ended{ID: a.ID, Outcome: string(store.Happened), Receipt: reference})
+		_, err := tx.Remember(ticket, ledgerType, "remote")
+		return true, errors.Join(marked, begun, ended, err)
+	})
+}
+
+func TestSlipIsHonestAboutARefund(t *testing.T) {
+	t.Parallel()
+	pendingRefund(t).get(slipOfFirst).wants(200, "Not confirmed yet").never(saysConfirmed)
+	s := newShop(t)
+	id := s.decide("ORD-1")
+	s.bury(s.decide(".."), "rejected: 422")
+	s.get(slipPath("..")).wants(200, "was not made").never("422<")
+	s.update(func(tx *store.Tx) error { _, err := tx.Remember(id, store.LedgerRefund, "local"); return err })
+	s.get(slipOfFirst).wants(200, "no money was moved").never(saysConfirmed)
+	s.hold("shop/1", "same payment", "pay_1")
+	s.get(slipPath("shop/1")).wants(200, "has not confirmed this order", "pay_1")
+	s.get(slipPath("none")).wants(404)
+
+	s = newShop(t)
+	s.gatewayConfirms(s.decide("ORD-1"), store.LedgerRefund, "re_77")
+	hash := regexp.MustCompile(`[0-9a-f]{64}`).FindString(s.get(slipOfFirst).wants(200, saysConfirmed, "re_77", "MXN 2,154.00", `href="/orders/ORD-1/receipt"`).body)
+	s.get("/orders/ORD-1/receipt").wants(200, `id="sha256">`+hash+"<")
+	s.update(func(tx *store.Tx) error { _, err := tx.Hear(store.News{Key: "k-1", Outcome: store.Failed}); return err })
+	s.get(slipOfFirst).wants(200, "The shop has to check").never("re_77")
+}
+
+func TestSlipListsParts(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.update(func(tx *store.Tx) error {
+		_, err := tx.Record(store.Decision{
+			Event: store.Event{EventID: "E", OrderID: "ORD-1", Body: store.Text(`{}`), Digest: make([]byte, 32), Outcome: "decided"},
+			Order: &store.Order{OrderID: "ORD-1", EventID: "E", CustomerID: "Doña Lupe", Amount: "100.00", Currency: "MXN", Category: "coffee", Priority: "low",
+				CreditOK: true, Decision: "inventory", LineItems: store.JSON(`[{"sku":"CAFE","quantity":4}]`), CreditSource: "book"}})
+		for _, amount := range []string{"30.00", "0.10", "0.20", "7.77"} {
+			_, refused := tx.GiveBack(store.NewPart{OrderID: "ORD-1", ID: amount, Amount: amount, Lines: []store.PartLine{{SKU: "CAFE", Quantity: "1"}}, Who: "test"})
+			err = errors.Join(err, refused)
+		}
+		_, refused := tx.UndoPart("ORD-1", "7.77", "test")
+		return errors.Join(err, refused)
+	})
+	s.gatewayConfirms(1, store.LedgerPartRefund, "re_1")
+	s.get(slipOfFirst).wants(200, "Doña Lupe", "4 × CAFE", "1 × CAFE", "re_1", "so farMXN 30.00", "Not confirmed yetMXN 0.30").never("\u00a07.77")
+}
+
+func TestLetterhead(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.decide("ORD-1")
+	send := func(logo []byte, box string) page {
+		var body bytes.Buffer
+		w := multipart.NewWriter(&body)
+		for name, value := range map[string]string{"name": "Café <b>Luz", "language": "es-AR", "paper": "80", box: "on"} {
+			_ = w.WriteField(name, value)
+		}
+		if logo != nil {
+			file, _ := w.CreateFormFile("logo", "logo.png")
+			_, _ = file.Write(logo)
+		}
+		_ = w.Close()
+		return s.do("POST", "/settings/shop", nil, func(r *http.Request) {
+			r.Body = io.NopCloser(&body)
+			r.Header.Set("Content-Type", w.FormDataContentType())
+		})
+	}
+	picture := func(width int) []byte {
+		var b bytes.Buffer
+		_ = png.Encode(&b, image.NewGray(image.Rect(0, 0, width, 1)))
+		return b.Bytes()
+	}
+	for _, bad := range [][]byte{[]byte("<svg/>"), picture(mostLogoPixels + 1), picture(9)[:45]} {
+		send(bad, "x").wants(422, "Nothing was saved", "Luz")
+	}
+	send(picture(9), "x").wants(303)
+	send(nil, "x").wants(303)
+	if p := s.get("/settings/logo"); p.body != string(picture(9)) || p.header.Get("Content-Type") != "image/png" {
+		t.Errorf("the logo is %q, %v", p.body, p.header)
+	}
+	s.get(slipOfFirst).wants(200, `<html lang="en">`, "Back to the order", `paper-80" lang="es"`, "Aún sin confirmar", "2.154,00", "Luz", "/settings/logo").never("<b>Luz")
+	s.lang = "es"
+	s.get(slipOfFirst+"?lang=en&paper=page").wants(200, "Volver al pedido", `paper-page" lang="en"`, "Order total")
+	send(nil, "no-logo").wants(303)
+	s.get("/settings/logo").wants(404)
+}
