@@ -489,6 +489,7 @@ func (a *appliance) startUpkeep(ctx context.Context, service *cli.Service) (ende
 	}
 	all.Go(func() { upkeep.WatchDamage(ctx, a.db, a.log) })
 	all.Go(func() { service.Report(ctx, a.serviceLine) })
+	all.Go(func() { upkeep.KeepIndex(ctx, a.db, a.log) })
 	all.Go(func() { upkeep.FreeMemory(ctx, a.db) })
 	return all.Wait
 }

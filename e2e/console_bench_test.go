@@ -1,67 +1,101 @@
 package e2e
 
 import (
+	"fmt"
 	"io"
 	"net/http"
+	"net/url"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"comanda/store"
 )
 
-// A shop's file after years: 500,000 orders of four lines, all carried out, and 50,000 refunds that wait.
-const (
-	sqlYearsOrders = `WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 550000)
+// A shop's file after three years: $1 orders up to the time $2, of 20,000 customers. Every twentieth is refunded. The
+// refunds of the newest tenth wait, and a few of those are dead. Keys grow with the rows, which makes the file quick to build.
+var sqlYears = []string{
+	`PRAGMA synchronous = OFF`, `PRAGMA cache_size = -400000`,
+	`WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < $1)
 		INSERT INTO orders (order_id, event_id, customer_id, amount, currency, category, priority, credit_ok, decision, decided_at, line_items, seq)
-		SELECT 'ORD-' || i, 'EVT-' || i, 'CUS-' || i % 1000, '100.00', 'MXN', 'coffee', 'low', i <= 500000, iif(i <= 500000, 'inventory', 'refund'), $1 - 550000 + i, '[]', i FROM n`
-	sqlYearsEvents  = `INSERT INTO events (event_id, order_id, body, received_at, seq) SELECT event_id, order_id, CAST('{}' AS BLOB), decided_at, seq FROM orders`
-	sqlYearsTickets = `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, status, created_at, processed_at, seq, ended_seq)
-		SELECT order_id, 'inventory_sync', '{"sku":"CF","quantity":1}', 'inventory:' || order_id || ':' || k.value, 'done', decided_at, decided_at, seq, seq
-		FROM orders, json_each('["A","B","C","D"]') AS k WHERE credit_ok = 1 ORDER BY orders.rowid`
-	sqlYearsWaiting = `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, status, created_at, seq)
-		SELECT order_id, 'issue_refund', '{"amount":100.00,"currency":"MXN"}', 'refund:' || order_id, 'pending', decided_at, seq FROM orders WHERE credit_ok = 0 ORDER BY rowid`
-	sqlYearsEffects = `INSERT INTO external_effects_log (effect_key, effect_type, order_id, occurred_at, seq) SELECT idempotency_key, 'inventory', aggregate_id, created_at, seq FROM outbox WHERE status = 'done'`
-	sqlYearsLedger  = `INSERT INTO ledger (effect_key, order_id, effect_type, status, created_at, how, seq) SELECT idempotency_key, aggregate_id, 'inventory', 'done', created_at, 'local', seq FROM outbox WHERE status = 'done' ORDER BY idempotency_key`
-)
+		SELECT 'ORD-' || (1000000 + i), 'EVT-' || (1000000 + i), iif(i = 20, 'Doña Lupe', 'CUS-' || (i * 7919 % 20000)), iif(i = 20, 5409, 20 + i * 31 % 9001) || '.00',
+		iif(i % 17, 'MXN', 'USD'), 'coffee', 'low', i % 20 > 0, iif(i % 20, 'inventory', 'refund'), $2 - ($1 - i) * 47000, '[{"sku":"CF-' || (i % 40) || '","quantity":2}]', i FROM n`,
+	`INSERT INTO events (event_id, order_id, body, received_at, seq, source) SELECT event_id, order_id, CAST('{}' AS BLOB), decided_at, seq, iif(seq % 3, '', 'web') FROM orders`,
+	`INSERT INTO outbox (id, aggregate_id, effect_type, payload, idempotency_key, status, created_at, processed_at, seq, ended_seq)
+		SELECT seq, order_id, iif(credit_ok, 'inventory_sync', 'issue_refund'), iif(credit_ok, trim(line_items, '[]'), '{"amount":' || amount || ',"currency":"' || currency || '"}'),
+		decision || ':' || order_id || iif(credit_ok, ':CF-' || (seq % 40), ''), status, decided_at, iif(status = 'pending', NULL, decided_at), seq, seq
+		FROM (SELECT *, CASE WHEN credit_ok OR seq < $1 * 0.9 THEN 'done' WHEN seq % 1000 THEN 'pending' ELSE 'dead' END AS status FROM orders)`,
+	`INSERT INTO ledger (effect_key, order_id, effect_type, status, created_at, how, seq)
+		SELECT idempotency_key, aggregate_id, iif(id % 20, 'inventory', 'refund'), 'done', created_at, 'remote', seq FROM outbox WHERE status = 'done'`,
+	`INSERT INTO attempts (ticket_id, claim_token, begun_at, ended_at, outcome, kind, target, receipt, number, seq, ended_seq)
+		SELECT id, 't', created_at, created_at, 'done', 'send', 'refund', 're_' || id || 'Xq', 1, seq, seq FROM outbox WHERE status = 'done' AND id % 20 = 0`,
+	`INSERT INTO customers (customer_id, name, id_fold, name_fold, mode) SELECT id, name, lower(id), lower(name), 'book'
+		FROM (SELECT 'CUS-' || seq AS id, iif(seq % 10, 'Juan ', 'Maria ') || char(65 + seq % 26, 97 + seq / 26 % 26, 97 + seq / 676 % 26) || 'ez' AS name FROM orders WHERE rowid < 20000)`,
+	`INSERT INTO credit_limits (customer_id, currency, limit_amount, updated_at) SELECT customer_id, 'MXN', '9000.00', $2 FROM customers`,
+	`UPDATE sequence SET value = $1 + 1`,
+}
 
-// How long each page takes over HTTP with 2,000,000 done and 50,000 pending tickets.
+func fileOfYears(b *testing.B, path string, orders int) {
+	check := func(err error) {
+		if err != nil {
+			b.Fatal(err)
+		}
+	}
+	began := time.Now()
+	check(must(store.Open(b.Context(), path, store.Options{}))(b).Close())
+	client := must(openOutside(path))(b)
+	for _, text := range sqlYears {
+		must(client.exec(b.Context(), strings.NewReplacer("$1", fmt.Sprint(orders), "$2", fmt.Sprint(began.UnixMilli())).Replace(text)))(b)
+	}
+	check(client.close())
+	built := time.Now()
+	db := must(store.Open(b.Context(), path, store.Options{Synchronous: "OFF"}))(b)
+	check(db.Index(b.Context(), store.IndexSet, nil))
+	check(db.Close())
+	fmt.Printf("%d orders: built in %.1f s, indexed in %.1f s\n", orders, built.Sub(began).Seconds(), time.Since(built).Seconds())
+}
+
+func pagesOfYears(orders int) []string {
+	old := time.Now().Add(-time.Duration(orders) * 40 * time.Second).Format(time.DateOnly)
+	paths := strings.Fields(`/ /attention /waiting /sources /deliveries /graph /truth /relay /sessions /settings /reconcile /manual
+		/rail /rail?status=done /rail?status=pending /rail?status=dead /rail?status=done&type=inventory_sync /rail?before=1000 /tickets/20
+		/customers /customers?q=maria /customers/CUS-7919 /orders/ORD-1000021 /orders/ORD-1000020/receipt /orders/ORD-1000020/slip
+		/orders /orders?before=1000 /orders?state=needs_you /orders?state=waits_gateway /orders?state=closed /orders?state=refunded&source=web
+		/orders?customer=CUS-7919 /orders?name=maria /day /day?span=week /day?span=month /day?span=month&format=csv /day?span=month&format=xlsx
+		/search?q=ORD-1000020 /search?q=20`)
+	paths = append(paths, "/orders?from="+old+"&to="+old, "/day?span=month&date="+old)
+	for _, text := range []string{"lupe", "Doña Lupe 5,409", "Doña Lupe asks for her 5,409 pesos", "5409.00", "1000020", "ord 1000020", "ord-10000", "cf-7", "cf-7 cf-8",
+		"c", "ord 5409", "maria", "maria kaaez", "maria 5409", "RE_20xq", "nothing"} {
+		paths = append(paths, "/orders?q="+url.QueryEscape(text))
+	}
+	return paths
+}
+
+// The time of each page and each kind of search over HTTP with 2,000,000 orders; 20,000 with -short.
 func BenchmarkConsolePages(b *testing.B) {
+	p, orders := onFile(b, builtProgram(b)), 2_000_000
 	if testing.Short() {
-		b.Skip("the file alone takes a minute; BenchmarkFlat asks for the same pages of a smaller one")
+		orders = 20_000
 	}
-	p := onFile(b, builtProgram(b))
-	db := must(store.Open(b.Context(), p.file, store.Options{}))(b)
-	if err := db.Close(); err != nil {
-		b.Fatal(err)
-	}
-	client := must(openOutside(p.file))(b)
-	for _, text := range []string{`PRAGMA synchronous = OFF`, `PRAGMA cache_size = -400000`} {
-		must(client.exec(b.Context(), text))(b)
-	}
-	must(client.exec(b.Context(), sqlYearsOrders, time.Now().UnixMilli()))(b)
-	for _, text := range []string{sqlYearsEvents, sqlYearsTickets, sqlYearsWaiting, sqlYearsEffects, sqlYearsLedger, `UPDATE sequence SET value = 600000`} {
-		must(client.exec(b.Context(), text))(b)
-	}
-	if err := client.close(); err != nil {
-		b.Fatal(err)
-	}
-	base := must(p.serve("", "--no-relay"))(b).url
-	for name, path := range map[string]string{
-		"counter": "/", "rail": "/rail", "rail done": "/rail?status=done", "rail pending": "/rail?status=pending", "rail of a type": "/rail?status=done&type=inventory_sync", "rail, no such": "/rail?status=dead",
-		"rail, far down": "/rail?before=1000000", "orders": "/orders", "order": "/orders/ORD-250000", "receipt": "/orders/ORD-250000/receipt", "attention": "/attention", "graph": "/graph", "relay": "/relay",
-		"search an order": "/search?q=ORD-250000", "search a beginning": "/orders?q=ORD-2500", "search nothing": "/search?q=nothing",
-	} {
-		b.Run(name, func(b *testing.B) {
-			for b.Loop() {
-				req := must(http.NewRequestWithContext(b.Context(), http.MethodGet, base+path, nil))(b)
-				res := must(http.DefaultTransport.RoundTrip(req))(b)
-				if _, err := io.Copy(io.Discard, res.Body); err != nil || res.StatusCode >= 400 {
-					b.Fatalf("%s: %s, %v", path, res.Status, err)
-				}
-				_ = res.Body.Close()
+	fileOfYears(b, p.file, orders)
+	base, slowest := must(p.serve("", "--no-relay"))(b).url, 0.0
+	fmt.Println("  median    first (ms)")
+	for _, path := range pagesOfYears(orders) {
+		var took []float64
+		for range 5 {
+			began := time.Now()
+			res := must(http.DefaultTransport.RoundTrip(must(http.NewRequestWithContext(b.Context(), http.MethodGet, base+path, nil))(b)))(b)
+			if _, err := io.Copy(io.Discard, res.Body); (err != nil || res.StatusCode >= 400) && took == nil {
+				b.Errorf("%s: %s, %v", path, res.Status, err)
 			}
-			b.ReportMetric(float64(b.Elapsed().Microseconds())/1000/float64(b.N), "ms")
-			b.ReportMetric(0, "ns/op")
-		})
+			_ = res.Body.Close()
+			took = append(took, time.Since(began).Seconds()*1000)
+		}
+		median := slices.Sorted(slices.Values(took))[2]
+		slowest = max(slowest, median)
+		fmt.Printf("%8.1f %8.1f  %s\n", median, took[0], path)
 	}
+	b.ReportMetric(slowest, "slowest-ms")
+	b.ReportMetric(0, "ns/op")
 }

@@ -130,7 +130,7 @@ func (tx *Tx) Record(d Decision) (int, error) {
 	if err := tx.sql.SplitDecision(); err != nil { // does nothing, except in the test build without guards
 		return 0, err
 	}
-	return tx.InsertTickets(d.Tickets...)
+	return tx.insertTickets(d.Tickets)
 }
 
 const sqlInsertEvent = `INSERT INTO events (` + eventColumns + `) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11)

@@ -20,5 +20,5 @@ func (tx *Tx) deriveRows() error {
 			return err
 		}
 	}
-	return nil
+	return tx.DropIndex() // a dump numbers the orders anew
 }

@@ -39,6 +39,9 @@ const sqlTooLate = `UPDATE outbox SET detail = 'it happened after all, and this 
 	WHERE id = $1 AND status IN ('dead', 'discarded')`
 
 func (tx *Tx) noteTooLate(ticket int64) error {
+	if err := tx.endedTicketChanged(ticket); err != nil {
+		return err
+	}
 	if err := tx.applyRules(stageDone, ticket); err != nil {
 		return err
 	}
@@ -93,6 +96,9 @@ const (
 // failLater records that an effect which the target had accepted or confirmed has failed there. The ledger holds only
 // effects that stand, so its row goes; the attempts keep the story. The ticket goes to review with its key spent.
 func (tx *Tx) failLater(ticket int64, why string) error {
+	if err := tx.endedTicketChanged(ticket); err != nil {
+		return err
+	}
 	if err := tx.revive(sqlPrunedByTicket, ticket); err != nil {
 		return err
 	}

@@ -155,6 +155,9 @@ func (tx *Tx) forgetOrder(orderID, customer string, seal Seal, checkOnly bool) e
 	if checkOnly {
 		return nil
 	}
+	if err := tx.forgetTerms(orderID, customer); err != nil {
+		return err
+	}
 	cut, err := tx.planCut(s, byClockAlone(tx.now, 0), false)
 	if err == nil {
 		err = tx.applyCut(orderID, sum, cut)

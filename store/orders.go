@@ -19,21 +19,6 @@ func (tx *Tx) SearchOrders(prefix, after string, limit int) ([]Order, error) {
 	return collectPage(tx, sqlOrdersSearch, []any{prefix, after, limit}, scanOrder)
 }
 
-// StatusCount is so many tickets in one state.
-type StatusCount struct {
-	Status string
-	N      int64
-}
-
-// By the index of aggregate_id.
-const sqlOrderStatuses = `SELECT CASE WHEN ` + isAtTarget + ` THEN '` + PendingAtTarget + `' ELSE status END, count(*)
-	FROM outbox WHERE aggregate_id = $1 GROUP BY 1`
-
-// OrderStatuses counts an order's tickets by Ticket.State.
-func (tx *Tx) OrderStatuses(orderID string) ([]StatusCount, error) {
-	return collect(tx, sqlOrderStatuses, []any{orderID}, func(scan func(...any) error, c *StatusCount) error { return scan(&c.Status, &c.N) })
-}
-
 const sqlOrdersSince = `SELECT order_id FROM orders WHERE rowid > $1 AND rowid <= $2 AND decided_at >= $3`
 
 // OrdersSince hands take the id of each order that was decided at or after a time, oldest first, outside any transaction.

@@ -137,6 +137,9 @@ func (tx *Tx) GiveBack(n NewPart) (PartResult, error) {
 	if _, err := tx.exec(sqlInsertPart, n.OrderID, p.ID, p.Key, p.Amount, p.ToAccount, string(lines), p.Restock, g.AtShop, tx.now, p.Seq); err != nil {
 		return r, err
 	}
+	if err := tx.orderChanged(n.OrderID); err != nil {
+		return r, err
+	}
 	if err := tx.payPart(g.order, p); err != nil {
 		return r, err
 	}

@@ -62,6 +62,9 @@ func (tx *Tx) UndoPart(orderID, id, who string) (PartResult, error) {
 	if _, err := tx.exec(sqlUndoPart, orderID, id); err != nil {
 		return r, err
 	}
+	if err := tx.orderChanged(orderID); err != nil {
+		return r, err
+	}
 	if err := tx.discardTicketsOf(orderID, r.Part); err != nil {
 		return r, err
 	}

@@ -136,6 +136,9 @@ func (tx *Tx) hearOfRetired(n News) error {
 	if err != nil || !found {
 		return err
 	}
+	if err := tx.endedTicketChanged(ticket); err != nil {
+		return err
+	}
 	seq, err := tx.noteNews(ticket, string(Doubtful), News{Says: n.Says + " of " + n.Receipt + ", under the retired key " + n.Key})
 	if err == nil {
 		_, err = tx.exec(sqlReopen, ticket, perhapsTwice, seq)

@@ -12,6 +12,8 @@ const (
 	OrderNeedsYou       = "needs_you"
 	OrderWaitsGateway   = "waits_gateway"
 	OrderWaitsWarehouse = "waits_warehouse"
+	OrderDeclined       = "declined"   // unpaid and without credit
+	OrderTakenBack      = "taken_back" // unpaid, and rejected by the warehouse
 	OrderRefunded       = "refunded"
 	OrderPartRefunded   = "part_refunded"
 	OrderClosed         = "closed" // a person discarded its refund or a line
@@ -19,7 +21,8 @@ const (
 )
 
 // OrderStates lists the states. An order is in the first that applies.
-var OrderStates = []string{OrderNeedsYou, OrderWaitsGateway, OrderWaitsWarehouse, OrderRefunded, OrderPartRefunded, OrderClosed, OrderDelivered}
+var OrderStates = []string{OrderNeedsYou, OrderWaitsGateway, OrderWaitsWarehouse, OrderDeclined, OrderTakenBack,
+	OrderRefunded, OrderPartRefunded, OrderClosed, OrderDelivered}
 
 // Where the money of a refund stands.
 const (
@@ -94,7 +97,7 @@ func (tx *Tx) Summary(orderID string) (OrderSummary, bool, error) {
 }
 
 // An order in comanda's own format has its payment's id in the body alone.
-const sqlSummaries = `SELECT o.rowid, o.order_id, o.customer_id, o.amount, o.currency, o.decision, o.decided_at, o.line_items, o.compensating,
+const sqlSummaries = `SELECT o.rowid, o.order_id, o.customer_id, o.amount, o.currency, o.decision, o.decided_at, o.line_items, o.compensating, o.unpaid,
 	coalesce(e.source, ''), coalesce(s.payment_id, ''), CASE WHEN s.order_id IS NULL AND length(e.body) < 65536 THEN e.body END,
 	CASE WHEN p.order_id IS NOT NULL THEN coalesce(p.refs, '{}') END
 	FROM orders AS o LEFT JOIN events AS e ON e.event_id = o.event_id LEFT JOIN sales AS s ON s.order_id = o.order_id
@@ -102,10 +105,10 @@ const sqlSummaries = `SELECT o.rowid, o.order_id, o.customer_id, o.amount, o.cur
 
 // scanSummary fills only the fields of the Order that a shop's pages show.
 func scanSummary(scan func(...any) error, s *OrderSummary) error {
-	var compensating int64
+	var compensating, unpaid int64
 	var payment string
 	var body, prunedRefs []byte
-	err := scan(&s.number, &s.OrderID, &s.CustomerID, &s.Amount, &s.Currency, &s.Decision, &s.DecidedAt, (*[]byte)(&s.LineItems), &compensating,
+	err := scan(&s.number, &s.OrderID, &s.CustomerID, &s.Amount, &s.Currency, &s.Decision, &s.DecidedAt, (*[]byte)(&s.LineItems), &compensating, &unpaid,
 		&s.Source, &payment, &body, &prunedRefs)
 	var sent struct{ Refs struct{ Payment string } }
 	if s.pruned = prunedRefs != nil; s.pruned {
@@ -115,7 +118,9 @@ func scanSummary(scan func(...any) error, s *OrderSummary) error {
 	}
 	s.addReference(cmp.Or(payment, sent.Refs.Payment))
 	s.Compensating, s.CreditOK, s.State = compensating == 1, s.Decision == "inventory", OrderDelivered
-	if s.Compensating || !s.CreditOK {
+	if s.Unpaid = unpaid == 1; s.Unpaid && !s.CreditOK {
+		s.State = OrderDeclined
+	} else if s.Compensating || !s.CreditOK {
 		s.State = OrderClosed // until its refund is read
 	}
 	return err
@@ -139,16 +144,10 @@ func (tx *Tx) summaries(numbers []int64) ([]OrderSummary, error) {
 		}
 		return err
 	})
-	for i := 0; i < len(all) && err == nil; i++ {
-		s := &all[i]
-		if s.pruned {
-			err = tx.addPrunedRefunds(s)
-		}
-		if s.State == OrderPartRefunded && exactSumOf(s.Returned()) == exactSumOf(s.Amount) {
-			s.State = OrderRefunded
-		}
+	if err != nil {
+		return nil, err
 	}
-	return all, err
+	return all, tx.addTicketless(all, args)
 }
 
 const (
@@ -216,26 +215,6 @@ func (s *OrderSummary) addRefund(t summaryTicket, standing string) {
 		}
 	}
 	s.Refunds = append(s.Refunds, r)
-}
-
-// Part refunds come first.
-const sqlPrunedRefunds = `SELECT l.effect_key, l.effect_type, l.created_at, coalesce(p.refund, ''), coalesce(p.receipt, '')
-	FROM (SELECT effect_key, effect_type, created_at FROM ledger WHERE ` + effectOfOrder + `) AS l
-	LEFT JOIN pruned_tickets AS p ON p.order_id = $1 AND p.effect_key = l.effect_key
-	WHERE l.effect_type IN ('` + LedgerPartRefund + `', '` + LedgerRefund + `') ORDER BY l.effect_type`
-
-// addPrunedRefunds adds the refunds and receipts that pruning has taken from the outbox.
-func (tx *Tx) addPrunedRefunds(s *OrderSummary) error {
-	return tx.each(sqlPrunedRefunds, []any{s.OrderID}, func(scan func(...any) error) error {
-		var t summaryTicket
-		err := scan(&t.key, &t.effect, &t.happenedAt, &t.payload, &t.receipt)
-		if t.effect == LedgerRefund { // a simulated one has left no payload
-			rest := exactSumOf(s.Amount).plus(exactSumOf(s.Returned()), -1)
-			t.effect, t.payload = TicketIssueRefund, cmp.Or(t.payload, RefundPayload(rest.text(s.Currency), s.Currency))
-		}
-		s.addTicket(t)
-		return err
-	})
 }
 
 // article is one of an order's line_items.

@@ -45,6 +45,16 @@ func insertOf(n int) ticketInsert {
 
 // InsertTickets puts tickets on the rail in their order, due at once, and returns how many keys were new.
 func (tx *Tx) InsertTickets(tickets ...NewTicket) (added int, err error) {
+	for _, t := range tickets {
+		if err := tx.orderChanged(t.OrderID); err != nil {
+			return 0, err
+		}
+	}
+	return tx.insertTickets(tickets)
+}
+
+// insertTickets is InsertTickets for a new order, which the order index has not seen.
+func (tx *Tx) insertTickets(tickets []NewTicket) (added int, err error) {
 	for _, insert := range ticketInserts {
 		for len(tickets) >= insert.rows {
 			n, err := tx.insertRows(insert.text, tickets[:insert.rows])

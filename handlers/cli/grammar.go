@@ -23,6 +23,7 @@ type grammar struct {
 	Credit  creditCmd  `cmd:"" help:"The local credit book: one limit for each customer and currency."`
 	Order   orderCmd   `cmd:"" help:"Orders."`
 	Receipt receiptCmd `cmd:"" help:"Print the proof receipt of an order: plain lines from its event to its effects, for sha256sum."`
+	Report  reportCmd  `cmd:"" help:"Print the money of a day, a week or a month: sold, returned, waiting and failed, by currency and source."`
 	Events  eventsCmd  `cmd:"" help:"Events."`
 	Tickets ticketsCmd `cmd:"" help:"Tickets."`
 	Targets targetsCmd `cmd:"" help:"Where effects go."`

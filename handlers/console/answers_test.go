@@ -50,7 +50,7 @@ func TestPendingAtTheTargetIsToldApart(t *testing.T) {
 	t.Parallel()
 	s := pendingRefund(t)
 	s.get("/").wants(200, `id="headline">1 ticket is pending at its target`)
-	for _, path := range []string{"/rail", "/orders", "/orders/ORD-1", "/tickets/1"} {
+	for _, path := range []string{"/rail", "/orders/ORD-1", "/tickets/1"} {
 		s.get(path).wants(200, "pending at the target")
 	}
 	s.do("POST", "/rail/confirm", actForm("retry")).wants(200, "is not sent again").never("This sends")

@@ -1,7 +1,6 @@
 package console
 
 import (
-	"fmt"
 	"net/url"
 	"strings"
 	"testing"
@@ -42,21 +41,8 @@ func TestOrdersShowWhatHappened(t *testing.T) {
 	s := newShop(t)
 	s.bury(s.decide("ORD-1"), "rejected")
 	s.decide("ORD-2")
-	s.update(func(tx *store.Tx) error {
-		large, _, err := tx.Order("ORD-2")
-		if err != nil {
-			return err
-		}
-		large.OrderID, large.EventID = "ORD-3", "E"
-		d := store.Decision{Order: &large, Event: store.Event{EventID: "E", OrderID: "ORD-3", Body: store.Text("{}"), Digest: make([]byte, 32), Outcome: "decided"}}
-		for i := range mostJudged + 1 {
-			d.Tickets = append(d.Tickets, store.NewTicket{OrderID: "ORD-3", EffectType: "other", Payload: "{}", Key: fmt.Sprint(i)})
-		}
-		_, err = tx.Record(d)
-		return err
-	})
-	s.get("/orders").wants(200, "What happened", "v-needs_person", "v-in_progress", "21 × pending")
-	s.get("/orders?q=ORD-1").wants(200, "v-needs_person")
+	s.get("/orders").wants(200, "What happened", "order-needs_you", "order-waits_gateway")
+	s.get("/orders?q=ORD-1").wants(200, "order-needs_you")
 }
 
 func TestRetrySaysThatItWillWait(t *testing.T) {

@@ -108,6 +108,7 @@ func (c *Console) Routes(gate *access.Gate, ready func() (reasons, warnings []st
 	get("/truth", c.truthPage)
 	get("/relay", c.relay)
 	get("/search", c.search)
+	get("/day", c.day)
 	get("/manual", c.manualPages)
 	get("/manual/:id", c.manualPage)
 	get("/sources", c.sources)

@@ -44,29 +44,6 @@ func (c *Console) orderOf(v *visit, id string) error {
 	return v.show(http.StatusOK, "order", sheet{Live: true, Every: 30, Title: v.lang.say("order.heading", "ID", visible(s.ID)), Body: &s})
 }
 
-// mostJudged is how many tickets an order may have for a verdict in a list. A verdict reads the whole story, and a page of
-// orders with 1,000 lines would outlast the limit of a read.
-const mostJudged = 20
-
-// outcome is an order's result in a list: its verdict, or for a large order only its tickets by state.
-type outcome struct {
-	Verdict receipt.Verdict
-	Tickets []store.StatusCount
-}
-
-func readOutcome(tx *store.Tx, orderID string) (outcome, error) {
-	counts, err := tx.OrderStatuses(orderID)
-	var n int64
-	for _, c := range counts {
-		n += c.N
-	}
-	if err != nil || n > mostJudged {
-		return outcome{Tickets: counts}, err
-	}
-	story, err := tx.Story(orderID)
-	return outcome{Verdict: receipt.Judge(story)}, err
-}
-
 // receiptSheet is the proof receipt of an order, to be printed.
 type receiptSheet struct {
 	Receipt receipt.Receipt

@@ -2,7 +2,6 @@ package console
 
 import (
 	"net/http"
-	"net/url"
 	"slices"
 	"strconv"
 
@@ -125,78 +124,4 @@ func (c *Console) ticket(v *visit) error {
 	}
 	return v.show(http.StatusOK, "ticket", sheet{Live: true, Every: 30,
 		Title: v.lang.say("ticket.heading", "ID", strconv.FormatInt(id, 10)), Body: &s})
-}
-
-// ordersSheet is a page of orders: the newest, or those whose id begins with the query.
-type ordersSheet struct {
-	Query    string
-	Orders   []store.Order
-	Outcomes []outcome // of Orders
-	Next     string    // query of the next page; "" on the last one
-}
-
-func (c *Console) orders(v *visit) error {
-	if given := v.QueryParams(); given.Has("id") {
-		if given.Has("receipt") {
-			return c.receiptOf(v, given.Get("id"))
-		}
-		return c.orderOf(v, given.Get("id"))
-	}
-	s := ordersSheet{Query: v.QueryParam("q")}
-	first, err := before(v)
-	if err != nil {
-		return err
-	}
-	err = v.view(func(tx *store.Tx) (err error) {
-		if s.Query == "" {
-			s.Orders, err = tx.Orders(first, pageRows+1)
-		} else {
-			s.Orders, err = tx.SearchOrders(s.Query, v.QueryParam("after"), pageRows+1)
-		}
-		s.Outcomes = make([]outcome, len(s.Orders))
-		for i := 0; i < len(s.Orders) && err == nil; i++ {
-			s.Outcomes[i], err = readOutcome(tx, s.Orders[i].OrderID)
-		}
-		return err
-	})
-	if err != nil {
-		return err
-	}
-	var more bool
-	if s.Orders, more = store.Page(s.Orders, pageRows); more {
-		last := s.Orders[len(s.Orders)-1]
-		next := url.Values{"before": {strconv.FormatInt(last.Seq, 10)}}
-		if s.Query != "" {
-			next = url.Values{"q": {s.Query}, "after": {last.OrderID}}
-		}
-		s.Next = next.Encode()
-	}
-	return v.show(http.StatusOK, "orders", sheet{Live: first == 0 && s.Query == "", Every: 30, Query: s.Query, Body: &s})
-}
-
-// search is GET /search?q=. It redirects to an exact match, or else to the orders whose id begins with q.
-func (c *Console) search(v *visit) error {
-	q := v.QueryParam("q")
-	if q == "" {
-		return v.back("/orders")
-	}
-	var hit store.Hit
-	var found bool
-	err := v.view(func(tx *store.Tx) (err error) {
-		if hit, found, err = tx.Find(q); err != nil || !found || hit.Kind != "event" {
-			return err
-		}
-		e, _, err := tx.Event(hit.ID)
-		hit.ID = e.OrderID
-		return err
-	})
-	switch {
-	case err != nil:
-		return err
-	case !found:
-		return v.back("/orders?" + url.Values{"q": {q}}.Encode())
-	case hit.Kind == "ticket":
-		return v.back("/tickets/" + url.PathEscape(hit.ID))
-	}
-	return v.back(orderPath(hit.ID))
 }

@@ -88,7 +88,7 @@
   }
   function held() {
     const at = document.activeElement;
-    return pressed || !!page.querySelector("input[type=checkbox]:checked") || (page.contains(at) && /^(INPUT|TEXTAREA|SELECT)$/.test(at.tagName) && at.type !== "checkbox");
+    return pressed || !!page.querySelector("#filters[open], input[type=checkbox]:checked") || (page.contains(at) && /^(INPUT|TEXTAREA|SELECT)$/.test(at.tagName) && at.type !== "checkbox");
   }
 
   document.addEventListener("sse:changed", (e) => {

@@ -1,0 +1,93 @@
+package cli
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"time"
+
+	"comanda/handlers/report"
+	"comanda/handlers/spreadsheet"
+	"comanda/store"
+)
+
+type reportCmd struct {
+	Period  string `arg:"" enum:"day,week,month" help:"day, week or month."`
+	Date    string `arg:"" optional:"" help:"A date in it, such as 2026-11-30, or yesterday; today if not given."`
+	Zone    string `placeholder:"ZONE" help:"The shop's time zone in the console, such as America/Mexico_City; the machine's if not given."`
+	CSV     bool   `name:"csv" env:"-" help:"Print CSV: a row for each day, source and currency."`
+	Recount bool   `env:"-" help:"Make the index of search and totals anew first: after another program has changed old orders."`
+	fileFlag
+	jsonFlag
+}
+
+// Run prints the totals of a period.
+func (c *reportCmd) Run(s *session) error {
+	if c.CSV && c.JSON {
+		return Usage(errors.New("give --csv or --json, not both"))
+	}
+	zone, err := readZone(c.Zone)
+	if err != nil {
+		return err
+	}
+	period, err := report.PeriodOf(c.Period, c.Date, time.Now().In(cmp.Or(zone, time.Local)))
+	if err != nil {
+		return Usage(err)
+	}
+	return s.withFile(c.DB, func(db *store.DB) error {
+		r, err := c.read(s, db, period)
+		switch {
+		case err != nil:
+			return err
+		case c.JSON:
+			return s.json(r)
+		case c.CSV:
+			return spreadsheet.WriteCSV(&s.out, r.Days(func(name string) string { return name }))
+		}
+		return s.printReport(r)
+	})
+}
+
+// read returns a complete report. It brings an index that is far behind up to date, since no server may be running.
+func (c *reportCmd) read(s *session, db *store.DB, period report.Period) (r report.Report, err error) {
+	if c.Recount {
+		if err := db.Update(s.ctx, (*store.Tx).DropIndex); err != nil {
+			return r, err
+		}
+	}
+	for {
+		err = db.View(s.ctx, func(tx *store.Tx) (err error) {
+			r, err = report.Read(tx, period)
+			return err
+		})
+		if err != nil || r.Behind == 0 {
+			return r, err
+		}
+		fmt.Fprintf(s.program.Stderr, "indexing %s first\n", plural(int(r.Behind), "order"))
+		const rest = 5 * time.Millisecond // for a server's orders
+		if err := db.Index(s.ctx, 1, func(int64) { time.Sleep(rest) }); err != nil {
+			return r, fmt.Errorf("index the orders, which the next run goes on with: %w", err)
+		}
+	}
+}
+
+func (s *session) printReport(r report.Report) error {
+	s.printf("%s to %s (%s)\n", r.FirstDay(), r.LastDay(), r.From.Format("MST"))
+	if len(r.ByCurrency) == 0 {
+		s.printf("no orders and no refunds\n")
+		return nil
+	}
+	return s.table(func(row func(...string)) {
+		cell := func(t store.Tally) string { return fmt.Sprintf("%s (%d)", t.Amount, t.N) }
+		line := func(source string, t store.Total) {
+			row(t.Currency, source, cell(t.Sold), cell(t.Returned), cell(t.Waiting), cell(t.Failed), t.Net)
+		}
+		row("CURRENCY", "SOURCE", "SOLD", "RETURNED", "WAITING", "FAILED", "NET")
+		for _, t := range r.ByCurrency {
+			line("(all)", t)
+		}
+		for _, t := range r.BySource {
+			line(cmp.Or(t.Source, "(direct)"), t.Total)
+		}
+	})
+}

@@ -1,0 +1,43 @@
+package cli
+
+import (
+	"database/sql"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// A file whose orders no server has indexed. They came at 2024-03-01 03:00 UTC, which in Mexico is still February.
+func TestReportCommand(t *testing.T) {
+	b, path := shop(t)
+	client, err := sql.Open("sqlite", path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	if _, err := client.ExecContext(t.Context(), `WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 1600)
+		INSERT INTO orders (order_id, event_id, customer_id, amount, currency, category, priority, credit_ok, decision, decided_at)
+		SELECT i, i, 'C', '0.10', 'USD', '', '', 1, 'inventory', 1709262000000 FROM n`); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(strings.TrimSuffix(path, filepath.Ext(path))+".toml", []byte(`zone = "America/Mexico_City"`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for _, step := range []struct {
+		args string
+		code int
+		says string
+	}{
+		{"month 2024-02-10 --csv", 0, "2024-02-29,,USD,160.00,1600,0.00,0,0.00,0,0.00,0,160.00"},
+		{"day 2024-02-29 --json", 0, `"2024-02-29T21:00:00-06:00"`},
+		{"day 2024-02-29 --zone UTC", 0, "no orders"},
+		{"week 2024-02-29 --recount", 0, "160.00 (1600)"},
+		{"day 29/02/2024", 2, "like 2026-11-30"},
+		{"day --csv --json", 2, "not both"},
+	} {
+		if code := b.run(strings.Fields("report " + step.args)...); code != step.code || !strings.Contains(b.out.String()+b.err.String(), step.says) {
+			t.Errorf("%s exits %d: %s%s", step.args, code, b.out.String(), b.err.String())
+		}
+	}
+}

@@ -1,0 +1,162 @@
+package console
+
+import (
+	"cmp"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"comanda/handlers/report"
+	"comanda/store"
+)
+
+// directSource stands in a filter for the sender without a name. No source can be called so.
+const directSource = "/"
+
+// ordersSheet is a page of the orders that fit a search and filters.
+type ordersSheet struct {
+	store.OrderList
+	Asked     url.Values // the search and the filters that are set
+	Chosen    []chosenFilter
+	States    []string
+	Today     string
+	Customers []store.Customer // of the credit book, if they fit the search
+	Ticket    string           // the search, if it is also a ticket's number
+}
+
+// chosenFilter is a filter that is set, with the address of the list without it.
+type chosenFilter struct{ Label, Without string }
+
+// With returns the address of the list with one field changed; "" removes it.
+func (s *ordersSheet) With(name, value string) string {
+	asked := maps.Clone(s.Asked)
+	if asked.Set(name, value); value == "" {
+		asked.Del(name)
+	}
+	return strings.TrimSuffix("/orders?"+asked.Encode(), "?")
+}
+
+func (c *Console) orders(v *visit) error {
+	if given := v.QueryParams(); given.Has("id") {
+		if given.Has("receipt") {
+			return c.receiptOf(v, given.Get("id"))
+		}
+		return c.orderOf(v, given.Get("id"))
+	}
+	now := time.Now().In(c.opt.Zone)
+	s := ordersSheet{Asked: url.Values{}, States: store.OrderStates, Today: now.Format(time.DateOnly)}
+	f, err := s.readFilter(v, now)
+	if err != nil {
+		return err
+	}
+	err = v.view(func(tx *store.Tx) (err error) {
+		if err = s.readBeside(tx, f); err == nil {
+			s.OrderList, err = tx.ListOrders(f)
+		}
+		if f.Customer != "" && len(s.Rows) > 0 {
+			s.Chosen[len(s.Chosen)-1].Label = s.Rows[0].CustomerName
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	if f.Source != nil && !slices.Contains(s.Sources, *f.Source) {
+		s.Sources = append(s.Sources, *f.Source)
+	}
+	return v.show(http.StatusOK, "orders", sheet{Live: f.Before+f.After == 0 && f.Text+f.Buyer == "", Every: 30, Query: f.Text, Body: &s})
+}
+
+// readFilter reads the query string, and fills Asked and Chosen.
+func (s *ordersSheet) readFilter(v *visit, now time.Time) (f store.OrderFilter, err error) {
+	bad := refusal{http.StatusBadRequest, "error.filter", ""}
+	fields := []string{"q", "state", "source", "from", "to", "name", "customer"}
+	for _, name := range fields {
+		if value := v.QueryParam(name); len(value) > 1600 {
+			return f, bad
+		} else if value != "" {
+			s.Asked.Set(name, value)
+		}
+	}
+	get := s.Asked.Get
+	f = store.OrderFilter{Text: get("q"), Buyer: get("name"), Customer: get("customer"), State: get("state"), Limit: pageRows}
+	from, badFrom := report.PeriodOf(report.Day, get("from"), now)
+	to, badTo := report.PeriodOf(report.Day, get("to"), now)
+	if badFrom != nil || badTo != nil || f.State != "" && !slices.Contains(s.States, f.State) {
+		return f, bad
+	}
+	for _, name := range fields[1:] {
+		label := get(name)
+		switch {
+		case label == "":
+			continue
+		case name == "state":
+			label = v.lang.say("orders.state." + label)
+		case name == "source":
+			f.Source = new(strings.TrimPrefix(label, directSource))
+			label = cmp.Or(*f.Source, v.lang.say("orders.direct"))
+		case name == "from":
+			f.From, label = from.From.UnixMilli(), "≥ "+from.From.Format(v.lang.region.day)
+		case name == "to":
+			f.To, label = to.To.UnixMilli(), "≤ "+to.From.Format(v.lang.region.day)
+		}
+		s.Chosen = append(s.Chosen, chosenFilter{label, s.With(name, "")})
+	}
+	f.After, _ = strconv.ParseInt(v.QueryParam("after"), 10, 64) // an older version's link has an id here, and gets the first page
+	f.Before, err = before(v)
+	return f, err
+}
+
+// readBeside finds the customers and the ticket that a search may mean besides orders.
+func (s *ordersSheet) readBeside(tx *store.Tx, f store.OrderFilter) error {
+	if store.Fold(f.Text) == "" || f.Before+f.After != 0 {
+		return nil
+	}
+	hit, found, err := tx.Find(f.Text)
+	if err != nil {
+		return err
+	}
+	if found && hit.Kind == "ticket" {
+		s.Ticket = hit.ID
+	}
+	s.Customers, err = tx.Customers(store.CustomerQuery{Text: f.Text, Limit: 5})
+	return err
+}
+
+// search is GET /search?q=. An exact id or key leads straight to its page. A bare number does so only if it is
+// no other order's amount or number. Any other text leads to the list.
+func (c *Console) search(v *visit) error {
+	q := v.QueryParam("q")
+	if q == "" {
+		return v.back("/orders")
+	}
+	var hit store.Hit
+	var found bool
+	err := v.view(func(tx *store.Tx) (err error) {
+		hit, found, err = tx.Find(q)
+		if err == nil && found && strings.Trim(q, "#0123456789 ") == "" {
+			var list store.OrderList
+			list, err = tx.ListOrders(store.OrderFilter{Text: q, Limit: 2})
+			found = !slices.ContainsFunc(append(list.Rows, list.Held...), func(o store.OrderRow) bool { return hit != store.Hit{Kind: "order", ID: o.OrderID} })
+		}
+		if err == nil && found && hit.Kind == "event" {
+			var e store.Event
+			e, _, err = tx.Event(hit.ID)
+			hit.ID = e.OrderID
+		}
+		return err
+	})
+	switch {
+	case err != nil:
+		return err
+	case !found:
+		return v.back("/orders?" + url.Values{"q": {q}}.Encode())
+	case hit.Kind == "ticket":
+		return v.back("/tickets/" + url.PathEscape(hit.ID))
+	}
+	return v.back(orderPath(hit.ID))
+}

@@ -1,0 +1,48 @@
+package upkeep
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"comanda/store"
+)
+
+const (
+	indexEvery = 5 * time.Second
+	rushRate   = 250 // orders a second, from which the index gets one transaction in rushRest
+	rushRest   = time.Second
+)
+
+// KeepIndex indexes orders for search and totals until ctx ends. It waits for a whole set, so a lone order costs no write.
+func KeepIndex(ctx context.Context, db *store.DB, log *slog.Logger) {
+	wait := func(d time.Duration) bool {
+		select {
+		case <-ctx.Done():
+		case <-time.After(d):
+		}
+		return ctx.Err() == nil
+	}
+	var before int64
+	for failing, seen := false, time.Now(); wait(indexEvery); {
+		began := time.Now()
+		err := db.Index(ctx, store.IndexSet, func(newest int64) {
+			rest := indexRest(time.Since(began), newest-before, time.Since(seen))
+			before, seen = newest, time.Now()
+			wait(rest)
+			began = time.Now()
+		})
+		if err != nil && !failing && ctx.Err() == nil {
+			log.Warn("orders can't be indexed for now, so search and totals may fall behind: see `comanda doctor`", "error", err)
+		}
+		failing = err != nil
+	}
+}
+
+// indexRest is the pause after a set that took so long, when so many orders have come within a time.
+func indexRest(took time.Duration, orders int64, within time.Duration) time.Duration {
+	if float64(orders) > rushRate*within.Seconds() {
+		return rushRest
+	}
+	return min(took, rushRest)
+}

@@ -1,0 +1,195 @@
+package store
+
+import (
+	"context"
+	"slices"
+)
+
+// The order index holds the search terms and totals of the orders up to a cursor. Its backlog is the orders after the
+// cursor, and the stale ones, which have changed since. Readers add the backlog themselves (TestIndexAgreesWithRecount).
+const (
+	// IndexSet is how many orders one transaction indexes.
+	IndexSet = 128
+	setBytes = 32 << 10 // of line_items, which end a set early
+
+	// The most that a reader adds, of new and of stale orders each.
+	mostUnindexed  = 1500
+	unindexedBytes = 1 << 20
+)
+
+// IndexBacklog is the work that the order index has before it.
+type IndexBacklog struct {
+	Newest int64 // the number of the newest order
+	cursor int64
+	stale  []int64
+}
+
+// Orders is the size of the backlog. Stale orders are counted only up to a limit.
+func (b IndexBacklog) Orders() int64 { return max(0, b.Newest-b.cursor) + int64(len(b.stale)) }
+
+const (
+	lastIndexed    = `coalesce((SELECT last_order FROM index_cursor WHERE id = 1), 0)`
+	sqlIndexCursor = `SELECT ` + lastIndexed + `, coalesce((SELECT max(rowid) FROM orders), 0)`
+	sqlStaleOrders = `SELECT DISTINCT w.number FROM index_open AS w LEFT JOIN outbox AS t ON t.id = w.ticket_id
+	WHERE t.id IS NULL OR w.phase <> ` + ticketPhase + ` ORDER BY w.number LIMIT $1`
+)
+
+// IndexBacklog reads the backlog. That costs a look-up for each open ticket.
+func (tx *Tx) IndexBacklog() (b IndexBacklog, err error) {
+	if _, err = tx.find(sqlIndexCursor, nil, &b.cursor, &b.Newest); err == nil {
+		b.stale, err = collect(tx, sqlStaleOrders, []any{4 * mostUnindexed}, scanID)
+	}
+	return b, err
+}
+
+const (
+	markStale      = `INSERT INTO index_open (number, ticket_id, phase) SELECT rowid, 0, '' FROM orders WHERE rowid <= ` + lastIndexed
+	sqlStaleOrder  = markStale + ` AND order_id = $1 ON CONFLICT DO NOTHING`
+	sqlStaleTicket = markStale + ` AND order_id = (SELECT aggregate_id FROM outbox WHERE id = $1) ON CONFLICT DO NOTHING`
+)
+
+// orderChanged must be told of a change to a decided order, unless an open ticket of it changes its status too.
+func (tx *Tx) orderChanged(orderID string) error {
+	_, err := tx.exec(sqlStaleOrder, orderID)
+	return err
+}
+
+// endedTicketChanged is orderChanged for late news of a ticket.
+func (tx *Tx) endedTicketChanged(ticket int64) error {
+	_, err := tx.exec(sqlStaleTicket, ticket)
+	return err
+}
+
+// Index works off the present backlog if it has at least so many orders, a set in each transaction. After each it calls
+// rest, unless nil, with the number of the newest order. Several processes may do so at once. Like a new order, it is
+// refused on a full disk and in a damaged file.
+func (db *DB) Index(ctx context.Context, least int64, rest func(newest int64)) error {
+	var b IndexBacklog
+	err := db.View(ctx, func(tx *Tx) (err error) {
+		b, err = tx.IndexBacklog()
+		return err
+	})
+	for err == nil && b.Orders() >= max(1, least) {
+		var left IndexBacklog
+		err = db.Accept(ctx, func(tx *Tx) (err error) {
+			left, err = tx.indexSet(b.stale)
+			return err
+		})
+		if b.cursor, b.stale = left.cursor, left.stale; err == nil && rest != nil {
+			rest(left.Newest)
+		}
+		if b.Newest = min(b.Newest, left.Newest); err == nil {
+			err = ctx.Err()
+		}
+	}
+	return err
+}
+
+const (
+	sqlOrdersAfter  = `SELECT rowid FROM orders WHERE rowid > $1 ORDER BY rowid LIMIT $2`
+	sqlOrdersBefore = `SELECT rowid FROM orders WHERE rowid < $1 AND rowid > $3 ORDER BY rowid DESC LIMIT $2`
+	sqlMoveCursor   = `INSERT INTO index_cursor (id, last_order) VALUES (1, $1) ON CONFLICT (id) DO UPDATE SET last_order = excluded.last_order`
+)
+
+// indexSet indexes the first stale orders, or else the next new ones, and returns the backlog that is left.
+func (tx *Tx) indexSet(stale []int64) (b IndexBacklog, err error) {
+	if _, err = tx.find(sqlIndexCursor, nil, &b.cursor, &b.Newest); err != nil {
+		return b, err
+	}
+	if len(stale) > 0 && slices.Max(stale) > b.cursor { // another process has dropped the index
+		stale = nil
+	}
+	set := stale[:min(len(stale), IndexSet)]
+	if len(stale) == 0 {
+		if set, err = collect(tx, sqlOrdersAfter, []any{b.cursor, IndexSet}, scanID); err != nil || len(set) == 0 {
+			return b, err
+		}
+	}
+	if set, err = tx.fitting(set, setBytes); err != nil {
+		return b, err
+	}
+	if _, err = tx.seq(); err != nil { // the sequence links a -wal to its file
+		return b, err
+	}
+	if len(stale) > 0 {
+		b.stale = stale[len(set):]
+		return b, tx.writeIndex(set, true)
+	}
+	b.cursor = slices.Max(set)
+	if _, err = tx.exec(sqlMoveCursor, b.cursor); err != nil {
+		return b, err
+	}
+	return b, tx.writeIndex(set, false)
+}
+
+const sqlLinesSize = `SELECT coalesce(sum(length(line_items)), 0) FROM orders WHERE rowid IN (SELECT value FROM json_each($1))`
+
+// fitting shortens a list of orders until their lines have at most so many bytes, or one order is left.
+func (tx *Tx) fitting(numbers []int64, bytes int64) ([]int64, error) {
+	for len(numbers) > 1 {
+		var size int64
+		if _, err := tx.find(sqlLinesSize, []any{idList(numbers)}, &size); err != nil || size <= bytes {
+			return numbers, err
+		}
+		numbers = numbers[:max(1, int64(len(numbers))*bytes/size)]
+	}
+	return numbers, nil
+}
+
+// unindexed is the part of the backlog that a reader adds to the index.
+type unindexed struct {
+	IndexBacklog
+	orders []OrderSummary
+	totals totalRows // to be added to index_totals
+	behind int64     // orders of the backlog that are left out
+}
+
+func (tx *Tx) unindexed() (u unindexed, err error) {
+	if u.IndexBacklog, err = tx.IndexBacklog(); err != nil {
+		return u, err
+	}
+	numbers, err := collect(tx, sqlOrdersBefore, []any{u.Newest + 1, mostUnindexed, u.cursor}, scanID)
+	if err != nil {
+		return u, err
+	}
+	all := int64(len(numbers) + len(u.stale))
+	if len(numbers) == mostUnindexed {
+		all = u.Orders()
+	}
+	if numbers, err = tx.fitting(append(numbers, u.stale[:min(len(u.stale), mostUnindexed)]...), unindexedBytes); err != nil {
+		return u, err
+	}
+	u.totals, u.behind = totalRows{}, all-int64(len(numbers))
+	u.orders, err = tx.summaries(numbers)
+	for _, s := range u.orders {
+		if u.totals.count(s, 1); s.number <= u.cursor && err == nil {
+			s, err = tx.asIndexed(s)
+			u.totals.count(s, -1)
+		}
+	}
+	return u, err
+}
+
+const (
+	sqlIndexedState   = `SELECT substr(term, 2) FROM index_terms WHERE segment = $1 AND term = $2 AND block = $3 AND (bits & $4) <> 0`
+	sqlIndexedRefunds = `SELECT standing, at, amount, currency FROM index_refunds WHERE number = $1`
+)
+
+// asIndexed returns an order with the state and the refunds that the index has of it.
+func (tx *Tx) asIndexed(s OrderSummary) (_ OrderSummary, err error) {
+	for _, state := range OrderStates {
+		found, err := tx.find(sqlIndexedState, termOf(s.number, stateMark+state).args(bitOf(s.number)), &s.State)
+		if found || err != nil { // the next statement repeats the error
+			break
+		}
+	}
+	s.Refunds, err = collect(tx, sqlIndexedRefunds, []any{s.number}, func(scan func(...any) error, r *RefundSummary) error {
+		return scan(&r.Standing, &r.At, &r.Amount, &r.Currency)
+	})
+	return s, err
+}
+
+var sqlDropIndex = []string{`DELETE FROM index_cursor`, `DELETE FROM index_terms`, `DELETE FROM index_totals`, `DELETE FROM index_refunds`, `DELETE FROM index_open`}
+
+// DropIndex empties the order index, which is then made anew.
+func (tx *Tx) DropIndex() error { return tx.execAll(sqlDropIndex) }

@@ -1,0 +1,142 @@
+package store
+
+import (
+	"slices"
+	"strings"
+)
+
+// termRange is the terms from one to another, both included.
+type termRange struct{ from, to string }
+
+func exactTerm(term string) termRange      { return termRange{term, term} }
+func termsBeginning(text string) termRange { return termRange{text, text + "\U0010FFFF"} }
+
+// orderBits has a bit for each order of a segment.
+type orderBits [segmentBlocks]int64
+
+// condition holds for an order with a term in one of its ranges.
+type condition struct {
+	ranges []termRange
+	mark   string               // which the term must have too
+	read   map[int64]*orderBits // by segment
+}
+
+func anyTerm(ranges ...termRange) *condition { return &condition{ranges, "", map[int64]*orderBits{}} }
+
+func (c *condition) holds(terms []string) bool {
+	return slices.ContainsFunc(c.ranges, func(r termRange) bool {
+		return slices.ContainsFunc(terms, func(term string) bool { return r.from <= term && term <= r.to && strings.Contains(term, c.mark) })
+	})
+}
+
+// The effort after which a walk ends, in rows of index_terms, and that of a statement.
+const walkEffort, statementEffort = 50_000, 8
+
+// indexReader finds orders in the index and its backlog.
+type indexReader struct {
+	unindexed
+	tx     *Tx
+	terms  map[int64]map[int64][]string // of the backlog, by segment and number
+	effort int
+}
+
+func (tx *Tx) readIndex() (*indexReader, error) {
+	u, err := tx.unindexed()
+	return &indexReader{unindexed: u, tx: tx}, err
+}
+
+func (r *indexReader) backlogTerms(segment int64) map[int64][]string {
+	if r.terms == nil {
+		r.terms = map[int64]map[int64][]string{}
+		known := phraseCache{}
+		for _, s := range r.orders {
+			if r.terms[s.number/segmentOrders] == nil {
+				r.terms[s.number/segmentOrders] = map[int64][]string{}
+			}
+			r.terms[s.number/segmentOrders][s.number] = s.terms(known)
+		}
+	}
+	return r.terms[segment]
+}
+
+const sqlTermBits = `SELECT block, bits FROM index_terms WHERE segment = $1 AND term BETWEEN $2 AND $3 AND term LIKE '%' || $4 || '%'`
+
+// bits returns the orders of a segment for which a condition holds.
+func (r *indexReader) bits(c *condition, segment int64) (*orderBits, error) {
+	if known := c.read[segment]; known != nil {
+		return known, nil
+	}
+	all := new(orderBits)
+	for _, terms := range c.ranges {
+		var block, bits int64
+		r.effort += statementEffort
+		err := r.tx.each(sqlTermBits, []any{segment, terms.from, terms.to, c.mark}, func(scan func(...any) error) error {
+			err := scan(&block, &bits)
+			all[block&(segmentBlocks-1)] |= bits
+			r.effort++
+			return err
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	for number, terms := range r.backlogTerms(segment) {
+		block := &all[termOf(number, "").block]
+		if *block &^= bitOf(number); c.holds(terms) {
+			*block |= bitOf(number)
+		}
+	}
+	c.read[segment] = all
+	return all, nil
+}
+
+// common is bits for all conditions. One that leaves no order moves to the front, since it may spare the next segment the others.
+func (r *indexReader) common(conditions []*condition, segment int64) (all orderBits, err error) {
+	for i, c := range conditions {
+		bits, err := r.bits(c, segment)
+		if err != nil {
+			return all, err
+		}
+		if i == 0 {
+			all = *bits
+		}
+		for block := range all {
+			all[block] &= bits[block]
+		}
+		if all == (orderBits{}) {
+			copy(conditions[1:], conditions[:i])
+			conditions[0] = c
+			break
+		}
+	}
+	return all, nil
+}
+
+// The directions of a walk.
+const toOlder, toNewer = -1, 1
+
+// walk lists up to limit orders beyond a number for which all conditions hold. If there may be more, next is the number
+// to go on from. That is also so when the walk has become too long.
+func (r *indexReader) walk(conditions []*condition, beyond, direction int64, limit int) (numbers []int64, next int64, err error) {
+	r.effort = 0
+	for n := beyond + direction; n > 0 && n <= r.Newest; {
+		if r.effort > walkEffort {
+			return numbers, n - direction, nil
+		}
+		segment := n / segmentOrders
+		bits, err := r.common(conditions, segment)
+		if err != nil {
+			return nil, 0, err
+		}
+		for ; n > 0 && n/segmentOrders == segment; n += direction {
+			if bits[termOf(n, "").block]&bitOf(n) == 0 {
+				continue
+			}
+			if len(numbers) == limit {
+				return numbers, n - direction, nil
+			}
+			numbers = append(numbers, n)
+		}
+	}
+	return numbers, 0, nil
+}

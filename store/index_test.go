@@ -1,0 +1,277 @@
+package store
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"comanda/store/testrun"
+)
+
+// till is a file with a clock of its own.
+type till struct {
+	testing.TB
+	db  *DB
+	now atomic.Int64
+}
+
+const tillOpens = 2_000_000 * quarterMS
+
+func newTill(t testing.TB) *till {
+	s := &till{TB: t}
+	s.now.Store(tillOpens)
+	s.db = open(t, migratedPath(t), Options{Synchronous: "OFF", Now: func() time.Time { return time.UnixMilli(s.now.Load()) }})
+	return s
+}
+
+// sell decides an order: with SKUs to be delivered, without to be refunded.
+func (s *till) sell(o Order, skus ...string) {
+	update(s, s.db, func(tx *Tx) error { _, err := tx.Record(decisionOf(o, skus...)); return err })
+}
+
+func decisionOf(o Order, skus ...string) Decision {
+	d := Decision{Event: Event{EventID: "E" + o.OrderID, OrderID: o.OrderID, Body: Text(`{}`), Digest: make([]byte, 32), Outcome: "decided"}, Order: &o}
+	if source, _, named := strings.Cut(o.OrderID, "/"); named {
+		d.Event.Source = source
+	}
+	var lines []string
+	for _, sku := range skus {
+		line := fmt.Sprintf(`{"sku":%q,"quantity":1}`, sku)
+		lines, d.Tickets = append(lines, line), append(d.Tickets, NewTicket{o.OrderID, TicketInventorySync, line, Key(LedgerInventory, o.OrderID, sku)})
+	}
+	o.EventID, o.LineItems, o.Decision, o.CreditOK = d.Event.EventID, JSON("["+strings.Join(lines, ",")+"]"), "inventory", true
+	if len(skus) == 0 {
+		if o.Decision, o.CreditOK = "refund", false; !o.Unpaid {
+			d.Tickets = []NewTicket{{o.OrderID, TicketIssueRefund, RefundPayload(o.Amount, o.Currency), Key(LedgerRefund, o.OrderID)}}
+		}
+	}
+	return d
+}
+
+func pesos(id, customer, amount string) Order {
+	return Order{OrderID: id, CustomerID: customer, Amount: amount, Currency: "MXN"}
+}
+
+func (s *till) check(err error) {
+	s.Helper()
+	if err != nil {
+		s.Fatal(err)
+	}
+}
+
+func (s *till) index() { s.check(s.db.Index(s.Context(), 1, nil)) }
+
+func (s *till) list(f OrderFilter) (l OrderList) {
+	s.check(s.db.View(s.Context(), func(tx *Tx) (err error) { l, err = tx.ListOrders(f); return err }))
+	return l
+}
+
+func (s *till) totals(from, to int64) (all Totals) {
+	s.check(s.db.View(s.Context(), func(tx *Tx) (err error) { all, err = tx.Totals(from, to); return err }))
+	return all
+}
+
+func (s *till) rows(text string) [][]any {
+	a, err := s.db.Query(s.Context(), text)
+	s.check(err)
+	return a.Rows
+}
+
+func orderIDs(rows []OrderRow) (ids []string) {
+	for _, row := range rows {
+		ids = append(ids, row.OrderID)
+	}
+	return ids
+}
+
+func sealFinished(s Story) ([]byte, string) {
+	if slices.ContainsFunc(s.Tickets, func(t Ticket) bool {
+		return t.Status != "done" && (t.Status != "dead" || t.EffectType != TicketInventorySync)
+	}) {
+		return nil, "open"
+	}
+	return make([]byte, 32), ""
+}
+
+var ledgerTypeOf = map[string]string{TicketIssueRefund: LedgerRefund, TicketPartRefund: LedgerPartRefund, TicketInventorySync: LedgerInventory, TicketInventoryRelease: LedgerRelease}
+
+// happen does one random thing to the shop.
+func (s *till) happen(r *rand.Rand, step int) {
+	pick := func(query string, do func(tx *Tx, row []any) error) {
+		if rows := s.rows(query); len(rows) > 0 {
+			row := rows[r.IntN(len(rows))]
+			if err := s.db.Update(s.Context(), func(tx *Tx) error { return do(tx, row) }); !errors.As(err, new(*PartRefusal)) && !errors.As(err, new(*Conflict)) {
+				s.check(err)
+			}
+		}
+	}
+	switch n := r.IntN(20); {
+	case n < 4:
+		o := pesos(fmt.Sprint([]string{"", "web/"}[r.IntN(2)], step), "C", fmt.Sprintf("%d.%02d", 50+r.IntN(300_000), r.IntN(100)))
+		o.Currency = []string{"MXN", "USD"}[r.IntN(2)]
+		s.sell(o, []string{"A", "B"}[:r.IntN(3)]...)
+	case n < 9:
+		s.carry(r)
+	case n < 11:
+		pick(`SELECT order_id FROM orders WHERE credit_ok = 1`, func(tx *Tx, row []any) error {
+			_, err := tx.GiveBack(NewPart{OrderID: row[0].(string), ID: fmt.Sprint(step), Amount: "7.25", Who: "test"})
+			return err
+		})
+	case n < 14:
+		act := TicketAct{Do: []string{ActRetry, ActDiscard, ActResolve, ActFail}[r.IntN(4)], SendAgain: true, Who: "test"}
+		which := map[bool]string{true: `status = 'done'`, false: `status IN ('pending', 'dead', 'review')`}[act.Do == ActFail]
+		pick(`SELECT id FROM outbox WHERE effect_type LIKE '%refund' AND `+which, func(tx *Tx, row []any) error { _, err := tx.Act(row[0].(int64), act); return err })
+	case n < 15: // a success after the ticket was given up
+		pick(`SELECT id FROM outbox WHERE effect_type = 'issue_refund' AND status IN ('dead', 'discarded')`, func(tx *Tx, row []any) error {
+			_, err := tx.Remember(row[0].(int64), LedgerRefund, "remote")
+			return err
+		})
+	case n < 16 && step%3 == 0:
+		_, err := s.db.Prune(s.Context(), Pruning{Seal: sealFinished, TrustClock: true})
+		s.check(err)
+	case n < 17 && step%3 == 0:
+		update(s, s.db, (*Tx).DropIndex)
+	default:
+		s.index()
+	}
+}
+
+func (s *till) carry(r *rand.Rand) {
+	c := claim(s, s.db, ClaimRequest{Limit: 2})
+	for _, t := range c.Tickets {
+		n := r.IntN(6)
+		update(s, s.db, func(tx *Tx) (err error) {
+			switch n {
+			case 0, 1:
+				_, err = tx.BuryLine(c.Token, t.ID, "no")
+			case 2:
+				_, err = tx.SettleLocal(c.Token, []Ticket{t}, ledgerTypeOf[t.EffectType])
+			default:
+				_, err = tx.Remember(t.ID, ledgerTypeOf[t.EffectType], "remote")
+			}
+			return err
+		})
+	}
+}
+
+// The money of the file in plain SQL: key, source and currency, kind, time, cents.
+const recountMoney = `SELECT o.order_id, source || currency, 'sold', decided_at, CAST(replace(amount, '.', '') AS INTEGER) FROM orders o JOIN events USING (event_id)
+	UNION ALL SELECT idempotency_key, source || (payload ->> 'currency'),
+		CASE WHEN effect_key IS NOT NULL THEN 'returned' WHEN t.status IN ('dead', 'review') THEN 'failed' WHEN t.status = 'pending' THEN 'waiting' ELSE '' END,
+		coalesce(l.created_at, t.created_at), CAST(replace(payload -> 'amount', '.', '') AS INTEGER)
+	FROM outbox t JOIN events e ON e.order_id = aggregate_id LEFT JOIN ledger l ON effect_key = idempotency_key WHERE t.effect_type LIKE '%refund'`
+
+// Whenever the index is written, dropped or left behind, totals equal a recount that remembers pruned tickets.
+func TestIndexAgreesWithRecount(t *testing.T) {
+	t.Parallel()
+	for seed := range uint64(testrun.Size(1, 6)) {
+		s, r, money := newTill(t), rand.New(rand.NewPCG(seed, 26)), map[any][]any{}
+		for step := range testrun.Size(100, 300) {
+			s.now.Add(1 + r.Int64N(20*quarterMS))
+			s.happen(r, step)
+			for _, row := range s.rows(recountMoney) {
+				money[row[0]] = row
+			}
+			from := tillOpens + r.Int64N(int64(1+5*step))*quarterMS
+			for _, span := range [][2]int64{{0, 2 * tillOpens}, {from, from + r.Int64N(2500)*quarterMS}} {
+				if diff := cmp.Diff(recount(money, span), flatTotals(s.totals(span[0], span[1]))); diff != "" {
+					t.Fatalf("seed %d, step %d (-recount +index):\n%s", seed, step, diff)
+				}
+			}
+			if step%30 == 29 {
+				s.wantStatesListed()
+			}
+		}
+	}
+}
+
+func recount(money map[any][]any, span [2]int64) map[string]Tally {
+	all, cents := map[string]Tally{}, map[string]int64{}
+	for _, row := range money {
+		if key, at := fmt.Sprint(row[1], row[2]), row[3].(int64); row[2] != "" && span[0] <= at && at < span[1] {
+			cents[key] += row[4].(int64)
+			all[key] = Tally{all[key].N + 1, fmt.Sprintf("%d.%02d", cents[key]/100, cents[key]%100)}
+		}
+	}
+	return all
+}
+
+func flatTotals(totals Totals) map[string]Tally {
+	all := map[string]Tally{}
+	for _, t := range totals.BySource {
+		for kind, tally := range map[string]Tally{"sold": t.Sold, "returned": t.Returned, "waiting": t.Waiting, "failed": t.Failed} {
+			if tally != (Tally{0, "0.00"}) {
+				all[t.Source+t.Currency+kind] = tally
+			}
+		}
+	}
+	return all
+}
+
+// wantStatesListed compares the filters with the list of all orders, which uses no index.
+func (s *till) wantStatesListed() {
+	all, counts := s.list(OrderFilter{Limit: 1000}).Rows, s.totals(0, 2*tillOpens).States
+	for _, state := range OrderStates {
+		want := orderIDs(slices.DeleteFunc(slices.Clone(all), func(o OrderRow) bool { return o.State != state }))
+		if got := orderIDs(s.list(OrderFilter{State: state, Limit: 1000}).Rows); !slices.Equal(got, want) || counts[state] != int64(len(want)) {
+			s.Fatalf("%s: listed %v and counted %d, want %v", state, got, counts[state], want)
+		}
+	}
+}
+
+func TestTotalsOfUnpaidOrders(t *testing.T) {
+	t.Parallel()
+	s := newTill(t)
+	want := func(state, sold, net string) {
+		t.Helper()
+		got, row := s.totals(0, 2*tillOpens).ByCurrency[0], s.list(OrderFilter{}).Rows[0]
+		if s.index(); got.Sold.Amount != sold || got.Net != net || row.State != state {
+			t.Errorf("%s with %+v, want %s, %s sold and %s net", row.State, got, state, sold, net)
+		}
+	}
+	o := pesos("1", "C", "100.00")
+	o.Unpaid = true
+	s.sell(o)
+	want(OrderDeclined, "0.00", "0.00")
+	o.OrderID = "2"
+	s.sell(o, "A")
+	want(OrderWaitsWarehouse, "100.00", "100.00")
+	for _, id := range []string{"a", "b"} {
+		update(t, s.db, func(tx *Tx) error { _, err := tx.GiveBack(NewPart{OrderID: "2", ID: id, Amount: "10.00"}); return err })
+	}
+	want(OrderWaitsWarehouse, "100.00", "80.00")
+	update(t, s.db, func(tx *Tx) error { _, err := tx.UndoPart("2", "b", "test"); return err })
+	want(OrderWaitsWarehouse, "100.00", "90.00")
+	c := claim(t, s.db, ClaimRequest{})
+	update(t, s.db, func(tx *Tx) error { _, err := tx.BuryLine(c.Token, c.Tickets[0].ID, "no"); return err })
+	want(OrderTakenBack, "100.00", "0.00")
+}
+
+func TestExactSums(t *testing.T) {
+	for _, c := range [][4]string{{"0.10", "0.30", "MXN", "-0.20"}, {"100000", "1", "JPY", "99999"}, {"1.005", "x", "KWD", "1.005"}, {"999999999999999999.99", "0.01", "USD", "999999999999999999.98"}} {
+		if got := exactSumOf(c[0]).plus(exactSumOf(c[1]), -1).text(c[2]); got != c[3] {
+			t.Errorf("%v: %s", c, got)
+		}
+	}
+}
+
+func TestIndexPlans(t *testing.T) {
+	t.Parallel()
+	db := openNew(t)
+	for _, text := range []string{sqlSummaries, sqlSummaryTickets, sqlSummaryParts, sqlPrunedRefunds, sqlTakenBackAt, sqlTwins, sqlWithinWindow, sqlStaleOrders, sqlStaleOrder,
+		sqlStaleTicket, sqlOrdersAfter, sqlOrdersBefore, sqlLinesSize, sqlIndexedState, sqlIndexedRefunds, sqlSumTotals, sqlTermBits, sqlOrderAmounts} {
+		for step := range strings.SplitSeq(plan(t, db, text), " | ") {
+			if strings.HasPrefix(step, "SCAN") && step != "SCAN w" && !strings.Contains(step, "json_each") || strings.Contains(step, "AUTOMATIC") ||
+				strings.HasSuffix(step, "(rowid<?)") || strings.HasSuffix(step, "(segment=?)") || strings.HasSuffix(step, "(span=?)") {
+				t.Errorf("%s:\n%s", step, text)
+			}
+		}
+	}
+}
