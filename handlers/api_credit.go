@@ -7,6 +7,7 @@ import (
 
 	"github.com/labstack/echo/v4"
 
+	"comanda/handlers/acts"
 	"comanda/handlers/order"
 	"comanda/store"
 )
@@ -18,7 +19,13 @@ func (s *Server) getCredit(c echo.Context) error {
 		return err
 	}
 	p, err := readPage(c.Request().Context(), s.opt.DB, list{limit: mostLimit}, "credit", func(r store.Credit) string { return r.Currency },
-		func(tx *store.Tx, limit int) ([]store.Credit, error) { return tx.Credits(id, "", id, limit) })
+		func(tx *store.Tx, limit int) ([]store.Credit, error) {
+			terms, err := tx.Terms(id, "") // the customer that a PUT would change
+			if err != nil {
+				return nil, err
+			}
+			return tx.Credits(terms.CustomerID, "", terms.CustomerID, limit)
+		})
 	return ok(c, p, err)
 }
 
@@ -38,10 +45,11 @@ func (s *Server) putCredit(c echo.Context) error {
 	}
 	var row store.Credit
 	err = s.opt.DB.Update(c.Request().Context(), func(tx *store.Tx) error {
-		row = store.Credit{CustomerID: id, Currency: currency, Limit: limit.String(), UpdatedAt: tx.Now()}
-		return tx.SetCredit(row, who(c))
+		customer, err := acts.CustomerChange{Customer: id, Limit: limit.String(), Currency: currency}.Carry(tx, who(c))
+		row = store.Credit{CustomerID: customer.ID, Currency: currency, Limit: limit.String(), UpdatedAt: tx.Now()}
+		return err
 	})
-	return ok(c, row, err)
+	return ok(c, row, creditProblem(err))
 }
 
 func customerID(c echo.Context) (string, error) {

@@ -46,6 +46,7 @@ var notForPrograms = []string{
 	"POST /rail/confirm", "POST /rail/act", "POST /truth", "POST /relay", "POST /backup", "POST /targets/:id", "POST /sample",
 	"GET /sources", "GET /deliveries", "GET /deliveries/:id", "GET /waiting", "POST /deliveries/retry", "POST /waiting/confirm", "POST /waiting/act",
 	"POST /refused/dismiss",
+	"GET /customers", "GET /customers/:id", "POST /customers", "GET /credit/confirm", "POST /credit/mode", "POST /credit/note",
 	"GET /login", "POST /login", "POST /logout", "GET /sessions", "POST /sessions",
 	"GET /orders/:id/slip", "GET /settings", "GET /settings/logo", "GET /settings/shop", "GET /settings/edit",
 	"POST /settings/shop", "POST /settings/edit", "POST /settings/test", "POST /settings/accounts", "POST /settings/tokens",
@@ -189,6 +190,7 @@ func TestOpenAPIAnswers(t *testing.T) {
 	a.orders()
 	a.tickets()
 	a.others()
+	a.customers()
 	signed := answered{newRig(t, asks(senderWith(t, "", shopSecret), senderWith(t, "shop2", otherSecret))), a.came}
 	signed.do("POST", "/webhooks/orders", contractBody, 401)
 	signed.do("POST", "/webhooks/shop2/orders", contractBody, 401)

@@ -70,6 +70,13 @@ var impossible = []struct {
 	{"a delivery without credit", insert("orders", "decision", "'inventory'"), "orders_decision_follows_credit"},
 	{"an order decided twice", insert("orders") + "; " + insert("orders", "event_id", "'e2'"), "UNIQUE constraint failed: orders.order_id"},
 
+	{"a customer without an id", insert("customers", "customer_id", "''"), "customers_id"},
+	{"a customer of no mode", insert("customers", "mode", "''"), "customers_mode"},
+	{"a second book", insert("credit_book", "id", "2"), "credit_book_one_row"},
+	{"a book that follows itself", insert("credit_book", "mode", "'book'"), "credit_book_mode"},
+	{"an entry twice", insert("credit_entries") + "; " + insert("credit_entries"), "UNIQUE constraint failed: credit_entries.entry_key"},
+	{"an entry of no kind", insert("credit_entries", "kind", "''"), "credit_entries_kind"},
+	{"a payment that adds debt", insert("credit_entries", "kind", "'payment'"), "credit_entries_sign"},
 	{"a limit for nobody", insert("credit_limits", "customer_id", "''"), "credit_customer"},
 	{"a limit in half a currency", insert("credit_limits", "currency", "'MX'"), "credit_currency"},
 	{"a limit of nothing", insert("credit_limits", "limit_amount", "''"), "credit_limit"},

@@ -32,6 +32,9 @@ type Entry struct {
 	At         int64  `json:"at"`
 }
 
+// Reference is the entry's order, or the id under which a person noted it.
+func (e Entry) Reference() string { return cmp.Or(e.OrderID, strings.TrimPrefix(e.Key, e.Kind+":")) }
+
 const entryColumns = `seq, entry_key, customer_id, currency, kind, order_id, amount, balance, note, who, at`
 
 func scanEntry(scan func(...any) error, e *Entry) error {
@@ -64,6 +67,14 @@ func SignOf(amount string) int {
 		return -1
 	}
 	return 1
+}
+
+const sqlUsesCurrency = `SELECT 1 FROM credit_limits WHERE customer_id = $1 AND currency = $2
+	UNION ALL SELECT 1 FROM credit_entries WHERE customer_id = $1 AND currency = $2 LIMIT 1`
+
+// UsesCurrency reports whether a customer has a limit or a history in a currency.
+func (tx *Tx) UsesCurrency(customerID, currency string) (bool, error) {
+	return tx.find(sqlUsesCurrency, []any{customerID, currency}, new(int64))
 }
 
 const sqlBalance = `SELECT balance FROM credit_balances WHERE customer_id = $1 AND currency = $2`
@@ -123,6 +134,11 @@ var ErrEntryReused = errors.New("this id was used before")
 
 const sqlEntryByKey = `SELECT ` + entryColumns + ` FROM credit_entries WHERE entry_key = $1`
 
+// NotedEntry returns the payment or charge with a person's id.
+func (tx *Tx) NotedEntry(kind, id string) (Entry, bool, error) {
+	return first(tx, sqlEntryByKey, []any{kind + ":" + id}, scanEntry)
+}
+
 // NoteEntry writes a person's payment or charge once for its id, and returns the entry that stands. e.Amount is positive
 // and has the currency's decimals.
 func (tx *Tx) NoteEntry(id string, e Entry) (_ Entry, added bool, err error) {
@@ -130,7 +146,7 @@ func (tx *Tx) NoteEntry(id string, e Entry) (_ Entry, added bool, err error) {
 	if e.Key = e.Kind + ":" + id; e.Kind == EntryPayment {
 		e.Amount = Negated(e.Amount)
 	}
-	old, found, err := first(tx, sqlEntryByKey, []any{e.Key}, scanEntry)
+	old, found, err := tx.NotedEntry(e.Kind, id)
 	if found && (old.CustomerID != e.CustomerID || old.Amount != e.Amount || old.Currency != e.Currency) {
 		err = fmt.Errorf("%w, for %s %s of %q: give this %s an id of its own", ErrEntryReused, strings.TrimPrefix(old.Amount, "-"), old.Currency, old.CustomerID, e.Kind)
 	}

@@ -60,6 +60,9 @@ type CreditLine struct {
 	Available string `json:"available"` // for the next unpaid order; negative above the limit, "" without one
 }
 
+// Open reports whether the balance is not 0.
+func (l CreditLine) Open() bool { return SignOf(l.Balance) != 0 }
+
 // CustomerCredit is a customer with one line a currency.
 type CustomerCredit struct {
 	Customer

@@ -51,6 +51,15 @@ CROSS JOIN orders o WHERE o.order_id = parts.order_id AND CAST(replace(o.amount,
   + coalesce((SELECT CAST(replace(substr(t.payload, 11, length(t.payload) - 28), '.', '') AS NUMERIC) FROM outbox t
     WHERE t.idempotency_key = ` + refundKey + ` AND t.status <> 'discarded' AND t.payload LIKE '{"amount":%,"currency":"___"}'), 0);`
 
+// Balances that are not the sum of their entries, and orders whose share is below 0, above their amount, or left over
+// after they were paid. Amounts of one currency have the same decimals, so their digits are minor units.
+const sqlNoBalanceWrong = `SELECT customer_id, currency FROM (SELECT customer_id, currency, CAST(replace(amount, '.', '') AS BIGINT) AS n FROM credit_entries
+  UNION ALL SELECT customer_id, currency, -CAST(replace(balance, '.', '') AS BIGINT) FROM credit_balances) AS sums
+GROUP BY customer_id, currency HAVING sum(n) <> 0
+UNION ALL SELECT max(e.customer_id), e.order_id FROM credit_entries AS e WHERE e.order_id <> '' GROUP BY e.order_id
+HAVING sum(CAST(replace(e.amount, '.', '') AS BIGINT)) NOT BETWEEN 0 AND coalesce((SELECT CAST(replace(o.amount, '.', '') AS BIGINT)
+  FROM orders AS o WHERE o.order_id = e.order_id AND o.unpaid = 1 AND o.decision = 'inventory'), 0);`
+
 // Invariants are the queries that must never find a row, whatever happened to a file.
 func Invariants() (texts []string) {
 	for _, i := range invariants {
@@ -69,6 +78,7 @@ var invariants = []invariant{
 	{"what is in the ledger as local went out", sqlNoEntryWithoutAct, "the ledger has these effects and the world does not: another client changed a table"},
 	{"an order is refunded or delivered, never both", sqlNoOrderBothWays, "these orders were refunded and delivered: take one of the two back by hand"},
 	{"the counts are those of the tickets", sqlNoCountWrong, "these counts are off by so much: another client changed ticket_counts, or dropped a trigger"},
+	{"a balance is the sum of its orders and payments", sqlNoBalanceWrong, "another client changed these accounts: compare `comanda credit history` with a backup"},
 	{"an event has its decision", sqlEventUndecided, "these events were answered and their decisions are gone"},
 	{"a decision has its event and its tickets", sqlOrderInPart, "these orders were decided; what they came from or led to is gone"},
 	{"no more is given back than was paid", sqlNoMoreThanPaid, "the refunds of these orders add up to more than their amount: compare `comanda order show` with the gateway"},

@@ -17,10 +17,12 @@ var ErrStillOpen = errors.New("the customer can't be forgotten yet")
 
 // ForgetReport counts the rows in which a customer was forgotten.
 type ForgetReport struct {
-	Orders     int `json:"orders"`
-	Deliveries int `json:"deliveries"` // that belong to none of those orders
-	Refused    int `json:"refused_bodies"`
-	Limits     int `json:"credit_limits"`
+	Orders     int  `json:"orders"`
+	Deliveries int  `json:"deliveries"` // that belong to none of those orders
+	Refused    int  `json:"refused_bodies"`
+	Limits     int  `json:"credit_limits"`
+	Entries    int  `json:"account_entries,omitempty"`
+	Name       bool `json:"name,omitempty"`
 }
 
 // The searches for customer $3, slice by slice, since an index would cost every order a page.
@@ -83,6 +85,9 @@ func (db *DB) tracesOf(ctx context.Context, customer string) (t traces, err erro
 // while money, a ticket or a refusal of the customer is open. A run that was cut short is finished by the next.
 func (db *DB) Forget(ctx context.Context, customer, who string, seal Seal) (ForgetReport, error) {
 	removeAbandoned(filepath.Dir(db.Path())) // a killed replay leaves a whole copy
+	if err := db.View(ctx, func(tx *Tx) error { return tx.checkBalance(customer) }); err != nil {
+		return ForgetReport{}, err
+	}
 	t, err := db.tracesOf(ctx, customer)
 	if err != nil {
 		return ForgetReport{}, fmt.Errorf("search for the customer: %w", err)
@@ -194,11 +199,7 @@ func (tx *Tx) forgetDelivery(id int64, checkOnly bool) error {
 	return err
 }
 
-const (
-	sqlForgetRefused = `UPDATE refused_bodies SET body = X'', detail = '' WHERE id = $1`
-	sqlForgetLimits  = `DELETE FROM credit_limits WHERE customer_id = $1`
-	sqlForgetActs    = `UPDATE operator_log SET subject = '` + Forgotten + `', detail = '` + Forgotten + `' WHERE subject = $1 AND action = 'credit set'`
-)
+const sqlForgetRefused = `UPDATE refused_bodies SET body = X'', detail = '' WHERE id = $1`
 
 func (tx *Tx) forgetRest(customer, who string, refused []string, r *ForgetReport) error {
 	for _, id := range refused {
@@ -206,11 +207,7 @@ func (tx *Tx) forgetRest(customer, who string, refused []string, r *ForgetReport
 			return err
 		}
 	}
-	if _, err := tx.exec(sqlForgetActs, customer); err != nil {
-		return err
-	}
-	limits, err := tx.exec(sqlForgetLimits, customer)
-	if r.Limits = int(limits); err != nil || *r == (ForgetReport{}) {
+	if err := tx.forgetCredit(customer, r); err != nil || *r == (ForgetReport{}) {
 		return err
 	}
 	return tx.Log(who, "customer forgotten", "", fmt.Sprintf("orders: %d", r.Orders))

@@ -42,6 +42,12 @@ var plans = []struct{ name, text, want string }{
 	{"event or order", sqlKnown, "COMPOUND QUERY | LEFT-MOST SUBQUERY | SEARCH events USING COVERING INDEX sqlite_autoindex_events_1 (event_id=?) | UNION ALL | SEARCH orders USING COVERING INDEX sqlite_autoindex_orders_1 (order_id=?)"},
 	{"event", sqlEvent, "SEARCH events USING INDEX sqlite_autoindex_events_1 (event_id=?)"},
 	{"order", sqlOrder, "SEARCH orders USING INDEX sqlite_autoindex_orders_1 (order_id=?)"},
+	{"terms", sqlTerms, "COMPOUND QUERY | LEFT-MOST SUBQUERY | CO-ROUTINE k | SCAN CONSTANT ROW | SCAN k | SEARCH c USING PRIMARY KEY (customer_id=?) LEFT-JOIN | SEARCH l USING PRIMARY KEY (customer_id=? AND currency=?) LEFT-JOIN | SCALAR SUBQUERY 1 | SEARCH b USING INTEGER PRIMARY KEY (rowid=?) | " +
+		"UNION ALL | SEARCH c USING INDEX customers_by_name (name_fold=?) | SEARCH l USING PRIMARY KEY (customer_id=? AND currency=?) LEFT-JOIN | SCALAR SUBQUERY 4 | SEARCH b USING INTEGER PRIMARY KEY (rowid=?)"},
+	{"namesakes", sqlCustomersCalled, "MERGE (UNION) | LEFT | SEARCH c USING INDEX customers_by_id (id_fold=?) | SCALAR SUBQUERY 1 | SEARCH b USING INTEGER PRIMARY KEY (rowid=?) | USE TEMP B-TREE FOR LAST 3 TERMS OF ORDER BY | " +
+		"RIGHT | SEARCH c USING INDEX customers_by_name (name_fold=?) | SCALAR SUBQUERY 3 | SEARCH b USING INTEGER PRIMARY KEY (rowid=?) | USE TEMP B-TREE FOR LAST 3 TERMS OF ORDER BY"},
+	{"share", sqlOrderEntries, "SEARCH credit_entries USING INDEX credit_entries_order (order_id=?)"},
+	{"history", sqlEntries, "SEARCH credit_entries USING INDEX credit_entries_customer (customer_id=? AND seq<?)"},
 	{"credit", sqlCreditLimit, "SEARCH credit_limits USING PRIMARY KEY (customer_id=? AND currency=?)"},
 	{"an order's class", sqlClass, "SEARCH classes USING PRIMARY KEY (order_id=?)"},
 	{"without a class", sqlUnclassified, "SEARCH o USING INTEGER PRIMARY KEY (rowid>?) | SEARCH c USING PRIMARY KEY (order_id=?) LEFT-JOIN"},

@@ -1,9 +1,11 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 
+	"comanda/handlers/acts"
 	"comanda/handlers/order"
 	"comanda/store"
 
@@ -27,12 +29,16 @@ func (c *creditSetCmd) Run(s *session) error {
 	if err != nil {
 		return Usage(fmt.Errorf("AMOUNT %w", err))
 	}
-	credit := store.Credit{CustomerID: c.Customer, Currency: c.Currency, Limit: amount.String()}
-	err = s.open(c.DB, store.Options{Readers: readers}, func(db *store.DB) error {
-		return db.Update(s.ctx, func(tx *store.Tx) error {
-			credit.UpdatedAt = tx.Now()
-			return tx.SetCredit(credit, who())
-		})
+	credit := store.Credit{Currency: c.Currency, Limit: amount.String()}
+	var customer store.Customer
+	var namesakes acts.Doubt
+	_, err = s.makeOrUpdate(c.DB, func(tx *store.Tx) (err error) {
+		change := acts.CustomerChange{Customer: c.Customer, Limit: credit.Limit, Currency: c.Currency}
+		if customer, err = change.Carry(tx, who()); err == nil {
+			namesakes, err = acts.Namesakes(tx, customer)
+		}
+		credit.CustomerID, credit.UpdatedAt = customer.ID, tx.Now()
+		return err
 	})
 	if err != nil {
 		return err
@@ -40,7 +46,8 @@ func (c *creditSetCmd) Run(s *session) error {
 	if c.JSON {
 		return s.json(credit)
 	}
-	s.printf("%s has credit up to %s %s for each order alone: orders do not use it up\n", s.show(credit.CustomerID), credit.Limit, credit.Currency)
+	s.printf("%s has credit up to %s %s %s\n", s.show(credit.CustomerID), credit.Limit, credit.Currency, limitMeans(customer.Account))
+	s.tellNamesakes(namesakes)
 	return nil
 }
 
@@ -57,7 +64,14 @@ func (c *creditGetCmd) Run(s *session) error {
 	}
 	var credits []store.Credit
 	err := s.view(c.DB, fmt.Sprintf("the credit book has no limit for %s%s: set one with `comanda credit set`", c.Customer, in), func(tx *store.Tx) error {
-		all, err := creditsOf(tx, c.Customer)
+		customer, err := acts.FindCustomer(tx, c.Customer)
+		if errors.Is(err, acts.ErrNoCustomer) {
+			return store.ErrNotFound
+		}
+		if err != nil {
+			return err
+		}
+		all, err := creditsOf(tx, customer.ID)
 		if err != nil {
 			return err
 		}
@@ -84,19 +98,22 @@ func (c *creditGetCmd) Run(s *session) error {
 
 func (c *creditListCmd) Run(s *session) error {
 	out := newStream(s, c.JSON, creditHead(), creditCells)
-	if err := s.withFile(c.DB, func(db *store.DB) error { return s.eachCredit(db, out.add) }); err != nil {
+	next := func(tx *store.Tx, last store.Credit) ([]store.Credit, error) {
+		return tx.Credits(last.CustomerID, last.Currency, "", page)
+	}
+	if err := s.withFile(c.DB, func(db *store.DB) error { return eachRow(s, db, out.add, next) }); err != nil {
 		return err
 	}
 	return out.end("the credit book is empty: no customer has credit")
 }
 
-// eachCredit reads the whole book, each page in a transaction of its own.
-func (s *session) eachCredit(db *store.DB, do func(store.Credit) error) error {
-	var last store.Credit
+// eachRow reads a whole list, each page in a transaction of its own.
+func eachRow[T any](s *session, db *store.DB, do func(T) error, next func(tx *store.Tx, last T) ([]T, error)) error {
+	var last T
 	for {
-		var some []store.Credit
+		var some []T
 		err := db.View(s.ctx, func(tx *store.Tx) (err error) {
-			some, err = tx.Credits(last.CustomerID, last.Currency, "", page)
+			some, err = next(tx, last)
 			return err
 		})
 		if err != nil || len(some) == 0 {

@@ -20,7 +20,7 @@ type grammar struct {
 	Health  healthCmd  `cmd:"" help:"Ask the running server whether it is ready: for scripts, containers and service managers."`
 	Watch   watchCmd   `cmd:"" help:"Follow the file: one line for each thing that happens, from now on."`
 	Doctor  doctorCmd  `cmd:"" help:"Check the file, the disk, the clock, the leases and the invariants, each with its SQL."`
-	Credit  creditCmd  `cmd:"" help:"The local credit book: one limit for each customer and currency."`
+	Credit  creditCmd  `cmd:"" help:"The credit book: customers, their limits and their accounts."`
 	Order   orderCmd   `cmd:"" help:"Orders."`
 	Receipt receiptCmd `cmd:"" help:"Print the proof receipt of an order: plain lines from its event to its effects, for sha256sum."`
 	Report  reportCmd  `cmd:"" help:"Print the money of a day, a week or a month: sold, returned, waiting and failed, by currency and source."`
@@ -190,21 +190,28 @@ type watchCmd struct {
 }
 
 type creditCmd struct {
-	Set  creditSetCmd  `cmd:"" help:"Set a customer's limit in a currency. It is for each order alone: orders do not use it up."`
+	Set  creditSetCmd  `cmd:"" help:"Set a customer's limit in a currency. It is for each order alone, unless the customer has an account."`
 	Get  creditGetCmd  `cmd:"" help:"Show a customer's limits, or the one in a currency."`
 	List creditListCmd `cmd:"" help:"List all limits."`
+
+	Customers creditCustomersCmd `cmd:"" help:"List or find customers, with limit, balance and available credit."`
+	History   creditHistoryCmd   `cmd:"" help:"List the orders, returns and payments on a customer's account, newest first."`
+	Name      creditNameCmd      `cmd:"" help:"Give a customer a name."`
+	Mode      creditModeCmd      `cmd:"" help:"Make limits accounts that unpaid orders draw down, for a customer or the whole book."`
+	Pay       creditPayCmd       `cmd:"" help:"Note a customer's payment, once for its id."`
+	Charge    creditChargeCmd    `cmd:"" help:"Add to a balance without an order: an old debt, a payment noted by mistake, money paid out."`
 }
 
 type creditSetCmd struct {
-	Customer string `arg:"" help:"The customer's id."`
-	Amount   string `arg:"" help:"The most that one order may cost, such as 5000.00."`
+	Customer string `arg:"" help:"The customer's id or name."`
+	Amount   string `arg:"" help:"The most that one order may cost, or that an account may owe, such as 5000.00."`
 	Currency string `arg:"" help:"ISO 4217 code, such as MXN."`
 	fileFlag
 	jsonFlag
 }
 
 type creditGetCmd struct {
-	Customer string `arg:"" help:"The customer's id."`
+	Customer string `arg:"" help:"The customer's id or name."`
 	Currency string `arg:"" optional:"" help:"ISO 4217 code, such as MXN."`
 	fileFlag
 	jsonFlag

@@ -131,6 +131,9 @@ func (c *forgetCmd) Run(s *session) error {
 			return fmt.Errorf("there is no customer %s in %s, or no longer: check --db, and the id, which for a shop's customer begins with its source, as in shop/207; %s", c.Customer, c.DB, elsewhere)
 		}
 		text := fmt.Sprintf("forgotten: orders %d, other deliveries %d, refused bodies %d, credit limits %d", r.Orders, r.Deliveries, r.Refused, r.Limits)
+		if r.Name || r.Entries > 0 {
+			text += fmt.Sprintf(", account entries %d, and any name", r.Entries)
+		}
 		return s.told(c.JSON, answer, text, func(row func(...string)) { row(elsewhere) })
 	})
 }

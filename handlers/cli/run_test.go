@@ -344,7 +344,8 @@ func TestHelpListsWhatExists(t *testing.T) {
 func TestRefusedFilesAreWrongSettings(t *testing.T) {
 	b := newBench()
 	missing := filepath.Join(t.TempDir(), "none.db")
-	for _, args := range []string{"doctor", "credit list", "credit get CUS-7", "order show O", "receipt O", "events show E", "tickets list", "tickets show 1", "sql SELECT"} {
+	for _, args := range []string{"doctor", "credit list", "credit customers", "credit history", "credit name", "credit mode", "credit pay", "credit charge",
+		"credit get CUS-7", "order show O", "receipt O", "events show E", "tickets list", "tickets show 1", "sql SELECT"} {
 		b.failed(t, exitUsage, "none.db", append(strings.Fields(args), "--db", missing)...)
 	}
 	if _, err := filepath.Glob(missing); err != nil {

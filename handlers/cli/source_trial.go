@@ -149,6 +149,10 @@ func (t *trial) sale(s *mapping.Sale) error {
 
 // outcomes shows the requests with credit and without. A shop that sells nothing on credit has the first alone.
 func (t *trial) outcomes(s *mapping.Sale) error {
+	if s.Order.Unpaid {
+		t.line("unpaid", "it draws an account down; without credit it waits for a person, and no money goes back")
+		return t.outcome("credit", s, true)
+	}
 	if t.source.Credit != nil && !*t.source.Credit {
 		return t.outcome("accepted", s, true)
 	}

@@ -68,7 +68,7 @@ func misunderstood(err error, args []string, k *kong.Kong) error {
 		return fmt.Errorf("%w; see `comanda --help`", err)
 	}
 	if i := slices.IndexFunc(args, negative.MatchString); i > 0 && !strings.HasPrefix(args[i-1], "--") {
-		if args[0] == "credit" {
+		if args[0] == "credit" && slices.Contains(args, "set") {
 			return negativeLimit(args[i])
 		}
 		return fmt.Errorf("%s is negative: no amount and no number is less than 0 here", args[i])

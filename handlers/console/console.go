@@ -129,6 +129,13 @@ func (c *Console) Routes(gate *access.Gate, ready func() (reasons, warnings []st
 	post("/targets/:id", c.setTarget)
 	post("/sample", c.sendSample)
 
+	get("/customers", c.customers)
+	get("/customers/:id", c.customer)
+	get("/credit/confirm", c.confirmPosting)
+	post("/customers", c.saveCustomer)
+	post("/credit/mode", c.setBookMode)
+	post("/credit/note", c.notePosting)
+
 	put(http.MethodGet, "/login", access.Open, c.loginPage)
 	put(http.MethodPost, "/login", access.Open, c.login)
 	put(http.MethodPost, "/logout", access.View, c.logout)

@@ -33,6 +33,7 @@ func (l *language) funcs() template.FuncMap {
 			}
 			return *n
 		},
+		"customerpath": customerPath, "owes": l.owes, "creditleft": l.creditLeft,
 		"word": func(s *string) string {
 			if s == nil {
 				return ""

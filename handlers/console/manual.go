@@ -10,6 +10,11 @@ import (
 // helpSections maps each view to the section of the manual that explains it. The login has none, since the manual
 // needs a login too.
 var helpSections = map[string]string{
+	"customers":     "credit",
+	"customer":      "credit",
+	"customer_form": "credit",
+	"posting":       "credit#payments-and-charges",
+
 	"counter":    "console",
 	"graph":      "console#the-views",
 	"truth":      "console#the-views",

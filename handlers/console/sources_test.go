@@ -112,7 +112,7 @@ func TestCalmCauses(t *testing.T) {
 func TestCausesSpeak(t *testing.T) {
 	t.Parallel()
 	causes := []string{inbox.CauseTrial, inbox.CauseBeforeLive, inbox.CauseAfterStop, inbox.CauseNoTime, inbox.CauseUnknownCustomer,
-		inbox.CauseSamePayment, inbox.CauseOtherPayment, inbox.CauseGivenBack, inbox.CauseCameBack}
+		inbox.CauseSamePayment, inbox.CauseOtherPayment, inbox.CauseGivenBack, inbox.CauseCameBack, inbox.CauseOverLimit, inbox.CauseNameInDoubt}
 	for _, code := range languages {
 		words := readWords(t, code)
 		for _, cause := range causes {

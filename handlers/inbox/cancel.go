@@ -65,6 +65,9 @@ func (r reading) cancelOne(tx *store.Tx, row store.Sale, known bool) error {
 
 // cancelDecided stops the tickets that have not begun and tells a person, once.
 func (r reading) cancelDecided(tx *store.Tx, row store.Sale, standing store.Order) error {
+	if err := tx.ReturnWholeShare(standing); err != nil {
+		return err
+	}
 	said := store.Delivery{State: store.DeliveryGone, Reason: r.result.Why, PaymentID: r.result.Payment}
 	if echo, err := tx.WeighShopRefunds(standing.OrderID); err != nil || echo && said.MoneyIsBack() { // our parts add up to the whole
 		return err

@@ -71,6 +71,9 @@ func (r reading) applyNews(tx *store.Tx, row store.Sale) error {
 	if err != nil {
 		return err
 	}
+	if err := tx.LowerShare(standing, s.Left().Amount.String()); err != nil {
+		return err
+	}
 	if err := stopRefund(tx, &row, standing, "a part was given back at the shop"); err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"comanda/handlers/classify"
+	"comanda/handlers/mapping"
 	"comanda/handlers/order"
 	"comanda/handlers/triage"
 	"comanda/store"
@@ -114,9 +115,9 @@ func (b *Inbox) newSale(r reading) *sale {
 	return &sale{Sale: triage.Sale{Sale: &copied, Source: r.source.Name, Delivery: r.delivery.ID}, reading: r, rules: b.director.Rules}
 }
 
-// noCredit reports whether the order needs no credit: the shop sells nothing on credit, or nothing is to pay.
+// noCredit reports whether the order needs no credit: it is paid at a shop that asks for none, or nothing is to pay.
 func (s *sale) noCredit() bool {
-	return s.source.Credit != nil && !*s.source.Credit || s.Left().Amount.IsZero()
+	return s.source.Credit != nil && !*s.source.Credit && !s.Order.Unpaid || s.Left().Amount.IsZero()
 }
 
 // payment is the id of the payment, or nil.
@@ -165,6 +166,9 @@ func (s *sale) decide(tx *store.Tx) error {
 		_, err := s.settled(tx, store.DeliveryKnown, "a person closed the order")
 		return err
 	case known:
+		if before, err := mapping.Read(row.Sale); err == nil && !before.Order.Unpaid {
+			s.Order.Unpaid = false // vendors deliver out of order, and a paid order stays paid
+		}
 		return s.hold(tx, row.Cause)
 	}
 	return s.decideNew(tx)
@@ -194,7 +198,7 @@ func (s *sale) decideNew(tx *store.Tx) error {
 	if first, err := s.settled(tx, store.DeliveryDecided, ""); err != nil || !first {
 		return err
 	}
-	if err := s.Record(tx, credit.OK, credit.Source, s.rules); err != nil {
+	if err := s.Record(tx, credit, s.rules); err != nil {
 		return err
 	}
 	return tx.PutSale(s.row(store.SaleDecided, ""))

@@ -15,6 +15,8 @@ const (
 	CauseAfterStop       = "after a stop"     // paid while comanda was away for long: the shop has worked by hand
 	CauseNoTime          = "no time"          // found in the shop's list, which does not say when it was paid
 	CauseUnknownCustomer = "unknown customer" // the credit book does not know the customer
+	CauseNameInDoubt     = "name in doubt"    // several customers of the book have its customer's name
+	CauseOverLimit       = "over limit"       // it is not paid, and has no credit
 	CauseSamePayment     = "same payment"     // another order names the same payment
 	CauseOtherPayment    = "other payment"    // its id was used before, with another payment
 	CauseGivenBack       = "given back"       // the shop has given back a part
@@ -100,12 +102,22 @@ func (s *sale) credit(tx *store.Tx) (c triage.Credit, cause string, err error) {
 			return c, "", err
 		}
 	}
-	if !c.Unknown {
-		return c, "", nil
-	}
-	c.OK = s.source.Unknown == UnknownAccept
-	if s.source.Unknown == UnknownReview {
-		cause = CauseUnknownCustomer
-	}
+	c.OK, cause = Weigh(c, s.source.Unknown, s.Order.Unpaid)
 	return c, cause, nil
+}
+
+// Weigh applies a source's setting for unknown customers to a credit answer. An unpaid order without credit is held:
+// declining it sends nothing, so the shop would deliver it unwarned.
+func Weigh(c triage.Credit, unknown string, unpaid bool) (ok bool, cause string) {
+	switch {
+	case c.Terms.Doubt:
+		return false, CauseNameInDoubt
+	case c.Unknown && unknown == UnknownAccept:
+		return true, ""
+	case c.Unknown && (unknown == UnknownReview || unpaid):
+		return false, CauseUnknownCustomer
+	case !c.OK && unpaid:
+		return false, CauseOverLimit
+	}
+	return c.OK && !c.Unknown, ""
 }

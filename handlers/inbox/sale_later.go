@@ -13,6 +13,7 @@ import (
 // change is the difference between a later delivery and its decided order.
 type change struct {
 	gave    string       // how much the shop has given back since, or ""
+	paid    bool         // it was unpaid, and is paid now
 	differs []string     // the fields in which it contradicts the decision
 	payment *string      // the order's payment, if it is named for the first time
 	twice   []store.Sale // the orders that were told with that payment before
@@ -26,6 +27,7 @@ func (s *sale) changeOf(tx *store.Tx, row store.Sale, standing store.Order) (c c
 			c.gave = s.GivenBack.String() + " " + s.Order.Currency + " given back at the shop"
 		}
 	}
+	c.paid = standing.Unpaid && before.Unpaid && !s.Order.Unpaid
 	c.differs = order.Differs(before, s.Order)
 	if row.PaymentID == nil && s.payment() != nil {
 		c.payment = s.payment()
@@ -40,6 +42,8 @@ func (c change) reason() string {
 		return CauseSamePayment
 	case len(c.differs) > 0:
 		return "says otherwise: " + fmt.Sprint(c.differs)
+	case c.paid:
+		return "paid"
 	}
 	return c.gave
 }
@@ -61,6 +65,9 @@ func (s *sale) decidedBefore(tx *store.Tx, row store.Sale, standing store.Order)
 			return err
 		}
 	}
+	if err := s.followShare(tx, &row, standing, c.paid); err != nil {
+		return err
+	}
 	if len(c.twice) > 0 {
 		if err := stopSecond(tx, &row, standing, c.twice[0].OrderID); err != nil {
 			return err
@@ -80,6 +87,23 @@ func (s *sale) decidedBefore(tx *store.Tx, row store.Sale, standing store.Order)
 	}
 	row.Sale, row.DeliveryID, row.PaymentID = s.JSON(), s.delivery.ID, s.payment()
 	return putReported(tx, row)
+}
+
+// followShare brings an unpaid order's share down to the sum that the shop still asks, and ends it when the shop was paid.
+func (s *sale) followShare(tx *store.Tx, row *store.Sale, standing store.Order, paid bool) error {
+	if s.Order.Currency == standing.Currency {
+		if err := tx.LowerShare(standing, s.Left().Amount.String()); err != nil {
+			return err
+		}
+	}
+	if !paid {
+		return nil
+	}
+	delivered, err := tx.OrderPaid(standing)
+	if !delivered {
+		row.Notice = "it was paid at the shop after it was declined or taken back: deliver it, or give the money back there"
+	}
+	return err
 }
 
 // stopSecond stops the tickets of an order whose payment turns out to be that of another order: it is one sale, told twice.

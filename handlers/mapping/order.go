@@ -12,7 +12,7 @@ import (
 
 // The names of an order's fields, as a mapping gives them.
 const (
-	orderFields = "event_id order_id customer_id amount amount_minor currency given_back given_back_minor paid_at created_at refs line_items"
+	orderFields = "event_id order_id customer_id amount amount_minor currency given_back given_back_minor paid_at created_at unpaid refs line_items"
 	lineFields  = "sku quantity refs"
 )
 
@@ -31,6 +31,7 @@ func (m *Mapping) sale(v any, from order.Sender) (*Sale, error) {
 	s.Order.Currency = r.currency()
 	s.Order.Amount, s.GivenBack = r.amount(s.Order.Currency), r.givenBack(s.Order.Currency)
 	s.PaidAt, s.CreatedAt = r.time("paid_at"), r.time("created_at")
+	s.Order.Unpaid = r.unpaid()
 	s.Refs = r.refs(fields["refs"], "refs")
 	r.lines(s)
 	return s, r.err()
@@ -133,6 +134,15 @@ func (r *reader) customer(orderID string) (id string, guest bool) {
 		return guestID(orderID, r.from), true
 	}
 	return r.id("customer_id"), false
+}
+
+func (r *reader) unpaid() bool {
+	v := r.fields["unpaid"]
+	unpaid, isBool := v.(bool)
+	if v != nil && !isBool {
+		r.note(fmt.Errorf("unpaid must be true or false, not %s", found(v)))
+	}
+	return unpaid
 }
 
 func (r *reader) currency() string {

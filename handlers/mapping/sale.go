@@ -41,6 +41,7 @@ type stored struct {
 	Guest      bool              `json:"guest,omitempty"`
 	Amount     string            `json:"amount"`
 	Currency   string            `json:"currency"`
+	Unpaid     bool              `json:"unpaid,omitempty"`
 	GivenBack  string            `json:"given_back,omitempty"`
 	PaidAt     time.Time         `json:"paid_at,omitzero"`
 	CreatedAt  time.Time         `json:"created_at,omitzero"`
@@ -58,7 +59,7 @@ type storedLine struct {
 func (s *Sale) JSON() []byte {
 	o := s.Order
 	form := stored{EventID: o.EventID, OrderID: o.OrderID, CustomerID: o.CustomerID, Guest: s.Guest, Amount: o.Amount.String(), Currency: o.Currency,
-		PaidAt: s.PaidAt.UTC(), CreatedAt: s.CreatedAt.UTC(), Refs: s.Refs, Lines: make([]storedLine, len(o.Lines))}
+		Unpaid: o.Unpaid, PaidAt: s.PaidAt.UTC(), CreatedAt: s.CreatedAt.UTC(), Refs: s.Refs, Lines: make([]storedLine, len(o.Lines))}
 	if !s.GivenBack.IsZero() {
 		form.GivenBack = s.GivenBack.String()
 	}
@@ -83,7 +84,7 @@ func Read(text []byte) (*Sale, error) {
 	if err := json.Unmarshal(text, &form); err != nil {
 		return nil, fmt.Errorf("read a stored order: %w", err)
 	}
-	o := &order.Order{EventID: form.EventID, OrderID: form.OrderID, CustomerID: form.CustomerID, Currency: form.Currency, RawLines: len(form.Lines)}
+	o := &order.Order{EventID: form.EventID, OrderID: form.OrderID, CustomerID: form.CustomerID, Currency: form.Currency, Unpaid: form.Unpaid, RawLines: len(form.Lines)}
 	s := &Sale{Order: o, Guest: form.Guest, PaidAt: form.PaidAt, CreatedAt: form.CreatedAt, Refs: form.Refs}
 	var err error
 	if o.Amount, err = order.ParseAmount(form.Amount, form.Currency); err != nil {

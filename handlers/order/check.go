@@ -53,6 +53,13 @@ func (c *checker) order(f *fields) *Order {
 	}
 	o.Currency = code
 	o.Lines = c.lines(f)
+	switch f.unpaid.kind {
+	case kindMissing, kindNull:
+	case kindBool:
+		o.Unpaid = f.unpaid.text(c.src) == "true"
+	default: // read as false, it would have money refunded that was never paid
+		c.fault("must be true or false", "unpaid")
+	}
 	return o
 }
 

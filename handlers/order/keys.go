@@ -12,7 +12,7 @@ const linearKeys = 16
 
 // The names of the contract, by the section in which they are expected.
 var (
-	orderNames = []string{"event_id", "order_id", "customer_id", "amount", "currency", "line_items"}
+	orderNames = []string{"event_id", "order_id", "customer_id", "amount", "currency", "line_items", "unpaid"}
 	lineNames  = []string{"sku", "quantity"}
 )
 
@@ -31,6 +31,8 @@ func (f *fields) field(key string) *token {
 		return &f.currency
 	case "line_items":
 		return &f.lineItems
+	case "unpaid":
+		return &f.unpaid
 	}
 	return nil
 }

@@ -123,7 +123,7 @@ func (s *scanner) literal(name string, k kind) (token, *Problem) {
 		return token{}, s.expected("a value")
 	}
 	s.pos += len(name)
-	return token{kind: k}, nil
+	return token{kind: k, start: s.pos - len(name), end: s.pos}, nil
 }
 
 func isDigit(c byte) bool { return c >= '0' && c <= '9' }

@@ -16,6 +16,7 @@ type Order struct {
 	Amount     Amount // the deposit that a refund would return
 	Currency   string // ISO 4217, upper case
 	Lines      []Line // one per SKU, quantities summed, in order of the SKU's first appearance
+	Unpaid     bool   // the amount is not paid yet: it may go on an account, and is never refunded in money
 	RawLines   int    // lines as they were sent, before summing: 1 to 1,000; 0 too for an order that a mapping made
 }
 
@@ -60,7 +61,7 @@ const (
 )
 
 // Digest returns the SHA-256 of the order's content: its id, customer, amount by value, currency and quantity per SKU. The
-// event id, the order of lines and the spelling of the body are not in it. Two events with one id carry the same order
+// event id, Unpaid, the order of lines and the spelling of the body are not in it. Two events with one id carry the same order
 // exactly when their digests are equal.
 func (o *Order) Digest() [sha256.Size]byte {
 	form := make([]byte, 0, 512)

@@ -44,6 +44,7 @@ type fields struct {
 	kind                         kind // of the document itself
 	eventID, orderID, customerID token
 	amount, currency, lineItems  token
+	unpaid                       token
 	lines                        []lineFields // the first maxLines
 	lineCount                    int          // all of them
 }

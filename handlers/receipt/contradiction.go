@@ -132,6 +132,9 @@ func (f facts) decisionAgainst() string {
 }
 
 func (f facts) decidedKeys() []string {
+	if f.declined() {
+		return nil
+	}
 	if f.Order.Decision == store.LedgerRefund {
 		return []string{store.Key(store.LedgerRefund, f.Order.OrderID)}
 	}

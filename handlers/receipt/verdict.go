@@ -28,13 +28,15 @@ const (
 	DoneSentAgain = "done_sent_again"
 	DoneMixed     = "done_mixed"
 
-	InProgress    = "in_progress"       // N tickets are on the rail
-	AtTarget      = "pending_at_target" // N tickets are on the rail, and the target has accepted them all
-	NeedsPerson   = "needs_person"      // N tickets are in review or dead
-	TakenBack     = "taken_back"        // a line was rejected; N lines that had gone out were released, and the deposit refunded
-	Discarded     = "discarded"         // N tickets were given up
-	Doubled       = "doubled"           // one effect N times
-	Contradiction = "contradiction"     // the rows can't all be true
+	InProgress      = "in_progress"       // N tickets are on the rail
+	AtTarget        = "pending_at_target" // N tickets are on the rail, and the target has accepted them all
+	NeedsPerson     = "needs_person"      // N tickets are in review or dead
+	TakenBack       = "taken_back"        // a line was rejected; N lines that had gone out were released, and the deposit refunded
+	TakenBackUnpaid = "taken_back_unpaid" // as TakenBack, with no deposit to refund
+	Declined        = "declined"          // it was not paid and had no credit
+	Discarded       = "discarded"         // N tickets were given up
+	Doubled         = "doubled"           // one effect N times
+	Contradiction   = "contradiction"     // the rows can't all be true
 )
 
 // Verdict is the conclusion from an order's story.
@@ -114,6 +116,8 @@ func read(s store.Story) facts {
 }
 
 func (f facts) compensating() bool { return f.Order != nil && f.Order.Compensating }
+
+func (f facts) declined() bool { return f.Order != nil && f.Order.Unpaid && !f.Order.CreditOK }
 
 // unclear is a send whose outcome was unknown or not final, whether or not it was cleared up since.
 func unclear(a store.Attempt) bool {
@@ -207,6 +211,9 @@ func (f facts) takenBack() (Verdict, bool) {
 		}
 	}
 	out, back := f.kinds[store.LedgerInventory], f.linesReleased()
+	if f.Order.Unpaid && out == back && f.kinds[store.LedgerRefund] == 0 {
+		return Verdict{Code: TakenBackUnpaid, N: back, Text: "taken back: " + plural(back, "line") + " released; it was not paid"}, true
+	}
 	if out != back || f.kinds[store.LedgerRefund] != 1 {
 		return Verdict{Code: Contradiction, N: 1, Text: fmt.Sprintf("contradiction: taken back with %s out, %d released, and %s",
 			plural(out, "line"), back, plural(f.kinds[store.LedgerRefund], "refund"))}, true
@@ -251,6 +258,8 @@ func (f facts) happened() Verdict {
 		if lines == 1 {
 			v.Receipt = f.receipt(store.LedgerInventory)
 		}
+	case f.declined():
+		return Verdict{Code: Declined, Text: "declined: it had no credit, and nothing was paid"}
 	case others > 0:
 		w := f.ways("")
 		return Verdict{Code: "done_" + w.code(), N: others, Text: w.say("done", plural(others, "effect"))}

@@ -41,7 +41,7 @@ func (h *hearing) decide(ctx context.Context) (Outcome, error) {
 		return undecided(None, whyNot), err
 	}
 	o := triage.Sale{Sale: sale}.Left()
-	decision, why, err := h.credit(ctx, o, sale.Guest)
+	decision, why, err := h.credit(o, sale.Guest)
 	if h.source.Trial {
 		decision, why = Held, "its source is on trial"
 	}
@@ -66,7 +66,7 @@ func (h *hearing) decide(ctx context.Context) (Outcome, error) {
 
 func (h *hearing) heldBySetting() bool {
 	s := h.story.Sale
-	return s != nil && (s.Cause == inbox.CauseUnknownCustomer || s.Cause == inbox.CauseTrial)
+	return s != nil && slices.Contains([]string{inbox.CauseUnknownCustomer, inbox.CauseNameInDoubt, inbox.CauseOverLimit, inbox.CauseTrial}, s.Cause)
 }
 
 // read makes the order from the rawest form that the file still has, or says why it would be none today.
@@ -147,12 +147,13 @@ func (t *Today) mappingOf(c source.Config) (_ *mapping.Mapping, err error) {
 	return t.mappings[c.Name], err
 }
 
-func (h *hearing) credit(ctx context.Context, o *order.Order, guest bool) (decision, why string, err error) {
+// credit decides o, and gives it the book's id of its customer.
+func (h *hearing) credit(o *order.Order, guest bool) (decision, why string, err error) {
 	switch {
-	case h.source.Credit != nil && !*h.source.Credit || o.Amount.IsZero():
+	case h.source.Credit != nil && !*h.source.Credit && !o.Unpaid || o.Amount.IsZero():
 		return triage.Inventory, "no credit is asked for", nil
 	case guest:
-		return h.unknownCustomer(), "the customer is a guest", nil
+		return h.weigh(triage.Credit{Unknown: true}, o), "the customer is a guest", nil
 	case o.CustomerID == store.Forgotten:
 		h.notes = append(h.notes, "its customer was forgotten, so credit is not checked")
 		return h.story.Order.Decision, "credit is taken as it was then", nil
@@ -160,28 +161,40 @@ func (h *hearing) credit(ctx context.Context, o *order.Order, guest bool) (decis
 		h.notes = append(h.notes, "the credit source is not asked")
 		return h.story.Order.Decision, "credit is taken as it was then", nil
 	}
-	verdict, err := new(triage.Director).AskCredit(ctx, o) // the local book
-	if err != nil {
-		return "", "", err
+	terms, err := h.tx.Terms(o.CustomerID, o.Currency)
+	credit := triage.Credit{Unknown: terms.Limit == "", Terms: terms}
+	o.CustomerID = terms.CustomerID
+	switch {
+	case terms.Doubt:
+		return h.weigh(credit, o), "several customers are called " + o.CustomerID, err
+	case err != nil || credit.Unknown:
+		return h.weigh(credit, o), fmt.Sprintf("%s has no limit in %s", o.CustomerID, o.Currency), err
 	}
-	credit, err := verdict(h.tx)
-	if err != nil || credit.Unknown {
-		return h.unknownCustomer(), fmt.Sprintf("%s has no limit in %s", o.CustomerID, o.Currency), err
+	balance, sum := "0", o.Amount.String()+" "+o.Currency
+	if o.Unpaid && terms.Account { // today's balance would hold the order itself, and all later ones
+		if balance, err = h.tx.BalanceBefore(o.CustomerID, o.Currency, h.story.Order.Seq); err != nil {
+			return "", "", err
+		}
+		sum += " with the balance of then, " + balance + ","
 	}
-	limit, _, err := h.tx.CreditLimit(o.CustomerID, o.Currency)
-	decision, side := triage.Refund, "above"
-	if credit.OK {
-		decision, side = triage.Inventory, "within"
+	side := "above"
+	if credit.OK, err = triage.WithinLimit(terms, balance, o.Amount, o.Currency); credit.OK {
+		side = "within"
 	}
-	return decision, fmt.Sprintf("%s %s is %s %s's limit of %s", o.Amount, o.Currency, side, o.CustomerID, limit), err
+	return h.weigh(credit, o), fmt.Sprintf("%s is %s %s's limit of %s", sum, side, o.CustomerID, terms.Limit), err
 }
 
-func (h *hearing) unknownCustomer() (decision string) {
+// weigh applies the source's settings. Orders in comanda's own format are never held.
+func (h *hearing) weigh(c triage.Credit, o *order.Order) (decision string) {
+	ok, cause := inbox.Weigh(c, h.source.Unknown, o.Unpaid)
+	if h.source.Map == "" {
+		ok, cause = c.OK || h.source.Unknown == inbox.UnknownAccept && c.MayBeTaken(o), ""
+	}
 	switch {
-	case h.source.Unknown == inbox.UnknownAccept:
-		return triage.Inventory
-	case h.source.Unknown == inbox.UnknownReview && h.source.Map != "":
+	case cause != "":
 		return Held
+	case ok:
+		return triage.Inventory
 	}
 	return triage.Refund
 }

@@ -28,8 +28,9 @@ type Today struct {
 
 // The values of Outcome.Decision beside triage.Refund and triage.Inventory.
 const (
-	Held = "held" // it would wait for a person
-	None = "none" // it would not be taken for a paid order
+	Held     = "held"     // it would wait for a person
+	Declined = "declined" // it is not paid and has no credit
+	None     = "none"     // it would not be taken for a paid order
 )
 
 // Outcome is one decision on an order.
@@ -125,6 +126,9 @@ func outcomeOf(row store.Order, why string, ruleKeys []string) Outcome {
 	o := triage.Standing(row)
 	keys := append(triage.Decide(o, row.CreditOK).Keys(), ruleKeys...)
 	slices.Sort(keys)
+	if row.Unpaid && !row.CreditOK {
+		row.Decision = Declined
+	}
 	return Outcome{Decision: row.Decision, Why: why, Customer: row.CustomerID, Amount: row.Amount + " " + row.Currency,
 		Lines: linesText(o.Lines), Class: row.Category + ", " + row.Priority, Tickets: slices.Compact(keys)}
 }
@@ -169,9 +173,9 @@ func whyThen(o store.Order) string {
 }
 
 var (
-	wasDone = map[string]string{triage.Refund: "it was refunded", triage.Inventory: "its goods were reserved"}
+	wasDone = map[string]string{triage.Refund: "it was refunded", triage.Inventory: "its goods were reserved", Declined: "it was declined"}
 	wouldDo = map[string]string{triage.Refund: "it would be refunded", triage.Inventory: "its goods would be reserved",
-		Held: "it would wait for a person", None: "nothing would be decided"}
+		Declined: "it would be declined", Held: "it would wait for a person", None: "nothing would be decided"}
 )
 
 func differences(then, now Outcome) []string {

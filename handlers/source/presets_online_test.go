@@ -276,6 +276,9 @@ func describeSale(s *mapping.Sale) string {
 	if s.Guest {
 		whose = "a guest"
 	}
+	if o.Unpaid {
+		money += " unpaid"
+	}
 	if !s.GivenBack.IsZero() {
 		money += " less " + s.GivenBack.String()
 	}

@@ -191,6 +191,10 @@ func (c Choice) read(tx *store.Tx, id string) (one Chosen, s Sale, row store.Sal
 	if one.SamePaid, err = c.samePaid(tx, row); err != nil || c.Do != ChooseRefund {
 		return one, s, row, err
 	}
+	if left.Unpaid { // it is declined, and no money goes back
+		one.Amount = left.Amount.Less(left.Amount).String()
+		return one, s, row, nil
+	}
 	if unclear || left.Amount.IsZero() && !s.GivenBack.IsZero() {
 		err = refusal{ObjectGiven, "the shop has told of a refund of its own: give any rest back there, and choose nothing"}
 	}
@@ -234,7 +238,7 @@ func (c Choice) carry(tx *store.Tx, s Sale, row store.Sale) error {
 	case c.Do == ChooseNothing:
 		return settle(tx, row, store.SaleClosed, store.DeliveryClosed)
 	}
-	if err := s.Record(tx, c.Do == ChooseAccept, SourcePerson, c.Rules); err != nil {
+	if err := s.Record(tx, Credit{OK: c.Do == ChooseAccept, Source: SourcePerson}, c.Rules); err != nil {
 		return err
 	}
 	return settle(tx, row, store.SaleDecided, store.DeliveryDecided)

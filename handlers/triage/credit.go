@@ -3,7 +3,6 @@ package triage
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"comanda/handlers/order"
@@ -17,6 +16,7 @@ type CreditQuestion struct {
 	CustomerID string
 	Amount     order.Amount
 	Currency   string
+	Unpaid     bool
 }
 
 // CreditSource answers check-credit. A remote source has its answer when Check returns; the local book's verdict reads the
@@ -29,9 +29,13 @@ type CreditSource interface {
 // Credit is an answer of check-credit.
 type Credit struct {
 	OK      bool
-	Source  string // one of the Source constants
-	Unknown bool   // the source does not know the customer
+	Source  string      // one of the Source constants
+	Unknown bool        // the source does not know the customer
+	Terms   store.Terms // zero if the book was not asked
 }
+
+// MayBeTaken reports whether a sender that accepts unknown customers accepts o. A debt needs a debtor beyond doubt.
+func (c Credit) MayBeTaken(o *order.Order) bool { return c.Unknown && !(c.Terms.Doubt && o.Unpaid) }
 
 // The sources of a credit answer, as they are recorded with the decision.
 const (
@@ -39,6 +43,7 @@ const (
 	SourceBook   = "book"                // the local credit book
 	SourceRemote = "remote"              // the credit source outside
 	SourceSilent = "book: remote silent" // the local book, because the source outside gave no answer
+	SourceDoubt  = "book: name in doubt" // the local book, in which several customers have the order's name
 	SourcePerson = "person"              // an operator, for an order that was left to one
 )
 
@@ -54,30 +59,17 @@ func Known(c Credit) Verdict {
 // DefaultCreditWait bounds a credit check. The server's read timeout must be longer.
 const DefaultCreditWait = 15 * time.Second
 
-// localBook is the credit book of the file: one limit for each customer and currency, not drawn down.
+// localBook is the credit book of the file: one limit for each customer and currency.
 type localBook struct{ source string }
 
 // Check returns a verdict that compares with the limit as it stands in the deciding transaction.
 func (b localBook) Check(_ context.Context, q CreditQuestion) (Verdict, error) {
-	return func(tx *store.Tx) (Credit, error) {
-		c := Credit{Source: b.source}
-		limit, known, err := tx.CreditLimit(q.CustomerID, q.Currency)
-		if err != nil || !known {
-			c.Unknown = !known
-			return c, err
-		}
-		most, err := order.ParseAmount(limit, q.Currency)
-		if err != nil { // written by another client
-			return c, noCreditAnswer(fmt.Errorf("the limit of %q in %s %w", q.CustomerID, q.Currency, err))
-		}
-		c.OK = q.Amount.Cmp(most) <= 0
-		return c, nil
-	}, nil
+	return func(tx *store.Tx) (Credit, error) { return askBook(tx, q, b.source) }, nil
 }
 
 // creditOf is the verdict on an order in comanda's own format, by the settings of its sender.
 func (d *Director) creditOf(ctx context.Context, in incoming) (Verdict, error) {
-	if in.from.PaidAtOnce {
+	if in.from.PaidAtOnce && !in.order.Unpaid {
 		return Known(Credit{OK: true, Source: SourceNobody}), nil
 	}
 	verdict, err := d.AskCredit(ctx, in.order)
@@ -86,7 +78,7 @@ func (d *Director) creditOf(ctx context.Context, in incoming) (Verdict, error) {
 	}
 	return func(tx *store.Tx) (Credit, error) {
 		c, err := verdict(tx)
-		c.OK = c.OK || c.Unknown
+		c.OK = c.OK || c.MayBeTaken(in.order)
 		return c, err
 	}, nil
 }
@@ -96,7 +88,7 @@ func (d *Director) AskCredit(ctx context.Context, o *order.Order) (Verdict, erro
 	if o.Amount.IsZero() {
 		return Known(Credit{OK: true, Source: SourceNobody}), nil
 	}
-	q := CreditQuestion{EventID: o.EventID, OrderID: o.OrderID, CustomerID: o.CustomerID, Amount: o.Amount, Currency: o.Currency}
+	q := CreditQuestion{EventID: o.EventID, OrderID: o.OrderID, CustomerID: o.CustomerID, Amount: o.Amount, Currency: o.Currency, Unpaid: o.Unpaid}
 	if d.Credit == nil {
 		return localBook{SourceBook}.Check(ctx, q)
 	}
@@ -112,6 +104,9 @@ func (d *Director) AskCredit(ctx context.Context, o *order.Order) (Verdict, erro
 	}
 	if err != nil {
 		return nil, noCreditAnswer(err)
+	}
+	if o.Unpaid {
+		verdict = heldToAccount(verdict, q)
 	}
 	return verdict, nil
 }

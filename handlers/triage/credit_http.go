@@ -138,8 +138,11 @@ func (r *remoteCredit) ask(ctx context.Context, q CreditQuestion) (none Credit, 
 
 func (r *remoteCredit) request(ctx context.Context, q CreditQuestion) (*http.Request, error) {
 	body := `{"order_id":` + strictjson.Text(q.OrderID) + `,"customer_id":` + strictjson.Text(q.CustomerID) +
-		`,"amount":` + q.Amount.String() + `,"currency":` + strictjson.Text(q.Currency) + `}`
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, r.conf.URL, strings.NewReader(body))
+		`,"amount":` + q.Amount.String() + `,"currency":` + strictjson.Text(q.Currency)
+	if q.Unpaid {
+		body += `,"unpaid":true`
+	}
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, r.conf.URL, strings.NewReader(body+"}"))
 	if err != nil {
 		return nil, err
 	}

@@ -34,6 +34,9 @@ func (d Decision) Keys() []string {
 // appearance; without it the deposit goes back, one ticket. It is a pure function of the order and the
 // credit, so a standing decision's tickets can be told again at any time.
 func Decide(o *order.Order, creditOK bool) Decision {
+	if !creditOK && o.Unpaid { // declined: there is no deposit
+		return Decision{Name: Refund}
+	}
 	if !creditOK {
 		return Decision{Refund, []store.NewTicket{{
 			OrderID:    o.OrderID,
@@ -72,6 +75,7 @@ func Row(o *order.Order, d Decision, creditSource string, rules *classify.Rules)
 		Priority:   priority,
 		CreditOK:   d.Name == Inventory,
 		Decision:   d.Name,
+		Unpaid:     o.Unpaid,
 
 		CreditSource: creditSource,
 		LineItems:    store.JSON(strictjson.Text(lines)),
@@ -80,7 +84,7 @@ func Row(o *order.Order, d Decision, creditSource string, rules *classify.Rules)
 
 // Standing is the reverse of Row. A field that another client wrote unreadably stays empty, and so differs from any event.
 func Standing(r store.Order) *order.Order {
-	o := &order.Order{EventID: r.EventID, OrderID: r.OrderID, CustomerID: r.CustomerID, Currency: r.Currency}
+	o := &order.Order{EventID: r.EventID, OrderID: r.OrderID, CustomerID: r.CustomerID, Currency: r.Currency, Unpaid: r.Unpaid}
 	if a, err := order.ParseAmount(r.Amount, r.Currency); err == nil {
 		o.Amount = a
 	}

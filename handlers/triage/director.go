@@ -247,7 +247,7 @@ func (in incoming) record(tx *store.Tx, verdict Verdict) (Answer, error) {
 	}
 	d := Decide(in.order, credit.OK)
 	standing := Row(in.order, d, credit.Source, in.rules)
-	if _, err := tx.Record(store.Decision{Event: in.event(outcomeDecided, nil), Order: standing, Tickets: d.Tickets}); err != nil {
+	if err := credit.record(tx, store.Decision{Event: in.event(outcomeDecided, nil), Order: standing, Tickets: d.Tickets}); err != nil {
 		return Answer{}, err
 	}
 	return Answer{Status: StatusAccepted, EventID: in.order.EventID, OrderID: in.order.OrderID, CreditOK: credit.OK, Decision: d.Name, Tickets: d.Keys()}, nil
@@ -256,11 +256,11 @@ func (in incoming) record(tx *store.Tx, verdict Verdict) (Answer, error) {
 // recordLate keeps an event that came for an order which has its decision.
 func (in incoming) recordLate(tx *store.Tx, standing store.Order) (Answer, error) {
 	a := in.answer(StatusAlreadyDecided, standing)
-	a.Differs = order.Differs(Standing(standing), in.order)
-	if a.Differs == nil {
-		a.Differs = []string{}
+	var err error
+	if a.Differs, err = differsFrom(tx, standing, *in.order); err != nil {
+		return a, err
 	}
-	_, err := tx.Record(store.Decision{Event: in.event(StatusAlreadyDecided, a.Differs)})
+	_, err = tx.Record(store.Decision{Event: in.event(StatusAlreadyDecided, a.Differs)})
 	return a, err
 }
 

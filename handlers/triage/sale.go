@@ -32,16 +32,15 @@ func (s Sale) Decide(creditOK bool) Decision {
 }
 
 // Record writes the decision with its event and tickets.
-func (s Sale) Record(tx *store.Tx, creditOK bool, creditSource string, rules *classify.Rules) error {
+func (s Sale) Record(tx *store.Tx, credit Credit, rules *classify.Rules) error {
 	event, err := s.Event(tx, "decided", nil)
 	if err != nil {
 		return err
 	}
 	o := s.Left()
 	o.EventID = event.EventID
-	d := s.Decide(creditOK)
-	_, err = tx.Record(store.Decision{Event: event, Order: Row(o, d, creditSource, rules), Tickets: d.Tickets})
-	return err
+	d := s.Decide(credit.OK)
+	return credit.record(tx, store.Decision{Event: event, Order: Row(o, d, credit.Source, rules), Tickets: d.Tickets})
 }
 
 // Event is the row of the delivery among the accepted events. A vendor's event id that is missing, or was used for

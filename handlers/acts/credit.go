@@ -1,0 +1,157 @@
+package acts
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"comanda/handlers/order"
+	"comanda/store"
+)
+
+// ErrNoCustomer is wrapped by FindCustomer for a text that fits no customer.
+var ErrNoCustomer = errors.New("the credit book has no such customer")
+
+// Doubt is the error for a text that fits several customers.
+type Doubt []store.Customer
+
+func (d Doubt) Error() string { return "several customers fit: give one of the ids " + d.IDs() }
+
+// IDs lists the customers for a message.
+func (d Doubt) IDs() string {
+	all := make([]string, len(d))
+	for i, c := range d {
+		if all[i] = fmt.Sprintf("%q", c.ID); c.Label() != c.ID {
+			all[i] += fmt.Sprintf(" (%q)", c.Name)
+		}
+	}
+	return strings.Join(all, ", ")
+}
+
+// FindCustomer returns the one customer with this id or name. It fails with a Doubt or ErrNoCustomer.
+func FindCustomer(tx *store.Tx, text string) (store.Customer, error) {
+	all, err := tx.FindCustomer(text)
+	switch {
+	case err != nil:
+		return store.Customer{}, err
+	case len(all) == 1:
+		return all[0], nil
+	case len(all) > 1:
+		return store.Customer{}, Doubt(all)
+	}
+	near, err := tx.Customers(store.CustomerQuery{Text: text, Limit: 5})
+	hint := "see `comanda credit customers`"
+	if len(near) > 0 {
+		hint = "did you mean " + Doubt(near).IDs() + "?"
+	}
+	return store.Customer{}, cmp.Or(err, fmt.Errorf("%w as %q: %s", ErrNoCustomer, text, hint))
+}
+
+// Namesakes are the other customers whose id or name folds like c's label.
+func Namesakes(tx *store.Tx, c store.Customer) (Doubt, error) {
+	all, err := tx.CustomersCalled(c.Label())
+	return slices.DeleteFunc(all, func(other store.Customer) bool { return other.ID == c.ID }), err
+}
+
+// CustomerChange sets a customer's name, mode or limit. Empty fields are left as they are.
+type CustomerChange struct {
+	Customer        string  // found as an order's would be; an unknown one is added
+	Name            *string // "" removes it
+	Mode            string
+	Limit, Currency string
+}
+
+// Check returns a Problem for a change that can't be made.
+func (c CustomerChange) Check() error {
+	fault := order.CheckID("the customer's id", c.Customer)
+	if c.Name != nil && *c.Name != "" {
+		fault = cmp.Or(fault, order.CheckID("the name", *c.Name))
+	}
+	if _, err := order.ParseAmount(c.Limit, c.Currency); err != nil && c.Limit != "" {
+		fault = "the limit " + err.Error()
+	}
+	if !slices.Contains([]string{"", store.ModeAccount, store.ModeOrder, store.ModeBook}, c.Mode) {
+		fault = fmt.Sprintf("the mode must be account, order or book, not %q", c.Mode)
+	}
+	if fault != "" {
+		return Problem(fault)
+	}
+	return nil
+}
+
+// Carry makes the change and returns the customer. It fails with a Problem or a Doubt.
+func (c CustomerChange) Carry(tx *store.Tx, who string) (none store.Customer, err error) {
+	if err := c.Check(); err != nil {
+		return none, err
+	}
+	terms, err := tx.Terms(c.Customer, c.Currency)
+	if terms.Doubt {
+		_, err = FindCustomer(tx, c.Customer)
+	}
+	id := terms.CustomerID
+	if err == nil && c.Limit != "" {
+		limit, _ := order.ParseAmount(c.Limit, c.Currency) // Check has read it
+		err = tx.SetCredit(store.Credit{CustomerID: id, Currency: c.Currency, Limit: limit.String()}, who)
+	}
+	if err == nil && c.Name != nil {
+		err = tx.NameCustomer(id, strings.TrimSpace(*c.Name), who)
+	}
+	if err == nil && c.Mode != "" {
+		err = tx.SetCustomerMode(id, c.Mode, who)
+	}
+	if err != nil {
+		return none, err
+	}
+	customer, _, err := tx.Customer(id)
+	return customer, err
+}
+
+// Posting is a payment or a charge that a person notes on an account.
+type Posting struct {
+	Kind             string // store.EntryPayment or store.EntryCharge
+	ID               string // it counts once
+	Customer         string // id or name
+	Amount, Currency string
+	Note             string
+}
+
+// Posted is the entry of a Posting.
+type Posted struct {
+	store.Entry
+	Duplicate bool `json:"duplicate"` // it was noted before, and nothing changed
+}
+
+// Check returns a Problem for a posting that is not valid.
+func (p Posting) Check() error {
+	amount, err := order.ParseAmount(p.Amount, p.Currency)
+	switch fault := order.CheckID("the id", p.ID); {
+	case p.Kind != store.EntryPayment && p.Kind != store.EntryCharge:
+		return Problem("note a payment or a charge")
+	case fault != "":
+		return Problem(fault + ": give a receipt's number, for example")
+	case err != nil:
+		return Problem("the amount " + err.Error())
+	case amount.IsZero():
+		return Problem("the amount must be more than 0")
+	}
+	return CheckReason(p.Note)
+}
+
+// Carry notes the posting. It fails with a Problem, the errors of FindCustomer, or store.ErrEntryReused.
+func (p Posting) Carry(tx *store.Tx, who string) (Posted, error) {
+	if err := p.Check(); err != nil {
+		return Posted{}, err
+	}
+	c, err := FindCustomer(tx, p.Customer)
+	if err != nil {
+		return Posted{}, err
+	}
+	if uses, err := tx.UsesCurrency(c.ID, p.Currency); err != nil || !uses {
+		return Posted{}, cmp.Or[error](err, Problem(fmt.Sprintf("%q has no credit in %s: check the currency, or set a limit first", c.ID, p.Currency)))
+	}
+	amount, _ := order.ParseAmount(p.Amount, p.Currency) // Check has read it
+	e, added, err := tx.NoteEntry(p.ID, store.Entry{Kind: p.Kind, CustomerID: c.ID, Amount: amount.String(), Currency: p.Currency, Note: p.Note, Who: who})
+	return Posted{e, !added}, err
+}

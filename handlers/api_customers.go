@@ -1,0 +1,142 @@
+package handlers
+
+import (
+	"encoding/json"
+	"errors"
+	"net/http"
+
+	"github.com/labstack/echo/v4"
+
+	"comanda/handlers/acts"
+	"comanda/store"
+)
+
+func creditProblem(err error) error {
+	switch {
+	case errors.Is(err, acts.ErrNoCustomer):
+		return notFound(err.Error())
+	case errors.As(err, new(acts.Doubt)):
+		return &Problem{Status: http.StatusConflict, Name: "conflict", State: "doubt", Detail: err.Error()}
+	case errors.Is(err, store.ErrEntryReused):
+		return &Problem{Status: http.StatusConflict, Name: "conflict", State: "id-reused", Detail: err.Error()}
+	case errors.As(err, new(acts.Problem)):
+		return &Problem{Status: http.StatusUnprocessableEntity, Name: "invalid-credit", Detail: err.Error()}
+	}
+	return err
+}
+
+// listCustomers is GET /api/customers, by name. ?q= keeps those with these words, ?balance=open those with a balance.
+func (s *Server) listCustomers(c echo.Context) error {
+	l, err := readList(c, "q", "balance")
+	if err != nil {
+		return err
+	}
+	q := store.CustomerQuery{Text: l.values.Get("q"), Open: l.values.Get("balance") == "open"}
+	if !q.Open && l.values.Has("balance") {
+		return badRequest("balance must be open, or be left out")
+	}
+	if q.After, err = l.after("customers"); err != nil {
+		return err
+	}
+	p, err := readPage(c.Request().Context(), s.opt.DB, l, "customers", func(r store.CustomerCredit) string { return r.ID },
+		func(tx *store.Tx, limit int) ([]store.CustomerCredit, error) {
+			q.Limit = limit
+			return tx.CustomersWithCredit(q)
+		})
+	return ok(c, p, err)
+}
+
+// getAccount is GET /api/customers/{id}/account.
+func (s *Server) getAccount(c echo.Context) error {
+	var credit store.CustomerCredit
+	err := s.opt.DB.View(c.Request().Context(), func(tx *store.Tx) error {
+		customer, err := acts.FindCustomer(tx, pathID(c))
+		if err == nil {
+			credit, err = tx.CreditOf(customer)
+		}
+		return err
+	})
+	return ok(c, credit, creditProblem(err))
+}
+
+// putAccount is PUT /api/customers/{id}/account {"name":…,"mode":…}.
+func (s *Server) putAccount(c echo.Context) error {
+	change := acts.CustomerChange{Customer: pathID(c)}
+	if _, err := s.readFields(c, []string{"name", "mode"}, map[string]any{"name": &change.Name, "mode": &change.Mode}); err != nil {
+		return err
+	}
+	if change.Name == nil && change.Mode == "" {
+		return creditProblem(acts.Problem("give name, mode or both"))
+	}
+	var credit store.CustomerCredit
+	err := s.opt.DB.Update(c.Request().Context(), func(tx *store.Tx) error {
+		customer, err := change.Carry(tx, who(c))
+		if err == nil {
+			credit, err = tx.CreditOf(customer)
+		}
+		return err
+	})
+	return ok(c, credit, creditProblem(err))
+}
+
+// listEntries is GET /api/customers/{id}/history, newest first.
+func (s *Server) listEntries(c echo.Context) error {
+	l, err := readList(c)
+	if err != nil {
+		return err
+	}
+	before, err := l.before("history")
+	if err != nil {
+		return err
+	}
+	p, err := readPage(c.Request().Context(), s.opt.DB, l, "history", func(e store.Entry) string { return number(e.Seq) },
+		func(tx *store.Tx, limit int) ([]store.Entry, error) {
+			customer, err := acts.FindCustomer(tx, pathID(c))
+			if err != nil {
+				return nil, creditProblem(err)
+			}
+			return tx.Entries(customer.ID, before, limit)
+		})
+	return ok(c, p, err)
+}
+
+// postEntry is POST /api/customers/{id}/payments or /charges {"id":…,"amount":…,"currency":…,"note":…}.
+func (s *Server) postEntry(kind string) echo.HandlerFunc {
+	return func(c echo.Context) error {
+		p := acts.Posting{Kind: kind, Customer: pathID(c)}
+		_, err := s.readFields(c, []string{"id", "amount", "currency", "note"},
+			map[string]any{"id": &p.ID, "amount": (*json.Number)(&p.Amount), "currency": &p.Currency, "note": &p.Note})
+		if err != nil {
+			return err
+		}
+		var posted acts.Posted
+		err = s.opt.DB.Update(c.Request().Context(), func(tx *store.Tx) (err error) {
+			posted, err = p.Carry(tx, who(c))
+			return err
+		})
+		return ok(c, posted, creditProblem(err))
+	}
+}
+
+// getBook is GET /api/credit.
+func (s *Server) getBook(c echo.Context) error {
+	var mode string
+	err := s.opt.DB.View(c.Request().Context(), func(tx *store.Tx) (err error) {
+		mode, err = tx.BookMode()
+		return err
+	})
+	return ok(c, map[string]string{"mode": mode}, err)
+}
+
+// putBook is PUT /api/credit {"mode":"account|order"}.
+func (s *Server) putBook(c echo.Context) error {
+	var mode string
+	if _, err := s.readFields(c, []string{"mode"}, map[string]any{"mode": &mode}); err != nil {
+		return err
+	}
+	if mode != store.ModeAccount && mode != store.ModeOrder {
+		return creditProblem(acts.Problem("the mode must be account or order"))
+	}
+	err := s.opt.DB.Update(c.Request().Context(), func(tx *store.Tx) error { return tx.SetBookMode(mode, who(c)) })
+	return ok(c, map[string]string{"mode": mode}, err)
+}

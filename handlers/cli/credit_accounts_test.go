@@ -1,0 +1,28 @@
+package cli
+
+import (
+	"strings"
+	"testing"
+
+	"comanda/store/storetest"
+)
+
+func TestCreditAccounts(t *testing.T) {
+	b, path := newBench(), storetest.Path(t)
+	for _, c := range [][2]string{
+		{"mode account", "on account"},
+		{"set Toño 50 MXN", "on account"},
+		{"set TONO 5000 MXN", "Toño has credit up to 5000.00"},
+		{"charge tono 2000 MXN --id N-1", "owes 2000.00 MXN"},
+		{"pay tono 2500 MXN --id R-1 --note cash", "500.00 MXN in their favour"},
+		{"pay tono 2500.00 MXN --id R-1", "counts once: Toño has 500.00"},
+		{"customers ono --owing", "5500.00 MXN"},
+		{"history tono", "cash"},
+		{"mode order tono", "each order alone"},
+		{"name C-2 Tono", `also has "Toño"`},
+	} {
+		if got := b.must(t, append(strings.Fields("credit "+c[0]), "--db", path)...); !strings.Contains(got, c[1]) {
+			t.Errorf("credit %s says %q, want %q", c[0], got, c[1])
+		}
+	}
+}

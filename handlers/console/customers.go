@@ -1,0 +1,152 @@
+package console
+
+import (
+	"cmp"
+	"crypto/rand"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"comanda/handlers/acts"
+	"comanda/store"
+)
+
+const (
+	customersAPage = 50
+	entriesAPage   = 25
+)
+
+// customersSheet is a page of the credit book.
+type customersSheet struct {
+	store.CustomerQuery
+	Rows     []store.CustomerCredit
+	More     string // the id after which the next page begins
+	Alike    int    // customers that are called exactly like the search
+	Debtors  int
+	Debts    string
+	BookMode string
+	Form     customerForm
+}
+
+// customerPath is the address of a customer's page. A browser would resolve the ids "." and ".." in a path.
+func customerPath(id string) string {
+	if id == "." || id == ".." {
+		return "/customers?id=" + id
+	}
+	return "/customers/" + url.PathEscape(id)
+}
+
+// customers is GET /customers.
+func (c *Console) customers(v *visit) error {
+	if v.QueryParam("id") != "" {
+		return c.customer(v)
+	}
+	s := customersSheet{CustomerQuery: store.CustomerQuery{Text: strings.TrimSpace(v.QueryParam("q")), Open: v.QueryParam("balance") == "open",
+		After: v.QueryParam("after"), Limit: customersAPage + 1}, Form: customerForm{New: true, Mode: store.ModeBook}}
+	if err := v.view(func(tx *store.Tx) error { return s.read(tx, v.lang) }); err != nil {
+		return err
+	}
+	if rows, more := store.Page(s.Rows, customersAPage); more {
+		s.Rows, s.More = rows, rows[len(rows)-1].ID
+	}
+	if len(s.Rows) > 0 && len(s.Rows[0].Lines) > 0 {
+		s.Form.Currency = s.Rows[0].Lines[0].Currency
+	}
+	return v.show(http.StatusOK, "customers", sheet{Body: s})
+}
+
+func (s *customersSheet) read(tx *store.Tx, l *language) (err error) {
+	if s.Rows, err = tx.CustomersWithCredit(s.CustomerQuery); err != nil {
+		return err
+	}
+	if s.BookMode, err = tx.BookMode(); err != nil {
+		return err
+	}
+	alike, err := tx.CustomersCalled(s.Text)
+	if err != nil {
+		return err
+	}
+	debtors, debts, err := tx.Debts()
+	sums := make([]string, len(debts))
+	for i, d := range debts {
+		sums[i] = l.amount(d.Balance, d.Currency)
+	}
+	s.Alike, s.Debtors, s.Debts = len(alike), debtors, strings.Join(sums, " + ")
+	return err
+}
+
+// customerSheet is one customer, who may be known by orders alone.
+type customerSheet struct {
+	store.CustomerCredit
+	Namesakes acts.Doubt
+	Entries   []store.Entry
+	Older     int64
+	Form      customerForm
+	PostingID string // drawn here, so that a confirmation that is opened twice counts once
+}
+
+// customer is GET /customers/ID. A name leads to its customer, or to the list of all who have it.
+func (c *Console) customer(v *visit) error {
+	text := cmp.Or(v.id(), v.QueryParam("id"))
+	before, _ := strconv.ParseInt(v.QueryParam("before"), 10, 64) // anything else is the first page
+	s := customerSheet{PostingID: rand.Text()[:12]}
+	var terms store.Terms
+	err := v.view(func(tx *store.Tx) (err error) {
+		if terms, err = tx.Terms(text, ""); err != nil {
+			return err
+		}
+		return s.read(tx, terms.CustomerID, before)
+	})
+	switch {
+	case err != nil:
+		return err
+	case text == store.Forgotten:
+		return store.ErrNotFound
+	case terms.Doubt:
+		return v.back("/customers?q=" + url.QueryEscape(text))
+	}
+	s.Form = customerForm{ID: s.ID, Name: s.Name, Mode: s.Mode}
+	if len(s.Lines) > 0 {
+		s.Form.Limit, s.Form.Currency = strings.Replace(s.Lines[0].Limit, ".", v.lang.decimalMark(), 1), s.Lines[0].Currency
+	}
+	return v.show(http.StatusOK, "customer", sheet{Title: visible(s.Label()), Body: s})
+}
+
+func (s *customerSheet) read(tx *store.Tx, id string, before int64) error {
+	customer, _, err := tx.Customer(id)
+	if err != nil {
+		return err
+	}
+	if s.CustomerCredit, err = tx.CreditOf(customer); err != nil {
+		return err
+	}
+	if s.Namesakes, err = acts.Namesakes(tx, customer); err != nil {
+		return err
+	}
+	s.Entries, err = tx.Entries(id, before, entriesAPage+1)
+	if rows, more := store.Page(s.Entries, entriesAPage); more {
+		s.Entries, s.Older = rows, rows[len(rows)-1].Seq
+	}
+	return err
+}
+
+// owes says a balance in words, since its sign would be misread.
+func (l *language) owes(balance, code string) string {
+	word := []string{"customer.favour", "customer.even", "customer.owes"}[store.SignOf(balance)+1]
+	return l.say(word, "Sum", l.amount(strings.TrimPrefix(balance, "-"), code))
+}
+
+// creditLeft says how much of a limit the next order may take.
+func (l *language) creditLeft(line store.CreditLine, account bool) string {
+	word := "customer.available"
+	switch {
+	case line.Limit == "":
+		word = "customer.no_limit"
+	case !account:
+		word = "customer.each_order"
+	case store.SignOf(line.Available) < 0:
+		word = "customer.above"
+	}
+	return l.say(word, "Limit", l.amount(line.Limit, line.Currency), "Sum", l.amount(strings.TrimPrefix(line.Available, "-"), line.Currency))
+}

@@ -1,0 +1,187 @@
+package console
+
+import (
+	"errors"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"comanda/handlers/acts"
+	"comanda/handlers/order"
+	"comanda/store"
+)
+
+// customerForm holds the fields of a customer as they were typed.
+type customerForm struct {
+	New                             bool
+	ID, Name, Mode, Limit, Currency string
+	Wrong                           string // the id of the form's error
+}
+
+// change reads the form, and sets f.Wrong if it is not valid.
+func (f *customerForm) change(l *language) acts.CustomerChange {
+	c := acts.CustomerChange{Customer: f.ID, Name: &f.Name, Mode: f.Mode, Currency: f.Currency}
+	if c.Customer == "" {
+		c.Customer = f.Name
+	}
+	if c.Check() != nil {
+		f.Wrong = "customer.wrong.name"
+	}
+	if f.Limit == "" {
+		return c
+	}
+	limit, err := l.typedMoney(f.Limit, f.Currency)
+	if _, known := order.Digits(f.Currency); !known {
+		f.Wrong = "customer.wrong.currency"
+	} else if err != nil {
+		f.Wrong = "customer.wrong.limit"
+	}
+	c.Limit = limit.String()
+	return c
+}
+
+// saveCustomer is POST /customers. The form for a new customer never changes one of the book.
+func (c *Console) saveCustomer(v *visit) error {
+	form, err := v.form()
+	if err != nil {
+		return err
+	}
+	field := func(name string) string { return strings.TrimSpace(form.Get(name)) }
+	f := customerForm{New: form.Has("new"), ID: form.Get("id"), Name: field("name"), Mode: field("mode"), Limit: field("limit"), Currency: strings.ToUpper(field("currency"))}
+	if f.New {
+		f.ID = field("id")
+	}
+	change := f.change(v.lang)
+	if f.Wrong != "" {
+		return v.show(http.StatusUnprocessableEntity, "customer_form", sheet{Title: v.lang.say("customer.change"), Path: "/customers", Body: f})
+	}
+	var saved store.Customer
+	err = c.opt.DB.Update(v.Request().Context(), func(tx *store.Tx) error {
+		alike, err := tx.FindCustomer(change.Customer)
+		if f.New && len(alike) > 0 {
+			return acts.Doubt(alike)
+		}
+		if err == nil {
+			saved, err = change.Carry(tx, v.who())
+		}
+		return err
+	})
+	if errors.As(err, new(acts.Doubt)) {
+		return v.tell("/customers?q="+url.QueryEscape(change.Customer), &flash{Text: v.lang.say("customer.exists"), Warn: true})
+	}
+	if err != nil {
+		return err
+	}
+	return v.done(customerPath(saved.ID), v.lang.say("customer.saved"))
+}
+
+// setBookMode is POST /credit/mode.
+func (c *Console) setBookMode(v *visit) error {
+	form, err := v.form()
+	mode := form.Get("mode")
+	if err != nil || mode != store.ModeAccount && mode != store.ModeOrder {
+		return refusal{http.StatusBadRequest, "error.form", ""}
+	}
+	if err := c.opt.DB.Update(v.Request().Context(), func(tx *store.Tx) error { return tx.SetBookMode(mode, v.who()) }); err != nil {
+		return err
+	}
+	return v.done("/customers", v.lang.say("customers.book."+mode))
+}
+
+// postingSheet is a payment or a charge before it is noted.
+type postingSheet struct {
+	acts.Posting
+	Of            store.CustomerCredit
+	Before, After string // balances
+	Wrong         bool
+	Noted         bool // its id was used already
+}
+
+func postingOf(form url.Values) acts.Posting {
+	return acts.Posting{Kind: form.Get("kind"), ID: form.Get("id"), Customer: form.Get("customer"), Amount: form.Get("amount"),
+		Currency: form.Get("currency"), Note: strings.TrimSpace(form.Get("note"))}
+}
+
+// Posting is the empty form for a payment or a charge.
+func (s customerSheet) Posting(kind string) postingSheet {
+	return postingSheet{Posting: acts.Posting{Kind: kind, ID: s.PostingID}, Of: s.CustomerCredit}
+}
+
+// confirmPosting is GET /credit/confirm: the typed amount as it was read, and the balance that it leaves.
+func (c *Console) confirmPosting(v *visit) error {
+	s := postingSheet{Posting: postingOf(v.QueryParams())}
+	if s.Kind != store.EntryCharge {
+		s.Kind = store.EntryPayment
+	}
+	if err := v.view(s.read); err != nil {
+		return postingRefusal(err)
+	}
+	read := s.Posting
+	amount, err := v.lang.typedMoney(s.Amount, s.Currency)
+	read.Amount = amount.String()
+	status := http.StatusUnprocessableEntity
+	if s.Wrong = err != nil || read.Check() != nil; !s.Wrong {
+		status, s.Posting = http.StatusOK, read
+		if s.Kind == store.EntryPayment {
+			read.Amount = store.Negated(read.Amount)
+		}
+		if s.After, err = store.AddSigned(s.Before, read.Amount); err != nil {
+			return err
+		}
+	}
+	return v.show(status, "posting", sheet{Title: v.lang.say("posting.title." + s.Kind), Body: s})
+}
+
+func (s *postingSheet) read(tx *store.Tx) error {
+	customer, err := acts.FindCustomer(tx, s.Customer)
+	if err != nil {
+		return err
+	}
+	if s.Of, err = tx.CreditOf(customer); err != nil {
+		return err
+	}
+	if _, s.Noted, err = tx.NotedEntry(s.Kind, s.ID); err != nil {
+		return err
+	}
+	s.Before, err = tx.Balance(customer.ID, s.Currency)
+	return err
+}
+
+// notePosting is POST /credit/note. Its undo is the opposite entry, so the history shows both.
+func (c *Console) notePosting(v *visit) error {
+	form, err := v.form()
+	if err != nil {
+		return err
+	}
+	p := postingOf(form)
+	var posted acts.Posted
+	err = c.opt.DB.Update(v.Request().Context(), func(tx *store.Tx) (err error) {
+		posted, err = p.Carry(tx, v.who())
+		return err
+	})
+	if err != nil {
+		return postingRefusal(err)
+	}
+	path := customerPath(posted.CustomerID)
+	if posted.Duplicate {
+		return v.done(path, v.lang.say("posting.before"))
+	}
+	if form.Has("undo") {
+		return v.done(path, v.lang.say("posting.undone"))
+	}
+	opposite := map[string]string{store.EntryPayment: store.EntryCharge, store.EntryCharge: store.EntryPayment}[p.Kind]
+	return v.done(path, v.lang.say("posting.done."+p.Kind, "Sum", v.lang.amount(p.Amount, p.Currency)), undo{"/credit/note", url.Values{"undo": {"1"},
+		"kind": {opposite}, "id": {p.ID + "-undo"}, "customer": {posted.CustomerID}, "amount": {p.Amount}, "currency": {p.Currency}, "note": {v.lang.say("posting.mistake")}}})
+}
+
+func postingRefusal(err error) error {
+	switch {
+	case errors.Is(err, acts.ErrNoCustomer):
+		return store.ErrNotFound
+	case errors.Is(err, store.ErrEntryReused):
+		return refusal{http.StatusConflict, "posting.used", ""}
+	case errors.As(err, new(acts.Problem)), errors.As(err, new(acts.Doubt)):
+		return refusal{http.StatusUnprocessableEntity, "error.form", err.Error()}
+	}
+	return err
+}

@@ -1,0 +1,48 @@
+package console
+
+import (
+	"net/url"
+	"testing"
+	"time"
+)
+
+func TestCustomerIsAddedAndPays(t *testing.T) {
+	s := newShop(t)
+	s.get("/customers").wants(200, "No customer has credit yet")
+	form := url.Values{"new": {"1"}, "id": {"shop/7"}, "name": {"Doña <Lupe>"}, "limit": {"much"}, "currency": {"mxn"}, "mode": {"account"}}
+	s.do("POST", "/customers", form).wants(422, "Write the limit", "Doña <Lupe>")
+	for _, limit := range []string{"$5,000", "1"} { // the second finds the customer there
+		form.Set("limit", limit)
+		s.do("POST", "/customers", form).wants(303)
+	}
+	posting := func(kind, amount string) url.Values {
+		return url.Values{"customer": {"shop/7"}, "kind": {kind}, "id": {"A"}, "amount": {amount}, "currency": {"MXN"}}
+	}
+	s.do("POST", "/credit/note", posting("charge", "3000")).wants(303)
+	s.get("/credit/confirm?"+posting("payment", "-1").Encode()).wants(422, "above 0")
+	confirm := "/credit/confirm?" + posting("payment", "1,200").Encode()
+	s.get(confirm).wants(200, `value="1200.00"`, "1,800.00")
+	s.do("POST", "/credit/note", posting("payment", "1200.00")).wants(303)
+	s.do("POST", "/credit/note", posting("payment", "1200.00")).wants(303)
+	s.do("POST", "/credit/note", posting("payment", "12")).wants(409)
+	s.get(confirm).wants(200, "used already")
+	s.get("/customers/shop%2F7").wants(200, "Doña <Lupe>", "3,200.00 available", "Payment")
+	s.do("POST", "/credit/mode", url.Values{"mode": {"account"}}).wants(303)
+	s.get("/customers?q=LUPE+dona&balance=open").wants(200, "1 customer owes", "/customers/shop%2F7", "a limit is an account")
+
+	form.Set("id", "shop/8")
+	s.do("POST", "/customers", form).wants(303)
+	s.get(s.get(customerPath("dona <lupe>")).wants(303).header.Get("Location")).wants(200, "2 customers have this name")
+	s.get("/customers/shop%2F8").wants(200, "called alike")
+	s.get("/customers/stranger").wants(200, "No credit given")
+}
+
+func TestTypedMoney(t *testing.T) {
+	all := readLanguages(time.UTC, nil)
+	for _, c := range [][3]string{{"es-MX", "$ 1,500", "1500.00"}, {"es-MX", "15,50", "15.50"}, {"es-MX", "1.500,50", "0"}, {"es-MX", "1,50,0", "0"},
+		{"es-ES", "1.500", "1500.00"}, {"es-ES", "1.500,5 €", "1500.50"}, {"es-ES", "15.50", "15.50"}} {
+		if got, err := all[c[0]].typedMoney(c[1], "MXN"); got.String() != c[2] {
+			t.Errorf("%v: %s, %v", c, got, err)
+		}
+	}
+}

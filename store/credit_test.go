@@ -1,0 +1,114 @@
+package store
+
+import (
+	"bytes"
+	"errors"
+	"os"
+	"testing"
+	"time"
+
+	"comanda/store/internal/filetest"
+)
+
+// drawnOrder is a file with one unpaid order of 100.00 on the account of C-1.
+func drawnOrder(t *testing.T) (*DB, Order) {
+	db := open(t, migratedPath(t), Options{Synchronous: "OFF", Readers: 1})
+	o := Order{OrderID: "O", EventID: "E", CustomerID: "C-1", Amount: "100.00", Currency: "MXN", CreditOK: true, Decision: "inventory",
+		LineItems: JSON(`[{"sku":"A","quantity":2}]`), Unpaid: true}
+	update(t, db, func(tx *Tx) error {
+		_, err := tx.Record(Decision{Event: Event{EventID: "E", OrderID: "O", Body: Text("{}"), Digest: make([]byte, 32), Outcome: "decided"}, Order: &o, Draws: true,
+			Tickets: []NewTicket{{OrderID: "O", EffectType: TicketInventorySync, Payload: `{"sku":"A","quantity":2}`, Key: Key(LedgerInventory, "O", "A")}}})
+		return err
+	})
+	return db, o
+}
+
+func wantDebt(t *testing.T, db *DB, pesos int64) {
+	t.Helper()
+	wantNumber(t, db, pesos, `SELECT coalesce(sum(CAST(balance AS INTEGER)), 0) FROM credit_balances`)
+	if a, err := db.Query(t.Context(), sqlNoBalanceWrong); err != nil || len(a.Rows) > 0 {
+		t.Errorf("the invariant finds %v, %v", a.Rows, err)
+	}
+}
+
+func TestShareIsReturnedOnceAndNeverMore(t *testing.T) {
+	db, o := drawnOrder(t)
+	update(t, db, func(tx *Tx) error {
+		return errors.Join(tx.ReturnShare(o, "30.00", "a"), tx.ReturnShare(o, "30.00", "a"))
+	})
+	wantDebt(t, db, 70)
+	update(t, db, func(tx *Tx) error { return tx.ReturnShare(o, "90.00", "b") })
+	wantDebt(t, db, 0)
+	update(t, db, func(tx *Tx) error { return errors.Join(tx.RetakeShare(o, "b"), tx.RetakeShare(o, "b")) })
+	wantDebt(t, db, 70)
+	update(t, db, func(tx *Tx) error { return errors.Join(tx.ReturnWholeShare(o), tx.RetakeShare(o, "a")) })
+	wantDebt(t, db, 0)
+}
+
+func TestShareOfAnOrderTakenBack(t *testing.T) {
+	db, _ := drawnOrder(t)
+	c := claim(t, db, ClaimRequest{Limit: 1, Lease: time.Hour})
+	update(t, db, func(tx *Tx) error { _, err := tx.BuryLine(c.Token, c.Tickets[0].ID, "no stock"); return err })
+	wantDebt(t, db, 0)
+	wantNumber(t, db, 1, `SELECT count(*) FROM outbox`)
+}
+
+func TestBalanceInvariantSeesAnotherClient(t *testing.T) {
+	db, _ := drawnOrder(t)
+	for i, change := range []string{`UPDATE credit_balances SET balance = '99.99'`, `UPDATE orders SET unpaid = 0`} {
+		filetest.Exec(t, filetest.Client(t, db.Path()), change)
+		if a, err := db.Query(t.Context(), sqlNoBalanceWrong); err != nil || len(a.Rows) != i+1 {
+			t.Errorf("%s: %v, %v", change, a.Rows, err)
+		}
+	}
+}
+
+func TestForgetWaitsForTheBalanceAndErasesTheName(t *testing.T) {
+	db := open(t, migratedPath(t), Options{Readers: 1})
+	for _, kind := range []string{EntryCharge, EntryPayment} {
+		update(t, db, func(tx *Tx) error {
+			_, _, err := tx.NoteEntry("lupe-1", Entry{Kind: kind, CustomerID: "C-1", Amount: "5.00", Currency: "MXN", Note: "Lupe's son"})
+			return errors.Join(err, tx.NameCustomer("C-1", "Doña Lupe", "ana"))
+		})
+		if _, err := db.Forget(t.Context(), "C-1", "ana", nil); errors.Is(err, ErrStillOpen) != (kind == EntryCharge) {
+			t.Fatalf("after a %s: %v", kind, err)
+		}
+	}
+	noError(t, db.Close())
+	if file, err := os.ReadFile(db.Path()); err != nil || bytes.Contains(bytes.ToLower(file), []byte("lupe")) {
+		t.Errorf("the name is still in the file (%v)", err)
+	}
+}
+
+func TestCustomersOfOlderLimits(t *testing.T) {
+	path := migratedPath(t)
+	filetest.Exec(t, filetest.Client(t, path), `INSERT INTO credit_limits VALUES ('Zoe', 'MXN', '1.00', 1), ('Ángel', 'MXN', '1.00', 1), ('Ángel', 'USD', '1.00', 1)`)
+	update(t, open(t, path, Options{Readers: 1}), func(tx *Tx) error {
+		found, _ := tx.FindCustomer("angel")
+		next, _ := tx.Customers(CustomerQuery{After: "Ángel", Limit: 5})
+		terms, err := tx.Terms("angel", "MXN")
+		if len(found) != 1 || len(next) != 1 || terms.Limit != "" {
+			t.Errorf("a person finds %v, then %v; an order finds %+v", found, next, terms)
+		}
+		return err
+	})
+}
+
+// BenchmarkTerms compares an order's question to the book with a plain look-up of its limit.
+func BenchmarkTerms(b *testing.B) {
+	db := openNew(b)
+	update(b, db, credit("C-1"))
+	for name, ask := range map[string]func(*Tx){
+		"limit": func(tx *Tx) { _, _, _ = tx.CreditLimit("C-1", "MXN") },
+		"terms": func(tx *Tx) { _, _ = tx.Terms("C-1", "MXN") },
+	} {
+		b.Run(name, func(b *testing.B) {
+			update(b, db, func(tx *Tx) error {
+				for range b.N {
+					ask(tx)
+				}
+				return nil
+			})
+		})
+	}
+}
