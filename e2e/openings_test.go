@@ -93,7 +93,16 @@ var allowed = map[string]map[string]string{
 		`writeNew: os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)`: "a new file: O_EXCL opens none that is there",
 	},
 	"handlers/config/file.go": {
-		`read: os.Open(path)`: "the settings, read before any database is open",
+		`ReadText: os.Open(path)`: "the settings; a start refuses a database in their place",
+	},
+	"handlers/setup/file.go": {
+		`create: os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)`: "a new file",
+		`create: os.Remove(path)`:              "the same",
+		`save: os.Remove(f.Path)`:              "the same",
+		`replace: os.Remove(next)`:             "the same",
+		`replace: flock.New(hidden + ".lock")`: "the lock of the settings",
+		`replace: os.Rename(next, path)`:       "over a file that begins with managed = true",
+		`syncDir: os.Open(filepath.Dir(file))`: "a directory",
 	},
 	"handlers/secret/file.go": {
 		"Read: os.Open(path)": "a file of secrets: a plain one of at most 16 KiB, and the smallest database of ours is larger",

@@ -19,11 +19,14 @@ type Start struct{ session *session }
 // AlertSender sends one alert to the address of the settings.
 type AlertSender func(ctx context.Context, c RemoteConfig, text string) error
 
-// Editor returns the editor of the server's comanda.toml. That of a demo only shows lines to paste.
+// Editor returns the editor of the server's comanda.toml. It is nil if there can be none.
 func (c ServeConfig) Editor(db *store.DB, check AddressCheck, alert AlertSender) *setup.Editor {
 	s := &session{program: Program{TargetNames: documentedTargets}, args: []string{"serve", "--db", c.DB}}
 	if c.Start != nil {
 		s = c.Start.session
+	}
+	if s.file == nil && besideFile(c.DB) == c.DB { // a new database called shop.toml, which only SQLite may open
+		return nil
 	}
 	path, _ := filepath.Abs(besideFile(c.DB)) // the database was opened by the same path
 	file := cmp.Or(s.file, &config.File{Path: path})
