@@ -22,21 +22,21 @@ func TestCauses(t *testing.T) {
 	add("review", "issue_refund", "gave up after 9 answers that tell nothing: ask the target whether it happened; last: 503 Service Unavailable")
 	add("dead", "issue_refund", "422 Unprocessable Entity: order 7f3c9a1e-22b1-4c55-9f0e-aa11bb22cc33 is unknown")
 	causes := view(t, db, func(tx *Tx) ([]Cause, error) { return tx.Causes(10) })
-	want := []Cause{
-		{"dead", "issue_refund", "422 Unprocessable Entity: order … is unknown", EffectUntaken, 3, 1000, 1006, 1, 7, []int64{7, 2, 1}, false},
-		{"review", "issue_refund", "gave up after … answers that tell nothing: ask the target whether it happened; last: 503 Service Unavailable", EffectUntaken, 2, 1004, 1005, 5, 6, []int64{6, 5}, false},
-		{"dead", "inventory_sync", "404 Not Found", EffectUntaken, 1, 1003, 1003, 4, 4, []int64{4}, false},
-		{"dead", "issue_refund", "404 Not Found", EffectUntaken, 1, 1002, 1002, 3, 3, []int64{3}, false},
+	want, got := [][]int64{{7, 2, 1}, {6, 5}, {4}, {3}}, make([][]int64, len(causes))
+	for i, c := range causes {
+		for _, one := range c.Tickets {
+			got[i] = append(got[i], one.ID)
+		}
 	}
-	if diff := gocmp.Diff(want, causes); diff != "" {
+	if diff := gocmp.Diff(want, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 	if got := view(t, db, func(tx *Tx) ([]Cause, error) { return tx.Causes(1) }); len(got) != 1 {
 		t.Errorf("of one cause there are %d", len(got))
 	}
 	mustExec(t, other, `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, status, processed_at)
-		WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 20001) SELECT 'O', 'x', '{}', 'many' || i, 'dead', 1 FROM n`)
-	if got := view(t, db, func(tx *Tx) ([]Cause, error) { return tx.Causes(10) }); len(got) != 2 || got[0].Tickets != causesAmong || !got[0].AtLeast || got[1].AtLeast || len(got[0].IDs) != causeIDs {
-		t.Errorf("of 20,001: %+v", got)
+		WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 2001) SELECT 'O', 'x', '{}', 'many' || i, 'dead', 1 FROM n`)
+	if got := view(t, db, func(tx *Tx) ([]Cause, error) { return tx.Causes(10) }); len(got) != 5 || len(got[0].Tickets) != MostOpen || !got[0].Partial || got[1].Partial {
+		t.Errorf("a flood of one type leaves %d causes, the first with %d tickets", len(got), len(got[0].Tickets))
 	}
 }

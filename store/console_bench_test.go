@@ -88,7 +88,7 @@ func asks() (names []string, all []func(*Tx) error) {
 		add("find/"+q, func(tx *Tx) error { _, _, err := tx.Find(q); return err })
 	}
 	add("position", func(tx *Tx) error { _, err := tx.position(); return err })
-	add("waiting orders", func(tx *Tx) error { _, err := tx.WaitingOrders("issue_refund", "inventory_sync"); return err })
+	add("waiting tickets", func(tx *Tx) error { _, err := tx.WaitingTickets(); return err })
 	return names, all
 }
 

@@ -147,6 +147,9 @@ func (tx *Tx) insertEvent(e Event) error {
 	}
 	n, err := tx.exec(sqlInsertEvent, e.EventID, e.OrderID, []byte(e.Body), tx.now, e.Digest, e.Outcome, string(differs), seq,
 		e.Source, e.WebhookID, e.ClockUntrusted)
+	if err == nil && e.Outcome != "decided" && string(differs) == "[]" {
+		err = tx.settleDifferences(e.OrderID, seq)
+	}
 	return oneRow(n, err, "event", e.EventID)
 }
 

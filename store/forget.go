@@ -138,6 +138,7 @@ var sqlForgetOrder = []string{
 			UNION SELECT nullif(receipt, '') FROM pruned_tickets WHERE order_id = $1)`,
 	`UPDATE deliveries SET news = json_remove(news, '$.Says') WHERE order_id = $1 AND order_id <> '' AND json_valid(news)`,
 	`UPDATE refused_bodies SET body = X'', detail = '' WHERE order_id = $1`,
+	forgetReasons + `IN (SELECT 'refused body ' || id FROM refused_bodies WHERE order_id = $1)`,
 	`UPDATE operator_log SET detail = '` + Forgotten + `' || CASE WHEN detail GLOB '* (send again)' THEN ' (send again)' ELSE '' END
 		WHERE subject = $1 AND action GLOB 'order *' OR action GLOB 'ticket *'
 		AND subject IN (SELECT 'ticket ' || id ` + ticketsOfOrder + ` UNION SELECT 'ticket ' || ticket_id FROM pruned_tickets WHERE order_id = $1)`,
@@ -194,15 +195,27 @@ func (tx *Tx) forgetDelivery(id int64, checkOnly bool) error {
 		return fmt.Errorf("%w: delivery %d may be an order of theirs and is not settled: see `comanda source list`", ErrStillOpen, unsettled)
 	}
 	if err == nil && !checkOnly {
-		_, err = tx.dropBody(id)
+		if _, err = tx.dropBody(id); err == nil {
+			_, err = tx.exec(sqlForgetReason, fmt.Sprintf("delivery %d", id))
+		}
 	}
 	return err
 }
 
-const sqlForgetRefused = `UPDATE refused_bodies SET body = X'', detail = '' WHERE id = $1`
+const (
+	// The reasons that people gave when they settled refusals and deliveries. operator_log_no_update demands the ending.
+	forgetReasons = `UPDATE operator_log SET detail = '` + Forgotten + `' || CASE WHEN substr(detail, length(detail) - 12) = ' (send again)' THEN ' (send again)' ELSE '' END
+	WHERE detail <> '' AND subject `
+	sqlForgetReason = forgetReasons + `= $1`
+
+	sqlForgetRefused = `UPDATE refused_bodies SET body = X'', detail = '' WHERE id = $1`
+)
 
 func (tx *Tx) forgetRest(customer, who string, refused []string, r *ForgetReport) error {
 	for _, id := range refused {
+		if _, err := tx.exec(sqlForgetReason, "refused body "+id); err != nil {
+			return err
+		}
 		if _, err := tx.exec(sqlForgetRefused, id); err != nil {
 			return err
 		}

@@ -1,81 +1,22 @@
 package store
 
-import (
-	"fmt"
-	"maps"
-	"slices"
-)
-
-// Conflict is the reason why an operator's act is refused: the ticket's state, or a word for more than that.
-type Conflict struct {
-	State     string
-	Objection Objection
-	Why       string // its sentence
-}
-
-// Objection is one reason for which an act is refused: a key for translations.
-type Objection string
-
-// The objections.
-const (
-	alreadyDone      Objection = "done"
-	alreadyDiscarded Objection = "discarded"
-	beingCarried     Objection = "in_hand"
-	didHappen        Objection = "happened"       // a person may say so
-	willBeDone       Objection = "happened_alone" // the relay will
-	beingTakenBack   Objection = "taken_back"
-	underReview      Objection = "review"  // against a retry
-	unclearSend      Objection = "unknown" // against a retry
-	findingOut       Objection = "finding_out"
-	stillPending     Objection = "at_target"
-	hasFailed        Objection = "failed"
-	resolveFirst     Objection = "resolve_first"
-	resolveIt        Objection = "resolve"
-	nothingOpen      Objection = "nothing_open"
-	notConfirmed     Objection = "not_confirmed" // against a later failure
-	moreThanPaid     Objection = "more_than_paid"
-	changedSince     Objection = "changed" // since the operator saw it
-)
-
-// sentences say each objection of a ticket.
-var sentences = map[Objection]string{
-	alreadyDone:      "is done, and a done ticket is never run again",
-	alreadyDiscarded: "was discarded, and stays so",
-	beingCarried:     "is being carried out; look again when that has ended",
-	didHappen:        "has its effect in the ledger: it happened; resolve it as that",
-	willBeDone:       "has its effect in the ledger: it happened, and the relay notes it as done when its turn comes",
-	beingTakenBack:   "is a line of an order that is being taken back",
-	underReview:      `is in review: if it was sent, ask the target whether it happened and resolve it; to have it go out, confirm with "send again" (--confirm)`,
-	unclearSend:      `has a send whose outcome is unknown: resolve it, or confirm with "send again"`,
-	findingOut:       "has a send whose outcome is unknown, and the relay is finding out: look again when that has ended",
-	stillPending:     "is pending at the target: wait for its end, or resolve it",
-	hasFailed:        `has failed at the target: mend the cause and retry it with "send again", or do it by hand and resolve it`,
-	resolveFirst:     "has a send whose outcome is unknown: resolve it first",
-	resolveIt:        "is in review: resolve it",
-	changedSince:     "is not as it was when you looked: look again",
-	notConfirmed:     "is no refund that a gateway has accepted or confirmed, so it can't have failed there",
-	moreThanPaid:     "would give back more than is left of its order: undo or discard it, and give back the rest with `comanda order refund`",
-	nothingOpen:      "has nothing to resolve: its outcome is known",
-}
-
-// Objections are all that there are, by their word.
-func Objections() []Objection { return slices.Sorted(maps.Keys(sentences)) }
-
-func (c *Conflict) Error() string { return c.Why }
+import "fmt"
 
 // The acts of an operator.
 const (
 	ActRetry   = "retry"
 	ActDiscard = "discard"
 	ActResolve = "resolve"
+	ActSettle  = "settle" // it was done by hand, or is given up
+	ActUndo    = "undo"
 	ActFail    = "fail" // a refund that was done or pending has failed at the gateway
 )
 
 // TicketAct is an operator's act on one ticket.
 type TicketAct struct {
-	Do         string // ActRetry, ActDiscard, ActResolve, ActFail
+	Do         string // one of the acts above
 	SendAgain  bool   // retry: the operator has confirmed that it may go out a second time
-	Happened   bool   // resolve
+	Happened   bool   // resolve, settle
 	Reference  string // resolve: the target's own id, or whom was asked
 	Reason     string
 	Who        string
@@ -96,6 +37,7 @@ type standing struct {
 	simulated    bool // its ledger row is of an effect in this file
 	compensating bool
 	exceedsPaid  bool
+	undoneTo     string // the state after an undo; "" if it is too late
 }
 
 const sqlInLedger = `SELECT how = 'local' FROM ledger WHERE effect_key = $1`
@@ -131,6 +73,11 @@ func (tx *Tx) MayAct(id int64, a TicketAct) (Ticket, error) {
 	if err != nil {
 		return s.ticket, err
 	}
+	if a.Do == ActUndo {
+		if s.undoneTo, _, err = tx.beforeAct(s, a); err != nil {
+			return s.ticket, err
+		}
+	}
 	if o, state := s.against(a); o != "" {
 		return s.ticket, &Conflict{State: state, Objection: o, Why: fmt.Sprintf("ticket %d %s", id, sentences[o])}
 	}
@@ -140,6 +87,9 @@ func (tx *Tx) MayAct(id int64, a TicketAct) (Ticket, error) {
 // against returns the objection to an act, or "".
 func (s standing) against(a TicketAct) (o Objection, state string) {
 	state = s.ticket.Status
+	if a.Do == ActUndo {
+		return s.againstUndo(), state
+	}
 	if a.Seen != "" && a.Seen != s.ticket.Version() {
 		return changedSince, state
 	}
@@ -162,6 +112,8 @@ func (s standing) against(a TicketAct) (o Objection, state string) {
 		return beingTakenBack, "compensating"
 	case a.Do == ActRetry:
 		return s.againstRetry(a), state
+	case a.Do == ActSettle:
+		return s.againstSettle(a), state
 	case a.Do == ActDiscard:
 		return s.againstDiscard(), state
 	}
@@ -244,6 +196,12 @@ func (tx *Tx) Act(id int64, a TicketAct) (Ticket, error) {
 	if err != nil {
 		return t, err
 	}
+	if a.Do == ActUndo {
+		if err := tx.undo(t, a); err != nil {
+			return t, err
+		}
+		return tx.Ticket(id)
+	}
 	action, do := tx.act(t, a)
 	if do == nil {
 		return t, fmt.Errorf("there is no act %q", a.Do)
@@ -261,9 +219,11 @@ func (tx *Tx) Act(id int64, a TicketAct) (Ticket, error) {
 func (tx *Tx) act(t Ticket, a TicketAct) (action string, do func() error) {
 	switch {
 	case a.Do == ActRetry:
-		return "ticket retried", func() error { return tx.retryByOperator(t, a) }
-	case a.Do == ActDiscard:
-		return "ticket discarded", func() error { return tx.discardByOperator(t, a.Reason) }
+		return actionRetried, func() error { return tx.retryByOperator(t, a) }
+	case a.Do == ActSettle && a.Happened:
+		return actionByHand, func() error { return tx.itHappened(t, a) }
+	case a.Do == ActDiscard, a.Do == ActSettle:
+		return actionDiscarded, func() error { return tx.discardByOperator(t, a.Reason) }
 	case a.Do == ActFail:
 		return "ticket failed at the target", func() error { return tx.failLater(t.ID, a.Reason) }
 	case a.Do == ActResolve && a.Happened:
@@ -283,6 +243,10 @@ func (a TicketAct) detail(was Ticket) string {
 	if was.Detail != "" {
 		s += ": " + was.Detail
 	}
+	return s + a.remarks()
+}
+
+func (a TicketAct) remarks() (s string) {
 	if a.Reason != "" {
 		s += "; " + a.Reason
 	}

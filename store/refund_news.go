@@ -94,8 +94,14 @@ func (tx *Tx) applyNews(ticket int64, n News) error {
 	if _, err := tx.find(sqlNewsStanding, []any{ticket}, &kind, &status, &how, &failed, &foreign); err != nil {
 		return err
 	}
+	last, err := tx.lastAct(ticket)
+	if err != nil {
+		return err
+	}
 	givenUp := status == "dead" || status == "discarded"
 	switch {
+	case last.Action == actionByHand && !failed && !foreign:
+		return tx.hearOfSettled(ticket, n)
 	case n.Outcome == Failed && (how == "remote" || !failed && !givenUp):
 		return tx.failLater(ticket, "the gateway's webhook says "+n.Says)
 	case n.Outcome == Failed, failed, foreign, how != "":
@@ -109,7 +115,7 @@ func (tx *Tx) applyNews(ticket int64, n News) error {
 	if _, err := tx.noteNews(ticket, Confirmed, n); err != nil {
 		return err
 	}
-	_, err := tx.Remember(ticket, ruled[kind], "remote")
+	_, err = tx.Remember(ticket, ruled[kind], "remote")
 	return err
 }
 

@@ -1,9 +1,6 @@
 package store
 
-import (
-	"fmt"
-	"math"
-)
+import "fmt"
 
 // Refused is a body that was not accepted, kept for a person to read.
 type Refused struct {
@@ -105,35 +102,11 @@ const sqlDismissRefused = `UPDATE refused_bodies AS r SET dismissed = 1 FROM (SE
 	AND (r.id = $1 OR r.order_id = shown.order_id OR coalesce(r.order_id, shown.order_id) IS NULL AND r.event_id = shown.event_id)`
 
 // DismissRefused notes that a person has seen to a refused body and the earlier ones of its order. A later refusal counts anew.
-func (tx *Tx) DismissRefused(id int64, who string) error {
+// False means that it was not open.
+func (tx *Tx) DismissRefused(id int64, who, reason string) (bool, error) {
 	n, err := tx.exec(sqlDismissRefused, id)
 	if err != nil || n == 0 {
-		return err
+		return false, err
 	}
-	return tx.Log(who, "refusal dismissed", fmt.Sprintf("refused body %d", id), "")
-}
-
-// Both by events_differing, which holds nothing of an ordinary event.
-const (
-	sqlDifferingPage  = `SELECT ` + eventColumns + ` FROM events WHERE differs <> '[]' AND seq < $1 ORDER BY seq DESC LIMIT $2`
-	sqlDifferingCount = `SELECT count(*) FROM events WHERE differs <> '[]'`
-)
-
-// DifferingEvents lists the events that contradict the standing decision of their order, newest first, those with a
-// seq below the given one; 0 means all. Their bodies, of up to a megabyte each, are left out.
-func (tx *Tx) DifferingEvents(before int64, limit int) ([]Event, error) {
-	if before == 0 {
-		before = math.MaxInt64
-	}
-	return collect(tx, sqlDifferingPage, []any{before, limit}, func(scan func(...any) error, e *Event) error {
-		err := scanEvent(scan, e)
-		e.Body = nil
-		return err
-	})
-}
-
-// DifferingCount is how many there are.
-func (tx *Tx) DifferingCount() (n int64, err error) {
-	_, err = tx.find(sqlDifferingCount, nil, &n)
-	return n, err
+	return true, tx.Log(who, "refusal dismissed", fmt.Sprintf("refused body %d", id), reason)
 }

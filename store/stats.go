@@ -1,9 +1,6 @@
 package store
 
-import (
-	"context"
-	"encoding/json"
-)
+import "context"
 
 // Counts are the numbers of tickets by state.
 type Counts struct {
@@ -84,24 +81,6 @@ func (tx *Tx) count(c *Counts, text string, args ...any) error {
 		}
 		return nil
 	})
-}
-
-// Orders with a pending ticket of the types, by outbox_pending, and those that have none because it was just claimed.
-const sqlWaitingOrders = `SELECT
-	(SELECT count(DISTINCT aggregate_id) FROM outbox WHERE status = 'pending' AND effect_type IN (SELECT value FROM json_each($1))) +
-	(SELECT count(DISTINCT aggregate_id) FROM outbox AS p WHERE id IN (SELECT id FROM outbox WHERE status = 'processing')
-		AND +effect_type IN (SELECT value FROM json_each($1)) AND NOT EXISTS (SELECT 1 FROM outbox AS o
-		WHERE o.aggregate_id = p.aggregate_id AND o.status || '' = 'pending' AND +o.effect_type IN (SELECT value FROM json_each($1))))`
-
-// WaitingOrders is how many orders have a ticket of one of the effect types that is pending or being carried out. It
-// reads every such ticket.
-func (tx *Tx) WaitingOrders(effectTypes ...string) (n int64, err error) {
-	types, err := json.Marshal(effectTypes)
-	if err != nil || len(effectTypes) == 0 {
-		return 0, err
-	}
-	_, err = tx.find(sqlWaitingOrders, []any{string(types)}, &n)
-	return n, err
 }
 
 // The plus keeps SQLite from looking for the smallest id along the primary key, past all that is done.

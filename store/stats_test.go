@@ -1,7 +1,6 @@
 package store
 
 import (
-	"strings"
 	"testing"
 )
 
@@ -57,20 +56,5 @@ func TestCountsOfRememberedTickets(t *testing.T) {
 	}
 	if got, want := view(t, db, (*Tx).Counts), (Counts{Done: 3}); got != want {
 		t.Errorf("got %+v, want %+v", got, want)
-	}
-}
-
-func TestWaitingOrders(t *testing.T) {
-	db := openNew(t)
-	other := raw(t, db.Path())
-	for i, order := range []string{"A", "A", "B", "C", "D"} {
-		mustExec(t, other, `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key) VALUES ($1, $2, '{}', $3)`, order, []string{"x", "y"}[i%2], i)
-	}
-	mustExec(t, other, `UPDATE outbox SET status = 'processing', claim_token = 't', lease_holder = 'h', lease_ms = 1 WHERE id IN (2, 4)`)
-	mustExec(t, other, `UPDATE outbox SET status = 'done', processed_at = 1 WHERE id = 5`)
-	for types, want := range map[string]int64{"x y": 3, "x": 2, "y": 2, "z": 0, "": 0} {
-		if got := view(t, db, func(tx *Tx) (int64, error) { return tx.WaitingOrders(strings.Fields(types)...) }); got != want {
-			t.Errorf("%q: %d orders wait, want %d", types, got, want)
-		}
 	}
 }

@@ -226,7 +226,7 @@ func TestForgottenCustomerIsGoneFromTheDisk(t *testing.T) {
 			t.Fatalf("%s: %v, want %v", customer, err, want)
 		}
 	}
-	s.update(func(tx *store.Tx) error { return tx.DismissRefused(1, "test") })
+	s.update(func(tx *store.Tx) error { _, err := tx.DismissRefused(1, "test", ""); return err })
 	forget("Zoraida", store.ErrStillOpen)
 	s.carry()
 	forget("shop/Zoraida", store.ErrStillOpen) // the money of the held order

@@ -74,11 +74,7 @@ func (s *sale) decidedBefore(tx *store.Tx, row store.Sale, standing store.Order)
 		}
 	}
 	if len(c.differs) > 0 {
-		event, err := s.Event(tx, triage.StatusAlreadyDecided, c.differs)
-		if err != nil {
-			return err
-		}
-		if _, err := tx.Record(store.Decision{Event: event}); err != nil {
+		if err := s.recordDifference(tx, standing, c.differs); err != nil {
 			return err
 		}
 	}
@@ -102,6 +98,18 @@ func (s *sale) followShare(tx *store.Tx, row *store.Sale, standing store.Order, 
 	delivered, err := tx.OrderPaid(standing)
 	if !delivered {
 		row.Notice = "it was paid at the shop after it was declined or taken back: deliver it, or give the money back there"
+	}
+	return err
+}
+
+// recordDifference keeps a changed order as an event. A change back to the decided order settles the earlier ones.
+func (s *sale) recordDifference(tx *store.Tx, standing store.Order, differs []string) error {
+	if len(order.Differs(triage.Standing(standing), s.Order)) == 0 {
+		differs = nil
+	}
+	event, err := s.Event(tx, triage.StatusAlreadyDecided, differs)
+	if err == nil {
+		_, err = tx.Record(store.Decision{Event: event})
 	}
 	return err
 }

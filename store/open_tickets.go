@@ -1,0 +1,85 @@
+package store
+
+import "strings"
+
+// OpenTicket is an unfinished ticket with the facts that a shop asks for.
+type OpenTicket struct {
+	ID         int64
+	Status     string
+	EffectType string
+	OrderID    string
+	Customer   string // "" for a ticket without an order
+	Payload    string
+	Detail     string
+	CreatedAt  int64
+	InDoubt    bool // a send may have had its effect; only read for dead tickets and those in review
+	Happened   bool // its effect is in the ledger; likewise
+	TakenBack  bool // it is a line of an order that is taken back
+	Partial    bool // its type and state have more tickets than were read
+}
+
+// Stopped reports whether the shop's own system has cancelled or changed the order, so that the effect may not be owed.
+func (t OpenTicket) Stopped() bool {
+	return strings.HasPrefix(t.Detail, changedAtShop) || strings.Contains(t.Detail, "; nothing was sent: ") && strings.Contains(t.Detail, "discard it")
+}
+
+// MostOpen is how many tickets of one type and state are read, so that a page's cost does not grow with a backlog.
+const MostOpen = 2000
+
+const (
+	openColumns = `SELECT id, status, effect_type, aggregate_id, coalesce(o.customer_id, ''), coalesce(payload, ''), created_at, coalesce(o.compensating, 0), `
+	openRows    = ` FROM outbox LEFT JOIN orders AS o ON o.order_id = aggregate_id WHERE `
+
+	sqlStuckKinds = `SELECT status, effect_type FROM ticket_counts WHERE status IN ('dead', 'review') AND n > 0 ORDER BY status, effect_type`
+	// By outbox_aside.
+	sqlStuckTickets = openColumns + `detail, EXISTS (SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND ` + isUnknown + `),
+	EXISTS (SELECT 1 FROM ledger WHERE effect_key = idempotency_key)` + openRows + `status = $2 AND effect_type = $3` + aside + ` ORDER BY id DESC LIMIT $1`
+	// By outbox_pending and outbox_processing.
+	sqlQueuedTickets  = openColumns + `'', FALSE, FALSE` + openRows + `status = 'pending' AND effect_type = $2 LIMIT $1`
+	sqlCarriedTickets = openColumns + `'', FALSE, FALSE` + openRows + `status = 'processing' LIMIT $1`
+)
+
+// StuckTickets lists the tickets that are dead or in review: of each type and state the newest MostOpen, newest first.
+func (tx *Tx) StuckTickets() (all []OpenTicket, err error) {
+	kinds, err := collect(tx, sqlStuckKinds, nil, func(scan func(...any) error, k *[2]string) error { return scan(&k[0], &k[1]) })
+	for i := 0; i < len(kinds) && err == nil; i++ {
+		all, err = tx.appendOpen(all, sqlStuckTickets, kinds[i][0], kinds[i][1])
+	}
+	return all, err
+}
+
+// WaitingTickets lists pending and claimed tickets, MostOpen of each type, without their details.
+func (tx *Tx) WaitingTickets() (all []OpenTicket, err error) {
+	types, err := collect(tx, sqlPendingTypes, nil, func(scan func(...any) error, t *string) error { return scan(t) })
+	for i := 0; i < len(types) && err == nil; i++ {
+		all, err = tx.appendOpen(all, sqlQueuedTickets, types[i])
+	}
+	if err != nil {
+		return nil, err
+	}
+	return tx.appendOpen(all, sqlCarriedTickets)
+}
+
+func (tx *Tx) appendOpen(all []OpenTicket, text string, args ...any) ([]OpenTicket, error) {
+	some, err := collect(tx, text, append([]any{MostOpen + 1}, args...), func(scan func(...any) error, t *OpenTicket) error {
+		var compensating int64
+		err := scan(&t.ID, &t.Status, &t.EffectType, &t.OrderID, &t.Customer, &t.Payload, &t.CreatedAt, &compensating, &t.Detail, &t.InDoubt, &t.Happened)
+		t.TakenBack = compensating == 1 && t.EffectType == TicketInventorySync
+		return err
+	})
+	for i := range some {
+		some[i].Partial = len(some) > MostOpen
+	}
+	return append(all, some[:min(len(some), MostOpen)]...), err
+}
+
+// By outbox_dead and outbox_review.
+const sqlStuckOrders = `SELECT count(DISTINCT aggregate_id), count(*) FROM (SELECT aggregate_id FROM outbox WHERE status = 'dead'
+	UNION ALL SELECT aggregate_id FROM outbox WHERE status = 'review' LIMIT $1) AS stuck`
+
+// StuckOrders counts the orders with a ticket that is dead or in review. partial means that there may be more.
+func (tx *Tx) StuckOrders() (n int64, partial bool, err error) {
+	var read int64
+	_, err = tx.find(sqlStuckOrders, []any{MostOpen + 1}, &n, &read)
+	return n, read > MostOpen, err
+}
