@@ -61,6 +61,9 @@ var sentences = map[Objection]string{
 	nothingOpen:      "has nothing to resolve: its outcome is known",
 }
 
+// AsksToResolve reports whether the ticket has to be resolved instead.
+func (o Objection) AsksToResolve() bool { return o == resolveFirst || o == resolveIt || o == didHappen }
+
 // Objections are all that there are, by their word.
 func Objections() []Objection { return slices.Sorted(maps.Keys(sentences)) }
 

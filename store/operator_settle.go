@@ -14,6 +14,8 @@ const (
 // happen twice.
 func (s standing) againstSettle(a TicketAct) Objection {
 	switch {
+	case s.inLedger:
+		return s.happened()
 	case s.ticket.Status == "pending":
 		return onItsWay
 	case s.unknown || s.ticket.AcceptedAt != nil:

@@ -6,9 +6,9 @@ import (
 	"github.com/bojanz/currency"
 )
 
-// payloadMoney reads the amount of a refund's payload, {"amount":2154.00,"currency":"MXN"}; false means that it
+// PayloadMoney reads the amount of a refund's payload, {"amount":2154.00,"currency":"MXN"}; false means that it
 // can't be read.
-func payloadMoney(payload string) (currency.Amount, bool) {
+func PayloadMoney(payload string) (currency.Amount, bool) {
 	var p struct {
 		Amount   json.Number `json:"amount"`
 		Currency string      `json:"currency"`

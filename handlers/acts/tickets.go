@@ -38,7 +38,7 @@ type One struct {
 
 	OrderID   string          `json:"-"`
 	Objection store.Objection `json:"-"` // the same as Why, as a word; NoTicket, or "" for no refusal
-	payload   string
+	Payload   string          `json:"-"`
 	retry     retry
 }
 
@@ -161,7 +161,7 @@ func (a Act) each(tx *store.Tx, try func(id int64) (store.Ticket, error), r *Rep
 		case err != nil:
 			return err
 		default:
-			r.Tickets = append(r.Tickets, One{ID: id, Key: t.Key, Effect: t.EffectType, State: t.Status, Version: t.Version(), OrderID: t.AggregateID, retry: plan, payload: t.Payload})
+			r.Tickets = append(r.Tickets, One{ID: id, Key: t.Key, Effect: t.EffectType, State: t.Status, Version: t.Version(), OrderID: t.AggregateID, retry: plan, Payload: t.Payload})
 		}
 	}
 	r.Waits, err = a.waits(tx, r.Tickets)
@@ -179,7 +179,9 @@ func (a Act) says(r Report) string {
 		s = r.retryText()
 	case a.Do == store.ActFail:
 		s = fmt.Sprintf("this notes %s as failed at the gateway; the tickets go to review, and nothing is sent for them", count(n, "refund"))
-	case a.Do == store.ActDiscard:
+	case a.Do == store.ActUndo:
+		s = "this undoes the last act on " + count(n, "ticket")
+	case a.Do == store.ActDiscard, a.Do == store.ActSettle && !a.Happened:
 		s = fmt.Sprintf("this discards %s, and nothing is sent for them", count(n, "ticket"))
 	case a.Happened:
 		s = fmt.Sprintf("this notes %s as happened, and nothing is sent for them", count(n, "effect"))
@@ -212,7 +214,7 @@ func amounts(tickets []One) (sums []currency.Amount) {
 		if !store.IsRefund(t.Effect) || t.retry.way == lookedUp {
 			continue
 		}
-		money, ok := payloadMoney(t.payload)
+		money, ok := PayloadMoney(t.Payload)
 		if !ok {
 			continue
 		}

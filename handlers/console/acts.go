@@ -15,7 +15,7 @@ import (
 // sendAgain is the value of the checkbox that allows sending a ticket with an unknown outcome.
 const sendAgain = "send again"
 
-var doable = []string{store.ActRetry, store.ActDiscard, store.ActResolve, store.ActFail}
+var doable = []string{store.ActRetry, store.ActDiscard, store.ActResolve, store.ActFail, store.ActSettle}
 
 // actSheet is an act over tickets, before it is done or after.
 type actSheet struct {
@@ -31,11 +31,44 @@ type actSheet struct {
 	Unsure    bool   // some tickets are in review or in doubt, so a retry needs sendAgain
 	Wrong     string // the form's error, or ""
 	Back      string // where the visitor came from
+	Next      string // the confirmation of further matches, or ""
+
+	Things    string      // "2 refunds"
+	Lines     []orderLine // of Report.Tickets
+	TakenBack int         // how many of them are lines of an order that is taken back
+	Waits     []string
+	LeftAlone []string
+	Doubtful  []int64 // refused tickets that have to be resolved
 }
 
-// confirm is POST /rail/confirm: a preview of the act on the chosen tickets.
+// Question names the yes-or-no question of the act, or is "".
+func (s *actSheet) Question() string {
+	switch {
+	case s.Do == store.ActSettle && !slices.ContainsFunc(s.Report.Tickets, func(t acts.One) bool { return !store.IsRefund(t.Effect) }):
+		return "refund"
+	case s.Do == store.ActSettle, s.Do == store.ActResolve:
+		return s.Do
+	}
+	return ""
+}
+
+// OnlyNo reports whether none of the tickets can have been done by hand.
+func (s *actSheet) OnlyNo() bool { return s.Do == store.ActSettle && s.TakenBack == len(s.Lines) }
+
+// TargetOf returns the target of a ledger's effect type.
+func (s *actSheet) TargetOf(effect string) acts.Target { return s.Targets[store.TargetOf(effect)] }
+
+// confirm is GET /rail/confirm: a preview of the act on the chosen tickets.
 func (c *Console) confirm(v *visit) error {
-	s, err := v.readAct()
+	f := v.QueryParams()
+	s, err := readAct(f)
+	switch {
+	case err != nil:
+	case f.Has("all") || f.Has("cause"):
+		err = s.takeMatching(v, f)
+	default:
+		s.IDs, err = readIDs(f)
+	}
 	if err != nil {
 		return err
 	}
@@ -45,9 +78,18 @@ func (c *Console) confirm(v *visit) error {
 // askToConfirm shows the act's form with a preview, made as if the form were filled in. The form carries each ticket's
 // version. A ticket that has changed since is left alone, so one confirmation never causes two sends.
 func (v *visit) askToConfirm(status int, s *actSheet) error {
+	if len(s.IDs) > 0 {
+		if err := s.preview(v); err != nil {
+			return err
+		}
+	}
+	return v.show(status, "confirm", sheet{Title: v.lang.say("confirm.title." + s.Do), Body: s})
+}
+
+func (s *actSheet) preview(v *visit) error {
 	ctx, db := v.Request().Context(), v.console.opt.DB
 	trial := s.act(v)
-	trial.Reason, trial.Reference, trial.Seen, trial.SendAgain, trial.Happened = "-", "", nil, true, true
+	trial.Reason, trial.Reference, trial.Seen, trial.SendAgain, trial.Happened = "-", "", nil, true, s.Do != store.ActSettle
 	var err error
 	if s.Report, err = trial.Preview(ctx, db); err != nil {
 		return actRefusal(err)
@@ -63,7 +105,36 @@ func (v *visit) askToConfirm(status int, s *actSheet) error {
 			return err
 		}
 	}
-	return v.show(status, "confirm", sheet{Title: v.lang.say("confirm.title." + s.Do), Body: s})
+	s.Things, s.Waits, s.LeftAlone = v.lang.things(s.Report.Tickets), v.lang.waitTexts(s.Report.Waits), v.lang.leftAlone(s.Report.Refused)
+	for _, t := range s.Report.Refused {
+		if t.Objection.AsksToResolve() && len(s.Doubtful) < pageRows {
+			s.Doubtful = append(s.Doubtful, t.ID)
+		}
+	}
+	return v.view(func(tx *store.Tx) error { return s.readLines(v, tx) })
+}
+
+// readLines reads each ticket's customer and amount. Among several, a line leads to the same act for itself alone.
+func (s *actSheet) readLines(v *visit, tx *store.Tx) error {
+	for _, t := range s.Report.Tickets {
+		line, err := v.ticketLine(tx, t.OrderID, t.Effect, t.Payload)
+		if err != nil {
+			return err
+		}
+		if len(s.Report.Tickets) > 1 {
+			line.Link = "/rail/confirm?" + string(queryWith("do", s.Do, "id", t.ID, "back", s.Back))
+		}
+		s.Lines = append(s.Lines, line)
+		if t.Effect != store.TicketInventorySync {
+			continue
+		}
+		if back, err := tx.Compensating(t.OrderID); err != nil {
+			return err
+		} else if back {
+			s.TakenBack++
+		}
+	}
+	return nil
 }
 
 // readTargets reads the targets that retried tickets would go to.
@@ -78,15 +149,24 @@ func (s *actSheet) readTargets(v *visit) error {
 	})
 }
 
-// act is POST /rail/act: it carries out the confirmed act and shows the result.
+// act is POST /rail/act: it carries out the confirmed act and leads back.
 func (c *Console) act(v *visit) error {
-	s, err := v.readAct()
+	f, err := v.form()
 	if err != nil {
 		return err
 	}
+	s, err := readAct(f)
+	if err != nil {
+		return err
+	}
+	if s.IDs, err = readIDs(f); err != nil {
+		return err
+	}
+	s.Seen, s.Next, s.Happened, s.SendAgain = readSeen(f, s.IDs), nextOf(f), f.Get("happened"), f.Get("confirm") == sendAgain
+	s.Reason, s.Reference = f.Get("reason"), f.Get("reference")
 	if strings.TrimSpace(s.Reason) == "" {
 		s.Wrong = "confirm.needs_reason"
-	} else if s.Do == store.ActResolve && s.Happened == "" {
+	} else if s.Question() != "" && s.Happened != "yes" && s.Happened != "no" {
 		s.Wrong = "confirm.needs_happened"
 	}
 	if s.Wrong != "" {
@@ -99,7 +179,7 @@ func (c *Console) act(v *visit) error {
 	case err != nil:
 		return actRefusal(err)
 	}
-	return v.show(http.StatusOK, "result", sheet{Title: v.lang.say("result.title." + s.Do), Body: s})
+	return v.tell(s.Back, s.result(v))
 }
 
 func (s *actSheet) act(v *visit) acts.Act {
@@ -116,23 +196,15 @@ func actRefusal(err error) error {
 	return err
 }
 
-func (v *visit) readAct() (*actSheet, error) {
-	f, err := v.form()
-	if err != nil {
-		return nil, err
-	}
-	s := &actSheet{Do: f.Get("do"), Reason: f.Get("reason"), Reference: f.Get("reference"), Happened: f.Get("happened"),
-		SendAgain: f.Get("confirm") == sendAgain, Back: ownPath(f.Get("back"))}
+// readAct reads which act is meant. A person's answers are read by act alone, so that no link can fill them in.
+func readAct(f url.Values) (*actSheet, error) {
+	s := &actSheet{Do: f.Get("do"), Back: ownPath(f.Get("back"))}
 	if s.Back == "/" {
 		s.Back = "/rail"
 	}
-	if !slices.Contains(doable, s.Do) || s.Happened != "" && s.Happened != "yes" && s.Happened != "no" {
+	if !slices.Contains(doable, s.Do) {
 		return nil, refusal{http.StatusBadRequest, "error.form", ""}
 	}
-	if s.IDs, err = readIDs(f); err != nil {
-		return nil, err
-	}
-	s.Seen = readSeen(f, s.IDs)
 	return s, nil
 }
 

@@ -1,80 +1,126 @@
 package console
 
 import (
-	"encoding/json"
 	"net/http"
 	"slices"
-	"strconv"
-	"strings"
 
 	"comanda/handlers/acts"
 	"comanda/store"
 )
 
 const (
-	mostCauses  = 50
-	mostRefused = 50
+	mostCauses = 50
+	shownLines = 5  // of a cause
+	shownItems = 20 // of a kind
 )
 
 // attentionSheet lists the tickets, orders, deliveries and targets that need a person.
 type attentionSheet struct {
-	Causes   []store.Cause
+	needs
+	Causes   []stuckCause
 	Targets  []acts.Target // targets that are not being sent to
-	Differ   []differing
-	Differs  int64 // the total, listed or not
-	Refused  []store.RefusedBody
-	Refusals int64
-	Held     []causeSheet // held orders with an urgent cause
-	Notices  []store.Sale
-	Noticed  int64            // the total, listed or not
-	Aside    []store.Delivery // deliveries that can't be used
-	Asides   int64
+	Held     []causeSheet  // held orders with an urgent cause
+	Notices  []item
+	Groups   []itemGroup
 	Reasons  []string
 	Warnings []string
 	Paused   bool // all relays
-	Now      int64
 }
 
-// differing is an event that contradicts its order's standing decision.
-type differing struct {
-	store.Event
-	Fields string
+// stuckCause is a cause of stuck tickets in the shop's words.
+type stuckCause struct {
+	store.Cause
+	Reason string
+	Owed   string
+	Advice string
+	Acts   []string // the most helpful first
+	Lines  []orderLine
+	More   int // tickets without a line
+	Since  int64
+}
+
+// itemGroup is the newest items of one kind.
+type itemGroup struct {
+	Kind  string
+	N     int64 // listed or not
+	Items []item
 }
 
 // Nothing reports whether the page is empty.
 func (s *attentionSheet) Nothing() bool {
-	return !s.Paused && len(s.Causes)+len(s.Targets)+len(s.Differ)+len(s.Refused)+len(s.Held)+len(s.Notices)+len(s.Aside)+len(s.Reasons)+len(s.Warnings) == 0
+	return !s.Paused && len(s.Causes)+len(s.Targets)+len(s.Groups)+len(s.Held)+len(s.Notices)+len(s.Reasons)+len(s.Warnings) == 0
 }
 
 func (c *Console) attention(v *visit) error {
 	var s attentionSheet
 	s.Reasons, s.Warnings = c.ready()
 	err := v.view(func(tx *store.Tx) (err error) {
-		s.Now = tx.Now()
+		if s.needs, err = readNeeds(tx); err != nil {
+			return err
+		}
 		if s.Paused, err = tx.Paused(); err != nil {
 			return err
 		}
 		s.Paused = s.Paused && c.opt.DB.Grounded() == "" // that is among the reasons
-		if s.Causes, err = tx.Causes(mostCauses); err != nil {
-			return err
-		}
 		if s.Targets, err = acts.Targets(tx, c.opt.TargetNames); err != nil {
 			return err
 		}
 		s.Targets = slices.DeleteFunc(s.Targets, func(t acts.Target) bool { return t.State == "up" })
-		if err := s.readSales(tx); err != nil {
+		if err := s.readStuck(v, tx); err != nil {
 			return err
 		}
-		return s.readEvents(tx)
+		return s.readOrders(v, tx)
 	})
 	if err != nil {
 		return err
 	}
-	return v.show(http.StatusOK, "attention", sheet{Live: true, Every: 30, Body: &s})
+	return v.show(http.StatusOK, "attention", sheet{Live: true, Every: 30, Needs: s.badge(), Body: &s})
 }
 
-// readSales reads held orders, notices and deliveries that were set aside.
-func (s *attentionSheet) readSales(tx *store.Tx) error {
+// readStuck reads the causes of stuck tickets, those of refunds first.
+func (s *attentionSheet) readStuck(v *visit, tx *store.Tx) error {
+	causes, err := tx.Causes(mostCauses)
+	slices.SortStableFunc(causes, func(a, b store.Cause) int {
+		return rank(!store.IsRefund(a.EffectType)) - rank(!store.IsRefund(b.EffectType))
+	})
+	for _, c := range causes {
+		one := stuckCause{Cause: c, Reason: v.lang.reason(c.EffectType, c.Detail), Since: c.Tickets[len(c.Tickets)-1].CreatedAt,
+			Owed: capitalized(v.lang.series(v.lang.owedClauses("say.stuck.", sumOwed(c.Tickets)))), More: max(0, len(c.Tickets)-shownLines)}
+		advice, offered := remedy(c)
+		one.Advice, one.Acts = v.lang.say("attention.do."+advice, "Party", v.lang.party(c.EffectType)), offered
+		for _, t := range c.Tickets[:len(c.Tickets)-one.More] {
+			line, err := v.ticketLine(tx, t.OrderID, t.EffectType, t.Payload)
+			if err != nil {
+				return err
+			}
+			one.Lines = append(one.Lines, line)
+		}
+		s.Causes = append(s.Causes, one)
+	}
+	return err
+}
+
+// remedy returns the advice for a cause, and the acts that can end it.
+func remedy(c store.Cause) (advice string, offered []string) {
+	switch word := reasonWord(c.Detail); {
+	case c.Happened, c.EffectState == store.EffectInDoubt:
+		return "in_doubt", []string{store.ActResolve}
+	case c.EffectState == store.EffectPending:
+		return "accepted", []string{store.ActResolve}
+	case c.TakenBack:
+		return "taken_back", []string{store.ActSettle}
+	case slices.Contains([]string{"stopped", "already", "twice", "disputed"}, word):
+		return "check", []string{store.ActSettle, store.ActRetry}
+	case word == "stock" || word == "limit":
+		return word, []string{store.ActRetry, store.ActSettle}
+	case store.IsRefund(c.EffectType):
+		return "refund", []string{store.ActRetry, store.ActSettle}
+	}
+	return "other", []string{store.ActRetry, store.ActSettle}
+}
+
+// readOrders reads held orders, notices and the items of each kind.
+func (s *attentionSheet) readOrders(v *visit, tx *store.Tx) error {
 	causes, err := readCauses(tx)
 	if err != nil {
 		return err
@@ -85,61 +131,15 @@ func (s *attentionSheet) readSales(tx *store.Tx) error {
 			return err
 		}
 	}
-	if s.Notices, err = tx.Notices(0, mostRefused); err != nil {
-		return err
-	}
-	if s.Noticed, err = tx.NoticeCount(); err != nil {
-		return err
-	}
-	if s.Aside, err = tx.Deliveries("", store.DeliveryAside, 0, shownAside); err != nil {
-		return err
-	}
-	s.Asides, err = tx.AsideCount()
-	return err
-}
-
-func (s *attentionSheet) readEvents(tx *store.Tx) error {
-	events, err := tx.DifferingEvents(0, mostRefused)
-	if err != nil {
-		return err
-	}
-	for _, e := range events {
-		var fields []string
-		_ = json.Unmarshal(e.Differs, &fields) // anything but a list leaves fields empty
-		s.Differ = append(s.Differ, differing{e, strings.Join(fields, ", ")})
-	}
-	if s.Refused, err = tx.RefusedBodies(0, mostRefused); err != nil {
-		return err
-	}
-	if s.Differs, err = tx.DifferingCount(); err != nil {
-		return err
-	}
-	s.Refusals, err = tx.RefusedCount()
-	return err
-}
-
-// dismissRefused is POST /refused/dismiss with the ids of refused bodies that a person has seen to.
-func (c *Console) dismissRefused(v *visit) error {
-	f, err := v.form()
-	if err != nil {
-		return err
-	}
-	ids := make([]int64, len(f["id"]))
-	for i, text := range f["id"] {
-		if ids[i], err = strconv.ParseInt(text, 10, 64); err != nil || i >= mostRefused {
-			return refusal{http.StatusBadRequest, "error.form", ""}
+	for _, g := range []itemGroup{{Kind: "refused", N: s.Refused}, {Kind: "differ", N: s.Differ}, {Kind: "aside", N: s.Aside}} {
+		if g.N == 0 {
+			continue
 		}
-	}
-	err = c.opt.DB.Update(v.Request().Context(), func(tx *store.Tx) error {
-		for _, id := range ids {
-			if err := tx.DismissRefused(id, v.who()); err != nil {
-				return err
-			}
+		if g.Items, err = v.readItems(tx, itemKinds[g.Kind], "", shownItems); err != nil {
+			return err
 		}
-		return nil
-	})
-	if err != nil {
-		return err
+		s.Groups = append(s.Groups, g)
 	}
-	return v.back("/attention")
+	s.Notices, err = v.noticeItems(tx)
+	return err
 }

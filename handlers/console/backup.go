@@ -17,5 +17,5 @@ func (c *Console) backUp(v *visit) error {
 	if err := c.opt.DB.Update(v.Request().Context(), func(tx *store.Tx) error { return tx.Log(v.who(), "backup requested", "", "") }); err != nil {
 		c.opt.Log.Warn("the request for a backup is not in the operator log", "error", err)
 	}
-	return v.back("/relay")
+	return v.done("/relay", v.lang.say("result.backup"))
 }

@@ -2,6 +2,7 @@ package console
 
 import (
 	"errors"
+	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
@@ -21,13 +22,17 @@ type choiceSheet struct {
 	Unmoved bool         // refunds are real, but inventory is simulated
 	Wrong   string       // the form's error, or ""
 	Back    string       // where the visitor came from
+	Next    string       // the confirmation of further matches, or ""
 }
 
-// confirmChoice is POST /waiting/confirm: a preview of the choice for the chosen orders.
+// confirmChoice is GET /waiting/confirm: a preview of the choice for the chosen orders.
 func (c *Console) confirmChoice(v *visit) error {
-	s, err := v.readChoice((*choiceSheet).takeChosen)
+	s, err := v.readChoice(v.QueryParams(), (*choiceSheet).takeChosen)
 	if err != nil {
 		return err
+	}
+	if len(s.Orders) == 0 { // all of the cause are decided
+		return v.show(http.StatusOK, "choose", sheet{Title: v.lang.say("choose.title." + s.Do), Body: s})
 	}
 	return v.askForChoice(http.StatusOK, s)
 }
@@ -64,9 +69,13 @@ func (s *choiceSheet) readTargets(v *visit) error {
 	})
 }
 
-// choose is POST /waiting/act: it carries out the confirmed choice and shows the result.
+// choose is POST /waiting/act: it carries out the confirmed choice and leads back.
 func (c *Console) choose(v *visit) error {
-	s, err := v.readChoice((*choiceSheet).takeShown)
+	f, err := v.form()
+	if err != nil {
+		return err
+	}
+	s, err := v.readChoice(f, (*choiceSheet).takeShown)
 	if err != nil {
 		return err
 	}
@@ -81,16 +90,79 @@ func (c *Console) choose(v *visit) error {
 	case err != nil:
 		return actRefusal(err)
 	}
-	return v.show(http.StatusOK, "chosen", sheet{Body: s})
+	return v.tell(s.Back, s.result(v))
+}
+
+// result is the word after a choice.
+func (s *choiceSheet) result(v *visit) *flash {
+	l, r := v.lang, s.Report
+	f := &flash{Text: l.say("result.nothing"), Next: s.Next}
+	if len(r.Orders) > 0 {
+		f.Text = l.say("chosen."+s.Do, "N", len(r.Orders)) + " " + l.sumsText(r.Sums)
+	}
+	var reasons []string
+	for _, o := range r.Refused {
+		reasons = append(reasons, visible(o.OrderID)+": "+l.sayOr("objection."+o.Objection, o.Why))
+	}
+	f.addLeftAlone(l, reasons)
+	if s.Do == triage.ChooseNothing { // the other choices decide an order, which happens once
+		f.Undo = s.undoForm(v)
+	}
+	return f
+}
+
+// undoForm returns the button that has closed orders wait again, or nil.
+func (s *choiceSheet) undoForm(v *visit) *undo {
+	fields := url.Values{"do": {s.Do}, "back": {s.Back}}
+	err := v.view(func(tx *store.Tx) error {
+		for _, o := range s.Report.Orders {
+			row, _, err := tx.Sale(o.OrderID)
+			if err != nil {
+				return err
+			}
+			if row.State == store.SaleClosed {
+				fields.Add("order", fmt.Sprint(row.Seq, " ", row.OrderID))
+			}
+		}
+		return nil
+	})
+	if err != nil || !fields.Has("order") {
+		return nil
+	}
+	return &undo{"/waiting/undo", fields}
+}
+
+// undoChoice is POST /waiting/undo.
+func (c *Console) undoChoice(v *visit) error {
+	f, err := v.form()
+	if err != nil {
+		return err
+	}
+	s, err := v.readChoice(f, (*choiceSheet).takeShown)
+	if err != nil {
+		return err
+	}
+	var n int
+	err = c.opt.DB.Update(v.Request().Context(), func(tx *store.Tx) error {
+		n = 0
+		for _, id := range s.Orders {
+			if reopened, err := tx.ReopenSale(id, s.Seen[id], s.Who); err != nil {
+				return err
+			} else if reopened {
+				n++
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return v.tellUndone(s.Back, n, len(s.Orders))
 }
 
 // readChoice reads a form; take reads which orders it is for.
-func (v *visit) readChoice(take func(*choiceSheet, *visit, url.Values) error) (*choiceSheet, error) {
-	f, err := v.form()
-	if err != nil {
-		return nil, err
-	}
-	s := &choiceSheet{Back: ownPath(f.Get("back"))}
+func (v *visit) readChoice(f url.Values, take func(*choiceSheet, *visit, url.Values) error) (*choiceSheet, error) {
+	s := &choiceSheet{Back: ownPath(f.Get("back")), Next: nextOf(f)}
 	if s.Back == "/" {
 		s.Back = "/waiting"
 	}
@@ -101,8 +173,6 @@ func (v *visit) readChoice(take func(*choiceSheet, *visit, url.Values) error) (*
 	switch err := take(s, v, f); {
 	case err != nil:
 		return nil, err
-	case len(s.Orders) == 0:
-		return nil, refusal{http.StatusUnprocessableEntity, "error.no_order_chosen", ""}
 	case len(s.Orders) > acts.MostAtOnce:
 		return nil, refusal{http.StatusUnprocessableEntity, "error.too_many_orders", ""}
 	}
@@ -111,6 +181,9 @@ func (v *visit) readChoice(take func(*choiceSheet, *visit, url.Values) error) (*
 
 // takeShown reads the form's orders, each as "SEQ ID".
 func (s *choiceSheet) takeShown(_ *visit, f url.Values) error {
+	if len(f["order"]) == 0 {
+		return refusal{http.StatusUnprocessableEntity, "error.no_order_chosen", ""}
+	}
 	s.Seen = map[string]int64{}
 	for _, given := range f["order"] {
 		seq, id, _ := strings.Cut(given, " ")
@@ -123,14 +196,27 @@ func (s *choiceSheet) takeShown(_ *visit, f url.Values) error {
 	return nil
 }
 
-// takeChosen is takeShown, or with all=CAUSE takes the newest orders of that cause. They are shown before anything is done.
+// takeChosen is takeShown, or with all=CAUSE takes the newest orders of that cause, with all=notices those that their
+// shop has changed. They are shown before anything is done.
 func (s *choiceSheet) takeChosen(v *visit, f url.Values) error {
 	cause := f.Get("all")
 	if cause == "" {
 		return s.takeShown(v, f)
 	}
-	return v.view(func(tx *store.Tx) error {
-		sales, err := tx.HeldSales(cause, 0, acts.MostAtOnce)
+	below, err := before(v)
+	if err != nil {
+		return err
+	}
+	return v.view(func(tx *store.Tx) (err error) {
+		var sales []store.Sale
+		if cause == "notices" {
+			sales, err = tx.Notices(below, acts.MostAtOnce+1)
+		} else {
+			sales, err = tx.HeldSales(cause, below, acts.MostAtOnce+1)
+		}
+		if len(sales) > acts.MostAtOnce {
+			sales, s.Next = sales[:acts.MostAtOnce], v.continued(sales[acts.MostAtOnce-1].Seq)
+		}
 		s.Orders = nil
 		for _, row := range sales {
 			s.Orders = append(s.Orders, row.OrderID)

@@ -174,5 +174,5 @@ func (c *Console) endSession(v *visit) error {
 	if err != nil {
 		return err
 	}
-	return v.back("/sessions")
+	return v.done("/sessions", v.lang.say("result.access"))
 }

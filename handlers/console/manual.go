@@ -21,8 +21,8 @@ var helpSections = map[string]string{
 	"rail":       "file#states-of-a-ticket",
 	"ticket":     "answers",
 	"confirm":    "console#acting-on-tickets",
-	"result":     "console#acting-on-tickets",
-	"attention":  "operate#tickets-that-need-a-person",
+	"settle":     "attention",
+	"attention":  "attention",
 	"orders":     "day#search",
 	"day":        "day",
 	"order":      "orders#the-story-and-the-receipt",
@@ -41,7 +41,6 @@ var helpSections = map[string]string{
 	"delivery":   "connect#when-a-delivery-was-set-aside",
 	"waiting":    "connect#orders-that-wait-for-a-person",
 	"choose":     "connect#orders-that-wait-for-a-person",
-	"chosen":     "connect#orders-that-wait-for-a-person",
 }
 
 // Help returns the address of the view's section of the manual, or "".

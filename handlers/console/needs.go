@@ -1,12 +1,81 @@
 package console
 
-import "comanda/store"
+import (
+	"cmp"
+	"strconv"
 
-// badge is the number of items that need a person, for the tab's title and the navigation; "" for none.
-func (v *visit) badge() string {
-	var c store.Counts
-	if err := v.view(func(tx *store.Tx) (err error) { c, err = tx.Counts(); return err }); err != nil || c.Dead+c.Review == 0 {
-		return ""
+	"comanda/store"
+)
+
+// mostBadged is the largest number in the tab's title and the navigation.
+const mostBadged = 999
+
+// needs counts the items that need a person.
+type needs struct {
+	Stuck   int64 // orders with a ticket that is dead or in review
+	Partial bool  // there may be more of those
+	Held    int64 // held orders with an urgent cause
+	Noticed int64 // decided orders that the shop has changed since
+	Aside   int64 // deliveries that can't be used
+	Refused int64 // orders that were refused and have not arrived since
+	Differ  int64 // events that contradict their order's decision
+	Pauses  int64 // of all relays, and of targets
+}
+
+func readNeeds(tx *store.Tx) (n needs, err error) {
+	if n.Stuck, n.Partial, err = tx.StuckOrders(); err != nil {
+		return n, err
 	}
-	return v.lang.number(c.Dead + c.Review)
+	for into, count := range map[*int64]func() (int64, error){
+		&n.Noticed: tx.NoticeCount, &n.Aside: tx.AsideCount, &n.Refused: tx.RefusedCount, &n.Differ: tx.DifferingCount,
+	} {
+		if *into, err = count(); err != nil {
+			return n, err
+		}
+	}
+	causes, err := readCauses(tx)
+	if err != nil {
+		return n, err
+	}
+	for _, c := range urgent(causes) {
+		n.Held += c.N
+	}
+	targets, err := tx.Targets()
+	if err != nil {
+		return n, err
+	}
+	for _, t := range targets {
+		if t.Paused != nil {
+			n.Pauses++
+		}
+	}
+	paused, err := tx.Paused()
+	if paused {
+		n.Pauses++
+	}
+	return n, err
+}
+
+// badge is the total for the tab's title and the navigation; "" for none.
+func (n needs) badge() string {
+	total := n.Stuck + n.Held + n.Noticed + n.Aside + n.Refused + n.Differ + n.Pauses
+	switch {
+	case total == 0:
+		return ""
+	case total > mostBadged || n.Partial:
+		return strconv.FormatInt(min(total, mostBadged), 10) + "+"
+	}
+	return strconv.FormatInt(total, 10)
+}
+
+// countNeeds gives a page its badge, unless it has one. A page whose count can't be read is shown without.
+func (v *visit) countNeeds(s *sheet) {
+	if s.Needs == "" {
+		var n needs
+		if err := v.view(func(tx *store.Tx) (err error) { n, err = readNeeds(tx); return err }); err != nil {
+			return
+		}
+		s.Needs = n.badge()
+	}
+	v.Response().Header().Set("Comanda-Needs", cmp.Or(s.Needs, "0"))
 }

@@ -1,7 +1,9 @@
 package console
 
 import (
+	"cmp"
 	"net/http"
+	"net/url"
 
 	"comanda/handlers/acts"
 	"comanda/store"
@@ -80,7 +82,7 @@ func (c *Console) setRelay(v *visit) error {
 	if err != nil {
 		return err
 	}
-	return v.back("/relay")
+	return v.tellPause("/relay", paused, v.lang.say("party.all"))
 }
 
 // setTarget is POST /targets/{name} with do=pause or resume, and a reason for a pause.
@@ -106,7 +108,16 @@ func (c *Console) setTarget(v *visit) error {
 	if err != nil {
 		return err
 	}
-	return v.back("/relay")
+	return v.tellPause("/targets/"+url.PathEscape(name), paused, v.lang.party(name))
+}
+
+// tellPause says that a target, or everything, was paused or resumed. path takes the form that resumes it.
+func (v *visit) tellPause(path string, paused bool, subject string) error {
+	to := ownPath(cmp.Or(v.Request().PostFormValue("back"), "/relay"))
+	if !paused {
+		return v.done(to, capitalized(v.lang.say("result.resumed", "Target", subject)))
+	}
+	return v.done(to, capitalized(v.lang.say("result.paused", "Target", subject)), undo{path, url.Values{"do": {"resume"}}})
 }
 
 // pauses reads whether a form pauses or resumes.
@@ -133,5 +144,5 @@ func (c *Console) sendSample(v *visit) error {
 	if err != nil {
 		return refusal{http.StatusBadGateway, "error.sample", err.Error()}
 	}
-	return v.back(orderPath(id))
+	return v.done(orderPath(id), v.lang.say("result.sample"))
 }

@@ -108,7 +108,7 @@ func (c *Console) retryDeliveries(v *visit) error {
 		to = "/sources"
 	}
 	if len(act.IDs) == 0 { // another press of the button was faster
-		return v.back(to)
+		return v.done(to, v.lang.say("result.nothing"))
 	}
 	r, err := act.Carry(v.Request().Context(), c.opt.DB)
 	switch {
@@ -116,8 +116,10 @@ func (c *Console) retryDeliveries(v *visit) error {
 		return actRefusal(err)
 	case len(r.Deliveries) == 0:
 		return refusal{http.StatusUnprocessableEntity, "error.retry", r.Refused[0].Why}
+	case act.Close:
+		return v.done(to, v.lang.say("settle.done", "N", len(r.Deliveries)))
 	}
-	return v.back(to)
+	return v.done(to, v.lang.say("result.read_again", "N", len(r.Deliveries)))
 }
 
 // asideOf returns a source's newest set-aside deliveries, up to the limit of one act.

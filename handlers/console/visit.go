@@ -2,7 +2,6 @@ package console
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"fmt"
 	"net/http"
@@ -150,8 +149,7 @@ func (v *visit) show(status int, name string, s sheet) error {
 	s.Clock = v.lang.time(time.Now().UnixMilli(), "2006-01-02T15:04:05.000")
 	v.Response().Header().Set("Comanda-Clock", s.Clock)
 	if s.You.Role != "" && name != "login" && status < http.StatusInternalServerError {
-		s.Needs = v.badge()
-		v.Response().Header().Set("Comanda-Needs", cmp.Or(s.Needs, "0"))
+		v.countNeeds(&s)
 	}
 	s.Sources = v.console.mapped.Load()
 	for _, code := range languages {

@@ -63,18 +63,18 @@ type waitingSheet struct {
 	Cause  *causeSheet // nil for all
 	Orders []heldOrder
 	Older  int64 // the seq below which the next page begins; 0 on the last one
-	Most   int64 // the most orders in one choice
 }
 
 // heldOrder is an order that waits, with those that name the same payment.
 type heldOrder struct {
 	*mappedSale
+	Customer string
 	SamePaid []*mappedSale
 }
 
 // waiting is GET /waiting, with cause= the orders of that one.
 func (c *Console) waiting(v *visit) error {
-	s := waitingSheet{Most: acts.MostAtOnce}
+	var s waitingSheet
 	cause := v.QueryParam("cause")
 	first, err := before(v)
 	if err != nil {
@@ -120,6 +120,11 @@ func (s *waitingSheet) readOrders(tx *store.Tx, first int64) error {
 		one := heldOrder{mappedSale: newMappedSale(row)}
 		if one.SamePaid, err = samePaid(tx, row); err != nil {
 			return err
+		}
+		if one.Read != nil {
+			if one.Customer, err = labelOf(tx, one.Read.Order.CustomerID); err != nil {
+				return err
+			}
 		}
 		s.Orders = append(s.Orders, one)
 	}

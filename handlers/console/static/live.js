@@ -246,7 +246,7 @@
   function chosen() {
     const shown = document.getElementById("chosen");
     if (!shown) return;
-    const n = page.querySelectorAll("td.pick input:checked").length;
+    const n = page.querySelector("input[name=all]:checked")?.dataset.count ?? page.querySelectorAll("td.pick input:checked").length;
     shown.textContent = n ? shown.dataset.some.replace("{n}", n) : shown.dataset.none;
     if (!n) refresh();
   }
@@ -271,6 +271,13 @@
       print.onclick = () => window.print();
     }
   }
-  page.addEventListener("change", (e) => { if (e.target.closest("td.pick")) chosen(); });
+  page.addEventListener("change", (e) => {
+    const matching = page.querySelector(".choosing input[name=all]");
+    if (!e.target.closest(".choosing")) return;
+    if (e.target === matching) page.querySelectorAll("td.pick input, #all").forEach((p) => { p.checked = matching.checked; });
+    else if (matching) matching.checked = false;
+    chosen();
+  });
+  window.addEventListener("pageshow", () => { if (page.querySelector(".choosing input:checked")) chosen(); }); // Back restores the choice
   ready();
 })();

@@ -1,0 +1,113 @@
+package console
+
+import (
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+
+	"comanda/handlers/acts"
+	"comanda/store"
+)
+
+// toConfirmation redirects a list's form to the same address by GET, so that Back and reload work on a confirmation.
+func (c *Console) toConfirmation(v *visit) error {
+	f, err := v.form()
+	if err != nil {
+		return err
+	}
+	if f.Has("all") {
+		f.Del("id")
+		f.Del("order")
+	}
+	return v.back(v.Path() + "?" + f.Encode())
+}
+
+// takeMatching chooses the tickets of a cause (cause=KEY), or those under the rail's filter (all=1). One act takes the
+// newest acts.MostAtOnce, and s.Next leads to the others. Only a confirmation asks this: an act names its tickets.
+func (s *actSheet) takeMatching(v *visit, f url.Values) error {
+	below, err := before(v)
+	if err != nil {
+		return err
+	}
+	more := false
+	err = v.view(func(tx *store.Tx) (err error) {
+		if f.Has("cause") {
+			s.IDs, more, err = ticketsOfCause(tx, f.Get("cause"), below)
+		} else {
+			s.IDs, err = openTickets(tx, store.TicketFilter{Status: f.Get("status"), EffectType: f.Get("type"), OrderID: f.Get("of"), Before: below})
+		}
+		return err
+	})
+	if len(s.IDs) > acts.MostAtOnce || more && len(s.IDs) > 0 {
+		s.IDs = s.IDs[:min(len(s.IDs), acts.MostAtOnce)]
+		s.Next = v.continued(s.IDs[len(s.IDs)-1])
+	}
+	return err
+}
+
+// continued is this page's address for the matches below a number.
+func (v *visit) continued(below int64) string {
+	q := v.Request().URL.Query()
+	q.Set("before", strconv.FormatInt(below, 10))
+	return v.Path() + "?" + q.Encode()
+}
+
+// nextOf reads the address of further matches from a confirmed form; "" if there is none.
+func nextOf(f url.Values) string {
+	if next := ownPath(f.Get("next")); next != "/" {
+		return next
+	}
+	return ""
+}
+
+func ticketsOfCause(tx *store.Tx, key string, below int64) (ids []int64, more bool, err error) {
+	causes, err := tx.Causes(2 * mostCauses) // it may have lost its place since it was shown
+	i := slices.IndexFunc(causes, func(c store.Cause) bool { return c.Key() == key })
+	if i < 0 {
+		return nil, false, err
+	}
+	for _, t := range causes[i].Tickets {
+		if below == 0 || t.ID < below {
+			ids = append(ids, t.ID)
+		}
+	}
+	return ids, causes[i].Partial, nil
+}
+
+// choosable are the states in which a ticket can be chosen for an act.
+var choosable = []string{"pending", "review", "dead"}
+
+// openTickets lists the newest choosable tickets under a filter, newest first: more than one act takes, if there are.
+func openTickets(tx *store.Tx, f store.TicketFilter) (ids []int64, err error) {
+	wanted := f.Status
+	if wanted != "" && !store.IsStatus(wanted) {
+		return nil, refusal{http.StatusBadRequest, "error.filter", ""}
+	}
+	for _, status := range choosable {
+		if wanted != "" && status != wanted {
+			continue
+		}
+		f.Status, f.Limit = status, acts.MostAtOnce+1
+		tickets, err := tx.Tickets(f)
+		if err != nil {
+			return nil, err
+		}
+		for _, t := range tickets {
+			ids = append(ids, t.ID)
+		}
+	}
+	slices.Sort(ids)
+	slices.Reverse(ids)
+	return ids, nil
+}
+
+// Matching is how many tickets under the rail's filter can be chosen.
+func (s *railSheet) Matching() (n int64) {
+	for _, t := range s.Tabs {
+		if slices.Contains(choosable, t.Status) && (t.Here || s.Filter.Status == "") {
+			n += t.N
+		}
+	}
+	return n
+}

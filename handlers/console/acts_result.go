@@ -1,0 +1,116 @@
+package console
+
+import (
+	"cmp"
+	"fmt"
+	"net/url"
+	"strconv"
+
+	"comanda/handlers/acts"
+	"comanda/store"
+)
+
+// mostNotes is how many of the items that an act left alone are explained after it.
+const mostNotes = 5
+
+// things names tickets as a shop does: "2 refunds and 1 delivery".
+func (l *language) things(tickets []acts.One) string {
+	counts := map[string]int{}
+	for _, t := range tickets {
+		if t.Effect == store.TicketInventoryRelease {
+			counts["release"]++
+		} else {
+			counts[partyOf(t.Effect)]++
+		}
+	}
+	var parts []string
+	for _, kind := range []string{"gateway", "warehouse", "release", "other"} {
+		if counts[kind] > 0 {
+			parts = append(parts, l.say("things."+kind, "N", counts[kind]))
+		}
+	}
+	return l.series(parts)
+}
+
+// waitTexts says why retried tickets do not go out now.
+func (l *language) waitTexts(waits []acts.Wait) (all []string) {
+	for _, w := range waits {
+		word := "waits.away"
+		if w.Target == "" {
+			word = "waits.relays"
+		} else if w.State == "paused" {
+			word = "waits.paused"
+		}
+		all = append(all, capitalized(l.say(word, "Target", l.party(w.Target))))
+	}
+	return all
+}
+
+// leftAlone says for each refused ticket why.
+func (l *language) leftAlone(refused []acts.One) (all []string) {
+	for _, t := range refused {
+		all = append(all, visible(cmp.Or(t.OrderID, fmt.Sprint("#", t.ID)))+": "+l.sayOr("refused."+string(t.Objection), t.Why))
+	}
+	return all
+}
+
+// addLeftAlone adds the items that an act did not change.
+func (f *flash) addLeftAlone(l *language, reasons []string) {
+	if len(reasons) > 0 {
+		f.Warn = true
+		f.Notes = append(append(f.Notes, l.say("result.refused", "N", len(reasons))), reasons[:min(len(reasons), mostNotes)]...)
+	}
+}
+
+// result is the word after an act on tickets.
+func (s *actSheet) result(v *visit) *flash {
+	l, r := v.lang, s.Report
+	f := &flash{Text: l.say("result.nothing"), Notes: l.waitTexts(r.Waits), Next: s.Next}
+	f.addLeftAlone(l, l.leftAlone(r.Refused))
+	if len(r.Tickets) == 0 {
+		return f
+	}
+	word := "result." + s.Do
+	if s.Do == store.ActSettle || s.Do == store.ActResolve {
+		word = map[string]string{"done": "result.happened", "dead": "result.not_happened", "discarded": "result.discard"}[r.Tickets[0].State]
+	}
+	f.Text = l.say(word, "Things", joined(", ", l.things(r.Tickets), l.sumsText(r.Sums)))
+	if s.Do != store.ActRetry || len(r.Waits) > 0 { // otherwise it leaves at once
+		f.Undo = s.undoForm(v)
+	}
+	return f
+}
+
+// undoForm returns the button that takes the act back, or nil if it would not help.
+func (s *actSheet) undoForm(v *visit) *undo {
+	fields := url.Values{"reason": {s.Reason}, "reference": {s.Reference}, "back": {s.Back}}
+	back := actSheet{Do: store.ActUndo, Reason: s.Reason, Reference: s.Reference, Seen: map[int64]string{}}
+	for _, t := range s.Report.Tickets {
+		fields.Add("id", strconv.FormatInt(t.ID, 10))
+		fields.Add("seen", fmt.Sprint(t.ID, " ", t.Version))
+		back.IDs, back.Seen[t.ID] = append(back.IDs, t.ID), t.Version
+	}
+	back.IDs = back.IDs[:min(len(back.IDs), pageRows)] // a sample is enough to offer the button
+	if r, err := back.act(v).Preview(v.Request().Context(), v.console.opt.DB); err != nil || len(r.Tickets) == 0 {
+		return nil
+	}
+	return &undo{"/rail/undo", fields}
+}
+
+// undoAct is POST /rail/undo.
+func (c *Console) undoAct(v *visit) error {
+	f, err := v.form()
+	if err != nil {
+		return err
+	}
+	s := actSheet{Do: store.ActUndo, Reason: f.Get("reason"), Reference: f.Get("reference")}
+	if s.IDs, err = readIDs(f); err != nil {
+		return err
+	}
+	s.Seen = readSeen(f, s.IDs)
+	r, err := s.act(v).Carry(v.Request().Context(), c.opt.DB)
+	if err != nil {
+		return actRefusal(err)
+	}
+	return v.tellUndone(ownPath(f.Get("back")), len(r.Tickets), len(s.IDs))
+}

@@ -1,0 +1,135 @@
+package console
+
+import (
+	"cmp"
+	"encoding/json"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/bojanz/currency"
+
+	"comanda/handlers/acts"
+	"comanda/handlers/triage"
+	"comanda/store"
+)
+
+// owed sums open tickets up as people and money.
+type owed struct {
+	Customers   int               // with an open refund
+	Sums        []currency.Amount // of those refunds
+	Unconfirmed []currency.Amount // the part of Sums that the gateway may have paid
+	Warehouse   int               // orders
+	Others      int               // orders with other tickets only, or with some that may not be owed any more
+	Orders      int               // in all
+	Partial     bool              // there are more tickets than were read
+}
+
+func sumOwed(tickets []store.OpenTicket) (o owed) {
+	customers, warehouse, named := map[string]bool{}, map[string]bool{}, map[string]bool{}
+	orders := map[string]bool{}
+	for _, t := range tickets {
+		orders[t.OrderID], o.Partial = true, o.Partial || t.Partial
+		if t.Happened || t.TakenBack || t.Stopped() {
+			continue
+		}
+		if number, code, ok := refundMoney(t.EffectType, t.Payload); ok {
+			customers[cmp.Or(t.Customer, t.OrderID)], named[t.OrderID] = true, true
+			if o.Sums = triage.AddTo(o.Sums, number, code); t.InDoubt {
+				o.Unconfirmed = triage.AddTo(o.Unconfirmed, number, code)
+			}
+		} else if partyOf(t.EffectType) == "warehouse" {
+			warehouse[t.OrderID], named[t.OrderID] = true, true
+		}
+	}
+	o.Customers, o.Warehouse, o.Orders, o.Others = len(customers), len(warehouse), len(orders), len(orders)-len(named)
+	return o
+}
+
+// refundMoney reads the amount of a whole or part refund.
+func refundMoney(effectType, payload string) (number, code string, ok bool) {
+	if !store.IsRefund(effectType) {
+		return "", "", false
+	}
+	money, ok := acts.PayloadMoney(payload)
+	return money.Number(), money.CurrencyCode(), ok
+}
+
+// owedClauses says "5 customers have not got back MXN 20,941.00" and "10 orders wait for the warehouse". prefix begins the
+// ids of the messages.
+func (l *language) owedClauses(prefix string, o owed) (all []string) {
+	if o.Customers > 0 {
+		all = append(all, l.say(prefix+"gateway", "N", o.Customers, "Sums", l.sumsText(o.Sums)))
+		if len(o.Unconfirmed) > 0 {
+			all[0] += " " + l.say("say.unconfirmed", "Sums", l.sumsText(o.Unconfirmed))
+		}
+	}
+	if o.Warehouse > 0 {
+		all = append(all, l.say(prefix+"warehouse", "N", o.Warehouse))
+	}
+	if o.Others > 0 {
+		all = append(all, l.say(prefix+"other", "N", o.Others))
+	}
+	for i := 0; o.Partial && i < len(all); i++ {
+		all[i] = l.say("say.at_least", "Text", all[i])
+	}
+	return all
+}
+
+func (l *language) sumsText(sums []currency.Amount) string {
+	parts := make([]string, len(sums))
+	for i, a := range sums {
+		parts[i] = l.amount(a.Number(), a.CurrencyCode())
+	}
+	return strings.Join(parts, " + ")
+}
+
+// series joins texts as "a, b and c".
+func (l *language) series(parts []string) string {
+	if last := len(parts) - 1; last > 0 {
+		return l.say("say.and", "First", strings.Join(parts[:last], ", "), "Last", parts[last])
+	}
+	return strings.Join(parts, "")
+}
+
+func capitalized(text string) string {
+	r, size := utf8.DecodeRuneInString(text)
+	if size == 0 {
+		return ""
+	}
+	return string(unicode.ToUpper(r)) + text[size:]
+}
+
+// orderLine is an order in a list of items: its customer and an amount.
+type orderLine struct {
+	OrderID  string
+	Customer string
+	Amount   string // formatted, or ""
+	Link     string
+}
+
+// ticketLine shows a refund with its own amount, and any other ticket with its article.
+func (v *visit) ticketLine(tx *store.Tx, orderID, effectType, payload string) (orderLine, error) {
+	line := orderLine{OrderID: orderID, Link: orderPath(orderID)}
+	var article struct {
+		SKU      string      `json:"sku"`
+		Quantity json.Number `json:"quantity"`
+	}
+	if number, code, ok := refundMoney(effectType, payload); ok {
+		line.Amount = v.lang.amount(number, code)
+	} else if json.Unmarshal([]byte(payload), &article) == nil && article.SKU != "" {
+		line.Amount = article.Quantity.String() + " × " + article.SKU
+	}
+	o, found, err := tx.Order(orderID)
+	if err != nil || !found {
+		return line, err
+	}
+	line.Customer, err = labelOf(tx, o.CustomerID)
+	return line, err
+}
+
+// labelOf is a customer's name, or else the id.
+func labelOf(tx *store.Tx, id string) (string, error) {
+	c, _, err := tx.Customer(id)
+	return cmp.Or(c.Label(), id), err
+}

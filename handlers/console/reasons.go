@@ -1,0 +1,87 @@
+package console
+
+import (
+	"slices"
+	"strings"
+
+	"comanda/store"
+)
+
+// partyOf is the shop's word for the target of a ticket type, or for a target: "gateway", "warehouse" or "other".
+func partyOf(name string) string {
+	switch {
+	case store.IsRefund(name), store.Family(name) == store.LedgerRefund:
+		return "gateway"
+	case slices.Contains([]string{store.TicketInventorySync, store.TicketInventoryRelease, store.LedgerInventory, store.LedgerRelease}, name):
+		return "warehouse"
+	}
+	return "other"
+}
+
+// party names it within a sentence: "the gateway (stripe)".
+func (l *language) party(name string) string {
+	kind := partyOf(name)
+	text := l.say("party."+kind, "Name", name)
+	if _, gateway, several := strings.Cut(name, "."); several && kind == "gateway" {
+		text += " (" + gateway + ")"
+	}
+	return text
+}
+
+// knownReasons map phrases of a ticket's detail to the shop's words; the first match counts. Doubts come before
+// refusals, which a doubtful ticket may quote. They only choose a sentence: no act depends on them.
+var knownReasons = []struct {
+	word    string
+	phrases []string // folded, with spaces for _ and -
+}{
+	{"twice", []string{"went out twice"}},
+	{"after_all", []string{"it happened after all"}},
+	{"not_happened", []string{"it did not happen:"}},
+	{"undone", []string{"and undid that"}},
+	{"limit", []string{"exceed the refund limit"}},
+	{"restored", []string{"restored or copied"}},
+	{"already", []string{"already refunded", "already been refunded", "done before", "fully refunded"}},
+	{"slow", []string{"still pending at the target"}},
+	{"unknown", []string{"whether it happened", "may have been carried out", "look there"}},
+	{"stock", []string{"out of stock", "sold out", "insufficient stock", "not enough stock", "agotado", "sin existencia"}},
+	{"funds", []string{"insufficient funds", "balance insufficient", "insufficient balance", "saldo insuficiente", "fondos insuficientes"}},
+	{"card", []string{"card closed", "account closed", "expired card", "card expired", "canceled card", "stolen card", "tarjeta cancelada"}},
+	{"disputed", []string{"dispute", "chargeback", "contracargo"}},
+	{"too_old", []string{"too old", "time limit exceeded", "period expired"}},
+	{"amount", []string{"amount too large", "amount exceed", "invalid amount"}},
+	{"not_found", []string{"not found", "no such", "resource missing", "unknown sku", "does not know the payment"}},
+	{"denied", []string{"unauthorized", "forbidden"}},
+	{"failed", []string{"has failed"}},
+	{"refused", []string{"rejected", "declined", "refuses this one", "unprocessable", "bad request", "conflict", "payment required"}},
+}
+
+// reason says in the shop's words why a ticket is stuck: "The warehouse says that it is out of stock".
+func (l *language) reason(effectType, detail string) string {
+	return capitalized(l.say("reason."+reasonWord(detail), "Party", l.party(effectType)))
+}
+
+func reasonWord(detail string) string {
+	if (store.OpenTicket{Detail: detail}).Stopped() {
+		return "stopped"
+	}
+	text := store.Fold(strings.NewReplacer("_", " ", "-", " ").Replace(detail))
+	for _, r := range knownReasons {
+		if slices.ContainsFunc(r.phrases, func(p string) bool { return strings.Contains(text, p) }) {
+			return r.word
+		}
+	}
+	return "other"
+}
+
+// noticeWord tells which change at the shop a sale's notice reports.
+func noticeWord(notice string) string {
+	switch {
+	case strings.HasPrefix(notice, "the shop says"):
+		return "cancelled"
+	case strings.HasPrefix(notice, "its payment is"):
+		return "same_paid"
+	case strings.Contains(notice, " at the shop after"):
+		return "amount"
+	}
+	return "other"
+}
