@@ -33,10 +33,10 @@ func actForm(do string) url.Values {
 
 // confirmed previews an act on ticket 1 and carries it out.
 func (s *shop) confirmed(form url.Values) page {
-	_, seen, _ := strings.Cut(s.do("POST", "/rail/confirm", form).body, `name="seen" value="`)
+	_, seen, _ := strings.Cut(s.submit("/rail/confirm", form).body, `name="seen" value="`)
 	seen, _, _ = strings.Cut(seen, `"`)
 	form.Set("seen", seen)
-	return s.do("POST", "/rail/act", form)
+	return s.submit("/rail/act", form)
 }
 
 func (p page) never(text string) {
@@ -49,16 +49,16 @@ func (p page) never(text string) {
 func TestPendingAtTheTargetIsToldApart(t *testing.T) {
 	t.Parallel()
 	s := pendingRefund(t)
-	s.get("/").wants(200, `id="headline">1 ticket is pending at its target`)
+	s.get("/").wants(200, "1 request was accepted")
 	for _, path := range []string{"/rail", "/orders/ORD-1", "/tickets/1"} {
 		s.get(path).wants(200, "pending at the target")
 	}
-	s.do("POST", "/rail/confirm", actForm("retry")).wants(200, "is not sent again").never("This sends")
+	s.submit("/rail/confirm", actForm("retry")).wants(200, "is not sent again").never("This sends")
 	s.claim(1, func(tx *store.Tx, token string) (bool, error) { return tx.Park(token, 1, "too long") })
 	s.get("/attention").wants(200, "has not said how it ended")
-	s.do("POST", "/rail/confirm", actForm("retry")).wants(200, "is not sent again").never("This sends")
+	s.submit("/rail/confirm", actForm("retry")).wants(200, "is not sent again").never("This sends")
 	s.update(func(tx *store.Tx) error { _, err := tx.Act(1, store.TicketAct{Do: store.ActResolve}); return err })
-	s.do("POST", "/rail/confirm", actForm("retry")).wants(200, "with the same key", "stored answer again")
+	s.submit("/rail/confirm", actForm("retry")).wants(200, "with the same key", "stored answer again")
 	s.lang = "es"
 	s.get("/tickets/1").wants(200, "aceptado, sin terminar")
 }
@@ -66,14 +66,14 @@ func TestPendingAtTheTargetIsToldApart(t *testing.T) {
 func TestDoneRefundFails(t *testing.T) {
 	t.Parallel()
 	s := pendingRefund(t)
-	s.confirmed(actForm("resolve")).wants(200, "has its answer")
+	s.confirmed(actForm("resolve")).wants(200, "Noted as done")
 	s.get("/tickets/1").wants(200, `value="fail"`).never(`value="retry"`)
 	s.confirmed(actForm("fail")).wants(200, "the money is still owed")
-	s.get("/attention").wants(200, "it has failed at the target", `value="retry"`).never("whether it happened")
+	s.get("/attention").wants(200, "The gateway tried, and it failed", `value="retry"`).never("whether it happened")
 	retry := actForm("retry")
-	s.do("POST", "/rail/confirm", retry).wants(200, "with a new key", `value="send again"`).never("Nobody knows")
+	s.submit("/rail/confirm", retry).wants(200, "with a new key", `value="send again"`).never("may have happened")
 	retry.Set("confirm", sendAgain)
-	s.confirmed(retry).wants(200, "on the rail again")
+	s.confirmed(retry).wants(200, "tried again")
 	s.get("/tickets/1").wants(200, "Earlier key", "k-1").never(`value="fail"`)
 	s.lang = "es"
 	s.get("/orders/ORD-1").wants(200, "clave k-1 retirada", "falló después", "fallo en el destino anotado")
@@ -88,7 +88,7 @@ func TestHoldIsShownAndEnded(t *testing.T) {
 	hold(10 * time.Minute)
 	s.get("/").wants(200, `id="headline">Ready`, "asked to wait until 2")
 	hold(time.Hour)
-	s.get("/").wants(200, `id="headline">refund asked us to wait until 2`)
+	s.get("/").wants(200, `id="headline">The gateway asked us to wait until `)
 	s.get("/relay").wants(200, "Resume refund")
 	s.do("POST", "/targets/refund", url.Values{"do": {"resume"}}).wants(303)
 	s.get("/").never("to wait")

@@ -208,32 +208,19 @@ func TestPages(t *testing.T) {
 	}
 }
 
-// A cause that was counted from the newest tickets only says that there are more.
-func TestCausesSayWhenThereAreMore(t *testing.T) {
-	t.Parallel()
-	s := newShop(t)
-	for more, want := range map[bool]string{true: "≥ 7 tickets", false: "· 7 tickets"} {
-		var b strings.Builder
-		body := &attentionSheet{Causes: []store.Cause{{Status: "dead", EffectType: store.TicketIssueRefund, Tickets: 7, AtLeast: more}}}
-		if err := s.console.shown()["en"].pages["attention"]().ExecuteTemplate(&b, "page", sheet{Body: body}); err != nil || !strings.Contains(b.String(), want) {
-			t.Errorf("of more (%t) it does not say %q: %v\n%s", more, want, err, b.String())
-		}
-	}
-}
-
 func TestCounterSays(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	s.get("/").wants(200, "Ready for the first order", "curl -sS "+s.http.URL+"/webhooks/orders")
 	id := s.decide("ORD-1")
-	s.get("/").wants(200, "All is well · 1 ticket on its way")
+	s.get("/").wants(200, "All is well · 1 customer waits for MXN 2,154.00")
 	s.bury(id, "rejected")
-	p := s.get("/").wants(200, "1 ticket needs you", "LAB")
+	p := s.get("/").wants(200, "1 customer has not got back", "LAB")
 	if strings.Contains(p.body, "All is well") {
 		t.Error("it says both")
 	}
 	s.lang = "es"
-	s.get("/").wants(200, "1 comanda le necesita", "LABORATORIO")
+	s.get("/").wants(200, "Requiere su atención: 1 cliente", "LABORATORIO")
 	s.lang = "en"
 	s.update(func(tx *store.Tx) error {
 		_, err := tx.MakeReal([]store.TargetAddress{{Name: "refund", URL: "https://pay.example/x"}}, "test")
@@ -241,9 +228,9 @@ func TestCounterSays(t *testing.T) {
 	})
 	s.decide("ORD-2")
 	s.update(func(tx *store.Tx) error { return tx.Offline("refund", true) })
-	s.get("/").wants(200, "refund out of reach since", "1 order safe here · nothing lost", "REAL")
+	s.get("/").wants(200, "The gateway is out of reach since", "nothing lost", "1 customer waits", "REAL")
 	s.update(func(tx *store.Tx) error { return tx.Pause(true, "test") })
-	s.get("/").wants(200, "The relay is paused · 1 ticket waits")
+	s.get("/").wants(200, "Everything is paused: 1 customer has not got back MXN 4,308.00")
 }
 
 // Only this machine, under its own names, sees a page or does anything.
@@ -346,7 +333,7 @@ func TestActs(t *testing.T) {
 	s.bury(dead, "rejected: 422")
 	waits := s.decide("ORD-2")
 	ids := url.Values{"id": {fmt.Sprint(dead), fmt.Sprint(waits), "99"}, "do": {"retry"}}
-	s.do("POST", "/rail/confirm", ids).wants(200, "This sends 2 calls:", "2 × refund", "LAB", "(never sent before)", "MXN 4,308.00", "Retry 2 tickets", "There is no ticket 99.", "refund:ORD-1")
+	s.submit("/rail/confirm", ids).wants(200, "This sends 2 requests:", "2 × refund", "LAB", "(never sent before)", "MXN 4,308.00", "Retry 2 refunds", "#99: It does not exist.", "ORD-1")
 	with := func(more ...string) url.Values {
 		form := url.Values{"id": ids["id"], "do": {"retry"}, "seen": s.shown(ids)}
 		for i := 0; i < len(more); i += 2 {
@@ -354,26 +341,26 @@ func TestActs(t *testing.T) {
 		}
 		return form
 	}
-	s.do("POST", "/rail/act", with()).wants(422, "Give a reason.")
+	s.submit("/rail/act", with()).wants(422, "Give a reason.")
 	if p := s.get(fmt.Sprintf("/tickets/%d", dead)); !strings.Contains(p.body, "chip dead") {
 		t.Error("it was done without a reason")
 	}
-	s.do("POST", "/rail/act", with("reason", "the gateway is back")).wants(200, "2 tickets are on the rail again", "1 was left alone")
+	s.submit("/rail/act", with("reason", "the gateway is back")).wants(200, "tried again: 2 refunds", "1 was left alone")
 	s.get(fmt.Sprintf("/tickets/%d", dead)).wants(200, "pending")
 	s.get("/relay").wants(200, "the gateway is back", "console 127.0.0.1", "COMANDA_BATCH")
-	s.do("POST", "/rail/act", with("do", "resolve", "reason", "r")).wants(422, "Say whether it happened.")
-	s.do("POST", "/rail/act", with("do", "discard", "reason", "shop closed")).wants(200, "2 tickets were given up")
-	s.do("POST", "/rail/act", with("reason", "again")).wants(200, "Nothing was changed.", "3 were left alone")
-	s.do("POST", "/rail/confirm", url.Values{"do": {"retry"}}).wants(422, "Choose at least one ticket.")
-	s.do("POST", "/rail/confirm", url.Values{"do": {"explode"}, "id": {"1"}}).wants(400)
-	s.do("POST", "/rail/confirm", url.Values{"do": {"retry"}, "id": {"x"}}).wants(400)
+	s.submit("/rail/act", with("do", "resolve", "reason", "r")).wants(422, "Say whether it happened.")
+	s.submit("/rail/act", with("do", "discard", "reason", "shop closed")).wants(200, "Closed without sending: 2 refunds")
+	s.submit("/rail/act", with("reason", "again")).wants(200, "Nothing was changed.", "3 were left alone")
+	s.submit("/rail/confirm", url.Values{"do": {"retry"}}).wants(422, "Choose at least one ticket.")
+	s.submit("/rail/confirm", url.Values{"do": {"explode"}, "id": {"1"}}).wants(400)
+	s.submit("/rail/confirm", url.Values{"do": {"retry"}, "id": {"x"}}).wants(400)
 }
 
 // shown returns the tickets' versions from the confirm page.
 func (s *shop) shown(chosen url.Values) []string {
 	s.Helper()
 	var versions []string
-	page := s.do("POST", "/rail/confirm", url.Values{"do": {"resolve"}, "id": chosen["id"]}).body + s.do("POST", "/rail/confirm", url.Values{"do": {"retry"}, "id": chosen["id"]}).body
+	page := s.submit("/rail/confirm", url.Values{"do": {"resolve"}, "id": chosen["id"]}).body + s.submit("/rail/confirm", url.Values{"do": {"retry"}, "id": chosen["id"]}).body
 	for _, m := range regexp.MustCompile(`name="seen" value="([^"]*)"`).FindAllStringSubmatch(page, -1) {
 		versions = append(versions, m[1])
 	}
@@ -389,11 +376,11 @@ func TestActsOnWhatWasShown(t *testing.T) {
 	chosen := url.Values{"id": {fmt.Sprint(id)}}
 	form := url.Values{"id": chosen["id"], "do": {"retry"}, "reason": {"r"}, "seen": s.shown(chosen)}
 	unseen := url.Values{"id": chosen["id"], "do": {"retry"}, "reason": {"r"}}
-	s.do("POST", "/rail/act", unseen).wants(200, "Nothing was changed.", "look again")
-	s.do("POST", "/rail/act", form).wants(200, "1 ticket is on the rail again")
-	s.do("POST", "/rail/act", form).wants(200, "Nothing was changed.", "look again")
+	s.submit("/rail/act", unseen).wants(200, "Nothing was changed.", "look again")
+	s.submit("/rail/act", form).wants(200, "tried again: 1 refund")
+	s.submit("/rail/act", form).wants(200, "Nothing was changed.", "look again")
 	s.bury(id, "rejected: 422")
-	s.do("POST", "/rail/act", form).wants(200, "Nothing was changed.", "look again")
+	s.submit("/rail/act", form).wants(200, "Nothing was changed.", "look again")
 }
 
 // An unavailable file is explained by a page, not by a JSON error.

@@ -18,12 +18,12 @@ func TestFormsAreBounded(t *testing.T) {
 	s := newShop(t)
 	id := s.decide("ORD-1")
 	large := url.Values{"do": {"retry"}, "id": {fmt.Sprint(id)}, "reason": {strings.Repeat("a", 300<<10)}}
-	s.do("POST", "/rail/act", large).wants(400)
+	s.submit("/rail/act", large).wants(400)
 	many := url.Values{"do": {"retry"}}
 	for i := range acts.MostAtOnce + 1 {
 		many.Add("id", fmt.Sprint(i+1))
 	}
-	s.do("POST", "/rail/confirm", many).wants(422, "at most 1,000")
+	s.submit("/rail/confirm", many).wants(422, "at most 1,000")
 	s.do("POST", "/targets/refund", url.Values{"do": {"pause"}, "reason": {strings.Repeat("a", 1001)}}).wants(422)
 	s.do("POST", "/targets/refund", url.Values{"do": {"pause"}, "reason": {"\xff"}}).wants(422)
 	s.do("POST", "/targets/nobody", url.Values{"do": {"pause"}}).wants(404)
@@ -55,7 +55,7 @@ func TestWhatCantBeSeenIsShown(t *testing.T) {
 func TestLanguageFromAForm(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
-	s.do("POST", "/rail/confirm", url.Values{"do": {"retry"}, "id": {fmt.Sprint(s.decide("ORD-1"))}}).wants(200, "/language?code=es&from=%2Frail\"")
+	s.submit("/rail/act", url.Values{"do": {"retry"}, "id": {fmt.Sprint(s.decide("ORD-1"))}}).wants(422, "/language?code=es&from=%2Frail\"")
 }
 
 // The counter warns of pending tickets without a relay, and of a first order that would reach a real target.
@@ -74,14 +74,14 @@ func TestCounterWarns(t *testing.T) {
 		sheet counterSheet
 		says  bool
 	}{
-		"no relay ever":         {counterSheet{Waiting: 2, Oldest: long}, true},
-		"none for long":         {counterSheet{Waiting: 2, Oldest: long, LastPass: &long}, true},
-		"one a moment ago":      {counterSheet{Waiting: 2, Oldest: long, LastPass: &recent}, false},
-		"only just put in":      {counterSheet{Waiting: 2, Oldest: recent}, false},
+		"no relay ever":         {counterSheet{Waiting: make([]store.OpenTicket, 2), Oldest: long}, true},
+		"none for long":         {counterSheet{Waiting: make([]store.OpenTicket, 2), Oldest: long, LastPass: &long}, true},
+		"one a moment ago":      {counterSheet{Waiting: make([]store.OpenTicket, 2), Oldest: long, LastPass: &recent}, false},
+		"only just put in":      {counterSheet{Waiting: make([]store.OpenTicket, 2), Oldest: recent}, false},
 		"nothing waits":         {counterSheet{Oldest: long, LastPass: &long}, false},
-		"paused, which is said": {counterSheet{Waiting: 2, Oldest: long, Paused: true}, false},
+		"paused, which is said": {counterSheet{Waiting: make([]store.OpenTicket, 2), Oldest: long, Paused: true}, false},
 	} {
-		if said := strings.HasPrefix(v.sentences(&c.sheet, nil, nil)[0].Text, "Nobody carries out the 2 tickets"); said != c.says {
+		if said := strings.HasPrefix(v.sentences(&c.sheet, nil, nil)[0].Text, "Nothing has gone out"); said != c.says {
 			t.Errorf("%s: %t", name, said)
 		}
 	}
@@ -99,10 +99,10 @@ func TestCauseNamesItsTickets(t *testing.T) {
 			s.bury(id, why)
 		}
 	}
-	s.get("/attention").wants(200, `name="id" value="3,1"`, `name="id" value="2"`, "Retry these 2 tickets…")
-	s.do("POST", "/rail/confirm", url.Values{"do": {"retry"}, "id": {"3,1"}}).wants(200, `value="1 dead.`, `value="3 dead.`, "Retry 2 tickets")
-	s.do("POST", "/rail/confirm", url.Values{"do": {"retry"}, "id": {"3,x"}}).wants(400)
-	s.do("POST", "/rail/confirm", url.Values{"do": {"retry"}, "id": {","}}).wants(422)
+	s.get("/attention").press("/rail/confirm", "do", "retry").wants(200, `value="1 dead.`, `value="3 dead.`).never(`value="2 dead.`)
+	s.submit("/rail/confirm", url.Values{"do": {"retry"}, "id": {"3,1"}}).wants(200, `value="1 dead.`, `value="3 dead.`, "Retry 2 refunds")
+	s.submit("/rail/confirm", url.Values{"do": {"retry"}, "id": {"3,x"}}).wants(400)
+	s.submit("/rail/confirm", url.Values{"do": {"retry"}, "id": {","}}).wants(422)
 }
 
 // The box that lets a doubtful ticket go out again is there whenever one of the chosen ones needs it.
@@ -118,7 +118,7 @@ func TestDoubtAsksForAWordMore(t *testing.T) {
 		for _, id := range ids {
 			form.Add("id", fmt.Sprint(id))
 		}
-		return s.do("POST", "/rail/confirm", form)
+		return s.submit("/rail/confirm", form)
 	}
 	if p := ask("retry", sure).wants(200); strings.Contains(p.body, `name="confirm"`) {
 		t.Error("a ticket that was rejected asks for more than a reason")

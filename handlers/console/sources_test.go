@@ -140,7 +140,7 @@ func TestChoose(t *testing.T) {
 	s.get("/waiting?cause=same+payment").wants(200, "3 orders · USD 15.00", "compare the two", "shop/2 USD 5.00, Waits for a person")
 	s.get("/orders/shop%2F1").wants(200, "Waits for a person", "Payment of another order too", "These orders name the same payment", "This order", "What the shop sent about it", "Give back")
 	ask := func(do string) page {
-		return s.do("POST", "/waiting/confirm", url.Values{"all": {inbox.CauseSamePayment}, "do": {do}})
+		return s.submit("/waiting/confirm", url.Values{"all": {inbox.CauseSamePayment}, "do": {do}})
 	}
 	form := func(p page, reason string) url.Values {
 		f := url.Values{"do": {"refund"}, "reason": {reason}}
@@ -151,17 +151,17 @@ func TestChoose(t *testing.T) {
 	}
 	ask("accept").wants(200, "This accepts 3 orders: USD 15.00. What was ordered is taken from the stock: LAB")
 	shown := ask("refund").wants(200, "This gives back the money of 1 order: USD 5.00. LAB", "Give back the money of 1 order", "Its payment is given back with another order")
-	s.do("POST", "/waiting/act", form(shown, "")).wants(422, "Give a reason.")
-	s.do("POST", "/waiting/act", url.Values{"all": {inbox.CauseSamePayment}, "do": {"refund"}, "reason": {"r"}}).wants(422, "Choose at least one order.")
+	s.submit("/waiting/act", form(shown, "")).wants(422, "Give a reason.")
+	s.submit("/waiting/act", url.Values{"all": {inbox.CauseSamePayment}, "do": {"refund"}, "reason": {"r"}}).wants(422, "Choose at least one order.")
 	s.hold("shop/3", inbox.CauseSamePayment, "pay_3") // the shop said something since
-	s.do("POST", "/waiting/act", form(shown, "one sale")).wants(200, "Nothing was changed.", "It is not as it was when you looked")
+	s.submit("/waiting/act", form(shown, "one sale")).wants(200, "Nothing was changed.", "It is not as it was when you looked")
 	shown = ask("refund").wants(200, "USD 10.00")
-	s.do("POST", "/waiting/act", form(shown, "one sale")).wants(200, "The money of 2 orders goes back: USD 10.00")
-	s.do("POST", "/waiting/act", form(shown, "again")).wants(200, "Nothing was changed.")
+	s.submit("/waiting/act", form(shown, "one sale")).wants(200, "The money of 2 orders goes back: USD 10.00")
+	s.submit("/waiting/act", form(shown, "again")).wants(200, "Nothing was changed.")
 	s.get("/orders/shop%2F3").wants(200, "order given back by console", "one sale", "A person decided to give the money back.")
-	s.do("POST", "/waiting/confirm", url.Values{"do": {"explode"}, "order": {"1 shop/1"}}).wants(400)
-	s.do("POST", "/waiting/confirm", url.Values{"do": {"refund"}, "order": {"shop/1"}}).wants(400)
-	s.do("POST", "/waiting/confirm", url.Values{"do": {"refund"}}).wants(422, "Choose at least one order.")
+	s.submit("/waiting/confirm", url.Values{"do": {"explode"}, "order": {"1 shop/1"}}).wants(400)
+	s.submit("/waiting/confirm", url.Values{"do": {"refund"}, "order": {"shop/1"}}).wants(400)
+	s.submit("/waiting/confirm", url.Values{"do": {"refund"}}).wants(422, "Choose at least one order.")
 	s.get("/search?q=shop%2F1").wants(303)
 }
 
@@ -174,8 +174,8 @@ func TestStockNotMoved(t *testing.T) {
 		return err
 	})
 	s.hold("shop/1", inbox.CauseUnknownCustomer, "")
-	p := s.do("POST", "/waiting/confirm", url.Values{"all": {inbox.CauseUnknownCustomer}, "do": {"accept"}}).wants(200, "comanda moves no stock")
-	s.do("POST", "/waiting/act", url.Values{"do": {"accept"}, "reason": {"r"}, "order": {shownOrders.FindStringSubmatch(p.body)[1]}}).wants(200, "1 order was accepted")
+	p := s.submit("/waiting/confirm", url.Values{"all": {inbox.CauseUnknownCustomer}, "do": {"accept"}}).wants(200, "comanda moves no stock")
+	s.submit("/waiting/act", url.Values{"do": {"accept"}, "reason": {"r"}, "order": {shownOrders.FindStringSubmatch(p.body)[1]}}).wants(200, "1 order was accepted")
 	s.claim(1, func(tx *store.Tx, token string) (bool, error) {
 		ticket, err := tx.Ticket(1)
 		if err != nil {
@@ -211,8 +211,8 @@ func TestNotices(t *testing.T) {
 	s.get("/orders/shop%2F1").wants(200, "the shop says: cancelled")
 	p := s.get("/attention").wants(200, "the shop says: cancelled")
 	f := url.Values{"do": {"nothing"}, "reason": {"told the courier"}, "order": {shownOrders.FindStringSubmatch(p.body)[1]}}
-	s.do("POST", "/waiting/confirm", f).wants(200, "counts as seen to")
-	s.do("POST", "/waiting/act", f).wants(200, "1 order was closed")
+	s.submit("/waiting/confirm", f).wants(200, "counts as seen to")
+	s.submit("/waiting/act", f).wants(200, "1 order was closed")
 	if p := s.get("/attention"); strings.Contains(p.body, "the shop says") {
 		t.Error("it is shown for ever")
 	}

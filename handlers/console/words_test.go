@@ -205,9 +205,9 @@ func TestRefusalsSpeak(t *testing.T) {
 	s := newShop(t)
 	s.bury(s.decide("ORD-1"), "rejected: 422")
 	ids := url.Values{"id": {"1", "99"}, "do": {"resolve"}}
-	s.do("POST", "/rail/confirm", ids).wants(200, "Ticket 1 has nothing to resolve: its outcome is known.", "There is no ticket 99.")
+	s.submit("/rail/confirm", ids).wants(200, "ORD-1: Its outcome is known already.", "#99: It does not exist.")
 	s.lang = "es"
-	p := s.do("POST", "/rail/confirm", ids).wants(200, "La comanda 1 no tiene nada que resolver: nadie duda de qué fue de ella.", "No existe la comanda 99.")
+	p := s.submit("/rail/confirm", ids).wants(200, "ORD-1: Ya se sabe qué pasó.", "#99: No existe.")
 	if strings.Contains(p.body, `<span lang="en">`) {
 		t.Errorf("a part is English:\n%s", p.body)
 	}
@@ -238,7 +238,7 @@ func TestWordsOfOthers(t *testing.T) {
 		return tx.Bury(token, id, "rejected: 422")
 	})
 	chosen := url.Values{"id": {fmt.Sprint(id)}}
-	s.do("POST", "/rail/act", url.Values{"id": chosen["id"], "seen": s.shown(chosen), "do": {"discard"}, "reason": {"lo pidió el banco"}}).wants(200)
+	s.submit("/rail/act", url.Values{"id": chosen["id"], "seen": s.shown(chosen), "do": {"discard"}, "reason": {"lo pidió el banco"}}).wants(200)
 	p := s.get("/orders/ORD-1").wants(200, `Comanda 1: rechazado: <span lang="en">no such card</span>`, `>rechazado <`, `<span class="what">comanda descartada por console `, `<span lang="">was dead: rejected: 422; lo pidió el banco</span>`)
 	if strings.Contains(p.body, "0xc0") {
 		t.Error("the page shows where something lies in memory")
@@ -247,9 +247,9 @@ func TestWordsOfOthers(t *testing.T) {
 	s.update(func(tx *store.Tx) error {
 		return tx.PauseByAnswer("refund", "401 bad token", "", store.Pace{Least: time.Hour, Most: time.Hour})
 	})
-	s.get("/").wants(200, "reembolso no nos deja entrar", `<span class="said" lang="en">401 bad token</span>`)
+	s.get("/").wants(200, "La pasarela nos niega el acceso", `<span class="said" lang="en">401 bad token</span>`)
 	s.update(func(tx *store.Tx) error { return tx.PauseTarget("refund", "me", "inventario anual") })
-	s.get("/").wants(200, "reembolso está en pausa", `<span class="said" lang="">inventario anual</span>`)
+	s.get("/").wants(200, "La pasarela está en pausa", `<span class="said" lang="">inventario anual</span>`)
 	s.console.ready = func() ([]string, []string) { return []string{"the disk is full"}, []string{"the clock is odd"} }
 	s.get("/").wants(200, `<span lang="en">the disk is full</span>`, `<span lang="en">the clock is odd</span>`)
 	s.get("/attention").wants(200, `<span lang="en">the disk is full</span>`, `lang="en">the clock is odd<`)
