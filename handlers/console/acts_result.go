@@ -49,7 +49,7 @@ func (l *language) waitTexts(waits []acts.Wait) (all []string) {
 // leftAlone says for each refused ticket why.
 func (l *language) leftAlone(refused []acts.One) (all []string) {
 	for _, t := range refused {
-		all = append(all, visible(cmp.Or(t.OrderID, fmt.Sprint("#", t.ID)))+": "+l.sayOr("refused."+string(t.Objection), t.Why))
+		all = append(all, visible(cmp.Or(t.OrderID, fmt.Sprint("#", t.ID)))+": "+l.sayOr("refused."+string(t.Objection), t.Why, "ID", fmt.Sprint(t.ID)))
 	}
 	return all
 }

@@ -147,7 +147,7 @@ func (i *item) compare(l *language, tx *store.Tx) error {
 	i.Sides = []side{{l.say("item.amount"), l.amount(row.Amount, row.Currency), l.amount(later.Amount.String(), later.Currency)}}
 	differs := order.Differs(first, later)
 	if slices.Contains(differs, "customer_id") {
-		i.Sides = append(i.Sides, side{l.say("item.customer"), first.CustomerID, later.CustomerID})
+		i.Sides = append(i.Sides, side{l.say("item.customer"), visible(first.CustomerID), visible(later.CustomerID)})
 	}
 	if slices.Contains(differs, "line_items") {
 		i.Sides = append(i.Sides, side{l.say("item.articles"), linesNotIn(first, later), linesNotIn(later, first)})
@@ -160,7 +160,7 @@ func linesNotIn(o, other *order.Order) string {
 	var parts []string
 	for _, line := range o.Lines {
 		if !slices.Contains(other.Lines, line) {
-			parts = append(parts, fmt.Sprint(line.Amount(), " × ", line.SKU))
+			parts = append(parts, fmt.Sprint(line.Amount(), " × ", visible(line.SKU)))
 		}
 	}
 	return cmp.Or(strings.Join(parts, ", "), "–")

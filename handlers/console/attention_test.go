@@ -108,7 +108,7 @@ func TestSettledRefundIsNeverSent(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	s.bury(s.decide("ORD-1"), "rejected: card closed")
-	ask := s.get("/attention").press("/rail/confirm", "do", "settle").wants(200, "1 refund: MXN 2,154.00", "Has the customer got the money?", "CUS-7")
+	ask := s.get("/attention").press("/rail/confirm", "do", "settle").wants(200, "1 refund: MXN 2,154.00", "Has the customer got the money?", "CUS-7MXN 2,154.00")
 	ask.press("/rail/act", "reason", "r").wants(422, "Say whether")
 	ask.press("/rail/act", "happened", "yes").wants(422, "Give a reason")
 	for happened, rows := range map[string]int{"no": 0, "yes": 1} {
@@ -243,7 +243,7 @@ func TestAllThatMatchAreThoseShown(t *testing.T) {
 }
 
 func TestBacklogIsTakenInParts(t *testing.T) {
-	testrun.Long(t)
+	testrun.Long(t, "a backlog")
 	t.Parallel()
 	s := newShop(t)
 	s.queue("A", store.MostOpen+1)

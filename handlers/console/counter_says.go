@@ -110,7 +110,7 @@ func (v *visit) neededClauses(s *counterSheet, tickets []store.OpenTicket) []str
 func (v *visit) targetSentences(s *counterSheet) (all []sentence) {
 	l, real := v.lang, 0
 	var offline []sentence
-	say := func(level, word string, t acts.Target, at int64) sentence {
+	line := func(level, word string, t acts.Target, at int64) sentence {
 		return sentence{level, capitalized(l.say(word, "Target", l.party(t.Name), "Time", l.near(at, s.Now))), "", "/attention"}
 	}
 	since := s.Now
@@ -120,17 +120,17 @@ func (v *visit) targetSentences(s *counterSheet) (all []sentence) {
 		}
 		switch {
 		case t.Paused != nil && *t.Paused == "answer":
-			all = append(all, say("bad", "say.target_refuses", t, 0))
+			all = append(all, line("bad", "say.target_refuses", t, 0))
 		case t.Paused != nil:
-			all = append(all, say("warn", "say.target_paused", t, 0))
+			all = append(all, line("warn", "say.target_paused", t, 0))
 		case t.OfflineSince != nil:
-			offline, since = append(offline, say("warn", "say.target_offline", t, *t.OfflineSince)), min(since, *t.OfflineSince)
+			offline, since = append(offline, line("warn", "say.target_offline", t, *t.OfflineSince)), min(since, *t.OfflineSince)
 		case t.Until > 0 && t.HeldLong(s.Now):
-			all = append(all, say("warn", "say.target_held", t, t.Until))
+			all = append(all, line("warn", "say.target_held", t, t.Until))
 		}
 	}
 	if len(offline) == real && real > 1 {
-		return append([]sentence{say("warn", "say.internet_down", acts.Target{}, since)}, all...)
+		return append([]sentence{line("warn", "say.internet_down", acts.Target{}, since)}, all...)
 	}
 	return slices.Compact(append(all, offline...)) // the warehouse has two targets
 }

@@ -36,8 +36,8 @@ func TestHelpLinkFollowsViewAndLanguage(t *testing.T) {
 	s, link := newShop(t), regexp.MustCompile(`rel="help" href="([^"]*)"`)
 	for _, c := range []struct{ lang, path, want string }{
 		{"en", "/", "/manual/console"},
-		{"en", "/attention", "/manual/operate#tickets-that-need-a-person"},
-		{"es", "/attention", "/manual/operate#comandas-que-necesitan-a-una-persona"},
+		{"en", "/waiting", "/manual/connect#orders-that-wait-for-a-person"},
+		{"es", "/waiting", "/manual/connect#pedidos-que-esperan-a-una-persona"},
 		{"es", "/sessions", "/manual/access"},
 		{"en", "/manual", ""},
 	} {

@@ -118,7 +118,7 @@ func (v *visit) ticketLine(tx *store.Tx, orderID, effectType, payload string) (o
 	if number, code, ok := refundMoney(effectType, payload); ok {
 		line.Amount = v.lang.amount(number, code)
 	} else if json.Unmarshal([]byte(payload), &article) == nil && article.SKU != "" {
-		line.Amount = article.Quantity.String() + " × " + article.SKU
+		line.Amount = article.Quantity.String() + " × " + visible(article.SKU)
 	}
 	o, found, err := tx.Order(orderID)
 	if err != nil || !found {

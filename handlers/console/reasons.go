@@ -78,6 +78,8 @@ func noticeWord(notice string) string {
 	switch {
 	case strings.HasPrefix(notice, "the shop says"):
 		return "cancelled"
+	case strings.HasPrefix(notice, "it was paid"):
+		return "paid"
 	case strings.HasPrefix(notice, "its payment is"):
 		return "same_paid"
 	case strings.Contains(notice, " at the shop after"):

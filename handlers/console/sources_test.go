@@ -67,9 +67,9 @@ func TestSources(t *testing.T) {
 	aside := s.deliver(`{"a":1.10}`, store.DeliveryAside, "amount was reckoned with", "")
 	s.deliver(`x=1`, store.DeliveryAside, "no JSON", "")
 	s.hold("shop/1", "trial", "")
-	s.get("/").wants(200, `href="/sources"`, "2 deliveries of shops can't be used")
+	s.get("/").wants(200, `href="/sources"`, "2 messages from")
 	s.get("/sources").wants(200, "Decides orders paid since", "amount was reckoned with", "Retry these 2", "set aside: 2", "Orders found only in that list1")
-	s.get("/attention").wants(200, "2 deliveries of shops were set aside", "no JSON")
+	s.get("/attention").wants(200, "2 messages from", "no JSON")
 	s.get("/deliveries?source=shop&state=aside").wants(200, "no JSON")
 	s.get(fmt.Sprintf("/deliveries/%d", aside)).wants(200, `"a": 1.10`, "x-topic: orders/paid", "It has brought no order", "Read it again")
 	s.get("/deliveries/3").wants(200, "1.250 × DEMO-1", "USD 5.00", `href="/orders/shop%2F1"`)
@@ -82,7 +82,7 @@ func TestSources(t *testing.T) {
 	if p := s.do("POST", "/deliveries/retry", one); p.status != 303 || p.header.Get("Location") != "/deliveries/1" {
 		t.Errorf("retry: %d to %s", p.status, p.header.Get("Location"))
 	}
-	s.get("/attention").wants(200, "1 delivery of a shop was set aside")
+	s.get("/attention").wants(200, "1 message from")
 	s.do("POST", "/deliveries/retry", url.Values{"source": {"shop"}})
 	s.get("/attention").wants(200, "Nothing needs you.")
 	s.get("/relay").wants(200, "delivery retried")
@@ -101,7 +101,7 @@ func TestCalmCauses(t *testing.T) {
 	s.hold("shop/1", inbox.CauseTrial, "")
 	s.hold("shop/2", inbox.CauseBeforeLive, "")
 	s.get("/attention").wants(200, "Nothing needs you.")
-	s.get("/").wants(200, "0 need you", "All is well")
+	s.get("/").wants(200, "<title>Counter", "All is well")
 	s.hold("shop/3", inbox.CauseUnknownCustomer, "")
 	s.get("/attention").wants(200, "Customer without a credit limit · 1 order · USD 5.00")
 	s.get("/").wants(200, "1 order waits for your decision")
@@ -207,7 +207,7 @@ func TestNotices(t *testing.T) {
 		row.State, row.Notice = store.SaleDecided, "the shop says: cancelled"
 		return tx.PutSale(row)
 	})
-	s.get("/").wants(200, "The shop changed 1 order after it was decided")
+	s.get("/").wants(200, "1 change to an order needs checking")
 	s.get("/orders/shop%2F1").wants(200, "the shop says: cancelled")
 	p := s.get("/attention").wants(200, "the shop says: cancelled")
 	f := url.Values{"do": {"nothing"}, "reason": {"told the courier"}, "order": {shownOrders.FindStringSubmatch(p.body)[1]}}

@@ -21,11 +21,11 @@ func TestTargetsOfTheSettings(t *testing.T) {
 	})
 	cutOff := func(name string) { s.update(func(tx *store.Tx) error { return tx.Offline(name, true) }) }
 	cutOff("refund.stripe")
-	s.get("/").wants(200, "refund (stripe) out of reach", "1 order safe here")
+	s.get("/").wants(200, "The gateway (stripe) is out of reach")
 	cutOff("receipt")
-	s.get("/").wants(200, "Internet down", "2 orders safe here")
+	s.get("/").wants(200, "Internet down", "nothing lost · ")
 	s.do("POST", "/targets/receipt", url.Values{"do": {"pause"}}).wants(303)
-	s.get("/").wants(200, "receipt is paused")
+	s.get("/").wants(200, "“receipt” is paused")
 	s.lang = "es"
 	s.get("/relay").wants(200, "reembolso (stripe)", `action="/targets/refund.stripe"`)
 }
