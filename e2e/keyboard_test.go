@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 )
@@ -55,9 +54,6 @@ func (b *browser) tabTo(t *testing.T, selector string, with ...chromedp.KeyOptio
 	}
 	t.Fatalf("Tab alone does not lead to %s", selector)
 }
-
-// backwards is Tab with Shift.
-var backwards = chromedp.KeyModifiers(input.ModifierShift)
 
 // A ticket is chosen, confirmed and sent again by the keyboard alone; the skip link comes first and skips, and the
 // language can be changed.

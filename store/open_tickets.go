@@ -27,16 +27,16 @@ func (t OpenTicket) Stopped() bool {
 const MostOpen = 2000
 
 const (
-	openColumns = `SELECT id, status, effect_type, aggregate_id, coalesce(o.customer_id, ''), coalesce(payload, ''), created_at, coalesce(o.compensating, 0), `
+	openColumns = `id, status, effect_type, aggregate_id, coalesce(o.customer_id, ''), coalesce(payload, ''), created_at, coalesce(o.compensating, 0), `
 	openRows    = ` FROM outbox LEFT JOIN orders AS o ON o.order_id = aggregate_id WHERE `
 
 	sqlStuckKinds = `SELECT status, effect_type FROM ticket_counts WHERE status IN ('dead', 'review') AND n > 0 ORDER BY status, effect_type`
 	// By outbox_aside.
-	sqlStuckTickets = openColumns + `detail, EXISTS (SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND ` + isUnknown + `),
+	sqlStuckTickets = `SELECT ` + openColumns + `detail, EXISTS (SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND ` + isUnknown + `),
 	EXISTS (SELECT 1 FROM ledger WHERE effect_key = idempotency_key)` + openRows + `status = $2 AND effect_type = $3` + aside + ` ORDER BY id DESC LIMIT $1`
 	// By outbox_pending and outbox_processing.
-	sqlQueuedTickets  = openColumns + `'', FALSE, FALSE` + openRows + `status = 'pending' AND effect_type = $2 LIMIT $1`
-	sqlCarriedTickets = openColumns + `'', FALSE, FALSE` + openRows + `status = 'processing' LIMIT $1`
+	sqlQueuedTickets  = `SELECT ` + openColumns + `'', FALSE, FALSE` + openRows + `status = 'pending' AND effect_type = $2 LIMIT $1`
+	sqlCarriedTickets = `SELECT ` + openColumns + `'', FALSE, FALSE` + openRows + `status = 'processing' LIMIT $1`
 )
 
 // StuckTickets lists the tickets that are dead or in review: of each type and state the newest MostOpen, newest first.

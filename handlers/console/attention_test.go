@@ -116,6 +116,8 @@ func TestSettledRefundIsNeverSent(t *testing.T) {
 		if n := int(s.count(`SELECT count(*) FROM ledger WHERE how = 'by hand'`)); n != rows {
 			t.Errorf("%q left %d ledger rows", happened, n)
 		}
+		s.get("/").wants(200, "Returned MXN "+[]string{"0.00", "2,154.00"}[rows])
+		s.get("/orders/ORD-1/receipt").wants(200).never("contradiction")
 		s.get("/rail/confirm?do=retry&id=1").wants(200).never("/rail/act")
 		done.press("/rail/undo").wants(200, "Undone", "<small>rejected: card closed</small>")
 		done.press("/rail/undo").wants(200, "Too late")
