@@ -1,5 +1,6 @@
-// Package spreadsheet reads and writes CSV and xlsx files.
+// Package spreadsheet reads CSV and xlsx files as people save them, and writes both.
 //
-// Numbers are decimal text from end to end, never floats. Written text stays
-// text, whatever it begins with (TestWrittenTextIsNoFormula).
+// Read finds the encoding, the separator and each sheet's header. Numbers and Dates learn a column's spelling from its
+// cells, and refuse a cell that still has two readings (TestNumbers, TestDates). Amounts are decimal text. Written
+// text stays text, whatever it begins with (TestWrittenTextIsNoFormula).
 package spreadsheet

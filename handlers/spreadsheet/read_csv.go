@@ -1,0 +1,132 @@
+package spreadsheet
+
+import (
+	"bytes"
+	"encoding/csv"
+	"errors"
+	"io"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding/charmap"
+	"golang.org/x/text/encoding/unicode"
+)
+
+var separatorLine = regexp.MustCompile(`(?i)^"?sep=([,;|:\t])"?[,;\t ]*\n`)
+
+func readCSV(data []byte, names []string) ([]Sheet, Remarks) {
+	text := decode(data)
+	head := strings.TrimSpace(text[:min(len(text), 2048)])
+	if strings.HasPrefix(head, "%PDF") || strings.HasPrefix(head, "<") || strings.ContainsAny(head, "\x01\x02\x03\x04\x05\x06\x07\x08") {
+		return nil, fault(noTable)
+	}
+	if max(strings.Count(text, ","), strings.Count(text, ";"), strings.Count(text, "\t"), strings.Count(text, "|")) > maxCells {
+		return nil, fault(tooManyRows, maxRows, maxCells)
+	}
+	var separator rune
+	if m := separatorLine.FindStringSubmatch(text); m != nil {
+		separator, text = rune(m[1][0]), text[len(m[0])-1:]
+	} else {
+		separator = findSeparator(text[:min(len(text), 64<<10)], names)
+	}
+	rows, faults := split(text, separator, maxRows+1)
+	if len(rows) > maxRows {
+		faults = fault(tooManyRows, maxRows, maxCells)
+	}
+	if faults != nil || len(rows) == 0 {
+		return nil, faults
+	}
+	s := newSheet("", rows, names)
+	s.findWideRows()
+	return []Sheet{s}, nil
+}
+
+// decode returns UTF-8 with \n as line end. A line that is not UTF-8 is Windows-1252: files get appended to.
+func decode(data []byte) string {
+	var zeros [2]int
+	head := data[:min(len(data), 200)]
+	for i, b := range head {
+		if b == 0 {
+			zeros[i%2]++
+		}
+	}
+	if max(zeros[0], zeros[1]) > len(head)/4 || bytes.HasPrefix(data, []byte("\xff\xfe")) || bytes.HasPrefix(data, []byte("\xfe\xff")) {
+		order := unicode.LittleEndian
+		if zeros[0] > zeros[1] {
+			order = unicode.BigEndian
+		}
+		data, _ = unicode.UTF16(order, unicode.UseBOM).NewDecoder().Bytes(data) // bad bytes become U+FFFD
+	}
+	var text strings.Builder
+	for line := range strings.Lines(strings.NewReplacer("\r\n", "\n", "\r", "\n", BOM, "").Replace(string(data))) {
+		if !utf8.ValidString(line) {
+			line, _ = charmap.Windows1252.NewDecoder().String(line) // likewise
+		}
+		text.WriteString(line)
+	}
+	return text.String()
+}
+
+// findSeparator returns the separator that gives the header the most known names, or else the most rows of its width.
+func findSeparator(text string, names []string) rune {
+	best, most := ',', 0
+	for _, separator := range "\t;,|" {
+		rows, _ := split(text, separator, 2*headerRows)
+		at, known := findHeader(rows, names)
+		score := known * 1000
+		for _, row := range rows {
+			if at >= 0 && len(row.Cells) == len(rows[at].Cells) {
+				score++
+			}
+		}
+		if score > most {
+			best, most = separator, score
+		}
+	}
+	return best
+}
+
+func newReader(text string, separator rune, lazy bool) *csv.Reader {
+	r := csv.NewReader(strings.NewReader(text))
+	r.Comma, r.FieldsPerRecord, r.LazyQuotes, r.TrimLeadingSpace = separator, -1, lazy, separator != '\t'
+	return r
+}
+
+// split forgives stray quotation marks within a line, but not one that would swallow the following lines.
+func split(text string, separator rune, most int) (rows []Row, faults Remarks) {
+	for r := newReader(text, separator, true); len(rows) < most; {
+		from := r.InputOffset()
+		values, err := r.Read()
+		if errors.Is(err, io.EOF) {
+			break
+		} else if err != nil {
+			return nil, fault(noTable)
+		}
+		line, _ := r.FieldPos(0)
+		if raw := strings.Trim(text[from:r.InputOffset()], "\n"); strings.Contains(raw, "\n") {
+			if _, err := newReader(raw, separator, false).Read(); err != nil {
+				faults.Add(Place{Line: line}, openQuote.With())
+			}
+		}
+		if row, filled := newRow(Place{Line: line}, values); filled && !strings.HasPrefix(values[0], "```") {
+			rows = append(rows, row)
+		}
+	}
+	return rows, faults
+}
+
+// findWideRows finds rows in which a separator has cut a value, as in 9,000.00 without quotation marks.
+func (s Sheet) findWideRows() {
+	named := len(s.Header)
+	for named > 0 && s.Header[named-1] == "" {
+		named--
+	}
+	someFit := slices.ContainsFunc(s.Rows, func(r Row) bool { return len(r.Cells) == len(s.Header) })
+	for i, r := range s.Rows {
+		if len(r.Cells) > len(s.Header) && (someFit || slices.ContainsFunc(r.Cells[named:], func(c Cell) bool { return c.Text != "" })) {
+			s.Rows[i].Faults = fault(wideRow)
+		}
+	}
+}
