@@ -40,6 +40,8 @@ type grammar struct {
 	Source sourceCmd `cmd:"" help:"Sources of orders."`
 	Preset presetCmd `cmd:"" help:"List the vendors that there are presets for, or print a preset to copy and change."`
 
+	Reconcile reconcileCmd `cmd:"" help:"Compare a gateway's statement with the refunds: missing, extra, different. Ends with 1 if they differ."`
+
 	Prune  pruneCmd  `cmd:"" help:"Remove old bodies, attempts and done tickets of finished orders, and shrink the file."`
 	Replay replayCmd `cmd:"" help:"Decide past orders again on a private copy, by today's settings, and tell the difference. Nothing is sent."`
 	Forget forgetCmd `cmd:"" help:"Remove the personal data of one customer. Ids of orders, keys and sums stay."`
@@ -200,6 +202,7 @@ type creditCmd struct {
 	Mode      creditModeCmd      `cmd:"" help:"Make limits accounts that unpaid orders draw down, for a customer or the whole book."`
 	Pay       creditPayCmd       `cmd:"" help:"Note a customer's payment, once for its id."`
 	Charge    creditChargeCmd    `cmd:"" help:"Add to a balance without an order: an old debt, a payment noted by mistake, money paid out."`
+	Import    creditImportCmd    `cmd:"" help:"Set limits from a list in CSV or xlsx. It shows the changes; --yes makes them."`
 }
 
 type creditSetCmd struct {

@@ -205,6 +205,8 @@ func TestEveryFlagHasATwin(t *testing.T) {
 		want := "COMANDA_" + strings.ToUpper(strings.ReplaceAll(strings.TrimPrefix(f.Name, "--"), "-", "_"))
 		if f.Name == "--lang" { // it changes no more than words
 			want = "COMANDA_LANG"
+		} else if (f.Command == "reconcile" || f.Command == "credit import") && !strings.Contains("--db --config --json --zone", f.Name) { // they describe one file
+			want = ""
 		} else if f.Command == "prove" || f.Command == "demo" || f.Command == "drill" || f.Command == "world" || typedOnly[f.Name] ||
 			(f.Command == "source retry" || f.Command == "source close") && (f.Name == "--source" || f.Name == "--state") { // over what it acts
 			want = ""

@@ -148,6 +148,11 @@ func (c *Console) Routes(gate *access.Gate, ready func() (reasons, warnings []st
 	get("/sessions", c.sessions)
 	put(http.MethodPost, "/sessions", access.View, c.endSession) // endSession requires the role operate for another account's session
 
+	get("/credit/import", c.importPage)
+	post("/credit/import", c.importCredit)
+	get("/reconcile", c.reconcilePage)
+	post("/reconcile", c.reconcile)
+
 	get("/orders/:id/slip", c.slip)
 	get("/settings", c.settings)
 	get("/settings/logo", c.logo)

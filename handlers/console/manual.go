@@ -36,6 +36,8 @@ var helpSections = map[string]string{
 	"letterhead": "setup#the-receipt-for-a-customer",
 	"slip":       "setup#the-receipt-for-a-customer",
 	"error":      "operate",
+	"import":     "spreadsheets#import-credit-limits",
+	"reconcile":  "spreadsheets#reconcile-a-statement",
 	"sources":    "connect",
 	"deliveries": "connect#when-a-delivery-was-set-aside",
 	"delivery":   "connect#when-a-delivery-was-set-aside",

@@ -36,7 +36,7 @@ func (r Row) Cell(columns ...int) Cell {
 	return Cell{}
 }
 
-var totalLabel = regexp.MustCompile(`^(grand? |sub ?|suma )?(total(s|es)?|sum|sumas?)( general| de \w+| mxn| usd| eur| \d+ \w+)?$`)
+var totalLabel = regexp.MustCompile(`^(grand? |sub ?|suma )?(total(s|es)?|sum|sumas?)( general|( de)? (credito|clientes|limites|reembolsos|credit|refunds)| mxn| usd| eur| \d+ \w+)?$`)
 
 // IsTotal reports whether the row's first words, currencies aside, are a label such as "Total". "Total Play" is none.
 func (r Row) IsTotal() bool {

@@ -1,0 +1,47 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+	"os"
+
+	"comanda/handlers/creditlist"
+	"comanda/handlers/reconcile"
+	"comanda/handlers/spreadsheet"
+)
+
+// spreadsheetFlags are shared by the commands that read a spreadsheet.
+type spreadsheetFlags struct {
+	File    string `arg:"" help:"A CSV or xlsx file of at most 10 MB."`
+	Decimal string `env:"-" placeholder:"MARK" help:"point or comma: the decimal mark, where a column does not tell."`
+}
+
+// content reads one byte beyond the limit, so that a larger file is refused without being read.
+func (f spreadsheetFlags) content() ([]byte, error) {
+	if f.Decimal != "" && f.Decimal != spreadsheet.Point && f.Decimal != spreadsheet.Comma {
+		return nil, Usage(fmt.Errorf("--decimal must be point or comma, not %q", f.Decimal))
+	}
+	in, err := os.Open(f.File)
+	if err != nil {
+		return nil, Usage(fmt.Errorf("name a CSV or xlsx file: %w", err))
+	}
+	defer in.Close()
+	return io.ReadAll(io.LimitReader(in, spreadsheet.MaxBytes+1))
+}
+
+// choiceFlags has the flags for each remark that asks for a choice.
+var choiceFlags = map[spreadsheet.Phrase]string{
+	spreadsheet.AmbiguousNumber: " (--decimal point, or comma)",
+	spreadsheet.AmbiguousDate:   " (--dates dmy, or mdy)",
+	creditlist.NoCurrency:       " (--currency MXN)",
+	reconcile.NoAmountColumn:    " (--column amount=NAME)",
+	reconcile.NoIDColumn:        " (--column reference=NAME)",
+	reconcile.NoPeriod:          " (--column date=NAME, or --from and --to)",
+	reconcile.NoRefundRows:      " (--refund-type WORD)",
+}
+
+func (s *session) remarks(prefix string, all spreadsheet.Remarks) {
+	for _, r := range all {
+		s.printf("%s%s%s\n", prefix, s.show(r.In("en")), choiceFlags[r.Phrase])
+	}
+}

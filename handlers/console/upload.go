@@ -1,0 +1,83 @@
+package console
+
+import (
+	"bytes"
+	"compress/gzip"
+	"encoding/base64"
+	"errors"
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"comanda/handlers/spreadsheet"
+)
+
+const (
+	maxUpload      = spreadsheet.MaxBytes*4/3 + 1<<20 // a file in base64, and the other fields
+	mostUploadRows = 500                              // rows of one list on a page
+)
+
+// upload is a spreadsheet that was sent with a form. The answer's form carries it to the next step, so the server keeps
+// no copy, and any process can take that step.
+type upload struct {
+	Name   string
+	Fields url.Values
+	data   []byte
+}
+
+// upload reads a multipart form with a new file, or with one that Carried wrote. A file beyond the limit is cut one
+// byte after it, and spreadsheet.Read refuses it.
+func (v *visit) upload() (*upload, error) {
+	r, bad := v.Request(), refusal{status: http.StatusBadRequest, word: "upload.none"}
+	r.Body = http.MaxBytesReader(v.Response(), r.Body, maxUpload)
+	if err := r.ParseMultipartForm(maxUpload); errors.As(err, new(*http.MaxBytesError)) {
+		return nil, refusal{status: http.StatusBadRequest, word: "upload.too_large"}
+	} else if err != nil {
+		return nil, bad
+	}
+	u := &upload{Name: r.PostForm.Get("name"), Fields: r.PostForm}
+	var in io.ReadCloser
+	in, header, err := r.FormFile("file")
+	if err == nil {
+		u.Name = header.Filename
+	} else if in, err = gzip.NewReader(base64.NewDecoder(base64.RawURLEncoding, strings.NewReader(u.Fields.Get("carried")))); err != nil {
+		return nil, bad
+	}
+	defer in.Close()
+	if u.data, err = io.ReadAll(io.LimitReader(in, spreadsheet.MaxBytes+1)); err != nil {
+		return nil, bad
+	}
+	return u, nil
+}
+
+// Carried is the file as the value of a hidden field.
+func (u *upload) Carried() string {
+	var packed bytes.Buffer
+	w := gzip.NewWriter(&packed)
+	_, _ = w.Write(u.data) // a buffer takes everything
+	_ = w.Close()
+	return base64.RawURLEncoding.EncodeToString(packed.Bytes())
+}
+
+// clipped is the beginning of a list, and the number of its other rows.
+type clipped[T any] struct {
+	Rows []T
+	More int
+}
+
+func clip[T any](all []T) clipped[T] {
+	return clipped[T]{all[:min(len(all), mostUploadRows)], max(0, len(all)-mostUploadRows)}
+}
+
+// Count is the length of the whole list.
+func (e clipped[T]) Count() int { return len(e.Rows) + e.More }
+
+func (l *language) remarks(all spreadsheet.Remarks) clipped[string] {
+	some := clip(all)
+	texts := clipped[string]{More: some.More}
+	for _, r := range some.Rows {
+		texts.Rows = append(texts.Rows, r.In(l.code))
+	}
+	return texts
+}

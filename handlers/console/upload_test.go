@@ -1,0 +1,96 @@
+package console
+
+import (
+	"bytes"
+	"html"
+	"io"
+	"mime/multipart"
+	"net/http"
+	"regexp"
+	"strings"
+	"testing"
+
+	"comanda/handlers/spreadsheet"
+	"comanda/store"
+)
+
+// sendFile posts a multipart form of names and values. The field "file" is a file.
+func (s *shop) sendFile(path string, pairs ...string) page {
+	s.Helper()
+	var body bytes.Buffer
+	w := multipart.NewWriter(&body)
+	for i := 0; i < len(pairs); i += 2 {
+		if pairs[i] == "file" {
+			part, _ := w.CreateFormFile("file", "<b>.csv")
+			_, _ = io.WriteString(part, pairs[i+1])
+		} else {
+			_ = w.WriteField(pairs[i], pairs[i+1])
+		}
+	}
+	_ = w.Close()
+	return s.do("POST", path, nil, func(r *http.Request) {
+		r.Body, r.ContentLength = io.NopCloser(&body), int64(body.Len())
+		r.Header.Set("Content-Type", w.FormDataContentType())
+	})
+}
+
+// carryOn sends a page's hidden fields, and more.
+func (p page) carryOn(path string, pairs ...string) page {
+	p.Helper()
+	for _, m := range regexp.MustCompile(`type="hidden" name="(\w+)" value="([^"]*)"`).FindAllStringSubmatch(p.body, -1) {
+		pairs = append(pairs, m[1], html.UnescapeString(m[2]))
+	}
+	return p.sendFile(path, pairs...)
+}
+
+func TestUploadOfLimits(t *testing.T) {
+	t.Parallel()
+	const path = "/credit/import"
+	s := newShop(t)
+	s.lang = "es"
+	has := func(want string, acts int) {
+		t.Helper()
+		s.update(func(tx *store.Tx) error {
+			log, _ := tx.OperatorLog(0, 10)
+			got, _, err := tx.CreditLimit("<i>Doña", "MXN")
+			if got != want || len(log) != acts {
+				t.Errorf("the limit is %q after %d acts, want %q after %d", got, len(log), want, acts)
+			}
+			return err
+		})
+	}
+	s.get(path).wants(200, `type="file"`)
+	s.sendFile(path).wants(400, "No llegó ningún archivo")
+	preview := s.sendFile(path, "file", "Cliente;L\xedmite\r\n<i>Do\xf1a;9.000\r\n").wants(422, "fila 2: “9.000” puede llevar miles").
+		carryOn(path, "decimal", "comma", "currency", "mxn").wants(200, "9,000.00", "Guardar 1 cambio")
+	if strings.Contains(preview.body, "<i>Do") || strings.Contains(preview.body, "<b>.csv") {
+		t.Error("the file's text is markup")
+	}
+	has("", 0)
+	preview.carryOn(path).wants(303)
+	preview.carryOn(path).wants(303)
+	has("9000.00", 2)
+	s.update(func(tx *store.Tx) error {
+		return tx.SetCredit(store.Credit{CustomerID: "<i>Doña", Currency: "MXN", Limit: "5.00"}, "test")
+	})
+	preview.carryOn(path).wants(409, "Los límites cambiaron")
+	has("5.00", 3)
+}
+
+func TestUploadOfStatement(t *testing.T) {
+	t.Parallel()
+	const path, file = "/reconcile", "Pedido,Lana,Fecha\nORD-1,2100.00,\n=1+1,5.00,2026-03-14\n"
+	s := newShop(t)
+	id := s.decide("ORD-1")
+	s.update(func(tx *store.Tx) error { _, err := tx.Remember(id, store.LedgerRefund, "remote"); return err })
+	s.get(path).wants(200, `type="file"`)
+	result := s.sendFile(path, "file", file).wants(422, "Choose the column of the amount", `<option value="Lana">`).
+		carryOn(path, "column_amount", "Lana").wants(200, "2 differences", "Different amount", "2,154.00", "2100.00", "line 2", `href="/orders/ORD-1"`, `value="Lana" selected`)
+	book := result.carryOn(path, "column_amount", "Lana", "download", "xlsx").wants(200)
+	if sheets, _, faults := spreadsheet.Read([]byte(book.body), nil); faults != nil || len(sheets[0].Rows) != 2 {
+		t.Errorf("the download: %v, %v", sheets, faults)
+	}
+	s.lang = "es"
+	s.sendFile(path, "file", file).wants(200, "Hay 2 diferencias", "Importe distinto", "fila 3")
+	s.sendFile(path, "file", strings.Repeat("a", spreadsheet.MaxBytes+1)).wants(422, "más de 10 MB")
+}

@@ -1,0 +1,231 @@
+package creditlist
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/bojanz/currency"
+
+	"comanda/handlers/order"
+	"comanda/handlers/spreadsheet"
+	"comanda/store"
+)
+
+// Change is a limit or a name that an import sets.
+type Change struct {
+	spreadsheet.Place `json:"-"`
+	CustomerID        string `json:"customer_id"`
+	Name              string `json:"name"`
+	NameBefore        string `json:"name_before"`
+	Currency          string `json:"currency"`
+	Limit             string `json:"limit"`
+	LimitBefore       string `json:"limit_before"` // "" for a new limit
+}
+
+// Plan is the difference between a list and the book. With Faults it has no Changes.
+type Plan struct {
+	Changes   []Change            `json:"changes"`
+	Unchanged int                 `json:"unchanged"`
+	Faults    spreadsheet.Remarks `json:"faults,omitempty"`
+	Doubts    spreadsheet.Remarks `json:"doubts,omitempty"` // rows that may mean another customer
+	Notes     spreadsheet.Remarks `json:"notes,omitempty"`
+	Applied   bool                `json:"applied"`
+}
+
+// Digest is the same for two plans only if they make the same changes.
+func (p Plan) Digest() string {
+	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%#v", p.Changes)))
+}
+
+type planner struct {
+	Plan
+	tx       *store.Tx
+	currency string               // of the whole book, or ""
+	similar  map[string]string    // customers' ids by the outlines of their ids and names
+	added    map[string]string    // new customers' ids by the folded text that named them
+	listed   map[[2]string]Change // by customer and currency
+	unnamed  spreadsheet.Place    // the first row without a currency
+}
+
+// Plan compares the list with the book.
+func (l List) Plan(tx *store.Tx) (Plan, error) {
+	p := planner{Plan: Plan{Faults: slices.Clone(l.faults), Notes: slices.Clone(l.notes)},
+		tx: tx, similar: map[string]string{}, added: map[string]string{}, listed: map[[2]string]Change{}}
+	if err := p.readBook(); err != nil {
+		return Plan{}, err
+	}
+	for _, e := range l.entries {
+		if err := p.add(e); err != nil {
+			return Plan{}, err
+		}
+	}
+	if p.unnamed.Line > 0 && p.currency == "" {
+		p.Faults.Add(p.unnamed, NoCurrency.With())
+	} else if p.unnamed.Line > 0 {
+		p.Notes = append(p.Notes, bookCurrency.With(p.currency))
+	}
+	if len(p.Faults) > 0 || p.Changes == nil {
+		p.Changes = []Change{}
+	}
+	return p.Plan, nil
+}
+
+// Apply plans anew and writes the changes. shown is the Digest of the plan that a person has confirmed, or "" for any
+// plan. Applied is false if the list has faults or the plan is another one now.
+func (l List) Apply(tx *store.Tx, shown, who string) (Plan, error) {
+	p, err := l.Plan(tx)
+	if err != nil || len(p.Faults) > 0 || shown != "" && len(p.Changes) > 0 && shown != p.Digest() {
+		return p, err
+	}
+	for _, c := range p.Changes {
+		if c.Limit != c.LimitBefore {
+			err = tx.SetCredit(store.Credit{CustomerID: c.CustomerID, Currency: c.Currency, Limit: c.Limit}, who)
+		}
+		if err == nil && c.Name != c.NameBefore {
+			err = tx.NameCustomer(c.CustomerID, c.Name, who)
+		}
+		if err != nil {
+			return p, err
+		}
+	}
+	if p.Applied = true; len(p.Changes) == 0 {
+		return p, nil
+	}
+	return p, tx.Log(who, "credit import", "", fmt.Sprintf("%d changed, %d unchanged", len(p.Changes), p.Unchanged))
+}
+
+// readBook reads at most maxLimits limits. A larger book gives no currency, and fewer doubts.
+func (p *planner) readBook() error {
+	limits, err := p.tx.Credits("", "", "", maxLimits+1)
+	if err != nil || len(limits) == 0 {
+		return err
+	}
+	if len(limits) <= maxLimits && !slices.ContainsFunc(limits, func(c store.Credit) bool { return c.Currency != limits[0].Currency }) {
+		p.currency = limits[0].Currency
+	}
+	for _, limit := range limits {
+		c, _, err := p.tx.Customer(limit.CustomerID)
+		if err != nil {
+			return err
+		}
+		p.similar[outline(c.ID)], p.similar[outline(c.Name)] = c.ID, c.ID
+	}
+	return nil
+}
+
+// outline is equal for names that differ in punctuation, the order of words, a title, a legal form or leading zeros.
+func outline(name string) string {
+	words := strings.Fields(spreadsheet.Words(strings.ReplaceAll(name, ".", "")))
+	for i, w := range words {
+		if words[i] = strings.TrimLeft(w, "0"); strings.Contains(" don dona sr sra mr mrs sa de cv rl inc llc ltd ", " "+w+" ") {
+			words[i] = ""
+		}
+	}
+	slices.Sort(words)
+	return strings.TrimSpace(strings.Join(words, " "))
+}
+
+func (p *planner) add(e entry) error {
+	called := cmp.Or(e.id, e.name)
+	found, err := p.tx.FindCustomer(called)
+	if err != nil {
+		return err
+	}
+	if e.total && len(found) == 0 {
+		p.Notes.Add(e.at, spreadsheet.TotalSkipped.With())
+		return nil
+	}
+	p.Faults.Add(e.at, e.faults...)
+	if len(found) > 1 {
+		var ids []string
+		for _, c := range found {
+			ids = append(ids, c.ID)
+		}
+		p.Faults.Add(e.at, severalCustomers.With(called, strings.Join(ids, ", ")))
+	}
+	if len(e.faults) > 0 {
+		return nil
+	}
+	c := p.customer(e, found)
+	if c.Limit, c.Currency = p.limit(e); c.Limit == "" || len(found) > 1 {
+		return nil
+	}
+	if c.LimitBefore, _, err = p.tx.CreditLimit(c.CustomerID, c.Currency); err != nil {
+		return err
+	}
+	key := [2]string{c.CustomerID, c.Currency}
+	switch first, repeated := p.listed[key]; {
+	case repeated && (first.Limit != c.Limit || store.Fold(first.Name) != store.Fold(c.Name)):
+		p.Faults.Add(e.at, contradicts.With(called, first.Place))
+	case repeated:
+		p.Notes.Add(e.at, repeats.With(called, first.Place))
+	case c.Limit == c.LimitBefore && c.Name == c.NameBefore:
+		p.listed[key], p.Unchanged = c, p.Unchanged+1
+	default:
+		p.listed[key], p.Changes = c, append(p.Changes, c)
+	}
+	return nil
+}
+
+// customer says which customer a row changes. Only a row with an id renames one.
+func (p *planner) customer(e entry, found []store.Customer) Change {
+	called := cmp.Or(e.id, e.name)
+	if len(found) == 0 {
+		return p.newCustomer(e, called)
+	}
+	known := found[0]
+	c := Change{Place: e.at, CustomerID: known.ID, Name: known.Name, NameBefore: known.Name}
+	if len(found) == 1 && called != known.ID && called != known.Name {
+		p.Doubts.Add(e.at, takenAs.With(called, known.Label()))
+	}
+	if e.id != "" && e.name != "" && store.Fold(e.name) != store.Fold(known.Name) {
+		if c.Name = e.name; known.Name != "" {
+			p.Doubts.Add(e.at, renamed.With(known.ID, known.Name, e.name))
+		}
+	}
+	return c
+}
+
+func (p *planner) newCustomer(e entry, called string) Change {
+	folded := store.Fold(called)
+	p.added[folded] = cmp.Or(p.added[folded], called)
+	c := Change{Place: e.at, CustomerID: p.added[folded]}
+	if e.id != "" || strings.Contains(e.name, " ") { // store tells whether a single word is a name or a code
+		c.Name = e.name
+	}
+	like := ""
+	for _, key := range []string{outline(e.id), outline(e.name)} {
+		if other := p.similar[key]; other == "" {
+			p.similar[key] = c.CustomerID
+		} else if key != "" && other != c.CustomerID {
+			like = other
+		}
+	}
+	if like != "" {
+		p.Doubts.Add(e.at, looksLike.With(strings.TrimSpace(e.id+" "+e.name), like))
+	}
+	return c
+}
+
+// limit returns a row's limit with its currency's decimals, or "" after a fault.
+func (p *planner) limit(e entry) (limit, code string) {
+	if e.limit.Currency == "" {
+		p.unnamed = cmp.Or(p.unnamed, e.at)
+	}
+	if code = cmp.Or(e.limit.Currency, p.currency); code == "" {
+		return e.limit.Amount, "" // so that its repeats are found; Plan adds the fault
+	}
+	amount, err := order.ParseAmount(e.limit.Amount, code)
+	if err == nil {
+		return amount.String(), code
+	}
+	if decimals, known := currency.GetDigits(code); known {
+		p.Faults.Add(e.at, badAmount.With(e.limit.Amount, code, decimals))
+	} else if !p.Faults.Has(badCurrency) {
+		p.Faults = append(p.Faults, badCurrency.With(code))
+	}
+	return "", ""
+}

@@ -1,0 +1,87 @@
+package reconcile
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"comanda/handlers/spreadsheet"
+	"comanda/store"
+)
+
+func (r *Report) compare(ctx context.Context, db *store.DB, st *statement, p period, vendor string) error {
+	refunds, orderOf, err := ours(ctx, db, st.lines, p)
+	if err != nil {
+		return err
+	}
+	standing, failed := splitFailed(st.lines)
+	m := newMatcher(refunds)
+	m.pair(standing)
+	m.pair(failed)
+	expected := r.expected(refunds, m, p, vendor)
+	m.guess(standing, expected)
+	outside := 0
+	for _, l := range standing {
+		kind, refund := m.judge(l)
+		if l.at != 0 && !p.has(l.at) && (refund == nil || !p.has(refund.DoneAt)) {
+			outside++
+			continue
+		}
+		r.add(Finding{Kind: kind, OrderID: orderOf[l], Ours: refund, Theirs: l})
+	}
+	if outside > 0 {
+		r.Notes = append(r.Notes, outsidePeriod.With(outside))
+	}
+	for _, l := range failed {
+		if refund := m.refundOf[l]; refund != nil && refund.DoneAt != 0 {
+			r.add(Finding{Kind: Failed, Ours: refund, Theirs: l})
+		} else {
+			r.Notes.Add(l.Place, failedThere.With(l.Reference))
+		}
+	}
+	for _, refund := range expected {
+		if m.lineOf[refund] == nil {
+			r.add(Finding{Kind: absence(refund, p), Ours: refund})
+		}
+	}
+	slices.SortStableFunc(r.Findings, func(a, b Finding) int { return slices.Index(kinds, a.Kind) - slices.Index(kinds, b.Kind) })
+	return nil
+}
+
+func absence(refund *store.Refund, p period) Kind {
+	switch {
+	case refund.DoneAt < p.sureFrom || refund.DoneAt > p.sureTo:
+		return AtEdge
+	case refund.How == "local":
+		return Simulated
+	case refund.How == "by hand":
+		return ByHand
+	}
+	return Missing
+}
+
+// expected lists the period's refunds, without those of other gateways. The statement's gateway is the chosen one, or
+// else its vendor and those of the refunds on it. If these lead to no gateway, no refund is left out.
+func (r *Report) expected(refunds []*store.Refund, m *matcher, p period, vendor string) (all []*store.Refund) {
+	name, own := spreadsheet.Key(cmp.Or(r.Layout.Gateway, vendor)), map[string]bool{}
+	for _, refund := range refunds {
+		if refund.Gateway != "" && (m.lineOf[refund] != nil || name != "" && strings.Contains(spreadsheet.Key(refund.Gateway), name)) {
+			own[refund.Gateway] = true
+		}
+	}
+	others := map[string]int{}
+	for _, refund := range refunds {
+		switch {
+		case !p.has(refund.DoneAt):
+		case refund.Gateway == "" || own[refund.Gateway] || len(own) == 0 && r.Layout.Gateway == "":
+			all = append(all, refund)
+		default:
+			others[refund.Gateway]++
+		}
+	}
+	if len(others) > 0 {
+		r.Notes = append(r.Notes, otherGateways.With(counted(others)))
+	}
+	return all
+}

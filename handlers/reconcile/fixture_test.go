@@ -1,0 +1,116 @@
+package reconcile
+
+import (
+	"fmt"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"comanda/store"
+	"comanda/store/storetest"
+)
+
+type shop struct {
+	testing.TB
+	db  *store.DB
+	now atomic.Int64
+}
+
+func newShop(t testing.TB) *shop {
+	s := &shop{TB: t}
+	s.on(14)
+	var err error
+	s.db, err = store.Open(t.Context(), storetest.Path(t), store.Options{Synchronous: "OFF", Readers: 1, Now: func() time.Time { return time.UnixMilli(s.now.Load()) }})
+	s.check(err)
+	t.Cleanup(func() { _ = s.db.Close() })
+	s.update(func(tx *store.Tx) error {
+		_, err := tx.MakeReal([]store.TargetAddress{{Name: "refund", URL: address}}, "test")
+		return err
+	})
+	return s
+}
+
+// address is only written to the file.
+const address = "https://pay.example/refunds"
+
+// on sets the clock to noon of a day of March 2026.
+func (s *shop) on(day int) { s.now.Store(time.Date(2026, 3, day, 12, 0, 0, 0, time.UTC).UnixMilli()) }
+
+func (s *shop) check(err error) {
+	s.Helper()
+	if err != nil {
+		s.Fatal(err)
+	}
+}
+
+func (s *shop) update(fn func(*store.Tx) error) { s.Helper(); s.check(s.db.Update(s.Context(), fn)) }
+
+// order decides the order shop/N, paid as pi_N. decision is "refund" or "inventory".
+func (s *shop) order(n, amount, decision, gateway string) {
+	id := "shop/" + n
+	d := store.Decision{
+		Event: store.Event{EventID: id, OrderID: id, Body: store.Text(fmt.Sprintf(`{"refs":{"payment":"pi_%s","gateway":%q}}`, n, gateway)), Digest: make([]byte, 32), Outcome: "decided"},
+		Order: &store.Order{OrderID: id, EventID: id, CustomerID: "Lupe", Amount: amount, Currency: "MXN", Decision: decision, CreditOK: decision != "refund", LineItems: store.JSON("[]")},
+	}
+	if decision == "refund" {
+		d.Tickets = []store.NewTicket{{OrderID: id, EffectType: store.TicketIssueRefund, Payload: `{"amount":` + amount + `,"currency":"MXN"}`, Key: "refund:" + id}}
+	}
+	s.update(func(tx *store.Tx) error { _, err := tx.Record(d); return err })
+}
+
+// refund has an order refunded as re_N.
+func (s *shop) refund(n, amount, gateway string) {
+	s.order(n, amount, "refund", gateway)
+	s.send(store.LedgerRefund, "re_"+n)
+}
+
+func (s *shop) part(n, amount, receipt string) {
+	s.update(func(tx *store.Tx) error {
+		_, err := tx.GiveBack(store.NewPart{OrderID: "shop/" + n, ID: "id" + receipt, Amount: amount, Who: "test"})
+		return err
+	})
+	s.send(store.LedgerPartRefund, receipt)
+}
+
+// send makes the pending refund done: by hand if it has no receipt.
+func (s *shop) send(ledgerType, receipt string) {
+	h, err := s.db.NewHolder(s.Context(), 1)
+	s.check(err)
+	defer h.Close()
+	c, err := s.db.Claim(s.Context(), store.ClaimRequest{Holder: h.ID, Limit: 1, Lease: time.Minute, Token: store.NewToken()})
+	s.check(err)
+	id, how := c.Tickets[0].ID, "by hand"
+	if receipt != "" {
+		how = "remote"
+		s.update(func(tx *store.Tx) error {
+			a, err := tx.BeginAttempt(store.Begin{Ticket: id, Token: c.Token, Kind: "send", Target: "refund", Address: address, Letter: store.Letter{Key: "key-" + receipt, Body: []byte("{}")}})
+			if err != nil {
+				return err
+			}
+			return tx.EndAttempt(store.Ended{ID: a.ID, Outcome: "done", Status: 200, Receipt: receipt})
+		})
+	}
+	s.update(func(tx *store.Tx) error { _, err := tx.Remember(id, ledgerType, how); return err })
+}
+
+// wants compares a statement. want is the number that agree and each finding, or the beginning of the first fault.
+func (s *shop) wants(file string, opt Options, want string) *Report {
+	s.Helper()
+	opt.Zone = time.UTC
+	r, err := Run(s.Context(), s.db, []byte(file), opt)
+	s.check(err)
+	got := fmt.Sprint(r.Agreed)
+	for _, f := range r.Findings {
+		got += fmt.Sprintf(" %s:%s", f.Kind, strings.TrimPrefix(f.OrderID, "shop/"))
+	}
+	if len(r.Faults) > 0 {
+		if got = r.Faults[0].In("en"); strings.HasPrefix(got, want) {
+			return r
+		}
+	}
+	if got != want {
+		s.Errorf("got %q, want %q, for\n%.2000s", got, want, file)
+	}
+	return r
+}

@@ -1,0 +1,26 @@
+package store
+
+import (
+	"strings"
+	"testing"
+)
+
+// A reconciliation reads no table that grows with the years from end to end.
+func TestReconciliationPlans(t *testing.T) {
+	db := open(t, migratedPath(t), Options{})
+	for query, indexes := range map[string]string{
+		sqlOrdersWithRefunds:  "ledger_refunded_at outbox_pending outbox_processing outbox_aside",
+		sqlOrderByReceipt:     "attempts_receipt pruned_refund_receipt",
+		sqlOrderByPayment:     "sales_payments",
+		sqlOrderByNumber:      "sqlite_autoindex_orders_1",
+		sqlRefundsToReconcile: "outbox_order_id ledger_order_id",
+		sqlRefundTrail:        "attempts_ticket_id",
+	} {
+		got := plan(t, db, query)
+		for index := range strings.FieldsSeq(indexes) {
+			if !strings.Contains(got, index) || strings.Contains(got, "SCAN ledger") || strings.Contains(got, "SCAN orders") || strings.Contains(got, "SCAN attempts") {
+				t.Errorf("%s is not used alone: %s", index, got)
+			}
+		}
+	}
+}
