@@ -130,6 +130,7 @@ var good = map[string][]string{
 	"retired_keys":    {"ticket_id", "1", "wire_key", "'k'", "retired_at", "1", "seq", "1"},
 	"refund_news":     {"wire_key", "'k'", "receipt", "'r'", "outcome", "'done'", "payment_id", "''", "says", "''", "received_at", "1"},
 	"limited_refunds": {"ticket_id", "1"},
+	"index_refunds":   {"number", "1", "nth", "0", "standing", "'waiting'", "at", "1", "amount", "'1.00'", "currency", "'MXN'"},
 	"nights":          {"at", "1"},
 	"pruned_orders":   {"order_id", "'O'", "receipt_sha256", "X''", "pruned_at", "1", "seq", "1"},
 	"rules":           {"moment", "'refund.done'", "ticket", "'receipt'"},

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"iter"
 	"slices"
 	"strings"
 )
@@ -17,11 +18,17 @@ type orderBits [segmentBlocks]int64
 // condition holds for an order with a term in one of its ranges.
 type condition struct {
 	ranges []termRange
-	mark   string               // which the term must have too
-	read   map[int64]*orderBits // by segment
+	mark   string // which the term must have too
+	read   map[int64]segmentRead
 }
 
-func anyTerm(ranges ...termRange) *condition { return &condition{ranges, "", map[int64]*orderBits{}} }
+// segmentRead is a condition's answer for a segment. It costs every walk its effort, so a second walk ends where the first did.
+type segmentRead struct {
+	bits   *orderBits
+	effort int
+}
+
+func anyTerm(ranges ...termRange) *condition { return &condition{ranges, "", map[int64]segmentRead{}} }
 
 func (c *condition) holds(terms []string) bool {
 	return slices.ContainsFunc(c.ranges, func(r termRange) bool {
@@ -29,8 +36,8 @@ func (c *condition) holds(terms []string) bool {
 	})
 }
 
-// The effort after which a walk ends, in rows of index_terms, and that of a statement.
-const walkEffort, statementEffort = 50_000, 8
+// The effort after which a walk ends, in rows of index_terms, and that of a statement's bind.
+const walkEffort, bindEffort = 40_000, 2
 
 // indexReader finds orders in the index and its backlog.
 type indexReader struct {
@@ -61,16 +68,41 @@ func (r *indexReader) backlogTerms(segment int64) map[int64][]string {
 
 const sqlTermBits = `SELECT block, bits FROM index_terms WHERE segment = $1 AND term BETWEEN $2 AND $3 AND term LIKE '%' || $4 || '%'`
 
+const (
+	exactAtOnce  = 8
+	sqlExactBits = `SELECT block, bits FROM index_terms WHERE segment = $1 AND term IN ($2, $3, $4, $5, $6, $7, $8, $9)`
+)
+
+// statements yields the queries for a segment. The many exact terms of a common name share theirs.
+func (c *condition) statements(segment int64) iter.Seq2[string, []any] {
+	return func(yield func(string, []any) bool) {
+		var exact []any
+		for _, r := range c.ranges {
+			if len(c.ranges) > 3 && r.from == r.to && strings.Contains(r.from, c.mark) {
+				exact = append(exact, r.from)
+			} else if !yield(sqlTermBits, []any{segment, r.from, r.to, c.mark}) {
+				return
+			}
+		}
+		for some := range slices.Chunk(exact, exactAtOnce) {
+			if !yield(sqlExactBits, slices.Concat([]any{segment}, some, make([]any, exactAtOnce-len(some)))) {
+				return
+			}
+		}
+	}
+}
+
 // bits returns the orders of a segment for which a condition holds.
 func (r *indexReader) bits(c *condition, segment int64) (*orderBits, error) {
-	if known := c.read[segment]; known != nil {
-		return known, nil
+	if known := c.read[segment]; known.bits != nil {
+		r.effort += known.effort
+		return known.bits, nil
 	}
-	all := new(orderBits)
-	for _, terms := range c.ranges {
+	all, before := new(orderBits), r.effort
+	for text, args := range c.statements(segment) {
 		var block, bits int64
-		r.effort += statementEffort
-		err := r.tx.each(sqlTermBits, []any{segment, terms.from, terms.to, c.mark}, func(scan func(...any) error) error {
+		r.effort += bindEffort * len(args)
+		err := r.tx.each(text, args, func(scan func(...any) error) error {
 			err := scan(&block, &bits)
 			all[block&(segmentBlocks-1)] |= bits
 			r.effort++
@@ -86,7 +118,7 @@ func (r *indexReader) bits(c *condition, segment int64) (*orderBits, error) {
 			*block |= bitOf(number)
 		}
 	}
-	c.read[segment] = all
+	c.read[segment] = segmentRead{all, r.effort - before}
 	return all, nil
 }
 
@@ -127,6 +159,9 @@ func (r *indexReader) walk(conditions []*condition, beyond, direction int64, lim
 		bits, err := r.common(conditions, segment)
 		if err != nil {
 			return nil, 0, err
+		}
+		if bits == (orderBits{}) { // on to the segment's last number in this direction
+			n = segment*segmentOrders + max(0, direction)*(segmentOrders-1)
 		}
 		for ; n > 0 && n/segmentOrders == segment; n += direction {
 			if bits[termOf(n, "").block]&bitOf(n) == 0 {

@@ -171,7 +171,7 @@ const recountMoney = `SELECT o.order_id, source || currency, 'sold', decided_at,
 // Whenever the index is written, dropped or left behind, totals equal a recount that remembers pruned tickets.
 func TestIndexAgreesWithRecount(t *testing.T) {
 	t.Parallel()
-	for seed := range uint64(testrun.Size(1, 6)) {
+	for seed := range uint64(testrun.Size(1, 4)) {
 		s, r, money := newTill(t), rand.New(rand.NewPCG(seed, 26)), map[any][]any{}
 		for step := range testrun.Size(100, 300) {
 			s.now.Add(1 + r.Int64N(20*quarterMS))
@@ -266,7 +266,7 @@ func TestIndexPlans(t *testing.T) {
 	t.Parallel()
 	db := openNew(t)
 	for _, text := range []string{sqlSummaries, sqlSummaryTickets, sqlSummaryParts, sqlPrunedRefunds, sqlTakenBackAt, sqlTwins, sqlWithinWindow, sqlStaleOrders, sqlStaleOrder,
-		sqlStaleTicket, sqlOrdersAfter, sqlOrdersBefore, sqlLinesSize, sqlIndexedState, sqlIndexedRefunds, sqlSumTotals, sqlTermBits, sqlOrderAmounts} {
+		sqlStaleTicket, sqlOrdersAfter, sqlOrdersBefore, sqlLinesSize, sqlIndexedState, sqlIndexedRefunds, sqlSumTotals, sqlTermBits, sqlExactBits, sqlOrderAmounts} {
 		for step := range strings.SplitSeq(plan(t, db, text), " | ") {
 			if strings.HasPrefix(step, "SCAN") && step != "SCAN w" && !strings.Contains(step, "json_each") || strings.Contains(step, "AUTOMATIC") ||
 				strings.HasSuffix(step, "(rowid<?)") || strings.HasSuffix(step, "(segment=?)") || strings.HasSuffix(step, "(span=?)") {

@@ -2,10 +2,8 @@ package store
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
-	"strings"
 )
 
 const blockOrders, segmentBlocks, segmentOrders = 64, 64, 4096
@@ -28,9 +26,7 @@ func (r termRow) args(bits int64) []any { return []any{r.segment, r.term, r.bloc
 const (
 	sqlIndexRefund = `INSERT INTO index_refunds (number, nth, standing, at, amount, currency) VALUES ($1, $2, $3, $4, $5, $6)`
 	sqlIndexOpen   = `INSERT INTO index_open (number, ticket_id, phase) VALUES ($1, $2, $3)`
-	sqlAddTerm     = `INSERT INTO index_terms (segment, term, block, bits) VALUES ($1, $2, $3, $4)
-	ON CONFLICT (segment, term, block) DO UPDATE SET bits = index_terms.bits | excluded.bits`
-	sqlAddTotal = `INSERT INTO index_totals (span, quarter, source, currency, kind, n, high, low) VALUES ($1, $2, $3, $4, $5, $6, $7, $8)
+	sqlAddTotal    = `INSERT INTO index_totals (span, quarter, source, currency, kind, n, high, low) VALUES ($1, $2, $3, $4, $5, $6, $7, $8)
 	ON CONFLICT (span, quarter, source, currency, kind) DO UPDATE
 	SET n = index_totals.n + excluded.n, high = index_totals.high + excluded.high, low = index_totals.low + excluded.low`
 )
@@ -98,31 +94,32 @@ func (tx *Tx) unindex(numbers []int64, orders []OrderSummary, totals totalRows) 
 	return tx.execAll(sqlUnindex, idList(numbers))
 }
 
-const termsAtOnce = 8
-
-// sqlAddTerms is sqlAddTerm for several rows, since a statement costs as much as a row.
-var sqlAddTerms = func() string {
-	rows := make([]string, termsAtOnce)
-	for i := range rows {
-		rows[i] = fmt.Sprintf("($%d, $%d, $%d, $%d)", 4*i+1, 4*i+2, 4*i+3, 4*i+4)
-	}
-	return strings.Replace(sqlAddTerm, rows[0], strings.Join(rows, ", "), 1)
-}()
+// Six terms of one block, since a statement costs as much as a row. With more, the driver's search for the binds costs more.
+const (
+	termsAtOnce = 6
+	addTerm     = `INSERT INTO index_terms (segment, block, term, bits) VALUES ($1, $2, $3, $4)`
+	onSameTerm  = ` ON CONFLICT (segment, term, block) DO UPDATE SET bits = index_terms.bits | excluded.bits`
+	sqlAddTerm  = addTerm + onSameTerm
+	sqlAddTerms = addTerm + `, ($1, $2, $5, $6), ($1, $2, $7, $8), ($1, $2, $9, $10), ($1, $2, $11, $12), ($1, $2, $13, $14)` + onSameTerm
+)
 
 func (tx *Tx) addTerms(terms map[termRow]int64) error {
-	rows := slices.SortedFunc(maps.Keys(terms), func(a, b termRow) int { return cmp.Compare(a.term, b.term) })
-	for args := []any{}; len(rows) > 0; args = args[:0] {
-		text, n := sqlAddTerms, termsAtOnce
-		if len(rows) < n {
-			text, n = sqlAddTerm, 1
+	blocks := map[termRow][]any{} // pairs of term and bits
+	for _, row := range slices.SortedFunc(maps.Keys(terms), func(a, b termRow) int { return cmp.Compare(a.term, b.term) }) {
+		block := termRow{segment: row.segment, block: row.block}
+		blocks[block] = append(blocks[block], row.term, terms[row])
+	}
+	for at, pairs := range blocks {
+		for len(pairs) > 0 {
+			text, n := sqlAddTerms, 2*termsAtOnce
+			if len(pairs) < n {
+				text, n = sqlAddTerm, 2
+			}
+			if _, err := tx.exec(text, append([]any{at.segment, at.block}, pairs[:n]...)...); err != nil {
+				return err
+			}
+			pairs = pairs[n:]
 		}
-		for _, row := range rows[:n] {
-			args = append(args, row.args(terms[row])...)
-		}
-		if _, err := tx.exec(text, args...); err != nil {
-			return err
-		}
-		rows = rows[n:]
 	}
 	return nil
 }

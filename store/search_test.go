@@ -65,6 +65,14 @@ func TestOrdersWhileTheIndexCatchesUp(t *testing.T) {
 	go func() { done <- second.Index(t.Context(), IndexSet, nil) }()
 	s.check(s.db.Index(t.Context(), IndexSet, nil))
 	s.check(<-done)
+	for i := range mostNamesakes + 1 {
+		update(t, s.db, func(tx *Tx) error {
+			return tx.NameCustomer(fmt.Sprint("C", i), "María "+[]string{"Ruiz", "Paz"}[min(i/10, 1)], "test")
+		})
+	}
+	if all, ten := s.list(OrderFilter{Text: "maria"}), s.list(OrderFilter{Text: "maria ruiz"}); !all.Namesakes || ten.Namesakes || ten.Totals[0].Sold.N != 170 {
+		t.Errorf("too many: %t and %t; found %v", all.Namesakes, ten.Namesakes, ten.Totals)
+	}
 	commits := s.db.Commits()
 	if s.check(s.db.Index(t.Context(), IndexSet, nil)); s.db.Commits() != commits {
 		t.Error("less than a set was written")

@@ -101,7 +101,7 @@ func variants() (texts []string) {
 	for _, insert := range ticketInserts {
 		texts = append(texts, insert.text)
 	}
-	return append(texts, sqlAddTerms)
+	return texts
 }
 
 var statement = regexp.MustCompile(`^\s*(SELECT|INSERT|UPDATE|DELETE|WITH)\b`)

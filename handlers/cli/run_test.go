@@ -192,7 +192,7 @@ func TestExitCodesOfWhatMainHandsIn(t *testing.T) {
 }
 
 // typedOnly are the flags of an operator's act: what says yes must be typed.
-var typedOnly = map[string]bool{"--adopt": true, "--caught-up": true, "--check": true, "--no-backup": true, "--reason": true, "--yes": true, "--confirm": true, "--happened": true, "--not-happened": true, "--reference": true, "--i-know": true,
+var typedOnly = map[string]bool{"--csv": true, "--recount": true, "--adopt": true, "--caught-up": true, "--check": true, "--no-backup": true, "--reason": true, "--yes": true, "--confirm": true, "--happened": true, "--not-happened": true, "--reference": true, "--i-know": true,
 	"--role": true, "--remove": true, "--list": true, "--header": true, "--asked": true, "--accept-loss": true}
 
 func TestEveryFlagHasATwin(t *testing.T) {
@@ -308,7 +308,7 @@ func TestProveAndDemoReadOnlyTheLanguage(t *testing.T) {
 
 func TestHelpListsWhatExists(t *testing.T) {
 	want := []string{"serve", "relay", "demo", "prove", "drill", "graph", "health", "watch", "doctor", "credit set", "credit get", "credit list",
-		"order show", "order held", "order decide", "receipt", "events show", "tickets list", "tickets show", "tickets retry", "tickets discard", "tickets resolve", "tickets fail",
+		"order show", "order held", "order decide", "receipt", "report", "events show", "tickets list", "tickets show", "tickets retry", "tickets discard", "tickets resolve", "tickets fail",
 		"targets list", "targets test", "targets pause", "targets resume", "targets local", "passwd", "token add", "token list", "token revoke", "world", "sql", "backup", "restore", "upgrade", "config check", "source list", "source save", "source retry", "source close", "source test", "preset", "prune", "replay", "forget", "completion", "man", "help", "version"}
 	got, err := Commands()
 	if diff := cmp.Diff(want, got); diff != "" || err != nil {

@@ -459,7 +459,7 @@ func TestRelayAndTargets(t *testing.T) {
 func TestSearch(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
-	odd := "ORD/1 %2F?#ñ"
+	odd := "ORD/9 %2F?#ñ"
 	id := s.decide(odd)
 	for q, want := range map[string]string{
 		odd: "/orders/" + url.PathEscape(odd), "EVT-" + odd: "/orders/" + url.PathEscape(odd), "refund:" + odd: fmt.Sprintf("/tickets/%d", id),

@@ -1,0 +1,54 @@
+package upkeep
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"comanda/store"
+	"comanda/store/storetest"
+)
+
+func TestIndexWaitsForAWholeSet(t *testing.T) {
+	path := storetest.Path(t)
+	synctest.Test(t, func(t *testing.T) {
+		check := func(err error) {
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		db, err := store.Open(t.Context(), path, store.Options{Synchronous: "OFF"})
+		check(err)
+		defer db.Close()
+		for n := int64(1); n <= store.IndexSet; n++ {
+			id := fmt.Sprint(n)
+			check(db.Update(t.Context(), func(tx *store.Tx) error {
+				_, err := tx.Record(store.Decision{
+					Event: store.Event{EventID: id, OrderID: id, Body: store.Text("{}"), Digest: make([]byte, 32), Outcome: "decided"},
+					Order: &store.Order{OrderID: id, EventID: id, Amount: "1.00", Currency: "MXN", Decision: "refund"},
+				})
+				return err
+			}))
+			ctx, cancel := context.WithTimeout(t.Context(), indexEvery+time.Second)
+			KeepIndex(ctx, db, slog.New(slog.DiscardHandler))
+			cancel()
+			check(db.View(t.Context(), func(tx *store.Tx) error {
+				b, err := tx.IndexBacklog()
+				if b.Orders() != n%store.IndexSet {
+					t.Errorf("a backlog of %d after %d orders", b.Orders(), n)
+				}
+				return err
+			}))
+		}
+	})
+}
+
+func TestIndexYieldsToARush(t *testing.T) {
+	const took = 8 * time.Millisecond
+	if calm, rush := indexRest(took, 1, 2*took), indexRest(took, 30, 2*took); calm != took || rush != rushRest {
+		t.Errorf("it rests %v beside a lone order, and %v in a rush", calm, rush)
+	}
+}
