@@ -41,6 +41,7 @@ var document = sync.OnceValue(func() *openapi3.T {
 // notForPrograms are the routes that openapi.json leaves out: the console's, for a person with a browser. They answer
 // HTML, or what its pages load, and promise nothing to programs.
 var notForPrograms = []string{
+	"GET /refund", "POST /refund", "POST /refund/undo",
 	"GET /", "GET /rail", "GET /tickets/:id", "GET /orders", "GET /orders/:id", "GET /orders/:id/receipt", "GET /attention",
 	"GET /graph", "GET /truth", "GET /relay", "GET /search", "GET /manual", "GET /manual/:id", "GET /problems/:id", "GET /language", "GET /events", "GET /static/:id",
 	"POST /rail/confirm", "POST /rail/act", "POST /truth", "POST /relay", "POST /backup", "POST /targets/:id", "POST /sample",
@@ -187,6 +188,7 @@ func TestOpenAPIAnswers(t *testing.T) {
 			a.refusals(method, strings.NewReplacer("{order_id}", "O", "{customer_id}", "C", "{id}", "1", "{name}", "refund", "{source}", "shop2").Replace(path), op)
 		}
 	}
+	answered{newRig(t), a.came}.refunds()
 	a.orders()
 	a.tickets()
 	a.others()

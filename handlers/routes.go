@@ -26,6 +26,7 @@ func (s *Server) routes() []access.Route {
 
 		view("/api/orders", s.listOrders),
 		view("/api/orders/:id", s.getOrder),
+		view("/api/orders/:id/refunds", s.listRefunds),
 		view("/api/tickets", s.listTickets),
 		view("/api/tickets/:id", s.getTicket),
 		view("/api/ledger", s.listLedger),
@@ -55,6 +56,8 @@ func (s *Server) routes() []access.Route {
 		act(http.MethodPost, "/api/deliveries/close", s.closeDeliveries),
 		act(http.MethodPost, "/api/deliveries/:id/retry", s.retryDelivery),
 		act(http.MethodPost, "/api/orders/decide", s.decideOrders),
+		act(http.MethodPost, "/api/orders/:id/refunds", s.postRefund),
+		act(http.MethodPost, "/api/orders/:id/refunds/undo", s.undoRefund),
 		act(http.MethodPost, "/api/relay/run", s.runRelay),
 		act(http.MethodPost, "/api/relay/pause", s.pauseRelay),
 		act(http.MethodPost, "/api/relay/resume", s.resumeRelay),

@@ -66,6 +66,7 @@ type GivenBack struct {
 type LeftLine struct {
 	SKU      string      `json:"sku"`
 	Quantity json.Number `json:"quantity"`
+	Back     json.Number `json:"given_back"`
 	Left     json.Number `json:"left"`
 }
 
@@ -183,7 +184,7 @@ func articlesLeft(o Order, parts []Part) []LeftLine {
 		}
 	}
 	for i, l := range all {
-		all[i].Left = quantityOf(left[l.SKU])
+		all[i].Left, all[i].Back = quantityOf(left[l.SKU]), quantityOf(remainder(exactly(l.Quantity), left[l.SKU]))
 	}
 	return all
 }

@@ -29,7 +29,7 @@ func (tx *Tx) exceedsPaid(t Ticket) (bool, error) {
 // A ticket that is younger than an epoch which its order is older than, and that no person has sent since.
 const sqlPartAfterGap = `SELECT 1 FROM attempts AS a WHERE a.ticket_id = $1 AND ` + isPresumed + `
 	AND EXISTS (SELECT 1 FROM epochs AS e, outbox AS t WHERE t.id = $1 AND e.seq < t.seq)
-	AND NOT EXISTS (SELECT 1 FROM operator_log AS l WHERE l.subject = $2 AND l.action = 'ticket retried' AND l.seq > a.seq)
+	AND NOT EXISTS (SELECT 1 FROM operator_log AS l WHERE l.subject = $2 AND l.action = '` + actionRetried + `' AND l.seq > a.seq)
 	AND a.id = (SELECT min(b.id) FROM attempts AS b WHERE b.ticket_id = $1 AND b.claim_token = 'epoch')`
 
 // HoldPart is asked in the transaction that begins a send. It says why a part refund needs a person first, or returns "".

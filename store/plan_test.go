@@ -37,7 +37,7 @@ var plans = []struct{ name, text, want string }{
 	{"close unknown", sqlCloseUnknown, "SEARCH attempts USING INDEX attempts_unknown (ticket_id=?)"},
 	{"done by evidence", sqlDoneByEvidence, "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?)"},
 	{"ledger by evidence", sqlLedgerByEvidence, "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?)"},
-	{"any compensating", sqlAnyCompensating, "SCAN orders USING COVERING INDEX orders_compensating"},
+	{"any compensating", sqlAnyCompensating, "COMPOUND QUERY | LEFT-MOST SUBQUERY | SCAN orders USING COVERING INDEX orders_compensating | UNION ALL | SCAN part_refunds USING COVERING INDEX part_refunds_awaiting"},
 	{"open line", sqlOpenLine, "SEARCH outbox USING INDEX outbox_order_id (aggregate_id=?)"},
 	{"event or order", sqlKnown, "COMPOUND QUERY | LEFT-MOST SUBQUERY | SEARCH events USING COVERING INDEX sqlite_autoindex_events_1 (event_id=?) | UNION ALL | SEARCH orders USING COVERING INDEX sqlite_autoindex_orders_1 (order_id=?)"},
 	{"event", sqlEvent, "SEARCH events USING INDEX sqlite_autoindex_events_1 (event_id=?)"},

@@ -229,6 +229,8 @@ type orderCmd struct {
 	Show   orderShowCmd   `cmd:"" help:"Tell the story of an order, from its event to its effects."`
 	Held   orderHeldCmd   `cmd:"" help:"List the orders that wait for a person, with the cause."`
 	Decide orderDecideCmd `cmd:"" help:"Decide orders that wait for a person."`
+	Refund orderRefundCmd `cmd:"" help:"Give back a part of a delivered order: some money, and articles."`
+	Undo   orderUndoCmd   `cmd:"" help:"Undo a part refund of which nothing has left."`
 }
 
 type orderShowCmd struct {

@@ -210,7 +210,7 @@ func TestEveryFlagHasATwin(t *testing.T) {
 		} else if f.Command == "prove" || f.Command == "demo" || f.Command == "drill" || f.Command == "world" || typedOnly[f.Name] ||
 			(f.Command == "source retry" || f.Command == "source close") && (f.Name == "--source" || f.Name == "--state") { // over what it acts
 			want = ""
-		} else if (f.Command == "prune" || f.Command == "replay") && f.Name != "--db" && f.Name != "--config" && f.Name != "--json" {
+		} else if (f.Command == "prune" || f.Command == "replay" || f.Command == "order refund") && f.Name != "--db" && f.Name != "--config" && f.Name != "--json" {
 			want = ""
 		}
 		if f.Twin != want {
@@ -308,7 +308,7 @@ func TestProveAndDemoReadOnlyTheLanguage(t *testing.T) {
 
 func TestHelpListsWhatExists(t *testing.T) {
 	want := []string{"serve", "relay", "demo", "prove", "drill", "graph", "health", "watch", "doctor", "credit set", "credit get", "credit list",
-		"order show", "order held", "order decide", "receipt", "report", "events show", "tickets list", "tickets show", "tickets retry", "tickets discard", "tickets resolve", "tickets fail",
+		"order show", "order held", "order decide", "order refund", "order undo", "receipt", "report", "events show", "tickets list", "tickets show", "tickets retry", "tickets discard", "tickets resolve", "tickets fail",
 		"targets list", "targets test", "targets pause", "targets resume", "targets local", "passwd", "token add", "token list", "token revoke", "world", "sql", "backup", "restore", "upgrade", "config check", "source list", "source save", "source retry", "source close", "source test", "preset", "prune", "replay", "forget", "completion", "man", "help", "version"}
 	got, err := Commands()
 	if diff := cmp.Diff(want, got); diff != "" || err != nil {

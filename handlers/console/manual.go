@@ -27,6 +27,7 @@ var helpSections = map[string]string{
 	"day":        "day",
 	"order":      "orders#the-story-and-the-receipt",
 	"receipt":    "orders#the-story-and-the-receipt",
+	"refund":     "returns",
 	"relay":      "gateway",
 	"pause":      "console#the-views",
 	"sessions":   "access",

@@ -19,6 +19,7 @@ type orderSheet struct {
 
 	Sale     *mappedSale // the source's sale, or nil
 	SamePaid []*mappedSale
+	People   *orderForPeople // nil unless it was decided
 }
 
 func (c *Console) order(v *visit) error {
@@ -29,7 +30,10 @@ func (c *Console) orderOf(v *visit, id string) error {
 	s := orderSheet{ID: id}
 	err := v.view(func(tx *store.Tx) (err error) {
 		s.Now = tx.Now()
-		if s.Story, err = tx.Story(s.ID); err != nil || s.Story.Sale == nil {
+		if s.Story, err = tx.Story(s.ID); err == nil && s.Story.Order != nil {
+			s.People, err = v.readForPeople(tx, s.Story)
+		}
+		if err != nil || s.Story.Sale == nil {
 			return err
 		}
 		s.Sale = newMappedSale(*s.Story.Sale)

@@ -94,7 +94,7 @@ func (f facts) ticketsAgainst() string {
 			return quote(t.Key) + " is done, and the ledger does not know of it"
 		case t.Status == "discarded" && happened:
 			return quote(t.Key) + " was discarded, and it happened"
-		case t.Status == "dead" && happened && !wantsPerson(f.Story, t):
+		case t.Status == "dead" && happened && !WantsPerson(f.Story, t):
 			return quote(t.Key) + " was rejected, and it happened"
 		}
 	}

@@ -119,7 +119,7 @@ func waits(t store.Ticket) bool { return t.Status == "pending" || t.Status == "p
 func openLine(s store.Story) string {
 	var tickets, attempts []string
 	for _, t := range s.Tickets {
-		if waits(t) || wantsPerson(s, t) {
+		if waits(t) || WantsPerson(s, t) {
 			tickets = append(tickets, strconv.FormatInt(t.ID, 10))
 		}
 	}

@@ -69,7 +69,7 @@ func (f facts) linesReleased() int {
 
 // noRest reports whether parts, or the shop, left nothing for the order's own refund.
 func (f facts) noRest() bool {
-	return f.Back != nil && f.Back.All() && f.kinds[store.LedgerRefund] == 0
+	return f.Back != nil && f.Back.All() && store.SignOf(f.Back.Whole) == 0 && f.kinds[store.LedgerRefund] == 0
 }
 
 // partsText ends the verdict on an order with parts.

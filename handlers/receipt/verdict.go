@@ -135,9 +135,9 @@ func is(a store.Attempt, outcome store.Evidence) bool {
 	return a.Outcome != nil && *a.Outcome == string(outcome)
 }
 
-// wantsPerson reports whether only a person can bring a ticket further: it is in review, or dead. A rejected line of
+// WantsPerson reports whether only a person can bring a ticket further: it is in review, or dead. A rejected line of
 // an order that was taken back for its sake is at its end, unless a send of it is unclear.
-func wantsPerson(s store.Story, t store.Ticket) bool {
+func WantsPerson(s store.Story, t store.Ticket) bool {
 	if t.Status != "dead" {
 		return t.Status == "review"
 	}
@@ -164,7 +164,7 @@ func (f facts) open() (Verdict, bool) {
 			working++
 		case t.Status == "review":
 			review++
-		case wantsPerson(f.Story, t):
+		case WantsPerson(f.Story, t):
 			dead++
 		}
 	}
@@ -214,13 +214,16 @@ func (f facts) takenBack() (Verdict, bool) {
 	if f.Order.Unpaid && out == back && f.kinds[store.LedgerRefund] == 0 {
 		return Verdict{Code: TakenBackUnpaid, N: back, Text: "taken back: " + plural(back, "line") + " released; it was not paid"}, true
 	}
-	if out != back || f.kinds[store.LedgerRefund] != 1 {
+	if out != back || f.kinds[store.LedgerRefund] != 1 && !f.noRest() {
 		return Verdict{Code: Contradiction, N: 1, Text: fmt.Sprintf("contradiction: taken back with %s out, %d released, and %s",
 			plural(out, "line"), back, plural(f.kinds[store.LedgerRefund], "refund"))}, true
 	}
 	released := "no line had gone out"
 	if back > 0 {
 		released = f.ways(store.LedgerRelease).say("released", plural(back, "line"))
+	}
+	if f.noRest() {
+		return Verdict{Code: TakenBack, N: back, Text: "taken back: " + released + "; its money had gone back before"}, true
 	}
 	return Verdict{Code: TakenBack, N: back, Text: "taken back: " + released + "; " + f.ways(store.LedgerRefund).say("refunded", "")}, true
 }

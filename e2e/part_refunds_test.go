@@ -1,0 +1,58 @@
+package e2e
+
+import (
+	"fmt"
+	"maps"
+	"strings"
+	"testing"
+
+	"comanda/store/testrun"
+)
+
+// Equal parts of one order reach the gateway and the warehouse once each, wherever the relay is killed on the way.
+func TestPartRefundsSurviveKills(t *testing.T) {
+	testrun.Long(t, "kills relays")
+	p := onFile(t, builtProgram(t))
+	s := must(p.serve("", "--no-relay"))(t)
+	if err := p.client.credit(t.Context(), s.url, "CUS-8", "50000.00"); err != nil {
+		t.Fatal(err)
+	}
+	w := must(p.world("24h"))(t)
+	must(p.client.order(t.Context(), s.url, orderBody("E", "O", "CUS-8", "100.00", line{"A", 4})))(t)
+	drain := func() {
+		r := must(p.relay("relay", "", append(toWarehouse(p, w), "--retry-budget", "12")...))(t)
+		if err := p.untilDrained(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		r.expectEnd()
+		r.kill()
+		<-r.gone
+	}
+	refund := func(want int, id string, more ...string) {
+		t.Helper()
+		if _, stderr, code := run(t, nil, builtProgram(t), append([]string{"order", "refund", "O", "25", "--db", p.file, "--id", id}, more...)...); code != want {
+			t.Fatalf("refund %s exits %d, want %d: %s", id, code, want, stderr)
+		}
+	}
+	refund(1, "previewed")
+	refund(0, "stock", "--article", "A=1", "--restock", "--yes")
+	drain()
+	want := map[string]int{"inventory:O:A": 1, "part_refund:O:stock": 1, "release:O:A:stock": 1}
+	for i, point := range []string{"relay.claimed", "effect.before_send", "effect.after_send"} {
+		id := fmt.Sprint(i)
+		refund(0, id, "--yes")
+		r := must(p.relay("relay", point+":1", toWarehouse(p, w)...))(t)
+		r.expectEnd()
+		<-r.gone
+		refund(0, id, "--yes")
+		drain()
+		want["part_refund:O:"+id] = 1
+	}
+	refund(1, "too much", "--yes")
+	if did := worldEffects(t, w); !maps.Equal(did, want) {
+		t.Errorf("the world did %v, want %v", did, want)
+	}
+	if v := receiptOf(t, p, "O").Verdict; !strings.Contains(v.Text, "100.00 of 100.00 MXN in 4 part refunds, 4 done: paid out effectively once") {
+		t.Error(v.Text)
+	}
+}

@@ -1,0 +1,77 @@
+package cli
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+
+	"comanda/handlers/acts"
+	"comanda/store"
+)
+
+type orderRefundCmd struct {
+	Order   string   `arg:"" name:"order-id" help:"The order's id."`
+	Amount  string   `arg:"" help:"How much goes back, in the order's currency, such as 150.00."`
+	ID      string   `name:"id" env:"-" placeholder:"ID" help:"Your id of this refund, such as the till's receipt number. It is required: a repeat counts once."`
+	Article []string `env:"-" sep:"none" placeholder:"SKU=N" help:"An article that comes back, and how many. Give it once for each."`
+	Restock bool     `env:"-" help:"Put these articles back into stock."`
+	Reason  string   `env:"-" placeholder:"TEXT" help:"Why; it is kept in the operator log."`
+	Yes     bool     `env:"-" help:"Do it; it is only previewed without."`
+	fileFlag
+	jsonFlag
+}
+
+// Run gives a part of an order back, or shows what that would do.
+func (c *orderRefundCmd) Run(s *session) error {
+	n := store.NewPart{OrderID: c.Order, ID: c.ID, Amount: c.Amount, Restock: c.Restock, Reason: c.Reason, Who: who()}
+	if c.ID == "" {
+		return Usage(errors.New("name this refund with --id, such as the till's receipt number, so that a repeat counts once"))
+	}
+	for _, a := range c.Article {
+		i := strings.LastIndex(a, "=")
+		if i < 0 {
+			return Usage(fmt.Errorf("--article %.100q has no quantity: write it as SKU=2", a))
+		}
+		n.Lines = append(n.Lines, store.PartLine{SKU: a[:i], Quantity: json.Number(a[i+1:])})
+	}
+	return s.tellPart(c.DB, c.JSON, func(db *store.DB) (acts.PartReport, error) { return acts.GiveBack(s.ctx, db, n, !c.Yes) })
+}
+
+type orderUndoCmd struct {
+	Order string `arg:"" name:"order-id" help:"The order's id."`
+	ID    string `arg:"" name:"refund-id" help:"The id of its part refund."`
+	fileFlag
+	jsonFlag
+}
+
+// Run undoes a part refund.
+func (c *orderUndoCmd) Run(s *session) error {
+	return s.tellPart(c.DB, c.JSON, func(db *store.DB) (acts.PartReport, error) { return acts.UndoPart(s.ctx, db, c.Order, c.ID, who()) })
+}
+
+// tellPart runs an act on a part refund, and prints its sentence and the order's parts.
+func (s *session) tellPart(file string, asJSON bool, act func(*store.DB) (acts.PartReport, error)) error {
+	var r acts.PartReport
+	err := s.withFile(file, func(db *store.DB) (err error) {
+		r, err = act(db)
+		return err
+	})
+	switch refused := acts.PartRefusal(err); {
+	case errors.Is(err, store.ErrNotFound):
+		return errors.New("there is no such decided order, or it has no refund with this id: see `comanda order show`")
+	case refused != nil && refused.Invalid:
+		return Usage(refused)
+	case err != nil:
+		return usageOf(err)
+	}
+	err = s.told(asJSON, r, r.Text, func(row func(...string)) {
+		for _, p := range r.GivenBack.Parts {
+			row("refund "+p.ID, p.Amount+" "+r.GivenBack.Currency, p.Status, textOrDash(p.Receipt))
+		}
+	})
+	if err == nil && r.Preview && !r.Repeat {
+		return errors.New("nothing was done: add --yes to do this")
+	}
+	return err
+}

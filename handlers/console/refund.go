@@ -1,0 +1,165 @@
+package console
+
+import (
+	"cmp"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"net/url"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+
+	"comanda/handlers/acts"
+	"comanda/store"
+)
+
+// undoRefundFor is how long a refund from the page waits before it leaves. The relay would be quicker than any undo.
+const undoRefundFor = 15 * time.Second
+
+// refundSheet is the form for a part refund, or its confirmation.
+type refundSheet struct {
+	Order      store.Order
+	Customer   string
+	Back       store.GivenBack
+	CanRestock bool
+	Simulated  bool
+	Fields     url.Values       // as typed: order, id, amount, restock, and q0, q1… by article
+	Plan       *acts.PartReport // of a confirmation
+	Wrong      string
+}
+
+// ChangePath leads from the confirmation back to the filled form.
+func (s *refundSheet) ChangePath() string { return "/refund?" + s.Fields.Encode() }
+
+func (v *visit) readRefund(sent url.Values) (*refundSheet, error) {
+	s := &refundSheet{Fields: url.Values{"id": {newRefundID()}}}
+	err := v.view(func(tx *store.Tx) (err error) {
+		var found bool
+		if s.Order, found, err = tx.Order(sent.Get("order")); err != nil || !found {
+			return cmp.Or(err, store.ErrNotFound)
+		}
+		if s.Back, err = tx.GivenBack(s.Order); err != nil {
+			return err
+		}
+		if s.Customer, err = customerOf(tx, s.Order); err != nil {
+			return err
+		}
+		if s.CanRestock, err = tx.CanRestock(); err != nil {
+			return err
+		}
+		gateway, err := tx.Target(store.LedgerRefund)
+		s.Simulated = !gateway.Real()
+		return err
+	})
+	for name := range sent {
+		if value := sent.Get(name); value != "" && refundField.MatchString(name) {
+			s.Fields.Set(name, value)
+		}
+	}
+	return s, err
+}
+
+var refundField = regexp.MustCompile(`^(order|id|amount|restock|q[0-9]+)$`)
+
+func newRefundID() string { return rand.Text()[:10] }
+
+// takeAll fills the form with all that is left.
+func (s *refundSheet) takeAll(l *language) {
+	s.Fields.Set("amount", strings.Replace(s.Back.Left, ".", l.decimalMark(), 1))
+	for i, a := range s.Back.Articles {
+		s.Fields.Set("q"+strconv.Itoa(i), string(a.Left))
+	}
+}
+
+func (s *refundSheet) part(amount string) store.NewPart {
+	n := store.NewPart{OrderID: s.Order.OrderID, ID: s.Fields.Get("id"), Amount: amount, Restock: s.Fields.Has("restock"), Wait: undoRefundFor}
+	for i, a := range s.Back.Articles {
+		if typed := strings.TrimSpace(s.Fields.Get("q" + strconv.Itoa(i))); strings.Trim(typed, "0.") != "" {
+			n.Lines = append(n.Lines, store.PartLine{SKU: a.SKU, Quantity: json.Number(typed)})
+		}
+	}
+	return n
+}
+
+// refundForm shows the form and, once that is sent, the confirmation. Both are GET and carry the refund's id, so Back
+// works and a second confirmation counts once.
+func (c *Console) refundForm(v *visit) error {
+	s, err := v.readRefund(v.QueryParams())
+	if err != nil {
+		return err
+	}
+	step := v.QueryParam("step")
+	if step == "all" {
+		s.takeAll(v.lang)
+		return v.back(s.ChangePath() + "&step=check")
+	}
+	if step != "" {
+		amount, _ := v.lang.typedMoney(s.Fields.Get("amount"), s.Back.Currency) // an unreadable one is 0, which is refused
+		plan, err := acts.GiveBack(v.Request().Context(), c.opt.DB, s.part(amount.String()), true)
+		if err != nil {
+			return v.refuseRefund(s, err)
+		}
+		s.Plan = &plan
+	}
+	return v.show(http.StatusOK, "refund", sheet{Body: s})
+}
+
+// giveBack takes the amount as the confirmation has read it, whatever the visitor's region is by now.
+func (c *Console) giveBack(v *visit) error {
+	form, err := v.form()
+	if err != nil || form.Get("id") == "" {
+		return refusal{http.StatusBadRequest, "error.form", ""}
+	}
+	s, err := v.readRefund(form)
+	if err != nil {
+		return err
+	}
+	n := s.part(form.Get("confirmed"))
+	n.Who, n.Reason = v.who(), strings.TrimSpace(form.Get("reason"))
+	r, err := acts.GiveBack(v.Request().Context(), c.opt.DB, n, false)
+	if err != nil {
+		return v.refuseRefund(s, err)
+	}
+	word := "refund.done"
+	if r.Repeat {
+		return v.done(orderPath(n.OrderID), v.lang.say("refund.repeat"))
+	} else if r.Part.OnAccount() {
+		word = "refund.done_account"
+	}
+	text := v.lang.say(word, "Sum", v.lang.amount(r.Part.Amount, s.Back.Currency), "Seconds", int(undoRefundFor.Seconds()))
+	return v.done(orderPath(n.OrderID), text, undo{"/refund/undo", url.Values{"order": {n.OrderID}, "id": {n.ID}}})
+}
+
+// refuseRefund shows the form again, as it was typed, with the reason.
+func (v *visit) refuseRefund(s *refundSheet, err error) error {
+	r := acts.PartRefusal(err)
+	switch {
+	case errors.As(err, new(acts.Problem)):
+		return refusal{http.StatusBadRequest, "error.form", err.Error()}
+	case r == nil:
+		return err
+	case r.Code == "id_taken":
+		s.Fields.Set("id", newRefundID())
+	}
+	s.Wrong = v.lang.say("refund.wrong."+r.Code, "SKU", visible(r.SKU), "Left", r.Left, "Sum", v.lang.amount(cmp.Or(r.Left, s.Back.Left), s.Back.Currency))
+	return v.show(http.StatusUnprocessableEntity, "refund", sheet{Body: s, Path: s.ChangePath()})
+}
+
+func (c *Console) undoRefund(v *visit) error {
+	form, err := v.form()
+	if err != nil {
+		return err
+	}
+	order := form.Get("order")
+	r, err := acts.UndoPart(v.Request().Context(), c.opt.DB, order, form.Get("id"), v.who())
+	if acts.PartRefusal(err) != nil {
+		return v.tell(orderPath(order), &flash{Text: v.lang.say("refund.too_late"), Warn: true})
+	}
+	if err != nil {
+		return err
+	}
+	return v.done(orderPath(order), v.lang.say("refund.undone", "Sum", v.lang.amount(r.Part.Amount, r.GivenBack.Currency)))
+}

@@ -1,0 +1,40 @@
+package console
+
+import (
+	"net/url"
+	"testing"
+
+	"comanda/store"
+)
+
+func TestGivingBackAPart(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	for _, id := range []string{"P-1", "P-2"} {
+		s.update(func(tx *store.Tx) error {
+			_, err := tx.Record(store.Decision{Event: store.Event{EventID: id, OrderID: id, Body: store.Text("{}"), Digest: make([]byte, 32), Outcome: "decided"},
+				Order: &store.Order{OrderID: id, EventID: id, CustomerID: "Lupe", Amount: "5409.00", Currency: "MXN", CreditOK: true, Decision: "inventory",
+					LineItems: store.JSON(`[{"sku":"A","quantity":3}]`)}})
+			return err
+		})
+	}
+	s.get("/orders/P-1").wants(200, "Delivered", "3 × A", "Possible twin", "/orders/P-2", "/orders/P-1/slip", "/refund?order=P-1")
+	s.get("/refund?order=P-1").wants(200, "up to 3")
+	s.get("/refund?order=P-1&step=check&amount=6,000").wants(422, "Only MXN 5,409.00", `value="6,000"`)
+	const check = "/refund?order=P-1&id=a&step=check&amount=1,409&q0=1&restock=1"
+	s.get(check).wants(200, "gets MXN 1,409.00 back", "1 × A · back into stock", `name="confirmed" value="1409.00"`)
+	form := url.Values{"order": {"P-1"}, "id": {"a"}, "confirmed": {"1409.00"}, "q0": {"1"}, "restock": {"1"}}
+	s.do("POST", "/refund", form).wants(303)
+	s.do("POST", "/refund", form).wants(303)
+	s.get(check).wants(200, "confirmed before")
+	s.get("/orders/P-1").wants(200, "MXN 4,000.00", "given back: 1", "/refund/undo")
+	if a, err := s.db.Query(t.Context(), `SELECT id FROM outbox WHERE due_at > created_at`); err != nil || len(a.Rows) != 1 {
+		t.Errorf("refunds that wait for an undo: %v, %v", a.Rows, err)
+	}
+	s.do("POST", "/refund/undo", form).wants(303)
+	s.lang = "es-ES"
+	s.get(s.get("/refund?order=P-1&step=all").header.Get("Location")).wants(200, `name="confirmed" value="5409.00"`, "3 × A")
+	s.bury(s.decide("P-3"), "rejected: 422")
+	s.get("/orders/P-3").wants(200, "requiere su atención", "do=retry")
+	s.get("/refund?order=P-1&step=check&amount=-5").wants(422, "Escriba el importe")
+}

@@ -1,0 +1,178 @@
+package store
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+)
+
+// soldShop has the order O of 2154.00, whose line A has gone out.
+func soldShop(t *testing.T) *shop {
+	s := newShop(t)
+	mustExec(t, raw(t, s.db.Path()), `UPDATE orders SET line_items = '[{"sku":"A","quantity":2},{"sku":"B","quantity":2}]'`)
+	s.bring(0, "done")
+	return s
+}
+
+func (s *shop) giveBack(id, amount string, lines ...PartLine) (t Ticket) {
+	s.t.Helper()
+	s.do(func(tx *Tx) error {
+		r, err := tx.GiveBack(NewPart{OrderID: "O", ID: id, Amount: amount, Lines: lines, Restock: true})
+		if err == nil {
+			t, _, err = tx.ticketByKey(r.Part.Key)
+		}
+		return err
+	})
+	return t
+}
+
+func (s *shop) undoPart(id string) error {
+	return s.db.Update(s.t.Context(), func(tx *Tx) error { _, err := tx.UndoPart("O", id, "test"); return err })
+}
+
+func (s *shop) hold(t Ticket) string {
+	return view(s.t, s.db, func(tx *Tx) (string, error) { return tx.HoldPart(t) })
+}
+
+// Two writers get each of twelve requests for 500.00 of 2154.00.
+func TestPartsAtOnce(t *testing.T) {
+	s := soldShop(t)
+	writers := []*DB{s.db, open(t, s.db.Path(), Options{Synchronous: "OFF"})}
+	var all sync.WaitGroup
+	for i := range 24 {
+		all.Go(func() {
+			err := writers[i%2].Update(t.Context(), func(tx *Tx) error {
+				_, err := tx.GiveBack(NewPart{OrderID: "O", ID: fmt.Sprint(i / 2), Amount: "500"})
+				return err
+			})
+			if r := new(PartRefusal); err != nil && (!errors.As(err, &r) || r.Left != "154.00") {
+				t.Error(err)
+			}
+		})
+	}
+	all.Wait()
+	wantNumber(t, s.db, 4, `SELECT count(*) FROM outbox WHERE payload = '{"amount":500.00,"currency":"MXN"}'`)
+}
+
+func TestPartOfAnUnpaidOrder(t *testing.T) {
+	s := soldShop(t)
+	mustExec(t, raw(t, s.db.Path()), `UPDATE orders SET unpaid = 1`)
+	s.do(func(tx *Tx) error {
+		return tx.changeShare(Order{OrderID: "O", CustomerID: "C", Currency: "MXN"}, EntryOrder, "order:O", "2154.00")
+	})
+	const owed = `SELECT sum(CAST(amount AS INTEGER)) FROM credit_entries`
+	s.giveBack("1", "154")
+	s.giveBack("1", "154")
+	wantNumber(t, s.db, 2000, owed)
+	wantNumber(t, s.db, 0, `SELECT count(*) FROM outbox WHERE effect_type = 'part_refund'`)
+	if err := errors.Join(s.undoPart("1"), s.undoPart("1")); err != nil {
+		t.Fatal(err)
+	}
+	wantNumber(t, s.db, 2154, owed)
+}
+
+func TestPartsAtTheGateway(t *testing.T) {
+	s := soldShop(t)
+	a, b := s.giveBack("a", "100"), s.giveBack("b", "100")
+	other := raw(t, s.db.Path())
+	mustExec(t, other, `UPDATE outbox SET wire_key = idempotency_key WHERE effect_type = 'part_refund'`)
+	mustExec(t, other, `INSERT INTO attempts (ticket_id, claim_token, begun_at, kind, target, address) VALUES ($1, 't', 1, 'send', 'refund', 'https://g')`, a.ID)
+	if s.undoPart("a") == nil {
+		t.Error("a part with an unknown send was undone")
+	}
+	s.do(func(tx *Tx) error {
+		for i, ticket := range []Ticket{a, b} {
+			if over, err := tx.OverLimit(ticket, []Limit{{"150 MXN/h", exactly("150"), "MXN", time.Hour}}); (over != "") != (i == 1) {
+				t.Errorf("part %d and the limit: %q, %v", i, over, err)
+			}
+		}
+		_, err := tx.Hear(News{Key: a.Key, Receipt: "re_a", Outcome: Happened})
+		if taken, err := tx.OfAnotherRefund(b, "re_a"); !taken {
+			t.Errorf("b may take the receipt of a; %v", err)
+		}
+		return err
+	})
+	wantNumber(t, s.db, 1, `SELECT count(*) FROM ledger WHERE effect_type = 'part_refund'`)
+	s.do(func(tx *Tx) error { // pruned, and failed after all
+		if err := tx.applyCut("O", []byte{1}, cut{attempts: []int64{a.ID}, tickets: []int64{a.ID}}); err != nil {
+			return err
+		}
+		_, err := tx.Hear(News{Receipt: "re_a", Outcome: Failed})
+		return err
+	})
+	wantNumber(t, s.db, a.ID, `SELECT id FROM outbox WHERE effect_type = 'part_refund' AND status = 'review'`)
+	if s.hold(b) != "" || s.hold(Ticket{AggregateID: "O", EffectType: TicketPartRefund, Key: "inserted"}) == "" {
+		t.Error("only a ticket without a part is to be held")
+	}
+}
+
+func TestPartAfterARestore(t *testing.T) {
+	s := soldShop(t)
+	before := s.giveBack("before", "1")
+	s.do(func(tx *Tx) error {
+		_, err := tx.MakeReal([]TargetAddress{{Name: LedgerRefund, URL: "https://g.example"}}, "test")
+		if err == nil {
+			_, err = tx.beginEpoch(byRestore, 0, "test")
+		}
+		return err
+	})
+	after := s.giveBack("after", "1")
+	if s.undoPart("before") == nil || s.undoPart("after") == nil {
+		t.Error("a part that the original may have sent was undone")
+	}
+	s.do(func(tx *Tx) error { return tx.MindGap(after.ID, true) })
+	if s.hold(before) != "" || !strings.Contains(s.hold(after), "forgotten other parts") {
+		t.Errorf("held: %q and %q", s.hold(before), s.hold(after))
+	}
+	s.do(func(tx *Tx) error { _, err := tx.Act(after.ID, TicketAct{Do: ActRetry, SendAgain: true}); return err })
+	s.do(func(tx *Tx) error { return tx.MindGap(after.ID, true) })
+	if why := s.hold(after); why != "" {
+		t.Errorf("held after a person's word: %s", why)
+	}
+}
+
+func TestPartsHaveRulesOfTheirOwn(t *testing.T) {
+	s := soldShop(t)
+	s.do(func(tx *Tx) error {
+		_, err := tx.SetRules([]Rule{{"refund.decided", "cancel"}, {"part_refund.decided", "note"}}, "test")
+		return err
+	})
+	s.giveBack("1", "1", PartLine{SKU: "A", Quantity: "1"})
+	if err := s.undoPart("1"); err != nil {
+		t.Fatal(err)
+	}
+	wantNumber(t, s.db, 3, `SELECT count(*) FROM outbox WHERE status = 'discarded'`)
+	wantNumber(t, s.db, 0, `SELECT count(*) FROM outbox WHERE effect_type = 'cancel'`)
+}
+
+func TestPartsInvariantSeesOneCent(t *testing.T) {
+	s := soldShop(t)
+	s.giveBack("1", "154")
+	s.bring(2, "done")
+	s.do(func(tx *Tx) error { _, err := tx.BuryLine(s.tokens[1], s.ids[1], "out"); return err })
+	broken := `SELECT count(*) FROM (` + strings.TrimSuffix(sqlNoMoreThanPaid, ";") + `)`
+	wantNumber(t, s.db, 0, broken)
+	mustExec(t, raw(t, s.db.Path()), `UPDATE part_refunds SET amount = '154.01'`)
+	wantNumber(t, s.db, 1, broken)
+}
+
+func TestPartPlans(t *testing.T) {
+	other := raw(t, migratedPath(t))
+	for _, query := range []string{sqlParts, sqlAwaitingStock, sqlOtherRefundsReceipt, sqlDelayPart, sqlStopParts, sqlDoubtRefund, sqlNewsTickets, sqlPartAfterGap} {
+		rows, err := other.Query(`EXPLAIN QUERY PLAN `+query, "[]", 2, 3, 4)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for rows.Next() {
+			var step string
+			err := rows.Scan(new(int), new(int), new(int), &step)
+			small := strings.HasPrefix(step, "SCAN json_each") || strings.HasPrefix(step+" ", "SCAN e ")
+			if err != nil || strings.HasPrefix(step, "SCAN") && !small || strings.Contains(step, "effect_type=") {
+				t.Errorf("%s: %s, %v", query, step, err)
+			}
+		}
+	}
+}
