@@ -41,6 +41,7 @@ var document = sync.OnceValue(func() *openapi3.T {
 // notForPrograms are the routes that openapi.json leaves out: the console's, for a person with a browser. They answer
 // HTML, or what its pages load, and promise nothing to programs.
 var notForPrograms = []string{
+	"GET /credit/import", "POST /credit/import", "GET /reconcile", "POST /reconcile",
 	"GET /refund", "POST /refund", "POST /refund/undo",
 	"GET /", "GET /rail", "GET /tickets/:id", "GET /orders", "GET /orders/:id", "GET /orders/:id/receipt", "GET /attention",
 	"GET /graph", "GET /truth", "GET /relay", "GET /search", "GET /manual", "GET /manual/:id", "GET /problems/:id", "GET /language", "GET /events", "GET /static/:id",

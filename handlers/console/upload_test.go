@@ -37,7 +37,8 @@ func (s *shop) sendFile(path string, pairs ...string) page {
 // carryOn sends a page's hidden fields, and more.
 func (p page) carryOn(path string, pairs ...string) page {
 	p.Helper()
-	for _, m := range regexp.MustCompile(`type="hidden" name="(\w+)" value="([^"]*)"`).FindAllStringSubmatch(p.body, -1) {
+	main, _, _ := strings.Cut(p.body, "</main>")
+	for _, m := range regexp.MustCompile(`type="hidden" name="(\w+)" value="([^"]*)"`).FindAllStringSubmatch(main, -1) {
 		pairs = append(pairs, m[1], html.UnescapeString(m[2]))
 	}
 	return p.sendFile(path, pairs...)

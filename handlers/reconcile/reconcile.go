@@ -120,7 +120,11 @@ func (p period) has(at int64) bool { return p.from <= at && at < p.to }
 
 func (r *Report) period(st *statement, opt Options) period {
 	if st.first.IsZero() && (opt.From == "" || opt.To == "") {
-		r.Faults = append(r.Faults, NoPeriod.With())
+		why := NoPeriod
+		if len(st.lines)+len(st.others) == 0 {
+			why = noRows
+		}
+		r.Faults = append(r.Faults, why.With())
 		return period{}
 	}
 	r.From, r.To = cmp.Or(opt.From, st.first.In(opt.Zone).Format(time.DateOnly)), cmp.Or(opt.To, st.last.In(opt.Zone).Format(time.DateOnly))

@@ -110,6 +110,7 @@ func TestPeriodAndGateway(t *testing.T) {
 	s.wants(file, Options{From: "2026-03-15"}, "0")
 	s.wants(file+"charge,,,5,2026-03-16 09:00", Options{}, "1 missing_at_edge:3")
 	s.wants(file, Options{From: "2026-04-01"}, "“2026-04-01” to “2026-03-15” is no period")
+	s.wants("reference,amount,date", Options{}, "There are no rows")
 	s.wants("reference,amount\nre_1,10", Options{}, "No row has a date")
 	s.wants(head, Options{Layout: Layout{Gateway: "PayPal"}}, "0 missing:2")
 }

@@ -73,6 +73,8 @@ var (
 var (
 	noHeader = phrase{EN: "No row names the columns. Download the statement with its header.",
 		ES: "Ninguna fila nombra las columnas. Descargue el estado de cuenta con su encabezado."}
+	noRows = phrase{EN: "There are no rows below the header. Download the statement again, or choose its period if nothing happened in it.",
+		ES: "No hay filas debajo del encabezado. Descargue de nuevo el estado de cuenta, o elija su periodo si no hubo movimientos."}
 	noSuchColumn = phrase{EN: "There is no column “%s”. Choose one of: %s.",
 		ES: "No existe la columna “%s”. Elija una de estas: %s."}
 	listOfPayments = phrase{EN: "This looks like a list of payments, whose “%s” sums refunds without their dates. Download the balance or activity report, or choose that column as the amount.",
