@@ -52,7 +52,7 @@ func TestPartRefundsSurviveKills(t *testing.T) {
 	if did := worldEffects(t, w); !maps.Equal(did, want) {
 		t.Errorf("the world did %v, want %v", did, want)
 	}
-	if v := receiptOf(t, p, "O").Verdict; !strings.Contains(v.Text, "100.00 of 100.00 MXN in 4 part refunds, 4 done: paid out effectively once") {
-		t.Error(v.Text)
+	if v := receiptOf(t, p, "O").Lines; !strings.Contains(strings.Join(v, "\n"), "100.00 of 100.00 MXN in 4 part refunds, 4 done: paid out effectively once") {
+		t.Error(v)
 	}
 }
