@@ -28,6 +28,7 @@ type refundSheet struct {
 	Simulated  bool
 	Fields     url.Values       // as typed: order, id, amount, restock, and q0, q1… by article
 	Plan       *acts.PartReport // of a confirmation
+	Waits      []string
 	Wrong      string
 }
 
@@ -102,7 +103,7 @@ func (c *Console) refundForm(v *visit) error {
 		if err != nil {
 			return v.refuseRefund(s, err)
 		}
-		s.Plan = &plan
+		s.Plan, s.Waits = &plan, v.lang.waitTexts(plan.Waits)
 	}
 	return v.show(http.StatusOK, "refund", sheet{Body: s})
 }
