@@ -106,6 +106,7 @@ func TestAccountIsFoundByName(t *testing.T) {
 	r.post(unpaidOrder("2", "cus-7", "10")).wants(200, `"credit_ok":false`)
 	r.put("/api/customers/CUS-8/account", `{"name":"Dona Lupe"}`).wants(200)
 	r.post(unpaidOrder("3", "Doña Lupe", "10")).wants(200, `"credit_ok":false`)
+	r.pay("dona%20lupe", `{"id":"1","amount":1,"currency":"MXN"}`).wants(409, "CUS-7", "CUS-8")
 	r.get("/api/orders/3").wants(200, triage.SourceDoubt)
 	r.put("/api/customers/CUS-8/account", `{"name":"CUS-7"}`).wants(200)
 	r.post(unpaidOrder("4", "CUS-7", "10")).wants(200, `"credit_ok":true`)

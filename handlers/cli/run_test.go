@@ -208,6 +208,7 @@ func TestEveryFlagHasATwin(t *testing.T) {
 		} else if (f.Command == "reconcile" || f.Command == "credit import") && !strings.Contains("--db --config --json --zone", f.Name) { // they describe one file
 			want = ""
 		} else if f.Command == "prove" || f.Command == "demo" || f.Command == "drill" || f.Command == "world" || typedOnly[f.Name] ||
+			strings.HasPrefix(f.Command, "credit ") && (f.Name == "--id" || f.Name == "--note" || f.Name == "--owing") ||
 			(f.Command == "source retry" || f.Command == "source close") && (f.Name == "--source" || f.Name == "--state") { // over what it acts
 			want = ""
 		} else if (f.Command == "prune" || f.Command == "replay" || f.Command == "order refund") && f.Name != "--db" && f.Name != "--config" && f.Name != "--json" {
@@ -346,7 +347,7 @@ func TestHelpListsWhatExists(t *testing.T) {
 func TestRefusedFilesAreWrongSettings(t *testing.T) {
 	b := newBench()
 	missing := filepath.Join(t.TempDir(), "none.db")
-	for _, args := range []string{"doctor", "credit list", "credit customers", "credit history", "credit name", "credit mode", "credit pay", "credit charge",
+	for _, args := range []string{"doctor", "credit list", "credit customers", "credit history C", "credit name C N", "credit mode", "credit pay C 1 MXN --id 1",
 		"credit get CUS-7", "order show O", "receipt O", "events show E", "tickets list", "tickets show 1", "sql SELECT"} {
 		b.failed(t, exitUsage, "none.db", append(strings.Fields(args), "--db", missing)...)
 	}

@@ -15,6 +15,7 @@ import (
 const (
 	customersAPage = 50
 	entriesAPage   = 25
+	lastOrders     = 5
 )
 
 // customersSheet is a page of the credit book.
@@ -82,6 +83,7 @@ type customerSheet struct {
 	Namesakes acts.Doubt
 	Entries   []store.Entry
 	Older     int64
+	Orders    store.OrderList
 	Form      customerForm
 	PostingID string // drawn here, so that a confirmation that is opened twice counts once
 }
@@ -122,6 +124,9 @@ func (s *customerSheet) read(tx *store.Tx, id string, before int64) error {
 		return err
 	}
 	if s.Namesakes, err = acts.Namesakes(tx, customer); err != nil {
+		return err
+	}
+	if s.Orders, err = tx.ListOrders(store.OrderFilter{Customer: id, Limit: lastOrders}); err != nil {
 		return err
 	}
 	s.Entries, err = tx.Entries(id, before, entriesAPage+1)
