@@ -54,10 +54,11 @@ func TestShareOfAnOrderTakenBack(t *testing.T) {
 }
 
 func TestBalanceInvariantSeesAnotherClient(t *testing.T) {
-	db, _ := drawnOrder(t)
-	for i, change := range []string{`UPDATE credit_balances SET balance = '99.99'`, `UPDATE orders SET unpaid = 0`} {
+	for _, change := range []string{`UPDATE credit_balances SET balance = '99.99'`, `DELETE FROM credit_balances`, `DELETE FROM credit_entries`,
+		`UPDATE credit_entries SET amount = '1.00'`, `UPDATE orders SET unpaid = 0`} {
+		db, _ := drawnOrder(t)
 		filetest.Exec(t, filetest.Client(t, db.Path()), change)
-		if a, err := db.Query(t.Context(), sqlNoBalanceWrong); err != nil || len(a.Rows) != i+1 {
+		if a, err := db.Query(t.Context(), sqlNoBalanceWrong); err != nil || len(a.Rows) != 1 {
 			t.Errorf("%s: %v, %v", change, a.Rows, err)
 		}
 	}

@@ -51,11 +51,17 @@ CROSS JOIN orders o WHERE o.order_id = parts.order_id AND CAST(replace(o.amount,
   + coalesce((SELECT CAST(replace(substr(t.payload, 11, length(t.payload) - 28), '.', '') AS NUMERIC) FROM outbox t
     WHERE t.idempotency_key = ` + refundKey + ` AND t.status <> 'discarded' AND t.payload LIKE '{"amount":%,"currency":"___"}'), 0);`
 
-// Balances that are not the sum of their entries, and orders whose share is below 0, above their amount, or left over
-// after they were paid. Amounts of one currency have the same decimals, so their digits are minor units.
-const sqlNoBalanceWrong = `SELECT customer_id, currency FROM (SELECT customer_id, currency, CAST(replace(amount, '.', '') AS BIGINT) AS n FROM credit_entries
-  UNION ALL SELECT customer_id, currency, -CAST(replace(balance, '.', '') AS BIGINT) FROM credit_balances) AS sums
-GROUP BY customer_id, currency HAVING sum(n) <> 0
+// Entries that do not continue the balance before them, balances that are not that of their last entry, and orders whose
+// share is below 0, above their amount, or left over after they were paid. Amounts of one currency have the same decimals,
+// so their digits are minor units.
+const sqlNoBalanceWrong = `SELECT e.customer_id, e.currency FROM credit_entries AS e
+LEFT JOIN credit_balances AS b ON b.customer_id = e.customer_id AND b.currency = e.currency
+WHERE CAST(replace(e.balance, '.', '') AS BIGINT) - CAST(replace(e.amount, '.', '') AS BIGINT) <> coalesce((SELECT CAST(replace(p.balance, '.', '') AS BIGINT)
+  FROM credit_entries AS p WHERE p.customer_id = e.customer_id AND p.currency = e.currency AND p.seq < e.seq ORDER BY p.seq DESC LIMIT 1), 0)
+OR b.balance IS NULL AND ltrim(e.balance, '0.') <> ''
+  AND NOT EXISTS (SELECT 1 FROM credit_entries AS n WHERE n.customer_id = e.customer_id AND n.currency = e.currency AND n.seq > e.seq)
+UNION ALL SELECT b.customer_id, b.currency FROM credit_balances AS b WHERE b.balance <> coalesce((SELECT e.balance
+  FROM credit_entries AS e WHERE e.customer_id = b.customer_id AND e.currency = b.currency ORDER BY e.seq DESC LIMIT 1), '')
 UNION ALL SELECT max(e.customer_id), e.order_id FROM credit_entries AS e WHERE e.order_id <> '' GROUP BY e.order_id
 HAVING sum(CAST(replace(e.amount, '.', '') AS BIGINT)) NOT BETWEEN 0 AND coalesce((SELECT CAST(replace(o.amount, '.', '') AS BIGINT)
   FROM orders AS o WHERE o.order_id = e.order_id AND o.unpaid = 1 AND o.decision = 'inventory'), 0);`

@@ -12,8 +12,9 @@ const linearKeys = 16
 
 // The names of the contract, by the section in which they are expected.
 var (
-	orderNames = []string{"event_id", "order_id", "customer_id", "amount", "currency", "line_items", "unpaid"}
-	lineNames  = []string{"sku", "quantity"}
+	orderNames    = []string{"event_id", "order_id", "customer_id", "amount", "currency", "line_items"}
+	documentNames = append([]string{"unpaid"}, orderNames...) // with the optional one
+	lineNames     = []string{"sku", "quantity"}
 )
 
 // field returns the token of a field of an order, nil for any other key.
@@ -99,7 +100,7 @@ func otherSpelling(key string, at section) string {
 	var expected []string
 	switch at {
 	case atDocument:
-		expected = orderNames
+		expected = documentNames
 	case atLine:
 		expected = lineNames
 	}
