@@ -41,7 +41,7 @@ func TestCustomerIsAddedAndPays(t *testing.T) {
 func TestTypedMoney(t *testing.T) {
 	all := readLanguages(time.UTC, nil)
 	for _, c := range [][3]string{{"es-MX", "$ 1,500", "1500.00"}, {"es-MX", "15,50", "15.50"}, {"es-MX", "1.500,50", "0"}, {"es-MX", "1,50,0", "0"},
-		{"es-ES", "1.500", "1500.00"}, {"es-ES", "1.500,5 €", "1500.50"}, {"es-ES", "15.50", "15.50"}} {
+		{"es-MX", "5.000", "0"}, {"es-ES", "1.500", "1500.00"}, {"es-ES", "1.500,5 €", "1500.50"}, {"es-ES", "15.50", "15.50"}} {
 		if got, err := all[c[0]].typedMoney(c[1], "MXN"); got.String() != c[2] {
 			t.Errorf("%v: %s, %v", c, got, err)
 		}

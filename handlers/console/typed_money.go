@@ -1,6 +1,7 @@
 package console
 
 import (
+	"errors"
 	"regexp"
 	"strings"
 
@@ -22,5 +23,10 @@ func (l *language) typedMoney(text, code string) (order.Amount, error) {
 	if grouped := inThousands[l.decimalMark()].FindStringSubmatch(text); grouped != nil {
 		text = strings.ReplaceAll(text, grouped[1], "")
 	}
-	return order.ParseAmount(strings.Replace(text, ",", ".", 1), code)
+	text = strings.Replace(text, ",", ".", 1)
+	_, fraction, _ := strings.Cut(text, ".")
+	if decimals, _ := order.Digits(code); len(fraction) == 3 && decimals < 3 {
+		return order.Amount{}, errors.New("may be thousands as another region writes them")
+	}
+	return order.ParseAmount(text, code)
 }

@@ -22,7 +22,7 @@ CREATE TABLE credit_book (
 -- Every change of a balance. Amounts are signed decimal text with the currency's decimals: a positive one adds debt.
 CREATE TABLE credit_entries (
   seq          INTEGER NOT NULL PRIMARY KEY,
-  entry_key    TEXT    NOT NULL CONSTRAINT credit_entries_once UNIQUE,
+  entry_key    TEXT    NOT NULL UNIQUE,
   customer_id  TEXT    NOT NULL,
   currency     TEXT    NOT NULL,
   kind         TEXT    NOT NULL CONSTRAINT credit_entries_kind CHECK (kind IN ('order', 'return', 'payment', 'charge')),
