@@ -30,10 +30,11 @@ func TestForgetSparesOtherAndOpenRefusals(t *testing.T) {
 		_, err := db.Forget(t.Context(), "shop/7", "ana", nil)
 		wantError(t, err, "dismiss it")
 		wantNumber(t, db, 0, `SELECT count(*) FROM refused_bodies WHERE body = X''`)
-		update(t, db, func(tx *Tx) error { _, err := tx.DismissRefused(id+1, "ana", ""); return err })
+		update(t, db, func(tx *Tx) error { _, err := tx.DismissRefused(id+1, "ana", "Lupe came by"); return err })
 	}
 	_, err := db.Forget(t.Context(), "shop/7", "ana", nil)
 	noError(t, err)
+	wantNumber(t, db, 0, `SELECT count(*) FROM operator_log WHERE detail LIKE 'Lupe%'`)
 	wantNumber(t, db, theirs, `SELECT count(*) FROM refused_bodies WHERE body = X''`)
 }
 
