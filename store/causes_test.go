@@ -35,7 +35,7 @@ func TestCauses(t *testing.T) {
 		t.Errorf("of one cause there are %d", len(got))
 	}
 	mustExec(t, other, `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, status, processed_at)
-		WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 2001) SELECT 'O', 'x', '{}', 'many' || i, 'dead', 1 FROM n`)
+		WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 1001) SELECT 'O', 'x', '{}', 'many' || i, 'dead', 1 FROM n`)
 	if got := view(t, db, func(tx *Tx) ([]Cause, error) { return tx.Causes(10) }); len(got) != 5 || len(got[0].Tickets) != MostOpen || !got[0].Partial || got[1].Partial {
 		t.Errorf("a flood of one type leaves %d causes, the first with %d tickets", len(got), len(got[0].Tickets))
 	}

@@ -24,7 +24,7 @@ func (t OpenTicket) Stopped() bool {
 }
 
 // MostOpen is how many tickets of one type and state are read, so that a page's cost does not grow with a backlog.
-const MostOpen = 2000
+const MostOpen = 1000
 
 const (
 	openColumns = `id, status, effect_type, aggregate_id, coalesce(o.customer_id, ''), coalesce(payload, ''), created_at, coalesce(o.compensating, 0), `

@@ -36,6 +36,11 @@ type retry struct {
 	stored, inDoubt bool
 }
 
+// NeedsSendAgain reports whether the previewed retry of a ticket is only carried out with SendAgain.
+func (o One) NeedsSendAgain() bool {
+	return o.State == "review" || o.State == "dead" && (o.retry.inDoubt || o.retry.way == lookedUp)
+}
+
 // planRetry reads how a ticket would go out, if the act is a retry.
 func (a Act) planRetry(tx *store.Tx, id int64) (retry, error) {
 	if a.Do != store.ActRetry {

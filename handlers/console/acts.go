@@ -95,12 +95,7 @@ func (s *actSheet) preview(v *visit) error {
 		return actRefusal(err)
 	}
 	if s.Do == store.ActRetry {
-		trial.SendAgain = false
-		sure, err := trial.Preview(ctx, db)
-		if err != nil {
-			return actRefusal(err)
-		}
-		s.Unsure = len(sure.Tickets) < len(s.Report.Tickets)
+		s.Unsure = slices.ContainsFunc(s.Report.Tickets, acts.One.NeedsSendAgain)
 		if err := s.readTargets(v); err != nil {
 			return err
 		}

@@ -249,7 +249,7 @@ func TestBacklogIsTakenInParts(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	s.queue("A", store.MostOpen+1)
-	s.get("/").wants(200, "at least 2,000 customers wait for MXN 2,020.00")
+	s.get("/").wants(200, "at least 1,000 customers wait for MXN 1,010.00")
 	s.get("/rail/confirm?all=1&do=retry").press("/rail/act", "reason", "r").wants(200, "1,000 refunds", fmt.Sprint("before=", store.MostOpen+2-acts.MostAtOnce))
 	s.get("/rail/confirm?all=1&do=retry&before=2").wants(200, "1 refund:").never(`name="next"`)
 }

@@ -209,7 +209,9 @@ func TestViewRole(t *testing.T) {
 	eve := s.login("eve")
 	s.hold("shop/1", "same payment", "")
 	s.do("POST", "/waiting/act", url.Values{"do": {"refund"}, "order": {"1 shop/1"}, "reason": {"r"}}, keyed(eve)).wants(403)
-	s.do("POST", "/deliveries/retry", url.Values{"source": {"shop"}}, keyed(eve)).wants(403)
+	for _, path := range []string{"/deliveries/retry", "/rail/undo", "/waiting/undo", "/attention/settle", "/attention/undo"} {
+		s.do("POST", path, url.Values{"source": {"shop"}}, keyed(eve)).wants(403)
+	}
 	for _, path := range everyPage {
 		if path != "/tickets/1" && !strings.HasPrefix(path, "/orders/ORD") {
 			s.do("GET", path, nil, keyed(eve)).wants(200, `<body class="view-only">`)
