@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -65,9 +64,11 @@ type Layout struct {
 // with returns the layout with the choices of another over it.
 func (l Layout) with(other Layout) Layout {
 	columns := map[string]string{}
-	maps.Copy(columns, l.Columns)
-	maps.Copy(columns, other.Columns)
-	maps.DeleteFunc(columns, func(_, name string) bool { return name == "" })
+	for _, field := range Fields {
+		if name := cmp.Or(other.Columns[field], l.Columns[field]); name != "" {
+			columns[field] = name
+		}
+	}
 	return Layout{columns, cmp.Or(other.RefundType, l.RefundType), cmp.Or(other.Decimal, l.Decimal), cmp.Or(other.Dates, l.Dates), cmp.Or(other.Gateway, l.Gateway)}
 }
 
