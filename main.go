@@ -536,6 +536,9 @@ func (p program) demo(ctx context.Context, c cli.DemoConfig) (err error) {
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	serve := labConfig(filepath.Join(dir, "demo.db"))
+	if err := e2e.SampleWeek(ctx, serve.DB); err != nil {
+		return err
+	}
 	serve.Log = c.Log
 	p.service = nil
 	return p.serveThen(ctx, serve, "", throwaway{sample: e2e.SampleOrder, opened: func(base string) error {

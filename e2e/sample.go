@@ -6,18 +6,10 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/url"
 )
 
-// Sample sends Cumbre's sample customers and orders to a running appliance over HTTP.
+// Sample sends Cumbre's newest orders over HTTP to an appliance on the file of SampleWeek.
 func Sample(ctx context.Context, base string) error {
-	limits := map[string]string{"CUS-7": "1000.00", "CUS-8": "50000.00", "CUS-9": "12000.00"}
-	for customer, limit := range limits {
-		body := fmt.Sprintf(`{"limit":%q,"currency":"MXN"}`, limit)
-		if err := send(ctx, http.MethodPut, base+"/api/customers/"+url.PathEscape(customer)+"/credit", body); err != nil {
-			return err
-		}
-	}
 	orders := []string{
 		`{"event_id":"EVT-3040","order_id":"ORD-3040","customer_id":"CUS-8","amount":1180.50,"currency":"MXN","line_items":[{"sku":"CF-ARA-500","quantity":4},{"sku":"TE-CHM-100","quantity":10},{"sku":"CF-DEC-250","quantity":2}]}`,
 		`{"event_id":"EVT-3041","order_id":"ORD-3041","customer_id":"CUS-7","amount":2154.00,"currency":"MXN","line_items":[{"sku":"CF-ARA-500","quantity":12}]}`,

@@ -1,0 +1,127 @@
+package e2e
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"comanda/store"
+)
+
+var sampleCustomers = []struct{ id, name, limit string }{
+	{"CUS-8", "Café La Peña", "50000.00"},
+	{"CUS-9", "Hotel Mirador", "12000.00"},
+	{"CUS-10", "Panadería San Ángel", "9000.00"},
+	{"CUS-11", "José Ramírez", "8000.00"},
+	{"CUS-7", "Fonda El Güero", "1000.00"},
+	{"CUS-12", "Doña Lupe", "3000.00"},
+	{sampleAccount, "Abarrotes Núñez", "20000.00"},
+}
+
+// sampleAccount is the customer who pays later.
+const sampleAccount = "CUS-13"
+
+// sampleSale is one order of the sample week.
+type sampleSale struct {
+	ago              time.Duration
+	customer, amount string
+	lines            []line
+	refund           bool   // it is above the customer's limit
+	refusal          string // of the gateway or the warehouse
+}
+
+// sampleSales are a quiet week and a last hour with trouble, oldest first. They become ORD-3000 and so on.
+func sampleSales() (all []sampleSale) {
+	for i := range 34 {
+		left, coffee, tea := time.Duration(34-i), 1+i*7%11, 1+i*5%9
+		s := sampleSale{ago: time.Hour + left*left*left*15*time.Second, customer: sampleCustomers[i%5].id,
+			amount: fmt.Sprintf("%d.00", 180*coffee+65*tea), lines: []line{{"CF-ARA-500", coffee}, {"TE-CHM-100", tea}}}
+		s.refund = s.customer == "CUS-7" && 180*coffee+65*tea > 1000
+		all = append(all, s)
+	}
+	return append(all,
+		sampleSale{50 * time.Minute, sampleAccount, "4500.00", []line{{"CF-ARA-500", 25}}, false, ""},
+		sampleSale{42 * time.Minute, "CUS-12", "5409.00", []line{{"CF-ARA-500", 28}, {"CF-DEC-250", 3}}, true, "rejected: 402 insufficient funds"},
+		sampleSale{31 * time.Minute, "CUS-7", "1800.00", []line{{"CF-ARA-500", 10}}, true, "rejected: 402 insufficient funds"},
+		sampleSale{23 * time.Minute, "CUS-9", "2460.00", []line{{"CF-DEC-250", 20}}, false, "rejected: 422 out of stock"},
+		sampleSale{12 * time.Minute, "CUS-10", "720.00", []line{{"CF-ARA-500", 4}}, false, ""},
+		sampleSale{11 * time.Minute, "CUS-10", "720.00", []line{{"CF-ARA-500", 4}}, false, ""}, // a twin
+	)
+}
+
+// SampleWeek writes Cumbre's customers and its past week into a new file. An appliance dates orders by its own clock, so
+// the past can't be sent to it.
+func SampleWeek(ctx context.Context, file string) (err error) {
+	sales, now := sampleSales(), time.Now()
+	var ago atomic.Int64
+	ago.Store(int64(sales[0].ago))
+	db, err := store.Open(ctx, file, store.Options{Readers: 1, Synchronous: "OFF", Now: func() time.Time { return now.Add(-time.Duration(ago.Load())) }})
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, db.Close()) }()
+	if err := db.Update(ctx, addSampleCustomers); err != nil {
+		return fmt.Errorf("write the sample customers: %w", err)
+	}
+	for i, s := range sales {
+		ago.Store(int64(s.ago))
+		if err := db.Update(ctx, func(tx *store.Tx) error { return cmp.Or(s.record(tx, 3000+i), s.carryOut(tx)) }); err != nil {
+			return fmt.Errorf("write a sample order: %w", err)
+		}
+	}
+	return nil
+}
+
+func addSampleCustomers(tx *store.Tx) (err error) {
+	for _, c := range sampleCustomers {
+		err = cmp.Or(err, tx.NameCustomer(c.id, c.name, "demo"), tx.SetCredit(store.Credit{CustomerID: c.id, Currency: "MXN", Limit: c.limit}, "demo"))
+	}
+	return cmp.Or(err, tx.SetCustomerMode(sampleAccount, store.ModeAccount, "demo"))
+}
+
+func (s sampleSale) record(tx *store.Tx, number int) error {
+	lines, err := json.Marshal(s.lines)
+	if err != nil {
+		return err
+	}
+	id, event := fmt.Sprint("ORD-", number), fmt.Sprint("EVT-", number)
+	o := &store.Order{OrderID: id, EventID: event, CustomerID: s.customer, Amount: s.amount, Currency: "MXN", Category: "coffee", Priority: "normal",
+		CreditOK: !s.refund, Decision: "inventory", LineItems: store.JSON(lines), CreditSource: "book", Unpaid: s.customer == sampleAccount}
+	body := orderBody(event, id, s.customer, s.amount, s.lines...)
+	if o.Unpaid {
+		body = strings.TrimSuffix(body, "}") + `,"unpaid":true}`
+	}
+	digest := sha256.Sum256([]byte(body))
+	d := store.Decision{Order: o, Draws: o.Unpaid, Event: store.Event{EventID: event, OrderID: id, Body: store.Text(body), Digest: digest[:], Outcome: "decided"}}
+	for _, l := range s.lines {
+		d.Tickets = append(d.Tickets, store.NewTicket{OrderID: id, EffectType: store.TicketInventorySync,
+			Payload: fmt.Sprintf(`{"sku":%q,"quantity":%d}`, l.SKU, l.Quantity), Key: store.Key(store.LedgerInventory, id, l.SKU)})
+	}
+	if s.refund {
+		o.Decision = "refund"
+		d.Tickets = []store.NewTicket{{OrderID: id, EffectType: store.TicketIssueRefund, Payload: store.RefundPayload(s.amount, "MXN"), Key: store.Key(store.LedgerRefund, id)}}
+	}
+	_, err = tx.Record(d)
+	return err
+}
+
+// carryOut plays the relay for the sale's tickets.
+func (s sampleSale) carryOut(tx *store.Tx) error {
+	c, err := tx.Claim(store.ClaimRequest{Holder: "demo", Limit: 10, Lease: time.Minute})
+	switch {
+	case err != nil || len(c.Tickets) == 0:
+	case s.refusal != "":
+		_, err = tx.Bury(c.Token, c.Tickets[0].ID, s.refusal)
+	case s.refund:
+		_, err = tx.SettleLocal(c.Token, c.Tickets, store.LedgerRefund)
+	default:
+		_, err = tx.SettleLocal(c.Token, c.Tickets, store.LedgerInventory)
+	}
+	return err
+}
