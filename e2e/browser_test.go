@@ -172,7 +172,7 @@ func (b *browser) violations(t *testing.T) []string {
 	source := must(os.ReadFile("testdata/axe/axe.min.js"))(t)
 	b.must(t, chromedp.Evaluate(string(source), nil))
 	var text string
-	b.eval(t, `axe.run(document).then(r => JSON.stringify(r.violations.map(v => v.id + ": " + v.nodes.map(n => n.target + " " + (n.any[0] ? n.any[0].message : "")).slice(0, 3).join(" | "))))`, &text)
+	b.eval(t, `axe.run(document, {resultTypes: ["violations"], preload: false}).then(r => JSON.stringify(r.violations.map(v => v.id + ": " + v.nodes.map(n => n.target + " " + (n.any[0] ? n.any[0].message : "")).slice(0, 3).join(" | "))))`, &text)
 	var all []string
 	if err := json.Unmarshal([]byte(text), &all); err != nil {
 		t.Fatal(err)
@@ -190,4 +190,27 @@ func (b *browser) strangers(origin string) (all []string) {
 		}
 	}
 	return all
+}
+
+// stayedHome fails if a request left the origin or a script has failed.
+func (b *browser) stayedHome(t *testing.T, origin string) {
+	t.Helper()
+	if left := b.strangers(origin); len(left) > 0 {
+		t.Errorf("requests left the origin: %q", left)
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if len(b.complaints) > 0 {
+		t.Errorf("the browser complains: %q", b.complaints)
+	}
+}
+
+// open loads a page that must exist.
+func (b *browser) open(t *testing.T, url string) {
+	t.Helper()
+	b.must(t, chromedp.Navigate(url))
+	var fine bool
+	if b.eval(t, `!!document.querySelector("main:not(.p-error)")`, &fine); !fine {
+		t.Errorf("%s is an error page", url)
+	}
 }

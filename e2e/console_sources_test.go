@@ -77,10 +77,5 @@ func TestSourcePages(t *testing.T) {
 	if out, _, _ := run(t, nil, p.exe, "sql", "SELECT payload FROM outbox", "--db", p.file); len(out) == 0 {
 		t.Error("no refund was decided")
 	}
-	if left := b.strangers(base); len(left) > 0 {
-		t.Errorf("requests left the origin: %q", left)
-	}
-	if len(b.complaints) > 0 {
-		t.Errorf("the browser complains: %q", b.complaints)
-	}
+	b.stayedHome(t, base)
 }

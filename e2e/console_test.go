@@ -74,12 +74,7 @@ func TestConsoleLooks(t *testing.T) {
 			b.looksRight(t, l, name)
 		}
 	}
-	if left := b.strangers(base); len(left) > 0 {
-		t.Errorf("requests left the origin: %q", left)
-	}
-	if len(b.complaints) > 0 {
-		t.Errorf("the browser complains: %q", b.complaints)
-	}
+	b.stayedHome(t, base)
 }
 
 // looksRight checks the page that is open.

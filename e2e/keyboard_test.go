@@ -107,7 +107,7 @@ func TestTabReachesEverything(t *testing.T) {
 				}
 			}
 			var left string
-			b.eval(t, `[...document.querySelectorAll("a[href], button, input:not([type=hidden]), select, textarea, summary")].filter(e => e.getClientRects().length && !e.dataset.reached).map(e => e.outerHTML.slice(0, 100)).join("\n")`, &left)
+			b.eval(t, `[...document.querySelectorAll("a[href], button, input:not([type=hidden]), select, textarea, summary")].filter(e => e.checkVisibility({visibilityProperty: true}) && !e.dataset.reached).map(e => e.outerHTML.slice(0, 100)).join("\n")`, &left)
 			if left != "" {
 				t.Errorf("%s, %s: Tab does not reach %s", path, l.name, left)
 			}

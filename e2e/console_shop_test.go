@@ -1,0 +1,122 @@
+package e2e
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"regexp"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/chromedp/cdproto/page"
+	"github.com/chromedp/chromedp"
+)
+
+// sampleShop serves the demo's week in a zone where it is evening, so that its last hours are all of today.
+func sampleShop(t *testing.T) (p *proof, base string) {
+	p = onFile(t, builtProgram(t))
+	if err := SampleWeek(t.Context(), p.file); err != nil {
+		t.Fatal(err)
+	}
+	west := (time.Now().UTC().Hour()-20+36)%24 - 12
+	return p, must(p.serve("", "--zone", fmt.Sprintf("Etc/GMT%+d", west)))(t).url
+}
+
+// shopPages are the pages of a shop's day. first selects the row that a phone must show without scrolling.
+var shopPages = []struct{ name, path, first string }{
+	{"counter", "/", "#headline"},
+	{"orders", "/orders", ".list li"},
+	{"search", "/search?q=pena", ".list li"},
+	{"owed", "/orders/ORD-3035", ".primary"},
+	{"twin", "/orders/ORD-3039", "#headline"},
+	{"slip", "/orders/ORD-3035/slip", "#print"},
+	{"attention", "/attention", ".cause :is(h2, h3)"},
+	{"day", "/day", ".takings dl div"},
+	{"month", "/day?span=month", ".takings dl div"},
+	{"customers", "/customers", ".list li"},
+	{"customer", "/customers/CUS-13", ".lead"},
+	{"import", "/credit/import", "h1"},
+	{"reconcile", "/reconcile", "input[type=file]"},
+	{"settings", "/settings", "h2"},
+	{"source", "/settings/edit?kind=source&preset=shopify@1", "h1"},
+	{"gateway", "/settings/edit?kind=refund&name=refund", "h1"},
+	{"alert", "/settings/edit?kind=alert&name=alert", "h1"},
+	{"letterhead", "/settings/shop", "h1"},
+}
+
+// The shop's pages look as TestConsoleLooks wants the others, begin within a phone's first screen and have no technical word.
+func TestShopPages(t *testing.T) {
+	b := newBrowser(t)
+	_, base := sampleShop(t)
+	for _, l := range []screen{{"phone", 320, 568, "light", "es-MX"}, {"dark", 1200, 900, "dark", "en-GB"}} {
+		b.lookLike(t, l)
+		for _, p := range shopPages {
+			b.open(t, base+p.path)
+			b.inFirstScreen(t, l, p.name, "main "+p.first)
+			b.looksRight(t, l, "shop-"+p.name)
+			b.speaksPlainly(t, p.name)
+		}
+		b.open(t, base+"/rail")
+		b.inFirstScreen(t, l, "rail", "main tbody tr a")
+		b.until(t, "five entries in one line", `[...document.querySelectorAll("header nav > ul > li")].filter(e => e.offsetTop === 0).length === 5`)
+		b.click(t, "#more summary")
+		b.inFirstScreen(t, l, "menu", "#more .technical li:last-child")
+		b.looksRight(t, l, "shop-menu")
+	}
+	b.stayedHome(t, base)
+}
+
+func (b *browser) inFirstScreen(t *testing.T, l screen, name, selector string) {
+	t.Helper()
+	var bottom float64
+	b.eval(t, fmt.Sprintf(`document.querySelector(%q)?.getBoundingClientRect().bottom ?? 0`, selector), &bottom)
+	if bottom <= 0 || bottom > float64(l.height) {
+		t.Errorf("%s, %s: %s ends at %.0f px of %d", name, l.name, selector, bottom, l.height)
+	}
+}
+
+// technicalWords belong under "Technical". In Spanish, "comanda" without an article is the program's name.
+var technicalWords = regexp.MustCompile(`(?i)\b(tickets?|rail|graph|truth|relays?|outbox|ledger|payload|lease|dead|effects?|` +
+	`comandas|(la|una|esta|1) comanda|comanda \d|riel|grafo|la verdad|libro mayor|muertas?|efectos?)\b.{0,30}`)
+
+// speaksPlainly reads the open page, folded parts too, except those that are marked as technical or as code.
+func (b *browser) speaksPlainly(t *testing.T, name string) {
+	t.Helper()
+	var text string
+	b.eval(t, `(() => {
+		const copy = document.body.cloneNode(true);
+		copy.querySelectorAll(".technical, code, pre").forEach(e => e.remove());
+		copy.querySelectorAll("*").forEach(e => e.append(" ", e.ariaLabel ?? "", " "));
+		return document.title + " " + copy.textContent;
+	})()`, &text)
+	if found := technicalWords.FindAllString(text, -1); found != nil {
+		t.Errorf("%s has technical words: %q", name, found)
+	}
+}
+
+// A customer's receipt is one sheet, on office paper and on a roll of 80 mm. So is the day.
+func TestShopPrints(t *testing.T) {
+	b := newBrowser(t)
+	p, base := sampleShop(t)
+	var lines []line
+	for i := range 30 {
+		lines = append(lines, line{fmt.Sprint("CF-ARA-", 100+i), 2})
+	}
+	must(p.client.order(t.Context(), base, orderBody("EVT-LONG", "LONG", "CUS-7", "10800.00", lines...)))(t)
+	const letter = 216
+	for path, millimetres := range map[string]float64{"/orders/LONG/slip?paper=page": letter, "/orders/LONG/slip?paper=80&lang=es": 80, "/day": letter} {
+		b.open(t, base+path)
+		var pdf []byte
+		b.must(t, chromedp.ActionFunc(func(ctx context.Context) (err error) {
+			pdf, _, err = page.PrintToPDF().WithPreferCSSPageSize(true).Do(ctx)
+			return err
+		}))
+		sheets := regexp.MustCompile(`/MediaBox \[0 0 ([\d.]+)`).FindAllSubmatch(pdf, -1)
+		if len(sheets) != 1 {
+			t.Errorf("%s prints on %d sheets", path, len(sheets))
+		} else if wide := must(strconv.ParseFloat(string(sheets[0][1]), 64))(t) / 72 * 25.4; math.Abs(wide-millimetres) > 1 {
+			t.Errorf("%s prints %.0f mm wide, want %.0f", path, wide, millimetres)
+		}
+	}
+}
