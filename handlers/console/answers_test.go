@@ -76,7 +76,7 @@ func TestDoneRefundFails(t *testing.T) {
 	s.confirmed(retry).wants(200, "tried again")
 	s.get("/tickets/1").wants(200, "Earlier key", "k-1").never(`value="fail"`)
 	s.lang = "es"
-	s.get("/orders/ORD-1").wants(200, "clave k-1 retirada", "falló después", "fallo en el destino anotado")
+	s.get("/orders/ORD-1").wants(200, "clave k-1 retirada", "falló después", "falla en el destino anotada")
 }
 
 func TestHoldIsShownAndEnded(t *testing.T) {

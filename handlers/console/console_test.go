@@ -220,7 +220,7 @@ func TestCounterSays(t *testing.T) {
 		t.Error("it says both")
 	}
 	s.lang = "es"
-	s.get("/").wants(200, "Requiere su atención: 1 cliente", "LABORATORIO")
+	s.get("/").wants(200, "Requiere su atención: 1 cliente", "SIMULADO")
 	s.lang = "en"
 	s.update(func(tx *store.Tx) error {
 		_, err := tx.MakeReal([]store.TargetAddress{{Name: "refund", URL: "https://pay.example/x"}}, "test")
@@ -444,7 +444,7 @@ func TestRelayAndTargets(t *testing.T) {
 	s.get("/relay").wants(200, "Paused: no relay of this file claims anything.", "Resume all relays")
 	s.do("POST", "/relay", url.Values{"do": {"resume"}})
 	s.do("POST", "/targets/refund", url.Values{"do": {"pause"}, "reason": {"the bank asked"}})
-	s.get("/relay").wants(200, "the bank asked", "Resume refund", "Pause inventory")
+	s.get("/relay").wants(200, "the bank asked", "Resume refund", "Pause delivery")
 	s.get("/attention").wants(200, "find out why it was paused")
 	s.do("POST", "/targets/refund", url.Values{"do": {"resume"}})
 	s.get("/attention").wants(200, "Nothing needs you.")
@@ -471,7 +471,7 @@ func TestSearch(t *testing.T) {
 	}
 	s.get("/orders/"+url.PathEscape(odd)).wants(200, "Order "+odd, `"amount": 0.30`)
 	s.get("/orders?q=ORD%2F").wants(200, odd)
-	s.get("/orders/none").wants(404, "The file knows nothing of it.")
+	s.get("/orders/none").wants(404, "Check the address, or use the search.")
 	s.get("/tickets/99").wants(404)
 	s.get("/tickets/x").wants(404)
 }
@@ -500,7 +500,7 @@ func TestLanguageIsChosen(t *testing.T) {
 		t.Errorf("%d %v", p.status, p.header)
 	}
 	cookie := func(r *http.Request) { r.AddCookie(&http.Cookie{Name: languageCookie, Value: "es"}) }
-	s.do("GET", "/rail", nil, cookie).wants(200, "El riel")
+	s.do("GET", "/rail", nil, cookie).wants(200, "Riel de comandas")
 	for _, from := range []string{"https://evil.example/", "//evil.example", "/\\evil.example", "javascript:alert(1)", ""} {
 		if p := s.get("/language?code=en&from=" + url.QueryEscape(from)); p.header.Get("Location") != "/" {
 			t.Errorf("%q leads to %s", from, p.header.Get("Location"))

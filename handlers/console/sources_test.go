@@ -91,7 +91,7 @@ func TestSources(t *testing.T) {
 		return tx.PutSource(store.Source{Name: "tienda", PullError: "401 of the shop"})
 	})
 	s.lang = "es"
-	s.get("/sources").wants(200, "A prueba: sus pedidos", "Ningún servidor trabaja para él", "401 of the shop")
+	s.get("/sources").wants(200, "A prueba: sus pedidos", "Ningún servidor atiende este origen", "401 of the shop")
 }
 
 // Orders from before comanda decided anything are listed, and are no alarm.
@@ -189,7 +189,7 @@ func TestStockNotMoved(t *testing.T) {
 		t.Error("it says that goods were moved")
 	}
 	s.lang = "es"
-	s.get("/orders/shop%2F1").wants(200, "Aceptado para 1 línea: comanda no movió existencias")
+	s.get("/orders/shop%2F1").wants(200, "Se aceptó 1 artículo, pero comanda no movió existencias")
 	s.get("/orders/shop%2F1/receipt").wants(200, "verdict: accepted for 1 line: stock not moved by comanda")
 }
 

@@ -88,7 +88,7 @@ func TestStoryInBothLanguages(t *testing.T) {
 	s.bury(s.decide("ORD-1"), "rejected: 422")
 	s.get("/orders/ORD-1").wants(200, "Event EVT-ORD-1 accepted", "2154.00 MXN for customer CUS-7: no credit, so a refund", "Ticket 1 is dead: rejected: 422")
 	s.lang = "es"
-	s.get("/orders/ORD-1").wants(200, "Evento EVT-ORD-1 aceptado", "sin crédito, así que un reembolso", "Comanda 1 refund:ORD-1 puesta en el riel", "Comanda 1 muerta: rejected: 422")
+	s.get("/orders/ORD-1").wants(200, "Evento EVT-ORD-1 aceptado", "sin crédito, se reembolsa", "Comanda 1 refund:ORD-1 puesta en el riel", "Comanda 1 fallida: rejected: 422")
 }
 
 // Every message is used. Its id stands in a template or in the code, whole or as a prefix plus one of the program's words.
