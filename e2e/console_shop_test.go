@@ -30,6 +30,9 @@ var shopPages = []struct{ name, path, first string }{
 	{"search", "/search?q=pena", ".list li"},
 	{"owed", "/orders/ORD-3035", ".primary"},
 	{"twin", "/orders/ORD-3039", "#headline"},
+	{"refund", "/refund?order=ORD-3033", "#amount"},
+	{"confirm", "/rail/confirm?do=settle&id=66", "legend"},
+	{"payment", "/credit/confirm?customer=CUS-13&kind=payment&id=p1&amount=1500&currency=MXN", ".primary"},
 	{"slip", "/orders/ORD-3035/slip", "#print"},
 	{"attention", "/attention", ".cause :is(h2, h3)"},
 	{"day", "/day", ".takings dl div"},
@@ -56,6 +59,7 @@ func TestShopPages(t *testing.T) {
 			b.inFirstScreen(t, l, p.name, "main "+p.first)
 			b.looksRight(t, l, "shop-"+p.name)
 			b.speaksPlainly(t, p.name)
+			b.keepsAmountsWhole(t, p.name)
 		}
 		b.open(t, base+"/rail")
 		b.inFirstScreen(t, l, "rail", "main tbody tr a")
@@ -76,8 +80,24 @@ func (b *browser) inFirstScreen(t *testing.T, l screen, name, selector string) {
 	}
 }
 
+// keepsAmountsWhole fails if a line ends within the digits of an amount.
+func (b *browser) keepsAmountsWhole(t *testing.T, name string) {
+	t.Helper()
+	var broken []string
+	b.eval(t, `[...document.querySelectorAll("main *")].flatMap(e => [...e.childNodes]).filter(n => n.data).flatMap(n =>
+		[...n.data.matchAll(/(?<=MXN\s)[\d.,]+\d/g)].filter(m => {
+			const digits = new Range();
+			digits.setStart(n, m.index);
+			digits.setEnd(n, m.index + m[0].length);
+			return digits.getClientRects().length > 1;
+		}).map(m => m[0]))`, &broken)
+	if len(broken) > 0 {
+		t.Errorf("%s breaks amounts over two lines: %q", name, broken)
+	}
+}
+
 // technicalWords belong under "Technical". In Spanish, "comanda" without an article is the program's name.
-var technicalWords = regexp.MustCompile(`(?i)\b(tickets?|rail|graph|truth|relays?|outbox|ledger|payload|lease|dead|effects?|` +
+var technicalWords = regexp.MustCompile(`(?i)\b(tickets?|rail|graph|truth|relays?|outbox|ledger|payload|lease|dead|effects|` +
 	`comandas|(la|una|esta|1) comanda|comanda \d|riel|grafo|la verdad|libro mayor|muertas?|efectos?)\b.{0,30}`)
 
 // speaksPlainly reads the open page, folded parts too, except those that are marked as technical or as code.

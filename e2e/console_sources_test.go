@@ -62,6 +62,7 @@ func TestSourcePages(t *testing.T) {
 		for name, path := range pages {
 			b.must(t, chromedp.Navigate(base+path), chromedp.WaitReady("footer"))
 			b.looksRight(t, l, name)
+			b.speaksPlainly(t, name)
 		}
 	}
 	b.lookLike(t, looksAt[0])
@@ -72,7 +73,7 @@ func TestSourcePages(t *testing.T) {
 	b.looksRight(t, looksAt[0], "choose")
 	b.must(t, chromedp.SendKeys("#reason", "one sale"))
 	b.click(t, "main button.primary")
-	b.must(t, chromedp.WaitVisible("p.lead[role=status]"))
+	b.must(t, chromedp.WaitVisible("#flash"))
 	b.looksRight(t, looksAt[0], "chosen")
 	if out, _, _ := run(t, nil, p.exe, "sql", "SELECT payload FROM outbox", "--db", p.file); len(out) == 0 {
 		t.Error("no refund was decided")

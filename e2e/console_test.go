@@ -71,6 +71,7 @@ func TestConsoleLooks(t *testing.T) {
 		b.lookLike(t, l)
 		for name, path := range pages {
 			b.must(t, chromedp.Navigate(base+path), chromedp.WaitReady("footer"))
+			b.eval(t, `document.querySelector("#story")?.setAttribute("open", ""), true`, new(bool))
 			b.looksRight(t, l, name)
 		}
 	}
@@ -101,6 +102,11 @@ func (b *browser) looksRight(t *testing.T, l screen, name string) {
 			t.Errorf("%s, %s: lower than 44 px: %s", name, l.name, small)
 		}
 	}
+	b.keepPicture(t, l, name)
+}
+
+func (b *browser) keepPicture(t *testing.T, l screen, name string) {
+	t.Helper()
 	if dir := os.Getenv("COMANDA_SHOTS"); dir != "" {
 		var png []byte
 		b.must(t, chromedp.FullScreenshot(&png, 100))
@@ -128,7 +134,7 @@ func TestConsoleActs(t *testing.T) {
 		}
 		b.must(t, chromedp.SendKeys("#reason", reason))
 		b.click(t, "main button.primary")
-		b.must(t, chromedp.WaitVisible("p.lead[role=status]"))
+		b.must(t, chromedp.WaitVisible("#flash"))
 	}
 	act("/tickets/1", "", "retry", "", "the gateway is back")
 	act("/tickets/2", "", "resolve", "input[value=yes]", "seen at the bank")
@@ -165,6 +171,7 @@ func TestConsoleIsLive(t *testing.T) {
 	p, base := consoleShop(t)
 	b.must(t, chromedp.Navigate(base+"/orders/ORD-1"), chromedp.WaitReady("footer"))
 	b.until(t, "the stream", `document.querySelector("#livestate").className === "live"`)
+	b.click(t, "#story > summary")
 	b.eval(t, `(window.same = true, true)`, new(bool))
 	order := orderBody("EVT-LATE", "ORD-1", "CUS-9", "1.00", line{"A", 1})
 	if _, err := p.client.order(t.Context(), base, order); err != nil {
