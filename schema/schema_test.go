@@ -120,6 +120,7 @@ var good = map[string][]string{
 	"credit_book":     {"id", "1", "mode", "'order'"},
 	"credit_entries":  {"entry_key", "'k'", "customer_id", "'c'", "currency", "'MXN'", "kind", "'order'", "order_id", "'o'", "amount", "'1'", "balance", "'1'", "note", "''", "who", "''", "at", "1"},
 	"credit_balances": {"customer_id", "'c'", "currency", "'MXN'", "balance", "'1'"},
+	"part_refunds":    {"order_id", "'o'", "refund_id", "'r'", "effect_key", "'k'", "amount", "'1'", "to_account", "'0'", "line_items", "'[]'", "restock", "0", "at_shop", "'0'", "created_at", "1", "seq", "1"},
 	"credit_limits":   {"customer_id", "'c'", "currency", "'MXN'", "limit_amount", "'1.00'", "updated_at", "1"},
 	"attempts":        {"ticket_id", "1", "claim_token", "'t'", "begun_at", "1", "ended_at", "2", "outcome", "'failed'"},
 	"refused_bodies":  {"received_at", "1", "problem", "'bad-json'", "detail", "''", "body", "X''", "body_bytes", "0"},

@@ -148,11 +148,14 @@ func TestPartsHaveRulesOfTheirOwn(t *testing.T) {
 	wantNumber(t, s.db, 0, `SELECT count(*) FROM outbox WHERE effect_type = 'cancel'`)
 }
 
-func TestPartsInvariantSeesOneCent(t *testing.T) {
+func TestPartThenTakenBack(t *testing.T) {
 	s := soldShop(t)
-	s.giveBack("1", "154")
+	s.giveBack("1", "154", PartLine{SKU: "A", Quantity: "1"}, PartLine{SKU: "B", Quantity: "1"})
 	s.bring(2, "done")
 	s.do(func(tx *Tx) error { _, err := tx.BuryLine(s.tokens[1], s.ids[1], "out"); return err })
+	const released = `SELECT coalesce(sum(payload ->> 'quantity'), 0) FROM outbox WHERE idempotency_key LIKE `
+	wantNumber(t, s.db, 2, released+`'release:O:A%'`)
+	wantNumber(t, s.db, 0, released+`'release:O:B%'`) // it never went out
 	broken := `SELECT count(*) FROM (` + strings.TrimSuffix(sqlNoMoreThanPaid, ";") + `)`
 	wantNumber(t, s.db, 0, broken)
 	mustExec(t, raw(t, s.db.Path()), `UPDATE part_refunds SET amount = '154.01'`)
