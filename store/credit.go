@@ -1,6 +1,11 @@
 package store
 
-import "comanda/store/internal/engine"
+import (
+	"regexp"
+	"strings"
+
+	"comanda/store/internal/engine"
+)
 
 // Credit is one limit in the local credit book.
 type Credit struct {
@@ -69,10 +74,32 @@ const sqlTerms = `SELECT k.id, c.customer_id IS NOT NULL, coalesce(l.limit_amoun
 	UNION ALL SELECT c.customer_id, TRUE, coalesce(l.limit_amount, ''), ` + modeInForce + ` FROM customers AS c
 	LEFT JOIN credit_limits AS l ON l.customer_id = c.customer_id AND l.currency = $2 WHERE c.name_fold = $3 AND c.name_fold <> ''`
 
-// Terms finds an order's customer by id, byte for byte, or else by folded name.
-func (tx *Tx) Terms(customer, currency string) (terms Terms, err error) {
+// Terms finds an order's customer by id, byte for byte, or else by folded name, with its source in front or without.
+func (tx *Tx) Terms(customer, currency string) (Terms, error) {
+	terms, known, err := tx.termsAs(customer, customer, currency)
+	if known || err != nil {
+		return terms, err
+	}
+	if name := nameAtSource(customer); name != "" {
+		terms, _, err = tx.termsAs(customer, name, currency)
+	}
+	return terms, err
+}
+
+var sourcePrefix = regexp.MustCompile(`^[a-z0-9_-]{1,20}/`)
+
+// nameAtSource returns the name in an id such as "till/Doña Lupe". It is "" for a code, which holds only at its source.
+func nameAtSource(id string) string {
+	_, name, _ := strings.Cut(id, "/")
+	if nameIn(name) == "" && !strings.Contains(name, " ") || !sourcePrefix.MatchString(id) {
+		return ""
+	}
+	return name
+}
+
+func (tx *Tx) termsAs(customer, name, currency string) (terms Terms, known bool, err error) {
 	var named []Terms
-	err = tx.each(sqlTerms, []any{customer, currency, Fold(customer)}, func(scan func(...any) error) error {
+	err = tx.each(sqlTerms, []any{customer, currency, Fold(name)}, func(scan func(...any) error) error {
 		var t Terms
 		var inBook bool
 		var mode string
@@ -83,14 +110,14 @@ func (tx *Tx) Terms(customer, currency string) (terms Terms, err error) {
 		if t.CustomerID != customer {
 			named = append(named, t)
 		} else if terms = t; inBook || t.Limit != "" {
-			named = nil
+			named, known = nil, true
 			return engine.ErrEnough
 		}
 		return nil
 	})
 	if len(named) == 1 {
-		return named[0], err
+		return named[0], true, err
 	}
 	terms.Doubt = len(named) > 1
-	return terms, err
+	return terms, known || terms.Doubt, err
 }
