@@ -17,7 +17,7 @@ const (
 	EntryCharge  = "charge"  // a debt without an order
 )
 
-// Entry is one change of a customer's balance. Entries are never edited, and pruning keeps them.
+// Entry is one change of a customer's balance. Only Forget edits entries, and pruning keeps them.
 type Entry struct {
 	Seq        int64  `json:"seq"`
 	Key        string `json:"key"`
@@ -132,11 +132,11 @@ func (tx *Tx) addEntry(e *Entry) error {
 // ErrEntryReused is wrapped by NoteEntry when an id comes again with another customer or sum.
 var ErrEntryReused = errors.New("this id was used before")
 
-const sqlEntryByKey = `SELECT ` + entryColumns + ` FROM credit_entries WHERE entry_key = $1`
+const sqlEntryByKey = `SELECT ` + entryColumns + ` FROM credit_entries WHERE entry_key IN ($1, $2)`
 
 // NotedEntry returns the payment or charge with a person's id.
 func (tx *Tx) NotedEntry(kind, id string) (Entry, bool, error) {
-	return first(tx, sqlEntryByKey, []any{kind + ":" + id}, scanEntry)
+	return first(tx, sqlEntryByKey, []any{kind + ":" + id, forgottenKey(kind + ":" + id)}, scanEntry)
 }
 
 // NoteEntry writes a person's payment or charge once for its id, and returns the entry that stands. e.Amount is positive
@@ -147,7 +147,9 @@ func (tx *Tx) NoteEntry(id string, e Entry) (_ Entry, added bool, err error) {
 		e.Amount = Negated(e.Amount)
 	}
 	old, found, err := tx.NotedEntry(e.Kind, id)
-	if found && (old.CustomerID != e.CustomerID || old.Amount != e.Amount || old.Currency != e.Currency) {
+	if found && old.CustomerID == Forgotten {
+		err = fmt.Errorf("%w, for a customer who was forgotten since: if this %s is a new one, give it an id of its own", ErrEntryReused, e.Kind)
+	} else if found && (old.CustomerID != e.CustomerID || old.Amount != e.Amount || old.Currency != e.Currency) {
 		err = fmt.Errorf("%w, for %s %s of %q: give this %s an id of its own", ErrEntryReused, strings.TrimPrefix(old.Amount, "-"), old.Currency, old.CustomerID, e.Kind)
 	}
 	if err != nil || found {

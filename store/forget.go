@@ -38,13 +38,14 @@ const (
 	// Deliveries that are not known to be another customer's: of unpaid orders, for example.
 	sqlLooseOf = `SELECT id FROM (SELECT id, ` + idAtSource + ` AS wanted, CAST(CASE part WHEN 0 THEN body ELSE answer END AS TEXT) AS doc
 		FROM deliveries AS d JOIN delivery_bodies AS b ON b.delivery_id = id LEFT JOIN delivery_answers AS a ON a.delivery_id = id, (SELECT 0 AS part UNION SELECT 1)
-		WHERE id > $1 AND id <= $2 AND state <> 'held' AND NOT EXISTS (SELECT 1 FROM orders WHERE order_id = d.order_id AND customer_id <> '` + Forgotten + `'))
+		WHERE id > $1 AND id <= $2 AND ` + looseDelivery + `)
 	WHERE ` + namesWanted + ` GROUP BY id`
 	// A refused body that names no source, event or order may be of any source.
 	sqlRefusedOf = `SELECT id FROM (SELECT id, CAST(body AS TEXT) AS doc, CASE WHEN source IS NOT NULL THEN ` + idAtSource + `
 			WHEN bare AND coalesce(event_id, order_id) IS NULL THEN substr($3, instr($3, '/') + 1) ELSE $3 END AS wanted
 		FROM refused_bodies, (SELECT 0 AS bare UNION SELECT 1) WHERE id > $1 AND id <= $2) WHERE ` + namesWanted + ` GROUP BY id`
 
+	looseDelivery = `state <> 'held' AND NOT EXISTS (SELECT 1 FROM orders WHERE order_id = d.order_id AND customer_id <> '` + Forgotten + `')`
 	// The id as the row's source writes it; NULL for a customer of another source.
 	idAtSource = `CASE WHEN instr($3, source || '/') = 1 THEN substr($3, length(source) + 2) END`
 	// The ends of the paths under which senders name a customer. Elsewhere the same value is a quantity or another id.
@@ -57,10 +58,13 @@ const (
 		ELSE EXISTS (SELECT 1 FROM ` + customerPaths + ` WHERE instr(` + flatDoc + `, known.value || ':' || replace(wanted, ' ', '') || ',')) END`
 )
 
-// traces are the ids of the rows that name a customer.
-type traces struct{ orders, deliveries, refused []string }
+// traces are the spellings of a customer, and the ids of the rows that have one.
+type traces struct{ spellings, orders, deliveries, refused []string }
 
-func (db *DB) tracesOf(ctx context.Context, customer string) (t traces, err error) {
+func (db *DB) tracesOf(ctx context.Context, c Customer) (t traces, err error) {
+	if t.spellings, err = db.spellingsOf(ctx, c); err != nil {
+		return t, err
+	}
 	for _, search := range []struct {
 		slice, query string
 		into         *[]string
@@ -68,16 +72,18 @@ func (db *DB) tracesOf(ctx context.Context, customer string) (t traces, err erro
 		{sqlOrderSlice, sqlOrdersOf, &t.orders}, {sqlSaleSlice, sqlSalesOf, &t.orders}, {sqlEventSlice, sqlLateOf, &t.orders},
 		{sqlBodySlice, sqlLooseOf, &t.deliveries}, {sqlRefusedSlice, sqlRefusedOf, &t.refused},
 	} {
-		err := db.bySlice(ctx, search.slice, search.query, []any{customer}, func(ids []string) error {
-			*search.into = append(*search.into, ids...)
-			return nil
-		})
-		if err != nil {
-			return t, err
+		for _, spelling := range t.spellings {
+			err := db.bySlice(ctx, search.slice, search.query, []any{spelling}, func(ids []string) error {
+				*search.into = append(*search.into, ids...)
+				return nil
+			})
+			if err != nil {
+				return t, err
+			}
 		}
+		slices.Sort(*search.into)
+		*search.into = slices.Compact(*search.into)
 	}
-	slices.Sort(t.orders)
-	t.orders = slices.Compact(t.orders)
 	return t, nil
 }
 
@@ -85,10 +91,21 @@ func (db *DB) tracesOf(ctx context.Context, customer string) (t traces, err erro
 // while money, a ticket or a refusal of the customer is open. A run that was cut short is finished by the next.
 func (db *DB) Forget(ctx context.Context, customer, who string, seal Seal) (ForgetReport, error) {
 	removeAbandoned(filepath.Dir(db.Path())) // a killed replay leaves a whole copy
-	if err := db.View(ctx, func(tx *Tx) error { return tx.checkBalance(customer) }); err != nil {
+	var c Customer
+	err := db.View(ctx, func(tx *Tx) error {
+		terms, err := tx.Terms(customer, "") // not FindCustomer, which takes "cus-7" for "CUS-7"
+		if err != nil {
+			return err
+		}
+		if c, _, err = tx.Customer(terms.CustomerID); err != nil {
+			return err
+		}
+		return tx.checkBalance(c.ID)
+	})
+	if err != nil {
 		return ForgetReport{}, err
 	}
-	t, err := db.tracesOf(ctx, customer)
+	t, err := db.tracesOf(ctx, c)
 	if err != nil {
 		return ForgetReport{}, fmt.Errorf("search for the customer: %w", err)
 	}
@@ -97,14 +114,14 @@ func (db *DB) Forget(ctx context.Context, customer, who string, seal Seal) (Forg
 		err := db.inBatches(ctx, func(tx *Tx, i int) (bool, error) {
 			switch {
 			case i < r.Orders:
-				return true, tx.forgetOrder(t.orders[i], customer, seal, checkOnly)
+				return true, tx.forgetOrder(t.orders[i], t.spellings, seal, checkOnly)
 			case i < r.Orders+r.Deliveries:
 				id, _ := strconv.ParseInt(t.deliveries[i-r.Orders], 10, 64) // a rowid
 				return true, tx.forgetDelivery(id, checkOnly)
 			case checkOnly:
 				return false, tx.checkRefusals(t)
 			}
-			return false, tx.forgetRest(customer, who, t.refused, &r)
+			return false, tx.forgetRest(c.ID, who, t.refused, &r)
 		})
 		if err != nil {
 			return ForgetReport{}, err
@@ -144,7 +161,7 @@ var sqlForgetOrder = []string{
 		AND subject IN (SELECT 'ticket ' || id ` + ticketsOfOrder + ` UNION SELECT 'ticket ' || ticket_id FROM pruned_tickets WHERE order_id = $1)`,
 }
 
-func (tx *Tx) forgetOrder(orderID, customer string, seal Seal, checkOnly bool) error {
+func (tx *Tx) forgetOrder(orderID string, spellings []string, seal Seal, checkOnly bool) error {
 	s, err := tx.Story(orderID)
 	if err != nil {
 		return err
@@ -160,6 +177,10 @@ func (tx *Tx) forgetOrder(orderID, customer string, seal Seal, checkOnly bool) e
 	}
 	if checkOnly {
 		return nil
+	}
+	customer := spellings[0]
+	if s.Order != nil && slices.Contains(spellings, s.Order.CustomerID) {
+		customer = s.Order.CustomerID
 	}
 	if err := tx.forgetTerms(orderID, customer); err != nil {
 		return err

@@ -60,3 +60,45 @@ func TestForgetRemovesAnAbandonedCopy(t *testing.T) {
 		t.Error("the copy of a killed process is still there")
 	}
 }
+
+func TestForgetKnowsEverySpelling(t *testing.T) {
+	t.Parallel()
+	s := newTill(t)
+	for id, customer := range map[string]string{"1": "C-1", "2": "dona lupe", "till/3": "till/DOÑA LUPE", "4": "c-1", "5": "Otra Doña Lupe"} {
+		s.sell(pesos(id, customer, "5.00"))
+	}
+	c := claim(t, s.db, ClaimRequest{Limit: 5})
+	settleAll(t, s.db, c, c.Tickets...)
+	s.index()
+	update(t, s.db, func(tx *Tx) error {
+		return errors.Join(tx.NameCustomer("C-1", "Doña Lupe", "ana"),
+			tx.PutSale(Sale{OrderID: "pos/6", Source: "pos", State: SaleDecided, Sale: JSON(`{"customer_id":"pos/Dona Lupe"}`)}),
+			tx.KeepRefused(Refused{Source: "web", Problem: "invalid-order", Body: []byte(`{"customer_id":"do\u00f1a lupe"}`)}))
+	})
+	_, err := s.db.Forget(t.Context(), "C-1", "ana", sealFinished)
+	wantError(t, err, "dismiss it")
+	update(t, s.db, func(tx *Tx) error { _, err := tx.DismissRefused(1, "ana", ""); return err })
+	if r, err := s.db.Forget(t.Context(), "dona lupe", "ana", sealFinished); err != nil || r != (ForgetReport{Orders: 4, Refused: 1, Name: true}) {
+		t.Errorf("forgotten: %+v (%v)", r, err)
+	}
+	wantNumber(t, s.db, 0, `SELECT count(*) FROM orders WHERE (customer_id = '(forgotten)') = (order_id IN ('4', '5'))`)
+}
+
+func TestForgottenPaymentCountsOnce(t *testing.T) {
+	t.Parallel()
+	db := newTill(t).db
+	note := func(kind string) error {
+		return db.Update(t.Context(), func(tx *Tx) error {
+			_, _, err := tx.NoteEntry("1", Entry{Kind: kind, CustomerID: "C-1", Amount: "5.00", Currency: "MXN"})
+			return err
+		})
+	}
+	noError(t, errors.Join(note(EntryCharge), note(EntryPayment)))
+	_, err := db.Forget(t.Context(), "C-1", "ana", nil)
+	noError(t, err)
+	wantError(t, note(EntryPayment), "was forgotten")
+	wantError(t, note(EntryCharge), "was forgotten")
+	if a, err := db.Query(t.Context(), sqlNoBalanceWrong); err != nil || len(a.Rows) > 0 {
+		t.Errorf("wrong balances: %v (%v)", a.Rows, err)
+	}
+}
