@@ -2,6 +2,7 @@ package store
 
 import (
 	"maps"
+	"math"
 	"slices"
 	"strings"
 
@@ -22,7 +23,7 @@ const (
 	sqlCustomers = `SELECT ` + customerColumns + ` FROM customers AS c WHERE c.name_fold || ' ' || c.id_fold LIKE $1 ESCAPE '!'
 	AND (` + foldedLabel + `, c.customer_id) > ($2, $3)
 	AND ($4 = 'all' OR EXISTS (SELECT 1 FROM credit_balances AS o WHERE o.customer_id = c.customer_id))
-	ORDER BY ` + foldedLabel + `, c.customer_id`
+	ORDER BY ` + foldedLabel + `, c.customer_id LIMIT $5`
 )
 
 // Customers lists customers of the book.
@@ -36,8 +37,12 @@ func (tx *Tx) Customers(q CustomerQuery) ([]Customer, error) {
 		which = "open"
 	}
 	pattern := "%" + strings.NewReplacer("!", "!!", "%", "!%", "_", "!_").Replace(words[0]) + "%"
+	rows := q.Limit // spares the database a sort of the whole book
+	if len(words) > 1 || rows < 0 {
+		rows = math.MaxInt32
+	}
 	page := []Customer{}
-	err = tx.each(sqlCustomers, []any{pattern, Fold(after.Label()), after.ID, which}, func(scan func(...any) error) error {
+	err = tx.each(sqlCustomers, []any{pattern, Fold(after.Label()), after.ID, which, rows}, func(scan func(...any) error) error {
 		if len(page) == q.Limit {
 			return engine.ErrEnough
 		}

@@ -71,7 +71,10 @@ func (db *DB) Accept(ctx context.Context, fn func(*Tx) error) error {
 
 // View runs fn on one snapshot of the file, for 5 s at most. [engine.DB.View] lists the errors.
 func (db *DB) View(ctx context.Context, fn func(*Tx) error) error {
-	return db.file.View(ctx, db.inTx(fn))
+	return db.file.View(ctx, db.inTx(func(tx *Tx) error {
+		tx.readOnly = true
+		return fn(tx)
+	}))
 }
 
 func (db *DB) inTx(fn func(*Tx) error) func(*engine.Tx) error {
@@ -105,6 +108,9 @@ type Tx struct {
 	db   *DB
 	now  int64
 	wake bool // a ticket became due
+
+	readOnly bool
+	backlog  *unindexed // kept if readOnly
 
 	oneByOne   bool      // see forTickets
 	claimBegan time.Time // pauses that end after it still count, so that one claim tries a skipped ticket once

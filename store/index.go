@@ -144,7 +144,19 @@ type unindexed struct {
 	behind int64     // orders of the backlog that are left out
 }
 
-func (tx *Tx) unindexed() (u unindexed, err error) {
+// unindexed reads the backlog once for a snapshot, however many lists and totals a page has. Callers must not change it.
+func (tx *Tx) unindexed() (unindexed, error) {
+	if tx.backlog != nil {
+		return *tx.backlog, nil
+	}
+	u, err := tx.readUnindexed()
+	if err == nil && tx.readOnly {
+		tx.backlog = &u
+	}
+	return u, err
+}
+
+func (tx *Tx) readUnindexed() (u unindexed, err error) {
 	if u.IndexBacklog, err = tx.IndexBacklog(); err != nil {
 		return u, err
 	}

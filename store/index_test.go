@@ -275,3 +275,40 @@ func TestIndexPlans(t *testing.T) {
 		}
 	}
 }
+
+func TestNoticeMakesAnOrderNeedYou(t *testing.T) {
+	t.Parallel()
+	s := newTill(t)
+	s.sell(pesos("web/1", "C", "5.00"), "A")
+	update(t, s.db, func(tx *Tx) error {
+		return tx.PutSale(Sale{OrderID: "web/1", Source: "web", State: SaleDecided, Sale: JSON(`{}`)})
+	})
+	for _, notice := range []string{"cancelled", ""} {
+		s.index()
+		update(t, s.db, func(tx *Tx) error {
+			row, _, err := tx.Sale("web/1")
+			row.Notice = notice
+			return errors.Join(err, tx.PutSale(row))
+		})
+		if got := s.list(OrderFilter{State: OrderNeedsYou}).Rows; (len(got) == 1) != (notice != "") {
+			t.Errorf("with the notice %q, %d orders need you", notice, len(got))
+		}
+	}
+}
+
+func TestBacklogIsReadOnceASnapshot(t *testing.T) {
+	t.Parallel()
+	s := newTill(t)
+	s.sell(pesos("1", "C", "5.00"))
+	s.index()
+	s.sell(pesos("2", "C", "7.00"))
+	s.check(s.db.View(t.Context(), func(tx *Tx) error {
+		before, _ := tx.Totals(0, 2*tillOpens)
+		kept := tx.backlog
+		again, err := tx.Totals(0, 2*tillOpens)
+		if kept == nil || kept != tx.backlog || fmt.Sprint(before) != fmt.Sprint(again) {
+			t.Errorf("backlog %p, then %p; totals %v, then %v", kept, tx.backlog, before, again)
+		}
+		return err
+	}))
+}

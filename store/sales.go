@@ -60,6 +60,11 @@ func (tx *Tx) PutSale(s Sale) error {
 	if err != nil {
 		return err
 	}
+	if s.Notice != "" || s.Seq != 0 { // a notice comes or may go; a new order's sale has neither
+		if err := tx.orderChanged(s.OrderID); err != nil {
+			return err
+		}
+	}
 	var settled any
 	if s.State != SaleHeld {
 		settled = tx.now

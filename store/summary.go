@@ -38,6 +38,7 @@ type OrderSummary struct {
 	Source     string
 	State      string
 	Refunds    []RefundSummary
+	Payment    string   // the gateway's id of it, or ""
 	References []string // the gateway's ids of the payment and the refunds
 
 	number int64 // the order's rowid
@@ -98,7 +99,7 @@ func (tx *Tx) Summary(orderID string) (OrderSummary, bool, error) {
 
 // An order in comanda's own format has its payment's id in the body alone.
 const sqlSummaries = `SELECT o.rowid, o.order_id, o.customer_id, o.amount, o.currency, o.decision, o.decided_at, o.line_items, o.compensating, o.unpaid,
-	coalesce(e.source, ''), coalesce(s.payment_id, ''), CASE WHEN s.order_id IS NULL AND length(e.body) < 65536 THEN e.body END,
+	coalesce(e.source, ''), coalesce(s.payment_id, ''), coalesce(s.notice, ''), CASE WHEN s.order_id IS NULL AND length(e.body) < 65536 THEN e.body END,
 	CASE WHEN p.order_id IS NOT NULL THEN coalesce(p.refs, '{}') END
 	FROM orders AS o LEFT JOIN events AS e ON e.event_id = o.event_id LEFT JOIN sales AS s ON s.order_id = o.order_id
 	LEFT JOIN pruned_orders AS p ON p.order_id = o.order_id WHERE o.rowid IN (SELECT value FROM json_each($1)) ORDER BY o.rowid`
@@ -106,22 +107,26 @@ const sqlSummaries = `SELECT o.rowid, o.order_id, o.customer_id, o.amount, o.cur
 // scanSummary fills only the fields of the Order that a shop's pages show.
 func scanSummary(scan func(...any) error, s *OrderSummary) error {
 	var compensating, unpaid int64
-	var payment string
+	var payment, notice string
 	var body, prunedRefs []byte
 	err := scan(&s.number, &s.OrderID, &s.CustomerID, &s.Amount, &s.Currency, &s.Decision, &s.DecidedAt, (*[]byte)(&s.LineItems), &compensating, &unpaid,
-		&s.Source, &payment, &body, &prunedRefs)
+		&s.Source, &payment, &notice, &body, &prunedRefs)
 	var sent struct{ Refs struct{ Payment string } }
 	if s.pruned = prunedRefs != nil; s.pruned {
 		_ = json.Unmarshal(prunedRefs, &sent.Refs) // unreadable refs name no payment
 	} else if bytes.Contains(body, []byte(`"refs"`)) {
 		_ = json.Unmarshal(body, &sent)
 	}
-	s.addReference(cmp.Or(payment, sent.Refs.Payment))
+	s.Payment = cmp.Or(payment, sent.Refs.Payment)
+	s.addReference(s.Payment)
 	s.Compensating, s.CreditOK, s.State = compensating == 1, s.Decision == "inventory", OrderDelivered
 	if s.Unpaid = unpaid == 1; s.Unpaid && !s.CreditOK {
 		s.State = OrderDeclined
 	} else if s.Compensating || !s.CreditOK {
 		s.State = OrderClosed // until its refund is read
+	}
+	if notice != "" {
+		s.raise(OrderNeedsYou)
 	}
 	return err
 }

@@ -153,7 +153,11 @@ func (s *slipSheet) readDecided(tx *store.Tx, story store.Story, sale *mapping.S
 	if err != nil {
 		return nil, err
 	}
-	s.At = cmp.Or(s.At, row.DecidedAt)
+	summary, _, err := tx.Summary(row.OrderID)
+	if err != nil {
+		return nil, err
+	}
+	s.At, s.Payment = cmp.Or(s.At, row.DecidedAt), summary.Payment
 	if row.Unpaid && (row.Decision == triage.Refund || row.Compensating) {
 		s.Standing = "declined"
 	} else if row.Unpaid {

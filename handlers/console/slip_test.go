@@ -57,7 +57,7 @@ func TestSlipListsParts(t *testing.T) {
 	s := newShop(t)
 	s.update(func(tx *store.Tx) error {
 		_, err := tx.Record(store.Decision{
-			Event: store.Event{EventID: "E", OrderID: "ORD-1", Body: store.Text(`{}`), Digest: make([]byte, 32), Outcome: "decided"},
+			Event: store.Event{EventID: "E", OrderID: "ORD-1", Body: store.Text(`{"refs":{"payment":"pay_9"}}`), Digest: make([]byte, 32), Outcome: "decided"},
 			Order: &store.Order{OrderID: "ORD-1", EventID: "E", CustomerID: "Doña Lupe", Amount: "100.00", Currency: "MXN", Category: "coffee", Priority: "low",
 				CreditOK: true, Decision: "inventory", LineItems: store.JSON(`[{"sku":"CAFE","quantity":4}]`), CreditSource: "book"}})
 		for _, amount := range []string{"30.00", "0.10", "0.20", "7.77"} {
@@ -68,7 +68,7 @@ func TestSlipListsParts(t *testing.T) {
 		return errors.Join(err, refused)
 	})
 	s.gatewayConfirms(1, store.LedgerPartRefund, "re_1")
-	s.get(slipOfFirst).wants(200, "Doña Lupe", "4 × CAFE", "1 × CAFE", "re_1", "so farMXN 30.00", "Not confirmed yetMXN 0.30").never("\u00a07.77")
+	s.get(slipOfFirst).wants(200, "Doña Lupe", "pay_9", "4 × CAFE", "1 × CAFE", "re_1", "so farMXN 30.00", "Not confirmed yetMXN 0.30").never("\u00a07.77")
 }
 
 func TestLetterhead(t *testing.T) {
