@@ -15,7 +15,7 @@ import (
 // sendAgain is the confirmation for sending a ticket again whose outcome is unknown.
 const sendAgain = "send again"
 
-// actOn is POST /api/tickets/{id}/retry|discard|resolve|fail: it answers the ticket as it stands then, or 409.
+// actOn is POST /api/tickets/{id}/retry|discard|resolve|fail|settle: it answers the ticket as it stands then, or 409.
 func (s *Server) actOn(do string) echo.HandlerFunc {
 	return func(c echo.Context) error {
 		id, err := strconv.ParseInt(pathID(c), 10, 64)
@@ -41,7 +41,7 @@ func (s *Server) actOn(do string) echo.HandlerFunc {
 	}
 }
 
-// actOnMany is POST /api/tickets/retry|discard|resolve|fail {"ids":[…]}: over exactly these tickets, each of which
+// actOnMany is POST /api/tickets/retry|discard|resolve|fail|settle {"ids":[…]}: over exactly these tickets, each of which
 // may be refused for itself; with "preview":true or ?preview=1 it only tells what it would do.
 func (s *Server) actOnMany(do string) echo.HandlerFunc {
 	return func(c echo.Context) error {
@@ -82,6 +82,7 @@ var actFields = map[string][]string{
 	store.ActDiscard: {"reason", "seen"},
 	store.ActFail:    {"reason", "seen"},
 	store.ActResolve: {"happened", "reference", "reason", "seen"},
+	store.ActSettle:  {"happened", "reference", "reason", "seen"},
 }
 
 // readAct reads the body of an act. Nothing but the fields of that act may stand in it: a mistyped "confirm"
@@ -105,7 +106,7 @@ func (s *Server) readAct(c echo.Context, do string, more ...string) (act acts.Ac
 		return act, false, badRequest(fmt.Sprintf("to confirm, %q must be %q", "confirm", sendAgain))
 	}
 	act.SendAgain, act.Happened = confirm != "", happened != nil && *happened
-	if do == store.ActResolve && happened == nil {
+	if (do == store.ActResolve || do == store.ActSettle) && happened == nil {
 		return act, false, badRequest(`say whether it happened: "happened" must be true or false`)
 	}
 	return act, preview, nil

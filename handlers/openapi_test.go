@@ -259,7 +259,8 @@ func (a answered) tickets() {
 		a.do("GET", path, "", 200)
 	}
 	a.do("GET", "/api/tickets/99", "", 404)
-	for act, body := range map[string]string{"retry": `{}`, "discard": `{"reason":"r"}`, "fail": `{"reason":"r"}`, "resolve": `{"happened":true,"reference":"x","reason":"r"}`} {
+	for act, body := range map[string]string{"retry": `{}`, "discard": `{"reason":"r"}`, "fail": `{"reason":"r"}`, "settle": `{"happened":true,"reason":"r"}`,
+		"resolve": `{"happened":true,"reference":"x","reason":"r"}`} {
 		a.do("POST", "/api/tickets/99/"+act, body, 404)
 		a.do("POST", "/api/tickets/"+act+"?preview=1", `{"ids":[1,99],`+strings.TrimPrefix(strings.Replace(body, "{}", `{"reason":"r"}`, 1), "{"), 200)
 	}
@@ -278,6 +279,9 @@ func (a answered) tickets() {
 	a.do("POST", "/api/tickets/3/fail", `{"reason":"r"}`, 409)
 	a.r.exec(`UPDATE outbox SET accepted_at = 1 WHERE id = 1`)
 	a.do("POST", "/api/tickets/1/fail", `{"reason":"r"}`, 200)
+	a.do("POST", "/api/tickets/1/settle", `{"reason":"r"}`, 400)
+	a.do("POST", "/api/tickets/1/settle", `{"happened":true,"reason":"r"}`, 200)
+	a.do("POST", "/api/tickets/1/settle", `{"happened":true,"reason":"r"}`, 409)
 	a.do("POST", "/api/tickets/1/retry", `{"confirm":"send again"}`, 200)
 }
 

@@ -62,7 +62,7 @@ func (s *Server) routes() []access.Route {
 		act(http.MethodPost, "/api/relay/pause", s.pauseRelay),
 		act(http.MethodPost, "/api/relay/resume", s.resumeRelay),
 	)
-	for _, do := range []string{store.ActRetry, store.ActDiscard, store.ActResolve, store.ActFail} {
+	for _, do := range []string{store.ActRetry, store.ActDiscard, store.ActResolve, store.ActFail, store.ActSettle} {
 		all = append(all, act(http.MethodPost, "/api/tickets/"+do, s.actOnMany(do)), act(http.MethodPost, "/api/tickets/:id/"+do, s.actOn(do)))
 	}
 	if s.opt.Metrics != nil {

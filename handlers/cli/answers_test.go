@@ -72,3 +72,11 @@ func TestShopFlag(t *testing.T) {
 	}
 	commandsOn(t, path)(0, "centro", "doctor")
 }
+
+func TestRefundIsSettledByHandOnce(t *testing.T) {
+	run := commandsOn(t, deadTickets(t, 1))
+	run(2, "--reason", "tickets", "settle", "1")
+	run(0, "1 effect as happened", "tickets", "settle", "1", "--reason", "paid in cash")
+	run(1, "left alone", "tickets", "settle", "1", "--reason", "paid in cash")
+	run(1, "left alone", "tickets", "retry", "1")
+}

@@ -262,6 +262,7 @@ type ticketsCmd struct {
 	Retry   ticketRetryCmd   `cmd:"" help:"Retry dead tickets, or waiting ones at once; tickets in review need --confirm."`
 	Discard ticketDiscardCmd `cmd:"" help:"Give up on tickets that were not carried out."`
 	Resolve ticketResolveCmd `cmd:"" help:"State whether tickets with an unknown or pending outcome happened."`
+	Settle  ticketSettleCmd  `cmd:"" help:"Note failed tickets as done by hand, such as a refund paid in cash."`
 	Fail    ticketFailCmd    `cmd:"" help:"State that done or pending refunds have failed at the gateway; they go to review."`
 }
 

@@ -35,6 +35,15 @@ type ticketResolveCmd struct {
 	Reference   string `env:"-" placeholder:"TEXT" help:"The target's own id, or whom was asked."`
 }
 
+type ticketSettleCmd struct {
+	actFlags
+	Reference string `env:"-" placeholder:"TEXT" help:"The number of a voucher or a transfer."`
+}
+
+func (c *ticketSettleCmd) Run(s *session) error {
+	return s.act(c.actFlags, store.TicketAct{Do: store.ActSettle, Happened: true, Reference: c.Reference, Reason: c.Reason})
+}
+
 func (c *ticketRetryCmd) Run(s *session) error {
 	if c.Confirm != "" && c.Confirm != "send again" {
 		return Usage(errors.New("--confirm takes the words 'send again' and no others"))
