@@ -56,6 +56,9 @@ type Visitor struct {
 // MayOperate reports whether the visitor may change something.
 func (v Visitor) MayOperate() bool { return v.Role == store.RoleOperate }
 
+// ByToken reports whether the visitor came in with a token.
+func (v Visitor) ByToken() bool { return strings.HasPrefix(v.Who, "token ") }
+
 // Refusal says why a visitor is not let in.
 type Refusal struct {
 	Status int    // 401 or 403

@@ -60,27 +60,45 @@ func CheckName(name string) (fault string) {
 // ErrBusy, or the store's error.
 func (g *Gate) Login(r *http.Request, name, password string) (key string, err error) {
 	l := g.newLogin(r, name)
-	if err := l.mayTry(); err != nil {
-		return "", err
-	}
-	leave, err := g.hashing.enter(r.Context())
+	account, err := l.check(password)
 	if err != nil {
 		return "", err
-	}
-	defer leave()
-	account, err := l.charge()
-	if err != nil {
-		return "", err
-	}
-	right, err := g.verify(account.Password, password)
-	if err != nil || !right || len(password) > 4*mostPassword {
-		return "", errors.Join(err, ErrWrongLogin)
 	}
 	before, _, err := g.bySession(r)
 	if err != nil {
 		return "", err
 	}
 	return l.begin(account, before)
+}
+
+// Confirm checks the password of a visitor who is logged in. It has Login's errors, and shares its limit of tries.
+func (g *Gate) Confirm(r *http.Request, name, password string) error {
+	l := g.newLogin(r, name)
+	if _, err := l.check(password); err != nil {
+		return err
+	}
+	return g.db.Update(l.ctx, func(tx *store.Tx) error { return tx.ForgiveLogin(l.debts) })
+}
+
+// check counts the try, and returns the account if the password is its own.
+func (l *login) check(password string) (account store.Account, err error) {
+	if err := l.mayTry(); err != nil {
+		return account, err
+	}
+	leave, err := l.hashing.enter(l.ctx)
+	if err != nil {
+		return account, err
+	}
+	defer leave()
+	account, err = l.charge()
+	if err != nil {
+		return account, err
+	}
+	right, err := l.verify(account.Password, password)
+	if err != nil || !right || len(password) > 4*mostPassword {
+		return account, errors.Join(err, ErrWrongLogin)
+	}
+	return account, nil
 }
 
 // login is one try.

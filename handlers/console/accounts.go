@@ -25,6 +25,37 @@ func (v *visit) refuseAccess(err error) error {
 	return err
 }
 
+// mayChangeAccess guards a change to an account, or to tokens if account is "". An open browser or a token is not enough
+// for it. A visitor at this machine who needs no login has no password to give.
+func (c *Console) mayChangeAccess(v *visit, account, password string) error {
+	you := access.VisitorOf(v.Context)
+	if you.ByToken() {
+		return refusal{http.StatusForbidden, "error.forbidden", ""}
+	}
+	if you.Account == "" {
+		return nil
+	}
+	err := v.view(func(tx *store.Tx) error {
+		admin, _, err := tx.Account(access.Admin)
+		if admin.Role == store.RoleOperate && you.Account != access.Admin && you.Account != account {
+			return accessFault("access.only_admin")
+		}
+		return err
+	})
+	if err == nil {
+		err = c.gate.Confirm(v.Request(), you.Account, password)
+	}
+	switch {
+	case errors.As(err, new(*access.TooManyTries)):
+		return accessFault("access.wait")
+	case errors.Is(err, access.ErrBusy):
+		return accessFault("login.busy")
+	case errors.Is(err, access.ErrWrongLogin):
+		return accessFault("access.not_yours")
+	}
+	return err
+}
+
 // accountChange is a form about one account.
 type accountChange struct {
 	do         string // "add", "password", "role" or "remove"
@@ -40,6 +71,9 @@ func (c *Console) changeAccount(v *visit) error {
 		return err
 	}
 	change, err := c.readAccountChange(v, f)
+	if err == nil {
+		err = c.mayChangeAccess(v, change.name, f.Get("yours"))
+	}
 	if err == nil {
 		err = c.opt.DB.Update(v.Request().Context(), func(tx *store.Tx) error { return change.apply(tx, v.who()) })
 	}
@@ -113,6 +147,9 @@ func (c *Console) addToken(v *visit) error {
 	}
 	if access.CheckName(name) != "" {
 		return v.refuseAccess(accessFault("access.bad_name"))
+	}
+	if err := c.mayChangeAccess(v, "", f.Get("yours")); err != nil {
+		return v.refuseAccess(err)
 	}
 	token, secret := access.NewToken()
 	err = c.opt.DB.Update(v.Request().Context(), func(tx *store.Tx) error {

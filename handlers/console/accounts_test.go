@@ -43,3 +43,28 @@ func TestTokenIsShownOnce(t *testing.T) {
 	s.do("GET", "/settings", nil, viewer).wants(200).never("old.example")
 	s.do("GET", editRefund, nil, viewer).wants(403)
 }
+
+func TestAccessChangesNeedTheVisitorsPassword(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	form := func(do, name, yours string) url.Values {
+		seen := s.count(`SELECT coalesce(max(changed_at), 0) FROM accounts WHERE name = '` + name + `'`)
+		return url.Values{"do": {do}, "name": {name}, "role": {"operate"}, "seen": {fmt.Sprint(seen)}, "password": {goodPassword}, "again": {goodPassword}, "yours": {yours}}
+	}
+	s.do("POST", "/settings/accounts", form("add", "ana", ""))
+	cookie := s.login("ana")
+	ana := func(r *http.Request) { away(r); r.Header.Set("Cookie", cookie) }
+	s.do("GET", "/sessions", nil, ana).wants(200, `name="yours"`)
+	s.do("POST", "/settings/tokens", form("", "t", ""), ana).wants(303)
+	token := regexp.MustCompile(`comanda_\w{52}`).FindString(s.do("POST", "/settings/tokens", form("", "t", goodPassword), ana).wants(200).body)
+	s.do("POST", "/settings/accounts", form("add", "eva", ""), func(r *http.Request) { r.Header.Set("Authorization", "Bearer "+token) }).wants(403)
+	for _, step := range []struct {
+		do, name, yours string
+		accounts        int64
+	}{{"add", "admin", "wrong", 1}, {"add", "admin", goodPassword, 2}, {"remove", "admin", goodPassword, 2}, {"remove", "ana", goodPassword, 1}} {
+		s.do("POST", "/settings/accounts", form(step.do, step.name, step.yours), ana).wants(303)
+		if n := s.count(`SELECT count(*) FROM accounts`); n != step.accounts {
+			t.Fatalf("%+v leaves %d accounts", step, n)
+		}
+	}
+}
