@@ -30,7 +30,7 @@ type Plan struct {
 	Changes   []Change            `json:"changes"`
 	Unchanged int                 `json:"unchanged"`
 	Faults    spreadsheet.Remarks `json:"faults,omitempty"`
-	Doubts    spreadsheet.Remarks `json:"doubts,omitempty"` // rows that may mean another customer
+	Doubts    spreadsheet.Remarks `json:"doubts,omitempty"` // rows that may mean another customer or limit
 	Notes     spreadsheet.Remarks `json:"notes,omitempty"`
 	Applied   bool                `json:"applied"`
 }
@@ -52,7 +52,7 @@ type planner struct {
 
 // Plan compares the list with the book.
 func (l List) Plan(tx *store.Tx) (Plan, error) {
-	p := planner{Plan: Plan{Faults: slices.Clone(l.faults), Notes: slices.Clone(l.notes)},
+	p := planner{Plan: Plan{Faults: slices.Clone(l.faults), Doubts: slices.Clone(l.doubts), Notes: slices.Clone(l.notes)},
 		tx: tx, similar: map[string]string{}, added: map[string]string{}, listed: map[[2]string]Change{}}
 	if err := p.readBook(); err != nil {
 		return Plan{}, err
@@ -70,7 +70,11 @@ func (l List) Plan(tx *store.Tx) (Plan, error) {
 	if len(p.Faults) > 0 || p.Changes == nil {
 		p.Changes = []Change{}
 	}
-	return p.Plan, nil
+	mode, err := tx.BookMode()
+	if mode == store.ModeOrder && len(p.Changes) > 0 {
+		p.Notes = append(p.Notes, noAccounts.With())
+	}
+	return p.Plan, err
 }
 
 // Apply plans anew and writes the changes. shown is the Digest of the plan that a person has confirmed, or "" for any

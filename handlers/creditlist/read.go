@@ -41,8 +41,8 @@ type Options struct {
 
 // List is a file that was read.
 type List struct {
-	entries       []entry
-	notes, faults spreadsheet.Remarks
+	entries               []entry
+	notes, doubts, faults spreadsheet.Remarks
 }
 
 type entry struct {
@@ -112,6 +112,9 @@ func oneForEachCurrency(s spreadsheet.Sheet, limits []int) bool {
 
 var scaled = regexp.MustCompile(`\b(miles|mil|millones|thousands|millions|000s?|k|cents|centavos)\b`)
 
+// cutNumber matches two cells that may be one number, cut at its comma.
+var cutNumber = regexp.MustCompile(`^\D*[1-9]\d{0,2},\d{3}(\.\d+)?$`)
+
 func (l *List) readSheet(s spreadsheet.Sheet, c columns, opt Options) {
 	for _, i := range s.Find(balanceNames...) {
 		l.notes.Add(spreadsheet.Place{Sheet: s.Name}, balanceIgnored.With(s.Header[i]))
@@ -132,6 +135,9 @@ func (l *List) readSheet(s spreadsheet.Sheet, c columns, opt Options) {
 			if limit.Negative {
 				e.faults = append(e.faults, negative.With(row.Cell(column).Text))
 			}
+			if whole, next := row.Cell(column).Text, row.Cell(column+1).Text; cutNumber.MatchString(whole+","+next) && !slices.Contains(slices.Concat(c.limits, c.id), column+1) {
+				l.doubts.Add(row.Place, cutLimit.With(whole, next))
+			}
 			if row.Faults != nil {
 				e.faults = row.Faults
 			}
@@ -142,6 +148,9 @@ func (l *List) readSheet(s spreadsheet.Sheet, c columns, opt Options) {
 
 // garbled finds the traces of a wrong encoding: Doña as DoÃ±a, Do¤a, Do–a or Do?a.
 var garbled = regexp.MustCompile(`\x{FFFD}|[ÃÂ][\x{80}-\x{BF}‘“‰š]|[a-zA-Z][¤¥¢£¡‚‡]|[a-z]Ž|[a-zA-Z][–—?][a-z]|\?\?`)
+
+// failedFormula matches #N/A, #REF!, #¿NOMBRE? and their like.
+var failedFormula = regexp.MustCompile(`^#(N/[AD]|[¡¿]?[\p{Lu}/0]+[!?])$`)
 
 func (c columns) customer(row spreadsheet.Row) entry {
 	name := row.Cell(c.name...).Text
@@ -154,7 +163,9 @@ func (c columns) customer(row spreadsheet.Row) entry {
 		e.faults = append(e.faults, noCustomer.With())
 	}
 	for _, text := range []string{e.id, e.name} {
-		if garbled.MatchString(text) {
+		if failedFormula.MatchString(text) {
+			e.faults = append(e.faults, formulaError.With(text))
+		} else if garbled.MatchString(text) {
 			e.faults = append(e.faults, wrongEncoding.With(text))
 		} else if text != "" && order.CheckID("", text) != "" {
 			e.faults = append(e.faults, badCustomer.With(text))

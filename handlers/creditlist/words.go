@@ -5,8 +5,8 @@ import "comanda/handlers/spreadsheet"
 type phrase = spreadsheet.Phrase
 
 // NoCurrency is the fault that Options.Currency mends.
-var NoCurrency = phrase{EN: "The limit has no currency. Choose one for all such rows, or add a column “Currency”.",
-	ES: "El límite no dice en qué moneda está. Elija una para todas las filas sin moneda o agregue la columna “Moneda”."}
+var NoCurrency = phrase{EN: "The limit has no currency; later rows without one are not listed. Choose one for all such rows, or add a column “Currency”.",
+	ES: "El límite no dice en qué moneda está; solo se señala la primera fila así. Elija una para todas las filas sin moneda o agregue la columna “Moneda”."}
 
 // Faults.
 var (
@@ -30,6 +30,8 @@ var (
 		ES: "“%s” tiene más de 100 caracteres o caracteres de control. Escríbalo de nuevo."}
 	wrongEncoding = phrase{EN: "“%s” has letters that were damaged by an encoding. Save the list as .xlsx or “CSV UTF-8”.",
 		ES: "“%s” tiene letras dañadas por la codificación. Guarde la lista como .xlsx o “CSV UTF-8”."}
+	formulaError = phrase{EN: "“%s” is the error of a formula. Write the customer in its place.",
+		ES: "“%s” es el error de una fórmula. Escriba el cliente en su lugar."}
 	negative = phrase{EN: "The limit “%s” is negative. Write 0 for no credit.",
 		ES: "El límite “%s” es negativo. Escriba 0 para no dar crédito."}
 	badAmount = phrase{EN: "%s is no amount in %s. Write at most %d decimals, and 15 digits before them.",
@@ -54,6 +56,10 @@ var (
 		ES: "“%s” repite la %s y cuenta una sola vez."}
 	bookCurrency = phrase{EN: "Limits without a currency are in %s, like all that you have.",
 		ES: "Los límites sin moneda se toman en %s, como todos los que ya tiene."}
-	balanceIgnored = phrase{EN: "The column “%s” is not read: an import never changes a balance.",
-		ES: "La columna “%s” no se lee: importar nunca cambia un saldo."}
+	balanceIgnored = phrase{EN: "The column “%s” is not read: an import never changes a balance. Note an old debt as a charge, on the customer's page or with `comanda credit charge`.",
+		ES: "La columna “%s” no se lee: importar nunca cambia un saldo. Registre una deuda anterior como cargo, en la página del cliente o con `comanda credit charge`."}
+	noAccounts = phrase{EN: "Limits are for each order alone, so sales on credit leave no debt. To keep balances, change the rule at the foot of Customers, or run `comanda credit mode account`.",
+		ES: "Los límites son por pedido, así que lo fiado no deja adeudo. Para llevar saldos, cambie la regla al final de Clientes o use `comanda credit mode account`."}
+	cutLimit = phrase{EN: "The limit is read as %s, and the next cell is “%s”. If they are one number, put quotation marks around it.",
+		ES: "El límite se lee como %s y la celda siguiente dice “%s”. Si son un solo número, póngalo entre comillas."}
 )

@@ -28,6 +28,9 @@ func (r *Report) compare(ctx context.Context, db *store.DB, st *statement, p per
 			outside++
 			continue
 		}
+		if refund != nil && refund.How == "local" {
+			r.Notes.Add(l.Place, onlySimulated.With(refund.OrderID))
+		}
 		r.add(Finding{Kind: kind, OrderID: orderOf[l], Ours: refund, Theirs: l})
 	}
 	if outside > 0 {

@@ -166,3 +166,13 @@ func BenchmarkMonth(b *testing.B) {
 		s.wants(file, Options{}, "500")
 	}
 }
+
+func TestCutRowAndSimulatedRefundAreNoted(t *testing.T) {
+	s := newShop(t)
+	s.order("1", "100.00", "refund", "")
+	s.update(func(tx *store.Tx) error { _, err := tx.TargetLocal("refund", "test"); return err })
+	s.update(func(tx *store.Tx) error { _, err := tx.Remember(1, store.LedgerRefund, "local"); return err })
+	if r := s.wants(head+"refund,,pi_1,-100", Options{}, "1"); !r.Notes.Has(undated) || !r.Notes.Has(onlySimulated) {
+		t.Errorf("notes: %v", r.Notes)
+	}
+}

@@ -67,6 +67,9 @@ func (st *statement) read(s spreadsheet.Sheet, c columns, l Layout, shop *time.L
 			st.faults.Add(row.Place, row.Faults...)
 		default:
 			r.readRow(row)
+			if !st.first.IsZero() && len(c["date"]) > 0 && row.Cell(c["date"]...).Text == "" && row.Line == s.Rows[len(s.Rows)-1].Line {
+				st.notes.Add(row.Place, undated.With())
+			}
 		}
 	}
 }

@@ -103,6 +103,10 @@ var (
 		ES: "No se compararon los reembolsos de otras pasarelas (%s)."}
 	failedThere = phrase{EN: "The refund %s has failed, and counts on neither side.",
 		ES: "El reembolso %s falló y no cuenta en ninguno de los dos lados."}
+	undated = phrase{EN: "The row has no date. If the file was cut off here, download it again.",
+		ES: "La fila no tiene fecha. Si el archivo quedó cortado aquí, descárguelo de nuevo."}
+	onlySimulated = phrase{EN: "comanda only simulated the refund of order %s. See at the gateway who made this one.",
+		ES: "comanda solo simuló el reembolso del pedido %s. Vea en la pasarela quién hizo este."}
 	remembered = phrase{EN: "Your choices are remembered for statements with these columns.",
 		ES: "Lo que eligió se recordará para los estados de cuenta con estas columnas."}
 )
