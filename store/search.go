@@ -25,6 +25,9 @@ type search struct {
 
 // understand makes a search of a text. held are the terms of sales that are no orders yet.
 func (r *indexReader) understand(text string, held []string) (s search, err error) {
+	if text, err = r.joinThousands(text, held); err != nil {
+		return s, err
+	}
 	words := searchWords(text)
 	words, s.ignored = words[:min(len(words), mostSearchWords)], slices.Clone(words[min(len(words), mostSearchWords):])
 	named, more, err := r.tx.namedBy(words)
@@ -44,6 +47,21 @@ func (r *indexReader) understand(text string, held []string) (s search, err erro
 		}
 	}
 	return s, nil
+}
+
+var spacedAmount = regexp.MustCompile(`(?:^|[\s$])([1-9]\d{0,2}(?:\p{Zs}\d{3})+(?:[.,]\d\d?)?)(?:\s|$)`)
+
+// joinThousands makes one word of "5 409" if an order has that amount. Otherwise they may be a number and an amount.
+func (r *indexReader) joinThousands(text string, held []string) (string, error) {
+	at := spacedAmount.FindStringSubmatchIndex(text)
+	if at == nil {
+		return text, nil
+	}
+	amount := strings.Join(strings.Fields(text[at[2]:at[3]]), "")
+	if c, err := r.firstKnown([]*condition{anyTerm(amountsOf(amount)...)}, held); c == nil || err != nil {
+		return text, err
+	}
+	return text[:at[2]] + amount + text[at[3]:], nil
 }
 
 // firstKnown returns the first condition that may hold for an order, or nil.

@@ -23,7 +23,7 @@ func TestSearchFinds(t *testing.T) {
 	finds := func(when string) {
 		for text, want := range map[string][]string{
 			"Doña Lupe 5,409": {lupe}, "Doña Lupe asks for her 5,409 pesos": {lupe}, "DON\u0303A": {lupe}, "lup": {lupe}, "lupe mol": nil,
-			"5409.00": {lupe}, "$5.409,00": {lupe}, "MXN 5409": {jose, lupe}, "5409,5": {jose}, "540": nil, "5,000": nil,
+			"5409.00": {lupe}, "$5.409,00": {lupe}, "MXN 5409": {jose, lupe}, "5409,5": {jose}, "5 409": {jose, lupe}, "540": nil, "5,000": nil,
 			"1042": {jose, lupe}, "#1042": {jose, lupe}, "ord1042": {jose}, "ord-104": {other, jose}, "SHOP/1042": {lupe}, "shop/9": nil,
 			"cafe": {other, jose}, "cafe-02": {other}, "perez jose": {jose}, "RE_3nxq9": {lupe}, "3nx": {lupe}, "%": nil, "\xff\x00": nil, "!delivered": nil,
 		} {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -123,16 +124,28 @@ type Posted struct {
 	Duplicate bool `json:"duplicate"` // it was noted before, and nothing changed
 }
 
+var mayBeThousands = regexp.MustCompile(`^[1-9]\d{0,2}\.\d{3}$`)
+
+// checkOnceID is order.CheckID for an id under which money counts once. A stray space would make it count again.
+func checkOnceID(name, id string) string {
+	if strings.TrimSpace(id) != id {
+		return name + " must not begin or end with a space"
+	}
+	return order.CheckID(name, id)
+}
+
 // Check returns a Problem for a posting that is not valid.
 func (p Posting) Check() error {
 	amount, err := order.ParseAmount(p.Amount, p.Currency)
-	switch fault := order.CheckID("the id", p.ID); {
+	switch fault := checkOnceID("the id", p.ID); {
 	case p.Kind != store.EntryPayment && p.Kind != store.EntryCharge:
 		return Problem("note a payment or a charge")
 	case fault != "":
 		return Problem(fault + ": give a receipt's number, for example")
 	case err != nil:
 		return Problem("the amount " + err.Error())
+	case mayBeThousands.MatchString(p.Amount) && len(amount.String()) < len(p.Amount):
+		return Problem(fmt.Sprintf("the amount %s can be read in two ways: write %s or %s", p.Amount, strings.Replace(p.Amount, ".", "", 1), amount.String()))
 	case amount.IsZero():
 		return Problem("the amount must be more than 0")
 	}

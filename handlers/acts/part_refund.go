@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 
-	"comanda/handlers/order"
 	"comanda/store"
 )
 
@@ -21,7 +20,7 @@ type PartReport struct {
 // GiveBack gives a part of an order back, or previews that. Its error may be a Problem, a *store.PartRefusal or
 // store.ErrNotFound.
 func GiveBack(ctx context.Context, db *store.DB, n store.NewPart, preview bool) (r PartReport, err error) {
-	if fault := order.CheckID("id", n.ID); fault != "" {
+	if fault := checkOnceID("id", n.ID); fault != "" {
 		return r, Problem(fault + ": give each refund an id of your own, so that a repeat counts once")
 	}
 	if err := CheckReason(n.Reason); err != nil {

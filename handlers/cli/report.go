@@ -34,6 +34,9 @@ func (c *reportCmd) Run(s *session) error {
 	if err != nil {
 		return Usage(err)
 	}
+	if c.Zone == "" {
+		fmt.Fprintln(s.program.Stderr, "these are the machine's days: if serve has --zone, give it here too, or set zone in the settings file for both")
+	}
 	return s.withFile(c.DB, func(db *store.DB) error {
 		r, err := c.read(s, db, period)
 		switch {

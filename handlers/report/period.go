@@ -23,9 +23,9 @@ type Period struct {
 func PeriodOf(span, date string, now time.Time) (Period, error) {
 	day, err := time.Parse(time.DateOnly, date)
 	switch {
-	case date == "":
+	case date == "", date == "today", date == "hoy":
 		day = calendarDay(now)
-	case date == "yesterday":
+	case date == "yesterday", date == "ayer":
 		day = calendarDay(now).AddDate(0, 0, -1)
 	case err != nil || day.Year() < 1970 || day.Year() > 9000:
 		return Period{}, fmt.Errorf("%q is no date: write it like 2026-11-30, or as yesterday", date)
