@@ -467,3 +467,5 @@ func (p pages) Routes(_ *access.Gate, _ func() (reasons, warnings []string)) (al
 	}
 	return all
 }
+
+func (pages) ShowError(c echo.Context, status int) error { return c.HTML(status, "a page") }

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"net/http"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -76,6 +77,8 @@ type Options struct {
 // Pages are the console's routes. ready returns the reasons why orders can't be taken or carried out now, and warnings.
 type Pages interface {
 	Routes(gate *access.Gate, ready func() (reasons, warnings []string)) []access.Route
+	// ShowError answers a browser with the page for 404 or 500.
+	ShowError(c echo.Context, status int) error
 }
 
 func (o Options) withDefaults() Options {
@@ -210,5 +213,11 @@ func (s *Server) Close() error {
 
 // echoError takes the place of echo's own handler, which tells wrapped errors and Go's names.
 func (s *Server) echoError(err error, c echo.Context) {
-	_ = writeProblem(c, problemOf(err)) // fails only when the client is gone
+	p, r := problemOf(err), c.Request()
+	browser := c.Echo() == s.echo && strings.HasPrefix(r.Header.Get("Accept"), "text/html") && !strings.HasPrefix(r.URL.Path, "/api/") && !strings.HasPrefix(r.URL.Path, "/webhook")
+	hasPage := p.Status == http.StatusNotFound && r.Method == http.MethodGet || p.Status == http.StatusInternalServerError
+	if browser && hasPage && s.opt.Console != nil && !c.Response().Committed && s.opt.Console.ShowError(c, p.Status) == nil {
+		return
+	}
+	_ = writeProblem(c, p) // fails only when the client is gone
 }

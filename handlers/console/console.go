@@ -139,6 +139,7 @@ func (c *Console) Routes(gate *access.Gate, ready func() (reasons, warnings []st
 	post("/sample", c.sendSample)
 
 	get("/customers", c.customers)
+	get("/credit/slip", c.paymentSlip)
 	get("/customers/:id", c.customer)
 	get("/credit/confirm", c.confirmPosting)
 	post("/customers", c.saveCustomer)

@@ -14,6 +14,7 @@ var helpSections = map[string]string{
 	"customer":      "credit",
 	"customer_form": "credit",
 	"posting":       "credit#payments-and-charges",
+	"payment":       "credit#payments-and-charges",
 
 	"counter":    "console",
 	"graph":      "console#technical-pages",

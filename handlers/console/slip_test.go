@@ -110,3 +110,16 @@ func TestLetterhead(t *testing.T) {
 	send(nil, "no-logo").wants(303)
 	s.get("/settings/logo").wants(404)
 }
+
+func TestPaymentHasAReceipt(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.update(func(tx *store.Tx) error {
+		_, _, charged := tx.NoteEntry("N-1", store.Entry{Kind: store.EntryCharge, CustomerID: "Lupe", Amount: "90.00", Currency: "MXN"})
+		_, _, paid := tx.NoteEntry("R-1", store.Entry{Kind: store.EntryPayment, CustomerID: "Lupe", Amount: "20.00", Currency: "MXN"})
+		return errors.Join(charged, paid)
+	})
+	s.get("/customers/Lupe").wants(200, `href="/credit/slip?id=R-1"`)
+	s.get("/credit/slip?id=R-1").wants(200, "Lupe", "MXN 20.00", "MXN 70.00")
+	s.get("/credit/slip?id=N-1").wants(404)
+}

@@ -54,6 +54,14 @@ func (c *Console) turnAway(e echo.Context, why *access.Refusal) error {
 	return v.refuse(refusal{http.StatusForbidden, "error.elsewhere", ""})
 }
 
+// ShowError answers with the page for an unknown address or a defect.
+func (c *Console) ShowError(e echo.Context, status int) error {
+	if status == http.StatusNotFound {
+		return c.enter(e).refuse(refusal{status, "error.not_found", ""})
+	}
+	return c.enter(e).refuse(refusal{status, "error.defect", ""})
+}
+
 // page makes a handler of a page, and shows its known errors as error pages.
 func (c *Console) page(page func(*visit) error) echo.HandlerFunc {
 	return func(e echo.Context) error {

@@ -1,0 +1,37 @@
+package console
+
+import (
+	"cmp"
+	"net/http"
+
+	"comanda/store"
+)
+
+// paymentSheet is the customer's receipt for a payment on an account.
+type paymentSheet struct {
+	store.Entry
+	Shop     store.Letterhead
+	Customer store.Customer
+}
+
+// Paid is the entry's amount without its sign.
+func (s paymentSheet) Paid() string { return store.Negated(s.Amount) }
+
+// paymentSlip is GET /credit/slip?id=R-1.
+func (c *Console) paymentSlip(v *visit) error {
+	var s paymentSheet
+	err := v.view(func(tx *store.Tx) (err error) {
+		var found bool
+		if s.Entry, found, err = tx.NotedEntry(store.EntryPayment, v.QueryParam("id")); !found || s.CustomerID == store.Forgotten {
+			return cmp.Or(err, store.ErrNotFound)
+		}
+		if s.Customer, _, err = tx.Customer(s.CustomerID); err == nil {
+			s.Shop, err = tx.Letterhead()
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return v.show(http.StatusOK, "payment", sheet{Body: s})
+}
