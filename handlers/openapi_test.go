@@ -43,7 +43,7 @@ var document = sync.OnceValue(func() *openapi3.T {
 var notForPrograms = []string{
 	"GET /credit/import", "POST /credit/import", "GET /reconcile", "POST /reconcile",
 	"GET /refund", "POST /refund", "POST /refund/undo",
-	"GET /", "GET /rail", "GET /tickets/:id", "GET /orders", "GET /orders/:id", "GET /orders/:id/receipt", "GET /attention",
+	"GET /", "GET /rail", "GET /tickets/:id", "GET /orders", "GET /orders/:id", "GET /orders/:id/receipt", "GET /attention", "GET /day",
 	"GET /graph", "GET /truth", "GET /relay", "GET /search", "GET /manual", "GET /manual/:id", "GET /problems/:id", "GET /language", "GET /events", "GET /static/:id",
 	"POST /rail/confirm", "POST /rail/act", "POST /truth", "POST /relay", "POST /backup", "POST /targets/:id", "POST /sample",
 	"GET /sources", "GET /deliveries", "GET /deliveries/:id", "GET /waiting", "POST /deliveries/retry", "POST /waiting/confirm", "POST /waiting/act",
@@ -279,10 +279,11 @@ func (a answered) tickets() {
 	a.do("POST", "/api/tickets/3/fail", `{"reason":"r"}`, 409)
 	a.r.exec(`UPDATE outbox SET accepted_at = 1 WHERE id = 1`)
 	a.do("POST", "/api/tickets/1/fail", `{"reason":"r"}`, 200)
+	a.do("POST", "/api/tickets/1/retry", `{"confirm":"send again"}`, 200)
+	a.r.exec(`UPDATE outbox SET status = 'review' WHERE id = 1`)
 	a.do("POST", "/api/tickets/1/settle", `{"reason":"r"}`, 400)
 	a.do("POST", "/api/tickets/1/settle", `{"happened":true,"reason":"r"}`, 200)
 	a.do("POST", "/api/tickets/1/settle", `{"happened":true,"reason":"r"}`, 409)
-	a.do("POST", "/api/tickets/1/retry", `{"confirm":"send again"}`, 200)
 }
 
 // sales asks a server to which a shop's own system has told of an order that waits for a person, and of nonsense.

@@ -59,7 +59,7 @@ func (c *Console) ShowError(e echo.Context, status int) error {
 	if status == http.StatusNotFound {
 		return c.enter(e).refuse(refusal{status, "error.not_found", ""})
 	}
-	return c.enter(e).refuse(refusal{status, "error.defect", ""})
+	return c.enter(e).refuse(refusal{http.StatusInternalServerError, "error.defect", ""})
 }
 
 // page makes a handler of a page, and shows its known errors as error pages.
