@@ -88,6 +88,26 @@ func TestAccountPaymentCountsOnce(t *testing.T) {
 	r.post(unpaidOrder("2", "CUS-7", "1500")).wants(200, `"credit_ok":true`)
 }
 
+func TestAccountOrderIsSentAgainAsPaid(t *testing.T) {
+	r := newAccount(t)
+	r.post(unpaidOrder("1", "CUS-7", "3000")).wants(200)
+	r.post(unpaidOrder("2", "CUS-7", "3000")).wants(200, `"credit_ok":false`)
+	r.post(body("declined", "2", "3000", oneLine)).wants(200, `"differs":["unpaid"]`)
+	r.post(body("less", "1", "30", oneLine)).wants(200, `"differs":["amount","unpaid"]`)
+	r.owes("3000.00")
+	for _, event := range []string{"paid", "again"} {
+		r.post(body(event, "1", "3000", oneLine)).wants(200, `"differs":[]`)
+		r.owes("0.00")
+	}
+}
+
+func TestAccountOrderGetsNoRefundTicket(t *testing.T) {
+	r := newAccount(t, func(o *Options) { o.LedgerTypes = map[string]string{store.TicketIssueRefund: store.LedgerRefund} })
+	r.post(unpaidOrder("1", "CUS-7", "6000")).wants(200, `"credit_ok":false`)
+	r.do("POST", "/api/tickets", `{"aggregate_id":"1","effect_type":"issue_refund","idempotency_key":"refund:1","payload":{"amount":1,"currency":"MXN"}}`,
+		"Content-Type", "application/json").wants(409, "never paid")
+}
+
 func TestAccountModes(t *testing.T) {
 	r := newAccount(t)
 	for i, c := range [][3]string{{"order", "book", "0.00"}, {"account", "order", "0.00"}, {"account", "book", "1.00"}, {"order", "book", "1.00"}} {

@@ -3,6 +3,7 @@ package handlers
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"net/http"
@@ -41,6 +42,8 @@ func (s *Server) postTicket(c echo.Context) error {
 		return err
 	})
 	switch {
+	case errors.Is(err, store.ErrUnpaid):
+		return refusalProblem("done", err.Error())
 	case err != nil:
 		return err
 	case decided != "":

@@ -42,7 +42,7 @@ var document = sync.OnceValue(func() *openapi3.T {
 // HTML, or what its pages load, and promise nothing to programs.
 var notForPrograms = []string{
 	"GET /credit/import", "POST /credit/import", "GET /reconcile", "POST /reconcile",
-	"GET /refund", "POST /refund", "POST /refund/undo",
+	"GET /refund", "POST /refund", "POST /refund/undo", "POST /refund/paid",
 	"GET /", "GET /rail", "GET /tickets/:id", "GET /orders", "GET /orders/:id", "GET /orders/:id/receipt", "GET /attention", "GET /day",
 	"GET /graph", "GET /truth", "GET /relay", "GET /search", "GET /manual", "GET /manual/:id", "GET /problems/:id", "GET /language", "GET /events", "GET /static/:id",
 	"POST /rail/confirm", "POST /rail/act", "POST /truth", "POST /relay", "POST /backup", "POST /targets/:id", "POST /sample",

@@ -37,7 +37,7 @@ func (l *lane) planAndBegin(ctx context.Context, j *job) (next step, past store.
 
 // withinLimits is the step for a refund that is ready to be sent.
 func (l *lane) withinLimits(tx *store.Tx, j *job) (step, error) {
-	if why, err := tx.HoldPart(j.ticket); err != nil || why != "" {
+	if why, err := tx.HoldRefund(j.ticket); err != nil || why != "" {
 		return step{stepPark, why}, err
 	}
 	limit, err := tx.OverLimit(j.ticket, l.r.opt.RefundLimits)

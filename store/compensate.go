@@ -139,7 +139,7 @@ func (tx *Tx) lineEnded(orderID string) error {
 		return err
 	}
 	if o.Unpaid {
-		return tx.ReturnWholeShare(o)
+		return tx.followDebt(o)
 	}
 	back, err := tx.GivenBack(o)
 	if err != nil || back.All() {

@@ -158,6 +158,11 @@ func (tx *Tx) NoteEntry(id string, e Entry) (_ Entry, added bool, err error) {
 	if err := tx.addEntry(&e); err != nil {
 		return e, false, err
 	}
+	if e.Kind == EntryPayment {
+		if err := tx.countPayment(Negated(e.Amount), e.Currency); err != nil {
+			return e, false, err
+		}
+	}
 	return e, true, tx.Log(e.Who, "credit "+e.Kind, "entry "+digits(e.Seq), sum) // nothing personal: the log is kept for ever
 }
 

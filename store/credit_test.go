@@ -31,17 +31,66 @@ func wantDebt(t *testing.T, db *DB, pesos int64) {
 	}
 }
 
-func TestShareIsReturnedOnceAndNeverMore(t *testing.T) {
+func TestBalanceOrderAndDayAgree(t *testing.T) {
 	db, o := drawnOrder(t)
+	part := func(id string) func(*Tx) error {
+		return func(tx *Tx) error { _, err := tx.GiveBack(NewPart{OrderID: "O", ID: id, Amount: "30"}); return err }
+	}
+	undo := func(id string) func(*Tx) error {
+		return func(tx *Tx) error { _, err := tx.UndoPart("O", id, "ana"); return err }
+	}
+	asks := func(amount string) func(*Tx) error { return func(tx *Tx) error { return tx.LowerDebt(o, amount) } }
+	for i, step := range []struct {
+		do   func(*Tx) error
+		owed int64
+	}{{part("a"), 70}, {asks("80"), 50}, {asks("90"), 50}, {undo("a"), 80}, {part("b"), 50}, {asks("0"), 0}, {undo("b"), 0}} {
+		update(t, db, step.do)
+		update(t, db, step.do)
+		wantDebt(t, db, step.owed)
+		g := view(t, db, func(tx *Tx) (GivenBack, error) { return tx.GivenBackOf("O") })
+		day := view(t, db, func(tx *Tx) (Totals, error) { return tx.Totals(0, 1<<50) }).ByCurrency[0]
+		if err := db.Index(t.Context(), 1, nil); err != nil || g.Left != digits(step.owed)+".00" || day.Net != g.Left {
+			t.Errorf("step %d: %s left and %s net, want %d; %v", i, g.Left, day.Net, step.owed, err)
+		}
+	}
+}
+
+func TestTakingsAreMoneyAlone(t *testing.T) {
+	db, o := drawnOrder(t)
+	pay := func(tx *Tx) error {
+		_, _, err := tx.NoteEntry("1", Entry{Kind: EntryPayment, CustomerID: "C-1", Amount: "7.00", Currency: "MXN"})
+		return err
+	}
+	paid := func(tx *Tx) error { _, err := tx.OrderPaid(o, "ana"); return err }
+	for i, step := range []struct {
+		do      func(*Tx) error
+		takings string
+	}{{func(tx *Tx) error { return tx.LowerDebt(o, "80") }, "0.00"}, {pay, "7.00"}, {pay, "7.00"}, {paid, "87.00"}, {paid, "87.00"}, {(*Tx).DropIndex, "87.00"}} {
+		update(t, db, step.do)
+		day := view(t, db, func(tx *Tx) (Totals, error) { return tx.Totals(0, 1<<50) }).ByCurrency[0]
+		if err := db.Index(t.Context(), 1, nil); err != nil || day.Takings != step.takings || day.OnCredit.Amount != "100.00" {
+			t.Errorf("step %d: %+v, %v", i, day, err)
+		}
+	}
+}
+
+func TestForgottenDebtorGetsNoPart(t *testing.T) {
+	db, o := drawnOrder(t)
+	c := claim(t, db, ClaimRequest{Limit: 1, Lease: time.Hour})
 	update(t, db, func(tx *Tx) error {
-		return errors.Join(tx.ReturnShare(o, "30.00", "a"), tx.ReturnShare(o, "30.00", "a"))
+		_, _, err := tx.NoteEntry("1", Entry{Kind: EntryPayment, CustomerID: "C-1", Amount: "80.00", Currency: "MXN"})
+		_, sent := tx.Remember(c.Tickets[0].ID, LedgerInventory, "remote")
+		return errors.Join(err, sent, tx.LowerDebt(o, "80"))
 	})
-	wantDebt(t, db, 70)
-	update(t, db, func(tx *Tx) error { return tx.ReturnShare(o, "90.00", "b") })
-	wantDebt(t, db, 0)
-	update(t, db, func(tx *Tx) error { return errors.Join(tx.RetakeShare(o, "b"), tx.RetakeShare(o, "b")) })
-	wantDebt(t, db, 70)
-	update(t, db, func(tx *Tx) error { return errors.Join(tx.ReturnWholeShare(o), tx.RetakeShare(o, "a")) })
+	if _, err := db.Forget(t.Context(), "C-1", "ana", sealFinished); err != nil {
+		t.Fatal(err)
+	}
+	update(t, db, func(tx *Tx) error {
+		if r, err := tx.GiveBack(NewPart{OrderID: "O", ID: "a", Amount: "5"}); err == nil || r.GivenBack.Left != "80.00" {
+			t.Errorf("%s left, %v", r.GivenBack.Left, err)
+		}
+		return tx.LowerDebt(Order{OrderID: "O", CustomerID: Forgotten, Amount: o.Amount, Currency: "MXN", Decision: o.Decision, Unpaid: true}, "0")
+	})
 	wantDebt(t, db, 0)
 }
 

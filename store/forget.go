@@ -157,7 +157,7 @@ var sqlForgetOrder = []string{
 	`UPDATE refused_bodies SET body = X'', detail = '' WHERE order_id = $1`,
 	forgetReasons + `IN (SELECT 'refused body ' || id FROM refused_bodies WHERE order_id = $1)`,
 	`UPDATE operator_log SET detail = '` + Forgotten + `' || CASE WHEN detail GLOB '* (send again)' THEN ' (send again)' ELSE '' END
-		WHERE subject = $1 AND action GLOB 'order *' OR action GLOB 'ticket *'
+		WHERE subject = $1 AND action GLOB 'order *' AND action <> '` + actionDebtLowered + `' OR action GLOB 'ticket *'
 		AND subject IN (SELECT 'ticket ' || id ` + ticketsOfOrder + ` UNION SELECT 'ticket ' || ticket_id FROM pruned_tickets WHERE order_id = $1)`,
 }
 

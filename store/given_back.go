@@ -22,8 +22,8 @@ type Part struct {
 	CreatedAt int64      `json:"created_at"`
 	Seq       int64      `json:"seq"`
 
-	state, atShop string
-	sent, awaits  bool
+	state, atShop        string
+	sent, byHand, awaits bool
 }
 
 // PartLine is an article of a Part.
@@ -47,19 +47,23 @@ func (p Part) Counts() bool { return p.state == partStanding || p.Status == "don
 // OnAccount reports whether a part has lowered a debt, and moves no money.
 func (p Part) OnAccount() bool { return exactly(p.ToAccount).Sign() > 0 }
 
-// GivenBack is the account of an order's refunds. Refunds that are pending, unknown or in review count.
+// GivenBack is the account of an order's refunds, which guards, balances and totals read. Refunds that are pending, unknown or in review count.
 type GivenBack struct {
 	Currency string     `json:"currency"`
 	Paid     string     `json:"paid"`
 	InParts  string     `json:"in_parts"`
-	AtShop   string     `json:"at_shop"` // by the shop at its vendor, since the decision
-	Whole    string     `json:"whole"`   // by the one refund of an order that was refused or taken back
-	Total    string     `json:"total"`   // of those three
+	AtShop   string     `json:"at_shop"`  // by the shop at its vendor, since the decision
+	Whole    string     `json:"whole"`    // by the one refund of an order that was refused or taken back
+	Total    string     `json:"total"`    // of those three
+	GivenUp  string     `json:"given_up"` // parts that were discarded after the order was taken back: neither in Total nor in Left
+	InDoubt  string     `json:"in_doubt"` // the shop may have given back so much more than AtShop
 	Left     string     `json:"left"`
 	Articles []LeftLine `json:"line_items"`
 	Parts    []Part     `json:"parts"`
+	Drawn    bool       `json:"-"` // the order has drawn an account down
 
-	order Order
+	order   Order
+	lowered []RefundSummary // the debt that the shop took off while the order was unpaid
 }
 
 // LeftLine is an article of an order, and how much of it no part has given back.
@@ -73,8 +77,23 @@ type LeftLine struct {
 // AnyLeft reports whether Left is above 0.
 func (g GivenBack) AnyLeft() bool { return exactly(g.Left).Sign() > 0 }
 
-// All reports whether money was given back and none is left.
-func (g GivenBack) All() bool { return !g.AnyLeft() && exactly(g.Total).Sign() > 0 }
+// All reports whether money was given back or given up, and none is left.
+func (g GivenBack) All() bool { return !g.AnyLeft() && exactly(g.Paid).Sign() > 0 }
+
+// Doubtful reports whether a further amount would be too much if the shop has given back InDoubt too.
+func (g GivenBack) Doubtful(amount string) bool {
+	return SignOf(g.InDoubt) > 0 && together(exactly(g.Total), exactly(g.InDoubt), exactly(amount)).Cmp(exactly(g.Paid)) > 0
+}
+
+// amountOf is the amount of the part with a key, or else of the order's own refund.
+func (g GivenBack) amountOf(key string) string {
+	for _, p := range g.Parts {
+		if p.Key == key {
+			return p.Amount
+		}
+	}
+	return g.Whole
+}
 
 // TooMuch reports whether Total is above Paid.
 func (g GivenBack) TooMuch() bool { return exactly(g.Total).Cmp(exactly(g.Paid)) > 0 }
@@ -89,13 +108,16 @@ func (g GivenBack) Part(id string) (Part, bool) {
 	return Part{}, false
 }
 
+// reachedGateway tells whether a gateway may have made the refund of ticket t, though it is not in the ledger.
+const reachedGateway = `EXISTS (SELECT 1 FROM attempts AS a WHERE a.ticket_id = t.id
+	AND (a.kind = 'send' AND a.closed_seq = 0 AND ` + leftOpen + ` OR a.outcome IN ('pending', '` + FailedLater + `')))`
+
 // By the primary key. The last column tells whether a gateway may ever have made the refund.
 const sqlParts = `SELECT p.refund_id, p.effect_key, p.amount, p.to_account, p.line_items, p.restock, p.awaits_stock, p.at_shop, p.state, p.created_at, p.seq, coalesce(t.id, 0),
 	CASE WHEN l.effect_key IS NOT NULL THEN 'done' WHEN p.state = 'undone' THEN 'undone' ELSE coalesce(t.status, 'done') END,
 	coalesce((SELECT a.receipt FROM attempts AS a WHERE a.ticket_id = t.id AND length(a.receipt) > 0 ORDER BY a.id DESC LIMIT 1),
 		(SELECT r.receipt FROM pruned_tickets AS r WHERE r.order_id = p.order_id AND r.effect_key = p.effect_key), ''),
-	coalesce(l.how, 'local') <> 'local' OR EXISTS (SELECT 1 FROM attempts AS a WHERE a.ticket_id = t.id
-		AND (a.kind = 'send' AND a.closed_seq = 0 AND ` + leftOpen + ` OR a.outcome IN ('pending', '` + FailedLater + `')))
+	coalesce(l.how, '') = 'by hand', coalesce(l.how, 'local') <> 'local' OR ` + reachedGateway + `
 	FROM part_refunds AS p LEFT JOIN outbox AS t ON t.idempotency_key = p.effect_key LEFT JOIN ledger AS l ON l.effect_key = p.effect_key
 	WHERE p.order_id = $1 ORDER BY p.seq`
 
@@ -103,7 +125,7 @@ func (tx *Tx) parts(orderID string) ([]Part, error) {
 	return collect(tx, sqlParts, []any{orderID}, func(scan func(...any) error, p *Part) error {
 		var lines []byte
 		if err := scan(&p.ID, &p.Key, &p.Amount, &p.ToAccount, &lines, &p.Restock, &p.awaits, &p.atShop, &p.state, &p.CreatedAt, &p.Seq,
-			&p.TicketID, &p.Status, &p.Receipt, &p.sent); err != nil {
+			&p.TicketID, &p.Status, &p.Receipt, &p.byHand, &p.sent); err != nil {
 			return err
 		}
 		return json.Unmarshal(lines, &p.Lines)
@@ -116,31 +138,30 @@ func (tx *Tx) GivenBack(o Order) (g GivenBack, err error) {
 	if g.Parts, err = tx.parts(o.OrderID); err != nil {
 		return g, err
 	}
-	paid, inParts, atShop := exactly(o.Amount), new(big.Rat), knownAtShop(g.Parts)
-	var ours []*big.Rat
+	inParts, givenUp := new(big.Rat), new(big.Rat)
 	for _, p := range g.Parts {
-		if p.Counts() {
+		if p.Counts() && p.Status == "discarded" {
+			givenUp.Add(givenUp, exactly(p.Amount))
+		} else if p.Counts() {
 			inParts.Add(inParts, exactly(p.Amount))
 		}
-		if p.sent {
-			ours = append(ours, exactly(p.Amount))
-		}
 	}
-	whole, err := tx.wholeRefund(o, remainder(remainder(paid, inParts), atShop))
-	if err != nil {
+	if err := tx.readDebt(&g); err != nil {
 		return g, err
 	}
-	reported, err := tx.reportedBack(o)
-	if others := unexplained(reported, append(ours, whole)); others.Cmp(atShop) > 0 {
-		atShop = others
+	rest := remainder(exactly(o.Amount), together(inParts, givenUp))
+	if o.Unpaid {
+		g.splitDebt(rest)
+	} else {
+		err = tx.splitMoney(&g, rest)
 	}
-	total := new(big.Rat).Add(inParts, atShop)
-	total.Add(total, whole)
-	text := func(r *big.Rat) string { return amountLike(o.Amount, r) }
-	g.InParts, g.AtShop, g.Whole, g.Total, g.Left = text(inParts), text(atShop), text(whole), text(total), text(remainder(paid, total))
+	others := together(exactly(g.AtShop), exactly(g.Whole))
+	g.InParts, g.GivenUp, g.Total, g.Left = g.text(inParts), g.text(givenUp), g.text(together(inParts, others)), g.text(remainder(rest, others))
 	g.Articles = articlesLeft(o, g.Parts)
 	return g, err
 }
+
+func (g GivenBack) text(r *big.Rat) string { return amountLike(g.Paid, r) }
 
 // GivenBackOf is GivenBack by an order's id. It returns ErrNotFound for an order that was not decided.
 func (tx *Tx) GivenBackOf(orderID string) (GivenBack, error) {
@@ -151,20 +172,30 @@ func (tx *Tx) GivenBackOf(orderID string) (GivenBack, error) {
 	return tx.GivenBack(o)
 }
 
-// wholeRefund is the amount of an order's own refund. One whose ticket was pruned gave back the rest.
-func (tx *Tx) wholeRefund(o Order, rest *big.Rat) (*big.Rat, error) {
+const (
+	sqlReachedGateway = `SELECT 1 FROM outbox AS t WHERE t.id = $1 AND ` + reachedGateway
+	sqlPrunedPayload  = `SELECT refund FROM pruned_tickets WHERE order_id = $1 AND effect_key = $2 AND length(refund) > 0`
+)
+
+// wholeRefund is the amount of an order's own refund, and whether it may have been made. One that pruning has left no
+// payload of gave back the rest.
+func (tx *Tx) wholeRefund(o Order, rest *big.Rat) (amount *big.Rat, sent bool, err error) {
 	key := Key(LedgerRefund, o.OrderID)
 	t, found, err := tx.ticketByKey(key)
 	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
-	if found && t.Status != "discarded" {
-		return Limit{Currency: o.Currency}.share(t.Payload), nil
+	switch sent, err = tx.inLedger(key); {
+	case err != nil || !sent && (!found || t.Status == "discarded"):
+		return new(big.Rat), false, err
+	case !sent:
+		sent, err = tx.find(sqlReachedGateway, []any{t.ID}, new(int64))
+	case !found:
+		if found, err = tx.find(sqlPrunedPayload, []any{o.OrderID, key}, &t.Payload); !found {
+			return rest, true, err
+		}
 	}
-	if happened, err := tx.inLedger(key); err != nil || happened {
-		return rest, err
-	}
-	return new(big.Rat), nil
+	return Limit{Currency: o.Currency}.share(t.Payload), sent, err
 }
 
 func (tx *Tx) inLedger(key string) (bool, error) { return tx.find(sqlInLedger, []any{key}, new(bool)) }
@@ -198,6 +229,14 @@ func exactly[T ~string](text T) *big.Rat {
 		r.SetString(string(text))
 	}
 	return r
+}
+
+func together(amounts ...*big.Rat) *big.Rat {
+	sum := new(big.Rat)
+	for _, a := range amounts {
+		sum.Add(sum, a)
+	}
+	return sum
 }
 
 // remainder is a less b, and never below 0.

@@ -195,13 +195,15 @@ func (tx *Tx) asIndexed(s OrderSummary) (_ OrderSummary, err error) {
 			break
 		}
 	}
+	s.credit = nil // the index has them among the refunds
 	s.Refunds, err = collect(tx, sqlIndexedRefunds, []any{s.number}, func(scan func(...any) error, r *RefundSummary) error {
 		return scan(&r.Standing, &r.At, &r.Amount, &r.Currency)
 	})
 	return s, err
 }
 
-var sqlDropIndex = []string{`DELETE FROM index_cursor`, `DELETE FROM index_terms`, `DELETE FROM index_totals`, `DELETE FROM index_refunds`, `DELETE FROM index_open`}
+var sqlDropIndex = []string{`DELETE FROM index_cursor`, `DELETE FROM index_terms`, `DELETE FROM index_totals WHERE kind <> '` + collected + `'`,
+	`DELETE FROM index_refunds`, `DELETE FROM index_open`}
 
 // DropIndex empties the order index, which is then made anew.
 func (tx *Tx) DropIndex() error { return tx.execAll(sqlDropIndex) }

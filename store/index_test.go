@@ -252,6 +252,11 @@ func TestTotalsOfUnpaidOrders(t *testing.T) {
 	c := claim(t, s.db, ClaimRequest{})
 	update(t, s.db, func(tx *Tx) error { _, err := tx.BuryLine(c.Token, c.Tickets[0].ID, "no"); return err })
 	want(OrderTakenBack, "100.00", "0.00")
+	for _, f := range []OrderFilter{{}, {Customer: "C"}, {State: OrderDeclined}} {
+		if got := s.list(f).Totals[0].Sold; got.Amount != "100.00" {
+			t.Errorf("%+v: %v", f, got)
+		}
+	}
 }
 
 func TestExactSums(t *testing.T) {
@@ -265,7 +270,7 @@ func TestExactSums(t *testing.T) {
 func TestIndexPlans(t *testing.T) {
 	t.Parallel()
 	db := openNew(t)
-	for _, text := range []string{sqlSummaries, sqlSummaryTickets, sqlSummaryParts, sqlPrunedRefunds, sqlTakenBackAt, sqlTwins, sqlWithinWindow, sqlStaleOrders, sqlStaleOrder,
+	for _, text := range []string{sqlSummaries, sqlSummaryTickets, sqlWithLessDebt, sqlPrunedRefunds, sqlTakenBackAt, sqlTwins, sqlWithinWindow, sqlStaleOrders, sqlStaleOrder,
 		sqlStaleTicket, sqlOrdersAfter, sqlOrdersBefore, sqlLinesSize, sqlIndexedState, sqlIndexedRefunds, sqlSumTotals, sqlTermBits, sqlExactBits, sqlOrderAmounts} {
 		for step := range strings.SplitSeq(plan(t, db, text), " | ") {
 			if strings.HasPrefix(step, "SCAN") && step != "SCAN w" && !strings.Contains(step, "json_each") || strings.Contains(step, "AUTOMATIC") ||

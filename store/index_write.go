@@ -58,7 +58,7 @@ func (tx *Tx) writeIndex(numbers []int64, again bool) error {
 		for _, term := range s.terms(known) {
 			terms[termOf(s.number, term)] |= bitOf(s.number)
 		}
-		for i, r := range s.Refunds {
+		for i, r := range slices.Concat(s.Refunds, s.credit) {
 			if _, err := tx.exec(sqlIndexRefund, s.number, i, r.Standing, r.At, r.Amount, r.Currency); err != nil {
 				return err
 			}

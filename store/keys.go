@@ -24,7 +24,9 @@ func IsRefund(ticketType string) bool {
 }
 
 // isRefundType is IsRefund for a row of outbox. The concatenation keeps the planner from the indexes by type.
-const isRefundType = `effect_type || '' IN ('` + TicketIssueRefund + `', '` + TicketPartRefund + `')`
+const isRefundType = `effect_type || '' IN ` + refundTypeList
+
+const refundTypeList = `('` + TicketIssueRefund + `', '` + TicketPartRefund + `')`
 
 // TargetOf is the target of a built-in or configured effect, by its name in the ledger.
 func TargetOf(ledgerType string) string {

@@ -60,7 +60,7 @@ func (tx *Tx) standing(id int64) (s standing, err error) {
 	if s.inLedger, err = tx.find(sqlInLedger, []any{s.ticket.Key}, &s.simulated); err != nil {
 		return s, err
 	}
-	if s.exceedsPaid, err = tx.exceedsPaid(s.ticket); err != nil {
+	if _, s.exceedsPaid, err = tx.weigh(s.ticket); err != nil {
 		return s, err
 	}
 	s.compensating, err = tx.Compensating(s.ticket.AggregateID)

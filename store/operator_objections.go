@@ -53,7 +53,7 @@ var sentences = map[Objection]string{
 	hasFailed:        `has failed at the target: mend the cause and retry it with "send again", or do it by hand and resolve it`,
 	resolveFirst:     "has a send whose outcome is unknown: resolve it first",
 	resolveIt:        "is in review: resolve it",
-	moreThanPaid:     "would give back more than is left of its order: undo or discard it, and give back the rest with `comanda order refund`",
+	moreThanPaid:     "would give back more than is left of its order: undo or discard it, and give back the rest with `comanda order refund`, or by hand if the order was taken back",
 	onItsWay:         "is on its way: wait for its end, or discard it",
 	pastUndoing:      "or its order has moved on, so the act can't be undone",
 	changedSince:     "is not as it was when you looked: look again",

@@ -187,7 +187,9 @@ func (l *listing) readTotals() error {
 		return err
 	}
 	for key := range rows {
-		l.Sources = append(l.Sources, key.source)
+		if key.kind != collected {
+			l.Sources = append(l.Sources, key.source)
+		}
 	}
 	slices.Sort(l.Sources)
 	l.Sources = slices.Compact(l.Sources)
@@ -201,7 +203,9 @@ func (l *listing) readTotals() error {
 	shown := totalRows{}
 	for key, c := range rows {
 		if slices.Contains(OrderStates, key.kind) && (f.State == "" || key.kind == f.State) && (f.Source == nil || key.source == *f.Source) {
-			key.kind = OrderDelivered // a list counts declined orders too
+			if f.State == OrderDeclined { // otherwise they are left out, as in the day's totals
+				key.kind = OrderDelivered
+			}
 			shown[key] = shown[key].plus(c)
 		}
 	}
@@ -211,7 +215,7 @@ func (l *listing) readTotals() error {
 
 const (
 	mostSummed      = 2000
-	sqlOrderAmounts = `SELECT amount, currency FROM orders WHERE rowid IN (SELECT value FROM json_each($1))`
+	sqlOrderAmounts = `SELECT amount, currency, unpaid = 1 AND decision = 'refund' FROM orders WHERE rowid IN (SELECT value FROM json_each($1))`
 )
 
 // sumFound adds up the orders one by one, since index_totals knows neither words nor customers.
@@ -223,7 +227,11 @@ func (l *listing) sumFound() error {
 	rows := totalRows{}
 	err = l.tx.each(sqlOrderAmounts, []any{idList(numbers)}, func(scan func(...any) error) error {
 		s := OrderSummary{State: OrderDelivered}
-		err := scan(&s.Amount, &s.Currency)
+		var declined bool
+		err := scan(&s.Amount, &s.Currency, &declined)
+		if declined && l.filter.State != OrderDeclined {
+			s.State = OrderDeclined
+		}
 		rows.count(s, 1)
 		return err
 	})

@@ -83,6 +83,8 @@ func (n NewPart) checkMoney(o Order, g GivenBack) error {
 		return &PartRefusal{Code: "amount", Invalid: true, Why: "the amount must be a plain number above 0, with no more decimals than " + o.Amount}
 	case o.Decision != LedgerInventory || o.Compensating:
 		return &PartRefusal{Code: "whole", Why: "this order was refused or taken back, and its own refund gives back all that is left"}
+	case o.Unpaid && o.CustomerID == Forgotten:
+		return &PartRefusal{Code: "forgotten", Why: "this order was sold on credit, and its customer was forgotten, so no account can take the amount: pay it by hand"}
 	case amount.Cmp(exactly(g.Left)) > 0:
 		return &PartRefusal{Code: "too_much", Left: g.Left, Why: fmt.Sprintf("only %s of %s %s is left to give back; a refund that is unfinished or rejected counts until it is undone or discarded", g.Left, g.Paid, g.Currency)}
 	}
@@ -170,7 +172,7 @@ func (tx *Tx) partResult(orderID, id string) (r PartResult, err error) {
 // payPart has the gateway pay a part. An order that is not paid gets no money: its customer owes less.
 func (tx *Tx) payPart(o Order, p Part) error {
 	if o.Unpaid {
-		return tx.ReturnShare(o, p.Amount, p.Key)
+		return tx.followDebt(o)
 	}
 	sale, err := tx.saleFacts(o.OrderID)
 	if err != nil {

@@ -5,26 +5,26 @@ import (
 	"slices"
 )
 
-// partOf returns the part behind a ticket, and the account of its order.
-func (tx *Tx) partOf(t Ticket) (p Part, g GivenBack, found bool, err error) {
+// weigh returns the account behind a part refund, or behind the refund of an order that was taken back, and whether the
+// order's money does not cover the ticket. Any other ticket has an empty account.
+func (tx *Tx) weigh(t Ticket) (g GivenBack, exceeds bool, err error) {
+	part, rest := t.EffectType == TicketPartRefund, false
+	if t.EffectType == TicketIssueRefund {
+		rest, err = tx.Compensating(t.AggregateID)
+	}
+	if !part && !rest {
+		return g, false, err
+	}
 	if g, err = tx.GivenBackOf(t.AggregateID); errors.Is(err, ErrNotFound) {
-		return p, g, false, nil
+		return g, true, nil
 	}
-	i := slices.IndexFunc(g.Parts, func(p Part) bool { return p.Key == t.Key })
-	if i < 0 {
-		return p, g, false, err
-	}
-	return g.Parts[i], g, true, err
+	asked := rest || slices.ContainsFunc(g.Parts, func(p Part) bool { return p.Key == t.Key && p.Counts() })
+	return g, !asked || g.TooMuch(), err
 }
 
-// exceedsPaid reports whether a part refund's ticket is not covered by its order's money.
-func (tx *Tx) exceedsPaid(t Ticket) (bool, error) {
-	if t.EffectType != TicketPartRefund {
-		return false, nil
-	}
-	p, g, found, err := tx.partOf(t)
-	return !found || !p.Counts() || g.TooMuch(), err
-}
+// By operator_log_subject.
+const sqlRetriedSinceReport = `SELECT 1 FROM operator_log WHERE subject = $1 AND action = '` + actionRetried + `'
+	AND seq > (SELECT s.seq FROM sales AS s WHERE s.order_id = $2)`
 
 // A ticket that is younger than an epoch which its order is older than, and that no person has sent since.
 const sqlPartAfterGap = `SELECT 1 FROM attempts AS a WHERE a.ticket_id = $1 AND ` + isPresumed + `
@@ -32,13 +32,19 @@ const sqlPartAfterGap = `SELECT 1 FROM attempts AS a WHERE a.ticket_id = $1 AND 
 	AND NOT EXISTS (SELECT 1 FROM operator_log AS l WHERE l.subject = $2 AND l.action = '` + actionRetried + `' AND l.seq > a.seq)
 	AND a.id = (SELECT min(b.id) FROM attempts AS b WHERE b.ticket_id = $1 AND b.claim_token = 'epoch')`
 
-// HoldPart is asked in the transaction that begins a send. It says why a part refund needs a person first, or returns "".
-func (tx *Tx) HoldPart(t Ticket) (why string, err error) {
+// HoldRefund is asked in the transaction that begins a send. It says why a refund needs a person first, or returns "".
+func (tx *Tx) HoldRefund(t Ticket) (why string, err error) {
+	g, exceeds, err := tx.weigh(t)
+	if err != nil || exceeds {
+		return "nothing was sent: it " + sentences[moreThanPaid], err
+	}
+	if len(g.Parts) > 0 && g.Doubtful("0") {
+		if checked, err := tx.find(sqlRetriedSinceReport, []any{TicketSubject(t.ID), t.AggregateID}, new(int64)); err != nil || !checked {
+			return "nothing was sent: this money may have been returned outside comanda: check the payment's refunds at the gateway, then send it again", err
+		}
+	}
 	if t.EffectType != TicketPartRefund {
 		return "", nil
-	}
-	if over, err := tx.exceedsPaid(t); err != nil || over {
-		return "nothing was sent: it " + sentences[moreThanPaid], err
 	}
 	if unsure, err := tx.find(sqlPartAfterGap, []any{t.ID, TicketSubject(t.ID)}, new(int64)); err != nil || !unsure {
 		return "", err

@@ -10,6 +10,7 @@ import (
 
 // A vendor reports one sum for all refunds of a payment, with or without those of ours that have gone out. The share that
 // no choice of ours explains is the shop's own. That share is kept with the parts, since a later part might explain it.
+// Unless refunds by a gateway explain the sum exactly, all of it may be the shop's own, and the difference is in doubt.
 
 // moneyIsBack matches the vendors' words for a cancellation after which no money is left to refund.
 var moneyIsBack = regexp.MustCompile(`(?i)refund|charged.back|payment failed`)
@@ -36,17 +37,52 @@ func (tx *Tx) saleFacts(orderID string) (f saleFacts, err error) {
 	return f, err
 }
 
-// reportedBack is how much less the vendor holds of an order than at its decision.
-func (tx *Tx) reportedBack(o Order) (*big.Rat, error) {
+// reportedBack is how much less the vendor holds of an order than at its decision. cancelled means that the shop has ended
+// the order without a word about its money.
+func (tx *Tx) reportedBack(o Order) (reported *big.Rat, cancelled bool, err error) {
 	sale, err := tx.saleFacts(o.OrderID)
 	if err != nil || sale.Amount == "" {
-		return new(big.Rat), err
+		return new(big.Rat), false, err
 	}
 	told, err := tx.TakenBack(o.OrderID, sale.Refs["payment"])
 	if slices.ContainsFunc(told, Delivery.MoneyIsBack) {
-		return exactly(o.Amount), err
+		return exactly(o.Amount), false, err
 	}
-	return remainder(exactly(o.Amount), remainder(exactly(sale.Amount), exactly(sale.GivenBack))), err
+	cancelled = slices.ContainsFunc(told, func(d Delivery) bool { return d.State == DeliveryGone })
+	return remainder(exactly(o.Amount), remainder(exactly(sale.Amount), exactly(sale.GivenBack))), cancelled, err
+}
+
+// splitMoney fills in Whole, AtShop and InDoubt of a paid order, of which the parts have left rest.
+func (tx *Tx) splitMoney(g *GivenBack, rest *big.Rat) error {
+	atShop := knownAtShop(g.Parts)
+	whole, sent, err := tx.wholeRefund(g.order, remainder(rest, atShop))
+	if err != nil {
+		return err
+	}
+	var ours, byGateway []*big.Rat
+	for _, p := range g.Parts {
+		if p.sent {
+			ours = append(ours, exactly(p.Amount))
+		}
+		if p.sent && !p.byHand {
+			byGateway = append(byGateway, exactly(p.Amount))
+		}
+	}
+	if sent {
+		ours, byGateway = append(ours, whole), append(byGateway, whole)
+	}
+	reported, cancelled, err := tx.reportedBack(g.order)
+	if others := unexplained(reported, ours); others.Cmp(atShop) > 0 {
+		atShop = others
+	}
+	most := atShop
+	if cancelled {
+		most = exactly(g.Paid)
+	} else if unexplained(reported, byGateway).Sign() > 0 {
+		most = reported
+	}
+	g.Whole, g.AtShop, g.InDoubt = g.text(whole), g.text(atShop), g.text(remainder(most, atShop))
+	return err
 }
 
 // mostEchoes bounds the search of unexplained. Older refunds of ours are taken to be in every report.
@@ -110,4 +146,20 @@ func (tx *Tx) WeighShopRefunds(orderID string) (echo bool, err error) {
 	}
 	_, err = tx.stopTickets(sqlStopParts, orderID, stoppedByShop)
 	return false, err
+}
+
+const sqlStopRest = stopUnbegun + ` AND effect_type || '' = '` + TicketIssueRefund + `'`
+
+// StopRest follows a vendor's report like WeighShopRefunds, for the refund of an order that was taken back. late means
+// that the refund is too large by now, and was not stopped.
+func (tx *Tx) StopRest(orderID string) (late bool, err error) {
+	if takenBack, err := tx.Compensating(orderID); err != nil || !takenBack {
+		return false, err
+	}
+	g, err := tx.GivenBackOf(orderID)
+	if err != nil || !g.TooMuch() || SignOf(g.Whole) == 0 {
+		return false, err
+	}
+	stopped, err := tx.stopTickets(sqlStopRest, orderID, g.AtShop+" "+g.Currency+" given back at the shop; nothing was sent: give the rest back by hand and discard it")
+	return stopped == 0, err
 }

@@ -34,7 +34,7 @@ func (s *shop) undoPart(id string) error {
 }
 
 func (s *shop) hold(t Ticket) string {
-	return view(s.t, s.db, func(tx *Tx) (string, error) { return tx.HoldPart(t) })
+	return view(s.t, s.db, func(tx *Tx) (string, error) { return tx.HoldRefund(t) })
 }
 
 // Two writers get each of twelve requests for 500.00 of 2154.00.
@@ -164,7 +164,8 @@ func TestPartThenTakenBack(t *testing.T) {
 
 func TestPartPlans(t *testing.T) {
 	other := raw(t, migratedPath(t))
-	for _, query := range []string{sqlParts, sqlAwaitingStock, sqlOtherRefundsReceipt, sqlDelayPart, sqlStopParts, sqlDoubtRefund, sqlNewsTickets, sqlPartAfterGap} {
+	for _, query := range []string{sqlParts, sqlAwaitingStock, sqlOtherRefundsReceipt, sqlDelayPart, sqlStopParts, sqlDoubtRefund, sqlNewsTickets, sqlPartAfterGap,
+		sqlStopRest, sqlRetriedSinceReport, sqlReachedGateway, sqlPrunedPayload} {
 		rows, err := other.Query(`EXPLAIN QUERY PLAN `+query, "[]", 2, 3, 4)
 		if err != nil {
 			t.Fatal(err)
@@ -177,5 +178,27 @@ func TestPartPlans(t *testing.T) {
 				t.Errorf("%s: %s, %v", query, step, err)
 			}
 		}
+	}
+}
+
+func TestPartStaysOnceAnnounced(t *testing.T) {
+	s := soldShop(t)
+	s.do(func(tx *Tx) error { _, err := tx.SetRules([]Rule{{"part_refund.decided", "note"}}, "test"); return err })
+	part := s.giveBack("1", "1")
+	s.do(func(tx *Tx) error { _, err := tx.Remember(part.ID+1, "note", "remote"); return err })
+	if s.undoPart("1") == nil {
+		t.Error("a part was undone after its announcement had left")
+	}
+}
+
+func TestPartGivenUpIsNotGivenBack(t *testing.T) {
+	s := soldShop(t)
+	s.bring(2, "done")
+	part := s.giveBack("1", "154")
+	s.do(func(tx *Tx) error { _, err := tx.BuryLine(s.tokens[1], s.ids[1], "out"); return err })
+	s.do(func(tx *Tx) error { _, err := tx.Act(part.ID, TicketAct{Do: ActDiscard, Reason: "no"}); return err })
+	g := view(t, s.db, func(tx *Tx) (GivenBack, error) { return tx.GivenBackOf("O") })
+	if g.Total != "2000.00" || g.GivenUp != "154.00" || g.AnyLeft() {
+		t.Errorf("%+v", g)
 	}
 }

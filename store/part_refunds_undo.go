@@ -14,16 +14,26 @@ func (p Part) owns(t Ticket) bool {
 		t.EffectType == TicketInventoryRelease && slices.Contains(p.ReleaseKeys(t.AggregateID), t.Key)
 }
 
-// MayUndo reports whether a part stands and neither its money nor its stock can have left. The parts of an order that is
+// MayUndo reports whether a part stands and none of its tickets can have left. The parts of an order that is
 // taken back stay: its rest was reckoned with them.
 func (tx *Tx) MayUndo(orderID string, p Part) (bool, error) {
 	if compensating, err := tx.Compensating(orderID); err != nil || compensating || p.state != partStanding {
 		return false, err
 	}
-	if o, _, err := tx.Order(orderID); err != nil || p.OnAccount() && !o.Unpaid { // its customer has paid without this part
+	if o, _, err := tx.Order(orderID); err != nil || p.OnAccount() && (!o.Unpaid || o.CustomerID == Forgotten) { // its customer has paid without this part
 		return false, err
 	}
-	for _, key := range append([]string{p.Key}, p.ReleaseKeys(orderID)...) {
+	tickets, err := tx.ticketsOfPart(orderID, p)
+	if err != nil {
+		return false, err
+	}
+	keys := append([]string{p.Key}, p.ReleaseKeys(orderID)...) // their tickets may be pruned
+	for _, t := range tickets {
+		if !slices.Contains(keys, t.Key) {
+			keys = append(keys, t.Key)
+		}
+	}
+	for _, key := range keys {
 		if left, err := tx.mayHaveLeft(key); err != nil || left {
 			return false, err
 		}
@@ -54,7 +64,7 @@ func (tx *Tx) UndoPart(orderID, id, who string) (PartResult, error) {
 	if may, err := tx.MayUndo(orderID, r.Part); err != nil {
 		return r, err
 	} else if !may {
-		return r, &PartRefusal{Code: "too_late", Why: "this refund can't be undone: its money or its stock may have left, it was discarded, or its order was taken back; see `comanda order show`"}
+		return r, &PartRefusal{Code: "too_late", Why: "this refund can't be undone: its money, its stock or its announcement may have left, it was discarded, or its order was taken back; see `comanda order show`"}
 	}
 	if err := tx.Log(who, "order part undone", orderID, id); err != nil {
 		return r, err
@@ -68,27 +78,29 @@ func (tx *Tx) UndoPart(orderID, id, who string) (PartResult, error) {
 	if err := tx.discardTicketsOf(orderID, r.Part); err != nil {
 		return r, err
 	}
-	if err := tx.RetakeShare(r.GivenBack.order, r.Part.Key); err != nil {
+	if err := tx.followDebt(r.GivenBack.order); err != nil {
 		return r, err
 	}
 	return tx.partResult(orderID, id)
 }
 
-func (tx *Tx) discardTicketsOf(orderID string, p Part) error {
+func (tx *Tx) ticketsOfPart(orderID string, p Part) ([]Ticket, error) {
 	tickets, err := collect(tx, sqlOrderTickets, []any{orderID}, scanTicket)
+	return slices.DeleteFunc(tickets, func(t Ticket) bool { return !p.owns(t) }), err
+}
+
+func (tx *Tx) discardTicketsOf(orderID string, p Part) error {
+	tickets, err := tx.ticketsOfPart(orderID, p)
 	for _, t := range tickets {
-		if err != nil || !p.owns(t) {
-			continue
-		}
-		var left bool
-		if left, err = tx.mayHaveLeft(t.Key); err == nil && !left {
+		if err == nil {
 			err = tx.endByOperator(t, "discarded", undoneDetail)
 		}
 	}
 	return err
 }
 
-// A part keeps counting once its order is taken back. Otherwise discarding it would bring a refund of its money about.
+// A part of an order that is taken back keeps its money, as GivenBack.GivenUp.
+// Otherwise discarding it would bring a refund of its money about.
 const sqlGiveUpPart = `UPDATE part_refunds SET state = 'given_up' WHERE order_id = $1 AND effect_key = $2 AND state = 'standing'
 	AND NOT EXISTS (` + sqlCompensating + `)`
 

@@ -34,7 +34,6 @@ const (
 	maxReconciled = 200_000
 	// The predicate of ledger_refunded_at.
 	isLedgerRefund = `(effect_type = '` + LedgerRefund + `' OR effect_type = '` + LedgerPartRefund + `')`
-	refundTypeList = `('` + TicketIssueRefund + `', '` + TicketPartRefund + `')`
 
 	sqlOrdersWithRefunds = `SELECT order_id FROM ledger WHERE ` + isLedgerRefund + ` AND created_at >= $1 AND created_at < $2
 	UNION ALL SELECT aggregate_id FROM outbox WHERE status = 'pending' AND effect_type IN ` + refundTypeList + ` AND created_at < $2
@@ -140,12 +139,7 @@ func (tx *Tx) readRefundMoney(r *Refund, o Order) error {
 		return nil
 	}
 	back, err := tx.GivenBack(o) // a pruned refund that was never sent leaves no payload
-	r.Amount, r.Currency = back.Whole, o.Currency
-	for _, part := range back.Parts {
-		if part.Key == r.Key {
-			r.Amount = part.Amount
-		}
-	}
+	r.Amount, r.Currency = back.amountOf(r.Key), o.Currency
 	return err
 }
 

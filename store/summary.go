@@ -44,6 +44,7 @@ type OrderSummary struct {
 	number int64 // the order's rowid
 	pruned bool
 	open   []openTicket
+	credit []RefundSummary // its sums of the kinds soldOnCredit and takenOffDebt
 }
 
 // RefundSummary is a whole or part refund of an order.
@@ -158,7 +159,7 @@ func (tx *Tx) summaries(numbers []int64) ([]OrderSummary, error) {
 const (
 	// The status of ticket t, which a claim does not change.
 	ticketPhase  = `CASE WHEN t.status NOT IN ('pending', 'processing') THEN t.status WHEN t.accepted_at IS NULL THEN 'pending' ELSE 'accepted' END`
-	returnsMoney = `t.effect_type IN ('` + TicketIssueRefund + `', '` + TicketPartRefund + `')`
+	returnsMoney = `t.effect_type IN ` + refundTypeList
 
 	// Refunds, once for each receipt, and other tickets that are not done. By outbox_order_id.
 	sqlSummaryTickets = `SELECT o.rowid, t.id, ` + ticketPhase + `, t.effect_type, t.idempotency_key, t.payload, t.created_at, l.created_at, coalesce(a.receipt, '')
@@ -179,7 +180,7 @@ func (s *OrderSummary) addTicket(t summaryTicket) {
 	if slices.ContainsFunc(s.Refunds, func(r RefundSummary) bool { return r.Key == t.key }) {
 		return
 	}
-	refund, line := t.effect == TicketIssueRefund || t.effect == TicketPartRefund, t.effect == TicketInventorySync
+	refund, line := IsRefund(t.effect), t.effect == TicketInventorySync
 	standing := moneyKept
 	switch t.phase {
 	case "pending", "accepted":

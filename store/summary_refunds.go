@@ -1,33 +1,26 @@
 package store
 
-import "cmp"
+import "slices"
 
-// partShares is a row of part_refunds.
-type partShares struct {
-	order, at                     int64
-	key, amount, toAccount, state string
-}
+// Orders on credit that were taken back, lowered or paid since.
+const sqlWithLessDebt = `SELECT o.rowid FROM orders AS o WHERE o.rowid IN (SELECT value FROM json_each($1)) AND (o.unpaid = 1 AND o.compensating = 1
+	OR EXISTS (SELECT 1 FROM part_refunds AS p WHERE p.order_id = o.order_id AND p.to_account = p.amount)
+	OR EXISTS (SELECT 1 FROM operator_log AS l WHERE l.subject = o.order_id AND l.action IN ('` + actionDebtLowered + `', '` + actionPaid + `')))`
 
-const sqlSummaryParts = `SELECT o.rowid, p.created_at, p.effect_key, p.amount, p.to_account, p.state FROM orders AS o CROSS JOIN part_refunds AS p
-	WHERE o.rowid IN (SELECT value FROM json_each($1)) AND p.order_id = o.order_id`
-
-// addTicketless adds to orders the refunds without a ticket: pruned ones, and debt that was taken off.
+// addTicketless adds to orders the refunds without a ticket, as GivenBack has them: pruned ones, and debt that was taken off.
 func (tx *Tx) addTicketless(orders []OrderSummary, args []any) error {
-	parts := map[int64][]partShares{}
-	err := tx.each(sqlSummaryParts, args, func(scan func(...any) error) error {
-		var p partShares
-		err := scan(&p.order, &p.at, &p.key, &p.amount, &p.toAccount, &p.state)
-		parts[p.order] = append(parts[p.order], p)
-		return err
-	})
+	lessDebt, err := collect(tx, sqlWithLessDebt, args, scanID)
 	for i := 0; i < len(orders) && err == nil; i++ {
 		s := &orders[i]
-		sums := s.addAccountShares(parts[s.number])
 		if s.pruned {
-			err = tx.addPrunedRefunds(s, sums)
+			err = tx.addPrunedRefunds(s)
 		}
-		if s.Unpaid && s.Compensating && err == nil {
-			err = tx.addCancelledDebt(s, sums[""])
+		less := slices.Contains(lessDebt, s.number)
+		if less || s.Unpaid && s.CreditOK {
+			s.credit = []RefundSummary{{"", s.Amount, s.Currency, soldOnCredit, s.DecidedAt}}
+		}
+		if less && err == nil {
+			err = tx.addCancelledDebt(s)
 		}
 		if s.State == OrderPartRefunded && exactSumOf(s.Returned()) == exactSumOf(s.Amount) {
 			s.State = OrderRefunded
@@ -36,53 +29,60 @@ func (tx *Tx) addTicketless(orders []OrderSummary, args []any) error {
 	return err
 }
 
-// addAccountShares adds the shares of parts that went to the customer's account. It returns the gateway's shares by key,
-// and under "" the rest of the order.
-func (s *OrderSummary) addAccountShares(parts []partShares) map[string]exactSum {
-	sums := map[string]exactSum{"": exactSumOf(s.Amount)}
-	for _, p := range parts {
-		amount, share := exactSumOf(p.amount), exactSumOf(p.toAccount)
-		if sums[p.key] = amount.plus(share, -1); p.state == partStanding {
-			sums[""] = sums[""].plus(amount, -1)
-		}
-		if p.state != partUndone && share != (exactSum{}) {
-			s.Refunds = append(s.Refunds, RefundSummary{"", p.toAccount, s.Currency, moneyReturned, p.at})
-			s.raise(OrderPartRefunded)
-		}
-	}
-	return sums
-}
-
 const sqlPrunedRefunds = `SELECT l.effect_key, l.effect_type, l.created_at, coalesce(p.refund, ''), coalesce(p.receipt, '')
 	FROM (SELECT effect_key, effect_type, created_at FROM ledger WHERE ` + effectOfOrder + `) AS l
 	LEFT JOIN pruned_tickets AS p ON p.order_id = $1 AND p.effect_key = l.effect_key
 	WHERE l.effect_type IN ('` + LedgerPartRefund + `', '` + LedgerRefund + `')`
 
 // addPrunedRefunds adds the refunds and receipts that pruning has taken from the outbox. A refund that was never sent to
-// a gateway has left no payload, and has its sum in sums.
-func (tx *Tx) addPrunedRefunds(s *OrderSummary, sums map[string]exactSum) error {
-	return tx.each(sqlPrunedRefunds, []any{s.OrderID}, func(scan func(...any) error) error {
-		var t summaryTicket
-		err := scan(&t.key, &t.effect, &t.happenedAt, &t.payload, &t.receipt)
-		sum := sums[t.key]
-		if t.effect == LedgerRefund {
-			t.effect, sum = TicketIssueRefund, sums[""]
-		}
-		t.payload = cmp.Or(t.payload, RefundPayload(sum.text(s.Currency), s.Currency))
-		s.addTicket(t)
-		return err
+// a gateway has left no payload.
+func (tx *Tx) addPrunedRefunds(s *OrderSummary) error {
+	all, err := collect(tx, sqlPrunedRefunds, []any{s.OrderID}, func(scan func(...any) error, t *summaryTicket) error {
+		return scan(&t.key, &t.effect, &t.happenedAt, &t.payload, &t.receipt)
 	})
+	g := GivenBack{Whole: s.Amount} // of a refused order
+	if err == nil && s.CreditOK && slices.ContainsFunc(all, func(t summaryTicket) bool { return t.payload == "" }) {
+		g, err = tx.GivenBack(s.Order)
+	}
+	for _, t := range all {
+		if t.effect == LedgerRefund {
+			t.effect = TicketIssueRefund
+		}
+		if t.payload == "" {
+			t.payload = RefundPayload(g.amountOf(t.key), s.Currency)
+		}
+		s.addTicket(t)
+	}
+	return err
 }
 
 // By operator_log_subject.
 const sqlTakenBackAt = `SELECT at FROM operator_log WHERE subject = $1 AND action = 'order compensating' LIMIT 1`
 
-// addCancelledDebt counts the rest of an unpaid order that was taken back as returned, since it was counted as sold.
-func (tx *Tx) addCancelledDebt(s *OrderSummary, rest exactSum) error {
-	r := RefundSummary{"", rest.text(s.Currency), s.Currency, moneyReturned, s.DecidedAt}
-	_, err := tx.find(sqlTakenBackAt, []any{s.OrderID}, &r.At)
-	if s.raise(OrderTakenBack); exactSumOf(r.Amount) != (exactSum{}) {
-		s.Refunds = append(s.Refunds, r)
+// addCancelledDebt counts the debt that was taken off an order as returned, since it was counted as sold.
+func (tx *Tx) addCancelledDebt(s *OrderSummary) error {
+	g, err := tx.GivenBack(s.Order)
+	if err != nil {
+		return err
+	}
+	all := g.lowered
+	for _, p := range g.Parts {
+		if p.Counts() {
+			all = append(all, RefundSummary{Amount: p.ToAccount, At: p.CreatedAt})
+		}
+	}
+	if s.Unpaid && s.Compensating {
+		rest := RefundSummary{Amount: g.Whole, At: s.DecidedAt}
+		_, err = tx.find(sqlTakenBackAt, []any{s.OrderID}, &rest.At)
+		all = append(all, rest)
+		s.raise(OrderTakenBack)
+	}
+	for _, r := range all {
+		if SignOf(r.Amount) > 0 {
+			s.Refunds = append(s.Refunds, RefundSummary{"", r.Amount, s.Currency, moneyReturned, r.At})
+			s.credit = append(s.credit, RefundSummary{"", r.Amount, s.Currency, takenOffDebt, r.At})
+			s.raise(OrderPartRefunded)
+		}
 	}
 	return err
 }

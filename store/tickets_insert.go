@@ -1,6 +1,8 @@
 package store
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -94,11 +96,17 @@ func (tx *Tx) ticketByKey(key string) (Ticket, bool, error) {
 	return first(tx, sqlTicketByKey, []any{key}, scanTicket)
 }
 
+// ErrUnpaid is AddTicket's answer to a refund of an unpaid order.
+var ErrUnpaid = errors.New("this order was never paid, so no money is refunded for it")
+
 // AddTicket puts an operator's ticket on the rail unless its key is taken, and returns the ticket that has the key.
 func (tx *Tx) AddTicket(n NewTicket, who string) (t Ticket, added bool, err error) {
 	t, found, err := tx.ticketByKey(n.Key)
 	if err != nil || found {
 		return t, false, err
+	}
+	if o, _, err := tx.Order(n.OrderID); err != nil || o.Unpaid && IsRefund(n.EffectType) {
+		return t, false, cmp.Or(err, ErrUnpaid)
 	}
 	if _, err = tx.InsertTickets(n); err != nil {
 		return t, false, err

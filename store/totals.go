@@ -37,11 +37,23 @@ func (t totalRows) count(s OrderSummary, sign int64) {
 		t[key] = t[key].plus(countedSum{sign, exactSum{}.plus(exactSumOf(amount), sign)})
 	}
 	add(s.DecidedAt, s.State, s.Amount, s.Currency)
-	for _, r := range s.Refunds {
+	for _, r := range slices.Concat(s.Refunds, s.credit) {
 		if r.Standing != moneyKept {
 			add(r.At, r.Standing, r.Amount, r.Currency)
 		}
 	}
+}
+
+// The kinds of totals that tell credit from money.
+const (
+	soldOnCredit = "on_credit"
+	takenOffDebt = "off_debt"
+	collected    = "collected"
+)
+
+// countPayment adds a payment of debt to the totals. It has no source.
+func (tx *Tx) countPayment(amount, currency string) error {
+	return tx.addTotals(totalRows{{quarterOf(tx.now), "", currency, collected}: {1, exactSumOf(amount)}})
 }
 
 // Tally is a number of orders or refunds, and their sum as decimal text.
@@ -58,7 +70,15 @@ type Total struct {
 	Waiting  Tally  `json:"waiting"`  // the refunds that were asked for in it, and are under way now
 	Failed   Tally  `json:"failed"`   // the refunds that were asked for in it, and need a person now
 	Net      string `json:"net"`      // sold less returned
+
+	OnCredit  Tally  `json:"on_credit"` // of Sold: not paid when it was decided
+	OffDebt   Tally  `json:"off_debt"`  // of Returned: taken off a debt
+	Collected Tally  `json:"collected"` // payments of debt
+	Takings   string `json:"takings"`   // Net without OnCredit and OffDebt, and with Collected
 }
+
+// AnyCredit reports whether Takings are reckoned otherwise than Net.
+func (t Total) AnyCredit() bool { return t.OnCredit.N+t.OffDebt.N+t.Collected.N > 0 }
 
 // SourceTotal is the Total of one source; "" is the sender without a name.
 type SourceTotal struct {
@@ -177,5 +197,8 @@ func (t totalRows) total(code string, source *string) Total {
 		}
 	}
 	tally := func(kind string) Tally { return Tally{sums[kind].n, sums[kind].sum.text(code)} }
-	return Total{code, tally(sold), tally(moneyReturned), tally(moneyWaiting), tally(moneyFailed), sums[sold].sum.plus(sums[moneyReturned].sum, -1).text(code)}
+	net := sums[sold].sum.plus(sums[moneyReturned].sum, -1)
+	takings := net.plus(sums[soldOnCredit].sum, -1).plus(sums[takenOffDebt].sum, 1).plus(sums[collected].sum, 1)
+	return Total{code, tally(sold), tally(moneyReturned), tally(moneyWaiting), tally(moneyFailed), net.text(code),
+		tally(soldOnCredit), tally(takenOffDebt), tally(collected), takings.text(code)}
 }

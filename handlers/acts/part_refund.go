@@ -40,6 +40,15 @@ func GiveBack(ctx context.Context, db *store.DB, n store.NewPart, preview bool) 
 	return r, err
 }
 
+// Doubtful reports whether a new part will wait for a person, since the shop may have given its money back.
+func (r PartReport) Doubtful() bool {
+	more := "0"
+	if r.Preview {
+		more = r.Part.Amount
+	}
+	return !r.Repeat && r.GivenBack.Doubtful(more)
+}
+
 func (r PartReport) says() string {
 	p, g := r.Part, r.GivenBack
 	s := fmt.Sprintf("%s %s back by the gateway", p.Amount, g.Currency)
@@ -56,6 +65,12 @@ func (r PartReport) says() string {
 		s = fmt.Sprintf("this would give %s; %s is left now", s, g.Left)
 	default:
 		s = fmt.Sprintf("noted: %s; %s is left", s, g.Left)
+	}
+	if p.OnAccount() && !g.Drawn {
+		s += "; the order is on no account, so no balance changes: if it was paid since, note that first, on its refund page or by sending it again as paid"
+	}
+	if r.Doubtful() {
+		s += "; the shop has cancelled or refunded this order, and may have returned this money: a real gateway gets the refund only once you have checked and retried it"
 	}
 	for _, w := range r.Waits {
 		s += "; " + w.String()

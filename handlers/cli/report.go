@@ -80,7 +80,7 @@ func (s *session) printReport(r report.Report) error {
 		s.printf("no orders and no refunds\n")
 		return nil
 	}
-	return s.table(func(row func(...string)) {
+	err := s.table(func(row func(...string)) {
 		cell := func(t store.Tally) string { return fmt.Sprintf("%s (%d)", t.Amount, t.N) }
 		line := func(source string, t store.Total) {
 			row(t.Currency, source, cell(t.Sold), cell(t.Returned), cell(t.Waiting), cell(t.Failed), t.Net)
@@ -93,4 +93,10 @@ func (s *session) printReport(r report.Report) error {
 			line(cmp.Or(t.Source, "(direct)"), t.Total)
 		}
 	})
+	for _, t := range r.ByCurrency {
+		if t.AnyCredit() {
+			s.printf("takings %s %s: net, less %s sold on credit, plus %s taken off debts and %s in payments\n", t.Takings, t.Currency, t.OnCredit.Amount, t.OffDebt.Amount, t.Collected.Amount)
+		}
+	}
+	return err
 }

@@ -36,6 +36,7 @@ type actSheet struct {
 	Things    string      // "2 refunds"
 	Lines     []orderLine // of Report.Tickets
 	TakenBack int         // how many of them are lines of an order that is taken back
+	GivesUp   bool        // some are part refunds of such an order, whose money can't be given back anew
 	Waits     []string
 	LeftAlone []string
 	Doubtful  []int64 // refused tickets that have to be resolved
@@ -120,11 +121,13 @@ func (s *actSheet) readLines(v *visit, tx *store.Tx) error {
 			line.Link = "/rail/confirm?" + string(queryWith("do", s.Do, "id", t.ID, "back", s.Back))
 		}
 		s.Lines = append(s.Lines, line)
-		if t.Effect != store.TicketInventorySync {
+		if t.Effect != store.TicketInventorySync && t.Effect != store.TicketPartRefund {
 			continue
 		}
 		if back, err := tx.Compensating(t.OrderID); err != nil {
 			return err
+		} else if back && t.Effect == store.TicketPartRefund {
+			s.GivesUp = s.Do == store.ActDiscard || s.Do == store.ActSettle
 		} else if back {
 			s.TakenBack++
 		}

@@ -145,7 +145,13 @@ func (i *item) compare(l *language, tx *store.Tx) error {
 	}
 	first := triage.Standing(row)
 	i.Sides = []side{{l.say("item.amount"), l.amount(row.Amount, row.Currency), l.amount(later.Amount.String(), later.Currency)}}
-	differs := order.Differs(first, later)
+	differs, err := triage.Differs(tx, *first, *later)
+	if err != nil {
+		return err
+	}
+	if first.Unpaid && !later.Unpaid {
+		i.Sides = append(i.Sides, side{l.say("order.payment"), l.say("order.payment.open"), l.say("order.payment.made")})
+	}
 	if slices.Contains(differs, "customer_id") {
 		i.Sides = append(i.Sides, side{l.say("item.customer"), visible(first.CustomerID), visible(later.CustomerID)})
 	}

@@ -131,6 +131,7 @@ func (c *Console) Routes(gate *access.Gate, ready func() (reasons, warnings []st
 	post("/attention/undo", c.reopenItems)
 	put(http.MethodGet, "/refund", access.Operate, c.refundForm)
 	post("/refund", c.giveBack)
+	post("/refund/paid", c.notePaid)
 	post("/refund/undo", c.undoRefund)
 	post("/truth", c.askTruth)
 	post("/relay", c.setRelay)

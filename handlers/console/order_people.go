@@ -1,8 +1,6 @@
 package console
 
 import (
-	"cmp"
-
 	"comanda/handlers/receipt"
 	"comanda/store"
 )
@@ -33,7 +31,7 @@ func (v *visit) readForPeople(tx *store.Tx, story store.Story) (p *orderForPeopl
 	if p.Summary, _, err = tx.Summary(p.OrderID); err != nil {
 		return nil, err
 	}
-	if p.Customer, err = customerOf(tx, p.Order); err != nil {
+	if p.Customer, err = labelOf(tx, p.CustomerID); err != nil {
 		return nil, err
 	}
 	if p.Back, err = tx.GivenBack(p.Order); err != nil {
@@ -71,14 +69,12 @@ func (v *visit) stuckStep(tx *store.Tx, t store.Ticket) stuckStep {
 	return s
 }
 
-func customerOf(tx *store.Tx, o store.Order) (string, error) {
-	c, _, err := tx.Customer(o.CustomerID)
-	return cmp.Or(c.Label(), o.CustomerID), err
-}
-
 // Headline is the id of the sentence that says how the order stands.
 func (p *orderForPeople) Headline() string {
 	if state := p.Summary.State; p.Unpaid && (state == store.OrderDelivered || state == store.OrderPartRefunded || state == store.OrderRefunded) {
+		if p.Back.All() {
+			return "order.is.taken_back"
+		}
 		return "order.is.on_account"
 	}
 	return "order.is." + p.Summary.State

@@ -39,6 +39,7 @@ var knownReasons = []struct {
 	{"not_happened", []string{"it did not happen:"}},
 	{"undone", []string{"and undid that"}},
 	{"limit", []string{"exceed the refund limit"}},
+	{"outside", []string{"returned outside comanda", "more than is left of its order"}},
 	{"restored", []string{"restored or copied"}},
 	{"already", []string{"already refunded", "already been refunded", "done before", "fully refunded"}},
 	{"slow", []string{"still pending at the target"}},

@@ -45,7 +45,7 @@ func (v *visit) readRefund(sent url.Values) (*refundSheet, error) {
 		if s.Back, err = tx.GivenBack(s.Order); err != nil {
 			return err
 		}
-		if s.Customer, err = customerOf(tx, s.Order); err != nil {
+		if s.Customer, err = labelOf(tx, s.Order.CustomerID); err != nil {
 			return err
 		}
 		if s.CanRestock, err = tx.CanRestock(); err != nil {
@@ -127,6 +127,10 @@ func (c *Console) giveBack(v *visit) error {
 	word := "refund.done"
 	if r.Repeat {
 		return v.done(orderPath(n.OrderID), v.lang.say("refund.repeat"))
+	} else if r.Doubtful() {
+		word = "refund.in_doubt"
+	} else if r.Part.OnAccount() && !r.GivenBack.Drawn {
+		word = "refund.no_account"
 	} else if r.Part.OnAccount() {
 		word = "refund.done_account"
 	}
@@ -163,4 +167,27 @@ func (c *Console) undoRefund(v *visit) error {
 		return err
 	}
 	return v.done(orderPath(order), v.lang.say("refund.undone", "Sum", v.lang.amount(r.Part.Amount, r.GivenBack.Currency)))
+}
+
+// notePaid notes that an unpaid order on no account was paid. An order on an account is paid there, or would count twice.
+func (c *Console) notePaid(v *visit) error {
+	form, err := v.form()
+	if err != nil {
+		return err
+	}
+	s, err := v.readRefund(form)
+	if err != nil {
+		return err
+	}
+	paid := !s.Order.Unpaid
+	if !paid && !s.Back.Drawn {
+		err = c.opt.DB.Update(v.Request().Context(), func(tx *store.Tx) (err error) {
+			paid, err = tx.OrderPaid(s.Order, v.who())
+			return err
+		})
+	}
+	if err != nil || !paid {
+		return cmp.Or[error](err, refusal{http.StatusConflict, "refund.not_payable", ""})
+	}
+	return v.done(s.ChangePath(), v.lang.say("refund.paid_done"))
 }

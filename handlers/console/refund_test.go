@@ -38,3 +38,34 @@ func TestGivingBackAPart(t *testing.T) {
 	s.get("/orders/P-3").wants(200, "requiere su atención", "do=retry")
 	s.get("/refund?order=P-1&step=check&amount=-5").wants(422, "Escriba el importe")
 }
+
+// newCreditShop has the unpaid orders "loose" and "drawn" of 100.00. Only the second is on an account.
+func newCreditShop(t *testing.T) *shop {
+	s := newShop(t)
+	for _, id := range []string{"loose", "drawn"} {
+		s.update(func(tx *store.Tx) error {
+			_, err := tx.Record(store.Decision{Event: store.Event{EventID: id, OrderID: id, Body: store.Text("{}"), Digest: make([]byte, 32), Outcome: "decided"},
+				Order: &store.Order{OrderID: id, EventID: id, CustomerID: "Lupe", Amount: "100.00", Currency: "MXN", CreditOK: true, Decision: "inventory",
+					LineItems: store.JSON(`[]`), Unpaid: true}, Draws: id == "drawn"})
+			return err
+		})
+	}
+	return s
+}
+
+func TestPartOfAnOrderOnNoAccount(t *testing.T) {
+	t.Parallel()
+	s := newCreditShop(t)
+	const check = "/refund?step=check&amount=10&order="
+	s.get(check+"drawn").wants(200, "owes MXN 10.00 less")
+	s.get(check+"loose").wants(200, "no balance changes", "/refund/paid")
+	s.do("POST", "/refund", url.Values{"order": {"loose"}, "id": {"a"}, "confirmed": {"5"}}).wants(303)
+	s.get("/orders/loose/slip").wants(200, "Taken off the amount of this order", "MXN 95.00")
+	s.get("/orders/drawn/slip").wants(200, "Balance of your account")
+	s.get("/day?span=month").wants(200, "Sold on credit", "MXN 200.00")
+	s.do("POST", "/refund/paid", url.Values{"order": {"drawn"}}).wants(409)
+	for range 2 {
+		s.do("POST", "/refund/paid", url.Values{"order": {"loose"}}).wants(303)
+	}
+	s.get(check+"loose").wants(200, "gets MXN 10.00 back")
+}

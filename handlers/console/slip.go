@@ -32,6 +32,7 @@ type slipSheet struct {
 	Amount, Currency string
 	Standing         string // "held", "closed", "declined", "unpaid", or "" for a paid and decided order
 	Refunds          []receipt.Refund
+	Rest, Balance    string // of an unpaid order: its amount after returns, and the customer's debt; "" if there is none to tell
 	Returned, Open   string // sums of Refunds; "" for 0
 	Hash             string
 
@@ -162,6 +163,14 @@ func (s *slipSheet) readDecided(tx *store.Tx, story store.Story, sale *mapping.S
 		s.Standing = "declined"
 	} else if row.Unpaid {
 		s.Standing = "unpaid"
+		if store.SignOf(back.Total) > 0 {
+			s.Rest = back.Left
+		}
+		if back.Drawn {
+			if s.Balance, err = tx.Balance(row.CustomerID, row.Currency); err != nil {
+				return nil, err
+			}
+		}
 	}
 	if sale.Order != nil && sale.Order.Amount.Cmp(o.Amount) > 0 { // the order's amount lacks the shop's earlier refunds
 		if earlier := sale.Order.Amount.Less(o.Amount); earlier.Cmp(sale.GivenBack) <= 0 {
@@ -169,7 +178,9 @@ func (s *slipSheet) readDecided(tx *store.Tx, story store.Story, sale *mapping.S
 			o.Amount = sale.Order.Amount
 		}
 	}
-	if since, err := order.ParseAmount(back.AtShop, o.Currency); err == nil {
+	if since, err := order.ParseAmount(back.AtShop, o.Currency); err == nil && row.Unpaid && !since.IsZero() {
+		s.Refunds = append(s.Refunds, receipt.Refund{Kind: "account", Amount: back.AtShop, State: receipt.RefundDeducted})
+	} else if err == nil {
 		s.addShopRefund(since)
 	}
 	s.Refunds = append(s.Refunds, receipt.Refunds(story, back)...)

@@ -65,7 +65,7 @@ func (r reading) cancelOne(tx *store.Tx, row store.Sale, known bool) error {
 
 // cancelDecided stops the tickets that have not begun and tells a person, once.
 func (r reading) cancelDecided(tx *store.Tx, row store.Sale, standing store.Order) error {
-	if err := tx.ReturnWholeShare(standing); err != nil {
+	if err := tx.LowerDebt(standing, "0"); err != nil {
 		return err
 	}
 	said := store.Delivery{State: store.DeliveryGone, Reason: r.result.Why, PaymentID: r.result.Payment}

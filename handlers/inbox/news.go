@@ -71,7 +71,7 @@ func (r reading) applyNews(tx *store.Tx, row store.Sale) error {
 	if err != nil {
 		return err
 	}
-	if err := tx.LowerShare(standing, s.Left().Amount.String()); err != nil {
+	if err := tx.LowerDebt(standing, s.Left().Amount.String()); err != nil {
 		return err
 	}
 	if err := stopRefund(tx, &row, standing, "a part was given back at the shop"); err != nil {
@@ -88,11 +88,17 @@ func hasOnlyParts(tx *store.Tx, orderID string) (bool, error) {
 	return tx.HasParts(orderID)
 }
 
-// putReported stores a sale whose refunds may have grown, and weighs them against the order's parts.
+// putReported stores a sale whose refunds may have grown, and weighs them against the order's parts and its rest.
 func putReported(tx *store.Tx, row store.Sale) error {
-	err := tx.PutSale(row)
-	if err == nil {
-		_, err = tx.WeighShopRefunds(row.OrderID)
+	if err := tx.PutSale(row); err != nil {
+		return err
 	}
-	return err
+	if _, err := tx.WeighShopRefunds(row.OrderID); err != nil {
+		return err
+	}
+	if late, err := tx.StopRest(row.OrderID); err != nil || !late {
+		return err
+	}
+	row.Notice = "a part was given back at the shop after the order was taken back: with its refund that is more than was paid, so check the sum at the gateway"
+	return tx.PutSale(row)
 }

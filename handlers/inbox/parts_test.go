@@ -1,6 +1,7 @@
 package inbox
 
 import (
+	"errors"
 	"fmt"
 	"testing"
 
@@ -9,7 +10,6 @@ import (
 
 // An order of 5.00 has a part that has gone out and, if money is left, one of 1.00 that has not.
 func TestPartsAndTheShopsRefunds(t *testing.T) {
-	total := func(back string) string { return `{"id":1,"payment":"p","given_back":"` + back + `",` + line + `}` }
 	echo := func(amount string) string {
 		return `{"news":{"payment":"p","refund":"re","key":"ours","state":"succeeded","amount":"` + amount + `","currency":"USD"}}`
 	}
@@ -19,16 +19,16 @@ func TestPartsAndTheShopsRefunds(t *testing.T) {
 		bodies []string
 		want   string
 	}{
-		"our own, as a sum":     {"2", []string{total("2.00")}, "left 2.00, 0 stopped"},
+		"our own, as a sum":     {"2", []string{reportOf("2.00")}, "left 2.00, 0 stopped"},
 		"our own, as news":      {"2", []string{echo("2")}, "left 2.00, 0 stopped"},
 		"ours is all of it":     {"5", []string{echo("5"), refunded}, "left 0.00, 0 stopped"},
-		"the shop's, then both": {"2", []string{total("1.00"), total("3.00")}, "left 1.00, 1 stopped"},
+		"the shop's, then both": {"2", []string{reportOf("1.00"), reportOf("3.00")}, "left 1.00, 1 stopped"},
 		"the same amount":       {"2", []string{refundOfP("x", "succeeded", "2"), echo("2")}, "left 0.00, 1 stopped"},
-		"no room for a retry":   {"2", []string{total("4.50")}, "left 0.00, 1 stopped, no retry"},
+		"no room for a retry":   {"2", []string{reportOf("4.50")}, "left 0.00, 1 stopped, no retry"},
 		"the shop's is all":     {"2", []string{refunded}, "left 0.00, 2 stopped, no retry"},
 	} {
 		r := newShop(t, shopSource(t))
-		r.deliver(total("0"))
+		r.deliver(reportOf("0"))
 		var unsent store.PartResult
 		r.update(func(tx *store.Tx) error {
 			first, err := tx.GiveBack(store.NewPart{OrderID: "shop/1", ID: "a", Amount: c.sent})
@@ -56,5 +56,74 @@ func TestPartsAndTheShopsRefunds(t *testing.T) {
 			}
 			return err
 		})
+	}
+}
+
+// newPartShop has an order of 5.00, of which a part of 1.50 was paid in one of the ledger's ways.
+func newPartShop(t *testing.T, how string) *rig {
+	r := newShop(t, shopSource(t))
+	r.deliver(reportOf("0"))
+	r.update(func(tx *store.Tx) error {
+		p, err := tx.GiveBack(store.NewPart{OrderID: "shop/1", ID: "a", Amount: "1.50"})
+		if err == nil {
+			_, err = tx.Remember(p.Part.TicketID, store.LedgerPartRefund, how)
+		}
+		return err
+	})
+	return r
+}
+
+func reportOf(back string) string {
+	return `{"id":1,"payment":"p","given_back":"` + back + `",` + line + `}`
+}
+
+func (r *rig) holdsNewest() (held bool) {
+	id := r.count(`SELECT max(id) FROM outbox`)
+	r.update(func(tx *store.Tx) error {
+		ticket, err := tx.Ticket(id)
+		why, failed := tx.HoldRefund(ticket)
+		held = why != ""
+		return errors.Join(err, failed)
+	})
+	return held
+}
+
+func TestRestIsWeighedAgainstTheShop(t *testing.T) {
+	for body, want := range map[string]string{reportOf("1.50"): "pending", reportOf("1.00"): "dead", reportOf("3.50"): "dead", refundOfP("x", "succeeded", "1"): "dead"} {
+		r := newPartShop(t, "remote")
+		r.exec(`UPDATE orders SET compensating = 1`)
+		r.update(func(tx *store.Tx) error { _, err := tx.Remember(1, store.LedgerInventory, "remote"); return err })
+		r.deliver(body)
+		if got, held := r.value(`SELECT status FROM outbox WHERE effect_type = 'issue_refund'`), r.holdsNewest(); got != want || held != (want == "dead") {
+			t.Errorf("%s: the rest is %s, held %t", body, got, held)
+		}
+	}
+}
+
+func TestMoneyInDoubtNeedsAPerson(t *testing.T) {
+	for _, c := range []struct {
+		how, body, amount string
+		held              bool
+	}{
+		{"remote", reportOf("1.50"), "3.50", false},
+		{"by hand", reportOf("1.50"), "2.01", true},
+		{"remote", reportOf("2.50"), "1.00", false},
+		{"remote", reportOf("2.50"), "1.01", true},
+		{"remote", `{"id":1,"gone":"cancelled"}`, "0.01", true},
+	} {
+		r := newPartShop(t, c.how)
+		r.deliver(c.body)
+		r.update(func(tx *store.Tx) error {
+			_, err := tx.GiveBack(store.NewPart{OrderID: "shop/1", ID: "b", Amount: c.amount})
+			return err
+		})
+		held := r.holdsNewest()
+		r.update(func(tx *store.Tx) error {
+			_, err := tx.Act(3, store.TicketAct{Do: store.ActRetry, SendAgain: true})
+			return err
+		})
+		if still := r.holdsNewest(); held != c.held || still {
+			t.Errorf("%+v: held %t, and after a person's word %t", c, held, still)
+		}
 	}
 }

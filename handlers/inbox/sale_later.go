@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"comanda/handlers/mapping"
-	"comanda/handlers/order"
 	"comanda/handlers/triage"
 	"comanda/store"
 )
@@ -28,7 +27,9 @@ func (s *sale) changeOf(tx *store.Tx, row store.Sale, standing store.Order) (c c
 		}
 	}
 	c.paid = standing.Unpaid && before.Unpaid && !s.Order.Unpaid
-	c.differs = order.Differs(before, s.Order)
+	if c.differs, err = triage.Differs(tx, *before, *s.Order); err != nil {
+		return c, err
+	}
 	if row.PaymentID == nil && s.payment() != nil {
 		c.payment = s.payment()
 		c.twice, err = tx.SalesPaidBy(*c.payment)
@@ -88,14 +89,14 @@ func (s *sale) decidedBefore(tx *store.Tx, row store.Sale, standing store.Order)
 // followShare brings an unpaid order's share down to the sum that the shop still asks, and ends it when the shop was paid.
 func (s *sale) followShare(tx *store.Tx, row *store.Sale, standing store.Order, paid bool) error {
 	if s.Order.Currency == standing.Currency {
-		if err := tx.LowerShare(standing, s.Left().Amount.String()); err != nil {
+		if err := tx.LowerDebt(standing, s.Left().Amount.String()); err != nil {
 			return err
 		}
 	}
 	if !paid {
 		return nil
 	}
-	delivered, err := tx.OrderPaid(standing)
+	delivered, err := tx.OrderPaid(standing, "shop")
 	if !delivered {
 		row.Notice = "it was paid at the shop after it was declined or taken back: deliver it, or give the money back there"
 	}
@@ -104,7 +105,9 @@ func (s *sale) followShare(tx *store.Tx, row *store.Sale, standing store.Order, 
 
 // recordDifference keeps a changed order as an event. A change back to the decided order settles the earlier ones.
 func (s *sale) recordDifference(tx *store.Tx, standing store.Order, differs []string) error {
-	if len(order.Differs(triage.Standing(standing), s.Order)) == 0 {
+	if still, err := triage.Differs(tx, *triage.Standing(standing), *s.Order); err != nil {
+		return err
+	} else if len(still) == 0 {
 		differs = nil
 	}
 	event, err := s.Event(tx, triage.StatusAlreadyDecided, differs)

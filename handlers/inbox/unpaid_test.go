@@ -60,3 +60,19 @@ func TestAccountAboveItsLimitWaitsForAPerson(t *testing.T) {
 		t.Error("a declined order was paid, and no person is told")
 	}
 }
+
+func TestAnotherSpellingIsNoDifference(t *testing.T) {
+	r := newAccountShop(t)
+	r.update(func(tx *store.Tx) error { return tx.NameCustomer("shop/7", "shop/Lupe", "ana") })
+	for i, rest := range []string{`"lupe"`, `"lupe",` + line, `"LUPE"`, `"Lupe"`} {
+		r.deliver(`{"id":2,"unpaid":true,"customer":` + rest + `}`)
+		if i == 0 {
+			if _, err := (triage.Choice{Orders: []string{"shop/2"}, Do: triage.ChooseAccept, Who: "ana"}).Carry(t.Context(), r.db); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if n := r.count(`SELECT count(*) FROM events WHERE differs <> '[]' AND settled_seq IS NULL`); (n > 0) != (i == 1) {
+			t.Errorf("%s: %d open differences", rest, n)
+		}
+	}
+}

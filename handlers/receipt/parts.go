@@ -76,7 +76,7 @@ func (f facts) noRest() bool {
 func (f facts) partsText() string {
 	n, done := 0, 0
 	for _, p := range partsOf(f.Story) {
-		if p.Counts() {
+		if p.Counts() && p.Status != "discarded" {
 			n++
 		}
 		if p.Status == "done" {

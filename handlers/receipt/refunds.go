@@ -13,6 +13,7 @@ const (
 	RefundConfirmed = "confirmed" // by the gateway
 	RefundNoted     = "noted"     // by the shop
 	RefundCredited  = "credited"  // it lowered a debt
+	RefundDeducted  = "deducted"  // from an unpaid order that is on no account
 	RefundSimulated = "simulated"
 	RefundWaiting   = "waiting"
 	RefundUnclear   = "unclear"
@@ -32,7 +33,7 @@ type Refund struct {
 
 // Made reports whether the customer has been given the amount.
 func (r Refund) Made() bool {
-	return r.State == RefundConfirmed || r.State == RefundNoted || r.State == RefundCredited
+	return r.State == RefundConfirmed || r.State == RefundNoted || r.State == RefundCredited || r.State == RefundDeducted
 }
 
 // Open reports whether the refund may yet be confirmed.
@@ -45,6 +46,8 @@ func Refunds(s store.Story, back store.GivenBack) (all []Refund) {
 		r := Refund{Kind: "account", State: RefundCredited, At: p.CreatedAt}
 		if !p.OnAccount() {
 			r = f.refund("part", p.Key)
+		} else if !back.Drawn {
+			r.State = RefundDeducted
 		}
 		if r.Amount, r.Lines = p.Amount, p.Lines; p.Counts() {
 			all = append(all, r)

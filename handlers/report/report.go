@@ -36,7 +36,8 @@ type Words func(name string) string
 
 func (say Words) table(name string, columns ...string) spreadsheet.Table {
 	t := spreadsheet.Table{Name: say(name)}
-	for _, column := range append(columns, "currency", "sold", "sold_count", "returned", "returned_count", "waiting", "waiting_count", "failed", "failed_count", "net") {
+	for _, column := range append(columns, "currency", "sold", "sold_count", "returned", "returned_count", "waiting", "waiting_count", "failed", "failed_count", "net",
+		"on_credit", "off_debt", "collected", "takings") {
 		t.Header = append(t.Header, say(column))
 	}
 	return t
@@ -47,7 +48,10 @@ func row(t store.Total, cells ...spreadsheet.Cell) []spreadsheet.Cell {
 	for _, tally := range []store.Tally{t.Sold, t.Returned, t.Waiting, t.Failed} {
 		cells = append(cells, spreadsheet.Number(tally.Amount), spreadsheet.Count(tally.N))
 	}
-	return append(cells, spreadsheet.Number(t.Net))
+	for _, amount := range []string{t.Net, t.OnCredit.Amount, t.OffDebt.Amount, t.Collected.Amount, t.Takings} {
+		cells = append(cells, spreadsheet.Number(amount))
+	}
+	return cells
 }
 
 // Days is the table for CSV: a row for each day, source and currency. It has no subtotals, so its columns can be summed.

@@ -77,14 +77,31 @@ func (c Credit) record(tx *store.Tx, d store.Decision) (err error) {
 	return err
 }
 
-// differsFrom is order.Differs, except that another spelling of the customer's name is no difference.
-func differsFrom(tx *store.Tx, standing store.Order, late order.Order) ([]string, error) {
-	if late.CustomerID != standing.CustomerID {
-		terms, err := tx.Terms(late.CustomerID, late.Currency)
-		if err != nil {
-			return nil, err
+// Differs is order.Differs, except that two spellings of one customer of the book are no difference.
+func Differs(tx *store.Tx, first, late order.Order) ([]string, error) {
+	for _, o := range []*order.Order{&late, &first} {
+		if late.CustomerID != first.CustomerID {
+			terms, err := tx.Terms(o.CustomerID, o.Currency)
+			if err != nil {
+				return nil, err
+			}
+			o.CustomerID = terms.CustomerID
 		}
-		late.CustomerID = terms.CustomerID
 	}
-	return append([]string{}, order.Differs(Standing(standing), &late)...), nil
+	return append([]string{}, order.Differs(&first, &late)...), nil
+}
+
+// followLate returns the differences of a later event. One that only says that the order is paid now makes it so. If that
+// can't be done, "unpaid" is a difference, which a person sees.
+func followLate(tx *store.Tx, standing store.Order, late order.Order) ([]string, error) {
+	differs, err := Differs(tx, *Standing(standing), late)
+	if err != nil || !standing.Unpaid || late.Unpaid {
+		return differs, err
+	}
+	if len(differs) == 0 {
+		if paid, err := tx.OrderPaid(standing, "shop"); err != nil || paid {
+			return differs, err
+		}
+	}
+	return append(differs, "unpaid"), nil
 }

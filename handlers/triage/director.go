@@ -257,7 +257,7 @@ func (in incoming) record(tx *store.Tx, verdict Verdict) (Answer, error) {
 func (in incoming) recordLate(tx *store.Tx, standing store.Order) (Answer, error) {
 	a := in.answer(StatusAlreadyDecided, standing)
 	var err error
-	if a.Differs, err = differsFrom(tx, standing, *in.order); err != nil {
+	if a.Differs, err = followLate(tx, standing, *in.order); err != nil {
 		return a, err
 	}
 	_, err = tx.Record(store.Decision{Event: in.event(StatusAlreadyDecided, a.Differs)})
