@@ -86,12 +86,12 @@ func (tx *Tx) Terms(customer, currency string) (Terms, error) {
 	return terms, err
 }
 
-var sourcePrefix = regexp.MustCompile(`^[a-z0-9_-]{1,20}/`)
+var beginsWithSource = regexp.MustCompile(`^[a-z0-9_-]{1,20}/`)
 
 // nameAtSource returns the name in an id such as "till/Doña Lupe". It is "" for a code, which holds only at its source.
 func nameAtSource(id string) string {
 	_, name, _ := strings.Cut(id, "/")
-	if nameIn(name) == "" && !strings.Contains(name, " ") || !sourcePrefix.MatchString(id) {
+	if nameIn(name) == "" && !strings.Contains(name, " ") || !beginsWithSource.MatchString(id) {
 		return ""
 	}
 	return name

@@ -35,14 +35,14 @@ type PartLine struct {
 
 // The values of part_refunds.state.
 const (
-	partStanding = "standing"
-	partGivenUp  = "given_up" // its money was discarded; its stock is put back all the same
-	partUndone   = "undone"
+	partInForce = "standing"
+	partGivenUp = "given_up" // its money was discarded; its stock is put back all the same
+	partUndone  = "undone"
 )
 
 // Counts reports whether a part is taken off the order's money. A rejected one is, until a person discards it, so that
 // its retry always finds the money there.
-func (p Part) Counts() bool { return p.state == partStanding || p.Status == "done" }
+func (p Part) Counts() bool { return p.state == partInForce || p.Status == "done" }
 
 // OnAccount reports whether a part has lowered a debt, and moves no money.
 func (p Part) OnAccount() bool { return exactly(p.ToAccount).Sign() > 0 }

@@ -43,9 +43,9 @@ func (tx *Tx) IndexBacklog() (b IndexBacklog, err error) {
 }
 
 const (
-	markStale      = `INSERT INTO index_open (number, ticket_id, phase) SELECT rowid, 0, '' FROM orders WHERE rowid <= ` + lastIndexed
-	sqlStaleOrder  = markStale + ` AND order_id = $1 ON CONFLICT DO NOTHING`
-	sqlStaleTicket = markStale + ` AND order_id = (SELECT aggregate_id FROM outbox WHERE id = $1) ON CONFLICT DO NOTHING`
+	insertStale    = `INSERT INTO index_open (number, ticket_id, phase) SELECT rowid, 0, '' FROM orders WHERE rowid <= ` + lastIndexed
+	sqlStaleOrder  = insertStale + ` AND order_id = $1 ON CONFLICT DO NOTHING`
+	sqlStaleTicket = insertStale + ` AND order_id = (SELECT aggregate_id FROM outbox WHERE id = $1) ON CONFLICT DO NOTHING`
 )
 
 // orderChanged must be told of a change to a decided order, unless an open ticket of it changes its status too.
@@ -190,14 +190,14 @@ const (
 // asIndexed returns an order with the state and the refunds that the index has of it.
 func (tx *Tx) asIndexed(s OrderSummary) (_ OrderSummary, err error) {
 	for _, state := range OrderStates {
-		found, err := tx.find(sqlIndexedState, termOf(s.number, stateMark+state).args(bitOf(s.number)), &s.State)
+		found, err := tx.find(sqlIndexedState, termOf(s.number, statePrefix+state).args(bitOf(s.number)), &s.State)
 		if found || err != nil { // the next statement repeats the error
 			break
 		}
 	}
 	s.credit = nil // the index has them among the refunds
 	s.Refunds, err = collect(tx, sqlIndexedRefunds, []any{s.number}, func(scan func(...any) error, r *RefundSummary) error {
-		return scan(&r.Standing, &r.At, &r.Amount, &r.Currency)
+		return scan(&r.Outcome, &r.At, &r.Amount, &r.Currency)
 	})
 	return s, err
 }

@@ -18,7 +18,7 @@ type orderBits [segmentBlocks]int64
 // condition holds for an order with a term in one of its ranges.
 type condition struct {
 	ranges []termRange
-	mark   string // which the term must have too
+	suffix string // which the term must have too
 	read   map[int64]segmentRead
 }
 
@@ -32,7 +32,7 @@ func anyTerm(ranges ...termRange) *condition { return &condition{ranges, "", map
 
 func (c *condition) holds(terms []string) bool {
 	return slices.ContainsFunc(c.ranges, func(r termRange) bool {
-		return slices.ContainsFunc(terms, func(term string) bool { return r.from <= term && term <= r.to && strings.Contains(term, c.mark) })
+		return slices.ContainsFunc(terms, func(term string) bool { return r.from <= term && term <= r.to && strings.Contains(term, c.suffix) })
 	})
 }
 
@@ -78,9 +78,9 @@ func (c *condition) statements(segment int64) iter.Seq2[string, []any] {
 	return func(yield func(string, []any) bool) {
 		var exact []any
 		for _, r := range c.ranges {
-			if len(c.ranges) > 3 && r.from == r.to && strings.Contains(r.from, c.mark) {
+			if len(c.ranges) > 3 && r.from == r.to && strings.Contains(r.from, c.suffix) {
 				exact = append(exact, r.from)
-			} else if !yield(sqlTermBits, []any{segment, r.from, r.to, c.mark}) {
+			} else if !yield(sqlTermBits, []any{segment, r.from, r.to, c.suffix}) {
 				return
 			}
 		}

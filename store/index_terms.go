@@ -6,12 +6,12 @@ import (
 	"unicode"
 )
 
-// A term is a phrase, or begins with one of these marks. Terms are stored: a change to their form needs a schema step
+// A term is a phrase, or begins with one of these prefixes. Terms are stored: a change to their form needs a schema step
 // that empties the index.
 const (
-	stateMark, sourceMark, quarterMark, amountMark = "!", "&", "@", "$"
+	statePrefix, sourcePrefix, quarterPrefix, amountPrefix = "!", "&", "@", "$"
 
-	customerMark = "=" // ends a customer's phrases, so that they can be forgotten apart from others
+	customerSuffix = "=" // ends a customer's phrases, so that they can be forgotten apart from others
 
 	phraseRunes = 48
 	mostPhrases = 6 // of one text
@@ -61,7 +61,7 @@ func customerTerms(id string) []string {
 		terms = []string{""}
 	}
 	for i := range terms {
-		terms[i] += customerMark
+		terms[i] += customerSuffix
 	}
 	terms[0] += id
 	return terms
@@ -73,10 +73,10 @@ func amountTerm(decimal string) string {
 	if len(part) < 3 {
 		part = strings.TrimRight(part, "0")
 	}
-	return amountMark + withoutZeros(whole) + "." + part
+	return amountPrefix + withoutZeros(whole) + "." + part
 }
 
-func quarterTerm(quarter int64) string { return fmt.Sprintf("%s%09d", quarterMark, quarter) }
+func quarterTerm(quarter int64) string { return fmt.Sprintf("%s%09d", quarterPrefix, quarter) }
 
 // Match is a fact of an order that a search can find.
 type Match struct {
@@ -111,7 +111,7 @@ func (s OrderSummary) facts(known phraseCache, take func(Match, ...string)) {
 }
 
 func (s OrderSummary) terms(known phraseCache) []string {
-	all := append(make([]string, 0, 16), stateMark+s.State, sourceMark+s.Source, quarterTerm(quarterOf(s.DecidedAt)))
+	all := append(make([]string, 0, 16), statePrefix+s.State, sourcePrefix+s.Source, quarterTerm(quarterOf(s.DecidedAt)))
 	s.facts(known, func(_ Match, terms ...string) { all = append(all, terms...) })
 	return all
 }

@@ -59,7 +59,7 @@ func (tx *Tx) writeIndex(numbers []int64, again bool) error {
 			terms[termOf(s.number, term)] |= bitOf(s.number)
 		}
 		for i, r := range slices.Concat(s.Refunds, s.credit) {
-			if _, err := tx.exec(sqlIndexRefund, s.number, i, r.Standing, r.At, r.Amount, r.Currency); err != nil {
+			if _, err := tx.exec(sqlIndexRefund, s.number, i, r.Outcome, r.At, r.Amount, r.Currency); err != nil {
 				return err
 			}
 		}
@@ -84,7 +84,7 @@ func (tx *Tx) unindex(numbers []int64, orders []OrderSummary, totals totalRows) 
 			return err
 		}
 		totals.count(was, -1)
-		states[termOf(s.number, stateMark+was.State)] |= bitOf(s.number)
+		states[termOf(s.number, statePrefix+was.State)] |= bitOf(s.number)
 	}
 	for row, bits := range states {
 		if err := tx.execAll(sqlRemoveTerm, row.args(bits)...); err != nil {

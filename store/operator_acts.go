@@ -28,8 +28,8 @@ type TicketAct struct {
 // hit a later state.
 func (t Ticket) Version() string { return fmt.Sprintf("%s.%d.%d", t.Status, t.Attempts, t.EndedSeq) }
 
-// standing holds the facts that an act is checked against.
-type standing struct {
+// ticketFacts holds the facts that an act is checked against.
+type ticketFacts struct {
 	ticket       Ticket
 	unknown      bool
 	effect       EffectState
@@ -42,7 +42,7 @@ type standing struct {
 
 const sqlInLedger = `SELECT how = 'local' FROM ledger WHERE effect_key = $1`
 
-func (tx *Tx) standing(id int64) (s standing, err error) {
+func (tx *Tx) ticketFacts(id int64) (s ticketFacts, err error) {
 	if s.ticket, err = tx.Ticket(id); err != nil {
 		return s, err
 	}
@@ -69,7 +69,7 @@ func (tx *Tx) standing(id int64) (s standing, err error) {
 
 // MayAct returns the ticket if the act is allowed now, a *Conflict if it is not, and ErrNotFound.
 func (tx *Tx) MayAct(id int64, a TicketAct) (Ticket, error) {
-	s, err := tx.standing(id)
+	s, err := tx.ticketFacts(id)
 	if err != nil {
 		return s.ticket, err
 	}
@@ -85,7 +85,7 @@ func (tx *Tx) MayAct(id int64, a TicketAct) (Ticket, error) {
 }
 
 // against returns the objection to an act, or "".
-func (s standing) against(a TicketAct) (o Objection, state string) {
+func (s ticketFacts) against(a TicketAct) (o Objection, state string) {
 	state = s.ticket.Status
 	if a.Do == ActUndo {
 		return s.againstUndo(), state
@@ -121,19 +121,19 @@ func (s standing) against(a TicketAct) (o Objection, state string) {
 }
 
 // takenBack: in a compensating order only the lines are not sent again; its releases and its refund may be.
-func (s standing) takenBack() bool {
+func (s ticketFacts) takenBack() bool {
 	return s.compensating && s.ticket.EffectType == TicketInventorySync
 }
 
 // happened returns the objection for a ticket whose effect is in the ledger.
-func (s standing) happened() Objection {
+func (s ticketFacts) happened() Objection {
 	if s.mayResolve() {
 		return didHappen
 	}
 	return willBeDone
 }
 
-func (s standing) againstRetry(a TicketAct) Objection {
+func (s ticketFacts) againstRetry(a TicketAct) Objection {
 	switch {
 	case s.exceedsPaid && s.ticket.AcceptedAt == nil:
 		return moreThanPaid
@@ -147,9 +147,9 @@ func (s standing) againstRetry(a TicketAct) Objection {
 	return ""
 }
 
-func (s standing) failed() bool { return s.ticket.Status == "review" && s.effect == EffectFailed }
+func (s ticketFacts) failed() bool { return s.ticket.Status == "review" && s.effect == EffectFailed }
 
-func (s standing) againstFail() Objection {
+func (s ticketFacts) againstFail() Objection {
 	if s.failed() {
 		return hasFailed
 	}
@@ -160,7 +160,7 @@ func (s standing) againstFail() Objection {
 	return ""
 }
 
-func (s standing) againstDiscard() Objection {
+func (s ticketFacts) againstDiscard() Objection {
 	switch {
 	case s.ticket.AtTarget():
 		return stillPending
@@ -174,7 +174,7 @@ func (s standing) againstDiscard() Objection {
 	return ""
 }
 
-func (s standing) againstResolve() Objection {
+func (s ticketFacts) againstResolve() Objection {
 	switch {
 	case s.mayResolve():
 		return ""
@@ -185,7 +185,7 @@ func (s standing) againstResolve() Objection {
 }
 
 // mayResolve reports whether a person may state the ticket's outcome.
-func (s standing) mayResolve() bool {
+func (s ticketFacts) mayResolve() bool {
 	return s.ticket.Status == "review" || s.ticket.AcceptedAt != nil || s.ticket.Status == "dead" && (s.unknown || s.inLedger)
 }
 

@@ -12,7 +12,7 @@ const (
 
 // againstSettle refuses a ticket that the target may yet carry out: paid by hand, or given up and refunded anew, it would
 // happen twice.
-func (s standing) againstSettle(a TicketAct) Objection {
+func (s ticketFacts) againstSettle(a TicketAct) Objection {
 	switch {
 	case s.inLedger:
 		return s.happened()

@@ -30,7 +30,7 @@ var undoable = map[string]string{actionRetried: "pending", actionDiscarded: "dis
 
 // beforeAct returns the state and detail that an undo gives a ticket; status is "" if it is too late. The undo names the
 // act's reason and reference, and the version that the act left.
-func (tx *Tx) beforeAct(s standing, a TicketAct) (status, detail string, err error) {
+func (tx *Tx) beforeAct(s ticketFacts, a TicketAct) (status, detail string, err error) {
 	t := s.ticket
 	last, err := tx.lastAct(t.ID)
 	if err != nil || a.Seen != t.Version() || t.ClaimedSeq > last.Seq || undoable[last.Action] != t.Status {
@@ -53,7 +53,7 @@ func (tx *Tx) beforeAct(s standing, a TicketAct) (status, detail string, err err
 	return status, detail, nil
 }
 
-func (s standing) againstUndo() Objection {
+func (s ticketFacts) againstUndo() Objection {
 	if s.undoneTo == "" {
 		return pastUndoing
 	}
@@ -63,7 +63,7 @@ func (s standing) againstUndo() Objection {
 const sqlPartStandsAgain = `UPDATE part_refunds SET state = 'standing' WHERE order_id = $1 AND effect_key = $2 AND state = 'given_up'`
 
 func (tx *Tx) undo(t Ticket, a TicketAct) error {
-	s, err := tx.standing(t.ID)
+	s, err := tx.ticketFacts(t.ID)
 	if err != nil {
 		return err
 	}

@@ -52,10 +52,10 @@ func (f OrderFilter) conditions() (all []*condition) {
 		all = append(all, anyTerm(exactTerm(customerTerms(f.Customer)[0])))
 	}
 	if f.State != "" {
-		all = append(all, anyTerm(exactTerm(stateMark+f.State)))
+		all = append(all, anyTerm(exactTerm(statePrefix+f.State)))
 	}
 	if f.Source != nil {
-		all = append(all, anyTerm(exactTerm(sourceMark+*f.Source)))
+		all = append(all, anyTerm(exactTerm(sourcePrefix+*f.Source)))
 	}
 	return all
 }

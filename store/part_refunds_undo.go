@@ -17,7 +17,7 @@ func (p Part) owns(t Ticket) bool {
 // MayUndo reports whether a part stands and none of its tickets can have left. The parts of an order that is
 // taken back stay: its rest was reckoned with them.
 func (tx *Tx) MayUndo(orderID string, p Part) (bool, error) {
-	if compensating, err := tx.Compensating(orderID); err != nil || compensating || p.state != partStanding {
+	if compensating, err := tx.Compensating(orderID); err != nil || compensating || p.state != partInForce {
 		return false, err
 	}
 	if o, _, err := tx.Order(orderID); err != nil || p.OnAccount() && (!o.Unpaid || o.CustomerID == Forgotten) { // its customer has paid without this part
@@ -49,7 +49,7 @@ func (tx *Tx) mayHaveLeft(key string) (bool, error) {
 	if !found {
 		return tx.inLedger(key)
 	}
-	s, err := tx.standing(t.ID)
+	s, err := tx.ticketFacts(t.ID)
 	return s.unknown || s.inLedger || t.Status == "processing" || t.Detail == perhapsTwice, err
 }
 

@@ -36,7 +36,7 @@ func (tx *Tx) rulesOnDecided(tickets []NewTicket, first int64) error {
 
 // rulesOnFailed applies the rules to a ticket that was refused or has failed, unless a send of it may have had its effect.
 func (tx *Tx) rulesOnFailed(id int64) error {
-	s, err := tx.standing(id)
+	s, err := tx.ticketFacts(id)
 	if err != nil || s.unknown || s.inLedger {
 		return err
 	}

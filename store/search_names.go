@@ -83,7 +83,7 @@ func (tx *Tx) buyerCalled(text string) (search, error) {
 	s := search{namesakes: more}
 	for _, word := range words {
 		c := readingsOf(word, named[word])[0]
-		c.mark = customerMark
+		c.suffix = customerSuffix
 		s.conditions = append(s.conditions, c)
 	}
 	return s, err

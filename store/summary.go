@@ -50,7 +50,7 @@ type OrderSummary struct {
 // RefundSummary is a whole or part refund of an order.
 type RefundSummary struct {
 	Key, Amount, Currency string
-	Standing              string // "returned", "waiting", "failed" or "kept"
+	Outcome               string // "returned", "waiting", "failed" or "kept"
 	At                    int64  // when it was returned, or else asked for
 }
 
@@ -64,7 +64,7 @@ type openTicket struct {
 func (s OrderSummary) Returned() string {
 	var sum exactSum
 	for _, r := range s.Refunds {
-		if r.Standing == moneyReturned && r.Currency == s.Currency {
+		if r.Outcome == moneyReturned && r.Currency == s.Currency {
 			sum = sum.plus(exactSumOf(r.Amount), 1)
 		}
 	}
@@ -181,17 +181,17 @@ func (s *OrderSummary) addTicket(t summaryTicket) {
 		return
 	}
 	refund, line := IsRefund(t.effect), t.effect == TicketInventorySync
-	standing := moneyKept
+	outcome := moneyKept
 	switch t.phase {
 	case "pending", "accepted":
-		standing, s.open = moneyWaiting, append(s.open, t.openTicket)
+		outcome, s.open = moneyWaiting, append(s.open, t.openTicket)
 		if refund {
 			s.raise(OrderWaitsGateway)
 		} else if line || t.effect == TicketInventoryRelease {
 			s.raise(OrderWaitsWarehouse)
 		}
 	case "dead", "review":
-		standing, s.open = moneyFailed, append(s.open, t.openTicket)
+		outcome, s.open = moneyFailed, append(s.open, t.openTicket)
 		if takenBack := line && s.Compensating && t.phase == "dead" && t.happenedAt == nil; !takenBack {
 			s.raise(OrderNeedsYou)
 		}
@@ -201,20 +201,20 @@ func (s *OrderSummary) addTicket(t summaryTicket) {
 		}
 	}
 	if refund {
-		s.addRefund(t, standing)
+		s.addRefund(t, outcome)
 	}
 }
 
-func (s *OrderSummary) addRefund(t summaryTicket, standing string) {
+func (s *OrderSummary) addRefund(t summaryTicket, outcome string) {
 	var p struct {
 		Amount   json.Number
 		Currency string
 	}
 	_ = json.Unmarshal([]byte(t.payload), &p) // an unreadable refund counts without a sum
-	r := RefundSummary{Key: t.key, Currency: cmp.Or(p.Currency, s.Currency), Standing: standing, At: t.createdAt}
+	r := RefundSummary{Key: t.key, Currency: cmp.Or(p.Currency, s.Currency), Outcome: outcome, At: t.createdAt}
 	r.Amount = exactSumOf(p.Amount.String()).text(r.Currency)
 	if t.happenedAt != nil {
-		r.Standing, r.At = moneyReturned, *t.happenedAt
+		r.Outcome, r.At = moneyReturned, *t.happenedAt
 		s.raise(OrderPartRefunded)
 		if t.effect == TicketIssueRefund {
 			s.raise(OrderRefunded)

@@ -38,8 +38,8 @@ func (t totalRows) count(s OrderSummary, sign int64) {
 	}
 	add(s.DecidedAt, s.State, s.Amount, s.Currency)
 	for _, r := range slices.Concat(s.Refunds, s.credit) {
-		if r.Standing != moneyKept {
-			add(r.At, r.Standing, r.Amount, r.Currency)
+		if r.Outcome != moneyKept {
+			add(r.At, r.Outcome, r.Amount, r.Currency)
 		}
 	}
 }

@@ -30,7 +30,7 @@ type slipSheet struct {
 	Lines            []order.Line
 	Omitted          int // articles beyond Lines
 	Amount, Currency string
-	Standing         string // "held", "closed", "declined", "unpaid", or "" for a paid and decided order
+	State            string // "held", "closed", "declined", "unpaid", or "" for a paid and decided order
 	Refunds          []receipt.Refund
 	Rest, Balance    string // of an unpaid order: its amount after returns, and the customer's debt; "" if there is none to tell
 	Returned, Open   string // sums of Refunds; "" for 0
@@ -107,10 +107,10 @@ func (s *slipSheet) read(tx *store.Tx) error {
 	case o == nil:
 		err = store.ErrNotFound
 	case story.Sale.State == store.SaleHeld:
-		s.Standing = "held"
+		s.State = "held"
 		s.addShopRefund(sale.GivenBack)
 	default:
-		s.Standing = "closed"
+		s.State = "closed"
 	}
 	if err != nil {
 		return err
@@ -160,9 +160,9 @@ func (s *slipSheet) readDecided(tx *store.Tx, story store.Story, sale *mapping.S
 	}
 	s.At, s.Payment = cmp.Or(s.At, row.DecidedAt), summary.Payment
 	if row.Unpaid && (row.Decision == triage.Refund || row.Compensating) {
-		s.Standing = "declined"
+		s.State = "declined"
 	} else if row.Unpaid {
-		s.Standing = "unpaid"
+		s.State = "unpaid"
 		if store.SignOf(back.Total) > 0 {
 			s.Rest = back.Left
 		}

@@ -15,14 +15,14 @@ func (r *Report) compare(ctx context.Context, db *store.DB, st *statement, p per
 	if err != nil {
 		return err
 	}
-	standing, failed := splitFailed(st.lines)
+	made, failed := splitFailed(st.lines)
 	m := newMatcher(refunds)
-	m.pair(standing)
+	m.pair(made)
 	m.pair(failed)
 	expected := r.expected(refunds, m, p, vendor)
-	m.guess(standing, expected)
+	m.guess(made, expected)
 	outside := 0
-	for _, l := range standing {
+	for _, l := range made {
 		kind, refund := m.judge(l)
 		if l.at != 0 && !p.has(l.at) && (refund == nil || !p.has(refund.DoneAt)) {
 			outside++

@@ -147,7 +147,7 @@ func (m *matcher) guess(lines []*Line, expected []*store.Refund) {
 }
 
 // splitFailed returns the refunds that stand and those that have failed. A row that undoes another takes its place.
-func splitFailed(lines []*Line) (standing, failed []*Line) {
+func splitFailed(lines []*Line) (made, failed []*Line) {
 	byReference, undone := map[string][]*Line{}, map[*Line]bool{}
 	for _, l := range lines {
 		if l.failed {
