@@ -131,7 +131,7 @@ func TestErrandsOfCashier(t *testing.T) {
 	p := newPerson(t, screen{"cashier", 1024, 768, "light", "es-MX"})
 	p.fill("Cliente, importe", "dona lupe 5,409")
 	p.tap("Buscar", "Coincide en")
-	p.tap("Doña Lupe", "La pasarela dice que no alcanza el saldo")
+	p.tap("Doña Lupe", "La pasarela dice que no alcanza el saldo", "El reembolso al cliente sigue sin confirmarse")
 	p.finished("find-a-refund", 3)
 
 	p.tap("Marcar como resuelto", "¿El cliente ya recibió su dinero?", "MXN 5,409.00")
@@ -194,6 +194,13 @@ func TestErrandsOfOwner(t *testing.T) {
 	p.upload("Cliente;Límite;Moneda\nDoña Lupe;$ 9.000,00;MXN\n")
 	p.tap("Show the changes", "MXN 9,000.00")
 	p.finished("see-new-limits", 6)
+
+	p.tap("More")
+	p.tap("Who may come in", "Tokens of programs")
+	p.tap("a token")
+	p.fill("Name", "till")
+	p.press(kb.Enter, "New token")
+	p.finished("make-a-token", 5)
 }
 
 // The engineer, at three in the morning, by the keyboard where there is a key.

@@ -35,6 +35,7 @@ var shopPages = []struct{ name, path, first string }{
 	{"payment", "/credit/confirm?customer=CUS-13&kind=payment&id=p1&amount=1500&currency=MXN", ".primary"},
 	{"slip", "/orders/ORD-3035/slip", "#print"},
 	{"attention", "/attention", ".cause :is(h2, h3)"},
+	{"differs", "/attention/confirm?kind=differ", "h1"},
 	{"day", "/day", ".takings dl div"},
 	{"month", "/day?span=month", ".takings dl div"},
 	{"customers", "/customers", ".list li"},
@@ -44,14 +45,14 @@ var shopPages = []struct{ name, path, first string }{
 	{"settings", "/settings", "h2"},
 	{"source", "/settings/edit?kind=source&preset=shopify@1", "h1"},
 	{"gateway", "/settings/edit?kind=refund&name=refund", "h1"},
-	{"alert", "/settings/edit?kind=alert&name=alert", "h1"},
 	{"letterhead", "/settings/shop", "h1"},
 }
 
 // The shop's pages look as TestConsoleLooks wants the others, begin within a phone's first screen and have no technical word.
 func TestShopPages(t *testing.T) {
 	b := newBrowser(t)
-	_, base := sampleShop(t)
+	shop, base := sampleShop(t)
+	must(shop.client.order(t.Context(), base, orderBody("EVT-AGAIN", "ORD-3034", sampleAccount, "14500.00", line{"CF-ARA-500", 80})))(t)
 	for _, l := range []screen{{"phone", 320, 568, "light", "es-MX"}, {"dark", 1200, 900, "dark", "en-GB"}} {
 		b.lookLike(t, l)
 		for _, p := range shopPages {

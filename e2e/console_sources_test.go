@@ -56,7 +56,7 @@ func TestSourcePages(t *testing.T) {
 	b := newBrowser(t)
 	p, base := sourceShop(t)
 	order := "/orders/" + url.PathEscape("shop/"+badID[:20]+"1")
-	pages := map[string]string{"sources": "/sources", "delivery": "/deliveries/2", "waiting": "/waiting", "waiting-cause": "/waiting?cause=same+payment", "attention-held": "/attention", "order-held": order}
+	pages := map[string]string{"sources": "/sources", "deliveries": "/deliveries", "delivery": "/deliveries/2", "waiting": "/waiting", "waiting-cause": "/waiting?cause=same+payment", "attention-held": "/attention", "order-held": order}
 	for _, l := range looksAt[1:3] { // both schemes, both widths
 		b.lookLike(t, l)
 		for name, path := range pages {

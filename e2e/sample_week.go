@@ -66,8 +66,8 @@ func SampleWeek(ctx context.Context, file string) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, db.Close()) }()
-	if err := db.Update(ctx, addSampleCustomers); err != nil {
-		return fmt.Errorf("write the sample customers: %w", err)
+	if err := db.Update(ctx, setUpSampleShop); err != nil {
+		return fmt.Errorf("set up the sample shop: %w", err)
 	}
 	for i, s := range sales {
 		ago.Store(int64(s.ago))
@@ -78,7 +78,8 @@ func SampleWeek(ctx context.Context, file string) (err error) {
 	return nil
 }
 
-func addSampleCustomers(tx *store.Tx) (err error) {
+func setUpSampleShop(tx *store.Tx) error {
+	err := tx.SetLetterhead(store.Letterhead{Name: "Café Cumbre", Note: "Av. Hidalgo 12, Coatepec", Paper: store.PaperPage}, "demo")
 	for _, c := range sampleCustomers {
 		err = cmp.Or(err, tx.NameCustomer(c.id, c.name, "demo"), tx.SetCredit(store.Credit{CustomerID: c.id, Currency: "MXN", Limit: c.limit}, "demo"))
 	}
