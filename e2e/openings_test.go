@@ -86,6 +86,9 @@ var allowed = map[string]map[string]string{
 	"handlers/cli/flag_values.go": {
 		"secret: os.ReadFile(path)": "a token, read with the settings, before any file of ours is open",
 	},
+	"handlers/cli/spreadsheet.go": {
+		"content: os.Open(f.File)": "a spreadsheet, read and closed before the database is opened",
+	},
 	"handlers/cli/source.go": {
 		`read: os.Open(c.Asked)`: "source test opens no database",
 	},

@@ -88,10 +88,11 @@ func (tx *Tx) Terms(customer, currency string) (Terms, error) {
 
 var beginsWithSource = regexp.MustCompile(`^[a-z0-9_-]{1,20}/`)
 
-// nameAtSource returns the name in an id such as "till/Doña Lupe". It is "" for a code, which holds only at its source.
+// nameAtSource returns the name in an id such as "till/Doña Lupe". It is "" for one word, which may be a code or a login
+// and holds only at its source.
 func nameAtSource(id string) string {
 	_, name, _ := strings.Cut(id, "/")
-	if nameIn(name) == "" && !strings.Contains(name, " ") || !beginsWithSource.MatchString(id) {
+	if !strings.Contains(name, " ") || !beginsWithSource.MatchString(id) {
 		return ""
 	}
 	return name
