@@ -165,12 +165,12 @@ func BenchmarkTerms(b *testing.B) {
 
 func TestNamesMatchBehindASource(t *testing.T) {
 	update(t, newTill(t).db, func(tx *Tx) error {
-		for id, name := range map[string]string{"C-1": "Doña Lupe", "C-2": "207", "web/Doña Lupe": "", "C-3": "Ana", "C-4": "ana"} {
+		for id, name := range map[string]string{"C-1": "Doña Lupe", "C-2": "207", "web/Doña Lupe": "", "C-3": "Ana Paz", "C-4": "ana paz", "C-5": "Eva"} {
 			_ = tx.NameCustomer(id, name, "test") // the transaction repeats an error
 		}
-		for sent, want := range map[string]string{"till/dona lupe": "C-1", "web/Doña Lupe": "web/Doña Lupe", "till/207": "till/207",
-			"till/C-1": "till/C-1", "Hijo de/Doña Lupe": "Hijo de/Doña Lupe", "till/Ana": "till/Ana"} {
-			if got, err := tx.Terms(sent, "MXN"); err != nil || got.CustomerID != want || got.Doubt != (sent == "till/Ana") {
+		for sent, want := range map[string]string{"till/dona lupe": "C-1", "web/Doña Lupe": "web/Doña Lupe", "till/207": "till/207", "till/Eva": "till/Eva",
+			"till/C-1": "till/C-1", "Hijo de/Doña Lupe": "Hijo de/Doña Lupe", "till/Ana Paz": "till/Ana Paz"} {
+			if got, err := tx.Terms(sent, "MXN"); err != nil || got.CustomerID != want || got.Doubt != (sent == "till/Ana Paz") {
 				t.Errorf("%s is %+v (%v), want %s", sent, got, err, want)
 			}
 		}
