@@ -7,8 +7,10 @@ import (
 	"crypto/sha256"
 	"embed"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"io/fs"
+	"strconv"
 )
 
 // ApplicationID marks a SQLite file as ours (PRAGMA application_id). It spells "CMND".
@@ -26,7 +28,7 @@ type Step struct {
 	Checksum string // hex SHA-256 of SQL
 }
 
-//go:embed steps/*.sql
+//go:embed steps/*.sql postgres/*.sql
 var files embed.FS
 
 // Steps returns all steps in the order in which they are applied.
@@ -47,4 +49,24 @@ func Steps() ([]Step, error) {
 		})
 	}
 	return steps, nil
+}
+
+// PostgresSteps returns the steps of a PostgreSQL database. The first makes the tables as they stand after the file's step
+// of its number; from then on each step has a twin here. Files with one number are one step.
+func PostgresSteps() (steps []Step, err error) {
+	entries, err := files.ReadDir("postgres")
+	for _, e := range entries {
+		text, readErr := files.ReadFile("postgres/" + e.Name())
+		version, nameErr := strconv.Atoi(e.Name()[:4])
+		if err := errors.Join(readErr, nameErr); err != nil {
+			return nil, fmt.Errorf("read schema step: %w", err)
+		}
+		if len(steps) == 0 || steps[len(steps)-1].Version != version {
+			steps = append(steps, Step{Version: version, Name: e.Name()})
+		}
+		step := &steps[len(steps)-1]
+		step.SQL += string(text)
+		step.Checksum = fmt.Sprintf("%x", sha256.Sum256([]byte(step.SQL)))
+	}
+	return steps, err
 }

@@ -1,0 +1,54 @@
+-- The tables and functions that stand in for a file's header, lock and machine, and for SQLite's own functions.
+
+-- Every write locks this row first. Programs of the schemas from oldest to version may use the database.
+CREATE TABLE writer (
+  id       bigint PRIMARY KEY CHECK (id = 1),
+  oldest   bigint NOT NULL,
+  version  bigint NOT NULL
+);
+INSERT INTO writer (id, oldest, version) VALUES (1, 31, 31);
+
+CREATE TABLE schema_steps (version bigint PRIMARY KEY, name text NOT NULL, checksum text NOT NULL, applied_at bigint NOT NULL);
+
+CREATE FUNCTION now_ms() RETURNS bigint RETURN (extract(epoch FROM clock_timestamp()) * 1000)::bigint;
+
+-- One row for each commit, and for each change by another client.
+CREATE TABLE commits (
+  id     bigint PRIMARY KEY,
+  seq    bigint NOT NULL, -- the last sequence number taken
+  token  bigint,          -- random; by it a process finds its commit again
+  at     bigint NOT NULL DEFAULT now_ms()
+);
+INSERT INTO commits (id, seq) VALUES (1, 0);
+CREATE VIEW sequence AS SELECT 1 AS id, (SELECT seq FROM commits ORDER BY id DESC LIMIT 1) AS value;
+
+-- Acknowledged commits that a process has missed after a failover, until an operator accepts the loss.
+CREATE TABLE lost_commits (
+  token    bigint PRIMARY KEY, -- of the first
+  commits  bigint NOT NULL,
+  orders   bigint NOT NULL
+);
+
+CREATE TABLE heartbeats (
+  holder   text   PRIMARY KEY,
+  machine  text   NOT NULL, -- the boot and namespace in which pid counts, or ''
+  pid      bigint NOT NULL,
+  beats    bigint NOT NULL,
+  beat_at  bigint NOT NULL
+);
+
+CREATE TABLE server_state (
+  id           bigint PRIMARY KEY CHECK (id = 1),
+  clock        text   NOT NULL DEFAULT gen_random_uuid(), -- its name, which changes when it jumps
+  named_after  bigint NOT NULL DEFAULT 0,                 -- the id in commits at that change
+  damage       text   NOT NULL DEFAULT ''                 -- why no order is taken
+);
+INSERT INTO server_state (id) VALUES (1);
+
+CREATE FUNCTION min(bigint, bigint) RETURNS bigint IMMUTABLE RETURN least($1, $2);
+CREATE FUNCTION max(bigint, bigint) RETURNS bigint IMMUTABLE RETURN greatest($1, $2);
+-- The numbers in a JSON array.
+CREATE FUNCTION json_each(text) RETURNS TABLE (value bigint) LANGUAGE sql IMMUTABLE AS
+  $$ SELECT unnest(string_to_array(btrim($1, '[]'), ',')::bigint[]) $$;
+CREATE FUNCTION json_valid(text) RETURNS boolean LANGUAGE plpgsql IMMUTABLE STRICT AS
+  $$ BEGIN PERFORM $1::jsonb; RETURN true; EXCEPTION WHEN data_exception OR statement_too_complex THEN RETURN false; END $$;
