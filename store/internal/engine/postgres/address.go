@@ -1,0 +1,92 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgconn/ctxwatch"
+)
+
+// IsURL reports whether the value of --db names a PostgreSQL database.
+func IsURL(db string) bool {
+	scheme, _, found := strings.Cut(strings.ToLower(db), "://")
+	return found && (scheme == "postgres" || scheme == "postgresql")
+}
+
+// address is a parsed URL.
+type address struct {
+	config *pgconn.Config
+	schema string // the parameter search_path, or "" for the role's own
+}
+
+const connectWithin = 3 * time.Second
+
+var errStandby = errors.New("it is a read-only standby")
+
+func parseAddress(url string) (address, error) {
+	_, rest, _ := strings.Cut(url, "://")
+	config, err := pgconn.ParseConfig("postgres://" + rest)
+	if err != nil || strings.Contains(config.Database+config.Host, "@") { // the error, and such a name, may quote the password
+		return address{}, refuse("the address of the database can't be read: write postgres://USER:PASSWORD@HOST:5432/DATABASE, " +
+			"percent-encode signs such as / ? # @ %% in the password, and check the parameters and the files that they name")
+	}
+	a := address{config, config.RuntimeParams["search_path"]}
+	delete(config.RuntimeParams, "search_path") // PgBouncer refuses it at a session's start
+	config.RuntimeParams["client_encoding"] = "UTF8"
+	if config.RuntimeParams["application_name"] == "" {
+		config.RuntimeParams["application_name"] = "comanda"
+	}
+	if config.ConnectTimeout == 0 {
+		config.ConnectTimeout = connectWithin
+	}
+	config.ValidateConnect = func(ctx context.Context, c *pgconn.PgConn) error { // of several hosts, the primary is taken
+		standby, err := oneText(ctx, c, `SELECT pg_is_in_recovery()`)
+		if standby == "t" {
+			return errStandby
+		}
+		return err
+	}
+	config.BuildContextWatcherHandler = func(c *pgconn.PgConn) ctxwatch.Handler { // a closed connection's query would run on
+		return &pgconn.CancelRequestContextWatcherHandler{Conn: c, DeadlineDelay: time.Second}
+	}
+	return a, nil
+}
+
+// String is the URL without secrets.
+func (a address) String() string {
+	hosts := []string{net.JoinHostPort(a.config.Host, strconv.Itoa(int(a.config.Port)))}
+	for _, f := range a.config.Fallbacks {
+		hosts = append(hosts, net.JoinHostPort(f.Host, strconv.Itoa(int(f.Port))))
+	}
+	url := "postgres://" + a.config.User + "@" + strings.Join(slices.Compact(hosts), ",") + "/" + a.config.Database
+	if a.schema != "" {
+		url += "?search_path=" + a.schema
+	}
+	return url
+}
+
+// Redact returns a URL without its secrets, for logs and pages.
+func Redact(url string) string {
+	a, err := parseAddress(url)
+	if err != nil {
+		return "postgres://…"
+	}
+	return a.String()
+}
+
+// oneText returns the first value of a query's answer.
+func oneText(ctx context.Context, c *pgconn.PgConn, query string) (string, error) {
+	all, err := c.Exec(ctx, query).ReadAll()
+	if err != nil || len(all[0].Rows) == 0 {
+		return "", err
+	}
+	return string(all[0].Rows[0][0]), nil
+}
+
+func quoteName(name string) string { return `"` + strings.ReplaceAll(name, `"`, `""`) + `"` }

@@ -1,0 +1,231 @@
+package postgres
+
+import (
+	"context"
+	"database/sql/driver"
+	"errors"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgconn"
+)
+
+// Conn is one session with its prepared statements. A lost session is replaced only by connect, before a transaction.
+// Otherwise the rest of a transaction would commit statement by statement.
+type Conn struct {
+	address  address
+	settings string              // SQL that each new session runs
+	patience time.Duration       // for an answer, after which the session is given up; 0 is no limit
+	rephrase func(string) string // see Config
+
+	mu       sync.Mutex
+	session  *pgconn.PgConn
+	prepared map[signature]string // their names
+	changed  bool                 // a statement has changed a row
+	warned   bool                 // the server has sent a warning
+	answered *Result              // see Answer
+}
+
+type signature struct{ text, types string }
+
+// Statement is SQL with its arguments.
+type Statement struct {
+	Text string
+	Args []any
+}
+
+// Result is the whole answer to a statement.
+type Result struct {
+	columns []string
+	rows    [][]driver.Value
+	changed int64
+}
+
+// number returns a value of the first row, or 0.
+func (r Result) number(column int) (n int64) {
+	if len(r.rows) > 0 {
+		n, _ = r.rows[0][column].(int64)
+	}
+	return n
+}
+
+// text returns a value of the first row, or "".
+func (r Result) text(column int) (s string) {
+	if len(r.rows) > 0 {
+		s, _ = r.rows[0][column].(string)
+	}
+	return s
+}
+
+var errNoSession = errors.New("the session has ended")
+
+func (c *Conn) connected() bool { return c.session != nil && !c.session.IsClosed() }
+
+// connect makes a session if there is none.
+func (c *Conn) connect(ctx context.Context) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.connected() {
+		return nil
+	}
+	config := c.address.config.Copy()
+	config.OnNotice = func(_ *pgconn.PgConn, n *pgconn.Notice) { c.warned = c.warned || n.SeverityUnlocalized == "WARNING" }
+	session, err := pgconn.ConnectConfig(ctx, config)
+	if err != nil {
+		return c.address.whyNotConnected(err)
+	}
+	settings := c.settings
+	if c.address.schema != "" {
+		settings += `; SET search_path = ` + quoteName(c.address.schema)
+	}
+	ctx, cancel := context.WithTimeout(ctx, config.ConnectTimeout)
+	defer cancel()
+	if err := session.Exec(ctx, settings).Close(); err != nil {
+		_ = session.Close(ctx)
+		return c.address.whyNotConnected(err)
+	}
+	c.session, c.prepared = session, map[signature]string{}
+	return nil
+}
+
+// use runs fn on the session, and tells a lost session from an error of the statement.
+func (c *Conn) use(fn func() error) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !c.connected() {
+		return lost(errNoSession)
+	}
+	if c.patience > 0 {
+		socket := c.session.Conn()
+		defer time.AfterFunc(c.patience, func() { _ = socket.Close() }).Stop()
+	}
+	err := fn()
+	if err != nil && !c.connected() {
+		return lost(err)
+	}
+	return err
+}
+
+// Send runs statements in their order, in one round trip once they are prepared. After an error it returns the results
+// of the statements before the one that failed.
+func (c *Conn) Send(ctx context.Context, all ...Statement) (results []Result, err error) {
+	err = c.use(func() error {
+		var batch pgconn.Batch
+		for _, s := range all {
+			p, err := encode(s.Args)
+			if err != nil {
+				return err
+			}
+			name, err := c.prepare(ctx, s.Text, p.types)
+			if err != nil {
+				return err
+			}
+			batch.ExecPrepared(name, p.values, p.formats, nil)
+		}
+		results, err = c.readAll(c.session.ExecBatch(ctx, &batch))
+		return err
+	})
+	return results, err
+}
+
+func (c *Conn) prepare(ctx context.Context, text string, types []rune) (string, error) {
+	key := signature{text, string(types)}
+	if name := c.prepared[key]; name != "" {
+		return name, nil
+	}
+	name, ids := "s"+strconv.Itoa(len(c.prepared)), make([]uint32, len(types))
+	for i, t := range types {
+		ids[i] = uint32(t)
+	}
+	if _, err := c.session.Prepare(ctx, name, c.rephrase(text), ids); err != nil {
+		if ctx.Err() != nil { // the name may be taken now
+			_ = c.session.Close(ctx)
+		}
+		return "", err
+	}
+	c.prepared[key] = name
+	return name, nil
+}
+
+func (c *Conn) readAll(answers *pgconn.MultiResultReader) (all []Result, err error) {
+	for answers.NextResult() {
+		reader := answers.ResultReader()
+		r := Result{columns: columnNames(reader)}
+		for reader.NextRow() {
+			r.rows = append(r.rows, decodeRow(reader))
+		}
+		tag, err := reader.Close()
+		if err != nil {
+			_ = answers.Close()
+			return all, err
+		}
+		if !tag.Select() {
+			r.changed = tag.RowsAffected()
+		}
+		c.changed = c.changed || r.changed > 0
+		all = append(all, r)
+	}
+	return all, answers.Close()
+}
+
+// one sends one statement.
+func (c *Conn) one(ctx context.Context, text string, args ...any) (Result, error) {
+	all, err := c.Send(ctx, Statement{text, args})
+	if err != nil || len(all) == 0 {
+		return Result{}, err
+	}
+	return all[0], nil
+}
+
+// first is Send outside a transaction, for statements that may be repeated. It replaces a session that has ended unnoticed.
+func (c *Conn) first(ctx context.Context, all ...Statement) (results []Result, err error) {
+	for range 2 {
+		if err = c.connect(ctx); err == nil {
+			results, err = c.Send(ctx, all...)
+		}
+		if FaultOf(err) != Lost {
+			break
+		}
+		c.Rollback()
+	}
+	return results, err
+}
+
+// script runs any number of statements without arguments, and returns the last one's result.
+func (c *Conn) script(ctx context.Context, text string) (last Result, err error) {
+	err = c.use(func() error {
+		all, err := c.readAll(c.session.Exec(ctx, c.rephrase(text)))
+		if len(all) > 0 {
+			last = all[len(all)-1]
+		}
+		return err
+	})
+	return last, err
+}
+
+// Rollback ends the transaction, if there is one, or else the session.
+func (c *Conn) Rollback() {
+	err := c.use(func() error {
+		if c.session.TxStatus() == 'I' {
+			return nil
+		}
+		socket := c.session.Conn()
+		defer time.AfterFunc(connectWithin, func() { _ = socket.Close() }).Stop()
+		return c.session.Exec(context.Background(), `ROLLBACK`).Close()
+	})
+	if err != nil {
+		_ = c.Close()
+	}
+}
+
+// Close ends the session.
+func (c *Conn) Close() error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.connected() {
+		_ = c.session.Conn().SetDeadline(time.Now().Add(time.Second))
+		_ = c.session.Close(context.Background()) // the server rolls back either way
+	}
+	return nil
+}

@@ -1,0 +1,92 @@
+package postgres
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/jackc/pgx/v5/pgconn"
+)
+
+// Fault is the kind of an error, as far as the engine acts on it.
+type Fault int
+
+// The kinds of errors.
+const (
+	Other    Fault = iota
+	Away           // no connection could be made
+	Lost           // the transaction is gone, with nothing written, and may be run again
+	Unknown        // a COMMIT may have taken effect
+	Busy           // another client holds a lock
+	Full           // the server's disk has no room
+	Sick           // the server's disk or memory fails, or the role's rights were taken
+	Rules          // a constraint or a trigger refused the write
+	ReadOnly       // a write in a transaction that only reads
+	Refused        // the database must not be used; the text says what to do
+)
+
+// failure is an error whose kind this package has found out.
+type failure struct {
+	error
+	kind Fault
+}
+
+func (f failure) Unwrap() error { return f.error }
+
+func refuse(format string, args ...any) error { return failure{fmt.Errorf(format, args...), Refused} }
+
+func lost(cause error) error {
+	return failure{fmt.Errorf("the connection to PostgreSQL was lost: %w", cause), Lost}
+}
+
+// sqlState is the server's code of an error, or "": https://www.postgresql.org/docs/15/errcodes-appendix.html.
+func sqlState(err error) string {
+	if e, is := errors.AsType[*pgconn.PgError](err); is {
+		return e.Code
+	}
+	return ""
+}
+
+// FaultOf tells the kind of an error. It is Other for nil, and for an error from elsewhere.
+func FaultOf(err error) Fault {
+	if f, is := errors.AsType[failure](err); is {
+		return f.kind
+	}
+	code := sqlState(err)
+	switch class := code[:min(2, len(code))]; {
+	case code == "40001", code == "40P01":
+		return Lost
+	case code == "55P03", code == "57014":
+		return Busy
+	case code == "53100":
+		return Full
+	case code == "25006":
+		return ReadOnly
+	case class == "23", code == "P0001":
+		return Rules
+	case class == "53", class == "58", class == "XX", code == "42501":
+		return Sick
+	}
+	return Other
+}
+
+// whyNotConnected words the error of a connection that could not be made.
+func (a address) whyNotConnected(err error) error {
+	cause, advice := strings.Join(strings.Fields(err.Error()), " "), "check that the server runs and can be reached from here"
+	if e, is := errors.AsType[*pgconn.PgError](err); is {
+		cause = e.Message
+	}
+	switch code := sqlState(err); {
+	case strings.HasPrefix(code, "28"), code == "08P01": // the latter is PgBouncer's
+		advice = "check the user and the password (in the address, PGPASSWORD or ~/.pgpass) and the server's pg_hba.conf"
+	case code == "3D000":
+		advice = "make it with createdb, or correct its name"
+	case code == "53300":
+		advice = "raise max_connections, or run fewer processes"
+	case code == "53100":
+		advice = "free some space on the server"
+	case errors.Is(err, errStandby):
+		cause, advice = errStandby.Error(), "give the primary's address, or both hosts with a comma between them, or promote the standby"
+	}
+	return failure{fmt.Errorf("%s takes no connection (%s): %s", a, cause, advice), Away}
+}

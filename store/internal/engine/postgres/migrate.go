@@ -1,0 +1,111 @@
+package postgres
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"comanda/schema"
+)
+
+const (
+	sqlInventory = `SELECT current_schema(), count(*), min(relname::text), count(*) FILTER (WHERE relname IN ('writer', 'commits', 'schema_steps'))
+	FROM pg_class AS c WHERE relnamespace = (SELECT oid FROM pg_namespace WHERE nspname = current_schema()) AND relkind IN ('r', 'p')
+	AND NOT EXISTS (SELECT 1 FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype = 'e')`
+	sqlChecksum = `SELECT checksum FROM schema_steps WHERE version = $1`
+	sqlNoteStep = `INSERT INTO schema_steps (version, name, checksum, applied_at) VALUES ($1, $2, $3, now_ms())`
+	// A step that older programs can work with sets oldest back.
+	sqlSetVersion = `UPDATE writer SET oldest = $1, version = $1`
+)
+
+// The errors of a process that makes the schema just after another one.
+var madeByAnother = []string{"23505", "42P06", "42P07", "42710", "42723"}
+
+// migrate applies the missing steps in one transaction.
+func (s *Server) migrate(ctx context.Context) error {
+	c := s.newConn(durableCommits+`; SET statement_timeout = 0; SET lock_timeout = 0`, 0)
+	defer c.Close()
+	if err := c.connect(ctx); err != nil {
+		return err
+	}
+	err := s.applyMissing(ctx, c)
+	if slices.Contains(madeByAnother, sqlState(err)) {
+		c.Rollback()
+		err = s.applyMissing(ctx, c)
+	}
+	if sqlState(err) == "42501" || sqlState(err) == "3F000" {
+		return refuse("%s can't be set up (%v): make the role the owner of the database, or of a schema that ?search_path=NAME names", s, err)
+	}
+	return err
+}
+
+func (s *Server) applyMissing(ctx context.Context, c *Conn) error {
+	found, err := c.one(ctx, sqlInventory)
+	if err != nil {
+		return err
+	}
+	empty, todo, begin := found.number(1) == 0, s.config.Steps, `BEGIN`
+	switch {
+	case empty && !s.config.Serves:
+		return refuse("%s is empty: start `comanda serve` once or give --db another address", s)
+	case empty && found.text(0) == "" && s.address.schema != "":
+		begin += `; CREATE SCHEMA ` + quoteName(s.address.schema)
+	case empty:
+	case found.number(3) != 3:
+		return refuse("%s belongs to another program (it has a table %q), and nothing was touched: give comanda a database of its own, or a schema with ?search_path=comanda", s, found.text(2))
+	default:
+		if todo, err = s.missing(ctx, c, sqlVersions); err != nil || len(todo) == 0 {
+			return err
+		}
+	}
+	if _, err = c.script(ctx, begin); err == nil && !empty {
+		todo, err = s.missing(ctx, c, sqlLock)
+	}
+	if err != nil {
+		return err
+	}
+	for i, step := range todo {
+		if err := apply(ctx, c, step, empty && i == 0); err != nil {
+			return fmt.Errorf("schema step %s: %w", step.Name, err)
+		}
+	}
+	_, err = c.script(ctx, `COMMIT`)
+	return err
+}
+
+// missing returns the steps that the database lacks. query reads its versions.
+func (s *Server) missing(ctx context.Context, c *Conn, query string) ([]schema.Step, error) {
+	r, err := c.one(ctx, query)
+	if err != nil {
+		return nil, err
+	}
+	has, steps := versionsIn(r), s.config.Steps
+	if has.Oldest > steps[len(steps)-1].Version {
+		return nil, refuse("%s was brought to schema %d by a newer comanda: use that one", s, has.Newest)
+	}
+	for ; len(steps) > 0 && steps[0].Version <= has.Newest; steps = steps[1:] {
+		if r, err = c.one(ctx, sqlChecksum, steps[0].Version); err != nil {
+			return nil, err
+		}
+		if r.text(0) != steps[0].Checksum {
+			return nil, refuse("schema step %s in %s differs from this program's: it belongs to another build of comanda; use that one", steps[0].Name, s)
+		}
+	}
+	if len(steps) > 0 && !s.config.Serves {
+		return nil, refuse("%s was made by an older comanda: back it up with pg_dump and start `comanda serve` once, which brings it up to date", s)
+	}
+	return steps, nil
+}
+
+func apply(ctx context.Context, c *Conn, step schema.Step, first bool) (err error) {
+	if !first { // which makes the table
+		_, err = c.one(ctx, sqlSetVersion, step.Version)
+	}
+	if err == nil {
+		_, err = c.script(ctx, step.SQL)
+	}
+	if err == nil {
+		_, err = c.one(ctx, sqlNoteStep, step.Version, step.Name, step.Checksum)
+	}
+	return err
+}

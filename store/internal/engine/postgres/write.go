@@ -1,0 +1,138 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgconn"
+)
+
+// Writer is the connection on which a process writes. One goroutine uses it at a time.
+type Writer struct {
+	*Conn
+	server *Server
+	newest int64 // the last id in commits when this transaction began
+	own    int64 // how many rows of commits are this process's
+
+	acknowledged []commit
+	compared     *pgconn.PgConn // the session on which they were last looked for
+}
+
+// A role's synchronous_commit is overruled, unless it is stricter.
+const durableCommits = `SELECT set_config('synchronous_commit', CASE current_setting('synchronous_commit') WHEN 'remote_apply' THEN 'remote_apply' ELSE 'on' END, false)`
+
+// retryPause lies between two tries to reach a server that is away.
+const retryPause = 100 * time.Millisecond
+
+// newWriter sets the limits of the write lock. A process that is stopped, or cut off, loses it after 2 s, before the
+// others give up.
+func (s *Server) newWriter() *Writer {
+	settings := fmt.Sprintf(`%s; %s; SET idle_in_transaction_session_timeout = '2s'; SET tcp_user_timeout = 4000; SET statement_timeout = 0; SET lock_timeout = %d`,
+		byIndex, durableCommits, max(1, s.config.BusyTimeout.Milliseconds()))
+	return &Writer{Conn: s.newConn(settings, s.config.BusyTimeout+5*time.Second), server: s}
+}
+
+// The lock has a statement of its own, since one that waits reads other rows as they were before it waited. The shorter
+// limit is for rows that another client's open transaction holds.
+const (
+	sqlLock   = sqlVersions + ` FOR UPDATE`
+	sqlNewest = `SELECT max(id) FROM commits`
+	sqlLocked = `SELECT (` + sqlNewest + `), ` + sqlSyncs + `, set_config('lock_timeout', '1s', true)`
+	// The sequence is appended to, not updated: beside a long pg_dump every commit would walk all versions of one row.
+	sqlAppend = `INSERT INTO commits (id, seq, token) SELECT id + 1, coalesce($1, seq), $2 FROM commits ORDER BY id DESC LIMIT 1 RETURNING id`
+	sqlFind   = `SELECT id FROM commits WHERE id > $1 AND token = $2 ORDER BY id LIMIT 1`
+)
+
+// Begin takes the write lock. On a new session it first records the acknowledged commits that the database has lost.
+func (w *Writer) Begin(ctx context.Context) (Versions, error) {
+	all, err := w.first(ctx, Statement{Text: `BEGIN`}, Statement{Text: sqlLock}, Statement{Text: sqlLocked}, Statement{Text: sqlTrouble})
+	switch {
+	case FaultOf(err) == Away:
+		time.Sleep(retryPause)
+	case err != nil:
+	case len(all[1].rows) == 0:
+		err = failure{fmt.Errorf("the row of the table writer is gone from %s, so writes can't be ordered: restore the database", w.server), Sick}
+	case all[2].number(1) == 0 && w.server.config.Durable:
+		err = failure{fmt.Errorf("%s %s", w.server, adviceSyncs), Sick}
+	case w.compared != w.session && len(w.acknowledged) > 0:
+		if err = w.recordLoss(ctx); err == nil {
+			return w.Begin(ctx)
+		}
+	}
+	if err != nil {
+		w.Rollback()
+		return Versions{}, err
+	}
+	w.compared, w.changed, w.newest = w.session, false, all[2].number(0)
+	w.server.trouble.Store(troubleIn(all[3]))
+	return versionsIn(all[1]), nil
+}
+
+// Commit ends the transaction, which has decided so many orders. seq is its last sequence number, or nil if it took none.
+// After an error nothing was written, unless its kind is Unknown.
+func (w *Writer) Commit(ctx context.Context, seq *int64, orders int) error {
+	if !w.changed && seq == nil {
+		_, err := w.commit(ctx)
+		return err
+	}
+	c := commit{token: rand.Int64(), orders: orders}
+	all, err := w.commit(ctx, Statement{sqlAppend, []any{seq, c.token}})
+	if err == nil {
+		c.id = all[0].number(0)
+	} else if FaultOf(err) == Lost {
+		c.id, err = w.findOut(ctx, c.token, err)
+	}
+	if err == nil {
+		w.own++
+		w.remember(c)
+	}
+	return err
+}
+
+var errUnconfirmed = errors.New("the server warned at COMMIT, as it does when its wait for a standby is cancelled")
+
+// commit sends statements and COMMIT. Even a transaction that only took the lock waits for the disk and the synchronous
+// standby, so every row that it has read is durable too.
+func (w *Writer) commit(ctx context.Context, before ...Statement) ([]Result, error) {
+	w.warned = false
+	all, err := w.Send(ctx, append(before, Statement{Text: `COMMIT`})...)
+	if err == nil && w.warned {
+		err = failure{errUnconfirmed, Lost}
+	}
+	if err != nil {
+		w.Rollback()
+	}
+	return all, err
+}
+
+// findOut returns the id of a commit whose answer was lost, or cause if it did not take effect. Once the lock is free
+// that transaction has ended, and its token is there or not.
+func (w *Writer) findOut(ctx context.Context, token int64, cause error) (int64, error) {
+	after := w.newest
+	for giveUp := time.Now().Add(w.server.config.BusyTimeout); ; {
+		var all []Result
+		_, err := w.Begin(ctx)
+		if err == nil {
+			all, err = w.commit(ctx, Statement{sqlFind, []any{after, token}})
+		}
+		switch {
+		case err == nil && len(all[0].rows) == 0:
+			return 0, cause
+		case err == nil:
+			return all[0].number(0), nil
+		case time.Now().After(giveUp):
+			return 0, failure{fmt.Errorf("%v; check the server, its disk and its synchronous standby: %v", cause, err), Unknown}
+		}
+		time.Sleep(retryPause)
+	}
+}
+
+// Others returns a number that changes when another process or client has committed, or has died. It runs between
+// transactions, and makes no session.
+func (w *Writer) Others(ctx context.Context) (int64, error) {
+	r, err := w.one(ctx, sqlNewest)
+	return r.number(0) - w.own + w.server.deaths.Load(), err
+}
