@@ -93,6 +93,9 @@ func (db *DB) AcceptLoss(ctx context.Context, who string) error {
 		if _, err := tx.exec(sqlAcceptLoss, v.Lost); err != nil {
 			return err
 		}
+		if err := tx.acceptFailover(who); err != nil {
+			return err
+		}
 		if _, err := tx.beginEpoch(byLoss, 0, who); err != nil {
 			return err
 		}
@@ -107,6 +110,9 @@ func (db *DB) AcceptLoss(ctx context.Context, who string) error {
 // rebuildIndexes makes the indexes anew that disagree with their tables, and counts them. No page may be broken: REINDEX
 // frees every page that the old index points to.
 func (db *DB) rebuildIndexes(ctx context.Context) (int, error) {
+	if db.OnServer() {
+		return 0, nil
+	}
 	names, err := db.disagreeingIndexes(ctx)
 	if err != nil {
 		return 0, fmt.Errorf("compare the indexes with their tables: %w", err)

@@ -40,6 +40,7 @@ func Open(ctx context.Context, path string, opt Options) (*DB, error) {
 	if opt.BeforeUpgrade == nil && opt.VFS == "" { // a backup would bypass a simulated disk
 		opt.BeforeUpgrade = backUpForUpgrade
 	}
+	opt.Rephrase = forPostgres
 	f, err := engine.Open(ctx, path, opt)
 	if err != nil {
 		return nil, err
@@ -68,6 +69,15 @@ func (db *DB) Update(ctx context.Context, fn func(*Tx) error) error {
 func (db *DB) Accept(ctx context.Context, fn func(*Tx) error) error {
 	return db.file.Accept(ctx, db.inTx(fn))
 }
+
+// AcceptOrder is Accept for the decision on one event. On a server, fn's statements go out together with those of other
+// orders, so it calls Tx.Alone before it reads anything that another order may change, such as a balance.
+func (db *DB) AcceptOrder(ctx context.Context, eventID, orderID string, fn func(*Tx) error) error {
+	return db.file.AcceptInStep(ctx, []string{eventID, orderID}, db.inTx(fn))
+}
+
+// Alone returns once no other order is in the middle of its decision.
+func (tx *Tx) Alone() { tx.sql.Alone() }
 
 // View runs fn on one snapshot of the file, for 5 s at most. [engine.DB.View] lists the errors.
 func (db *DB) View(ctx context.Context, fn func(*Tx) error) error {

@@ -166,6 +166,7 @@ func (tx *Tx) insertOrder(o Order) error {
 	}
 	n, err := tx.exec(sqlInsertOrder, o.OrderID, o.EventID, o.CustomerID, o.Amount, o.Currency, o.Category, o.Priority,
 		o.CreditOK, o.Decision, tx.now, string(o.LineItems), o.CreditSource, seq, o.Unpaid)
+	tx.sql.Decided()
 	return oneRow(n, err, "order", o.OrderID)
 }
 

@@ -29,6 +29,7 @@ const (
 
 // The errors of the engine, which callers tell apart with errors.Is.
 var (
+	ErrAway           = engine.ErrAway
 	ErrBusy           = engine.ErrBusy
 	ErrFull           = engine.ErrFull
 	ErrUnknownOutcome = engine.ErrUnknownOutcome

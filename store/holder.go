@@ -17,6 +17,7 @@ import (
 	"github.com/gofrs/flock"
 
 	"comanda/store/internal/engine"
+	"comanda/store/internal/engine/postgres"
 )
 
 // Holder is a relay's identity on the file: an exclusive lock on a small file of its own beside the database. While the
@@ -26,7 +27,9 @@ import (
 // The lock file also says which tickets are being carried out at this moment, one line a worker. It
 // is written without a sync: a process that is killed leaves it as it was, and that is all it is for.
 type Holder struct {
-	ID   string // 16 hex digits
+	ID     string           // 16 hex digits
+	server *postgres.Server // keeps its heartbeat, in place of all the rest; nil for a file
+
 	path string
 	lock *flock.Flock
 	file *os.File
@@ -48,6 +51,9 @@ func (db *DB) lockPath(holder string) string { return db.Path() + ".relay-" + ho
 // NewHolder makes a lock file and takes its lock. It also removes dead relays' lock files that have neither a lease nor a
 // witness line, which is left for Arrive. workers is the most tickets carried out at the same time.
 func (db *DB) NewHolder(ctx context.Context, workers int) (*Holder, error) {
+	if db.OnServer() {
+		return db.holderOnServer(ctx)
+	}
 	if err := db.sweepLocks(ctx); err != nil {
 		return nil, err
 	}
@@ -128,6 +134,9 @@ func NewToken() string {
 // Begin notes in the lock file that a ticket is being carried out, and returns the function that ends that note. If this
 // process dies in between, the crash is charged to this ticket.
 func (h *Holder) Begin(ticket int64) (end func(), err error) {
+	if h.server != nil {
+		return func() {}, nil
+	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if len(h.free) == 0 {
@@ -156,6 +165,10 @@ func (h *Holder) note(slot int, ticket int64) error {
 
 // Close gives the lock back and removes the lock file.
 func (h *Holder) Close() error {
+	if h.server != nil {
+		h.server.Depart(h.ID)
+		return nil
+	}
 	if h.witness {
 		return errors.Join(h.file.Close(), h.lock.Unlock())
 	}
@@ -182,6 +195,9 @@ func begunIn(path string) []int64 {
 }
 
 func (db *DB) lockFiles() ([]string, error) {
+	if db.OnServer() {
+		return nil, nil
+	}
 	return filepath.Glob(globEscape(db.Path()) + ".relay-*" + lockSuffix)
 }
 
@@ -193,8 +209,8 @@ func (db *DB) holderOf(lockFile string) string {
 // a lock that is taken is asked for again.
 func (db *DB) lives(holder string) bool {
 	for range 3 {
-		if alive, err := db.alive(holder); err == nil && !alive {
-			return false
+		if alive, err := db.alive(holder); err == nil && !alive || db.OnServer() {
+			return alive || err != nil
 		}
 		time.Sleep(2 * time.Millisecond)
 	}
@@ -203,6 +219,9 @@ func (db *DB) lives(holder string) bool {
 
 // alive reports whether a holder still has its lock. A missing lock file is a dead holder.
 func (db *DB) alive(holder string) (bool, error) {
+	if db.OnServer() {
+		return db.server().Lives(holder)
+	}
 	if strings.ContainsRune(holder, filepath.Separator) {
 		return false, nil // not a name that comanda gives
 	}
@@ -258,7 +277,7 @@ func (db *DB) forgetRelays(ctx context.Context) error {
 			return err
 		}
 		for _, r := range relays {
-			if _, err := os.Stat(db.lockPath(r.Holder)); !errors.Is(err, os.ErrNotExist) {
+			if !db.gone(r.Holder) {
 				continue
 			}
 			if err := tx.forgetRelay(r.Holder); err != nil {
@@ -267,6 +286,15 @@ func (db *DB) forgetRelays(ctx context.Context) error {
 		}
 		return nil
 	})
+}
+
+// gone reports whether a holder has left no lock file, or no heartbeat.
+func (db *DB) gone(holder string) bool {
+	if db.OnServer() {
+		return !db.lives(holder)
+	}
+	_, err := os.Stat(db.lockPath(holder))
+	return errors.Is(err, os.ErrNotExist)
 }
 
 func globEscape(path string) string {

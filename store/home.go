@@ -48,6 +48,9 @@ const (
 // MoveIn follows Arrive. It begins an epoch if the file is a copy or is adopted, and records the machine. On another
 // machine's file that is not adopted, and on a copy whose epoch can't be written, this process claims nothing (Grounded).
 func (db *DB) MoveIn(ctx context.Context, h *Holder, machine string, adopt bool) (a Arrival, err error) {
+	if db.OnServer() { // it is at home on every machine
+		return a, db.Update(ctx, (*Tx).takeOver)
+	}
 	inode := db.Inode()
 	err = db.Update(ctx, func(tx *Tx) (err error) {
 		var cause string
@@ -125,6 +128,9 @@ func (tx *Tx) moveOut() error {
 
 // Grounded says why this process claims no ticket, or is "". It does not block.
 func (db *DB) Grounded() string {
+	if db.failedOver() {
+		return fmt.Sprint(db.Damage())
+	}
 	if why := db.grounded.Load(); why != nil {
 		return *why
 	}

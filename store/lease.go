@@ -153,7 +153,7 @@ func (w *Watch) Void(ctx context.Context) ([]VoidLease, error) {
 	}
 	w.last = now
 	dead := map[string]*flock.Flock{}
-	alive := map[string]bool{}
+	alive := map[string]bool{w.mine: w.db.OnServer()} // though another process may have missed its heartbeat
 	current := make(map[string]reading, len(leases))
 	var void []VoidLease
 	for _, l := range leases {
@@ -181,6 +181,10 @@ func (w *Watch) Void(ctx context.Context) ([]VoidLease, error) {
 // now; a missing lock file is a dead holder too (neither dead nor alive is set then).
 func (db *DB) takeIfDead(holder string, dead map[string]*flock.Flock, alive map[string]bool) *flock.Flock {
 	if dead[holder] != nil || alive[holder] {
+		return nil
+	}
+	if db.OnServer() {
+		alive[holder] = db.lives(holder)
 		return nil
 	}
 	path := db.lockPath(holder)

@@ -79,6 +79,10 @@ func (db *DB) Verify(ctx context.Context) (v Verified, err error) {
 		return v, fmt.Errorf("look through the file: %w", err)
 	}
 	defer func() { err = errors.Join(err, done()) }()
+	if db.OnServer() { // its pages are its own care
+		err = compareTables(ctx, c, &v)
+		return v, err
+	}
 	found, err := quickCheck(ctx, c)
 	v.Damage, v.unclear, v.miscounted = firstFindings(found.Pages), firstFindings(found.Gaps), len(found.Indexes) > 0
 	if err != nil || v.Damage != "" {

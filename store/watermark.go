@@ -32,6 +32,9 @@ func (tx *Tx) watermarkOnCommit() error {
 
 // recordCommits has each commit noted outside the file's bytes: in h's witness line, and in a watermark.
 func (db *DB) recordCommits(h *Holder) {
+	if db.OnServer() {
+		return
+	}
 	pace := rate.NewLimiter(watermarksPerSecond, watermarksPerSecond)
 	db.OnSeq(func(seq int64) {
 		h.testify(seq)

@@ -87,14 +87,14 @@ func (d *Director) Triage(ctx context.Context, from Arrival, body []byte) (Answe
 	digest := o.Digest()
 	in := incoming{order: o, body: body, digest: digest[:], from: from, rules: d.Rules}
 
-	if d.Credit == nil && d.DB.Writable() {
+	if d.Credit == nil && (d.DB.OnServer() || d.DB.Writable()) {
 		return d.decideByBook(ctx, in)
 	}
 	seen, err := d.readStanding(ctx, in)
 	if err != nil {
 		return Answer{}, fmt.Errorf("look up the event: %w", err)
 	}
-	if seen.isEvent {
+	if seen.isEvent && !d.DB.OnServer() {
 		return in.again(seen)
 	}
 	var verdict Verdict
@@ -108,7 +108,8 @@ func (d *Director) Triage(ctx context.Context, from Arrival, body []byte) (Answe
 }
 
 // decideByBook skips the first look-ups, which only spare a remote credit source a question. If the transaction fails (a
-// full disk, a held file), an event that was accepted before is still answered as a duplicate.
+// full disk, a held file), an event that was accepted before is still answered as a duplicate. Not so on a server:
+// a row can be visible there before the standby has it, and only a commit waits for that.
 func (d *Director) decideByBook(ctx context.Context, in incoming) (Answer, error) {
 	verdict, err := d.creditOf(ctx, in)
 	if err != nil {
@@ -116,7 +117,7 @@ func (d *Director) decideByBook(ctx context.Context, in incoming) (Answer, error
 	}
 	answer, known, err := d.commitDecision(ctx, in, verdict)
 	refused := errors.As(err, new(EventReusedError)) || errors.Is(err, ErrNoCreditAnswer)
-	if err == nil || refused || errors.Is(err, store.ErrUnknownOutcome) && !known {
+	if err == nil || refused || d.DB.OnServer() || errors.Is(err, store.ErrUnknownOutcome) && !known {
 		return answer, err
 	}
 	if seen, readErr := d.readStanding(ctx, in); readErr == nil && seen.isEvent {
@@ -207,9 +208,12 @@ func (in incoming) answer(status string, standing store.Order) Answer {
 func (d *Director) commitDecision(ctx context.Context, in incoming, verdict Verdict) (answer Answer, known bool, err error) {
 	var refusal error
 	crashed := false // the transaction may run more than once, the crash point counts orders
-	err = d.DB.Accept(ctx, func(tx *store.Tx) error {
+	err = d.DB.AcceptOrder(ctx, in.order.EventID, in.order.OrderID, func(tx *store.Tx) error {
 		answer, refusal, known = Answer{}, nil, false
 		f, err := in.lookUp(tx)
+		if !f.isEvent && (f.isDecided || in.order.Unpaid) { // either may change a balance
+			tx.Alone()
+		}
 		switch {
 		case err != nil:
 			return err

@@ -98,11 +98,13 @@ func (db *DB) NoBallast() error {
 
 // Accept is Update for new work. It returns ErrFull while the disk is short of room, so that accepted work can finish,
 // and ErrDamaged once the file is known to be damaged.
-func (db *DB) Accept(ctx context.Context, fn func(*Tx) error) error {
+func (db *DB) Accept(ctx context.Context, fn func(*Tx) error) error { return db.accept(ctx, nil, fn) }
+
+func (db *DB) accept(ctx context.Context, keys []string, fn func(*Tx) error) error {
 	if err := db.Room(); err != nil {
 		return err
 	}
-	return db.Update(ctx, func(tx *Tx) error {
+	return db.update(ctx, keys, func(tx *Tx) error {
 		if !tx.roomy && db.ballast.givenUp() { // while this call was queued
 			return errNoRoom
 		}
@@ -218,7 +220,7 @@ func (b *ballast) giveUp() bool {
 // makeRoom reacts to a write that met a full disk: it gives the ballast up and checkpoints the -wal. It reports
 // whether a retry makes sense. Only the writer calls it.
 func (db *DB) makeRoom(err error) bool {
-	if !IsFull(err) || errors.Is(err, errNoRoom) {
+	if !IsFull(err) || errors.Is(err, errNoRoom) || db.OnServer() {
 		return false
 	}
 	gave := db.ballast.giveUp()

@@ -63,7 +63,7 @@ func (db *DB) WriteBack(ctx context.Context) (err error) {
 
 // OwnReader opens a read-only connection beside the pool, for a long examination. done closes it.
 func (db *DB) OwnReader(ctx context.Context) (c *sql.Conn, done func() error, err error) {
-	return db.aside(ctx, readerDSN(db.path, db.opt.BusyTimeout))
+	return db.seam.ownReader(ctx)
 }
 
 // aside opens a connection for one piece of work that may take long, beside the writer and the readers.
@@ -75,6 +75,11 @@ func (db *DB) aside(ctx context.Context, dsn string) (*sql.Conn, func() error, e
 	if err != nil {
 		return nil, nil, err
 	}
+	return onlyConn(ctx, pool)
+}
+
+// onlyConn returns the one connection of a pool, and the function that closes both.
+func onlyConn(ctx context.Context, pool *sql.DB) (*sql.Conn, func() error, error) {
 	pool.SetMaxOpenConns(1)
 	c, err := pool.Conn(ctx)
 	if err != nil {
@@ -110,6 +115,9 @@ func interrupted(err error) error {
 }
 
 func (db *DB) WALBytes() int64 {
+	if db.OnServer() {
+		return 0
+	}
 	if size, same := sizeIfSame(db.path+"-wal", db.identity.wal); same {
 		return size
 	}

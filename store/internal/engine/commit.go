@@ -15,6 +15,7 @@ import (
 // member is one caller's part of a group commit.
 type member struct {
 	fn    func(*Tx) error
+	keys  []string     // see AcceptInStep
 	state atomic.Int32 // waiting → started | withdrawn
 	done  chan error
 }
@@ -33,11 +34,13 @@ const (
 // It returns fn's own error (then nothing of fn was written), ErrBusy, ErrFull, ErrMoved or ErrOtherSchema
 // (nothing was written), ErrUnknownOutcome (COMMIT failed, or the file was taken away in the meantime), ctx's
 // error if fn had not been started, or ErrClosed.
-func (db *DB) Update(ctx context.Context, fn func(*Tx) error) error {
+func (db *DB) Update(ctx context.Context, fn func(*Tx) error) error { return db.update(ctx, nil, fn) }
+
+func (db *DB) update(ctx context.Context, keys []string, fn func(*Tx) error) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	m := &member{fn: fn, done: make(chan error, 1)}
+	m := &member{fn: fn, keys: keys, done: make(chan error, 1)}
 	select {
 	case <-db.closing:
 		return ErrClosed
@@ -128,47 +131,48 @@ func (db *DB) gather(first *member) []*member {
 	}
 }
 
-// commitGroup runs the members in one transaction. If one of them fails the whole is rolled back
-// and each runs alone, so that only the failing one gets its error.
+// commitGroup runs the members in one transaction, and answers them. A transaction that a server has lost is run again.
 func (db *DB) commitGroup(group []*member) {
-	if len(group) == 0 {
-		return
-	}
 	defer db.activity.enter(Idle)
+	var err error
+	for try := 0; len(group) > 0 && try < lostTries && (try == 0 || isLost(err)); try++ {
+		group, err = db.tryGroup(group)
+	}
+	answer(group, err)
+}
+
+// tryGroup returns the members that are still to be answered, and their answer. If one of them fails the whole is rolled
+// back and each runs alone, so that only the failing one gets its error.
+func (db *DB) tryGroup(group []*member) ([]*member, error) {
 	tx := &Tx{conn: db.writer, ctx: context.Background()}
 	if err := db.begin(tx); err != nil {
 		if db.makeRoom(err) {
-			db.commitGroup(group)
-			return
+			return db.tryGroup(group)
 		}
 		db.suspect(err)
 		db.health.commit(err, false)
-		answer(group, err)
-		return
+		return group, err
 	}
 	queued := len(group)
-	for i := 0; i < len(group); i++ {
-		err := runMember(tx, group[i])
-		if err == nil {
-			group = db.withStandby(tx, group)
-			continue
+	group, err := db.runMembers(tx, group)
+	if err != nil {
+		db.seam.rollback(tx.conn)
+		if isLost(tx.err) {
+			return group, tx.err
 		}
-		db.rollback(tx)
 		db.suspect(cmp.Or(tx.err, err))
-		again := db.makeRoom(err)
-		if len(group) == 1 && !again {
+		if again := db.makeRoom(err); len(group) == 1 && !again {
 			db.health.member(err)
-			answer(group, err)
-			return
+			return group, err
 		}
 		db.commitEach(group)
-		return
+		return nil, nil
 	}
 	began := time.Now()
-	err := db.commit(tx)
+	err = db.seam.commit(tx)
 	if len(group) > queued && AgainstRules(err) { // the standby may have broken a deferred constraint; nothing was written
 		db.commitEach(group)
-		return
+		return nil, nil
 	}
 	if db.opt.Committed != nil && (tx.wrote || err != nil) {
 		db.opt.Committed(len(group), time.Since(began), err)
@@ -177,10 +181,25 @@ func (db *DB) commitGroup(group []*member) {
 	db.suspect(err)
 	db.health.commit(err, tx.wrote)
 	if err == nil {
-		db.noteCommit(tx)
 		db.announce(tx)
 	}
-	answer(group, err)
+	return group, err
+}
+
+// runMembers runs a group up to its first error, and returns it with the standby, if that has joined.
+func (db *DB) runMembers(tx *Tx, group []*member) (_ []*member, err error) {
+	for done := 0; done < len(group) && err == nil; {
+		n := gatherStep(group[done:])
+		if n == 1 {
+			err = runMember(tx, group[done])
+		} else {
+			err = runInStep(tx, group[done:done+n])
+		}
+		if done += n; err == nil {
+			group = db.withStandby(tx, group)
+		}
+	}
+	return group, err
 }
 
 func (db *DB) commitEach(group []*member) {
@@ -209,7 +228,7 @@ func (db *DB) begin(tx *Tx) error {
 	began := time.Now()
 	giveUp := began.Add(db.opt.BusyTimeout)
 	for first := true; ; first = false {
-		err := db.tryBegin(tx)
+		err := db.seam.tryBegin(tx)
 		busy := errors.Is(err, ErrBusy)
 		if err == nil || !busy || time.Now().After(giveUp) {
 			db.activity.wasLocked(began, busy)
@@ -218,8 +237,8 @@ func (db *DB) begin(tx *Tx) error {
 			}
 			db.activity.enter(Working)
 			tx.now = db.readClocks() // under the lock, so that no earlier commit has a later reading
-			if err = cmp.Or(db.checkOverwritten(tx), db.checkVersion(tx)); err != nil {
-				db.rollback(tx)
+			if err = db.seam.checkWrite(tx); err != nil {
+				db.seam.rollback(tx.conn)
 			}
 			return err
 		}
@@ -228,41 +247,6 @@ func (db *DB) begin(tx *Tx) error {
 		}
 		time.Sleep(time.Millisecond/2 + rand.N(time.Millisecond))
 	}
-}
-
-func (db *DB) tryBegin(tx *Tx) error {
-	err := translate(tx.conn.exec(tx.ctx, sqlBeginWrite))
-	if err == nil || errors.Is(err, ErrBusy) || errors.Is(err, ErrFull) {
-		return err
-	}
-	db.rollback(tx) // perhaps an earlier rollback failed and its transaction is still open
-	return translate(tx.conn.exec(tx.ctx, sqlBeginWrite))
-}
-
-// commit ends the transaction. After an error of COMMIT itself the writes may be on disk or not.
-func (db *DB) commit(tx *Tx) error {
-	if err := tx.writeSeq(); err != nil {
-		db.rollback(tx)
-		return fmt.Errorf("write the sequence: %w", err)
-	}
-	if err := db.CheckPath(); err != nil {
-		db.rollback(tx)
-		return err
-	}
-	db.activity.enter(Syncing)
-	if err := translate(tx.conn.exec(tx.ctx, sqlCommit)); err != nil {
-		db.rollback(tx)
-		return fmt.Errorf("%w: %w", ErrUnknownOutcome, err)
-	}
-	if err := db.CheckPath(); err != nil { // the file may have been moved during the commit
-		return fmt.Errorf("%w: %w", ErrUnknownOutcome, err)
-	}
-	return nil
-}
-
-// rollback ignores its error, since SQLite may have rolled back already.
-func (db *DB) rollback(tx *Tx) {
-	_, _ = db.writer.sql.ExecContext(tx.ctx, sqlRollback)
 }
 
 // runMember turns a panic into that member's error: the group and the writer live on.

@@ -58,6 +58,10 @@ func (db *DB) Damage() error {
 	if d := db.damage.unwritten.Load(); d != nil {
 		return *d
 	}
+	return db.seam.damageNote()
+}
+
+func (db onFile) damageNote() error {
 	if !exists(db.path + damagedNote) {
 		return nil
 	}
@@ -67,7 +71,7 @@ func (db *DB) Damage() error {
 
 // MarkDamaged makes Accept refuse with the given sentence, in every process, until MarkWhole.
 func (db *DB) MarkDamaged(sentence string) {
-	if path := db.path + damagedNote; writeNote(path, sentence) != nil && !exists(path) {
+	if db.seam.setDamageNote(sentence) != nil && db.seam.damageNote() == nil {
 		db.damage.unwritten.Store((*damaged)(&sentence))
 	}
 }
@@ -75,7 +79,14 @@ func (db *DB) MarkDamaged(sentence string) {
 // MarkWhole undoes MarkDamaged.
 func (db *DB) MarkWhole() error {
 	db.damage.unwritten.Store(nil)
-	return removeNote(db.path + damagedNote)
+	return db.seam.setDamageNote("")
+}
+
+func (db onFile) setDamageNote(sentence string) error {
+	if sentence == "" {
+		return removeNote(db.path + damagedNote)
+	}
+	return writeNote(db.path+damagedNote, sentence)
 }
 
 // Suspected is signalled when SQLite has called the file corrupt. That is no proof, since a wrong index reads the same.

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 
+	"comanda/store/internal/engine/postgres"
+
 	"modernc.org/sqlite"
 	sqlitelib "modernc.org/sqlite/lib"
 )
@@ -41,7 +43,9 @@ func Refuse(format string, args ...any) error { return refusal{fmt.Sprintf(forma
 func code(err error) int { return extendedCode(err) & 0xFF }
 
 // AgainstRules reports whether a constraint or a trigger refused a write. A retry would fail again.
-func AgainstRules(err error) bool { return code(err) == sqlitelib.SQLITE_CONSTRAINT }
+func AgainstRules(err error) bool {
+	return code(err) == sqlitelib.SQLITE_CONSTRAINT || postgres.FaultOf(err) == postgres.Rules
+}
 
 func extendedCode(err error) int {
 	var e *sqlite.Error
@@ -62,7 +66,7 @@ func translate(err error) error {
 	if extendedCode(err) == sqlitelib.SQLITE_IOERR_SHMSIZE { // the -shm can't grow
 		return fmt.Errorf("%w: %w", ErrFull, err)
 	}
-	return err
+	return translateServer(err)
 }
 
 // IsDiskFault reports whether err says that the disk or the file, not the program, is at fault: an

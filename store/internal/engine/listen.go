@@ -20,13 +20,9 @@ const (
 // listening is the state of Listen.
 type listening struct {
 	poll    chan struct{} // asks the writer to poll
-	version int64         // the last data_version; only the writer uses it
+	version int64         // of the last poll; only the writer uses it
 	changed chan struct{}
 }
-
-// data_version changes when another connection commits (https://sqlite.org/pragma.html#pragma_data_version), and takes
-// no write lock. It is read on the writer's connection, so that this process's commits don't count.
-const sqlOthers = `PRAGMA data_version`
 
 // Listen signals commits of other processes and clients until the file is closed or ctx ends. With inotify (Linux) the
 // signal follows the write closely; without, every is the polling interval. The signal is a hint, for one listener. It
@@ -50,7 +46,7 @@ func (db *DB) Listen(ctx context.Context, every time.Duration) (changed <-chan s
 // watchWAL watches the -wal for writes, or returns nil. Only inotify will do: kqueue opens the file, and Windows
 // reports only when it is closed.
 func (db *DB) watchWAL() *fsnotify.Watcher {
-	if runtime.GOOS != "linux" {
+	if runtime.GOOS != "linux" || db.OnServer() {
 		return nil
 	}
 	w, err := fsnotify.NewWatcher()
@@ -99,17 +95,13 @@ func (db *DB) keepPolling(ctx context.Context, w *fsnotify.Watcher, longest time
 	}
 }
 
-// pollOthers signals when data_version has changed. An error is left to the next poll. Only the writer calls it.
+// pollOthers signals when another process has committed. An error is left to the next poll. Only the writer calls it.
 func (db *DB) pollOthers() {
-	ctx := context.Background() // a cancellable context would cost a goroutine
-	s, err := db.writer.stmt(ctx, sqlOthers)
-	if err != nil {
+	version, err := db.seam.others()
+	if err != nil || version == db.others.version {
 		return
 	}
-	before := db.others.version
-	if err := s.QueryRowContext(ctx).Scan(&db.others.version); err != nil || db.others.version == before {
-		return
-	}
+	db.others.version = version
 	select {
 	case db.others.changed <- struct{}{}:
 	default: // a signal is pending

@@ -13,6 +13,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"comanda/store/internal/engine/postgres"
+
 	"modernc.org/sqlite"
 	sqlitelib "modernc.org/sqlite/lib"
 )
@@ -24,6 +26,8 @@ const DriverName = "sqlite"
 type DB struct {
 	path    string // absolute, symbolic links resolved
 	opt     Options
+	seam    seam
+	server  *postgres.Server // nil for a file
 	pools   []*sql.DB
 	conns   []*conn // a pool does not close connections that were taken from it
 	writer  *conn
@@ -51,8 +55,11 @@ type DB struct {
 
 // Open opens or makes the file at path and brings its schema up to date. Several processes may do
 // so at once. It returns ErrRefused for a file that is not ours, is newer than this program, or
-// lies on a network filesystem; such a file is not touched.
+// lies on a network filesystem; such a file is not touched. A path that begins with postgres:// names a database on a server.
 func Open(ctx context.Context, path string, opt Options) (*DB, error) {
+	if postgres.IsURL(path) {
+		return openServer(ctx, path, opt)
+	}
 	opt = opt.WithDefaults()
 	full, err := Resolve(path, opt.MustExist)
 	if err != nil {
@@ -86,9 +93,9 @@ func admit(ctx context.Context, path string, opt Options) error {
 	return noteRestored(path, h, opt)
 }
 
-func openOnce(ctx context.Context, full string, opt Options) (*DB, error) {
-	db := &DB{
-		path: full, opt: opt,
+func newDB(path string, opt Options) *DB {
+	return &DB{
+		path: path, opt: opt,
 		readers: make(chan *conn, opt.Readers),
 		queue:   make(chan *member, 1024),
 		errands: make(chan *errand),
@@ -97,6 +104,11 @@ func openOnce(ctx context.Context, full string, opt Options) (*DB, error) {
 		activity: activity{born: time.Now()},
 		damage:   damage{suspected: make(chan struct{}, 1)},
 	}
+}
+
+func openOnce(ctx context.Context, full string, opt Options) (*DB, error) {
+	db := newDB(full, opt)
+	db.seam = onFile{db}
 	db.hadWAL = db.WALBytes() > 0
 	if err := db.connect(ctx); err != nil {
 		return nil, errors.Join(unlessInterrupted(ctx, full, err), db.closeConns())
@@ -113,7 +125,7 @@ func unlessInterrupted(ctx context.Context, path string, err error) error {
 	return err
 }
 
-// Path returns the file's absolute path with symbolic links resolved.
+// Path returns the file's absolute path with symbolic links resolved, or the server's URL without secrets.
 func (db *DB) Path() string { return db.path }
 
 // HadWAL reports whether a -wal with contents lay beside the file before Open.
@@ -127,6 +139,9 @@ func (db *DB) Options() Options { return db.opt }
 func Resolve(path string, mustExist bool) (string, error) {
 	if path == "" || path == ":memory:" {
 		return "", Refuse("comanda keeps its orders in a file: give --db a path")
+	}
+	if postgres.IsURL(path) {
+		return "", Refuse("this works on a file, and %s is a PostgreSQL database: see `comanda help postgres`", postgres.Redact(path))
 	}
 	abs, err := filepath.Abs(path)
 	if err != nil {
@@ -296,6 +311,9 @@ func (db *DB) closeConns() error {
 		return fmt.Errorf("%w; nothing was written back into it: the latest commits may be in its -wal alone, so keep the two together", err) // the kernel closes the files at exit
 	}
 	var errs []error
+	if db.OnServer() {
+		errs = append(errs, db.server.Close())
+	}
 	for _, c := range db.conns {
 		errs = append(errs, c.close())
 	}

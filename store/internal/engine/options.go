@@ -38,6 +38,11 @@ type Options struct {
 	// OpenWAL opens the -wal for its rewrite at a start, which bypasses the VFS; nil opens the real file.
 	OpenWAL func(name string) (WALFile, error)
 
+	// Heartbeat is the pause between a process's signs of life on a server; 0 means 1 s.
+	Heartbeat time.Duration
+	// Rephrase gives a statement's text for a server; nil changes none. Package store sets it.
+	Rephrase func(text string) string
+
 	// Committed, if set, is called by the writer after each commit that wrote or failed, with the number of members, the
 	// duration of COMMIT including its fsync, and its error. It must be quick.
 	Committed func(members int, took time.Duration, err error)
@@ -65,6 +70,12 @@ func (o Options) WithDefaults() Options {
 	}
 	if o.ReadFor == 0 {
 		o.ReadFor = readFor
+	}
+	if o.Heartbeat == 0 {
+		o.Heartbeat = time.Second
+	}
+	if o.Rephrase == nil {
+		o.Rephrase = func(text string) string { return text }
 	}
 	if o.GroupMax == 0 {
 		o.GroupMax = 128

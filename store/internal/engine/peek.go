@@ -21,15 +21,17 @@ const sqlSortOnDisk = sqlRollback + `; PRAGMA temp_store = FILE; ` + sqlBeginRea
 //
 // Settings of the connection change, so Peek is for a command's own DB, not for a server's.
 func (db *DB) Peek(ctx context.Context, text string, to RowWriter) error {
-	if !oneStatement(text) {
+	if !db.OnServer() && !oneStatement(text) { // a server refuses several by itself
 		return Refuse("more than one statement was given: ask them one at a time")
 	}
 	r, err := db.beginRead(ctx, ctx, 0)
 	if err != nil {
 		return err
 	}
-	if _, err := r.conn.sql.ExecContext(context.Background(), sqlSortOnDisk); err != nil {
-		return translate(db.endRead(r, err))
+	if !db.OnServer() {
+		if _, err := r.conn.sql.ExecContext(context.Background(), sqlSortOnDisk); err != nil {
+			return translate(db.endRead(r, err))
+		}
 	}
 	p := &peek{to: to}
 	go db.watchPeek(r, p)

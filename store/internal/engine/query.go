@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"time"
 
+	"comanda/store/internal/engine/postgres"
+
 	sqlitelib "modernc.org/sqlite/lib"
 )
 
@@ -52,7 +54,7 @@ func (f *firstRows) Row(values []any) error {
 	return f.Answer.Row(values)
 }
 
-// Query runs one read-only query on the file's own SQLite. ctx interrupts it, and so does the end of the 5 s
+// Query runs one read-only query. ctx interrupts it, and so does the end of the 5 s
 // that a read may last (ErrTooLong). A statement that would write is refused by the connection itself.
 func (db *DB) Query(ctx context.Context, text string, args ...any) (Answer, error) {
 	var a Answer
@@ -79,46 +81,9 @@ func (db *DB) query(ctx context.Context, limit time.Duration, text string, args 
 
 // queryIn runs text in a read, and ends the read.
 func (db *DB) queryIn(r *read, text string, args []any, to RowWriter) error {
-	err := r.conn.query(r.ctx, text, args, to)
-	if code(err) == sqlitelib.SQLITE_READONLY || code(err) == sqlitelib.SQLITE_LOCKED {
+	err := db.seam.query(r.ctx, r.conn, text, args, to)
+	if code(err) == sqlitelib.SQLITE_READONLY || code(err) == sqlitelib.SQLITE_LOCKED || postgres.FaultOf(err) == postgres.ReadOnly {
 		err = Refuse("only queries that read are allowed here (%v)", err)
 	}
 	return translate(db.endRead(r, err))
-}
-
-// query runs text in the open read transaction and ends that. It restores query_only, which text may have switched off.
-func (c *conn) query(ctx context.Context, text string, args []any, to RowWriter) error {
-	defer func() {
-		_ = c.exec(context.Background(), sqlRollback)
-		_, _ = c.sql.ExecContext(context.Background(), `PRAGMA query_only = ON`)
-	}()
-	if err := c.exec(context.Background(), `PRAGMA user_version`); err != nil { // takes the snapshot, inside which SQLite refuses a checkpoint
-		return err
-	}
-	rows, err := c.sql.QueryContext(ctx, text, args...)
-	if err != nil {
-		return err
-	}
-	defer rows.Close()
-	columns, err := rows.Columns()
-	if err != nil {
-		return fmt.Errorf("read columns: %w", err)
-	}
-	if err := to.Head(columns); err != nil {
-		return err
-	}
-	for rows.Next() {
-		row := make([]any, len(columns))
-		into := make([]any, len(columns))
-		for i := range row {
-			into[i] = &row[i]
-		}
-		if err := rows.Scan(into...); err != nil {
-			return err
-		}
-		if err := to.Row(row); err != nil {
-			return err
-		}
-	}
-	return rows.Err()
 }

@@ -4,12 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"reflect"
 	"sync"
 	"time"
-
-	"modernc.org/libc"
-	sqlitelib "modernc.org/sqlite/lib"
 )
 
 // readFor is how long one read may last. SQLite can't restart its -wal while an older snapshot is read, so an endless
@@ -63,33 +59,18 @@ func (db *DB) beginRead(ctx, within context.Context, limit time.Duration) (*read
 	if limit > 0 {
 		r.ctx, r.release = context.WithTimeoutCause(r.ctx, limit, tooLong{limit, why})
 	}
-	if err := r.conn.exec(context.Background(), sqlBeginRead); err != nil {
+	if err := db.seam.beginRead(r); err != nil {
 		r.cancel(nil)
 		r.release()
 		db.readers <- r.conn
-		return nil, fmt.Errorf("begin to read: %w", translate(err))
+		return nil, fmt.Errorf("begin to read: %w", err)
 	}
-	r.unhook = context.AfterFunc(r.ctx, r.cutShort)
+	r.unhook = context.AfterFunc(r.ctx, func() {
+		defer close(r.cut)
+		db.seam.cutShort(r.conn)
+	})
 	db.reads.add(r)
 	return r, nil
-}
-
-// cutShort ends the transaction while its caller still has the connection.
-func (r *read) cutShort() {
-	defer close(r.cut)
-	r.conn.interrupt()
-	for r.conn.rollback() != nil { // hit by the interrupt itself, while rows are being closed
-		time.Sleep(time.Millisecond)
-	}
-}
-
-// rollback ends the transaction, if there still is one.
-func (c *conn) rollback() error {
-	err := c.exec(context.Background(), sqlRollback)
-	if code(err) == sqlitelib.SQLITE_INTERRUPT {
-		return err
-	}
-	return nil
 }
 
 // endRead returns the connection to the pool. It replaces an error caused by the end of r.ctx with the reason for that
@@ -101,7 +82,7 @@ func (db *DB) endRead(r *read, err error) error {
 	if cut {
 		<-r.cut // the interrupt must not hit the next read
 	} else {
-		_ = r.conn.rollback() // nothing was written
+		db.seam.rollback(r.conn)
 	}
 	if err != nil && (cut || errors.Is(err, r.ctx.Err())) { // the context may end before cutShort starts
 		err = context.Cause(r.ctx)
@@ -154,27 +135,4 @@ func (s *reads) hurry(limit time.Duration, why string) {
 			r.cancel(tooLong{limit, why})
 		}
 	}
-}
-
-// findHandle gets the sqlite3 pointer from the driver, for interrupt. The driver itself interrupts only the first step
-// of a query.
-func (c *conn) findHandle() error {
-	return c.sql.Raw(func(driverConn any) error {
-		v := reflect.Indirect(reflect.ValueOf(driverConn))
-		if v.Kind() == reflect.Struct {
-			v = v.FieldByName("db")
-		}
-		if !v.IsValid() || v.Kind() != reflect.Uintptr || v.Uint() == 0 {
-			return errors.New("the SQLite driver's queries can't be interrupted")
-		}
-		c.handle = uintptr(v.Uint())
-		return nil
-	})
-}
-
-// interrupt ends the connection's running statements. Later ones are not affected.
-func (c *conn) interrupt() {
-	tls := libc.NewTLS()
-	defer tls.Close()
-	sqlitelib.Xsqlite3_interrupt(tls, c.handle)
 }

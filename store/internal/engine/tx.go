@@ -6,13 +6,16 @@ import (
 	"errors"
 	"sync"
 	"time"
+
+	"comanda/store/internal/engine/postgres"
 )
 
 // conn is one connection with its prepared statements. One goroutine uses it at a time, except that cutShort rolls
 // back beside a reader.
 type conn struct {
-	sql    *sql.Conn
-	handle uintptr // the sqlite3 pointer
+	sql     *sql.Conn
+	handle  uintptr        // the sqlite3 pointer, on a file
+	session *postgres.Conn // on a server
 
 	mu       sync.Mutex
 	prepared map[string]*sql.Stmt // by text; the texts are constants, so the map is bounded
@@ -69,6 +72,8 @@ type Tx struct {
 	previous int64 // the sequence when this write began, for behindWAL
 	invited  bool  // see InviteStandby
 	onCommit []func()
+	orders   int      // see Decided
+	stepping *stepper // the member that runs now, if it goes in step
 }
 
 // Now is the transaction's one moment in Unix milliseconds.
@@ -80,9 +85,12 @@ func (tx *Tx) OnCommit(fn func()) { tx.onCommit = append(tx.onCommit, fn) }
 // Wrote notes that a statement with RETURNING has changed a row, which only Exec notices by itself.
 func (tx *Tx) Wrote() { tx.wrote = true }
 
+// Decided counts an order, so that the orders of a commit that a server loses can be told.
+func (tx *Tx) Decided() { tx.orders++ }
+
 // Exec runs a statement and returns the number of rows that it changed.
 func (tx *Tx) Exec(text string, args ...any) (int64, error) {
-	s, err := tx.prepare(text)
+	s, err := tx.prepare(text, args)
 	if err != nil {
 		return 0, err
 	}
@@ -100,7 +108,7 @@ func (tx *Tx) Exec(text string, args ...any) (int64, error) {
 
 // Find reads one row into dest and reports whether there was one.
 func (tx *Tx) Find(text string, args []any, dest ...any) (bool, error) {
-	s, err := tx.prepare(text)
+	s, err := tx.prepare(text, args)
 	if err != nil {
 		return false, err
 	}
@@ -118,7 +126,7 @@ var ErrEnough = errors.New("enough rows")
 
 // Each calls row for every row of the answer; row scans it.
 func (tx *Tx) Each(text string, args []any, row func(scan func(...any) error) error) error {
-	s, err := tx.prepare(text)
+	s, err := tx.prepare(text, args)
 	if err != nil {
 		return err
 	}
@@ -141,7 +149,10 @@ func (tx *Tx) Each(text string, args []any, row func(scan func(...any) error) er
 	return nil
 }
 
-func (tx *Tx) prepare(text string) (*sql.Stmt, error) {
+func (tx *Tx) prepare(text string, args []any) (*sql.Stmt, error) {
+	if tx.stepping != nil && tx.err == nil {
+		tx.awaitStep(text, args)
+	}
 	if tx.err != nil {
 		return nil, tx.err
 	}
@@ -208,7 +219,7 @@ func (db *DB) view(ctx context.Context, limit time.Duration, fn func(*Tx) error)
 	}
 	defer func() { err = db.endRead(r, err) }()
 	tx := &Tx{conn: r.conn, ctx: r.ctx, now: db.readClocks()}
-	if err := db.checkVersion(tx); err != nil {
+	if err := db.seam.checkRead(tx); err != nil {
 		return err
 	}
 	if err := fn(tx); err != nil {

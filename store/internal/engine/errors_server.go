@@ -1,0 +1,46 @@
+package engine
+
+import (
+	"errors"
+	"fmt"
+
+	"comanda/store/internal/engine/postgres"
+)
+
+// ErrAway says that the server can't be reached, or has ended the transaction. Nothing was written, so the returned error
+// is an ErrBusy too. Its text says what to do.
+var ErrAway = errors.New("the database is out of reach")
+
+// lostTries is how often a group is run whose transaction the server loses.
+const lostTries = 3
+
+func isLost(err error) bool { return err != nil && postgres.FaultOf(err) == postgres.Lost }
+
+// serverError gives an error its sentinels without their texts, which speak of a file.
+type serverError struct {
+	error
+	is []error
+}
+
+func (e serverError) Unwrap() []error { return append([]error{e.error}, e.is...) }
+
+func translateServer(err error) error {
+	if _, done := errors.AsType[serverError](err); done {
+		return err
+	}
+	switch postgres.FaultOf(err) {
+	case postgres.Away, postgres.Lost:
+		return serverError{err, []error{ErrAway, ErrBusy}}
+	case postgres.Busy:
+		return serverError{fmt.Errorf("another client holds the database: end its transaction, which pg_stat_activity shows: %w", err), []error{ErrBusy}}
+	case postgres.Full:
+		return serverError{fmt.Errorf("the disk of the PostgreSQL server is full: free some space there: %w", err), []error{ErrFull}}
+	case postgres.Unknown:
+		return serverError{fmt.Errorf("%w: %w", ErrUnknownOutcome, err), nil}
+	case postgres.Sick, postgres.ReadOnly:
+		return serverError{err, []error{errDisk}}
+	case postgres.Refused:
+		return serverError{err, []error{ErrRefused}}
+	}
+	return err
+}

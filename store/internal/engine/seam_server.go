@@ -1,0 +1,157 @@
+package engine
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"time"
+
+	"comanda/schema"
+	"comanda/store/internal/engine/postgres"
+)
+
+// onServer is the seam of a PostgreSQL server.
+type onServer struct{ *DB }
+
+// OnServer reports whether the database is PostgreSQL's. It then has no file, -wal, ballast or lock files.
+func (db *DB) OnServer() bool { return db.server != nil }
+
+// ServerOf returns a DB's server, or nil. It is no method, since package store passes those on.
+func ServerOf(db *DB) *postgres.Server { return db.server }
+
+// openServer is Open for a URL. The clocks are the database's, unless opt has others.
+func openServer(ctx context.Context, url string, given Options) (*DB, error) {
+	if given.Steps == nil {
+		given.Steps = schema.PostgresSteps
+	}
+	opt := given.WithDefaults()
+	steps, err := opt.Steps()
+	if err != nil {
+		return nil, err
+	}
+	for i := range steps {
+		steps[i].SQL = mutateSchema(steps[i].SQL)
+	}
+	server, err := postgres.Open(ctx, postgres.Config{URL: url, Steps: steps, Serves: !opt.MustExist, Durable: opt.Synchronous == "FULL",
+		BusyTimeout: opt.BusyTimeout, Heartbeat: opt.Heartbeat, Uptime: uptime(), Rephrase: opt.Rephrase})
+	if err != nil {
+		return nil, unlessInterrupted(ctx, postgres.Redact(url), translate(err))
+	}
+	if given.Now == nil {
+		opt.Now = server.Now
+	}
+	if given.Boot == nil { // this machine's time service says nothing about that clock
+		opt.Boot, opt.Synchronised = server.Boot, func() (bool, error) { return false, nil }
+	}
+	if given.Space == nil { // SQL can't tell
+		opt.Space = func(string) (Space, error) { return Space{}, errors.ErrUnsupported }
+	}
+	db := newDB(server.String(), opt)
+	db.server, db.seam, db.version = server, onServer{db}, steps[len(steps)-1].Version
+	db.writer = db.adopt(server.Writer.Conn)
+	for range opt.Readers {
+		db.readers <- db.adopt(server.Reader())
+	}
+	go db.commitLoop()
+	return db, nil
+}
+
+// uptime returns a monotonic clock in milliseconds, which counts the machine's sleep where it can.
+func uptime() func() int64 {
+	began := time.Now()
+	return func() int64 {
+		if _, ms := bootClock(); ms > 0 {
+			return ms
+		}
+		return time.Since(began).Milliseconds()
+	}
+}
+
+func (db *DB) adopt(session *postgres.Conn) *conn {
+	pool := session.Pool()
+	c := &conn{session: session, prepared: map[string]*sql.Stmt{}}
+	c.sql, _ = pool.Conn(context.Background()) // it connects nothing, so it can't fail
+	db.pools, db.conns = append(db.pools, pool), append(db.conns, c)
+	return c
+}
+
+// admitted ends a transaction that has just begun if a migration has left this program behind.
+func (db onServer) admitted(c *conn, v postgres.Versions, err error) error {
+	if err == nil && (db.version < v.Oldest || db.version > v.Newest) {
+		db.rollback(c)
+		return fmt.Errorf("%w: it was %d and is %d", ErrOtherSchema, db.version, v.Newest)
+	}
+	return translate(err)
+}
+
+func (db onServer) tryBegin(tx *Tx) error {
+	db.activity.enter(Locked)
+	v, err := db.server.Writer.Begin(tx.ctx)
+	return db.admitted(tx.conn, v, err)
+}
+
+func (db onServer) beginRead(r *read) error {
+	v, err := r.conn.session.BeginRead(r.ctx)
+	if err != nil && r.ctx.Err() != nil {
+		return context.Cause(r.ctx)
+	}
+	return db.admitted(r.conn, v, err)
+}
+
+func (db onServer) commit(tx *Tx) error {
+	var seq *int64
+	if tx.used {
+		seq, tx.wrote = &tx.next, true
+	}
+	db.activity.enter(Syncing)
+	return translate(db.server.Writer.Commit(tx.ctx, seq, tx.orders))
+}
+
+// others replaces a lost session by a write, so that an idle process also finds the commits that a failover has lost.
+func (db onServer) others() (int64, error) {
+	ctx, w := context.Background(), db.server.Writer
+	n, err := w.Others(ctx)
+	if isLost(err) {
+		if _, err = w.Begin(ctx); err == nil {
+			w.Rollback()
+			return w.Others(ctx)
+		}
+	}
+	return n, err
+}
+
+func (onServer) checkWrite(*Tx) error { return nil }
+func (onServer) checkRead(*Tx) error  { return nil }
+func (onServer) rollback(c *conn)     { c.session.Rollback() }
+
+// cutShort waits for a running statement, which its context cancels on the server.
+func (onServer) cutShort(c *conn) { c.session.Rollback() }
+
+func (onServer) query(ctx context.Context, c *conn, text string, args []any, to RowWriter) error {
+	return c.session.Stream(ctx, postgres.Statement{Text: text, Args: args}, to.Head, to.Row)
+}
+
+func (db onServer) ownReader(ctx context.Context) (*sql.Conn, func() error, error) {
+	session, err := db.server.OwnReader(ctx)
+	if err != nil {
+		return nil, nil, translate(err)
+	}
+	return onlyConn(ctx, session.Pool())
+}
+
+func (db onServer) damageNote() error {
+	switch t := db.server.Trouble(); {
+	case t.LostCommits > 0:
+		return damaged(fmt.Sprintf("%d acknowledged orders are missing from the database (%d commits), as after a failover to an asynchronous standby. "+
+			"No order is taken and nothing is sent, since it could be carried out twice: run `comanda doctor --accept-loss`, "+
+			"then have the senders repeat their orders", t.LostOrders, t.LostCommits))
+	case t.Note != "":
+		return damaged(t.Note)
+	}
+	return nil
+}
+
+func (db onServer) setDamageNote(sentence string) error {
+	return translate(db.server.SetNote(context.Background(), sentence))
+}

@@ -1,0 +1,54 @@
+package store
+
+import (
+	"context"
+	"database/sql"
+	"fmt"
+
+	"comanda/store/internal/engine"
+	"comanda/store/internal/engine/postgres"
+)
+
+// IsURL reports whether the value of --db names a PostgreSQL database rather than a file.
+func IsURL(db string) bool { return postgres.IsURL(db) }
+
+// Redact returns the value of --db as logs and pages may show it: a URL loses its password.
+func Redact(db string) string {
+	if IsURL(db) {
+		return postgres.Redact(db)
+	}
+	return db
+}
+
+// Client opens a PostgreSQL database as another program would, for proofs and tests. Arguments and values have SQLite's types.
+func Client(url string) (*sql.DB, error) { return postgres.Client(url, forPostgres) }
+
+// server is nil for a file.
+func (db *DB) server() *postgres.Server { return engine.ServerOf(db.file) }
+
+// TrimCommits is the nightly care of a server.
+func (db *DB) TrimCommits(ctx context.Context) error { return db.server().TrimCommits(ctx) }
+
+// holderOnServer is NewHolder with a heartbeat in place of the lock file.
+func (db *DB) holderOnServer(ctx context.Context) (*Holder, error) {
+	h := &Holder{ID: NewToken(), server: db.server()}
+	if err := db.forgetRelays(ctx); err != nil {
+		return nil, err
+	}
+	return h, h.server.Arrive(ctx, h.ID)
+}
+
+// failedOver reports whether a server has lost acknowledged commits, and no operator has accepted that.
+func (db *DB) failedOver() bool { return db.OnServer() && db.server().Trouble().LostCommits > 0 }
+
+// acceptFailover undoes failedOver.
+func (tx *Tx) acceptFailover(who string) error {
+	if !tx.db.failedOver() {
+		return nil
+	}
+	t := tx.db.server().Trouble()
+	if err := tx.db.server().Writer.AcceptLoss(context.Background()); err != nil {
+		return err
+	}
+	return tx.Log(who, "loss accepted", "", fmt.Sprintf("%d acknowledged orders were lost in a failover", t.LostOrders))
+}
