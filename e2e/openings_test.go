@@ -180,8 +180,8 @@ var allowed = map[string]map[string]string{
 	},
 	"store/internal/engine/damage.go": {
 		"writeNote: os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC|noFollow, private)": "a note: its name is the database's with more behind it",
-		"removeNote: os.Remove(path)":                "the same",
-		"Damage: os.ReadFile(db.path + damagedNote)": "the same",
+		"removeNote: os.Remove(path)":                    "the same",
+		"damageNote: os.ReadFile(db.path + damagedNote)": "the same",
 	},
 	"store/internal/engine/restored.go": {
 		`SchemaOf: sql.Open(DriverName, ":memory:")`: "SQLite itself, in memory",
@@ -229,6 +229,9 @@ func TestNothingButSQLiteOpensTheFile(t *testing.T) {
 	found := map[string][]string{}
 	for _, f := range sources(t) {
 		if f.pkg == "store/internal/filetest" { // only tests import it
+			continue
+		}
+		if f.pkg == "store/pglab" || f.pkg == "store/internal/engine/postgres" { // they are given no file's path
 			continue
 		}
 		found[f.path] = uses(t, f.path, opening, openingOfVFS)

@@ -27,6 +27,7 @@ var waysOut = map[string]map[string]string{
 		"a declaration: net.Resolver": "the same",
 		"dial: net.Dialer":            "the same",
 	},
+	"store/pglab/proxy.go": {`carry: net.DialTimeout("tcp", p.server, 3*time.Second)`: "to the database of a proof or a test"},
 	"effects/target.go": {
 		"NewTransport: http.Transport":       "the same, for letters",
 		"NewPooledTransport: http.Transport": "the same, for questions",

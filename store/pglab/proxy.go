@@ -1,0 +1,162 @@
+package pglab
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"net"
+	"net/url"
+	"strings"
+	"sync"
+	"time"
+)
+
+// Proxy is a network between clients and a server that can be slow or fail. It is safe for concurrent use.
+type Proxy struct {
+	url, server string
+	listener    net.Listener
+	running     sync.WaitGroup
+	open        context.Context
+	close       context.CancelFunc
+
+	mu      sync.Mutex
+	uncut   context.Context // of the connections since the last Cut
+	cut     context.CancelFunc
+	held    context.Context // done unless Hold is in force
+	delay   time.Duration
+	cutWhen func(toServer bool, data []byte) bool
+}
+
+// NewProxy listens on a free port of the loopback, for the server of a URL.
+func NewProxy(serverURL string) (*Proxy, error) {
+	u, err := url.Parse(serverURL)
+	if err != nil || u.Hostname() == "" || strings.Contains(u.Host, ",") { // the error would quote the password
+		return nil, errors.New("a proxy needs a URL with one host: write postgres://USER@HOST:5432/DATABASE")
+	}
+	p := &Proxy{server: net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), "5432"))}
+	if p.listener, err = net.Listen("tcp", "127.0.0.1:0"); err != nil {
+		return nil, err
+	}
+	u.Host = p.listener.Addr().String()
+	p.url = u.String()
+	p.open, p.close = context.WithCancel(context.Background())
+	p.uncut, p.cut = context.WithCancel(p.open)
+	p.Hold()()
+	p.running.Go(func() {
+		for client, err := p.listener.Accept(); err == nil; client, err = p.listener.Accept() {
+			p.running.Go(func() { p.carry(client) })
+		}
+	})
+	return p, nil
+}
+
+// URL is the server's with the proxy as its host.
+func (p *Proxy) URL() string { return p.url }
+
+// Delay adds d to every round trip. It does not limit the throughput.
+func (p *Proxy) Delay(d time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.delay = d
+}
+
+// Cut closes the present connections, and loses the bytes under way.
+func (p *Proxy) Cut() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.cut()
+	p.uncut, p.cut = context.WithCancel(p.open)
+}
+
+// CutWhen closes one connection, in place of passing on the first bytes that match. match must not use the proxy.
+func (p *Proxy) CutWhen(match func(toServer bool, data []byte) bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.cutWhen = match
+}
+
+// Hold is a pulled cable: until release, neither bytes nor the end of a connection get through.
+func (p *Proxy) Hold() (release func()) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.held, release = context.WithCancel(context.Background())
+	return release
+}
+
+// Close ends the proxy and its connections.
+func (p *Proxy) Close() {
+	_ = p.listener.Close() // fails only the second time
+	p.close()
+	p.running.Wait()
+}
+
+// packet is the bytes of one read. Without any it ends the connection.
+type packet struct {
+	data []byte
+	due  time.Time
+	held <-chan struct{}
+}
+
+func (p *Proxy) carry(client net.Conn) {
+	defer client.Close()
+	p.mu.Lock()
+	ctx, end := context.WithCancel(p.uncut)
+	p.mu.Unlock()
+	defer end()
+	server, err := net.DialTimeout("tcp", p.server, 3*time.Second)
+	if err != nil {
+		return
+	}
+	defer server.Close()
+	for from, to := range map[net.Conn]net.Conn{client: server, server: client} {
+		underWay := make(chan packet, 256)
+		p.running.Go(func() { p.receive(ctx, from, to == server, underWay) })
+		p.running.Go(func() { deliver(ctx, underWay, to); end() })
+	}
+	<-ctx.Done()
+}
+
+func (p *Proxy) receive(ctx context.Context, from net.Conn, toServer bool, underWay chan<- packet) {
+	defer close(underWay)
+	buffer := make([]byte, 32<<10)
+	for more := true; more; {
+		n, _ := from.Read(buffer) // 0 at any error
+		next := p.pack(toServer, buffer[:n])
+		select {
+		case underWay <- next:
+			more = len(next.data) > 0
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+func (p *Proxy) pack(toServer bool, data []byte) packet {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.cutWhen != nil && len(data) > 0 && p.cutWhen(toServer, data) {
+		p.cutWhen, data = nil, nil
+	}
+	next := packet{bytes.Clone(data), time.Now(), p.held.Done()}
+	if toServer { // one sleep errs less than two
+		next.due = next.due.Add(p.delay)
+	}
+	return next
+}
+
+func deliver(ctx context.Context, underWay <-chan packet, to net.Conn) {
+	for next := range underWay {
+		select {
+		case <-next.held:
+			sleepUntil(next.due)
+		case <-ctx.Done():
+		}
+		if ctx.Err() != nil || len(next.data) == 0 {
+			return
+		}
+		if _, err := to.Write(next.data); err != nil {
+			return
+		}
+	}
+}
