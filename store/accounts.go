@@ -91,11 +91,16 @@ const (
 // HasAccounts reports whether the file at path, if there is one, has an account. It makes no file and migrates none. It
 // returns ErrRefused as Open does.
 func HasAccounts(ctx context.Context, path string) (has bool, err error) {
-	err = engine.ReadAsItIs(ctx, path, func(db *sql.DB) error {
+	ask := func(db *sql.DB) error {
 		if err := db.QueryRowContext(ctx, sqlKnowsAccounts).Scan(&has); err != nil || !has {
 			return err
 		}
 		return db.QueryRowContext(ctx, sqlHasAccounts).Scan(&has)
-	})
+	}
+	if IsURL(path) {
+		err = engine.ReadServerAsItIs(path, forPostgres, ask)
+	} else {
+		err = engine.ReadAsItIs(ctx, path, ask)
+	}
 	return has, err
 }

@@ -18,7 +18,7 @@ const (
 // Another process may have taken this minute's reading.
 const (
 	sqlNoteMinute = `INSERT INTO activity (minute, orders, effects) SELECT $1, (` + sqlLastOrder + `), (` + sqlDoneCount + `)
-	WHERE $1 IS NOT (SELECT minute FROM activity ORDER BY id DESC LIMIT 1)`
+	WHERE $1 IS DISTINCT FROM (SELECT minute FROM activity ORDER BY id DESC LIMIT 1)`
 	sqlTrimActivity = `DELETE FROM activity WHERE id <= (SELECT max(id) FROM activity) - 1440`
 )
 
@@ -38,7 +38,8 @@ func (tx *Tx) noteMinute() error {
 
 // Readings follow each other by id, so a clock that is set counts nothing twice.
 const sqlActivity = `SELECT a.minute, coalesce(next.orders, (` + sqlLastOrder + `)) - a.orders, coalesce(next.effects, (` + sqlDoneCount + `)) - a.effects
-	FROM activity AS a LEFT JOIN activity AS next ON next.id = a.id + 1 WHERE a.minute * $3 >= $1 AND a.minute * $3 < $2`
+	FROM activity AS a LEFT JOIN activity AS next ON next.id = (SELECT min(id) FROM activity WHERE id > a.id)
+	WHERE a.minute * $3 >= $1 AND a.minute * $3 < $2`
 
 // Activity counts orders and effects between two times (Unix milliseconds, within the last day), in equal spans. Each
 // minute counts in the span in which it begins.

@@ -132,7 +132,7 @@ func (tx *Tx) Alerts() ([]Alert, error) {
 }
 
 const (
-	sqlRaise = `INSERT INTO alerts (cause, since, detail) VALUES ($1, $2, $3) ON CONFLICT (cause) DO UPDATE SET detail = excluded.detail WHERE detail <> excluded.detail`
+	sqlRaise = `INSERT INTO alerts (cause, since, detail) VALUES ($1, $2, $3) ON CONFLICT (cause) DO UPDATE SET detail = excluded.detail WHERE alerts.detail <> excluded.detail`
 	sqlTell  = `UPDATE alerts SET told_at = $2, times = times + 1 WHERE cause = $1 AND (told_at = 0 OR told_at <= $3 OR told_at > $2)
 	RETURNING cause, since, told_at, times, detail`
 )

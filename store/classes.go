@@ -25,7 +25,7 @@ func (tx *Tx) Class(orderID string) (Class, bool, error) {
 // A model's label that counts is final: another server may have asked about the same order.
 const sqlSetClass = `INSERT INTO classes (order_id, class, classified_by, failure, tries, classified_at) VALUES ($1, $2, $3, $4, $5, $6)
 	ON CONFLICT (order_id) DO UPDATE SET class = excluded.class, classified_by = excluded.classified_by, failure = excluded.failure,
-		tries = excluded.tries, classified_at = excluded.classified_at WHERE classified_by = 'rules'`
+		tries = excluded.tries, classified_at = excluded.classified_at WHERE classes.classified_by = 'rules'`
 
 // SetClass writes a model's label for an order. It takes no sequence number, so the rows of decisions are the same with
 // and without a model.

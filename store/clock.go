@@ -110,8 +110,8 @@ func stepText(ms int64) string {
 }
 
 // The times of the newest rows, by id and not by time: a few steps at the ends of the tables.
-const sqlLastTime = `SELECT max(coalesce((SELECT decided_at FROM orders ORDER BY rowid DESC LIMIT 1), 0), coalesce((SELECT created_at FROM outbox ORDER BY id DESC LIMIT 1), 0),
-	coalesce((SELECT begun_at FROM attempts ORDER BY id DESC LIMIT 1), 0), coalesce((SELECT at FROM operator_log ORDER BY id DESC LIMIT 1), 0))`
+const sqlLastTime = `SELECT max(max(coalesce((SELECT decided_at FROM orders ORDER BY rowid DESC LIMIT 1), 0), coalesce((SELECT created_at FROM outbox ORDER BY id DESC LIMIT 1), 0)),
+	max(coalesce((SELECT begun_at FROM attempts ORDER BY id DESC LIMIT 1), 0), coalesce((SELECT at FROM operator_log ORDER BY id DESC LIMIT 1), 0)))`
 
 // ClockBehind is how far the wall clock stands before the file's newest row; 0 when it does not.
 func (tx *Tx) ClockBehind() (time.Duration, error) {

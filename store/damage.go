@@ -46,8 +46,8 @@ func (db *DB) CheckFile(ctx context.Context, suspected bool) (Verified, error) {
 
 const (
 	sqlLosses      = `SELECT missing, accepted FROM losses`
-	sqlNoteMissing = `INSERT INTO losses (id, missing) VALUES (1, $1) ON CONFLICT (id) DO UPDATE SET missing = max(missing, $1)`
-	sqlAcceptLoss  = `INSERT OR REPLACE INTO losses (id, missing, accepted) VALUES (1, 0, $1)`
+	sqlNoteMissing = `INSERT INTO losses (id, missing) VALUES (1, $1) ON CONFLICT (id) DO UPDATE SET missing = max(losses.missing, $1)`
+	sqlAcceptLoss  = `INSERT INTO losses (id, missing, accepted) VALUES (1, 0, $1) ON CONFLICT (id) DO UPDATE SET missing = 0, accepted = $1`
 )
 
 // judge marks the file as damaged or whole.

@@ -193,7 +193,7 @@ func (tx *Tx) DeliveryRow(id int64) (Delivery, bool, error) {
 }
 
 // listedColumns are those of a list: bodies may have a megabyte each.
-const listedColumns = `id, source, came_by, received_at, NULL, NULL, NULL, has_body = 0, X'', coalesce(batch, 0), state, reason, order_id, payment_id, news, tries, due_at, settled_at, copies, seq`
+const listedColumns = `id, source, came_by, received_at, NULL, NULL, NULL, has_body = 0, '', coalesce(batch, 0), state, reason, order_id, payment_id, news, tries, due_at, settled_at, copies, seq`
 
 // The lists of deliveries, newest first: of all, of a source, and of a source in a state.
 const (
@@ -276,7 +276,7 @@ func (tx *Tx) AsideCount() (n int64, err error) {
 }
 
 // By deliveries_of, for each source that ever started.
-const sqlWaitingSources = `SELECT name, 'waiting', count(*), max(id) FROM sources CROSS JOIN deliveries ON source = name AND state = 'waiting' GROUP BY name`
+const sqlWaitingSources = `SELECT name, 'waiting', count(*), max(id) FROM sources CROSS JOIN deliveries WHERE source = name AND state = 'waiting' GROUP BY name`
 
 // WaitingSources counts the deliveries that wait, by source.
 func (tx *Tx) WaitingSources() ([]DeliveryCount, error) {

@@ -6,8 +6,11 @@ const (
 	sqlLeaveFreed     = `PRAGMA secure_delete = OFF`
 )
 
-// overwriting runs do and has the rows that it deletes overwritten with zeros.
+// overwriting runs do and has the rows that it deletes overwritten with zeros, in a file.
 func (tx *Tx) overwriting(do func() error) error {
+	if tx.db.OnServer() {
+		return do()
+	}
 	nothing := func(func(...any) error) error { return nil }
 	if err := tx.each(sqlOverwriteFreed, nil, nothing); err != nil {
 		return err

@@ -11,7 +11,7 @@ import (
 const sqlNewest = `SELECT max(t) FROM (SELECT max(received_at) AS t FROM events UNION ALL SELECT max(decided_at) FROM orders ` +
 	`UNION ALL SELECT max(created_at) FROM outbox UNION ALL SELECT max(processed_at) FROM outbox ` +
 	`UNION ALL SELECT max(created_at) FROM ledger UNION ALL SELECT max(occurred_at) FROM external_effects_log ` +
-	`UNION ALL SELECT max(at) FROM operator_log UNION ALL SELECT max(last_pass_at) FROM relays)`
+	`UNION ALL SELECT max(at) FROM operator_log UNION ALL SELECT max(last_pass_at) FROM relays) AS times`
 
 // clockSlack is how far ahead a row may be that another process writes while this one reads.
 const clockSlack = 2 * time.Second

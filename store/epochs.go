@@ -80,7 +80,7 @@ func (tx *Tx) beginEpoch(cause string, knownAt int64, who string) (doubted int, 
 }
 
 // An epoch whose clock was never synchronised, or plainly wrong, has no better beginning than this moment.
-const sqlCatchUp = `UPDATE epochs SET caught_up_at = $1, caught_up_seq = $2, began_at = iif(began_at < known_at OR NOT synchronised, $1, began_at)
+const sqlCatchUp = `UPDATE epochs SET caught_up_at = $1, caught_up_seq = $2, began_at = CASE WHEN began_at < known_at OR synchronised = 0 THEN $1 ELSE began_at END
 	WHERE caught_up_seq IS NULL`
 
 const sqlAwaitsStart = `SELECT 1 FROM epochs WHERE caught_up_seq IS NULL AND ` + awaitsStart
@@ -123,7 +123,7 @@ func (tx *Tx) dateEpochs() (err error) {
 
 const (
 	tookOver    = "copy took over"
-	sqlTakeOver = `UPDATE epochs SET began_at = iif($4, $1, max($1, began_at)), boot = $2, boot_ms = $3, synchronised = $4 WHERE ` + awaitsStart
+	sqlTakeOver = `UPDATE epochs SET began_at = CASE WHEN $4 = 1 THEN $1 ELSE max($1, began_at) END, boot = $2, boot_ms = $3, synchronised = $4 WHERE ` + awaitsStart
 	awaitsStart = `cause <> '` + byLoss + `'
 	AND NOT EXISTS (SELECT 1 FROM operator_log AS l WHERE subject = '' AND action = '` + tookOver + `' AND l.seq > epochs.seq)`
 )

@@ -10,7 +10,7 @@ type Copies struct {
 }
 
 const sqlNoteCopies = `INSERT INTO event_copies (event_id, copies, first_at, last_at, seq) VALUES ($1, $2, $3, $4, $5)
-	ON CONFLICT (event_id) DO UPDATE SET copies = copies + excluded.copies, last_at = excluded.last_at, seq = excluded.seq`
+	ON CONFLICT (event_id) DO UPDATE SET copies = event_copies.copies + excluded.copies, last_at = excluded.last_at, seq = excluded.seq`
 
 // NoteCopies adds copies that came of an accepted event. Seq is given by the file.
 func (tx *Tx) NoteCopies(c Copies) error {

@@ -59,7 +59,7 @@ const (
 	sqlOpenTickets = `SELECT id FROM outbox WHERE status = 'pending' UNION ALL SELECT id FROM outbox WHERE status = 'processing'
 	UNION ALL SELECT id FROM outbox WHERE status = 'dead' UNION ALL SELECT id FROM outbox WHERE status = 'review'`
 	sqlOpenAttempts = `SELECT id FROM attempts WHERE ` + isUnknown + ` AND ended_at IS NULL
-	UNION SELECT id FROM (SELECT id, ended_at FROM attempts ORDER BY id DESC LIMIT 1000) WHERE ended_at IS NULL`
+	UNION SELECT id FROM (SELECT id, ended_at FROM attempts ORDER BY id DESC LIMIT 1000) AS newest WHERE ended_at IS NULL`
 )
 
 // A page of rows, each with whether it has changed since a sequence number or still may: $1 is the id before the page, $2

@@ -21,9 +21,9 @@ const (
 
 // Pauses, targets and alerts change without a sequence number. They are few, so they are compared as text.
 const sqlUnsequenced = `SELECT (SELECT paused FROM relay_state WHERE id = 1)
-	|| char(10) || (SELECT coalesce(group_concat(quote(cause) || since || ' ' || told_at || ' ' || times || quote(detail)), '') FROM alerts)
-	|| char(10) || (SELECT coalesce(group_concat(quote(name) || mode || quote(url) || quote(paused) || quote(paused_at) || quote(paused_why)
-		|| probe_at || ' ' || hold_until || ' ' || quote(offline_since) || quote(proven_url)), '') FROM targets)`
+	|| ' / ' || (SELECT coalesce(string_agg(quote(cause) || since || ' ' || told_at || ' ' || times || quote(detail), ',' ORDER BY cause), '') FROM alerts)
+	|| ' / ' || (SELECT coalesce(string_agg(quote(name) || mode || quote(url) || quote(paused) || quote(paused_at) || quote(paused_why)
+		|| probe_at || ' ' || hold_until || ' ' || quote(offline_since) || quote(proven_url), ',' ORDER BY name), '') FROM targets)`
 
 // Summarize is Next in short. Changed misses no new row and no change of state. It does miss another client's edit of a
 // detail or a due time, so a page reads itself anew now and then.

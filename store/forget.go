@@ -27,35 +27,35 @@ type ForgetReport struct {
 
 // The searches for customer $3, slice by slice, since an index would cost every order a page.
 const (
-	sqlSaleSlice    = `SELECT max(n) FROM (SELECT rowid AS n FROM sales WHERE rowid > $1 ORDER BY rowid LIMIT $2)`
-	sqlBodySlice    = `SELECT max(n) FROM (SELECT delivery_id AS n FROM delivery_bodies WHERE delivery_id > $1 ORDER BY delivery_id LIMIT $2)`
-	sqlRefusedSlice = `SELECT max(n) FROM (SELECT id AS n FROM refused_bodies WHERE id > $1 ORDER BY id LIMIT $2)`
+	sqlSaleSlice    = `SELECT max(n) FROM (SELECT rowid AS n FROM sales WHERE rowid > $1 ORDER BY rowid LIMIT $2) AS slice`
+	sqlBodySlice    = `SELECT max(n) FROM (SELECT delivery_id AS n FROM delivery_bodies WHERE delivery_id > $1 ORDER BY delivery_id LIMIT $2) AS slice`
+	sqlRefusedSlice = `SELECT max(n) FROM (SELECT id AS n FROM refused_bodies WHERE id > $1 ORDER BY id LIMIT $2) AS slice`
 
 	sqlOrdersOf = `SELECT order_id FROM orders WHERE rowid > $1 AND rowid <= $2 AND customer_id = $3`
 	sqlSalesOf  = `SELECT order_id FROM sales WHERE rowid > $1 AND rowid <= $2 AND CASE WHEN json_valid(sale) THEN json_extract(sale, '$.customer_id') = $3 END`
-	sqlLateOf   = `SELECT order_id FROM (SELECT order_id, source, CAST(body AS TEXT) AS doc FROM events WHERE rowid > $1 AND rowid <= $2 AND outcome <> 'decided')
+	sqlLateOf   = `SELECT order_id FROM (SELECT order_id, source, CAST(body AS TEXT) AS doc FROM events WHERE rowid > $1 AND rowid <= $2 AND outcome <> 'decided') AS late
 	WHERE CASE WHEN json_valid(doc) THEN json_extract(doc, '$.customer_id') IN ($3, ` + idAtSource + `) END`
 	// Deliveries that are not known to be another customer's: of unpaid orders, for example.
-	sqlLooseOf = `SELECT id FROM (SELECT id, ` + idAtSource + ` AS wanted, CAST(CASE part WHEN 0 THEN body ELSE answer END AS TEXT) AS doc
-		FROM deliveries AS d JOIN delivery_bodies AS b ON b.delivery_id = id LEFT JOIN delivery_answers AS a ON a.delivery_id = id, (SELECT 0 AS part UNION SELECT 1)
-		WHERE id > $1 AND id <= $2 AND ` + looseDelivery + `)
+	sqlLooseOf = `SELECT id FROM (SELECT id, ` + idAtSource + ` AS wanted, CASE part WHEN 0 THEN CAST(body AS TEXT) ELSE CAST(answer AS TEXT) END AS doc
+		FROM deliveries AS d JOIN delivery_bodies AS b ON b.delivery_id = id LEFT JOIN delivery_answers AS a ON a.delivery_id = id, (SELECT 0 AS part UNION SELECT 1) AS parts
+		WHERE id > $1 AND id <= $2 AND ` + looseDelivery + `) AS loose
 	WHERE ` + namesWanted + ` GROUP BY id`
 	// A refused body that names no source, event or order may be of any source.
 	sqlRefusedOf = `SELECT id FROM (SELECT id, CAST(body AS TEXT) AS doc, CASE WHEN source IS NOT NULL THEN ` + idAtSource + `
-			WHEN bare AND coalesce(event_id, order_id) IS NULL THEN substr($3, instr($3, '/') + 1) ELSE $3 END AS wanted
-		FROM refused_bodies, (SELECT 0 AS bare UNION SELECT 1) WHERE id > $1 AND id <= $2) WHERE ` + namesWanted + ` GROUP BY id`
+			WHEN bare = 1 AND coalesce(event_id, order_id) IS NULL THEN substr($3, instr($3, '/') + 1) ELSE $3 END AS wanted
+		FROM refused_bodies, (SELECT 0 AS bare UNION SELECT 1) AS readings WHERE id > $1 AND id <= $2) AS refused WHERE ` + namesWanted + ` GROUP BY id`
 
 	looseDelivery = `state <> 'held' AND NOT EXISTS (SELECT 1 FROM orders WHERE order_id = d.order_id AND customer_id <> '` + Forgotten + `')`
 	// The id as the row's source writes it; NULL for a customer of another source.
 	idAtSource = `CASE WHEN instr($3, source || '/') = 1 THEN substr($3, length(source) + 2) END`
 	// The ends of the paths under which senders name a customer. Elsewhere the same value is a quantity or another id.
-	customerPaths = `json_each('["customer", "customer_id", "customerId", "customer.id", "payer.id", "shopperReference"]') AS known`
+	customerPaths = `json_each('["customer", "customer_id", "customerId", "customer.id", "payer.id", "shopperReference"]', '$') AS known`
 	// Text that is no JSON, such as a body that was cut off, in the form customer.id:7,
-	flatDoc = `replace(replace(replace(replace(replace(replace(replace(doc || iif(doc GLOB '*"', ',', ''),
-		' ', ''), char(9), ''), char(10), ''), char(13), ''), '"', ''), ':{', '.'), '}', ',')`
+	flatDoc = `replace(replace(replace(replace(replace(replace(replace(doc || CASE WHEN doc LIKE '%"' THEN ',' ELSE '' END,
+		' ', ''), ` + "'\t', ''), '\n', ''), '\r', '')," + ` '"', ''), ':{', '.'), '}', ',')`
 	namesWanted = `wanted <> '' AND CASE WHEN json_valid(doc) THEN EXISTS (SELECT 1 FROM json_tree(doc) AS node CROSS JOIN ` + customerPaths + `
-			WHERE CAST(node.atom AS TEXT) = wanted AND replace(node.fullkey, '"', '') LIKE '%' || known.value)
-		ELSE EXISTS (SELECT 1 FROM ` + customerPaths + ` WHERE instr(` + flatDoc + `, known.value || ':' || replace(wanted, ' ', '') || ',')) END`
+			WHERE CAST(node.atom AS TEXT) = wanted AND lower(replace(node.fullkey, '"', '')) LIKE '%' || lower(known.value))
+		ELSE EXISTS (SELECT 1 FROM ` + customerPaths + ` WHERE instr(` + flatDoc + `, known.value || ':' || replace(wanted, ' ', '') || ',') > 0) END`
 )
 
 // traces are the spellings of a customer, and the ids of the rows that have one.
@@ -90,7 +90,9 @@ func (db *DB) tracesOf(ctx context.Context, c Customer) (t traces, err error) {
 // Forget removes a customer's personal data from the file and its -wal. It changes nothing, and wraps ErrStillOpen,
 // while money, a ticket or a refusal of the customer is open. A run that was cut short is finished by the next.
 func (db *DB) Forget(ctx context.Context, customer, who string, seal Seal) (ForgetReport, error) {
-	removeAbandoned(filepath.Dir(db.Path())) // a killed replay leaves a whole copy
+	if !db.OnServer() {
+		removeAbandoned(filepath.Dir(db.Path())) // a killed replay leaves a whole copy
+	}
 	var c Customer
 	err := db.View(ctx, func(tx *Tx) error {
 		terms, err := tx.Terms(customer, "") // not FindCustomer, which takes "cus-7" for "CUS-7"
@@ -136,17 +138,18 @@ const (
 	// The JSON text doc without its customer, free words and other refs. SQLite copies numbers digit by digit here.
 	impersonal = `CASE WHEN json_valid(doc) THEN json_replace(json_remove(doc, '$.reason'), '$.customer_id', '` + Forgotten + `',
 	'$.refs', json((SELECT json_group_object(key, value) FROM json_each(doc, '$.refs') WHERE key IN ` + keptRefs + `))) ELSE '' END`
+	saysSendAgain  = `substr(detail, length(detail) - 12) = ' (send again)'` // SQLite's LIKE would ignore the case
 	ticketsOfOrder = `FROM outbox WHERE aggregate_id = $1`
 )
 
 // The statements for order $1 of customer $2.
 var sqlForgetOrder = []string{
 	`UPDATE orders SET customer_id = '` + Forgotten + `' WHERE order_id = $1 AND customer_id = $2`,
-	`UPDATE sales SET sale = (SELECT ` + impersonal + ` FROM (SELECT sale AS doc)) WHERE order_id = $1`,
-	`UPDATE outbox SET payload = (SELECT ` + impersonal + ` FROM (SELECT payload AS doc)),
+	`UPDATE sales SET sale = (SELECT ` + impersonal + ` FROM (SELECT sale AS doc) AS one) WHERE order_id = $1`,
+	`UPDATE outbox SET payload = (SELECT ` + impersonal + ` FROM (SELECT payload AS doc) AS one),
 		detail = CASE WHEN detail IN ('` + withdrawn + `', '` + undoneDetail + `') THEN detail ELSE '' END WHERE aggregate_id = $1`,
-	`UPDATE pruned_tickets SET refund = (SELECT ` + impersonal + ` FROM (SELECT refund AS doc)) WHERE order_id = $1 AND refund IS NOT NULL`,
-	`UPDATE pruned_orders SET refs = (SELECT json_group_object(key, value) FROM json_each(refs) WHERE key IN ` + keptRefs + `) WHERE order_id = $1 AND refs IS NOT NULL`,
+	`UPDATE pruned_tickets SET refund = (SELECT ` + impersonal + ` FROM (SELECT refund AS doc) AS one) WHERE order_id = $1 AND refund IS NOT NULL`,
+	`UPDATE pruned_orders SET refs = (SELECT json_group_object(key, value) FROM json_each(refs, '$') WHERE key IN ` + keptRefs + `) WHERE order_id = $1 AND refs IS NOT NULL`,
 	`UPDATE attempts SET detail = '' WHERE ticket_id IN (SELECT id ` + ticketsOfOrder + `)`,
 	`UPDATE retired_keys SET wire_body = NULL WHERE ticket_id IN (SELECT id ` + ticketsOfOrder + `)`,
 	`UPDATE refund_news SET says = '' WHERE wire_key IN (SELECT wire_key ` + ticketsOfOrder + ` UNION SELECT wire_key FROM pruned_tickets WHERE order_id = $1
@@ -156,8 +159,8 @@ var sqlForgetOrder = []string{
 	`UPDATE deliveries SET news = json_remove(news, '$.Says') WHERE order_id = $1 AND order_id <> '' AND json_valid(news)`,
 	`UPDATE refused_bodies SET body = X'', detail = '' WHERE order_id = $1`,
 	forgetReasons + `IN (SELECT 'refused body ' || id FROM refused_bodies WHERE order_id = $1)`,
-	`UPDATE operator_log SET detail = '` + Forgotten + `' || CASE WHEN detail GLOB '* (send again)' THEN ' (send again)' ELSE '' END
-		WHERE subject = $1 AND action GLOB 'order *' AND action <> '` + actionDebtLowered + `' OR action GLOB 'ticket *'
+	`UPDATE operator_log SET detail = '` + Forgotten + `' || CASE WHEN ` + saysSendAgain + ` THEN ' (send again)' ELSE '' END
+		WHERE subject = $1 AND action LIKE 'order %' AND action <> '` + actionDebtLowered + `' OR action LIKE 'ticket %'
 		AND subject IN (SELECT 'ticket ' || id ` + ticketsOfOrder + ` UNION SELECT 'ticket ' || ticket_id FROM pruned_tickets WHERE order_id = $1)`,
 }
 
@@ -225,11 +228,11 @@ func (tx *Tx) forgetDelivery(id int64, checkOnly bool) error {
 
 const (
 	// The reasons that people gave when they settled refusals and deliveries. operator_log_no_update demands the ending.
-	forgetReasons = `UPDATE operator_log SET detail = '` + Forgotten + `' || CASE WHEN substr(detail, length(detail) - 12) = ' (send again)' THEN ' (send again)' ELSE '' END
+	forgetReasons = `UPDATE operator_log SET detail = '` + Forgotten + `' || CASE WHEN ` + saysSendAgain + ` THEN ' (send again)' ELSE '' END
 	WHERE detail <> '' AND subject `
 	sqlForgetReason = forgetReasons + `= $1`
 
-	sqlForgetRefused = `UPDATE refused_bodies SET body = X'', detail = '' WHERE id = $1`
+	sqlForgetRefused = `UPDATE refused_bodies SET body = X'', detail = '' WHERE id = CAST($1 AS BIGINT)`
 )
 
 func (tx *Tx) forgetRest(customer, who string, refused []string, r *ForgetReport) error {

@@ -38,7 +38,7 @@ type Arrival struct {
 
 const (
 	sqlHome       = `SELECT machine, inode, used_by FROM home`
-	sqlMoveIn     = `INSERT INTO home (id, machine, inode, used_by) VALUES (1, $1, $2, $3) ON CONFLICT (id) DO UPDATE SET machine = iif($1 = '', machine, $1), inode = $2, used_by = $3`
+	sqlMoveIn     = `INSERT INTO home (id, machine, inode, used_by) VALUES (1, $1, $2, $3) ON CONFLICT (id) DO UPDATE SET machine = coalesce(nullif($1, ''), home.machine), inode = $2, used_by = $3`
 	sqlMoveOut    = `UPDATE home SET used_by = ''`
 	sqlMarkBackup = `INSERT INTO home (id, used_by) VALUES (1, 'backup') ON CONFLICT (id) DO UPDATE SET used_by = 'backup'`
 	sqlSetMachine = `UPDATE home SET machine = $1 WHERE machine <> $1`

@@ -9,7 +9,7 @@ import (
 // from a client that has switched the checks off. TestImpossibleTicket holds this list to the schema's.
 const brokenRule = `CASE
 	WHEN status = 'done' OR status = 'discarded' THEN NULL
-	WHEN status IS NOT 'pending' AND status IS NOT 'processing' AND status IS NOT 'review' AND status IS NOT 'dead' THEN 'outbox_status'
+	WHEN status IS NULL OR status <> 'pending' AND status <> 'processing' AND status <> 'review' AND status <> 'dead' THEN 'outbox_status'
 	WHEN (status = 'processing') <> (claim_token IS NOT NULL) THEN 'outbox_processing_is_claimed'
 	WHEN (status = 'processing') <> (lease_holder IS NOT NULL) THEN 'outbox_processing_has_holder'
 	WHEN (status = 'processing') <> (lease_ms IS NOT NULL) THEN 'outbox_processing_has_lease'
@@ -36,8 +36,8 @@ var errImpossible = errors.New("its row is impossible")
 
 // Makes an impossible row a possible one in review. Its detail keeps the state that it named.
 const sqlParkImpossible = `UPDATE outbox SET status = 'review', claim_token = NULL, lease_holder = NULL, lease_ms = NULL, processed_at = NULL, due_at = 0,
-	attempts = max(0, CAST(attempts AS INTEGER)), failures = max(0, CAST(failures AS INTEGER)), crashes = max(0, CAST(crashes AS INTEGER)),
-	lookups = max(0, CAST(lookups AS INTEGER)), ended_seq = $2,
+	attempts = max(0, CAST(attempts AS BIGINT)), failures = max(0, CAST(failures AS BIGINT)), crashes = max(0, CAST(crashes AS BIGINT)),
+	lookups = max(0, CAST(lookups AS BIGINT)), ended_seq = $2,
 	detail = 'impossible row: it said ' || quote(status) || ' and broke the rule ' || (` + brokenRule + `) || '; find out whether it happened, then resolve or retry it'
 	WHERE id = $1`
 

@@ -184,7 +184,7 @@ func (tx *Tx) readUnindexed() (u unindexed, err error) {
 
 const (
 	sqlIndexedState   = `SELECT substr(term, 2) FROM index_terms WHERE segment = $1 AND term = $2 AND block = $3 AND (bits & $4) <> 0`
-	sqlIndexedRefunds = `SELECT standing, at, amount, currency FROM index_refunds WHERE number = $1`
+	sqlIndexedRefunds = `SELECT standing, at, amount, currency FROM index_refunds WHERE number = $1 ORDER BY nth`
 )
 
 // asIndexed returns an order with the state and the refunds that the index has of it.

@@ -34,7 +34,7 @@ type Metrics struct {
 const (
 	sqlDepthPending = `SELECT effect_type, count(*), coalesce(min(id) FILTER (WHERE ` + notAccepted + `), 0)
 	FROM outbox WHERE status = 'pending' GROUP BY effect_type`
-	sqlDepthProcessing = `SELECT effect_type, 'processing', count(*) FROM outbox WHERE status = 'processing' GROUP BY +effect_type`
+	sqlDepthProcessing = `SELECT +effect_type, 'processing', count(*) FROM outbox WHERE status = 'processing' GROUP BY +effect_type`
 	sqlDepthRest       = `SELECT effect_type, status, n FROM ticket_counts`
 	sqlCreatedAt       = `SELECT created_at FROM outbox WHERE id = $1`
 )
@@ -51,6 +51,9 @@ func (db *DB) Metrics(ctx context.Context, targets ...string) (d Metrics, err er
 	})
 	if err != nil {
 		return Metrics{}, err
+	}
+	if db.OnServer() { // SQL can't tell the room on its disk
+		return d, nil
 	}
 	d.WALBytes = db.WALBytes()
 	d.Space, err = db.opt.Space(filepath.Dir(db.Path()))

@@ -6,7 +6,7 @@ import "context"
 const sqlOrdersPage = `SELECT ` + orderColumns + ` FROM orders WHERE ($1 = 0 OR seq < $1) ORDER BY rowid DESC LIMIT $2`
 
 // A search runs over the primary key: ids that begin with $1, after $2.
-const sqlOrdersSearch = `SELECT ` + orderColumns + ` FROM orders WHERE order_id >= $1 AND order_id < $1 || char(1114111) AND order_id > $2
+const sqlOrdersSearch = `SELECT ` + orderColumns + ` FROM orders WHERE order_id >= $1 AND order_id < $1 || ` + "'\U0010FFFF'" + ` AND order_id > $2
 	ORDER BY order_id LIMIT $3`
 
 // Orders lists orders newest first, those with a seq below the given one; 0 means all. Large orders end the list early: see Page.

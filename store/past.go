@@ -32,7 +32,7 @@ const sqlHappened = `SELECT 1 FROM ledger WHERE effect_key = $1
 	UNION ALL SELECT 1 FROM attempts WHERE ticket_id = $2 AND kind = 'send' AND outcome = 'done' AND closed_seq = 0 LIMIT 1`
 
 // The newest request of a ticket, by attempts_ticket_id.
-const sqlLastRequest = `SELECT max(seq, ended_seq), outcome IS 'denied' OR outcome IS 'no place', (SELECT accepted_at FROM outbox WHERE id = $1),
+const sqlLastRequest = `SELECT max(seq, ended_seq), coalesce(outcome, '') IN ('denied', 'no place'), (SELECT accepted_at FROM outbox WHERE id = $1),
 	EXISTS (SELECT 1 FROM attempts WHERE ` + underKey + ` AND kind = 'send' AND replayed = 0 AND ` + leftOpen + `),
 	(SELECT count(DISTINCT closed_seq) FROM attempts WHERE ticket_id = $1 AND closed_seq > 0 AND seq > (SELECT ended_seq FROM outbox WHERE id = $1))
 	FROM attempts WHERE ticket_id = $1 AND kind <> 'claim' ORDER BY id DESC LIMIT 1`
@@ -68,7 +68,7 @@ func (tx *Tx) Past(t Ticket, target, address string) (p Past, err error) {
 
 // By attempts_unknown.
 const sqlUnknown = `SELECT address, boot, boot_ms, begun_at, clock_synchronised, ended_at IS NOT NULL, ended_boot_ms, key_ttl_ms, timeout_ms,
-	http_status, replayed AND final, made_before, CASE outcome WHEN 'unclear' THEN detail ELSE '' END, outcome IS 'pending'
+	http_status, replayed <> 0 AND final <> 0, made_before, CASE outcome WHEN 'unclear' THEN detail ELSE '' END, outcome IS NOT DISTINCT FROM 'pending'
 	FROM attempts WHERE ticket_id = $1 AND ` + isUnknown + ` AND NOT ` + isPresumed + ` ORDER BY id`
 
 type unknownSend struct {

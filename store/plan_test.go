@@ -54,7 +54,7 @@ var plans = []struct{ name, text, want string }{
 	{"ticket", sqlTicket, "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?)"},
 	{"attempts", sqlAttempts, "SEARCH attempts USING INDEX attempts_ticket_id (ticket_id=?)"},
 	{"order's tickets", sqlOrderTickets, "SEARCH outbox USING INDEX outbox_order_id (aggregate_id=?)"},
-	{"duplicates", sqlDuplicateEffects, "SCAN d | CORRELATED SCALAR SUBQUERY 2 | CO-ROUTINE (subquery-1) | SEARCH external_effects_log USING COVERING INDEX external_effects_log_key (effect_key=?) | SCAN (subquery-1)"},
+	{"duplicates", sqlDuplicateEffects, "SCAN d | CORRELATED SCALAR SUBQUERY 2 | CO-ROUTINE two | SEARCH external_effects_log USING COVERING INDEX external_effects_log_key (effect_key=?) | SCAN two"},
 	{"oldest pending", sqlOldestPending, "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?) | SCALAR SUBQUERY 2 | SEARCH outbox USING COVERING INDEX outbox_pending | LIST SUBQUERY 1 | SCAN outbox USING INDEX outbox_accepted | CREATE BLOOM FILTER"},
 	{"pending at the target", sqlAtTarget, "SCAN outbox USING INDEX outbox_accepted"},
 	{"depth at the target", sqlDepthAtTarget, "SCAN outbox USING INDEX outbox_accepted"},

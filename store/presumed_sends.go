@@ -18,14 +18,14 @@ const (
 	ofRealTarget = `EXISTS (SELECT 1 FROM targets WHERE mode = 'real' AND name IN (outbox.effect_type, CASE outbox.effect_type
 		WHEN '` + TicketIssueRefund + `' THEN '` + LedgerRefund + `' WHEN '` + TicketInventorySync + `' THEN '` + LedgerInventory + `'
 		WHEN '` + TicketPartRefund + `' THEN '` + LedgerRefund + `'
-		WHEN '` + TicketInventoryRelease + `' THEN '` + LedgerRelease + `' ELSE substr(outbox.idempotency_key, 1, instr(outbox.idempotency_key, ':') - 1) END))`
+		WHEN '` + TicketInventoryRelease + `' THEN '` + LedgerRelease + `' ELSE substr(outbox.idempotency_key, 1, CAST(max(1, instr(outbox.idempotency_key, ':')) AS INT) - 1) END))`
 
 	orderCame = `coalesce((SELECT seq FROM orders WHERE order_id = outbox.aggregate_id), (SELECT min(+t.seq) FROM outbox AS t WHERE t.aggregate_id = outbox.aggregate_id))`
-	orderTime = `(SELECT coalesce(paid_at, CASE WHEN json_valid(sale) THEN 1000 * unixepoch(sale ->> 'created_at') END) FROM sales WHERE order_id = outbox.aggregate_id)`
+	orderTime = `(SELECT coalesce(paid_at, CASE WHEN json_valid(sale) THEN 1000 * unixepoch(json_extract(sale, '$.created_at')) END) FROM sales WHERE order_id = outbox.aggregate_id)`
 	// The original may have known the order: it is older than epoch e by the file or by its own time, or it has no
 	// time to compare and came before the senders had caught up.
 	inGap = `(min(outbox.seq, ` + orderCame + `) < e.seq OR coalesce(
-		CASE WHEN e.synchronised AND e.began_at >= e.known_at OR e.caught_up_seq IS NOT NULL THEN ` + orderTime + ` <= e.began_at END,
+		CASE WHEN e.synchronised <> 0 AND e.began_at >= e.known_at OR e.caught_up_seq IS NOT NULL THEN ` + orderTime + ` <= e.began_at END,
 		e.caught_up_seq IS NULL OR ` + orderCame + ` < e.caught_up_seq
 			OR EXISTS (SELECT 1 FROM sales WHERE order_id = outbox.aggregate_id AND first_at < e.caught_up_at)))`
 	lacksPresumed = `EXISTS (SELECT 1 FROM epochs AS e WHERE ` + inGap + `
@@ -75,7 +75,7 @@ func (tx *Tx) presumeSend(ticket int64) error {
 }
 
 // OR IGNORE passes over an impossible row.
-const sqlWarnOfGap = `UPDATE OR IGNORE outbox SET detail = $2 || '; last: ' || detail WHERE id = $1 AND status IN ('dead', 'review') AND NOT instr(detail, $2) AND detail <> $3
+const sqlWarnOfGap = `UPDATE OR IGNORE outbox SET detail = $2 || '; last: ' || detail WHERE id = $1 AND status IN ('dead', 'review') AND instr(detail, $2) = 0 AND detail <> $3
 	AND EXISTS (SELECT 1 FROM attempts WHERE ticket_id = $1 AND ` + isPresumed + `)`
 
 // WarnOfGap puts PerhapsSent before the detail of a ticket that waits for a person and has a presumed send. The detail
@@ -87,7 +87,7 @@ func (tx *Tx) WarnOfGap(ticket int64) error {
 
 const renamedSince = PerhapsSent + ". The shop's name has changed since, so a lookup may ask for the wrong key"
 
-const sqlGap = `SELECT boot, boot_ms, began_at, coalesce((SELECT value FROM json_each(addresses) WHERE key = $2), ''),
+const sqlGap = `SELECT boot, boot_ms, began_at, coalesce((SELECT value FROM json_each(addresses, '$') WHERE key = $2), ''),
 	EXISTS (SELECT 1 FROM outbox, epochs AS e WHERE outbox.id = $1 AND ` + inGap + `
 		AND EXISTS (SELECT 1 FROM operator_log AS l WHERE subject = '' AND action = '` + shopNamed + `' AND l.seq > e.seq)),
 	EXISTS (SELECT 1 FROM attempts WHERE ticket_id = $1 AND ` + isPresumed + ` AND closed_seq > epochs.seq) FROM epochs

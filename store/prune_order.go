@@ -15,7 +15,7 @@ const (
 	// its attempts.
 	isDisputed = `EXISTS (SELECT 1 FROM retired_keys WHERE ticket_id = $1)
 	OR EXISTS (SELECT 1 FROM attempts WHERE ticket_id = $1 AND outcome IN ('failed', 'unclear', '` + FailedLater + `'))
-	OR EXISTS (SELECT 1 FROM operator_log WHERE subject = 'ticket ' || $1 AND (action GLOB 'ticket resolved*' OR detail GLOB '* (send again)'))`
+	OR EXISTS (SELECT 1 FROM operator_log WHERE subject = 'ticket ' || $1 AND (action LIKE 'ticket resolved%' OR ` + saysSendAgain + `))`
 	// The last success at an address is the ControlTicket of its look-ups, until a later one is beyond their grace. By attempts_done.
 	isControl = `EXISTS (SELECT 1 FROM attempts AS a WHERE a.ticket_id = $1 AND +a.outcome IN ('done', 'found') AND a.closed_seq = 0
 	AND NOT EXISTS (SELECT 1 FROM attempts AS b WHERE b.target = a.target AND b.id > a.id AND (b.outcome = 'done' OR b.outcome = 'found')
@@ -74,7 +74,7 @@ var (
 	// together with its head, once no send is in doubt.
 	sqlPruneLetter = []string{
 		`UPDATE attempts SET closed_seq = (SELECT ended_seq + 1 FROM outbox WHERE id = $1) WHERE ticket_id = $1 AND ` + isUnknown,
-		`UPDATE outbox SET id = id, wire_body = NULL, wire_head = json_object('for', coalesce(json_extract(wire_head, '$.for'), ''))
+		`UPDATE outbox SET id = id, wire_body = NULL, wire_head = json_set('{}', '$.for', coalesce(json_extract(wire_head, '$.for'), ''))
 		WHERE id = $1 AND wire_body IS NOT NULL`,
 		`UPDATE retired_keys SET wire_body = NULL WHERE ticket_id = $1`,
 	}

@@ -22,7 +22,7 @@ type PrunedTicket struct {
 const (
 	prunedTicket     = `SELECT ticket_id, effect_key, wire_key, receipt, coalesce(refund, ''), order_id FROM pruned_tickets `
 	sqlPrunedOrder   = `SELECT lower(hex(receipt_sha256)), pruned_at, seq FROM pruned_orders WHERE order_id = $1`
-	sqlPrunedTickets = prunedTicket + `WHERE order_id = $1`
+	sqlPrunedTickets = prunedTicket + `WHERE order_id = $1 ORDER BY effect_key`
 )
 
 func scanPrunedTicket(scan func(...any) error, t *PrunedTicket) error {
@@ -46,10 +46,13 @@ const (
 	sqlPrunedByTicket = prunedTicket + `WHERE refund IS NOT NULL AND (order_id, effect_key) = (SELECT aggregate_id, idempotency_key FROM outbox WHERE id = $1)`
 )
 
+// The ticket's id if it is still free. For NULL, SQLite takes a new one.
+const formerID = `(SELECT CAST($3 AS BIGINT) WHERE NOT EXISTS (SELECT 1 FROM outbox WHERE id = $3))`
+
 // Another client may have put a ticket under the key meanwhile. It then takes the place of the pruned one.
 var sqlRevive = []string{
 	`INSERT INTO outbox (id, aggregate_id, effect_type, payload, idempotency_key, status, created_at, processed_at, seq, ended_seq)
-	SELECT (SELECT $3 WHERE NOT EXISTS (SELECT 1 FROM outbox WHERE id = $3)), $1,
+	SELECT ` + formerID + `, $1,
 		CASE effect_type WHEN '` + LedgerPartRefund + `' THEN '` + TicketPartRefund + `' ELSE '` + TicketIssueRefund + `' END, $4, $2, 'done', created_at, created_at, seq, seq
 	FROM ledger WHERE effect_key = $2 AND NOT EXISTS (SELECT 1 FROM outbox WHERE idempotency_key = $2)`,
 	`UPDATE outbox SET wire_key = $5 WHERE idempotency_key = $2 AND wire_key IS NULL`,

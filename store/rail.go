@@ -24,7 +24,7 @@ const (
 	inAside      = `outbox AS i INDEXED BY outbox_aside WHERE true` + aside
 
 	samePending    = ` AND i.id = t.id AND i.effect_type = t.effect_type AND i.due_at = t.due_at)`
-	sameProcessing = ` AND i.id = t.id AND i.claim_token IS t.claim_token)`
+	sameProcessing = ` AND i.id = t.id AND i.claim_token IS NOT DISTINCT FROM t.claim_token)`
 	sameAside      = ` AND i.id = t.id AND i.status = t.status AND i.effect_type = t.effect_type)`
 
 	lacksRow   = ` AND NOT EXISTS (SELECT 1 FROM outbox AS t NOT INDEXED WHERE `
@@ -58,6 +58,9 @@ type RailCheck struct {
 // WrongIndexes names the indexes that disagree with the table, or can't be compared with it for a bad page. It reads
 // the tickets that are not done, and the whole table only if these don't add up.
 func (c *RailCheck) WrongIndexes(ctx context.Context) (names []string, err error) {
+	if c.DB.OnServer() { // a query can't name its index there
+		return nil, nil
+	}
 	unaccounted, err := c.DB.number(ctx, sqlUnaccounted)
 	if err != nil && !engine.IsDamage(err) {
 		return nil, fmt.Errorf("count the tickets: %w", err)

@@ -18,7 +18,7 @@ const (
 	// By outbox_refund_key, outbox_part_refund_key and attempts_receipt.
 	sqlNewsTickets = `SELECT id FROM outbox WHERE wire_key = $1 AND effect_type = '` + TicketIssueRefund + `'
 	UNION SELECT id FROM outbox WHERE wire_key = $1 AND effect_type = '` + TicketPartRefund + `'
-	UNION SELECT o.id FROM attempts AS a CROSS JOIN outbox AS o ON o.id = a.ticket_id WHERE receipt = $2 AND receipt <> '' AND ` + isRefundType
+	UNION SELECT o.id FROM attempts AS a CROSS JOIN outbox AS o WHERE o.id = a.ticket_id AND receipt = $2 AND receipt <> '' AND ` + isRefundType
 )
 
 // Hear keeps news and applies it to its refund. ours reports whether there is one; news without one is tried again

@@ -25,7 +25,7 @@ const sqlInsertRefused = `INSERT INTO refused_bodies (received_at, problem, deta
 
 // A sender that repeats one body for hours must not push the others out.
 const sqlDropRefusedCopy = `DELETE FROM refused_bodies WHERE problem = $1 AND digest = $2 AND length(digest) > 0
-	AND order_id IS NULLIF($3, '') AND source IS NULLIF($4, '')`
+	AND order_id IS NOT DISTINCT FROM NULLIF($3, '') AND source IS NOT DISTINCT FROM NULLIF($4, '')`
 
 const sqlTrimRefused = `DELETE FROM refused_bodies WHERE id <= (SELECT id FROM refused_bodies ORDER BY id DESC LIMIT 1 OFFSET $1)`
 
@@ -79,7 +79,7 @@ const sqlOpenRefusals = `SELECT max(id) FROM refused_bodies AS r WHERE dismissed
 		WHERE r.problem <> 'event-id-reused' OR e.event_id <> r.event_id)
 	WHEN r.event_id IS NOT NULL THEN r.problem = 'event-id-reused' OR NOT EXISTS (SELECT 1 FROM events AS e WHERE e.event_id = r.event_id)
 	ELSE r.problem <> 'unsigned' END
-	GROUP BY coalesce('order ' || r.order_id, 'event ' || r.event_id, id)`
+	GROUP BY coalesce('order ' || r.order_id, 'event ' || r.event_id, 'body ' || id)`
 
 const sqlRefusedPage = `SELECT ` + refusedColumns + ` FROM refused_bodies
 	WHERE id IN (` + sqlOpenRefusals + `) AND ($1 = 0 OR id < $1) ORDER BY id DESC LIMIT $2`
@@ -89,7 +89,7 @@ func (tx *Tx) RefusedBodies(before int64, limit int) ([]RefusedBody, error) {
 	return collect(tx, sqlRefusedPage, []any{before, limit}, scanRefused)
 }
 
-const sqlRefusedCount = `SELECT count(*) FROM (` + sqlOpenRefusals + `)`
+const sqlRefusedCount = `SELECT count(*) FROM (` + sqlOpenRefusals + `) AS refusals`
 
 // RefusedCount is how many refused orders need a person.
 func (tx *Tx) RefusedCount() (n int64, err error) {

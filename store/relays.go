@@ -26,7 +26,7 @@ func (tx *Tx) Relays() ([]Relay, error) {
 // gone backwards: each is a sync, and all that an idle relay writes.
 const sqlNotePass = `INSERT INTO relays (holder, pid, started_at, last_pass_at) VALUES ($1, $2, $3, $3)
 	ON CONFLICT (holder) DO UPDATE SET last_pass_at = excluded.last_pass_at
-	WHERE last_pass_at < excluded.last_pass_at - 25000 OR last_pass_at > excluded.last_pass_at`
+	WHERE relays.last_pass_at < excluded.last_pass_at - 25000 OR relays.last_pass_at > excluded.last_pass_at`
 
 func (tx *Tx) notePass(holder string, pid int) error {
 	tx.sql.OnCommit(func() { tx.db.passes.Store(holder, tx.now) })

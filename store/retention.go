@@ -22,7 +22,8 @@ func (r Retention) String() string {
 
 const (
 	sqlRetention    = `SELECT nightly <> 0, bodies_days, tickets_days FROM retention WHERE id = 1`
-	sqlSetRetention = `INSERT OR REPLACE INTO retention (id, nightly, bodies_days, tickets_days) VALUES (1, $1, $2, $3)`
+	sqlSetRetention = `INSERT INTO retention (id, nightly, bodies_days, tickets_days) VALUES (1, $1, $2, $3)
+	ON CONFLICT (id) DO UPDATE SET nightly = excluded.nightly, bodies_days = excluded.bodies_days, tickets_days = excluded.tickets_days`
 )
 
 // Retention returns the file's setting. A file that has lost it is not pruned.

@@ -8,7 +8,7 @@ package store
 const underKey = `ticket_id = $1 AND seq > coalesce((SELECT max(seq) FROM retired_keys WHERE ticket_id = $1), -1)`
 
 // The last word on a key: its newest send that the target may have read, or a later finding that it has failed.
-const sqlSpent = `SELECT final = 1 OR outcome IS 'rejected' FROM attempts WHERE ` + underKey + ` AND NOT ` + isPresumed + `
+const sqlSpent = `SELECT final = 1 OR outcome IS NOT DISTINCT FROM 'rejected' FROM attempts WHERE ` + underKey + ` AND NOT ` + isPresumed + `
 	AND (final = 1 OR kind = 'send' AND coalesce(outcome, '') NOT IN ('not sent', 'not yet', 'denied', 'no place')) ORDER BY id DESC LIMIT 1`
 
 // Spent reports whether the target has answered a ticket's present key for good.

@@ -127,8 +127,8 @@ func (t Ticket) Withdrawn() bool {
 
 // By outbox_order_id.
 const sqlWithdraw = `UPDATE outbox SET status = 'discarded', processed_at = $3, detail = '` + withdrawn + `', ended_seq = $4
-	WHERE aggregate_id = $1 AND ` + isUnbegun + ` AND idempotency_key GLOB effect_type || ':` + stageDone + `[:.]*'
-	AND substr(idempotency_key, -length($2)) = $2`
+	WHERE aggregate_id = $1 AND ` + isUnbegun + ` AND 1 IN (instr(idempotency_key, effect_type || ':` + stageDone + `:'), instr(idempotency_key, effect_type || ':` + stageDone + `.'))
+	AND substr(idempotency_key, length(idempotency_key) - length($2) + 1) = $2`
 
 // rulesOnFailedLater is rulesOnFailed for a ticket that may have been done. Unsent tickets of that moment are withdrawn.
 func (tx *Tx) rulesOnFailedLater(id, seq int64) error {

@@ -50,7 +50,7 @@ func (tx *Tx) SalesPaidBy(payment string) ([]Sale, error) {
 
 const sqlPutSale = `INSERT INTO sales (order_id, source, payment_id, delivery_id, came_by, sale, paid_at, state, cause, notice, first_at, settled_at, seq)
 	VALUES ($1, $2, $3, NULLIF($4, 0), $5, $6, $7, $8, $9, $10, $11, $12, $13)
-	ON CONFLICT (order_id) DO UPDATE SET payment_id = coalesce(excluded.payment_id, payment_id), delivery_id = excluded.delivery_id, sale = excluded.sale, paid_at = excluded.paid_at,
+	ON CONFLICT (order_id) DO UPDATE SET payment_id = coalesce(excluded.payment_id, sales.payment_id), delivery_id = excluded.delivery_id, sale = excluded.sale, paid_at = excluded.paid_at,
 	state = excluded.state, cause = excluded.cause, notice = excluded.notice, settled_at = excluded.settled_at, seq = excluded.seq`
 
 // PutSale writes a sale, with the transaction's time and a new seq. A payment that was named once stays with the order, so

@@ -31,7 +31,7 @@ const sqlInsertLedger = `INSERT INTO ledger (effect_key, order_id, effect_type, 
 	ON CONFLICT (effect_key) DO NOTHING`
 
 // The tickets whose ledger row has this sequence number, one for each key.
-const sqlNewInLedger = `SELECT id FROM outbox WHERE id IN (SELECT value FROM json_each($1))
+const sqlNewInLedger = `SELECT min(id) FROM outbox WHERE id IN (SELECT value FROM json_each($1))
 	AND EXISTS (SELECT 1 FROM ledger WHERE effect_key = idempotency_key AND seq = $2) GROUP BY +idempotency_key`
 
 const sqlInsertEffects = `INSERT INTO external_effects_log (effect_key, effect_type, order_id, occurred_at, seq)
@@ -102,7 +102,7 @@ func (tx *Tx) claimedDone(ids []int64, token string, seq int64) ([]int64, error)
 
 // Tickets that become done with a new sequence number are counted here; the outbox's triggers count all other changes.
 const sqlCountDone = `INSERT INTO ticket_counts (effect_type, status, n) VALUES ($1, 'done', $2)
-	ON CONFLICT (effect_type, status) DO UPDATE SET n = n + excluded.n`
+	ON CONFLICT (effect_type, status) DO UPDATE SET n = ticket_counts.n + excluded.n`
 
 // makeDone runs a statement that makes tickets done, counts them, and returns their ids.
 func (tx *Tx) makeDone(text string, args ...any) (ids []int64, err error) {

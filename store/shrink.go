@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"math"
 	"time"
-
-	"comanda/schema"
 )
 
 // The bounds of one transaction of a long job. Orders wait for it.
@@ -81,6 +79,9 @@ var errLitestreamReads = errors.New("the rows are deleted, and their bytes stay 
 
 // wipe removes every trace of deleted rows from the file and its -wal. It reads every page.
 func (db *DB) wipe(ctx context.Context) error {
+	if db.OnServer() { // SQL can't reach its pages
+		return nil
+	}
 	page := func(tx *Tx, i int) (bool, error) { return tx.sql.WipePage(int64(i) + 1) }
 	// Free pages go first, or an order might take one into use behind the wipe. They go again for those freed meanwhile.
 	for _, step := range []func(*Tx, int) (bool, error){(*Tx).dropFreePages, page} {
@@ -93,6 +94,9 @@ func (db *DB) wipe(ctx context.Context) error {
 
 // shrink gives free pages back to the filesystem, and empties the -wal.
 func (db *DB) shrink(ctx context.Context) error {
+	if db.OnServer() { // autovacuum frees the room
+		return nil
+	}
 	if err := db.inBatches(ctx, (*Tx).dropFreePages); err != nil {
 		return fmt.Errorf("the rows are deleted, and their pages not yet given back: %w", err)
 	}
@@ -124,6 +128,5 @@ func (tx *Tx) dropFreePages(int) (more bool, err error) {
 }
 
 func (db *DB) bytes(ctx context.Context) (int64, error) {
-	pages, err := db.number(ctx, `PRAGMA page_count`)
-	return pages * schema.PageSize, err
+	return db.number(ctx, sqlSize)
 }

@@ -35,10 +35,10 @@ func (tx *Tx) Sources() ([]Source, error) { return collect(tx, sqlSources, nil, 
 const sqlPutSource = `INSERT INTO sources (name, live_at, back_at, seen_at, pulled_at, pull_at, pull_error, mapping, live_boot, back_boot, seen_boot, pulled_boot)
 	VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $9, $9, $9)
 	ON CONFLICT (name) DO UPDATE SET pull_at = excluded.pull_at, pull_error = excluded.pull_error, mapping = excluded.mapping,
-	live_boot   = CASE WHEN live_at IS excluded.live_at    THEN live_boot   ELSE excluded.live_boot   END, live_at   = excluded.live_at,
-	back_boot   = CASE WHEN back_at = excluded.back_at     THEN back_boot   ELSE excluded.back_boot   END, back_at   = excluded.back_at,
-	seen_boot   = CASE WHEN seen_at = excluded.seen_at     THEN seen_boot   ELSE excluded.seen_boot   END, seen_at   = excluded.seen_at,
-	pulled_boot = CASE WHEN pulled_at = excluded.pulled_at THEN pulled_boot ELSE excluded.pulled_boot END, pulled_at = excluded.pulled_at`
+	live_boot   = CASE WHEN sources.live_at IS NOT DISTINCT FROM excluded.live_at THEN sources.live_boot ELSE excluded.live_boot END, live_at = excluded.live_at,
+	back_boot   = CASE WHEN sources.back_at = excluded.back_at     THEN sources.back_boot   ELSE excluded.back_boot   END, back_at   = excluded.back_at,
+	seen_boot   = CASE WHEN sources.seen_at = excluded.seen_at     THEN sources.seen_boot   ELSE excluded.seen_boot   END, seen_at   = excluded.seen_at,
+	pulled_boot = CASE WHEN sources.pulled_at = excluded.pulled_at THEN sources.pulled_boot ELSE excluded.pulled_boot END, pulled_at = excluded.pulled_at`
 
 // PutSource writes the state of a source. The caller has read it in the same transaction.
 func (tx *Tx) PutSource(s Source) error {

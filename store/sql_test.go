@@ -22,16 +22,20 @@ type source struct {
 	consts map[string]ast.Expr // every constant with a value of its own, by name
 }
 
-func readSource(t *testing.T) source {
+func readSource(t *testing.T) source { return readDirs(t, ".", "internal/engine") }
+
+func readDirs(t *testing.T, dirs ...string) source {
 	t.Helper()
 	var names []string
-	for _, dir := range []string{".", "internal/engine"} {
+	for _, dir := range dirs {
 		pkg, err := build.ImportDir(dir, 0)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, name := range pkg.GoFiles {
-			names = append(names, filepath.Join(dir, name))
+			if name != "second.go" { // forPostgres brings its texts in
+				names = append(names, filepath.Join(dir, name))
+			}
 		}
 	}
 	s := source{consts: map[string]ast.Expr{}}
@@ -121,6 +125,7 @@ func TestEveryStatementPrepares(t *testing.T) {
 		}
 		s.Close()
 	}
+	t.Run("PostgreSQL", prepareOnServer)
 }
 
 // No write transaction begins deferred: one that reads and then writes fails at once beside another
@@ -156,7 +161,7 @@ func TestNoWriteBeginsDeferred(t *testing.T) {
 	}
 	want := map[string][]string{
 		sqlBeginRead:  {"copyOnce", "beginRead"},                              // on readers
-		sqlBeginWrite: {"tryBegin", "tryBegin", "inTransaction", "rewriteAt"}, // on the writer; it tries a second time
+		sqlBeginWrite: {"inTransaction", "rewriteAt", "tryBegin", "tryBegin"}, // on the writer; it tries a second time
 	}
 	if diff := cmp.Diff(want, where); diff != "" {
 		t.Errorf("where transactions begin (-want +got):\n%s", diff)

@@ -98,7 +98,7 @@ func (tx *Tx) OldestPending() (int64, error) {
 
 // The measuring instrument: the keys that are noted as standing there more than once, and do.
 const sqlDuplicateEffects = `SELECT count(*) FROM effects_doubled AS d
-	WHERE (SELECT count(*) FROM (SELECT 1 FROM external_effects_log WHERE effect_key = d.effect_key LIMIT 2)) = 2`
+	WHERE (SELECT count(*) FROM (SELECT 1 FROM external_effects_log WHERE effect_key = d.effect_key LIMIT 2) AS two) = 2`
 
 const sqlSize = `SELECT c.page_count * s.page_size FROM pragma_page_count AS c, pragma_page_size AS s`
 

@@ -139,8 +139,8 @@ type TargetAddress struct {
 }
 
 const sqlMakeReal = `INSERT INTO targets (name, mode, url) VALUES ($1, 'real', $2)
-	ON CONFLICT (name) DO UPDATE SET mode = 'real', url = CASE WHEN $2 = '' THEN url ELSE $2 END
-	WHERE mode <> 'real' OR ($2 <> '' AND url <> $2)`
+	ON CONFLICT (name) DO UPDATE SET mode = 'real', url = CASE WHEN $2 = '' THEN targets.url ELSE $2 END
+	WHERE targets.mode <> 'real' OR ($2 <> '' AND targets.url <> $2)`
 
 // MakeReal makes the marked targets real for ever: an effect that a file once sent out for real is
 // never simulated. It returns the names that have an address in the file and none here; then nothing is

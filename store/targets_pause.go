@@ -4,7 +4,8 @@ import "time"
 
 const sqlPauseTarget = `INSERT INTO targets (name, paused, paused_at, paused_why, paused_credential, probe_at) VALUES ($1, $2, $3, $4, $5, $6)
 	ON CONFLICT (name) DO UPDATE SET paused = excluded.paused, paused_at = excluded.paused_at, paused_why = excluded.paused_why,
-	paused_credential = excluded.paused_credential, probe_at = excluded.probe_at WHERE paused IS NULL OR (paused = 'answer' AND excluded.paused = 'operator')`
+	paused_credential = excluded.paused_credential, probe_at = excluded.probe_at
+	WHERE targets.paused IS NULL OR (targets.paused = 'answer' AND excluded.paused = 'operator')`
 
 // PauseTarget keeps everything from being sent to a target, until an operator resumes it.
 func (tx *Tx) PauseTarget(name, who, why string) error {
@@ -64,7 +65,8 @@ func (tx *Tx) Answered(name string, took bool) error {
 }
 
 const sqlHold = `INSERT INTO targets (name, hold_until, held_since) VALUES ($1, $2, $4) ON CONFLICT (name) DO UPDATE SET hold_until = excluded.hold_until,
-	held_since = CASE WHEN held_since BETWEEN 1 AND $4 THEN held_since ELSE $4 END WHERE hold_until < excluded.hold_until OR hold_until > $3`
+	held_since = CASE WHEN targets.held_since BETWEEN 1 AND $4 THEN targets.held_since ELSE $4 END
+	WHERE targets.hold_until < excluded.hold_until OR targets.hold_until > $3`
 
 // HoldTarget leaves a target alone for some time because it asked for that.
 func (tx *Tx) HoldTarget(name string, waitMS int64) error {

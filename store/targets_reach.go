@@ -86,7 +86,7 @@ func (tx *Tx) noteMiss(t Target, c Contact) (Reach, error) {
 
 const (
 	sqlOffline = `INSERT INTO targets (name, offline_since) VALUES ($1, $2)
-	ON CONFLICT (name) DO UPDATE SET offline_since = excluded.offline_since WHERE offline_since IS NULL`
+	ON CONFLICT (name) DO UPDATE SET offline_since = excluded.offline_since WHERE targets.offline_since IS NULL`
 	sqlOnline = `UPDATE targets SET offline_since = NULL WHERE name = $1 AND offline_since IS NOT NULL`
 )
 
@@ -132,7 +132,7 @@ const probesAmong = 128
 // Tickets in doubt come last or first ($2). Those take turns, as do those without a letter, and all at a paused target
 // ($3); else the oldest goes.
 const sqlProbe = `SELECT id FROM (SELECT id, claimed_seq, wire_key, EXISTS (SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND ` + isUnknown + `) AS doubt
-	FROM outbox WHERE id IN (SELECT value FROM json_each($1)))
+	FROM outbox WHERE id IN (SELECT value FROM json_each($1))) AS due
 	ORDER BY NOT $3 AND doubt = $2, CASE WHEN doubt OR $3 OR wire_key IS NULL THEN claimed_seq ELSE 0 END, id LIMIT 1`
 
 // chooseProbe picks the ticket that tries a target from the due ones.

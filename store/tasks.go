@@ -73,7 +73,7 @@ func (tx *Tx) ForgetRun(task string, tick int64) error {
 	return err
 }
 
-const sqlTaskRuns = `SELECT task, run_at, started_at, finished_at, outcome FROM task_runs WHERE outcome IS NOT 'first seen' ORDER BY id DESC LIMIT $1`
+const sqlTaskRuns = `SELECT task, run_at, started_at, finished_at, outcome FROM task_runs WHERE outcome IS DISTINCT FROM 'first seen' ORDER BY id DESC LIMIT $1`
 
 // TaskRuns lists the newest runs, newest first.
 func (tx *Tx) TaskRuns(limit int) ([]TaskRun, error) {

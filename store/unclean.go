@@ -183,9 +183,10 @@ func (tx *Tx) StopChecked(id int64, report string, v Verified) error {
 	return err
 }
 
-const sqlWhereabouts = `SELECT count(*) FILTER (WHERE o.attempts > f.value ->> 'attempts' OR o.status = 'done'),
-	count(*) FILTER (WHERE o.attempts <= f.value ->> 'attempts' AND o.status IN ('review', 'dead', 'discarded'))
-	FROM json_each($1) AS f JOIN outbox AS o ON o.id = f.value ->> 'ticket'`
+const sqlWhereabouts = `SELECT count(*) FILTER (WHERE o.attempts > f.attempts OR o.status = 'done'),
+	count(*) FILTER (WHERE o.attempts <= f.attempts AND o.status IN ('review', 'dead', 'discarded'))
+	FROM (SELECT CAST(json_extract(value, '$.ticket') AS BIGINT) AS ticket, CAST(json_extract(value, '$.attempts') AS BIGINT) AS attempts
+		FROM json_each($1, '$')) AS f JOIN outbox AS o ON o.id = f.ticket`
 
 // Whereabouts says how many tickets that were in flight have been taken up again or are done, and how many wait
 // for a person. The others wait for a relay.

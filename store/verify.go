@@ -29,10 +29,10 @@ const sqlTables = `SELECT name FROM sqlite_schema WHERE type = 'table' AND rootp
 
 // The checks of acknowledged rows, in slices by rowid. A slice is a number of rows, however far apart their ids lie.
 const (
-	sqlEventSlice  = `SELECT max(n) FROM (SELECT rowid AS n FROM events WHERE rowid > $1 ORDER BY rowid LIMIT $2)`
-	sqlOrderSlice  = `SELECT max(n) FROM (SELECT rowid AS n FROM orders WHERE rowid > $1 ORDER BY rowid LIMIT $2)`
-	sqlTicketSlice = `SELECT max(n) FROM (SELECT id AS n FROM outbox WHERE id > $1 ORDER BY id LIMIT $2)`
-	sqlEffectSlice = `SELECT max(n) FROM (SELECT id AS n FROM external_effects_log WHERE id > $1 ORDER BY id LIMIT $2)`
+	sqlEventSlice  = `SELECT max(n) FROM (SELECT rowid AS n FROM events WHERE rowid > $1 ORDER BY rowid LIMIT $2) AS slice`
+	sqlOrderSlice  = `SELECT max(n) FROM (SELECT rowid AS n FROM orders WHERE rowid > $1 ORDER BY rowid LIMIT $2) AS slice`
+	sqlTicketSlice = `SELECT max(n) FROM (SELECT id AS n FROM outbox WHERE id > $1 ORDER BY id LIMIT $2) AS slice`
+	sqlEffectSlice = `SELECT max(n) FROM (SELECT id AS n FROM external_effects_log WHERE id > $1 ORDER BY id LIMIT $2) AS slice`
 
 	sqlUndecided = `SELECT count(*) FROM events AS e WHERE e.rowid > $1 AND e.rowid <= $2 AND NOT EXISTS (SELECT 1 FROM orders AS o WHERE o.order_id = e.order_id)`
 	// The outer unpaid stands in for the column, which the backup before an upgrade may lack.
@@ -41,8 +41,8 @@ const (
 	sqlUnledgered = `SELECT count(*) FROM outbox AS t WHERE t.id > $1 AND t.id <= $2 AND t.status = 'done' AND NOT EXISTS (SELECT 1 FROM ledger AS l WHERE l.effect_key = t.idempotency_key)`
 	sqlTwice      = `SELECT count(*) FROM external_effects_log AS e WHERE e.id > $1 AND e.id <= $2 AND EXISTS (SELECT 1 FROM external_effects_log AS f WHERE f.effect_key = e.effect_key AND f.id < e.id)`
 	// The ledger has no rowid: slices by key. The newest key of the slice, and how many of it the world does not know.
-	sqlUnacted = `SELECT max(effect_key), coalesce(sum(unacted), 0) FROM (SELECT l.effect_key, l.how = 'local' AND NOT EXISTS
-		(SELECT 1 FROM external_effects_log AS e WHERE e.effect_key = l.effect_key) AS unacted FROM ledger AS l WHERE l.effect_key > $1 ORDER BY l.effect_key LIMIT $2)`
+	sqlUnacted = `SELECT max(effect_key), count(*) FILTER (WHERE unacted) FROM (SELECT l.effect_key, l.how = 'local' AND NOT EXISTS
+		(SELECT 1 FROM external_effects_log AS e WHERE e.effect_key = l.effect_key) AS unacted FROM ledger AS l WHERE l.effect_key > $1 ORDER BY l.effect_key LIMIT $2) AS slice`
 )
 
 // An order o that has effects and no ticket without being pruned, or lacks one that its decision asks for: a refund, or one for each SKU of its
@@ -51,14 +51,14 @@ const (
 const (
 	lacksTickets = `NOT EXISTS (SELECT 1 FROM outbox AS t WHERE t.aggregate_id = o.order_id) AND NOT ` + isPruned + `
 		AND EXISTS (SELECT 1 FROM ledger AS e WHERE +e.order_id = o.order_id AND (e.effect_key = ` + refundKey + `
-			OR e.effect_key BETWEEN '` + LedgerInventory + `:' || ` + orderInKey + ` || ':' AND '` + LedgerInventory + `:' || ` + orderInKey + ` || char(59)))
+			OR e.effect_key BETWEEN '` + LedgerInventory + `:' || ` + orderInKey + ` || ':' AND '` + LedgerInventory + `:' || ` + orderInKey + ` || ';'))
 		OR CASE o.decision
 		WHEN 'refund' THEN unpaid = 0 AND NOT EXISTS (SELECT 1 FROM outbox AS t WHERE t.aggregate_id = o.order_id AND t.effect_type = '` + TicketIssueRefund + `') AND ` + noRefundKey + `
 		ELSE (SELECT count(*) FROM outbox AS t WHERE t.aggregate_id = o.order_id AND t.effect_type = '` + TicketInventorySync + `') < (SELECT count(DISTINCT ` + lineSKU + `) FROM ` + orderLines + `)
 		AND EXISTS (SELECT 1 FROM ` + orderLines + ` WHERE ` + noLineKey + `) END`
 	// Told by the empty body, since the backup before an upgrade is checked too, and may have no pruned_orders.
 	isPruned    = `EXISTS (SELECT 1 FROM events AS e WHERE e.event_id = o.event_id AND length(e.body) = 0)`
-	orderLines  = `json_each(CASE WHEN json_valid(o.line_items) THEN o.line_items ELSE '[]' END) AS l`
+	orderLines  = `json_each(CASE WHEN json_valid(o.line_items) THEN o.line_items ELSE '[]' END, '$') AS l`
 	lineSKU     = `CASE l.type WHEN 'object' THEN json_extract(l.value, '$.sku') END`
 	orderInKey  = `replace(replace(o.order_id, '%', '%25'), ':', '%3A')`
 	refundKey   = `'` + LedgerRefund + `:' || ` + orderInKey

@@ -20,8 +20,12 @@ type Task struct {
 	Do   func(ctx context.Context) (outcome string, err error)
 }
 
-// FileTasks are SQLite's own maintenance: emptying the -wal and updating the planner's statistics.
+// FileTasks are SQLite's own maintenance: emptying the -wal and updating the planner's statistics. A server does
+// both by itself, and only has its table of commits trimmed.
 func FileTasks(db *store.DB) []Task {
+	if db.OnServer() {
+		return []Task{{"trim commits", func(ctx context.Context) (string, error) { return "done", db.TrimCommits(ctx) }}}
+	}
 	return []Task{
 		{"checkpoint", func(ctx context.Context) (string, error) {
 			done, err := db.Checkpoint(ctx)

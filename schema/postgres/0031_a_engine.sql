@@ -41,14 +41,7 @@ CREATE TABLE server_state (
   id           bigint PRIMARY KEY CHECK (id = 1),
   clock        text   NOT NULL DEFAULT gen_random_uuid(), -- its name, which changes when it jumps
   named_after  bigint NOT NULL DEFAULT 0,                 -- the id in commits at that change
+  tickets_gone bigint NOT NULL DEFAULT 0,                 -- deleted from the outbox; ids have gaps, so they can't count tickets
   damage       text   NOT NULL DEFAULT ''                 -- why no order is taken
 );
 INSERT INTO server_state (id) VALUES (1);
-
-CREATE FUNCTION min(bigint, bigint) RETURNS bigint IMMUTABLE RETURN least($1, $2);
-CREATE FUNCTION max(bigint, bigint) RETURNS bigint IMMUTABLE RETURN greatest($1, $2);
--- The numbers in a JSON array.
-CREATE FUNCTION json_each(text) RETURNS TABLE (value bigint) LANGUAGE sql IMMUTABLE AS
-  $$ SELECT unnest(string_to_array(btrim($1, '[]'), ',')::bigint[]) $$;
-CREATE FUNCTION json_valid(text) RETURNS boolean LANGUAGE plpgsql IMMUTABLE STRICT AS
-  $$ BEGIN PERFORM $1::jsonb; RETURN true; EXCEPTION WHEN data_exception OR statement_too_complex THEN RETURN false; END $$;

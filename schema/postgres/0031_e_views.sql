@@ -2,8 +2,6 @@
 
 CREATE FUNCTION iso_time(ms bigint) RETURNS text STABLE
   RETURN to_char(to_timestamp(ms / 1000.0) AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"');
-CREATE FUNCTION as_text(bytea) RETURNS text LANGUAGE plpgsql STABLE STRICT AS
-  $$ BEGIN RETURN convert_from($1, 'UTF8'); EXCEPTION WHEN data_exception THEN RETURN encode($1, 'escape'); END $$;
 
 CREATE VIEW outbox_v AS SELECT id, aggregate_id, effect_type, payload, idempotency_key, status, attempts,
   iso_time(created_at) AS created_at,

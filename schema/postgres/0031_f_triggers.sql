@@ -24,6 +24,9 @@ BEGIN
     INSERT INTO ticket_counts (effect_type, status, n) VALUES (NEW.effect_type, NEW.status, 1)
       ON CONFLICT (effect_type, status) DO UPDATE SET n = ticket_counts.n + 1;
   END IF;
+  IF TG_OP = 'DELETE' THEN
+    UPDATE server_state SET tickets_gone = tickets_gone + 1 WHERE id = 1;
+  END IF;
   IF TG_OP <> 'INSERT' THEN
     UPDATE ticket_counts SET n = n - 1 WHERE effect_type = OLD.effect_type AND status = OLD.status;
   END IF;

@@ -57,6 +57,16 @@ func openServer(ctx context.Context, url string, given Options) (*DB, error) {
 	return db, nil
 }
 
+// ReadServerAsItIs is ReadAsItIs for a URL.
+func ReadServerAsItIs(url string, rephrase func(string) string, read func(*sql.DB) error) error {
+	client, err := postgres.Client(url, rephrase)
+	if err != nil {
+		return translate(err)
+	}
+	defer client.Close()
+	return translate(read(client))
+}
+
 // uptime returns a monotonic clock in milliseconds, which counts the machine's sleep where it can.
 func uptime() func() int64 {
 	began := time.Now()

@@ -46,9 +46,11 @@ const (
 	SET default_transaction_isolation = 'read committed'; SET tcp_keepalives_idle = 10; SET tcp_keepalives_interval = 5; SET tcp_keepalives_count = 3`
 
 	// The store's statements are written for an index each. A plan that was made while a table was small would scan it.
-	byIndex = `SET enable_seqscan = off; SET enable_bitmapscan = off; SET enable_hashjoin = off; SET enable_mergejoin = off;
+	// A bitmap scan never clears the entries of finished tickets: cheap random reads leave it to conditions with OR.
+	// Without hashing, IN, UNION and GROUP BY yield their rows sorted, as SQLite's do.
+	byIndex = `SET enable_seqscan = off; SET random_page_cost = 1; SET enable_hashjoin = off; SET enable_mergejoin = off; SET enable_hashagg = off;
 	SET plan_cache_mode = force_generic_plan; SET max_parallel_workers_per_gather = 0`
-	anyPlan = `SET LOCAL enable_seqscan = on; SET LOCAL enable_bitmapscan = on; SET LOCAL enable_hashjoin = on; SET LOCAL enable_mergejoin = on`
+	anyPlan = `SET LOCAL enable_seqscan = on; SET LOCAL enable_hashjoin = on; SET LOCAL enable_mergejoin = on; SET LOCAL enable_hashagg = on`
 )
 
 // Open connects, checks the server and brings the schema up to date. Several processes may do so at once. An error of

@@ -1,0 +1,144 @@
+package store
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"comanda/store/pgtest"
+	"comanda/store/testrun"
+)
+
+// openOnServer is openNew on PostgreSQL.
+func openOnServer(t testing.TB) (db *DB, url string) {
+	t.Helper()
+	testrun.Long(t, "needs PostgreSQL")
+	url = pgtest.URL(t)
+	return open(t, url, Options{}), url
+}
+
+// filesOwn are the statements that never run on a server, besides those of the engine.
+var filesOwn = append([]string{sqlTables, sqlIndexesOf, sqlSchema, sqlOrphans, sqlDescribe, sqlNewHome}, sqlDerivedRows...)
+
+// commonStatements are those that run on both databases.
+func commonStatements(t *testing.T) []string {
+	beginnings := []string{sqlInsertTickets, forgetReasons}
+	return slices.DeleteFunc(slices.Concat(readDirs(t, ".").texts(statement), variants(), Invariants()), func(text string) bool {
+		return slices.Contains(filesOwn, text) || slices.Contains(beginnings, text)
+	})
+}
+
+func prepareOnServer(t *testing.T) {
+	_, url := openOnServer(t)
+	client, err := Client(url)
+	noError(t, err)
+	defer client.Close()
+	const untypedParameter = "42P18" // the driver declares the types
+	for _, text := range commonStatements(t) {
+		if _, err := client.Exec(`DEALLOCATE ALL; PREPARE x AS ` + text); err != nil && !strings.Contains(err.Error(), untypedParameter) {
+			t.Errorf("%s\n%v", text, err)
+		}
+	}
+}
+
+// wordsOfSQLite are those that PostgreSQL lacks or reads otherwise, each with the words to use.
+var wordsOfSQLite = map[string]string{
+	`GLOB`:                           "LIKE, substr or instr",
+	`iif\(|ifnull\(`:                 "CASE or coalesce",
+	`group_concat\(`:                 "string_agg",
+	`char\(`:                         "the character itself",
+	`(INSERT|UPDATE) OR |REPLACE IN`: "ON CONFLICT",
+	`IS (NOT )?([a-z'$(]|NULLIF)`:    "IS [NOT] DISTINCT FROM",
+	`CROSS JOIN \w+( AS \w+)? ON`:    "WHERE for the condition",
+	`AS INTEGER`:                     "BIGINT, which has 64 bits in both",
+	`X'|AS BLOB`:                     "an argument",
+	`LIMIT -`:                        "a large limit",
+	`substr\([\w.]+, -`:              "a start counted from length()",
+	`json_each\([^$,()]*\)`:          "json_each(…, '$'), except for a list of ids",
+	`strftime\(|printf\(|typeof\(|total\(|NOCASE`:         "Go",
+	`sqlite_|pragma_|CAST\([\w.]*(body|answer) AS TEXT\)`: "a second text, or list the statement in filesOwn",
+}
+
+func TestNoWordsOfSQLiteAlone(t *testing.T) {
+	all := strings.Join(commonStatements(t), "\n")
+	for pair := range slices.Chunk(secondTexts, 2) {
+		if !strings.Contains(all, pair[0]) {
+			t.Errorf("no statement needs the second text of %s", pair[0])
+		}
+	}
+	all = forPostgres(all)
+	for words, instead := range wordsOfSQLite {
+		for _, found := range regexp.MustCompile(`\b(`+words+`).*`).FindAllString(all, -1) {
+			t.Errorf("%s\n\tis SQLite's alone: use %s", found, instead)
+		}
+	}
+}
+
+// rowsOf prints each row of a query's answer.
+func rowsOf(t *testing.T, db *DB, query string, args ...any) (rows []string) {
+	t.Helper()
+	a, err := db.Query(t.Context(), query, args...)
+	if err != nil {
+		t.Fatalf("%s %q: %v", query, args, err)
+	}
+	for _, row := range a.Rows {
+		rows = append(rows, strings.TrimSpace(fmt.Sprintln(row...)))
+	}
+	return rows
+}
+
+func TestFunctionsAgree(t *testing.T) {
+	server, _ := openOnServer(t)
+	file := openNew(t)
+	for expression, docs := range map[string][]string{
+		impersonal:  {`{"z":2154.00,"reason":"x","customer_id":"7","refs":{"mail":"a","payment":"p\"ñ"},"a":[1e2]}`, `{"refs":null}`, `{}`, `[1]`, `7`, `{"a`, ``},
+		namesWanted: {`{"customer_id":7}`, `[{"Customer":{"ID":"7"}}]`, `{"customer":[7]}`, `{"id":7}`, "{\"customer\":\t{\r\n\"id\": \"7\"", `{"customer_id":77,`},
+		`json_valid(doc), json_extract(doc, '$.refs'), doc -> '$.refs'`:           {`{"refs":{"b":"\\u0000","a":"\ud83d\ude00"},"x":"\u0000 \ud83d","n":1e999999}`, `{"refs":null}`, `{"refs":"a"}`, `[]`},
+		`json_set(doc, '$.for', '')`:                                              {`{}`, `{"for":"a","b":{"c":1}}`, `{"b":1}`},
+		`unixepoch(doc)`:                                                          {`2026-03-01T10:00:00.7-06:00`, `2026-03-01T10:00:00`, `2026-13-01`, `today`, ``},
+		`instr(doc, ':'), quote(doc), +doc`:                                       {`ñ:'`, ``},
+		`(SELECT sum(value) FROM json_each(doc))`:                                 {`[]`, `[1,5000000000]`},
+		`(SELECT string_agg(` + lineSKU + `, ',') FROM json_each(doc, '$') AS l)`: {`[{"sku":"a"},"b",{},{"sku":"c"}]`, `null`},
+	} {
+		query := `SELECT ` + expression + ` FROM (SELECT CAST($1 AS TEXT) AS doc, '7' AS wanted LIMIT 1) AS one`
+		for _, doc := range docs {
+			if got, want := rowsOf(t, server, query, doc), rowsOf(t, file, query, doc); !slices.Equal(got, want) {
+				t.Errorf("%s\nof %s is %q, and in SQLite %q", expression, doc, got, want)
+			}
+		}
+	}
+}
+
+// The ordinary paths that reach for a file's pages work on a server too.
+func TestUpkeepOnServer(t *testing.T) {
+	db, url := openOnServer(t)
+	ctx := t.Context()
+	for _, key := range []string{"a", "a", "b"} {
+		update(t, db, func(tx *Tx) error { _, err := tx.InsertTickets(NewTicket{"o", "test", "{}", key}); return err })
+	}
+	update(t, db, func(tx *Tx) error { return tx.overwriting(func() error { return tx.execAll(sqlPruneTicket, 1) }) })
+	if m, err := db.Metrics(ctx); err != nil || m.TicketsEver != 2 || m.DatabaseBytes == 0 {
+		t.Errorf("metrics: %+v, %v", m, err)
+	}
+	update(t, db, func(tx *Tx) error {
+		return tx.KeepRefused(Refused{Problem: "unsigned", Body: []byte(`{"customer_id":"Peña","name":"Pe` + "\xc3")})
+	})
+	if r, err := db.Forget(ctx, "Peña", "ana", nil); err != nil || r.Refused != 1 {
+		t.Errorf("forget: %+v, %v", r, err)
+	}
+	_, err := db.Prune(ctx, Pruning{})
+	noError(t, err)
+	noError(t, db.TrimCommits(ctx))
+	_, err = db.CheckFile(ctx, true)
+	noError(t, err)
+	_, err = (&RailCheck{DB: db}).ParkImpossible(ctx)
+	noError(t, err)
+	update(t, db, func(tx *Tx) error { _, err := tx.exec(sqlSetAccount, "ana", "view", "$argon2id$", 1); return err })
+	for url, want := range map[string]bool{url: true, pgtest.URL(t): false} {
+		if has, err := HasAccounts(ctx, url); err != nil || has != want {
+			t.Errorf("HasAccounts = %v, %v; want %v", has, err, want)
+		}
+	}
+}
