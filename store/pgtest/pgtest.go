@@ -1,5 +1,5 @@
-// Package pgtest gives tests a PostgreSQL. It does not import store, so the store's own tests can use it. It leaves
-// testrun.Long to its callers.
+// Package pgtest gives tests a PostgreSQL. It does not import store, so the store's own tests can use it. A test
+// that needs one begins with Long.
 package pgtest
 
 import (
@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"comanda/store/pglab"
+	"comanda/store/testrun"
 )
 
 // Var is the environment variable with the URL of a database in which tests may make schemas.
@@ -22,16 +23,39 @@ var shared = sync.OnceValues(func() (*pglab.Server, error) {
 	return pglab.New(context.Background(), "max_connections=300")
 })
 
-// URL names a new, empty schema that is dropped after the test: in the database of Var, else on a server that it starts.
-// Without either it skips the test. Further parameters can be added with "&".
+// Long skips a test that needs PostgreSQL, unless the whole run was asked for or Var is set. The conformance run leaves
+// such tests out, since they bring their own database and would only run twice.
+func Long(t testing.TB) {
+	t.Helper()
+	if On() {
+		t.Skip(OwnMark)
+	}
+	if os.Getenv(Var) == "" {
+		testrun.Long(t, "needs PostgreSQL: set "+Var+"=postgres://USER@HOST:5432/DATABASE, or install its server programs")
+	}
+}
+
+// OwnMark is the message of Long in the conformance run.
+const OwnMark = "long, with a PostgreSQL of its own: run it without " + EngineVar
+
+// Database is the URL in Var, else that of a server that it starts. Without either it skips the test.
+func Database(t testing.TB) string {
+	t.Helper()
+	if url := os.Getenv(Var); url != "" {
+		return url
+	}
+	if On() { // a server can't be started inside a synctest bubble
+		t.Fatalf("%s needs %s too: set it, or run TestConformance in e2e, which starts a server", EngineVar, Var)
+	}
+	s, err := shared()
+	check(t, err, "; or set "+Var+"=postgres://USER@HOST:5432/DATABASE")
+	return s.URL()
+}
+
+// URL names a new, empty schema of Database that is dropped after the test. Further parameters can be added with "&".
 func URL(t testing.TB) string {
 	t.Helper()
-	base := os.Getenv(Var)
-	if base == "" {
-		s, err := shared()
-		check(t, err, "; or set "+Var+"=postgres://USER@HOST:5432/DATABASE")
-		base = s.URL()
-	}
+	base := Database(t)
 	name := "test_" + strings.ToLower(rand.Text())
 	if _, err := pglab.Ask(t.Context(), base, `CREATE SCHEMA `+name); err != nil {
 		t.Fatalf("make a schema (check %s): %v", Var, err)
@@ -41,6 +65,10 @@ func URL(t testing.TB) string {
 			t.Errorf("drop the schema %s: %v", name, err)
 		}
 	})
+	return inSchema(base, name)
+}
+
+func inSchema(base, name string) string {
 	if strings.Contains(base, "?") {
 		return base + "&search_path=" + name
 	}

@@ -2,6 +2,7 @@
 package storetest
 
 import (
+	"database/sql"
 	"io"
 	"testing"
 
@@ -12,6 +13,7 @@ import (
 var template filetest.Template
 
 // Path returns the path of a new file that has the schema already. All files of one test binary have the same shop name.
+// If pgtest.On, it returns the URL of a PostgreSQL schema.
 func Path(t testing.TB) string {
 	t.Helper()
 	return template.Path(t, func(path string) io.Closer {
@@ -21,4 +23,10 @@ func Path(t testing.TB) string {
 		}
 		return db
 	})
+}
+
+// Client opens the database of Path or DB.Path as another program would, with one connection, until the test ends.
+func Client(t testing.TB, path string) *sql.DB {
+	t.Helper()
+	return filetest.EitherClient(t, path, store.Client)
 }

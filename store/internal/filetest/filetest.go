@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"comanda/schema"
+	"comanda/store/pgtest"
 )
 
 // WaitFor polls for a condition that another process brings about.
@@ -33,6 +34,24 @@ func NewPath(t testing.TB) string { return filepath.Join(t.TempDir(), "comanda.d
 func Client(t testing.TB, path string) *sql.DB {
 	t.Helper()
 	db, err := sql.Open("sqlite", "file://"+(&url.URL{Path: path}).EscapedPath()+"?_foreign_keys=ON&_busy_timeout=5000")
+	if err != nil {
+		t.Fatal(err)
+	}
+	db.SetMaxOpenConns(1)
+	t.Cleanup(func() { db.Close() })
+	return db
+}
+
+// EitherClient is Client for a path, and uses onServer for a URL.
+func EitherClient(t testing.TB, path string, onServer func(url string) (*sql.DB, error)) *sql.DB {
+	t.Helper()
+	if !strings.Contains(path, "://") {
+		return Client(t, path)
+	}
+	if pgtest.On() {
+		path = pgtest.Address(t, path)
+	}
+	db, err := onServer(path)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -89,9 +108,12 @@ type Template struct {
 	body []byte
 }
 
-// Path returns the path of a new migrated file. The first call uses open to make the original.
+// Path returns the path of a new migrated file, or a URL if pgtest.On. The first call uses open to make the original.
 func (p *Template) Path(t testing.TB, open func(path string) io.Closer) string {
 	t.Helper()
+	if pgtest.On() {
+		return pgtest.Migrated(t, open)
+	}
 	path := NewPath(t)
 	p.once.Do(func() {
 		err := open(path).Close()
