@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode"
 
 	"comanda/store"
 )
@@ -79,7 +80,7 @@ func examine(ctx context.Context, db *store.DB, prefix string, acknowledged map[
 
 // among is the SQL for "begins with prefix". The prefix must hold no quote.
 func among(prefix string) string {
-	return fmt.Sprintf(` BETWEEN '%s' AND '%[1]s' || char(1114111)`, prefix)
+	return fmt.Sprintf(` BETWEEN '%s' AND '%[1]s%c'`, prefix, unicode.MaxRune)
 }
 
 func (a *auditReport) checkInvariants(ctx context.Context, db *store.DB) error {
@@ -107,9 +108,9 @@ func (a *auditReport) countWaiting(ctx context.Context, db *store.DB, among stri
 const sqlInPart = `SELECT id FROM (SELECT order_id AS id FROM orders
 WHERE event_id NOT IN (SELECT event_id FROM events)
    OR (SELECT count(*) FROM outbox WHERE aggregate_id = order_id)
-      <> CASE decision WHEN 'refund' THEN 1 ELSE json_array_length(line_items) END
+      <> CASE decision WHEN 'refund' THEN 1 ELSE (SELECT count(*) FROM json_each(line_items, '$')) END
 UNION SELECT order_id FROM events WHERE order_id NOT IN (SELECT order_id FROM orders)
-UNION SELECT aggregate_id FROM outbox WHERE aggregate_id NOT IN (SELECT order_id FROM orders)) WHERE id`
+UNION SELECT aggregate_id FROM outbox WHERE aggregate_id NOT IN (SELECT order_id FROM orders)) AS parts WHERE id`
 
 func (a *auditReport) checkWhole(ctx context.Context, db *store.DB, among string) error {
 	answer, err := db.Query(ctx, sqlInPart+among)

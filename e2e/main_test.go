@@ -77,3 +77,11 @@ func onFile(t testing.TB, exe string) *proof {
 	t.Cleanup(func() { p.end(t.Context()) })
 	return p
 }
+
+// onURL is onFile for a PostgreSQL database.
+func onURL(t testing.TB, exe, url string) *proof {
+	t.Helper()
+	p := onFile(t, exe)
+	p.file = url
+	return p
+}

@@ -6,19 +6,26 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+
+	"comanda/store"
 )
 
-// outside is another SQL client of a file, like a shell with the lesson's statements. It bypasses store on purpose (TestStar
+// outside is another SQL client of a database, like a shell with the lesson's statements. It bypasses store on purpose (TestStar
 // allows it): comanda promises to carry out rows that other clients insert, and only such a client can make the lesson's
 // mistakes.
 type outside struct{ db *sql.DB }
 
-// openOutside opens or creates a file. Its one connection waits up to 10 s for the write lock.
-func openOutside(path string) (*outside, error) {
-	q := url.Values{"_pragma": {"busy_timeout(10000)"}}
-	db, err := sql.Open("sqlite", "file://"+(&url.URL{Path: path}).EscapedPath()+"?"+q.Encode())
+// openOutside opens or creates a file, or connects to a URL. It has one connection, which waits up to 10 s for a file's write lock.
+func openOutside(path string) (_ *outside, err error) {
+	var db *sql.DB
+	if store.IsURL(path) {
+		db, err = store.Client(path)
+	} else {
+		q := url.Values{"_pragma": {"busy_timeout(10000)"}}
+		db, err = sql.Open("sqlite", "file://"+(&url.URL{Path: path}).EscapedPath()+"?"+q.Encode())
+	}
 	if err != nil {
-		return nil, fmt.Errorf("open %s as another client: %w", path, err)
+		return nil, fmt.Errorf("open %s as another client: %w", store.Redact(path), err)
 	}
 	db.SetMaxOpenConns(1)
 	return &outside{db}, nil

@@ -37,7 +37,8 @@ type proof struct {
 	without string
 	as      []string
 	dir     string
-	file    string
+	name    string
+	file    string // or the URL of a PostgreSQL schema
 	out     io.Writer
 	client  *client
 
@@ -50,7 +51,7 @@ type proof struct {
 }
 
 func newProof(c Config, e entry, dir string) *proof {
-	p := &proof{words: c.words, exe: c.Exe, mutant: c.Mutant, without: c.without, as: c.As, dir: dir, file: filepath.Join(dir, e.name+".db"), out: io.Discard, client: newClient(), appliance: c.Appliance}
+	p := &proof{words: c.words, exe: c.Exe, mutant: c.Mutant, without: c.without, as: c.As, dir: dir, name: e.name, file: filepath.Join(dir, e.name+".db"), out: io.Discard, client: newClient(), appliance: c.Appliance}
 	if !c.JSON && c.Stdout != nil {
 		p.out = c.Stdout
 	}
@@ -215,7 +216,7 @@ func (p *proof) poll(ctx context.Context, ask func(context.Context, string) (str
 }
 
 // Answers 0 when no ticket is pending or processing. Both states have a partial index, so it is cheap to poll.
-const sqlWaiting = `SELECT EXISTS (SELECT 1 FROM outbox WHERE status = 'pending') + EXISTS (SELECT 1 FROM outbox WHERE status = 'processing')`
+const sqlWaiting = `SELECT EXISTS (SELECT 1 FROM outbox WHERE status = 'pending') OR EXISTS (SELECT 1 FROM outbox WHERE status = 'processing')`
 
 func (p *proof) untilDrained(ctx context.Context) error { return p.until(ctx, sqlWaiting, "0") }
 
@@ -239,6 +240,10 @@ func (p *proof) end(ctx context.Context) (drained bool) {
 		<-c.gone
 	}
 	p.client.close()
+	if p.onServer() {
+		_ = p.closeFile() // it has only read
+		return false
+	}
 	if _, err := os.Stat(p.file); err != nil {
 		return false
 	}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"path/filepath"
-	"strings"
 	"sync"
 )
 
@@ -110,7 +109,7 @@ func (p *proof) sub(name string) *proof {
 	return &s
 }
 
-func (p *proof) worldFile() string { return strings.TrimSuffix(p.file, ".db") + "-world.db" }
+func (p *proof) worldFile() string { return p.beside("-world.db") }
 
 // world starts the lab's world for this proof.
 func (p *proof) world(ttl string, flags ...string) (*child, error) {

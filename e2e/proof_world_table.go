@@ -218,7 +218,7 @@ func (t *table) setFault(ctx context.Context, fault string) error {
 }
 
 // trigger is the file that arms the relay's crash point.
-func (t *table) trigger() string { return t.file + ".armed" }
+func (t *table) trigger() string { return t.beside(".armed") }
 
 // useRelay starts a relay with the plan's crash point and time-out, unless the running one has them.
 func (t *table) useRelay(ctx context.Context, plan cell) (err error) {

@@ -6,7 +6,10 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
+
+	"comanda/store"
 )
 
 // quick are the flags of every server and relay that a proof starts.
@@ -14,7 +17,7 @@ var quick = []string{"--schedule", "@every 1s", "--log-format", "json"}
 
 // serve starts a server on the proof's file and waits until it listens. crash is a crash plan or "".
 func (p *proof) serve(crash string, args ...string) (*child, error) {
-	return p.start("serve", crash, append([]string{"serve", "--db", p.file, "--addr", "127.0.0.1:0"}, args...))
+	return p.start("serve", crash, append([]string{"serve", "--addr", "127.0.0.1:0"}, args...))
 }
 
 // makeFile has a server create the proof's file.
@@ -28,7 +31,7 @@ func (p *proof) makeFile(ctx context.Context) error {
 
 // relay starts a relay on the proof's file.
 func (p *proof) relay(name, crash string, args ...string) (*child, error) {
-	return p.start(name, crash, append([]string{"relay", "--db", p.file}, args...))
+	return p.start(name, crash, append([]string{"relay"}, args...))
 }
 
 func (p *proof) start(name, crash string, args []string) (*child, error) {
@@ -36,6 +39,7 @@ func (p *proof) start(name, crash string, args []string) (*child, error) {
 		return nil, err
 	}
 	c := command{exe: p.exe, dir: p.dir, name: name, args: append(args, quick...)}
+	p.giveDatabase(&c)
 	if crash != "" {
 		c.env = append(c.env, CrashVar+"="+crash)
 	}
@@ -50,6 +54,34 @@ func (p *proof) start(name, crash string, args []string) (*child, error) {
 		return ch, nil
 	}
 	return ch, err
+}
+
+func (p *proof) onServer() bool { return store.IsURL(p.file) }
+
+// beside is the path of another file of this proof, such as its settings.
+func (p *proof) beside(suffix string) string {
+	if p.onServer() {
+		return filepath.Join(p.dir, p.name+suffix)
+	}
+	return strings.TrimSuffix(p.file, filepath.Ext(p.file)) + suffix
+}
+
+// giveDatabase points a child at the proof's database. A URL may hold a password, so it goes by the environment, with the
+// PG variables that complete it.
+func (p *proof) giveDatabase(c *command) {
+	if !p.onServer() {
+		c.args = slices.Insert(c.args, 1, "--db", p.file)
+		return
+	}
+	c.env = append(c.env, "COMANDA_DB="+p.file)
+	for _, v := range os.Environ() {
+		if strings.HasPrefix(v, "PG") {
+			c.env = append(c.env, v)
+		}
+	}
+	if _, err := os.Stat(p.beside(".toml")); err == nil {
+		c.env = append(c.env, "COMANDA_CONFIG="+p.beside(".toml"))
+	}
 }
 
 // post sends an order and shows it with its answer in a few words.
