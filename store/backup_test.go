@@ -14,6 +14,7 @@ import (
 
 	"comanda/schema"
 	"comanda/store/internal/filetest"
+	"comanda/store/pgtest"
 	"comanda/store/testrun"
 )
 
@@ -50,6 +51,7 @@ func bareCopy(t *testing.T, from, change string) string {
 }
 
 func TestBackupIsWholeOrAbsent(t *testing.T) {
+	pgtest.FileOnly(t, "backups")
 	db, dir := openNew(t), t.TempDir()
 	put(t, db, "test", 3)
 	try := func(ctx context.Context, opt Options, want string) {
@@ -100,6 +102,7 @@ func TestBackupIsWholeOrAbsent(t *testing.T) {
 }
 
 func TestBackupSeries(t *testing.T) {
+	pgtest.FileOnly(t, "backups")
 	testrun.Long(t, "copies and checks many files")
 	now := time.Now()
 	db := open(t, filetest.NewPath(t), Options{Now: func() time.Time { return now }})
@@ -127,6 +130,7 @@ func TestBackupSeries(t *testing.T) {
 }
 
 func TestRestoreRefuses(t *testing.T) {
+	pgtest.FileOnly(t, "backups")
 	testrun.Long(t, "copies and checks many files")
 	db := openNew(t)
 	good := backupOf(t, db).File
@@ -162,6 +166,7 @@ func TestRestoreRefuses(t *testing.T) {
 }
 
 func TestRestoreWithoutAManifest(t *testing.T) {
+	pgtest.FileOnly(t, "backups")
 	testrun.Long(t, "copies and checks many files")
 	db := openNew(t)
 	put(t, db, "test", 3)
@@ -192,6 +197,7 @@ func olderFile(t *testing.T, version int) string {
 }
 
 func TestBackupBeforeAnUpgrade(t *testing.T) {
+	pgtest.FileOnly(t, "backups")
 	testrun.Long(t, "copies and checks many files")
 	path := olderFile(t, 10)
 	_, err := Open(t.Context(), path, Options{Space: func(string) (Space, error) { return Space{Total: 1}, nil }})
@@ -215,6 +221,7 @@ func TestBackupBeforeAnUpgrade(t *testing.T) {
 }
 
 func TestMachineOfAFile(t *testing.T) {
+	pgtest.FileOnly(t, "backups")
 	db := openNew(t)
 	for i, c := range []struct {
 		machine         string
@@ -234,6 +241,7 @@ func TestMachineOfAFile(t *testing.T) {
 }
 
 func TestUpgradeReusesTheBackupOfAnUnchangedFile(t *testing.T) {
+	pgtest.FileOnly(t, "backups")
 	path := olderFile(t, 10)
 	full := Options{Space: func(string) (Space, error) { return Space{Free: 100 << 20, Total: 8 << 30}, nil }}.WithDefaults() // but for the reserve
 	noError(t, backUpForUpgrade(t.Context(), path, 10, 11, Options{}.WithDefaults()))
@@ -243,6 +251,7 @@ func TestUpgradeReusesTheBackupOfAnUnchangedFile(t *testing.T) {
 }
 
 func TestFullStickRotates(t *testing.T) {
+	pgtest.FileOnly(t, "backups")
 	testrun.Long(t, "copies and checks many files")
 	dir, fits := t.TempDir(), 2
 	s := Series{Dir: dir, Keep: 2, DB: open(t, filetest.NewPath(t), Options{Space: func(string) (Space, error) {
@@ -261,6 +270,7 @@ func TestFullStickRotates(t *testing.T) {
 }
 
 func TestKilledRestoreNamesItsLink(t *testing.T) {
+	pgtest.FileOnly(t, "backups")
 	path := filetest.NewPath(t)
 	noError(t, errors.Join(os.WriteFile(path, nil, 0o600), os.Link(path, path+".before-restore-1")))
 	_, err := Open(t.Context(), path, Options{})
@@ -268,11 +278,13 @@ func TestKilledRestoreNamesItsLink(t *testing.T) {
 }
 
 func TestBackupNeedsAFilesName(t *testing.T) {
+	pgtest.FileOnly(t, "backups")
 	_, err := Backup(t.Context(), openNew(t).Path(), t.TempDir()+"/stick/", Options{})
 	wantError(t, err, "names a directory")
 }
 
 func TestEmptyScratchGoesOnceItIsOld(t *testing.T) {
+	pgtest.FileOnly(t, "backups")
 	prefix := filepath.Join(t.TempDir(), scratchPrefix)
 	noError(t, errors.Join(os.Mkdir(prefix+"new", 0o700), os.Mkdir(prefix+"old", 0o700), os.Chtimes(prefix+"old", time.Time{}, time.Now().Add(-2*time.Hour))))
 	removeAbandoned(filepath.Dir(prefix))

@@ -12,12 +12,14 @@ import (
 
 	"comanda/store/crashdisk"
 	"comanda/store/internal/engine"
+	"comanda/store/pgtest"
 )
 
 const ballastBytes = 8 << 20
 
 // Only Options.Ballast makes a ballast. It is private and reserves real blocks.
 func TestBallastIsMade(t *testing.T) {
+	pgtest.FileOnly(t, "the ballast")
 	path := migratedPath(t)
 	open(t, path, Options{})
 	if open(t, path, Options{MustExist: true}).Ballast().Exists {
@@ -39,6 +41,7 @@ func TestBallastIsMade(t *testing.T) {
 // A write that meets a full disk gives the ballast up. Every process then refuses Accept until one has refilled it;
 // Update goes on.
 func TestBallastIsGivenUp(t *testing.T) {
+	pgtest.FileOnly(t, "the ballast")
 	t.Parallel()
 	disk := newDisk(t)
 	path := migratedPath(t)
@@ -96,6 +99,7 @@ func TestBallastIsGivenUp(t *testing.T) {
 // A ballast that can't be filled though there is room is reported and refuses no order. It is filled once that is
 // possible.
 func TestBallastThatCanNotBeFilled(t *testing.T) {
+	pgtest.FileOnly(t, "the ballast")
 	t.Parallel()
 	path := migratedPath(t)
 	var refuses atomic.Bool
@@ -136,6 +140,7 @@ func TestBallastThatCanNotBeFilled(t *testing.T) {
 
 // Where fallocate succeeds and reserves nothing or too little, orders are taken without a ballast.
 func TestFilesystemThatReservesNothing(t *testing.T) {
+	pgtest.FileOnly(t, "the ballast")
 	for name, allocate := range map[string]func(*os.File, int64) error{
 		"nothing":        func(*os.File, int64) error { return nil },
 		"the size alone": (*os.File).Truncate,
@@ -155,6 +160,7 @@ func TestFilesystemThatReservesNothing(t *testing.T) {
 
 // A link or a directory at the ballast's path is neither filled nor emptied.
 func TestWhatIsNoBallast(t *testing.T) {
+	pgtest.FileOnly(t, "the ballast")
 	for name, put := range map[string]func(t *testing.T, at, elsewhere string) error{
 		"a directory":     func(_ *testing.T, at, _ string) error { return os.Mkdir(at, 0o700) },
 		"a symbolic link": func(_ *testing.T, at, elsewhere string) error { return os.Symlink(elsewhere, at) },
@@ -192,6 +198,7 @@ func TestWhatIsNoBallast(t *testing.T) {
 
 // A relay's lock file reserves the room for its notes when it is made.
 func TestNotesHaveRoomFromTheStart(t *testing.T) {
+	pgtest.FileOnly(t, "the ballast")
 	h, err := openNew(t).NewHolder(t.Context(), 300)
 	if err != nil {
 		t.Fatal(err)

@@ -3,6 +3,8 @@ package store
 import (
 	"regexp"
 	"testing"
+
+	"comanda/store/pgtest"
 )
 
 // Rows of another client are found under their order, whatever their keys say.
@@ -41,6 +43,7 @@ func TestOrdinaryOrderIsInNoIndexOnItsID(t *testing.T) {
 
 // A bare order_id = $1 on these tables gives the right rows, so only its plan shows the mistake.
 func TestPlansByOrderScanNoTable(t *testing.T) {
+	pgtest.FileOnly(t, "SQLite's plans")
 	db := openNew(t)
 	byOrder := regexp.MustCompile(`(?s)^\s*(SELECT|INSERT|UPDATE|DELETE|WITH)\b.*\b(events|ledger|external_effects_log)\b.*order_id (=|IN) [$(]`)
 	scan := regexp.MustCompile(`SCAN (events|ledger|external_effects_log|outbox|orders|sales|e|line)\b|AUTOMATIC`)

@@ -6,6 +6,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"comanda/store/pgtest"
 )
 
 // growWAL writes until the -wal holds at least that many bytes, which a reader keeps it from giving up.
@@ -39,6 +41,7 @@ func holdSnapshot(t *testing.T, db *DB) (release func()) {
 
 // While the -wal is written back and emptied orders go on being taken: the longest wait of one is told.
 func TestCheckpointKeepsNobodyLong(t *testing.T) {
+	pgtest.FileOnly(t, "checkpoints")
 	db := openNew(t)
 	growWAL(t, db, 8<<20)
 	stop, longest := make(chan struct{}), make(chan time.Duration)
@@ -77,6 +80,7 @@ func TestCheckpointKeepsNobodyLong(t *testing.T) {
 
 // A reader that does not end is not waited for: the writer goes on at once, and the checkpoint can be tried again.
 func TestCheckpointWaitsForNoReader(t *testing.T) {
+	pgtest.FileOnly(t, "checkpoints")
 	db := openNew(t)
 	put(t, db, TicketIssueRefund, 1)
 	release := holdSnapshot(t, db)
@@ -96,6 +100,7 @@ func TestCheckpointWaitsForNoReader(t *testing.T) {
 
 // Another process that holds the file is not waited for either.
 func TestCareWaitsForNoOtherProcess(t *testing.T) {
+	pgtest.FileOnly(t, "checkpoints")
 	path := newPath(t)
 	db := open(t, path, Options{})
 	put(t, db, TicketIssueRefund, 1)

@@ -14,12 +14,14 @@ import (
 	"testing"
 	"time"
 
+	"comanda/store/pgtest"
 	"comanda/store/testrun"
 )
 
 // A copy is whole, commits in the -wal included. The file and its -wal are not touched, whether in use or left by a killed
 // program.
 func TestCopy(t *testing.T) {
+	pgtest.FileOnly(t, "copies")
 	db := openNew(t)
 	tx := func(tx *Tx) error { return tx.Log("test", "copied", "", "") }
 	update(t, db, tx)
@@ -73,6 +75,7 @@ func TestCopy(t *testing.T) {
 
 // A copy of an idle file is whole even if a writer starts, and checkpoints, in the middle of it.
 func TestCopyOfAFileThatWakesUp(t *testing.T) {
+	pgtest.FileOnly(t, "copies")
 	db := openNew(t)
 	tickets, rounds := 30_000, 10
 	if !testrun.All() {

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"comanda/store/internal/filetest"
+	"comanda/store/pgtest"
 	"comanda/store/testrun"
 )
 
@@ -125,6 +126,7 @@ func TestFourProcessesMakeOneFile(t *testing.T) {
 
 // Whatever name a process knows the file by, all agree on the lock files beside it.
 func TestLinksLeadToTheSameLocks(t *testing.T) {
+	pgtest.FileOnly(t, "its path")
 	dir := t.TempDir()
 	for _, d := range []string{"data", "shop"} {
 		if err := os.Mkdir(filepath.Join(dir, d), 0o700); err != nil {
@@ -154,6 +156,7 @@ func TestLinksLeadToTheSameLocks(t *testing.T) {
 }
 
 func TestPathsMayHoldAnything(t *testing.T) {
+	pgtest.FileOnly(t, "its path")
 	for _, name := range []string{"a b.db", "a?mode=memory.db", "a#b.db", "a%20b.db", "ñandú 🍊.db", "a&b=c;d.db", "'a\"b.db", "[a]*.db", "a+b.db", `a\b.db`} {
 		path := filepath.Join(t.TempDir(), name)
 		db := open(t, path, Options{})

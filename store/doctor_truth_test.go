@@ -5,6 +5,8 @@ import (
 	"errors"
 	"strings"
 	"testing"
+
+	"comanda/store/pgtest"
 )
 
 // Who asks while another does waits, and no longer than he wants to.
@@ -24,6 +26,7 @@ func TestInvariantsOneAtATime(t *testing.T) {
 
 // No invariant sorts a table or builds an index in memory. Only the few sums of the counts are sorted.
 func TestInvariantsSortNoTable(t *testing.T) {
+	pgtest.FileOnly(t, "SQLite's plans")
 	db := openNew(t)
 	for _, i := range invariants {
 		got := plan(t, db, i.text)

@@ -15,6 +15,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"comanda/store/pgtest"
 )
 
 // The requests of the kernel (linux/fuse.h) that an empty directory must answer.
@@ -95,6 +97,7 @@ func childFUSE(args []string, _ *bufio.Scanner, out io.Writer) error {
 
 // A real mount that the kernel names as sshfs does is refused, also through a link that lies on a local disk.
 func TestRealNetworkMountIsRefused(t *testing.T) {
+	pgtest.FileOnly(t, "its filesystem")
 	dir := t.TempDir()
 	link := filepath.Join(t.TempDir(), "link.db")
 	if err := os.Symlink(filepath.Join(dir, "comanda.db"), link); err != nil {

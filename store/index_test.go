@@ -12,6 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"comanda/store/pgtest"
 	"comanda/store/testrun"
 )
 
@@ -268,6 +269,7 @@ func TestExactSums(t *testing.T) {
 }
 
 func TestIndexPlans(t *testing.T) {
+	pgtest.FileOnly(t, "SQLite's plans")
 	t.Parallel()
 	db := openNew(t)
 	for _, text := range []string{sqlSummaries, sqlSummaryTickets, sqlWithLessDebt, sqlPrunedRefunds, sqlTakenBackAt, sqlTwins, sqlWithinWindow, sqlStaleOrders, sqlStaleOrder,

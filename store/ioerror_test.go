@@ -20,6 +20,7 @@ import (
 
 	"comanda/store/crashdisk"
 	"comanda/store/internal/engine"
+	"comanda/store/pgtest"
 	"comanda/store/testrun"
 )
 
@@ -275,6 +276,7 @@ func isSaid(err error) bool {
 // that was promised is lost, nothing is there by half, and once the disk is well again so is the store, without a
 // restart. COMANDA_SWEEP=all tries every one, otherwise it is a sample.
 func TestEveryOperationFails(t *testing.T) {
+	pgtest.FileOnly(t, "a simulated disk")
 	testrun.Long(t, "an exhaustive test")
 	l := &lab{t: t, disk: newDisk(t), opt: Options{Readers: 1, BusyTimeout: time.Second}}
 	l.opt.VFS, l.opt.OpenWAL = l.disk.VFS(), l.openWAL
@@ -350,6 +352,7 @@ func nthSync(nth int, suffix string) (f crashdisk.Fault, struck *bool) {
 // The pages of a failed sync never reach the disk. A sync fails, three more orders are taken, and the power is cut
 // after each later operation: no acknowledged order is lost.
 func TestFailedSyncThenPowerLoss(t *testing.T) {
+	pgtest.FileOnly(t, "a simulated disk")
 	testrun.Long(t, "an exhaustive test")
 	images, failed, lost, wrong := 0, 0, []string(nil), []string(nil)
 	for nth := 1; ; nth++ {
@@ -404,6 +407,7 @@ func (l *lab) syncsAfterAFault() {
 // not on the disk. That order, once answered "duplicate", and later ones survive a power cut. The negative control,
 // without the rewrite of the -wal, loses them.
 func TestFailedSyncThenKillThenPowerLoss(t *testing.T) {
+	pgtest.FileOnly(t, "a simulated disk")
 	for _, trusting := range []bool{false, true} {
 		l := newLab(t, "FULL")
 		l.order("A")
@@ -439,6 +443,7 @@ func TestFailedSyncThenKillThenPowerLoss(t *testing.T) {
 // A COMMIT that errs leaves its outcome open for everybody in its group. The process goes on, and asking again
 // finds out: here nothing was there, and each order is decided anew, once.
 func TestFailedCommitIsUnknownToTheWholeGroup(t *testing.T) {
+	pgtest.FileOnly(t, "a simulated disk")
 	l := newLab(t, "FULL")
 	fault, struck := nthSync(1, "-wal")
 	l.disk.Break(fault)
@@ -471,6 +476,7 @@ func TestFailedCommitIsUnknownToTheWholeGroup(t *testing.T) {
 // A disk runs full while an older file is brought up to date: the error says so, the file keeps what it had, and
 // the next start with room brings it up to date.
 func TestFullDiskWhileMigrating(t *testing.T) {
+	pgtest.FileOnly(t, "a simulated disk")
 	testrun.Long(t, "an exhaustive test")
 	l := &lab{t: t, disk: newDisk(t), opt: Options{Readers: 1}}
 	l.opt.VFS, l.opt.OpenWAL = l.disk.VFS(), l.openWAL
@@ -521,6 +527,7 @@ func TestFullDiskWhileMigrating(t *testing.T) {
 
 // A start fails, and blames the disk, when the -wal can't be rewritten or synced.
 func TestFailedRewriteStopsTheStart(t *testing.T) {
+	pgtest.FileOnly(t, "a simulated disk")
 	db := open(t, newPath(t), Options{}) // the migration fills its -wal
 	l := &lab{t: t, disk: newDisk(t)}
 	for _, a := range ailments() {

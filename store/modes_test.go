@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"comanda/store/internal/engine"
+	"comanda/store/pgtest"
 )
 
 // childModes makes a file under the umask that it is given, with a ticket and a relay's lock in it, and
@@ -50,6 +51,7 @@ func childModes(args []string, in *bufio.Scanner, out io.Writer) error {
 
 // Whatever the umask is, only the owner can read the program's files.
 func TestFilesArePrivate(t *testing.T) {
+	pgtest.FileOnly(t, "its modes")
 	for _, umask := range []string{"0", "022", "077", "0277"} {
 		t.Run(umask, func(t *testing.T) {
 			for _, name := range []string{"D/comanda.db", "D/a b+c%20&d.db", "R&D/comanda.db", "R&vfs=unix-none&mode=memory/comanda.db"} {
@@ -83,6 +85,7 @@ func TestFilesArePrivate(t *testing.T) {
 
 // An existing file keeps its mode, and the files beside it get the same.
 func TestModesAreKept(t *testing.T) {
+	pgtest.FileOnly(t, "its modes")
 	path := newPath(t)
 	if err := open(t, path, Options{}).Close(); err != nil {
 		t.Fatal(err)
@@ -100,6 +103,7 @@ func TestModesAreKept(t *testing.T) {
 
 // A mode that is wider than it need be is told, and stays as it is.
 func TestDoctorSeesWideModes(t *testing.T) {
+	pgtest.FileOnly(t, "its modes")
 	db := openNew(t)
 	dir := filepath.Dir(db.Path())
 	set := func(path string, mode fs.FileMode) {

@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+
+	"comanda/store/pgtest"
 )
 
 // ticketOf puts one ticket of an order on the rail.
@@ -108,6 +110,7 @@ func wantOrders(t *testing.T, path string, want ...string) {
 
 // A file that was moved takes no write and answers no read.
 func TestMovedFileTakesNothing(t *testing.T) {
+	pgtest.FileOnly(t, "its path")
 	for name, move := range map[string]func(t *testing.T, path string) error{
 		"removed":     func(_ *testing.T, path string) error { return os.Remove(path) },
 		"moved":       func(_ *testing.T, path string) error { return os.Rename(path, path+".old") },
@@ -148,6 +151,7 @@ func TestMovedFileTakesNothing(t *testing.T) {
 
 // Close saves the commits of a removed -wal, also if another process has opened the file meanwhile.
 func TestRemovedWALIsSavedAtTheEnd(t *testing.T) {
+	pgtest.FileOnly(t, "its path")
 	for name, look := range map[string]func(t *testing.T, path string){
 		"nobody looked": func(*testing.T, string) {},
 		"another process looked": func(t *testing.T, path string) {
@@ -179,6 +183,7 @@ func TestRemovedWALIsSavedAtTheEnd(t *testing.T) {
 
 // Closing a moved file does not touch the new one at its path, whose -wal SQLite would remove.
 func TestClosingLeavesTheNewFileAlone(t *testing.T) {
+	pgtest.FileOnly(t, "its path")
 	db := openNew(t)
 	path, old := db.Path(), filepath.Join(t.TempDir(), "old.db")
 	update(t, db, ticketOf("OLD"))
@@ -202,6 +207,7 @@ func TestClosingLeavesTheNewFileAlone(t *testing.T) {
 
 // A process whose -shm was removed shares no lock with later ones. Its Close must not overwrite their commits.
 func TestClosingWithoutItsIndexOverwritesNothing(t *testing.T) {
+	pgtest.FileOnly(t, "its path")
 	for name, end := range map[string]func(c *child){"it lives": func(*child) {}, "it has left": (*child).leave, "it was killed": (*child).kill} {
 		t.Run(name, func(t *testing.T) {
 			db := openNew(t)
@@ -230,6 +236,7 @@ func TestClosingWithoutItsIndexOverwritesNothing(t *testing.T) {
 
 // The same holds for a replaced -wal: the shared index describes the new one.
 func TestClosingWithoutItsWALOverwritesNothing(t *testing.T) {
+	pgtest.FileOnly(t, "its path")
 	for name, end := range map[string]func(c *child){"it lives": func(*child) {}, "it has left": (*child).leave, "it was killed": (*child).kill} {
 		t.Run(name, func(t *testing.T) {
 			db := openNew(t)
@@ -265,6 +272,7 @@ func TestClosingWithoutItsWALOverwritesNothing(t *testing.T) {
 
 // A moved file gets no checkpoint, which could overwrite commits of other processes.
 func TestCareLeavesAMovedFileAlone(t *testing.T) {
+	pgtest.FileOnly(t, "its path")
 	for _, tail := range []string{"", "-wal", "-shm"} {
 		t.Run("file"+tail, func(t *testing.T) {
 			db := openNew(t)
@@ -296,6 +304,7 @@ func TestCareLeavesAMovedFileAlone(t *testing.T) {
 
 // A process refuses writes once its -wal is removed, since a kill would lose them.
 func TestRemovedWALIsSaidBeforeTheKill(t *testing.T) {
+	pgtest.FileOnly(t, "its path")
 	path := newPath(t)
 	c := another(t, path, "PROMISED")
 	remove(t, path+"-wal")

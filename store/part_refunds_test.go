@@ -7,6 +7,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"comanda/store/pgtest"
 )
 
 // soldShop has the order O of 2154.00, whose line A has gone out.
@@ -163,6 +165,7 @@ func TestPartThenTakenBack(t *testing.T) {
 }
 
 func TestPartPlans(t *testing.T) {
+	pgtest.FileOnly(t, "SQLite's plans")
 	other := raw(t, migratedPath(t))
 	for _, query := range []string{sqlParts, sqlAwaitingStock, sqlOtherRefundsReceipt, sqlDelayPart, sqlStopParts, sqlDoubtRefund, sqlNewsTickets, sqlPartAfterGap,
 		sqlStopRest, sqlRetriedSinceReport, sqlReachedGateway, sqlPrunedPayload} {

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"comanda/store/pgtest"
 	"comanda/store/testrun"
 )
 
@@ -151,6 +152,7 @@ func passesBy(plan string) bool {
 // The statements keep their plans on a new file and on one with many done tickets. After ANALYZE SQLite may choose
 // among the indexes of open tickets, but still scans no done ticket.
 func TestQueryPlans(t *testing.T) {
+	pgtest.FileOnly(t, "SQLite's plans")
 	path := migratedPath(t)
 	db := open(t, path, Options{})
 	check := func(file string) {

@@ -17,6 +17,7 @@ import (
 
 	"comanda/store/crashdisk"
 	"comanda/store/internal/engine"
+	"comanda/store/pgtest"
 	"comanda/store/testrun"
 )
 
@@ -322,6 +323,7 @@ func firstOf(all []string) string {
 // acknowledged is lost, no file is corrupt, and nothing is there by half; with NORMAL, the negative control, acknowledged
 // orders are lost, so the disk of this test does lose unsynced writes.
 func TestPowerLoss(t *testing.T) {
+	pgtest.FileOnly(t, "a simulated disk")
 	budget := testrun.Size(25, 1500)
 	for _, sync := range []string{"FULL", "NORMAL"} {
 		l := newLab(t, sync)
@@ -345,6 +347,7 @@ func TestPowerLoss(t *testing.T) {
 // and syncs the -wal before it answers, so an order that it then tells as a duplicate is on disk; without that, the
 // negative control, a power cut takes it away again.
 func TestKillThenPowerLoss(t *testing.T) {
+	pgtest.FileOnly(t, "a simulated disk")
 	for _, trusting := range []bool{false, true} {
 		lostAll, images := []string(nil), 0
 		for _, back := range testrun.Size([]int{1}, []int{1, 2, 3}) { // operations before the last sync

@@ -3,10 +3,13 @@ package store
 import (
 	"strings"
 	"testing"
+
+	"comanda/store/pgtest"
 )
 
 // A reconciliation reads no table that grows with the years from end to end.
 func TestReconciliationPlans(t *testing.T) {
+	pgtest.FileOnly(t, "SQLite's plans")
 	db := open(t, migratedPath(t), Options{})
 	for query, indexes := range map[string]string{
 		sqlOrdersWithRefunds:  "ledger_refunded_at outbox_pending outbox_processing outbox_aside",

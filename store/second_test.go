@@ -8,13 +8,12 @@ import (
 	"testing"
 
 	"comanda/store/pgtest"
-	"comanda/store/testrun"
 )
 
 // openOnServer is openNew on PostgreSQL.
 func openOnServer(t testing.TB) (db *DB, url string) {
 	t.Helper()
-	testrun.Long(t, "needs PostgreSQL")
+	pgtest.Long(t)
 	url = pgtest.URL(t)
 	return open(t, url, Options{}), url
 }

@@ -3,6 +3,8 @@ package store
 import (
 	"errors"
 	"testing"
+
+	"comanda/store/pgtest"
 )
 
 func shopOf(t *testing.T, db *DB) (name string) {
@@ -35,6 +37,7 @@ func TestShopName(t *testing.T) {
 }
 
 func TestOldFileHasNoShopName(t *testing.T) {
+	pgtest.FileOnly(t, "schema steps before PostgreSQL's first")
 	path := newPath(t)
 	mustMigrate(t, path, steps(t)[:10])
 	byHand(t, path, insertTicket)

@@ -7,6 +7,8 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"comanda/store/pgtest"
 )
 
 // A nearly full disk stops optional writes only. They resume once there is room.
@@ -57,6 +59,7 @@ func TestSpaceInWords(t *testing.T) {
 
 // A small filesystem of its own is filled for real: each mark is seen where it is passed, and left again.
 func TestSpaceOfARealDisk(t *testing.T) {
+	pgtest.FileOnly(t, "its disk")
 	if runtime.GOOS != "linux" {
 		t.Skip("how full a disk is can only be told on Linux")
 	}

@@ -2,6 +2,7 @@ package store
 
 import (
 	"bufio"
+	"database/sql"
 	"fmt"
 	"io"
 	"os"
@@ -13,6 +14,7 @@ import (
 
 	"comanda/schema"
 	"comanda/store/internal/filetest"
+	"comanda/store/pgtest"
 )
 
 // Tests that need another process start this test binary again: childEnv names the part that it plays.
@@ -105,6 +107,11 @@ func open(t testing.TB, path string, opt Options) *DB {
 	t.Helper()
 	if opt.Readers == 0 {
 		opt.Readers = 2
+	}
+	if pgtest.On() {
+		if path = pgtest.Address(t, path); !IsURL(path) {
+			t.Fatal("this test opens a file: use migratedPath, or begin it with pgtest.FileOnly")
+		}
 	}
 	db, err := Open(t.Context(), path, opt)
 	if err != nil {
@@ -236,11 +243,21 @@ func dump(t testing.TB, db *DB) string {
 
 var (
 	waitFor  = filetest.WaitFor
-	newPath  = filetest.NewPath
-	raw      = filetest.Client
 	mustExec = filetest.Exec
 	steps    = filetest.Steps
 )
+
+// newPath names a database that has no tables yet.
+func newPath(t testing.TB) string {
+	t.Helper()
+	return pgtest.Either(filetest.NewPath, pgtest.URL)(t)
+}
+
+// raw opens the database as another program would.
+func raw(t testing.TB, path string) *sql.DB {
+	t.Helper()
+	return filetest.EitherClient(t, path, Client)
+}
 
 // mustMigrate opens and closes a file as a program with these schema steps would.
 func mustMigrate(t *testing.T, path string, some []schema.Step) {

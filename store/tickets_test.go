@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"testing"
+
+	"comanda/store/pgtest"
 )
 
 const insertMixed = `INSERT INTO outbox (id, aggregate_id, effect_type, payload, idempotency_key, status, created_at, processed_at, claim_token, lease_holder, lease_ms, detail)
@@ -31,6 +33,7 @@ func chosen(all []Ticket, f TicketFilter) (ids []int64, c Counts) {
 
 // Every combination of a filter chooses what it says, newest first, and the counts follow its type and order.
 func TestTicketListsChooseByIndexes(t *testing.T) {
+	pgtest.FileOnly(t, "SQLite's plans")
 	db := openNew(t)
 	mustExec(t, raw(t, db.Path()), insertMixed)
 	all := view(t, db, func(tx *Tx) ([]Ticket, error) {

@@ -5,10 +5,13 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"comanda/store/pgtest"
 )
 
 // The tokens of a file of schema 10 are what they were, and a token that can only send orders finds room beside them.
 func TestTokensOfAnOlderFile(t *testing.T) {
+	pgtest.FileOnly(t, "schema steps before PostgreSQL's first")
 	path, secret := newPath(t), sha256.Sum256([]byte("t"))
 	mustMigrate(t, path, steps(t)[:10])
 	old := raw(t, path)
