@@ -14,6 +14,8 @@ import (
 	"regexp"
 	"strings"
 	"time"
+
+	"comanda/store"
 )
 
 // root is comanda's own directory, seen from this module's.
@@ -43,18 +45,18 @@ func comandaKind(exe string, tickets int) kind {
 		name: "comanda", job: overHTTP, work: tickets,
 		how:  "the built program with its standard settings (batch 100) over HTTP on loopback, keep-alive; its log, a line a request and a ticket, goes to a file",
 		less: "event, order, tickets, credit check, history; claim, lease, ledger and effect row of every ticket",
-		open: func(ctx context.Context, path string) (peer, error) { return openComanda(ctx, exe, path) },
+		open: func(ctx context.Context, path string) (peer, error) { return openComanda(ctx, exe, path, path+".log") },
 	}
 }
 
 // comanda is a process of the built program.
 type comanda struct {
 	*server
-	exe, path string
+	exe, path, logPath string // path may be a URL
 }
 
-func openComanda(ctx context.Context, exe, path string) (peer, error) {
-	c := &comanda{exe: exe, path: path}
+func openComanda(ctx context.Context, exe, path, logPath string) (peer, error) {
+	c := &comanda{exe: exe, path: path, logPath: logPath}
 	if err := c.serve(ctx, "--no-relay"); err != nil {
 		return nil, err
 	}
@@ -65,8 +67,8 @@ func openComanda(ctx context.Context, exe, path string) (peer, error) {
 }
 
 func (c *comanda) serve(ctx context.Context, more ...string) (err error) {
-	args := append([]string{"serve", "--db", c.path, "--addr", "127.0.0.1:0"}, more...)
-	c.server, err = start(ctx, c.path+".log", regexp.MustCompile(`msg=listening url=http://(\S+)`), c.exe, args...)
+	args := append([]string{"serve", "--addr", "127.0.0.1:0"}, more...)
+	c.server, err = start(ctx, []string{"COMANDA_DB=" + c.path}, c.logPath, regexp.MustCompile(`msg=listening url=http://(\S+)`), c.exe, args...)
 	return err
 }
 
@@ -83,7 +85,7 @@ func (c *comanda) work(ctx context.Context, n int) error {
 
 func untilWorked(ctx context.Context) func(*sql.DB) error {
 	return func(db *sql.DB) error {
-		return until(ctx, db, `SELECT EXISTS (SELECT 1 FROM outbox WHERE status = 'pending') + EXISTS (SELECT 1 FROM outbox WHERE status = 'processing')`, 0)
+		return until(ctx, db, `SELECT EXISTS (SELECT 1 FROM outbox WHERE status = 'pending') OR EXISTS (SELECT 1 FROM outbox WHERE status = 'processing')`, 0)
 	}
 }
 
@@ -104,15 +106,22 @@ func rowsIn(ctx context.Context, path string) (r rows, err error) {
 	return r, withDB(path, func(db *sql.DB) error { return count(ctx, db, countOutbox, &r.put, &r.keys, &r.done, &r.most) })
 }
 
-// withDB reads another process's file.
+// withDB reads another process's file or database.
 func withDB(path string, fn func(*sql.DB) error) error {
-	q := url.Values{"mode": {"ro"}, "_pragma": {"busy_timeout(5000)"}}
-	db, err := sql.Open("sqlite", "file:"+(&url.URL{Path: path}).EscapedPath()+"?"+q.Encode())
+	db, err := openOthers(path)
 	if err != nil {
 		return err
 	}
 	db.SetMaxOpenConns(1)
 	return errors.Join(fn(db), db.Close())
+}
+
+func openOthers(path string) (*sql.DB, error) {
+	if store.IsURL(path) {
+		return store.Client(path + "&enable_seqscan=off&enable_bitmapscan=off") // so that polling takes little from the measured
+	}
+	q := url.Values{"mode": {"ro"}, "_pragma": {"busy_timeout(5000)"}}
+	return sql.Open("sqlite", "file:"+(&url.URL{Path: path}).EscapedPath()+"?"+q.Encode())
 }
 
 // close ends the program and has its own doctor look at the file: pragmas, integrity and what must
@@ -121,8 +130,8 @@ func (c *comanda) close() error {
 	if err := c.server.stop(); err != nil {
 		return err
 	}
-	cmd := exec.Command(c.exe, "doctor", "--db", c.path)
-	cmd.Env = scrubbed()
+	cmd := exec.Command(c.exe, "doctor")
+	cmd.Env = append(scrubbed(), "COMANDA_DB="+c.path)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("comanda doctor: %w\n%s", err, out)
 	}
@@ -137,14 +146,14 @@ type server struct {
 }
 
 // start starts a program that logs into a file, and waits for the line in which it says where it listens.
-func start(ctx context.Context, log string, says *regexp.Regexp, exe string, args ...string) (*server, error) {
+func start(ctx context.Context, env []string, log string, says *regexp.Regexp, exe string, args ...string) (*server, error) {
 	f, err := os.Create(log)
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close() // it has its own
 	s := &server{cmd: exec.Command(exe, args...), log: log}
-	s.cmd.Env, s.cmd.Stdout, s.cmd.Stderr = scrubbed(), f, f
+	s.cmd.Env, s.cmd.Stdout, s.cmd.Stderr = append(scrubbed(), env...), f, f
 	if err := s.cmd.Start(); err != nil {
 		return nil, err
 	}

@@ -4,7 +4,7 @@
 // and the medians are told, ratios first. It is a module of its own, so that none of them is ever a
 // dependency of comanda.
 //
-//	cd e2e/peers && go run . [-short | -lone] [-dir DIR]
+//	cd e2e/peers && go run . [-short | -lone | -postgres] [-dir DIR]
 package main
 
 import (
@@ -26,6 +26,7 @@ type plan struct {
 	tickets int           // that each of the others works in one measurement
 	ours    int           // that comanda works: it would be done with the others' before the clock has turned
 
+	postgres   bool // see runPostgres
 	pocketbase bool // is measured too; it takes a minute to build
 }
 
@@ -38,6 +39,7 @@ var (
 func main() {
 	brief := flag.Bool("short", false, "less of everything, without PocketBase, in under a minute")
 	alone := flag.Bool("lone", false, "one caller only, without PocketBase, in about a minute")
+	server := flag.Bool("postgres", false, "comanda and River on a PostgreSQL that it starts, in about two minutes")
 	dir := flag.String("dir", "", "directory of the files; its disk is what is measured (default: the system's for temporary files)")
 	flag.Parse()
 	p := full
@@ -46,6 +48,9 @@ func main() {
 	}
 	if *alone {
 		p, callers, columns = lone, callers[:1], 2
+	}
+	if *server {
+		p, callers, columns = onPostgres, []int{1, 64}, 3
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
@@ -64,6 +69,9 @@ func run(ctx context.Context, p plan, parent string) (err error) {
 	exe := filepath.Join(dir, "comanda")
 	if err := build(ctx, exe); err != nil {
 		return err
+	}
+	if p.postgres {
+		return runPostgres(ctx, os.Stdout, p, exe, dir)
 	}
 	ours, others := ours(exe, p.ours), others()
 	if p.pocketbase {

@@ -124,7 +124,7 @@ func (p *plainPeer) workOne(ctx context.Context, tx *sql.Tx) error {
 
 // countOutbox counts in a file with comanda's tables.
 const countOutbox = `SELECT count(*), count(DISTINCT idempotency_key), (SELECT count(*) FROM outbox WHERE status = 'done'),
-  (SELECT coalesce(max(n), 0) FROM (SELECT count(*) AS n FROM external_effects_log GROUP BY effect_key)) FROM outbox`
+  (SELECT coalesce(max(n), 0) FROM (SELECT count(*) AS n FROM external_effects_log GROUP BY effect_key) AS times) FROM outbox`
 
 func (p *plainPeer) rows(ctx context.Context) (r rows, err error) {
 	return r, count(ctx, p.db, countOutbox, &r.put, &r.keys, &r.done, &r.most)

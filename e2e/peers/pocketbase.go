@@ -35,7 +35,7 @@ func pocketbaseKinds(ctx context.Context, exe string) ([]kind, error) {
 		}
 		all = append(all, kind{name: "PocketBase " + synchronous, job: overHTTP, how: how, less: less, acceptOnly: true,
 			open: func(ctx context.Context, path string) (peer, error) {
-				s, err := start(ctx, path+".log", regexp.MustCompile(`(?m)^listening http://(\S+)\n`), exe, filepath.Dir(path), synchronous)
+				s, err := start(ctx, nil, path+".log", regexp.MustCompile(`(?m)^listening http://(\S+)\n`), exe, filepath.Dir(path), synchronous)
 				return &pocketbasePeer{s, filepath.Join(filepath.Dir(path), "data.db")}, err
 			}})
 	}
