@@ -3,6 +3,7 @@ package handlers
 import (
 	"context"
 	"fmt"
+	"runtime"
 	"strings"
 	"sync"
 	"testing"
@@ -42,9 +43,14 @@ func TestAccountGivesOneOfThree(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := newAccount(t, func(o *Options) { o.Credit = source })
 			var tills sync.WaitGroup
-			for i := range 6 { // each order twice
-				tills.Go(func() { r.post(unpaidOrder(fmt.Sprint(i%3), "CUS-7", "3000")).wants(200) })
-			}
+			r.db.BetweenWrites(func() { // so that they share a commit
+				for i := range 6 { // each order twice
+					tills.Go(func() { r.post(unpaidOrder(fmt.Sprint(i%3), "CUS-7", "3000")).wants(200) })
+				}
+				for r.db.Queued() < 6 && !t.Failed() {
+					runtime.Gosched()
+				}
+			})
 			tills.Wait()
 			r.owes("3000.00")
 			r.post(body("E", "paid", "4000", oneLine)).wants(200, `"credit_ok":true`)

@@ -205,5 +205,5 @@ func (tx *Tx) setClaimed(ids []int64, r ClaimRequest) ([]Ticket, error) {
 		return nil, err
 	}
 	slices.SortFunc(tickets, func(a, b Ticket) int { return cmp.Compare(a.ID, b.ID) }) // RETURNING promises no order
-	return tickets, nil
+	return tickets, tx.raiseFloors(ids)
 }

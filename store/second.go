@@ -2,6 +2,7 @@ package store
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -14,6 +15,12 @@ var secondTexts = []string{
 	`UPDATE OR IGNORE outbox`, `UPDATE outbox`, // no client can switch the checks off there
 	`effect_type <> '' AND effect_type = $2`, `length(effect_type) > 0 AND effect_type = $2`, // the condition of outbox_effect_type
 	formerID, `coalesce(` + formerID + `, nextval('outbox_id_seq'))`,
+
+	// A claim begins at its type's row in queue_floors.
+	sqlPendingTypes, `SELECT kind FROM queue_heads WHERE head IS NOT NULL
+	OR EXISTS (SELECT 1 FROM outbox WHERE status = 'pending' AND effect_type = kind AND due_at > 0) ORDER BY kind`,
+	sqlNew, `SELECT id FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at = 0
+	AND id >= coalesce((SELECT floor FROM queue_floors WHERE effect_type = $1), -9223372036854775808) ORDER BY id LIMIT $2`,
 
 	sqlKnowsAccounts, `SELECT to_regclass('accounts') IS NOT NULL AND to_regclass('schema_steps') IS NOT NULL`,
 	sqlSize, `SELECT coalesce(sum(pg_total_relation_size(oid)), 0) FROM pg_class
@@ -31,4 +38,14 @@ var (
 // forPostgres returns PostgreSQL's text of a statement.
 func forPostgres(text string) string {
 	return indexHint.ReplaceAllString(toSecondTexts.Replace(text), "")
+}
+
+const sqlRaiseFloors = `SELECT raise_floors()`
+
+// raiseFloors lets a server's claims skip finished tickets. It does so about once in 500 claimed ones.
+func (tx *Tx) raiseFloors(claimed []int64) (err error) {
+	if tx.db.OnServer() && slices.ContainsFunc(claimed, func(id int64) bool { return id%500 == 0 }) {
+		_, err = tx.exec(sqlRaiseFloors)
+	}
+	return err
 }

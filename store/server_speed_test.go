@@ -1,0 +1,113 @@
+package store
+
+import (
+	"errors"
+	"strconv"
+	"sync"
+	"testing"
+	"time"
+
+	"comanda/store/internal/filetest"
+)
+
+const sqlEntriesRead = `SELECT sum(pg_stat_get_xact_tuples_returned(oid)) FROM pg_class
+	WHERE oid = 'outbox'::regclass OR oid IN (SELECT indexrelid FROM pg_index WHERE indrelid = 'outbox'::regclass)`
+
+func TestClaimUnderAnOldSnapshot(t *testing.T) {
+	db, url := openOnServer(t)
+	other, snapshot := raw(t, url), raw(t, url)
+	ids := put(t, db, TicketInventorySync, 8000)
+	filetest.Exec(t, other, `ANALYZE outbox`) // while every ticket is pending
+	filetest.Exec(t, snapshot, `BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT count(*) FROM outbox`)
+	held := claim(t, db, ClaimRequest{Limit: 1})
+	for range 79 {
+		c := claim(t, db, ClaimRequest{})
+		update(t, db, func(tx *Tx) error { _, err := tx.SettleLocal(c.Token, c.Tickets, LedgerInventory); return err })
+	}
+	var before, after int64
+	update(t, db, func(tx *Tx) error {
+		_, _ = tx.find(sqlEntriesRead, nil, &before) // the transaction repeats an error
+		c, err := tx.Claim(ClaimRequest{Limit: 1, Lease: time.Minute, Holder: "tester"})
+		_, _ = tx.find(sqlEntriesRead, nil, &after)
+		wantIDs(t, "the next", c.Tickets, ids[7901])
+		return err
+	})
+	if read := after - before; read == 0 || read > 4000 {
+		t.Errorf("a claim read %d entries", read)
+	}
+
+	update(t, db, func(tx *Tx) error { _, err := tx.Release(held.Token, ids[:1]); return err })
+	wantIDs(t, "released below the floor", claim(t, db, ClaimRequest{Limit: 1}).Tickets, ids[0])
+	filetest.Exec(t, other, `INSERT INTO outbox (id, aggregate_id, effect_type, payload, idempotency_key) VALUES (-5, 'o', 'inventory_sync', '{}', 'k')`)
+	wantIDs(t, "inserted below the floor", claim(t, db, ClaimRequest{Limit: 1}).Tickets, -5)
+}
+
+// inOneGroup has n orders share a commit, and returns their errors.
+func inOneGroup(t *testing.T, db *DB, n int, id func(int) string, decide func(tx *Tx, id string) error) []error {
+	var all sync.WaitGroup
+	errs := make([]error, n)
+	db.BetweenWrites(func() {
+		for i := range n {
+			all.Go(func() {
+				errs[i] = db.AcceptOrder(t.Context(), "E"+id(i), id(i), func(tx *Tx) error { return decide(tx, id(i)) })
+			})
+		}
+		filetest.WaitFor(t, "the queue", func() bool { return db.Queued() == n })
+	})
+	all.Wait()
+	return errs
+}
+
+func decideOnce(tx *Tx, id string) error {
+	if known, err := tx.Known("E"+id, id); known || err != nil {
+		return err
+	}
+	_, err := tx.Record(Decision{
+		Event:   Event{EventID: "E" + id, OrderID: id, Body: Text("{}"), Digest: []byte{}, Outcome: "decided"},
+		Order:   &Order{OrderID: id, EventID: "E" + id, Amount: "1.00", Currency: "MXN", Decision: "refund"},
+		Tickets: []NewTicket{{id, TicketIssueRefund, "{}", Key(LedgerRefund, id)}},
+	})
+	return err
+}
+
+func TestOrdersInStep(t *testing.T) {
+	db, _ := openOnServer(t)
+	t.Run("copies wait for the next step of the same commit", func(t *testing.T) {
+		var open, most int
+		commits := db.Commits()
+		noError(t, errors.Join(inOneGroup(t, db, 40, func(i int) string { return strconv.Itoa(i % 20) }, func(tx *Tx, id string) error {
+			open++
+			defer func() { most, open = max(most, open), open-1 }()
+			return decideOnce(tx, id)
+		})...))
+		if commits = db.Commits() - commits; most != 20 || commits != 1 {
+			t.Errorf("%d in step, %d commits", most, commits)
+		}
+		wantNumber(t, db, 60, `SELECT count(*) FROM (SELECT seq FROM events UNION SELECT seq FROM orders UNION SELECT seq FROM outbox) AS taken`)
+		wantNumber(t, db, 0, `SELECT count(*) FROM orders AS a, orders AS b WHERE a.rowid < b.rowid AND a.seq > b.seq`)
+	})
+	t.Run("alone no update is lost", func(t *testing.T) {
+		noError(t, errors.Join(inOneGroup(t, db, 10, strconv.Itoa, func(tx *Tx, _ string) error {
+			tx.Alone()
+			var n int64
+			_, _ = tx.find(`SELECT touched FROM relay_state WHERE id = $1`, []any{1}, &n)
+			_, err := tx.exec(`UPDATE relay_state SET touched = $1`, n+1)
+			return err
+		})...))
+		wantNumber(t, db, 10, `SELECT touched FROM relay_state`)
+	})
+	t.Run("a failing order fails alone", func(t *testing.T) {
+		ids := []string{"a", "", "b", "panic", "c"}
+		for i, err := range inOneGroup(t, db, len(ids), func(i int) string { return ids[i] }, func(tx *Tx, id string) error {
+			if err := decideOnce(tx, id); id != "panic" {
+				return err
+			}
+			panic(id)
+		}) {
+			if (err != nil) != (i%2 == 1) {
+				t.Errorf("%q: %v", ids[i], err)
+			}
+		}
+		wantNumber(t, db, 23, `SELECT count(*) FROM outbox`)
+	})
+}
