@@ -2,10 +2,14 @@ package e2e
 
 import (
 	"bytes"
+	"database/sql"
+	"fmt"
 	"go/ast"
 	"go/parser"
 	"go/printer"
 	"go/token"
+	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -228,7 +232,7 @@ var allowed = map[string]map[string]string{
 func TestNothingButSQLiteOpensTheFile(t *testing.T) {
 	found := map[string][]string{}
 	for _, f := range sources(t) {
-		if f.pkg == "store/internal/filetest" { // only tests import it
+		if f.pkg == "store/internal/filetest" || f.pkg == "store/storetest" { // only tests import them
 			continue
 		}
 		if f.pkg == "store/pglab" || f.pkg == "store/internal/engine/postgres" { // they are given no file's path

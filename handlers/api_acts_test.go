@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"comanda/store"
+	"comanda/store/storetest"
 )
 
 // state puts a ticket of an order into a state; unknown gives it a send with an unknown outcome.
@@ -144,7 +145,7 @@ func TestActOnMany(t *testing.T) {
 		r.post(body(fmt.Sprintf("E%d", i), fmt.Sprintf("O%d", i), "2154.10", oneLine)).wants(200)
 		r.state(i, "dead", false)
 	}
-	r.exec(`UPDATE outbox SET wire_key = 'k', wire_body = X'00' WHERE id = 2`)
+	r.exec(`UPDATE outbox SET wire_key = 'k', wire_body = ` + storetest.Blob("\x00") + ` WHERE id = 2`)
 	r.state(4, "done", false)
 	const ids = `"ids":[3,1,2,2,4,99]`
 	preview := r.act("/api/tickets/retry", `{`+ids+`,"preview":true}`)
@@ -188,7 +189,7 @@ func TestRefundFailsAfterItWasDone(t *testing.T) {
 	r := newHandsRig(t)
 	r.post(contractBody).wants(200)
 	r.state(1, "pending", true)
-	r.exec(`UPDATE outbox SET accepted_at = 1, created_at = 1, wire_key = 'k-1', wire_body = X'7B7D'`)
+	r.exec(`UPDATE outbox SET accepted_at = 1, created_at = 1, wire_key = 'k-1', wire_body = ` + storetest.Blob("{}"))
 	r.get("/api/stats").wants(200, `"oldest_pending_ms":0,"pending_at_target":1`)
 	r.act("/api/tickets/1/resolve", `{"happened":true,"reason":"r"}`).wants(200, `"status":"done"`, `"accepted_at":null`)
 	r.act("/api/tickets/1/fail", `{}`).wants(400, "give a reason")

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"comanda/handlers/source"
+	"comanda/store/storetest"
 )
 
 // After its mapping was mended a delivery that was set aside is read again, and its order decided.
@@ -38,7 +39,7 @@ func TestDeliveriesThatAreNotRetried(t *testing.T) {
 	r := newShop(t, shopSource(t))
 	r.deliver(`{"id":1}`, `{"id":2,"given_back":"1.00"}`, `[{"id":3},{"bad":"x"}]`, `{"news":{"state":"failed"}}`, `{"skip":"a test"}`)
 	r.exec(`UPDATE deliveries SET has_body = 0 WHERE state = 'skipped'`)
-	r.exec(`INSERT INTO deliveries (source, came_by, received_at, digest) VALUES ('till', 'webhook', 1, zeroblob(32))`)
+	r.exec(`INSERT INTO deliveries (source, came_by, received_at, digest) VALUES ('till', 'webhook', 1, ` + storetest.Blob(strings.Repeat("0", 32)) + `)`)
 	before := r.outcome()
 	for path, want := range map[string][2]string{
 		"1": {"decided", "see its order shop/1"}, "2": {"held", "comanda order decide"}, "3": {"split", "retry those of its parts"},

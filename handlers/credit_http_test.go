@@ -19,6 +19,7 @@ import (
 	"comanda/handlers/strictjson"
 	"comanda/handlers/triage"
 	"comanda/store"
+	"comanda/store/storetest"
 )
 
 // lender is a credit source of the tests, on a real listener.
@@ -422,7 +423,7 @@ func TestCreditAnswerComesTooLate(t *testing.T) {
 		_, _ = io.WriteString(w, `{"credit_ok":true}`)
 	})
 	r, _ := askedOver(t, triage.RemoteCreditConfig{URL: l.URL, Timeout: 10 * time.Second})
-	db, err := store.Open(t.Context(), r.db.Path(), store.Options{BusyTimeout: time.Second})
+	db, err := storetest.Open(t, r.db.Path(), store.Options{BusyTimeout: time.Second})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -2,10 +2,8 @@ package handlers
 
 import (
 	"context"
-	"database/sql"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"runtime"
 	"strings"
 	"sync"
@@ -15,6 +13,8 @@ import (
 
 	"comanda/handlers/triage"
 	"comanda/store"
+	"comanda/store/pgtest"
+	"comanda/store/storetest"
 )
 
 // 200 copies at once: one decision, 199 duplicates, all alike.
@@ -247,41 +247,28 @@ func TestLocalBook(t *testing.T) {
 // exec writes to the file as another client would.
 func (r *rig) exec(query string) {
 	r.t.Helper()
-	other := r.otherClient()
-	defer other.Close()
-	if _, err := other.Exec(query); err != nil {
-		r.t.Fatal(err)
-	}
+	storetest.Exec(r.t, r.db.Path(), query)
 }
 
-func (r *rig) otherClient() *sql.DB {
+func (r *rig) holdWriteLock() (release func()) {
 	r.t.Helper()
-	other, err := sql.Open("sqlite", "file:"+r.db.Path()+"?_busy_timeout=5000")
-	if err != nil {
-		r.t.Fatal(err)
-	}
-	other.SetMaxOpenConns(1)
-	return other
+	return pgtest.HoldWriteLock(r.t, storetest.Client(r.t, r.db.Path()))
 }
 
-// Another process holds the write lock: not now, nothing kept, and duplicates are answered all the same.
+// Another process holds the write lock: not now, nothing kept, and duplicates are answered all the same. On a server
+// they wait too, since only a commit shows that the standby has their rows.
 func TestBusyFile(t *testing.T) {
 	r := newRig(t)
 	r.post(contractBody).wants(200)
-	other := r.otherClient()
-	defer other.Close()
-	if _, err := other.Exec(`BEGIN IMMEDIATE`); err != nil {
-		t.Fatal(err)
-	}
+	release := r.holdWriteLock()
+	defer release()
 	if m := r.post(body("E", "O", "1", oneLine)).problem(503, "not-now"); m["reason"] != "busy" {
 		t.Errorf("reason %v", m["reason"])
 	}
-	r.post(contractBody).wants(200, `"duplicate"`)
+	r.post(contractBody).wants(pgtest.Either(200, 503), pgtest.Either(`"duplicate"`, `"busy"`))
 	r.get("/readyz").wants(503, `"ready":false`, `"reason":"the last commit failed: busy"`)
 	r.do("POST", "/api/relay/pause", "").problem(503, "not-now")
-	if _, err := other.Exec(`ROLLBACK`); err != nil {
-		t.Fatal(err)
-	}
+	release()
 	r.holds(1, 1, 1)
 	r.post(body("E", "O", "1", oneLine)).wants(200, `"accepted"`)
 	r.get("/readyz").is(200, `{"ready":true}`)
@@ -289,20 +276,19 @@ func TestBusyFile(t *testing.T) {
 
 // The first that comes when the file is held, or the disk is full, may be a duplicate: nothing has told of either yet.
 func TestDuplicateIsFirstToMeetABusyFile(t *testing.T) {
+	pgtest.FileOnly(t, "duplicates that need no commit")
 	r := newRig(t)
 	r.post(contractBody).wants(200)
-	other := r.otherClient()
-	defer other.Close()
-	if _, err := other.Exec(`BEGIN IMMEDIATE`); err != nil {
-		t.Fatal(err)
-	}
+	release := r.holdWriteLock()
+	defer release()
 	r.post(contractBody).wants(200, `"duplicate"`)
 	r.post(body("EVT-1", "O", "1", oneLine)).problem(422, "event-id-reused")
 }
 
 // While a new order waits for a file that another program holds, a duplicate does not.
 func TestDuplicateWaitsForNoWriter(t *testing.T) {
-	db, err := store.Open(t.Context(), filepath.Join(t.TempDir(), "comanda.db"), store.Options{BusyTimeout: time.Minute})
+	pgtest.FileOnly(t, "duplicates that need no commit")
+	db, err := store.Open(t.Context(), storetest.Path(t), store.Options{BusyTimeout: time.Minute})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -310,11 +296,8 @@ func TestDuplicateWaitsForNoWriter(t *testing.T) {
 	r := newRig(t, func(o *Options) { o.DB = db })
 	r.db = db
 	r.post(contractBody).wants(200)
-	other := r.otherClient()
-	defer other.Close()
-	if _, err := other.Exec(`BEGIN IMMEDIATE`); err != nil {
-		t.Fatal(err)
-	}
+	release := r.holdWriteLock()
+	defer release()
 	waits := make(chan reply, 1)
 	go func() { waits <- r.post(body("E", "O", "1", oneLine)) }()
 	for db.Writer().Doing != store.Locked {
@@ -326,9 +309,7 @@ func TestDuplicateWaitsForNoWriter(t *testing.T) {
 		t.Fatalf("the order that waits was answered %d while the file was held", a.status)
 	default:
 	}
-	if _, err := other.Exec(`ROLLBACK`); err != nil {
-		t.Fatal(err)
-	}
+	release()
 	(<-waits).wants(200, `"accepted"`)
 }
 
@@ -354,7 +335,7 @@ func TestRowsFromAnotherClient(t *testing.T) {
 	r := newRig(t)
 	r.exec(`INSERT INTO orders (order_id, event_id, customer_id, amount, currency, category, priority, credit_ok, decision, decided_at)
 		VALUES ('ORD-2041', 'EVT-1', 'CUS-7', 'much', 'MXN', 'x', 'x', 1, 'inventory', 1)`)
-	r.exec(`INSERT INTO events (event_id, order_id, body, received_at) VALUES ('EVT-1', 'ORD-2041', CAST('` + contractBody + `' AS BLOB), 1)`)
+	r.exec(`INSERT INTO events (event_id, order_id, body, received_at) VALUES ('EVT-1', 'ORD-2041', ` + storetest.Blob(contractBody) + `, 1)`)
 	r.post(contractBody).wants(200, `"duplicate"`, `"tickets":[]`)
 	r.post(body("EVT-1", "O", "1", oneLine)).problem(422, "event-id-reused")
 	r.post(strings.Replace(contractBody, "EVT-1", "EVT-2", 1)).wants(200, `"already_decided"`, `"differs":["amount","line_items"]`)

@@ -63,7 +63,7 @@ func newRig(t testing.TB, change ...func(*Options)) *rig {
 // newClosedRig has no listener: requests go straight to the handler.
 func newClosedRig(t testing.TB, change ...func(*Options)) *rig {
 	t.Helper()
-	db, err := store.Open(context.Background(), storetest.Path(t), store.Options{BusyTimeout: 50 * time.Millisecond})
+	db, err := storetest.Open(t, storetest.Path(t), store.Options{BusyTimeout: 50 * time.Millisecond})
 	if err != nil {
 		t.Fatal(err)
 	}

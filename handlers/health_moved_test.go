@@ -1,27 +1,16 @@
 package handlers
 
 import (
-	"database/sql"
 	"fmt"
 	"os"
 	"testing"
-)
 
-// outside runs a statement as another client of the file would.
-func (r *rig) outside(text string) {
-	r.t.Helper()
-	pool, err := sql.Open("sqlite", "file:"+r.db.Path()+"?_busy_timeout=5000")
-	if err != nil {
-		r.t.Fatal(err)
-	}
-	defer pool.Close()
-	if _, err := pool.Exec(text); err != nil {
-		r.t.Fatal(err)
-	}
-}
+	"comanda/store/pgtest"
+)
 
 // With the file moved away no order is promised, and /readyz says so before an order comes.
 func TestMovedFile(t *testing.T) {
+	pgtest.FileOnly(t, "its path")
 	r := newRig(t)
 	r.post(contractBody).wants(200)
 	if err := os.Rename(r.db.Path(), r.db.Path()+".old"); err != nil {
@@ -38,6 +27,7 @@ func TestMovedFile(t *testing.T) {
 
 // With the file moved away a repeated event is not confirmed either, since its decision may be gone.
 func TestMovedFileAnswersNoDuplicate(t *testing.T) {
+	pgtest.FileOnly(t, "the -wal")
 	r := newRig(t)
 	r.post(contractBody).wants(200, `"accepted"`)
 	r.post(contractBody).wants(200, `"duplicate"`)
@@ -53,13 +43,14 @@ func TestMovedFileAnswersNoDuplicate(t *testing.T) {
 func TestNewerSchemaUnderTheServer(t *testing.T) {
 	r := newRig(t)
 	r.post(contractBody).wants(200, `"accepted"`)
-	known := r.count(`PRAGMA user_version`)
-	r.outside(`PRAGMA user_version = 99`)
+	known := r.count(`SELECT max(version) FROM schema_steps`)
+	setVersion := pgtest.Either(`PRAGMA user_version = %d`, `UPDATE writer SET oldest = %d, version = %[1]d`)
+	r.exec(fmt.Sprintf(setVersion, 99))
 	r.get("/readyz").wants(503, "another comanda has brought the file up to date")
 	r.post(contractBody).wants(503, `"reason":"schema"`)
 	r.post(body("E2", "O2", "1", oneLine)).problem(503, "not-now")
+	r.exec(fmt.Sprintf(setVersion, known))
 	r.holds(1, 1, 1)
-	r.outside(fmt.Sprintf(`PRAGMA user_version = %d`, known))
 	r.post(body("E2", "O2", "1", oneLine)).wants(200, `"accepted"`)
 	r.get("/readyz").wants(200)
 }

@@ -25,6 +25,7 @@ import (
 	"comanda/handlers/access"
 	"comanda/handlers/signature"
 	"comanda/store"
+	"comanda/store/storetest"
 )
 
 var (
@@ -275,7 +276,7 @@ func TestSendersEventWithoutDigest(t *testing.T) {
 	r := newRig(t, asks(senderWith(t, "shop2", otherSecret)))
 	now := time.Now()
 	r.send("/webhooks/shop2/orders", otherSecret, "msg_1", now, contractBody).wants(200, `"accepted"`)
-	r.outside(`UPDATE events SET digest = X''`)
+	r.exec(`UPDATE events SET digest = ` + storetest.Blob(""))
 	r.send("/webhooks/shop2/orders", otherSecret, "msg_1", now, contractBody).wants(200, `"duplicate"`)
 	r.post(body("E", "O", "1", oneLine)).wants(200) // no secret for this one: it asks for none
 }

@@ -53,11 +53,8 @@ func TestRefusedBodiesAreKept(t *testing.T) {
 // However slow the file is, an answer never waits for a refused body, and memory stays bounded.
 func TestKeeperNeverWaits(t *testing.T) {
 	r := newClosedRig(t)
-	other := r.otherClient()
-	defer other.Close()
-	if _, err := other.Exec(`BEGIN IMMEDIATE`); err != nil {
-		t.Fatal(err)
-	}
+	release := r.holdWriteLock()
+	defer release()
 	c := &clock{time.Unix(1_800_000_000, 0)}
 	k := &keeper{db: r.db, log: slog.New(slog.DiscardHandler), now: c.now, queue: make(chan store.Refused, refusedQueue), done: make(chan struct{})}
 	taken := 0
@@ -75,9 +72,7 @@ func TestKeeperNeverWaits(t *testing.T) {
 	if k.offer(store.Refused{}) {
 		t.Error("taken after close")
 	}
-	if _, err := other.Exec(`ROLLBACK`); err != nil {
-		t.Fatal(err)
-	}
+	release()
 	if n := r.count(`SELECT count(*) FROM refused_bodies`); n != 0 {
 		t.Errorf("%d kept by a file that was busy", n)
 	}

@@ -3,17 +3,17 @@ package handlers
 import (
 	"errors"
 	"log/slog"
-	"path/filepath"
 	"testing"
 	"time"
 
 	"comanda/store"
+	"comanda/store/storetest"
 )
 
 // With the disk nearly full no refused body is kept, and orders are taken; with room again both are.
 func TestNoRefusedBodyOnATightDisk(t *testing.T) {
 	used := 98
-	db, err := store.Open(t.Context(), filepath.Join(t.TempDir(), "t.db"), store.Options{Space: func(string) (store.Space, error) { return store.Space{Used: used}, nil }})
+	db, err := store.Open(t.Context(), storetest.Path(t), store.Options{Space: func(string) (store.Space, error) { return store.Space{Used: used}, nil }})
 	if err != nil {
 		t.Fatal(err)
 	}

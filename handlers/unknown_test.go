@@ -10,11 +10,13 @@ import (
 
 	"comanda/store"
 	"comanda/store/crashdisk"
+	"comanda/store/pgtest"
 )
 
 // newSickRig is a rig whose disk can be made to fail.
 func newSickRig(t *testing.T) (*rig, *crashdisk.Disk) {
 	t.Helper()
+	pgtest.FileOnly(t, "a failing disk below SQLite")
 	disk, err := crashdisk.New()
 	if err != nil {
 		t.Fatal(err)

@@ -2,7 +2,6 @@ package relay
 
 import (
 	"context"
-	"database/sql"
 	"fmt"
 	"maps"
 	"os"
@@ -11,22 +10,15 @@ import (
 	"strings"
 	"testing"
 
-	_ "modernc.org/sqlite"
-
 	"comanda/store"
+	"comanda/store/pgtest"
+	"comanda/store/storetest"
 )
 
 // outside runs a statement as another client of the file would.
 func outside(t *testing.T, db *store.DB, text string) {
 	t.Helper()
-	pool, err := sql.Open("sqlite", "file:"+db.Path()+"?_busy_timeout=5000")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer pool.Close()
-	if _, err := pool.Exec(text); err != nil {
-		t.Fatal(err)
-	}
+	storetest.Exec(t, db.Path(), text)
 }
 
 // deaths are the ways in which the ticket of O-7 kills the process that carries it out.
@@ -97,7 +89,7 @@ func dieOf(t *testing.T, death string) {
 	setTicket(t, db, `payload = '{"kills":true}'`, 7)
 	for crashes := 0; ; crashes++ {
 		child := exec.Command(os.Args[0])
-		child.Env = append(os.Environ(), "RELAY_TEST_CHILD="+db.Path(), "RELAY_TEST_DEATH="+death)
+		child.Env = append(os.Environ(), "RELAY_TEST_CHILD="+pgtest.Address(t, db.Path()), "RELAY_TEST_DEATH="+death)
 		out, err := child.CombinedOutput()
 		if err == nil {
 			break
@@ -122,25 +114,5 @@ func dieOf(t *testing.T, death string) {
 	}
 	if n := effectsOf(t, db, "order_id = 'O-7'"); n != 0 {
 		t.Errorf("%d effects of the ticket that never ended", n)
-	}
-}
-
-// holdFile takes the file's write lock as another client would, until release is called.
-func holdFile(t *testing.T, db *store.DB) (release func()) {
-	t.Helper()
-	pool, err := sql.Open("sqlite", "file:"+db.Path()+"?_busy_timeout=5000")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { pool.Close() })
-	pool.SetMaxOpenConns(1)
-	if _, err := pool.Exec(`BEGIN IMMEDIATE`); err != nil {
-		t.Fatal(err)
-	}
-	return func() {
-		t.Helper()
-		if _, err := pool.Exec(`ROLLBACK`); err != nil {
-			t.Fatal(err)
-		}
 	}
 }

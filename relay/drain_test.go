@@ -14,6 +14,7 @@ import (
 
 	"comanda/relay/internal/routine"
 	"comanda/store"
+	"comanda/store/pgtest"
 )
 
 // A drain claims each batch but the first while it settles the one before: one commit a batch, and one more. Each
@@ -187,8 +188,7 @@ func TestNextClaimFailsAlone(t *testing.T) {
 	db := openFile(t)
 	r := newRunner(t, db, nil, func(o *Options) { o.Batch = 2 })
 	put(t, db, 4)
-	outside(t, db, `CREATE TRIGGER no_claim BEFORE UPDATE OF status ON outbox WHEN NEW.status = 'processing' AND NEW.id > 2
-		BEGIN SELECT RAISE(ABORT, 'no'); END`)
+	outside(t, db, pgtest.Trigger("no_claim", `BEFORE UPDATE OF status ON outbox`, `NEW.status = 'processing' AND NEW.id > 2`, pgtest.Refuse("no")))
 	if err := r.drain(t.Context(), func() {}); err != nil {
 		t.Error(err)
 	}

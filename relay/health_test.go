@@ -14,6 +14,8 @@ import (
 
 	"comanda/relay/upkeep"
 	"comanda/store"
+	"comanda/store/pgtest"
+	"comanda/store/storetest"
 )
 
 // causes lists a watchdog's findings: "cause" for a wedged fault, "(cause)" for one that ends by itself, "?cause" for a
@@ -45,7 +47,7 @@ func awaitTrue(t *testing.T, what string, ok func() bool) {
 
 // A file that another program holds is wrong, and no reason to begin anew: it comes right by itself.
 func TestHeldFileStarvesNobody(t *testing.T) {
-	db, err := store.Open(t.Context(), t.TempDir()+"/t.db", store.Options{BusyTimeout: 20 * time.Millisecond})
+	db, err := storetest.Open(t, storetest.Path(t), store.Options{BusyTimeout: 20 * time.Millisecond})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -54,7 +56,7 @@ func TestHeldFileStarvesNobody(t *testing.T) {
 	schedule, _ := ParseSchedule("@every 1s")
 	l := NewLoop(r, schedule)
 	w := &upkeep.Watchdog{DB: db, Loop: l, Log: slog.New(slog.DiscardHandler), WriterLimit: 40 * time.Millisecond}
-	other := holdFile(t, db)
+	other := pgtest.HoldWriteLock(t, storetest.Client(t, db.Path()))
 	awaitTrue(t, "the lock to be felt", func() bool {
 		return errors.Is(db.Update(t.Context(), (*store.Tx).Touch), store.ErrBusy) && causes(w) == "(file held)"
 	})

@@ -2,13 +2,13 @@ package relay
 
 import (
 	"context"
-	"path/filepath"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"comanda/store"
+	"comanda/store/storetest"
 )
 
 // The wall clock is set while two relays work on one file: a ticket is on its way, two wait for another try of which
@@ -29,7 +29,7 @@ func setUnderTwoRelays(t *testing.T, step time.Duration) {
 	const tickets = 8
 	var set atomic.Int64
 	opt := store.Options{Boot: fakeBoot, Readers: 2, Synchronous: "OFF", Now: func() time.Time { return time.Now().Add(time.Duration(set.Load())) }}
-	path := filepath.Join(t.TempDir(), "t.db")
+	path := storetest.Path(t)
 	g := newGateway()
 	var sends atomic.Int32
 	g.answer = func(_ context.Context, l store.Letter) store.Reply {
@@ -45,7 +45,7 @@ func setUnderTwoRelays(t *testing.T, step time.Duration) {
 	var ended []chan struct{}
 	var db *store.DB
 	for range 2 {
-		file, err := store.Open(t.Context(), path, opt)
+		file, err := storetest.Open(t, path, opt)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -97,7 +97,7 @@ func setUnderTwoRelays(t *testing.T, step time.Duration) {
 func TestPausedWhileTheClockIsSet(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var set atomic.Int64
-		db, err := store.Open(t.Context(), filepath.Join(t.TempDir(), "t.db"), store.Options{Boot: fakeBoot, Readers: 2, Synchronous: "OFF",
+		db, err := storetest.Open(t, storetest.Path(t), store.Options{Boot: fakeBoot, Readers: 2, Synchronous: "OFF",
 			Now: func() time.Time { return time.Now().Add(time.Duration(set.Load())) }})
 		if err != nil {
 			t.Fatal(err)

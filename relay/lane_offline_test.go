@@ -9,16 +9,18 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/pgtest"
 	"comanda/store/testrun"
 )
 
 // Three days without a network: nothing dies, nothing is charged, one ticket knocks now and then, and on its
-// return everything goes out in order at the target's pace. The quick run has six hours.
+// return everything goes out in order at the target's pace. The quick run has six hours, or one on a server,
+// where the poll of each second costs round trips.
 func TestThreeDaysOffline(t *testing.T) {
 	for name, reply := range map[string]store.Reply{"not sent": notSent, "bytes out": timedOut} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				orders, hours := testrun.Size(600, 3000), testrun.Size(6, 72)
+				orders, hours := testrun.Size(pgtest.Either(600, 100), 3000), testrun.Size(pgtest.Either(6, 1), 72)
 				db, g := openRemote(t, "test"), newGateway()
 				put(t, db, 1)
 				runOnce(t, remoteRunner(t, db, remoteOf(g))) // by which a lookup can be tested
@@ -42,7 +44,7 @@ func TestThreeDaysOffline(t *testing.T) {
 				if c := counts(t, db); c.Dead+c.Review != 0 || c.Done != 1 || c.Pending+c.Processing != int64(orders-1) {
 					t.Fatalf("after %d hours: %+v", hours, c)
 				}
-				if knocks := sent + asked; knocks < hours*59 || knocks > hours*62 {
+				if knocks := sent + asked; knocks < hours*59 || knocks > hours*60+max(12, hours*2) {
 					t.Errorf("%d tries in %d hours, want about one a minute", knocks, hours)
 				}
 				if got := target(t, db); got.OfflineSince == nil {

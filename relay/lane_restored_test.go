@@ -11,9 +11,18 @@ import (
 	"comanda/store/testrun"
 )
 
-// restore goes on with a restored backup of the file as it is now.
+// restore goes on with a restored backup of the file as it is now. On a server the epoch begins with a failover.
 func (s *shop) restore() {
 	s.Helper()
+	defer s.g.forget()
+	if s.db.OnServer() {
+		outside(s.T, s.db, `INSERT INTO lost_commits (token, commits, orders) VALUES (1, 1, 0)`)
+		write(s.T, s.db, (*store.Tx).Touch) // reads that row
+		if err := s.db.AcceptLoss(s.Context(), "test"); err != nil {
+			s.Fatal(err)
+		}
+		return
+	}
 	dir, opt := s.TempDir(), s.db.Options()
 	r := store.RestoreRequest{From: filepath.Join(dir, "backup"), To: filepath.Join(dir, "comanda.db")}
 	_, err := store.Backup(s.Context(), s.db.Path(), r.From, opt)
@@ -26,7 +35,6 @@ func (s *shop) restore() {
 	if err != nil {
 		s.Fatal(err)
 	}
-	s.g.forget()
 }
 
 func TestRestoredTicketIsFoundUnderALaterKey(t *testing.T) {

@@ -2,7 +2,6 @@ package relay
 
 import (
 	"context"
-	"database/sql"
 	"slices"
 	"sync"
 	"testing"
@@ -13,6 +12,8 @@ import (
 
 	"comanda/relay/upkeep"
 	"comanda/store"
+	"comanda/store/pgtest"
+	"comanda/store/storetest"
 )
 
 func TestPlan(t *testing.T) {
@@ -421,7 +422,7 @@ func TestMadeLocalAfterAnUnknownSend(t *testing.T) {
 func TestPauseFromAnotherProcess(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		db, g := openRemote(t, "test"), newGateway()
-		other, err := store.Open(t.Context(), db.Path(), store.Options{Readers: 1})
+		other, err := storetest.Open(t, db.Path(), store.Options{Readers: 1})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -459,26 +460,23 @@ func TestPauseFromAnotherProcess(t *testing.T) {
 // A reply is recorded though another program locks the file for a minute.
 func TestEvidenceOutlastsAHeldFile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		db, g := openRemote(t, "test"), newGateway()
-		put(t, db, 1)
-		other, err := sql.Open("sqlite", "file:"+db.Path()+"?_busy_timeout=5000")
+		// A server waits for the lock in real time, while the bubble's clock stands still.
+		db, err := storetest.Open(t, storetest.Path(t), store.Options{Boot: fakeBoot, Synchronous: "OFF", BusyTimeout: pgtest.Either(0, time.Millisecond)})
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer other.Close()
-		other.SetMaxOpenConns(1)
+		defer db.Close()
+		markReal(t, db, "test")
+		put(t, db, 1)
+		g, other := newGateway(), storetest.Client(t, db.Path())
 		remote := remoteOf(g)
 		remote.KeyTTL = 0 // what is not written down would be left to a person
 		var free sync.WaitGroup
 		g.set(func(_ context.Context, l store.Letter) store.Reply {
-			if _, err := other.Exec(`BEGIN IMMEDIATE`); err != nil {
-				t.Error(err)
-			}
+			release := pgtest.HoldWriteLock(t, other)
 			free.Go(func() {
 				time.Sleep(time.Minute)
-				if _, err := other.Exec(`ROLLBACK`); err != nil {
-					t.Error(err)
-				}
+				release()
 			})
 			return g.perform(l)
 		})

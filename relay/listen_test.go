@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/storetest"
 )
 
 // A ticket that another process puts on the rail is carried out long before the schedule, which is hourly here.
@@ -25,7 +26,7 @@ func TestAnotherProcessWakesTheLoop(t *testing.T) {
 func TestIdleRelaysLetEachOtherSleep(t *testing.T) {
 	t.Parallel()
 	db := openFile(t)
-	other, err := store.Open(t.Context(), db.Path(), store.Options{})
+	other, err := storetest.Open(t, db.Path(), store.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

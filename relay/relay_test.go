@@ -42,7 +42,7 @@ func (e effect) Carry(ctx context.Context, w store.Work) (store.Act, error) {
 
 func openFile(t *testing.T) *store.DB {
 	t.Helper()
-	db, err := store.Open(t.Context(), storetest.Path(t), store.Options{})
+	db, err := storetest.Open(t, storetest.Path(t), store.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,17 +14,19 @@ import (
 
 	"comanda/store"
 	"comanda/store/crashdisk"
+	"comanda/store/pgtest"
 	"comanda/store/storetest"
 )
 
 // sickFile is a file with a real target on a disk that can be made to fail.
 func sickFile(t *testing.T) (*store.DB, *crashdisk.Disk) {
 	t.Helper()
+	pgtest.FileOnly(t, "a failing disk below SQLite")
 	disk, err := crashdisk.New()
 	if err != nil {
 		t.Fatal(err)
 	}
-	db, err := store.Open(t.Context(), storetest.Path(t), store.Options{Boot: fakeBoot, Readers: 4, VFS: disk.VFS()})
+	db, err := storetest.Open(t, storetest.Path(t), store.Options{Boot: fakeBoot, Readers: 4, VFS: disk.VFS()})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -128,7 +130,7 @@ func TestEvidenceOutlastsASickDisk(t *testing.T) {
 		remote.KeyTTL = 0 // what is not written down would be left to a person
 		var tried atomic.Int64
 		var well sync.WaitGroup
-		other, err := store.Open(t.Context(), db.Path(), store.Options{Boot: fakeBoot})
+		other, err := storetest.Open(t, db.Path(), store.Options{Boot: fakeBoot})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -10,25 +10,30 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"comanda/store"
+	"comanda/store/pgtest"
 	"comanda/store/testrun"
 )
 
+var abort, ignore = pgtest.Refuse("no such stock"), pgtest.Ignore()
+
+// dangle fails the COMMIT, given tableReport.
 const (
-	abort  = ` BEGIN SELECT RAISE(ABORT, 'no such stock'); END`
-	ignore = ` BEGIN SELECT RAISE(IGNORE); END`
+	dangle      = `INSERT INTO report VALUES (99)`
+	tableReport = `CREATE TABLE report (ticket BIGINT REFERENCES outbox DEFERRABLE INITIALLY DEFERRED)`
 )
 
 // refusals are triggers of a shop's own that refuse one write of ticket 1.
 var refusals = map[string]struct{ trigger, reason string }{
-	"its ledger row": {`BEFORE INSERT ON ledger WHEN NEW.order_id = 'O-1'` + abort, "no such stock"},
-	"its claim":      {`BEFORE UPDATE ON outbox WHEN NEW.id = 1 AND NEW.status = 'processing'` + abort, "no such stock"},
-	"all but review": {`BEFORE UPDATE ON outbox WHEN NEW.id = 1 AND NEW.status IN ('done', 'pending')` + abort, "no such stock"},
-	"its story too":  {`BEFORE INSERT ON ledger WHEN NEW.order_id = 'O-1'` + abort + `; CREATE TRIGGER too BEFORE INSERT ON attempts WHEN NEW.ticket_id = 1` + abort, "no such stock"},
-	"a broken query": {`AFTER INSERT ON ledger WHEN NEW.order_id = 'O-1' BEGIN SELECT json('{'); END`, "malformed JSON"},
-	"claim ignored":  {`BEFORE UPDATE ON outbox WHEN NEW.id = 1 AND NEW.status = 'processing'` + ignore, "ignored"},
-	"done ignored":   {`BEFORE UPDATE ON outbox WHEN NEW.id = 1 AND NEW.status = 'done'` + ignore, "ignored"},
-	"its commit": {`AFTER INSERT ON ledger WHEN NEW.order_id = 'O-1' BEGIN INSERT INTO report VALUES (99); END;
-		CREATE TABLE report (ticket REFERENCES outbox DEFERRABLE INITIALLY DEFERRED)`, "FOREIGN KEY"},
+	"its ledger row": {pgtest.Trigger("own", `BEFORE INSERT ON ledger`, `NEW.order_id = 'O-1'`, abort), "no such stock"},
+	"its claim":      {pgtest.Trigger("own", `BEFORE UPDATE ON outbox`, `NEW.id = 1 AND NEW.status = 'processing'`, abort), "no such stock"},
+	"all but review": {pgtest.Trigger("own", `BEFORE UPDATE ON outbox`, `NEW.id = 1 AND NEW.status IN ('done', 'pending')`, abort), "no such stock"},
+	"its story too": {pgtest.Trigger("own", `BEFORE INSERT ON ledger`, `NEW.order_id = 'O-1'`, abort) +
+		pgtest.Trigger("too", `BEFORE INSERT ON attempts`, `NEW.ticket_id = 1`, abort), "no such stock"},
+	"a broken query": {pgtest.Trigger("own", `AFTER INSERT ON ledger`, `NEW.order_id = 'O-1'`,
+		pgtest.Either[pgtest.Action](`SELECT json('{')`, `PERFORM json('{')`)), pgtest.Either("malformed JSON", "type json")},
+	"claim ignored": {pgtest.Trigger("own", `BEFORE UPDATE ON outbox`, `NEW.id = 1 AND NEW.status = 'processing'`, ignore), "ignored"},
+	"done ignored":  {pgtest.Trigger("own", `BEFORE UPDATE ON outbox`, `NEW.id = 1 AND NEW.status = 'done'`, ignore), "ignored"},
+	"its commit":    {pgtest.Trigger("own", `AFTER INSERT ON ledger`, `NEW.order_id = 'O-1'`, dangle) + tableReport, pgtest.Either("FOREIGN KEY", "foreign key")},
 }
 
 // fewClaims ends a test whose relay claims without a pause, since a bubble's clock would never move.
@@ -67,7 +72,7 @@ func TestTicketThatNeverSettles(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				db := openRemote(t)
 				put(t, db, 5)
-				outside(t, db, `CREATE TRIGGER own `+c.trigger)
+				outside(t, db, c.trigger)
 				startLoop(t, newRunner(t, db, nil, fewClaims(t), func(o *Options) { o.Batch = 2 }))
 				wantParkedAlone(t, db, c.reason)
 			})
@@ -78,9 +83,9 @@ func TestTicketThatNeverSettles(t *testing.T) {
 // The same for a real target that honours no keys: whichever write fails, no request goes out twice, nor without its row.
 func TestSendThatCantBeWritten(t *testing.T) {
 	all := map[string]struct{ trigger, reason string }{
-		"begin ignored":  {`BEFORE INSERT ON attempts WHEN NEW.ticket_id = 1` + ignore, "ignored"},
-		"letter ignored": {`BEFORE UPDATE OF wire_key ON outbox WHEN NEW.id = 1` + ignore, "ignored"},
-		"its reply":      {`BEFORE UPDATE OF outcome ON attempts WHEN NEW.ticket_id = 1` + abort, "no such stock"},
+		"begin ignored":  {pgtest.Trigger("own", `BEFORE INSERT ON attempts`, `NEW.ticket_id = 1`, ignore), "ignored"},
+		"letter ignored": {pgtest.Trigger("own", `BEFORE UPDATE OF wire_key ON outbox`, `NEW.id = 1`, ignore), "ignored"},
+		"its reply":      {pgtest.Trigger("own", `BEFORE UPDATE OF outcome ON attempts`, `NEW.ticket_id = 1`, abort), "no such stock"},
 	}
 	all["its ledger row"] = refusals["its ledger row"]
 	maps.Copy(all, testrun.Size(nil, refusals))
@@ -89,7 +94,7 @@ func TestSendThatCantBeWritten(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				db, g := openRemote(t, "test"), newGateway()
 				put(t, db, 5)
-				outside(t, db, `CREATE TRIGGER own `+c.trigger)
+				outside(t, db, c.trigger)
 				remote := remoteOf(g)
 				remote.KeyTTL = 0
 				startLoop(t, remoteRunner(t, db, remote, fewClaims(t)))
@@ -105,7 +110,7 @@ func TestSendThatCantBeWritten(t *testing.T) {
 
 func TestPendingThatCantBeNotedIsNotSentAgain(t *testing.T) {
 	inShop(t, "refused", func(s *shop) {
-		outside(s.T, s.db, `CREATE TRIGGER own BEFORE UPDATE OF accepted_at ON outbox`+abort)
+		outside(s.T, s.db, pgtest.Trigger("own", `BEFORE UPDATE OF accepted_at ON outbox`, `true`, abort))
 		s.answers(store.Reply{Evidence: store.Accepted, Status: 202})
 		s.passes(6, time.Minute)
 		s.want("review", "2")
@@ -116,10 +121,10 @@ func TestPausesOfASetbackGrow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		db := openRemote(t)
 		put(t, db, 1)
-		outside(t, db, `CREATE TRIGGER own `+refusals["its ledger row"].trigger)
+		outside(t, db, refusals["its ledger row"].trigger)
 		startLoop(t, newRunner(t, db, nil, fewClaims(t)))
 		time.Sleep(time.Minute)
-		a, err := db.Query(t.Context(), `SELECT group_concat((begun_at - created_at) / 1000, ' ') FROM attempts, outbox`)
+		a, err := db.Query(t.Context(), `SELECT string_agg(CAST((begun_at - created_at) / 1000 AS TEXT), ' ' ORDER BY attempts.id) FROM attempts, outbox`)
 		if diff := cmp.Diff([][]any{{"0 1 3 7 15 31"}}, a.Rows); err != nil || diff != "" {
 			t.Errorf("seconds of the tries: %v\n%s", err, diff)
 		}
@@ -132,7 +137,7 @@ func TestRowThatTakesNoWrite(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			db := openRemote(t)
 			put(t, db, 3)
-			outside(t, db, `CREATE TRIGGER own BEFORE UPDATE ON outbox WHEN OLD.id = 1 AND OLD.status = '`+state+`'`+abort)
+			outside(t, db, pgtest.Trigger("own", `BEFORE UPDATE ON outbox`, `OLD.id = 1 AND OLD.status = '`+state+`'`, abort))
 			startLoop(t, newRunner(t, db, nil, fewClaims(t), func(o *Options) { o.Batch = 1 }))
 			synctest.Wait()
 			if skipped := db.SkippedTickets(); counts(t, db).Done != 2 || len(skipped) != 1 || skipped[0].Lasting {
@@ -143,7 +148,7 @@ func TestRowThatTakesNoWrite(t *testing.T) {
 			if n, skipped := db.Commits()-before, db.SkippedTickets(); n > 2 || !skipped[0].Lasting {
 				t.Errorf("%s: %d commits in a minute, skipped %+v", state, n, skipped)
 			}
-			outside(t, db, `DROP TRIGGER own`)
+			outside(t, db, pgtest.DropTrigger("own"))
 			time.Sleep(time.Minute)
 			(&store.RailCheck{DB: db}).ForgetEnded(t.Context())
 			if c := counts(t, db); c.Done != 3 || len(db.SkippedTickets()) > 0 {

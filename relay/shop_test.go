@@ -30,7 +30,7 @@ func inShop(t *testing.T, name string, story func(s *shop)) {
 		synctest.Test(t, func(t *testing.T) {
 			s := &shop{T: t, g: newGateway(), boot: "first", bootedAt: time.Now()}
 			var err error
-			s.db, err = store.Open(t.Context(), storetest.Path(t), store.Options{Readers: 1, Synchronous: "OFF",
+			s.db, err = storetest.Open(t, storetest.Path(t), store.Options{Readers: 1, Synchronous: "OFF",
 				Boot:         func() (string, int64) { return s.boot, time.Since(s.bootedAt).Milliseconds() },
 				Synchronised: func() (bool, error) { return s.synchronised, nil }})
 			if err != nil {

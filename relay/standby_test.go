@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 
 	"comanda/store"
+	"comanda/store/pgtest"
 )
 
 func TestLoneOrderIsClaimedInItsOwnCommit(t *testing.T) {
@@ -29,13 +30,10 @@ func TestLoneOrderIsClaimedInItsOwnCommit(t *testing.T) {
 }
 
 func TestFaultyClaimFailsNoOrder(t *testing.T) {
-	for name, body := range map[string]string{
-		"refused": abort, "ignored": ignore,
-		"at the commit": ` BEGIN INSERT INTO report VALUES (99); END; CREATE TABLE report (ticket REFERENCES outbox DEFERRABLE INITIALLY DEFERRED)`,
-	} {
+	for name, body := range map[string]pgtest.Action{"refused": abort, "ignored": ignore, "at the commit": dangle} {
 		t.Run(name, func(t *testing.T) {
 			db := openFile(t)
-			outside(t, db, `CREATE TRIGGER own BEFORE UPDATE ON outbox`+body)
+			outside(t, db, pgtest.Trigger("own", `BEFORE UPDATE ON outbox`, `true`, body)+tableReport)
 			claim := newRunner(t, db, nil).onStandby(t.Context(), func() { put(t, db, 3) })
 			if c := counts(t, db); c.Pending != 3 || len(claim.Tickets) > 0 {
 				t.Errorf("%+v and a claim of %d, want 3 pending and none", c, len(claim.Tickets))

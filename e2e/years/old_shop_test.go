@@ -2,7 +2,6 @@ package years
 
 import (
 	"fmt"
-	"os"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -179,16 +178,13 @@ func (s *oldShop) sound() {
 	if v, err := s.db.Verify(s.t.Context()); err != nil || v != (store.Verified{}) {
 		s.t.Errorf("%+v, %v", v, err)
 	}
-	for _, query := range append(store.Invariants(), `PRAGMA foreign_key_check`) {
+	for _, query := range store.Invariants() {
 		s.wants(query, "")
 	}
-	s.wants(`PRAGMA integrity_check`, "ok")
+	if !s.db.OnServer() {
+		s.wants(`PRAGMA foreign_key_check`, "")
+		s.wants(`PRAGMA integrity_check`, "ok")
+	}
 }
 
-// onDisk returns the bytes of the file and its -wal. That drops this process's locks, and no other uses the file.
-func (s *oldShop) onDisk() string {
-	file, err := os.ReadFile(s.db.Path())
-	s.must(err)
-	wal, _ := os.ReadFile(s.db.Path() + "-wal")
-	return string(file) + string(wal)
-}
+func (s *oldShop) onDisk() string { return storetest.Contents(s.t, s.db.Path()) }

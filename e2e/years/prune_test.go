@@ -15,6 +15,7 @@ import (
 	"comanda/handlers/triage"
 	"comanda/schema"
 	"comanda/store"
+	"comanda/store/pgtest"
 	"comanda/store/testrun"
 )
 
@@ -49,7 +50,7 @@ func TestPrunedOrderKeepsItsAnswerAndVerdict(t *testing.T) {
 		s.pass(stage.days)
 		s.prune()
 		s.wants(wholeOrders, stage.whole)
-		s.wants(`SELECT receipt FROM attempts WHERE kind = 'send'`, stage.attempts)
+		s.wants(`SELECT receipt FROM attempts WHERE kind = 'send' ORDER BY id`, stage.attempts)
 		s.wants(ticketsOrders, stage.tickets)
 		s.sound()
 		for _, o := range orders {
@@ -75,6 +76,7 @@ func TestPrunedOrderKeepsItsAnswerAndVerdict(t *testing.T) {
 }
 
 func TestPrunedFileComesBackFromADump(t *testing.T) {
+	pgtest.FileOnly(t, "sqlite3's dump")
 	testrun.Long(t, "another program")
 	s := newOldShop(t)
 	for _, o := range [][2]string{{"goods", "rich"}, {"refund", "poor"}, {"control", "poor"}} {
@@ -173,6 +175,7 @@ func TestClockThatJumpsPrunesNothingYoung(t *testing.T) {
 }
 
 func TestPruningShrinksTheFile(t *testing.T) {
+	pgtest.FileOnly(t, "its size")
 	s := newOldShop(t)
 	for i := range 200 {
 		s.order(fmt.Sprint(i), "poor")
@@ -188,6 +191,7 @@ func TestPruningShrinksTheFile(t *testing.T) {
 }
 
 func TestFileInUseIsNotPrunedUnasked(t *testing.T) {
+	pgtest.FileOnly(t, "an older schema")
 	s := &oldShop{t: t}
 	path := filepath.Join(t.TempDir(), "old.db")
 	steps, err := schema.Steps()

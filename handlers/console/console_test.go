@@ -20,6 +20,7 @@ import (
 	"comanda/handlers/access"
 	"comanda/handlers/graph"
 	"comanda/store"
+	"comanda/store/pgtest"
 	"comanda/store/storetest"
 )
 
@@ -385,6 +386,7 @@ func TestActsOnWhatWasShown(t *testing.T) {
 
 // An unavailable file is explained by a page, not by a JSON error.
 func TestTroubleIsToldByAPage(t *testing.T) {
+	pgtest.FileOnly(t, "its path")
 	t.Parallel()
 	s := newShop(t)
 	s.decide("ORD-1")

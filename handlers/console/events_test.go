@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/storetest"
 )
 
 // listen opens a stream and passes its lines on; ended is closed when it is over.
@@ -56,7 +57,7 @@ func wait(t *testing.T, lines <-chan string, prefix string) string {
 // A stream tells what came, in this process or another one, names the orders, and ends at once with the server.
 func TestEvents(t *testing.T) {
 	s := newShop(t)
-	other, err := store.Open(t.Context(), s.db.Path(), store.Options{Synchronous: "OFF"})
+	other, err := storetest.Open(t, s.db.Path(), store.Options{Synchronous: "OFF"})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -218,7 +218,7 @@ func TestViewRole(t *testing.T) {
 		}
 	}
 	s.do("POST", "/relay", url.Values{"do": {"pause"}}, keyed(eve)).wants(403, "Your account may look, not act.", "eve, may look")
-	if n := s.count(`SELECT count(*) FROM relay_state WHERE paused`); n != 0 {
+	if n := s.count(`SELECT count(*) FROM relay_state WHERE paused = 1`); n != 0 {
 		t.Error("a relay is paused")
 	}
 }

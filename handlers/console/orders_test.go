@@ -1,7 +1,7 @@
 package console
 
 import (
-	"database/sql"
+	"fmt"
 	"net/url"
 	"strings"
 	"testing"
@@ -10,6 +10,7 @@ import (
 	"github.com/xuri/excelize/v2"
 
 	"comanda/store"
+	"comanda/store/storetest"
 )
 
 func TestOrdersAreFoundAndFiltered(t *testing.T) {
@@ -36,17 +37,8 @@ func TestDayAndItsDownloads(t *testing.T) {
 	s := newShop(t)
 	s.bury(s.decide("ORD-1"), "rejected: 422")
 	s.decide("ORD-2")
-	client, err := sql.Open("sqlite", s.db.Path())
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer client.Close()
-	run := func(text string, args ...any) {
-		if _, err := client.ExecContext(t.Context(), text, args...); err != nil {
-			t.Fatal(err)
-		}
-	}
-	run(`UPDATE orders SET decided_at = $1; UPDATE outbox SET created_at = $1; UPDATE events SET source = '=1+1'`, time.Date(2024, 3, 1, 5, 59, 0, 0, time.UTC).UnixMilli())
+	storetest.Exec(t, s.db.Path(), fmt.Sprintf(`UPDATE orders SET decided_at = %[1]d; UPDATE outbox SET created_at = %[1]d; UPDATE events SET source = '=1+1'`,
+		time.Date(2024, 3, 1, 5, 59, 0, 0, time.UTC).UnixMilli()))
 	const day = "/day?date=2024-02-29"
 	s.get(day).wants(200, "SoldMXN 4,308.00 2 orders", "FailedMXN 2,154.00 1 refund", "23:00: MXN 4,308.00", ">18:00</text>", "from=2024-02-29&to=2024-02-29&state=needs_you")
 	s.get("/day?date=2024-03-01").wants(200, "No sales", "earlier days are still open: MXN 2,154.00 waiting")
@@ -61,7 +53,7 @@ func TestDayAndItsDownloads(t *testing.T) {
 	if text, err := book.CalcCellValue("Por origen", "C2"); text != "=1+1" {
 		t.Errorf("the source is %q, %v", text, err)
 	}
-	run(`WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 1500)
+	storetest.Exec(t, s.db.Path(), `WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 1500)
 		INSERT INTO orders (order_id, event_id, customer_id, amount, currency, category, priority, credit_ok, decision, decided_at)
 		SELECT i, i, 'C', '1.00', 'MXN', '', '', 1, 'inventory', 1 FROM n`)
 	s.get(day).wants(200, "al menos 2 pedidos")

@@ -7,6 +7,7 @@ import (
 	"comanda/handlers/source"
 	"comanda/handlers/triage"
 	"comanda/store"
+	"comanda/store/storetest"
 )
 
 // The shop cancels a decided order: tickets that have not begun are stopped.
@@ -42,7 +43,7 @@ func TestCancelledAfterATry(t *testing.T) {
 	} {
 		r := newShop(t, shopSource(t, func(c *source.Config) { c.Credit, c.Unknown = nil, UnknownRefund }))
 		r.deliver(`{"id":1}`)
-		r.exec(`UPDATE outbox SET attempts = 1, wire_key = idempotency_key, wire_body = X'7B7D'`)
+		r.exec(`UPDATE outbox SET attempts = 1, wire_key = idempotency_key, wire_body = ` + storetest.Blob("{}"))
 		r.exec(`INSERT INTO attempts (ticket_id, claim_token, begun_at, ended_at, kind, outcome) VALUES (1, 't', 1, 2, 'send', '` + c.outcome + `')`)
 		r.deliver(c.later)
 		status, notice := r.value(`SELECT status FROM outbox`), r.value(`SELECT notice FROM sales`).(string)

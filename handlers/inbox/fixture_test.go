@@ -1,7 +1,6 @@
 package inbox
 
 import (
-	"database/sql"
 	"testing"
 
 	"comanda/handlers/inbox/shoptest"
@@ -20,7 +19,7 @@ type rig struct {
 
 func newShop(t testing.TB, sources ...*Source) *rig {
 	t.Helper()
-	db, err := store.Open(t.Context(), storetest.Path(t), store.Options{})
+	db, err := storetest.Open(t, storetest.Path(t), store.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -65,14 +64,7 @@ func (r *rig) update(fn func(*store.Tx) error) {
 // exec changes the file as another client.
 func (r *rig) exec(query string) {
 	r.t.Helper()
-	other, err := sql.Open("sqlite", "file:"+r.db.Path()+"?_busy_timeout=5000")
-	if err != nil {
-		r.t.Fatal(err)
-	}
-	defer other.Close()
-	if _, err := other.Exec(query); err != nil {
-		r.t.Fatal(err)
-	}
+	storetest.Exec(r.t, r.db.Path(), query)
 }
 
 // value is the first column of a query's first row.

@@ -8,6 +8,7 @@ import (
 
 	"comanda/handlers/source"
 	"comanda/store"
+	"comanda/store/pgtest"
 )
 
 func TestInbox(t *testing.T) {
@@ -56,7 +57,7 @@ func TestInbox(t *testing.T) {
 // A delivery that the file will never take is told to a person, and the others are decided.
 func TestAgainstRules(t *testing.T) {
 	r := newShop(t, shopSource(t))
-	r.exec(`CREATE TRIGGER oranges BEFORE INSERT ON sales WHEN NEW.order_id LIKE 'shop/o%' BEGIN SELECT RAISE(ABORT, 'oranges'); END`)
+	r.exec(pgtest.Trigger("oranges", `BEFORE INSERT ON sales`, `NEW.order_id LIKE 'shop/o%'`, pgtest.Refuse("oranges")))
 	r.deliver(`[{"id":"o1"},{"id":"o2","gone":"cancelled"},{"id":3}]`)
 	const says = " comanda could not write down what follows from it, which is a fault of comanda: report it, and see to the order by hand (constraint failed: oranges (1811))"
 	r.wants("split 3 in it; aside" + says + "; aside" + says + "; decided shop/3 | ")

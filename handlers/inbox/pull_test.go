@@ -3,7 +3,6 @@ package inbox
 import (
 	"context"
 	"errors"
-	"os"
 	"strings"
 	"sync"
 	"testing"
@@ -13,6 +12,7 @@ import (
 	"comanda/handlers/triage"
 	"comanda/handlers/vendor"
 	"comanda/store"
+	"comanda/store/storetest"
 )
 
 // orderList is a shop's list of orders, and what it answers look-ups.
@@ -99,7 +99,7 @@ func TestPullsOverlap(t *testing.T) {
 func TestAfterALongStop(t *testing.T) {
 	paid := time.Now().Add(-2 * time.Hour).Format(time.RFC3339)
 	r, s, l := pullingShop(t)
-	r.exec(`UPDATE sources SET live_at = live_at - 30 * 86400000, seen_at = seen_at - 25 * 3600000`)
+	r.exec(`UPDATE sources SET live_at = live_at - 2592000000 /* 30 days */, seen_at = seen_at - 25 * 3600000`)
 	if err := r.inbox.Start(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -112,7 +112,7 @@ func TestAfterALongStop(t *testing.T) {
 func TestAfterALongSilence(t *testing.T) {
 	paid := time.Now().Add(-2 * time.Hour).Format(time.RFC3339)
 	r, s, l := pullingShop(t)
-	r.exec(`UPDATE sources SET live_at = live_at - 30 * 86400000, pulled_at = seen_at - 25 * 3600000`)
+	r.exec(`UPDATE sources SET live_at = live_at - 2592000000 /* 30 days */, pulled_at = seen_at - 25 * 3600000`)
 	l.items = []string{`{"id":1,"paid_at":"` + paid + `"}`}
 	r.pull(s)
 	r.wants("held shop/1 after a stop | ")
@@ -222,11 +222,8 @@ func TestForget(t *testing.T) {
 	if err := r.db.Close(); err != nil {
 		t.Fatal(err)
 	}
-	file, err := os.ReadFile(r.db.Path())
-	if err != nil {
-		t.Fatal(err)
-	}
-	if gone, kept := !strings.Contains(string(file), "lupe@correo"), strings.Contains(string(file), "kept kept"); !gone || !kept {
+	file := storetest.Contents(t, r.db.Path())
+	if gone, kept := !strings.Contains(file, "lupe@correo"), strings.Contains(file, "kept kept"); !gone || !kept {
 		t.Errorf("the address is gone: %t; what was set aside is kept: %t", gone, kept)
 	}
 }

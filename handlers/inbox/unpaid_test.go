@@ -24,7 +24,7 @@ func newAccountShop(t *testing.T) *rig {
 
 func (r *rig) history(want string) {
 	r.t.Helper()
-	if got := r.value(`SELECT group_concat(kind || ' ' || balance, ', ') FROM credit_entries`); got != want || r.count(`SELECT count(*) FROM outbox`) > 0 {
+	if got := r.value(`SELECT string_agg(kind || ' ' || balance, ', ') FROM credit_entries`); got != want || r.count(`SELECT count(*) FROM outbox`) > 0 {
 		r.t.Errorf("history %v, want %s and no refund: %s", got, want, r.outcome())
 	}
 }

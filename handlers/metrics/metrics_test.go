@@ -3,7 +3,6 @@ package metrics
 import (
 	"net/http/httptest"
 	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -13,13 +12,14 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil"
 
 	"comanda/store"
+	"comanda/store/storetest"
 )
 
 func newMetrics(t *testing.T) (*Metrics, *store.DB) {
 	t.Helper()
 	m := New(Options{Targets: map[string]string{store.TicketIssueRefund: "refund"}, Names: []string{"refund"},
 		Build: prometheus.Labels{"version": "test"}})
-	db, err := store.Open(t.Context(), filepath.Join(t.TempDir(), "c.db"), store.Options{Committed: m.Commit})
+	db, err := store.Open(t.Context(), storetest.Path(t), store.Options{Committed: m.Commit})
 	if err != nil {
 		t.Fatal(err)
 	}

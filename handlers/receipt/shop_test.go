@@ -1,13 +1,10 @@
 package receipt
 
 import (
-	"database/sql"
 	"errors"
 	"fmt"
 	"testing"
 	"time"
-
-	_ "modernc.org/sqlite" // plays an outside client
 
 	"comanda/store"
 	"comanda/store/storetest"
@@ -67,14 +64,7 @@ func (s *shop) do(fn func(tx *store.Tx) error) {
 // by is a statement of another client.
 func (s *shop) by(text string, args ...any) {
 	s.t.Helper()
-	db, err := sql.Open("sqlite", "file:"+s.path+"?_pragma=busy_timeout(5000)")
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	defer db.Close()
-	if _, err := db.Exec(text, args...); err != nil {
-		s.t.Fatalf("%s: %v", text, err)
-	}
+	storetest.Exec(s.t, s.path, text, args...)
 }
 
 func (s *shop) story(order string) (story store.Story) {

@@ -76,7 +76,7 @@ func TestChoose(t *testing.T) {
 	choose("nothing", "this closes 1 order, and nothing is sent for them: 3.00 USD", "", "shop/2")
 	choose("accept", "this accepts 1 order: 1.00 USD; 2 left alone", "is not held: a person closed it, and it stays sono shop's system told of such an order: look at the list of those that wait", "shop/4", "shop/2", "shop/9")
 
-	answer, err := db.Query(context.Background(), `SELECT group_concat(idempotency_key || ' ' || payload, '; ' ORDER BY id) FROM outbox`, 1)
+	answer, err := db.Query(context.Background(), `SELECT string_agg(idempotency_key || ' ' || payload, '; ' ORDER BY id) FROM outbox`)
 	want := `refund:shop/1 {"amount":3.00,"currency":"USD","refs":{"payment":"p"}}; refund:shop/3 {"amount":7.50,"currency":"USD"}; inventory:shop/4:A {"sku":"A","quantity":1,"refs":{"variant":"v"}}`
 	if err != nil || fmt.Sprint(answer.Rows[0][0]) != want {
 		t.Errorf("got  %v\nwant %s, %v", answer.Rows, want, err)

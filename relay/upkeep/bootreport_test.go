@@ -9,6 +9,7 @@ import (
 
 	"comanda/relay"
 	"comanda/store"
+	"comanda/store/storetest"
 )
 
 // killed leaves the file as after a kill with n claimed tickets, and arrives as the next process.
@@ -60,7 +61,7 @@ func TestBootReport(t *testing.T) {
 // The report counts tickets that were not resumed, and missing orders.
 func TestBootReportOfAWorseKind(t *testing.T) {
 	db := openFile(t)
-	_, stop := killed(t, db, 3, `INSERT INTO events (event_id, order_id, body, received_at) VALUES ('E', 'O-9', X'', 1)`,
+	_, stop := killed(t, db, 3, `INSERT INTO events (event_id, order_id, body, received_at) VALUES ('E', 'O-9', `+storetest.Blob("")+`, 1)`,
 		`INSERT INTO external_effects_log (effect_key, effect_type, order_id) VALUES ('k', 'refund', 'O'), ('k', 'refund', 'O')`)
 	outside(t, db, `UPDATE outbox SET status = 'review', claim_token = NULL, lease_holder = NULL, lease_ms = NULL WHERE id = 3`)
 	var log syncBuffer

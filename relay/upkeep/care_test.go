@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -16,6 +15,8 @@ import (
 
 	"comanda/relay"
 	"comanda/store"
+	"comanda/store/pgtest"
+	"comanda/store/storetest"
 )
 
 func calendar(t *testing.T, spec string) cron.Schedule {
@@ -70,10 +71,10 @@ var someDay = time.Date(2027, 5, 10, 9, 0, 0, 0, time.UTC)
 
 // A program that is started anew every 50 s runs its hourly task on time all the same.
 func TestTaskRunsThoughRestartsAreFrequent(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "t.db")
+	path := storetest.Path(t)
 	var runs []time.Time
 	for at := someDay.Add(10 * time.Minute); at.Before(someDay.Add(70 * time.Minute)); at = at.Add(50 * time.Second) {
-		db, err := store.Open(t.Context(), path, store.Options{Readers: 1})
+		db, err := storetest.Open(t, path, store.Options{Readers: 1})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -223,7 +224,7 @@ func TestTaskRunsOnceOverProcesses(t *testing.T) {
 	var outs []*bytes.Buffer
 	for range 3 {
 		c, out := exec.Command(os.Args[0]), &bytes.Buffer{}
-		c.Env = append(os.Environ(), "RELAY_TEST_CARE="+db.Path())
+		c.Env = append(os.Environ(), "RELAY_TEST_CARE="+pgtest.Address(t, db.Path()))
 		c.Stdout = out
 		if err := c.Start(); err != nil {
 			t.Fatal(err)
@@ -260,6 +261,7 @@ func TestTaskRunsOnceOverProcesses(t *testing.T) {
 
 // The tasks of a real file: the -wal is empty afterwards, and the planner knows the tables.
 func TestFileTasks(t *testing.T) {
+	pgtest.FileOnly(t, "the -wal")
 	db := openFile(t)
 	put(t, db, 1000)
 	k := newCare(t, db, "30 3 * * *", someDay)

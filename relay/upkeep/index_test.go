@@ -20,7 +20,7 @@ func TestIndexWaitsForAWholeSet(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		db, err := store.Open(t.Context(), path, store.Options{Synchronous: "OFF"})
+		db, err := storetest.Open(t, path, store.Options{Synchronous: "OFF"})
 		check(err)
 		defer db.Close()
 		for n := int64(1); n <= store.IndexSet; n++ {

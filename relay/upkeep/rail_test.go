@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/pgtest"
 )
 
 // An index loses its tickets under a running process. That is a fault for as long as it can't be rebuilt, and a warning
@@ -34,14 +35,16 @@ func TestHiddenTicketsAreTold(t *testing.T) {
 			}
 		}
 		want(railEvery, "")
-		outside(t, db, `DROP INDEX outbox_pending; CREATE INDEX outbox_pending ON outbox (effect_type, due_at, id) WHERE status = 'none';
+		if !db.OnServer() { // only a file's indexes are compared with the table
+			outside(t, db, `DROP INDEX outbox_pending; CREATE INDEX outbox_pending ON outbox (effect_type, due_at, id) WHERE status = 'none';
 			PRAGMA writable_schema = ON; UPDATE sqlite_schema SET sql = replace(sql, 'none', 'pending') WHERE name = 'outbox_pending';
 			CREATE TRIGGER own BEFORE INSERT ON operator_log BEGIN SELECT json('no rebuild'); END`)
-		want(railEvery, "wrong: tickets hidden")
-		outside(t, db, `DROP TRIGGER own`)
-		want(railEvery, "index rebuilt")
-		want(rebuiltWarnsFor, "")
-		outside(t, db, `CREATE TRIGGER own BEFORE UPDATE ON outbox WHEN OLD.id = 1 BEGIN SELECT RAISE(ABORT, 'no'); END`)
+			want(railEvery, "wrong: tickets hidden")
+			outside(t, db, `DROP TRIGGER own`)
+			want(railEvery, "index rebuilt")
+			want(rebuiltWarnsFor, "")
+		}
+		outside(t, db, pgtest.Trigger("own", `BEFORE UPDATE ON outbox`, `OLD.id = 1`, pgtest.Refuse("no")))
 		if c, err := db.Claim(t.Context(), store.ClaimRequest{Limit: 9, Lease: time.Minute, Holder: "h"}); err != nil || len(c.Tickets) != 2 {
 			t.Errorf("%+v, %v", c, err)
 		}

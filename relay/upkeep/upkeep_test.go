@@ -1,7 +1,6 @@
 package upkeep
 
 import (
-	"database/sql"
 	"fmt"
 	"os"
 	"testing"
@@ -20,7 +19,7 @@ func TestMain(m *testing.M) {
 
 func openFile(t *testing.T) *store.DB {
 	t.Helper()
-	db, err := store.Open(t.Context(), storetest.Path(t), store.Options{})
+	db, err := storetest.Open(t, storetest.Path(t), store.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -48,14 +47,7 @@ func put(t *testing.T, db *store.DB, n int) {
 // outside runs a statement as another client of the file would.
 func outside(t *testing.T, db *store.DB, text string) {
 	t.Helper()
-	pool, err := sql.Open("sqlite", "file:"+db.Path()+"?_busy_timeout=5000")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer pool.Close()
-	if _, err := pool.Exec(text); err != nil {
-		t.Fatal(err)
-	}
+	storetest.Exec(t, db.Path(), text)
 }
 
 func zone(t *testing.T, name string) *time.Location {
@@ -71,7 +63,7 @@ func zone(t *testing.T, name string) *time.Location {
 func openRemote(t *testing.T, target string) *store.DB {
 	t.Helper()
 	boot := func() (string, int64) { return "this boot", time.Now().UnixMilli() }
-	db, err := store.Open(t.Context(), storetest.Path(t), store.Options{Boot: boot, Readers: 4, Synchronous: "OFF"})
+	db, err := storetest.Open(t, storetest.Path(t), store.Options{Boot: boot, Readers: 4, Synchronous: "OFF"})
 	if err != nil {
 		t.Fatal(err)
 	}

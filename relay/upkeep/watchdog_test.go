@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/storetest"
 )
 
 // causes lists a watchdog's findings: "cause" for a wedged fault, "(cause)" for one that ends by itself, "?cause" for a
@@ -116,7 +117,7 @@ func TestAlertThoughTheWriterIsWedged(t *testing.T) {
 func TestFullDiskIsTold(t *testing.T) {
 	var used atomic.Int64
 	silent := make(chan struct{})
-	db, err := store.Open(t.Context(), t.TempDir()+"/t.db", store.Options{Space: func(string) (store.Space, error) {
+	db, err := storetest.Open(t, storetest.Path(t), store.Options{Space: func(string) (store.Space, error) {
 		if used.Load() < 0 {
 			<-silent
 		}

@@ -3,11 +3,15 @@ package storetest
 
 import (
 	"database/sql"
+	"fmt"
 	"io"
+	"os"
 	"testing"
+	"time"
 
 	"comanda/store"
 	"comanda/store/internal/filetest"
+	"comanda/store/pgtest"
 )
 
 var template filetest.Template
@@ -29,4 +33,53 @@ func Path(t testing.TB) string {
 func Client(t testing.TB, path string) *sql.DB {
 	t.Helper()
 	return filetest.EitherClient(t, path, store.Client)
+}
+
+// Exec runs statements as another program would.
+func Exec(t testing.TB, path, text string, args ...any) {
+	t.Helper()
+	client := Client(t, path)
+	defer client.Close()
+	filetest.Exec(t, client, text, args...)
+}
+
+// Blob is the SQL literal of some bytes.
+func Blob(bytes string) string { return fmt.Sprintf(pgtest.Either(`X'%x'`, `'\x%x'`), bytes) }
+
+// Open is store.Open for the value of Path or DB.Path. In a synctest bubble the bubble's clock stands for the server's,
+// and no heart beats, since simulated days would cost real round trips.
+func Open(t testing.TB, path string, opt store.Options) (*store.DB, error) {
+	t.Helper()
+	if inBubble := time.Now().Year() < 2020; inBubble && store.IsURL(path) { // a bubble begins in 2000
+		opt.Heartbeat = 365 * 24 * time.Hour
+		if opt.Now == nil {
+			opt.Now = time.Now
+		}
+	}
+	return store.Open(t.Context(), pgtest.Address(t, path), opt)
+}
+
+// Contents returns the bytes of a file and its -wal, which drops this process's locks on it. Of a server it returns the
+// rows of all tables as text.
+func Contents(t testing.TB, path string) (all string) {
+	t.Helper()
+	if !store.IsURL(path) {
+		file, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		wal, _ := os.ReadFile(path + "-wal")
+		return string(file) + string(wal)
+	}
+	client := Client(t, path)
+	filetest.Exec(t, client, `SET bytea_output = escape`)
+	err := client.QueryRow(`SELECT string_agg(format('SELECT %L || one::text FROM %1$I AS one', tablename), ' UNION ALL ')
+		FROM pg_tables WHERE schemaname = current_schema()`).Scan(&all)
+	if err == nil {
+		err = client.QueryRow(`SELECT string_agg(line, ' ') FROM (` + all + `) AS lines (line)`).Scan(&all)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return all
 }

@@ -31,8 +31,8 @@ func Config(change ...func(*source.Config)) source.Config {
 func Outcome(t testing.TB, db *store.DB) string {
 	t.Helper()
 	answer, err := db.Query(t.Context(), `SELECT
-		(SELECT group_concat(replace(trim(state || ' ' || order_id || ' ' || reason), '  ', ' '), '; ' ORDER BY id) FROM deliveries) || ' | ' ||
-		coalesce((SELECT group_concat(idempotency_key || CASE status WHEN 'pending' THEN '' ELSE ' ' || status END, '; ' ORDER BY id) FROM outbox), '')`, 10)
+		(SELECT string_agg(replace(trim(state || ' ' || order_id || ' ' || reason), '  ', ' '), '; ' ORDER BY id) FROM deliveries) || ' | ' ||
+		coalesce((SELECT string_agg(idempotency_key || CASE status WHEN 'pending' THEN '' ELSE ' ' || status END, '; ' ORDER BY id) FROM outbox), '')`)
 	if err != nil {
 		t.Fatal(err)
 	}
