@@ -18,6 +18,9 @@ import (
 
 // Small reports whether CheckFile is quick enough for a start to wait for it.
 func (db *DB) Small() bool {
+	if db.OnServer() {
+		return false
+	}
 	st, err := os.Stat(db.Path())
 	return err == nil && st.Size() <= engine.SmallFile
 }
@@ -72,6 +75,11 @@ func (db *DB) judge(ctx context.Context, v Verified) error {
 }
 
 func (db *DB) markLoss(n int64) {
+	if db.OnServer() {
+		db.MarkDamaged(fmt.Sprintf("the database is damaged and takes no orders: at least %d acknowledged changes are missing, so an order that is sent again "+
+			"could be carried out twice. Restore it (see `comanda help postgres`), or ask the gateway and the warehouse what they did and run `comanda doctor --accept-loss`", n))
+		return
+	}
 	db.MarkDamaged(fmt.Sprintf("the file is damaged and takes no orders: at least %d acknowledged changes are missing, so an order that is sent again "+
 		"could be carried out twice. Stop comanda and put the right file back (see `comanda help file`), or ask the gateway and the warehouse what they did and run `comanda doctor --accept-loss`", n))
 }

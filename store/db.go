@@ -46,8 +46,12 @@ func Open(ctx context.Context, path string, opt Options) (*DB, error) {
 		return nil, err
 	}
 	db := &DB{file: f, opt: f.Options(), wake: make(chan struct{}, 1), asking: make(chan struct{}, 1)}
-	db.alone = !f.HadWAL() && len(locksBeside(f.Path())) == 0
-	db.overwritten.Store(db.behindWatermark(ctx))
+	if !db.OnServer() {
+		db.alone = !f.HadWAL() && len(locksBeside(f.Path())) == 0
+		db.overwritten.Store(db.behindWatermark(ctx))
+	} else if err := db.noteDump(ctx); err != nil {
+		return nil, errors.Join(err, db.Close())
+	}
 	if !opt.MustExist && db.Restored() {
 		if err := db.Update(ctx, (*Tx).deriveRows); err != nil {
 			return nil, errors.Join(fmt.Errorf("take %s back: %w", db.Path(), err), db.Close())

@@ -33,6 +33,9 @@ type Check struct {
 // Examine opens the file at path, runs Doctor and closes it. A file of ours that can't be opened is an answer too: one
 // check that is wrong. A foreign file returns the error of Open (ErrRefused). For machine see Machine.
 func Examine(ctx context.Context, path, machine string, opt Options) ([]Check, error) {
+	if IsURL(path) {
+		opt.Synchronous = "OFF" // a server that does not sync is a finding, not a refusal
+	}
 	db, err := Open(ctx, path, opt)
 	if err != nil {
 		return whyClosed(ctx, path, err)
@@ -50,7 +53,7 @@ func Examine(ctx context.Context, path, machine string, opt Options) ([]Check, e
 
 // whyClosed tells a file of ours that is damaged or locked away from one that was never ours.
 func whyClosed(ctx context.Context, path string, cause error) ([]Check, error) {
-	if ctx.Err() != nil || errors.Is(cause, ErrBusy) || !engine.MayBeOurs(ctx, path) {
+	if ctx.Err() != nil || errors.Is(cause, ErrBusy) || IsURL(path) || !engine.MayBeOurs(ctx, path) {
 		return nil, cause
 	}
 	return []Check{{Name: "open", Level: LevelWrong, Answer: cause.Error(), Detail: "if it was a file of comanda, restore it from a backup"}}, nil
@@ -59,10 +62,15 @@ func whyClosed(ctx context.Context, path string, cause error) ([]Check, error) {
 // Doctor checks the file, the disk under it, the clock, the leases and the invariants. It takes no write lock and removes
 // nothing. An error means that it could not go on, not that something is wrong.
 func (db *DB) Doctor(ctx context.Context) ([]Check, error) {
-	var all []Check
-	for _, check := range []func(context.Context) []Check{
-		db.checkPragmas, db.checkSchema, db.checkIntegrity, db.checkTruth, db.checkTickets, db.checkTargets, db.checkImpossible, db.checkLeases, db.checkStops, db.checkEpoch, db.checkTasks, db.checkDisk, db.checkClock,
-	} {
+	if db.OnServer() {
+		return db.doctorOnServer(ctx)
+	}
+	return runChecks(ctx, db.checkPragmas, db.checkSchema, db.checkIntegrity, db.checkTruth, db.checkTickets, db.checkTargets,
+		db.checkImpossible, db.checkLeases, db.checkStops, db.checkEpoch, db.checkTasks, db.checkDisk, db.checkClock)
+}
+
+func runChecks(ctx context.Context, checks ...func(context.Context) []Check) (all []Check, err error) {
+	for _, check := range checks {
 		all = append(all, check(ctx)...)
 		if err := ctx.Err(); err != nil {
 			return nil, fmt.Errorf("the examination was interrupted: %w", err)
@@ -76,6 +84,9 @@ func (db *DB) Doctor(ctx context.Context) ([]Check, error) {
 // takes: no limit of a read holds for it.
 func (db *DB) ask(ctx context.Context, name, text string, judge func(Answer, *Check)) Check {
 	c := Check{Name: name, SQL: text, Level: LevelOK}
+	if db.OnServer() {
+		c.SQL = forPostgres(text)
+	}
 	a, err := db.QueryWhole(ctx, text)
 	if err != nil {
 		c.Level, c.Answer = LevelWrong, "can't be read: "+err.Error()

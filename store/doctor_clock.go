@@ -17,9 +17,12 @@ const sqlNewest = `SELECT max(t) FROM (SELECT max(received_at) AS t FROM events 
 const clockSlack = 2 * time.Second
 
 func (db *DB) checkClock(ctx context.Context) []Check {
-	now := db.opt.Now()
+	now, clock := db.opt.Now(), judgeClock(ClockSynchronised())
+	if db.OnServer() {
+		clock = judgeServerClock(time.Until(now))
+	}
 	return []Check{
-		judgeClock(ClockSynchronised()),
+		clock,
 		db.ask(ctx, "clock against the newest row", sqlNewest, func(a Answer, c *Check) {
 			newest, err := strconv.ParseInt(firstValue(a), 10, 64)
 			if err != nil {

@@ -24,8 +24,9 @@ UNION ALL SELECT effect_type, status, -count(*) FROM outbox INDEXED BY outbox_as
   WHERE status <> 'pending' AND status <> 'processing' AND status <> 'done' GROUP BY status, effect_type) AS counts
 GROUP BY effect_type, status HAVING sum(n) <> 0;`
 
-	sqlEventUndecided = `SELECT event_id, order_id FROM events WHERE order_id NOT IN (SELECT order_id FROM orders);`
-	sqlOrderInPart    = `SELECT order_id FROM orders AS o WHERE event_id NOT IN (SELECT event_id FROM events) OR ` + lacksTickets + `;`
+	// Not NOT IN, which PostgreSQL answers in quadratic time once the ids outgrow its memory.
+	sqlEventUndecided = `SELECT event_id, order_id FROM events AS e WHERE NOT EXISTS (SELECT 1 FROM orders WHERE order_id = e.order_id);`
+	sqlOrderInPart    = `SELECT order_id FROM orders AS o WHERE NOT EXISTS (SELECT 1 FROM events WHERE event_id = o.event_id) OR ` + lacksTickets + `;`
 )
 
 // Both only where every line that went out is taken back: a compensation. Only these two exclude each other; an effect
@@ -194,6 +195,8 @@ func (db *DB) checkLease(l lease, pid int) Check {
 	c := Check{Name: "lease " + l.token, SQL: sqlLeases, Level: LevelOK}
 	alive, err := db.alive(l.holder)
 	switch {
+	case err != nil && db.OnServer():
+		c.Level, c.Answer = LevelWrong, "its holder's heartbeat can't be read: "+err.Error()
 	case err != nil:
 		c.Level, c.Answer = LevelWrong, fmt.Sprintf("a lease nobody can free: the lock file of its holder %s can't be read: %v", l.holder, err)
 		c.Detail = "make " + db.lockPath(l.holder) + " readable and writable for comanda, or remove it if no comanda runs"

@@ -44,6 +44,9 @@ var (
 // IsDiskFault reports whether err blames the disk or the file rather than the program.
 func IsDiskFault(err error) bool { return engine.IsDiskFault(err) }
 
+// FromServer reports whether err speaks of a PostgreSQL server. Its text then says what to do.
+func FromServer(err error) bool { return engine.FromServer(err) }
+
 // IsDamage reports whether SQLite met a page that it can't read.
 func IsDamage(err error) bool { return engine.IsDamage(err) }
 

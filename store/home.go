@@ -48,8 +48,8 @@ const (
 // MoveIn follows Arrive. It begins an epoch if the file is a copy or is adopted, and records the machine. On another
 // machine's file that is not adopted, and on a copy whose epoch can't be written, this process claims nothing (Grounded).
 func (db *DB) MoveIn(ctx context.Context, h *Holder, machine string, adopt bool) (a Arrival, err error) {
-	if db.OnServer() { // it is at home on every machine
-		return a, db.Update(ctx, (*Tx).takeOver)
+	if db.OnServer() {
+		return db.moveInOnServer(ctx)
 	}
 	inode := db.Inode()
 	err = db.Update(ctx, func(tx *Tx) (err error) {
@@ -97,6 +97,9 @@ func (db *DB) MoveIn(ctx context.Context, h *Holder, machine string, adopt bool)
 // arrival tells a copy from a crash. Both leave a file that says it is in use, but after a crash it is the same file,
 // with a -wal or a lock file beside it.
 func (tx *Tx) arrival(machine string, inode int64) (a Arrival, cause string, err error) {
+	if tx.db.OnServer() {
+		return a, "", nil
+	}
 	var was, usedBy string
 	var wasInode int64
 	if _, err := tx.find(sqlHome, nil, &was, &wasInode, &usedBy); err != nil {
@@ -137,8 +140,12 @@ func (db *DB) Grounded() string {
 	return ""
 }
 
-// Adopt gives the file to a machine, in a new epoch; "" is the machine that starts it next.
+// Adopt gives the file to a machine, in a new epoch; "" is the machine that starts it next. On a server it states that
+// the database was restored.
 func (tx *Tx) Adopt(machine, who string) error {
+	if tx.db.OnServer() {
+		return tx.adoptRestored(who)
+	}
 	n, err := tx.exec(sqlSetMachine, machine)
 	if err == nil && n > 0 {
 		_, err = tx.beginEpoch(byAdoption, 0, who)
@@ -158,7 +165,7 @@ func (db *DB) groundIfForeign(ctx context.Context, machine string) {
 }
 
 func (db *DB) checkEpoch(ctx context.Context) (all []Check) {
-	if why := db.Grounded(); why != "" {
+	if why := db.Grounded(); why != "" && !db.failedOver() {
 		all = append(all, Check{Name: "machine", SQL: sqlHome, Level: LevelWarning, Answer: "no ticket is carried out here", Detail: why})
 	}
 	_ = db.View(ctx, func(tx *Tx) error { // other checks report a file that can't be read

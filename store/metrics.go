@@ -3,6 +3,8 @@ package store
 import (
 	"context"
 	"path/filepath"
+
+	"comanda/store/internal/engine/postgres"
 )
 
 // Depth is how many tickets of one effect type are in one state.
@@ -26,7 +28,17 @@ type Metrics struct {
 	WALBytes      int64
 	ClockBehindMS int64 // see ClockBehind
 	Space         Space
-	At            int64 // Unix milliseconds
+	At            int64          // Unix milliseconds
+	Server        *ServerMetrics // nil for a file; otherwise WALBytes and Space are unknown
+}
+
+// ServerMetrics are the figures of a PostgreSQL server.
+type ServerMetrics struct {
+	Processes      int64 // with a heartbeat
+	Standbys       int64 // connected
+	Synchronous    bool  // commits wait for a standby
+	OldestSnapshot int64 // its age in transactions
+	LostOrders     int64 // in a failover, until the loss is accepted
 }
 
 // Open tickets by effect type, and the first of each, in their partial indexes. The plus keeps SQLite from grouping the
@@ -46,7 +58,11 @@ const sqlEver = `SELECT coalesce(max(CASE name WHEN 'outbox' THEN seq END), 0), 
 // Metrics reads the file in one transaction, and asks the disk, which may keep the caller waiting, how much room it has.
 func (db *DB) Metrics(ctx context.Context, targets ...string) (d Metrics, err error) {
 	err = db.View(ctx, func(tx *Tx) (err error) {
-		d, err = tx.metrics(targets)
+		if d, err = tx.metrics(targets); err == nil && db.OnServer() {
+			s := &ServerMetrics{}
+			d.Server = s
+			_, err = tx.find(postgres.SQLGauges, nil, &s.Processes, &s.Standbys, &s.Synchronous, &s.OldestSnapshot, &s.LostOrders)
+		}
 		return err
 	})
 	if err != nil {

@@ -280,6 +280,9 @@ const beforeRestore = ".before-restore-"
 
 // EarlierFiles returns the paths of the files that restores and upgrades have kept beside this one.
 func (db *DB) EarlierFiles() []string {
+	if db.OnServer() {
+		return nil
+	}
 	all := slices.Concat(withPrefix(db.Path()+beforeRestore), withPrefix(db.Path()+beforeSchema))
 	return slices.DeleteFunc(all, func(path string) bool { return strings.HasSuffix(path, ManifestSuffix) })
 }

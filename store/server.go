@@ -20,6 +20,14 @@ func Redact(db string) string {
 	return db
 }
 
+// CheckURL finds the fault of a PostgreSQL address without connecting. The path of a file has none.
+func CheckURL(db string) error {
+	if !IsURL(db) {
+		return nil
+	}
+	return engine.ReadServerAsItIs(db, forPostgres, func(*sql.DB) error { return nil })
+}
+
 // Client opens a PostgreSQL database as another program would, for proofs and tests. Arguments and values have SQLite's types.
 func Client(url string) (*sql.DB, error) { return postgres.Client(url, forPostgres) }
 

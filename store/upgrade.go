@@ -7,8 +7,10 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 
+	"comanda/schema"
 	"comanda/store/internal/engine"
 )
 
@@ -64,6 +66,9 @@ type Upgrade struct {
 
 // PlanUpgrade reads a file, which may be in use, and changes nothing. It returns ErrRefused as Open does.
 func PlanUpgrade(ctx context.Context, path string, opt Options) (u Upgrade, err error) {
+	if IsURL(path) {
+		return planOnServer(ctx, path, opt)
+	}
 	if path, err = engine.Resolve(path, true); err != nil {
 		return u, err
 	}
@@ -77,6 +82,29 @@ func PlanUpgrade(ctx context.Context, path string, opt Options) (u Upgrade, err 
 		u.Steps, u.Backup = append(u.Steps, step.Name), upgradeBackup(path, u.To)
 	}
 	return u, err
+}
+
+const sqlLastStep = `SELECT max(version) FROM schema_steps`
+
+func planOnServer(ctx context.Context, url string, opt Options) (Upgrade, error) {
+	if opt.Steps == nil {
+		opt.Steps = schema.PostgresSteps
+	}
+	steps, err := opt.Steps()
+	if err != nil {
+		return Upgrade{}, err
+	}
+	u := Upgrade{To: steps[len(steps)-1].Version, Steps: []string{}, Findings: []string{}}
+	unread := engine.ReadServerAsItIs(url, forPostgres, func(c *sql.DB) error { return c.QueryRowContext(ctx, sqlLastStep).Scan(&u.From) })
+	for ; len(steps) > 1 && unread == nil && steps[len(steps)-1].Version > u.From; steps = steps[:len(steps)-1] {
+		u.Steps = slices.Insert(u.Steps, 0, steps[len(steps)-1].Name)
+	}
+	opt.MustExist, opt.Steps = true, func() ([]schema.Step, error) { return steps, nil }
+	db, err := Open(ctx, url, opt) // as the older program would, for the refusals of an empty, foreign or newer database
+	if err != nil {
+		return u, err
+	}
+	return u, errors.Join(unread, db.Close())
 }
 
 // TryUpgrade is PlanUpgrade with a rehearsal: it upgrades and checks a private copy, which needs the backup's room.

@@ -37,8 +37,18 @@ CREATE TABLE heartbeats (
   beat_at  bigint NOT NULL
 );
 
+-- Differs once the tables were loaded from a dump, and is the same on a standby.
+CREATE FUNCTION tables_origin(OUT origin text) LANGUAGE plpgsql SET search_path FROM CURRENT AS $$
+BEGIN
+  SELECT oid || ' ' || 'writer'::regclass::oid INTO origin FROM pg_database WHERE datname = current_database();
+  IF has_function_privilege('public', 'pg_control_system()', 'EXECUTE') THEN
+    origin := origin || ' ' || (pg_control_system()).system_identifier;
+  END IF;
+END $$;
+
 CREATE TABLE server_state (
   id           bigint PRIMARY KEY CHECK (id = 1),
+  origin       text   NOT NULL DEFAULT tables_origin(),
   clock        text   NOT NULL DEFAULT gen_random_uuid(), -- its name, which changes when it jumps
   named_after  bigint NOT NULL DEFAULT 0,                 -- the id in commits at that change
   tickets_gone bigint NOT NULL DEFAULT 0,                 -- deleted from the outbox; ids have gaps, so they can't count tickets

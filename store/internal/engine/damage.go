@@ -58,7 +58,11 @@ func (db *DB) Damage() error {
 	if d := db.damage.unwritten.Load(); d != nil {
 		return *d
 	}
-	return db.seam.damageNote()
+	err := db.seam.damageNote()
+	if err != nil && db.OnServer() {
+		return serverError{error: err}
+	}
+	return err
 }
 
 func (db onFile) damageNote() error {

@@ -44,3 +44,6 @@ func translateServer(err error) error {
 	}
 	return err
 }
+
+// FromServer reports whether err speaks of a PostgreSQL server. Its text then says what to do.
+func FromServer(err error) bool { return errors.As(err, new(serverError)) }

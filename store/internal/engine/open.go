@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -134,6 +135,9 @@ func (db *DB) HadWAL() bool { return db.hadWAL }
 // Options returns the settings of the file, with their defaults filled in.
 func (db *DB) Options() Options { return db.opt }
 
+// otherAddress matches a mistyped URL and libpq's keywords. Neither may become the name of a file, or be repeated.
+var otherAddress = regexp.MustCompile(`\w\w://|(^| )(host|dbname|password)=`)
+
 // Resolve makes path absolute and follows links, so that all processes use the same -wal and lock files. It refuses
 // paths on which SQLite's locks would not hold.
 func Resolve(path string, mustExist bool) (string, error) {
@@ -142,6 +146,9 @@ func Resolve(path string, mustExist bool) (string, error) {
 	}
 	if postgres.IsURL(path) {
 		return "", Refuse("this works on a file, and %s is a PostgreSQL database: see `comanda help postgres`", postgres.Redact(path))
+	}
+	if otherAddress.MatchString(path) {
+		return "", Refuse("--db takes the path of a file, or an address that begins with postgres://")
 	}
 	abs, err := filepath.Abs(path)
 	if err != nil {

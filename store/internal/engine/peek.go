@@ -28,13 +28,16 @@ func (db *DB) Peek(ctx context.Context, text string, to RowWriter) error {
 	if err != nil {
 		return err
 	}
-	if !db.OnServer() {
-		if _, err := r.conn.sql.ExecContext(context.Background(), sqlSortOnDisk); err != nil {
-			return translate(db.endRead(r, err))
-		}
-	}
 	p := &peek{to: to}
 	go db.watchPeek(r, p)
+	if db.OnServer() {
+		err = r.conn.session.CheckQuery(r.ctx, text)
+	} else {
+		_, err = r.conn.sql.ExecContext(context.Background(), sqlSortOnDisk)
+	}
+	if err != nil {
+		return translate(db.endRead(r, err))
+	}
 	return db.queryIn(r, text, nil, p)
 }
 

@@ -14,10 +14,15 @@ import (
 // It may lack the header, the settings, and any part that could not be read from a damaged original.
 
 // Restored reports whether the file was rebuilt by another program and has not been checked since.
-func (db *DB) Restored() bool { return exists(db.path + restoredNote) }
+func (db *DB) Restored() bool { return !db.OnServer() && exists(db.path+restoredNote) }
 
 // RestoreChecked ends Restored.
-func (db *DB) RestoreChecked() error { return removeNote(db.path + restoredNote) }
+func (db *DB) RestoreChecked() error {
+	if !db.Restored() {
+		return nil
+	}
+	return removeNote(db.path + restoredNote)
+}
 
 // noteRestored runs before the writer opens, since the switch to WAL removes the only sign of a .recover.
 func noteRestored(path string, h header, opt Options) error {

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"errors"
 	"fmt"
 	"sync/atomic"
 	"time"
@@ -21,17 +22,26 @@ const (
 type WriterState struct {
 	Doing Doing
 	For   time.Duration
+
+	OnServer bool
+	Away     bool // it is Locked, and its last try did not reach the server
 }
 
 // String is the state in words, for a person.
 func (w WriterState) String() string {
 	took := w.For.Round(time.Second)
-	switch w.Doing {
-	case Locked:
+	switch {
+	case w.Away:
+		return fmt.Sprintf("the database has been out of reach for %s", took)
+	case w.Doing == Locked && w.OnServer:
+		return fmt.Sprintf("the database has not granted its write lock for %s: `comanda doctor` names a client that holds it", took)
+	case w.Doing == Syncing && w.OnServer:
+		return fmt.Sprintf("the database has not confirmed a commit for %s: check the server, its disk and its synchronous standby", took)
+	case w.Doing == Locked:
 		return fmt.Sprintf("the file is busy: another program has held it for %s", took)
-	case Working:
+	case w.Doing == Working:
 		return fmt.Sprintf("a transaction has not come to its end for %s", took)
-	case Syncing:
+	case w.Doing == Syncing:
 		return fmt.Sprintf("the disk has not answered a write for %s", took)
 	}
 	return "the writer is idle"
@@ -64,9 +74,9 @@ func (s *activity) wasLocked(since time.Time, vain bool) {
 func (db *DB) Writer() WriterState {
 	age := time.Since(db.activity.born)
 	now := db.activity.now.Load()
-	state := WriterState{Doing(now & (1<<doingBits - 1)), age - time.Duration(now>>doingBits)}
+	state := WriterState{Doing: Doing(now & (1<<doingBits - 1)), For: age - time.Duration(now>>doingBits), OnServer: db.OnServer()}
 	if since := db.activity.locked.Load(); since != 0 && (state.Doing == Idle || state.Doing == Locked) {
-		state = WriterState{Locked, age - time.Duration(since)}
+		state.Doing, state.For, state.Away = Locked, age-time.Duration(since), errors.Is(db.LastCommit(), ErrAway)
 	}
 	if state.Doing == Idle {
 		state.For = 0

@@ -36,6 +36,18 @@ func (c *Conn) BeginRead(ctx context.Context) (Versions, error) {
 	return versionsIn(all[1]), nil
 }
 
+// CheckQuery refuses a statement that gives no rows, without running it. A read-only transaction allows some that act,
+// such as ANALYZE, LOCK, DO and COPY.
+func (c *Conn) CheckQuery(ctx context.Context, text string) error {
+	return c.use(func() error {
+		described, err := c.session.Prepare(ctx, "", c.rephrase(text), nil)
+		if err == nil && len(described.Fields) == 0 {
+			return refuse("only queries that read are allowed here")
+		}
+		return err
+	})
+}
+
 // Stream runs one query in the open transaction, with the planner's usual freedom, and hands its rows on as they come.
 func (c *Conn) Stream(ctx context.Context, s Statement, head func([]string) error, row func([]any) error) error {
 	p, err := encode(s.Args)
