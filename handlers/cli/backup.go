@@ -43,6 +43,9 @@ type backupCmd struct {
 }
 
 func (c *backupCmd) Run(s *session) error {
+	if err := needsFile(c.DB, "backup", usePgDump); err != nil {
+		return err
+	}
 	if st, err := os.Stat(c.File); err == nil && st.IsDir() {
 		return Usage(fmt.Errorf("%s is a directory: name a new file in it", c.File))
 	}
@@ -89,6 +92,8 @@ func (c *restoreCmd) Run(s *session) error {
 	switch {
 	case c.CaughtUp && (c.File != "" || c.Adopt):
 		return Usage(errors.New("--caught-up stands alone: give it later, when the senders have repeated their old orders"))
+	case store.IsURL(c.DB) && (c.File != "" || !c.CaughtUp && !c.Adopt):
+		return needsFile(c.DB, "restore FILE", usePgRestore)
 	case c.File == "" && !c.CaughtUp && !c.Adopt:
 		return Usage(errors.New("name the backup: `comanda restore FILE`"))
 	case c.File == "":
@@ -138,6 +143,10 @@ func firstIDs(ids []string) string {
 func (c *restoreCmd) afterwards(s *session) error {
 	var says string
 	err := s.update(c.DB, func(tx *store.Tx) error {
+		if c.Adopt && store.IsURL(c.DB) {
+			says = "an epoch begins: start comanda, have the senders repeat their orders since the backup, then run `comanda restore --caught-up`; the old database must stay off"
+			return tx.Adopt("", who())
+		}
 		if c.Adopt && c.Machine != "" {
 			says = fmt.Sprintf("the file belongs to the machine %q: restart comanda there; %s", c.Machine, store.OldBoxOff)
 			return tx.Adopt(store.Machine(c.Machine), who())
@@ -173,7 +182,9 @@ func (c *upgradeCmd) Run(s *session) error {
 	opt, done := s.withProgress()
 	defer done()
 	plan, outcome := store.PlanUpgrade, "was upgraded"
-	if c.Check {
+	if c.Check && store.IsURL(c.DB) {
+		outcome = "is unchanged, and no step was tried; it would be upgraded"
+	} else if c.Check {
 		plan, outcome = store.TryUpgrade, "is unchanged; tried on a copy, it can be upgraded"
 	}
 	u, err := plan(s.ctx, c.DB, opt)
@@ -181,6 +192,9 @@ func (c *upgradeCmd) Run(s *session) error {
 		opt.BeforeUpgrade, u.Backup = store.NoBackup, ""
 	}
 	if err == nil && !c.Check && len(u.Steps) > 0 {
+		if store.IsURL(c.DB) && !c.NoBackup {
+			return needsFile(c.DB, "the backup before an upgrade", usePgDump+", then add --no-backup")
+		}
 		err = s.open(c.DB, opt, func(*store.DB) error { return nil })
 	}
 	switch {
@@ -189,10 +203,10 @@ func (c *upgradeCmd) Run(s *session) error {
 	case c.JSON:
 		return s.json(u)
 	case len(u.Steps) == 0:
-		s.printf("%s is up to date (schema %d)\n", s.show(c.DB), u.To)
+		s.printf("%s is up to date (schema %d)\n", s.show(store.Redact(c.DB)), u.To)
 		return nil
 	}
-	s.printf("%s %s from schema %d to %d\nsteps: %s\n", s.show(c.DB), outcome, u.From, u.To, strings.Join(u.Steps, ", "))
+	s.printf("%s %s from schema %d to %d\nsteps: %s\n", s.show(store.Redact(c.DB)), outcome, u.From, u.To, strings.Join(u.Steps, ", "))
 	if u.Backup != "" {
 		s.printf("the upgrade's backup: %s\n", s.show(u.Backup))
 	}

@@ -25,7 +25,7 @@ type BannerInfo struct {
 	// WebhookURL is that of the address for webhooks alone, or "".
 	WebhookURL string
 	Webhooks   WebhookConfig
-	File       string            // absolute path
+	File       string            // absolute path, or a URL without its secrets
 	Targets    map[string]string // name → "lab" or "real"
 	Words      Words
 	// Throwaway: the file goes when the program stops.
@@ -50,7 +50,7 @@ func Banner(w io.Writer, b BannerInfo) {
 		insecure = b.Words.Text("insecure")
 	}
 	b.URL, b.WebhookURL = fromHere(b.URL), fromHere(b.WebhookURL)
-	_, _ = io.WriteString(w, b.Words.Text("banner", "URL", b.named(b.URL), "Webhooks", b.webhooks(), "Try", b.try(), "Look", b.accessLine(), "File", b.File, "Targets", strings.Join(modes, ", "), "Afresh", b.afresh(), "Insecure", insecure))
+	_, _ = io.WriteString(w, b.Words.Text("banner", "URL", b.named(b.URL), "Webhooks", b.webhooks(), "Try", b.try(), "Look", b.accessLine(), "File", b.File, "OnServer", store.IsURL(b.File), "Targets", strings.Join(modes, ", "), "Afresh", b.afresh(), "Insecure", insecure))
 }
 
 // fromHere is the address under which this machine reaches the server, and is recognised as local.
@@ -116,12 +116,15 @@ func (b BannerInfo) accessLine() string {
 			return b.curl() + " " + b.named(b.URL) + "/api/orders/ORD-2041"
 		}
 	}
-	return "comanda order show ORD-2041 --db " + shellQuote(b.File)
+	return "comanda order show ORD-2041 --db " + dbArgument(b.File)
 }
 
 func (b BannerInfo) afresh() string {
 	if b.Throwaway {
 		return b.Words.Text("afresh-throwaway")
+	}
+	if store.IsURL(b.File) {
+		return b.Words.Text("afresh-server")
 	}
 	return b.Words.Text("afresh", "File", shellQuote(b.File))
 }

@@ -50,7 +50,7 @@ func (e *environment) readFile(k *kong.Context) error {
 		e.problems, err = problems.List, nil
 	}
 	if file != nil && !named {
-		if db, ok := file.Settings["db"]; ok {
+		if db, ok := file.Settings["db"]; ok && !store.IsURL(db.Text()) {
 			err = errors.Join(err, fmt.Errorf("%s line %d: db can't stand here, since this file was found beside the database: leave it out, or name the file by --config", path, db.Line))
 		}
 	}
@@ -81,9 +81,10 @@ func (e *environment) filePath(k *kong.Context, command *kong.Node) (path string
 	return path, false
 }
 
-// besideFile is the default path of a database's settings: shop.toml for shop.db.
+// besideFile is the default path of a database's settings: shop.toml for shop.db, and comanda.toml in the working
+// directory for PostgreSQL.
 func besideFile(db string) string {
-	if db == "" {
+	if db == "" || store.IsURL(db) {
 		db = "comanda.db"
 	}
 	return strings.TrimSuffix(db, filepath.Ext(db)) + ".toml"
@@ -143,7 +144,7 @@ func isSame(f *kong.Flag, setting config.Setting) (bool, error) {
 	if err := f.Mapper.Decode(&kong.DecodeContext{Value: f.Value, Scan: scan}, inFile); err != nil {
 		return false, err
 	}
-	if isPath(f) {
+	if isPath(f) && !store.IsURL(inFile.String()) {
 		given, err := filepath.Abs(f.Target.String())
 		return err == nil && given == inFile.String(), nil
 	}

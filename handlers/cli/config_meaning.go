@@ -12,7 +12,8 @@ import (
 
 // meaning describes the settings as a server would use them.
 type meaning struct {
-	File     string           `json:"file,omitempty"` // "" without one
+	File     string           `json:"file,omitempty"`     // "" without one
+	Database string           `json:"database,omitempty"` // on PostgreSQL, without its secrets
 	Sources  []sourceMeaning  `json:"sources"`
 	Targets  []targetMeaning  `json:"targets"`
 	Rules    []store.Rule     `json:"rules,omitempty"`
@@ -45,6 +46,9 @@ type targetMeaning struct {
 // tell says what a server would do with its settings.
 func (m *meaning) tell(c ServeConfig, targets []string) {
 	m.Sources, m.Targets = []sourceMeaning{}, []targetMeaning{}
+	if store.IsURL(c.DB) {
+		m.Database = store.Redact(c.DB)
+	}
 	for _, one := range c.Sources {
 		m.Sources = append(m.Sources, meaningOf(one))
 	}
@@ -116,10 +120,15 @@ func meaningOf(c source.Config) sourceMeaning {
 
 // explain prints the meaning for a person, problems last.
 func (s *session) explain(m meaning) {
-	if m.File == "" {
+	if m.File == "" && m.Database != "" {
+		s.printf("There is no file of settings: comanda.toml in this directory would be one.\n\n")
+	} else if m.File == "" {
 		s.printf("There is no file of settings: comanda.toml beside comanda.db would be one.\n\n")
 	} else {
 		s.printf("%s\n\n", s.show(m.File))
+	}
+	if m.Database != "" {
+		s.printf("%-22s %s\n", "database", s.show(m.Database))
 	}
 	for _, one := range m.Sources {
 		s.explainSource(one)

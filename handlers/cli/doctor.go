@@ -39,15 +39,14 @@ func (c *doctorCmd) Run(s *session) error {
 		s.doctor(report, c.DB)
 	}
 	if err == nil && !report.OK {
-		return fmt.Errorf("doctor found something wrong with %s (%s): the report says what to do", c.DB, strings.Join(wrong, "; "))
+		return fmt.Errorf("doctor found something wrong with %s (%s): the report says what to do", store.Redact(c.DB), strings.Join(wrong, "; "))
 	}
 	return err
 }
 
 // acceptLoss also takes an older or a restored file, since a backup may be either.
 func (c *doctorCmd) acceptLoss(s *session) error {
-	_, missing := os.Stat(c.DB)
-	return s.open(c.DB, store.Options{Readers: readers, MustExist: missing != nil}, func(db *store.DB) error {
+	return s.open(c.DB, store.Options{Readers: readers, MustExist: store.IsURL(c.DB) || !exists(c.DB)}, func(db *store.DB) error {
 		if err := db.AcceptLoss(s.ctx, who()); err != nil {
 			return err
 		}
@@ -57,6 +56,11 @@ func (c *doctorCmd) acceptLoss(s *session) error {
 		s.printf("%s takes orders\n", s.show(db.Path()))
 		return nil
 	})
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
 }
 
 type doctorReport struct {
@@ -77,7 +81,7 @@ func onFile(detail, db string) string {
 		if strings.HasPrefix(c, "`comanda help") { // takes no file
 			return c
 		}
-		return c + " --db " + shellQuote(db)
+		return c + " --db " + dbArgument(db)
 	})
 }
 

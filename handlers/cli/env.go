@@ -14,6 +14,7 @@ import (
 // environment answers the flags' twins and the settings in the file, and remembers which it answered, so that a
 // complaint about a value can say where the value came from.
 type environment struct {
+	args     []string // the command line
 	values   map[string]string
 	used     map[string]string // flag name → variable, or the line of the file
 	file     *config.File      // nil without one

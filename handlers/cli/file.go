@@ -65,6 +65,9 @@ func (c changed) String() string {
 
 // makeOrUpdate is update for acts that are allowed before the first start: it makes the file that is not there.
 func (s *session) makeOrUpdate(path string, do func(*store.Tx) error) (changed, error) {
+	if store.IsURL(path) {
+		return changed{path: store.Redact(path)}, s.write(path, store.Options{Readers: readers}, do)
+	}
 	_, before := os.Stat(path)
 	err := s.write(path, store.Options{Readers: readers}, do)
 	if absolute, err := filepath.Abs(path); err == nil {

@@ -77,7 +77,7 @@ var errHelp = errors.New("help wanted")
 func (helpFlag) BeforeReset() error { return errHelp }
 
 type fileFlag struct {
-	DB string `name:"db" default:"comanda.db" placeholder:"FILE" help:"The file."`
+	DB string `name:"db" default:"comanda.db" placeholder:"FILE" help:"The file, or a postgres:// address."`
 	configFlag
 }
 

@@ -124,11 +124,14 @@ func (c *forgetCmd) Run(s *session) error {
 			EarlierFiles []string `json:"earlier_files"`
 		}{r, append([]string{}, db.EarlierFiles()...)}
 		elsewhere := "logs and earlier backups may still hold this customer"
+		if db.OnServer() {
+			elsewhere += "; so may PostgreSQL's pages and its WAL (see `comanda help postgres`)"
+		}
 		if len(answer.EarlierFiles) > 0 {
 			elsewhere += "; so may these files, until you delete them (`comanda help forget` says when): " + strings.Join(answer.EarlierFiles, ", ")
 		}
 		if r == (store.ForgetReport{}) {
-			return fmt.Errorf("there is no customer %s in %s, or no longer: check --db, and the id, which for a shop's customer begins with its source, as in shop/207; %s", c.Customer, c.DB, elsewhere)
+			return fmt.Errorf("there is no customer %s in %s, or no longer: check --db, and the id, which for a shop's customer begins with its source, as in shop/207; %s", c.Customer, store.Redact(c.DB), elsewhere)
 		}
 		text := fmt.Sprintf("forgotten: orders %d, other deliveries %d, refused bodies %d, credit limits %d", r.Orders, r.Deliveries, r.Refused, r.Limits)
 		if r.Name || r.Entries > 0 {

@@ -38,7 +38,7 @@ func (c *replayCmd) Run(s *session) error {
 		return err
 	}
 	today := &replay.Today{Sources: settings.Sources, Classes: classify.New(settings.Classify), Rules: settings.Remote.Rules, RemoteCredit: settings.Credit.URL != ""}
-	return store.WithCopy(s.ctx, c.DB, cmp.Or(c.Dir, filepath.Dir(c.DB)), func(db *store.DB) error {
+	return c.open(s, func(db *store.DB) error {
 		if c.All {
 			return c.all(s, today, db, since)
 		}
@@ -48,12 +48,20 @@ func (c *replayCmd) Run(s *session) error {
 		}
 		switch {
 		case errors.Is(err, store.ErrNotFound):
-			return fmt.Errorf("there is no event %s in %s, and no decided order of that id: check --db, and the id", c.Event, c.DB)
+			return fmt.Errorf("there is no event %s in %s, and no decided order of that id: check --db, and the id", c.Event, store.Redact(c.DB))
 		case err != nil:
 			return err
 		}
 		return s.told(c.JSON, r, fmt.Sprintf("order %s, event %s", r.OrderID, r.EventID), func(row func(...string)) { replayRows(r, row) })
 	})
+}
+
+// open gives do a copy of a file. A server is read in place, since a replay writes nothing.
+func (c *replayCmd) open(s *session, do func(*store.DB) error) error {
+	if store.IsURL(c.DB) {
+		return s.open(c.DB, store.Options{Readers: readers, MustExist: true, ReadFor: time.Minute}, do)
+	}
+	return store.WithCopy(s.ctx, c.DB, cmp.Or(c.Dir, filepath.Dir(c.DB)), do)
 }
 
 func replayRows(r replay.Result, row func(...string)) {

@@ -31,6 +31,7 @@ func Run(ctx context.Context, args []string, p Program) int {
 		return p.fail(fmt.Errorf("the command line can't be built: %w", err), env)
 	}
 	args = asMeant(args, topCommands(k))
+	env.args = args
 	kctx, err := k.Parse(args)
 	switch {
 	case errors.Is(err, errHelp):
@@ -97,11 +98,11 @@ func (p Program) finish(err error, env *environment) int {
 }
 
 func (p Program) fail(err error, env *environment) int {
-	text := visible(strings.ReplaceAll(strings.TrimSpace(advice(err)), "\n", "; "), true)
+	text := strings.TrimSpace(advice(err))
 	if env != nil {
-		text = env.blame(text)
+		text = env.blame(env.withoutPasswords(text))
 	}
-	fmt.Fprintf(p.Stderr, "comanda: %s\n", text)
+	fmt.Fprintf(p.Stderr, "comanda: %s\n", visible(strings.ReplaceAll(text, "\n", "; "), true))
 	if isUsage(err) || errors.Is(err, store.ErrRefused) {
 		return p.usageCode()
 	}
@@ -120,6 +121,7 @@ func (p Program) usageCode() int {
 // advice is the error's text with what to do about it, where the error does not say so itself.
 func advice(err error) string {
 	switch {
+	case store.FromServer(err) && !errors.Is(err, store.ErrUnknownOutcome):
 	case errors.Is(err, store.ErrBusy):
 		return "another process is writing to the file and did not make room: try again in a moment (" + err.Error() + ")"
 	case errors.Is(err, store.ErrFull):

@@ -41,11 +41,11 @@ func (c *serveCmd) understood(s *session) (ServeConfig, error) {
 	settings.Webhooks, wrong[6] = c.webhooks()
 	wrong[7] = s.addFile(&settings)
 	settings.Backup, wrong[8] = c.Backup.checked()
-	return settings, errors.Join(wrong[:]...)
+	return settings, errors.Join(append(wrong[:], checkDatabase(c.DB, c.HomeConfig, c.Backup))...)
 }
 
 func (c *relayCmd) Run(s *session) error {
-	if err := c.check(); err != nil {
+	if err := errors.Join(c.check(), checkDatabase(c.DB, c.HomeConfig, BackupConfig{})); err != nil {
 		return err
 	}
 	remote, err := c.remoteFlags.config(s.file, c.Lease)
@@ -83,6 +83,9 @@ func (c *proveCmd) Run(s *session) error {
 func (c *drillCmd) Run(s *session) error {
 	if c.Time < 2*time.Second || c.Time > 24*time.Hour {
 		return Usage(fmt.Errorf("--time %s is not between 2s and 24h", c.Time))
+	}
+	if err := needsFile(c.DB, "drill", "run `comanda doctor`, and rehearse a restore with pg_dump and pg_restore"); err != nil {
+		return err
 	}
 	db, err := absolute(c.DB)
 	if err != nil {

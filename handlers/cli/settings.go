@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/alecthomas/kong"
+
+	"comanda/store"
 )
 
 // Setting is one setting that a process was started with, as it may be shown.
@@ -69,6 +71,9 @@ func shownValue(f *kong.Flag) string {
 // withoutSecret shortens an address by the parts that may hold a password or a token in it. That of a chat's webhook is
 // secret in its path.
 func withoutSecret(flag, value string) string {
+	if store.IsURL(value) {
+		return store.Redact(value)
+	}
 	u, err := url.Parse(value)
 	if err != nil || u.Host == "" {
 		if strings.HasSuffix(flag, "-url") && value != "" {

@@ -23,7 +23,7 @@ type sourceSaveCmd struct {
 // private.
 func (c *sourceSaveCmd) Run(s *session) error {
 	var d store.Delivery
-	err := s.view(c.DB, fmt.Sprintf("there is no delivery %d in %s: see `comanda source list NAME`", c.ID, c.DB), func(tx *store.Tx) (err error) {
+	err := s.view(c.DB, fmt.Sprintf("there is no delivery %d in %s: see `comanda source list NAME`", c.ID, store.Redact(c.DB)), func(tx *store.Tx) (err error) {
 		if d, err = tx.Delivery(c.ID); err != nil || d.Batch == 0 {
 			return err
 		}

@@ -13,7 +13,7 @@ import (
 
 func (c *orderShowCmd) Run(s *session) error {
 	var story store.Story
-	err := s.view(c.DB, fmt.Sprintf("there is no order %s in %s: check --db, and the id, which for a shop's order begins with its source, as in shop/1001", c.Order, c.DB), func(tx *store.Tx) (err error) {
+	err := s.view(c.DB, fmt.Sprintf("there is no order %s in %s: check --db, and the id, which for a shop's order begins with its source, as in shop/1001", c.Order, store.Redact(c.DB)), func(tx *store.Tx) (err error) {
 		story, err = tx.Story(c.Order)
 		return err
 	})
@@ -157,7 +157,7 @@ func effectCount(story store.Story) string {
 func (c *eventShowCmd) Run(s *session) error {
 	var event store.Event
 	var decided *store.Order
-	err := s.view(c.DB, fmt.Sprintf("there is no event %s in %s: check --db, and the id, which for a shop's order begins with its source, as in shop/1001", c.Event, c.DB), func(tx *store.Tx) error {
+	err := s.view(c.DB, fmt.Sprintf("there is no event %s in %s: check --db, and the id, which for a shop's order begins with its source, as in shop/1001", c.Event, store.Redact(c.DB)), func(tx *store.Tx) error {
 		e, ok, err := tx.Event(c.Event)
 		if err != nil {
 			return err

@@ -61,7 +61,7 @@ func (c *ticketShowCmd) Run(s *session) error {
 		Attempts []store.Attempt    `json:"attempts"`
 		Retired  []store.RetiredKey `json:"retired_keys"`
 	}
-	err := s.view(c.DB, fmt.Sprintf("there is no ticket %d in %s: see `comanda tickets list`", c.ID, c.DB), func(tx *store.Tx) (err error) {
+	err := s.view(c.DB, fmt.Sprintf("there is no ticket %d in %s: see `comanda tickets list`", c.ID, store.Redact(c.DB)), func(tx *store.Tx) (err error) {
 		if answer.Ticket, err = tx.Ticket(c.ID); err != nil {
 			return err
 		}

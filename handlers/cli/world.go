@@ -100,5 +100,8 @@ func (c *worldCmd) Run(s *session, line *kong.Context) error {
 	if err != nil {
 		return Usage(err)
 	}
+	if err := needsFile(c.DB, "the world's --db", "give it a path, or leave it out"); err != nil {
+		return err
+	}
 	return call(s, s.program.World, WorldConfig{Addr: c.Addr, DB: c.DB, KeyTTL: c.KeyTTL, Faults: c.Fault, TLS: c.TLS, As: as})
 }

@@ -50,8 +50,13 @@ func Read(path string, flags []Flag) (*File, error) {
 	if mode.Perm()&0o022 != 0 {
 		f.Warnings = append(f.Warnings, fmt.Sprintf("others may write to %s, and so redirect refunds: chmod go-w the file", path))
 	}
+	if mode.Perm()&0o004 != 0 && hasPassword.MatchString(f.Settings["db"].Text()) {
+		f.Warnings = append(f.Warnings, fmt.Sprintf("others may read the database's password in %s: chmod o-r the file, or use PGPASSFILE", path))
+	}
 	return f, err
 }
+
+var hasPassword = regexp.MustCompile(`://[^/]*:.*@|password=`)
 
 // Parse is Read for a text that is taken to stand at an absolute path.
 func Parse(path string, text []byte, flags []Flag) (*File, error) {

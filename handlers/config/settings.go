@@ -134,7 +134,7 @@ func (d *decoder) value(f Flag, value any) (any, error) {
 	default:
 		return nil, fmt.Errorf("must be a text in quotes, a whole number, true or false")
 	}
-	if f.File {
+	if f.File && !(f.Name == "db" && strings.Contains(text, "://")) {
 		text = from(d.dir, text)
 	}
 	if f.List {
