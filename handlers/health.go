@@ -77,6 +77,10 @@ func (s *Server) checkFile() string {
 		return "the file, its -wal or its -shm was removed, moved or replaced; stop the server and put it back"
 	case errors.Is(err, store.ErrOtherSchema):
 		return "another comanda has brought the file up to date; stop this server and start that one"
+	case store.FromServer(err):
+		return serverFault(err)
+	case s.opt.DB.OnServer() && (errors.Is(err, store.ErrTooLong) || errors.Is(err, context.DeadlineExceeded)):
+		return silence(s.opt.DB.Writer(), probeWait)
 	case errors.Is(err, context.DeadlineExceeded):
 		if state := s.opt.DB.Writer(); state.Doing != store.Idle {
 			return state.String()
@@ -87,6 +91,8 @@ func (s *Server) checkFile() string {
 			return "the last commit failed: " + p.Reason
 		}
 		return "the last commit failed; the log says why"
+	case s.opt.DB.OnServer():
+		return ""
 	}
 	if s.opt.DB.Room() != nil {
 		return "the disk is full"
@@ -132,8 +138,16 @@ func (l *fileChecks) ask(find func() string, writer func() store.WriterState) st
 		return under.reason
 	case <-time.After(time.Until(under.began.Add(l.wait))):
 	}
-	if state := writer(); state.Doing != store.Idle {
-		return state.String()
+	return silence(writer(), time.Since(under.began))
+}
+
+// silence words a check that has had no answer for so long.
+func silence(writer store.WriterState, took time.Duration) string {
+	switch {
+	case writer.Doing != store.Idle:
+		return writer.String()
+	case writer.OnServer:
+		return fmt.Sprintf("the database has not answered for %s", took.Round(time.Second))
 	}
-	return fmt.Sprintf("the disk has not answered for %s", time.Since(under.began).Round(time.Second))
+	return fmt.Sprintf("the disk has not answered for %s", took.Round(time.Second))
 }

@@ -19,7 +19,7 @@ type Problem struct {
 	Status int
 	Name   string // the last part of type: "/problems/NAME"
 	Detail string
-	Reason string        // not-now: "busy", "disk-full", "disk" or "credit"
+	Reason string        // not-now: "busy", "disk-full", "disk", "database", "schema" or "credit"
 	State  string        // conflict: the state that stands in the way
 	Faults []order.Fault // invalid-order, invalid-credit
 	// RetryAfter is in seconds; 0 sends no such header.
@@ -93,6 +93,8 @@ func problemOf(err error) *Problem {
 		return notFound("there is no such row")
 	case errors.Is(err, store.ErrUnknownOutcome):
 		return notNow(diskReason(err), 1, "the commit failed and may have been kept or not; send it again: if it was kept the answer will be duplicate", err)
+	case store.FromServer(err):
+		return serverProblem(err)
 	case errors.Is(err, store.ErrFull):
 		return notNow("disk-full", 30, "the disk is full; nothing was kept", err)
 	case errors.Is(err, store.ErrDamaged):
@@ -116,13 +118,41 @@ func problemOf(err error) *Problem {
 		Detail: "something went wrong inside comanda; its log has the details under this request id", cause: err}
 }
 
-// diskReason is the reason behind a commit whose outcome is unknown.
+// serverProblem words a fault of PostgreSQL. The error's own text names hosts and the role, and goes only to the log.
+func serverProblem(err error) *Problem {
+	const nothingKept = "; nothing was kept"
+	switch {
+	case errors.Is(err, store.ErrDamaged):
+		return notNow("disk", 30, "the database lacks acknowledged changes and takes no orders"+nothingKept+", and /readyz says what to do", err)
+	case errors.Is(err, store.ErrFull):
+		return notNow("disk-full", 30, serverFault(err)+nothingKept, err)
+	}
+	return notNow(diskReason(err), 1, serverFault(err)+nothingKept, err)
+}
+
+func serverFault(err error) string {
+	switch {
+	case errors.Is(err, store.ErrFull):
+		return "the disk of the database server is full"
+	case errors.Is(err, store.ErrUnknownOutcome):
+		return "the database did not confirm the last commit: check the server, its disk and its synchronous standby"
+	case errors.Is(err, store.ErrAway):
+		return "the database is out of reach: the log says why"
+	case errors.Is(err, store.ErrBusy):
+		return "another client holds the database: `comanda doctor` names it"
+	}
+	return "the database refuses to write: see the log, or run `comanda doctor`"
+}
+
+// diskReason is the reason behind a write that failed.
 func diskReason(err error) string {
 	switch {
 	case errors.Is(err, store.ErrFull):
 		return "disk-full"
-	case errors.Is(err, store.ErrBusy):
+	case errors.Is(err, store.ErrBusy) && !errors.Is(err, store.ErrAway):
 		return "busy"
+	case store.FromServer(err):
+		return "database"
 	}
 	return "disk"
 }

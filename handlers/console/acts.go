@@ -172,7 +172,7 @@ func (c *Console) act(v *visit) error {
 	}
 	switch s.Report, err = s.act(v).Carry(v.Request().Context(), c.opt.DB); {
 	case errors.Is(err, store.ErrBusy):
-		s.Wrong = "error.busy"
+		s.Wrong = troubleOf(err)
 		return v.askToConfirm(http.StatusServiceUnavailable, s)
 	case err != nil:
 		return actRefusal(err)

@@ -1,6 +1,10 @@
 package console
 
-import "comanda/store"
+import (
+	"net/http"
+
+	"comanda/store"
+)
 
 // Backups makes the server's backups in the background.
 type Backups interface {
@@ -10,6 +14,9 @@ type Backups interface {
 
 // backUp is POST /backup. The backup stays on the server, since it holds every order and the accounts.
 func (c *Console) backUp(v *visit) error {
+	if c.opt.DB.OnServer() {
+		return refusal{http.StatusConflict, "backup.server", ""}
+	}
 	if c.opt.Backups == nil {
 		return store.ErrNotFound
 	}

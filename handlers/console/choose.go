@@ -85,7 +85,7 @@ func (c *Console) choose(v *visit) error {
 	}
 	switch s.Report, err = s.Carry(v.Request().Context(), c.opt.DB); {
 	case errors.Is(err, store.ErrBusy):
-		s.Wrong = "error.busy"
+		s.Wrong = troubleOf(err)
 		return v.askForChoice(http.StatusServiceUnavailable, s)
 	case err != nil:
 		return actRefusal(err)

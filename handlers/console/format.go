@@ -23,7 +23,7 @@ func (l *language) funcs() template.FuncMap {
 		"path": url.PathEscape, "list": func(all ...any) []any { return all }, "visible": visible, "pretty": pretty,
 		"query":  queryWith,
 		"moment": l.moment, "toint64": func(n int) int64 { return int64(n) },
-		"ids": idList, "shell": shellQuoted, "orderpath": orderPath, "receiptpath": receiptPath,
+		"ids": idList, "shell": shellQuoted, "db": dbArgument, "orderpath": orderPath, "receiptpath": receiptPath,
 		"date": l.date, "minute": l.minute, "datelayout": func() string { return l.region.day },
 		"region": func() region { return l.region }, "regions": regionsOf,
 		"slippath": slipPath, "vendor": vendorName, "vendors": vendors,
@@ -194,4 +194,12 @@ func queryWith(pairs ...any) template.URL {
 		}
 	}
 	return template.URL(q.Encode())
+}
+
+// dbArgument is the value of --db in a command to paste. A URL would either show its password or lack it.
+func dbArgument(db string) string {
+	if store.IsURL(db) {
+		return `"$COMANDA_DB"`
+	}
+	return shellQuoted(db)
 }

@@ -23,12 +23,13 @@ type relaySheet struct {
 	Older      int64 // the number below which the log's next page begins; 0 on the last
 	Now        int64
 	File       string
+	OnServer   bool
 	Shop       string
 	Backup     store.BackupState
 }
 
 func (c *Console) relay(v *visit) error {
-	s := relaySheet{Settings: c.opt.Settings, File: c.opt.DB.Path(), Grounded: c.opt.DB.Grounded()}
+	s := relaySheet{Settings: c.opt.Settings, File: c.opt.DB.Path(), OnServer: c.opt.DB.OnServer(), Grounded: c.opt.DB.Grounded()}
 	first, err := before(v)
 	if err != nil {
 		return err

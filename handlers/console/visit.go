@@ -76,10 +76,8 @@ func (c *Console) page(page func(*visit) error) echo.HandlerFunc {
 		case errors.Is(err, store.ErrNotFound):
 			return v.refuse(refusal{http.StatusNotFound, "error.not_found", ""})
 		}
-		for _, t := range troubles {
-			if errors.Is(err, t.err) {
-				return v.refuse(refusal{http.StatusServiceUnavailable, t.word, ""})
-			}
+		if word := troubleOf(err); word != "" {
+			return v.refuse(refusal{http.StatusServiceUnavailable, word, ""})
 		}
 		return err // the server's error handler answers and logs it
 	}
@@ -92,11 +90,22 @@ var troubles = []struct {
 }{
 	{store.ErrUnknownOutcome, "error.unknown_outcome"}, // first: the others may be its cause
 	{store.ErrTooLong, "error.too_long"},
+	{store.ErrAway, "error.away"},
 	{store.ErrBusy, "error.busy"},
 	{store.ErrFull, "error.full"},
 	{store.ErrMoved, "error.moved"},
 	{store.ErrOtherSchema, "error.other_schema"},
 	{store.ErrClosed, "error.closed"},
+}
+
+// troubleOf is the message of one of the troubles, or "".
+func troubleOf(err error) string {
+	for _, t := range troubles {
+		if errors.Is(err, t.err) {
+			return t.word
+		}
+	}
+	return ""
 }
 
 // who names the visitor in the operator log.

@@ -54,6 +54,11 @@ var metrics = []struct {
 	{"wal_bytes", "Size of the WAL.", nil},
 	{"disk_free_bytes", "Free room on the file's disk.", nil},
 	{"disk_size_bytes", "Size of the file's disk.", nil},
+	{"postgres_processes", "Servers and relays with a heartbeat.", nil},
+	{"postgres_standbys", "Standbys that are connected to the primary.", nil},
+	{"postgres_synchronous", "1 if commits wait for a standby.", nil},
+	{"postgres_oldest_snapshot_transactions", "Age of the oldest snapshot, behind which dead rows stay.", nil},
+	{"postgres_lost_orders", "Acknowledged orders that a failover has lost, until the loss is accepted.", nil},
 	{"clock_behind_seconds", "How far the clock stands before the file's newest row.", nil},
 	{"clock_synchronised", "1 if the kernel says that something keeps the clock right; missing where that can't be told.", nil},
 	{"writer_busy_seconds", "How long this process's writer has been about one thing.", nil},
@@ -91,7 +96,7 @@ func (f *file) Collect(ch chan<- prometheus.Metric) {
 	}
 	gauge("writer_busy_seconds", f.db.Writer().For.Seconds())
 	gauge("last_commit_failed", truth(f.db.LastCommit() != nil))
-	if ok, err := store.ClockSynchronised(); err == nil {
+	if ok, err := store.ClockSynchronised(); err == nil && !f.db.OnServer() { // there the clock is another machine's
 		gauge("clock_synchronised", truth(ok))
 	}
 	d, ok := f.current()
@@ -110,9 +115,17 @@ func (f *file) Collect(ch chan<- prometheus.Metric) {
 		gauge("relay_last_pass_seconds", float64(slices.Max(d.PassAges))/1000, "oldest")
 	}
 	gauge("database_bytes", float64(d.DatabaseBytes))
-	gauge("wal_bytes", float64(d.WALBytes))
-	gauge("disk_free_bytes", float64(d.Space.Free))
-	gauge("disk_size_bytes", float64(d.Space.Total))
+	if s := d.Server; s != nil {
+		gauge("postgres_processes", float64(s.Processes))
+		gauge("postgres_standbys", float64(s.Standbys))
+		gauge("postgres_synchronous", truth(s.Synchronous))
+		gauge("postgres_oldest_snapshot_transactions", float64(s.OldestSnapshot))
+		gauge("postgres_lost_orders", float64(s.LostOrders))
+	} else {
+		gauge("wal_bytes", float64(d.WALBytes))
+		gauge("disk_free_bytes", float64(d.Space.Free))
+		gauge("disk_size_bytes", float64(d.Space.Total))
+	}
 	gauge("clock_behind_seconds", float64(d.ClockBehindMS)/1000)
 	f.depths(d, gauge)
 	for _, t := range d.Targets {

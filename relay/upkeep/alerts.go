@@ -174,6 +174,8 @@ func (a *Alerts) withoutFile(ctx context.Context, err error) {
 	switch {
 	case errors.Is(err, store.ErrFull):
 		now[causeFull] = "orders are refused for now and nothing that was accepted is lost: free some space"
+	case store.FromServer(err) && ctx.Err() == nil:
+		now[causeDatabase] = "PostgreSQL is out of reach or takes no write, so orders are refused: the log says why"
 	case err != nil && ctx.Err() == nil && !errors.Is(err, store.ErrClosed):
 		now[causeDatabase] = "the file can't be read or written: the log says why"
 	}

@@ -29,7 +29,11 @@ const (
 )
 
 // NewBackups keeps backups in dir. Without a dir there is no schedule, and requested backups lie beside the file.
+// For PostgreSQL it makes none.
 func NewBackups(db *store.DB, dir string, every time.Duration, keep int, log *slog.Logger) *Backups {
+	if db.OnServer() {
+		return &Backups{asked: make(chan struct{}, 1)}
+	}
 	if dir == "" {
 		dir, every = filepath.Dir(db.Path()), 0
 	}
@@ -72,6 +76,9 @@ func (b *Backups) Troubles() (causes, details []string) {
 
 // Run works until ctx ends. It does not wait for a disk that hangs: an unfinished backup harms nothing.
 func (b *Backups) Run(ctx context.Context) {
+	if b.series.DB == nil {
+		return
+	}
 	done := make(chan struct{})
 	go func() { defer close(done); b.loop(ctx) }()
 	<-ctx.Done()

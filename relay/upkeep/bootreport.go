@@ -103,6 +103,12 @@ func (b *BootReport) words(began time.Time, found store.Verified, resumed, parke
 		return line + " · THE FILE IS DAMAGED: " + found.Damage
 	case found.Lost+b.Stop.Missing > 0:
 		line += fmt.Sprintf(" · acknowledged lost AT LEAST %d (checked)", found.Lost+b.Stop.Missing)
+	case b.Copied && b.DB.OnServer():
+		line += " · THE DATABASE WAS LOADED FROM A DUMP, and may have forgotten acknowledged orders and refunds"
+	case b.DB.OnServer() && b.DB.Damage() != nil:
+		line += " · " + b.DB.Damage().Error()
+	case b.DB.OnServer(): // the dead process has left no note of its last commit
+		line += " · acknowledged lost 0 (checked), unless the database has failed over meanwhile"
 	case b.Copied:
 		line += " · THE FILE IS A COPY, and may have forgotten acknowledged orders and refunds"
 	default:
@@ -143,7 +149,7 @@ func inFlight(n, resumed, parked int) string {
 func (b *BootReport) Troubles() (wrong, warnings []Trouble) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if why := b.DB.Grounded(); why != "" {
+	if why := b.DB.Grounded(); why != "" && !(b.DB.OnServer() && b.DB.Damage() != nil) { // a failover's loss is told as damage
 		wrong = append(wrong, Trouble{store.Condition{Cause: "file not adopted", Detail: why}, false})
 	}
 	if b.epoch.Open() {

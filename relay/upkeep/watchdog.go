@@ -29,6 +29,8 @@ type Watchdog struct {
 	space   atomic.Pointer[store.Space] // the disk's last answer
 	damage  atomic.Pointer[error]       // the last answer of DB.Damage, which asks the disk
 	asked   atomic.Pointer[time.Time]   // start of the unanswered question to the disk, or nil
+
+	unreached atomic.Pointer[time.Time] // the same for a server
 }
 
 // Loop is the relay's loop as the watchdog sees it. No method may block.
@@ -55,13 +57,12 @@ func (w *Watchdog) Troubles() (wrong, warnings []Trouble) {
 		limit = writerLimit
 	}
 	writer := w.DB.Writer()
-	if writer.For > limit {
-		cause := map[store.Doing]string{store.Locked: "file held", store.Working: "writer wedged", store.Syncing: "disk silent"}[writer.Doing]
-		wrong = append(wrong, Trouble{store.Condition{Cause: cause, Detail: writer.String()}, writer.Doing != store.Locked})
-	}
-	if asked := w.asked.Load(); asked != nil && time.Since(*asked) > limit && writer.Doing != store.Syncing {
-		wrong = append(wrong, Trouble{store.Condition{Cause: "disk silent",
-			Detail: fmt.Sprintf("the disk has not answered for %s", time.Since(*asked).Round(time.Second))}, false})
+	serverFails := false
+	if writer.OnServer {
+		wrong = w.serverTroubles(writer, limit)
+		serverFails = len(wrong) > 0
+	} else {
+		wrong = w.fileTroubles(writer, limit)
 	}
 	if space := w.space.Load(); space != nil && space.Words() != "" {
 		cause := "disk nearly full"
@@ -77,7 +78,7 @@ func (w *Watchdog) Troubles() (wrong, warnings []Trouble) {
 		warnings = append(warnings, Trouble{store.Condition{Cause: "no ballast", Detail: "no room is kept for a full disk: " + err.Error()}, false})
 	}
 	// A loop that is late because the file can't be written recovers by itself; a restart would not help.
-	waits := w.DB.LastCommit() != nil || writer.Doing == store.Locked
+	waits := w.DB.LastCommit() != nil || writer.Doing == store.Locked || serverFails
 	if w.Loop != nil {
 		for _, late := range w.Loop.Late() {
 			wrong = append(wrong, Trouble{store.Condition{Cause: "relay stalled", Detail: late}, !waits})
@@ -105,6 +106,19 @@ func (w *Watchdog) Troubles() (wrong, warnings []Trouble) {
 		}
 	}
 	return wrong, warnings
+}
+
+// fileTroubles reports a writer or a disk that takes longer than limit.
+func (w *Watchdog) fileTroubles(writer store.WriterState, limit time.Duration) (wrong []Trouble) {
+	if writer.For > limit {
+		cause := map[store.Doing]string{store.Locked: "file held", store.Working: "writer wedged", store.Syncing: "disk silent"}[writer.Doing]
+		wrong = append(wrong, Trouble{store.Condition{Cause: cause, Detail: writer.String()}, writer.Doing != store.Locked})
+	}
+	if asked := w.asked.Load(); asked != nil && time.Since(*asked) > limit && writer.Doing != store.Syncing {
+		wrong = append(wrong, Trouble{store.Condition{Cause: "disk silent",
+			Detail: fmt.Sprintf("the disk has not answered for %s", time.Since(*asked).Round(time.Second))}, false})
+	}
+	return wrong
 }
 
 // WarnOf adds a source of warnings, which returns one detail for each cause. Call it before the watchdog is in use.
@@ -141,6 +155,9 @@ func (w *Watchdog) Run(ctx context.Context) {
 		every = time.Second
 	}
 	go w.watchSpace(ctx, every) // a silent disk blocks this goroutine only
+	if w.DB.OnServer() {
+		go w.watchServer(ctx, every)
+	}
 	told := map[string]bool{}
 	for ctx.Err() == nil {
 		wrong, warnings := w.Troubles()

@@ -1,0 +1,40 @@
+package upkeep
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"comanda/relay/internal/routine"
+	"comanda/store"
+)
+
+// watchServer polls a PostgreSQL server, so that an idle process also notices that it is away. Only the log gets the
+// error, which names hosts and the role.
+func (w *Watchdog) watchServer(ctx context.Context, every time.Duration) {
+	for away := false; ctx.Err() == nil; routine.Sleep(ctx, every) {
+		w.unreached.CompareAndSwap(nil, new(time.Now()))
+		err := w.DB.View(ctx, func(*store.Tx) error { return nil })
+		was := away
+		if away = errors.Is(err, store.ErrAway) || errors.Is(err, store.ErrTooLong); !away {
+			w.unreached.Store(nil)
+		} else if !was {
+			w.Log.Warn("the database does not answer; comanda keeps trying", "error", err)
+		}
+	}
+}
+
+// serverTroubles is fileTroubles for a server. A restart would not bring that back, and would forget the acknowledged
+// commits by which a failover's loss is counted.
+func (w *Watchdog) serverTroubles(writer store.WriterState, limit time.Duration) []Trouble {
+	if since := w.unreached.Load(); since != nil && time.Since(*since) > limit {
+		detail := fmt.Sprintf("the database has been out of reach for %s: check the PostgreSQL server and the network", time.Since(*since).Round(time.Second))
+		return []Trouble{{store.Condition{Cause: "database away", Detail: detail}, false}}
+	}
+	if writer.For <= limit || writer.Away { // watchServer knows whether it still is
+		return nil
+	}
+	cause := map[store.Doing]string{store.Locked: "database held", store.Working: "writer wedged", store.Syncing: "commit unanswered"}[writer.Doing]
+	return []Trouble{{store.Condition{Cause: cause, Detail: writer.String()}, writer.Doing == store.Working}}
+}
