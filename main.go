@@ -174,7 +174,7 @@ func (p program) open(ctx context.Context, c cli.RelayConfig, crashPlan string) 
 	disk := p.disk
 	progress, started := p.service.Starting(a.log)
 	defer started()
-	disk.Committed, disk.Progress = a.metrics.Commit, progress
+	disk.Committed, disk.Progress, disk.Log = a.metrics.Commit, progress, a.log
 	if a.db, err = store.Open(ctx, c.DB, disk); err != nil {
 		return nil, err
 	}

@@ -58,10 +58,10 @@ func (tx *Tx) ageOf(then stamp) (int64, Proof) {
 // ageSince is how old something is that happened at ms of boot; false when that can't be proven.
 func (tx *Tx) ageSince(boot string, ms int64) (age int64, proven bool) {
 	now, nowMS := tx.boot()
-	if boot == "" || boot != now || nowMS < ms {
+	if boot == "" || boot != now || nowMS < ms-tx.db.AgeSlack() {
 		return 0, false
 	}
-	return nowMS - ms, true
+	return max(0, nowMS-ms), true
 }
 
 // processName tells this process from every other one.

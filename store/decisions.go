@@ -55,6 +55,8 @@ type Decision struct {
 	Order   *Order
 	Tickets []NewTicket
 	Draws   bool // the order's amount goes on its customer's account
+	// Delivered says that the sender was answered earlier, when its delivery was kept.
+	Delivered bool
 }
 
 const eventColumns = `event_id, order_id, body, received_at, digest, outcome, differs, seq, source, webhook_id, clock_untrusted`
@@ -122,6 +124,9 @@ func (tx *Tx) Record(d Decision) (int, error) {
 			return 0, err
 		}
 	}
+	if d.Order != nil && !d.Delivered {
+		tx.sql.Decided()
+	}
 	if d.Draws {
 		if err := tx.changeShare(*d.Order, EntryOrder, Key(EntryOrder, d.Order.OrderID), d.Order.Amount); err != nil {
 			return 0, err
@@ -166,7 +171,6 @@ func (tx *Tx) insertOrder(o Order) error {
 	}
 	n, err := tx.exec(sqlInsertOrder, o.OrderID, o.EventID, o.CustomerID, o.Amount, o.Currency, o.Category, o.Priority,
 		o.CreditOK, o.Decision, tx.now, string(o.LineItems), o.CreditSource, seq, o.Unpaid)
-	tx.sql.Decided()
 	return oneRow(n, err, "order", o.OrderID)
 }
 

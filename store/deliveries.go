@@ -79,6 +79,9 @@ func (tx *Tx) KeepDelivery(d Delivery) (fresh bool, err error) {
 	switch {
 	case err != nil:
 	case n > 0:
+		if d.CameBy == ByWebhook && d.Batch == 0 {
+			tx.sql.Delivered()
+		}
 		_, err = tx.exec(sqlKeepBody, string(d.Headers), []byte(d.Body))
 	case d.CameBy == ByWebhook:
 		_, err = tx.exec(sqlCountCopy, d.Source, d.Digest)

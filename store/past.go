@@ -108,6 +108,8 @@ func (tx *Tx) sinceLastByte(u unknownSend) int64 {
 	switch {
 	case boot == "", u.boot == "":
 		return 0
+	case u.boot != boot && tx.db.AgeSlack() > 0: // a server's clock is renamed under running sends
+		return max(0, now-u.timeout-tx.db.AgeSlack())
 	case u.boot != boot:
 		return now
 	case u.ended:

@@ -40,6 +40,7 @@ func (db *DB) TrimCommits(ctx context.Context) error { return db.server().TrimCo
 // holderOnServer is NewHolder with a heartbeat in place of the lock file.
 func (db *DB) holderOnServer(ctx context.Context) (*Holder, error) {
 	h := &Holder{ID: NewToken(), server: db.server()}
+	h.server.OnDeath(db.signal) // the dead holder's tickets can be claimed
 	if err := db.forgetRelays(ctx); err != nil {
 		return nil, err
 	}
@@ -58,5 +59,5 @@ func (tx *Tx) acceptFailover(who string) error {
 	if err := tx.db.server().Writer.AcceptLoss(context.Background()); err != nil {
 		return err
 	}
-	return tx.Log(who, "loss accepted", "", fmt.Sprintf("%d acknowledged orders were lost in a failover", t.LostOrders))
+	return tx.Log(who, "loss accepted", "", fmt.Sprintf("%d acknowledged orders were lost in a failover, and %d deliveries", t.LostOrders, t.LostDeliveries))
 }

@@ -40,7 +40,7 @@ func (s Sale) Record(tx *store.Tx, credit Credit, rules *classify.Rules) error {
 	o := s.Left()
 	o.EventID = event.EventID
 	d := s.Decide(credit.OK)
-	return credit.record(tx, store.Decision{Event: event, Order: Row(o, d, credit.Source, rules), Tickets: d.Tickets})
+	return credit.record(tx, store.Decision{Event: event, Order: Row(o, d, credit.Source, rules), Tickets: d.Tickets, Delivered: true})
 }
 
 // Event is the row of the delivery among the accepted events. A vendor's event id that is missing, or was used for

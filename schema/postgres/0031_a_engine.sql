@@ -24,9 +24,10 @@ CREATE VIEW sequence AS SELECT 1 AS id, (SELECT seq FROM commits ORDER BY id DES
 
 -- Acknowledged commits that a process has missed after a failover, until an operator accepts the loss.
 CREATE TABLE lost_commits (
-  token    bigint PRIMARY KEY, -- of the first
-  commits  bigint NOT NULL,
-  orders   bigint NOT NULL
+  token      bigint PRIMARY KEY, -- of the first
+  commits    bigint NOT NULL,
+  orders     bigint NOT NULL,
+  deliveries bigint NOT NULL DEFAULT 0
 );
 
 CREATE TABLE heartbeats (
@@ -50,6 +51,7 @@ CREATE TABLE server_state (
   id           bigint PRIMARY KEY CHECK (id = 1),
   origin       text   NOT NULL DEFAULT tables_origin(),
   clock        text   NOT NULL DEFAULT gen_random_uuid(), -- its name, which changes when it jumps
+  named_at     bigint NOT NULL DEFAULT now_ms(),
   named_after  bigint NOT NULL DEFAULT 0,                 -- the id in commits at that change
   tickets_gone bigint NOT NULL DEFAULT 0,                 -- deleted from the outbox; ids have gaps, so they can't count tickets
   damage       text   NOT NULL DEFAULT ''                 -- why no order is taken

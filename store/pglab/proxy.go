@@ -26,6 +26,7 @@ type Proxy struct {
 	held    context.Context // done unless Hold is in force
 	delay   time.Duration
 	cutWhen func(toServer bool, data []byte) bool
+	swallow bool // in place of the cut
 }
 
 // NewProxy listens on a free port of the loopback, for the server of a URL.
@@ -73,7 +74,14 @@ func (p *Proxy) Cut() {
 func (p *Proxy) CutWhen(match func(toServer bool, data []byte) bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.cutWhen = match
+	p.cutWhen, p.swallow = match, false
+}
+
+// SwallowWhen is CutWhen without a sign to either end: nothing more gets through that connection.
+func (p *Proxy) SwallowWhen(match func(toServer bool, data []byte) bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.cutWhen, p.swallow = match, true
 }
 
 // Hold is a pulled cable: until release, neither bytes nor the end of a connection get through.
@@ -109,20 +117,21 @@ func (p *Proxy) carry(client net.Conn) {
 		return
 	}
 	defer server.Close()
+	var dead bool // see SwallowWhen; under p.mu
 	for from, to := range map[net.Conn]net.Conn{client: server, server: client} {
 		underWay := make(chan packet, 256)
-		p.running.Go(func() { p.receive(ctx, from, to == server, underWay) })
+		p.running.Go(func() { p.receive(ctx, from, to == server, underWay, &dead) })
 		p.running.Go(func() { deliver(ctx, underWay, to); end() })
 	}
 	<-ctx.Done()
 }
 
-func (p *Proxy) receive(ctx context.Context, from net.Conn, toServer bool, underWay chan<- packet) {
+func (p *Proxy) receive(ctx context.Context, from net.Conn, toServer bool, underWay chan<- packet, dead *bool) {
 	defer close(underWay)
 	buffer := make([]byte, 32<<10)
 	for more := true; more; {
 		n, _ := from.Read(buffer) // 0 at any error
-		next := p.pack(toServer, buffer[:n])
+		next := p.pack(toServer, buffer[:n], dead)
 		select {
 		case underWay <- next:
 			more = len(next.data) > 0
@@ -132,11 +141,17 @@ func (p *Proxy) receive(ctx context.Context, from net.Conn, toServer bool, under
 	}
 }
 
-func (p *Proxy) pack(toServer bool, data []byte) packet {
+func (p *Proxy) pack(toServer bool, data []byte, dead *bool) packet {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.cutWhen != nil && len(data) > 0 && p.cutWhen(toServer, data) {
 		p.cutWhen, data = nil, nil
+		if p.swallow {
+			*dead = true
+		}
+	}
+	if *dead {
+		return packet{} // held for ever
 	}
 	next := packet{bytes.Clone(data), time.Now(), p.held.Done()}
 	if toServer { // one sleep errs less than two

@@ -1,12 +1,30 @@
 package engine
 
+import "comanda/store/internal/engine/postgres"
+
 // BootClock tells which boot of the machine this is and how long it has been up, in milliseconds, time
 // asleep included. Two readings of one boot give an age that no wall clock can falsify. "" means that
 // the machine can't tell, and no age can be proven.
 type BootClock func() (boot string, ms int64)
 
-// Boot reads the clock that measures the ages in this file.
+// Boot reads this machine's clock, for timers and leases.
 func (db *DB) Boot() (boot string, ms int64) { return db.opt.Boot() }
+
+// AgeClock reads the clock that measures the ages in the database: Boot for a file, and the server's own on a server.
+func (db *DB) AgeClock() (boot string, ms int64) {
+	if db.opt.sharedClock {
+		return db.server.Boot()
+	}
+	return db.opt.Boot()
+}
+
+// AgeSlack is how many milliseconds two processes' readings of AgeClock may differ. It is 0 on one machine.
+func (db *DB) AgeSlack() int64 {
+	if db.opt.sharedClock {
+		return postgres.JumpMS
+	}
+	return 0
+}
 
 // moment is one reading of the wall clock and the boot clock together, in milliseconds.
 type moment struct {
@@ -23,9 +41,9 @@ const (
 
 func (db *DB) readClocks() (m moment) {
 	for range togetherTries {
-		_, before := db.opt.Boot()
+		_, before := db.AgeClock()
 		m.wall = db.opt.Now().UnixMilli()
-		if boot, after := db.opt.Boot(); after-before <= togetherMS {
+		if boot, after := db.AgeClock(); after-before <= togetherMS {
 			return moment{m.wall, boot, m.wall - after}
 		}
 	}

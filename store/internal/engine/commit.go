@@ -132,13 +132,14 @@ func (db *DB) gather(first *member) []*member {
 }
 
 // commitGroup runs the members in one transaction, and answers them. A transaction that a server has lost is run again.
-func (db *DB) commitGroup(group []*member) {
+// It returns the answer that they had in common, if any.
+func (db *DB) commitGroup(group []*member) (err error) {
 	defer db.activity.enter(Idle)
-	var err error
 	for try := 0; len(group) > 0 && try < lostTries && (try == 0 || isLost(err)); try++ {
 		group, err = db.tryGroup(group)
 	}
 	answer(group, err)
+	return err
 }
 
 // tryGroup returns the members that are still to be answered, and their answer. If one of them fails the whole is rolled
@@ -202,9 +203,14 @@ func (db *DB) runMembers(tx *Tx, group []*member) (_ []*member, err error) {
 	return group, err
 }
 
+// commitEach runs the members one by one. They share one busy timeout, or a locked table would cost a wait for each.
 func (db *DB) commitEach(group []*member) {
-	for _, alone := range group {
-		db.commitGroup([]*member{alone})
+	giveUp := time.Now().Add(db.opt.BusyTimeout)
+	for i, alone := range group {
+		if err := db.commitGroup([]*member{alone}); errors.Is(err, ErrBusy) && time.Now().After(giveUp) {
+			answer(group[i+1:], err)
+			return
+		}
 	}
 }
 

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"context"
+	"log/slog"
 	"os"
 	"runtime"
 	"time"
@@ -40,6 +41,8 @@ type Options struct {
 
 	// Heartbeat is the pause between a process's signs of life on a server; 0 means 1 s.
 	Heartbeat time.Duration
+	// Log is told of a server's overruled settings, outages and lost commits; nil discards.
+	Log *slog.Logger
 	// Rephrase gives a statement's text for a server; nil changes none. Package store sets it.
 	Rephrase func(text string) string
 
@@ -58,6 +61,8 @@ type Options struct {
 	Ballast bool
 
 	Allocate func(*os.File, int64) error // reserves room for the ballast; nil asks the filesystem
+
+	sharedClock bool // see AgeClock
 }
 
 // WithDefaults fills in the zero fields.
@@ -73,6 +78,9 @@ func (o Options) WithDefaults() Options {
 	}
 	if o.Heartbeat == 0 {
 		o.Heartbeat = time.Second
+	}
+	if o.Log == nil {
+		o.Log = slog.New(slog.DiscardHandler)
 	}
 	if o.Rephrase == nil {
 		o.Rephrase = func(text string) string { return text }

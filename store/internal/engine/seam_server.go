@@ -34,7 +34,7 @@ func openServer(ctx context.Context, url string, given Options) (*DB, error) {
 		steps[i].SQL = mutateSchema(steps[i].SQL)
 	}
 	server, err := postgres.Open(ctx, postgres.Config{URL: url, Steps: steps, Serves: !opt.MustExist, Durable: opt.Synchronous == "FULL",
-		BusyTimeout: opt.BusyTimeout, Heartbeat: opt.Heartbeat, Uptime: uptime(), Rephrase: opt.Rephrase})
+		BusyTimeout: opt.BusyTimeout, Heartbeat: opt.Heartbeat, Uptime: uptime(), Rephrase: opt.Rephrase, Log: opt.Log})
 	if err != nil {
 		return nil, unlessInterrupted(ctx, postgres.Redact(url), translate(err))
 	}
@@ -42,7 +42,7 @@ func openServer(ctx context.Context, url string, given Options) (*DB, error) {
 		opt.Now = server.Now
 	}
 	if given.Boot == nil { // this machine's time service says nothing about that clock
-		opt.Boot, opt.Synchronised = server.Boot, func() (bool, error) { return false, nil }
+		opt.sharedClock, opt.Synchronised = true, func() (bool, error) { return false, nil }
 	}
 	if given.Space == nil { // SQL can't tell
 		opt.Space = func(string) (Space, error) { return Space{}, errors.ErrUnsupported }
@@ -54,6 +54,9 @@ func openServer(ctx context.Context, url string, given Options) (*DB, error) {
 		db.readers <- db.adopt(server.Reader())
 	}
 	go db.commitLoop()
+	if !opt.MustExist { // so that an idle process without a relay also finds the commits that a failover has lost
+		go db.keepPolling(context.Background(), nil, opt.Heartbeat)
+	}
 	return db, nil
 }
 
@@ -115,21 +118,10 @@ func (db onServer) commit(tx *Tx) error {
 		seq, tx.wrote = &tx.next, true
 	}
 	db.activity.enter(Syncing)
-	return translate(db.server.Writer.Commit(tx.ctx, seq, tx.orders))
+	return translate(db.server.Writer.Commit(tx.ctx, seq, tx.counts))
 }
 
-// others replaces a lost session by a write, so that an idle process also finds the commits that a failover has lost.
-func (db onServer) others() (int64, error) {
-	ctx, w := context.Background(), db.server.Writer
-	n, err := w.Others(ctx)
-	if isLost(err) {
-		if _, err = w.Begin(ctx); err == nil {
-			w.Rollback()
-			return w.Others(ctx)
-		}
-	}
-	return n, err
-}
+func (db onServer) others() (int64, error) { return db.server.Writer.Others(context.Background()) }
 
 func (onServer) checkWrite(*Tx) error { return nil }
 func (onServer) checkRead(*Tx) error  { return nil }
@@ -153,9 +145,7 @@ func (db onServer) ownReader(ctx context.Context) (*sql.Conn, func() error, erro
 func (db onServer) damageNote() error {
 	switch t := db.server.Trouble(); {
 	case t.LostCommits > 0:
-		return damaged(fmt.Sprintf("%d acknowledged orders are missing from the database (%d commits), as after a failover to an asynchronous standby. "+
-			"No order is taken and nothing is sent, since it could be carried out twice: run `comanda doctor --accept-loss`, "+
-			"then have the senders repeat their orders", t.LostOrders, t.LostCommits))
+		return damaged(t.Loss())
 	case t.Note != "":
 		return damaged(t.Note)
 	}

@@ -72,8 +72,8 @@ type Tx struct {
 	previous int64 // the sequence when this write began, for behindWAL
 	invited  bool  // see InviteStandby
 	onCommit []func()
-	orders   int      // see Decided
-	stepping *stepper // the member that runs now, if it goes in step
+	counts   postgres.Counts // see Decided and Delivered
+	stepping *stepper        // the member that runs now, if it goes in step
 }
 
 // Now is the transaction's one moment in Unix milliseconds.
@@ -85,8 +85,11 @@ func (tx *Tx) OnCommit(fn func()) { tx.onCommit = append(tx.onCommit, fn) }
 // Wrote notes that a statement with RETURNING has changed a row, which only Exec notices by itself.
 func (tx *Tx) Wrote() { tx.wrote = true }
 
-// Decided counts an order, so that the orders of a commit that a server loses can be told.
-func (tx *Tx) Decided() { tx.orders++ }
+// Decided counts an order that this commit acknowledges, in case a server loses the commit.
+func (tx *Tx) Decided() { tx.counts.Orders++ }
+
+// Delivered is Decided for a mapped source's delivery.
+func (tx *Tx) Delivered() { tx.counts.Deliveries++ }
 
 // Exec runs a statement and returns the number of rows that it changed.
 func (tx *Tx) Exec(text string, args ...any) (int64, error) {

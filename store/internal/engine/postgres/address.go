@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -22,7 +23,8 @@ func IsURL(db string) bool {
 // address is a parsed URL.
 type address struct {
 	config *pgconn.Config
-	schema string // the parameter search_path, or "" for the role's own
+	schema string        // the parameter search_path, or "" for the role's own
+	latest *atomic.Int32 // the host of the latest session, as an index for connect
 }
 
 const connectWithin = 3 * time.Second
@@ -36,7 +38,7 @@ func parseAddress(url string) (address, error) {
 		return address{}, refuse("the address of the database can't be read: write postgres://USER:PASSWORD@HOST:5432/DATABASE, " +
 			"percent-encode signs such as / ? # @ %% in the password, and check the parameters and the files that they name")
 	}
-	a := address{config, config.RuntimeParams["search_path"]}
+	a := address{config, config.RuntimeParams["search_path"], new(atomic.Int32)}
 	delete(config.RuntimeParams, "search_path") // PgBouncer refuses it at a session's start
 	config.RuntimeParams["client_encoding"] = "UTF8"
 	if config.RuntimeParams["application_name"] == "" {
@@ -56,6 +58,40 @@ func parseAddress(url string) (address, error) {
 		return &pgconn.CancelRequestContextWatcherHandler{Conn: c, DeadlineDelay: time.Second}
 	}
 	return a, nil
+}
+
+// connect makes a session on the primary. Of several hosts it tries that of the latest session first: after a failover
+// the old primary may swallow packets, or come back and take writes.
+func (a address) connect(ctx context.Context, onNotice pgconn.NoticeHandler) (*pgconn.PgConn, error) {
+	var errs []error
+	hosts, latest := a.byHost(), int(a.latest.Load())
+	for i := range hosts {
+		at := (latest + i) % len(hosts)
+		hosts[at].OnNotice = onNotice
+		session, err := pgconn.ConnectConfig(ctx, hosts[at])
+		if err == nil {
+			a.latest.Store(int32(at))
+			return session, nil
+		}
+		errs = append(errs, err)
+	}
+	return nil, errors.Join(errs...)
+}
+
+// byHost splits the configuration. A host stands in it twice if it is tried with TLS and without.
+func (a address) byHost() (all []*pgconn.Config) {
+	first := &pgconn.FallbackConfig{Host: a.config.Host, Port: a.config.Port, TLSConfig: a.config.TLSConfig}
+	var c *pgconn.Config
+	for _, f := range append([]*pgconn.FallbackConfig{first}, a.config.Fallbacks...) {
+		if c != nil && c.Host == f.Host && c.Port == f.Port {
+			c.Fallbacks = append(c.Fallbacks, f)
+			continue
+		}
+		c = a.config.Copy()
+		c.Host, c.Port, c.TLSConfig, c.Fallbacks = f.Host, f.Port, f.TLSConfig, nil
+		all = append(all, c)
+	}
+	return all
 }
 
 // String is the URL without secrets.

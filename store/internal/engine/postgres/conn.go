@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"crypto/rand"
 	"database/sql/driver"
 	"errors"
 	"strconv"
@@ -21,6 +22,7 @@ type Conn struct {
 
 	mu       sync.Mutex
 	session  *pgconn.PgConn
+	name     string               // of the session, random: a pooler that swaps sessions must not have another client's statement run
 	prepared map[signature]string // their names
 	changed  bool                 // a statement has changed a row
 	warned   bool                 // the server has sent a warning
@@ -69,17 +71,16 @@ func (c *Conn) connect(ctx context.Context) error {
 	if c.connected() {
 		return nil
 	}
-	config := c.address.config.Copy()
-	config.OnNotice = func(_ *pgconn.PgConn, n *pgconn.Notice) { c.warned = c.warned || n.SeverityUnlocalized == "WARNING" }
-	session, err := pgconn.ConnectConfig(ctx, config)
+	session, err := c.address.connect(ctx, func(_ *pgconn.PgConn, n *pgconn.Notice) { c.warned = c.warned || n.SeverityUnlocalized == "WARNING" })
 	if err != nil {
 		return c.address.whyNotConnected(err)
 	}
-	settings := c.settings
+	c.name = rand.Text()[:10]
+	settings := c.settings + `; SET comanda.session = '` + c.name + `'`
 	if c.address.schema != "" {
 		settings += `; SET search_path = ` + quoteName(c.address.schema)
 	}
-	ctx, cancel := context.WithTimeout(ctx, config.ConnectTimeout)
+	ctx, cancel := context.WithTimeout(ctx, c.address.config.ConnectTimeout)
 	defer cancel()
 	if err := session.Exec(ctx, settings).Close(); err != nil {
 		_ = session.Close(ctx)
@@ -96,13 +97,24 @@ func (c *Conn) use(fn func() error) error {
 	if !c.connected() {
 		return lost(errNoSession)
 	}
+	began := time.Now()
 	if c.patience > 0 {
 		socket := c.session.Conn()
 		defer time.AfterFunc(c.patience, func() { _ = socket.Close() }).Stop()
 	}
 	err := fn()
-	if err != nil && !c.connected() {
+	switch {
+	case err == nil:
+	case !c.connected() && c.patience > 0 && time.Since(began) >= c.patience:
+		return failure{errSilent, Lost}
+	case !c.connected():
 		return lost(err)
+	case sqlState(err) == "26000": // no such prepared statement
+		c.end()
+		return c.address.pooled(Away)
+	case outdated(err):
+		c.end()
+		return failure{err, Lost}
 	}
 	return err
 }
@@ -134,7 +146,7 @@ func (c *Conn) prepare(ctx context.Context, text string, types []rune) (string, 
 	if name := c.prepared[key]; name != "" {
 		return name, nil
 	}
-	name, ids := "s"+strconv.Itoa(len(c.prepared)), make([]uint32, len(types))
+	name, ids := c.name+strconv.Itoa(len(c.prepared)), make([]uint32, len(types))
 	for i, t := range types {
 		ids[i] = uint32(t)
 	}
@@ -184,6 +196,9 @@ func (c *Conn) first(ctx context.Context, all ...Statement) (results []Result, e
 		if err = c.connect(ctx); err == nil {
 			results, err = c.Send(ctx, all...)
 		}
+		if errors.Is(err, errSilent) { // the caller's time is up
+			return nil, failure{err, Away}
+		}
 		if FaultOf(err) != Lost {
 			break
 		}
@@ -223,9 +238,13 @@ func (c *Conn) Rollback() {
 func (c *Conn) Close() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.end()
+	return nil
+}
+
+func (c *Conn) end() {
 	if c.connected() {
 		_ = c.session.Conn().SetDeadline(time.Now().Add(time.Second))
 		_ = c.session.Close(context.Background()) // the server rolls back either way
 	}
-	return nil
 }

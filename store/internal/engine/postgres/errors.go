@@ -36,7 +36,19 @@ func (f failure) Unwrap() error { return f.error }
 func refuse(format string, args ...any) error { return failure{fmt.Errorf(format, args...), Refused} }
 
 func lost(cause error) error {
-	return failure{fmt.Errorf("the connection to PostgreSQL was lost: %w", cause), Lost}
+	return failure{fmt.Errorf("the connection to PostgreSQL was lost (%w): if that goes on, read the server's log", cause), Lost}
+}
+
+var errSilent = errors.New("PostgreSQL has not answered in time: check the network, the server's disk, and its synchronous standby, for which every commit waits")
+
+func (a address) pooled(kind Fault) error {
+	return failure{fmt.Errorf("%s is behind a pooler in transaction mode, such as PgBouncer, which loses a session's settings: connect directly, or set pool_mode = session", a), kind}
+}
+
+// outdated reports whether a migration has changed the columns of a prepared statement.
+func outdated(err error) bool {
+	e, is := errors.AsType[*pgconn.PgError](err)
+	return is && e.Code == "0A000" && e.Routine == "RevalidateCachedQuery"
 }
 
 // sqlState is the server's code of an error, or "": https://www.postgresql.org/docs/15/errcodes-appendix.html.
@@ -72,7 +84,7 @@ func FaultOf(err error) Fault {
 
 // whyNotConnected words the error of a connection that could not be made.
 func (a address) whyNotConnected(err error) error {
-	cause, advice := strings.Join(strings.Fields(err.Error()), " "), "check that the server runs and can be reached from here"
+	cause, advice := strings.Join(strings.Fields(err.Error()), " "), "check that the server runs and can be reached from here, and that its disk is not full"
 	if e, is := errors.AsType[*pgconn.PgError](err); is {
 		cause = e.Message
 	}
@@ -85,6 +97,10 @@ func (a address) whyNotConnected(err error) error {
 		advice = "raise max_connections, or run fewer processes"
 	case code == "53100":
 		advice = "free some space on the server"
+	case code == "57P03":
+		advice = "wait until the server has started; if it does not, read its log and check that its disk is not full"
+	case errors.Is(err, errStandby) && len(a.byHost()) > 1:
+		cause, advice = "only a read-only standby answers", "start the primary, or promote the standby"
 	case errors.Is(err, errStandby):
 		cause, advice = errStandby.Error(), "give the primary's address, or both hosts with a comma between them, or promote the standby"
 	}

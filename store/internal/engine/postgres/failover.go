@@ -2,15 +2,20 @@ package postgres
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"sort"
+	"time"
 )
 
 // commit is a row of commits that this process has acknowledged.
 type commit struct {
 	id, token int64
-	orders    int // that it decided
+	Counts
 }
+
+// Counts are the orders, and the deliveries of mapped sources, whose senders are answered because of a commit.
+type Counts struct{ Orders, Deliveries int32 }
 
 // remembered is how many of its last commits a process can miss, at least.
 const remembered = 100_000
@@ -25,7 +30,7 @@ func (w *Writer) remember(c commit) {
 const (
 	// A commit before the oldest row was trimmed, not lost.
 	sqlKept     = `SELECT $1 < (SELECT min(id) FROM commits) OR EXISTS (SELECT 1 FROM commits WHERE id = $1 AND token = $2)`
-	sqlNoteLoss = `INSERT INTO lost_commits (token, commits, orders) VALUES ($1, $2, $3) ON CONFLICT DO NOTHING`
+	sqlNoteLoss = `INSERT INTO lost_commits (token, commits, orders, deliveries) VALUES ($1, $2, $3, $4) ON CONFLICT DO NOTHING`
 )
 
 // recordLoss ends the open transaction with a row for the acknowledged commits that are missing, as after the promotion
@@ -43,11 +48,12 @@ func (w *Writer) recordLoss(ctx context.Context) (err error) {
 	}
 	var note []Statement
 	if gone := w.acknowledged[kept:]; len(gone) > 0 {
-		orders := 0
+		var sum Counts
 		for _, c := range gone {
-			orders += c.orders
+			sum.Orders += c.Orders
+			sum.Deliveries += c.Deliveries
 		}
-		note = []Statement{{sqlNoteLoss, []any{gone[0].token, len(gone), orders}}}
+		note = []Statement{{sqlNoteLoss, []any{gone[0].token, len(gone), sum.Orders, sum.Deliveries}}}
 	}
 	if _, err = w.commit(ctx, note...); err == nil {
 		w.acknowledged, w.compared = w.acknowledged[:kept], w.session
@@ -55,15 +61,48 @@ func (w *Writer) recordLoss(ctx context.Context) (err error) {
 	return err
 }
 
-// Trouble is the known damage of the database. Its zero value is none.
-type Trouble struct {
-	Note                    string // of SetNote
-	LostCommits, LostOrders int64  // acknowledged by any process, and missing
+// compareAtLast looks for the acknowledged commits before this process forgets them, and warns if it can't.
+func (w *Writer) compareAtLast() {
+	if len(w.acknowledged) == 0 || !w.server.config.Serves {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	last := w.acknowledged[len(w.acknowledged)-1]
+	if _, err := w.Others(ctx); err != nil {
+		w.server.config.Log.Warn("this process stops before it could compare its acknowledged orders with the database. If an asynchronous standby takes over, "+
+			"give the check to `comanda sql` before any comanda starts: 0 means that commits are missing, so ask the targets what they did, then have the senders repeat their orders",
+			"check", fmt.Sprintf("SELECT count(*) FROM commits WHERE id = %d AND token = %d", last.id, last.token), "error", err)
+	}
 }
 
-const sqlTrouble = `SELECT (SELECT damage FROM server_state WHERE id = 1), sum(commits), sum(orders) FROM lost_commits`
+// Trouble is the known damage of the database. Its zero value is none.
+type Trouble struct {
+	Note                                    string // of SetNote
+	LostCommits, LostOrders, LostDeliveries int64  // acknowledged by any process, and missing
+}
 
-func troubleIn(r Result) *Trouble { return &Trouble{r.text(0), r.number(1), r.number(2)} }
+// Loss is the sentence about the lost commits.
+func (t Trouble) Loss() string {
+	deliveries := ""
+	if t.LostDeliveries > 0 {
+		deliveries = fmt.Sprintf(", and %d acknowledged deliveries of mapped sources", t.LostDeliveries)
+	}
+	return fmt.Sprintf("%d acknowledged orders are missing from the database%s (%d commits), as after a failover to an asynchronous standby. "+
+		"No order is taken and nothing is sent, since it could be carried out twice: run `comanda doctor --accept-loss`, "+
+		"then have the senders repeat their orders", t.LostOrders, deliveries, t.LostCommits)
+}
+
+// logLoss logs the loss whenever it has grown, since the processes add their parts one by one.
+func (s *Server) logLoss() {
+	if t := s.Trouble(); s.loggedLoss.Swap(t.LostCommits) < t.LostCommits {
+		s.config.Log.Error(t.Loss())
+	}
+}
+
+const sqlTrouble = `SELECT (SELECT damage FROM server_state WHERE id = 1), sum(commits), sum(orders), sum(deliveries) FROM lost_commits`
+
+func troubleIn(r Result) *Trouble { return &Trouble{r.text(0), r.number(1), r.number(2), r.number(3)} }
 
 // Trouble is as of this process's last write or heartbeat. It does not block.
 func (s *Server) Trouble() Trouble { return *s.trouble.Load() }

@@ -21,6 +21,8 @@ type hearts struct {
 	mu   sync.Mutex      // held during a beat
 	own  map[string]bool // holders in this process
 	seen map[string]heart
+
+	onDeath func()
 }
 
 type heart struct {
@@ -40,6 +42,13 @@ func beatOf(holder string) Statement {
 	return Statement{sqlBeat, []any{holder, processTable(), os.Getpid()}}
 }
 
+// OnDeath has fn called when the heartbeat of another process has ended. fn must be quick.
+func (s *Server) OnDeath(fn func()) {
+	s.hearts.mu.Lock()
+	defer s.hearts.mu.Unlock()
+	s.hearts.onDeath = fn
+}
+
 // Arrive shows from now on that a holder lives.
 func (s *Server) Arrive(ctx context.Context, holder string) error {
 	s.hearts.mu.Lock()
@@ -56,6 +65,7 @@ func (s *Server) Depart(holder string) {
 	s.hearts.mu.Lock()
 	defer s.hearts.mu.Unlock()
 	delete(s.hearts.own, holder)
+	delete(s.hearts.seen, holder)
 	_, _ = s.aside.one(context.Background(), sqlDepart, holder)
 }
 
@@ -124,6 +134,7 @@ func (s *Server) refresh(ctx context.Context) error {
 		return err
 	}
 	s.trouble.CompareAndSwap(known, troubleIn(all[0])) // a reading under the write lock may be newer
+	s.logLoss()
 	for _, row := range all[1].rows {
 		holder, now := row[0].(string), heart{beats: row[1].(int64)}
 		if was, seen := before[holder]; seen && was.beats == now.beats {
@@ -133,7 +144,12 @@ func (s *Server) refresh(ctx context.Context) error {
 			if _, err := s.aside.one(ctx, sqlDepart+` AND beats = $2`, holder, now.beats); err != nil {
 				return err
 			}
-			s.deaths.Add(1)
+			h.onDeath()
+		}
+	}
+	for holder := range before {
+		if _, there := h.seen[holder]; !there { // it has stopped, or another process has found it dead
+			h.onDeath()
 		}
 	}
 	return s.readClock(ctx)

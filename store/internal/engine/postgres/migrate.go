@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"comanda/schema"
 )
@@ -21,17 +22,26 @@ const (
 // The errors of a process that makes the schema just after another one.
 var madeByAnother = []string{"23505", "42P06", "42P07", "42710", "42723"}
 
+// The errors of a step whose table is in use. It must not wait long, since it holds the write lock.
+var heldByAnother = []string{"55P03", "40P01"}
+
+const migrationTries = 4
+
 // migrate applies the missing steps in one transaction.
 func (s *Server) migrate(ctx context.Context) error {
-	c := s.newConn(durableCommits+`; SET statement_timeout = 0; SET lock_timeout = 0`, 0)
+	c := s.newConn(durableCommits+`; SET statement_timeout = 0; SET lock_timeout = 0; SET idle_in_transaction_session_timeout = '10s'`, 0)
 	defer c.Close()
 	if err := c.connect(ctx); err != nil {
 		return err
 	}
 	err := s.applyMissing(ctx, c)
-	if slices.Contains(madeByAnother, sqlState(err)) {
+	for try := 1; try < migrationTries && (slices.Contains(madeByAnother, sqlState(err)) || slices.Contains(heldByAnother, sqlState(err))); try++ {
 		c.Rollback()
+		time.Sleep(s.config.BusyTimeout / 5) // the running processes write meanwhile
 		err = s.applyMissing(ctx, c)
+	}
+	if slices.Contains(heldByAnother, sqlState(err)) {
+		return refuse("%s can't be brought up to date while another client, such as pg_dump, uses its tables, and nothing was changed: start again when that has ended; pg_stat_activity shows it", s)
 	}
 	if sqlState(err) == "42501" || sqlState(err) == "3F000" {
 		return refuse("%s can't be set up (%v): make the role the owner of the database, or of a schema that ?search_path=NAME names", s, err)
@@ -61,6 +71,9 @@ func (s *Server) applyMissing(ctx context.Context, c *Conn) error {
 	if _, err = c.script(ctx, begin); err == nil && !empty {
 		todo, err = s.missing(ctx, c, sqlLock)
 	}
+	if err == nil && !empty {
+		_, err = c.script(ctx, fmt.Sprintf(`SET LOCAL lock_timeout = %d`, max(1, s.config.BusyTimeout.Milliseconds()/5)))
+	}
 	if err != nil {
 		return err
 	}
@@ -69,6 +82,7 @@ func (s *Server) applyMissing(ctx context.Context, c *Conn) error {
 			return fmt.Errorf("schema step %s: %w", step.Name, err)
 		}
 	}
+	c.patience = s.patience()
 	_, err = c.script(ctx, `COMMIT`)
 	return err
 }

@@ -3,6 +3,7 @@ package postgres
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -23,6 +24,7 @@ type Config struct {
 	Heartbeat   time.Duration       // the pause between two beats
 	Uptime      func() int64        // this machine's monotonic clock in milliseconds
 	Rephrase    func(string) string // gives PostgreSQL's text of a statement
+	Log         *slog.Logger
 }
 
 // Server is one process's use of a database. Apart from its Writer, it is safe for concurrent use.
@@ -34,10 +36,11 @@ type Server struct {
 	aside   *Conn // for heartbeats, the clock and notes: one round trip each, outside the write lock
 	clock   clock
 	hearts  hearts
-	deaths  atomic.Int64 // of other processes, that this one has found
 	trouble atomic.Pointer[Trouble]
 	stop    context.CancelFunc
 	running sync.WaitGroup
+
+	loggedLoss atomic.Int64 // in commits
 }
 
 // The settings of sessions. A role or a database may have other defaults for any of them.
@@ -61,7 +64,7 @@ func Open(ctx context.Context, config Config) (*Server, error) {
 		return nil, err
 	}
 	s := &Server{config: config, address: a, clock: clock{uptime: config.Uptime}, stop: func() {}}
-	s.hearts = hearts{own: map[string]bool{}, seen: map[string]heart{}}
+	s.hearts = hearts{own: map[string]bool{}, seen: map[string]heart{}, onDeath: func() {}}
 	s.aside = s.newConn(`SET synchronous_commit = local; SET lock_timeout = '1s'`, connectWithin)
 	s.Writer = s.newWriter()
 	for _, step := range []func(context.Context) error{s.admit, s.migrate, s.refresh} {
@@ -84,6 +87,7 @@ func (s *Server) String() string { return s.address.String() }
 // Close ends the heartbeat and the sessions, except those of readers.
 func (s *Server) Close() error {
 	s.stop()
+	s.Writer.compareAtLast()
 	s.running.Wait()
 	return errors.Join(s.aside.Close(), s.Writer.Close())
 }
@@ -94,7 +98,7 @@ const adviceSyncs = "has fsync or full_page_writes off, so a power cut could los
 
 // admit checks the server on a session without settings, which a pooler would hand to other clients.
 func (s *Server) admit(ctx context.Context) error {
-	c, err := pgconn.ConnectConfig(ctx, s.address.config)
+	c, err := s.address.connect(ctx, nil)
 	if err != nil {
 		return s.address.whyNotConnected(err)
 	}
@@ -113,6 +117,10 @@ func (s *Server) admit(ctx context.Context) error {
 			return refuse("%s %s", s, need.otherwise)
 		}
 	}
+	if set, _ := oneText(ctx, c, `SHOW synchronous_commit`); set == "off" || set == "local" || set == "remote_write" {
+		s.config.Log.Warn("synchronous_commit is " + set + " for this role, which could lose acknowledged orders. comanda overrules that in its own sessions: " +
+			"set it to on for other programs that write to these tables")
+	}
 	return s.checkPooler(ctx, c)
 }
 
@@ -124,7 +132,7 @@ func (s *Server) checkPooler(ctx context.Context, c *pgconn.PgConn) error {
 	if err != nil || before == strconv.Itoa(int(c.PID())) { // a pooler makes that number up
 		return err
 	}
-	other, err := pgconn.ConnectConfig(ctx, s.address.config)
+	other, err := s.address.connect(ctx, nil)
 	if err != nil {
 		return s.address.whyNotConnected(err)
 	}
@@ -136,7 +144,7 @@ func (s *Server) checkPooler(ctx context.Context, c *pgconn.PgConn) error {
 			return s.address.whyNotConnected(err)
 		}
 		if own != before || others == before {
-			return refuse("%s is behind a pooler in transaction mode, such as PgBouncer, which loses a session's settings: connect directly, or set pool_mode = session", s)
+			return s.address.pooled(Refused)
 		}
 	}
 	return nil

@@ -16,6 +16,7 @@ type Writer struct {
 	server *Server
 	newest int64 // the last id in commits when this transaction began
 	own    int64 // how many rows of commits are this process's
+	away   bool  // see logOutage
 
 	acknowledged []commit
 	compared     *pgconn.PgConn // the session on which they were last looked for
@@ -30,17 +31,23 @@ const retryPause = 100 * time.Millisecond
 // newWriter sets the limits of the write lock. A process that is stopped, or cut off, loses it after 2 s, before the
 // others give up.
 func (s *Server) newWriter() *Writer {
-	settings := fmt.Sprintf(`%s; %s; SET idle_in_transaction_session_timeout = '2s'; SET tcp_user_timeout = 4000; SET statement_timeout = 0; SET lock_timeout = %d`,
+	settings := fmt.Sprintf(`%s; %s; SET idle_in_transaction_session_timeout = '2s'; SET tcp_user_timeout = 4000;
+	SET tcp_keepalives_idle = 2; SET tcp_keepalives_interval = 1; SET statement_timeout = 0; SET lock_timeout = %d`,
 		byIndex, durableCommits, max(1, s.config.BusyTimeout.Milliseconds()))
-	return &Writer{Conn: s.newConn(settings, s.config.BusyTimeout+5*time.Second), server: s}
+	return &Writer{Conn: s.newConn(settings, s.patience()), server: s}
 }
 
+// patience is how long the answer to a write may take, its wait for the lock or for a standby included.
+func (s *Server) patience() time.Duration { return s.config.BusyTimeout + 5*time.Second }
+
 // The lock has a statement of its own, since one that waits reads other rows as they were before it waited. The shorter
-// limit is for rows that another client's open transaction holds.
+// limit is for rows that another client's open transaction holds. It lies just above the second after which the server
+// looks for a deadlock.
 const (
 	sqlLock   = sqlVersions + ` FOR UPDATE`
 	sqlNewest = `SELECT max(id) FROM commits`
-	sqlLocked = `SELECT (` + sqlNewest + `), ` + sqlSyncs + `, set_config('lock_timeout', '1s', true)`
+	sqlLocked = `SELECT (` + sqlNewest + `), ` + sqlSyncs + `, set_config('lock_timeout', '1200ms', true),
+	current_setting('comanda.session', true), (SELECT clock FROM server_state WHERE id = 1)`
 	// The sequence is appended to, not updated: beside a long pg_dump every commit would walk all versions of one row.
 	sqlAppend = `INSERT INTO commits (id, seq, token) SELECT id + 1, coalesce($1, seq), $2 FROM commits ORDER BY id DESC LIMIT 1 RETURNING id`
 	sqlFind   = `SELECT id FROM commits WHERE id > $1 AND token = $2 ORDER BY id LIMIT 1`
@@ -49,10 +56,14 @@ const (
 // Begin takes the write lock. On a new session it first records the acknowledged commits that the database has lost.
 func (w *Writer) Begin(ctx context.Context) (Versions, error) {
 	all, err := w.first(ctx, Statement{Text: `BEGIN`}, Statement{Text: sqlLock}, Statement{Text: sqlLocked}, Statement{Text: sqlTrouble})
+	w.logOutage(err)
 	switch {
 	case FaultOf(err) == Away:
 		time.Sleep(retryPause)
 	case err != nil:
+	case all[2].text(3) != w.name: // its settings are another client's
+		_ = w.Close()
+		err = w.address.pooled(Away)
 	case len(all[1].rows) == 0:
 		err = failure{fmt.Errorf("the row of the table writer is gone from %s, so writes can't be ordered: restore the database", w.server), Sick}
 	case all[2].number(1) == 0 && w.server.config.Durable:
@@ -61,6 +72,8 @@ func (w *Writer) Begin(ctx context.Context) (Versions, error) {
 		if err = w.recordLoss(ctx); err == nil {
 			return w.Begin(ctx)
 		}
+	default:
+		err = w.server.followName(ctx, all[2].text(4))
 	}
 	if err != nil {
 		w.Rollback()
@@ -68,17 +81,33 @@ func (w *Writer) Begin(ctx context.Context) (Versions, error) {
 	}
 	w.compared, w.changed, w.newest = w.session, false, all[2].number(0)
 	w.server.trouble.Store(troubleIn(all[3]))
+	w.server.logLoss()
 	return versionsIn(all[1]), nil
 }
 
-// Commit ends the transaction, which has decided so many orders. seq is its last sequence number, or nil if it took none.
+// logOutage logs the beginning and the end of a time without a connection.
+func (w *Writer) logOutage(err error) {
+	switch log := w.server.config.Log; {
+	case err == nil && w.away:
+		w.away = false
+		log.Info("the database is back")
+	case err != nil && !w.away && FaultOf(err) == Away:
+		w.away = true
+		log.Error("the database is out of reach; orders are refused until it is back", "error", err)
+	}
+}
+
+// Commit ends the transaction. seq is its last sequence number, or nil if it took none.
 // After an error nothing was written, unless its kind is Unknown.
-func (w *Writer) Commit(ctx context.Context, seq *int64, orders int) error {
+func (w *Writer) Commit(ctx context.Context, seq *int64, counts Counts) error {
 	if !w.changed && seq == nil {
 		_, err := w.commit(ctx)
+		if errors.Is(err, errSilent) { // another try would wait as long
+			return failure{err, Away}
+		}
 		return err
 	}
-	c := commit{token: rand.Int64(), orders: orders}
+	c := commit{token: rand.Int64(), Counts: counts}
 	all, err := w.commit(ctx, Statement{sqlAppend, []any{seq, c.token}})
 	if err == nil {
 		c.id = all[0].number(0)
@@ -92,7 +121,7 @@ func (w *Writer) Commit(ctx context.Context, seq *int64, orders int) error {
 	return err
 }
 
-var errUnconfirmed = errors.New("the server warned at COMMIT, as it does when its wait for a standby is cancelled")
+var errUnconfirmed = errors.New("the server warned at COMMIT, as it does when its wait for a standby is cancelled: check the synchronous standby")
 
 // commit sends statements and COMMIT. Even a transaction that only took the lock waits for the disk and the synchronous
 // standby, so every row that it has read is durable too.
@@ -124,15 +153,22 @@ func (w *Writer) findOut(ctx context.Context, token int64, cause error) (int64, 
 		case err == nil:
 			return all[0].number(0), nil
 		case time.Now().After(giveUp):
-			return 0, failure{fmt.Errorf("%v; check the server, its disk and its synchronous standby: %v", cause, err), Unknown}
+			return 0, failure{fmt.Errorf("%v; when asked for the outcome: %v", cause, err), Unknown}
 		}
 		time.Sleep(retryPause)
 	}
 }
 
-// Others returns a number that changes when another process or client has committed, or has died. It runs between
-// transactions, and makes no session.
+// Others returns a number that changes when another process or client has committed. It runs between transactions, and
+// on a new session records lost commits as Begin does.
 func (w *Writer) Others(ctx context.Context) (int64, error) {
-	r, err := w.one(ctx, sqlNewest)
-	return r.number(0) - w.own + w.server.deaths.Load(), err
+	all, err := w.first(ctx, Statement{Text: sqlNewest})
+	if w.logOutage(err); err != nil {
+		return 0, err
+	}
+	if w.compared != w.session && len(w.acknowledged) > 0 {
+		_, err = w.Begin(ctx)
+		w.Rollback()
+	}
+	return all[0].number(0) - w.own, err
 }
