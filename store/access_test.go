@@ -3,7 +3,6 @@ package store
 import (
 	"crypto/sha256"
 	"fmt"
-	"path/filepath"
 	"testing"
 	"time"
 )
@@ -21,7 +20,7 @@ type doorFile struct {
 }
 
 func newDoorFile(t *testing.T) *doorFile {
-	f := &doorFile{T: t, path: filepath.Join(t.TempDir(), "comanda.db"), boot: "b1", wall: time.UnixMilli(1_800_000_000_000)}
+	f := &doorFile{T: t, path: newPath(t), boot: "b1", wall: time.UnixMilli(1_800_000_000_000)}
 	f.open()
 	t.Cleanup(func() { _ = f.db.Close() })
 	return f

@@ -15,9 +15,10 @@ const (
 	sqlDoneCount = `SELECT coalesce(sum(n), 0) FROM ticket_counts WHERE status = 'done'`
 )
 
-// Another process may have taken this minute's reading.
+// Another process may have taken this minute's reading. Trimming counts by id, where a sequence would leave a gap at each rollback.
 const (
-	sqlNoteMinute = `INSERT INTO activity (minute, orders, effects) SELECT $1, (` + sqlLastOrder + `), (` + sqlDoneCount + `)
+	sqlNoteMinute = `INSERT INTO activity (id, minute, orders, effects)
+	SELECT (SELECT coalesce(max(id), 0) + 1 FROM activity), $1, (` + sqlLastOrder + `), (` + sqlDoneCount + `)
 	WHERE $1 IS DISTINCT FROM (SELECT minute FROM activity ORDER BY id DESC LIMIT 1)`
 	sqlTrimActivity = `DELETE FROM activity WHERE id <= (SELECT max(id) FROM activity) - 1440`
 )

@@ -13,9 +13,9 @@ func TestRowsOfAnOrder(t *testing.T) {
 	db, other := open(t, path, Options{}), raw(t, path)
 	mustExec(t, other, `INSERT INTO ledger (order_id, effect_key, effect_type, status) SELECT *, 'any', 'done' FROM (VALUES
 		('A', 'refund:A'), ('A', 'inventory:A:1'), ('A', 'inventory:A:~'), ('A', 'inventory:A'), ('A', 'release:A:1'), ('A', 'refund:B'),
-		('A1', 'inventory:A1:1'), ('A:1', 'inventory:A:1:2'), ('A:1', 'inventory:A%3A1:2'), ('B', 'inventory:A:3'), ('ñ', 'inventory:ñ:ü'));
+		('A1', 'inventory:A1:1'), ('A:1', 'inventory:A:1:2'), ('A:1', 'inventory:A%3A1:2'), ('B', 'inventory:A:3'), ('ñ', 'inventory:ñ:ü')) AS keys;
 		INSERT INTO external_effects_log (order_id, effect_key, effect_type) SELECT order_id, effect_key, effect_type FROM ledger;
-		INSERT INTO events (order_id, event_id, body, received_at) SELECT order_id, effect_key, X'', 1 FROM ledger`)
+		INSERT INTO events (order_id, event_id, body, received_at) SELECT order_id, effect_key, `+blob("")+`, 1 FROM ledger`)
 	for id, want := range map[string]int{"A": 6, "A1": 1, "A:1": 2, "B": 1, "ñ": 1} {
 		update(t, db, func(tx *Tx) error {
 			s, err := tx.Story(id)
@@ -28,6 +28,7 @@ func TestRowsOfAnOrder(t *testing.T) {
 }
 
 func TestOrdinaryOrderIsInNoIndexOnItsID(t *testing.T) {
+	pgtest.FileOnly(t, "its pages")
 	db := openNew(t)
 	update(t, db, func(tx *Tx) error {
 		if _, err := tx.InsertTickets(NewTicket{"shop/2", TicketInventorySync, "{}", Key(LedgerInventory, "shop/2", "SKU")}); err != nil {

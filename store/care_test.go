@@ -156,6 +156,7 @@ func TestDoctorTellsOfTasks(t *testing.T) {
 // A table that has grown large is not analysed under the write lock. It loses the statistics of its small days, and no
 // hot statement scans it.
 func TestCareLeavesLargeTablesUnread(t *testing.T) {
+	pgtest.FileOnly(t, "SQLite's plans")
 	db := openNew(t)
 	analysed := func(want int64) {
 		t.Helper()

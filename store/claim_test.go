@@ -150,7 +150,7 @@ func TestCrashesAreChargedToTheBegun(t *testing.T) {
 	wantNumber(t, db, reviewAfter, `SELECT count(*) FROM attempts WHERE outcome = 'crashed' AND ticket_id = $1`, bad)
 	wantNumber(t, db, reviewAfter, `SELECT count(*) FROM attempts WHERE outcome <> 'interrupted'`)
 	// Each of the others has a line for each claim that died under it.
-	wantNumber(t, db, 0, `SELECT count(*) FROM outbox o WHERE id <> $1 AND attempts <> (SELECT count(*) FROM attempts a WHERE a.ticket_id = o.id) + (status IN ('processing', 'done'))`, bad)
+	wantNumber(t, db, 0, `SELECT count(*) FROM outbox o WHERE id <> $1 AND attempts <> (SELECT count(*) FROM attempts a WHERE a.ticket_id = o.id) + CAST(status IN ('processing', 'done') AS INTEGER)`, bad)
 }
 
 // Being stopped is not failing: a released ticket is as it was, but for the claims that it had.
@@ -282,7 +282,7 @@ func TestMostAttempts(t *testing.T) {
 func TestClaimedTicketIsWhole(t *testing.T) {
 	db := openNew(t)
 	id := put(t, db, TicketIssueRefund, 1)[0]
-	mustExec(t, raw(t, db.Path()), `UPDATE outbox SET attempts = 4, failures = 3, lookups = 2, detail = 'a 500', wire_key = 'k', wire_body = x'00'`)
+	mustExec(t, raw(t, db.Path()), `UPDATE outbox SET attempts = 4, failures = 3, lookups = 2, detail = 'a 500', wire_key = 'k', wire_body = `+blob("\x00"))
 	got := claim(t, db, ClaimRequest{Limit: 1}).Tickets[0]
 	row := ticket(t, db, id)
 	want := Ticket{ID: id, AggregateID: row.AggregateID, EffectType: TicketIssueRefund, Payload: row.Payload, Key: row.Key,

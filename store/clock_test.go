@@ -72,7 +72,7 @@ func TestWaitsOutlastAClockThatIsSet(t *testing.T) {
 			if n := claimed(""); n != 50 {
 				t.Errorf("%d claimed when the wait was over, want 50", n)
 			}
-			says := text(t, db, `SELECT group_concat(detail) FROM operator_log WHERE who = 'clock'`)
+			says := text(t, db, `SELECT string_agg(detail, ',') FROM operator_log WHERE who = 'clock'`)
 			if !strings.HasPrefix(says, c.says+"; ") || strings.Contains(says, ",") {
 				t.Errorf("the log says %q", says)
 			}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"comanda/store/internal/filetest"
+	"comanda/store/pgtest"
 )
 
 // Time that passes before or inside a transaction is no step of the clock: nothing is logged and no wait is shifted.
@@ -28,12 +29,12 @@ func TestDelayIsNoClockStep(t *testing.T) {
 	}
 	t.Run("another process holds the write lock", func(t *testing.T) {
 		other, done := raw(t, db.Path()), make(chan error)
-		mustExec(t, other, `BEGIN IMMEDIATE`)
+		release := pgtest.HoldWriteLock(t, other)
 		var now int64
 		go func() { done <- db.Update(t.Context(), func(tx *Tx) error { now = tx.Now(); return tx.followClock() }) }()
 		filetest.WaitFor(t, "the writer to meet the lock", func() bool { return db.Writer().Doing == Locked })
 		want := start + passed.Add(delay)
-		mustExec(t, other, `COMMIT`)
+		release()
 		if err := <-done; err != nil || now != want {
 			t.Errorf("the transaction's time is %d ms old: %v", want-now, err)
 		}

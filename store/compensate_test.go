@@ -185,10 +185,10 @@ func TestCompensationMatrix(t *testing.T) {
 						return nil
 					})
 					s.check(name + ", at the end")
-					wantNumber(t, s.db, 0, `SELECT count(*) FROM (`+sqlNoOrderBothWays[:len(sqlNoOrderBothWays)-1]+`)`)
+					wantNumber(t, s.db, 0, `SELECT count(*) FROM (`+sqlNoOrderBothWays[:len(sqlNoOrderBothWays)-1]+`) AS broken`)
 					if number(t, s.db, `SELECT count(*) FROM outbox WHERE effect_type = 'inventory_release'`) > 0 {
 						mustExec(t, raw(t, s.db.Path()), `DELETE FROM outbox WHERE effect_type = 'inventory_release'; DELETE FROM ledger WHERE effect_key LIKE 'release:%'`)
-						wantNumber(t, s.db, 1, `SELECT count(*) FROM (`+sqlNoOrderBothWays[:len(sqlNoOrderBothWays)-1]+`)`)
+						wantNumber(t, s.db, 1, `SELECT count(*) FROM (`+sqlNoOrderBothWays[:len(sqlNoOrderBothWays)-1]+`) AS broken`)
 					}
 				}
 			}

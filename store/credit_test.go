@@ -6,8 +6,6 @@ import (
 	"os"
 	"testing"
 	"time"
-
-	"comanda/store/internal/filetest"
 )
 
 // drawnOrder is a file with one unpaid order of 100.00 on the account of C-1.
@@ -25,7 +23,7 @@ func drawnOrder(t *testing.T) (*DB, Order) {
 
 func wantDebt(t *testing.T, db *DB, pesos int64) {
 	t.Helper()
-	wantNumber(t, db, pesos, `SELECT coalesce(sum(CAST(balance AS INTEGER)), 0) FROM credit_balances`)
+	wantNumber(t, db, pesos, `SELECT coalesce(sum(CAST(CAST(balance AS NUMERIC) AS BIGINT)), 0) FROM credit_balances`)
 	if a, err := db.Query(t.Context(), sqlNoBalanceWrong); err != nil || len(a.Rows) > 0 {
 		t.Errorf("the invariant finds %v, %v", a.Rows, err)
 	}
@@ -106,7 +104,7 @@ func TestBalanceInvariantSeesAnotherClient(t *testing.T) {
 	for _, change := range []string{`UPDATE credit_balances SET balance = '99.99'`, `DELETE FROM credit_balances`, `DELETE FROM credit_entries`,
 		`UPDATE credit_entries SET amount = '1.00'`, `UPDATE orders SET unpaid = 0`} {
 		db, _ := drawnOrder(t)
-		filetest.Exec(t, filetest.Client(t, db.Path()), change)
+		mustExec(t, raw(t, db.Path()), change)
 		if a, err := db.Query(t.Context(), sqlNoBalanceWrong); err != nil || len(a.Rows) != 1 {
 			t.Errorf("%s: %v, %v", change, a.Rows, err)
 		}
@@ -124,6 +122,11 @@ func TestForgetWaitsForTheBalanceAndErasesTheName(t *testing.T) {
 			t.Fatalf("after a %s: %v", kind, err)
 		}
 	}
+	if db.OnServer() {
+		wantNumber(t, db, 0, `SELECT count(*) FROM pg_tables
+		WHERE CASE WHEN schemaname = current_schema() THEN table_to_xml(tablename::regclass, true, true, '')::text ILIKE '%lupe%' END`)
+		return
+	}
 	noError(t, db.Close())
 	if file, err := os.ReadFile(db.Path()); err != nil || bytes.Contains(bytes.ToLower(file), []byte("lupe")) {
 		t.Errorf("the name is still in the file (%v)", err)
@@ -132,7 +135,7 @@ func TestForgetWaitsForTheBalanceAndErasesTheName(t *testing.T) {
 
 func TestCustomersOfOlderLimits(t *testing.T) {
 	path := migratedPath(t)
-	filetest.Exec(t, filetest.Client(t, path), `INSERT INTO credit_limits VALUES ('Zoe', 'MXN', '1.00', 1), ('Ángel', 'MXN', '1.00', 1), ('Ángel', 'USD', '1.00', 1)`)
+	mustExec(t, raw(t, path), `INSERT INTO credit_limits VALUES ('Zoe', 'MXN', '1.00', 1), ('Ángel', 'MXN', '1.00', 1), ('Ángel', 'USD', '1.00', 1)`)
 	update(t, open(t, path, Options{Readers: 1}), func(tx *Tx) error {
 		found, _ := tx.FindCustomer("angel")
 		next, _ := tx.Customers(CustomerQuery{After: "Ángel", Limit: 5})

@@ -109,7 +109,7 @@ func TestFourProcessesMakeOneFile(t *testing.T) {
 		c.hear()
 	}
 	for range testrun.Size(2, 10) {
-		path := newPath(t)
+		path := emptyPath(t)
 		for _, c := range all {
 			c.say(path)
 		}

@@ -69,7 +69,7 @@ func TestRecordIsReadBack(t *testing.T) {
 	if err != nil {
 		t.Error(err)
 	}
-	wantNumber(t, db, 3, `SELECT count(DISTINCT seq) FROM (SELECT seq FROM events UNION ALL SELECT seq FROM orders UNION ALL SELECT seq FROM outbox)`)
+	wantNumber(t, db, 3, `SELECT count(DISTINCT seq) FROM (SELECT seq FROM events UNION ALL SELECT seq FROM orders UNION ALL SELECT seq FROM outbox) AS taken`)
 	wantNumber(t, db, 3, `SELECT value FROM sequence`)
 }
 
@@ -169,7 +169,7 @@ func TestRefusedBodiesAreBounded(t *testing.T) {
 	wantNumber(t, db, RefusedBytes, `SELECT max(length(body)) FROM refused_bodies`)
 	wantNumber(t, db, (refusedKept+9)*5, `SELECT max(body_bytes) FROM refused_bodies`)
 	wantNumber(t, db, 1, `SELECT count(*) FROM refused_bodies WHERE event_id = 'E' AND body_bytes = 0`)
-	wantNumber(t, db, 11, `SELECT min(detail + 0) FROM refused_bodies WHERE event_id IS NULL`)
+	wantNumber(t, db, 11, `SELECT min(CAST(detail AS BIGINT)) FROM refused_bodies WHERE event_id IS NULL`)
 }
 
 // The timeline of an order runs by the one sequence, even when the clock goes backwards.

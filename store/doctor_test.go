@@ -2,7 +2,6 @@ package store
 
 import (
 	"context"
-	"database/sql"
 	"errors"
 	"os"
 	"path/filepath"
@@ -10,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store/internal/engine"
+	"comanda/store/pgtest"
 )
 
 func doctored(t *testing.T, db *DB) map[string]Check {
@@ -31,6 +30,9 @@ func doctored(t *testing.T, db *DB) map[string]Check {
 
 func patient(t *testing.T) *DB {
 	t.Helper()
+	if pgtest.On() {
+		return openNew(t)
+	}
 	dir := filepath.Join(t.TempDir(), "data")
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		t.Fatal(err)
@@ -46,10 +48,7 @@ func patient(t *testing.T) *DB {
 // byHand runs statements the way another client would.
 func byHand(t *testing.T, path string, statements ...string) {
 	t.Helper()
-	other, err := sql.Open(engine.DriverName, path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	other := raw(t, path)
 	defer other.Close()
 	for _, s := range statements {
 		if _, err := other.Exec(s); err != nil {
@@ -90,6 +89,9 @@ func TestDoctorSeesEachInvariantViolated(t *testing.T) {
 			`PRAGMA foreign_keys = OFF; INSERT INTO attempts (ticket_id, claim_token, begun_at) VALUES (77, 'x', 1)`}},
 	} {
 		t.Run(violation.name, func(t *testing.T) {
+			if violation.check == "foreign keys" {
+				pgtest.FileOnly(t, "checks that a client switches off")
+			}
 			db := patient(t)
 			byHand(t, db.Path(), violation.statements...)
 			for name, c := range doctored(t, db) {
@@ -109,8 +111,8 @@ func TestDoctorWarnsOfWhatWaits(t *testing.T) {
 	byHand(t, db.Path(), insertTicket,
 		`INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, status, processed_at) VALUES ('O', 'x', '{}', 'k1', 'dead', 1)`,
 		`INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, status) VALUES ('O', 'x', '{}', 'k2', 'review')`,
-		`INSERT INTO refused_bodies (received_at, problem, detail, body, body_bytes) VALUES (1, 'bad-json', 'x', X'00', 1)`,
-		`INSERT INTO events (event_id, order_id, body, received_at, differs) VALUES ('E', 'O', X'7B7D', 1, '["amount"]')`,
+		`INSERT INTO refused_bodies (received_at, problem, detail, body, body_bytes) VALUES (1, 'bad-json', 'x', `+blob("\x00")+`, 1)`,
+		`INSERT INTO events (event_id, order_id, body, received_at, differs) VALUES ('E', 'O', `+blob("{}")+`, 1, '["amount"]')`,
 		`UPDATE relay_state SET paused = 1`)
 	checks := doctored(t, db)
 	for _, name := range []string{"tickets waiting", "tickets dead", "tickets in review", "bodies refused", "events that differ from their order's decision", "relays paused"} {
@@ -157,18 +159,20 @@ func TestDoctorSeesADeadLeaseAndRemovesNothing(t *testing.T) {
 	if c := doctored(t, db)["lease "+claim.Token]; c.Level != LevelWarning || !strings.Contains(c.Answer, "dead") {
 		t.Errorf("a holder without a lock file: %+v", c)
 	}
-	lock := db.lockPath("00000000000000aa")
-	if _, err := os.Stat(lock); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("the doctor made a lock file: %v", err)
-	}
-	if err := os.WriteFile(lock, nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if c := doctored(t, db)["lease "+claim.Token]; c.Level != LevelWarning || !strings.Contains(c.Answer, "dead") {
-		t.Errorf("a holder whose lock is free: %+v", c)
-	}
-	if _, err := os.Stat(lock); err != nil {
-		t.Errorf("the doctor removed a lock file: %v", err)
+	if !db.OnServer() {
+		lock := db.lockPath("00000000000000aa")
+		if _, err := os.Stat(lock); !errors.Is(err, os.ErrNotExist) {
+			t.Errorf("the doctor made a lock file: %v", err)
+		}
+		if err := os.WriteFile(lock, nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if c := doctored(t, db)["lease "+claim.Token]; c.Level != LevelWarning || !strings.Contains(c.Answer, "dead") {
+			t.Errorf("a holder whose lock is free: %+v", c)
+		}
+		if _, err := os.Stat(lock); err != nil {
+			t.Errorf("the doctor removed a lock file: %v", err)
+		}
 	}
 	void, err := db.NewWatch("another").Void(t.Context())
 	if err != nil || len(void) != 1 || !void[0].Dead {
@@ -177,6 +181,7 @@ func TestDoctorSeesADeadLeaseAndRemovesNothing(t *testing.T) {
 }
 
 func TestDoctorSeesALeaseThatNobodyCanFree(t *testing.T) {
+	pgtest.FileOnly(t, "lock files")
 	db := patient(t)
 	claim := claimOne(t, db, "00000000000000bb")
 	if err := os.Mkdir(db.lockPath("00000000000000bb"), 0o700); err != nil {
@@ -189,7 +194,7 @@ func TestDoctorSeesALeaseThatNobodyCanFree(t *testing.T) {
 
 func TestDoctorSeesAClockBehindTheNewestRow(t *testing.T) {
 	var behind time.Duration
-	path := filepath.Join(t.TempDir(), "clock.db")
+	path := newPath(t)
 	db, err := Open(t.Context(), path, Options{Readers: 1, Now: func() time.Time { return time.Now().Add(-behind) }})
 	if err != nil {
 		t.Fatal(err)
@@ -209,6 +214,7 @@ func TestDoctorSeesAClockBehindTheNewestRow(t *testing.T) {
 }
 
 func TestDoctorTellsADamagedFileFromAnothersFile(t *testing.T) {
+	pgtest.FileOnly(t, "its pages")
 	dir := t.TempDir()
 	ours := filepath.Join(dir, "ours.db")
 	db, err := Open(t.Context(), ours, Options{Readers: 1})
@@ -263,8 +269,8 @@ func TestDoctorTellsADamagedFileFromAnothersFile(t *testing.T) {
 // restore it from a backup.
 func TestDoctorRefusesANewerFileInUse(t *testing.T) {
 	db := patient(t)
-	byHand(t, db.Path(), `PRAGMA user_version = 99`)
-	checks, err := Examine(t.Context(), db.Path(), "", Options{Readers: 1, MustExist: true})
+	byHand(t, db.Path(), pgtest.Either(`PRAGMA user_version = 99`, `UPDATE writer SET oldest = 99, version = 99`))
+	checks, err := Examine(t.Context(), pgtest.Address(t, db.Path()), "", Options{Readers: 1, MustExist: true})
 	if !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), "newer comanda") {
 		t.Errorf("%v, %v", checks, err)
 	}
@@ -291,12 +297,13 @@ var errOfTest = errors.New("of the test")
 
 func TestDoctorLeavesNothingBehindAndStopsWhenAsked(t *testing.T) {
 	db := patient(t)
-	before, err := os.ReadDir(filepath.Dir(db.Path()))
+	dir := pgtest.Either(filepath.Dir(db.Path()), ".")
+	before, err := os.ReadDir(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
 	doctored(t, db)
-	after, err := os.ReadDir(filepath.Dir(db.Path()))
+	after, err := os.ReadDir(dir)
 	if err != nil || len(after) != len(before) {
 		t.Errorf("%d files before the doctor, %d after: %v", len(before), len(after), err)
 	}

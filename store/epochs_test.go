@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"testing"
 	"time"
-
-	"comanda/store/internal/filetest"
 )
 
 // gapShop is a file with real targets whose clock a test sets.
@@ -21,7 +19,7 @@ type gapShop struct {
 
 func newGapShop(t *testing.T) *gapShop {
 	s := &gapShop{T: t, now: time.Date(2030, 1, 2, 0, 0, 0, 0, time.UTC)}
-	s.db = open(t, filetest.NewPath(t), Options{Now: func() time.Time { return s.now }, Synchronous: "OFF",
+	s.db = open(t, newPath(t), Options{Now: func() time.Time { return s.now }, Synchronous: "OFF",
 		Boot: func() (string, int64) { return "boot", 1 }, Synchronised: func() (bool, error) { return s.synchronised, nil }})
 	s.exec(`INSERT INTO targets (name, mode, url) VALUES ('refund', 'real', 'https://a.example')`)
 	return s
@@ -29,7 +27,7 @@ func newGapShop(t *testing.T) *gapShop {
 
 func (s *gapShop) exec(text string, args ...any) {
 	s.Helper()
-	filetest.Exec(s.T, filetest.Client(s.T, s.db.Path()), text, args...)
+	mustExec(s.T, raw(s.T, s.db.Path()), text, args...)
 }
 
 func (s *gapShop) begin() {

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"comanda/store/internal/filetest"
+	"comanda/store/pgtest"
 	"comanda/store/testrun"
 )
 
@@ -39,6 +40,7 @@ func TestForgetSparesOtherAndOpenRefusals(t *testing.T) {
 }
 
 func TestPruneAndForgetBesideLitestream(t *testing.T) {
+	pgtest.FileOnly(t, "the -wal")
 	testrun.Long(t, "waits for a reader")
 	db := openNew(t)
 	c := filetest.Client(t, db.Path())
@@ -52,6 +54,7 @@ func TestPruneAndForgetBesideLitestream(t *testing.T) {
 }
 
 func TestForgetRemovesAnAbandonedCopy(t *testing.T) {
+	pgtest.FileOnly(t, "copies")
 	db := openNew(t)
 	left := scratchAt(filepath.Join(filepath.Dir(db.Path()), scratchPrefix+"1"))
 	noError(t, errors.Join(os.Mkdir(left.dir, 0o700), os.WriteFile(left.file, []byte("CUS-7"), 0o600)))

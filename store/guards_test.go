@@ -4,6 +4,8 @@ import (
 	"os"
 	"testing"
 	"time"
+
+	"comanda/store/pgtest"
 )
 
 // A later setting does not make the target remember an earlier send for longer, nor an earlier setting a later one.
@@ -51,6 +53,7 @@ func TestOwnClaimInUseIsNotVoid(t *testing.T) {
 // All claims of a dead holder are void together. Its lock file names the tickets that it had begun and its last
 // commit, so it stays until the claims are freed and a start has read it.
 func TestLockFileOfADeadHolder(t *testing.T) {
+	pgtest.FileOnly(t, "lock files")
 	for _, c := range []struct{ freed, witness, stays bool }{{true, false, false}, {false, false, true}, {true, true, true}} {
 		db := openNew(t)
 		put(t, db, "refund", 2)
@@ -93,8 +96,8 @@ func TestVoidClaimWithUnwritableTickets(t *testing.T) {
 	db := openNew(t)
 	put(t, db, "refund", 3)
 	late := claim(t, db, ClaimRequest{})
-	mustExec(t, raw(t, db.Path()), `CREATE TRIGGER a BEFORE INSERT ON attempts WHEN NEW.ticket_id = 1 BEGIN SELECT RAISE(ABORT, 'no'); END;
-		CREATE TRIGGER b BEFORE UPDATE ON outbox WHEN NEW.id = 2 BEGIN SELECT RAISE(IGNORE); END`)
+	mustExec(t, raw(t, db.Path()), pgtest.Trigger("a", `BEFORE INSERT ON attempts`, `NEW.ticket_id = 1`, pgtest.Refuse("no"))+
+		pgtest.Trigger("b", `BEFORE UPDATE ON outbox`, `NEW.id = 2`, pgtest.Ignore()))
 	wantIDs(t, "the claim", claim(t, db, ClaimRequest{Void: []VoidLease{{Token: late.Token}}, Patience: Patience{time.Minute, 3}}).Tickets, 3)
 	if skipped := db.SkippedTickets(); ticket(t, db, 1).Status != "pending" || len(skipped) != 1 || skipped[0].Ticket != 2 {
 		t.Errorf("%+v, skipped %+v", ticket(t, db, 1), skipped)

@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"comanda/store/pgtest"
 )
 
 const wholeLease = `status = 'processing', claim_token = 't', lease_holder = 'h', lease_ms = 1, `
@@ -34,6 +36,7 @@ var impossibleRows = [][2]string{
 
 // Impossible rows stop no start, no count and no claim. None is worked on, and each is parked with the rule that it broke.
 func TestImpossibleTicket(t *testing.T) {
+	pgtest.FileOnly(t, "checks that a client switches off")
 	db := openNew(t)
 	ids := put(t, db, "refund", len(impossibleRows)+1)
 	client := raw(t, db.Path())
@@ -77,6 +80,7 @@ func TestImpossibleTicket(t *testing.T) {
 }
 
 func TestImpossibleRowsOfOtherTables(t *testing.T) {
+	pgtest.FileOnly(t, "checks that a client switches off")
 	db := openNew(t)
 	put(t, db, TicketIssueRefund, 1)
 	mustExec(t, raw(t, db.Path()), `PRAGMA ignore_check_constraints = ON;

@@ -164,9 +164,9 @@ func (s *till) carry(r *rand.Rand) {
 
 // The money of the file in plain SQL: key, source and currency, kind, time, cents.
 const recountMoney = `SELECT o.order_id, source || currency, 'sold', decided_at, CAST(replace(amount, '.', '') AS INTEGER) FROM orders o JOIN events USING (event_id)
-	UNION ALL SELECT idempotency_key, source || (payload ->> 'currency'),
+	UNION ALL SELECT idempotency_key, source || json_extract(payload, '$.currency'),
 		CASE WHEN effect_key IS NOT NULL THEN 'returned' WHEN t.status IN ('dead', 'review') THEN 'failed' WHEN t.status = 'pending' THEN 'waiting' ELSE '' END,
-		coalesce(l.created_at, t.created_at), CAST(replace(payload -> 'amount', '.', '') AS INTEGER)
+		coalesce(l.created_at, t.created_at), CAST(round(100 * CAST(json_extract(payload, '$.amount') AS NUMERIC)) AS BIGINT)
 	FROM outbox t JOIN events e ON e.order_id = aggregate_id LEFT JOIN ledger l ON effect_key = idempotency_key WHERE t.effect_type LIKE '%refund'`
 
 // Whenever the index is written, dropped or left behind, totals equal a recount that remembers pruned tickets.

@@ -15,6 +15,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"comanda/store/pgtest"
 	"comanda/store/testrun"
 )
 
@@ -110,8 +111,8 @@ func TestStoppedHolderFreedAfterItsLease(t *testing.T) {
 	if after := dump(t, db); after != before {
 		t.Errorf("the stopped holder changed\n%s\nto\n%s", before, after)
 	}
-	if _, err := os.Stat(db.lockPath(holder)); err != nil {
-		t.Errorf("a living holder's lock file was removed: %v", err)
+	if alive, err := db.alive(holder); !alive {
+		t.Errorf("a living holder's sign of life was removed: %v", err)
 	}
 }
 
@@ -166,7 +167,7 @@ func TestClaimsShareNothing(t *testing.T) {
 		t.Errorf("%d tickets were claimed, want %d", len(owner), tickets)
 	}
 	wantNumber(t, db, int64(tickets), `SELECT count(*) FROM external_effects_log`)
-	wantNumber(t, db, 0, `SELECT count(*) FROM (SELECT 1 FROM external_effects_log GROUP BY effect_key HAVING count(*) > 1)`)
+	wantNumber(t, db, 0, `SELECT count(*) FROM (SELECT 1 FROM external_effects_log GROUP BY effect_key HAVING count(*) > 1) AS twice`)
 	wantNumber(t, db, 0, `SELECT count(*) FROM outbox WHERE attempts <> 1`)
 	if left, _ := filepath.Glob(path + "*.lock"); len(left) != 0 {
 		t.Errorf("lock files are left: %v", left)
@@ -222,7 +223,7 @@ func TestLeaseIsWatchedForItsWholeLength(t *testing.T) {
 // A name that comanda did not give is a dead holder, and no path is made of it.
 func TestStrangeHolders(t *testing.T) {
 	db := openNew(t)
-	bait := filepath.Join(filepath.Dir(db.Path()), "bait.lock")
+	bait := filepath.Join(pgtest.Either(filepath.Dir(db.Path()), t.TempDir()), "bait.lock")
 	if err := os.WriteFile(bait, []byte("1\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -282,7 +283,7 @@ func TestSweep(t *testing.T) {
 	claim(t, db, ClaimRequest{Holder: "leased"})
 	claim(t, db, ClaimRequest{Holder: alive.ID})
 	claim(t, db, ClaimRequest{Holder: "gone"})
-	for _, name := range []string{"leased", "dead"} {
+	for _, name := range pgtest.Either([]string{"leased", "dead"}, nil) {
 		if err := os.WriteFile(db.lockPath(name), []byte("1\n"), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -295,7 +296,7 @@ func TestSweep(t *testing.T) {
 	want := []string{db.lockPath("leased"), db.lockPath(alive.ID), db.lockPath(h.ID)}
 	slices.Sort(left)
 	slices.Sort(want)
-	if !slices.Equal(left, want) {
+	if !db.OnServer() && !slices.Equal(left, want) {
 		t.Errorf("left are %v, want %v", left, want)
 	}
 	wantNumber(t, db, 2, `SELECT count(*) FROM relays`)
@@ -307,6 +308,7 @@ func TestSweep(t *testing.T) {
 
 // The lock file names the tickets that are being carried out, and no others.
 func TestBegin(t *testing.T) {
+	pgtest.FileOnly(t, "lock files")
 	db := openNew(t)
 	h, err := db.NewHolder(t.Context(), 2)
 	if err != nil {

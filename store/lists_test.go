@@ -21,7 +21,7 @@ func TestListsOfWhatNeedsALook(t *testing.T) {
 		return nil
 	})
 	mustExec(t, raw(t, db.Path()), `INSERT INTO events (event_id, order_id, body, received_at, differs, seq)
-		VALUES ('a', 'O', X'7B7D', 1, '["amount"]', 101), ('b', 'O', X'7B7D', 1, '[]', 102), ('c', 'O', X'7B7D', 1, '["amount"]', 103)`)
+		VALUES ('a', 'O', `+blob("{}")+`, 1, '["amount"]', 101), ('b', 'O', `+blob("{}")+`, 1, '[]', 102), ('c', 'O', `+blob("{}")+`, 1, '["amount"]', 103)`)
 	var seen []string
 	err := db.View(t.Context(), func(tx *Tx) error {
 		refused, err := tx.RefusedBodies(0, 2)

@@ -24,7 +24,7 @@ func bring1(t *testing.T, state string, unknown bool) (*DB, int64) {
 	db := open(t, path, Options{Synchronous: "OFF", Readers: 1})
 	id := put(t, db, TicketIssueRefund, 1)[0]
 	other := raw(t, path)
-	mustExec(t, other, `UPDATE outbox SET wire_key = 'k', wire_body = X'7B7D', `+handStates[state]+` WHERE id = $1`, id)
+	mustExec(t, other, `UPDATE outbox SET wire_key = 'k', wire_body = `+blob("{}")+`, `+handStates[state]+` WHERE id = $1`, id)
 	if unknown {
 		mustExec(t, other, `INSERT INTO attempts (ticket_id, claim_token, begun_at, kind, target, address) VALUES ($1, 't', 1, 'send', 'refund', $2)`, id, gate)
 	}
@@ -105,7 +105,7 @@ func checkByHand(t *testing.T, name string, db *DB, got Ticket, after string, un
 	if after == "pending" && (got.DueAt != 0 || got.Failures+got.Lookups+got.Crashes != 0 || got.Detail != "") {
 		t.Errorf("%s: not as new: %+v", name, got)
 	}
-	if got.Key == "" || got.WireKey == nil || *got.WireKey != "k" || number(t, db, `SELECT count(*) FROM outbox WHERE wire_body = X'7B7D'`) != 1 {
+	if got.Key == "" || got.WireKey == nil || *got.WireKey != "k" || number(t, db, `SELECT count(*) FROM outbox WHERE wire_body = `+blob("{}")) != 1 {
 		t.Errorf("%s: what was sent has changed: %+v", name, got)
 	}
 	ledger := map[bool]int64{true: 1}[after == "done"]

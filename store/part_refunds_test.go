@@ -65,7 +65,7 @@ func TestPartOfAnUnpaidOrder(t *testing.T) {
 	s.do(func(tx *Tx) error {
 		return tx.changeShare(Order{OrderID: "O", CustomerID: "C", Currency: "MXN"}, EntryOrder, "order:O", "2154.00")
 	})
-	const owed = `SELECT sum(CAST(amount AS INTEGER)) FROM credit_entries`
+	const owed = `SELECT sum(CAST(CAST(amount AS NUMERIC) AS BIGINT)) FROM credit_entries`
 	s.giveBack("1", "154")
 	s.giveBack("1", "154")
 	wantNumber(t, s.db, 2000, owed)
@@ -155,10 +155,10 @@ func TestPartThenTakenBack(t *testing.T) {
 	s.giveBack("1", "154", PartLine{SKU: "A", Quantity: "1"}, PartLine{SKU: "B", Quantity: "1"})
 	s.bring(2, "done")
 	s.do(func(tx *Tx) error { _, err := tx.BuryLine(s.tokens[1], s.ids[1], "out"); return err })
-	const released = `SELECT coalesce(sum(payload ->> 'quantity'), 0) FROM outbox WHERE idempotency_key LIKE `
+	const released = `SELECT coalesce(sum(CAST(json_extract(payload, '$.quantity') AS BIGINT)), 0) FROM outbox WHERE idempotency_key LIKE `
 	wantNumber(t, s.db, 2, released+`'release:O:A%'`)
 	wantNumber(t, s.db, 0, released+`'release:O:B%'`) // it never went out
-	broken := `SELECT count(*) FROM (` + strings.TrimSuffix(sqlNoMoreThanPaid, ";") + `)`
+	broken := `SELECT count(*) FROM (` + strings.TrimSuffix(sqlNoMoreThanPaid, ";") + `) AS broken`
 	wantNumber(t, s.db, 0, broken)
 	mustExec(t, raw(t, s.db.Path()), `UPDATE part_refunds SET amount = '154.01'`)
 	wantNumber(t, s.db, 1, broken)

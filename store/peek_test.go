@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"testing"
 	"time"
+
+	"comanda/store/pgtest"
 )
 
 func peek(ctx context.Context, db *DB, text string) (a Answer, err error) {
@@ -16,6 +18,7 @@ func peek(ctx context.Context, db *DB, text string) (a Answer, err error) {
 }
 
 func TestPeekOnlyReads(t *testing.T) {
+	pgtest.FileOnly(t, "SQLite's pragmas and ATTACH")
 	db := patient(t)
 	dir := filepath.Dir(db.Path())
 	other := filepath.Join(t.TempDir(), "other.db")
@@ -49,22 +52,36 @@ func TestPeekOnlyReads(t *testing.T) {
 	}
 }
 
+func TestPeekRefusesWrites(t *testing.T) {
+	db := openNew(t)
+	for _, text := range []string{insertTicket, `UPDATE relay_state SET paused = 1`, `CREATE TEMP TABLE t (a TEXT)`, `DROP TABLE outbox`,
+		`COMMIT`, `SAVEPOINT s`, `SELECT 1; SELECT 2`, `COMMIT; ` + insertTicket} {
+		if a, err := peek(t.Context(), db, text); !errors.Is(err, ErrRefused) {
+			t.Errorf("%s: %v, %v", text, a, err)
+		}
+	}
+	wantNumber(t, db, 0, `SELECT count(*) FROM outbox`)
+}
+
 func TestPeekReads(t *testing.T) {
 	db := patient(t)
 	byHand(t, db.Path(), insertTicket)
 	for text, rows := range map[string]int{
 		`SELECT * FROM outbox_v`: 1, `SELECT ';' AS "a;b", '--', 'it''s' ; -- the end`: 1, `SELECT 1 /* ; */ ; /* and */ `: 1,
-		`WITH RECURSIVE n(x) AS (SELECT 1 UNION ALL SELECT x + 1 FROM n LIMIT 5) SELECT x FROM n`: 5,
-		`SELECT * FROM json_each('[1,2,3]')`:                                                      3,
-		`PRAGMA journal_mode`:                                                                     1, `PRAGMA integrity_check`: 1, `PRAGMA foreign_key_check(outbox)`: 0, `VALUES (1), (2)`: 2,
+		`WITH RECURSIVE n(x) AS (SELECT 1 UNION ALL SELECT x + 1 FROM n WHERE x < 5) SELECT x FROM n`: 5,
+		`SELECT * FROM json_each('[1,2,3]')`: 3,
+		`PRAGMA journal_mode`:                1, `PRAGMA integrity_check`: 1, `PRAGMA foreign_key_check(outbox)`: 0, `VALUES (1), (2)`: 2,
 		`SELECT name FROM pragma_table_info('relay_state')`: 3, `SELECT name FROM sqlite_schema WHERE name = 'outbox'`: 1,
 	} {
+		if db.OnServer() && regexp.MustCompile(`(?i)pragma|sqlite`).MatchString(text) {
+			continue
+		}
 		a, err := peek(t.Context(), db, text)
 		if err != nil || len(a.Rows) != rows {
 			t.Errorf("%s: %d rows instead of %d: %v", text, len(a.Rows), rows, err)
 		}
 	}
-	if a, err := peek(t.Context(), db, `EXPLAIN QUERY PLAN SELECT * FROM outbox`); err != nil || len(a.Rows) == 0 {
+	if a, err := peek(t.Context(), db, pgtest.Either(`EXPLAIN QUERY PLAN`, `EXPLAIN`)+` SELECT * FROM outbox`); err != nil || len(a.Rows) == 0 {
 		t.Errorf("a query plan: %v", err)
 	}
 }

@@ -9,11 +9,13 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"comanda/store/pgtest"
 )
 
 func TestQueryAnswers(t *testing.T) {
 	db := openNew(t)
-	got, err := db.Query(t.Context(), `SELECT NULL AS n, 9007199254740993 AS i, 0.5 AS r, 'ñ' AS t, x'00ff' AS b, $1 AS p WHERE $1 <> ''`, "bound")
+	got, err := db.Query(t.Context(), `SELECT NULL AS n, 9007199254740993 AS i, CAST(0.5 AS REAL) AS r, 'ñ' AS t, `+blob("\x00\xff")+` AS b, $1 AS p WHERE $1 <> ''`, "bound")
 	want := Answer{Columns: []string{"n", "i", "r", "t", "b", "p"}, Rows: [][]any{{nil, int64(9007199254740993), 0.5, "ñ", []byte{0, 255}, "bound"}}}
 	if diff := cmp.Diff(want, got); err != nil || diff != "" {
 		t.Errorf("%v (-want +got):\n%s", err, diff)
@@ -35,9 +37,10 @@ func TestQueryOnlyReads(t *testing.T) {
 	before := dump(t, db)
 	elsewhere := filepath.Join(t.TempDir(), "copy.db")
 	for _, text := range []string{
-		`DELETE FROM outbox`, `UPDATE outbox SET status = 'dead'`, `DROP TABLE ledger`, `CREATE TABLE a (b)`, `VACUUM`,
+		`DELETE FROM outbox`, `UPDATE outbox SET status = 'dead'`, `DROP TABLE ledger`, `CREATE TABLE a (b TEXT)`, `VACUUM`,
 		`BEGIN`, `BEGIN IMMEDIATE`, `SAVEPOINT a`, `COMMIT`, `SELECT 1; BEGIN`, `COMMIT; BEGIN`, `COMMIT; SAVEPOINT a`,
 		`PRAGMA query_only = OFF`, `PRAGMA query_only = OFF; DELETE FROM outbox`, `COMMIT; PRAGMA query_only = OFF; DELETE FROM outbox`,
+		`SET TRANSACTION READ WRITE`, `SET default_transaction_read_only = off`, `COMMIT; BEGIN READ WRITE; DELETE FROM outbox; COMMIT`,
 		`PRAGMA user_version = 7`, `PRAGMA journal_mode = DELETE`, `PRAGMA wal_checkpoint(TRUNCATE)`,
 		`COMMIT; PRAGMA query_only = OFF; VACUUM INTO '` + elsewhere + `'`,
 		`VACUUM INTO '` + elsewhere + `'`, `WITH a AS (SELECT 1) INSERT INTO credit_limits SELECT 'a', 'MXN', '1', 1 FROM a`, ``,
@@ -51,7 +54,7 @@ func TestQueryOnlyReads(t *testing.T) {
 		if err := db.View(t.Context(), func(tx *Tx) error { _, err := tx.Paused(); return err }); err != nil {
 			t.Errorf("after %s a reader says %v", text, err)
 		}
-		wantNumber(t, db, 1, `SELECT query_only FROM pragma_query_only`)
+		wantNumber(t, db, 1, pgtest.Either(`SELECT query_only FROM pragma_query_only`, `SELECT current_setting('default_transaction_read_only') = 'on'`))
 	}
 	if after := dump(t, db); after != before {
 		t.Errorf("queries changed\n%s\nto\n%s", before, after)
@@ -92,7 +95,7 @@ func TestStats(t *testing.T) {
 	path := newPath(t)
 	db := open(t, path, Options{})
 	s, err := db.Stats(t.Context())
-	if err != nil || s.Outbox != (Counts{}) || s.OldestPendingMS != 0 || s.LastPassMSAgo != nil || s.DatabaseBytes == 0 || s.WALBytes == 0 {
+	if err != nil || s.Outbox != (Counts{}) || s.OldestPendingMS != 0 || s.LastPassMSAgo != nil || s.DatabaseBytes == 0 || (s.WALBytes == 0) != db.OnServer() {
 		t.Errorf("an empty file is %+v, %v", s, err)
 	}
 	put(t, db, TicketIssueRefund, 6)

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"comanda/store/pgtest"
 )
 
 func wantWrongIndexes(t *testing.T, c *RailCheck, want ...string) {
@@ -41,6 +43,7 @@ func rootOf(t *testing.T, db *DB, name string) func(file []byte) []byte {
 
 // The disk loses a write of an index's page: the index lacks tickets, or has as many as it should and the wrong ones.
 func TestIndexThatHidesTickets(t *testing.T) {
+	pgtest.FileOnly(t, "its pages")
 	for name, c := range map[string]struct {
 		index         string
 		before, after int // tickets that come before and after the lost write; the former are claimed in between
@@ -71,6 +74,7 @@ func TestIndexThatHidesTickets(t *testing.T) {
 
 // An index still offers a ticket that is claimed. The tickets behind it go on before it is rebuilt.
 func TestStaleEntryHoldsUpNoOther(t *testing.T) {
+	pgtest.FileOnly(t, "its pages")
 	db := openNew(t)
 	put(t, db, "refund", 2)
 	root := rootOf(t, db, "outbox_pending")
@@ -88,6 +92,7 @@ func TestStaleEntryHoldsUpNoOther(t *testing.T) {
 
 // A bit flips in a ticket's state, and no index follows it.
 func TestFlippedState(t *testing.T) {
+	pgtest.FileOnly(t, "its pages")
 	db := openNew(t)
 	put(t, db, "refund", 2)
 	root := rootOf(t, db, "outbox")
@@ -105,6 +110,7 @@ func TestFlippedState(t *testing.T) {
 
 // Skipped ids and deleted rows are no fault, and work on tickets gives no cause to read the whole table again.
 func TestSoundRailAddsUp(t *testing.T) {
+	pgtest.FileOnly(t, "its pages")
 	db := openNew(t)
 	put(t, db, "refund", 6)
 	mustExec(t, raw(t, db.Path()), `DELETE FROM outbox WHERE id = 2`)
@@ -122,6 +128,7 @@ func TestSoundRailAddsUp(t *testing.T) {
 
 // An index whose page points into another tree is not rebuilt: that would free the other's pages.
 func TestCrossedIndexIsNotRebuilt(t *testing.T) {
+	pgtest.FileOnly(t, "its pages")
 	db := openNew(t)
 	put(t, db, "refund", 400)
 	pending, other := rootOf(t, db, "outbox_pending"), rootOf(t, db, "outbox_order_id")
@@ -133,6 +140,7 @@ func TestCrossedIndexIsNotRebuilt(t *testing.T) {
 
 // A page of tickets is unreadable. Those on other pages are freed and claimed.
 func TestBadPageHoldsUpNoOther(t *testing.T) {
+	pgtest.FileOnly(t, "its pages")
 	for _, claimed := range []bool{false, true} {
 		db := openNew(t)
 		put(t, db, "refund", 9)
@@ -161,8 +169,8 @@ func TestClockStepPassesAnUnwritableTicket(t *testing.T) {
 	db := open(t, migratedPath(t), Options{Now: func() time.Time { return now }, Boot: func() (string, int64) { return "boot", 1 }})
 	claim(t, db, ClaimRequest{})
 	put(t, db, "refund", 3)
-	mustExec(t, raw(t, db.Path()), `UPDATE outbox SET due_at = 1000000005000 WHERE id < 3;
-		CREATE TRIGGER own BEFORE UPDATE ON outbox WHEN OLD.id = 1 BEGIN SELECT RAISE(ABORT, 'no'); END`)
+	mustExec(t, raw(t, db.Path()), `UPDATE outbox SET due_at = 1000000005000 WHERE id < 3;`+
+		pgtest.Trigger("own", `BEFORE UPDATE ON outbox`, `OLD.id = 1`, pgtest.Refuse("no")))
 	now = now.Add(time.Hour)
 	wantIDs(t, "the claim", claim(t, db, ClaimRequest{}).Tickets, 3)
 	wantNumber(t, db, now.UnixMilli()+5000, `SELECT due_at FROM outbox WHERE id = 2`)

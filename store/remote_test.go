@@ -407,7 +407,7 @@ func TestInLedger(t *testing.T) {
 	db := open(t, migratedPath(t), Options{})
 	ids := put(t, db, TicketIssueRefund, 3)
 	other := raw(t, db.Path())
-	mustExec(t, other, `UPDATE outbox SET idempotency_key = CAST(X'FF' || id AS TEXT)`)
+	mustExec(t, other, `UPDATE outbox SET idempotency_key = $1 || id`, "\xff")
 	mustExec(t, other, `INSERT INTO ledger (effect_key, order_id, effect_type, status) SELECT idempotency_key, 'O', 'refund', 'done' FROM outbox WHERE id = $1`, ids[1])
 	c := claim(t, db, ClaimRequest{Limit: 3})
 	var got map[int64]Settled

@@ -3,9 +3,12 @@ package store
 import (
 	"slices"
 	"testing"
+
+	"comanda/store/pgtest"
 )
 
 func TestRestoreNamesForgottenOrders(t *testing.T) {
+	pgtest.FileOnly(t, "backups")
 	empty := backupOf(t, openNew(t)).File
 	with := func(ids string) string {
 		return bareCopy(t, empty, `INSERT INTO orders (order_id, event_id, customer_id, amount, currency, category, priority, credit_ok, decision, decided_at)

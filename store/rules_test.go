@@ -25,7 +25,7 @@ func wantNotes(t *testing.T, db *DB, status, want string) {
 	t.Helper()
 	var got string
 	update(t, db, func(tx *Tx) error {
-		_, err := tx.find(`SELECT coalesce(group_concat(substr(idempotency_key, 6), ' ' ORDER BY id), '') FROM outbox WHERE effect_type = 'note' AND status = $1`, []any{status}, &got)
+		_, err := tx.find(`SELECT coalesce(string_agg(substr(idempotency_key, 6), ' ' ORDER BY id), '') FROM outbox WHERE effect_type = 'note' AND status = $1`, []any{status}, &got)
 		return err
 	})
 	if got != want {

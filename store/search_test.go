@@ -114,7 +114,7 @@ func TestRareNameIsFoundBehindCommonOnes(t *testing.T) {
 	t.Parallel()
 	s := newTill(t)
 	mustExec(t, raw(t, s.db.Path()), fmt.Sprintf(`WITH RECURSIVE n(i) AS (SELECT 0 UNION ALL SELECT i + 1 FROM n WHERE i < %d)
-		INSERT INTO customers SELECT i, 'Ana', i, 'ana', 'book' FROM n UNION ALL SELECT 'Z', 'Ruiz', 'z', 'ruiz', 'book'`, mostNamesRead))
+		INSERT INTO customers SELECT '' || i, 'Ana', '' || i, 'ana', 'book' FROM n UNION ALL SELECT 'Z', 'Ruiz', 'z', 'ruiz', 'book'`, mostNamesRead))
 	s.check(s.db.View(t.Context(), func(tx *Tx) error {
 		fits, err := tx.namesWith([]string{"ana", "ruiz"})
 		if len(fits) != mostNamesRead+1 || len(fits["Z"]) != 1 {

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"comanda/store/pgtest"
 )
 
 // settleAll settles tickets in one transaction and returns how each ended.
@@ -60,7 +62,7 @@ func TestSettleAllOrNothing(t *testing.T) {
 		put(t, db, TicketIssueRefund, 2)
 		c := claim(t, db, ClaimRequest{})
 		other := raw(t, path)
-		mustExec(t, other, fmt.Sprintf(`CREATE TRIGGER oranges BEFORE INSERT ON %s WHEN NEW.order_id = '%s' BEGIN SELECT RAISE(ABORT, 'oranges'); END`, table, c.Tickets[1].AggregateID))
+		mustExec(t, other, pgtest.Trigger("oranges", `BEFORE INSERT ON `+table, fmt.Sprintf(`NEW.order_id = '%s'`, c.Tickets[1].AggregateID), pgtest.Refuse("oranges")))
 		before := dump(t, db)
 		err := db.Update(t.Context(), func(tx *Tx) error {
 			for _, one := range c.Tickets {
@@ -76,7 +78,7 @@ func TestSettleAllOrNothing(t *testing.T) {
 		if after := dump(t, db); after != before {
 			t.Errorf("a failing insert into %s left\n%s\nof\n%s", table, after, before)
 		}
-		mustExec(t, other, `DROP TRIGGER oranges`)
+		mustExec(t, other, pgtest.DropTrigger("oranges"))
 		wantEnds(t, "then", settleAll(t, db, c, c.Tickets...), Done, Done)
 	}
 }

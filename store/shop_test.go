@@ -15,7 +15,7 @@ func shopOf(t *testing.T, db *DB) (name string) {
 
 func TestShopName(t *testing.T) {
 	quick := Options{Synchronous: "OFF", Readers: 1}
-	db := open(t, newPath(t), quick)
+	db := open(t, emptyPath(t), quick)
 	if name := shopOf(t, db); name == "" || name == shopOf(t, openNew(t)) {
 		t.Errorf("two new files, and the name %q", name)
 	}
@@ -26,6 +26,9 @@ func TestShopName(t *testing.T) {
 		if err := db.Update(t.Context(), func(tx *Tx) error { return tx.NameShop(name, "test") }); !errors.Is(err, want) {
 			t.Errorf("%q after a send: %v, want %v", name, err, want)
 		}
+	}
+	if db.OnServer() {
+		return
 	}
 	backup := newPath(t)
 	if err := Copy(t.Context(), db.Path(), backup); err != nil {

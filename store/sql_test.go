@@ -14,6 +14,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"comanda/store/pgtest"
 )
 
 // source is the code of this package and its engine as it is built here.
@@ -111,6 +113,7 @@ func variants() (texts []string) {
 var statement = regexp.MustCompile(`^\s*(SELECT|INSERT|UPDATE|DELETE|WITH)\b`)
 
 func TestEveryStatementPrepares(t *testing.T) {
+	pgtest.FileOnly(t, "SQLite's texts; the subtest has a server of its own")
 	texts := readSource(t).texts(statement)
 	if len(texts) < 40 || !slices.Contains(texts, sqlSetClaimed) || !slices.Contains(texts, sqlTicket) || !slices.Contains(texts, ticketLists["done"].ofType) {
 		t.Fatalf("only %d statements were found in the source", len(texts))

@@ -17,20 +17,21 @@ import (
 	"comanda/store/pgtest"
 )
 
-// Tests that need another process start this test binary again: childEnv names the part that it plays.
+// Tests that need another process start this test binary again: childEnv has the part that it plays and its arguments,
+// one a line. An argument may hold a password.
 const childEnv = "COMANDA_STORE_TEST_CHILD"
 
-// children are the parts. They read their arguments from the command line and what the test says from in.
+// children are the parts. They read what the test says from in.
 var children = map[string]func(args []string, in *bufio.Scanner, out io.Writer) error{
 	"open": childOpen, "hold": childHold, "drain": childDrain, "arrive": childArrive, "modes": childModes, "put": childPut, "count": childCount, "fuse": childFUSE,
 }
 
 func TestMain(m *testing.M) {
-	part := os.Getenv(childEnv)
-	if part == "" {
+	lines := strings.Split(os.Getenv(childEnv), "\n")
+	if lines[0] == "" {
 		os.Exit(m.Run())
 	}
-	if err := children[part](os.Args[1:], bufio.NewScanner(os.Stdin), os.Stdout); err != nil {
+	if err := children[lines[0]](lines[1:], bufio.NewScanner(os.Stdin), os.Stdout); err != nil {
 		fmt.Printf("error %v\n", err)
 		os.Exit(1)
 	}
@@ -47,8 +48,8 @@ type child struct {
 
 func spawn(t *testing.T, part string, args ...string) *child {
 	t.Helper()
-	c := &child{t: t, cmd: exec.Command(os.Args[0], args...)}
-	c.cmd.Env = append(os.Environ(), childEnv+"="+part)
+	c := &child{t: t, cmd: exec.Command(os.Args[0])}
+	c.cmd.Env = append(os.Environ(), childEnv+"="+strings.Join(append([]string{part}, args...), "\n"))
 	c.cmd.Stderr = os.Stderr
 	var err error
 	if c.in, err = c.cmd.StdinPipe(); err != nil {
@@ -111,6 +112,9 @@ func open(t testing.TB, path string, opt Options) *DB {
 	if pgtest.On() {
 		if path = pgtest.Address(t, path); !IsURL(path) {
 			t.Fatal("this test opens a file: use migratedPath, or begin it with pgtest.FileOnly")
+		}
+		if time.Now().Year() == 2000 { // a synctest bubble, where an hour's sleep would cost thousands of beats
+			opt.Heartbeat = 1000 * time.Hour
 		}
 	}
 	db, err := Open(t.Context(), path, opt)
@@ -232,7 +236,7 @@ func dump(t testing.TB, db *DB) string {
 	t.Helper()
 	var b strings.Builder
 	for _, table := range []string{"outbox", "ledger", "external_effects_log", "events", "orders", "attempts", "credit_limits", "operator_log"} {
-		a, err := db.Query(t.Context(), "SELECT * FROM "+table)
+		a, err := db.Query(t.Context(), "SELECT * FROM "+table+" ORDER BY 1, 2")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -244,11 +248,31 @@ func dump(t testing.TB, db *DB) string {
 var (
 	waitFor  = filetest.WaitFor
 	mustExec = filetest.Exec
-	steps    = filetest.Steps
 )
 
-// newPath names a database that has no tables yet.
+// newPath names a new database. On a server it has its tables already, which take long to make there.
 func newPath(t testing.TB) string {
+	t.Helper()
+	return pgtest.Either(emptyPath, migratedPath)(t)
+}
+
+// blob is the literal of some bytes.
+func blob(bytes string) string {
+	return fmt.Sprintf(pgtest.Either(`X'%x'`, `decode('%x', 'hex')`), bytes)
+}
+
+// steps are those of the engine under test.
+func steps(t testing.TB) []schema.Step {
+	t.Helper()
+	all, err := pgtest.Either(schema.Steps, schema.PostgresSteps)()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return all
+}
+
+// emptyPath names a database without tables.
+func emptyPath(t testing.TB) string {
 	t.Helper()
 	return pgtest.Either(filetest.NewPath, pgtest.URL)(t)
 }

@@ -8,6 +8,8 @@ import (
 	"testing/synctest"
 
 	"pgregory.net/rapid"
+
+	"comanda/store/pgtest"
 )
 
 // A lookup says what the target knew when it was asked. By the time a worker that lost its claim hears that,
@@ -69,7 +71,7 @@ func TestPendingLineThatTheLedgerKnows(t *testing.T) {
 // has resolved it; then it is released.
 func TestLateSuccessOfABuriedLine(t *testing.T) {
 	s := newShop(t)
-	both := `SELECT count(*) FROM (` + strings.TrimSuffix(sqlNoOrderBothWays, ";") + `)`
+	both := `SELECT count(*) FROM (` + strings.TrimSuffix(sqlNoOrderBothWays, ";") + `) AS broken`
 	s.bring(1, "pending")
 	s.bring(2, "pending")
 	s.do(func(tx *Tx) error { _, err := tx.BuryLine(s.tokens[0], s.ids[0], "out of stock"); return err })
@@ -162,7 +164,7 @@ func TestCompensationIsInTheTransactionOfItsCause(t *testing.T) {
 			s.bring(2, "pending")
 			s.do(func(tx *Tx) error { _, err := tx.BuryLine(s.tokens[0], s.ids[0], "out of stock"); return err })
 			other := raw(t, s.db.Path())
-			mustExec(t, other, `CREATE TRIGGER oranges BEFORE INSERT ON outbox WHEN NEW.effect_type = '`+failing+`' BEGIN SELECT RAISE(ABORT, 'oranges'); END`)
+			mustExec(t, other, pgtest.Trigger("oranges", `BEFORE INSERT ON outbox`, `NEW.effect_type = '`+failing+`'`, pgtest.Refuse("oranges")))
 			before := dump(t, s.db)
 			if err := s.db.Update(t.Context(), func(tx *Tx) error { return act(tx, s) }); err == nil || !strings.Contains(err.Error(), "oranges") {
 				t.Errorf("%s with a failing %s: %v", name, failing, err)
@@ -170,7 +172,7 @@ func TestCompensationIsInTheTransactionOfItsCause(t *testing.T) {
 			if after := dump(t, s.db); after != before {
 				t.Errorf("%s with a failing %s left\n%s\nof\n%s", name, failing, after, before)
 			}
-			mustExec(t, other, `DROP TRIGGER oranges`)
+			mustExec(t, other, pgtest.DropTrigger("oranges"))
 			s.do(func(tx *Tx) error { return act(tx, s) })
 			s.check(name)
 			wantNumber(t, s.db, 1, `SELECT count(*) FROM outbox WHERE idempotency_key = 'refund:O'`)

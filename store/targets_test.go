@@ -112,7 +112,7 @@ func TestStartWithAnotherCredentialResumes(t *testing.T) {
 	update(t, db, func(tx *Tx) error { return tx.PauseByAnswer("refund", "401: who are you", "sesame-1", hourly) })
 	start("sesame-1")
 	wantPaused(t, db, "with the same", "refund", "answer")
-	wantNumber(t, db, 1, `SELECT length(paused_credential) = 32 AND instr(paused_credential, CAST('sesame' AS BLOB)) = 0 FROM targets`)
+	wantNumber(t, db, 1, `SELECT length(paused_credential) = 32 AND instr(hex(paused_credential), hex($1)) = 0 FROM targets`, []byte("sesame"))
 	start("sesame-2")
 	wantPaused(t, db, "with another", "refund", "")
 	wantNumber(t, db, 1, `SELECT count(*) FROM operator_log WHERE action = 'target resumed' AND subject = 'refund' AND who = 'tester' AND detail LIKE '%another credential'`)

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"comanda/store/pgtest"
 )
 
 // childArrive notes that it works on the file, claims the due tickets and says "here CLAIMED". At each line that it reads
@@ -129,6 +131,7 @@ func TestKilledProcessIsFoundOnce(t *testing.T) {
 // Acknowledged commits that the file has lost are noticed. Here an older copy replaces the file, as if the disk had lost
 // synced data.
 func TestForgottenCommitsAreSeen(t *testing.T) {
+	pgtest.FileOnly(t, "the -wal")
 	path := newPath(t)
 	if err := open(t, path, Options{}).Close(); err != nil {
 		t.Fatal(err)
@@ -174,6 +177,7 @@ func TestForgottenCommitsAreSeen(t *testing.T) {
 // removed, or the whole file. Doctor sees it before the start, a start that fails in between leaves it, and it is
 // told once.
 func TestLossIsHeardWithoutTheRow(t *testing.T) {
+	pgtest.FileOnly(t, "the -wal")
 	for name, lose := range map[string]func(path string) error{
 		"the -wal": func(path string) error { return os.Remove(path + "-wal") },
 		"the file": func(path string) error { return errors.Join(os.Remove(path), os.Remove(path+"-wal")) },
@@ -236,9 +240,9 @@ func TestVerifyCountsWhatIsMissing(t *testing.T) {
 		want Verified
 	}{
 		"nothing":                       {`SELECT 1`, Verified{}},
-		"an event without a decision":   {`INSERT INTO events (event_id, order_id, body, received_at) VALUES ('E', 'O', X'', 1)`, Verified{Lost: 1}},
+		"an event without a decision":   {`INSERT INTO events (event_id, order_id, body, received_at) VALUES ('E', 'O', ` + blob("") + `, 1)`, Verified{Lost: 1}},
 		"a decision without an event":   {`INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key) VALUES ('O', 'issue_refund', '{}', 'k'); INSERT INTO orders (order_id, event_id, customer_id, amount, currency, category, priority, credit_ok, decision, decided_at) VALUES ('O', 'E', 'C', '1.00', 'MXN', '', '', 0, 'refund', 1)`, Verified{Lost: 1}},
-		"a decision without a ticket":   {`INSERT INTO events (event_id, order_id, body, received_at) VALUES ('E', 'O', X'', 1); INSERT INTO orders (order_id, event_id, customer_id, amount, currency, category, priority, credit_ok, decision, decided_at) VALUES ('O', 'E', 'C', '1.00', 'MXN', '', '', 0, 'refund', 1)`, Verified{Lost: 1}},
+		"a decision without a ticket":   {`INSERT INTO events (event_id, order_id, body, received_at) VALUES ('E', 'O', ` + blob("") + `, 1); INSERT INTO orders (order_id, event_id, customer_id, amount, currency, category, priority, credit_ok, decision, decided_at) VALUES ('O', 'E', 'C', '1.00', 'MXN', '', '', 0, 'refund', 1)`, Verified{Lost: 1}},
 		"done and not in the ledger":    {`INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, status, processed_at) VALUES ('O', 'issue_refund', '{}', 'k', 'done', 1)`, Verified{Contradicts: 1}},
 		"in the ledger and did not act": {`INSERT INTO ledger (effect_key, order_id, effect_type, status, how) VALUES ('a', 'O', 'refund', 'done', 'local'), ('b', 'O', 'refund', 'done', 'by hand')`, Verified{Contradicts: 1}},
 		"an effect twice":               {`INSERT INTO external_effects_log (effect_key, effect_type, order_id) VALUES ('k', 'refund', 'O'), ('k', 'refund', 'O')`, Verified{Contradicts: 1}},
@@ -255,7 +259,7 @@ func TestVerifyCountsWhatIsMissing(t *testing.T) {
 // added beside them, or put there before, is no loss, and neither is a compensation.
 func TestVerifyCountsEachTicket(t *testing.T) {
 	const lines = `[{"sku":"A:1","quantity":1},{"sku":"B%","quantity":2},{"sku":"B%","quantity":3}]`
-	const event = `INSERT INTO events (event_id, order_id, body, received_at) VALUES ('E', 'O:7', X'', 1);`
+	event := `INSERT INTO events (event_id, order_id, body, received_at) VALUES ('E', 'O:7', ` + blob("") + `, 1);`
 	inventory := func(lines string) string {
 		return event + `INSERT INTO orders (order_id, event_id, customer_id, amount, currency, category, priority, credit_ok, decision, decided_at, line_items) VALUES ('O:7', 'E', 'C', '1.00', 'MXN', '', '', 1, 'inventory', 1, '` + lines + `');`
 	}
@@ -298,7 +302,7 @@ func TestVerifyCountsEachTicket(t *testing.T) {
 func TestLossIsLookedForAgain(t *testing.T) {
 	db := openNew(t)
 	mustExec(t, raw(t, db.Path()), `INSERT INTO processes (holder, pid, started_at) VALUES ('gone', 1, 1)`)
-	mustExec(t, raw(t, db.Path()), `INSERT INTO events (event_id, order_id, body, received_at) VALUES ('E', 'O', X'', 1)`)
+	mustExec(t, raw(t, db.Path()), `INSERT INTO events (event_id, order_id, body, received_at) VALUES ('E', 'O', `+blob("")+`, 1)`)
 	h, stop := arrive(t, db)
 	v := verify(t, db)
 	update(t, db, func(tx *Tx) error { return tx.StopChecked(stop.ID, "lost 1", v) })
@@ -318,6 +322,7 @@ func TestLossIsLookedForAgain(t *testing.T) {
 
 // A page of the file that was overwritten is found, and the file is looked at again at each start until it is whole.
 func TestDamageIsFound(t *testing.T) {
+	pgtest.FileOnly(t, "its pages")
 	path := newPath(t)
 	db := open(t, path, Options{})
 	put(t, db, TicketIssueRefund, 500)

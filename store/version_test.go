@@ -12,11 +12,19 @@ import (
 	"comanda/schema"
 )
 
+// beside is the folder of a file, and nil for a server.
+func beside(t *testing.T, path string) map[string]string {
+	if IsURL(path) {
+		return nil
+	}
+	return folder(t, filepath.Dir(path))
+}
+
 // newerProgram brings a file up to the schema of a program that knows one step more.
 func newerProgram(t *testing.T, path string) {
 	t.Helper()
 	all := steps(t)
-	next := schema.Step{Version: len(all) + 1, Name: "9999_next.sql", SQL: `ALTER TABLE outbox ADD COLUMN colour TEXT NOT NULL DEFAULT 'blue';`, Checksum: "x"}
+	next := schema.Step{Version: all[len(all)-1].Version + 1, Name: "9999_next.sql", SQL: `ALTER TABLE outbox ADD COLUMN colour TEXT NOT NULL DEFAULT 'blue';`, Checksum: "x"}
 	mustMigrate(t, path, append(slices.Clone(all), next))
 }
 
@@ -61,13 +69,13 @@ func TestOlderProgramIsRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	newerProgram(t, path)
-	before := folder(t, filepath.Dir(path))
+	before := beside(t, path)
 	for _, opt := range []Options{{}, {MustExist: true}} {
 		if _, err := Open(t.Context(), path, opt); !errors.Is(err, ErrRefused) {
 			t.Errorf("%+v: %v", opt, err)
 		}
 	}
-	if diff := cmp.Diff(before, folder(t, filepath.Dir(path))); diff != "" {
+	if diff := cmp.Diff(before, beside(t, path)); diff != "" {
 		t.Errorf("the file was touched:\n%.300s", diff)
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 	_ "time/tzdata" // the zones of the tests, whatever the machine knows
+
+	"comanda/store/pgtest"
 )
 
 // inZones are the tests that are run again where the wall clock is another one.
@@ -29,15 +31,17 @@ func TestElsewhereInTheWorld(t *testing.T) {
 	}
 }
 
-const sqlTimeColumns = `SELECT l.name || '.' || c.name FROM pragma_table_list AS l, pragma_table_info(l.name) AS c
-	WHERE l.schema = 'main' AND l.type = 'table' AND (c.name IN ('at', 'since') OR c.name LIKE '%\_at' ESCAPE '\')`
+var sqlTimeColumns = pgtest.Either(`SELECT l.name || '.' || c.name FROM pragma_table_list AS l, pragma_table_info(l.name) AS c
+	WHERE l.schema = 'main' AND l.type = 'table' AND (c.name IN ('at', 'since') OR c.name LIKE '%\_at' ESCAPE '\')`,
+	`SELECT table_name || '.' || column_name FROM information_schema.columns
+	WHERE table_schema = current_schema() AND table_name !~ '_v$' AND column_name ~ '^(at|since|.*_at)$' AND table_name <> 'commits'`)
 
 // Whatever the zone, every time in the file is a whole number of milliseconds since 1970, and tickets go by id.
 func TestTimesInTheFile(t *testing.T) {
 	if zone := os.Getenv("STORE_TEST_ZONE"); zone != "" && time.Local.String() != zone {
 		t.Fatalf("not in %s but in %s", zone, time.Local)
 	}
-	db := open(t, newPath(t), Options{})
+	db := open(t, emptyPath(t), Options{})
 	before := time.Now().UnixMilli()
 	markRefund(t, db)
 	ids := put(t, db, TicketInventorySync, 5)
@@ -62,7 +66,7 @@ func TestTimesInTheFile(t *testing.T) {
 			continue
 		}
 		filled += int(number(t, db, fmt.Sprintf(`SELECT count(%s) > 0 FROM %s`, name, table)))
-		wantNumber(t, db, 0, fmt.Sprintf(`SELECT count(*) FROM %[2]s WHERE %[1]s IS NOT NULL AND (typeof(%[1]s) <> 'integer' OR %[1]s NOT BETWEEN $1 AND $2)`, name, table),
+		wantNumber(t, db, 0, fmt.Sprintf(`SELECT count(*) FROM %[2]s WHERE %[1]s IS NOT NULL AND (CAST(%[1]s AS TEXT) LIKE '%%.%%' OR %[1]s NOT BETWEEN $1 AND $2)`, name, table),
 			before-5_000, after+5_000)
 	}
 	if filled < 10 {

@@ -35,6 +35,9 @@ func Long(t testing.TB) {
 	}
 }
 
+// UsedMark is the attribute of a test that has asked for Database in the conformance run.
+const UsedMark = "engine"
+
 // OwnMark is the message of Long in the conformance run.
 const OwnMark = "long, with a PostgreSQL of its own: run it without " + EngineVar
 
@@ -42,6 +45,9 @@ const OwnMark = "long, with a PostgreSQL of its own: run it without " + EngineVa
 func Database(t testing.TB) string {
 	t.Helper()
 	if url := os.Getenv(Var); url != "" {
+		if On() {
+			t.Attr(UsedMark, "postgres")
+		}
 		return url
 	}
 	if On() { // a server can't be started inside a synctest bubble

@@ -104,7 +104,11 @@ func connect(t testing.TB) session {
 	return s
 }
 
-func (s session) close() { _ = s.Close(context.Background()) }
+// close unlocks first, since the server ends a session some time after Close has returned.
+func (s session) close() {
+	_ = s.Exec(context.Background(), `SELECT pg_advisory_unlock_all()`).Close()
+	_ = s.Close(context.Background())
+}
 
 // ask returns the first value of the answer, if any.
 func (s session) ask(text string) string {
