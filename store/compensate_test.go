@@ -142,54 +142,56 @@ func TestCompensationMatrix(t *testing.T) {
 						continue
 					}
 					name := fmt.Sprintf("%s then %s, %s then %s", b, endB, c, endC)
-					s := newShop(t)
-					s.bring(1, b)
-					s.bring(2, c)
-					s.do(func(tx *Tx) error {
-						ok, err := tx.BuryLine(s.tokens[0], s.ids[0], "out of stock")
-						if !ok {
-							err = errors.Join(err, errors.New("not buried"))
-						}
-						return err
-					})
-					s.check(name + ", at the burial")
-					for i, state := range []lineState{"dead", b, c} {
-						got := ticket(t, s.db, s.ids[i]).Status
-						want := map[lineState]string{"pending": "discarded", "unknown": "pending", "dead": "dead"}[state]
-						if want == "" {
-							want = string(state)
-						}
-						if got != want {
-							t.Errorf("%s: line %d is %s, want %s", name, i, got, want)
-						}
-					}
-					for i, how := range map[int]string{1: endB, 2: endC} {
-						if got := ticket(t, s.db, s.ids[i]).Status; !slices.Contains([]string{"done", "discarded", "dead"}, got) {
-							s.end(i, how)
-							s.check(name)
-						}
-					}
-					wantNumber(t, s.db, 1, `SELECT count(*) FROM outbox WHERE idempotency_key = 'refund:O'`)
-					s.do(func(tx *Tx) error { // the refund and the releases go out
-						for _, kind := range []string{TicketIssueRefund, TicketInventoryRelease} {
-							tickets, err := tx.Tickets(TicketFilter{EffectType: kind, Limit: 10})
-							if err != nil {
-								return err
+					t.Run(name, func(t *testing.T) {
+						s := newShop(t)
+						s.bring(1, b)
+						s.bring(2, c)
+						s.do(func(tx *Tx) error {
+							ok, err := tx.BuryLine(s.tokens[0], s.ids[0], "out of stock")
+							if !ok {
+								err = errors.Join(err, errors.New("not buried"))
 							}
-							for _, one := range tickets {
-								if _, err := tx.Remember(one.ID, targetOf[kind], "remote"); err != nil {
+							return err
+						})
+						s.check(name + ", at the burial")
+						for i, state := range []lineState{"dead", b, c} {
+							got := ticket(t, s.db, s.ids[i]).Status
+							want := map[lineState]string{"pending": "discarded", "unknown": "pending", "dead": "dead"}[state]
+							if want == "" {
+								want = string(state)
+							}
+							if got != want {
+								t.Errorf("%s: line %d is %s, want %s", name, i, got, want)
+							}
+						}
+						for i, how := range map[int]string{1: endB, 2: endC} {
+							if got := ticket(t, s.db, s.ids[i]).Status; !slices.Contains([]string{"done", "discarded", "dead"}, got) {
+								s.end(i, how)
+								s.check(name)
+							}
+						}
+						wantNumber(t, s.db, 1, `SELECT count(*) FROM outbox WHERE idempotency_key = 'refund:O'`)
+						s.do(func(tx *Tx) error { // the refund and the releases go out
+							for _, kind := range []string{TicketIssueRefund, TicketInventoryRelease} {
+								tickets, err := tx.Tickets(TicketFilter{EffectType: kind, Limit: 10})
+								if err != nil {
 									return err
 								}
+								for _, one := range tickets {
+									if _, err := tx.Remember(one.ID, targetOf[kind], "remote"); err != nil {
+										return err
+									}
+								}
 							}
+							return nil
+						})
+						s.check(name + ", at the end")
+						wantNumber(t, s.db, 0, `SELECT count(*) FROM (`+sqlNoOrderBothWays[:len(sqlNoOrderBothWays)-1]+`) AS broken`)
+						if number(t, s.db, `SELECT count(*) FROM outbox WHERE effect_type = 'inventory_release'`) > 0 {
+							mustExec(t, raw(t, s.db.Path()), `DELETE FROM outbox WHERE effect_type = 'inventory_release'; DELETE FROM ledger WHERE effect_key LIKE 'release:%'`)
+							wantNumber(t, s.db, 1, `SELECT count(*) FROM (`+sqlNoOrderBothWays[:len(sqlNoOrderBothWays)-1]+`) AS broken`)
 						}
-						return nil
 					})
-					s.check(name + ", at the end")
-					wantNumber(t, s.db, 0, `SELECT count(*) FROM (`+sqlNoOrderBothWays[:len(sqlNoOrderBothWays)-1]+`) AS broken`)
-					if number(t, s.db, `SELECT count(*) FROM outbox WHERE effect_type = 'inventory_release'`) > 0 {
-						mustExec(t, raw(t, s.db.Path()), `DELETE FROM outbox WHERE effect_type = 'inventory_release'; DELETE FROM ledger WHERE effect_key LIKE 'release:%'`)
-						wantNumber(t, s.db, 1, `SELECT count(*) FROM (`+sqlNoOrderBothWays[:len(sqlNoOrderBothWays)-1]+`) AS broken`)
-					}
 				}
 			}
 		}

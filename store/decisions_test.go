@@ -81,13 +81,15 @@ func TestRecordAllOrNothing(t *testing.T) {
 		"the last ticket": func(d *Decision) { d.Tickets = append(d.Tickets, NewTicket{Key: "k"}) },
 	}
 	for name, f := range spoil {
-		db := openNew(t)
-		d := decision("1")
-		f(&d)
-		if err := db.Update(t.Context(), func(tx *Tx) error { _, err := tx.Record(d); return err }); err == nil {
-			t.Errorf("%s: was recorded", name)
-		}
-		wantNumber(t, db, 0, `SELECT (SELECT count(*) FROM events) + (SELECT count(*) FROM orders) + (SELECT count(*) FROM outbox) + (SELECT value FROM sequence)`)
+		t.Run(name, func(t *testing.T) {
+			db := openNew(t)
+			d := decision("1")
+			f(&d)
+			if err := db.Update(t.Context(), func(tx *Tx) error { _, err := tx.Record(d); return err }); err == nil {
+				t.Errorf("%s: was recorded", name)
+			}
+			wantNumber(t, db, 0, `SELECT (SELECT count(*) FROM events) + (SELECT count(*) FROM orders) + (SELECT count(*) FROM outbox) + (SELECT value FROM sequence)`)
+		})
 	}
 }
 

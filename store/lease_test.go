@@ -299,7 +299,7 @@ func TestSweep(t *testing.T) {
 	if !db.OnServer() && !slices.Equal(left, want) {
 		t.Errorf("left are %v, want %v", left, want)
 	}
-	wantNumber(t, db, 2, `SELECT count(*) FROM relays`)
+	wantNumber(t, db, pgtest.Either[int64](2, 1), `SELECT count(*) FROM relays`) // "leased" stays as long as its lock file
 	wantNumber(t, db, 0, `SELECT count(*) FROM relays WHERE holder = 'gone'`)
 	if err := errors.Join(h.Close(), alive.Close()); err != nil {
 		t.Error(err)

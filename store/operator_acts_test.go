@@ -62,25 +62,27 @@ func TestByHandInEveryState(t *testing.T) {
 		for state := range handStates {
 			for _, mark := range []string{"", "?"} {
 				name := c.name + " in " + state + mark
-				db, id := bring1(t, state, mark == "?")
-				before := dump(t, db)
-				after, allowed := strings.CutPrefix(find(c.allowed, state+mark+">"), state+mark+">")
-				got, err := byHand1(t, db, id, c.act)
-				var conflict *Conflict
-				switch {
-				case !allowed:
-					if !errors.As(err, &conflict) || conflict.State != state || !strings.HasPrefix(conflict.Why, fmt.Sprintf("ticket %d ", id)) {
+				t.Run(name, func(t *testing.T) {
+					db, id := bring1(t, state, mark == "?")
+					before := dump(t, db)
+					after, allowed := strings.CutPrefix(find(c.allowed, state+mark+">"), state+mark+">")
+					got, err := byHand1(t, db, id, c.act)
+					var conflict *Conflict
+					switch {
+					case !allowed:
+						if !errors.As(err, &conflict) || conflict.State != state || !strings.HasPrefix(conflict.Why, fmt.Sprintf("ticket %d ", id)) {
+							t.Errorf("%s: %v", name, err)
+						}
+						if now := dump(t, db); now != before {
+							t.Errorf("%s was refused and wrote\n%s\nover\n%s", name, now, before)
+						}
+						return
+					case err != nil:
 						t.Errorf("%s: %v", name, err)
+						return
 					}
-					if now := dump(t, db); now != before {
-						t.Errorf("%s was refused and wrote\n%s\nover\n%s", name, now, before)
-					}
-					continue
-				case err != nil:
-					t.Errorf("%s: %v", name, err)
-					continue
-				}
-				checkByHand(t, name, db, got, after, mark == "?" && !c.closes)
+					checkByHand(t, name, db, got, after, mark == "?" && !c.closes)
+				})
 			}
 		}
 	}
@@ -136,19 +138,21 @@ func TestByHandAgainstTheLedger(t *testing.T) {
 		{"review", false, TicketAct{Do: ActResolve, Happened: true, Reason: "r"}, ""},
 		{"dead", false, TicketAct{Do: ActResolve, Happened: true, Reason: "r"}, ""}, // a success that came late
 	} {
-		db, id := bring1(t, c.state, c.unknown)
-		mustExec(t, raw(t, db.Path()), `INSERT INTO ledger (effect_key, order_id, effect_type, status, how) SELECT idempotency_key, aggregate_id, 'refund', 'done', 'remote' FROM outbox`)
-		got, err := byHand1(t, db, id, c.act)
-		var conflict *Conflict
-		switch {
-		case c.why == "":
-			if err != nil || got.Status != "done" {
-				t.Errorf("%s %+v: %s, %v", c.state, c.act, got.Status, err)
+		t.Run(c.state, func(t *testing.T) {
+			db, id := bring1(t, c.state, c.unknown)
+			mustExec(t, raw(t, db.Path()), `INSERT INTO ledger (effect_key, order_id, effect_type, status, how) SELECT idempotency_key, aggregate_id, 'refund', 'done', 'remote' FROM outbox`)
+			got, err := byHand1(t, db, id, c.act)
+			var conflict *Conflict
+			switch {
+			case c.why == "":
+				if err != nil || got.Status != "done" {
+					t.Errorf("%s %+v: %s, %v", c.state, c.act, got.Status, err)
+				}
+			case !errors.As(err, &conflict) || conflict.State != "in the ledger" || !strings.Contains(conflict.Why, c.why):
+				t.Errorf("%s %+v: %v, want %q", c.state, c.act, err, c.why)
 			}
-		case !errors.As(err, &conflict) || conflict.State != "in the ledger" || !strings.Contains(conflict.Why, c.why):
-			t.Errorf("%s %+v: %v, want %q", c.state, c.act, err, c.why)
-		}
-		wantNumber(t, db, 1, `SELECT count(*) FROM ledger WHERE how = 'remote'`)
+			wantNumber(t, db, 1, `SELECT count(*) FROM ledger WHERE how = 'remote'`)
+		})
 	}
 }
 
@@ -157,23 +161,25 @@ func TestConflictsLeadSomewhere(t *testing.T) {
 	for state := range handStates {
 		for _, unknown := range []bool{false, true} {
 			for _, ledger := range []bool{false, true} {
-				db, id := bring1(t, state, unknown)
-				if ledger {
-					mustExec(t, raw(t, db.Path()), `INSERT INTO ledger (effect_key, order_id, effect_type, status) SELECT idempotency_key, aggregate_id, 'refund', 'done' FROM outbox`)
-				}
-				for _, a := range []TicketAct{{Do: ActRetry}, {Do: ActDiscard, Reason: "r"}} {
-					err := db.View(t.Context(), func(tx *Tx) error { _, err := tx.MayAct(id, a); return err })
-					if err == nil || !strings.Contains(err.Error(), "resolve") {
-						continue
+				t.Run(fmt.Sprint(state, " ", unknown, ledger), func(t *testing.T) {
+					db, id := bring1(t, state, unknown)
+					if ledger {
+						mustExec(t, raw(t, db.Path()), `INSERT INTO ledger (effect_key, order_id, effect_type, status) SELECT idempotency_key, aggregate_id, 'refund', 'done' FROM outbox`)
 					}
-					err = db.View(t.Context(), func(tx *Tx) error {
-						_, err := tx.MayAct(id, TicketAct{Do: ActResolve, Happened: true, Reason: "r"})
-						return err
-					})
-					if err != nil {
-						t.Errorf("%s, unknown %t, in the ledger %t: %s says to resolve it, and that says %v", state, unknown, ledger, a.Do, err)
+					for _, a := range []TicketAct{{Do: ActRetry}, {Do: ActDiscard, Reason: "r"}} {
+						err := db.View(t.Context(), func(tx *Tx) error { _, err := tx.MayAct(id, a); return err })
+						if err == nil || !strings.Contains(err.Error(), "resolve") {
+							continue
+						}
+						err = db.View(t.Context(), func(tx *Tx) error {
+							_, err := tx.MayAct(id, TicketAct{Do: ActResolve, Happened: true, Reason: "r"})
+							return err
+						})
+						if err != nil {
+							t.Errorf("%s, unknown %t, in the ledger %t: %s says to resolve it, and that says %v", state, unknown, ledger, a.Do, err)
+						}
 					}
-				}
+				})
 			}
 		}
 	}

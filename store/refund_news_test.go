@@ -26,17 +26,19 @@ func TestNewsOfARefund(t *testing.T) {
 		"stored-500 absent key:done confirmed":  "review",
 		"foreign key:done":                      "processing",
 	} {
-		_, db, _, b := sending(t)
-		mustExec(t, raw(t, db.Path()), `UPDATE outbox SET payload = '{"refs":{"payment":"pay"}}'`)
-		attempt := begin(t, db, b).ID
-		for step := range strings.FieldsSeq(story) {
-			update(t, db, func(tx *Tx) error { return newsStep(tx, b, attempt, step) })
-		}
-		if got := view(t, db, func(tx *Tx) (Ticket, error) { return tx.Ticket(b.Ticket) }); got.Status != want {
-			t.Errorf("%s: %s (%s), want %s", story, got.Status, got.Detail, want)
-		}
-		wantNumber(t, db, 0, `SELECT (SELECT count(*) FROM ledger) - (SELECT count(*) FROM outbox WHERE status = 'done' OR `+fmt.Sprint(strings.HasSuffix(story, "confirmed"))+`)`)
-		wantNumber(t, db, 0, `SELECT count(*) FROM (`+strings.TrimSuffix(sqlNoCountWrong, ";")+`) AS broken`)
+		t.Run(story, func(t *testing.T) {
+			_, db, _, b := sending(t)
+			mustExec(t, raw(t, db.Path()), `UPDATE outbox SET payload = '{"refs":{"payment":"pay"}}'`)
+			attempt := begin(t, db, b).ID
+			for step := range strings.FieldsSeq(story) {
+				update(t, db, func(tx *Tx) error { return newsStep(tx, b, attempt, step) })
+			}
+			if got := view(t, db, func(tx *Tx) (Ticket, error) { return tx.Ticket(b.Ticket) }); got.Status != want {
+				t.Errorf("%s: %s (%s), want %s", story, got.Status, got.Detail, want)
+			}
+			wantNumber(t, db, 0, `SELECT (SELECT count(*) FROM ledger) - (SELECT count(*) FROM outbox WHERE status = 'done' OR `+fmt.Sprint(strings.HasSuffix(story, "confirmed"))+`)`)
+			wantNumber(t, db, 0, `SELECT count(*) FROM (`+strings.TrimSuffix(sqlNoCountWrong, ";")+`) AS broken`)
+		})
 	}
 }
 

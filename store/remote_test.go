@@ -218,23 +218,25 @@ func TestBeginAttempt(t *testing.T) {
 		"offline": func(tx *Tx, _ *Begin) error { return tx.Offline(LedgerRefund, true) },
 		"denied":  func(tx *Tx, _ *Begin) error { return tx.PauseByAnswer(LedgerRefund, "401", "old", hourly) },
 	} {
-		m, db, _, b := sending(t)
-		update(t, db, func(tx *Tx) error { return change(tx, &b) })
-		if got := begin(t, db, b); got.ID != 0 || got.Lost == got.Halted || got.Lost != (name == "lost") {
-			t.Errorf("%s: %+v", name, got)
-		}
-		wantNumber(t, db, 0, `SELECT count(*) FROM attempts`)
-		if name == "denied" || name == "offline" {
-			m.pass(time.Hour)
-			b.Timeout = 1000
-			b.Probe = true
-			if got := begin(t, db, b); got.ID == 0 {
-				t.Errorf("a probe: %+v", got)
+		t.Run(name, func(t *testing.T) {
+			m, db, _, b := sending(t)
+			update(t, db, func(tx *Tx) error { return change(tx, &b) })
+			if got := begin(t, db, b); got.ID != 0 || got.Lost == got.Halted || got.Lost != (name == "lost") {
+				t.Errorf("%s: %+v", name, got)
 			}
-			if got := begin(t, db, b); !got.Halted {
-				t.Errorf("a second probe beside it: %+v", got)
+			wantNumber(t, db, 0, `SELECT count(*) FROM attempts`)
+			if name == "denied" || name == "offline" {
+				m.pass(time.Hour)
+				b.Timeout = 1000
+				b.Probe = true
+				if got := begin(t, db, b); got.ID == 0 {
+					t.Errorf("a probe: %+v", got)
+				}
+				if got := begin(t, db, b); !got.Halted {
+					t.Errorf("a second probe beside it: %+v", got)
+				}
 			}
-		}
+		})
 	}
 	_, db, _, b := sending(t)
 	first := begin(t, db, b)
@@ -352,52 +354,54 @@ func TestRemember(t *testing.T) {
 		"discarded":  {TooLate, Lost, "discarded"},
 	} {
 		for _, known := range []bool{false, true} {
-			_, db, c, _ := sending(t)
-			id, other := c.Tickets[0].ID, raw(t, db.Path())
-			if known {
-				mustExec(t, other, `INSERT INTO ledger (effect_key, order_id, effect_type, status) SELECT idempotency_key, aggregate_id, 'refund', 'done' FROM outbox`)
-			}
-			if state != "processing" {
-				ended := any(nil)
-				if state == "done" || state == "dead" || state == "discarded" {
-					ended = 1
+			t.Run(state, func(t *testing.T) {
+				_, db, c, _ := sending(t)
+				id, other := c.Tickets[0].ID, raw(t, db.Path())
+				if known {
+					mustExec(t, other, `INSERT INTO ledger (effect_key, order_id, effect_type, status) SELECT idempotency_key, aggregate_id, 'refund', 'done' FROM outbox`)
 				}
-				mustExec(t, other, `UPDATE outbox SET status = $1, processed_at = $2, claim_token = NULL, lease_holder = NULL, lease_ms = NULL`, state, ended)
-			}
-			var got Settled
-			update(t, db, func(tx *Tx) (err error) { got, err = tx.Remember(id, LedgerRefund, "remote"); return err })
-			wanted := want.fresh
-			if known {
-				wanted = want.known
-			}
-			after := ticket(t, db, id)
-			if got != wanted || after.Status != want.after {
-				t.Errorf("%s, known %t: %s and %s, want %s and %s", state, known, got, after.Status, wanted, want.after)
-			}
-			if late := strings.HasPrefix(after.Detail, "it happened after all"); late != (wanted == TooLate && state != "done") {
-				t.Errorf("%s, known %t: detail %q", state, known, after.Detail)
-			}
-			wantNumber(t, db, 1, `SELECT count(*) FROM ledger`)
-			wantNumber(t, db, 0, `SELECT count(*) FROM external_effects_log`)
-			if state != "processing" {
-				continue
-			}
-			for name, act := range map[string]func(tx *Tx) (bool, error){
-				"requeue": func(tx *Tx) (bool, error) { return tx.Requeue(c.Token, id, Requeue{}) },
-				"park":    func(tx *Tx) (bool, error) { return tx.Park(c.Token, id, "late") },
-				"bury":    func(tx *Tx) (bool, error) { return tx.BuryLine(c.Token, id, "late") },
-				"anew":    func(tx *Tx) (bool, error) { return tx.ResetUnknownSends(c.Token, id) },
-			} {
-				update(t, db, func(tx *Tx) error {
-					if ok, err := act(tx); ok || err != nil {
-						return errors.Join(err, fmt.Errorf("%s by the worker that lost its claim: %t", name, ok))
+				if state != "processing" {
+					ended := any(nil)
+					if state == "done" || state == "dead" || state == "discarded" {
+						ended = 1
 					}
-					return nil
-				})
-			}
-			if diff := cmp.Diff(after, ticket(t, db, id)); diff != "" {
-				t.Errorf("the worker that lost its claim changed the ticket: %s", diff)
-			}
+					mustExec(t, other, `UPDATE outbox SET status = $1, processed_at = $2, claim_token = NULL, lease_holder = NULL, lease_ms = NULL`, state, ended)
+				}
+				var got Settled
+				update(t, db, func(tx *Tx) (err error) { got, err = tx.Remember(id, LedgerRefund, "remote"); return err })
+				wanted := want.fresh
+				if known {
+					wanted = want.known
+				}
+				after := ticket(t, db, id)
+				if got != wanted || after.Status != want.after {
+					t.Errorf("%s, known %t: %s and %s, want %s and %s", state, known, got, after.Status, wanted, want.after)
+				}
+				if late := strings.HasPrefix(after.Detail, "it happened after all"); late != (wanted == TooLate && state != "done") {
+					t.Errorf("%s, known %t: detail %q", state, known, after.Detail)
+				}
+				wantNumber(t, db, 1, `SELECT count(*) FROM ledger`)
+				wantNumber(t, db, 0, `SELECT count(*) FROM external_effects_log`)
+				if state != "processing" {
+					return
+				}
+				for name, act := range map[string]func(tx *Tx) (bool, error){
+					"requeue": func(tx *Tx) (bool, error) { return tx.Requeue(c.Token, id, Requeue{}) },
+					"park":    func(tx *Tx) (bool, error) { return tx.Park(c.Token, id, "late") },
+					"bury":    func(tx *Tx) (bool, error) { return tx.BuryLine(c.Token, id, "late") },
+					"anew":    func(tx *Tx) (bool, error) { return tx.ResetUnknownSends(c.Token, id) },
+				} {
+					update(t, db, func(tx *Tx) error {
+						if ok, err := act(tx); ok || err != nil {
+							return errors.Join(err, fmt.Errorf("%s by the worker that lost its claim: %t", name, ok))
+						}
+						return nil
+					})
+				}
+				if diff := cmp.Diff(after, ticket(t, db, id)); diff != "" {
+					t.Errorf("the worker that lost its claim changed the ticket: %s", diff)
+				}
+			})
 		}
 	}
 }

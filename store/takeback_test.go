@@ -160,22 +160,24 @@ func TestCompensationIsInTheTransactionOfItsCause(t *testing.T) {
 			if failing == TicketInventoryRelease && name != "remember" && name != "settle" {
 				continue // the line did not go out
 			}
-			s := newShop(t)
-			s.bring(2, "pending")
-			s.do(func(tx *Tx) error { _, err := tx.BuryLine(s.tokens[0], s.ids[0], "out of stock"); return err })
-			other := raw(t, s.db.Path())
-			mustExec(t, other, pgtest.Trigger("oranges", `BEFORE INSERT ON outbox`, `NEW.effect_type = '`+failing+`'`, pgtest.Refuse("oranges")))
-			before := dump(t, s.db)
-			if err := s.db.Update(t.Context(), func(tx *Tx) error { return act(tx, s) }); err == nil || !strings.Contains(err.Error(), "oranges") {
-				t.Errorf("%s with a failing %s: %v", name, failing, err)
-			}
-			if after := dump(t, s.db); after != before {
-				t.Errorf("%s with a failing %s left\n%s\nof\n%s", name, failing, after, before)
-			}
-			mustExec(t, other, pgtest.DropTrigger("oranges"))
-			s.do(func(tx *Tx) error { return act(tx, s) })
-			s.check(name)
-			wantNumber(t, s.db, 1, `SELECT count(*) FROM outbox WHERE idempotency_key = 'refund:O'`)
+			t.Run(name+" "+failing, func(t *testing.T) {
+				s := newShop(t)
+				s.bring(2, "pending")
+				s.do(func(tx *Tx) error { _, err := tx.BuryLine(s.tokens[0], s.ids[0], "out of stock"); return err })
+				other := raw(t, s.db.Path())
+				mustExec(t, other, pgtest.Trigger("oranges", `BEFORE INSERT ON outbox`, `NEW.effect_type = '`+failing+`'`, pgtest.Refuse("oranges")))
+				before := dump(t, s.db)
+				if err := s.db.Update(t.Context(), func(tx *Tx) error { return act(tx, s) }); err == nil || !strings.Contains(err.Error(), "oranges") {
+					t.Errorf("%s with a failing %s: %v", name, failing, err)
+				}
+				if after := dump(t, s.db); after != before {
+					t.Errorf("%s with a failing %s left\n%s\nof\n%s", name, failing, after, before)
+				}
+				mustExec(t, other, pgtest.DropTrigger("oranges"))
+				s.do(func(tx *Tx) error { return act(tx, s) })
+				s.check(name)
+				wantNumber(t, s.db, 1, `SELECT count(*) FROM outbox WHERE idempotency_key = 'refund:O'`)
+			})
 		}
 	}
 }

@@ -287,14 +287,16 @@ func TestVerifyCountsEachTicket(t *testing.T) {
 		"a refund gone":              {refund + ticket("O:7", "by_hand", "k"), 1},
 		"a refund under another id":  {refund + ticket("O:7", "by_hand", "k") + ticket("by hand", TicketIssueRefund, "refund:O%3A7"), 0},
 	} {
-		db := openNew(t)
-		mustExec(t, raw(t, db.Path()), c.text)
-		if v := verify(t, db); v.Lost != c.lost || v.Damage != "" {
-			t.Errorf("%s: %+v, want %d lost", name, v, c.lost)
-		}
-		if got := checkNamed(t, db, "invariant: a decision has its event and its tickets"); (got.Level == LevelWrong) != (c.lost > 0) {
-			t.Errorf("%s: doctor: %+v", name, got)
-		}
+		t.Run(name, func(t *testing.T) {
+			db := openNew(t)
+			mustExec(t, raw(t, db.Path()), c.text)
+			if v := verify(t, db); v.Lost != c.lost || v.Damage != "" {
+				t.Errorf("%s: %+v, want %d lost", name, v, c.lost)
+			}
+			if got := checkNamed(t, db, "invariant: a decision has its event and its tickets"); (got.Level == LevelWrong) != (c.lost > 0) {
+				t.Errorf("%s: doctor: %+v", name, got)
+			}
+		})
 	}
 }
 

@@ -21,11 +21,11 @@ func beside(t *testing.T, path string) map[string]string {
 }
 
 // newerProgram brings a file up to the schema of a program that knows one step more.
-func newerProgram(t *testing.T, path string) {
+func newerProgram(t *testing.T, path string) *DB {
 	t.Helper()
 	all := steps(t)
 	next := schema.Step{Version: all[len(all)-1].Version + 1, Name: "9999_next.sql", SQL: `ALTER TABLE outbox ADD COLUMN colour TEXT NOT NULL DEFAULT 'blue';`, Checksum: "x"}
-	mustMigrate(t, path, append(slices.Clone(all), next))
+	return open(t, path, Options{Steps: func() ([]schema.Step, error) { return append(slices.Clone(all), next), nil }})
 }
 
 // A process under which a newer one brings the file up to date writes nothing more and tells nothing more: it does
@@ -35,8 +35,8 @@ func TestNewerSchemaUnderAnOpenFile(t *testing.T) {
 	db := openNew(t)
 	put(t, db, TicketIssueRefund, 2)
 	c := claim(t, db, ClaimRequest{Limit: 1})
-	newerProgram(t, db.Path())
-	before := dump(t, db)
+	newer := newerProgram(t, db.Path())
+	before := dump(t, newer)
 	for name, write := range map[string]func() error{
 		"a ticket": func() error { return db.Update(t.Context(), ticketOf("O")) },
 		"a touch":  func() error { return db.Update(t.Context(), (*Tx).Touch) },
@@ -51,7 +51,7 @@ func TestNewerSchemaUnderAnOpenFile(t *testing.T) {
 			t.Errorf("%s: %v, want ErrOtherSchema", name, err)
 		}
 	}
-	if diff := cmp.Diff(before, dump(t, db)); diff != "" {
+	if diff := cmp.Diff(before, dump(t, newer)); diff != "" {
 		t.Errorf("the older program changed (-before +after):\n%s", diff)
 	}
 	if !errors.Is(db.LastCommit(), ErrOtherSchema) {
@@ -68,7 +68,7 @@ func TestOlderProgramIsRefused(t *testing.T) {
 	if err := open(t, path, Options{}).Close(); err != nil {
 		t.Fatal(err)
 	}
-	newerProgram(t, path)
+	noError(t, newerProgram(t, path).Close())
 	before := beside(t, path)
 	for _, opt := range []Options{{}, {MustExist: true}} {
 		if _, err := Open(t.Context(), path, opt); !errors.Is(err, ErrRefused) {

@@ -12,7 +12,6 @@ import (
 
 	"comanda/store/pglab"
 	"comanda/store/pgtest"
-	"comanda/store/testrun"
 )
 
 func want(t *testing.T, url, query, answer string) {
@@ -23,7 +22,7 @@ func want(t *testing.T, url, query, answer string) {
 }
 
 func TestKillStartAndFailOver(t *testing.T) {
-	testrun.Long(t, "starts PostgreSQL")
+	pgtest.Long(t)
 	private := t.TempDir()
 	if err := os.Chmod(private, 0o700); err != nil {
 		t.Fatal(err)
@@ -48,7 +47,7 @@ func TestKillStartAndFailOver(t *testing.T) {
 }
 
 func TestServerGoesWithItsParent(t *testing.T) {
-	testrun.Long(t, "starts PostgreSQL")
+	pgtest.Long(t)
 	if _, err := pglab.Programs(); err != nil {
 		t.Skip(err)
 	}
@@ -72,7 +71,7 @@ func TestServerGoesWithItsParent(t *testing.T) {
 }
 
 func TestProxy(t *testing.T) {
-	testrun.Long(t, "needs PostgreSQL")
+	pgtest.Long(t)
 	p := pgtest.Proxy(t, pgtest.URL(t)+"&sslmode=disable")
 	p.Delay(50 * time.Millisecond)
 	want(t, p.URL(), `CREATE TABLE t (n int); SELECT now() - backend_start >= '50 ms' FROM pg_stat_activity WHERE pid = pg_backend_pid()`, "t")

@@ -59,6 +59,12 @@ func sqlState(err error) string {
 	return ""
 }
 
+// isSeveral reports whether a text was refused for holding several statements. Other syntax errors come from the parser.
+func isSeveral(err error) bool {
+	e, is := errors.AsType[*pgconn.PgError](err)
+	return is && e.Code == "42601" && e.Routine == "exec_parse_message"
+}
+
 // FaultOf tells the kind of an error. It is Other for nil, and for an error from elsewhere.
 func FaultOf(err error) Fault {
 	if f, is := errors.AsType[failure](err); is {

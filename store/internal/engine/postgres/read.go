@@ -41,6 +41,9 @@ func (c *Conn) BeginRead(ctx context.Context) (Versions, error) {
 func (c *Conn) CheckQuery(ctx context.Context, text string) error {
 	return c.use(func() error {
 		described, err := c.session.Prepare(ctx, "", c.rephrase(text), nil)
+		if isSeveral(err) {
+			return refuse("more than one statement was given: ask them one at a time")
+		}
 		if err == nil && len(described.Fields) == 0 {
 			return refuse("only queries that read are allowed here")
 		}
