@@ -1,0 +1,120 @@
+package e2e
+
+import (
+	"bytes"
+	"crypto/rand"
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+	"time"
+
+	"comanda/store/pglab"
+	"comanda/store/pgtest"
+	"comanda/store/testrun"
+)
+
+// The quick tests of store, relay and handlers pass with a PostgreSQL schema in place of each file.
+func TestConformance(t *testing.T) {
+	pgtest.Long(t)
+	url, pool := os.Getenv(pgtest.Var), "test_"+strings.ToLower(rand.Text())
+	if url == "" {
+		url = conformanceServer(t)
+	} else {
+		t.Cleanup(func() { pgtest.DropPool(t, pool) })
+	}
+	// The least counts lie a little under the real ones: a fixture that falls back to a file must not pass.
+	for _, suite := range []struct {
+		name, packages string
+		least          int
+	}{{"store", "comanda/store", 150}, {"relay", "comanda/relay/...", 100}, {"handlers", "comanda/handlers/...", 200}} {
+		t.Run(suite.name, func(t *testing.T) {
+			var limit time.Duration
+			if end, has := t.Deadline(); has {
+				limit = time.Until(end) * 9 / 10 // so that a test that hangs is named
+			}
+			cmd := exec.Command("go", "test", "-json", "-vet=off", "-count=1", "-p=2", "-parallel=2", "-timeout="+limit.String(), suite.packages)
+			cmd.Env = append(os.Environ(), testrun.Var+"=", pgtest.EngineVar+"=postgres", pgtest.Var+"="+url, pgtest.PoolVar+"="+pool)
+			out, err := cmd.CombinedOutput()
+			n, faults := judgeSuite(out)
+			t.Logf("%s: %d passed on PostgreSQL, %d without it; skipped: %d file only, %d long", suite.name, n.onServer, n.without, n.fileOnly, n.long)
+			if err != nil || len(faults) > 0 || n.onServer < suite.least {
+				t.Errorf("want no fault, and %d tests on PostgreSQL (%v). Repeat one with %s=postgres %s=URL go test PACKAGE -run NAME\n%s",
+					suite.least, err, pgtest.EngineVar, pgtest.Var, strings.Join(faults, "\n"))
+			}
+		})
+	}
+}
+
+// conformanceServer starts a server with a database that sorts by a language, as most do, and not by bytes as SQLite does.
+func conformanceServer(t *testing.T) (url string) {
+	url = pgtest.Server(t, "max_connections=500", "timezone=Asia/Kathmandu").URL()
+	if _, err := pglab.Ask(t.Context(), url, `CREATE DATABASE shop TEMPLATE template0 LOCALE_PROVIDER icu ICU_LOCALE 'es-MX'`); err != nil {
+		t.Logf("the database sorts by bytes: %v", err)
+		return url
+	}
+	return strings.TrimSuffix(url, "postgres") + "shop"
+}
+
+// suiteCounts counts top-level tests.
+type suiteCounts struct{ onServer, without, fileOnly, long int }
+
+// judgeSuite reads the output of go test -json. Faults are failures, tests without an end, and skips for other reasons
+// than pgtest.FileOnly and the two Longs.
+func judgeSuite(out []byte) (n suiteCounts, faults []string) {
+	said, used := map[string]string{}, map[string]bool{}
+	for line := range bytes.Lines(out) {
+		var e struct{ Action, Package, Test, Output, Key string }
+		if json.Unmarshal(line, &e) != nil {
+			faults = append(faults, string(line))
+			continue
+		}
+		top, _, sub := strings.Cut(e.Test, "/")
+		name, count := e.Package+" "+e.Test, &n.without
+		switch text := said[name]; {
+		case e.Action == "attr" && e.Key == pgtest.UsedMark:
+			used[e.Package+" "+top] = true
+			continue
+		case e.Action == "pass" && used[name]:
+			count = &n.onServer
+		case e.Action == "pass", e.Action == "skip" && e.Test == "":
+		case e.Action == "skip" && strings.Contains(text, pgtest.FileOnlyMark):
+			count = &n.fileOnly
+		case e.Action == "skip" && (strings.Contains(text, pgtest.OwnMark) || strings.Contains(text, "run it with "+testrun.Var)):
+			count = &n.long
+		default:
+			if !strings.HasPrefix(e.Output, "=== ") {
+				said[name] += e.Output
+			}
+			continue
+		}
+		if delete(said, name); top != "" && !sub {
+			*count++
+		}
+	}
+	for name, text := range said {
+		faults = append(faults, fmt.Sprintf("%s\n%.6000s", name, text))
+	}
+	return n, faults
+}
+
+func TestSuiteIsJudged(t *testing.T) {
+	n, faults := judgeSuite([]byte(`{"Action":"attr","Test":"A/a","Key":"engine"}
+		{"Action":"pass","Test":"A/a"}
+		{"Action":"output","Test":"A/b","Output":"no zsh here"}
+		{"Action":"skip","Test":"A/b"}
+		{"Action":"pass","Test":"A"}
+		{"Action":"pass","Test":"B"}
+		{"Action":"attr","Test":"C","Key":"engine"}
+		{"Action":"output","Test":"C","Output":"file only: the -wal"}
+		{"Action":"skip","Test":"C"}
+		{"Action":"output","Test":"D","Output":"a soak: run it with COMANDA_TEST=all"}
+		{"Action":"skip","Test":"D"}
+		{"Action":"fail","Test":"E"}
+		{"Action":"run","Test":"F"}`))
+	if n != (suiteCounts{1, 1, 1, 1}) || len(faults) != 3 {
+		t.Errorf("want one of each, and A/b, E and F as faults: %+v, %q", n, faults)
+	}
+}
