@@ -33,10 +33,12 @@ var secondTexts = []string{
 var (
 	toSecondTexts = strings.NewReplacer(secondTexts...)
 	indexHint     = regexp.MustCompile(` (INDEXED BY \w+|NOT INDEXED)`)
+	hexText       = regexp.MustCompile(`CAST\(X('[0-9A-F]+') AS TEXT\)`) // an id in a receipt's queries; the cast would give binary digits
 )
 
 // forPostgres returns PostgreSQL's text of a statement.
 func forPostgres(text string) string {
+	text = hexText.ReplaceAllString(text, `convert_from(decode($1, 'hex'), 'UTF8')`)
 	return indexHint.ReplaceAllString(toSecondTexts.Replace(text), "")
 }
 

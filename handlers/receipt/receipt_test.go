@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"unicode/utf8"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -235,6 +236,9 @@ func TestForgedIDs(t *testing.T) {
 	s.put("ORD-1", store.TicketIssueRefund, "refund:ORD-1")
 	texts := map[string]string{}
 	for _, id := range forged {
+		if s.db.OnServer() && !utf8.ValidString(id) { // no client can store it there
+			continue
+		}
 		s.put(id, "hand_made", "key "+id)
 		r := Of(s.story(id))
 		if len(r.Lines) != 5 || strings.Count(r.Text, "\n") != 5 || r.Verdict.Code != InProgress {
