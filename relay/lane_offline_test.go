@@ -14,13 +14,13 @@ import (
 )
 
 // Three days without a network: nothing dies, nothing is charged, one ticket knocks now and then, and on its
-// return everything goes out in order at the target's pace. The quick run has six hours, or one on a server,
+// return everything goes out in order at the target's pace. The quick run has six hours, or 15 minutes on a server,
 // where the poll of each second costs round trips.
 func TestThreeDaysOffline(t *testing.T) {
 	for name, reply := range map[string]store.Reply{"not sent": notSent, "bytes out": timedOut} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				orders, hours := testrun.Size(pgtest.Either(600, 100), 3000), testrun.Size(pgtest.Either(6, 1), 72)
+				orders, minutes := testrun.Size(pgtest.Either(600, 100), 3000), testrun.Size(pgtest.Either(6*60, 15), 72*60)
 				db, g := openRemote(t, "test"), newGateway()
 				put(t, db, 1)
 				runOnce(t, remoteRunner(t, db, remoteOf(g))) // by which a lookup can be tested
@@ -39,13 +39,13 @@ func TestThreeDaysOffline(t *testing.T) {
 				var loop sync.WaitGroup
 				loop.Go(func() { _ = NewLoop(r, schedule).Run(ctx) })
 				put(t, db, orders) // all but the first are new
-				time.Sleep(time.Duration(hours) * time.Hour)
+				time.Sleep(time.Duration(minutes) * time.Minute)
 				sent, asked, _ := g.seen()
 				if c := counts(t, db); c.Dead+c.Review != 0 || c.Done != 1 || c.Pending+c.Processing != int64(orders-1) {
-					t.Fatalf("after %d hours: %+v", hours, c)
+					t.Fatalf("after %d minutes: %+v", minutes, c)
 				}
-				if knocks := sent + asked; knocks < hours*59 || knocks > hours*60+max(12, hours*2) {
-					t.Errorf("%d tries in %d hours, want about one a minute", knocks, hours)
+				if knocks := sent + asked; knocks < minutes*59/60 || knocks > minutes+max(12, minutes/30) {
+					t.Errorf("%d tries in %d minutes, want about one a minute", knocks, minutes)
 				}
 				if got := target(t, db); got.OfflineSince == nil {
 					t.Errorf("the file does not say that the target is offline: %+v", got)

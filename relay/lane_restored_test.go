@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/pgtest"
 	"comanda/store/testrun"
 )
 
@@ -55,7 +56,9 @@ func TestRestoredTicketIsFoundUnderALaterKey(t *testing.T) {
 }
 
 func TestRestoredTicketIsNeverSentBlindly(t *testing.T) {
-	testrun.Long(t, "copies and checks many files")
+	if !pgtest.On() {
+		testrun.Long(t, "copies and checks many files")
+	}
 	sendAgain := store.TicketAct{Do: store.ActRetry, SendAgain: true}
 	inShop(t, "no lookup, though its own send is young", func(s *shop) {
 		s.answers(vague)

@@ -148,7 +148,7 @@ func TestOneClaimCarriedOutAndSettled(t *testing.T) {
 	if got := runOnce(t, r); got != (Tally{}) {
 		t.Errorf("third pass %+v, want nothing", got)
 	}
-	if n := effectsOf(t, db, "1"); n != 3 {
+	if n := effectsOf(t, db, "true"); n != 3 {
 		t.Errorf("%d effects, want 3", n)
 	}
 }
@@ -165,7 +165,7 @@ func TestAlreadyDoneSettlesWithoutASecondEffect(t *testing.T) {
 	if got, want := runOnce(t, r), (Tally{Claimed: 1, Done: 1}); got != want {
 		t.Errorf("pass %+v, want %+v", got, want)
 	}
-	if n := effectsOf(t, db, "1"); n != 0 {
+	if n := effectsOf(t, db, "true"); n != 0 {
 		t.Errorf("%d effects, want none beside the one put in by hand", n)
 	}
 }
@@ -324,7 +324,7 @@ func TestLateRelayChangesNothing(t *testing.T) {
 	if after := ticket(t, db, 1); after.EndedSeq != before.EndedSeq || *after.ProcessedAt != *before.ProcessedAt || after.Attempts != before.Attempts {
 		t.Errorf("the late relay changed the ticket from %+v to %+v", before, after)
 	}
-	if n := effectsOf(t, db, "1"); n != 1 {
+	if n := effectsOf(t, db, "true"); n != 1 {
 		t.Errorf("%d effects, want 1", n)
 	}
 }
@@ -453,8 +453,8 @@ func TestCheckParksOneTicket(t *testing.T) {
 		if got, want := runOnce(t, r), (Tally{Claimed: 3, Done: 1, Review: 2}); got != want {
 			t.Errorf("%s: %+v, want %+v", name, got, want)
 		}
-		if sent, _, _ := g.seen(); sent != len(realTargets) || effectsOf(t, db, "1") != int64(1-sent) {
-			t.Errorf("%s: %d sent and %d simulated, want the good ticket alone", name, sent, effectsOf(t, db, "1"))
+		if sent, _, _ := g.seen(); sent != len(realTargets) || effectsOf(t, db, "true") != int64(1-sent) {
+			t.Errorf("%s: %d sent and %d simulated, want the good ticket alone", name, sent, effectsOf(t, db, "true"))
 		}
 	}
 }

@@ -59,7 +59,8 @@ func TestAgainstRules(t *testing.T) {
 	r := newShop(t, shopSource(t))
 	r.exec(pgtest.Trigger("oranges", `BEFORE INSERT ON sales`, `NEW.order_id LIKE 'shop/o%'`, pgtest.Refuse("oranges")))
 	r.deliver(`[{"id":"o1"},{"id":"o2","gone":"cancelled"},{"id":3}]`)
-	const says = " comanda could not write down what follows from it, which is a fault of comanda: report it, and see to the order by hand (constraint failed: oranges (1811))"
+	says := " comanda could not write down what follows from it, which is a fault of comanda: report it, and see to the order by hand (" +
+		pgtest.Either("constraint failed: oranges (1811)", "ERROR: oranges (SQLSTATE P0001)") + ")"
 	r.wants("split 3 in it; aside" + says + "; aside" + says + "; decided shop/3 | ")
 }
 

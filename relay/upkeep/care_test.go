@@ -261,7 +261,6 @@ func TestTaskRunsOnceOverProcesses(t *testing.T) {
 
 // The tasks of a real file: the -wal is empty afterwards, and the planner knows the tables.
 func TestFileTasks(t *testing.T) {
-	pgtest.FileOnly(t, "the -wal")
 	db := openFile(t)
 	put(t, db, 1000)
 	k := newCare(t, db, "30 3 * * *", someDay)
@@ -273,6 +272,12 @@ func TestFileTasks(t *testing.T) {
 		}
 	}
 	runs := taskRuns(t, db)
+	if db.OnServer() { // it does both by itself
+		if len(runs) != 1 || runs[0].Task != "trim commits" || *runs[0].Outcome != "done" {
+			t.Errorf("%+v", runs)
+		}
+		return
+	}
 	if len(runs) != 2 || *runs[0].Outcome != "done" || !strings.HasSuffix(*runs[1].Outcome, "now 0 KiB") {
 		for _, r := range runs {
 			t.Errorf("%s: %s", r.Task, *r.Outcome)
