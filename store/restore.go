@@ -91,6 +91,9 @@ func checkVacant(ctx context.Context, path string) error {
 	case sizeOf(path) > 0 && !engine.MayBeOurs(ctx, path):
 		return engine.CheckOurs(ctx, path, path)
 	}
+	if err := engine.Inspect(ctx, path, func(c *sql.Conn) error { return engine.CheckNotClosed(ctx, c, path) }); errors.Is(err, ErrRefused) {
+		return err
+	}
 	return nil
 }
 

@@ -35,6 +35,7 @@ type grammar struct {
 	Backup  backupCmd  `cmd:"" help:"Make a checked copy of the file, also while the shop runs."`
 	Restore restoreCmd `cmd:"" help:"Make a backup the shop's file, without sending anything twice."`
 	Upgrade upgradeCmd `cmd:"" help:"Bring the file up to this program's schema, after a backup. A start does the same."`
+	Move    moveCmd    `cmd:"" help:"Move the shop from its file to PostgreSQL, or back, and compare every table."`
 
 	Config configCmd `cmd:"" help:"The file of settings."`
 	Source sourceCmd `cmd:"" help:"Sources of orders."`

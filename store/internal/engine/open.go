@@ -208,6 +208,9 @@ func (db *DB) connect(ctx context.Context) error {
 		return db.openError(err)
 	}
 	db.writer = w
+	if err := CheckNotClosed(ctx, w.sql, db.path); err != nil {
+		return err
+	}
 	if !db.opt.MustExist {
 		if err := db.rewriteWAL(ctx); err != nil {
 			return fmt.Errorf("rewrite the -wal of an earlier process: %w", translate(err))

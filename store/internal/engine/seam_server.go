@@ -93,6 +93,9 @@ func (db *DB) adopt(session *postgres.Conn) *conn {
 func (db onServer) admitted(c *conn, v postgres.Versions, err error) error {
 	if err == nil && (db.version < v.Oldest || db.version > v.Newest) {
 		db.rollback(c)
+		if v.ClosedByMove() {
+			return serverError{postgres.RefuseClosed(db.path, "stop this process"), []error{ErrOtherSchema}}
+		}
 		return fmt.Errorf("%w: it was %d and is %d", ErrOtherSchema, db.version, v.Newest)
 	}
 	return translate(err)

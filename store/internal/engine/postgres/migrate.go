@@ -94,6 +94,9 @@ func (s *Server) missing(ctx context.Context, c *Conn, query string) ([]schema.S
 		return nil, err
 	}
 	has, steps := versionsIn(r), s.config.Steps
+	if has.ClosedByMove() {
+		return nil, s.refuseClosed(ctx, c)
+	}
 	if has.Oldest > steps[len(steps)-1].Version {
 		return nil, refuse("%s was brought to schema %d by a newer comanda: use that one", s, has.Newest)
 	}

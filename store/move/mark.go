@@ -1,0 +1,91 @@
+package move
+
+import (
+	"context"
+	"slices"
+
+	"comanda/store/internal/engine"
+)
+
+// The states of a side.
+const (
+	open    = ""
+	leaving = "leaving"
+	left    = "left"
+	filling = "filling"
+	givenUp = "given up" // an emptied target, which any move may take
+)
+
+// mark is the one row of move_progress. The zero value stands for an open side, which has no such table.
+type mark struct {
+	state  string
+	id     string // of the move, on both sides
+	other  string // the other side's name
+	born   int64  // when the source was made, since two machines may have the same path
+	copied int64  // rows in the target
+}
+
+// sentence is the reason with which a closed side is refused.
+func (m mark) sentence() string {
+	const advice = ". Run the same `comanda move` again to finish, or add --give-up"
+	switch m.state {
+	case leaving:
+		return "the shop is moving to " + m.other + advice
+	case left:
+		return "the shop has moved to " + m.other + ". Give that as --db"
+	case filling:
+		return "the move from " + m.other + " is not finished" + advice
+	}
+	return "the move from " + m.other + " was given up. Give that as --db, or move again"
+}
+
+func (s *side) readMark(ctx context.Context) (m mark, err error) {
+	names, err := s.tableNames(ctx)
+	if slices.Contains(names, "move_progress") {
+		err = s.scan(ctx, `SELECT state, id, other, born, copied FROM move_progress`, &m.state, &m.id, &m.other, &m.born, &m.copied)
+	}
+	return m, err
+}
+
+// step runs fn and writes the next mark in one transaction, unless another move has changed the mark.
+func (s *side) step(ctx context.Context, next mark, fn func() error) error {
+	err := s.locked(ctx, func() error {
+		switch now, err := s.readMark(ctx); {
+		case err != nil:
+			return err
+		case now != s.mark:
+			return engine.Refuse("another `comanda move` works on %s: let it end", s.name)
+		}
+		if err := fn(); err != nil {
+			return err
+		}
+		return s.writeMark(ctx, next)
+	})
+	if err == nil {
+		s.mark = next
+	}
+	return err
+}
+
+const (
+	sqlClose = `CREATE TABLE move_progress (state text, id text, other text, born bigint, copied bigint, sentence text); INSERT INTO move_progress DEFAULT VALUES`
+	sqlMark  = `UPDATE move_progress SET state = $1, id = $2, other = $3, born = $4, copied = $5, sentence = $6`
+)
+
+func (s *side) writeMark(ctx context.Context, m mark) error {
+	if err := s.fence(ctx, m.state != open); err != nil {
+		return err
+	}
+	if m.state == open {
+		return s.exec(ctx, `DROP TABLE move_progress`)
+	}
+	if s.mark.state == open {
+		if err := s.exec(ctx, sqlClose); err != nil {
+			return err
+		}
+	}
+	return s.exec(ctx, sqlMark, m.state, m.id, m.other, m.born, m.copied, m.sentence())
+}
+
+// closed refuses a side that belongs to another move.
+func (s *side) closed() error { return engine.Refuse("%s is closed: %s", s.name, s.mark.sentence()) }

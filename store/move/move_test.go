@@ -1,0 +1,302 @@
+package move
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"comanda/e2e"
+	"comanda/store"
+	"comanda/store/internal/engine/postgres"
+	"comanda/store/pglab"
+	"comanda/store/pgtest"
+)
+
+func ok(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func newFile(t *testing.T) string { return filepath.Join(t.TempDir(), "comanda.db") }
+
+// there is the move of a file with every kind of row to a new schema.
+func there(t *testing.T) Request {
+	pgtest.Long(t)
+	t.Parallel()
+	r := Request{From: newFile(t), To: pgtest.URL(t), Who: "test"}
+	ok(t, e2e.SampleWeek(t.Context(), r.From))
+	rows, err := os.ReadFile("testdata/rows.sql")
+	ok(t, err)
+	byHand(t, r.From, string(rows))
+	with(t, r.From, func(db *store.DB) { ok(t, db.Index(t.Context(), 1, func(int64) {})) })
+	return r
+}
+
+func (r Request) back(t *testing.T) Request { return Request{From: r.To, To: newFile(t)} }
+
+func byHand(t *testing.T, address, text string) {
+	t.Helper()
+	s, err := openSide(t.Context(), address)
+	ok(t, err)
+	ok(t, errors.Join(s.exec(t.Context(), text), s.close()))
+}
+
+func with(t *testing.T, address string, fn func(*store.DB)) {
+	t.Helper()
+	db, err := store.Open(t.Context(), address, store.Options{Readers: 1})
+	ok(t, err)
+	defer db.Close()
+	fn(db)
+}
+
+func ask(t *testing.T, db *store.DB, query string) string {
+	t.Helper()
+	a, err := db.Query(t.Context(), query)
+	ok(t, err)
+	return fmt.Sprint(a.Rows)
+}
+
+// serves reports whether a start would find the shop there.
+func serves(t *testing.T, address string) bool {
+	t.Helper()
+	db, err := store.Open(t.Context(), address, store.Options{Readers: 1})
+	if errors.Is(err, postgres.ErrClosedByMove) && errors.Is(err, store.ErrRefused) {
+		return false
+	}
+	ok(t, err)
+	defer db.Close()
+	return ask(t, db, `SELECT count(*) FROM outbox`) != "[[0]]"
+}
+
+func moved(t *testing.T, r Request) Report {
+	t.Helper()
+	report, err := Run(t.Context(), r)
+	ok(t, err)
+	return report
+}
+
+func refused(t *testing.T, r Request, words string) Report {
+	t.Helper()
+	report, err := Run(t.Context(), r)
+	if !errors.Is(err, store.ErrRefused) || !strings.Contains(err.Error(), words) {
+		t.Fatalf("got %v, want a refusal with %q", err, words)
+	}
+	return report
+}
+
+// at has fn called at a piece of the move's work.
+func (r Request) at(work string, fn func()) Request {
+	r.Progress = func(doing string) {
+		if strings.HasPrefix(doing, work) {
+			fn()
+		}
+	}
+	return r
+}
+
+func interrupt(t *testing.T, r Request, work string) {
+	t.Helper()
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	if _, err := Run(ctx, r.at(work, cancel)); err == nil || ctx.Err() == nil {
+		t.Fatalf("not interrupted at %q: %v", work, err)
+	}
+}
+
+// facts reads a shop without this package's help.
+func facts(t *testing.T, address string) (all []any) {
+	with(t, address, func(db *store.DB) {
+		for _, query := range []string{`rowid, event_id FROM events`, `rowid, order_id FROM orders`, `rowid, order_id FROM sales`, `* FROM shop`,
+			`* FROM outbox`, `* FROM attempts`, `* FROM ticket_counts`, `seq, wire_body IS NULL FROM retired_keys`} {
+			all = append(all, ask(t, db, `SELECT `+query+` ORDER BY 1, 2`))
+		}
+		m, err := db.Metrics(t.Context())
+		ok(t, err)
+		all = append(all, m.TicketsEver)
+	})
+	return all
+}
+
+// asOwner returns a schema's URL for a role that owns it and has no other right.
+func asOwner(t *testing.T, address string) string {
+	u, err := url.Parse(address)
+	ok(t, err)
+	role, password := u.Query().Get("search_path"), store.NewToken()
+	_, err = pglab.Ask(t.Context(), address, fmt.Sprintf(`CREATE ROLE %[1]s LOGIN PASSWORD '%s'; ALTER SCHEMA %[1]s OWNER TO %[1]s`, role, password))
+	if err != nil && strings.Contains(err.Error(), "42501") { // the tests' own role is no superuser
+		return address
+	}
+	ok(t, err)
+	t.Cleanup(func() {
+		_, err := pglab.Ask(context.Background(), address, fmt.Sprintf(`DROP OWNED BY %[1]s CASCADE; DROP ROLE %[1]s`, role))
+		ok(t, err)
+	})
+	u.User = url.UserPassword(role, password)
+	return u.String()
+}
+
+func TestThereAndBack(t *testing.T) {
+	r := there(t)
+	r.To = asOwner(t, r.To)
+	for i, r := range []Request{r, r.back(t)} {
+		byHand(t, r.From, `CREATE TABLE mine (a text)`)
+		before, announced := facts(t, r.From), store.Leaving{}
+		r.Announce = func(l store.Leaving) { announced = l }
+		report := moved(t, r)
+		if diff := cmp.Diff(before, facts(t, r.To)); diff != "" {
+			t.Error(diff)
+		}
+		if announced != (store.Leaving{UnknownSends: 1}) || report.Findings != 1 || !slices.Equal(report.LeftBehind, []string{"mine"}) {
+			t.Errorf("announced %+v, %d findings, left behind %q", announced, report.Findings, report.LeftBehind)
+		}
+		if empty := slices.DeleteFunc(report.Tables, func(d Digest) bool { return d.Rows > 0 }); len(empty) > 0 {
+			t.Logf("testdata/rows.sql could have rows for %v", empty)
+		}
+		if serves(t, r.From) || !moved(t, r).Already {
+			t.Error("the source is still open, or a second run does not know the first")
+		}
+		byHand(t, r.To, fmt.Sprintf(`INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key) VALUES ('new', 'test', '', 'new %d')`, i))
+		with(t, r.To, func(db *store.DB) {
+			if got, want := ask(t, db, `SELECT id, seq, (SELECT count(*) FROM sessions) FROM outbox ORDER BY id DESC LIMIT 1`), fmt.Sprintf("[[%d %d 0]]", 901+i, report.Seq+2); got != want {
+				t.Errorf("the next id, the trigger's sequence number and the sessions are %s, want %s", got, want)
+			}
+			if db.OnServer() && ask(t, db, `SELECT reltuples FROM pg_class WHERE oid = 'orders'::regclass`) != "[[40]]" {
+				t.Error("the orders have no statistics")
+			}
+		})
+	}
+}
+
+func TestPagesAreBoundedInBytes(t *testing.T) {
+	r, pages := there(t), 0
+	byHand(t, r.From, `UPDATE events SET body = randomblob(1 << 20) WHERE rowid <= 6`)
+	if moved(t, r.at("copying events", func() { pages++ })); pages != 4 {
+		t.Errorf("%d pages", pages)
+	}
+}
+
+func TestSourceMustRest(t *testing.T) {
+	r := there(t)
+	with(t, r.From, func(*store.DB) { refused(t, r, "any other program") })
+	for _, r := range []Request{r, r.back(t)} {
+		with(t, r.From, func(db *store.DB) {
+			h, err := db.NewHolder(t.Context(), 1)
+			ok(t, err)
+			defer h.Close()
+			_, err = db.Arrive(t.Context(), h)
+			ok(t, err)
+			refused(t, r, "a running comanda")
+		})
+		byHand(t, r.From, `UPDATE outbox SET status = 'processing', claim_token = 't', lease_holder = 'h', lease_ms = 1 WHERE id = 500`)
+		refused(t, r, "in processing (1)")
+		byHand(t, r.From, `UPDATE outbox SET status = 'pending', claim_token = NULL, lease_holder = NULL, lease_ms = NULL WHERE id = 500; UPDATE losses SET missing = 2`)
+		refused(t, r, "--accept-loss")
+		byHand(t, r.From, `UPDATE losses SET missing = 0`)
+		moved(t, r)
+	}
+}
+
+// A server that was cut off has no heartbeat, and may come back after the move.
+func TestUnseenProcessIsFenced(t *testing.T) {
+	r := there(t)
+	moved(t, r)
+	with(t, r.To, func(db *store.DB) {
+		moved(t, r.back(t))
+		if err := db.Accept(t.Context(), (*store.Tx).NoteNight); !errors.Is(err, postgres.ErrClosedByMove) {
+			t.Errorf("a write after the move: %v", err)
+		}
+	})
+}
+
+func TestTargetMustBeEmpty(t *testing.T) {
+	r, other := there(t), newFile(t)
+	with(t, r.To, func(*store.DB) {})
+	byHand(t, r.To, `INSERT INTO credit_limits VALUES ('c', 'MXN', '1.00', 1)`)
+	refused(t, r, "not empty")
+	byHand(t, r.To, `DELETE FROM credit_limits`)
+	ok(t, store.Copy(t.Context(), r.From, other))
+	interrupt(t, r, "comparing")
+	refused(t, Request{From: other, To: r.To}, "is not finished")
+	refused(t, r.back(t), "is not finished")
+	moved(t, r)
+	refused(t, Request{From: r.From, To: pgtest.URL(t)}, "has moved to")
+	refused(t, Request{From: r.To, To: other}, "not empty")
+	refused(t, Request{From: r.To, To: r.From}, "not empty")
+	if _, err := store.Restore(t.Context(), store.RestoreRequest{From: other, To: r.From}, store.Options{}); !errors.Is(err, postgres.ErrClosedByMove) {
+		t.Errorf("a restore over the file that the shop has left: %v", err)
+	}
+}
+
+func TestObstaclesAreListed(t *testing.T) {
+	r := there(t)
+	byHand(t, r.From, `PRAGMA ignore_check_constraints = ON; UPDATE outbox SET failures = -1, detail = CAST(X'610062' AS TEXT) WHERE id = 500;
+		UPDATE customers SET name = CAST(X'5065F161' AS TEXT) WHERE customer_id = 'CUS-8'; UPDATE limited_refunds SET ticket_id = 777`)
+	want := []string{"outbox, id 500: detail has NUL or broken UTF-8", "outbox, id 500: breaks the rule outbox_failures",
+		"limited_refunds, rowid 777: refers to a missing row of outbox", `customers, customer_id "CUS-8": name has NUL or broken UTF-8`}
+	if diff := cmp.Diff(want, refused(t, r, "can't hold").Obstacles); diff != "" || !serves(t, r.From) {
+		t.Errorf("the source is closed, or: %s", diff)
+	}
+	byHand(t, r.From, `ALTER TABLE orders ADD COLUMN mine TEXT`)
+	refused(t, r, "orders.mine")
+}
+
+func TestUnequalTargetStaysClosed(t *testing.T) {
+	r := there(t)
+	refused(t, r.at("setting ids", func() { byHand(t, r.To, `UPDATE retired_keys SET wire_body = NULL`) }), "retired_keys has 2 rows")
+	byHand(t, r.To, `UPDATE retired_keys SET wire_body = '' WHERE seq = 1`)
+	refused(t, r.at("asking", func() { byHand(t, r.To, `UPDATE ticket_counts SET n = n + 1`) }), "break the invariant")
+	if serves(t, r.To) {
+		t.Error("the target is open")
+	}
+	byHand(t, r.To, `UPDATE ticket_counts SET n = n - 1`)
+	moved(t, r)
+	refused(t, r.back(t).at("sealing", func() { byHand(t, r.To, `SELECT next_seq()`) }), "written to meanwhile")
+}
+
+func TestCopyBeginsAnEpoch(t *testing.T) {
+	r := there(t)
+	byHand(t, r.From, `INSERT INTO home VALUES (1, 'old box', 0, 'backup')`)
+	r.Machine = "new box"
+	refused(t, r, "another machine")
+	r.Machine = "old box"
+	for _, r.Check = range []bool{true, false} {
+		if !moved(t, r).Copy || serves(t, r.From) != r.Check {
+			t.Errorf("with Check %v, the copy was not noticed or the source is in the wrong state", r.Check)
+		}
+	}
+	byHand(t, r.To, `UPDATE server_state SET origin = 'a dump'`)
+	r = r.back(t)
+	moved(t, r)
+	with(t, r.To, func(db *store.DB) {
+		if got := ask(t, db, `SELECT count(*) FROM epochs`); got != "[[3]]" {
+			t.Errorf("epochs: %s", got)
+		}
+	})
+}
+
+func TestOneFileAndOneServer(t *testing.T) {
+	for _, r := range []Request{{}, {From: "a.db", To: "b.db"}, {From: newFile(t), To: "postgress://u:secret@/d"}} {
+		refused(t, r, "one must be a file")
+	}
+}
+
+// A later table moves by itself, if it has a key and the three types that a digest knows.
+func TestEveryTableCanMove(t *testing.T) {
+	all, err := schemaTables(t.Context())
+	ok(t, err)
+	for _, table := range all {
+		if table.keys == 0 || !strings.Contains(table.ddl, "STRICT") || strings.Contains(table.ddl, " REAL") || strings.Contains(table.ddl, " ANY") {
+			t.Error(table.ddl)
+		}
+	}
+}

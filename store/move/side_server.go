@@ -1,0 +1,105 @@
+package move
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+
+	"comanda/store"
+	"comanda/store/internal/engine/postgres"
+)
+
+// server is the dialect of PostgreSQL. It needs only the rights of the tables' owner.
+type server struct{ c conn }
+
+// A session waits for as long as the file's side works.
+const sqlSettings = `SET synchronous_commit = on; SET statement_timeout = 0; SET lock_timeout = '1min';
+	SET idle_in_transaction_session_timeout = 0; SET idle_session_timeout = 0`
+
+func openServer(ctx context.Context, url string) (*side, error) {
+	pool, err := store.Client(url)
+	if err != nil {
+		return nil, err
+	}
+	c, err := connect(ctx, pool)
+	if err == nil {
+		if err = c.exec(ctx, sqlSettings); err != nil {
+			_ = c.close()
+		}
+	}
+	return &side{conn: c, dialect: server{c}, name: store.Redact(url)}, err
+}
+
+func (s server) lock(ctx context.Context) error {
+	return s.c.exec(ctx, `BEGIN; SELECT 1 FROM writer FOR UPDATE`)
+}
+
+// fence is read by postgres.Versions.ClosedByMove.
+func (s server) fence(ctx context.Context, closed bool) error {
+	return s.c.exec(ctx, `UPDATE writer SET version = -version WHERE (version < 0) <> $1`, closed)
+}
+
+func (s server) tableNames(ctx context.Context) ([]string, error) {
+	return s.c.texts(ctx, `SELECT tablename FROM pg_tables WHERE schemaname = current_schema() ORDER BY 1`)
+}
+
+// session has the methods of postgres.Conn that database/sql does not pass on.
+type session interface {
+	Stream(ctx context.Context, s postgres.Statement, head func([]string) error, row func([]any) error) error
+	Copy(ctx context.Context, into string, rows [][]any) error
+}
+
+var _ session = (*postgres.Conn)(nil)
+
+func (s server) stream(ctx context.Context, query string, args []any, row func([]any) error) error {
+	if err := s.c.exec(ctx, `BEGIN READ ONLY`); err != nil {
+		return err
+	}
+	err := s.c.Raw(func(c any) error {
+		return c.(session).Stream(ctx, postgres.Statement{Text: query, Args: args}, func([]string) error { return nil }, row)
+	})
+	return cmp.Or(err, s.c.exec(ctx, `ROLLBACK`))
+}
+
+const identities = `(SELECT relname, attname, pg_get_serial_sequence(c.oid::regclass::text, attname) AS counter FROM pg_class AS c JOIN pg_attribute ON attrelid = c.oid
+	WHERE relnamespace = (SELECT relnamespace FROM pg_class WHERE oid = 'writer'::regclass) AND relkind = 'r' AND attidentity <> '') AS identities`
+
+func (s server) lastIDs(ctx context.Context) (map[string]int64, error) {
+	return s.c.numbers(ctx, `SELECT relname, pg_sequence_last_value(counter) FROM `+identities)
+}
+
+// empty also switches the triggers off until finish. Done for each page, that would wait for autovacuum.
+func (s server) empty(ctx context.Context, all []table) error {
+	return s.c.exec(ctx, forEach(all, `ALTER TABLE %s DISABLE TRIGGER USER`, ";")+`; TRUNCATE `+forEach(all, `%s`, ",")+` RESTART IDENTITY CASCADE`)
+}
+
+func (s server) insert(ctx context.Context, t table, rows [][]any) error {
+	return s.c.Raw(func(c any) error { return c.(session).Copy(ctx, t.into(), rows) })
+}
+
+// A file counts its tickets by their largest id, a server by their rows.
+const sqlTicketsGone = `UPDATE server_state SET tickets_gone = greatest(0, $1 - (SELECT count(*) FROM outbox))`
+
+func (s server) finish(ctx context.Context, all []table, lastIDs map[string]int64) error {
+	err := s.c.each(ctx, `SELECT relname, attname, counter FROM `+identities, nil, func(row []any) error {
+		return s.c.exec(ctx, fmt.Sprintf(`SELECT setval($1::regclass, nullif(greatest($2, max(%q)), 0)) FROM %q`, row[1], row[0]), row[2], lastIDs[row[0].(string)])
+	})
+	return cmp.Or(err, s.c.exec(ctx, sqlTicketsGone, lastIDs["outbox"]), s.c.exec(ctx, forEach(all, `ALTER TABLE %[1]s ENABLE TRIGGER USER; ANALYZE %[1]s`, ";")))
+}
+
+func (s server) countAsBackup(ctx context.Context) error {
+	return s.c.exec(ctx, `UPDATE server_state SET origin = ''`)
+}
+
+func (s server) setSeq(ctx context.Context, seq int64) error {
+	return s.c.exec(ctx, `INSERT INTO commits (id, seq) SELECT max(id) + 1, $1 FROM commits`, seq)
+}
+
+func forEach(all []table, format, separator string) string {
+	parts := make([]string, len(all))
+	for i, t := range all {
+		parts[i] = fmt.Sprintf(format, t.name)
+	}
+	return strings.Join(parts, separator)
+}
