@@ -55,6 +55,9 @@ func (r *Runner) carryAll(ctx context.Context, b *batch) {
 	var inCode []*result
 	for i := range b.results {
 		res := &b.results[i]
+		if i > 0 && res.ticket.Attempts > 1 && b.claim.Left() < r.opt.Lease/2 {
+			break // noting each ticket on a distant server must not outlast the lease; the rest is released
+		}
 		effect := r.opt.Effects[res.ticket.EffectType]
 		r.check(effect, res)
 		if _, ok := effect.(Carrier); ok && res.succeeded() {

@@ -272,3 +272,19 @@ func TestDrainLogsEveryTicket(t *testing.T) {
 		time.Sleep(time.Second) // lets a stray logger end inside the bubble
 	})
 }
+
+// Repeated tickets are noted one by one, which is slow on a distant server. The batch is settled within its lease.
+func TestSlowRepeatsEndAtHalfTheLease(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		db := openFile(t)
+		put(t, db, 10)
+		outside(t, db, `UPDATE outbox SET attempts = 1`)
+		r := newRunner(t, db, nil, func(o *Options) {
+			o.Lease = time.Second
+			o.Effects["test"] = checked(func(string) error { time.Sleep(200 * time.Millisecond); return nil })
+		})
+		if got, c := runOnce(t, r), counts(t, db); got.Done == 0 || got.Done > 3 || c.Done+c.Pending != 10 {
+			t.Errorf("the pass is %+v and leaves %+v, want up to 3 done and the others pending", got, c)
+		}
+	})
+}

@@ -9,7 +9,7 @@ import (
 const sqlOfClaim = `SELECT id FROM outbox WHERE status = 'processing' AND claim_token = $1`
 
 // free makes the tickets of a void lease pending again. A ticket that was begun when its holder died
-// is charged with the crash; the others are not. A server has no note of begun tickets, so there all are.
+// is charged with the crash; the others are not.
 func (tx *Tx) free(v VoidLease) (freed, parked int, err error) {
 	ids, err := collect(tx, sqlOfClaim, []any{v.Token}, scanID)
 	if err != nil {
@@ -17,7 +17,7 @@ func (tx *Tx) free(v VoidLease) (freed, parked int, err error) {
 	}
 	for _, id := range tx.unskipped(ids) {
 		inReview, err := tx.parkImpossible(id)
-		if err == nil && !inReview && (slices.Contains(v.Begun, id) || v.Dead && tx.db.OnServer()) {
+		if err == nil && !inReview && slices.Contains(v.Begun, id) {
 			inReview, err = tx.chargeCrash(id, v.Token)
 		}
 		if err == nil && !inReview {

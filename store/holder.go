@@ -135,7 +135,7 @@ func NewToken() string {
 // process dies in between, the crash is charged to this ticket.
 func (h *Holder) Begin(ticket int64) (end func(), err error) {
 	if h.server != nil {
-		return func() {}, nil
+		return h.server.NoteBegun(h.ID, ticket)
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -179,7 +179,15 @@ func (h *Holder) Close() error {
 	return errors.Join(h.file.Close(), err, h.lock.Unlock())
 }
 
-// begunIn reads which tickets a dead holder was carrying out. An unreadable note charges no ticket.
+// begunBy returns the tickets that a dead holder was carrying out.
+func (db *DB) begunBy(holder string) []int64 {
+	if db.OnServer() {
+		return db.server().BegunBy(holder)
+	}
+	return begunIn(db.lockPath(holder))
+}
+
+// begunIn reads the notes of a lock file. An unreadable note charges no ticket.
 func begunIn(path string) []int64 {
 	text, err := os.ReadFile(path) // a lock file of ours, not the database
 	if err != nil {

@@ -168,7 +168,7 @@ func (w *Watch) Void(ctx context.Context) ([]VoidLease, error) {
 		}
 		switch lock := w.db.takeIfDead(l.holder, dead, alive); {
 		case lock != nil || dead[l.holder] != nil || !alive[l.holder]:
-			void = append(void, VoidLease{Token: l.token, Holder: l.holder, Dead: true, Begun: begunIn(w.db.lockPath(l.holder)), lock: lock})
+			void = append(void, VoidLease{Token: l.token, Holder: l.holder, Dead: true, Begun: w.db.begunBy(l.holder), lock: lock})
 		case w.age(first, now) >= time.Duration(l.ms)*time.Millisecond:
 			void = append(void, VoidLease{Token: l.token, Holder: l.holder})
 		}

@@ -47,6 +47,9 @@ BEGIN
   END IF;
 END $$;
 
+-- Tickets whose effect is running in a relay's own code. If that relay dies, they are charged with the crash.
+CREATE UNLOGGED TABLE begun_tickets (ticket_id bigint PRIMARY KEY, holder text NOT NULL);
+
 CREATE TABLE server_state (
   id           bigint PRIMARY KEY CHECK (id = 1),
   origin       text   NOT NULL DEFAULT tables_origin(),

@@ -1,0 +1,29 @@
+package postgres
+
+import "context"
+
+// These notes stand in for those of a relay's lock file. Without them a crash would be charged to its whole claim, and
+// five kills in a row would send a healthy ticket to review.
+const (
+	sqlNoteBegun = `INSERT INTO begun_tickets (ticket_id, holder) VALUES ($1, $2) ON CONFLICT (ticket_id) DO UPDATE SET holder = excluded.holder`
+	sqlNoteEnded = `DELETE FROM begun_tickets WHERE ticket_id = $1 AND holder = $2`
+	sqlBegunBy   = `SELECT ticket_id FROM begun_tickets WHERE holder = $1 ORDER BY ticket_id`
+)
+
+// NoteBegun notes that a holder runs the code of a ticket's effect, until end is called. It needs no write lock and no sync.
+func (s *Server) NoteBegun(holder string, ticket int64) (end func(), err error) {
+	note := func(text string) error {
+		_, err := s.aside.first(context.Background(), Statement{text, []any{ticket, holder}})
+		return err
+	}
+	return func() { _ = note(sqlNoteEnded) }, note(sqlNoteBegun) // a stale note costs the ticket one charge at most
+}
+
+// BegunBy returns the tickets that a holder has begun and not ended, or none if that can't be read.
+func (s *Server) BegunBy(holder string) (tickets []int64) {
+	r, _ := s.aside.one(context.Background(), sqlBegunBy, holder)
+	for _, row := range r.rows {
+		tickets = append(tickets, row[0].(int64))
+	}
+	return tickets
+}
