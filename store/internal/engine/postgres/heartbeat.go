@@ -72,6 +72,9 @@ func (s *Server) Depart(holder string) {
 // Lives reports whether a holder counts as alive. The end of a process on this machine is known at once. A command has
 // no time to watch, and goes by the age of the last beat.
 func (s *Server) Lives(holder string) (bool, error) {
+	if holder == "by hand" { // another client has no heartbeat, and keeps its claim for the whole lease
+		return true, nil
+	}
 	all, err := s.aside.first(context.Background(), Statement{sqlHeart, []any{holder}})
 	if err != nil {
 		return false, err
