@@ -557,6 +557,7 @@ func (p program) prove(ctx context.Context, c cli.ProveConfig) error {
 		return fmt.Errorf("find this program's own file: %w", err)
 	}
 	return e2e.Prove(ctx, e2e.Config{
+		DB: c.DB, OwnPostgres: c.OwnPostgres,
 		Exe: exe, Names: c.Names, As: c.As, All: c.All, Dir: c.Dir, Keep: c.Keep, JSON: c.JSON, Lang: c.Lang, Stdout: p.stdout, Appliance: laboratory,
 	})
 }

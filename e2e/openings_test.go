@@ -2,14 +2,10 @@ package e2e
 
 import (
 	"bytes"
-	"database/sql"
-	"fmt"
 	"go/ast"
 	"go/parser"
 	"go/printer"
 	"go/token"
-	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -70,7 +66,7 @@ var allowed = map[string]map[string]string{
 		"runOne: os.Mkdir(dir, 0o700)":                 "a new directory",
 	},
 	"e2e/shop_system.go": {
-		`openShop: os.WriteFile(beside+".toml", fmt.Appendf(nil, shopSettings, s.url), 0o600)`:      "a proof's settings",
+		`openShop: os.WriteFile(p.beside(".toml"), fmt.Appendf(nil, shopSettings, s.url), 0o600)`:   "a proof's settings",
 		`openShop: os.WriteFile(filepath.Join(p.dir, "webhook-secret"), []byte(hookSecret), 0o600)`: "the same",
 		`openShop: os.WriteFile(filepath.Join(p.dir, "api-token"), []byte(apiToken), 0o600)`:        "the same",
 	},

@@ -42,6 +42,7 @@ type proof struct {
 	out     io.Writer
 	client  *client
 
+	pg        *postgres // nil for files
 	appliance Appliance // nil outside of the program
 
 	steps    []Step
@@ -51,11 +52,31 @@ type proof struct {
 }
 
 func newProof(c Config, e entry, dir string) *proof {
-	p := &proof{words: c.words, exe: c.Exe, mutant: c.Mutant, without: c.without, as: c.As, dir: dir, name: e.name, file: filepath.Join(dir, e.name+".db"), out: io.Discard, client: newClient(), appliance: c.Appliance}
+	p := &proof{words: c.words, pg: c.pg, exe: c.Exe, mutant: c.Mutant, without: c.without, as: c.As, dir: dir, name: e.name, file: filepath.Join(dir, e.name+".db"), out: io.Discard, client: newClient(), appliance: c.Appliance}
 	if !c.JSON && c.Stdout != nil {
 		p.out = c.Stdout
 	}
 	return p
+}
+
+// sub returns a proof with a database and children of its own, which prints where p does.
+func (p *proof) sub(name string) (*proof, error) {
+	s := *p
+	s.name, s.file, s.client = name, filepath.Join(p.dir, name+".db"), newClient()
+	s.steps, s.faults, s.children, s.db = nil, nil, nil, nil
+	return &s, s.useSchema()
+}
+
+// apart runs a part of p on a database of its own, which is not kept.
+func (p *proof) apart(ctx context.Context, name string, run part) error {
+	s, err := p.sub(name)
+	if err != nil {
+		return err
+	}
+	err = run(ctx, s)
+	s.end(ctx)
+	p.steps, p.faults = append(p.steps, s.steps...), append(p.faults, s.faults...)
+	return err
 }
 
 func (p *proof) add(s Step) {

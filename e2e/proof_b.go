@@ -3,7 +3,6 @@ package e2e
 import (
 	"context"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -63,7 +62,7 @@ func proveB(ctx context.Context, p *proof) error {
 		p.say("b.other-build")
 		return nil
 	}
-	return proveWithoutDedupe(ctx, p)
+	return p.apart(ctx, "no-dedupe", proveWithoutDedupe)
 }
 
 // proveStorm sends 200 copies of one event at once.
@@ -133,20 +132,10 @@ func proveStandingDecision(ctx context.Context, p *proof, s *child) error {
 }
 
 // proveWithoutDedupe runs the lesson's "even if it skipped deduplication" in a build that can. It is
-// a negative control on a file of its own, which is not kept.
+// a negative control.
 func proveWithoutDedupe(ctx context.Context, p *proof) error {
 	p.say("b.no-dedupe")
-	n := &proof{words: p.words, exe: p.mutant, without: "dedupe", dir: p.dir, file: filepath.Join(p.dir, "no-dedupe.db"), out: p.out, client: p.client}
-	err := n.sameEventTwice(ctx)
-	if err != nil {
-		n.fault(err)
-	}
-	n.end(ctx)
-	p.steps = append(p.steps, n.steps...)
-	return nil
-}
-
-func (p *proof) sameEventTwice(ctx context.Context) error {
+	p.exe, p.without = p.mutant, "dedupe"
 	s, err := p.serve("")
 	if err != nil {
 		return err

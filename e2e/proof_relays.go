@@ -19,12 +19,14 @@ const (
 
 // sqlBurst puts tickets on the rail as an outside client would: refunds and stock movements in turn.
 func sqlBurst(from, to int) string {
-	return fmt.Sprintf(`WITH RECURSIVE n(i) AS (SELECT %d UNION ALL SELECT i + 1 FROM n WHERE i < %d)
+	return fmt.Sprintf(`WITH RECURSIVE n(i) AS (SELECT %d UNION ALL SELECT i + 1 FROM n WHERE i < %d),
+kinds(odd, effect, payload, head, tail) AS (VALUES
+  (1, 'issue_refund', '{"amount":2154.00,"currency":"MXN"}', 'refund:ORD-', ''),
+  (0, 'inventory_sync', '{"sku":"CF-ARA-500","quantity":12}', 'inventory:ORD-', ':CF-ARA-500'))
 INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, status)
-SELECT printf('ORD-%%05d', i), iif(i %% 2, 'issue_refund', 'inventory_sync'),
-       iif(i %% 2, '{"amount":2154.00,"currency":"MXN"}', '{"sku":"CF-ARA-500","quantity":12}'),
-       iif(i %% 2, printf('refund:ORD-%%05d', i), printf('inventory:ORD-%%05d:CF-ARA-500', i)), 'pending'
-FROM n WHERE true
+SELECT 'ORD-' || digits, effect, payload, head || digits || tail, 'pending'
+FROM (SELECT i, substr(CAST(100000 + i AS TEXT), 2) AS digits FROM n) AS numbers CROSS JOIN kinds
+WHERE odd = i %% 2 ORDER BY i
 ON CONFLICT (idempotency_key) DO NOTHING;`, from, to)
 }
 
@@ -59,6 +61,9 @@ func proveRelays(ctx context.Context, p *proof) error {
 	p.invariants(ctx)
 	if err := errors.Join(p.noLocksLeft(len(relays)), p.endAll(ctx, relays...)); err != nil {
 		return err
+	}
+	if p.onServer() { // the control is in SQLite's words; TestLessonSQL has PostgreSQL's
+		return nil
 	}
 	return proveWithoutAtomicClaim(ctx, p)
 }
@@ -148,7 +153,7 @@ func proveSideBySide(ctx context.Context, p *proof, first, second *child) error 
 	p.ask(ctx, fmt.Sprintf("SELECT status, attempts, count(*) FROM outbox\nWHERE id BETWEEN %d AND %d GROUP BY status, attempts;", sleeperClaim, sleeperClaim+batch-1),
 		fmt.Sprintf("done | 2 | %d", batch))
 	p.say("relays.once")
-	p.ask(ctx, "SELECT attempts, count(*) FROM outbox GROUP BY attempts;", fmt.Sprintf("1 | %d\n2 | %d", relayTickets-2*batch, 2*batch))
+	p.ask(ctx, "SELECT attempts, count(*) FROM outbox GROUP BY attempts ORDER BY 1;", fmt.Sprintf("1 | %d\n2 | %d", relayTickets-2*batch, 2*batch))
 	return nil
 }
 
@@ -167,4 +172,32 @@ func proveSleeper(ctx context.Context, p *proof, sleeper *child) error {
 	}
 	p.ask(ctx, sqlFingerprint, before)
 	return nil
+}
+
+// proveKillsInARow kills more relays on one claim than a ticket may be charged with.
+func proveKillsInARow(ctx context.Context, p *proof) error {
+	const kills, tickets = 6, 20
+	p.say("relays.in-a-row", "Kills", kills, "Tickets", tickets)
+	if err := errors.Join(p.makeFile(ctx), p.execOutside(ctx, sqlBurst(1, tickets), tickets)); err != nil {
+		return err
+	}
+	for range kills {
+		r, err := p.relay("relay", "effect.before_commit")
+		if err != nil {
+			return err
+		}
+		if err := r.waitKilled(ctx); err != nil {
+			return err
+		}
+	}
+	r, err := p.relay("relay", "")
+	if err != nil {
+		return err
+	}
+	if err := p.untilDrained(ctx); err != nil {
+		return err
+	}
+	p.ask(ctx, "SELECT status, attempts, crashes, count(*) FROM outbox GROUP BY 1, 2, 3;", fmt.Sprintf("done | %d | 0 | %d", kills+1, tickets))
+	p.ask(ctx, "SELECT count(*) FROM external_effects_log;", fmt.Sprint(tickets))
+	return p.endAll(ctx, r)
 }

@@ -105,7 +105,7 @@ func (s *sourceProof) proveBetween(ctx context.Context) (*child, error) {
 		}
 	}
 	close(s.lookups)
-	decided := "SELECT state, count(*) FROM sales WHERE source='till' GROUP BY state;"
+	decided := "SELECT state, count(*) FROM sales WHERE source='till' GROUP BY state ORDER BY 1;"
 	want := fmt.Sprintf("decided | %d\ngone | %d", tillOrders-tillCancelled, tillCancelled)
 	err = s.until(ctx, decided, want)
 	s.ask(ctx, decided, want)
@@ -214,7 +214,7 @@ const (
 	sqlUndecided = "SELECT count(*) AS undecided FROM deliveries WHERE state='waiting' OR state='aside';"
 	sqlLost      = `SELECT count(*) AS lost FROM deliveries WHERE state='decided' AND (order_id NOT IN (SELECT order_id FROM orders)
   OR order_id IN (SELECT aggregate_id FROM outbox WHERE status='done' AND idempotency_key NOT IN (SELECT effect_key FROM ledger)));`
-	sqlDoubled = "SELECT count(*) AS doubled FROM (SELECT 1 FROM external_effects_log GROUP BY effect_key HAVING count(*) > 1);"
+	sqlDoubled = "SELECT count(*) AS doubled FROM (SELECT 1 FROM external_effects_log GROUP BY effect_key HAVING count(*) > 1) AS twice;"
 )
 
 // proveNothingLost waits until every order is decided and carried out, and asks the file.
@@ -228,10 +228,10 @@ func (s *sourceProof) proveNothingLost(ctx context.Context) error {
 		err = s.untilDrained(ctx)
 	}
 	s.say("sources.sent", "Tries", s.tries.Load(), "Failed", s.failed.Load())
-	s.ask(ctx, "SELECT source, state, count(*) FROM sales GROUP BY source, state;",
+	s.ask(ctx, "SELECT source, state, count(*) FROM sales GROUP BY source, state ORDER BY 1, 2;",
 		fmt.Sprintf("shop | decided | %s\ntill | decided | %d\ntill | gone | %d", all, webOrders+webMore+tillOrders-tillCancelled, tillCancelled))
 	s.say("sources.pulled")
-	s.ask(ctx, fmt.Sprintf("SELECT came_by, count(*) FROM sales WHERE source='shop' AND substr(order_id, 6) %% %d = 0 GROUP BY came_by;", unsent),
+	s.ask(ctx, fmt.Sprintf("SELECT came_by, count(*) FROM sales WHERE source='shop' AND CAST(substr(order_id, 6) AS INTEGER) %% %d = 0 GROUP BY came_by;", unsent),
 		fmt.Sprintf("pull | %d", (webOrders+webMore)/unsent))
 	s.say("sources.measures")
 	for _, query := range []string{sqlUndecided, sqlNotDone, sqlLost, sqlDoubled} {

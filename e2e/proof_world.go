@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"path/filepath"
 	"sync"
 )
 
@@ -15,7 +14,7 @@ func proveWorld(ctx context.Context, p *proof) error {
 	if len(p.as) > 0 {
 		return proveWorldAs(ctx, p)
 	}
-	if err := proveLessonCrash(ctx, p); err != nil {
+	if err := p.apart(ctx, "lesson", proveLessonCrash); err != nil {
 		return err
 	}
 	return p.fillTables(ctx, gatewayKinds())
@@ -26,10 +25,19 @@ func (p *proof) fillTables(ctx context.Context, all []gatewayKind) error {
 	p.say("world.table")
 	tables := make([]*table, len(all))
 	errs := make([]error, len(all))
+	for i, kind := range all {
+		s, err := p.sub(kind.name)
+		if err != nil {
+			return err
+		}
+		tables[i] = &table{proof: s, kind: kind}
+	}
 	var running sync.WaitGroup
-	for i, kind := range all { // side by side: they mostly wait for a sync or a time-out
-		tables[i] = &table{proof: p.sub(kind.name), kind: kind}
-		running.Go(func() { errs[i] = tables[i].fill(ctx) })
+	for i, t := range tables { // side by side: they mostly wait for a sync or a time-out
+		running.Go(func() { errs[i] = t.fill(ctx) })
+		if p.onServer() && i%4 == 3 { // its connections are limited
+			running.Wait()
+		}
 	}
 	running.Wait()
 	cells, doubled, falselyDone, review := 0, 0, 0, 0
@@ -59,10 +67,8 @@ func (p *proof) fillTables(ctx context.Context, all []gatewayKind) error {
 const worldRow = "%-11s %-12s %s"
 
 // proveLessonCrash is the lesson's test C: the effect has happened, the ledger lacks it, and the ticket is tried again.
-func proveLessonCrash(ctx context.Context, p *proof) error {
-	p.say("world.lesson")
-	s := p.sub("lesson")
-	defer func() { s.end(ctx); p.steps = append(p.steps, s.steps...) }()
+func proveLessonCrash(ctx context.Context, s *proof) error {
+	s.say("world.lesson")
 	if err := s.makeFile(ctx); err != nil {
 		return err
 	}
@@ -100,13 +106,6 @@ func proveLessonCrash(ctx context.Context, p *proof) error {
 	state("1", "1", "done")
 	s.ask(ctx, "SELECT kind, outcome FROM attempts ORDER BY id;", "send | <nil>\nsend | done")
 	return nil
-}
-
-// sub returns a proof with a file and children of its own, which prints where p does.
-func (p *proof) sub(name string) *proof {
-	s := *p
-	s.file, s.steps, s.children, s.db, s.client = filepath.Join(p.dir, name+".db"), nil, nil, nil, newClient()
-	return &s
 }
 
 func (p *proof) worldFile() string { return p.beside("-world.db") }

@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 )
@@ -25,17 +26,26 @@ type Config struct {
 	Lang   string    // one of Languages; empty is English, as JSON always is
 	Mutant string    // a build with the tag comanda_mutants, for tests; empty otherwise
 
+	DB          string // the URL of a PostgreSQL, whose temporary schemas take the place of files
+	OwnPostgres bool   // the same on a throw-away server, which is killed too
+
 	Appliance Appliance // for the proofs that simulate the disk
 
-	words   words  // of Lang
-	without string // guards that the children leave out, where Exe is such a build
+	pg      *postgres // nil for files
+	words   words     // of Lang
+	without string    // guards that the children leave out, where Exe is such a build
 }
+
+// part is a proof, or a piece of one.
+type part func(context.Context, *proof) error
 
 // entry is one proof that can be asked for.
 type entry struct {
 	name  string
 	claim message
-	run   func(context.Context, *proof) error
+	run   part
+	// onPostgres are its further parts there, each in a schema of its own.
+	onPostgres []part
 	// inside is set for a proof that simulates the disk, and so runs the appliance in this process.
 	inside bool
 }
@@ -43,11 +53,11 @@ type entry struct {
 func registry() []entry {
 	return []entry{
 		{name: "A", claim: claimA, run: proveA},
-		{name: "B", claim: claimB, run: proveB},
-		{name: "C", claim: claimC, run: proveC},
+		{name: "B", claim: claimB, run: proveB, onPostgres: []part{proveTwoServers}},
+		{name: "C", claim: claimC, run: proveC, onPostgres: []part{proveOutageAtEachPoint, proveOutagesOfServer}},
 		{name: "D", claim: claimD, run: proveD},
-		{name: "relays", claim: claimRelays, run: proveRelays},
-		{name: "world", claim: claimWorld, run: proveWorld},
+		{name: "relays", claim: claimRelays, run: proveRelays, onPostgres: []part{proveKillsInARow, proveOutagesOfRelays}},
+		{name: "world", claim: claimWorld, run: proveWorld, onPostgres: []part{proveOutagesOfSends}},
 		{name: "sources", claim: claimSources, run: proveSources},
 		{name: "kills", claim: claimKills, run: proveKills},
 		{name: "power", claim: claimPower, run: provePower, inside: true},
@@ -63,6 +73,7 @@ type Result struct {
 	Name    string         `json:"name"`
 	Claim   string         `json:"claim"`
 	OK      bool           `json:"ok"`
+	Skipped bool           `json:"skipped,omitempty"` // it does not apply to this database
 	Seconds float64        `json:"seconds"`
 	Steps   []Step         `json:"steps"`
 	Failed  []string       `json:"failed,omitempty"` // one line for each failed check, with the expected answer and the one found
@@ -100,6 +111,7 @@ func Prove(ctx context.Context, c Config) error {
 }
 
 func verdict(c Config, results []Result) error {
+	results = slices.DeleteFunc(slices.Clone(results), func(r Result) bool { return r.Skipped })
 	var failed []string
 	seconds := 0.0
 	for _, r := range results {
@@ -123,7 +135,7 @@ func verdict(c Config, results []Result) error {
 }
 
 // prove runs the chosen proofs one after the other.
-func prove(ctx context.Context, c Config) ([]Result, error) {
+func prove(ctx context.Context, c Config) (_ []Result, err error) {
 	if !canProve {
 		return nil, errors.New("the proofs kill and stop processes by signals that this system does not have: run them on Linux, macOS or a BSD")
 	}
@@ -139,10 +151,14 @@ func prove(ctx context.Context, c Config) ([]Result, error) {
 		return nil, fmt.Errorf("make a directory for the proofs' files: %w; --dir names another place", err)
 	}
 	defer os.RemoveAll(dir)
+	if c.pg, err = openPostgres(ctx, c); err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, c.pg.close()) }()
 	results := make([]Result, 0, len(chosen))
 	for _, e := range chosen {
 		r, err := runOne(ctx, c, e, filepath.Join(dir, e.name))
-		if err != nil {
+		if err = errors.Join(err, c.pg.dropSchemas(ctx)); err != nil {
 			return nil, err
 		}
 		results = append(results, r)
@@ -191,9 +207,16 @@ func runOne(ctx context.Context, c Config, e entry, dir string) (Result, error) 
 	if !c.JSON {
 		fmt.Fprintf(c.Stdout, "── %s ── %s\n", e.name, wrap(p.text(e.claim), len(e.name)+7))
 	}
+	if e.inside && p.pg != nil {
+		p.say("postgres.no-disk")
+		fmt.Fprintln(p.out)
+		return Result{Name: e.name, Claim: p.text(e.claim), OK: true, Skipped: true, Steps: p.steps}, nil
+	}
 	began := time.Now()
-	err := e.run(ctx, p)
-	if err != nil {
+	if err := p.useSchema(); err != nil {
+		return Result{}, err
+	}
+	if err := p.runParts(ctx, e); err != nil {
 		p.fault(err)
 	}
 	drained := p.end(ctx)
@@ -205,4 +228,16 @@ func runOne(ctx context.Context, c Config, e entry, dir string) (Result, error) 
 		return r, fmt.Errorf("stopped during proof %s: %w", e.name, ctx.Err())
 	}
 	return r, keep(c.Keep, e.name, p.file, drained)
+}
+
+func (p *proof) runParts(ctx context.Context, e entry) error {
+	if p.pg == nil {
+		return e.run(ctx, p)
+	}
+	p.sayWhere()
+	err := e.run(ctx, p)
+	for i := 0; err == nil && i < len(e.onPostgres); i++ {
+		err = p.apart(ctx, fmt.Sprint("part-", i), e.onPostgres[i])
+	}
+	return err
 }

@@ -87,9 +87,8 @@ func openShop(p *proof) (*shopSystem, error) {
 	mux.HandleFunc("GET /payments/{order}", s.answerPayment)
 	s.server = &http.Server{Handler: mux, ReadHeaderTimeout: patience}
 	go func() { _ = s.server.Serve(listener) }()
-	beside := strings.TrimSuffix(p.file, filepath.Ext(p.file))
 	return s, errors.Join(
-		os.WriteFile(beside+".toml", fmt.Appendf(nil, shopSettings, s.url), 0o600),
+		os.WriteFile(p.beside(".toml"), fmt.Appendf(nil, shopSettings, s.url), 0o600),
 		os.WriteFile(filepath.Join(p.dir, "webhook-secret"), []byte(hookSecret), 0o600),
 		os.WriteFile(filepath.Join(p.dir, "api-token"), []byte(apiToken), 0o600),
 	)

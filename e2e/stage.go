@@ -96,6 +96,9 @@ func (p *proof) post(ctx context.Context, s *child, body, want string) (answer, 
 
 // noLocksLeft checks that every lock file beside the database belongs to a relay that lives.
 func (p *proof) noLocksLeft(alive int) error {
+	if p.onServer() {
+		return nil
+	}
 	beside, err := os.ReadDir(filepath.Dir(p.file)) // Glob would take characters of the directory's name as a pattern
 	locks := 0
 	for _, e := range beside {

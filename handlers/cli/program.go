@@ -109,6 +109,9 @@ type ProveConfig struct {
 	Dir   string // where the temporary files go; "" is the system's directory
 	Keep  string // where closed files are kept; "" keeps none
 	Lang  string // "en" or "es"; JSON is English in both
+
+	DB          string // the URL of a PostgreSQL to prove on, or ""
+	OwnPostgres bool   // prove on a throw-away one
 }
 
 // DrillConfig says what to try out and for how long.

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"comanda/handlers/graph"
+	"comanda/store"
 )
 
 // The commands in this file are carried out by functions that main passes in.
@@ -64,7 +66,7 @@ func (c *demoCmd) Run(s *session) error {
 func (c *proveCmd) Run(s *session) error {
 	names, err := checkProofs(c.Names, c.All)
 	if err == nil {
-		err = c.checkAs(names)
+		err = cmp.Or(c.checkAs(names), c.checkPostgres())
 	}
 	if err != nil {
 		return err
@@ -77,7 +79,19 @@ func (c *proveCmd) Run(s *session) error {
 	if err != nil {
 		return err
 	}
-	return call(s, s.program.Prove, ProveConfig{Names: names, As: c.As, All: c.All, JSON: c.JSON, Dir: dir, Keep: keep, Lang: c.Lang})
+	return call(s, s.program.Prove, ProveConfig{Names: names, As: c.As, All: c.All, JSON: c.JSON, Dir: dir, Keep: keep, Lang: c.Lang, DB: c.DB, OwnPostgres: c.OwnPostgres})
+}
+
+func (c *proveCmd) checkPostgres() error {
+	switch {
+	case c.DB != "" && !store.IsURL(c.DB):
+		return Usage(errors.New("--db of prove takes postgres://USER@HOST:5432/DATABASE: leave it out to prove on temporary files, or try a file with `comanda drill`"))
+	case c.DB != "" && c.OwnPostgres:
+		return Usage(errors.New("prove takes --db or --own-postgres, not both"))
+	case c.Keep != "" && (c.DB != "" || c.OwnPostgres):
+		return Usage(errors.New("--keep keeps files, and proofs on PostgreSQL have none: leave it out"))
+	}
+	return nil
 }
 
 func (c *drillCmd) Run(s *session) error {

@@ -134,6 +134,7 @@ func TestSettingsAreChecked(t *testing.T) {
 		"serve --addr 8080": "--addr", "serve --addr 127.0.0.1": "--addr", "serve --addr 127.0.0.1:70000": "--addr", "serve --addr 127.0.0.1:http": "--addr", "serve --addr 127.0.0.1:": "--addr",
 		"serve --addr :8080": "--insecure", "serve --addr 0.0.0.0:80": "--insecure", "serve --addr [::]:80": "--insecure", "serve --addr 192.168.1.4:80": "--insecure", "serve --addr shop.example:80": "--insecure",
 		"serve --log-format xml": "--log-format", "serve --log-level loud": "--log-level",
+		"prove --db shop.db": "postgres://", "prove --db postgres://h/d --own-postgres": "not both", "prove --own-postgres --keep k": "--keep",
 		"prove E": "A, B, C, D, relays", "prove A --all": "not both", "graph --format png": "--format",
 		"tickets list --status lost": "--status", "tickets list --limit 0": "--limit", "tickets show one": "", "sql": "",
 		"bogus": "bogus", "serve now": "now", "tickets": "", "credit": "", "order ORD-1": "", "--nonsense": "--nonsense", "version --nonsense": "--nonsense",

@@ -34,6 +34,12 @@ func (tx *Tx) SplitDecision() error {
 	if withOneDecision {
 		return nil
 	}
+	if tx.conn.session != nil {
+		if err := tx.db.seam.commit(tx); err != nil {
+			return err
+		}
+		return tx.db.seam.tryBegin(tx)
+	}
 	if err := tx.writeSeq(); err != nil {
 		return err
 	}

@@ -1,0 +1,105 @@
+package e2e
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+)
+
+const (
+	twinEvents  = 10_000
+	twinClients = 64
+	twinWant    = "200 accepted + 200 duplicate"
+)
+
+// proveTwoServers sends every event to two servers at once. Each has its relay.
+func proveTwoServers(ctx context.Context, p *proof) (err error) {
+	p.say("b.servers", "Events", thousands(twinEvents), "Clients", twinClients)
+	var servers [2]*child
+	for i := range servers {
+		if servers[i], err = p.serve(""); err != nil {
+			return err
+		}
+	}
+	if err := p.client.credit(ctx, servers[0].url, "CUS-8", "50000.00"); err != nil {
+		return err
+	}
+	began := time.Now()
+	answers, err := p.sendToBoth(ctx, servers)
+	if err != nil {
+		return err
+	}
+	p.judgeTwins(answers, time.Since(began))
+	if err := p.untilDrained(ctx); err != nil {
+		return err
+	}
+	p.ask(ctx, "SELECT count(*) FROM events;", fmt.Sprint(twinEvents))
+	p.ask(ctx, "SELECT decision, count(*) FROM orders GROUP BY decision ORDER BY 1;", fmt.Sprintf("inventory | %d\nrefund | %[1]d", twinEvents/2))
+	p.ask(ctx, sqlByStatus, fmt.Sprint("done | ", twinEvents))
+	p.ask(ctx, "SELECT count(*), count(DISTINCT order_id) FROM external_effects_log;", fmt.Sprintf("%d | %[1]d", twinEvents))
+	return p.endAll(ctx, servers[:]...)
+}
+
+// sendToBoth returns the two answers to each event. Every second customer has credit.
+func (p *proof) sendToBoth(ctx context.Context, servers [2]*child) ([][2]answer, error) {
+	ctx, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	answers := make([][2]answer, twinEvents)
+	var clients sync.WaitGroup
+	for first := range twinClients {
+		clients.Go(func() {
+			for n := first; n < twinEvents && ctx.Err() == nil; n += twinClients {
+				body := orderBody(fmt.Sprint("EVT-", n), fmt.Sprint("ORD-", n), fmt.Sprint("CUS-", 7+n%2), "1.00", line{"CF-ARA-500", 1})
+				var pair sync.WaitGroup
+				for i, s := range servers {
+					pair.Go(func() {
+						var err error
+						if answers[n][i], err = p.orderPatiently(ctx, s, body); err != nil {
+							fail(err)
+						}
+					})
+				}
+				pair.Wait()
+			}
+		})
+	}
+	clients.Wait()
+	return answers, context.Cause(ctx)
+}
+
+// orderPatiently repeats an order while the server answers 503, as a shop does.
+func (p *proof) orderPatiently(ctx context.Context, s *child, body string) (answer, error) {
+	for giveUp := time.Now().Add(patience); ; time.Sleep(10 * killingPause) {
+		a, err := p.client.order(ctx, s.url, body)
+		if err != nil || a.code != http.StatusServiceUnavailable {
+			return a, err
+		}
+		if time.Now().After(giveUp) {
+			return a, fmt.Errorf("send an order: expected 200, found %s", a)
+		}
+	}
+}
+
+// judgeTwins checks that one server accepted each event, and that the other named the same tickets.
+func (p *proof) judgeTwins(answers [][2]answer, took time.Duration) {
+	var accepted [2]int
+	lines := make([]string, len(answers))
+	for n, pair := range answers {
+		var said []string
+		for i, a := range pair {
+			if said = append(said, fmt.Sprint(a.code, " ", a.body.Status)); a.body.Status == "accepted" {
+				accepted[i]++
+			}
+		}
+		slices.Sort(said)
+		if lines[n] = strings.Join(said, " + "); !slices.Equal(pair[0].body.Tickets, pair[1].body.Tickets) {
+			lines[n] += ", tickets ≠"
+		}
+	}
+	p.expect(p.text("b.shares", "First", thousands(accepted[0]), "Second", thousands(accepted[1]), "Took", short(took)),
+		tally(lines), fmt.Sprintf("%d × %s", len(answers), twinWant))
+}
