@@ -72,6 +72,9 @@ func (s *Server) checkFile() string {
 	if err == nil && s.opt.DB.LastCommit() != nil {
 		err = s.opt.DB.Update(ctx, (*store.Tx).Touch)
 	}
+	if err == nil && s.opt.DB.OnServer() {
+		err = s.opt.DB.LatelyFull()
+	}
 	switch {
 	case errors.Is(err, store.ErrMoved):
 		return "the file, its -wal or its -shm was removed, moved or replaced; stop the server and put it back"

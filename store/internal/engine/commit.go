@@ -277,7 +277,8 @@ func answer(group []*member, err error) {
 // health remembers how the last commit ended.
 type health struct {
 	last   atomic.Pointer[error]
-	groups atomic.Int64 // commits that wrote
+	groups atomic.Int64               // commits that wrote
+	full   atomic.Pointer[lackOfRoom] // see LatelyFull
 }
 
 func (h *health) commit(err error, wrote bool) {
@@ -295,6 +296,9 @@ func (h *health) commit(err error, wrote bool) {
 func (h *health) member(err error) {
 	if errors.Is(err, ErrFull) || IsDiskFault(err) {
 		h.last.Store(&err)
+	}
+	if errors.Is(err, ErrFull) {
+		h.full.Store(&lackOfRoom{err, time.Now()})
 	}
 }
 

@@ -3,6 +3,7 @@ package engine
 import (
 	"errors"
 	"fmt"
+	"time"
 
 	"comanda/store/internal/engine/postgres"
 )
@@ -47,3 +48,20 @@ func translateServer(err error) error {
 
 // FromServer reports whether err speaks of a PostgreSQL server. Its text then says what to do.
 func FromServer(err error) bool { return errors.As(err, new(serverError)) }
+
+// lackOfRoom is a write that met a full disk.
+type lackOfRoom struct {
+	err error
+	at  time.Time
+}
+
+const fullFor = 10 * time.Second
+
+// LatelyFull returns the ErrFull of a write in the last seconds, or nil. A server can't be asked for its room, and a small
+// write proves none: it fits into a page that is there.
+func (db *DB) LatelyFull() error {
+	if full := db.health.full.Load(); full != nil && time.Since(full.at) < fullFor {
+		return full.err
+	}
+	return nil
+}
