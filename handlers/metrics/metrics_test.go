@@ -114,7 +114,10 @@ func TestManualNamesTheMetrics(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	there := map[string]bool{"comanda_relay_last_pass_seconds": true, "comanda_clock_synchronised": true} // not of every file and machine
+	there := map[string]bool{}
+	for _, d := range metrics { // some are not of every database and machine
+		there["comanda_"+d.name] = true
+	}
 	for _, f := range families {
 		if strings.HasPrefix(f.GetName(), "comanda_") {
 			there[f.GetName()] = true
