@@ -17,7 +17,7 @@ const SQLObjects = `WITH t AS (SELECT oid, relname, relkind FROM pg_class WHERE 
 	UNION ALL SELECT 'trigger ' || tgname FROM t JOIN pg_trigger ON tgrelid = t.oid WHERE tgenabled IN ('O', 'A') AND NOT tgisinternal
 	UNION ALL SELECT 'constraint ' || conname FROM t JOIN pg_constraint ON conrelid = t.oid
 	UNION ALL SELECT 'key ' || row_number() OVER (PARTITION BY relname) || ' of ' || relname FROM t JOIN pg_constraint ON conrelid = t.oid WHERE contype IN ('p', 'u')
-	UNION ALL SELECT 'function ' || proname FROM pg_proc WHERE pronamespace = ` + ourSchema
+	UNION ALL SELECT 'function ' || proname FROM pg_proc WHERE prokind = 'f' AND pronamespace = ` + ourSchema
 
 // Objects names the objects that the steps make, such as "index outbox_pending". Unique keys mostly have no name, and are
 // counted. It reads the steps' text, since a role may have no right to apply them a second time.
