@@ -35,10 +35,9 @@ func (tx *Tx) SplitDecision() error {
 		return nil
 	}
 	if tx.conn.session != nil {
-		if err := tx.db.seam.commit(tx); err != nil {
-			return err
-		}
-		return tx.db.seam.tryBegin(tx)
+		_, _ = tx.Exec(`COMMIT AND CHAIN`) // its error ends the next statement too
+		_, err := tx.Exec(`SELECT 1 FROM writer FOR UPDATE`)
+		return err
 	}
 	if err := tx.writeSeq(); err != nil {
 		return err
