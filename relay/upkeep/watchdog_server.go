@@ -10,17 +10,13 @@ import (
 	"comanda/store"
 )
 
-// watchServer polls a PostgreSQL server, so that an idle process also notices that it is away. Only the log gets the
-// error, which names hosts and the role.
+// watchServer polls a PostgreSQL server, so that an idle process also notices that it is away. The store logs the cause.
 func (w *Watchdog) watchServer(ctx context.Context, every time.Duration) {
-	for away := false; ctx.Err() == nil; routine.Sleep(ctx, every) {
+	for ; ctx.Err() == nil; routine.Sleep(ctx, every) {
 		w.unreached.CompareAndSwap(nil, new(time.Now()))
 		err := w.DB.View(ctx, func(*store.Tx) error { return nil })
-		was := away
-		if away = errors.Is(err, store.ErrAway) || errors.Is(err, store.ErrTooLong); !away {
+		if !errors.Is(err, store.ErrAway) && !errors.Is(err, store.ErrTooLong) {
 			w.unreached.Store(nil)
-		} else if !was {
-			w.Log.Warn("the database does not answer; comanda keeps trying", "error", err)
 		}
 	}
 }
