@@ -43,6 +43,9 @@ func (p patient) moveTo(target, words string) {
 	if _, err := p.serve(""); err == nil || !strings.Contains(err.Error(), "the shop has moved to") {
 		p.t.Fatalf("a start on the source: %v", err)
 	}
+	if out, errs, _ := run(p.t, []string{"COMANDA_DB=" + p.file}, p.exe, "doctor"); out != "" || !strings.Contains(errs, "has moved to") {
+		p.t.Errorf("the doctor must advise no restore of the source: %s%s", out, errs)
+	}
 	p.file = target
 }
 

@@ -143,6 +143,12 @@ var allowed = map[string]map[string]string{
 	"store/internal/engine/closed_file.go": {
 		"withConn: sql.Open(DriverName, dsn)": "SQLite itself",
 	},
+	"store/move/side_file.go": {
+		`openFile: sql.Open(engine.DriverName, engine.FileURI(path, url.Values{"mode": {"rw"}, "_pragma": {"locking_mode(EXCLUSIVE)"}}))`: "SQLite itself",
+	},
+	"store/move/tables.go": {
+		`schemaTables: sql.Open(engine.DriverName, ":memory:")`: "SQLite itself, in memory",
+	},
 	"store/crashdisk/vfs.go": {
 		"register: vfs.FxOpen":   "what SQLite itself calls, on a disk of the tests and the drill",
 		"register: vfs.FxDelete": "the same",

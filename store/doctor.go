@@ -9,6 +9,7 @@ import (
 
 	"comanda/schema"
 	"comanda/store/internal/engine"
+	"comanda/store/internal/engine/postgres"
 )
 
 // Level says how bad the answer of a check is.
@@ -53,7 +54,7 @@ func Examine(ctx context.Context, path, machine string, opt Options) ([]Check, e
 
 // whyClosed tells a file of ours that is damaged or locked away from one that was never ours.
 func whyClosed(ctx context.Context, path string, cause error) ([]Check, error) {
-	if ctx.Err() != nil || errors.Is(cause, ErrBusy) || IsURL(path) || !engine.MayBeOurs(ctx, path) {
+	if ctx.Err() != nil || errors.Is(cause, ErrBusy) || errors.Is(cause, postgres.ErrClosedByMove) || IsURL(path) || !engine.MayBeOurs(ctx, path) {
 		return nil, cause
 	}
 	return []Check{{Name: "open", Level: LevelWrong, Answer: cause.Error(), Detail: "if it was a file of comanda, restore it from a backup"}}, nil
