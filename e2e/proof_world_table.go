@@ -254,7 +254,7 @@ func (t *table) awaitDeath(ctx context.Context) error {
 }
 
 // The requests of a ticket: when each ended, which for an open one is the kill, and whether an HTTP status came.
-const sqlRequests = `SELECT kind, coalesce(ended_at, $2), coalesce(http_status, 0) > 0 FROM attempts
+const sqlRequests = `SELECT kind, coalesce(ended_at + $3, $2), coalesce(http_status, 0) > 0 FROM attempts
 WHERE ticket_id = (SELECT id FROM outbox WHERE idempotency_key = $1) AND kind IN ('send', 'lookup') ORDER BY id`
 
 // The key of a ticket's first send.
@@ -264,10 +264,31 @@ FROM outbox WHERE idempotency_key = $1`
 // The fault of the first send with a key or, since WooCommerce takes none, with a payment in its path.
 const sqlFirstFault = `SELECT fault FROM requests WHERE method = 'POST' AND at <= $2 AND (key = $1 OR path LIKE '%/' || $3 || '/%') ORDER BY id LIMIT 1`
 
+// clockShift is the milliseconds that turn an attempt's time into the gateway's. PostgreSQL has its own clock, which a
+// relay knows only to within a round trip. So a request whose time-out is not to run out gets some slack.
+func (t *table) clockShift(ctx context.Context, c cell) (int64, error) {
+	if !t.onServer() {
+		return 0, nil
+	}
+	now := time.Now()
+	if c.timeout == longTimeout {
+		now = now.Add(longTimeout)
+	}
+	shift, err := t.rail.query(ctx, `SELECT $1 - now_ms()`, now.UnixMilli())
+	if err != nil {
+		return 0, err
+	}
+	return shift[0][0].(int64), nil
+}
+
 // checkStaged returns errNotStaged unless the fault struck the refund's first send before the relay gave that send up, and
 // every other request was answered.
 func (t *table) checkStaged(ctx context.Context, key string, c cell, killed time.Time) error {
-	requests, err := t.rail.query(ctx, sqlRequests, key, killed.UnixMilli())
+	shift, err := t.clockShift(ctx, c)
+	if err != nil {
+		return err
+	}
+	requests, err := t.rail.query(ctx, sqlRequests, key, killed.UnixMilli(), shift)
 	if err != nil {
 		return err
 	}
