@@ -393,7 +393,7 @@ func (a *appliance) options(serving context.Context, c cli.ServeConfig, k keys.S
 		Metrics: a.metrics.Handler(), Observe: func(s handlers.Seen) { a.metrics.Request(s.Route, s.Method, s.Status, s.Accept, s.Took) },
 		Watch: c.WarnOfExposure(a.watchdog.Details), RunRelay: a.runOnce(serving), Hosts: c.Hosts, RequireLogin: c.RequireLogin, Console: shown,
 		Senders: k.Senders, Sources: k.Sources, SignatureWindow: c.Webhooks.Window, SenderRate: c.Webhooks.Rate, SenderConcurrency: c.Webhooks.Concurrency, AllowOrigins: c.Webhooks.AllowOrigins,
-		CheckPayload: a.effects.Check, ClockDoubt: store.NewClockDoubt(a.db, cli.Built()).Reason,
+		Zone: c.Zone, CheckPayload: a.effects.Check, ClockDoubt: store.NewClockDoubt(a.db, cli.Built()).Reason,
 	}
 	if k.Pair != nil {
 		opt.Certified = k.Pair.Certifies
@@ -490,6 +490,7 @@ func (a *appliance) startUpkeep(ctx context.Context, service *cli.Service) (ende
 	all.Go(func() { upkeep.WatchDamage(ctx, a.db, a.log) })
 	all.Go(func() { service.Report(ctx, a.serviceLine) })
 	all.Go(func() { upkeep.KeepIndex(ctx, a.db, a.log) })
+	all.Go(func() { upkeep.Forward(ctx, a.db, a.log) })
 	all.Go(func() { upkeep.FreeMemory(ctx, a.db) })
 	return all.Wait
 }

@@ -12,6 +12,9 @@ import (
 
 // weigh classifies the answer to a letter, without regard to earlier sends.
 func (t *Target) weigh(a *answer, l store.Letter) store.Reply {
+	if t.conf.Name == store.Centre {
+		return weighCentre(a, l)
+	}
 	r := t.weighStatus(a)
 	r, judged := t.weighWord(a, l.Key, r)
 	if !judged && a.ok() {

@@ -130,6 +130,14 @@ func TestEveryRouteAtItsDoor(t *testing.T) {
 		if route.Method != "GET" && (route.Level == access.View || route.Level == access.Open) && !slices.Contains(ownActs, name) {
 			t.Errorf("%s changes something behind the door %s", name, route.Level)
 		}
+		if route.Path == store.ReportsPath { // only a box's token opens it
+			for _, a := range slices.Concat(slices.Collect(maps.Values(outside)), slices.Collect(maps.Values(inside))) {
+				if w := a.send(r.srv, route.Method, path); !keptOut(w) && w.Code != 421 {
+					t.Errorf("%v %s: %d", a, name, w.Code)
+				}
+			}
+			continue
+		}
 		for who, a := range outside {
 			if w := a.send(r.srv, route.Method, path); keptOut(w) != (route.Level >= access.View) && w.Code != 421 && name != "POST /login" {
 				t.Errorf("%s %s: %d by the door %s", who, name, w.Code, route.Level)

@@ -41,6 +41,7 @@ var document = sync.OnceValue(func() *openapi3.T {
 // notForPrograms are the routes that openapi.json leaves out: the console's, for a person with a browser. They answer
 // HTML, or what its pages load, and promise nothing to programs.
 var notForPrograms = []string{
+	"GET /centre", "GET /centre/orders",
 	"GET /credit/import", "POST /credit/import", "GET /reconcile", "POST /reconcile",
 	"GET /refund", "POST /refund", "POST /refund/undo", "POST /refund/paid",
 	"GET /", "GET /rail", "GET /tickets/:id", "GET /orders", "GET /orders/:id", "GET /orders/:id/receipt", "GET /attention", "GET /day",
@@ -190,6 +191,7 @@ func TestOpenAPIAnswers(t *testing.T) {
 		}
 	}
 	answered{newRig(t), a.came}.refunds()
+	answered{newRig(t), a.came}.centre()
 	a.orders()
 	a.tickets()
 	a.others()
@@ -223,7 +225,7 @@ func (a answered) refusals(method, path string, op *openapi3.Operation) {
 		a.do(method, path, "", 503)
 		a.r.srv.inFlight.Store(0)
 	}
-	if op.RequestBody != nil {
+	if op.RequestBody != nil && op.OperationID != "postReport" { // that asks for its token first
 		a.do(method, path, "x", 415, "Content-Type", "text/plain")
 		a.do(method, path, strings.Repeat(" ", maxBody+1), 413)
 		a.do(method, path, "{", 400)

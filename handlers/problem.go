@@ -89,6 +89,9 @@ func problemOf(err error) *Problem {
 	case errors.Is(err, ErrPaused):
 		return &Problem{Status: http.StatusConflict, Name: "conflict", State: "paused",
 			Detail: "the relay is paused; POST /api/relay/resume lets it go on", cause: err}
+	case errors.Is(err, store.ErrForwarded):
+		return &Problem{Status: http.StatusUnprocessableEntity, Name: "invalid-order", Detail: store.ErrForwarded.Error(),
+			Faults: []order.Fault{{Pointer: "/order_id", Detail: "must not begin with the name of a box and a colon"}}}
 	case errors.Is(err, store.ErrNotFound):
 		return notFound("there is no such row")
 	case errors.Is(err, store.ErrUnknownOutcome):

@@ -43,6 +43,8 @@ func (s *Server) routes() []access.Route {
 		view("/api/deliveries", s.listDeliveries),
 		view("/api/deliveries/:id", s.getDelivery),
 		view("/api/sales", s.listSales),
+		view("/api/centre", s.getChain),
+		view("/api/centre/orders", s.listBoxOrders),
 
 		act(http.MethodPost, "/api/tickets", s.postTicket),
 		act(http.MethodPut, "/api/customers/:id/credit", s.putCredit),
@@ -85,7 +87,7 @@ func (s *Server) mount() {
 	}
 }
 
-// webhookRoutes are the addresses of the senders; the webhook address has no others.
+// webhookRoutes are the addresses of the senders and boxes; the webhook address has no others.
 func (s *Server) webhookRoutes() (all []access.Route) {
 	for _, g := range s.intakes {
 		take := s.postOrder(g)
@@ -94,5 +96,5 @@ func (s *Server) webhookRoutes() (all []access.Route) {
 		}
 		all = append(all, access.Route{Method: http.MethodPost, Path: g.path(), Level: access.Webhook, Handler: take})
 	}
-	return all
+	return append(all, access.Route{Method: http.MethodPost, Path: store.ReportsPath, Level: access.Webhook, Handler: s.postReport})
 }

@@ -72,6 +72,8 @@ type Options struct {
 	Crash func(point string)
 	Log   *slog.Logger     // nil discards
 	Now   func() time.Time // nil means time.Now; measures requests and paces the kept bodies
+	// Zone is the time zone of a centre's days; nil means the machine's.
+	Zone *time.Location
 }
 
 // Pages are the console's routes. ready returns the reasons why orders can't be taken or carried out now, and warnings.

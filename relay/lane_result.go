@@ -12,7 +12,7 @@ import (
 func (l *lane) settle(j *job, past store.Past, attempt int64, reply store.Reply, interrupted bool) (e end, err error) {
 	interrupted = interrupted && (reply.Evidence == store.Unknown || reply.Evidence == store.NotSent)
 	contact := store.Contact{Missed: reply.Unreachable, NotYet: reply.Evidence == store.NotYet,
-		Risked: j.claim.Probe && past.Unknown == 0 && reply.Evidence != store.NotSent}
+		Risked: j.claim.Probe && past.Unknown == 0 && reply.Evidence != store.NotSent && !l.remote.repeatable()}
 	var v verdict
 	var ended store.Ended
 	var reach store.Reach

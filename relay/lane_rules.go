@@ -48,6 +48,9 @@ func (r Remote) withDefaults() Remote {
 	return r
 }
 
+// repeatable reports whether the target takes a request again without harm, at any time and under any key.
+func (r Remote) repeatable() bool { return r.Name == store.Centre }
+
 // step is the next action for a ticket, with its reason.
 type step struct {
 	do  stepKind

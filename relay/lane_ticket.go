@@ -61,7 +61,8 @@ func (l *lane) advance(ctx context.Context, j *job) (end, error) {
 	}
 }
 
-// load reads the ticket for its next step. In a restored file it may first get a presumed send.
+// load reads the ticket for its next step. In a restored file it may first get a presumed send. At a repeatable
+// target its unknown sends are closed instead, so no age, budget or new address brings it to a person.
 func (l *lane) load(j *job) error {
 	var epoch store.Epoch
 	read := func(tx *store.Tx) (err error) {
@@ -70,11 +71,18 @@ func (l *lane) load(j *job) error {
 		}
 		return err
 	}
-	if err := l.r.opt.DB.View(context.Background(), read); err != nil || epoch.Number == 0 {
+	if err := l.r.opt.DB.View(context.Background(), read); err != nil {
 		return err
 	}
+	needed, first := epoch.Number > 0, func(tx *store.Tx) error { return tx.MindGap(j.ticket.ID, l.remote.CanLookup) }
+	if l.remote.repeatable() {
+		needed, first = j.outgoing.WentOut, func(tx *store.Tx) error { return tx.CloseUnknown(j.ticket.ID) }
+	}
+	if !needed {
+		return nil
+	}
 	return l.write(func(tx *store.Tx) error {
-		if err := tx.MindGap(j.ticket.ID, l.remote.CanLookup); err != nil {
+		if err := first(tx); err != nil {
 			return err
 		}
 		return read(tx)

@@ -179,6 +179,11 @@ var impossible = []struct {
 	{"a class by a model that failed", insert("classes", "failure", "'timeout'"), "classes_rules_have_failure"},
 	{"a class by the rules for no reason", insert("classes", "classified_by", "'rules'"), "classes_rules_have_failure"},
 
+	{"a second centre", insert("forwarding", "id", "2"), "forwarding_one_row"},
+	{"a box without a name", insert("boxes", "name", "''"), "boxes_name"},
+	{"two boxes of one token", insert("boxes") + "; " + insert("boxes", "name", "'sur'"), "UNIQUE constraint failed: boxes.secret"},
+	{"an order under another box's name", insert("box_orders", "box", "'sur'"), "box_orders_id"},
+
 	{"another history", insert("operator_log") + "; UPDATE operator_log SET who = 'nobody'", "operator_log is append-only"},
 	{"a shorter history", insert("operator_log") + "; DELETE FROM operator_log", "operator_log is append-only"},
 }
@@ -209,7 +214,7 @@ func TestEachConstraintIsShown(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	shown := map[string]bool{"outbox_key_once": true, "task_runs_once": true, "sessions_secret_once": true, "tokens_secret_once": true} // SQLite names a UNIQUE by its columns
+	shown := map[string]bool{"outbox_key_once": true, "task_runs_once": true, "sessions_secret_once": true, "tokens_secret_once": true, "boxes_secret_once": true} // SQLite names a UNIQUE by its columns
 	for _, c := range impossible {
 		shown[c.by] = true
 	}

@@ -162,6 +162,9 @@ const sqlInsertOrder = `INSERT INTO orders (` + orderColumns + `) VALUES ($1, $2
 	ON CONFLICT (order_id) DO NOTHING`
 
 func (tx *Tx) insertOrder(o Order) error {
+	if err := tx.refuseForwarded(o.OrderID); err != nil {
+		return err
+	}
 	if err := tx.noteMinute(); err != nil {
 		return err
 	}

@@ -66,7 +66,7 @@ func (db *DB) Doctor(ctx context.Context) ([]Check, error) {
 	if db.OnServer() {
 		return db.doctorOnServer(ctx)
 	}
-	return runChecks(ctx, db.checkPragmas, db.checkSchema, db.checkIntegrity, db.checkTruth, db.checkTickets, db.checkTargets,
+	return runChecks(ctx, db.checkPragmas, db.checkSchema, db.checkIntegrity, db.checkTruth, db.checkTickets, db.checkTargets, db.checkCentre,
 		db.checkImpossible, db.checkLeases, db.checkStops, db.checkEpoch, db.checkTasks, db.checkDisk, db.checkClock)
 }
 

@@ -16,7 +16,7 @@ func (db *DB) doctorOnServer(ctx context.Context) ([]Check, error) {
 	if held.Level != LevelOK {
 		return []Check{held}, ctx.Err()
 	}
-	return runChecks(ctx, db.checkSettings, db.checkReplication, db.checkSessions, db.checkObjects, db.checkTruth, db.checkTickets, db.checkTargets,
+	return runChecks(ctx, db.checkSettings, db.checkReplication, db.checkSessions, db.checkObjects, db.checkTruth, db.checkTickets, db.checkTargets, db.checkCentre,
 		db.checkImpossible, db.checkHeartbeats, db.checkLeases, db.checkStops, db.checkLosses, db.checkEpoch, db.checkTasks, db.checkClock)
 }
 

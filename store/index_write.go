@@ -72,6 +72,9 @@ func (tx *Tx) writeIndex(numbers []int64, again bool) error {
 	if err := tx.addTerms(terms); err != nil {
 		return err
 	}
+	if _, err := tx.exec(sqlMarkDue, idList(numbers)); err != nil { // no row without a centre
+		return err
+	}
 	return tx.addTotals(totals)
 }
 

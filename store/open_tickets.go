@@ -1,6 +1,9 @@
 package store
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // OpenTicket is an unfinished ticket with the facts that a shop asks for.
 type OpenTicket struct {
@@ -48,7 +51,8 @@ func (tx *Tx) StuckTickets() (all []OpenTicket, err error) {
 	return all, err
 }
 
-// WaitingTickets lists pending and claimed tickets, MostOpen of each type, without their details.
+// WaitingTickets lists pending and claimed tickets, MostOpen of each type, without their details. It leaves out
+// the report to a centre, for which no customer waits.
 func (tx *Tx) WaitingTickets() (all []OpenTicket, err error) {
 	types, err := collect(tx, sqlPendingTypes, nil, func(scan func(...any) error, t *string) error { return scan(t) })
 	for i := 0; i < len(types) && err == nil; i++ {
@@ -57,7 +61,8 @@ func (tx *Tx) WaitingTickets() (all []OpenTicket, err error) {
 	if err != nil {
 		return nil, err
 	}
-	return tx.appendOpen(all, sqlCarriedTickets)
+	all, err = tx.appendOpen(all, sqlCarriedTickets)
+	return slices.DeleteFunc(all, func(t OpenTicket) bool { return t.EffectType == Centre }), err
 }
 
 func (tx *Tx) appendOpen(all []OpenTicket, text string, args ...any) ([]OpenTicket, error) {

@@ -84,9 +84,10 @@ func (tx *Tx) count(c *Counts, text string, args ...any) error {
 }
 
 // The plus keeps SQLite from looking for the smallest id along the primary key, past all that is done.
-const sqlOldestPending = `SELECT created_at FROM outbox WHERE id = (SELECT min(+id) FROM outbox WHERE status = 'pending' AND ` + notAccepted + `)`
+const sqlOldestPending = `SELECT created_at FROM outbox WHERE id = (SELECT min(+id) FROM outbox WHERE status = 'pending' AND effect_type <> '` + Centre + `' AND ` + notAccepted + `)`
 
 // OldestPending is the age of the oldest pending ticket that no target has accepted, in milliseconds; 0 when there is none.
+// A report to a centre does not count.
 func (tx *Tx) OldestPending() (int64, error) {
 	var created int64
 	found, err := tx.find(sqlOldestPending, nil, &created)

@@ -105,6 +105,12 @@ func (tx *Tx) AddTicket(n NewTicket, who string) (t Ticket, added bool, err erro
 	if err != nil || found {
 		return t, false, err
 	}
+	if n.EffectType == Centre {
+		return t, false, ErrReport
+	}
+	if err := tx.refuseForwarded(n.OrderID); err != nil {
+		return t, false, err
+	}
 	if o, _, err := tx.Order(n.OrderID); err != nil || o.Unpaid && IsRefund(n.EffectType) {
 		return t, false, cmp.Or(err, ErrUnpaid)
 	}

@@ -41,6 +41,8 @@ type grammar struct {
 	Source sourceCmd `cmd:"" help:"Sources of orders."`
 	Preset presetCmd `cmd:"" help:"List the vendors that there are presets for, or print a preset to copy and change."`
 
+	Centre centreCmd `cmd:"" help:"A chain: boxes that report their orders to a central comanda."`
+
 	Reconcile reconcileCmd `cmd:"" help:"Compare a gateway's statement with the refunds: missing, extra, different. Ends with 1 if they differ."`
 
 	Prune  pruneCmd  `cmd:"" help:"Remove old bodies, attempts and done tickets of finished orders, and shrink the file."`

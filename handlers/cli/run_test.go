@@ -212,7 +212,7 @@ func TestEveryFlagHasATwin(t *testing.T) {
 			strings.HasPrefix(f.Command, "credit ") && (f.Name == "--id" || f.Name == "--note" || f.Name == "--owing") ||
 			(f.Command == "source retry" || f.Command == "source close") && (f.Name == "--source" || f.Name == "--state") { // over what it acts
 			want = ""
-		} else if (f.Command == "prune" || f.Command == "replay" || f.Command == "order refund" || f.Command == "move" && f.Name != "--machine") && f.Name != "--db" && f.Name != "--config" && f.Name != "--json" {
+		} else if (f.Command == "prune" || f.Command == "replay" || f.Command == "order refund" || f.Command == "centre orders" || f.Command == "move" && f.Name != "--machine") && f.Name != "--db" && f.Name != "--config" && f.Name != "--json" {
 			want = ""
 		}
 		if f.Twin != want {
@@ -311,7 +311,8 @@ func TestProveAndDemoReadOnlyTheLanguage(t *testing.T) {
 func TestHelpListsWhatExists(t *testing.T) {
 	want := []string{"serve", "relay", "demo", "prove", "drill", "graph", "health", "watch", "doctor", "credit set", "credit get", "credit list",
 		"credit customers", "credit history", "credit name", "credit mode", "credit pay", "credit charge", "credit import", "order show", "order held", "order decide", "order refund", "order undo", "receipt", "report", "events show", "tickets list", "tickets show", "tickets retry", "tickets discard", "tickets resolve", "tickets settle", "tickets fail",
-		"targets list", "targets test", "targets pause", "targets resume", "targets local", "passwd", "token add", "token list", "token revoke", "world", "sql", "backup", "restore", "upgrade", "move", "config check", "source list", "source save", "source retry", "source close", "source test", "preset", "reconcile", "prune", "replay", "forget", "completion", "man", "help", "version"}
+		"targets list", "targets test", "targets pause", "targets resume", "targets local", "passwd", "token add", "token list", "token revoke", "world", "sql", "backup", "restore", "upgrade", "move", "config check", "source list", "source save", "source retry", "source close", "source test", "preset",
+		"centre add", "centre revoke", "centre boxes", "centre orders", "centre report", "centre resend", "reconcile", "prune", "replay", "forget", "completion", "man", "help", "version"}
 	got, err := Commands()
 	if diff := cmp.Diff(want, got); diff != "" || err != nil {
 		t.Error(diff, err)

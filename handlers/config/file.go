@@ -131,6 +131,8 @@ func (f *File) take(text []byte, flags []Flag, problems *Problems) {
 			}
 		case key == "effect":
 			d.effects(value, flags, f)
+		case key == store.Centre:
+			d.centre(value, flags, f)
 		case key == "rule": // after the effects that they name
 		case key == "source":
 			f.Sources = d.sources(value)

@@ -37,7 +37,7 @@ func (d *decoder) checkRule(path string, r store.Rule, targets []Target) {
 	if !slices.Contains(store.Moments(), r.On) {
 		d.problems.add(d.keyLines.line(at(path, "on")), "rule: on must be one of %s, not %.50q", strings.Join(store.Moments(), ", "), r.On)
 	}
-	if !slices.ContainsFunc(targets, func(t Target) bool { return t.Effect && t.Name == r.Ticket }) {
+	if r.Ticket == store.Centre || !slices.ContainsFunc(targets, func(t Target) bool { return t.Effect && t.Name == r.Ticket }) {
 		d.problems.add(d.keyLines.line(at(path, "ticket")), "rule: this file has no effect %.50q: ticket must be the NAME of a table [effect.NAME]", r.Ticket)
 	}
 }

@@ -82,7 +82,7 @@ func (d *decoder) effects(value any, flags []Flag, f *File) {
 	if !ok {
 		d.problems.add(d.keyLines.line("effect"), "write each effect as a table with its name, such as [effect.receipt]")
 	}
-	builtIn := []string{store.TicketIssueRefund, store.TicketInventorySync, store.TicketInventoryRelease, store.TicketPartRefund, "part-refund",
+	builtIn := []string{store.TicketIssueRefund, store.TicketInventorySync, store.TicketInventoryRelease, store.TicketPartRefund, "part-refund", store.Centre,
 		"issue-refund", "inventory-sync", "inventory-release", "order-triage", "check-credit", "outbox", "outbox-relay"} // the graph's names
 	for _, name := range slices.Sorted(maps.Keys(tables)) {
 		t := d.target(at("effect", name), "effect", Target{Name: name, Effect: true, Flags: map[string]Setting{}}, tables[name], flags, f)

@@ -42,17 +42,18 @@ type Setting struct {
 
 // Console is the operator's page. Close it before its DB.
 type Console struct {
-	opt    Options
-	gate   *access.Gate
-	ready  func() (reasons, warnings []string)
-	shown  func() map[string]*language // by code and by region: "es", "es-AR"
-	hub    *hub
-	truth  truth
-	static map[string]asset
-	closed context.Context
-	close  context.CancelFunc
-	under  sync.WaitGroup // background goroutines
-	mapped atomic.Bool    // the file has a source; sources are never removed
+	opt      Options
+	gate     *access.Gate
+	ready    func() (reasons, warnings []string)
+	shown    func() map[string]*language // by code and by region: "es", "es-AR"
+	hub      *hub
+	truth    truth
+	static   map[string]asset
+	closed   context.Context
+	close    context.CancelFunc
+	under    sync.WaitGroup // background goroutines
+	mapped   atomic.Bool    // the file has a source; sources are never removed
+	isCentre atomic.Bool    // it has a box; boxes are never removed
 
 	flashes flashes
 
@@ -109,6 +110,8 @@ func (c *Console) Routes(gate *access.Gate, ready func() (reasons, warnings []st
 	get("/relay", c.relay)
 	get("/search", c.search)
 	get("/day", c.day)
+	get("/centre", c.centre)
+	get("/centre/orders", c.boxOrders)
 	get("/manual", c.manualPages)
 	get("/manual/:id", c.manualPage)
 	get("/sources", c.sources)

@@ -19,6 +19,7 @@ const (
 type counterSheet struct {
 	Says     []sentence // the most important first
 	Targets  []acts.Target
+	Boxes    []store.Box
 	Needs    needs
 	Stuck    []store.OpenTicket
 	Waiting  []store.OpenTicket
@@ -67,8 +68,11 @@ func (s *counterSheet) read(tx *store.Tx, opt Options) (err error) {
 	if s.Targets, err = acts.Targets(tx, opt.TargetNames); err != nil {
 		return err
 	}
-	s.Real = slices.ContainsFunc(s.Targets, func(t acts.Target) bool { return t.Real() })
+	s.Real = slices.ContainsFunc(s.Targets, func(t acts.Target) bool { return t.Real() && t.Name != store.Centre })
 	if s.AtTarget, err = tx.CountAtTarget(); err != nil {
+		return err
+	}
+	if s.Boxes, err = tx.Boxes(); err != nil {
 		return err
 	}
 	if s.Shop, err = tx.Shop(); err != nil {
@@ -105,7 +109,7 @@ func (s *counterSheet) readOrders(tx *store.Tx) error {
 		return err
 	}
 	known, err := tx.Sources() // with one, orders come from the shop's own system
-	s.First = len(known) == 0
+	s.First = len(known)+len(s.Boxes) == 0
 	return err
 }
 

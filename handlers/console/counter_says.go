@@ -51,7 +51,7 @@ func (v *visit) sentences(s *counterSheet, reasons, warnings []string) (all []se
 	for _, w := range warnings {
 		all = append(all, sentence{"warn", "", w, "/truth"})
 	}
-	return all
+	return append(all, v.centreSentences(s)...)
 }
 
 // subjects is 1 if the clauses speak of a single customer or order, and otherwise 2: a Spanish verb agrees with them.
@@ -115,6 +115,9 @@ func (v *visit) targetSentences(s *counterSheet) (all []sentence) {
 	}
 	since := s.Now
 	for _, t := range s.Targets {
+		if t.Name == store.Centre {
+			continue
+		}
 		if t.Real() && t.Address != store.SeveralGateways {
 			real++
 		}

@@ -16,6 +16,8 @@ var helpSections = map[string]string{
 	"posting":       "credit#payments-and-charges",
 	"payment":       "credit#payments-and-charges",
 
+	"centre":     "centre",
+	"box_orders": "centre",
 	"counter":    "console",
 	"graph":      "console#technical-pages",
 	"truth":      "console#technical-pages",

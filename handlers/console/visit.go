@@ -124,7 +124,7 @@ func (v *visit) id() string {
 	return plain
 }
 
-// view runs fn in a read transaction. It also notes whether the file has sources, for the navigation.
+// view runs fn in a read transaction. It also notes whether the file has sources or boxes, for the navigation.
 func (v *visit) view(fn func(*store.Tx) error) error {
 	return v.console.opt.DB.View(v.Request().Context(), func(tx *store.Tx) error {
 		if !v.console.mapped.Load() {
@@ -133,6 +133,13 @@ func (v *visit) view(fn func(*store.Tx) error) error {
 				return err
 			}
 			v.console.mapped.Store(len(known) > 0)
+		}
+		if !v.console.isCentre.Load() {
+			boxes, err := tx.Boxes()
+			if err != nil {
+				return err
+			}
+			v.console.isCentre.Store(len(boxes) > 0)
 		}
 		return fn(tx)
 	})
@@ -151,6 +158,7 @@ type sheet struct {
 	Version   string
 	Query     string // in the search field
 	Sources   bool   // the navigation links to /sources
+	Centre    bool   // the navigation links to /centre
 	Needs     string // the number of items that need a person; "" for none
 	Flash     *flash
 	You       access.Visitor
@@ -168,7 +176,7 @@ func (v *visit) show(status int, name string, s sheet) error {
 	if s.You.Role != "" && name != "login" && status < http.StatusInternalServerError {
 		v.countNeeds(&s)
 	}
-	s.Sources = v.console.mapped.Load()
+	s.Sources, s.Centre = v.console.mapped.Load(), v.console.isCentre.Load()
 	for _, code := range languages {
 		s.Languages = append(s.Languages, otherLanguage{code, v.console.shown()[code].name})
 	}

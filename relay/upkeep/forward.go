@@ -1,0 +1,64 @@
+package upkeep
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"comanda/store"
+)
+
+const (
+	forwardEvery = 2 * time.Second
+	forwardSoon  = 25 * time.Millisecond // after a report that has left orders over
+)
+
+// Forward puts a box's reports on the rail until ctx ends. Without a centre it returns after one read.
+func Forward(ctx context.Context, db *store.DB, log *slog.Logger) {
+	var before store.ForwardStep
+	for wait, failing := forwardEvery, false; ctx.Err() == nil; {
+		s, err := forwardOnce(ctx, db, before)
+		switch {
+		case err != nil:
+			if !failing && ctx.Err() == nil && before.On {
+				log.Warn("no report for the centre can be made for now, and nothing is lost: see `comanda doctor`", "error", err)
+			}
+			s = before
+		case !s.On:
+			return
+		default:
+			logStep(log, s)
+		}
+		if wait = min(2*wait, forwardEvery); s.Unsent > 0 && s.MadeAt != before.MadeAt {
+			wait = forwardSoon
+		}
+		before, failing = s, err != nil
+		sleep(ctx, wait)
+	}
+}
+
+// forwardOnce first brings the order index up to date, which finds the orders that are due.
+func forwardOnce(ctx context.Context, db *store.DB, before store.ForwardStep) (store.ForwardStep, error) {
+	if before.On {
+		if err := db.Index(ctx, 1, func(int64) { sleep(ctx, forwardSoon) }); err != nil {
+			return before, err
+		}
+	}
+	return db.Forward(ctx)
+}
+
+func logStep(log *slog.Logger, s store.ForwardStep) {
+	if s.Anew != "" {
+		log.Warn("all orders are reported to the centre again", "why", s.Anew)
+	}
+	for _, id := range s.Skipped {
+		log.Error("an order can't be reported to the centre: mend its id, sums or currency, and run `comanda centre resend`", "order_id", id)
+	}
+}
+
+func sleep(ctx context.Context, d time.Duration) {
+	select {
+	case <-ctx.Done():
+	case <-time.After(d):
+	}
+}

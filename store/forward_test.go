@@ -1,0 +1,181 @@
+package store
+
+import (
+	"encoding/json"
+	"errors"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"comanda/store/testrun"
+)
+
+var norte, sur = [32]byte{1}, [32]byte{2}
+
+func newCentre(t *testing.T) *till {
+	c := newTill(t)
+	for name, token := range map[string][32]byte{"norte": norte, "sur": sur} {
+		update(t, c.db, func(tx *Tx) error { _, err := tx.AddBox(name, token, "test"); return err })
+	}
+	return c
+}
+
+func (s *till) record(token [32]byte, r BoxReport) (a ReportAnswer) {
+	s.check(r.Check())
+	update(s, s.db, func(tx *Tx) (err error) { a, err = tx.RecordReport(token, r); return err })
+	return a
+}
+
+func (s *till) chain() (c Chain, orders []BoxOrder) {
+	s.check(s.db.View(s.Context(), func(tx *Tx) (err error) {
+		if c, err = tx.Chain(0, 2*tillOpens); err == nil {
+			orders, err = tx.BoxOrders(BoxFilter{Limit: 1000})
+		}
+		return err
+	}))
+	return c, orders
+}
+
+func (s *till) giveCentre() {
+	update(s, s.db, func(tx *Tx) error {
+		_, err := tx.MakeReal([]TargetAddress{{Name: Centre, URL: "https://centre.example"}}, "test")
+		return err
+	})
+}
+
+// reportTo does a lane's work until no report is due. Each goes twice, as if its first answer were lost.
+func (s *till) reportTo(centre *till) (sent []BoxReport) {
+	for s.index(); len(sent) < 20; {
+		step, err := s.db.Forward(s.Context())
+		if s.check(err); !step.UnderWay {
+			return sent
+		}
+		row := s.rows(`SELECT id, payload FROM outbox WHERE effect_type = 'centre' AND status = 'pending'`)[0]
+		r := BoxReport{Key: step.openKey}
+		s.check(json.Unmarshal([]byte(row[1].(string)), &r))
+		centre.record(norte, r)
+		receipt := centre.record(norte, r).Receipt()
+		update(s, s.db, func(tx *Tx) error {
+			_, err := tx.exec(`INSERT INTO attempts (ticket_id, claim_token, kind, begun_at, ended_at, outcome, receipt, seq) VALUES ($1, 't', 'send', 1, 1, 'done', $2, 1)`, row[0], receipt)
+			if err == nil {
+				_, err = tx.Remember(row[0].(int64), Centre, "remote")
+			}
+			return err
+		})
+		sent = append(sent, r)
+	}
+	s.Fatal("the reports do not end")
+	return nil
+}
+
+func (s *till) wantAt(centre *till) {
+	s.Helper()
+	own, states, want := s.totals(0, 2*tillOpens), map[string]int64{}, []BoxTotal{}
+	for _, box := range []string{"", "norte"} {
+		for _, t := range own.ByCurrency {
+			want = append(want, BoxTotal{box, t.Currency, t.Sold, t.Returned, t.Waiting, t.Failed, t.Net})
+		}
+	}
+	chain, orders := centre.chain()
+	for _, o := range orders {
+		states[o.State]++
+	}
+	if diff := cmp.Diff(want, chain.Totals) + cmp.Diff(own.States, states); diff != "" {
+		s.Fatalf("(-box +centre):\n%s", diff)
+	}
+}
+
+// Whatever happens at a box, and whichever old report comes again, the centre's totals and states are the box's.
+func TestCentreAgreesWithBox(t *testing.T) {
+	t.Parallel()
+	box, centre, r := newTill(t), newCentre(t), rand.New(rand.NewPCG(1, 27))
+	for step := range 20 {
+		box.happen(r, -1-step)
+	}
+	if box.reportTo(centre) != nil || len(box.rows(`SELECT 1 FROM forward_due UNION ALL SELECT 1 FROM forwarding`)) > 0 {
+		t.Fatal("a box without a centre has written for one")
+	}
+	box.giveCentre()
+	var sent []BoxReport
+	for step := range testrun.Size(50, 400) {
+		box.now.Add(r.Int64N(quarterMS))
+		box.happen(r, step)
+		sent = append(sent, box.reportTo(centre)...)
+		centre.record(norte, sent[r.IntN(len(sent))])
+		box.wantAt(centre)
+	}
+	empty := newCentre(t) // as after the loss of its database
+	box.now.Add(quietReportMS)
+	box.reportTo(empty)
+	box.wantAt(empty)
+	if kept := box.rows(`SELECT 1 FROM outbox WHERE effect_type = 'centre' UNION ALL SELECT 1 FROM ledger WHERE effect_type = 'centre'`); len(kept) != 2 {
+		t.Errorf("the reports have left %d rows", len(kept))
+	}
+	if wrong := slices.Concat(box.rows(sqlNoCountWrong), centre.rows(sqlNoBoxTotalWrong)); len(wrong) > 0 {
+		t.Error(wrong)
+	}
+}
+
+func TestDiscardedReportLosesNothing(t *testing.T) {
+	t.Parallel()
+	box, centre := newTill(t), newCentre(t)
+	box.giveCentre()
+	box.sell(pesos("A", "C", "10.00"))
+	box.index()
+	step, err := box.db.Forward(t.Context())
+	box.check(err)
+	update(t, box.db, func(tx *Tx) error {
+		if waiting, err := tx.WaitingTickets(); len(waiting) != 1 {
+			t.Errorf("only the refund keeps a customer waiting, not %v (%v)", waiting, err)
+		}
+		ticket, _, _ := tx.ticketByKey(step.openKey)
+		_, err := tx.Act(ticket.ID, TicketAct{Do: ActDiscard, Who: "test", Reason: "a slip"})
+		return err
+	})
+	box.reportTo(centre)
+	box.wantAt(centre)
+}
+
+func TestCentreKeepsRefundsOfRestoredBox(t *testing.T) {
+	t.Parallel()
+	centre := newCentre(t)
+	for i, step := range []struct {
+		restored, failedAt int64
+		outcome, returned  string
+	}{
+		{0, 0, moneyReturned, "4.00"},
+		{0, 0, moneyFailed, "0.00"}, // a settlement by hand was undone
+		{0, 5, moneyReturned, "4.00"},
+		{3, 0, "", "4.00"},
+		{3, 5, moneyFailed, "4.00"}, // old news
+		{3, 9, moneyFailed, "0.00"},
+	} {
+		o := ReportedOrder{OrderID: "A", Amount: "10.00", Currency: "MXN", State: OrderDelivered}
+		if step.outcome != "" {
+			o.Refunds = []ReportedRefund{{Key: "part", Amount: "4.00", Currency: "MXN", Outcome: step.outcome, FailedAt: step.failedAt}}
+		}
+		centre.record(norte, BoxReport{Key: "k", Number: int64(i + 1), Restored: step.restored, Orders: []ReportedOrder{o}})
+		if chain, _ := centre.chain(); chain.Totals[0].Returned.Amount != step.returned {
+			t.Errorf("after %+v: %+v", step, chain.Totals[0])
+		}
+	}
+}
+
+func TestTokenServesOneFile(t *testing.T) {
+	t.Parallel()
+	centre := newCentre(t)
+	centre.record(norte, BoxReport{Key: "a", Number: 1, Shop: "one"})
+	other := BoxReport{Key: "b", Number: 2, Shop: "two"}
+	refused := func(want error) {
+		if err := centre.db.Update(t.Context(), func(tx *Tx) error { _, err := tx.RecordReport(norte, other); return err }); !errors.Is(err, want) {
+			t.Errorf("%v, want %v", err, want)
+		}
+	}
+	refused(ErrOtherFile)
+	update(t, centre.db, func(tx *Tx) error { _, err := tx.RevokeBox("norte", "test"); return err })
+	refused(ErrNoBox)
+	update(t, centre.db, func(tx *Tx) error { _, err := tx.AddBox("norte", [32]byte{3}, "test"); return err })
+	centre.record([32]byte{3}, other)
+}
