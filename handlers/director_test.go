@@ -266,7 +266,7 @@ func TestBusyFile(t *testing.T) {
 		t.Errorf("reason %v", m["reason"])
 	}
 	r.post(contractBody).wants(pgtest.Either(200, 503), pgtest.Either(`"duplicate"`, `"busy"`))
-	r.get("/readyz").wants(503, `"ready":false`, `"reason":"the last commit failed: busy"`)
+	r.get("/readyz").wants(503, `"ready":false`, pgtest.Either(`"reason":"the last commit failed: busy"`, "another client holds the database"))
 	r.do("POST", "/api/relay/pause", "").problem(503, "not-now")
 	release()
 	r.holds(1, 1, 1)

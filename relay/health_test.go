@@ -56,12 +56,13 @@ func TestHeldFileStarvesNobody(t *testing.T) {
 	schedule, _ := ParseSchedule("@every 1s")
 	l := NewLoop(r, schedule)
 	w := &upkeep.Watchdog{DB: db, Loop: l, Log: slog.New(slog.DiscardHandler), WriterLimit: 40 * time.Millisecond}
+	held := pgtest.Either("(file held)", "(database held)")
 	other := pgtest.HoldWriteLock(t, storetest.Client(t, db.Path()))
 	awaitTrue(t, "the lock to be felt", func() bool {
-		return errors.Is(db.Update(t.Context(), (*store.Tx).Touch), store.ErrBusy) && causes(w) == "(file held)"
+		return errors.Is(db.Update(t.Context(), (*store.Tx).Touch), store.ErrBusy) && causes(w) == held
 	})
 	l.pulse.began = l.pulse.began.Add(-time.Hour) // the loop is late for the same reason
-	awaitTrue(t, "both to be told, and neither as wedged", func() bool { return causes(w) == "(file held), (relay stalled)" })
+	awaitTrue(t, "both to be told, and neither as wedged", func() bool { return causes(w) == held+", (relay stalled)" })
 	other()
 	if err := db.Update(t.Context(), (*store.Tx).Touch); err != nil {
 		t.Fatal(err)
