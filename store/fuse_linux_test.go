@@ -103,8 +103,8 @@ func TestRealNetworkMountIsRefused(t *testing.T) {
 	if err := os.Symlink(filepath.Join(dir, "comanda.db"), link); err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.Command(os.Args[0], "fuse.sshfs", dir, link)
-	cmd.Env = append(os.Environ(), childEnv+"=fuse")
+	cmd := exec.Command(os.Args[0])
+	cmd.Env = append(os.Environ(), childEnv+"=fuse\nfuse.sshfs\n"+dir+"\n"+link)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Unshareflags: syscall.CLONE_NEWNS, Pdeathsig: syscall.SIGKILL}
 	said, err := cmd.CombinedOutput()
 	if errors.Is(err, unix.EPERM) || strings.HasPrefix(string(said), "unable") {
