@@ -133,7 +133,7 @@ type Tx struct {
 // Now is the transaction's one moment in Unix milliseconds.
 func (tx *Tx) Now() int64 { return tx.now }
 
-func (tx *Tx) boot() (boot string, ms int64) { return tx.db.Boot() }
+func (tx *Tx) boot() (boot string, ms int64) { return tx.db.AgeClock() }
 
 // seq hands out the next number of the one sequence over all tables.
 func (tx *Tx) seq() (int64, error) { return tx.sql.Seqs(1) }
