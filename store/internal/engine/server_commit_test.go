@@ -179,3 +179,17 @@ func TestServerReadIsCancelledThere(t *testing.T) {
 		})
 	}
 }
+
+// A process that neither writes nor listens still finds its lost commits.
+func TestServerIdleProcessFindsLoss(t *testing.T) {
+	url := serverURL(t)
+	p := pgtest.Proxy(t, url)
+	db := openWithNotes(t, p.URL(), Options{Heartbeat: 50 * time.Millisecond})
+	for range 3 {
+		update(t, db, addNote)
+	}
+	askServer(t, url, `DELETE FROM commits WHERE id > (SELECT max(id) - 2 FROM commits)`)
+	p.Cut()
+	waitFor(t, "the loss to be found", func() bool { return db.Damage() != nil })
+	wantSentence(t, db.Damage(), ErrDamaged, "2 acknowledged orders are missing")
+}
