@@ -29,7 +29,7 @@ func TestConformance(t *testing.T) {
 	for _, suite := range []struct {
 		name, packages string
 		least          int
-	}{{"store", "comanda/store", 150}, {"relay", "comanda/relay/...", 100}, {"handlers", "comanda/handlers/...", 200}, {"years", "comanda/e2e/years", 4}} {
+	}{{"store", "comanda/store", 190}, {"relay", "comanda/relay/...", 100}, {"handlers", "comanda/handlers/...", 200}, {"years", "comanda/e2e/years", 4}} {
 		t.Run(suite.name, func(t *testing.T) {
 			var limit time.Duration
 			if end, has := t.Deadline(); has {

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"comanda/store/pgtest"
 )
 
 // gapShop is a file with real targets whose clock a test sets.
@@ -141,7 +143,7 @@ func TestUnsynchronisedEpochAfterAReboot(t *testing.T) {
 }
 
 func TestRenamedCopyAsksAPersonOnce(t *testing.T) {
-	for _, byHand := range []bool{false, true} {
+	for _, byHand := range pgtest.Either([]bool{false, true}, []bool{false}) { // only a file carries the mark of a backup
 		s := newGapShop(t)
 		id := s.insert("in the backup")
 		if byHand {

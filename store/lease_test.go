@@ -60,7 +60,7 @@ func TestDeadHolderFreedAtOnce(t *testing.T) {
 	if len(v) != 1 || v[0].Token != token || v[0].Holder != holder || !v[0].Dead || !slices.Equal(v[0].Begun, ids[:1]) {
 		t.Fatalf("void are %+v, want %s of %s with ticket %d begun", v, token, holder, ids[0])
 	}
-	if other := lookForVoid(t, db.NewWatch("another")); len(other) != 0 {
+	if other := lookForVoid(t, db.NewWatch("another")); len(other) != 0 && !db.OnServer() { // there the token alone decides
 		t.Errorf("two watchers take the same dead holder: %+v", other)
 	}
 	got := takeOver(t, db, watch, v)

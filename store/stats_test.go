@@ -37,7 +37,7 @@ func TestCountsOfSettledTickets(t *testing.T) {
 	}
 	for i, a := range asked {
 		wrong := a.Level == LevelWrong
-		if a.SQL != Invariants()[i] || a.Took <= 0 || wrong != (a.SQL == sqlNoCountWrong) {
+		if a.SQL != pgtest.Either(Invariants()[i], forPostgres(Invariants()[i])) || a.Took <= 0 || wrong != (Invariants()[i] == sqlNoCountWrong) {
 			t.Errorf("%+v", a)
 		}
 		if wrong && !strings.Contains(a.Answer, "issue_refund done 4") {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/pgtest"
 	"comanda/store/storetest"
 )
 
@@ -115,6 +116,7 @@ func TestAlertThoughTheWriterIsWedged(t *testing.T) {
 
 // A filling disk is logged and alerted at each threshold and on recovery, without the file. So is a silent disk.
 func TestFullDiskIsTold(t *testing.T) {
+	pgtest.FileOnly(t, "its disk")
 	var used atomic.Int64
 	silent := make(chan struct{})
 	db, err := storetest.Open(t, storetest.Path(t), store.Options{Space: func(string) (store.Space, error) {
