@@ -131,10 +131,10 @@ func lessonTwoRelays(s student, _ *store.DB) {
 	s.do(`COMMIT`)
 	mine, theirs := s.pick()[0], other.pick()[0]
 	s.says(s.sql("known", mine...), noRow)
-	s.run(mine, "processing", "effect")
+	s.run(mine, "processing", "act")
 	s.measure("C broken")
 	other.says(s.sql("known", theirs...), noRow)
-	other.run(theirs, "processing", "effect", "ledger")
+	other.run(theirs, "processing", "act", "ledger")
 	s.run(mine, "ledger")
 	s.says(s.sql("doubled"), "refund:ORD-2041 | 2")
 }
