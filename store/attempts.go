@@ -35,7 +35,7 @@ func (tx *Tx) BeginAttempt(b Begin) (Begun, error) {
 		return begun, err
 	}
 	halt, probe := RealTarget(b.Target, b.Address).halt(targets, tx.now)
-	if halt != NotHalted || probe && !b.Probe {
+	if halt != NotHalted || probe && !b.Probe || tx.db.failedOver() {
 		begun.Halted = true
 		return begun, nil
 	}

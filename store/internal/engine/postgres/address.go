@@ -34,11 +34,14 @@ var errStandby = errors.New("it is a read-only standby")
 func parseAddress(url string) (address, error) {
 	_, rest, _ := strings.Cut(url, "://")
 	config, err := pgconn.ParseConfig("postgres://" + rest)
-	if err != nil || strings.Contains(config.Database+config.Host, "@") { // the error, and such a name, may quote the password
+	if err != nil || strings.Contains(rest, "#") || strings.ContainsAny(config.Database+config.Host+config.RuntimeParams["search_path"], "@=") { // the error, and such a name, may quote the password
 		return address{}, refuse("the address of the database can't be read: write postgres://USER:PASSWORD@HOST:5432/DATABASE, " +
 			"percent-encode signs such as / ? # @ %% in the password, and check the parameters and the files that they name")
 	}
 	a := address{config, config.RuntimeParams["search_path"], new(atomic.Int32)}
+	if strings.Contains(a.schema, ",") {
+		return address{}, refuse("search_path must name one schema: leave the others out")
+	}
 	delete(config.RuntimeParams, "search_path") // PgBouncer refuses it at a session's start
 	config.RuntimeParams["client_encoding"] = "UTF8"
 	if config.RuntimeParams["application_name"] == "" {
