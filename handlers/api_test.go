@@ -205,7 +205,11 @@ func TestHealth(t *testing.T) {
 	r.get("/healthz").wants(200)
 	reasons, warnings = nil, nil
 	r.srv.space = func(string) (store.Space, error) { return store.Space{Free: leastFree - 1}, nil }
-	r.get("/readyz").is(503, `{"ready":false,"reason":"the disk is full"}`)
+	if r.db.OnServer() { // which does not use this machine's disk
+		r.get("/readyz").wants(200)
+	} else {
+		r.get("/readyz").is(503, `{"ready":false,"reason":"the disk is full"}`)
+	}
 	r.srv.space = func(string) (store.Space, error) { return store.Space{}, errors.New("unknown") }
 	r.get("/readyz").wants(200)
 	if a := r.do("HEAD", "/healthz", ""); a.status != 200 || a.body != "" {

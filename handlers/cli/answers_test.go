@@ -2,11 +2,14 @@ package cli
 
 import (
 	"errors"
+	"fmt"
 	"log/slog"
 	"strings"
 	"testing"
+	"time"
 
 	"comanda/store"
+	"comanda/store/storetest"
 )
 
 // commandsOn returns a function that runs a command on a file and checks its exit code and output.
@@ -25,7 +28,7 @@ const pendingSend = `INSERT INTO attempts (ticket_id, claim_token, begun_at, end
 
 func TestPendingRefundFails(t *testing.T) {
 	path := deadTickets(t, 1)
-	inserts(t, path, `UPDATE outbox SET status = 'pending', processed_at = NULL, accepted_at = 1, wire_key = 'k-1', wire_body = X'7B7D'; `+pendingSend)
+	inserts(t, path, `UPDATE outbox SET status = 'pending', processed_at = NULL, accepted_at = 1, wire_key = 'k-1', wire_body = `+storetest.Blob("{}")+`; `+pendingSend)
 	run := commandsOn(t, path)
 	run(0, "pending at target", "tickets", "list")
 	run(0, "accepted at", "tickets", "show", "1")
@@ -38,7 +41,7 @@ func TestPendingRefundFails(t *testing.T) {
 
 func TestHoldIsShownAndEnded(t *testing.T) {
 	path := deadTickets(t, 0)
-	inserts(t, path, `INSERT INTO targets (name, hold_until) VALUES ('refund', (unixepoch() + 3600) * 1000)`)
+	inserts(t, path, `INSERT INTO targets (name, hold_until) VALUES ('refund', (CAST(`+fmt.Sprint(time.Now().Unix())+` AS BIGINT) + 3600) * 1000)`)
 	run := commandsOn(t, path)
 	run(0, "a wait until 2", "targets", "list")
 	run(0, "target refund held", "doctor")

@@ -231,7 +231,11 @@ func TestTickets(t *testing.T) {
 
 func inserts(t *testing.T, path string, statements ...string) {
 	t.Helper()
-	db, err := sql.Open("sqlite", path)
+	open := func(path string) (*sql.DB, error) { return sql.Open("sqlite", path) }
+	if store.IsURL(path) {
+		open = store.Client
+	}
+	db, err := open(path)
 	if err != nil {
 		t.Fatal(err)
 	}

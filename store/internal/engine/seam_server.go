@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -140,7 +141,7 @@ func (onServer) query(ctx context.Context, c *conn, text string, args []any, to 
 func (db onServer) ownReader(ctx context.Context) (*sql.Conn, func() error, error) {
 	session, err := db.server.OwnReader(ctx)
 	if err != nil {
-		return nil, nil, translate(err)
+		return nil, nil, cmp.Or(ctx.Err(), translate(err))
 	}
 	return onlyConn(ctx, session.Pool())
 }
