@@ -15,11 +15,16 @@ type Seal func(Story) (sha256 []byte, open string)
 type Pruning struct {
 	Retention
 	Seal       Seal
-	TrustClock bool // ages are read off the wall clock, whatever its gaps
-	DryRun     bool // only count
+	TrustClock bool          // ages are read off the wall clock, whatever its gaps
+	DryRun     bool          // only count
+	GiveWay    time.Duration // for how long in all the run slows down while orders come
 
 	bodies, tickets Horizon
+	pace            *pace
 }
+
+// PruneGivesWay is the usual Pruning.GiveWay.
+const PruneGivesWay = time.Hour
 
 // PruneReport is the result of a run.
 type PruneReport struct {
@@ -62,12 +67,16 @@ func (db *DB) Prune(ctx context.Context, p Pruning) (r PruneReport, err error) {
 	if p.tickets, err = db.horizonOf(ctx, p.TicketsDays, p.TrustClock); err != nil {
 		return r, err
 	}
+	p.pace = &pace{patience: p.GiveWay}
 	r.UncountedDays = max(0, p.bodies.jumped, p.tickets.jumped) / dayMS
 	if r.BytesBefore, err = db.bytes(ctx); err != nil {
 		return r, err
 	}
 	r.BytesAfter = r.BytesBefore
 	err = db.bySlice(ctx, sqlOrderSlice, sqlPrunable, []any{p.bodies.youngSeq, p.tickets.youngSeq}, func(orders []string) error {
+		if err := db.rest(ctx, p.pace, 0); err != nil || len(orders) == 0 {
+			return err
+		}
 		return db.pruneOrders(ctx, p, orders, &r)
 	})
 	if err != nil || p.DryRun {
@@ -78,7 +87,7 @@ func (db *DB) Prune(ctx context.Context, p Pruning) (r PruneReport, err error) {
 		return err
 	})
 	if err == nil {
-		err = db.shrink(ctx)
+		err = db.shrink(ctx, p.pace)
 	}
 	if err == nil || errors.Is(err, errLitestreamReads) { // Litestream's own checkpoint shrinks the file
 		r.BytesAfter, err = db.bytes(ctx)
@@ -88,7 +97,7 @@ func (db *DB) Prune(ctx context.Context, p Pruning) (r PruneReport, err error) {
 
 // PruneNightly is the task of the nightly care. It returns a line for the log.
 func (db *DB) PruneNightly(ctx context.Context, seal Seal) (string, error) {
-	p := Pruning{Seal: seal}
+	p := Pruning{Seal: seal, GiveWay: PruneGivesWay}
 	err := db.Update(ctx, func(tx *Tx) (err error) {
 		if p.Retention, err = tx.Retention(); err != nil {
 			return err
@@ -114,7 +123,7 @@ const sqlShiftActivity = `UPDATE activity SET effects = effects - $1 WHERE $1 <>
 
 func (db *DB) pruneOrders(ctx context.Context, p Pruning, orders []string, r *PruneReport) error {
 	each := make([]PruneReport, len(orders))
-	err := db.inBatches(ctx, func(tx *Tx, i int) (more bool, err error) {
+	err := db.inBatches(ctx, p.pace, func(tx *Tx, i int) (more bool, err error) {
 		if each[i], err = tx.pruneIfOld(p, orders[i]); err != nil {
 			return false, fmt.Errorf("prune order %s: %w", orders[i], err)
 		}

@@ -4,65 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"time"
 )
-
-// The bounds of one transaction of a long job. Orders wait for it.
-const (
-	batchTime  = 3 * time.Millisecond
-	batchSteps = 200
-)
-
-// inBatches calls step with 0, 1, 2 and on until it reports no more, in short transactions. It rests twice as long as each
-// took. A step may run more than once.
-func (db *DB) inBatches(ctx context.Context, step func(tx *Tx, i int) (more bool, err error)) error {
-	for done := 0; ; {
-		if err := errors.Join(ctx.Err(), db.Damage()); err != nil {
-			return err
-		}
-		var began time.Time
-		var next int
-		var more bool
-		err := db.Update(ctx, func(tx *Tx) (err error) {
-			began = time.Now()
-			for next = done; ; {
-				more, err = step(tx, next)
-				if next++; err != nil || !more || next-done == batchSteps || time.Since(began) > batchTime {
-					return err
-				}
-			}
-		})
-		if err != nil || !more {
-			return err
-		}
-		done = next
-		time.Sleep(min(2*time.Since(began), time.Second))
-	}
-}
-
-// bySlice reads a table in slices of rowids, each in a read of its own, and hands take the texts that a query finds in
-// it. The query has the slice's bounds as $1 and $2, and then args.
-func (db *DB) bySlice(ctx context.Context, slice, query string, args []any, take func([]string) error) error {
-	const rows = 200
-	for from := int64(math.MinInt64); ; {
-		var last *int64
-		var found []string
-		err := db.View(ctx, func(tx *Tx) (err error) {
-			if _, err = tx.find(slice, []any{from, rows}, &last); err == nil && last != nil {
-				found, err = collect(tx, query, append([]any{from, *last}, args...), func(scan func(...any) error, s *string) error { return scan(s) })
-			}
-			return errors.Join(err, ctx.Err())
-		})
-		if err == nil && len(found) > 0 {
-			err = take(found)
-		}
-		if err != nil || last == nil {
-			return err
-		}
-		from = *last
-	}
-}
 
 // execAll runs statements that share their arguments.
 func (tx *Tx) execAll(texts []string, args ...any) error {
@@ -85,19 +28,19 @@ func (db *DB) wipe(ctx context.Context) error {
 	page := func(tx *Tx, i int) (bool, error) { return tx.sql.WipePage(int64(i) + 1) }
 	// Free pages go first, or an order might take one into use behind the wipe. They go again for those freed meanwhile.
 	for _, step := range []func(*Tx, int) (bool, error){(*Tx).dropFreePages, page} {
-		if err := db.inBatches(ctx, step); err != nil {
+		if err := db.inBatches(ctx, &pace{}, step); err != nil {
 			return fmt.Errorf("the rows are deleted, and their bytes not yet overwritten: %w", err)
 		}
 	}
-	return db.shrink(ctx)
+	return db.shrink(ctx, &pace{})
 }
 
 // shrink gives free pages back to the filesystem, and empties the -wal.
-func (db *DB) shrink(ctx context.Context) error {
+func (db *DB) shrink(ctx context.Context, p *pace) error {
 	if db.OnServer() { // autovacuum frees the room
 		return nil
 	}
-	if err := db.inBatches(ctx, (*Tx).dropFreePages); err != nil {
+	if err := db.inBatches(ctx, p, (*Tx).dropFreePages); err != nil {
 		return fmt.Errorf("the rows are deleted, and their pages not yet given back: %w", err)
 	}
 	const litestreamTries = 5                       // its read never ends

@@ -17,6 +17,7 @@ type pruneCmd struct {
 	TrustClock  bool   `env:"-" help:"The clock is and was right: count weeks without orders or nightly care too."`
 	DryRun      bool   `env:"-" help:"Only count."`
 	Yes         bool   `env:"-" help:"Prune once, although the nightly pruning is off."`
+	Hurry       bool   `env:"-" help:"Do not slow down while orders come."`
 	fileFlag
 	jsonFlag
 }
@@ -62,6 +63,9 @@ func (c *pruneCmd) retention(ctx context.Context, db *store.DB) (keep store.Rete
 
 func (c *pruneCmd) prune(s *session, db *store.DB, keep store.Retention) error {
 	p := store.Pruning{Retention: keep, Seal: receipt.Seal, TrustClock: c.TrustClock, DryRun: c.DryRun || !keep.Nightly && !c.Yes}
+	if !c.Hurry && !p.DryRun {
+		p.GiveWay = store.PruneGivesWay
+	}
 	r, err := db.Prune(s.ctx, p)
 	if err == nil && !p.DryRun && r.Orders > 0 {
 		err = db.Update(s.ctx, func(tx *store.Tx) error { return tx.Log(who(), "file pruned", "", r.String()) })
