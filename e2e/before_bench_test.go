@@ -3,60 +3,88 @@ package e2e
 import (
 	"fmt"
 	"os"
-	"os/exec"
 	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"comanda/store"
 )
 
-// The cost of an order in this program beside the one that COMANDA_BEFORE names, in ten turns: the time and the
-// processor time until it is carried out, and the processor time with the order index brought up to date.
+// The cost of an order in this program beside the one that COMANDA_BEFORE names, in ten turns: the time until it is
+// carried out, and the processor time, the order index included. A machine's speed changes within seconds, so in each
+// turn both programs run, and take short bursts of orders by turns.
 func BenchmarkBefore(b *testing.B) {
 	programs := [2]string{os.Getenv("COMANDA_BEFORE"), builtProgram(b)}
 	if programs[0] == "" {
 		b.Skip("COMANDA_BEFORE names no earlier program")
 	}
-	for _, c := range []struct{ senders, orders int }{{1, 1024}, {64, 6400}} {
-		var ratios [3][]float64
+	for _, c := range []struct{ senders, bursts, orders int }{{1, 32, 32}, {64, 12, 512}} {
+		var times, processor []float64
 		for turn := range 10 {
-			var costs [2][3]time.Duration
-			for _, i := range []int{turn % 2, 1 - turn%2} {
-				costs[i] = costOfOrders(b, programs[i], c.senders, c.orders)
+			both := [2]*costMeter{newCostMeter(b, programs[0]), newCostMeter(b, programs[1])}
+			for i := range 2 * c.bursts {
+				both[(turn+i+i/2)%2].burst(c.senders, c.orders)
 			}
-			for i := range ratios {
-				ratios[i] = append(ratios[i], float64(costs[1][i])/float64(costs[0][i]))
-			}
+			times = append(times, both[1].took.Seconds()/both[0].took.Seconds())
+			both[0].awaitIndex()
+			both[1].awaitIndex()
+			processor = append(processor, both[1].end()/both[0].end())
 		}
-		for i, name := range []string{"time", "processor", "processor, indexed"} {
-			fmt.Printf("%2d senders, %-18s %.3f (%.2f–%.2f)\n", c.senders, name, median(ratios[i]), slices.Min(ratios[i]), slices.Max(ratios[i]))
-		}
+		fmt.Printf("%2d senders: time %.3f (%.2f–%.2f), processor %.3f (%.2f–%.2f)\n", c.senders,
+			median(times), slices.Min(times), slices.Max(times), median(processor), slices.Min(processor), slices.Max(processor))
 	}
 	b.ReportMetric(0, "ns/op")
 }
 
-func costOfOrders(b *testing.B, exe string, senders, orders int) [3]time.Duration {
-	check := func(err error) { must(0, err)(b) }
-	p := onFile(b, exe)
-	s := must(p.serve(""))(b)
-	check(p.client.credit(b.Context(), s.url, "CUS-7", "999999999"))
-	began, ticks := time.Now(), must(cpuTicks(s.pid))(b)
-	_, _, err := load{addr: strings.TrimPrefix(s.url, "http://"), request: orderRequest, wants: `"tickets":["inventory:`}.closed(b.Context(), senders, 0, orders)
-	check(err)
-	client := must(openOutside(p.file))(b)
-	for must(client.answer(b.Context(), `SELECT coalesce(sum(n), 0) FROM ticket_counts`))(b) != fmt.Sprint(3*orders) {
-		time.Sleep(5 * time.Millisecond)
+// costMeter is a server on a new file, with the cost of its orders so far.
+type costMeter struct {
+	*proof
+	b      *testing.B
+	server *child
+	ticks  int64 // of its start
+	sent   int
+	took   time.Duration
+}
+
+func newCostMeter(b *testing.B, exe string) *costMeter {
+	m := &costMeter{proof: onFile(b, exe), b: b}
+	m.server = must(m.serve(""))(b)
+	must(0, m.client.credit(b.Context(), m.server.url, "CUS-7", "999999999"))(b)
+	m.ticks = must(cpuTicks(m.server.pid))(b)
+	return m
+}
+
+// burst sends orders and waits until they are carried out.
+func (m *costMeter) burst(senders, orders int) {
+	b := m.b
+	client := must(openOutside(m.file))(b)
+	done := func() string {
+		return must(client.answer(b.Context(), `SELECT coalesce(sum(n), 0) FROM ticket_counts`))(b)
 	}
-	took, processor := time.Since(began), time.Duration(must(cpuTicks(s.pid))(b)-ticks)*10*time.Millisecond
-	check(client.close())
-	check(s.endGently(b.Context()))
-	report := func(args ...string) time.Duration { // a program without an index refuses both calls alike
-		cmd := exec.Command(exe, append([]string{"report", "day", "--db", p.file}, args...)...)
-		cmd.Env = scrubbed()
-		if err := cmd.Run(); exe == builtProgram(b) {
-			check(err)
-		}
-		return cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
+	done() // reads the schema
+	began := time.Now()
+	_, _, err := load{addr: strings.TrimPrefix(m.server.url, "http://"), request: orderRequest, wants: `"tickets":["inventory:`}.closed(b.Context(), senders, m.sent, m.sent+orders)
+	must(0, err)(b)
+	for m.sent += orders; done() != fmt.Sprint(3*m.sent); {
+		time.Sleep(time.Millisecond)
 	}
-	return [3]time.Duration{took, processor, processor + report("--recount") - report()}
+	m.took += time.Since(began)
+	must(0, client.close())(b)
+}
+
+// awaitIndex waits until the server has indexed every whole set of orders, if its program has an index.
+func (m *costMeter) awaitIndex() {
+	ctx, client := m.b.Context(), must(openOutside(m.file))(m.b)
+	if must(client.answer(ctx, `SELECT count(*) FROM sqlite_schema WHERE name = 'index_cursor'`))(m.b) == "1" {
+		must(0, m.poll(ctx, client.answer, fmt.Sprint(`SELECT count(*) FROM index_cursor WHERE last_order > `, m.sent-store.IndexSet), "1"))(m.b)
+	}
+	must(0, client.close())(m.b)
+}
+
+// end stops the server, and returns its processor time in ticks.
+func (m *costMeter) end() float64 {
+	used := must(cpuTicks(m.server.pid))(m.b) - m.ticks
+	must(0, m.server.endGently(m.b.Context()))(m.b)
+	return float64(used)
 }

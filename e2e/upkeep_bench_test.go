@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 )
@@ -27,7 +28,7 @@ type acceptTimes struct {
 	ratios        []float64 // of the p99, by turn
 }
 
-const sqlAnyBacklog = `SELECT EXISTS (SELECT 1 FROM outbox WHERE status = 'pending')
+const sqlAnyBacklog = `SELECT EXISTS (SELECT 1 FROM outbox WHERE status = 'pending') OR (SELECT count(*) FROM index_open) > 10000
 	OR (SELECT max(rowid) FROM orders) > 1000 + (SELECT coalesce(max(last_order), 0) FROM index_cursor)`
 
 // newAcceptTimes starts a server and has it carry out so many orders of so many products.
@@ -70,7 +71,7 @@ func (a *acceptTimes) during(ctx context.Context, tick <-chan time.Time, send fu
 	var out strings.Builder
 	cmd, ended := exec.CommandContext(ctx, a.exe, append(args, "--db", a.file)...), make(chan error, 1)
 	cmd.Env, cmd.Stdout, cmd.Stderr = scrubbed(), &out, &out
-	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
+	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	go func() { ended <- cmd.Run() }()
 	for ; len(ended) == 0; <-tick {
 		took = append(took, send())
