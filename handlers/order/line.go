@@ -107,10 +107,13 @@ func (l Line) same(other Line) bool {
 // inJSON escapes a SKU as encoding/json would, but not for HTML.
 var inJSON = strings.NewReplacer(`"`, `\"`, `\`, `\\`, "\u2028", `\u2028`, "\u2029", `\u2029`)
 
-// MarshalJSON writes the quantity as a number, to the last digit.
-func (l Line) MarshalJSON() ([]byte, error) {
-	return []byte(`{"sku":"` + inJSON.Replace(l.SKU) + `","quantity":` + l.Amount() + `}`), nil
+// JSON writes the quantity as a number, to the last digit.
+func (l Line) JSON() string {
+	return `{"sku":"` + inJSON.Replace(l.SKU) + `","quantity":` + l.Amount() + `}`
 }
+
+// MarshalJSON is JSON for encoding/json.
+func (l Line) MarshalJSON() ([]byte, error) { return []byte(l.JSON()), nil }
 
 // UnmarshalJSON reads what MarshalJSON writes.
 func (l *Line) UnmarshalJSON(text []byte) error {

@@ -2,10 +2,10 @@ package triage
 
 import (
 	"encoding/json"
+	"strings"
 
 	"comanda/handlers/classify"
 	"comanda/handlers/order"
-	"comanda/handlers/strictjson"
 	"comanda/store"
 )
 
@@ -50,7 +50,7 @@ func Decide(o *order.Order, creditOK bool) Decision {
 		d.Tickets[i] = store.NewTicket{
 			OrderID:    o.OrderID,
 			EffectType: store.TicketInventorySync,
-			Payload:    strictjson.Text(l),
+			Payload:    l.JSON(),
 			Key:        store.Key(store.LedgerInventory, o.OrderID, l.SKU),
 		}
 	}
@@ -61,9 +61,9 @@ func Decide(o *order.Order, creditOK bool) Decision {
 // category and priority; nil means the built-in ones.
 func Row(o *order.Order, d Decision, creditSource string, rules *classify.Rules) *store.Order {
 	category, priority := rules.Classify(o.Lines)
-	lines := o.Lines
-	if lines == nil {
-		lines = []order.Line{}
+	lines := make([]string, len(o.Lines))
+	for i, l := range o.Lines {
+		lines[i] = l.JSON()
 	}
 	return &store.Order{
 		OrderID:    o.OrderID,
@@ -78,7 +78,7 @@ func Row(o *order.Order, d Decision, creditSource string, rules *classify.Rules)
 		Unpaid:     o.Unpaid,
 
 		CreditSource: creditSource,
-		LineItems:    store.JSON(strictjson.Text(lines)),
+		LineItems:    store.JSON("[" + strings.Join(lines, ",") + "]"),
 	}
 }
 
