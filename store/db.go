@@ -40,12 +40,13 @@ func Open(ctx context.Context, path string, opt Options) (*DB, error) {
 	if opt.BeforeUpgrade == nil && opt.VFS == "" { // a backup would bypass a simulated disk
 		opt.BeforeUpgrade = backUpForUpgrade
 	}
-	opt.Rephrase = forPostgres
+	db := &DB{wake: make(chan struct{}, 1), asking: make(chan struct{}, 1)}
+	opt.Rephrase, opt.AfterFailover = forPostgres, db.inTx((*Tx).afterFailover)
 	f, err := engine.Open(ctx, path, opt)
 	if err != nil {
 		return nil, err
 	}
-	db := &DB{file: f, opt: f.Options(), wake: make(chan struct{}, 1), asking: make(chan struct{}, 1)}
+	db.file, db.opt = f, f.Options()
 	if !db.OnServer() {
 		db.alone = !f.HadWAL() && len(locksBeside(f.Path())) == 0
 		db.overwritten.Store(db.behindWatermark(ctx))

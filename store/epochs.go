@@ -23,6 +23,7 @@ const (
 	byHandCopy    = "copied from a running shop"
 	byOverwriting = "overwritten with an older copy"
 	byAdoption    = "adopted from another machine"
+	byFailover    = "taken over by an asynchronous standby"
 	byLoss        = "found to lack acknowledged changes"
 )
 
@@ -124,7 +125,7 @@ func (tx *Tx) dateEpochs() (err error) {
 const (
 	tookOver    = "copy took over"
 	sqlTakeOver = `UPDATE epochs SET began_at = CASE WHEN $4 = 1 THEN $1 ELSE max($1, began_at) END, boot = $2, boot_ms = $3, synchronised = $4 WHERE ` + awaitsStart
-	awaitsStart = `cause <> '` + byLoss + `'
+	awaitsStart = `cause NOT IN ('` + byLoss + `', '` + byFailover + `')
 	AND NOT EXISTS (SELECT 1 FROM operator_log AS l WHERE subject = '' AND action = '` + tookOver + `' AND l.seq > epochs.seq)`
 )
 

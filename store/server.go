@@ -47,6 +47,16 @@ func (db *DB) holderOnServer(ctx context.Context) (*Holder, error) {
 	return h, h.server.Arrive(ctx, h.ID)
 }
 
+// afterFailover puts the unfinished tickets in doubt before any of them can be claimed or sent (TestFailoverBeginsAnEpoch).
+func (tx *Tx) afterFailover() error {
+	tx.sql.OnCommit(func() {
+		tx.db.opt.Log.Warn("an asynchronous standby has taken over, and may lack the last orders and refunds. Tickets are looked up or left to a person " +
+			"until the senders have repeated their orders and you run `comanda restore --caught-up`")
+	})
+	_, err := tx.beginEpoch(byFailover, 0, "failover")
+	return err
+}
+
 // failedOver reports whether a server has lost acknowledged commits, and no operator has accepted that.
 func (db *DB) failedOver() bool { return db.OnServer() && db.server().Trouble().LostCommits > 0 }
 

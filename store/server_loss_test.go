@@ -1,9 +1,13 @@
 package store
 
 import (
+	"errors"
+	"strings"
 	"testing"
 
 	"comanda/store/internal/filetest"
+	"comanda/store/pglab"
+	"comanda/store/pgtest"
 )
 
 func TestNoSendBeginsAfterAKnownLoss(t *testing.T) {
@@ -22,5 +26,39 @@ func TestNoSendBeginsAfterAKnownLoss(t *testing.T) {
 		})
 		wantNumber(t, db, 1, `SELECT count(*) FROM attempts`)
 		filetest.Exec(t, raw(t, url), `INSERT INTO lost_commits (token, commits, orders, deliveries) VALUES ($1, 1, 1, 0)`, id)
+	}
+}
+
+// The process that finished a refund is gone, and the standby still has it pending.
+func TestFailoverBeginsAnEpoch(t *testing.T) {
+	pgtest.Long(t)
+	t.Parallel()
+	for mode, epochs := range map[pglab.Replication]int64{pglab.Async: 1, pglab.Sync: 0} {
+		primary := pgtest.Server(t)
+		url := ownedDatabase(t, primary)
+		db := open(t, url, Options{})
+		standby := pgtest.Standby(t, primary, mode)
+		put(t, db, TicketIssueRefund, 1)
+		asClient(t, url, `INSERT INTO targets (name, mode, url) VALUES ('refund', 'real', 'https://pay.example')`)
+		noError(t, db.Close())
+		noError(t, primary.Await(t.Context(), `SELECT flush_lsn >= pg_current_wal_flush_lsn() FROM pg_stat_replication`))
+		if mode == pglab.Async {
+			standby.Link.Hold()
+			asClient(t, url, `UPDATE outbox SET status = 'done', processed_at = 1`)
+		}
+		primary.Kill()
+		noError(t, standby.Promote(t.Context()))
+		for range 2 {
+			heir := open(t, strings.Replace(url, primary.Addr(), standby.Addr(), 1), Options{MustExist: true})
+			wantError(t, heir.Update(t.Context(), func(*Tx) error { return errors.New("rolled back") }), "rolled back")
+			var doubted int64
+			update(t, heir, func(tx *Tx) error {
+				_, err := tx.find(`SELECT count(*) FROM attempts WHERE `+isPresumed, nil, &doubted)
+				return err
+			})
+			if wantNumber(t, heir, epochs, `SELECT count(*) FROM epochs`); doubted != epochs {
+				t.Errorf("the first write finds %d presumed sends, want %d", doubted, epochs)
+			}
+		}
 	}
 }

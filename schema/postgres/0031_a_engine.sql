@@ -47,12 +47,17 @@ BEGIN
   END IF;
 END $$;
 
+-- PostgreSQL's timeline changes when a standby is promoted. The second word says whether commits wait for a standby.
+CREATE FUNCTION timeline() RETURNS text RETURN left(pg_walfile_name(pg_current_wal_lsn()), 8)
+  || CASE current_setting('synchronous_standby_names') WHEN '' THEN ' alone' ELSE ' synchronous' END;
+
 -- Tickets whose effect is running in a relay's own code. If that relay dies, they are charged with the crash.
 CREATE UNLOGGED TABLE begun_tickets (ticket_id bigint PRIMARY KEY, holder text NOT NULL);
 
 CREATE TABLE server_state (
   id           bigint PRIMARY KEY CHECK (id = 1),
   origin       text   NOT NULL DEFAULT tables_origin(),
+  timeline     text   NOT NULL DEFAULT timeline(),        -- of the last commit
   clock        text   NOT NULL DEFAULT gen_random_uuid(), -- its name, which changes when it jumps
   named_at     bigint NOT NULL DEFAULT now_ms(),
   named_after  bigint NOT NULL DEFAULT 0,                 -- the id in commits at that change

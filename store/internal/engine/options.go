@@ -45,6 +45,8 @@ type Options struct {
 	Log *slog.Logger
 	// Rephrase gives a statement's text for a server; nil changes none. Package store sets it.
 	Rephrase func(text string) string
+	// AfterFailover begins the first write of any process to a promoted asynchronous standby. Package store sets it.
+	AfterFailover func(*Tx) error
 
 	// Committed, if set, is called by the writer after each commit that wrote or failed, with the number of members, the
 	// duration of COMMIT including its fsync, and its error. It must be quick.

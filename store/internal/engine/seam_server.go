@@ -127,9 +127,16 @@ func (db onServer) commit(tx *Tx) error {
 
 func (db onServer) others() (int64, error) { return db.server.Writer.Others(context.Background()) }
 
-func (onServer) checkWrite(*Tx) error { return nil }
-func (onServer) checkRead(*Tx) error  { return nil }
-func (onServer) rollback(c *conn)     { c.session.Rollback() }
+func (db onServer) checkWrite(tx *Tx) error {
+	mayLackCommits, err := db.server.Writer.FollowTimeline(tx.ctx)
+	if !mayLackCommits || db.opt.AfterFailover == nil {
+		return translate(err)
+	}
+	return db.opt.AfterFailover(tx)
+}
+
+func (onServer) checkRead(*Tx) error { return nil }
+func (onServer) rollback(c *conn)    { c.session.Rollback() }
 
 // cutShort waits for a running statement, which its context cancels on the server.
 func (onServer) cutShort(c *conn) { c.session.Rollback() }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"sort"
+	"strings"
 	"time"
 )
 
@@ -61,6 +62,19 @@ func (w *Writer) recordLoss(ctx context.Context) (err error) {
 	return err
 }
 
+// FollowTimeline records the server's timeline in the open transaction. It reports whether this is the first write since
+// the promotion of a standby for which commits did not wait. Only the processes that made the lost commits can count them,
+// and those may be late or gone.
+func (w *Writer) FollowTimeline(ctx context.Context) (mayLackCommits bool, err error) {
+	was, is := w.timelines[0], w.timelines[1]
+	if was == is {
+		return false, nil
+	}
+	r, err := w.one(ctx, `UPDATE server_state SET timeline = $1 WHERE id = 1 RETURNING origin = tables_origin()`, is)
+	number, alone := strings.CutSuffix(was, " alone")
+	return alone && !strings.HasPrefix(is, number) && r.number(0) == 1, err // a loaded dump gets its own epoch
+}
+
 // compareAtLast looks for the acknowledged commits before this process forgets them, and warns if it can't.
 func (w *Writer) compareAtLast() {
 	if len(w.acknowledged) == 0 || !w.server.config.Serves {
@@ -109,9 +123,10 @@ func (s *Server) Trouble() Trouble { return *s.trouble.Load() }
 
 // SetNote tells every process of damage; "" ends that.
 func (s *Server) SetNote(ctx context.Context, sentence string) error {
+	known := s.trouble.Load()
 	all, err := s.aside.first(ctx, Statement{`UPDATE server_state SET damage = $1 WHERE damage <> $1`, []any{sentence}}, Statement{Text: sqlTrouble})
-	if err == nil {
-		s.trouble.Store(troubleIn(all[1]))
+	if err == nil && !s.trouble.CompareAndSwap(known, troubleIn(all[1])) { // the other reading may have a newer loss, or an older note
+		return s.SetNote(ctx, sentence)
 	}
 	return err
 }

@@ -18,6 +18,7 @@ type Writer struct {
 	own    int64 // how many rows of commits are this process's
 	away   bool  // see logOutage
 
+	timelines    [2]string // of the last commit, and of this transaction
 	acknowledged []commit
 	compared     *pgconn.PgConn // the session on which they were last looked for
 }
@@ -47,7 +48,8 @@ const (
 	sqlLock   = sqlVersions + ` FOR UPDATE`
 	sqlNewest = `SELECT max(id) FROM commits`
 	sqlLocked = `SELECT (` + sqlNewest + `), ` + sqlSyncs + `, set_config('lock_timeout', '1200ms', true),
-	current_setting('comanda.session', true), (SELECT clock FROM server_state WHERE id = 1)`
+	current_setting('comanda.session', true), (SELECT clock FROM server_state WHERE id = 1),
+	(SELECT timeline FROM server_state WHERE id = 1), timeline()`
 	// The sequence is appended to, not updated: beside a long pg_dump every commit would walk all versions of one row.
 	sqlAppend = `INSERT INTO commits (id, seq, token) SELECT id + 1, coalesce($1, seq), $2 FROM commits ORDER BY id DESC LIMIT 1 RETURNING id`
 	sqlFind   = `SELECT id FROM commits WHERE id > $1 AND token = $2 ORDER BY id LIMIT 1`
@@ -80,6 +82,7 @@ func (w *Writer) Begin(ctx context.Context) (Versions, error) {
 		return Versions{}, err
 	}
 	w.compared, w.changed, w.newest = w.session, false, all[2].number(0)
+	w.timelines = [2]string{all[2].text(5), all[2].text(6)}
 	w.server.trouble.Store(troubleIn(all[3]))
 	w.server.logLoss()
 	return versionsIn(all[1]), nil
