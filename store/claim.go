@@ -132,7 +132,7 @@ func (tx *Tx) claim(r ClaimRequest) (Claim, error) {
 	if err := tx.notePass(r.Holder, os.Getpid()); err != nil {
 		return c, err
 	}
-	if err := tx.followClock(); err != nil {
+	if err := cmp.Or(tx.followClock(), tx.checkFloors()); err != nil {
 		return c, err
 	}
 	for _, v := range r.Void {

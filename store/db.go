@@ -24,6 +24,8 @@ type DB struct {
 	passes sync.Map      // the last pass of each relay of this process, by holder, in Unix milliseconds
 	minute atomic.Int64  // of the last reading that noteMinute took
 
+	floorsChecked atomic.Int64 // see checkFloors
+
 	skipped skipList
 	rebuilt atomic.Pointer[time.Time] // see RebuiltWithin
 

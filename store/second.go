@@ -42,6 +42,21 @@ func forPostgres(text string) string {
 	return indexHint.ReplaceAllString(toSecondTexts.Replace(text), "")
 }
 
+// No trigger lowers a floor for a row that is put back with its old id and seq, or with triggers off.
+const (
+	sqlDropWrongFloors = `SELECT drop_wrong_floors()`
+	floorsTrustedMS    = 10_000
+)
+
+// checkFloors looks below a server's floors at a process's first claim, and then from time to time.
+func (tx *Tx) checkFloors() (err error) {
+	if last := tx.db.floorsChecked.Load(); tx.db.OnServer() && max(tx.now-last, last-tx.now) >= floorsTrustedMS {
+		tx.sql.OnCommit(func() { tx.db.floorsChecked.Store(tx.now) })
+		_, err = tx.exec(sqlDropWrongFloors)
+	}
+	return err
+}
+
 const sqlRaiseFloors = `SELECT raise_floors()`
 
 // raiseFloors lets a server's claims skip finished tickets. It does so about once in 500 claimed ones.

@@ -26,6 +26,7 @@ func TestClaimUnderAnOldSnapshot(t *testing.T) {
 	}
 	var before, after int64
 	update(t, db, func(tx *Tx) error {
+		db.floorsChecked.Store(tx.now)
 		_, _ = tx.find(sqlEntriesRead, nil, &before) // the transaction repeats an error
 		c, err := tx.Claim(ClaimRequest{Limit: 1, Lease: time.Minute, Holder: "tester"})
 		_, _ = tx.find(sqlEntriesRead, nil, &after)
@@ -40,6 +41,9 @@ func TestClaimUnderAnOldSnapshot(t *testing.T) {
 	wantIDs(t, "released below the floor", claim(t, db, ClaimRequest{Limit: 1}).Tickets, ids[0])
 	filetest.Exec(t, other, `INSERT INTO outbox (id, aggregate_id, effect_type, payload, idempotency_key) VALUES (-5, 'o', 'inventory_sync', '{}', 'k')`)
 	wantIDs(t, "inserted below the floor", claim(t, db, ClaimRequest{Limit: 1}).Tickets, -5)
+	filetest.Exec(t, other, `INSERT INTO outbox (id, seq, aggregate_id, effect_type, payload, idempotency_key) VALUES (-9, 1, 'o', 'inventory_sync', '{}', 'old')`)
+	db.floorsChecked.Add(-floorsTrustedMS)
+	wantIDs(t, "put back unnoticed", claim(t, db, ClaimRequest{Limit: 1}).Tickets, -9)
 }
 
 // inOneGroup has n orders share a commit, and returns their errors.

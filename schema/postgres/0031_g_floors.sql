@@ -22,6 +22,12 @@ BEGIN
     ON CONFLICT (effect_type) DO UPDATE SET floor = excluded.floor;
 END $$;
 
+-- Removes the floors that hide a ticket. Beside an old snapshot it walks the entries that claims skip.
+CREATE FUNCTION drop_wrong_floors() RETURNS void LANGUAGE plpgsql SET search_path FROM CURRENT AS $$
+BEGIN
+  DELETE FROM queue_floors AS f WHERE floor > (SELECT id FROM outbox WHERE status = 'pending' AND effect_type = f.effect_type AND due_at = 0 ORDER BY id LIMIT 1);
+END $$;
+
 -- A ticket that comes back, or that another client inserts, takes the floor down with it.
 CREATE FUNCTION lower_floor() RETURNS trigger LANGUAGE plpgsql SET search_path FROM CURRENT AS $$
 BEGIN
