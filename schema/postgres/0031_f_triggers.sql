@@ -3,7 +3,9 @@
 -- Takes the write lock until the transaction ends, and the next sequence number.
 CREATE FUNCTION next_seq(OUT taken bigint) LANGUAGE plpgsql SET search_path FROM CURRENT AS $$
 BEGIN
-  PERFORM 1 FROM writer WHERE id = 1 FOR UPDATE;
+  IF (SELECT version FROM writer WHERE id = 1 FOR UPDATE) < 0 THEN
+    RAISE 'comanda move has closed this database: see the table move_progress';
+  END IF;
   INSERT INTO commits (id, seq) SELECT id + 1, seq + 1 FROM commits ORDER BY id DESC LIMIT 1 RETURNING seq INTO taken;
 END $$;
 

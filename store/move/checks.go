@@ -43,7 +43,7 @@ func makeTarget(ctx context.Context, address string) error {
 
 // checkTarget accepts a new target, and the remains of a move that was given up or never closed this source.
 func (m *move) checkTarget(ctx context.Context) error {
-	switch state := m.to.mark.state; {
+	switch state := m.to.progress.state; {
 	case state == givenUp, m.targetIsOurs():
 		return nil
 	case state == filling:

@@ -24,7 +24,7 @@ func (m *move) copyAll(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return m.to.step(ctx, m.to.mark, func() error { return m.to.finish(ctx, m.tables, lastIDs) })
+	return m.to.step(ctx, m.to.progress, func() error { return m.to.finish(ctx, m.tables, lastIDs) })
 }
 
 // copyTable goes on after the target's last key.
@@ -50,7 +50,7 @@ func (m *move) copyTable(ctx context.Context, t table) error {
 }
 
 func (m *move) writePage(ctx context.Context, t table, page [][]any) error {
-	next := m.to.mark
+	next := m.to.progress
 	next.copied += int64(len(page))
 	return m.to.step(ctx, next, func() error {
 		if err := m.to.insert(ctx, t, page); err != nil {

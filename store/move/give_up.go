@@ -15,8 +15,8 @@ type GivenUp struct {
 }
 
 // GiveUp opens the source again, and empties the target if it can be reached. A sealed source opens only if its target
-// is seen to be still closed, or if the operator states that the target is lost. In that case the target may have sent
-// refunds, so the source counts as a restored backup.
+// is seen to be still closed, or if the operator states that the target is lost. It then counts as a restored backup:
+// even a closed target may have been open, and have sent refunds, before a failover.
 func GiveUp(ctx context.Context, r Request, targetLost bool) (g GivenUp, err error) {
 	m := &move{Request: r}
 	defer func() { err = errors.Join(err, m.close()) }()
@@ -36,23 +36,23 @@ func GiveUp(ctx context.Context, r Request, targetLost bool) (g GivenUp, err err
 			return g, engine.Refuse("the move is finished, and %s may have taken orders: move the shop back from there instead", m.to.name)
 		}
 	}
-	if g = (GivenUp{From: m.from.name, Epoch: m.from.mark.state == left && !ours}); g.Epoch && !targetLost {
-		return g, errors.Join(engine.Refuse("the shop has moved to %s, which may be taking orders: give that as --to, or add --target-lost if it is gone for good", m.from.mark.other), unreached)
+	if g = (GivenUp{From: m.from.name, Epoch: m.from.progress.state == left}); g.Epoch && !ours && !targetLost {
+		return g, errors.Join(engine.Refuse("the shop has moved to %s, which may be taking orders: give that as --to, or add --target-lost if it is gone for good", m.from.progress.other), unreached)
 	}
 	if err := m.reopenSource(ctx, g.Epoch); err != nil || !ours {
 		return g, err
 	}
 	m.Progress("emptying the target")
-	err = m.to.step(ctx, mark{state: givenUp, other: m.from.name}, func() error { return inTurn(ctx, m.checkVersions, m.plan, m.emptyTarget) })
+	err = m.to.step(ctx, progress{state: givenUp, other: m.from.name}, func() error { return inTurn(ctx, m.checkVersions, m.plan, m.emptyTarget) })
 	g.Emptied = err == nil // it stays closed either way
 	return g, nil
 }
 
 func (m *move) reopenSource(ctx context.Context, asBackup bool) error {
-	if m.from.mark.state == open {
+	if m.from.progress.state == open {
 		return nil
 	}
-	return m.from.step(ctx, mark{}, func() error {
+	return m.from.step(ctx, progress{}, func() error {
 		if asBackup {
 			return m.from.countAsBackup(ctx)
 		}

@@ -75,7 +75,7 @@ func TestKilledAnywhere(t *testing.T) {
 
 func TestGiveUp(t *testing.T) {
 	r := there(t)
-	for _, r := range []Request{r, r.back(t)} {
+	for i, r := range []Request{r, r.back(t)} {
 		lost := Request{From: r.From, To: newFile(t)}
 		if store.IsURL(r.To) {
 			lost.To = pgtest.URL(t)
@@ -85,12 +85,14 @@ func TestGiveUp(t *testing.T) {
 			as   Request
 		}{{"comparing", lost}, {"opening the target", r}} {
 			interrupt(t, r, c.work)
-			if g, err := GiveUp(t.Context(), c.as, false); err != nil || g.Epoch || g.Emptied != (c.as.To == r.To) || !serves(t, r.From) || serves(t, r.To) {
+			if g, err := GiveUp(t.Context(), c.as, false); err != nil || g.Epoch != (c.as.To == r.To) || g.Emptied != (c.as.To == r.To) || !serves(t, r.From) || serves(t, r.To) {
 				t.Fatalf("given up at %q: %+v, %v", c.work, g, err)
 			}
 			byHand(t, r.From, `UPDATE alerts SET times = times + 1`) // the next move must not keep the old row
 		}
-		moved(t, r)
+		if !moved(t, r).Copy {
+			t.Error("a source that had been sealed began no epoch")
+		}
 		for stated, r := range map[bool]Request{true: r, false: lost} {
 			if _, err := GiveUp(t.Context(), r, stated); !errors.Is(err, store.ErrRefused) || serves(t, r.From) {
 				t.Fatalf("a finished move was given up: %v", err)
@@ -100,7 +102,7 @@ func TestGiveUp(t *testing.T) {
 		ok(t, err)
 		with(t, r.From, func(db *store.DB) {
 			_, err := db.MoveIn(t.Context(), &store.Holder{}, "", false)
-			if got := ask(t, db, `SELECT count(*) FROM epochs`); err != nil || got != "[[2]]" {
+			if got := ask(t, db, `SELECT count(*) FROM epochs`); err != nil || got != fmt.Sprintf("[[%d]]", 3+i) {
 				t.Errorf("epochs after a lost target: %s, %v", got, err)
 			}
 		})

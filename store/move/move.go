@@ -43,7 +43,7 @@ type Report struct {
 type move struct {
 	Request
 	from, to *side
-	born     int64 // see mark
+	born     int64 // see progress
 	tables   []table
 	report   Report
 }
@@ -52,7 +52,7 @@ type move struct {
 func Run(ctx context.Context, r Request) (Report, error) {
 	m := &move{Request: r}
 	err := m.run(ctx)
-	if err != nil && !errors.Is(err, store.ErrRefused) && m.from != nil && m.from.mark.state != open {
+	if err != nil && !errors.Is(err, store.ErrRefused) && m.from != nil && m.from.progress.state != open {
 		err = fmt.Errorf("%w; the source is closed: run the same command again to finish the move, or add --give-up", err)
 	}
 	err = errors.Join(err, m.close())
@@ -68,7 +68,7 @@ func (m *move) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if m.from.mark.state == open {
+	if m.from.progress.state == open {
 		err = m.begin(ctx)
 	} else {
 		err = m.resume(ctx)
@@ -115,7 +115,7 @@ func (m *move) openSource(ctx context.Context, prepare func(*store.DB) error) (e
 	if m.from, err = openSide(ctx, m.From); err != nil {
 		return err
 	}
-	if state := m.from.mark.state; state == filling || state == givenUp {
+	if state := m.from.progress.state; state == filling || state == givenUp {
 		return m.from.closed()
 	}
 	m.report.From = m.from.name
@@ -180,12 +180,12 @@ func (m *move) begin(ctx context.Context) (err error) {
 	}
 	id := store.NewToken()
 	m.Progress("closing the target")
-	err = m.to.step(ctx, mark{state: filling, id: id, other: m.from.name, born: m.born}, func() error { return inTurn(ctx, m.checkTarget, m.emptyTarget) })
+	err = m.to.step(ctx, progress{state: filling, id: id, other: m.from.name, born: m.born}, func() error { return inTurn(ctx, m.checkTarget, m.emptyTarget) })
 	if err != nil {
 		return err
 	}
 	m.Progress("closing the source")
-	return m.from.step(ctx, mark{state: leaving, id: id, other: m.to.name}, func() error { return m.checkUnclaimed(ctx) })
+	return m.from.step(ctx, progress{state: leaving, id: id, other: m.to.name}, func() error { return m.checkUnclaimed(ctx) })
 }
 
 func (m *move) emptyTarget(ctx context.Context) error { return m.to.empty(ctx, m.tables) }
@@ -198,29 +198,29 @@ func (m *move) resume(ctx context.Context) (err error) {
 	if m.to, err = openSide(ctx, m.To); err != nil {
 		return errors.Join(m.from.closed(), err)
 	}
-	if m.report.Already, err = m.arrived(ctx); err != nil || m.report.Already && m.to.mark.state == open {
+	if m.report.Already, err = m.arrived(ctx); err != nil || m.report.Already && m.to.progress.state == open {
 		m.report.To = m.to.name
 		return err
 	}
 	if !m.targetIsOurs() {
 		return m.from.closed()
 	}
-	m.report.Resumed = m.to.mark.copied
+	m.report.Resumed = m.to.progress.copied
 	return inTurn(ctx, m.checkVersions, m.plan)
 }
 
 // targetIsOurs reports whether the target is being filled from this source.
 func (m *move) targetIsOurs() bool {
-	to := m.to.mark
-	if m.from.mark.state == open {
+	to := m.to.progress
+	if m.from.progress.state == open {
 		return to.state == filling && to.other == m.from.name && to.born == m.born
 	}
-	return to.state == filling && to.id == m.from.mark.id
+	return to.state == filling && to.id == m.from.progress.id
 }
 
 func (m *move) sealSource(ctx context.Context) error {
 	m.Progress("sealing the source")
-	return m.from.step(ctx, mark{state: left, id: m.from.mark.id, other: m.to.name}, func() error {
+	return m.from.step(ctx, progress{state: left, id: m.from.progress.id, other: m.to.name}, func() error {
 		var seq int64
 		if err := m.from.scan(ctx, sqlSeq, &seq); err != nil || seq == m.report.Seq {
 			return err
@@ -237,17 +237,17 @@ const (
 // openToOrders opens the target, with a line in its log by which a later run knows it.
 func (m *move) openToOrders(ctx context.Context) error {
 	m.Progress("opening the target")
-	return m.to.step(ctx, mark{}, func() error {
+	return m.to.step(ctx, progress{}, func() error {
 		seq := m.report.Seq + 1
 		if err := m.to.setSeq(ctx, seq); err != nil {
 			return err
 		}
-		return m.to.exec(ctx, sqlNoteArrival, time.Now().UnixMilli(), m.Who, m.to.mark.id, "from "+m.from.name, seq)
+		return m.to.exec(ctx, sqlNoteArrival, time.Now().UnixMilli(), m.Who, m.to.progress.id, "from "+m.from.name, seq)
 	})
 }
 
 // arrived reports whether the source's move has opened the target.
 func (m *move) arrived(ctx context.Context) (yes bool, err error) {
-	err = m.to.QueryRowContext(ctx, sqlArrived, m.from.mark.id).Scan(&yes)
+	err = m.to.QueryRowContext(ctx, sqlArrived, m.from.progress.id).Scan(&yes)
 	return yes, err
 }

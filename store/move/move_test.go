@@ -218,6 +218,19 @@ func TestUnseenProcessIsFenced(t *testing.T) {
 	})
 }
 
+func TestClosedSourceTakesNoTicket(t *testing.T) {
+	r := there(t)
+	for _, r := range []Request{r, r.back(t)} {
+		moved(t, r)
+		s, err := openSide(t.Context(), r.From)
+		ok(t, err)
+		err = s.exec(t.Context(), `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key) VALUES ('late', 'test', '', 'late')`)
+		if ok(t, s.close()); !strings.Contains(fmt.Sprint(err), "comanda move has closed") {
+			t.Errorf("a ticket for %s: %v", s.name, err)
+		}
+	}
+}
+
 func TestTargetMustBeEmpty(t *testing.T) {
 	r, other := there(t), newFile(t)
 	with(t, r.To, func(*store.DB) {})
@@ -260,7 +273,7 @@ func TestUnequalTargetStaysClosed(t *testing.T) {
 	}
 	byHand(t, r.To, `UPDATE ticket_counts SET n = n - 1`)
 	moved(t, r)
-	refused(t, r.back(t).at("sealing", func() { byHand(t, r.To, `SELECT next_seq()`) }), "written to meanwhile")
+	refused(t, r.back(t).at("sealing", func() { byHand(t, r.To, `INSERT INTO commits (id, seq) SELECT max(id) + 1, max(seq) + 1 FROM commits`) }), "written to meanwhile")
 }
 
 func TestCopyBeginsAnEpoch(t *testing.T) {

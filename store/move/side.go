@@ -14,8 +14,8 @@ import (
 type side struct {
 	conn
 	dialect
-	name string // without a password
-	mark mark   // as last read or written
+	name     string   // without a password
+	progress progress // as last read or written
 }
 
 // dialect has the operations that differ between a file and a server.
@@ -26,7 +26,7 @@ type dialect interface {
 	lastIDs(context.Context) (map[string]int64, error)                                 // ever given, by table
 
 	// These run under the lock.
-	fence(ctx context.Context, closed bool) error // stops processes that have the side open
+	fence(ctx context.Context, closed bool) error // stops processes that have the side open, and other programs' tickets
 	empty(context.Context, []table) error
 	insert(context.Context, table, [][]any) error // fires no trigger, since counts and sequence numbers come along
 	finish(ctx context.Context, all []table, lastIDs map[string]int64) error
@@ -34,7 +34,7 @@ type dialect interface {
 	countAsBackup(context.Context) error // has the next start begin an epoch
 }
 
-// openSide reads the mark under the lock, when the last transaction of a killed move has ended.
+// openSide reads the progress under the lock, when the last transaction of a killed move has ended.
 func openSide(ctx context.Context, address string) (*side, error) {
 	open := openFile
 	if store.IsURL(address) {
@@ -44,7 +44,7 @@ func openSide(ctx context.Context, address string) (*side, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := s.locked(ctx, func() (err error) { s.mark, err = s.readMark(ctx); return err }); err != nil {
+	if err := s.locked(ctx, func() (err error) { s.progress, err = s.readProgress(ctx); return err }); err != nil {
 		return nil, errors.Join(fmt.Errorf("read %s: %w", s.name, err), s.close())
 	}
 	return s, nil

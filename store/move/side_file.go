@@ -39,7 +39,15 @@ func openFile(ctx context.Context, path string) (*side, error) {
 
 func (f file) lock(ctx context.Context) error { return f.c.exec(ctx, `BEGIN IMMEDIATE`) }
 
-func (file) fence(context.Context, bool) error { return nil }
+const sqlRefuseTickets = `CREATE TRIGGER IF NOT EXISTS outbox_closed BEFORE INSERT ON outbox
+	BEGIN SELECT RAISE(ABORT, 'comanda move has closed this file: see the table move_progress'); END`
+
+func (f file) fence(ctx context.Context, closed bool) error {
+	if closed {
+		return f.c.exec(ctx, sqlRefuseTickets)
+	}
+	return f.c.exec(ctx, `DROP TRIGGER IF EXISTS outbox_closed`)
+}
 
 func (f file) tableNames(ctx context.Context) ([]string, error) { return f.c.texts(ctx, sqlFileTables) }
 

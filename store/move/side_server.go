@@ -35,7 +35,7 @@ func (s server) lock(ctx context.Context) error {
 	return s.c.exec(ctx, `BEGIN; SELECT 1 FROM writer FOR UPDATE`)
 }
 
-// fence is read by postgres.Versions.ClosedByMove.
+// fence is read by postgres.Versions.ClosedByMove, and by next_seq.
 func (s server) fence(ctx context.Context, closed bool) error {
 	return s.c.exec(ctx, `UPDATE writer SET version = -version WHERE (version < 0) <> $1`, closed)
 }

@@ -16,8 +16,8 @@ const (
 	givenUp = "given up" // an emptied target, which any move may take
 )
 
-// mark is the one row of move_progress. The zero value stands for an open side, which has no such table.
-type mark struct {
+// progress is the one row of move_progress. The zero value stands for an open side, which has no such table.
+type progress struct {
 	state  string
 	id     string // of the move, on both sides
 	other  string // the other side's name
@@ -26,7 +26,7 @@ type mark struct {
 }
 
 // sentence is the reason with which a closed side is refused.
-func (m mark) sentence() string {
+func (m progress) sentence() string {
 	const advice = ". Run the same `comanda move` again to finish, or add --give-up"
 	switch m.state {
 	case leaving:
@@ -39,7 +39,7 @@ func (m mark) sentence() string {
 	return "the move from " + m.other + " was given up. Give that as --db, or move again"
 }
 
-func (s *side) readMark(ctx context.Context) (m mark, err error) {
+func (s *side) readProgress(ctx context.Context) (m progress, err error) {
 	names, err := s.tableNames(ctx)
 	if slices.Contains(names, "move_progress") {
 		err = s.scan(ctx, `SELECT state, id, other, born, copied FROM move_progress`, &m.state, &m.id, &m.other, &m.born, &m.copied)
@@ -47,45 +47,47 @@ func (s *side) readMark(ctx context.Context) (m mark, err error) {
 	return m, err
 }
 
-// step runs fn and writes the next mark in one transaction, unless another move has changed the mark.
-func (s *side) step(ctx context.Context, next mark, fn func() error) error {
+// step runs fn and writes the next progress in one transaction, unless another move has changed the progress.
+func (s *side) step(ctx context.Context, next progress, fn func() error) error {
 	err := s.locked(ctx, func() error {
-		switch now, err := s.readMark(ctx); {
+		switch now, err := s.readProgress(ctx); {
 		case err != nil:
 			return err
-		case now != s.mark:
+		case now != s.progress:
 			return engine.Refuse("another `comanda move` works on %s: let it end", s.name)
 		}
 		if err := fn(); err != nil {
 			return err
 		}
-		return s.writeMark(ctx, next)
+		return s.writeProgress(ctx, next)
 	})
 	if err == nil {
-		s.mark = next
+		s.progress = next
 	}
 	return err
 }
 
 const (
-	sqlClose = `CREATE TABLE move_progress (state text, id text, other text, born bigint, copied bigint, sentence text); INSERT INTO move_progress DEFAULT VALUES`
-	sqlMark  = `UPDATE move_progress SET state = $1, id = $2, other = $3, born = $4, copied = $5, sentence = $6`
+	sqlClose    = `CREATE TABLE move_progress (state text, id text, other text, born bigint, copied bigint, sentence text); INSERT INTO move_progress DEFAULT VALUES`
+	sqlProgress = `UPDATE move_progress SET state = $1, id = $2, other = $3, born = $4, copied = $5, sentence = $6`
 )
 
-func (s *side) writeMark(ctx context.Context, m mark) error {
+func (s *side) writeProgress(ctx context.Context, m progress) error {
 	if err := s.fence(ctx, m.state != open); err != nil {
 		return err
 	}
 	if m.state == open {
 		return s.exec(ctx, `DROP TABLE move_progress`)
 	}
-	if s.mark.state == open {
+	if s.progress.state == open {
 		if err := s.exec(ctx, sqlClose); err != nil {
 			return err
 		}
 	}
-	return s.exec(ctx, sqlMark, m.state, m.id, m.other, m.born, m.copied, m.sentence())
+	return s.exec(ctx, sqlProgress, m.state, m.id, m.other, m.born, m.copied, m.sentence())
 }
 
 // closed refuses a side that belongs to another move.
-func (s *side) closed() error { return engine.Refuse("%s is closed: %s", s.name, s.mark.sentence()) }
+func (s *side) closed() error {
+	return engine.Refuse("%s is closed: %s", s.name, s.progress.sentence())
+}
