@@ -1,8 +1,11 @@
 package store
 
 import (
+	"cmp"
 	"errors"
 	"strings"
+
+	"comanda/store/internal/engine"
 )
 
 // Box is a comanda that may report to this one.
@@ -57,8 +60,16 @@ const (
 	sqlIsBox     = `SELECT 1 FROM boxes WHERE name = $1`
 )
 
-// AddBox gives a new or revoked box a token. False means that it has one.
+// By the orders' key; ';' follows ':'.
+const sqlOrderLikeBox = `SELECT order_id FROM orders WHERE order_id >= $1 || ':' AND order_id < $1 || ';' LIMIT 1`
+
+// AddBox gives a new or revoked box a token. False means that it has one. It returns ErrRefused for a name with which
+// this comanda's own order ids begin.
 func (tx *Tx) AddBox(name string, secret [32]byte, who string) (bool, error) {
+	var own string
+	if found, err := tx.find(sqlOrderLikeBox, []any{name}, &own); found || err != nil {
+		return false, cmp.Or(err, engine.Refuse("this comanda has an order %q, and would refuse further ids that begin so: give the box another name", own))
+	}
 	if n, err := tx.exec(sqlAddBox, name, secret[:]); err != nil || n == 0 {
 		return false, err
 	}

@@ -179,3 +179,13 @@ func TestTokenServesOneFile(t *testing.T) {
 	update(t, centre.db, func(tx *Tx) error { _, err := tx.AddBox("norte", [32]byte{3}, "test"); return err })
 	centre.record([32]byte{3}, other)
 }
+
+func TestBoxNameIsNoPrefixOfOwnOrders(t *testing.T) {
+	s := newTill(t)
+	s.sell(pesos("web:1", "C", "1.00"))
+	add := func(name string) error {
+		return s.db.Update(t.Context(), func(tx *Tx) error { _, err := tx.AddBox(name, [32]byte{}, "test"); return err })
+	}
+	wantError(t, add("web"), "another name")
+	noError(t, add("we"))
+}

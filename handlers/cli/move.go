@@ -100,7 +100,7 @@ func (c *moveCmd) giveUp(s *session, request move.Request) error {
 	s.printf("%s is open: start comanda on it\n", s.show(g.From))
 	switch {
 	case g.Epoch:
-		s.printf("that start begins an epoch (see `comanda help backup`); the lost target must never run again\n")
+		s.printf("that start begins an epoch (see `comanda help backup`); the target must never run again\n")
 	case g.Emptied:
 		s.printf("the target was emptied and stays closed: remove it, or move again\n")
 	default:

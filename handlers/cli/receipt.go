@@ -1,8 +1,6 @@
 package cli
 
 import (
-	"fmt"
-
 	"comanda/handlers/receipt"
 	"comanda/store"
 )
@@ -19,7 +17,7 @@ type receiptAnswer struct {
 // Run prints the receipt's text and nothing else, so that its SHA-256 is that of the output.
 func (c *receiptCmd) Run(s *session) error {
 	var story store.Story
-	err := s.view(c.DB, fmt.Sprintf("there is no order %s in %s: check --db, and the id, which for a shop's order begins with its source, as in shop/1001", c.Order, store.Redact(c.DB)), func(tx *store.Tx) (err error) {
+	err := s.view(c.DB, noSuchOrder(c.Order, c.DB), func(tx *store.Tx) (err error) {
 		story, err = tx.Story(c.Order)
 		return err
 	})

@@ -13,7 +13,7 @@ import (
 
 func (c *orderShowCmd) Run(s *session) error {
 	var story store.Story
-	err := s.view(c.DB, fmt.Sprintf("there is no order %s in %s: check --db, and the id, which for a shop's order begins with its source, as in shop/1001", c.Order, store.Redact(c.DB)), func(tx *store.Tx) (err error) {
+	err := s.view(c.DB, noSuchOrder(c.Order, c.DB), func(tx *store.Tx) (err error) {
 		story, err = tx.Story(c.Order)
 		return err
 	})
@@ -224,4 +224,12 @@ func (s *session) event(e store.Event, decided *store.Order) error {
 	}
 	s.printf("\n")
 	return s.order(e.OrderID, decided)
+}
+
+func noSuchOrder(id, db string) string {
+	text := fmt.Sprintf("there is no order %s in %s: check --db, and the id, which for a shop's order begins with its source, as in shop/1001", id, store.Redact(db))
+	if strings.Contains(id, ":") {
+		text += "; a box's order is listed by `comanda centre orders`, and has its story at the box"
+	}
+	return text
 }

@@ -193,3 +193,12 @@ func TestServerIdleProcessFindsLoss(t *testing.T) {
 	waitFor(t, "the loss to be found", func() bool { return db.Damage() != nil })
 	wantSentence(t, db.Damage(), ErrDamaged, "2 acknowledged orders are missing")
 }
+
+func TestServerAddressAdvice(t *testing.T) {
+	url, _, _ := strings.Cut(serverURL(t), "?")
+	for parameter, advice := range map[string]string{"sslmode=verify-full": "sslrootcert", "pool_max=3": "correct that parameter", "search_path=pg_temp": "write search_path"} {
+		if _, err := Open(t.Context(), url+"?"+parameter, Options{MustExist: true}); err == nil || !strings.Contains(err.Error(), advice) {
+			t.Errorf("%s: %v", parameter, err)
+		}
+	}
+}

@@ -39,8 +39,8 @@ func parseAddress(url string) (address, error) {
 			"percent-encode signs such as / ? # @ %% in the password, and check the parameters and the files that they name")
 	}
 	a := address{config, config.RuntimeParams["search_path"], new(atomic.Int32)}
-	if strings.Contains(a.schema, ",") {
-		return address{}, refuse("search_path must name one schema: leave the others out")
+	if strings.Contains(a.schema, ",") || strings.HasPrefix(a.schema, "pg_") {
+		return address{}, refuse("search_path must name one schema, and none of PostgreSQL's own: write search_path=comanda")
 	}
 	delete(config.RuntimeParams, "search_path") // PgBouncer refuses it at a session's start
 	config.RuntimeParams["client_encoding"] = "UTF8"
@@ -95,6 +95,11 @@ func (a address) byHost() (all []*pgconn.Config) {
 		all = append(all, c)
 	}
 	return all
+}
+
+func (a address) insistsOnTLS() bool {
+	first := a.byHost()[0]
+	return first.TLSConfig != nil && len(first.Fallbacks) == 0
 }
 
 // String is the URL without secrets.

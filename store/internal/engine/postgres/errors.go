@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"strings"
@@ -99,6 +100,8 @@ func (a address) whyNotConnected(err error) error {
 		advice = "check the user and the password (in the address, PGPASSWORD or ~/.pgpass) and the server's pg_hba.conf"
 	case code == "3D000":
 		advice = "make it with createdb, or correct its name"
+	case code == "42704", code == "22023":
+		advice = "correct that parameter in the address, or leave it out"
 	case code == "53300":
 		advice = "raise max_connections, or run fewer processes"
 	case code == "53100":
@@ -109,6 +112,8 @@ func (a address) whyNotConnected(err error) error {
 		cause, advice = "only a read-only standby answers", "start the primary, or promote the standby"
 	case errors.Is(err, errStandby):
 		cause, advice = errStandby.Error(), "give the primary's address, or both hosts with a comma between them, or promote the standby"
+	case code == "" && a.insistsOnTLS() && (errors.As(err, new(*tls.CertificateVerificationError)) || strings.Contains(cause, "tls error")): // pgconn has no type for a refusal
+		advice = "give the server a certificate for this host name and name its authority with sslrootcert=FILE, or on a private network write sslmode=prefer"
 	}
 	return failure{fmt.Errorf("%s takes no connection (%s): %s", a, cause, advice), Away}
 }
