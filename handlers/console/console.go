@@ -3,7 +3,6 @@ package console
 import (
 	"context"
 	"log/slog"
-	"net/http"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -85,94 +84,3 @@ func (c *Console) Close() error {
 
 // EndStreams ends the streams alone, so that a server that is shutting down does not wait for them.
 func (c *Console) EndStreams() { c.hub.end() }
-
-// Routes returns the console's pages, the login included. ready returns the reasons and warnings of /readyz; it may be nil.
-func (c *Console) Routes(gate *access.Gate, ready func() (reasons, warnings []string)) (all []access.Route) {
-	c.gate = gate
-	if ready != nil {
-		c.ready = ready
-	}
-	put := func(method, path string, level access.Level, page func(*visit) error) {
-		all = append(all, access.Route{Method: method, Path: path, Level: level, Handler: c.page(page), Refused: c.turnAway})
-	}
-	get := func(path string, page func(*visit) error) { put(http.MethodGet, path, access.View, page) }
-	post := func(path string, act func(*visit) error) { put(http.MethodPost, path, access.Operate, act) }
-
-	get("/", c.counter)
-	get("/rail", c.rail)
-	get("/tickets/:id", c.ticket)
-	get("/orders", c.orders)
-	get("/orders/:id", c.order)
-	get("/orders/:id/receipt", c.receipt)
-	get("/attention", c.attention)
-	get("/graph", c.graph)
-	get("/truth", c.truthPage)
-	get("/relay", c.relay)
-	get("/search", c.search)
-	get("/day", c.day)
-	get("/centre", c.centre)
-	get("/centre/orders", c.boxOrders)
-	get("/manual", c.manualPages)
-	get("/manual/:id", c.manualPage)
-	get("/sources", c.sources)
-	get("/deliveries", c.deliveries)
-	get("/deliveries/:id", c.delivery)
-	get("/waiting", c.waiting)
-	put(http.MethodGet, "/language", access.Open, c.chooseLanguage)
-
-	put(http.MethodGet, "/rail/confirm", access.Operate, c.confirm)
-	put(http.MethodGet, "/waiting/confirm", access.Operate, c.confirmChoice)
-	put(http.MethodGet, "/attention/confirm", access.Operate, c.confirmSettle)
-	post("/rail/confirm", c.toConfirmation)
-	post("/rail/undo", c.undoAct)
-	post("/rail/act", c.act)
-	post("/deliveries/retry", c.retryDeliveries)
-	post("/waiting/confirm", c.toConfirmation)
-	post("/waiting/act", c.choose)
-	post("/waiting/undo", c.undoChoice)
-	post("/attention/settle", c.settleItems)
-	post("/attention/undo", c.reopenItems)
-	put(http.MethodGet, "/refund", access.Operate, c.refundForm)
-	post("/refund", c.giveBack)
-	post("/refund/paid", c.notePaid)
-	post("/refund/undo", c.undoRefund)
-	post("/truth", c.askTruth)
-	post("/relay", c.setRelay)
-	post("/backup", c.backUp)
-	post("/targets/:id", c.setTarget)
-	post("/sample", c.sendSample)
-
-	get("/customers", c.customers)
-	get("/credit/slip", c.paymentSlip)
-	get("/customers/:id", c.customer)
-	get("/credit/confirm", c.confirmPosting)
-	post("/customers", c.saveCustomer)
-	post("/credit/mode", c.setBookMode)
-	post("/credit/note", c.notePosting)
-
-	put(http.MethodGet, "/login", access.Open, c.loginPage)
-	put(http.MethodPost, "/login", access.Open, c.login)
-	put(http.MethodPost, "/logout", access.View, c.logout)
-	get("/sessions", c.sessions)
-	put(http.MethodPost, "/sessions", access.View, c.endSession) // endSession requires the role operate for another account's session
-
-	get("/credit/import", c.importPage)
-	post("/credit/import", c.importCredit)
-	get("/reconcile", c.reconcilePage)
-	post("/reconcile", c.reconcile)
-
-	get("/orders/:id/slip", c.slip)
-	get("/settings", c.settings)
-	get("/settings/logo", c.logo)
-	put(http.MethodGet, "/settings/shop", access.Operate, c.letterhead)
-	put(http.MethodGet, "/settings/edit", access.Operate, c.setting)
-	post("/settings/shop", c.setLetterhead)
-	post("/settings/edit", c.changeSetting)
-	post("/settings/test", c.testSetting)
-	post("/settings/accounts", c.changeAccount)
-	post("/settings/tokens", c.addToken)
-
-	get("/events", c.events)
-	put(http.MethodGet, "/static/:id", access.Open, c.file)
-	return all
-}
