@@ -150,7 +150,7 @@ func (tx *Tx) insertEvent(e Event) error {
 	if len(differs) == 0 {
 		differs = JSON("[]")
 	}
-	n, err := tx.exec(sqlInsertEvent, e.EventID, e.OrderID, []byte(e.Body), tx.now, e.Digest, e.Outcome, string(differs), seq,
+	n, err := tx.sql.Insert(sqlInsertEvent, e.EventID, e.OrderID, []byte(e.Body), tx.now, e.Digest, e.Outcome, string(differs), seq,
 		e.Source, e.WebhookID, e.ClockUntrusted)
 	if err == nil && e.Outcome != "decided" && string(differs) == "[]" {
 		err = tx.settleDifferences(e.OrderID, seq)
@@ -172,7 +172,7 @@ func (tx *Tx) insertOrder(o Order) error {
 	if err != nil {
 		return err
 	}
-	n, err := tx.exec(sqlInsertOrder, o.OrderID, o.EventID, o.CustomerID, o.Amount, o.Currency, o.Category, o.Priority,
+	n, err := tx.sql.Insert(sqlInsertOrder, o.OrderID, o.EventID, o.CustomerID, o.Amount, o.Currency, o.Category, o.Priority,
 		o.CreditOK, o.Decision, tx.now, string(o.LineItems), o.CreditSource, seq, o.Unpaid)
 	return oneRow(n, err, "order", o.OrderID)
 }

@@ -115,3 +115,25 @@ func TestOrdersInStep(t *testing.T) {
 		wantNumber(t, db, 23, `SELECT count(*) FROM outbox`)
 	})
 }
+
+// Each order gets its own count of new rows, also when one of them meets a key or loses its row to a trigger.
+func TestInsertsInStep(t *testing.T) {
+	db, url := openOnServer(t)
+	filetest.Exec(t, raw(t, url), `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key) VALUES ('o', 'test', '', 'taken3')`)
+	filetest.Exec(t, raw(t, url), `CREATE FUNCTION drop_it() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END';
+		CREATE TRIGGER drop_it BEFORE INSERT ON outbox FOR EACH ROW WHEN (NEW.idempotency_key = 'dropped3') EXECUTE FUNCTION drop_it()`)
+	for _, name := range []string{"new", "taken", "dropped"} {
+		added := map[string]int{}
+		noError(t, errors.Join(inOneGroup(t, db, 20, func(i int) string { return name + strconv.Itoa(i) }, func(tx *Tx, id string) (err error) {
+			added[id], err = tx.insertTickets([]NewTicket{{id, "test", name, id}, {id, "test", name, id + "+"}})
+			return err
+		})...))
+		for id, n := range added {
+			if want := map[bool]int{true: 1, false: 2}[id == "taken3" || id == "dropped3"]; n != want {
+				t.Errorf("%s counts %d tickets, want %d", id, n, want)
+			}
+		}
+	}
+	wantNumber(t, db, 118, `SELECT count(*) FROM outbox WHERE rtrim(idempotency_key, '+') = aggregate_id`)
+	wantNumber(t, db, 2, `SELECT count(DISTINCT xmin::text || ' ' || cmin::text) FROM outbox WHERE payload = 'new'`) // statements
+}

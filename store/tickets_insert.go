@@ -83,7 +83,7 @@ func (tx *Tx) insertRows(text string, tickets []NewTicket) (int64, error) {
 	for _, t := range tickets {
 		args = append(args, t.OrderID, t.EffectType, t.Payload, t.Key)
 	}
-	n, err := tx.exec(text, args...)
+	n, err := tx.sql.Insert(text, args...)
 	if err != nil {
 		return 0, err
 	}

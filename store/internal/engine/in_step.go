@@ -49,9 +49,11 @@ func gatherStep(group []*member) (n int) {
 
 // stepper is a member as a coroutine. It yields its next statement, or nil to go on alone.
 type stepper struct {
-	yield  func(*postgres.Statement) bool
-	resume func() (*postgres.Statement, bool)
-	result postgres.Result
+	yield   func(*postgres.Statement) bool
+	resume  func() (*postgres.Statement, bool)
+	asks    postgres.Statement
+	inserts bool // see Insert
+	result  postgres.Result
 }
 
 // awaitStep returns when the statement was sent with those of the others. One without arguments, such as the reading of
@@ -77,20 +79,15 @@ func runInStep(tx *Tx, members []*member) (err error) {
 	}
 	for len(running) > 0 {
 		var asking []*stepper
-		var statements []postgres.Statement
 		for _, tx.stepping = range running {
 			if next, goesOn := tx.stepping.resume(); next != nil {
-				asking, statements = append(asking, tx.stepping), append(statements, *next)
+				asking, tx.stepping.asks = append(asking, tx.stepping), *next
 			} else if goesOn {
 				alone = append(alone, tx.stepping)
 			}
 		}
 		if running = asking; len(asking) > 0 && tx.err == nil {
-			results, err := tx.conn.session.Send(tx.ctx, statements...)
-			tx.err = translate(err)
-			for i, r := range results {
-				asking[i].result = r
-			}
+			tx.err = tx.sendStep(asking)
 		}
 	}
 	tx.stepping = nil

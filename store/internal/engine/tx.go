@@ -14,8 +14,9 @@ import (
 // back beside a reader.
 type conn struct {
 	sql     *sql.Conn
-	handle  uintptr        // the sqlite3 pointer, on a file
-	session *postgres.Conn // on a server
+	handle  uintptr             // the sqlite3 pointer, on a file
+	session *postgres.Conn      // on a server
+	repeats map[repeated]string // likewise; see Insert
 
 	mu       sync.Mutex
 	prepared map[string]*sql.Stmt // by text; the texts are constants, so the map is bounded

@@ -41,7 +41,7 @@ type Statement struct {
 type Result struct {
 	columns []string
 	rows    [][]driver.Value
-	changed int64
+	Changed int64 // rows
 }
 
 // number returns a value of the first row, or 0.
@@ -173,9 +173,9 @@ func (c *Conn) readAll(answers *pgconn.MultiResultReader) (all []Result, err err
 			return all, err
 		}
 		if !tag.Select() {
-			r.changed = tag.RowsAffected()
+			r.Changed = tag.RowsAffected()
 		}
-		c.changed = c.changed || r.changed > 0
+		c.changed = c.changed || r.Changed > 0
 		all = append(all, r)
 	}
 	return all, answers.Close()

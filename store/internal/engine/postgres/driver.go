@@ -69,7 +69,7 @@ func (c driverConn) ExecContext(ctx context.Context, text string, args []driver.
 		return nil, driver.ErrSkip
 	}
 	r, err := c.script(ctx, text)
-	return driver.RowsAffected(r.changed), err
+	return driver.RowsAffected(r.Changed), err
 }
 
 // driverStmt is prepared at its first use, when the types of its arguments are known.
@@ -85,7 +85,7 @@ func (driverStmt) Query([]driver.Value) (driver.Rows, error)  { return nil, erro
 
 func (s driverStmt) ExecContext(ctx context.Context, args []driver.NamedValue) (driver.Result, error) {
 	r, err := s.run(ctx, args)
-	return driver.RowsAffected(r.changed), err
+	return driver.RowsAffected(r.Changed), err
 }
 
 func (s driverStmt) QueryContext(ctx context.Context, args []driver.NamedValue) (driver.Rows, error) {

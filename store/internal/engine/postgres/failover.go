@@ -142,7 +142,7 @@ func (s *Server) TrimCommits(ctx context.Context) error {
 	const sqlTrim = `DELETE FROM commits WHERE id < least((SELECT min(id) FROM commits) + 10000, (` + sqlNewest + `) - $1)`
 	for {
 		all, err := s.aside.first(ctx, Statement{sqlTrim, []any{remembered}})
-		if err != nil || all[0].changed == 0 {
+		if err != nil || all[0].Changed == 0 {
 			return err
 		}
 	}
