@@ -31,7 +31,10 @@ const (
 	lastIndexed    = `coalesce((SELECT last_order FROM index_cursor WHERE id = 1), 0)`
 	sqlIndexCursor = `SELECT ` + lastIndexed + `, coalesce((SELECT max(rowid) FROM orders), 0)`
 	sqlStaleOrders = `SELECT DISTINCT w.number FROM index_open AS w LEFT JOIN outbox AS t ON t.id = w.ticket_id
-	WHERE t.id IS NULL OR w.phase <> ` + ticketPhase + ` ORDER BY w.number LIMIT $1`
+	WHERE ` + unlessPending + `(t.id IS NULL OR w.phase <> ` + ticketPhase + `) ORDER BY w.number LIMIT $1`
+	// Tickets that still wait are told by outbox_pending and outbox_accepted, which spares a page of the outbox for each.
+	unlessPending = `(w.phase <> 'pending' OR w.ticket_id NOT IN (SELECT id FROM outbox WHERE status = 'pending')
+	OR w.ticket_id IN (SELECT id FROM outbox INDEXED BY outbox_accepted WHERE accepted_at IS NOT NULL)) AND `
 )
 
 // IndexBacklog reads the backlog. That costs a look-up for each open ticket.

@@ -30,14 +30,16 @@ type segmentRead struct {
 
 func anyTerm(ranges ...termRange) *condition { return &condition{ranges, "", map[int64]segmentRead{}} }
 
+func (c *condition) many() bool { return len(c.ranges) > 3 }
+
 func (c *condition) holds(terms []string) bool {
 	return slices.ContainsFunc(c.ranges, func(r termRange) bool {
 		return slices.ContainsFunc(terms, func(term string) bool { return r.from <= term && term <= r.to && strings.Contains(term, c.suffix) })
 	})
 }
 
-// The effort after which a walk ends, in rows of index_terms, and that of a statement's bind.
-const walkEffort, bindEffort = 40_000, 2
+// The effort after which a walk ends, in rows of index_terms, and that of a seek in it.
+const walkEffort, seekEffort = 40_000, 8
 
 // indexReader finds orders in the index and its backlog.
 type indexReader struct {
@@ -66,11 +68,12 @@ func (r *indexReader) backlogTerms(segment int64) map[int64][]string {
 	return r.terms[segment]
 }
 
-const sqlTermBits = `SELECT block, bits FROM index_terms WHERE segment = $1 AND term BETWEEN $2 AND $3 AND term LIKE '%' || $4 || '%'`
+const sqlTermBits = `SELECT block, bits FROM index_terms WHERE segment = $1 AND term BETWEEN $2 AND $3 AND ($4 = '' OR term LIKE '%' || $4 || '%')`
 
 const (
 	exactAtOnce  = 8
-	sqlExactBits = `SELECT block, bits FROM index_terms WHERE segment = $1 AND term IN ($2, $3, $4, $5, $6, $7, $8, $9)`
+	sqlExactBits = `SELECT block, bits FROM (VALUES ($2), ($3), ($4), ($5), ($6), ($7), ($8), ($9)) AS wanted
+	CROSS JOIN index_terms WHERE segment = $1 AND term = wanted.column1` // IN would make a temporary table each time
 )
 
 // statements yields the queries for a segment. The many exact terms of a common name share theirs.
@@ -78,7 +81,7 @@ func (c *condition) statements(segment int64) iter.Seq2[string, []any] {
 	return func(yield func(string, []any) bool) {
 		var exact []any
 		for _, r := range c.ranges {
-			if len(c.ranges) > 3 && r.from == r.to && strings.Contains(r.from, c.suffix) {
+			if c.many() && r.from == r.to && strings.Contains(r.from, c.suffix) {
 				exact = append(exact, r.from)
 			} else if !yield(sqlTermBits, []any{segment, r.from, r.to, c.suffix}) {
 				return
@@ -101,7 +104,9 @@ func (r *indexReader) bits(c *condition, segment int64) (*orderBits, error) {
 	all, before := new(orderBits), r.effort
 	for text, args := range c.statements(segment) {
 		var block, bits int64
-		r.effort += bindEffort * len(args)
+		if r.effort += seekEffort; text == sqlExactBits {
+			r.effort += (exactAtOnce - 1) * seekEffort
+		}
 		err := r.tx.each(text, args, func(scan func(...any) error) error {
 			err := scan(&block, &bits)
 			all[block&(segmentBlocks-1)] |= bits
@@ -122,7 +127,8 @@ func (r *indexReader) bits(c *condition, segment int64) (*orderBits, error) {
 	return all, nil
 }
 
-// common is bits for all conditions. One that leaves no order moves to the front, since it may spare the next segment the others.
+// common is bits for all conditions. One that leaves no order moves to the front, since it may spare the next
+// segment the others. The many terms of a common name cost too much for that.
 func (r *indexReader) common(conditions []*condition, segment int64) (all orderBits, err error) {
 	for i, c := range conditions {
 		bits, err := r.bits(c, segment)
@@ -136,8 +142,10 @@ func (r *indexReader) common(conditions []*condition, segment int64) (all orderB
 			all[block] &= bits[block]
 		}
 		if all == (orderBits{}) {
-			copy(conditions[1:], conditions[:i])
-			conditions[0] = c
+			if !c.many() {
+				copy(conditions[1:], conditions[:i])
+				conditions[0] = c
+			}
 			break
 		}
 	}
@@ -151,6 +159,7 @@ const toOlder, toNewer = -1, 1
 // to go on from. That is also so when the walk has become too long.
 func (r *indexReader) walk(conditions []*condition, beyond, direction int64, limit int) (numbers []int64, next int64, err error) {
 	r.effort = 0
+	slices.SortStableFunc(conditions, func(a, b *condition) int { return len(a.ranges) - len(b.ranges) })
 	for n := beyond + direction; n > 0 && n <= r.Newest; {
 		if r.effort > walkEffort {
 			return numbers, n - direction, nil

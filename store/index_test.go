@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"regexp"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -272,10 +273,11 @@ func TestIndexPlans(t *testing.T) {
 	pgtest.FileOnly(t, "SQLite's plans")
 	t.Parallel()
 	db := openNew(t)
+	bounded := regexp.MustCompile(`^SCAN (w|wanted)$|json_each|VALUES|CONSTANT|INDEX outbox_(pending|accepted)$`) // by the open tickets, or the arguments
 	for _, text := range []string{sqlSummaries, sqlSummaryTickets, sqlWithLessDebt, sqlPrunedRefunds, sqlTakenBackAt, sqlTwins, sqlWithinWindow, sqlStaleOrders, sqlStaleOrder,
 		sqlStaleTicket, sqlOrdersAfter, sqlOrdersBefore, sqlLinesSize, sqlIndexedState, sqlIndexedRefunds, sqlSumTotals, sqlTermBits, sqlExactBits, sqlOrderAmounts} {
 		for step := range strings.SplitSeq(plan(t, db, text), " | ") {
-			if strings.HasPrefix(step, "SCAN") && step != "SCAN w" && !strings.Contains(step, "json_each") || strings.Contains(step, "AUTOMATIC") ||
+			if strings.HasPrefix(step, "SCAN") && !bounded.MatchString(step) || strings.Contains(step, "AUTOMATIC") ||
 				strings.HasSuffix(step, "(rowid<?)") || strings.HasSuffix(step, "(segment=?)") || strings.HasSuffix(step, "(span=?)") {
 				t.Errorf("%s:\n%s", step, text)
 			}

@@ -214,7 +214,7 @@ func (l *listing) readTotals() error {
 }
 
 const (
-	mostSummed      = 2000
+	mostSummed      = 1000
 	sqlOrderAmounts = `SELECT amount, currency, unpaid = 1 AND decision = 'refund' FROM orders WHERE rowid IN (SELECT value FROM json_each($1))`
 )
 

@@ -14,6 +14,7 @@ var secondTexts = []string{
 	`body = X''`, `body = ''`,
 	`UPDATE OR IGNORE outbox`, `UPDATE outbox`, // no client can switch the checks off there
 	`effect_type <> '' AND effect_type = $2`, `length(effect_type) > 0 AND effect_type = $2`, // the condition of outbox_effect_type
+	unlessPending, ``, // beyond work_mem, NOT IN would scan its list for each row
 	formerID, `coalesce(` + formerID + `, nextval('outbox_id_seq'))`,
 
 	// A claim begins at its type's row in queue_floors.
