@@ -222,16 +222,3 @@ func (s *OrderSummary) addRefund(t summaryTicket, outcome string) {
 	}
 	s.Refunds = append(s.Refunds, r)
 }
-
-// article is one of an order's line_items.
-type article struct {
-	SKU      string      `json:"sku"`
-	Quantity json.Number `json:"quantity"`
-}
-
-// articles lists an order's lines by SKU; none if they can't be read.
-func (o Order) articles() (all []article) {
-	_ = json.Unmarshal(o.LineItems, &all)
-	slices.SortFunc(all, func(a, b article) int { return cmp.Compare(a.SKU, b.SKU) })
-	return all
-}

@@ -27,14 +27,29 @@ func NewSink(w io.Writer) *Sink {
 	s := &Sink{lines: make(chan []byte, sinkLines), done: make(chan struct{})}
 	go func() {
 		defer close(s.done)
+		var gathered []byte
 		for line := range s.lines {
-			_, _ = w.Write(line) // a reader that has gone loses only what it would have read
-			if n := s.dropped.Swap(0); n > 0 {
-				_, _ = fmt.Fprintf(w, "comanda: %d lines of this log were dropped: nobody read it\n", n)
+			if len(gathered) > 0 && len(gathered)+len(line) > pipeBuf {
+				gathered = s.flush(w, gathered)
+			}
+			if gathered = append(gathered, line...); len(s.lines) == 0 {
+				gathered = s.flush(w, gathered)
 			}
 		}
 	}()
 	return s
+}
+
+// Queued lines share a write of at most pipeBuf bytes, which Linux does not mix with those of other processes.
+const pipeBuf = 4096
+
+// flush writes lines, and returns their emptied buffer.
+func (s *Sink) flush(w io.Writer, lines []byte) []byte {
+	_, _ = w.Write(lines) // a reader that has gone loses only what it would have read
+	if n := s.dropped.Swap(0); n > 0 {
+		_, _ = fmt.Fprintf(w, "comanda: %d lines of this log were dropped: nobody read it\n", n)
+	}
+	return lines[:0]
 }
 
 // Write takes a copy and returns at once. It never fails; after Close nothing is taken.

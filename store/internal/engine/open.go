@@ -208,6 +208,7 @@ func (db *DB) connect(ctx context.Context) error {
 		return db.openError(err)
 	}
 	db.writer = w
+	w.growLookaside()
 	if err := CheckNotClosed(ctx, w.sql, db.path); err != nil {
 		return err
 	}

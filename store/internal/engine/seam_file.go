@@ -143,3 +143,13 @@ func (c *conn) interrupt() {
 func (db onFile) ownReader(ctx context.Context) (*sql.Conn, func() error, error) {
 	return db.aside(ctx, readerDSN(db.path, db.opt.BusyTimeout))
 }
+
+// growLookaside gives a new connection room for its small allocations (https://sqlite.org/malloc.html#lookaside). Prepared
+// statements fill the default, and each value of each row then goes through the driver's one allocator and its lock.
+func (c *conn) growLookaside() {
+	const slotBytes, slots = 1200, 400
+	tls, args := libc.NewTLS(), libc.NewVaList(uintptr(0), int32(slotBytes), int32(slots))
+	defer tls.Close()
+	defer libc.Xfree(tls, args)
+	sqlitelib.Xsqlite3_db_config(tls, c.handle, sqlitelib.SQLITE_DBCONFIG_LOOKASIDE, args) // a refusal costs only speed
+}
