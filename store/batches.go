@@ -13,8 +13,8 @@ const (
 	batchSteps = 200
 )
 
-// pace sets the rests of a long job. The zero value takes no notice of orders.
-type pace struct {
+// courtesy sets the rests of a long job. The zero value takes no notice of orders.
+type courtesy struct {
 	patience time.Duration // how long the job will still give way to orders; a busy shop must not hold it up for ever
 	newest   int64         // the rowid of the last order at the previous rest
 }
@@ -22,10 +22,13 @@ type pace struct {
 // An order that meets a batch waits however short that is, so a job gives way by making its batches rare.
 const restForOrders = 2 * time.Second
 
+// A read holds no lock, but takes a core.
+const restAfterRead = 5 * time.Millisecond
+
 const sqlNewestOrder = `SELECT coalesce(max(rowid), 0) FROM orders`
 
 // rest pauses for d, or for restForOrders if any process has taken an order since the previous rest began.
-func (db *DB) rest(ctx context.Context, p *pace, d time.Duration) error {
+func (db *DB) rest(ctx context.Context, p *courtesy, d time.Duration) error {
 	if p.patience > 0 {
 		newest, err := db.number(ctx, sqlNewestOrder)
 		if err != nil {
@@ -45,7 +48,7 @@ func (db *DB) rest(ctx context.Context, p *pace, d time.Duration) error {
 
 // inBatches calls step with 0, 1, 2 and on until it reports no more, in short transactions. It rests at least as long as each
 // took. A step may run more than once.
-func (db *DB) inBatches(ctx context.Context, p *pace, step func(tx *Tx, i int) (more bool, err error)) error {
+func (db *DB) inBatches(ctx context.Context, p *courtesy, step func(tx *Tx, i int) (more bool, err error)) error {
 	for done := 0; ; {
 		if err := errors.Join(ctx.Err(), db.Damage()); err != nil {
 			return err

@@ -23,7 +23,7 @@ func TestLongJobGivesWayToOrders(t *testing.T) {
 		path := migratedPath(t)
 		synctest.Test(t, func(t *testing.T) {
 			db, began := open(t, path, Options{Synchronous: "OFF"}), time.Now()
-			noError(t, db.inBatches(t.Context(), &pace{patience: c.patience}, func(tx *Tx, i int) (_ bool, err error) {
+			noError(t, db.inBatches(t.Context(), &courtesy{patience: c.patience}, func(tx *Tx, i int) (_ bool, err error) {
 				if i == 0 || c.orders && i%batchSteps == 0 {
 					_, err = tx.Record(decisionOf(pesos(fmt.Sprint(i), "C", "1.00")))
 				}

@@ -113,7 +113,7 @@ func (db *DB) Forget(ctx context.Context, customer, who string, seal Seal) (Forg
 	}
 	r := ForgetReport{Orders: len(t.orders), Deliveries: len(t.deliveries), Refused: len(t.refused)}
 	for _, checkOnly := range []bool{true, false} {
-		err := db.inBatches(ctx, &pace{}, func(tx *Tx, i int) (bool, error) {
+		err := db.inBatches(ctx, &courtesy{}, func(tx *Tx, i int) (bool, error) {
 			switch {
 			case i < r.Orders:
 				return true, tx.forgetOrder(t.orders[i], t.spellings, seal, checkOnly)

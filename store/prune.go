@@ -20,7 +20,7 @@ type Pruning struct {
 	GiveWay    time.Duration // for how long in all the run slows down while orders come
 
 	bodies, tickets Horizon
-	pace            *pace
+	courtesy        *courtesy
 }
 
 // PruneGivesWay is the usual Pruning.GiveWay.
@@ -67,14 +67,17 @@ func (db *DB) Prune(ctx context.Context, p Pruning) (r PruneReport, err error) {
 	if p.tickets, err = db.horizonOf(ctx, p.TicketsDays, p.TrustClock); err != nil {
 		return r, err
 	}
-	p.pace = &pace{patience: p.GiveWay}
+	p.courtesy = &courtesy{patience: p.GiveWay}
 	r.UncountedDays = max(0, p.bodies.jumped, p.tickets.jumped) / dayMS
 	if r.BytesBefore, err = db.bytes(ctx); err != nil {
 		return r, err
 	}
 	r.BytesAfter = r.BytesBefore
 	err = db.bySlice(ctx, sqlOrderSlice, sqlPrunable, []any{p.bodies.youngSeq, p.tickets.youngSeq}, func(orders []string) error {
-		if err := db.rest(ctx, p.pace, 0); err != nil || len(orders) == 0 {
+		if len(orders) == 0 { // the years that are pruned already must not use the patience up
+			return db.rest(ctx, &courtesy{}, min(p.GiveWay, restAfterRead))
+		}
+		if err := db.rest(ctx, p.courtesy, 0); err != nil {
 			return err
 		}
 		return db.pruneOrders(ctx, p, orders, &r)
@@ -87,7 +90,7 @@ func (db *DB) Prune(ctx context.Context, p Pruning) (r PruneReport, err error) {
 		return err
 	})
 	if err == nil {
-		err = db.shrink(ctx, p.pace)
+		err = db.shrink(ctx, p.courtesy)
 	}
 	if err == nil || errors.Is(err, errLitestreamReads) { // Litestream's own checkpoint shrinks the file
 		r.BytesAfter, err = db.bytes(ctx)
@@ -123,7 +126,7 @@ const sqlShiftActivity = `UPDATE activity SET effects = effects - $1 WHERE $1 <>
 
 func (db *DB) pruneOrders(ctx context.Context, p Pruning, orders []string, r *PruneReport) error {
 	each := make([]PruneReport, len(orders))
-	err := db.inBatches(ctx, p.pace, func(tx *Tx, i int) (more bool, err error) {
+	err := db.inBatches(ctx, p.courtesy, func(tx *Tx, i int) (more bool, err error) {
 		if each[i], err = tx.pruneIfOld(p, orders[i]); err != nil {
 			return false, fmt.Errorf("prune order %s: %w", orders[i], err)
 		}

@@ -28,15 +28,15 @@ func (db *DB) wipe(ctx context.Context) error {
 	page := func(tx *Tx, i int) (bool, error) { return tx.sql.WipePage(int64(i) + 1) }
 	// Free pages go first, or an order might take one into use behind the wipe. They go again for those freed meanwhile.
 	for _, step := range []func(*Tx, int) (bool, error){(*Tx).dropFreePages, page} {
-		if err := db.inBatches(ctx, &pace{}, step); err != nil {
+		if err := db.inBatches(ctx, &courtesy{}, step); err != nil {
 			return fmt.Errorf("the rows are deleted, and their bytes not yet overwritten: %w", err)
 		}
 	}
-	return db.shrink(ctx, &pace{})
+	return db.shrink(ctx, &courtesy{})
 }
 
 // shrink gives free pages back to the filesystem, and empties the -wal.
-func (db *DB) shrink(ctx context.Context, p *pace) error {
+func (db *DB) shrink(ctx context.Context, p *courtesy) error {
 	if db.OnServer() { // autovacuum frees the room
 		return nil
 	}
