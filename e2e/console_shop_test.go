@@ -4,10 +4,13 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"os/exec"
 	"regexp"
 	"strconv"
 	"testing"
 	"time"
+
+	"comanda/store"
 
 	"github.com/chromedp/cdproto/page"
 	"github.com/chromedp/chromedp"
@@ -42,6 +45,9 @@ var shopPages = []struct{ name, path, first string }{
 	{"customer", "/customers/CUS-13", ".lead"},
 	{"import", "/credit/import", "h1"},
 	{"reconcile", "/reconcile", "input[type=file]"},
+	{"paid", "/credit/slip?id=R-7", "#print"},
+	{"centre", "/centre", "h1"},
+	{"branches", "/centre/orders", "h1"},
 	{"settings", "/settings", "h2"},
 	{"source", "/settings/edit?kind=source&preset=shopify@1", "h1"},
 	{"gateway", "/settings/edit?kind=refund&name=refund", "h1"},
@@ -53,6 +59,7 @@ func TestShopPages(t *testing.T) {
 	b := newBrowser(t)
 	shop, base := sampleShop(t)
 	must(shop.client.order(t.Context(), base, orderBody("EVT-AGAIN", "ORD-3034", sampleAccount, "14500.00", line{"CF-ARA-500", 80})))(t)
+	addPaymentAndBox(t, shop)
 	for _, l := range []screen{{"phone", 320, 568, "light", "es-MX"}, {"dark", 1200, 900, "dark", "en-GB"}} {
 		b.lookLike(t, l)
 		for _, p := range shopPages {
@@ -70,6 +77,20 @@ func TestShopPages(t *testing.T) {
 		b.looksRight(t, l, "shop-menu")
 	}
 	b.stayedHome(t, base)
+}
+
+func addPaymentAndBox(t *testing.T, shop *proof) {
+	pay := exec.Command(shop.exe, "credit", "pay", sampleAccount, "10", "MXN", "--id", "R-7", "--db", shop.file)
+	pay.Env = scrubbed()
+	must(pay.Output())(t)
+	db := must(store.Open(t.Context(), shop.file, store.Options{MustExist: true}))(t)
+	defer db.Close()
+	must(0, db.Update(t.Context(), func(tx *store.Tx) error {
+		_, _ = tx.AddBox("norte", [32]byte{1}, "test") // the report fails without it
+		_, err := tx.RecordReport([32]byte{1}, store.BoxReport{Key: "k", Number: 1, Orders: []store.ReportedOrder{
+			{OrderID: "ORD-1", Amount: "125409.00", Currency: "MXN", DecidedAt: tx.Now(), State: store.OrderDelivered, Accepted: true}}})
+		return err
+	}))(t)
 }
 
 func (b *browser) inFirstScreen(t *testing.T, l screen, name, selector string) {
