@@ -15,7 +15,7 @@ var errNothingSent = errors.New("nothing was sent")
 // writes the attempt's row, which is on disk when planAndBegin returns nil.
 func (l *lane) planAndBegin(ctx context.Context, j *job) (next step, past store.Past, begun store.Begun, err error) {
 	mayBegin := ctx.Err() == nil
-	begun, err = l.commitBegin(func(tx *store.Tx) (none store.Begun, err error) {
+	begun, err = l.commitBegin(j, func(tx *store.Tx) (none store.Begun, err error) {
 		if past, err = tx.Past(j.ticket, l.remote.Name, l.remote.Address); err != nil {
 			return none, err
 		}
@@ -51,12 +51,12 @@ func (l *lane) withinLimits(tx *store.Tx, j *job) (step, error) {
 func (l *lane) beginLookup(j *job) (store.Begun, error) {
 	b := l.attempt(j, "lookup")
 	b.Letter = store.Letter{Key: l.remote.Client.Key(j.outgoing)} // for a ticket that has none yet
-	return l.commitBegin(func(tx *store.Tx) (store.Begun, error) { return tx.BeginAttempt(b) })
+	return l.commitBegin(j, func(tx *store.Tx) (store.Begun, error) { return tx.BeginAttempt(b) })
 }
 
 // commitBegin runs the transaction that precedes a request. After any error the request must not be sent.
-func (l *lane) commitBegin(begin func(*store.Tx) (store.Begun, error)) (begun store.Begun, err error) {
-	err = l.r.opt.DB.Update(context.Background(), func(tx *store.Tx) (err error) {
+func (l *lane) commitBegin(j *job, begin func(*store.Tx) (store.Begun, error)) (begun store.Begun, err error) {
+	err = l.update(j, func(tx *store.Tx) (err error) {
 		begun, err = begin(tx)
 		return err
 	})

@@ -35,7 +35,7 @@ func (l *lane) laterKeys(ctx context.Context, j *job, present lookupResult) (a l
 func (l *lane) skipKeys(j *job, attempt int64, a lookupResult, keys []string) (e end, more bool, err error) {
 	last := len(keys) - 1
 	detail := a.Detail + "; the target knows the later key " + keys[last]
-	err = l.write(func(tx *store.Tx) (err error) {
+	err = l.write(j, func(tx *store.Tx) (err error) {
 		if err = tx.EndAttempt(store.Ended{ID: attempt, Outcome: string(a.Knowledge), Status: a.Status, Receipt: a.Receipt, Detail: detail}); err == nil {
 			more, err = tx.SkipKeys(j.claim.Token, j.ticket.ID, keys[:last])
 		}

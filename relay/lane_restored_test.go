@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/pglab"
 	"comanda/store/pgtest"
 	"comanda/store/testrun"
 )
@@ -109,5 +110,33 @@ func TestRestoredTicketIsNeverSentBlindly(t *testing.T) {
 			s.passes(3, time.Hour)
 			s.want(want, "")
 		})
+	}
+}
+
+// During a send a standby takes over. It has the claim, or has given the ticket's id to another order.
+func TestReplyFromBeforeAFailover(t *testing.T) {
+	pgtest.Long(t)
+	for _, meanwhile := range []string{`SELECT 1`, `DELETE FROM attempts; DELETE FROM outbox;
+		INSERT INTO outbox (id, aggregate_id, effect_type, payload, idempotency_key) VALUES (1, 'other', 'test', '{}', 'test:other')`} {
+		url, g := pgtest.URL(t), newGateway()
+		db, err := store.Open(t.Context(), url, store.Options{Readers: 1, Synchronous: "OFF"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = db.Close() })
+		markReal(t, db, "test")
+		put(t, db, 1)
+		g.set(func(ctx context.Context, l store.Letter) store.Reply {
+			if _, err := pglab.Ask(ctx, url, `CREATE OR REPLACE FUNCTION timeline() RETURNS text RETURN 'next alone'; `+meanwhile); err != nil {
+				t.Error(err)
+			}
+			return g.perform(l)
+		})
+		r := remoteRunner(t, db, remoteOf(g))
+		runOnce(t, r)
+		runOnce(t, r)
+		if got := ticket(t, db, 1); got.Status != "review" || len(g.sent) != 1 {
+			t.Errorf("%s is %s after the sends %q: %s", got.Key, got.Status, g.sent, got.Detail)
+		}
 	}
 }

@@ -1,6 +1,7 @@
 package relay
 
 import (
+	"errors"
 	"fmt"
 	"time"
 
@@ -16,7 +17,7 @@ func (l *lane) settle(j *job, past store.Past, attempt int64, reply store.Reply,
 	var v verdict
 	var ended store.Ended
 	var reach store.Reach
-	err = l.writeEvidence(func(tx *store.Tx) (err error) {
+	err = l.writeEvidence(j, func(tx *store.Tx) (err error) {
 		if reach, err = l.noteContact(tx, contact, interrupted); err != nil {
 			return err
 		}
@@ -40,8 +41,11 @@ func (l *lane) settle(j *job, past store.Past, attempt int64, reply store.Reply,
 		l.logReach(reach, reply.Detail)
 		l.logTarget(v)
 	}
+	if errors.Is(err, errOutlived) {
+		return e, fmt.Errorf("its send ended as %q, receipt %q: %w", reply.Evidence, reply.Receipt, err)
+	}
 	if store.IsRowFault(err) && ended.ID != 0 { // the reply alone may still be written, and spares the next try a send
-		_ = l.writeEvidence(func(tx *store.Tx) error { return tx.EndAttempt(ended) })
+		_ = l.writeEvidence(j, func(tx *store.Tx) error { return tx.EndAttempt(ended) })
 		err = fmt.Errorf("its send ended as %q: %w", ended.Outcome, err)
 	}
 	return e, err
@@ -59,7 +63,7 @@ func applyNews(tx *store.Tx, j *job) error {
 // against the ticket only while other requests get through.
 func (l *lane) settleUnprepared(j *job, reply store.Reply, interrupted bool) (e end, err error) {
 	var reach store.Reach
-	err = l.write(func(tx *store.Tx) (err error) {
+	err = l.write(j, func(tx *store.Tx) (err error) {
 		if reach, err = l.noteContact(tx, store.Contact{Missed: reply.Unreachable, NotYet: reply.Evidence == store.NotYet}, interrupted); err != nil {
 			return err
 		}

@@ -81,7 +81,7 @@ func (l *lane) load(j *job) error {
 	if !needed {
 		return nil
 	}
-	return l.write(func(tx *store.Tx) error {
+	return l.write(j, func(tx *store.Tx) error {
 		if err := first(tx); err != nil {
 			return err
 		}
@@ -146,7 +146,7 @@ const clockPoll = 10 * time.Second
 
 // postpone puts a ticket back without a request.
 func (l *lane) postpone(j *job, next step, past store.Past) (e end, err error) {
-	err = l.write(func(tx *store.Tx) (err error) {
+	err = l.write(j, func(tx *store.Tx) (err error) {
 		if next.do == stepAwait {
 			e, err = l.await(tx, j, past, "")
 		} else {
@@ -169,7 +169,7 @@ func (l *lane) send(ctx context.Context, letter store.Letter) store.Reply {
 
 // remember settles a ticket whose effect is known to have happened without another send.
 func (l *lane) remember(j *job, why string) (e end, err error) {
-	err = l.write(func(tx *store.Tx) (err error) {
+	err = l.write(j, func(tx *store.Tx) (err error) {
 		e, err = l.closeAndRemember(tx, j)
 		return err
 	})
@@ -188,7 +188,7 @@ func (l *lane) parkAs(j job, outcome, why string) end {
 }
 
 func (l *lane) toReview(j job, why string, park func(*store.Tx) (bool, error)) (e end) {
-	err := l.write(func(tx *store.Tx) error {
+	err := l.write(&j, func(tx *store.Tx) error {
 		ours, err := park(tx)
 		e = end{orLost(ours, review), why}
 		return err
@@ -201,30 +201,11 @@ func (l *lane) toReview(j job, why string, park func(*store.Tx) (bool, error)) (
 
 // release gives the ticket back untouched.
 func (l *lane) release(j *job) (end, error) {
-	err := l.write(func(tx *store.Tx) error {
+	err := l.write(j, func(tx *store.Tx) error {
 		_, err := tx.Release(j.claim.Token, []int64{j.ticket.ID})
 		return err
 	})
 	return end{outcome: released}, err
-}
-
-// evidenceFor is how long the relay tries to record a reply. It is long because the reply exists in memory only.
-const evidenceFor = 10 * time.Minute
-
-func (l *lane) writeEvidence(fn func(*store.Tx) error) error { return l.writeWithin(evidenceFor, fn) }
-
-func (l *lane) write(fn func(*store.Tx) error) error { return l.writeWithin(settleFor, fn) }
-
-// writeWithin retries for d while the file can't be written. A send whose reply is never recorded counts as unknown.
-func (l *lane) writeWithin(d time.Duration, fn func(*store.Tx) error) error {
-	giveUp := time.Now().Add(d)
-	for again := settleAgain; ; again = min(2*again, settleSlowest) {
-		err := l.r.opt.DB.Update(context.Background(), fn)
-		if err == nil || !fileUnavailable(err) || time.Now().After(giveUp) {
-			return err
-		}
-		time.Sleep(again)
-	}
 }
 
 // report logs one line a ticket and counts it.

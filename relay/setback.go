@@ -41,6 +41,9 @@ func (r *Runner) setBackIgnored(token string, settled []settlement) {
 // orSetBack passes on the end of a job, unless the file has refused or ignored one of its writes: then it sets the
 // ticket back.
 func (l *lane) orSetBack(j job, e end, err error) (end, error) {
+	if errors.Is(err, errOutlived) {
+		return end{outcome: string(store.Lost)}, err
+	}
 	cause := err
 	if err == nil && (e.outcome == string(store.Lost) || e.outcome == string(store.TooLate)) {
 		cause = store.ErrIgnored

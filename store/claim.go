@@ -8,6 +8,8 @@ import (
 	"os"
 	"slices"
 	"time"
+
+	"comanda/store/internal/engine/postgres"
 )
 
 // The rules of a claim that are not settings.
@@ -51,6 +53,8 @@ type Claim struct {
 	until time.Time // on Go's clock, which stops while the machine is suspended; Left corrects for that
 	made  reading
 	boot  BootClock
+
+	timeline postgres.Timeline // see Outlived
 }
 
 // Left is how much of the lease is left, by Go's clock and by the time since boot, whichever is further.
@@ -128,7 +132,7 @@ func (tx *Tx) claimSince(r ClaimRequest, made reading) (Claim, error) {
 }
 
 func (tx *Tx) claim(r ClaimRequest) (Claim, error) {
-	c := Claim{Token: r.Token}
+	c := Claim{Token: r.Token, timeline: tx.timeline()}
 	if err := tx.notePass(r.Holder, os.Getpid()); err != nil {
 		return c, err
 	}

@@ -64,12 +64,12 @@ func (db *DB) checkReplication(ctx context.Context) []Check {
 		switch c.Answer = "synchronous"; {
 		case !waits && connected+absent == 0:
 			c.Answer, c.Detail = "no standby", "with this server's disk all orders since the last backup would be lost"
-		case !waits:
+		case !waits && connected > 0:
 			c.Level, c.Answer, c.Detail = LevelWarning, "not synchronous", "a failover can lose acknowledged orders: set synchronous_standby_names"
-		case synchronous+hidden == 0:
-			c.Level, c.Answer, c.Detail = LevelWrong, "no synchronous standby is connected", "every commit waits, and orders get 503: start the standby, or change synchronous_standby_names"
+		case waits && synchronous+hidden == 0:
+			c.Level, c.Answer, c.Detail = LevelWrong, "no synchronous standby is connected", "every commit waits, and orders get 503: start the standby, or change synchronous_standby_names and do not promote it before it has caught up"
 		case absent > 0:
-			c.Level, c.Detail = LevelWarning, "an unused replication slot fills the server's disk: start its standby, or drop the slot"
+			c.Level, c.Answer, c.Detail = LevelWarning, "a standby is away", "an unused replication slot fills the server's disk: start its standby, or drop the slot"
 		case hidden > 0:
 			c.Detail = "grant this role pg_read_all_stats to see whether a connected standby is the synchronous one"
 		}

@@ -84,7 +84,8 @@ func (tx *Tx) beginEpoch(cause string, knownAt int64, who string) (doubted int, 
 const sqlCatchUp = `UPDATE epochs SET caught_up_at = $1, caught_up_seq = $2, began_at = CASE WHEN began_at < known_at OR synchronised = 0 THEN $1 ELSE began_at END
 	WHERE caught_up_seq IS NULL`
 
-const sqlAwaitsStart = `SELECT 1 FROM epochs WHERE caught_up_seq IS NULL AND ` + awaitsStart
+// The second case is an epoch that this very transaction has begun, as the first after a failover.
+const sqlAwaitsStart = `SELECT 1 FROM epochs WHERE caught_up_seq IS NULL AND (` + awaitsStart + ` OR seq > (SELECT value FROM sequence))`
 
 // EarlyCatchUp is the cost of catching up too early.
 const EarlyCatchUp = "an old order without a time that is repeated after --caught-up counts as new, and its refund may go out twice"
@@ -95,7 +96,7 @@ func (tx *Tx) CatchUp(who string) (bool, error) {
 	if early, err := tx.find(sqlAwaitsStart, nil, new(int64)); err != nil {
 		return false, err
 	} else if early {
-		return false, engine.Refuse("this file has not been started on its own machine since it was restored or adopted: start comanda (on a new machine with --adopt), "+
+		return false, engine.Refuse("this file has not been started on its own machine since it was restored, adopted or taken over: start comanda (on a new machine with --adopt), "+
 			"and have the senders repeat their old orders first; %s", EarlyCatchUp)
 	}
 	if err := tx.dateEpochs(); err != nil {

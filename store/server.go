@@ -57,6 +57,20 @@ func (tx *Tx) afterFailover() error {
 	return err
 }
 
+// timeline is that of a write, and "" on a file.
+func (tx *Tx) timeline() postgres.Timeline {
+	if !tx.db.OnServer() {
+		return ""
+	}
+	return tx.db.server().Writer.Timeline
+}
+
+// Outlived reports, in a write, whether a claim was made before a failover that may have lost commits. The ids of its
+// tickets and attempts may then belong to others.
+func (tx *Tx) Outlived(c Claim) bool {
+	return tx.timeline().PromotedSince(c.timeline) && (c.timeline.Alone() || tx.db.failedOver())
+}
+
 // failedOver reports whether a server has lost acknowledged commits, and no operator has accepted that.
 func (db *DB) failedOver() bool { return db.OnServer() && db.server().Trouble().LostCommits > 0 }
 

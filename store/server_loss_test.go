@@ -48,9 +48,12 @@ func TestFailoverBeginsAnEpoch(t *testing.T) {
 		}
 		primary.Kill()
 		noError(t, standby.Promote(t.Context()))
-		for range 2 {
+		for turn := range 2 {
 			heir := open(t, strings.Replace(url, primary.Addr(), standby.Addr(), 1), Options{MustExist: true})
 			wantError(t, heir.Update(t.Context(), func(*Tx) error { return errors.New("rolled back") }), "rolled back")
+			if turn == 0 && epochs > 0 {
+				wantError(t, heir.Update(t.Context(), func(tx *Tx) error { _, err := tx.CatchUp("ana"); return err }), "have the senders repeat")
+			}
 			var doubted int64
 			update(t, heir, func(tx *Tx) error {
 				_, err := tx.find(`SELECT count(*) FROM attempts WHERE `+isPresumed, nil, &doubted)

@@ -98,9 +98,12 @@ func (c *moveCmd) giveUp(s *session, request move.Request) error {
 		return s.json(g)
 	}
 	s.printf("%s is open: start comanda on it\n", s.show(g.From))
+	if g.Epoch {
+		s.printf("that start begins an epoch (see `comanda help backup`)\n")
+	}
 	switch {
-	case g.Epoch:
-		s.printf("that start begins an epoch (see `comanda help backup`); the target must never run again\n")
+	case g.Epoch && !g.Emptied:
+		s.printf("the target must never run again\n")
 	case g.Emptied:
 		s.printf("the target was emptied and stays closed: remove it, or move again\n")
 	default:

@@ -26,25 +26,25 @@ type progress struct {
 }
 
 // sentence is the reason with which a closed side is refused.
-func (m progress) sentence() string {
+func (p progress) sentence() string {
 	const advice = ". Run the same `comanda move` again to finish, or add --give-up"
-	switch m.state {
+	switch p.state {
 	case leaving:
-		return "the shop is moving to " + m.other + advice
+		return "the shop is moving to " + p.other + advice
 	case left:
-		return "the shop has moved to " + m.other + ". Give that as --db"
+		return "the shop has moved to " + p.other + ". Give that as --db"
 	case filling:
-		return "the move from " + m.other + " is not finished" + advice
+		return "the move from " + p.other + " is not finished" + advice
 	}
-	return "the move from " + m.other + " was given up. Give that as --db, or move again"
+	return "the move from " + p.other + " was given up. Give that as --db, or move again"
 }
 
-func (s *side) readProgress(ctx context.Context) (m progress, err error) {
+func (s *side) readProgress(ctx context.Context) (p progress, err error) {
 	names, err := s.tableNames(ctx)
 	if slices.Contains(names, "move_progress") {
-		err = s.scan(ctx, `SELECT state, id, other, born, copied FROM move_progress`, &m.state, &m.id, &m.other, &m.born, &m.copied)
+		err = s.scan(ctx, `SELECT state, id, other, born, copied FROM move_progress`, &p.state, &p.id, &p.other, &p.born, &p.copied)
 	}
-	return m, err
+	return p, err
 }
 
 // step runs fn and writes the next progress in one transaction, unless another move has changed the progress.
@@ -72,11 +72,11 @@ const (
 	sqlProgress = `UPDATE move_progress SET state = $1, id = $2, other = $3, born = $4, copied = $5, sentence = $6`
 )
 
-func (s *side) writeProgress(ctx context.Context, m progress) error {
-	if err := s.fence(ctx, m.state != open); err != nil {
+func (s *side) writeProgress(ctx context.Context, p progress) error {
+	if err := s.fence(ctx, p.state != open); err != nil {
 		return err
 	}
-	if m.state == open {
+	if p.state == open {
 		return s.exec(ctx, `DROP TABLE move_progress`)
 	}
 	if s.progress.state == open {
@@ -84,7 +84,7 @@ func (s *side) writeProgress(ctx context.Context, m progress) error {
 			return err
 		}
 	}
-	return s.exec(ctx, sqlProgress, m.state, m.id, m.other, m.born, m.copied, m.sentence())
+	return s.exec(ctx, sqlProgress, p.state, p.id, p.other, p.born, p.copied, p.sentence())
 }
 
 // closed refuses a side that belongs to another move.

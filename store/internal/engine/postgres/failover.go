@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"sort"
-	"strings"
 	"time"
 )
 
@@ -60,19 +59,6 @@ func (w *Writer) recordLoss(ctx context.Context) (err error) {
 		w.acknowledged, w.compared = w.acknowledged[:kept], w.session
 	}
 	return err
-}
-
-// FollowTimeline records the server's timeline in the open transaction. It reports whether this is the first write since
-// the promotion of a standby for which commits did not wait. Only the processes that made the lost commits can count them,
-// and those may be late or gone.
-func (w *Writer) FollowTimeline(ctx context.Context) (mayLackCommits bool, err error) {
-	was, is := w.timelines[0], w.timelines[1]
-	if was == is {
-		return false, nil
-	}
-	r, err := w.one(ctx, `UPDATE server_state SET timeline = $1 WHERE id = 1 RETURNING origin = tables_origin()`, is)
-	number, alone := strings.CutSuffix(was, " alone")
-	return alone && !strings.HasPrefix(is, number) && r.number(0) == 1, err // a loaded dump gets its own epoch
 }
 
 // compareAtLast looks for the acknowledged commits before this process forgets them, and warns if it can't.

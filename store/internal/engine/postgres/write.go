@@ -18,7 +18,9 @@ type Writer struct {
 	own    int64 // how many rows of commits are this process's
 	away   bool  // see logOutage
 
-	timelines    [2]string // of the last commit, and of this transaction
+	Timeline Timeline // of the open transaction
+	recorded Timeline // of the commit before it
+
 	acknowledged []commit
 	compared     *pgconn.PgConn // the session on which they were last looked for
 }
@@ -82,7 +84,7 @@ func (w *Writer) Begin(ctx context.Context) (Versions, error) {
 		return Versions{}, err
 	}
 	w.compared, w.changed, w.newest = w.session, false, all[2].number(0)
-	w.timelines = [2]string{all[2].text(5), all[2].text(6)}
+	w.recorded, w.Timeline = Timeline(all[2].text(5)), Timeline(all[2].text(6))
 	w.server.trouble.Store(troubleIn(all[3]))
 	w.server.logLoss()
 	return versionsIn(all[1]), nil
