@@ -76,7 +76,7 @@ func (db *DB) inBatches(ctx context.Context, p *courtesy, step func(tx *Tx, i in
 }
 
 // bySlice reads a table in slices of rowids, each in a read of its own, and hands take the texts that a query finds in
-// it, if any. The query has the slice's bounds as $1 and $2, and then args.
+// it, even none. The query has the slice's bounds as $1 and $2, and then args.
 func (db *DB) bySlice(ctx context.Context, slice, query string, args []any, take func([]string) error) error {
 	const rows = 200
 	for from := int64(math.MinInt64); ; {

@@ -111,10 +111,15 @@ func (s *Server) Trouble() Trouble { return *s.trouble.Load() }
 func (s *Server) SetNote(ctx context.Context, sentence string) error {
 	known := s.trouble.Load()
 	all, err := s.aside.first(ctx, Statement{`UPDATE server_state SET damage = $1 WHERE damage <> $1`, []any{sentence}}, Statement{Text: sqlTrouble})
-	if err == nil && !s.trouble.CompareAndSwap(known, troubleIn(all[1])) { // the other reading may have a newer loss, or an older note
-		return s.SetNote(ctx, sentence)
+	if err != nil {
+		return err
 	}
-	return err
+	for next := troubleIn(all[1]); !s.trouble.CompareAndSwap(known, next); {
+		known = s.trouble.Load() // a reading in between may have a newer loss, and an older note
+		*next = *known
+		next.Note = sentence
+	}
+	return nil
 }
 
 // AcceptLoss forgets the lost commits in the open transaction.
