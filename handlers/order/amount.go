@@ -1,59 +1,21 @@
 package order
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"strings"
 
 	"github.com/bojanz/currency"
+
+	"comanda/schema/money"
 )
 
 // maxWholeDigits is how many digits an amount may have before its decimal
-// point. With the four decimals of some currencies that is more than an int64
-// of minor units can hold, so amounts stay text.
+// point.
 const maxWholeDigits = 15
 
-// Amount is an exact, non-negative decimal amount in one currency. Its zero
-// value is 0.
-type Amount struct {
-	text string // with exactly the currency's decimals: "2154.00"
-}
-
-// String returns the amount with exactly the decimals of its currency:
-// "2154.00" for MXN, "5" for JPY.
-func (a Amount) String() string {
-	if a.text == "" {
-		return "0"
-	}
-	return a.text
-}
-
-// IsZero reports whether the amount is 0.
-func (a Amount) IsZero() bool { return a.value() == "0" }
-
-// Cmp compares by value, exactly: -1 if a is less than b, 0 if they are the
-// same number ("5" and "5.00"), 1 if a is more. Currencies are the caller's.
-func (a Amount) Cmp(b Amount) int {
-	aWhole, aPart, _ := strings.Cut(a.value(), ".")
-	bWhole, bPart, _ := strings.Cut(b.value(), ".")
-	// Without leading zeros the longer whole number is the larger one.
-	return cmp.Or(
-		cmp.Compare(len(aWhole), len(bWhole)),
-		strings.Compare(aWhole, bWhole),
-		strings.Compare(aPart, bPart),
-	)
-}
-
-// value returns the shortest text of the number: no decimals that are 0. It
-// stays the same should a currency get other decimals one day.
-func (a Amount) value() string {
-	text := a.String()
-	if strings.Contains(text, ".") {
-		text = strings.TrimSuffix(strings.TrimRight(text, "0"), ".")
-	}
-	return text
-}
+// Amount is an exact amount. One that this package has read is not negative, and has exactly the decimals of its currency.
+type Amount = money.Amount
 
 // ParseAmount reads an amount from its string form, at most 15 digits before
 // the decimal point: "2154", "2154.00", "0.30". Zeros beyond the currency's
@@ -94,7 +56,8 @@ func newAmount(d decimal, code string) (Amount, string) {
 	case d.decimals() > int64(decimals):
 		return Amount{}, fmt.Sprintf("must have no digits beyond the %d decimals of %s", decimals, code)
 	}
-	return Amount{text: d.fixed(int(decimals))}, ""
+	a, _ := money.Parse(d.fixed(int(decimals))) // its digits were counted
+	return a, ""
 }
 
 // isCurrency reports whether code is a currency of today's ISO 4217, in upper

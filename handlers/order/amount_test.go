@@ -8,6 +8,8 @@ import (
 
 	"github.com/bojanz/currency"
 	"pgregory.net/rapid"
+
+	"comanda/schema/money"
 )
 
 func TestAmountsAreExact(t *testing.T) {
@@ -138,7 +140,7 @@ func TestCmpIsByValue(t *testing.T) {
 				t.Fatal(err)
 			}
 			if rapid.Bool().Draw(t, name+" shorter") {
-				a.text = a.value()
+				a = a.Short()
 			}
 			value, _ := new(big.Rat).SetString(text)
 			return a, value
@@ -197,4 +199,12 @@ func FuzzAmount(f *testing.F) {
 			t.Fatalf("ParseAmount(%q, %q) = %q, then %q, %v", text, code, a, again, err)
 		}
 	})
+}
+
+func amountOf(text string) Amount {
+	a, err := money.Parse(text)
+	if err != nil {
+		panic(err)
+	}
+	return a
 }

@@ -24,7 +24,7 @@ func drawOrder(t *rapid.T) *Order {
 	if decimals > 0 {
 		text += "." + rapid.StringMatching(fmt.Sprintf(`[0-9]{%d}`, decimals)).Draw(t, "part")
 	}
-	o.Amount = Amount{text: text}
+	o.Amount = amountOf(text)
 	for _, sku := range rapid.SliceOfNDistinct(id, 1, 4, rapid.ID).Draw(t, "skus") {
 		o.Lines = append(o.Lines, Line{SKU: sku, Quantity: rapid.Int64Range(1, maxQuantity).Draw(t, "quantity")})
 	}
@@ -71,7 +71,7 @@ func spellString(t *rapid.T, text string) string {
 }
 
 func spellAmount(t *rapid.T, a Amount) string {
-	text := rapid.SampledFrom([]string{a.String(), a.value()}).Draw(t, "decimals")
+	text := rapid.SampledFrom([]string{a.String(), a.Short().String()}).Draw(t, "decimals")
 	if zeros := rapid.SampledFrom([]string{"", "0", "000"}).Draw(t, "zeros"); strings.Contains(text, ".") {
 		text += zeros
 	}
@@ -145,7 +145,7 @@ func TestDigestChangesWithEveryValue(t *testing.T) {
 	changes := map[string]func(t *rapid.T, o *Order){
 		"order_id":    func(_ *rapid.T, o *Order) { o.OrderID += " " },
 		"customer_id": func(_ *rapid.T, o *Order) { o.CustomerID = "x" + o.CustomerID },
-		"amount":      func(_ *rapid.T, o *Order) { o.Amount.text = "1" + o.Amount.text },
+		"amount":      func(_ *rapid.T, o *Order) { o.Amount = amountOf("1" + o.Amount.String()) },
 		"currency":    func(_ *rapid.T, o *Order) { o.Currency = "CLP" },
 		"quantity":    func(_ *rapid.T, o *Order) { o.Lines[0].Quantity++ },
 		"sku":         func(_ *rapid.T, o *Order) { o.Lines[0].SKU += "é" + o.Lines[0].SKU + "é" },

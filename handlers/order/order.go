@@ -13,10 +13,11 @@ type Order struct {
 	EventID    string // 1 to 100 code points, as CheckID wants them; so OrderID and CustomerID
 	OrderID    string
 	CustomerID string
-	Amount     Amount // the deposit that a refund would return
+	Amount     Amount // the order's total
 	Currency   string // ISO 4217, upper case
 	Lines      []Line // one per SKU, quantities summed, in order of the SKU's first appearance
-	Unpaid     bool   // the amount is not paid yet: it may go on an account, and is never refunded in money
+	Unpaid     bool   // all of the amount but Deposit is on credit, and is never refunded in money
+	Deposit    Amount // of an unpaid order: the part that is paid, less than Amount
 	RawLines   int    // lines as they were sent, before summing: 1 to 1,000; 0 too for an order that a mapping made
 }
 
@@ -73,7 +74,7 @@ func (o *Order) Digest() [sha256.Size]byte {
 	}
 	form = appendText(form, o.OrderID)
 	form = appendText(form, o.CustomerID)
-	form = appendText(form, o.Amount.value())
+	form = appendText(form, o.Amount.Short().String())
 	form = appendText(form, o.Currency)
 	form = binary.BigEndian.AppendUint64(form, uint64(len(o.Lines)))
 	for _, line := range bySKU(o.Lines) {

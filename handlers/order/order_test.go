@@ -99,7 +99,7 @@ func wantPointers(t testing.TB, body string, want ...string) {
 func TestContractExample(t *testing.T) {
 	want := &Order{
 		EventID: "EVT-1", OrderID: "ORD-2041", CustomerID: "CUS-7",
-		Amount: Amount{text: "2154.00"}, Currency: "MXN",
+		Amount: amountOf("2154.00"), Currency: "MXN",
 		Lines:    []Line{{SKU: "CF-ARA-500", Quantity: 12}},
 		RawLines: 1,
 	}

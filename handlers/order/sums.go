@@ -2,9 +2,6 @@ package order
 
 import (
 	"errors"
-	"fmt"
-	"math/big"
-	"strings"
 
 	"github.com/bojanz/currency"
 )
@@ -45,35 +42,4 @@ func moved(literal string, places int, code string) (Amount, error) {
 func Digits(code string) (digits int, known bool) {
 	n, known := currency.GetDigits(code)
 	return int(n), known
-}
-
-// Add returns the exact sum of two amounts of one currency.
-func (a Amount) Add(b Amount) Amount { return a.combine(b, (*big.Int).Add) }
-
-// Less subtracts an amount of the same currency. The result is never below 0.
-func (a Amount) Less(b Amount) Amount { return a.combine(b, (*big.Int).Sub) }
-
-// combine calculates in minor units. The zero value has no decimals of its own: the other's count.
-func (a Amount) combine(b Amount, with func(z, x, y *big.Int) *big.Int) Amount {
-	places := max(a.places(), b.places())
-	sum := with(new(big.Int), a.minor(places), b.minor(places))
-	if sum.Sign() < 0 {
-		sum.SetInt64(0)
-	}
-	text := fmt.Sprintf("%0*s", places+1, sum.String())
-	if places == 0 {
-		return Amount{text: text}
-	}
-	return Amount{text: text[:len(text)-places] + "." + text[len(text)-places:]}
-}
-
-func (a Amount) places() int {
-	_, part, _ := strings.Cut(a.text, ".")
-	return len(part)
-}
-
-func (a Amount) minor(places int) *big.Int {
-	digits := strings.Replace(a.String(), ".", "", 1) + strings.Repeat("0", places-a.places())
-	n, _ := new(big.Int).SetString(digits, 10)
-	return n
 }

@@ -1,0 +1,17 @@
+package book
+
+import "comanda/schema/money"
+
+// Report is all that a vendor says of an order's or a payment's money in one webhook, list entry or list of refunds.
+// Booking a report again changes nothing.
+type Report struct {
+	// Movements are refunds and chargebacks. The teller fills in Kind, Teller, State, Amount, Currency, At, Lines, Keyless
+	// and the names. One without any name must be of the kind Sum.
+	Movements []Movement
+	Payments  []string      // all names of the one payment that the report is about, such as a charge and its intent
+	Complete  bool          // a shop lists every refund that it has of the order
+	At        int64         // when the order last changed at the vendor; 0 if it does not say
+	Total     *money.Amount // the order's total now, if that may differ from the amount that was paid
+	Ends      Says          // Cancelled, Released or ""
+	AllBack   bool          // all money of the payment has gone back, whatever Movements say
+}

@@ -1,0 +1,3 @@
+package book
+
+type work struct{}

@@ -1,0 +1,167 @@
+package book
+
+import "comanda/schema/money"
+
+// Statement is where an order's money stands. Amounts have the decimals of the order's.
+type Statement struct {
+	OrderID  string       `json:"order_id"`
+	Currency string       `json:"currency"`
+	Amount   money.Amount `json:"amount"`
+	Deposit  money.Amount `json:"deposit"` // paid when an order on credit was decided
+	Paid     money.Amount `json:"paid"`    // money that came in for it
+
+	GivenBack money.Amount `json:"given_back"` // has gone back in any way, Reported and Simulated included
+	Reported  money.Amount `json:"reported"`   // by the shop's word alone
+	Simulated money.Amount `json:"simulated"`  // no money moved
+	UnderWay  money.Amount `json:"under_way"`  // pending at a gateway, open disputes included
+	Outside   money.Amount `json:"outside"`    // of GivenBack and UnderWay: pays no return
+	OffDebt   money.Amount `json:"off_debt"`   // came off the debt, by returns or at the shop
+	Owed      money.Amount `json:"owed_to_customer"`
+	Owes      money.Amount `json:"owed_by_customer"`
+	Waived    money.Amount `json:"given_up"` // is never paid
+	Left      money.Amount `json:"left"`     // can still be promised
+	InDoubt   money.Amount `json:"in_doubt"` // of Left and Owed: may have gone back without a report
+	Beyond    money.Amount `json:"beyond"`   // of Left: was paid beyond the order's new total
+	Overpaid  money.Amount `json:"overpaid"` // has gone back beyond Paid
+
+	Cancelled   bool  `json:"cancelled"`
+	CancelledAt int64 `json:"cancelled_at,omitempty"`
+	Stopped     bool  `json:"stopped"` // no line leaves: it is cancelled, or others have given back all its money
+
+	Returns   []Promised `json:"returns"`
+	Refunds   []Refund   `json:"refunds"`
+	Reduced   []Reduced  `json:"debt_reductions"`
+	Articles  []Article  `json:"line_items"`
+	Questions []Question `json:"questions"`
+
+	work *work
+}
+
+// Promised is a return and how far it is paid.
+type Promised struct {
+	Return
+	Paid     money.Amount `json:"paid"`  // by refunds that are pending, done or reported
+	Lacks    money.Amount `json:"lacks"` // neither paid nor handed to a return that completes this one
+	TicketID int64        `json:"ticket_id"`
+	Status   string       `json:"status"` // its ticket's; "" if it has none, or a pruned one
+
+	// Simulated says that no money moved for it, and that it was not paid for real since.
+	Simulated bool `json:"simulated"`
+
+	ticket Ticket
+}
+
+// Origin is who made a refund.
+type Origin string
+
+// The origins.
+const (
+	Ours      Origin = "comanda"
+	Elsewhere Origin = "outside"  // a gateway or a person vouches for it
+	ShopsWord Origin = "reported" // only a shop's record tells of it
+)
+
+// Flaw is why a refund's amount can't be counted as it was reported.
+type Flaw string
+
+// The flaws. A refund with TwoAmounts counts with its first; the others count as nothing.
+const (
+	Unreadable    Flaw = "unreadable"
+	OtherCurrency Flaw = "other_currency"
+	Zero          Flaw = "zero"
+	TwoAmounts    Flaw = "two_amounts"
+)
+
+// Refund is money that went back once, with all its reports.
+type Refund struct {
+	ID        int64        `json:"id"`   // the Seq of its first movement; acts name it so
+	Kind      Kind         `json:"kind"` // Refunded or Chargeback
+	Origin    Origin       `json:"origin"`
+	Way       Way          `json:"way"`
+	State     Progress     `json:"state"`
+	Amount    money.Amount `json:"amount"`
+	Counts    bool         `json:"counts"` // false if it has failed, was struck, or was simulated and has been paid for real
+	Struck    bool         `json:"struck"`
+	Flaw      Flaw         `json:"flaw,omitempty"`
+	Reference string       `json:"reference"` // the gateway's id, or else the shop's, or ""
+	At        int64        `json:"at"`        // when it was done, or else first known
+	Pays      []string     `json:"pays"`      // keys of returns
+	Joined    []int64      `json:"joined"`    // the records that were joined with it by amount or by a person, and can be parted
+	OrderID   string       `json:"order_id"`  // not the stated order's, if that only shares its payment
+	Carried   bool         `json:"-"`         // it was known before an upgrade
+	Movements []Movement   `json:"movements"`
+}
+
+// Reduced is an amount that came off an order's debt.
+type Reduced struct {
+	Amount money.Amount `json:"amount"`
+	At     int64        `json:"at"`
+	Return string       `json:"return,omitempty"` // "" if the shop took it off
+}
+
+// Article is a line of the order, and how much of it has come back.
+type Article struct {
+	SKU      string       `json:"sku"`
+	Quantity money.Amount `json:"quantity"`
+	Back     money.Amount `json:"given_back"`
+	PutBack  money.Amount `json:"put_back"` // returns to the stock, or has
+	Left     money.Amount `json:"left"`
+}
+
+// Topic is the kind of a question.
+type Topic string
+
+// The topics that park the ticket of Question.Return.
+const (
+	AskInstead   Topic = "instead"   // Was the refund Refund, of Amount, made in place of ours?
+	AskDoubt     Topic = "doubt"     // Amount may have gone back without a report. Is ours to go out?
+	AskUncovered Topic = "uncovered" // The payment covers only Amount of the return.
+	AskHeld      Topic = "held"      // It waits for the reason Hold. Return is "" if only goods wait.
+)
+
+// The other topics.
+const (
+	AskOurs     Topic = "ours"      // An answer was lost. Is the new refund Refund, of the same amount, ours?
+	AskRest     Topic = "rest"      // The return Return, or else the order, lacks Amount, and no ticket will pay it.
+	AskFailed   Topic = "failed"    // The refund Refund, made elsewhere, has failed.
+	AskMissing  Topic = "missing"   // The shop no longer lists its record Refund.
+	AskDispute  Topic = "dispute"   // The customer disputes Amount; it parks the tickets of waiting returns.
+	AskTwice    Topic = "twice"     // The return Return was paid twice, by Amount.
+	AskOverpaid Topic = "overpaid"  // Amount more has gone back than was paid.
+	AskStopped  Topic = "stopped"   // The shop cancelled an accepted order.
+	AskFlawed   Topic = "flawed"    // The refund Refund has a Flaw.
+	AskAccount  Topic = "account"   // The shop reports the order as paid, and an earlier payment may have been for it or for another.
+	AskPaidLate Topic = "paid_late" // It was paid at the shop after it was declined, cancelled or taken back.
+)
+
+// Question is a matter that waits for a person.
+type Question struct {
+	ID       string       `json:"id"` // the same while the matter is
+	Topic    Topic        `json:"topic"`
+	Text     string       `json:"text"` // one English sentence
+	Amount   money.Amount `json:"amount"`
+	Return   string       `json:"return,omitempty"`
+	TicketID int64        `json:"ticket_id,omitempty"`
+	Refund   int64        `json:"refund,omitempty"`
+	Hold     Hold         `json:"hold,omitempty"`
+	Answers  []Act        `json:"answers"` // the acts that end it, two at most
+}
+
+// Act is something that a person does about an order's money.
+type Act string
+
+// The acts.
+const (
+	ActYes    Act = "yes"     // the refund was made in place of the return, or is ours
+	ActNo     Act = "no"      // it was not: ours is to go out
+	ActSeen   Act = "seen"    // a person has seen to the question
+	ActPaid   Act = "paid"    // a return was paid another way
+	ActNote   Act = "note"    // money went back elsewhere, without a return
+	ActRest   Act = "rest"    // send what a return lacks, as far as the payment covers it
+	ActGiveUp Act = "give_up" // what a return lacks is not paid
+	ActCancel Act = "cancel"  // the order, or some of its lines
+	ActStrike Act = "strike"  // a record or a note was wrong
+	ActPart   Act = "part"    // a record that was joined is a refund of its own
+	ActJoin   Act = "join"    // two records are one refund
+	ActReal   Act = "real"    // pay a simulated return for real
+)

@@ -1,0 +1,142 @@
+// Package money is the one type that does arithmetic on amounts. It knows no currency: an amount keeps the number of
+// decimals with which it was written.
+package money
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"strconv"
+	"strings"
+)
+
+const (
+	mostWhole  = 18 // digits before the decimal point
+	mostPlaces = 9
+	unit       = 1_000_000_000
+)
+
+// Amount is an exact decimal number. Its zero value is 0. Compare amounts with Cmp: == tells 5 from 5.00.
+type Amount struct {
+	whole  int64 // rounded down, also below 0
+	nanos  int32 // from 0 up to unit
+	places uint8
+}
+
+// Parse reads a plain decimal number such as "2154.00" or "-0.5". Anything else is an error, never 0.
+func Parse(text string) (Amount, error) {
+	unsigned, negative := strings.CutPrefix(text, "-")
+	whole, part, hasPoint := strings.Cut(unsigned, ".")
+	if !isDigits(whole) || hasPoint && !isDigits(part) || len(whole) > mostWhole || len(strings.TrimRight(part, "0")) > mostPlaces {
+		return Amount{}, fmt.Errorf("%.40q is no amount", text)
+	}
+	a := Amount{places: uint8(min(len(part), mostPlaces))}
+	a.whole, _ = strconv.ParseInt(whole, 10, 64) // its digits were counted
+	for i := range mostPlaces {
+		if a.nanos *= 10; i < len(part) {
+			a.nanos += int32(part[i] - '0')
+		}
+	}
+	if negative {
+		return a.Neg(), nil
+	}
+	return a, nil
+}
+
+func isDigits(text string) bool {
+	return text != "" && !strings.ContainsFunc(text, func(r rune) bool { return r < '0' || r > '9' })
+}
+
+// String writes the amount with its decimals: "2154.00" for MXN, "5" for JPY.
+func (a Amount) String() string {
+	if a.whole < 0 {
+		return "-" + a.Neg().String()
+	}
+	text := strconv.AppendInt(make([]byte, 0, 32), a.whole, 10)
+	if a.places == 0 {
+		return string(text)
+	}
+	point := len(text)
+	text = strconv.AppendInt(text, unit+int64(a.nanos), 10)
+	text[point] = '.'
+	return string(text[:point+1+int(a.places)])
+}
+
+// Short is the amount without decimals that are 0.
+func (a Amount) Short() Amount {
+	a.places = mostPlaces
+	for n := a.nanos; a.places > 0 && n%10 == 0; n /= 10 {
+		a.places--
+	}
+	return a
+}
+
+// Places is the number of its decimals.
+func (a Amount) Places() int { return int(a.places) }
+
+// Like is the amount with the decimals of another, or with more if it needs them.
+func (a Amount) Like(other Amount) Amount {
+	a.places = max(a.Short().places, other.places)
+	return a
+}
+
+// IsZero reports whether the amount is 0.
+func (a Amount) IsZero() bool { return a.whole == 0 && a.nanos == 0 }
+
+// Sign is -1, 0 or 1.
+func (a Amount) Sign() int { return a.Cmp(Amount{}) }
+
+// Cmp compares by value: -1 if a is less than b, 0 if they are the same number, 1 if a is more.
+func (a Amount) Cmp(b Amount) int {
+	return cmp.Or(cmp.Compare(a.whole, b.whole), cmp.Compare(a.nanos, b.nanos))
+}
+
+// Equal reports whether both are the same number.
+func (a Amount) Equal(b Amount) bool { return a.whole == b.whole && a.nanos == b.nanos }
+
+// Above reports whether a is more than b.
+func (a Amount) Above(b Amount) bool { return a.Cmp(b) > 0 }
+
+// Add returns the sum, with the decimals of the finer amount.
+func (a Amount) Add(b Amount) Amount {
+	nanos := a.nanos + b.nanos
+	return Amount{a.whole + b.whole + int64(nanos/unit), nanos % unit, max(a.places, b.places)}
+}
+
+// Neg turns the sign.
+func (a Amount) Neg() Amount {
+	if a.nanos == 0 {
+		return Amount{-a.whole, 0, a.places}
+	}
+	return Amount{-a.whole - 1, unit - a.nanos, a.places}
+}
+
+// Sub returns the difference, which may be below 0.
+func (a Amount) Sub(b Amount) Amount { return a.Add(b.Neg()) }
+
+// Less is Sub, and never below 0.
+func (a Amount) Less(b Amount) Amount {
+	if d := a.Sub(b); d.whole >= 0 {
+		return d
+	}
+	return Amount{places: max(a.places, b.places)}
+}
+
+// Min is the smaller amount.
+func Min(a, b Amount) Amount { return a.Sub(a.Less(b)) }
+
+// Max is the larger amount.
+func Max(a, b Amount) Amount { return a.Add(b.Less(a)) }
+
+// MarshalJSON writes the amount as a text, since many programs read a number as a float.
+func (a Amount) MarshalJSON() ([]byte, error) { return strconv.AppendQuote(nil, a.String()), nil }
+
+// UnmarshalJSON reads a text or a number.
+func (a *Amount) UnmarshalJSON(text []byte) (err error) {
+	var n json.Number
+	if err := json.Unmarshal(text, &n); err != nil {
+		return fmt.Errorf("%.40s is no amount", text)
+	}
+	*a, err = Parse(n.String())
+	return err
+}
