@@ -2,10 +2,13 @@
 //
 // An expression sees the body as `.`, and $event (the whole body), $headers (by lower-case name), $asked (the answer of
 // a look-up, or null) and $with (the source's own settings). It has no environment, input, modules, files or network.
-// Map's expression gives exactly one result: an order, skip("why"), gone(order_id; "why"), news({…}) or error("why").
+// Map's expression gives exactly one result: an order, skip("why"), gone({…}), news({…}) or error("why").
 //
 // skip, gone and news end their expression at once, wherever they stand, and nothing in jq can catch them. Their result
 // travels outside of jq's values, so no body can hold a thing that looks like one: TestBodiesCannotForge.
+//
+// All that a delivery says of money is in its Result's Report, for the book. A refund whose amount can't be read is in it
+// too, and is no error: TestOddRefundsKeepTheirOrder.
 //
 // Money and quantities are the digits that the vendor sent. A number that jq calculated is refused: it went through a
 // float, or might have. Sums, decimal points and units are Go's: TestCalculatedNumbersAreRefused.

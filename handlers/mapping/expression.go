@@ -6,6 +6,8 @@ import (
 	"fmt"
 
 	"github.com/itchyny/gojq"
+
+	"comanda/schema/money"
 )
 
 // maxOutput is how many bytes the results of one run may have together.
@@ -27,7 +29,8 @@ func compile(name, source string) (*expression, error) {
 		return nil, syntaxError(name, source, err)
 	}
 	code, err := gojq.Compile(query, gojq.WithVariables(variables), gojq.WithEnvironLoader(func() []string { return nil }),
-		gojq.WithFunction("skip", 1, 1, skip), gojq.WithFunction("gone", 2, 3, gone), gojq.WithFunction("news", 1, 1, news))
+		gojq.WithFunction("skip", 1, 1, skip), gojq.WithFunction("gone", 1, 3, gone), gojq.WithFunction("news", 1, 1, news),
+		gojq.WithFunction("plus", 2, 2, arithmetic("plus", money.Amount.Add)), gojq.WithFunction("minus", 2, 2, arithmetic("minus", money.Amount.Sub)))
 	if err != nil {
 		return nil, meaningError(name, source, err)
 	}

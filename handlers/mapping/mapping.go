@@ -15,7 +15,7 @@ const maxItems = 10_000
 // Rules are the settings of a source that say how its deliveries are read.
 type Rules struct {
 	Each       string            // jq: the parts of a batch; "" takes the body as one
-	Ask        string            // jq: the address of a look-up before the mapping, null, or skip("why"); "" asks nothing
+	Ask        string            // jq: the address of a look-up before the mapping, {optional: address}, null, or skip("why"); "" asks nothing
 	Map        string            // jq: gives an order, skip, gone, news or error
 	MinorUnits string            // whose table moves the decimal point of amount_minor: iso (also ""), stripe or adyen
 	With       map[string]string // $with
@@ -86,34 +86,47 @@ func (m *Mapping) Split(ctx context.Context, body []byte) ([][]byte, error) {
 	return items, nil
 }
 
-// Question returns the address that is to be asked before Map; "" when there is nothing to ask. A delivery that is
-// skipped needs no look-up either: then skip is the result.
+// Lookup is the request to the vendor's API that a delivery needs before Map.
+type Lookup struct {
+	Address  string // "" when there is nothing to ask
+	Optional bool   // Map also works without the answer
+}
+
+// Question is Lookup for a caller that needs the address alone.
 func (m *Mapping) Question(ctx context.Context, d Delivery) (address string, skip *Result, err error) {
+	l, skip, err := m.Lookup(ctx, d)
+	return l.Address, skip, err
+}
+
+// Lookup returns what is to be asked before Map. A delivery that is skipped needs no look-up: then skip is the result.
+func (m *Mapping) Lookup(ctx context.Context, d Delivery) (l Lookup, skip *Result, err error) {
 	if m.ask == nil {
-		return "", nil, nil
+		return l, nil, nil
 	}
 	in, err := m.input(d)
 	if err != nil {
-		return "", nil, err
+		return l, nil, err
 	}
-	address, v, err := m.question(ctx, in)
+	l, v, err := m.lookup(ctx, in)
 	if err == nil && v != nil && v.kind == Skip {
-		return "", &Result{Kind: Skip, Why: v.why}, nil
+		return l, &Result{Kind: Skip, Why: v.why}, nil
 	}
-	return address, nil, err
+	return l, nil, err
 }
 
-// question runs ask. Gone and news are Map's to tell, which knows the sender: there is nothing to ask for them.
-func (m *Mapping) question(ctx context.Context, in input) (string, *verdict, error) {
+// lookup runs ask. Gone and news are Map's to tell, which knows the sender: there is nothing to ask for them.
+func (m *Mapping) lookup(ctx context.Context, in input) (l Lookup, v *verdict, err error) {
 	result, v, err := m.ask.one(ctx, in)
 	if err != nil || v != nil || result == nil {
-		return "", v, err
+		return l, v, err
 	}
-	address, isText := result.(string)
-	if !isText || strings.TrimSpace(address) == "" {
-		return "", nil, fmt.Errorf("ask gave %s: give the address of the look-up as a text, null to ask nothing, or skip(\"why\")", found(result))
+	if fields, isObject := result.(map[string]any); isObject && len(fields) == 1 && fields["optional"] != nil {
+		result, l.Optional = fields["optional"], true
 	}
-	return address, nil, nil
+	if l.Address, _ = result.(string); strings.TrimSpace(l.Address) == "" {
+		return Lookup{}, nil, fmt.Errorf("ask gave %s: give the address of the look-up as a text, null to ask nothing, or skip(\"why\")", found(result))
+	}
+	return l, nil, nil
 }
 
 // Map makes the result of a delivery. An error is for people: the delivery is set aside with its text.
@@ -123,12 +136,12 @@ func (m *Mapping) Map(ctx context.Context, d Delivery, from order.Sender) (Resul
 		return Result{}, err
 	}
 	if m.ask != nil && d.Asked == nil {
-		switch address, v, err := m.question(ctx, in); {
+		switch l, v, err := m.lookup(ctx, in); {
 		case err != nil:
 			return Result{}, err
 		case v != nil:
 			return v.result(from, m.units)
-		case address != "":
+		case l.Address != "" && !l.Optional:
 			return Result{}, errors.New("it can't be mapped without the answer of its look-up")
 		}
 	}
@@ -139,9 +152,5 @@ func (m *Mapping) Map(ctx context.Context, d Delivery, from order.Sender) (Resul
 	case v != nil:
 		return v.result(from, m.units)
 	}
-	sale, err := m.sale(result, from)
-	if err != nil {
-		return Result{}, err
-	}
-	return Result{Kind: Order, Sale: sale}, nil
+	return m.sale(result, from)
 }

@@ -209,7 +209,7 @@ func TestNews(t *testing.T) {
 		`{"order_id":5,"refund":"re_1","key":"refund:5","state":"FAILED","amount_minor":500000,"currency":"clp","says":"no\nfunds"}`: NewsItem{"shop/5", "", "re_1", "refund:5", "FAILED", "", "5000", "CLP", "no funds"},
 		`{"state":"succeeded"}`:      NewsItem{State: "succeeded"},
 		`{}`:                         "news has no state: give the vendor's own word, such as state: .status",
-		`{"state":"x","amount":"1"}`: "news has an amount and no currency: give both",
+		`{"state":"x","amount":"1"}`: "amount is there and no currency: give both",
 		`{"state":"x","sate":"1"}`:   `news has a field "sate" that means nothing here`,
 		`7`:                          "news was given the number 7",
 	} {

@@ -1,14 +1,13 @@
 package mapping
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"regexp"
-	"slices"
-	"strings"
-	"unicode"
 
 	"comanda/handlers/order"
+	"comanda/schema/book"
 )
 
 // NewsItem is a vendor's news of a refund. Every text but State may be "".
@@ -43,36 +42,43 @@ func (n NewsItem) Outcome() string {
 	return "pending"
 }
 
-const newsFields = "order_id payment refund key state is amount amount_minor currency says"
+const newsFields = "order_id payment payment_names refund id key state is amount amount_minor currency at line_items chargeback keyless says"
 
-// newsItem reads the argument of news.
-func newsItem(v any, from order.Sender, u units) (*NewsItem, error) {
+// newsResult reads the argument of news. It is a gateway's word, unless it has id, which is a shop's or a till's own.
+func newsResult(v any, from order.Sender, u units) (Result, error) {
 	fields, isObject := v.(map[string]any)
 	if !isObject {
-		return nil, fmt.Errorf("news was given %s: give an object such as { refund: .id, state: .status }", found(v))
+		return Result{}, fmt.Errorf("news was given %s: give an object such as { refund: .id, state: .status }", found(v))
 	}
 	r := reader{fields: fields, from: from, units: u}
 	r.note(known(fields, "news", newsFields))
-	n := &NewsItem{Payment: r.word("payment"), Refund: r.word("refund"), Key: r.word("key"), State: r.word("state"), Is: r.word("is"), Says: r.says()}
-	if !slices.Contains([]string{"", "done", "pending", "failed"}, n.Is) {
-		r.note(fmt.Errorf(`news is %q: give "done", "pending" or "failed", or leave is out`, n.Is))
-	}
+	m, is := r.movement(""), r.progress()
+	m.GatewayID = r.word("refund")
+	n := &NewsItem{Payment: m.Payment, Refund: cmp.Or(m.GatewayID, m.OwnID), Key: m.Key, State: r.word("state"), Is: string(is),
+		Amount: m.Amount, Currency: m.Currency, Says: r.says()}
 	if n.State == "" {
 		r.note(errors.New("news has no state: give the vendor's own word, such as state: .status"))
 	}
 	if fields["order_id"] != nil {
 		n.OrderID = r.id("order_id")
 	}
-	if fields["currency"] != nil {
-		n.Currency = r.currency()
+	switch outcome := book.Progress(n.Outcome()); {
+	case m.OwnID == "":
+		m.Teller, m.Way, m.State = book.Gateway, book.ByGateway, outcome
+	case outcome == book.Failed:
+		m.State = outcome
+	case is != "":
+		m.Way, m.State = book.ByGateway, is
 	}
-	if fields["amount"] != nil || fields["amount_minor"] != nil {
-		if n.Currency == "" {
-			r.note(errors.New("news has an amount and no currency: give both"))
-		}
-		n.Amount = r.amount(n.Currency).String()
+	report := &book.Report{Movements: []book.Movement{m}, Payments: r.paymentNames(m.Payment)}
+	if n.Payment == "" && report.Payments != nil {
+		n.Payment = report.Payments[0]
+		report.Movements[0].Payment = n.Payment
 	}
-	return n, r.err()
+	if err := r.err(); err != nil {
+		return Result{}, err
+	}
+	return Result{Kind: News, News: n, Payment: n.Payment, Report: report}, nil
 }
 
 // says is for people alone: it may be cut.
@@ -81,18 +87,4 @@ func (r *reader) says() string {
 		return ""
 	}
 	return text(r.fields["says"])
-}
-
-// word reads a text that may be missing. Ids and keys are compared with others later: they are whole, or a fault.
-func (r *reader) word(field string) string {
-	v := r.fields[field]
-	if v == nil {
-		return ""
-	}
-	s, err := digits(v)
-	if err == nil && (len(s) > maxWhy || strings.ContainsFunc(s, unicode.IsControl)) {
-		err = fmt.Errorf("must have at most %d bytes and no control characters", maxWhy)
-	}
-	r.wrong(field, err)
-	return s
 }

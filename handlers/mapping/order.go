@@ -3,7 +3,6 @@ package mapping
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -12,15 +11,16 @@ import (
 
 // The names of an order's fields, as a mapping gives them.
 const (
-	orderFields = "event_id order_id customer_id amount amount_minor currency given_back given_back_minor paid_at created_at unpaid refs line_items"
-	lineFields  = "sku quantity refs"
+	orderFields = "event_id order_id customer_id amount amount_minor currency given_back given_back_minor paid_at created_at unpaid refs line_items " +
+		"total total_minor deposit deposit_minor outstanding outstanding_minor " + reportFields
+	lineFields = "sku quantity refs"
 )
 
 // sale reads the object that a mapping gave. Every fault is told at once.
-func (m *Mapping) sale(v any, from order.Sender) (*Sale, error) {
+func (m *Mapping) sale(v any, from order.Sender) (Result, error) {
 	fields, isObject := v.(map[string]any)
 	if !isObject {
-		return nil, fmt.Errorf(`map gave %s: give an order, or skip("why")`, found(v))
+		return Result{}, fmt.Errorf(`map gave %s: give an order, or skip("why")`, found(v))
 	}
 	r := reader{fields: fields, from: from, units: m.units}
 	r.note(known(fields, "the order", orderFields))
@@ -31,64 +31,21 @@ func (m *Mapping) sale(v any, from order.Sender) (*Sale, error) {
 	s.Order.Currency = r.currency()
 	s.Order.Amount, s.GivenBack = r.amount(s.Order.Currency), r.givenBack(s.Order.Currency)
 	s.PaidAt, s.CreatedAt = r.time("paid_at"), r.time("created_at")
-	s.Order.Unpaid = r.unpaid()
+	s.Order.Unpaid = r.flag("unpaid", false)
+	r.deposit(s.Order)
 	s.Refs = r.refs(fields["refs"], "refs")
 	r.lines(s)
-	return s, r.err()
-}
-
-// maxFaults bounds a message: a thousand lines may all be wrong.
-const maxFaults = 5
-
-// reader collects the faults of an order.
-type reader struct {
-	fields map[string]any
-	from   order.Sender
-	units  units
-	faults []error
-}
-
-func (r *reader) note(err error) {
-	if err != nil {
-		r.faults = append(r.faults, err)
-	}
-}
-
-// wrong notes a field's fault.
-func (r *reader) wrong(field string, err error) {
-	if err != nil {
-		r.note(fmt.Errorf("%s %w", field, err))
-	}
-}
-
-func (r *reader) err() error {
-	if len(r.faults) == 0 {
-		return nil
-	}
-	texts := make([]string, 0, maxFaults)
-	for _, err := range r.faults[:min(len(r.faults), maxFaults)] {
-		texts = append(texts, err.Error())
-	}
-	if more := len(r.faults) - maxFaults; more > 0 {
-		texts = append(texts, fmt.Sprintf("and %d more", more))
-	}
-	return errors.New(strings.Join(texts, "; "))
-}
-
-// known refuses fields that comanda does not read: a slip of the pen would be left out in silence.
-func known(fields map[string]any, whose, names string) error {
-	all := strings.Fields(names)
-	var strange []string
-	for name := range fields {
-		if !slices.Contains(all, name) {
-			strange = append(strange, name)
+	result := Result{Kind: Order, Sale: s}
+	if s.Order.Currency != "" { // without it every refund would be a further fault
+		result.Report, s.GivenBack = r.report(s.Refs["payment"], s.Order.Currency, s.GivenBack)
+		if total, given := r.optionalMoney("total", s.Order.Currency); given {
+			result.Report.Total = &total
 		}
 	}
-	if strange == nil {
-		return nil
+	if err := r.err(); err != nil {
+		return Result{}, err
 	}
-	slices.Sort(strange)
-	return fmt.Errorf("%s has a field %s that means nothing here: the fields are %s", whose, named(strange[0]), strings.Join(all, ", "))
+	return result, nil
 }
 
 // id reads an id that must be there.
@@ -134,15 +91,6 @@ func (r *reader) customer(orderID string) (id string, guest bool) {
 		return guestID(orderID, r.from), true
 	}
 	return r.id("customer_id"), false
-}
-
-func (r *reader) unpaid() bool {
-	v := r.fields["unpaid"]
-	unpaid, isBool := v.(bool)
-	if v != nil && !isBool {
-		r.note(fmt.Errorf("unpaid must be true or false, not %s", found(v)))
-	}
-	return unpaid
 }
 
 func (r *reader) currency() string {

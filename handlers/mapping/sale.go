@@ -19,7 +19,7 @@ type Sale struct {
 	Guest     bool                // no customer at the vendor: CustomerID is NAME/guest-ORDER, a customer of its own
 	PaidAt    time.Time           // UTC; zero when not given
 	CreatedAt time.Time           // UTC; zero when not given
-	GivenBack order.Amount        // the part of the total that the vendor has refunded already
+	GivenBack order.Amount        // the sum of the vendor's refunds that count; Result.Report has them one by one
 	Refs      map[string]string   // payment, order, location …; nil when there are none
 	LineRefs  []map[string]string // by line of Order; nil for lines without any
 }
@@ -42,6 +42,7 @@ type stored struct {
 	Amount     string            `json:"amount"`
 	Currency   string            `json:"currency"`
 	Unpaid     bool              `json:"unpaid,omitempty"`
+	Deposit    string            `json:"deposit,omitempty"`
 	GivenBack  string            `json:"given_back,omitempty"`
 	PaidAt     time.Time         `json:"paid_at,omitzero"`
 	CreatedAt  time.Time         `json:"created_at,omitzero"`
@@ -60,6 +61,9 @@ func (s *Sale) JSON() []byte {
 	o := s.Order
 	form := stored{EventID: o.EventID, OrderID: o.OrderID, CustomerID: o.CustomerID, Guest: s.Guest, Amount: o.Amount.String(), Currency: o.Currency,
 		Unpaid: o.Unpaid, PaidAt: s.PaidAt.UTC(), CreatedAt: s.CreatedAt.UTC(), Refs: s.Refs, Lines: make([]storedLine, len(o.Lines))}
+	if !o.Deposit.IsZero() {
+		form.Deposit = o.Deposit.String()
+	}
 	if !s.GivenBack.IsZero() {
 		form.GivenBack = s.GivenBack.String()
 	}
@@ -89,6 +93,11 @@ func Read(text []byte) (*Sale, error) {
 	var err error
 	if o.Amount, err = order.ParseAmount(form.Amount, form.Currency); err != nil {
 		return nil, fmt.Errorf("read a stored order: amount %w", err)
+	}
+	if form.Deposit != "" {
+		if o.Deposit, err = order.ParseAmount(form.Deposit, form.Currency); err != nil {
+			return nil, fmt.Errorf("read a stored order: deposit %w", err)
+		}
 	}
 	if form.GivenBack != "" {
 		if s.GivenBack, err = order.ParseAmount(form.GivenBack, form.Currency); err != nil {

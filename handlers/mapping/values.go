@@ -41,10 +41,20 @@ func exact(v any) (string, error) {
 		return v, nil
 	case json.Number:
 		return v.String(), nil
-	case int, float64, *big.Int:
+	}
+	if isReckoned(v) {
 		return "", fmt.Errorf(`was reckoned with (%s): hand over the vendor's own digits; a fixed number is written as a text, "1"`, encode(v))
 	}
 	return "", fmt.Errorf("must be a number or a text with one, not %s", found(v))
+}
+
+// isReckoned reports whether a value is a number of jq's own making.
+func isReckoned(v any) bool {
+	switch v.(type) {
+	case int, float64, *big.Int:
+		return true
+	}
+	return false
 }
 
 // amount reads the order's total, in major or in minor units.

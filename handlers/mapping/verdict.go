@@ -1,11 +1,11 @@
 package mapping
 
 import (
-	"cmp"
 	"strings"
 	"unicode"
 
 	"comanda/handlers/order"
+	"comanda/schema/book"
 
 	"github.com/itchyny/gojq"
 )
@@ -26,9 +26,10 @@ type Result struct {
 	Kind    Kind
 	Why     string
 	OrderID string // for Gone, as comanda keeps it: with the sender's prefix
-	Payment string // for Gone and News: the id of the payment that the vendor refunds, or ""
+	Payment string // for Gone and News: the id of the payment that it is about, or ""
 	News    *NewsItem
 	Sale    *Sale
+	Report  *book.Report // all that the delivery says of money; nil for Skip alone. Its movements have no Source yet.
 }
 
 // maxWhy is how many bytes a reason may have.
@@ -36,11 +37,9 @@ const maxWhy = 500
 
 // verdict is the result of skip, gone and news. It is never a value within jq: a halt carries it out.
 type verdict struct {
-	kind    Kind
-	why     string
-	id      any // of gone
-	payment any // of gone, or nil
-	item    any // of news
+	kind Kind
+	why  string // of skip
+	item any    // the object of gone or news
 }
 
 // halt makes the one error that no try, ? or // of jq can catch.
@@ -62,14 +61,6 @@ func (v *verdict) end() any {
 }
 
 func skip(_ any, args []any) any { return (&verdict{kind: Skip, why: text(args[0])}).end() }
-
-func gone(_ any, args []any) any {
-	v := &verdict{kind: Gone, id: args[0], why: text(args[1])}
-	if len(args) > 2 {
-		v.payment = args[2]
-	}
-	return v.end()
-}
 
 func news(_ any, args []any) any { return (&verdict{kind: News, item: args[0]}).end() }
 
@@ -98,16 +89,9 @@ func text(v any) string {
 func (v *verdict) result(from order.Sender, u units) (Result, error) {
 	switch v.kind {
 	case Gone:
-		id, err := ownID("the order_id of gone", v.id, from)
-		r := reader{fields: map[string]any{"payment": v.payment}}
-		payment := r.word("payment")
-		return Result{Kind: Gone, OrderID: id, Why: v.why, Payment: payment}, cmp.Or(err, r.err())
+		return goneResult(v.item, from, u)
 	case News:
-		item, err := newsItem(v.item, from, u)
-		if err != nil {
-			return Result{}, err
-		}
-		return Result{Kind: News, News: item, Payment: item.Payment}, nil
+		return newsResult(v.item, from, u)
 	}
 	return Result{Kind: Skip, Why: v.why}, nil
 }

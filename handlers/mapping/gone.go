@@ -1,0 +1,53 @@
+package mapping
+
+import (
+	"fmt"
+
+	"comanda/handlers/order"
+	"comanda/schema/book"
+)
+
+const goneFields = "order_id why is payment currency " + reportFields
+
+// gone takes an object, or the short form of an id, a reason and perhaps the payment that was refunded.
+func gone(_ any, args []any) any {
+	if len(args) == 1 {
+		return (&verdict{kind: Gone, item: args[0]}).end()
+	}
+	fields := map[string]any{"order_id": args[0], "why": text(args[1]), "is": "cancelled"}
+	if len(args) > 2 && args[2] != nil && args[2] != "" {
+		fields["is"], fields["payment"] = "refunded", args[2]
+	}
+	return (&verdict{kind: Gone, item: fields}).end()
+}
+
+// goneResult reads the argument of gone. What has happened to the money is taken from is alone, never from why.
+func goneResult(v any, from order.Sender, u units) (Result, error) {
+	fields, isObject := v.(map[string]any)
+	if !isObject {
+		return Result{}, fmt.Errorf(`gone was given %s: give an object such as { order_id: .id, is: "cancelled" }`, found(v))
+	}
+	r := reader{fields: fields, from: from, units: u}
+	r.note(known(fields, "gone", goneFields))
+	id, err := ownID("the order_id of gone", fields["order_id"], from)
+	r.note(err)
+	result, code := Result{Kind: Gone, OrderID: id, Why: text(fields["is"]), Payment: r.word("payment")}, ""
+	if fields["why"] != nil {
+		result.Why = text(fields["why"])
+	}
+	if fields["currency"] != nil {
+		code = r.currency()
+	}
+	result.Report, _ = r.report(result.Payment, code, order.Amount{})
+	switch is, _ := fields["is"].(string); is {
+	case "cancelled":
+		result.Report.Ends = book.Cancelled
+	case "released":
+		result.Report.Ends = book.Released
+	case "refunded":
+		result.Report.AllBack = len(result.Report.Movements) == 0
+	default:
+		r.note(fmt.Errorf(`is must be "cancelled", "refunded" or "released", not %s`, found(fields["is"])))
+	}
+	return result, r.err()
+}
