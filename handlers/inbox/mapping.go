@@ -47,11 +47,11 @@ func (b *Inbox) single(ctx context.Context, r *reading) bool {
 	return r.err == nil && len(r.parts) == 1
 }
 
-// question is the address of the look-up before the mapping, if there is one.
-func (b *Inbox) question(ctx context.Context, r reading) (address string, skip *mapping.Result, err error) {
+// lookup is the request before the mapping, if there is one.
+func (b *Inbox) lookup(ctx context.Context, r reading) (l mapping.Lookup, skip *mapping.Result, err error) {
 	defer b.room(r)()
-	address, skip, err = r.source.Mapping.Question(ctx, r.mapped())
-	return address, skip, r.orLater(err)
+	l, skip, err = r.source.Mapping.Lookup(ctx, r.mapped())
+	return l, skip, r.orLater(err)
 }
 
 // mapOne makes an order of a delivery, or says what else it is.

@@ -151,7 +151,7 @@ func (b *Inbox) saysNothingNew(ctx context.Context, s *Source, d store.Delivery)
 	if !b.single(ctx, &r) {
 		return false, nil
 	}
-	if address, skipped, err := b.question(ctx, r); err != nil || skipped != nil || address != "" {
+	if l, skipped, err := b.lookup(ctx, r); err != nil || skipped != nil || l.Address != "" && !l.Optional {
 		return skipped != nil, nil //nolint:nilerr // the same error sets the delivery aside, where a person sees it
 	}
 	result, err := b.mapOne(ctx, r)

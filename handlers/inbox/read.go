@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net/http"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -14,7 +13,6 @@ import (
 	"comanda/handlers/mapping"
 	"comanda/handlers/order"
 	"comanda/handlers/triage"
-	"comanda/handlers/vendor"
 	"comanda/store"
 )
 
@@ -87,48 +85,8 @@ func (b *Inbox) read(ctx context.Context, d store.Delivery, event []byte) readin
 	if !b.single(ctx, &r) {
 		return r
 	}
-	var skipped *mapping.Result
-	if r.asked == nil {
-		if skipped, r.err = b.ask(ctx, &r); skipped != nil {
-			r.result = *skipped
-		}
-	}
-	if r.err == nil && skipped == nil {
-		r.result, r.err = b.mapOne(ctx, r)
-	}
+	r.result, r.err = b.askAndMap(ctx, &r)
 	return r
-}
-
-// ask makes the look-up before the mapping, where there is one.
-func (b *Inbox) ask(ctx context.Context, r *reading) (skipped *mapping.Result, err error) {
-	address, skipped, err := b.question(ctx, *r)
-	if err != nil || skipped != nil || address == "" {
-		return skipped, err
-	}
-	if r.source.API == nil {
-		return nil, errors.New("its mapping asks the shop, and [[source]] has no url and token-file: add them, then retry it")
-	}
-	r.asked, err = r.source.API.Ask(ctx, address)
-	if err != nil && (ctx.Err() != nil || worthAnotherTry(err, r.delivery.Tries)) {
-		return nil, errNotYet{err}
-	}
-	return nil, err
-}
-
-// worthAnotherTry reports whether a failed look-up may succeed later: the shop is down, or refuses a key that can be
-// replaced. An order that it does not find turns up within minutes or never.
-func worthAnotherTry(err error, tries int) bool {
-	var refused *vendor.Refused
-	if !errors.As(err, &refused) || tries >= mostTries {
-		return false
-	}
-	switch refused.Status {
-	case http.StatusNotFound:
-		return tries < mostTriesToFind
-	case http.StatusUnauthorized, http.StatusForbidden:
-		return true
-	}
-	return refused.Later()
 }
 
 // The pauses after which a delivery is tried again: 5 s, twice as long each time, an hour at most, for some three days.

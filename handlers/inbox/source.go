@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"comanda/handlers/mapping"
@@ -23,6 +24,8 @@ type Source struct {
 	Signed  *signature.Verifier
 	Mapping *mapping.Mapping // nil for comanda's own format, which is answered with its decision
 	API     API              // the shop's own; nil without a key for it
+
+	askFails atomic.Bool // the last optional look-up had an unusable answer, and the log has said so
 }
 
 // API is the vendor's own API.

@@ -1,8 +1,8 @@
 // Package mapping turns a vendor's delivery into an order, by jq expressions.
 //
 // An expression sees the body as `.`, and $event (the whole body), $headers (by lower-case name), $asked (the answer of
-// a look-up, or null) and $with (the source's own settings). It has no environment, input, modules, files or network.
-// Map's expression gives exactly one result: an order, skip("why"), gone({…}), news({…}) or error("why").
+// a look-up, or null), $with (the source's own settings) and $url (its API). It has no environment, input, modules, files
+// or network. Map's expression gives exactly one result: an order, skip("why"), gone({…}), news({…}) or error("why").
 //
 // skip, gone and news end their expression at once, wherever they stand, and nothing in jq can catch them. Their result
 // travels outside of jq's values, so no body can hold a thing that looks like one: TestBodiesCannotForge.

@@ -12,7 +12,7 @@ import (
 )
 
 // variables are an expression's inputs beside the body.
-var variables = []string{"$event", "$headers", "$asked", "$with"}
+var variables = []string{"$event", "$headers", "$asked", "$with", "$url"}
 
 // input is a delivery as jq's values. Numbers are json.Number, the digits that were sent.
 type input struct {
@@ -35,7 +35,7 @@ func (m *Mapping) input(d Delivery) (in input, err error) {
 			return in, fmt.Errorf("the answer of ask is no JSON: %w", err)
 		}
 	}
-	in.values = []any{event, object(d.Headers), asked, m.with}
+	in.values = []any{event, object(d.Headers), asked, m.with, m.url}
 	return in, nil
 }
 

@@ -19,6 +19,7 @@ type Rules struct {
 	Map        string            // jq: gives an order, skip, gone, news or error
 	MinorUnits string            // whose table moves the decimal point of amount_minor: iso (also ""), stripe or adyen
 	With       map[string]string // $with
+	URL        string            // $url: the address of the vendor's API
 }
 
 // Mapping is a source's compiled expressions. It may be used by several goroutines at once.
@@ -26,7 +27,8 @@ type Mapping struct {
 	each, ask, mapped *expression // nil where there is none
 	units             units
 	with              map[string]any
-	seesEvent         bool // an expression reads $event
+	url               string // without a / at its end
+	seesEvent         bool   // an expression reads $event
 }
 
 // Delivery is a vendor's request as a mapping sees it.
@@ -39,7 +41,7 @@ type Delivery struct {
 
 // Compile reads the expressions. The error names each that is wrong, its line, and what to do.
 func Compile(r Rules) (*Mapping, error) {
-	m := &Mapping{with: object(r.With), seesEvent: strings.Contains(r.Ask+r.Map, "$event")}
+	m := &Mapping{with: object(r.With), url: strings.TrimRight(r.URL, "/"), seesEvent: strings.Contains(r.Ask+r.Map, "$event")}
 	var faults [4]error
 	m.units, faults[0] = unitsOf(r.MinorUnits)
 	m.each, faults[1] = compile("each", r.Each)

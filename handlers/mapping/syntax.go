@@ -23,7 +23,7 @@ func syntaxError(name, source string, err error) error {
 
 // hints say what to do about names that jq does not know here.
 var hints = []struct{ of, hint string }{
-	{"variable not defined: ", "; known are $event, $headers, $asked and $with"},
+	{"variable not defined: ", "; known are $event, $headers, $asked, $with and $url"},
 	{"input(s)/0 is not allowed", ": the body is ."},
 	{"cannot load module", ": everything stands in the expression itself"},
 }

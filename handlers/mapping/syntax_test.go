@@ -14,7 +14,7 @@ func TestCompileSaysWhere(t *testing.T) {
 		{Rules{Map: "{\n  a: 1,\n  b: .x .y z\n}"}, `map, line 3: unexpected token "z", in: b: .x .y z`},
 		{Rules{Map: "if .a then\n  { b: 1 }\n"}, `map, line 2: it ends too early: an end, a bracket or a quote is missing, in: { b: 1 }`},
 		{Rules{Map: ".", Ask: ".a\n| lower(.b)"}, `ask, line 2: function not defined: lower/1, in: | lower(.b)`},
-		{Rules{Map: ".", Each: ".x | $body"}, `each, line 1: variable not defined: $body; known are $event, $headers, $asked and $with, in: .x | $body`},
+		{Rules{Map: ".", Each: ".x | $body"}, `each, line 1: variable not defined: $body; known are $event, $headers, $asked, $with and $url, in: .x | $body`},
 		{Rules{Map: "input"}, "map: input(s)/0 is not allowed: the body is ."},
 		{Rules{Map: `import "a" as a; .`}, `map: cannot load module: "a": everything stands in the expression itself`},
 		{Rules{Map: "skip"}, "map, line 1: function not defined: skip/0, in: skip"},

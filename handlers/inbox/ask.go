@@ -1,0 +1,79 @@
+package inbox
+
+import (
+	"context"
+	"errors"
+	"net/http"
+
+	"comanda/handlers/mapping"
+	"comanda/handlers/vendor"
+)
+
+// askAndMap makes the look-up before the mapping, where there is one and its answer is not stored, and maps the delivery.
+func (b *Inbox) askAndMap(ctx context.Context, r *reading) (mapping.Result, error) {
+	if r.asked != nil {
+		return b.mapOne(ctx, *r)
+	}
+	l, skipped, err := b.lookup(ctx, *r)
+	switch {
+	case err != nil:
+		return mapping.Result{}, err
+	case skipped != nil:
+		return *skipped, nil
+	case l.Address == "" || l.Optional && r.source.API == nil:
+		return b.mapOne(ctx, *r)
+	case l.Optional:
+		return b.askIfPossible(ctx, r, l.Address)
+	case r.source.API == nil:
+		return mapping.Result{}, errors.New("its mapping asks the shop, and [[source]] has no url and token-file: add them, then retry it")
+	}
+	if r.asked, err = r.source.API.Ask(ctx, l.Address); err == nil {
+		return b.mapOne(ctx, *r)
+	}
+	if ctx.Err() != nil || worthAnotherTry(err, r.delivery.Tries) {
+		err = errNotYet{err}
+	}
+	return mapping.Result{}, err
+}
+
+// askIfPossible makes a look-up that the mapping can do without. The delivery waits during an outage. After any other
+// failure, and after an answer that the mapping can't use, it is mapped without one.
+func (b *Inbox) askIfPossible(ctx context.Context, r *reading, address string) (result mapping.Result, err error) {
+	if r.asked, err = r.source.API.Ask(ctx, address); err == nil {
+		if result, err = b.mapOne(ctx, *r); err == nil {
+			r.source.askFails.Store(false)
+			return result, nil
+		}
+	}
+	r.asked = nil
+	if ctx.Err() != nil || isOutage(err) && r.delivery.Tries < mostTries || errors.As(err, new(errNotYet)) {
+		return mapping.Result{}, errNotYet{err}
+	}
+	unusable := err
+	if result, err = b.mapOne(ctx, *r); err == nil && !r.source.askFails.Swap(true) {
+		b.log.Warn("the shop's answer to a look-up can't be used, so deliveries are read without it", "source", r.source.Name, "error", unusable)
+	}
+	return result, err
+}
+
+// isOutage reports whether the shop gave no answer, or said that it is busy or broken.
+func isOutage(err error) bool {
+	var refused *vendor.Refused
+	return errors.As(err, &refused) && (refused.Status == 0 || refused.Status > http.StatusNotFound && refused.Later())
+}
+
+// worthAnotherTry reports whether a failed look-up may succeed later: the shop is down, or refuses a key that can be
+// replaced. An order that it does not find turns up within minutes or never.
+func worthAnotherTry(err error, tries int) bool {
+	var refused *vendor.Refused
+	if !errors.As(err, &refused) || tries >= mostTries {
+		return false
+	}
+	switch refused.Status {
+	case http.StatusNotFound:
+		return tries < mostTriesToFind
+	case http.StatusUnauthorized, http.StatusForbidden:
+		return true
+	}
+	return refused.Later()
+}
