@@ -95,24 +95,26 @@ var exitCodes = []string{
 }
 
 // exitFace runs command lines and notes their exit codes.
-func exitFace(t *testing.T, p *proof, server *child) (face []string) {
+func exitFace(t *testing.T, p *proof, server *child, lines []string) (face []string) {
 	t.Helper()
 	fill := strings.NewReplacer("FILE", p.file, "ADDR", strings.TrimPrefix(server.url, "http://"), "UNUSED", freeAddr(t))
-	for _, words := range exitCodes {
+	for _, words := range lines {
 		_, _, code := run(t, nil, p.exe, strings.Fields(fill.Replace(words))...)
 		face = append(face, fmt.Sprintf("exit codes\t%s: %d", words, code))
 	}
 	return face
 }
 
+var jsonCommands = []string{
+	"version", "doctor --db FILE", "credit get CUS-8 MXN --db FILE", "credit list --db FILE", "order show ORD-1 --db FILE",
+	"receipt ORD-1 --db FILE", "events show EVT-ORD-1 --db FILE", "tickets list --db FILE", "tickets show 1 --db FILE",
+	"targets list --db FILE", "token add till --role view --db FILE", "token list --db FILE",
+}
+
 // jsonFace are the fields that commands print with --json.
-func jsonFace(t *testing.T, p *proof) (face []string) {
+func jsonFace(t *testing.T, p *proof, lines []string) (face []string) {
 	t.Helper()
-	for _, words := range []string{
-		"version", "doctor --db FILE", "credit get CUS-8 MXN --db FILE", "credit list --db FILE", "order show ORD-1 --db FILE",
-		"receipt ORD-1 --db FILE", "events show EVT-ORD-1 --db FILE", "tickets list --db FILE", "tickets show 1 --db FILE",
-		"targets list --db FILE", "token add till --role view --db FILE", "token list --db FILE",
-	} {
+	for _, words := range lines {
 		out, errs, _ := run(t, nil, p.exe, append(strings.Fields(strings.ReplaceAll(words, "FILE", p.file)), "--json")...)
 		var v any
 		if err := json.Unmarshal([]byte(out), &v); err != nil {

@@ -10,47 +10,63 @@ import (
 	"time"
 )
 
-// released is the path of the released program, for making what lies in testdata/released:
+// released is the path of a released program, for making what lies in testdata/released. Each release has its own tests:
 //
-//	git worktree add --detach /tmp/released 6c96126
+//	git worktree add --detach /tmp/released e952c3b
 //	(cd /tmp/released && go build -o comanda .)
-//	go test ./e2e -run 'TestReleased(Face|File)$' -released /tmp/released/comanda
-var released = flag.String("released", "", "write testdata/released with this program, built from the released commit")
+//	go test ./e2e -run 'TestReleasedFace/e952c3b|TestReleasedMoney$' -released /tmp/released/comanda
+//
+// Those of 6c96126 are TestReleasedFace/6c96126 and TestReleasedFile.
+var released = flag.String("released", "", "write testdata/released with this program, built from a released commit")
 
-const releasedFace = "testdata/released/face.txt"
+// releases are the released programs, oldest first. The file of each holds what it has added to the face.
+var releases = []struct {
+	commit, face string
+	more         func(*testing.T, *proof, *child) []string // asks for what the first release did not have
+}{
+	{"6c96126", "testdata/released/face.txt", func(*testing.T, *proof, *child) []string { return nil }},
+	{"e952c3b", "testdata/released/e952c3b/face.txt", shopFace},
+}
 
-// The public face of the released program (commands, flags, their environment names and defaults, exit codes, routes
-// with their fields, public columns, metrics) is part of today's. Something new never fails here.
+// The public face of each released program (commands, flags, their environment names and defaults, settings, exit codes,
+// routes with their fields, public columns, metrics) is part of today's. Something new never fails here.
 func TestReleasedFace(t *testing.T) {
-	if *released != "" {
-		face := describe(t, *released, commandsIn(t, *released))
-		if err := os.WriteFile(releasedFace, []byte(indented(face)), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	was := paths(string(must(os.ReadFile(releasedFace))(t)))
-	is := map[string]bool{}
-	for _, line := range paths(indented(describe(t, builtProgram(t), commandsOf(was)))) {
-		is[line] = true
-	}
-	for _, line := range was {
-		if !is[line] {
-			t.Errorf("gone or changed: %s", strings.ReplaceAll(line, "\t", " › "))
-		}
+	var earlier []string
+	for _, r := range releases {
+		t.Run(r.commit, func(t *testing.T) {
+			if *released != "" {
+				face := describe(t, *released, commandsIn(t, *released), r.more)
+				face = slices.DeleteFunc(face, func(line string) bool { return slices.Contains(earlier, line) })
+				if err := os.WriteFile(r.face, []byte(indented(face)), 0o644); err != nil {
+					t.Fatal(err)
+				}
+			}
+			was := paths(string(must(os.ReadFile(r.face))(t)))
+			is := map[string]bool{}
+			for _, line := range paths(indented(describe(t, builtProgram(t), commandsOf(was), r.more))) {
+				is[line] = true
+			}
+			for _, line := range was {
+				if !is[line] {
+					t.Errorf("gone or changed: %s", strings.ReplaceAll(line, "\t", " › "))
+				}
+			}
+		})
+		earlier = append(earlier, paths(string(must(os.ReadFile(r.face))(t)))...)
 	}
 }
 
 // describe runs a program and returns its face: one path of words, with tabs between, for each thing that users can
 // rely on.
-func describe(t *testing.T, exe string, commands []string) []string {
+func describe(t *testing.T, exe string, commands []string, more func(*testing.T, *proof, *child) []string) []string {
 	t.Helper()
 	p := onFile(t, exe)
 	server := must(p.serve(""))(t)
 	sellOneOfEach(t, p, server)
 	var face []string
 	for _, part := range [][]string{
-		helpFace(t, exe, commands), exitFace(t, p, server), jsonFace(t, p), routeFace(t, server), pageFace(t, server),
-		metricFace(t, server), columnFace(t, p),
+		helpFace(t, exe, commands), exitFace(t, p, server, exitCodes), jsonFace(t, p, jsonCommands), routeFace(t, server), pageFace(t, server, bookmarks),
+		metricFace(t, server), columnFace(t, p, publicTables), more(t, p, server),
 	} {
 		face = append(face, part...)
 	}

@@ -50,7 +50,7 @@ func makeReleasedFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, tail := range []string{"", "-wal"} {
-		pack(t, p.file+tail, releasedFile+tail+".gz")
+		pack(t, must(os.ReadFile(p.file+tail))(t), releasedFile+tail+".gz") // no process has it open
 	}
 }
 
@@ -59,12 +59,12 @@ func releasedOrder(id, customer string) string {
 	return orderBody("EVT-"+id, id, customer, "2154.00", line{"CF-ARA-500", 12}, line{"CF-TAZ", 1})
 }
 
-// pack compresses a file that no process has open.
-func pack(t *testing.T, from, to string) {
+// pack writes a compressed file.
+func pack(t *testing.T, content []byte, to string) {
 	t.Helper()
 	var packed bytes.Buffer
 	z := must(gzip.NewWriterLevel(&packed, gzip.BestCompression))(t)
-	must(z.Write(must(os.ReadFile(from))(t)))(t)
+	must(z.Write(content))(t)
 	if err := z.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -77,10 +77,15 @@ func pack(t *testing.T, from, to string) {
 func unpack(t *testing.T, to string) string {
 	t.Helper()
 	for _, tail := range []string{"", "-wal"} {
-		z := must(gzip.NewReader(bytes.NewReader(must(os.ReadFile(releasedFile + tail + ".gz"))(t))))(t)
-		if err := os.WriteFile(to+tail, must(io.ReadAll(z))(t), 0o600); err != nil {
+		if err := os.WriteFile(to+tail, unpacked(t, releasedFile+tail+".gz"), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
 	return to
+}
+
+// unpacked is the content of a compressed file.
+func unpacked(t testing.TB, path string) []byte {
+	t.Helper()
+	return must(io.ReadAll(must(gzip.NewReader(bytes.NewReader(must(os.ReadFile(path))(t))))(t)))(t)
 }

@@ -119,13 +119,15 @@ func schemaFace(before string, s *openapi3.Schema, taken bool) (face []string) {
 	return face
 }
 
+var bookmarks = []string{
+	"/", "/rail", "/rail?status=dead", "/tickets/1", "/orders", "/orders/ORD-1", "/orders/ORD-1/receipt", "/attention", "/graph", "/truth",
+	"/relay", "/search?q=ORD-1", "/login", "/sessions", "/schemas/order.json",
+}
+
 // pageFace are the console's pages, which people have bookmarks of, and the receipt, which scripts fetch.
-func pageFace(t *testing.T, server *child) (face []string) {
+func pageFace(t *testing.T, server *child, pages []string) (face []string) {
 	t.Helper()
-	for _, path := range []string{
-		"/", "/rail", "/rail?status=dead", "/tickets/1", "/orders", "/orders/ORD-1", "/orders/ORD-1/receipt", "/attention", "/graph", "/truth",
-		"/relay", "/search?q=ORD-1", "/login", "/sessions", "/schemas/order.json",
-	} {
+	for _, path := range pages {
 		res := must(http.Get(server.url + path))(t)
 		res.Body.Close()
 		face = append(face, fmt.Sprintf("pages\t%s: %d %s", path, res.StatusCode, res.Header.Get("Content-Type")))
@@ -148,12 +150,12 @@ const publicTables = `'outbox', 'outbox_v', 'ledger', 'ledger_v', 'external_effe
 	'orders', 'orders_v', 'attempts', 'targets', 'refused_bodies', 'credit_limits', 'operator_log'`
 
 // columnFace are the public columns, with what an INSERT has to know of them.
-func columnFace(t *testing.T, p *proof) (face []string) {
+func columnFace(t *testing.T, p *proof, tables string) (face []string) {
 	t.Helper()
 	o := must(openOutside(p.file))(t)
 	defer o.close()
 	for _, row := range must(o.query(t.Context(), `SELECT m.name, c.name || ' ' || c.type || iif(c."notnull", ' NOT NULL', '')
-		|| coalesce(' DEFAULT ' || c.dflt_value, '') FROM sqlite_schema m, pragma_table_xinfo(m.name) c WHERE m.name IN (`+publicTables+`)`))(t) {
+		|| coalesce(' DEFAULT ' || c.dflt_value, '') FROM sqlite_schema m, pragma_table_xinfo(m.name) c WHERE m.name IN (`+tables+`)`))(t) {
 		face = append(face, fmt.Sprintf("columns\t%s\t%s", row[0], strings.TrimSpace(row[1].(string))))
 	}
 	return face
