@@ -114,13 +114,15 @@ func TestAccountOrderGetsNoRefundTicket(t *testing.T) {
 		"Content-Type", "application/json").wants(409, "never paid")
 }
 
+// The mode chooses the check alone: whatever is delivered unpaid is owed.
 func TestAccountModes(t *testing.T) {
 	r := newAccount(t)
-	for i, c := range [][3]string{{"order", "book", "0.00"}, {"account", "order", "0.00"}, {"account", "book", "1.00"}, {"order", "book", "1.00"}} {
+	for i, c := range [][4]string{{"order", "book", "true", "3000.00"}, {"account", "order", "true", "6000.00"},
+		{"account", "book", "false", "6000.00"}, {"order", "book", "true", "9000.00"}} {
 		r.put("/api/credit", `{"mode":"`+c[0]+`"}`).wants(200)
 		r.put("/api/customers/CUS-7/account", `{"mode":"`+c[1]+`"}`).wants(200)
-		r.post(unpaidOrder(fmt.Sprint(i), "CUS-7", "1")).wants(200, `"credit_ok":true`)
-		r.owes(c[2])
+		r.post(unpaidOrder(fmt.Sprint(i), "CUS-7", "3000")).wants(200, `"credit_ok":`+c[2])
+		r.owes(c[3])
 	}
 }
 

@@ -106,9 +106,6 @@ func (c *creditModeCmd) Run(s *session) error {
 		return s.json(map[string]string{"mode": c.Mode})
 	}
 	s.printf("customers without a mode of their own have credit %s\n", limitMeans(c.Mode == store.ModeAccount))
-	if c.Mode == store.ModeAccount {
-		s.printf("unpaid orders from before this mode are on no balance: note them with `comanda credit charge`\n")
-	}
 	return nil
 }
 

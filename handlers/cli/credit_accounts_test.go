@@ -29,7 +29,7 @@ func TestCreditAccounts(t *testing.T) {
 
 func TestSlipsOfTheHandAreCaught(t *testing.T) {
 	run := commandsOn(t, storetest.Path(t))
-	run(0, "on no balance", "credit", "mode", "account")
+	run(0, "on account", "credit", "mode", "account")
 	run(0, "the machine's days", "report", "day")
 	run(2, "write 1500 or 1.50", "credit", "pay", "Z", "1.500", "MXN", "--id", "x")
 	run(0, "Z", "credit", "set", "Z", "5", "KWD")

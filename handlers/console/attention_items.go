@@ -152,6 +152,9 @@ func (i *item) compare(l *language, tx *store.Tx) error {
 	if first.Unpaid && !later.Unpaid {
 		i.Sides = append(i.Sides, side{l.say("order.payment"), l.say("order.payment.open"), l.say("order.payment.made")})
 	}
+	if slices.Contains(differs, "deposit") {
+		i.Sides = append(i.Sides, side{l.say("item.deposit"), l.amount(first.Deposit.String(), row.Currency), l.amount(later.Deposit.String(), later.Currency)})
+	}
 	if slices.Contains(differs, "customer_id") {
 		i.Sides = append(i.Sides, side{l.say("item.customer"), visible(first.CustomerID), visible(later.CustomerID)})
 	}

@@ -47,20 +47,49 @@ func (c *checker) order(f *fields) *Order {
 	o.OrderID = c.ownID(f.orderID, "order_id")
 	o.CustomerID = c.id(f.customerID, "customer_id")
 	code, codeFault := c.code(f.currency)
-	o.Amount = c.amount(f.amount, code)
+	before := c.total
+	o.Amount = c.amount(f.amount, code, "amount")
+	amountRead := c.total == before && codeFault == ""
 	if codeFault != "" {
 		c.fault(codeFault, "currency")
 	}
 	o.Currency = code
 	o.Lines = c.lines(f)
-	switch f.unpaid.kind {
-	case kindMissing, kindNull:
-	case kindBool:
-		o.Unpaid = f.unpaid.text(c.src) == "true"
-	default: // read as false, it would have money refunded that was never paid
-		c.fault("must be true or false", "unpaid")
+	o.Unpaid = c.flag(f.unpaid, "unpaid")
+	if f.deposit.given() {
+		before = c.total
+		if deposit := c.amount(f.deposit, code, "deposit"); c.total == before && amountRead {
+			c.deposit(o, deposit, f.unpaid.kind == kindBool && !o.Unpaid)
+		}
+	}
+	o.SharedPayment = c.flag(f.sharedPayment, "shared_payment")
+	if f.refs.kind == kindObject || f.refs.kind == kindString { // a target reads refs from the JSON in a string too
+		o.Refs = strings.Clone(f.refs.text(c.src))
 	}
 	return o
+}
+
+// flag reads an optional true or false. Anything else is a fault: "unpaid":"yes", read as false, would have money refunded
+// that was never paid.
+func (c *checker) flag(t token, name string) bool {
+	if t.given() && t.kind != kindBool {
+		c.fault("must be true or false", name)
+	}
+	return t.kind == kindBool && t.text(c.src) == "true"
+}
+
+// deposit puts the rest of an order on credit. A deposit of the whole amount makes a paid order.
+func (c *checker) deposit(o *Order, deposit Amount, saidPaid bool) {
+	switch {
+	case deposit.Above(o.Amount):
+		c.fault(fmt.Sprintf("must not be more than the amount of %s", o.Amount), "deposit")
+	case deposit.Equal(o.Amount):
+		o.Unpaid = false
+	case saidPaid:
+		c.fault("must be the whole amount when unpaid is false: leave one of the two out", "deposit")
+	default:
+		o.Unpaid, o.Deposit = true, deposit
+	}
 }
 
 // id reads one of the order's ids. It returns "" for one that has a fault.
@@ -98,9 +127,9 @@ func (c *checker) code(t token) (code, fault string) {
 	return strings.Clone(code), ""
 }
 
-// amount reads the amount, a JSON string or a JSON number. An empty code
+// amount reads an amount, a JSON string or a JSON number. An empty code
 // stands for a currency that has a fault of its own.
-func (c *checker) amount(t token, code string) Amount {
+func (c *checker) amount(t token, code, name string) Amount {
 	var a Amount
 	var detail string
 	switch t.kind {
@@ -112,7 +141,7 @@ func (c *checker) amount(t token, code string) Amount {
 		detail = wrongKind(t, kindNumber, "must be a number, or a string with a decimal number")
 	}
 	if detail != "" {
-		c.fault(detail, "amount")
+		c.fault(detail, name)
 	}
 	return a
 }

@@ -13,7 +13,7 @@ const linearKeys = 16
 // The names of the contract, by the section in which they are expected.
 var (
 	orderNames    = []string{"event_id", "order_id", "customer_id", "amount", "currency", "line_items"}
-	documentNames = append([]string{"unpaid"}, orderNames...) // with the optional one
+	documentNames = append([]string{"unpaid", "deposit", "shared_payment"}, orderNames...) // with the optional ones
 	lineNames     = []string{"sku", "quantity"}
 )
 
@@ -34,6 +34,12 @@ func (f *fields) field(key string) *token {
 		return &f.lineItems
 	case "unpaid":
 		return &f.unpaid
+	case "deposit":
+		return &f.deposit
+	case "shared_payment":
+		return &f.sharedPayment
+	case "refs":
+		return &f.refs
 	}
 	return nil
 }

@@ -19,7 +19,14 @@ type Order struct {
 	Unpaid     bool   // all of the amount but Deposit is on credit, and is never refunded in money
 	Deposit    Amount // of an unpaid order: the part that is paid, less than Amount
 	RawLines   int    // lines as they were sent, before summing: 1 to 1,000; 0 too for an order that a mapping made
+
+	// Decode alone fills these. They are no part of the digest.
+	Refs          string // the JSON of refs, unchecked; "" without any
+	SharedPayment bool   // other orders may name its payment too
 }
+
+// Rest is the amount less the deposit. The credit check weighs it, and an unpaid order owes it.
+func (o *Order) Rest() Amount { return o.Amount.Less(o.Deposit) }
 
 // Forgotten stands for a customer whose id was erased. It differs from no customer.
 const Forgotten = "(forgotten)"
@@ -61,9 +68,9 @@ const (
 	digestOfParts = "comanda order 2"
 )
 
-// Digest returns the SHA-256 of the order's content: its id, customer, amount by value, currency and quantity per SKU. The
-// event id, Unpaid, the order of lines and the spelling of the body are not in it. Two events with one id carry the same order
-// exactly when their digests are equal.
+// Digest returns the SHA-256 of the order's content: its id, customer, amount and deposit by value, currency and quantity per
+// SKU. The event id, Unpaid, the order of lines and the spelling of the body are not in it. Two events with one id carry the
+// same order exactly when their digests are equal.
 func (o *Order) Digest() [sha256.Size]byte {
 	form := make([]byte, 0, 512)
 	hasParts := slices.ContainsFunc(o.Lines, func(l Line) bool { return l.part() != "" })
@@ -84,6 +91,9 @@ func (o *Order) Digest() [sha256.Size]byte {
 			form = appendText(form, line.part())
 		}
 	}
+	if !o.Deposit.IsZero() { // last, so that orders without one keep their released digests
+		form = appendText(form, o.Deposit.Short().String())
+	}
 	return sha256.Sum256(form)
 }
 
@@ -102,7 +112,8 @@ func bySKU(lines []Line) []Line {
 }
 
 // Differs names the fields in which b differs from a, in this order: "customer_id", "amount" (by value), "currency",
-// "line_items" (quantity per SKU, whatever the order of lines). It returns nil when b says the same.
+// "line_items" (quantity per SKU, whatever the order of lines), and "deposit" if both are unpaid. It returns nil when b says
+// the same.
 func Differs(a, b *Order) []string {
 	var names []string
 	if a.CustomerID != b.CustomerID && a.CustomerID != Forgotten {
@@ -116,6 +127,9 @@ func Differs(a, b *Order) []string {
 	}
 	if !slices.EqualFunc(bySKU(a.Lines), bySKU(b.Lines), Line.same) {
 		names = append(names, "line_items")
+	}
+	if a.Unpaid && b.Unpaid && !a.Deposit.Equal(b.Deposit) {
+		names = append(names, "deposit")
 	}
 	return names
 }

@@ -23,15 +23,17 @@ const (
 	kindObject
 )
 
-// token is where a value stands in the source: src[start:end], for a string the text between its quotes, for an array or
-// object nothing.
+// token is where a value stands in the source: src[start:end], for a string the text between its quotes.
 type token struct {
 	kind       kind
 	escaped    bool // a string that holds a backslash
 	start, end int
 }
 
-// text returns the literal of a number or the value of a string.
+// given reports whether an optional field has a value.
+func (t token) given() bool { return t.kind != kindMissing && t.kind != kindNull }
+
+// text returns the value of a string, or the literal of anything else.
 func (t token) text(src string) string {
 	if t.escaped {
 		return unescape(src[t.start:t.end])
@@ -44,7 +46,8 @@ type fields struct {
 	kind                         kind // of the document itself
 	eventID, orderID, customerID token
 	amount, currency, lineItems  token
-	unpaid                       token
+	unpaid, deposit              token
+	refs, sharedPayment          token
 	lines                        []lineFields // the first maxLines
 	lineCount                    int          // all of them
 }
@@ -162,9 +165,10 @@ func (s *scanner) nested(k kind, at section) (token, *Problem) {
 	if k == kindObject {
 		scan = s.object
 	}
+	start := s.pos
 	p := scan(at)
 	s.depth--
-	return token{kind: k}, p
+	return token{kind: k, start: start, end: s.pos}, p
 }
 
 // array scans from the opening bracket to the closing one.

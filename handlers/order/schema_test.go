@@ -29,6 +29,8 @@ var schema = sync.OnceValues(func() (*jsonschema.Schema, error) {
 var beyondSchema = map[string]string{
 	"must have no digits beyond":               with("amount", "0.001"), // of a JSON number
 	"must not be negative":                     with("amount", "-0"),
+	"must not be more than the amount":         withMore(`"deposit":"9999.00"`),
+	"must be the whole amount when":            withMore(`"deposit":"1.00","unpaid":false`),
 	"must be valid Unicode":                    with("event_id", `"\ud800"`),
 	"must not bring the sum of its sku beyond": with("line_items", `[{"sku":"S","quantity":1000000000},{"sku":"S","quantity":1}]`),
 }

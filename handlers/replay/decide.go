@@ -170,7 +170,7 @@ func (h *hearing) credit(o *order.Order, guest bool) (decision, why string, err 
 	case err != nil || credit.Unknown:
 		return h.weigh(credit, o), fmt.Sprintf("%s has no limit in %s", o.CustomerID, o.Currency), err
 	}
-	balance, sum := "0", o.Amount.String()+" "+o.Currency
+	balance, sum := "0", o.Rest().String()+" "+o.Currency
 	if o.Unpaid && terms.Account { // today's balance would hold the order itself, and all later ones
 		if balance, err = h.tx.BalanceBefore(o.CustomerID, o.Currency, h.story.Order.Seq); err != nil {
 			return "", "", err
@@ -178,7 +178,7 @@ func (h *hearing) credit(o *order.Order, guest bool) (decision, why string, err 
 		sum += " with the balance of then, " + balance + ","
 	}
 	side := "above"
-	if credit.OK, err = triage.WithinLimit(terms, balance, o.Amount, o.Currency); credit.OK {
+	if credit.OK, err = triage.WithinLimit(terms, balance, o.Rest(), o.Currency); credit.OK {
 		side = "within"
 	}
 	return h.weigh(credit, o), fmt.Sprintf("%s is %s %s's limit of %s", sum, side, o.CustomerID, terms.Limit), err

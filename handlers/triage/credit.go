@@ -14,7 +14,7 @@ type CreditQuestion struct {
 	EventID    string
 	OrderID    string
 	CustomerID string
-	Amount     order.Amount
+	Amount     order.Amount // the order's, less its deposit
 	Currency   string
 	Unpaid     bool
 }
@@ -85,10 +85,10 @@ func (d *Director) creditOf(ctx context.Context, in incoming) (Verdict, error) {
 
 // AskCredit asks the source, once and outside every transaction. An amount of 0 always has credit.
 func (d *Director) AskCredit(ctx context.Context, o *order.Order) (Verdict, error) {
-	if o.Amount.IsZero() {
+	if o.Rest().IsZero() {
 		return Known(Credit{OK: true, Source: SourceNobody}), nil
 	}
-	q := CreditQuestion{EventID: o.EventID, OrderID: o.OrderID, CustomerID: o.CustomerID, Amount: o.Amount, Currency: o.Currency, Unpaid: o.Unpaid}
+	q := CreditQuestion{EventID: o.EventID, OrderID: o.OrderID, CustomerID: o.CustomerID, Amount: o.Rest(), Currency: o.Currency, Unpaid: o.Unpaid}
 	if d.Credit == nil {
 		return localBook{SourceBook}.Check(ctx, q)
 	}

@@ -60,8 +60,8 @@ func heldToAccount(outside Verdict, q CreditQuestion) Verdict {
 	}
 }
 
-// record writes a decision under the book's id of its customer, and draws the account down for an unpaid order that is
-// accepted. Every decision on an order passes here, also one that a person or a setting takes above the limit.
+// record writes a decision under the book's id of its customer. An unpaid order that is accepted is owed, whatever the
+// customer's mode. Every decision on an order passes here, also one that a person or a setting takes above the limit.
 func (c Credit) record(tx *store.Tx, d store.Decision) (err error) {
 	o, terms := d.Order, c.Terms
 	if terms.CustomerID == "" && o.Unpaid { // the book was not asked
@@ -72,7 +72,7 @@ func (c Credit) record(tx *store.Tx, d store.Decision) (err error) {
 	if terms.CustomerID != "" {
 		o.CustomerID = terms.CustomerID
 	}
-	d.Draws = o.CreditOK && o.Unpaid && terms.Account && store.SignOf(o.Amount) > 0
+	d.Draws = o.CreditOK && o.Unpaid && store.SignOf(o.Amount) > 0
 	_, err = tx.Record(d)
 	return err
 }

@@ -31,17 +31,20 @@ func (d Decision) Keys() []string {
 }
 
 // Decide is the whole rule: with credit the goods are reserved, one ticket a SKU in the order of first
-// appearance; without it the deposit goes back, one ticket. It is a pure function of the order and the
+// appearance; without it what was paid goes back, one ticket. It is a pure function of the order and the
 // credit, so a standing decision's tickets can be told again at any time.
 func Decide(o *order.Order, creditOK bool) Decision {
-	if !creditOK && o.Unpaid { // declined: there is no deposit
-		return Decision{Name: Refund}
-	}
 	if !creditOK {
+		paid := o.Amount
+		if o.Unpaid {
+			if paid = o.Deposit; paid.IsZero() { // declined: there is nothing to give back
+				return Decision{Name: Refund}
+			}
+		}
 		return Decision{Refund, []store.NewTicket{{
 			OrderID:    o.OrderID,
 			EffectType: store.TicketIssueRefund,
-			Payload:    store.RefundPayload(o.Amount.String(), o.Currency),
+			Payload:    store.RefundPayload(paid.String(), o.Currency),
 			Key:        store.Key(store.LedgerRefund, o.OrderID),
 		}}}
 	}

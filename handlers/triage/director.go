@@ -177,14 +177,15 @@ func (in incoming) again(f findings) (Answer, error) {
 	return a, nil
 }
 
-// sameOrder compares by digest. A row without one was put in by another client: its body tells.
+// sameOrder compares by digest. The body tells for a row without one, which another client put in, and for an order with a
+// deposit, which older releases left out of the digest.
 func (in incoming) sameOrder(e store.Event) bool {
-	if len(e.Digest) > 0 {
-		return bytes.Equal(e.Digest, in.digest)
+	if same := bytes.Equal(e.Digest, in.digest); same || len(e.Digest) > 0 && in.order.Deposit.IsZero() {
+		return same
 	}
 	first, err := order.DecodeFrom(e.Body, order.Sender{Prefix: IDPrefix(e.Source)})
 	if err != nil {
-		return e.OrderID == in.order.OrderID
+		return len(e.Digest) == 0 && e.OrderID == in.order.OrderID
 	}
 	digest := first.Digest()
 	return bytes.Equal(digest[:], in.digest)
