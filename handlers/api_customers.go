@@ -13,12 +13,14 @@ import (
 
 func creditProblem(err error) error {
 	switch {
-	case errors.Is(err, acts.ErrNoCustomer):
+	case errors.Is(err, acts.ErrNoCustomer), errors.Is(err, store.ErrNoPayment):
 		return notFound(err.Error())
 	case errors.As(err, new(acts.Doubt)):
 		return &Problem{Status: http.StatusConflict, Name: "conflict", State: "doubt", Detail: err.Error()}
 	case errors.Is(err, store.ErrEntryReused):
 		return &Problem{Status: http.StatusConflict, Name: "conflict", State: "id-reused", Detail: err.Error()}
+	case errors.Is(err, store.ErrNotOwed):
+		return &Problem{Status: http.StatusConflict, Name: "conflict", State: "not-owed", Detail: err.Error()}
 	case errors.As(err, new(acts.Problem)):
 		return &Problem{Status: http.StatusUnprocessableEntity, Name: "invalid-credit", Detail: err.Error()}
 	}
@@ -100,12 +102,12 @@ func (s *Server) listEntries(c echo.Context) error {
 	return ok(c, p, err)
 }
 
-// postEntry is POST /api/customers/{id}/payments or /charges {"id":…,"amount":…,"currency":…,"note":…}.
+// postEntry is POST /api/customers/{id}/payments or /charges {"id":…,"amount":…,"currency":…,"note":…}. A payment may have "order_id".
 func (s *Server) postEntry(kind string) echo.HandlerFunc {
 	return func(c echo.Context) error {
 		p := acts.Posting{Kind: kind, Customer: pathID(c)}
-		_, err := s.readFields(c, []string{"id", "amount", "currency", "note"},
-			map[string]any{"id": &p.ID, "amount": (*json.Number)(&p.Amount), "currency": &p.Currency, "note": &p.Note})
+		_, err := s.readFields(c, []string{"id", "amount", "currency", "note", "order_id"},
+			map[string]any{"id": &p.ID, "amount": (*json.Number)(&p.Amount), "currency": &p.Currency, "note": &p.Note, "order_id": &p.Order})
 		if err != nil {
 			return err
 		}
@@ -116,6 +118,20 @@ func (s *Server) postEntry(kind string) echo.HandlerFunc {
 		})
 		return ok(c, posted, creditProblem(err))
 	}
+}
+
+// undoPayment is POST /api/customers/{id}/payments/undo {"id":…,"note":…}.
+func (s *Server) undoPayment(c echo.Context) error {
+	u := acts.PaymentUndo{Customer: pathID(c)}
+	if _, err := s.readFields(c, []string{"id", "note"}, map[string]any{"id": &u.ID, "note": &u.Note}); err != nil {
+		return err
+	}
+	var posted acts.Posted
+	err := s.opt.DB.Update(c.Request().Context(), func(tx *store.Tx) (err error) {
+		posted, err = u.Carry(tx, who(c))
+		return err
+	})
+	return ok(c, posted, creditProblem(err))
 }
 
 // getBook is GET /api/credit.

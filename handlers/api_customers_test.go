@@ -169,6 +169,8 @@ func (a answered) customers() {
 			a.do("POST", at+customer+kind, posting, status)
 			a.do("POST", at+customer+kind, `{}`, 422)
 		}
+		a.do("POST", at+customer+"/payments/undo", `{"id":"1"}`, status)
+		a.do("POST", at+customer+"/payments/undo", `{}`, 422)
 		a.do("GET", at+customer+"/account", "", status)
 		a.do("GET", at+customer+"/history", "", status)
 	}

@@ -48,7 +48,7 @@ var notForPrograms = []string{
 	"GET /graph", "GET /truth", "GET /relay", "GET /search", "GET /manual", "GET /manual/:id", "GET /problems/:id", "GET /language", "GET /events", "GET /static/:id",
 	"POST /rail/confirm", "POST /rail/act", "POST /truth", "POST /relay", "POST /backup", "POST /targets/:id", "POST /sample",
 	"GET /sources", "GET /deliveries", "GET /deliveries/:id", "GET /waiting", "POST /deliveries/retry", "POST /waiting/confirm", "POST /waiting/act",
-	"GET /customers", "GET /customers/:id", "POST /customers", "GET /credit/confirm", "GET /credit/slip", "POST /credit/mode", "POST /credit/note",
+	"GET /customers", "GET /customers/:id", "POST /customers", "GET /credit/confirm", "GET /credit/slip", "POST /credit/undo", "POST /credit/mode", "POST /credit/note",
 	"GET /rail/confirm", "GET /waiting/confirm", "GET /attention/confirm", "POST /attention/settle", "POST /attention/undo", "POST /rail/undo", "POST /waiting/undo",
 	"GET /login", "POST /login", "POST /logout", "GET /sessions", "POST /sessions",
 	"GET /orders/:id/slip", "GET /settings", "GET /settings/logo", "GET /settings/shop", "GET /settings/edit",

@@ -50,6 +50,7 @@ func (s *Server) routes() []access.Route {
 		act(http.MethodPut, "/api/customers/:id/credit", s.putCredit),
 		act(http.MethodPut, "/api/customers/:id/account", s.putAccount),
 		act(http.MethodPost, "/api/customers/:id/payments", s.postEntry(store.EntryPayment)),
+		act(http.MethodPost, "/api/customers/:id/payments/undo", s.undoPayment),
 		act(http.MethodPost, "/api/customers/:id/charges", s.postEntry(store.EntryCharge)),
 		act(http.MethodPut, "/api/credit", s.putBook),
 		act(http.MethodPost, "/api/targets/:id/pause", s.pauseTarget),

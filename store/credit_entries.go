@@ -14,7 +14,7 @@ const (
 	EntryOrder   = "order"   // an unpaid order's share of the limit
 	EntryReturn  = "return"  // a share, or a part of it, came back
 	EntryPayment = "payment" // the customer paid
-	EntryCharge  = "charge"  // a debt without an order
+	EntryCharge  = "charge"  // a debt without an order, or a payment that is taken back
 )
 
 // Entry is one change of a customer's balance. Only Forget edits entries, and pruning keeps them.
@@ -30,15 +30,28 @@ type Entry struct {
 	Note       string `json:"note"`
 	Who        string `json:"who"`
 	At         int64  `json:"at"`
+	TakesBack  string `json:"takes_back,omitempty"` // of a charge: the id of the payment that it takes back
 }
 
-// Reference is the entry's order, or the id under which a person noted it.
-func (e Entry) Reference() string { return cmp.Or(e.OrderID, strings.TrimPrefix(e.Key, e.Kind+":")) }
+// NotedID is the id under which a person noted the entry, or the payment that it takes back; "" for any other entry.
+func (e Entry) NotedID() string {
+	if id, noted := strings.CutPrefix(e.Key, e.Kind+":"); noted && (e.Kind == EntryPayment || e.Kind == EntryCharge) {
+		return id
+	}
+	return e.TakesBack
+}
+
+// Reference is the id under which a person noted the entry, or else its order.
+func (e Entry) Reference() string { return cmp.Or(e.NotedID(), e.OrderID, e.Key) }
 
 const entryColumns = `seq, entry_key, customer_id, currency, kind, order_id, amount, balance, note, who, at`
 
 func scanEntry(scan func(...any) error, e *Entry) error {
-	return scan(&e.Seq, &e.Key, &e.CustomerID, &e.Currency, &e.Kind, &e.OrderID, &e.Amount, &e.Balance, &e.Note, &e.Who, &e.At)
+	err := scan(&e.Seq, &e.Key, &e.CustomerID, &e.Currency, &e.Kind, &e.OrderID, &e.Amount, &e.Balance, &e.Note, &e.Who, &e.At)
+	if id, takesBack := strings.CutPrefix(e.Key, takenBack); takesBack {
+		e.TakesBack = id
+	}
+	return err
 }
 
 // AddSigned adds signed decimal texts exactly. The sum has as many decimals as the finest of them.
@@ -129,18 +142,20 @@ func (tx *Tx) addEntry(e *Entry) error {
 	return tx.addCustomer(e.CustomerID, "") // a debtor without a limit is listed too
 }
 
-// ErrEntryReused is wrapped by NoteEntry when an id comes again with another customer or sum.
+// ErrEntryReused is wrapped by NoteEntry when an id comes again with another customer, sum or order.
 var ErrEntryReused = errors.New("this id was used before")
 
 const sqlEntryByKey = `SELECT ` + entryColumns + ` FROM credit_entries WHERE entry_key IN ($1, $2)`
 
 // NotedEntry returns the payment or charge with a person's id.
-func (tx *Tx) NotedEntry(kind, id string) (Entry, bool, error) {
-	return first(tx, sqlEntryByKey, []any{kind + ":" + id, forgottenKey(kind + ":" + id)}, scanEntry)
+func (tx *Tx) NotedEntry(kind, id string) (Entry, bool, error) { return tx.entryByKey(kind + ":" + id) }
+
+func (tx *Tx) entryByKey(key string) (Entry, bool, error) {
+	return first(tx, sqlEntryByKey, []any{key, forgottenKey(key)}, scanEntry)
 }
 
 // NoteEntry writes a person's payment or charge once for its id, and returns the entry that stands. e.Amount is positive
-// and has the currency's decimals.
+// and has the currency's decimals. A payment may name its order in e.OrderID, see CheckOwed.
 func (tx *Tx) NoteEntry(id string, e Entry) (_ Entry, added bool, err error) {
 	sum := e.Amount + " " + e.Currency
 	if e.Key = e.Kind + ":" + id; e.Kind == EntryPayment {
@@ -151,6 +166,11 @@ func (tx *Tx) NoteEntry(id string, e Entry) (_ Entry, added bool, err error) {
 		err = fmt.Errorf("%w, for a customer who was forgotten since: if this %s is a new one, give it an id of its own", ErrEntryReused, e.Kind)
 	} else if found && (old.CustomerID != e.CustomerID || old.Amount != e.Amount || old.Currency != e.Currency) {
 		err = fmt.Errorf("%w, for %s %s of %q: give this %s an id of its own", ErrEntryReused, strings.TrimPrefix(old.Amount, "-"), old.Currency, old.CustomerID, e.Kind)
+	} else if found && old.OrderID != e.OrderID {
+		err = fmt.Errorf("%w, for a payment that names %s: take that one back, and give this one an id of its own", ErrEntryReused, orderOrNone(old.OrderID))
+	}
+	if err == nil && !found && e.OrderID != "" {
+		err = tx.CheckOwed(e.CustomerID, e.OrderID, Negated(e.Amount), e.Currency)
 	}
 	if err != nil || found {
 		return old, false, err
@@ -164,6 +184,13 @@ func (tx *Tx) NoteEntry(id string, e Entry) (_ Entry, added bool, err error) {
 		}
 	}
 	return e, true, tx.Log(e.Who, "credit "+e.Kind, "entry "+digits(e.Seq), sum) // nothing personal: the log is kept for ever
+}
+
+func orderOrNone(id string) string {
+	if id == "" {
+		return "no order"
+	}
+	return fmt.Sprintf("the order %q", id)
 }
 
 // By credit_entries_customer.

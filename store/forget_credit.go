@@ -50,9 +50,9 @@ func (tx *Tx) forgetCredit(customer string, r *ForgetReport) error {
 }
 
 const (
-	sqlNotedKeys = `SELECT entry_key FROM credit_entries WHERE customer_id = $1 AND order_id = ''`
+	sqlNotedKeys = `SELECT entry_key FROM credit_entries WHERE customer_id = $1 AND (order_id = '' OR entry_key LIKE 'payment:%')`
 	// credit_entries_sign demands the minus of a payment.
-	sqlBlankEntry = `UPDATE credit_entries SET entry_key = $2, customer_id = '` + Forgotten + `', note = '', balance = '0',
+	sqlBlankEntry = `UPDATE credit_entries SET entry_key = $2, customer_id = '` + Forgotten + `', order_id = '', note = '', balance = '0',
 	amount = CASE kind WHEN 'payment' THEN '-0' ELSE '0' END WHERE entry_key = $1`
 )
 

@@ -116,6 +116,7 @@ type Posting struct {
 	Customer         string // id or name
 	Amount, Currency string
 	Note             string
+	Order            string // that a payment is for; "" leaves it to the oldest debt
 }
 
 // Posted is the entry of a Posting.
@@ -148,11 +149,15 @@ func (p Posting) Check() error {
 		return Problem(fmt.Sprintf("the amount %s can be read in two ways: write %s or %s", p.Amount, strings.Replace(p.Amount, ".", "", 1), amount.String()))
 	case amount.IsZero():
 		return Problem("the amount must be more than 0")
+	case p.Order != "" && p.Kind != store.EntryPayment:
+		return Problem("only a payment can name an order")
+	case p.Order != "" && order.CheckID("", p.Order) != "":
+		return Problem(order.CheckID("the order's id", p.Order))
 	}
 	return CheckReason(p.Note)
 }
 
-// Carry notes the posting. It fails with a Problem, the errors of FindCustomer, or store.ErrEntryReused.
+// Carry notes the posting. It fails with a Problem, the errors of FindCustomer, store.ErrEntryReused or store.ErrNotOwed.
 func (p Posting) Carry(tx *store.Tx, who string) (Posted, error) {
 	if err := p.Check(); err != nil {
 		return Posted{}, err
@@ -165,6 +170,35 @@ func (p Posting) Carry(tx *store.Tx, who string) (Posted, error) {
 		return Posted{}, cmp.Or[error](err, Problem(fmt.Sprintf("%q has no credit in %s: check the currency, or set a limit first", c.ID, p.Currency)))
 	}
 	amount, _ := order.ParseAmount(p.Amount, p.Currency) // Check has read it
-	e, added, err := tx.NoteEntry(p.ID, store.Entry{Kind: p.Kind, CustomerID: c.ID, Amount: amount.String(), Currency: p.Currency, Note: p.Note, Who: who})
+	e, added, err := tx.NoteEntry(p.ID, store.Entry{Kind: p.Kind, CustomerID: c.ID, Amount: amount.String(), Currency: p.Currency,
+		OrderID: p.Order, Note: p.Note, Who: who})
+	return Posted{e, !added}, err
+}
+
+// PaymentUndo takes back a payment that was noted by mistake.
+type PaymentUndo struct {
+	ID       string // under which it was noted
+	Customer string // id or name
+	Note     string
+}
+
+// Check returns a Problem for an undo that is not valid.
+func (u PaymentUndo) Check() error {
+	if fault := checkOnceID("the id", u.ID); fault != "" {
+		return Problem(fault + ": give the id under which the payment was noted")
+	}
+	return CheckReason(u.Note)
+}
+
+// Carry takes the payment back, once. It fails with a Problem, the errors of FindCustomer, or store.ErrNoPayment.
+func (u PaymentUndo) Carry(tx *store.Tx, who string) (Posted, error) {
+	if err := u.Check(); err != nil {
+		return Posted{}, err
+	}
+	c, err := FindCustomer(tx, u.Customer)
+	if err != nil {
+		return Posted{}, err
+	}
+	e, added, err := tx.TakeBackPayment(c.ID, u.ID, u.Note, who)
 	return Posted{e, !added}, err
 }

@@ -20,26 +20,52 @@ type postingArgs struct {
 	jsonFlag
 }
 
-type (
-	creditPayCmd    struct{ postingArgs }
-	creditChargeCmd struct{ postingArgs }
-)
+type creditPayCmd struct {
+	postingArgs
+	Order string `env:"-" placeholder:"ORDER" help:"The order that it is for. Without it the payment goes to the oldest debt."`
+}
 
-func (c *creditPayCmd) Run(s *session) error    { return c.post(s, store.EntryPayment) }
-func (c *creditChargeCmd) Run(s *session) error { return c.post(s, store.EntryCharge) }
+type creditChargeCmd struct{ postingArgs }
 
-func (c *postingArgs) post(s *session, kind string) error {
+func (c *creditPayCmd) Run(s *session) error    { return c.post(s, store.EntryPayment, c.Order) }
+func (c *creditChargeCmd) Run(s *session) error { return c.post(s, store.EntryCharge, "") }
+
+func (c *postingArgs) post(s *session, kind, orderID string) error {
 	if c.ID == "" {
 		return Usage(fmt.Errorf("give --id, such as a receipt's number: a %s with the same id counts once", kind))
 	}
-	p := acts.Posting{Kind: kind, ID: c.ID, Customer: c.Customer, Amount: c.Amount, Currency: c.Currency, Note: c.Note}
+	p := acts.Posting{Kind: kind, ID: c.ID, Customer: c.Customer, Amount: c.Amount, Currency: c.Currency, Note: c.Note, Order: orderID}
 	if err := p.Check(); err != nil {
 		return Usage(err)
 	}
+	return s.noteEntry(c.DB, c.JSON, p.Carry, kind+" "+s.show(c.ID), "noted")
+}
+
+type creditUndoCmd struct {
+	Customer string `arg:"" help:"The customer's id or name."`
+	ID       string `name:"id" env:"-" placeholder:"ID" help:"Required: the id under which the payment was noted."`
+	Note     string `env:"-" placeholder:"TEXT" help:"Shown in the customer's history."`
+	fileFlag
+	jsonFlag
+}
+
+func (c *creditUndoCmd) Run(s *session) error {
+	if c.ID == "" {
+		return Usage(errors.New("give --id, the id under which the payment was noted: `comanda credit history` shows it"))
+	}
+	u := acts.PaymentUndo{ID: c.ID, Customer: c.Customer, Note: c.Note}
+	if err := u.Check(); err != nil {
+		return Usage(err)
+	}
+	return s.noteEntry(c.DB, c.JSON, u.Carry, "payment "+s.show(c.ID), "taken back")
+}
+
+// noteEntry carries out an act on an account, and says that the subject is done, with the balance.
+func (s *session) noteEntry(path string, asJSON bool, carry func(*store.Tx, string) (acts.Posted, error), subject, done string) error {
 	var posted acts.Posted
 	var balance string // now, which is not that of a repeated entry
-	err := s.update(c.DB, func(tx *store.Tx) (err error) {
-		if posted, err = p.Carry(tx, who()); err == nil {
+	err := s.update(path, func(tx *store.Tx) (err error) {
+		if posted, err = carry(tx, who()); err == nil {
 			balance, err = tx.Balance(posted.CustomerID, posted.Currency)
 		}
 		return err
@@ -47,14 +73,13 @@ func (c *postingArgs) post(s *session, kind string) error {
 	if err != nil {
 		return err
 	}
-	if c.JSON {
+	if asJSON {
 		return s.json(posted)
 	}
-	noted := "noted"
 	if posted.Duplicate {
-		noted = "was noted before, and counts once"
+		done = "was " + done + " before, and counts once"
 	}
-	s.printf("%s %s %s: %s %s\n", kind, s.show(c.ID), noted, s.show(posted.CustomerID), owing(balance, posted.Currency))
+	s.printf("%s %s: %s %s\n", subject, done, s.show(posted.CustomerID), owing(balance, posted.Currency))
 	return nil
 }
 
@@ -203,7 +228,14 @@ type creditHistoryCmd struct {
 }
 
 func entryCells(e store.Entry) []string {
-	return []string{instant(e.At), e.Kind, e.Reference(), e.Amount, e.Balance, e.Currency, e.Who, e.Note}
+	kind, of := e.Kind, e.Reference()
+	if e.TakesBack != "" {
+		kind = "payment taken back"
+	}
+	if e.NotedID() != "" && e.OrderID != "" {
+		of += " for " + e.OrderID
+	}
+	return []string{instant(e.At), kind, of, e.Amount, e.Balance, e.Currency, e.Who, e.Note}
 }
 
 func (c *creditHistoryCmd) Run(s *session) error {

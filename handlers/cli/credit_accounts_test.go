@@ -18,6 +18,9 @@ func TestCreditAccounts(t *testing.T) {
 		{"pay tono 2500.00 MXN --id R-1", "counts once: Toño has 500.00"},
 		{"customers ono --owing", "5500.00 MXN"},
 		{"history tono", "cash"},
+		{"undo tono --id R-1", "payment R-1 taken back: Toño owes 2000.00 MXN"},
+		{"undo tono --id R-1", "was taken back before, and counts once: Toño owes 2000.00 MXN"},
+		{"history tono", "payment taken back"},
 		{"mode order tono", "each order alone"},
 		{"name C-2 Tono", `also has "Toño"`},
 	} {
@@ -35,5 +38,8 @@ func TestSlipsOfTheHandAreCaught(t *testing.T) {
 	run(0, "Z", "credit", "set", "Z", "5", "KWD")
 	run(0, "1.500 KWD", "credit", "pay", "Z", "1.500", "KWD", "--id", "x")
 	run(2, "with a space", "credit", "pay", "Z", "1.500", "KWD", "--id", "x ")
+	run(1, "is not on the account", "credit", "pay", "Z", "1", "KWD", "--id", "y", "--order", "O")
+	run(1, "no such payment", "credit", "undo", "Z", "--id", "y")
+	run(2, "give --id", "credit", "undo", "Z")
 	run(2, "with a space", "order", "refund", "O", "1", "--id", "x ")
 }

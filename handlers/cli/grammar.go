@@ -207,7 +207,8 @@ type creditCmd struct {
 	Name      creditNameCmd      `cmd:"" help:"Give a customer a name."`
 	Mode      creditModeCmd      `cmd:"" help:"Make limits accounts that unpaid orders draw down, for a customer or the whole book."`
 	Pay       creditPayCmd       `cmd:"" help:"Note a customer's payment, once for its id."`
-	Charge    creditChargeCmd    `cmd:"" help:"Add to a balance without an order: an old debt, a payment noted by mistake, money paid out."`
+	Undo      creditUndoCmd      `cmd:"" help:"Take back a payment that was noted by mistake. It leaves the takings of its day."`
+	Charge    creditChargeCmd    `cmd:"" help:"Add to a balance without an order: an old debt, or money paid out."`
 	Import    creditImportCmd    `cmd:"" help:"Set limits from a list in CSV or xlsx. It shows the changes; --yes makes them."`
 }
 

@@ -16,6 +16,7 @@ const (
 	customersAPage = 50
 	entriesAPage   = 25
 	lastOrders     = 5
+	ordersToPay    = 50 // that a payment's form offers
 )
 
 // customersSheet is a page of the credit book.
@@ -84,6 +85,7 @@ type customerSheet struct {
 	Entries   []store.Entry
 	Older     int64
 	Orders    store.OrderList
+	Open      []store.OpenOrder
 	Form      customerForm
 	PostingID string // drawn here, so that a confirmation that is opened twice counts once
 }
@@ -127,6 +129,9 @@ func (s *customerSheet) read(tx *store.Tx, id string, before int64) error {
 		return err
 	}
 	if s.Orders, err = tx.ListOrders(store.OrderFilter{Customer: id, Limit: lastOrders}); err != nil {
+		return err
+	}
+	if s.Open, err = tx.OpenOrders(id, ordersToPay); err != nil {
 		return err
 	}
 	s.Entries, err = tx.Entries(id, before, entriesAPage+1)

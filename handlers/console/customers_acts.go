@@ -92,19 +92,20 @@ func (c *Console) setBookMode(v *visit) error {
 type postingSheet struct {
 	acts.Posting
 	Of            store.CustomerCredit
-	Before, After string // balances
-	Wrong         bool
-	Noted         bool // its id was used already
+	Open          []store.OpenOrder // that a payment may name
+	Before, After string            // balances
+	Wrong         string            // the id of the form's error
+	Noted         bool              // its id was used already
 }
 
 func postingOf(form url.Values) acts.Posting {
 	return acts.Posting{Kind: form.Get("kind"), ID: form.Get("id"), Customer: form.Get("customer"), Amount: form.Get("amount"),
-		Currency: form.Get("currency"), Note: strings.TrimSpace(form.Get("note"))}
+		Currency: form.Get("currency"), Note: strings.TrimSpace(form.Get("note")), Order: form.Get("order")}
 }
 
 // Posting is the empty form for a payment or a charge.
 func (s customerSheet) Posting(kind string) postingSheet {
-	return postingSheet{Posting: acts.Posting{Kind: kind, ID: s.PostingID}, Of: s.CustomerCredit}
+	return postingSheet{Posting: acts.Posting{Kind: kind, ID: s.PostingID}, Of: s.CustomerCredit, Open: s.Open}
 }
 
 // confirmPosting is GET /credit/confirm: the typed amount as it was read, and the balance that it leaves.
@@ -120,7 +121,17 @@ func (c *Console) confirmPosting(v *visit) error {
 	amount, err := v.lang.typedMoney(s.Amount, s.Currency)
 	read.Amount = amount.String()
 	status := http.StatusUnprocessableEntity
-	if s.Wrong = err != nil || read.Check() != nil; !s.Wrong {
+	if err != nil || read.Check() != nil {
+		s.Wrong = "posting.wrong"
+	} else if s.Order != "" && !s.Noted {
+		err := v.view(func(tx *store.Tx) error { return tx.CheckOwed(s.Of.ID, s.Order, read.Amount, s.Currency) })
+		if errors.Is(err, store.ErrNotOwed) {
+			s.Wrong = "posting.not_owed"
+		} else if err != nil {
+			return err
+		}
+	}
+	if s.Wrong == "" {
 		status, s.Posting = http.StatusOK, read
 		if s.Kind == store.EntryPayment {
 			read.Amount = store.Negated(read.Amount)
@@ -143,11 +154,14 @@ func (s *postingSheet) read(tx *store.Tx) error {
 	if _, s.Noted, err = tx.NotedEntry(s.Kind, s.ID); err != nil {
 		return err
 	}
+	if s.Open, err = tx.OpenOrders(customer.ID, ordersToPay); err != nil {
+		return err
+	}
 	s.Before, err = tx.Balance(customer.ID, s.Currency)
 	return err
 }
 
-// notePosting is POST /credit/note. Its undo is the opposite entry, so the history shows both.
+// notePosting is POST /credit/note. A charge's undo is the opposite entry, so the history shows both.
 func (c *Console) notePosting(v *visit) error {
 	form, err := v.form()
 	if err != nil {
@@ -169,15 +183,38 @@ func (c *Console) notePosting(v *visit) error {
 	if form.Has("undo") {
 		return v.done(path, v.lang.say("posting.undone"))
 	}
-	opposite := map[string]string{store.EntryPayment: store.EntryCharge, store.EntryCharge: store.EntryPayment}[p.Kind]
-	return v.done(path, v.lang.say("posting.done."+p.Kind, "Sum", v.lang.amount(p.Amount, p.Currency)), undo{"/credit/note", url.Values{"undo": {"1"},
-		"kind": {opposite}, "id": {p.ID + "-undo"}, "customer": {posted.CustomerID}, "amount": {p.Amount}, "currency": {p.Currency}, "note": {v.lang.say("posting.mistake")}}})
+	back := undo{"/credit/undo", url.Values{"id": {p.ID}, "customer": {posted.CustomerID}}}
+	if p.Kind == store.EntryCharge {
+		back = undo{"/credit/note", url.Values{"undo": {"1"}, "kind": {store.EntryPayment}, "id": {p.ID + "-undo"}, "customer": {posted.CustomerID},
+			"amount": {p.Amount}, "currency": {p.Currency}, "note": {v.lang.say("posting.mistake")}}}
+	}
+	return v.done(path, v.lang.say("posting.done."+p.Kind, "Sum", v.lang.amount(p.Amount, p.Currency)), back)
+}
+
+// undoPayment is POST /credit/undo.
+func (c *Console) undoPayment(v *visit) error {
+	form, err := v.form()
+	if err != nil {
+		return err
+	}
+	u := acts.PaymentUndo{ID: form.Get("id"), Customer: form.Get("customer"), Note: v.lang.say("posting.mistake")}
+	var posted acts.Posted
+	err = c.opt.DB.Update(v.Request().Context(), func(tx *store.Tx) (err error) {
+		posted, err = u.Carry(tx, v.who())
+		return err
+	})
+	if err != nil {
+		return postingRefusal(err)
+	}
+	return v.done(customerPath(posted.CustomerID), v.lang.say("posting.undone"))
 }
 
 func postingRefusal(err error) error {
 	switch {
-	case errors.Is(err, acts.ErrNoCustomer):
+	case errors.Is(err, acts.ErrNoCustomer), errors.Is(err, store.ErrNoPayment):
 		return store.ErrNotFound
+	case errors.Is(err, store.ErrNotOwed):
+		return refusal{http.StatusConflict, "posting.not_owed", ""}
 	case errors.Is(err, store.ErrEntryReused):
 		return refusal{http.StatusConflict, "posting.used", ""}
 	case errors.As(err, new(acts.Problem)), errors.As(err, new(acts.Doubt)):

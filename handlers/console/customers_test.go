@@ -47,3 +47,22 @@ func TestTypedMoney(t *testing.T) {
 		}
 	}
 }
+
+func TestPaymentNamesItsOrderAndIsTakenBack(t *testing.T) {
+	t.Parallel()
+	s := newCreditShop(t)
+	s.get("/customers/Lupe").wants(200, "The oldest debt", `<option value="drawn">`)
+	form := url.Values{"customer": {"Lupe"}, "kind": {"payment"}, "id": {"R-1"}, "amount": {"101"}, "currency": {"MXN"}, "order": {"drawn"}}
+	s.get("/credit/confirm?"+form.Encode()).wants(422, "does not owe so much", `<option value="drawn" selected>`)
+	s.do("POST", "/credit/note", form).wants(409)
+	form.Set("amount", "40")
+	s.get("/credit/confirm?"+form.Encode()).wants(200, `name="order" value="drawn"`)
+	s.do("POST", "/credit/note", form).wants(303)
+	s.get("/credit/slip?id=R-1").wants(200, "For the order", "Take the payment back")
+	for range 2 {
+		s.do("POST", "/credit/undo", url.Values{"customer": {"Lupe"}, "id": {"R-1"}}).wants(303)
+	}
+	s.do("POST", "/credit/undo", url.Values{"customer": {"Lupe"}, "id": {"R-2"}}).wants(404)
+	s.get("/credit/slip?id=R-1").wants(200, "this payment was taken back")
+	s.get("/customers/Lupe").wants(200, "Payment taken back", `customer-balance">Owes MXN 100.00`)
+}

@@ -10,8 +10,9 @@ import (
 // paymentSheet is the customer's receipt for a payment on an account.
 type paymentSheet struct {
 	store.Entry
-	Shop     store.Letterhead
-	Customer store.Customer
+	Shop      store.Letterhead
+	Customer  store.Customer
+	TakenBack bool
 }
 
 // Paid is the entry's amount without its sign.
@@ -24,6 +25,9 @@ func (c *Console) paymentSlip(v *visit) error {
 		var found bool
 		if s.Entry, found, err = tx.NotedEntry(store.EntryPayment, v.QueryParam("id")); !found || s.CustomerID == store.Forgotten {
 			return cmp.Or(err, store.ErrNotFound)
+		}
+		if _, s.TakenBack, err = tx.PaymentTakenBack(s.Entry); err != nil {
+			return err
 		}
 		if s.Customer, _, err = tx.Customer(s.CustomerID); err == nil {
 			s.Shop, err = tx.Letterhead()

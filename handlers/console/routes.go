@@ -91,6 +91,7 @@ func (c *Console) bookRoutes() []access.Route {
 		c.post("/customers", c.saveCustomer),
 		c.post("/credit/mode", c.setBookMode),
 		c.post("/credit/note", c.notePosting),
+		c.post("/credit/undo", c.undoPayment),
 		c.get("/credit/import", c.importPage),
 		c.post("/credit/import", c.importCredit),
 		c.get("/reconcile", c.reconcilePage),

@@ -1,0 +1,97 @@
+package store
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+
+	"comanda/schema/money"
+)
+
+// A payment that a person notes may name the order that it is for, and can be taken back. The history is never edited: a
+// charge of the same amount takes it back.
+
+// takenBack begins the key of the entry that takes a payment back. The payment's id follows.
+const takenBack = "undo:" + EntryPayment + ":"
+
+// ErrNotOwed is wrapped by NoteEntry for a payment that names an order on which its customer does not owe so much.
+var ErrNotOwed = errors.New("this payment can't be for the order")
+
+// ErrNoPayment is wrapped by TakeBackPayment for an id under which the customer has none.
+var ErrNoPayment = errors.New("no such payment was noted")
+
+// CheckOwed returns an error that wraps ErrNotOwed unless a customer owes at least an amount on an order. Payments that
+// name no order do not count here: they go to the next debt instead.
+func (tx *Tx) CheckOwed(customerID, orderID, amount, currency string) error {
+	share, entries, err := tx.Share(orderID)
+	if err != nil {
+		return err
+	}
+	open, openErr := money.Parse(share)
+	paid, paidErr := money.Parse(amount)
+	var why string
+	switch {
+	case openErr != nil || paidErr != nil:
+		return cmp.Or(openErr, paidErr)
+	case len(entries) == 0 || entries[0].CustomerID != customerID:
+		why = fmt.Sprintf("it is not on the account of %q", customerID)
+	case entries[0].Currency != currency:
+		why = "it is owed in " + entries[0].Currency
+	case open.Sign() <= 0:
+		why = "nothing is open on it"
+	case paid.Above(open):
+		why = fmt.Sprintf("only %s %s is open on it; note the rest without an order", open, currency)
+	default:
+		return nil
+	}
+	return fmt.Errorf("%w %q: %s", ErrNotOwed, orderID, why)
+}
+
+// PaymentTakenBack returns the entry that has taken a noted payment back.
+func (tx *Tx) PaymentTakenBack(payment Entry) (Entry, bool, error) {
+	if back, found, err := tx.entryByKey(takenBack + payment.NotedID()); err != nil || found {
+		return back, found, err
+	}
+	back, found, err := tx.NotedEntry(EntryCharge, payment.NotedID()+"-undo") // the console of older releases undid it so
+	return back, found && back.CustomerID == payment.CustomerID && back.Amount == Negated(payment.Amount), err
+}
+
+// TakeBackPayment takes back, once, the payment that was noted for a customer under an id. The customer owes its amount
+// again, and it leaves the takings of its day. It returns the entry that stands.
+func (tx *Tx) TakeBackPayment(customerID, id, note, who string) (_ Entry, added bool, err error) {
+	payment, found, err := tx.NotedEntry(EntryPayment, id)
+	if err != nil || !found || payment.CustomerID != customerID {
+		return Entry{}, false, cmp.Or(err, fmt.Errorf("%w for %q as %q: `comanda credit history` lists the payments with their ids", ErrNoPayment, customerID, id))
+	}
+	if back, found, err := tx.PaymentTakenBack(payment); err != nil || found {
+		return back, false, err
+	}
+	e := Entry{Key: takenBack + id, Kind: EntryCharge, CustomerID: customerID, Currency: payment.Currency, OrderID: payment.OrderID,
+		Amount: Negated(payment.Amount), Note: note, Who: who, TakesBack: id}
+	if err := tx.addEntry(&e); err != nil {
+		return e, false, err
+	}
+	day := totalKey{quarterOf(payment.At), "", e.Currency, collected}
+	if err := tx.addTotals(totalRows{day: {-1, exactSum{}.plus(exactSumOf(e.Amount), -1)}}); err != nil {
+		return e, false, err
+	}
+	return e, true, tx.Log(who, "credit payment undone", "entry "+digits(payment.Seq), e.Amount+" "+e.Currency)
+}
+
+// OpenOrder is an order with the amount that is open on it.
+type OpenOrder struct{ OrderID, Amount, Currency string }
+
+// By credit_entries_customer and credit_entries_order. Amounts of one order have the same decimals.
+const sqlOpenOrders = `SELECT e.order_id, e.currency FROM credit_entries AS e
+	WHERE e.customer_id = $1 AND e.kind = 'order' AND e.entry_key LIKE 'order:%'
+	AND (SELECT sum(CAST(replace(s.amount, '.', '') AS BIGINT)) FROM credit_entries AS s WHERE s.order_id = e.order_id AND s.order_id <> '') > 0
+	ORDER BY e.seq DESC LIMIT $2`
+
+// OpenOrders lists the orders that a customer's payment may name, newest first.
+func (tx *Tx) OpenOrders(customerID string, limit int) ([]OpenOrder, error) {
+	all, err := collect(tx, sqlOpenOrders, []any{customerID, limit}, func(scan func(...any) error, o *OpenOrder) error { return scan(&o.OrderID, &o.Currency) })
+	for i := 0; i < len(all) && err == nil; i++ {
+		all[i].Amount, _, err = tx.Share(all[i].OrderID)
+	}
+	return all, err
+}
