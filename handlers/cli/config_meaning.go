@@ -101,7 +101,7 @@ func (t TargetConfig) notes() (all []string) {
 
 func meaningOf(c source.Config) sourceMeaning {
 	m := sourceMeaning{Name: c.Name, Address: "/webhooks/" + c.Name + "/orders", Preset: c.Preset, AtVendor: c.About, Signature: c.Signature,
-		LooksUp: c.Ask != "", Pulls: c.Pulls(), HasList: c.Pull != nil && c.Pull.List != "", Trial: c.Trial}
+		LooksUp: c.NeedsLookup(), Pulls: c.Pulls(), HasList: c.Pull != nil && c.Pull.List != "", Trial: c.Trial}
 	if newest := source.Newest(c.Preset); newest != c.Preset {
 		m.Newer = newest
 	}

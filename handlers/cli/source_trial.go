@@ -14,6 +14,7 @@ import (
 	"comanda/handlers/source"
 	"comanda/handlers/strictjson"
 	"comanda/handlers/triage"
+	"comanda/schema/book"
 	"comanda/store"
 )
 
@@ -86,17 +87,20 @@ func (t *trial) ownFormat() error {
 	if err != nil {
 		return fmt.Errorf("this delivery would be refused: %w", err)
 	}
-	return t.sale(&mapping.Sale{Order: o})
+	return t.sale(&mapping.Sale{Order: o}, &book.Report{})
 }
 
 func (t *trial) part(m *mapping.Mapping, d mapping.Delivery) error {
-	address, skip, err := m.Question(t.ctx, d)
-	if err == nil && address != "" && d.Asked == nil {
-		if strings.HasPrefix(address, "/") {
-			address = strings.TrimSuffix(t.source.URL, "/") + address
+	l, skip, err := m.Lookup(t.ctx, d)
+	if err == nil && l.Address != "" && d.Asked == nil {
+		if strings.HasPrefix(l.Address, "/") {
+			l.Address = strings.TrimSuffix(t.source.URL, "/") + l.Address
 		}
-		t.line("look-up", "GET "+address)
-		return errors.New("the order is in the vendor's answer to that look-up: save it as a file and name that by --asked")
+		t.line("look-up", "GET "+l.Address)
+		if !l.Optional {
+			return errors.New("the order is in the vendor's answer to that look-up: save it as a file and name that by --asked")
+		}
+		t.line("", "the delivery is read without its answer; --asked names a file with one")
 	}
 	var result mapping.Result
 	switch {
@@ -114,16 +118,18 @@ func (t *trial) part(m *mapping.Mapping, d mapping.Delivery) error {
 		t.line("skipped", result.Why)
 	case mapping.Gone:
 		t.line("gone", result.OrderID+": "+result.Why)
+		t.money(result.Report)
 	case mapping.News:
 		n := result.News
 		t.line("news", strings.Join(strings.Fields(fmt.Sprintf("refund %s of %s: %s %s %s %s", n.Refund, n.OrderID, n.State, n.Amount, n.Currency, n.Says)), " "))
+		t.money(result.Report)
 	default:
-		return t.sale(result.Sale)
+		return t.sale(result.Sale, result.Report)
 	}
 	return nil
 }
 
-func (t *trial) sale(s *mapping.Sale) error {
+func (t *trial) sale(s *mapping.Sale, report *book.Report) error {
 	o := s.Order
 	says := fmt.Sprintf("%s  customer %s  %s %s", o.OrderID, o.CustomerID, o.Amount, o.Currency)
 	for _, l := range o.Lines {
@@ -135,9 +141,13 @@ func (t *trial) sale(s *mapping.Sale) error {
 	} else {
 		t.line("paid", s.PaidAt.Format(time.RFC3339))
 	}
-	if payment := s.Refs["payment"]; payment != "" {
-		t.line("payment", payment)
+	if !o.Deposit.IsZero() {
+		t.line("deposit", fmt.Sprintf("%s %s are paid, and %s are on credit", o.Deposit, o.Currency, o.Rest()))
 	}
+	if report.Total != nil && !report.Total.Equal(o.Amount) {
+		t.line("total", fmt.Sprintf("the order now costs %s %s", report.Total, o.Currency))
+	}
+	t.money(report)
 	if !s.GivenBack.IsZero() {
 		t.line("a person", fmt.Sprintf("decides, since %s %s were given back at the vendor already", s.GivenBack, o.Currency))
 	}

@@ -46,7 +46,7 @@ func (b *Inbox) askIfPossible(ctx context.Context, r *reading, address string) (
 		}
 	}
 	r.asked = nil
-	if ctx.Err() != nil || isOutage(err) && r.delivery.Tries < mostTries || errors.As(err, new(errNotYet)) {
+	if ctx.Err() != nil || vendor.IsOutage(err) && r.delivery.Tries < mostTries || errors.As(err, new(errNotYet)) {
 		return mapping.Result{}, errNotYet{err}
 	}
 	unusable := err
@@ -56,10 +56,18 @@ func (b *Inbox) askIfPossible(ctx context.Context, r *reading, address string) (
 	return result, err
 }
 
-// isOutage reports whether the shop gave no answer, or said that it is busy or broken.
-func isOutage(err error) bool {
-	var refused *vendor.Refused
-	return errors.As(err, &refused) && (refused.Status == 0 || refused.Status > http.StatusNotFound && refused.Later())
+// withoutRefundList is the error of a pull, unless it only says that the list of refunds is unusable. That is warned of once.
+func (b *Inbox) withoutRefundList(s *Source, err error) error {
+	if err == nil {
+		s.refundListFails.Store(false)
+	}
+	if !errors.Is(err, vendor.ErrRefundList) {
+		return err
+	}
+	if !s.refundListFails.Swap(true) {
+		b.log.Warn("refunds whose webhook never came are not found", "source", s.Name, "error", err)
+	}
+	return nil
 }
 
 // worthAnotherTry reports whether a failed look-up may succeed later: the shop is down, or refuses a key that can be

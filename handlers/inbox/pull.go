@@ -52,6 +52,7 @@ func (b *Inbox) pull(ctx context.Context, s *Source) (wait time.Duration, err er
 		}
 		return err
 	})
+	err = b.withoutRefundList(s, err)
 	if found > 0 {
 		b.Wake()
 		b.log.Info("orders found in the shop's list", "source", s.Name, "new_or_changed", found)

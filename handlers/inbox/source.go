@@ -25,7 +25,8 @@ type Source struct {
 	Mapping *mapping.Mapping // nil for comanda's own format, which is answered with its decision
 	API     API              // the shop's own; nil without a key for it
 
-	askFails atomic.Bool // the last optional look-up had an unusable answer, and the log has said so
+	askFails        atomic.Bool // the last optional look-up had an unusable answer, and the log has said so
+	refundListFails atomic.Bool // the same of the list of refunds
 }
 
 // API is the vendor's own API.

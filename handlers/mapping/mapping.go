@@ -14,12 +14,13 @@ const maxItems = 10_000
 
 // Rules are the settings of a source that say how its deliveries are read.
 type Rules struct {
-	Each       string            // jq: the parts of a batch; "" takes the body as one
-	Ask        string            // jq: the address of a look-up before the mapping, {optional: address}, null, or skip("why"); "" asks nothing
-	Map        string            // jq: gives an order, skip, gone, news or error
-	MinorUnits string            // whose table moves the decimal point of amount_minor: iso (also ""), stripe or adyen
-	With       map[string]string // $with
-	URL        string            // $url: the address of the vendor's API
+	Each        string            // jq: the parts of a batch; "" takes the body as one
+	Ask         string            // jq: the address of a look-up before the mapping, null, or skip("why"); "" asks nothing
+	AskOptional bool              // Map also works without the answer of the look-up
+	Map         string            // jq: gives an order, skip, gone, news or error
+	MinorUnits  string            // whose table moves the decimal point of amount_minor: iso (also ""), stripe or adyen
+	With        map[string]string // $with
+	URL         string            // $url: the address of the vendor's API
 }
 
 // Mapping is a source's compiled expressions. It may be used by several goroutines at once.
@@ -28,7 +29,8 @@ type Mapping struct {
 	units             units
 	with              map[string]any
 	url               string // without a / at its end
-	seesEvent         bool   // an expression reads $event
+	askOptional       bool
+	seesEvent         bool // an expression reads $event
 }
 
 // Delivery is a vendor's request as a mapping sees it.
@@ -41,7 +43,7 @@ type Delivery struct {
 
 // Compile reads the expressions. The error names each that is wrong, its line, and what to do.
 func Compile(r Rules) (*Mapping, error) {
-	m := &Mapping{with: object(r.With), url: strings.TrimRight(r.URL, "/"), seesEvent: strings.Contains(r.Ask+r.Map, "$event")}
+	m := &Mapping{with: object(r.With), url: strings.TrimRight(r.URL, "/"), askOptional: r.AskOptional, seesEvent: strings.Contains(r.Ask+r.Map, "$event")}
 	var faults [4]error
 	m.units, faults[0] = unitsOf(r.MinorUnits)
 	m.each, faults[1] = compile("each", r.Each)
@@ -122,9 +124,7 @@ func (m *Mapping) lookup(ctx context.Context, in input) (l Lookup, v *verdict, e
 	if err != nil || v != nil || result == nil {
 		return l, v, err
 	}
-	if fields, isObject := result.(map[string]any); isObject && len(fields) == 1 && fields["optional"] != nil {
-		result, l.Optional = fields["optional"], true
-	}
+	l.Optional = m.askOptional
 	if l.Address, _ = result.(string); strings.TrimSpace(l.Address) == "" {
 		return Lookup{}, nil, fmt.Errorf("ask gave %s: give the address of the look-up as a text, null to ask nothing, or skip(\"why\")", found(result))
 	}

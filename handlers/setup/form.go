@@ -124,7 +124,7 @@ func (f *Form) sourceFields() {
 		f.add(true, Field{Key: "with." + name, Type: typeText, Required: true})
 	}
 	f.add(hasAPI, Field{Key: "url", Type: typeAddress, Default: p.URL, Rare: p.URL != ""})
-	f.add(hasAPI, Field{Key: "token", Type: typeSecret, Required: p.Ask != ""})
+	f.add(hasAPI, Field{Key: "token", Type: typeSecret, Required: p.NeedsLookup()})
 	f.add(p.TokenURL != "", Field{Key: "client", Type: typeSecret})
 	choices := []string{paidAtOnce, "accept", "refund"}
 	if mapped {

@@ -141,6 +141,9 @@ func (c Config) checkCatchUp(all *problems) {
 // hasKey reports whether the vendor's API can be asked.
 func (c Config) hasKey() bool { return c.TokenFile != "" || c.ClientFile != "" }
 
+// NeedsLookup reports whether deliveries can't be read without a key to the vendor's API.
+func (c Config) NeedsLookup() bool { return c.Ask != "" && !c.AskOptional }
+
 // Pulls reports whether the vendor's list of orders is asked: a preset's list is once there is a key for it.
 func (c Config) Pulls() bool {
 	return c.hasKey() && c.Pull != nil && c.Pull.List != "" && (!c.Pull.Every.Given || c.Pull.Every.Duration > 0)
@@ -157,11 +160,11 @@ func (c Config) checkAPI(all *problems, pull bool) {
 	if pull && (c.Pull.List == "" || c.Pull.Items == "") {
 		all.add("pull", "give list and items, the address of the vendor's list of orders and where they stand in its answer")
 	}
-	if c.Ask == "" && !pull && !c.hasKey() {
+	if !c.NeedsLookup() && !pull && !c.hasKey() {
 		return
 	}
 	why := "orders are looked up there"
-	if c.Ask == "" && pull {
+	if !c.NeedsLookup() && pull {
 		why = "the list of orders is asked there; or leave [source.pull] out"
 	}
 	if c.URL == "" {

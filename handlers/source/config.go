@@ -18,14 +18,15 @@ type Config struct {
 	Encoding   string   `toml:"encoding"`    // for hmac: hex or base64
 
 	// How an order is read from a body.
-	Headers    []string          `toml:"headers"`     // the headers that are kept, in any letter case
-	Each       string            `toml:"each"`        // jq: the parts of a batch
-	Ask        string            `toml:"ask"`         // jq: the address of a look-up before the mapping, or skip("why")
-	Map        string            `toml:"map"`         // jq: the order, skip, gone, news or error
-	MinorUnits string            `toml:"minor-units"` // whose table moves the decimal point of amount_minor: iso, stripe or adyen
-	With       map[string]string `toml:"with"`        // $with in the expressions
-	Needs      []string          `toml:"needs"`       // names that [source.with] must have, in presets
-	PaymentIDs *bool             `toml:"payment-ids"` // whether the mapping can give a payment id
+	Headers     []string          `toml:"headers"`      // the headers that are kept, in any letter case
+	Each        string            `toml:"each"`         // jq: the parts of a batch
+	Ask         string            `toml:"ask"`          // jq: the address of a look-up before the mapping, or skip("why")
+	AskOptional bool              `toml:"ask-optional"` // map also works without that look-up, so it needs no key
+	Map         string            `toml:"map"`          // jq: the order, skip, gone, news or error
+	MinorUnits  string            `toml:"minor-units"`  // whose table moves the decimal point of amount_minor: iso, stripe or adyen
+	With        map[string]string `toml:"with"`         // $with in the expressions
+	Needs       []string          `toml:"needs"`        // names that [source.with] must have, in presets
+	PaymentIDs  *bool             `toml:"payment-ids"`  // whether the mapping can give a payment id
 
 	// The decision.
 	Credit     *bool    `toml:"credit"`      // false: everything is paid at once, and no credit is asked for
@@ -53,4 +54,12 @@ type Pull struct {
 	Items   string            `toml:"items"`   // jq: the array of bodies, each as a webhook would bring it
 	Next    string            `toml:"next"`    // "link" for the Link header, or jq: the address of the next page or null; $page counts from 1
 	Headers map[string]string `toml:"headers"` // with which each item is mapped, as its webhook would come
+	Refunds *RefundList       `toml:"refunds"`
+}
+
+// RefundList is a second list, for a vendor whose list of orders does not bring their refunds. Its fields are those of Pull.
+type RefundList struct {
+	List  string `toml:"list"`
+	Items string `toml:"items"`
+	Next  string `toml:"next"`
 }

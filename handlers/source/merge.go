@@ -21,6 +21,9 @@ func (c Config) Merged() (Config, error) {
 
 // over is the source with the values of a preset where it has none.
 func (c Config) over(preset Config) Config {
+	if c.Ask != "" { // what the preset says of its look-up does not hold for another one
+		preset.AskOptional = false
+	}
 	fill(reflect.ValueOf(&c).Elem(), reflect.ValueOf(preset))
 	return c
 }

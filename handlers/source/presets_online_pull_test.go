@@ -19,7 +19,8 @@ import (
 // TestListsOfOrders lets three presets read a list of two pages as their vendors give it.
 func TestListsOfOrders(t *testing.T) {
 	const events = "&types[]=checkout.session.completed&types[]=checkout.session.async_payment_succeeded" +
-		"&types[]=refund.created&types[]=refund.updated&types[]=refund.failed"
+		"&types[]=refund.created&types[]=refund.updated&types[]=refund.failed" +
+		"&types[]=charge.dispute.created&types[]=charge.dispute.updated&types[]=charge.dispute.closed"
 	for _, c := range []struct {
 		preset, token string
 		asked         []string // addresses, in their order

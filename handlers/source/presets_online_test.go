@@ -43,7 +43,7 @@ func TestShopifyPreset(t *testing.T) {
 			want: id + " of s/900719925474099402: 39.90 USD less 12.45 for 3 TEA, 1 variant-61; by shopify_payments; paid 2026-11-02T16:14:58Z"},
 		{name: "partly refunded in the shop's currency", body: `shopify {"financial_status": "partially_refunded",
 			"refunds": [{"transactions": [{"kind": "refund", "status": "success", "amount": "185.00", "currency": "MXN"}]}]}`,
-			want: "error: map refused it: partly refunded in another currency: decide it by hand"},
+			want: paid},
 		{name: "a line taken out before it was paid", body: `shopify {"current_total_price_set": {"presentment_money": {"amount": "29.95"}},
 			"line_items": [{"sku": "TEA", "quantity": 2, "current_quantity": 2}, {"sku": "CUP", "quantity": 1, "current_quantity": 0}]}`,
 			want: id + " of s/900719925474099402: 29.95 USD for 2 TEA; by shopify_payments; paid 2026-11-02T16:14:58Z"},
@@ -75,8 +75,8 @@ func TestWooCommercePreset(t *testing.T) {
 		{name: "processing without a payment", body: `woocommerce {"date_paid_gmt": null}`, want: "skip: not paid: no date_paid"},
 		{name: "cancelled", body: `woocommerce {"status": "cancelled"}`, want: "gone s/812: cancelled"},
 		{name: "refunded", body: `woocommerce {"status": "refunded"}`, want: "gone s/812 pi_812: refunded"},
-		{name: "partly refunded", body: `woocommerce {"refunds": [{"id": 1, "total": "-4.50"}, {"id": 2, "total": "-0.10"}]}`,
-			want: strings.Replace(paid, "EUR", "EUR less 4.60", 1)},
+		{name: "partly refunded", body: `woocommerce {"refunds": [{"id": 1, "total": "-4.50"}, {"id": 2, "total": "-0.10"}]}`, asked: `[]`,
+			want: "ask /wp-json/wc/v3/orders/812/refunds?per_page=100, then " + strings.Replace(paid, "EUR", "EUR less 4.60", 1)},
 		{name: "cash on delivery, by a guest", body: `woocommerce {"customer_id": 0, "payment_method": "cod", "transaction_id": ""}`,
 			want: strings.NewReplacer("of s/7", "of a guest", "stripe pi_812", "cod").Replace(paid)},
 		{name: "one payment of Mercado Pago", body: `woocommerce {"payment_method": "woo-mercado-pago-basic", "transaction_id": "", "meta_data": [{"key": "_Mercado_Pago_Payment_IDs", "value": "131000000007"}]}`,
@@ -228,9 +228,13 @@ func joined(between string, parts ...string) string {
 	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), between)
 }
 
-// body reads a file of testdata/online and changes it as a JSON merge patch says that stands behind its name.
+// body reads a file of testdata/online and changes it as a JSON merge patch says that stands behind its name. JSON
+// without a name is taken as it is.
 func body(t *testing.T, text string) []byte {
 	t.Helper()
+	if strings.IndexAny(text, "[{") == 0 {
+		return []byte(text)
+	}
 	name, patch, _ := strings.Cut(text, " ")
 	file, err := os.ReadFile("testdata/online/" + name + ".json")
 	if err != nil {
@@ -278,6 +282,9 @@ func describeSale(s *mapping.Sale) string {
 	}
 	if o.Unpaid {
 		money += " unpaid"
+	}
+	if !o.Deposit.IsZero() {
+		money += " but for " + o.Deposit.String()
 	}
 	if !s.GivenBack.IsZero() {
 		money += " less " + s.GivenBack.String()

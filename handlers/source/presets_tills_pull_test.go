@@ -32,6 +32,10 @@ func TestListsOfTills(t *testing.T) {
 		t.Run(c.preset, func(t *testing.T) {
 			var asked []string
 			shop := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				if r.URL.Path == "/v2/refunds" || r.URL.Path == "/adjustments" { // TestListsOfRefunds
+					io.WriteString(w, `{"data": []}`)
+					return
+				}
 				asked = append(asked, r.RequestURI)
 				io.WriteString(w, []string{c.page, c.last}[min(len(asked), 2)-1])
 			}))
@@ -41,6 +45,40 @@ func TestListsOfTills(t *testing.T) {
 			}
 			if want := []string{c.first, c.first + c.second}; !slices.Equal(asked, want) {
 				t.Errorf("asked for\n%s\nwant\n%s", strings.Join(asked, "\n"), strings.Join(want, "\n"))
+			}
+		})
+	}
+}
+
+// Two vendors list refunds apart from sales. Paddle's list has no filter by time, and is left once it is old enough.
+func TestListsOfRefunds(t *testing.T) {
+	adjustments := func(id, created, updated string) string {
+		return `{"data": [{"id": "` + id + `", "action": "refund", "created_at": "` + created + `", "updated_at": "` + updated + `"}], "meta": {"pagination": {"has_more": true}}}`
+	}
+	for _, c := range []struct {
+		preset, path string
+		pages        map[string]string // by cursor
+		want         []string
+	}{
+		{"square", "/v2/refunds", map[string]string{"": `{"refunds": [{"id": "R1"}], "cursor": "abc="}`, "abc=": `{"refunds": [{"id": "R2"}]}`},
+			[]string{`{"data":{"object":{"refund":{"id":"R1"}}},"type":"refund.updated"}`, `{"data":{"object":{"refund":{"id":"R2"}}},"type":"refund.updated"}`}},
+		{"paddle", "/adjustments", map[string]string{
+			"":      adjustments("adj_3", "2026-11-01T00:00:00Z", "2026-11-02T16:14:59.9Z"),
+			"adj_3": adjustments("adj_2", "2026-10-20T00:00:00Z", "2026-11-02T16:15:00.1Z"),
+			"adj_2": adjustments("adj_1", "2026-07-01T00:00:00Z", "2026-07-01T00:00:00Z")},
+			[]string{`{"data":{"action":"refund","created_at":"2026-10-20T00:00:00Z","id":"adj_2","updated_at":"2026-11-02T16:15:00.1Z"},"event_type":"adjustment.updated"}`}},
+	} {
+		t.Run(c.preset, func(t *testing.T) {
+			shop := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				page := `{"data": []}`
+				if r.URL.Path == c.path {
+					page = c.pages[r.FormValue("cursor")+r.FormValue("after")]
+				}
+				io.WriteString(w, page)
+			}))
+			defer shop.Close()
+			if got := pulled(t, c.preset, shop.URL); !slices.Equal(got, c.want) {
+				t.Errorf("found\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(c.want, "\n"))
 			}
 		})
 	}

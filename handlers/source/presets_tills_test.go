@@ -71,10 +71,10 @@ func TestAdyen(t *testing.T) {
 		{"not cancelled", item + ` |= (.eventCode = "CANCELLATION" | .success = "false" | .reason = "captured")`, "skip: CANCELLATION failed: captured"},
 		{"only some of several payments", item + ` |= (.eventCode = "ORDER_CLOSED" | .success = "false")`, "gone s/WEB-1001: not paid in full in time"},
 		{"charged back", item + `.eventCode = "CHARGEBACK"`, "gone s/WEB-1001: charged back"},
-		{"a refund", item + ` |= (.eventCode = "REFUND" | .originalReference = "PAID1" | .merchantReference = "key" | .reason = "")`, "news PAID1 TESTPSP000000001 key: REFUND true, 49.95 EUR"},
-		{"a refund refused", item + ` |= (.eventCode = "REFUND" | .originalReference = "PAID1" | .merchantReference = "key" | .success = "false" | .reason = "not captured")`,
-			"news PAID1 TESTPSP000000001 key: REFUND false, 49.95 EUR, not captured"},
-		{"a refund that came back", item + ` |= (.eventCode = "REFUNDED_REVERSED" | .originalReference = "PAID1" | .merchantReference = "key" | .reason = "")`, "news PAID1 TESTPSP000000001 key: REFUNDED_REVERSED true, 49.95 EUR"},
+		{"a refund", item + ` |= (.eventCode = "REFUND" | .originalReference = "PAID1" | .merchantReference = "refund:1" | .reason = "")`, "news PAID1 TESTPSP000000001 refund:1: REFUND true, 49.95 EUR"},
+		{"a refund refused", item + ` |= (.eventCode = "REFUND" | .originalReference = "PAID1" | .merchantReference = "refund:1" | .success = "false" | .reason = "not captured")`,
+			"news PAID1 TESTPSP000000001 refund:1: REFUND false, 49.95 EUR, not captured"},
+		{"a refund that came back", item + ` |= (.eventCode = "REFUNDED_REVERSED" | .originalReference = "PAID1" | .merchantReference = "refund:1" | .reason = "")`, "news PAID1 TESTPSP000000001 refund:1: REFUNDED_REVERSED true, 49.95 EUR"},
 		{"a test", item + `.pspReference = "test_AUTHORISATION_1"`, "skip: a test from the Customer Area"},
 		{"a test account", `.body.live = "false"`, "skip: a test order"},
 		{"a batch", `.body.notificationItems |= [(.[0] | .NotificationRequestItem.eventCode = "REPORT_AVAILABLE"), (.[0] | .NotificationRequestItem.merchantReference = "WEB-1002")]`,
@@ -94,7 +94,7 @@ func TestZettle(t *testing.T) {
 		{"a gift card", purchase + `.payments[0].type = "GIFTCARD"`, "by giftcard"},
 		{"several payments", purchase + `.payments |= [.[0], (.[0] | .type = "SWISH")]`, "by card, swish"},
 		{"no SKU, two lines of one variant", purchase + `.products |= [(.[0] | .sku = "" | .quantity = "1"), (.[0] | del(.sku) | .quantity = "2")]`, "3 v-coffee"},
-		{"refunded", purchase + ` |= (.refund = true | .amount = -12900 | .purchaseUuid = "b3a7-2" | .refundsPurchaseUuid = "b3a7-1")`, "gone s/b3a7-1: refunded at the till, receipt 412"},
+		{"refunded", purchase + ` |= (.refund = true | .amount = -12900 | .purchaseUuid = "b3a7-2" | .refundsPurchaseUuid = "b3a7-1")`, "news s/b3a7-1 b3a7-2: refunded, 129.00 SEK, receipt 412"},
 		{"money given back for nothing", purchase + `.amount = -100`, "skip: money given back without a purchase"},
 		{"another event", `.body.eventName = "ProductCreated"`, "skip: event ProductCreated"},
 		{"a test", `.body = {eventName: "TestMessage", messageId: "m", payload: {data: "payload"}}`, "skip: event TestMessage"},
@@ -114,11 +114,9 @@ func TestPaddle(t *testing.T) {
 		{"a card changed", transaction + `.origin = "subscription_payment_method_change"`, "skip: a card was changed, nothing was sold"},
 	})
 	testEdited(t, "paddle-adjustment", []edited{
-		{"a refund", ".", "news s/txn_01test adj_01test: approved, 10.00 USD, one seat too many"},
-		{"refunded", `.body.data.type = "full"`, "gone s/txn_01test: refunded"},
-		{"a refund not approved", `.body.data |= (.type = "full" | .status = "rejected")`, "news s/txn_01test adj_01test: rejected, 10.00 USD, one seat too many"},
-		{"our own refund", `.body.data |= (.type = "full" | .reason = "refund:1")`, "news s/txn_01test adj_01test refund:1: approved, 10.00 USD, refund:1"},
-		{"charged back", `.body.data.action = "chargeback"`, "gone s/txn_01test: charged back"},
+		{"a refund", ".", "news s/txn_01test txn_01test adj_01test: approved, 10.00 USD, one seat too many"},
+		{"a refund not approved", `.body.data |= (.type = "full" | .status = "rejected")`, "news s/txn_01test txn_01test adj_01test: rejected, 10.00 USD, one seat too many"},
+		{"our own refund", `.body.data |= (.type = "full" | .reason = "refund:1")`, "news s/txn_01test txn_01test adj_01test refund:1: approved, 10.00 USD, refund:1"},
 		{"a credit", `.body.data.action = "credit"`, "skip: adjustment credit"},
 	})
 }
@@ -129,8 +127,9 @@ func TestLoyverse(t *testing.T) {
 		{"paid, by weight", ".", "s/2-1011; s/cust-1; 24.90 MXN; 0.385 10007; by Card at store-1; paid 2026-11-03T15:04:05Z"},
 		{"a guest, no SKU", receipt + ` |= (.customer_id = null | .line_items[0].sku = null)`, "a guest; 0.385 var-cheese"},
 		{"cancelled", receipt + `.cancelled_at = "2026-11-03T16:00:00Z"`, "gone s/2-1011: cancelled"},
-		{"refunded", receipt + ` |= (.receipt_type = "REFUND" | .receipt_number = "2-1012" | .refund_for = "2-1011")`, "gone s/2-1011: refunded at the till, receipt 2-1012"},
-		{"a refund taken back", receipt + ` |= (.receipt_type = "REFUND" | .refund_for = "2-1011" | .cancelled_at = "2026-11-03T16:00:00Z")`, "skip: a cancelled refund"},
+		{"refunded", receipt + ` |= (.receipt_type = "REFUND" | .receipt_number = "2-1012" | .refund_for = "2-1011")`, "news s/2-1011 2-1012: refunded, 24.90 MXN"},
+		{"a refund taken back", receipt + ` |= (.receipt_type = "REFUND" | .receipt_number = "2-1012" | .refund_for = "2-1011" | .cancelled_at = "2026-11-03T16:00:00Z")`,
+			"news s/2-1011 2-1012: cancelled, 24.90 MXN"},
 		{"money given back for nothing", receipt + `.receipt_type = "REFUND"`, "skip: money given back without a sale"},
 		{"a gift card and cash", receipt + `.payments |= [(.[0] | .name = "Cash"), (.[0] | .name = "Gift card")]`, "by Cash, Gift card at store-1"},
 		{"a large number for an id", receipt + `.receipt_number = "90071992547409931234"`, "s/90071992547409931234"},
@@ -200,6 +199,19 @@ func differing(facts, plain []string, all bool) []string {
 
 // mapEdited returns the facts of each part of a body: those of an order, or one fact for whatever else it became.
 func mapEdited(t *testing.T, file, edit, currency string) (all [][]string) {
+	for _, r := range resultsOf(t, file, edit, currency) {
+		all = append(all, factsOf(r.Result, r.err))
+	}
+	return all
+}
+
+type outcome struct {
+	mapping.Result
+	err error
+}
+
+// resultsOf maps each part of a body of testdata/tills.
+func resultsOf(t *testing.T, file, edit, currency string) (all []outcome) {
 	vendor, _, _ := strings.Cut(file, "-")
 	preset, err := source.Preset(vendor)
 	if err != nil {
@@ -217,7 +229,8 @@ func mapEdited(t *testing.T, file, edit, currency string) (all [][]string) {
 	}
 	for _, part := range parts {
 		d := mapping.Delivery{Body: part, Event: body}
-		all = append(all, factsOf(asAnswered(rules, d, asked)))
+		result, err := asAnswered(rules, d, asked)
+		all = append(all, outcome{result, err})
 	}
 	return all
 }

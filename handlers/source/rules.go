@@ -8,7 +8,7 @@ import (
 
 // Rules are how the source's deliveries are read, for mapping.Compile.
 func (c Config) Rules() mapping.Rules {
-	return mapping.Rules{Each: c.Each, Ask: c.Ask, Map: c.Map, MinorUnits: c.MinorUnits, With: c.With, URL: c.URL}
+	return mapping.Rules{Each: c.Each, Ask: c.Ask, AskOptional: c.AskOptional, Map: c.Map, MinorUnits: c.MinorUnits, With: c.With, URL: c.URL}
 }
 
 // checkRules tells of each expression that does not compile. The preset of comanda's own format has none.
