@@ -22,8 +22,11 @@ import (
 	"golang.org/x/text/transform"
 )
 
-// maxAnswer is how much of an answer is read, in bytes.
-const maxAnswer = 64 << 10
+// How much of an answer is read, in bytes.
+const (
+	maxAnswer = 64 << 10
+	maxPage   = 2 << 20 // of a list of refunds
+)
 
 // answer is a target's HTTP response.
 type answer struct {
@@ -42,7 +45,7 @@ type answer struct {
 	secrets    []string // our secrets, to be hidden if the target echoes them
 }
 
-func (t *Target) read(ctx context.Context, res *http.Response) *answer {
+func (t *Target) read(ctx context.Context, res *http.Response, most int) *answer {
 	a := &answer{status: res.StatusCode, header: res.Header, retryAfter: RetryAfter(res.Header, t.now()), secrets: t.secrets,
 		key: strings.Trim(res.Header.Get("Idempotency-Key"), `"`), replayed: isReplay(res.Header)}
 	if res.StatusCode >= 300 && res.StatusCode < 400 {
@@ -52,14 +55,14 @@ func (t *Target) read(ctx context.Context, res *http.Response) *answer {
 		a.cut = errors.New("it speaks another protocol")
 		return a
 	}
-	body, err := io.ReadAll(io.LimitReader(res.Body, maxAnswer+1))
+	body, err := io.ReadAll(io.LimitReader(res.Body, int64(most)+1))
 	switch {
 	case err != nil && ctx.Err() != nil:
 		a.cut = ctx.Err()
 	case err != nil:
 		a.cut = err
-	case len(body) > maxAnswer:
-		a.tooLong, a.cut = true, fmt.Errorf("its answer is longer than %d KiB", maxAnswer>>10)
+	case len(body) > most:
+		a.tooLong, a.cut = true, fmt.Errorf("its answer is longer than %d KiB", most>>10)
 	default:
 		body = inUTF8(body, res.Header.Get("Content-Type"))
 		a.body, a.object = body, object(body)

@@ -114,7 +114,7 @@ func FuzzAnswer(f *testing.F) {
 	f.Fuzz(func(t *testing.T, status int, body, after, location string) {
 		target := NewTarget(TargetConfig{Name: "refund", URL: "http://127.0.0.1:1/", Token: token, Timeout: time.Second}, nil)
 		a := target.read(t.Context(), &http.Response{StatusCode: status, Body: io.NopCloser(strings.NewReader(body)),
-			Header: http.Header{"Retry-After": {after}, "Location": {location}}})
+			Header: http.Header{"Retry-After": {after}, "Location": {location}}}, maxAnswer)
 		reply, found := target.weigh(a, store.Letter{}), target.tell(a, store.Outgoing{})
 		for _, text := range []string{reply.Detail, reply.Receipt, found.Detail, found.Receipt} {
 			if strings.Contains(text, token) || !utf8.ValidString(text) || len(text) > 4096 {

@@ -19,11 +19,11 @@ type Tokens func(ctx context.Context, refused string) (string, error)
 
 // request makes one request with the target's credential, within its timeout. A 401 has done nothing, so a token that
 // expires is then renewed and the request made once more.
-func (t *Target) request(ctx context.Context, rt http.RoundTripper, l store.Letter) (x exchange) {
+func (t *Target) request(ctx context.Context, by channel, l store.Letter) (x exchange) {
 	ctx, cancel := context.WithTimeout(ctx, t.conf.Timeout)
 	defer cancel()
 	if t.conf.Tokens == nil {
-		return t.requestWith(ctx, rt, l, t.conf.Token)
+		return t.requestWith(ctx, by, l, t.conf.Token)
 	}
 	token := ""
 	for range 2 {
@@ -31,14 +31,14 @@ func (t *Target) request(ctx context.Context, rt http.RoundTripper, l store.Lett
 		if token, err = t.conf.Tokens(ctx, token); err != nil {
 			return exchange{err: err}
 		}
-		if x = t.requestWith(ctx, rt, l, token); x.answer == nil || x.answer.status != http.StatusUnauthorized {
+		if x = t.requestWith(ctx, by, l, token); x.answer == nil || x.answer.status != http.StatusUnauthorized {
 			break
 		}
 	}
 	return x
 }
 
-func (t *Target) requestWith(ctx context.Context, rt http.RoundTripper, l store.Letter, token string) exchange {
+func (t *Target) requestWith(ctx context.Context, by channel, l store.Letter, token string) exchange {
 	req, err := http.NewRequestWithContext(ctx, l.Method, l.URL, bytes.NewReader(l.Body))
 	if err != nil {
 		return exchange{err: errors.New("its address can't be read")}
@@ -49,10 +49,10 @@ func (t *Target) requestWith(ctx context.Context, rt http.RoundTripper, l store.
 		req.Header.Set(name, value)
 	}
 	if token == "" || !sameHost(req.URL, t.conf.URL) {
-		return t.roundTrip(ctx, rt, req)
+		return t.roundTrip(ctx, by, req)
 	}
 	secrets := t.sign(req, token)
-	x := t.roundTrip(ctx, rt, req)
+	x := t.roundTrip(ctx, by, req)
 	if x.answer != nil {
 		x.answer.secrets = slices.Concat(x.answer.secrets, secrets)
 	}

@@ -20,7 +20,7 @@ func weighed(t *testing.T, c TargetConfig, text string, h http.Header) store.Rep
 	status, body, _ := strings.Cut(text, " ")
 	code, _ := strconv.Atoi(status)
 	target := NewTarget(c, failing{})
-	a := target.read(t.Context(), &http.Response{StatusCode: code, Header: h, Body: io.NopCloser(strings.NewReader(body))})
+	a := target.read(t.Context(), &http.Response{StatusCode: code, Header: h, Body: io.NopCloser(strings.NewReader(body))}, maxAnswer)
 	return target.weigh(a, store.Letter{Body: []byte(`{"amount":21.50}`)})
 }
 

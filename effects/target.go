@@ -41,10 +41,17 @@ type TargetConfig struct {
 // credentials to no other host.
 type Target struct {
 	conf    TargetConfig
-	letters http.RoundTripper
-	lookups http.RoundTripper // never on a connection that carried something else
+	letters channel
+	lookups channel // never on a connection that carried something else
+	lists   channel
 	now     func() time.Time
 	secrets []string // our secrets, to be hidden if the target echoes them
+}
+
+// channel is the way of one kind of requests.
+type channel struct {
+	http.RoundTripper
+	most int // bytes of an answer that are read
 }
 
 // NewTarget returns a Target. rt nil means transports of its own, which keep connections as c says.
@@ -52,11 +59,12 @@ func NewTarget(c TargetConfig, rt http.RoundTripper) *Target {
 	if c.Dialect == nil {
 		c.Dialect = ownFormat{}
 	}
-	t := &Target{conf: c, letters: rt, lookups: rt, now: time.Now, secrets: c.secrets()}
+	letters, lookups := rt, rt
 	if rt == nil {
-		t.letters, t.lookups = NewTransport(c.Keep), NewTransport(0)
+		letters, lookups = NewTransport(c.Keep), NewTransport(0)
 	}
-	return t
+	return &Target{conf: c, letters: channel{letters, maxAnswer}, lookups: channel{lookups, maxAnswer}, lists: channel{lookups, maxPage},
+		now: time.Now, secrets: c.secrets()}
 }
 
 // idleLetters is how long a connection is kept for the next letter. Servers wait longer before they close theirs:
@@ -74,7 +82,7 @@ func NewTransport(keep int) *http.Transport {
 
 // startAfresh closes the idle connections, so that the letter after a doubtful answer gets a new one.
 func (t *Target) startAfresh() {
-	if kept, ok := t.letters.(interface{ CloseIdleConnections() }); ok {
+	if kept, ok := t.letters.RoundTripper.(interface{ CloseIdleConnections() }); ok {
 		kept.CloseIdleConnections()
 	}
 }
@@ -96,7 +104,7 @@ type exchange struct {
 }
 
 // roundTrip makes one request. It counts as sent from the moment it gets a connection.
-func (t *Target) roundTrip(ctx context.Context, rt http.RoundTripper, req *http.Request) exchange {
+func (t *Target) roundTrip(ctx context.Context, by channel, req *http.Request) exchange {
 	if ctx.Err() != nil {
 		return exchange{err: ctx.Err()}
 	}
@@ -113,13 +121,13 @@ func (t *Target) roundTrip(ctx context.Context, rt http.RoundTripper, req *http.
 	}}
 	req = req.WithContext(httptrace.WithClientTrace(ctx, trace))
 	req.GetBody = nil // otherwise net/http repeats a request with an idempotency key by itself
-	res, err := rt.RoundTrip(req)
+	res, err := by.RoundTrip(req)
 	if err != nil {
-		_, traced := rt.(*http.Transport)
+		_, traced := by.RoundTripper.(*http.Transport)
 		return exchange{err: err, sent: connected.Load() || !traced && !beforeFirstByte(err)}
 	}
 	defer res.Body.Close()
-	return exchange{answer: t.read(ctx, res), sent: true, kept: kept.Load()}
+	return exchange{answer: t.read(ctx, res, by.most), sent: true, kept: kept.Load()}
 }
 
 // beforeFirstByte reports whether err alone proves that the request never left. It serves transports that don't trace

@@ -130,6 +130,8 @@ func (r *rig) requests(t *testing.T) (all []request) {
 		r.Lookup(t.Context(), known)
 		note("follow")
 	}
+	r.List(t.Context(), r.ticket)
+	note("list")
 	_, _ = r.Try(t.Context())
 	note("test")
 	return all

@@ -44,6 +44,13 @@ func TestStripeMock(t *testing.T) {
 			if status != http.StatusOK {
 				t.Errorf("%v: %d %s", q, status, body)
 			}
+			if q.Name == "list" {
+				r.status, r.answer = status, body
+				if l := r.List(t.Context(), r.ticket); l.Unusable != "" || len(l.Rows) != 1 || slices.Contains(l.Rows[0].Payments, payment) {
+					t.Errorf("its list is %s, want a fixture of another payment: %s", rowsOf(l, r.ticket.Key), l.Unusable)
+				}
+				continue
+			}
 			want := map[string]string{"send": "done re_", "lookup": "absent"}[q.Name]
 			if got, detail := r.outcome(t, q.Name, status, body); !strings.HasPrefix(got, want) {
 				t.Errorf("%s is %s, want %s: %s", q.Name, got, want, detail)

@@ -54,8 +54,9 @@ func (w *World) routeGateway(mux *http.ServeMux) (patterns []string) {
 		patterns = append(patterns, pattern)
 	}
 	mux.HandleFunc("POST /settle", w.settleNow)
+	mux.HandleFunc("POST /by-hand", w.refundByHand)
 	slices.Sort(patterns)
-	return append(patterns, "POST /settle")
+	return append(patterns, "POST /settle", "POST /by-hand")
 }
 
 func (w *World) serveAs(out http.ResponseWriter, r *http.Request, route standin.Route) {

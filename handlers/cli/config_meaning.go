@@ -89,6 +89,9 @@ func (t TargetConfig) notes() (all []string) {
 	if len(c.Serves) > 0 {
 		all = append(all, "serves payments by "+strings.Join(c.Serves, ", ")+"; others go to another gateway, or to review")
 	}
+	if t.Dialect != nil && t.Dialect.At.List != "" {
+		all = append(all, "before each send the payment's refunds are read")
+	}
 	steps := "after a lost answer:"
 	if t.KeyTTL > 0 {
 		steps += fmt.Sprintf(" the same key again within %s, then", t.KeyTTL/2)

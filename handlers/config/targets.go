@@ -129,6 +129,9 @@ func (d *decoder) target(path, kind string, t Target, value any, flags []Flag, f
 			into[name] = Setting{Value: into[name].Value, Line: into[name].Line, OfPreset: true}
 		}
 	}
+	if kind != store.LedgerRefund && t.Config.ListURL+t.Config.List+t.Config.Listed != "" {
+		d.problems.add(t.Line, "%s: only [refund] has a list of refunds: leave list-url, list and listed out", cmp.Or(t.Name, kind))
+	}
 	for _, p := range t.Config.Check() {
 		d.problems.add(d.keyLines.line(at(path, p.Key)), "%s: %s", cmp.Or(t.Name, kind), p.Says)
 	}

@@ -23,20 +23,23 @@ const maxRefunds = 5_000
 // refunds reads the entries of the field refunds. code is the currency of those that name none, or "".
 func (r *reader) refunds(code string) (all []book.Movement) {
 	for i, v := range r.list("refunds", maxRefunds) {
-		r.within(fmt.Sprintf("refunds[%d]", i), v, refundFields, func(entry *reader) {
-			m := entry.movement(code)
-			m.GatewayID = entry.word("gateway_id")
-			is := entry.progress()
-			switch {
-			case m.OwnID == "" && m.GatewayID != "":
-				m.Teller, m.Way, m.State = book.Gateway, book.ByGateway, cmp.Or(is, book.Done)
-			case is != "":
-				m.Way, m.State = book.ByGateway, is
-			}
-			all = append(all, m)
-		})
+		r.within(fmt.Sprintf("refunds[%d]", i), v, refundFields, func(entry *reader) { all = append(all, entry.refund(code)) })
 	}
 	return all
+}
+
+// refund reads one entry.
+func (r *reader) refund(code string) book.Movement {
+	m := r.movement(code)
+	m.GatewayID = r.word("gateway_id")
+	is := r.progress()
+	switch {
+	case m.OwnID == "" && m.GatewayID != "":
+		m.Teller, m.Way, m.State = book.Gateway, book.ByGateway, cmp.Or(is, book.Done)
+	case is != "":
+		m.Way, m.State = book.ByGateway, is
+	}
+	return m
 }
 
 // movement reads the fields that news and an entry of refunds share, as a shop's record.

@@ -59,6 +59,11 @@ type Config struct {
 	Found     string `toml:"found"`      // jq: the outcome of a lookup
 	TrialURL  string `toml:"test-url"`   // a GET that needs the credential and changes nothing; with Test a POST
 	Test      string `toml:"test"`       // jq: its JSON body
+
+	ListURL string `toml:"list-url"` // a GET of the payment's refunds before each send; with List a POST, by default to url
+	List    string `toml:"list"`     // jq: its JSON body, from the ticket and next
+	Listed  string `toml:"listed"`   // jq: {refunds, next} from {status, headers, body, page}, or "not yet" or "offline"
+	Keyless bool   `toml:"keyless"`  // the list's rows never have our key
 }
 
 // Problem is a fault of one key of a table.
@@ -77,6 +82,9 @@ func (c Config) Check() (all []Problem) {
 	oneOf("token-auth", c.TokenAuth, "form", "basic")
 	if c.Encode == "form" && c.Send == "" {
 		add("encode", "a form needs send, which gives its fields")
+	}
+	if c.ListURL+c.List != "" && c.Listed == "" {
+		add("list-url", "a list of refunds needs listed, which reads its answer")
 	}
 	if c.Serves != nil && len(c.Serves) == 0 {
 		add("serves", `serves is empty: name some gateways, or write ["*"] for all`)

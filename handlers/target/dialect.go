@@ -39,7 +39,8 @@ func New(family []Config, index int, url, lookupURL string) (d *Dialect, err err
 func (c Config) compile() (map[string]*mapping.Formula, []Problem) {
 	formulas := map[string]*mapping.Formula{}
 	var faults []Problem
-	for _, f := range [][2]string{{"ask", c.Ask}, {"refs", c.Refs}, {"send", c.Send}, {"answer", c.Answer}, {"lookup", c.Lookup}, {"found", c.Found}, {"test", c.Test}} {
+	for _, f := range [][2]string{{"ask", c.Ask}, {"refs", c.Refs}, {"send", c.Send}, {"answer", c.Answer}, {"lookup", c.Lookup}, {"found", c.Found}, {"test", c.Test},
+		{"list", c.List}, {"listed", c.Listed}} {
 		var err error
 		if formulas[f[0]], err = mapping.NewFormula(f[0], f[1], "$with", "$key", "$receipt", "$asked", "$ticket"); err != nil {
 			faults = append(faults, Problem{f[0], err.Error()})
@@ -116,6 +117,10 @@ func (d *Dialect) readOnly(address, formula string, o store.Outgoing) (l store.L
 	if err != nil {
 		return l, err
 	}
+	return d.request(address, formula, t)
+}
+
+func (d *Dialect) request(address, formula string, t ticket) (l store.Letter, err error) {
 	l.Method, l.Header = http.MethodGet, d.headers()
 	if d.formulas[formula] != nil {
 		body, err := d.run(formula, t.fields, t)
@@ -192,17 +197,11 @@ func (d *Dialect) word(formula string, t ticket, status int, h http.Header, body
 	if d.formulas[formula] == nil {
 		return w, nil
 	}
-	headers := make(map[string]any, len(h))
-	for name, values := range h {
-		headers[strings.ToLower(name)] = values[0]
+	answer, err := response(status, h, body)
+	if err != nil {
+		return w, err
 	}
-	response := map[string]any{"status": status, "headers": headers, "body": nil}
-	if len(bytes.TrimSpace(body)) > 0 {
-		if response["body"], err = mapping.Decode(body); err != nil {
-			return w, err
-		}
-	}
-	result, err := d.run(formula, response, t)
+	result, err := d.run(formula, answer, t)
 	if result == "as usual" {
 		return w, nil
 	}
@@ -212,4 +211,17 @@ func (d *Dialect) word(formula string, t ticket, status int, h http.Header, body
 		err = fmt.Errorf(`%s gave %.40q: give { is: … } with one of %s`, formula, w.Is, strings.Join(store.Words, ", "))
 	}
 	return w, err
+}
+
+// response is an answer as formulas see it.
+func response(status int, h http.Header, body []byte) (answer map[string]any, err error) {
+	headers := make(map[string]any, len(h))
+	for name, values := range h {
+		headers[strings.ToLower(name)] = values[0]
+	}
+	answer = map[string]any{"status": status, "headers": headers, "body": nil}
+	if len(bytes.TrimSpace(body)) > 0 {
+		answer["body"], err = mapping.Decode(body)
+	}
+	return answer, err
 }

@@ -14,7 +14,8 @@ import (
 )
 
 // presets holds one file a kind, vendor and version, such as presets/refund/stripe@1.toml. The kinds are refund,
-// inventory, release and effect; those in presets/any serve each. A released file is never changed.
+// inventory, release and effect; those in presets/any serve each. A released file may be mended, as long as the bytes
+// of its sends stay the same.
 //
 //go:embed presets
 var presets embed.FS

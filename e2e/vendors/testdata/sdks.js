@@ -23,9 +23,10 @@ function camel(value, name) {
 
 const sdks = {
   square({ kind, step, body, query }) {
-    const { refunds, inventory, catalog } = new SquareClient({ token, baseUrl: base });
+    const { refunds, payments, inventory, catalog } = new SquareClient({ token, baseUrl: base });
     if (kind === "refund") {
       if (step === "send") return refunds.refundPayment(camel(body));
+      if (step === "list") return payments.get({ paymentId: "P1" });
       return step === "follow" ? refunds.get({ refundId: "R1" }) : refunds.list(camel(query));
     }
     if (step === "ask") return catalog.search(camel(body));
@@ -41,6 +42,7 @@ const sdks = {
       unstable_httpClientOptions: { adapter },
       clientCredentialsAuthCredentials: { oAuthClientId: "id", oAuthClientSecret: "secret", oAuthToken: { accessToken: token, tokenType: "Bearer" } },
     }));
+    if (step === "list") return payments.getCapturedPayment({ captureId: "P1" });
     if (step === "follow") return payments.getRefund({ refundId: "R1" });
     return payments.refundCapturedPayment({ captureId: "P1", paypalRequestId: headers.get("paypal-request-id"), prefer: headers.get("prefer"), body: camel(body) });
   },

@@ -81,6 +81,10 @@ func (a adyen) refund(c *Call) Answer {
 	return answer
 }
 
+func (adyen) ByHand(r HandRefund) Effect {
+	return r.with(Object{"merchantAccount": "Lab", "amount": Object{"value": r.minor(), "currency": r.Currency}})
+}
+
 func (adyen) reference(e Effect) string { return fmt.Sprintf("LAB%013d", e.ID) }
 
 func (a adyen) Webhook(e Effect, before State, to Endpoint, now time.Time) (http.Header, []byte, error) {

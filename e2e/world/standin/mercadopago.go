@@ -68,6 +68,10 @@ func (m mercadoPago) refund(c *Call) Answer {
 	return created(m.show(made.Effect))
 }
 
+func (mercadoPago) ByHand(r HandRefund) Effect {
+	return r.with(Object{"amount": json.Number(r.Amount)})
+}
+
 // show is a refund. It has nothing by which its sender could recognise it.
 func (mercadoPago) show(e Effect) Object {
 	return Object{"id": 1_000_000_000 + e.ID, "payment_id": whole(e.Subject), "amount": e.Fields["amount"], "metadata": Object{},

@@ -23,7 +23,8 @@ func (p payPal) Routes() map[string]Route {
 	return map[string]Route{
 		p.Rules().TokenRoute:                     p.token,
 		"POST /v2/payments/captures/{id}/refund": p.refund,
-		"GET /v2/payments/captures/{id}":         func(c *Call) Answer { return ok(Object{"id": c.PathValue("id"), "status": "COMPLETED"}) },
+		"GET /v2/payments/captures/{id}":         p.capture,
+		"GET /v2/checkout/orders/{id}":           p.order,
 		"GET /v2/payments/refunds/{id}":          func(c *Call) Answer { return refundByID(c, p, "", p.show) },
 		"GET /v1/notifications/webhooks":         fixed(Object{"webhooks": []any{}}),
 	}
@@ -91,8 +92,33 @@ func (p payPal) refund(c *Call) Answer {
 	return created(refund)
 }
 
+// orderOf is in front of a capture's id in the id of its order.
+const orderOf = "ORDER-"
+
+func (payPal) capture(c *Call) Answer {
+	id := c.PathValue("id")
+	return ok(Object{"id": id, "status": "COMPLETED", "supplementary_data": Object{"related_ids": Object{"order_id": orderOf + id}}})
+}
+
+func (p payPal) order(c *Call) Answer {
+	capture, found := strings.CutPrefix(c.PathValue("id"), orderOf)
+	if !found || capture == "" {
+		return p.Refusal(NotFound)
+	}
+	payments := Object{"captures": []any{Object{"id": capture, "status": "COMPLETED"}}}
+	if refunds := each(c.Find("refund", capture), p.show); len(refunds) > 0 {
+		payments["refunds"] = refunds
+	}
+	return ok(Object{"id": c.PathValue("id"), "status": "COMPLETED", "purchase_units": []any{Object{"payments": payments}}})
+}
+
+func (payPal) ByHand(r HandRefund) Effect {
+	return r.with(Object{"amount": Object{"value": r.Amount, "currency_code": r.Currency}})
+}
+
 func (payPal) show(e Effect) Object {
-	o := merged(e.Fields, Object{"id": fmt.Sprintf("LAB%014d", e.ID), "status": e.State.in("PENDING", "COMPLETED", "FAILED"), "create_time": stamp(e.At)})
+	o := merged(e.Fields, Object{"id": fmt.Sprintf("LAB%014d", e.ID), "status": e.State.in("PENDING", "COMPLETED", "FAILED"), "create_time": stamp(e.At),
+		"links": []any{Object{"rel": "up", "method": "GET", "href": "https://paypal.example/v2/payments/captures/" + e.Subject}}})
 	if e.State == Pending {
 		o["status_details"] = Object{"reason": "ECHECK"}
 	}

@@ -146,11 +146,15 @@ func (shopify) transaction(id any, kind string, state State, amount, currency st
 }
 
 func (s shopify) refundTransaction(e Effect) Object {
-	return s.transaction(9_000_000_000+e.ID, "REFUND", e.State, text(e.Fields, "amount"), text(e.Fields, "currency"))
+	return merged(s.transaction(9_000_000_000+e.ID, "REFUND", e.State, text(e.Fields, "amount"), text(e.Fields, "currency")), Object{"createdAt": stamp(e.At)})
 }
 
 // showRefund is a refund. It has an id even if no money has moved: only its transaction tells.
 func (s shopify) showRefund(e Effect) Object {
 	return Object{"id": gid("Refund", e.ID), "legacyResourceId": fmt.Sprint(e.ID), "note": e.Fields["note"], "createdAt": stamp(e.At),
 		"transactions": connection(s.refundTransaction(e))}
+}
+
+func (shopify) ByHand(r HandRefund) Effect {
+	return r.with(Object{"amount": r.Amount, "currency": r.Currency})
 }

@@ -83,6 +83,10 @@ func (s square) refund(c *Call) Answer {
 	return ok(Object{"refund": s.show(made.Effect)})
 }
 
+func (square) ByHand(r HandRefund) Effect {
+	return r.with(Object{"amount_money": Object{"amount": r.minor(), "currency": r.Currency}, "reason": "Returned goods"})
+}
+
 func (square) show(e Effect) Object {
 	return Object{"id": fmt.Sprintf("%s_lab%08d", e.Subject, e.ID), "status": e.State.in("PENDING", "COMPLETED", "FAILED"), "payment_id": e.Subject,
 		"amount_money": e.Fields["amount_money"], "reason": e.Fields["reason"], "location_id": "LAB", "created_at": stamp(e.At)}

@@ -7,6 +7,7 @@ package standin
 
 import (
 	"net/http"
+	"strings"
 	"time"
 )
 
@@ -24,6 +25,29 @@ type Gateway interface {
 type Notifier interface {
 	// Webhook is the signed report of a refund's state; a nil body is none. before is the state reported last, or "".
 	Webhook(e Effect, before State, to Endpoint, now time.Time) (http.Header, []byte, error)
+}
+
+// Dashboard is a Gateway at which a person can make a refund.
+type Dashboard interface {
+	// ByHand is the refund that a person's request makes. It has no key.
+	ByHand(r HandRefund) Effect
+}
+
+// HandRefund is a refund that a person makes.
+type HandRefund struct {
+	Payment    string // at a shop, the order
+	Amount     string // in major units, with the decimals of its currency
+	Currency   string
+	RecordOnly bool // at WooCommerce: the shop notes it, and asks no gateway
+}
+
+// Valid reports whether it has a payment and a positive amount.
+func (r HandRefund) Valid() bool { return r.Payment != "" && positive(r.Amount) }
+
+func (r HandRefund) minor() int64 { return whole(strings.Replace(r.Amount, ".", "", 1)) }
+
+func (r HandRefund) with(fields Object) Effect {
+	return Effect{Kind: "refund", Subject: r.Payment, Fields: fields}
 }
 
 // Endpoint is the receiver of webhooks.

@@ -114,9 +114,23 @@ func (s stripe) list(c *Call) Answer {
 	if intent := c.query("payment_intent"); intent != "" && !strings.HasPrefix(intent, "pi_") {
 		return s.invalid(400, "resource_missing", "No such payment_intent: "+intent)
 	}
-	all := each(c.Find("refund", cmp.Or(c.query("payment_intent"), c.query("charge"))), s.show)
-	slices.Reverse(all)
-	return ok(s.listOf(page(all, c.query("limit"), 10)))
+	payment := cmp.Or(c.query("payment_intent"), c.query("charge"))
+	refunds := c.Find("refund", payment)
+	if other := strings.NewReplacer("pi_", "ch_", "ch_", "pi_").Replace(payment); other != payment { // pi_7 has the charge ch_7
+		refunds = append(refunds, c.Find("refund", other)...)
+	}
+	slices.SortFunc(refunds, func(a, b Effect) int { return cmp.Compare(b.ID, a.ID) })
+	all := each(refunds, s.show)
+	after := slices.IndexFunc(all, func(refund any) bool { return text(refund, "id") == c.query("starting_after") })
+	return ok(s.listOf(page(all[after+1:], c.query("limit"), 10)))
+}
+
+func (stripe) ByHand(r HandRefund) Effect {
+	fields := Object{"amount": r.minor(), "currency": strings.ToLower(r.Currency)}
+	if strings.HasPrefix(r.Payment, "pi_") {
+		fields["payment_intent"] = r.Payment
+	}
+	return r.with(fields)
 }
 
 func (s stripe) Webhook(e Effect, before State, to Endpoint, now time.Time) (http.Header, []byte, error) {

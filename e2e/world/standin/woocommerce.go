@@ -71,7 +71,11 @@ func (w wooCommerce) refund(c *Call) Answer {
 
 func (wooCommerce) show(e Effect) Object {
 	return Object{"id": e.ID, "amount": e.Fields["amount"], "reason": text(e.Fields, "reason"), "refunded_payment": text(e.Fields, "api_refund") != "false",
-		"meta_data": append([]any{}, typed[[]any](e.Fields, "meta_data")...)}
+		"date_created_gmt": e.At.UTC().Format("2006-01-02T15:04:05"), "line_items": []any{}, "meta_data": append([]any{}, typed[[]any](e.Fields, "meta_data")...)}
+}
+
+func (wooCommerce) ByHand(r HandRefund) Effect {
+	return r.with(Object{"amount": r.Amount, "api_refund": !r.RecordOnly})
 }
 
 func (wooCommerce) summary(e Effect) Object {
@@ -81,8 +85,11 @@ func (wooCommerce) summary(e Effect) Object {
 func (w wooCommerce) list(c *Call) Answer {
 	all := each(c.Find("refund", c.PathValue("order")), w.show)
 	slices.Reverse(all)
-	shown, _ := page(all, c.query("per_page"), 10)
-	return Answer{Status: http.StatusOK, Header: map[string]string{"X-WP-Total": text(len(all))}, Body: shown}
+	first, _ := page(all, c.query("per_page"), 10)
+	size := max(len(first), 1)
+	before := int(min(max(whole(c.query("page"))-1, 0), int64(len(all)))) * size
+	shown, _ := page(all[min(before, len(all)):], c.query("per_page"), 10)
+	return Answer{Status: http.StatusOK, Header: map[string]string{"X-WP-Total": text(len(all)), "X-WP-TotalPages": text((len(all) + size - 1) / size)}, Body: shown}
 }
 
 func (w wooCommerce) order(c *Call) Answer {

@@ -1,0 +1,175 @@
+package vendors
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"comanda/e2e/world"
+	"comanda/effects"
+	"comanda/store"
+)
+
+// rowsOf is a listing in one line: each row's teller, state, amount, names and payment, and then its trouble.
+func rowsOf(l store.Listing, key string) string {
+	var all []string
+	for _, row := range l.Rows {
+		m := row.Movements[0]
+		words := []string{string(m.Teller), string(m.State), m.Amount, m.Currency, m.OwnID, m.GatewayID, strings.Replace(m.Key, key, "ours", 1),
+			map[bool]string{true: "keyless"}[m.Keyless], strings.Join(row.Payments, "+")}
+		for _, line := range m.Lines {
+			words = append(words, line.SKU+"×"+line.Quantity.String())
+		}
+		all = append(all, strings.Join(strings.Fields(strings.Join(words, " ")), " "))
+	}
+	switch {
+	case l.Outage != nil:
+		all = append(all, string(l.Outage.Evidence))
+	case l.Unusable != "":
+		all = append(all, "unusable")
+	}
+	return strings.Join(all, "; ")
+}
+
+// standIn is a gateway's stand-in behind a transport, with a preset's client.
+type standIn struct {
+	*effects.Target
+	t       *testing.T
+	handler http.Handler
+	ticket  store.Outgoing
+}
+
+func newStandIn(t *testing.T, name, payment string) *standIn {
+	w, err := world.Open(t.Context(), world.Options{DB: filepath.Join(t.TempDir(), "world.db"), As: world.As{Name: name, OwnKeyTTL: true, Currency: "USD"}})
+	check(t, err)
+	t.Cleanup(func() { _ = w.Close() })
+	r := newRig(t, "refund/"+name)
+	s, c := &standIn{t: t, handler: w.Handler(), ticket: r.ticket}, r.config
+	s.ticket.SaleRefs = `{"order":"812","payment":"` + payment + `"}`
+	if name == "paypal" {
+		c.Token = "lab-until-99999999999999"
+	}
+	s.Target = effects.NewTarget(effects.TargetConfig{URL: c.URL, Timeout: time.Minute, Token: c.Token, KeyHeader: c.KeyHeader, UUIDKey: true,
+		Auth: c.Dialect.Config.Auth, Dialect: c.Dialect}, s)
+	s.ticket.Key = s.Key(s.ticket)
+	return s
+}
+
+func (s *standIn) RoundTrip(r *http.Request) (*http.Response, error) {
+	out := httptest.NewRecorder()
+	if r.Body == nil {
+		r.Body = http.NoBody
+	}
+	s.handler.ServeHTTP(out, r)
+	return out.Result(), nil
+}
+
+func (s *standIn) ask(method, path, body string) {
+	s.t.Helper()
+	if res, _ := s.RoundTrip(httptest.NewRequest(method, path, strings.NewReader(body))); res.StatusCode >= 300 {
+		text, _ := io.ReadAll(res.Body)
+		s.t.Fatalf("%s: %s", path, text)
+	}
+}
+
+func (s *standIn) wants(want string) {
+	s.t.Helper()
+	l := s.List(s.t.Context(), s.ticket)
+	if got := rowsOf(l, s.ticket.Key); got != want {
+		s.t.Errorf("got  %s\nwant %s\n%s", got, want, l.Unusable)
+	}
+}
+
+// Each preset reads its own refund and one made by hand from its gateway's stand-in, and tells an outage from a refusal.
+func TestListsOfTheStandIns(t *testing.T) {
+	for _, c := range []struct{ name, payment, want string }{
+		{"stripe", "pi_7", "gateway done 3.00 USD re_lab00000002 pi_7+ch_7; gateway done 19.90 USD re_lab00000001 ours pi_7+ch_7"},
+		{"square", "7", "gateway done 19.90 USD 7_lab00000001 ours 7; gateway done 3.00 USD 7_lab00000002 7"},
+		{"mercadopago", "7", "gateway done 19.90 USD 1000000001 keyless 7; gateway done 3.00 USD 1000000002 keyless 7"},
+		{"paypal", "7", "gateway done 19.90 USD LAB00000000000001 ours 7; gateway done 3.00 USD LAB00000000000002 7"},
+		{"shopify", "812", "shop done 19.90 USD gid://shopify/Refund/1 ours; shop done 3.00 USD gid://shopify/Refund/2"},
+		{"woocommerce", "812", "shop reported 3.00 USD 2; shop done 19.90 USD 1 ours"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			s := newStandIn(t, c.name, c.payment)
+			s.wants("")
+			l, err := s.Letter(t.Context(), s.ticket)
+			check(t, err)
+			s.Send(t.Context(), l)
+			s.ask("POST", "/by-hand", `{"payment":"`+c.payment+`","amount":"3.00","record_only":true}`)
+			s.ask("POST", "/by-hand", `{"payment":"99","amount":"4.00"}`)
+			s.ask("POST", "/settle", "")
+			s.wants(c.want)
+			for fault, want := range map[string]string{"500": "not sent", "429": "not yet", "403": "unusable", "404": "unusable", "captive": "unusable"} {
+				s.ask("PUT", "/faults", `{"faults":["lookup:`+fault+`"]}`)
+				s.wants(want)
+			}
+		})
+	}
+}
+
+func TestEveryPageIsRead(t *testing.T) {
+	for name, payment := range map[string]string{"stripe": "ch_7", "woocommerce": "812"} {
+		s := newStandIn(t, name, payment)
+		for i := range 101 {
+			s.ask("POST", "/by-hand", fmt.Sprintf(`{"payment":%q,"amount":"%d.00"}`, payment, i+1))
+		}
+		l := s.List(t.Context(), s.ticket)
+		rows := strings.Split(rowsOf(l, "none"), "; ")
+		if slices.Sort(rows); len(slices.Compact(rows)) != 101 || len(l.Rows) != 101 {
+			t.Errorf("%s: %d rows; %s", name, len(l.Rows), l.Unusable)
+		}
+	}
+}
+
+// The rows that no stand-in makes, as the vendors' documents have them.
+func TestListedRows(t *testing.T) {
+	money := `"amountSet":{"presentmentMoney":{"amount":"2.0","currencyCode":"USD"}}`
+	for _, c := range []struct{ preset, answer, want string }{
+		{"stripe", `{"data":[{"id":"re_1","amount":100,"currency":"usd","status":"requires_action","charge":"ch_1","payment_intent":null,"metadata":{"reason":"comanda $KEY"}},
+			{"id":"re_2","amount":"much","currency":"usd","status":"canceled","charge":"ch_1","metadata":{"reason":"broken"}}]}`,
+			"gateway pending 1.00 USD re_1 ours ch_1; gateway failed USD re_2 ch_1"},
+		{"stripe", `{"data":[{"id":"re_1","amount":100,"currency":"usd","status":"succeeded"}],"has_more":true}`, // it ignores starting_after
+			"gateway done 1.00 USD re_1; gateway done 1.00 USD re_1; unusable"},
+		{"stripe", `{"data":[{"amount":100,"currency":"usd"}]}`, "unusable"},
+		{"stripe", `{"data":[]}` + strings.Repeat(" ", 100<<10), ""},
+		{"stripe", `{"data":[]}` + strings.Repeat(" ", 2<<20), "unusable"},
+		{"paypal", `{"id":"P1","status":"COMPLETED"}`, "unusable"},
+		{"paypal", `{"supplementary_data":{"related_ids":{"order_id":"O1"}},"purchase_units":[{"payments":{"refunds":[
+			{"id":"R1","status":"PENDING","custom_id":"812","amount":{"value":"1.00","currency_code":"USD"},"links":[{"rel":"up","href":"https://paypal.example/v2/payments/captures/P2"}]}]}}]}`,
+			"gateway pending 1.00 USD R1 P2"},
+		{"shopify", `{"data":{"order":{"refunds":[{"id":"gid://shopify/Refund/4","note":"comanda $KEY","transactions":{"nodes":[
+			{"id":"gid://shopify/OrderTransaction/5","kind":"REFUND","status":"FAILURE",` + money + `},
+			{"id":"gid://shopify/OrderTransaction/6","kind":"REFUND","status":"SUCCESS","gateway":"cash",` + money + `}]}},{"id":"gid://shopify/Refund/7","transactions":{"nodes":[]}}]}}}`,
+			"shop failed 2.00 USD gid://shopify/Refund/4 ours; shop reported 2.00 USD gid://shopify/Refund/4#6"},
+		{"shopify", `{"errors":[{"message":"Access denied","extensions":{"code":"ACCESS_DENIED"}}]}`, "unusable"},
+		{"woocommerce", `[{"id":51,"amount":"3.00","reason":"chipped","refunded_payment":true,"meta_data":[{"key":"_stripe_refund_id","value":"re_9"}],
+			"line_items":[{"sku":"","product_id":6,"variation_id":0,"quantity":-2}]},{"id":52,"amount":"0.00"}]`, "shop done 3.00 USD 51 re_9 product-6×2"},
+	} {
+		r := newRig(t, "refund/"+c.preset)
+		r.status, r.answer = http.StatusOK, c.answer
+		l := r.List(t.Context(), r.ticket)
+		if got := rowsOf(l, r.ticket.Key); got != c.want {
+			t.Errorf("%s: %.200s\ngot  %s\nwant %s\n%s", c.preset, c.answer, got, c.want, l.Unusable)
+		}
+	}
+}
+
+// A 200 that is not in the vendor's words is never an empty list.
+func TestStrangeLists(t *testing.T) {
+	for _, name := range []string{"stripe", "square", "mercadopago", "paypal", "shopify", "woocommerce"} {
+		r := newRig(t, "refund/"+name)
+		for _, body := range []string{``, `null`, `"ok"`, `<html>`, `{"ok":true}`, `{"data":null}`, `{"errors":"Not Found"}`} {
+			r.status, r.answer = http.StatusOK, body
+			if got := rowsOf(r.List(t.Context(), r.ticket), "none"); got != "unusable" {
+				t.Errorf("%s: %s is %q", name, body, got)
+			}
+		}
+	}
+}

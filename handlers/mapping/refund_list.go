@@ -1,0 +1,49 @@
+package mapping
+
+import (
+	"errors"
+	"fmt"
+
+	"comanda/schema/book"
+)
+
+// RefundPage reads the result of a target's listed: {refunds, next}. Its entries are those of an order's refunds, with
+// payment_names, and each becomes a report of its own. currency is that of entries which name none.
+func RefundPage(result any, minorUnits, currency string) (rows []book.Report, next []string, err error) {
+	var r reader
+	if r.units, err = unitsOf(minorUnits); err != nil {
+		return nil, nil, err
+	}
+	r.within("listed", result, "refunds next", func(page *reader) {
+		for i, v := range page.list("refunds", maxRefunds) {
+			page.within(fmt.Sprintf("refunds[%d]", i), v, refundFields+" payment_names", func(entry *reader) {
+				m := entry.refund(currency)
+				if m.OwnID+m.GatewayID == "" {
+					entry.note(errors.New("gateway_id is missing: give it, or id in a shop's list"))
+				}
+				rows = append(rows, book.Report{Movements: []book.Movement{m}, Payments: entry.paymentNames(m.Payment)})
+			})
+		}
+		next = page.next()
+	})
+	if err := r.err(); err != nil {
+		return nil, nil, err
+	}
+	return rows, next, nil
+}
+
+// next reads null, one text or an array of texts.
+func (r *reader) next() (all []string) {
+	items, several := r.fields["next"].([]any)
+	if !several && r.fields["next"] != nil {
+		items = []any{r.fields["next"]}
+	}
+	for _, v := range items {
+		s, _ := v.(string)
+		if s == "" {
+			r.note(fmt.Errorf("next must be a text, an array of texts or null, not %s", found(v)))
+		}
+		all = append(all, s)
+	}
+	return all
+}

@@ -1,0 +1,67 @@
+package target
+
+import (
+	"errors"
+	"net/http"
+	"strings"
+
+	"comanda/handlers/mapping"
+	"comanda/store"
+)
+
+// Lists implements effects.ListingDialect.
+func (d *Dialect) Lists() (can, keyless bool) {
+	return d.At.List != "", d.At.List != "" && d.Config.Keyless
+}
+
+// List implements effects.ListingDialect. A POST gets next in its body. For a GET it is an address below the target's
+// base, or more of the first page's query, so that no answer can lead the token to another host.
+func (d *Dialect) List(o store.Outgoing, next string) (l store.Letter, err error) {
+	t, err := d.ticket(o)
+	if err == nil && d.At.Ask == "" {
+		err = d.addAsked(&t, nil)
+	}
+	if err != nil {
+		return l, err
+	}
+	if t.fields["next"] = nil; next != "" {
+		t.fields["next"] = next
+	}
+	switch l, err = d.request(d.At.List, "list", t); {
+	case err != nil, next == "", d.Config.List != "":
+	case strings.HasPrefix(next, "/") && !dots.MatchString(next):
+		l.URL = d.At.base + next
+	case next[0] == '&' && strings.Contains(l.URL, "?"):
+		l.URL += next
+	case next[0] == '&':
+		l.URL += "?" + next[1:]
+	default:
+		err = errors.New("listed gave a next that is no address at this target: let it begin with / or with &")
+	}
+	return l, err
+}
+
+// misses are the words of listed for a 2xx that tells of an outage.
+var misses = map[string]store.Evidence{"not yet": store.NotYet, "offline": store.NotSent}
+
+// Listed implements effects.ListingDialect.
+func (d *Dialect) Listed(o store.Outgoing, page, status int, h http.Header, body []byte) (p store.ListPage, err error) {
+	t, err := d.ticket(o)
+	if err != nil {
+		return p, err
+	}
+	answer, err := response(status, h, body)
+	if err != nil {
+		return p, err
+	}
+	answer["page"] = page
+	result, err := d.run("listed", answer, t)
+	if p.Miss = misses[text(result)]; err != nil || p.Miss != "" {
+		return p, err
+	}
+	p.Rows, p.Next, err = mapping.RefundPage(result, d.Config.MinorUnits, strings.ToUpper(text(t.fields["currency"])))
+	for _, row := range p.Rows {
+		row.Movements[0].Keyless = row.Movements[0].Keyless || d.Config.Keyless
+	}
+	return p, err
+}
