@@ -21,7 +21,7 @@ unknown = "review"
 headers = ["X-Topic"]
 map = '''
 if $headers["x-topic"] == "news" then skip("news") elif .id == null then error("no id")
-else {order_id: .id, customer_id: "7", amount, currency: "USD", line_items: [{sku: "A", quantity: "2"}]} end'''
+else {order_id: .id, customer_id: "7", amount, currency: "USD", deposit, total, refunds, line_items: [{sku: "A", quantity: "2"}]} end'''
 [[source]]
 name = "till"
 signature = "none"
@@ -30,6 +30,10 @@ ask = '"/orders/" + .id'
 map = '$asked | {order_id: .id, customer_id: null, amount: "1.00", currency: "USD", line_items: []}'
 url = "https://till.example"
 token-file = "shop.secret"
+[[source]]
+name = "woo"
+preset = "woocommerce"
+secret-file = "shop.secret"
 [[source]]
 name = "n8n"
 preset = "comanda"
@@ -69,6 +73,12 @@ func TestSourceTest(t *testing.T) {
 		{signed + "\n\n" + body, args("shop"), 0, []string{"signature  good"}},
 		{body + " ", args("shop", "--header", signed), 0, []string{"signature  WRONG"}},
 		{body, args("shop", "--header", "x-topic: news"), 0, []string{"skipped    news"}},
+		{`{"id":"O1","amount":"5.00","deposit":"2","total":"4","refunds":[{"id":9,"key":"K","is":"done","amount":"1","line_items":[{"sku":"A","quantity":1}]},{"amount":"0.5"},{"gateway_id":"re_1"}]}`,
+			args("shop"), 0, []string{"deposit    2.00 USD are paid, and 3.00 are on credit\n", "total      the order now costs 4.00 USD\n",
+				"refund     1.00 USD  done, says the shop  the shop's id 9  comanda's key K  1 × A\n", "refunds    1.50 USD in all, without ids\n",
+				"refund     an unreadable amount of USD  done, says the gateway  the gateway's id re_1\n"}},
+		{`{"id":7,"status":"cancelled","currency":"USD","line_items":[],"refunds":[{"id":9,"total":"-1.00"}]}`, args("woo"), 0,
+			[]string{"GET /wp-json/wc/v3/orders/7/refunds", "read without its answer", "gone       woo/7: cancelled", "refund     1.00 USD  reported", "what is left waits for a person"}},
 		{`{}`, args("shop"), 1, nil},
 		{`{"id":"T1"}`, args("till"), 1, []string{"GET https://till.example/orders/T1"}},
 		{`{"id":"T1"}`, args("till", "--asked", asked), 0, []string{"signature  none", "order      till/T1", "accepted   nothing goes out"}},
