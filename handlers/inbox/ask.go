@@ -11,16 +11,13 @@ import (
 
 // askAndMap makes the look-up before the mapping, where there is one and its answer is not stored, and maps the delivery.
 func (b *Inbox) askAndMap(ctx context.Context, r *reading) (mapping.Result, error) {
-	if r.asked != nil {
-		return b.mapOne(ctx, *r)
-	}
-	l, skipped, err := b.lookup(ctx, *r)
+	leave := b.room(*r)
+	result, l, err := r.source.Mapping.MapOrLookup(ctx, r.mapped(), r.source.ids())
+	leave()
 	switch {
-	case err != nil:
-		return mapping.Result{}, err
-	case skipped != nil:
-		return *skipped, nil
-	case l.Address == "" || l.Optional && r.source.API == nil:
+	case l.Address == "":
+		return result, r.orLater(err)
+	case l.Optional && r.source.API == nil:
 		return b.mapOne(ctx, *r)
 	case l.Optional:
 		return b.askIfPossible(ctx, r, l.Address)

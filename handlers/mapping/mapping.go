@@ -133,26 +133,39 @@ func (m *Mapping) lookup(ctx context.Context, in input) (l Lookup, v *verdict, e
 
 // Map makes the result of a delivery. An error is for people: the delivery is set aside with its text.
 func (m *Mapping) Map(ctx context.Context, d Delivery, from order.Sender) (Result, error) {
-	in, err := m.input(d)
-	if err != nil {
-		return Result{}, err
+	result, l, err := m.mapUnless(ctx, d, from, func(l Lookup) bool { return !l.Optional })
+	if l.Address != "" {
+		err = errors.New("it can't be mapped without the answer of its look-up")
 	}
-	if m.ask != nil && d.Asked == nil {
-		switch l, v, err := m.lookup(ctx, in); {
-		case err != nil:
-			return Result{}, err
-		case v != nil:
-			return v.result(from, m.units)
-		case l.Address != "" && !l.Optional:
-			return Result{}, errors.New("it can't be mapped without the answer of its look-up")
+	return result, err
+}
+
+// MapOrLookup is Map, unless the delivery has a look-up and no answer yet: then it returns that look-up alone. It decodes
+// the body once, which is most of what a delivery costs.
+func (m *Mapping) MapOrLookup(ctx context.Context, d Delivery, from order.Sender) (Result, Lookup, error) {
+	return m.mapUnless(ctx, d, from, func(Lookup) bool { return true })
+}
+
+// mapUnless maps a delivery, or returns its unanswered look-up if that is to be made first.
+func (m *Mapping) mapUnless(ctx context.Context, d Delivery, from order.Sender, first func(Lookup) bool) (r Result, none Lookup, err error) {
+	in, err := m.input(d)
+	var v *verdict
+	if err == nil && m.ask != nil && d.Asked == nil {
+		var l Lookup
+		if l, v, err = m.lookup(ctx, in); l.Address != "" && first(l) {
+			return r, l, nil
 		}
 	}
-	result, v, err := m.mapped.one(ctx, in)
+	var sale any
+	if err == nil && v == nil {
+		sale, v, err = m.mapped.one(ctx, in)
+	}
 	switch {
 	case err != nil:
-		return Result{}, err
 	case v != nil:
-		return v.result(from, m.units)
+		r, err = v.result(from, m.units)
+	default:
+		r, err = m.sale(sale, from)
 	}
-	return m.sale(result, from)
+	return r, none, err
 }
