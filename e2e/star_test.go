@@ -73,7 +73,8 @@ func TestStar(t *testing.T) {
 			if hub == "" {
 				hub = "store"
 			}
-			if target != hub && target != area {
+			leaf := strings.HasPrefix(ours, "schema/") // amounts and the book, which any package may know
+			if target != hub && target != area && !leaf {
 				t.Errorf("%s imports %s: %s may know %s and its own subpackages", f.path, imported, area, hub)
 			}
 		}

@@ -24,8 +24,8 @@ func (l *lane) planAndBegin(ctx context.Context, j *job) (next step, past store.
 		if (next.do == stepSend || next.do == stepLookup) && !inTime {
 			next.do = stepRelease
 		}
-		if next.do == stepSend && past.Unknown == 0 { // a repeat gives nothing more back
-			next, err = l.withinLimits(tx, j)
+		if next.do == stepSend {
+			next, err = l.atTheGate(tx, j, past)
 		}
 		if err != nil || next.do != stepSend {
 			return none, err
@@ -35,10 +35,19 @@ func (l *lane) planAndBegin(ctx context.Context, j *job) (next step, past store.
 	return next, past, begun, err
 }
 
-// withinLimits is the step for a refund that is ready to be sent.
-func (l *lane) withinLimits(tx *store.Tx, j *job) (step, error) {
-	if why, err := tx.HoldRefund(j.ticket); err != nil || why != "" {
-		return step{stepPark, why}, err
+// atTheGate is the step for a ticket that is ready to be sent.
+func (l *lane) atTheGate(tx *store.Tx, j *job, past store.Past) (step, error) {
+	switch why, err := tx.Gate(j.ticket); {
+	case err != nil:
+		return step{}, err
+	case why != "" && past.Unknown > 0 && l.remote.CanLookup:
+		return step{stepLookup, ""}, nil
+	case why != "" && past.Unknown > 0:
+		return step{stepPark, "nobody knows whether it happened, and it is not repeated: ask the target. " + why}, nil
+	case why != "":
+		return step{stepStop, why}, nil
+	case past.Unknown > 0: // a repeat counts against no limit again
+		return step{stepSend, ""}, nil
 	}
 	limit, err := tx.OverLimit(j.ticket, l.r.opt.RefundLimits)
 	if limit != "" {

@@ -109,6 +109,8 @@ func (l *lane) step(ctx context.Context, j *job) (e end, more bool, err error) {
 		return e, false, err
 	case stepPark:
 		return l.park(*j, next.why), false, nil
+	case stepStop:
+		return l.toReview(*j, next.why, func(tx *store.Tx) (bool, error) { return tx.Stop(j.claim.Token, j.ticket, next.why) }), false, nil
 	case stepAwait, stepClock:
 		e, err = l.postpone(j, next, past)
 		return e, false, err

@@ -124,6 +124,8 @@ func (tx *Tx) CloseUnknown(ticket int64) error {
 	if _, err = tx.exec(sqlCloseUnknown, ticket, seq); err != nil {
 		return err
 	}
-	_, err = tx.exec(sqlAcceptedNoMore, ticket)
-	return err
+	if _, err = tx.exec(sqlAcceptedNoMore, ticket); err != nil {
+		return err
+	}
+	return tx.touchTicket(ticket)
 }

@@ -3,6 +3,9 @@ package store
 import (
 	"encoding/json"
 	"strings"
+
+	"comanda/schema/book"
+	"comanda/schema/money"
 )
 
 // A compensation takes an order back of which one line was rejected: lines that did not go out are discarded, each that
@@ -94,7 +97,7 @@ const sqlCompensatingLines = `SELECT ` + ticketColumns + ` FROM outbox WHERE id 
 	AND effect_type = '` + TicketInventorySync + `' AND status = 'done'
 	AND aggregate_id IN (SELECT order_id FROM orders WHERE compensating = 1) ORDER BY id`
 
-const sqlAnyCompensating = `SELECT 1 FROM orders WHERE compensating = 1 UNION ALL SELECT 1 FROM part_refunds WHERE awaits_stock = 1 LIMIT 1`
+const sqlAnyCompensating = `SELECT 1 FROM orders WHERE compensating = 1 UNION ALL SELECT 1 FROM returns WHERE awaits_stock = 1 LIMIT 1`
 
 // linesDone releases those of the done tickets that are lines of a compensating order, or that a part refund puts back.
 func (tx *Tx) linesDone(ids []int64) error {
@@ -134,21 +137,24 @@ func (tx *Tx) lineEnded(orderID string) error {
 	if err != nil || open {
 		return err
 	}
-	o, found, err := first(tx, sqlOrder, []any{orderID}, scanOrder)
-	if err != nil || !found {
+	b, err := tx.readBook(orderID)
+	if err != nil {
 		return err
 	}
-	if o.Unpaid {
-		return tx.followDebt(o)
+	r := book.Return{Key: Key(LedgerRefund, orderID), Cause: book.ForTakingBack, Amount: b.Left, ToAccount: money.Min(b.Left, b.OnCredit()), Promise: book.Stands, At: tx.now}
+	if _, made := b.Return(r.Key); made {
+		return nil
 	}
-	back, err := tx.GivenBack(o)
-	if err != nil || back.All() {
+	if !r.Money().IsZero() {
+		_, err = tx.InsertTickets(NewTicket{OrderID: orderID, EffectType: TicketIssueRefund, Payload: RefundPayload(r.Money().String(), b.Currency), Key: r.Key})
+	}
+	if err == nil {
+		r.Seq, err = tx.seq()
+	}
+	if tx.touch(orderID); err != nil {
 		return err
 	}
-	_, err = tx.InsertTickets(NewTicket{
-		OrderID: orderID, EffectType: TicketIssueRefund, Payload: RefundPayload(back.Left, o.Currency), Key: Key(LedgerRefund, orderID),
-	})
-	return err
+	return tx.insertReturns(ofOrder[book.Return]{orderID, r})
 }
 
 // RefundPayload is the payload of a refund; amount is exact decimal text with the currency's decimals.

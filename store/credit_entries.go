@@ -5,8 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"math/big"
 	"strings"
+
+	"comanda/schema/money"
 )
 
 // The kinds of an Entry.
@@ -56,16 +57,15 @@ func scanEntry(scan func(...any) error, e *Entry) error {
 
 // AddSigned adds signed decimal texts exactly. The sum has as many decimals as the finest of them.
 func AddSigned(amounts ...string) (string, error) {
-	sum, decimals := new(big.Rat), 0
+	var sum money.Amount
 	for _, text := range amounts {
-		n, ok := new(big.Rat).SetString(text)
-		if !ok {
+		amount, err := money.Parse(text)
+		if err != nil {
 			return "", fmt.Errorf("the credit book has %q in place of an amount: run `comanda doctor`", text)
 		}
-		_, fraction, _ := strings.Cut(text, ".")
-		sum, decimals = sum.Add(sum, n), max(decimals, len(fraction))
+		sum = sum.Add(amount)
 	}
-	return sum.FloatString(decimals), nil
+	return sum.String(), nil
 }
 
 // Negated turns the sign of a decimal text.

@@ -1,148 +1,192 @@
 package store
 
-import "math/big"
+import (
+	"cmp"
+	"strings"
 
-// An order's share is the sum of its entries: the part of it that still stands on its customer's account. While the
-// order is unpaid, that is GivenBack.Left.
+	"comanda/schema/book"
+	"comanda/schema/money"
+)
+
+// An order's share is the sum of its entries. Without its payments that is Statement.Drawn, for as long as it is unpaid.
 
 // By credit_entries_order.
-const sqlOrderEntries = `SELECT ` + entryColumns + ` FROM credit_entries WHERE order_id = $1 AND order_id <> '' ORDER BY seq`
+const (
+	sqlOrderEntries = `SELECT ` + entryColumns + ` FROM credit_entries WHERE order_id = $1 AND order_id <> '' ORDER BY seq`
+	sqlDrawn        = `SELECT 1 FROM credit_entries WHERE order_id = $1 AND order_id <> '' LIMIT 1`
+)
 
 // Share returns an order's share with its entries: "0" and none if it drew no account down.
 func (tx *Tx) Share(orderID string) (share string, entries []Entry, err error) {
 	if entries, err = collect(tx, sqlOrderEntries, []any{orderID}, scanEntry); err != nil {
 		return "", nil, err
 	}
-	amounts := make([]string, len(entries))
-	for i, e := range entries {
-		amounts[i] = e.Amount
+	sum, err := sumOfEntries(entries, func(Entry) bool { return true })
+	return sum.String(), entries, err
+}
+
+func sumOfEntries(entries []Entry, counts func(Entry) bool) (sum money.Amount, err error) {
+	for _, e := range entries {
+		amount, err := money.Parse(e.Amount)
+		if err != nil {
+			return sum, unreadable(err, "the entry", e.Key)
+		}
+		if counts(e) {
+			sum = sum.Add(amount)
+		}
 	}
-	share, err = AddSigned(amounts...)
-	return share, entries, err
+	return sum, nil
 }
 
 func (tx *Tx) changeShare(o Order, kind, key, amount string) error {
 	return tx.addEntry(&Entry{Key: key, CustomerID: o.CustomerID, Currency: o.Currency, Kind: kind, OrderID: o.OrderID, Amount: amount})
 }
 
-// setShare brings an order's share to an amount, with an entry of the kind down if it falls. An order that drew no account
-// down gets no share, and a forgotten customer no entry.
-func (tx *Tx) setShare(o Order, amount, down string) error {
-	share, entries, err := tx.Share(o.OrderID)
-	if err != nil || len(entries) == 0 || o.CustomerID == Forgotten {
+// addToShare adds an entry to an order's share. An order that drew no account down gets none, nor does a forgotten customer.
+func (tx *Tx) addToShare(b *orderBook, kind string, change money.Amount) error {
+	_, entries, err := tx.Share(b.OrderID)
+	if err != nil || len(entries) == 0 || b.customer == Forgotten || change.IsZero() {
 		return err
 	}
-	change, err := AddSigned(amount, Negated(share))
-	if err != nil || SignOf(change) == 0 {
-		return err
-	}
-	kind := down
-	if SignOf(change) > 0 {
-		kind = EntryOrder
-	}
-	return tx.changeShare(o, kind, Key("share", o.OrderID, digits(int64(len(entries)))), change)
+	o := Order{OrderID: b.OrderID, CustomerID: b.customer, Currency: b.Currency}
+	return tx.changeShare(o, kind, Key("share", b.OrderID, digits(int64(len(entries)))), change.Like(b.Amount).String())
 }
 
-// followDebt must be told of every change to the GivenBack of an unpaid order.
-func (tx *Tx) followDebt(o Order) error {
-	if !o.Unpaid {
+// followDebt brings an unpaid order's share in line with its statement.
+func (tx *Tx) followDebt(b *orderBook) error {
+	if !b.facts.Order.Unpaid {
 		return nil
 	}
-	g, err := tx.GivenBack(o)
+	_, entries, err := tx.Share(b.OrderID)
 	if err != nil {
 		return err
 	}
-	if err := tx.orderChanged(o.OrderID); err != nil {
+	drawn, err := sumOfEntries(entries, func(e Entry) bool { return e.Kind == EntryOrder || e.Kind == EntryReturn })
+	if err != nil {
 		return err
 	}
-	return tx.setShare(o, g.Left, EntryReturn)
+	if b.Drawn().Above(drawn) {
+		return tx.addToShare(b, EntryOrder, b.Drawn().Sub(drawn))
+	}
+	return tx.addToShare(b, EntryReturn, b.Drawn().Sub(drawn))
 }
 
-// actionDebtLowered has as its detail the amount that the shop still asks. The log keeps it with its time, also for an order
-// without a share.
-const actionDebtLowered = "order debt lowered"
-
-// stillAsked is the least that the shop has asked for an order while it was unpaid.
-func (tx *Tx) stillAsked(o Order) (*big.Rat, error) {
-	all, err := tx.acts(actionDebtLowered, o.OrderID)
-	if len(all) == 0 {
-		return exactly(o.Amount), err
-	}
-	return exactly(all[len(all)-1].Detail), err
+// openShare is how much of an order's share the payments without an order have left open. They go to the oldest debt.
+type openShare struct {
+	all, open money.Amount
+	unsure    bool // open would be another amount if such a payment had been for another debt
 }
 
-// LowerDebt notes the amount that the shop still asks for an unpaid order, "0" for a cancelled one. A debt never rises by it.
-func (tx *Tx) LowerDebt(o Order, asked string) error {
-	if !o.Unpaid || o.Decision != LedgerInventory || o.Compensating {
-		return nil
-	}
-	if before, err := tx.stillAsked(o); err != nil || before.Cmp(exactly(asked)) <= 0 {
-		return err
-	}
-	if err := tx.Log("shop", actionDebtLowered, o.OrderID, amountLike(o.Amount, exactly(asked))); err != nil {
-		return err
-	}
-	return tx.followDebt(o)
-}
+// By credit_entries_customer.
+const sqlEntriesSince = `SELECT ` + entryColumns + ` FROM credit_entries WHERE customer_id = $1 AND currency = $2 AND seq > $3 ORDER BY seq`
 
-// readDebt fills in Drawn and lowered. The shop can't take off more than the parts have left.
-func (tx *Tx) readDebt(g *GivenBack) error {
-	_, entries, err := tx.Share(g.order.OrderID)
-	if g.Drawn = len(entries) > 0; err != nil {
-		return err
+func (tx *Tx) openShare(orderID string) (s openShare, err error) {
+	_, own, err := tx.Share(orderID)
+	if err != nil || len(own) == 0 {
+		return s, err
 	}
-	inParts := new(big.Rat)
-	for _, p := range g.Parts {
-		if p.Counts() {
-			inParts.Add(inParts, exactly(p.ToAccount))
-		}
+	first := own[0]
+	later, err := collect(tx, sqlEntriesSince, []any{first.CustomerID, first.Currency, first.Seq}, scanEntry)
+	if err != nil {
+		return s, err
 	}
-	owed := remainder(exactly(g.Paid), inParts)
-	all, err := tx.acts(actionDebtLowered, g.order.OrderID)
-	for _, a := range all {
-		less := remainder(exactly(a.Detail), inParts)
-		g.lowered, owed = append(g.lowered, RefundSummary{Amount: g.text(remainder(owed, less)), At: a.At}), less
+	newer := map[string]bool{}
+	for _, e := range later {
+		newer[e.OrderID] = newer[e.OrderID] || e.Key == Key(EntryOrder, e.OrderID)
 	}
-	return err
-}
-
-// splitDebt is splitMoney for an unpaid order.
-func (g *GivenBack) splitDebt(rest *big.Rat) {
-	atShop, whole := new(big.Rat), new(big.Rat)
-	for _, r := range g.lowered {
-		atShop.Add(atShop, exactly(r.Amount))
+	unnamed := func(e Entry) bool {
+		return e.OrderID == "" && (e.Kind == EntryPayment || strings.HasPrefix(e.Key, "undo:"))
 	}
-	if g.order.Compensating {
-		whole = remainder(rest, atShop)
+	var newerDebts, paid, balance, before money.Amount
+	var faults [5]error
+	s.all, faults[0] = sumOfEntries(own, func(Entry) bool { return true })
+	newerDebts, faults[1] = sumOfEntries(later, func(e Entry) bool { return e.OrderID == "" && !unnamed(e) || e.OrderID != "" && newer[e.OrderID] })
+	paid, faults[2] = sumOfEntries(later, unnamed)
+	before, faults[3] = money.Parse(first.Balance)
+	balance, faults[4] = sumOfEntries(later, func(Entry) bool { return true })
+	balance = balance.Add(before)
+	if s.all.Sign() < 0 || first.CustomerID == Forgotten {
+		s.open = s.all
+		return s, cmp.Or(faults[:]...)
 	}
-	g.Whole, g.AtShop, g.InDoubt = g.text(whole), g.text(atShop), g.text(new(big.Rat))
+	s.open = money.Min(s.all, balance.Less(newerDebts))
+	s.unsure = paid.Sign() < 0 && money.Min(s.all, balance).Above(money.Min(s.open, s.all.Less(paid.Neg())))
+	return s, cmp.Or(faults[:]...)
 }
 
 const actionPaid = "order paid"
 
 const sqlOrderPaid = `UPDATE orders SET unpaid = 0 WHERE order_id = $1 AND unpaid = 1 AND decision = 'inventory' AND compensating = 0`
 
-// OrderPaid notes that the shop has got the money of an unpaid order: its share counts as a payment, and from now on it is
-// refunded in money. It reports false for an order that was declined, cancelled or taken back, which needs a person.
+// OrderPaid notes that the shop has got the money of an unpaid order: what was still open counts as a payment, and from now
+// on it is refunded in money. It reports false for an order that was declined, cancelled or taken back, which needs a person.
 func (tx *Tx) OrderPaid(o Order, who string) (bool, error) {
-	if asked, err := tx.stillAsked(o); err != nil || asked.Sign() < SignOf(o.Amount) {
+	if err := tx.followTouched(); err != nil {
+		return false, err
+	}
+	b, err := tx.readDecided(o.OrderID)
+	if err != nil || b.Stopped {
+		return false, err
+	}
+	share, err := tx.openShare(o.OrderID)
+	if err != nil {
 		return false, err
 	}
 	if n, err := tx.exec(sqlOrderPaid, o.OrderID); err != nil || n == 0 {
 		return false, err
 	}
-	g, err := tx.GivenBack(o)
-	if err != nil {
-		return false, err
-	}
-	if err := tx.countPayment(g.Left, o.Currency); err != nil {
-		return false, err
-	}
 	if err := tx.Log(who, actionPaid, o.OrderID, ""); err != nil {
 		return false, err
 	}
-	if err := tx.orderChanged(o.OrderID); err != nil {
+	if err := tx.Remark(o.OrderID, book.Remark{Says: book.PaidUp}); err != nil {
 		return false, err
 	}
-	return true, tx.setShare(o, "0", EntryPayment)
+	if share.unsure {
+		if err := tx.Remark(o.OrderID, book.Remark{Says: book.Ask, Word: string(book.AskAccount), Amount: b.Owes}); err != nil {
+			return false, err
+		}
+	}
+	return true, tx.collectDebt(b, b.Owes)
+}
+
+// collectDebt books a payment that the shop took for an order.
+func (tx *Tx) collectDebt(b *orderBook, amount money.Amount) error {
+	if amount.IsZero() {
+		return nil
+	}
+	if err := tx.countPayment(amount.String(), b.Currency); err != nil {
+		return err
+	}
+	return tx.addToShare(b, EntryPayment, amount.Neg())
+}
+
+// OrderPaidInPart notes that the shop has by now got so much for an unpaid order. Only what the book lacks of that is booked.
+func (tx *Tx) OrderPaidInPart(orderID string, paid money.Amount) error {
+	if err := tx.followTouched(); err != nil {
+		return err
+	}
+	b, err := tx.readDecided(orderID)
+	if err != nil {
+		return err
+	}
+	more := money.Min(paid.Less(b.Paid), b.Owes)
+	if more.IsZero() {
+		return nil
+	}
+	tx.touch(orderID)
+	if err := tx.insertMovements(book.Movement{OrderID: orderID, Kind: book.Payment, Teller: book.Shop, State: book.Done, Amount: more.String(), OwnID: "paid " + paid.String()}); err != nil {
+		return err
+	}
+	return tx.collectDebt(b, more)
+}
+
+// payOut notes that a return's share in the customer's favour was paid out, which lowers the takings.
+func (tx *Tx) payOut(b *orderBook, r book.Return, amount money.Amount) error {
+	if err := tx.followTouched(); err != nil {
+		return err
+	}
+	if err := tx.addTotals(totalRows{{quarterOf(tx.now), "", b.Currency, collected}: {1, exactSum{}.plus(exactSumOf(amount.String()), -1)}}); err != nil {
+		return err
+	}
+	return tx.changeShare(Order{OrderID: b.OrderID, CustomerID: b.customer, Currency: b.Currency}, EntryCharge, Key("payout", b.OrderID, r.ID), amount.Like(b.Amount).String())
 }

@@ -98,6 +98,9 @@ func (db *DB) inTx(fn func(*Tx) error) func(*engine.Tx) error {
 	return func(sql *engine.Tx) error {
 		tx := &Tx{sql: sql, db: db, now: sql.Now()}
 		err := fn(tx)
+		if err == nil {
+			err = tx.followTouched()
+		}
 		if tx.wake {
 			sql.OnCommit(db.signal)
 		}
@@ -125,6 +128,8 @@ type Tx struct {
 	db   *DB
 	now  int64
 	wake bool // a ticket became due
+
+	touched []string // orders whose book has changed, and was not followed yet
 
 	readOnly bool
 	backlog  *unindexed // kept if readOnly

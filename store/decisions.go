@@ -1,8 +1,10 @@
 package store
 
 import (
+	"cmp"
 	"fmt"
 
+	"comanda/schema/book"
 	"comanda/store/internal/engine"
 )
 
@@ -46,6 +48,8 @@ type Order struct {
 	Seq          int64  `json:"seq"`
 	// Unpaid says that the shop has no money for the order, so none goes back: the decision "refund" declines it without a ticket.
 	Unpaid bool `json:"unpaid,omitempty"`
+	// Deposit is the part of an unpaid order that was paid when it was decided, or "".
+	Deposit string `json:"deposit,omitempty"`
 }
 
 // Decision is everything that one event brings about. Order is nil for an event whose order had
@@ -57,6 +61,8 @@ type Decision struct {
 	Draws   bool // the order's amount goes on its customer's account
 	// Delivered says that the sender was answered earlier, when its delivery was kept.
 	Delivered bool
+	Payment   string // the name of the order's payment, unless its sale has that
+	Remarks   []book.Remark
 }
 
 const eventColumns = `event_id, order_id, body, received_at, digest, outcome, differs, seq, source, webhook_id, clock_untrusted`
@@ -77,13 +83,17 @@ func (tx *Tx) Event(id string) (Event, bool, error) {
 	return first(tx, sqlEvent, []any{id}, scanEvent)
 }
 
-const orderColumns = `order_id, event_id, customer_id, amount, currency, category, priority, credit_ok, decision, decided_at, line_items, credit_source, compensating, seq, unpaid`
+const (
+	orderTable   = `order_id, event_id, customer_id, amount, currency, category, priority, credit_ok, decision, decided_at, line_items, credit_source, compensating, seq, unpaid`
+	orderColumns = orderTable + `, CASE WHEN unpaid = 1 THEN coalesce((SELECT m.amount FROM movements AS m
+	WHERE m.order_id = orders.order_id AND m.kind = 'payment' AND m.own_id = '` + book.DepositID + `'), '') ELSE '' END`
+)
 
 func scanOrder(scan func(...any) error, o *Order) error {
 	var creditOK, compensating, unpaid int64 // not bools, so that an impossible value makes no list fail
 	err := scan(&o.OrderID, &o.EventID, &o.CustomerID, &o.Amount, &o.Currency, &o.Category, &o.Priority,
 		&creditOK, &o.Decision, &o.DecidedAt, (*[]byte)(&o.LineItems),
-		&o.CreditSource, &compensating, &o.Seq, &unpaid)
+		&o.CreditSource, &compensating, &o.Seq, &unpaid, &o.Deposit)
 	o.CreditOK, o.Compensating, o.Unpaid = creditOK == 1, compensating == 1, unpaid == 1
 	return err
 }
@@ -123,12 +133,19 @@ func (tx *Tx) Record(d Decision) (int, error) {
 		if err := tx.insertOrder(*d.Order); err != nil {
 			return 0, err
 		}
+		if err := tx.bookDecision(d); err != nil {
+			return 0, err
+		}
 	}
 	if d.Order != nil && !d.Delivered {
 		tx.sql.Decided()
 	}
 	if d.Draws {
-		if err := tx.changeShare(*d.Order, EntryOrder, Key(EntryOrder, d.Order.OrderID), d.Order.Amount); err != nil {
+		rest, err := AddSigned(d.Order.Amount, Negated(cmp.Or(d.Order.Deposit, "0")))
+		if err == nil {
+			err = tx.changeShare(*d.Order, EntryOrder, Key(EntryOrder, d.Order.OrderID), rest)
+		}
+		if err != nil {
 			return 0, err
 		}
 	}
@@ -158,7 +175,7 @@ func (tx *Tx) insertEvent(e Event) error {
 	return oneRow(n, err, "event", e.EventID)
 }
 
-const sqlInsertOrder = `INSERT INTO orders (` + orderColumns + `) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, 0, $13, $14)
+const sqlInsertOrder = `INSERT INTO orders (` + orderTable + `) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, 0, $13, $14)
 	ON CONFLICT (order_id) DO NOTHING`
 
 func (tx *Tx) insertOrder(o Order) error {

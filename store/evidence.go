@@ -1,5 +1,7 @@
 package store
 
+import "comanda/schema/book"
+
 // Makes an open ticket done, also one of another claim, whose token goes with it.
 const sqlDoneByEvidence = `UPDATE outbox SET status = 'done', processed_at = $2, claim_token = NULL, lease_holder = NULL, lease_ms = NULL, detail = '', ended_seq = $3,
 	accepted_at = NULL WHERE id = $1 AND status || '' IN ('pending', 'processing', 'review') AND ($4 = 'by hand' OR detail <> '` + perhapsTwice + `')
@@ -26,9 +28,9 @@ func (tx *Tx) Remember(ticket int64, ledgerType, how string) (Settled, error) {
 	case err != nil:
 		return "", err
 	case len(done) > 0 && fresh > 0:
-		return Done, tx.ticketsDone(done)
+		return Done, tx.ticketsDone(done, ledgerType)
 	case len(done) > 0:
-		return AlreadyDone, tx.ticketsDone(done)
+		return AlreadyDone, tx.ticketsDone(done, ledgerType)
 	case fresh > 0:
 		return TooLate, tx.noteTooLate(ticket)
 	}
@@ -40,6 +42,9 @@ const sqlTooLate = `UPDATE outbox SET detail = 'it happened after all, and this 
 
 func (tx *Tx) noteTooLate(ticket int64) error {
 	if err := tx.endedTicketChanged(ticket); err != nil {
+		return err
+	}
+	if err := tx.bookTickets(book.Done, ticket); err != nil {
 		return err
 	}
 	if err := tx.applyRules(stageDone, ticket); err != nil {
@@ -74,8 +79,10 @@ const sqlAccepted = `UPDATE outbox SET accepted_at = $2 WHERE id = $1 AND accept
 
 // Accepted records that the target has taken a ticket's effect and has not finished it. Like a success, that needs no token.
 func (tx *Tx) Accepted(ticket int64) error {
-	_, err := tx.exec(sqlAccepted, ticket, tx.now)
-	return err
+	if n, err := tx.exec(sqlAccepted, ticket, tx.now); err != nil || n == 0 {
+		return err
+	}
+	return tx.bookTickets(book.Pending, ticket)
 }
 
 // FailedLater is the outcome of the attempt that failLater adds to a ticket's story.
@@ -110,6 +117,9 @@ func (tx *Tx) failLater(ticket int64, why string) error {
 		return err
 	}
 	if _, err := tx.exec(sqlNoteFailure, ticket, tx.now, why, seq); err != nil {
+		return err
+	}
+	if err := tx.bookFailure(ticket); err != nil {
 		return err
 	}
 	if _, err := tx.exec(sqlCloseSuccess, ticket, seq); err != nil {

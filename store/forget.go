@@ -147,7 +147,7 @@ var sqlForgetOrder = []string{
 	`UPDATE orders SET customer_id = '` + Forgotten + `' WHERE order_id = $1 AND customer_id = $2`,
 	`UPDATE sales SET sale = (SELECT ` + impersonal + ` FROM (SELECT sale AS doc) AS one) WHERE order_id = $1`,
 	`UPDATE outbox SET payload = (SELECT ` + impersonal + ` FROM (SELECT payload AS doc) AS one),
-		detail = CASE WHEN detail IN ('` + withdrawn + `', '` + undoneDetail + `') THEN detail ELSE '' END WHERE aggregate_id = $1`,
+		detail = CASE WHEN detail IN ('` + withdrawn + `', '` + undoneDetail + `', '` + replacedDetail + `', '` + cancelledDetail + `') THEN detail ELSE '' END WHERE aggregate_id = $1`,
 	`UPDATE pruned_tickets SET refund = (SELECT ` + impersonal + ` FROM (SELECT refund AS doc) AS one) WHERE order_id = $1 AND refund IS NOT NULL`,
 	`UPDATE pruned_orders SET refs = (SELECT json_group_object(key, value) FROM json_each(refs, '$') WHERE key IN ` + keptRefs + `) WHERE order_id = $1 AND refs IS NOT NULL`,
 	`UPDATE attempts SET detail = '' WHERE ticket_id IN (SELECT id ` + ticketsOfOrder + `)`,
@@ -160,7 +160,7 @@ var sqlForgetOrder = []string{
 	`UPDATE refused_bodies SET body = X'', detail = '' WHERE order_id = $1`,
 	forgetReasons + `IN (SELECT 'refused body ' || id FROM refused_bodies WHERE order_id = $1)`,
 	`UPDATE operator_log SET detail = '` + Forgotten + `' || CASE WHEN ` + saysSendAgain + ` THEN ' (send again)' ELSE '' END
-		WHERE subject = $1 AND action LIKE 'order %' AND action <> '` + actionDebtLowered + `' OR action LIKE 'ticket %'
+		WHERE subject = $1 AND action LIKE 'order %' OR action LIKE 'ticket %'
 		AND subject IN (SELECT 'ticket ' || id ` + ticketsOfOrder + ` UNION SELECT 'ticket ' || ticket_id FROM pruned_tickets WHERE order_id = $1)`,
 }
 

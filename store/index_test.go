@@ -274,7 +274,7 @@ func TestIndexPlans(t *testing.T) {
 	t.Parallel()
 	db := openNew(t)
 	bounded := regexp.MustCompile(`^SCAN (w|wanted)$|json_each|VALUES|CONSTANT|INDEX outbox_(pending|accepted)$`) // by the open tickets, or the arguments
-	for _, text := range []string{sqlSummaries, sqlSummaryTickets, sqlWithLessDebt, sqlPrunedRefunds, sqlTakenBackAt, sqlTwins, sqlWithinWindow, sqlStaleOrders, sqlStaleOrder,
+	for _, text := range []string{sqlSummaries, sqlSummaryTickets, sqlOrdersRefundTickets, sqlTwins, sqlWithinWindow, sqlStaleOrders, sqlStaleOrder,
 		sqlStaleTicket, sqlOrdersAfter, sqlOrdersBefore, sqlLinesSize, sqlIndexedState, sqlIndexedRefunds, sqlSumTotals, sqlTermBits, sqlExactBits, sqlOrderAmounts} {
 		for step := range strings.SplitSeq(plan(t, db, text), " | ") {
 			if strings.HasPrefix(step, "SCAN") && !bounded.MatchString(step) || strings.Contains(step, "AUTOMATIC") ||

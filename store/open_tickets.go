@@ -23,7 +23,7 @@ type OpenTicket struct {
 
 // Stopped reports whether the shop's own system has cancelled or changed the order, so that the effect may not be owed.
 func (t OpenTicket) Stopped() bool {
-	return strings.HasPrefix(t.Detail, changedAtShop) || strings.Contains(t.Detail, "; nothing was sent: ") && strings.Contains(t.Detail, "discard it")
+	return strings.Contains(t.Detail, "; nothing was sent: ") && strings.Contains(t.Detail, "discard it")
 }
 
 // MostOpen is how many tickets of one type and state are read, so that a page's cost does not grow with a backlog.

@@ -1,6 +1,11 @@
 package store
 
-import "fmt"
+import (
+	"cmp"
+	"fmt"
+
+	"comanda/schema/book"
+)
 
 // The acts of an operator.
 const (
@@ -14,10 +19,11 @@ const (
 
 // TicketAct is an operator's act on one ticket.
 type TicketAct struct {
-	Do         string // one of the acts above
-	SendAgain  bool   // retry: the operator has confirmed that it may go out a second time
-	Happened   bool   // resolve, settle
-	Reference  string // resolve: the target's own id, or whom was asked
+	Do         string   // one of the acts above
+	SendAgain  bool     // retry: the operator has confirmed that it may go out a second time
+	Happened   bool     // resolve, settle
+	Reference  string   // resolve: the target's own id, or whom was asked
+	Way        book.Way // resolve, settle: how a refund was paid; "" if nobody said
 	Reason     string
 	Who        string
 	LedgerType string // of the ticket's effect type
@@ -36,7 +42,7 @@ type ticketFacts struct {
 	inLedger     bool
 	simulated    bool // its ledger row is of an effect in this file
 	compensating bool
-	exceedsPaid  bool
+	gate         verdict
 	undoneTo     string // the state after an undo; "" if it is too late
 }
 
@@ -60,7 +66,7 @@ func (tx *Tx) ticketFacts(id int64) (s ticketFacts, err error) {
 	if s.inLedger, err = tx.find(sqlInLedger, []any{s.ticket.Key}, &s.simulated); err != nil {
 		return s, err
 	}
-	if _, s.exceedsPaid, err = tx.weigh(s.ticket); err != nil {
+	if s.gate, err = tx.gate(s.ticket); err != nil {
 		return s, err
 	}
 	s.compensating, err = tx.Compensating(s.ticket.AggregateID)
@@ -79,7 +85,14 @@ func (tx *Tx) MayAct(id int64, a TicketAct) (Ticket, error) {
 		}
 	}
 	if o, state := s.against(a); o != "" {
-		return s.ticket, &Conflict{State: state, Objection: o, Why: fmt.Sprintf("ticket %d %s", id, sentences[o])}
+		why := fmt.Sprintf("ticket %d %s", id, sentences[o])
+		if o == hasQuestion || o == moreThanPaid {
+			why += ". The cause: " + s.gate.why
+		}
+		return s.ticket, &Conflict{State: state, Objection: o, Why: why}
+	}
+	if err := checkWay(a.Way, ""); err != nil {
+		return s.ticket, err
 	}
 	return s.ticket, nil
 }
@@ -135,8 +148,10 @@ func (s ticketFacts) happened() Objection {
 
 func (s ticketFacts) againstRetry(a TicketAct) Objection {
 	switch {
-	case s.exceedsPaid && s.ticket.AcceptedAt == nil:
+	case s.gate.beyond && s.ticket.AcceptedAt == nil:
 		return moreThanPaid
+	case s.gate.why != "" && s.ticket.Status != "pending" && !a.SendAgain:
+		return hasQuestion
 	case s.failed() && !a.SendAgain:
 		return hasFailed
 	case s.ticket.Status == "review" && !a.SendAgain:
@@ -197,7 +212,7 @@ func (tx *Tx) Act(id int64, a TicketAct) (Ticket, error) {
 		return t, err
 	}
 	if a.Do == ActUndo {
-		if err := tx.undo(t, a); err != nil {
+		if err := cmp.Or(tx.undo(t, a), tx.followTouched()); err != nil {
 			return t, err
 		}
 		return tx.Ticket(id)
@@ -210,6 +225,9 @@ func (tx *Tx) Act(id int64, a TicketAct) (Ticket, error) {
 		return t, err
 	}
 	if err := do(); err != nil {
+		return t, err
+	}
+	if err := cmp.Or(tx.touchTicket(id), tx.followTouched()); err != nil {
 		return t, err
 	}
 	return tx.Ticket(id)
@@ -277,6 +295,9 @@ func (tx *Tx) RetryRenewsKey(t Ticket) (bool, error) {
 
 // retryByOperator makes a ticket due now. One that is still pending at its target is looked up, not sent.
 func (tx *Tx) retryByOperator(t Ticket, a TicketAct) error {
+	if err := tx.confirm(t, a); err != nil {
+		return err
+	}
 	renew, err := tx.RetryRenewsKey(t)
 	switch {
 	case err != nil:
@@ -301,6 +322,15 @@ func (tx *Tx) retryByOperator(t Ticket, a TicketAct) error {
 	return err
 }
 
+// confirm notes that a person wants a ticket to go out in spite of the gate's question.
+func (tx *Tx) confirm(t Ticket, a TicketAct) error {
+	v, err := tx.gate(t)
+	if err != nil || v.why == "" || !a.SendAgain {
+		return err
+	}
+	return tx.Remark(t.AggregateID, book.Remark{Says: book.NotInstead, Return: t.Key})
+}
+
 const sqlEndByOperator = `UPDATE outbox SET status = $3, processed_at = $4, detail = $5, ended_seq = $6 WHERE id = $1 AND status = $2`
 
 func (tx *Tx) endByOperator(t Ticket, status, detail string) error {
@@ -316,19 +346,51 @@ func (tx *Tx) endByOperator(t Ticket, status, detail string) error {
 
 const sqlReviewByOperator = `UPDATE outbox SET status = 'review', processed_at = NULL WHERE id = $1 AND status = 'dead'`
 
-// itHappened writes the ledger by hand and makes the ticket done.
+// itHappened ends a ticket whose effect a person has brought about or seen. For a refund it books that person's word.
 func (tx *Tx) itHappened(t Ticket, a TicketAct) error {
+	b, err := tx.bookOfRefund(t)
+	if err == nil && b != nil {
+		err = tx.noteByHand(b, t, a)
+	}
+	if err != nil {
+		return err
+	}
+	return tx.doneByHand(t, a.LedgerType)
+}
+
+// noteByHand books a refund that a person vouches for. If a send of ours is in doubt, it may be that very one.
+func (tx *Tx) noteByHand(b *orderBook, t Ticket, a TicketAct) error {
+	r, is := b.Return(t.Key)
+	if !is || !r.Money().Above(b.Settled(t.Key)) {
+		return nil
+	}
+	seq, err := tx.seq()
+	if err != nil {
+		return err
+	}
+	note := b.noteOf(MoneyAct{ID: "ticket " + digits(seq), Way: a.Way, Reference: a.Reference}, r.Money())
+	if note.Pays = t.Key; b.inDoubt(t.Key) && t.WireKey != nil && a.Way != book.ByCash && a.Way != book.ByTransfer {
+		note.Key = *t.WireKey
+	}
+	return cmp.Or(tx.insertMovements(note), tx.touchPaidBy(b.payment))
+}
+
+// doneByHand writes the ledger by hand and makes the ticket done.
+func (tx *Tx) doneByHand(t Ticket, ledgerType string) error {
 	if err := tx.CloseUnknown(t.ID); err != nil {
 		return err
 	}
 	if _, err := tx.exec(sqlReviewByOperator, t.ID); err != nil {
 		return err
 	}
-	_, err := tx.Remember(t.ID, a.LedgerType, "by hand")
+	_, err := tx.Remember(t.ID, ledgerType, "by hand")
 	return err
 }
 
 func (tx *Tx) itDidNot(t Ticket, a TicketAct) error {
+	if err := tx.strikePayers(t, book.Comanda); err != nil {
+		return err
+	}
 	if err := tx.CloseUnknown(t.ID); err != nil {
 		return err
 	}

@@ -33,6 +33,7 @@ const (
 	nothingOpen      Objection = "nothing_open"
 	notConfirmed     Objection = "not_confirmed" // against a later failure
 	moreThanPaid     Objection = "more_than_paid"
+	hasQuestion      Objection = "question"   // against a retry
 	onItsWay         Objection = "on_its_way" // against settling
 	pastUndoing      Objection = "past_undoing"
 	changedSince     Objection = "changed" // since the operator saw it
@@ -53,7 +54,8 @@ var sentences = map[Objection]string{
 	hasFailed:        `has failed at the target: mend the cause and retry it with "send again", or do it by hand and resolve it`,
 	resolveFirst:     "has a send whose outcome is unknown: resolve it first",
 	resolveIt:        "is in review: resolve it",
-	moreThanPaid:     "would give back more than is left of its order: undo or discard it, and give back the rest with `comanda order refund`, or by hand if the order was taken back",
+	moreThanPaid:     "would give back more than is left of its order: send only the rest from the order's page, or discard it",
+	hasQuestion:      `waits for a person's answer: to have it go out all the same, confirm with "send again" (--confirm)`,
 	onItsWay:         "is on its way: wait for its end, or discard it",
 	pastUndoing:      "or its order has moved on, so the act can't be undone",
 	changedSince:     "is not as it was when you looked: look again",

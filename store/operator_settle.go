@@ -5,9 +5,10 @@ package store
 
 // The actions in the operator log that other rules look for.
 const (
-	actionByHand    = "ticket resolved: done by hand"
-	actionDiscarded = "ticket discarded"
-	actionRetried   = "ticket retried"
+	actionByHand        = "ticket resolved: done by hand"
+	actionPaidOtherwise = "ticket resolved: paid another way"
+	actionDiscarded     = "ticket discarded"
+	actionRetried       = "ticket retried"
 )
 
 // againstSettle refuses a ticket that the target may yet carry out: paid by hand, or given up and refunded anew, it would

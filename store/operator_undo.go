@@ -3,6 +3,8 @@ package store
 import (
 	"fmt"
 	"strings"
+
+	"comanda/schema/book"
 )
 
 // An undo never sends anything: it puts an item back among those that need a person.
@@ -60,7 +62,16 @@ func (s ticketFacts) againstUndo() Objection {
 	return ""
 }
 
-const sqlPartStandsAgain = `UPDATE part_refunds SET state = 'standing' WHERE order_id = $1 AND effect_key = $2 AND state = 'given_up'`
+// undoInBook has a discarded refund's return stand again, or strikes the note that it was paid by hand.
+func (tx *Tx) undoInBook(t Ticket) error {
+	if !IsRefund(t.EffectType) {
+		return nil
+	}
+	if tx.touch(t.AggregateID); t.Status == "discarded" {
+		return tx.setPromise(t.AggregateID, t.Key, book.Stands)
+	}
+	return tx.strikePayers(t, book.Person)
+}
 
 func (tx *Tx) undo(t Ticket, a TicketAct) error {
 	s, err := tx.ticketFacts(t.ID)
@@ -77,7 +88,7 @@ func (tx *Tx) undo(t Ticket, a TicketAct) error {
 	if err := tx.endedTicketChanged(t.ID); err != nil {
 		return err
 	}
-	if _, err := tx.exec(sqlPartStandsAgain, t.AggregateID, t.Key); err != nil {
+	if err := tx.undoInBook(t); err != nil {
 		return err
 	}
 	if _, err := tx.exec(sqlUnledger, t.ID); err != nil {

@@ -5,6 +5,9 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"comanda/schema/book"
+	"comanda/schema/money"
 )
 
 // NewPart asks for a part of an order to be given back.
@@ -17,9 +20,12 @@ type NewPart struct {
 	Wait    time.Duration // before anything leaves, so that it can be undone
 	Who     string
 	Reason  string
+
+	Way       book.Way // how it was paid already; "" has the gateway pay it
+	Reference string   // the gateway's id of that refund, if it is known
 }
 
-// PartRefusal says why a part is not given back, or not undone.
+// PartRefusal says why a part is not given back or not undone, or why another act on an order's money is not done.
 type PartRefusal struct {
 	Code    string // a key for programs and translations
 	SKU     string // the article that it is about, or ""
@@ -38,129 +44,166 @@ type PartResult struct {
 }
 
 // PlanPart tells what GiveBack would do, with the order's account before it. It returns a *PartRefusal or ErrNotFound.
-func (tx *Tx) PlanPart(n NewPart) (r PartResult, err error) {
-	g, err := tx.GivenBackOf(n.OrderID)
+func (tx *Tx) PlanPart(n NewPart) (PartResult, error) {
+	r, _, _, err := tx.planPart(n)
+	return r, err
+}
+
+func (tx *Tx) planPart(n NewPart) (r PartResult, b *orderBook, promised book.Return, err error) {
+	if b, err = tx.readDecided(n.OrderID); err == nil {
+		r.GivenBack, err = tx.givenBack(b)
+	}
 	if err != nil {
-		return r, err
+		return r, b, promised, err
 	}
-	o := g.order
-	r.GivenBack, n.Restock = g, n.Restock && len(n.Lines) > 0
-	if r.Part, r.Repeat = g.Part(n.ID); r.Repeat {
-		if !n.sameAs(r.Part) {
-			return r, &PartRefusal{Code: "id_taken", Why: fmt.Sprintf("the id %q is that of another refund of this order: a new refund needs an id of its own", n.ID)}
-		}
-		return r, nil
+	n.Restock = n.Restock && len(n.Lines) > 0
+	if r.Part, r.Repeat = r.GivenBack.Part(n.ID); r.Repeat && n.sameAs(r.Part) {
+		return r, b, promised, nil
+	} else if b.usesID(n.ID) {
+		return r, b, promised, idTaken(n.ID)
 	}
-	if err := n.checkMoney(o, g); err != nil {
-		return r, err
+	if promised, err = tx.planReturn(b, n); err == nil {
+		r.Part = partOf(book.Promised{Return: promised, Status: "pending"}, "")
 	}
-	r.Part = Part{ID: n.ID, Key: Key(LedgerPartRefund, o.OrderID, n.ID), Amount: amountLike(o.Amount, exactly(n.Amount)), Restock: n.Restock, Status: "pending"}
-	if r.Part.Lines, err = n.lines(g); err != nil {
-		return r, err
-	}
-	if can, err := tx.CanRestock(); err != nil {
-		return r, err
-	} else if n.Restock && !can {
-		return r, &PartRefusal{Code: "no_warehouse", Why: "the warehouse has no address for putting stock back: start comanda with --release-url, or leave restock out and put it back by hand"}
-	}
-	if r.Part.ToAccount = amountLike(o.Amount, exactly("0")); o.Unpaid {
-		r.Part.ToAccount = r.Part.Amount
-	}
-	return r, nil
+	return r, b, promised, err
+}
+
+func (b *orderBook) usesID(id string) bool {
+	return slices.ContainsFunc(b.Returns, func(r book.Promised) bool { return r.ID == id })
+}
+
+func idTaken(id string) error {
+	return &PartRefusal{Code: "id_taken", Why: fmt.Sprintf("the id %q is that of another refund or act of this order: a new one needs an id of its own", id)}
+}
+
+func sameNumber[T ~string](a, b T) bool {
+	x, unread := money.Parse(string(a))
+	y, err := money.Parse(string(b))
+	return unread == nil && err == nil && x.Equal(y)
 }
 
 func (n NewPart) sameAs(p Part) bool {
-	same := exactly(n.Amount).Cmp(exactly(p.Amount)) == 0 && n.Restock == p.Restock && len(n.Lines) == len(p.Lines)
+	same := sameNumber(n.Amount, p.Amount) && n.Restock == p.Restock && len(n.Lines) == len(p.Lines)
 	for _, a := range p.Lines {
-		same = same && slices.ContainsFunc(n.Lines, func(b PartLine) bool { return a.SKU == b.SKU && exactly(a.Quantity).Cmp(exactly(b.Quantity)) == 0 })
+		same = same && slices.ContainsFunc(n.Lines, func(b PartLine) bool { return a.SKU == b.SKU && sameNumber(a.Quantity, b.Quantity) })
 	}
 	return same
 }
 
-func (n NewPart) checkMoney(o Order, g GivenBack) error {
-	switch amount := exactly(n.Amount); {
-	case amount.Sign() == 0 || amount.Cmp(exactly(amountLike(o.Amount, amount))) != 0:
-		return &PartRefusal{Code: "amount", Invalid: true, Why: "the amount must be a plain number above 0, with no more decimals than " + o.Amount}
-	case o.Decision != LedgerInventory || o.Compensating:
+// typedAmount reads an amount that a person gave for an order.
+func (b *orderBook) typedAmount(text string) (money.Amount, error) {
+	amount, err := money.Parse(text)
+	if amount = amount.Like(b.Amount); err != nil || amount.Sign() <= 0 || amount.Places() > b.Amount.Places() {
+		return amount, &PartRefusal{Code: "amount", Invalid: true, Why: "the amount must be a plain number above 0, with no more decimals than " + b.Amount.String()}
+	}
+	return amount, nil
+}
+
+func (tx *Tx) planReturn(b *orderBook, n NewPart) (r book.Return, err error) {
+	r = book.Return{Key: Key(LedgerPartRefund, n.OrderID, n.ID), ID: n.ID, Cause: book.ForPart, Restock: n.Restock, Promise: book.Stands}
+	if r.Amount, err = b.typedAmount(n.Amount); err != nil {
+		return r, err
+	}
+	if err := checkWay(n.Way, n.Reference); err != nil {
+		return r, err
+	}
+	if err := b.mayPromise(r.Amount.Less(b.knownRefund(n.Reference))); err != nil {
+		return r, err
+	}
+	r.ToAccount = money.Min(r.Amount, b.OnCredit())
+	r.Lines, err = tx.planLines(b, n.Lines, n.Restock)
+	return r, err
+}
+
+// mayPromise refuses a new return of an amount that the order does not have left.
+func (b *orderBook) mayPromise(amount money.Amount) error {
+	switch o := b.facts.Order; {
+	case o.Standing != book.Accepted:
 		return &PartRefusal{Code: "whole", Why: "this order was refused or taken back, and its own refund gives back all that is left"}
-	case o.Unpaid && o.CustomerID == Forgotten:
+	case o.Unpaid && b.customer == Forgotten:
 		return &PartRefusal{Code: "forgotten", Why: "this order was sold on credit, and its customer was forgotten, so no account can take the amount: pay it by hand"}
-	case amount.Cmp(exactly(g.Left)) > 0:
-		return &PartRefusal{Code: "too_much", Left: g.Left, Why: fmt.Sprintf("only %s of %s %s is left to give back; a refund that is unfinished or rejected counts until it is undone or discarded", g.Left, g.Paid, g.Currency)}
+	case amount.Above(b.Left):
+		return &PartRefusal{Code: "too_much", Left: b.Left.String(), Why: fmt.Sprintf("only %s of %s %s is left to give back; a refund that is unfinished or rejected counts until it is undone or discarded", b.Left, b.Amount, b.Currency)}
 	}
 	return nil
 }
 
-// lines checks the articles, and adds how much of each is still to be put back.
-func (n NewPart) lines(g GivenBack) ([]PartLine, error) {
-	all, named := []PartLine{}, map[string]bool{}
-	for _, l := range n.Lines {
-		quantity := exactly(l.Quantity)
-		i := slices.IndexFunc(g.Articles, func(a LeftLine) bool { return a.SKU == l.SKU })
-		switch {
-		case i < 0 || named[l.SKU]:
-			return nil, &PartRefusal{Code: "article", SKU: l.SKU, Invalid: true, Why: fmt.Sprintf("%.100q is no article of this order, or is named twice", l.SKU)}
-		case quantity.Sign() == 0 || quantity.Cmp(exactly(quantityOf(quantity))) != 0:
-			return nil, &PartRefusal{Code: "quantity", SKU: l.SKU, Invalid: true, Why: fmt.Sprintf("the quantity of %q must be a plain number above 0, with five decimals at most", l.SKU)}
-		case quantity.Cmp(exactly(g.Articles[i].Left)) > 0:
-			left := string(g.Articles[i].Left)
-			return nil, &PartRefusal{Code: "too_many", SKU: l.SKU, Left: left, Why: fmt.Sprintf("only %s of %q are left to give back", left, l.SKU)}
+// knownRefund is the amount of the outside refund with an id, as far as it pays no return.
+func (b *orderBook) knownRefund(reference string) money.Amount {
+	for _, r := range b.Refunds {
+		if reference != "" && r.Reference == reference {
+			return r.Free
 		}
-		l = PartLine{SKU: l.SKU, Quantity: quantityOf(quantity)}
-		if out := remainder(exactly(g.Articles[i].Quantity), putBack(g.Parts, l.SKU)); n.Restock && out.Sign() > 0 {
-			l.PutBack = quantityOf(remainder(quantity, remainder(quantity, out)))
-		}
-		all, named[l.SKU] = append(all, l), true
 	}
-	return all, nil
+	return money.Amount{}
 }
-
-const (
-	sqlInsertPart = `INSERT INTO part_refunds (order_id, refund_id, effect_key, amount, to_account, line_items, restock, at_shop, created_at, seq)
-	VALUES ($1, $2, $3, $4, $5, $6, CASE WHEN $7 THEN 1 ELSE 0 END, $8, $9, $10)`
-	// By outbox_order_id: the tickets that this transaction has added.
-	sqlDelayPart = `UPDATE outbox SET due_at = $3 WHERE aggregate_id = $1 AND seq > $2`
-)
 
 // GiveBack records a part refund with its tickets and its share of the customer's account. It fails as PlanPart does.
 func (tx *Tx) GiveBack(n NewPart) (PartResult, error) {
-	r, err := tx.PlanPart(n)
+	r, b, promised, err := tx.planPart(n)
 	if err != nil || r.Repeat {
 		return r, err
 	}
-	p, g := r.Part, r.GivenBack
-	if err := tx.Log(n.Who, "order part given back", n.OrderID, p.Amount+" "+g.Currency+" as "+p.ID+because(n.Reason)); err != nil {
+	if err := tx.Log(n.Who, "order part given back", n.OrderID, r.Part.Amount+" "+b.Currency+" as "+n.ID+because(n.Reason)); err != nil {
 		return r, err
 	}
-	if p.Seq, err = tx.seq(); err != nil {
+	if err := tx.promise(b, &promised, n.Wait); err != nil {
 		return r, err
 	}
-	lines, _ := json.Marshal(p.Lines) // its numbers were written by quantityOf
-	if _, err := tx.exec(sqlInsertPart, n.OrderID, p.ID, p.Key, p.Amount, p.ToAccount, string(lines), p.Restock, g.AtShop, tx.now, p.Seq); err != nil {
-		return r, err
-	}
-	if err := tx.orderChanged(n.OrderID); err != nil {
-		return r, err
-	}
-	if err := tx.payPart(g.order, p); err != nil {
-		return r, err
-	}
-	if err := tx.restock(n.OrderID, p); err != nil {
-		return r, err
-	}
-	if n.Wait > 0 {
-		due, err := tx.endOfWait(n.Wait.Milliseconds())
-		if err == nil {
-			_, err = tx.exec(sqlDelayPart, n.OrderID, p.Seq, due)
-		}
-		if err != nil {
+	if n.Way != "" || n.Reference != "" {
+		if err := tx.paidAsEntered(b, promised, n); err != nil {
 			return r, err
 		}
 	}
-	return tx.partResult(n.OrderID, p.ID)
+	return tx.partResult(n.OrderID, n.ID)
+}
+
+// paidAsEntered books a part that was paid another way before it was entered. Of an order on credit, that pays out the
+// share which the customer had paid off.
+func (tx *Tx) paidAsEntered(b *orderBook, r book.Return, n NewPart) error {
+	if paidOff := r.ToAccount.Less(b.Owes); !paidOff.IsZero() && n.Way != book.ByGateway {
+		if err := tx.payOut(b, r, paidOff); err != nil {
+			return err
+		}
+	}
+	if r.Money().IsZero() {
+		return nil
+	}
+	return tx.payAnotherWay(n.OrderID, r.Key, r.Money(), MoneyAct{ID: n.ID, Way: n.Way, Reference: n.Reference, Who: n.Who})
+}
+
+// By outbox_order_id: the tickets that this transaction has added.
+const sqlDelayPart = `UPDATE outbox SET due_at = $3 WHERE aggregate_id = $1 AND seq > $2`
+
+// promise stores a person's new return, with the tickets for its money and its stock.
+func (tx *Tx) promise(b *orderBook, r *book.Return, wait time.Duration) (err error) {
+	if r.Seq, err = tx.seq(); err != nil {
+		return err
+	}
+	r.At = tx.now
+	tx.touch(b.OrderID)
+	if err := tx.insertReturns(ofOrder[book.Return]{b.OrderID, *r}); err != nil {
+		return err
+	}
+	if r.Promise == book.Stands && !r.Money().IsZero() {
+		if err := tx.payByGateway(b, *r); err != nil {
+			return err
+		}
+	}
+	if err := tx.restock(b.OrderID, *r); err != nil || wait <= 0 {
+		return err
+	}
+	due, err := tx.endOfWait(wait.Milliseconds())
+	if err == nil {
+		_, err = tx.exec(sqlDelayPart, b.OrderID, r.Seq, due)
+	}
+	return err
 }
 
 func (tx *Tx) partResult(orderID, id string) (r PartResult, err error) {
+	if err := tx.followTouched(); err != nil {
+		return r, err
+	}
 	r.GivenBack, err = tx.GivenBackOf(orderID)
 	var found bool
 	if r.Part, found = r.GivenBack.Part(id); err == nil && !found {
@@ -169,12 +212,8 @@ func (tx *Tx) partResult(orderID, id string) (r PartResult, err error) {
 	return r, err
 }
 
-// payPart has the gateway pay a part. An order that is not paid gets no money: its customer owes less.
-func (tx *Tx) payPart(o Order, p Part) error {
-	if o.Unpaid {
-		return tx.followDebt(o)
-	}
-	sale, err := tx.saleFacts(o.OrderID)
+func (tx *Tx) payByGateway(b *orderBook, r book.Return) error {
+	sale, err := tx.saleRefs(b.OrderID)
 	if err != nil {
 		return err
 	}
@@ -182,10 +221,10 @@ func (tx *Tx) payPart(o Order, p Part) error {
 		Amount   json.Number       `json:"amount"`
 		Currency string            `json:"currency"`
 		Refs     map[string]string `json:"refs,omitempty"`
-	}{json.Number(p.Amount), o.Currency, sale.Refs})
-	added, err := tx.InsertTickets(NewTicket{OrderID: o.OrderID, EffectType: TicketPartRefund, Payload: string(payload), Key: p.Key})
+	}{json.Number(r.Money().Like(b.Amount).String()), b.Currency, sale.Refs})
+	added, err := tx.InsertTickets(NewTicket{OrderID: b.OrderID, EffectType: TicketPartRefund, Payload: string(payload), Key: r.Key})
 	if err == nil && added == 0 {
-		return &PartRefusal{Code: "id_taken", Why: fmt.Sprintf("another ticket has the key %q: take another id", p.Key)}
+		return &PartRefusal{Code: "id_taken", Why: fmt.Sprintf("another ticket has the key %q: take another id", r.Key)}
 	}
 	return err
 }

@@ -3,6 +3,7 @@ package store
 import (
 	"errors"
 	"fmt"
+	"math/big"
 	"strings"
 	"sync"
 	"testing"
@@ -36,7 +37,7 @@ func (s *shop) undoPart(id string) error {
 }
 
 func (s *shop) hold(t Ticket) string {
-	return view(s.t, s.db, func(tx *Tx) (string, error) { return tx.HoldRefund(t) })
+	return view(s.t, s.db, func(tx *Tx) (string, error) { return tx.Gate(t) })
 }
 
 // Two writers get each of twelve requests for 500.00 of 2154.00.
@@ -87,7 +88,7 @@ func TestPartsAtTheGateway(t *testing.T) {
 	}
 	s.do(func(tx *Tx) error {
 		for i, ticket := range []Ticket{a, b} {
-			if over, err := tx.OverLimit(ticket, []Limit{{"150 MXN/h", exactly("150"), "MXN", time.Hour}}); (over != "") != (i == 1) {
+			if over, err := tx.OverLimit(ticket, []Limit{{"150 MXN/h", big.NewRat(150, 1), "MXN", time.Hour}}); (over != "") != (i == 1) {
 				t.Errorf("part %d and the limit: %q, %v", i, over, err)
 			}
 		}
@@ -167,8 +168,8 @@ func TestPartThenTakenBack(t *testing.T) {
 func TestPartPlans(t *testing.T) {
 	pgtest.FileOnly(t, "SQLite's plans")
 	other := raw(t, migratedPath(t))
-	for _, query := range []string{sqlParts, sqlAwaitingStock, sqlOtherRefundsReceipt, sqlDelayPart, sqlStopParts, sqlDoubtRefund, sqlNewsTickets, sqlPartAfterGap,
-		sqlStopRest, sqlRetriedSinceReport, sqlReachedGateway, sqlPrunedPayload} {
+	for _, query := range []string{sqlAwaitingStock, sqlOtherRefundsReceipt, sqlDelayPart, sqlNewsTickets, sqlPartAfterGap, sqlBookOrders, sqlBookReturns,
+		sqlBookRemarks, sqlBookMovements, sqlOrdersRefundTickets, sqlRefundTickets, sqlHasBook, sqlWaitingGoods, sqlOrdersPaidBy, sqlPlaceOfRefund, sqlAdopt, sqlShopsRemarks} {
 		rows, err := other.Query(`EXPLAIN QUERY PLAN `+query, "[]", 2, 3, 4)
 		if err != nil {
 			t.Fatal(err)

@@ -3,6 +3,8 @@ package store
 import (
 	"slices"
 	"strings"
+
+	"comanda/schema/book"
 )
 
 // undoneDetail is the detail of the tickets of a part that was undone.
@@ -14,13 +16,24 @@ func (p Part) owns(t Ticket) bool {
 		t.EffectType == TicketInventoryRelease && slices.Contains(p.ReleaseKeys(t.AggregateID), t.Key)
 }
 
+const sqlEntryExists = `SELECT 1 FROM credit_entries WHERE entry_key = $1`
+
 // MayUndo reports whether a part stands and none of its tickets can have left. The parts of an order that is
 // taken back stay: its rest was reckoned with them.
 func (tx *Tx) MayUndo(orderID string, p Part) (bool, error) {
-	if compensating, err := tx.Compensating(orderID); err != nil || compensating || p.state != partInForce {
+	if compensating, err := tx.Compensating(orderID); err != nil || compensating || p.promise != book.Stands {
 		return false, err
 	}
 	if o, _, err := tx.Order(orderID); err != nil || p.OnAccount() && (!o.Unpaid || o.CustomerID == Forgotten) { // its customer has paid without this part
+		return false, err
+	}
+	b, err := tx.readBook(orderID)
+	if err != nil {
+		return false, err
+	}
+	r, _ := b.Return(p.Key)
+	completed := slices.ContainsFunc(b.Returns, func(other book.Promised) bool { return other.Completes == p.Key })
+	if paidOut, err := tx.find(sqlEntryExists, []any{Key("payout", orderID, p.ID)}, new(int64)); err != nil || paidOut || r.Cause != book.ForPart || !r.Paid.IsZero() || completed {
 		return false, err
 	}
 	tickets, err := tx.ticketsOfPart(orderID, p)
@@ -53,12 +66,10 @@ func (tx *Tx) mayHaveLeft(key string) (bool, error) {
 	return s.unknown || s.inLedger || t.Status == "processing" || t.Detail == perhapsTwice, err
 }
 
-const sqlUndoPart = `UPDATE part_refunds SET state = 'undone', awaits_stock = 0 WHERE order_id = $1 AND refund_id = $2`
-
 // UndoPart takes a part refund back with all its tickets. Its id stays used. It returns a *PartRefusal or ErrNotFound.
 func (tx *Tx) UndoPart(orderID, id, who string) (PartResult, error) {
 	r, err := tx.partResult(orderID, id)
-	if r.Repeat = r.Part.state == partUndone; err != nil || r.Repeat {
+	if r.Repeat = r.Part.promise == book.Undone; err != nil || r.Repeat {
 		return r, err
 	}
 	if may, err := tx.MayUndo(orderID, r.Part); err != nil {
@@ -69,16 +80,10 @@ func (tx *Tx) UndoPart(orderID, id, who string) (PartResult, error) {
 	if err := tx.Log(who, "order part undone", orderID, id); err != nil {
 		return r, err
 	}
-	if _, err := tx.exec(sqlUndoPart, orderID, id); err != nil {
-		return r, err
-	}
-	if err := tx.orderChanged(orderID); err != nil {
+	if err := tx.setPromise(orderID, r.Part.Key, book.Undone); err != nil {
 		return r, err
 	}
 	if err := tx.discardTicketsOf(orderID, r.Part); err != nil {
-		return r, err
-	}
-	if err := tx.followDebt(r.GivenBack.order); err != nil {
 		return r, err
 	}
 	return tx.partResult(orderID, id)
@@ -99,14 +104,15 @@ func (tx *Tx) discardTicketsOf(orderID string, p Part) error {
 	return err
 }
 
-// A part of an order that is taken back keeps its money, as GivenBack.GivenUp.
-// Otherwise discarding it would bring a refund of its money about.
-const sqlGiveUpPart = `UPDATE part_refunds SET state = 'given_up' WHERE order_id = $1 AND effect_key = $2 AND state = 'standing'
-	AND NOT EXISTS (` + sqlCompensating + `)`
-
-// discardByOperator gives a ticket up. The money of a part is then free to be given back anew.
+// discardByOperator gives a ticket up, and a refund's return with it.
 func (tx *Tx) discardByOperator(t Ticket, reason string) error {
-	if _, err := tx.exec(sqlGiveUpPart, t.AggregateID, t.Key); err != nil {
+	b, err := tx.bookOfRefund(t)
+	if err == nil && b != nil {
+		if r, is := b.Return(t.Key); is && r.Promise == book.Stands {
+			err = tx.setPromise(t.AggregateID, t.Key, b.afterDiscard(r.Return))
+		}
+	}
+	if err != nil {
 		return err
 	}
 	return tx.endByOperator(t, "discarded", reason)

@@ -138,8 +138,11 @@ func (tx *Tx) readRefundMoney(r *Refund, o Order) error {
 		r.Amount, r.Currency = p.Amount.String(), p.Currency
 		return nil
 	}
-	back, err := tx.GivenBack(o) // a pruned refund that was never sent leaves no payload
-	r.Amount, r.Currency = back.amountOf(r.Key), o.Currency
+	s, err := tx.Statement(o.OrderID) // a pruned refund that was never sent leaves no payload
+	if err == nil {
+		promised, _ := s.Return(r.Key)
+		r.Amount, r.Currency = promised.Money().String(), o.Currency
+	}
 	return err
 }
 

@@ -43,7 +43,10 @@ func (tx *Tx) Hear(n News) (ours bool, err error) {
 		if err != nil {
 			return false, err
 		}
-		ours = ours || n.fits(o)
+		fits, err := tx.fits(n, o)
+		if ours = ours || fits; err != nil {
+			return false, err
+		}
 		if err := tx.ApplyNews(id); err != nil {
 			return false, err
 		}
@@ -56,9 +59,13 @@ func (tx *Tx) Hear(n News) (ours bool, err error) {
 
 // fits reports whether news that was found by key or receipt is about a ticket. Our key is enough: Stripe's news
 // names the intent of a payment that a ticket may know by its charge.
-func (n News) fits(o Outgoing) bool {
+func (tx *Tx) fits(n News, o Outgoing) (bool, error) {
 	payment := o.Refs()["payment"]
-	return n.Key != "" && n.Key == o.Key || n.Payment == "" || payment == "" || n.Payment == payment
+	if n.Key != "" && n.Key == o.Key || n.Payment == "" || payment == "" || n.Payment == payment {
+		return true, nil
+	}
+	things, err := tx.thingsOf([]string{payment, n.Payment})
+	return len(things) == 1, err
 }
 
 // The news under a ticket's present key and receipt. Webhooks come in any order, and a failure is the last word.
@@ -68,6 +75,9 @@ const sqlTicketNews = `SELECT wire_key, receipt, payment_id, outcome, says FROM 
 
 // ApplyNews brings a refund's ticket in line with the news of it. Applying it again changes nothing.
 func (tx *Tx) ApplyNews(ticket int64) error {
+	if err := tx.touchTicket(ticket); err != nil {
+		return err
+	}
 	all, err := collect(tx, sqlTicketNews, []any{ticket}, func(scan func(...any) error, n *News) error {
 		return scan(&n.Key, &n.Receipt, &n.Payment, (*string)(&n.Outcome), &n.Says)
 	})
@@ -76,7 +86,11 @@ func (tx *Tx) ApplyNews(ticket int64) error {
 	}
 	o, err := tx.Outgoing(ticket, LedgerRefund)
 	for _, n := range all {
-		if err == nil && n.fits(o) {
+		var fits bool
+		if err == nil {
+			fits, err = tx.fits(n, o)
+		}
+		if fits {
 			return tx.applyNews(ticket, n)
 		}
 	}
@@ -100,7 +114,7 @@ func (tx *Tx) applyNews(ticket int64, n News) error {
 	}
 	givenUp := status == "dead" || status == "discarded"
 	switch {
-	case last.Action == actionByHand && !failed && !foreign:
+	case (last.Action == actionByHand || last.Action == actionPaidOtherwise) && !failed && !foreign:
 		return tx.hearOfSettled(ticket, n)
 	case n.Outcome == Failed && (how == "remote" || !failed && !givenUp):
 		return tx.failLater(ticket, "the gateway's webhook says "+n.Says)

@@ -80,7 +80,7 @@ func TestDeadRefundAfterTheShopsOwn(t *testing.T) {
 		return errors.Join(err, tx.DoubtRefund(c.Tickets[0].AggregateID), tx.DoubtRefund(c.Tickets[0].AggregateID))
 	})
 	update(t, db, func(tx *Tx) error {
-		if got, err := tx.Act(b.Ticket, TicketAct{Do: ActRetry}); err == nil || got.Detail != changedAtShop+"402" {
+		if got, err := tx.Act(b.Ticket, TicketAct{Do: ActRetry}); err == nil || got.Detail != ""+"402" {
 			t.Errorf("a plain retry: %+v, %v", got, err)
 		}
 		return nil

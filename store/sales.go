@@ -41,7 +41,7 @@ func (tx *Tx) Sale(orderID string) (Sale, bool, error) {
 }
 
 // By sales_payments.
-const sqlSalesPaidBy = `SELECT ` + saleColumns + ` FROM sales WHERE payment_id = $1 AND payment_id IS NOT NULL ORDER BY first_at, order_id`
+const sqlSalesPaidBy = `SELECT ` + saleColumns + ` FROM sales WHERE payment_id IN (` + namesOfPayment + `) AND payment_id IS NOT NULL ORDER BY first_at, order_id`
 
 // SalesPaidBy lists the sales that name a payment: more than one is the same sale twice, or a slip at the shop.
 func (tx *Tx) SalesPaidBy(payment string) ([]Sale, error) {
@@ -61,6 +61,7 @@ func (tx *Tx) PutSale(s Sale) error {
 		return err
 	}
 	if s.Notice != "" || s.Seq != 0 { // a notice comes or may go; a new order's sale has neither
+		tx.touch(s.OrderID)
 		if err := tx.orderChanged(s.OrderID); err != nil {
 			return err
 		}
@@ -70,7 +71,18 @@ func (tx *Tx) PutSale(s Sale) error {
 		settled = tx.now
 	}
 	_, err = tx.exec(sqlPutSale, s.OrderID, s.Source, s.PaymentID, s.DeliveryID, s.CameBy, string(s.Sale), s.PaidAt, s.State, s.Cause, s.Notice, tx.now, settled, seq)
-	return err
+	if err != nil || s.State == SaleDecided && s.PaymentID == nil {
+		return err
+	}
+	if s.State != SaleDecided {
+		tx.touch(s.OrderID)
+		return nil
+	}
+	payment, err := tx.paymentCalled(*s.PaymentID)
+	if err != nil {
+		return err
+	}
+	return tx.adoptMovements(payment)
 }
 
 // HeldCause is how many sales wait for a person for one cause.
@@ -79,13 +91,11 @@ type HeldCause struct {
 	N     int64  `json:"n"`
 }
 
-// By sales_held and sales_causes, which an ordinary day leaves empty and a long trial does not, and sales_notices.
+// By sales_held and sales_causes, which an ordinary day leaves empty and a long trial does not.
 const (
-	sqlHeldCauses  = `SELECT cause, count(*) FROM sales WHERE state = 'held' GROUP BY cause ORDER BY cause`
-	sqlHeldSales   = `SELECT ` + saleColumns + ` FROM sales WHERE state = 'held' AND seq < $1 ORDER BY seq DESC LIMIT $2`
-	sqlHeldFor     = `SELECT ` + saleColumns + ` FROM sales WHERE state = 'held' AND cause = $3 AND seq < $1 ORDER BY seq DESC LIMIT $2`
-	sqlNoticeCount = `SELECT count(*) FROM sales WHERE notice <> ''`
-	sqlNotices     = `SELECT ` + saleColumns + ` FROM sales WHERE notice <> '' AND seq < $1 ORDER BY seq DESC LIMIT $2`
+	sqlHeldCauses = `SELECT cause, count(*) FROM sales WHERE state = 'held' GROUP BY cause ORDER BY cause`
+	sqlHeldSales  = `SELECT ` + saleColumns + ` FROM sales WHERE state = 'held' AND seq < $1 ORDER BY seq DESC LIMIT $2`
+	sqlHeldFor    = `SELECT ` + saleColumns + ` FROM sales WHERE state = 'held' AND cause = $3 AND seq < $1 ORDER BY seq DESC LIMIT $2`
 )
 
 // HeldCauses counts the sales that wait for a person, by cause.
@@ -105,20 +115,6 @@ func (tx *Tx) HeldSales(cause string, before int64, limit int) ([]Sale, error) {
 	return collect(tx, sqlHeldFor, []any{before, limit, cause}, scanSale)
 }
 
-// NoticeCount is how many decided sales have a notice for a person.
-func (tx *Tx) NoticeCount() (n int64, err error) {
-	_, err = tx.find(sqlNoticeCount, nil, &n)
-	return n, err
-}
-
-// Notices lists those, newest first, below the given seq; 0 means all.
-func (tx *Tx) Notices(before int64, limit int) ([]Sale, error) {
-	if before == 0 {
-		before = math.MaxInt64
-	}
-	return collect(tx, sqlNotices, []any{before, limit}, scanSale)
-}
-
 // By sales_pulled and deliveries_order.
 const sqlFoundByPull = `SELECT count(*) FROM sales WHERE source = $1 AND came_by = 'pull'
 	AND NOT EXISTS (SELECT 1 FROM deliveries AS d WHERE d.order_id = sales.order_id AND d.order_id <> '' AND d.came_by = 'webhook')`
@@ -127,62 +123,6 @@ const sqlFoundByPull = `SELECT count(*) FROM sales WHERE source = $1 AND came_by
 func (tx *Tx) FoundByPull(source string) (n int64, err error) {
 	_, err = tx.find(sqlFoundByPull, []any{source}, &n)
 	return n, err
-}
-
-// isUnbegun selects pending tickets that can't have had an effect, by attempts_unknown. A try that surely did nothing, as at
-// a target that was offline, is no beginning.
-const isUnbegun = `status = 'pending' AND NOT EXISTS (SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND ` + isUnknown + `)
-	AND NOT EXISTS (SELECT 1 FROM ledger WHERE effect_key = outbox.idempotency_key)`
-
-// isInCode leaves out the tickets of the settings' effects, whose type is their target's name. A shop's "refunded" is no
-// reason to hold back the receipt of that very refund.
-const isInCode = `+effect_type NOT IN (SELECT name FROM targets)`
-
-// By outbox_order_id. The second stops the tickets that rules gave for the decision of those that the first has stopped.
-const (
-	stopUnbegun      = `UPDATE outbox SET status = 'dead', processed_at = $2, detail = $3, ended_seq = $4 WHERE aggregate_id = $1 AND ` + isUnbegun
-	sqlStopUnbegun   = stopUnbegun + ` AND ` + isInCode
-	sqlStopAnnounced = stopUnbegun + ` AND substr(idempotency_key, length(effect_type) + 1) IN
-		(SELECT ':` + stageDecided + `:' || c.idempotency_key FROM outbox AS c WHERE c.aggregate_id = $1 AND c.ended_seq = $4)`
-)
-
-// StopUnbegun ends the tickets of an order's decision that can't have had an effect, and returns how many. They are dead: a
-// person sends them after all, or discards them.
-func (tx *Tx) StopUnbegun(orderID, why string) (int64, error) {
-	return tx.stopTickets(sqlStopUnbegun, orderID, why)
-}
-
-func (tx *Tx) stopTickets(statement, orderID, why string) (int64, error) {
-	if err := tx.mindGapOf(orderID); err != nil {
-		return 0, err
-	}
-	seq, err := tx.seq()
-	if err != nil {
-		return 0, err
-	}
-	n, err := tx.exec(statement, orderID, tx.now, why, seq)
-	if err != nil || n == 0 {
-		return 0, err
-	}
-	more, err := tx.exec(sqlStopAnnounced, orderID, tx.now, why, seq)
-	return n + more, err
-}
-
-// changedAtShop begins the detail of a refund that DoubtRefund has marked.
-const changedAtShop = "the shop has refunded or cancelled this order since: check the sum at the gateway before it is sent; "
-
-// By outbox_order_id. A ticket that the shop's word has stopped or marked says so already.
-const sqlDoubtRefund = `UPDATE outbox SET status = 'review', processed_at = NULL, detail = $2 || detail, ended_seq = $3
-	WHERE aggregate_id = $1 AND ` + isRefundType + ` AND +status IN ('dead', 'review') AND instr(detail, 'the shop') = 0 AND detail <> $4`
-
-// DoubtRefund marks an order's refund that waits for a person, after the shop has given money back itself. A retry then
-// needs a confirmation.
-func (tx *Tx) DoubtRefund(orderID string) error {
-	seq, err := tx.seq()
-	if err == nil {
-		_, err = tx.exec(sqlDoubtRefund, orderID, changedAtShop, seq, perhapsTwice)
-	}
-	return err
 }
 
 const sqlWentOut = `SELECT count(*) FROM ledger WHERE ` + effectOfOrder + ` AND how = 'remote'`

@@ -3,6 +3,7 @@ package store
 import (
 	"strconv"
 
+	"comanda/schema/book"
 	"comanda/store/internal/engine"
 )
 
@@ -71,11 +72,16 @@ func (tx *Tx) SettleLocal(token string, tickets []Ticket, ledgerType string) (ma
 	if _, err = tx.exec(sqlInsertEffects, idList(out), ledgerType, tx.now, seq); err != nil {
 		return nil, err
 	}
-	return settled, tx.ticketsDone(ours)
+	return settled, tx.ticketsDone(ours, ledgerType)
 }
 
 // ticketsDone is told of every ticket that became done, once its ledger row stands.
-func (tx *Tx) ticketsDone(ids []int64) error {
+func (tx *Tx) ticketsDone(ids []int64, ledgerType string) error {
+	if TargetOf(ledgerType) == LedgerRefund {
+		if err := tx.bookTickets(book.Done, ids...); err != nil {
+			return err
+		}
+	}
 	if err := tx.applyRules(stageDone, ids...); err != nil {
 		return err
 	}
@@ -183,8 +189,10 @@ func (tx *Tx) Park(token string, id int64, detail string) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	n, err := tx.exec(sqlPark, id, token, detail, seq)
-	return n > 0, err
+	if n, err := tx.exec(sqlPark, id, token, detail, seq); err != nil || n == 0 {
+		return false, err
+	}
+	return true, tx.touchTicket(id)
 }
 
 // ParkFailed is Park for an effect of which the target says that it has failed. That clears up its unknown sends.
@@ -193,6 +201,9 @@ func (tx *Tx) ParkFailed(token string, id int64, detail string) (bool, error) {
 		return false, err
 	}
 	if err := tx.CloseUnknown(id); err != nil {
+		return false, err
+	}
+	if err := tx.bookFailure(id); err != nil {
 		return false, err
 	}
 	return true, tx.rulesOnFailed(id)

@@ -1,5 +1,11 @@
 package store
 
+import (
+	"slices"
+
+	"comanda/schema/book"
+)
+
 // Story is everything that the file knows about one order.
 type Story struct {
 	Order    *Order        `json:"order"` // nil when it was not decided, or only tickets put in by hand name the order
@@ -18,6 +24,8 @@ type Story struct {
 	Timeline []Moment      `json:"timeline"`
 	Pruned   *Pruned       `json:"pruned,omitempty"`     // nil while the order is whole
 	Back     *GivenBack    `json:"given_back,omitempty"` // nil unless the order has parts or is taken back
+
+	Money *book.Statement `json:"-"` // nil unless the order is decided or waits
 
 	// Simulated are the keys of stock movements that were carried out in this file alone while refunds went out for real:
 	// the shop's stock was not moved by them.
@@ -76,19 +84,27 @@ func (tx *Tx) Story(orderID string) (Story, error) {
 	if s.Pruned, err = tx.pruned(orderID); err != nil {
 		return s, err
 	}
-	if s.Back, err = tx.backStory(o); err != nil {
+	if err := tx.moneyStory(&s, orderID); err != nil {
 		return s, err
 	}
 	s.Timeline = s.timeline()
 	return s, nil
 }
 
-func (tx *Tx) backStory(o Order) (*GivenBack, error) {
-	if some, err := tx.HasParts(o.OrderID); err != nil || !some && !o.Compensating {
-		return nil, err
+func (tx *Tx) moneyStory(s *Story, orderID string) error {
+	b, err := tx.readBook(orderID)
+	if noBook(err) { // the story of an unreadable order is the way to mend it
+		return nil
+	} else if err != nil {
+		return err
 	}
-	back, err := tx.GivenBack(o)
-	return &back, err
+	s.Money = &b.Statement
+	if s.Order == nil || !s.Order.Compensating && !slices.ContainsFunc(b.facts.Returns, isPart) {
+		return nil
+	}
+	back, err := tx.givenBack(b)
+	s.Back = &back
+	return err
 }
 
 // shopStory adds the order's sale and deliveries.

@@ -5,6 +5,8 @@ import (
 	"cmp"
 	"encoding/json"
 	"slices"
+
+	"comanda/schema/book"
 )
 
 // The states of an order, as a shop tells them.
@@ -30,6 +32,8 @@ const (
 	moneyWaiting  = "waiting"
 	moneyFailed   = "failed" // dead or in review
 	moneyKept     = "kept"   // discarded
+
+	moneyCancelled = "cancelled" // no refund: what was left of a sale when it was cancelled
 )
 
 // OrderSummary is an order and its outcome, the same before and after pruning.
@@ -41,16 +45,17 @@ type OrderSummary struct {
 	Payment    string   // the gateway's id of it, or ""
 	References []string // the gateway's ids of the payment and the refunds
 
-	number int64 // the order's rowid
-	pruned bool
-	open   []openTicket
-	credit []RefundSummary // its sums of the kinds soldOnCredit and takenOffDebt
+	number  int64 // the order's rowid
+	pruned  bool
+	hasBook bool // it is more than a plain sale
+	open    []openTicket
+	credit  []RefundSummary // its sums of the kinds soldOnCredit and takenOffDebt
 }
 
 // RefundSummary is a whole or part refund of an order.
 type RefundSummary struct {
 	Key, Amount, Currency string
-	Outcome               string // "returned", "waiting", "failed" or "kept"
+	Outcome               string // "returned", "waiting", "failed", "kept" or "cancelled"
 	At                    int64  // when it was returned, or else asked for
 }
 
@@ -101,7 +106,10 @@ func (tx *Tx) Summary(orderID string) (OrderSummary, bool, error) {
 // An order in comanda's own format has its payment's id in the body alone.
 const sqlSummaries = `SELECT o.rowid, o.order_id, o.customer_id, o.amount, o.currency, o.decision, o.decided_at, o.line_items, o.compensating, o.unpaid,
 	coalesce(e.source, ''), coalesce(s.payment_id, ''), coalesce(s.notice, ''), CASE WHEN s.order_id IS NULL AND length(e.body) < 65536 THEN e.body END,
-	CASE WHEN p.order_id IS NOT NULL THEN coalesce(p.refs, '{}') END
+	CASE WHEN p.order_id IS NOT NULL THEN coalesce(p.refs, '{}') END,
+	EXISTS (SELECT 1 FROM returns WHERE order_id = o.order_id) OR EXISTS (SELECT 1 FROM remarks WHERE order_id = o.order_id)
+	OR EXISTS (SELECT 1 FROM movements WHERE order_id = o.order_id AND kind <> 'payment'),
+	o.unpaid = 1 AND EXISTS (SELECT 1 FROM movements WHERE order_id = o.order_id AND own_id = '` + book.DepositID + `')
 	FROM orders AS o LEFT JOIN events AS e ON e.event_id = o.event_id LEFT JOIN sales AS s ON s.order_id = o.order_id
 	LEFT JOIN pruned_orders AS p ON p.order_id = o.order_id WHERE o.rowid IN (SELECT value FROM json_each($1)) ORDER BY o.rowid`
 
@@ -110,8 +118,9 @@ func scanSummary(scan func(...any) error, s *OrderSummary) error {
 	var compensating, unpaid int64
 	var payment, notice string
 	var body, prunedRefs []byte
+	var deposit bool
 	err := scan(&s.number, &s.OrderID, &s.CustomerID, &s.Amount, &s.Currency, &s.Decision, &s.DecidedAt, (*[]byte)(&s.LineItems), &compensating, &unpaid,
-		&s.Source, &payment, &notice, &body, &prunedRefs)
+		&s.Source, &payment, &notice, &body, &prunedRefs, &s.hasBook, &deposit)
 	var sent struct{ Refs struct{ Payment string } }
 	if s.pruned = prunedRefs != nil; s.pruned {
 		_ = json.Unmarshal(prunedRefs, &sent.Refs) // unreadable refs name no payment
@@ -121,7 +130,8 @@ func scanSummary(scan func(...any) error, s *OrderSummary) error {
 	s.Payment = cmp.Or(payment, sent.Refs.Payment)
 	s.addReference(s.Payment)
 	s.Compensating, s.CreditOK, s.State = compensating == 1, s.Decision == "inventory", OrderDelivered
-	if s.Unpaid = unpaid == 1; s.Unpaid && !s.CreditOK {
+	s.Unpaid = unpaid == 1
+	if s.hasBook = s.hasBook || s.Unpaid; s.Unpaid && !s.CreditOK && !deposit {
 		s.State = OrderDeclined
 	} else if s.Compensating || !s.CreditOK {
 		s.State = OrderClosed // until its refund is read
@@ -144,7 +154,7 @@ func (tx *Tx) summaries(numbers []int64) ([]OrderSummary, error) {
 	}
 	err = tx.each(sqlSummaryTickets, args, func(scan func(...any) error) error {
 		var t summaryTicket
-		err := scan(&t.order, &t.id, &t.phase, &t.effect, &t.key, &t.payload, &t.createdAt, &t.happenedAt, &t.receipt)
+		err := scan(&t.order, &t.id, &t.phase, &t.effect, &t.happenedAt, &t.receipt)
 		if i, found := slices.BinarySearchFunc(all, t.order, func(s OrderSummary, n int64) int { return cmp.Compare(s.number, n) }); found {
 			all[i].addTicket(t)
 		}
@@ -153,7 +163,7 @@ func (tx *Tx) summaries(numbers []int64) ([]OrderSummary, error) {
 	if err != nil {
 		return nil, err
 	}
-	return all, tx.addTicketless(all, args)
+	return all, tx.addStatements(all)
 }
 
 const (
@@ -162,7 +172,7 @@ const (
 	returnsMoney = `t.effect_type IN ` + refundTypeList
 
 	// Refunds, once for each receipt, and other tickets that are not done. By outbox_order_id.
-	sqlSummaryTickets = `SELECT o.rowid, t.id, ` + ticketPhase + `, t.effect_type, t.idempotency_key, t.payload, t.created_at, l.created_at, coalesce(a.receipt, '')
+	sqlSummaryTickets = `SELECT o.rowid, t.id, ` + ticketPhase + `, t.effect_type, l.created_at, coalesce(a.receipt, '')
 	FROM orders AS o CROSS JOIN outbox AS t LEFT JOIN ledger AS l ON l.effect_key = t.idempotency_key
 	LEFT JOIN attempts AS a ON a.ticket_id = t.id AND length(a.receipt) > 0 AND ` + returnsMoney + `
 	WHERE o.rowid IN (SELECT value FROM json_each($1)) AND t.aggregate_id = o.order_id AND (t.status <> 'done' OR ` + returnsMoney + `)`
@@ -170,28 +180,28 @@ const (
 
 type summaryTicket struct {
 	openTicket
-	order, createdAt              int64
-	happenedAt                    *int64
-	effect, key, payload, receipt string
+	order           int64
+	happenedAt      *int64
+	effect, receipt string
 }
 
+// addTicket adds the state that a ticket gives its order. Money is added from the statement.
 func (s *OrderSummary) addTicket(t summaryTicket) {
 	s.addReference(t.receipt)
-	if slices.ContainsFunc(s.Refunds, func(r RefundSummary) bool { return r.Key == t.key }) {
+	if slices.Contains(s.open, t.openTicket) {
 		return
 	}
 	refund, line := IsRefund(t.effect), t.effect == TicketInventorySync
-	outcome := moneyKept
-	switch t.phase {
+	switch s.hasBook = s.hasBook || refund; t.phase {
 	case "pending", "accepted":
-		outcome, s.open = moneyWaiting, append(s.open, t.openTicket)
+		s.open = append(s.open, t.openTicket)
 		if refund {
 			s.raise(OrderWaitsGateway)
 		} else if line || t.effect == TicketInventoryRelease {
 			s.raise(OrderWaitsWarehouse)
 		}
 	case "dead", "review":
-		outcome, s.open = moneyFailed, append(s.open, t.openTicket)
+		s.open = append(s.open, t.openTicket)
 		if takenBack := line && s.Compensating && t.phase == "dead" && t.happenedAt == nil; !takenBack {
 			s.raise(OrderNeedsYou)
 		}
@@ -200,25 +210,4 @@ func (s *OrderSummary) addTicket(t summaryTicket) {
 			s.raise(OrderClosed)
 		}
 	}
-	if refund {
-		s.addRefund(t, outcome)
-	}
-}
-
-func (s *OrderSummary) addRefund(t summaryTicket, outcome string) {
-	var p struct {
-		Amount   json.Number
-		Currency string
-	}
-	_ = json.Unmarshal([]byte(t.payload), &p) // an unreadable refund counts without a sum
-	r := RefundSummary{Key: t.key, Currency: cmp.Or(p.Currency, s.Currency), Outcome: outcome, At: t.createdAt}
-	r.Amount = exactSumOf(p.Amount.String()).text(r.Currency)
-	if t.happenedAt != nil {
-		r.Outcome, r.At = moneyReturned, *t.happenedAt
-		s.raise(OrderPartRefunded)
-		if t.effect == TicketIssueRefund {
-			s.raise(OrderRefunded)
-		}
-	}
-	s.Refunds = append(s.Refunds, r)
 }

@@ -1,88 +1,122 @@
 package store
 
-import "slices"
+import (
+	"cmp"
+	"slices"
 
-// Orders on credit that were taken back, lowered or paid since.
-const sqlWithLessDebt = `SELECT o.rowid FROM orders AS o WHERE o.rowid IN (SELECT value FROM json_each($1)) AND (o.unpaid = 1 AND o.compensating = 1
-	OR EXISTS (SELECT 1 FROM part_refunds AS p WHERE p.order_id = o.order_id AND p.to_account = p.amount)
-	OR EXISTS (SELECT 1 FROM operator_log AS l WHERE l.subject = o.order_id AND l.action IN ('` + actionDebtLowered + `', '` + actionPaid + `')))`
+	"comanda/schema/book"
+	"comanda/schema/money"
+)
 
-// addTicketless adds to orders the refunds without a ticket, as GivenBack has them: pruned ones, and debt that was taken off.
-func (tx *Tx) addTicketless(orders []OrderSummary, args []any) error {
-	lessDebt, err := collect(tx, sqlWithLessDebt, args, scanID)
-	for i := 0; i < len(orders) && err == nil; i++ {
-		s := &orders[i]
-		if s.pruned {
-			err = tx.addPrunedRefunds(s)
+// addStatements adds their money to the orders that have more in the book than a plain sale.
+func (tx *Tx) addStatements(orders []OrderSummary) error {
+	var ids []string
+	for _, s := range orders {
+		if s.hasBook {
+			ids = append(ids, s.OrderID)
 		}
-		less := slices.Contains(lessDebt, s.number)
-		if less || s.Unpaid && s.CreditOK {
-			s.credit = []RefundSummary{{"", s.Amount, s.Currency, soldOnCredit, s.DecidedAt}}
+	}
+	all, err := tx.Statements(ids)
+	if noBook(err) { // one unreadable order must not hide the others
+		all, err = map[string]book.Statement{}, nil
+		for _, id := range ids {
+			one, err := tx.Statements([]string{id})
+			if err != nil && !noBook(err) {
+				return err
+			}
+			if err == nil {
+				all[id] = one[id]
+			}
 		}
-		if less && err == nil {
-			err = tx.addCancelledDebt(s)
-		}
-		if s.State == OrderPartRefunded && exactSumOf(s.Returned()) == exactSumOf(s.Amount) {
-			s.State = OrderRefunded
+	}
+	for i := range orders {
+		if s, has := all[orders[i].OrderID]; has {
+			orders[i].addStatement(s)
+		} else if orders[i].hasBook {
+			orders[i].raise(OrderNeedsYou)
 		}
 	}
 	return err
 }
 
-const sqlPrunedRefunds = `SELECT l.effect_key, l.effect_type, l.created_at, coalesce(p.refund, ''), coalesce(p.receipt, '')
-	FROM (SELECT effect_key, effect_type, created_at FROM ledger WHERE ` + effectOfOrder + `) AS l
-	LEFT JOIN pruned_tickets AS p ON p.order_id = $1 AND p.effect_key = l.effect_key
-	WHERE l.effect_type IN ('` + LedgerPartRefund + `', '` + LedgerRefund + `')`
-
-// addPrunedRefunds adds the refunds and receipts that pruning has taken from the outbox. A refund that was never sent to
-// a gateway has left no payload.
-func (tx *Tx) addPrunedRefunds(s *OrderSummary) error {
-	all, err := collect(tx, sqlPrunedRefunds, []any{s.OrderID}, func(scan func(...any) error, t *summaryTicket) error {
-		return scan(&t.key, &t.effect, &t.happenedAt, &t.payload, &t.receipt)
-	})
-	g := GivenBack{Whole: s.Amount} // of a refused order
-	if err == nil && s.CreditOK && slices.ContainsFunc(all, func(t summaryTicket) bool { return t.payload == "" }) {
-		g, err = tx.GivenBack(s.Order)
+func (s *OrderSummary) addMoney(key string, amount money.Amount, outcome string, at int64) {
+	if !amount.IsZero() {
+		s.Refunds = append(s.Refunds, RefundSummary{Key: key, Amount: amount.String(), Currency: s.Currency, Outcome: outcome, At: at})
 	}
-	for _, t := range all {
-		if t.effect == LedgerRefund {
-			t.effect = TicketIssueRefund
-		}
-		if t.payload == "" {
-			t.payload = RefundPayload(g.amountOf(t.key), s.Currency)
-		}
-		s.addTicket(t)
-	}
-	return err
 }
 
-// By operator_log_subject.
-const sqlTakenBackAt = `SELECT at FROM operator_log WHERE subject = $1 AND action = 'order compensating' LIMIT 1`
-
-// addCancelledDebt counts the debt that was taken off an order as returned, since it was counted as sold.
-func (tx *Tx) addCancelledDebt(s *OrderSummary) error {
-	g, err := tx.GivenBack(s.Order)
-	if err != nil {
-		return err
-	}
-	all := g.lowered
-	for _, p := range g.Parts {
-		if p.Counts() {
-			all = append(all, RefundSummary{Amount: p.ToAccount, At: p.CreatedAt})
+func (s *OrderSummary) addStatement(st book.Statement) {
+	returned := s.addRefunds(st).Add(s.addCredit(st))
+	for _, r := range st.Returns {
+		open := r.Money().Less(st.Settled(r.Key))
+		switch {
+		case r.Status == "pending" || r.Status == "processing":
+			s.addMoney(r.Key, open, moneyWaiting, r.At)
+		case isOpen(r):
+			s.addMoney(r.Key, open, moneyFailed, r.At)
+		case r.Promise == book.Stands:
+			s.addMoney(r.Key, r.Lacks, moneyFailed, r.At)
+		case r.TicketID != 0:
+			s.addMoney(r.Key, open, moneyKept, r.At)
+		}
+		if whole := r.Cause == book.ForRefusal || r.Cause == book.ForTakingBack; whole && !r.Money().IsZero() && open.IsZero() {
+			s.raise(OrderRefunded)
 		}
 	}
-	if s.Unpaid && s.Compensating {
-		rest := RefundSummary{Amount: g.Whole, At: s.DecidedAt}
-		_, err = tx.find(sqlTakenBackAt, []any{s.OrderID}, &rest.At)
-		all = append(all, rest)
+	s.addMoney("cancelled", st.Voided, moneyCancelled, st.CancelledAt)
+	switch {
+	case len(st.Questions) > 0:
+		s.raise(OrderNeedsYou)
+	case s.Unpaid && s.Compensating && st.Deposit.IsZero():
 		s.raise(OrderTakenBack)
+	case !returned.IsZero() && !st.Amount.Above(returned):
+		s.raise(OrderRefunded)
+	case !returned.IsZero():
+		s.raise(OrderPartRefunded)
+	case !st.Voided.IsZero():
+		s.raise(OrderClosed)
 	}
-	for _, r := range all {
-		if SignOf(r.Amount) > 0 {
-			s.Refunds = append(s.Refunds, RefundSummary{"", r.Amount, s.Currency, moneyReturned, r.At})
-			s.credit = append(s.credit, RefundSummary{"", r.Amount, s.Currency, takenOffDebt, r.At})
-			s.raise(OrderPartRefunded)
+}
+
+// addRefunds adds the refunds that have moved money, and returns their sum. An outside one from before an upgrade is left
+// out, since its day has never counted it.
+func (s *OrderSummary) addRefunds(st book.Statement) (returned money.Amount) {
+	for _, r := range st.Refunds {
+		if r.OrderID != s.OrderID || r.Way == book.ByDebt {
+			continue
+		}
+		s.addReference(r.Reference)
+		key := "outside:" + cmp.Or(r.Reference, digits(r.ID))
+		if len(r.Pays) > 0 && !slices.ContainsFunc(s.Refunds, func(known RefundSummary) bool { return known.Key == r.Pays[0] }) {
+			key = r.Pays[0]
+		}
+		switch {
+		case !r.Counts || r.Carried && len(r.Pays) == 0:
+		case r.State != book.Pending:
+			returned = returned.Add(r.Amount)
+			s.addMoney(key, r.Amount, moneyReturned, r.At)
+		case r.Origin != book.Ours: // ours is told by its ticket
+			s.addMoney(key, r.Amount, moneyWaiting, r.At)
 		}
 	}
-	return err
+	return returned
+}
+
+// addCredit counts the debt that was taken off an order as returned, since it was counted as sold. So it does with the
+// credit that a refused order with a deposit has asked for.
+func (s *OrderSummary) addCredit(st book.Statement) (returned money.Amount) {
+	credit, reduced := st.Amount.Less(st.Deposit), st.Reduced
+	switch paidUp := slices.ContainsFunc(st.Facts().Remarks, func(r book.Remark) bool { return r.Says == book.PaidUp }); {
+	case !s.Unpaid && !paidUp, !s.CreditOK && st.Deposit.IsZero():
+		return returned
+	case !s.CreditOK:
+		reduced = []book.Reduced{{Amount: credit, At: s.DecidedAt}}
+	}
+	s.credit = []RefundSummary{{Amount: credit.String(), Currency: s.Currency, Outcome: soldOnCredit, At: s.DecidedAt}}
+	for _, r := range reduced {
+		returned = returned.Add(r.Amount)
+		s.addMoney("", r.Amount, moneyReturned, r.At)
+		s.credit = append(s.credit, RefundSummary{Amount: r.Amount.String(), Currency: s.Currency, Outcome: takenOffDebt, At: r.At})
+	}
+	return returned
 }

@@ -111,10 +111,14 @@ func (tx *Tx) AddTicket(n NewTicket, who string) (t Ticket, added bool, err erro
 	if err := tx.refuseForwarded(n.OrderID); err != nil {
 		return t, false, err
 	}
-	if o, _, err := tx.Order(n.OrderID); err != nil || o.Unpaid && IsRefund(n.EffectType) {
+	if o, _, err := tx.Order(n.OrderID); err != nil || o.Unpaid && o.Deposit == "" && IsRefund(n.EffectType) {
 		return t, false, cmp.Or(err, ErrUnpaid)
 	}
 	if _, err = tx.InsertTickets(n); err != nil {
+		return t, false, err
+	}
+	tx.touch(n.OrderID)
+	if err := tx.followTouched(); err != nil {
 		return t, false, err
 	}
 	if t, _, err = tx.ticketByKey(n.Key); err != nil {

@@ -69,7 +69,9 @@ type Total struct {
 	Returned Tally  `json:"returned"` // the refunds that were made in it, and have not failed since
 	Waiting  Tally  `json:"waiting"`  // the refunds that were asked for in it, and are under way now
 	Failed   Tally  `json:"failed"`   // the refunds that were asked for in it, and need a person now
-	Net      string `json:"net"`      // sold less returned
+	Net      string `json:"net"`      // sold less returned and cancelled
+
+	Cancelled Tally `json:"cancelled"` // what was left of the sales that were cancelled in it
 
 	OnCredit  Tally  `json:"on_credit"` // of Sold: not paid when it was decided
 	OffDebt   Tally  `json:"off_debt"`  // of Returned: taken off a debt
@@ -197,8 +199,8 @@ func (t totalRows) total(code string, source *string) Total {
 		}
 	}
 	tally := func(kind string) Tally { return Tally{sums[kind].n, sums[kind].sum.text(code)} }
-	net := sums[sold].sum.plus(sums[moneyReturned].sum, -1)
+	net := sums[sold].sum.plus(sums[moneyReturned].sum, -1).plus(sums[moneyCancelled].sum, -1)
 	takings := net.plus(sums[soldOnCredit].sum, -1).plus(sums[takenOffDebt].sum, 1).plus(sums[collected].sum, 1)
-	return Total{code, tally(sold), tally(moneyReturned), tally(moneyWaiting), tally(moneyFailed), net.text(code),
+	return Total{code, tally(sold), tally(moneyReturned), tally(moneyWaiting), tally(moneyFailed), net.text(code), tally(moneyCancelled),
 		tally(soldOnCredit), tally(takenOffDebt), tally(collected), takings.text(code)}
 }

@@ -3,7 +3,8 @@
 //
 // A delivery's walk: Keep, or a pull of the shop's list (pull.go) → the lane of its source (lane.go) → look-up and mapping
 // (read.go) → one transaction with the delivery's new state and either a decision (sale.go, by package triage), a cause to
-// wait for a person (sale_cause.go), or a cancellation (cancel.go).
+// wait for a person (sale_cause.go), or a cancellation (cancel.go). Whatever it says of money goes into the
+// store's book, which draws the consequences.
 //
 // # Invariants, and the tests that hold them
 //

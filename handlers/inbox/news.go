@@ -1,104 +1,59 @@
 package inbox
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
-	"comanda/handlers/mapping"
 	"comanda/handlers/strictjson"
-	"comanda/handlers/triage"
+	"comanda/schema/book"
 	"comanda/store"
 )
 
-// tellNews stores the shop's news of a refund, and applies it: to its ticket if comanda made it, or else to the
-// sales with its order id or its payment.
+// tellNews stores a vendor's news of a refund or a dispute, and books it.
 func (r reading) tellNews(tx *store.Tx) error {
 	d, news := r.delivery, r.result.News
-	rows, err := tx.SalesPaidBy(news.Payment)
+	orderID, paidBy, err := r.orderOfNews(tx)
 	if err != nil {
 		return err
-	}
-	own, known, err := tx.Sale(news.OrderID)
-	if err != nil {
-		return err
-	}
-	if known && !slices.ContainsFunc(rows, func(row store.Sale) bool { return row.OrderID == own.OrderID }) {
-		rows = append(rows, own)
 	}
 	d.State, d.Reason, d.OrderID, d.PaymentID, d.News = store.DeliveryNews, news.State, news.OrderID, news.Payment, strictjson.Text(news)
-	if d.OrderID == "" && len(rows) > 0 {
-		d.OrderID = rows[0].OrderID
+	if d.OrderID == "" && len(paidBy) > 0 {
+		d.OrderID = paidBy[0]
 	}
-	first, err := tx.SettleDelivery(d)
-	if err != nil || !first {
+	if first, err := tx.SettleDelivery(d); err != nil || !first {
 		return err
 	}
-	ours, err := tx.Hear(store.News{Key: news.Key, Receipt: news.Refund, Payment: news.Payment, Outcome: store.Evidence(news.Outcome()),
-		Says: strings.TrimSuffix(news.State+": "+news.Says, ": ")})
-	for _, row := range rows {
-		parted := false // the sum at the vendor must hold our parts, or a refund by the shop of the same amount would pass for one
-		if err == nil && ours {
-			parted, err = hasOnlyParts(tx, row.OrderID)
-		}
-		if err == nil && (!ours || parted) {
-			err = r.applyNews(tx, row)
-		}
-	}
-	return err
+	return tx.Book(orderID, d.Source, r.newsReport())
 }
 
-// applyNews takes the shop's refund off a sale. If nothing is left, the sale is cancelled. Otherwise a held one waits with
-// the rest, and a decided one has its refund stopped: both refunds together would be too much.
-func (r reading) applyNews(tx *store.Tx, row store.Sale) error {
-	read, unreadable := mapping.Read(row.Sale)
-	if ours := r.result.News.Key == store.Key(store.LedgerRefund, row.OrderID); ours || unreadable != nil {
-		return nil // a sale that was cancelled before it was read has no content
-	}
-	s, before := triage.Sale{Sale: read}, read.GivenBack
-	unclear, err := s.CountShopRefunds(tx)
-	if err != nil || !unclear && s.GivenBack.Cmp(before) == 0 { // a repeat, or a refund that failed
-		return err
-	}
-	row.Sale = s.JSON()
-	if s.Left().Amount.IsZero() {
-		if err := tx.PutSale(row); err != nil {
-			return err
+// newsReport names news without an id by its delivery, and adds the vendor's words for the story of our ticket.
+func (r reading) newsReport() book.Report {
+	report, news := *r.result.Report, r.result.News
+	report.Movements = slices.Clone(report.Movements)
+	for i := range report.Movements {
+		m := &report.Movements[i]
+		if m.Says = strings.TrimSuffix(news.State+": "+news.Says, ": "); m.Key+m.GatewayID+m.OwnID == "" {
+			m.OwnID = fmt.Sprint("delivery ", r.delivery.ID)
 		}
-		r.result.OrderID, r.result.Why = row.OrderID, "refunded"
-		return r.cancelOne(tx, row, true)
 	}
-	standing, _, err := tx.Order(row.OrderID)
-	if err != nil {
-		return err
-	}
-	if err := tx.LowerDebt(standing, s.Left().Amount.String()); err != nil {
-		return err
-	}
-	if err := stopRefund(tx, &row, standing, "a part was given back at the shop"); err != nil {
-		return err
-	}
-	return putReported(tx, row)
+	return report
 }
 
-// hasOnlyParts reports whether comanda's refunds of an order are parts of it.
-func hasOnlyParts(tx *store.Tx, orderID string) (bool, error) {
-	if takenBack, err := tx.Compensating(orderID); err != nil || takenBack {
-		return false, err
+// orderOfNews is the order that news names, or "" if its payment decides. paidBy are the orders of that payment.
+func (r reading) orderOfNews(tx *store.Tx) (orderID string, paidBy []string, err error) {
+	news := r.result.News
+	for _, name := range r.result.Report.Payments {
+		if paidBy, err = tx.OrdersPaidBy(name); err != nil || len(paidBy) > 0 {
+			if slices.Contains(paidBy, news.OrderID) {
+				orderID = news.OrderID
+			}
+			return orderID, paidBy, err
+		}
 	}
-	return tx.HasParts(orderID)
-}
-
-// putReported stores a sale whose refunds may have grown, and weighs them against the order's parts and its rest.
-func putReported(tx *store.Tx, row store.Sale) error {
-	if err := tx.PutSale(row); err != nil {
-		return err
+	row, _, err := tx.Sale(news.OrderID)
+	if row.PaymentID != nil && news.Payment != "" && r.result.Report.Movements[0].Teller == book.Gateway { // of another payment of that order
+		return "", nil, err
 	}
-	if _, err := tx.WeighShopRefunds(row.OrderID); err != nil {
-		return err
-	}
-	if late, err := tx.StopRest(row.OrderID); err != nil || !late {
-		return err
-	}
-	row.Notice = "a part was given back at the shop after the order was taken back: with its refund that is more than was paid, so check the sum at the gateway"
-	return tx.PutSale(row)
+	return news.OrderID, nil, err
 }

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"comanda/handlers/mapping"
-	"comanda/handlers/order"
 	"comanda/store"
 )
 
@@ -145,7 +144,7 @@ func (b *Inbox) keepPulled(ctx context.Context, s *Source, t turn, item []byte, 
 	return fresh, err
 }
 
-// saysNothingNew reports whether an order of the list is unpaid, or known unchanged. One that needs a look-up counts as
+// saysNothingNew reports whether an order of the list is unpaid, or would change neither its sale nor the book. One that needs a look-up counts as
 // new.
 func (b *Inbox) saysNothingNew(ctx context.Context, s *Source, d store.Delivery) (bool, error) {
 	r := reading{delivery: d, source: s}
@@ -156,20 +155,13 @@ func (b *Inbox) saysNothingNew(ctx context.Context, s *Source, d store.Delivery)
 		return skipped != nil, nil //nolint:nilerr // the same error sets the delivery aside, where a person sees it
 	}
 	result, err := b.mapOne(ctx, r)
-	if err != nil || result.Kind != mapping.Order {
+	if r.result = result; err != nil || result.Kind != mapping.Order {
 		return err == nil && result.Kind == mapping.Skip, nil
 	}
 	same := false
-	err = b.director.DB.View(ctx, func(tx *store.Tx) error {
-		same = false
-		row, known, err := tx.Sale(result.Sale.Order.OrderID)
-		if err != nil || !known {
-			return err
-		}
-		before, err := mapping.Read(row.Sale)
-		same = err == nil && len(order.Differs(before.Order, result.Sale.Order)) == 0 && before.GivenBack.Cmp(result.Sale.GivenBack) == 0 &&
-			before.Refs["payment"] == result.Sale.Refs["payment"]
-		return nil
+	err = b.director.DB.View(ctx, func(tx *store.Tx) (err error) {
+		same, err = b.newSale(r).isKnown(tx)
+		return err
 	})
 	return same, err
 }

@@ -108,7 +108,7 @@ func (r reading) takesBack() bool {
 		return false
 	}
 	kind := r.result.Kind
-	return kind == mapping.Gone || kind == mapping.News || kind == mapping.Order && !r.result.Sale.GivenBack.IsZero()
+	return kind == mapping.Gone || kind == mapping.News || kind == mapping.Order && len(r.result.Report.Movements) > 0
 }
 
 // settleFirst settles every delivery but those of fully paid orders, which it returns. So a cancellation or a part refund

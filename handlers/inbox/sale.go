@@ -1,14 +1,19 @@
 package inbox
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 
 	"comanda/handlers/classify"
 	"comanda/handlers/mapping"
 	"comanda/handlers/order"
 	"comanda/handlers/triage"
+	"comanda/schema/book"
+	"comanda/schema/money"
 	"comanda/store"
 )
 
@@ -106,7 +111,7 @@ type sale struct {
 	verdict triage.Verdict // nil if no credit was asked for
 	rules   *classify.Rules
 
-	unclearRefund bool // the shop reported a refund without its amount
+	renamed bool // the shop names another payment than before, and means the same sale
 }
 
 func (b *Inbox) newSale(r reading) *sale {
@@ -145,33 +150,56 @@ func (s *sale) decide(tx *store.Tx) error {
 	if err != nil {
 		return err
 	}
-	if s.unclearRefund, err = s.CountShopRefunds(tx); err != nil {
-		return err
-	}
 	standing, decided, err := tx.Order(s.Order.OrderID)
 	switch {
 	case err != nil:
 		return err
 	case known && row.State == store.SaleGone && row.DeliveryID > s.delivery.ID:
-		_, err := s.settled(tx, store.DeliveryGone, "cancelled before it was decided")
-		return err
+		return s.outdated(tx, row, store.DeliveryGone, "cancelled before it was decided")
 	case known && row.DeliveryID > s.delivery.ID: // this one waited for something, or was set aside
-		_, err := s.settled(tx, store.DeliveryKnown, "a later delivery is known")
-		return err
+		return s.outdated(tx, row, store.DeliveryKnown, "a later delivery is known")
 	case decided:
 		return s.decidedBefore(tx, row, standing)
-	case known && row.State == store.SaleGone:
-		return s.hold(tx, CauseCameBack)
 	case known && row.State == store.SaleClosed:
-		_, err := s.settled(tx, store.DeliveryKnown, "a person closed the order")
-		return err
+		return s.outdated(tx, row, store.DeliveryKnown, "a person closed the order")
 	case known:
-		if before, err := mapping.Read(row.Sale); err == nil && !before.Order.Unpaid {
-			s.Order.Unpaid = false // vendors deliver out of order, and a paid order stays paid
-		}
-		return s.hold(tx, row.Cause)
+		return s.holdAgain(tx, row)
 	}
 	return s.decideNew(tx)
+}
+
+// outdated settles a delivery that changes nothing of its sale. Its refunds count all the same, and a sale of which only the
+// end was known gets its content, so that it can wait again if that refund fails.
+func (s *sale) outdated(tx *store.Tx, row store.Sale, state, reason string) error {
+	if first, err := s.settled(tx, state, reason); err != nil || !first {
+		return err
+	}
+	if len(row.Sale) == 0 {
+		whole := s.row(row.State, row.Cause)
+		whole.DeliveryID = row.DeliveryID
+		if err := tx.PutSale(whole); err != nil {
+			return err
+		}
+	}
+	return tx.Book(row.OrderID, s.source.Name, s.refunds())
+}
+
+// holdAgain has an undecided sale wait with this delivery's version of it. Vendors deliver out of order, so a paid order
+// stays paid; and a lower total is no refund, so it keeps the amount that was paid.
+func (s *sale) holdAgain(tx *store.Tx, row store.Sale) error {
+	if before, err := mapping.Read(row.Sale); err == nil && !before.Order.Unpaid {
+		s.Order.Unpaid, s.Order.Deposit = false, order.Amount{}
+		if before.Order.Currency == s.Order.Currency {
+			s.Order.Amount = money.Max(s.Order.Amount, before.Order.Amount)
+		}
+	}
+	if row.State != store.SaleGone {
+		return s.hold(tx, row.Cause)
+	}
+	if err := tx.Remark(row.OrderID, book.Remark{Says: book.Reinstated}); err != nil {
+		return err
+	}
+	return s.hold(tx, CauseCameBack)
 }
 
 // decideNew decides or holds an order that the file does not know yet.
@@ -201,7 +229,19 @@ func (s *sale) decideNew(tx *store.Tx) error {
 	if err := s.Record(tx, credit, s.rules); err != nil {
 		return err
 	}
-	return tx.PutSale(s.row(store.SaleDecided, ""))
+	return s.put(tx, store.SaleDecided, "")
+}
+
+// put stores the sale with its report.
+func (s *sale) put(tx *store.Tx, state, cause string) error {
+	if err := tx.PutSale(s.row(state, cause)); err != nil {
+		return err
+	}
+	r := s.refunds()
+	if total := cmp.Or(s.result.Report.Total, &s.result.Sale.Order.Amount); !total.Equal(s.Order.Amount) {
+		r.Total = total
+	}
+	return tx.Book(s.Order.OrderID, s.source.Name, r)
 }
 
 // waitForUnread postpones a refund while a later delivery of the source waits for its look-up. Its order is not known yet,
@@ -217,16 +257,43 @@ func (s *sale) waitForUnread(tx *store.Tx) (waits bool, err error) {
 }
 
 // find is the sale of this order as it stands. An order whose id comes back with another payment is another sale: it
-// gets an id of its own, "shop/1001~2".
+// gets an id of its own, "shop/1001~2". Not so one that has refunds and was paid at the same moment: some plug-ins
+// overwrite the payment's id with a refund's.
 func (s *sale) find(tx *store.Tx) (row store.Sale, known bool, err error) {
 	id := s.Order.OrderID
+	var first store.Sale
 	for n := 2; ; n++ {
-		row, known, err = tx.Sale(s.Order.OrderID)
-		if err != nil || !known || !otherPayment(row.PaymentID, s.payment()) {
+		if row, known, err = tx.Sale(s.Order.OrderID); err != nil || known && !otherPayment(row.PaymentID, s.payment()) {
 			return row, known, err
+		}
+		if !known {
+			break
+		}
+		if names, err := tx.PaymentNames(*row.PaymentID); err != nil || slices.ContainsFunc(names, s.namesPayment) {
+			s.keepPayment(row)
+			return row, true, err
+		}
+		if n == 2 {
+			first = row
 		}
 		s.Order.OrderID = idAgain(id, n)
 	}
+	if first.PaidAt != nil && *first.PaidAt == s.PaidAt.UnixMilli() && hasRecords(*s.result.Report) {
+		s.Order.OrderID, s.renamed = id, true
+		s.keepPayment(first)
+		return first, true, nil
+	}
+	return row, false, nil
+}
+
+func (s *sale) namesPayment(name string) bool {
+	return name == s.Refs["payment"] || slices.Contains(s.result.Report.Payments, name)
+}
+
+// keepPayment gives the sale the name of its payment that the file knows.
+func (s *sale) keepPayment(row store.Sale) {
+	s.Refs = maps.Clone(s.Refs)
+	s.Refs["payment"] = *row.PaymentID
 }
 
 // idAgain is the id under which comanda keeps the nth order that a shop gave one id. A long one loses its end, since an id
@@ -253,5 +320,5 @@ func (s *sale) hold(tx *store.Tx, cause string) error {
 	if first, err := s.settled(tx, store.DeliveryHeld, cause); err != nil || !first {
 		return err
 	}
-	return tx.PutSale(s.row(store.SaleHeld, cause))
+	return s.put(tx, store.SaleHeld, cause)
 }

@@ -2,9 +2,11 @@ package inbox
 
 import (
 	"errors"
+	"slices"
 	"time"
 
 	"comanda/handlers/triage"
+	"comanda/schema/book"
 	"comanda/store"
 )
 
@@ -41,12 +43,17 @@ func (s *sale) cause(tx *store.Tx) (string, error) {
 	if s.Order.OrderID != s.result.Sale.Order.OrderID {
 		return CauseOtherPayment, nil
 	}
-	if payment := s.payment(); payment != nil {
-		if others, err := tx.SalesPaidBy(*payment); err != nil || len(others) > 0 {
+	refunded := !s.GivenBack.IsZero() || s.result.Report.AllBack || slices.ContainsFunc(s.result.Report.Movements, func(m book.Movement) bool { return m.Amount == "" || m.Currency != s.Order.Currency })
+	for _, payment := range slices.Compact(append([]string{s.Refs["payment"]}, s.result.Report.Payments...)) {
+		if others, err := tx.OrdersPaidBy(payment); err != nil || len(others) > 0 {
 			return CauseSamePayment, err
 		}
+		known, err := tx.HasRefunds(s.Order.OrderID, payment)
+		if refunded = refunded || known; err != nil {
+			return "", err
+		}
 	}
-	if !s.GivenBack.IsZero() || s.unclearRefund {
+	if refunded {
 		return CauseGivenBack, nil
 	}
 	return "", nil

@@ -5,36 +5,54 @@ import (
 	"slices"
 
 	"comanda/handlers/mapping"
+	"comanda/handlers/order"
 	"comanda/handlers/triage"
+	"comanda/schema/book"
 	"comanda/store"
 )
 
 // change is the difference between a later delivery and its decided order.
 type change struct {
-	gave    string       // how much the shop has given back since, or ""
-	paid    bool         // it was unpaid, and is paid now
-	differs []string     // the fields in which it contradicts the decision
-	payment *string      // the order's payment, if it is named for the first time
-	twice   []store.Sale // the orders that were told with that payment before
+	paid       bool     // it was unpaid, and is paid now
+	instalment bool     // it is still unpaid, and the shop has got more of it
+	reinstated bool     // the shop has changed it since its cancellation
+	differs    []string // the fields in which it contradicts the decision
+	payment    *string  // the order's payment, if it is named for the first time
+	twice      []string // the orders that were told with that payment before
+	books      bool     // its report adds to the book
+	gave       string   // how much the shop has given back, if that has grown
 }
 
 func (s *sale) changeOf(tx *store.Tx, row store.Sale, standing store.Order) (c change, err error) {
 	before := triage.Standing(standing)
 	if old, err := mapping.Read(row.Sale); err == nil {
 		before = old.Order
-		if s.GivenBack.Cmp(old.GivenBack) > 0 {
+		if s.GivenBack.Above(old.GivenBack) {
 			c.gave = s.GivenBack.String() + " " + s.Order.Currency + " given back at the shop"
 		}
 	}
 	c.paid = standing.Unpaid && before.Unpaid && !s.Order.Unpaid
+	c.instalment = standing.Unpaid && s.Order.Unpaid && s.Order.Deposit.Above(before.Deposit)
 	if c.differs, err = triage.Differs(tx, *before, *s.Order); err != nil {
 		return c, err
 	}
+	c.differs = slices.DeleteFunc(c.differs, func(field string) bool { return field == "deposit" })
 	if row.PaymentID == nil && s.payment() != nil {
 		c.payment = s.payment()
-		c.twice, err = tx.SalesPaidBy(*c.payment)
+		if c.twice, err = tx.OrdersPaidBy(*c.payment); err != nil {
+			return c, err
+		}
 	}
+	if c.reinstated, err = tx.CancelledBefore(standing.OrderID, s.result.Report.At); err != nil {
+		return c, err
+	}
+	c.books, err = tx.WouldBook(standing.OrderID, s.source.Name, s.report(standing.Currency))
 	return c, err
+}
+
+// any reports whether the delivery changes the file.
+func (c change) any() bool {
+	return c.reason() != "" || c.payment != nil || c.books || c.reinstated
 }
 
 func (c change) reason() string {
@@ -45,8 +63,30 @@ func (c change) reason() string {
 		return "says otherwise: " + fmt.Sprint(c.differs)
 	case c.paid:
 		return "paid"
+	case c.instalment:
+		return "paid in part"
 	}
 	return c.gave
+}
+
+// report is the delivery's word on the money of an order that is decided in a currency.
+func (s *sale) report(currency string) book.Report {
+	r := s.refunds()
+	if r.Total = s.result.Report.Total; s.Order.Currency != currency {
+		r.Total = nil
+	} else if r.Total == nil {
+		r.Total = &s.Order.Amount
+	}
+	return r
+}
+
+// refunds is the delivery's report without a total. A payment's name is never replaced, so another one is left out.
+func (s *sale) refunds() book.Report {
+	r := *s.result.Report
+	if r.Total = nil; s.renamed {
+		r.Payments = nil
+	}
+	return r
 }
 
 // decidedBefore records how a later delivery differs from its decided order, if it does.
@@ -55,52 +95,49 @@ func (s *sale) decidedBefore(tx *store.Tx, row store.Sale, standing store.Order)
 	if err != nil {
 		return err
 	}
-	if first, err := s.settled(tx, store.DeliveryKnown, c.reason()); err != nil || !first || c.reason() == "" && c.payment == nil {
+	if first, err := s.settled(tx, store.DeliveryKnown, c.reason()); err != nil || !first || !c.any() {
 		return err
-	}
-	if c.gave == "" && slices.Contains(c.differs, "amount") {
-		c.gave = "the total became " + s.Order.Amount.String() + " " + s.Order.Currency + " at the shop"
-	}
-	if c.gave != "" {
-		if err := stopRefund(tx, &row, standing, c.gave); err != nil {
-			return err
-		}
-	}
-	if err := s.followShare(tx, &row, standing, c.paid); err != nil {
-		return err
-	}
-	if len(c.twice) > 0 {
-		if err := stopSecond(tx, &row, standing, c.twice[0].OrderID); err != nil {
-			return err
-		}
 	}
 	if len(c.differs) > 0 {
 		if err := s.recordDifference(tx, standing, c.differs); err != nil {
 			return err
 		}
 	}
-	if row.OrderID == "" { // decided before this source had a mapping
-		return nil
-	}
-	row.Sale, row.DeliveryID, row.PaymentID = s.JSON(), s.delivery.ID, s.payment()
-	return putReported(tx, row)
-}
-
-// followShare brings an unpaid order's share down to the sum that the shop still asks, and ends it when the shop was paid.
-func (s *sale) followShare(tx *store.Tx, row *store.Sale, standing store.Order, paid bool) error {
-	if s.Order.Currency == standing.Currency {
-		if err := tx.LowerDebt(standing, s.Left().Amount.String()); err != nil {
+	if row.OrderID != "" { // else it was decided before this source had a mapping
+		row.Sale, row.DeliveryID, row.PaymentID = s.JSON(), s.delivery.ID, s.payment()
+		if err := tx.PutSale(row); err != nil {
 			return err
 		}
 	}
-	if !paid {
-		return nil
+	if len(c.twice) > 0 {
+		if err := tx.HoldSamePayment(standing.OrderID, c.twice[0]); err != nil {
+			return err
+		}
 	}
-	delivered, err := tx.OrderPaid(standing, "shop")
-	if !delivered {
-		row.Notice = "it was paid at the shop after it was declined or taken back: deliver it, or give the money back there"
+	return s.bookChange(tx, standing, c)
+}
+
+// bookChange books a new total before a payment, since that settles what is left, and the refunds after it, since they are
+// money only once the shop has some.
+func (s *sale) bookChange(tx *store.Tx, standing store.Order, c change) error {
+	if c.reinstated {
+		if err := tx.Remark(standing.OrderID, book.Remark{Says: book.Reinstated}); err != nil {
+			return err
+		}
 	}
-	return err
+	err := tx.Book(standing.OrderID, s.source.Name, book.Report{Total: s.report(standing.Currency).Total})
+	if err == nil && c.instalment {
+		err = tx.OrderPaidInPart(standing.OrderID, s.Order.Deposit)
+	}
+	if delivered := true; err == nil && c.paid {
+		if delivered, err = tx.OrderPaid(standing, "shop"); err == nil && !delivered {
+			err = tx.Remark(standing.OrderID, book.Remark{Says: book.Ask, Word: string(book.AskPaidLate), Amount: s.Order.Amount})
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return tx.Book(standing.OrderID, s.source.Name, s.refunds())
 }
 
 // recordDifference keeps a changed order as an event. A change back to the decided order settles the earlier ones.
@@ -117,10 +154,24 @@ func (s *sale) recordDifference(tx *store.Tx, standing store.Order, differs []st
 	return err
 }
 
-// stopSecond stops the tickets of an order whose payment turns out to be that of another order: it is one sale, told twice.
-func stopSecond(tx *store.Tx, row *store.Sale, standing store.Order, other string) error {
-	why := "its payment is that of the order " + other
-	stopped, err := tx.StopUnbegun(standing.OrderID, why+"; nothing was sent: discard it, or send it after all")
-	row.Notice = fmt.Sprintf("%s, which was told after the decision: %d tickets stopped", why, stopped)
-	return err
+// isKnown reports whether the file has this very sale, so that deciding it would change nothing. It only reads.
+func (s *sale) isKnown(tx *store.Tx) (bool, error) {
+	row, known, err := s.find(tx)
+	if err != nil || !known {
+		return false, err
+	}
+	standing, decided, err := tx.Order(row.OrderID)
+	if err != nil {
+		return false, err
+	}
+	if decided {
+		c, err := s.changeOf(tx, row, standing)
+		return !c.any(), err
+	}
+	before, unreadable := mapping.Read(row.Sale)
+	if unreadable != nil || len(order.Differs(before.Order, s.Order)) > 0 || before.Order.Unpaid && !s.Order.Unpaid || before.Refs["payment"] != s.Refs["payment"] {
+		return false, nil
+	}
+	books, err := tx.WouldBook(row.OrderID, s.source.Name, s.refunds())
+	return !books, err
 }

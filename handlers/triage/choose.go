@@ -13,6 +13,7 @@ import (
 	"comanda/handlers/acts"
 	"comanda/handlers/classify"
 	"comanda/handlers/mapping"
+	"comanda/schema/book"
 	"comanda/store"
 )
 
@@ -163,19 +164,24 @@ func (c Choice) each(tx *store.Tx, r *Report, do func(Sale, store.Sale) error) e
 // read loads an order. Its error is a refusal if the choice is not allowed.
 func (c Choice) read(tx *store.Tx, id string) (one Chosen, s Sale, row store.Sale, err error) {
 	one.OrderID = id
-	row, known, err := tx.Sale(id)
+	shown, known, err := tx.Notice(id)
+	if err == nil {
+		row, _, err = tx.Sale(id)
+	}
 	switch {
 	case err != nil:
 		return one, s, row, err
 	case !known:
 		return one, s, row, refusal{ObjectUnknown, "no shop's system told of such an order: look at the list of those that wait"}
-	case c.Seen != nil && c.Seen[id] != row.Seq:
+	case c.Seen != nil && c.Seen[id] != row.Seq && c.Seen[id] != shown.Seq:
 		return one, s, row, refusal{ObjectChanged, "has changed since you looked: look again"}
-	case row.State == store.SaleDecided && row.Notice != "" && c.Do == ChooseNothing:
+	case shown.State != store.SaleHeld && shown.Notice != "" && c.Do == ChooseNothing:
+		one, err = noticed(tx, shown)
+		return one, s, shown, err
 	case row.State != store.SaleHeld:
-		return one, s, row, refusal{ObjectSettled, "is not held: " + settled[row.State]}
+		return one, s, row, refusal{ObjectSettled, "is not held: " + settled[shown.State]}
 	}
-	one.Cause, one.Seq = cmp.Or(row.Notice, row.Cause), row.Seq
+	one.Cause, one.Seq = row.Cause, row.Seq
 	read, err := mapping.Read(row.Sale)
 	if err != nil {
 		return one, s, row, err
@@ -191,8 +197,10 @@ func (c Choice) read(tx *store.Tx, id string) (one Chosen, s Sale, row store.Sal
 	if one.SamePaid, err = c.samePaid(tx, row); err != nil || c.Do != ChooseRefund {
 		return one, s, row, err
 	}
-	if left.Unpaid { // it is declined, and no money goes back
-		one.Amount = left.Amount.Less(left.Amount).String()
+	if left.Unpaid { // it is declined, and no more than its deposit goes back
+		one.Amount = left.Deposit.Like(left.Amount).String()
+	}
+	if left.Unpaid && s.Order.Deposit.IsZero() {
 		return one, s, row, nil
 	}
 	if unclear || left.Amount.IsZero() && !s.GivenBack.IsZero() {
@@ -201,26 +209,40 @@ func (c Choice) read(tx *store.Tx, id string) (one Chosen, s Sale, row store.Sal
 	return one, s, row, err
 }
 
+// noticed is a decided order whose notice a person has seen to. A question that asks for a choice needs its own answer.
+func noticed(tx *store.Tx, shown store.Sale) (Chosen, error) {
+	one := Chosen{OrderID: shown.OrderID, Cause: shown.Notice, Seq: shown.Seq}
+	st, err := tx.Statement(shown.OrderID)
+	if err != nil {
+		return one, err
+	}
+	one.Amount, one.Currency = st.Amount.Less(st.Outside).String(), st.Currency
+	if len(st.Questions) > 0 && !slices.ContainsFunc(st.Questions, book.Question.MayBeSeen) {
+		err = refusal{ObjectSettled, "has a question that needs its own answer, on the order's page or by `comanda order money`: " + st.Questions[0].Text}
+	}
+	return one, err
+}
+
 // samePaid lists the other orders with the same payment. One payment is given back once.
 func (c Choice) samePaid(tx *store.Tx, row store.Sale) (others []string, err error) {
 	if row.PaymentID == nil {
 		return nil, nil
 	}
-	all, err := tx.SalesPaidBy(*row.PaymentID)
+	all, err := tx.OrdersPaidBy(*row.PaymentID)
 	for _, other := range all {
-		if err != nil || other.OrderID == row.OrderID {
+		if err != nil || other == row.OrderID {
 			continue
 		}
-		others = append(others, other.OrderID)
+		others = append(others, other)
 		if c.Do != ChooseRefund || row.State != store.SaleHeld {
 			continue
 		}
-		standing, decided, err := tx.Order(other.OrderID)
+		standing, decided, err := tx.Order(other)
 		if err != nil {
 			return nil, err
 		}
 		if decided && standing.Decision == Refund {
-			return others, givenWith(other.OrderID)
+			return others, givenWith(other)
 		}
 	}
 	return others, err
@@ -231,11 +253,10 @@ func (c Choice) carry(tx *store.Tx, s Sale, row store.Sale) error {
 	if err := tx.Log(c.Who, action, row.OrderID, c.Reason); err != nil {
 		return err
 	}
-	switch {
-	case row.State == store.SaleDecided:
-		row.Notice = ""
-		return tx.PutSale(row)
-	case c.Do == ChooseNothing:
+	if c.Do == ChooseNothing {
+		if err := tx.SeeNotices(row.OrderID); err != nil || row.State != store.SaleHeld {
+			return err
+		}
 		return settle(tx, row, store.SaleClosed, store.DeliveryClosed)
 	}
 	if err := s.Record(tx, Credit{OK: c.Do == ChooseAccept, Source: SourcePerson}, c.Rules); err != nil {

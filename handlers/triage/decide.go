@@ -68,6 +68,10 @@ func Row(o *order.Order, d Decision, creditSource string, rules *classify.Rules)
 	for i, l := range o.Lines {
 		lines[i] = l.JSON()
 	}
+	var deposit string
+	if !o.Deposit.IsZero() {
+		deposit = o.Deposit.String()
+	}
 	return &store.Order{
 		OrderID:    o.OrderID,
 		EventID:    o.EventID,
@@ -80,6 +84,7 @@ func Row(o *order.Order, d Decision, creditSource string, rules *classify.Rules)
 		Decision:   d.Name,
 		Unpaid:     o.Unpaid,
 
+		Deposit:      deposit,
 		CreditSource: creditSource,
 		LineItems:    store.JSON("[" + strings.Join(lines, ",") + "]"),
 	}
@@ -91,6 +96,7 @@ func Standing(r store.Order) *order.Order {
 	if a, err := order.ParseAmount(r.Amount, r.Currency); err == nil {
 		o.Amount = a
 	}
+	o.Deposit, _ = order.ParseAmount(r.Deposit, r.Currency) // most orders have none
 	if json.Unmarshal(r.LineItems, &o.Lines) != nil {
 		o.Lines = nil
 	}

@@ -17,10 +17,12 @@ type Sale struct {
 	Delivery int64 // by which it was last told
 }
 
-// Left is the order with the amount still to refund: the total less the shop's own refunds.
+// Left is the order less the money that has gone back outside comanda.
 func (s Sale) Left() *order.Order {
 	o := *s.Order
-	o.Amount = o.Amount.Less(s.GivenBack)
+	if o.Amount = o.Amount.Less(s.GivenBack); !o.Deposit.IsZero() {
+		o.Deposit = o.Deposit.Less(s.GivenBack)
+	}
 	return &o
 }
 
@@ -37,10 +39,10 @@ func (s Sale) Record(tx *store.Tx, credit Credit, rules *classify.Rules) error {
 	if err != nil {
 		return err
 	}
-	o := s.Left()
+	o := *s.Order
 	o.EventID = event.EventID
 	d := s.Decide(credit.OK)
-	return credit.record(tx, store.Decision{Event: event, Order: Row(o, d, credit.Source, rules), Tickets: d.Tickets, Delivered: true})
+	return credit.record(tx, store.Decision{Event: event, Order: Row(&o, d, credit.Source, rules), Tickets: d.Tickets, Delivered: true})
 }
 
 // Event is the row of the delivery among the accepted events. A vendor's event id that is missing, or was used for

@@ -2,6 +2,7 @@ package triage
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 
 	"comanda/handlers/mapping"
@@ -41,7 +42,7 @@ func Waiting(tx *store.Tx, cause string, before int64, limit int) ([]Held, error
 			return nil, err
 		}
 	}
-	sales = append(sales, notices...)
+	sales = append(sales, slices.DeleteFunc(notices, func(s store.Sale) bool { return cause == "" && s.State == store.SaleHeld })...)
 	slices.SortFunc(sales, func(a, b store.Sale) int { return cmp.Compare(b.Seq, a.Seq) })
 	all := make([]Held, min(len(sales), limit))
 	for i := range all {
@@ -55,8 +56,14 @@ func Waiting(tx *store.Tx, cause string, before int64, limit int) ([]Held, error
 func heldOf(tx *store.Tx, row store.Sale) (Held, error) {
 	h := Held{Sale: row, SamePayment: []SamePaid{}}
 	if read, err := mapping.Read(row.Sale); err == nil { // one that another client wrote wrong does not hide the others
-		left := Sale{Sale: read}.Left()
-		h.Amount, h.Currency = left.Amount.String(), left.Currency
+		s := Sale{Sale: read}
+		s.Order.OrderID = row.OrderID
+		if _, err := s.CountShopRefunds(tx); err != nil && !errors.Is(err, store.ErrUnreadable) {
+			return h, err
+		}
+		h.Amount, h.Currency = s.Left().Amount.String(), s.Order.Currency
+	} else if st, err := tx.Statement(row.OrderID); err == nil { // an order in comanda's own format
+		h.Amount, h.Currency = st.Left.String(), st.Currency
 	}
 	if row.PaymentID == nil {
 		return h, nil

@@ -161,6 +161,7 @@ type Movement struct {
 	Payment   string `json:"payment,omitempty"`    // a name of the payment that it belongs to
 
 	Pays    string `json:"pays,omitempty"` // the key of a return
+	Says    string `json:"-"`              // the vendor's own words, for the story of our ticket; they are not kept in the book
 	SentSeq int64  `json:"-"`              // ours: of the first send under its key
 	Keyless bool   `json:"-"`              // its gateway echoes no key, so it may be ours without saying so
 	Carried bool   `json:"-"`              // an upgrade made it from older rows, and past days do not count it anew
@@ -183,6 +184,7 @@ const (
 // A person's remarks.
 const (
 	Pays       Says = "pays"        // the refund Refund was made in place of the return Return
+	NotPays    Says = "not_pays"    // it was not, after all
 	NotInstead Says = "not_instead" // the ticket Return is to go out in spite of all that is known so far
 	Struck     Says = "struck"      // the refund Refund did not happen
 	Parted     Says = "parted"      // the record Refund is a refund of its own

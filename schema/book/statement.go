@@ -23,6 +23,7 @@ type Statement struct {
 	InDoubt   money.Amount `json:"in_doubt"` // of Left and Owed: may have gone back without a report
 	Beyond    money.Amount `json:"beyond"`   // of Left: was paid beyond the order's new total
 	Overpaid  money.Amount `json:"overpaid"` // has gone back beyond Paid
+	Voided    money.Amount `json:"voided"`   // what was left of it when it was cancelled
 
 	Cancelled   bool  `json:"cancelled"`
 	CancelledAt int64 `json:"cancelled_at,omitempty"`
@@ -40,15 +41,17 @@ type Statement struct {
 // Promised is a return and how far it is paid.
 type Promised struct {
 	Return
-	Paid     money.Amount `json:"paid"`  // by refunds that are pending, done or reported
-	Lacks    money.Amount `json:"lacks"` // neither paid nor handed to a return that completes this one
+	Paid     money.Amount `json:"paid"`     // by refunds that are pending, done or reported
+	Lacks    money.Amount `json:"lacks"`    // neither paid nor handed to a return that completes this one
+	Waived   money.Amount `json:"given_up"` // is never paid
 	TicketID int64        `json:"ticket_id"`
 	Status   string       `json:"status"` // its ticket's; "" if it has none, or a pruned one
 
 	// Simulated says that no money moved for it, and that it was not paid for real since.
 	Simulated bool `json:"simulated"`
 
-	ticket Ticket
+	ticket  Ticket
+	pending money.Amount // of Paid: ours, and not finished
 }
 
 // Origin is who made a refund.
@@ -80,6 +83,7 @@ type Refund struct {
 	Way       Way          `json:"way"`
 	State     Progress     `json:"state"`
 	Amount    money.Amount `json:"amount"`
+	Free      money.Amount `json:"free"`   // the share that counts and pays no return
 	Counts    bool         `json:"counts"` // false if it has failed, was struck, or was simulated and has been paid for real
 	Struck    bool         `json:"struck"`
 	Flaw      Flaw         `json:"flaw,omitempty"`

@@ -1,0 +1,201 @@
+package book
+
+import (
+	"cmp"
+	"slices"
+)
+
+// echoWithin is how much younger than a refund a shop's record may be and still pass for its echo while a return waits.
+const echoWithin = 60 * 60 * 1000
+
+// live lists the entries that were not joined with another, oldest first.
+func (w *work) live() []*entry {
+	return slices.DeleteFunc(slices.Clone(w.entries), func(e *entry) bool { return e.host != nil })
+}
+
+// merge makes a person's note a part of the refund that it names.
+func (w *work) merge(note, host *entry) {
+	host.Movements, note.host = append(host.Movements, note.Movements...), host
+	w.describe(host)
+}
+
+// join makes a record the same money as another refund. That keeps its own state and amount.
+func join(record, host *entry) {
+	record.host, host.Joined = host, append(host.Joined, record.ID)
+	host.known, host.Carried = min(host.known, record.known), host.Carried || record.Carried && record.Origin != ShopsWord
+	host.recorded, host.noted = host.recorded || record.recorded, host.noted || record.noted
+	host.Movements = append(host.Movements, record.Movements...)
+	for _, key := range record.Pays {
+		if !slices.Contains(host.Pays, key) {
+			host.Pays = append(host.Pays, key)
+		}
+	}
+	if record.Carried && record.noted { // a past day has counted it
+		host.At = record.At
+	}
+}
+
+// lastWord returns the newest remark of some kinds about an entry.
+func (w *work) lastWord(e *entry, kinds ...Says) (last Remark) {
+	for _, m := range e.Movements {
+		for _, r := range w.about[m.Seq] {
+			if r.Seq > last.Seq && slices.Contains(kinds, r.Says) {
+				last = r
+			}
+		}
+	}
+	return last
+}
+
+// strike marks the refunds of which a person said that they did not happen. A gateway's later success overrules that.
+func (w *work) strike(e *entry) {
+	struck := w.lastWord(e, Struck).Seq
+	e.Struck = struck > 0 && !slices.ContainsFunc(e.Movements, func(m Movement) bool {
+		return m.Seq > struck && m.State == Done && m.Teller != Shop
+	})
+}
+
+// mayJoin reports whether a record is free to be joined by amount.
+func (w *work) mayJoin(e *entry) bool {
+	return e.host == nil && !e.Struck && e.State != Failed && e.Kind == Refunded && !e.Amount.IsZero() && w.lastWord(e, Parted, Joined).Says != Parted
+}
+
+// joinAsSaid makes the joins that a person has asked for.
+func (w *work) joinAsSaid() {
+	for _, e := range w.entries {
+		if said := w.lastWord(e, Parted, Joined); said.Says == Joined && e.host == nil && !e.Struck {
+			if host := w.byMovement[said.With].last(); host != nil && host != e {
+				join(e, host)
+			}
+		}
+	}
+}
+
+// nameNotes finds the refund of each person's note that names one: by its reference, or else by the key of a send in doubt.
+func (w *work) nameNotes() {
+	for _, note := range w.entries {
+		if !note.onlyBy(Person) || note.Struck {
+			continue
+		}
+		said := note.Movements[0]
+		byReference := func(e *entry) bool {
+			return slices.ContainsFunc(e.Movements, func(m Movement) bool {
+				return said.GatewayID != "" && m.Teller != Person && (m.GatewayID == said.GatewayID || m.OwnID == said.GatewayID)
+			})
+		}
+		byKey := func(e *entry) bool { return said.Key != "" && e.key == said.Key }
+		for _, names := range []func(*entry) bool{byReference, byKey} {
+			// A refund that had failed before the note is not the one that the person means.
+			i := slices.IndexFunc(w.entries, func(e *entry) bool { return e.host == nil && names(e) && e.stoodAt(note) })
+			if i >= 0 && note.host == nil {
+				w.merge(note, w.entries[i])
+			}
+		}
+	}
+}
+
+// stoodAt reports whether a refund had not failed yet when a record was made or known.
+func (e *entry) stoodAt(record *entry) bool {
+	failure, failed := e.firstIn(Failed)
+	return !failed || record.known < failure.Seq || record.timed && record.madeAt < failure.KnownAt && e.known < failure.Seq
+}
+
+func (w Way) byHand() bool { return w == ByCash || w == ByTransfer }
+
+// joinNotes joins a person's note of a refund at the gateway with an outside refund of its amount.
+func (w *work) joinNotes() {
+	for _, note := range w.entries {
+		if !note.onlyBy(Person) || note.Way.byHand() || !w.mayJoin(note) {
+			continue
+		}
+		for _, e := range w.entries {
+			outside := e.host == nil && e.Origin == Elsewhere && e.Kind == Refunded && !e.noted && !e.Struck
+			if outside && e.Amount.Equal(note.Amount) && e.stoodAt(note) && w.lastWord(e, Pays).Seq == 0 {
+				join(note, e)
+				break
+			}
+		}
+	}
+}
+
+// joinRecords joins each shop's record that has no name in common with a refund to the oldest refund of its amount.
+func (w *work) joinRecords() {
+	for _, record := range w.entries {
+		if record.onlyBy(Shop) && record.Origin != Ours && w.mayJoin(record) && !w.joinEqual(record) {
+			w.joinSeveral(record)
+		}
+	}
+}
+
+func (w *work) joinEqual(record *entry) bool {
+	for _, e := range w.entries {
+		if e.Amount.Equal(record.Amount) && w.mayEcho(record, e) {
+			join(record, e)
+			return true
+		}
+	}
+	return false
+}
+
+// joinSeveral takes a record for the echo of our oldest refunds if it equals them together.
+func (w *work) joinSeveral(record *entry) bool {
+	var ours []*entry
+	rest := record.Amount
+	for _, e := range w.entries {
+		if rest.Sign() > 0 && e.Origin == Ours && w.mayEcho(record, e) {
+			ours, rest = append(ours, e), rest.Sub(e.Amount)
+		}
+	}
+	if !rest.IsZero() {
+		return false
+	}
+	for _, e := range ours {
+		e.recorded = true
+	}
+	join(record, ours[len(ours)-1])
+	return true
+}
+
+// mayEcho reports whether a shop's record may tell of a refund, whatever their amounts.
+func (w *work) mayEcho(record, e *entry) bool {
+	switch {
+	case e.host != nil || e.recorded || e.Struck || e.Kind != Refunded || e.Way == Simulated || e.Amount.IsZero() || !e.stoodAt(record):
+		return false
+	case record.gatewayID != "" && e.gatewayID != "": // two ids of one gateway
+		return false
+	case record.State != Reported && (e.Origin == Ours || e.Way.byHand()): // the shop had the gateway make it, without our key
+		return false
+	case e.Origin == Ours && (e.sentSeq > record.known || e.Movements[0].State == Failed || w.lastWord(record, Pays).Seq > 0):
+		return false
+	case e.Origin == Ours && len(e.Pays) > 0 && w.confirmed(e.Pays[0]) > record.known && w.confirmed(e.Pays[0]) < e.ID: // a person has said that they are two
+		return false
+	}
+	return record.madeAt-e.madeAt <= echoWithin || !w.unsentSince(record.known)
+}
+
+// unsentSince reports whether a return that was made before a sequence number is still to be sent.
+func (w *work) unsentSince(seq int64) bool {
+	return slices.ContainsFunc(w.unsent, func(made int64) bool { return made < seq })
+}
+
+// markPerhapsOurs finds the outside refunds that may be the echo of a send whose answer is still to come, or was lost.
+func (w *work) markPerhapsOurs() {
+	for _, p := range w.returns {
+		if !p.ticket.Unknown || !p.Paid.IsZero() {
+			continue
+		}
+		if e := w.echoOf(p); e != nil {
+			e.perhapsOurs = true
+		}
+	}
+}
+
+func (w *work) echoOf(p *Promised) *entry {
+	for _, e := range w.counted {
+		fits := e.free.Equal(p.Money()) || e.Movements[0].Kind == Sum && e.free.Above(p.Money())
+		if fits && e.Origin != Ours && e.Kind == Refunded && !e.perhapsOurs && !e.noted && e.known > cmp.Or(p.ticket.SentSeq, p.Seq) {
+			return e
+		}
+	}
+	return nil
+}

@@ -1,0 +1,118 @@
+package book
+
+import (
+	"cmp"
+	"slices"
+
+	"comanda/schema/money"
+)
+
+// AllBack is the OwnID of a Sum which says that all money has gone back, and has no amount.
+const AllBack = "all"
+
+// clocksDiffer is how far a vendor's clock may be ahead of ours, in milliseconds.
+const clocksDiffer = 60 * 1000
+
+// record makes a shop's record of a sum's rise.
+func (w *work) record(sum Movement, amount money.Amount) *entry {
+	e := &entry{Refund: Refund{Movements: []Movement{sum}}}
+	w.describe(e)
+	if e.Kind, e.Reference = Refunded, ""; !amount.IsZero() {
+		e.Amount, e.Flaw = amount, ""
+	}
+	w.strike(e)
+	return e
+}
+
+// joinSums makes a record of each rise of a shop's sum of refunds, as far as no refund with an id explains it.
+func (w *work) joinSums() {
+	var highest money.Amount
+	for _, sum := range w.Movements {
+		if sum.Kind != Sum || sum.OwnID == AllBack {
+			continue
+		}
+		amount, flaw := w.amountOf(sum)
+		if flaw == Zero || flaw == "" && !amount.Above(highest) {
+			continue
+		}
+		rise := w.record(sum, amount.Less(highest))
+		highest = money.Max(highest, amount)
+		if flaw != "" || !w.explain(rise) {
+			w.entries = append(w.entries, rise)
+		}
+	}
+	slices.SortFunc(w.entries, func(a, b *entry) int { return cmp.Compare(a.ID, b.ID) })
+}
+
+// explain takes the refunds off a rise that it tells of, and reports whether nothing of it is left.
+func (w *work) explain(rise *entry) bool {
+	w.takePlace(rise, func(e *entry) bool { return e.toldBy(Shop) && e.Movements[0].Kind != Sum })
+	if rise.Amount.IsZero() || !w.mayJoin(rise) {
+		return rise.Amount.IsZero()
+	}
+	if said := w.lastWord(rise, Joined); said.Seq > 0 && w.byMovement[said.With] != nil {
+		join(rise, w.byMovement[said.With].last())
+		return true
+	}
+	if w.joinEqual(rise) {
+		return true
+	}
+	w.takePlace(rise, func(e *entry) bool { return e.host == nil && !e.recorded && e.Origin == Elsewhere && e.toldBy(Gateway) })
+	if rise.Amount.IsZero() || w.joinSeveral(rise) {
+		return true
+	}
+	var ours money.Amount
+	echoed := slices.DeleteFunc(slices.Clone(w.entries), func(e *entry) bool { return len(e.Pays) == 0 || !w.mayEcho(rise, e) })
+	for _, e := range echoed {
+		ours = ours.Add(e.Amount)
+	}
+	if ours.IsZero() || ours.Above(rise.Amount) {
+		return false
+	}
+	for _, e := range echoed {
+		e.recorded = true
+	}
+	if rise.Amount = rise.Amount.Sub(ours); rise.Amount.IsZero() {
+		return true
+	}
+	w.doubts = append(w.doubts, doubt{rise.known, ours})
+	return false
+}
+
+// takePlace has refunds with ids, which were made before a sum was known, take its place up to its amount.
+func (w *work) takePlace(rise *entry, fits func(*entry) bool) {
+	sum := rise.Movements[0]
+	for _, e := range w.entries {
+		share := money.Min(e.Amount.Less(e.inSums), rise.Amount)
+		if share.IsZero() || e.Kind != Refunded || !fits(e) || e.timed && e.madeAt > sum.KnownAt+clocksDiffer || !e.stoodAt(rise) {
+			continue
+		}
+		rise.Amount, e.inSums = rise.Amount.Sub(share), e.inSums.Add(share)
+		host := e.last()
+		host.recorded = true
+		if e.inSums.Equal(e.Amount) && host.Origin != Ours { // nothing of it is news
+			host.known, host.Carried = min(host.known, rise.known), host.Carried || rise.Carried && !host.noted
+			w.about[e.ID] = append(w.about[e.ID], w.about[rise.ID]...)
+			w.strike(e)
+		}
+	}
+}
+
+// recordAllBack makes a record of all that no other refund explains, if a vendor has said that all money is back.
+func (w *work) recordAllBack(held money.Amount) {
+	i := slices.IndexFunc(w.Movements, func(m Movement) bool { return m.Kind == Sum && m.OwnID == AllBack })
+	if i < 0 {
+		return
+	}
+	sum := w.Movements[i]
+	for _, e := range w.live() {
+		failure, failed := e.firstIn(Failed)
+		stood := !e.Struck && (!failed || failure.Seq > sum.Seq) && !(e.Origin == Ours && e.State == Reported)
+		if stood && e.Way != Simulated && e.Way != ByDebt && e.sentSeq < sum.Seq {
+			held = held.Less(e.Amount)
+		}
+	}
+	if !held.IsZero() {
+		w.entries = append(w.entries, w.record(sum, held))
+	}
+}

@@ -1,0 +1,148 @@
+package store
+
+import (
+	"encoding/json"
+	"errors"
+	"slices"
+
+	"comanda/schema/book"
+)
+
+const (
+	nothingSent   = "nothing was sent: "
+	stoppedAdvice = "; nothing was sent: discard it, or send it after all"
+)
+
+// verdict is the gate's answer for a ticket.
+type verdict struct {
+	why    string // "" lets it go
+	beyond bool   // no confirmation lets it go
+	book   *orderBook
+}
+
+// Gate is asked in the transaction that begins a send, of money or of goods. It says why the ticket needs a person first,
+// or returns "".
+func (tx *Tx) Gate(t Ticket) (why string, err error) {
+	v, err := tx.gate(t)
+	switch {
+	case err != nil:
+		return "", err
+	case v.why != "" && IsRefund(t.EffectType):
+		return nothingSent + v.why, nil
+	case v.why != "":
+		return v.why + stoppedAdvice, nil
+	case t.EffectType != TicketPartRefund:
+		return "", nil
+	}
+	if unsure, err := tx.find(sqlPartAfterGap, []any{t.ID, TicketSubject(t.ID)}, new(int64)); err != nil || !unsure {
+		return "", err
+	}
+	return nothingSent + "this file was restored or copied, and may have forgotten other parts of this order: check the payment's refunds at the gateway, then send it again", nil
+}
+
+// sqlPartAfterGap finds a part refund that was entered after a restore, for an order from before it, and that no person
+// has sent since.
+const sqlPartAfterGap = `SELECT 1 FROM attempts AS a WHERE a.ticket_id = $1 AND ` + isPresumed + `
+	AND EXISTS (SELECT 1 FROM epochs AS e, outbox AS t WHERE t.id = $1 AND e.seq < t.seq)
+	AND NOT EXISTS (SELECT 1 FROM operator_log AS l WHERE l.subject = $2 AND l.action = '` + actionRetried + `' AND l.seq > a.seq)
+	AND a.id = (SELECT min(b.id) FROM attempts AS b WHERE b.ticket_id = $1 AND b.claim_token = 'epoch')`
+
+// sqlHasBook is all that the gate costs a plain order's line.
+const sqlHasBook = `SELECT 1 FROM remarks WHERE order_id = $1 UNION ALL SELECT 1 FROM returns WHERE order_id = $1
+	UNION ALL SELECT 1 FROM movements WHERE order_id = $1 AND kind <> 'payment' LIMIT 1`
+
+func (tx *Tx) gate(t Ticket) (v verdict, err error) {
+	refund := IsRefund(t.EffectType)
+	if !refund {
+		if t.EffectType != TicketInventorySync && t.EffectType != TicketInventoryRelease {
+			return v, nil
+		}
+		if some, err := tx.find(sqlHasBook, []any{t.AggregateID}, new(int64)); err != nil || !some {
+			return v, err
+		}
+	}
+	v.book, err = tx.readBook(t.AggregateID)
+	switch {
+	case errors.Is(err, ErrUnreadable):
+		return verdict{why: err.Error(), beyond: refund}, nil
+	case errors.Is(err, ErrNotFound) || err == nil && v.book.facts.Order.Standing == book.Undecided:
+		if t.EffectType == TicketPartRefund {
+			return verdict{why: "it is a part of no known order", beyond: true}, nil
+		}
+		return verdict{}, nil
+	case err != nil:
+		return v, err
+	case !refund:
+		v.why = v.book.gateGoods(t)
+		return v, nil
+	}
+	if _, is := v.book.Return(t.Key); !is {
+		v.why, v.beyond = "its amount is not a number above 0 in the currency of its order, "+v.book.Currency, true
+	} else if q := v.book.Gate(t.Key); q != nil {
+		v.why, v.beyond = q.Text, !v.book.Covers(t.Key)
+	}
+	return v, nil
+}
+
+func (b *orderBook) gateGoods(t Ticket) string {
+	var line struct{ SKU string }
+	_ = json.Unmarshal([]byte(t.Payload), &line) // no return names a line that can't be read
+	kind := book.OtherTicket
+	switch t.EffectType {
+	case TicketInventorySync:
+		kind = book.LineOut
+	case TicketInventoryRelease:
+		kind = book.LineBack
+	}
+	return b.GateGoods(kind, t.Key, line.SKU, t.Seq)
+}
+
+// Stop ends the claim of a ticket that Gate has refused; false means that the claim was lost. A refund goes to review, and
+// comes back by itself if its question lapses. Goods become dead. A ticket that may have gone out stays with a person.
+func (tx *Tx) Stop(token string, t Ticket, why string) (bool, error) {
+	unknown, err := tx.HasUnknown(t.ID)
+	if err != nil {
+		return false, err
+	}
+	v, err := tx.gate(t)
+	if err != nil {
+		return false, err
+	}
+	if unknown || v.why == "" || v.book == nil {
+		return tx.Park(token, t.ID, why)
+	}
+	if _, is := v.book.Return(t.Key); IsRefund(t.EffectType) && !is {
+		return tx.Park(token, t.ID, why)
+	}
+	n, err := tx.Release(token, []int64{t.ID})
+	if err != nil || n == 0 {
+		return false, err
+	}
+	tx.touch(t.AggregateID)
+	return true, tx.followTouched()
+}
+
+// HoldSamePayment has a decided order wait for a person, since its payment has turned out to be that of another.
+func (tx *Tx) HoldSamePayment(orderID, other string) error {
+	b, err := tx.readBook(orderID)
+	if noBook(err) || err == nil && b.facts.Order.Standing == book.Undecided {
+		return nil
+	}
+	if err != nil || slices.ContainsFunc(b.facts.Remarks, func(r book.Remark) bool { return r.Says == book.Shared || r.Word == string(book.SamePayment) }) {
+		return err
+	}
+	return tx.Remark(orderID, book.Remark{Says: book.Held, Word: string(book.SamePayment), Names: []string{other}})
+}
+
+// By outbox_order_id and the primary key of pruned_tickets.
+const sqlOtherRefundsReceipt = `SELECT 1 FROM outbox AS t WHERE t.aggregate_id = $1 AND t.idempotency_key <> $2 AND ` + isRefundType + `
+	AND EXISTS (SELECT 1 FROM attempts AS a WHERE a.ticket_id = t.id AND a.receipt = $3)
+	UNION ALL SELECT 1 FROM pruned_tickets WHERE order_id = $1 AND effect_key <> $2 AND length(refund) > 0 AND receipt || '' = $3`
+
+// OfAnotherRefund reports whether a gateway has given a receipt for another refund of a ticket's order.
+func (tx *Tx) OfAnotherRefund(t Ticket, receipt string) (bool, error) {
+	if receipt == "" || !IsRefund(t.EffectType) {
+		return false, nil
+	}
+	return tx.find(sqlOtherRefundsReceipt, []any{t.AggregateID, t.Key, receipt}, new(int64))
+}

@@ -1,0 +1,85 @@
+package store
+
+import (
+	"comanda/schema/book"
+	"comanda/schema/money"
+)
+
+// Released names whose work the book has taken over. It follows every report by itself, in the report's transaction.
+
+// HoldRefund says why a refund needs a person before it is sent, or returns "".
+//
+// Deprecated: use Gate.
+func (tx *Tx) HoldRefund(t Ticket) (why string, err error) { return tx.Gate(t) }
+
+// WeighShopRefunds follows an order's book. echo means that no outside refund counts.
+//
+// Deprecated: use Book and Statement.
+func (tx *Tx) WeighShopRefunds(orderID string) (echo bool, err error) {
+	s, err := tx.followNow(orderID)
+	return err == nil && s.Outside.IsZero(), err
+}
+
+// StopRest follows an order's book. late means that more has gone back than was paid.
+//
+// Deprecated: use Book and Statement.
+func (tx *Tx) StopRest(orderID string) (late bool, err error) {
+	s, err := tx.followNow(orderID)
+	return !s.Overpaid.IsZero(), err
+}
+
+// DoubtRefund follows an order's book.
+//
+// Deprecated: use Book.
+func (tx *Tx) DoubtRefund(orderID string) error {
+	_, err := tx.followNow(orderID)
+	return err
+}
+
+func (tx *Tx) followNow(orderID string) (book.Statement, error) {
+	tx.touch(orderID)
+	if err := tx.followTouched(); err != nil {
+		return book.Statement{}, err
+	}
+	s, err := tx.Statement(orderID)
+	if noBook(err) {
+		err = nil
+	}
+	return s, err
+}
+
+const sqlWaitingInCode = `SELECT ` + ticketColumns + ` FROM outbox WHERE aggregate_id = $1 AND +status = 'pending' AND ` + isInCode
+
+// StopUnbegun makes the tickets of an order's decision dead that can't have had an effect, and returns how many.
+//
+// Deprecated: Book a report that ends the order.
+func (tx *Tx) StopUnbegun(orderID, why string) (n int64, err error) {
+	waiting, err := collect(tx, sqlWaitingInCode, []any{orderID}, scanTicket)
+	for _, t := range waiting {
+		if stopped, err := tx.stopTicket(t, why); err != nil {
+			return n, err
+		} else if stopped {
+			n++
+		}
+	}
+	return n, err
+}
+
+// LowerDebt notes the amount that the shop still asks for an unpaid order.
+//
+// Deprecated: Book a report with that total.
+func (tx *Tx) LowerDebt(o Order, asked string) error {
+	total, err := money.Parse(asked)
+	if err != nil || !o.Unpaid {
+		return err
+	}
+	if err := tx.Book(o.OrderID, "", book.Report{Total: &total}); err != nil {
+		return err
+	}
+	return tx.followTouched()
+}
+
+// MoneyIsBack reports whether a cancellation names a payment.
+//
+// Deprecated: a delivery's words say nothing of money. Use Statement.
+func (d Delivery) MoneyIsBack() bool { return d.State == DeliveryGone && d.PaymentID != "" }
