@@ -81,8 +81,8 @@ var actFields = map[string][]string{
 	store.ActRetry:   {"confirm", "reason", "seen"},
 	store.ActDiscard: {"reason", "seen"},
 	store.ActFail:    {"reason", "seen"},
-	store.ActResolve: {"happened", "reference", "reason", "seen"},
-	store.ActSettle:  {"happened", "reference", "reason", "seen"},
+	store.ActResolve: {"happened", "way", "reference", "reason", "seen"},
+	store.ActSettle:  {"happened", "way", "reference", "reason", "seen"},
 }
 
 // readAct reads the body of an act. Nothing but the fields of that act may stand in it: a mistyped "confirm"
@@ -93,7 +93,7 @@ func (s *Server) readAct(c echo.Context, do string, more ...string) (act acts.Ac
 	var confirm string
 	var happened *bool
 	preview, err = s.readFields(c, known, map[string]any{"confirm": &confirm, "reason": &act.Reason, "reference": &act.Reference,
-		"happened": &happened, "preview": new(bool), "ids": &act.IDs, "seen": &act.Seen})
+		"way": &act.Way, "happened": &happened, "preview": new(bool), "ids": &act.IDs, "seen": &act.Seen})
 	if err != nil {
 		return act, false, err
 	}

@@ -1,10 +1,14 @@
 package acts
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
+	"comanda/schema/book"
+	"comanda/schema/money"
 	"comanda/store"
 )
 
@@ -14,7 +18,10 @@ type PartReport struct {
 	Preview bool   `json:"preview"`
 	store.PartResult
 
-	Waits []Wait `json:"-"`
+	Waits     []Wait       `json:"-"`
+	Way       book.Way     `json:"-"` // how a person has paid it; "" if comanda does
+	PaidOut   money.Amount `json:"-"` // of a part that comes off a debt: the customer had paid this off, and a person pays it back
+	Connected Connected    `json:"-"`
 }
 
 // GiveBack gives a part of an order back, or previews that. Its error may be a Problem, a *store.PartRefusal or
@@ -23,16 +30,26 @@ func GiveBack(ctx context.Context, db *store.DB, n store.NewPart, preview bool) 
 	if fault := checkOnceID("id", n.ID); fault != "" {
 		return r, Problem(fault + ": give each refund an id of your own, so that a repeat counts once")
 	}
-	if err := CheckReason(n.Reason); err != nil {
+	if err := cmp.Or(checkWay(n.Way), CheckReason(n.Reason), CheckReason(n.Reference)); err != nil {
 		return r, err
 	}
+	if n.Way == "" && n.Reference != "" {
+		return r, Problem("a reference belongs to money that was paid back another way: say which way")
+	}
+	r.Way = n.Way
 	within, do := db.Accept, (*store.Tx).GiveBack
 	if r.Preview = preview; preview {
 		within, do = db.View, (*store.Tx).PlanPart
 	}
 	err = within(ctx, func(tx *store.Tx) (err error) {
-		if r.PartResult, err = do(tx, n); err == nil && r.Part.Status == "pending" && !r.Part.OnAccount() {
-			r.Waits, err = Act{TicketAct: store.TicketAct{Do: store.ActRetry}}.waits(tx, []One{{Effect: store.TicketPartRefund}})
+		if r.PaidOut, err = paidOut(tx, n); err != nil {
+			return err
+		}
+		if r.PartResult, err = do(tx, n); err != nil {
+			return err
+		}
+		if r.Connected, err = ReadConnected(tx); err == nil && r.Part.Status == "pending" && r.Sent() {
+			r.Waits, err = refundWaits(tx)
 		}
 		return err
 	})
@@ -40,23 +57,35 @@ func GiveBack(ctx context.Context, db *store.DB, n store.NewPart, preview bool) 
 	return r, err
 }
 
+func paidOut(tx *store.Tx, n store.NewPart) (none money.Amount, err error) {
+	if n.Way != book.ByCash && n.Way != book.ByTransfer {
+		return none, nil
+	}
+	plan, err := tx.PlanPart(n)
+	if err != nil || plan.Repeat {
+		return none, err
+	}
+	offDebt, err := money.Parse(plan.Part.ToAccount)
+	return offDebt.Less(plan.GivenBack.Statement.Owes), err
+}
+
+// Sent reports whether comanda pays out some of the part: no person has, and not all of it comes off a debt.
+func (r PartReport) Sent() bool { return r.Way == "" && r.Part.ToAccount != r.Part.Amount }
+
 // Doubtful reports whether a new part will wait for a person, since the shop may have given its money back.
 func (r PartReport) Doubtful() bool {
 	more := "0"
 	if r.Preview {
 		more = r.Part.Amount
 	}
-	return !r.Repeat && r.GivenBack.Doubtful(more)
+	return !r.Repeat && r.Way == "" && r.GivenBack.Doubtful(more)
 }
 
 func (r PartReport) says() string {
 	p, g := r.Part, r.GivenBack
-	s := fmt.Sprintf("%s %s back by the gateway", p.Amount, g.Currency)
-	if p.OnAccount() {
-		s = fmt.Sprintf("%s %s off an order that is not paid, so no money moves", p.Amount, g.Currency)
-	}
-	if p.Restock {
-		s += ", and " + count(len(p.Lines), "article") + " back into stock"
+	s := p.Amount + " " + g.Currency + r.how()
+	if p.Restock && r.Connected.Warehouse && !r.Repeat {
+		s += ", and " + count(len(p.Lines), "article") + " to go back into stock"
 	}
 	switch {
 	case r.Repeat:
@@ -65,6 +94,9 @@ func (r PartReport) says() string {
 		s = fmt.Sprintf("this would give %s; %s is left now", s, g.Left)
 	default:
 		s = fmt.Sprintf("noted: %s; %s is left", s, g.Left)
+	}
+	if p.Restock && !r.Connected.Warehouse {
+		s += "; no warehouse is connected, so the return to stock is only noted: put the articles back by hand"
 	}
 	if p.OnAccount() && !g.Drawn {
 		s += "; the order is on no account, so no balance changes: if it was paid since, note that first, on its refund page or by sending it again as paid"
@@ -77,6 +109,31 @@ func (r PartReport) says() string {
 	}
 	return s
 }
+
+// how says which way the part's money takes.
+func (r PartReport) how() string {
+	simulated := !r.Connected.Gateway
+	if g := r.GivenBack.Statement; r.Repeat && r.Part.Status == "done" {
+		simulated = slices.ContainsFunc(g.Returns, func(p book.Promised) bool { return p.Key == r.Part.Key && p.Simulated })
+	}
+	s := " back by the gateway"
+	switch {
+	case !r.PaidOut.IsZero():
+		return " off an order on credit, and the " + r.PaidOut.String() + " that was paid off back " + wayTexts[r.Way]
+	case r.Part.ToAccount == r.Part.Amount:
+		return " off an order that is not paid, so no money moves"
+	case r.Way != "":
+		s = " back " + wayTexts[r.Way] + ", and nothing is sent"
+	case simulated:
+		s = " back as a simulation, in which no money moves"
+	}
+	if r.Part.OnAccount() {
+		s += ", but for " + r.Part.ToAccount + " that comes off the customer's debt"
+	}
+	return s
+}
+
+var wayTexts = map[book.Way]string{book.ByCash: "in cash", book.ByTransfer: "by transfer", book.ByGateway: "by your own refund at the gateway"}
 
 // UndoPart takes a part refund back of which nothing has left. Its error may be a *store.PartRefusal or store.ErrNotFound.
 func UndoPart(ctx context.Context, db *store.DB, orderID, id, who string) (r PartReport, err error) {

@@ -74,8 +74,10 @@ func (a Act) check() error {
 		return Problem(fmt.Sprintf("name at most %d tickets at once", MostAtOnce))
 	case a.Do != store.ActRetry && strings.TrimSpace(a.Reason) == "":
 		return Problem("give a reason: it is kept in the operator log")
+	case a.Way != "" && !a.Happened:
+		return Problem("a way is given only for a refund that was paid")
 	}
-	return errors.Join(CheckReason(a.Reason), CheckReason(a.Reference))
+	return errors.Join(checkWay(a.Way), CheckReason(a.Reason), CheckReason(a.Reference))
 }
 
 // longestReason bounds a reason in the operator log, in bytes.

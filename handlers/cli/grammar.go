@@ -238,6 +238,18 @@ type orderCmd struct {
 	Decide orderDecideCmd `cmd:"" help:"Decide orders that wait for a person."`
 	Refund orderRefundCmd `cmd:"" help:"Give back a part of a delivered order: some money, and articles."`
 	Undo   orderUndoCmd   `cmd:"" help:"Undo a part refund of which nothing has left."`
+
+	Money      orderMoneyCmd    `cmd:"" help:"Print where an order's money stands, its open questions, and the commands that answer them."`
+	Answer     orderAnswerCmd   `cmd:"" help:"Answer a question about an order's money."`
+	PaidBack   orderPaidBackCmd `cmd:"" help:"Record that you have paid a return another way, so that it is not sent."`
+	NoteRefund orderNoteCmd     `cmd:"" help:"Record a refund that was made elsewhere, and that comanda did not owe."`
+	SendRest   orderRestCmd     `cmd:"" help:"Send what a return still lacks."`
+	GiveUp     orderGiveUpCmd   `cmd:"" help:"Record that what a return still lacks will not be paid."`
+	Cancel     orderCancelCmd   `cmd:"" help:"Cancel an order or some of its articles: stop what has not left, and give its money back."`
+	Strike     orderStrikeCmd   `cmd:"" help:"Record that a refund which the shop or a person reported did not happen."`
+	Separate   orderSeparateCmd `cmd:"" help:"Count a record that was joined by amount as a refund of its own."`
+	Join       orderJoinCmd     `cmd:"" help:"Count two records as one refund."`
+	PayForReal orderRealCmd     `cmd:"" help:"Send a return that was only simulated to the gateway."`
 }
 
 type orderShowCmd struct {

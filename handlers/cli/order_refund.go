@@ -16,26 +16,35 @@ type orderRefundCmd struct {
 	ID      string   `name:"id" env:"-" placeholder:"ID" help:"Your id of this refund, such as the till's receipt number. It is required: a repeat counts once."`
 	Article []string `env:"-" sep:"none" placeholder:"SKU=N" help:"An article that comes back, and how many. Give it once for each."`
 	Restock bool     `env:"-" help:"Put these articles back into stock."`
-	Reason  string   `env:"-" placeholder:"TEXT" help:"Why; it is kept in the operator log."`
-	Yes     bool     `env:"-" help:"Do it; it is only previewed without."`
+	wayFlags
+	Reason string `env:"-" placeholder:"TEXT" help:"Why; it is kept in the operator log."`
+	Yes    bool   `env:"-" help:"Do it; it is only previewed without."`
 	fileFlag
 	jsonFlag
 }
 
 // Run gives a part of an order back, or shows what that would do.
-func (c *orderRefundCmd) Run(s *session) error {
-	n := store.NewPart{OrderID: c.Order, ID: c.ID, Amount: c.Amount, Restock: c.Restock, Reason: c.Reason, Who: who()}
+func (c *orderRefundCmd) Run(s *session) (err error) {
+	n := store.NewPart{OrderID: c.Order, ID: c.ID, Amount: c.Amount, Restock: c.Restock, Way: c.Way, Reference: c.Reference, Reason: c.Reason, Who: who()}
 	if c.ID == "" {
 		return Usage(errors.New("name this refund with --id, such as the till's receipt number, so that a repeat counts once"))
 	}
-	for _, a := range c.Article {
-		i := strings.LastIndex(a, "=")
-		if i < 0 {
-			return Usage(fmt.Errorf("--article %.100q has no quantity: write it as SKU=2", a))
-		}
-		n.Lines = append(n.Lines, store.PartLine{SKU: a[:i], Quantity: json.Number(a[i+1:])})
+	if n.Lines, err = articles(c.Article); err != nil {
+		return err
 	}
 	return s.tellPart(c.DB, c.JSON, func(db *store.DB) (acts.PartReport, error) { return acts.GiveBack(s.ctx, db, n, !c.Yes) })
+}
+
+// articles reads the values of --article.
+func articles(given []string) (lines []store.PartLine, err error) {
+	for _, a := range given {
+		i := strings.LastIndex(a, "=")
+		if i < 0 {
+			return nil, Usage(fmt.Errorf("--article %.100q has no quantity: write it as SKU=2", a))
+		}
+		lines = append(lines, store.PartLine{SKU: a[:i], Quantity: json.Number(a[i+1:])})
+	}
+	return lines, nil
 }
 
 type orderUndoCmd struct {

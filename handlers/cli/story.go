@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"comanda/handlers/mapping"
+	"comanda/schema/book"
 	"comanda/store"
 )
 
@@ -33,6 +34,9 @@ func (s *session) story(id string, story store.Story) error {
 	if err := s.sale(story); err != nil {
 		return err
 	}
+	if err := s.storyMoney(story.Money); err != nil {
+		return err
+	}
 	if len(story.Tickets) > 0 {
 		s.printf("\n")
 		if err := s.tickets(story.Tickets); err != nil {
@@ -47,6 +51,19 @@ func (s *session) story(id string, story store.Story) error {
 		}
 	})
 	s.printf("\n%s\n", s.show(effectCount(story)))
+	return err
+}
+
+// storyMoney prints the sums of an order whose money needs a second look.
+func (s *session) storyMoney(m *book.Statement) error {
+	if m == nil || len(m.Questions) == 0 && m.Simulated.IsZero() && m.Outside.IsZero() && m.Deposit.IsZero() {
+		return nil
+	}
+	s.printf("\nmoney (`comanda order money` tells more)\n")
+	err := s.figures(*m)
+	for _, q := range m.Questions {
+		s.printf("question: %s\n", s.show(q.Text))
+	}
 	return err
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"comanda/handlers/acts"
+	"comanda/schema/book"
 	"comanda/store"
 )
 
@@ -30,18 +31,20 @@ type ticketFailCmd struct{ actFlags }
 
 type ticketResolveCmd struct {
 	actFlags
-	Happened    bool   `env:"-" help:"It happened: the ledger is written and the ticket is done." xor:"what" required:""`
-	NotHappened bool   `env:"-" help:"It did not happen: the ticket is dead, and can be retried." xor:"what" required:""`
-	Reference   string `env:"-" placeholder:"TEXT" help:"The target's own id, or whom was asked."`
+	Happened    bool     `env:"-" help:"It happened: the ledger is written and the ticket is done." xor:"what" required:""`
+	NotHappened bool     `env:"-" help:"It did not happen: the ticket is dead, and can be retried." xor:"what" required:""`
+	Reference   string   `env:"-" placeholder:"TEXT" help:"The target's own id, or whom was asked."`
+	Way         book.Way `env:"-" placeholder:"WAY" help:"How you have paid a refund: cash, transfer, or gateway for a refund at its dashboard."`
 }
 
 type ticketSettleCmd struct {
 	actFlags
-	Reference string `env:"-" placeholder:"TEXT" help:"The number of a voucher or a transfer."`
+	Reference string   `env:"-" placeholder:"TEXT" help:"The number of a voucher or a transfer."`
+	Way       book.Way `env:"-" placeholder:"WAY" help:"How you have paid a refund: cash, transfer, or gateway for a refund at its dashboard."`
 }
 
 func (c *ticketSettleCmd) Run(s *session) error {
-	return s.act(c.actFlags, store.TicketAct{Do: store.ActSettle, Happened: true, Reference: c.Reference, Reason: c.Reason})
+	return s.act(c.actFlags, store.TicketAct{Do: store.ActSettle, Happened: true, Way: c.Way, Reference: c.Reference, Reason: c.Reason})
 }
 
 func (c *ticketRetryCmd) Run(s *session) error {
@@ -56,7 +59,7 @@ func (c *ticketDiscardCmd) Run(s *session) error {
 }
 
 func (c *ticketResolveCmd) Run(s *session) error {
-	return s.act(c.actFlags, store.TicketAct{Do: store.ActResolve, Happened: c.Happened, Reference: c.Reference, Reason: c.Reason})
+	return s.act(c.actFlags, store.TicketAct{Do: store.ActResolve, Happened: c.Happened, Way: c.Way, Reference: c.Reference, Reason: c.Reason})
 }
 
 func (c *ticketFailCmd) Run(s *session) error {

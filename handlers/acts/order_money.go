@@ -1,0 +1,156 @@
+package acts
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"comanda/schema/book"
+	"comanda/schema/money"
+	"comanda/store"
+)
+
+// MoneyAct is an act on an order's money.
+type MoneyAct struct {
+	store.MoneyAct
+	Shown *money.Amount // the sum that a preview named; the act is refused if it is about another by now
+}
+
+// MoneyReport is the result of a MoneyAct, or its preview.
+type MoneyReport struct {
+	Text      string         `json:"text"` // one sentence
+	Preview   bool           `json:"preview"`
+	Repeat    bool           `json:"repeat"` // it had been done before, and nothing has changed
+	Amount    money.Amount   `json:"amount"`
+	Statement book.Statement `json:"statement"`
+
+	Waits     []Wait    `json:"-"`
+	Connected Connected `json:"-"`
+}
+
+// MoneyActs are all that a person can do about an order's money.
+func MoneyActs() []book.Act {
+	return []book.Act{book.ActYes, book.ActNo, book.ActSeen, book.ActPaid, book.ActNote, book.ActRest, book.ActGiveUp,
+		book.ActCancel, book.ActStrike, book.ActPart, book.ActJoin, book.ActReal}
+}
+
+// Ways are how a person can have given money back.
+func Ways() []book.Way { return []book.Way{book.ByCash, book.ByTransfer, book.ByGateway} }
+
+func checkWay(way book.Way) error {
+	if way != "" && !slices.Contains(Ways(), way) {
+		return Problem(fmt.Sprintf("%.40q is no way: say cash, transfer or gateway", way))
+	}
+	return nil
+}
+
+// Sends reports whether an act may have a refund go out.
+func Sends(do book.Act) bool {
+	return do == book.ActNo || do == book.ActRest || do == book.ActCancel || do == book.ActReal
+}
+
+func (a MoneyAct) check() error {
+	if fault := checkOnceID("id", a.ID); fault != "" {
+		return Problem(fault + ": give each act an id of your own, so that a repeat counts once")
+	}
+	if !slices.Contains(MoneyActs(), a.Do) {
+		return Problem(fmt.Sprintf("%.40q is no act: known are %v", a.Do, MoneyActs()))
+	}
+	return cmp.Or(a.checkFields(), checkWay(a.Way), CheckReason(a.Reason), CheckReason(a.Reference))
+}
+
+// checkFields refuses a field that the act would pass over: an amount beside "strike" must not look as if it had counted.
+func (a MoneyAct) checkFields() error {
+	for _, f := range []struct {
+		name  string
+		given bool
+		of    []book.Act
+	}{
+		{"amount", a.Amount != "", []book.Act{book.ActPaid, book.ActNote, book.ActCancel}},
+		{"way", a.Way != "", []book.Act{book.ActPaid, book.ActNote}},
+		{"reference", a.Reference != "", []book.Act{book.ActPaid, book.ActNote}},
+		{"articles", len(a.Lines) > 0, []book.Act{book.ActNote, book.ActCancel}},
+		{"second refund", a.With != 0, []book.Act{book.ActJoin}},
+	} {
+		if f.given && !slices.Contains(f.of, a.Do) {
+			return Problem(fmt.Sprintf("the act %q takes no %s", a.Do, f.name))
+		}
+	}
+	return nil
+}
+
+// Carry does the act, or previews it. Its error may be a Problem, a *store.PartRefusal or store.ErrNotFound.
+func (a MoneyAct) Carry(ctx context.Context, db *store.DB, preview bool) (MoneyReport, error) {
+	if err := a.check(); err != nil {
+		return MoneyReport{}, err
+	}
+	within, do := db.Update, (*store.Tx).DoMoney
+	if preview {
+		within, do = db.View, (*store.Tx).PlanMoney
+	}
+	var r MoneyReport
+	err := within(ctx, func(tx *store.Tx) error {
+		done, err := do(tx, a.MoneyAct)
+		if err != nil {
+			return err
+		}
+		if a.Shown != nil && !done.Repeat && !a.Shown.Equal(done.Amount) { // the error undoes the act
+			return &store.PartRefusal{Code: "changed", Why: fmt.Sprintf("this is about %s now, not %s: look again", done.Amount, a.Shown)}
+		}
+		r = MoneyReport{Preview: preview, Repeat: done.Repeat, Amount: done.Amount, Statement: done.Statement}
+		if r.Connected, err = ReadConnected(tx); err == nil && Sends(a.Do) && !r.Repeat {
+			r.Waits, err = refundWaits(tx)
+		}
+		return err
+	})
+	if err != nil {
+		return MoneyReport{}, err
+	}
+	r.Text = a.says(r)
+	return r, nil
+}
+
+// refundWaits returns the pauses and outages that a new refund meets.
+func refundWaits(tx *store.Tx) ([]Wait, error) {
+	return Act{TicketAct: store.TicketAct{Do: store.ActRetry}}.waits(tx, []One{{Effect: store.TicketPartRefund}})
+}
+
+// outcomes say what each act brings about, with its sum.
+var outcomes = map[book.Act]string{
+	book.ActYes:    "the refund of %s counts as ours, and that money is not sent again",
+	book.ActNo:     "the question about %s is closed, and what waited for it goes out as far as the payment covers it",
+	book.ActSeen:   "the question about %s is closed, and no money moves",
+	book.ActPaid:   "%s counts as paid back another way, and is not sent",
+	book.ActNote:   "%s counts as given back elsewhere, and nothing is sent",
+	book.ActRest:   "%s is sent to the customer",
+	book.ActGiveUp: "%s is not paid",
+	book.ActCancel: "the cancelled articles are stopped, or released if they have left, and %s goes back or comes off the debt",
+	book.ActStrike: "the refund of %s no longer counts",
+	book.ActPart:   "the record of %s counts as a refund of its own",
+	book.ActJoin:   "both records count as one refund of %s",
+	book.ActReal:   "the simulated %s is sent to the customer for real",
+}
+
+func (a MoneyAct) says(r MoneyReport) string {
+	if r.Repeat {
+		return "known already: an act with this id was done before, and nothing has changed"
+	}
+	outcome := outcomes[a.Do]
+	if a.Do == book.ActPart && a.Return != "" {
+		outcome = "the refund of %s counts by itself, and the return is owed again"
+	}
+	s := fmt.Sprintf(outcome, r.Amount.String()+" "+r.Statement.Currency)
+	if r.Preview {
+		s = "if you do this, " + s
+	} else {
+		s = "done: " + s
+	}
+	if Sends(a.Do) && !r.Connected.Gateway {
+		s += "; no gateway is connected, so a refund is only simulated and no money moves"
+	}
+	for _, w := range r.Waits {
+		s += "; " + w.String()
+	}
+	return s
+}

@@ -1,0 +1,62 @@
+package acts
+
+import (
+	"slices"
+
+	"comanda/schema/book"
+	"comanda/store"
+)
+
+// Stock is what became of a return's articles: a key for translations.
+type Stock string
+
+const (
+	stockBack  Stock = "back"  // the warehouse has confirmed it, or a person
+	stockDue   Stock = "due"   // its release is not done yet
+	stockNoted Stock = "noted" // its release is simulated
+	stockKept  Stock = "kept"  // no release was asked for, or it was discarded
+)
+
+// stocks are in the order in which one article's state hides that of the others.
+var stocks = []Stock{stockBack, stockDue, stockNoted, stockKept}
+
+// String is the state in English.
+func (s Stock) String() string {
+	return map[Stock]string{stockBack: "back into stock", stockDue: "not in stock again yet",
+		stockNoted: "no warehouse was told: put them back by hand", stockKept: "not back into stock"}[s]
+}
+
+// StockOf tells from the ledger whether a return's articles are in stock again. It is "" if none of them has left it.
+func StockOf(story store.Story, r book.Return, to Connected) Stock {
+	worst, order := -1, story.Money.OrderID
+	for _, l := range r.Lines {
+		line := store.Key(store.LedgerInventory, order, l.SKU)
+		if !slices.ContainsFunc(story.Ledger, func(l store.LedgerRow) bool { return l.EffectKey == line }) {
+			continue
+		}
+		state := stockKept
+		if !l.PutBack.IsZero() {
+			state = releaseState(story, store.Key(store.LedgerRelease, order, l.SKU, r.ID), to)
+		}
+		worst = max(worst, slices.Index(stocks, state))
+	}
+	if worst < 0 {
+		return ""
+	}
+	return stocks[worst]
+}
+
+func releaseState(story store.Story, key string, to Connected) Stock {
+	done := slices.IndexFunc(story.Ledger, func(l store.LedgerRow) bool { return l.EffectKey == key })
+	switch {
+	case done >= 0 && story.Ledger[done].How != "local":
+		return stockBack
+	case done >= 0:
+		return stockNoted
+	case slices.ContainsFunc(story.Tickets, func(t store.Ticket) bool { return t.Key == key && t.Status == "discarded" }):
+		return stockKept
+	case !to.Warehouse:
+		return stockNoted
+	}
+	return stockDue
+}

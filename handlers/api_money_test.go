@@ -1,0 +1,75 @@
+package handlers
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+	"testing"
+
+	"comanda/schema/book"
+	"comanda/store"
+)
+
+func (a answered) money() {
+	r := a.r
+	r.setCredit("5000.00")
+	r.post(body("E-1", "ORD-1", "100.00", `[{"sku":"A","quantity":2}]`))
+	const order, paid = "/api/orders/ORD-1", `{"id":"x","do":"paid","return":"a","way":"cash","reference":"81"}`
+	a.do("POST", order+"/refunds", `{"id":"a","amount":30}`, 201)
+	for _, c := range []struct {
+		path, body string
+		status     int
+		says       string
+	}{
+		{"/acts?preview=1", paid, 200, "if you do this, 30.00 MXN counts as paid back"},
+		{"/acts", `{"id":"x","do":"paid","return":"a","way":"cash","shown":"20"}`, 409, "changed"},
+		{"/acts", paid, 201, `"given_back":"30.00"`},
+		{"/acts", paid, 200, `"repeat":true`},
+		{"/acts", `{"id":"x","do":"note","amount":1}`, 409, "id_taken"},
+		{"/acts", `{"do":"note","amount":1}`, 400, "counts once"},
+		{"/acts", `{"id":"y","do":"pay"}`, 400, "no act"},
+		{"/acts", `{"id":"y","do":"note","amount":1,"way":"simulated"}`, 400, "no way"},
+		{"/acts", `{"id":"y","do":"note","amount":-1}`, 400, "above 0"},
+		{"/acts", `{"id":"y","do":"note","amount":null}`, 400, "amount"},
+		{"/acts", `{"id":"y","do":"rest","return":"a","amount":1}`, 400, "takes no amount"},
+		{"/acts", `{"id":"y","do":"yes","question":"instead:1:1"}`, 409, "lapsed"},
+		{"/acts", `{"id":"y","do":"note","amount":"5.50","way":"transfer","line_items":[{"sku":"A","quantity":1}]}`, 201, `"left":"64.50"`},
+		{"/refunds", `{"id":"b","amount":4.5,"reference":"82"}`, 400, "which way"},
+		{"/refunds", `{"id":"b","amount":4.5,"way":"cash","reference":"82"}`, 201, "in cash"},
+	} {
+		a.do("POST", order+c.path, c.body, c.status).wants(c.status, c.says)
+	}
+	a.do("GET", order+"/statement", "", 200).wants(200, `"given_back":"40.00"`, `"owed_to_customer":"0.00"`)
+	a.do("GET", order, "", 200)
+	a.do("GET", "/api/orders/none/statement", "", 404)
+	a.do("POST", "/api/orders/none/acts", paid, 404)
+}
+
+// Of several people who answer a question at once, one is heard.
+func TestAQuestionIsAnsweredOnce(t *testing.T) {
+	r := newRig(t)
+	r.setCredit("5000.00")
+	r.post(body("E-1", "ORD-1", "100.00", oneLine))
+	post := func(path, body string) reply {
+		return r.do("POST", "/api/orders/ORD-1"+path, body, "Content-Type", "application/json")
+	}
+	post("/refunds", `{"id":"a","amount":30}`).wants(201)
+	if err := r.db.Update(t.Context(), func(tx *store.Tx) error {
+		return tx.Book("ORD-1", "pay", book.Report{Movements: []book.Movement{{Kind: book.Refunded, Teller: book.Gateway, State: book.Done, Amount: "30", GatewayID: "re_1"}}})
+	}); err != nil {
+		t.Fatal(err)
+	}
+	var asked struct{ Questions []book.Question }
+	r.get("/api/orders/ORD-1/statement").wants(200, `"topic":"instead"`).into(&asked)
+	statuses := make([]int, 6)
+	var all sync.WaitGroup
+	for i := range statuses {
+		all.Go(func() {
+			statuses[i] = post("/acts", fmt.Sprintf(`{"id":"p%d","question":%q,"do":%q}`, i, asked.Questions[0].ID, asked.Questions[0].Answers[i%2])).status
+		})
+	}
+	all.Wait()
+	if slices.Sort(statuses); !slices.Equal(statuses, []int{201, 409, 409, 409, 409, 409}) {
+		t.Errorf("the answers got %v", statuses)
+	}
+}
