@@ -32,6 +32,9 @@ type MoneyAct struct {
 	Reason    string
 }
 
+// MoneyAction begins the action of a MoneyAct in the operator log. Its Do follows.
+const MoneyAction = "order money: "
+
 // MoneyResult is the outcome of an act, or of its preview.
 type MoneyResult struct {
 	Repeat    bool           `json:"repeat"` // it had been done before, and nothing has changed
@@ -76,7 +79,7 @@ func (tx *Tx) DoMoney(a MoneyAct) (MoneyResult, error) {
 		return r, err
 	}
 	detail := r.Amount.String() + " " + b.Currency + " as " + a.ID + TicketAct{Reason: a.Reason, Reference: a.Reference}.remarks()
-	if err := tx.Log(a.Who, "order money: "+string(a.Do), a.OrderID, detail); err != nil {
+	if err := tx.Log(a.Who, MoneyAction+string(a.Do), a.OrderID, detail); err != nil {
 		return r, err
 	}
 	if err := tx.Remark(a.OrderID, book.Remark{Says: book.Acted, Word: a.ID, Names: []string{a.digest()}, Amount: r.Amount}); err != nil {

@@ -89,9 +89,14 @@ func (tx *Tx) NoticeCount() (n int64, err error) {
 	return n, err
 }
 
-// Notices lists those, newest first, below the given seq; 0 means all. Each is as Notice returns it.
+// SaleNotices is Notices without the orders that have an open question.
+func (tx *Tx) SaleNotices(before int64, limit int) ([]Sale, error) {
+	return collect(tx, sqlNotices, []any{cmp.Or(before, math.MaxInt64), limit}, scanSale)
+}
+
+// Notices lists the orders that NoticeCount counts, newest first, below the given seq; 0 means all. Each is as Notice returns it.
 func (tx *Tx) Notices(before int64, limit int) ([]Sale, error) {
-	all, err := collect(tx, sqlNotices, []any{cmp.Or(before, math.MaxInt64), limit}, scanSale)
+	all, err := tx.SaleNotices(before, limit)
 	if err != nil {
 		return nil, err
 	}

@@ -49,7 +49,8 @@ func (c Cause) Key() string {
 
 // alike is the part of a ticket that all tickets of its cause share.
 func (t OpenTicket) alike(detail string) OpenTicket {
-	return OpenTicket{Status: t.Status, EffectType: t.EffectType, Detail: detail, InDoubt: t.InDoubt, Happened: t.Happened, TakenBack: t.TakenBack}
+	return OpenTicket{Status: t.Status, EffectType: t.EffectType, Detail: detail, InDoubt: t.InDoubt, Happened: t.Happened, TakenBack: t.TakenBack,
+		Asked: t.Asked, stopped: t.stopped}
 }
 
 // EffectState is how much the attempts of a ticket that is not done tell of its effect. The advice to a person depends on it.

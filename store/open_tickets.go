@@ -2,7 +2,8 @@ package store
 
 import (
 	"slices"
-	"strings"
+
+	"comanda/schema/book"
 )
 
 // OpenTicket is an unfinished ticket with the facts that a shop asks for.
@@ -19,12 +20,16 @@ type OpenTicket struct {
 	Happened   bool // its effect is in the ledger; likewise
 	TakenBack  bool // it is a line of an order that is taken back
 	Partial    bool // its type and state have more tickets than were read
+
+	// These are only read for dead tickets and those in review.
+	Asked   bool // its order has an open question
+	Outside bool // others than comanda have told of a refund of its order
+
+	stopped bool
 }
 
-// Stopped reports whether the shop's own system has cancelled or changed the order, so that the effect may not be owed.
-func (t OpenTicket) Stopped() bool {
-	return strings.Contains(t.Detail, "; nothing was sent: ") && strings.Contains(t.Detail, "discard it")
-}
+// Stopped reports whether the order's book keeps the ticket from leaving, so that its effect may not be owed.
+func (t OpenTicket) Stopped() bool { return t.stopped }
 
 // MostOpen is how many tickets of one type and state are read, so that a page's cost does not grow with a backlog.
 const MostOpen = 1000
@@ -32,14 +37,16 @@ const MostOpen = 1000
 const (
 	openColumns = `id, status, effect_type, aggregate_id, coalesce(o.customer_id, ''), coalesce(payload, ''), created_at, coalesce(o.compensating, 0), `
 	openRows    = ` FROM outbox LEFT JOIN orders AS o ON o.order_id = aggregate_id WHERE `
+	isAsked     = `EXISTS (SELECT 1 FROM questions WHERE order_id = aggregate_id)`
 
 	sqlStuckKinds = `SELECT status, effect_type FROM ticket_counts WHERE status IN ('dead', 'review') AND n > 0 ORDER BY status, effect_type`
 	// By outbox_aside.
 	sqlStuckTickets = `SELECT ` + openColumns + `detail, EXISTS (SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND ` + isUnknown + `),
-	EXISTS (SELECT 1 FROM ledger WHERE effect_key = idempotency_key)` + openRows + `status = $2 AND effect_type = $3` + aside + ` ORDER BY id DESC LIMIT $1`
+	EXISTS (SELECT 1 FROM ledger WHERE effect_key = idempotency_key), ` + isAsked + `,
+	EXISTS (SELECT 1 FROM movements WHERE order_id = aggregate_id AND kind <> 'payment' AND teller <> 'comanda')` + openRows + `status = $2 AND effect_type = $3` + aside + ` ORDER BY id DESC LIMIT $1`
 	// By outbox_pending and outbox_processing.
-	sqlQueuedTickets  = `SELECT ` + openColumns + `'', FALSE, FALSE` + openRows + `status = 'pending' AND effect_type = $2 LIMIT $1`
-	sqlCarriedTickets = `SELECT ` + openColumns + `'', FALSE, FALSE` + openRows + `status = 'processing' LIMIT $1`
+	sqlQueuedTickets  = `SELECT ` + openColumns + `'', FALSE, FALSE, FALSE, FALSE` + openRows + `status = 'pending' AND effect_type = $2 LIMIT $1`
+	sqlCarriedTickets = `SELECT ` + openColumns + `'', FALSE, FALSE, FALSE, FALSE` + openRows + `status = 'processing' LIMIT $1`
 )
 
 // StuckTickets lists the tickets that are dead or in review: of each type and state the newest MostOpen, newest first.
@@ -48,7 +55,60 @@ func (tx *Tx) StuckTickets() (all []OpenTicket, err error) {
 	for i := 0; i < len(kinds) && err == nil; i++ {
 		all, err = tx.appendOpen(all, sqlStuckTickets, kinds[i][0], kinds[i][1])
 	}
-	return all, err
+	if err != nil {
+		return nil, err
+	}
+	return all, tx.markStopped(all)
+}
+
+// By the primary keys: those of the tickets whose order has anything in its book that could stop them.
+const sqlPerhapsStopped = `SELECT ` + ticketColumns + ` FROM outbox WHERE id IN (SELECT value FROM json_each($1))
+	AND (EXISTS (SELECT 1 FROM remarks WHERE order_id = aggregate_id) OR EXISTS (SELECT 1 FROM returns WHERE order_id = aggregate_id AND cause <> 'refused')
+	OR EXISTS (SELECT 1 FROM movements WHERE order_id = aggregate_id AND kind <> 'payment' AND teller <> 'comanda'))`
+
+// markStopped finds the tickets that their order's book stops. It passes over orders with a question, which says so itself.
+func (tx *Tx) markStopped(all []OpenTicket) error {
+	var ids []int64
+	for _, t := range all {
+		if !t.Asked && !t.InDoubt && !t.Happened {
+			ids = append(ids, t.ID)
+		}
+	}
+	if len(ids) == 0 {
+		return nil
+	}
+	tickets, err := collect(tx, sqlPerhapsStopped, []any{idList(ids)}, scanTicket)
+	if err != nil || len(tickets) == 0 {
+		return err
+	}
+	orders := make([]string, len(tickets))
+	for i, t := range tickets {
+		orders[i] = t.AggregateID
+	}
+	slices.Sort(orders)
+	statements, err := tx.Statements(slices.Compact(orders))
+	if err != nil && !noBook(err) { // an unreadable order must not hide the list
+		return err
+	}
+	stopped := map[int64]bool{}
+	for _, t := range tickets {
+		s, has := statements[t.AggregateID]
+		stopped[t.ID] = has && t.StoppedBy(s)
+	}
+	for i := range all {
+		all[i].stopped = stopped[all[i].ID]
+	}
+	return nil
+}
+
+// StoppedBy reports whether its order's statement keeps a ticket from leaving.
+func (t Ticket) StoppedBy(s book.Statement) bool {
+	if IsRefund(t.EffectType) {
+		_, isReturn := s.Return(t.Key)
+		return isReturn && s.Gate(t.Key) != nil
+	}
+	b := orderBook{Statement: s}
+	return (t.EffectType == TicketInventorySync || t.Failures == 0) && b.gateGoods(t) != ""
 }
 
 // WaitingTickets lists pending and claimed tickets, MostOpen of each type, without their details. It leaves out
@@ -68,7 +128,7 @@ func (tx *Tx) WaitingTickets() (all []OpenTicket, err error) {
 func (tx *Tx) appendOpen(all []OpenTicket, text string, args ...any) ([]OpenTicket, error) {
 	some, err := collect(tx, text, append([]any{MostOpen + 1}, args...), func(scan func(...any) error, t *OpenTicket) error {
 		var compensating int64
-		err := scan(&t.ID, &t.Status, &t.EffectType, &t.OrderID, &t.Customer, &t.Payload, &t.CreatedAt, &compensating, &t.Detail, &t.InDoubt, &t.Happened)
+		err := scan(&t.ID, &t.Status, &t.EffectType, &t.OrderID, &t.Customer, &t.Payload, &t.CreatedAt, &compensating, &t.Detail, &t.InDoubt, &t.Happened, &t.Asked, &t.Outside)
 		t.TakenBack = compensating == 1 && t.EffectType == TicketInventorySync
 		return err
 	})
@@ -79,10 +139,10 @@ func (tx *Tx) appendOpen(all []OpenTicket, text string, args ...any) ([]OpenTick
 }
 
 // By outbox_dead and outbox_review.
-const sqlStuckOrders = `SELECT count(DISTINCT aggregate_id), count(*) FROM (SELECT aggregate_id FROM outbox WHERE status = 'dead'
-	UNION ALL SELECT aggregate_id FROM outbox WHERE status = 'review' LIMIT $1) AS stuck`
+const sqlStuckOrders = `SELECT count(DISTINCT CASE WHEN NOT ` + isAsked + ` THEN aggregate_id END), count(*)
+	FROM (SELECT aggregate_id FROM outbox WHERE status = 'dead' UNION ALL SELECT aggregate_id FROM outbox WHERE status = 'review' LIMIT $1) AS stuck`
 
-// StuckOrders counts the orders with a ticket that is dead or in review. partial means that there may be more.
+// StuckOrders counts the orders with a ticket that is dead or in review, and no open question. partial means that there may be more.
 func (tx *Tx) StuckOrders() (n int64, partial bool, err error) {
 	var read int64
 	_, err = tx.find(sqlStuckOrders, []any{MostOpen + 1}, &n, &read)

@@ -43,6 +43,7 @@ type OrderSummary struct {
 	State      string
 	Refunds    []RefundSummary
 	Payment    string   // the gateway's id of it, or ""
+	Simulated  string   // so much of its refunds moved no money; "" for nothing
 	References []string // the gateway's ids of the payment and the refunds
 
 	number  int64 // the order's rowid

@@ -63,6 +63,9 @@ func (s *OrderSummary) addStatement(st book.Statement) {
 			s.raise(OrderRefunded)
 		}
 	}
+	if !st.Simulated.IsZero() {
+		s.Simulated = st.Simulated.String()
+	}
 	s.addMoney("cancelled", st.Voided, moneyCancelled, st.CancelledAt)
 	switch {
 	case len(st.Questions) > 0:

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"comanda/handlers/acts"
+	"comanda/schema/book"
 	"comanda/store"
 )
 
@@ -26,6 +27,7 @@ type actSheet struct {
 	Targets   map[string]acts.Target
 	Reason    string
 	Reference string
+	Way       string // of a refund that was paid by hand
 	Happened  string // "yes", "no" or "" for not said
 	SendAgain bool
 	Unsure    bool   // some tickets are in review or in doubt, so a retry needs sendAgain
@@ -38,6 +40,7 @@ type actSheet struct {
 	TakenBack int         // how many of them are lines of an order that is taken back
 	GivesUp   bool        // some are part refunds of such an order, whose money can't be given back anew
 	Waits     []string
+	Asked     []string // the questions that a retry would answer with no
 	LeftAlone []string
 	Doubtful  []int64 // refused tickets that have to be resolved
 }
@@ -52,6 +55,9 @@ func (s *actSheet) Question() string {
 	}
 	return ""
 }
+
+// AsksWay reports whether the form asks how refunds were paid.
+func (s *actSheet) AsksWay() bool { return s.Question() == "refund" }
 
 // OnlyNo reports whether none of the tickets can have been done by hand.
 func (s *actSheet) OnlyNo() bool { return s.Do == store.ActSettle && s.TakenBack == len(s.Lines) }
@@ -90,7 +96,7 @@ func (v *visit) askToConfirm(status int, s *actSheet) error {
 func (s *actSheet) preview(v *visit) error {
 	ctx, db := v.Request().Context(), v.console.opt.DB
 	trial := s.act(v)
-	trial.Reason, trial.Reference, trial.Seen, trial.SendAgain, trial.Happened = "-", "", nil, true, s.Do != store.ActSettle
+	trial.Reason, trial.Reference, trial.Way, trial.Seen, trial.SendAgain, trial.Happened = "-", "", "", nil, true, s.Do != store.ActSettle
 	var err error
 	if s.Report, err = trial.Preview(ctx, db); err != nil {
 		return actRefusal(err)
@@ -121,6 +127,9 @@ func (s *actSheet) readLines(v *visit, tx *store.Tx) error {
 			line.Link = "/rail/confirm?" + string(queryWith("do", s.Do, "id", t.ID, "back", s.Back))
 		}
 		s.Lines = append(s.Lines, line)
+		if err := s.readAsked(v, tx, t); err != nil {
+			return err
+		}
 		if t.Effect != store.TicketInventorySync && t.Effect != store.TicketPartRefund {
 			continue
 		}
@@ -133,6 +142,21 @@ func (s *actSheet) readLines(v *visit, tx *store.Tx) error {
 		}
 	}
 	return nil
+}
+
+// readAsked adds the questions that park a ticket which is to be retried.
+func (s *actSheet) readAsked(v *visit, tx *store.Tx, t acts.One) error {
+	if s.Do != store.ActRetry || t.State != "review" || !store.IsRefund(t.Effect) || len(s.Asked) >= shownItems {
+		return nil
+	}
+	m, err := tx.Statement(t.OrderID)
+	if errors.Is(err, store.ErrNotFound) { // a ticket needs no order
+		return nil
+	}
+	for _, q := range parking(m, t.ID, t.Effect).Questions {
+		s.Asked = append(s.Asked, visible(t.OrderID)+": "+v.lang.question(m, q).Text)
+	}
+	return err
 }
 
 // readTargets reads the targets that retried tickets would go to.
@@ -162,6 +186,9 @@ func (c *Console) act(v *visit) error {
 	}
 	s.Seen, s.Next, s.Happened, s.SendAgain = readSeen(f, s.IDs), nextOf(f), f.Get("happened"), f.Get("confirm") == sendAgain
 	s.Reason, s.Reference = f.Get("reason"), f.Get("reference")
+	if s.Happened == "yes" {
+		s.Way = f.Get("way")
+	}
 	if strings.TrimSpace(s.Reason) == "" {
 		s.Wrong = "confirm.needs_reason"
 	} else if s.Question() != "" && s.Happened != "yes" && s.Happened != "no" {
@@ -182,7 +209,7 @@ func (c *Console) act(v *visit) error {
 
 func (s *actSheet) act(v *visit) acts.Act {
 	return acts.Act{IDs: s.IDs, Seen: s.Seen, LedgerTypes: v.console.opt.LedgerTypes, TicketAct: store.TicketAct{
-		Do: s.Do, Reason: s.Reason, Reference: s.Reference, SendAgain: s.SendAgain, Happened: s.Happened == "yes", Who: v.who(),
+		Do: s.Do, Reason: s.Reason, Way: book.Way(s.Way), Reference: s.Reference, SendAgain: s.SendAgain, Happened: s.Happened == "yes", Who: v.who(),
 	}}
 }
 

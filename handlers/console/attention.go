@@ -17,14 +17,16 @@ const (
 // attentionSheet lists the tickets, orders, deliveries and targets that need a person.
 type attentionSheet struct {
 	needs
-	Causes   []stuckCause
-	Targets  []acts.Target // targets that are not being sent to
-	Held     []causeSheet  // held orders with an urgent cause
-	Notices  []item
-	Groups   []itemGroup
-	Reasons  []string
-	Warnings []string
-	Paused   bool // all relays
+	Questions []askedOrder
+	Older     int64 // the seq below which further Questions are; 0 if there are none
+	Causes    []stuckCause
+	Targets   []acts.Target // targets that are not being sent to
+	Held      []causeSheet  // held orders with an urgent cause
+	Notices   []item
+	Groups    []itemGroup
+	Reasons   []string
+	Warnings  []string
+	Paused    bool // all relays
 }
 
 // stuckCause is a cause of stuck tickets in the shop's words.
@@ -48,13 +50,17 @@ type itemGroup struct {
 
 // Nothing reports whether the page is empty.
 func (s *attentionSheet) Nothing() bool {
-	return !s.Paused && len(s.Causes)+len(s.Targets)+len(s.Groups)+len(s.Held)+len(s.Notices)+len(s.Reasons)+len(s.Warnings) == 0
+	return !s.Paused && s.Asked == 0 && len(s.Causes)+len(s.Targets)+len(s.Groups)+len(s.Held)+len(s.Notices)+len(s.Reasons)+len(s.Warnings) == 0
 }
 
 func (c *Console) attention(v *visit) error {
 	var s attentionSheet
+	below, err := before(v)
+	if err != nil {
+		return err
+	}
 	s.Reasons, s.Warnings = c.ready()
-	err := v.view(func(tx *store.Tx) (err error) {
+	err = v.view(func(tx *store.Tx) (err error) {
 		if s.needs, err = readNeeds(tx); err != nil {
 			return err
 		}
@@ -66,6 +72,9 @@ func (c *Console) attention(v *visit) error {
 			return err
 		}
 		s.Targets = slices.DeleteFunc(s.Targets, func(t acts.Target) bool { return t.State == "up" })
+		if err := s.readAsked(v, tx, below); err != nil {
+			return err
+		}
 		if err := s.readStuck(v, tx); err != nil {
 			return err
 		}
@@ -80,11 +89,12 @@ func (c *Console) attention(v *visit) error {
 // readStuck reads the causes of stuck tickets, those of refunds first.
 func (s *attentionSheet) readStuck(v *visit, tx *store.Tx) error {
 	causes, err := tx.Causes(mostCauses)
+	causes = slices.DeleteFunc(causes, func(c store.Cause) bool { return c.Asked })
 	slices.SortStableFunc(causes, func(a, b store.Cause) int {
 		return rank(!store.IsRefund(a.EffectType)) - rank(!store.IsRefund(b.EffectType))
 	})
 	for _, c := range causes {
-		one := stuckCause{Cause: c, Reason: v.lang.reason(c.EffectType, c.Detail), Since: c.Tickets[len(c.Tickets)-1].CreatedAt,
+		one := stuckCause{Cause: c, Reason: v.lang.reason(c.EffectType, c.Detail, c.Stopped()), Since: c.Tickets[len(c.Tickets)-1].CreatedAt,
 			Owed: capitalized(v.lang.series(v.lang.owedClauses("say.stuck.", sumOwed(c.Tickets)))), More: max(0, len(c.Tickets)-shownLines)}
 		advice, offered := remedy(c)
 		one.Advice, one.Acts = v.lang.say("attention.do."+advice, "Party", v.lang.party(c.EffectType)), offered
@@ -102,7 +112,7 @@ func (s *attentionSheet) readStuck(v *visit, tx *store.Tx) error {
 
 // remedy returns the advice for a cause, and the acts that can end it.
 func remedy(c store.Cause) (advice string, offered []string) {
-	switch word := reasonWord(c.Detail); {
+	switch word := reasonWord(c.Detail, c.Stopped()); {
 	case c.Happened, c.EffectState == store.EffectInDoubt:
 		return "in_doubt", []string{store.ActResolve}
 	case c.EffectState == store.EffectPending:

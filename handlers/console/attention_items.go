@@ -105,12 +105,11 @@ func closeAside(tx *store.Tx, id, who, reason string) (bool, error) {
 
 // noticeItems lists the decided orders that their shop has changed. They are closed like held orders.
 func (v *visit) noticeItems(tx *store.Tx) (all []item, err error) {
-	sales, err := tx.Notices(0, shownItems)
+	sales, err := tx.SaleNotices(0, shownItems)
 	for _, s := range sales {
-		word := noticeWord(s.Notice)
 		one := item{ID: fmt.Sprint(s.Seq, " ", s.OrderID), OrderID: s.OrderID, Link: orderPath(s.OrderID), At: *cmp.Or(s.SettledAt, &s.FirstAt),
-			Reason: v.lang.say("item.notice." + word), Said: s.Notice}
-		if read := newMappedSale(s).Read; read != nil && word == "amount" {
+			Reason: v.lang.say("item.notice"), Said: s.Notice}
+		if read := newMappedSale(s).Read; read != nil {
 			one.sent = func() (*order.Order, error) { return triage.Sale{Sale: read}.Left(), nil }
 		}
 		if err := one.compare(v.lang, tx); err != nil {

@@ -19,6 +19,7 @@ const (
 type counterSheet struct {
 	Says     []sentence // the most important first
 	Targets  []acts.Target
+	To       acts.Connected
 	Boxes    []store.Box
 	Needs    needs
 	Stuck    []store.OpenTicket
@@ -69,6 +70,9 @@ func (s *counterSheet) read(tx *store.Tx, opt Options) (err error) {
 		return err
 	}
 	s.Real = slices.ContainsFunc(s.Targets, func(t acts.Target) bool { return t.Real() && t.Name != store.Centre })
+	if s.To, err = acts.ReadConnected(tx); err != nil {
+		return err
+	}
 	if s.AtTarget, err = tx.CountAtTarget(); err != nil {
 		return err
 	}

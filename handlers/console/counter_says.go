@@ -94,7 +94,8 @@ func (v *visit) calmSentence(s *counterSheet, warnings []string) sentence {
 
 // neededClauses lists the people and money behind tickets, and the orders that need a person.
 func (v *visit) neededClauses(s *counterSheet, tickets []store.OpenTicket) []string {
-	all := v.lang.owedClauses("say.stuck.", sumOwed(tickets))
+	tickets = slices.DeleteFunc(slices.Clone(tickets), func(t store.OpenTicket) bool { return t.Asked })
+	all := append(v.lang.askedClauses(s.Needs), v.lang.owedClauses("say.stuck.", sumOwed(tickets))...)
 	for _, c := range []struct {
 		word string
 		n    int64

@@ -50,7 +50,9 @@ var translated = map[string]string{"Outcome": "outcome.", "Action": "action."}
 func (l *language) moment(m store.Moment) template.HTML {
 	names := slices.Clone(m.Names)
 	for i := 1; i < len(names); i += 2 {
-		if of := translated[fmt.Sprint(names[i-1])]; of != "" {
+		if do, is := strings.CutPrefix(fmt.Sprint(names[i]), store.MoneyAction); is && names[i-1] == "Action" {
+			names[i] = l.say("money.action", "Act", l.sayOr("money.offer."+do, do))
+		} else if of := translated[fmt.Sprint(names[i-1])]; of != "" {
 			names[i] = l.sayOr(of+fmt.Sprint(names[i]), fmt.Sprint(names[i]))
 		}
 	}

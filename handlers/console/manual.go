@@ -30,6 +30,7 @@ var helpSections = map[string]string{
 	"day":        "day",
 	"order":      "orders#the-story-and-the-receipt",
 	"receipt":    "orders#the-story-and-the-receipt",
+	"money":      "attention#questions-about-money",
 	"refund":     "returns",
 	"relay":      "gateway",
 	"pause":      "console#technical-pages",

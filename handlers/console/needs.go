@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"strconv"
 
+	"comanda/schema/book"
 	"comanda/store"
 )
 
@@ -12,14 +13,16 @@ const mostBadged = 999
 
 // needs counts the items that need a person.
 type needs struct {
-	Stuck   int64 // orders with a ticket that is dead or in review
-	Partial bool  // there may be more of those
-	Held    int64 // held orders with an urgent cause
-	Noticed int64 // decided orders that the shop has changed since
-	Aside   int64 // deliveries that can't be used
-	Refused int64 // orders that were refused and have not arrived since
-	Differ  int64 // events that contradict their order's decision
-	Pauses  int64 // of all relays, and of targets
+	Stuck   int64                // orders with a ticket that is dead or in review
+	Partial bool                 // there may be more of those
+	Asked   int64                // orders with an open question about their money; they are not among Stuck
+	Topics  map[book.Topic]int64 // Asked, by the gravest question
+	Held    int64                // held orders with an urgent cause
+	Noticed int64                // decided orders that the shop has changed since
+	Aside   int64                // deliveries that can't be used
+	Refused int64                // orders that were refused and have not arrived since
+	Differ  int64                // events that contradict their order's decision
+	Pauses  int64                // of all relays, and of targets
 }
 
 func readNeeds(tx *store.Tx) (n needs, err error) {
@@ -33,6 +36,13 @@ func readNeeds(tx *store.Tx) (n needs, err error) {
 			return n, err
 		}
 	}
+	if n.Topics, err = tx.QuestionCounts(); err != nil {
+		return n, err
+	}
+	for _, orders := range n.Topics {
+		n.Asked += orders
+	}
+	n.Noticed -= n.Asked
 	causes, err := readCauses(tx)
 	if err != nil {
 		return n, err
@@ -58,7 +68,7 @@ func readNeeds(tx *store.Tx) (n needs, err error) {
 
 // badge is the total for the tab's title and the navigation; "" for none.
 func (n needs) badge() string {
-	total := n.Stuck + n.Held + n.Noticed + n.Aside + n.Refused + n.Differ + n.Pauses
+	total := n.Stuck + n.Asked + n.Held + n.Noticed + n.Aside + n.Refused + n.Differ + n.Pauses
 	switch {
 	case total == 0:
 		return ""

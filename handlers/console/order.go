@@ -20,6 +20,7 @@ type orderSheet struct {
 	Sale     *mappedSale // the source's sale, or nil
 	SamePaid []*mappedSale
 	People   *orderForPeople // nil unless it was decided
+	Money    *orderMoney     // nil unless it was decided or is held
 }
 
 func (c *Console) order(v *visit) error {
@@ -30,8 +31,11 @@ func (c *Console) orderOf(v *visit, id string) error {
 	s := orderSheet{ID: id}
 	err := v.view(func(tx *store.Tx) (err error) {
 		s.Now = tx.Now()
-		if s.Story, err = tx.Story(s.ID); err == nil && s.Story.Order != nil {
+		if s.Story, err = tx.Story(s.ID); err == nil && s.Story.Order != nil && s.Story.Money != nil {
 			s.People, err = v.readForPeople(tx, s.Story)
+		}
+		if err == nil && s.Story.Money != nil {
+			s.Money, err = v.readMoney(tx, s.Story, s.People)
 		}
 		if err != nil || s.Story.Sale == nil {
 			return err

@@ -1,7 +1,9 @@
 package console
 
 import (
+	"comanda/handlers/acts"
 	"comanda/handlers/receipt"
+	"comanda/schema/book"
 	"comanda/store"
 )
 
@@ -11,23 +13,27 @@ type orderForPeople struct {
 	Summary  store.OrderSummary
 	Customer string
 	Back     store.GivenBack
-	Undoable map[string]bool // by the id of a part
+	Money    book.Statement
 	Twins    []store.Order
 	Stuck    []stuckStep
+
+	undelivered bool // a line has not left
 }
 
 // stuckStep is a ticket that needs a person, with the acts that help.
 type stuckStep struct {
 	store.Ticket
-	Why  string
-	Acts []string // the likeliest first
+	Why   string
+	Acts  []string // the likeliest first
+	Back  string   // the page that shows it
+	First bool     // nothing of its order comes before it
 }
 
 // mostStuckSteps bounds the cards of one order. The technical story lists all tickets.
 const mostStuckSteps = 5
 
 func (v *visit) readForPeople(tx *store.Tx, story store.Story) (p *orderForPeople, err error) {
-	p = &orderForPeople{Order: *story.Order, Undoable: map[string]bool{}}
+	p = &orderForPeople{Order: *story.Order, Money: *story.Money}
 	if p.Summary, _, err = tx.Summary(p.OrderID); err != nil {
 		return nil, err
 	}
@@ -37,31 +43,54 @@ func (v *visit) readForPeople(tx *store.Tx, story store.Story) (p *orderForPeopl
 	if p.Back, err = tx.GivenBack(p.Order); err != nil {
 		return nil, err
 	}
-	for _, part := range p.Back.Parts {
-		if p.Undoable[part.ID], err = tx.MayUndo(p.OrderID, part); err != nil {
-			return nil, err
-		}
-	}
 	for _, t := range story.Tickets {
-		if receipt.WantsPerson(story, t) && len(p.Stuck) < mostStuckSteps {
-			p.Stuck = append(p.Stuck, v.stuckStep(tx, t))
-		}
+		p.undelivered = p.undelivered || t.EffectType == store.TicketInventorySync && t.Status != "done" && t.Status != "discarded"
 	}
+	p.Stuck = v.stuckSteps(tx, story, orderPath(p.OrderID))
 	p.Twins, err = tx.Twins(p.OrderID)
 	return p, err
 }
 
+// undoable returns the id of an entry's part if that can be undone, and otherwise "". p may be nil.
+func (p *orderForPeople) undoable(tx *store.Tx, e acts.Entry) (string, error) {
+	if p == nil || !e.First {
+		return "", nil
+	}
+	part, found := p.Back.Part(e.Return.ID)
+	if !found {
+		return "", nil
+	}
+	may, err := tx.MayUndo(p.OrderID, part)
+	if !may {
+		return "", err
+	}
+	return part.ID, err
+}
+
+// stuckSteps lists the tickets that need a person, but for those that a question parks.
+func (v *visit) stuckSteps(tx *store.Tx, story store.Story, back string) (all []stuckStep) {
+	for _, t := range story.Tickets {
+		parked := len(parking(*story.Money, t.ID, t.EffectType).Questions) > 0
+		if receipt.WantsPerson(story, t) && !parked && len(all) < mostStuckSteps {
+			one := v.stuckStep(tx, t, t.StoppedBy(*story.Money))
+			one.Back, one.First = back, len(all)+len(story.Money.Questions) == 0
+			all = append(all, one)
+		}
+	}
+	return all
+}
+
 // stuckStep offers a retry only where nothing can have happened, and the shop has not seen to it by itself.
-func (v *visit) stuckStep(tx *store.Tx, t store.Ticket) stuckStep {
-	s := stuckStep{Ticket: t, Why: v.lang.reason(t.EffectType, t.Detail)}
+func (v *visit) stuckStep(tx *store.Tx, t store.Ticket, stopped bool) stuckStep {
+	s := stuckStep{Ticket: t, Why: v.lang.reason(t.EffectType, t.Detail, stopped)}
 	may := func(do string) bool {
 		_, refused := tx.MayAct(t.ID, store.TicketAct{Do: do, SendAgain: true})
 		return refused == nil
 	}
-	switch word := reasonWord(t.Detail); {
+	switch {
 	case !may(store.ActSettle):
 		s.Acts = []string{store.ActResolve}
-	case !may(store.ActRetry) || word == "stopped" || word == "twice":
+	case !may(store.ActRetry) || stopped:
 		s.Acts = []string{store.ActSettle}
 	default:
 		s.Acts = []string{store.ActRetry, store.ActSettle}
@@ -77,16 +106,41 @@ func (p *orderForPeople) Headline() string {
 		}
 		return "order.is.on_account"
 	}
+	if p.onlySimulated() {
+		return "order.is.simulated"
+	}
+	if p.Money.Cancelled && p.Summary.State == store.OrderDelivered {
+		return "order.is.cancelled"
+	}
 	return "order.is." + p.Summary.State
+}
+
+// onlySimulated reports whether the order would read as refunded, although no money moved at all.
+func (p *orderForPeople) onlySimulated() bool {
+	return p.readsRefunded() && !p.Money.Simulated.IsZero() && p.Money.Simulated.Equal(p.Money.GivenBack)
+}
+
+// PartlySimulated reports whether the headline's sum includes money that did not move.
+func (p *orderForPeople) PartlySimulated() bool {
+	return p.readsRefunded() && !p.Money.Simulated.IsZero() && !p.onlySimulated()
+}
+
+func (p *orderForPeople) readsRefunded() bool {
+	return p.Summary.State == store.OrderRefunded || p.Summary.State == store.OrderPartRefunded
 }
 
 // Tone is the headline's class.
 func (p *orderForPeople) Tone() string {
+	if p.onlySimulated() {
+		return "warn"
+	}
 	return map[string]string{store.OrderNeedsYou: "bad", store.OrderWaitsGateway: "warn", store.OrderWaitsWarehouse: "warn"}[p.Summary.State]
 }
 
 // CanGiveBack reports whether a part refund would be taken.
 func (p *orderForPeople) CanGiveBack() bool { return p.CreditOK && !p.Compensating && p.Back.AnyLeft() }
 
-// Some reports whether an amount is above 0.
-func (*orderForPeople) Some(amount string) bool { return store.SignOf(amount) > 0 }
+// CanCancel reports whether goods of the order have yet to leave.
+func (p *orderForPeople) CanCancel() bool {
+	return p.undelivered && !p.Compensating && !p.Money.Stopped
+}

@@ -30,7 +30,7 @@ func sumOwed(tickets []store.OpenTicket) (o owed) {
 	orders := map[string]bool{}
 	for _, t := range tickets {
 		orders[t.OrderID], o.Partial = true, o.Partial || t.Partial
-		if t.Happened || t.TakenBack || t.Stopped() {
+		if t.Happened || t.TakenBack || t.Stopped() || t.InDoubt && t.Outside {
 			continue
 		}
 		if number, code, ok := refundMoney(t.EffectType, t.Payload); ok {

@@ -1,10 +1,13 @@
 package console
 
 import (
+	"errors"
+	"fmt"
 	"net/http"
 	"slices"
 	"strconv"
 
+	"comanda/schema/book"
 	"comanda/store"
 )
 
@@ -93,11 +96,13 @@ func before(v *visit) (int64, error) {
 
 // ticketSheet is one ticket with its attempts.
 type ticketSheet struct {
-	Ticket   store.Ticket
-	Attempts []store.Attempt
-	Retired  []store.RetiredKey
-	MayFail  bool
-	Now      int64
+	Asks      []question // that park it
+	Simulated bool       // it is a refund for which no money moved
+	Ticket    store.Ticket
+	Attempts  []store.Attempt
+	Retired   []store.RetiredKey
+	MayFail   bool
+	Now       int64
 }
 
 func (c *Console) ticket(v *visit) error {
@@ -116,6 +121,9 @@ func (c *Console) ticket(v *visit) error {
 		}
 		_, objection := tx.MayAct(id, store.TicketAct{Do: store.ActFail})
 		s.MayFail = objection == nil
+		if err := s.readMoney(v, tx); err != nil {
+			return err
+		}
 		s.Attempts, err = tx.Attempts(id)
 		return err
 	})
@@ -124,4 +132,20 @@ func (c *Console) ticket(v *visit) error {
 	}
 	return v.show(http.StatusOK, "ticket", sheet{Live: true, Every: 30,
 		Title: v.lang.say("ticket.heading", "ID", strconv.FormatInt(id, 10)), Body: &s})
+}
+
+// readMoney reads what the order's statement says of the ticket.
+func (s *ticketSheet) readMoney(v *visit, tx *store.Tx) error {
+	t := s.Ticket
+	m, err := tx.Statement(t.AggregateID)
+	if errors.Is(err, store.ErrNotFound) { // a ticket needs no order
+		return nil
+	} else if err != nil {
+		return err
+	}
+	if t.Status == "dead" || t.Status == "review" {
+		s.Asks = v.questions(parking(m, t.ID, t.EffectType), fmt.Sprint("/tickets/", t.ID))
+	}
+	s.Simulated = slices.ContainsFunc(m.Returns, func(p book.Promised) bool { return p.Key == t.Key && p.Simulated })
+	return nil
 }

@@ -57,12 +57,12 @@ var knownReasons = []struct {
 }
 
 // reason says in the shop's words why a ticket is stuck: "The warehouse says that it is out of stock".
-func (l *language) reason(effectType, detail string) string {
-	return capitalized(l.say("reason."+reasonWord(detail), "Party", l.party(effectType)))
+func (l *language) reason(effectType, detail string, stopped bool) string {
+	return capitalized(l.say("reason."+reasonWord(detail, stopped), "Party", l.party(effectType)))
 }
 
-func reasonWord(detail string) string {
-	if (store.OpenTicket{Detail: detail}).Stopped() {
+func reasonWord(detail string, stopped bool) string {
+	if stopped {
 		return "stopped"
 	}
 	text := store.Fold(strings.NewReplacer("_", " ", "-", " ").Replace(detail))
@@ -70,21 +70,6 @@ func reasonWord(detail string) string {
 		if slices.ContainsFunc(r.phrases, func(p string) bool { return strings.Contains(text, p) }) {
 			return r.word
 		}
-	}
-	return "other"
-}
-
-// noticeWord tells which change at the shop a sale's notice reports.
-func noticeWord(notice string) string {
-	switch {
-	case strings.HasPrefix(notice, "the shop says"):
-		return "cancelled"
-	case strings.HasPrefix(notice, "it was paid"):
-		return "paid"
-	case strings.HasPrefix(notice, "its payment is"):
-		return "same_paid"
-	case strings.Contains(notice, " at the shop after"):
-		return "amount"
 	}
 	return "other"
 }

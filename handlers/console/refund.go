@@ -8,11 +8,13 @@ import (
 	"net/http"
 	"net/url"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"comanda/handlers/acts"
+	"comanda/schema/book"
 	"comanda/store"
 )
 
@@ -25,9 +27,11 @@ type refundSheet struct {
 	Customer   string
 	Back       store.GivenBack
 	CanRestock bool
-	Simulated  bool
-	Fields     url.Values       // as typed: order, id, amount, restock, and q0, q1… by article
+	To         acts.Connected
+	Fields     url.Values       // as typed: order, id, amount, restock, way, reference, and q0, q1… by article
 	Plan       *acts.PartReport // of a confirmation
+	Will       string
+	Details    []string
 	Waits      []string
 	Wrong      string
 }
@@ -36,7 +40,12 @@ type refundSheet struct {
 func (s *refundSheet) ChangePath() string { return "/refund?" + s.Fields.Encode() }
 
 func (v *visit) readRefund(sent url.Values) (*refundSheet, error) {
-	s := &refundSheet{Fields: url.Values{"id": {newRefundID()}}}
+	s := &refundSheet{Fields: keepFields(sent, refundField)}
+	s.Fields.Set("id", cmp.Or(sent.Get("id"), newRefundID()))
+	if s.Fields.Get("way") == byComanda {
+		s.Fields.Del("way")
+		s.Fields.Del("reference")
+	}
 	err := v.view(func(tx *store.Tx) (err error) {
 		var found bool
 		if s.Order, found, err = tx.Order(sent.Get("order")); err != nil || !found {
@@ -51,19 +60,16 @@ func (v *visit) readRefund(sent url.Values) (*refundSheet, error) {
 		if s.CanRestock, err = tx.CanRestock(); err != nil {
 			return err
 		}
-		gateway, err := tx.Target(store.LedgerRefund)
-		s.Simulated = !gateway.Real()
+		s.To, err = acts.ReadConnected(tx)
 		return err
 	})
-	for name := range sent {
-		if value := sent.Get(name); value != "" && refundField.MatchString(name) {
-			s.Fields.Set(name, value)
-		}
-	}
 	return s, err
 }
 
-var refundField = regexp.MustCompile(`^(order|id|amount|restock|q[0-9]+)$`)
+// byComanda is the form's way for a refund that no person pays.
+const byComanda = "comanda"
+
+var refundField = regexp.MustCompile(`^(order|id|amount|restock|way|reference|q[0-9]+)$`)
 
 func newRefundID() string { return rand.Text()[:10] }
 
@@ -76,13 +82,54 @@ func (s *refundSheet) takeAll(l *language) {
 }
 
 func (s *refundSheet) part(amount string) store.NewPart {
-	n := store.NewPart{OrderID: s.Order.OrderID, ID: s.Fields.Get("id"), Amount: amount, Restock: s.Fields.Has("restock"), Wait: undoRefundFor}
+	n := store.NewPart{OrderID: s.Order.OrderID, ID: s.Fields.Get("id"), Amount: amount, Restock: s.Fields.Has("restock"), Wait: undoRefundFor,
+		Way: book.Way(s.Fields.Get("way")), Reference: strings.TrimSpace(s.Fields.Get("reference"))}
 	for i, a := range s.Back.Articles {
-		if typed := strings.TrimSpace(s.Fields.Get("q" + strconv.Itoa(i))); strings.Trim(typed, "0.") != "" {
-			n.Lines = append(n.Lines, store.PartLine{SKU: a.SKU, Quantity: json.Number(typed)})
-		}
+		n.Lines = appendTyped(n.Lines, s.Fields, i, a.SKU)
 	}
 	return n
+}
+
+// appendTyped adds the order's article number i to lines, if the form has a quantity for it.
+func appendTyped(lines []store.PartLine, form url.Values, i int, sku string) []store.PartLine {
+	if typed := strings.TrimSpace(form.Get("q" + strconv.Itoa(i))); strings.Trim(typed, "0.") != "" {
+		return append(lines, store.PartLine{SKU: sku, Quantity: json.Number(typed)})
+	}
+	return lines
+}
+
+// describe words a part that is yet to be confirmed.
+func (s *refundSheet) describe(l *language, plan acts.PartReport) {
+	p, word := plan.Part, "refund.will"
+	switch {
+	case !plan.PaidOut.IsZero():
+		word = "refund.will_pay_out"
+	case p.ToAccount == p.Amount && !s.Back.Drawn:
+		word = "refund.no_account"
+	case p.ToAccount == p.Amount:
+		word = "refund.will_account"
+	case p.OnAccount():
+		word = "refund.will_split"
+	case plan.Way != "":
+		word = "refund.will_by_hand"
+	case !s.To.Gateway:
+		word = "refund.will_simulate"
+	}
+	s.Plan, s.Waits, s.Details = &plan, l.waitTexts(plan.Waits), l.details(plan.Way, s.Fields.Get("reference"))
+	s.Will = l.say(word, "Sum", l.amount(p.Amount, s.Back.Currency), "Debt", l.amount(p.ToAccount, s.Back.Currency),
+		"Out", l.amount(plan.PaidOut.String(), s.Back.Currency))
+	for _, line := range p.Lines {
+		s.Details = append(s.Details, string(line.Quantity)+" × "+visible(line.SKU))
+	}
+	switch {
+	case len(p.Lines) == 0:
+	case !slices.ContainsFunc(p.Lines, func(l store.PartLine) bool { return l.PutBack != "" }):
+		s.Details = append(s.Details, l.say("stock.kept"))
+	case s.To.Warehouse:
+		s.Details = append(s.Details, l.say("refund.to_restock"))
+	default:
+		s.Details = append(s.Details, l.say("refund.restock_by_hand"))
+	}
 }
 
 // refundForm shows the form and, once that is sent, the confirmation. Both are GET and carry the refund's id, so Back
@@ -103,7 +150,7 @@ func (c *Console) refundForm(v *visit) error {
 		if err != nil {
 			return v.refuseRefund(s, err)
 		}
-		s.Plan, s.Waits = &plan, v.lang.waitTexts(plan.Waits)
+		s.describe(v.lang, plan)
 	}
 	return v.show(http.StatusOK, "refund", sheet{Body: s})
 }
@@ -125,14 +172,19 @@ func (c *Console) giveBack(v *visit) error {
 		return v.refuseRefund(s, err)
 	}
 	word := "refund.done"
-	if r.Repeat {
+	switch offDebt := r.Part.ToAccount == r.Part.Amount && r.PaidOut.IsZero(); {
+	case r.Repeat:
 		return v.done(orderPath(n.OrderID), v.lang.say("refund.repeat"))
-	} else if r.Doubtful() {
+	case r.Doubtful():
 		word = "refund.in_doubt"
-	} else if r.Part.OnAccount() && !r.GivenBack.Drawn {
+	case offDebt && !r.GivenBack.Drawn:
 		word = "refund.no_account"
-	} else if r.Part.OnAccount() {
+	case offDebt:
 		word = "refund.done_account"
+	case n.Way != "":
+		return v.done(orderPath(n.OrderID), v.lang.say("refund.done_by_hand", "Sum", v.lang.amount(r.Part.Amount, s.Back.Currency)))
+	case !s.To.Gateway:
+		word = "refund.done_simulated"
 	}
 	text := v.lang.say(word, "Sum", v.lang.amount(r.Part.Amount, s.Back.Currency), "Seconds", int(undoRefundFor.Seconds()))
 	return v.done(orderPath(n.OrderID), text, undo{"/refund/undo", url.Values{"order": {n.OrderID}, "id": {n.ID}}})

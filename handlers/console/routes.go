@@ -71,6 +71,8 @@ func (c *Console) actRoutes() []access.Route {
 		c.post("/attention/settle", c.settleItems),
 		c.post("/attention/undo", c.reopenItems),
 		c.route(http.MethodGet, "/refund", access.Operate, c.refundForm),
+		c.route(http.MethodGet, "/money", access.Operate, c.moneyForm),
+		c.post("/money", c.actOnMoney),
 		c.post("/refund", c.giveBack),
 		c.post("/refund/paid", c.notePaid),
 		c.post("/refund/undo", c.undoRefund),

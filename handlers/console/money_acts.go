@@ -1,0 +1,239 @@
+package console
+
+import (
+	"cmp"
+	"errors"
+	"net/http"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+
+	"comanda/handlers/acts"
+	"comanda/schema/book"
+	"comanda/schema/money"
+	"comanda/store"
+)
+
+// moneySheet is an act on an order's money: its form if it needs one, and then its confirmation.
+type moneySheet struct {
+	book.Statement
+	Do       book.Act
+	Fields   url.Values // as typed
+	Asked    *question  // that the act answers, or nil
+	Title    string
+	Partners []book.Refund
+	Plan     *acts.MoneyReport // of a confirmation
+	Will     string
+	Details  []string // the way, the reference and the articles, as they were understood
+	Warnings []string
+	Wrong    string
+	Back     string
+
+	topic    book.Topic
+	restocks bool // a real warehouse takes stock back
+	goods    bool // the question holds goods, and no refund
+	to       acts.Connected
+}
+
+// moneyPath is the address of an act's page. pairs are further names and values.
+func moneyPath(orderID string, do book.Act, pairs ...any) string {
+	return "/money?" + string(queryWith(append([]any{"order", orderID, "do", do}, pairs...)...))
+}
+
+var moneyField = regexp.MustCompile(`^(order|do|id|question|return|refund|with|amount|way|reference|back|q[0-9]+)$`)
+
+// HasForm reports whether the act needs more than a confirmation.
+func (s *moneySheet) HasForm() bool {
+	return slices.Contains([]book.Act{book.ActPaid, book.ActNote, book.ActJoin}, s.Do) || s.Do == book.ActCancel && s.topic == ""
+}
+
+// ChangePath leads from the confirmation back to the filled form.
+func (s *moneySheet) ChangePath() string { return "/money?" + s.Fields.Encode() }
+
+// Fixed are the fields that the form does not ask for.
+func (s *moneySheet) Fixed() url.Values {
+	fixed := url.Values{}
+	for _, name := range []string{"order", "do", "id", "question", "return", "refund", "back"} {
+		if s.Fields.Has(name) {
+			fixed[name] = s.Fields[name]
+		}
+	}
+	return fixed
+}
+
+func (v *visit) readMoneyAct(sent url.Values) (*moneySheet, error) {
+	s := &moneySheet{Do: book.Act(sent.Get("do")), Fields: keepFields(sent, moneyField), Back: ownPath(sent.Get("back"))}
+	if !slices.Contains(acts.MoneyActs(), s.Do) {
+		return nil, refusal{http.StatusBadRequest, "error.form", ""}
+	}
+	err := v.view(func(tx *store.Tx) (err error) {
+		if s.Statement, err = tx.Statement(sent.Get("order")); err != nil {
+			return err
+		}
+		if s.to, err = acts.ReadConnected(tx); err == nil && s.to.Warehouse {
+			s.restocks, err = tx.CanRestock()
+		}
+		return err
+	})
+	if s.Back == "/" {
+		s.Back = orderPath(s.OrderID)
+	}
+	s.Title = v.lang.say("money.offer." + s.word())
+	if i := slices.IndexFunc(s.Questions, func(q book.Question) bool { return q.ID == sent.Get("question") }); i >= 0 {
+		s.Asked, s.topic = new(v.lang.question(s.Statement, s.Questions[i])), s.Questions[i].Topic
+		s.goods = s.topic == book.AskHeld && s.Questions[i].Return == ""
+		s.Title = v.lang.answer(s.topic, s.Do)
+	}
+	if s.Do == book.ActJoin {
+		s.Partners = partners(s.Statement, rowID(sent.Get("refund")), shownEntries)
+	}
+	return s, err
+}
+
+// keepFields returns the fields of a form that have a known name and a value.
+func keepFields(sent url.Values, known *regexp.Regexp) url.Values {
+	kept := url.Values{}
+	for name := range sent {
+		if value := sent.Get(name); value != "" && known.MatchString(name) {
+			kept.Set(name, value)
+		}
+	}
+	return kept
+}
+
+func (s *moneySheet) act(amount string) acts.MoneyAct {
+	get := s.Fields.Get
+	a := store.MoneyAct{OrderID: s.OrderID, ID: get("id"), Do: s.Do, Question: get("question"), Return: get("return"), Refund: rowID(get("refund")),
+		With: rowID(get("with")), Amount: amount, Way: book.Way(get("way")), Reference: strings.TrimSpace(get("reference"))}
+	for i, article := range s.Articles {
+		a.Lines = appendTyped(a.Lines, s.Fields, i, article.SKU)
+	}
+	return acts.MoneyAct{MoneyAct: a}
+}
+
+// moneyForm is GET /money. The act's id stands in the address from the first step on, so that Back, a reload and a second
+// tap meet the same act.
+func (c *Console) moneyForm(v *visit) error {
+	s, err := v.readMoneyAct(v.QueryParams())
+	switch {
+	case err != nil:
+		return err
+	case !s.Fields.Has("id"):
+		s.Fields.Set("id", newRefundID())
+		return v.back(s.ChangePath())
+	case !s.HasForm() || v.QueryParam("step") != "":
+		if err := s.preview(v); err != nil {
+			return v.refuseMoneyAct(s, err)
+		}
+	}
+	return v.show(http.StatusOK, "money", sheet{Title: s.Title, Body: s})
+}
+
+func (s *moneySheet) preview(v *visit) error {
+	l, a := v.lang, s.act("")
+	if typed := s.Fields.Get("amount"); typed != "" {
+		amount, err := l.typedMoney(typed, s.Currency)
+		if err != nil {
+			return &store.PartRefusal{Code: "amount"}
+		}
+		a.Amount = amount.String()
+	}
+	plan, err := a.Carry(v.Request().Context(), v.console.opt.DB, true)
+	if err != nil {
+		return err
+	}
+	s.Plan, s.Will, s.Warnings = &plan, s.outcome(l, "money.will.", plan), l.waitTexts(plan.Waits)
+	s.Details = l.details(a.Way, a.Reference)
+	for _, line := range a.Lines {
+		s.Details = append(s.Details, string(line.Quantity)+" × "+visible(line.SKU))
+	}
+	if s.Do == book.ActCancel && s.restocks {
+		s.Warnings = append(s.Warnings, l.say("money.cancel_restocks"))
+	} else if s.Do == book.ActCancel {
+		s.Warnings = append(s.Warnings, l.say("money.cancel_by_hand"))
+	}
+	if acts.Sends(s.Do) && !s.to.Gateway && !s.goods && !s.Paid.IsZero() {
+		s.Warnings = append(s.Warnings, l.say("refund.simulated"))
+	}
+	if s.Do == book.ActNote && slices.ContainsFunc(s.Refunds, func(r book.Refund) bool { return r.Counts && r.Amount.Equal(plan.Amount) }) {
+		s.Warnings = append(s.Warnings, l.say("money.same_sum"))
+	}
+	return nil
+}
+
+// details repeats the way and the reference of a payment by hand.
+func (l *language) details(way book.Way, reference string) (all []string) {
+	if way != "" {
+		all = append(all, l.say("money.by."+string(way)))
+	}
+	if reference != "" {
+		all = append(all, visible(reference))
+	}
+	return all
+}
+
+// outcome says what the act will bring about, or has.
+func (s *moneySheet) outcome(l *language, tense string, r acts.MoneyReport) string {
+	return l.say(tense+s.word(), "Sum", l.amount(r.Amount.String(), s.Currency))
+}
+
+// word ends the ids of the act's messages.
+func (s *moneySheet) word() string {
+	switch {
+	case s.goods:
+		return "goods_" + string(s.Do)
+	case s.Do == book.ActPart && s.Fields.Has("return"):
+		return "unpay"
+	}
+	return string(s.Do)
+}
+
+// actOnMoney is POST /money. It acts on the sum that the confirmation showed, or not at all.
+func (c *Console) actOnMoney(v *visit) error {
+	form, err := v.form()
+	if err != nil {
+		return err
+	}
+	shown, err := money.Parse(form.Get("confirmed"))
+	if err != nil {
+		return refusal{http.StatusBadRequest, "error.form", ""}
+	}
+	s, err := v.readMoneyAct(form)
+	if err != nil {
+		return err
+	}
+	a := s.act("")
+	if s.Fields.Has("amount") {
+		a.Amount = shown.String()
+	}
+	a.Shown, a.Who, a.Reason = &shown, v.who(), strings.TrimSpace(form.Get("reason"))
+	r, err := a.Carry(v.Request().Context(), c.opt.DB, false)
+	switch {
+	case err != nil:
+		return v.refuseMoneyAct(s, err)
+	case r.Repeat:
+		return v.done(s.Back, v.lang.say("money.repeat"))
+	}
+	return v.tell(s.Back, &flash{Text: s.outcome(v.lang, "money.done.", r), Notes: v.lang.waitTexts(r.Waits)})
+}
+
+// refuseMoneyAct shows the reason, above the form as it was typed.
+func (v *visit) refuseMoneyAct(s *moneySheet, err error) error {
+	r := acts.PartRefusal(err)
+	switch {
+	case errors.As(err, new(acts.Problem)):
+		return refusal{http.StatusBadRequest, "error.form", err.Error()}
+	case r == nil:
+		return err
+	case r.Code == "id_taken":
+		s.Fields.Set("id", newRefundID())
+	}
+	pairs := []any{"SKU", visible(r.SKU), "Left", r.Left, "Sum", v.lang.amount(cmp.Or(r.Left, s.Left.String()), s.Currency)}
+	word := "money.wrong." + r.Code
+	if r.Code == "amount" && s.Do == book.ActCancel {
+		word = "money.wrong.cancel_amount"
+	}
+	s.Wrong = v.lang.sayOr(word, v.lang.sayOr("refund.wrong."+r.Code, r.Why, pairs...), pairs...)
+	return v.show(http.StatusUnprocessableEntity, "money", sheet{Title: s.Title, Body: s, Path: s.ChangePath()})
+}

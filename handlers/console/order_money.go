@@ -1,0 +1,173 @@
+package console
+
+import (
+	"slices"
+	"strings"
+
+	"comanda/handlers/acts"
+	"comanda/schema/book"
+	"comanda/store"
+)
+
+// shownEntries is how many lines of a statement are shown at first: the newest.
+const shownEntries = 50
+
+// orderMoney is an order's statement on its page.
+type orderMoney struct {
+	book.Statement
+	Asks    []question
+	Figures []acts.Figure // none for a plain order
+	Entries []entry
+	Earlier int    // entries that are not shown
+	AllPath string // the page that shows them
+}
+
+// entry is a line of a statement in the shop's words.
+type entry struct {
+	acts.Entry
+	Label, Tone string
+	Notes       []string
+	Reference   string
+	Offers      []offer
+	Undo        string // the id of a part that can be undone, or ""
+}
+
+// tones are the classes of the entries' chips.
+var tones = map[string]string{"done": "done", "off_debt": "done", "pending": "processing", "stuck": "review", "owed": "review", "failed": "dead",
+	"simulated": "level-warning", "dispute_pending": "level-warning", "dispute_done": "dead", "dispute_failed": "discarded",
+	"struck": "discarded", "replaced": "discarded", "undone": "discarded", "given_up": "discarded"}
+
+func (v *visit) readMoney(tx *store.Tx, story store.Story, people *orderForPeople) (*orderMoney, error) {
+	m := &orderMoney{Statement: *story.Money}
+	m.Asks = v.questions(m.Statement, orderPath(m.OrderID))
+	entries := acts.Entries(m.Statement)
+	if m.plain(entries) {
+		return m, nil
+	}
+	m.Figures = acts.Figures(m.Statement)
+	if len(entries) > shownEntries && !v.QueryParams().Has("all") {
+		m.Earlier, m.AllPath = len(entries)-shownEntries, "/orders?"+string(queryWith("id", m.OrderID, "all", "1"))
+	}
+	to, err := acts.ReadConnected(tx)
+	if err != nil {
+		return nil, err
+	}
+	for _, e := range entries[m.Earlier:] {
+		one := v.lang.entry(e, story, to)
+		if v.mayOperate() {
+			one.Offers = v.lang.offers(m.Statement, e, to)
+		}
+		if one.Undo, err = people.undoable(tx, e); err != nil {
+			return nil, err
+		}
+		m.Entries = append(m.Entries, one)
+	}
+	return m, nil
+}
+
+// plain reports whether the headline says all: nothing went back, or the gateway has refunded the whole order at once.
+func (m *orderMoney) plain(entries []acts.Entry) bool {
+	if len(m.Questions) > 0 || !m.Deposit.IsZero() || !m.Beyond.IsZero() || !m.InDoubt.IsZero() || len(entries) > 1 {
+		return false
+	}
+	return !slices.ContainsFunc(entries, func(e acts.Entry) bool {
+		r := e.Refund
+		return r == nil || r.Origin != book.Ours || r.Way != book.ByGateway || r.State != book.Done || len(r.Joined) > 0 ||
+			e.Return == nil || e.Return.Cause == book.ForPart || !r.Amount.Equal(m.Amount)
+	})
+}
+
+func (l *language) entry(e acts.Entry, story store.Story, to acts.Connected) entry {
+	one := entry{Entry: e, Label: l.say("entry." + e.State), Tone: tones[e.State]}
+	if r := e.Refund; r != nil {
+		one.Reference, one.Notes = r.Reference, l.refundNotes(*r, *story.Money)
+	} else if e.State == "waiting" && !to.Gateway {
+		one.Notes = []string{l.say("money.will_simulate")}
+	}
+	if e.State == "simulated" && !to.Gateway {
+		one.Notes = append(one.Notes, l.say("money.no_gateway"))
+	}
+	if e.First {
+		one.Notes = append(one.Notes, l.articles(e.Return.Lines)...)
+		if stock := acts.StockOf(story, e.Return.Return, to); stock != "" {
+			one.Notes = append(one.Notes, l.say("stock."+string(stock)))
+		}
+	}
+	return one
+}
+
+func (l *language) refundNotes(r book.Refund, s book.Statement) (notes []string) {
+	switch {
+	case r.Kind == book.Chargeback, r.Way == book.Simulated, r.Origin == book.ShopsWord: // its label says it
+	case r.Way == book.ByGateway && r.Origin == book.Elsewhere:
+		notes = append(notes, l.say("money.at_dashboard"))
+	case r.Way == "":
+		notes = append(notes, l.say("money.way_unsaid"))
+	default:
+		notes = append(notes, l.say("way."+string(r.Way)))
+	}
+	if r.OrderID != "" && r.OrderID != s.OrderID {
+		notes = append(notes, l.say("money.other_order", "ID", visible(r.OrderID)))
+	}
+	if r.Flaw != "" {
+		notes = append(notes, l.say("money.flawed"))
+	}
+	if inPlace(r) {
+		notes = append(notes, l.say("money.in_place"))
+	}
+	if len(r.Joined) > 0 {
+		notes = append(notes, l.say("money.joined"))
+	}
+	return notes
+}
+
+// inPlace reports whether a refund pays a return because a person said yes to that.
+func inPlace(r book.Refund) bool {
+	return r.Counts && len(r.Pays) > 0 && !slices.ContainsFunc(r.Movements, func(m book.Movement) bool { return m.Pays != "" || m.Teller == book.Comanda })
+}
+
+// articles is one note for all lines, or none.
+func (l *language) articles(lines []book.Line) []string {
+	parts := make([]string, len(lines))
+	for i, line := range lines {
+		parts[i] = line.Quantity.Short().String() + " × " + visible(line.SKU)
+	}
+	return slices.DeleteFunc([]string{strings.Join(parts, ", ")}, func(s string) bool { return s == "" })
+}
+
+// offers are the buttons of an entry.
+func (l *language) offers(s book.Statement, e acts.Entry, to acts.Connected) (all []offer) {
+	add := func(do book.Act, pairs ...any) {
+		all = append(all, offer{l.say("money.offer." + string(do)), moneyPath(s.OrderID, do, pairs...)})
+	}
+	for _, do := range e.Acts {
+		switch {
+		case do == book.ActReal && !to.Gateway, do == book.ActJoin && len(partners(s, e.Refund.ID, 1)) == 0:
+		case do == book.ActStrike, do == book.ActJoin:
+			add(do, "refund", e.Refund.ID)
+		default:
+			add(do, "return", e.Return.Key)
+		}
+	}
+	if e.Refund != nil {
+		if inPlace(*e.Refund) {
+			all = append(all, offer{l.say("money.offer.unpay"), moneyPath(s.OrderID, book.ActPart, "refund", e.Refund.ID, "return", e.Refund.Pays[0])})
+		}
+		for _, record := range e.Refund.Joined {
+			add(book.ActPart, "refund", record)
+		}
+	}
+	return all
+}
+
+// partners lists the newest refunds that a record could be the same money as.
+func partners(s book.Statement, record int64, limit int) (all []book.Refund) {
+	for _, r := range slices.Backward(s.Refunds) {
+		if r.ID != record && r.Counts && r.Kind == book.Refunded && r.Way != book.Simulated {
+			if all = append(all, r); len(all) == limit {
+				break
+			}
+		}
+	}
+	return all
+}
