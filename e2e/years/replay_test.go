@@ -9,6 +9,7 @@ import (
 	"comanda/handlers/source"
 	"comanda/handlers/triage"
 	"comanda/store"
+	"comanda/store/storetest"
 )
 
 func TestReplayFindsEveryOtherDecision(t *testing.T) {
@@ -49,4 +50,25 @@ func TestReplayFindsEveryOtherDecision(t *testing.T) {
 	s.limit("poor", "21.50")
 	finds(same, shop, "refund: it was refunded; today its goods would be reserved: 21.50 USD is within poor's limit of 21.50")
 	finds(replay.Today{Rules: rules, RemoteCredit: true}, shop)
+}
+
+// An order keeps its whole amount when a part of it had gone back before the decision. Older releases stored the rest.
+func TestReplayOfAnOrderThatWasPartlyGivenBack(t *testing.T) {
+	s, shop := newOldShop(t), shoptest.Config()
+	s.deliver(shop, `{"id":"1","given_back":"2.00"}`)
+	_, err := triage.Choice{Orders: []string{"shop/1"}, Do: "refund", Who: "test"}.Carry(t.Context(), s.db)
+	s.must(err)
+	for _, stored := range []string{"5.00", "3.00"} {
+		storetest.Exec(t, s.db.Path(), `UPDATE orders SET amount = '`+stored+`'`)
+		today, heard := replay.Today{Sources: []source.Config{shop}}, 0
+		s.must(today.Since(t.Context(), s.db, 0, func(r replay.Result) error {
+			if heard++; len(r.Differences) > 0 {
+				t.Errorf("stored as %s: %q", stored, r.Differences)
+			}
+			return nil
+		}))
+		if heard != 1 {
+			t.Errorf("%d orders were replayed", heard)
+		}
+	}
 }

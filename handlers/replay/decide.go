@@ -21,6 +21,7 @@ type hearing struct {
 	event  store.Event   // the one that decided
 	source source.Config // zero for a sender without a [[source]]
 	notes  []string
+	netted bool // an older release stored its amount less what had gone back before the decision
 }
 
 func undecided(decision, why string) Outcome {
@@ -61,6 +62,9 @@ func (h *hearing) decide(ctx context.Context) (Outcome, error) {
 			}
 		}
 	}
+	if !h.netted {
+		o.Amount, o.Deposit = sale.Order.Amount, sale.Order.Deposit
+	}
 	return outcomeOf(*triage.Row(o, d, "", h.Classes), why, ruled), nil
 }
 
@@ -78,7 +82,7 @@ func (h *hearing) read(ctx context.Context) (sale *mapping.Sale, whyNot string, 
 		return stored, "", nil
 	case h.story.Sale != nil:
 		if then, err := mapping.Read(h.event.Body); err == nil {
-			stored = then
+			stored, h.netted = then, then.Order.Amount.Above(stored.Order.Amount)
 		}
 		return h.mapAgain(ctx, stored)
 	}
