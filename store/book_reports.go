@@ -150,7 +150,8 @@ func sameReport(known, m book.Movement) bool {
 	a, unread := money.Parse(known.Amount)
 	b, err := money.Parse(m.Amount)
 	named := m.Kind == book.Sum && known.OwnID == m.OwnID || m.Key+m.GatewayID+m.OwnID != ""
-	return named && known.Kind == m.Kind && known.Teller == m.Teller && (known.State == m.State || m.State == book.Reported) &&
+	placed := known.OrderID != "" || m.OrderID == "" // else the new one says whose it is
+	return named && placed && known.Kind == m.Kind && known.Teller == m.Teller && (known.State == m.State || m.State == book.Reported) &&
 		same(known.Key, m.Key) && same(known.GatewayID, m.GatewayID) && same(known.OwnID, m.OwnID) && same(known.Currency, m.Currency) &&
 		(err != nil || unread == nil && a.Equal(b)) && (len(m.Lines) == 0 || len(known.Lines) > 0)
 }
