@@ -393,6 +393,7 @@ func (a *appliance) options(serving context.Context, c cli.ServeConfig, k keys.S
 		Metrics: a.metrics.Handler(), Observe: func(s handlers.Seen) { a.metrics.Request(s.Route, s.Method, s.Status, s.Accept, s.Took) },
 		Watch: c.WarnOfExposure(a.watchdog.Details), RunRelay: a.runOnce(serving), Hosts: c.Hosts, RequireLogin: c.RequireLogin, Console: shown,
 		Senders: k.Senders, Sources: k.Sources, SignatureWindow: c.Webhooks.Window, SenderRate: c.Webhooks.Rate, SenderConcurrency: c.Webhooks.Concurrency, AllowOrigins: c.Webhooks.AllowOrigins,
+		RefundsBy: c.Remote.RefundsBy(), RefundUnsigned: c.Webhooks.RefundUnsigned,
 		Zone: c.Zone, CheckPayload: a.effects.Check, ClockDoubt: store.NewClockDoubt(a.db, cli.Built()).Reason,
 	}
 	if k.Pair != nil {

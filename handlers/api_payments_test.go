@@ -41,8 +41,39 @@ func TestPaymentNamesItsOrder(t *testing.T) {
 	r.pay("CUS-7", paymentFor("R-1", "400", "2")).wants(200, `"duplicate":true`)
 	r.pay("CUS-7", paymentFor("R-1", "400", "1")).wants(409, "id-reused")
 	r.owes("1600.00")
+	r.stands("1", "0.00", "1000.00")
+	r.stands("2", "400.00", "600.00")
 	r.post(body("paid", "2", "1000", oneLine)).wants(200, `"differs":[]`)
 	r.owes("1000.00")
+	r.took("1000.00")
+
+	r.undoPayment("CUS-7", "R-1").wants(200, `"order_id":""`)
+	r.stands("1", "0.00", "1000.00")
+	r.stands("2", "1000.00", "0.00")
+	r.owes("1400.00")
+	r.took("600.00")
+}
+
+// stands checks how much of an order is paid, and how much is owed.
+func (r *rig) stands(order, paid, owes string) {
+	r.t.Helper()
+	r.update(func(tx *store.Tx) error {
+		s, err := tx.Statement(order)
+		if s.Paid.String() != paid || s.Owes.String() != owes {
+			r.t.Errorf("%s has %s paid and %s owed, want %s and %s", order, s.Paid, s.Owes, paid, owes)
+		}
+		return err
+	})
+}
+
+func TestAnOrderThatIsPaidTakesNoPayment(t *testing.T) {
+	r := newAccount(t)
+	r.post(unpaidOrder("1", "CUS-7", "1000")).wants(200)
+	r.pay("CUS-7", paymentFor("R-1", "400", "")).wants(200)
+	r.post(body("paid", "1", "1000", oneLine)).wants(200, `"differs":[]`)
+	r.pay("CUS-7", paymentFor("R-2", "1", "1")).wants(409, "nothing is open")
+	r.owes("0.00")
+	r.took("1000.00")
 }
 
 func TestPaymentForAnOrderThatDoesNotOweIt(t *testing.T) {
@@ -73,6 +104,7 @@ func TestPaymentIsTakenBackOnce(t *testing.T) {
 		r.pay("CUS-7", paymentFor("R-1", "400", order)).wants(200)
 		r.pay("CUS-7", paymentFor("R-2", "50", order)).wants(200)
 		r.took("450.00")
+		r.stands("1", "450.00", "550.00")
 		r.undoPayment("CUS-8", "R-1").wants(404, "no such payment")
 		r.undoPayment("CUS-7", "R-3").wants(404, "no such payment")
 		r.undoPayment("CUS-7", "R-1").wants(200, `"takes_back":"R-1"`, `"duplicate":false`)
@@ -80,6 +112,7 @@ func TestPaymentIsTakenBackOnce(t *testing.T) {
 		r.pay("CUS-7", paymentFor("R-1", "400", order)).wants(200, `"duplicate":true`)
 		r.owes("950.00")
 		r.took("50.00")
+		r.stands("1", "50.00", "950.00")
 		r.get("/api/customers/CUS-7/history").wants(200, `"amount":"-400.00"`, `"amount":"400.00"`)
 	}
 }

@@ -60,6 +60,10 @@ type Options struct {
 	AllowOrigins []string
 	// Sources are shops' own systems, whose deliveries are kept first and decided by Inbox.
 	Sources []*inbox.Source
+	// RefundsBy is triage.Doors.RefundsBy.
+	RefundsBy func(ref, gateway string) bool
+	// RefundUnsigned lets an unsigned order from outside cause a real refund beside a source, see holdOf.
+	RefundUnsigned bool
 	// SignatureWindow is how old a signature may be, and how far ahead; 0 leaves its time out.
 	SignatureWindow time.Duration
 	// SenderRate is how many requests a second each sender may make; 0 is without limit. SenderConcurrency is how
@@ -156,7 +160,7 @@ func New(opt Options) *Server {
 	opt = opt.withDefaults()
 	s := &Server{
 		opt:        opt,
-		director:   triage.Director{DB: opt.DB, Credit: opt.Credit, Rules: opt.Rules, Crash: opt.Crash},
+		director:   triage.Director{DB: opt.DB, Credit: opt.Credit, Rules: opt.Rules, Crash: opt.Crash, Doors: doorsOf(opt)},
 		refused:    newKeeper(opt.DB, opt.Log, opt.Now),
 		copies:     &copies{db: opt.DB, log: opt.Log},
 		gate:       access.New(access.Options{DB: opt.DB, Log: opt.Log, RequireLogin: opt.RequireLogin, AllowOrigins: opt.AllowOrigins}),

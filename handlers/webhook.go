@@ -50,6 +50,7 @@ func (s *Server) takeOrder(c echo.Context, g *intake) error {
 	}
 	var a triage.Answer
 	if err == nil {
+		from.Hold = s.holdOf(c, g)
 		a, err = s.triageInTurn(r.Context(), from, body)
 	}
 	if err != nil {

@@ -7,6 +7,8 @@ import (
 	"math"
 	"strings"
 
+	"comanda/schema/book"
+
 	"comanda/schema/money"
 )
 
@@ -180,6 +182,9 @@ func (tx *Tx) NoteEntry(id string, e Entry) (_ Entry, added bool, err error) {
 	}
 	if e.Kind == EntryPayment {
 		if err := tx.countPayment(Negated(e.Amount), e.Currency); err != nil {
+			return e, false, err
+		}
+		if err := tx.bookPayment(e, book.Done); err != nil {
 			return e, false, err
 		}
 	}

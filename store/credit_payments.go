@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"comanda/schema/book"
 	"comanda/schema/money"
 )
 
@@ -27,6 +28,10 @@ func (tx *Tx) CheckOwed(customerID, orderID, amount, currency string) error {
 	if err != nil {
 		return err
 	}
+	o, _, err := tx.Order(orderID)
+	if err != nil {
+		return err
+	}
 	open, openErr := money.Parse(share)
 	paid, paidErr := money.Parse(amount)
 	var why string
@@ -37,7 +42,7 @@ func (tx *Tx) CheckOwed(customerID, orderID, amount, currency string) error {
 		why = fmt.Sprintf("it is not on the account of %q", customerID)
 	case entries[0].Currency != currency:
 		why = "it is owed in " + entries[0].Currency
-	case open.Sign() <= 0:
+	case open.Sign() <= 0 || !o.Unpaid:
 		why = "nothing is open on it"
 	case paid.Above(open):
 		why = fmt.Sprintf("only %s %s is open on it; note the rest without an order", open, currency)
@@ -45,6 +50,17 @@ func (tx *Tx) CheckOwed(customerID, orderID, amount, currency string) error {
 		return nil
 	}
 	return fmt.Errorf("%w %q: %s", ErrNotOwed, orderID, why)
+}
+
+// bookPayment puts a payment that names its order into that order's statement, or with Failed takes it out again. The
+// movement is called by the entry's number, since a person's id may hold a name and the book is kept for ever.
+func (tx *Tx) bookPayment(payment Entry, state book.Progress) error {
+	if payment.OrderID == "" {
+		return nil
+	}
+	tx.touch(payment.OrderID)
+	return tx.insertMovements(book.Movement{OrderID: payment.OrderID, Kind: book.Payment, Teller: book.Person, State: state,
+		Amount: Negated(payment.Amount), Currency: payment.Currency, OwnID: "entry " + digits(payment.Seq), At: tx.now})
 }
 
 // PaymentTakenBack returns the entry that has taken a noted payment back.
@@ -66,9 +82,19 @@ func (tx *Tx) TakeBackPayment(customerID, id, note, who string) (_ Entry, added 
 	if back, found, err := tx.PaymentTakenBack(payment); err != nil || found {
 		return back, false, err
 	}
-	e := Entry{Key: takenBack + id, Kind: EntryCharge, CustomerID: customerID, Currency: payment.Currency, OrderID: payment.OrderID,
-		Amount: Negated(payment.Amount), Note: note, Who: who, TakesBack: id}
+	e := Entry{Key: takenBack + id, Kind: EntryCharge, CustomerID: customerID, Currency: payment.Currency, Amount: Negated(payment.Amount),
+		Note: note, Who: who, TakesBack: id}
+	o, _, err := tx.Order(payment.OrderID)
+	if err != nil {
+		return e, false, err
+	}
+	if o.Unpaid { // an order that the shop has called paid since stays so, and the debt is on the account alone
+		e.OrderID = o.OrderID
+	}
 	if err := tx.addEntry(&e); err != nil {
+		return e, false, err
+	}
+	if err := tx.bookPayment(payment, book.Failed); err != nil {
 		return e, false, err
 	}
 	day := totalKey{quarterOf(payment.At), "", e.Currency, collected}
@@ -81,17 +107,32 @@ func (tx *Tx) TakeBackPayment(customerID, id, note, who string) (_ Entry, added 
 // OpenOrder is an order with the amount that is open on it.
 type OpenOrder struct{ OrderID, Amount, Currency string }
 
-// By credit_entries_customer and credit_entries_order. Amounts of one order have the same decimals.
-const sqlOpenOrders = `SELECT e.order_id, e.currency FROM credit_entries AS e
-	WHERE e.customer_id = $1 AND e.kind = 'order' AND e.entry_key LIKE 'order:%'
-	AND (SELECT sum(CAST(replace(s.amount, '.', '') AS BIGINT)) FROM credit_entries AS s WHERE s.order_id = e.order_id AND s.order_id <> '') > 0
-	ORDER BY e.seq DESC LIMIT $2`
+// By credit_entries_customer and credit_entries_order.
+const sqlOpenOrders = `SELECT e.order_id FROM credit_entries AS e CROSS JOIN orders AS o
+	WHERE e.customer_id = $1 AND e.currency = $2 AND e.entry_key LIKE 'order:%' AND o.order_id = e.order_id AND o.unpaid = 1
+	AND (SELECT sum(` + entryUnits + `) FROM credit_entries AS s WHERE s.order_id = e.order_id AND s.order_id <> '') > 0
+	ORDER BY e.seq DESC LIMIT $3`
 
-// OpenOrders lists the orders that a customer's payment may name, newest first.
-func (tx *Tx) OpenOrders(customerID string, limit int) ([]OpenOrder, error) {
-	all, err := collect(tx, sqlOpenOrders, []any{customerID, limit}, func(scan func(...any) error, o *OpenOrder) error { return scan(&o.OrderID, &o.Currency) })
-	for i := 0; i < len(all) && err == nil; i++ {
-		all[i].Amount, _, err = tx.Share(all[i].OrderID)
+// OpenOrders lists the orders on which a customer still owes something, newest first and up to a limit in each currency.
+func (tx *Tx) OpenOrders(c CustomerCredit, limit int) (all []OpenOrder, err error) {
+	for _, line := range c.Lines {
+		if SignOf(line.Balance) <= 0 {
+			continue
+		}
+		ids, err := collect(tx, sqlOpenOrders, []any{c.ID, line.Currency, limit}, scanText)
+		if err != nil {
+			return nil, err
+		}
+		for _, id := range ids {
+			share, err := tx.openShare(id)
+			if err != nil {
+				return nil, err
+			}
+			if share.open.Sign() <= 0 { // payments go to the oldest debt, so the older orders are paid too
+				break
+			}
+			all = append(all, OpenOrder{id, share.open.String(), line.Currency})
+		}
 	}
-	return all, err
+	return all, nil
 }

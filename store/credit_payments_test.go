@@ -2,6 +2,7 @@ package store
 
 import (
 	"errors"
+	"fmt"
 	"testing"
 )
 
@@ -52,5 +53,35 @@ func TestTheIDOfAForgottenPaymentForAnOrderStaysTaken(t *testing.T) {
 	}
 	if err := db.Update(t.Context(), takeBack("R-2")); !errors.Is(err, ErrNoPayment) {
 		t.Errorf("taking it back: %v", err)
+	}
+}
+
+func TestAReturnOfWhatWasPaidOffIsInTheCustomersFavour(t *testing.T) {
+	db, _ := drawnOrder(t)
+	update(t, db, notePayment("R-1", "80.00", "O"))
+	update(t, db, func(tx *Tx) error { _, err := tx.GiveBack(NewPart{OrderID: "O", ID: "a", Amount: "50"}); return err })
+	wantDebt(t, db, -30)
+	update(t, db, takeBack("R-1"))
+	wantDebt(t, db, 50)
+}
+
+func TestOpenOrdersLeaveOutWhatPaymentsCovered(t *testing.T) {
+	db, _ := drawnOrder(t)
+	for i, want := range []string{"[{O 40.00 MXN}]", "[]"} {
+		update(t, db, notePayment(digits(int64(i)), "60.00", ""))
+		update(t, db, func(tx *Tx) error {
+			_, _, err := tx.NoteEntry(digits(int64(i)), Entry{Kind: EntryCharge, CustomerID: "C-1", Amount: "500.00", Currency: "MXN"})
+			return err
+		})
+		got := view(t, db, func(tx *Tx) ([]OpenOrder, error) {
+			c, err := tx.CreditOf(Customer{ID: "C-1"})
+			if err != nil {
+				return nil, err
+			}
+			return tx.OpenOrders(c, 10)
+		})
+		if fmt.Sprint(got) != want {
+			t.Errorf("after payment %d: %v, want %s", i, got, want)
+		}
 	}
 }

@@ -102,7 +102,8 @@ func TestShareOfAnOrderTakenBack(t *testing.T) {
 
 func TestBalanceInvariantSeesAnotherClient(t *testing.T) {
 	for _, change := range []string{`UPDATE credit_balances SET balance = '99.99'`, `DELETE FROM credit_balances`, `DELETE FROM credit_entries`,
-		`UPDATE credit_entries SET amount = '1.00'`, `UPDATE orders SET unpaid = 0`} {
+		`UPDATE credit_entries SET amount = '1.00'`, `UPDATE orders SET unpaid = 0`, `UPDATE orders SET amount = '99.99'`,
+		`UPDATE orders SET decision = 'refund', credit_ok = 0`, `UPDATE credit_entries SET order_id = 'another'`} {
 		db, _ := drawnOrder(t)
 		mustExec(t, raw(t, db.Path()), change)
 		if a, err := db.Query(t.Context(), sqlNoBalanceWrong); err != nil || len(a.Rows) != 1 {

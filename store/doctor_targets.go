@@ -2,10 +2,12 @@ package store
 
 import (
 	"context"
+	"slices"
 	"time"
 )
 
-// checkTargets reports the name that targets see in this file's keys, and each hold with its end.
+// checkTargets reports the name that targets see in this file's keys, each hold with its end, and the tokens that can
+// cause real refunds.
 func (db *DB) checkTargets(ctx context.Context) []Check {
 	all := []Check{db.ask(ctx, "shop", sqlShop, func(a Answer, c *Check) {
 		c.Answer, c.Detail = firstValue(a), "write it down: after a lost file, --shop with this name gives a new one the same keys"
@@ -21,6 +23,13 @@ func (db *DB) checkTargets(ctx context.Context) []Check {
 					Answer: "until " + time.UnixMilli(t.HoldUntil).UTC().Format(time.RFC3339),
 					Detail: "it asked for this wait; `comanda targets resume " + t.Name + "` ends it"})
 			}
+		}
+		if err != nil || !slices.ContainsFunc(targets, func(t Target) bool { return t.Real() && Family(t.Name) == LedgerRefund }) {
+			return err
+		}
+		tokens, err := tx.TokensThatRefund()
+		for _, name := range tokens {
+			all = append(all, Check{Name: "token " + name, Level: LevelWarning, Answer: "its orders are refunded for real, without a person", Detail: TokenRefundsAdvice})
 		}
 		return err
 	})

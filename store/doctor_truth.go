@@ -52,9 +52,10 @@ CROSS JOIN orders o WHERE o.order_id = parts.order_id AND CAST(replace(o.amount,
   + coalesce((SELECT CAST(replace(substr(t.payload, 11, length(t.payload) - 28), '.', '') AS NUMERIC) FROM outbox t
     WHERE t.idempotency_key = ` + refundKey + ` AND t.status <> 'discarded' AND t.payload LIKE '{"amount":%,"currency":"___"}'), 0);`
 
-// Entries that do not continue the balance before them, balances that are not that of their last entry, and orders whose
-// share is below 0, above their amount, or left over after they were paid. Amounts of one currency have the same decimals,
-// so their digits are minor units.
+// Entries that do not continue the balance before them, balances that are not that of their last entry, and orders that are
+// on an account without being accepted, that drew less than 0 or more than their amount, or whose share is beyond that amount
+// either way. A paid order keeps no more of a share than the customer's returns and payments without an order can have
+// covered. Amounts of one currency have the same decimals, so their digits are minor units.
 const sqlNoBalanceWrong = `SELECT e.customer_id, e.currency FROM credit_entries AS e
 LEFT JOIN credit_balances AS b ON b.customer_id = e.customer_id AND b.currency = e.currency
 WHERE CAST(replace(e.balance, '.', '') AS BIGINT) - CAST(replace(e.amount, '.', '') AS BIGINT) <> coalesce((SELECT CAST(replace(p.balance, '.', '') AS BIGINT)
@@ -63,9 +64,15 @@ OR b.balance IS NULL AND ltrim(e.balance, '0.') <> ''
   AND NOT EXISTS (SELECT 1 FROM credit_entries AS n WHERE n.customer_id = e.customer_id AND n.currency = e.currency AND n.seq > e.seq)
 UNION ALL SELECT b.customer_id, b.currency FROM credit_balances AS b WHERE b.balance <> coalesce((SELECT e.balance
   FROM credit_entries AS e WHERE e.customer_id = b.customer_id AND e.currency = b.currency ORDER BY e.seq DESC LIMIT 1), '')
-UNION ALL SELECT max(e.customer_id), e.order_id FROM credit_entries AS e WHERE e.order_id <> '' GROUP BY e.order_id
-HAVING sum(CAST(replace(e.amount, '.', '') AS BIGINT)) NOT BETWEEN 0 AND coalesce((SELECT CAST(replace(o.amount, '.', '') AS BIGINT)
-  FROM orders AS o WHERE o.order_id = e.order_id AND o.unpaid = 1 AND o.decision = 'inventory'), 0);`
+UNION ALL SELECT s.customer_id, s.order_id FROM (SELECT max(customer_id) AS customer_id, max(currency) AS currency, order_id, sum(` + entryUnits + `) AS share,
+    sum(CASE WHEN kind IN ('order', 'return') THEN ` + entryUnits + ` ELSE 0 END) AS drawn FROM credit_entries WHERE order_id <> '' GROUP BY order_id) AS s
+  LEFT JOIN (SELECT customer_id, currency, -sum(` + entryUnits + `) AS cover FROM credit_entries
+    WHERE kind = 'return' OR kind = 'payment' AND order_id = '' GROUP BY customer_id, currency) AS c ON c.customer_id = s.customer_id AND c.currency = s.currency
+  LEFT JOIN orders AS o ON o.order_id = s.order_id AND o.decision = 'inventory'
+WHERE o.order_id IS NULL OR s.drawn NOT BETWEEN 0 AND CAST(replace(o.amount, '.', '') AS BIGINT) OR abs(s.share) > CAST(replace(o.amount, '.', '') AS BIGINT)
+  OR o.unpaid = 0 AND s.share > coalesce(c.cover, 0);`
+
+const entryUnits = `CAST(replace(amount, '.', '') AS BIGINT)`
 
 // Invariants are the queries that must never find a row, whatever happened to a file.
 func Invariants() (texts []string) {

@@ -51,6 +51,8 @@ type Visitor struct {
 	Role    string // store.RoleView, store.RoleOperate or store.RoleSend; "" on a route that asks for no key
 	Account string // whose session it is, or ""
 	Session int64  // or 0
+
+	HoldRefunds bool // its token was made so that the real refunds of its orders wait for a person
 }
 
 // MayOperate reports whether the visitor may change something.
@@ -146,7 +148,7 @@ func (g *Gate) byToken(r *http.Request, keys []string) (Visitor, error) {
 	if token.Stale {
 		g.uses.note(g.db, "token "+token.Name, func(tx *store.Tx) error { return tx.UseToken(token.Name) })
 	}
-	return Visitor{Who: "token " + token.Name + " from " + addressOf(r), Role: token.Role}, nil
+	return Visitor{Who: "token " + token.Name + " from " + addressOf(r), Role: token.Role, HoldRefunds: token.HoldRefunds}, nil
 }
 
 func (g *Gate) bySession(r *http.Request) (Visitor, bool, error) {

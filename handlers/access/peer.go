@@ -11,18 +11,18 @@ import (
 // FromHere reports whether a request comes from this machine, as far as can be told: see fromHere.
 func FromHere(r *http.Request) bool { return fromHere(r) }
 
-// fromHere reports whether a request comes from this machine and not through a proxy on it. A proxy that adds no header
-// looks the same, but the commonest one gives itself away by speaking HTTP/1.0.
-func fromHere(r *http.Request) bool {
-	if !IsLoopback(peerOf(r)) || !r.ProtoAtLeast(1, 1) {
-		return false
-	}
+// fromHere reports whether a request comes from this machine and not through a proxy on it.
+func fromHere(r *http.Request) bool { return IsLoopback(peerOf(r)) && !ByProxy(r) }
+
+// ByProxy reports whether a request shows that it came through a proxy, and so from anywhere before that. A proxy that
+// adds no header can't be told, but the commonest one gives itself away by speaking HTTP/1.0.
+func ByProxy(r *http.Request) bool {
 	for name := range r.Header {
-		if saysForwarded(name) { // it comes from a proxy here, and from anywhere before that
-			return false
+		if saysForwarded(name) {
+			return true
 		}
 	}
-	return true
+	return !r.ProtoAtLeast(1, 1)
 }
 
 // peerOf is the address that a request comes from, "" for none.

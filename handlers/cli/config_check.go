@@ -14,7 +14,7 @@ import (
 )
 
 type configCmd struct {
-	Check configCheckCmd `cmd:"" help:"Say what the settings mean, and everything that is wrong with them. No connection is made and no database opened."`
+	Check configCheckCmd `cmd:"" help:"Say what the settings mean, and everything that is wrong with them. No connection is made and no database changed."`
 }
 
 type configCheckCmd struct {
@@ -51,6 +51,7 @@ func (c *configCheckCmd) read(s *session) (m meaning, err error) {
 		m.Problems, err = problems.List, nil
 	}
 	m.tell(settings, s.program.TargetNames)
+	m.Warnings = append(m.Warnings, s.doorWarnings(settings)...)
 	return m, err
 }
 

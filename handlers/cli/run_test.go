@@ -209,7 +209,7 @@ func TestEveryFlagHasATwin(t *testing.T) {
 		} else if (f.Command == "reconcile" || f.Command == "credit import") && !strings.Contains("--db --config --json --zone", f.Name) { // they describe one file
 			want = ""
 		} else if f.Command == "prove" || f.Command == "demo" || f.Command == "drill" || f.Command == "world" || typedOnly[f.Name] ||
-			strings.HasPrefix(f.Command, "credit ") && (f.Name == "--id" || f.Name == "--note" || f.Name == "--owing") ||
+			strings.HasPrefix(f.Command, "credit ") && (f.Name == "--id" || f.Name == "--note" || f.Name == "--owing" || f.Name == "--order") || f.Name == "--hold-refunds" ||
 			(f.Command == "source retry" || f.Command == "source close") && (f.Name == "--source" || f.Name == "--state") { // over what it acts
 			want = ""
 		} else if (f.Command == "prune" || f.Command == "replay" || f.Command == "order refund" || f.Command == "centre orders" || f.Command == "move" && f.Name != "--machine") && f.Name != "--db" && f.Name != "--config" && f.Name != "--json" {

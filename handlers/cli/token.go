@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
 
 	"comanda/handlers/access"
@@ -16,6 +17,8 @@ type tokenCmd struct {
 type tokenAddCmd struct {
 	Name string `arg:"" help:"The token's name, such as prometheus."`
 	Role string `env:"-" required:"" enum:"view,operate,send" placeholder:"ROLE" help:"What the token may do: view (look), operate (act too) or send (send orders from a page of --allow-origin, and nothing else)."`
+
+	HoldRefunds bool `env:"-" help:"With --role send: the real refunds of its orders wait for a person."`
 	fileFlag
 	jsonFlag
 }
@@ -35,9 +38,12 @@ func (c *tokenAddCmd) Run(s *session) error {
 	if fault := access.CheckName(c.Name); fault != "" {
 		return Usage(fmt.Errorf("NAME %s", fault))
 	}
+	if c.HoldRefunds && c.Role != store.RoleSend {
+		return Usage(errors.New("--hold-refunds is for a token that sends orders: give --role send, or leave it out"))
+	}
 	token, secret := access.NewToken()
 	file, err := s.makeOrUpdate(c.DB, func(tx *store.Tx) error {
-		added, err := tx.AddToken(c.Name, c.Role, secret, who())
+		added, err := tx.PutToken(store.Token{Name: c.Name, Role: c.Role, HoldRefunds: c.HoldRefunds}, secret, who())
 		if err == nil && !added {
 			err = fmt.Errorf("there is a token %s already: give another name, or take that one away with `comanda token revoke %s`", c.Name, c.Name)
 		}
@@ -60,7 +66,7 @@ func (c *tokenListCmd) Run(s *session) error {
 		none: "there is no token: `comanda token add NAME --role view` makes one",
 		head: []string{"token", "role", "made at", "last used at"},
 		row: func(t store.Token) []string {
-			return []string{t.Name, t.Role, instant(t.CreatedAt), instantOr(t.UsedAt, "-")}
+			return []string{t.Name, t.Allowed(), instant(t.CreatedAt), instantOr(t.UsedAt, "-")}
 		},
 	}.print(s, c.DB, c.JSON)
 }

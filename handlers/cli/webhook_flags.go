@@ -17,6 +17,8 @@ type webhookFlags struct {
 	Window      time.Duration `default:"5m" placeholder:"DURATION" help:"How old a signature may be, and how far ahead, 1s to 24h; 0 leaves its time out."`
 	Rate        string        `default:"0" placeholder:"N/s" help:"Requests that each sender may make, N/s, N/m or N/h; 0 is without limit."`
 	Concurrency int           `default:"768" placeholder:"N" help:"Requests of each sender at the same time, 1 to 1024."`
+
+	UnsignedRefunds string `default:"wait" enum:"wait,send" placeholder:"WHAT" help:"Beside a source, the real refund of an unsigned order that came through a proxy or --webhook-addr: wait for a person, or send."`
 }
 
 // sourceFlag has no prefix: --source shop2=FILE.
@@ -33,6 +35,8 @@ type WebhookConfig struct {
 	Concurrency int
 	// AllowOrigins are the pages that may send orders from a browser, as browsers write an origin.
 	AllowOrigins []string
+	// RefundUnsigned lets an unsigned order from outside cause a real refund beside a source.
+	RefundUnsigned bool
 }
 
 // SenderConfig is one sender that signs. The one without a name is that of /webhooks/orders.
@@ -49,7 +53,7 @@ func (c WebhookConfig) Unsigned() bool {
 
 func (c *serveCmd) webhooks() (w WebhookConfig, err error) {
 	f := c.Webhook
-	w = WebhookConfig{Addr: f.Addr, Window: f.Window, Concurrency: f.Concurrency}
+	w = WebhookConfig{Addr: f.Addr, Window: f.Window, Concurrency: f.Concurrency, RefundUnsigned: f.UnsignedRefunds == "send"}
 	if f.Window != 0 && (f.Window < time.Second || f.Window > 24*time.Hour) {
 		return w, Usage(fmt.Errorf("--webhook-window must be between 1s and 24h, or 0, not %s", f.Window))
 	}

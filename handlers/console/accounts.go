@@ -153,7 +153,7 @@ func (c *Console) addToken(v *visit) error {
 	}
 	token, secret := access.NewToken()
 	err = c.opt.DB.Update(v.Request().Context(), func(tx *store.Tx) error {
-		added, err := tx.AddToken(name, role, secret, v.who())
+		added, err := tx.PutToken(store.Token{Name: name, Role: role, HoldRefunds: role == store.RoleSend && f.Has("hold")}, secret, v.who())
 		if err == nil && !added {
 			return accessFault("access.taken")
 		}

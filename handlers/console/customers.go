@@ -131,7 +131,7 @@ func (s *customerSheet) read(tx *store.Tx, id string, before int64) error {
 	if s.Orders, err = tx.ListOrders(store.OrderFilter{Customer: id, Limit: lastOrders}); err != nil {
 		return err
 	}
-	if s.Open, err = tx.OpenOrders(id, ordersToPay); err != nil {
+	if s.Open, err = tx.OpenOrders(s.CustomerCredit, ordersToPay); err != nil {
 		return err
 	}
 	s.Entries, err = tx.Entries(id, before, entriesAPage+1)

@@ -154,7 +154,7 @@ func (s *postingSheet) read(tx *store.Tx) error {
 	if _, s.Noted, err = tx.NotedEntry(s.Kind, s.ID); err != nil {
 		return err
 	}
-	if s.Open, err = tx.OpenOrders(customer.ID, ordersToPay); err != nil {
+	if s.Open, err = tx.OpenOrders(s.Of, ordersToPay); err != nil {
 		return err
 	}
 	s.Before, err = tx.Balance(customer.ID, s.Currency)

@@ -1,8 +1,10 @@
 package inbox
 
 import (
+	"cmp"
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"comanda/handlers/triage"
@@ -42,6 +44,10 @@ func (s *sale) cause(tx *store.Tx) (string, error) {
 	}
 	if s.Order.OrderID != s.result.Sale.Order.OrderID {
 		return CauseOtherPayment, nil
+	}
+	vendorOrder := cmp.Or(s.Refs["order"], strings.TrimPrefix(s.Order.OrderID, triage.IDPrefix(s.source.Name)))
+	if other, err := tx.OrderThatNames(vendorOrder); err != nil || other != "" {
+		return CauseSamePayment, err
 	}
 	refunded := !s.GivenBack.IsZero() || s.result.Report.AllBack || slices.ContainsFunc(s.result.Report.Movements, func(m book.Movement) bool { return m.Amount == "" || m.Currency != s.Order.Currency })
 	for _, payment := range slices.Compact(append([]string{s.Refs["payment"]}, s.result.Report.Payments...)) {

@@ -11,6 +11,7 @@ import (
 	"comanda/handlers/classify"
 	"comanda/handlers/order"
 	"comanda/handlers/strictjson"
+	"comanda/schema/book"
 	"comanda/store"
 )
 
@@ -41,6 +42,7 @@ type Director struct {
 	CreditWait time.Duration      // how long a credit check may take; 0 means 15 s
 	Rules      *classify.Rules    // name an order's category and priority; nil are those that are built in
 	Crash      func(point string) // nil does nothing
+	Doors      Doors
 }
 
 // CrashAt passes a crash point, where a proof may kill the process.
@@ -53,11 +55,12 @@ func (d *Director) CrashAt(point string) {
 // Arrival holds the facts of an event beside its body.
 type Arrival struct {
 	Sender         order.Sender
-	Source         string // the sender's name; "" has no path of its own
-	WebhookID      string // as signature.ID gives it
-	ClockUntrusted string // why the wall clock is not to be trusted now, or ""
-	PaidAtOnce     bool   // at this sender's shop: no credit is asked for
-	TakeUnknown    bool   // customers without a limit have credit
+	Source         string    // the sender's name; "" has no path of its own
+	WebhookID      string    // as signature.ID gives it
+	ClockUntrusted string    // why the wall clock is not to be trusted now, or ""
+	PaidAtOnce     bool      // at this sender's shop: no credit is asked for
+	TakeUnknown    bool      // customers without a limit have credit
+	Hold           book.Hold // why the real refunds of its order wait for a person, or ""
 }
 
 // IDPrefix stands before the ids of a named source, so that two sources may use the same ids.
@@ -75,6 +78,7 @@ type incoming struct {
 	digest []byte
 	from   Arrival
 	rules  *classify.Rules
+	claim  claim
 }
 
 // Triage decides the raw body of one event. When it returns an answer, the decision is on disk. Its errors are
@@ -85,7 +89,7 @@ func (d *Director) Triage(ctx context.Context, from Arrival, body []byte) (Answe
 		return Answer{}, err
 	}
 	digest := o.Digest()
-	in := incoming{order: o, body: body, digest: digest[:], from: from, rules: d.Rules}
+	in := incoming{order: o, body: body, digest: digest[:], from: from, rules: d.Rules, claim: d.Doors.claimOf(o)}
 
 	if d.Credit == nil && (d.DB.OnServer() || d.DB.Writable()) {
 		return d.decideByBook(ctx, in)
@@ -212,7 +216,7 @@ func (d *Director) commitDecision(ctx context.Context, in incoming, verdict Verd
 	err = d.DB.AcceptOrder(ctx, in.order.EventID, in.order.OrderID, func(tx *store.Tx) error {
 		answer, refusal, known = Answer{}, nil, false
 		f, err := in.lookUp(tx)
-		if !f.isEvent && (f.isDecided || in.order.Unpaid) { // either may change a balance
+		if !f.isEvent && (f.isDecided || in.order.Unpaid || in.claim.any()) { // other orders may change its balance, or take its payment
 			tx.Alone()
 		}
 		switch {
@@ -250,9 +254,17 @@ func (in incoming) record(tx *store.Tx, verdict Verdict) (Answer, error) {
 	if err != nil {
 		return Answer{}, err
 	}
+	remarks, err := in.remarks(tx)
+	if err != nil {
+		return Answer{}, err
+	}
 	d := Decide(in.order, credit.OK)
-	standing := Row(in.order, d, credit.Source, in.rules)
-	if err := credit.record(tx, store.Decision{Event: in.event(outcomeDecided, nil), Order: standing, Tickets: d.Tickets}); err != nil {
+	err = credit.record(tx, store.Decision{Event: in.event(outcomeDecided, nil), Order: Row(in.order, d, credit.Source, in.rules), Tickets: d.Tickets,
+		Payment: in.claim.payment, Remarks: remarks})
+	if err == nil && in.claim.vendorOrder != "" {
+		err = tx.NameVendorOrder(in.order.OrderID, in.claim.vendorOrder)
+	}
+	if err != nil {
 		return Answer{}, err
 	}
 	return Answer{Status: StatusAccepted, EventID: in.order.EventID, OrderID: in.order.OrderID, CreditOK: credit.OK, Decision: d.Name, Tickets: d.Keys()}, nil
@@ -264,6 +276,11 @@ func (in incoming) recordLate(tx *store.Tx, standing store.Order) (Answer, error
 	var err error
 	if a.Differs, err = followLate(tx, standing, *in.order); err != nil {
 		return a, err
+	}
+	if paidNow := standing.Unpaid && !in.order.Unpaid && len(a.Differs) == 0; paidNow && in.from.Hold != "" { // it can be refunded from now on
+		if err := tx.Remark(standing.OrderID, held(in.from.Hold)); err != nil {
+			return a, err
+		}
 	}
 	_, err = tx.Record(store.Decision{Event: in.event(StatusAlreadyDecided, a.Differs)})
 	return a, err

@@ -98,6 +98,9 @@ CREATE VIEW sales_v AS SELECT order_id, source, payment_id, state, cause,
   strftime('%Y-%m-%dT%H:%M:%fZ', paid_at / 1000.0, 'unixepoch') AS paid_at, strftime('%Y-%m-%dT%H:%M:%fZ', first_at / 1000.0, 'unixepoch') AS first_at,
   delivery_id, seq FROM sales;
 
+-- 1: the real refunds of the orders that a token sends wait for a person.
+ALTER TABLE tokens ADD COLUMN hold_refunds INTEGER NOT NULL DEFAULT 0;
+
 CREATE TRIGGER returns_no_delete BEFORE DELETE ON returns BEGIN SELECT RAISE(ABORT, 'returns is append-only'); END;
 CREATE TRIGGER returns_no_update BEFORE UPDATE OF amount, to_account ON returns BEGIN SELECT RAISE(ABORT, 'returns is append-only'); END;
 CREATE TRIGGER movements_no_delete BEFORE DELETE ON movements BEGIN SELECT RAISE(ABORT, 'movements is append-only'); END;

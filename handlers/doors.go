@@ -1,0 +1,37 @@
+package handlers
+
+import (
+	"github.com/labstack/echo/v4"
+
+	"comanda/handlers/access"
+	"comanda/handlers/triage"
+	"comanda/schema/book"
+)
+
+func doorsOf(opt Options) triage.Doors {
+	doors := triage.Doors{RefundsBy: opt.RefundsBy}
+	for _, s := range opt.Sources {
+		if s.Mapping != nil {
+			doors.Sources = append(doors.Sources, s.Name)
+		}
+	}
+	return doors
+}
+
+// holdOf says why the real refunds of an order that verify has let in wait for a person; "" if they don't.
+//
+// A source brings a tunnel or a proxy to the server, and that opens the unsigned address to strangers too. A shop without
+// a source has put its proxy there for this address, and on purpose.
+func (s *Server) holdOf(c echo.Context, g *intake) book.Hold {
+	if v := access.VisitorOf(c); v.ByToken() {
+		if v.HoldRefunds {
+			return book.Token
+		}
+		return ""
+	}
+	besideSource := len(s.intakes) > 1
+	if besideSource && !s.opt.RefundUnsigned && !g.sender.asksForSignature() && (c.Echo() == s.webhooks || access.ByProxy(c.Request())) {
+		return book.Unsigned
+	}
+	return ""
+}

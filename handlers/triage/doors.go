@@ -1,0 +1,125 @@
+package triage
+
+import (
+	"slices"
+	"strings"
+	"unicode"
+
+	"comanda/handlers/order"
+	"comanda/schema/book"
+	"comanda/store"
+)
+
+// Doors are the parts of a shop that use the refs of an order in comanda's own format. With the zero value no ref is a name.
+type Doors struct {
+	Sources []string // the connected shops and gateways, whose orders have ids of the vendor's
+	// RefundsBy reports whether a real refund of a payment at a gateway is addressed by a ref. nil says no.
+	RefundsBy func(ref, gateway string) bool
+}
+
+// claim is the money that an order's refs name.
+type claim struct {
+	payment, vendorOrder string // "" if the order has none that a source or a refund could use
+	sources              []string
+}
+
+// claimOf reads an order's refs as a target does.
+func (d Doors) claimOf(o *order.Order) (c claim) {
+	if o.Refs == "" || len(d.Sources) == 0 && d.RefundsBy == nil {
+		return c
+	}
+	refs := store.Outgoing{SaleRefs: o.Refs}.Refs()
+	name := func(ref string) string {
+		id := idIn(refs[ref])
+		if len(d.Sources) > 0 && looksGenerated(id) || d.RefundsBy != nil && d.RefundsBy(ref, refs["gateway"]) {
+			return id
+		}
+		return ""
+	}
+	return claim{name("payment"), name("order"), d.Sources}
+}
+
+// longestWord is the length up to which a run of letters is taken for a word. The shortest vendors' ids that may lack a
+// digit have 16 characters.
+const longestWord = 15
+
+// idIn returns the id in a ref, or "" if it holds plain words such as "cash" or "credit card", or a text that no vendor gives.
+func idIn(ref string) string {
+	id := strings.TrimSpace(ref)
+	words := !strings.ContainsFunc(id, func(r rune) bool { return r != ' ' && !unicode.IsLetter(r) }) && !looksGenerated(id)
+	if words || order.CheckID("ref", id) != "" {
+		return ""
+	}
+	return id
+}
+
+// looksGenerated tells a vendor's id from a way to pay such as "bank_transfer" or "visa 4242".
+func looksGenerated(id string) bool {
+	runs := strings.FieldsFunc(id, func(r rune) bool { return !unicode.IsLetter(r) })
+	return !strings.Contains(id, " ") &&
+		(strings.ContainsFunc(id, unicode.IsDigit) || slices.ContainsFunc(runs, func(run string) bool { return len(run) > longestWord }))
+}
+
+func (c claim) any() bool { return c.payment != "" || c.vendorOrder != "" }
+
+// owners lists the orders that the money belongs to already.
+func (c claim) owners(tx *store.Tx) (all []string, err error) {
+	if all, err = tx.OrdersPaidBy(c.payment); err != nil || c.vendorOrder == "" {
+		return all, err
+	}
+	add := func(id string) {
+		if id != "" && !slices.Contains(all, id) {
+			all = append(all, id)
+		}
+	}
+	for _, source := range c.sources {
+		sale, _, err := tx.Sale(IDPrefix(source) + c.vendorOrder)
+		if err != nil {
+			return nil, err
+		}
+		add(sale.OrderID)
+	}
+	first, err := tx.OrderThatNames(c.vendorOrder)
+	add(first)
+	return all, err
+}
+
+// remarks are the holds of a new order: that of its door, and one if its money belongs to another order.
+func (in incoming) remarks(tx *store.Tx) (all []book.Remark, err error) {
+	if in.from.Hold != "" {
+		all = append(all, held(in.from.Hold))
+	}
+	if !in.claim.any() {
+		return all, nil
+	}
+	owners, err := in.claim.owners(tx)
+	if err == nil && in.order.SharedPayment {
+		all = append(all, book.Remark{Says: book.Shared})
+		owners, err = unsharing(tx, owners)
+	}
+	if len(owners) > 0 {
+		all = append(all, held(book.SamePayment, owners[:min(len(owners), mostOwners)]...))
+	}
+	return all, err
+}
+
+// mostOwners bounds the orders that one remark names.
+const mostOwners = 10
+
+// unsharing keeps the orders that have not said that they share their payment.
+func unsharing(tx *store.Tx, orders []string) (rest []string, err error) {
+	for _, id := range orders {
+		shares, err := tx.SharesPayment(id)
+		if err != nil {
+			return nil, err
+		}
+		if !shares {
+			rest = append(rest, id)
+		}
+	}
+	return rest, nil
+}
+
+func held(why book.Hold, names ...string) book.Remark {
+	return book.Remark{Says: book.Held, Word: string(why), Names: names}
+}
