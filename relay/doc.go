@@ -19,5 +19,7 @@
 //   - A real target is never simulated: TestRealTargetIsNotSimulated.
 //   - A wall clock that is set neither stalls the schedule nor causes a storm of ticks: TestScheduleOutlivesSteps.
 //   - A send ends with its time even if the machine sleeps through it: TestSleepInTheMiddleOfASend.
+//   - A refund made by hand is seen before ours is sent or repeated: TestListIsReadBeforeEverySend, TestGateRefusesARepeat.
+//   - A refund waits for news, and never for ever: TestRefundWaitsForDeliveries, TestRefundWaitsForLists.
 //   - One target's backlog holds up no other target: TestTargetsAreApart.
 package relay

@@ -27,6 +27,9 @@ type lane struct {
 	pulse        pulse         // a beat for each pass that ended well
 	failedPasses failedPasses
 	soon         atomic.Int64 // time until the next ticket is due, by the last poll; 0 if unknown
+	looping      atomic.Bool  // run has begun
+	waits        waits
+	listWarnings sync.Map // the HTTP statuses of unusable lists
 }
 
 func newLane(r *Runner, remote Remote) *lane {
@@ -51,6 +54,7 @@ const pollEvery = time.Second
 // run makes passes until ctx ends, then waits for its workers.
 func (l *lane) run(ctx context.Context) {
 	l.pulse.beat()
+	l.looping.Store(true)
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	var polled time.Time

@@ -35,27 +35,6 @@ func (l *lane) planAndBegin(ctx context.Context, j *job) (next step, past store.
 	return next, past, begun, err
 }
 
-// atTheGate is the step for a ticket that is ready to be sent.
-func (l *lane) atTheGate(tx *store.Tx, j *job, past store.Past) (step, error) {
-	switch why, err := tx.Gate(j.ticket); {
-	case err != nil:
-		return step{}, err
-	case why != "" && past.Unknown > 0 && l.remote.CanLookup:
-		return step{stepLookup, ""}, nil
-	case why != "" && past.Unknown > 0:
-		return step{stepPark, "nobody knows whether it happened, and it is not repeated: ask the target. " + why}, nil
-	case why != "":
-		return step{stepStop, why}, nil
-	case past.Unknown > 0: // a repeat counts against no limit again
-		return step{stepSend, ""}, nil
-	}
-	limit, err := tx.OverLimit(j.ticket, l.r.opt.RefundLimits)
-	if limit != "" {
-		return step{stepPark, "nothing was sent: it would exceed the refund limit of " + limit + ". If it is right, retry it with --confirm 'send again', or in the console"}, err
-	}
-	return step{stepSend, ""}, err
-}
-
 // beginLookup writes a lookup's row. When it returns nil, the row is on disk and the letter is the frozen one.
 func (l *lane) beginLookup(j *job) (store.Begun, error) {
 	b := l.attempt(j, "lookup")

@@ -28,6 +28,11 @@ func (l *lane) noteContact(tx *store.Tx, c store.Contact, interrupted bool) (sto
 	if interrupted {
 		return store.Reach{}, nil
 	}
+	if c.Missed && store.Family(l.remote.Name) == store.LedgerRefund { // webhooks may have missed us too
+		if err := tx.ListsAreBehind(); err != nil {
+			return store.Reach{}, err
+		}
+	}
 	c.Pace = store.Pace{Least: l.r.opt.RetryBase, Most: min(l.r.opt.RetryMax, offlineProbing)}
 	return tx.NoteContact(l.remote.Name, c)
 }

@@ -59,16 +59,16 @@ func applyNews(tx *store.Tx, j *job) error {
 	return tx.ApplyNews(j.ticket.ID)
 }
 
-// settleUnprepared records that the target did not answer the question that a letter needs. Nothing was sent. It counts
-// against the ticket only while other requests get through.
-func (l *lane) settleUnprepared(j *job, reply store.Reply, interrupted bool) (e end, err error) {
+// settleUnprepared records that the target did not answer a read that a send needs. Nothing was sent. It counts against
+// the ticket only if it may be charged, and other requests get through.
+func (l *lane) settleUnprepared(j *job, reply store.Reply, interrupted, mayCharge bool) (e end, err error) {
 	var reach store.Reach
 	err = l.write(j, func(tx *store.Tx) (err error) {
 		if reach, err = l.noteContact(tx, store.Contact{Missed: reply.Unreachable, NotYet: reply.Evidence == store.NotYet}, interrupted); err != nil {
 			return err
 		}
 		v := l.remote.judge(store.Past{}, reply, l.r.opt.Backoff(max(j.ticket.Failures, reach.Missed)), reach)
-		if reach.Missed == 1 || v.pause != "" && !j.claim.Probe {
+		if mayCharge && reach.Missed == 1 || v.pause != "" && !j.claim.Probe {
 			v.requeue.Failures = 1
 		}
 		if j.ticket.Failures+v.requeue.Failures >= int64(l.r.opt.RetryBudget) {

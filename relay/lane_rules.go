@@ -65,6 +65,7 @@ const (
 	stepRemember stepKind = "remember"
 	stepPark     stepKind = "park"
 	stepStop     stepKind = "stop"    // the gate has refused it
+	stepWait     stepKind = "wait"    // for news that may change the gate's answer
 	stepAwait    stepKind = "await"   // the effect is pending at a target that can't be asked
 	stepClock    stepKind = "clock"   // the age of a send can be proven once the clock is synchronised
 	stepRelease  stepKind = "release" // there is no time left for a send or a lookup

@@ -18,11 +18,13 @@ type job struct {
 	effect   Effect
 	outgoing store.Outgoing
 	letter   store.Letter // empty if an earlier try has frozen one
+	wait     wait
+	listed   bool // the payment's refunds were read for the present step
 }
 
 // end is the committed outcome of a job.
 type end struct {
-	outcome string // done, already_done, too_late, pending, retried, offline, dead, review, released, lost
+	outcome string // done, already_done, too_late, pending, waiting, retried, offline, dead, review, released, lost
 	detail  string
 }
 
@@ -47,18 +49,41 @@ func (l *lane) advance(ctx context.Context, j *job) (end, error) {
 		if err := l.load(j); err != nil {
 			return end{}, err
 		}
-		var unprepared *store.Unprepared
-		interrupted := l.timeRequest(ctx)
-		if err := l.prepare(ctx, j); errors.As(err, &unprepared) {
-			return l.settleUnprepared(j, unprepared.Reply, interrupted())
-		} else if err != nil {
-			return l.parkAs(*j, "undecodable", err.Error()), nil
+		if e, over, err := l.getReady(ctx, j); err != nil || over {
+			return e, err
 		}
 		e, more, err := l.step(ctx, j)
 		if err != nil || !more {
 			return e, err
 		}
 	}
+}
+
+// getReady does what precedes a step: a refund waits for news, the letter is made, and the payment's refunds are read.
+// The list comes last, to be as fresh as can be. over means that the job has ended with e.
+func (l *lane) getReady(ctx context.Context, j *job) (e end, over bool, err error) {
+	var reads bool
+	if store.IsRefund(j.ticket.EffectType) {
+		var why string
+		if reads, why, err = l.lookAhead(ctx, j); err == nil && why != "" {
+			e, err = l.keepWaiting(j, why)
+		}
+		if err != nil || why != "" {
+			return e, true, err
+		}
+	}
+	var unprepared *store.Unprepared
+	interrupted := l.timeRequest(ctx)
+	switch err := l.prepare(ctx, j); {
+	case errors.As(err, &unprepared):
+		e, err = l.settleUnprepared(j, unprepared.Reply, interrupted(), true)
+		return e, true, err
+	case err != nil:
+		return l.parkAs(*j, "undecodable", err.Error()), true, nil
+	case reads:
+		return l.readList(ctx, j)
+	}
+	return end{}, false, nil
 }
 
 // load reads the ticket for its next step. In a restored file it may first get a presumed send. At a repeatable
@@ -108,9 +133,15 @@ func (l *lane) step(ctx context.Context, j *job) (e end, more bool, err error) {
 		e, err = l.remember(j, next.why)
 		return e, false, err
 	case stepPark:
+		l.noteListed(j)
 		return l.park(*j, next.why), false, nil
 	case stepStop:
-		return l.toReview(*j, next.why, func(tx *store.Tx) (bool, error) { return tx.Stop(j.claim.Token, j.ticket, next.why) }), false, nil
+		l.noteListed(j)
+		e, err = l.stop(j, next.why)
+		return e, false, err
+	case stepWait:
+		e, err = l.keepWaiting(j, next.why)
+		return e, false, err
 	case stepAwait, stepClock:
 		e, err = l.postpone(j, next, past)
 		return e, false, err

@@ -89,9 +89,9 @@ func inLightOf(p store.Past, reply store.Reply) store.Reply {
 
 // unknown completes the verdict for a reply that does not show whether the effect happened.
 func (r Remote) unknown(v verdict, p store.Past, reply store.Reply, wait time.Duration, reach store.Reach) verdict {
-	switch {
+	switch canList, _ := r.lists(); {
 	case reply.MadeBefore: // due at once, for its lookup
-	case r.KeyTTL == 0 && !r.CanLookup:
+	case r.KeyTTL == 0 && !r.CanLookup && !canList:
 		v.do, v.detail = doPark, "nobody knows whether it happened, and the target honours no keys: ask it before it is sent again. "+reply.Detail
 	case reach.Offline:
 		v.hold = reply.RetryAfter

@@ -23,12 +23,13 @@ type Runner struct {
 	lanes     []*lane                  // one for each target with an address
 	targetOf  map[string]string        // the target of each effect type
 	elsewhere atomic.Pointer[[]string] // see Loop.Unaddressed
+	made      time.Time
 }
 
 // NewRunner returns a Runner. It starts nothing.
 func NewRunner(opt Options) *Runner {
 	opt = opt.withDefaults()
-	r := &Runner{opt: opt, watch: opt.DB.NewWatch(opt.Holder.ID), local: make(chan struct{}, 1), targetOf: opt.Effects.TargetOf()}
+	r := &Runner{opt: opt, watch: opt.DB.NewWatch(opt.Holder.ID), local: make(chan struct{}, 1), targetOf: opt.Effects.TargetOf(), made: time.Now()}
 	for _, remote := range opt.Remotes {
 		r.lanes = append(r.lanes, newLane(r, remote))
 	}

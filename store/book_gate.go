@@ -24,6 +24,11 @@ type verdict struct {
 // or returns "".
 func (tx *Tx) Gate(t Ticket) (why string, err error) {
 	v, err := tx.gate(t)
+	if err == nil && v.why != "" {
+		if unknown, err := tx.HasUnknown(t.ID); err != nil || unknown { // something may have been sent
+			return v.why, err
+		}
+	}
 	switch {
 	case err != nil:
 		return "", err

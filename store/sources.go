@@ -54,7 +54,7 @@ const (
 	back_at   = back_at + CASE WHEN back_boot = $2 AND back_at > 0 THEN $1 ELSE 0 END,
 	seen_at   = seen_at + CASE WHEN seen_boot = $2 THEN $1 ELSE 0 END,
 	pulled_at = pulled_at + CASE WHEN pulled_boot = $2 AND pulled_at > 0 THEN $1 ELSE 0 END,
-	pull_at   = 0`
+	list_at = list_at + $1, pull_at = 0`
 	sqlStepDeliveries = `UPDATE deliveries SET due_at = max(1, due_at + $1) WHERE state = 'waiting' AND due_at > 0`
 )
 

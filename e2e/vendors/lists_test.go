@@ -70,12 +70,14 @@ func (s *standIn) RoundTrip(r *http.Request) (*http.Response, error) {
 	return out.Result(), nil
 }
 
-func (s *standIn) ask(method, path, body string) {
+func (s *standIn) ask(method, path, body string) string {
 	s.t.Helper()
-	if res, _ := s.RoundTrip(httptest.NewRequest(method, path, strings.NewReader(body))); res.StatusCode >= 300 {
-		text, _ := io.ReadAll(res.Body)
+	res, _ := s.RoundTrip(httptest.NewRequest(method, path, strings.NewReader(body)))
+	text, _ := io.ReadAll(res.Body)
+	if res.StatusCode >= 300 {
 		s.t.Fatalf("%s: %s", path, text)
 	}
+	return string(text)
 }
 
 func (s *standIn) wants(want string) {

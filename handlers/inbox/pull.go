@@ -14,11 +14,12 @@ const (
 	defaultPullEvery = 15 * time.Minute
 	pullOverlap      = time.Hour   // of two pulls: vendors' lists lag behind, and their clocks are not ours
 	firstPullPause   = time.Minute // after one that did not end whole; twice as long after each further one
+	wantedPoll       = time.Second
 )
 
 // keepPulling asks a shop for its list of orders again and again, for those whose webhook never came.
 func (b *Inbox) keepPulling(ctx context.Context, s *Source) {
-	if s.API == nil || !s.Pulls() {
+	if !s.hasList() {
 		return
 	}
 	pause := firstPullPause
@@ -30,10 +31,28 @@ func (b *Inbox) keepPulling(ctx context.Context, s *Source) {
 		} else {
 			pause = firstPullPause
 		}
+		b.awaitTurn(ctx, s, wait)
+	}
+}
+
+func (s *Source) hasList() bool { return s.API != nil && s.Pulls() }
+
+// awaitTurn returns after wait, or as soon as a refund wants the list read. That may be another process's refund.
+func (b *Inbox) awaitTurn(ctx context.Context, s *Source, wait time.Duration) {
+	due, look := time.After(wait), time.NewTicker(wantedPoll)
+	defer look.Stop()
+	for list := store.NoList; list != store.ListWanted; {
 		select {
 		case <-ctx.Done():
-		case <-time.After(wait):
+			return
+		case <-due:
+			return
+		case <-look.C:
 		}
+		_ = b.director.DB.View(ctx, func(tx *store.Tx) (err error) { // the lanes warn of a file that can't be read
+			list, err = tx.ListState(s.Name)
+			return err
+		})
 	}
 }
 
@@ -61,10 +80,11 @@ func (b *Inbox) pull(ctx context.Context, s *Source) (wait time.Duration, err er
 
 // turn is one server's right to read a list.
 type turn struct {
-	wait  time.Duration // until the next one is due; 0 is now
-	began int64         // Unix milliseconds
-	since time.Time     // orders that changed from then on are asked for
-	late  bool          // that is longer ago than the source's catch-up
+	wait  time.Duration   // until the next one is due; 0 is now
+	began int64           // Unix milliseconds
+	since time.Time       // orders that changed from then on are asked for
+	late  bool            // that is longer ago than the source's catch-up
+	list  store.ListState // as the turn found it
 }
 
 func (b *Inbox) takeTurn(ctx context.Context, s *Source) (t turn, err error) {
@@ -75,9 +95,17 @@ func (b *Inbox) takeTurn(ctx context.Context, s *Source) (t turn, err error) {
 		if err != nil {
 			return err
 		}
-		if wait := time.Duration(row.PullAt-tx.Now()) * time.Millisecond; wait > 0 && wait <= every {
+		if t.list, err = tx.ListState(s.Name); err != nil {
+			return err
+		}
+		if wait := time.Duration(row.PullAt-tx.Now()) * time.Millisecond; wait > 0 && wait <= every && t.list != store.ListWanted {
 			t.wait = wait
 			return nil
+		}
+		if t.list != store.ListRead {
+			if err := tx.SetListState(s.Name, store.ListReading); err != nil {
+				return err
+			}
 		}
 		from, overlap := row.PulledAt, pullOverlap
 		if from == 0 && row.LiveAt != nil {
@@ -107,12 +135,34 @@ func (b *Inbox) endPull(ctx context.Context, s *Source, t turn, failed error) er
 		} else {
 			row.PulledAt = t.began
 		}
+		if err := endListWait(tx, s, t, failed == nil); err != nil {
+			return err
+		}
 		return tx.PutSource(row)
 	})
 	if failed != nil {
 		return failed
 	}
 	return err
+}
+
+// endListWait lets the refunds go that have waited for this pull, however it has ended. A failure that none has waited
+// for is an outage, after which the next refund wants the list again. A wish that came meanwhile stands.
+func endListWait(tx *store.Tx, s *Source, t turn, whole bool) error {
+	list, err := tx.ListState(s.Name)
+	switch {
+	case err != nil || list == store.ListWanted:
+		return err
+	case !whole && t.list != store.ListWanted:
+		return tx.SetListState(s.Name, store.ListBehind)
+	case list != store.ListReading:
+		return nil
+	case whole: // the shop answers again
+		if err := tx.RetryUnread(s.Name); err != nil {
+			return err
+		}
+	}
+	return tx.SetListState(s.Name, store.ListRead)
 }
 
 // keepPulled stores one order of the list as a delivery, unless it says nothing new.

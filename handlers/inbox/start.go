@@ -32,18 +32,30 @@ func (b *Inbox) Start(ctx context.Context) error {
 	}
 	b.findTroubles(ctx)
 	for _, s := range b.sources {
-		if err := b.noteAlive(ctx, s, func(row *store.Source, now int64) {
-			if s.Trial {
-				row.LiveAt = nil // a second trial ends in a go-live of its own
-			} else if row.LiveAt == nil {
-				row.LiveAt = &now
-			}
-			row.PullAt, row.Mapping = 0, s.fingerprint()
-		}); err != nil {
+		if err := b.director.DB.Update(ctx, s.start); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// start writes a source's row. Its list is due at once, and refunds wait for it.
+func (s *Source) start(tx *store.Tx) error {
+	err := s.noteAlive(tx, func(row *store.Source, now int64) {
+		if s.Trial {
+			row.LiveAt = nil // a second trial ends in a go-live of its own
+		} else if row.LiveAt == nil {
+			row.LiveAt = &now
+		}
+		row.PullAt, row.Mapping = 0, s.fingerprint()
+	})
+	switch {
+	case err != nil:
+		return err
+	case s.hasList():
+		return tx.SetListState(s.Name, store.ListWanted)
+	}
+	return tx.SetListState(s.Name, store.NoList)
 }
 
 // CheckSources returns the error with which Start would refuse sources. It writes nothing.
@@ -104,7 +116,7 @@ func (l *lane) beat(ctx context.Context) error {
 	if now.Sub(l.beaten).Abs() < beatEvery {
 		return nil
 	}
-	err := l.noteAlive(ctx, l.source, func(*store.Source, int64) {})
+	err := l.director.DB.Update(ctx, func(tx *store.Tx) error { return l.source.noteAlive(tx, func(*store.Source, int64) {}) })
 	if err == nil {
 		l.beaten = now
 	}
@@ -112,20 +124,18 @@ func (l *lane) beat(ctx context.Context) error {
 }
 
 // noteAlive writes a source's sign of life. also may change its row further.
-func (b *Inbox) noteAlive(ctx context.Context, s *Source, also func(row *store.Source, now int64)) error {
-	return b.director.DB.Update(ctx, func(tx *store.Tx) error {
-		row, found, err := tx.Source(s.Name)
-		if err != nil {
-			return err
-		}
-		now := tx.Now()
-		if found && now-row.SeenAt > s.CatchUp.Or(defaultCatchUp).Milliseconds() {
-			row.BackAt = now
-		}
-		row.Name, row.SeenAt = s.Name, max(row.SeenAt, now)
-		also(&row, now)
-		return tx.PutSource(row)
-	})
+func (s *Source) noteAlive(tx *store.Tx, also func(row *store.Source, now int64)) error {
+	row, found, err := tx.Source(s.Name)
+	if err != nil {
+		return err
+	}
+	now := tx.Now()
+	if found && now-row.SeenAt > s.CatchUp.Or(defaultCatchUp).Milliseconds() {
+		row.BackAt = now
+	}
+	row.Name, row.SeenAt = s.Name, max(row.SeenAt, now)
+	also(&row, now)
+	return tx.PutSource(row)
 }
 
 // fingerprint changes with every setting that affects how orders are mapped.

@@ -93,6 +93,9 @@ CREATE OR REPLACE VIEW sales_v AS SELECT order_id, source, payment_id, state, ca
 -- 1: the real refunds of the orders that a token sends wait for a person.
 ALTER TABLE tokens ADD COLUMN hold_refunds bigint NOT NULL DEFAULT 0;
 
+ALTER TABLE sources ADD COLUMN list_state text COLLATE "C" NOT NULL DEFAULT '' CONSTRAINT sources_list_state CHECK (list_state IN ('', 'read', 'behind', 'wanted', 'reading'));
+ALTER TABLE sources ADD COLUMN list_at bigint NOT NULL DEFAULT 0;
+
 CREATE TRIGGER returns_no_delete BEFORE DELETE ON returns FOR EACH ROW EXECUTE FUNCTION append_only();
 CREATE TRIGGER returns_no_update BEFORE UPDATE OF amount, to_account ON returns FOR EACH ROW EXECUTE FUNCTION append_only();
 CREATE TRIGGER movements_no_delete BEFORE DELETE ON movements FOR EACH ROW EXECUTE FUNCTION append_only();

@@ -101,6 +101,10 @@ CREATE VIEW sales_v AS SELECT order_id, source, payment_id, state, cause,
 -- 1: the real refunds of the orders that a token sends wait for a person.
 ALTER TABLE tokens ADD COLUMN hold_refunds INTEGER NOT NULL DEFAULT 0;
 
+-- How far a source's list has been read since the last start or outage, and since when. Refunds wait for it.
+ALTER TABLE sources ADD COLUMN list_state TEXT NOT NULL DEFAULT '' CONSTRAINT sources_list_state CHECK (list_state IN ('', 'read', 'behind', 'wanted', 'reading'));
+ALTER TABLE sources ADD COLUMN list_at INTEGER NOT NULL DEFAULT 0;
+
 CREATE TRIGGER returns_no_delete BEFORE DELETE ON returns BEGIN SELECT RAISE(ABORT, 'returns is append-only'); END;
 CREATE TRIGGER returns_no_update BEFORE UPDATE OF amount, to_account ON returns BEGIN SELECT RAISE(ABORT, 'returns is append-only'); END;
 CREATE TRIGGER movements_no_delete BEFORE DELETE ON movements BEGIN SELECT RAISE(ABORT, 'movements is append-only'); END;

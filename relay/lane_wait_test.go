@@ -1,0 +1,150 @@
+package relay
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"testing"
+	"time"
+
+	"comanda/store"
+)
+
+// connect gives the till the source shop, whose server started an hour ago.
+func (s *till) connect(list store.ListState) {
+	s.g.can = false
+	write(s.T, s.db, func(tx *store.Tx) error {
+		return tx.PutSource(store.Source{Name: "shop", SeenAt: tx.Now() - time.Hour.Milliseconds()})
+	})
+	s.listIs(list)
+}
+
+func (s *till) listIs(list store.ListState) {
+	write(s.T, s.db, func(tx *store.Tx) error { return tx.SetListState("shop", list) })
+}
+
+func (s *till) wantList(want store.ListState) {
+	s.Helper()
+	if got := s.value(`SELECT list_state FROM sources`); got != string(want) {
+		s.Fatalf("the list is %s, want %s", got, want)
+	}
+}
+
+// webhook keeps the delivery with this id, as a part of a batch unless that is 0.
+func (s *till) webhook(id, batch int64) {
+	digest := sha256.Sum256(fmt.Append(nil, id))
+	write(s.T, s.db, func(tx *store.Tx) error {
+		_, err := tx.KeepDelivery(store.Delivery{Source: "shop", CameBy: store.ByWebhook, Headers: store.JSON("{}"), Body: store.Text("{}"), Digest: digest[:], Batch: batch})
+		return err
+	})
+}
+
+func (s *till) read(id int64) {
+	write(s.T, s.db, func(tx *store.Tx) error {
+		_, err := tx.SettleDelivery(store.Delivery{ID: id, State: store.DeliverySkipped})
+		return err
+	})
+}
+
+func TestRefundWaitsForDeliveries(t *testing.T) {
+	atTill(t, "for those that were there, and for no later one", func(s *till) {
+		s.connect(store.NoList)
+		s.part("P", "a")
+		s.webhook(1, 0)
+		s.passes(5, time.Second)
+		s.want(1, "pending", "delivery 1 of the source shop", 0)
+		s.webhook(2, 0)
+		s.webhook(3, 1)
+		s.read(1)
+		s.passes(5, time.Second)
+		s.want(1, "pending", "delivery 3", 0)
+		s.read(3)
+		s.passes(5, time.Second)
+		if s.want(1, "done", "", 1); ticket(s.T, s.db, 1).Failures != 0 {
+			s.Error("waiting was charged")
+		}
+	})
+	atTill(t, "a short wait keeps the claim", func(s *till) {
+		s.connect(store.NoList)
+		s.part("P", "a")
+		s.webhook(1, 0)
+		time.AfterFunc(100*time.Millisecond, func() { s.read(1) })
+		s.passes(1, 0)
+		s.want(1, "done", "", 1)
+	})
+	atTill(t, "not for ever if no server reads them", func(s *till) {
+		s.connect(store.NoList)
+		s.part("P", "a")
+		s.webhook(1, 0)
+		s.passes(10, 10*time.Second)
+		s.want(1, "pending", "delivery 1", 0)
+		s.passes(6, 10*time.Second)
+		s.want(1, "done", "", 1)
+	})
+	atTill(t, "for old ones after a server's start", func(s *till) {
+		s.connect(store.NoList)
+		s.part("P", "a")
+		s.webhook(1, 0)
+		time.Sleep(time.Hour)
+		write(s.T, s.db, func(tx *store.Tx) error { return tx.PutSource(store.Source{Name: "shop", SeenAt: tx.Now()}) })
+		s.passes(3, time.Second)
+		s.want(1, "pending", "delivery 1", 0)
+	})
+	atTill(t, "not if no source can know of the order", func(s *till) {
+		s.connect(store.ListWanted)
+		s.sell("CASH", "")
+		s.part("CASH", "a")
+		s.webhook(1, 0)
+		s.passes(1, 0)
+		s.want(1, "done", "", 1)
+	})
+}
+
+func TestRefundWaitsForLists(t *testing.T) {
+	atTill(t, "after an outage", func(s *till) {
+		s.connect(store.ListRead)
+		s.part("P", "a")
+		s.g.set(always(notSent))
+		s.passes(1, 2*time.Minute)
+		s.wantList(store.ListBehind)
+		s.g.set(nil)
+		s.passes(3, time.Second)
+		s.wantList(store.ListWanted)
+		s.listIs(store.ListReading)
+		s.passes(4, time.Minute)
+		s.want(1, "pending", "the list of the source shop", 1)
+		s.listIs(store.ListRead)
+		s.passes(1, 0)
+		s.want(1, "done", "", 2)
+	})
+	atTill(t, "an outage that the target's own list shows costs the source no read", func(s *till) {
+		s.connect(store.ListRead)
+		s.part("P", "a")
+		s.g.can, s.g.trouble = true, &store.Listing{Outage: &notSent}
+		s.passes(10, 2*time.Minute)
+		s.wantList(store.ListBehind)
+		s.g.trouble = nil
+		s.passes(1, 0)
+		s.wantList(store.ListWanted)
+		s.want(1, "pending", "the list of the source shop", 0)
+	})
+	atTill(t, "after a relay's start, and only once if its server is down", func(s *till) {
+		s.connect(store.ListRead)
+		time.Sleep(time.Hour)
+		s.part("P", "a")
+		s.passes(0, 0)
+		s.runner.lanes[0].looping.Store(true)
+		s.passes(5, 5*time.Second)
+		s.want(1, "pending", "the list of the source shop", 0)
+		s.passes(4, 5*time.Second)
+		s.want(1, "done", "", 1)
+		s.part("P", "b")
+		s.passes(1, 0)
+		s.want(2, "done", "", 2)
+	})
+	atTill(t, "not for ever if the server dies over it", func(s *till) {
+		s.connect(store.ListReading)
+		s.part("P", "a")
+		s.passes(7, time.Minute)
+		s.want(1, "done", "", 1)
+	})
+}

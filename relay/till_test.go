@@ -1,0 +1,169 @@
+package relay
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"comanda/schema/book"
+	"comanda/store"
+	"comanda/store/storetest"
+)
+
+// listingGateway is a gateway that lists its refunds, which are of 300 each.
+type listingGateway struct {
+	*gateway
+	can, keyless bool
+	byHand       []book.Report
+	trouble      *store.Listing // in place of the list
+	reads        int
+}
+
+func (g *listingGateway) Lists() (can, keyless bool) { return g.can, g.keyless }
+
+func (g *listingGateway) List(_ context.Context, o store.Outgoing) store.Listing {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.reads++; g.trouble != nil {
+		return *g.trouble
+	}
+	rows := slices.Clone(g.byHand)
+	for key := range g.did {
+		if !strings.Contains(key, ":"+o.OrderID+":") {
+			continue
+		}
+		row := listedRefund("rf_"+key, o.Refs()["payment"])
+		if row.Movements[0].Keyless = g.keyless; !g.keyless {
+			row.Movements[0].Key = key
+		}
+		rows = append(rows, row)
+	}
+	return store.Listing{Rows: rows}
+}
+
+func listedRefund(id string, payments ...string) book.Report {
+	return book.Report{Payments: payments, Movements: []book.Movement{
+		{Kind: book.Refunded, Teller: book.Gateway, Way: book.ByGateway, State: book.Done, Amount: "300.00", Currency: "MXN", GatewayID: id}}}
+}
+
+// routed is an effect of the tests with a ticket type of the program's.
+type routed struct{ ticketType, ledgerType, target string }
+
+func (r routed) Kind() store.Kind {
+	return store.Kind{Name: r.ticketType, TicketType: r.ticketType, LedgerType: r.ledgerType, KeyPrefix: r.target, Mark: "E"}
+}
+
+func (routed) Check(string) error { return nil }
+
+// till is a file with the order P of 1,000, paid by pi_1, and real targets for refunds and for stock.
+type till struct {
+	*testing.T
+	db     *store.DB
+	g      *listingGateway
+	remote Remote
+	change []func(*Options)
+	runner *Runner
+}
+
+// atTill runs a story in simulated time.
+func atTill(t *testing.T, name string, story func(s *till)) {
+	t.Run(name, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			s := &till{T: t, g: &listingGateway{gateway: newGateway(), can: true}}
+			var err error
+			if s.db, err = storetest.Open(t, storetest.Path(t), store.Options{Readers: 1, Synchronous: "OFF", Boot: fakeBoot}); err != nil {
+				t.Fatal(err)
+			}
+			t.Cleanup(func() { _ = s.db.Close() })
+			markReal(t, s.db, store.LedgerRefund, store.LedgerInventory)
+			s.remote = remoteOf(s.g.gateway)
+			s.remote.Name, s.remote.Client = store.LedgerRefund, s.g
+			s.sell("P", "pi_1")
+			story(s)
+		})
+	})
+}
+
+func (s *till) sell(order, payment string) {
+	body := store.Text(`{"refs":{"payment":"` + payment + `"}}`)
+	write(s.T, s.db, func(tx *store.Tx) error {
+		_, err := tx.Record(store.Decision{Payment: payment, Event: store.Event{EventID: order, OrderID: order, Body: body, Digest: make([]byte, 32), Outcome: "decided"},
+			Order: &store.Order{OrderID: order, EventID: order, Amount: "1000.00", Currency: "MXN", CreditOK: true, Decision: "inventory"}})
+		return err
+	})
+}
+
+// part gives back 300 of an order.
+func (s *till) part(order, id string) {
+	write(s.T, s.db, func(tx *store.Tx) error {
+		_, err := tx.GiveBack(store.NewPart{OrderID: order, ID: id, Amount: "300"})
+		return err
+	})
+}
+
+// passes makes n passes of one process, with a pause after each.
+func (s *till) passes(n int, pause time.Duration) {
+	s.Helper()
+	if s.runner == nil {
+		s.runner = remoteRunner(s.T, s.db, s.remote, append(s.change, func(o *Options) {
+			o.Effects = Effects{store.TicketPartRefund: routed{store.TicketPartRefund, store.LedgerPartRefund, store.LedgerRefund},
+				store.TicketIssueRefund:   routed{store.TicketIssueRefund, store.LedgerRefund, store.LedgerRefund},
+				store.TicketInventorySync: routed{store.TicketInventorySync, store.LedgerInventory, store.LedgerInventory}}
+		})...)
+	}
+	for range n {
+		runOnce(s.T, s.runner)
+		time.Sleep(pause)
+	}
+}
+
+// want checks a ticket's status and a part of its detail, and the number of all sends so far.
+func (s *till) want(id int64, status, detail string, sends int) {
+	s.Helper()
+	got := ticket(s.T, s.db, id)
+	if sent, _, _ := s.g.seen(); got.Status != status || !strings.Contains(got.Detail, detail) || sent != sends {
+		s.Fatalf("ticket %d is %s after %d sends: %s; %v\nwant %s after %d: %s", id, got.Status, sent, got.Detail, attempts(s.T, s.db, id), status, sends, detail)
+	}
+}
+
+// asks checks the topics of the open questions of P.
+func (s *till) asks(topics ...book.Topic) {
+	s.Helper()
+	var got []book.Topic
+	write(s.T, s.db, func(tx *store.Tx) error {
+		statement, err := tx.Statement("P")
+		got = nil
+		for _, q := range statement.Questions {
+			got = append(got, q.Topic)
+		}
+		return err
+	})
+	if !slices.Equal(got, topics) {
+		s.Errorf("the questions are %v, want %v", got, topics)
+	}
+}
+
+func (s *till) value(query string) string {
+	s.Helper()
+	a, err := s.db.Query(s.Context(), query)
+	if err != nil {
+		s.Fatal(err)
+	}
+	return fmt.Sprint(a.Rows[0][0])
+}
+
+func (s *till) offline() bool {
+	return s.value(`SELECT count(*) FROM targets WHERE name = 'refund' AND offline_since IS NOT NULL`) == "1"
+}
+
+// losesAnswers has the gateway carry out each send without an answer.
+func (s *till) losesAnswers() {
+	s.g.set(func(_ context.Context, l store.Letter) store.Reply {
+		s.g.perform(l)
+		return timedOut
+	})
+}
