@@ -84,6 +84,7 @@ func (w *work) findRefunds() {
 	w.nameNotes()
 	w.joinAsSaid()
 	w.joinNotes()
+	w.backdateRecords()
 	w.joinRecords()
 	w.joinSums()
 	netted := w.newest(Netted).Amount

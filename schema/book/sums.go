@@ -24,6 +24,37 @@ func (w *work) record(sum Movement, amount money.Amount) *entry {
 	return e
 }
 
+// madeBefore reports whether a refund may be older than a sum.
+func (e *entry) madeBefore(sum Movement) bool {
+	return !e.timed || e.madeAt <= sum.KnownAt+clocksDiffer
+}
+
+// backdateRecords has the shop's records that an earlier sum has told of be known since that sum. Otherwise one would pass
+// for the echo of a refund of ours that was sent in between, or be too young for the echo of an older one.
+func (w *work) backdateRecords() {
+	records := slices.DeleteFunc(w.live(), func(e *entry) bool { return e.Kind != Refunded || !e.toldBy(Shop) })
+	var highest money.Amount
+	for _, sum := range w.Movements {
+		if sum.Kind != Sum || len(records) == 0 {
+			continue
+		}
+		amount, _ := w.amountOf(sum)
+		rise := amount.Less(highest)
+		highest = money.Max(highest, amount)
+		for _, suits := range []func(*entry) bool{
+			func(e *entry) bool { return e.known < sum.Seq }, func(e *entry) bool { return e.Amount.Equal(rise) }, func(*entry) bool { return true },
+		} {
+			records = slices.DeleteFunc(records, func(e *entry) bool {
+				if rise.IsZero() || e.Amount.Above(rise) || !e.madeBefore(sum) || !suits(e) {
+					return false
+				}
+				rise, e.known, e.madeAt = rise.Sub(e.Amount), min(e.known, sum.Seq), min(e.madeAt, sum.KnownAt)
+				return true
+			})
+		}
+	}
+}
+
 // joinSums makes a record of each rise of a shop's sum of refunds, as far as no refund with an id explains it.
 func (w *work) joinSums() {
 	var highest money.Amount
@@ -84,7 +115,7 @@ func (w *work) takePlace(rise *entry, fits func(*entry) bool) {
 	sum := rise.Movements[0]
 	for _, e := range w.entries {
 		share := money.Min(e.Amount.Less(e.inSums), rise.Amount)
-		if share.IsZero() || e.Kind != Refunded || !fits(e) || e.timed && e.madeAt > sum.KnownAt+clocksDiffer || !e.stoodAt(rise) {
+		if share.IsZero() || e.Kind != Refunded || !fits(e) || !e.madeBefore(sum) || !e.stoodAt(rise) {
 			continue
 		}
 		rise.Amount, e.inSums = rise.Amount.Sub(share), e.inSums.Add(share)
@@ -109,7 +140,7 @@ func (w *work) recordAllBack(held money.Amount) {
 		failure, failed := e.firstIn(Failed)
 		stood := !e.Struck && (!failed || failure.Seq > sum.Seq) && !(e.Origin == Ours && e.State == Reported)
 		if stood && e.Way != Simulated && e.Way != ByDebt && e.sentSeq < sum.Seq {
-			held = held.Less(e.Amount)
+			held, e.Carried = held.Less(e.Amount), e.Carried || sum.Carried && len(e.Pays) == 0 && !e.noted && e.madeBefore(sum)
 		}
 	}
 	if !held.IsZero() {
