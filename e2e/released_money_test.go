@@ -31,15 +31,20 @@ type oldAnswers struct {
 	Vendors  *oldVendors
 }
 
-// Today's program says of the released shop's money what the released one said.
+// Today's program says of the released shop's money what the released one said, but for the corrections that
+// `upgrade --check` lists. No refund is counted again when its vendor repeats it, and the refunds that waited go out once.
 func TestReleasedMoney(t *testing.T) {
 	if *released != "" {
 		makeOldShop(t)
 	}
 	s, was := unpackOldShop(t)
+	s.checkUpgrade(was)
 	s.open(oldGateway)
+	was = was.corrected()
 	s.sameAnswers(was)
+	s.noChanges("the day's report, counted anew", changes("", was.Report, s.object([]byte(s.run("report", "day", was.Day, "--json", "--recount")))))
 	s.run("doctor")
+	s.goOn(was)
 }
 
 // makeOldShop has the released program trade, and keeps its file and its answers.
@@ -82,16 +87,25 @@ var unfinished = regexp.MustCompile(`(?m)^verdict\W+(not finished|needs a person
 
 func (s *oldShop) answers(day string) oldAnswers {
 	s.t.Helper()
-	a := oldAnswers{Day: day, Refunds: map[string]fields{}, Receipts: map[string]string{}, History: map[string]string{}, Vendors: s.vendors,
-		Report: s.object([]byte(s.run("report", "day", day, "--json"))), Tickets: s.ask(`SELECT idempotency_key, status FROM outbox ORDER BY id`)}
-	for order := range strings.SplitSeq(s.ask(`SELECT order_id FROM orders`), "\n") {
-		a.Refunds[order] = s.refunds(order)
+	a := s.standing(day)
+	for order := range a.Refunds {
 		if receipt := s.run("receipt", order); !unfinished.MatchString(receipt) {
 			a.Receipts[order] = receipt
 		}
 	}
 	for _, customer := range []string{"RICH", "ANA", "woo/7", "shopify/7"} {
 		a.History[customer] = s.run("credit", "history", customer)
+	}
+	return a
+}
+
+// standing is answers without receipts and histories.
+func (s *oldShop) standing(day string) oldAnswers {
+	s.t.Helper()
+	a := oldAnswers{Day: day, Refunds: map[string]fields{}, Receipts: map[string]string{}, History: map[string]string{}, Vendors: s.vendors,
+		Report: s.object([]byte(s.run("report", "day", day, "--json"))), Tickets: s.ask(`SELECT idempotency_key, status FROM outbox ORDER BY id`)}
+	for order := range strings.SplitSeq(s.ask(`SELECT order_id FROM orders`), "\n") {
+		a.Refunds[order] = s.refunds(order)
 	}
 	for _, sale := range s.object(fetched(s.t, s.server, "/api/sales?limit=500"))["items"].([]any) {
 		a.Notices = append(a.Notices, sale.(fields)["order_id"].(string))

@@ -161,3 +161,10 @@ func signedHook(t testing.TB, to string, doc fields) *http.Request {
 	r.Header.Set("X-WC-Webhook-Topic", "order.updated")
 	return r
 }
+
+// since lists the refunds after the first so many.
+func (v *oldVendors) since(n int) []fields {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	return slices.Clone(v.Refunds[n:])
+}

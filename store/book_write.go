@@ -102,9 +102,18 @@ func (tx *Tx) insertMovements(all ...book.Movement) error {
 	if err != nil {
 		return err
 	}
+	all = slices.Clone(all)
+	for i := range all {
+		all[i].Seq = first + int64(i)
+	}
+	return tx.storeMovements(all)
+}
+
+// storeMovements writes movements that have their sequence numbers.
+func (tx *Tx) storeMovements(all []book.Movement) error {
 	var rows jsonRows
-	for i, m := range all {
-		rows.add(digits(first+int64(i)), m.OrderID, m.Payment, string(m.Kind), string(m.Teller), m.Source, string(m.Way), string(m.State), m.Amount, m.Currency,
+	for _, m := range all {
+		rows.add(digits(m.Seq), m.OrderID, m.Payment, string(m.Kind), string(m.Teller), m.Source, string(m.Way), string(m.State), m.Amount, m.Currency,
 			m.Key, m.GatewayID, m.OwnID, m.Pays, jsonOr(m.Lines, ""), digits(m.SentSeq), bit(m.Keyless), bit(m.Carried), digits(m.At), digits(cmp.Or(m.KnownAt, tx.now)))
 	}
 	return tx.insertJSON(sqlInsertMovements, rows)
@@ -113,13 +122,17 @@ func (tx *Tx) insertMovements(all ...book.Movement) error {
 const sqlInsertRemark = `INSERT INTO remarks (` + remarkColumns + `) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, CASE WHEN $10 THEN 1 ELSE 0 END, $11)`
 
 // Remark adds a remark to an order's book. Without a time of its own it gets the present one.
-func (tx *Tx) Remark(orderID string, r book.Remark) error {
-	seq, err := tx.seq()
-	if err != nil {
+func (tx *Tx) Remark(orderID string, r book.Remark) (err error) {
+	if r.Seq, err = tx.seq(); err != nil {
 		return err
 	}
 	tx.touch(orderID)
-	_, err = tx.exec(sqlInsertRemark, seq, orderID, string(r.Says), r.Return, r.Refund, r.With, r.Word, jsonOr(r.Names, ""), r.Amount.String(), r.Carried, cmp.Or(r.At, tx.now))
+	return tx.storeRemark(orderID, r)
+}
+
+// storeRemark writes a remark that has its sequence number.
+func (tx *Tx) storeRemark(orderID string, r book.Remark) error {
+	_, err := tx.exec(sqlInsertRemark, r.Seq, orderID, string(r.Says), r.Return, r.Refund, r.With, r.Word, jsonOr(r.Names, ""), r.Amount.String(), r.Carried, cmp.Or(r.At, tx.now))
 	return err
 }
 

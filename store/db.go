@@ -60,6 +60,9 @@ func Open(ctx context.Context, path string, opt Options) (*DB, error) {
 			return nil, errors.Join(fmt.Errorf("take %s back: %w", db.Path(), err), db.Close())
 		}
 	}
+	if err := db.fillBook(ctx); err != nil {
+		return nil, errors.Join(err, db.Close())
+	}
 	if !opt.MustExist {
 		_ = db.adoptLimits(ctx) // a full or damaged file must open too; exact ids work meanwhile, and the next start tries again
 	}

@@ -119,7 +119,7 @@ func TestEveryStatementPrepares(t *testing.T) {
 		t.Fatalf("only %d statements were found in the source", len(texts))
 	}
 	client := raw(t, openNew(t).Path())
-	texts = slices.DeleteFunc(texts, func(text string) bool { return text == sqlInsertTickets }) // a beginning; variants has the whole
+	texts = slices.DeleteFunc(texts, func(text string) bool { return text == sqlInsertTickets || text == sqlOldAtShop }) // a beginning, and one for an older schema
 	for _, text := range append(texts, variants()...) {
 		s, err := client.PrepareContext(t.Context(), text)
 		if err != nil {

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"comanda/schema"
 	"comanda/store/internal/engine"
@@ -62,12 +63,26 @@ type Upgrade struct {
 	Steps    []string `json:"steps"`    // still to be applied
 	Backup   string   `json:"backup"`   // "" without steps
 	Findings []string `json:"findings"` // of TryUpgrade: broken invariants, which stop no upgrade
+
+	// Of TryUpgrade, for a database from before the book of money.
+	Changed  []ChangedSums  `json:"changed_sums"`
+	Unbooked []UnbookedDebt `json:"unbooked_debts"`
 }
+
+func newUpgrade(from, to int) Upgrade {
+	return Upgrade{From: from, To: to, Steps: []string{}, Findings: []string{}, Changed: []ChangedSums{}, Unbooked: []UnbookedDebt{}}
+}
+
+// restOfBook stands among the steps for an interrupted filling of the book.
+const restOfBook = "the rest of the book of money"
+
+// bookUnfinished reads the answer to sqlBookCursor.
+func bookUnfinished(cursor *sql.Row) bool { return cursor.Scan(new(int64), new(string)) == nil }
 
 // PlanUpgrade reads a file, which may be in use, and changes nothing. It returns ErrRefused as Open does.
 func PlanUpgrade(ctx context.Context, path string, opt Options) (u Upgrade, err error) {
 	if IsURL(path) {
-		return planOnServer(ctx, path, opt)
+		return planOnServer(ctx, path, opt, false)
 	}
 	if path, err = engine.Resolve(path, true); err != nil {
 		return u, err
@@ -77,16 +92,25 @@ func PlanUpgrade(ctx context.Context, path string, opt Options) (u Upgrade, err 
 		return u, err
 	}
 	todo, err := engine.Remaining(ctx, path, steps)
-	u = Upgrade{From: len(steps) - len(todo), To: len(steps), Steps: []string{}, Findings: []string{}}
+	u = newUpgrade(len(steps)-len(todo), len(steps))
 	for _, step := range todo {
 		u.Steps, u.Backup = append(u.Steps, step.Name), upgradeBackup(path, u.To)
 	}
-	return u, err
+	if err != nil || len(todo) > 0 {
+		return u, err
+	}
+	return u, engine.Inspect(ctx, path, func(c *sql.Conn) error {
+		if bookUnfinished(c.QueryRowContext(ctx, sqlBookCursor)) {
+			u.Steps = []string{restOfBook}
+		}
+		return nil
+	})
 }
 
 const sqlLastStep = `SELECT max(version) FROM schema_steps`
 
-func planOnServer(ctx context.Context, url string, opt Options) (Upgrade, error) {
+// planOnServer compares the sums in the database itself, if it is asked to.
+func planOnServer(ctx context.Context, url string, opt Options, compare bool) (Upgrade, error) {
 	if opt.Steps == nil {
 		opt.Steps = schema.PostgresSteps
 	}
@@ -94,28 +118,47 @@ func planOnServer(ctx context.Context, url string, opt Options) (Upgrade, error)
 	if err != nil {
 		return Upgrade{}, err
 	}
-	u := Upgrade{To: steps[len(steps)-1].Version, Steps: []string{}, Findings: []string{}}
-	unread := engine.ReadServerAsItIs(url, forPostgres, func(c *sql.DB) error { return c.QueryRowContext(ctx, sqlLastStep).Scan(&u.From) })
+	u, unfinished := newUpgrade(0, steps[len(steps)-1].Version), false
+	unread := engine.ReadServerAsItIs(url, forPostgres, func(c *sql.DB) error {
+		unfinished = bookUnfinished(c.QueryRowContext(ctx, sqlBookCursor))
+		return c.QueryRowContext(ctx, sqlLastStep).Scan(&u.From)
+	})
+	if unfinished && u.From == u.To {
+		u.Steps = []string{restOfBook}
+		return u, nil
+	}
 	for ; len(steps) > 1 && unread == nil && steps[len(steps)-1].Version > u.From; steps = steps[:len(steps)-1] {
 		u.Steps = slices.Insert(u.Steps, 0, steps[len(steps)-1].Name)
 	}
-	opt.MustExist, opt.Steps = true, func() ([]schema.Step, error) { return steps, nil }
+	opt.MustExist, opt.ReadFor, opt.Steps = true, time.Minute, func() ([]schema.Step, error) { return steps, nil }
 	db, err := Open(ctx, url, opt) // as the older program would, for the refusals of an empty, foreign or newer database
 	if err != nil {
 		return u, err
 	}
+	if compare && unread == nil && u.bringsBook() {
+		unread = u.compareSums(ctx, db)
+	}
 	return u, errors.Join(unread, db.Close())
 }
 
-// TryUpgrade is PlanUpgrade with a rehearsal: it upgrades and checks a private copy, which needs the backup's room.
+func (u Upgrade) bringsBook() bool { return u.From < bookSchema && u.To >= bookSchema }
+
+// TryUpgrade is PlanUpgrade with a rehearsal: it upgrades and checks a private copy, which needs the backup's room. On a
+// server it tries no step, and only compares the sums.
 func TryUpgrade(ctx context.Context, path string, opt Options) (Upgrade, error) {
+	if IsURL(path) {
+		return planOnServer(ctx, path, opt, true)
+	}
 	u, err := PlanUpgrade(ctx, path, opt)
 	if err != nil || len(u.Steps) == 0 {
 		return u, err
 	}
 	opt = opt.WithDefaults()
 	opt.BeforeUpgrade = NoBackup
-	s, err := newScratch(filepath.Dir(u.Backup), roomForCopy(path, filepath.Dir(u.Backup), opt), opt)
+	if path, err = engine.Resolve(path, true); err != nil {
+		return u, err
+	}
+	s, err := newScratch(filepath.Dir(path), roomForCopy(path, filepath.Dir(path), opt), opt)
 	if err != nil {
 		return u, fmt.Errorf("%w. %s", err, upgradeWithoutRoom)
 	}
@@ -123,7 +166,10 @@ func TryUpgrade(ctx context.Context, path string, opt Options) (Upgrade, error) 
 	if err := engine.Copy(ctx, path, s.file, opt.Report); err != nil {
 		return u, err
 	}
-	db, err := Open(ctx, s.file, opt)
+	var db *DB
+	if err = u.compareInCopy(ctx, s.file, opt); err == nil {
+		db, err = Open(ctx, s.file, opt)
+	}
 	if err != nil {
 		return u, fmt.Errorf("the upgrade fails on a copy, so keep the older comanda: %w", cmp.Or(errors.Unwrap(err), err))
 	}
@@ -131,4 +177,21 @@ func TryUpgrade(ctx context.Context, path string, opt Options) (Upgrade, error) 
 	err = errors.Join(db.Close(), engine.Inspect(ctx, s.file, func(c *sql.Conn) error { return m.check(ctx, c) }))
 	u.Findings = append(u.Findings, m.Findings...)
 	return u, err
+}
+
+// compareInCopy brings a private copy up to the last schema before the book, and compares the sums there.
+func (u *Upgrade) compareInCopy(ctx context.Context, path string, opt Options) error {
+	steps, err := opt.Steps()
+	if err != nil || !u.bringsBook() {
+		return err
+	}
+	opt.ReadFor, opt.Steps = time.Minute, func() ([]schema.Step, error) { return steps[:bookSchema-1], nil }
+	db, err := Open(ctx, path, opt)
+	if u.From == bookSchema-1 && errors.Is(err, ErrRefused) { // the step was begun, and has taken the older tables
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	return errors.Join(u.compareSums(ctx, db), db.Close())
 }

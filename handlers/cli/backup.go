@@ -3,6 +3,7 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
 	"strings"
 	"time"
@@ -172,7 +173,7 @@ func (c *restoreCmd) afterwards(s *session) error {
 }
 
 type upgradeCmd struct {
-	Check    bool `env:"-" help:"Change nothing: name the steps, and try them on a private copy. The shop can keep running."`
+	Check    bool `env:"-" help:"Change nothing: name the steps, try them on a private copy, and list the orders whose sums change. The shop can keep running."`
 	NoBackup bool `env:"-" help:"Make no backup beside the file first."`
 	fileFlag
 	jsonFlag
@@ -183,7 +184,7 @@ func (c *upgradeCmd) Run(s *session) error {
 	defer done()
 	plan, outcome := store.PlanUpgrade, "was upgraded"
 	if c.Check && store.IsURL(c.DB) {
-		outcome = "is unchanged, and no step was tried; it would be upgraded"
+		plan, outcome = store.TryUpgrade, "is unchanged, and no step was tried; it would be upgraded"
 	} else if c.Check {
 		plan, outcome = store.TryUpgrade, "is unchanged; tried on a copy, it can be upgraded"
 	}
@@ -195,6 +196,7 @@ func (c *upgradeCmd) Run(s *session) error {
 		if store.IsURL(c.DB) && !c.NoBackup {
 			return needsFile(c.DB, "the backup before an upgrade", usePgDump+", then add --no-backup")
 		}
+		opt.Log = slog.New(slog.NewTextHandler(s.program.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
 		err = s.open(c.DB, opt, func(*store.DB) error { return nil })
 	}
 	switch {
@@ -213,5 +215,28 @@ func (c *upgradeCmd) Run(s *session) error {
 	for _, finding := range u.Findings {
 		s.printf("%s: run `comanda doctor`\n", finding)
 	}
+	s.printSums(u)
 	return nil
+}
+
+// printSums lists the orders whose money an upgrade sees otherwise.
+func (s *session) printSums(u store.Upgrade) {
+	if len(u.Changed) > 0 {
+		s.printf("\norders whose sums change (%d):\n", len(u.Changed))
+	}
+	for _, c := range u.Changed {
+		var changes []string
+		for _, sum := range [][3]string{{"given back", c.Before.Total, c.After.Total}, {"left", c.Before.Left, c.After.Left}, {"in doubt", c.Before.InDoubt, c.After.InDoubt}} {
+			if sum[1] != sum[2] {
+				changes = append(changes, fmt.Sprintf("%s %s, was %s", sum[0], sum[2], sum[1]))
+			}
+		}
+		s.printf("  %s (%s): %s: %s\n", s.show(c.OrderID), s.show(c.Currency), strings.Join(changes, "; "), c.Cause)
+	}
+	if len(u.Unbooked) > 0 {
+		s.printf("\norders that were delivered unpaid and are on no account (%d); if one is still owed, note it with `comanda credit charge`:\n", len(u.Unbooked))
+	}
+	for _, d := range u.Unbooked {
+		s.printf("  %s: %s %s of %s\n", s.show(d.OrderID), d.Amount, s.show(d.Currency), s.show(d.CustomerID))
+	}
 }

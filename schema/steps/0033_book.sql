@@ -86,7 +86,15 @@ INSERT INTO returns (order_id, effect_key, return_id, cause, completes, amount, 
 SELECT order_id, effect_key, refund_id, 'part', '', amount, to_account, line_items, restock, awaits_stock,
   CASE WHEN state = 'standing' AND EXISTS (SELECT 1 FROM outbox WHERE idempotency_key = effect_key AND status = 'discarded') THEN 'waived' ELSE state END,
   created_at, seq FROM part_refunds;
-ALTER TABLE part_refunds RENAME TO carried_parts;
+DROP TABLE part_refunds;
+
+-- How far the program has come with the other rows of older orders. While it has a row, the book is not whole.
+CREATE TABLE book_cursor (
+  id    INTEGER NOT NULL PRIMARY KEY CONSTRAINT book_cursor_one_row CHECK (id = 1),
+  pass  INTEGER NOT NULL,
+  last  TEXT    NOT NULL
+) STRICT;
+INSERT INTO book_cursor (id, pass, last) SELECT 1, 0, '' WHERE EXISTS (SELECT 1 FROM orders) OR EXISTS (SELECT 1 FROM deliveries);
 
 -- Programs that read the parts keep their table's name.
 CREATE VIEW part_refunds AS SELECT order_id, return_id AS refund_id, effect_key, amount, to_account, line_items, restock, awaits_stock,

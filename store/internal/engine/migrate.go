@@ -231,3 +231,6 @@ func currentVersion(ctx context.Context, conn *sql.Conn) (int, error) {
 	}
 	return h.version, h.check("the file")
 }
+
+// VersionOf is the version of the schema that a DB was opened with. It is no method, since package store passes those on.
+func VersionOf(db *DB) int { return db.version }

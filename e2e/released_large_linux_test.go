@@ -1,0 +1,158 @@
+package e2e
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"comanda/store/testrun"
+)
+
+// sqlGrowOldShop adds the orders in the table n to the released shop's file. Their ids are scattered. Of 100, 15 are sales of
+// WooCommerce, one of them with a sum of refunds, and 20 name their payment. 5 of those are refused and refunded, and 1 has
+// a part given back.
+const sqlGrowOldShop = `
+INSERT INTO events (event_id, order_id, body, received_at, seq) SELECT 'E-' || id, id, CAST('{"event_id":"E-' || id || '","order_id":"' || id
+	|| '","customer_id":"RICH","amount":1000,"currency":"MXN",' || iif(kind < 20, '"refs":{"payment":"pi_' || i || '","gateway":"stripe"},', '')
+	|| '"line_items":[{"sku":"MUG","quantity":5}]}' AS BLOB), at, seq FROM n;
+INSERT INTO orders (order_id, event_id, customer_id, amount, currency, category, priority, credit_ok, decision, decided_at, line_items, seq)
+	SELECT id, 'E-' || id, 'RICH', '1000.00', 'MXN', 'other', 'low', kind >= 5, iif(kind < 5, 'refund', 'inventory'), at, '[{"sku":"MUG","quantity":5}]', seq + 1 FROM n;
+INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, status, created_at, processed_at, seq, ended_seq)
+	SELECT id, 'inventory_sync', '{"sku":"MUG","quantity":5}', 'inventory:' || id || ':MUG', 'done', at, at, seq + 2, seq + 3 FROM n WHERE kind >= 5;
+INSERT INTO ledger (effect_key, order_id, effect_type, status, created_at, how, seq) SELECT 'inventory:' || id || ':MUG', id, 'inventory', 'done', at, 'remote', seq + 3 FROM n WHERE kind >= 5;
+INSERT INTO part_refunds (order_id, refund_id, effect_key, amount, to_account, line_items, restock, at_shop, created_at, seq)
+	SELECT id, 'R-1', refund, '300.00', '0.00', '[]', 0, '0.00', at, seq + 4 FROM n WHERE kind = 5;
+INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, status, created_at, processed_at, seq, ended_seq, wire_key, wire_body)
+	SELECT id, iif(kind < 5, 'issue_refund', 'part_refund'), '{"amount":' || iif(kind < 5, '1000.00', '300.00') || ',"currency":"MXN"}', refund, 'done', at, at, seq + 5, seq + 8,
+	'key-' || i, X'7B7D' FROM n WHERE kind <= 5;
+INSERT INTO attempts (ticket_id, claim_token, begun_at, ended_at, outcome, kind, target, address, receipt, seq, ended_seq)
+	SELECT (SELECT t.id FROM outbox AS t WHERE idempotency_key = refund), 'token', at, at, 'done', 'send', 'refund', 'https://gateway.example', 're_n' || i, seq + 6, seq + 7 FROM n WHERE kind <= 5;
+INSERT INTO ledger (effect_key, order_id, effect_type, status, created_at, how, seq) SELECT refund, id, iif(kind < 5, 'refund', 'part_refund'), 'done', at, 'remote', seq + 8 FROM n WHERE kind <= 5;
+INSERT INTO deliveries (source, came_by, received_at, digest, state, reason, order_id, settled_at, has_body, seq)
+	SELECT 'woo', 'webhook', at, CAST(printf('%032d', i) AS BLOB), 'decided', '', id, at, 0, seq - 1 FROM n WHERE kind >= 85
+	UNION ALL SELECT 'woo', 'webhook', at, CAST(printf('x%031d', i) AS BLOB), 'known', '120.00 MXN given back at the shop', id, at, 0, seq + 4 FROM n WHERE kind = 85;
+INSERT INTO sales (order_id, source, payment_id, sale, state, first_at, settled_at, seq)
+	SELECT id, 'woo', 'ch_' || i, '{"order_id":"' || id || '","customer_id":"RICH","amount":"1000.00","currency":"MXN",' || iif(kind = 85, '"given_back":"120.00",', '')
+	|| '"refs":{"payment":"ch_' || i || '"},"line_items":[{"sku":"MUG","quantity":5}]}', 'decided', at, at, seq + 5 FROM n WHERE kind >= 85;
+UPDATE sequence SET value = (SELECT max(seq) + 10 FROM n)`
+
+// largeOldShop writes the released shop's file with more orders.
+func largeOldShop(t testing.TB, orders int) string {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "large.db")
+	if err := os.WriteFile(file, unpacked(t, oldShopFile), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	o := must(openOutside(file))(t)
+	defer o.close()
+	must(o.exec(t.Context(), fmt.Sprintf(`PRAGMA synchronous = OFF; PRAGMA cache_size = -400000; BEGIN;
+		CREATE TEMP TABLE n AS WITH RECURSIVE c (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM c WHERE i < %d), k AS (SELECT i, printf('N-%%08x', i * 2654435761 %% 4294967296) AS id FROM c)
+		SELECT i, id, i %% 100 AS kind, 10000 + 10 * i AS seq, 1700000000000 + 1000 * i AS at, iif(i %% 100 < 5, 'refund:' || id, 'part_refund:' || id || ':R-1') AS refund FROM k;
+		%s; COMMIT`, orders, sqlGrowOldShop)))(t)
+	return file
+}
+
+func upgradeOf(t testing.TB, file string) *exec.Cmd {
+	cmd := exec.CommandContext(t.Context(), builtProgram(t), "upgrade", "--no-backup", "--db", file)
+	cmd.Env, cmd.Stderr = scrubbed(), &bytes.Buffer{}
+	return cmd
+}
+
+// bookOf is a digest of the rows of the book, with their numbers.
+func bookOf(t *testing.T, file string) string {
+	t.Helper()
+	o := must(openOutside(file))(t)
+	defer o.close()
+	var digest strings.Builder
+	for _, query := range []string{`* FROM returns ORDER BY 1, 2`, `* FROM movements ORDER BY 1`, `* FROM remarks ORDER BY 1`, `* FROM names ORDER BY 1`,
+		`order_id, ids FROM questions ORDER BY 1`, `* FROM book_cursor`} {
+		rows := must(o.query(t.Context(), `SELECT `+query))(t)
+		fmt.Fprintf(&digest, "%s: %d rows, %.8x\n", query, len(rows), sha256.Sum256([]byte(rowsText(rows))))
+	}
+	return digest.String()
+}
+
+// Two processes upgrade one file, and both are killed whenever its cursor has moved. The book ends up as without a kill,
+// and until then no command reads it.
+func TestReleasedUpgradeSurvivesKills(t *testing.T) {
+	calm := largeOldShop(t, testrun.Size(40_000, 200_000))
+	file := filepath.Join(t.TempDir(), "killed.db")
+	if err := os.WriteFile(file, must(os.ReadFile(calm))(t), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	must(upgradeOf(t, calm).Output())(t)
+
+	kills := 0
+	for at := ""; ; kills++ {
+		both := []*exec.Cmd{upgradeOf(t, file), upgradeOf(t, file)}
+		for _, cmd := range both {
+			if err := cmd.Start(); err != nil {
+				t.Fatal(err)
+			}
+		}
+		at = nextCursor(t, file, at)
+		time.Sleep(time.Duration(kills%4) * 50 * time.Millisecond) // to strike at different places of a batch
+		for _, cmd := range both {
+			_ = cmd.Process.Kill() // it may have finished
+			if err := cmd.Wait(); cmd.ProcessState.ExitCode() > 0 {
+				t.Fatalf("an upgrade ended with %v: %s", err, cmd.Stderr)
+			}
+		}
+		if at = nextCursor(t, file, ""); at == noRow {
+			break
+		}
+		if _, errs, code := run(t, nil, builtProgram(t), "receipt", "refused", "--db", file); code == 0 || !strings.Contains(errs, "is not finished") {
+			t.Fatalf("a command on the half-filled book exits with %d: %s", code, errs)
+		}
+	}
+	if t.Logf("%d kills", kills); kills < 2 {
+		t.Errorf("only %d kills came in time", kills)
+	}
+	if want, got := bookOf(t, calm), bookOf(t, file); got != want {
+		t.Errorf("after the kills the book is\n%swithout them\n%s", got, want)
+	}
+}
+
+// nextCursor waits until the cursor of a file's upgrade is another than before.
+func nextCursor(t *testing.T, file, before string) string {
+	t.Helper()
+	o := must(openOutside(file))(t)
+	defer o.close()
+	for began := time.Now(); time.Since(began) < patience; time.Sleep(10 * time.Millisecond) {
+		if at, err := o.answer(t.Context(), `SELECT pass, last FROM book_cursor`); err == nil && at != before {
+			return at
+		}
+	}
+	t.Fatalf("the upgrade stays at %q", before)
+	return ""
+}
+
+// BenchmarkUpgradeToBook upgrades a file of 1,000,000 orders without a backup, and with -short one of 100,000.
+func BenchmarkUpgradeToBook(b *testing.B) {
+	orders := 1_000_000
+	if testing.Short() {
+		orders /= 10
+	}
+	for b.Loop() {
+		b.StopTimer()
+		file := largeOldShop(b, orders)
+		cmd, size := upgradeOf(b, file), must(os.Stat(file))(b).Size()
+		b.StartTimer()
+		began := time.Now()
+		if err := cmd.Run(); err != nil {
+			b.Fatalf("%v: %s", err, cmd.Stderr)
+		}
+		b.ReportMetric(time.Since(began).Seconds(), "s")
+		b.ReportMetric((cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()).Seconds(), "cpu-s")
+		b.ReportMetric(float64(cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss>>10), "peak-MiB")
+		b.ReportMetric(float64(size>>20), "file-MiB")
+		b.ReportMetric(float64((must(os.Stat(file))(b).Size()-size)>>20), "added-MiB")
+	}
+}
