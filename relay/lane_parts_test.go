@@ -32,7 +32,7 @@ func TestPartIsNeitherMistakenNorUnweighed(t *testing.T) {
 			return store.Finding{Knowledge: store.Found, Receipt: "rf_part_refund:P:a"}
 		}
 		s.passes(6, 2*time.Minute)
-		for id, want := range map[int64]string{4: "another refund of this order", 5: "more than is left"} {
+		for id, want := range map[int64]string{4: "another refund of this order", 5: "only 7.00 MXN of this refund"} {
 			if got := ticket(s.T, s.db, id); got.Status != "review" || !strings.Contains(got.Detail, want) {
 				s.Errorf("%s is %s: %s", got.Key, got.Status, got.Detail)
 			}

@@ -91,7 +91,7 @@ func (t refundTicket) movement(state book.Progress) book.Movement {
 	default:
 		m.Key, m.GatewayID, m.SentSeq, m.At = t.wireKey, t.receipt, t.SentSeq, t.doneAt
 		if m.Key == "" { // its ledger row is another program's
-			m.Key = t.Key
+			m.Key = t.Key + " " + digits(t.ledgerSeq)
 		}
 	}
 	return m

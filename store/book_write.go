@@ -3,6 +3,7 @@ package store
 import (
 	"cmp"
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -29,19 +30,21 @@ func (tx *Tx) write(u unwritten) error {
 	return tx.insertMovements(u.movements...)
 }
 
-// rowsOfJSON is the SELECT that reads the rows of the JSON array $1, so that any number of them costs one statement. Each
-// row is an object of texts, by the position of the column.
-func rowsOfJSON(columns string, numbers ...string) string {
+const insertForm = `INSERT INTO %s (%s) SELECT %s FROM json_each($1, '$') WHERE true`
+
+// insertOfJSON inserts the rows of the JSON array $1, so that any number of them costs one statement. Each row is an object
+// of texts, by the position of the column.
+func insertOfJSON(table, columns string, numbers ...string) string {
 	fields := strings.Split(columns, ", ")
 	for i, name := range fields {
 		if fields[i] = `json_extract(value, '$.c` + strconv.Itoa(i) + `')`; slices.Contains(numbers, name) {
 			fields[i] = `CAST(` + fields[i] + ` AS BIGINT)`
 		}
 	}
-	return `(` + columns + `) SELECT ` + strings.Join(fields, ", ") + ` FROM json_each($1, '$') WHERE true`
+	return fmt.Sprintf(insertForm, table, columns, strings.Join(fields, ", "))
 }
 
-// jsonRows is the argument of rowsOfJSON.
+// jsonRows is the argument of insertOfJSON.
 type jsonRows []map[string]string
 
 func (r *jsonRows) add(values ...string) {
@@ -78,9 +81,9 @@ func jsonOr[T any](list []T, empty string) string {
 }
 
 var (
-	sqlInsertReturns = `INSERT INTO returns ` + rowsOfJSON(`order_id, effect_key, return_id, cause, completes, amount, to_account, line_items, restock, state, created_at, seq`,
+	sqlInsertReturns = insertOfJSON("returns", `order_id, effect_key, return_id, cause, completes, amount, to_account, line_items, restock, state, created_at, seq`,
 		"restock", "created_at", "seq") + ` ON CONFLICT DO NOTHING`
-	sqlInsertMovements = `INSERT INTO movements ` + rowsOfJSON(movementColumns, "seq", "sent_seq", "keyless", "carried", "at", "known_at")
+	sqlInsertMovements = insertOfJSON("movements", movementColumns, "seq", "sent_seq", "keyless", "carried", "at", "known_at")
 )
 
 func (tx *Tx) insertReturns(all ...ofOrder[book.Return]) error {

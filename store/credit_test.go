@@ -63,7 +63,7 @@ func TestTakingsAreMoneyAlone(t *testing.T) {
 	for i, step := range []struct {
 		do      func(*Tx) error
 		takings string
-	}{{func(tx *Tx) error { return tx.LowerDebt(o, "80") }, "0.00"}, {pay, "7.00"}, {pay, "7.00"}, {paid, "87.00"}, {paid, "87.00"}, {(*Tx).DropIndex, "87.00"}} {
+	}{{func(tx *Tx) error { return tx.LowerDebt(o, "80") }, "0.00"}, {pay, "7.00"}, {pay, "7.00"}, {paid, "80.00"}, {paid, "80.00"}, {(*Tx).DropIndex, "80.00"}} {
 		update(t, db, step.do)
 		day := view(t, db, func(tx *Tx) (Totals, error) { return tx.Totals(0, 1<<50) }).ByCurrency[0]
 		if err := db.Index(t.Context(), 1, nil); err != nil || day.Takings != step.takings || day.OnCredit.Amount != "100.00" {

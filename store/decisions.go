@@ -86,7 +86,7 @@ func (tx *Tx) Event(id string) (Event, bool, error) {
 const (
 	orderTable   = `order_id, event_id, customer_id, amount, currency, category, priority, credit_ok, decision, decided_at, line_items, credit_source, compensating, seq, unpaid`
 	orderColumns = orderTable + `, CASE WHEN unpaid = 1 THEN coalesce((SELECT m.amount FROM movements AS m
-	WHERE m.order_id = orders.order_id AND m.kind = 'payment' AND m.own_id = '` + book.DepositID + `'), '') ELSE '' END`
+	WHERE m.order_id = orders.order_id AND m.kind = 'payment' AND m.own_id = 'deposit'), '') ELSE '' END`
 )
 
 func scanOrder(scan func(...any) error, o *Order) error {

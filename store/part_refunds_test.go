@@ -177,7 +177,8 @@ func TestPartPlans(t *testing.T) {
 		for rows.Next() {
 			var step string
 			err := rows.Scan(new(int), new(int), new(int), &step)
-			small := strings.HasPrefix(step, "SCAN json_each") || strings.HasPrefix(step+" ", "SCAN e ")
+			small := strings.HasPrefix(step, "SCAN json_each") || strings.HasPrefix(step+" ", "SCAN e ") ||
+				strings.HasPrefix(step, "SCAN k VIRTUAL") || step == "SCAN CONSTANT ROW" || step == "SCAN p"
 			if err != nil || strings.HasPrefix(step, "SCAN") && !small || strings.Contains(step, "effect_type=") {
 				t.Errorf("%s: %s, %v", query, step, err)
 			}

@@ -42,7 +42,7 @@ var plans = []struct{ name, text, want string }{
 	{"open line", sqlOpenLine, "SEARCH outbox USING INDEX outbox_order_id (aggregate_id=?)"},
 	{"event or order", sqlKnown, "COMPOUND QUERY | LEFT-MOST SUBQUERY | SEARCH events USING COVERING INDEX sqlite_autoindex_events_1 (event_id=?) | UNION ALL | SEARCH orders USING COVERING INDEX sqlite_autoindex_orders_1 (order_id=?)"},
 	{"event", sqlEvent, "SEARCH events USING INDEX sqlite_autoindex_events_1 (event_id=?)"},
-	{"order", sqlOrder, "SEARCH orders USING INDEX sqlite_autoindex_orders_1 (order_id=?)"},
+	{"order", sqlOrder, "SEARCH orders USING INDEX sqlite_autoindex_orders_1 (order_id=?) | CORRELATED SCALAR SUBQUERY 1 | SEARCH m USING INDEX movements_order (order_id=?)"},
 	{"terms", sqlTerms, "COMPOUND QUERY | LEFT-MOST SUBQUERY | CO-ROUTINE k | SCAN CONSTANT ROW | SCAN k | SEARCH c USING PRIMARY KEY (customer_id=?) LEFT-JOIN | SEARCH l USING PRIMARY KEY (customer_id=? AND currency=?) LEFT-JOIN | SCALAR SUBQUERY 1 | SEARCH b USING INTEGER PRIMARY KEY (rowid=?) | " +
 		"UNION ALL | SEARCH c USING INDEX customers_by_name (name_fold=?) | SEARCH l USING PRIMARY KEY (customer_id=? AND currency=?) LEFT-JOIN | SCALAR SUBQUERY 4 | SEARCH b USING INTEGER PRIMARY KEY (rowid=?)"},
 	{"namesakes", sqlCustomersCalled, "MERGE (UNION) | LEFT | SEARCH c USING INDEX customers_by_id (id_fold=?) | SCALAR SUBQUERY 1 | SEARCH b USING INTEGER PRIMARY KEY (rowid=?) | USE TEMP B-TREE FOR LAST 3 TERMS OF ORDER BY | " +
@@ -98,15 +98,15 @@ var plans = []struct{ name, text, want string }{
 	{"set aside", sqlAsideCount, "SCAN deliveries USING COVERING INDEX deliveries_aside"},
 	{"bodies to forget", sqlOldBodies, "SEARCH deliveries USING INDEX deliveries_bodies (source=? AND settled_at>? AND settled_at<?)"},
 	{"sale", sqlSale, "SEARCH sales USING INDEX sqlite_autoindex_sales_1 (order_id=?)"},
-	{"sales with a payment", sqlSalesPaidBy, "SEARCH sales USING INDEX sales_payments (payment_id=?) | USE TEMP B-TREE FOR ORDER BY"},
+	{"sales with a payment", sqlSalesPaidBy, "SEARCH sales USING INDEX sales_payments (payment_id=?) | LIST SUBQUERY 3 | MERGE (UNION) | LEFT | SCAN CONSTANT ROW | RIGHT | SEARCH names USING COVERING INDEX names_thing (thing=?) | SCALAR SUBQUERY 2 | SEARCH names USING PRIMARY KEY (name=?) | USE TEMP B-TREE FOR ORDER BY"},
 	{"why orders wait for a person", sqlHeldCauses, "SCAN sales USING COVERING INDEX sales_causes"},
 	{"orders that wait for one cause", sqlHeldFor, "SEARCH sales USING INDEX sales_causes (cause=? AND seq<?)"},
 	{"orders that wait for a person", sqlHeldSales, "SEARCH sales USING INDEX sales_held (seq<?)"},
-	{"notices", sqlNotices, "SEARCH sales USING INDEX sales_notices (seq<?)"},
+	{"notices", sqlNotices, "SEARCH sales USING INDEX sales_notices (seq<?) | CORRELATED SCALAR SUBQUERY 1 | SEARCH questions USING PRIMARY KEY (order_id=?)"},
 	{"found by pull", sqlFoundByPull, "SEARCH sales USING INDEX sales_pulled (source=?) | CORRELATED SCALAR SUBQUERY 1 | SEARCH d USING INDEX deliveries_order (order_id=?)"},
-	{"tickets that have not begun", sqlStopTicket, "SEARCH outbox USING INDEX outbox_order_id (aggregate_id=?) | USING INDEX sqlite_autoindex_targets_1 FOR IN-OPERATOR | CORRELATED SCALAR SUBQUERY 1 | SEARCH attempts USING INDEX attempts_unknown (ticket_id=?) | CORRELATED SCALAR SUBQUERY 2 | SEARCH ledger USING PRIMARY KEY (effect_key=?)"},
+	{"tickets that have not begun", sqlStopTicket, "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?) | CORRELATED SCALAR SUBQUERY 1 | SEARCH attempts USING INDEX attempts_unknown (ticket_id=?) | CORRELATED SCALAR SUBQUERY 2 | SEARCH ledger USING PRIMARY KEY (effect_key=?)"},
 	{"tickets to withdraw", sqlWithdraw, "SEARCH outbox USING INDEX outbox_order_id (aggregate_id=?) | CORRELATED SCALAR SUBQUERY 1 | SEARCH attempts USING INDEX attempts_unknown (ticket_id=?) | CORRELATED SCALAR SUBQUERY 2 | SEARCH ledger USING PRIMARY KEY (effect_key=?)"},
-	{"tickets of a stopped decision", sqlStopAnnounced, "SEARCH outbox USING INDEX outbox_order_id (aggregate_id=?) | LIST SUBQUERY 3 | SEARCH c USING INDEX outbox_order_id (aggregate_id=?) | CREATE BLOOM FILTER | CORRELATED SCALAR SUBQUERY 1 | SEARCH attempts USING INDEX attempts_unknown (ticket_id=?) | CORRELATED SCALAR SUBQUERY 2 | SEARCH ledger USING PRIMARY KEY (effect_key=?)"},
+	{"tickets of a stopped decision", sqlStopAnnounced, "SEARCH outbox USING INDEX outbox_order_id (aggregate_id=?) | CORRELATED SCALAR SUBQUERY 1 | SEARCH attempts USING INDEX attempts_unknown (ticket_id=?) | CORRELATED SCALAR SUBQUERY 2 | SEARCH ledger USING PRIMARY KEY (effect_key=?)"},
 	{"unfinished tickets", sqlUnfinished, "SEARCH outbox USING INDEX outbox_order_id (aggregate_id=?) | USING INDEX sqlite_autoindex_targets_1 FOR IN-OPERATOR"},
 	{"refused", sqlRefusedPage, "SEARCH refused_bodies USING INTEGER PRIMARY KEY (rowid=?) | LIST SUBQUERY 6 | SCAN r" +
 		" | CORRELATED SCALAR SUBQUERY 1 | SEARCH d USING COVERING INDEX deliveries_once (source=? AND digest=?)" +

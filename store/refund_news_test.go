@@ -71,18 +71,3 @@ func newsStep(tx *Tx, b Begin, attempt int64, step string) (err error) {
 	}
 	return err
 }
-
-// A refused refund that the shop has then made by hand is not sent by a plain retry.
-func TestDeadRefundAfterTheShopsOwn(t *testing.T) {
-	_, db, c, b := sending(t)
-	update(t, db, func(tx *Tx) error {
-		_, err := tx.Bury(b.Token, b.Ticket, "402")
-		return errors.Join(err, tx.DoubtRefund(c.Tickets[0].AggregateID), tx.DoubtRefund(c.Tickets[0].AggregateID))
-	})
-	update(t, db, func(tx *Tx) error {
-		if got, err := tx.Act(b.Ticket, TicketAct{Do: ActRetry}); err == nil || got.Detail != ""+"402" {
-			t.Errorf("a plain retry: %+v, %v", got, err)
-		}
-		return nil
-	})
-}

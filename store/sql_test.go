@@ -107,7 +107,7 @@ func variants() (texts []string) {
 	for _, insert := range ticketInserts {
 		texts = append(texts, insert.text)
 	}
-	return texts
+	return append(texts, sqlInsertReturns, sqlInsertMovements)
 }
 
 var statement = regexp.MustCompile(`^\s*(SELECT|INSERT|UPDATE|DELETE|WITH)\b`)
@@ -119,7 +119,9 @@ func TestEveryStatementPrepares(t *testing.T) {
 		t.Fatalf("only %d statements were found in the source", len(texts))
 	}
 	client := raw(t, openNew(t).Path())
-	texts = slices.DeleteFunc(texts, func(text string) bool { return text == sqlInsertTickets || text == sqlOldAtShop }) // a beginning, and one for an older schema
+	texts = slices.DeleteFunc(texts, func(text string) bool { // two forms that variants has whole, and one for an older schema
+		return text == sqlInsertTickets || text == insertForm || text == sqlOldAtShop
+	})
 	for _, text := range append(texts, variants()...) {
 		s, err := client.PrepareContext(t.Context(), text)
 		if err != nil {

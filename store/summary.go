@@ -5,8 +5,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"slices"
-
-	"comanda/schema/book"
 )
 
 // The states of an order, as a shop tells them.
@@ -110,7 +108,7 @@ const sqlSummaries = `SELECT o.rowid, o.order_id, o.customer_id, o.amount, o.cur
 	CASE WHEN p.order_id IS NOT NULL THEN coalesce(p.refs, '{}') END,
 	EXISTS (SELECT 1 FROM returns WHERE order_id = o.order_id) OR EXISTS (SELECT 1 FROM remarks WHERE order_id = o.order_id)
 	OR EXISTS (SELECT 1 FROM movements WHERE order_id = o.order_id AND kind <> 'payment'),
-	o.unpaid = 1 AND EXISTS (SELECT 1 FROM movements WHERE order_id = o.order_id AND own_id = '` + book.DepositID + `')
+	o.unpaid = 1 AND EXISTS (SELECT 1 FROM movements WHERE order_id = o.order_id AND own_id = 'deposit')
 	FROM orders AS o LEFT JOIN events AS e ON e.event_id = o.event_id LEFT JOIN sales AS s ON s.order_id = o.order_id
 	LEFT JOIN pruned_orders AS p ON p.order_id = o.order_id WHERE o.rowid IN (SELECT value FROM json_each($1)) ORDER BY o.rowid`
 

@@ -33,21 +33,22 @@ func TestCancelledWithAnotherPayment(t *testing.T) {
 	}
 }
 
-// A refund that was tried in vain is stopped too. One that may have arrived goes on, and a person hears of both.
+// A refund that was tried in vain is parked with a question. One that may have arrived stays on the rail to be looked up,
+// and is not repeated.
 func TestCancelledAfterATry(t *testing.T) {
 	for _, c := range []struct{ outcome, later, status, notice string }{
-		{"offline", `{"id":1,"gone":"refunded"}`, "dead", "1 tickets stopped"},
-		{"unknown", `{"id":1,"gone":"refunded"}`, "pending", "1 under way"},
-		{"offline", `{"id":1,"given_back":"1.00"}`, "dead", "the refund was stopped"},
-		{"unknown", `{"id":1,"given_back":"1.00"}`, "pending", "the refund was under way"},
+		{"offline", `{"id":1,"gone":"cancelled"}`, "review", "may have gone back outside comanda"},
+		{"unknown", `{"id":1,"gone":"cancelled"}`, "pending", ""},
+		{"offline", `{"id":1,"given_back":"1.00"}`, "review", "made in place of this one"},
+		{"unknown", `{"id":1,"given_back":"1.00"}`, "pending", ""},
 	} {
 		r := newShop(t, shopSource(t, func(c *source.Config) { c.Credit, c.Unknown = nil, UnknownRefund }))
 		r.deliver(`{"id":1}`)
 		r.exec(`UPDATE outbox SET attempts = 1, wire_key = idempotency_key, wire_body = ` + storetest.Blob("{}"))
 		r.exec(`INSERT INTO attempts (ticket_id, claim_token, begun_at, ended_at, kind, outcome) VALUES (1, 't', 1, 2, 'send', '` + c.outcome + `')`)
 		r.deliver(c.later)
-		status, notice := r.value(`SELECT status FROM outbox`), r.value(`SELECT notice FROM sales`).(string)
-		if status != c.status || !strings.Contains(notice, c.notice) {
+		status, notice := r.value(`SELECT status FROM outbox`), r.value(`SELECT notice FROM sales_v`).(string)
+		if status != c.status || !strings.Contains(notice, c.notice) || (notice == "") != (c.notice == "") || !r.holdsNewest() {
 			t.Errorf("%s after a try that was %s: the refund is %s with %q, want %s with %q", c.later, c.outcome, status, notice, c.status, c.notice)
 		}
 	}
@@ -63,21 +64,21 @@ func TestCancellationIsToldOnce(t *testing.T) {
 		t.Fatalf("no notice to close: %+v, %v", seen, err)
 	}
 	r.deliver(`{"id":1,"gone":"cancelled","note":"edited"}`)
-	if notice := r.value(`SELECT notice FROM sales`); notice != "" {
+	if notice := r.value(`SELECT notice FROM sales_v`); notice != "" {
 		t.Errorf("told again: %s", notice)
 	}
 }
 
 // The shop reports comanda's own refund while the receipt of it is still on the rail.
 func TestOwnRefundKeepsItsReceipt(t *testing.T) {
-	for _, later := range []string{`{"id":1,"gone":"refunded"}`, `{"id":1,"given_back":"1.00"}`} {
+	for _, later := range []string{`{"id":1,"gone":"refunded"}`, `{"id":1,"given_back":"5.00"}`} {
 		r := newShop(t, shopSource(t, func(c *source.Config) { c.Credit, c.Unknown = nil, UnknownRefund }))
 		r.exec(`INSERT INTO rules VALUES ('refund.done', 'receipt'), ('refund.decided', 'receipt')`)
 		r.exec(`INSERT INTO targets (name, mode) VALUES ('receipt', 'real')`)
 		r.deliver(`{"id":1}`)
 		r.update(func(tx *store.Tx) error { _, err := tx.Remember(1, store.LedgerRefund, "remote"); return err })
 		r.deliver(later)
-		if n, notice := r.count(`SELECT count(*) FROM outbox WHERE status = 'pending'`), r.value(`SELECT notice FROM sales`); n != 2 || notice != "" {
+		if n, notice := r.count(`SELECT count(*) FROM outbox WHERE status = 'pending'`), r.value(`SELECT notice FROM sales_v`); n != 2 || notice != "" {
 			t.Errorf("after %s, %d of 2 receipts are pending, with the notice %q", later, n, notice)
 		}
 	}

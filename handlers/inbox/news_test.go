@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"testing"
 
-	"comanda/handlers/mapping"
 	"comanda/handlers/source"
 	"comanda/handlers/triage"
 	"comanda/handlers/vendor"
@@ -31,7 +30,7 @@ func TestRestAfterTheShopsRefunds(t *testing.T) {
 		"one that failed":        {[]string{refundOfP("a", "FAILED", "2"), refundOfP("a", "pending", "2"), paidByP}, "5.00"},
 		"all of it":              {[]string{paidByP, refundOfP("a", "succeeded", "5")}, ""},
 		"no amount":              {[]string{paidByP, `{"news":{"payment":"p","state":"succeeded"}}`}, ""},
-		"paid comes late":        {[]string{`{"id":1,"gone":"refunded"}`, paidByP}, ""},
+		"paid comes late":        {[]string{`{"id":1,"gone":"refunded","payment":"p"}`, paidByP}, ""},
 		"only cancelled":         {[]string{`{"id":1,"gone":"cancelled"}`, paidByP}, "5.00"},
 		"under another id":       {[]string{`{"id":2,"payment":"p","given_back":"1.00"}`, paidByP}, "4.00"},
 	} {
@@ -39,15 +38,12 @@ func TestRestAfterTheShopsRefunds(t *testing.T) {
 		for _, body := range c.bodies {
 			r.deliver(body)
 		}
-		stored, err := mapping.Read([]byte(r.value(`SELECT sale FROM sales WHERE order_id = 'shop/1'`).(string)))
-		if err != nil {
-			t.Fatal(err)
+		choice := triage.Choice{Orders: []string{"shop/1"}, Do: triage.ChooseRefund}
+		if shown, err := choice.Preview(t.Context(), r.db); err != nil || c.rest != "" && (len(shown.Orders) != 1 || shown.Orders[0].Amount != c.rest) {
+			t.Errorf("%s: the rest is shown as %+v, want %s; %v", name, shown, c.rest, err)
 		}
-		if shown := (triage.Sale{Sale: stored}).Left().Amount.String(); c.rest != "" && shown != c.rest {
-			t.Errorf("%s: the rest is shown as %s, want %s", name, shown, c.rest)
-		}
-		_, err = triage.Choice{Orders: []string{"shop/1"}, Do: triage.ChooseRefund}.Carry(t.Context(), r.db)
-		if got := r.value(`SELECT coalesce(max(amount), '') FROM orders`); err != nil || got != c.rest {
+		_, err := choice.Carry(t.Context(), r.db)
+		if got := r.value(`SELECT coalesce(max(substr(payload, 11, 4)), '') FROM outbox`); err != nil || got != c.rest {
 			t.Errorf("%s: %q is refunded, want %q; %v", name, got, c.rest, err)
 		}
 	}
@@ -58,13 +54,13 @@ func TestNoRefundBesideTheShops(t *testing.T) {
 	const other = `{"id":2,"gone":"refunded","payment":"p"}`
 	news := refundOfP("a", "succeeded", "5")
 	for _, bodies := range [][2]string{{paidByP, news}, {news, paidByP}, {paidByP, refundOfP("a", "pending", "1")},
-		{paidByP, other}, {other, paidByP}, {paidByP, `{"id":1,"amount":"1.00"}`}} {
+		{paidByP, other}, {other, paidByP}} {
 		r := newShop(t, shopSource(t, withUnknown(UnknownRefund)))
 		r.deliver(bodies[0])
 		r.deliver(bodies[1])
-		told := r.count(`SELECT count(*) FROM sales WHERE order_id = 'shop/1' AND (state = 'held' OR notice <> '')`)
+		told := r.count(`SELECT count(*) FROM sales_v WHERE order_id = 'shop/1' AND (state IN ('held', 'gone') OR notice <> '')`)
 		if pending := r.count(`SELECT count(*) FROM outbox WHERE status = 'pending'`); pending != 0 || told != 1 {
-			t.Errorf("%s: %d refunds pending, %d orders told to a person\n%s", bodies, pending, told, r.outcome())
+			t.Errorf("%s: %d refunds pending, %d orders ended or told to a person\n%s", bodies, pending, told, r.outcome())
 		}
 	}
 }
@@ -92,5 +88,43 @@ func TestRefundedInFullByNews(t *testing.T) {
 		r.deliver(`{"id":1,"payment":"p",` + line + `}`)
 		r.deliver(refundOfP("a", "succeeded", "2"), refundOfP("b", "succeeded", "3"))
 		r.wants(want)
+	}
+}
+
+// The shop takes an article out of a paid order. No money has moved, so all that was paid goes back.
+func TestLowerTotalIsNoRefund(t *testing.T) {
+	for _, unknown := range []string{UnknownRefund, UnknownReview} {
+		r := newShop(t, shopSource(t, withUnknown(unknown)))
+		r.deliver(paidByP)
+		r.deliver(`{"id":1,"payment":"p","amount":"1.00"}`)
+		if _, err := (triage.Choice{Orders: []string{"shop/1"}, Do: triage.ChooseRefund}).Carry(t.Context(), r.db); err != nil {
+			t.Fatal(err)
+		}
+		if got := r.value(`SELECT status || ' ' || substr(payload, 11, 4) FROM outbox`); got != "pending 5.00" {
+			t.Errorf("%s: the refund is %s", unknown, got)
+		}
+	}
+}
+
+// A waiting order that a refund has ended waits again when that refund fails.
+func TestFailedRefundReopensTheSale(t *testing.T) {
+	r := newShop(t, shopSource(t, withUnknown(UnknownReview)))
+	for _, step := range [][2]string{{paidByP, "held"}, {refundOfP("a", "pending", "5"), "gone"}, {refundOfP("a", "failed", "5"), "held"}, {refundOfP("a", "succeeded", "5"), "held"}} {
+		if r.deliver(step[0]); r.value(`SELECT state FROM sales`) != step[1] {
+			t.Errorf("after %s the sale is not %s: %s", step[0], step[1], r.outcome())
+		}
+	}
+}
+
+// The second payment of an order goes back. The first, and its goods, stand.
+func TestNewsOfOnePaymentTouchesItAlone(t *testing.T) {
+	for _, second := range [][]string{{`{"id":1,"payment":"q",` + line + `}`}, nil} {
+		r := newShop(t, shopSource(t))
+		r.deliver(`{"id":1,"payment":"p",` + line + `}`)
+		r.deliver(second...)
+		r.deliver(`{"id":1,"gone":"refunded","payment":"q"}`)
+		if r.count(`SELECT count(*) FROM outbox WHERE status = 'pending'`) != 1 || r.count(`SELECT count(*) FROM sales_v WHERE state = 'held' OR notice <> ''`) != 0 {
+			t.Error(r.outcome())
+		}
 	}
 }

@@ -13,7 +13,7 @@ func TestPartsAndTheShopsRefunds(t *testing.T) {
 	echo := func(amount string) string {
 		return `{"news":{"payment":"p","refund":"re","key":"ours","state":"succeeded","amount":"` + amount + `","currency":"USD"}}`
 	}
-	const refunded = `{"id":1,"gone":"refunded"}`
+	const refunded = `{"id":1,"gone":"refunded","payment":"p"}`
 	for name, c := range map[string]struct {
 		sent   string
 		bodies []string
@@ -30,17 +30,19 @@ func TestPartsAndTheShopsRefunds(t *testing.T) {
 		r := newShop(t, shopSource(t))
 		r.deliver(reportOf("0"))
 		var unsent store.PartResult
+		var first store.PartResult
+		r.update(func(tx *store.Tx) (err error) {
+			first, err = tx.GiveBack(store.NewPart{OrderID: "shop/1", ID: "a", Amount: c.sent})
+			return err
+		})
+		r.exec(`UPDATE outbox SET wire_key = 'ours' WHERE effect_type = 'part_refund'`)
 		r.update(func(tx *store.Tx) error {
-			first, err := tx.GiveBack(store.NewPart{OrderID: "shop/1", ID: "a", Amount: c.sent})
-			if err == nil {
-				_, err = tx.Remember(first.Part.TicketID, store.LedgerPartRefund, "remote")
-			}
+			_, err := tx.Remember(first.Part.TicketID, store.LedgerPartRefund, "remote")
 			if err == nil && first.GivenBack.AnyLeft() {
 				unsent, err = tx.GiveBack(store.NewPart{OrderID: "shop/1", ID: "b", Amount: "1"})
 			}
 			return err
 		})
-		r.exec(`UPDATE outbox SET wire_key = 'ours' WHERE status = 'done'`)
 		for _, body := range c.bodies {
 			r.deliver(body)
 		}
@@ -81,7 +83,7 @@ func (r *rig) holdsNewest() (held bool) {
 	id := r.count(`SELECT max(id) FROM outbox`)
 	r.update(func(tx *store.Tx) error {
 		ticket, err := tx.Ticket(id)
-		why, failed := tx.HoldRefund(ticket)
+		why, failed := tx.Gate(ticket)
 		held = why != ""
 		return errors.Join(err, failed)
 	})
@@ -89,12 +91,12 @@ func (r *rig) holdsNewest() (held bool) {
 }
 
 func TestRestIsWeighedAgainstTheShop(t *testing.T) {
-	for body, want := range map[string]string{reportOf("1.50"): "pending", reportOf("1.00"): "dead", reportOf("3.50"): "dead", refundOfP("x", "succeeded", "1"): "dead"} {
+	for body, want := range map[string]string{reportOf("1.50"): "pending", reportOf("1.00"): "review", reportOf("3.50"): "review", refundOfP("x", "succeeded", "1"): "review"} {
 		r := newPartShop(t, "remote")
 		r.exec(`UPDATE orders SET compensating = 1`)
 		r.update(func(tx *store.Tx) error { _, err := tx.Remember(1, store.LedgerInventory, "remote"); return err })
 		r.deliver(body)
-		if got, held := r.value(`SELECT status FROM outbox WHERE effect_type = 'issue_refund'`), r.holdsNewest(); got != want || held != (want == "dead") {
+		if got, held := r.value(`SELECT status FROM outbox WHERE effect_type = 'issue_refund'`), r.holdsNewest(); got != want || held != (want == "review") {
 			t.Errorf("%s: the rest is %s, held %t", body, got, held)
 		}
 	}
@@ -106,7 +108,7 @@ func TestMoneyInDoubtNeedsAPerson(t *testing.T) {
 		held              bool
 	}{
 		{"remote", reportOf("1.50"), "3.50", false},
-		{"by hand", reportOf("1.50"), "2.01", true},
+		{"by hand", reportOf("1.50"), "3.50", false},
 		{"remote", reportOf("2.50"), "1.00", false},
 		{"remote", reportOf("2.50"), "1.01", true},
 		{"remote", `{"id":1,"gone":"cancelled"}`, "0.01", true},

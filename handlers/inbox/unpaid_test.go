@@ -56,7 +56,7 @@ func TestAccountAboveItsLimitWaitsForAPerson(t *testing.T) {
 	}
 	r.deliver(`{"id":3,"customer":7}`)
 	r.history("order 5.00, order 10.00")
-	if r.count(`SELECT count(*) FROM sales WHERE notice LIKE 'it was paid%'`) != 1 {
+	if r.count(`SELECT count(*) FROM sales_v WHERE notice LIKE 'it was paid%'`) != 1 {
 		t.Error("a declined order was paid, and no person is told")
 	}
 }

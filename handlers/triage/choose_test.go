@@ -2,11 +2,13 @@ package triage
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"testing"
 
 	"comanda/handlers/mapping"
 	"comanda/handlers/order"
+	"comanda/schema/book"
 	"comanda/store"
 	"comanda/store/storetest"
 )
@@ -38,7 +40,7 @@ func held(t *testing.T, orders ...[4]string) *store.DB {
 			if o[1] != "" {
 				row.PaymentID = &o[1]
 			}
-			if err := tx.PutSale(row); err != nil {
+			if err := errors.Join(tx.PutSale(row), tx.Book(row.OrderID, "shop", *read.Report)); err != nil {
 				return err
 			}
 		}
@@ -87,11 +89,7 @@ func TestChoose(t *testing.T) {
 func TestChooseRefundBesideTheShops(t *testing.T) {
 	db := held(t, [4]string{"1", "", "5.00", "0"})
 	err := db.Update(t.Context(), func(tx *store.Tx) error {
-		if _, err := tx.KeepDelivery(store.Delivery{Source: "shop", CameBy: store.ByWebhook, Headers: []byte("{}"), Body: []byte("{}"), Digest: make([]byte, 32)}); err != nil {
-			return err
-		}
-		_, err := tx.SettleDelivery(store.Delivery{ID: 2, State: store.DeliveryNews, Reason: "succeeded", OrderID: "shop/1", News: "{}"})
-		return err
+		return tx.Book("shop/1", "shop", book.Report{Movements: []book.Movement{{GatewayID: "without an amount", State: book.Done}}})
 	})
 	if err != nil {
 		t.Fatal(err)

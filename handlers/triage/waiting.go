@@ -61,6 +61,7 @@ func heldOf(tx *store.Tx, row store.Sale) (Held, error) {
 		if _, err := s.CountShopRefunds(tx); err != nil && !errors.Is(err, store.ErrUnreadable) {
 			return h, err
 		}
+		h.Sale.Sale = s.JSON()
 		h.Amount, h.Currency = s.Left().Amount.String(), s.Order.Currency
 	} else if st, err := tx.Statement(row.OrderID); err == nil { // an order in comanda's own format
 		h.Amount, h.Currency = st.Left.String(), st.Currency

@@ -1,0 +1,344 @@
+package store
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+	"testing"
+
+	"comanda/schema/book"
+)
+
+// counter is a file with the order O of 1000.00, which has the lines A and B and the payment ch_1.
+type counter struct {
+	*till
+	acts int
+}
+
+func newCounter(t *testing.T, skus ...string) *counter {
+	t.Parallel()
+	c := &counter{till: newTill(t)}
+	c.order("O", "ch_1", skus...)
+	return c
+}
+
+func (c *counter) do(fn func(*Tx) error) { c.Helper(); update(c, c.db, fn) }
+
+func (c *counter) order(id, payment string, skus ...string) {
+	d := decisionOf(pesos(id, "C", "1000.00"), skus...)
+	d.Payment = payment
+	c.do(func(tx *Tx) error { _, err := tx.Record(d); return err })
+}
+
+func (c *counter) part(id, amount string) {
+	c.Helper()
+	c.do(func(tx *Tx) error { _, err := tx.GiveBack(NewPart{OrderID: "O", ID: id, Amount: amount}); return err })
+}
+
+// gateway reports a refund of the payment whose intent is pi_1.
+func (c *counter) gateway(id, amount string, state book.Progress) {
+	c.Helper()
+	c.do(func(tx *Tx) error {
+		return tx.Book("", "stripe", book.Report{Payments: []string{"pi_1", "ch_1"}, Movements: []book.Movement{{GatewayID: id, Amount: amount, Currency: "MXN", State: state}}})
+	})
+}
+
+func (c *counter) statement() book.Statement {
+	return view(c, c.db, func(tx *Tx) (book.Statement, error) { return tx.Statement("O") })
+}
+
+// try does an act, and returns the code of its refusal.
+func (c *counter) try(a MoneyAct) string {
+	c.Helper()
+	if c.acts++; a.ID == "" {
+		a.ID = fmt.Sprint("act", c.acts)
+	}
+	a.OrderID = "O"
+	err := c.db.Update(c.Context(), func(tx *Tx) error { _, err := tx.DoMoney(a); return err })
+	if refused := new(PartRefusal); errors.As(err, &refused) {
+		return refused.Code
+	}
+	c.check(err)
+	return ""
+}
+
+func (c *counter) act(a MoneyAct) {
+	c.Helper()
+	if code := c.try(a); code != "" {
+		c.Fatalf("%+v is refused: %s", a, code)
+	}
+}
+
+// settle ends a ticket as its target would.
+func (c *counter) settle(key, how string) {
+	c.Helper()
+	c.do(func(tx *Tx) error {
+		t, _, err := tx.ticketByKey(key)
+		if err == nil {
+			_, err = tx.Remember(t.ID, ledgerTypeOf[t.EffectType], how)
+		}
+		return err
+	})
+}
+
+// wants compares the sums, the tickets and the questions, and the index of questions with the statement.
+func (c *counter) wants(want string) {
+	c.Helper()
+	s := c.statement()
+	got := fmt.Sprintf("back %s, owed %s, left %s |", s.GivenBack.Short(), s.Owed.Short(), s.Left.Short())
+	for _, row := range c.rows(`SELECT idempotency_key, status, coalesce(json_extract(payload, '$.amount'), '') FROM outbox WHERE aggregate_id = 'O' ORDER BY id`) {
+		got += strings.TrimSuffix(fmt.Sprintf(" %s %s %v", strings.Replace(row[0].(string), ":O", "", 1), row[1], row[2]), ".00")
+		got = strings.TrimSpace(got) + ";"
+	}
+	for _, q := range s.Questions {
+		got += " " + string(q.Topic) + "?"
+	}
+	if asked := len(c.rows(`SELECT 1 FROM questions WHERE order_id = 'O'`)); got != want || asked != min(1, len(s.Questions)) {
+		c.Fatalf("with %d rows of questions\n got %s\nwant %s", asked, got, want)
+	}
+}
+
+func TestOutsideRefundInPlaceOfOurs(t *testing.T) {
+	c := newCounter(t, "A")
+	c.settle("inventory:O:A", "remote")
+	c.part("a", "500")
+	c.gateway("re_1", "300", book.Done)
+	c.gateway("re_1", "300.00", book.Done)
+	c.wants("back 300, owed 500, left 200 | inventory:A done; part_refund:a review 500; instead?")
+	if err := c.db.Update(t.Context(), func(tx *Tx) error { _, err := tx.Act(2, TicketAct{Do: ActRetry}); return err }); err == nil || !strings.Contains(err.Error(), "re_1") {
+		t.Errorf("a retry without confirmation: %v", err)
+	}
+	if code := c.try(MoneyAct{Do: book.ActRest, Return: "a"}); code != "has_ticket" {
+		t.Errorf("the rest before an answer: %q", code)
+	}
+	c.act(MoneyAct{Do: book.ActYes})
+	c.wants("back 300, owed 200, left 500 | inventory:A done; part_refund:a discarded 500; rest?")
+	c.act(MoneyAct{Do: book.ActRest, Return: "a", ID: "r"})
+	c.settle("part_refund:O:r", "remote")
+	c.wants("back 500, owed 0, left 500 | inventory:A done; part_refund:a discarded 500; part_refund:r done 200;")
+	c.gateway("re_1", "300", book.Failed)
+	c.wants("back 200, owed 300, left 500 | inventory:A done; part_refund:a discarded 500; part_refund:r done 200; rest?")
+	c.act(MoneyAct{Do: book.ActPaid, Return: "a", Way: book.ByCash})
+	c.wants("back 500, owed 0, left 500 | inventory:A done; part_refund:a discarded 500; part_refund:r done 200;")
+	if day := c.totals(0, 2*tillOpens).ByCurrency[0]; day.Returned.Amount != "500.00" || day.Waiting.N+day.Failed.N != 0 {
+		t.Errorf("the day: %+v", day)
+	}
+}
+
+func TestNoSendsOnlyWhatIsCovered(t *testing.T) {
+	c := newCounter(t)
+	c.gateway("re_1", "400", book.Done)
+	c.wants("back 400, owed 1000, left 0 | refund review 1000; instead?")
+	if err := c.db.Update(t.Context(), func(tx *Tx) error { _, err := tx.Act(1, TicketAct{Do: ActRetry, SendAgain: true}); return err }); !errors.As(err, new(*Conflict)) {
+		t.Errorf("a confirmed retry of more than was paid: %v", err)
+	}
+	c.act(MoneyAct{Do: book.ActNo})
+	c.wants("back 400, owed 1000, left 0 | refund review 1000; uncovered?")
+	c.act(MoneyAct{Do: book.ActRest, Question: c.statement().Questions[0].ID, ID: "r"})
+	c.wants("back 400, owed 600, left 0 | refund discarded 1000; part_refund:r pending 600;")
+}
+
+func TestParkedRefundComesBack(t *testing.T) {
+	c := newCounter(t, "A")
+	c.part("a", "300")
+	c.gateway("re_1", "100", book.Done)
+	c.act(MoneyAct{Do: book.ActNo, Return: "a"})
+	c.wants("back 100, owed 300, left 600 | inventory:A pending; part_refund:a pending 300;")
+	c.gateway("re_2", "100", book.Pending)
+	c.wants("back 100, owed 300, left 500 | inventory:A pending; part_refund:a review 300; instead?")
+	c.gateway("re_2", "100", book.Failed)
+	c.wants("back 100, owed 300, left 600 | inventory:A pending; part_refund:a pending 300; failed?")
+}
+
+// The gate itself refuses a ticket that was claimed before the news came, and Stop parks it with its question.
+func TestGateStopsAClaimedTicket(t *testing.T) {
+	c := newCounter(t, "A")
+	c.part("a", "300")
+	claimed := claim(c, c.db, ClaimRequest{Limit: 2})
+	c.gateway("re_1", "1000", book.Done)
+	for _, ticket := range claimed.Tickets {
+		c.do(func(tx *Tx) error {
+			why, err := tx.Gate(ticket)
+			if why == "" {
+				return fmt.Errorf("%s may leave: %v", ticket.Key, err)
+			}
+			_, err = tx.Stop(claimed.Token, ticket, why)
+			return err
+		})
+	}
+	c.wants("back 1000, owed 300, left 0 | inventory:A dead; part_refund:a review 300; instead? stopped?")
+}
+
+func TestNewsBeforeItsOrder(t *testing.T) {
+	t.Parallel()
+	c := &counter{till: newTill(t)}
+	c.gateway("re_1", "400", book.Done)
+	c.order("O", "ch_1")
+	c.wants("back 400, owed 1000, left 0 | refund review 1000; uncovered?")
+	if day := c.totals(0, 2*tillOpens).ByCurrency[0]; day.Returned.Amount != "400.00" {
+		t.Errorf("the day: %+v", day)
+	}
+}
+
+// Two orders turn out to have one payment when a gateway gives both its names.
+func TestPaymentUnderTwoNames(t *testing.T) {
+	t.Parallel()
+	c := &counter{till: newTill(t)}
+	c.order("first", "pi_1", "A")
+	c.order("O", "ch_1", "A")
+	c.gateway("re_1", "1", book.Done)
+	c.wants("back 1, owed 0, left 999 | inventory:A dead; held?")
+	c.act(MoneyAct{Do: book.ActNo})
+	c.wants("back 1, owed 0, left 999 | inventory:A pending;")
+	if day := c.totals(0, 2*tillOpens).ByCurrency[0]; day.Returned.Amount != "1.00" {
+		t.Errorf("the day: %+v", day)
+	}
+}
+
+func TestCancelling(t *testing.T) {
+	c := newCounter(t, "A", "B", "C")
+	c.settle("inventory:O:A", "remote")
+	c.act(MoneyAct{Do: book.ActCancel, ID: "b", Amount: "100", Lines: []PartLine{{SKU: "B"}}})
+	c.wants("back 0, owed 100, left 900 | inventory:A done; inventory:B discarded; inventory:C pending; part_refund:b pending 100;")
+	c.act(MoneyAct{Do: book.ActCancel, ID: "all"})
+	c.wants("back 0, owed 1000, left 0 | inventory:A done; inventory:B discarded; inventory:C discarded; part_refund:b pending 100; part_refund:all pending 900; release:A:all pending;")
+	if code := c.try(MoneyAct{Do: book.ActCancel}); code != "nothing" {
+		t.Errorf("a second cancellation: %q", code)
+	}
+}
+
+func TestSimulatedReturnIsPaidForReal(t *testing.T) {
+	c := newCounter(t)
+	c.settle("refund:O", "local")
+	if code := c.try(MoneyAct{Do: book.ActReal}); code != "no_gateway" || !c.statement().Returns[0].Simulated {
+		t.Errorf("without a gateway: %q", code)
+	}
+	c.do(func(tx *Tx) error {
+		_, err := tx.MakeReal([]TargetAddress{{Name: LedgerRefund, URL: "https://g.example"}}, "test")
+		return err
+	})
+	c.act(MoneyAct{Do: book.ActReal, ID: "r"})
+	c.wants("back 0, owed 1000, left 0 | refund done 1000; part_refund:r pending 1000;")
+	c.settle("part_refund:O:r", "remote")
+	c.wants("back 1000, owed 0, left 0 | refund done 1000; part_refund:r done 1000;")
+	if code, day := c.try(MoneyAct{Do: book.ActReal}), c.totals(0, 2*tillOpens).ByCurrency[0]; code != "not_simulated" || day.Returned.Amount != "1000.00" {
+		t.Errorf("a second time: %q; the day: %+v", code, day)
+	}
+}
+
+// An outside refund pays a part that an order's rest was reckoned without, so the order still lacks that money.
+func TestTakenBackOrderIsOwedAll(t *testing.T) {
+	c := newCounter(t, "A")
+	c.part("a", "300")
+	claimed := claim(c, c.db, ClaimRequest{Limit: 1})
+	c.gateway("re_1", "300", book.Done)
+	c.do(func(tx *Tx) error { _, err := tx.BuryLine(claimed.Token, 1, "sold out"); return err })
+	c.act(MoneyAct{Do: book.ActYes})
+	c.wants("back 300, owed 400, left 300 | inventory:A dead; part_refund:a done 300; refund pending 400; rest?")
+	c.act(MoneyAct{Do: book.ActRest, ID: "r"})
+	c.wants("back 300, owed 700, left 0 | inventory:A dead; part_refund:a done 300; refund pending 400; part_refund:r pending 300;")
+}
+
+func TestActCountsOnce(t *testing.T) {
+	c := newCounter(t, "A")
+	c.part("a", "300")
+	other := open(t, c.db.Path(), Options{Synchronous: "OFF"})
+	var all sync.WaitGroup
+	for i := range 8 { // two people, who each press four times
+		all.Go(func() {
+			err := []*DB{c.db, other}[i%2].Update(t.Context(), func(tx *Tx) error {
+				_, err := tx.DoMoney(MoneyAct{OrderID: "O", ID: fmt.Sprint(i % 2), Do: book.ActPaid, Return: "a", Way: book.ByCash})
+				return err
+			})
+			if r := new(PartRefusal); err != nil && (!errors.As(err, &r) || r.Code != "nothing") {
+				t.Error(err)
+			}
+		})
+	}
+	all.Wait()
+	c.act(MoneyAct{Do: book.ActNote, ID: "n", Amount: "50", Way: book.ByCash})
+	c.act(MoneyAct{Do: book.ActNote, ID: "n", Amount: "50.00", Way: book.ByCash})
+	c.wants("back 350, owed 0, left 650 | inventory:A pending; part_refund:a done 300;")
+}
+
+func TestBadActsChangeNothing(t *testing.T) {
+	c := newCounter(t, "A")
+	c.part("a", "300")
+	c.act(MoneyAct{Do: book.ActNote, ID: "n", Amount: "50"})
+	c.gateway("re_1", "70", book.Done)
+	proven := c.statement().Refunds[1].ID
+	for _, bad := range []struct {
+		act  MoneyAct
+		code string
+	}{
+		{MoneyAct{Do: "pay"}, "act"},
+		{MoneyAct{Do: book.ActNote, ID: "n", Amount: "51"}, "id_taken"},
+		{MoneyAct{Do: book.ActNote, ID: "a", Amount: "1"}, "id_taken"},
+		{MoneyAct{Do: book.ActNote, Amount: "0"}, "amount"},
+		{MoneyAct{Do: book.ActNote, Amount: "1,5"}, "amount"},
+		{MoneyAct{Do: book.ActNote, Amount: "1.001"}, "amount"},
+		{MoneyAct{Do: book.ActNote, Amount: "1000.01"}, "too_much"},
+		{MoneyAct{Do: book.ActNote, Amount: "1", Way: book.Simulated}, "way"},
+		{MoneyAct{Do: book.ActPaid, Return: "b"}, "no_return"},
+		{MoneyAct{Do: book.ActPaid, Return: "a", Amount: "300.01"}, "too_much"},
+		{MoneyAct{Do: book.ActYes, Question: "instead:1:1"}, "lapsed"},
+		{MoneyAct{Do: book.ActSeen, Question: c.statement().Questions[0].ID}, "answer"},
+		{MoneyAct{Do: book.ActStrike, Refund: proven}, "proven"},
+		{MoneyAct{Do: book.ActStrike, Refund: -1}, "no_refund"},
+		{MoneyAct{Do: book.ActCancel, Amount: "1", Lines: []PartLine{{SKU: "Z"}}}, "article"},
+	} {
+		if code := c.try(bad.act); code != bad.code {
+			t.Errorf("%+v: %q, want %q", bad.act, code, bad.code)
+		}
+	}
+	c.wants("back 120, owed 300, left 580 | inventory:A pending; part_refund:a review 300; instead?")
+}
+
+// Goods that are given back before they left are put back once they have, with restock or without.
+func TestGoodsGivenBackBeforeTheyLeft(t *testing.T) {
+	c := newCounter(t, "A")
+	c.do(func(tx *Tx) error {
+		_, err := tx.GiveBack(NewPart{OrderID: "O", ID: "a", Amount: "1000", Lines: []PartLine{{SKU: "A", Quantity: "1"}}, Way: book.ByCash})
+		return err
+	})
+	c.settle("inventory:O:A", "remote")
+	c.wants("back 1000, owed 0, left 0 | inventory:A done; part_refund:a done 1000; release:A:a pending;")
+}
+
+func TestDepositAndDebt(t *testing.T) {
+	t.Parallel()
+	c := &counter{till: newTill(t)}
+	sell := func(id, deposit string) Order {
+		o := pesos(id, "C", "1000.00")
+		o.Unpaid, o.Deposit = true, deposit
+		d := decisionOf(o, "A")
+		d.Draws = true
+		c.do(func(tx *Tx) error { _, err := tx.Record(d); return err })
+		return o
+	}
+	owes := func(want string) {
+		t.Helper()
+		if got := view(t, c.db, func(tx *Tx) (string, error) { return tx.Balance("C", "MXN") }); got != want {
+			t.Fatalf("the customer owes %s, want %s", got, want)
+		}
+	}
+	sell("O", "200.00")
+	owes("800.00")
+	c.part("a", "900") // 800 off the debt, and 100 of the deposit
+	owes("0")
+	c.wants("back 0, owed 100, left 100 | inventory:A pending; part_refund:a pending 100;")
+
+	older, newer := sell("older", ""), sell("newer", "")
+	c.do(func(tx *Tx) error {
+		_, _, err := tx.NoteEntry("1", Entry{Kind: EntryPayment, CustomerID: "C", Amount: "400.00", Currency: "MXN"})
+		return err
+	})
+	c.do(func(tx *Tx) error { _, err := tx.OrderPaid(newer, "shop"); return err })
+	owes("600.00")
+	c.do(func(tx *Tx) error { _, err := tx.OrderPaid(older, "shop"); return err })
+	owes("0")
+	if asked := c.rows(`SELECT order_id FROM questions WHERE topic = 'account'`); len(asked) != 1 || asked[0][0] != "newer" {
+		t.Errorf("the payment of 400 may have been for either order, and a person is asked of %v", asked)
+	}
+}
