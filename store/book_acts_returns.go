@@ -105,7 +105,7 @@ func (tx *Tx) planYes(b *orderBook, a MoneyAct, q book.Question) (p plannedAct, 
 	}
 	if p.amount = money.Min(refund.Free, r.Lacks); refund.OrderID != b.OrderID && !refund.Counts { // of a shared payment
 		p.amount = money.Min(refund.Amount, r.Lacks)
-		a.Way, a.Reference = book.ByTransfer, ""
+		a.Way, a.Reference = book.ByGateway, ""
 		p.do = func() error { return tx.payAnotherWay(b.OrderID, r.Key, p.amount, a) }
 		return p, nil
 	}

@@ -234,15 +234,6 @@ func (tx *Tx) OrderDeliveries(orderID string) ([]Delivery, error) {
 	return collect(tx, sqlOrderDeliveries, []any{orderID}, scanDelivery)
 }
 
-// By deliveries_order and deliveries_payment.
-const sqlTakenBack = `SELECT ` + listedColumns + ` FROM deliveries WHERE id IN (SELECT id FROM deliveries WHERE order_id = $1 AND order_id <> ''
-	UNION ALL SELECT id FROM deliveries WHERE payment_id = $2 AND payment_id <> '') AND +state IN ('news', 'gone')`
-
-// TakenBack lists the cancellations and the news of refunds that name an order or a payment, from any source.
-func (tx *Tx) TakenBack(orderID, paymentID string) ([]Delivery, error) {
-	return collect(tx, sqlTakenBack, []any{orderID, paymentID}, scanDelivery)
-}
-
 const sqlUnreadAfter = `SELECT id FROM deliveries INDEXED BY deliveries_unread WHERE source = $1 AND id > $2 AND state = 'waiting' AND tries > 0 AND order_id = '' LIMIT 1`
 
 // UnreadAfter returns a later delivery of the source that was tried and could not be mapped yet, or 0.

@@ -83,3 +83,35 @@ func (tx *Tx) LowerDebt(o Order, asked string) error {
 //
 // Deprecated: a delivery's words say nothing of money. Use Statement.
 func (d Delivery) MoneyIsBack() bool { return d.State == DeliveryGone && d.PaymentID != "" }
+
+const sqlWentOut = `SELECT count(*) FROM ledger WHERE ` + effectOfOrder + ` AND how = 'remote'`
+
+// WentOut is how many effects of an order went out to real targets.
+//
+// Deprecated: use Story.
+func (tx *Tx) WentOut(orderID string) (n int64, err error) {
+	_, err = tx.find(sqlWentOut, []any{orderID}, &n)
+	return n, err
+}
+
+// By outbox_order_id.
+const sqlUnfinished = `SELECT count(*) FROM outbox WHERE aggregate_id = $1 AND +status IN ('pending', 'processing', 'review') AND ` + isInCode
+
+// Unfinished is how many tickets of an order's decision are pending, processing or in review.
+//
+// Deprecated: use Story.
+func (tx *Tx) Unfinished(orderID string) (n int64, err error) {
+	_, err = tx.find(sqlUnfinished, []any{orderID}, &n)
+	return n, err
+}
+
+// By deliveries_order and deliveries_payment.
+const sqlTakenBack = `SELECT ` + listedColumns + ` FROM deliveries WHERE id IN (SELECT id FROM deliveries WHERE order_id = $1 AND order_id <> ''
+	UNION ALL SELECT id FROM deliveries WHERE payment_id = $2 AND payment_id <> '') AND +state IN ('news', 'gone')`
+
+// TakenBack lists the cancellations and the news of refunds that name an order or a payment, from any source.
+//
+// Deprecated: use Statement.
+func (tx *Tx) TakenBack(orderID, paymentID string) ([]Delivery, error) {
+	return collect(tx, sqlTakenBack, []any{orderID, paymentID}, scanDelivery)
+}

@@ -124,20 +124,3 @@ func (tx *Tx) FoundByPull(source string) (n int64, err error) {
 	_, err = tx.find(sqlFoundByPull, []any{source}, &n)
 	return n, err
 }
-
-const sqlWentOut = `SELECT count(*) FROM ledger WHERE ` + effectOfOrder + ` AND how = 'remote'`
-
-// WentOut is how many effects of an order went out to real targets.
-func (tx *Tx) WentOut(orderID string) (n int64, err error) {
-	_, err = tx.find(sqlWentOut, []any{orderID}, &n)
-	return n, err
-}
-
-// By outbox_order_id.
-const sqlUnfinished = `SELECT count(*) FROM outbox WHERE aggregate_id = $1 AND +status IN ('pending', 'processing', 'review') AND ` + isInCode
-
-// Unfinished is how many tickets of an order's decision are pending, processing or in review.
-func (tx *Tx) Unfinished(orderID string) (n int64, err error) {
-	_, err = tx.find(sqlUnfinished, []any{orderID}, &n)
-	return n, err
-}

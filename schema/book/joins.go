@@ -104,12 +104,13 @@ func (w Way) byHand() bool { return w == ByCash || w == ByTransfer }
 
 // joinNotes joins a person's note of a refund at the gateway with an outside refund of its amount.
 func (w *work) joinNotes() {
+	shared := w.newest(Shared).Seq != 0
 	for _, note := range w.entries {
 		if !note.onlyBy(Person) || note.Way.byHand() || !w.mayJoin(note) {
 			continue
 		}
 		for _, e := range w.entries {
-			outside := e.host == nil && e.Origin == Elsewhere && e.Kind == Refunded && !e.noted && !e.Struck
+			outside := e.host == nil && e.Origin == Elsewhere && e.Kind == Refunded && !e.noted && !e.Struck && (e.OrderID == note.OrderID || !shared)
 			if outside && e.Amount.Equal(note.Amount) && e.stoodAt(note) && w.lastWord(e, Pays).Seq == 0 {
 				join(note, e)
 				break
