@@ -246,7 +246,7 @@ func TestAnActHoldsForTheSumThatWasShown(t *testing.T) {
 		t.Fatalf("the refused act was done: %+v", m)
 	}
 	check.fill().wants(200, "MXN 600.00 goes back").confirm()
-	s.get("/orders/A").wants(200, "Owed to the customerMXN 600.00").lacks("Cancel the order")
+	s.get("/orders/A").wants(200, "Owed to the customerMXN 600.00").lacks("do=cancel")
 }
 
 func TestCorrectingRecords(t *testing.T) {
@@ -273,7 +273,7 @@ func TestASimulatedRefundSaysSo(t *testing.T) {
 	s.connect("refund")
 	s.get("/orders/A").open("Pay it for real").wants(200, "will pay the customer MXN 2,154.00").confirm()
 	s.happen("remote")
-	s.get("/orders/A").wants(200, "Refunded: MXN 2,154.00", "simulated, and paid since").lacks("Pay it for real")
+	s.get("/orders/A").wants(200, "Refunded: MXN 2,154.00", "simulated, and paid since").lacks("do=real")
 	s.decide("B")
 	s.happen("remote")
 	s.get("/orders/B").wants(200, "Refunded: MXN 2,154.00").lacks(`id="statement"`)

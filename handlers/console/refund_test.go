@@ -22,7 +22,7 @@ func TestGivingBackAPart(t *testing.T) {
 	s.get("/refund?order=P-1").wants(200, "up to 3")
 	s.get("/refund?order=P-1&step=check&amount=6,000").wants(422, "Only MXN 5,409.00", `value="6,000"`)
 	const check = "/refund?order=P-1&id=a&step=check&amount=1,409&q0=1&restock=1"
-	s.get(check).wants(200, "gets MXN 1,409.00 back", "1 × A · back into stock", `name="confirmed" value="1409.00"`)
+	s.get(check).wants(200, "MXN 1,409.00 is simulated", "1 × A · No warehouse is connected", `name="confirmed" value="1409.00"`)
 	form := url.Values{"order": {"P-1"}, "id": {"a"}, "confirmed": {"1409.00"}, "q0": {"1"}, "restock": {"1"}}
 	s.do("POST", "/refund", form).wants(303)
 	s.do("POST", "/refund", form).wants(303)
@@ -67,5 +67,6 @@ func TestPartOfAnOrderOnNoAccount(t *testing.T) {
 	for range 2 {
 		s.do("POST", "/refund/paid", url.Values{"order": {"loose"}}).wants(303)
 	}
+	s.connect("refund")
 	s.get(check+"loose").wants(200, "gets MXN 10.00 back")
 }
