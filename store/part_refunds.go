@@ -144,7 +144,7 @@ func (tx *Tx) GiveBack(n NewPart) (PartResult, error) {
 	if err != nil || r.Repeat {
 		return r, err
 	}
-	if err := tx.Log(n.Who, "order part given back", n.OrderID, r.Part.Amount+" "+b.Currency+" as "+n.ID+because(n.Reason)); err != nil {
+	if err := tx.Log(n.Who, "order part given back", n.OrderID, r.Part.Amount+" "+b.Currency+" as "+n.ID+because(n.Reason)+TicketAct{Reference: n.Reference}.remarks()); err != nil {
 		return r, err
 	}
 	if err := tx.promise(b, &promised, n.Wait); err != nil {

@@ -18,11 +18,17 @@ type Figure struct {
 
 // Figures lists the sums of a statement that a person needs to see: what was paid, what is left, and all others above 0.
 func Figures(s book.Statement) []Figure {
+	owed := "owed_to_customer"
+	if slices.ContainsFunc(s.Questions, func(q book.Question) bool {
+		return q.Topic == book.AskInstead || q.Topic == book.AskOurs || q.Topic == book.AskDoubt
+	}) {
+		owed = "perhaps_owed"
+	}
 	return slices.DeleteFunc([]Figure{
 		{"paid", s.Paid, false}, {"deposit", s.Deposit, true},
 		{"given_back", s.GivenBack, false}, {"reported", s.Reported, true}, {"simulated", s.Simulated, true},
 		{"under_way", s.UnderWay, false}, {"overpaid", s.Overpaid, false}, {"off_debt", s.OffDebt, false},
-		{"owed_to_customer", s.Owed, false}, {"owed_by_customer", s.Owes, false}, {"given_up", s.Waived, false},
+		{owed, s.Owed, false}, {"owed_by_customer", s.Owes, false}, {"given_up", s.Waived, false},
 		{"left", s.Left, false}, {"beyond", s.Beyond, true}, {"in_doubt", s.InDoubt, false},
 	}, func(f Figure) bool { return f.Amount.IsZero() && f.Name != "paid" && f.Name != "left" })
 }
@@ -114,6 +120,11 @@ func refundEntry(r *book.Refund, returns map[string]*book.Promised) Entry {
 		e.Acts = []book.Act{book.ActStrike, book.ActJoin}
 	}
 	return e
+}
+
+// JoinedByHand reports whether a person has joined a record with its refund. Otherwise their amounts have.
+func JoinedByHand(s book.Statement, record int64) bool {
+	return slices.ContainsFunc(s.Facts().Remarks, func(r book.Remark) bool { return r.Says == book.Joined && r.Refund == record })
 }
 
 // onlyNoted reports whether neither a gateway nor comanda vouches for a refund.

@@ -54,7 +54,8 @@ func TestActsOnMoney(t *testing.T) {
 	run(0, "known already", "order", "paid-back", "O", "R-1", "--way", "cash", "--id", "a", "--yes")
 	run(0, "by transfer", "order", "refund", "O", "20", "--id", "R-3", "--way", "transfer", "--reference", "T-9", "--yes")
 	run(0, "50.00 MXN counts as given back", "order", "note-refund", "O", "50", "--way", "cash", "--id", "b", "--yes")
-	run(0, "T-9", "order", "money", "O")
+	run(0, "T-9", "order", "show", "O")
+	run(0, "20.00   transfer  done", "order", "money", "O")
 	noted := statement().Refunds[2]
 	run(0, "50.00 MXN no longer counts", "order", "strike", "O", fmt.Sprint(noted.ID), "--id", "c", "--yes")
 	run(0, "200.00 MXN goes back", "order", "cancel", "O", "--article", "MUG=1", "--amount", "200", "--id", "d", "--yes")

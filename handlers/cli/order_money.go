@@ -53,7 +53,7 @@ func (c *orderMoneyCmd) Run(s *session) error {
 var figureTexts = map[string]string{
 	"deposit": "as a deposit", "reported": "only reported by the shop", "simulated": "simulated, so no money moved",
 	"overpaid": "gone back beyond what was paid", "off_debt": "taken off the debt", "owed_to_customer": "owed to the customer",
-	"owed_by_customer": "owed by the customer", "left": "left to give back", "beyond": "paid beyond the new total",
+	"perhaps_owed": "owed, unless it was paid elsewhere", "owed_by_customer": "owed by the customer", "left": "left to give back", "beyond": "paid beyond the new total",
 }
 
 func (s *session) figures(statement book.Statement) error {
@@ -107,7 +107,11 @@ func entryNotes(e acts.Entry, story store.Story, to acts.Connected) (notes []str
 			notes = append(notes, "flaw: "+strings.ReplaceAll(string(r.Flaw), "_", " "))
 		}
 		for _, record := range r.Joined {
-			notes = append(notes, fmt.Sprint("joined by amount with record ", record))
+			by := "amount"
+			if acts.JoinedByHand(*story.Money, record) {
+				by = "a person"
+			}
+			notes = append(notes, fmt.Sprintf("joined by %s with record %d", by, record))
 		}
 	}
 	if e.First {

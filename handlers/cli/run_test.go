@@ -208,11 +208,11 @@ func TestEveryFlagHasATwin(t *testing.T) {
 			want = "COMANDA_LANG"
 		} else if (f.Command == "reconcile" || f.Command == "credit import") && !strings.Contains("--db --config --json --zone", f.Name) { // they describe one file
 			want = ""
-		} else if f.Command == "prove" || f.Command == "demo" || f.Command == "drill" || f.Command == "world" || typedOnly[f.Name] ||
+		} else if f.Command == "prove" || f.Command == "demo" || f.Command == "drill" || f.Command == "world" || typedOnly[f.Name] || f.Name == "--way" ||
 			strings.HasPrefix(f.Command, "credit ") && (f.Name == "--id" || f.Name == "--note" || f.Name == "--owing" || f.Name == "--order") || f.Name == "--hold-refunds" ||
 			(f.Command == "source retry" || f.Command == "source close") && (f.Name == "--source" || f.Name == "--state") { // over what it acts
 			want = ""
-		} else if (f.Command == "prune" || f.Command == "replay" || f.Command == "order refund" || f.Command == "centre orders" || f.Command == "move" && f.Name != "--machine") && f.Name != "--db" && f.Name != "--config" && f.Name != "--json" {
+		} else if (f.Command == "prune" || f.Command == "replay" || strings.HasPrefix(f.Command, "order ") && f.Command != "order held" || f.Command == "centre orders" || f.Command == "move" && f.Name != "--machine") && f.Name != "--db" && f.Name != "--config" && f.Name != "--json" {
 			want = ""
 		}
 		if f.Twin != want {
@@ -310,7 +310,9 @@ func TestProveAndDemoReadOnlyTheLanguage(t *testing.T) {
 
 func TestHelpListsWhatExists(t *testing.T) {
 	want := []string{"serve", "relay", "demo", "prove", "drill", "graph", "health", "watch", "doctor", "credit set", "credit get", "credit list",
-		"credit customers", "credit history", "credit name", "credit mode", "credit pay", "credit charge", "credit import", "order show", "order held", "order decide", "order refund", "order undo", "receipt", "report", "events show", "tickets list", "tickets show", "tickets retry", "tickets discard", "tickets resolve", "tickets settle", "tickets fail",
+		"credit customers", "credit history", "credit name", "credit mode", "credit pay", "credit charge", "credit import", "order show", "order held", "order decide", "order refund", "order undo",
+		"order money", "order answer", "order paid-back", "order note-refund", "order send-rest", "order give-up", "order cancel", "order strike", "order separate", "order join", "order pay-for-real",
+		"receipt", "report", "events show", "tickets list", "tickets show", "tickets retry", "tickets discard", "tickets resolve", "tickets settle", "tickets fail",
 		"targets list", "targets test", "targets pause", "targets resume", "targets local", "passwd", "token add", "token list", "token revoke", "world", "sql", "backup", "restore", "upgrade", "move", "config check", "source list", "source save", "source retry", "source close", "source test", "preset",
 		"centre add", "centre revoke", "centre boxes", "centre orders", "centre report", "centre resend", "reconcile", "prune", "replay", "forget", "completion", "man", "help", "version"}
 	got, err := Commands()

@@ -167,6 +167,7 @@ func TestAQuestionIsAskedOnce(t *testing.T) {
 			t.Errorf("%s asks %d times, and its badge is %s", path, n, badge)
 		}
 	}
+	s.get("/orders/A").wants(200, "Owed, unless it was paid elsewhere").lacks("Owed to the customer")
 	s.get("/rail/confirm?do=retry&id="+ticket).wants(200, asks)
 	s.lang = "es"
 	s.get("/attention").wants(200, "¿fue en lugar del nuestro de MXN 300.00?").lacks(`lang="en">a refund`)
@@ -176,6 +177,10 @@ func TestAQuestionIsAskedOnce(t *testing.T) {
 	s.do("POST", "/money", late.fields()).wants(422, "no longer open")
 	s.get("/orders/A").wants(200, "Given backMXN 300.00", "Can still be given backMXN 700.00", "re_1").lacks("Owed to the customer")
 	s.get("/").wants(200, "All is well")
+	s.get("/orders/A").open("It was not in place of ours").wants(200, "ours is owed again").confirm()
+	if m := s.statement("A"); m.Owed.String() != "300.00" || len(m.Questions) != 1 {
+		t.Errorf("after the answer was taken back, %s is owed, with the questions %v", m.Owed, m.Questions)
+	}
 }
 
 func TestAnOverpaidOrderLeadsUntilItIsSeenTo(t *testing.T) {
@@ -202,6 +207,45 @@ func TestAQuestionHidesNoOtherTicketOfItsOrder(t *testing.T) {
 	if n := strings.Count(p.body, "balance is too low"); n != 1 {
 		t.Errorf("the rejected refund is listed %d times", n)
 	}
+}
+
+func TestARefundInDoubtIsNotCalledUnpaidBesideAnOutsideOne(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.connect("refund")
+	id := s.decide("A")
+	s.claim(id, func(tx *store.Tx, token string) (bool, error) {
+		if _, err := tx.BeginAttempt(store.Begin{Ticket: id, Token: token, Kind: "send", Target: "refund", Address: "https://pay.example/refund"}); err != nil {
+			return false, err
+		}
+		return tx.Park(token, id, "no answer")
+	})
+	s.get("/").wants(200, "has not got back")
+	s.told("A", atGateway("re_1", "2154.00"))
+	s.get("/").wants(200, "Needs your attention").lacks("has not got back")
+	s.get("/attention").lacks("has not got back", "Retry")
+}
+
+// The book says that a line is stopped, whatever its ticket's detail does.
+func TestAStoppedLineIsToldByTheBook(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.sell("A")
+	s.bury(1, "out of stock; nothing was sent: discard it")
+	s.get("/attention").wants(200, "out of stock", "waits for the warehouse").lacks("Stopped")
+	s.update(func(tx *store.Tx) error { return tx.Book("A", "vendor", book.Report{Ends: book.Cancelled}) })
+	s.get("/attention").lacks("Try again", "Retry").open("I have seen to it").confirm()
+	s.get("/attention").wants(200, "Stopped, because").lacks("waits for the warehouse")
+	s.get("/orders/A").wants(200, "Stopped, because").lacks("Try again")
+}
+
+func TestSettlingSaysTheWay(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.bury(s.decide("A"), "rejected: 422")
+	form := s.get("/orders/A").open("Mark as settled").wants(200, "how was it paid")
+	s.do("POST", "/rail/act", form.fields("happened", "yes", "way", "cash", "reason", "at the counter")).wants(303)
+	s.get("/orders/A").wants(200, "Refunded: MXN 2,154.00", "in cash")
 }
 
 func TestEveryQuestionIsOnSomePage(t *testing.T) {
@@ -259,7 +303,7 @@ func TestCorrectingRecords(t *testing.T) {
 	form.wants(200, "re_1").fill("with", fmt.Sprint(s.statement("A").Refunds[0].ID)).confirm()
 	s.told("A", atShop("8", "30.00"))
 	s.get("/orders/A").wants(200, "Given backMXN 230.00").open("It did not happen").wants(200, "MXN 30.00 will no longer count").confirm()
-	s.get("/orders/A").wants(200, "Given backMXN 200.00")
+	s.get("/orders/A").wants(200, "Given backMXN 200.00", "by a person").lacks("joined by amount")
 }
 
 func TestASimulatedRefundSaysSo(t *testing.T) {

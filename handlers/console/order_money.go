@@ -15,11 +15,12 @@ const shownEntries = 50
 // orderMoney is an order's statement on its page.
 type orderMoney struct {
 	book.Statement
-	Asks    []question
-	Figures []acts.Figure // none for a plain order
-	Entries []entry
-	Earlier int    // entries that are not shown
-	AllPath string // the page that shows them
+	Asks     []question
+	Figures  []acts.Figure // none for a plain order
+	Entries  []entry
+	Earlier  int    // entries that are not shown
+	AllPath  string // the page that shows them
+	NotePath string // leads to noting a refund that was made elsewhere; may be ""
 }
 
 // entry is a line of a statement in the shop's words.
@@ -41,7 +42,10 @@ func (v *visit) readMoney(tx *store.Tx, story store.Story, people *orderForPeopl
 	m := &orderMoney{Statement: *story.Money}
 	m.Asks = v.questions(m.Statement, orderPath(m.OrderID))
 	entries := acts.Entries(m.Statement)
-	if m.plain(entries) {
+	if v.mayOperate() && !m.Paid.IsZero() {
+		m.NotePath = moneyPath(m.OrderID, book.ActNote)
+	}
+	if people != nil && m.plain(entries) {
 		return m, nil
 	}
 	m.Figures = acts.Figures(m.Statement)
@@ -115,8 +119,10 @@ func (l *language) refundNotes(r book.Refund, s book.Statement) (notes []string)
 	if inPlace(r) {
 		notes = append(notes, l.say("money.in_place"))
 	}
-	if len(r.Joined) > 0 {
+	if slices.ContainsFunc(r.Joined, func(record int64) bool { return !acts.JoinedByHand(s, record) }) {
 		notes = append(notes, l.say("money.joined"))
+	} else if len(r.Joined) > 0 {
+		notes = append(notes, l.say("money.joined_by_hand"))
 	}
 	return notes
 }

@@ -17,6 +17,7 @@ type orderForPeople struct {
 	Twins    []store.Order
 	Stuck    []stuckStep
 
+	mayOperate  bool
 	undelivered bool // a line has not left
 }
 
@@ -33,7 +34,7 @@ type stuckStep struct {
 const mostStuckSteps = 5
 
 func (v *visit) readForPeople(tx *store.Tx, story store.Story) (p *orderForPeople, err error) {
-	p = &orderForPeople{Order: *story.Order, Money: *story.Money}
+	p = &orderForPeople{Order: *story.Order, Money: *story.Money, mayOperate: v.mayOperate()}
 	if p.Summary, _, err = tx.Summary(p.OrderID); err != nil {
 		return nil, err
 	}
@@ -140,7 +141,13 @@ func (p *orderForPeople) Tone() string {
 // CanGiveBack reports whether a part refund would be taken.
 func (p *orderForPeople) CanGiveBack() bool { return p.CreditOK && !p.Compensating && p.Back.AnyLeft() }
 
+// References are the first ids of the payment and its refunds. The statement's lines have those of all refunds.
+func (p *orderForPeople) References() []string {
+	const most = 3
+	return p.Summary.References[:min(len(p.Summary.References), most)]
+}
+
 // CanCancel reports whether goods of the order have yet to leave.
 func (p *orderForPeople) CanCancel() bool {
-	return p.undelivered && !p.Compensating && !p.Money.Stopped
+	return p.undelivered && p.mayOperate && !p.Compensating && !p.Money.Stopped
 }

@@ -11,8 +11,9 @@ import (
 // question is an open question about an order's money, in the shop's words.
 type question struct {
 	Text    string
-	Hint    string // what to look at before answering, or ""
-	Grave   bool   // too much money has left
+	Hint    string       // what to look at before answering, or ""
+	Refund  *book.Refund // that it is about, or nil
+	Grave   bool         // too much money has left
 	Answers []offer
 }
 
@@ -51,7 +52,8 @@ func (l *language) question(s book.Statement, q book.Question) question {
 	if p, found := s.Return(q.Return); found {
 		ours = p.Money()
 	}
-	switch r, _ := s.Refund(q.Refund); {
+	r, about := s.Refund(q.Refund)
+	switch {
 	case q.Topic == book.AskHeld:
 		word = "hold." + string(q.Hold)
 	case q.Topic == book.AskFlawed && r.Flaw != "":
@@ -61,8 +63,12 @@ func (l *language) question(s book.Statement, q book.Question) question {
 	case q.Topic == book.AskDispute && r.State == book.Done:
 		word, hint = "ask.dispute_lost", ""
 	}
-	return question{Grave: q.Topic == book.AskTwice || q.Topic == book.AskOverpaid, Hint: hint,
+	one := question{Grave: q.Topic == book.AskTwice || q.Topic == book.AskOverpaid, Hint: hint,
 		Text: l.sayOr(word, q.Text, "Sum", l.amount(q.Amount.String(), s.Currency), "Ours", l.amount(ours.String(), s.Currency))}
+	if about {
+		one.Refund = &r
+	}
+	return one
 }
 
 func (l *language) answer(topic book.Topic, do book.Act) string {
