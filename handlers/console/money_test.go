@@ -215,7 +215,7 @@ func TestARefundInDoubtIsNotCalledUnpaidBesideAnOutsideOne(t *testing.T) {
 	s.connect("refund")
 	id := s.decide("A")
 	s.claim(id, func(tx *store.Tx, token string) (bool, error) {
-		if _, err := tx.BeginAttempt(store.Begin{Ticket: id, Token: token, Kind: "send", Target: "refund", Address: "https://pay.example/refund"}); err != nil {
+		if _, err := tx.BeginAttempt(store.Begin{Ticket: id, Token: token, Letter: store.Letter{Key: "refund:A"}, Kind: "send", Target: "refund", Address: "https://pay.example/refund"}); err != nil {
 			return false, err
 		}
 		return tx.Park(token, id, "no answer")

@@ -138,7 +138,7 @@ func TestChoose(t *testing.T) {
 		s.hold(id, inbox.CauseSamePayment, "pay_"+id[:5])
 	}
 	s.get("/waiting?cause=same+payment").wants(200, "3 orders · USD 15.00", "compare the two", "shop/2 USD 5.00, Waits for a person")
-	s.get("/orders/shop%2F1").wants(200, "Waits for a person", "Payment of another order too", "These orders name the same payment", "This order", "What the shop sent about it", "Give back")
+	s.get("/orders/shop%2F1").wants(200, "Waits for a person", `id="statement"`, "Payment of another order too", "These orders name the same payment", "This order", "What the shop sent about it", "Give back")
 	ask := func(do string) page {
 		return s.submit("/waiting/confirm", url.Values{"all": {inbox.CauseSamePayment}, "do": {do}})
 	}
