@@ -23,7 +23,7 @@ var filesOwn = append([]string{sqlTables, sqlIndexesOf, sqlSchema, sqlOrphans, s
 
 // commonStatements are those that run on both databases.
 func commonStatements(t *testing.T) []string {
-	beginnings := []string{sqlInsertTickets, forgetReasons, sqlOldAtShop} // the last is for an older schema
+	beginnings := []string{sqlInsertTickets, insertForm, forgetReasons, sqlOldAtShop} // the last is for an older schema
 	return slices.DeleteFunc(slices.Concat(readDirs(t, ".").texts(statement), variants(), Invariants()), func(text string) bool {
 		return slices.Contains(filesOwn, text) || slices.Contains(beginnings, text)
 	})
