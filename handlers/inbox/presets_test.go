@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"comanda/handlers/source"
+	"comanda/handlers/triage"
 	"comanda/store"
 )
 
@@ -14,7 +15,7 @@ import (
 type vendorSays struct{ body, asked, want string }
 
 // tell has a preset's source hear of one order of 100.00 MXN. NOW in a body stands for a time after the go-live.
-func tell(t *testing.T, preset string, story ...vendorSays) {
+func tell(t *testing.T, preset string, story ...vendorSays) *rig {
 	t.Helper()
 	config, err := source.Config{Name: "shop", Preset: preset, Signature: "none", Credit: new(false), With: map[string]string{"currency": "MXN"}}.Merged()
 	if err != nil {
@@ -36,6 +37,7 @@ func tell(t *testing.T, preset string, story ...vendorSays) {
 			t.Errorf("after delivery %d: %s, want %s\n%s", i+1, got, says.want, r.outcome())
 		}
 	}
+	return r
 }
 
 // moneyOf is what is left of an order, with the topics of its open questions.
@@ -128,4 +130,31 @@ func TestRefundsOfOtherGateways(t *testing.T) {
 	tell(t, "paddle", vendorSays{`{"event_type": "transaction.completed", "occurred_at": "NOW", "data": {"id": "1", "status": "completed", "currency_code": "MXN",
 		"details": {"totals": {"grand_total": "10000"}}, "items": []}}`, "", "100.00"},
 		vendorSays{adjustment("pending_approval"), "", "75.00"}, vendorSays{adjustment("approved"), "", "75.00"})
+}
+
+// Shopify's lines are what is left of them. Three of five are refunded before the order is first seen, and one after it.
+func TestShopifysRefundedArticlesCountOnce(t *testing.T) {
+	shopify := func(refunded ...int) string {
+		left, refunds := 5, []string{}
+		for i, n := range refunded {
+			left, refunds = left-n, append(refunds, fmt.Sprintf(`{"id": %d, "refund_line_items": [{"quantity": %d, "line_item": {"sku": "TEA"}}],
+				"transactions": [{"kind": "refund", "status": "success", "amount": "%d"}]}`, i+1, n, 20*n))
+		}
+		return fmt.Sprintf(`{"id": 1, "financial_status": "partially_refunded", "total_price_set": {"presentment_money": {"amount": "100", "currency_code": "MXN"}},
+			"line_items": [{"sku": "TEA", "quantity": 5, "current_quantity": %d}], "refunds": [%s]}`, left, strings.Join(refunds, ","))
+	}
+	r := tell(t, "shopify", vendorSays{shopify(3), "", "40.00"})
+	if _, err := (triage.Choice{Orders: []string{"shop/1"}, Do: "accept", Who: "test"}).Carry(t.Context(), r.db); err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range [][2]string{{shopify(3) + " ", "2"}, {shopify(3, 1), "1"}} {
+		r.deliver(c[0])
+		r.update(func(tx *store.Tx) error {
+			s, err := tx.Statement("shop/1")
+			if len(s.Articles) != 1 || s.Articles[0].Left.String() != c[1] {
+				t.Errorf("articles %+v, want %s left", s.Articles, c[1])
+			}
+			return err
+		})
+	}
 }

@@ -111,6 +111,8 @@ type sale struct {
 	verdict triage.Verdict // nil if no credit was asked for
 	rules   *classify.Rules
 
+	decidedLines []order.Line // nil while the order is not decided
+
 	renamed bool // the shop names another payment than before, and means the same sale
 }
 

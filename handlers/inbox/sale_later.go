@@ -25,6 +25,7 @@ type change struct {
 
 func (s *sale) changeOf(tx *store.Tx, row store.Sale, standing store.Order) (c change, err error) {
 	before := triage.Standing(standing)
+	s.decidedLines = before.Lines
 	if old, err := mapping.Read(row.Sale); err == nil {
 		before = old.Order
 		if s.GivenBack.Above(old.GivenBack) {
@@ -85,6 +86,9 @@ func (s *sale) refunds() book.Report {
 	r := *s.result.Report
 	if r.Total = nil; s.renamed {
 		r.Payments = nil
+	}
+	if s.NetLines {
+		r.Movements = linesSince(s.decidedLines, s.Order.Lines, r.Movements)
 	}
 	return r
 }

@@ -12,7 +12,7 @@ import (
 // The names of an order's fields, as a mapping gives them.
 const (
 	orderFields = "event_id order_id customer_id amount amount_minor currency given_back given_back_minor paid_at created_at unpaid refs line_items " +
-		"total total_minor deposit deposit_minor outstanding outstanding_minor " + reportFields
+		"line_items_net total total_minor deposit deposit_minor outstanding outstanding_minor " + reportFields
 	lineFields = "sku quantity refs"
 )
 
@@ -35,6 +35,7 @@ func (m *Mapping) sale(v any, from order.Sender) (Result, error) {
 	r.deposit(s.Order)
 	s.Refs = r.refs(fields["refs"], "refs")
 	r.lines(s)
+	s.NetLines = r.flag("line_items_net", false)
 	result := Result{Kind: Order, Sale: s}
 	if s.Order.Currency != "" { // without it every refund would be a further fault
 		result.Report, s.GivenBack = r.report(s.Refs["payment"], s.Order.Currency, s.GivenBack)

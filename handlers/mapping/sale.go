@@ -22,6 +22,7 @@ type Sale struct {
 	GivenBack order.Amount        // the sum of the vendor's refunds that count; Result.Report has them one by one
 	Refs      map[string]string   // payment, order, location …; nil when there are none
 	LineRefs  []map[string]string // by line of Order; nil for lines without any
+	NetLines  bool                // the vendor has taken the refunded articles out of the lines; it is not stored
 }
 
 // guestID is the customer of an order without one. A long order id gives way to its hash.
