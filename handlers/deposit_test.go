@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"comanda/handlers/order"
+	"comanda/handlers/replay"
 	"comanda/handlers/triage"
 	"comanda/store"
 )
@@ -20,6 +21,9 @@ func TestTheCreditCheckWeighsWhatADepositLeaves(t *testing.T) {
 	}
 	r.get("/api/tickets?order_id=over").wants(200, "3999.99")
 	r.owes("0.00")
+	if got, err := new(replay.Today).Event(t.Context(), r.db, "Eover"); err != nil || got.Then.Decision != triage.Refund || len(got.Differences) > 0 {
+		t.Errorf("replayed: %+v, %v", got, err)
+	}
 	r.post(with("fits", "4000")).wants(200, `"credit_ok":true`)
 	r.owes("5000.00")
 	r.get("/api/orders/fits").wants(200, `"deposit":"4000.00"`, `"unpaid":true`)

@@ -107,7 +107,7 @@ func (o Order) tell(add telling) {
 // decidedBy begins the phrase for a decision: it hung on credit, on a person, or on nothing because all was paid.
 func (o Order) decidedBy() string {
 	switch {
-	case o.Unpaid && !o.CreditOK:
+	case o.Unpaid && !o.CreditOK && o.Deposit == "":
 		return "unpaid_"
 	case o.CreditSource == "person":
 		return "chosen_"

@@ -113,7 +113,9 @@ func (s *session) order(id string, o *store.Order) error {
 		row("  customer", o.CustomerID)
 		row("  amount", o.Amount+" "+o.Currency)
 		row("  credit", map[bool]string{true: "enough", false: "not enough"}[o.CreditOK])
-		if o.Unpaid {
+		if o.Deposit != "" {
+			row("  paid", "a deposit of "+o.Deposit+" "+o.Currency)
+		} else if o.Unpaid {
 			row("  paid", "no, so no money goes back")
 		}
 		row("  lines", lineItems(string(o.LineItems)))

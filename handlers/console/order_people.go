@@ -101,7 +101,7 @@ func (v *visit) stuckStep(tx *store.Tx, t store.Ticket, stopped bool) stuckStep 
 
 // Headline is the id of the sentence that says how the order stands.
 func (p *orderForPeople) Headline() string {
-	if state := p.Summary.State; p.Unpaid && (state == store.OrderDelivered || state == store.OrderPartRefunded || state == store.OrderRefunded) {
+	if state := p.Summary.State; p.Unpaid && p.CreditOK && (state == store.OrderDelivered || state == store.OrderPartRefunded || state == store.OrderRefunded) {
 		if p.Back.All() {
 			return "order.is.taken_back"
 		}

@@ -126,7 +126,7 @@ func outcomeOf(row store.Order, why string, ruleKeys []string) Outcome {
 	o := triage.Standing(row)
 	keys := append(triage.Decide(o, row.CreditOK).Keys(), ruleKeys...)
 	slices.Sort(keys)
-	if row.Unpaid && !row.CreditOK {
+	if row.Unpaid && !row.CreditOK && row.Deposit == "" {
 		row.Decision = Declined
 	}
 	return Outcome{Decision: row.Decision, Why: why, Customer: row.CustomerID, Amount: row.Amount + " " + row.Currency,
