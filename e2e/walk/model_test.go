@@ -1,0 +1,236 @@
+package walk
+
+import (
+	"net/url"
+	"slices"
+	"strings"
+)
+
+const (
+	price = 1000 // of every order
+	mugs  = 5    // in every order
+)
+
+// order is what the staff know of a sale: what they have promised, and why. The money itself is in its payment.
+type order struct {
+	id           string
+	door         string // woo, stripe, kiosk or till
+	payment      *payment
+	standing     standing
+	promises     []*promise
+	whole        *promise            // the rest of the money, once the order is refused, taken back or cancelled
+	byID         map[string]*promise // by the ids of the acts that made or completed them
+	mugsBack     int
+	cancelled    bool // by the staff, in the program
+	goodsStopped bool
+	soldOut      bool // one of its lines is
+	twin         bool // its payment is another order's
+
+	account *account // nil unless it was sold on credit
+	deposit int
+	paidUp  bool
+
+	eventful bool   // more has happened than ordinary refunds
+	stopped  bool   // the program knows that no goods may leave
+	taken    bool   // mugs have left
+	mustAsk  string // what a person has yet to be told
+	story    []string
+	faults   map[counter]bool
+
+	// The program's side, when it was last at rest.
+	changed   bool
+	stated    bool
+	statement statement
+	tickets   []ticket
+	listed    listedSale
+}
+
+type standing string
+
+const (
+	held     standing = "held"
+	accepted standing = "accepted"
+	refused  standing = "refused"
+)
+
+// promise is money that the staff have promised a customer.
+type promise struct {
+	id      string
+	amount  int // to be paid out; unused for the whole
+	offDebt int
+	mugs    int
+	dropped int // given up or undone
+}
+
+// account is a customer who buys on credit.
+type account struct {
+	id          string
+	orders      []*order
+	instalments []*instalment
+}
+
+// instalment is a payment of debt.
+type instalment struct {
+	id     string
+	amount int
+	order  *order // nil if it names none
+}
+
+func (o *order) path(rest string) string { return "/api/orders/" + url.PathEscape(o.id) + rest }
+
+func every(*payout) bool { return true }
+
+// got is all that the customer has got back, or is getting.
+func (o *order) got() int { return o.payment.back(every) }
+
+func (o *order) promise(id string, amount int) *promise {
+	p := &promise{id: id, amount: amount}
+	if o.onCredit() {
+		p.offDebt = min(amount, price-o.deposit-o.offDebt())
+		p.amount -= p.offDebt
+	}
+	o.promises, o.byID[id] = append(o.promises, p), p
+	return p
+}
+
+// oweAll promises all that is left.
+func (o *order) oweAll() {
+	if o.whole == nil {
+		o.whole = &promise{}
+		if o.onCredit() {
+			o.whole.offDebt = price - o.deposit - o.offDebt()
+		}
+	}
+}
+
+func (o *order) allPromises() []*promise {
+	if o.whole == nil {
+		return o.promises
+	}
+	return append(slices.Clip(o.promises), o.whole)
+}
+
+// lacks is what a promise still asks for, whether or not the payment covers it.
+func (o *order) lacks(p *promise) int {
+	if p != o.whole {
+		return max(0, p.amount-p.dropped-o.payment.back(func(r *payout) bool { return r.pays == p }))
+	}
+	rest := o.payment.charged - o.got() - p.dropped
+	for _, part := range o.promises {
+		rest -= o.lacks(part)
+	}
+	return max(0, rest)
+}
+
+// owed is what the customer is still to get.
+func (o *order) owed() (sum int) {
+	for _, p := range o.allPromises() {
+		sum += o.lacks(p)
+	}
+	return min(sum, o.covered())
+}
+
+// covered is the money that has not gone back.
+func (o *order) covered() int { return max(0, o.payment.charged-o.got()) }
+
+// free is the money that has neither gone back nor is promised.
+func (o *order) free() int {
+	if o.whole != nil {
+		return 0
+	}
+	return o.covered() - o.owed()
+}
+
+// giveUp drops what a promise lacks. An order that is owed all its money never pays that.
+func (o *order) giveUp(p *promise) {
+	lacks := o.lacks(p)
+	if p.dropped += lacks; o.whole != nil && p != o.whole {
+		o.whole.dropped += lacks
+	}
+}
+
+// promiseOf finds the promise that the program pays under a key.
+func (o *order) promiseOf(key string) *promise {
+	if key == "refund:"+o.id {
+		return o.whole
+	}
+	return o.byID[key[strings.LastIndex(key, ":")+1:]]
+}
+
+func (o *order) onCredit() bool { return o.account != nil && !o.paidUp }
+
+func (o *order) offDebt() (sum int) {
+	for _, p := range o.allPromises() {
+		sum += p.offDebt
+	}
+	return sum
+}
+
+func (o *order) debt() int { return price - o.deposit - o.offDebt() }
+
+func (a *account) balance() (sum int) {
+	for _, o := range a.orders {
+		sum += o.debt()
+	}
+	for _, i := range a.instalments {
+		sum -= i.amount
+	}
+	return sum
+}
+
+// open is what is still to pay of each order. An instalment that names none goes to the oldest debt.
+func (a *account) open() map[*order]int {
+	open, loose := map[*order]int{}, 0
+	for _, o := range a.orders {
+		open[o] = o.debt()
+	}
+	for _, i := range a.instalments {
+		if i.order == nil {
+			loose += i.amount
+		} else {
+			open[i.order] -= i.amount
+		}
+	}
+	for _, o := range a.orders {
+		loose, open[o] = loose+max(0, -open[o]), max(0, open[o])
+	}
+	for _, o := range a.orders {
+		share := min(loose, open[o])
+		open[o], loose = open[o]-share, loose-share
+	}
+	return open
+}
+
+// excuse is a reason for which the program can't know that a customer was paid by hand.
+type excuse string
+
+const (
+	untold    excuse = "cash that was told to no system"
+	moment    excuse = "a refund between the read and the send"
+	inTheMail excuse = "cash that only the shop knew, before its webhook came"
+	lookalike excuse = "cash that the shop recorded like the copy of an equal refund"
+)
+
+// misleads reports whether amounts alone can't tell what a record of the shop stands for. Only a person can set the
+// statement of such an order right.
+func (o *order) misleads(rec *record) bool {
+	if rec.named || o.payment.summed() {
+		return false
+	}
+	if rec.money == nil || !rec.money.stands() && !rec.vouched {
+		return true
+	}
+	return slices.ContainsFunc(o.payment.payouts, func(r *payout) bool {
+		twoCopies := r.id != "" && r.stands() && rec.money.id != "" && rec.money.stands() // either join gives the same sums
+		return r != rec.money && r.amount == rec.amount && !r.dispute && !twoCopies && !slices.Contains(rec.apart, r)
+	})
+}
+
+func (o *order) records() []*record {
+	if o.payment.sale == nil {
+		return nil
+	}
+	return o.payment.sale.records
+}
+
+func (o *order) misleading() bool { return slices.ContainsFunc(o.records(), o.misleads) }

@@ -1,0 +1,231 @@
+package walk
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"slices"
+)
+
+func (w *walk) newOrder(door string, standing standing) *order {
+	o := &order{door: door, standing: standing, payment: w.gateway.take(len(w.orders)+1, price),
+		byID: map[string]*promise{}, faults: map[counter]bool{}}
+	o.id = fmt.Sprint(map[string]string{"woo": "woo/", "stripe": "stripe/cs_", "kiosk": "kiosk/", "till": "T-"}[door], o.payment.n)
+	w.orders = append(w.orders, o)
+	return o
+}
+
+func (o *order) lines() []line {
+	if o.soldOut {
+		return []line{{"MUG", mugs}, {"GONE", 1}}
+	}
+	return []line{{"MUG", mugs}}
+}
+
+// plan says how the gateway will treat the next send of an order's.
+func (w *walk) plan(o *order) plan {
+	o.payment.plan = oneOf(w, succeeds, succeeds, succeeds, succeeds, succeeds, pends, pends, pends, rejects, rejects, rejects, rejects, loses, drops, cuts, breaks)
+	switch {
+	case w.closing:
+		o.payment.plan = succeeds
+	case w.chance(3):
+		o.payment.plan = kills
+	case o.payment.plan == rejects:
+		o.eventful = true
+	}
+	return o.payment.plan
+}
+
+// sell is a paid order. Only the webhook of an order that will be held may be late or lost, so that the staff know each decision.
+func (w *walk) sell() bool {
+	door, customer := oneOf(w, "woo", "woo", "woo", "woo", "woo", "stripe", "till", "kiosk"), oneOf(w, goodCustomer, goodCustomer, goodCustomer, poorCustomer, newCustomer)
+	if door == "till" && customer == newCustomer || door == "kiosk" {
+		customer = goodCustomer
+	}
+	o := w.newOrder(door, map[int]standing{goodCustomer: accepted, poorCustomer: refused, newCustomer: held}[customer])
+	if o.soldOut = w.chance(10); o.standing == refused {
+		o.oweAll()
+	}
+	w.tell(o, "sold %v, %s; its refund will be %q", o.lines(), o.standing, w.plan(o))
+	switch door {
+	case "till":
+		w.must(w.box.post("/webhooks/orders", o.atTill(w.newID("E"), fmt.Sprint("till", customer))))
+		return true
+	case "stripe":
+		w.gateway.checkout(o.payment, fmt.Sprint(customer), o.lines())
+	default:
+		w.shop.sell(&sale{payment: o.payment, customer: customer, lines: o.lines(), kiosk: door == "kiosk", copies: w.chance(70), names: door == "woo" && w.chance(30)})
+	}
+	if o.standing != held {
+		w.deliver(w.post[len(w.post)-1])
+	}
+	return true
+}
+
+func (o *order) atTill(event, customer string) object {
+	return object{"event_id": event, "order_id": o.id, "customer_id": customer, "amount": decimal(price), "currency": "MXN",
+		"refs": object{"payment": o.payment.intent(), "gateway": "stripe"}, "line_items": o.lines()}
+}
+
+func (w *walk) decide() bool {
+	o := w.order(func(o *order) bool { return o.standing == held && o.listed.OrderID != "" })
+	if o != nil {
+		w.decideOn(o, oneOf(w, "accept", "refund"))
+	}
+	return o != nil
+}
+
+func (w *walk) decideOn(o *order, choice string) {
+	w.tell(o, "the staff choose %s; its refund will be %q", choice, w.plan(o))
+	if o.standing = accepted; choice == "refund" {
+		o.standing = refused
+		o.oweAll()
+	}
+	w.must(w.box.post("/api/orders/decide", object{"orders": []string{o.id}, "choice": choice}))
+	var story struct{ Order *struct{ Decision string } }
+	if w.box.get(o.path(""), &story); story.Order == nil {
+		w.tell(o, "the program refuses that")
+		o.standing, o.whole = held, nil
+	}
+}
+
+// secondDoor is a till that reports a sale of the shop as its own. Neither goods nor money may follow, with credit or without.
+func (w *walk) secondDoor() bool {
+	first := w.order(func(o *order) bool { return o.door != "till" && o.standing == accepted })
+	if first == nil || w.simulated {
+		return false
+	}
+	o := w.newOrder("till", held)
+	o.twin, o.payment = true, first.payment
+	w.tell(o, "it names the payment of %s", first.id)
+	w.tell(first, "the till sends %s with this order's payment", o.id)
+	body := o.atTill(w.newID("E"), fmt.Sprint("till", oneOf(w, goodCustomer, poorCustomer)))
+	if first.door == "woo" {
+		body["refs"] = object{"payment": first.payment.charge(), "gateway": "stripe"}
+	}
+	w.must(w.box.post("/webhooks/orders", body))
+	return true
+}
+
+// stranger is an unsigned order that comes through a proxy, names a payment, and has no credit. No refund may follow.
+func (w *walk) stranger() bool {
+	if w.simulated {
+		return false
+	}
+	o := w.newOrder("till", held)
+	o.twin = true
+	w.tell(o, "a stranger sends it, unsigned")
+	body, _ := json.Marshal(o.atTill(w.newID("E"), "nobody"))
+	w.must(w.box.request(http.MethodPost, "/webhooks/orders", body, map[string]string{"X-Forwarded-For": "192.0.2.7"}))
+	return true
+}
+
+// payTwice is a kiosk's order with two payments. The staff give the second back, and the first stands.
+func (w *walk) payTwice() bool {
+	first, second := w.newOrder("kiosk", accepted), w.newOrder("kiosk", held)
+	second.id = first.id + "~2"
+	for _, o := range []*order{first, second} {
+		w.tell(o, "the kiosk's order %d is paid by %s", first.payment.n, o.payment.intent())
+		body, _ := json.Marshal(object{"id": first.payment.n, "total": decimal(price), "payment": o.payment.intent(), "lines": o.lines()})
+		w.box.hook("kiosk", body)
+		w.rest()
+	}
+	w.decideOn(second, "refund")
+	return true
+}
+
+func (w *walk) cancelAtShop() bool {
+	o := w.order(func(o *order) bool { return o.door == "woo" && o.standing != held && !o.payment.sale.cancelled })
+	if o == nil {
+		return false
+	}
+	if o.eventful = true; o.standing == accepted && o.whole == nil && o.free() > 0 {
+		o.mustAsk = "the shop has cancelled the order"
+	}
+	w.tell(o, "the shop cancels it, and says nothing of the money")
+	o.payment.sale.cancelled = true
+	w.shop.change(o.payment.sale)
+	return true
+}
+
+// lowerTotal edits a paid order, which gives nothing back.
+func (w *walk) lowerTotal() bool {
+	o := w.order(func(o *order) bool { return o.door == "woo" && o.standing != held && o.payment.sale.lowered == 0 })
+	if o != nil {
+		o.eventful, o.payment.sale.lowered = true, 150
+		w.tell(o, "the shop lowers the total by 150")
+		w.shop.change(o.payment.sale)
+	}
+	return o != nil
+}
+
+func (w *walk) sellOnCredit() bool {
+	o := w.newOrder("till", accepted)
+	o.account, o.deposit, o.soldOut = oneOf(w, w.accounts...), oneOf(w, 0, 0, 300), w.chance(10)
+	o.account.orders, o.payment.charged = append(o.account.orders, o), o.deposit
+	w.tell(o, "sold %v on credit to %s, with a deposit of %d; its refund will be %q", o.lines(), o.account.id, o.deposit, w.plan(o))
+	body := o.atTill(w.newID("E"), o.account.id)
+	if body["unpaid"] = true; o.deposit > 0 {
+		body["deposit"] = decimal(o.deposit)
+	}
+	w.must(w.box.post("/webhooks/orders", body))
+	return true
+}
+
+func (w *walk) tellAccount(a *account, format string, args ...any) {
+	for _, o := range a.orders {
+		w.tell(o, format, args...)
+	}
+}
+
+func (w *walk) debtor() *order {
+	return w.order(func(o *order) bool { return o.onCredit() && o.account.open()[o] > 0 })
+}
+
+// payInstalment notes each payment twice, which counts once.
+func (w *walk) payInstalment() bool {
+	o := w.debtor()
+	if o == nil {
+		return false
+	}
+	i := &instalment{id: w.newID("P"), amount: min(o.account.open()[o], oneOf(w, 100, 400))}
+	body := object{"id": i.id, "amount": decimal(i.amount), "currency": "MXN"}
+	if w.chance(50) {
+		i.order, body["order_id"] = o, o.id
+	}
+	a := w.box.post("/api/customers/"+o.account.id+"/payments", body)
+	w.tellAccount(o.account, "the customer pays %v: %d", body, a.status)
+	if a.taken() {
+		w.must(w.box.post("/api/customers/"+o.account.id+"/payments", body))
+		o.account.instalments = append(o.account.instalments, i)
+	}
+	return a.taken()
+}
+
+func (w *walk) takeInstalmentBack() bool {
+	a := oneOf(w, w.accounts...)
+	i := oneOf(w, those(a.instalments, func(i *instalment) bool { return i.id != "" })...)
+	if i == nil || slices.ContainsFunc(a.orders, func(o *order) bool { return o.paidUp }) {
+		return false
+	}
+	answer := w.box.post("/api/customers/"+a.id+"/payments/undo", object{"id": i.id})
+	w.tellAccount(a, "the payment %s was a mistake: %d", i.id, answer.status)
+	if answer.taken() {
+		a.instalments = those(a.instalments, func(other *instalment) bool { return other != i })
+	}
+	return answer.taken()
+}
+
+// payUp has the customer pay what is open on an order. From then on the gateway holds all its money.
+func (w *walk) payUp() bool {
+	o := w.debtor()
+	if o == nil || o.whole != nil || o.soldOut {
+		return false
+	}
+	rest := &instalment{amount: o.account.open()[o], order: o}
+	o.account.instalments = append(o.account.instalments, rest)
+	o.paidUp, o.payment.charged = true, price-o.offDebt()
+	w.tellAccount(o.account, "the customer pays the last %d of %s, and the till reports it as paid", rest.amount, o.id)
+	w.must(w.box.post("/webhooks/orders", o.atTill(w.newID("E"), o.account.id)))
+	return true
+}

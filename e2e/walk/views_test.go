@@ -1,0 +1,122 @@
+package walk
+
+import (
+	"encoding/json"
+	"math"
+	"strconv"
+	"strings"
+)
+
+// The program's documents, as far as the walk reads them.
+
+// pesos is an amount in a document. Every amount of the walk is whole, so cents are an error.
+type pesos int
+
+func (p *pesos) UnmarshalJSON(text []byte) error {
+	whole, cents, _ := strings.Cut(strings.Trim(string(text), `"`), ".")
+	n, err := strconv.Atoi(whole)
+	if *p = pesos(n); strings.Trim(cents, "0") != "" {
+		*p = math.MinInt32
+	}
+	return err
+}
+
+type ticket struct {
+	ID         int
+	OrderID    string `json:"aggregate_id"`
+	Effect     string `json:"effect_type"`
+	Key        string `json:"idempotency_key"`
+	WireKey    string `json:"wire_key"`
+	Status     string
+	Detail     string
+	Payload    string
+	DueAt      int64 `json:"due_at"`
+	AcceptedAt int64 `json:"accepted_at"`
+}
+
+func (t ticket) refund() bool  { return strings.Contains(t.Effect, "refund") }
+func (t ticket) stopped() bool { return t.Status == "dead" || t.Status == "review" }
+func (t ticket) onRail() bool  { return t.Status == "pending" || t.Status == "processing" }
+
+func (t ticket) amount() int {
+	var payload struct{ Amount pesos }
+	_ = json.Unmarshal([]byte(t.Payload), &payload)
+	return int(payload.Amount)
+}
+
+func (t ticket) target() string {
+	switch {
+	case t.refund():
+		return "refund"
+	case t.Effect == "inventory_release":
+		return "release"
+	}
+	return "inventory"
+}
+
+type statement struct {
+	Paid      pesos
+	GivenBack pesos `json:"given_back"`
+	Simulated pesos
+	UnderWay  pesos `json:"under_way"`
+	OffDebt   pesos `json:"off_debt"`
+	Owed      pesos `json:"owed_to_customer"`
+	Owes      pesos `json:"owed_by_customer"`
+	Left      pesos
+	Overpaid  pesos
+	Returns   []stated
+	Refunds   []statedRefund
+	Questions []question
+}
+
+// stated is a return in a statement.
+type stated struct {
+	Key, ID, Cause, Completes string
+	Amount, Lacks             pesos
+	Simulated                 bool
+}
+
+type statedRefund struct {
+	ID        int
+	Origin    string
+	Amount    pesos
+	Counts    bool
+	Struck    bool
+	Joined    []int
+	Movements []movement
+}
+
+type movement struct {
+	Seq                int
+	ToldBy             string `json:"told_by"`
+	GatewayID          string `json:"gateway_id"`
+	OwnID              string `json:"own_id"`
+	WireKey            string `json:"wire_key"`
+	Kind, Amount, Pays string
+}
+
+type question struct {
+	ID, Topic, Text, Return, Hold string
+	Amount                        pesos
+	Refund                        int
+	TicketID                      int `json:"ticket_id"`
+	Answers                       []string
+}
+
+// listedSale is an order that is held, or has a notice.
+type listedSale struct {
+	OrderID       string `json:"order_id"`
+	Cause, Notice string
+}
+
+type source struct {
+	Name     string
+	PulledAt int64 `json:"pulled_at"`
+}
+
+type delivery struct {
+	ID, Tries int
+	Reason    string
+}
+
+type tally struct{ Amount pesos }
