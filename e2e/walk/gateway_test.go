@@ -18,8 +18,8 @@ type gateway struct {
 	refunds  []*payout
 	answers  map[string]reply // by key
 	events   []object
-	asked    func(p *payment, refund *payout) // for each new key, before the gateway decides
-	kill     func()                           // the program
+	asked    func(orderID string, refund *payout) // for each new key, before the gateway decides
+	kill     func()                               // the program
 }
 
 // payment is what a customer has paid, and all that has gone back of it in any way. Amounts are whole pesos.
@@ -137,14 +137,14 @@ func (g *gateway) send(p *payment, key string, form url.Values) reply {
 	}
 	plan := p.plan
 	if p.plan, p.onRead = succeeds, nil; plan == cuts || plan == breaks {
-		g.world.down = true
+		g.world.down, g.world.cut = true, true
 	}
 	if plan == drops || plan == breaks {
 		return busy
 	}
 	cents, _ := strconv.Atoi(form.Get("amount"))
 	r := &payout{amount: cents / 100, state: "succeeded", key: form.Get("metadata[comanda]")}
-	g.asked(p, r)
+	g.asked(form.Get("metadata[order]"), r)
 	refuse := func(why string) reply {
 		return reply{status: 400, body: object{"error": object{"type": "invalid_request_error", "message": why}}}
 	}

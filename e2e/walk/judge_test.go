@@ -39,9 +39,9 @@ type send struct {
 	before []payout // that stood at that moment
 }
 
-func (w *walk) noteSend(p *payment, r *payout) {
-	s := send{order: w.orderOf(p), refund: r}
-	for _, other := range those(p.payouts, (*payout).stands) {
+func (w *walk) noteSend(orderID string, r *payout) {
+	s := send{order: w.named(orderID), refund: r}
+	for _, other := range those(s.order.payment.payouts, (*payout).stands) {
 		then := *other
 		if other.dispute && !other.counted {
 			continue // the gateway lists no disputes beside its refunds, and refuses what they have taken
@@ -83,7 +83,7 @@ func (o *order) paidUnder(wireKey string) *promise {
 
 func (w *walk) judgeSend(s send) {
 	o, p := s.order, s.refund.pays
-	if p == nil {
+	if p == nil && (s.refund.id != "" || o.twin) { // a key that was refused may have been replaced since
 		w.fault(o, paidTwice, "%d are sent that nobody has promised", s.refund.amount)
 		return
 	}
@@ -94,7 +94,7 @@ func (w *walk) judgeSend(s send) {
 				own += r.amount
 			}
 		}
-		return all > o.payment.charged || p != o.whole && own > p.amount-p.dropped
+		return all > o.payment.charged || p != nil && p != o.whole && own > p.amount-p.dropped
 	}
 	switch {
 	case !tooMuch(s.before):
@@ -109,7 +109,7 @@ func (w *walk) judgeSend(s send) {
 
 // judgeMove is called as mugs leave the warehouse, or come back.
 func (w *walk) judgeMove(orderID string, count int) {
-	o := w.orders[slices.IndexFunc(w.orders, func(o *order) bool { return o.id == orderID })]
+	o := w.named(orderID)
 	w.tell(o, "  the warehouse counts %+d mugs out", count)
 	o.taken = true
 	switch {

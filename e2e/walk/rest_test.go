@@ -58,6 +58,10 @@ func (l *letter) reveal() {
 	}
 }
 
+func (w *walk) named(id string) *order {
+	return w.orders[slices.IndexFunc(w.orders, func(o *order) bool { return o.id == id })]
+}
+
 func (w *walk) orderOf(p *payment) *order {
 	return w.orders[slices.IndexFunc(w.orders, func(o *order) bool { return o.payment == p })]
 }
@@ -82,9 +86,10 @@ func (w *walk) started() {
 // rest waits until the program has nothing to do by itself. It ends the program's own pauses, so that none is waited for.
 func (w *walk) rest() {
 	for deadline, pause := time.Now().Add(patience), time.Millisecond; ; pause = min(2*pause, 20*time.Millisecond) {
-		server := w.box.server
+		server, sends := w.box.server, len(w.sends)
 		busy := w.busy()
-		if busy == "" && server == w.box.server && !w.box.killed {
+		if busy == "" && server == w.box.server && !w.box.killed && sends == len(w.sends) {
+			w.cut = false
 			break
 		}
 		if time.Now().After(deadline) {
@@ -145,7 +150,7 @@ func (w *walk) moves(t ticket) bool {
 	case !t.onRail() || t.AcceptedAt != 0:
 		return false
 	case t.refund() && w.down && !w.simulated:
-		return false
+		return w.cut && t.Status == "processing"
 	case t.target() == "release" && w.paused["inventory"]: // it follows its line
 		return false
 	}
