@@ -1,6 +1,7 @@
 package walk
 
 import (
+	"bytes"
 	"fmt"
 	"maps"
 	"slices"
@@ -38,13 +39,17 @@ func (w *walk) ask(o *order, name, path string, body object) string {
 }
 
 func (w *walk) onTicket(o *order, t ticket, do string, body object) bool {
+	return w.tryTicket(o, t, do, body).taken()
+}
+
+func (w *walk) tryTicket(o *order, t ticket, do string, body object) answer {
 	w.tell(o, "the staff %s the ticket %s, which is %s %v", do, t.Key, t.Status, body)
 	body["reason"] = "walk"
 	a := w.box.post(fmt.Sprintf("/api/tickets/%d/%s", t.ID, do), body)
 	if !a.taken() {
 		w.tell(o, "  refused: %.200s", a)
 	}
-	return a.taken()
+	return a
 }
 
 func (w *walk) repeatAct() bool {
@@ -117,8 +122,7 @@ func (w *walk) cancelOrder() bool {
 	}
 	w.tell(o, "the next refund will be %q", w.plan(o))
 	if id := w.act(o, "cancel", nil); id != "" {
-		o.oweAll()
-		o.byID[id], o.cancelled, o.stopped = o.whole, true, true
+		o.cancel(id)
 	}
 	return true
 }
@@ -164,8 +168,12 @@ func (w *walk) retryTicket(o *order, t ticket) bool {
 		return w.onTicket(o, t, "resolve", object{"happened": true, "reference": r.id})
 	}
 	w.tell(o, "the next refund will be %q", w.plan(o))
-	if t.Status == "dead" {
-		return w.onTicket(o, t, "retry", object{})
+	plain := w.tryTicket(o, t, "retry", object{})
+	switch {
+	case plain.taken() || t.Status == "dead" && o.questioned(t):
+		return plain.taken()
+	case bytes.Contains(plain.body, []byte("outside comanda")): // to confirm would be to say No
+		return w.onTicket(o, t, "resolve", object{"happened": false})
 	}
 	return w.onTicket(o, t, "retry", object{"confirm": "send again"})
 }
@@ -190,7 +198,7 @@ func (w *walk) giveUp() bool {
 		return false
 	}
 	if w.chance(50) && w.onTicket(o, t, "settle", object{"happened": false}) || w.act(o, "give_up", object{"return": t.Key}) != "" {
-		o.giveUp(o.promiseOf(t.Key))
+		o.giveUp(t.Key)
 	}
 	return true
 }

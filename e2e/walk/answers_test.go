@@ -51,7 +51,7 @@ func (w *walk) correction(o *order) func() {
 				return func() { w.mustAct(o, "part", object{"refund": m.Seq}) }
 			}
 		}
-		if r.Origin != "reported" || !r.Counts {
+		if !r.Counts || slices.ContainsFunc(r.Movements, func(m movement) bool { return m.ToldBy != "shop" }) {
 			continue
 		}
 		if money == nil || !money.stands() {
@@ -109,11 +109,8 @@ func (w *walk) answer(o *order) bool {
 				w.fault(o, viewDiffers, "the answer %s is offered, and refused", do)
 				return false
 			}
-		case do == "give_up" && p != nil:
-			o.giveUp(p)
-		case do == "cancel":
-			o.oweAll()
-			o.byID[id], o.cancelled, o.stopped = o.whole, true, true
+		case do == "give_up":
+			o.giveUp(q.Return)
 		default:
 			o.byID[id] = p
 		}

@@ -200,6 +200,11 @@ func (o *order) inState(state string) int {
 	return o.payment.back(func(r *payout) bool { return r.state == state && r.unknown != untold })
 }
 
+// saidToBeMade reports whether a person or the shop has called a pending refund made. A refund's state never goes back.
+func (o *order) saidToBeMade(r *payout) bool {
+	return r.state == "pending" && (r.act != "" || slices.ContainsFunc(o.records(), func(rec *record) bool { return rec.money == r && rec.sent }))
+}
+
 // judgeStatement holds for an order of which the program has heard everything.
 func (w *walk) judgeStatement(o *order) {
 	s, f := o.statement, figures{}
@@ -209,8 +214,10 @@ func (w *walk) judgeStatement(o *order) {
 		}
 		return
 	}
-	f.compare("given_back", s.GivenBack-s.Simulated, o.inState("succeeded"))
-	f.compare("under_way", s.UnderWay, o.inState("pending"))
+	f.compare("given_back with under_way", s.GivenBack-s.Simulated+s.UnderWay, o.got())
+	if !slices.ContainsFunc(o.payment.payouts, o.saidToBeMade) {
+		f.compare("under_way", s.UnderWay, o.inState("pending"))
+	}
 	f.compare("off_debt", s.OffDebt, o.offDebt())
 	if o.account == nil {
 		f.compare("paid", s.Paid, o.payment.charged)
@@ -218,7 +225,10 @@ func (w *walk) judgeStatement(o *order) {
 	} else {
 		f.compare("owed_by_customer", s.Owes, o.account.open()[o])
 	}
-	if len(s.Questions) == 0 { // an answer may yet tell goodwill from a refund in place of the program's
+	// While a ticket is open, only a person can tell goodwill from a refund in its place.
+	plain := len(s.Questions) == 0 && (o.payment.back(func(r *payout) bool { return r.key == "" }) == 0 ||
+		!slices.ContainsFunc(o.tickets, func(t ticket) bool { return t.refund() && (t.stopped() || t.onRail() && t.AcceptedAt == 0) }))
+	if plain {
 		f.compare("owed_to_customer", s.Owed+s.Simulated, o.owed())
 		if o.account == nil && o.whole == nil {
 			f.compare("left", s.Left, o.free())
@@ -226,8 +236,10 @@ func (w *walk) judgeStatement(o *order) {
 	}
 	var released struct{ Total, Left pesos }
 	if o.standing != held && w.box.get(o.path("/refunds"), &released) {
-		f.compare("left of /refunds", released.Left, int(s.Left))
-		if len(s.Questions) == 0 {
+		if o.whole == nil {
+			f.compare("left of /refunds", released.Left, int(s.Left))
+		}
+		if plain {
 			f.compare("total of /refunds", released.Total, o.got()+o.owed()+o.offDebt())
 		}
 	}
@@ -236,15 +248,20 @@ func (w *walk) judgeStatement(o *order) {
 	}
 }
 
+// goodsWait reports whether the program has had a reason to stop the order's lines, and has left them to a person.
+func (o *order) goodsWait() bool {
+	return o.eventful && slices.ContainsFunc(o.tickets, func(t ticket) bool { return t.target() == "inventory" && t.stopped() })
+}
+
 func (w *walk) judgeStock(o *order) {
-	if slices.ContainsFunc(o.tickets, func(t ticket) bool { return !t.refund() && t.onRail() }) {
+	if slices.ContainsFunc(o.tickets, func(t ticket) bool { return t.target() == "inventory" && t.onRail() || t.target() == "release" && (t.onRail() || t.stopped()) }) {
 		return
 	}
 	right := mugs - o.mugsBack
-	if o.standing != accepted || o.soldOut && o.whole != nil || !o.taken && (o.cancelled || o.asks() || o.goodsStopped) {
+	if o.standing != accepted || o.soldOut && o.whole != nil || !o.taken && o.goodsWait() {
 		right = 0
 	}
-	if out := w.warehouse.out[o.id]; out != right && !o.asks() {
+	if out := w.warehouse.out[o.id]; out != right {
 		w.fault(o, viewDiffers, "%d mugs are out, not %d", out, right)
 	}
 }

@@ -22,7 +22,6 @@ type order struct {
 	byID         map[string]*promise // by the ids of the acts that made or completed them
 	mugsBack     int
 	cancelled    bool // by the staff, in the program
-	goodsStopped bool
 	soldOut      bool // one of its lines is
 	twin         bool // its payment is another order's
 
@@ -103,6 +102,12 @@ func (o *order) oweAll() {
 	}
 }
 
+// cancel stops the goods, or has them put back.
+func (o *order) cancel(id string) {
+	o.oweAll()
+	o.byID[id], o.cancelled, o.stopped, o.mugsBack = o.whole, true, true, mugs
+}
+
 func (o *order) allPromises() []*promise {
 	if o.whole == nil {
 		return o.promises
@@ -141,9 +146,17 @@ func (o *order) free() int {
 	return o.covered() - o.owed()
 }
 
-// giveUp drops what a promise lacks. An order that is owed all its money never pays that.
-func (o *order) giveUp(p *promise) {
-	lacks := o.lacks(p)
+// giveUp drops what the staff were shown as lacking under a key; "" is the rest of the order. An order that is owed all its
+// money never pays that. Giving up a second try at a promise leaves the promise.
+func (o *order) giveUp(key string) {
+	p, lacks := o.whole, int(o.statement.Left)
+	for _, r := range o.statement.Returns {
+		if r.Key == key && r.Completes != "" {
+			return
+		} else if r.Key == key {
+			p, lacks = o.promiseOf(key), int(r.Lacks)
+		}
+	}
 	if p.dropped += lacks; o.whole != nil && p != o.whole {
 		o.whole.dropped += lacks
 	}

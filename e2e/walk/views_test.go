@@ -78,7 +78,6 @@ type stated struct {
 
 type statedRefund struct {
 	ID        int
-	Origin    string
 	Amount    pesos
 	Counts    bool
 	Struck    bool
