@@ -131,7 +131,7 @@ func (b *box) command(words ...string) *exec.Cmd {
 // start returns once the server's log names its address.
 func (b *box) start() {
 	b.startedAt = time.Now()
-	b.server = b.command("serve", "--addr", "127.0.0.1:0", "--log-format", "json", "--on-line-failure", "compensate", "--retry-base", "20ms", "--retry-max", "100ms")
+	b.server = b.command("serve", "--addr", "127.0.0.1:0", "--log-format", "json", "--on-line-failure", "compensate", "--retry-base", "10s")
 	log, err := b.server.StderrPipe()
 	if err == nil {
 		err = b.server.Start()

@@ -254,7 +254,9 @@ func (o *order) goodsWait() bool {
 }
 
 func (w *walk) judgeStock(o *order) {
-	if slices.ContainsFunc(o.tickets, func(t ticket) bool { return t.target() == "inventory" && t.onRail() || t.target() == "release" && (t.onRail() || t.stopped()) }) {
+	if slices.ContainsFunc(o.tickets, func(t ticket) bool {
+		return t.target() == "inventory" && t.onRail() || t.target() == "release" && (t.onRail() || t.stopped())
+	}) {
 		return
 	}
 	right := mugs - o.mugsBack

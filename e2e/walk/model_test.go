@@ -13,17 +13,17 @@ const (
 
 // order is what the staff know of a sale: what they have promised, and why. The money itself is in its payment.
 type order struct {
-	id           string
-	door         string // woo, stripe, kiosk or till
-	payment      *payment
-	standing     standing
-	promises     []*promise
-	whole        *promise            // the rest of the money, once the order is refused, taken back or cancelled
-	byID         map[string]*promise // by the ids of the acts that made or completed them
-	mugsBack     int
-	cancelled    bool // by the staff, in the program
-	soldOut      bool // one of its lines is
-	twin         bool // its payment is another order's
+	id        string
+	door      string // woo, stripe, kiosk or till
+	payment   *payment
+	standing  standing
+	promises  []*promise
+	whole     *promise            // the rest of the money, once the order is refused, taken back or cancelled
+	byID      map[string]*promise // by the ids of the acts that made or completed them
+	mugsBack  int
+	cancelled bool // by the staff, in the program
+	soldOut   bool // one of its lines is
+	twin      bool // its payment is another order's
 
 	account *account // nil unless it was sold on credit
 	deposit int

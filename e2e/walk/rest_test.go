@@ -85,7 +85,7 @@ func (w *walk) started() {
 
 // rest waits until the program has nothing to do by itself. It ends the program's own pauses, so that none is waited for.
 func (w *walk) rest() {
-	for deadline, pause := time.Now().Add(patience), time.Millisecond; ; pause = min(2*pause, 20*time.Millisecond) {
+	for deadline, pause := time.Now().Add(patience), time.Millisecond; ; pause = min(2*pause, 50*time.Millisecond) {
 		server, sends := w.box.server, len(w.sends)
 		busy := w.busy()
 		if busy == "" && server == w.box.server && !w.box.killed && sends == len(w.sends) {
@@ -135,7 +135,7 @@ func (w *walk) busy() string {
 	}
 	for _, t := range tickets {
 		if w.moves(t) {
-			if t.DueAt > time.Now().Add(100*time.Millisecond).UnixMilli() {
+			if t.DueAt > time.Now().Add(time.Second/4).UnixMilli() {
 				w.box.post("/api/targets/"+t.target()+"/resume", object{})
 			}
 			return fmt.Sprintf("the ticket %+v is open", t)

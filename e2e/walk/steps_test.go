@@ -143,6 +143,7 @@ func (w *walk) mend() bool {
 	if !w.down && len(w.paused) == 0 {
 		return false
 	}
+	w.paused["refund"] = true // to resume a target also ends its outage
 	targets := slices.Sorted(maps.Keys(w.paused))
 	w.down, w.paused = false, map[string]bool{}
 	if w.missed { // the program has met the outage, so it must read the shop's list before it sends
