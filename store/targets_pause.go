@@ -97,9 +97,10 @@ func (t Target) HeldLong(now int64) bool {
 
 const (
 	sqlEndWaits = `UPDATE targets SET hold_until = 0, held_since = 0, probe_at = 0 WHERE name = $1 AND (hold_until > $2 OR probe_at > $2)`
-	// By outbox_pending and attempts_ticket_id. The Retry-After of a 503 is in its ticket's due time.
+	// By outbox_pending and attempts_ticket_id. The Retry-After of a 503 is in its ticket's due time. A refund that waits to read
+	// its payment's list has no attempt yet; its detail tells it from one that waits so that it can be undone.
 	sqlDueAtOnce = `UPDATE outbox SET due_at = 0 WHERE status = 'pending' AND due_at > $2
-	AND EXISTS (SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND +target = $1)`
+	AND (EXISTS (SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND +target = $1) OR $3 AND ` + isRefundType + ` AND detail <> '')`
 )
 
 // ResumeTarget ends every wait for a target: a pause, a hold, the time until the next probe, and its tickets' backoffs.
@@ -125,7 +126,7 @@ func (tx *Tx) EndWaits(name, who string) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	due, err := tx.exec(sqlDueAtOnce, name, tx.now)
+	due, err := tx.exec(sqlDueAtOnce, name, tx.now, Family(name) == LedgerRefund)
 	if err != nil || held+due == 0 {
 		return was.Paused != nil || gateways, err
 	}
