@@ -128,7 +128,7 @@ func (tx *Tx) planNo(b *orderBook, a MoneyAct, q book.Question) (p plannedAct, e
 		p.amount = q.Amount
 	}
 	p.do = func() error {
-		if err := cmp.Or(tx.Remark(b.OrderID, book.Remark{Says: book.NotInstead, Return: q.Return}), tx.followTouched()); err != nil {
+		if err := cmp.Or(tx.Remark(b.OrderID, q.No()), tx.followTouched()); err != nil {
 			return err
 		}
 		tickets, err := collect(tx, sqlOrderTickets, []any{b.OrderID}, scanTicket)

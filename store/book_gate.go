@@ -15,8 +15,9 @@ const (
 
 // verdict is the gate's answer for a ticket.
 type verdict struct {
-	why    string // "" lets it go
-	beyond bool   // no confirmation lets it go
+	why    string        // "" lets it go
+	beyond bool          // no confirmation lets it go
+	asked  book.Question // the zero value unless a refund has a question
 	book   *orderBook
 }
 
@@ -84,7 +85,7 @@ func (tx *Tx) gate(t Ticket) (v verdict, err error) {
 	if _, is := v.book.Return(t.Key); !is {
 		v.why, v.beyond = "its amount is not a number above 0 in the currency of its order, "+v.book.Currency, true
 	} else if q := v.book.Gate(t.Key); q != nil {
-		v.why, v.beyond = q.Text, !v.book.Covers(t.Key)
+		v.why, v.beyond, v.asked = q.Text, !v.book.Covers(t.Key), *q
 	}
 	return v, nil
 }

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -137,6 +138,40 @@ func TestNoSendsOnlyWhatIsCovered(t *testing.T) {
 	c.wants("back 400, owed 1000, left 0 | refund review 1000; uncovered?")
 	c.act(MoneyAct{Do: book.ActRest, Question: c.statement().Questions[0].ID, ID: "r"})
 	c.wants("back 400, owed 600, left 0 | refund discarded 1000; part_refund:r pending 600;")
+}
+
+// The second refund was made in place of ours, and the person was shown only the first.
+func TestNoIsAboutOneRefund(t *testing.T) {
+	for name, no := range map[string]func(*counter){
+		"an answer": func(c *counter) { c.act(MoneyAct{Do: book.ActNo}) },
+		"a confirmed retry": func(c *counter) {
+			c.do(func(tx *Tx) error { _, err := tx.Act(2, TicketAct{Do: ActRetry, SendAgain: true}); return err })
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newCounter(t, "A")
+			c.part("a", "300")
+			c.gateway("re_1", "100", book.Done)
+			c.gateway("re_2", "300", book.Done)
+			no(c)
+			c.wants("back 400, owed 300, left 300 | inventory:A pending; part_refund:a review 300; instead?")
+			c.act(MoneyAct{Do: book.ActYes})
+			c.wants("back 400, owed 0, left 600 | inventory:A pending; part_refund:a done 300;")
+		})
+	}
+}
+
+func TestResumeEndsTheWaitForAList(t *testing.T) {
+	c := newCounter(t, "A")
+	c.part("listed", "100")
+	c.part("fresh", "100")
+	c.do(func(tx *Tx) error {
+		_, err := tx.exec(`UPDATE outbox SET due_at = $1, detail = CASE id WHEN 2 THEN 'waits for the list' ELSE '' END`, tx.now+60_000)
+		return cmp.Or(err, tx.ResumeTarget(LedgerRefund, "ana"))
+	})
+	if due := fmt.Sprint(c.rows(`SELECT id FROM outbox WHERE due_at = 0`)); due != "[[2]]" {
+		t.Errorf("due now: %s", due)
+	}
 }
 
 func TestParkedRefundComesBack(t *testing.T) {

@@ -328,7 +328,8 @@ func (tx *Tx) confirm(t Ticket, a TicketAct) error {
 	if err != nil || v.why == "" || !a.SendAgain {
 		return err
 	}
-	return tx.Remark(t.AggregateID, book.Remark{Says: book.NotInstead, Return: t.Key})
+	v.asked.Return = t.Key
+	return tx.Remark(t.AggregateID, v.asked.No())
 }
 
 const sqlEndByOperator = `UPDATE outbox SET status = $3, processed_at = $4, detail = $5, ended_seq = $6 WHERE id = $1 AND status = $2`

@@ -86,14 +86,31 @@ func (w *work) confirmed(key string) (seq int64) {
 	return seq
 }
 
+// No is the remark by which a person answers a ticket's question with No.
+func (q Question) No() Remark {
+	return Remark{Says: NotInstead, Return: q.Return, Word: string(q.Topic), Refund: q.Refund}
+}
+
+// saidNo reports whether a person wants a ticket to go out in spite of a refund. The answer about one refund says nothing
+// of another, which the person was not shown.
+func (w *work) saidNo(key string, e *entry) bool {
+	for _, m := range e.Movements {
+		if slices.ContainsFunc(w.about[m.Seq], func(r Remark) bool { return r.Says == NotInstead && r.Return == key }) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(w.Remarks, func(r Remark) bool {
+		return r.Says == NotInstead && r.Return == key && r.Word == "" && r.Seq > e.known
+	})
+}
+
 // objection returns the first matter that a person has to judge before a return is sent.
 func (w *work) objection(p *Promised) *Question {
 	if h := w.hold(p.Key, p); h.Seq != 0 {
 		return &Question{Topic: AskHeld, Hold: Hold(h.Word), Amount: p.Money(), Answers: []Act{ActNo, ActGiveUp}, Text: holdText(h)}
 	}
-	confirmed := w.confirmed(p.Key)
 	for _, e := range w.entries {
-		if e.host != nil || e.known < confirmed || e.Origin == Ours && e.OrderID == w.Order.ID {
+		if e.host != nil || e.Origin == Ours && e.OrderID == w.Order.ID || w.saidNo(p.Key, e) {
 			continue
 		}
 		ofSharer := e.OrderID != w.Order.ID && e.Origin != Ours && !e.Struck && e.State != Failed && len(e.Pays) == 0
