@@ -137,7 +137,7 @@ func (g *gateway) send(p *payment, key string, form url.Values) reply {
 	}
 	plan := p.plan
 	if p.plan, p.onRead = succeeds, nil; plan == cuts || plan == breaks {
-		g.world.down, g.world.cut = true, true
+		g.world.down = true
 	}
 	if plan == drops || plan == breaks {
 		return busy

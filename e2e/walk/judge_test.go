@@ -313,9 +313,10 @@ func (w *walk) compareReport(f *figures) {
 		}
 	}
 	var right struct{ sold, returned, collected int }
-	for _, o := range those(w.orders, func(o *order) bool { return o.standing != held && !o.twin }) {
-		right.sold += price
-		right.returned += o.inState("succeeded") + int(o.statement.Simulated) + o.offDebt()
+	for _, o := range those(w.orders, func(o *order) bool { return o.standing != held || o.twin }) {
+		if right.sold += price; !o.twin {
+			right.returned += o.inState("succeeded") + int(o.statement.Simulated) + o.offDebt()
+		}
 	}
 	for _, a := range w.accounts {
 		for _, i := range a.instalments {

@@ -89,7 +89,6 @@ func (w *walk) rest() {
 		server, sends := w.box.server, len(w.sends)
 		busy := w.busy()
 		if busy == "" && server == w.box.server && !w.box.killed && sends == len(w.sends) {
-			w.cut = false
 			break
 		}
 		if time.Now().After(deadline) {
@@ -150,7 +149,7 @@ func (w *walk) moves(t ticket) bool {
 	case !t.onRail() || t.AcceptedAt != 0:
 		return false
 	case t.refund() && w.down && !w.simulated:
-		return w.cut && t.Status == "processing"
+		return t.Status == "processing"
 	case t.target() == "release" && w.paused["inventory"]: // it follows its line
 		return false
 	}

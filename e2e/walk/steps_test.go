@@ -15,7 +15,7 @@ type step struct {
 }
 
 var steps = []step{
-	{"sell", 14, (*walk).sell},
+	{"sell", 12, (*walk).sell},
 	{"decide a held order", 8, (*walk).decide},
 	{"a payment comes by a second door", 1, (*walk).secondDoor},
 	{"a customer pays twice", 1, (*walk).payTwice},
@@ -27,19 +27,19 @@ var steps = []step{
 	{"repeat an act", 2, (*walk).repeatAct},
 	{"undo a part", 3, (*walk).undo},
 	{"cancel an order", 2, (*walk).cancelOrder},
-	{"cancel a line", 3, (*walk).cancelLine},
-	{"retry a refund", 10, (*walk).retry},
+	{"cancel a line", 8, (*walk).cancelLine},
+	{"retry a refund", 16, (*walk).retry},
 	{"give up a refund", 3, (*walk).giveUp},
 	{"pay a simulated refund for real", 10, (*walk).payForReal},
 	{"answer a question", 20, (*walk).answerOne},
 	{"correct a record", 8, (*walk).correctOne},
-	{"part a record by mistake", 2, (*walk).partByMistake},
+	{"part a record by mistake", 5, (*walk).partByMistake},
 	{"note a refund by mistake", 1, (*walk).noteByMistake},
 
 	{"pay a refund by hand", 22, (*walk).payByHand},
 	{"goodwill by hand", 6, (*walk).goodwill},
-	{"pay by hand between read and send", 1, (*walk).race},
-	{"pay by hand while an answer is missing", 10, (*walk).impatient},
+	{"pay by hand between read and send", 4, (*walk).race},
+	{"pay by hand while an answer is missing", 25, (*walk).impatient},
 	{"tell of cash later", 4, (*walk).confess},
 	{"record a refund without money", 1, (*walk).emptyRecord},
 	{"delete a record", 1, (*walk).deleteRecord},
@@ -56,11 +56,11 @@ var steps = []step{
 	{"take an instalment back", 1, (*walk).takeInstalmentBack},
 	{"the till reports an order as paid", 2, (*walk).payUp},
 
-	{"an outage or a pause begins", 9, (*walk).trouble},
-	{"it ends", 9, (*walk).mend},
+	{"an outage or a pause begins", 7, (*walk).trouble},
+	{"it ends", 14, (*walk).mend},
 	{"kill", 1, (*walk).killAndStart},
 	{"prune", 1, (*walk).prune},
-	{"restore", 1, (*walk).restore},
+	{"restore", 3, (*walk).restore},
 	{"connect the gateway", 10, (*walk).connect},
 }
 

@@ -20,7 +20,6 @@ type world struct {
 	warehouse warehouse
 	post      []*letter // webhooks, in the order in which they were written
 	down      bool      // the gateway and the shop answer 503
-	cut       bool      // that began in the middle of the program's work, which has not stopped yet
 	missed    bool      // and have done so to a refund of the program's
 }
 
