@@ -12,9 +12,9 @@ func TestReconciliationPlans(t *testing.T) {
 	pgtest.FileOnly(t, "SQLite's plans")
 	db := open(t, migratedPath(t), Options{})
 	for query, indexes := range map[string]string{
-		sqlOrdersWithRefunds:  "ledger_refunded_at outbox_pending outbox_processing outbox_aside",
+		sqlOrdersWithRefunds:  "ledger_refunded_at movements_outside outbox_pending outbox_processing outbox_aside",
 		sqlOrderByReceipt:     "attempts_receipt pruned_refund_receipt",
-		sqlOrderByPayment:     "sales_payments",
+		sqlOrdersPaidBy:       "sales_payments",
 		sqlOrderByNumber:      "sqlite_autoindex_orders_1",
 		sqlRefundsToReconcile: "outbox_order_id ledger_order_id",
 		sqlRefundTrail:        "attempts_ticket_id",

@@ -11,10 +11,12 @@ import (
 )
 
 func (r *Report) compare(ctx context.Context, db *store.DB, st *statement, p period, vendor string) error {
-	refunds, orderOf, err := ours(ctx, db, st.lines, p)
+	known, orderOf, err := ours(ctx, db, slices.Concat(st.lines, st.chargebacks), p)
 	if err != nil {
 		return err
 	}
+	refunds := slices.DeleteFunc(slices.Clone(known), func(r *store.Refund) bool { return r.Chargeback })
+	r.compareChargebacks(st.chargebacks, slices.DeleteFunc(known, func(r *store.Refund) bool { return !r.Chargeback }), orderOf, p)
 	made, failed := splitFailed(st.lines)
 	m := newMatcher(refunds)
 	m.pair(made)
@@ -60,6 +62,8 @@ func absence(refund *store.Refund, p period) Kind {
 		return Simulated
 	case refund.How == "by hand":
 		return ByHand
+	case refund.How == store.HowReported:
+		return Reported
 	}
 	return Missing
 }
@@ -76,7 +80,8 @@ func (r *Report) expected(refunds []*store.Refund, m *matcher, p period, vendor 
 	others := map[string]int{}
 	for _, refund := range refunds {
 		switch {
-		case !p.has(refund.DoneAt):
+		case !p.has(refund.DoneAt) || refund.PastGateway():
+		case refund.How == store.HowReported && len(refund.Payments) == 0: // a till's sale, paid at no gateway
 		case refund.Gateway == "" || own[refund.Gateway] || len(own) == 0 && r.Layout.Gateway == "":
 			all = append(all, refund)
 		default:

@@ -50,8 +50,9 @@ func (s *shop) update(fn func(*store.Tx) error) { s.Helper(); s.check(s.db.Updat
 func (s *shop) order(n, amount, decision, gateway string) {
 	id := "shop/" + n
 	d := store.Decision{
-		Event: store.Event{EventID: id, OrderID: id, Body: store.Text(fmt.Sprintf(`{"refs":{"payment":"pi_%s","gateway":%q}}`, n, gateway)), Digest: make([]byte, 32), Outcome: "decided"},
-		Order: &store.Order{OrderID: id, EventID: id, CustomerID: "Lupe", Amount: amount, Currency: "MXN", Decision: decision, CreditOK: decision != "refund", LineItems: store.JSON("[]")},
+		Event:   store.Event{EventID: id, OrderID: id, Body: store.Text(fmt.Sprintf(`{"refs":{"payment":"pi_%s","gateway":%q}}`, n, gateway)), Digest: make([]byte, 32), Outcome: "decided"},
+		Payment: "pi_" + n,
+		Order:   &store.Order{OrderID: id, EventID: id, CustomerID: "Lupe", Amount: amount, Currency: "MXN", Decision: decision, CreditOK: decision != "refund", LineItems: store.JSON("[]")},
 	}
 	if decision == "refund" {
 		d.Tickets = []store.NewTicket{{OrderID: id, EffectType: store.TicketIssueRefund, Payload: `{"amount":` + amount + `,"currency":"MXN"}`, Key: "refund:" + id}}

@@ -53,7 +53,7 @@ func newMatcher(refunds []*store.Refund) *matcher {
 		lineOf: map[*store.Refund]*Line{}, guessed: map[*Line]bool{}, receipts: map[shape]bool{}}
 	for _, r := range refunds {
 		_, number, _ := strings.Cut(r.OrderID, "/")
-		for level, ids := range [levels][]string{{r.Receipt, r.WireKey, r.Key}, {r.Refs["payment"]}, {r.OrderID, number, r.Refs["order"]}} {
+		for level, ids := range [levels][]string{append([]string{r.Receipt, r.WireKey, r.Key}, r.Names...), r.Payments, {r.OrderID, number, r.Refs["order"]}} {
 			for _, id := range ids {
 				if id = plainID(id); id != "" {
 					m.byID[level][id] = append(m.byID[level][id], r)
@@ -83,7 +83,7 @@ func sameMoney(l *Line, r *store.Refund) bool {
 // mayBe reports whether a line that lacks a refund's own id can still be that refund. A second refund of the same
 // payment has another id or another date, and must not pass for the first (TestFindings).
 func (m *matcher) mayBe(l *Line, r *store.Refund) bool {
-	if len(m.named(l, ofRefund)) > 0 {
+	if len(m.named(l, ofRefund)) > 0 || r.PastGateway() {
 		return false
 	}
 	if s := shapeOf(r.Receipt); (s.prefix != "" || m.receipts[s]) && slices.ContainsFunc(l.ids[ofRefund], func(id string) bool { return shapeOf(id) == s }) {
@@ -173,7 +173,7 @@ func (m *matcher) judge(l *Line) (Kind, *store.Refund) {
 	case r == nil:
 	case !sameMoney(l, r):
 		return Different, r
-	case r.DoneAt == 0:
+	case r.DoneAt == 0 && !r.Pending:
 		return Unrecorded, r
 	case m.guessed[l]:
 		return Probable, r

@@ -1,7 +1,7 @@
 // Package reconcile compares a gateway's statement with the shop's refunds.
 //
-// It finds the columns (columns.go), picks the refunds out of charges and fees (statement.go), pairs them with ours
-// (match.go) and reports the rest (report.go). It changes no refund, and keeps nothing of a statement but a person's
+// It finds the columns (columns.go), picks the refunds out of charges and fees (statement.go), pairs them with those
+// in the book (match.go, chargebacks.go) and reports the rest (report.go). It changes no refund, and keeps nothing of a statement but a person's
 // choice of columns.
 package reconcile
 
@@ -121,7 +121,7 @@ func (p period) has(at int64) bool { return p.from <= at && at < p.to }
 func (r *Report) period(st *statement, opt Options) period {
 	if st.first.IsZero() && (opt.From == "" || opt.To == "") {
 		why := NoPeriod
-		if len(st.lines)+len(st.others) == 0 {
+		if len(st.lines)+len(st.chargebacks)+len(st.others) == 0 {
 			why = noRows
 		}
 		r.Faults = append(r.Faults, why.With())

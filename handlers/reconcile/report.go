@@ -28,13 +28,14 @@ const (
 	Unrecorded Kind = "unrecorded"
 	Simulated  Kind = "missing_simulated"
 	ByHand     Kind = "missing_by_hand"
+	Reported   Kind = "missing_reported"
 	AtEdge     Kind = "missing_at_edge"
 	Repeated   Kind = "repeated"
 	Probable   Kind = "probable"
 )
 
 // kinds has the gravest first.
-var kinds = []Kind{Twice, Missing, Failed, Different, Extra, Unrecorded, Simulated, ByHand, AtEdge, Repeated, Probable}
+var kinds = []Kind{Twice, Missing, Failed, Different, Extra, Unrecorded, Simulated, ByHand, Reported, AtEdge, Repeated, Probable}
 
 // Title names the kind in a language.
 func (k Kind) Title(lang string) string { return titles[k].In(lang) }
@@ -81,7 +82,7 @@ func (r *Report) add(f Finding) {
 	if f.Kind == Extra {
 		f.Ours = nil // another refund of its order
 	}
-	if f.Ours != nil && f.Ours.DoneAt != 0 && f.Kind != Twice && f.Kind != Repeated {
+	if f.Ours != nil && (f.Ours.DoneAt != 0 || f.Ours.Pending) && f.Kind != Twice && f.Kind != Repeated {
 		t := r.total(code)
 		t.Ours = sum(t.Ours, f.Ours.Amount, code)
 	}
@@ -89,6 +90,11 @@ func (r *Report) add(f Finding) {
 		t := r.total(cmp.Or(l.Currency, code))
 		t.Theirs = sum(t.Theirs, l.Amount, t.Currency)
 	}
+	r.note(f)
+}
+
+// note is add without the totals.
+func (r *Report) note(f Finding) {
 	if f.Kind == "" {
 		r.Agreed++
 		return

@@ -26,6 +26,7 @@ type Line struct {
 // statement is the content of all sheets.
 type statement struct {
 	lines       []*Line
+	chargebacks []*Line
 	first, last time.Time      // of rows of any type; zero without dates
 	others      map[string]int // rows that are no refunds, by type
 	notes       spreadsheet.Remarks
@@ -92,14 +93,17 @@ func (r sheetReader) readRow(row spreadsheet.Row) {
 		}
 		dateFaults = nil
 	}
+	if !at.IsZero() {
+		line.at, line.Day = at.UnixMilli(), at.In(r.shop).Format(time.DateOnly)
+	}
+	if !refund && r.readChargeback(row, line, money.Negative, faults == nil) {
+		return
+	}
 	if line.undoes && cell("amount").Text == "" { // Adyen books it in the column of credits
 		line.Amount, faults = "", nil
 	} else if !refund || faults == nil && money.Amount == "0" {
 		r.others[cmp.Or(strings.ToLower(kind), "–")]++
 		return
-	}
-	if !at.IsZero() {
-		line.at, line.Day = at.UnixMilli(), at.In(r.shop).Format(time.DateOnly)
 	}
 	line.failed = line.undoes || hasStem(cell("status").Text, failureStems)
 	r.faults.Add(row.Place, slices.Concat(faults, dateFaults, r.readIDs(row, line))...)

@@ -21,6 +21,8 @@ var titles = map[Kind]phrase{
 		ES: "Falta: solo fue un simulacro"},
 	ByHand: {EN: "Missing: it was marked as done by hand",
 		ES: "Falta: se marcó a mano como hecho"},
+	Reported: {EN: "Missing: only the shop reports it",
+		ES: "Falta: solo la tienda lo informa"},
 	AtEdge: {EN: "Missing, perhaps on the statement before or after",
 		ES: "Falta; quizá está en el estado de cuenta anterior o siguiente"},
 	Repeated: {EN: "The same row twice",
@@ -46,6 +48,8 @@ var advice = map[Kind]phrase{
 		ES: "No había una pasarela conectada, así que no se movió dinero. Si el pedido era real, reembólselo en la pasarela."},
 	ByHand: {EN: "Read the reason in the order. If it was paid in cash or by transfer, all is well; if not, look for it at the gateway.",
 		ES: "Lea el motivo en el pedido. Si se pagó en efectivo o por transferencia, todo está bien; si no, búsquelo en la pasarela."},
+	Reported: {EN: "The shop's system lists this refund, which is no proof of money. If it was paid in cash or by transfer, all is well; if not, look for it at the gateway.",
+		ES: "El sistema de la tienda registra este reembolso, lo que no prueba que se pagó. Si se pagó en efectivo o por transferencia, todo está bien; si no, búsquelo en la pasarela."},
 	AtEdge: {EN: "It was made before the statement's first row or after its last. Compare a statement that covers the whole day.",
 		ES: "Se hizo antes de la primera fila o después de la última. Compare un estado de cuenta que abarque el día completo."},
 	Repeated: {EN: "Remove the row if you joined two downloads. If the gateway's own file has it twice, ask whether you were charged twice.",
@@ -101,6 +105,8 @@ var (
 		ES: "Reembolsos del estado de cuenta omitidos por estar fuera del periodo: %d."}
 	otherGateways = phrase{EN: "Refunds through other gateways were not compared (%s).",
 		ES: "No se compararon los reembolsos de otras pasarelas (%s)."}
+	otherChargebacks = phrase{EN: "Rows of chargebacks that were reversed, lie outside the period or name none of your orders were left out: %d.",
+		ES: "Filas de contracargos omitidas porque se revirtieron, están fuera del periodo o no corresponden a ninguno de sus pedidos: %d."}
 	failedThere = phrase{EN: "The refund %s has failed, and counts on neither side.",
 		ES: "El reembolso %s falló y no cuenta en ninguno de los dos lados."}
 	undated = phrase{EN: "The row has no date. If the file was cut off here, download it again.",

@@ -44,6 +44,7 @@ CREATE TABLE movements (
 CREATE INDEX movements_order      ON movements (order_id);
 CREATE INDEX movements_payment    ON movements (payment) WHERE payment <> '';
 CREATE INDEX movements_gateway_id ON movements (gateway_id) WHERE gateway_id <> '';
+CREATE INDEX movements_outside    ON movements (known_at) WHERE teller <> 'comanda' AND kind <> 'payment';
 
 CREATE TABLE remarks (
   seq         bigint NOT NULL PRIMARY KEY,
@@ -89,6 +90,11 @@ CREATE TABLE book_cursor (
   last  text COLLATE "C" NOT NULL
 );
 INSERT INTO book_cursor (id, pass, last) SELECT 1, 0, '' WHERE EXISTS (SELECT 1 FROM orders) OR EXISTS (SELECT 1 FROM deliveries);
+
+CREATE VIEW returns_v AS SELECT order_id, effect_key, return_id, cause, completes, amount, to_account, line_items, restock, state,
+  iso_time(created_at) AS created_at, seq FROM returns;
+CREATE VIEW movements_v AS SELECT seq, order_id, payment, kind, teller, source, way, state, amount, currency, wire_key, gateway_id, own_id, pays, line_items,
+  iso_time(nullif(at, 0)) AS at, iso_time(known_at) AS known_at FROM movements;
 
 CREATE VIEW part_refunds AS SELECT order_id, return_id AS refund_id, effect_key, amount, to_account, line_items, restock, awaits_stock,
   CASE state WHEN 'waived' THEN 'standing' ELSE state END AS state, created_at, seq FROM returns WHERE cause IN ('part', 'cancelled');

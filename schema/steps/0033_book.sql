@@ -47,6 +47,7 @@ CREATE TABLE movements (
 CREATE INDEX movements_order      ON movements (order_id);
 CREATE INDEX movements_payment    ON movements (payment) WHERE payment <> '';
 CREATE INDEX movements_gateway_id ON movements (gateway_id) WHERE gateway_id <> '';
+CREATE INDEX movements_outside    ON movements (known_at) WHERE teller <> 'comanda' AND kind <> 'payment';
 
 -- What a shop or a person said of an order's money. The words are those of package book.
 CREATE TABLE remarks (
@@ -95,6 +96,11 @@ CREATE TABLE book_cursor (
   last  TEXT    NOT NULL
 ) STRICT;
 INSERT INTO book_cursor (id, pass, last) SELECT 1, 0, '' WHERE EXISTS (SELECT 1 FROM orders) OR EXISTS (SELECT 1 FROM deliveries);
+
+CREATE VIEW returns_v AS SELECT order_id, effect_key, return_id, cause, completes, amount, to_account, line_items, restock, state,
+  strftime('%Y-%m-%dT%H:%M:%fZ', created_at / 1000.0, 'unixepoch') AS created_at, seq FROM returns;
+CREATE VIEW movements_v AS SELECT seq, order_id, payment, kind, teller, source, way, state, amount, currency, wire_key, gateway_id, own_id, pays, line_items,
+  strftime('%Y-%m-%dT%H:%M:%fZ', nullif(at, 0) / 1000.0, 'unixepoch') AS at, strftime('%Y-%m-%dT%H:%M:%fZ', known_at / 1000.0, 'unixepoch') AS known_at FROM movements;
 
 -- Programs that read the parts keep their table's name.
 CREATE VIEW part_refunds AS SELECT order_id, return_id AS refund_id, effect_key, amount, to_account, line_items, restock, awaits_stock,
