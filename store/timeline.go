@@ -73,6 +73,7 @@ func (s *Story) timeline() []Moment {
 	for _, l := range s.Ledger {
 		add(l.Seq, l.CreatedAt, "ledger", fmt.Sprintf("%s noted as done (%s)", l.EffectKey, l.How), "ledger_"+l.How, "", "Key", l.EffectKey)
 	}
+	s.tellMoney(add)
 	for _, a := range s.Acts {
 		add(a.Seq, a.At, "operator", fmt.Sprintf("%s by %s%s", a.Action, a.Who, because(a.Detail)), "operator", a.Detail, "Action", a.Action, "Who", a.Who)
 	}

@@ -44,7 +44,8 @@ func (l *language) funcs() template.FuncMap {
 }
 
 // translated maps a moment's fields whose values are translated to the prefix of their message ids.
-var translated = map[string]string{"Outcome": "outcome.", "Action": "action."}
+var translated = map[string]string{"Outcome": "outcome.", "Action": "action.",
+	"Teller": "story.teller.", "Movement": "story.movement.", "Progress": "story.progress.", "Way": "story.way."}
 
 // moment renders one step of an order's story. Quoted text is not translated.
 func (l *language) moment(m store.Moment) template.HTML {

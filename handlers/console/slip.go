@@ -30,10 +30,11 @@ type slipSheet struct {
 	Lines            []order.Line
 	Omitted          int // articles beyond Lines
 	Amount, Currency string
-	State            string // "held", "closed", "declined", "unpaid", or "" for a paid and decided order
+	State            string // "held", "closed", "declined", "deposit", "cancelled", "unpaid", or "" for a paid and decided order
 	Refunds          []receipt.Refund
 	Rest, Balance    string // of an unpaid order: its amount after returns, and the customer's debt; "" if there is none to tell
 	Returned, Open   string // sums of Refunds; "" for 0
+	Deposit, Beyond  string // as in book.Statement; "" for 0
 	Hash             string
 
 	Lang, Tag, Paper string
@@ -103,12 +104,11 @@ func (s *slipSheet) read(tx *store.Tx) error {
 	switch {
 	case err != nil:
 	case story.Order != nil:
-		o, err = s.readDecided(tx, story, sale)
+		o, err = s.readDecided(tx, *story.Order)
 	case o == nil:
 		err = store.ErrNotFound
 	case story.Sale.State == store.SaleHeld:
 		s.State = "held"
-		s.addShopRefund(sale.GivenBack)
 	default:
 		s.State = "closed"
 	}
@@ -116,7 +116,9 @@ func (s *slipSheet) read(tx *store.Tx) error {
 		return err
 	}
 	s.Lines, s.Amount, s.Currency = o.Lines, o.Amount.String(), o.Currency
-	s.Returned, s.Open = s.sum(receipt.Refund.Made), s.sum(receipt.Refund.Open)
+	if err := s.readMoney(tx, story); err != nil {
+		return err
+	}
 	customer, _, err := tx.Customer(o.CustomerID)
 	if !sale.Guest && o.CustomerID != store.Forgotten {
 		s.Customer = customer.Label()
@@ -147,62 +149,14 @@ func (s *slipSheet) readSale(tx *store.Tx, row *store.Sale) (*mapping.Sale, erro
 	return &mapping.Sale{}, nil
 }
 
-// readDecided adds the refunds, and returns the order with the amount that the customer paid.
-func (s *slipSheet) readDecided(tx *store.Tx, story store.Story, sale *mapping.Sale) (*order.Order, error) {
-	row, o := story.Order, triage.Standing(*story.Order)
-	back, err := tx.GivenBack(*row)
-	if err != nil {
-		return nil, err
-	}
+// readDecided adds the facts of the decision, and returns the order.
+func (s *slipSheet) readDecided(tx *store.Tx, row store.Order) (*order.Order, error) {
 	summary, _, err := tx.Summary(row.OrderID)
-	if err != nil {
-		return nil, err
-	}
 	s.At, s.Payment = cmp.Or(s.At, row.DecidedAt), summary.Payment
 	if row.Unpaid && (row.Decision == triage.Refund || row.Compensating) {
 		s.State = "declined"
 	} else if row.Unpaid {
 		s.State = "unpaid"
-		if store.SignOf(back.Total) > 0 {
-			s.Rest = back.Left
-		}
-		if back.Drawn {
-			if s.Balance, err = tx.Balance(row.CustomerID, row.Currency); err != nil {
-				return nil, err
-			}
-		}
 	}
-	if sale.Order != nil && sale.Order.Amount.Cmp(o.Amount) > 0 { // the order's amount lacks the shop's earlier refunds
-		if earlier := sale.Order.Amount.Less(o.Amount); earlier.Cmp(sale.GivenBack) <= 0 {
-			s.addShopRefund(earlier)
-			o.Amount = sale.Order.Amount
-		}
-	}
-	if since, err := order.ParseAmount(back.AtShop, o.Currency); err == nil && row.Unpaid && !since.IsZero() {
-		s.Refunds = append(s.Refunds, receipt.Refund{Kind: "account", Amount: back.AtShop, State: receipt.RefundDeducted})
-	} else if err == nil {
-		s.addShopRefund(since)
-	}
-	s.Refunds = append(s.Refunds, receipt.Refunds(story, back)...)
-	return o, nil
-}
-
-// addShopRefund adds a refund that the shop made in its own system.
-func (s *slipSheet) addShopRefund(amount order.Amount) {
-	if !amount.IsZero() {
-		s.Refunds = append(s.Refunds, receipt.Refund{Kind: "whole", Amount: amount.String(), State: receipt.RefundNoted})
-	}
-}
-
-func (s *slipSheet) sum(counts func(receipt.Refund) bool) string {
-	var sum order.Amount
-	for _, r := range s.Refunds {
-		if amount, err := order.ParseAmount(r.Amount, s.Currency); err == nil && counts(r) {
-			sum = sum.Add(amount)
-		}
-	}
-	if sum.IsZero() {
-		return ""
-	}
-	return sum.String()
+	return triage.Standing(row), err
 }

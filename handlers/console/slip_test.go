@@ -11,6 +11,8 @@ import (
 	"regexp"
 	"testing"
 
+	"comanda/schema/book"
+	"comanda/schema/money"
 	"comanda/store"
 )
 
@@ -69,6 +71,30 @@ func TestSlipListsParts(t *testing.T) {
 	})
 	s.gatewayConfirms(1, store.LedgerPartRefund, "re_1")
 	s.get(slipOfFirst).wants(200, "Doña Lupe", "pay_9", "4 × CAFE", "1 × CAFE", "re_1", "so farMXN 30.00", "Not confirmed yetMXN 0.30").never("\u00a07.77")
+}
+
+func TestSlipListsRefundsMadeElsewhere(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	total, _ := money.Parse("40.00")
+	s.update(func(tx *store.Tx) error {
+		_, err := tx.Record(store.Decision{
+			Event: store.Event{EventID: "E", OrderID: "ORD-1", Body: store.Text(`{}`), Digest: make([]byte, 32), Outcome: "decided"},
+			Order: &store.Order{OrderID: "ORD-1", EventID: "E", CustomerID: "C", Amount: "100.00", Currency: "MXN", CreditOK: true, Decision: "inventory", LineItems: store.JSON(`[]`)}})
+		return errors.Join(err, tx.Book("ORD-1", "shop", book.Report{Total: &total}))
+	})
+	s.get(slipOfFirst).wants(200, "not refunded yetMXN 60.00").never("refund as made")
+	s.update(func(tx *store.Tx) error {
+		_, err := tx.DoMoney(store.MoneyAct{OrderID: "ORD-1", ID: "n", Do: book.ActNote, Amount: "5", Way: book.ByCash, Who: "test"})
+		return errors.Join(err, tx.Book("ORD-1", "shop", book.Report{Movements: []book.Movement{
+			{Kind: book.Refunded, Teller: book.Gateway, State: book.Done, Amount: "30", GatewayID: "re_1"},
+			{Kind: book.Refunded, Teller: book.Shop, State: book.Reported, Amount: "30", OwnID: "7"},
+			{Kind: book.Chargeback, Teller: book.Gateway, State: book.Pending, Amount: "9", GatewayID: "dp_1"}}}))
+	})
+	s.get(slipOfFirst).wants(200, "Paid in cash", saysConfirmed, "re_1", "has not decided yet", "so farMXN 35.00", "Not confirmed yetMXN 9.00")
+	s.get("/orders/ORD-1").wants(200, "The gateway reports a refund of 30 MXN as done", "joined by amount")
+	s.lang = "es"
+	s.get("/orders/ORD-1").wants(200, "Una persona anota un reembolso de 5.00 MXN en efectivo", "unidos por su importe", "cambió el total del pedido a 40.00 MXN")
 }
 
 func TestLetterhead(t *testing.T) {

@@ -44,6 +44,9 @@ func rowLines(s store.Story) []string {
 	for _, p := range partsOf(s) {
 		add(p.Seq, instant(p.CreatedAt), "part %s amount=%s to_account=%s articles=%s counts=%t", quote(p.ID), quote(p.Amount), quote(p.ToAccount), quote(articles(p)), p.Counts())
 	}
+	for _, l := range purseOf(s).lines() {
+		add(l.seq, instant(l.at), "%s", l.text)
+	}
 	for _, t := range s.Tickets {
 		add(t.Seq, instant(t.CreatedAt), "ticket %d %s effect=%s payload=%s state=%s ended=%s detail=%s",
 			t.ID, quote(t.Key), quote(t.EffectType), quote(t.Payload), quote(t.Status), instantOr(t.ProcessedAt), endDetail(t))

@@ -3,7 +3,9 @@ package receipt
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 
+	"comanda/schema/book"
 	"comanda/store"
 )
 
@@ -19,7 +21,7 @@ func articles(p store.Part) string {
 	return string(text)
 }
 
-// partKeys are the keys of the refunds and releases that the order's parts ask for.
+// partKeys are the keys of the refunds and releases that the order's returns ask for, beside its own refund.
 func (f facts) partKeys() map[string]bool {
 	keys := map[string]bool{}
 	for _, p := range partsOf(f.Story) {
@@ -27,19 +29,21 @@ func (f facts) partKeys() map[string]bool {
 			keys[key] = true
 		}
 	}
+	for _, r := range f.money.Returns {
+		if completes(r) || r.Cause == book.ForTicket && f.ledger[r.Key].EffectType == store.LedgerPartRefund {
+			keys[r.Key] = true
+		}
+	}
 	return keys
 }
 
-// partsAgainst: each part refund was asked for, and all refunds together are no more than was paid.
+// partsAgainst: each part refund was asked for.
 func (f facts) partsAgainst() string {
 	asked := f.partKeys()
 	for _, l := range f.Ledger {
 		if l.EffectType == store.LedgerPartRefund && !asked[l.EffectKey] {
 			return quote(l.EffectKey) + " happened, and is no part of this order"
 		}
-	}
-	if _, open := f.open(); !open && len(asked) > 0 && f.Back.TooMuch() {
-		return fmt.Sprintf("%s of %s %s given back", f.Back.Total, f.Back.Paid, f.Back.Currency)
 	}
 	return ""
 }
@@ -67,9 +71,12 @@ func (f facts) linesReleased() int {
 	return n
 }
 
-// noRest reports whether parts, or the shop, left nothing for the order's own refund.
+// noRest reports whether parts, or refunds made elsewhere, had left nothing for the order's own refund.
 func (f facts) noRest() bool {
-	return f.Back != nil && f.Back.All() && store.SignOf(f.Back.Whole) == 0 && f.kinds[store.LedgerRefund] == 0
+	if slices.ContainsFunc(f.money.Returns, func(r book.Promised) bool { return isWhole(r) && !r.Paid.IsZero() }) {
+		return false
+	}
+	return f.Back != nil && (f.Back.All() || f.money.carried() || len(f.money.Refunds) > 0)
 }
 
 // partsText ends the verdict on an order with parts.

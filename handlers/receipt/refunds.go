@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"slices"
 
+	"comanda/schema/book"
 	"comanda/store"
 )
 
@@ -18,79 +19,159 @@ const (
 	RefundWaiting   = "waiting"
 	RefundUnclear   = "unclear"
 	RefundFailed    = "failed"
-	RefundDropped   = "dropped" // discarded
+	RefundDropped   = "dropped"  // discarded
+	RefundDisputed  = "disputed" // a chargeback that the bank has not decided
+	RefundByBank    = "by_bank"  // a chargeback
 )
 
 // Refund is one refund of an order, for its customer.
 type Refund struct {
-	Kind      string // "whole", "part" or "account"
+	Kind      string // "whole", "part", "account" or "chargeback"
 	Amount    string // in the order's currency
 	State     string
 	At        int64  // when it was made, or else asked for; 0 if unknown
 	Reference string // the gateway's id of it, or ""
 	Lines     []store.PartLine
+	Way       string // "cash" or "transfer"; "" for any other
+
+	seq int64
 }
 
 // Made reports whether the customer has been given the amount.
 func (r Refund) Made() bool {
-	return r.State == RefundConfirmed || r.State == RefundNoted || r.State == RefundCredited || r.State == RefundDeducted
+	return slices.Contains([]string{RefundConfirmed, RefundNoted, RefundCredited, RefundDeducted, RefundByBank}, r.State)
 }
 
 // Open reports whether the refund may yet be confirmed.
-func (r Refund) Open() bool { return r.State == RefundWaiting || r.State == RefundUnclear }
-
-// Refunds lists comanda's refunds of a decided order: the parts that count, then the refund of the rest.
-func Refunds(s store.Story, back store.GivenBack) (all []Refund) {
-	f := read(s)
-	for _, p := range back.Parts {
-		r := Refund{Kind: "account", State: RefundCredited, At: p.CreatedAt}
-		if !p.OnAccount() {
-			r = f.refund("part", p.Key)
-		} else if !back.Drawn {
-			r.State = RefundDeducted
-		}
-		if r.Amount, r.Lines = p.Amount, p.Lines; p.Counts() {
-			all = append(all, r)
-		}
-	}
-	key := store.Key(store.LedgerRefund, s.Order.OrderID)
-	if f.tickets[key].Key == "" && f.ledger[key].EffectKey == "" {
-		return all
-	}
-	pruned, _ := f.prunedSuccess(key)
-	var sent struct{ Amount json.Number }
-	_ = json.Unmarshal([]byte(cmp.Or(f.tickets[key].Payload, pruned.Refund)), &sent) // pruning may have taken it
-	r := f.refund("whole", key)
-	r.Amount = cmp.Or(sent.Amount.String(), back.Whole)
-	return append(all, r)
+func (r Refund) Open() bool {
+	return r.State == RefundWaiting || r.State == RefundUnclear || r.State == RefundDisputed
 }
 
-// refund tells how a key stands. Only a row of the ledger makes it confirmed.
-func (f facts) refund(kind, key string) Refund {
-	t, row := f.tickets[key], f.ledger[key]
-	r := Refund{Kind: kind, State: RefundUnclear, At: cmp.Or(row.CreatedAt, t.CreatedAt)}
-	inDoubt := slices.ContainsFunc(f.Attempts, func(a store.Attempt) bool { return a.TicketID == t.ID && unclear(a) && a.ClosedSeq == 0 })
-	switch {
-	case row.How == "remote":
-		r.State = RefundConfirmed
-	case row.How == "local":
-		r.State = RefundSimulated
-	case row.How != "":
-		r.State = RefundNoted
-	case t.Status == "pending" || t.Status == "processing":
-		r.State = RefundWaiting
-	case t.Status == "dead" && !inDoubt:
-		r.State = RefundFailed
-	case t.Status == "discarded":
-		r.State = RefundDropped
+// Refunds is Stated for the statement behind back.
+func Refunds(_ store.Story, back store.GivenBack) []Refund { return Stated(back.Statement, back.Drawn) }
+
+// Stated lists an order's refunds in the order in which they were promised or became known: those that count, whoever made
+// them, the debt that was taken off, and the money that returns still lack. onAccount says that the order has drawn an
+// account down.
+func Stated(s book.Statement, onAccount bool) []Refund {
+	l := lister{s, map[string]bool{}}
+	all := slices.Concat(l.reductions(onAccount), l.moved(), l.lacking())
+	slices.SortStableFunc(all, func(a, b Refund) int { return cmp.Compare(a.seq, b.seq) })
+	return all
+}
+
+type lister struct {
+	book.Statement
+	listed map[string]bool // the returns whose articles stand in the list
+}
+
+// of begins the entry for a return. Only the first one names its articles.
+func (l lister) of(p book.Promised) Refund {
+	if parent, completes := l.Return(p.Completes); completes {
+		p = parent
 	}
-	pruned, _ := f.prunedSuccess(key)
-	r.Reference = pruned.Receipt
-	for _, a := range f.Attempts {
-		live := f.stands(a) || is(a, store.Accepted) && a.Seq > f.failedAt[t.ID] && t.AtTarget()
-		if a.TicketID == t.ID && a.Receipt != "" && live {
-			r.Reference = a.Receipt
-		}
+	r := Refund{Kind: "part", At: p.At, seq: p.Seq}
+	if isWhole(p) || p.Cause != book.ForPart && p.Amount.Equal(l.Amount) {
+		r.Kind = "whole"
+	}
+	if !l.listed[p.Key] {
+		r.Lines, l.listed[p.Key] = partLines(p.Lines), true
 	}
 	return r
+}
+
+// isWhole reports whether a return is an order's own refund.
+func isWhole(p book.Promised) bool {
+	return p.Cause == book.ForRefusal || p.Cause == book.ForTakingBack
+}
+
+func partLines(lines []book.Line) (all []store.PartLine) {
+	for _, l := range lines {
+		all = append(all, store.PartLine{SKU: l.SKU, Quantity: json.Number(l.Quantity.String())})
+		if !l.PutBack.IsZero() {
+			all[len(all)-1].PutBack = json.Number(l.PutBack.String())
+		}
+	}
+	return all
+}
+
+// reductions leaves out the debt of an order that was taken back, whose paper says that nothing was charged.
+func (l lister) reductions(onAccount bool) (all []Refund) {
+	for _, less := range l.Reduced {
+		r := Refund{State: RefundDeducted}
+		if p, promised := l.Return(less.Return); promised && isWhole(p) {
+			continue
+		} else if promised {
+			if r = l.of(p); onAccount {
+				r.State = RefundCredited
+			}
+		}
+		r.Kind, r.Amount, r.At, r.State = "account", less.Amount.String(), less.At, cmp.Or(r.State, RefundDeducted)
+		all = append(all, r)
+	}
+	return all
+}
+
+func (l lister) moved() (all []Refund) {
+	for _, made := range l.Refunds {
+		if !made.Counts || made.Way == book.ByDebt || made.Amount.IsZero() {
+			continue
+		}
+		r := Refund{Kind: "whole", seq: made.ID}
+		if i := slices.IndexFunc(l.Returns, func(p book.Promised) bool { return slices.Contains(made.Pays, p.Key) }); i >= 0 {
+			r = l.of(l.Returns[i])
+		} else if i := slices.IndexFunc(made.Movements, func(m book.Movement) bool { return len(m.Lines) > 0 }); i >= 0 {
+			r.Lines = partLines(made.Movements[i].Lines)
+		}
+		if made.Kind == book.Chargeback {
+			r.Kind = string(book.Chargeback)
+		}
+		if made.Way == book.ByCash || made.Way == book.ByTransfer {
+			r.Way = string(made.Way)
+		}
+		r.Amount, r.State, r.At, r.Reference = made.Amount.String(), stateOf(made), made.At, made.Reference
+		all = append(all, r)
+	}
+	return all
+}
+
+// stateOf says "confirmed" only on the word of a gateway.
+func stateOf(r book.Refund) string {
+	confirms := func(m book.Movement) bool {
+		return m.State == book.Done && (m.Teller == book.Comanda || m.Teller == book.Gateway)
+	}
+	switch {
+	case r.Kind == book.Chargeback && r.State == book.Pending:
+		return RefundDisputed
+	case r.Kind == book.Chargeback:
+		return RefundByBank
+	case r.Way == book.Simulated:
+		return RefundSimulated
+	case r.State == book.Pending:
+		return RefundWaiting
+	case slices.ContainsFunc(r.Movements, confirms):
+		return RefundConfirmed
+	}
+	return RefundNoted
+}
+
+func (l lister) lacking() (all []Refund) {
+	for _, p := range l.Returns {
+		amount, state := p.Lacks, RefundUnclear
+		inDoubt := func(t book.Ticket) bool { return t.Key == p.Key && t.Unknown }
+		switch {
+		case !p.Waived.IsZero():
+			amount, state = p.Waived, RefundDropped
+		case amount.IsZero():
+			continue
+		case p.Status == "pending" || p.Status == "processing":
+			state = RefundWaiting
+		case p.Status == "dead" && !slices.ContainsFunc(l.Facts().Tickets, inDoubt):
+			state = RefundFailed
+		}
+		r := l.of(p)
+		r.Amount, r.State = amount.String(), state
+		all = append(all, r)
+	}
+	return all
 }

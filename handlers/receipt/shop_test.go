@@ -113,7 +113,7 @@ func (s *shop) put(order, effect, key string) {
 	})
 }
 
-var targetOf = map[string]string{store.TicketIssueRefund: "refund", store.TicketInventorySync: "inventory", store.TicketInventoryRelease: "release"}
+var targetOf = map[string]string{store.TicketIssueRefund: "refund", store.TicketPartRefund: "refund", store.TicketInventorySync: "inventory", store.TicketInventoryRelease: "release"}
 
 const warehouse = "https://w.example/x"
 
@@ -180,7 +180,7 @@ func (s *shop) send(target string, outcome store.Evidence, receipt string) store
 		}
 		switch outcome {
 		case store.Happened:
-			_, err = tx.Remember(t.ID, target, "remote")
+			_, err = tx.Remember(t.ID, ledgerOf[t.EffectType], "remote")
 		case store.Accepted:
 			_, err = tx.Requeue(token, t.ID, store.Requeue{})
 			err = errors.Join(err, tx.Accepted(t.ID))

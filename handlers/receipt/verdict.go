@@ -1,6 +1,7 @@
 package receipt
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -14,6 +15,7 @@ const (
 	RefundedConfirmed = "refunded_confirmed"  // effectively once: the target said so
 	RefundedByHand    = "refunded_by_hand"    // an operator noted it
 	RefundedSentAgain = "refunded_sent_again" // confirmed, and an operator had it sent again on the chance that it happened before
+	RefundedMixed     = "refunded_mixed"      // in several shares, and not all in the same way
 
 	InventoryOnce      = "inventory_once"
 	InventoryConfirmed = "inventory_confirmed"
@@ -35,6 +37,10 @@ const (
 	TakenBackUnpaid = "taken_back_unpaid" // as TakenBack, with no deposit to refund
 	Declined        = "declined"          // it was not paid and had no credit
 	Discarded       = "discarded"         // N tickets were given up
+	Cancelled       = "cancelled"         // after it was accepted; N lines had gone out
+	Owing           = "owing"             // money has not gone back, and no ticket will pay it
+	PaidTwice       = "paid_twice"        // by comanda and in another way
+	Overpaid        = "overpaid"          // more went back than was paid
 	Doubled         = "doubled"           // one effect N times
 	Contradiction   = "contradiction"     // the rows can't all be true
 )
@@ -53,7 +59,7 @@ type Verdict struct {
 func Judge(s store.Story) Verdict {
 	f := read(s)
 	v, found := f.doubled()
-	for _, judge := range []func() (Verdict, bool){f.undecided, f.contradiction, f.open, f.takenBack, f.discarded} {
+	for _, judge := range []func() (Verdict, bool){f.undecided, f.paidTooMuch, f.contradiction, f.open, f.owing, f.takenBack, f.discarded, f.cancelled} {
 		if !found {
 			v, found = judge()
 		}
@@ -61,7 +67,7 @@ func Judge(s store.Story) Verdict {
 	if !found {
 		v = f.happened()
 	}
-	v.Text += f.partsText()
+	v.Text += f.partsText() + f.moneyText()
 	if n := len(s.Ledger); n > 0 {
 		v.At = s.Ledger[n-1].CreatedAt // the ledger of a story runs by seq
 	}
@@ -90,13 +96,14 @@ type facts struct {
 	tickets map[string]store.Ticket
 	ledger  map[string]store.LedgerRow
 	effects map[string]int
-	kinds   map[string]int // ledger rows by effect type
+	kinds   map[string]int // ledger rows by kindOf
+	money   purse
 
 	failedAt map[int64]int64 // by ticket: the sequence number of its last store.FailedLater
 }
 
 func read(s store.Story) facts {
-	f := facts{s, map[string]store.Ticket{}, map[string]store.LedgerRow{}, map[string]int{}, map[string]int{}, map[int64]int64{}}
+	f := facts{s, map[string]store.Ticket{}, map[string]store.LedgerRow{}, map[string]int{}, map[string]int{}, purseOf(s), map[int64]int64{}}
 	for _, a := range s.Attempts {
 		if is(a, store.FailedLater) {
 			f.failedAt[a.TicketID] = a.Seq
@@ -107,7 +114,7 @@ func read(s store.Story) facts {
 	}
 	for _, l := range s.Ledger {
 		f.ledger[l.EffectKey] = l
-		f.kinds[l.EffectType]++
+		f.kinds[f.kindOf(l)]++
 	}
 	for _, e := range s.Effects {
 		f.effects[e.EffectKey]++
@@ -115,9 +122,22 @@ func read(s store.Story) facts {
 	return f
 }
 
+// restOfWhole is the kind of the ledger rows that complete an order's own refund.
+const restOfWhole = "rest of the refund"
+
+func (f facts) kindOf(l store.LedgerRow) string {
+	if f.money.ofWhole(l.EffectKey) {
+		return restOfWhole
+	}
+	return l.EffectType
+}
+
 func (f facts) compensating() bool { return f.Order != nil && f.Order.Compensating }
 
-func (f facts) declined() bool { return f.Order != nil && f.Order.Unpaid && !f.Order.CreditOK }
+// unpaid reports whether the order came without any money.
+func (f facts) unpaid() bool { return f.Order != nil && f.Order.Unpaid && f.money.Deposit.IsZero() }
+
+func (f facts) declined() bool { return f.unpaid() && !f.Order.CreditOK }
 
 // unclear is a send whose outcome was unknown or not final, whether or not it was cleared up since.
 func unclear(a store.Attempt) bool {
@@ -206,15 +226,16 @@ func (f facts) takenBack() (Verdict, bool) {
 		return Verdict{}, false
 	}
 	for _, t := range f.Tickets {
-		if t.Status == "discarded" && t.EffectType != store.TicketInventorySync && !t.Withdrawn() {
+		if f.givenUp(t) && t.EffectType != store.TicketInventorySync {
 			return Verdict{Code: Discarded, N: 1, Text: "discarded: the order was to be taken back, and " + quote(t.Key) + " was given up"}, true
 		}
 	}
 	out, back := f.kinds[store.LedgerInventory], f.linesReleased()
-	if f.Order.Unpaid && out == back && f.kinds[store.LedgerRefund] == 0 {
+	refunded := f.refundWays()
+	if f.unpaid() && out == back && refunded.none() {
 		return Verdict{Code: TakenBackUnpaid, N: back, Text: "taken back: " + plural(back, "line") + " released; it was not paid"}, true
 	}
-	if out != back || f.kinds[store.LedgerRefund] != 1 && !f.noRest() {
+	if out != back || refunded.none() && !f.noRest() {
 		return Verdict{Code: Contradiction, N: 1, Text: fmt.Sprintf("contradiction: taken back with %s out, %d released, and %s",
 			plural(out, "line"), back, plural(f.kinds[store.LedgerRefund], "refund"))}, true
 	}
@@ -222,16 +243,19 @@ func (f facts) takenBack() (Verdict, bool) {
 	if back > 0 {
 		released = f.ways(store.LedgerRelease).say("released", plural(back, "line"))
 	}
-	if f.noRest() {
+	if refunded.none() && f.money.recent && !f.money.Left.IsZero() { // that refund has failed since
+		return f.owes(f.money.Left), true
+	}
+	if refunded.none() {
 		return Verdict{Code: TakenBack, N: back, Text: "taken back: " + released + "; its money had gone back before"}, true
 	}
-	return Verdict{Code: TakenBack, N: back, Text: "taken back: " + released + "; " + f.ways(store.LedgerRefund).say("refunded", "")}, true
+	return Verdict{Code: TakenBack, N: back, Text: "taken back: " + released + "; " + refunded.say("refunded", "")}, true
 }
 
 func (f facts) discarded() (Verdict, bool) {
 	n := 0
 	for _, t := range f.Tickets {
-		if t.Status == "discarded" && !t.Withdrawn() {
+		if f.givenUp(t) {
 			n++
 		}
 	}
@@ -247,14 +271,13 @@ func (f facts) discarded() (Verdict, bool) {
 
 // happened is the verdict on an order that ended well.
 func (f facts) happened() Verdict {
-	refunds, lines := f.kinds[store.LedgerRefund], f.kinds[store.LedgerInventory]
+	refunds, lines := f.kinds[store.LedgerRefund]+f.kinds[restOfWhole], f.kinds[store.LedgerInventory]
 	others := len(f.Ledger) - refunds - lines - f.kinds[store.LedgerPartRefund] - f.partReleases()
 	v := Verdict{N: refunds + lines}
-	switch {
-	case refunds > 0:
-		w := f.ways(store.LedgerRefund)
-		v.Code, v.Receipt = "refunded_"+w.code(), f.receipt(store.LedgerRefund)
-		v.Text = w.say("refunded", "")
+	switch refunded := f.refundWays(); {
+	case !refunded.none():
+		v.Code, v.Receipt = "refunded_"+refunded.code(), cmp.Or(f.receipt(store.LedgerRefund), f.receipt(restOfWhole))
+		v.Text = refunded.say("refunded", "")
 	case lines > 0:
 		w := f.ways(store.LedgerInventory)
 		v.Code, v.Text = "inventory_"+w.code(), w.say("inventory taken", plural(lines, "line"))
@@ -274,6 +297,9 @@ func (f facts) happened() Verdict {
 	if v.Receipt != "" {
 		v.Text += " (receipt " + quote(v.Receipt) + ")"
 	}
+	if n := f.linesCancelled(); n > 0 {
+		v.Text += "; " + plural(n, "line") + " cancelled"
+	}
 	if others > 0 {
 		v.Text += "; and " + plural(others, "other effect")
 	}
@@ -283,12 +309,12 @@ func (f facts) happened() Verdict {
 // receipt is the target's own id of the first effect of a type that it confirmed.
 func (f facts) receipt(effectType string) string {
 	for _, l := range f.Ledger {
-		if t, ok := f.prunedSuccess(l.EffectKey); ok && l.EffectType == effectType {
+		if t, ok := f.prunedSuccess(l.EffectKey); ok && f.kindOf(l) == effectType {
 			return t.Receipt
 		}
 		t, ok := f.tickets[l.EffectKey]
 		for _, a := range f.Attempts {
-			if ok && l.EffectType == effectType && l.How == "remote" && a.TicketID == t.ID && a.Receipt != "" && f.stands(a) {
+			if ok && f.kindOf(l) == effectType && l.How == "remote" && a.TicketID == t.ID && a.Receipt != "" && f.stands(a) {
 				return a.Receipt
 			}
 		}

@@ -1,6 +1,7 @@
 package receipt
 
 import (
+	"slices"
 	"strings"
 
 	"comanda/store"
@@ -9,11 +10,11 @@ import (
 // ways counts how effects came about.
 type ways struct{ once, confirmed, again, byOperator, unmoved int }
 
-// ways counts the ledger's rows of an effect type; "" is all.
-func (f facts) ways(effectType string) (w ways) {
+// ways counts the ledger's rows of some kinds; "" is all. A simulated refund that was paid for real is left out.
+func (f facts) ways(kinds ...string) (w ways) {
 	for _, l := range f.Ledger {
 		switch {
-		case effectType != "" && l.EffectType != effectType:
+		case kinds[0] != "" && !slices.Contains(kinds, f.kindOf(l)) || f.money.paidForReal(l.EffectKey):
 		case f.Simulated[l.EffectKey]:
 			w.unmoved++
 		case l.How == "local" && f.effects[l.EffectKey] == 1 && !f.wasUnclear(f.tickets[l.EffectKey].ID):
@@ -28,6 +29,19 @@ func (f facts) ways(effectType string) (w ways) {
 	}
 	return w
 }
+
+// refundWays counts the shares of the order's own refund. One that was paid otherwise in part has no ledger row.
+func (f facts) refundWays() ways {
+	w := f.ways(store.LedgerRefund, restOfWhole)
+	for _, r := range f.money.Returns {
+		if f.tickets[r.Key].Replaced() && !r.Paid.IsZero() && (isWhole(r) || f.money.ofWhole(r.Key)) {
+			w.byOperator++
+		}
+	}
+	return w
+}
+
+func (w ways) none() bool { return w == ways{} }
 
 // sentAgain reports whether an operator had a ticket with an unknown outcome sent again.
 func (f facts) sentAgain(key string) bool {
