@@ -93,6 +93,11 @@ func (a *auditReport) checkInvariants(ctx context.Context, db *store.DB) error {
 			a.broken = append(a.broken, query)
 		}
 	}
+	for _, c := range db.CheckBook(ctx) {
+		if c.Level == store.LevelWrong {
+			a.broken = append(a.broken, c.Name+": "+c.Answer)
+		}
+	}
 	return nil
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"comanda/schema/book"
 	"comanda/schema/money"
+	"comanda/store/internal/engine"
 )
 
 // Statement works out where an order's money stands. A sale that waits for a person has one too. It returns ErrNotFound
@@ -91,7 +92,7 @@ func (tx *Tx) readBooks(orderIDs []string) (map[string]*orderBook, error) {
 	}
 	var remarks, returns bool
 	args := []any{textList(orderIDs)}
-	err := tx.each(sqlBookOrders, args, func(scan func(...any) error) error {
+	err := tx.eachOfBook(sqlBookOrders, args, func(scan func(...any) error) error {
 		b, err := scanBookOrder(scan)
 		if b != nil {
 			all[b.facts.Order.ID], remarks, returns = b, remarks || b.hasRemarks, returns || b.hasReturns
@@ -151,6 +152,18 @@ func unreadable(err error, what, name string) error {
 	return fmt.Errorf("%s %q: %v: %w", what, name, err, ErrUnreadable)
 }
 
+// eachOfBook is each, except that an unreadable amount does not end the transaction: it concerns one order.
+func (tx *Tx) eachOfBook(text string, args []any, row func(scan func(...any) error) error) error {
+	var fault error
+	err := tx.each(text, args, func(scan func(...any) error) error {
+		if fault = row(scan); errors.Is(fault, ErrUnreadable) {
+			return engine.ErrEnough
+		}
+		return fault
+	})
+	return cmp.Or(err, fault)
+}
+
 // readSale takes the order from a sale that is not decided.
 func (b *orderBook) readSale(text string) error {
 	var s struct {
@@ -174,7 +187,7 @@ const sqlBookReturns = `SELECT order_id, effect_key, return_id, cause, completes
 	FROM returns WHERE order_id` + inTexts + ` ORDER BY seq`
 
 func (tx *Tx) readReturns(all map[string]*orderBook, args []any) error {
-	return tx.each(sqlBookReturns, args, func(scan func(...any) error) error {
+	return tx.eachOfBook(sqlBookReturns, args, func(scan func(...any) error) error {
 		var r book.Return
 		var orderID, amount, toAccount, lines string
 		var awaits, parked bool
@@ -202,7 +215,7 @@ const (
 )
 
 func (tx *Tx) readRemarks(all map[string]*orderBook, args []any) error {
-	return tx.each(sqlBookRemarks, args, func(scan func(...any) error) (err error) {
+	return tx.eachOfBook(sqlBookRemarks, args, func(scan func(...any) error) (err error) {
 		var r book.Remark
 		var orderID, names, amount string
 		var real bool
@@ -243,7 +256,7 @@ func (tx *Tx) readMovements(all map[string]*orderBook, args []any) error {
 			byPayment[b.payment], payments = append(byPayment[b.payment], b), append(payments, b.payment)
 		}
 	}
-	return tx.each(sqlBookMovements, []any{args[0], textList(payments)}, func(scan func(...any) error) error {
+	return tx.eachOfBook(sqlBookMovements, []any{args[0], textList(payments)}, func(scan func(...any) error) error {
 		var m book.Movement
 		err := scanMovement(scan, &m)
 		own := all[m.OrderID]

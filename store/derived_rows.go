@@ -6,7 +6,8 @@ var sqlDerivedRows = []string{
 	`INSERT INTO sequence (id, value) SELECT 1, (SELECT coalesce(max(seq), 0) FROM (SELECT max(seq, claimed_seq, ended_seq) AS seq FROM outbox
 		UNION ALL SELECT max(seq, ended_seq, closed_seq) FROM attempts UNION ALL SELECT seq FROM events UNION ALL SELECT seq FROM operator_log
 		UNION ALL SELECT seq FROM deliveries UNION ALL SELECT seq FROM sales UNION ALL SELECT seq FROM ledger UNION ALL SELECT seq FROM nights
-		UNION ALL SELECT seq FROM credit_entries UNION ALL SELECT seq FROM pruned_orders)) WHERE NOT EXISTS (SELECT 1 FROM sequence)`,
+		UNION ALL SELECT seq FROM credit_entries UNION ALL SELECT seq FROM pruned_orders UNION ALL SELECT seq FROM returns
+		UNION ALL SELECT seq FROM movements UNION ALL SELECT seq FROM remarks UNION ALL SELECT seq FROM questions)) WHERE NOT EXISTS (SELECT 1 FROM sequence)`,
 	`INSERT OR IGNORE INTO relay_state (id, paused) VALUES (1, 0)`,
 	`INSERT OR IGNORE INTO clock (id) VALUES (1)`,
 	`DELETE FROM ticket_counts`,
@@ -20,5 +21,27 @@ func (tx *Tx) deriveRows() error {
 			return err
 		}
 	}
+	if err := tx.deriveQuestions(); err != nil {
+		return err
+	}
 	return tx.DropIndex() // a dump numbers the orders anew
+}
+
+// A refund of ours that is done, with nothing beside it, raises no question.
+const sqlMayBeAsked = `SELECT order_id FROM questions UNION SELECT order_id FROM remarks UNION SELECT order_id FROM returns WHERE parked = 1 OR state <> 'standing'
+	UNION SELECT order_id FROM movements WHERE ` + isOutside + ` OR state = 'failed'`
+
+// deriveQuestions mends the index of open questions.
+func (tx *Tx) deriveQuestions() error {
+	orders, err := collect(tx, sqlMayBeAsked, nil, scanText)
+	for _, id := range orders {
+		b, err := tx.readBook(id)
+		if err == nil {
+			err = tx.indexQuestions(b)
+		}
+		if err != nil && !noBook(err) {
+			return err
+		}
+	}
+	return err
 }

@@ -45,13 +45,6 @@ var sqlNoOrderBothWays = strings.ReplaceAll(`SELECT DISTINCT order_id FROM ledge
 // The key under which part p puts a line back.
 const partsRelease = `'release:' || substr(line.effect_key, 11) || ':' || replace(replace(p.refund_id, '%', '%25'), ':', '%3A')`
 
-// In minor units: a part has the decimals of its order. The amount of the rest is read from its ticket, as RefundPayload writes it.
-const sqlNoMoreThanPaid = `SELECT o.order_id FROM (SELECT p.order_id, sum(CAST(replace(p.amount, '.', '') AS NUMERIC)) AS back FROM part_refunds p
-  WHERE p.state = 'standing' OR EXISTS (SELECT 1 FROM ledger l WHERE l.effect_key = p.effect_key) GROUP BY p.order_id) AS parts
-CROSS JOIN orders o WHERE o.order_id = parts.order_id AND CAST(replace(o.amount, '.', '') AS NUMERIC) < parts.back
-  + coalesce((SELECT CAST(replace(substr(t.payload, 11, length(t.payload) - 28), '.', '') AS NUMERIC) FROM outbox t
-    WHERE t.idempotency_key = ` + refundKey + ` AND t.status <> 'discarded' AND t.payload LIKE '{"amount":%,"currency":"___"}'), 0);`
-
 // Entries that do not continue the balance before them, balances that are not that of their last entry, and orders that are
 // on an account without being accepted, that drew less than 0 or more than their amount, or whose share is beyond that amount
 // either way. A paid order keeps no more of a share than the customer's returns and payments without an order can have
@@ -95,7 +88,6 @@ var invariants = []invariant{
 	{"a balance is the sum of its orders and payments", sqlNoBalanceWrong, "another client changed these accounts: compare `comanda credit history` with a backup"},
 	{"an event has its decision", sqlEventUndecided, "these events were answered and their decisions are gone"},
 	{"a decision has its event and its tickets", sqlOrderInPart, "these orders were decided; what they came from or led to is gone"},
-	{"no more is given back than was paid", sqlNoMoreThanPaid, "the refunds of these orders add up to more than their amount: compare `comanda order show` with the gateway"},
 }
 
 func (db *DB) askInvariant(ctx context.Context, i invariant) Check {
@@ -134,7 +126,7 @@ func (db *DB) checkTruth(ctx context.Context) []Check {
 	for _, i := range invariants {
 		all = append(all, db.askInvariant(ctx, i))
 	}
-	return all
+	return append(all, db.CheckBook(ctx)...)
 }
 
 func (db *DB) checkTickets(ctx context.Context) []Check {

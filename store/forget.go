@@ -157,6 +157,9 @@ var sqlForgetOrder = []string{
 		OR receipt IN (SELECT nullif(receipt, '') FROM attempts WHERE ticket_id IN (SELECT id ` + ticketsOfOrder + `)
 			UNION SELECT nullif(receipt, '') FROM pruned_tickets WHERE order_id = $1)`,
 	`UPDATE deliveries SET news = json_remove(news, '$.Says') WHERE order_id = $1 AND order_id <> '' AND json_valid(news)`,
+	// A reference that a person typed is free words, unless a vendor knows a refund by it.
+	`UPDATE movements SET gateway_id = '' WHERE order_id = $1 AND teller = 'person' AND +gateway_id <> ''
+		AND NOT EXISTS (SELECT 1 FROM movements AS told WHERE told.order_id = $1 AND told.teller <> 'person' AND +movements.gateway_id IN (told.gateway_id, told.own_id))`,
 	`UPDATE refused_bodies SET body = X'', detail = '' WHERE order_id = $1`,
 	forgetReasons + `IN (SELECT 'refused body ' || id FROM refused_bodies WHERE order_id = $1)`,
 	`UPDATE operator_log SET detail = '` + Forgotten + `' || CASE WHEN ` + saysSendAgain + ` THEN ' (send again)' ELSE '' END

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"comanda/schema/book"
 	"comanda/store/pgtest"
 )
 
@@ -159,10 +160,9 @@ func TestPartThenTakenBack(t *testing.T) {
 	const released = `SELECT coalesce(sum(CAST(json_extract(payload, '$.quantity') AS BIGINT)), 0) FROM outbox WHERE idempotency_key LIKE `
 	wantNumber(t, s.db, 2, released+`'release:O:A%'`)
 	wantNumber(t, s.db, 0, released+`'release:O:B%'`) // it never went out
-	broken := `SELECT count(*) FROM (` + strings.TrimSuffix(sqlNoMoreThanPaid, ";") + `) AS broken`
-	wantNumber(t, s.db, 0, broken)
-	mustExec(t, raw(t, s.db.Path()), `UPDATE part_refunds SET amount = '154.01'`)
-	wantNumber(t, s.db, 1, broken)
+	if st := view(t, s.db, func(tx *Tx) (book.Statement, error) { return tx.Statement("O") }); !st.GivenBack.Add(st.Owed).Equal(st.Paid) {
+		t.Errorf("%s given back and %s owed, of %s", st.GivenBack, st.Owed, st.Paid)
+	}
 }
 
 func TestPartPlans(t *testing.T) {

@@ -176,6 +176,9 @@ func (s Story) sealed(seal Seal) (sha256 []byte, open string) {
 	if s.Sale != nil && s.Sale.Notice != "" {
 		return nil, "needs a person: " + s.Sale.Notice
 	}
+	if s.Money != nil && len(s.Money.Questions) > 0 {
+		return nil, "needs a person: " + s.Money.Questions[0].Text
+	}
 	for _, d := range s.Told {
 		if d.State == DeliveryWaiting || d.State == DeliveryAside {
 			return nil, fmt.Sprintf("its delivery %d is not settled", d.ID)

@@ -2,8 +2,8 @@ package store
 
 import "slices"
 
-// cut lists the rows that one order loses. Its events, decision, ledger rows and simulated effects always stay: they
-// answer a repeated event, and keep a key from going out again.
+// cut lists the rows that one order loses. Its events, decision, ledger rows, simulated effects and book always stay:
+// they answer a repeated event, and keep a key from going out again.
 type cut struct {
 	PruneReport
 	letters, attempts, tickets []int64 // ids of tickets
@@ -85,6 +85,9 @@ var (
 )
 
 func (tx *Tx) applyCut(orderID string, receipt []byte, c cut) error {
+	if _, err := tx.openBook(orderID); err != nil && !noBook(err) { // stores the rows that so far follow from its tickets
+		return err
+	}
 	seq, err := tx.seq()
 	if err != nil {
 		return err

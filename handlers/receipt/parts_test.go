@@ -165,6 +165,11 @@ func partedOrders(t *testing.T, from, to uint64) {
 				t.Fatalf("%s: %v, %v", query, a.Rows, err)
 			}
 		}
+		for _, c := range db.CheckBook(t.Context()) {
+			if c.Level != store.LevelOK {
+				t.Fatalf("%+v", c)
+			}
+		}
 		if _, err := db.Prune(t.Context(), store.Pruning{Seal: Seal}); err != nil {
 			t.Fatal(err)
 		}
