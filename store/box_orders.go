@@ -20,6 +20,9 @@ func (o BoxOrder) summary() OrderSummary {
 	for _, r := range o.Refunds {
 		s.Refunds = append(s.Refunds, RefundSummary{r.Key, r.Amount, r.Currency, r.Outcome, r.At})
 	}
+	if c := o.Cancelled; c != nil {
+		s.Refunds = append(s.Refunds, RefundSummary{Amount: c.Amount, Currency: o.Currency, Outcome: moneyCancelled, At: c.At})
+	}
 	return s
 }
 
@@ -106,6 +109,8 @@ type BoxTotal struct {
 	Waiting  Tally  `json:"waiting"`
 	Failed   Tally  `json:"failed"`
 	Net      string `json:"net"`
+
+	Cancelled Tally `json:"cancelled"`
 }
 
 // Chain is the boxes of a centre, and their money in a period.
@@ -132,7 +137,7 @@ func (tx *Tx) Chain(from, to int64) (c Chain, err error) {
 	maps.DeleteFunc(rows, func(_ totalKey, sum countedSum) bool { return sum.n == 0 })
 	c.Totals = []BoxTotal{}
 	add := func(box string, t Total) {
-		c.Totals = append(c.Totals, BoxTotal{box, t.Currency, t.Sold, t.Returned, t.Waiting, t.Failed, t.Net})
+		c.Totals = append(c.Totals, BoxTotal{box, t.Currency, t.Sold, t.Returned, t.Waiting, t.Failed, t.Net, t.Cancelled})
 	}
 	totals := rows.totals()
 	for _, t := range totals.ByCurrency {

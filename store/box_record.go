@@ -80,12 +80,15 @@ func (tx *Tx) recordOrders(box string, r BoxReport, late bool) error {
 // Debt follows the box, since its book alone holds it.
 func (o *BoxOrder) keepReturned(was BoxOrder) {
 	o.Refunds = slices.Clone(o.Refunds)
+	heardAgain := o.newOutside(was)
 	for _, old := range was.Refunds {
 		if old.Outcome != moneyReturned || old.Key == "" || was.restored == o.restored && !old.LostAtBox {
 			continue
 		}
 		old.LostAtBox = true
 		switch i := slices.IndexFunc(o.Refunds, func(r ReportedRefund) bool { return r.Key == old.Key }); {
+		case i < 0 && heardAgain.take(old):
+			continue
 		case i < 0:
 			o.Refunds = append(o.Refunds, old)
 		case o.Refunds[i].Outcome != moneyReturned && o.Refunds[i].FailedAt <= old.FailedAt:
@@ -97,4 +100,27 @@ func (o *BoxOrder) keepReturned(was BoxOrder) {
 			}
 		}
 	}
+}
+
+// outsideRefunds are candidates for the refunds that a restored box has lost: it hears of those again from the gateway or
+// the shop, under another key.
+type outsideRefunds []ReportedRefund
+
+// newOutside lists the outside refunds that the centre has not counted as returned yet.
+func (o BoxOrder) newOutside(was BoxOrder) outsideRefunds {
+	return slices.DeleteFunc(slices.Clone(o.Refunds), func(r ReportedRefund) bool {
+		counted := slices.ContainsFunc(was.Refunds, func(old ReportedRefund) bool { return old.Key == r.Key && old.Outcome == moneyReturned })
+		return !r.Outside || r.Outcome != moneyReturned || counted
+	})
+}
+
+// take removes a refund of the lost one's amount, and reports whether there was one.
+func (all *outsideRefunds) take(lost ReportedRefund) bool {
+	i := slices.IndexFunc(*all, func(r ReportedRefund) bool {
+		return r.Currency == lost.Currency && exactSumOf(r.Amount) == exactSumOf(lost.Amount)
+	})
+	if i >= 0 {
+		*all = slices.Delete(*all, i, i+1)
+	}
+	return i >= 0
 }

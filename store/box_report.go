@@ -42,6 +42,15 @@ type ReportedOrder struct {
 	ByHand    bool             `json:"by_hand,omitempty"` // a person has settled one of its effects
 	Lines     []article        `json:"line_items,omitempty"`
 	Refunds   []ReportedRefund `json:"refunds,omitempty"`
+
+	// Cancelled stands apart from Refunds, so that an older centre ignores it and takes the rest.
+	Cancelled *ReportedCancellation `json:"cancelled,omitempty"`
+}
+
+// ReportedCancellation is what was left of a sale when it was cancelled, in the order's currency.
+type ReportedCancellation struct {
+	Amount string `json:"amount"`
+	At     int64  `json:"at"`
 }
 
 // ReportedRefund is a RefundSummary with the turns that it has taken.
@@ -52,6 +61,7 @@ type ReportedRefund struct {
 	Outcome   string `json:"outcome"`
 	At        int64  `json:"at"`
 	ByHand    bool   `json:"by_hand,omitempty"`
+	Outside   bool   `json:"outside,omitempty"`         // it pays no return of comanda's
 	FailedAt  int64  `json:"failed_later_at,omitempty"` // when the gateway last took its word back
 	LostAtBox bool   `json:"lost_at_box,omitempty"`     // set by the centre: it was returned, and the restored box does not know
 }
@@ -103,6 +113,7 @@ func (o ReportedOrder) valid() bool {
 		return onlyDigits(whole+part) && len(whole) <= 18 && len(part) <= sumDecimals && isPlain(code, 3, 3) && 0 <= at && at < mostExact
 	}
 	return isPlain(o.OrderID, 1, 100) && money(o.Amount, o.Currency, o.DecidedAt) && slices.Contains(OrderStates, o.State) &&
+		(o.Cancelled == nil || money(o.Cancelled.Amount, o.Currency, o.Cancelled.At)) &&
 		!slices.ContainsFunc(o.Refunds, func(r ReportedRefund) bool {
 			return !money(r.Amount, r.Currency, r.At) || !slices.Contains([]string{moneyReturned, moneyWaiting, moneyFailed, moneyKept}, r.Outcome)
 		})

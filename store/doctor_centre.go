@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-const sqlNoBoxTotalWrong = `SELECT box, kind, sum(n) FROM (SELECT box, kind, n FROM box_totals WHERE kind NOT IN ('returned', 'waiting', 'failed')
+const sqlNoBoxTotalWrong = `SELECT box, kind, sum(n) FROM (SELECT box, kind, n FROM box_totals WHERE kind NOT IN ('returned', 'waiting', 'failed', 'cancelled')
 UNION ALL SELECT box, state, -count(*) FROM box_orders GROUP BY box, state) AS counts GROUP BY box, kind HAVING sum(n) <> 0;`
 
 // checkCentre examines a box's reports and a centre's boxes. Any other comanda gets no line.

@@ -3,6 +3,7 @@ package store
 import (
 	"encoding/json"
 	"slices"
+	"strings"
 )
 
 // A report ends with the order that takes it beyond reportBytes, so it stays below the 1 MiB that a centre reads.
@@ -76,7 +77,12 @@ func (tx *Tx) reported(s OrderSummary) (ReportedOrder, error) {
 	o := ReportedOrder{OrderID: s.OrderID, Amount: s.Amount, Currency: s.Currency, DecidedAt: s.DecidedAt, State: s.State,
 		Accepted: s.CreditOK, Unpaid: s.Unpaid, TakenBack: s.Compensating, ByHand: len(byHand) > 0, Lines: s.articles()}
 	for _, r := range s.Refunds {
-		one := ReportedRefund{Key: r.Key, Amount: r.Amount, Currency: r.Currency, Outcome: r.Outcome, At: r.At, ByHand: slices.Contains(byHand, r.Key)}
+		if r.Outcome == moneyCancelled {
+			o.Cancelled = &ReportedCancellation{r.Amount, r.At}
+			continue
+		}
+		one := ReportedRefund{Key: r.Key, Amount: r.Amount, Currency: r.Currency, Outcome: r.Outcome, At: r.At,
+			ByHand: slices.Contains(byHand, r.Key), Outside: strings.HasPrefix(r.Key, outsideKey)}
 		if err == nil {
 			_, err = tx.find(sqlFailedAt, []any{r.Key}, &one.FailedAt)
 		}

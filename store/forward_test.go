@@ -5,10 +5,12 @@ import (
 	"errors"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
+	"comanda/schema/book"
 	"comanda/store/testrun"
 )
 
@@ -75,7 +77,7 @@ func (s *till) wantAt(centre *till) {
 	own, states, want := s.totals(0, 2*tillOpens), map[string]int64{}, []BoxTotal{}
 	for _, box := range []string{"", "norte"} {
 		for _, t := range own.ByCurrency {
-			want = append(want, BoxTotal{box, t.Currency, t.Sold, t.Returned, t.Waiting, t.Failed, t.Net})
+			want = append(want, BoxTotal{box, t.Currency, t.Sold, t.Returned, t.Waiting, t.Failed, t.Net, t.Cancelled})
 		}
 	}
 	chain, orders := centre.chain()
@@ -159,6 +161,48 @@ func TestCentreKeepsRefundsOfRestoredBox(t *testing.T) {
 		centre.record(norte, BoxReport{Key: "k", Number: int64(i + 1), Restored: step.restored, Orders: []ReportedOrder{o}})
 		if chain, _ := centre.chain(); chain.Totals[0].Returned.Amount != step.returned {
 			t.Errorf("after %+v: %+v", step, chain.Totals[0])
+		}
+	}
+}
+
+func TestCentreCountsOutsideRefundsAndCancellations(t *testing.T) {
+	t.Parallel()
+	box, centre := newTill(t), newCentre(t)
+	box.giveCentre()
+	for id, amount := range map[string]string{"A": "80.00", "B": "500.00", "C": "9000.00"} {
+		box.deliver(id, amount)
+	}
+	box.reportTo(centre)
+	box.vendorSays("B", gatewayRefund("re_1", "500", book.Done))
+	box.vendorSays("C", gatewayRefund("re_2", "1000", book.Done))
+	box.vendorSays("C", book.Report{Ends: book.Cancelled})
+	for _, r := range box.reportTo(centre) {
+		if text, _ := json.Marshal(r); strings.Contains(string(text), `"outcome":"cancelled"`) {
+			t.Errorf("an older centre would refuse %s", text)
+		}
+	}
+	box.wantAt(centre)
+	chain, _ := centre.chain()
+	if got := chain.Totals[0]; got.Net != "80.00" || got.Returned != (Tally{2, "1500.00"}) || got.Cancelled != (Tally{1, "8000.00"}) || len(centre.rows(sqlNoBoxTotalWrong)) > 0 {
+		t.Errorf("%+v, %v", got, centre.rows(sqlNoBoxTotalWrong))
+	}
+	box.vendorSays("B", gatewayRefund("re_1", "500", book.Failed))
+	box.reportTo(centre)
+	box.wantAt(centre)
+}
+
+// A restored box has lost two parts of 4.00, and then hears of one of them from its gateway.
+func TestCentreCountsALostRefundOnce(t *testing.T) {
+	t.Parallel()
+	centre := newCentre(t)
+	for i, keys := range [][]string{{"part:1", "part:2"}, {}, {outsideKey + "re_1"}, {outsideKey + "re_1"}} {
+		o := ReportedOrder{OrderID: "A", Amount: "10.00", Currency: "MXN", State: OrderPartRefunded}
+		for _, key := range keys {
+			o.Refunds = append(o.Refunds, ReportedRefund{Key: key, Amount: "4.00", Currency: "MXN", Outcome: moneyReturned, Outside: i > 0})
+		}
+		centre.record(norte, BoxReport{Key: "k", Number: int64(i + 1), Restored: int64(min(i, 1)), Orders: []ReportedOrder{o}})
+		if chain, _ := centre.chain(); chain.Totals[0].Returned.Amount != "8.00" {
+			t.Errorf("after %v: %+v", keys, chain.Totals[0])
 		}
 	}
 }

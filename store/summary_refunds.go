@@ -8,6 +8,9 @@ import (
 	"comanda/schema/money"
 )
 
+// outsideKey begins the key of a refund that pays no return.
+const outsideKey = "outside:"
+
 // addStatements adds their money to the orders that have more in the book than a plain sale.
 func (tx *Tx) addStatements(orders []OrderSummary) error {
 	var ids []string
@@ -89,7 +92,7 @@ func (s *OrderSummary) addRefunds(st book.Statement) (returned money.Amount) {
 			continue
 		}
 		s.addReference(r.Reference)
-		key := "outside:" + cmp.Or(r.Reference, digits(r.ID))
+		key := outsideKey + cmp.Or(r.Reference, digits(r.ID))
 		if len(r.Pays) > 0 && !slices.ContainsFunc(s.Refunds, func(known RefundSummary) bool { return known.Key == r.Pays[0] }) {
 			key = r.Pays[0]
 		}

@@ -137,8 +137,12 @@ func boxOutcomes(o store.BoxOrder) string {
 	add(o.TakenBack, "taken back")
 	for _, r := range o.Refunds {
 		add(true, r.Amount+" "+r.Outcome)
+		add(r.Outside, "made outside comanda")
 		add(r.FailedAt > 0, "failed later at "+instant(r.FailedAt))
 		add(r.LostAtBox, "unknown to the restored box")
+	}
+	if o.Cancelled != nil {
+		add(true, o.Cancelled.Amount+" cancelled")
 	}
 	add(o.ByHand, "settled by hand")
 	return strings.Join(all, ", ")
@@ -168,9 +172,9 @@ func (c *centreReportCmd) Run(s *session) error {
 	text := fmt.Sprintf("%s to %s (%s)", r.FirstDay(), r.LastDay(), r.From.Format("MST"))
 	err = s.told(c.JSON, r, text, func(row func(...string)) {
 		cell := func(t store.Tally) string { return fmt.Sprintf("%s (%d)", t.Amount, t.N) }
-		row("CURRENCY", "BOX", "SOLD", "RETURNED", "WAITING", "FAILED", "NET")
+		row("CURRENCY", "BOX", "SOLD", "RETURNED", "WAITING", "FAILED", "NET", "CANCELLED")
 		for _, t := range r.Totals {
-			row(t.Currency, cmp.Or(t.Box, "(all)"), cell(t.Sold), cell(t.Returned), cell(t.Waiting), cell(t.Failed), t.Net)
+			row(t.Currency, cmp.Or(t.Box, "(all)"), cell(t.Sold), cell(t.Returned), cell(t.Waiting), cell(t.Failed), t.Net, cell(t.Cancelled))
 		}
 	})
 	for _, b := range r.Boxes {

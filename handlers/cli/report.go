@@ -83,9 +83,9 @@ func (s *session) printReport(r report.Report) error {
 	err := s.table(func(row func(...string)) {
 		cell := func(t store.Tally) string { return fmt.Sprintf("%s (%d)", t.Amount, t.N) }
 		line := func(source string, t store.Total) {
-			row(t.Currency, source, cell(t.Sold), cell(t.Returned), cell(t.Waiting), cell(t.Failed), t.Net)
+			row(t.Currency, source, cell(t.Sold), cell(t.Returned), cell(t.Waiting), cell(t.Failed), t.Net, cell(t.Cancelled))
 		}
-		row("CURRENCY", "SOURCE", "SOLD", "RETURNED", "WAITING", "FAILED", "NET")
+		row("CURRENCY", "SOURCE", "SOLD", "RETURNED", "WAITING", "FAILED", "NET", "CANCELLED")
 		for _, t := range r.ByCurrency {
 			line("(all)", t)
 		}

@@ -37,7 +37,7 @@ type Words func(name string) string
 func (say Words) table(name string, columns ...string) spreadsheet.Table {
 	t := spreadsheet.Table{Name: say(name)}
 	for _, column := range append(columns, "currency", "sold", "sold_count", "returned", "returned_count", "waiting", "waiting_count", "failed", "failed_count", "net",
-		"on_credit", "off_debt", "collected", "takings") {
+		"on_credit", "off_debt", "collected", "takings", "cancelled", "cancelled_count") {
 		t.Header = append(t.Header, say(column))
 	}
 	return t
@@ -51,7 +51,7 @@ func row(t store.Total, cells ...spreadsheet.Cell) []spreadsheet.Cell {
 	for _, amount := range []string{t.Net, t.OnCredit.Amount, t.OffDebt.Amount, t.Collected.Amount, t.Takings} {
 		cells = append(cells, spreadsheet.Number(amount))
 	}
-	return cells
+	return append(cells, spreadsheet.Number(t.Cancelled.Amount), spreadsheet.Count(t.Cancelled.N))
 }
 
 // Days is the table for CSV: a row for each day, source and currency. It has no subtotals, so its columns can be summed.
