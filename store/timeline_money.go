@@ -132,6 +132,6 @@ func (b bookStory) tellRemark(r book.Remark) {
 	if r.Says == book.Listed {
 		detail = strings.Join(r.Names, ", ")
 	}
-	b.say(r.Seq, r.At, "remark", "remark."+string(r.Says), cmp.Or(remarkSentences[r.Says], string(r.Says)), detail,
+	b.say(r.Seq, r.At, "remark", "remark_"+string(r.Says), cmp.Or(remarkSentences[r.Says], string(r.Says)), detail,
 		"Sum", amount.String()+" "+b.statement.Currency, "Key", r.Return)
 }
