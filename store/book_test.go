@@ -377,3 +377,15 @@ func TestDepositAndDebt(t *testing.T) {
 		t.Errorf("the payment of 400 may have been for either order, and a person is asked of %v", asked)
 	}
 }
+
+// All the money went back at the dashboard, and the goods come back later.
+func TestPartThatWasPaidAtTheGateway(t *testing.T) {
+	c := newCounter(t, "A")
+	c.settle("inventory:O:A", "remote")
+	c.gateway("re_1", "1000", book.Done)
+	c.do(func(tx *Tx) error {
+		_, err := tx.GiveBack(NewPart{OrderID: "O", ID: "a", Amount: "1000", Lines: []PartLine{{SKU: "A", Quantity: "1"}}, Restock: true, Way: book.ByGateway})
+		return err
+	})
+	c.wants("back 1000, owed 0, left 0 | inventory:A done; part_refund:a done 1000; release:A:a pending;")
+}

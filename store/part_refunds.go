@@ -107,7 +107,7 @@ func (tx *Tx) planReturn(b *orderBook, n NewPart) (r book.Return, err error) {
 	if err := checkWay(n.Way, n.Reference); err != nil {
 		return r, err
 	}
-	if err := b.mayPromise(r.Amount.Less(b.knownRefund(n.Reference))); err != nil {
+	if err := b.mayPromise(r.Amount.Less(b.alreadyCounted(n, r.Amount))); err != nil {
 		return r, err
 	}
 	r.ToAccount = money.Min(r.Amount, b.OnCredit())
@@ -126,6 +126,17 @@ func (b *orderBook) mayPromise(amount money.Amount) error {
 		return &PartRefusal{Code: "too_much", Left: b.Left.String(), Why: fmt.Sprintf("only %s of %s %s is left to give back; a refund that is unfinished or rejected counts until it is undone or discarded", b.Left, b.Amount, b.Currency)}
 	}
 	return nil
+}
+
+// alreadyCounted is the outside refund that a part which was paid by hand will be joined with.
+func (b *orderBook) alreadyCounted(n NewPart, amount money.Amount) money.Amount {
+	if n.Way == book.ByCash || n.Way == book.ByTransfer {
+		return money.Amount{}
+	}
+	if n.Way == book.ByGateway && slices.ContainsFunc(b.Refunds, func(r book.Refund) bool { return r.Kind == book.Refunded && r.Free.Equal(amount) }) {
+		return amount
+	}
+	return b.knownRefund(n.Reference)
 }
 
 // knownRefund is the amount of the outside refund with an id, as far as it pays no return.

@@ -27,7 +27,7 @@ func (s Statement) Gate(key string) *Question {
 		if q.Text = fmt.Sprintf("only %s of this refund of %s can still be given back", w.say(q.Amount), w.say(p.Money())); q.Amount.IsZero() {
 			q.Answers = []Act{ActGiveUp}
 		}
-	case p.Money().Above(room.Less(s.InDoubt)) && slices.ContainsFunc(w.doubts, func(d doubt) bool { return d.seq > w.confirmed(key) }):
+	case p.Money().Above(room.Less(s.InDoubt)) && slices.ContainsFunc(w.doubts, func(d doubt) bool { return d.seq > w.confirmed(key, AskDoubt) }):
 		q = &Question{Topic: AskDoubt, Amount: s.InDoubt, Answers: []Act{ActPaid, ActNo},
 			Text: fmt.Sprintf("the shop has cancelled or refunded this order, so %s may have gone back outside comanda: check the payment's refunds at the gateway", w.say(s.InDoubt))}
 	default:
@@ -76,10 +76,11 @@ func (w *work) room(p *Promised) money.Amount {
 	return w.held.Less(gone)
 }
 
-// confirmed is the sequence number up to which a person has known all, and wants a ticket to go out all the same.
-func (w *work) confirmed(key string) (seq int64) {
+// confirmed is the sequence number up to which a person wants a ticket to go out in spite of a topic. A No to one
+// question answers no other.
+func (w *work) confirmed(key string, t Topic) (seq int64) {
 	for _, r := range w.Remarks {
-		if r.Says == NotInstead && r.Return == key {
+		if r.Says == NotInstead && r.Return == key && (r.Word == "" || Topic(r.Word) == t) {
 			seq = r.Seq
 		}
 	}
@@ -129,7 +130,7 @@ func (w *work) objection(p *Promised) *Question {
 // hold returns the remark for which a ticket waits. p is its return, or nil for goods.
 func (w *work) hold(key string, p *Promised) Remark {
 	for _, r := range w.Remarks {
-		if r.Says != Held || r.Return != "" && r.Return != key || r.Seq < w.confirmed(key) || r.Return == "" && r.Seq < w.confirmed("") {
+		if r.Says != Held || r.Return != "" && r.Return != key || r.Seq < w.confirmed(key, AskHeld) || r.Return == "" && r.Seq < w.confirmed("", AskHeld) {
 			continue
 		}
 		switch Hold(r.Word) {
@@ -186,9 +187,9 @@ func (s Statement) GateGoods(kind Goods, key, sku string, made int64) string {
 	}
 	i := slices.IndexFunc(s.Articles, func(a Article) bool { return a.SKU == sku && a.Back.Above(a.PutBack) })
 	switch {
-	case since == 0 && kind == LineOut && i >= 0 && w.confirmed(key) == 0:
+	case since == 0 && kind == LineOut && i >= 0 && w.confirmed(key, AskStopped) == 0:
 		return fmt.Sprintf("%s of this line were given back before it went out", s.Articles[i].Back)
-	case since <= w.confirmed(key) || kind != LineOut && since < made:
+	case since <= w.confirmed(key, AskStopped) || kind != LineOut && since < made:
 		return ""
 	case cancellation.Seq != 0:
 		return "the shop has cancelled this order"

@@ -168,7 +168,7 @@ func (w *work) mayEcho(record, e *entry) bool {
 		return false
 	case e.Origin == Ours && (e.sentSeq > record.known || e.Movements[0].State == Failed || w.lastWord(record, Pays).Seq > 0):
 		return false
-	case e.Origin == Ours && len(e.Pays) > 0 && w.confirmed(e.Pays[0]) > record.known && w.confirmed(e.Pays[0]) < e.ID: // a person has said that they are two
+	case e.Origin == Ours && len(e.Pays) > 0 && w.saidNo(e.Pays[0], record) && w.confirmed(e.Pays[0], AskInstead) < e.ID: // a person has said that they are two
 		return false
 	}
 	return record.madeAt-e.madeAt <= echoWithin || !w.unsentSince(record.known)
