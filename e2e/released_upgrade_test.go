@@ -118,6 +118,62 @@ func (s *oldShop) goOn(was oldAnswers) {
 		s.t.Errorf("the gateway has made %q, want %q", sent, want)
 	}
 	s.run("doctor")
+	s.namesHold()
+}
+
+// namesHold shows that the payments of older orders are known, pruned ones too, and that two which shared one stay apart.
+func (s *oldShop) namesHold() {
+	s.t.Helper()
+	before := len(s.vendors.since(0))
+	for _, order := range []string{"paid", "pruned-plain"} {
+		s.till("again-"+order, "POOR", fields{"refs": fields{"payment": paymentOf(order), "gateway": "stripe"}})
+	}
+	if sent := s.vendors.since(before); len(sent) > 0 {
+		s.t.Errorf("new orders with the payments of older ones were refunded: %v", sent)
+	}
+	s.part("shared-1", "R-1", 300)
+	if left := s.refunds("shared-2")["left"]; left != "1000.00" {
+		s.t.Errorf("a part of shared-1 leaves %v of shared-2", left)
+	}
+}
+
+// sqlOddRows are rows that other programs and other mappings may have left in the released file.
+const sqlOddRows = `
+UPDATE orders SET amount = 'much' WHERE order_id = 'taken-back';
+UPDATE part_refunds SET amount = 'some' WHERE order_id = 'part-retried';
+UPDATE ledger SET seq = 0 WHERE order_id IN ('equal-parts', 'simulated');
+UPDATE deliveries SET news = 'torn' WHERE order_id = 'stripe/outside' AND state = 'news';
+UPDATE deliveries SET reason = 'no refund is due' WHERE order_id = 'shopify/refunded' AND state = 'gone';
+UPDATE events SET body = CAST('{"refs":{"order":"4711"}}' AS BLOB) WHERE order_id = 'plain';
+UPDATE events SET body = CAST('{"refs":{"payment":"till-1"}}' AS BLOB) WHERE order_id LIKE 'debt%' OR order_id LIKE 'unbooked%' OR order_id LIKE 'cash%' OR order_id = 'paid';
+INSERT INTO deliveries (source, came_by, received_at, settled_at, digest, state, payment_id, news, seq)
+	SELECT 'stripe', 'webhook', decided_at, decided_at, randomblob(32), 'news', 'pi_' || order_id,
+	'{"Refund":"re_' || order_id || '","State":"succeeded","Amount":"500.00","Currency":"MXN"}', seq FROM orders WHERE order_id IN ('refused', 'refused-by-hand')`
+
+// No row stops the upgrade. An order that was overpaid is a question, unless a person has settled its refund since.
+func TestReleasedMoneyWithOddRows(t *testing.T) {
+	s, _ := unpackOldShop(t)
+	o := must(openOutside(s.file))(t)
+	must(o.exec(t.Context(), sqlOddRows))(t)
+	o.close()
+	if text := s.run("upgrade", "--check"); !strings.Contains(text, "shopify/refunded (MXN): given back 0.00, was 1000.00; left 1000.00, was 0.00; in doubt 1000.00, was 0.00: a word") {
+		t.Errorf("the check says:\n%s", text)
+	}
+	if _, errs, code := run(t, nil, s.exe, "upgrade", "--db", s.file); code != 0 || strings.Count(errs, "is on no account") != 2 {
+		t.Fatalf("the upgrade exits with %d, and does not name each unbooked debt once: %s", code, errs)
+	}
+	for query, want := range map[string]string{
+		`SELECT order_id, topic FROM questions ORDER BY 1`:                                                            "refused | overpaid\nstripe/part-stopped | instead",
+		`SELECT count(*) FROM movements WHERE order_id = 'equal-parts' AND teller = 'comanda' AND seq > 0`:            "2",
+		`SELECT count(*) FROM movements WHERE order_id LIKE 'refused%' AND gateway_id LIKE 're\_refused%' ESCAPE '\'`: "2",
+		`SELECT count(*) FROM movements WHERE payment = 'till-1' AND kind = 'payment'`:                                "10",
+		`SELECT thing FROM names WHERE name LIKE '%4711'`:                                                             "order plain",
+		`SELECT count(*) FROM movements WHERE seq > (SELECT value FROM sequence)`:                                     "0",
+	} {
+		if got := s.ask(query); got != want {
+			t.Errorf("%s\nanswers %q, want %q", query, got, want)
+		}
+	}
 }
 
 // A copy of the released file that is restored gets its book too.

@@ -12,7 +12,7 @@ import (
 // oldNamed is such an order with its refs.
 type oldNamed struct {
 	orderID, amount, currency string
-	payment                   string
+	payment, vendorOrder      string
 	seq, at                   int64
 }
 
@@ -26,7 +26,8 @@ func (tx *Tx) oldRefs(s orderSlice) ([]oldNamed, error) {
 	return collect(tx, sqlOldRefs, s.args(), func(scan func(...any) error, n *oldNamed) error {
 		var out Outgoing
 		err := scan(&n.orderID, &n.amount, &n.currency, &n.seq, &n.at, &out.SaleRefs)
-		n.payment = oldName(out.Refs()["payment"])
+		refs := out.Refs()
+		n.payment, n.vendorOrder = oldName(refs["payment"]), oldName(refs["order"])
 		return err
 	})
 }
@@ -49,7 +50,7 @@ const mostSharers = 10
 const sqlPaymentHolders = `SELECT payment, order_id, seq FROM movements WHERE payment <> '' AND payment` + inTexts + ` AND kind = 'payment'
 	UNION ALL SELECT payment_id, order_id, 0 FROM sales WHERE payment_id IS NOT NULL AND payment_id` + inTexts
 
-// carryPayments gives orders the names of their payments. Those that had one payment were reckoned apart, and stay so.
+// carryPayments gives orders the names in their refs. Those that had one payment were reckoned apart, and stay so.
 func (tx *Tx) carryPayments(s orderSlice) error {
 	all, err := tx.oldRefs(s)
 	if err != nil || len(all) == 0 {
@@ -64,6 +65,9 @@ func (tx *Tx) carryPayments(s orderSlice) error {
 	})
 	var rows carried
 	for _, n := range all {
+		if err == nil && n.vendorOrder != "" {
+			err = tx.NameVendorOrder(n.orderID, n.vendorOrder)
+		}
 		if n.payment != "" && len(holders[n.payment]) < mostSharers {
 			rows.carryPayment(n, holders[n.payment])
 			holders[n.payment] = append(holders[n.payment], n)
