@@ -48,6 +48,9 @@ func (w *work) backdateRecords() {
 				if rise.IsZero() || e.Amount.Above(rise) || !e.madeBefore(sum) || !suits(e) {
 					return false
 				}
+				if sum.Carried && e.known > sum.Seq { // a past day may have counted it
+					e.At = sum.KnownAt
+				}
 				rise, e.known, e.madeAt = rise.Sub(e.Amount), min(e.known, sum.Seq), min(e.madeAt, sum.KnownAt)
 				return true
 			})
