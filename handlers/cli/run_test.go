@@ -310,7 +310,7 @@ func TestProveAndDemoReadOnlyTheLanguage(t *testing.T) {
 
 func TestHelpListsWhatExists(t *testing.T) {
 	want := []string{"serve", "relay", "demo", "prove", "drill", "graph", "health", "watch", "doctor", "credit set", "credit get", "credit list",
-		"credit customers", "credit history", "credit name", "credit mode", "credit pay", "credit charge", "credit import", "order show", "order held", "order decide", "order refund", "order undo",
+		"credit customers", "credit history", "credit name", "credit mode", "credit pay", "credit undo", "credit charge", "credit import", "order show", "order held", "order decide", "order refund", "order undo",
 		"order money", "order answer", "order paid-back", "order note-refund", "order send-rest", "order give-up", "order cancel", "order strike", "order separate", "order join", "order pay-for-real",
 		"receipt", "report", "events show", "tickets list", "tickets show", "tickets retry", "tickets discard", "tickets resolve", "tickets settle", "tickets fail",
 		"targets list", "targets test", "targets pause", "targets resume", "targets local", "passwd", "token add", "token list", "token revoke", "world", "sql", "backup", "restore", "upgrade", "move", "config check", "source list", "source save", "source retry", "source close", "source test", "preset",
