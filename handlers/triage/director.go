@@ -278,7 +278,7 @@ func (in incoming) recordLate(tx *store.Tx, standing store.Order) (Answer, error
 		return a, err
 	}
 	if paidNow := standing.Unpaid && !in.order.Unpaid && len(a.Differs) == 0; paidNow && in.from.Hold != "" { // it can be refunded from now on
-		if err := tx.Remark(standing.OrderID, held(in.from.Hold)); err != nil {
+		if err := tx.Remark(standing.OrderID, holdFor(in.from.Hold)); err != nil {
 			return a, err
 		}
 	}

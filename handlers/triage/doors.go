@@ -87,7 +87,7 @@ func (c claim) owners(tx *store.Tx) (all []string, err error) {
 // remarks are the holds of a new order: that of its door, and one if its money belongs to another order.
 func (in incoming) remarks(tx *store.Tx) (all []book.Remark, err error) {
 	if in.from.Hold != "" {
-		all = append(all, held(in.from.Hold))
+		all = append(all, holdFor(in.from.Hold))
 	}
 	if !in.claim.any() {
 		return all, nil
@@ -98,7 +98,7 @@ func (in incoming) remarks(tx *store.Tx) (all []book.Remark, err error) {
 		owners, err = unsharing(tx, owners)
 	}
 	if len(owners) > 0 {
-		all = append(all, held(book.SamePayment, owners[:min(len(owners), mostOwners)]...))
+		all = append(all, holdFor(book.SamePayment, owners[:min(len(owners), mostOwners)]...))
 	}
 	return all, err
 }
@@ -120,6 +120,6 @@ func unsharing(tx *store.Tx, orders []string) (rest []string, err error) {
 	return rest, nil
 }
 
-func held(why book.Hold, names ...string) book.Remark {
+func holdFor(why book.Hold, names ...string) book.Remark {
 	return book.Remark{Says: book.Held, Word: string(why), Names: names}
 }
