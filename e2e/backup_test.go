@@ -199,6 +199,11 @@ func TestRestoreAsksTheGateway(t *testing.T) {
 		s := must(p.serve("", flags...))(t)
 		for _, n := range orders {
 			p.answers(s, n, "accepted")
+			if n == 5 { // the gateway does not know it, but it may have been paid in cash
+				p.shows(s, "/attention", "Refunds that wait: 1")
+				p.says(`of the order "ORD-5"`, "doctor")
+				p.says("ORD-5", "restore", "--caught-up")
+			}
 			p.ok(p.until(t.Context(), sqlNotDone, "0"))
 			if got := must(p.worldCount(t.Context(), w, fmt.Sprint("refund:ORD-", n)))(t); got != "1" {
 				t.Errorf("order %d was refunded %s times", n, got)

@@ -63,6 +63,7 @@ func (r *Runner) runLocal(ctx context.Context, goOnFor time.Duration) (Tally, er
 	defer logging.Wait()
 	for {
 		r.noteUnaddressed(claim.Elsewhere)
+		claim.Tickets = r.compareLocal(ctx, claim)
 		b := newBatch(claim)
 		if claim.Paused {
 			return b.tally, ErrPaused

@@ -20,6 +20,7 @@ type job struct {
 	letter   store.Letter // empty if an earlier try has frozen one
 	wait     wait
 	listed   bool // the payment's refunds were read for the present step
+	restored bool // the file has had an epoch
 }
 
 // end is the committed outcome of a job.
@@ -48,6 +49,9 @@ func (l *lane) advance(ctx context.Context, j *job) (end, error) {
 	for {
 		if err := l.load(j); err != nil {
 			return end{}, err
+		}
+		if e, over, err := l.compareFirst(ctx, j); err != nil || over {
+			return e, err
 		}
 		if e, over, err := l.getReady(ctx, j); err != nil || over {
 			return e, err
@@ -99,7 +103,8 @@ func (l *lane) load(j *job) error {
 	if err := l.r.opt.DB.View(context.Background(), read); err != nil {
 		return err
 	}
-	needed, first := epoch.Number > 0, func(tx *store.Tx) error { return tx.MindGap(j.ticket.ID, l.remote.CanLookup) }
+	j.restored = epoch.Number > 0
+	needed, first := j.restored, func(tx *store.Tx) error { return tx.MindGap(j.ticket.ID, l.remote.CanLookup) }
 	if l.remote.repeatable() {
 		needed, first = j.outgoing.WentOut, func(tx *store.Tx) error { return tx.CloseUnknown(j.ticket.ID) }
 	}

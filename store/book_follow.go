@@ -44,6 +44,14 @@ func (tx *Tx) follow(orderID string) error {
 		}
 		return tx.indexQuestions(b)
 	}
+	if slices.ContainsFunc(b.facts.Remarks, func(r book.Remark) bool { return r.Says == book.Closed }) {
+		if err := tx.closeAgain(orderID); err != nil {
+			return err
+		}
+		if b, err = tx.openBook(orderID); err != nil {
+			return err
+		}
+	}
 	if slices.ContainsFunc(b.Returns, func(r book.Promised) bool { return r.Status == "pending" && b.Gate(r.Key) != nil }) {
 		if err := tx.mindGapOf(orderID); err != nil { // before any ticket is taken for unsent
 			return err

@@ -37,21 +37,11 @@ func (tx *Tx) Gate(t Ticket) (why string, err error) {
 		return nothingSent + v.why, nil
 	case v.why != "":
 		return v.why + stoppedAdvice, nil
-	case t.EffectType != TicketPartRefund:
+	case !IsRefund(t.EffectType):
 		return "", nil
 	}
-	if unsure, err := tx.find(sqlPartAfterGap, []any{t.ID, TicketSubject(t.ID)}, new(int64)); err != nil || !unsure {
-		return "", err
-	}
-	return nothingSent + "this file was restored or copied, and may have forgotten other parts of this order: check the payment's refunds at the gateway, then send it again", nil
+	return tx.gateOfGap(t)
 }
-
-// sqlPartAfterGap finds a part refund that was entered after a restore, for an order from before it, and that no person
-// has sent since.
-const sqlPartAfterGap = `SELECT 1 FROM attempts AS a WHERE a.ticket_id = $1 AND ` + isPresumed + `
-	AND EXISTS (SELECT 1 FROM epochs AS e, outbox AS t WHERE t.id = $1 AND e.seq < t.seq)
-	AND NOT EXISTS (SELECT 1 FROM operator_log AS l WHERE l.subject = $2 AND l.action = '` + actionRetried + `' AND l.seq > a.seq)
-	AND a.id = (SELECT min(b.id) FROM attempts AS b WHERE b.ticket_id = $1 AND b.claim_token = 'epoch')`
 
 // sqlHasBook is all that the gate costs a plain order's line.
 const sqlHasBook = `SELECT 1 FROM remarks WHERE order_id = $1 UNION ALL SELECT 1 FROM returns WHERE order_id = $1
@@ -109,6 +99,9 @@ func (tx *Tx) Stop(token string, t Ticket, why string) (bool, error) {
 	unknown, err := tx.HasUnknown(t.ID)
 	if err != nil {
 		return false, err
+	}
+	if !unknown && (why == AwaitsCatchUp || why == closedBeforeDetail) {
+		return tx.stopForGap(token, t)
 	}
 	v, err := tx.gate(t)
 	if err != nil {

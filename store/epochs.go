@@ -35,7 +35,7 @@ func (e Epoch) Words() string {
 	at := func(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339) }
 	return fmt.Sprintf("this file was %s and may have forgotten orders and refunds: it does not know what happened from %s to %s. "+
 		"Tickets that may have been sent then are looked up or left to a person. So are those of every new order without a time of its own (or with one, if the clock was not synchronised), "+
-		"until the senders have repeated their old orders and you run `comanda restore --caught-up`", e.Cause, at(e.KnownAt), at(e.BeganAt))
+		"until the senders have repeated their old orders and you run `comanda restore --caught-up`. Refunds among them that the gateway does not know wait until then", e.Cause, at(e.KnownAt), at(e.BeganAt))
 }
 
 const sqlEpoch = `SELECT id, cause, coalesce((SELECT min(known_at) FROM epochs WHERE caught_up_seq IS NULL), known_at),
@@ -65,6 +65,9 @@ func (tx *Tx) beginEpoch(cause string, knownAt int64, who string) (doubted int, 
 	if _, err := tx.exec(sqlBeginEpoch, cause, knownAt, tx.now, boot, ms, tx.synchronised(), seq); err != nil {
 		return 0, err
 	}
+	if err := tx.endAwaiting(); err != nil { // they are looked up anew
+		return 0, err
+	}
 	tickets, err := collect(tx, sqlUnfinishedReal, nil, scanID)
 	if err != nil {
 		return 0, err
@@ -90,8 +93,8 @@ const sqlAwaitsStart = `SELECT 1 FROM epochs WHERE caught_up_seq IS NULL AND (` 
 // EarlyCatchUp is the cost of catching up too early.
 const EarlyCatchUp = "an old order without a time that is repeated after --caught-up counts as new, and its refund may go out twice"
 
-// CatchUp notes that orders without a time which come from now on are new. It reports whether that changes anything.
-// It returns ErrRefused before the copy's first start, when no sender can have repeated an order.
+// CatchUp notes that orders without a time which come from now on are new, and lets the refunds of AwaitingCatchUp go.
+// It reports whether that changes anything. It returns ErrRefused before the copy's first start, when no sender can have repeated an order.
 func (tx *Tx) CatchUp(who string) (bool, error) {
 	if early, err := tx.find(sqlAwaitsStart, nil, new(int64)); err != nil {
 		return false, err
@@ -106,10 +109,22 @@ func (tx *Tx) CatchUp(who string) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	if n, err := tx.exec(sqlCatchUp, tx.now, seq); err != nil || n == 0 {
+	epochs, err := tx.exec(sqlCatchUp, tx.now, seq)
+	if err != nil {
 		return false, err
 	}
-	return true, tx.Log(who, "epoch caught up", "", "")
+	waiting, err := tx.AwaitingCatchUp()
+	if err != nil || epochs == 0 && len(waiting) == 0 {
+		return false, err
+	}
+	var detail string
+	if len(waiting) > 0 {
+		detail = "lets go " + waiting.Total()
+	}
+	if err := tx.Log(who, "epoch caught up", "", detail); err != nil {
+		return false, err
+	}
+	return true, tx.endAwaiting()
 }
 
 const sqlDateEpochs = `UPDATE epochs SET began_at = $1 - ($3 - boot_ms), synchronised = 1 WHERE synchronised = 0 AND boot = $2 AND boot <> ''`

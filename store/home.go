@@ -172,6 +172,7 @@ func (db *DB) checkEpoch(ctx context.Context) (all []Check) {
 		if e, _ := tx.Epoch(); e.Open() {
 			all = append(all, Check{Name: "epoch", SQL: sqlEpoch, Level: LevelWarning, Answer: fmt.Sprint(e.Number), Detail: e.Words()})
 		}
+		all = append(all, tx.checkAwaiting()...)
 		if _, cause, _ := tx.arrival("", db.Inode()); cause == byHandCopy || cause == byOverwriting {
 			all = append(all, Check{Name: "copy", SQL: sqlHome, Level: LevelWarning, Answer: "this file was " + cause,
 				Detail: "it may have forgotten the orders and refunds that were in the -wal, and knows no later ones: see `comanda help backup`"})

@@ -38,6 +38,9 @@ type Restoration struct {
 	Forgotten    int64    `json:"forgotten_orders"`    // how many orders only that file has
 	ForgottenIDs []string `json:"forgotten_order_ids"` // their ids, oldest first, as far as it can be read
 	Loss         string   `json:"loss"`                // why the restored file takes no orders yet, or ""
+
+	Closed GapRefunds `json:"closed_refunds"`  // undone, discarded or paid another way in the replaced file, and so here
+	Unread string     `json:"replaced_unread"` // why that file could not be read to its end, or ""
 }
 
 // Restore checks and upgrades a private copy of r.From, begins an epoch in it, and only then puts it at r.To. A file that
@@ -65,8 +68,14 @@ func Restore(ctx context.Context, r RestoreRequest, opt Options) (done Restorati
 	if err != nil {
 		return done, fmt.Errorf("%s can't be restored: %w", r.From, err)
 	}
+	var closed []closedRefund
+	if sizeOf(done.File) > 0 {
+		if closed, err = readClosed(ctx, done.File); err != nil {
+			done.Unread = err.Error()
+		}
+	}
 	opt.Report("checking the copy")
-	if err := errors.Join(done.prepare(ctx, db, r, m), db.Close()); err != nil {
+	if err := errors.Join(done.prepare(ctx, db, r, m, closed), db.Close()); err != nil {
 		return done, err
 	}
 	if sizeOf(s.file+"-wal") > 0 { // closing reports no failed checkpoint
@@ -166,8 +175,8 @@ const (
 	sqlNewHome     = `INSERT OR REPLACE INTO home (id, machine) VALUES (1, $1)`
 )
 
-// prepare checks the private copy and begins its epoch.
-func (done *Restoration) prepare(ctx context.Context, db *DB, r RestoreRequest, m *Manifest) error {
+// prepare checks the private copy, begins its epoch, and closes the refunds that the replaced file had closed.
+func (done *Restoration) prepare(ctx context.Context, db *DB, r RestoreRequest, m *Manifest, closed []closedRefund) error {
 	v, err := db.CheckFile(ctx, true)
 	if err != nil {
 		return err
@@ -200,7 +209,14 @@ func (done *Restoration) prepare(ctx context.Context, db *DB, r RestoreRequest, 
 				return err
 			}
 		}
-		if done.InDoubt, err = tx.beginEpoch(cause, knownAt, r.Who); err == nil {
+		if _, err = tx.beginEpoch(cause, knownAt, r.Who); err != nil {
+			return err
+		}
+		if done.Closed, err = tx.keepClosed(closed); err != nil {
+			return err
+		}
+		inDoubt, err := collect(tx, sqlUnfinishedReal, nil, scanID)
+		if done.InDoubt = len(inDoubt); err == nil {
 			done.Epoch, err = tx.Epoch()
 		}
 		return err

@@ -19,7 +19,7 @@ func openOnServer(t testing.TB) (db *DB, url string) {
 }
 
 // filesOwn are the statements that never run on a server, besides those of the engine.
-var filesOwn = append([]string{sqlTables, sqlIndexesOf, sqlSchema, sqlOrphans, sqlDescribe, sqlNewHome}, sqlDerivedRows...)
+var filesOwn = append([]string{sqlTables, sqlIndexesOf, sqlSchema, sqlOrphans, sqlDescribe, sqlNewHome, sqlReplacedHas}, sqlDerivedRows...)
 
 // commonStatements are those that run on both databases.
 func commonStatements(t *testing.T) []string {

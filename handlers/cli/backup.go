@@ -122,13 +122,22 @@ func (c *restoreCmd) Run(s *session) error {
 	say(true, "accounts, tokens, credit limits and forgotten customers are as in the backup: repeat later changes")
 	say(r.Replaced != "", "the file that was there is now "+r.Replaced)
 	say(r.Forgotten > 0, "that file has "+plural(int(r.Forgotten), "order")+" more"+firstIDs(r.ForgottenIDs))
+	say(len(r.Closed) > 0, "undone, discarded or paid another way in that file, and so not sent: "+r.Closed.Total()+firstIDs(keysOf(r.Closed)))
+	say(r.Unread != "", "that file could not be read to its end ("+r.Unread+"): before --caught-up, settle the refunds that were closed since the backup")
 	say(r.Loss != "", r.Loss)
 	say(r.Foreign, store.NotAdopted)
 	say(c.Adopt, store.OldBoxOff)
 	return nil
 }
 
-// firstIDs ends the line that counts a replaced file's further orders.
+func keysOf(refunds store.GapRefunds) (keys []string) {
+	for _, r := range refunds {
+		keys = append(keys, r.Key)
+	}
+	return keys
+}
+
+// firstIDs ends a line that counts orders or refunds of a replaced file.
 func firstIDs(ids []string) string {
 	const shown = 100
 	switch {
@@ -143,7 +152,8 @@ func firstIDs(ids []string) string {
 // afterwards is restore without a file.
 func (c *restoreCmd) afterwards(s *session) error {
 	var says string
-	err := s.update(c.DB, func(tx *store.Tx) error {
+	sent := store.GapRefunds{}
+	err := s.update(c.DB, func(tx *store.Tx) (err error) {
 		if c.Adopt && store.IsURL(c.DB) {
 			says = "an epoch begins: start comanda, have the senders repeat their orders since the backup, then run `comanda restore --caught-up`; the old database must stay off"
 			return tx.Adopt("", who())
@@ -156,6 +166,9 @@ func (c *restoreCmd) afterwards(s *session) error {
 			says = "the file belongs to the machine that starts it next: restart comanda here; " + store.OldBoxOff
 			return tx.Adopt("", who())
 		}
+		if sent, err = tx.AwaitingCatchUp(); err != nil {
+			return err
+		}
 		changed, err := tx.CatchUp(who())
 		if says = "there was nothing to catch up with"; changed {
 			says = "orders without a time that come from now on are carried out as usual; " + store.EarlyCatchUp
@@ -166,10 +179,18 @@ func (c *restoreCmd) afterwards(s *session) error {
 		return err
 	}
 	if c.JSON {
-		return s.json(map[string]any{"ok": true, "detail": says})
+		return s.json(map[string]any{"ok": true, "detail": says, "refunds": sent, "sums": sent.Sums()})
 	}
-	s.printf("%s\n", says)
-	return nil
+	if s.printf("%s\n", says); len(sent) == 0 {
+		return nil
+	}
+	s.printf("these had waited, and go out now: %s\n", s.show(sent.Total()))
+	return s.table(func(row func(...string)) {
+		row("TICKET", "ORDER", "AMOUNT")
+		for _, r := range sent {
+			row(fmt.Sprint(r.TicketID), r.OrderID, r.Amount+" "+r.Currency)
+		}
+	})
 }
 
 type upgradeCmd struct {

@@ -26,7 +26,8 @@ type attentionSheet struct {
 	Groups    []itemGroup
 	Reasons   []string
 	Warnings  []string
-	Paused    bool // all relays
+	Paused    bool           // all relays
+	Restored  *restoredSheet // nil unless a restore waits for its end
 }
 
 // stuckCause is a cause of stuck tickets in the shop's words.
@@ -50,7 +51,7 @@ type itemGroup struct {
 
 // Nothing reports whether the page is empty.
 func (s *attentionSheet) Nothing() bool {
-	return !s.Paused && s.Asked == 0 && len(s.Causes)+len(s.Targets)+len(s.Groups)+len(s.Held)+len(s.Notices)+len(s.Reasons)+len(s.Warnings) == 0
+	return !s.Paused && s.Restored == nil && s.Asked == 0 && len(s.Causes)+len(s.Targets)+len(s.Groups)+len(s.Held)+len(s.Notices)+len(s.Reasons)+len(s.Warnings) == 0
 }
 
 func (c *Console) attention(v *visit) error {
@@ -76,6 +77,9 @@ func (c *Console) attention(v *visit) error {
 			return err
 		}
 		if err := s.readStuck(v, tx); err != nil {
+			return err
+		}
+		if err := s.readRestored(v, tx); err != nil {
 			return err
 		}
 		return s.readOrders(v, tx)

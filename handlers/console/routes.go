@@ -79,6 +79,7 @@ func (c *Console) actRoutes() []access.Route {
 		c.post("/truth", c.askTruth),
 		c.post("/relay", c.setRelay),
 		c.post("/backup", c.backUp),
+		c.post("/restore/caught-up", c.catchUp),
 		c.post("/targets/:id", c.setTarget),
 		c.post("/sample", c.sendSample),
 	}

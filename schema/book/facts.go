@@ -196,10 +196,12 @@ const (
 
 // The remarks of comanda itself.
 const (
-	Held   Says = "held"   // for the reason Word, a Hold, the ticket Return or else each of the order waits for a person
-	Ask    Says = "ask"    // a person must see to the matter Word, a Topic
-	Shared Says = "shared" // the order says that other orders have its payment too
-	Netted Says = "netted" // an older release took refunds of Amount off the order's amount before it was decided
+	Held     Says = "held"     // for the reason Word, a Hold, the ticket Return or else each of the order waits for a person
+	Ask      Says = "ask"      // a person must see to the matter Word, a Topic
+	Shared   Says = "shared"   // the order says that other orders have its payment too
+	Closed   Says = "closed"   // the file that a restore has replaced had closed the ticket Return, in the manner Word
+	Compared Says = "compared" // after a restore, the keys of the order's other decision were looked up
+	Netted   Says = "netted"   // an older release took refunds of Amount off the order's amount before it was decided
 )
 
 // Remark is something that a shop or a person said about an order, and that moves no money.

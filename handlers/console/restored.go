@@ -1,0 +1,84 @@
+package console
+
+import (
+	"errors"
+	"net/http"
+	"slices"
+	"strconv"
+
+	"comanda/store"
+)
+
+// mostRestored is how many waiting refunds the notice of a restore lists.
+const mostRestored = 200
+
+// restoredSheet is the notice of a restore, with the refunds that wait for its end.
+type restoredSheet struct {
+	store.Epoch
+	N     int
+	Sums  string
+	Lines []restoredLine
+	More  int // refunds without a line
+}
+
+type restoredLine struct {
+	orderLine
+	TicketID int64
+}
+
+// readRestored reads that notice. It takes the place of the warning, and of the cause of those refunds.
+func (s *attentionSheet) readRestored(v *visit, tx *store.Tx) error {
+	epoch, err := tx.Epoch()
+	if err != nil || epoch.Number == 0 {
+		return err
+	}
+	waiting, err := tx.AwaitingCatchUp()
+	if err != nil || !epoch.Open() && len(waiting) == 0 {
+		return err
+	}
+	r := &restoredSheet{Epoch: epoch, N: len(waiting), More: max(0, len(waiting)-mostRestored)}
+	var sums []string
+	for _, sum := range waiting.Sums() {
+		sums = append(sums, v.lang.amount(sum.Amount.String(), sum.Currency))
+	}
+	r.Sums = v.lang.series(sums)
+	for _, w := range waiting[:r.N-r.More] {
+		line, err := v.ticketLine(tx, w.OrderID, store.TicketIssueRefund, store.RefundPayload(w.Amount, w.Currency))
+		if err != nil {
+			return err
+		}
+		r.Lines = append(r.Lines, restoredLine{line, w.TicketID})
+	}
+	s.Restored = r
+	s.Warnings = slices.DeleteFunc(s.Warnings, func(w string) bool { return w == epoch.Words() })
+	s.Causes = slices.DeleteFunc(s.Causes, func(c stuckCause) bool { return c.Detail == store.AwaitsCatchUp })
+	return nil
+}
+
+// catchUp is POST /restore/caught-up. The form says how many refunds its page showed, so that none goes out unseen.
+func (c *Console) catchUp(v *visit) error {
+	f, err := v.form()
+	if err != nil {
+		return err
+	}
+	seen, err := strconv.Atoi(f.Get("seen"))
+	if err != nil {
+		return refusal{http.StatusBadRequest, "error.form", ""}
+	}
+	var waiting store.GapRefunds
+	err = c.opt.DB.Update(v.Request().Context(), func(tx *store.Tx) (err error) {
+		if waiting, err = tx.AwaitingCatchUp(); err == nil && len(waiting) <= seen {
+			_, err = tx.CatchUp(v.who())
+		}
+		return err
+	})
+	switch {
+	case errors.Is(err, store.ErrRefused):
+		return refusal{http.StatusConflict, "restored.early", ""}
+	case err != nil:
+		return err
+	case len(waiting) > seen:
+		return v.done("/attention", v.lang.say("restored.longer"))
+	}
+	return v.done("/attention", v.lang.say("restored.done"))
+}

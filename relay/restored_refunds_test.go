@@ -1,0 +1,348 @@
+package relay
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"comanda/schema/book"
+	"comanda/store"
+	"comanda/store/pgtest"
+	"comanda/store/storetest"
+)
+
+// builtIn stands for one of the program's own effects.
+type builtIn struct{ ticketType, ledgerType string }
+
+func (b builtIn) Kind() store.Kind {
+	return store.Kind{Name: b.ticketType, TicketType: b.ticketType, LedgerType: b.ledgerType, KeyPrefix: store.TargetOf(b.ledgerType), Mark: "E"}
+}
+
+func (builtIn) Check(string) error { return nil }
+
+// restoredShop sells orders of 1,000.00 with two of the article A. Its real targets can be asked, and share one record.
+type restoredShop struct {
+	*shop
+	real []string
+}
+
+func newRestoredShop(t *testing.T, real ...string) *restoredShop {
+	db, err := storetest.Open(t, storetest.Path(t), store.Options{Readers: 2, Synchronous: "OFF"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := &restoredShop{&shop{T: t, db: db, g: newGateway()}, real}
+	t.Cleanup(func() { _ = s.db.Close() })
+	markReal(t, db, real...)
+	s.refuse("first") // finished tickets prove the lookups
+	s.accept("second")
+	s.part("second", "R", "")
+	s.drain()
+	s.g.forget()
+	return s
+}
+
+func (s *restoredShop) do(fn func(*store.Tx) error) { s.Helper(); write(s.T, s.db, fn) }
+
+func (s *restoredShop) decide(id, decision string, t store.NewTicket) {
+	s.do(func(tx *store.Tx) error {
+		_, err := tx.Record(store.Decision{Event: store.Event{EventID: id, OrderID: id, Body: store.Text(`{}`), Digest: make([]byte, 32), Outcome: "decided"}, Tickets: []store.NewTicket{t},
+			Order: &store.Order{OrderID: id, EventID: id, CustomerID: "C", Amount: "1000.00", Currency: "MXN", CreditOK: decision == store.LedgerInventory, Decision: decision,
+				LineItems: store.JSON(`[{"sku":"A","quantity":2}]`)}})
+		return err
+	})
+}
+
+func (s *restoredShop) refuse(id string) {
+	s.decide(id, store.LedgerRefund, store.NewTicket{OrderID: id, EffectType: store.TicketIssueRefund, Payload: store.RefundPayload("1000.00", "MXN"), Key: "refund:" + id})
+}
+
+func (s *restoredShop) accept(id string) {
+	s.decide(id, store.LedgerInventory, store.NewTicket{OrderID: id, EffectType: store.TicketInventorySync, Payload: `{"sku":"A","quantity":2}`, Key: "inventory:" + id + ":A"})
+}
+
+func (s *restoredShop) part(order, id string, way book.Way) {
+	s.do(func(tx *store.Tx) error {
+		_, err := tx.GiveBack(store.NewPart{OrderID: order, ID: id, Amount: "300", Way: way, Restock: true, Lines: []store.PartLine{{SKU: "A", Quantity: "1"}}})
+		return err
+	})
+}
+
+func (s *restoredShop) money(a store.MoneyAct) {
+	s.Helper()
+	a.ID = string(a.Do)
+	s.do(func(tx *store.Tx) error { _, err := tx.DoMoney(a); return err })
+}
+
+func (s *restoredShop) drain() {
+	s.Helper()
+	r := newRunner(s.T, s.db, nil, func(o *Options) {
+		o.Effects, o.RetryMax = Effects{}, time.Millisecond
+		for _, e := range []builtIn{{store.TicketIssueRefund, store.LedgerRefund}, {store.TicketPartRefund, store.LedgerPartRefund},
+			{store.TicketInventorySync, store.LedgerInventory}, {store.TicketInventoryRelease, store.LedgerRelease}} {
+			o.Effects[e.ticketType] = e
+		}
+		for _, name := range s.real {
+			remote := remoteOf(s.g)
+			remote.Name, remote.CanLookup = name, true
+			o.Remotes = append(o.Remotes, remote)
+		}
+	})
+	defer r.opt.Holder.Close()
+	for range 12 {
+		runOnce(s.T, r)
+		time.Sleep(2 * time.Millisecond)
+	}
+}
+
+// has checks an order's tickets, the money and articles that have gone back, and its questions.
+func (s *restoredShop) has(order, want string) {
+	s.Helper()
+	var got []string
+	err := s.db.View(s.Context(), func(tx *store.Tx) error {
+		story, err := tx.Story(order)
+		if err != nil {
+			return err
+		}
+		for _, t := range story.Tickets {
+			got = append(got, t.Status)
+		}
+		m, err := tx.Statement(order)
+		if got = append(got, "back "+m.GivenBack.String()); err != nil {
+			return err
+		}
+		for _, r := range m.Refunds {
+			if r.Way == book.ByCash {
+				got = append(got, "cash")
+			}
+		}
+		if back := m.Articles[0].Back; !back.IsZero() {
+			got = append(got, back.String()+" A")
+		}
+		for _, q := range m.Questions {
+			got = append(got, fmt.Sprint(q.Topic, q.Hold, "?"))
+		}
+		return nil
+	})
+	if text := strings.Join(got, ", "); err != nil || text != want {
+		s.Errorf("%s has %q, want %q (%v)", order, text, want, err)
+	}
+}
+
+func (s *restoredShop) sent(want ...string) {
+	s.Helper()
+	if got := slices.Sorted(slices.Values(s.g.sent)); !slices.Equal(got, want) {
+		s.Errorf("sent %q, want %q", got, want)
+	}
+}
+
+func (s *restoredShop) awaiting(want string) {
+	s.Helper()
+	s.do(func(tx *store.Tx) error {
+		all, err := tx.AwaitingCatchUp()
+		if all.Total() != want {
+			s.Errorf("%s wait, want %s", all.Total(), want)
+		}
+		return err
+	})
+}
+
+func (s *restoredShop) catchUp() {
+	s.Helper()
+	h, err := s.db.NewHolder(s.Context(), 1)
+	if err != nil {
+		s.Fatal(err)
+	}
+	defer h.Close()
+	if _, err := s.db.MoveIn(s.Context(), h, "", false); err != nil {
+		s.Fatal(err)
+	}
+	s.do(func(tx *store.Tx) error { _, err := tx.CatchUp("ana"); return err })
+}
+
+func TestRefundsOfTheGapWaitForTheCatchUp(t *testing.T) {
+	s := newRestoredShop(t, "refund")
+	for _, order := range []string{"made", "wanted", "cash", "urgent", "outside"} {
+		s.refuse(order)
+	}
+	s.restore()
+	s.g.did["refund:made"] = 1
+	s.refuse("repeated")
+	s.drain()
+	s.sent()
+	s.has("made", "done, back 1000.00")
+	s.awaiting("5 refunds, 5000.00 MXN in all")
+
+	s.money(store.MoneyAct{OrderID: "cash", Do: book.ActPaid, Return: "refund:cash", Way: book.ByCash})
+	s.money(store.MoneyAct{OrderID: "outside", Do: book.ActNote, Amount: "1000", Way: book.ByTransfer})
+	s.do(func(tx *store.Tx) error {
+		m, err := tx.Statement("urgent")
+		if err == nil {
+			_, err = tx.Act(m.Returns[0].TicketID, store.TicketAct{Do: store.ActRetry, SendAgain: true})
+		}
+		return err
+	})
+	s.drain()
+	s.sent("refund:urgent")
+	s.awaiting("3 refunds, 3000.00 MXN in all")
+
+	s.catchUp()
+	s.refuse("new")
+	s.drain()
+	s.sent("refund:new", "refund:repeated", "refund:urgent", "refund:wanted")
+	s.has("outside", "review, back 1000.00, instead?") // catching up answers no question
+	s.awaiting("0 refunds")
+}
+
+func TestRefundThatIsLookedUpAfterTheCatchUpIsSent(t *testing.T) {
+	s := newRestoredShop(t, "refund")
+	s.refuse("late")
+	s.restore()
+	s.catchUp()
+	s.drain()
+	if s.sent("refund:late"); !slices.Contains(s.g.asked, "refund:late") {
+		t.Errorf("it was not looked up: %q", s.g.asked)
+	}
+}
+
+func TestSecondRestoreLooksWaitingRefundsUpAgain(t *testing.T) {
+	s := newRestoredShop(t, "refund")
+	s.refuse("made")
+	s.restore()
+	s.drain()
+	s.awaiting("1 refund, 1000.00 MXN in all")
+	s.restore()
+	s.g.did["refund:made"] = 1
+	s.drain()
+	s.has("made", "done, back 1000.00")
+	s.sent()
+}
+
+func TestOrderOfTheGapThatWasDecidedTheOtherWay(t *testing.T) {
+	for _, real := range [][]string{{"refund"}, {"refund", "inventory"}} {
+		t.Run(strings.Join(real, " and "), func(t *testing.T) {
+			s := newRestoredShop(t, real...)
+			s.restore()
+			s.g.did["refund:refunded'"], s.g.did["inventory:delivered:A"] = 1, 1
+			s.accept("refunded")
+			s.accept("same")
+			s.g.lookup = func(context.Context, string) store.Finding { return store.Finding{Knowledge: store.CouldNotAsk} }
+			if len(real) == 1 {
+				s.drain()
+				s.has("same", "pending, back 0.00")
+			}
+			s.g.lookup = nil
+			s.refuse("delivered")
+			s.catchUp()
+			s.drain()
+			s.has("refunded", "dead, back 0.00, heldother_decision?")
+			s.has("same", "done, back 0.00")
+			if len(real) == 1 { // a simulated warehouse can't be asked
+				s.sent("refund:delivered")
+				return
+			}
+			s.has("delivered", "review, back 0.00, heldother_decision?")
+			s.sent("inventory:same:A")
+			s.money(store.MoneyAct{OrderID: "delivered", Do: book.ActNo})
+			s.drain()
+			s.sent("inventory:same:A", "refund:delivered")
+		})
+	}
+}
+
+// replaceBy restores a backup over the shop's file, once that is closed and has been through harm.
+func (s *restoredShop) replaceBy(backup string, harm func(path string)) store.Restoration {
+	s.Helper()
+	path, opt := s.db.Path(), s.db.Options()
+	_ = s.db.Close()
+	harm(path)
+	done, err := store.Restore(s.Context(), store.RestoreRequest{From: backup, To: path}, opt)
+	if err == nil {
+		s.db, err = store.Open(s.Context(), path, opt)
+	}
+	if err != nil {
+		s.Fatal(err)
+	}
+	return done
+}
+
+func (s *restoredShop) backUp() string {
+	s.Helper()
+	path := filepath.Join(s.TempDir(), "backup")
+	if _, err := store.Backup(s.Context(), s.db.Path(), path, s.db.Options()); err != nil {
+		s.Fatal(err)
+	}
+	return path
+}
+
+func TestRefundsThatTheReplacedFileClosedStayClosed(t *testing.T) {
+	pgtest.FileOnly(t, "backups")
+	s := newRestoredShop(t, "refund", "release")
+	for _, order := range []string{"undone", "younger", "given up"} {
+		s.accept(order)
+	}
+	s.drain()
+	s.part("undone", "R", "")
+	s.part("given up", "R", "")
+	for _, order := range []string{"cash", "partly", "instead", "wanted"} {
+		s.refuse(order)
+	}
+	backup := s.backUp()
+
+	s.refuse("repeated")
+	s.part("younger", "R", book.ByCash)
+	s.do(func(tx *store.Tx) error { _, err := tx.UndoPart("undone", "R", "ana"); return err })
+	s.money(store.MoneyAct{OrderID: "given up", Do: book.ActGiveUp, Return: "R"})
+	s.money(store.MoneyAct{OrderID: "cash", Do: book.ActPaid, Return: "refund:cash", Way: book.ByCash})
+	s.money(store.MoneyAct{OrderID: "repeated", Do: book.ActPaid, Return: "refund:repeated", Way: book.ByCash})
+	s.money(store.MoneyAct{OrderID: "partly", Do: book.ActPaid, Return: "refund:partly", Way: book.ByCash, Amount: "400"})
+	atDashboard := func(tx *store.Tx) error {
+		return tx.Book("instead", "gateway", book.Report{Movements: []book.Movement{{Kind: book.Refunded, Teller: book.Gateway, State: book.Done, Amount: "1000.00", GatewayID: "re_1"}}})
+	}
+	s.do(atDashboard)
+	s.money(store.MoneyAct{OrderID: "instead", Do: book.ActYes})
+
+	for range 2 { // the second restore replaces a file that still waits for the repeated order
+		if done := s.replaceBy(backup, func(string) {}); len(done.Closed) != 7 || done.Unread != "" {
+			t.Errorf("closed: %+v; unread: %s", done.Closed, done.Unread)
+		}
+	}
+	s.refuse("repeated")
+	s.do(atDashboard)
+	s.drain()
+	s.awaiting("1 refund, 1000.00 MXN in all")
+	s.catchUp()
+	s.drain()
+	s.sent("refund:wanted", "release:given up:A:R", "release:younger:A:R")
+	s.has("undone", "done, discarded, discarded, back 0.00")
+	s.has("given up", "done, discarded, done, back 0.00, 1 A")
+	s.has("younger", "done, done, done, back 300.00, cash, 1 A")
+	s.has("cash", "done, back 1000.00, cash")
+	s.has("repeated", "done, back 1000.00, cash")
+	s.has("partly", "discarded, back 400.00, cash, rest?")
+	s.has("instead", "done, back 1000.00")
+}
+
+func TestRefundsWaitIfTheReplacedFileCannotBeRead(t *testing.T) {
+	pgtest.FileOnly(t, "backups")
+	s := newRestoredShop(t, "refund")
+	s.refuse("cash")
+	backup := s.backUp()
+	s.money(store.MoneyAct{OrderID: "cash", Do: book.ActPaid, Return: "refund:cash", Way: book.ByCash})
+	done := s.replaceBy(backup, func(path string) {
+		if err := os.Truncate(path, 8192); err != nil {
+			t.Fatal(err)
+		}
+	})
+	if done.Unread == "" {
+		t.Errorf("nothing says that the file was not read: %+v", done)
+	}
+	s.drain()
+	s.sent()
+	s.awaiting("1 refund, 1000.00 MXN in all")
+}
