@@ -37,6 +37,7 @@ func mutations() []mutation {
 		{guard: "dedupe", proof: b, fails: seen{bothWays, "an order is decided both ways"},
 			second: "unique-key", held: seen{sqlTickets2041, "one ticket"}, both: seen{sqlTickets2041, "two tickets with one key"}},
 		{guard: "one-decision", proof: c, fails: seen{sqlKept("EVT-ORD-2051", "ORD-2051"), "an event is kept without its ticket"}},
+		{guard: "gate", proof: entry{name: "money", claim: claimMoney, run: proveMoney}, fails: seen{"after the outage", "a refund by hand is paid again"}},
 	}
 }
 

@@ -59,6 +59,7 @@ func registry() []entry {
 		{name: "relays", claim: claimRelays, run: proveRelays, onPostgres: []part{proveKillsInARow, proveOutagesOfRelays}},
 		{name: "world", claim: claimWorld, run: proveWorld, onPostgres: []part{proveOutagesOfSends}},
 		{name: "sources", claim: claimSources, run: proveSources},
+		{name: "money", claim: claimMoney, run: proveMoney},
 		{name: "kills", claim: claimKills, run: proveKills},
 		{name: "power", claim: claimPower, run: provePower, inside: true},
 		{name: "disk", claim: claimDisk, run: proveDisk, inside: true},

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"comanda/schema/book"
+	"comanda/store/internal/engine"
 )
 
 // Whatever changes an order's book touches the order. Before the transaction ends, follow draws all consequences from its
@@ -116,7 +117,7 @@ func (tx *Tx) parkRefunds(b *orderBook) error {
 		var statement, detail string
 		q, parked := b.Gate(r.Key), false
 		switch {
-		case r.Status == "pending" && q != nil:
+		case r.Status == "pending" && q != nil && engine.WithGate:
 			statement, detail = sqlParkRefund, nothingSent+q.Text
 		case r.Status != "review" || b.inDoubt(r.Key):
 		case q != nil:

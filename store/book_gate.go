@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"comanda/schema/book"
+	"comanda/store/internal/engine"
 )
 
 const (
@@ -74,7 +75,7 @@ func (tx *Tx) gate(t Ticket) (v verdict, err error) {
 	}
 	if _, is := v.book.Return(t.Key); !is {
 		v.why, v.beyond = "its amount is not a number above 0 in the currency of its order, "+v.book.Currency, true
-	} else if q := v.book.Gate(t.Key); q != nil {
+	} else if q := v.book.Gate(t.Key); q != nil && engine.WithGate {
 		v.why, v.beyond, v.asked = q.Text, !v.book.Covers(t.Key), *q
 	}
 	return v, nil

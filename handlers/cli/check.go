@@ -109,7 +109,7 @@ func onlyHere(addr string) bool {
 	return err == nil && access.IsLoopback(host)
 }
 
-var proofs = []string{"A", "B", "C", "D", "relays", "world", "sources", "kills", "power", "disk"}
+var proofs = []string{"A", "B", "C", "D", "relays", "world", "sources", "money", "kills", "power", "disk"}
 
 // checkProofs returns the named proofs as they are spelled, each once, in the order of their naming.
 func checkProofs(names []string, all bool) ([]string, error) {

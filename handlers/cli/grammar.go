@@ -147,7 +147,7 @@ type demoCmd struct {
 }
 
 type proveCmd struct {
-	Names []string `arg:"" optional:"" name:"proof" help:"A, B, C, D, relays, world, sources, kills, power or disk; the first five when none is named."`
+	Names []string `arg:"" optional:"" name:"proof" help:"A, B, C, D, relays, world, sources, money, kills, power or disk; the first five when none is named."`
 	All   bool     `env:"-" help:"Run every proof there is."`
 	As    []string `env:"-" placeholder:"GATEWAY" help:"For the proof world: try the presets of these gateways, by commas, or of all."`
 	JSON  bool     `name:"json" env:"-" help:"Print one JSON document."`

@@ -14,6 +14,7 @@ var (
 	WithUniqueKey   = has("unique-key")
 	WithFence       = has("fence")
 	WithLedgerCheck = has("ledger-check")
+	WithGate        = has("gate")
 	withFullSync    = has("full-sync")
 	withOneDecision = has("one-decision")
 )

@@ -9,6 +9,7 @@ const (
 	WithUniqueKey   = true // outbox.idempotency_key UNIQUE and ON CONFLICT DO NOTHING
 	WithFence       = true // settling names the claim's token
 	WithLedgerCheck = true // an effect only if its ledger row was new
+	WithGate        = true // a refund leaves only if its return is still owed
 	withFullSync    = true // synchronous=FULL
 	withOneDecision = true // event, decision and tickets in one transaction
 )
