@@ -116,6 +116,14 @@ func (p *orderForPeople) Headline() string {
 	return "order.is." + p.Summary.State
 }
 
+// HeadlineSum is the money that has gone back. With a deposit, the summary's sum also has the rest, which was never paid.
+func (p *orderForPeople) HeadlineSum() string {
+	if !p.Money.Deposit.IsZero() {
+		return p.Money.GivenBack.String()
+	}
+	return p.Summary.Returned()
+}
+
 // onlySimulated reports whether the order would read as refunded, although no money moved at all.
 func (p *orderForPeople) onlySimulated() bool {
 	return p.readsRefunded() && !p.Money.Simulated.IsZero() && p.Money.Simulated.Equal(p.Money.GivenBack)
