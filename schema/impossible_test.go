@@ -85,6 +85,8 @@ var impossible = []struct {
 	{"a movement by no way", insert("movements", "way", "'odd'"), "movements_way"},
 	{"a movement in no state", insert("movements", "state", "''"), "movements_state"},
 	{"a remark that says nothing", insert("remarks", "says", "''"), "remarks_says"},
+	{"a second cursor of the book", `INSERT INTO book_cursor (id, pass, last) VALUES (2, 0, '')`, "book_cursor_one_row"},
+	{"a list in no state", `INSERT INTO sources (name, seen_at, list_state) VALUES ('shop', 1, 'odd')`, "sources_list_state"},
 	{"an empty name", insert("names", "name", "''"), "names_name"},
 	{"a limit for nobody", insert("credit_limits", "customer_id", "''"), "credit_customer"},
 	{"a limit in half a currency", insert("credit_limits", "currency", "'MX'"), "credit_currency"},
@@ -221,6 +223,9 @@ func TestEachConstraintIsShown(t *testing.T) {
 		t.Fatal(err)
 	}
 	shown := map[string]bool{"outbox_key_once": true, "task_runs_once": true, "sessions_secret_once": true, "tokens_secret_once": true, "boxes_secret_once": true} // SQLite names a UNIQUE by its columns
+	for _, dropped := range []string{"part_refunds_id", "part_refunds_amount", "part_refunds_state"} { // a later step has made the table a view
+		shown[dropped] = true
+	}
 	for _, c := range impossible {
 		shown[c.by] = true
 	}

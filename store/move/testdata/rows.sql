@@ -11,7 +11,13 @@ INSERT INTO retired_keys VALUES (500, 'key-0', X'', 1, 1), (500, 'key-1', NULL, 
 INSERT INTO limited_refunds VALUES (500, NULL, 0);
 INSERT INTO event_copies VALUES ('a', 1, 1, 1, 1), ('B', 1, 1, 1, 1), ('ñ', 1, 1, 1, 1), ('😀', 1, 1, 1, 1), ('', 9223372036854775807, 1, 1, 1);
 INSERT INTO refund_news VALUES ('key-1', 're_1', 'failed', '', 'no', 1);
-INSERT INTO part_refunds VALUES ('ORD-3000', 'R1', 'part:1', '1.00', '0.00', '[]', 0, 0, '', 'given_up', 1, 1);
+INSERT INTO returns (order_id, effect_key, return_id, cause, completes, amount, to_account, line_items, restock, state, created_at, seq)
+  VALUES ('ORD-3000', 'part:1', 'R1', 'part', '', '1.00', '0.00', '[]', 0, 'given_up', 1, 1);
+INSERT INTO movements (seq, order_id, payment, kind, teller, source, way, state, amount, currency, wire_key, gateway_id, own_id, pays, line_items, sent_seq, keyless, carried, at, known_at)
+  VALUES (-1, '', 'pi_1', 'chargeback', 'gateway', 'shop', 'gateway', 'pending', '1.10', 'MXN', '', 'dp_1', '', '', '', 0, 1, 1, 0, 1);
+INSERT INTO remarks (seq, order_id, says, effect_key, refund, other, word, names, amount, carried, at) VALUES (-2, 'ORD-3000', 'listed', '', 0, 0, 'shop', '["ñ"]', '0', 1, 1);
+INSERT INTO names VALUES ('ch_1', 'pi_1'), ('pi_1', 'pi_1');
+INSERT INTO questions (order_id, topic, text, ids, asked_at, seq) VALUES ('shop/2', 'dispute', 'disputed', 'dispute:-1=1.10', 1, 1);
 INSERT INTO pruned_orders VALUES ('pruned', randomblob(32), NULL, 1, 1);
 INSERT INTO pruned_tickets VALUES ('pruned', 'pruned', 900, 'k', 'r', NULL);
 INSERT INTO targets (name, paused, paused_at, paused_credential) VALUES ('mail', 'answer', 1, X'00');
