@@ -70,13 +70,14 @@ func (w *walk) part() bool {
 	if o == nil {
 		return false
 	}
-	amount, back := w.amount(), min(oneOf(w, 0, 0, 1, 2), mugs-o.mugsBack)
+	amount, back := w.amount(), min(oneOf(w, 0, 0, 1, 2), mugs-o.mugsBack-o.mugsKept)
 	if len(o.promises) > 0 && o.promises[0].amount > 0 && w.chance(40) {
 		amount = o.promises[0].amount
 	}
 	body := object{"id": w.newID("R"), "amount": decimal(amount)}
+	restock := o.soldOut || w.chance(70)
 	if back > 0 {
-		body["line_items"], body["restock"] = []line{{"MUG", back}}, true
+		body["line_items"], body["restock"] = []line{{"MUG", back}}, restock
 	}
 	cash := w.chance(8) && !o.onCredit() && amount <= o.free()
 	if cash {
@@ -85,7 +86,12 @@ func (w *walk) part() bool {
 	w.tell(o, "the next refund will be %q", w.plan(o))
 	if id := w.ask(o, "give back", o.path("/refunds"), body); id != "" {
 		p := o.promise(id, amount)
-		if p.mugs, o.mugsBack = back, o.mugsBack+back; cash {
+		if restock {
+			p.mugs, o.mugsBack = back, o.mugsBack+back
+		} else {
+			p.kept, o.mugsKept, o.eventful = back, o.mugsKept+back, o.eventful || !o.taken
+		}
+		if cash {
 			o.payCash(amount, p).act = id
 		}
 	}
@@ -107,8 +113,8 @@ func (w *walk) undo() bool {
 
 func (w *walk) undoPart(o *order, p *promise) {
 	if w.ask(o, "undo", o.path("/refunds/undo"), object{"id": p.id}) != "" {
-		o.mugsBack -= p.mugs
-		p.dropped, p.offDebt, p.mugs = p.amount, 0, 0
+		o.mugsBack, o.mugsKept = o.mugsBack-p.mugs, o.mugsKept-p.kept
+		*p = promise{id: p.id, amount: p.amount, dropped: p.amount}
 		if o.account != nil {
 			w.tellAccount(o.account, "a part of %s is undone", o.id)
 		}
@@ -128,7 +134,7 @@ func (w *walk) cancelOrder() bool {
 }
 
 func (w *walk) cancelLine() bool {
-	o := w.order(func(o *order) bool { return o.delivers() && !o.taken && o.mugsBack == 0 })
+	o := w.order(func(o *order) bool { return o.delivers() && !o.taken && o.mugsBack+o.mugsKept == 0 })
 	if o == nil {
 		return false
 	}
@@ -342,6 +348,16 @@ func (w *walk) goodwill() bool {
 		}
 		r.act = w.act(o, "note", details)
 	}
+	return true
+}
+
+// refundBeforeDelivery gives all the money back by hand while the order is held, or its goods wait.
+func (w *walk) refundBeforeDelivery() bool {
+	o := w.order(func(o *order) bool { return !o.taken && o.whole == nil && o.account == nil && o.free() == price })
+	if o == nil || w.simulated {
+		return false
+	}
+	w.byHand(o, price, nil)
 	return true
 }
 

@@ -113,7 +113,7 @@ func (w *walk) judgeMove(orderID string, count int) {
 	w.tell(o, "  the warehouse counts %+d mugs out", count)
 	o.taken = true
 	switch {
-	case count > 0 && (o.stopped || o.twin || o.standing != accepted):
+	case count > 0 && (o.stopped || o.mugsKept > 0 || o.twin || o.standing != accepted):
 		w.fault(o, paidTwice, "goods leave that are not paid for")
 	case w.warehouse.out[orderID] < 0:
 		w.fault(o, viewDiffers, "more mugs come back than have left")
@@ -156,6 +156,9 @@ func (w *walk) judge(o *order) {
 		o.stopped = true
 	} else if !o.cancelled {
 		o.stopped = false
+	}
+	if o.stopped && o.standing == held && o.listed.OrderID != "" {
+		w.fault(o, viewDiffers, "it waits to be accepted, although all its money has gone back")
 	}
 	w.judgeStatement(o)
 	w.judgeStock(o)

@@ -20,7 +20,8 @@ type order struct {
 	promises  []*promise
 	whole     *promise            // the rest of the money, once the order is refused, taken back or cancelled
 	byID      map[string]*promise // by the ids of the acts that made or completed them
-	mugsBack  int
+	mugsBack int // into the stock
+	mugsKept int // given back, and not into the stock
 	cancelled bool // by the staff, in the program
 	soldOut   bool // one of its lines is
 	twin      bool // its payment is another order's
@@ -57,7 +58,8 @@ type promise struct {
 	id      string
 	amount  int // to be paid out; unused for the whole
 	offDebt int
-	mugs    int
+	mugs int
+	kept int // of its mugs
 	dropped int // given up or undone
 }
 
@@ -105,7 +107,7 @@ func (o *order) oweAll() {
 // cancel stops the goods, or has them put back.
 func (o *order) cancel(id string) {
 	o.oweAll()
-	o.byID[id], o.cancelled, o.stopped, o.mugsBack = o.whole, true, true, mugs
+	o.byID[id], o.cancelled, o.stopped, o.mugsBack = o.whole, true, true, mugs-o.mugsKept
 }
 
 func (o *order) allPromises() []*promise {

@@ -38,6 +38,7 @@ var steps = []step{
 
 	{"pay a refund by hand", 22, (*walk).payByHand},
 	{"goodwill by hand", 6, (*walk).goodwill},
+	{"refund by hand before the goods leave", 3, (*walk).refundBeforeDelivery},
 	{"pay by hand between read and send", 4, (*walk).race},
 	{"pay by hand while an answer is missing", 25, (*walk).impatient},
 	{"tell of cash later", 4, (*walk).confess},
