@@ -48,6 +48,14 @@ func part(key, sum string) step {
 	}
 }
 
+func rest(key, of, sum string) step {
+	return func(s *scene) {
+		part(key, sum)(s)
+		r := &s.Returns[len(s.Returns)-1]
+		r.Cause, r.Completes = ForRest, of
+	}
+}
+
 func move(m Movement) step {
 	return func(s *scene) {
 		m := m
@@ -168,6 +176,8 @@ func TestStatements(t *testing.T) {
 			"back 300, owed 300, left 400, doubt 700, voided 400, stopped, doubt?, stopped?"},
 		{"no, and not covered", []step{part("a", "800"), outside("x", "300", Done), say(Remark{Says: NotInstead, Return: "a"})}, "back 300, owed 800, uncovered?"},
 		{"yes, for a part of it", []step{part("a", "500"), outside("x", "300", Done), say(Remark{Says: Pays, Return: "a", Refund: 20}), status("a", "discarded")}, "back 300, owed 200, left 500, rest?"},
+		{"a rest is asked about a second outside refund", []step{part("a", "500"), outside("x", "250", Done), outside("y", "250", Done),
+			say(Remark{Says: Pays, Return: "a", Refund: 20}), status("a", "discarded"), rest("r", "a", "250")}, "back 500, owed 250, left 250, instead?"},
 		{"yes, for two returns", []step{part("a", "100"), part("b", "200"), outside("x", "300", Done), say(Remark{Says: Pays, Return: "a", Refund: 30}), status("a", "done"),
 			say(Remark{Says: Pays, Return: "b", Refund: 30}), status("b", "done")}, "back 300, left 700"},
 		{"yes, and then it fails", []step{part("a", "300"), outside("x", "300", Done), say(Remark{Says: Pays, Return: "a", Refund: 20}), status("a", "done"), outside("x", "300", Failed)}, "owed 300, left 700, rest?"},
@@ -296,5 +306,19 @@ func BenchmarkThousandMovements(b *testing.B) {
 	facts := play(steps...).Facts()
 	for b.Loop() {
 		State(facts)
+	}
+}
+
+// An outside refund may be the lost send of one return, or have been made in place of another.
+func TestSecondPartWaitsForTheFirstAnswer(t *testing.T) {
+	doubt := []step{part("a", "300"), part("b", "300"), send("a"), outside("x", "300", Done)}
+	if s := play(doubt...); s.Gate("b") == nil || len(s.Questions) > 0 {
+		t.Errorf("without the answer: %+v, with the questions %+v", s.Gate("b"), s.Questions)
+	}
+	if q := play(append(doubt, answer("a", "x", Done))...).Gate("b"); q != nil {
+		t.Errorf("it was ours: %+v", q)
+	}
+	if q := play(append(doubt, answer("a", "re", Done))...).Gate("b"); q == nil || q.Topic != AskInstead {
+		t.Errorf("it was not ours: %+v", q)
 	}
 }

@@ -1,6 +1,7 @@
 package book
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -110,21 +111,25 @@ func (w *work) objection(p *Promised) *Question {
 	if h := w.hold(p.Key, p); h.Seq != 0 {
 		return &Question{Topic: AskHeld, Hold: Hold(h.Word), Amount: p.Money(), Answers: []Act{ActNo, ActGiveUp}, Text: holdText(h)}
 	}
+	first := cmp.Or(w.byKey[p.Completes], p) // a rest, or a real payment, is as old as its promise
+	var wait *Question
 	for _, e := range w.entries {
-		if e.host != nil || e.Origin == Ours && e.OrderID == w.Order.ID || w.saidNo(p.Key, e) {
+		if e.host != nil || e.Origin == Ours && e.OrderID == w.Order.ID || w.saidNo(p.Key, e) || w.saidNo(first.Key, e) {
 			continue
 		}
 		ofSharer := e.OrderID != w.Order.ID && e.Origin != Ours && !e.Struck && e.State != Failed && len(e.Pays) == 0
-		switch later := e.known > p.Seq; {
+		switch later := e.known > first.Seq; {
 		case e.Kind == Chargeback && e.Counts && (later || e.State == Pending):
 			return &Question{Topic: AskDispute, Refund: e.ID, Amount: e.Amount, Answers: []Act{ActNo, ActGiveUp},
 				Text: fmt.Sprintf("the customer has disputed %s of this payment at the bank", w.say(e.Amount))}
-		case e.Kind == Refunded && later && (!e.free.IsZero() || !e.Counts && ofSharer) && (!e.perhapsOurs || p.ticket.Unknown):
+		case later && e.perhapsOurs && !p.ticket.Unknown: // it may as well have been made in place of this one
+			wait = &Question{Refund: e.ID, Text: fmt.Sprintf("it waits until it is known whether a refund of %s%s is another of ours, or was made outside comanda", w.say(e.Amount), e.called())}
+		case e.Kind == Refunded && later && (!e.free.IsZero() || !e.Counts && ofSharer):
 			return &Question{Topic: AskInstead, Refund: e.ID, Amount: e.Amount, Answers: []Act{ActYes, ActNo},
 				Text: fmt.Sprintf("a refund of %s was made outside comanda%s: was it made in place of this one of %s?", w.say(e.Amount), e.called(), w.say(p.Money()))}
 		}
 	}
-	return nil
+	return wait
 }
 
 // hold returns the remark for which a ticket waits. p is its return, or nil for goods.
