@@ -178,6 +178,8 @@ func (w *walk) retryTicket(o *order, t ticket) bool {
 	switch {
 	case plain.taken() || t.Status == "dead" && o.questioned(t):
 		return plain.taken()
+	case bytes.Contains(plain.body, []byte("waits until it is known")):
+		return false
 	case bytes.Contains(plain.body, []byte("outside comanda")): // to confirm would be to say No
 		return w.onTicket(o, t, "resolve", object{"happened": false})
 	}
@@ -215,7 +217,7 @@ func (w *walk) payForReal() bool {
 }
 
 func (w *walk) makeReal(o *order) bool {
-	r := oneOf(w, those(o.statement.Returns, func(r stated) bool { return r.Simulated })...)
+	r := oneOf(w, those(o.statement.Returns, func(r stated) bool { return r.Simulated && int(r.Amount-r.ToAccount) <= o.covered() })...)
 	if r.Key == "" {
 		return false
 	}

@@ -183,8 +183,10 @@ func (w *walk) judgeQuestions(o *order) {
 	if len(questions) > 0 || o.listed.Notice != "" {
 		w.fault(o, needlessQuestion, "%s", o.listed.Notice)
 	}
+	// While a send's answer is missing, its echo can't be told from a refund by hand. Other refunds then wait, unasked.
+	unanswered := w.down && slices.ContainsFunc(o.tickets, func(t ticket) bool { return t.onRail() && o.made(t) != nil })
 	for _, t := range o.tickets {
-		if t.stopped() && t.target() != "inventory" {
+		if t.stopped() && t.target() != "inventory" && !(unanswered && t.refund()) {
 			w.fault(o, needlessQuestion, "%s is in %s: %s", t.Key, t.Status, t.Detail)
 		}
 	}
@@ -224,13 +226,13 @@ func (w *walk) judgeStatement(o *order) {
 	f.compare("off_debt", s.OffDebt, o.offDebt())
 	if o.account == nil {
 		f.compare("paid", s.Paid, o.payment.charged)
-		f.compare("overpaid", s.Overpaid, max(0, o.got()+int(s.Simulated)-o.payment.charged))
+		f.compare("overpaid", s.Overpaid, max(0, o.got()-o.payment.charged))
 	} else {
 		f.compare("owed_by_customer", s.Owes, o.account.open()[o])
 	}
 	// While a ticket is open, only a person can tell goodwill from a refund in its place.
 	plain := len(s.Questions) == 0 && (o.payment.back(func(r *payout) bool { return r.key == "" }) == 0 ||
-		!slices.ContainsFunc(o.tickets, func(t ticket) bool { return t.refund() && (t.stopped() || t.onRail() && t.AcceptedAt == 0) }))
+		!slices.ContainsFunc(o.tickets, func(t ticket) bool { return t.refund() && (t.stopped() || t.onRail() && t.AcceptedAt == 0) }) && s.Simulated == 0)
 	if plain {
 		f.compare("owed_to_customer", s.Owed+s.Simulated, o.owed())
 		if o.account == nil && o.whole == nil {

@@ -20,11 +20,11 @@ type order struct {
 	promises  []*promise
 	whole     *promise            // the rest of the money, once the order is refused, taken back or cancelled
 	byID      map[string]*promise // by the ids of the acts that made or completed them
-	mugsBack int // into the stock
-	mugsKept int // given back, and not into the stock
-	cancelled bool // by the staff, in the program
-	soldOut   bool // one of its lines is
-	twin      bool // its payment is another order's
+	mugsBack  int                 // into the stock
+	mugsKept  int                 // given back, and not into the stock
+	cancelled bool                // by the staff, in the program
+	soldOut   bool                // one of its lines is
+	twin      bool                // its payment is another order's
 
 	account *account // nil unless it was sold on credit
 	deposit int
@@ -58,8 +58,8 @@ type promise struct {
 	id      string
 	amount  int // to be paid out; unused for the whole
 	offDebt int
-	mugs int
-	kept int // of its mugs
+	mugs    int
+	kept    int // of its mugs
 	dropped int // given up or undone
 }
 

@@ -3,6 +3,7 @@ package walk
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -137,7 +138,7 @@ func (w *walk) busy() string {
 			if t.DueAt > time.Now().Add(time.Second/4).UnixMilli() {
 				w.box.post("/api/targets/"+t.target()+"/resume", object{})
 			}
-			return fmt.Sprintf("the ticket %+v is open", t)
+			return fmt.Sprintf("the ticket %+v is open\n%s", t, strings.Join(w.named(t.OrderID).story, "\n"))
 		}
 	}
 	return ""

@@ -222,6 +222,9 @@ func (w *walk) payUp() bool {
 	if o == nil || o.whole != nil || o.soldOut {
 		return false
 	}
+	if len(o.account.orders) > 1 && slices.ContainsFunc(o.account.instalments, func(i *instalment) bool { return i.order == nil }) {
+		o.eventful = true // an instalment may have been meant for another order
+	}
 	rest := &instalment{amount: o.account.open()[o], order: o}
 	o.account.instalments = append(o.account.instalments, rest)
 	o.paidUp, o.payment.charged = true, price-o.offDebt()

@@ -73,6 +73,7 @@ type statement struct {
 type stated struct {
 	Key, ID, Cause, Completes string
 	Amount, Lacks             pesos
+	ToAccount                 pesos `json:"to_account"`
 	Simulated                 bool
 }
 
