@@ -13,6 +13,9 @@ import (
 
 	"comanda/e2e/world"
 	"comanda/effects"
+	"comanda/handlers/mapping"
+	"comanda/handlers/order"
+	"comanda/handlers/source"
 	"comanda/store"
 )
 
@@ -174,4 +177,42 @@ func TestStrangeLists(t *testing.T) {
 			}
 		}
 	}
+}
+
+// A shop's list and its webhook give one refund the same id, so the book counts it once.
+func TestShopsListMeetsItsSource(t *testing.T) {
+	for name, body := range map[string]string{
+		"shopify": `{"id":812,"financial_status":"refunded","total_price_set":{"presentment_money":{"amount":"3.00","currency_code":"USD"}},
+			"refunds":[{"id":1,"transactions":[{"id":9000000001,"kind":"refund","status":"success","amount":"3.00","currency":"USD"}]}]}`,
+		"woocommerce": `{"id":812,"status":"refunded","currency":"USD","line_items":[],"refunds":[{"id":1,"reason":"","total":"-3.00"}]}`,
+	} {
+		config, _ := source.Config{Name: "shop", Preset: name}.Merged()
+		rules, err := mapping.Compile(config.Rules())
+		check(t, err)
+		told, err := rules.Map(t.Context(), mapping.Delivery{Body: []byte(body)}, order.Sender{Prefix: "shop/"})
+		check(t, err)
+		s := newStandIn(t, name, "812")
+		s.ask("POST", "/by-hand", `{"payment":"812","amount":"3.00"}`)
+		listed, hooked := s.List(t.Context(), s.ticket).Rows[0].Movements[0], told.Report.Movements[0]
+		if listed.OwnID == "" || listed.OwnID != hooked.OwnID || listed.Teller != hooked.Teller || listed.Amount != hooked.Amount {
+			t.Errorf("%s lists %+v\nand its webhook has %+v", name, listed, hooked)
+		}
+	}
+}
+
+func TestListIsBounded(t *testing.T) {
+	r := newRig(t, "refund/woocommerce")
+	endless := effects.NewTarget(effects.TargetConfig{URL: r.config.URL, Timeout: time.Minute, Dialect: r.config.Dialect}, endlessList{r})
+	r.status, r.answer = http.StatusOK, `[{"id":1,"amount":"1.00"}]`
+	if l := endless.List(t.Context(), r.ticket); len(r.seen) != 50 || len(l.Rows) != 50 || !strings.Contains(l.Unusable, "more than 50 pages") {
+		t.Errorf("%d requests, %d rows: %s", len(r.seen), len(l.Rows), l.Unusable)
+	}
+}
+
+type endlessList struct{ *rig }
+
+func (e endlessList) RoundTrip(r *http.Request) (*http.Response, error) {
+	res, err := e.rig.RoundTrip(r)
+	res.Header.Set("X-WP-TotalPages", "1000")
+	return res, err
 }
