@@ -25,8 +25,10 @@ var threeShops = []struct {
 		"note_attributes":[{"name":"payment","value":"pi_1"}],"line_items":[{"sku":"A","quantity":1}],
 		"total_price_set":{"shop_money":{"amount":"1.08","currency_code":"USD"},"presentment_money":{"amount":"19.90","currency_code":"MXN"}}}`,
 	answers: map[string]string{"POST /v1/refunds": `{"id":"re_1","status":"succeeded"}`, "POST /admin/oauth/access_token": `{"access_token":"granted"}`,
+		"GET /v1/refunds":                      `{"data":[],"has_more":false}`,
 		"POST /admin/api/2026-10/graphql.json": `{"data":{"tagsAdd":{"node":{"id":"gid://shopify/Order/820982911946154508"},"userErrors":[]}}}`},
 	requests: []string{
+		"GET /v1/refunds?limit=100&payment_intent=pi_1\nAuthorization: Bearer a:token\nStripe-Version: 2026-07-29.dahlia",
 		`POST /v1/refunds amount=1990&metadata%5Bcomanda%5D=b8b4249e-4404-8e7e-9d2f-7d51523fec60&metadata%5Border%5D=shop%2F820982911946154508&payment_intent=pi_1
 Authorization: Bearer a:token
 Content-Type: application/x-www-form-urlencoded
@@ -43,8 +45,9 @@ X-Shopify-Access-Token: granted`},
 	webhook: `{"id":727,"status":"processing","date_paid_gmt":"NOW","date_created_gmt":"NOW","customer_id":7,"total":"19.90","currency":"MXN",
 		"payment_method":"woo-mercado-pago-custom","meta_data":[{"key":"_Mercado_Pago_Payment_IDs","value":"1234"}],"line_items":[{"sku":"A","quantity":1}]}`,
 	answers: map[string]string{"POST /v1/payments/1234/refunds": `{"id":9,"status":"approved"}`, "PUT /wp-json/wc/v3/orders/727": `{"id":727,"status":"cancelled"}`,
-		"GET /wp-json/wc/v3/orders/727": `{"id":727,"status":"processing","payment_method":"woo-mercado-pago-custom"}`},
+		"GET /v1/payments/1234/refunds": `[]`, "GET /wp-json/wc/v3/orders/727": `{"id":727,"status":"processing","payment_method":"woo-mercado-pago-custom"}`},
 	requests: []string{
+		"GET /v1/payments/1234/refunds\nAuthorization: Bearer a:token\nX-Render-In-Process-Refunds: true",
 		`POST /v1/payments/1234/refunds {"amount":19.90}
 Authorization: Bearer a:token
 Content-Type: application/json
@@ -61,9 +64,10 @@ Idempotency-Key: SECOND`},
 	webhook: `{"event_id":"E1","type":"payment.updated","data":{"object":{"payment":{"id":"P1","order_id":"O1","status":"COMPLETED","source_type":"CARD",
 		"created_at":"NOWZ","total_money":{"amount":1990,"currency":"MXN"}}}}}`,
 	answers: map[string]string{"GET /v2/orders/O1": `{"order":{"id":"O1","customer_id":"7","tenders":[{}],"total_money":{"amount":1990}}}`,
-		"POST /v2/refunds": `{"refund":{"id":"R1","status":"PENDING"}}`, "GET /v2/refunds/R1": `{"refund":{"id":"R1","status":"COMPLETED"}}`},
+		"GET /v2/payments/P1": `{"payment":{"id":"P1"}}`, "POST /v2/refunds": `{"refund":{"id":"R1","status":"PENDING"}}`, "GET /v2/refunds/R1": `{"refund":{"id":"R1","status":"COMPLETED"}}`},
 	requests: []string{
 		"GET /v2/orders/O1\nAuthorization: Bearer a:token\nSquare-Version: 2025-08-20",
+		"GET /v2/payments/P1\nAuthorization: Bearer a:token\nSquare-Version: 2025-08-20",
 		`POST /v2/refunds {"amount_money":{"amount":1990,"currency":"MXN"},"idempotency_key":"14743399-959b-8a0f-9b67-0de10a5a6303","payment_id":"P1","reason":"comanda 14743399-959b-8a0f-9b67-0de10a5a6303"}
 Authorization: Bearer a:token
 Content-Type: application/json
@@ -81,7 +85,7 @@ func TestThreeShops(t *testing.T) {
 			s := withGateway(t, func(r *http.Request, text string) (int, string) {
 				var head strings.Builder
 				_ = r.Header.WriteSubset(&head, map[string]bool{"Accept": true, "Accept-Encoding": true, "Connection": true, "Content-Length": true, "User-Agent": true})
-				if r.URL.Path == "/v2/payments" { // the search for missed orders, whenever it comes
+				if r.URL.Query().Has("updated_at_begin_time") { // the search for missed orders and refunds, whenever it comes
 					return 200, `{}`
 				}
 				requests = append(requests, strings.TrimSpace(text+"\n"+strings.ReplaceAll(head.String(), "\r", "")))
@@ -117,11 +121,14 @@ func TestThreeShops(t *testing.T) {
 	}
 }
 
-// The table that the page about targets shows refunds an order in comanda's own format, and follows the refund.
+// The table that the page about targets shows refunds an order in comanda's own format, after it has read the list, and follows the refund.
 // Trying it first sends only a lookup.
 func TestTableOfThePage(t *testing.T) {
 	t.Parallel()
 	s := withGateway(t, func(r *http.Request, _ string) (int, string) {
+		if r.Method == http.MethodGet && strings.HasSuffix(r.URL.Path, "/refunds") {
+			return 200, map[string]string{"": `{"items":[],"more":true}`, "page=2": `{"items":[{"id":7,"cents":100,"currency":"MXN","state":"NO"}]}`}[r.URL.RawQuery]
+		}
 		return 200, map[string]string{"POST": `{"id":1,"state":"WAIT"}`, "GET": `{"state":"OK"}`}[r.Method]
 	})
 	s.write("pay.token", "token")
@@ -133,4 +140,7 @@ func TestTableOfThePage(t *testing.T) {
 	must(s.client.order(t.Context(), server.url, strings.Replace(orderBody("E", "O", "C", "5.00", line{"A", 1}), "{", `{"refs":{"payment":"p"},`, 1)))(t)
 	s.become("done")
 	s.got("POST", `POST /v1/payments/p/refunds {"cents":500,"currency":"MXN","reference":"`+must(s.query(t.Context(), `SELECT wire_key FROM outbox`))(t)+`"}`)
+	if got := must(s.query(t.Context(), `SELECT amount || ' ' || state FROM movements WHERE gateway_id = '7'`))(t); got != "1.00 failed" {
+		t.Errorf("the refund on the list's second page is booked as %q", got)
+	}
 }
