@@ -120,7 +120,7 @@ func TestKeylessGateway(t *testing.T) {
 		s.losesAnswers()
 		s.passes(6, 2*time.Minute)
 		s.want(1, "review", "", 1)
-		s.want(2, "pending", "how ticket 1 has ended", 1)
+		s.want(2, "review", "waits until it is known", 1)
 		s.asks(book.AskOurs)
 		s.g.set(nil)
 		s.part("Q", "a")
@@ -139,7 +139,7 @@ func TestKeylessGateway(t *testing.T) {
 		s.want(2, "done", "", 3)
 		s.asks()
 	})
-	atTill(t, "an id from before the send is not proposed", func(s *till) {
+	atTill(t, "an id from before the send is not proposed, and the next refund waits", func(s *till) {
 		s.g.keyless, s.remote.KeyTTL = true, 0
 		s.part("P", "a")
 		s.passes(1, time.Minute)
@@ -148,6 +148,9 @@ func TestKeylessGateway(t *testing.T) {
 		s.passes(3, 2*time.Minute)
 		s.want(2, "review", "", 2)
 		s.asks()
+		s.part("P", "c")
+		s.passes(2, time.Minute)
+		s.want(3, "pending", "how ticket 2 has ended", 2)
 	})
 	atTill(t, "workers send one at a time", func(s *till) {
 		s.g.keyless, s.remote.Concurrency = true, 4
