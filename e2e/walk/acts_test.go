@@ -86,10 +86,10 @@ func (w *walk) part() bool {
 	w.tell(o, "the next refund will be %q", w.plan(o))
 	if id := w.ask(o, "give back", o.path("/refunds"), body); id != "" {
 		p := o.promise(id, amount)
-		if restock {
+		if restock || !o.taken { // mugs that have not left yet must not stay out
 			p.mugs, o.mugsBack = back, o.mugsBack+back
 		} else {
-			p.kept, o.mugsKept, o.eventful = back, o.mugsKept+back, o.eventful || !o.taken
+			p.kept, o.mugsKept = back, o.mugsKept+back
 		}
 		if cash {
 			o.payCash(amount, p).act = id
@@ -134,7 +134,7 @@ func (w *walk) cancelOrder() bool {
 }
 
 func (w *walk) cancelLine() bool {
-	o := w.order(func(o *order) bool { return o.delivers() && !o.taken && o.mugsBack+o.mugsKept == 0 })
+	o := w.order(func(o *order) bool { return o.delivers() && o.mugsBack+o.mugsKept == 0 })
 	if o == nil {
 		return false
 	}
@@ -387,16 +387,25 @@ func (w *walk) race() bool {
 // impatient refunds at the dashboard although the program's own refund was made, and only its answer is missing. That is
 // a person's doing, and a person must be told.
 func (w *walk) impatient() bool {
-	o, t := w.ticket(func(o *order, t ticket) bool {
-		return w.down && t.onRail() && t.AcceptedAt == 0 && o.made(t) != nil && o.covered() >= t.amount() && !o.payment.summed() && o.mustAsk == ""
+	const amount = 120
+	o := w.order(func(o *order) bool {
+		return w.quiet(o) && !o.eventful && o.free() >= 2*amount && !o.onCredit() && !o.payment.summed()
 	})
-	if o == nil {
+	if o == nil || w.simulated || w.paused["refund"] {
 		return false
 	}
-	r := w.gateway.refund(o.payment, &payout{amount: t.amount(), state: "succeeded", pays: o.promiseOf(t.Key)})
+	o.payment.plan = cuts
+	w.tell(o, "the next refund will be %q", cuts)
+	p := o.promise(w.ask(o, "give back", o.path("/refunds"), object{"id": w.newID("R"), "amount": decimal(amount)}), amount)
+	w.rest()
+	r := w.gateway.refund(o.payment, &payout{amount: amount, state: "succeeded", pays: p})
 	o.eventful, o.mustAsk = true, "the customer was paid twice"
 	w.tell(o, "%d go back at the dashboard as %s, for %s", r.amount, r.id, r.pays)
-	w.deliver(those(w.post, func(l *letter) bool { return l.fate == written && l.copies == nil })[0])
+	for _, l := range those(w.post, func(l *letter) bool { return l.fate == written && l.payment == o.payment }) {
+		if l.fate = late; l.about == "refund.created "+r.id {
+			w.deliver(l)
+		}
+	}
 	return true
 }
 
@@ -471,7 +480,9 @@ func (w *walk) partByMistake() bool {
 	joined := func(o *order) []statedRefund {
 		return those(o.statement.Refunds, func(r statedRefund) bool { return r.Counts && len(r.Joined) > 0 && r.Joined[0] != r.ID })
 	}
-	o := w.order(func(o *order) bool { return w.quiet(o) && len(joined(o)) > 0 && len(o.statement.Refunds) == 1 })
+	o := w.order(func(o *order) bool {
+		return w.quiet(o) && len(joined(o)) > 0 && !o.misleading() && int(joined(o)[0].Amount) < o.free()
+	})
 	if o == nil {
 		return false
 	}

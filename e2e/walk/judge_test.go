@@ -113,7 +113,7 @@ func (w *walk) judgeMove(orderID string, count int) {
 	w.tell(o, "  the warehouse counts %+d mugs out", count)
 	o.taken = true
 	switch {
-	case count > 0 && (o.stopped || o.mugsKept > 0 || o.twin || o.standing != accepted):
+	case count > 0 && (o.stopped || o.twin || o.standing != accepted):
 		w.fault(o, paidTwice, "goods leave that are not paid for")
 	case w.warehouse.out[orderID] < 0:
 		w.fault(o, viewDiffers, "more mugs come back than have left")
