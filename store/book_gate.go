@@ -70,6 +70,9 @@ func (tx *Tx) gate(t Ticket) (v verdict, err error) {
 	case err != nil:
 		return v, err
 	case !refund:
+		if t, err = tx.Ticket(t.ID); err != nil { // a claim does not read when it was made
+			return v, err
+		}
 		v.why = v.book.gateGoods(t)
 		return v, nil
 	}

@@ -174,6 +174,24 @@ func TestResumeEndsTheWaitForAList(t *testing.T) {
 	}
 }
 
+// The gate and the book must agree, or the ticket is claimed and given back for ever.
+func TestStockGoesBackAfterACancellation(t *testing.T) {
+	c := newCounter(t, "A")
+	c.settle("inventory:O:A", "remote")
+	c.do(func(tx *Tx) error { return tx.Remark("O", book.Remark{Says: book.Cancelled}) })
+	c.do(func(tx *Tx) error {
+		_, err := tx.GiveBack(NewPart{OrderID: "O", ID: "a", Amount: "100", Way: book.ByCash, Lines: []PartLine{{SKU: "A", Quantity: "1"}}, Restock: true})
+		return err
+	})
+	claimed := claim(t, c.db, ClaimRequest{}).Tickets
+	if len(claimed) != 1 {
+		t.Fatalf("claimed %+v", claimed)
+	}
+	if why := view(c, c.db, func(tx *Tx) (string, error) { return tx.Gate(claimed[0]) }); why != "" {
+		t.Errorf("%s is refused: %s", claimed[0].Key, why)
+	}
+}
+
 func TestParkedRefundComesBack(t *testing.T) {
 	c := newCounter(t, "A")
 	c.part("a", "300")
