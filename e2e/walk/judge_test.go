@@ -227,7 +227,7 @@ func (w *walk) judgeStatement(o *order) {
 	if o.account == nil {
 		f.compare("paid", s.Paid, o.payment.charged)
 		f.compare("overpaid", s.Overpaid, max(0, o.got()-o.payment.charged))
-	} else {
+	} else if !o.account.inFavour() {
 		f.compare("owed_by_customer", s.Owes, o.account.open()[o])
 	}
 	// While a ticket is open, only a person can tell goodwill from a refund in its place.

@@ -216,6 +216,18 @@ func (a *account) open() map[*order]int {
 	return open
 }
 
+// inFavour reports whether more was paid for an order than it costs by now. That lowers the balance, and nobody has said
+// which other order it is for.
+func (a *account) inFavour() bool {
+	return slices.ContainsFunc(a.orders, func(o *order) bool {
+		open := o.debt()
+		for _, i := range those(a.instalments, func(i *instalment) bool { return i.order == o }) {
+			open -= i.amount
+		}
+		return open < 0
+	})
+}
+
 // excuse is a reason for which the program can't know that a customer was paid by hand.
 type excuse string
 

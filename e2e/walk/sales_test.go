@@ -219,7 +219,7 @@ func (w *walk) takeInstalmentBack() bool {
 // payUp has the customer pay what is open on an order. From then on the gateway holds all its money.
 func (w *walk) payUp() bool {
 	o := w.debtor()
-	if o == nil || o.whole != nil || o.soldOut {
+	if o == nil || o.whole != nil || o.soldOut || o.account.inFavour() {
 		return false
 	}
 	if len(o.account.orders) > 1 && slices.ContainsFunc(o.account.instalments, func(i *instalment) bool { return i.order == nil }) {
