@@ -155,6 +155,9 @@ func TestStatements(t *testing.T) {
 		return move(Movement{Kind: Chargeback, Teller: Gateway, State: state, Amount: "400", GatewayID: "du"})
 	}
 	echo := move(Movement{Teller: Gateway, State: Done, Amount: "300", GatewayID: "re_a", Key: "ka", Pays: "a"})
+	madeNow := func(s *scene) {
+		move(Movement{Teller: Gateway, State: Done, Amount: "300", GatewayID: "x", At: s.now()})(s)
+	}
 	shopPaid := move(Movement{Teller: Shop, Way: ByGateway, State: Done, Amount: "300", OwnID: "51"})
 	for _, c := range []struct {
 		name  string
@@ -178,6 +181,21 @@ func TestStatements(t *testing.T) {
 		{"yes, for a part of it", []step{part("a", "500"), outside("x", "300", Done), say(Remark{Says: Pays, Return: "a", Refund: 20}), status("a", "discarded")}, "back 300, owed 200, left 500, rest?"},
 		{"a rest is asked about a second outside refund", []step{part("a", "500"), outside("x", "250", Done), outside("y", "250", Done),
 			say(Remark{Says: Pays, Return: "a", Refund: 20}), status("a", "discarded"), rest("r", "a", "250")}, "back 500, owed 250, left 250, instead?"},
+		{"so is the rest of a rest", []step{part("a", "500"), outside("x", "300", Done), status("a", "discarded"), rest("r", "a", "500"), status("r", "discarded"), rest("s", "r", "500")},
+			"back 300, owed 500, left 200, instead?"},
+		{"a no holds for the rest", []step{part("a", "800"), outside("x", "300", Done), say(Remark{Says: NotInstead, Return: "a", Word: "instead", Refund: 20}), status("a", "discarded"),
+			rest("r", "a", "700")}, "back 300, owed 700"},
+		{"so does a yes that was taken back", []step{part("a", "300"), outside("x", "300", Done), say(Remark{Says: Pays, Return: "a", Refund: 20}), status("a", "done"),
+			say(Remark{Says: NotPays, Return: "a", Refund: 20}), rest("r", "a", "300")}, "back 300, owed 300, left 400"},
+		{"a simulated return was made by hand", []step{part("a", "300"), status("a", "done"), move(Movement{Teller: Comanda, Way: Simulated, State: Done, Amount: "300", Pays: "a"}),
+			outside("x", "300", Done), rest("r", "a", "300"), func(s *scene) { s.Returns[1].Cause = ForReal }}, "back 300, owed 300, left 400, instead?"},
+		{"an older record hides no refund made after the return", []step{record("51", "300"), hours(48), part("a", "300"), madeNow}, "back 300, owed 300, left 400, instead?"},
+		{"nor a person's note", []step{record("51", "300"), hours(48), part("a", "300"), move(Movement{Teller: Person, Way: ByCash, State: Done, Amount: "300", OwnID: "n"})},
+			"back 300, owed 300, left 400, instead?"},
+		{"a yes joins no record with a much older refund", []step{outside("x", "300", Done), hours(2), part("b", "300"), record("51", "300"),
+			say(Remark{Says: Pays, Return: "b", Refund: 72040}), status("b", "done")}, "back 600, reported 300, left 400"},
+		{"the late report of a refund made before it", []step{record("51", "300"), part("a", "300"), move(Movement{Teller: Gateway, State: Done, Amount: "300", GatewayID: "x", At: 900})},
+			"back 300, owed 300, left 400"},
 		{"yes, for two returns", []step{part("a", "100"), part("b", "200"), outside("x", "300", Done), say(Remark{Says: Pays, Return: "a", Refund: 30}), status("a", "done"),
 			say(Remark{Says: Pays, Return: "b", Refund: 30}), status("b", "done")}, "back 300, left 700"},
 		{"yes, and then it fails", []step{part("a", "300"), outside("x", "300", Done), say(Remark{Says: Pays, Return: "a", Refund: 20}), status("a", "done"), outside("x", "300", Failed)}, "owed 300, left 700, rest?"},
@@ -229,6 +247,8 @@ func TestStatements(t *testing.T) {
 		{"a deposit", []step{onCredit("100"), say(Remark{Says: NewTotal, Amount: amount("800")})}, "off debt 200, owes 700, left 800"},
 		{"a till's refund lowers a debt", []step{onCredit(""), record("51", "300")}, "off debt 300, owes 700, left 700"},
 		{"once it is paid, a refund is money", []step{onCredit(""), say(Remark{Says: PaidUp}), record("51", "300")}, "back 300, reported 300, left 700"},
+		{"a reinstated order is owed again", []step{onCredit(""), say(Remark{Says: Cancelled}), say(Remark{Says: Reinstated})}, "owes 1000, left 1000"},
+		{"and is paid in money", []step{onCredit(""), say(Remark{Says: Cancelled}), say(Remark{Says: Reinstated}), say(Remark{Says: PaidUp})}, "left 1000"},
 		{"cancelled with a deposit", []step{onCredit("100"), say(Remark{Says: Cancelled})}, "off debt 900, left 100, doubt 100, voided 100, stopped, stopped?"},
 	} {
 		if got := brief(play(c.steps...)); got != c.want {

@@ -87,14 +87,16 @@ func (w *work) loweredByReturns() (all []change) {
 
 // loweredAtShop lists the shop's reductions. While it holds no money of the order, a refund that it reports is one too.
 func (w *work) loweredAtShop(paidUp int64) (all []change) {
-	total := w.Order.Amount
+	total, reinstated := w.Order.Amount, w.newest(Reinstated).Seq
 	for _, r := range w.Remarks {
 		switch r.Says {
 		case NewTotal:
 			less := total.Less(r.Amount)
 			all, total = append(all, change{r.Seq, func() { w.takeOff(less, r.At, "") }}), total.Sub(less)
 		case Cancelled, Released:
-			all = append(all, change{r.Seq, func() { w.takeOff(w.debt, r.At, "") }})
+			if r.Seq > reinstated {
+				all = append(all, change{r.Seq, func() { w.takeOff(w.debt, r.At, "") }})
+			}
 		case PaidUp:
 			all = append(all, change{r.Seq, func() { w.debt = money.Amount{} }})
 		}

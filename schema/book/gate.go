@@ -1,7 +1,6 @@
 package book
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -106,19 +105,37 @@ func (w *work) saidNo(key string, e *entry) bool {
 	})
 }
 
+// answered reports whether a person has said that a refund was not made in place of a return, or of one that it completes.
+func (w *work) answered(p *Promised, e *entry) bool {
+	for ; p != nil; p = w.byKey[p.Completes] {
+		if said := w.lastWord(e, NotPays); said.Seq != 0 && said.Return == p.Key || w.saidNo(p.Key, e) {
+			return true
+		}
+	}
+	return false
+}
+
+// cameAfter reports whether a refund is news since a return was promised. A rest and a real payment were promised with the
+// return that they complete. An older record that was joined by amount does not make a refund older than its own time.
+func (w *work) cameAfter(e *entry, p *Promised) bool {
+	for w.byKey[p.Completes] != nil {
+		p = w.byKey[p.Completes]
+	}
+	return e.known > p.Seq || e.ID > p.Seq && (e.timed && e.madeAt > p.At || e.onlyBy(Person))
+}
+
 // objection returns the first matter that a person has to judge before a return is sent.
 func (w *work) objection(p *Promised) *Question {
 	if h := w.hold(p.Key, p); h.Seq != 0 {
 		return &Question{Topic: AskHeld, Hold: Hold(h.Word), Amount: p.Money(), Answers: []Act{ActNo, ActGiveUp}, Text: holdText(h)}
 	}
-	first := cmp.Or(w.byKey[p.Completes], p) // a rest, or a real payment, is as old as its promise
 	var wait *Question
 	for _, e := range w.entries {
-		if e.host != nil || e.Origin == Ours && e.OrderID == w.Order.ID || w.saidNo(p.Key, e) || w.saidNo(first.Key, e) {
+		if e.host != nil || e.Origin == Ours && e.OrderID == w.Order.ID || w.answered(p, e) {
 			continue
 		}
 		ofSharer := e.OrderID != w.Order.ID && e.Origin != Ours && !e.Struck && e.State != Failed && len(e.Pays) == 0
-		switch later := e.known > first.Seq; {
+		switch later := w.cameAfter(e, p); {
 		case e.Kind == Chargeback && e.Counts && (later || e.State == Pending):
 			return &Question{Topic: AskDispute, Refund: e.ID, Amount: e.Amount, Answers: []Act{ActNo, ActGiveUp},
 				Text: fmt.Sprintf("the customer has disputed %s of this payment at the bank", w.say(e.Amount))}

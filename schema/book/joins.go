@@ -171,7 +171,7 @@ func (w *work) mayEcho(record, e *entry) bool {
 	case e.Origin == Ours && len(e.Pays) > 0 && w.saidNo(e.Pays[0], record) && w.confirmed(e.Pays[0], AskInstead) < e.ID: // a person has said that they are two
 		return false
 	}
-	return record.madeAt-e.madeAt <= echoWithin || !w.unsentSince(record.known)
+	return record.madeAt-e.madeAt <= echoWithin || !w.unsentSince(record.known) && w.lastWord(record, Pays).Seq == 0
 }
 
 // unsentSince reports whether a return that was made before a sequence number is still to be sent.

@@ -89,7 +89,7 @@ func (w *work) paidTwice(p *Promised) (money.Amount, int64) {
 	}
 	ours := w.counted[i].Movements[0]
 	for _, e := range w.counted {
-		if e.Origin != Elsewhere || e.Kind != Refunded || e.Carried || e.perhapsOurs || !e.free.Equal(p.Money()) || e.known < p.Seq || w.saidNo(p.Key, e) {
+		if e.Origin != Elsewhere || e.Kind != Refunded || e.Carried || e.perhapsOurs || !e.free.Equal(p.Money()) || !w.cameAfter(e, p) || w.answered(p, e) {
 			continue
 		}
 		if e.known < ours.Seq || e.timed && p.At < e.madeAt && e.madeAt < ours.KnownAt-wholeSeconds {
