@@ -54,13 +54,15 @@ func (tx *Tx) readBook(orderID string) (*orderBook, error) {
 	return b, nil
 }
 
-// Statements is Statement for many orders in a few queries. It leaves out the orders that have none, and takes no account of
-// payments that name no order.
+// Statements is Statement for many orders in a few queries. It leaves out the orders that have none, and takes account of
+// payments that name no order only where an order would be overpaid without them.
 func (tx *Tx) Statements(orderIDs []string) (map[string]book.Statement, error) {
 	books, err := tx.readBooks(orderIDs)
 	all := make(map[string]book.Statement, len(books))
 	for id, b := range books {
-		all[id] = book.State(b.facts)
+		if all[id] = book.State(b.facts); err == nil && b.facts.Order.Unpaid && !all[id].Overpaid.IsZero() {
+			all[id], err = tx.Statement(id)
+		}
 	}
 	return all, err
 }

@@ -407,3 +407,34 @@ func TestPartThatWasPaidAtTheGateway(t *testing.T) {
 	})
 	c.wants("back 1000, owed 0, left 0 | inventory:A done; part_refund:a done 1000; release:A:a pending;")
 }
+
+func TestUnreadableSumAfterAReadableOne(t *testing.T) {
+	c := newCounter(t, "A")
+	for _, amount := range []string{"100.00", "", ""} {
+		c.do(func(tx *Tx) error {
+			return tx.Book("O", "shop", book.Report{Movements: []book.Movement{{Kind: book.Sum, Teller: book.Shop, Amount: amount, Currency: "MXN"}}})
+		})
+	}
+	c.wants("back 100, owed 0, left 900 | inventory:A pending; flawed?")
+}
+
+// A payment that names no order covers a refund in the list of orders as on the order's page.
+func TestListKnowsPaymentsOnAccount(t *testing.T) {
+	t.Parallel()
+	c := &counter{till: newTill(t)}
+	o := pesos("O", "C", "1000.00")
+	o.Unpaid = true
+	d := decisionOf(o, "A")
+	d.Draws = true
+	c.do(func(tx *Tx) error { _, err := tx.Record(d); return err })
+	c.settle("inventory:O:A", "remote")
+	c.do(func(tx *Tx) error {
+		_, _, err := tx.NoteEntry("1", Entry{Kind: EntryPayment, CustomerID: "C", Amount: "1000.00", Currency: "MXN"})
+		return err
+	})
+	c.act(MoneyAct{Do: book.ActNote, Amount: "300", Way: book.ByCash})
+	c.wants("back 300, owed 0, left 700 | inventory:A done;")
+	if s := view(t, c.db, func(tx *Tx) (OrderSummary, error) { s, _, err := tx.Summary("O"); return s, err }); s.State != OrderPartRefunded {
+		t.Errorf("the list says %q", s.State)
+	}
+}

@@ -89,7 +89,7 @@ func (tx *Tx) examineBooks(orders []string, f *bookFindings) error {
 	for _, id := range orders {
 		s, found := all[id]
 		var err error
-		if !found || !s.Overpaid.IsZero() { // Statements knows no payments on account
+		if !found {
 			s, err = tx.Statement(id)
 		}
 		switch {

@@ -102,6 +102,32 @@ func TestChooseRefundBesideTheShops(t *testing.T) {
 	}
 }
 
+func TestLowerTotalLeavesTheDepositToRefund(t *testing.T) {
+	db := held(t, [4]string{"1", "", "5.00", "0"})
+	err := db.Update(t.Context(), func(tx *store.Tx) error {
+		row, _, err := tx.Sale("shop/1")
+		if err != nil {
+			return err
+		}
+		sale, err := mapping.Read(row.Sale)
+		if err != nil {
+			return err
+		}
+		total, _ := order.ParseAmount("3.00", "USD")
+		sale.Order.Unpaid = true
+		sale.Order.Deposit, _ = order.ParseAmount("1.00", "USD")
+		row.Sale = sale.JSON()
+		return errors.Join(tx.PutSale(row), tx.Book("shop/1", "shop", book.Report{Total: &total}))
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, err := Choice{Orders: []string{"shop/1"}, Do: ChooseRefund, Who: "ana"}.Carry(t.Context(), db)
+	if want := "this gives back the money of 1 order: 1.00 USD"; err != nil || r.Text != want {
+		t.Errorf("got %q, want %q: %v", r.Text, want, err)
+	}
+}
+
 // A choice holds for the order as the person saw it, not for a later version.
 func TestChooseWhatWasSeen(t *testing.T) {
 	db := held(t, [4]string{"1", "", "5.00", "0"})
