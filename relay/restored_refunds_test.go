@@ -295,6 +295,8 @@ func TestRefundsThatTheReplacedFileClosedStayClosed(t *testing.T) {
 	backup := s.backUp()
 
 	s.refuse("repeated")
+	s.refuse("repeated late")
+	s.money(store.MoneyAct{OrderID: "repeated late", Do: book.ActGiveUp, Return: "refund:repeated late"})
 	s.part("younger", "R", book.ByCash)
 	s.do(func(tx *store.Tx) error { _, err := tx.UndoPart("undone", "R", "ana"); return err })
 	s.money(store.MoneyAct{OrderID: "given up", Do: book.ActGiveUp, Return: "R"})
@@ -308,7 +310,7 @@ func TestRefundsThatTheReplacedFileClosedStayClosed(t *testing.T) {
 	s.money(store.MoneyAct{OrderID: "instead", Do: book.ActYes})
 
 	for range 2 { // the second restore replaces a file that still waits for the repeated order
-		if done := s.replaceBy(backup, func(string) {}); len(done.Closed) != 7 || done.Unread != "" {
+		if done := s.replaceBy(backup, func(string) {}); len(done.Closed) != 8 || done.Unread != "" {
 			t.Errorf("closed: %+v; unread: %s", done.Closed, done.Unread)
 		}
 	}
@@ -317,7 +319,9 @@ func TestRefundsThatTheReplacedFileClosedStayClosed(t *testing.T) {
 	s.drain()
 	s.awaiting("1 refund, 1000.00 MXN in all")
 	s.catchUp()
+	s.refuse("repeated late")
 	s.drain()
+	s.has("repeated late", "discarded, back 0.00")
 	s.sent("refund:wanted", "release:given up:A:R", "release:younger:A:R")
 	s.has("undone", "done, discarded, discarded, back 0.00")
 	s.has("given up", "done, discarded, done, back 0.00, 1 A")

@@ -128,7 +128,7 @@ func TestPartAfterARestore(t *testing.T) {
 		t.Error("a part that the original may have sent was undone")
 	}
 	s.do(func(tx *Tx) error { return tx.MindGap(after.ID, true) })
-	if s.hold(before) != "" || !strings.Contains(s.hold(after), "forgotten other parts") {
+	if s.hold(before) != AwaitsCatchUp || !strings.Contains(s.hold(after), "forgotten other parts") {
 		t.Errorf("held: %q and %q", s.hold(before), s.hold(after))
 	}
 	s.do(func(tx *Tx) error { _, err := tx.Act(after.ID, TicketAct{Do: ActRetry, SendAgain: true}); return err })

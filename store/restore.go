@@ -213,7 +213,7 @@ func (done *Restoration) prepare(ctx context.Context, db *DB, r RestoreRequest, 
 			return err
 		}
 		if done.Closed, err = tx.keepClosed(closed); err != nil {
-			return err
+			return fmt.Errorf("close the refunds that %s had closed: %w; nothing was replaced: move that file away to restore without it", done.File, err)
 		}
 		inDoubt, err := collect(tx, sqlUnfinishedReal, nil, scanID)
 		if done.InDoubt = len(inDoubt); err == nil {

@@ -17,10 +17,11 @@ const AwaitsCatchUp = nothingSent + "this file was restored, and the gateway doe
 	"otherwise it goes out with `comanda restore --caught-up`"
 
 // sqlAwaitsCatchUp finds the presumed send of a refund in an open epoch, unless a person has had it sent since. To retry a
-// pending ticket only makes it due.
+// pending ticket without a confirmation only makes it due.
 const sqlAwaitsCatchUp = `SELECT 1 FROM epochs AS e WHERE e.caught_up_seq IS NULL
 	AND EXISTS (SELECT 1 FROM attempts WHERE ticket_id = $1 AND ` + isPresumed + ` AND seq > e.seq)
-	AND NOT EXISTS (SELECT 1 FROM operator_log AS l WHERE l.subject = $2 AND l.action = '` + actionRetried + `' AND l.seq > e.seq AND substr(l.detail, 1, 11) <> 'was pending')`
+	AND NOT EXISTS (SELECT 1 FROM operator_log AS l WHERE l.subject = $2 AND l.action = '` + actionRetried + `' AND l.seq > e.seq
+		AND (substr(l.detail, 1, 11) <> 'was pending' OR instr(l.detail, ' (send again)') > 0))`
 
 // sqlPartAfterGap finds a part refund that was entered after a restore, for an order from before it, and that no person
 // has sent since.
