@@ -151,7 +151,7 @@ func sameReport(known, m book.Movement) bool {
 	b, err := money.Parse(m.Amount)
 	named := m.Kind == book.Sum && known.OwnID == m.OwnID || m.Key+m.GatewayID+m.OwnID != ""
 	sameAmount := err == nil && unread == nil && a.Equal(b) || err != nil && (unread != nil || m.Kind != book.Sum) // an unreadable sum may be a rise
-	placed := known.OrderID != "" || m.OrderID == "" // else the new one says whose it is
+	placed := known.OrderID != "" || m.OrderID == ""                                                               // else the new one says whose it is
 	return named && placed && known.Kind == m.Kind && known.Teller == m.Teller && (known.State == m.State || m.State == book.Reported) &&
 		same(known.Key, m.Key) && same(known.GatewayID, m.GatewayID) && same(known.OwnID, m.OwnID) && same(known.Currency, m.Currency) &&
 		sameAmount && (len(m.Lines) == 0 || len(known.Lines) > 0)
