@@ -8,7 +8,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -146,13 +145,34 @@ func BenchmarkUpgradeToBook(b *testing.B) {
 		cmd, size := upgradeOf(b, file), must(os.Stat(file))(b).Size()
 		b.StartTimer()
 		began := time.Now()
-		if err := cmd.Run(); err != nil {
+		peakKB, err := runForPeak(cmd)
+		if err != nil {
 			b.Fatalf("%v: %s", err, cmd.Stderr)
 		}
 		b.ReportMetric(time.Since(began).Seconds(), "s")
 		b.ReportMetric((cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()).Seconds(), "cpu-s")
-		b.ReportMetric(float64(cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss>>10), "peak-MiB")
+		b.ReportMetric(float64(peakKB>>10), "peak-MiB")
 		b.ReportMetric(float64(size>>20), "file-MiB")
 		b.ReportMetric(float64((must(os.Stat(file))(b).Size()-size)>>20), "added-MiB")
+	}
+}
+
+// runForPeak runs a command and watches its peak of memory. The kernel's account at its end would include the parent's.
+func runForPeak(cmd *exec.Cmd) (kB int64, err error) {
+	if err := cmd.Start(); err != nil {
+		return 0, err
+	}
+	ended := make(chan error)
+	go func() { ended <- cmd.Wait() }()
+	for {
+		select {
+		case err := <-ended:
+			return kB, err
+		case <-time.After(50 * time.Millisecond):
+		}
+		status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", cmd.Process.Pid)) // it may just have ended
+		if _, peak, found := strings.Cut(string(status), "VmHWM:"); found {
+			_, _ = fmt.Sscan(peak, &kB) // the kernel writes a number
+		}
 	}
 }
