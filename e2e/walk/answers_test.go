@@ -176,3 +176,35 @@ func (w *walk) seeTo(o *order) bool {
 	}
 	return slices.ContainsFunc(o.tickets, func(t ticket) bool { return t.refund() && t.stopped() && !o.questioned(t) && w.retryTicket(o, t) })
 }
+
+func (w *walk) noteByMistake() bool {
+	o := w.order(func(o *order) bool { return w.quiet(o) && o.free() > 70 && o.account == nil })
+	if o == nil {
+		return false
+	}
+	id := w.act(o, "note", object{"amount": decimal(70), "way": "cash"})
+	w.look(o)
+	for _, r := range o.statement.Refunds {
+		if r.Movements[0].OwnID == id {
+			w.mustAct(o, "strike", object{"refund": r.ID})
+		}
+	}
+	return id != ""
+}
+
+// partByMistake parts a shop's copy from its refund, and joins the two again.
+func (w *walk) partByMistake() bool {
+	joined := func(o *order) []statedRefund {
+		return those(o.statement.Refunds, func(r statedRefund) bool { return r.Counts && len(r.Joined) > 0 && r.Joined[0] != r.ID })
+	}
+	o := w.order(func(o *order) bool {
+		return w.quiet(o) && len(joined(o)) > 0 && !o.misleading() && int(joined(o)[0].Amount) < o.free()
+	})
+	if o == nil {
+		return false
+	}
+	r := joined(o)[0]
+	w.mustAct(o, "part", object{"refund": r.Joined[0]})
+	w.mustAct(o, "join", object{"refund": r.Joined[0], "with": r.ID})
+	return true
+}

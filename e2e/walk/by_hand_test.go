@@ -1,0 +1,241 @@
+package walk
+
+import (
+	"slices"
+	"time"
+)
+
+// The steps in which money goes back without the program, or a shop only says so.
+
+func (o *order) payCash(amount int, p *promise) *payout {
+	r := &payout{payment: o.payment, amount: amount, state: "succeeded", pays: p, at: time.Now()}
+	o.payment.payouts = append(o.payment.payouts, r)
+	return r
+}
+
+// payInCash opens the drawer only once the program has taken the staff's word.
+func (w *walk) payInCash(o *order, t ticket) {
+	p := o.promiseOf(t.Key)
+	amount := min(o.lacks(p), o.covered())
+	o.eventful = true
+	if t.stopped() && amount == t.amount() && w.chance(40) && w.onTicket(o, t, "settle", object{"happened": true, "way": "cash"}) {
+		o.payCash(amount, p).act = t.Key
+	} else if id := w.act(o, "paid", object{"return": t.Key, "amount": decimal(amount), "way": oneOf(w, "cash", "transfer")}); id != "" {
+		o.payCash(amount, p).act = id
+	}
+}
+
+// payByHand pays a refund that the program has not got through, sometimes only half of it.
+func (w *walk) payByHand() bool {
+	o, t := w.ticket(func(o *order, t ticket) bool { return w.unpaid(o, t) && w.ways(o, 0) != nil })
+	if o == nil || w.simulated {
+		return false
+	}
+	p := o.promiseOf(t.Key)
+	if w.chance(20) {
+		w.payInCash(o, t)
+		return true
+	}
+	amount := min(o.lacks(p), o.covered())
+	if amount%100 == 0 && w.chance(20) {
+		amount /= 2
+	}
+	r := w.byHand(o, amount, p)
+	if r.id != "" && w.chance(30) {
+		details := object{"return": t.Key, "amount": decimal(amount), "way": "gateway"}
+		if w.chance(50) || o.hasEqual(r) {
+			details["reference"] = r.id
+		}
+		r.act = w.act(o, "paid", details)
+	}
+	return true
+}
+
+// hasEqual reports whether a refund could be taken for another by its amount. The staff then give its id.
+func (o *order) hasEqual(r *payout) bool {
+	return slices.ContainsFunc(o.payment.payouts, func(other *payout) bool { return other != r && other.amount == r.amount })
+}
+
+// ways are those in which the staff may give an amount back by hand.
+func (w *walk) ways(o *order, amount int) []string {
+	const recorded = "cash, recorded at the shop"
+	switch sale := o.payment.sale; {
+	case sale == nil || amount > sale.unrecorded():
+	case !sale.kiosk:
+		return []string{"dashboard", "dashboard", "admin", recorded, recorded}
+	// A sum shows cash only if it is the last thing in it, and everything before it is known to be there.
+	case slices.ContainsFunc(sale.records, func(rec *record) bool { return rec.money.id == "" }):
+		return nil
+	case len(sale.records) == len(o.payment.payouts) && w.told(o) && o.standing == accepted:
+		return []string{"dashboard", recorded}
+	}
+	return []string{"dashboard"}
+}
+
+// byHand gives money back without the program: at the dashboard, in the shop's admin, or in cash.
+func (w *walk) byHand(o *order, amount int, p *promise) (r *payout) {
+	o.eventful = true
+	way, sale := oneOf(w, w.ways(o, amount)...), o.payment.sale
+	if p != nil && !o.payment.summed() && w.chance(5) {
+		way = "cash"
+	}
+	switch way {
+	case "dashboard", "admin":
+		r = w.gateway.refund(o.payment, &payout{amount: amount, state: oneOf(w, "succeeded", "succeeded", "pending"), pays: p})
+		if way == "admin" {
+			w.shop.record(sale, &record{amount: amount, money: r, named: sale.names, sent: true})
+		}
+	case "cash":
+		r = o.payCash(amount, p)
+		r.unknown = untold
+	default:
+		r = o.payCash(amount, p)
+		r.unknown = inTheMail
+		w.shop.record(sale, &record{amount: amount, money: r, later: p != nil && w.chance(50)})
+	}
+	w.counts.add("by hand: " + way)
+	w.tell(o, "%d go back by hand (%s) %s %s, for %s", amount, way, r.id, r.state, p)
+	return r
+}
+
+func (p *promise) String() string {
+	switch {
+	case p == nil:
+		return "goodwill"
+	case p.id == "":
+		return "the whole order"
+	}
+	return p.id
+}
+
+// goodwill is money beside all promises. Now and then it takes what a waiting refund needs.
+func (w *walk) goodwill() bool {
+	o := w.order(func(o *order) bool { return o.whole == nil && o.account == nil && o.free() > 0 && w.ways(o, 0) != nil })
+	if o == nil || w.simulated {
+		return false
+	}
+	amount := min(w.amount(), o.free())
+	if w.chance(20) && o.statement.Simulated == 0 {
+		amount = oneOf(w, o.free(), o.covered())
+	}
+	if w.chance(20) && o.standing != held && amount <= o.free() {
+		o.eventful = true
+		if id := w.act(o, "note", object{"amount": decimal(amount), "way": "cash"}); id != "" {
+			o.payCash(amount, nil).act = id
+		}
+	} else if r := w.byHand(o, amount, nil); r.id != "" && o.standing != held && w.chance(25) {
+		details := object{"amount": decimal(amount), "way": "gateway"}
+		if w.chance(50) || o.hasEqual(r) {
+			details["reference"] = r.id
+		}
+		r.act = w.act(o, "note", details)
+	}
+	return true
+}
+
+// refundBeforeDelivery gives all the money back by hand while the order is held, or its goods wait.
+func (w *walk) refundBeforeDelivery() bool {
+	o := w.order(func(o *order) bool { return !o.taken && o.whole == nil && o.account == nil && o.free() == price })
+	if o == nil || w.simulated {
+		return false
+	}
+	w.byHand(o, price, nil)
+	return true
+}
+
+// race makes a refund at the dashboard just after the program has read the payment's list for its own.
+func (w *walk) race() bool {
+	o, t := w.ticket(func(o *order, t ticket) bool {
+		return t.Status == "dead" && w.unpaid(o, t) && o.lacks(o.promiseOf(t.Key)) == t.amount()
+	})
+	if o == nil || w.down || w.paused["refund"] || o.covered() < t.amount() {
+		return false
+	}
+	var r *payout
+	o.payment.onRead = func() {
+		r = w.gateway.refund(o.payment, &payout{amount: t.amount(), state: "succeeded", pays: o.promiseOf(t.Key), unknown: moment})
+		w.tell(o, "%d go back at the dashboard as %s, just after the program's read", r.amount, r.id)
+	}
+	w.onTicket(o, t, "retry", object{})
+	w.rest()
+	if o.payment.onRead = nil; r != nil {
+		r.unknown = ""
+	}
+	return true
+}
+
+// impatient refunds at the dashboard although the program's own refund was made, and only its answer is missing. That is
+// a person's doing, and a person must be told.
+func (w *walk) impatient() bool {
+	const amount = 120
+	o := w.order(func(o *order) bool {
+		return w.quiet(o) && !o.eventful && o.free() >= 2*amount && !o.onCredit() && !o.payment.summed()
+	})
+	if o == nil || w.simulated || w.paused["refund"] {
+		return false
+	}
+	o.payment.plan = cuts
+	w.tell(o, "the next refund will be %q", cuts)
+	p := o.promise(w.ask(o, "give back", o.path("/refunds"), object{"id": w.newID("R"), "amount": decimal(amount)}), amount)
+	w.rest()
+	r := w.gateway.refund(o.payment, &payout{amount: amount, state: "succeeded", pays: p})
+	o.eventful, o.mustAsk = true, "the customer was paid twice"
+	w.tell(o, "%d go back at the dashboard as %s, for %s", r.amount, r.id, r.pays)
+	for _, l := range those(w.post, func(l *letter) bool { return l.fate == written && l.payment == o.payment }) {
+		if l.fate = late; l.about == "refund.created "+r.id {
+			w.deliver(l)
+		}
+	}
+	return true
+}
+
+// confess tells the program of cash that no system knew.
+func (w *walk) confess() bool {
+	secrets := func(o *order) []*payout {
+		return those(o.payment.payouts, func(r *payout) bool { return r.unknown == untold && !r.counted })
+	}
+	o := w.order(func(o *order) bool { return len(secrets(o)) > 0 })
+	if o == nil {
+		return false
+	}
+	r := secrets(o)[0]
+	details := object{"amount": decimal(r.amount), "way": "cash"}
+	for _, t := range o.tickets {
+		if r.act == "" && t.refund() && t.Status != "done" && t.Status != "discarded" && o.made(t) == nil && o.promiseOf(t.Key) == r.pays {
+			r.act = w.act(o, "paid", object{"return": t.Key, "amount": details["amount"], "way": "cash"})
+		}
+	}
+	if r.act == "" {
+		r.act, r.pays = w.act(o, "note", details), nil
+	}
+	if r.counted = true; r.act != "" {
+		r.unknown = ""
+	}
+	return true
+}
+
+// emptyRecord is a refund that is written down at the shop, and never made.
+func (w *walk) emptyRecord() bool {
+	o := w.order(func(o *order) bool { return o.door == "woo" && o.standing != held && o.payment.sale.unrecorded() > 300 })
+	if o == nil {
+		return false
+	}
+	rec := &record{amount: oneOf(w, 50, 300)}
+	o.eventful = true
+	w.tell(o, "the shop records a refund of %d, and no money moves", rec.amount)
+	w.shop.record(o.payment.sale, rec)
+	return true
+}
+
+// deleteRecord deletes one that the program knows. The money stays with the customer.
+func (w *walk) deleteRecord() bool {
+	o := w.order(func(o *order) bool { return o.door == "woo" && len(o.payment.sale.listed()) > 0 && w.told(o) })
+	if o == nil {
+		return false
+	}
+	rec := oneOf(w, o.payment.sale.listed()...)
+	o.eventful, rec.deleted = true, true
+	w.tell(o, "the shop's record %d of %d is deleted", rec.id, rec.amount)
+	w.shop.change(o.payment.sale)
+	return true
+}
