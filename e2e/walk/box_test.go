@@ -16,6 +16,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 )
@@ -172,7 +173,7 @@ func (b *box) kill() {
 
 // stop ends the server in good order, which a restore needs.
 func (b *box) stop() {
-	if b.server.Process.Signal(os.Interrupt) != nil {
+	if b.server.Process.Signal(syscall.SIGTERM) != nil {
 		b.kill()
 	}
 	b.reap()
