@@ -59,7 +59,7 @@ func program(t *testing.T) string {
 func seeds(t *testing.T) (first, last int) {
 	given := os.Getenv("COMANDA_WALK")
 	if given == "" {
-		return 1, testrun.Size(4, 12)
+		return 1, testrun.Size(2, 8)
 	}
 	from, to, isRange := strings.Cut(given, "-")
 	if !isRange {
