@@ -135,6 +135,12 @@ func (w *walk) goodwill() bool {
 
 // refundBeforeDelivery gives all the money back by hand while the order is held, or its goods wait.
 func (w *walk) refundBeforeDelivery() bool {
+	if !w.simulated && len(w.paused) == 0 && w.chance(25) {
+		w.must(w.box.post("/api/targets/inventory/pause", object{}))
+		w.paused["inventory"] = true
+		w.sell()
+		w.settle()
+	}
 	o := w.order(func(o *order) bool { return !o.taken && o.whole == nil && o.account == nil && o.free() == price })
 	if o == nil || w.simulated {
 		return false
