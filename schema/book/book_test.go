@@ -342,3 +342,13 @@ func TestSecondPartWaitsForTheFirstAnswer(t *testing.T) {
 		t.Errorf("it was not ours: %+v", q)
 	}
 }
+
+// A shop's times have whole seconds, so a record that was made just after a failure can look older than it.
+func TestRecordInTheSecondOfAFailure(t *testing.T) {
+	for at, want := range map[int64]string{1000: "0", 2000: "300"} { // the failure is known at 2200
+		s := play(sent("a", "300"), answer("a", "re_a", Failed), move(Movement{Teller: Shop, State: Reported, Amount: "300", OwnID: "51", At: at}))
+		if !s.GivenBack.Equal(amount(want)) {
+			t.Errorf("a record of the time %d: %s are given back, not %s", at, s.GivenBack, want)
+		}
+	}
+}

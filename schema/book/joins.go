@@ -94,10 +94,11 @@ func (w *work) nameNotes() {
 	}
 }
 
-// stoodAt reports whether a refund had not failed yet when a record was made or known.
+// stoodAt reports whether a refund had not failed yet when a record was made or known. A record of the very second of
+// the failure may be younger than that, so it is not taken for an echo.
 func (e *entry) stoodAt(record *entry) bool {
 	failure, failed := e.firstIn(Failed)
-	return !failed || record.known < failure.Seq || record.timed && record.madeAt < failure.KnownAt && e.known < failure.Seq
+	return !failed || record.known < failure.Seq || record.timed && record.madeAt+wholeSeconds <= failure.KnownAt && e.known < failure.Seq
 }
 
 func (w Way) byHand() bool { return w == ByCash || w == ByTransfer }
