@@ -74,7 +74,7 @@ func (tx *Tx) unsentLines(b *orderBook, cancelled []book.Line, whole bool) (all 
 		}
 		if left, err := tx.mayHaveLeft(key); err != nil {
 			return nil, err
-		} else if found && !left && t.Status != "discarded" {
+		} else if found && !left {
 			all = append(all, t)
 		}
 	}
@@ -88,6 +88,9 @@ func (tx *Tx) cancel(b *orderBook, a MoneyAct, r book.Return, unsent []Ticket) e
 		}
 	}
 	for _, t := range unsent {
+		if t.Status == "discarded" {
+			continue
+		}
 		if err := tx.endByOperator(t, "discarded", cancelledDetail); err != nil {
 			return err
 		}

@@ -158,7 +158,7 @@ func sameReport(known, m book.Movement) bool {
 }
 
 const (
-	sqlShopsRemarks = `SELECT says, word, names, amount, at FROM remarks WHERE order_id = $1 AND says IN ('total', 'cancelled', 'released', 'reinstated', 'listed') ORDER BY seq`
+	sqlShopsRemarks = `SELECT says, word, names, amount, at, other FROM remarks WHERE order_id = $1 AND says IN ('total', 'cancelled', 'released', 'reinstated', 'listed') ORDER BY seq`
 	sqlHasRecord    = `SELECT 1 FROM movements WHERE order_id = $1 AND teller = 'shop' AND kind <> 'payment' LIMIT 1`
 	sqlOrderAmount  = `SELECT amount FROM orders WHERE order_id = $1`
 )
@@ -167,6 +167,7 @@ const (
 func (tx *Tx) newRemarks(orderID, source string, r book.Report) (fresh []book.Remark, err error) {
 	var ends book.Says
 	var total string
+	var outdated bool // the shop has reinstated the order since this report
 	listed, lists := book.Remark{Says: book.Listed, Word: source, At: r.At}, false
 	for _, m := range r.Movements {
 		if m.OwnID != "" {
@@ -180,8 +181,8 @@ func (tx *Tx) newRemarks(orderID, source string, r book.Report) (fresh []book.Re
 	err = tx.each(sqlShopsRemarks, []any{orderID}, func(scan func(...any) error) error {
 		var says book.Says
 		var word, names, amount string
-		var at int64
-		err := scan((*string)(&says), &word, &names, &amount, &at)
+		var at, atShop int64
+		err := scan((*string)(&says), &word, &names, &amount, &at, &atShop)
 		switch says {
 		case book.NewTotal:
 			total = amount
@@ -190,7 +191,7 @@ func (tx *Tx) newRemarks(orderID, source string, r book.Report) (fresh []book.Re
 				newestAt, newestNames = at, names
 			}
 		default:
-			ends = says
+			ends, outdated = says, says == book.Reinstated && r.At != 0 && r.At < atShop
 		}
 		return err
 	})
@@ -200,8 +201,8 @@ func (tx *Tx) newRemarks(orderID, source string, r book.Report) (fresh []book.Re
 	if !knownList && (lists || len(listed.Names) > 0) && (newestAt == 0 || newestNames != jsonOr(listed.Names, "")) {
 		fresh = append(fresh, listed)
 	}
-	if r.Ends != "" && r.Ends != ends && ends != book.Released {
-		fresh = append(fresh, book.Remark{Says: r.Ends})
+	if r.Ends != "" && r.Ends != ends && ends != book.Released && !outdated {
+		fresh = append(fresh, book.Remark{Says: r.Ends, With: r.At})
 	}
 	if r.Total == nil || err != nil {
 		return fresh, err
@@ -255,9 +256,9 @@ func (tx *Tx) findTicketOf(m *book.Movement) error {
 	return nil
 }
 
-const sqlCancelledAt = `SELECT says = 'cancelled', at FROM remarks WHERE order_id = $1 AND says IN ('cancelled', 'released', 'reinstated') ORDER BY seq DESC LIMIT 1`
+const sqlCancelledAt = `SELECT says = 'cancelled', coalesce(nullif(other, 0), at) FROM remarks WHERE order_id = $1 AND says IN ('cancelled', 'released', 'reinstated') ORDER BY seq DESC LIMIT 1`
 
-// CancelledBefore reports whether an order stands cancelled at its shop, and that was known before a time.
+// CancelledBefore reports whether an order stands cancelled at its shop, since before a time at the shop.
 func (tx *Tx) CancelledBefore(orderID string, at int64) (cancelled bool, err error) {
 	var since int64
 	if at != 0 {

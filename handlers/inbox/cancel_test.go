@@ -83,3 +83,26 @@ func TestOwnRefundKeepsItsReceipt(t *testing.T) {
 		}
 	}
 }
+
+// The shop cancels an order and takes that back. Its own times tell which came last, however late both arrive.
+func TestReinstatedByTheShopsTime(t *testing.T) {
+	r := newShop(t, shopSource(t, func(c *source.Config) {
+		c.Map = `if .ended then gone({order_id: .id, why: "cancelled", is: "cancelled", updated_at: .at}) else .at as $at | (` + c.Map + `) + {updated_at: $at} end`
+	}))
+	for i, step := range []struct {
+		body      string
+		cancelled bool
+	}{
+		{`"at":"2020-01-01T10:00:00Z"`, false}, {`"at":"2020-01-01T12:00:00Z","ended":true`, true}, {`"at":"2020-01-01T11:00:00Z"`, true},
+		{`"at":"2020-01-01T14:00:00Z"`, false}, {`"at":"2020-01-01T13:00:00Z","ended":true`, false},
+	} {
+		r.deliver(`{"id":1,` + step.body + `}`)
+		r.update(func(tx *store.Tx) error {
+			s, err := tx.Statement("shop/1")
+			if s.Cancelled != step.cancelled {
+				t.Errorf("step %d: cancelled is %t", i, s.Cancelled)
+			}
+			return err
+		})
+	}
+}

@@ -125,7 +125,7 @@ func (s *sale) decidedBefore(tx *store.Tx, row store.Sale, standing store.Order)
 // money only once the shop has some.
 func (s *sale) bookChange(tx *store.Tx, standing store.Order, c change) error {
 	if c.reinstated {
-		if err := tx.Remark(standing.OrderID, book.Remark{Says: book.Reinstated}); err != nil {
+		if err := tx.Remark(standing.OrderID, book.Remark{Says: book.Reinstated, With: s.result.Report.At}); err != nil {
 			return err
 		}
 	}

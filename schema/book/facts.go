@@ -210,7 +210,7 @@ type Remark struct {
 	Says    Says         `json:"says"`
 	Return  string       `json:"return,omitempty"`
 	Refund  int64        `json:"refund,omitempty"` // the Seq of any of its movements
-	With    int64        `json:"with,omitempty"`
+	With    int64        `json:"with,omitempty"`   // of a cancellation and its end: the time at the shop, or 0
 	Word    string       `json:"word,omitempty"`
 	Names   []string     `json:"names,omitempty"`
 	Amount  money.Amount `json:"amount,omitzero"`
@@ -227,5 +227,4 @@ const (
 	OtherDecision Hold = "other_decision" // before a restore it may have been decided the other way
 	Unsigned      Hold = "unsigned"       // it came unsigned from outside
 	Token         Hold = "token"          // it came with a token whose refunds wait
-	Restored      Hold = "restored"       // the file was restored, and the refund may no longer be wanted
 )

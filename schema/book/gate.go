@@ -162,10 +162,6 @@ func (w *work) hold(key string, p *Promised) Remark {
 			if p != nil && w.Order.RealRefunds && (p.Cause == ForRefusal || p.Cause == ForTakingBack || p.Cause == ForReal) {
 				return r
 			}
-		default:
-			if p != nil {
-				return r
-			}
 		}
 	}
 	return Remark{}
@@ -182,10 +178,8 @@ func holdText(h Remark) string {
 		return "before the file was restored this order was decided the other way: check what has gone out for it"
 	case Unsigned:
 		return "its order came unsigned from outside, so anyone may have sent it"
-	case Token:
-		return "its order came with a token whose refunds wait for a person"
 	}
-	return "the file was restored, and this refund may have been paid or given up since the backup"
+	return "its order came with a token whose refunds wait for a person"
 }
 
 // Goods is the kind of a ticket that moves no money.

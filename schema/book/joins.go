@@ -3,6 +3,7 @@ package book
 import (
 	"cmp"
 	"slices"
+	"strings"
 )
 
 // echoWithin is how much younger than a refund a shop's record may be and still pass for its echo while a return waits.
@@ -112,12 +113,21 @@ func (w *work) joinNotes() {
 		}
 		for _, e := range w.entries {
 			outside := e.host == nil && e.Origin == Elsewhere && e.Kind == Refunded && !e.noted && !e.Struck && (e.OrderID == note.OrderID || !shared)
-			if outside && e.Amount.Equal(note.Amount) && e.stoodAt(note) && w.lastWord(e, Pays).Seq == 0 {
+			if outside && e.Amount.Equal(note.Amount) && e.stoodAt(note) && w.lastWord(e, Pays).Seq == 0 && !twoIDs(note.Movements[0].GatewayID, e.gatewayID) {
 				join(note, e)
 				break
 			}
 		}
 	}
+}
+
+// twoIDs reports whether a person's reference is another id of the gateway that gave one: it has the same prefix, as in
+// "re_", or as many digits. Any other reference may be a voucher's number, and tells no refunds apart.
+func twoIDs(reference, id string) bool {
+	if prefix, _, has := strings.Cut(id, "_"); has {
+		return reference != id && strings.HasPrefix(reference, prefix+"_")
+	}
+	return reference != id && len(reference) == len(id) && strings.Trim(reference+id, "0123456789") == ""
 }
 
 // joinRecords joins each shop's record that has no name in common with a refund to the oldest refund of its amount.
@@ -168,6 +178,8 @@ func (w *work) mayEcho(record, e *entry) bool {
 	case record.State != Reported && (e.Origin == Ours || e.Way.byHand()): // the shop had the gateway make it, without our key
 		return false
 	case e.Origin == Ours && (e.sentSeq > record.known || e.Movements[0].State == Failed || w.lastWord(record, Pays).Seq > 0):
+		return false
+	case e.Way.byHand() && len(e.Pays) > 0 && w.byKey[e.Pays[0]] != nil && w.byKey[e.Pays[0]].At-record.madeAt > echoWithin: // older than the return that the cash pays
 		return false
 	case e.Origin == Ours && len(e.Pays) > 0 && w.saidNo(e.Pays[0], record) && w.confirmed(e.Pays[0], AskInstead) < e.ID: // a person has said that they are two
 		return false
