@@ -37,8 +37,10 @@ const MoneyAction = "order money: "
 
 // MoneyResult is the outcome of an act, or of its preview.
 type MoneyResult struct {
-	Repeat    bool           `json:"repeat"` // it had been done before, and nothing has changed
-	Amount    money.Amount   `json:"amount"` // that the act is about
+	Repeat    bool           `json:"repeat"`     // it had been done before, and nothing has changed
+	Amount    money.Amount   `json:"amount"`     // that the act is about
+	ToAccount money.Amount   `json:"to_account"` // so much of Amount comes off the customer's debt
+	Overpays  money.Amount   `json:"overpays"`   // so much more will have gone back than was paid
 	Statement book.Statement `json:"statement"`
 }
 
@@ -122,6 +124,11 @@ func (tx *Tx) planMoney(b *orderBook, a MoneyAct) (r MoneyResult, do func() erro
 	}
 	planned, err := plan(b, a, q)
 	r.Amount = planned.amount.Like(b.Amount)
+	if byHand := a.Way == book.ByCash || a.Way == book.ByTransfer; byHand { // a refund at the gateway may be one that counts already
+		r.Overpays = b.GivenBack.Add(b.UnderWay).Less(b.Simulated).Add(r.Amount).Less(b.Paid)
+	} else if a.Do == book.ActCancel {
+		r.ToAccount = money.Min(r.Amount, b.OnCredit())
+	}
 	return r, planned.do, err
 }
 

@@ -18,7 +18,9 @@ func (t Ticket) Cancelled() bool { return t.Status == "discarded" && t.Detail ==
 // is put back, where the warehouse takes stock back.
 func (tx *Tx) planCancel(b *orderBook, a MoneyAct, _ book.Question) (p plannedAct, err error) {
 	whole := len(a.Lines) == 0
-	if p.amount = b.Left; !whole {
+	if p.amount = b.Left; !whole && a.Amount == "" {
+		err = &PartRefusal{Code: "amount", Invalid: true, Why: "say which amount goes back for these articles, since comanda does not know their prices"}
+	} else if !whole {
 		p.amount, err = b.typedAmount(a.Amount)
 	} else if a.Amount != "" && !sameNumber(a.Amount, b.Left.String()) {
 		err = &PartRefusal{Code: "amount", Invalid: true, Why: "cancelling a whole order gives back all that is left, " + b.Left.String() + ": leave the amount out, or name the lines"}

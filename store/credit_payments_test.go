@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"testing"
+
+	"comanda/schema/book"
 )
 
 func notePayment(id, amount, orderID string) func(*Tx) error {
@@ -84,4 +86,23 @@ func TestOpenOrdersLeaveOutWhatPaymentsCovered(t *testing.T) {
 			t.Errorf("after payment %d: %v, want %s", i, got, want)
 		}
 	}
+}
+
+// Of an order of 100, 80 are paid off. A return of 50 in cash takes the open 20 off the debt and pays 30 out, and a
+// cancellation then leaves only the other 50 in the customer's favour.
+func TestWhatWasPaidOffIsPaidOutOnce(t *testing.T) {
+	db, _ := drawnOrder(t)
+	update(t, db, notePayment("R-1", "80.00", ""))
+	update(t, db, func(tx *Tx) error {
+		_, err := tx.GiveBack(NewPart{OrderID: "O", ID: "a", Amount: "50", Way: book.ByCash})
+		return err
+	})
+	wantDebt(t, db, 0)
+	s := view(t, db, func(tx *Tx) (book.Statement, error) { return tx.Statement("O") })
+	day := view(t, db, func(tx *Tx) (Totals, error) { return tx.Totals(0, 1<<50) }).ByCurrency[0]
+	if got := fmt.Sprint(s.Paid, s.GivenBack, s.OffDebt, s.Owes, s.Left, len(s.Questions), " ", day.Takings); got != "80.00 30.00 20.00 0.00 50.00 0 50.00" {
+		t.Errorf("paid, given back, off the debt, owed, left, questions, takings: %s", got)
+	}
+	update(t, db, func(tx *Tx) error { return tx.Book("O", "shop", book.Report{Ends: book.Cancelled}) })
+	wantDebt(t, db, -50)
 }

@@ -179,14 +179,3 @@ func (tx *Tx) OrderPaidInPart(orderID string, paid money.Amount) error {
 	}
 	return tx.collectDebt(b, more)
 }
-
-// payOut notes that a return's share in the customer's favour was paid out, which lowers the takings.
-func (tx *Tx) payOut(b *orderBook, r book.Return, amount money.Amount) error {
-	if err := tx.followTouched(); err != nil {
-		return err
-	}
-	if err := tx.addTotals(totalRows{{quarterOf(tx.now), "", b.Currency, collected}: {1, exactSum{}.plus(exactSumOf(amount.String()), -1)}}); err != nil {
-		return err
-	}
-	return tx.changeShare(Order{OrderID: b.OrderID, CustomerID: b.customer, Currency: b.Currency}, EntryCharge, Key("payout", b.OrderID, r.ID), amount.Like(b.Amount).String())
-}

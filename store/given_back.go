@@ -23,6 +23,7 @@ type Part struct {
 	Seq       int64      `json:"seq"`
 
 	promise book.Promise
+	money   money.Amount
 }
 
 // PartLine is an article of a Part.
@@ -49,6 +50,9 @@ func partLines(lines []book.Line) []PartLine {
 func (p Part) Counts() bool {
 	return p.promise == book.Stands || p.promise == book.Waived || p.Status == "done"
 }
+
+// Money is the share of a part that is paid out.
+func (p Part) Money() string { return p.money.String() }
 
 // OnAccount reports whether a part has lowered a debt.
 func (p Part) OnAccount() bool { return SignOf(p.ToAccount) > 0 }
@@ -191,7 +195,7 @@ func receiptsOf(s book.Statement) map[string]string {
 
 func partOf(r book.Promised, receipt string) Part {
 	p := Part{ID: r.ID, Key: r.Key, Amount: r.Amount.String(), ToAccount: r.ToAccount.String(), Lines: partLines(r.Lines), Restock: r.Restock,
-		Status: r.Status, TicketID: r.TicketID, Receipt: receipt, CreatedAt: r.At, Seq: r.Seq, promise: r.Promise}
+		Status: r.Status, TicketID: r.TicketID, Receipt: receipt, CreatedAt: r.At, Seq: r.Seq, promise: r.Promise, money: r.Money()}
 	switch {
 	case r.Promise == book.Undone && r.Paid.IsZero():
 		p.Status = "undone"

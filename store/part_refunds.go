@@ -110,7 +110,9 @@ func (tx *Tx) planReturn(b *orderBook, n NewPart) (r book.Return, err error) {
 	if err := b.mayPromise(r.Amount.Less(b.alreadyCounted(n, r.Amount))); err != nil {
 		return r, err
 	}
-	r.ToAccount = money.Min(r.Amount, b.OnCredit())
+	if r.ToAccount = money.Min(r.Amount, b.OnCredit()); n.Way == book.ByCash || n.Way == book.ByTransfer { // it pays out what was paid off
+		r.ToAccount = money.Min(r.Amount, b.Owes)
+	}
 	r.Lines, err = tx.planLines(b, n.Lines, n.Restock)
 	return r, err
 }
@@ -161,26 +163,12 @@ func (tx *Tx) GiveBack(n NewPart) (PartResult, error) {
 	if err := tx.promise(b, &promised, n.Wait); err != nil {
 		return r, err
 	}
-	if n.Way != "" || n.Reference != "" {
-		if err := tx.paidAsEntered(b, promised, n); err != nil {
+	if (n.Way != "" || n.Reference != "") && !promised.Money().IsZero() {
+		if err := tx.payAnotherWay(n.OrderID, promised.Key, promised.Money(), MoneyAct{ID: n.ID, Way: n.Way, Reference: n.Reference, Who: n.Who}); err != nil {
 			return r, err
 		}
 	}
 	return tx.partResult(n.OrderID, n.ID)
-}
-
-// paidAsEntered books a part that was paid another way before it was entered. Of an order on credit, that pays out the
-// share which the customer had paid off.
-func (tx *Tx) paidAsEntered(b *orderBook, r book.Return, n NewPart) error {
-	if paidOff := r.ToAccount.Less(b.Owes); !paidOff.IsZero() && n.Way != book.ByGateway {
-		if err := tx.payOut(b, r, paidOff); err != nil {
-			return err
-		}
-	}
-	if r.Money().IsZero() {
-		return nil
-	}
-	return tx.payAnotherWay(n.OrderID, r.Key, r.Money(), MoneyAct{ID: n.ID, Way: n.Way, Reference: n.Reference, Who: n.Who})
 }
 
 // By outbox_order_id: the tickets that this transaction has added.

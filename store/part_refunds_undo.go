@@ -16,8 +16,6 @@ func (p Part) owns(t Ticket) bool {
 		t.EffectType == TicketInventoryRelease && slices.Contains(p.ReleaseKeys(t.AggregateID), t.Key)
 }
 
-const sqlEntryExists = `SELECT 1 FROM credit_entries WHERE entry_key = $1`
-
 // MayUndo reports whether a part stands and none of its tickets can have left. The parts of an order that is
 // taken back stay: its rest was reckoned with them.
 func (tx *Tx) MayUndo(orderID string, p Part) (bool, error) {
@@ -33,8 +31,8 @@ func (tx *Tx) MayUndo(orderID string, p Part) (bool, error) {
 	}
 	r, _ := b.Return(p.Key)
 	completed := slices.ContainsFunc(b.Returns, func(other book.Promised) bool { return other.Completes == p.Key })
-	if paidOut, err := tx.find(sqlEntryExists, []any{Key("payout", orderID, p.ID)}, new(int64)); err != nil || paidOut || r.Cause != book.ForPart || !r.Paid.IsZero() || completed {
-		return false, err
+	if r.Cause != book.ForPart || !r.Paid.IsZero() || completed {
+		return false, nil
 	}
 	tickets, err := tx.ticketsOfPart(orderID, p)
 	if err != nil {

@@ -25,8 +25,10 @@ type MoneyReport struct {
 	Amount    money.Amount   `json:"amount"`
 	Statement book.Statement `json:"statement"`
 
-	Waits     []Wait    `json:"-"`
-	Connected Connected `json:"-"`
+	ToAccount money.Amount `json:"-"`
+	Overpays  money.Amount `json:"-"`
+	Waits     []Wait       `json:"-"`
+	Connected Connected    `json:"-"`
 }
 
 // MoneyActs are all that a person can do about an order's money.
@@ -98,7 +100,7 @@ func (a MoneyAct) Carry(ctx context.Context, db *store.DB, preview bool) (MoneyR
 		if a.Shown != nil && !done.Repeat && !a.Shown.Equal(done.Amount) { // the error undoes the act
 			return &store.PartRefusal{Code: "changed", Why: fmt.Sprintf("this is about %s now, not %s: look again", done.Amount, a.Shown)}
 		}
-		r = MoneyReport{Preview: preview, Repeat: done.Repeat, Amount: done.Amount, Statement: done.Statement}
+		r = MoneyReport{Preview: preview, Repeat: done.Repeat, Amount: done.Amount, ToAccount: done.ToAccount, Overpays: done.Overpays, Statement: done.Statement}
 		if r.Connected, err = ReadConnected(tx); err == nil && Sends(a.Do) && !r.Repeat {
 			r.Waits, err = refundWaits(tx)
 		}
@@ -125,7 +127,7 @@ var outcomes = map[book.Act]string{
 	book.ActNote:   "%s counts as given back elsewhere, and nothing is sent",
 	book.ActRest:   "%s is sent to the customer",
 	book.ActGiveUp: "%s is not paid",
-	book.ActCancel: "the cancelled articles are stopped, or released if they have left, and %s goes back or comes off the debt",
+	book.ActCancel: "the cancelled articles are stopped, or released if they have left, and %s is given back",
 	book.ActStrike: "the refund of %s no longer counts",
 	book.ActPart:   "the record of %s counts as a refund of its own",
 	book.ActJoin:   "both records count as one refund of %s",
@@ -145,6 +147,12 @@ func (a MoneyAct) says(r MoneyReport) string {
 		s = "if you do this, " + s
 	} else {
 		s = "done: " + s
+	}
+	if !r.ToAccount.IsZero() {
+		s += fmt.Sprintf(": %s comes off the customer's debt, and %s is paid back", r.ToAccount, r.Amount.Sub(r.ToAccount))
+	}
+	if !r.Overpays.IsZero() {
+		s += fmt.Sprintf("; with this, %s more has gone back than the customer paid", r.Overpays)
 	}
 	if Sends(a.Do) && !r.Connected.Gateway {
 		s += "; no gateway is connected, so a refund is only simulated and no money moves"

@@ -18,10 +18,9 @@ type PartReport struct {
 	Preview bool   `json:"preview"`
 	store.PartResult
 
-	Waits     []Wait       `json:"-"`
-	Way       book.Way     `json:"-"` // how a person has paid it; "" if comanda does
-	PaidOut   money.Amount `json:"-"` // of a part that comes off a debt: the customer had paid this off, and a person pays it back
-	Connected Connected    `json:"-"`
+	Waits     []Wait    `json:"-"`
+	Way       book.Way  `json:"-"` // how a person has paid it; "" if comanda does
+	Connected Connected `json:"-"`
 }
 
 // GiveBack gives a part of an order back, or previews that. Its error may be a Problem, a *store.PartRefusal or
@@ -42,9 +41,6 @@ func GiveBack(ctx context.Context, db *store.DB, n store.NewPart, preview bool) 
 		within, do = db.View, (*store.Tx).PlanPart
 	}
 	err = within(ctx, func(tx *store.Tx) (err error) {
-		if r.PaidOut, err = paidOut(tx, n); err != nil {
-			return err
-		}
 		if r.PartResult, err = do(tx, n); err != nil {
 			return err
 		}
@@ -118,8 +114,6 @@ func (r PartReport) how() string {
 	}
 	s := " back by the gateway"
 	switch {
-	case !r.PaidOut.IsZero():
-		return " off an order on credit, and the " + r.PaidOut.String() + " that was paid off back " + wayTexts[r.Way]
 	case r.Part.ToAccount == r.Part.Amount:
 		return " off an order that is not paid, so no money moves"
 	case r.Way != "":
@@ -128,7 +122,7 @@ func (r PartReport) how() string {
 		s = " back as a simulation, in which no money moves"
 	}
 	if r.Part.OnAccount() {
-		s += ", but for " + r.Part.ToAccount + " that comes off the customer's debt"
+		return " back: " + r.Part.ToAccount + " comes off the customer's debt, and " + r.Part.Money() + " goes" + s
 	}
 	return s
 }

@@ -148,6 +148,12 @@ func (s *moneySheet) preview(v *visit) error {
 	for _, line := range a.Lines {
 		s.Details = append(s.Details, string(line.Quantity)+" × "+visible(line.SKU))
 	}
+	if !plan.ToAccount.IsZero() {
+		s.Warnings = append(s.Warnings, l.say("refund.will_split", "Debt", l.amount(plan.ToAccount.String(), s.Currency), "Out", l.amount(plan.Amount.Sub(plan.ToAccount).String(), s.Currency)))
+	}
+	if !plan.Overpays.IsZero() {
+		s.Warnings = append(s.Warnings, l.say("money.overpays", "Sum", l.amount(plan.Overpays.String(), s.Currency)))
+	}
 	if s.Do == book.ActCancel && s.restocks {
 		s.Warnings = append(s.Warnings, l.say("money.cancel_restocks"))
 	} else if s.Do == book.ActCancel {

@@ -102,8 +102,6 @@ func appendTyped(lines []store.PartLine, form url.Values, i int, sku string) []s
 func (s *refundSheet) describe(l *language, plan acts.PartReport) {
 	p, word := plan.Part, "refund.will"
 	switch {
-	case !plan.PaidOut.IsZero():
-		word = "refund.will_pay_out"
 	case p.ToAccount == p.Amount && !s.Back.Drawn:
 		word = "refund.no_account"
 	case p.ToAccount == p.Amount:
@@ -115,9 +113,11 @@ func (s *refundSheet) describe(l *language, plan acts.PartReport) {
 	case !s.To.Gateway:
 		word = "refund.will_simulate"
 	}
-	s.Plan, s.Waits, s.Details = &plan, l.waitTexts(plan.Waits), l.details(plan.Way, s.Fields.Get("reference"))
+	if s.Plan, s.Waits = &plan, l.waitTexts(plan.Waits); p.ToAccount != p.Amount {
+		s.Details = l.details(plan.Way, s.Fields.Get("reference"))
+	}
 	s.Will = l.say(word, "Sum", l.amount(p.Amount, s.Back.Currency), "Debt", l.amount(p.ToAccount, s.Back.Currency),
-		"Out", l.amount(plan.PaidOut.String(), s.Back.Currency))
+		"Out", l.amount(p.Money(), s.Back.Currency))
 	for _, line := range p.Lines {
 		s.Details = append(s.Details, string(line.Quantity)+" × "+visible(line.SKU))
 	}
@@ -172,7 +172,7 @@ func (c *Console) giveBack(v *visit) error {
 		return v.refuseRefund(s, err)
 	}
 	word := "refund.done"
-	switch offDebt := r.Part.ToAccount == r.Part.Amount && r.PaidOut.IsZero(); {
+	switch offDebt := r.Part.ToAccount == r.Part.Amount; {
 	case r.Repeat:
 		return v.done(orderPath(n.OrderID), v.lang.say("refund.repeat"))
 	case r.Doubtful():

@@ -36,7 +36,7 @@ func (w *work) followDebt() {
 	}
 	w.held = w.Order.Amount.Less(s.OffDebt).Less(w.debt)
 	if w.Order.Unpaid {
-		w.paidOff = named.Add(w.Order.PaidOff)
+		w.paidOff = named.Add(w.Order.PaidOff).Less(w.paidOut)
 	}
 }
 
@@ -76,11 +76,21 @@ func (w *work) takeOff(amount money.Amount, at int64, key string) money.Amount {
 	return amount
 }
 
+// loweredByReturns lists the returns' reductions. A part that pays out more than the shop holds pays back money that the
+// customer had paid off, so that much of the order is on credit no more.
 func (w *work) loweredByReturns() (all []change) {
+	var promised money.Amount
 	for _, r := range w.Returns {
-		if r.Promise != Undone && !r.ToAccount.IsZero() {
-			all = append(all, change{r.Seq, func() { w.takeOff(r.ToAccount, r.At, r.Key) }})
+		if r.Promise == Undone {
+			continue
 		}
+		all = append(all, change{r.Seq, func() {
+			if w.takeOff(r.ToAccount, r.At, r.Key); r.Cause == ForPart && r.Promise == Stands {
+				promised = promised.Add(r.Money())
+				out := money.Min(w.debt, promised.Less(w.Order.Amount.Less(w.statement.OffDebt).Less(w.debt)))
+				w.debt, w.paidOut = w.debt.Sub(out), w.paidOut.Add(out)
+			}
+		}})
 	}
 	return all
 }

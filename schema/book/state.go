@@ -22,7 +22,8 @@ type work struct {
 
 	held       money.Amount // money that the shop took for the order, and can refund
 	debt       money.Amount
-	paidOff    money.Amount
+	paidOff    money.Amount // of debt: covered by payments into the account
+	paidOut    money.Amount // was paid off, and then paid back
 	gone       money.Amount // of held
 	doubts     []doubt
 	stopSeq    int64 // since when no line leaves
