@@ -31,7 +31,7 @@ func (t *Target) Lists() (can, keyless bool) {
 	return false, false
 }
 
-// List implements relay.Lister. It keeps the rows of the pages before an unusable one.
+// List implements relay.Lister. It keeps the rows that can be read of an unusable list.
 func (t *Target) List(ctx context.Context, o store.Outgoing) (l store.Listing) {
 	d, ok := t.conf.Dialect.(ListingDialect)
 	if !ok {
@@ -79,13 +79,12 @@ func (t *Target) readPage(ctx context.Context, d ListingDialect, o store.Outgoin
 	} else if page.Miss == "" {
 		err = fmt.Errorf("it was answered %s", a.says())
 	}
+	l.Rows = append(l.Rows, page.Rows...)
 	switch l.Status = a.status; {
 	case err != nil:
 		l.Unusable = clean(a.hide(err.Error()), 300)
 	case page.Miss != "":
 		l.Outage = &store.Reply{Evidence: page.Miss, Status: a.status, Unreachable: page.Miss == store.NotSent, RetryAfter: a.retryAfter, Detail: a.says()}
-	default:
-		l.Rows = append(l.Rows, page.Rows...)
 	}
 	return page.Next
 }

@@ -181,6 +181,32 @@ func checkWay(way book.Way, reference string) error {
 	return nil
 }
 
+// checkProof is checkWay, and refuses the id of a refund that can't have paid an amount of this order.
+func (tx *Tx) checkProof(b *orderBook, way book.Way, reference string, amount money.Amount) error {
+	if err := checkWay(way, reference); err != nil || reference == "" || way == book.ByCash || way == book.ByTransfer {
+		return err
+	}
+	refuse := func(why string) error {
+		return &PartRefusal{Code: "reference", Why: "the refund " + reference + " " + why}
+	}
+	for _, r := range b.Refunds {
+		switch {
+		case r.Reference != reference || !slices.ContainsFunc(r.Movements, func(m book.Movement) bool { return m.Teller != book.Person }):
+		case r.State == book.Failed:
+			return refuse("has failed, so it has paid nothing: give the id of the refund that went through")
+		case r.Flaw == "" && amount.Above(r.Amount):
+			return refuse(fmt.Sprintf("is of only %s %s: give that amount", r.Amount, b.Currency))
+		default:
+			return nil
+		}
+	}
+	var other, payment string
+	if found, err := tx.find(sqlPlaceOfRefund, []any{reference}, &other, &payment); err != nil || !found || other == "" || other == b.OrderID {
+		return err
+	}
+	return refuse("is one of the order " + other)
+}
+
 // likeAnID matches a reference that may be a gateway's id. Any other may be a name, and stays in the operator log alone.
 var likeAnID = regexp.MustCompile(`^[A-Za-z0-9_.:/#-]*[0-9_][A-Za-z0-9_.:/#-]*$`)
 
@@ -198,7 +224,7 @@ func (tx *Tx) planNote(b *orderBook, a MoneyAct, _ book.Question) (p plannedAct,
 	if p.amount, err = b.typedAmount(a.Amount); err != nil {
 		return p, err
 	}
-	if err := checkWay(a.Way, a.Reference); err != nil {
+	if err := tx.checkProof(b, a.Way, a.Reference, p.amount); err != nil {
 		return p, err
 	}
 	if p.amount.Above(b.Paid) {

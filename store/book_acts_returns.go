@@ -24,11 +24,27 @@ func (tx *Tx) unpaidReturn(b *orderBook, name string) (r book.Promised, err erro
 		return r, nil
 	}
 	s, err := tx.ticketFacts(r.TicketID)
-	if err == nil && (s.unknown || s.inLedger || s.ticket.AcceptedAt != nil || r.Status == "processing") {
+	if err != nil {
+		return r, err
+	}
+	gateway, err := tx.Target(LedgerRefund) // no byte goes there before an attempt's row, so its mere claim is no doubt
+	if err == nil && (s.unknown || s.inLedger || s.ticket.AcceptedAt != nil || r.Status == "processing" && !gateway.Real()) {
 		err = &PartRefusal{Code: "in_doubt", Why: "comanda's own refund may have been made: wait until it is looked up, or ask the gateway and resolve its ticket. " +
 			"If the customer has got the money otherwise, note that refund now, and ours is not repeated"}
 	}
 	return r, err
+}
+
+// unclaimed reads a ticket, and takes it from a worker that has not begun to send it.
+func (tx *Tx) unclaimed(id int64) (Ticket, error) {
+	t, err := tx.Ticket(id)
+	if err != nil || t.ClaimToken == nil {
+		return t, err
+	}
+	if _, err := tx.Release(*t.ClaimToken, []int64{id}); err != nil {
+		return t, err
+	}
+	return tx.Ticket(id)
 }
 
 func isOpen(r book.Promised) bool { return book.Ticket{ID: r.TicketID, Status: r.Status}.Open() }
@@ -49,7 +65,7 @@ func (tx *Tx) endTicketOf(orderID, key, who string) error {
 	if !isOpen(r) {
 		return nil
 	}
-	t, err := tx.Ticket(r.TicketID)
+	t, err := tx.unclaimed(r.TicketID)
 	if err != nil {
 		return err
 	}
@@ -90,7 +106,7 @@ func (tx *Tx) planPaid(b *orderBook, a MoneyAct, _ book.Question) (p plannedAct,
 		return p, &PartRefusal{Code: "too_much", Left: r.Lacks.String(), Why: fmt.Sprintf("this return lacks only %s %s: note any more as a refund of its own", r.Lacks, b.Currency)}
 	}
 	p.do = func() error { return tx.payAnotherWay(b.OrderID, r.Key, p.amount, a) }
-	return p, nil
+	return p, tx.checkProof(b, a.Way, a.Reference, p.amount)
 }
 
 // planYes has an outside refund pay a return, or takes it for ours whose answer was lost.
@@ -249,7 +265,7 @@ func (b *orderBook) afterDiscard(r book.Return) book.Promise {
 }
 
 func (tx *Tx) discardWithLog(id int64, a MoneyAct) error {
-	t, err := tx.Ticket(id)
+	t, err := tx.unclaimed(id)
 	if err != nil {
 		return err
 	}

@@ -76,12 +76,30 @@ func (tx *Tx) gate(t Ticket) (v verdict, err error) {
 		v.why = v.book.gateGoods(t)
 		return v, nil
 	}
-	if _, is := v.book.Return(t.Key); !is {
+	r, is := v.book.Return(t.Key)
+	var other string
+	if r.Cause == book.ForTicket {
+		if other, err = tx.otherOwner(t); err != nil {
+			return v, err
+		}
+	}
+	if !is {
 		v.why, v.beyond = "its amount is not a number above 0 in the currency of its order, "+v.book.Currency, true
+	} else if other != "" {
+		v.why, v.beyond, v.book = "its payment is that of the order "+other, true, nil
 	} else if q := v.book.Gate(t.Key); q != nil && engine.WithGate {
 		v.why, v.beyond, v.asked = q.Text, !v.book.Covers(t.Key), *q
 	}
 	return v, nil
+}
+
+// otherOwner is the order whose payment another program's ticket names in place of its own order's, or "".
+func (tx *Tx) otherOwner(t Ticket) (string, error) {
+	all, owner, err := tx.ordersPaidBy(Outgoing{Work: Work{Payload: t.Payload}}.Refs()["payment"])
+	if slices.Contains(all, t.AggregateID) {
+		owner = ""
+	}
+	return owner, err
 }
 
 func (b *orderBook) gateGoods(t Ticket) string {

@@ -438,3 +438,65 @@ func TestListKnowsPaymentsOnAccount(t *testing.T) {
 		t.Errorf("the list says %q", s.State)
 	}
 }
+
+func TestWhatCanNotHavePaidAReturn(t *testing.T) {
+	c := newCounter(t, "A")
+	c.order("other", "ch_2", "A")
+	c.do(func(tx *Tx) error {
+		return tx.Book("other", "stripe", book.Report{Movements: []book.Movement{{GatewayID: "re_other", Amount: "300", State: book.Done}}})
+	})
+	c.gateway("re_failed", "300", book.Failed)
+	c.gateway("re_small", "100", book.Done)
+	c.part("a", "300")
+	for _, id := range []string{"re_other", "re_failed", "re_small"} {
+		if code := c.try(MoneyAct{Do: book.ActPaid, Return: "a", Reference: id}); code != "reference" {
+			t.Errorf("%s: %q", id, code)
+		}
+	}
+	err := c.db.Update(t.Context(), func(tx *Tx) error {
+		_, err := tx.GiveBack(NewPart{OrderID: "O", ID: "a", Amount: "300", Way: book.ByCash})
+		return err
+	})
+	if r := new(PartRefusal); !errors.As(err, &r) || r.Code != "id_taken" {
+		t.Errorf("a waiting part is repeated as paid in cash: %v", err)
+	}
+}
+
+// A worker that only reads the gateway's list has sent nothing, and loses its claim to a person's payment.
+func TestPaidWhileItsTicketIsClaimed(t *testing.T) {
+	c := newCounter(t)
+	claimed := claim(c, c.db, ClaimRequest{Limit: 1})
+	c.do(func(tx *Tx) error {
+		_, err := tx.MakeReal([]TargetAddress{{Name: LedgerRefund, URL: "https://g.example"}}, "test")
+		return err
+	})
+	c.act(MoneyAct{Do: book.ActPaid, Return: "refund:O", Way: book.ByCash, Amount: "400"})
+	c.wants("back 400, owed 600, left 0 | refund discarded 1000; rest?")
+	c.do(func(tx *Tx) error {
+		begun, err := tx.BeginAttempt(Begin{Ticket: 1, Token: claimed.Token, Kind: "send", Target: LedgerRefund, Address: "https://g.example", Letter: Letter{Key: "k"}})
+		if !begun.Lost {
+			t.Errorf("the worker may send: %+v", begun)
+		}
+		return err
+	})
+}
+
+func TestOtherProgramsTicketsMeetTheGate(t *testing.T) {
+	c := newCounter(t, "A")
+	c.order("other", "ch_2", "A")
+	for payload, want := range map[string]string{
+		`{"amount":1,"currency":"MXN","refs":{"payment":"ch_1"}}`: "",
+		`{"amount":2,"currency":"MXN","refs":{"payment":"ch_2"}}`: "that of the order other",
+		`{"amount":1.005,"currency":"MXN"}`:                       "not a number",
+		`{"amount":1,"currency":"USD"}`:                           "not a number",
+		`{"amount":1001,"currency":"MXN"}`:                        "can still be given back",
+	} {
+		c.do(func(tx *Tx) error {
+			ticket, _, err := tx.AddTicket(NewTicket{OrderID: "O", EffectType: TicketPartRefund, Payload: payload, Key: fmt.Sprintf("%x", payload)}, "test")
+			if why, _ := tx.Gate(ticket); !strings.Contains(why, want) || (why == "") != (want == "") {
+				t.Errorf("%s: %q", payload, why)
+			}
+			return err
+		})
+	}
+}

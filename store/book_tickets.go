@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/bojanz/currency"
+
 	"comanda/schema/book"
 	"comanda/schema/money"
 )
@@ -45,7 +47,7 @@ func scanRefundTicket(scan func(...any) error, t *refundTicket) error {
 }
 
 // refundMoney reads a refund's payload. amount is "" if it has none.
-func refundMoney(payload string) (amount, currency string) {
+func refundMoney(payload string) (amount, code string) {
 	var p struct {
 		Amount   json.Number
 		Currency string
@@ -58,7 +60,7 @@ func refundMoney(payload string) (amount, currency string) {
 
 // asReturn is the return that a ticket stands for. One without an amount in its order's currency stands for none.
 func (t refundTicket) asReturn() (book.Return, bool) {
-	text, currency := refundMoney(t.payload)
+	text, code := refundMoney(t.payload)
 	amount, err := money.Parse(text)
 	r := book.Return{Key: t.Key, Cause: book.ForTicket, Amount: amount, Promise: book.Stands, At: t.createdAt, Seq: t.seq}
 	if t.Key == Key(LedgerRefund, t.orderID) && t.decision != LedgerInventory {
@@ -69,7 +71,8 @@ func (t refundTicket) asReturn() (book.Return, bool) {
 	if t.Status == "discarded" {
 		r.Promise = promiseAfterDiscard(r.Cause != book.ForTicket)
 	}
-	return r, err == nil && amount.Sign() > 0 && currency == t.currency
+	places, known := currency.GetDigits(code)
+	return r, err == nil && amount.Sign() > 0 && code == t.currency && (!known || amount.Short().Places() <= int(places))
 }
 
 func promiseAfterDiscard(owedAll bool) book.Promise {

@@ -57,7 +57,7 @@ func (tx *Tx) planPart(n NewPart) (r PartResult, b *orderBook, promised book.Ret
 		return r, b, promised, err
 	}
 	n.Restock = n.Restock && len(n.Lines) > 0
-	if r.Part, r.Repeat = r.GivenBack.Part(n.ID); r.Repeat && n.sameAs(r.Part) {
+	if r.Part, r.Repeat = r.GivenBack.Part(n.ID); r.Repeat && n.sameAs(r.Part) && b.paidAlike(n, r.Part) {
 		return r, b, promised, nil
 	} else if b.usesID(n.ID) {
 		return r, b, promised, idTaken(n.ID)
@@ -66,6 +66,15 @@ func (tx *Tx) planPart(n NewPart) (r PartResult, b *orderBook, promised book.Ret
 		r.Part = partOf(book.Promised{Return: promised, Status: "pending"}, "")
 	}
 	return r, b, promised, err
+}
+
+// paidAlike reports whether the repeat of a part says the same of who pays it.
+func (b *orderBook) paidAlike(n NewPart, p Part) bool {
+	i := slices.IndexFunc(b.facts.Movements, func(m book.Movement) bool { return m.Teller == book.Person && m.OwnID == n.ID && m.Pays == p.Key })
+	if i < 0 {
+		return p.money.IsZero() || n.Way == "" && n.Reference == ""
+	}
+	return b.facts.Movements[i].Way == n.Way && (n.Way != "" || n.Reference != "")
 }
 
 func (b *orderBook) usesID(id string) bool {
@@ -104,7 +113,7 @@ func (tx *Tx) planReturn(b *orderBook, n NewPart) (r book.Return, err error) {
 	if r.Amount, err = b.typedAmount(n.Amount); err != nil {
 		return r, err
 	}
-	if err := checkWay(n.Way, n.Reference); err != nil {
+	if err := tx.checkProof(b, n.Way, n.Reference, r.Amount); err != nil {
 		return r, err
 	}
 	if err := b.mayPromise(r.Amount.Less(b.alreadyCounted(n, r.Amount))); err != nil {

@@ -8,7 +8,8 @@ import (
 )
 
 // RefundPage reads the result of a target's listed: {refunds, next}. Its entries are those of an order's refunds, with
-// payment_names, and each becomes a report of its own. currency is that of entries which name none.
+// payment_names, and each becomes a report of its own. currency is that of entries which name none. The rows come with an
+// error too: one odd entry must not hide a refund that was made by hand.
 func RefundPage(result any, minorUnits, currency string) (rows []book.Report, next []string, err error) {
 	var r reader
 	if r.units, err = unitsOf(minorUnits); err != nil {
@@ -20,16 +21,14 @@ func RefundPage(result any, minorUnits, currency string) (rows []book.Report, ne
 				m := entry.refund(currency)
 				if m.OwnID+m.GatewayID == "" {
 					entry.note(errors.New("gateway_id is missing: give it, or id in a shop's list"))
+					return
 				}
 				rows = append(rows, book.Report{Movements: []book.Movement{m}, Payments: entry.paymentNames(m.Payment)})
 			})
 		}
 		next = page.next()
 	})
-	if err := r.err(); err != nil {
-		return nil, nil, err
-	}
-	return rows, next, nil
+	return rows, next, r.err()
 }
 
 // next reads null, one text or an array of texts.
