@@ -35,7 +35,7 @@ var bugs = []bug{
 	{"a panic ends the relay", "relay/internal/routine/routine.go", "if p := recover(); p != nil {\n\t\t\t\terr =", "if p := error(nil); p != nil {\n\t\t\t\terr =", "./relay TestLoopOutlivesAPanic"},
 	{"the ledger is not asked before a send", "relay/lane_rules.go", "case p.InLedger:", "case p.InLedger && r.Name == \"\":", "./relay TestLedgerIsReadBeforeASend"},
 	{"something unknown is sent again when the key may be forgotten", "relay/lane_rules.go", "case r.remembers(p) && t.Failures < budget:", "case t.Failures < budget:", "./relay TestKeyExpires"},
-	{"redirects are followed", "effects/target.go", "res, err := rt.RoundTrip(req)", "res, err := (&http.Client{Transport: rt}).Do(req)", "./effects TestEvilGateway"},
+	{"redirects are followed", "effects/target.go", "res, err := by.RoundTrip(req)", "res, err := (&http.Client{Transport: by}).Do(req)", "./effects TestEvilGateway"},
 	{"the HTTP client repeats a request by itself", "effects/target.go", "req.GetBody = nil", "_ = req.GetBody", "./effects TestNothingIsSentTwice"},
 	{"a captive portal's 200 is a success", "effects/weigh.go", "case !a.isJSON():", "case false:", "./effects TestEvilGateway"},
 }

@@ -152,7 +152,7 @@ func TestManualNamesEveryCommand(t *testing.T) {
 		t.Fatal(err)
 	}
 	var named []string
-	for _, m := range regexp.MustCompile("(?m)^\\| `comanda ([a-z ]+)` \\|").FindAllStringSubmatch(string(text), -1) {
+	for _, m := range regexp.MustCompile("(?m)^\\| `comanda ([a-z -]+)` \\|").FindAllStringSubmatch(string(text), -1) {
 		named = append(named, m[1])
 	}
 	slices.Sort(named)

@@ -60,7 +60,7 @@ func TestDecideOrders(t *testing.T) {
 	r.deliver(`{"id":1,"payment":"p",`+line+`}`, `{"id":2,"payment":"p",`+line+`}`)
 	r.deliver(`{"id":3,"given_back":"2.00"}`)
 	r.deliver(`{"id":1,"gone":"cancelled"}`)
-	r.get("/api/sales").wants(200, `"cause":"given back"`, `"cause":"same payment"`, `"same_payment":[{"order_id":"shop/1","source":"shop","state":"decided"}]`, `"amount":"3.00","currency":"USD"`, `"notice":"the shop says: cancelled`)
+	r.get("/api/sales").wants(200, `"cause":"given back"`, `"cause":"same payment"`, `"same_payment":[{"order_id":"shop/1","source":"shop","state":"decided"}]`, `"amount":"3.00","currency":"USD"`, `"notice":"the shop has cancelled`)
 	r.get("/api/sales?cause=given+back").wants(200, `{"items":[{"order_id":"shop/3"`, `"next":null`)
 	r.get("/api/sales?cause=notice").wants(200, `{"items":[{"order_id":"shop/1"`, `"next":null`)
 	var ids []string

@@ -43,7 +43,7 @@ var document = sync.OnceValue(func() *openapi3.T {
 var notForPrograms = []string{
 	"GET /centre", "GET /centre/orders",
 	"GET /credit/import", "POST /credit/import", "GET /reconcile", "POST /reconcile",
-	"GET /refund", "POST /refund", "POST /refund/undo", "POST /refund/paid", "GET /money", "POST /money",
+	"GET /refund", "POST /refund", "POST /refund/undo", "POST /refund/paid", "POST /restore/caught-up", "GET /money", "POST /money",
 	"GET /", "GET /rail", "GET /tickets/:id", "GET /orders", "GET /orders/:id", "GET /orders/:id/receipt", "GET /attention", "GET /day",
 	"GET /graph", "GET /truth", "GET /relay", "GET /search", "GET /manual", "GET /manual/:id", "GET /problems/:id", "GET /language", "GET /events", "GET /static/:id",
 	"POST /rail/confirm", "POST /rail/act", "POST /truth", "POST /relay", "POST /backup", "POST /targets/:id", "POST /sample",
