@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -12,7 +13,7 @@ import (
 )
 
 // The cost of an order in this program beside the one that COMANDA_BEFORE names, in ten turns: the time until it is
-// carried out, and the processor time, the order index included. A machine's speed changes within seconds, so in each
+// carried out, the processor time and the room in the file, the order index included. A machine's speed changes within seconds, so in each
 // turn both programs run, and take short bursts of orders by turns.
 func BenchmarkBefore(b *testing.B) {
 	programs := [2]string{os.Getenv("COMANDA_BEFORE"), builtProgram(b)}
@@ -20,7 +21,7 @@ func BenchmarkBefore(b *testing.B) {
 		b.Skip("COMANDA_BEFORE names no earlier program")
 	}
 	for _, c := range []struct{ senders, bursts, orders int }{{1, 32, 32}, {64, 12, 512}} {
-		var times, processor []float64
+		var times, processor, bytes []float64
 		for turn := range 10 {
 			both := [2]*costMeter{newCostMeter(b, programs[0]), newCostMeter(b, programs[1])}
 			for i := range 2 * c.bursts {
@@ -29,10 +30,12 @@ func BenchmarkBefore(b *testing.B) {
 			times = append(times, both[1].took.Seconds()/both[0].took.Seconds())
 			both[0].awaitIndex()
 			both[1].awaitIndex()
+			bytes = append(bytes, (both[1].used()-both[1].empty)/(both[0].used()-both[0].empty))
 			processor = append(processor, both[1].end()/both[0].end())
 		}
-		fmt.Printf("%2d senders: time %.3f (%.2f–%.2f), processor %.3f (%.2f–%.2f)\n", c.senders,
-			median(times), slices.Min(times), slices.Max(times), median(processor), slices.Min(processor), slices.Max(processor))
+		fmt.Printf("%2d senders: time %.3f (%.2f–%.2f), processor %.3f (%.2f–%.2f), bytes %.3f (%.3f–%.3f)\n", c.senders,
+			median(times), slices.Min(times), slices.Max(times), median(processor), slices.Min(processor), slices.Max(processor),
+			median(bytes), slices.Min(bytes), slices.Max(bytes))
 	}
 	b.ReportMetric(0, "ns/op")
 }
@@ -42,7 +45,8 @@ type costMeter struct {
 	*proof
 	b      *testing.B
 	server *child
-	ticks  int64 // of its start
+	ticks  int64   // of its start
+	empty  float64 // pages in use before the first order
 	sent   int
 	took   time.Duration
 }
@@ -52,7 +56,16 @@ func newCostMeter(b *testing.B, exe string) *costMeter {
 	m.server = must(m.serve(""))(b)
 	must(0, m.client.credit(b.Context(), m.server.url, "CUS-7", "999999999"))(b)
 	m.ticks = must(cpuTicks(m.server.pid))(b)
+	m.empty = m.used()
 	return m
+}
+
+// used is the number of the file's pages that hold rows.
+func (m *costMeter) used() float64 {
+	client := must(openOutside(m.file))(m.b)
+	pages := must(client.answer(m.b.Context(), `SELECT page_count - freelist_count FROM pragma_page_count, pragma_freelist_count`))(m.b)
+	must(0, client.close())(m.b)
+	return must(strconv.ParseFloat(pages, 64))(m.b)
 }
 
 // burst sends orders and waits until they are carried out.

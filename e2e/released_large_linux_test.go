@@ -96,7 +96,7 @@ func TestReleasedUpgradeSurvivesKills(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		at = nextCursor(t, file, at)
+		nextCursor(t, file, at)
 		time.Sleep(time.Duration(kills%4) * 50 * time.Millisecond) // to strike at different places of a batch
 		for _, cmd := range both {
 			_ = cmd.Process.Kill() // it may have finished

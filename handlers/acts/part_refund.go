@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"comanda/schema/book"
-	"comanda/schema/money"
 	"comanda/store"
 )
 
@@ -51,18 +50,6 @@ func GiveBack(ctx context.Context, db *store.DB, n store.NewPart, preview bool) 
 	})
 	r.Text = r.says()
 	return r, err
-}
-
-func paidOut(tx *store.Tx, n store.NewPart) (none money.Amount, err error) {
-	if n.Way != book.ByCash && n.Way != book.ByTransfer {
-		return none, nil
-	}
-	plan, err := tx.PlanPart(n)
-	if err != nil || plan.Repeat {
-		return none, err
-	}
-	offDebt, err := money.Parse(plan.Part.ToAccount)
-	return offDebt.Less(plan.GivenBack.Statement.Owes), err
 }
 
 // Sent reports whether comanda pays out some of the part: no person has, and not all of it comes off a debt.
