@@ -59,11 +59,10 @@ UNION ALL SELECT b.customer_id, b.currency FROM credit_balances AS b WHERE b.bal
   FROM credit_entries AS e WHERE e.customer_id = b.customer_id AND e.currency = b.currency ORDER BY e.seq DESC LIMIT 1), '')
 UNION ALL SELECT s.customer_id, s.order_id FROM (SELECT max(customer_id) AS customer_id, max(currency) AS currency, order_id, sum(` + entryUnits + `) AS share,
     sum(CASE WHEN kind IN ('order', 'return') THEN ` + entryUnits + ` ELSE 0 END) AS drawn FROM credit_entries WHERE order_id <> '' GROUP BY order_id) AS s
-  LEFT JOIN (SELECT customer_id, currency, -sum(` + entryUnits + `) AS cover FROM credit_entries
-    WHERE kind = 'return' OR kind = 'payment' AND order_id = '' GROUP BY customer_id, currency) AS c ON c.customer_id = s.customer_id AND c.currency = s.currency
   LEFT JOIN orders AS o ON o.order_id = s.order_id AND o.decision = 'inventory'
 WHERE o.order_id IS NULL OR s.drawn NOT BETWEEN 0 AND CAST(replace(o.amount, '.', '') AS BIGINT) OR abs(s.share) > CAST(replace(o.amount, '.', '') AS BIGINT)
-  OR o.unpaid = 0 AND s.share > coalesce(c.cover, 0);`
+  OR o.unpaid = 0 AND s.share > 0 AND s.share > coalesce((SELECT -sum(` + entryUnits + `) FROM credit_entries
+    WHERE customer_id = s.customer_id AND currency = s.currency AND (kind = 'return' OR kind = 'payment' AND +order_id = '')), 0);`
 
 const entryUnits = `CAST(replace(amount, '.', '') AS BIGINT)`
 
