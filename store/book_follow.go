@@ -13,8 +13,11 @@ import (
 
 func (tx *Tx) touch(orderIDs ...string) {
 	for _, id := range orderIDs {
-		if id != "" && !slices.Contains(tx.touched, id) {
-			tx.touched = append(tx.touched, id)
+		if tx.touched == nil {
+			tx.touched = new([]string)
+		}
+		if id != "" && !slices.Contains(*tx.touched, id) {
+			*tx.touched = append(*tx.touched, id)
 		}
 	}
 }
@@ -24,9 +27,9 @@ func noBook(err error) bool { return errors.Is(err, ErrNotFound) || errors.Is(er
 
 // followTouched follows the touched orders, and those that doing so touches.
 func (tx *Tx) followTouched() error {
-	for len(tx.touched) > 0 {
-		id := tx.touched[0]
-		tx.touched = tx.touched[1:]
+	for tx.touched != nil && len(*tx.touched) > 0 {
+		id := (*tx.touched)[0]
+		*tx.touched = (*tx.touched)[1:]
 		if err := tx.follow(id); err != nil && !noBook(err) {
 			return err
 		}

@@ -132,7 +132,7 @@ type Tx struct {
 	now  int64
 	wake bool // a ticket became due
 
-	touched []string // orders whose book has changed, and was not followed yet
+	touched *[]string // orders whose book has changed, and was not followed yet; a pointer keeps Tx comparable
 
 	readOnly bool
 	backlog  *unindexed // kept if readOnly

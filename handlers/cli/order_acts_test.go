@@ -58,8 +58,8 @@ func TestActsOnMoney(t *testing.T) {
 	run(0, "20.00   transfer  done", "order", "money", "O")
 	noted := statement().Refunds[2]
 	run(0, "50.00 MXN no longer counts", "order", "strike", "O", fmt.Sprint(noted.ID), "--id", "c", "--yes")
-	run(0, "200.00 MXN goes back", "order", "cancel", "O", "--article", "MUG=1", "--amount", "200", "--id", "d", "--yes")
-	run(0, "480.00 MXN goes back", "order", "cancel", "O", "--id", "e", "--yes")
+	run(0, "200.00 MXN is given back", "order", "cancel", "O", "--article", "MUG=1", "--amount", "200", "--id", "d", "--yes")
+	run(0, "480.00 MXN is given back", "order", "cancel", "O", "--id", "e", "--yes")
 	if m := statement(); m.GivenBack.String() != "320.00" || m.Owed.String() != "680.00" || !m.Cancelled {
 		t.Errorf("given back %s, owed %s, cancelled %t", m.GivenBack, m.Owed, m.Cancelled)
 	}

@@ -283,13 +283,13 @@ func TestAnActHoldsForTheSumThatWasShown(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	s.sell("A")
-	check := s.get("/orders/A").open("Cancel the order or an article").fill().wants(200, "MXN 1,000.00 goes back")
+	check := s.get("/orders/A").open("Cancel the order or an article").fill().wants(200, "MXN 1,000.00 is given back")
 	s.told("A", atGateway("re_1", "400.00"))
 	s.do("POST", "/money", check.fields()).wants(422, "has changed since you looked")
 	if m := s.statement("A"); m.Cancelled || len(m.Returns) > 0 {
 		t.Fatalf("the refused act was done: %+v", m)
 	}
-	check.fill().wants(200, "MXN 600.00 goes back").confirm()
+	check.fill().wants(200, "MXN 600.00 is given back").confirm()
 	s.get("/orders/A").wants(200, "Owed to the customerMXN 600.00").lacks("do=cancel")
 }
 
