@@ -148,6 +148,8 @@ func (s ticketFacts) happened() Objection {
 
 func (s ticketFacts) againstRetry(a TicketAct) Objection {
 	switch {
+	case s.gate.beyond && s.ticket.AcceptedAt == nil && s.unknown && s.mayResolve(): // only then can its rest be sent
+		return resolveFirst
 	case s.gate.beyond && s.ticket.AcceptedAt == nil:
 		return moreThanPaid
 	case s.gate.why != "" && s.ticket.Status != "pending" && !a.SendAgain:

@@ -157,7 +157,7 @@ func (w *walk) judge(o *order) {
 	} else if !o.cancelled {
 		o.stopped = false
 	}
-	if o.stopped && o.standing == held && o.listed.OrderID != "" {
+	if o.stopped && o.standing == held && o.listed.State == "held" {
 		w.fault(o, viewDiffers, "it waits to be accepted, although all its money has gone back")
 	}
 	w.judgeStatement(o)

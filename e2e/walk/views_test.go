@@ -105,8 +105,8 @@ type question struct {
 
 // listedSale is an order that is held, or has a notice.
 type listedSale struct {
-	OrderID       string `json:"order_id"`
-	Cause, Notice string
+	OrderID              string `json:"order_id"`
+	State, Cause, Notice string
 }
 
 type source struct {
