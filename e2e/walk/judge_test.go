@@ -351,7 +351,11 @@ func (w *walk) judgeReceipt(o *order) {
 	} else if page.taken() && len(those(o.payment.payouts, (*payout).stands)) <= 1 {
 		return // a single refund has no sum
 	}
-	if right := o.inState("succeeded") + o.offDebt(); int(said) != right {
+	right := o.inState("succeeded") + o.offDebt()
+	if o.whole != nil && !o.cancelled { // the receipt of an order that was not completed says that its rest was never charged
+		right -= o.whole.offDebt
+	}
+	if int(said) != right {
 		w.fault(o, viewDiffers, "its receipt says that %d were given back, not %d: %s", said, right, text)
 	}
 }

@@ -223,6 +223,7 @@ func TestStatements(t *testing.T) {
 		{"joined by a person", []step{sent("a", "300"), record("51", "290"), say(Remark{Says: Joined, Refund: 22, With: 12})}, "back 300, left 700"},
 		{"struck", []step{record("51", "300"), say(Remark{Says: Struck, Refund: 10})}, "left 1000"},
 		{"one record for all our parts", []step{sent("a", "300"), sent("b", "700"), record("51", "1000")}, "back 1000"},
+		{"a record that only happens to equal two parts", []step{sent("a", "100"), sent("b", "100"), record("51", "200")}, "back 400, reported 200, left 600"},
 		{"a sum that is our parts", []step{sent("a", "100"), sent("b", "200"), total("300")}, "back 300, left 700"},
 		{"a larger sum", []step{sent("a", "100"), total("250")}, "back 250, reported 150, left 750, doubt 100"},
 		{"a sum that falls and rises", []step{total("300"), total("100"), total("400")}, "back 400, reported 400, left 600"},

@@ -133,8 +133,8 @@ func twoIDs(reference, id string) bool {
 // joinRecords joins each shop's record that has no name in common with a refund to the oldest refund of its amount.
 func (w *work) joinRecords() {
 	for _, record := range w.entries {
-		if record.onlyBy(Shop) && record.Origin != Ours && w.mayJoin(record) && !w.joinEqual(record) {
-			w.joinSeveral(record)
+		if record.onlyBy(Shop) && record.Origin != Ours && w.mayJoin(record) && !w.joinEqual(record) && record.Amount.Equal(w.Order.Amount) {
+			w.joinSeveral(record) // a shop that is marked as refunded makes one record of the whole order
 		}
 	}
 }
