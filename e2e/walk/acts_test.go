@@ -216,7 +216,7 @@ func (w *walk) payForReal() bool {
 }
 
 func (w *walk) makeReal(o *order) bool {
-	r := oneOf(w, those(o.statement.Returns, func(r stated) bool { return r.Simulated && int(r.Amount-r.ToAccount) <= o.covered() })...)
+	r := oneOf(w, those(o.statement.Returns, func(r stated) bool { return r.Simulated && o.covered() > 0 })...)
 	if r.Key == "" {
 		return false
 	}
