@@ -228,6 +228,7 @@ func TestStatements(t *testing.T) {
 		{"a larger sum", []step{sent("a", "100"), total("250")}, "back 250, reported 150, left 750, doubt 100"},
 		{"a sum that falls and rises", []step{total("300"), total("100"), total("400")}, "back 400, reported 400, left 600"},
 		{"ids take a sum's place", []step{total("300"), part("a", "50"), record("51", "100"), record("52", "200")}, "back 300, reported 300, owed 50, left 650"},
+		{"sums that tell of a gateway's refunds in another order", []step{outside("x", "100", Done), outside("y", "500", Done), outside("z", "200", Done), total("700"), total("800")}, "back 800, left 200"},
 		{"ids beyond a sum", []step{total("300"), record("51", "300"), record("52", "200")}, "back 500, reported 500, left 500"},
 		{"a state only advances", []step{outside("x", "300", Failed), outside("x", "300", Done)}, "left 1000, failed?"},
 		{"seen", []step{outside("x", "300", Failed), say(Remark{Says: Seen, Word: "failed:10"})}, "left 1000"},

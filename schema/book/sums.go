@@ -91,7 +91,9 @@ func (w *work) explain(rise *entry) bool {
 	if w.joinEqual(rise) {
 		return true
 	}
-	w.takePlace(rise, func(e *entry) bool { return e.host == nil && !e.recorded && e.Origin == Elsewhere && e.toldBy(Gateway) })
+	w.takePlace(rise, func(e *entry) bool {
+		return e.host == nil && (!e.recorded || !e.inSums.IsZero()) && e.Origin == Elsewhere && e.toldBy(Gateway)
+	})
 	if rise.Amount.IsZero() || w.joinSeveral(rise) {
 		return true
 	}
