@@ -172,6 +172,7 @@ func TestStatements(t *testing.T) {
 		{"a gateway makes one key twice", []step{sent("a", "300"), echo, move(Movement{Teller: Gateway, State: Done, Amount: "300", GatewayID: "re_2", Key: "ka", Pays: "a"})}, "back 600, left 400, twice?"},
 		{"an equal outside refund is not ours", []step{sent("a", "300"), hours(1), outside("x", "300", Done)}, "back 600, left 400"},
 		{"an outside refund parks a waiting one", []step{part("a", "300"), outside("x", "300", Done)}, "back 300, owed 300, left 400, instead?"},
+		{"an older record does not hide one that has no time", []step{record("51", "300"), part("a", "300"), outside("x", "300", Done)}, "back 300, owed 300, left 400, instead?"},
 		{"one from before the return does not", []step{outside("x", "300", Done), part("a", "300")}, "back 300, owed 300, left 400"},
 		{"no", []step{part("a", "300"), outside("x", "300", Done), say(Remark{Says: NotInstead, Return: "a"})}, "back 300, owed 300, left 400"},
 		{"a no answers one question", []step{part("a", "300"), say(Remark{Says: Held, Return: "a", Word: string(OtherDecision)}), outside("x", "300", Done), say(Remark{Says: Cancelled}),

@@ -121,7 +121,8 @@ func (w *work) cameAfter(e *entry, p *Promised) bool {
 	for w.byKey[p.Completes] != nil {
 		p = w.byKey[p.Completes]
 	}
-	return e.known > p.Seq || e.ID > p.Seq && (e.timed && e.madeAt > p.At || e.onlyBy(Person))
+	mayBeYounger := e.toldBy(Gateway) && !e.Carried && (!e.timed || e.madeAt > p.At-wholeSeconds)
+	return e.known > p.Seq || e.ID > p.Seq && (e.timed && e.madeAt > p.At || mayBeYounger || e.onlyBy(Person))
 }
 
 // objection returns the first matter that a person has to judge before a return is sent.
