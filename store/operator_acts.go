@@ -23,7 +23,7 @@ type TicketAct struct {
 	SendAgain  bool     // retry: the operator has confirmed that it may go out a second time
 	Happened   bool     // resolve, settle
 	Reference  string   // resolve: the target's own id, or whom was asked
-	Way        book.Way // resolve, settle: how a refund was paid; "" if nobody said
+	Way        book.Way // resolve, settle: how a refund was paid; "" if the operator named no way
 	Reason     string
 	Who        string
 	LedgerType string // of the ticket's effect type

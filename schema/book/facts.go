@@ -117,7 +117,7 @@ const (
 	Person  Teller = "person"
 )
 
-// Way is how money has moved. It is "" if nobody said.
+// Way is how money has moved. It is "" if no report names the way.
 type Way string
 
 // The ways.

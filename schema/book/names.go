@@ -26,7 +26,7 @@ type entry struct {
 
 func (e *entry) toldBy(t Teller) bool { return slices.Contains(e.tellers, t) }
 
-// onlyBy reports whether nobody else has told of it.
+// onlyBy reports whether no other source has reported it.
 func (e *entry) onlyBy(t Teller) bool { return len(e.tellers) == 1 && e.tellers[0] == t }
 
 // firstIn returns the first of its movements in a state.

@@ -72,7 +72,7 @@ func (w *work) askOurs(p *Promised) []Question {
 const wholeSeconds = 1000
 
 // paidTwice is the amount by which a return was paid too much. An equal outside refund counts if it was made while ours
-// was on its way, and nobody has said that it was another; its id is then returned too.
+// was on its way, and no person has said that it was another; its id is then returned too.
 func (w *work) paidTwice(p *Promised) (money.Amount, int64) {
 	paid := p.Paid
 	for _, child := range w.returns {
