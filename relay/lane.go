@@ -88,7 +88,7 @@ func (l *lane) run(ctx context.Context) {
 // limit is the longest healthy time between two passes: a pass waits for the target's pace and for a free worker, which
 // may need a lookup and a send.
 func (l *lane) limit() time.Duration {
-	limit := leastLimit + 2*l.remote.Timeout
+	limit := leastLimit + l.r.opt.DB.Idle(0) + 2*l.remote.Timeout
 	if l.remote.Rate > 0 {
 		limit += time.Duration(float64(time.Second) / l.remote.Rate)
 	}
@@ -102,8 +102,8 @@ func (l *lane) nextPoll() time.Duration {
 		return wait
 	}
 	in := time.Duration(l.soon.Load())
-	if in <= 0 || in > pollEvery {
-		return pollEvery
+	if most := l.r.opt.DB.Idle(pollEvery); in <= 0 || in > most {
+		return most
 	}
 	return in + time.Millisecond
 }

@@ -32,7 +32,7 @@ type lane struct {
 }
 
 func (l *lane) run(ctx context.Context) {
-	ticker := time.NewTicker(pollEvery)
+	ticker := time.NewTicker(l.director.DB.Idle(pollEvery))
 	defer ticker.Stop()
 	for ctx.Err() == nil {
 		l.rush.wait(ctx)

@@ -28,7 +28,7 @@ func (b *Inbox) Troubles() (causes, details []string) {
 
 // watchTroubles checks for troubles until ctx ends.
 func (b *Inbox) watchTroubles(ctx context.Context) {
-	ticker := time.NewTicker(troublesEvery)
+	ticker := time.NewTicker(b.director.DB.Idle(troublesEvery))
 	defer ticker.Stop()
 	for ctx.Err() == nil {
 		b.findTroubles(ctx)

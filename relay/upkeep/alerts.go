@@ -77,7 +77,7 @@ func (a *Alerts) again(ctx context.Context, check func()) {
 		if err := routine.Guarded(check); err != nil {
 			a.Log.Error("alerts begin again", "error", err)
 		}
-		routine.Sleep(ctx, a.Every)
+		routine.Sleep(ctx, a.DB.Idle(a.Every))
 	}
 }
 

@@ -101,7 +101,7 @@ func (b *Backups) loop(ctx context.Context) {
 		}
 		var again <-chan time.Time
 		if b.every > 0 {
-			again = time.After(min(b.every, backupPoll<<min(max(failures-1, 0), 6)))
+			again = time.After(min(b.every, b.series.DB.Idle(backupPoll<<min(max(failures-1, 0), 6))))
 		}
 		select {
 		case _, asked = <-b.asked:

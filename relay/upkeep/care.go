@@ -84,7 +84,7 @@ func (c Care) Run(ctx context.Context) {
 				c.Log.Error("task failed", "task", t.Name, "error", err)
 			}
 		}
-		routine.Sleep(ctx, c.Every)
+		routine.Sleep(ctx, c.DB.Idle(c.Every))
 	}
 }
 

@@ -31,6 +31,9 @@ const (
 // FreeMemory returns the unused heap to the system whenever the process has become idle, until ctx ends. Go by itself
 // keeps the heap of a start or a rush, and collects only from 8 MB on.
 func FreeMemory(ctx context.Context, db *store.DB) {
+	if db.Idle(0) > 0 {
+		return
+	}
 	timer := time.NewTimer(firstIdleCheck)
 	defer timer.Stop()
 	for before, freedAt := db.Commits(), int64(-1); ; timer.Reset(idleCheckEvery) {

@@ -49,6 +49,6 @@ func (b *BootReport) WatchEpoch(ctx context.Context) {
 		if b.readEpoch(ctx) {
 			pause = time.Second
 		}
-		routine.Sleep(ctx, pause)
+		routine.Sleep(ctx, b.DB.Idle(pause))
 	}
 }

@@ -24,7 +24,7 @@ func KeepIndex(ctx context.Context, db *store.DB, log *slog.Logger) {
 		return ctx.Err() == nil
 	}
 	var before int64
-	for failing, seen := false, time.Now(); wait(indexEvery); {
+	for failing, seen := false, time.Now(); wait(db.Idle(indexEvery)); {
 		began := time.Now()
 		err := db.Index(ctx, store.IndexSet, func(newest int64) {
 			rest := indexRest(time.Since(began), newest-before, time.Since(seen))

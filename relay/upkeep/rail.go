@@ -45,7 +45,7 @@ func (r *Rail) Run(ctx context.Context) {
 			r.log.Warn("the check of the rail failed; it is tried again", "error", err)
 		}
 		failed = err != nil
-		routine.Sleep(ctx, min(max(railEvery, railShare*time.Since(began)), railRest))
+		routine.Sleep(ctx, r.check.DB.Idle(min(max(railEvery, railShare*time.Since(began)), railRest)))
 	}
 }
 

@@ -154,6 +154,9 @@ func (w *Watchdog) Run(ctx context.Context) {
 	if every == 0 {
 		every = time.Second
 	}
+	if w.Feed == nil {
+		every = w.DB.Idle(every)
+	}
 	go w.watchSpace(ctx, every) // a silent disk blocks this goroutine only
 	if w.DB.OnServer() {
 		go w.watchServer(ctx, every)

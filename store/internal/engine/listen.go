@@ -35,40 +35,52 @@ func (db *DB) Listen(ctx context.Context, every time.Duration) (changed <-chan s
 	if err != nil {
 		return nil, err
 	}
-	w := db.watchWAL()
-	if w != nil {
-		every = max(every, lastPoll)
+	var written <-chan struct{}
+	ctx, stop := context.WithCancel(ctx)
+	if !db.OnServer() {
+		written = db.opt.WatchWAL(ctx, db.path+"-wal")
 	}
-	go db.keepPolling(ctx, w, every)
+	if written != nil {
+		every = max(every, lastPoll, db.opt.Idle)
+	}
+	go func() { defer stop(); db.keepPolling(ctx, written, every) }()
 	return db.others.changed, nil
 }
 
-// watchWAL watches the -wal for writes, or returns nil. Only inotify will do: kqueue opens the file, and Windows
-// reports only when it is closed.
-func (db *DB) watchWAL() *fsnotify.Watcher {
-	if runtime.GOOS != "linux" || db.OnServer() {
+// inotify is the usual Options.WatchWAL. No other watch will do: kqueue opens the file, and Windows reports only when
+// it is closed.
+func inotify(ctx context.Context, path string) <-chan struct{} {
+	if runtime.GOOS != "linux" {
 		return nil
 	}
 	w, err := fsnotify.NewWatcher()
 	if err != nil {
 		return nil // the user's limit of inotify instances is reached
 	}
-	if err := w.Add(db.path + "-wal"); err != nil {
+	if err := w.Add(path); err != nil {
 		_ = w.Close()
 		return nil
 	}
-	return w
+	written := make(chan struct{})
+	go func() {
+		defer func() { _ = w.Close() }()
+		for ctx.Err() == nil {
+			select {
+			case <-ctx.Done():
+			case <-w.Events:
+			case <-w.Errors: // the kernel's queue overflowed
+			}
+			select { // no event is read meanwhile, so the kernel merges them into one
+			case <-ctx.Done():
+			case written <- struct{}{}:
+			}
+		}
+	}()
+	return written
 }
 
-// keepPolling asks the writer to poll after every pause. A write by any process shortens the next pause. No further
-// event is read until that poll, so the kernel merges them into one.
-func (db *DB) keepPolling(ctx context.Context, w *fsnotify.Watcher, longest time.Duration) {
-	var events <-chan fsnotify.Event
-	var lost <-chan error // the kernel's event queue overflowed
-	if w != nil {
-		defer func() { _ = w.Close() }()
-		events, lost = w.Events, w.Errors
-	}
+// keepPolling asks the writer to poll after every pause. A write by any process shortens the next pause.
+func (db *DB) keepPolling(ctx context.Context, events <-chan struct{}, longest time.Duration) {
 	first, heard := min(firstPoll, longest), events
 	for pause := longest; ; {
 		select {
@@ -79,9 +91,6 @@ func (db *DB) keepPolling(ctx context.Context, w *fsnotify.Watcher, longest time
 		case <-heard:
 			pause, heard = first, nil
 			continue
-		case <-lost:
-			pause = first
-			continue
 		case <-time.After(pause):
 		}
 		select {
@@ -91,7 +100,9 @@ func (db *DB) keepPolling(ctx context.Context, w *fsnotify.Watcher, longest time
 			return
 		case db.others.poll <- struct{}{}:
 		}
-		pause, heard = min(2*pause, longest), events
+		if pause, heard = min(2*pause, longest), events; pause > lastPoll {
+			pause = longest
+		}
 	}
 }
 

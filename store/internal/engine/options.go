@@ -38,6 +38,12 @@ type Options struct {
 	VFS string
 	// OpenWAL opens the -wal for its rewrite at a start, which bypasses the VFS; nil opens the real file.
 	OpenWAL func(name string) (WALFile, error)
+	// WatchWAL reports each write of any process to the -wal at path, until ctx ends; nil is inotify. Several writes may
+	// give one signal. A nil channel says that the file can't be watched, and it is then polled.
+	WatchWAL func(ctx context.Context, path string) <-chan struct{}
+	// Idle stretches each look that is only a safety net to at least this long; 0 stretches none. Work that has a due
+	// time or a wake-up is not delayed.
+	Idle time.Duration
 
 	// Heartbeat is the pause between a process's signs of life on a server; 0 means 1 s.
 	Heartbeat time.Duration
@@ -113,6 +119,9 @@ func (o Options) WithDefaults() Options {
 	}
 	if o.OpenWAL == nil {
 		o.OpenWAL = openWAL
+	}
+	if o.WatchWAL == nil {
+		o.WatchWAL = inotify
 	}
 	if o.Boot == nil {
 		o.Boot = bootClock
