@@ -77,14 +77,14 @@ var allowed = map[string]map[string]string{
 	"handlers/certificate/pair.go": {
 		"ReadFile: os.Open(path)": "a certificate or its key: a plain file of at most 256 KiB, and of a database's size only when it is named by mistake, before any is open, or replaced by one",
 	},
-	"handlers/cli/targets_file.go": {
+	"handlers/settings/targets_file.go": {
 		"readCredential: os.ReadFile(c.ClientFile)": "a client's secret, read with the settings, before any file of ours is open",
 	},
 	"e2e/proof_world_as.go": {
 		"writeFiles: os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600)": "settings and secrets of a proof, in its own directory",
 	},
-	"handlers/cli/flag_values.go": {
-		"secret: os.ReadFile(path)": "a token, read with the settings, before any file of ours is open",
+	"handlers/settings/flag_values.go": {
+		"ReadSecret: os.ReadFile(path)": "a token, read with the settings, before any file of ours is open",
 	},
 	"handlers/cli/spreadsheet.go": {
 		"content: os.Open(f.File)": "a spreadsheet, read and closed before the database is opened",
@@ -110,7 +110,7 @@ var allowed = map[string]map[string]string{
 	"handlers/secret/file.go": {
 		"Read: os.Open(path)": "a file of secrets: a plain one of at most 16 KiB, and the smallest database of ours is larger",
 	},
-	"main.go": {
+	"e2e/commands/demo.go": {
 		`demo: os.MkdirTemp("", "comanda-demo-")`: "a new directory",
 		"demo: os.RemoveAll(dir)":                 "the same, after the server has closed its file",
 	},

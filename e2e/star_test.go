@@ -50,9 +50,9 @@ func isOtherModule(dir string) bool {
 	return err == nil && dir != ".."
 }
 
-// The packages form a star: each knows store, and its own subpackages; store knows the schema; only main knows them all.
-// So the half that decides can't reach the half that acts. Only store speaks to a database, one file here that plays an
-// outside client, and the lab's world, which has a file of its own.
+// The packages form a star: each knows store, and its own subpackages; store knows the schema. Only handlers/app knows both
+// the half that decides and the half that acts, so neither can reach the other. Only store speaks to a database, one file
+// here that plays an outside client, and the lab's world, which has a file of its own.
 func TestStar(t *testing.T) {
 	for _, f := range sources(t) {
 		area, _, _ := strings.Cut(f.pkg, "/")
@@ -65,20 +65,33 @@ func TestStar(t *testing.T) {
 				continue
 			}
 			ours, ok := strings.CutPrefix(imported, "comanda/")
-			if !ok || f.pkg == "" {
-				continue
-			}
-			target, _, _ := strings.Cut(ours, "/")
-			hub := map[string]string{"store": "schema", "schema": "nothing"}[area]
-			if hub == "" {
-				hub = "store"
-			}
-			leaf := strings.HasPrefix(ours, "schema/") // amounts and the book, which any package may know
-			if target != hub && target != area && !leaf {
-				t.Errorf("%s imports %s: %s may know %s and its own subpackages", f.path, imported, area, hub)
+			if ok && !mayImport(f, ours) {
+				t.Errorf("%s may not import %s", f.path, imported)
 			}
 		}
 	}
+}
+
+// mayImport is the table of who may know whom.
+func mayImport(f source, imported string) bool {
+	from, _, _ := strings.Cut(f.pkg, "/")
+	to, _, _ := strings.Cut(imported, "/")
+	acting := to == "relay" || to == "effects"
+	switch {
+	case strings.HasPrefix(imported, "schema/"): // amounts and the book
+		return true
+	case f.pkg == "": // the map of effects, and one call
+		return acting || slices.Contains([]string{"store", "handlers/app", "e2e/commands"}, imported)
+	case imported == "handlers/app":
+		return from == "e2e" && f.pkg != "e2e"
+	case f.pkg == "handlers/app" && imported == "handlers/cli": // the appliance needs no command line
+		return f.path == "handlers/app/commands.go"
+	case f.pkg == "handlers/app" && acting, f.pkg == "e2e/commands" && to == "handlers":
+		return true
+	case from == "store":
+		return to == "store" || to == "schema"
+	}
+	return to == from || to == "store" && from != "schema"
 }
 
 // Every package says what it is for.

@@ -56,12 +56,15 @@ type channel struct {
 
 // NewTarget returns a Target. rt nil means transports of its own, which keep connections as c says.
 func NewTarget(c TargetConfig, rt http.RoundTripper) *Target {
+	if rt == nil {
+		return new(Network).Target(c)
+	}
+	return newTarget(c, rt, rt)
+}
+
+func newTarget(c TargetConfig, letters, lookups http.RoundTripper) *Target {
 	if c.Dialect == nil {
 		c.Dialect = ownFormat{}
-	}
-	letters, lookups := rt, rt
-	if rt == nil {
-		letters, lookups = NewTransport(c.Keep), NewTransport(0)
 	}
 	return &Target{conf: c, letters: channel{letters, maxAnswer}, lookups: channel{lookups, maxAnswer}, lists: channel{lookups, maxPage},
 		now: time.Now, secrets: c.secrets()}
@@ -73,12 +76,7 @@ const idleLetters = time.Second
 
 // NewTransport returns a transport for letters that keeps the given number of idle connections. When a reused
 // connection breaks, it is unknown whether the letter arrived, so only a target that honours keys may have any.
-func NewTransport(keep int) *http.Transport {
-	t := egress.Transport()
-	t.DisableKeepAlives = keep == 0
-	t.MaxIdleConnsPerHost, t.IdleConnTimeout = keep, idleLetters
-	return t
-}
+func NewTransport(keep int) *http.Transport { return new(Network).Transport(keep) }
 
 // startAfresh closes the idle connections, so that the letter after a doubtful answer gets a new one.
 func (t *Target) startAfresh() {
@@ -89,11 +87,7 @@ func (t *Target) startAfresh() {
 
 // NewPooledTransport returns a transport for requests that are safe to repeat. It keeps the given number of idle
 // connections a host.
-func NewPooledTransport(idle int) *http.Transport {
-	t := egress.Transport()
-	t.MaxIdleConnsPerHost, t.IdleConnTimeout = idle, time.Minute
-	return t
-}
+func NewPooledTransport(idle int) *http.Transport { return new(Network).PooledTransport(idle) }
 
 // exchange is the outcome of one request.
 type exchange struct {

@@ -31,7 +31,7 @@ type copies struct {
 
 // note counts one copy, now.
 func (c *copies) note(eventID string) {
-	now := time.Now().UnixMilli()
+	now := c.db.Now().UnixMilli()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	known, found := c.seen[eventID]

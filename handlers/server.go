@@ -74,8 +74,9 @@ type Options struct {
 	ClockDoubt func(context.Context) string
 	// Crash is called at the crash points "triage.before_commit" and "triage.after_commit".
 	Crash func(point string)
-	Log   *slog.Logger     // nil discards
-	Now   func() time.Time // nil means time.Now; measures requests and paces the kept bodies
+	Log   *slog.Logger                          // nil discards
+	Space func(dir string) (store.Space, error) // how full a directory's disk is; nil asks the disk
+	Now   func() time.Time                      // nil means time.Now; measures requests and paces the kept bodies
 	// Zone is the time zone of a centre's days; nil means the machine's.
 	Zone *time.Location
 }
@@ -96,6 +97,9 @@ func (o Options) withDefaults() Options {
 	}
 	if o.Now == nil {
 		o.Now = time.Now
+	}
+	if o.Space == nil {
+		o.Space = store.SpaceUnder
 	}
 	if o.SenderConcurrency == 0 {
 		o.SenderConcurrency = DefaultSenderConcurrency
@@ -168,7 +172,7 @@ func New(opt Options) *Server {
 		intakes:    newIntakes(opt),
 		turns:      newTurns(),
 		fileChecks: fileChecks{wait: checkWait},
-		space:      store.SpaceUnder,
+		space:      opt.Space,
 	}
 	s.inbox = inbox.New(inbox.Options{Director: &s.director, Sources: opt.Sources, Log: opt.Log, Now: opt.Now})
 	s.echo, s.webhooks = s.newEcho(s.knownHost), s.newEcho(s.noBrowser)

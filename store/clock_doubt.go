@@ -34,16 +34,19 @@ type ClockDoubt struct {
 	until   time.Time     // the newest row that the clock was once seen to stand before
 }
 
-// NewClockDoubt asks the kernel, the date of the build (the zero time where that is not known) and the file.
+// NewClockDoubt asks DB.ClockSynchronised, the date of the build (the zero time where that is not known) and the file.
 func NewClockDoubt(db *DB, built time.Time) *ClockDoubt {
 	if built.Before(oldestBuild) {
 		built = oldestBuild
 	}
-	return &ClockDoubt{db: db, built: built, synchronised: ClockSynchronised}
+	return &ClockDoubt{db: db, built: built, synchronised: db.synchronised}
 }
 
-// processBegan is the origin of the monotonic clock.
-var processBegan = time.Now()
+// Now reads the wall clock by which the file's rows are dated.
+func (db *DB) Now() time.Time { return db.opt.Now() }
+
+// ClockSynchronised reports whether this machine's clock is kept right. It asks Options.Synchronised, or else the kernel.
+func (db *DB) ClockSynchronised() (bool, error) { return db.synchronised() }
 
 // Reason is why the clock is not to be trusted, or "". A clock that was behind the file is doubted until it has passed
 // that row, though newer rows were written meanwhile: they carry its own wrong times. A check that fails gives no reason.
@@ -55,7 +58,7 @@ func (c *ClockDoubt) Reason(ctx context.Context) string {
 	}
 	defer c.mu.Unlock()
 	now := c.db.opt.Now()
-	offset := now.Sub(processBegan.Round(0)) - time.Since(processBegan)
+	offset := now.Sub(c.db.began.Round(0)) - time.Since(c.db.began)
 	last := c.last.Load()
 	if last != nil && time.Since(c.askedAt) < doubtFor && (offset-c.offset).Abs() < clockStep {
 		return *last

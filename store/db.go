@@ -2,6 +2,7 @@ package store
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"sync"
@@ -29,6 +30,10 @@ type DB struct {
 	skipped skipList
 	rebuilt atomic.Pointer[time.Time] // see RebuiltWithin
 
+	began        time.Time            // the origin of the monotonic clock
+	origin       string               // its name, see stopwatch
+	synchronised func() (bool, error) // of this machine's clock, also on a server
+
 	alone       bool        // neither a -wal nor a lock file lay beside the file
 	overwritten atomic.Bool // by an older copy, and no epoch has begun for it
 	movedIn     atomic.Bool
@@ -42,7 +47,10 @@ func Open(ctx context.Context, path string, opt Options) (*DB, error) {
 	if opt.BeforeUpgrade == nil && opt.VFS == "" { // a backup would bypass a simulated disk
 		opt.BeforeUpgrade = backUpForUpgrade
 	}
-	db := &DB{wake: make(chan struct{}, 1), asking: make(chan struct{}, 1)}
+	db := &DB{wake: make(chan struct{}, 1), asking: make(chan struct{}, 1), began: time.Now(), origin: "process " + rand.Text(), synchronised: opt.Synchronised}
+	if db.synchronised == nil {
+		db.synchronised = ClockSynchronised
+	}
 	opt.Rephrase, opt.AfterFailover = forPostgres, db.inTx((*Tx).afterFailover)
 	f, err := engine.Open(ctx, path, opt)
 	if err != nil {

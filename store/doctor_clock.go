@@ -17,7 +17,7 @@ const sqlNewest = `SELECT max(t) FROM (SELECT max(received_at) AS t FROM events 
 const clockSlack = 2 * time.Second
 
 func (db *DB) checkClock(ctx context.Context) []Check {
-	now, clock := db.opt.Now(), judgeClock(ClockSynchronised())
+	now, clock := db.opt.Now(), judgeClock(db.synchronised())
 	if db.OnServer() {
 		clock = judgeServerClock(time.Until(now))
 	}

@@ -66,13 +66,17 @@ func (tx *Tx) Pause(paused bool, who string) error {
 	return tx.Log(who, action, "", "")
 }
 
-// Touch writes one small change, for a commit that is wanted for its own sake: at a start, since a WAL
-// that was recovered after a kill holds transactions that are visible but perhaps not synced, and
-// this commit's sync covers them; or to find out whether the disk takes commits again.
+// Touch writes one small change and takes a sequence number, to find out whether the disk takes commits.
 func (tx *Tx) Touch() error {
 	if _, err := tx.seq(); err != nil {
 		return err
 	}
+	return tx.Sync()
+}
+
+// Sync writes one small change, so that the commit syncs the -wal. After a kill it holds transactions that are visible but
+// perhaps not on the disk. Sync takes no sequence number, since Arrive counts lost commits by those.
+func (tx *Tx) Sync() error {
 	_, err := tx.exec(`UPDATE relay_state SET touched = touched + 1 WHERE id = 1`)
 	return err
 }

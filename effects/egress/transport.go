@@ -14,6 +14,12 @@ import (
 // is never right. The caller may set its pool.
 func Transport() *http.Transport { return transport(dialer{}) }
 
+// Dial makes a connection, as net.Dialer.DialContext does.
+type Dial = func(ctx context.Context, network, address string) (net.Conn, error)
+
+// TransportOver is Transport with connections that dial makes; nil means the system's.
+func TransportOver(dial Dial) *http.Transport { return transport(dialer{over: dial}) }
+
 func transport(d dialer) *http.Transport {
 	return &http.Transport{
 		Proxy:                  nil,
@@ -27,8 +33,9 @@ func transport(d dialer) *http.Transport {
 	}
 }
 
-// dialer makes the connections. Its fields are nil outside tests.
+// dialer makes the connections. Its resolver and passed are nil outside tests.
 type dialer struct {
+	over     Dial
 	resolver *net.Resolver
 	passed   func(netip.Addr) error // sees each address that was judged fit; an error stops the connection before it begins
 }
@@ -41,7 +48,10 @@ func (d dialer) dial(ctx context.Context, network, address string) (net.Conn, er
 		return nil, err
 	}
 	here := namesThisMachine(host)
-	to := &net.Dialer{Timeout: 10 * time.Second, KeepAlive: 15 * time.Second, Resolver: d.resolver,
+	if d.over != nil {
+		return d.dialOver(ctx, network, address, here)
+	}
+	to := &net.Dialer{Timeout: dialWithin, KeepAlive: 15 * time.Second, Resolver: d.resolver,
 		ControlContext: func(_ context.Context, _, resolved string, _ syscall.RawConn) error {
 			at, err := netip.ParseAddrPort(resolved)
 			if err != nil {
@@ -53,4 +63,31 @@ func (d dialer) dial(ctx context.Context, network, address string) (net.Conn, er
 			return d.passed(at.Addr())
 		}}
 	return to.DialContext(ctx, network, address)
+}
+
+const dialWithin = 10 * time.Second
+
+// dialOver judges an IP address before it is dialled. Where a name leads is known only to d.over, so the other end of the
+// connection is judged too, before a byte is written.
+func (d dialer) dialOver(ctx context.Context, network, address string, here bool) (net.Conn, error) {
+	judgeIP := func(address string) error {
+		if at, err := netip.ParseAddrPort(address); err == nil {
+			return judge(at.Addr(), here)
+		}
+		return nil
+	}
+	if err := judgeIP(address); err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, dialWithin)
+	defer cancel()
+	conn, err := d.over(ctx, network, address)
+	if err != nil {
+		return nil, err
+	}
+	if err := judgeIP(conn.RemoteAddr().String()); err != nil {
+		_ = conn.Close()
+		return nil, err
+	}
+	return conn, nil
 }

@@ -59,25 +59,42 @@ func (p *PasswordFile) Use(ctx context.Context, db *store.DB) error {
 	return nil
 }
 
+// Prepare is Use in two steps. It does the slow hashing, and returns the write for a transaction of the caller's.
+func (p *PasswordFile) Prepare(ctx context.Context, db *store.DB) (write func(*store.Tx) error, err error) {
+	p.db = db
+	if write, err = p.change(ctx); err == nil && write == nil {
+		write = func(*store.Tx) error { return nil }
+	}
+	return write, err
+}
+
 // Trouble says why the file's content is not in force, or "" if it is.
 func (p *PasswordFile) Trouble() string { return p.file.Trouble() }
 
 // Watch does so whenever the file changes, until ctx ends.
 func (p *PasswordFile) Watch(ctx context.Context, log *slog.Logger) { p.file.Watch(ctx, log) }
 
-// set leaves an account alone that has this password already: its sessions go on.
 func (p *PasswordFile) set(ctx context.Context) error {
+	write, err := p.change(ctx)
+	if write == nil {
+		return err
+	}
+	return p.db.Update(ctx, write)
+}
+
+// change is nil for an account that has this password already: its sessions go on.
+func (p *PasswordFile) change(ctx context.Context) (write func(*store.Tx) error, err error) {
 	var account store.Account
-	err := p.db.View(ctx, func(tx *store.Tx) (err error) {
+	err = p.db.View(ctx, func(tx *store.Tx) (err error) {
 		account, _, err = tx.Account(Admin)
 		return err
 	})
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if same, err := verifyPassword(account.Password, p.password); err == nil && same && account.Role == store.RoleOperate {
-		return nil
+		return nil, nil
 	}
 	kept := HashPassword(p.password)
-	return p.db.Update(ctx, func(tx *store.Tx) error { return tx.SetAccount(Admin, store.RoleOperate, kept, p.flag) })
+	return func(tx *store.Tx) error { return tx.SetAccount(Admin, store.RoleOperate, kept, p.flag) }, nil
 }

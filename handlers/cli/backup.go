@@ -8,34 +8,10 @@ import (
 	"strings"
 	"time"
 
+	"comanda/handlers/internal/terminal"
+	"comanda/handlers/settings"
 	"comanda/store"
 )
-
-// BackupConfig are the settings of a server's backups.
-type BackupConfig struct {
-	Dir   string        `placeholder:"DIR" help:"Make checked backups in this directory, best on another disk."`
-	Every time.Duration `default:"24h" placeholder:"DURATION" help:"The time between backups in --backup-dir, at least 1s; 0 leaves them to the console's button."`
-	Keep  int           `default:"7" placeholder:"N" help:"How many backups to keep, at least 1."`
-}
-
-func (c BackupConfig) checked() (_ BackupConfig, err error) {
-	switch {
-	case c.Every != 0 && c.Every < time.Second:
-		return c, Usage(fmt.Errorf("--backup-every must be 0 or at least 1s, not %s", c.Every))
-	case c.Keep < 1:
-		return c, Usage(fmt.Errorf("--backup-keep must be at least 1, not %d", c.Keep))
-	case c.Dir == "" && c.Every != 0 && c.Every != 24*time.Hour:
-		return c, Usage(errors.New("--backup-every needs --backup-dir: no backup would be made"))
-	}
-	c.Dir, err = absolute(c.Dir)
-	return c, err
-}
-
-// HomeConfig says which machine this is. Adopt has no twin: left in the settings, it would adopt every copy.
-type HomeConfig struct {
-	Machine string `placeholder:"NAME" help:"This machine's name, where the system's id changes, as in containers."`
-	Adopt   bool   `env:"-" help:"Take over a file from another machine. The old box must stay off."`
-}
 
 type backupCmd struct {
 	File string `arg:"" help:"The new file. Its manifest goes beside it."`
@@ -44,7 +20,7 @@ type backupCmd struct {
 }
 
 func (c *backupCmd) Run(s *session) error {
-	if err := needsFile(c.DB, "backup", usePgDump); err != nil {
+	if err := settings.NeedsFile(c.DB, "backup", usePgDump); err != nil {
 		return err
 	}
 	if st, err := os.Stat(c.File); err == nil && st.IsDir() {
@@ -73,11 +49,14 @@ func (s *session) withProgress() (opt store.Options, done func()) {
 			select {
 			case doing, more = <-work:
 			case <-tick:
-				fmt.Fprintf(s.program.Stderr, "%s (%s)\n", visible(doing, true), time.Since(began).Round(time.Second))
+				fmt.Fprintf(s.program.Stderr, "%s (%s)\n", terminal.Visible(doing, true), time.Since(began).Round(time.Second))
 			}
 		}
 	}()
-	opt = store.Options{Readers: readers, Synchronised: store.ClockSynchronised, Progress: func(doing string) { work <- doing }}
+	opt = s.onDisk(store.Options{Progress: func(doing string) { work <- doing }})
+	if opt.Synchronised == nil {
+		opt.Synchronised = store.ClockSynchronised
+	}
 	return opt, func() { close(work); <-ended }
 }
 
@@ -94,7 +73,7 @@ func (c *restoreCmd) Run(s *session) error {
 	case c.CaughtUp && (c.File != "" || c.Adopt):
 		return Usage(errors.New("--caught-up stands alone: give it later, when the senders have repeated their old orders"))
 	case store.IsURL(c.DB) && (c.File != "" || !c.CaughtUp && !c.Adopt):
-		return needsFile(c.DB, "restore FILE", usePgRestore)
+		return settings.NeedsFile(c.DB, "restore FILE", usePgRestore)
 	case c.File == "" && !c.CaughtUp && !c.Adopt:
 		return Usage(errors.New("name the backup: `comanda restore FILE`"))
 	case c.File == "":
@@ -102,7 +81,7 @@ func (c *restoreCmd) Run(s *session) error {
 	}
 	opt, done := s.withProgress()
 	defer done()
-	r, err := store.Restore(s.ctx, store.RestoreRequest{From: c.File, To: c.DB, Machine: store.Machine(c.Machine), Adopt: c.Adopt, Who: who()}, opt)
+	r, err := store.Restore(s.ctx, store.RestoreRequest{From: c.File, To: c.DB, Machine: s.machine(c.Machine), Adopt: c.Adopt, Who: who()}, opt)
 	if err != nil {
 		return err
 	}
@@ -160,7 +139,7 @@ func (c *restoreCmd) afterwards(s *session) error {
 		}
 		if c.Adopt && c.Machine != "" {
 			says = fmt.Sprintf("the file belongs to the machine %q: restart comanda there; %s", c.Machine, store.OldBoxOff)
-			return tx.Adopt(store.Machine(c.Machine), who())
+			return tx.Adopt(s.machine(c.Machine), who())
 		}
 		if c.Adopt {
 			says = "the file belongs to the machine that starts it next: restart comanda here; " + store.OldBoxOff
@@ -215,7 +194,7 @@ func (c *upgradeCmd) Run(s *session) error {
 	}
 	if err == nil && !c.Check && len(u.Steps) > 0 {
 		if store.IsURL(c.DB) && !c.NoBackup {
-			return needsFile(c.DB, "the backup before an upgrade", usePgDump+", then add --no-backup")
+			return settings.NeedsFile(c.DB, "the backup before an upgrade", usePgDump+", then add --no-backup")
 		}
 		opt.Log = slog.New(slog.NewTextHandler(s.program.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
 		err = s.open(c.DB, opt, func(*store.DB) error { return nil })

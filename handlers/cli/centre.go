@@ -10,6 +10,7 @@ import (
 
 	"comanda/handlers/access"
 	"comanda/handlers/report"
+	"comanda/handlers/settings"
 	"comanda/store"
 )
 
@@ -157,11 +158,11 @@ type centreReportCmd struct {
 }
 
 func (c *centreReportCmd) Run(s *session) error {
-	zone, err := readZone(c.Zone)
+	zone, err := settings.ReadZone(c.Zone)
 	if err != nil {
 		return err
 	}
-	period, err := report.PeriodOf(c.Period, c.Date, time.Now().In(cmp.Or(zone, time.Local)))
+	period, err := report.PeriodOf(c.Period, c.Date, s.now().In(cmp.Or(zone, time.Local)))
 	if err != nil {
 		return Usage(err)
 	}

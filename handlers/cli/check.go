@@ -3,69 +3,18 @@ package cli
 import (
 	"errors"
 	"fmt"
-	"net"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
-
-	"github.com/robfig/cron/v3"
 
 	"comanda/handlers/access"
+	"comanda/handlers/settings"
 	"comanda/store"
 )
-
-// The bounds of the settings.
-const (
-	maxBatch   = 10_000
-	maxWorkers = 256
-	minLease   = 100 * time.Millisecond
-	maxLease   = 24 * time.Hour
-)
-
-func (f relayFlags) check() error {
-	if f.Batch < 1 || f.Batch > maxBatch {
-		return Usage(fmt.Errorf("--batch must be between 1 and %d, not %d", maxBatch, f.Batch))
-	}
-	if f.Workers < 1 || f.Workers > maxWorkers {
-		return Usage(fmt.Errorf("--workers must be between 1 and %d, not %d", maxWorkers, f.Workers))
-	}
-	if f.Lease < minLease || f.Lease > maxLease {
-		return Usage(fmt.Errorf("--lease must be between %s and %s, not %s", minLease, "24h", f.Lease))
-	}
-	if err := checkSchedule(f.Schedule, time.Now()); err != nil {
-		return Usage(fmt.Errorf("--schedule %q %w: try '@every 10s' or a cron spec such as '*/5 * * * *'", f.Schedule, err))
-	}
-	return nil
-}
-
-// checkSchedule refuses a spec that can't be parsed or that never comes round. The parser panics on
-// a time zone without a schedule.
-func checkSchedule(spec string, now time.Time) (err error) {
-	defer func() {
-		if recover() != nil {
-			err = errors.New("can't be read")
-		}
-	}()
-	schedule, err := cron.ParseStandard(spec)
-	if err != nil {
-		return fmt.Errorf("can't be read (%w)", err)
-	}
-	if every, ok := strings.CutPrefix(spec, "@every "); ok {
-		if d, err := time.ParseDuration(strings.TrimSpace(every)); err == nil && d <= 0 {
-			return errors.New("does not go forward")
-		}
-	}
-	if schedule.Next(now).IsZero() {
-		return errors.New("never comes round")
-	}
-	return nil
-}
 
 // checkAddr refuses an address that is not host:port. It refuses one beyond this machine while no account exists, unless
 // --insecure is given.
 func (c *serveCmd) checkAddr(s *session) error {
-	host, err := checkHostPort("--addr", c.Addr)
+	host, err := settings.CheckHostPort("--addr", c.Addr)
 	if err != nil || access.IsLoopback(host) && !c.RequireLogin || c.Insecure || c.AdminPasswordFile != "" {
 		return err
 	}
@@ -77,36 +26,6 @@ func (c *serveCmd) checkAddr(s *session) error {
 		err = Usage(fmt.Errorf("--addr %s can be reached from other machines and nobody has a password: give --admin-password-file, set one with `comanda passwd`, or use 127.0.0.1; --insecure starts all the same", c.Addr))
 	}
 	return err
-}
-
-// checkHostPort returns the host of HOST:PORT.
-func checkHostPort(flag, addr string) (host string, err error) {
-	host, port, err := net.SplitHostPort(addr)
-	if err != nil {
-		return "", Usage(fmt.Errorf("%s must be HOST:PORT such as 127.0.0.1:8080, not %q", flag, addr))
-	}
-	if n, err := strconv.Atoi(port); err != nil || n < 0 || n > 65535 || port[0] == '+' {
-		return "", Usage(fmt.Errorf("%s needs a port between 0 and 65535, not %q", flag, port))
-	}
-	return host, nil
-}
-
-// readZone reads the name of a time zone; "" is nil.
-func readZone(name string) (*time.Location, error) {
-	if name == "" {
-		return nil, nil
-	}
-	zone, err := time.LoadLocation(name)
-	if err != nil || name == "Local" {
-		return nil, Usage(fmt.Errorf("--zone must be a name of the time zone database such as America/Mexico_City, not %q", name))
-	}
-	return zone, nil
-}
-
-// onlyHere reports whether only this machine reaches an address, HOST:PORT.
-func onlyHere(addr string) bool {
-	host, _, err := net.SplitHostPort(addr)
-	return err == nil && access.IsLoopback(host)
 }
 
 var proofs = []string{"A", "B", "C", "D", "relays", "world", "sources", "money", "kills", "power", "disk"}

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"net/http"
 	"strings"
 
 	"comanda/handlers/config"
+	"comanda/handlers/settings"
 	"comanda/handlers/signature"
 	"comanda/handlers/source"
 	"comanda/handlers/vendor"
@@ -78,8 +78,7 @@ func (s *session) asStart(args []string, draft *config.File) (settings ServeConf
 		return settings, nil, Usage(env.fault)
 	}
 	if err == nil {
-		server := session{ctx: s.ctx, program: s.program, file: env.file}
-		settings, err = serve.Serve.understood(&server)
+		settings, err = serve.Serve.Checked(serve.Serve.DB, env.file)
 		err = errors.Join(env.misspelt(parsed.Selected()), env.contradiction(parsed), err, checkKeys(settings.Sources))
 	}
 	problems := &config.Problems{List: env.problems}
@@ -109,17 +108,10 @@ func checkKeys(sources []source.Config) error {
 			wrong = append(wrong, err)
 		}
 		if c.URL != "" && (c.TokenFile != "" || c.ClientFile != "") {
-			if _, err := vendor.Open(vendor.Options{Source: c, Transport: noNetwork{}}); err != nil {
+			if _, err := vendor.Open(vendor.Options{Source: c, Transport: settings.NoNetwork{}}); err != nil {
 				wrong = append(wrong, fmt.Errorf("source %s: %w", c.Name, err))
 			}
 		}
 	}
 	return errors.Join(wrong...)
-}
-
-// noNetwork makes no connection.
-type noNetwork struct{}
-
-func (noNetwork) RoundTrip(*http.Request) (*http.Response, error) {
-	return nil, errors.New("this command makes no connection")
 }

@@ -1,38 +1,13 @@
 package cli
 
 import (
-	"slices"
-	"strings"
-
-	"comanda/handlers/target"
+	"comanda/handlers/settings"
 	"comanda/store"
 )
 
-// RefundsBy is triage.Doors.RefundsBy for these settings; nil while refunds are simulated.
-func (c RemoteConfig) RefundsBy() func(ref, gateway string) bool {
-	targets := gateways(c.Targets)
-	if len(targets) == 0 {
-		return nil
-	}
-	tables := make([]target.Config, len(targets))
-	for i, t := range targets {
-		tables[i] = t.table()
-	}
-	return func(ref, gateway string) bool {
-		i := target.Route(tables, gateway)
-		return i >= 0 && targets[i].uses(ref)
-	}
-}
-
-// uses reports whether a target's requests are made with a ref.
-func (t TargetConfig) uses(ref string) bool {
-	c := t.table()
-	return slices.Contains(c.NeedsRefs, ref) || strings.Contains(t.URL+c.Path, "{"+ref+"}") || strings.Contains(c.Ask+c.Refs+c.Send, ".refs."+ref)
-}
-
 // doorWarnings tells of the ways in which a stranger's order could cause a real refund.
 func (s *session) doorWarnings(c ServeConfig) (all []string) {
-	if len(gateways(c.Remote.Targets)) == 0 {
+	if len(settings.Gateways(c.Remote.Targets)) == 0 {
 		return nil
 	}
 	if c.Webhooks.RefundUnsigned && c.Webhooks.Unsigned() {
@@ -59,7 +34,7 @@ func (s *session) tokensThatRefund(path string) (names []string, known bool) {
 	if !exists(path) {
 		return nil, true
 	}
-	if plan, err := store.PlanUpgrade(s.ctx, path, store.Options{}); err != nil || plan.From != plan.To {
+	if plan, err := store.PlanUpgrade(s.ctx, path, s.onDisk(store.Options{})); err != nil || plan.From != plan.To {
 		return nil, false
 	}
 	err := s.view(path, "", func(tx *store.Tx) (err error) {

@@ -9,22 +9,18 @@ import (
 
 	"comanda/handlers/config"
 	"comanda/handlers/inbox"
+	"comanda/handlers/settings"
 	"comanda/handlers/setup"
 	"comanda/store"
 )
 
-// Start is the command line and the environment of a running server.
-type Start struct{ session *session }
-
-// AlertSender sends one alert to the address of the settings.
-type AlertSender func(ctx context.Context, c RemoteConfig, text string) error
+// PlainStart is the start `comanda serve --db DB`, for a server whose settings were made in code.
+func PlainStart(db string) *Start {
+	return &Start{Command: &session{program: Program{TargetNames: documentedTargets}, args: []string{"serve", "--db", db}}}
+}
 
 // Editor returns the editor of the server's comanda.toml. It is nil if there can be none.
-func (c ServeConfig) Editor(db *store.DB, check AddressCheck, alert AlertSender) *setup.Editor {
-	s := &session{program: Program{TargetNames: documentedTargets}, args: []string{"serve", "--db", c.DB}}
-	if c.Start != nil {
-		s = c.Start.session
-	}
+func (s *session) Editor(c ServeConfig, db *store.DB, check AddressCheck, alert AlertSender) *setup.Editor {
 	if s.file == nil && besideFile(c.DB) == c.DB { // a new database called shop.toml, which only SQLite may open
 		return nil
 	}
@@ -70,11 +66,8 @@ func (n nextStart) Check(ctx context.Context, text []byte) (warnings []string, e
 	if err != nil {
 		return nil, err
 	}
-	err = n.db.View(ctx, func(tx *store.Tx) error {
-		known, err := tx.Targets()
-		return cmp.Or(err, refuseMissing(store.MissingAddresses(known, targetAddresses(c.Remote.Targets))))
-	})
-	return c.Warnings, errors.Join(err, c.checkServices(n.check), inbox.CheckSources(ctx, n.db, c.Sources, noNetwork{}))
+	err = n.db.View(ctx, c.Remote.CheckReal)
+	return c.Warnings, errors.Join(err, c.CheckServices(n.check), inbox.CheckSources(ctx, n.db, c.Sources, settings.NoNetwork{}))
 }
 
 func (n nextStart) Try(ctx context.Context, text []byte, target string) (string, error) {

@@ -11,7 +11,6 @@ import (
 	"strings"
 
 	"comanda/handlers/config"
-	"comanda/handlers/source"
 	"comanda/store"
 
 	"github.com/alecthomas/kong"
@@ -149,26 +148,4 @@ func isSame(f *kong.Flag, setting config.Setting) (bool, error) {
 		return err == nil && given == inFile.String(), nil
 	}
 	return reflect.DeepEqual(inFile.Interface(), f.Target.Interface()), nil
-}
-
-// addFile adds the sources and the classification of comanda.toml. None of its sources may be one that --source gives.
-func (s *session) addFile(to *ServeConfig) error {
-	if s.file == nil {
-		return nil
-	}
-	to.Sources, to.Classify, to.Warnings = s.file.Sources, s.file.Classify, s.file.Warnings
-	var wrong []error
-	for _, one := range to.Sources {
-		if slices.ContainsFunc(to.Webhooks.Senders, func(sender SenderConfig) bool { return sender.Name == one.Name }) {
-			wrong = append(wrong, fmt.Errorf("--source %s is a [[source]] in %s too: leave one of them out", one.Name, s.file.Path))
-		}
-	}
-	if len(to.Remote.Targets) > 0 {
-		refunds := slices.ContainsFunc(to.Remote.Targets, func(t TargetConfig) bool { return store.Family(t.Name) == store.LedgerRefund })
-		for _, says := range source.CheckReal(to.Sources, refunds) {
-			wrong = append(wrong, errors.New(says))
-		}
-	}
-	to.Warnings = append(to.Warnings, stillPacked(to.Sources, to.Remote)...)
-	return Usage(errors.Join(append(wrong, misfits(to.Sources, to.Remote)...)...))
 }

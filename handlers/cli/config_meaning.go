@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"comanda/handlers/config"
+	"comanda/handlers/settings"
 	"comanda/handlers/source"
 	"comanda/store"
 )
@@ -56,8 +57,8 @@ func (m *meaning) tell(c ServeConfig, targets []string) {
 		t := targetMeaning{Name: name, Mode: "simulated"}
 		if i := slices.IndexFunc(c.Remote.Targets, func(t TargetConfig) bool { return t.Name == name }); i >= 0 {
 			t.Mode, t.Address = "real", withoutSecret(name+"-url", c.Remote.Targets[i].URL)
-			t.Notes = c.Remote.Targets[i].notes()
-		} else if name == store.LedgerRefund && len(gateways(c.Remote.Targets)) > 0 {
+			t.Notes = notesOn(c.Remote.Targets[i])
+		} else if name == store.LedgerRefund && len(settings.Gateways(c.Remote.Targets)) > 0 {
 			t.Mode, t.Address = "real", store.SeveralGateways
 		}
 		for _, limit := range c.Remote.RefundLimits {
@@ -81,8 +82,8 @@ func (m *meaning) tell(c ServeConfig, targets []string) {
 	}
 }
 
-func (t TargetConfig) notes() (all []string) {
-	c := t.table()
+func notesOn(t TargetConfig) (all []string) {
+	c := t.Table()
 	if c.Preset != "" {
 		all = append(all, "preset "+c.Preset)
 	}

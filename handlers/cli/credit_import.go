@@ -24,7 +24,7 @@ func (c *creditImportCmd) Run(s *session) error {
 	}
 	list := creditlist.Read(data, creditlist.Options{Currency: c.Currency, Decimal: c.Decimal})
 	var plan creditlist.Plan
-	err = s.open(c.DB, store.Options{Readers: readers}, func(db *store.DB) error {
+	err = s.open(c.DB, store.Options{}, func(db *store.DB) error {
 		if c.Yes {
 			return db.Update(context.WithoutCancel(s.ctx), func(tx *store.Tx) (err error) {
 				plan, err = list.Apply(tx, "", who())

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"comanda/handlers/certificate"
 	"comanda/store"
 )
 
@@ -14,11 +15,11 @@ func (c *doctorCmd) Run(s *session) error {
 	if c.AcceptLoss {
 		return c.acceptLoss(s)
 	}
-	ofWire, err := c.checkCertificate(time.Now())
+	ofWire, err := c.checkCertificate(s.now())
 	if err != nil {
 		return err
 	}
-	checks, err := store.Examine(s.ctx, c.DB, store.Machine(c.Machine), store.Options{Readers: readers, MustExist: true})
+	checks, err := store.Examine(s.ctx, c.DB, s.machine(c.Machine), s.onDisk(store.Options{MustExist: true}))
 	if err != nil {
 		return err
 	}
@@ -46,7 +47,7 @@ func (c *doctorCmd) Run(s *session) error {
 
 // acceptLoss also takes an older or a restored file, since a backup may be either.
 func (c *doctorCmd) acceptLoss(s *session) error {
-	return s.open(c.DB, store.Options{Readers: readers, MustExist: store.IsURL(c.DB) || !exists(c.DB)}, func(db *store.DB) error {
+	return s.open(c.DB, store.Options{MustExist: store.IsURL(c.DB) || !exists(c.DB)}, func(db *store.DB) error {
 		if err := db.AcceptLoss(s.ctx, who()); err != nil {
 			return err
 		}
@@ -97,4 +98,21 @@ func (s *session) doctor(r doctorReport, db string) {
 		}
 	}
 	s.printf("\n%s: %d wrong, %s\n", plural(len(r.Checks), "check"), r.Wrong, plural(r.Warnings, "warning"))
+}
+
+// checkCertificate is doctor's check of the certificate, if there is to be one.
+func (c *doctorCmd) checkCertificate(now time.Time) ([]store.Check, error) {
+	files, err := c.TLSFlags.Files()
+	if err != nil || files.Cert == "" {
+		return nil, err
+	}
+	pair, err := certificate.Open(files.Cert, files.Key)
+	if err != nil {
+		return []store.Check{{Name: "certificate", Level: store.LevelWrong, Answer: err.Error()}}, nil
+	}
+	check := store.Check{Name: "certificate", Level: store.LevelOK, Answer: "good until " + pair.Until().UTC().Format("2006-01-02 15:04 UTC")}
+	if _, details := pair.Warnings(now); len(details) > 0 {
+		check.Level, check.Detail = store.LevelWarning, strings.Join(details, "; ")
+	}
+	return []store.Check{check}, nil
 }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,20 +10,41 @@ import (
 	"os/user"
 	"path/filepath"
 	"strconv"
+	"time"
 
+	"comanda/handlers/internal/terminal"
 	"comanda/store"
 )
 
 // The commands read one thing after another, so that one reader is enough for most of them.
 const readers = 2
 
+// onDisk adds a command's own options to those of the program.
+func (s *session) onDisk(own store.Options) store.Options {
+	opt := s.program.Disk
+	opt.Readers, opt.ReadFor = cmp.Or(opt.Readers, readers), cmp.Or(own.ReadFor, opt.ReadFor)
+	opt.MustExist, opt.Progress = own.MustExist, own.Progress
+	return opt
+}
+
+// now reads the program's wall clock.
+func (s *session) now() time.Time {
+	if s.program.Disk.Now == nil {
+		return time.Now()
+	}
+	return s.program.Disk.Now()
+}
+
+// machine identifies this machine, by the name of --machine if there is one.
+func (s *session) machine(name string) string { return store.Machine(cmp.Or(name, s.program.Machine)) }
+
 // withFile opens the file that must exist, runs do, and closes the file.
 func (s *session) withFile(path string, do func(*store.DB) error) error {
-	return s.open(path, store.Options{Readers: readers, MustExist: true}, do)
+	return s.open(path, store.Options{MustExist: true}, do)
 }
 
 func (s *session) open(path string, opt store.Options, do func(*store.DB) error) error {
-	db, err := store.Open(s.ctx, path, opt)
+	db, err := store.Open(s.ctx, path, s.onDisk(opt))
 	if err != nil {
 		return err
 	}
@@ -47,7 +69,7 @@ func (s *session) view(path, sentence string, do func(*store.Tx) error) error {
 // update writes to the file that must exist, in one transaction. A transaction that has begun is waited for, so Ctrl-C
 // does not leave open whether it was done.
 func (s *session) update(path string, do func(*store.Tx) error) error {
-	return s.write(path, store.Options{Readers: readers, MustExist: true}, do)
+	return s.write(path, store.Options{MustExist: true}, do)
 }
 
 // changed is the file that a command changed, in its own words.
@@ -58,18 +80,18 @@ type changed struct {
 
 func (c changed) String() string {
 	if c.made {
-		return "in " + visible(c.path, true) + ", which is new: give --db if the server has another file"
+		return "in " + terminal.Visible(c.path, true) + ", which is new: give --db if the server has another file"
 	}
-	return "in " + visible(c.path, true)
+	return "in " + terminal.Visible(c.path, true)
 }
 
 // makeOrUpdate is update for acts that are allowed before the first start: it makes the file that is not there.
 func (s *session) makeOrUpdate(path string, do func(*store.Tx) error) (changed, error) {
 	if store.IsURL(path) {
-		return changed{path: store.Redact(path)}, s.write(path, store.Options{Readers: readers}, do)
+		return changed{path: store.Redact(path)}, s.write(path, store.Options{}, do)
 	}
 	_, before := os.Stat(path)
-	err := s.write(path, store.Options{Readers: readers}, do)
+	err := s.write(path, store.Options{}, do)
 	if absolute, err := filepath.Abs(path); err == nil {
 		path = absolute
 	}

@@ -5,6 +5,9 @@ import (
 	"time"
 
 	"github.com/alecthomas/kong"
+
+	"comanda/handlers/settings"
+	"comanda/store"
 )
 
 // grammar is every command and flag that there is. Flags get their environment twins by name
@@ -71,6 +74,21 @@ func grammarFor(args []string) targetGrammar {
 	return &grammar{}
 }
 
+// targetGrammar is a grammar with commands that take the flags of targets.
+type targetGrammar interface{ addTargets(names []string) }
+
+func (g *serveGrammar) addTargets(names []string) { g.Serve.AddTargets(names) }
+
+func (g *grammar) addTargets(names []string) {
+	g.Serve.AddTargets(names)
+	g.Relay.AddTargets(names)
+	g.Targets.Test.AddTargets(names)
+}
+
+// documentedTargets are the targets that the manual describes. Help, Flags and Commands, which check documents, use
+// them; a running program uses Program.TargetNames.
+var documentedTargets = []string{store.LedgerRefund, store.LedgerInventory, store.LedgerRelease}
+
 // helpFlag stops the parsing where it stands and has the help of the command so far printed.
 type helpFlag bool
 
@@ -98,44 +116,14 @@ type langFlag struct {
 	Lang string `enum:"en,es" default:"en" placeholder:"LANG" help:"The language of the output: en or es."`
 }
 
-type logFlags struct {
-	LogFormat string `enum:"text,json" default:"text" placeholder:"FORMAT" help:"How to log: text or json."`
-	LogLevel  string `enum:"debug,info,warn,error" default:"info" placeholder:"LEVEL" help:"What to log: debug, info, warn or error."`
-}
-
-func (f logFlags) config() LogConfig { return LogConfig{Format: f.LogFormat, Level: f.LogLevel} }
-
-type relayFlags struct {
-	Schedule string        `default:"@every 10s" placeholder:"SPEC" help:"How often the relay looks at the least: a cron spec or @every DURATION."`
-	Batch    int           `default:"100" placeholder:"N" help:"Tickets in one claim, 1 to 10000."`
-	Lease    time.Duration `default:"2m" placeholder:"DURATION" help:"How long a claim lasts, 100ms to 24h."`
-	Workers  int           `default:"4" placeholder:"N" help:"Added effects that work in code and run at the same time, 1 to 256."`
-	remoteFlags
-	HomeConfig
-}
-
 type serveCmd struct {
 	fileFlag
-	Addr string `default:"127.0.0.1:8080" placeholder:"HOST:PORT" help:"Where to listen."`
-	wireFlags
-	relayFlags
-	Credit  creditFlags  `embed:"" prefix:"credit-" group:"Credit"`
-	Webhook webhookFlags `embed:"" prefix:"webhook-" group:"Webhooks"`
-	Backup  BackupConfig `embed:"" prefix:"backup-" group:"Backups"`
-	sourceFlag
-	originFlags
-	NoRelay           bool   `help:"Take orders only; another process carries them out."`
-	Zone              string `placeholder:"ZONE" help:"The shop's time zone in the console, such as America/Mexico_City; the machine's if not given."`
-	AdminPasswordFile string `group:"Operators" placeholder:"FILE" help:"The password of the account admin, which may act: given to it at the start and whenever the file changes. Without it accounts are made by comanda passwd."`
-	RequireLogin      bool   `group:"Operators" help:"Ask for a login or a token at this machine too: for a forwarder here that says nothing of itself."`
-	Insecure          bool   `group:"Operators" help:"Listen on other than the loopback address without an account: orders are taken there, and the console stays closed."`
-	logFlags
+	settings.ServeFlags
 }
 
 type relayCmd struct {
 	fileFlag
-	relayFlags
-	logFlags
+	settings.RelayFlags
 }
 
 // demoCmd, proveCmd and drillCmd read no environment variable but the language's: their processes must not meet the
@@ -176,7 +164,7 @@ type doctorCmd struct {
 	fileFlag
 	AcceptLoss bool   `env:"-" help:"Take orders again although acknowledged rows are missing from the file. An epoch begins, as after a restore."`
 	Machine    string `placeholder:"NAME" help:"This machine's name, where the system's id changes, as in containers."`
-	tlsFlags
+	settings.TLSFlags
 	jsonFlag
 }
 

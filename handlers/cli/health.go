@@ -18,6 +18,8 @@ import (
 	"time"
 
 	"comanda/handlers/certificate"
+	"comanda/handlers/internal/terminal"
+	"comanda/handlers/settings"
 )
 
 // The bounds of asking a server how it is.
@@ -45,7 +47,7 @@ func (c *healthCmd) Run(s *session) error {
 	if c.Wait < 0 || c.Wait > maxHealthWait {
 		return Usage(fmt.Errorf("--wait must be between 0 and 1h, not %s", c.Wait))
 	}
-	client, err := c.client()
+	client, err := c.client(s)
 	if err != nil {
 		return err
 	}
@@ -62,7 +64,7 @@ func (c *healthCmd) Run(s *session) error {
 		s.printf("ready: %s\n", s.show(answer.URL))
 	}
 	for _, w := range answer.Warnings {
-		fmt.Fprintf(s.program.Stderr, "comanda: worth a look: %s\n", visible(w, true))
+		fmt.Fprintf(s.program.Stderr, "comanda: worth a look: %s\n", terminal.Visible(w, true))
 	}
 	if !answer.Ready {
 		return fmt.Errorf("not ready: %s", answer.Reason)
@@ -79,7 +81,7 @@ func (c *healthCmd) base() (string, error) {
 		}
 		return strings.TrimRight(u.String(), "/"), nil
 	}
-	host, err := checkHostPort("--addr", c.Addr)
+	host, err := settings.CheckHostPort("--addr", c.Addr)
 	if err != nil {
 		return "", err
 	}
@@ -98,8 +100,8 @@ func (c *healthCmd) base() (string, error) {
 }
 
 // client goes straight to the server: through no proxy, and where no redirect leads.
-func (c *healthCmd) client() (*http.Client, error) {
-	t := &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS12}}
+func (c *healthCmd) client(s *session) (*http.Client, error) {
+	t := &http.Transport{DialContext: s.program.Dial, DisableKeepAlives: true, TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS12, Time: s.now}}
 	switch {
 	case c.CA != "":
 		roots, err := readCA(c.CA)

@@ -14,8 +14,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// terminal is the two ends of one: ours, and the program's.
-func terminal(t *testing.T) (ours, theirs *os.File) {
+// newTerminal is the two ends of one: ours, and the program's.
+func newTerminal(t *testing.T) (ours, theirs *os.File) {
 	t.Helper()
 	ours, err := os.OpenFile("/dev/ptmx", os.O_RDWR, 0)
 	if err != nil {
@@ -79,7 +79,7 @@ func TestPasswdAtATerminal(t *testing.T) {
 		"Ctrl-D":              {[]string{goodPassword + "\r", "\x04"}, exitFailed, "interrupted: nothing was changed"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			ours, theirs := terminal(t)
+			ours, theirs := newTerminal(t)
 			ctx, interrupt := context.WithCancel(t.Context())
 			asked := &prompted{}
 			asked.question = func() {

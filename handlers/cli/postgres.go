@@ -1,8 +1,6 @@
 package cli
 
 import (
-	"errors"
-	"fmt"
 	"regexp"
 	"slices"
 	"strconv"
@@ -16,26 +14,6 @@ const (
 	usePgDump    = "back the database up with pg_dump"
 	usePgRestore = "stop every comanda and load the dump into a new database with pg_restore; the next start begins an epoch"
 )
-
-// needsFile refuses a command or a flag if db is a PostgreSQL database.
-func needsFile(db, what, instead string) error {
-	if !store.IsURL(db) {
-		return nil
-	}
-	return Usage(fmt.Errorf("%s is for a file, not for PostgreSQL: %s (see `comanda help postgres`)", what, instead))
-}
-
-// checkDatabase finds the faults of a start's settings for PostgreSQL. It makes no connection.
-func checkDatabase(db string, home HomeConfig, backup BackupConfig) error {
-	wrong := []error{Usage(store.CheckURL(db))}
-	if backup.Dir != "" {
-		wrong = append(wrong, needsFile(db, "--backup-dir", "leave it out, and "+usePgDump))
-	}
-	if home.Adopt {
-		wrong = append(wrong, needsFile(db, "--adopt at a start", "leave it out; after a restore, run `comanda restore --adopt` once"))
-	}
-	return errors.Join(wrong...)
-}
 
 // dbArgument is the value of --db in a command to paste. A URL would either show its password or lack it.
 func dbArgument(db string) string {

@@ -103,6 +103,8 @@ func unfinished(err error) error {
 }
 
 // PruneNightly is the nightly task that prunes a file by its own setting.
+//
+// Deprecated: an appliance of package app runs it.
 func PruneNightly(db *store.DB) func(context.Context) (string, error) {
 	return func(ctx context.Context) (string, error) { return db.PruneNightly(ctx, receipt.Seal) }
 }

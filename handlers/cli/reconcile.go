@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"comanda/handlers/reconcile"
+	"comanda/handlers/settings"
 	"comanda/handlers/spreadsheet"
 	"comanda/store"
 )
@@ -29,7 +30,7 @@ type reconcileCmd struct {
 }
 
 func (c *reconcileCmd) options() (reconcile.Options, error) {
-	zone, err := readZone(c.Zone)
+	zone, err := settings.ReadZone(c.Zone)
 	opt := reconcile.Options{From: c.From, To: c.To, Anew: c.Anew, Zone: cmp.Or(zone, time.Local), Who: who(),
 		Layout: reconcile.Layout{Columns: map[string]string{}, RefundType: c.RefundType, Decimal: c.Decimal, Dates: c.Dates, Gateway: c.Gateway}}
 	for _, choice := range c.Column {

@@ -33,7 +33,7 @@ func (c *replayCmd) Run(s *session) error {
 	if err != nil {
 		return Usage(fmt.Errorf("today's settings can't be used: %w", err))
 	}
-	since, err := sinceMS(c.Since, time.Now().In(cmp.Or(settings.Zone, time.Local)))
+	since, err := sinceMS(c.Since, s.now().In(cmp.Or(settings.Zone, time.Local)))
 	if err != nil {
 		return err
 	}
@@ -59,7 +59,7 @@ func (c *replayCmd) Run(s *session) error {
 // open gives do a copy of a file. A server is read in place, since a replay writes nothing.
 func (c *replayCmd) open(s *session, do func(*store.DB) error) error {
 	if store.IsURL(c.DB) {
-		return s.open(c.DB, store.Options{Readers: readers, MustExist: true, ReadFor: time.Minute}, do)
+		return s.open(c.DB, store.Options{MustExist: true, ReadFor: time.Minute}, do)
 	}
 	return store.WithCopy(s.ctx, c.DB, cmp.Or(c.Dir, filepath.Dir(c.DB)), do)
 }

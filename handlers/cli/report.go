@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"comanda/handlers/report"
+	"comanda/handlers/settings"
 	"comanda/handlers/spreadsheet"
 	"comanda/store"
 )
@@ -26,11 +27,11 @@ func (c *reportCmd) Run(s *session) error {
 	if c.CSV && c.JSON {
 		return Usage(errors.New("give --csv or --json, not both"))
 	}
-	zone, err := readZone(c.Zone)
+	zone, err := settings.ReadZone(c.Zone)
 	if err != nil {
 		return err
 	}
-	period, err := report.PeriodOf(c.Period, c.Date, time.Now().In(cmp.Or(zone, time.Local)))
+	period, err := report.PeriodOf(c.Period, c.Date, s.now().In(cmp.Or(zone, time.Local)))
 	if err != nil {
 		return Usage(err)
 	}

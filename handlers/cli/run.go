@@ -12,6 +12,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"comanda/handlers/config"
+	"comanda/handlers/internal/terminal"
 	"comanda/store"
 )
 
@@ -102,7 +103,7 @@ func (p Program) fail(err error, env *environment) int {
 	if env != nil {
 		text = env.blame(env.withoutPasswords(text))
 	}
-	fmt.Fprintf(p.Stderr, "comanda: %s\n", visible(strings.ReplaceAll(text, "\n", "; "), true))
+	fmt.Fprintf(p.Stderr, "comanda: %s\n", terminal.Visible(strings.ReplaceAll(text, "\n", "; "), true))
 	if isUsage(err) || errors.Is(err, store.ErrRefused) {
 		return p.usageCode()
 	}

@@ -5,58 +5,33 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"time"
 
 	"comanda/handlers/graph"
+	"comanda/handlers/settings"
 	"comanda/store"
 )
 
-// The commands in this file are carried out by functions that main passes in.
+// The commands in this file are carried out by functions of the Program.
 
 func (c *serveCmd) Run(s *session) error {
-	config, err := c.understood(s)
+	config, err := c.Checked(c.DB, s.file)
 	if err != nil {
 		return err
 	}
 	if err := c.checkAddr(s); err != nil {
 		return err
 	}
-	config.Start = &Start{s}
+	config.Settings, config.Start = s.settings, &Start{Command: s}
 	return callUntilStopped(s, s.program.Serve, config)
 }
 
-// understood is the meaning of the settings, with all their faults. No file but those that they name is opened.
-func (c *serveCmd) understood(s *session) (ServeConfig, error) {
-	settings := ServeConfig{
-		DB: c.DB, Addr: c.Addr, Schedule: c.Schedule, Batch: c.Batch, Lease: c.Lease, Workers: c.Workers,
-		NoRelay: c.NoRelay, Insecure: c.Insecure, RequireLogin: c.RequireLogin, AdminPasswordFile: c.AdminPasswordFile,
-		Log: c.logFlags.config(), Settings: s.settings, Home: c.HomeConfig,
-	}
-	var wrong [9]error
-	wrong[0] = c.check()
-	settings.Zone, wrong[1] = readZone(c.Zone)
-	settings.TLS, wrong[2] = c.tlsFlags.config()
-	settings.Hosts, wrong[3] = c.hosts()
-	settings.Remote, wrong[4] = c.remoteFlags.config(s.file, c.Lease)
-	settings.Credit, wrong[5] = c.Credit.config()
-	settings.Webhooks, wrong[6] = c.webhooks()
-	wrong[7] = s.addFile(&settings)
-	settings.Backup, wrong[8] = c.Backup.checked()
-	return settings, errors.Join(append(wrong[:], checkDatabase(c.DB, c.HomeConfig, c.Backup))...)
-}
-
 func (c *relayCmd) Run(s *session) error {
-	if err := errors.Join(c.check(), checkDatabase(c.DB, c.HomeConfig, BackupConfig{})); err != nil {
-		return err
-	}
-	remote, err := c.remoteFlags.config(s.file, c.Lease)
+	config, err := c.Checked(c.DB, s.file)
 	if err != nil {
 		return err
 	}
-	return callUntilStopped(s, s.program.Relay, RelayConfig{
-		DB: c.DB, Schedule: c.Schedule, Batch: c.Batch, Lease: c.Lease, Workers: c.Workers, Remote: remote, Home: c.HomeConfig, Log: c.logFlags.config(),
-	})
+	return callUntilStopped(s, s.program.Relay, config)
 }
 
 func (c *demoCmd) Run(s *session) error {
@@ -71,11 +46,11 @@ func (c *proveCmd) Run(s *session) error {
 	if err != nil {
 		return err
 	}
-	dir, err := absolute(c.Dir)
+	dir, err := settings.Absolute(c.Dir)
 	if err != nil {
 		return err
 	}
-	keep, err := absolute(c.Keep)
+	keep, err := settings.Absolute(c.Keep)
 	if err != nil {
 		return err
 	}
@@ -98,30 +73,18 @@ func (c *drillCmd) Run(s *session) error {
 	if c.Time < 2*time.Second || c.Time > 24*time.Hour {
 		return Usage(fmt.Errorf("--time %s is not between 2s and 24h", c.Time))
 	}
-	if err := needsFile(c.DB, "drill", "run `comanda doctor`, and rehearse a restore with pg_dump and pg_restore"); err != nil {
+	if err := settings.NeedsFile(c.DB, "drill", "run `comanda doctor`, and rehearse a restore with pg_dump and pg_restore"); err != nil {
 		return err
 	}
-	db, err := absolute(c.DB)
+	db, err := settings.Absolute(c.DB)
 	if err != nil {
 		return err
 	}
-	dir, err := absolute(c.Dir)
+	dir, err := settings.Absolute(c.Dir)
 	if err != nil {
 		return err
 	}
 	return call(s, s.program.Drill, DrillConfig{DB: db, Time: c.Time, Dir: dir, JSON: c.JSON})
-}
-
-// absolute makes a path that the proofs' children, in other directories, understand; "" stays "".
-func absolute(path string) (string, error) {
-	if path == "" {
-		return "", nil
-	}
-	full, err := filepath.Abs(path)
-	if err != nil {
-		return "", fmt.Errorf("make %s absolute: %w", path, err)
-	}
-	return full, nil
 }
 
 func call[C any](s *session, do func(context.Context, C) error, config C) error {
@@ -136,7 +99,7 @@ func (c *graphCmd) Run(s *session) error {
 	if err != nil {
 		return Usage(err)
 	}
-	switch g := s.program.Graph(outline(s.file)); c.Format {
+	switch g := s.program.Graph(settings.Outline(s.file)); c.Format {
 	case "mermaid":
 		s.out.WriteString(g.In(words).Mermaid())
 	case "svg":
@@ -160,4 +123,14 @@ func (c *versionCmd) Run(s *session) error {
 		row("go", v.Go)
 		row("sqlite", v.SQLite)
 	})
+}
+
+// callUntilStopped is call for a command that a signal ends. A start that was stopped, also while it waited for the file,
+// has not failed.
+func callUntilStopped[C any](s *session, run func(context.Context, C) error, config C) error {
+	err := call(s, run, config)
+	if s.ctx.Err() != nil && (errors.Is(err, context.Canceled) || errors.Is(err, store.ErrBusy)) && !errors.Is(err, store.ErrMoved) {
+		return nil
+	}
+	return err
 }

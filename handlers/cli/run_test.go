@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -15,6 +16,8 @@ import (
 	"comanda/store"
 
 	"github.com/google/go-cmp/cmp"
+
+	"comanda/handlers/internal/terminal"
 )
 
 // bench is a program of which nothing is carried out: it notes what it was asked to do.
@@ -404,16 +407,16 @@ func TestValuesAreMadeVisible(t *testing.T) {
 		"plain ñ 日本": "plain ñ 日本", "a\x1b[31mb": `a\x1b[31mb`, "a\tb\nc\rd": `a\tb\nc\rd`, "\u009b": `\u009b`,
 		"\u202Eabc": `\u202eabc`, "\u2066x\u2069": `\u2066x\u2069`, "\u200b": `\u200b`, "bad\xff": `bad\xff`, "\uFFFD": "\uFFFD", "\u2028": `\u2028`, "\u007f": `\u007f`,
 	} {
-		if got := visible(in, true); got != want && got != strings.ReplaceAll(want, `\u007f`, `\x7f`) {
+		if got := terminal.Visible(in, true); got != want && got != strings.ReplaceAll(want, `\u007f`, `\x7f`) {
 			t.Errorf("%q is shown as %s instead of %s", in, got, want)
 		}
 	}
-	if got := visible("\u202Eabc\x1b", false); got != "\u202Eabc\\x1b" {
+	if got := terminal.Visible("\u202Eabc\x1b", false); got != "\u202Eabc\\x1b" {
 		t.Errorf("in a pipe: %q", got)
 	}
 	b := newBench()
 	b.failed(t, exitUsage, `\x1b[31m\u202e`, "\x1b[31m\u202e")
-	if slices.ContainsFunc([]rune(visible("\x00\x1b\u202e\u061c\u200f", true)), func(r rune) bool { return r > 126 || r < 32 }) {
+	if slices.ContainsFunc([]rune(terminal.Visible("\x00\x1b\u202e\u061c\u200f", true)), func(r rune) bool { return r > 126 || r < 32 }) {
 		t.Error("something invisible got through")
 	}
 }
@@ -436,5 +439,24 @@ func TestSettingsNameTheirOrigin(t *testing.T) {
 	}
 	if b.run("serve", "--zone", "Nowhere/Land"); b.asked != nil || !strings.Contains(b.err.String(), "--zone must be") {
 		t.Errorf("an unknown zone: %s", b.err.String())
+	}
+}
+
+func TestStoppedStartHasNotFailed(t *testing.T) {
+	stopped, stop := context.WithCancel(t.Context())
+	stop()
+	for _, c := range []struct {
+		ctx  context.Context
+		err  error
+		want int
+	}{{stopped, context.Canceled, 0}, {stopped, store.ErrBusy, 0}, {stopped, store.ErrMoved, 1}, {t.Context(), store.ErrBusy, 1}} {
+		err := fmt.Errorf("open: %w", c.err)
+		p := Program{Stdout: io.Discard, Stderr: io.Discard,
+			Serve: func(context.Context, ServeConfig) error { return err }, Relay: func(context.Context, RelayConfig) error { return err }}
+		for _, command := range []string{"serve", "relay"} {
+			if got := Run(c.ctx, []string{command}, p); got != c.want {
+				t.Errorf("%s, %v: exit code %d, want %d", command, err, got, c.want)
+			}
+		}
 	}
 }

@@ -11,13 +11,6 @@ import (
 	"comanda/store"
 )
 
-// Setting is one setting that a process was started with, as it may be shown.
-type Setting struct {
-	Name   string // "--batch"
-	Value  string // an address is shortened, since it may hold a secret
-	Origin string // "default", "--batch" or "COMANDA_BATCH"
-}
-
 // settingsOf lists the flags of the command that was parsed, in the order of its help. Secrets come from files, so
 // that a flag holds none but in an address.
 func settingsOf(parsed *kong.Context, env *environment) (all []Setting) {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"comanda/handlers/settings"
 	"comanda/handlers/source"
 )
 
@@ -31,15 +32,15 @@ const mostBody = 1 << 20
 
 // Run says in its last line that nothing was sent.
 func (c *sourceTestCmd) Run(s *session) error {
-	settings, _, err := s.asServer(c.fileFlag, "")
-	if err != nil && len(settings.Sources) == 0 {
+	serve, _, err := s.asServer(c.fileFlag, "")
+	if err != nil && len(serve.Sources) == 0 {
 		return Usage(err)
 	}
-	i := slices.IndexFunc(settings.Sources, func(one source.Config) bool { return one.Name == c.Name })
+	i := slices.IndexFunc(serve.Sources, func(one source.Config) bool { return one.Name == c.Name })
 	if i < 0 {
-		return Usage(noSource(c.Name, settings.Sources))
+		return Usage(noSource(c.Name, serve.Sources))
 	}
-	t := trial{session: s, source: settings.Sources[i], targets: settings.Remote.Targets}
+	t := trial{session: s, source: serve.Sources[i], targets: serve.Remote.Targets}
 	if err := t.read(c); err != nil {
 		return err
 	}
@@ -47,7 +48,7 @@ func (c *sourceTestCmd) Run(s *session) error {
 	if err := t.orders(); err != nil {
 		return err
 	}
-	for _, warning := range stillPacked(settings.Sources[i:i+1], settings.Remote) {
+	for _, warning := range settings.StillPacked(serve.Sources[i:i+1], serve.Remote) {
 		t.line("warning", warning)
 	}
 	s.printf("nothing was sent\n")

@@ -38,7 +38,7 @@ func (t *trial) signature() {
 		t.line("signature", "not checked: "+err.Error())
 		return
 	}
-	switch err := v.Verify(signature.Request{Header: t.header, Body: t.body, Now: time.Now()}); {
+	switch err := v.Verify(signature.Request{Header: t.header, Body: t.body, Now: t.now()}); {
 	case errors.Is(err, signature.ErrNoSignature):
 		t.line("signature", "not checked: "+err.Error())
 	case err != nil:
@@ -187,7 +187,7 @@ func (t *trial) outcome(what string, s *mapping.Sale, creditOK bool) error {
 	}
 	for _, ticket := range tickets {
 		t.request(what, store.Outgoing{Work: store.Work{OrderID: ticket.OrderID, Payload: ticket.Payload, EffectKey: ticket.Key},
-			LedgerType: t.program.LedgerTypes[ticket.EffectType], SaleRefs: strictjson.Text(s.Refs), CreatedAt: time.Now().UnixMilli()})
+			LedgerType: t.program.LedgerTypes[ticket.EffectType], SaleRefs: strictjson.Text(s.Refs), CreatedAt: t.now().UnixMilli()})
 	}
 	return nil
 }

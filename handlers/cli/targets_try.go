@@ -5,18 +5,19 @@ import (
 	"fmt"
 	"time"
 
+	"comanda/handlers/settings"
 	"comanda/store"
 )
 
 type targetTestCmd struct {
 	targetFlag
 	fileFlag
-	targetSets
+	settings.TargetSets
 }
 
 // Run tries a target, or each gateway of its family. It exits with 1 if one is wrong.
 func (c *targetTestCmd) Run(s *session) error {
-	targets, err := c.allTargets(s.file, 24*time.Hour) // no claim is made, so any lease will do
+	targets, err := c.AllTargets(s.file, 24*time.Hour) // no claim is made, so any lease will do
 	if err != nil {
 		return Usage(err)
 	}

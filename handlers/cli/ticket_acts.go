@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"comanda/handlers/acts"
+	"comanda/handlers/settings"
 	"comanda/schema/book"
 	"comanda/store"
 )
@@ -270,5 +271,5 @@ func (s *session) target(f targetFlag, path string, do func(*store.Tx) (string, 
 
 // targetNames includes the effects of the settings, so that one can be paused before its first start.
 func (s *session) targetNames() []string {
-	return TargetNames(s.program.TargetNames, outline(s.file).Targets)
+	return TargetNames(s.program.TargetNames, settings.Outline(s.file).Targets)
 }

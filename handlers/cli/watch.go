@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"time"
 
+	"comanda/handlers/internal/terminal"
 	"comanda/store"
 )
 
@@ -88,7 +89,7 @@ func (c *watchCmd) print(s *session, changes []store.Change) error {
 		if about == "" {
 			about = "-"
 		}
-		fmt.Fprintf(&b, "%d  %s  %-12s %s  %s\n", one.Seq, instant(one.At), one.Kind, visible(about, true), visible(one.Text, true))
+		fmt.Fprintf(&b, "%d  %s  %-12s %s  %s\n", one.Seq, instant(one.At), one.Kind, terminal.Visible(about, true), terminal.Visible(one.Text, true))
 	}
 	_, err := s.program.Stdout.Write(b.Bytes())
 	if errors.Is(err, syscall.EPIPE) {

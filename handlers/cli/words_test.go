@@ -51,14 +51,14 @@ func TestCataloguesAgree(t *testing.T) {
 	}
 }
 
-// Every message is said, here or in main.
+// Every message is said, here, by the appliance or by the demo.
 func TestNoDeadWords(t *testing.T) {
 	files, err := filepath.Glob("*.go")
 	if err != nil {
 		t.Fatal(err)
 	}
 	var source strings.Builder
-	for _, file := range append(files, "../../main.go") {
+	for _, file := range append(files, "../app/commands.go", "../../e2e/commands/demo.go") {
 		if !strings.HasSuffix(file, "_test.go") {
 			source.WriteString(readText(t, file))
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"comanda/handlers/access"
+	"comanda/handlers/settings"
 )
 
 // worldCmd reads no environment variables, like demoCmd.
@@ -80,13 +81,13 @@ func (c *worldCmd) gateway(line *kong.Context) (WorldAs, error) {
 	case given("token-ttl") && c.TokenTTL < time.Second:
 		return WorldAs{}, fmt.Errorf("--token-ttl must be 1s or more: %s", c.TokenTTL)
 	}
-	key, err := secret("--webhook-secret-file", c.WebhookSecretFile)
+	key, err := settings.ReadSecret("--webhook-secret-file", c.WebhookSecretFile)
 	return WorldAs{Name: c.As, OwnKeyTTL: !given("key-ttl"), TokenTTL: c.TokenTTL, SettleAfter: c.SettleAfter,
 		WebhookURL: c.WebhookURL, WebhookSecret: key, Currency: c.Currency, PaidBy: c.PaidBy}, err
 }
 
 func (c *worldCmd) Run(s *session, line *kong.Context) error {
-	host, err := checkHostPort("--addr", c.Addr)
+	host, err := settings.CheckHostPort("--addr", c.Addr)
 	if err != nil {
 		return err
 	}
@@ -100,7 +101,7 @@ func (c *worldCmd) Run(s *session, line *kong.Context) error {
 	if err != nil {
 		return Usage(err)
 	}
-	if err := needsFile(c.DB, "the world's --db", "give it a path, or leave it out"); err != nil {
+	if err := settings.NeedsFile(c.DB, "the world's --db", "give it a path, or leave it out"); err != nil {
 		return err
 	}
 	return call(s, s.program.World, WorldConfig{Addr: c.Addr, DB: c.DB, KeyTTL: c.KeyTTL, Faults: c.Fault, TLS: c.TLS, As: as})

@@ -19,7 +19,7 @@ type centreSheet struct {
 
 // centre is GET /centre?span=week&date=2026-11-30.
 func (c *Console) centre(v *visit) error {
-	now, s := time.Now().In(c.opt.Zone), centreSheet{Date: v.QueryParam("date")}
+	now, s := c.opt.DB.Now().In(c.opt.Zone), centreSheet{Date: v.QueryParam("date")}
 	period, err := report.PeriodOf(cmp.Or(v.QueryParam("span"), report.Day), s.Date, now)
 	if err != nil {
 		return refusal{http.StatusBadRequest, "error.filter", ""}

@@ -26,7 +26,7 @@ type daySheet struct {
 
 // day is GET /day?span=week&date=2026-11-30, with format=csv or xlsx as a download.
 func (c *Console) day(v *visit) error {
-	now := time.Now().In(c.opt.Zone)
+	now := c.opt.DB.Now().In(c.opt.Zone)
 	s := daySheet{Date: v.QueryParam("date"), Now: now.UnixMilli(), StateOrder: store.OrderStates}
 	period, err := report.PeriodOf(cmp.Or(v.QueryParam("span"), report.Day), s.Date, now)
 	if err != nil {

@@ -47,7 +47,7 @@ func (c *Console) orders(v *visit) error {
 		}
 		return c.orderOf(v, given.Get("id"))
 	}
-	now := time.Now().In(c.opt.Zone)
+	now := c.opt.DB.Now().In(c.opt.Zone)
 	s := ordersSheet{Asked: url.Values{}, States: store.OrderStates, Today: now.Format(time.DateOnly)}
 	f, err := s.readFilter(v, now)
 	if err != nil {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"time"
 
 	"github.com/labstack/echo/v4"
 
@@ -171,7 +170,7 @@ type otherLanguage struct{ Code, Name string }
 func (v *visit) show(status int, name string, s sheet) error {
 	r := v.Request()
 	s.Page, s.Lang, s.Version, s.You = name, v.lang.code, v.console.opt.Version, access.VisitorOf(v.Context)
-	s.Clock = v.lang.time(time.Now().UnixMilli(), "2006-01-02T15:04:05.000")
+	s.Clock = v.lang.time(v.console.opt.DB.Now().UnixMilli(), "2006-01-02T15:04:05.000")
 	v.Response().Header().Set("Comanda-Clock", s.Clock)
 	if s.You.Role != "" && name != "login" && status < http.StatusInternalServerError {
 		v.countNeeds(&s)

@@ -43,7 +43,12 @@ const SourceConnections = readWorkers
 
 // OpenSource reads the secrets of a [[source]] and compiles its mapping. Its API is asked by rt. The error says what to
 // do and holds no secret.
-func OpenSource(c source.Config, rt http.RoundTripper) (s *Source, err error) {
+func OpenSource(c source.Config, rt http.RoundTripper) (*Source, error) {
+	return OpenSourceAt(c, rt, time.Now)
+}
+
+// OpenSourceAt is OpenSource with the wall clock by which the vendor's tokens expire.
+func OpenSourceAt(c source.Config, rt http.RoundTripper, now func() time.Time) (s *Source, err error) {
 	s = &Source{Config: c}
 	if s.Signed, err = signature.OpenScheme(c.Signing(), "the secret-file of the source "+c.Name, c.SecretFile); err != nil {
 		return nil, err
@@ -55,7 +60,7 @@ func OpenSource(c source.Config, rt http.RoundTripper) (s *Source, err error) {
 		return nil, fmt.Errorf("the source %s: %w", c.Name, err)
 	}
 	if c.URL != "" && (c.TokenFile != "" || c.ClientFile != "") {
-		if s.API, err = vendor.Open(vendor.Options{Source: c, Transport: rt}); err != nil {
+		if s.API, err = vendor.Open(vendor.Options{Source: c, Transport: rt, Now: now}); err != nil {
 			return nil, fmt.Errorf("the source %s: %w", c.Name, err)
 		}
 	}

@@ -27,16 +27,32 @@ const (
 // Start records the sources in the file, gives each its go-live at its first start without a trial, and tries a changed
 // mapping on decided deliveries. Its error refuses the start and says what to do.
 func (b *Inbox) Start(ctx context.Context) error {
-	if err := b.check(ctx); err != nil {
+	return b.StartAfter(ctx, func(*store.Tx) error { return nil })
+}
+
+// StartAfter is Start in one transaction with first, whose writes the sources must fit. An error undoes both.
+func (b *Inbox) StartAfter(ctx context.Context, first func(*store.Tx) error) error {
+	if err := b.checkMappings(ctx); err != nil {
 		return err
 	}
-	b.findTroubles(ctx)
-	for _, s := range b.sources {
-		if err := b.director.DB.Update(ctx, s.start); err != nil {
+	err := b.director.DB.Update(ctx, func(tx *store.Tx) error {
+		if err := first(tx); err != nil {
 			return err
 		}
+		if err := b.checkReal(tx); err != nil {
+			return err
+		}
+		for _, name := range b.Names() {
+			if err := b.sources[name].start(tx); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	if err == nil {
+		b.findTroubles(ctx)
 	}
-	return nil
+	return err
 }
 
 // start writes a source's row. Its list is due at once, and refunds wait for it.
@@ -68,13 +84,14 @@ func CheckSources(ctx context.Context, db *store.DB, sources []source.Config, rt
 		}
 		opt.Sources = append(opt.Sources, s)
 	}
-	return New(opt).check(ctx)
-}
-
-func (b *Inbox) check(ctx context.Context) error {
-	if err := b.checkReal(ctx); err != nil {
+	b := New(opt)
+	if err := db.View(ctx, b.checkReal); err != nil {
 		return err
 	}
+	return b.checkMappings(ctx)
+}
+
+func (b *Inbox) checkMappings(ctx context.Context) error {
 	for _, s := range b.sources {
 		if err := b.checkMapping(ctx, s); err != nil {
 			return err
@@ -84,17 +101,13 @@ func (b *Inbox) check(ctx context.Context) error {
 }
 
 // checkReal applies the stricter rules for sources that hold once a target is real.
-func (b *Inbox) checkReal(ctx context.Context) error {
+func (b *Inbox) checkReal(tx *store.Tx) error {
 	refunds, anything := false, false
-	err := b.director.DB.View(ctx, func(tx *store.Tx) error {
-		targets, err := tx.Targets()
-		refunds, anything = false, false
-		for _, t := range targets {
-			refunds = refunds || t.Real() && t.Name == store.LedgerRefund
-			anything = anything || t.Real()
-		}
-		return err
-	})
+	targets, err := tx.Targets()
+	for _, t := range targets {
+		refunds = refunds || t.Real() && t.Name == store.LedgerRefund
+		anything = anything || t.Real()
+	}
 	if err != nil || !anything {
 		return err
 	}

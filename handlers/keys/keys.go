@@ -13,8 +13,8 @@ import (
 	"comanda/handlers"
 	"comanda/handlers/access"
 	"comanda/handlers/certificate"
-	"comanda/handlers/cli"
 	"comanda/handlers/inbox"
+	"comanda/handlers/settings"
 	"comanda/handlers/signature"
 )
 
@@ -24,32 +24,40 @@ type Set struct {
 	Sources []*inbox.Source      // the sources of comanda.toml
 	Admin   *access.PasswordFile // nil without
 	Pair    *certificate.Pair    // nil without TLS
+
+	now func() time.Time
 }
 
-// Open reads the files that c names. transport makes the HTTP transport of each source. Errors are cli.Usage errors.
-func Open(c cli.ServeConfig, transport func(connections int) http.RoundTripper) (k Set, err error) {
+// Open reads the files that c names. transport makes the HTTP transport of each source. Errors are settings.Usage errors.
+func Open(c settings.ServeConfig, transport func(connections int) http.RoundTripper) (Set, error) {
+	return OpenAt(c, transport, time.Now)
+}
+
+// OpenAt is Open with the wall clock by which the certificate and the sources' tokens expire.
+func OpenAt(c settings.ServeConfig, transport func(connections int) http.RoundTripper, now func() time.Time) (k Set, err error) {
+	k.now = now
 	for _, s := range c.Webhooks.Senders {
 		ring, err := signature.Open(s.Flag, s.SecretFile)
 		if err != nil {
-			return Set{}, cli.Usage(err)
+			return Set{}, settings.Usage(err)
 		}
 		k.Senders = append(k.Senders, handlers.Sender{Name: s.Name, Secrets: ring})
 	}
 	for _, s := range c.Sources {
-		opened, err := inbox.OpenSource(s, transport(inbox.SourceConnections))
+		opened, err := inbox.OpenSourceAt(s, transport(inbox.SourceConnections), now)
 		if err != nil {
-			return Set{}, cli.Usage(err)
+			return Set{}, settings.Usage(err)
 		}
 		k.Sources = append(k.Sources, opened)
 	}
 	if c.AdminPasswordFile != "" {
 		if k.Admin, err = access.OpenPasswordFile("--admin-password-file", c.AdminPasswordFile); err != nil {
-			return Set{}, cli.Usage(err)
+			return Set{}, settings.Usage(err)
 		}
 	}
 	if c.TLS.Cert != "" {
 		if k.Pair, err = certificate.Open(c.TLS.Cert, c.TLS.Key); err != nil {
-			return Set{}, cli.Usage(err)
+			return Set{}, settings.Usage(err)
 		}
 	}
 	return k, nil
@@ -85,7 +93,11 @@ func (k Set) Watch(ctx context.Context, log *slog.Logger) (ended func()) {
 // cause.
 func (k Set) Troubles() (causes, details []string) {
 	if k.Pair != nil {
-		causes, details = k.Pair.Warnings(time.Now())
+		now := time.Now
+		if k.now != nil {
+			now = k.now
+		}
+		causes, details = k.Pair.Warnings(now())
 	}
 	add := func(trouble string) {
 		if trouble != "" {

@@ -1,0 +1,39 @@
+package commands
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"comanda/e2e"
+	"comanda/handlers/app"
+	"comanda/handlers/cli"
+)
+
+// demo serves a throw-away file with sample orders on a free port.
+func demo(ctx context.Context, c cli.DemoConfig, env app.Env) (err error) {
+	words, err := cli.Speak(c.Lang)
+	if err != nil {
+		return err
+	}
+	dir, err := os.MkdirTemp("", "comanda-demo-")
+	if err != nil {
+		return fmt.Errorf("make a directory for the demo: %w", err)
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	serve := labConfig(filepath.Join(dir, "demo.db"))
+	if err := e2e.SampleWeek(ctx, serve.DB); err != nil {
+		return err
+	}
+	serve.Log = c.Log
+	env.Lab = app.Lab{Sample: e2e.SampleOrder} // and no crash point
+	return app.Throwaway(ctx, serve, env, words, func(base string) error {
+		if err := e2e.Sample(ctx, base); err != nil {
+			return err
+		}
+		fmt.Fprintln(env.Stdout, words.Text("demo", "URL", base))
+		return nil
+	})
+}

@@ -1,0 +1,48 @@
+package effects
+
+import (
+	"net/http"
+	"time"
+
+	"comanda/effects/egress"
+)
+
+// Network makes the clients of one appliance or command. The zero value uses the system's connections and clock. Its
+// methods are for one goroutine; the clients that they return are for many.
+type Network struct {
+	Dial egress.Dial      // nil means the system's
+	Now  func() time.Time // judges certificates and the dates in answers; nil means time.Now
+
+	made []*http.Transport
+}
+
+// Target returns a Target with transports of its own, which keep connections as c says.
+func (n *Network) Target(c TargetConfig) *Target {
+	t := newTarget(c, n.Transport(c.Keep), n.Transport(0))
+	if n.Now != nil {
+		t.now = n.Now
+	}
+	return t
+}
+
+// Transport is NewTransport on this network.
+func (n *Network) Transport(keep int) *http.Transport {
+	t := n.PooledTransport(keep)
+	t.DisableKeepAlives, t.IdleConnTimeout = keep == 0, idleLetters
+	return t
+}
+
+// PooledTransport is NewPooledTransport on this network.
+func (n *Network) PooledTransport(idle int) *http.Transport {
+	t := egress.TransportOver(n.Dial)
+	t.MaxIdleConnsPerHost, t.IdleConnTimeout, t.TLSClientConfig.Time = idle, time.Minute, n.Now
+	n.made = append(n.made, t)
+	return t
+}
+
+// Close ends the idle connections of all its clients.
+func (n *Network) Close() {
+	for _, t := range n.made {
+		t.CloseIdleConnections()
+	}
+}

@@ -1,0 +1,236 @@
+package app
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/robfig/cron/v3"
+
+	"comanda/effects"
+	"comanda/handlers/internal/build"
+	"comanda/handlers/metrics"
+	"comanda/handlers/settings"
+	"comanda/relay"
+	"comanda/relay/upkeep"
+	"comanda/store"
+)
+
+// Appliance is a server or a relay on one open database. Call Run once, or else Close.
+type Appliance struct {
+	env     Env
+	config  settings.RelayConfig
+	log     *slog.Logger
+	network *effects.Network
+	effects relay.Effects
+	targets []string // their names, in the order in which they are shown
+	crash   func(string)
+	metrics *metrics.Metrics
+
+	db       *store.DB
+	holder   *store.Holder
+	runner   *relay.Runner
+	loop     *relay.Loop // nil with --no-relay
+	watchdog *upkeep.Watchdog
+	boot     *upkeep.BootReport // nil until the start is recorded
+	server   *server            // nil in a relay
+
+	closers []func() error // of what is open, oldest first
+	overdue bool           // the relay did not stop in time
+}
+
+// New starts a server with its relay. It returns with the listeners open and the start recorded in the database. Nothing
+// is answered or sent before Run. After an error nothing is recorded and nothing is open; a wrong setting is a
+// *settings.UsageError. ctx bounds the start alone.
+func New(ctx context.Context, c settings.ServeConfig, env Env) (*Appliance, error) {
+	a := &Appliance{env: env.withDefaults(), server: &server{config: c}, config: settings.RelayConfig{
+		DB: c.DB, Schedule: c.Schedule, Batch: c.Batch, Lease: c.Lease, Workers: c.Workers, Remote: c.Remote, Home: c.Home, Log: c.Log,
+	}}
+	return a.start(ctx)
+}
+
+// NewRelay is New for a relay without a server.
+func NewRelay(ctx context.Context, c settings.RelayConfig, env Env) (*Appliance, error) {
+	a := &Appliance{env: env.withDefaults(), config: c}
+	return a.start(ctx)
+}
+
+func (a *Appliance) start(ctx context.Context) (*Appliance, error) {
+	a.log, a.network = a.env.logger(a.config.Log), a.env.network()
+	a.opened(func() error { a.network.Close(); return nil })
+	progress, started := a.env.service().Starting(a.log)
+	defer started()
+	err := a.open(ctx, progress)
+	if err == nil {
+		err = a.record(ctx)
+	}
+	if err != nil {
+		return nil, errors.Join(err, a.Close())
+	}
+	a.arrive(ctx, progress)
+	return a, nil
+}
+
+// open does all that can fail, apart from record. The database comes as late as it can, since opening may make or
+// upgrade it.
+func (a *Appliance) open(ctx context.Context, progress func(string)) error {
+	schedule, remotes, err := a.readSettings()
+	if err != nil {
+		return err
+	}
+	if a.server != nil {
+		if err := a.openDoors(); err != nil {
+			return err
+		}
+	}
+	if err := a.openDatabase(ctx, progress); err != nil {
+		return err
+	}
+	if err := a.buildRelay(ctx, schedule, remotes); err != nil || a.server == nil {
+		return err
+	}
+	return a.buildServer()
+}
+
+func (a *Appliance) readSettings() (schedule cron.Schedule, remotes []relay.Remote, err error) {
+	remote := a.config.Remote
+	a.effects, a.targets = effectsOf(a.env.Effects, remote.Targets), settings.TargetNames(a.env.Effects.Targets(), remote.Targets)
+	if err := remote.CheckAddresses(effects.CheckAddress); err != nil {
+		return nil, nil, err
+	}
+	if remotes, err = remotesOf(remote.Targets, a.network); err != nil {
+		return nil, nil, settings.Usage(err)
+	}
+	if schedule, err = relay.ParseSchedule(a.config.Schedule); err != nil {
+		return nil, nil, settings.Usage(err)
+	}
+	if points := a.env.Lab.CrashPoints; points != nil {
+		a.crash, err = points(a.env, func(fn func()) { a.db.BetweenWrites(fn) })
+	}
+	return schedule, remotes, settings.Usage(err)
+}
+
+func (a *Appliance) openDatabase(ctx context.Context, progress func(string)) (err error) {
+	v := build.Read()
+	a.metrics = metrics.New(metrics.Options{Targets: a.effects.TargetOf(), Names: a.targets, // first, to count the commits of opening
+		Build: map[string]string{"version": v.Version, "commit": v.Commit, "go": v.Go, "sqlite": v.SQLite}})
+	disk := a.env.Disk
+	disk.Ballast, disk.Committed, disk.Progress, disk.Log = !a.env.NoBallast, a.metrics.Commit, progress, a.log
+	if a.db, err = store.Open(ctx, a.config.DB, disk); err != nil {
+		return err
+	}
+	a.opened(a.db.Close)
+	a.metrics.Watch(a.db)
+	if err := upkeep.WarnOfClock(ctx, a.db, a.log); err != nil {
+		return err
+	}
+	return a.db.View(ctx, a.addFormerEffects)
+}
+
+// addFormerEffects adds the effects of earlier settings, which an operator has made local: their tickets are simulated.
+func (a *Appliance) addFormerEffects(tx *store.Tx) error {
+	names, err := tx.MadeLocal()
+	for _, name := range names {
+		if a.effects[name] == nil && !slices.Contains(a.targets, name) {
+			a.effects[name] = effects.Configured{Name: name}
+		}
+	}
+	return err
+}
+
+func (a *Appliance) buildRelay(ctx context.Context, schedule cron.Schedule, remotes []relay.Remote) (err error) {
+	c := a.config
+	if a.holder, err = a.db.NewHolder(ctx, c.Workers); err != nil {
+		return err
+	}
+	a.runner = relay.NewRunner(relay.Options{
+		DB: a.db, Holder: a.holder, Effects: a.effects, Batch: c.Batch, Lease: c.Lease, Workers: c.Workers,
+		Remotes: remotes, RetryBase: c.Remote.Retry.Base, RetryMax: c.Remote.Retry.Max, RetryBudget: c.Remote.Retry.Budget,
+		Compensate: c.Remote.Compensate, RefundLimits: c.Remote.RefundLimits, Crash: a.crash, Log: a.log,
+		Observe: relay.Observer{Settled: a.metrics.Settled, Sent: a.metrics.Sent}, Listen: relay.ListenEvery,
+	})
+	a.opened(a.depart)
+	a.watchdog = &upkeep.Watchdog{DB: a.db, Rail: upkeep.NewRail(a.db, a.log), Log: a.log}
+	if a.server == nil || !a.server.config.NoRelay {
+		a.loop = relay.NewLoop(a.runner, schedule)
+		a.watchdog.Loop = a.loop
+	}
+	return nil
+}
+
+// record writes all that a start changes in the database in one transaction: the real targets, the shop's name, the rules,
+// the admin's password and the sources' go-live. It is the last step that can fail.
+func (a *Appliance) record(ctx context.Context) (err error) {
+	remote := a.config.Remote
+	var warnOfRules func(*slog.Logger)
+	write := func(tx *store.Tx) (err error) {
+		if err := remote.MakeReal(tx); err != nil {
+			return err
+		}
+		if err := remote.NameShop(tx); err != nil {
+			return err
+		}
+		warnOfRules, err = remote.SetRules(tx)
+		return err
+	}
+	if a.server == nil {
+		err = a.db.Update(ctx, write)
+	} else {
+		err = a.recordServer(ctx, write)
+	}
+	if err == nil {
+		settings.LogShop(ctx, a.db, a.log)
+		warnOfRules(a.log)
+	}
+	return err
+}
+
+// arrive registers the process, and examines the database after an unclean stop. What it finds is a warning, or keeps the
+// relay off; it ends no start.
+func (a *Appliance) arrive(ctx context.Context, progress func(string)) {
+	home := a.config.Home
+	a.boot = upkeep.Arrive(ctx, a.db, a.holder, cmp.Or(home.Machine, a.env.Machine), home.Adopt, a.log)
+	a.watchdog.Also = a.boot.Troubles
+	a.boot.Before(ctx, progress)
+}
+
+// depart releases the holder's lock only if no effect is still running. Otherwise the kernel releases it when the
+// process ends, and only then are its tickets freed.
+func (a *Appliance) depart() error {
+	if a.boot == nil {
+		return a.holder.Close()
+	}
+	a.log.Info("stopped", "commits", a.db.Commits())
+	if !a.runner.Stop(time.Second) {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	if err := a.db.Depart(ctx, a.holder); err != nil {
+		a.log.Warn("the clean stop could not be recorded; the next start verifies the file", "error", err)
+	}
+	return a.holder.Close()
+}
+
+// opened notes how Close undoes a step.
+func (a *Appliance) opened(undo func() error) { a.closers = append(a.closers, undo) }
+
+// Close closes an appliance that is not running, in the opposite order of its start. A second call does nothing.
+func (a *Appliance) Close() (err error) {
+	for _, undo := range slices.Backward(a.closers) {
+		err = errors.Join(err, undo())
+	}
+	a.closers = nil
+	return err
+}
+
+// URL is the server's base address, such as "http://127.0.0.1:8080". A relay has none.
+func (a *Appliance) URL() string {
+	if a.server == nil {
+		return ""
+	}
+	return a.server.endpoints[0].Base
+}

@@ -1,0 +1,143 @@
+package app
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/signal"
+	"runtime/debug"
+	"time"
+
+	"github.com/mattn/go-isatty"
+
+	"comanda/handlers/cli"
+	"comanda/handlers/internal/systemd"
+	"comanda/handlers/settings"
+	"comanda/relay/upkeep"
+)
+
+// Lab holds the commands and hooks that need package e2e; e2e/commands has them. Each may be nil.
+type Lab struct {
+	Demo  func(context.Context, cli.DemoConfig, Env) error
+	Prove func(context.Context, cli.ProveConfig, Env) error
+	Drill func(context.Context, cli.DrillConfig, Env) error
+	World func(context.Context, cli.WorldConfig, Env) error
+
+	// CrashPoints returns the function that an appliance calls at each crash point, or nil. still runs its argument while
+	// the appliance is in no write transaction.
+	CrashPoints func(env Env, still func(func())) (func(point string), error)
+	// Sample sends an order to the server at base and returns its id. With it the console has a button for that.
+	Sample func(ctx context.Context, base string) (string, error)
+}
+
+// gcPercent lets the heap grow to three times what is in use before it is collected: a tenth more orders a second for
+// some 8 MB more under full load.
+const gcPercent = 200
+
+// Process is Main on the arguments and the standard streams of this process. It also does what belongs to a whole
+// process: it handles signals, tunes the collector, and speaks to the service manager.
+func Process(env Env) int {
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(gcPercent)
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), cli.Endings()...)
+	defer stop()
+	context.AfterFunc(ctx, stop) // from then on a second signal leaves at once
+	stderr := cli.NewSink(os.Stderr)
+	defer stderr.Close(time.Second)
+	env.Stdin, env.Stdout, env.Stderr = os.Stdin, os.Stdout, stderr
+	env.process = &process{service: systemd.NewService(), stdoutShown: isatty.IsTerminal(os.Stdout.Fd()), logsShown: isatty.IsTerminal(os.Stderr.Fd())}
+	return Main(ctx, os.Args[1:], env)
+}
+
+// Main runs a command line, without the program's own name, and returns its exit code. A server or a relay runs until ctx
+// ends.
+func Main(ctx context.Context, args []string, env Env) int {
+	env = env.withDefaults()
+	return cli.Run(ctx, args, cli.Program{
+		Stdin: env.Stdin, Stdout: env.Stdout, Stderr: env.Stderr, Environ: env.Environ, Terminal: env.process != nil && env.process.stdoutShown,
+		Disk: env.Disk, Dial: env.Dial, Machine: env.Machine,
+		Version: cli.ReadVersion(), Graph: env.graph, TargetNames: env.Effects.Targets(), LedgerTypes: env.Effects.LedgerTypes(),
+		Preview: env.preview, Try: env.try, Serve: env.serve, Relay: env.relay,
+		Demo: under(env, env.Lab.Demo), Prove: under(env, env.Lab.Prove), Drill: under(env, env.Lab.Drill), World: under(env, env.Lab.World),
+	})
+}
+
+// under binds a command of the lab to env. nil stays nil.
+func under[C any](env Env, command func(context.Context, C, Env) error) func(context.Context, C) error {
+	if command == nil {
+		return nil
+	}
+	return func(ctx context.Context, c C) error { return command(ctx, c, env) }
+}
+
+func (e Env) serve(ctx context.Context, c settings.ServeConfig) error {
+	if e.process != nil {
+		cli.OutliveReaders()
+		upkeep.LimitMemory()
+	}
+	a, err := New(ctx, c, e)
+	if err != nil {
+		return err
+	}
+	return a.runAloud(ctx, cli.Words{}, nil)
+}
+
+func (e Env) relay(ctx context.Context, c settings.RelayConfig) error {
+	if e.process != nil {
+		cli.OutliveReaders()
+	}
+	a, err := NewRelay(ctx, c, e)
+	if err != nil {
+		return err
+	}
+	return a.runAloud(ctx, cli.Words{}, nil)
+}
+
+// Throwaway serves a file that goes when the program stops, for a demo or a proof. It speaks to a terminal in words, and
+// to no service manager. opened is called once the server answers, and its error stops the server.
+func Throwaway(ctx context.Context, c settings.ServeConfig, env Env, words cli.Words, opened func(base string) error) error {
+	if env.process != nil {
+		env.process = &process{logsShown: env.process.logsShown}
+	}
+	if c.Start == nil {
+		c.Start = cli.PlainStart(c.DB)
+	}
+	a, err := New(ctx, c, env)
+	if err != nil {
+		return err
+	}
+	return a.runAloud(ctx, words, opened)
+}
+
+// runAloud is Run with a banner and a farewell. opened is nil unless the file is thrown away.
+func (a *Appliance) runAloud(ctx context.Context, words cli.Words, opened func(base string) error) error {
+	stderr, shown := a.env.Stderr, a.server != nil && a.env.process != nil && a.env.process.logsShown
+	err := a.run(ctx, func(ctx context.Context) error {
+		if shown {
+			cli.Banner(stderr, a.banner(words, opened != nil))
+		}
+		if opened != nil {
+			if err := opened(a.URL()); err != nil {
+				return err
+			}
+		}
+		if <-ctx.Done(); shown {
+			fmt.Fprintln(stderr, words.Text("stopping"))
+		}
+		return nil
+	})
+	if a.overdue {
+		fmt.Fprintln(stderr, words.Text("overdue"))
+	}
+	cli.SayWhatWaits(stderr, words, a.db)
+	return errors.Join(err, a.Close())
+}
+
+func (a *Appliance) banner(words cli.Words, throwaway bool) cli.BannerInfo {
+	c, endpoints := a.server.config, a.server.endpoints
+	all, webhooks := endpoints[0], endpoints[len(endpoints)-1]
+	return cli.BannerInfo{URL: all.Base, Cert: c.TLS.Cert, Name: a.server.keys.Pair.NameFor(all.Addr()), WebhookURL: webhooks.Base, Webhooks: c.Webhooks, File: a.db.Path(),
+		Targets: a.modes(), Words: words, Throwaway: throwaway, Insecure: c.Exposed(), RequireLogin: c.RequireLogin}
+}

@@ -1,0 +1,14 @@
+// Package app is the appliance as a value. It is the one package that sees both the deciding half (handlers) and the acting
+// half (relay and effects), and it builds every piece of both.
+//
+// New opens everything that can fail, and Appliance.Run runs one list of services under one context. Main runs any command
+// line of the program. All three reach the disk, the network and the clocks through an Env, so one process can hold several
+// appliances, and can stop one and start it with other settings. Process is Main for a whole process, with its signals.
+//
+// Invariants, and the tests that hold them:
+//
+//   - a start that fails returns its cause, records nothing and sends nothing: TestFailedStartChangesNothing
+//   - a stopped appliance leaves no goroutine, lock, listener or connection: TestStopAndStartWithOtherSettings
+//   - every connection and every date comes from the Env: TestEnvIsTheWholeOutside
+//   - only commands.go knows the command line: TestStar in package e2e
+package app

@@ -1,0 +1,140 @@
+package app
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+
+	"comanda/effects"
+	"comanda/handlers"
+	"comanda/handlers/classify"
+	"comanda/handlers/console"
+	"comanda/handlers/endpoint"
+	"comanda/handlers/inbox"
+	"comanda/handlers/internal/build"
+	"comanda/handlers/keys"
+	"comanda/handlers/settings"
+	"comanda/handlers/triage"
+	"comanda/relay"
+	"comanda/relay/upkeep"
+	"comanda/store"
+)
+
+// server is the deciding half of an appliance.
+type server struct {
+	config    settings.ServeConfig
+	keys      keys.Set
+	endpoints []endpoint.Endpoint
+	model     *classify.Model // nil without one
+	backups   *upkeep.Backups
+	handlers  *handlers.Server
+	running   context.Context // of Run
+}
+
+// openDoors reads the secrets and takes the ports. A client that connects now waits until Run.
+func (a *Appliance) openDoors() (err error) {
+	s := a.server
+	if err := s.config.CheckServices(effects.CheckAddress); err != nil {
+		return err
+	}
+	if s.endpoints, err = endpoint.Listen(a.env.Listen).Open(s.config.Addresses()); err != nil {
+		return err
+	}
+	a.opened(func() error { endpoint.Close(s.endpoints); return nil })
+	s.keys, err = keys.OpenAt(s.config, func(n int) http.RoundTripper { return a.network.PooledTransport(n) }, a.env.Now)
+	return err
+}
+
+func (a *Appliance) buildServer() (err error) {
+	s, c := a.server, a.server.config
+	if c.Classify.URL != "" {
+		s.model, err = classify.Open(classify.Options{DB: a.db, Config: c.Classify, Transport: a.network.PooledTransport(1), Log: a.log, Now: a.env.Now})
+		if err != nil {
+			return settings.Usage(err)
+		}
+	}
+	s.backups = upkeep.NewBackups(a.db, c.Backup.Dir, c.Backup.Every, c.Backup.Keep, a.log)
+	pages := console.New(a.consoleOptions())
+	a.opened(pages.Close)
+	s.handlers = handlers.New(a.handlerOptions(pages))
+	a.opened(s.handlers.Close)
+	endpoint.Use(s.endpoints, []*http.Server{s.handlers.HTTPServer(), s.handlers.WebhookServer()}, s.keys.TLS())
+	s.endpoints[0].Server.RegisterOnShutdown(pages.EndStreams)
+	a.watchdog.WarnOf(s.keys.Troubles)
+	a.watchdog.WarnOf(s.backups.Troubles)
+	a.watchdog.WarnOf(s.handlers.Inbox().Troubles)
+	return nil
+}
+
+// recordServer commits a server's part of the record together with first.
+func (a *Appliance) recordServer(ctx context.Context, first func(*store.Tx) error) error {
+	writes := []func(*store.Tx) error{first, (*store.Tx).Sync}
+	if admin := a.server.keys.Admin; admin != nil {
+		setPassword, err := admin.Prepare(ctx, a.db)
+		if err != nil {
+			return fmt.Errorf("set the password of --admin-password-file: %w", err)
+		}
+		writes = append(writes, setPassword)
+	}
+	err := a.server.handlers.Inbox().StartAfter(ctx, func(tx *store.Tx) error {
+		for _, write := range writes {
+			if err := write(tx); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	if errors.Is(err, inbox.ErrSettings) {
+		return settings.Usage(err)
+	}
+	return err
+}
+
+func (a *Appliance) handlerOptions(pages handlers.Pages) handlers.Options {
+	c, k := a.server.config, a.server.keys
+	opt := handlers.Options{
+		DB: a.db, Graph: a.env.graph(c.Remote), Rules: classify.New(c.Classify), Crash: a.crash, Log: a.log, TargetNames: a.targets, LedgerTypes: a.effects.LedgerTypes(),
+		Metrics: a.metrics.Handler(), Observe: func(s handlers.Seen) { a.metrics.Request(s.Route, s.Method, s.Status, s.Accept, s.Took) },
+		Watch: c.WarnOfExposure(a.watchdog.Details), RunRelay: a.runOnce, Hosts: c.Hosts, RequireLogin: c.RequireLogin, Console: pages,
+		Senders: k.Senders, Sources: k.Sources, SignatureWindow: c.Webhooks.Window, SenderRate: c.Webhooks.Rate, SenderConcurrency: c.Webhooks.Concurrency, AllowOrigins: c.Webhooks.AllowOrigins,
+		RefundsBy: c.Remote.RefundsBy(), RefundUnsigned: c.Webhooks.RefundUnsigned,
+		Zone: c.Zone, CheckPayload: a.effects.Check, ClockDoubt: store.NewClockDoubt(a.db, build.Time()).Reason,
+		Now: a.env.Now, Space: a.env.Disk.Space,
+	}
+	if k.Pair != nil {
+		opt.Certified = k.Pair.Certifies
+	}
+	if c.Credit.URL != "" {
+		opt.Credit = triage.NewRemoteCredit(triage.RemoteCreditConfig{
+			URL: c.Credit.URL, Timeout: c.Credit.Timeout, Token: c.Credit.Token, FallbackToBook: c.Credit.FallbackToBook,
+		}, a.network.PooledTransport(triage.DefaultCreditAtOnce))
+	}
+	return opt
+}
+
+// runOnce is the API's request for one pass of the relay. The pass also ends when the server does.
+func (a *Appliance) runOnce(ctx context.Context) (handlers.RelayRun, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(a.server.running, cancel)()
+	tally, err := a.runner.RunOnce(ctx)
+	if errors.Is(err, relay.ErrPaused) {
+		err = handlers.ErrPaused
+	}
+	return handlers.RelayRun(tally), err
+}
+
+func (a *Appliance) consoleOptions() console.Options {
+	c := a.server.config
+	opt := console.Options{DB: a.db, Graph: a.env.graph(c.Remote), TargetNames: a.targets, LedgerTypes: a.effects.LedgerTypes(), Zone: c.Zone,
+		Version: build.Read().Line(), Rules: classify.New(c.Classify), Log: a.log, Backups: a.server.backups,
+		Setup: c.Editor(a.db, effects.CheckAddress, a.env.tryAlert)}
+	if sample := a.env.Lab.Sample; sample != nil {
+		opt.Sample = func(ctx context.Context) (string, error) { return sample(ctx, a.URL()) }
+	}
+	for _, s := range c.Settings {
+		opt.Settings = append(opt.Settings, console.Setting(s))
+	}
+	return opt
+}

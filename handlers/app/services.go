@@ -1,0 +1,116 @@
+package app
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"comanda/effects"
+	"comanda/handlers/endpoint"
+	"comanda/handlers/internal/systemd"
+	"comanda/handlers/receipt"
+	"comanda/handlers/settings"
+	"comanda/relay"
+	"comanda/relay/upkeep"
+)
+
+// stopWithin is how long a stopping appliance may take to finish its requests and to settle or release its tickets.
+const stopWithin = 10 * time.Second
+
+// service works until its context ends, or until it has no more to do. An error stops the appliance.
+type service func(context.Context) error
+
+// Run runs the appliance until ctx ends or a service fails, and closes it. Being stopped is not failing.
+func (a *Appliance) Run(ctx context.Context) error {
+	err := a.run(ctx)
+	return errors.Join(err, a.Close())
+}
+
+// run runs the appliance's services and the caller's, and returns when all have ended.
+func (a *Appliance) run(ctx context.Context, more ...service) error {
+	g, ctx := errgroup.WithContext(ctx)
+	if s := a.server; s != nil {
+		s.running = ctx
+		s.config.LogListening(a.log, s.endpoints, a.db.Path(), a.modes())
+	} else {
+		a.log.Info("relaying", "db", a.db.Path(), "holder", a.holder.ID)
+	}
+	for _, run := range append(a.services(), more...) {
+		g.Go(func() error { return run(ctx) })
+	}
+	return g.Wait()
+}
+
+// services is everything that an appliance does between its start and its stop.
+func (a *Appliance) services() (all []service) {
+	add := func(run func(context.Context)) {
+		all = append(all, func(ctx context.Context) error { run(ctx); return nil })
+	}
+	manager := a.env.service()
+	a.watchdog.Feed, a.watchdog.Every = manager.Feed(), manager.Every()
+	if s := a.server; s != nil {
+		all = append(all, func(ctx context.Context) error { return endpoint.Serve(ctx, s.endpoints, stopWithin-time.Second) })
+		add(s.handlers.Inbox().Run)
+		add(func(ctx context.Context) { s.keys.Watch(ctx, a.log)() })
+		add(s.backups.Run)
+		if s.model != nil {
+			add(s.model.Run)
+		}
+	}
+	if a.loop != nil {
+		add(func(ctx context.Context) { a.overdue = !a.loop.Start(ctx, stopWithin)() })
+	}
+	if a.config.Remote.AlertURL != "" {
+		add(a.alerts().Run)
+	}
+	add(a.care().Run)
+	add(a.watchdog.Run)
+	add(a.watchdog.Rail.Run)
+	add(a.boot.Run)
+	add(a.boot.WatchEpoch)
+	add(func(ctx context.Context) { upkeep.WatchDamage(ctx, a.db, a.log) })
+	add(func(ctx context.Context) { upkeep.KeepIndex(ctx, a.db, a.log) })
+	add(func(ctx context.Context) { upkeep.Forward(ctx, a.db, a.log) })
+	if a.env.process != nil {
+		add(func(ctx context.Context) { upkeep.FreeMemory(ctx, a.db) })
+	}
+	add(a.report)
+	return all
+}
+
+func (a *Appliance) alerts() *upkeep.Alerts {
+	c := a.config.Remote
+	notifier := effects.NewNotifier(c.AlertURL, c.AlertPlain, a.network.Transport(0))
+	return &upkeep.Alerts{DB: a.db, Log: a.log, Watch: a.watchdog.Conditions, Tell: func(ctx context.Context, n upkeep.Notice) error {
+		return notifier.Notify(ctx, n.Cause, n.State, n.Text(), n.Since)
+	}}
+}
+
+// care runs the nightly tasks.
+func (a *Appliance) care() upkeep.Care {
+	var tasks []upkeep.Task
+	if a.server != nil {
+		tasks = append(tasks, upkeep.Task{Name: "old deliveries", Do: a.server.handlers.Inbox().Forget})
+	}
+	tasks = append(tasks, upkeep.Task{Name: "prune", Do: func(ctx context.Context) (string, error) { return a.db.PruneNightly(ctx, receipt.Seal) }})
+	return upkeep.Care{DB: a.db, Schedule: relay.Nightly(), Tasks: append(tasks, upkeep.FileTasks(a.db)...), Log: a.log, Settle: 10 * time.Second, Now: a.env.Now}
+}
+
+// report tells the service manager, if there is one, that the appliance is ready, how it fares, and that it stops.
+func (a *Appliance) report(ctx context.Context) {
+	manager := a.env.service()
+	manager.Tell(systemd.ServiceReady)
+	manager.Report(ctx, func(ctx context.Context) string {
+		wrong, _ := a.watchdog.Details()
+		return systemd.ServiceLine(ctx, a.db, wrong)
+	})
+	<-ctx.Done()
+	manager.Tell(systemd.ServiceStopping)
+}
+
+// modes tells of each target whether it is real.
+func (a *Appliance) modes() map[string]string {
+	return settings.Modes(a.env.Effects.Targets(), a.config.Remote.Targets)
+}

@@ -1,0 +1,102 @@
+package app
+
+import (
+	"context"
+	"errors"
+	"maps"
+
+	"comanda/effects"
+	"comanda/handlers/graph"
+	"comanda/handlers/settings"
+	"comanda/relay"
+	"comanda/store"
+)
+
+// effectsOf are the effects in code, and those of the settings.
+func effectsOf(inCode relay.Effects, targets []settings.TargetConfig) relay.Effects {
+	all := maps.Clone(inCode)
+	for _, t := range targets {
+		if t.Effect {
+			all[t.Name] = effects.Configured{Name: t.Name, About: t.Dialect.Config.About, Host: t.Host()}
+		}
+	}
+	return all
+}
+
+// graph is the dependency graph of the effects and the rules.
+func (e Env) graph(c settings.RemoteConfig) graph.Graph {
+	var kinds []graph.Effect
+	for _, effect := range effectsOf(e.Effects, c.Targets) {
+		k := effect.Kind()
+		kinds = append(kinds, graph.Effect{
+			Name: k.Name, TicketType: k.TicketType, LedgerType: k.LedgerType, KeyPrefix: k.KeyPrefix,
+			Mark: k.Mark, Does: k.Does, Resource: k.Resource, SharedWith: k.SharedWith,
+		})
+	}
+	g := graph.New(kinds)
+	for _, t := range c.Targets {
+		if store.Family(t.Name) != t.Name {
+			g = g.WithGateway(t.Name, t.Host())
+		}
+	}
+	for _, r := range c.Rules {
+		g = g.WithRule(r.On, r.Ticket)
+	}
+	return g
+}
+
+// remotesOf gives each target the client that sends there.
+func remotesOf(targets []settings.TargetConfig, network *effects.Network) (all []relay.Remote, err error) {
+	for _, t := range targets {
+		client, err := clientOf(t, network)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, relay.Remote{
+			Name: t.Name, Address: store.Address(t.URL), Timeout: t.Timeout, KeyTTL: t.KeyTTL, CanLookup: t.LookupURL != "", LookupGrace: t.LookupGrace,
+			Rate: t.Rate, Concurrency: t.Concurrency, Credential: t.Credential, PendingFor: t.PendingFor, Client: network.Target(client),
+			CanFollow: t.Dialect != nil && t.Dialect.At.Follow != "", Serves: t.Serves(),
+		})
+	}
+	return all, nil
+}
+
+func clientOf(t settings.TargetConfig, network *effects.Network) (c effects.TargetConfig, err error) {
+	c = effects.TargetConfig{
+		Name: t.Name, URL: t.URL, Timeout: t.Timeout, Token: t.Token, LookupURL: t.LookupURL,
+		AcceptAny: t.AcceptAny, RejectCodes: t.RejectCodes, QuoteKey: t.QuoteKey, Keep: t.KeptConnections(),
+		KeyHeader: t.KeyHeader, UUIDKey: t.UUIDKey, SuccessWords: t.SuccessWords, Done202: t.Done202,
+	}
+	if t.Dialect != nil {
+		c.Dialect, c.Auth = t.Dialect, t.Dialect.Config.Auth
+	}
+	c.Tokens, err = t.TokensAt(network.PooledTransport(1), network.Now)
+	return c, err
+}
+
+// preview is the request by which a ticket would go to a target. It is not sent.
+func (e Env) preview(ctx context.Context, t settings.TargetConfig, o store.Outgoing) ([]byte, error) {
+	network := e.network()
+	defer network.Close()
+	client, err := clientOf(t, network)
+	if err != nil {
+		return nil, err
+	}
+	return effects.Preview(ctx, client, o)
+}
+
+// try sends a target one read-only request.
+func (e Env) try(ctx context.Context, t settings.TargetConfig) (string, error) {
+	network := e.network()
+	defer network.Close()
+	client, err := clientOf(t, network)
+	if err = errors.Join(err, settings.RemoteConfig{Targets: []settings.TargetConfig{t}}.CheckAddresses(effects.CheckAddress)); err != nil {
+		return "", err
+	}
+	return network.Target(client).Try(ctx)
+}
+
+// tryAlert sends one alert that is only a test.
+func (e Env) tryAlert(ctx context.Context, c settings.RemoteConfig, text string) error {
+	return effects.NewNotifier(c.AlertURL, c.AlertPlain, e.network().Transport(0)).Notify(ctx, "test", "test", text, e.Now())
+}

@@ -1,0 +1,60 @@
+// Package build tells which program this is: its version, its commit and its date.
+package build
+
+import (
+	"runtime"
+	"runtime/debug"
+	"time"
+
+	"comanda/store"
+)
+
+// Version is the output of `comanda version`.
+type Version struct {
+	Version string `json:"version"`
+	Commit  string `json:"commit"` // or "unknown"
+	Go      string `json:"go"`
+	SQLite  string `json:"sqlite"`
+}
+
+// Read reads this program's build information.
+func Read() Version {
+	v := Version{Version: "dev", Commit: "unknown", Go: runtime.Version(), SQLite: store.EngineVersion}
+	info, ok := debug.ReadBuildInfo()
+	if !ok {
+		return v
+	}
+	if info.Main.Version != "" && info.Main.Version != "(devel)" {
+		v.Version = info.Main.Version
+	}
+	for _, s := range info.Settings {
+		if s.Key == "vcs.revision" {
+			v.Commit = s.Value
+		}
+	}
+	return v
+}
+
+// Time is when the commit was made that this program was built from; the zero time where that is not known.
+func Time() time.Time {
+	info, ok := debug.ReadBuildInfo()
+	if !ok {
+		return time.Time{}
+	}
+	for _, s := range info.Settings {
+		if s.Key == "vcs.time" {
+			at, _ := time.Parse(time.RFC3339, s.Value) // the zero time with an error
+			return at
+		}
+	}
+	return time.Time{}
+}
+
+// Line is the version in one line.
+func (v Version) Line() string {
+	commit := v.Commit
+	if len(commit) > 12 {
+		commit = commit[:12]
+	}
+	return "comanda " + v.Version + " (" + commit + ")"
+}

@@ -1,0 +1,47 @@
+package systemd
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"sync"
+	"time"
+)
+
+// Long work at a start is told again every progressEvery, and each time the service manager is asked to wait moreTime.
+const (
+	progressEvery = 2 * time.Second
+	moreTime      = 90 * time.Second
+)
+
+// Starting returns the function that tells the log and the service manager of long work at a start, such as a migration.
+// The latest work is told again and again until done is called.
+func (s *Service) Starting(log *slog.Logger) (progress func(doing string), done func()) {
+	return s.starting(log, progressEvery)
+}
+
+func (s *Service) starting(log *slog.Logger, every time.Duration) (progress func(string), done func()) {
+	began, work := time.Now(), make(chan string)
+	ctx, cancel := context.WithCancel(context.Background())
+	var running sync.WaitGroup
+	running.Go(func() {
+		var doing string
+		for again := (<-chan time.Time)(nil); ; again = time.After(every) {
+			select {
+			case doing = <-work:
+			case <-again:
+			case <-ctx.Done():
+				return
+			}
+			log.Info(doing, "elapsed", time.Since(began).Round(time.Millisecond))
+			s.Tell(fmt.Sprintf("EXTEND_TIMEOUT_USEC=%d\nSTATUS=%s", moreTime.Microseconds(), doing))
+		}
+	})
+	progress = func(doing string) {
+		select {
+		case work <- doing:
+		case <-ctx.Done():
+		}
+	}
+	return progress, func() { cancel(); running.Wait() }
+}

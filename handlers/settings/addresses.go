@@ -1,0 +1,39 @@
+package settings
+
+import (
+	"cmp"
+
+	"comanda/handlers/endpoint"
+)
+
+// AddressCheck refuses an address that the HTTP client would not connect to. effects.CheckAddress is one.
+type AddressCheck func(setting, address, insecureFlag string, plainHTTP bool) error
+
+// CheckAddresses checks the addresses of the targets and of the alerts. Call it before the targets are made real in the
+// file, which outlasts the process.
+func (c RemoteConfig) CheckAddresses(check AddressCheck) error {
+	for _, t := range c.Targets {
+		flag := "--" + t.Name
+		if err := cmp.Or(check(flag+"-url", t.URL, flag+"-insecure-http", t.InsecureHTTP),
+			check(flag+"-lookup-url", t.LookupURL, flag+"-insecure-http", t.InsecureHTTP)); err != nil {
+			return Usage(err)
+		}
+	}
+	return Usage(check("--alert-url", c.AlertURL, "--alert-insecure-http", c.AlertInsecureHTTP))
+}
+
+// CheckAddresses checks the addresses that only a server has: its listeners, the credit source and the classifier.
+func (c ServeConfig) CheckAddresses(check AddressCheck) error {
+	for _, addr := range c.Addresses() {
+		if err := endpoint.CheckFree(addr); err != nil {
+			return err
+		}
+	}
+	return c.CheckServices(check)
+}
+
+// CheckServices checks the addresses of the credit source and the classifier.
+func (c ServeConfig) CheckServices(check AddressCheck) error {
+	return Usage(cmp.Or(check("--credit-url", c.Credit.URL, "--credit-insecure-http", c.Credit.InsecureHTTP),
+		check("url of [classify]", c.Classify.URL, "", true)))
+}

@@ -1,0 +1,125 @@
+package settings
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/robfig/cron/v3"
+
+	"comanda/handlers/access"
+	"comanda/store"
+)
+
+// The bounds of the settings.
+const (
+	maxBatch   = 10_000
+	maxWorkers = 256
+	minLease   = 100 * time.Millisecond
+	maxLease   = 24 * time.Hour
+)
+
+func (f relayFlags) check() error {
+	if f.Batch < 1 || f.Batch > maxBatch {
+		return Usage(fmt.Errorf("--batch must be between 1 and %d, not %d", maxBatch, f.Batch))
+	}
+	if f.Workers < 1 || f.Workers > maxWorkers {
+		return Usage(fmt.Errorf("--workers must be between 1 and %d, not %d", maxWorkers, f.Workers))
+	}
+	if f.Lease < minLease || f.Lease > maxLease {
+		return Usage(fmt.Errorf("--lease must be between %s and %s, not %s", minLease, "24h", f.Lease))
+	}
+	if err := checkSchedule(f.Schedule, time.Now()); err != nil {
+		return Usage(fmt.Errorf("--schedule %q %w: try '@every 10s' or a cron spec such as '*/5 * * * *'", f.Schedule, err))
+	}
+	return nil
+}
+
+// checkSchedule refuses a spec that can't be parsed or that never comes round. The parser panics on
+// a time zone without a schedule.
+func checkSchedule(spec string, now time.Time) (err error) {
+	defer func() {
+		if recover() != nil {
+			err = errors.New("can't be read")
+		}
+	}()
+	schedule, err := cron.ParseStandard(spec)
+	if err != nil {
+		return fmt.Errorf("can't be read (%w)", err)
+	}
+	if every, ok := strings.CutPrefix(spec, "@every "); ok {
+		if d, err := time.ParseDuration(strings.TrimSpace(every)); err == nil && d <= 0 {
+			return errors.New("does not go forward")
+		}
+	}
+	if schedule.Next(now).IsZero() {
+		return errors.New("never comes round")
+	}
+	return nil
+}
+
+// CheckHostPort returns the host of HOST:PORT.
+func CheckHostPort(flag, addr string) (host string, err error) {
+	host, port, err := net.SplitHostPort(addr)
+	if err != nil {
+		return "", Usage(fmt.Errorf("%s must be HOST:PORT such as 127.0.0.1:8080, not %q", flag, addr))
+	}
+	if n, err := strconv.Atoi(port); err != nil || n < 0 || n > 65535 || port[0] == '+' {
+		return "", Usage(fmt.Errorf("%s needs a port between 0 and 65535, not %q", flag, port))
+	}
+	return host, nil
+}
+
+// ReadZone reads the name of a time zone; "" is nil.
+func ReadZone(name string) (*time.Location, error) {
+	if name == "" {
+		return nil, nil
+	}
+	zone, err := time.LoadLocation(name)
+	if err != nil || name == "Local" {
+		return nil, Usage(fmt.Errorf("--zone must be a name of the time zone database such as America/Mexico_City, not %q", name))
+	}
+	return zone, nil
+}
+
+// onlyHere reports whether only this machine reaches an address, HOST:PORT.
+func onlyHere(addr string) bool {
+	host, _, err := net.SplitHostPort(addr)
+	return err == nil && access.IsLoopback(host)
+}
+
+// Absolute makes a path that processes in other directories understand; "" stays "".
+func Absolute(path string) (string, error) {
+	if path == "" {
+		return "", nil
+	}
+	full, err := filepath.Abs(path)
+	if err != nil {
+		return "", fmt.Errorf("make %s absolute: %w", path, err)
+	}
+	return full, nil
+}
+
+// NeedsFile refuses a command or a flag if db is a PostgreSQL database.
+func NeedsFile(db, what, instead string) error {
+	if !store.IsURL(db) {
+		return nil
+	}
+	return Usage(fmt.Errorf("%s is for a file, not for PostgreSQL: %s (see `comanda help postgres`)", what, instead))
+}
+
+// checkDatabase finds the faults of a start's settings for PostgreSQL. It makes no connection.
+func checkDatabase(db string, home HomeConfig, backup BackupConfig) error {
+	wrong := []error{Usage(store.CheckURL(db))}
+	if backup.Dir != "" {
+		wrong = append(wrong, NeedsFile(db, "--backup-dir", "leave it out, and back the database up with pg_dump"))
+	}
+	if home.Adopt {
+		wrong = append(wrong, NeedsFile(db, "--adopt at a start", "leave it out; after a restore, run `comanda restore --adopt` once"))
+	}
+	return errors.Join(wrong...)
+}

@@ -1,0 +1,108 @@
+package settings
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"comanda/handlers/classify"
+	"comanda/handlers/setup"
+	"comanda/handlers/source"
+	"comanda/store"
+)
+
+// ServeConfig are the checked settings of `comanda serve`.
+type ServeConfig struct {
+	DB       string
+	Addr     string   // host:port; beyond loopback an account exists, or Insecure
+	Hosts    []string // names in lower case, and addresses, that the server answers to beside its own
+	TLS      TLSConfig
+	Schedule string // a cron spec that robfig/cron's ParseStandard takes
+	Batch    int    // 1 to 10,000
+	Lease    time.Duration
+	Workers  int // 1 to 256
+	NoRelay  bool
+	Insecure bool
+	// RequireLogin asks for a login or a token at this machine too.
+	RequireLogin bool
+	// AdminPasswordFile holds the password of the account admin; "" has none.
+	AdminPasswordFile string
+	Zone              *time.Location // the shop's, for eyes; nil is the machine's
+	Remote            RemoteConfig
+	Credit            CreditConfig
+	Backup            BackupConfig
+	Home              HomeConfig
+	Webhooks          WebhookConfig
+	Log               LogConfig
+	Settings          []Setting // as they were given, for the console
+	Start             *Start    // nil where no command line gave the settings
+	// Sources are those of comanda.toml: checked, with their presets merged, the files that they name absolute.
+	Sources  []source.Config
+	Classify classify.Config // of comanda.toml; the zero value is the built-in rules
+	// Warnings are faults of comanda.toml that don't stop a start.
+	Warnings []string
+}
+
+// RelayConfig are the checked settings of `comanda relay`.
+type RelayConfig struct {
+	DB       string
+	Schedule string
+	Batch    int
+	Lease    time.Duration
+	Workers  int
+	Remote   RemoteConfig
+	Home     HomeConfig
+	Log      LogConfig
+}
+
+// BackupConfig are the settings of a server's backups.
+type BackupConfig struct {
+	Dir   string        `placeholder:"DIR" help:"Make checked backups in this directory, best on another disk."`
+	Every time.Duration `default:"24h" placeholder:"DURATION" help:"The time between backups in --backup-dir, at least 1s; 0 leaves them to the console's button."`
+	Keep  int           `default:"7" placeholder:"N" help:"How many backups to keep, at least 1."`
+}
+
+func (c BackupConfig) checked() (_ BackupConfig, err error) {
+	switch {
+	case c.Every != 0 && c.Every < time.Second:
+		return c, Usage(fmt.Errorf("--backup-every must be 0 or at least 1s, not %s", c.Every))
+	case c.Keep < 1:
+		return c, Usage(fmt.Errorf("--backup-keep must be at least 1, not %d", c.Keep))
+	case c.Dir == "" && c.Every != 0 && c.Every != 24*time.Hour:
+		return c, Usage(errors.New("--backup-every needs --backup-dir: no backup would be made"))
+	}
+	c.Dir, err = Absolute(c.Dir)
+	return c, err
+}
+
+// HomeConfig says which machine this is. Adopt has no twin: left in the settings, it would adopt every copy.
+type HomeConfig struct {
+	Machine string `placeholder:"NAME" help:"This machine's name, where the system's id changes, as in containers."`
+	Adopt   bool   `env:"-" help:"Take over a file from another machine. The old box must stay off."`
+}
+
+// Setting is one setting that a process was started with, as it may be shown.
+type Setting struct {
+	Name   string // "--batch"
+	Value  string // an address is shortened, since it may hold a secret
+	Origin string // "default", "--batch" or "COMANDA_BATCH"
+}
+
+// Start is the command line and the environment of a running server, which its next start will have too.
+type Start struct {
+	Command interface {
+		Editor(c ServeConfig, db *store.DB, check AddressCheck, alert AlertSender) *setup.Editor
+	}
+}
+
+// AlertSender sends one alert to the address of the settings.
+type AlertSender func(ctx context.Context, c RemoteConfig, text string) error
+
+// Editor returns the editor of the server's comanda.toml. It is nil if there can be none, as without a Start.
+func (c ServeConfig) Editor(db *store.DB, check AddressCheck, alert AlertSender) *setup.Editor {
+	if c.Start == nil || c.Start.Command == nil {
+		return nil
+	}
+	return c.Start.Command.Editor(c, db, check, alert)
+}

@@ -1,0 +1,137 @@
+package settings
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"comanda/handlers/config"
+	"comanda/handlers/source"
+	"comanda/handlers/target"
+	"comanda/store"
+)
+
+// The checks in this file ask whether sources and targets, each right in itself, fit each other.
+
+func vendorOf(c source.Config) string {
+	name, _, _ := strings.Cut(c.Preset, "@")
+	return name
+}
+
+// Table is the target's table in the file; the zero value without one.
+func (t TargetConfig) Table() target.Config {
+	if t.Dialect == nil {
+		return target.Config{}
+	}
+	return t.Dialect.Config
+}
+
+func (t TargetConfig) needsPayment() bool {
+	c := t.Table()
+	return slices.Contains(c.NeedsRefs, "payment") || c.Refs == "" && (strings.Contains(t.URL, "{payment}") || strings.Contains(c.Send, ".refs.payment"))
+}
+
+// Gateways are the targets that take refunds.
+func Gateways(targets []TargetConfig) []TargetConfig {
+	return slices.DeleteFunc(slices.Clone(targets), func(t TargetConfig) bool { return store.Family(t.Name) != store.LedgerRefund })
+}
+
+// misfits are the pairs with which a server does not start.
+func misfits(sources []source.Config, remote RemoteConfig) (all []error) {
+	targets := remote.Targets
+	for _, t := range targets {
+		if strings.Contains(t.Table().Preset, "-cancel@") && slices.Contains(remote.Rules, store.Rule{On: "refund.decided", Ticket: t.Name}) {
+			all = append(all, fmt.Errorf(`effect %s: an order that is cancelled before its refund is sent stops that refund: write on = "refund.done"`, t.Name))
+		}
+	}
+	refunds := Gateways(targets)
+	needPayment := len(refunds) > 0 && !slices.ContainsFunc(refunds, func(t TargetConfig) bool { return !t.needsPayment() })
+	for _, s := range sources {
+		if needPayment && !s.MayNamePayments() {
+			all = append(all, fmt.Errorf("source %s never gives a payment id, and every refund needs one: refund through the shop's own system, or have its map give refs.payment and write payment-ids = true (`comanda help gateway`)", s.Name))
+		}
+		for _, t := range targets {
+			c := t.Table()
+			if t.Name == store.LedgerInventory && c.Vendor != "" && c.Vendor == vendorOf(s) && (c.TakesStock == nil || *c.TakesStock) && (s.TakesStock == nil || *s.TakesStock) {
+				all = append(all, fmt.Errorf("source %s: %s takes the stock of its own orders, so [inventory] there would count each sale twice: remove it, or write takes-stock = false into it if that stock was not moved", s.Name, c.Vendor))
+			}
+		}
+	}
+	return all
+}
+
+// StillPacked warns of each source that will show a refunded order as paid, since the money goes back by another way and
+// no rule tells it.
+func StillPacked(sources []source.Config, c RemoteConfig) (warnings []string) {
+	for _, s := range sources {
+		vendor := vendorOf(s)
+		elsewhere := slices.ContainsFunc(Gateways(c.Targets), func(t TargetConfig) bool { return t.Table().Vendor != vendor })
+		own := slices.ContainsFunc(Gateways(c.Targets), func(t TargetConfig) bool { return t.Table().Vendor == vendor })
+		told := slices.ContainsFunc(c.Targets, func(t TargetConfig) bool { return t.Effect && t.Table().Vendor == vendor && c.followsRefunds(t.Name) })
+		presets := slices.DeleteFunc(target.Presets("effect"), func(p string) bool { return !strings.HasPrefix(p, vendor+"-") })
+		if !elsewhere || told || s.Map == "" || own && len(presets) == 0 { // a gateway's own payments go back through it
+			continue
+		}
+		advice := "cancel each refunded order there by hand, or by an [effect.NAME]"
+		if len(presets) > 0 {
+			advice = "add an [effect.NAME] with the preset " + strings.Join(presets, " or ")
+		}
+		warnings = append(warnings, fmt.Sprintf(`source %s: refunds don't go through the system that sent the order, so it still shows a refunded order as paid, and it may be packed: %s and a [[rule]] on "refund.done"`, s.Name, advice))
+	}
+	return warnings
+}
+
+// followsRefunds reports whether a rule makes tickets of an effect for refunds.
+func (c RemoteConfig) followsRefunds(effect string) bool {
+	for _, r := range c.Rules {
+		if r.Ticket == effect && (r.On == "refund.done" || r.On == "refund.decided") {
+			return true
+		}
+	}
+	return false
+}
+
+// RefundsBy is triage.Doors.RefundsBy for these settings; nil while refunds are simulated.
+func (c RemoteConfig) RefundsBy() func(ref, gateway string) bool {
+	targets := Gateways(c.Targets)
+	if len(targets) == 0 {
+		return nil
+	}
+	tables := make([]target.Config, len(targets))
+	for i, t := range targets {
+		tables[i] = t.Table()
+	}
+	return func(ref, gateway string) bool {
+		i := target.Route(tables, gateway)
+		return i >= 0 && targets[i].uses(ref)
+	}
+}
+
+// uses reports whether a target's requests are made with a ref.
+func (t TargetConfig) uses(ref string) bool {
+	c := t.Table()
+	return slices.Contains(c.NeedsRefs, ref) || strings.Contains(t.URL+c.Path, "{"+ref+"}") || strings.Contains(c.Ask+c.Refs+c.Send, ".refs."+ref)
+}
+
+// addFile adds the sources and the classification of comanda.toml. None of its sources may be one that --source gives.
+func (to *ServeConfig) addFile(file *config.File) error {
+	if file == nil {
+		return nil
+	}
+	to.Sources, to.Classify, to.Warnings = file.Sources, file.Classify, file.Warnings
+	var wrong []error
+	for _, one := range to.Sources {
+		if slices.ContainsFunc(to.Webhooks.Senders, func(sender SenderConfig) bool { return sender.Name == one.Name }) {
+			wrong = append(wrong, fmt.Errorf("--source %s is a [[source]] in %s too: leave one of them out", one.Name, file.Path))
+		}
+	}
+	if len(to.Remote.Targets) > 0 {
+		refunds := slices.ContainsFunc(to.Remote.Targets, func(t TargetConfig) bool { return store.Family(t.Name) == store.LedgerRefund })
+		for _, says := range source.CheckReal(to.Sources, refunds) {
+			wrong = append(wrong, errors.New(says))
+		}
+	}
+	to.Warnings = append(to.Warnings, StillPacked(to.Sources, to.Remote)...)
+	return Usage(errors.Join(append(wrong, misfits(to.Sources, to.Remote)...)...))
+}

@@ -1,0 +1,111 @@
+package settings
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"math/big"
+	"net/url"
+	"os"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+
+	"comanda/handlers/order"
+	"comanda/store"
+)
+
+// checkURL accepts plain http and https addresses only. Its errors omit the address, which may hold a secret.
+func checkURL(flag, raw string) error {
+	u, err := url.Parse(raw)
+	switch {
+	case err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "":
+		return fmt.Errorf("%s must be a complete address such as https://gateway.example/refunds", flag)
+	case !isPort(u):
+		return fmt.Errorf("%s must have a port between 1 and 65535, or none", flag)
+	case u.User != nil:
+		return fmt.Errorf("%s must not hold a name or password: put a token into a file and name that", flag)
+	case u.Fragment != "":
+		return fmt.Errorf("%s must not have a part after #, which is never sent", flag)
+	}
+	return nil
+}
+
+func isPort(u *url.URL) bool {
+	if !strings.HasSuffix(u.Host, ":"+u.Port()) {
+		return true
+	}
+	n, err := strconv.Atoi(u.Port())
+	return err == nil && n > 0 && n <= 65535
+}
+
+// hostname is the host of an address that checkURL has taken.
+func hostname(address string) string {
+	u, err := url.Parse(address)
+	if err != nil {
+		return ""
+	}
+	return u.Hostname()
+}
+
+var perSecond = map[string]float64{"s": 1, "m": 60, "h": 3600}
+
+// parseRate reads "20/s", "5/m", "100/h" or "0" as a number a second.
+func parseRate(text string) (float64, error) {
+	if text == "0" {
+		return 0, nil
+	}
+	n, unit, _ := strings.Cut(text, "/")
+	count, err := strconv.Atoi(n)
+	seconds, ok := perSecond[unit]
+	if err != nil || !ok || count < 1 || count > 100_000 || n[0] == '+' {
+		return 0, errors.New("is not a rate: try 20/s, 30/m or 100/h, or 0 for none")
+	}
+	return float64(count) / seconds, nil
+}
+
+// ReadSecret reads a file that holds one secret and nothing else; no path is no secret.
+func ReadSecret(flag, path string) (string, error) {
+	if path == "" {
+		return "", nil
+	}
+	text, err := os.ReadFile(path)
+	var named *fs.PathError
+	if errors.As(err, &named) { // the name is not repeated: it may be the token itself, given in place of its file
+		return "", fmt.Errorf("%s can't be read: %w; it must name the file that the token is in", flag, named.Err)
+	}
+	if err != nil {
+		return "", fmt.Errorf("%s can't be read", flag)
+	}
+	s := strings.TrimSpace(string(text))
+	switch {
+	case s == "":
+		return "", fmt.Errorf("%s names an empty file: put the token into it", flag)
+	case strings.ContainsFunc(s, func(r rune) bool { return r > unicode.MaxASCII || unicode.IsControl(r) || r == ' ' }):
+		return "", fmt.Errorf("%s holds more than one token of visible ASCII: put the token alone into it", flag)
+	}
+	return s, nil
+}
+
+var limitForm = regexp.MustCompile(`(?i)^\s*([^\sa-z/]+)\s*([a-z]{3})?\s*/\s*(hour|day|week)\s*$`)
+
+// parseLimit reads "5000 MXN/day" or "20/day". The error continues a sentence about the text.
+func parseLimit(text string) (l store.Limit, err error) {
+	m := limitForm.FindStringSubmatch(text)
+	if m == nil {
+		return l, errors.New("must be like '5000 MXN/day' or 20/day, by the hour, day or week")
+	}
+	hours := map[string]time.Duration{"hour": 1, "day": 24, "week": 168}[strings.ToLower(m[3])]
+	l = store.Limit{Text: strings.TrimSpace(text), Currency: strings.ToUpper(m[2]), Within: hours * time.Hour}
+	if digits, known := order.Digits(l.Currency); known && strings.Contains(m[1][:max(0, len(m[1])-digits-1)], ".") {
+		err = errors.New("has too many decimals: write thousands without a separator, as in 5000")
+	} else if l.Currency != "" {
+		_, err = order.ParseAmount(m[1], l.Currency)
+	} else if _, wrong := strconv.ParseUint(m[1], 10, 31); wrong != nil {
+		err = errors.New("must be a whole number of refunds, or name a currency: '5000 MXN/day'")
+	}
+	l.Most, _ = new(big.Rat).SetString(m[1])
+	return l, err
+}

@@ -1,0 +1,112 @@
+package settings
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+
+	"comanda/store"
+)
+
+// Modes tells where each of the named targets' effects go: "lab", to the lab's table, or "real", to an address.
+func Modes(names []string, targets []TargetConfig) map[string]string {
+	modes := map[string]string{}
+	for _, name := range names {
+		modes[name] = "lab"
+	}
+	for _, t := range targets {
+		modes[t.Name], modes[store.Family(t.Name)] = "real", "real"
+		if t.Name == store.LedgerInventory { // see targetAddresses
+			modes[store.LedgerRelease] = "real"
+		}
+	}
+	return modes
+}
+
+// targetAddresses are the targets that the file remembers as real. Stock that was really taken is never released in
+// simulation.
+func targetAddresses(targets []TargetConfig) (all []store.TargetAddress) {
+	given := map[string]bool{}
+	for _, t := range targets {
+		given[t.Name] = true
+		all = append(all, store.TargetAddress{Name: t.Name, URL: t.URL, Credential: t.Credential})
+		if family := store.Family(t.Name); !given[family] {
+			given[family] = true
+			all = append(all, store.TargetAddress{Name: family, URL: store.SeveralGateways})
+		}
+	}
+	if given[store.LedgerInventory] && !given[store.LedgerRelease] {
+		all = append(all, store.TargetAddress{Name: store.LedgerRelease})
+	}
+	return all
+}
+
+// refuseMissing is the error of a start that lacks the addresses of real targets.
+func refuseMissing(missing []string) error {
+	if len(missing) > 0 {
+		return Usage(fmt.Errorf("this file sends its %[1]s effects out for real, and nothing may simulate them: give --%[1]s-url or its table in the settings, or make them local with `comanda targets local %[1]s --i-know`", missing[0]))
+	}
+	return nil
+}
+
+// LogShop writes the shop's name into the log, where it outlives a lost file.
+func LogShop(ctx context.Context, db *store.DB, log *slog.Logger) {
+	var name string
+	err := db.View(ctx, func(tx *store.Tx) (err error) {
+		name, err = tx.Shop()
+		return err
+	})
+	if err != nil {
+		log.Warn("the shop's name can't be read: run `comanda doctor`", "error", err)
+		return
+	}
+	log.Info("name in this file's keys", "shop", cmp.Or(name, "none"))
+}
+
+// CheckReal returns the error with which MakeReal would refuse these targets. It writes nothing.
+func (c RemoteConfig) CheckReal(tx *store.Tx) error {
+	known, err := tx.Targets()
+	return cmp.Or(err, refuseMissing(store.MissingAddresses(known, targetAddresses(c.Targets))))
+}
+
+// MakeReal records the real targets, and makes sure that a target that once was real is never simulated: the error is then
+// a *UsageError.
+func (c RemoteConfig) MakeReal(tx *store.Tx) error {
+	missing, err := tx.MakeReal(targetAddresses(c.Targets), "start")
+	if err != nil {
+		return fmt.Errorf("mark the targets: %w", err)
+	}
+	return refuseMissing(missing)
+}
+
+// SetRules makes the settings' rules those of the file. It follows MakeReal, which refuses a start that lacks their
+// effects, so a forgotten --config removes none. After the commit, call warn to log the rules that were removed.
+func (c RemoteConfig) SetRules(tx *store.Tx) (warn func(log *slog.Logger), err error) {
+	removed, err := tx.SetRules(c.Rules, "start")
+	if err != nil {
+		return nil, fmt.Errorf("keep the rules: %w", err)
+	}
+	return func(log *slog.Logger) {
+		for _, r := range removed {
+			log.Warn("a rule is no longer in the settings, and ends for every process of this file", "on", r.On, "ticket", r.Ticket)
+		}
+	}, nil
+}
+
+// NameShop gives the file the name of --shop, if there is one. The error is a *UsageError if the file must keep another.
+func (c RemoteConfig) NameShop(tx *store.Tx) error {
+	name := c.Shop
+	switch c.Shop {
+	case "":
+		return nil
+	case "none":
+		name = ""
+	}
+	err := tx.NameShop(name, "start")
+	if errors.Is(err, store.ErrShopNamed) {
+		return Usage(fmt.Errorf("--shop %s: %w, and must keep it: leave --shop out", c.Shop, err))
+	}
+	return err
+}

@@ -1,0 +1,93 @@
+package settings
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"comanda/handlers/config"
+	"comanda/store"
+)
+
+// remoteFlags are the flags of serve and relay for targets, retries and alerts.
+type remoteFlags struct {
+	TargetSets
+
+	RefundLimit []string `group:"Refund target" sep:"none" placeholder:"LIMIT" help:"Hold refunds beyond this for a person, such as '5000 MXN/day' or 20/day; may be given more than once."`
+
+	Shop          string        `placeholder:"NAME" help:"The shop's own part of its keys on the wire, kept in the file; a new file has a random one. none sends keys without one."`
+	RetryBase     time.Duration `group:"Retries" default:"5s" placeholder:"DURATION" help:"The longest first wait after a try that came to nothing; it doubles with each."`
+	RetryMax      time.Duration `group:"Retries" default:"6h" placeholder:"DURATION" help:"The longest wait there is, at most 24h."`
+	RetryBudget   int           `group:"Retries" default:"12" placeholder:"N" help:"Unknown answers before the target is asked, or a person, 1 to 1000."`
+	OnLineFailure string        `enum:"review,compensate" default:"review" placeholder:"WHAT" help:"What a line that was rejected does to its order: review leaves it to a person, compensate takes the other lines back and refunds."`
+	AlertURL      string        `name:"alert-url" placeholder:"URL" help:"Where to tell a person that something needs one (Slack, ntfy, n8n)."`
+	AlertInsecure bool          `name:"alert-insecure-http" help:"Take an address with plain http, which anybody on the way reads and answers; for this machine it is taken anyway."`
+	AlertFormat   string        `enum:"json,text" default:"json" placeholder:"FORMAT" help:"How to tell it: json, an object with text in it as Slack and n8n take it, or text, as an ntfy topic does."`
+}
+
+// RetryConfig is the backoff and the budget of failed tries.
+type RetryConfig struct {
+	Base, Max time.Duration
+	Budget    int
+}
+
+// RemoteConfig is the checked form of remoteFlags.
+type RemoteConfig struct {
+	Targets      []TargetConfig // only those with an address
+	Shop         string         // as given: "" leaves the file's name as it is
+	Rules        []store.Rule
+	Retry        RetryConfig
+	Compensate   bool
+	RefundLimits []store.Limit
+	AlertURL     string
+	AlertPlain   bool // the text itself instead of JSON
+
+	AlertInsecureHTTP bool // plain http will do for AlertURL
+}
+
+var shopName = regexp.MustCompile(`^[a-z0-9]+(-[a-z0-9]+)*$`)
+
+// config checks the flags against each other and against the lease.
+func (f remoteFlags) config(file *config.File, lease time.Duration) (c RemoteConfig, err error) {
+	if file != nil {
+		c.Rules = file.Rules
+	}
+	if c.Targets, err = f.AllTargets(file, lease); err != nil {
+		return c, Usage(err)
+	}
+	if c.Shop = strings.ToLower(f.Shop); c.Shop != "" && (len(c.Shop) > 40 || !shopName.MatchString(c.Shop)) {
+		return c, Usage(fmt.Errorf("--shop %q can't be part of a key: take at most 40 letters a to z, digits and single hyphens, such as centro-2", f.Shop))
+	}
+	for _, text := range f.RefundLimit {
+		limit, err := parseLimit(text)
+		if err != nil {
+			return c, Usage(fmt.Errorf("--refund-limit %q %w", text, err))
+		}
+		c.RefundLimits = append(c.RefundLimits, limit)
+	}
+	if f.RetryBase < time.Millisecond || f.RetryMax < f.RetryBase || f.RetryMax > 24*time.Hour {
+		return c, Usage(fmt.Errorf("--retry-base %s and --retry-max %s must be in order, from 1ms to 24h", f.RetryBase, f.RetryMax))
+	}
+	if f.RetryBudget < 1 || f.RetryBudget > 1000 {
+		return c, Usage(fmt.Errorf("--retry-budget must be between 1 and 1000, not %d", f.RetryBudget))
+	}
+	c.Compensate = f.OnLineFailure == "compensate"
+	if c.Compensate && c.hasAddress(store.LedgerInventory) && !c.hasAddress(store.LedgerRelease) {
+		return c, Usage(errors.New("--on-line-failure compensate needs --release-url where there is an --inventory-url: stock that was really taken can't be given back in this file"))
+	}
+	if f.AlertURL != "" {
+		if err := checkURL("--alert-url", f.AlertURL); err != nil {
+			return c, Usage(err)
+		}
+	}
+	c.Retry = RetryConfig{Base: f.RetryBase, Max: f.RetryMax, Budget: f.RetryBudget}
+	c.AlertURL, c.AlertPlain = f.AlertURL, f.AlertFormat == "text"
+	c.AlertInsecureHTTP = f.AlertInsecure
+	return c, nil
+}
+func (c RemoteConfig) hasAddress(target string) bool {
+	return slices.ContainsFunc(c.Targets, func(t TargetConfig) bool { return t.Name == target })
+}

@@ -1,0 +1,203 @@
+package settings
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/alecthomas/kong"
+
+	"comanda/handlers/config"
+	"comanda/handlers/source"
+	"comanda/handlers/target"
+	"comanda/handlers/vendor"
+	"comanda/store"
+)
+
+// AllTargets are the targets that have an address, by flags and by the tables of the file, which may be nil. The error
+// has the first fault of each.
+func (f TargetSets) AllTargets(file *config.File, lease time.Duration) (all []TargetConfig, err error) {
+	var tables []config.Target
+	if file != nil {
+		tables = file.Targets
+	}
+	add := func(t TargetConfig, fault error) {
+		if err = errors.Join(err, fault); fault == nil && t.URL != "" {
+			all = append(all, t)
+		}
+	}
+	for _, t := range f.targets {
+		family := slices.DeleteFunc(slices.Clone(tables), func(table config.Target) bool { return store.Family(table.Name) != t.name })
+		switch {
+		case len(family) == 0:
+			add(t.flags.config(t.name, lease, nil))
+		case len(family) > 1 && t.flags.URL+t.flags.LookupURL+t.flags.TokenFile != "":
+			add(TargetConfig{}, fmt.Errorf("--%[1]s-url, --%[1]s-lookup-url and --%[1]s-token-file name one gateway, and %s has several: write them into its tables", t.name, file.Path))
+		default:
+			for i := range family {
+				add(t.flags.ofTable(family, i, lease))
+			}
+		}
+	}
+	for _, table := range tables {
+		if table.Effect {
+			add(targetFlags{}.ofTable([]config.Target{table}, 0, lease))
+		}
+	}
+	return all, err
+}
+
+// Outline has the rules of a file, which may be nil, and the names and addresses of the targets that it adds. It reads no
+// ReadSecret, and is only fit to be shown.
+func Outline(file *config.File) (c RemoteConfig) {
+	if file == nil {
+		return c
+	}
+	c.Rules = file.Rules
+	for _, t := range file.Targets {
+		if t.Flags != nil {
+			c.Targets = append(c.Targets, TargetConfig{Name: t.Name, Effect: t.Effect, URL: t.Flags["url"].Text(), Dialect: &target.Dialect{Config: t.Config}})
+		}
+	}
+	return c
+}
+
+// ofTable is the target of one table of a family. The table's own settings go over the flags f.
+func (f targetFlags) ofTable(family []config.Target, i int, lease time.Duration) (c TargetConfig, err error) {
+	table := family[i]
+	defer func() {
+		if err != nil && (table.Flags != nil || !strings.HasPrefix(err.Error(), "--")) {
+			err = fmt.Errorf("target %s, line %d: %s", table.Name, table.Line, strings.ReplaceAll(err.Error(), "--"+table.Name+"-", ""))
+		}
+	}()
+	if err := f.set(table); err != nil {
+		return c, err
+	}
+	if f.URL == "" && table.Flags == nil && reflect.ValueOf(table.Config).IsZero() {
+		return f.config(table.Name, lease, nil)
+	}
+	if f.URL == "" {
+		return c, errors.New(`url is missing: write url = "https://…", the address of your shop or service`)
+	}
+	var configs []target.Config
+	for _, t := range family {
+		configs = append(configs, t.Config)
+	}
+	d, err := target.New(configs, i, f.URL, f.LookupURL)
+	if err != nil {
+		return c, err
+	}
+	f.URL, f.LookupURL = d.At.Send, d.At.Lookup
+	if c, err = f.config(table.Name, lease, d); err != nil {
+		return c, err
+	}
+	c.Effect = table.Effect
+	err = c.readCredential()
+	return c, err
+}
+
+// set puts a table's settings into the flags, as the command line would. An effect begins with the defaults.
+func (f *targetFlags) set(table config.Target) error {
+	if table.Flags == nil {
+		return nil
+	}
+	k, err := kong.New(f)
+	if err == nil && table.Effect {
+		_, err = k.Parse(nil)
+	}
+	if err != nil {
+		return err
+	}
+	for _, flag := range k.Model.Flags {
+		s, given := table.Flags[flag.Name]
+		if !given {
+			continue
+		}
+		flag.Target.SetZero()
+		scan := kong.Scan().PushTyped(s.Value, kong.FlagValueToken)
+		if err := flag.Mapper.Decode(&kong.DecodeContext{Value: flag.Value, Scan: scan}, flag.Target); err != nil {
+			return fmt.Errorf("%s: %w", flag.Name, err)
+		}
+		if flag.Enum != "" && !flag.EnumMap()[s.Text()] {
+			return fmt.Errorf("%s must be one of %s, not %q", flag.Name, flag.Enum, s.Text())
+		}
+	}
+	return nil
+}
+
+// readCredential checks the credential of a target with a table, and sets Credential.
+func (t *TargetConfig) readCredential() error {
+	switch c := t.Dialect.Config; {
+	case c.ClientFile != "" && t.Token != "":
+		return errors.New("token-file and client-file are two ways to the same API: give one of them")
+	case c.ClientFile != "":
+		if _, err := t.Tokens(NoNetwork{}); err != nil {
+			return err
+		}
+		text, err := os.ReadFile(c.ClientFile)
+		t.Credential = string(text)
+		return err
+	case t.Token == "" && c.TokenURL != "":
+		return errors.New("client-file is missing: name a file with the client's id in its first line and the secret in its second, or a token-file")
+	case t.Token == "" && c.Auth != "":
+		return errors.New("token-file is missing: name a file that holds the token of this API")
+	case strings.EqualFold(c.Auth, "basic") && !strings.Contains(t.Token, ":"):
+		return errors.New("token-file has no colon: write NAME:PASSWORD, for WooCommerce the ck_… key, a colon and the cs_… secret")
+	}
+	return nil
+}
+
+// Tokens returns the source of the target's expiring tokens, which are fetched over rt; nil if it has no client-file.
+func (t TargetConfig) Tokens(rt http.RoundTripper) (func(ctx context.Context, refused string) (string, error), error) {
+	return t.TokensAt(rt, time.Now)
+}
+
+// TokensAt is Tokens with the wall clock by which they expire.
+func (t TargetConfig) TokensAt(rt http.RoundTripper, now func() time.Time) (func(ctx context.Context, refused string) (string, error), error) {
+	if t.Dialect == nil || t.Dialect.Config.ClientFile == "" {
+		return nil, nil
+	}
+	c := t.Dialect.Config
+	client, err := vendor.Open(vendor.Options{Source: source.Config{URL: t.URL, TokenURL: t.Dialect.At.Token, ClientFile: c.ClientFile},
+		Transport: rt, Now: now, Timeout: t.Timeout, BasicClient: c.TokenAuth == "basic"})
+	if err != nil {
+		return nil, err
+	}
+	return client.Token, nil
+}
+
+// Serves says which gateways' tickets the target's lane takes; nil for a target that has its tickets to itself.
+func (t TargetConfig) Serves() func(gateway string) bool {
+	if store.Family(t.Name) == t.Name {
+		return nil
+	}
+	return t.Dialect.Claims
+}
+
+// Host is the name of the target's host.
+func (t TargetConfig) Host() string { return hostname(t.URL) }
+
+// TargetNames are the names of the built-in targets, followed by those that the settings add.
+func TargetNames(builtIn []string, targets []TargetConfig) []string {
+	names := slices.Clone(builtIn)
+	for _, t := range targets {
+		if !slices.Contains(names, t.Name) {
+			names = append(names, t.Name)
+		}
+	}
+	return names
+}
+
+// NoNetwork makes no connection.
+type NoNetwork struct{}
+
+// RoundTrip always fails.
+func (NoNetwork) RoundTrip(*http.Request) (*http.Response, error) {
+	return nil, errors.New("this command makes no connection")
+}

@@ -1,0 +1,175 @@
+package settings
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/alecthomas/kong"
+
+	"golang.org/x/net/http/httpguts"
+
+	"comanda/handlers/target"
+	"comanda/store"
+)
+
+// targetFlags are the flags of one target, behind its prefix: --refund-url.
+type targetFlags struct {
+	URL         string        `name:"url" placeholder:"URL" help:"The complete address that is POSTed to. Without one the effect is a row in this file."`
+	Timeout     time.Duration `default:"20s" placeholder:"DURATION" help:"How long one request may take in all, 100ms to 10m; the lease must be twice as long."`
+	TokenFile   string        `placeholder:"FILE" help:"The file with the bearer token."`
+	KeyTTL      time.Duration `name:"key-ttl" default:"24h" placeholder:"DURATION" help:"How long the target honours an idempotency key; 0 says that it honours none, and an unknown try is never repeated."`
+	LookupURL   string        `name:"lookup-url" placeholder:"URL" help:"Where to ask whether a key was carried out; {key} in it becomes the key."`
+	LookupGrace time.Duration `default:"60s" placeholder:"DURATION" help:"How long after a request the target may not yet know it, 0 to 24h."`
+	Rate        string        `default:"20/s" placeholder:"N/s" help:"Requests a second, N/s, N/m or N/h; 0 is without limit."`
+	Concurrency int           `default:"4" placeholder:"N" help:"Requests at the same time, 1 to 256."`
+	Accept      string        `enum:"json,any" default:"json" placeholder:"WHAT" help:"What counts as done besides a status of 2xx: json, an object that does not say otherwise, or any."`
+	RejectCodes []string      `placeholder:"CODE" help:"Which code in a 404, 405 or 409 says no for good, by commas; for inventory out_of_stock unless given."`
+	QuoteKey    bool          `help:"Send the key in double quotes, as the IETF draft has it."`
+
+	KeyHeader    string        `default:"Idempotency-Key" placeholder:"NAME" help:"The header that carries the key."`
+	KeyForm      string        `enum:"plain,uuid" default:"plain" placeholder:"FORM" help:"The key on the wire: plain, such as centro_refund_ORD-1, or uuid, 36 letters, digits and hyphens."`
+	SuccessWords []string      `placeholder:"WORD" help:"Further states in an answer that mean done, by commas."`
+	On202        string        `name:"on-202" placeholder:"WHAT" help:"What a 202 means: done or pending; pending for refunds and done for others unless given."`
+	PendingFor   time.Duration `default:"72h" placeholder:"DURATION" help:"How long an effect may be pending at the target before a person is asked, 1s to 8760h."`
+
+	InsecureHTTP bool `name:"insecure-http" help:"Take an address with plain http, which anybody on the way reads and answers; for this machine it is taken anyway."`
+}
+
+// namedTarget is the flags of one target, with its name.
+type namedTarget struct {
+	name  string
+	flags *targetFlags
+}
+
+// TargetSets are the flags of all targets.
+type TargetSets struct {
+	Targets kong.Plugins `embed:""` // one set of flags a target, see AddTargets
+	targets []namedTarget
+}
+
+// AddTargets gives each target its flags. kong reads a prefix from a struct tag only, so the struct that embeds them
+// is made here.
+func (f *TargetSets) AddTargets(names []string) {
+	for _, name := range names {
+		tag := fmt.Sprintf(`embed:"" prefix:"%s-" group:"%s target"`, name, strings.ToUpper(name[:1])+name[1:])
+		field := reflect.StructField{Name: "Flags", Type: reflect.TypeFor[targetFlags](), Tag: reflect.StructTag(tag)}
+		plugin := reflect.New(reflect.StructOf([]reflect.StructField{field}))
+		f.Targets = append(f.Targets, plugin.Interface())
+		f.targets = append(f.targets, namedTarget{name, plugin.Elem().Field(0).Addr().Interface().(*targetFlags)})
+	}
+}
+
+// TargetConfig is one target that has an address.
+type TargetConfig struct {
+	Name        string // such as "refund"
+	URL         string
+	Timeout     time.Duration
+	Token       string
+	KeyTTL      time.Duration // 0: keys are not honoured
+	LookupURL   string        // with {key} in it; "" when it can't be asked
+	LookupGrace time.Duration
+	Rate        float64 // a second; 0 is without limit
+	Concurrency int
+	AcceptAny   bool
+	RejectCodes []string
+	QuoteKey    bool
+
+	KeyHeader    string
+	UUIDKey      bool
+	SuccessWords []string
+	Done202      bool
+	PendingFor   time.Duration
+
+	Dialect    *target.Dialect // of its table in the file; nil without one
+	Effect     bool            // it is an [effect.NAME]
+	Credential string          // its token, or its client's id and secret
+
+	InsecureHTTP bool // plain http will do for URL and LookupURL
+}
+
+// KeptConnections is how many idle connections are kept for the target. One that honours no keys gets none: a request
+// that fails on a reused connection may have arrived, and could not be repeated safely.
+func (t TargetConfig) KeptConnections() int {
+	if t.KeyTTL == 0 {
+		return 0
+	}
+	return t.Concurrency
+}
+
+// config checks the flags. A value out of bounds is a typing error even for a target without an address.
+func (f targetFlags) config(name string, lease time.Duration, d *target.Dialect) (c TargetConfig, err error) {
+	c = TargetConfig{Name: name, Dialect: d, URL: f.URL, Timeout: f.Timeout, KeyTTL: f.KeyTTL, LookupURL: f.LookupURL, LookupGrace: f.LookupGrace,
+		Concurrency: f.Concurrency, AcceptAny: f.Accept == "any", RejectCodes: f.RejectCodes, QuoteKey: f.QuoteKey, InsecureHTTP: f.InsecureHTTP,
+		KeyHeader: f.KeyHeader, UUIDKey: f.KeyForm == "uuid", SuccessWords: f.SuccessWords, PendingFor: f.PendingFor,
+		Done202: f.On202 == "done" || f.On202 == "" && store.Family(name) != store.LedgerRefund}
+	flag := func(s string) string { return "--" + name + "-" + s }
+	if c.Rate, err = parseRate(f.Rate); err != nil {
+		return c, fmt.Errorf("%s %q %w", flag("rate"), f.Rate, err)
+	}
+	if err := f.check(flag); err != nil {
+		return c, err
+	}
+	if f.URL == "" {
+		if f.LookupURL != "" || f.TokenFile != "" {
+			return c, fmt.Errorf("%s and %s are for a target with an address: give %s too", flag("lookup-url"), flag("token-file"), flag("url"))
+		}
+		return c, nil
+	}
+	if name == store.LedgerInventory && len(f.RejectCodes) == 0 {
+		c.RejectCodes = []string{"out_of_stock"}
+	}
+	if err := f.checkAddresses(flag, d != nil && d.Config.Found != ""); err != nil {
+		return c, err
+	}
+	if lease < 2*f.Timeout {
+		return c, fmt.Errorf("--lease %s is under twice %s %s, and a claim must outlast its request: make the lease longer or the timeout shorter", lease, flag("timeout"), f.Timeout)
+	}
+	c.Token, err = ReadSecret(flag("token-file"), f.TokenFile)
+	c.Credential = c.Token
+	return c, err
+}
+
+// checkAddresses checks url and lookup-url. searched means that found picks the effect from the lookup's answer.
+func (f targetFlags) checkAddresses(flag func(string) string, searched bool) error {
+	if err := checkURL(flag("url"), f.URL); err != nil || f.LookupURL == "" {
+		return err
+	}
+	if !searched && !strings.Contains(f.LookupURL, "{key}") && !strings.Contains(f.LookupURL, "{effect_key}") {
+		return fmt.Errorf("%s must have {key} where the key goes", flag("lookup-url"))
+	}
+	if err := checkURL(flag("lookup-url"), strings.ReplaceAll(f.LookupURL, "{key}", "key")); err != nil {
+		return err
+	}
+	if f.TokenFile != "" && !strings.EqualFold(hostname(f.URL), hostname(f.LookupURL)) {
+		return fmt.Errorf("%s is at another host than %s, and the token in %s goes to that one alone: ask at the same host, or use no token", flag("lookup-url"), flag("url"), flag("token-file"))
+	}
+	return nil
+}
+
+// ownHeaders are those that a request needs for itself.
+var ownHeaders = strings.Fields("accept authorization connection content-length content-type host te trailer transfer-encoding upgrade user-agent")
+
+func (f targetFlags) check(flag func(string) string) error {
+	switch {
+	case f.Timeout < 100*time.Millisecond || f.Timeout > 10*time.Minute:
+		return fmt.Errorf("%s must be between 100ms and 10m, not %s", flag("timeout"), f.Timeout)
+	case f.KeyTTL < 0 || f.KeyTTL > 8760*time.Hour:
+		return fmt.Errorf("%s must be between 0 and 8760h, not %s", flag("key-ttl"), f.KeyTTL)
+	case f.LookupGrace < 0 || f.LookupGrace > 24*time.Hour:
+		return fmt.Errorf("%s must be between 0 and 24h, not %s", flag("lookup-grace"), f.LookupGrace)
+	case f.PendingFor < time.Second || f.PendingFor > 8760*time.Hour:
+		return fmt.Errorf("%s must be between 1s and 8760h, not %s", flag("pending-for"), f.PendingFor)
+	case !slices.Contains([]string{"", "done", "pending"}, f.On202):
+		return fmt.Errorf("%s must be done or pending, not %q", flag("on-202"), f.On202)
+	case !httpguts.ValidHeaderFieldName(f.KeyHeader) || slices.Contains(ownHeaders, strings.ToLower(f.KeyHeader)):
+		return fmt.Errorf("%s must be the name of a header that has no other job, such as X-Idempotency-Key, not %q", flag("key-header"), f.KeyHeader)
+	case f.Concurrency < 1 || f.Concurrency > 256:
+		return fmt.Errorf("%s must be between 1 and 256, not %d", flag("concurrency"), f.Concurrency)
+	case slices.ContainsFunc(f.RejectCodes, func(code string) bool { return code == "" || code != strings.TrimSpace(code) }):
+		return fmt.Errorf("%s must be codes with a comma and nothing else between them, not %q", flag("reject-codes"), strings.Join(f.RejectCodes, ","))
+	}
+	return nil
+}
