@@ -12,6 +12,7 @@ type (
 	Answer      = engine.Answer
 	BootClock   = engine.BootClock
 	Space       = engine.Space
+	WALFile     = engine.WALFile
 	WriterState = engine.WriterState
 	Doing       = engine.Doing
 )

@@ -3,12 +3,17 @@
 // the possible contents of the disk after any of them. The idea is that of SQLite's own crash and I/O-error tests
 // (https://sqlite.org/testing.html, 3.2 and 3.3).
 //
+// A Volume is the same disk for runs of any length. It keeps no log, only what is not synced yet, and a power cut changes
+// the real files. Several processes share it, each through a Mount that can be killed.
+//
 // Only tests and the drill use it, never a shop's file.
 package crashdisk
 
 import (
+	"path/filepath"
 	"slices"
 	"sync"
+	"time"
 
 	sqlitelib "modernc.org/sqlite/lib"
 )
@@ -74,8 +79,8 @@ type Disk struct {
 // New returns a disk. Its VFS stays registered for the life of the process.
 func New() (*Disk, error) {
 	d := &Disk{fresh: map[string]bool{}}
-	name, err := register(d)
-	d.vfs = name
+	r, err := register(d, false)
+	d.vfs = r.name
 	return d, err
 }
 
@@ -126,13 +131,6 @@ func (d *Disk) ask(op Op) Verdict {
 	return d.fault(op)
 }
 
-func (d *Disk) created(name string, syncsDir bool) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.log = append(d.log, Op{Kind: Create, File: name})
-	d.fresh[name] = syncsDir
-}
-
 func (d *Disk) synced(name string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -141,4 +139,70 @@ func (d *Disk) synced(name string) {
 		d.fresh[name] = false
 		d.log = append(d.log, Op{Kind: SyncDir})
 	}
+}
+
+func (d *Disk) now() time.Time { return time.Now() }
+
+func (d *Disk) open(path string, fresh, syncsDir bool, system func() int32) (handle, int32) {
+	op := Op{Kind: Open, File: filepath.Base(path)}
+	if fresh {
+		op.Kind = Create
+	}
+	if v := d.ask(op); v.Code != 0 {
+		return nil, v.Code
+	}
+	rc := system()
+	if rc == sqlitelib.SQLITE_OK && fresh {
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		d.log = append(d.log, op)
+		d.fresh[op.File] = syncsDir
+	}
+	return logged{disk: d, name: op.File}, rc
+}
+
+func (d *Disk) remove(path string, syncsDir bool, system func() int32) int32 {
+	op := Op{Kind: Delete, File: filepath.Base(path)}
+	if v := d.ask(op); v.Code != 0 {
+		return v.Code
+	}
+	rc := system()
+	if rc == sqlitelib.SQLITE_OK {
+		d.Note(op)
+		if syncsDir {
+			d.Note(Op{Kind: SyncDir})
+		}
+	}
+	return rc
+}
+
+// logged is a file that is open on a Disk.
+type logged struct {
+	plain
+	disk *Disk
+	name string
+}
+
+func (f logged) do(op Op, system func(Op) int32) int32 {
+	op.File, op.Data = f.name, slices.Clone(op.Data)
+	v := f.disk.ask(op)
+	switch {
+	case v.Code == 0:
+	case op.Kind == Write && v.Short:
+		op.Data = op.Data[:len(op.Data)/2]
+	case op.Kind == Sync:
+		f.disk.Note(Op{Kind: SyncFailed, File: f.name})
+		return v.Code
+	default:
+		return v.Code
+	}
+	if rc := system(op); rc != sqlitelib.SQLITE_OK || op.Kind == Read {
+		return rc
+	}
+	if op.Kind == Sync {
+		f.disk.synced(f.name)
+	} else {
+		f.disk.Note(op)
+	}
+	return v.Code
 }

@@ -3,6 +3,7 @@ package crashdisk
 import (
 	"crypto/sha256"
 	"fmt"
+	"iter"
 	"maps"
 	"math/rand/v2"
 	"slices"
@@ -42,8 +43,8 @@ type write struct {
 // NewState returns a disk that holds these files, synced.
 func NewState(files map[string]Content) *State {
 	p := &State{map[string]Content{}, map[string][]write{}, map[string]bool{}, map[string]bool{}, nil}
-	for name, body := range files {
-		p.safe[name] = body
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		p.safe[name] = files[name]
 		p.order = append(p.order, name)
 	}
 	return p
@@ -137,7 +138,9 @@ func (p *State) Image(c Cut, r *rand.Rand) map[string]Content {
 		}
 		body := append(Content{}, safe...)
 		for _, w := range p.pending[name] {
-			body = body.applySome(w.Op, c.torn, func() bool { return keeps(name) })
+			for part := range c.survivors(w.Op, func() bool { return keeps(name) }) {
+				body = body.apply(part)
+			}
 		}
 		left[name] = body
 	}
@@ -156,19 +159,19 @@ func Fingerprint(image map[string]Content, promises int) (id [32]byte) {
 	return id
 }
 
-func (c Content) applySome(op Op, torn bool, keep func() bool) Content {
-	if !torn || op.Kind == Truncate {
-		if keep() {
-			return c.apply(op)
+// survivors are the parts of an unsynced write or truncate that reach the disk.
+func (c Cut) survivors(op Op, keep func() bool) iter.Seq[Op] {
+	return func(yield func(Op) bool) {
+		if !c.torn || op.Kind == Truncate {
+			_ = keep() && yield(op)
+			return
 		}
-		return c
-	}
-	for from := 0; from < len(op.Data); {
-		to := min(len(op.Data), from+sector-int((op.Offset+int64(from))%sector))
-		if keep() {
-			c = c.apply(Op{Kind: Write, Offset: op.Offset + int64(from), Data: op.Data[from:to]})
+		for from := 0; from < len(op.Data); {
+			to := min(len(op.Data), from+sector-int((op.Offset+int64(from))%sector))
+			if keep() && !yield(Op{Kind: Write, Offset: op.Offset + int64(from), Data: op.Data[from:to]}) {
+				return
+			}
+			from = to
 		}
-		from = to
 	}
-	return c
 }

@@ -1,9 +1,10 @@
 package crashdisk
 
 import (
+	"crypto/rand"
 	"fmt"
-	"path/filepath"
 	"sync"
+	"time"
 	"unsafe"
 
 	"modernc.org/libc"
@@ -14,34 +15,51 @@ import (
 // in which some functions are ours. The library is C that was translated to Go, so a function pointer of C is the
 // address of a Go closure, and memory that C holds on to has to be C's own.
 
-// open maps each open file to its disk, since SQLite passes its methods only the file's address.
+// A device stands between a VFS and the system. Its methods answer with SQLite's result codes, and call system to have
+// the operation carried out.
+type device interface {
+	// open opens a file, or makes it if it is fresh. With syncsDir its next sync syncs the directory too.
+	open(path string, fresh, syncsDir bool, system func() int32) (handle, int32)
+	remove(path string, syncsDir bool, system func() int32) int32
+	now() time.Time
+}
+
+// A handle is a file that is open on a device.
+type handle interface {
+	// do carries out a Read, Write, Truncate or Sync. op.Data is SQLite's own memory, and op.File is empty.
+	do(op Op, system func(Op) int32) int32
+	// mayLock is asked before a lock on the file or its shared memory is taken.
+	mayLock() bool
+	// unlocking is told before a lock on the shared memory is given back.
+	unlocking()
+	closed()
+}
+
+// SQLite passes its methods only addresses, so these maps lead back to Go's values.
 var (
-	open      sync.Map // uintptr of the file → *handle
+	devices   sync.Map // address of a VFS → device
+	handles   sync.Map // address of a file → handle
 	tables    = map[uintptr]uintptr{}
 	tableLock sync.Mutex
 	kept      []any // keeps functions that only C refers to from the garbage collector
 	number    int
 )
 
-type handle struct {
-	disk *Disk
-	name string
-}
-
 type (
-	openFunc   = func(*libc.TLS, uintptr, uintptr, uintptr, int32, uintptr) int32
-	accessFunc = func(*libc.TLS, uintptr, uintptr, int32, uintptr) int32
-	deleteFunc = func(*libc.TLS, uintptr, uintptr, int32) int32
-	closeFunc  = func(*libc.TLS, uintptr) int32
-	moveFunc   = func(*libc.TLS, uintptr, uintptr, int32, sqlitelib.Tsqlite3_int64) int32 // xRead and xWrite
-	sizeFunc   = func(*libc.TLS, uintptr, sqlitelib.Tsqlite3_int64) int32
-	syncFunc   = func(*libc.TLS, uintptr, int32) int32
+	openFunc    = func(*libc.TLS, uintptr, uintptr, uintptr, int32, uintptr) int32
+	accessFunc  = func(*libc.TLS, uintptr, uintptr, int32, uintptr) int32
+	deleteFunc  = func(*libc.TLS, uintptr, uintptr, int32) int32
+	closeFunc   = func(*libc.TLS, uintptr) int32
+	moveFunc    = func(*libc.TLS, uintptr, uintptr, int32, sqlitelib.Tsqlite3_int64) int32 // xRead and xWrite
+	sizeFunc    = func(*libc.TLS, uintptr, sqlitelib.Tsqlite3_int64) int32
+	flagFunc    = func(*libc.TLS, uintptr, int32) int32 // xSync and xLock
+	shmLockFunc = func(*libc.TLS, uintptr, int32, int32, int32) int32
 )
 
 // at converts a C address to a pointer.
 func at[T any](p uintptr) *T { return *(**T)(unsafe.Pointer(&p)) }
 
-// pointerTo converts a function to a C function pointer that stays valid.
+// pointerTo converts a function to a C function pointer that stays valid. The caller holds tableLock.
 func pointerTo(f any) uintptr {
 	kept = append(kept, f)
 	return (*[2]uintptr)(unsafe.Pointer(&f))[1]
@@ -50,55 +68,76 @@ func pointerTo(f any) uintptr {
 // function turns such a pointer back.
 func function[F any](p uintptr) F { return *(*F)(unsafe.Pointer(&struct{ uintptr }{p})) }
 
-// register makes a VFS that reports to d and returns its name.
-func register(d *Disk) (string, error) {
-	tableLock.Lock()
-	defer tableLock.Unlock()
-	tls := libc.NewTLS() // never closed: the VFS stays
+// model is the VFS that register copies. It is made once, from SQLite's own. The caller holds tableLock.
+var model = sync.OnceValue(func() sqlitelib.Tsqlite3_vfs {
+	tls := libc.NewTLS()
+	defer tls.Close()
 	theirs := sqlitelib.Xsqlite3_vfs_find(tls, 0)
-	ours := libc.Xmalloc(tls, libc.Tsize_t(unsafe.Sizeof(sqlitelib.Tsqlite3_vfs{})))
-	number++
-	name := fmt.Sprintf("crashdisk%d", number)
-	zName, err := libc.CString(name)
-	if err != nil || ours == 0 {
-		return "", fmt.Errorf("register a VFS: no memory: %v", err)
-	}
-	vfs := at[sqlitelib.Tsqlite3_vfs](ours)
-	*vfs = *at[sqlitelib.Tsqlite3_vfs](theirs)
-	vfs.FzName, vfs.FpNext = zName, 0
-	vfs.FxOpen = pointerTo(d.xOpen(theirs))
-	vfs.FxDelete = pointerTo(d.xDelete(theirs))
-	if rc := sqlitelib.Xsqlite3_vfs_register(tls, ours, 0); rc != sqlitelib.SQLITE_OK {
-		return "", fmt.Errorf("register a VFS: SQLite answers %d", rc)
-	}
-	return name, nil
+	vfs := *at[sqlitelib.Tsqlite3_vfs](theirs)
+	vfs.FxOpen = pointerTo(xOpen(theirs))
+	vfs.FxDelete = pointerTo(xDelete(theirs))
+	vfs.FxSleep, vfs.FxCurrentTimeInt64, vfs.FxRandomness = pointerTo(xSleep), pointerTo(xCurrentTime), pointerTo(xRandomness)
+	return vfs
+})
+
+// registration is a VFS that SQLite knows.
+type registration struct {
+	name    string
+	address uintptr
 }
 
-func (d *Disk) xOpen(theirs uintptr) openFunc {
+// register makes a VFS that reports to d.
+func register(d device, asDefault bool) (registration, error) {
+	tableLock.Lock()
+	defer tableLock.Unlock()
+	tls := libc.NewTLS()
+	defer tls.Close()
+	number++
+	r := registration{fmt.Sprintf("crashdisk%d", number), libc.Xmalloc(tls, libc.Tsize_t(unsafe.Sizeof(sqlitelib.Tsqlite3_vfs{})))}
+	zName, err := libc.CString(r.name)
+	if err != nil || r.address == 0 {
+		return registration{}, fmt.Errorf("register a VFS: no memory: %v", err)
+	}
+	vfs := at[sqlitelib.Tsqlite3_vfs](r.address)
+	*vfs = model()
+	vfs.FzName, vfs.FpNext = zName, 0
+	devices.Store(r.address, d)
+	if rc := sqlitelib.Xsqlite3_vfs_register(tls, r.address, libc.Bool32(asDefault)); rc != sqlitelib.SQLITE_OK {
+		return registration{}, fmt.Errorf("register a VFS: SQLite answers %d", rc)
+	}
+	return r, nil
+}
+
+// unregister frees a VFS that no connection uses.
+func (r registration) unregister() {
+	tls := libc.NewTLS()
+	defer tls.Close()
+	sqlitelib.Xsqlite3_vfs_unregister(tls, r.address)
+	devices.Delete(r.address)
+	libc.Xfree(tls, at[sqlitelib.Tsqlite3_vfs](r.address).FzName)
+	libc.Xfree(tls, r.address)
+}
+
+func deviceOf(vfs uintptr) device {
+	d, _ := devices.Load(vfs)
+	return d.(device)
+}
+
+func xOpen(theirs uintptr) openFunc {
 	vfs := at[sqlitelib.Tsqlite3_vfs](theirs)
 	openIt, access := function[openFunc](vfs.FxOpen), function[accessFunc](vfs.FxAccess)
-	return func(tls *libc.TLS, _, zName, pFile uintptr, flags int32, pOut uintptr) int32 {
+	return func(tls *libc.TLS, ours, zName, pFile uintptr, flags int32, pOut uintptr) int32 {
+		system := func() int32 { return openIt(tls, theirs, zName, pFile, flags, pOut) }
 		if zName == 0 { // a temporary file, gone with the process anyway
-			return openIt(tls, theirs, zName, pFile, flags, pOut)
+			return system()
 		}
-		name := filepath.Base(libc.GoString(zName))
-		fresh, kind := !exists(tls, access, theirs, zName), Open
-		if fresh {
-			kind = Create
-		}
-		if v := d.ask(Op{Kind: kind, File: name}); v.Code != 0 {
-			at[sqlitelib.Tsqlite3_file](pFile).FpMethods = 0
-			return v.Code
-		}
-		rc := openIt(tls, theirs, zName, pFile, flags, pOut)
 		file := at[sqlitelib.Tsqlite3_file](pFile)
-		if rc != sqlitelib.SQLITE_OK || file.FpMethods == 0 {
-			return rc
-		}
-		file.FpMethods = methods(tls, file.FpMethods)
-		open.Store(pFile, &handle{d, name})
-		if fresh {
-			d.created(name, flags&(sqlitelib.SQLITE_OPEN_WAL|sqlitelib.SQLITE_OPEN_MAIN_JOURNAL) != 0)
+		file.FpMethods = 0
+		syncsDir := flags&(sqlitelib.SQLITE_OPEN_WAL|sqlitelib.SQLITE_OPEN_MAIN_JOURNAL) != 0
+		h, rc := deviceOf(ours).open(libc.GoString(zName), !exists(tls, access, theirs, zName), syncsDir, system)
+		if rc == sqlitelib.SQLITE_OK {
+			file.FpMethods = methods(tls, file.FpMethods)
+			handles.Store(pFile, h)
 		}
 		return rc
 	}
@@ -112,26 +151,35 @@ func exists(tls *libc.TLS, access accessFunc, vfs, zName uintptr) bool {
 	return *at[int32](p) != 0
 }
 
-func (d *Disk) xDelete(theirs uintptr) deleteFunc {
+func xDelete(theirs uintptr) deleteFunc {
 	remove := function[deleteFunc](at[sqlitelib.Tsqlite3_vfs](theirs).FxDelete)
-	return func(tls *libc.TLS, _, zName uintptr, dirSync int32) int32 {
-		op := Op{Kind: Delete, File: filepath.Base(libc.GoString(zName))}
-		if v := d.ask(op); v.Code != 0 {
-			return v.Code
-		}
-		rc := remove(tls, theirs, zName, dirSync)
-		if rc == sqlitelib.SQLITE_OK {
-			d.Note(op)
-			if dirSync != 0 {
-				d.Note(Op{Kind: SyncDir})
-			}
-		}
-		return rc
+	return func(tls *libc.TLS, ours, zName uintptr, dirSync int32) int32 {
+		return deviceOf(ours).remove(libc.GoString(zName), dirSync != 0, func() int32 { return remove(tls, theirs, zName, dirSync) })
 	}
 }
 
-// methods is a copy of SQLite's table for an open file in which reading, writing, truncating, syncing and closing
-// are ours.
+// xSleep waits for a busy file by Go's timers, so that time passes inside a testing/synctest bubble.
+func xSleep(_ *libc.TLS, _ uintptr, microseconds int32) int32 {
+	time.Sleep(time.Duration(microseconds) * time.Microsecond)
+	return microseconds
+}
+
+// unixEpoch is the beginning of 1970 in milliseconds of the Julian day number, in which SQLite counts.
+const unixEpoch = 24405875 * 8640000
+
+func xCurrentTime(_ *libc.TLS, vfs, pNow uintptr) int32 {
+	*at[int64](pNow) = unixEpoch + deviceOf(vfs).now().UnixMilli()
+	return sqlitelib.SQLITE_OK
+}
+
+// xRandomness seeds SQLite's generator from crypto/rand, which testing/cryptotest can fix.
+func xRandomness(_ *libc.TLS, _ uintptr, n int32, buf uintptr) int32 {
+	_, _ = rand.Read(unsafe.Slice(at[byte](buf), n)) // never fails
+	return n
+}
+
+// methods is a copy of SQLite's table for an open file in which reading, writing, truncating, syncing, locking and
+// closing are ours.
 func methods(tls *libc.TLS, theirs uintptr) uintptr {
 	tableLock.Lock()
 	defer tableLock.Unlock()
@@ -144,80 +192,69 @@ func methods(tls *libc.TLS, theirs uintptr) uintptr {
 	m.FxRead = pointerTo(ourRead(function[moveFunc](m.FxRead)))
 	m.FxWrite = pointerTo(ourWrite(function[moveFunc](m.FxWrite)))
 	m.FxTruncate = pointerTo(ourTruncate(function[sizeFunc](m.FxTruncate)))
-	m.FxSync = pointerTo(ourSync(function[syncFunc](m.FxSync)))
+	m.FxSync = pointerTo(ourSync(function[flagFunc](m.FxSync)))
+	m.FxLock = pointerTo(ourLock(function[flagFunc](m.FxLock)))
+	m.FxShmLock = pointerTo(ourShmLock(function[shmLockFunc](m.FxShmLock)))
 	m.FxClose = pointerTo(ourClose(function[closeFunc](m.FxClose)))
 	tables[theirs] = ours
 	return ours
 }
 
-func handleOf(file uintptr) *handle {
-	h, _ := open.Load(file)
-	return h.(*handle)
+func handleOf(file uintptr) handle {
+	h, _ := handles.Load(file)
+	return h.(handle)
 }
 
 func ourRead(theirs moveFunc) moveFunc {
 	return func(tls *libc.TLS, f, buf uintptr, n int32, offset sqlitelib.Tsqlite3_int64) int32 {
-		h := handleOf(f)
-		if v := h.disk.ask(Op{Kind: Read, File: h.name, Offset: offset}); v.Code != 0 {
-			return v.Code
-		}
-		return theirs(tls, f, buf, n, offset)
+		return handleOf(f).do(Op{Kind: Read, Offset: offset}, func(Op) int32 { return theirs(tls, f, buf, n, offset) })
 	}
 }
 
 func ourWrite(theirs moveFunc) moveFunc {
 	return func(tls *libc.TLS, f, buf uintptr, n int32, offset sqlitelib.Tsqlite3_int64) int32 {
-		h := handleOf(f)
-		op := Op{Kind: Write, File: h.name, Offset: offset, Data: append([]byte{}, unsafe.Slice(at[byte](buf), n)...)}
-		v := h.disk.ask(op)
-		if v.Code != 0 && !v.Short {
-			return v.Code
-		}
-		if v.Code != 0 {
-			op.Data = op.Data[:n/2]
-		}
-		rc := theirs(tls, f, buf, int32(len(op.Data)), offset)
-		if rc != sqlitelib.SQLITE_OK {
-			return rc
-		}
-		h.disk.Note(op)
-		return v.Code
+		op := Op{Kind: Write, Offset: offset, Data: unsafe.Slice(at[byte](buf), n)}
+		return handleOf(f).do(op, func(op Op) int32 { return theirs(tls, f, buf, int32(len(op.Data)), offset) })
 	}
 }
 
 func ourTruncate(theirs sizeFunc) sizeFunc {
 	return func(tls *libc.TLS, f uintptr, size sqlitelib.Tsqlite3_int64) int32 {
-		h := handleOf(f)
-		op := Op{Kind: Truncate, File: h.name, Offset: size}
-		if v := h.disk.ask(op); v.Code != 0 {
-			return v.Code
-		}
-		rc := theirs(tls, f, size)
-		if rc == sqlitelib.SQLITE_OK {
-			h.disk.Note(op)
-		}
-		return rc
+		return handleOf(f).do(Op{Kind: Truncate, Offset: size}, func(Op) int32 { return theirs(tls, f, size) })
 	}
 }
 
-func ourSync(theirs syncFunc) syncFunc {
+func ourSync(theirs flagFunc) flagFunc {
 	return func(tls *libc.TLS, f uintptr, flags int32) int32 {
-		h := handleOf(f)
-		if v := h.disk.ask(Op{Kind: Sync, File: h.name}); v.Code != 0 {
-			h.disk.Note(Op{Kind: SyncFailed, File: h.name})
-			return v.Code
+		return handleOf(f).do(Op{Kind: Sync}, func(Op) int32 { return theirs(tls, f, flags) })
+	}
+}
+
+func ourLock(theirs flagFunc) flagFunc {
+	return func(tls *libc.TLS, f uintptr, level int32) int32 {
+		if !handleOf(f).mayLock() {
+			return sqlitelib.SQLITE_IOERR_LOCK
 		}
-		rc := theirs(tls, f, flags)
-		if rc == sqlitelib.SQLITE_OK {
-			h.disk.synced(h.name)
+		return theirs(tls, f, level)
+	}
+}
+
+func ourShmLock(theirs shmLockFunc) shmLockFunc {
+	return func(tls *libc.TLS, f uintptr, first, n, flags int32) int32 {
+		if h := handleOf(f); flags&sqlitelib.SQLITE_SHM_UNLOCK != 0 {
+			h.unlocking()
+		} else if !h.mayLock() {
+			return sqlitelib.SQLITE_IOERR_SHMLOCK
 		}
-		return rc
+		return theirs(tls, f, first, n, flags)
 	}
 }
 
 func ourClose(theirs closeFunc) closeFunc {
 	return func(tls *libc.TLS, f uintptr) int32 {
-		open.Delete(f)
+		h := handleOf(f)
+		handles.Delete(f)
+		defer h.closed()
 		return theirs(tls, f)
 	}
 }
