@@ -150,9 +150,9 @@ var allowed = map[string]map[string]string{
 		`schemaTables: sql.Open(engine.DriverName, ":memory:")`: "SQLite itself, in memory",
 	},
 	"store/crashdisk/vfs.go": {
-		"register: vfs.FxOpen":   "what SQLite itself calls, on a disk of the tests and the drill",
-		"register: vfs.FxDelete": "the same",
-		"xOpen: vfs.FxOpen":      "the same",
+		"a declaration: vfs.FxOpen":                            "what SQLite itself calls, on a disk of the tests and the drill",
+		"a declaration: vfs.FxDelete":                          "the same",
+		"xOpen: vfs.FxOpen":                                    "the same",
 		"xDelete: at[sqlitelib.Tsqlite3_vfs](theirs).FxDelete": "the same",
 	},
 	"store/doctor_disk.go": {
@@ -236,6 +236,9 @@ func TestNothingButSQLiteOpensTheFile(t *testing.T) {
 	for _, f := range sources(t) {
 		if f.pkg == "store/internal/filetest" || f.pkg == "store/storetest" { // only tests import them
 			continue
+		}
+		if strings.HasPrefix(f.pkg, "e2e/simulation") || f.path == "store/crashdisk/volume.go" || f.path == "store/crashdisk/mount.go" {
+			continue // all processes of a simulation are one, in which SQLite keeps its locks in memory
 		}
 		if f.pkg == "store/pglab" || f.pkg == "store/internal/engine/postgres" { // they are given no file's path
 			continue
