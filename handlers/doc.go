@@ -1,6 +1,6 @@
 // Package handlers is comanda's HTTP server: the webhooks that take orders, and the API. Orders become tickets in
 // handlers/triage; those of shops' own systems pass through handlers/inbox first. No package under handlers carries a
-// ticket out: main passes the relay in as a function.
+// ticket out: package app passes the relay in as a function.
 //
 // A request's walk: observe (request id, log line) → guard (panics) → limit → host check → cross-origin check →
 // echo's router → a handler, which is a thin shell over a plain function → the store. A handler

@@ -76,7 +76,7 @@ type Options struct {
 	Crash func(point string)
 	Log   *slog.Logger                          // nil discards
 	Space func(dir string) (store.Space, error) // how full a directory's disk is; nil asks the disk
-	Now   func() time.Time                      // nil means time.Now; measures requests and paces the kept bodies
+	Now   func() time.Time                      // nil means time.Now; dates signatures, measures requests and paces the kept bodies
 	// Zone is the time zone of a centre's days; nil means the machine's.
 	Zone *time.Location
 }

@@ -10,11 +10,17 @@ import (
 // WithCopy runs do on a private copy of the file at path, which may be in use or of an older schema. The copy lies in
 // dir meanwhile.
 func WithCopy(ctx context.Context, path, dir string, do func(*DB) error) error {
+	return WithCopyUsing(ctx, path, dir, Options{}, do)
+}
+
+// WithCopyUsing is WithCopy with the clocks and the disk of opt.
+func WithCopyUsing(ctx context.Context, path, dir string, opt Options, do func(*DB) error) error {
 	path, err := engine.Resolve(path, true)
 	if err != nil {
 		return err
 	}
-	opt := Options{Readers: 1, Synchronous: "OFF", ReadFor: time.Minute, BeforeUpgrade: NoBackup}.WithDefaults()
+	opt.Readers, opt.Synchronous, opt.ReadFor, opt.BeforeUpgrade = 1, "OFF", time.Minute, NoBackup
+	opt = opt.WithDefaults()
 	s, err := newScratch(dir, roomForCopy(path, dir, opt), opt)
 	if err != nil {
 		return err

@@ -113,7 +113,7 @@ var errRecorded = errors.New("recorded instead of connected")
 
 // transport records each address that the guard lets through and connects to none, so nothing leaves even without the guard.
 func (s *names) transport() *http.Transport {
-	return transport(dialer{s.Resolver, func(a netip.Addr) error { s.passed <- a; return errRecorded }})
+	return transport(dialer{resolver: s.Resolver, passed: func(a netip.Addr) error { s.passed <- a; return errRecorded }})
 }
 
 // reply answers a question for A with the IPv4 addresses and one for AAAA with the others.

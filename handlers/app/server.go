@@ -42,6 +42,11 @@ func (a *Appliance) openDoors() (err error) {
 		return err
 	}
 	a.opened(func() error { endpoint.Close(s.endpoints); return nil })
+	if c := s.config.Classify; c.URL != "" { // a trial: the real one needs the database, which a wrong token must not upgrade
+		if _, err := classify.Open(classify.Options{Config: c}); err != nil {
+			return settings.Usage(err)
+		}
+	}
 	s.keys, err = keys.OpenAt(s.config, func(n int) http.RoundTripper { return a.network.PooledTransport(n) }, a.env.Now)
 	return err
 }

@@ -24,6 +24,9 @@ type service func(context.Context) error
 
 // Run runs the appliance until ctx ends or a service fails, and closes it. Being stopped is not failing.
 func (a *Appliance) Run(ctx context.Context) error {
+	if a.closers == nil {
+		return errors.New("this appliance is closed: make another with New")
+	}
 	err := a.run(ctx)
 	return errors.Join(err, a.Close())
 }

@@ -28,7 +28,7 @@ func (c *moveCmd) Run(s *session) error {
 	}
 	opt, done := s.withProgress()
 	defer func() { done() }()
-	request := move.Request{From: c.From, To: c.To, Machine: s.machine(c.Machine), Who: who(), Check: c.Check,
+	request := move.Request{From: c.From, To: c.To, Machine: s.machine(c.Machine), Who: who(), Check: c.Check, Disk: s.program.Disk,
 		Progress: func(doing string) { opt.Progress(doing) },
 		Announce: func(l store.Leaving) {
 			done() // one writer of stderr at a time

@@ -7,7 +7,7 @@ import (
 	"slices"
 )
 
-// Effect is one effect of the program, as main wires it.
+// Effect is one effect of the program, as package app wires it.
 type Effect struct {
 	Name       string // "issue-refund"
 	TicketType string // effect_type of its tickets, "issue_refund"

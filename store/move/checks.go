@@ -30,8 +30,8 @@ func notEmpty(address string) error {
 }
 
 // makeTarget makes the target's tables if it has none. It upgrades no other shop.
-func makeTarget(ctx context.Context, address string) error {
-	opt := store.Options{BeforeUpgrade: func(context.Context, string, int, int, store.Options) error { return notEmpty(address) }}
+func makeTarget(ctx context.Context, address string, opt store.Options) error {
+	opt.BeforeUpgrade = func(context.Context, string, int, int, store.Options) error { return notEmpty(address) }
 	if store.IsURL(address) {
 		if s, err := openSide(ctx, address); err == nil { // otherwise store.Open says why
 			opt.MustExist = true

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"time"
 
 	"comanda/schema"
 	"comanda/store"
@@ -18,6 +17,8 @@ type Request struct {
 	Machine  string // see store.Machine
 	Who      string // for the operator log
 	Check    bool   // stop before either side is closed
+
+	Disk store.Options // how the sides are opened for their checks, and the clock
 
 	Progress func(doing string)  // may be nil
 	Announce func(store.Leaving) // is called before either side is closed; may be nil
@@ -109,7 +110,9 @@ func (m *move) openSource(ctx context.Context, prepare func(*store.DB) error) (e
 	if m.Progress == nil {
 		m.Progress = func(string) {}
 	}
-	if err := withStore(ctx, m.From, store.Options{MustExist: true}, prepare); err != nil {
+	opt := m.Disk
+	opt.MustExist = true
+	if err := withStore(ctx, m.From, opt, prepare); err != nil {
 		return err
 	}
 	if m.from, err = openSide(ctx, m.From); err != nil {
@@ -163,7 +166,7 @@ func (m *move) begin(ctx context.Context) (err error) {
 	if err := m.checkUnclaimed(ctx); err != nil {
 		return err
 	}
-	if err := makeTarget(ctx, m.To); err != nil {
+	if err := makeTarget(ctx, m.To, m.Disk); err != nil {
 		return err
 	}
 	if m.to, err = openSide(ctx, m.To); err != nil {
@@ -242,7 +245,7 @@ func (m *move) openToOrders(ctx context.Context) error {
 		if err := m.to.setSeq(ctx, seq); err != nil {
 			return err
 		}
-		return m.to.exec(ctx, sqlNoteArrival, time.Now().UnixMilli(), m.Who, m.to.progress.id, "from "+m.from.name, seq)
+		return m.to.exec(ctx, sqlNoteArrival, m.Disk.WithDefaults().Now().UnixMilli(), m.Who, m.to.progress.id, "from "+m.from.name, seq)
 	})
 }
 
