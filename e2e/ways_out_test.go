@@ -22,19 +22,25 @@ var reaching = map[string][]string{
 // waysOut are the places that use one of them, each with where it leads.
 var waysOut = map[string]map[string]string{
 	"effects/egress/transport.go": {
-		"Transport: http.Transport":   "the one way out, which judges every address",
-		"transport: http.Transport":   "the same",
-		"a declaration: net.Resolver": "the same",
-		"dial: net.Dialer":            "the same",
+		"Transport: http.Transport":     "the one way out, which judges every address",
+		"TransportOver: http.Transport": "the same",
+		"transport: http.Transport":     "the same",
+		"a declaration: net.Resolver":   "the same",
+		"dial: net.Dialer":              "the same",
 	},
 	"store/pglab/proxy.go": {`carry: net.DialTimeout("tcp", p.server, 3*time.Second)`: "to the database of a proof or a test"},
+	"effects/network.go": {
+		"a declaration: http.Transport":   "remembers those of egress, to close their connections",
+		"Transport: http.Transport":       "that of egress, for letters",
+		"PooledTransport: http.Transport": "that of egress, for questions",
+	},
 	"effects/target.go": {
 		"NewTransport: http.Transport":       "the same, for letters",
 		"NewPooledTransport: http.Transport": "the same, for questions",
 		"roundTrip: http.Transport":          "asks what kind it was given",
 	},
 	"handlers/triage/credit_http.go": {
-		"a declaration: http.Client":   "goes by the transport that main hands in",
+		"a declaration: http.Client":   "goes by the transport that package app hands in",
 		"NewRemoteCredit: http.Client": "the same",
 	},
 	"handlers/cli/health.go": {

@@ -1,9 +1,10 @@
-// Package cli is the command line: it turns arguments and environment into settings, checks them, and either passes them
-// to main's functions (serve, relay, demo, prove, world) or answers from the file.
+// Package cli is the command line: it reads arguments, environment and comanda.toml, and either passes the settings to a
+// function of its Program (serve, relay, demo, prove, drill, world) or answers from the file. Package settings has the flags
+// of serve and relay, and checks them.
 //
 // A command is a request too: it reads through store and writes to one stream. Exit codes are 0 fine, 1 failed, 2 wrong
 // usage or setting; an error goes to the error stream in one sentence. This package ends no process and reads no
-// environment but the one that it is handed, and the variables of a service manager.
+// environment but the one that it is handed.
 //
 // Invariants, and the tests that hold them:
 //
