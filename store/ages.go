@@ -1,6 +1,7 @@
 package store
 
 import (
+	"crypto/rand"
 	"time"
 )
 
@@ -62,11 +63,17 @@ func (tx *Tx) ageSince(boot string, ms int64) (age int64, proven bool) {
 	return max(0, nowMS-ms), true
 }
 
+// thisProcess stands for the boot on a machine that can't tell it. It outlasts a DB, as a boot does.
+var thisProcess = struct {
+	name  string
+	began time.Time
+}{"process " + rand.Text(), time.Now()}
+
 // stopwatch reads a clock that can't be set, with the name of its origin: the machine's boot, or this process where the
 // machine can't tell. The name is never "". Readings from different origins can't be compared.
 func (tx *Tx) stopwatch() (from string, ms int64) {
 	if boot, ms := tx.boot(); boot != "" {
 		return boot, ms
 	}
-	return tx.db.origin, time.Since(tx.db.began).Milliseconds()
+	return thisProcess.name, time.Since(thisProcess.began).Milliseconds()
 }

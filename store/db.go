@@ -2,7 +2,6 @@ package store
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"sync"
@@ -30,8 +29,7 @@ type DB struct {
 	skipped skipList
 	rebuilt atomic.Pointer[time.Time] // see RebuiltWithin
 
-	began        time.Time            // the origin of the monotonic clock
-	origin       string               // its name, see stopwatch
+	began        time.Time            // the origin of the monotonic clock, see ClockDoubt
 	synchronised func() (bool, error) // of this machine's clock, also on a server
 
 	alone       bool        // neither a -wal nor a lock file lay beside the file
@@ -47,7 +45,7 @@ func Open(ctx context.Context, path string, opt Options) (*DB, error) {
 	if opt.BeforeUpgrade == nil && opt.VFS == "" { // a backup would bypass a simulated disk
 		opt.BeforeUpgrade = backUpForUpgrade
 	}
-	db := &DB{wake: make(chan struct{}, 1), asking: make(chan struct{}, 1), began: time.Now(), origin: "process " + rand.Text(), synchronised: opt.Synchronised}
+	db := &DB{wake: make(chan struct{}, 1), asking: make(chan struct{}, 1), began: time.Now(), synchronised: opt.Synchronised}
 	if db.synchronised == nil {
 		db.synchronised = ClockSynchronised
 	}

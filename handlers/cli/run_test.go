@@ -109,10 +109,10 @@ func TestFlagsReachTheCommands(t *testing.T) {
 		asks any
 	}{
 		{"serve --db a.db --addr [::1]:0 --host Shop.LAN --host 192.168.1.5 --tls-cert c.pem --tls-key k.pem --schedule @daily --batch 1 --lease 100ms --workers 256 --no-relay --insecure --log-format json --log-level debug",
-			ServeConfig{DB: "a.db", Addr: "[::1]:0", Hosts: []string{"shop.lan", "192.168.1.5"}, TLS: TLSConfig{"c.pem", "k.pem"}, Schedule: "@daily", Batch: 1, Lease: 100 * time.Millisecond, Workers: 256, NoRelay: true, Insecure: true,
-				Remote: RemoteConfig{Retry: retryDefaults}, Webhooks: webhookDefaults, Backup: backupDefaults, Log: LogConfig{"json", "debug"}}},
-		{"relay --db a.db --batch 10000 --lease 24h", RelayConfig{"a.db", "@every 10s", 10000, 24 * time.Hour, 4, RemoteConfig{Retry: retryDefaults}, HomeConfig{}, LogConfig{"text", "info"}}},
-		{"demo --log-level warn --lang es", DemoConfig{LogConfig{"text", "warn"}, "es"}},
+			ServeConfig{DB: "a.db", Addr: "[::1]:0", Hosts: []string{"shop.lan", "192.168.1.5"}, TLS: TLSConfig{Cert: "c.pem", Key: "k.pem"}, Schedule: "@daily", Batch: 1, Lease: 100 * time.Millisecond, Workers: 256, NoRelay: true, Insecure: true,
+				Remote: RemoteConfig{Retry: retryDefaults}, Webhooks: webhookDefaults, Backup: backupDefaults, Log: LogConfig{Format: "json", Level: "debug"}}},
+		{"relay --db a.db --batch 10000 --lease 24h", RelayConfig{DB: "a.db", Schedule: "@every 10s", Batch: 10000, Lease: 24 * time.Hour, Workers: 4, Remote: RemoteConfig{Retry: retryDefaults}, Home: HomeConfig{}, Log: LogConfig{Format: "text", Level: "info"}}},
+		{"demo --log-level warn --lang es", DemoConfig{LogConfig{Format: "text", Level: "warn"}, "es"}},
 		{"prove", ProveConfig{Lang: "en"}},
 		{"prove c RELAYS A C --json --dir /d --keep /k", ProveConfig{Names: []string{"C", "relays", "A"}, JSON: true, Dir: "/d", Keep: "/k", Lang: "en"}},
 		{"prove --all --lang es", ProveConfig{All: true, Lang: "es"}},
@@ -235,8 +235,8 @@ func TestTwins(t *testing.T) {
 	b := newBench("COMANDA_DB=t.db", "COMANDA_ADDR=127.0.0.1:9", "COMANDA_SCHEDULE=@every 1m", "COMANDA_BATCH=7", "COMANDA_LEASE=3s",
 		"COMANDA_WORKERS=2", "COMANDA_NO_RELAY=1", "COMANDA_INSECURE=true", "COMANDA_LOG_FORMAT=json", "COMANDA_LOG_LEVEL=error", "DB=other",
 		"COMANDA_HOST=shop.lan,fd12::1", "COMANDA_TLS_CERT=c.pem", "COMANDA_TLS_KEY=k.pem")
-	want := ServeConfig{DB: "t.db", Addr: "127.0.0.1:9", Hosts: []string{"shop.lan", "fd12::1"}, TLS: TLSConfig{"c.pem", "k.pem"}, Schedule: "@every 1m", Batch: 7, Lease: 3 * time.Second, Workers: 2, NoRelay: true, Insecure: true,
-		Remote: RemoteConfig{Retry: retryDefaults}, Webhooks: webhookDefaults, Backup: backupDefaults, Log: LogConfig{"json", "error"}}
+	want := ServeConfig{DB: "t.db", Addr: "127.0.0.1:9", Hosts: []string{"shop.lan", "fd12::1"}, TLS: TLSConfig{Cert: "c.pem", Key: "k.pem"}, Schedule: "@every 1m", Batch: 7, Lease: 3 * time.Second, Workers: 2, NoRelay: true, Insecure: true,
+		Remote: RemoteConfig{Retry: retryDefaults}, Webhooks: webhookDefaults, Backup: backupDefaults, Log: LogConfig{Format: "json", Level: "error"}}
 	if b.run(); !cmp.Equal(any(want), b.asked) {
 		t.Errorf("from the environment: %s", cmp.Diff(any(want), b.asked))
 	}
@@ -297,7 +297,7 @@ func TestProveAndDemoReadOnlyTheLanguage(t *testing.T) {
 	if code := b.run("prove"); code != 0 || !cmp.Equal(any(ProveConfig{Lang: "es"}), b.asked) {
 		t.Errorf("prove exits %d and was asked for %+v: %s", code, b.asked, b.err.String())
 	}
-	if code := b.run("demo"); code != 0 || !cmp.Equal(any(DemoConfig{LogConfig{"text", "info"}, "es"}), b.asked) {
+	if code := b.run("demo"); code != 0 || !cmp.Equal(any(DemoConfig{LogConfig{Format: "text", Level: "info"}, "es"}), b.asked) {
 		t.Errorf("demo exits %d and was asked for %+v: %s", code, b.asked, b.err.String())
 	}
 	world := WorldConfig{Addr: "127.0.0.1:8090", DB: "world.db", KeyTTL: 24 * time.Hour}
@@ -430,8 +430,8 @@ func TestSettingsNameTheirOrigin(t *testing.T) {
 		got[s.Name] = s
 	}
 	for _, want := range []Setting{
-		{"--batch", "7", "COMANDA_BATCH"}, {"--workers", "3", "--workers"}, {"--lease", "2m0s", "default"}, {"--zone", "America/Mexico_City", "--zone"},
-		{"--alert-url", "https://hooks.example/…", "COMANDA_ALERT_URL"}, {"--refund-url", "https://pay.example/refunds?…", "--refund-url"},
+		{Name: "--batch", Value: "7", Origin: "COMANDA_BATCH"}, {Name: "--workers", Value: "3", Origin: "--workers"}, {Name: "--lease", Value: "2m0s", Origin: "default"}, {Name: "--zone", Value: "America/Mexico_City", Origin: "--zone"},
+		{Name: "--alert-url", Value: "https://hooks.example/…", Origin: "COMANDA_ALERT_URL"}, {Name: "--refund-url", Value: "https://pay.example/refunds?…", Origin: "--refund-url"},
 	} {
 		if got[want.Name] != want {
 			t.Errorf("%s is shown as %+v, want %+v", want.Name, got[want.Name], want)

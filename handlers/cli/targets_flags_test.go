@@ -78,7 +78,7 @@ func TestOutsideReachesServeAndRelay(t *testing.T) {
 	tokens := tokenFlags(t)
 	relayArgs := append(strings.Fields(outside), tokens[:6]...)
 	serveArgs := append(strings.Fields(outside+creditOutside), tokens...)
-	serve, relay := serveDefaults, RelayConfig{"comanda.db", "@every 10s", 100, 2 * time.Minute, 4, RemoteConfig{}, HomeConfig{}, LogConfig{"text", "info"}}
+	serve, relay := serveDefaults, RelayConfig{DB: "comanda.db", Schedule: "@every 10s", Batch: 100, Lease: 2 * time.Minute, Workers: 4, Remote: RemoteConfig{}, Home: HomeConfig{}, Log: LogConfig{Format: "text", Level: "info"}}
 	serve.Remote = outsideConfig([3]string{"token-of-refund", "token-of-inventory", "token-of-release"})
 	serve.Credit = CreditConfig{URL: "https://c.example/credit", Timeout: 15 * time.Second, Token: "token-of-credit", FallbackToBook: true, InsecureHTTP: true}
 	relay.Remote = serve.Remote
@@ -105,7 +105,7 @@ func TestOutsideDoesNotReachTheLab(t *testing.T) {
 		t.Fatal(err)
 	}
 	for command, want := range map[string]any{
-		"prove": ProveConfig{Lang: "en"}, "drill": DrillConfig{DB: here, Time: time.Minute}, "demo": DemoConfig{LogConfig{"text", "info"}, "en"}, "world": WorldConfig{Addr: "127.0.0.1:8090", DB: "world.db", KeyTTL: 24 * time.Hour},
+		"prove": ProveConfig{Lang: "en"}, "drill": DrillConfig{DB: here, Time: time.Minute}, "demo": DemoConfig{LogConfig{Format: "text", Level: "info"}, "en"}, "world": WorldConfig{Addr: "127.0.0.1:8090", DB: "world.db", KeyTTL: 24 * time.Hour},
 	} {
 		if code := b.run(command); code != 0 || !cmp.Equal(want, b.asked) {
 			t.Errorf("%s exits %d: %s%s", command, code, b.err.String(), cmp.Diff(want, b.asked))
