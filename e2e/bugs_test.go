@@ -32,7 +32,7 @@ var bugs = []bug{
 	{"evidence is given up at an I/O error", "relay/settle.go", " || store.IsDiskFault(err)\n", "\n", "./relay TestEvidenceOutlastsASickDisk"},
 	{"a full disk keeps its ballast", "store/internal/engine/ballast.go", "return b.size > 0 && ballastHeld(b.path) > 0 && emptyBallast(b.path) == nil", "return b.size < 0 && ballastHeld(b.path) > 0", "./e2e TestDiskFull"},
 	{"duplicates are looked up before the transaction only", "handlers/triage/director.go", "f, err := in.lookUp(tx)\n\t\tif !f.isEvent", "f, err := findings{}, error(nil)\n\t\tif !f.isEvent", "./handlers TestEventIDReusedInFlight"},
-	{"a panic ends the relay", "relay/internal/routine/routine.go", "if p := recover(); p != nil {\n\t\t\t\terr =", "if p := error(nil); p != nil {\n\t\t\t\terr =", "./relay TestLoopOutlivesAPanic"},
+	{"a panic ends the relay", "store/wake/routine.go", "if p := recover(); p != nil {\n\t\t\t\terr =", "if p := error(nil); p != nil {\n\t\t\t\terr =", "./relay TestLoopOutlivesAPanic"},
 	{"the ledger is not asked before a send", "relay/lane_rules.go", "case p.InLedger:", "case p.InLedger && r.Name == \"\":", "./relay TestLedgerIsReadBeforeASend"},
 	{"something unknown is sent again when the key may be forgotten", "relay/lane_rules.go", "case r.remembers(p) && t.Failures < budget:", "case t.Failures < budget:", "./relay TestKeyExpires"},
 	{"redirects are followed", "effects/target.go", "res, err := by.RoundTrip(req)", "res, err := (&http.Client{Transport: by}).Do(req)", "./effects TestEvilGateway"},

@@ -1,17 +1,10 @@
 package relay
 
 import (
-	"context"
 	"time"
 
 	"github.com/robfig/cron/v3"
-
-	"comanda/store"
 )
-
-// longestSleep is the longest sleep between two readings of the clocks: Go's timers stop while the machine is suspended,
-// and miss a step of the wall clock.
-const longestSleep = 10 * time.Second
 
 // alarm tells when a schedule is due: by the wall clock or by elapsed time, whichever comes first. So a clock that is
 // set back delays nothing, and one that is set forward by a year gives one tick.
@@ -23,7 +16,7 @@ type alarm struct {
 
 // set aims the alarm at the first tick after from; wall and up are the current readings of the clocks.
 func (a *alarm) set(from, wall time.Time, up time.Duration) {
-	a.next = a.schedule.Next(from)
+	a.next = a.schedule.Next(from.Round(0))
 	a.up = up + a.next.Sub(wall)
 }
 
@@ -41,41 +34,7 @@ func (a *alarm) due(wall time.Time, up time.Duration) bool {
 	return true
 }
 
-// in is how long to sleep before reading the clocks again.
+// in is the time until the tick, which must exist.
 func (a *alarm) in(wall time.Time, up time.Duration) time.Duration {
-	if a.next.IsZero() {
-		return longestSleep
-	}
-	return max(time.Millisecond, min(a.next.Sub(wall.Round(0)), a.up-up, longestSleep))
-}
-
-// ring offers a tick whenever the schedule is due, until ctx ends. uptime goes on while the machine sleeps.
-func ring(ctx context.Context, schedule cron.Schedule, uptime func() time.Duration, tick chan<- struct{}) {
-	a := &alarm{schedule: schedule}
-	now := time.Now().Round(0)
-	a.set(now, now, uptime())
-	timer := time.NewTimer(0)
-	defer timer.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-timer.C:
-		}
-		if a.due(time.Now(), uptime()) {
-			offer(tick)
-		}
-		timer.Reset(a.in(time.Now(), uptime()))
-	}
-}
-
-// uptime returns a clock of the time since boot, or Go's monotonic clock on a system without one.
-func uptime(boot store.BootClock) func() time.Duration {
-	began := time.Now()
-	return func() time.Duration {
-		if name, ms := boot(); name != "" {
-			return time.Duration(ms) * time.Millisecond
-		}
-		return time.Since(began)
-	}
+	return max(time.Millisecond, min(a.next.Sub(wall.Round(0)), a.up-up))
 }

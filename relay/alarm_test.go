@@ -2,9 +2,14 @@ package relay
 
 import (
 	"context"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"comanda/store"
+	"comanda/store/storetest"
+	"comanda/store/wake"
 )
 
 // twoClocks are a wall clock, which can be set, and the uptime.
@@ -16,7 +21,7 @@ type twoClocks struct {
 // pass advances both clocks in the alarm's own steps and counts its ticks.
 func (c *twoClocks) pass(a *alarm, d time.Duration) (ticks int) {
 	for end := c.up + d; c.up < end; {
-		step := min(a.in(c.wall, c.up), end-c.up)
+		step := min(a.in(c.wall, c.up), wake.GlanceEvery, end-c.up)
 		c.up += step
 		c.wall = c.wall.Add(step)
 		if a.due(c.wall, c.up) {
@@ -65,10 +70,8 @@ func TestScheduleAfterSleep(t *testing.T) {
 	for _, spec := range []string{"@every 1h", "@every 10s", "0 * * * *", "30 2 * * *"} {
 		c := &twoClocks{wall: time.Date(2027, 6, 1, 12, 20, 0, 0, time.UTC)}
 		a := newAlarm(t, spec, c)
-		timer := a.in(c.wall, c.up) // that of Go, which stands still
-		c.wall, c.up = c.wall.Add(20*time.Hour), c.up+20*time.Hour
-		if n := c.pass(a, timer); n < 1 || timer > time.Minute {
-			t.Errorf("%s: %d ticks within %v after the machine woke", spec, n, timer)
+		if !a.due(c.wall.Add(20*time.Hour), 20*time.Hour) {
+			t.Errorf("%s: no tick after the machine woke", spec)
 		}
 	}
 	c := &twoClocks{wall: time.Date(2027, 6, 1, 12, 20, 0, 0, time.UTC)}
@@ -137,31 +140,81 @@ func TestSpecAtAClockChange(t *testing.T) {
 	}
 }
 
-// The loop's own ticks, on Go's timers: as many as the schedule has.
+// The loop's own ticks, on Go's timers: as many as the schedule has, each one transaction on an empty rail.
 func TestLoopTicks(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		for spec, want := range map[string]int{"@every 10s": 360, "@every 1h": 1, "*/15 * * * *": 4} {
+	for spec, want := range map[string]int{"@every 10s": 360, "@every 1h": 1, "*/15 * * * *": 4} {
+		synctest.Test(t, func(t *testing.T) {
 			schedule, err := ParseSchedule(spec)
 			if err != nil {
 				t.Fatal(err)
 			}
-			ctx, cancel := context.WithCancel(t.Context())
-			tick := make(chan struct{}, 1)
-			go ring(ctx, schedule, uptime(fakeBoot), tick)
-			got := 0
-			for over := time.After(time.Hour + time.Second); ; {
-				select {
-				case <-tick:
-					got++
-					continue
-				case <-over:
+			db := openStill(t, store.Options{})
+			defer NewLoop(newRunner(t, db, nil), schedule).Start(until(t, time.Hour+time.Second), time.Second)()
+			synctest.Wait()
+			passes, last, syncs := 0, lastPass(t, db), db.Commits()
+			for range 360 {
+				time.Sleep(10 * time.Second)
+				synctest.Wait()
+				if now := lastPass(t, db); now != last {
+					passes, last = passes+1, now
 				}
-				break
 			}
-			cancel()
-			if got != want {
-				t.Errorf("%s: %d ticks an hour, want %d", spec, got, want)
+			if syncs = db.Commits() - syncs; passes != want || syncs > 6 {
+				t.Errorf("%s: %d passes and %d syncs an hour, want %d and at most 6", spec, passes, syncs, want)
 			}
+		})
+	}
+}
+
+// A tick that the machine has slept through comes soon after it wakes.
+func TestLoopTicksAfterSleep(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var slept atomic.Int64
+		now := func() time.Time { return time.Now().Add(time.Duration(slept.Load())) }
+		db := openStill(t, store.Options{Now: now, Boot: func() (string, int64) { return "boot", now().UnixMilli() }})
+		_, stop := startLoop(t, newRunner(t, db, nil))
+		defer stop()
+		time.Sleep(time.Minute)
+		outside(t, db, `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key) VALUES ('O-9', 'test', '{}', 'test:O-9')`)
+		slept.Store(int64(20 * time.Hour))
+		time.Sleep(wake.GlanceEvery + time.Second)
+		if c := counts(t, db); c.Done != 1 {
+			t.Errorf("%+v after the machine woke, want the ticket done", c)
 		}
 	})
+}
+
+// openStill opens a file on the clocks of a bubble.
+func openStill(t *testing.T, opt store.Options) *store.DB {
+	t.Helper()
+	if opt.Synchronous = "OFF"; opt.Boot == nil {
+		opt.Now, opt.Boot = time.Now, fakeBoot
+	}
+	db, err := storetest.Open(t, storetest.Path(t), opt)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = db.Close() })
+	return db
+}
+
+func until(t *testing.T, d time.Duration) context.Context {
+	ctx, cancel := context.WithTimeout(t.Context(), d)
+	t.Cleanup(cancel)
+	return ctx
+}
+
+func lastPass(t *testing.T, db *store.DB) (at int64) {
+	t.Helper()
+	err := db.View(t.Context(), func(tx *store.Tx) error {
+		relays, err := tx.Relays()
+		for _, r := range relays {
+			at = r.LastPassAt
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return at
 }

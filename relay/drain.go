@@ -43,6 +43,22 @@ func (r *Runner) drain(ctx context.Context, beat func()) error {
 	return nil
 }
 
+// passIfEmpty is the pass over an empty rail, in one transaction that seldom writes. A fault of single rows is left to
+// the whole pass.
+func (r *Runner) passIfEmpty(ctx context.Context) (empty bool, err error) {
+	err = r.opt.DB.Update(ctx, func(tx *store.Tx) (err error) {
+		empty, err = tx.PassIfEmpty(r.opt.Holder.ID)
+		return err
+	})
+	if store.IsRowFault(err) {
+		return false, nil
+	}
+	if err == nil && empty {
+		r.noteUnaddressed(nil)
+	}
+	return empty, err
+}
+
 // oneBatch makes runLocal return after its first batch.
 const oneBatch time.Duration = 0
 

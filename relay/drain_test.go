@@ -12,9 +12,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"comanda/relay/internal/routine"
 	"comanda/store"
 	"comanda/store/pgtest"
+	"comanda/store/wake"
 )
 
 // A drain claims each batch but the first while it settles the one before: one commit a batch, and one more. Each
@@ -141,8 +141,8 @@ func TestDrainPanics(t *testing.T) {
 			}
 		})
 		put(t, db, 40)
-		err := routine.Guarded(func() { _ = r.drain(t.Context(), func() {}) })
-		if err == nil || !strings.Contains(err.Error(), "panic in the relay: ") || !strings.Contains(err.Error(), "here") {
+		err := wake.Guarded(func() { _ = r.drain(t.Context(), func() {}) })
+		if err == nil || !strings.Contains(err.Error(), "panic: ") || !strings.Contains(err.Error(), "here") {
 			t.Fatalf("turn %d: drain ended with %v", at+1, err)
 		}
 		if n := running.Load(); n != 0 {

@@ -66,16 +66,30 @@ func (l *Loop) Unaddressed() []string {
 
 // pulse is the time of a loop's last good pass, on the monotonic clock.
 type pulse struct {
-	began time.Time
-	last  atomic.Int64 // time since began
+	began  time.Time
+	last   atomic.Int64 // time since began
+	asleep atomic.Bool  // nothing is due, so the time does not count
 }
 
 func newPulse() pulse { return pulse{began: time.Now()} }
 
 func (p *pulse) beat() { p.last.Store(int64(time.Since(p.began))) }
 
-// since is the time since the last beat, or since newPulse.
-func (p *pulse) since() time.Duration { return time.Since(p.began) - time.Duration(p.last.Load()) }
+// rouse ends a sleep.
+func (p *pulse) rouse() {
+	if p.asleep.Load() {
+		p.beat()
+		p.asleep.Store(false)
+	}
+}
+
+// since is the time since the last beat, or since newPulse; 0 during a sleep.
+func (p *pulse) since() time.Duration {
+	if p.asleep.Load() {
+		return 0
+	}
+	return time.Since(p.began) - time.Duration(p.last.Load())
+}
 
 // restarts counts restarts after a panic.
 type restarts struct {

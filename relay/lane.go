@@ -2,7 +2,6 @@ package relay
 
 import (
 	"context"
-	"errors"
 	"log/slog"
 	"sync"
 	"sync/atomic"
@@ -11,6 +10,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"comanda/store"
+	"comanda/store/wake"
 )
 
 // lane sends the tickets of one real target, so that a slow or offline target holds up no other. It claims tickets for
@@ -48,64 +48,50 @@ func newLane(r *Runner, remote Remote) *lane {
 	return l
 }
 
-// pollEvery is how soon at the latest a lane notices a pause, a resume or a ticket of another process.
-const pollEvery = time.Second
+// pollAfter is how soon a lane polls after a commit of this process that did not poke it, such as a pause.
+const pollAfter = time.Second
 
-// run makes passes until ctx ends, then waits for its workers.
-func (l *lane) run(ctx context.Context) {
+// run makes passes until ctx ends, then waits for its workers. fell is told of a panic.
+func (l *lane) run(ctx context.Context, fell func(error)) {
 	l.pulse.beat()
 	l.looping.Store(true)
-	timer := time.NewTimer(0)
-	defer timer.Stop()
 	var polled time.Time
-	for ctx.Err() == nil {
-		var pass sync.WaitGroup
-		claimed, err := l.pass(ctx, l.r.opt.Batch, &polled, &tallies{}, &pass)
-		switch {
-		case ctx.Err() != nil:
-		case err != nil && !errors.Is(err, ErrPaused):
-			l.failedPasses.failed(err)
-		default:
-			l.failedPasses.passed()
-		}
-		if err == nil {
-			l.pulse.beat()
-		}
-		if claimed > 0 && err == nil {
-			continue
-		}
-		timer.Reset(l.nextPoll())
-		select {
-		case <-ctx.Done():
-		case <-l.poke:
-		case <-timer.C:
-		}
-	}
+	l.r.opt.DB.Jobs().Run(ctx, wake.Job{Own: pollAfter, Others: wake.AtOnce, Bell: l.poke, Recover: fell,
+		Do: func(ctx context.Context, _ wake.Cause) wake.Next { return l.round(ctx, &polled) }})
 	l.workers.takeAll(context.Background())
 	l.workers.free(cap(l.workers))
 }
 
-// limit is the longest healthy time between two passes: a pass waits for the target's pace and for a free worker, which
+// round makes one pass, and says when the next ticket or probe is due.
+func (l *lane) round(ctx context.Context, polled *time.Time) wake.Next {
+	l.pulse.rouse()
+	claimed, err := l.pass(ctx, l.r.opt.Batch, polled, &tallies{}, &sync.WaitGroup{})
+	switch {
+	case ctx.Err() != nil:
+		return wake.End()
+	case err != nil:
+		l.failedPasses.failed(err)
+		return wake.Pause(l.failedPasses.wait())
+	}
+	l.failedPasses.passed()
+	if l.pulse.beat(); claimed > 0 {
+		return wake.In(0)
+	}
+	l.pulse.asleep.Store(true)
+	if in := time.Duration(l.soon.Load()); in > 0 && !l.probing.Load() { // the end of a probe pokes the lane
+		return wake.In(in + time.Millisecond)
+	}
+	return wake.Asleep()
+}
+
+// limit is the longest healthy time of a pass, which waits for the target's pace and for a free worker, which
 // may need a lookup and a send.
 func (l *lane) limit() time.Duration {
-	limit := leastLimit + l.r.opt.DB.Idle(0) + 2*l.remote.Timeout
+	limit := leastLimit + 2*l.remote.Timeout
 	if l.remote.Rate > 0 {
 		limit += time.Duration(float64(time.Second) / l.remote.Rate)
 	}
 	return limit
-}
-
-// nextPoll is the time until the next ticket or probe is due, pollEvery at most. After failed passes it is their
-// backoff.
-func (l *lane) nextPoll() time.Duration {
-	if wait := l.failedPasses.wait(); wait > 0 {
-		return wait
-	}
-	in := time.Duration(l.soon.Load())
-	if most := l.r.opt.DB.Idle(pollEvery); in <= 0 || in > most {
-		return most
-	}
-	return in + time.Millisecond
 }
 
 // pass waits for a free worker and for the target's pace, claims at most limit tickets for the free workers, and starts
@@ -178,7 +164,7 @@ func (l *lane) start(ctx context.Context, claim store.Claim, sum *tallies, runni
 	})
 }
 
-// poll reports whether a claim would find a ticket. It only reads, since an idle lane calls it once a second.
+// poll reports whether a claim would find a ticket. It only reads.
 func (l *lane) poll(ctx context.Context, scope store.Scope) (due bool, err error) {
 	var outlook store.Outlook
 	err = l.r.opt.DB.View(ctx, func(tx *store.Tx) (err error) {
@@ -187,6 +173,9 @@ func (l *lane) poll(ctx context.Context, scope store.Scope) (due bool, err error
 	})
 	if err != nil {
 		return false, err
+	}
+	if outlook.Due { // should the claim find none all the same
+		outlook.NextIn = pollAfter
 	}
 	l.soon.Store(int64(outlook.NextIn))
 	l.logHalt(outlook.Halted)

@@ -42,7 +42,7 @@ const overslept = 500 * time.Millisecond
 
 // timeRequest starts timing a request. interrupted reports whether this process was stopped, paused or asleep during it.
 func (l *lane) timeRequest(ctx context.Context) (interrupted func() bool) {
-	up := uptime(l.r.opt.DB.Boot)
+	up := l.r.opt.DB.Jobs().Uptime
 	began := up()
 	return func() bool {
 		return context.Cause(ctx) == errStopped || up()-began > l.remote.Timeout+overslept

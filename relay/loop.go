@@ -1,6 +1,7 @@
 package relay
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"sync"
@@ -8,46 +9,53 @@ import (
 
 	"github.com/robfig/cron/v3"
 
-	"comanda/relay/internal/routine"
 	"comanda/store"
+	"comanda/store/wake"
 )
 
 // Loop drives a Runner: at its start, at every tick of the schedule, and after any process has committed new tickets.
 // Each time it drains until no ticket is due.
 type Loop struct {
 	runner       *Runner
-	schedule     cron.Schedule
 	log          *slog.Logger
 	pulse        pulse
 	period       time.Duration
 	restarts     restarts
 	failedPasses failedPasses
+	alarm        alarm
+	standby      func() store.Claim // ends the standby between two rounds; nil without one
 }
 
 // NewLoop returns a Loop. It starts nothing.
 func NewLoop(r *Runner, schedule cron.Schedule) *Loop {
-	return &Loop{runner: r, schedule: schedule, log: r.opt.Log, pulse: newPulse(), period: period(schedule), failedPasses: failedPasses{log: r.opt.Log}}
+	return &Loop{runner: r, alarm: alarm{schedule: schedule}, log: r.opt.Log, pulse: newPulse(), period: period(schedule), failedPasses: failedPasses{log: r.opt.Log}}
 }
 
 // Run works until ctx ends, then settles or releases its claimed tickets and returns nil. After a panic it logs and
 // restarts the loop.
 func (l *Loop) Run(ctx context.Context) error {
-	tick := make(chan struct{}, 1)
-	lanes := l.runLanes(ctx)
-	lanes.Go(func() { ring(ctx, l.schedule, uptime(l.runner.opt.DB.Boot), tick) })
-	if l.runner.opt.Listen > 0 {
-		lanes.Go(func() { l.listen(ctx, tick) })
-	}
+	db, job := l.runner.opt.DB, wake.Job{Bell: l.runner.opt.DB.Wake(), Do: l.wakeUp, Recover: l.fell(l.log, "relay begins again")}
+	var lanes sync.WaitGroup
 	defer lanes.Wait()
-	for ctx.Err() == nil {
-		if err := l.rounds(ctx, tick); err != nil {
-			l.restarts.note()
-			l.log.Error("relay begins again", "error", err)
-			offer(tick)
-			routine.Sleep(ctx, time.Second)
-		}
+	if every := l.runner.opt.Listen; every > 0 {
+		job.Others = wake.AtOnce
+		lanes.Go(func() { _, _ = db.Listen(ctx, every) }) // it fails when the file is closed, or the loop has ended
 	}
+	for _, lane := range l.runner.lanes {
+		lanes.Go(func() { lane.run(ctx, l.fell(lane.log, "lane begins again")) })
+	}
+	now := db.Now()
+	l.alarm.set(now, now, db.Jobs().Uptime())
+	db.Jobs().Run(ctx, job)
+	_ = l.runner.runClaimed(ctx, l.endStandby()) // tickets that can't be released are freed with their holder
 	return nil
+}
+
+func (l *Loop) fell(log *slog.Logger, says string) func(error) {
+	return func(err error) {
+		l.restarts.note()
+		log.Error(says, "error", err)
+	}
 }
 
 // Start runs the loop in the background. ended waits for it to finish, and returns false if it is still running
@@ -69,23 +77,6 @@ func (l *Loop) Start(ctx context.Context, stopWithin time.Duration) (ended func(
 	}
 }
 
-// runLanes starts every lane, and restarts one that panics.
-func (l *Loop) runLanes(ctx context.Context) *sync.WaitGroup {
-	var lanes sync.WaitGroup
-	for _, lane := range l.runner.lanes {
-		lanes.Go(func() {
-			for ctx.Err() == nil {
-				if err := routine.Guarded(func() { lane.run(ctx) }); err != nil {
-					l.restarts.note()
-					lane.log.Error("lane begins again", "error", err)
-					routine.Sleep(ctx, time.Second)
-				}
-			}
-		})
-	}
-	return &lanes
-}
-
 // pokeLanes wakes every lane.
 func (l *Loop) pokeLanes() {
 	for _, lane := range l.runner.lanes {
@@ -100,34 +91,57 @@ func offer(tick chan<- struct{}) {
 	}
 }
 
-// rounds drains, waits, drains … until ctx ends. It returns an error only for a panic.
-func (l *Loop) rounds(ctx context.Context, tick <-chan struct{}) (err error) {
-	return routine.Guarded(func() {
-		var claim store.Claim // made on standby
-		for {
-			l.pokeLanes()
-			err := l.runner.runClaimed(ctx, claim)
-			if ctx.Err() != nil {
-				return
-			}
-			if err == nil {
-				err = l.runner.drain(ctx, l.pulse.beat)
-			}
-			switch {
-			case err == nil:
-				l.failedPasses.passed()
-				l.pulse.beat()
-			case ctx.Err() == nil:
-				l.failedPasses.failed(err)
-			}
-			claim = l.runner.onStandby(ctx, func() {
-				select {
-				case <-ctx.Done():
-				case <-tick:
-				case <-l.runner.opt.DB.Wake():
-				case <-l.failedPasses.again():
-				}
-			})
+// wakeUp makes a round if there is a reason for one. Another process's commit is one only if it has made a ticket due:
+// two relays that record their passes would keep each other awake.
+func (l *Loop) wakeUp(ctx context.Context, why wake.Cause) wake.Next {
+	db := l.runner.opt.DB
+	tick := l.alarm.due(db.Now(), db.Jobs().Uptime())
+	switch {
+	case why.Has(wake.Start | wake.Rung), why.Has(wake.Due) && l.failedPasses.failures > 0, why.Has(wake.Others) && l.runner.localDue(ctx):
+		l.round(ctx, false)
+	case tick, why.Has(wake.Clock):
+		l.round(ctx, true)
+	}
+	in := l.failedPasses.wait()
+	if !l.alarm.next.IsZero() {
+		untilTick := l.alarm.in(db.Now(), db.Jobs().Uptime())
+		in = min(cmp.Or(in, untilTick), untilTick)
+	}
+	if in == 0 {
+		return wake.Asleep()
+	}
+	return wake.In(in)
+}
+
+// round drains the rail and goes on standby. mayBeEmpty says that no commit has asked for it.
+func (l *Loop) round(ctx context.Context, mayBeEmpty bool) {
+	claim := l.endStandby()
+	var empty bool
+	var err error
+	if mayBeEmpty && len(claim.Tickets) == 0 {
+		empty, err = l.runner.passIfEmpty(ctx)
+	}
+	if err == nil && !empty {
+		l.pokeLanes()
+		if err = l.runner.runClaimed(ctx, claim); err == nil {
+			err = l.runner.drain(ctx, l.pulse.beat)
 		}
-	})
+	}
+	switch {
+	case ctx.Err() != nil:
+		return
+	case err == nil:
+		l.failedPasses.passed()
+		l.pulse.beat()
+	default:
+		l.failedPasses.failed(err)
+	}
+	l.standby = l.runner.onStandby(ctx)
+}
+
+func (l *Loop) endStandby() (claim store.Claim) {
+	if end := l.standby; end != nil {
+		l.standby, claim = nil, end()
+	}
+	return claim
 }

@@ -44,11 +44,3 @@ func (t *failedPasses) wait() time.Duration {
 	}
 	return min(longestPassBackoff, time.Second<<min(t.failures-1, 10))
 }
-
-// again fires after the backoff; without failures it never does.
-func (t *failedPasses) again() <-chan time.Time {
-	if t.failures == 0 {
-		return nil
-	}
-	return time.After(t.wait())
-}

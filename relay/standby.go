@@ -6,13 +6,14 @@ import (
 	"comanda/store"
 )
 
-// onStandby calls wait. If this process inserts tickets meanwhile, their transaction also claims a batch of local effects,
-// which saves a lone order a commit. The caller must pass the claim to runClaimed.
+// onStandby lasts until end is called. If this process inserts tickets meanwhile, their transaction also claims a batch of
+// local effects, which saves a lone order a commit. The caller must pass the claim to runClaimed.
 //
 // A claim that fails is not reported: the next pass meets the same fault, and sets its ticket back.
-func (r *Runner) onStandby(ctx context.Context, wait func()) (claim store.Claim) {
+func (r *Runner) onStandby(ctx context.Context) (end func() store.Claim) {
+	var claim store.Claim
 	want := r.newRequest(r.opt.Batch)
-	end := r.opt.DB.Standby(func(tx *store.Tx) (err error) {
+	committed := r.opt.DB.Standby(func(tx *store.Tx) (err error) {
 		claim = store.Claim{}
 		// Behind another pass the lease would run out unused. For batches of one see mayGoOn.
 		if ctx.Err() == nil && len(r.local) == 0 && r.opt.Batch > 1 {
@@ -20,12 +21,13 @@ func (r *Runner) onStandby(ctx context.Context, wait func()) (claim store.Claim)
 		}
 		return err
 	})
-	wait()
-	if !end() || len(claim.Tickets) == 0 {
-		r.watch.Drop(want.Token)
-		return store.Claim{}
+	return func() store.Claim {
+		if !committed() || len(claim.Tickets) == 0 {
+			r.watch.Drop(want.Token)
+			return store.Claim{}
+		}
+		return claim
 	}
-	return claim
 }
 
 // runClaimed carries out and settles a claim of onStandby. Once ctx has ended it releases the tickets.

@@ -29,12 +29,18 @@ func TestLoneOrderIsClaimedInItsOwnCommit(t *testing.T) {
 	})
 }
 
+func putOnStandby(ctx context.Context, t *testing.T, r *Runner, n int) store.Claim {
+	end := r.onStandby(ctx)
+	put(t, r.opt.DB, n)
+	return end()
+}
+
 func TestFaultyClaimFailsNoOrder(t *testing.T) {
 	for name, body := range map[string]pgtest.Action{"refused": abort, "ignored": ignore, "at the commit": dangle} {
 		t.Run(name, func(t *testing.T) {
 			db := openFile(t)
 			outside(t, db, pgtest.Trigger("own", `BEFORE UPDATE ON outbox`, `true`, body)+tableReport)
-			claim := newRunner(t, db, nil).onStandby(t.Context(), func() { put(t, db, 3) })
+			claim := putOnStandby(t.Context(), t, newRunner(t, db, nil), 3)
 			if c := counts(t, db); c.Pending != 3 || len(claim.Tickets) > 0 {
 				t.Errorf("%+v and a claim of %d, want 3 pending and none", c, len(claim.Tickets))
 			}
@@ -51,17 +57,17 @@ func TestStandbyLeavesNoTicketClaimed(t *testing.T) {
 			t.Errorf("%s: %+v, want %d pending", when, c, n)
 		}
 	}
-	r.onStandby(t.Context(), func() {})
+	r.onStandby(t.Context())()
 	put(t, db, 1)
 	wantPending("after the standby", 1)
 
 	r.local <- struct{}{}
-	r.onStandby(t.Context(), func() { put(t, db, 2) })
+	putOnStandby(t.Context(), t, r, 2)
 	r.unlockLocal()
 	wantPending("beside another pass", 2)
 
 	ctx, stop := context.WithCancel(t.Context())
-	claim := r.onStandby(ctx, func() { put(t, db, 3) })
+	claim := putOnStandby(ctx, t, r, 3)
 	wantPending("on standby", 0)
 	stop()
 	if err := r.runClaimed(ctx, claim); err != nil {

@@ -54,6 +54,25 @@ func (tx *Tx) Conditions() ([]Condition, error) {
 	return all, err
 }
 
+// ConditionsChangeIn is the time until Conditions may change by the clock alone; 0 if that is not in sight.
+func (tx *Tx) ConditionsChangeIn() (in time.Duration, err error) {
+	at := func(since *int64, after time.Duration) {
+		if since == nil {
+			return
+		}
+		if left := time.Duration(*since+1-tx.now)*time.Millisecond + after; left > 0 && (in == 0 || left < in) {
+			in = left
+		}
+	}
+	targets, err := tx.Targets()
+	for _, t := range targets {
+		at(t.PausedAt, longUnreachable)
+		at(t.OfflineSince, longUnreachable)
+		at(&t.HoldUntil, time.Minute)
+	}
+	return in, err
+}
+
 // quietCauses are those for which orders wait for a person without urgency.
 var quietCauses = []string{"trial", "before go-live"}
 
@@ -115,41 +134,66 @@ type Alert struct {
 	Cause  string
 	Since  int64 // Unix milliseconds
 	ToldAt int64 // 0 before the first message
-	Times  int64 // how often
+	Times  int64 // how often; a change of the condition sets it back to 1
 	Detail string
 }
 
-// DigestEvery is how often a lasting condition is told again.
+// DigestEvery is the pause before the first reminder of a lasting condition, and the least between two messages.
 const DigestEvery = time.Hour
+
+// RemindAfter is the pause after a condition was told so many times unchanged. It doubles, up to a day.
+func RemindAfter(times int64) time.Duration {
+	return min(DigestEvery<<min(max(times-1, 0), 5), 24*time.Hour)
+}
+
+// DueIn is the time from now (Unix milliseconds) until the next message; 0 or less if that is due.
+func (a Alert) DueIn(now int64) time.Duration {
+	if a.ToldAt == 0 || a.ToldAt > now { // or the clock was set back
+		return 0
+	}
+	return RemindAfter(a.Times) - time.Duration(now-a.ToldAt)*time.Millisecond
+}
 
 const sqlAlerts = `SELECT cause, since, told_at, times, detail FROM alerts ORDER BY cause`
 
 // Alerts lists the alerts that are not over.
 func (tx *Tx) Alerts() ([]Alert, error) {
-	return collect(tx, sqlAlerts, nil, func(scan func(...any) error, a *Alert) error {
-		return scan(&a.Cause, &a.Since, &a.ToldAt, &a.Times, &a.Detail)
-	})
+	return collect(tx, sqlAlerts, nil, scanAlert)
+}
+
+func scanAlert(scan func(...any) error, a *Alert) error {
+	return scan(&a.Cause, &a.Since, &a.ToldAt, &a.Times, &a.Detail)
 }
 
 const (
-	sqlRaise = `INSERT INTO alerts (cause, since, detail) VALUES ($1, $2, $3) ON CONFLICT (cause) DO UPDATE SET detail = excluded.detail WHERE alerts.detail <> excluded.detail`
-	sqlTell  = `UPDATE alerts SET told_at = $2, times = times + 1 WHERE cause = $1 AND (told_at = 0 OR told_at <= $3 OR told_at > $2)
-	RETURNING cause, since, told_at, times, detail`
+	sqlRaise = `INSERT INTO alerts (cause, since, detail) VALUES ($1, $2, $3)
+	ON CONFLICT (cause) DO UPDATE SET detail = excluded.detail, times = min(alerts.times, 1) WHERE alerts.detail <> excluded.detail`
+	sqlAlert = `SELECT cause, since, told_at, times, detail FROM alerts WHERE cause = $1`
+	sqlTell  = `UPDATE alerts SET told_at = $2, times = times + 1 WHERE cause = $1`
+	// By outbox_aside.
+	sqlLastParked = `SELECT coalesce(max(ended_seq), 0) FROM outbox WHERE status = $1` + aside
 )
 
-// RaiseAlert notes a condition that lasts and returns it if it is this process's turn to tell it: at its onset,
-// then once an hour. Of several processes on one file one gets the turn.
+// RaiseAlert notes a condition that lasts, and reports whether it is this process's turn to tell it: at its onset, then
+// after RemindAfter. A change begins the reminders anew. Of several processes on one file one gets the turn.
 func (tx *Tx) RaiseAlert(c Condition) (Alert, bool, error) {
+	if status := map[string]string{"review": "review", "dead letters": "dead"}[c.Cause]; status != "" {
+		var seq int64 // a ticket that takes the place of another leaves the count as it is
+		if _, err := tx.find(sqlLastParked, []any{status}, &seq); err != nil {
+			return Alert{}, false, err
+		}
+		c.Detail += fmt.Sprintf(" (up to change %d)", seq)
+	}
 	if _, err := tx.exec(sqlRaise, c.Cause, tx.now, c.Detail); err != nil {
 		return Alert{}, false, err
 	}
-	a, due, err := first(tx, sqlTell, []any{c.Cause, tx.now, tx.now - DigestEvery.Milliseconds()}, func(scan func(...any) error, a *Alert) error {
-		return scan(&a.Cause, &a.Since, &a.ToldAt, &a.Times, &a.Detail)
-	})
-	if due {
-		tx.sql.Wrote()
+	a, _, err := first(tx, sqlAlert, []any{c.Cause}, scanAlert)
+	if err != nil || a.DueIn(tx.now) > 0 {
+		return a, false, err
 	}
-	return a, due, err
+	a.ToldAt, a.Times = tx.now, a.Times+1
+	_, err = tx.exec(sqlTell, c.Cause, tx.now)
+	return a, err == nil, err
 }
 
 // UntellAlert gives the turn back: the telling failed and is due again.

@@ -1,6 +1,12 @@
 package store
 
-import "time"
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"comanda/store/internal/engine"
+)
 
 // Begin describes the send or look-up that a worker is about to make for a claimed ticket.
 type Begin struct {
@@ -86,6 +92,40 @@ func (tx *Tx) EndAttempt(e Ended) error {
 	}
 	_, ms := tx.boot()
 	_, err = tx.exec(sqlEndAttempt, e.ID, e.Outcome, e.Status, e.Receipt, e.Detail, tx.now, seq, ms, e.Replayed, e.Final, e.MadeBefore)
+	if err == nil && slices.Contains(fruitless, e.Outcome) {
+		err = tx.thinAttempts(e.ID)
+	}
+	return err
+}
+
+// fruitless are the outcomes of the probes of an outage.
+var fruitless = []string{string(NotSent), string(NotYet), string(Denied), string(NoPlace), string(CouldNotAsk), string(Unknown)}
+
+// keptAlike is how many of a run of like attempts stay at either end.
+const keptAlike = 10
+
+// The newest attempts of attempt $1's ticket, by attempts_ticket_id, and whether each is like $1 and is no evidence. An
+// unknown send is evidence, except at a centre, which takes any report again.
+const sqlAlike = `SELECT a.id, a.outcome IS NOT DISTINCT FROM e.outcome AND a.kind = e.kind AND a.address = e.address AND a.http_status = e.http_status
+	AND a.receipt = '' AND a.final = 0 AND (a.outcome <> 'unknown' OR a.target = '` + Centre + `')
+	FROM attempts AS a, attempts AS e WHERE e.id = $1 AND a.ticket_id = (SELECT ticket_id FROM attempts WHERE id = $1) AND a.id <= $1 ORDER BY a.id DESC LIMIT $2`
+
+// thinAttempts deletes the middle of a run of attempts that told nothing. An outage adds one every minute, and every
+// send reads the attempts of its ticket under the write lock.
+func (tx *Tx) thinAttempts(newest int64) error {
+	var run []int64
+	err := tx.each(sqlAlike, []any{newest, 2*keptAlike + 1}, func(scan func(...any) error) error {
+		var id int64
+		var alike bool
+		if err := scan(&id, &alike); err != nil || !alike {
+			return cmp.Or(err, engine.ErrEnough)
+		}
+		run = append(run, id)
+		return nil
+	})
+	if err == nil && len(run) > 2*keptAlike {
+		_, err = tx.exec(`DELETE FROM attempts WHERE id = $1`, run[keptAlike])
+	}
 	return err
 }
 

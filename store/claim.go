@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"time"
 
@@ -133,7 +132,7 @@ func (tx *Tx) claimSince(r ClaimRequest, made reading) (Claim, error) {
 
 func (tx *Tx) claim(r ClaimRequest) (Claim, error) {
 	c := Claim{Token: r.Token, timeline: tx.timeline()}
-	if err := tx.notePass(r.Holder, os.Getpid()); err != nil {
+	if err := tx.notePass(r.Holder, busyNoteAfter); err != nil {
 		return c, err
 	}
 	if err := cmp.Or(tx.followClock(), tx.checkFloors()); err != nil {

@@ -34,7 +34,11 @@ func (tx *Tx) Outlook(scope Scope, targetOf map[string]string) (o Outlook, err e
 	}
 	if c.Halted != NotHalted {
 		t, err := tx.Target(scope.target)
-		return Outlook{Halted: c.Halted, NextIn: time.Duration(max(t.ProbeAt, t.HoldUntil, tx.now)-tx.now) * time.Millisecond}, err
+		until := t.ProbeAt
+		if t.held(tx.now) {
+			until = t.HoldUntil
+		}
+		return Outlook{Halted: c.Halted, NextIn: time.Duration(max(until-tx.now, 0)) * time.Millisecond}, err
 	}
 	ids, err := tx.dueIn(scope, kinds, 1)
 	if err != nil || len(ids) > 0 {

@@ -190,6 +190,3 @@ func first[T any](tx *Tx, text string, args []any, row func(scan func(...any) er
 	}
 	return all[0], true, nil
 }
-
-// Idle is d, stretched by Options.Idle.
-func (db *DB) Idle(d time.Duration) time.Duration { return max(d, db.opt.Idle) }

@@ -46,7 +46,7 @@ func TestChanged(t *testing.T) {
 		{"a state by hand", func() { mustExec(t, other, `UPDATE outbox SET status = 'dead', processed_at = 1 WHERE id = 4`) }, "", true},
 		{"a state by hand again", func() { mustExec(t, other, `UPDATE outbox SET status = 'pending', processed_at = NULL WHERE id = 4`) }, "", true},
 		{"a ticket that is gone", func() { mustExec(t, other, `DELETE FROM outbox WHERE id = 4`) }, "", true},
-		{"a pass", func() { update(t, db, func(tx *Tx) error { return tx.notePass("h", 1) }) }, "", false},
+		{"a pass", func() { update(t, db, func(tx *Tx) error { return tx.notePass("h", busyNoteAfter) }) }, "", false},
 		{"many orders", func() { put(t, db, "y", summarySeqs+1) }, "", true},
 		{"nothing more", func() {}, "", false},
 	} {

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 )
 
 // A box reports to its centre by one ticket at a time. The order index marks new and changed orders as due, so deciding and
@@ -46,8 +47,9 @@ const sqlMarkDue = `INSERT INTO forward_due (number) SELECT value FROM forwardin
 // ForwardStep is the result of Forward.
 type ForwardStep struct {
 	Forwarding
-	Anew    string   // why all orders are reported again, or ""
-	Skipped []string // orders that no centre would take, which only another client can have written
+	QuietIn time.Duration // until a report without orders is due
+	Anew    string        // why all orders are reported again, or ""
+	Skipped []string      // orders that no centre would take, which only another client can have written
 }
 
 // Forward reads the answer to the last report, and puts the next on the rail if one is due. It begins with the whole past
@@ -60,6 +62,7 @@ func (db *DB) Forward(ctx context.Context) (s ForwardStep, err error) {
 			s.Forwarding, err = tx.Forwarding()
 		}
 		hasCentre = target.Real()
+		s.QuietIn = time.Duration(min(s.MadeAt-tx.now, 0)+quietReportMS) * time.Millisecond
 		work = hasCentre != s.On || s.On && !s.UnderWay && (s.openKey != "" || s.reportDue(tx.now))
 		return err
 	}

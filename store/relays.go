@@ -1,5 +1,11 @@
 package store
 
+import (
+	"cmp"
+	"os"
+	"time"
+)
+
 // Relay is one relay that works, or worked, on the file. Whether it lives is told by its lock.
 type Relay struct {
 	Holder     string `json:"holder"`
@@ -11,7 +17,7 @@ type Relay struct {
 const sqlRelays = `SELECT holder, pid, started_at, last_pass_at FROM relays ORDER BY holder`
 
 // Relays lists the relays that have made a pass and were not swept away since. Of another process's it tells the last
-// pass that was noted, up to 30 s before the last one.
+// pass that was noted, up to 30 s before the last one, or 10 minutes while the rail is empty.
 func (tx *Tx) Relays() ([]Relay, error) {
 	return collect(tx, sqlRelays, nil, func(scan func(...any) error, r *Relay) error {
 		err := scan(&r.Holder, &r.PID, &r.StartedAt, &r.LastPassAt)
@@ -22,19 +28,36 @@ func (tx *Tx) Relays() ([]Relay, error) {
 	})
 }
 
-// A pass is noted when the last note is 25 s old, which with the standard schedule is every 30 s, and when the clock has
-// gone backwards: each is a sync, and all that an idle relay writes.
+// A pass is noted when the last note is $4 ms old, and when the clock has gone backwards.
 const sqlNotePass = `INSERT INTO relays (holder, pid, started_at, last_pass_at) VALUES ($1, $2, $3, $3)
 	ON CONFLICT (holder) DO UPDATE SET last_pass_at = excluded.last_pass_at
-	WHERE relays.last_pass_at < excluded.last_pass_at - 25000 OR relays.last_pass_at > excluded.last_pass_at`
+	WHERE relays.last_pass_at < excluded.last_pass_at - $4 OR relays.last_pass_at > excluded.last_pass_at`
 
-func (tx *Tx) notePass(holder string, pid int) error {
+// How old the note of a pass may get. Each is a sync, and all that an idle relay writes.
+const (
+	busyNoteAfter = 25 * time.Second // with the standard schedule, every 30 s
+	idleNoteAfter = 10 * time.Minute
+)
+
+func (tx *Tx) notePass(holder string, after time.Duration) error {
 	tx.sql.OnCommit(func() { tx.db.passes.Store(holder, tx.now) })
 	if tx.db.Tight() {
 		return nil
 	}
-	_, err := tx.exec(sqlNotePass, holder, pid, tx.now)
+	_, err := tx.exec(sqlNotePass, holder, os.Getpid(), tx.now, after.Milliseconds())
 	return err
+}
+
+// One step each in outbox_pending and outbox_processing.
+const sqlRailIsEmpty = `SELECT (SELECT min(effect_type) FROM outbox WHERE status = 'pending') IS NULL
+	AND (SELECT min(claim_token) FROM outbox WHERE status = 'processing') IS NULL`
+
+// PassIfEmpty reports whether no ticket is pending or claimed. If so, it stands for a relay's whole pass.
+func (tx *Tx) PassIfEmpty(holder string) (empty bool, err error) {
+	if _, err = tx.find(sqlRailIsEmpty, nil, &empty); err != nil || !empty {
+		return false, err
+	}
+	return true, cmp.Or(tx.notePass(holder, tx.db.Jobs().Stretch(idleNoteAfter)), tx.followClock())
 }
 
 func (tx *Tx) forgetRelay(holder string) error {

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// An idle relay writes to the disk twice a minute, not at every pass; its own process knows its last one all the same.
+// A relay with waiting tickets writes to the disk twice a minute, not at every pass; its own process knows its last one all the same.
 func TestPassesAreNotedNowAndThen(t *testing.T) {
 	now := time.UnixMilli(1_000_000)
 	path := newPath(t)
@@ -15,7 +15,7 @@ func TestPassesAreNotedNowAndThen(t *testing.T) {
 	before := db.Commits()
 	for _, c := range []struct{ after, noted time.Duration }{{0, 0}, {10 * time.Second, 0}, {20 * time.Second, 0}, {30 * time.Second, 30 * time.Second}, {-time.Hour, -time.Hour}} {
 		now = time.UnixMilli(1_000_000).Add(c.after)
-		update(t, db, func(tx *Tx) error { return tx.notePass("h", 1) })
+		update(t, db, func(tx *Tx) error { return tx.notePass("h", busyNoteAfter) })
 		if r := view(t, db, (*Tx).Relays); r[0].LastPassAt != now.UnixMilli() {
 			t.Errorf("after %s its own process tells of a pass at %d, want %d", c.after, r[0].LastPassAt, now.UnixMilli())
 		}
@@ -32,10 +32,10 @@ func TestPassesAreNotedNowAndThen(t *testing.T) {
 func TestFailedPassIsNone(t *testing.T) {
 	now := time.UnixMilli(1_000_000)
 	db := open(t, migratedPath(t), Options{Now: func() time.Time { return now }})
-	update(t, db, func(tx *Tx) error { return tx.notePass("h", 1) })
+	update(t, db, func(tx *Tx) error { return tx.notePass("h", busyNoteAfter) })
 	now = now.Add(10 * time.Second)
 	failed := errors.New("the claim failed")
-	if err := db.Update(t.Context(), func(tx *Tx) error { return errors.Join(tx.notePass("h", 1), failed) }); !errors.Is(err, failed) {
+	if err := db.Update(t.Context(), func(tx *Tx) error { return errors.Join(tx.notePass("h", busyNoteAfter), failed) }); !errors.Is(err, failed) {
 		t.Fatal(err)
 	}
 	if r := view(t, db, (*Tx).Relays); r[0].LastPassAt != 1_000_000 {

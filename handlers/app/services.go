@@ -14,6 +14,7 @@ import (
 	"comanda/handlers/settings"
 	"comanda/relay"
 	"comanda/relay/upkeep"
+	"comanda/store/wake"
 )
 
 // stopWithin is how long a stopping appliance may take to finish its requests and to settle or release its tickets.
@@ -33,7 +34,7 @@ func (a *Appliance) Run(ctx context.Context) error {
 
 // run runs the appliance's services and the caller's, and returns when all have ended.
 func (a *Appliance) run(ctx context.Context, more ...service) error {
-	g, ctx := errgroup.WithContext(ctx)
+	g, ctx := errgroup.WithContext(wake.With(ctx, a.db.Jobs()))
 	if s := a.server; s != nil {
 		s.running = ctx
 		s.config.LogListening(a.log, s.endpoints, a.db.Path(), a.modes())
@@ -52,7 +53,9 @@ func (a *Appliance) services() (all []service) {
 		all = append(all, func(ctx context.Context) error { run(ctx); return nil })
 	}
 	manager := a.env.service()
-	a.watchdog.Feed, a.watchdog.Every = manager.Feed(), manager.Every()
+	if feed := manager.Feed(); feed != nil {
+		a.watchdog.Feed, a.watchdog.Every = feed, manager.Every()
+	}
 	if s := a.server; s != nil {
 		all = append(all, func(ctx context.Context) error { return endpoint.Serve(ctx, s.endpoints, stopWithin-time.Second) })
 		add(s.handlers.Inbox().Run)
@@ -64,6 +67,8 @@ func (a *Appliance) services() (all []service) {
 	}
 	if a.loop != nil {
 		add(func(ctx context.Context) { a.overdue = !a.loop.Start(ctx, stopWithin)() })
+	} else { // a relay listens by itself
+		add(func(ctx context.Context) { _, _ = a.db.Listen(ctx, time.Second) }) // after an error the jobs poll
 	}
 	if a.config.Remote.AlertURL != "" {
 		add(a.alerts().Run)
@@ -98,7 +103,7 @@ func (a *Appliance) care() upkeep.Care {
 		tasks = append(tasks, upkeep.Task{Name: "old deliveries", Do: a.server.handlers.Inbox().Forget})
 	}
 	tasks = append(tasks, upkeep.Task{Name: "prune", Do: func(ctx context.Context) (string, error) { return a.db.PruneNightly(ctx, receipt.Seal) }})
-	return upkeep.Care{DB: a.db, Schedule: relay.Nightly(), Tasks: append(tasks, upkeep.FileTasks(a.db)...), Log: a.log, Settle: 10 * time.Second, Now: a.env.Now}
+	return upkeep.Care{DB: a.db, Schedule: relay.Nightly(), Tasks: append(tasks, upkeep.FileTasks(a.db)...), Log: a.log, Settle: 10 * time.Second}
 }
 
 // report tells the service manager, if there is one, that the appliance is ready, how it fares, and that it stops.

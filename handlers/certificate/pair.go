@@ -36,7 +36,7 @@ func Open(certFile, keyFile string) (p *Pair, err error) {
 			key, keyErr := ReadFile("--tls-key", keyFile)
 			return [][]byte{cert, key}, cmp.Or(certErr, keyErr)
 		},
-		Take: p.take, Setting: "--tls-key", Private: keyFile,
+		Take: p.take, Paths: []string{certFile, keyFile}, Setting: "--tls-key", Private: keyFile,
 		Says: secret.Messages{
 			Changed:  "the certificate has changed and is in force",
 			Refused:  "the certificate was not replaced; the one of before stays in force",

@@ -13,6 +13,7 @@ import (
 
 	"comanda/handlers/secret"
 	"comanda/store"
+	"comanda/store/wake"
 )
 
 // Options are a Model's. Those after Transport may be left out.
@@ -23,7 +24,7 @@ type Options struct {
 	Log       *slog.Logger      // nil discards
 	Now       func() time.Time  // nil means time.Now
 
-	Every time.Duration // between two searches for new orders; 0 means 2 s
+	Every time.Duration // from a commit to the search for new orders; 0 means 2 s
 	Again time.Duration // before the first try after one that came to nothing; 0 means 1 s. It doubles up to 5 minutes.
 }
 
@@ -87,18 +88,13 @@ func (m *Model) takeToken(text []byte) error {
 // Run asks until ctx ends. It is called once.
 func (m *Model) Run(ctx context.Context) {
 	if m.file != nil {
-		go m.file.Watch(ctx, m.opt.Log)
+		go m.file.Watch(wake.With(ctx, m.opt.DB.Jobs()), m.opt.Log)
 	}
-	for ctx.Err() == nil {
-		select {
-		case <-ctx.Done():
-		case <-time.After(m.next(ctx)):
-		}
-	}
+	m.opt.DB.Jobs().Run(ctx, wake.Job{Own: m.opt.Every, Others: m.opt.Every, Do: m.next})
 }
 
-// next asks about one order, and returns how long to wait before the next one.
-func (m *Model) next(ctx context.Context) (wait time.Duration) {
+// next asks about one order, and says when to ask about the next.
+func (m *Model) next(ctx context.Context, _ wake.Cause) (wait wake.Next) {
 	defer func() { // a server that decides orders does not end because of a class
 		if p := recover(); p != nil {
 			wait = m.failed(ctx, failure{kind: "panic", says: fmt.Sprint(p)})
@@ -109,7 +105,7 @@ func (m *Model) next(ctx context.Context) (wait time.Duration) {
 	case err != nil:
 		return m.failed(ctx, failure{kind: "file", says: err.Error()})
 	case !found:
-		return m.opt.Every
+		return wake.Asleep()
 	}
 	label, f := m.ask(ctx, o.LineItems)
 	if ctx.Err() == nil && (f.kind == "" || f.counts) {
@@ -121,7 +117,7 @@ func (m *Model) next(ctx context.Context) (wait time.Duration) {
 		return m.failed(ctx, f)
 	}
 	m.answered()
-	return 0
+	return wake.In(0)
 }
 
 // keep writes the model's label, or that the rules' class stands because of a failure.
@@ -150,16 +146,16 @@ func (m *Model) oldestUnclassified(ctx context.Context) (o store.Unclassified, f
 
 // failed tells the log of a new kind of failure, and returns how long the model is left alone. Being stopped is not
 // failing.
-func (m *Model) failed(ctx context.Context, f failure) time.Duration {
+func (m *Model) failed(ctx context.Context, f failure) wake.Next {
 	if ctx.Err() != nil {
-		return 0
+		return wake.End()
 	}
 	if m.troubled != f.kind {
 		m.troubled = f.kind
 		m.opt.Log.Warn("no class from the model: that of the rules stands, and nothing else depends on it", "model", m.opt.Config.Model, "failure", f.kind, "says", f.says)
 	}
 	m.wait = min(max(2*m.wait, m.opt.Again), mostWait)
-	return m.wait
+	return wake.Pause(m.wait)
 }
 
 func (m *Model) answered() {

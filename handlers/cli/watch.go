@@ -11,6 +11,7 @@ import (
 
 	"comanda/handlers/internal/terminal"
 	"comanda/store"
+	"comanda/store/wake"
 )
 
 // How often watch asks for commits, and how often it reads the file without one, to notice that the file was taken away.
@@ -41,7 +42,7 @@ func (c *watchCmd) Run(s *session) error {
 }
 
 func (c *watchCmd) follow(s *session, db *store.DB, since int64) error {
-	committed, err := db.Listen(s.ctx, watchEvery) // before the first read, so that nothing comes between
+	_, err := db.Listen(s.ctx, watchEvery) // before the first read, so that nothing comes between
 	if err != nil {
 		return err
 	}
@@ -49,28 +50,17 @@ func (c *watchCmd) follow(s *session, db *store.DB, since int64) error {
 	if err != nil {
 		return err
 	}
-	for {
+	db.Jobs().Run(s.ctx, wake.Job{Others: wake.AtOnce, Do: func(ctx context.Context, _ wake.Cause) wake.Next {
 		began := time.Now()
-		err := f.Next(s.ctx, func(changes []store.Change) error { return c.print(s, changes) })
-		if err != nil && !errors.Is(err, store.ErrTooLong) && !errors.Is(err, store.ErrBusy) {
-			return err
+		failure := f.Next(ctx, func(changes []store.Change) error { return c.print(s, changes) })
+		if failure != nil && !errors.Is(failure, store.ErrTooLong) && !errors.Is(failure, store.ErrBusy) {
+			err = failure
+			return wake.End()
 		}
 		// Reading a long rail takes time, so the pause is ten times as long.
-		rest(s.ctx, min(10*time.Since(began), watchIdle))
-		select {
-		case <-s.ctx.Done():
-			return nil
-		case <-committed:
-		case <-time.After(watchIdle):
-		}
-	}
-}
-
-func rest(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
+		return wake.Poll(watchIdle).NotBefore(min(10*time.Since(began), watchIdle))
+	}})
+	return err
 }
 
 // print writes all lines of a sequence number at once, so that a reader that is cut off can go on after its last line.

@@ -11,11 +11,12 @@ import (
 
 	"comanda/handlers/access"
 	"comanda/store"
+	"comanda/store/wake"
 )
 
 // The streams' measures.
 const (
-	pollEvery    = 500 * time.Millisecond // while a stream is open
+	pollAfter    = 500 * time.Millisecond // a commit, while a stream is open
 	aliveEvery   = 15 * time.Second       // a comment, so that a listener that is gone is noticed
 	stillEvery   = 2 * time.Second        // whether the listener's session or token has ended
 	writeWithin  = 10 * time.Second
@@ -34,7 +35,7 @@ type hub struct {
 	mu        sync.Mutex
 	listeners map[*listener]struct{}
 	watching  bool
-	joined    chan struct{} // a new stream waits for a poll
+	bell      chan struct{} // a stream has joined and waits for a poll, or the last has left
 }
 
 // listener is one stream. Changes that it has not taken yet are merged into one.
@@ -45,7 +46,7 @@ type listener struct {
 }
 
 func newHub(db *store.DB, closed context.Context) *hub {
-	h := &hub{db: db, listeners: map[*listener]struct{}{}, joined: make(chan struct{}, 1)}
+	h := &hub{db: db, listeners: map[*listener]struct{}{}, bell: make(chan struct{}, 1)}
 	h.ended, h.end = context.WithCancel(closed)
 	return h
 }
@@ -71,25 +72,29 @@ func (h *hub) listen(after string) (*listener, bool) {
 		h.watching = true
 		h.under.Go(h.watch)
 	}
+	h.ring()
+	return l, true
+}
+
+func (h *hub) ring() {
 	select {
-	case h.joined <- struct{}{}:
+	case h.bell <- struct{}{}:
 	default:
 	}
-	return l, true
 }
 
 func (h *hub) leave(l *listener) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	delete(h.listeners, l)
+	if delete(h.listeners, l); len(h.listeners) == 0 {
+		h.ring()
+	}
 }
 
-// watch polls the file until the last stream has left.
+// watch follows the file until the last stream has left.
 func (h *hub) watch() {
-	ticker := time.NewTicker(pollEvery)
-	defer ticker.Stop()
 	var follower *store.Follower
-	for {
+	h.db.Jobs().Run(h.ended, wake.Job{Own: pollAfter, Others: pollAfter, Bell: h.bell, Do: func(context.Context, wake.Cause) wake.Next {
 		var changes store.Summary
 		var err error
 		if follower == nil {
@@ -98,16 +103,14 @@ func (h *hub) watch() {
 		if err == nil {
 			changes, err = follower.Summarize(h.ended)
 		}
-		if !h.tell(changes, err == nil) {
-			return
+		switch {
+		case !h.tell(changes, err == nil):
+			return wake.End()
+		case err != nil:
+			return wake.In(pollAfter)
 		}
-		select {
-		case <-ticker.C:
-		case <-h.joined:
-		case <-h.ended.Done():
-			return
-		}
-	}
+		return wake.Asleep()
+	}})
 }
 
 // tell passes a poll's changes on, and reports whether any stream is left. A new stream is told whether it has missed

@@ -23,7 +23,7 @@ type Inbox struct {
 	sources  map[string]*Source // by name, those with a mapping
 	log      *slog.Logger
 	now      func() time.Time
-	wake     chan struct{}
+	bells    map[string]chan struct{} // of the lanes, by source
 	rush     rush
 
 	refundsAll bool // real refunds follow from the local credit book alone, which nothing else limits
@@ -41,7 +41,7 @@ type Options struct {
 
 // New builds an inbox. Call Start, then Run.
 func New(opt Options) *Inbox {
-	b := &Inbox{director: opt.Director, order: opt.Sources, sources: map[string]*Source{}, log: opt.Log, now: opt.Now, wake: make(chan struct{}, 1)}
+	b := &Inbox{director: opt.Director, order: opt.Sources, sources: map[string]*Source{}, log: opt.Log, now: opt.Now, bells: map[string]chan struct{}{}}
 	if b.log == nil {
 		b.log = slog.New(slog.DiscardHandler)
 	}
@@ -50,7 +50,7 @@ func New(opt Options) *Inbox {
 	}
 	for _, s := range opt.Sources {
 		if s.Mapping != nil {
-			b.sources[s.Name] = s
+			b.sources[s.Name], b.bells[s.Name] = s, make(chan struct{}, 1)
 		}
 	}
 	return b
@@ -96,13 +96,12 @@ func (b *Inbox) RunOnce(ctx context.Context) (err error) {
 }
 
 // Wake tells the lanes that a delivery is due. It never waits.
-func (b *Inbox) Wake() { signal(b.wake) }
-
-// signal puts a wake-up into c unless one is there.
-func signal(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
+func (b *Inbox) Wake() {
+	for _, bell := range b.bells {
+		select {
+		case bell <- struct{}{}:
+		default: // one is waiting already
+		}
 	}
 }
 
@@ -110,22 +109,9 @@ func signal(c chan struct{}) {
 func (b *Inbox) Run(ctx context.Context) {
 	var all sync.WaitGroup
 	defer all.Wait()
-	all.Go(func() { b.watchTroubles(ctx) })
-	var lanes []*lane
 	for _, s := range b.sources {
-		l := &lane{Inbox: b, source: s, wake: make(chan struct{}, 1)}
-		lanes = append(lanes, l)
-		all.Go(func() { l.run(ctx) })
+		all.Go(func() { (&lane{Inbox: b, source: s}).run(ctx) })
 		all.Go(func() { b.keepPulling(ctx, s) })
 	}
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-b.wake:
-			for _, l := range lanes {
-				signal(l.wake)
-			}
-		}
-	}
+	b.watchTroubles(ctx)
 }

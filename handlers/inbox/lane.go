@@ -8,6 +8,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"comanda/store"
+	"comanda/store/wake"
 )
 
 // The bounds of one pass over the waiting deliveries. Further ones are looked through for cancellations alone.
@@ -19,43 +20,41 @@ const (
 	readWorkers    = 8  // deliveries mapped at the same time
 )
 
-// pollEvery is the longest wait of a delivery that another server took and left behind.
-const pollEvery = 2 * time.Second
+// passAfter is how soon a lane passes after a commit that did not wake it, such as the delivery of another server, which
+// may have left it behind.
+const passAfter = 2 * time.Second
 
 // lane decides the deliveries of one source, so that a shop that does not answer holds up no other.
 type lane struct {
 	*Inbox
 	source *Source
-	wake   chan struct{}
-	ahead  int64     // the last delivery that readAhead has seen
-	beaten time.Time // when the last sign of life was written
+	ahead  int64         // the last delivery that readAhead has seen
+	soon   time.Duration // until the first postponed delivery is due, by the last pass
+	beaten time.Time     // when the last sign of life was written
 }
 
 func (l *lane) run(ctx context.Context) {
-	ticker := time.NewTicker(l.director.DB.Idle(pollEvery))
-	defer ticker.Stop()
-	for ctx.Err() == nil {
-		l.rush.wait(ctx)
-		select {
-		case <-l.wake: // this pass reads its deliveries
-		default:
-		}
-		more, err := false, l.beat(ctx)
-		if err == nil {
-			more, err = l.pass(ctx)
-		}
-		if err != nil && ctx.Err() == nil {
-			l.log.Warn("deliveries wait: the file can't be read or written", "source", l.source.Name, "error", err)
-		}
-		if more && err == nil {
-			continue
-		}
-		select {
-		case <-ctx.Done():
-		case <-l.wake:
-		case <-ticker.C:
-		}
+	l.director.DB.Jobs().Run(ctx, wake.Job{Own: passAfter, Others: passAfter, Bell: l.bells[l.source.Name], Do: l.round})
+}
+
+// round makes one pass, and says when the next delivery or sign of life is due.
+func (l *lane) round(ctx context.Context, _ wake.Cause) wake.Next {
+	l.rush.wait(ctx)
+	l.soon = beatEvery
+	more, err := false, l.beat(ctx)
+	if err == nil {
+		more, err = l.pass(ctx)
 	}
+	switch {
+	case ctx.Err() != nil:
+		return wake.End()
+	case err != nil:
+		l.log.Warn("deliveries wait: the file can't be read or written", "source", l.source.Name, "error", err)
+		return wake.Pause(passAfter)
+	case more:
+		return wake.In(0)
+	}
+	return wake.In(min(l.soon, beatEvery-l.now().Round(0).Sub(l.beaten).Abs()))
 }
 
 // pass maps the due deliveries before it decides any, so that a later cancellation counts. more reports that due
@@ -103,6 +102,8 @@ func (l *lane) waiting(ctx context.Context, after int64) (due []store.Delivery, 
 			for _, d := range page {
 				if d.DueAt <= tx.Now() {
 					due = append(due, d)
+				} else {
+					l.soon = time.Duration(min(l.soon.Milliseconds(), d.DueAt-tx.Now())) * time.Millisecond
 				}
 			}
 		}

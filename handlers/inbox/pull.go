@@ -8,13 +8,14 @@ import (
 
 	"comanda/handlers/mapping"
 	"comanda/store"
+	"comanda/store/wake"
 )
 
 const (
 	defaultPullEvery = 15 * time.Minute
 	pullOverlap      = time.Hour   // of two pulls: vendors' lists lag behind, and their clocks are not ours
 	firstPullPause   = time.Minute // after one that did not end whole; twice as long after each further one
-	wantedPoll       = time.Second
+	wantedAfter      = time.Second // from a commit to the check whether a refund wants the list
 )
 
 // keepPulling asks a shop for its list of orders again and again, for those whose webhook never came.
@@ -22,8 +23,12 @@ func (b *Inbox) keepPulling(ctx context.Context, s *Source) {
 	if !s.hasList() {
 		return
 	}
-	pause := firstPullPause
-	for ctx.Err() == nil {
+	jobs, pause := b.director.DB.Jobs(), firstPullPause
+	var due time.Time
+	jobs.Run(ctx, wake.Job{Own: wantedAfter, Others: wantedAfter, Do: func(ctx context.Context, why wake.Cause) wake.Next {
+		if time.Until(due) > 0 && !why.Has(wake.Clock) && !b.listWanted(ctx, s) {
+			return wake.In(time.Until(due))
+		}
 		wait, err := b.pull(ctx, s)
 		if err != nil && ctx.Err() == nil {
 			b.log.Warn("the shop's list of orders could not be read whole", "source", s.Name, "error", err, "again_in", pause)
@@ -31,29 +36,21 @@ func (b *Inbox) keepPulling(ctx context.Context, s *Source) {
 		} else {
 			pause = firstPullPause
 		}
-		b.awaitTurn(ctx, s, wait)
-	}
+		due = time.Now().Add(wait)
+		return wake.In(wait)
+	}})
 }
 
 func (s *Source) hasList() bool { return s.API != nil && s.Pulls() }
 
-// awaitTurn returns after wait, or as soon as a refund wants the list read. That may be another process's refund.
-func (b *Inbox) awaitTurn(ctx context.Context, s *Source, wait time.Duration) {
-	due, look := time.After(wait), time.NewTicker(wantedPoll)
-	defer look.Stop()
-	for list := store.NoList; list != store.ListWanted; {
-		select {
-		case <-ctx.Done():
-			return
-		case <-due:
-			return
-		case <-look.C:
-		}
-		_ = b.director.DB.View(ctx, func(tx *store.Tx) (err error) { // the lanes warn of a file that can't be read
-			list, err = tx.ListState(s.Name)
-			return err
-		})
-	}
+// listWanted reports whether a refund wants the list read. That may be another process's refund.
+func (b *Inbox) listWanted(ctx context.Context, s *Source) bool {
+	var list store.ListState
+	_ = b.director.DB.View(ctx, func(tx *store.Tx) (err error) { // the lanes warn of a file that can't be read
+		list, err = tx.ListState(s.Name)
+		return err
+	})
+	return list == store.ListWanted
 }
 
 // pull reads the list once, if it is due and no other server does so. It returns how long to wait.

@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"comanda/store/wake"
 )
 
 const (
@@ -50,13 +52,8 @@ func (r *rush) left() time.Duration {
 func (r *rush) wait(ctx context.Context) {
 	for deadline := time.Now().Add(mostRushWait); ; {
 		left := min(r.left(), time.Until(deadline))
-		if left <= 0 {
+		if left <= 0 || wake.Sleep(ctx, left) != nil {
 			return
-		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(left):
 		}
 	}
 }

@@ -91,7 +91,7 @@ func (s *Source) Trouble() string {
 	return ""
 }
 
-// Watch reads the source's files of secrets again each second until ctx ends.
+// Watch reads the source's files of secrets again when they change, until ctx ends.
 func (s *Source) Watch(ctx context.Context, log *slog.Logger) {
 	var all sync.WaitGroup
 	all.Go(func() { s.Signed.Watch(ctx, log) })

@@ -6,10 +6,11 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/wake"
 )
 
-// troublesEvery is how often the inbox checks for troubles.
-const troublesEvery = time.Minute
+// troublesAfter is how soon after a commit the inbox checks for troubles.
+const troublesAfter = time.Minute
 
 // trouble is one thing that a person should hear of while it lasts.
 type trouble struct{ cause, detail string }
@@ -28,15 +29,10 @@ func (b *Inbox) Troubles() (causes, details []string) {
 
 // watchTroubles checks for troubles until ctx ends.
 func (b *Inbox) watchTroubles(ctx context.Context) {
-	ticker := time.NewTicker(b.director.DB.Idle(troublesEvery))
-	defer ticker.Stop()
-	for ctx.Err() == nil {
+	b.director.DB.Jobs().Run(ctx, wake.Job{Own: troublesAfter, Others: troublesAfter, Do: func(ctx context.Context, _ wake.Cause) wake.Next {
 		b.findTroubles(ctx)
-		select {
-		case <-ctx.Done():
-		case <-ticker.C:
-		}
-	}
+		return wake.Asleep()
+	}})
 }
 
 func (b *Inbox) findTroubles(ctx context.Context) {

@@ -28,7 +28,7 @@ func Open(flag, path string, take func(text []byte) error) (*File, error) {
 	return &File{Watcher{
 		Read:    func() ([][]byte, error) { text, err := Read(path); return [][]byte{text}, err },
 		Take:    func(texts [][]byte) error { return take(texts[0]) },
-		InForce: [][]byte{text}, Setting: flag, Private: path,
+		InForce: [][]byte{text}, Paths: []string{path}, Setting: flag, Private: path,
 		Says: Messages{
 			Changed:  "the secrets have changed and are in force",
 			Refused:  "the secrets were not read again; those of before stay in force",

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"sync/atomic"
 	"time"
+
+	"comanda/store/wake"
 )
 
 // Watcher brings the content of files into force whenever it changes. Content that can't be read or used changes nothing,
@@ -17,8 +19,9 @@ type Watcher struct {
 	Take    func([][]byte) error     // brings the texts into force; its errors quote none of them
 	InForce [][]byte                 // the texts that Take took last
 
-	Setting string // names the setting in the log
-	Private string // the path of the file that other users should not be able to read
+	Paths   []string // of the files; without them they are read each second
+	Setting string   // names the setting in the log
+	Private string   // the path of the file that other users should not be able to read
 	Says    Messages
 
 	failure string                 // of the last reading, or ""
@@ -31,19 +34,15 @@ type Messages struct {
 	Exposed                    string // other users can read the private file
 }
 
-// Watch reads the files again each second until ctx ends.
+// Watch reads the files again when they change, until ctx ends. It runs on the wake.Runner of ctx, if that has one.
 func (w *Watcher) Watch(ctx context.Context, log *slog.Logger) {
 	w.WarnIfOpen(log)
-	tick := time.NewTicker(time.Second)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-			w.Reread(log)
+	wake.From(ctx).Run(ctx, wake.Job{Files: w.Paths, Glance: true, Do: func(context.Context, wake.Cause) wake.Next {
+		if w.Reread(log); w.failure != "" || len(w.Paths) == 0 {
+			return wake.Poll(time.Second).NotBefore(time.Second)
 		}
-	}
+		return wake.Asleep()
+	}})
 }
 
 // Reread reads the files once, and brings them into force if they have changed.

@@ -1,16 +1,18 @@
 package upkeep
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"slices"
 	"sync"
 	"time"
 
-	"comanda/relay/internal/routine"
 	"comanda/store"
+	"comanda/store/wake"
 )
 
 // Notice is one alert message. It holds no payloads, no ids and no secrets.
@@ -32,14 +34,15 @@ func (n Notice) Text() string {
 	return fmt.Sprintf("comanda: %s: %s", n.Cause, n.Detail)
 }
 
-// Alerts notifies a person of each condition that needs one: at its onset, hourly while it lasts, and at its end. Sent
-// alerts are recorded in the file. Faults of the file itself and the watchdog's findings are tracked in memory.
+// Alerts notifies a person of each condition that needs one: at its onset, ever more rarely while it lasts
+// (store.RemindAfter), and at its end. Sent alerts are recorded in the file. Faults of the file itself and
+// the watchdog's findings are tracked in memory.
 type Alerts struct {
 	DB    *store.DB
 	Tell  func(context.Context, Notice) error
 	Watch func() []store.Condition // conditions that are known without the file; may be nil
 	Log   *slog.Logger
-	Every time.Duration // between checks; 0 means 15 s
+	Every time.Duration // from a change to its check, and between two tries; 0 means 15 s
 
 	file inMemory
 }
@@ -57,52 +60,55 @@ func (a *Alerts) Run(ctx context.Context) {
 	}
 	var seen inMemory
 	var both sync.WaitGroup
-	both.Go(func() { // in a goroutine of its own, since a stuck file blocks the other check
-		a.again(ctx, func() {
+	jobs := a.DB.Jobs()
+	fell := func(err error) { a.Log.Error("alerts begin again", "error", err) }
+	both.Go(func() { // a job of its own, since a stuck file blocks the other
+		jobs.Run(ctx, wake.Job{Own: min(a.Every, checkAfter), Glance: true, Recover: fell, Do: func(ctx context.Context, _ wake.Cause) wake.Next {
 			now := map[string]string{}
 			if a.Watch != nil {
 				for _, c := range a.Watch() {
 					now[c.Cause] = c.Detail
 				}
 			}
-			seen.tell(ctx, a, now)
-		})
+			return a.next(seen.tell(ctx, a, now))
+		}})
 	})
-	a.again(ctx, func() { a.check(ctx) })
+	jobs.Run(ctx, wake.Job{Own: a.Every, Others: a.Every, Recover: fell, Do: a.check})
 	both.Wait()
 }
 
-func (a *Alerts) again(ctx context.Context, check func()) {
-	for ctx.Err() == nil {
-		if err := routine.Guarded(check); err != nil {
-			a.Log.Error("alerts begin again", "error", err)
-		}
-		routine.Sleep(ctx, a.DB.Idle(a.Every))
+// nothingDue is the time until the next message where none is in sight.
+const nothingDue = time.Duration(math.MaxInt64)
+
+// next sleeps until a message is due. One that is due now has just failed, and is tried again after a pause.
+func (a *Alerts) next(in time.Duration) wake.Next {
+	if in <= 0 {
+		return wake.Pause(a.Every)
 	}
+	return wake.In(in)
 }
 
-func (a *Alerts) check(ctx context.Context) {
-	conditions, err := a.conditions(ctx)
+func (a *Alerts) check(ctx context.Context, _ wake.Cause) wake.Next {
+	conditions, known, in, err := a.read(ctx)
 	if err == nil {
 		err = a.writes(ctx)
 	}
 	a.withoutFile(ctx, errors.Join(err, a.DB.Room()))
 	if err != nil {
-		return
-	}
-	known, err := a.known(ctx)
-	if err != nil {
-		a.withoutFile(ctx, err)
-		return
+		return a.next(0)
 	}
 	for _, c := range conditions {
-		a.raise(ctx, c)
+		in = min(in, a.raise(ctx, c))
 	}
 	for _, k := range known {
-		if !slices.ContainsFunc(conditions, func(c store.Condition) bool { return c.Cause == k.Cause }) {
-			a.over(ctx, k)
+		if !slices.ContainsFunc(conditions, func(c store.Condition) bool { return c.Cause == k.Cause }) && !a.over(ctx, k) {
+			in = 0
 		}
 	}
+	if len(a.file.known) > 0 { // no commit tells that a full disk has room again
+		in = min(in, a.Every)
+	}
+	return a.next(in)
 }
 
 // writes reports whether the file takes commits. After a failed commit it tries a small one: an idle process would make
@@ -116,56 +122,58 @@ func (a *Alerts) writes(ctx context.Context) error {
 	return a.DB.Update(ctx, (*store.Tx).Touch)
 }
 
-func (a *Alerts) conditions(ctx context.Context) (all []store.Condition, err error) {
+// read returns the conditions, the alerts that are not over, and the time until the clock alone may change a condition.
+func (a *Alerts) read(ctx context.Context) (all []store.Condition, known []store.Alert, in time.Duration, err error) {
 	ctx, cancel := context.WithTimeout(ctx, a.Every)
 	defer cancel()
 	err = a.DB.View(ctx, func(tx *store.Tx) (err error) {
-		all, err = tx.Conditions()
+		if all, err = tx.Conditions(); err != nil {
+			return err
+		}
+		if known, err = tx.Alerts(); err != nil {
+			return err
+		}
+		in, err = tx.ConditionsChangeIn()
 		return err
 	})
-	return all, err
+	return all, known, cmp.Or(in, nothingDue), err
 }
 
-func (a *Alerts) known(ctx context.Context) (known []store.Alert, err error) {
-	err = a.DB.View(ctx, func(tx *store.Tx) (err error) {
-		known, err = tx.Alerts()
-		return err
-	})
-	return known, err
-}
-
-// raise sends the alert of a condition if one is due. After a failed delivery it is due again at the next check.
-func (a *Alerts) raise(ctx context.Context, c store.Condition) {
+// raise sends the alert of a condition if one is due, and returns the time until the next; 0 after a failure.
+func (a *Alerts) raise(ctx context.Context, c store.Condition) (in time.Duration) {
 	var alert store.Alert
 	var due bool
 	err := a.DB.Update(ctx, func(tx *store.Tx) (err error) {
 		alert, due, err = tx.RaiseAlert(c)
+		in = alert.DueIn(tx.Now())
 		return err
 	})
-	if err != nil || !due {
-		return // the next check reports a file that can't be written
+	if err != nil {
+		return 0 // the next check reports a file that can't be written
 	}
 	n := Notice{Cause: c.Cause, State: "onset", Since: time.UnixMilli(alert.Since), Detail: c.Detail}
 	if alert.Times > 1 {
 		n.State = "lasts"
 	}
-	if !a.tell(ctx, n) {
+	if due && !a.tell(ctx, n) {
 		_ = a.DB.Update(context.WithoutCancel(ctx), func(tx *store.Tx) error { return tx.UntellAlert(c.Cause) })
+		return 0
 	}
+	return in
 }
 
-func (a *Alerts) over(ctx context.Context, k store.Alert) {
+// over ends an alert, and returns false if that must be tried again.
+func (a *Alerts) over(ctx context.Context, k store.Alert) bool {
 	var ours bool
 	err := a.DB.Update(ctx, func(tx *store.Tx) (err error) {
 		ours, err = tx.EndAlert(k.Cause)
 		return err
 	})
-	if err != nil || !ours || k.ToldAt == 0 {
-		return
+	if err != nil || !ours || k.ToldAt == 0 || a.tell(ctx, Notice{Cause: k.Cause, State: "over", Since: time.UnixMilli(k.Since)}) {
+		return err == nil
 	}
-	if !a.tell(ctx, Notice{Cause: k.Cause, State: "over", Since: time.UnixMilli(k.Since)}) {
-		_ = a.DB.Update(context.WithoutCancel(ctx), func(tx *store.Tx) error { return tx.RestoreAlert(k) })
-	}
+	_ = a.DB.Update(context.WithoutCancel(ctx), func(tx *store.Tx) error { return tx.RestoreAlert(k) })
+	return false
 }
 
 // withoutFile alerts about err, a fault of the file, without using the file. nil ends such alerts.
@@ -184,39 +192,53 @@ func (a *Alerts) withoutFile(ctx context.Context, err error) {
 
 // inMemory tracks sent alerts in memory.
 type inMemory struct {
-	known map[string]Notice // by cause
-	told  map[string]time.Time
+	known map[string]*memo // by cause
 }
 
-// tell sends the alerts that are due for the current causes, and the end of each cause that is gone.
-func (m *inMemory) tell(ctx context.Context, a *Alerts, now map[string]string) {
-	if m.known == nil {
-		m.known, m.told = map[string]Notice{}, map[string]time.Time{}
+// memo is a store.Alert in memory.
+type memo struct {
+	Notice
+	told  time.Time
+	times int64
+}
+
+// tell sends the alerts that are due for the current causes, and the end of each cause that is gone. It returns the time
+// until the next message; 0 or less after a failure.
+func (m *inMemory) tell(ctx context.Context, a *Alerts, now map[string]string) (in time.Duration) {
+	if in = nothingDue; m.known == nil {
+		m.known = map[string]*memo{}
 	}
 	for cause, detail := range now {
-		n, lasts := m.known[cause]
-		if !lasts {
-			n = Notice{Cause: cause, State: "onset", Since: time.Now()}
+		n := m.known[cause]
+		if n == nil {
+			n = &memo{Notice: Notice{Cause: cause, State: "onset", Since: a.DB.Now()}}
+			m.known[cause] = n
 		}
-		n.Detail = detail
-		if at, told := m.told[cause]; told && time.Since(at) < store.DigestEvery {
-			continue
+		if n.Detail != detail {
+			n.Detail, n.times = detail, min(n.times, 1)
 		}
-		if a.tell(ctx, n) {
-			m.told[cause] = time.Now()
-			n.State = "lasts"
+		if n.dueIn() <= 0 && a.tell(ctx, n.Notice) {
+			n.State, n.told, n.times = "lasts", time.Now(), n.times+1
 		}
-		m.known[cause] = n
+		in = min(in, n.dueIn())
 	}
 	for cause, n := range m.known {
-		if _, lasts := now[cause]; lasts {
-			continue
-		}
-		if _, told := m.told[cause]; !told || a.tell(ctx, Notice{Cause: cause, State: "over", Since: n.Since}) {
+		switch _, lasts := now[cause]; {
+		case lasts:
+		case n.times == 0 || a.tell(ctx, Notice{Cause: cause, State: "over", Since: n.Since}):
 			delete(m.known, cause)
-			delete(m.told, cause)
+		default:
+			in = 0
 		}
 	}
+	return in
+}
+
+func (n *memo) dueIn() time.Duration {
+	if n.times == 0 {
+		return 0
+	}
+	return store.RemindAfter(n.times) - time.Since(n.told)
 }
 
 func (a *Alerts) tell(ctx context.Context, n Notice) bool {

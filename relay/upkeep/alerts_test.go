@@ -55,7 +55,7 @@ func watchFor(t *testing.T, db *store.DB, p *pager, stalled *atomic.Bool) (stop 
 	return func() { cancel(); run.Wait() }
 }
 
-// 3,000 failures make one alert, an hourly digest while they last, and one word when they are over.
+// 3,000 failures make one alert, reminders after one and three hours while they last, and one word when they are over.
 func TestOneAlertForManyFailures(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -73,7 +73,7 @@ func TestOneAlertForManyFailures(t *testing.T) {
 			t.Errorf("at the onset: %s", got)
 		}
 		time.Sleep(3 * time.Hour)
-		if got := p.take(); got != "lasts dead letters, lasts dead letters, lasts dead letters" {
+		if got := p.take(); got != "lasts dead letters, lasts dead letters" {
 			t.Errorf("while it lasts: %s", got)
 		}
 		outside(t, db, `UPDATE outbox SET status = 'discarded' WHERE status = 'dead'`)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/wake"
 )
 
 // Backups makes a server's backups, on a schedule and on request, one at a time.
@@ -16,6 +17,7 @@ type Backups struct {
 	series store.Series
 	every  time.Duration // 0: on request only
 	log    *slog.Logger
+	now    func() time.Time
 	asked  chan struct{}
 
 	mu    sync.Mutex
@@ -23,7 +25,7 @@ type Backups struct {
 }
 
 const (
-	backupPoll  = time.Minute      // between looks at the directory, and the first pause after a failure
+	backupAgain = time.Minute      // the first pause after a failure
 	backupStuck = 6 * time.Hour    // a backup that takes longer is a warning
 	backupQuiet = 10 * time.Second // between lines of progress
 )
@@ -32,12 +34,12 @@ const (
 // For PostgreSQL it makes none.
 func NewBackups(db *store.DB, dir string, every time.Duration, keep int, log *slog.Logger) *Backups {
 	if db.OnServer() {
-		return &Backups{asked: make(chan struct{}, 1)}
+		return &Backups{now: db.Now, asked: make(chan struct{}, 1)}
 	}
 	if dir == "" {
 		dir, every = filepath.Dir(db.Path()), 0
 	}
-	return &Backups{series: store.Series{DB: db, Dir: dir, Keep: cmp.Or(keep, 1)}, every: every, log: log,
+	return &Backups{series: store.Series{DB: db, Dir: dir, Keep: cmp.Or(keep, 1)}, every: every, log: log, now: db.Now,
 		asked: make(chan struct{}, 1), state: store.BackupState{Dir: dir, Scheduled: every > 0}}
 }
 
@@ -45,7 +47,7 @@ func NewBackups(db *store.DB, dir string, every time.Duration, keep int, log *sl
 func (b *Backups) Ask() {
 	b.change(func(s *store.BackupState) {
 		if s.Doing == "" && len(b.asked) == 0 {
-			s.Doing, s.Since = "beginning", time.Now()
+			s.Doing, s.Since = "beginning", b.now()
 			b.asked <- struct{}{}
 		}
 	})
@@ -68,7 +70,7 @@ func (b *Backups) Troubles() (causes, details []string) {
 	switch s := b.State(); {
 	case s.Failure != "":
 		return []string{"backup failed"}, []string{"the last backup failed: " + s.Failure}
-	case s.Doing != "" && time.Since(s.Since) > backupStuck:
+	case s.Doing != "" && b.now().Sub(s.Since) > backupStuck:
 		return []string{"backup failed"}, []string{"a backup has not ended for hours: check the disk of " + s.Dir}
 	}
 	return nil, nil
@@ -88,35 +90,37 @@ func (b *Backups) Run(ctx context.Context) {
 	}
 }
 
-// loop reads the schedule from the directory, so it holds across restarts and a fresh stick gets a backup at once.
+// loop reads the schedule from the directory, so it holds across restarts, and a fresh stick gets a backup at the next
+// safety look.
 func (b *Backups) loop(ctx context.Context) {
-	for asked, failures := false, 0; ctx.Err() == nil; {
+	failures := 0
+	b.series.DB.Jobs().Run(ctx, wake.Job{Bell: b.asked, Do: func(ctx context.Context, why wake.Cause) wake.Next {
 		last, _ := b.series.Latest(ctx) // Add reports a file that can't be read
 		b.change(func(s *store.BackupState) { s.Last = last })
-		due := b.every > 0 && b.series.DB.Grounded() == "" && (failures > 0 || time.Since(last.MadeAt).Abs() >= b.every)
-		if asked || due {
+		age := b.now().Sub(last.MadeAt).Abs()
+		due := b.every > 0 && b.series.DB.Grounded() == "" && (failures > 0 || age >= b.every)
+		if why.Has(wake.Rung) || due {
 			if failures++; b.make(ctx) {
-				failures = 0
+				failures, age = 0, 0
 			}
 		}
-		var again <-chan time.Time
-		if b.every > 0 {
-			again = time.After(min(b.every, b.series.DB.Idle(backupPoll<<min(max(failures-1, 0), 6))))
+		switch {
+		case b.every == 0:
+			return wake.Asleep()
+		case failures > 0:
+			return wake.Pause(min(b.every, backupAgain<<min(failures-1, 6)))
+		case age >= b.every: // the process is grounded
+			return wake.Asleep()
 		}
-		select {
-		case _, asked = <-b.asked:
-		case <-again:
-			asked = false
-		case <-ctx.Done():
-		}
-	}
+		return wake.In(b.every - age)
+	}})
 }
 
 // make reports whether there is a new backup.
 func (b *Backups) make(ctx context.Context) bool {
-	began, told := time.Now(), time.Now()
+	began, told, since := time.Now(), time.Now(), b.now()
 	progress := func(doing string) {
-		b.change(func(s *store.BackupState) { s.Doing, s.Since = doing, began })
+		b.change(func(s *store.BackupState) { s.Doing, s.Since = doing, since })
 		if time.Since(told) > backupQuiet {
 			told = time.Now()
 			b.log.Info("backup", "doing", doing)

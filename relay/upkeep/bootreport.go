@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"comanda/relay/internal/routine"
 	"comanda/store"
+	"comanda/store/wake"
 )
 
 // BootReport verifies the file after an unclean stop and logs the result in one line.
@@ -66,7 +66,7 @@ func (b *BootReport) Run(ctx context.Context) {
 		}
 		return
 	}
-	report := b.words(began, found, resumed, parked)
+	report := b.words(b.DB.Now().Add(-time.Since(began)), found, resumed, parked)
 	level := slog.LevelInfo
 	if found.Damage != "" || found.Lost+found.Contradicts+b.Stop.Missing > 0 {
 		level = slog.LevelError
@@ -81,7 +81,7 @@ func (b *BootReport) Run(ctx context.Context) {
 
 // whereabouts waits up to Within for the interrupted tickets to be resumed or parked, and counts them.
 func (b *BootReport) whereabouts(ctx context.Context) (resumed, parked int, err error) {
-	for giveUp := time.Now().Add(b.Within); ; routine.Sleep(ctx, 100*time.Millisecond) {
+	for giveUp := time.Now().Add(b.Within); ; _ = wake.Sleep(ctx, 100*time.Millisecond) {
 		err = b.DB.View(ctx, func(tx *store.Tx) (err error) {
 			resumed, parked, err = tx.Whereabouts(b.Stop.InFlight)
 			return err

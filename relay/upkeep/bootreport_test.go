@@ -75,10 +75,7 @@ func TestBootReportOfAWorseKind(t *testing.T) {
 	if got := causes(w); got != "?acknowledged orders lost, ?rows contradict each other" {
 		t.Errorf("saw %s", got)
 	}
-	go w.watchSpace(t.Context(), time.Hour)
-	for w.damage.Load() == nil {
-		time.Sleep(time.Millisecond)
-	}
+	w.measure()
 	if got := causes(w); !strings.HasPrefix(got, "(file damaged)") {
 		t.Errorf("saw %s", got)
 	}

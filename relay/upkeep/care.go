@@ -1,16 +1,18 @@
 package upkeep
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"time"
 
 	"github.com/robfig/cron/v3"
 
-	"comanda/relay/internal/routine"
 	"comanda/store"
+	"comanda/store/wake"
 )
 
 // Task is one job of the nightly care. Do returns its outcome in a few words; after an error that wraps store.ErrBusy
@@ -44,15 +46,14 @@ func FileTasks(db *store.DB) []Task {
 }
 
 // Care runs tasks at calendar times. Runs are recorded in the file, so only one of several processes runs a task, a
-// restart repeats none, and any number of missed nights is made up for by one run. It polls the wall clock, so a step
-// of the clock strands no task.
+// restart repeats none, and any number of missed nights is made up for by one run.
 type Care struct {
 	DB       *store.DB
 	Schedule cron.Schedule
 	Tasks    []Task
 	Log      *slog.Logger
-	Now      func() time.Time // nil means time.Now
-	Every    time.Duration    // between checks; 0 means 20 s
+	Now      func() time.Time // nil means the DB's clock
+	Every    time.Duration    // the longest time between two checks; 0 sleeps until the next tick
 	Settle   time.Duration    // delay of the first check, to keep out of the start's way
 	Again    time.Duration    // between tries while the file is busy; 0 means 30 s
 	Tries    int              // 0 means 20
@@ -60,10 +61,7 @@ type Care struct {
 
 func (c Care) withDefaults() Care {
 	if c.Now == nil {
-		c.Now = time.Now
-	}
-	if c.Every == 0 {
-		c.Every = 20 * time.Second
+		c.Now = c.DB.Now
 	}
 	if c.Again == 0 {
 		c.Again = 30 * time.Second
@@ -77,34 +75,49 @@ func (c Care) withDefaults() Care {
 // Run runs the tasks as they become due, until ctx ends.
 func (c Care) Run(ctx context.Context) {
 	c = c.withDefaults()
-	routine.Sleep(ctx, c.Settle)
-	for ctx.Err() == nil {
-		for _, t := range c.Tasks {
-			if err := routine.Guarded(func() { c.runIfDue(ctx, t) }); err != nil {
-				c.Log.Error("task failed", "task", t.Name, "error", err)
-			}
-		}
-		routine.Sleep(ctx, c.DB.Idle(c.Every))
-	}
+	c.DB.Jobs().Run(ctx, wake.Job{After: c.Settle, Do: c.check})
 }
 
-// runIfDue runs a task unless a process has run it for the latest tick.
-func (c Care) runIfDue(ctx context.Context, t Task) {
+// beginAgain is the pause after a task could not be reserved.
+const beginAgain = 20 * time.Second
+
+// check runs the tasks that are due, and says when the next tick is.
+func (c Care) check(ctx context.Context, _ wake.Cause) wake.Next {
+	tick, in := c.Schedule.Next(c.Now()), cmp.Or(c.Every, math.MaxInt64)
+	for _, t := range c.Tasks {
+		checked := false
+		if err := wake.Guarded(func() { checked = c.runIfDue(ctx, t) }); err != nil {
+			c.Log.Error("task failed", "task", t.Name, "error", err)
+		}
+		if !checked {
+			in = min(in, beginAgain)
+		}
+	}
+	if !tick.IsZero() {
+		in = min(in, tick.Sub(c.Now())+time.Millisecond)
+	}
+	return wake.In(in)
+}
+
+// runIfDue runs a task unless a process has run it for the latest tick. It returns false if the file could not tell.
+func (c Care) runIfDue(ctx context.Context, t Task) (checked bool) {
 	now := c.Now()
 	tick := lastTick(c.Schedule, now)
 	if tick.IsZero() {
-		return
+		return true
 	}
 	mine, err := c.begin(ctx, t.Name, tick, now)
-	if err != nil {
-		if ctx.Err() == nil {
-			c.Log.Warn("task not begun; the next check tries again", "task", t.Name, "error", err)
-		}
-		return
+	if err != nil && ctx.Err() == nil {
+		c.Log.Warn("task not begun; the next check tries again", "task", t.Name, "error", err)
 	}
-	if !mine {
-		return
+	if err == nil && mine {
+		c.run(ctx, t, tick)
 	}
+	return err == nil
+}
+
+// run runs a reserved task, and records its outcome.
+func (c Care) run(ctx context.Context, t Task, tick time.Time) {
 	began := time.Now()
 	outcome, err := c.try(ctx, t)
 	if ctx.Err() != nil && err != nil { // stopped, not failed: the next start runs it
@@ -141,13 +154,13 @@ func (c Care) begin(ctx context.Context, task string, tick, now time.Time) (mine
 
 func (c Care) try(ctx context.Context, t Task) (outcome string, err error) {
 	for try := 1; ; try++ {
-		if panicked := routine.Guarded(func() { outcome, err = t.Do(ctx) }); panicked != nil {
+		if panicked := wake.Guarded(func() { outcome, err = t.Do(ctx) }); panicked != nil {
 			return "", panicked
 		}
 		if !errors.Is(err, store.ErrBusy) || try == c.Tries || ctx.Err() != nil {
 			return outcome, err
 		}
-		routine.Sleep(ctx, c.Again)
+		_ = wake.Sleep(ctx, c.Again)
 	}
 }
 

@@ -5,24 +5,23 @@ import (
 	"log/slog"
 	"time"
 
-	"comanda/relay/internal/routine"
 	"comanda/store"
+	"comanda/store/wake"
 )
 
 // WatchDamage checks the file whenever SQLite has called it corrupt, until ctx ends.
 func WatchDamage(ctx context.Context, db *store.DB, log *slog.Logger) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-db.Suspected():
+	db.Jobs().Run(ctx, wake.Job{Bell: db.Suspected(), Do: func(ctx context.Context, why wake.Cause) wake.Next {
+		if why.Has(wake.Rung) {
+			began := time.Now()
+			if db.Damage() == nil {
+				_, _ = checkFile(ctx, db, log, true)
+			}
+			db.Jobs().Changed()
+			_ = wake.Sleep(ctx, max(time.Second, 10*time.Since(began))) // an error that keeps coming must not occupy the disk
 		}
-		began := time.Now()
-		if db.Damage() == nil {
-			_, _ = checkFile(ctx, db, log, true)
-		}
-		routine.Sleep(ctx, max(time.Second, 10*time.Since(began))) // an error that keeps coming must not occupy the disk
-	}
+		return wake.Asleep()
+	}})
 }
 
 // checkFile runs the check and reports whether it came to its end. The watchdog tells of damage.

@@ -6,41 +6,47 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/wake"
 )
 
 const (
-	forwardEvery = 2 * time.Second
+	forwardAfter = 2 * time.Second       // a commit
 	forwardSoon  = 25 * time.Millisecond // after a report that has left orders over
 )
 
 // Forward puts a box's reports on the rail until ctx ends. Without a centre it returns after one read.
 func Forward(ctx context.Context, db *store.DB, log *slog.Logger) {
 	var before store.ForwardStep
-	for wait, failing := forwardEvery, false; ctx.Err() == nil; {
+	wait, failing := forwardAfter, false
+	db.Jobs().Run(ctx, wake.Job{Own: forwardAfter, Others: forwardAfter, Do: func(ctx context.Context, _ wake.Cause) wake.Next {
 		s, err := forwardOnce(ctx, db, before)
-		switch {
-		case err != nil:
-			if !failing && ctx.Err() == nil && before.On {
-				log.Warn("no report for the centre can be made for now, and nothing is lost: see `comanda doctor`", "error", err)
-			}
-			s = before
-		case !s.On:
-			return
-		default:
-			logStep(log, s)
+		if err != nil && !failing && ctx.Err() == nil && before.On {
+			log.Warn("no report for the centre can be made for now, and nothing is lost: see `comanda doctor`", "error", err)
 		}
-		if wait = min(2*wait, forwardEvery); s.Unsent > 0 && s.MadeAt != before.MadeAt {
+		switch failing = err != nil; {
+		case failing:
+			return wake.Poll(forwardAfter)
+		case !s.On:
+			return wake.End()
+		}
+		logStep(log, s)
+		if wait = min(2*wait, forwardAfter); s.Unsent > 0 && s.MadeAt != before.MadeAt {
 			wait = forwardSoon
 		}
-		before, failing = s, err != nil
-		sleep(ctx, wait)
-	}
+		switch before = s; {
+		case wait < forwardAfter:
+			return wake.In(wait)
+		case s.UnderWay:
+			return wake.Asleep()
+		}
+		return wake.In(max(s.QuietIn, forwardAfter))
+	}})
 }
 
 // forwardOnce first brings the order index up to date, which finds the orders that are due.
 func forwardOnce(ctx context.Context, db *store.DB, before store.ForwardStep) (store.ForwardStep, error) {
 	if before.On {
-		if err := db.Index(ctx, 1, func(int64) { sleep(ctx, forwardSoon) }); err != nil {
+		if err := db.Index(ctx, 1, func(int64) { _ = wake.Sleep(ctx, forwardSoon) }); err != nil {
 			return before, err
 		}
 	}
@@ -53,12 +59,5 @@ func logStep(log *slog.Logger, s store.ForwardStep) {
 	}
 	for _, id := range s.Skipped {
 		log.Error("an order can't be reported to the centre: mend its id, sums or currency, and run `comanda centre resend`", "order_id", id)
-	}
-}
-
-func sleep(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/wake"
 )
 
 // softLimit leaves room for SQLite and the program's own pages on a box of 128 MB.
@@ -20,35 +21,31 @@ func LimitMemory() {
 	}
 }
 
-// The timing of FreeMemory. A process is idle below idleBelow commits between two checks; the schedule alone makes a
-// few.
+// The timing of FreeMemory. A process is idle below idleBelow commits between two checks.
 const (
 	firstIdleCheck = 3 * time.Second
-	idleCheckEvery = 30 * time.Second
+	idleCheckAfter = 30 * time.Second // a commit
 	idleBelow      = 50
 )
 
 // FreeMemory returns the unused heap to the system whenever the process has become idle, until ctx ends. Go by itself
-// keeps the heap of a start or a rush, and collects only from 8 MB on.
+// keeps the heap of a start or a rush, and collects only from 8 MB on. With store.Options.Idle it returns at once.
 func FreeMemory(ctx context.Context, db *store.DB) {
-	if db.Idle(0) > 0 {
+	if db.Options().Idle > 0 {
 		return
 	}
-	timer := time.NewTimer(firstIdleCheck)
-	defer timer.Stop()
-	for before, freedAt := db.Commits(), int64(-1); ; timer.Reset(idleCheckEvery) {
-		select {
-		case <-ctx.Done():
-			return
-		case <-timer.C:
+	before, freedAt := db.Commits(), int64(-1)
+	db.Jobs().Run(ctx, wake.Job{After: firstIdleCheck, Own: idleCheckAfter, Do: func(context.Context, wake.Cause) wake.Next {
+		commits := db.Commits() - before
+		if before += commits; commits >= idleBelow {
+			return wake.In(idleCheckAfter)
 		}
-		now, collected := db.Commits(), collections()
-		if now-before < idleBelow && collected != freedAt {
+		if collections() != freedAt {
 			debug.FreeOSMemory()
 			freedAt = collections()
 		}
-		before = now
-	}
+		return wake.Asleep()
+	}})
 }
 
 // collections counts garbage collections. While it is unchanged, the heap has not grown enough to be worth freeing.

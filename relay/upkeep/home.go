@@ -5,8 +5,8 @@ import (
 	"log/slog"
 	"time"
 
-	"comanda/relay/internal/routine"
 	"comanda/store"
+	"comanda/store/wake"
 )
 
 // Arrive registers this process on the file, and returns the report on how it found the file. machine is the machine's
@@ -30,8 +30,8 @@ func Arrive(ctx context.Context, db *store.DB, h *store.Holder, machine string, 
 	return b
 }
 
-// readEpoch refreshes the epoch that Troubles warns of, and reports whether it is open.
-func (b *BootReport) readEpoch(ctx context.Context) bool {
+// readEpoch refreshes the epoch that Troubles warns of.
+func (b *BootReport) readEpoch(ctx context.Context) {
 	var e store.Epoch
 	err := b.DB.View(ctx, func(tx *store.Tx) (err error) { e, err = tx.Epoch(); return err })
 	b.mu.Lock()
@@ -39,16 +39,12 @@ func (b *BootReport) readEpoch(ctx context.Context) bool {
 	if err == nil {
 		b.epoch = e
 	}
-	return b.epoch.Open()
 }
 
 // WatchEpoch keeps the warning of an open epoch current until ctx ends. Another process may end it, or accept a loss.
 func (b *BootReport) WatchEpoch(ctx context.Context) {
-	for ctx.Err() == nil {
-		pause := time.Minute
-		if b.readEpoch(ctx) {
-			pause = time.Second
-		}
-		routine.Sleep(ctx, b.DB.Idle(pause))
-	}
+	b.DB.Jobs().Run(ctx, wake.Job{Own: time.Second, Others: time.Second, Do: func(ctx context.Context, _ wake.Cause) wake.Next {
+		b.readEpoch(ctx)
+		return wake.Asleep()
+	}})
 }

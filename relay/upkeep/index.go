@@ -6,37 +6,33 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/wake"
 )
 
 const (
-	indexEvery = 5 * time.Second
-	rushRate   = 250 // orders a second, from which the index gets one transaction in rushRest
+	indexAfter = 5 * time.Second // a commit
+	rushRate   = 250             // orders a second, from which the index gets one transaction in rushRest
 	rushRest   = time.Second
 )
 
 // KeepIndex indexes orders for search and totals until ctx ends. It waits for a whole set, so a lone order costs no write.
 func KeepIndex(ctx context.Context, db *store.DB, log *slog.Logger) {
-	wait := func(d time.Duration) bool {
-		select {
-		case <-ctx.Done():
-		case <-time.After(d):
-		}
-		return ctx.Err() == nil
-	}
 	var before int64
-	for failing, seen := false, time.Now(); wait(db.Idle(indexEvery)); {
+	failing, seen := false, time.Now()
+	db.Jobs().Run(ctx, wake.Job{After: indexAfter, Own: indexAfter, Others: indexAfter, Do: func(ctx context.Context, _ wake.Cause) wake.Next {
 		began := time.Now()
 		err := db.Index(ctx, store.IndexSet, func(newest int64) {
 			rest := indexRest(time.Since(began), newest-before, time.Since(seen))
 			before, seen = newest, time.Now()
-			wait(rest)
+			_ = wake.Sleep(ctx, rest)
 			began = time.Now()
 		})
 		if err != nil && !failing && ctx.Err() == nil {
 			log.Warn("orders can't be indexed for now, so search and totals may fall behind: see `comanda doctor`", "error", err)
 		}
 		failing = err != nil
-	}
+		return wake.Asleep()
+	}})
 }
 
 // indexRest is the pause after a set that took so long, when so many orders have come within a time.

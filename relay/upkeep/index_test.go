@@ -32,7 +32,7 @@ func TestIndexWaitsForAWholeSet(t *testing.T) {
 				})
 				return err
 			}))
-			ctx, cancel := context.WithTimeout(t.Context(), indexEvery+time.Second)
+			ctx, cancel := context.WithTimeout(t.Context(), indexAfter+time.Second)
 			KeepIndex(ctx, db, slog.New(slog.DiscardHandler))
 			cancel()
 			check(db.View(t.Context(), func(tx *store.Tx) error {

@@ -9,8 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"comanda/relay/internal/routine"
 	"comanda/store"
+	"comanda/store/wake"
 )
 
 // Rail searches for accepted tickets that no claim finds. It rebuilds an index that hides them, and parks impossible rows.
@@ -26,27 +26,31 @@ func NewRail(db *store.DB, log *slog.Logger) *Rail {
 }
 
 const (
-	railEvery = 5 * time.Second  // between two checks, at the least
+	railEvery = 5 * time.Second  // after a commit, and between two checks at the least
 	railShare = 50               // a check is followed by a pause of so many times its length
 	railRest  = 10 * time.Minute // and at the most so long
 	// rebuiltWarnsFor is how long a rebuilt index stays a warning, so that the alerts and the console tell of it.
 	rebuiltWarnsFor = 10 * time.Minute
 )
 
-// Run checks at once and then now and again, until ctx ends. A lasting error is logged once.
+// Run checks at once and then after commits, until ctx ends. A lasting error is logged once.
 func (r *Rail) Run(ctx context.Context) {
-	for failed := false; ctx.Err() == nil; {
-		began := time.Now()
+	jobs, failed := r.check.DB.Jobs(), false
+	after := jobs.Stretch(railEvery) // the whole check is a safety net
+	jobs.Run(ctx, wake.Job{Own: after, Others: after, Do: func(ctx context.Context, _ wake.Cause) wake.Next {
+		began, next := time.Now(), wake.Asleep()
 		var err error
-		if panicked := routine.Guarded(func() { err = r.runOnce(ctx) }); panicked != nil {
+		if panicked := wake.Guarded(func() { err = r.runOnce(ctx) }); panicked != nil {
 			err = panicked
 		}
 		if err != nil && !failed && ctx.Err() == nil {
 			r.log.Warn("the check of the rail failed; it is tried again", "error", err)
 		}
-		failed = err != nil
-		routine.Sleep(ctx, r.check.DB.Idle(min(max(railEvery, railShare*time.Since(began)), railRest)))
-	}
+		if failed = err != nil; failed || len(r.check.DB.SkippedTickets()) > 0 {
+			next = wake.Poll(railEvery)
+		}
+		return next.NotBefore(min(railShare*time.Since(began), railRest))
+	}})
 }
 
 func (r *Rail) runOnce(ctx context.Context) error {

@@ -4,12 +4,13 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"maps"
 	"slices"
 	"sync/atomic"
 	"time"
 
-	"comanda/relay/internal/routine"
 	"comanda/store"
+	"comanda/store/wake"
 )
 
 // Watchdog watches the writer, the relay's loop and lanes, and the disk. It makes no call that could block, so it
@@ -22,7 +23,7 @@ type Watchdog struct {
 	// Feed pings the service manager's watchdog. It is called at every check that finds nothing wedged, and may be nil.
 	Feed        func()
 	WriterLimit time.Duration                      // how long one step of the writer may take; 0 means 10 s
-	Every       time.Duration                      // between checks; 0 means 1 s
+	Every       time.Duration                      // the longest time between two checks; 0 leaves them to wake.GlanceEvery
 	Also        func() (wrong, warnings []Trouble) // further findings; may be nil
 
 	warners []func() (causes, details []string)
@@ -148,47 +149,54 @@ func (w *Watchdog) Conditions() []store.Condition {
 	return all
 }
 
+// checkAfter is how soon the watchdog checks after a commit.
+const checkAfter = time.Second
+
 // Run logs the onset and the end of each trouble and calls Feed, until ctx ends.
 func (w *Watchdog) Run(ctx context.Context) {
-	every := w.Every
-	if every == 0 {
-		every = time.Second
-	}
-	if w.Feed == nil {
-		every = w.DB.Idle(every)
-	}
-	go w.watchSpace(ctx, every) // a silent disk blocks this goroutine only
+	go w.watch(ctx, w.measure) // a silent disk blocks this goroutine only
 	if w.DB.OnServer() {
-		go w.watchServer(ctx, every)
+		go w.watchServer(ctx)
 	}
 	told := map[string]bool{}
-	for ctx.Err() == nil {
+	w.watch(ctx, func() (changed bool) {
 		wrong, warnings := w.Troubles()
-		w.logChanges(told, wrong, warnings)
+		changed = w.logChanges(told, wrong, warnings)
 		if w.Feed != nil && !slices.ContainsFunc(wrong, func(t Trouble) bool { return t.Wedged }) {
 			w.Feed()
 		}
-		routine.Sleep(ctx, every)
-	}
+		return changed
+	})
 }
 
-// watchSpace polls the free space of the disk, and the note of damage.
-func (w *Watchdog) watchSpace(ctx context.Context, every time.Duration) {
-	for ctx.Err() == nil {
-		now := time.Now()
-		w.asked.Store(&now)
-		if space, err := w.DB.MeasureSpace(); err == nil {
-			w.space.Store(&space)
+// watch repeats a check that does not read the database. A change that it finds wakes the other jobs, such as the alerts.
+func (w *Watchdog) watch(ctx context.Context, check func() (changed bool)) {
+	w.DB.Jobs().Run(ctx, wake.Job{Own: checkAfter, Glance: true, Do: func(context.Context, wake.Cause) wake.Next {
+		if check() {
+			w.DB.Jobs().Changed()
 		}
-		damage := w.DB.Damage()
-		w.damage.Store(&damage)
-		w.asked.Store(nil)
-		routine.Sleep(ctx, every)
+		if w.Every > 0 {
+			return wake.In(w.Every)
+		}
+		return wake.Asleep()
+	}})
+}
+
+// measure asks the disk for its free space, and for the note of damage.
+func (w *Watchdog) measure() (changed bool) {
+	w.asked.Store(new(time.Now()))
+	defer w.asked.Store(nil)
+	if space, err := w.DB.MeasureSpace(); err == nil {
+		before := w.space.Swap(&space)
+		changed = before == nil || before.Words() != space.Words()
 	}
+	damage := w.DB.Damage()
+	before := w.damage.Swap(&damage)
+	return changed || before == nil || (*before == nil) != (damage == nil)
 }
 
 // logChanges logs each cause once at its onset and once at its end.
-func (w *Watchdog) logChanges(told map[string]bool, wrong, warnings []Trouble) {
+func (w *Watchdog) logChanges(told map[string]bool, wrong, warnings []Trouble) (changed bool) {
 	now := map[string]bool{}
 	say := func(level slog.Level, all []Trouble) {
 		for _, t := range all {
@@ -199,13 +207,13 @@ func (w *Watchdog) logChanges(told map[string]bool, wrong, warnings []Trouble) {
 	}
 	say(slog.LevelError, wrong)
 	say(slog.LevelWarn, warnings)
+	changed = !maps.Equal(told, now)
 	for cause := range told {
 		if !now[cause] {
 			w.Log.Info("watchdog: over", "cause", cause)
-			delete(told, cause)
 		}
 	}
-	for cause := range now {
-		told[cause] = true
-	}
+	clear(told)
+	maps.Copy(told, now)
+	return changed
 }

@@ -1,24 +1,26 @@
 package upkeep
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"time"
 
-	"comanda/relay/internal/routine"
 	"comanda/store"
+	"comanda/store/wake"
 )
 
 // watchServer polls a PostgreSQL server, so that an idle process also notices that it is away. The store logs the cause.
-func (w *Watchdog) watchServer(ctx context.Context, every time.Duration) {
-	for ; ctx.Err() == nil; routine.Sleep(ctx, every) {
+func (w *Watchdog) watchServer(ctx context.Context) {
+	w.DB.Jobs().Run(ctx, wake.Job{Do: func(ctx context.Context, _ wake.Cause) wake.Next {
 		w.unreached.CompareAndSwap(nil, new(time.Now()))
 		err := w.DB.View(ctx, func(*store.Tx) error { return nil })
 		if !errors.Is(err, store.ErrAway) && !errors.Is(err, store.ErrTooLong) {
 			w.unreached.Store(nil)
 		}
-	}
+		return wake.Poll(min(cmp.Or(w.Every, checkAfter), checkAfter))
+	}})
 }
 
 // serverTroubles is fileTroubles for a server. A restart would not bring that back, and would forget the acknowledged

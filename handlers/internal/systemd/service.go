@@ -13,6 +13,7 @@ import (
 
 	"comanda/handlers/internal/terminal"
 	"comanda/store"
+	"comanda/store/wake"
 )
 
 // Service tells the service manager that started this process how it fares, if there is one that asked
@@ -76,37 +77,33 @@ func (s *Service) Feed() func() {
 	return func() { s.Tell(ServiceContent) }
 }
 
-// Every is how often the service manager wants to be fed: a third of the time that it is ready to wait, and a second
-// at most.
+// Every is how often the service manager wants to be fed: a third of the time that it is ready to wait.
 func (s *Service) Every() time.Duration {
 	if s == nil || s.watched == 0 {
 		return time.Second
 	}
-	return min(time.Second, max(time.Millisecond, s.watched/3))
+	return max(time.Millisecond, s.watched/3)
 }
 
-// statusEvery is how often a service manager hears at the most how it stands with the rail.
-const statusEvery = 3 * time.Second
+// statusAfter is how soon after a change a service manager hears how it stands with the rail.
+const statusAfter = 3 * time.Second
 
 // Report tells the service manager in one line how the process fares, whenever that has changed, until ctx ends.
 func (s *Service) Report(ctx context.Context, line func(context.Context) string) {
 	if s != nil {
-		s.report(ctx, statusEvery, line)
+		s.report(ctx, statusAfter, line)
 	}
 }
 
-func (s *Service) report(ctx context.Context, every time.Duration, line func(context.Context) string) {
+func (s *Service) report(ctx context.Context, after time.Duration, line func(context.Context) string) {
 	last := ""
-	for ctx.Err() == nil {
+	wake.From(ctx).Run(ctx, wake.Job{Own: after, Others: after, Do: func(ctx context.Context, _ wake.Cause) wake.Next {
 		if now := line(ctx); now != last && ctx.Err() == nil {
 			s.Tell("STATUS=" + terminal.Visible(now, true))
 			last = now
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(every):
-		}
-	}
+		return wake.Poll(time.Minute) // ages grow without a commit
+	}})
 }
 
 // ServiceLine is one line about troubles and the rail: "3 tickets under way, the oldest for 2 min; refund is offline".

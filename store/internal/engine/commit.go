@@ -135,10 +135,14 @@ func (db *DB) gather(first *member) []*member {
 // It returns the answer that they had in common, if any.
 func (db *DB) commitGroup(group []*member) (err error) {
 	defer db.activity.enter(Idle)
+	commits, failure := db.health.groups.Load(), db.health.last.Load()
 	for try := 0; len(group) > 0 && try < lostTries && (try == 0 || isLost(err)); try++ {
 		group, err = db.tryGroup(group)
 	}
 	answer(group, err)
+	if db.health.groups.Load() != commits || db.health.last.Load() != failure {
+		db.jobs.Changed()
+	}
 	return err
 }
 

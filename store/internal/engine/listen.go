@@ -6,15 +6,19 @@ import (
 	"runtime"
 	"time"
 
+	"comanda/store/wake"
+
 	"github.com/fsnotify/fsnotify"
 )
 
 // The pauses between two polls for commits of other processes, with inotify. A commit becomes visible some time after
 // its last write to the -wal: after the sync and an update of shared memory, which cause no event. So the first poll
-// comes firstPoll after a write, and the pause then doubles up to lastPoll.
+// comes firstPoll after a write, and the pause then doubles up to lastPoll. A sync that outlasts slowestSync is left to
+// the safety look.
 const (
-	firstPoll = 10 * time.Millisecond
-	lastPoll  = time.Second // polls never stop: FUSE, for one, does not report every write
+	firstPoll   = 10 * time.Millisecond
+	lastPoll    = time.Second
+	slowestSync = 10 * time.Second
 )
 
 // listening is the state of Listen.
@@ -24,24 +28,29 @@ type listening struct {
 	changed chan struct{}
 }
 
-// Listen signals commits of other processes and clients until the file is closed or ctx ends. With inotify (Linux) the
-// signal follows the write closely; without, every is the polling interval. The signal is a hint, for one listener. It
-// returns ErrClosed or ctx's error.
+// Jobs returns the runner of the process's background work. It hears of this DB's commits, and during Listen of others'.
+func (db *DB) Jobs() *wake.Runner { return db.jobs }
+
+// Listen signals commits of other processes and clients, and wakes the jobs that wait for them, until the file is closed
+// or ctx ends. With inotify (Linux) the signal follows the write closely; without, every is the polling interval. The
+// signal is a hint, for one listener. It returns ErrClosed or ctx's error.
 func (db *DB) Listen(ctx context.Context, every time.Duration) (changed <-chan struct{}, err error) {
+	ctx, stop := context.WithCancel(ctx)
+	var written <-chan struct{}
+	switch { // before the first poll, so that no write comes between
+	case db.OnServer():
+	case db.opt.WatchWAL != nil:
+		written = db.opt.WatchWAL(ctx, db.path+"-wal")
+	default:
+		written = inotify(ctx, db.path+"-wal")
+	}
 	err = db.run(ctx, &errand{done: make(chan error, 1), fn: func(context.Context, *sql.Conn) error {
 		db.pollOthers()
 		return nil
 	}})
 	if err != nil {
+		stop()
 		return nil, err
-	}
-	var written <-chan struct{}
-	ctx, stop := context.WithCancel(ctx)
-	if !db.OnServer() {
-		written = db.opt.WatchWAL(ctx, db.path+"-wal")
-	}
-	if written != nil {
-		every = max(every, lastPoll, db.opt.Idle)
 	}
 	go func() { defer stop(); db.keepPolling(ctx, written, every) }()
 	return db.others.changed, nil
@@ -79,31 +88,39 @@ func inotify(ctx context.Context, path string) <-chan struct{} {
 	return written
 }
 
-// keepPolling asks the writer to poll after every pause. A write by any process shortens the next pause.
-func (db *DB) keepPolling(ctx context.Context, events <-chan struct{}, longest time.Duration) {
-	first, heard := min(firstPoll, longest), events
-	for pause := longest; ; {
+// keepPolling asks the writer to poll, until ctx ends or the file is closed: after each write that is reported, and
+// without reports at every interval.
+func (db *DB) keepPolling(ctx context.Context, written <-chan struct{}, every time.Duration) {
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	go func() {
 		select {
 		case <-ctx.Done():
-			return
 		case <-db.closing:
-			return
-		case <-heard:
-			pause, heard = first, nil
-			continue
-		case <-time.After(pause):
+			stop()
+		}
+	}()
+	defer db.jobs.Listening()()
+	var wrote time.Time
+	db.jobs.Run(ctx, wake.Job{Bell: written, Do: func(ctx context.Context, why wake.Cause) wake.Next {
+		if why.Has(wake.Rung | wake.Start) { // a commit may be under way at the start
+			wrote = time.Now()
+			_ = wake.Sleep(ctx, min(firstPoll, every))
 		}
 		select {
 		case <-ctx.Done():
-			return
-		case <-db.closing:
-			return
 		case db.others.poll <- struct{}{}:
 		}
-		if pause, heard = min(2*pause, longest), events; pause > lastPoll {
-			pause = longest
+		switch since := time.Since(wrote); {
+		case written == nil:
+			return wake.In(every)
+		case since < lastPoll:
+			return wake.In(since)
+		case since < slowestSync:
+			return wake.Poll(lastPoll)
 		}
-	}
+		return wake.Asleep()
+	}})
 }
 
 // pollOthers signals when another process has committed. An error is left to the next poll. Only the writer calls it.
@@ -113,6 +130,7 @@ func (db *DB) pollOthers() {
 		return
 	}
 	db.others.version = version
+	db.jobs.OthersChanged()
 	select {
 	case db.others.changed <- struct{}{}:
 	default: // a signal is pending

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"comanda/store/internal/engine/postgres"
+	"comanda/store/wake"
 
 	"modernc.org/sqlite"
 	sqlitelib "modernc.org/sqlite/lib"
@@ -39,6 +40,7 @@ type DB struct {
 	standby  atomic.Pointer[member] // see Standby
 	errands  chan *errand
 	others   listening
+	jobs     *wake.Runner
 	once     sync.Once // closes closing
 	closing  chan struct{}
 	stopped  chan struct{}
@@ -97,6 +99,7 @@ func admit(ctx context.Context, path string, opt Options) error {
 func newDB(path string, opt Options) *DB {
 	return &DB{
 		path: path, opt: opt,
+		jobs:    wake.New(wake.Options{Now: opt.Now, Boot: opt.Boot, Idle: opt.Idle, Inotify: opt.WatchWAL == nil}),
 		readers: make(chan *conn, opt.Readers),
 		queue:   make(chan *member, 1024),
 		errands: make(chan *errand),

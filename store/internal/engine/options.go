@@ -39,7 +39,8 @@ type Options struct {
 	// OpenWAL opens the -wal for its rewrite at a start, which bypasses the VFS; nil opens the real file.
 	OpenWAL func(name string) (WALFile, error)
 	// WatchWAL reports each write of any process to the -wal at path, until ctx ends; nil is inotify. Several writes may
-	// give one signal. A nil channel says that the file can't be watched, and it is then polled.
+	// give one signal. A nil channel says that the file can't be watched, and it is then polled. With a
+	// WatchWAL no other file is watched by inotify either.
 	WatchWAL func(ctx context.Context, path string) <-chan struct{}
 	// Idle stretches each look that is only a safety net to at least this long; 0 stretches none. Work that has a due
 	// time or a wake-up is not delayed.
@@ -119,9 +120,6 @@ func (o Options) WithDefaults() Options {
 	}
 	if o.OpenWAL == nil {
 		o.OpenWAL = openWAL
-	}
-	if o.WatchWAL == nil {
-		o.WatchWAL = inotify
 	}
 	if o.Boot == nil {
 		o.Boot = bootClock

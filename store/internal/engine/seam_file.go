@@ -84,7 +84,10 @@ func (onFile) cutShort(c *conn) {
 func (onFile) query(ctx context.Context, c *conn, text string, args []any, to RowWriter) error {
 	defer func() {
 		_ = c.exec(context.Background(), sqlRollback)
-		_, _ = c.sql.ExecContext(context.Background(), `PRAGMA query_only = ON`)
+		var on bool // setting it makes SQLite prepare every statement of the connection again
+		if c.sql.QueryRowContext(context.Background(), `PRAGMA query_only`).Scan(&on) != nil || !on {
+			_, _ = c.sql.ExecContext(context.Background(), `PRAGMA query_only = ON`)
+		}
 	}()
 	if err := c.exec(context.Background(), `PRAGMA user_version`); err != nil { // takes the snapshot, inside which SQLite refuses a checkpoint
 		return err
