@@ -2,7 +2,6 @@ package e2e
 
 import (
 	"fmt"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,10 +15,7 @@ import (
 // carried out, the processor time and the room in the file, the order index included. A machine's speed changes within seconds, so in each
 // turn both programs run, and take short bursts of orders by turns.
 func BenchmarkBefore(b *testing.B) {
-	programs := [2]string{os.Getenv("COMANDA_BEFORE"), builtProgram(b)}
-	if programs[0] == "" {
-		b.Skip("COMANDA_BEFORE names no earlier program")
-	}
+	programs := bothPrograms(b)
 	for _, c := range []struct{ senders, bursts, orders int }{{1, 32, 32}, {64, 12, 512}} {
 		var times, processor, bytes []float64
 		for turn := range 10 {

@@ -60,6 +60,10 @@ func oneEffect(b *testing.B, p *proof, url string, o *outside, n int) time.Durat
 	if err != nil || a.body.Status != "accepted" {
 		b.Fatalf("order %s: %s, %v", order, a, err)
 	}
+	return awaitEffect(b, o, order)
+}
+
+func awaitEffect(b *testing.B, o *outside, order string) time.Duration {
 	accepted := time.Now()
 	for len(must(o.query(b.Context(), `SELECT 1 FROM external_effects_log WHERE order_id = $1`, order))(b)) == 0 {
 		if time.Since(accepted) > time.Minute {

@@ -201,3 +201,31 @@ func TestPoisonTicketDoesNotHoldTheTarget(t *testing.T) {
 		loop.Wait()
 	})
 }
+
+// However long an outage lasts, its ticket keeps few attempts, so each probe costs the same. No unknown send is dropped.
+func TestOutageKeepsFewAttempts(t *testing.T) {
+	for name, c := range map[string]struct {
+		reply store.Reply
+		sends func(sent int) int
+	}{"not sent": {notSent, func(int) int { return 20 }}, "bytes out": {timedOut, func(sent int) int { return sent }}} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				db, g := openRemote(t, "test"), newGateway()
+				remote := remoteOf(g)
+				remote.CanLookup, remote.KeyTTL = true, time.Hour
+				g.set(always(c.reply))
+				g.lookup = func(context.Context, string) store.Finding {
+					return store.Finding{Knowledge: store.CouldNotAsk, Detail: "no route", Unreachable: true}
+				}
+				_, stop := startLoop(t, remoteRunner(t, db, remote, func(o *Options) { o.Backoff = nil }))
+				put(t, db, 1)
+				time.Sleep(2 * time.Hour)
+				stop()
+				sent, asked, _ := g.seen()
+				if rows, want := len(attempts(t, db, 1)), c.sends(sent)+min(asked, 20); rows != want || sent <= 21 || sent+asked < 120 {
+					t.Errorf("%d attempts are kept of %d sends and %d lookups, want %d", rows, sent, asked, want)
+				}
+			})
+		})
+	}
+}

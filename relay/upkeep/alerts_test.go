@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/storetest"
 )
 
 // pager is whom the alerts of the tests are told.
@@ -190,5 +191,43 @@ func TestAlertsWithoutTheFile(t *testing.T) {
 		if got := p.take(); got != "over database unavailable" {
 			t.Errorf("over: %s", got)
 		}
+	})
+}
+
+// Reminders grow rarer, up to one a day. A change is told within the hour, also one that leaves the count as it is.
+func TestRemindersGrowRarer(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		boot := func() (string, int64) { return "this boot", time.Now().UnixMilli() }
+		db, err := storetest.Open(t, storetest.Path(t), store.Options{Now: time.Now, Boot: boot, Synchronous: "OFF", Idle: 1000 * time.Hour})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer db.Close()
+		put(t, db, 2)
+		var stalled atomic.Bool
+		p := &pager{}
+		defer watchFor(t, db, p, &stalled)()
+		change := func(text string) {
+			outside(t, db, text)
+			db.Jobs().OthersChanged()
+		}
+		want := func(within time.Duration, reviews, stalls int) {
+			t.Helper()
+			time.Sleep(within)
+			if got := p.take(); strings.Count(got, "review") != reviews || strings.Count(got, "stalled") != stalls {
+				t.Errorf("within %v: %q, want %d of the review and %d of the relay", within, got, reviews, stalls)
+			}
+		}
+		change(`UPDATE outbox SET status = 'review', ended_seq = 1 WHERE id = 1`)
+		stalled.Store(true)
+		db.Jobs().Changed()
+		want(time.Minute, 1, 1)
+		for _, hours := range []time.Duration{1, 2, 4, 8, 16, 24, 24} {
+			want(hours*time.Hour-2*time.Minute, 0, 0)
+			want(2*time.Minute, 1, 1)
+		}
+		change(`UPDATE outbox SET status = CASE id WHEN 1 THEN 'discarded' ELSE 'review' END, processed_at = CASE id WHEN 1 THEN 1 END, ended_seq = 2`)
+		want(time.Hour, 1, 0)
 	})
 }

@@ -7,6 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"modernc.org/libc"
+	sqlitelib "modernc.org/sqlite/lib"
+
 	"comanda/store/testrun"
 )
 
@@ -151,4 +154,36 @@ func TestQueryIsInterrupted(t *testing.T) {
 		t.Error("an interrupted query has no error")
 	}
 	wantNumber(t, db, 0, `SELECT 0`)
+}
+
+// A free query leaves the connection's statements prepared, and can't switch query_only off for later ones.
+func TestQueryKeepsStatementsPrepared(t *testing.T) {
+	db := open(t, migratedPath(t), Options{Readers: 1})
+	preparedAgain := func() (n int32) {
+		c, tls := <-db.readers, libc.NewTLS()
+		defer func() { tls.Close(); db.readers <- c }()
+		for s := sqlitelib.Xsqlite3_next_stmt(tls, c.handle, 0); s != 0; s = sqlitelib.Xsqlite3_next_stmt(tls, c.handle, s) {
+			n += sqlitelib.Xsqlite3_stmt_status(tls, s, sqlitelib.SQLITE_STMTSTATUS_REPREPARE, 1)
+		}
+		return n
+	}
+	rounds := func(text string) int32 {
+		for range 10 {
+			if _, err := db.Query(t.Context(), text); err != nil {
+				t.Fatal(err)
+			}
+			if err := db.View(t.Context(), func(tx *Tx) error { _, err := tx.CommittedSeq(); return err }); err != nil {
+				t.Fatal(err)
+			}
+		}
+		return preparedAgain()
+	}
+	rounds(`SELECT 1`)
+	if n := rounds(`SELECT 1`); n != 0 {
+		t.Errorf("%d statements were prepared again", n)
+	}
+	for _, text := range []string{`PRAGMA query_only = OFF`, `EXPLAIN PRAGMA query_only = OFF`} {
+		rounds(text)
+		wantNumber(t, db, 1, `PRAGMA query_only`)
+	}
 }
