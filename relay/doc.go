@@ -16,6 +16,8 @@
 //   - Nothing is sent blindly after the target may have forgotten the key: TestPlan, TestKeyExpires.
 //   - A success is written down however late it comes: TestLateSuccessAfterALostLease.
 //   - Offline is a state and no ticket's failure: TestThreeDaysOffline.
+//   - Probes that did not get through leave few rows: TestOutageKeepsFewAttempts.
+//   - An idle lane does not poll, and is not late for that: TestIdleLaneSleeps.
 //   - A real target is never simulated: TestRealTargetIsNotSimulated.
 //   - A wall clock that is set neither stalls the schedule nor causes a storm of ticks: TestScheduleOutlivesSteps.
 //   - A send ends with its time even if the machine sleeps through it: TestSleepInTheMiddleOfASend.

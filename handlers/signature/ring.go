@@ -46,7 +46,7 @@ func (r *Ring) take(text []byte) error {
 // Trouble says why the file's content is not in force, or "" if it is.
 func (r *Ring) Trouble() string { return r.file.Trouble() }
 
-// Watch reads the file again each second until ctx ends, so that secrets are rotated without a restart. A file that can't
+// Watch reads the file again when it changes, until ctx ends, so that secrets are rotated without a restart. A file that can't
 // be read, or holds no good secrets, changes nothing and is said once.
 func (r *Ring) Watch(ctx context.Context, log *slog.Logger) { r.file.Watch(ctx, log) }
 

@@ -83,7 +83,7 @@ func (v *Verifier) Trouble() string {
 	return v.ring.Trouble()
 }
 
-// Watch reads the file again each second until ctx ends, as Ring's does.
+// Watch reads the file again when it changes, until ctx ends, as Ring's does.
 func (v *Verifier) Watch(ctx context.Context, log *slog.Logger) {
 	if !v.Open() {
 		v.ring.Watch(ctx, log)
