@@ -52,7 +52,12 @@ func (db *DB) Listen(ctx context.Context, every time.Duration) (changed <-chan s
 		stop()
 		return nil, err
 	}
-	go func() { defer stop(); db.keepPolling(ctx, written, every) }()
+	ended := db.jobs.Listening()
+	go func() {
+		defer stop()
+		defer ended()
+		db.keepPolling(ctx, written, every)
+	}()
 	return db.others.changed, nil
 }
 
@@ -100,9 +105,11 @@ func (db *DB) keepPolling(ctx context.Context, written <-chan struct{}, every ti
 			stop()
 		}
 	}()
-	defer db.jobs.Listening()()
 	var wrote time.Time
-	db.jobs.Run(ctx, wake.Job{Bell: written, Do: func(ctx context.Context, why wake.Cause) wake.Next {
+	db.jobs.Run(ctx, wake.Job{Bell: written, Glance: db.OnServer(), Do: func(ctx context.Context, why wake.Cause) wake.Next {
+		if why.Has(wake.Look) && db.OnServer() { // a client's UPDATE leaves no trace there that a poll would find
+			db.jobs.OthersChanged()
+		}
 		if why.Has(wake.Rung | wake.Start) { // a commit may be under way at the start
 			wrote = time.Now()
 			_ = wake.Sleep(ctx, min(firstPoll, every))
