@@ -72,6 +72,18 @@ func (c *client) do(ctx context.Context, method, to, body string) (answer, error
 	return a, nil
 }
 
+// call makes a request that must succeed, and decodes its answer.
+func (c *client) call(ctx context.Context, method, to, body string, into any) error {
+	a, err := c.do(ctx, method, to, body)
+	if err == nil && a.code/100 != 2 {
+		err = fmt.Errorf("%s %s: expected 200 or 201, found %s", method, to, a)
+	}
+	if err != nil || into == nil {
+		return err
+	}
+	return json.Unmarshal([]byte(a.text), into)
+}
+
 func (c *client) order(ctx context.Context, base, body string) (answer, error) {
 	return c.do(ctx, http.MethodPost, base+"/webhooks/orders", body)
 }

@@ -235,7 +235,7 @@ func (j *mainJob) sell(source string, n int, decision string) (address string, a
 
 func (j *mainJob) statementAt(address string) (s book.Statement) {
 	j.t.Helper()
-	j.ok(j.call(j.t.Context(), http.MethodGet, address+"/statement", "", &s))
+	j.ok(j.client.call(j.t.Context(), http.MethodGet, address+"/statement", "", &s))
 	return s
 }
 
@@ -243,7 +243,7 @@ func (j *mainJob) statementAt(address string) (s book.Statement) {
 func (j *mainJob) post(to, body string, args ...any) {
 	j.t.Helper()
 	for range 2 {
-		j.ok(j.call(j.t.Context(), http.MethodPost, to, fmt.Sprintf(body, args...), nil))
+		j.ok(j.client.call(j.t.Context(), http.MethodPost, to, fmt.Sprintf(body, args...), nil))
 	}
 }
 

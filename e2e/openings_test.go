@@ -33,6 +33,9 @@ var openingOfVFS = []string{"FxOpen", "FxDelete"}
 // -shm: closing any descriptor of these drops every lock that the process has on them
 // (https://sqlite.org/howtocorrupt.html, 2.2), and commits of another process can be lost.
 var allowed = map[string]map[string]string{
+	"e2e/break_relay.go": {
+		"startRelay: os.Remove(g.trigger())": "the trigger of a crash point, under a name of its own",
+	},
 	"e2e/drill.go": {
 		`Drill: os.MkdirTemp(c.Dir, ".comanda-drill-")`: "a new directory",
 		"Drill: os.RemoveAll(dir)":                      "the same, after the drill has ended its processes and closed its files",

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/hmac"
 	"crypto/sha256"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -70,18 +69,6 @@ func (m *moneyProof) startServer() (err error) {
 	return err
 }
 
-// call makes a request that must succeed, and decodes its answer.
-func (m *moneyProof) call(ctx context.Context, method, to, body string, into any) error {
-	a, err := m.client.do(ctx, method, to, body)
-	if err == nil && a.code/100 != 2 {
-		err = fmt.Errorf("%s %s: expected 200 or 201, found %s", method, to, a)
-	}
-	if err != nil || into == nil {
-		return err
-	}
-	return json.Unmarshal([]byte(a.text), into)
-}
-
 func (m *moneyProof) sell(ctx context.Context) (err error) {
 	m.say("money.shop")
 	if m.gateway, err = m.world("24h", "--as", "stripe", "--settle-after", "0"); err != nil {
@@ -96,7 +83,7 @@ func (m *moneyProof) sell(ctx context.Context) (err error) {
 	}
 	for _, o := range []paidOrder{toldOf, neverTold, leftAlone} {
 		body := strings.TrimSuffix(orderBody("EVT-"+o.id, o.id, "CUS-1", "1000.00", line{"CF-ARA-500", 2}), "}") + fmt.Sprintf(`,"refs":{"payment":%q}}`, o.payment)
-		if err := m.call(ctx, http.MethodPost, m.server.url+"/webhooks/orders", body, nil); err != nil {
+		if err := m.client.call(ctx, http.MethodPost, m.server.url+"/webhooks/orders", body, nil); err != nil {
 			return err
 		}
 	}
@@ -105,11 +92,11 @@ func (m *moneyProof) sell(ctx context.Context) (err error) {
 
 func (m *moneyProof) refundInAnOutage(ctx context.Context) error {
 	m.say("money.outage")
-	if err := m.call(ctx, http.MethodPut, m.gateway.url+"/faults", `{"faults":["all:408:*"]}`, nil); err != nil {
+	if err := m.client.call(ctx, http.MethodPut, m.gateway.url+"/faults", `{"faults":["all:408:*"]}`, nil); err != nil {
 		return err
 	}
 	for _, o := range []paidOrder{toldOf, neverTold, leftAlone} {
-		if err := m.call(ctx, http.MethodPost, m.server.url+"/api/orders/"+o.id+"/refunds", `{"id":"R-1","amount":300.00}`, nil); err != nil {
+		if err := m.client.call(ctx, http.MethodPost, m.server.url+"/api/orders/"+o.id+"/refunds", `{"id":"R-1","amount":300.00}`, nil); err != nil {
 			return err
 		}
 	}
@@ -120,7 +107,7 @@ func (m *moneyProof) refundInAnOutage(ctx context.Context) error {
 	m.say("money.by-hand")
 	for _, o := range []paidOrder{toldOf, neverTold} {
 		var made struct{ Number int }
-		err := m.call(ctx, http.MethodPost, m.gateway.url+"/by-hand", fmt.Sprintf(`{"payment":%q,"amount":"300.00"}`, o.payment), &made)
+		err := m.client.call(ctx, http.MethodPost, m.gateway.url+"/by-hand", fmt.Sprintf(`{"payment":%q,"amount":"300.00"}`, o.payment), &made)
 		if err == nil && o == toldOf {
 			err = m.sendWebhook(ctx, o, made.Number)
 		}
@@ -161,7 +148,7 @@ func (m *moneyProof) killAndReconnect(ctx context.Context) error {
 	if err := m.startServer(); err != nil {
 		return err
 	}
-	if err := m.call(ctx, http.MethodDelete, m.gateway.url+"/faults", "", nil); err != nil {
+	if err := m.client.call(ctx, http.MethodDelete, m.gateway.url+"/faults", "", nil); err != nil {
 		return err
 	}
 	if err := m.untilDrained(ctx); err != nil {
@@ -180,7 +167,7 @@ func (m *moneyProof) answerYes(ctx context.Context) error {
 			return err
 		}
 		m.say("money.question", "Text", s.Questions[0].Text)
-		if err := m.call(ctx, http.MethodPost, m.server.url+"/api/orders/"+o.id+"/acts", fmt.Sprintf(`{"id":"A-1","do":"yes","question":%q}`, s.Questions[0].ID), nil); err != nil {
+		if err := m.client.call(ctx, http.MethodPost, m.server.url+"/api/orders/"+o.id+"/acts", fmt.Sprintf(`{"id":"A-1","do":"yes","question":%q}`, s.Questions[0].ID), nil); err != nil {
 			return err
 		}
 	}
@@ -199,7 +186,7 @@ func (m *moneyProof) answerYes(ctx context.Context) error {
 
 // statement checks the money that an order has given back, the money that it still owes, and its questions.
 func (m *moneyProof) statement(ctx context.Context, o paidOrder, want string) (s book.Statement, err error) {
-	if err := m.call(ctx, http.MethodGet, m.server.url+"/api/orders/"+o.id+"/statement", "", &s); err != nil {
+	if err := m.client.call(ctx, http.MethodGet, m.server.url+"/api/orders/"+o.id+"/statement", "", &s); err != nil {
 		return s, err
 	}
 	var topics []book.Topic

@@ -111,7 +111,11 @@ func level(r *http.Request, status int) slog.Level {
 	return slog.LevelInfo
 }
 
+// isProbe reports whether a request is a health check, or the demo's page "Break it" asking for its counts.
 func isProbe(r *http.Request) bool {
+	if r.URL.Path == "/break" {
+		return r.Method == http.MethodGet
+	}
 	return r.URL.Path == "/healthz" || r.URL.Path == "/readyz" || r.URL.Path == "/metrics"
 }
 

@@ -12,11 +12,15 @@ import (
 	"comanda/handlers/cli"
 )
 
-// demo serves a throw-away file with sample orders on a free port.
+// demo serves a throw-away file with sample orders, and "Break it", on a free port.
 func demo(ctx context.Context, c cli.DemoConfig, env app.Env) (err error) {
 	words, err := cli.Speak(c.Lang)
 	if err != nil {
 		return err
+	}
+	exe, err := os.Executable()
+	if err != nil {
+		return fmt.Errorf("find this program's own file: %w", err)
 	}
 	dir, err := os.MkdirTemp("", "comanda-demo-")
 	if err != nil {
@@ -28,8 +32,11 @@ func demo(ctx context.Context, c cli.DemoConfig, env app.Env) (err error) {
 		return err
 	}
 	serve.Log = c.Log
-	env.Lab = app.Lab{Sample: e2e.SampleOrder} // and no crash point
+	game := e2e.NewBreakIt(ctx, exe, serve.DB)
+	defer func() { err = errors.Join(err, game.Close()) }()
+	env.Lab = app.Lab{Sample: e2e.SampleOrder, Break: game.Game()} // and no crash point
 	return app.Throwaway(ctx, serve, env, words, func(base string) error {
+		game.Opened(base)
 		if err := e2e.Sample(ctx, base); err != nil {
 			return err
 		}

@@ -15,6 +15,7 @@ import (
 	"comanda/handlers/internal/systemd"
 	"comanda/handlers/settings"
 	"comanda/relay/upkeep"
+	"comanda/schema/breakit"
 )
 
 // Lab holds the commands and hooks that need package e2e; e2e/commands has them. Each may be nil.
@@ -29,6 +30,8 @@ type Lab struct {
 	CrashPoints func(env Env, still func(func())) (func(point string), error)
 	// Sample sends an order to the server at base and returns its id. With it the console has a button for that.
 	Sample func(ctx context.Context, base string) (string, error)
+	// Break is the demo's game. With it the console has the page /break.
+	Break breakit.Game
 }
 
 // gcPercent lets the heap grow to three times what is in use before it is collected: a tenth more orders a second for

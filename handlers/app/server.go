@@ -66,11 +66,19 @@ func (a *Appliance) buildServer() (err error) {
 	a.opened(s.handlers.Close)
 	endpoint.Use(s.endpoints, []*http.Server{s.handlers.HTTPServer(), s.handlers.WebhookServer()}, s.keys.TLS())
 	s.endpoints[0].Server.RegisterOnShutdown(pages.EndStreams)
+	if a.env.Lab.Break != nil && a.watchdog.Loop != nil {
+		a.watchdog.Loop = besideGame{a.watchdog.Loop}
+	}
 	a.watchdog.WarnOf(s.keys.Troubles)
 	a.watchdog.WarnOf(s.backups.Troubles)
 	a.watchdog.WarnOf(s.handlers.Inbox().Troubles)
 	return nil
 }
+
+// besideGame is the demo's loop. It lacks the gateway's address on purpose, since the game's own relay sends the refunds.
+type besideGame struct{ upkeep.Loop }
+
+func (besideGame) Unaddressed() []string { return nil }
 
 // recordServer commits a server's part of the record together with first.
 func (a *Appliance) recordServer(ctx context.Context, first func(*store.Tx) error) error {
@@ -133,7 +141,7 @@ func (a *Appliance) runOnce(ctx context.Context) (handlers.RelayRun, error) {
 func (a *Appliance) consoleOptions() console.Options {
 	c := a.server.config
 	opt := console.Options{DB: a.db, Graph: a.env.graph(c.Remote), TargetNames: a.targets, LedgerTypes: a.effects.LedgerTypes(), Zone: c.Zone,
-		Version: build.Read().Line(), Rules: classify.New(c.Classify), Log: a.log, Backups: a.server.backups,
+		Version: build.Read().Line(), Rules: classify.New(c.Classify), Log: a.log, Backups: a.server.backups, Break: a.env.Lab.Break,
 		Setup: c.Editor(a.db, effects.CheckAddress, a.env.tryAlert)}
 	if sample := a.env.Lab.Sample; sample != nil {
 		opt.Sample = func(ctx context.Context) (string, error) { return sample(ctx, a.URL()) }

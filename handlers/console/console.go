@@ -11,6 +11,7 @@ import (
 	"comanda/handlers/classify"
 	"comanda/handlers/graph"
 	"comanda/handlers/setup"
+	"comanda/schema/breakit"
 	"comanda/store"
 )
 
@@ -28,6 +29,7 @@ type Options struct {
 	Zone *time.Location
 	// Sample sends a sample order and returns its id; nil hides the button.
 	Sample  func(context.Context) (orderID string, err error)
+	Break   breakit.Game // of the demo; with nil there is no page /break
 	Backups Backups      // nil hides the button
 	Log     *slog.Logger // nil discards
 }

@@ -38,12 +38,13 @@ type counterSheet struct {
 	Host     string // for the sample curl command
 	File     string
 	Sample   bool // show the button that sends a sample order
+	Break    bool // invite to "Break it"
 }
 
 // counter is GET /: the shop's status.
 func (c *Console) counter(v *visit) error {
 	reasons, warnings := c.ready() // outside the transaction, since it may wait for the disk
-	s := counterSheet{Host: v.Request().Host, File: c.opt.DB.Path(), Sample: c.opt.Sample != nil}
+	s := counterSheet{Host: v.Request().Host, File: c.opt.DB.Path(), Sample: c.opt.Sample != nil, Break: c.opt.Break != nil}
 	err := v.view(func(tx *store.Tx) error { return s.read(tx, c.opt) })
 	if err != nil {
 		return err

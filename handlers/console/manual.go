@@ -19,6 +19,7 @@ var helpSections = map[string]string{
 	"centre":     "centre",
 	"box_orders": "centre",
 	"counter":    "console",
+	"break":      "console#break-it",
 	"graph":      "console#technical-pages",
 	"truth":      "console#technical-pages",
 	"rail":       "file#states-of-a-ticket",
