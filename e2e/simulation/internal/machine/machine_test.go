@@ -242,11 +242,16 @@ func TestDyingLeavesNoTrace(t *testing.T) {
 					}
 					before = contents(t, m.Dir)
 					fmt.Fprint(p.Output(&said), "alive")
-					end(m, p)
-					fmt.Fprint(p.Output(&said), "dead")
-					if b.add(db) == nil {
+					if db.Update(context.Background(), func(tx *store.Tx) error {
+						end(m, p) // with the write lock held
+						return tx.SetCredit(store.Credit{CustomerID: "A", Currency: "MXN", Limit: "1.00"}, "test")
+					}) == nil {
 						t.Error("a killed process has committed")
 					}
+					if _, err := b.lost(db); err == nil {
+						t.Error("a killed process has taken a lock")
+					}
+					fmt.Fprint(p.Output(&said), "dead")
 					ended()
 					return errors.Join(h.Close(), os.RemoveAll(filepath.Dir(large)), os.WriteFile(b.path+".note", nil, 0o600))
 				})
