@@ -8,7 +8,7 @@
 // Goroutines can't be killed. A killed process loses its disk, its connections and its output in one instant; then its
 // context is cancelled and it runs to its end. What it does beside SQLite meanwhile is undone afterwards, from a snapshot
 // of that instant. If other processes of the box live on, their changes can't be told from its own, so only the files
-// on which it held a lock are put back. Its locks last until it has ended.
+// on which it held a lock are put back. Its locks last until it has ended, which may take some seconds of the bubble.
 //
 // A failure of the real disk below is a panic, since no history that follows it could be trusted.
 package machine

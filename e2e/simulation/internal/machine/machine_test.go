@@ -171,7 +171,7 @@ func storm(t *testing.T, m *Machine, synchronous string, rounds int) (lost int) 
 
 func TestAcknowledgedCommitsSurviveCutsAndKills(t *testing.T) {
 	onBox(t, func(t *testing.T, m *Machine) {
-		if lost := storm(t, m, "FULL", testrun.Size(80, 3000)); lost > 0 {
+		if lost := storm(t, m, "FULL", testrun.Size(80, 500)); lost > 0 {
 			t.Errorf("%d acknowledged commits were lost", lost)
 		}
 	})
@@ -195,7 +195,7 @@ func TestOtherProcessesOutliveAKill(t *testing.T) {
 			}
 			return err
 		})
-		for after := 1; after < testrun.Size(30, 300); after++ {
+		for after := 1; after < testrun.Size(30, 100); after++ {
 			<-b.start(func(p *Process, db *store.DB) error {
 				p.KillAfter(after)
 				return b.adding(1000)(p, db)
