@@ -32,6 +32,7 @@ type breakOrder struct {
 	button     breakit.Button
 	struck     time.Time // when the button's fault happened
 	killed     int       // the relay's process id
+	denied     bool      // its refund by hand was called another one
 }
 
 func (o *breakOrder) payment() string { return "pi_" + o.id }
@@ -222,6 +223,9 @@ func (g *BreakIt) answerYes() error {
 	order := g.base + "/api/orders/" + g.subject.id
 	if err := g.client.call(g.ctx, http.MethodGet, order+"/statement", "", &s); err != nil || len(s.Questions) == 0 {
 		return err
+	}
+	if g.subject.denied = !slices.Contains(s.Questions[0].Answers, book.ActYes); g.subject.denied {
+		return nil
 	}
 	return g.client.call(g.ctx, http.MethodPost, order+"/acts", fmt.Sprintf(`{"id":"yes","do":"yes","question":%q}`, s.Questions[0].ID), nil)
 }

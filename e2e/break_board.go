@@ -37,7 +37,7 @@ func (g *BreakIt) readBooks(ctx context.Context) (b breakBooks, err error) {
 		return b, err
 	}
 	for _, o := range g.orders {
-		if o.button == breakit.ByHand && b.review[o.id] > 0 {
+		if o.button == breakit.ByHand && b.review[o.id] > 0 && !o.denied {
 			b.asked = o.id
 		}
 	}
@@ -132,6 +132,8 @@ func (o *breakOrder) event(books breakBooks) breakit.Event {
 	switch {
 	case c.Paid > 1 && o.button != breakit.ByHand:
 		return breakit.Doubled
+	case o.denied:
+		return breakit.Denied
 	case o.button == breakit.Twice:
 		return breakit.Duplicate
 	case o.button == breakit.ByHand && c.Ledger > 0:

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"comanda/schema/book"
 	"comanda/schema/breakit"
 )
 
@@ -129,6 +130,25 @@ func TestBreakItAllAtOnce(t *testing.T) {
 	p := newPlayer(t, breakPace{order: time.Millisecond, gap: 10 * time.Millisecond, run: 20, most: 20})
 	p.press(breakit.Kill, breakit.Kill, breakit.Lie, breakit.Away, breakit.Twice, breakit.Lie, breakit.Kill, breakit.Back, breakit.Start)
 	p.sees(breakit.Over, 20, 20, 20)
+}
+
+// After a No on the order's own page, the game offers its Yes no more.
+func TestBreakItAfterANo(t *testing.T) {
+	p := newPlayer(t, breakPace{order: time.Hour, run: 1, most: 1})
+	p.press(breakit.ByHand)
+	p.sees(breakit.Asks, 1, 0, 1)
+	var s book.Statement
+	order := p.base + "/api/orders/LAB1"
+	must(0, p.client.call(t.Context(), http.MethodGet, order+"/statement", "", &s))(t)
+	must(0, p.client.call(t.Context(), http.MethodPost, order+"/acts", fmt.Sprintf(`{"id":"no","do":"no","question":%q}`, s.Questions[0].ID), nil))(t)
+	p.until("the next question", func(b breakit.Board) bool {
+		must(0, p.client.call(t.Context(), http.MethodGet, order+"/statement", "", &s))(t)
+		return b.Asked != "" && len(s.Questions) > 0
+	})
+	p.press(breakit.Yes)
+	if b := p.sees(breakit.Denied, 1, 0, 1); b.Asked != "" {
+		t.Errorf("the game still asks about %s", b.Asked)
+	}
 }
 
 // The flow pauses without a press, and ends for good.

@@ -26,7 +26,7 @@ type breakSheet struct {
 // newsLevels colour the news. Other news is good.
 var newsLevels = map[breakit.Event]string{
 	breakit.Failed: "bad", breakit.Doubled: "bad",
-	breakit.Killed: "warn", breakit.Lied: "warn", breakit.Gone: "warn", breakit.PaidByHand: "warn", breakit.Asks: "warn", breakit.KeyTaken: "warn",
+	breakit.Killed: "warn", breakit.Lied: "warn", breakit.Gone: "warn", breakit.PaidByHand: "warn", breakit.Asks: "warn", breakit.Denied: "warn", breakit.KeyTaken: "warn",
 	breakit.NotStarted: "calm", breakit.Rests: "calm", breakit.Over: "calm", breakit.Aimed: "calm", breakit.CatchesUp: "calm",
 }
 

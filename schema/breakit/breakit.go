@@ -91,6 +91,7 @@ const (
 	PaidByHand  Event = "paid_by_hand"
 	Asks        Event = "asks"
 	Settled     Event = "settled"
+	Denied      Event = "denied" // the question was answered with No on the order's page
 	Gone        Event = "gone"
 	CatchesUp   Event = "catches_up"
 	CaughtUp    Event = "caught_up"
