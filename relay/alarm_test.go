@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/pgtest"
 	"comanda/store/storetest"
 	"comanda/store/wake"
 )
@@ -159,8 +160,8 @@ func TestLoopTicks(t *testing.T) {
 					passes, last = passes+1, now
 				}
 			}
-			if syncs = db.Commits() - syncs; passes != want || syncs > 6 {
-				t.Errorf("%s: %d passes and %d syncs an hour, want %d and at most 6", spec, passes, syncs, want)
+			if syncs, most := db.Commits()-syncs, pgtest.Either[int64](6, 120); passes != want || syncs > most {
+				t.Errorf("%s: %d passes and %d syncs an hour, want %d and at most %d", spec, passes, syncs, want, most)
 			}
 		})
 	}

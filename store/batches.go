@@ -5,6 +5,8 @@ import (
 	"errors"
 	"math"
 	"time"
+
+	"comanda/store/wake"
 )
 
 // The bounds of one transaction of a long job. Orders wait for it.
@@ -39,11 +41,7 @@ func (db *DB) rest(ctx context.Context, p *courtesy, d time.Duration) error {
 		}
 		p.newest = newest
 	}
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
-	return ctx.Err()
+	return wake.Sleep(ctx, d)
 }
 
 // inBatches calls step with 0, 1, 2 and on until it reports no more, in short transactions. It rests at least as long as each

@@ -17,7 +17,7 @@ type Relay struct {
 const sqlRelays = `SELECT holder, pid, started_at, last_pass_at FROM relays ORDER BY holder`
 
 // Relays lists the relays that have made a pass and were not swept away since. Of another process's it tells the last
-// pass that was noted, up to 30 s before the last one, or 10 minutes while the rail is empty.
+// pass that was noted, up to 30 s before the last one, or 10 minutes if it is idle and alone on its file.
 func (tx *Tx) Relays() ([]Relay, error) {
 	return collect(tx, sqlRelays, nil, func(scan func(...any) error, r *Relay) error {
 		err := scan(&r.Holder, &r.PID, &r.StartedAt, &r.LastPassAt)
@@ -36,7 +36,7 @@ const sqlNotePass = `INSERT INTO relays (holder, pid, started_at, last_pass_at) 
 // How old the note of a pass may get. Each is a sync, and all that an idle relay writes.
 const (
 	busyNoteAfter = 25 * time.Second // with the standard schedule, every 30 s
-	idleNoteAfter = 10 * time.Minute
+	idleNoteAfter = 10 * time.Minute // of a file's only process, while the rail is empty
 )
 
 func (tx *Tx) notePass(holder string, after time.Duration) error {
@@ -57,7 +57,11 @@ func (tx *Tx) PassIfEmpty(holder string) (empty bool, err error) {
 	if _, err = tx.find(sqlRailIsEmpty, nil, &empty); err != nil || !empty {
 		return false, err
 	}
-	return true, cmp.Or(tx.notePass(holder, tx.db.Jobs().Stretch(idleNoteAfter)), tx.followClock())
+	after := idleNoteAfter
+	if tx.db.OnServer() || len(locksBeside(tx.db.Path())) > 1 { // another process shows the note in its metrics
+		after = busyNoteAfter
+	}
+	return true, cmp.Or(tx.notePass(holder, tx.db.Jobs().Stretch(after)), tx.followClock())
 }
 
 func (tx *Tx) forgetRelay(holder string) error {

@@ -46,7 +46,7 @@ var metrics = []struct {
 	{"recorded_attempts_total", "Attempts recorded since the file was made.", nil},
 	{"relay_paused", "1 while the relays of the file are paused.", nil},
 	{"relays", "Relays that have noted a pass and were not swept away.", nil},
-	{"relay_last_pass_seconds", "How long ago the last pass of a relay was: the newest and the oldest; those of other processes are heard of every 30 s, or every 10 minutes while no ticket waits.", []string{"relay"}},
+	{"relay_last_pass_seconds", "How long ago the last pass of a relay was: the newest and the oldest; those of other processes are heard of every 30 s.", []string{"relay"}},
 	{"target_real", "1 if the target's effects go out for real.", []string{"target"}},
 	{"target_state", "1 for the state in which the target is: up, paused, offline or held.", []string{"target", "state"}},
 	{"target_hold_seconds", "Time until the end of the wait that the target asked for; 0 without one.", []string{"target"}},
