@@ -125,6 +125,9 @@ func (tx *Tx) planYes(b *orderBook, a MoneyAct, q book.Question) (p plannedAct, 
 		p.do = func() error { return tx.payAnotherWay(b.OrderID, r.Key, p.amount, a) }
 		return p, nil
 	}
+	if p.amount.IsZero() && q.Topic == book.AskInstead && q.Refund == refund.ID { // the Yes takes it from a note that was joined by a guess
+		p.amount = money.Min(refund.Amount, r.Lacks)
+	}
 	if p.amount.IsZero() {
 		return p, &PartRefusal{Code: "nothing", Why: "this refund does not count, or pays other returns already"}
 	}

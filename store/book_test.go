@@ -140,6 +140,22 @@ func TestNoSendsOnlyWhatIsCovered(t *testing.T) {
 	c.wants("back 400, owed 600, left 0 | refund discarded 1000; part_refund:r pending 600;")
 }
 
+// A note without an id is joined with the older of two equal refunds, which was made for the other part.
+func TestNoteThatFitsTwoRefunds(t *testing.T) {
+	c := newCounter(t, "A")
+	c.part("a", "100")
+	c.part("b", "100")
+	c.act(MoneyAct{Do: book.ActPaid, Return: "b", Way: book.ByGateway})
+	c.gateway("re_for_a", "100", book.Done)
+	c.gateway("re_for_b", "100", book.Done)
+	c.wants("back 200, owed 100, left 700 | inventory:A pending; part_refund:a review 100; part_refund:b done 100; instead?")
+	if q := c.statement().Questions[0]; !strings.Contains(q.Text, "re_for_a") {
+		t.Fatalf("the question is %q", q.Text)
+	}
+	c.act(MoneyAct{Do: book.ActYes})
+	c.wants("back 200, owed 0, left 800 | inventory:A pending; part_refund:a done 100; part_refund:b done 100;")
+}
+
 // The second refund was made in place of ours, and the person was shown only the first.
 func TestNoIsAboutOneRefund(t *testing.T) {
 	for name, no := range map[string]func(*counter){

@@ -282,6 +282,9 @@ func (w *walk) fail() bool {
 	if o.eventful = true; r.counted {
 		o.mustAsk = r.id + " has failed"
 	}
+	if sale := o.payment.sale; !o.cancelled && (sale == nil || !sale.cancelled) {
+		o.stopped = false // its money is left again
+	}
 	w.end(o, r, "failed")
 	return true
 }

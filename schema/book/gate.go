@@ -142,7 +142,7 @@ func (w *work) objection(p *Promised) *Question {
 				Text: fmt.Sprintf("the customer has disputed %s of this payment at the bank", w.say(e.Amount))}
 		case later && e.perhapsOurs && !p.ticket.Unknown: // it may as well have been made in place of this one
 			wait = &Question{Refund: e.ID, Text: fmt.Sprintf("it waits until it is known whether a refund of %s%s is another of ours, or was made outside comanda", w.say(e.Amount), e.called())}
-		case e.Kind == Refunded && later && (!e.free.IsZero() || !e.Counts && ofSharer):
+		case e.Kind == Refunded && later && (!e.free.IsZero() || e.Counts && e.guessed || !e.Counts && ofSharer):
 			return &Question{Topic: AskInstead, Refund: e.ID, Amount: e.Amount, Answers: []Act{ActYes, ActNo},
 				Text: fmt.Sprintf("a refund of %s was made outside comanda%s: was it made in place of this one of %s?", w.say(e.Amount), e.called(), w.say(p.Money()))}
 		}

@@ -104,21 +104,34 @@ func (e *entry) stoodAt(record *entry) bool {
 
 func (w Way) byHand() bool { return w == ByCash || w == ByTransfer }
 
-// joinNotes joins a person's note of a refund at the gateway with an outside refund of its amount.
+// joinNotes joins a person's note of a refund at the gateway with an outside refund of its amount. If another such
+// refund is left over, the join is only a guess.
 func (w *work) joinNotes() {
-	shared := w.newest(Shared).Seq != 0
+	var joined []*entry
 	for _, note := range w.entries {
 		if !note.onlyBy(Person) || note.Way.byHand() || !w.mayJoin(note) {
 			continue
 		}
-		for _, e := range w.entries {
-			outside := e.host == nil && e.Origin == Elsewhere && e.Kind == Refunded && !e.noted && !e.Struck && (e.OrderID == note.OrderID || !shared)
-			if outside && e.Amount.Equal(note.Amount) && e.stoodAt(note) && w.lastWord(e, Pays).Seq == 0 && !twoIDs(note.Movements[0].GatewayID, e.gatewayID) {
-				join(note, e)
-				break
-			}
+		if e := w.meantBy(note); e != nil {
+			join(note, e)
+			joined = append(joined, note)
 		}
 	}
+	for _, note := range joined {
+		note.host.guessed = w.meantBy(note) != nil
+	}
+}
+
+// meantBy returns the oldest outside refund that a note may tell of, or nil.
+func (w *work) meantBy(note *entry) *entry {
+	shared := w.newest(Shared).Seq != 0
+	for _, e := range w.entries {
+		outside := e.host == nil && e.Origin == Elsewhere && e.Kind == Refunded && !e.noted && !e.Struck && (e.OrderID == note.OrderID || !shared)
+		if outside && e.Amount.Equal(note.Amount) && e.stoodAt(note) && w.lastWord(e, Pays).Seq == 0 && !twoIDs(note.Movements[0].GatewayID, e.gatewayID) {
+			return e
+		}
+	}
+	return nil
 }
 
 // twoIDs reports whether a person's reference is another id of the gateway that gave one: it has the same prefix, as in

@@ -18,6 +18,7 @@ type entry struct {
 	tellers        []Teller
 	recorded       bool         // a shop's record of it is known
 	noted          bool         // a person's note of it is known
+	guessed        bool         // that note may as well tell of another refund
 	host           *entry       // the refund that it was joined with
 	free           money.Amount // the share that pays no return
 	inSums         money.Amount // the share that has taken the place of a shop's sum
