@@ -61,6 +61,8 @@ func (w *work) backdateRecords() {
 // joinSums makes a record of each rise of a shop's sum of refunds, as far as no refund with an id explains it.
 func (w *work) joinSums() {
 	var highest money.Amount
+	var last *entry
+	var left []*entry
 	for _, sum := range w.Movements {
 		if sum.Kind != Sum || sum.OwnID == AllBack {
 			continue
@@ -71,11 +73,45 @@ func (w *work) joinSums() {
 		}
 		rise := w.record(sum, amount.Less(highest))
 		highest = money.Max(highest, amount)
-		if flaw != "" || !w.explain(rise) {
+		if flaw != "" {
 			w.entries = append(w.entries, rise)
+		} else if last = rise; !w.explain(rise) {
+			w.entries, left = append(w.entries, rise), append(left, rise)
 		}
 	}
+	if w.explainTogether(left, last) {
+		w.entries = slices.DeleteFunc(w.entries, func(e *entry) bool { return slices.Contains(left, e) })
+	}
 	slices.SortFunc(w.entries, func(a, b *entry) int { return cmp.Compare(a.ID, b.ID) })
+}
+
+// explainTogether reports whether the rises that are left equal, together, the refunds that the last sum may tell of and
+// that no rise has taken. A shop copies refunds in any order, so an earlier rise may have been given the wrong ones.
+func (w *work) explainTogether(left []*entry, last *entry) bool {
+	var untold []*entry
+	var rest money.Amount
+	for _, e := range w.entries {
+		ours, outside := e.Origin == Ours && last != nil && w.mayEcho(last, e), last != nil && e.mayTakePlace(last) && e.isOutside()
+		if ours || outside && e.Amount.Above(e.inSums) {
+			untold, rest = append(untold, e), rest.Add(e.Amount.Less(e.inSums))
+		}
+	}
+	for _, rise := range left {
+		older := func(e *entry) bool { return e.sentSeq < rise.known && e.madeBefore(rise.Movements[0]) }
+		if rest = rest.Sub(rise.Amount); w.lastWord(rise, Pays, Parted, Struck).Seq != 0 || !slices.ContainsFunc(untold, older) {
+			return false
+		}
+	}
+	return len(left) > 0 && rest.IsZero()
+}
+
+// isOutside reports whether a gateway's refund is not ours, and has no record of its own at the shop.
+func (e *entry) isOutside() bool {
+	return e.host == nil && (!e.recorded || !e.inSums.IsZero()) && e.Origin == Elsewhere && e.toldBy(Gateway)
+}
+
+func (e *entry) mayTakePlace(rise *entry) bool {
+	return e.Kind == Refunded && e.madeBefore(rise.Movements[0]) && e.stoodAt(rise)
 }
 
 // explain takes the refunds off a rise that it tells of, and reports whether nothing of it is left.
@@ -88,13 +124,11 @@ func (w *work) explain(rise *entry) bool {
 		join(rise, w.byMovement[said.With].last())
 		return true
 	}
-	if w.joinEqual(rise) {
+	if w.joinEqual(rise) || w.joinSeveral(rise) {
 		return true
 	}
-	w.takePlace(rise, func(e *entry) bool {
-		return e.host == nil && (!e.recorded || !e.inSums.IsZero()) && e.Origin == Elsewhere && e.toldBy(Gateway)
-	})
-	if rise.Amount.IsZero() || w.joinSeveral(rise) {
+	w.takePlace(rise, (*entry).isOutside)
+	if rise.Amount.IsZero() || w.joinEqual(rise) || w.joinSeveral(rise) {
 		return true
 	}
 	var ours money.Amount
@@ -117,10 +151,9 @@ func (w *work) explain(rise *entry) bool {
 
 // takePlace has refunds with ids, which were made before a sum was known, take its place up to its amount.
 func (w *work) takePlace(rise *entry, fits func(*entry) bool) {
-	sum := rise.Movements[0]
 	for _, e := range w.entries {
 		share := money.Min(e.Amount.Less(e.inSums), rise.Amount)
-		if share.IsZero() || e.Kind != Refunded || !fits(e) || !e.madeBefore(sum) || !e.stoodAt(rise) {
+		if share.IsZero() || !fits(e) || !e.mayTakePlace(rise) {
 			continue
 		}
 		rise.Amount, e.inSums = rise.Amount.Sub(share), e.inSums.Add(share)
