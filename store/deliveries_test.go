@@ -74,6 +74,36 @@ func TestSourcesFollowTheClock(t *testing.T) {
 	}
 }
 
+// A time that a clock wrote while it was kept right never moves, and a time in the future of such a clock is cut back.
+// One that is written just after a step is not moved by that step again.
+func TestSourcesUnderAWrongClock(t *testing.T) {
+	m, right := &machine{time.Unix(2_000_000_000, 0), "boot 1", 40_000}, true
+	options := m.options()
+	options.Synchronised = func() (bool, error) { return right, nil }
+	db, began := open(t, migratedPath(t), options), m.wall.UnixMilli()
+	change := func(fn func(s *Source, now int64)) (s Source) {
+		update(t, db, func(tx *Tx) (err error) {
+			if s, _, err = tx.OpenSource("shop"); err != nil {
+				return err
+			}
+			s.Name = "shop"
+			fn(&s, tx.Now())
+			return tx.PutSource(s)
+		})
+		claim(t, db, ClaimRequest{Limit: 1})
+		return view(t, db, func(tx *Tx) (Source, error) { s, _, err := tx.Source("shop"); return s, err })
+	}
+	change(func(s *Source, now int64) { s.LiveAt, s.SeenAt = &now, now })
+	m.wall, right = m.wall.Add(480*time.Hour), false
+	if s := change(func(s *Source, now int64) { s.BackAt = now }); *s.LiveAt != began || s.BackAt != m.wall.UnixMilli() {
+		t.Errorf("under a fast clock the go-live has moved by %d ms, and the new time by %d", *s.LiveAt-began, s.BackAt-m.wall.UnixMilli())
+	}
+	m.boot, m.wall, right = "boot 2", time.UnixMilli(began).Add(time.Hour), true
+	if s := change(func(*Source, int64) {}); s.BackAt != m.wall.UnixMilli() || s.SeenAt != s.BackAt {
+		t.Errorf("after a boot with the right time: %+v", s)
+	}
+}
+
 // Only tickets that have not begun are stopped, and the counts follow.
 func TestStopUnbegun(t *testing.T) {
 	db := openNew(t)

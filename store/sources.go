@@ -10,6 +10,9 @@ type Source struct {
 	PullAt    int64  `json:"pull_at"`    // when the next pull is due
 	PullError string `json:"pull_error"` // why the last pull did not end whole, or ""
 	Mapping   string `json:"-"`          // the fingerprint of the expressions by which stored orders were read
+
+	// PulledByShop says of a new PulledAt that it is by the shop's clock, so that it does not follow ours.
+	PulledByShop bool `json:"-"`
 }
 
 const sourceColumns = `name, live_at, back_at, seen_at, pulled_at, pull_at, pull_error, mapping`
@@ -28,12 +31,27 @@ func (tx *Tx) Source(name string) (Source, bool, error) {
 	return first(tx, sqlSource, []any{name}, scanSource)
 }
 
+// OpenSource is Source for a transaction that goes on to write the row. Its times have followed the last step of the
+// clock, and none is in the future of a clock that is kept right: a wrong clock of an earlier boot wrote those.
+func (tx *Tx) OpenSource(name string) (Source, bool, error) {
+	if err := tx.followClock(); err != nil {
+		return Source{}, false, err
+	}
+	s, found, err := tx.Source(name)
+	if tx.synchronised() {
+		if s.BackAt, s.SeenAt = min(s.BackAt, tx.now), min(s.SeenAt, tx.now); s.LiveAt != nil {
+			*s.LiveAt = min(*s.LiveAt, tx.now)
+		}
+	}
+	return s, found, err
+}
+
 // Sources lists the sources that ever were in use.
 func (tx *Tx) Sources() ([]Source, error) { return collect(tx, sqlSources, nil, scanSource) }
 
-// A time that has changed was taken in this boot.
+// A time that has changed names the boot whose clock it follows, or none if it is known to be right.
 const sqlPutSource = `INSERT INTO sources (name, live_at, back_at, seen_at, pulled_at, pull_at, pull_error, mapping, live_boot, back_boot, seen_boot, pulled_boot)
-	VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $9, $9, $9)
+	VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $9, $10, $11)
 	ON CONFLICT (name) DO UPDATE SET pull_at = excluded.pull_at, pull_error = excluded.pull_error, mapping = excluded.mapping,
 	live_boot   = CASE WHEN sources.live_at IS NOT DISTINCT FROM excluded.live_at THEN sources.live_boot ELSE excluded.live_boot END, live_at = excluded.live_at,
 	back_boot   = CASE WHEN sources.back_at = excluded.back_at     THEN sources.back_boot   ELSE excluded.back_boot   END, back_at   = excluded.back_at,
@@ -43,7 +61,14 @@ const sqlPutSource = `INSERT INTO sources (name, live_at, back_at, seen_at, pull
 // PutSource writes the state of a source. The caller has read it in the same transaction.
 func (tx *Tx) PutSource(s Source) error {
 	boot, _ := tx.boot()
-	_, err := tx.exec(sqlPutSource, s.Name, s.LiveAt, s.BackAt, s.SeenAt, s.PulledAt, s.PullAt, s.PullError, s.Mapping, boot)
+	unless := func(right bool) string {
+		if right {
+			return ""
+		}
+		return boot
+	}
+	right := tx.synchronised()
+	_, err := tx.exec(sqlPutSource, s.Name, s.LiveAt, s.BackAt, s.SeenAt, s.PulledAt, s.PullAt, s.PullError, s.Mapping, unless(right), boot, unless(right || s.PulledByShop))
 	return err
 }
 

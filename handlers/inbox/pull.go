@@ -79,16 +79,33 @@ func (b *Inbox) pull(ctx context.Context, s *Source) (wait time.Duration, err er
 type turn struct {
 	wait  time.Duration   // until the next one is due; 0 is now
 	began int64           // Unix milliseconds
+	start time.Time       // the same moment, for measuring
+	from  int64           // when the last whole pull began
 	since time.Time       // orders that changed from then on are asked for
-	late  bool            // that is longer ago than the source's catch-up
 	list  store.ListState // as the turn found it
+}
+
+// clocksAgree is the difference up to which a shop's clock and ours count as the same, in milliseconds.
+const clocksAgree = 60_000
+
+// beganAt is the turn's beginning by the shop's clock, if that is known. A list that was asked from a time of a fast
+// clock of ours would leave orders out.
+func (t turn) beganAt(s *Source) (began int64, byShop bool) {
+	var now time.Time
+	if clock, has := s.API.(interface{ Now() (time.Time, bool) }); has {
+		now, byShop = clock.Now()
+	}
+	if there := now.Add(-time.Since(t.start)).UnixMilli(); byShop && max(there-t.began, t.began-there) > clocksAgree {
+		return there, true
+	}
+	return t.began, byShop
 }
 
 func (b *Inbox) takeTurn(ctx context.Context, s *Source) (t turn, err error) {
 	every := s.Pull.Every.Or(defaultPullEvery)
 	err = b.director.DB.Update(ctx, func(tx *store.Tx) error {
-		t = turn{began: tx.Now()}
-		row, _, err := tx.Source(s.Name)
+		t = turn{began: tx.Now(), start: time.Now()}
+		row, _, err := tx.OpenSource(s.Name)
 		if err != nil {
 			return err
 		}
@@ -111,8 +128,7 @@ func (b *Inbox) takeTurn(ctx context.Context, s *Source) (t turn, err error) {
 		if from == 0 {
 			from = tx.Now()
 		}
-		t.since = time.UnixMilli(from).Add(-overlap)
-		t.late = tx.Now()-from > s.CatchUp.Or(defaultCatchUp).Milliseconds()
+		t.from, t.since = from, time.UnixMilli(from).Add(-overlap)
 		row.PullAt = tx.Now() + every.Milliseconds()
 		return tx.PutSource(row)
 	})
@@ -122,7 +138,7 @@ func (b *Inbox) takeTurn(ctx context.Context, s *Source) (t turn, err error) {
 // endPull moves the time from which the next pull asks, if this one ended whole.
 func (b *Inbox) endPull(ctx context.Context, s *Source, t turn, failed error) error {
 	err := b.director.DB.Update(ctx, func(tx *store.Tx) error {
-		row, _, err := tx.Source(s.Name)
+		row, _, err := tx.OpenSource(s.Name)
 		if err != nil {
 			return err
 		}
@@ -130,7 +146,7 @@ func (b *Inbox) endPull(ctx context.Context, s *Source, t turn, failed error) er
 		if failed != nil {
 			row.PullError, row.PullAt = failed.Error(), 0
 		} else {
-			row.PulledAt = t.began
+			row.PulledAt, row.PulledByShop = t.beganAt(s)
 		}
 		if err := endListWait(tx, s, t, failed == nil); err != nil {
 			return err
@@ -173,13 +189,13 @@ func (b *Inbox) keepPulled(ctx context.Context, s *Source, t turn, item []byte, 
 		return false, err
 	}
 	err = b.director.DB.Accept(ctx, func(tx *store.Tx) error {
-		if t.late { // the shop has worked by hand meanwhile
-			row, _, err := tx.Source(s.Name)
+		if began, _ := t.beganAt(s); began-t.from > s.CatchUp.Or(defaultCatchUp).Milliseconds() { // the shop has worked by hand meanwhile
+			row, _, err := tx.OpenSource(s.Name)
 			if err != nil {
 				return err
 			}
-			if row.BackAt < t.began {
-				row.BackAt = t.began
+			if row.BackAt < began-clocksAgree {
+				row.BackAt = began
 				if err := tx.PutSource(row); err != nil {
 					return err
 				}

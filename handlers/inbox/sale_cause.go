@@ -80,6 +80,7 @@ func (s *sale) timeCause(tx *store.Tx) (string, error) {
 	switch {
 	case paid.IsZero():
 		return CauseNoTime, nil
+	case s.PaidAt.IsZero() && s.CreatedAt.IsZero() && tx.Now() < max(*known.LiveAt, known.BackAt): // our own clock has dated it, and is behind
 	case paid.UnixMilli() < *known.LiveAt:
 		return CauseBeforeLive, nil
 	case paid.UnixMilli() < known.BackAt:

@@ -138,7 +138,7 @@ func (l *lane) beat(ctx context.Context) error {
 
 // noteAlive writes a source's sign of life. also may change its row further.
 func (s *Source) noteAlive(tx *store.Tx, also func(row *store.Source, now int64)) error {
-	row, found, err := tx.Source(s.Name)
+	row, found, err := tx.OpenSource(s.Name)
 	if err != nil {
 		return err
 	}
