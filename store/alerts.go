@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"comanda/schema/book"
 )
 
 // Condition is something that a person should hear of, while it lasts. Its detail holds counts and names of
@@ -43,9 +45,9 @@ func (tx *Tx) Conditions() ([]Condition, error) {
 	targets, err := tx.Targets()
 	for _, t := range targets {
 		switch long := longUnreachable.Milliseconds(); {
-		case t.Paused != nil && (*t.Paused == "answer" || tx.now-*t.PausedAt > long):
+		case t.Paused != nil && (*t.Paused == "answer" || tx.since(*t.PausedAt) > long):
 			all = append(all, Condition{"target " + t.Name + " paused", pausedBy[*t.Paused]})
-		case t.OfflineSince != nil && tx.now-*t.OfflineSince > long:
+		case t.OfflineSince != nil && tx.since(*t.OfflineSince) > long:
 			all = append(all, Condition{"target " + t.Name + " offline", "not reached for a while; tickets wait and nothing is lost"})
 		case t.HeldLong(tx.now):
 			all = append(all, Condition{"target " + t.Name + " held", "it asks for a long wait; `comanda targets resume " + t.Name + "` ends it"})
@@ -96,8 +98,21 @@ func (tx *Tx) sourceConditions(all []Condition) ([]Condition, error) {
 	if err != nil {
 		return nil, err
 	}
-	if notices > 0 {
-		all = append(all, Condition{"cancelled after a decision", fmt.Sprintf("%d orders were taken back at the shop after they were decided", notices)})
+	topics, err := tx.QuestionCounts()
+	if err != nil {
+		return nil, err
+	}
+	var asked int64
+	for topic, n := range topics {
+		if topic != book.AskStopped {
+			asked += n
+		}
+	}
+	if notices > asked {
+		all = append(all, Condition{"cancelled after a decision", fmt.Sprintf("%d orders were taken back at the shop after they were decided", notices-asked)})
+	}
+	if asked > 0 {
+		all = append(all, Condition{"questions about money", fmt.Sprintf("%d orders have a question that only a person can answer", asked)})
 	}
 	held, err := tx.HeldCauses()
 	n := int64(0)

@@ -36,13 +36,15 @@ func (tx *Tx) step() (boot string, offset, step int64, err error) {
 }
 
 // Shifts the due time of waiting tickets by the clock's step. Due times more than 24 h ahead are left alone, since they
-// count as due already. Due tickets stay due.
+// count as due already. Due tickets stay due. The beginning of a target's trouble moves too, so that it keeps its age.
 const (
 	sqlStepTickets = `UPDATE outbox SET due_at = max(1, due_at + $1) WHERE status = 'pending' AND due_at > 0 AND due_at <= $2`
 	sqlStepTargets = `UPDATE targets SET
 	probe_at   = CASE WHEN probe_at   BETWEEN 1 AND $2 THEN max(1, probe_at + $1)   ELSE probe_at   END,
-	hold_until = CASE WHEN hold_until BETWEEN 1 AND $2 THEN max(1, hold_until + $1) ELSE hold_until END
-	WHERE probe_at > 0 OR hold_until > 0`
+	hold_until = CASE WHEN hold_until BETWEEN 1 AND $2 THEN max(1, hold_until + $1) ELSE hold_until END,
+	held_since = CASE WHEN held_since > 0 THEN max(1, held_since + $1) ELSE 0 END,
+	offline_since = offline_since + $1, paused_at = paused_at + $1
+	WHERE probe_at > 0 OR hold_until > 0 OR offline_since IS NOT NULL OR paused_at IS NOT NULL`
 )
 
 // followClock shifts due times after the wall clock was set, so that each wait keeps its length. It notes that in the
@@ -67,6 +69,10 @@ func (tx *Tx) followClock() error {
 	}
 	return tx.Log(clockWho, "clock set", "", stepText(step)+"; times up to here were written before that")
 }
+
+// since is the age of a time in milliseconds. One in the future was written by a wrong clock of an earlier boot, and
+// counts as old as it is far.
+func (tx *Tx) since(at int64) int64 { return max(tx.now-at, at-tx.now) }
 
 // endOfWait is the time at which a wait that begins now ends. It follows the clock first, or a step since the last claim
 // would be added to this wait too.

@@ -85,9 +85,7 @@ type listener struct {
 const sqlListeners = `SELECT name, seen_at, list_state, list_at FROM sources ORDER BY name`
 
 // within reports whether a time is that near. One far ahead was written under a wrong clock.
-func (tx *Tx) within(at int64, d time.Duration) bool {
-	return max(tx.now-at, at-tx.now) < d.Milliseconds()
-}
+func (tx *Tx) within(at int64, d time.Duration) bool { return tx.since(at) < d.Milliseconds() }
 
 func awaitsList(source string) string {
 	return "waits until the list of the source " + source + " has been read, which may tell of another refund"

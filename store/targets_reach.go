@@ -79,7 +79,7 @@ func (tx *Tx) noteMiss(t Target, c Contact) (Reach, error) {
 	}
 	var lasted int64
 	if t.OfflineSince != nil {
-		lasted = tx.now - *t.OfflineSince
+		lasted = tx.since(*t.OfflineSince)
 	}
 	return r, tx.ProbeIn(t.Name, c.Pace.After(lasted))
 }
