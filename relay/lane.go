@@ -56,16 +56,16 @@ func (l *lane) run(ctx context.Context, fell func(error)) {
 	l.pulse.beat()
 	l.looping.Store(true)
 	var polled time.Time
+	var running sync.WaitGroup
+	defer running.Wait()
 	l.r.opt.DB.Jobs().Run(ctx, wake.Job{Own: pollAfter, Others: wake.AtOnce, Bell: l.poke, Recover: fell,
-		Do: func(ctx context.Context, _ wake.Cause) wake.Next { return l.round(ctx, &polled) }})
-	l.workers.takeAll(context.Background())
-	l.workers.free(cap(l.workers))
+		Do: func(ctx context.Context, _ wake.Cause) wake.Next { return l.round(ctx, &polled, &running) }})
 }
 
 // round makes one pass, and says when the next ticket or probe is due.
-func (l *lane) round(ctx context.Context, polled *time.Time) wake.Next {
+func (l *lane) round(ctx context.Context, polled *time.Time, running *sync.WaitGroup) wake.Next {
 	l.pulse.rouse()
-	claimed, err := l.pass(ctx, l.r.opt.Batch, polled, &tallies{}, &sync.WaitGroup{})
+	claimed, err := l.pass(ctx, l.r.opt.Batch, polled, &tallies{}, running)
 	switch {
 	case ctx.Err() != nil:
 		return wake.End()

@@ -24,6 +24,8 @@ type Runner struct {
 	targetOf  map[string]string        // the target of each effect type
 	elsewhere atomic.Pointer[[]string] // see Loop.Unaddressed
 	made      time.Time
+	stopping  sync.Once
+	stopped   chan struct{}
 }
 
 // NewRunner returns a Runner. It starts nothing.
@@ -68,17 +70,27 @@ func (r *Runner) noteUnaddressed(targets []string) {
 
 // Stop waits for running passes and requests, and lets no new one begin. It returns false if they did not end in time.
 func (r *Runner) Stop(within time.Duration) bool {
-	ctx, cancel := context.WithTimeout(context.Background(), within)
-	defer cancel()
-	if r.lockLocal(ctx) != nil {
+	select {
+	case <-r.Stopped():
+		return true
+	case <-time.After(within):
 		return false
 	}
-	for _, l := range r.lanes {
-		if !l.workers.takeAll(ctx) {
-			return false
-		}
-	}
-	return true
+}
+
+// Stopped lets no new pass or request begin, and is closed once the running ones have ended.
+func (r *Runner) Stopped() <-chan struct{} {
+	r.stopping.Do(func() {
+		r.stopped = make(chan struct{})
+		go func() {
+			defer close(r.stopped)
+			_ = r.lockLocal(context.Background()) // it fails only when its context ends
+			for _, l := range r.lanes {
+				l.workers.takeAll(context.Background())
+			}
+		}()
+	})
+	return r.stopped
 }
 
 // freeAndClaim frees void leases and claims tickets in one transaction.

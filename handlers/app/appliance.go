@@ -197,14 +197,18 @@ func (a *Appliance) arrive(ctx context.Context, progress func(string)) {
 	a.boot.Before(ctx, progress)
 }
 
-// depart releases the holder's lock only if no effect is still running. Otherwise the kernel releases it when the
-// process ends, and only then are its tickets freed.
+// depart releases the holder's lock once no effect is running, since that frees its tickets. It does not wait for an
+// effect that is overdue.
 func (a *Appliance) depart() error {
 	if a.boot == nil {
 		return a.holder.Close()
 	}
 	a.log.Info("stopped", "commits", a.db.Commits())
 	if !a.runner.Stop(time.Second) {
+		go func() {
+			<-a.runner.Stopped()
+			_ = a.holder.Close() // the next start removes a lock file that is left
+		}()
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
