@@ -33,7 +33,7 @@ func (l *lane) noteContact(tx *store.Tx, c store.Contact, interrupted bool) (sto
 			return store.Reach{}, err
 		}
 	}
-	c.Pace = store.Pace{Least: l.r.opt.RetryBase, Most: min(l.r.opt.RetryMax, offlineProbing)}
+	c.Pace = store.Pace{Least: l.r.opt.RetryBase, Most: min(l.r.opt.RetryMax, l.r.opt.DB.Jobs().Stretch(offlineProbing))}
 	return tx.NoteContact(l.remote.Name, c)
 }
 

@@ -11,8 +11,10 @@ import (
 // After a restore, a line or a refund of an order of the gap leaves only once the other decision's target has been asked for
 // that decision's keys. A target that is simulated, or has no lookup, can't be asked, and holds nothing up.
 
-// compareAgain is how soon the other target is asked again after it could not be.
-const compareAgain = 10 * time.Second
+// compareAgain is how soon the other target is asked again after it could not be. The pause grows with the ticket's tries.
+func compareAgain(t store.Ticket) time.Duration {
+	return store.Pace{Least: 10 * time.Second, Most: 5 * time.Minute}.After(t.Attempts * 2000)
+}
 
 // comparison is the result of those lookups.
 type comparison struct {
@@ -46,7 +48,7 @@ func (r *Runner) compare(ctx context.Context, claim store.Claim, t store.Ticket)
 			Detail: "this file was restored: waits until " + at.remote.Name + " has said whether this order was decided the other way before; " + why}}, nil
 	}
 	if state == "paused" || state == "held" {
-		return later(compareAgain, "it is "+state)
+		return later(compareAgain(t), "it is "+state)
 	}
 	for _, o := range withLaterKeys(others) {
 		if ctx.Err() != nil || claim.Left() < at.remote.Timeout {
@@ -57,7 +59,7 @@ func (r *Runner) compare(ctx context.Context, claim store.Claim, t store.Ticket)
 		case store.Found, store.FoundPending:
 			return comparison{asked: true, found: true}, nil
 		case store.CouldNotAsk:
-			return later(max(compareAgain, a.RetryAfter), a.Detail)
+			return later(max(compareAgain(t), a.RetryAfter), a.Detail)
 		}
 	}
 	return comparison{asked: true}, nil

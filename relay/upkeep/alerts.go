@@ -9,6 +9,7 @@ import (
 	"math"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"comanda/store"
@@ -42,9 +43,10 @@ type Alerts struct {
 	Tell  func(context.Context, Notice) error
 	Watch func() []store.Condition // conditions that are known without the file; may be nil
 	Log   *slog.Logger
-	Every time.Duration // from a change to its check, and between two tries; 0 means 15 s
+	Every time.Duration // from a change to its check, and between the first tries; 0 means 15 s
 
-	file inMemory
+	file        inMemory
+	undelivered atomic.Pointer[time.Time] // since when no alert has got through; nil after one has
 }
 
 // Causes that are tracked in memory.
@@ -80,12 +82,20 @@ func (a *Alerts) Run(ctx context.Context) {
 // nothingDue is the time until the next message where none is in sight.
 const nothingDue = time.Duration(math.MaxInt64)
 
-// next sleeps until a message is due. One that is due now has just failed, and is tried again after a pause.
+// slowestTry is the longest pause after an alert that was not delivered. Each try costs two commits, and the internet may
+// be gone for days.
+const slowestTry = 10 * time.Minute
+
+// next sleeps until a message is due. One that is due now has just failed, and is tried again after a pause that grows.
 func (a *Alerts) next(in time.Duration) wake.Next {
-	if in <= 0 {
-		return wake.Pause(a.Every)
+	if in > 0 {
+		return wake.In(in)
 	}
-	return wake.In(in)
+	pause := a.Every
+	if since := a.undelivered.Load(); since != nil {
+		pause = max(pause, min(time.Since(*since)/4, slowestTry))
+	}
+	return wake.Pause(pause)
 }
 
 func (a *Alerts) check(ctx context.Context, _ wake.Cause) wake.Next {
@@ -245,7 +255,10 @@ func (a *Alerts) tell(ctx context.Context, n Notice) bool {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
 	err := a.Tell(ctx, n)
-	if err != nil {
+	if now := time.Now(); err == nil {
+		a.undelivered.Store(nil)
+	} else {
+		a.undelivered.CompareAndSwap(nil, &now)
 		a.Log.Warn("alert not delivered; it is tried again", "cause", n.Cause, "error", err)
 	}
 	return err == nil

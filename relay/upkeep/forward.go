@@ -39,6 +39,9 @@ func Forward(ctx context.Context, db *store.DB, log *slog.Logger) {
 		case s.UnderWay:
 			return wake.Asleep()
 		}
+		if s.Unsent == 0 { // the next report is only a sign of life
+			return wake.Poll(max(s.QuietIn, forwardAfter))
+		}
 		return wake.In(max(s.QuietIn, forwardAfter))
 	}})
 }
