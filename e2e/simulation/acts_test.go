@@ -1,10 +1,12 @@
-package walk
+package simulation
 
 import (
 	"bytes"
 	"fmt"
 	"maps"
+	"net/http"
 	"slices"
+	"strings"
 )
 
 // request is an act that the program has taken.
@@ -16,7 +18,7 @@ type request struct {
 
 // act does something about an order's money, and returns the act's id, or "" if it was refused.
 func (w *walk) act(o *order, do string, details object) string {
-	body := object{"id": w.newID("A"), "do": do, "reason": "walk"}
+	body := object{"id": w.newID("A"), "do": do, "reason": "asked"}
 	maps.Copy(body, details)
 	return w.ask(o, do, o.path("/acts"), body)
 }
@@ -34,6 +36,9 @@ func (w *walk) ask(o *order, name, path string, body object) string {
 	if id != "" {
 		w.requests = append(w.requests, request{o, path, body})
 	}
+	if w.gap != nil {
+		w.gap.requests = append(w.gap.requests, request{o, path, body})
+	}
 	return id
 }
 
@@ -43,25 +48,40 @@ func (w *walk) onTicket(o *order, t ticket, do string, body object) bool {
 
 func (w *walk) tryTicket(o *order, t ticket, do string, body object) answer {
 	w.tell(o, "the staff %s the ticket %s, which is %s %v", do, t.Key, t.Status, body)
-	body["reason"] = "walk"
+	body["reason"] = "asked"
 	a := w.box.post(fmt.Sprintf("/api/tickets/%d/%s", t.ID, do), body)
-	if !a.taken() {
-		w.tell(o, "  refused: %.200s", a)
+	if wanted := map[any]string{true: "done", false: "discarded"}[body["happened"]]; do == "settle" && a.repeated {
+		var now ticket // the first try may have been committed, and its answer lost
+		if w.box.get(fmt.Sprint("/api/tickets/", t.ID), &now); now.Status == wanted {
+			a.status = http.StatusOK
+		}
+	}
+	if a.taken() {
+		w.counts.add("act: " + do)
+	} else {
+		w.tell(o, "  refused: %.300s", a)
 	}
 	return a
 }
 
 func (w *walk) repeatAct() bool {
 	r := oneOf(w, w.requests[max(0, len(w.requests)-10):]...)
-	if r.order != nil {
-		w.tell(r.order, "the act %v is repeated: %d", r.body["id"], w.box.post(r.path, r.body).status)
+	if r.order == nil {
+		return false
 	}
-	return r.order != nil
+	a := w.box.post(r.path, r.body)
+	if w.tell(r.order, "the act %v is repeated: %d", r.body["id"], a.status); a.status == http.StatusCreated {
+		w.fault(r.order, lostAcknowledged, "the repeat of the act %v counts as new", r.body["id"])
+	}
+	return true
 }
 
 func (w *walk) amount() int { return oneOf(w, 100, 200, 300, 300, 500) }
 
-func (o *order) delivers() bool { return o.standing == accepted && o.whole == nil }
+// delivers reports whether the customer keeps the goods. The staff leave an order alone while the program may take it back.
+func (o *order) delivers() bool {
+	return o.standing == accepted && o.whole == nil && !(o.soldOut && o.taken && slices.ContainsFunc(o.tickets, func(t ticket) bool { return t.target() == "inventory" && t.onRail() }))
+}
 
 // part is sometimes paid in cash as it is entered. The staff rely on the program to refuse too much.
 func (w *walk) part() bool {
@@ -74,7 +94,7 @@ func (w *walk) part() bool {
 		amount = o.promises[0].amount
 	}
 	body := object{"id": w.newID("R"), "amount": decimal(amount)}
-	restock := o.soldOut || w.chance(70)
+	restock := o.soldOut || w.gap != nil || slices.ContainsFunc(o.tickets, func(t ticket) bool { return t.mugs() && t.Status != "done" && (o.shaken || o.taken) }) || w.chance(70)
 	if back > 0 {
 		body["line_items"], body["restock"] = []line{{"MUG", back}}, restock
 	}
@@ -122,14 +142,19 @@ func (w *walk) undoPart(o *order, p *promise) {
 
 func (w *walk) cancelOrder() bool {
 	o := w.order((*order).delivers)
-	if o == nil {
-		return false
+	if o != nil {
+		w.cancel(o)
 	}
+	return o != nil
+}
+
+func (w *walk) cancel(o *order) bool {
 	w.tell(o, "the next refund will be %q", w.plan(o))
-	if id := w.act(o, "cancel", nil); id != "" {
+	id := w.act(o, "cancel", nil)
+	if id != "" {
 		o.cancel(id)
 	}
-	return true
+	return id != ""
 }
 
 func (w *walk) cancelLine() bool {
@@ -146,7 +171,7 @@ func (w *walk) cancelLine() bool {
 
 // made is the refund that the gateway has under a ticket's key, or nil.
 func (o *order) made(t ticket) *payout {
-	made := those(o.payment.payouts, func(r *payout) bool { return r.key != "" && r.key == t.WireKey && r.stands() })
+	made := those(o.payment.payouts, func(r *payout) bool { return r.key != "" && r.ticket == t.Key && r.stands() })
 	if len(made) == 0 {
 		return nil
 	}
@@ -170,7 +195,7 @@ func (w *walk) retry() bool {
 
 func (w *walk) retryTicket(o *order, t ticket) bool {
 	if r := o.made(t); r != nil {
-		return w.onTicket(o, t, "resolve", object{"happened": true, "reference": r.id})
+		return r.state == succeeded && w.onTicket(o, t, "resolve", object{"happened": true, "reference": r.id})
 	}
 	w.tell(o, "the next refund will be %q", w.plan(o))
 	plain := w.tryTicket(o, t, "retry", object{})
@@ -185,10 +210,37 @@ func (w *walk) retryTicket(o *order, t ticket) bool {
 	return w.onTicket(o, t, "retry", object{"confirm": "send again"})
 }
 
+func (w *walk) seeToOneLine() bool {
+	o := w.order(func(o *order) bool {
+		return slices.ContainsFunc(o.tickets, func(t ticket) bool { return !t.refund() && t.stopped() })
+	})
+	return o != nil && w.seeToLines(o)
+}
+
+// seeToLines has the staff ask the warehouse about a ticket in doubt, or cancel an order with a line that is sold out.
+func (w *walk) seeToLines(o *order) bool {
+	for _, t := range those(o.tickets, func(t ticket) bool { return !t.refund() && t.stopped() }) {
+		wanted := !t.mugs() && (t.target() == "release" || !o.cancelled) || !o.stopped && !o.takenBack
+		switch {
+		case w.warehouse.done[t.Key]:
+			return w.onTicket(o, t, "resolve", object{"happened": true})
+		case !t.mugs() && t.target() == "inventory" && t.Status == "dead" && strings.Contains(t.Detail, "out_of_stock"):
+			if o.delivers() && w.cancel(o) {
+				return true
+			}
+		case t.Status == "review" && (o.shaken || o.compared) && w.onTicket(o, t, "resolve", object{"happened": false}):
+			o.eventful = true
+			_ = wanted && w.onTicket(o, t, "retry", object{})
+			return true
+		}
+	}
+	return false
+}
+
 // unpaid reports whether a ticket's refund is not made, and will not be while the staff act.
 func (w *walk) unpaid(o *order, t ticket) bool {
 	p := o.promiseOf(t.Key)
-	blocked := t.onRail() && t.AcceptedAt == 0 && !w.moves(t)
+	blocked := t.onRail() && t.AcceptedAt == 0 && (!w.moves(t) && !o.compared || w.box.dark())
 	return t.refund() && (t.stopped() || blocked) && o.made(t) == nil && p != nil && o.lacks(p) > 0 && o.covered() > 0
 }
 
@@ -212,7 +264,7 @@ func (w *walk) giveUp() bool {
 
 func (w *walk) payForReal() bool {
 	o := w.order(func(o *order) bool { return o.statement.Simulated > 0 })
-	return o != nil && !w.simulated && w.makeReal(o)
+	return o != nil && !w.settings.simulated && w.makeReal(o)
 }
 
 func (w *walk) makeReal(o *order) bool {

@@ -1,14 +1,15 @@
-package walk
+package simulation
 
 import (
 	"slices"
+	"strings"
 	"time"
 )
 
 // The steps in which money goes back without the program, or a shop only says so.
 
 func (o *order) payCash(amount int, p *promise) *payout {
-	r := &payout{payment: o.payment, amount: amount, state: "succeeded", pays: p, at: time.Now()}
+	r := &payout{payment: o.payment, amount: amount, state: succeeded, pays: p, at: time.Now()}
 	o.payment.payouts = append(o.payment.payouts, r)
 	return r
 }
@@ -28,11 +29,11 @@ func (w *walk) payInCash(o *order, t ticket) {
 // payByHand pays a refund that the program has not got through, sometimes only half of it.
 func (w *walk) payByHand() bool {
 	o, t := w.ticket(func(o *order, t ticket) bool { return w.unpaid(o, t) && w.ways(o, 0) != nil })
-	if o == nil || w.simulated {
+	if o == nil || w.settings.simulated {
 		return false
 	}
 	p := o.promiseOf(t.Key)
-	if w.chance(20) {
+	if w.chance(20) && !w.box.impaired() {
 		w.payInCash(o, t)
 		return true
 	}
@@ -41,14 +42,33 @@ func (w *walk) payByHand() bool {
 		amount /= 2
 	}
 	r := w.byHand(o, amount, p)
-	if r.id != "" && w.chance(30) {
+	if r.id != "" && w.chance(30) && !w.box.impaired() {
 		details := object{"return": t.Key, "amount": decimal(amount), "way": "gateway"}
 		if w.chance(50) || o.hasEqual(r) {
 			details["reference"] = r.id
 		}
-		r.act = w.act(o, "paid", details)
+		w.sayOf(r, o, "paid", details)
 	}
 	return true
+}
+
+// sayOf tells the program of a refund at the dashboard.
+func (w *walk) sayOf(r *payout, o *order, do string, details object) {
+	if r.act = w.act(o, do, details); r.act != "" {
+		r.unknown = ""
+	}
+}
+
+// payCashAtOnce is for a customer who will not wait. The program must refuse if its own refund may have left.
+func (w *walk) payCashAtOnce() bool {
+	o, t := w.ticket(func(o *order, t ticket) bool {
+		p := o.promiseOf(t.Key)
+		return t.refund() && t.onRail() && p != nil && o.untouched(p) && o.lacks(p) == t.amount() && o.covered() >= t.amount()
+	})
+	if o != nil && !w.settings.simulated {
+		w.payInCash(o, t)
+	}
+	return o != nil && !w.settings.simulated
 }
 
 // hasEqual reports whether a refund could be taken for another by its amount. The staff then give its id.
@@ -60,6 +80,8 @@ func (o *order) hasEqual(r *payout) bool {
 func (w *walk) ways(o *order, amount int) []string {
 	const recorded = "cash, recorded at the shop"
 	switch sale := o.payment.sale; {
+	case amount == 0 && len(o.payment.payouts) >= 12:
+		return nil
 	case sale == nil || amount > sale.unrecorded():
 	case !sale.kiosk:
 		return []string{"dashboard", "dashboard", "admin", recorded, recorded}
@@ -74,14 +96,22 @@ func (w *walk) ways(o *order, amount int) []string {
 
 // byHand gives money back without the program: at the dashboard, in the shop's admin, or in cash.
 func (w *walk) byHand(o *order, amount int, p *promise) (r *payout) {
-	o.eventful = true
-	way, sale := oneOf(w, w.ways(o, amount)...), o.payment.sale
+	if o.eventful = true; p != nil && strings.HasSuffix(o.mustAsk, "has failed") { // the staff make up for it
+		o.mustAsk = ""
+	}
+	way, sale, begins := oneOf(w, w.ways(o, amount)...), o.payment.sale, oneOf(w, succeeded, succeeded, pending)
+	if o.payment.gateway != w.stripe.gateway {
+		begins = succeeded
+	}
 	if p != nil && !o.payment.summed() && w.chance(5) {
 		way = "cash"
 	}
 	switch way {
 	case "dashboard", "admin":
-		r = w.gateway.refund(o.payment, &payout{amount: amount, state: oneOf(w, "succeeded", "succeeded", "pending"), pays: p})
+		r = o.payment.gateway.refund(o.payment, &payout{amount: amount, state: begins, pays: p})
+		if !o.payment.gateway.lists {
+			r.unknown = inTheMail
+		}
 		if way == "admin" {
 			w.shop.record(sale, &record{amount: amount, money: r, named: sale.names, sent: true})
 		}
@@ -91,7 +121,7 @@ func (w *walk) byHand(o *order, amount int, p *promise) (r *payout) {
 	default:
 		r = o.payCash(amount, p)
 		r.unknown = inTheMail
-		w.shop.record(sale, &record{amount: amount, money: r, later: p != nil && w.chance(50)})
+		w.shop.record(sale, &record{amount: amount, money: r})
 	}
 	w.counts.add("by hand: " + way)
 	w.tell(o, "%d go back by hand (%s) %s %s, for %s", amount, way, r.id, r.state, p)
@@ -111,38 +141,38 @@ func (p *promise) String() string {
 // goodwill is money beside all promises. Now and then it takes what a waiting refund needs.
 func (w *walk) goodwill() bool {
 	o := w.order(func(o *order) bool { return o.whole == nil && o.account == nil && o.free() > 0 && w.ways(o, 0) != nil })
-	if o == nil || w.simulated {
+	if o == nil || w.settings.simulated {
 		return false
 	}
 	amount := min(w.amount(), o.free())
 	if w.chance(20) && o.statement.Simulated == 0 {
 		amount = oneOf(w, o.free(), o.covered())
 	}
-	if w.chance(20) && o.standing != held && amount <= o.free() {
+	if w.chance(20) && o.standing != held && amount <= o.free() && !w.box.impaired() {
 		o.eventful = true
 		if id := w.act(o, "note", object{"amount": decimal(amount), "way": "cash"}); id != "" {
 			o.payCash(amount, nil).act = id
 		}
-	} else if r := w.byHand(o, amount, nil); r.id != "" && o.standing != held && w.chance(25) {
+	} else if r := w.byHand(o, amount, nil); r.id != "" && o.standing != held && w.chance(25) && !w.box.impaired() {
 		details := object{"amount": decimal(amount), "way": "gateway"}
 		if w.chance(50) || o.hasEqual(r) {
 			details["reference"] = r.id
 		}
-		r.act = w.act(o, "note", details)
+		w.sayOf(r, o, "note", details)
 	}
 	return true
 }
 
 // refundBeforeDelivery gives all the money back by hand while the order is held, or its goods wait.
 func (w *walk) refundBeforeDelivery() bool {
-	if !w.simulated && len(w.paused) == 0 && w.chance(25) {
+	if !w.settings.simulated && len(w.paused) == 0 && w.chance(25) {
 		w.must(w.box.post("/api/targets/inventory/pause", object{}))
 		w.paused["inventory"] = true
 		w.sell()
 		w.settle()
 	}
 	o := w.order(func(o *order) bool { return !o.taken && o.whole == nil && o.account == nil && o.free() == price })
-	if o == nil || w.simulated {
+	if o == nil || w.settings.simulated {
 		return false
 	}
 	w.byHand(o, price, nil)
@@ -154,19 +184,16 @@ func (w *walk) race() bool {
 	o, t := w.ticket(func(o *order, t ticket) bool {
 		return t.Status == "dead" && w.unpaid(o, t) && o.lacks(o.promiseOf(t.Key)) == t.amount()
 	})
-	if o == nil || w.down || w.paused["refund"] || o.covered() < t.amount() {
+	if o == nil || w.down || !o.payment.gateway.lists || w.paused["refund"] || o.covered() < t.amount() {
 		return false
 	}
-	var r *payout
 	o.payment.onRead = func() {
-		r = w.gateway.refund(o.payment, &payout{amount: t.amount(), state: "succeeded", pays: o.promiseOf(t.Key), unknown: moment})
+		r := o.payment.gateway.refund(o.payment, &payout{amount: t.amount(), state: succeeded, pays: o.promiseOf(t.Key)})
 		w.tell(o, "%d go back at the dashboard as %s, just after the program's read", r.amount, r.id)
 	}
 	w.onTicket(o, t, "retry", object{})
 	w.rest()
-	if o.payment.onRead = nil; r != nil {
-		r.unknown = ""
-	}
+	o.payment.onRead = nil
 	return true
 }
 
@@ -175,20 +202,22 @@ func (w *walk) race() bool {
 func (w *walk) impatient() bool {
 	const amount = 120
 	o := w.order(func(o *order) bool {
-		return w.quiet(o) && !o.eventful && o.free() >= 2*amount && !o.onCredit() && !o.payment.summed()
+		return w.quiet(o) && !o.eventful && o.free() >= 2*amount && !o.onCredit() && !o.payment.summed() && o.payment.gateway == w.stripe.gateway
 	})
-	if o == nil || w.simulated || w.paused["refund"] {
+	if o == nil || w.settings.simulated || w.paused["refund"] {
 		return false
 	}
-	o.payment.plan = cuts
+	o.payment.plan, o.shaken = cuts, true
 	w.tell(o, "the next refund will be %q", cuts)
 	p := o.promise(w.ask(o, "give back", o.path("/refunds"), object{"id": w.newID("R"), "amount": decimal(amount)}), amount)
-	w.rest()
-	r := w.gateway.refund(o.payment, &payout{amount: amount, state: "succeeded", pays: p})
+	if !w.rest() || !w.down || o.lacks(p) > 0 {
+		return true
+	}
+	r := o.payment.gateway.refund(o.payment, &payout{amount: amount, state: succeeded, pays: p})
 	o.eventful, o.mustAsk = true, "the customer was paid twice"
 	w.tell(o, "%d go back at the dashboard as %s, for %s", r.amount, r.id, r.pays)
 	for _, l := range those(w.post, func(l *letter) bool { return l.fate == written && l.payment == o.payment }) {
-		if l.fate = late; l.about == "refund.created "+r.id {
+		if l.fate = late; l.payout == r && l.source == "stripe" {
 			w.deliver(l)
 		}
 	}

@@ -1,17 +1,24 @@
-package walk
+package simulation
 
 import (
 	"encoding/json"
 	"fmt"
 	"net/http"
 	"slices"
+	"time"
 )
 
+// newOrder is paid at Stripe. A till takes any of the shop's gateways.
 func (w *walk) newOrder(door string, standing standing) *order {
-	o := &order{door: door, standing: standing, payment: w.gateway.take(len(w.orders)+1, price),
-		byID: map[string]*promise{}, faults: map[counter]bool{}}
+	g := w.stripe.gateway
+	if door == "till" {
+		g = oneOf(w, w.settings.gateways...)
+	}
+	w.counts.add("order")
+	o := &order{door: door, standing: standing, payment: g.take(len(w.byID)+1, price), soldAt: time.Now(), simulatedOnce: w.settings.simulated,
+		byID: map[string]*promise{}, faults: map[rule]bool{}}
 	o.id = fmt.Sprint(map[string]string{"woo": "woo/", "stripe": "stripe/cs_", "kiosk": "kiosk/", "till": "T-"}[door], o.payment.n)
-	w.orders = append(w.orders, o)
+	o.payment.order, w.byID[o.id], w.orders = o, o, append(w.orders, o)
 	return o
 }
 
@@ -24,47 +31,52 @@ func (o *order) lines() []line {
 
 // plan says how the gateway will treat the next send of an order's.
 func (w *walk) plan(o *order) plan {
-	o.payment.plan = oneOf(w, succeeds, succeeds, succeeds, succeeds, succeeds, pends, pends, pends, rejects, rejects, rejects, rejects, loses, drops, cuts, breaks)
-	switch {
-	case w.closing:
-		o.payment.plan = succeeds
-	case w.chance(3):
-		o.payment.plan = kills
-	case o.payment.plan == rejects:
-		o.eventful = true
+	p, g := oneOf(w, succeeds, succeeds, succeeds, succeeds, succeeds, succeeds, succeeds, pends, pends, pends, rejects, rejects, rejects, loses, drops), o.payment.gateway
+	if w.chance(20) {
+		p = oneOf(w, cuts, cuts, breaks, breaks, kills, blacksOut, forgets, dawdles, keepsErr, hidesErr)
 	}
-	return o.payment.plan
+	keepsErrors := g == w.stripe.gateway
+	if w.calm || p == forgets && !g.echoes || (p == keepsErr || p == hidesErr) && !keepsErrors {
+		p = succeeds
+	}
+	o.payment.plan, o.eventful, o.shaken = p, o.eventful || p == rejects, o.shaken || p != succeeds && p != pends
+	return p
 }
 
-// sell is a paid order. Only the webhook of an order that will be held may be late or lost, so that the staff know each decision.
+// sell is a paid order. Its letter meets the same fates as any other.
 func (w *walk) sell() bool {
-	door, customer := oneOf(w, "woo", "woo", "woo", "woo", "woo", "stripe", "till", "kiosk"), oneOf(w, goodCustomer, goodCustomer, goodCustomer, poorCustomer, newCustomer)
+	door, customer := oneOf(w, "woo", "woo", "woo", "woo", "stripe", "till", "till", "till", "kiosk"), oneOf(w, goodCustomer, goodCustomer, goodCustomer, poorCustomer, newCustomer)
 	if door == "till" && customer == newCustomer || door == "kiosk" {
 		customer = goodCustomer
 	}
+	name := fmt.Sprint("till", customer)
+	known := door == "till" && customer == goodCustomer && w.gap == nil && !w.box.impaired() && w.chance(40)
+	if known {
+		name = w.newID("customer") + "x"
+		w.setLimit(name, 5*price)
+	}
 	o := w.newOrder(door, map[int]standing{goodCustomer: accepted, poorCustomer: refused, newCustomer: held}[customer])
-	if o.soldOut = w.chance(10); o.standing == refused {
+	if o.soldOut = w.chance(7); o.standing == refused {
 		o.oweAll()
 	}
-	w.tell(o, "sold %v, %s; its refund will be %q", o.lines(), o.standing, w.plan(o))
+	if known {
+		o.customer = name
+	}
+	w.tell(o, "sold %v at %s, %s; its refund will be %q", o.lines(), o.payment.gateway.vendor.name, o.standing, w.plan(o))
 	switch door {
 	case "till":
-		w.must(w.box.post("/webhooks/orders", o.atTill(w.newID("E"), fmt.Sprint("till", customer))))
-		return true
+		w.write(o.payment, fromTill, "the till's order", o.atTill(w.newID("E"), name)).first = true
 	case "stripe":
-		w.gateway.checkout(o.payment, fmt.Sprint(customer), o.lines())
+		w.stripe.checkout(o.payment, fmt.Sprint(customer), o.lines()).first = true
 	default:
-		w.shop.sell(&sale{payment: o.payment, customer: customer, lines: o.lines(), kiosk: door == "kiosk", copies: w.chance(70), names: door == "woo" && w.chance(30)})
-	}
-	if o.standing != held {
-		w.deliver(w.post[len(w.post)-1])
+		w.shop.sell(&sale{payment: o.payment, customer: customer, lines: o.lines(), kiosk: door == "kiosk", copies: w.chance(70), names: door == "woo" && w.chance(30)}).first = true
 	}
 	return true
 }
 
 func (o *order) atTill(event, customer string) object {
 	return object{"event_id": event, "order_id": o.id, "customer_id": customer, "amount": decimal(price), "currency": "MXN",
-		"refs": object{"payment": o.payment.intent(), "gateway": "stripe"}, "line_items": o.lines()}
+		"refs": object{"payment": o.payment.id, "gateway": o.payment.gateway.vendor.name}, "line_items": o.lines()}
 }
 
 func (w *walk) decide() bool {
@@ -92,7 +104,7 @@ func (w *walk) decideOn(o *order, choice string) {
 // secondDoor is a till that reports a sale of the shop as its own. Neither goods nor money may follow, with credit or without.
 func (w *walk) secondDoor() bool {
 	first := w.order(func(o *order) bool { return o.door != "till" && o.standing == accepted })
-	if first == nil || w.simulated {
+	if first == nil || w.settings.simulated {
 		return false
 	}
 	o := w.newOrder("till", held)
@@ -101,7 +113,7 @@ func (w *walk) secondDoor() bool {
 	w.tell(first, "the till sends %s with this order's payment", o.id)
 	body := o.atTill(w.newID("E"), fmt.Sprint("till", oneOf(w, goodCustomer, poorCustomer)))
 	if first.door == "woo" {
-		body["refs"] = object{"payment": first.payment.charge(), "gateway": "stripe"}
+		body["refs"] = object{"payment": otherName(first.payment.id), "gateway": "stripe"}
 	}
 	w.must(w.box.post("/webhooks/orders", body))
 	return true
@@ -109,26 +121,35 @@ func (w *walk) secondDoor() bool {
 
 // stranger is an unsigned order that comes through a proxy, names a payment, and has no credit. No refund may follow.
 func (w *walk) stranger() bool {
-	if w.simulated {
+	if w.settings.simulated {
 		return false
 	}
 	o := w.newOrder("till", held)
 	o.twin = true
 	w.tell(o, "a stranger sends it, unsigned")
-	body, _ := json.Marshal(o.atTill(w.newID("E"), "nobody"))
+	body, _ := json.Marshal(o.atTill(w.newID("E"), "stranger"))
 	w.must(w.box.request(http.MethodPost, "/webhooks/orders", body, map[string]string{"X-Forwarded-For": "192.0.2.7"}))
 	return true
 }
 
 // payTwice is a kiosk's order with two payments. The staff give the second back, and the first stands.
 func (w *walk) payTwice() bool {
+	if w.offline {
+		return false
+	}
 	first, second := w.newOrder("kiosk", accepted), w.newOrder("kiosk", held)
 	second.id = first.id + "~2"
+	w.byID[second.id] = second
 	for _, o := range []*order{first, second} {
-		w.tell(o, "the kiosk's order %d is paid by %s", first.payment.n, o.payment.intent())
-		body, _ := json.Marshal(object{"id": first.payment.n, "total": decimal(price), "payment": o.payment.intent(), "lines": o.lines()})
-		w.box.hook("kiosk", body)
-		w.rest()
+		w.tell(o, "the kiosk's order %d is paid by %s", first.payment.n, o.payment.id)
+		body, _ := json.Marshal(object{"id": first.payment.n, "total": decimal(price), "payment": o.payment.id, "lines": o.lines()})
+		for !w.box.hook("kiosk", body).taken() {
+			w.pass(time.Minute)
+		}
+		for o.acknowledged = true; !w.rest(); {
+			w.pass(time.Hour)
+		}
+		w.look(o)
 	}
 	w.decideOn(second, "refund")
 	return true
@@ -169,6 +190,7 @@ func (w *walk) sellOnCredit() bool {
 		body["deposit"] = decimal(o.deposit)
 	}
 	w.must(w.box.post("/webhooks/orders", body))
+	o.acknowledged = true
 	return true
 }
 

@@ -1,9 +1,10 @@
-package walk
+package simulation
 
 import (
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 )
 
 const (
@@ -24,21 +25,39 @@ type order struct {
 	mugsKept  int                 // given back, and not into the stock
 	cancelled bool                // by the staff, in the program
 	soldOut   bool                // one of its lines is
+	takenBack bool                // for that line
 	twin      bool                // its payment is another order's
+	customer  string              // "" unless no other order has it
+	soldAt    time.Time
+	wanted    standing // by the settings, if the program has held it for a cause of its own
 
 	account *account // nil unless it was sold on credit
 	deposit int
 	paidUp  bool
 
-	eventful bool   // more has happened than ordinary refunds
-	stopped  bool   // the program knows that no goods may leave
-	taken    bool   // mugs have left
-	mustAsk  string // what a person has yet to be told
-	story    []string
-	faults   map[counter]bool
+	acknowledged    bool   // its webhook was answered, or a list that has it was read
+	eventful        bool   // more has happened than ordinary refunds
+	shaken          bool   // a fault has struck while its tickets were on their way
+	misdated        bool   // something has happened to it while the box's clock was wrong
+	simulatedOnce   bool   // it is older than the gateway
+	compared        bool   // it is older than a restore
+	pruned          bool   // its done tickets may be gone
+	forgotten       bool   // its customer is
+	stopped         bool   // the program knows that no goods may leave
+	taken           bool   // mugs have left
+	out             int    // mugs that are not in the warehouse
+	goodsDropped    bool   // the staff have discarded a line that the program had stopped
+	restockedAtShop bool   // its cancellation there has put the goods back
+	mustAsk         string // what a person has yet to be told
+	excused         excuse // a documented limit has spoilt it, so it is no longer judged
+	faults          map[rule]bool
+	story           []string
+	touched         int // the step of the story's last line
 
 	// The program's side, when it was last at rest.
+	arrived   bool
 	changed   bool
+	unjudged  bool // news of it was still on its way
 	stated    bool
 	statement statement
 	tickets   []ticket
@@ -78,6 +97,9 @@ type instalment struct {
 }
 
 func (o *order) path(rest string) string { return "/api/orders/" + url.PathEscape(o.id) + rest }
+
+// judged reports whether the order is one of the shop's own, and has not gone wrong.
+func (o *order) judged() bool { return !o.twin && o.excused == "" && len(o.faults) == 0 }
 
 func every(*payout) bool { return true }
 
@@ -216,7 +238,7 @@ func (a *account) open() map[*order]int {
 	return open
 }
 
-// inFavour reports whether more was paid for an order than it costs by now. That lowers the balance, and nobody has said
+// inFavour reports whether more was paid for an order than it costs by now. That lowers the balance, and no person has said
 // which other order it is for.
 func (a *account) inFavour() bool {
 	return slices.ContainsFunc(a.orders, func(o *order) bool {
@@ -228,28 +250,37 @@ func (a *account) inFavour() bool {
 	})
 }
 
-// excuse is a reason for which the program can't know that a customer was paid by hand.
-type excuse string
-
-const (
-	untold    excuse = "cash that was told to no system"
-	moment    excuse = "a refund between the read and the send"
-	inTheMail excuse = "cash that only the shop knew, before its webhook came"
-	lookalike excuse = "cash that the shop recorded like the copy of an equal refund"
-)
-
 // misleads reports whether amounts alone can't tell what a record of the shop stands for. Only a person can set the
 // statement of such an order right.
 func (o *order) misleads(rec *record) bool {
-	if rec.named || o.payment.summed() {
+	if rec.named && rec.shown || o.payment.summed() {
 		return false
 	}
-	if rec.money == nil || !rec.money.stands() && !rec.vouched {
+	if rec.money == nil || o.misdated || rec.longAfterItsMoney() || !rec.money.stands() && !rec.vouched {
 		return true
 	}
 	return slices.ContainsFunc(o.payment.payouts, func(r *payout) bool {
 		twoCopies := r.id != "" && r.stands() && rec.money.id != "" && rec.money.stands() // either join gives the same sums
 		return r != rec.money && r.amount == rec.amount && !r.dispute && !twoCopies && !slices.Contains(rec.apart, r)
+	})
+}
+
+// longAfterItsMoney reports whether a copy is too young to pass for an echo without a question. Unless the program has
+// read the copy's own time, it counts from its webhook.
+func (rec *record) longAfterItsMoney() bool {
+	at := rec.at
+	if !rec.shown && rec.told {
+		at = rec.toldAt
+	}
+	return rec.money != nil && at.Sub(rec.money.at) > 55*time.Minute
+}
+
+// blurredBySum reports whether a refund was made after some cash, and before the shop's sum told of that cash.
+func (o *order) blurredBySum() bool {
+	return o.payment.summed() && slices.ContainsFunc(o.records(), func(rec *record) bool {
+		return rec.money.id == "" && (o.statement.InDoubt > 0 || slices.ContainsFunc(o.payment.payouts, func(r *payout) bool {
+			return r != rec.money && !r.at.Before(rec.at) && !r.at.After(rec.toldAt)
+		}))
 	})
 }
 

@@ -1,17 +1,21 @@
-package walk
+package simulation
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 )
 
 // shop is a web shop in WooCommerce's words, paid through the gateway, and a kiosk in words of its own.
 type shop struct {
+	*service
 	world   *world
-	sales   []*sale
+	sales   map[string]*sale // by the path of their refunds
+	changed []*sale          // the last change last
 	records int
 }
 
@@ -28,6 +32,7 @@ type sale struct {
 	records   []*record
 	paidAt    time.Time
 	changedAt time.Time
+	letters   []*letter
 }
 
 // record is a refund as the shop has written it down.
@@ -37,10 +42,11 @@ type record struct {
 	money   *payout // nil if none moved
 	named   bool    // it carries the gateway's id
 	sent    bool    // the shop itself had the gateway make it
-	later   bool    // it is dated hours after all refunds so far
 	deleted bool
 	at      time.Time
 
+	shown   bool // the program has read it in the list, which alone has the gateway's id
+	toldAt  time.Time
 	told    bool      // the program has heard of it
 	vouched bool      // and of its money, while that stood
 	apart   []*payout // had failed for all to see before it was made, or were sent by the program after it was told
@@ -53,23 +59,31 @@ type line struct {
 
 const shopTime = "2006-01-02T15:04:05"
 
-func (s *shop) sell(o *sale) {
-	o.payment.sale, o.paidAt = o, time.Now().Add(time.Second).UTC()
-	s.sales = append(s.sales, o)
-	s.change(o)
+func (s *shop) open(w *world) {
+	s.world, s.sales = w, map[string]*sale{}
+	s.service = w.add(&service{name: "shop", mishaps: append(slices.Clone(plainMishaps), throttles), answer: s.respond})
 }
 
-// change sends the order's webhook. The shop's times have whole seconds, and no two versions share one.
-func (s *shop) change(o *sale) {
+func (s *shop) sell(o *sale) *letter {
+	o.payment.sale, o.paidAt = o, time.Now().UTC()
+	s.sales[fmt.Sprintf("/%d/refunds", o.payment.n)] = o
+	return s.change(o)
+}
+
+// change writes the order's webhook. The shop's times have whole seconds, and no two versions share one.
+func (s *shop) change(o *sale) (l *letter) {
 	o.changedAt = slices.MaxFunc([]time.Time{o.changedAt.Add(time.Second), time.Now().UTC()}, time.Time.Compare)
 	if o.kiosk {
 		back := o.payment.charged - o.unrecorded()
-		body := object{"id": o.payment.n, "total": decimal(o.payment.charged), "payment": o.payment.intent(), "lines": o.lines, "back": decimal(back)}
-		s.world.write(o.payment, "kiosk", fmt.Sprintf("the kiosk's order, with %d given back", back), body).records = o.listed()
-		return
+		body := object{"id": o.payment.n, "total": decimal(o.payment.charged), "payment": o.payment.id, "lines": o.lines, "back": decimal(back)}
+		l = s.world.write(o.payment, "kiosk", fmt.Sprintf("the kiosk's order, with %d given back", back), body)
+	} else {
+		body := o.object()
+		l = s.world.write(o.payment, "woo", fmt.Sprint("the shop's order, ", body["status"], " ", body["refunds"]), body)
+		s.changed = append(slices.DeleteFunc(s.changed, func(other *sale) bool { return other == o }), o)
 	}
-	body := o.object()
-	s.world.write(o.payment, "woo", fmt.Sprint("the shop's order, ", body["status"], " ", body["refunds"]), body).records = o.listed()
+	l.records, o.letters = o.listed(), append(o.letters, l)
+	return l
 }
 
 func (o *sale) listed() []*record {
@@ -87,9 +101,7 @@ func (o *sale) unrecorded() int {
 
 func (s *shop) record(o *sale, r *record) {
 	s.records++
-	if r.id, r.at = 9000+s.records, time.Now().UTC(); r.later {
-		r.at = r.at.Add(2 * time.Hour)
-	}
+	r.id, r.at = 9000+s.records, time.Now().UTC()
 	r.apart = slices.DeleteFunc(slices.Clone(o.payment.payouts), func(p *payout) bool { return !p.buried })
 	o.records = append(o.records, r)
 	s.change(o)
@@ -107,19 +119,50 @@ func (s *shop) hear(r *payout) {
 	}
 }
 
-func (s *shop) answer(r *http.Request) reply {
+func (s *shop) respond(r *http.Request, _ []byte, m mishap) reply {
+	if s.world.down {
+		m = errs
+	}
+	o := s.sales[strings.TrimPrefix(r.URL.Path, "/wp-json/wc/v3/orders")]
+	switch {
+	case m != "":
+		return reply{mishap: m}
+	case o == nil:
+		return s.page(r)
+	}
 	rows := []object{}
-	for _, o := range those(s.sales, func(o *sale) bool { return !o.kiosk }) {
-		switch strings.TrimPrefix(r.URL.Path, "/wp-json/wc/v3/orders") {
-		case "":
-			rows = append(rows, o.object())
-		case fmt.Sprintf("/%d/refunds", o.payment.n):
-			for _, rec := range slices.Backward(o.listed()) {
-				rows = append(rows, rec.object())
-			}
+	for _, rec := range slices.Backward(o.listed()) {
+		rows, rec.shown = append(rows, rec.object()), true
+	}
+	s.world.stirred = true
+	return ok(rows)
+}
+
+// page lists the orders that have changed since a time, by their numbers.
+func (s *shop) page(r *http.Request) reply {
+	query := r.URL.Query()
+	since, _ := time.Parse(shopTime, query.Get("modified_after"))
+	var fit []*sale
+	for _, o := range slices.Backward(s.changed) {
+		if o.changedAt.Before(since.Add(-time.Minute)) {
+			break
+		} else if o.changedAt.Truncate(time.Second).After(since) {
+			fit = append(fit, o)
 		}
 	}
-	return ok(rows)
+	slices.SortFunc(fit, func(a, b *sale) int { return a.payment.n - b.payment.n })
+	number, _ := strconv.Atoi(cmp.Or(query.Get("page"), "1"))
+	fit = fit[min(len(fit), (number-1)*listPage):]
+	rows, letters := []object{}, []*letter{}
+	for _, o := range fit[:min(len(fit), listPage)] {
+		rows, letters = append(rows, o.object()), append(letters, o.letters...)
+	}
+	a := ok(rows)
+	if a.given = s.world.listing(letters); len(fit) > listPage {
+		query.Set("page", strconv.Itoa(number+1))
+		a.header = map[string]string{"Link": fmt.Sprintf(`<%s%s?%s>; rel="next"`, s.url(), r.URL.Path, query.Encode())}
+	}
+	return a
 }
 
 func (o *sale) object() object {
@@ -137,7 +180,7 @@ func (o *sale) object() object {
 	}
 	return object{"id": o.payment.n, "status": status, "customer_id": o.customer, "total": decimal(o.payment.charged - o.lowered), "currency": "MXN",
 		"date_created_gmt": o.paidAt.Format(shopTime), "date_paid_gmt": o.paidAt.Format(shopTime), "date_modified_gmt": o.changedAt.Format(shopTime),
-		"payment_method": "stripe", "transaction_id": o.payment.charge(), "line_items": lines, "refunds": refunds}
+		"payment_method": "stripe", "transaction_id": otherName(o.payment.id), "line_items": lines, "refunds": refunds}
 }
 
 func (r *record) object() object {

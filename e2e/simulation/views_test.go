@@ -1,4 +1,4 @@
-package walk
+package simulation
 
 import (
 	"encoding/json"
@@ -29,14 +29,19 @@ type ticket struct {
 	WireKey    string `json:"wire_key"`
 	Status     string
 	Detail     string
+	Failures   int
 	Payload    string
 	DueAt      int64 `json:"due_at"`
 	AcceptedAt int64 `json:"accepted_at"`
 }
 
-func (t ticket) refund() bool  { return strings.Contains(t.Effect, "refund") }
-func (t ticket) stopped() bool { return t.Status == "dead" || t.Status == "review" }
-func (t ticket) onRail() bool  { return t.Status == "pending" || t.Status == "processing" }
+func (t ticket) refund() bool   { return strings.Contains(t.Effect, "refund") }
+func (t ticket) stopped() bool  { return t.Status == "dead" || t.Status == "review" }
+func (t ticket) inReview() bool { return t.Status == "review" }
+func (t ticket) onRail() bool   { return t.Status == "pending" || t.Status == "processing" }
+
+// mugs reports whether it takes the mugs out of the stock.
+func (t ticket) mugs() bool { return t.target() == "inventory" && strings.HasSuffix(t.Key, ":MUG") }
 
 func (t ticket) amount() int {
 	var payload struct{ Amount pesos }
@@ -50,13 +55,18 @@ func (t ticket) target() string {
 		return "refund"
 	case t.Effect == "inventory_release":
 		return "release"
+	case t.Effect == "inventory_sync":
+		return "inventory"
+	case strings.Contains(t.Effect, "centre"):
+		return "centre"
 	}
-	return "inventory"
+	return t.Effect
 }
 
 type statement struct {
 	Paid      pesos
 	GivenBack pesos `json:"given_back"`
+	Reported  pesos
 	Simulated pesos
 	UnderWay  pesos `json:"under_way"`
 	OffDebt   pesos `json:"off_debt"`
@@ -64,6 +74,7 @@ type statement struct {
 	Owes      pesos `json:"owed_by_customer"`
 	Left      pesos
 	Overpaid  pesos
+	InDoubt   pesos `json:"in_doubt"`
 	Returns   []stated
 	Refunds   []statedRefund
 	Questions []question
@@ -80,6 +91,7 @@ type stated struct {
 type statedRefund struct {
 	ID        int
 	Amount    pesos
+	State     string
 	Counts    bool
 	Struck    bool
 	Joined    []int
@@ -115,8 +127,23 @@ type source struct {
 }
 
 type delivery struct {
-	ID, Tries int
-	Reason    string
+	ID, Tries  int
+	Reason     string
+	ReceivedAt int64 `json:"received_at"`
+	SettledAt  int64 `json:"settled_at"`
+}
+
+// boxOrder is an order at the centre.
+type boxOrder struct{ Refunds []boxRefund }
+
+type boxRefund struct {
+	Amount  pesos
+	Outcome string
 }
 
 type tally struct{ Amount pesos }
+
+type boxTotal struct {
+	Box            string
+	Sold, Returned tally
+}

@@ -1,8 +1,9 @@
-package walk
+package simulation
 
 import (
 	"fmt"
 	"slices"
+	"time"
 )
 
 // The staff answer from the outside world's books, and never lie.
@@ -69,7 +70,7 @@ func (w *walk) correction(o *order) func() {
 // correct leaves alone each order that the program must get right by itself.
 func (w *walk) correct(o *order) bool {
 	fix := w.correction(o)
-	if fix == nil || !o.misleading() || o.faults[viewDiffers] {
+	if fix == nil || !o.misleading() {
 		return false
 	}
 	o.eventful = true
@@ -137,6 +138,11 @@ func (w *walk) choose(o *order, q question) string {
 		} else if r := o.moneyOf(q.Refund); r == nil || !r.stands() {
 			return ""
 		}
+	case "ours":
+		r := o.moneyOf(q.Refund)
+		if wanted = []string{"seen"}; r != nil && slices.ContainsFunc(o.tickets, func(t ticket) bool { return t.ID == q.TicketID && t.Key == r.ticket }) {
+			wanted = []string{"yes"}
+		}
 	case "missing":
 		if wanted = []string{"seen"}; o.moneyOf(q.Refund) == nil || !o.moneyOf(q.Refund).stands() {
 			wanted = []string{"strike"}
@@ -159,15 +165,21 @@ func (w *walk) choose(o *order, q question) string {
 // seeTo does the next thing that an order needs at closing time, and reports whether there was one.
 func (w *walk) seeTo(o *order) bool {
 	for _, r := range o.payment.payouts {
-		if r.state == "pending" {
-			if r.dispute && !r.counted {
-				o.mustAsk = ""
-			}
-			w.end(o, r, "succeeded")
+		if r.state == pending {
+			w.end(o, r, succeeded)
 			return true
 		}
 	}
-	if w.correct(o) || w.answer(o) || w.makeReal(o) {
+	for _, l := range those(w.unknown(o), func(l *letter) bool { return l.source == byMouth }) {
+		if w.passOn(l) {
+			return true
+		}
+	}
+	if slices.ContainsFunc(o.tickets, func(t ticket) bool { return t.onRail() && t.AcceptedAt != 0 }) {
+		w.pass(20 * time.Minute) // the program looks a pending refund up at least hourly
+		return true
+	}
+	if w.correct(o) || w.answer(o) || w.makeReal(o) || w.seeToLines(o) {
 		return true
 	}
 	if o.standing == held && o.listed.OrderID != "" {

@@ -1,0 +1,110 @@
+package simulation
+
+import (
+	"net/url"
+	"strings"
+	"time"
+)
+
+// centre is the appliance of a chain's head office, on a machine of its own.
+type centre struct {
+	*box
+	backup string
+}
+
+// joinCentre makes the centre when it is first needed.
+func (w *walk) joinCentre() bool {
+	if w.settings.reports {
+		return false
+	}
+	if w.centre == nil {
+		w.centre = &centre{box: w.box.neighbour("centre")}
+		w.centre.save("comanda.toml", "schedule = \"@every 6h\"\nzone = \"UTC\"\n")
+		w.centre.start()
+		var added struct{ Token string }
+		w.centre.decode([]byte(w.centre.mustRun("centre", "add", "norte", "--json")), &added)
+		w.box.save("centre.token", added.Token)
+		w.centre.backup = w.centre.backUp()
+	}
+	w.centre.start()
+	w.settings.reports = true
+	w.restart()
+	return true
+}
+
+// upsetCentre cuts the centre's power, or takes it back to a backup that has no order.
+func (w *walk) upsetCentre() bool {
+	switch {
+	case !w.settings.reports:
+		return false
+	case w.chance(15):
+		w.centre.restore(w.centre.backup, true)
+		w.centre.start()
+		w.centre.backup = w.centre.backUp()
+		w.counts.add("the centre is restored")
+	default:
+		w.centre.cutPowerAfter(w.dice.IntN(40))
+	}
+	return true
+}
+
+// judgeCentre waits for the centre to agree with the world. Then the shop may leave the chain.
+func (w *walk) judgeCentre() {
+	if !w.settings.reports {
+		return
+	}
+	w.centre.heal()
+	for began, pause := time.Now(), 10*time.Second; ; pause = min(3*pause, time.Hour) {
+		w.pass(pause)
+		o, f := w.compareCentre()
+		switch {
+		case len(f) > 0 && time.Since(began) < patience:
+			continue
+		case len(f) > 0 && o != nil:
+			w.fault(o, viewDiffers, "%s", strings.Join(f, "; "))
+		case len(f) > 0:
+			w.giveUpRun(viewDiffers, "%s", strings.Join(f, "; "))
+		}
+		break
+	}
+	w.counts.add("the centre agrees")
+	if w.chance(60) {
+		w.settings.reports = false
+		w.box.stop()
+		w.box.save("comanda.toml", w.settings.text(w))
+		w.box.mustRun("targets", "local", "centre", "--i-know")
+		w.restart()
+		w.centre.stop()
+	}
+}
+
+// compareCentre returns the first order that differs, or else compares the totals.
+func (w *walk) compareCentre() (_ *order, f figures) {
+	for _, o := range those(w.orders, func(o *order) bool { return o.judged() && o.standing != held }) {
+		var returned pesos
+		listed := items[boxOrder](w.centre.box, "/api/centre/orders?order_id="+url.QueryEscape("norte:"+o.id)+"&")
+		for _, said := range listed {
+			for _, r := range those(said.Refunds, func(r boxRefund) bool { return r.Outcome == "returned" }) {
+				returned += r.Amount
+			}
+		}
+		f.compare("its count at the centre", pesos(len(listed)), 1)
+		if f.compare("returned at the centre", returned, o.inState(succeeded)+int(o.statement.Simulated)+o.offDebt()); len(f) > 0 {
+			return o, f
+		}
+	}
+	var sold, returned pesos
+	for _, month := range w.months() {
+		var chain struct {
+			Totals []boxTotal
+		}
+		w.centre.get("/api/centre?period=month&date="+month, &chain)
+		for _, t := range those(chain.Totals, func(t boxTotal) bool { return t.Box == "norte" }) {
+			sold, returned = sold+t.Sold.Amount, returned+t.Returned.Amount
+		}
+	}
+	right := w.trueSums()
+	f.compare("sold at the centre", sold, right.sold)
+	f.compare("returned at the centre", returned, right.returned)
+	return nil, f
+}

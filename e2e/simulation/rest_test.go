@@ -1,0 +1,201 @@
+package simulation
+
+import (
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+)
+
+// patience is how long work may wait while nothing stands in its way. A wait that began under a wrong clock may end a day late.
+const patience = 30 * time.Hour
+
+// rest waits until the program has nothing to do by itself. It reports false if the box is off for long, or its disk is full.
+func (w *walk) rest() bool {
+	began := time.Now()
+	for pause := 1500 * time.Millisecond; ; pause = min(2*pause, time.Hour) {
+		if w.pass(pause); w.box.impaired() {
+			return false
+		}
+		starts := w.box.starts
+		busy := w.glance()
+		if busy == "" && starts == w.box.starts && w.box.up() && time.Since(w.box.startedAt) > time.Second && !w.learnListed() {
+			break
+		}
+		if time.Since(began) > patience {
+			w.giveUpRun(neverEnds, "%s", busy)
+		}
+	}
+	w.rough = false
+	return true
+}
+
+// learnListed notes what the lists have brought a program that is at rest, and reports whether that is news.
+func (w *walk) learnListed() bool {
+	news := those(w.post, func(l *letter) bool { return l.listed && !l.known })
+	for _, l := range news {
+		w.tell(l.payment.order, "  a list has brought: %s", l.about)
+		w.counts.add("found in a list")
+		w.learn(l)
+	}
+	return len(news) > 0
+}
+
+// glance reads the tickets that may have changed, and judges the sends so far. It names work that is left, or is "".
+func (w *walk) glance() (busy string) {
+	w.stirred, w.unread = false, false
+	for _, d := range items[delivery](w.box, "/api/deliveries?state=waiting&") {
+		if w.unread = true; d.Tries == 0 || !w.down {
+			busy = fmt.Sprintf("the delivery %+v waits", d)
+		}
+	}
+	if w.readAside() {
+		busy = "deliveries are read again"
+	}
+	open := map[string][]ticket{}
+	onRail := append(items[ticket](w.box, "/api/tickets?status=pending&"), items[ticket](w.box, "/api/tickets?status=processing&")...)
+	for _, t := range onRail {
+		w.counts.add("ticket " + t.Status)
+		open[t.OrderID] = append(open[t.OrderID], t)
+	}
+	for _, o := range w.orders {
+		was := those(o.tickets, ticket.onRail)
+		o.shaken = o.shaken || (w.rough || w.down) && (o.changed || len(was) > 0)
+		same := slices.EqualFunc(was, open[o.id], func(a, b ticket) bool { return a.ID == b.ID && a.Status == b.Status && a.AcceptedAt == b.AcceptedAt })
+		if o.changed || !same {
+			w.readTickets(o)
+		}
+	}
+	w.judgeSends()
+	if i := slices.IndexFunc(onRail, w.moves); i >= 0 {
+		if busy = fmt.Sprintf("the ticket %+v is open", onRail[i]); w.byID[onRail[i].OrderID] != nil {
+			busy += "\n" + strings.Join(w.byID[onRail[i].OrderID].story, "\n")
+		}
+	}
+	return busy
+}
+
+func (w *walk) readTickets(o *order) {
+	before := o.tickets
+	o.tickets = items[ticket](w.box, "/api/tickets?order_id="+url.QueryEscape(o.id)+"&")
+	for _, t := range o.tickets {
+		if !slices.ContainsFunc(before, func(old ticket) bool { return old.ID == t.ID && old.Status == t.Status }) {
+			o.changed = true
+			w.counts.add("ticket " + t.Status)
+			if o.misdated && w.box.backups > 0 && strings.Contains(t.Detail, "restored") { // a slow clock has dated it before the restore
+				o.compared = true
+			}
+			if t.stopped() {
+				w.tell(o, "  %s is %s: %s", t.Key, t.Status, t.Detail)
+			}
+		}
+		if o.soldOut && o.whole == nil && t.Key == "refund:"+o.id && o.standing == accepted || o.takenBackBy(t, w.settings) {
+			w.tell(o, "a line is sold out, so the order is taken back")
+			o.takenBack = true
+			o.oweAll()
+		}
+	}
+}
+
+// takenBackBy reports whether a ticket is the rejected line for which the program must take its order back.
+func (o *order) takenBackBy(t ticket, s settings) bool {
+	return s.compensate && o.whole == nil && strings.HasSuffix(t.Key, ":GONE") && (t.Status == "dead" || t.Status == "discarded") && strings.Contains(t.Detail, "out_of_stock")
+}
+
+// readAside has the staff retry the deliveries that an outage of days has set aside, and reports whether there were any.
+func (w *walk) readAside() bool {
+	aside := items[delivery](w.box, "/api/deliveries?state=aside&")
+	w.unread = w.unread || len(aside) > 0
+	for _, d := range aside {
+		if time.UnixMilli(d.SettledAt).Sub(time.UnixMilli(d.ReceivedAt)) < 3*day-2*time.Hour {
+			w.giveUpRun(needlessQuestion, "the delivery %+v is set aside", d)
+		}
+		if !w.down {
+			w.counts.add(string(longOutage))
+			w.box.post(fmt.Sprintf("/api/deliveries/%d/retry", d.ID), object{})
+		}
+	}
+	return len(aside) > 0 && !w.down
+}
+
+// moves reports whether a ticket will get on by itself.
+func (w *walk) moves(t ticket) bool {
+	switch target := t.target(); {
+	case !t.onRail() || t.AcceptedAt != 0 || target == "centre":
+		return false
+	case t.Status == "processing":
+		return true
+	case strings.Contains(t.Detail, "can't be told apart") && w.byID[t.OrderID] != nil && slices.ContainsFunc(w.byID[t.OrderID].tickets, ticket.inReview):
+		return false
+	case w.paused[target] || target == "release" && w.paused["inventory"]: // a release follows its line
+		return false
+	case w.restored || w.byID[t.OrderID] != nil && w.byID[t.OrderID].compared: // it may wait for a look-up at the other target
+		return !w.restored && !w.down && !w.warehouse.closed && len(w.paused) == 0
+	case t.refund():
+		return !w.down || w.settings.simulated
+	}
+	return !w.warehouse.closed
+}
+
+// look reads the program's side of an order.
+func (w *walk) look(o *order) {
+	o.changed, o.statement, o.listed = false, statement{}, listedSale{}
+	o.stated = w.box.get(o.path("/statement"), &o.statement)
+	if !o.arrived {
+		w.readTickets(o)
+		w.meet(o)
+	}
+	if len(o.statement.Questions) > 0 || o.standing == held || !o.eventful && w.chance(10) {
+		for _, s := range items[listedSale](w.box, "/api/sales?") {
+			if s.OrderID == o.id {
+				o.listed = s
+			}
+		}
+	}
+	for _, l := range w.unknown(o) {
+		if l.source == byMouth && (l.state != l.payout.state || o.shows(l.payout)) {
+			l.fate = arrived
+			w.learn(l)
+		}
+	}
+	o.changed = false
+}
+
+// shows reports whether the statement has a refund as it stands at the gateway.
+func (o *order) shows(r *payout) bool {
+	return r.act != "" && r.stands() || slices.ContainsFunc(o.statement.Refunds, func(said statedRefund) bool {
+		return said.State == string(r.state) && slices.ContainsFunc(said.Movements, func(m movement) bool { return o.behind(m) == r })
+	})
+}
+
+// meet looks for an order that the program has not shown yet, and judges its decision.
+func (w *walk) meet(o *order) {
+	var story struct {
+		Decision string
+		Sale     listedSale
+	}
+	if o.arrived = w.box.get(o.path(""), &story) && (story.Decision != "" || story.Sale.State != ""); !o.arrived {
+		if o.acknowledged && !w.unread && len(o.payment.payouts) == 0 || o.acknowledged && !w.unread && o.standing != held {
+			w.fault(o, lostAcknowledged, "the program has acknowledged the order, and does not know it")
+		}
+		return
+	}
+	decision := map[string]standing{"inventory": accepted, "refund": refused, "": held}[story.Decision]
+	switch {
+	case o.twin || decision == o.standing:
+	case decision != held:
+		w.fault(o, viewDiffers, "it is %s, and should be %s", decision, o.standing)
+	case story.Sale.State == "gone" && o.compared:
+		o.standing = held
+		w.excuse(o, goneInGap)
+	case story.Sale.Cause == "after a stop" && (w.troubledAt.After(o.soldAt) || o.compared), story.Sale.Cause == "given back" && len(o.payment.payouts) > 0:
+		w.tell(o, "it is held: %s", story.Sale.Cause)
+		w.counts.add(string(heldAfterStop))
+		if o.wanted = o.standing; !o.compared {
+			o.standing, o.whole = held, nil
+		}
+	default:
+		w.fault(o, needlessQuestion, "it is %s for the cause %q, and should be %s", story.Sale.State, story.Sale.Cause, o.standing)
+	}
+}

@@ -1,0 +1,122 @@
+package simulation
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"time"
+)
+
+// gap is what has happened since a backup, which the restored file will not know.
+type gap struct {
+	letters  []*letter
+	requests []request
+}
+
+// restore makes a backup, lets the shop go on for a while, and goes back to the backup. The file that it replaces may be
+// lost with its disk. Senders and staff then repeat what they did, as the manual says.
+func (w *walk) restore() bool {
+	if w.settings.simulated || w.box.skew != 0 || w.box.impaired() || time.Now().Before(w.noMendTill) {
+		return false
+	}
+	backup := w.box.backUp()
+	pausedThen, known := slices.Sorted(maps.Keys(w.paused)), those(w.orders, func(o *order) bool { return o.arrived })
+	w.gap = &gap{}
+	w.tellRecent("a backup is made")
+	for range w.dice.IntN(8) {
+		w.pass(w.upTo(time.Hour))
+		w.live(inGap)
+	}
+	fileLost := w.chance(40)
+	for w.mend(); !w.rest(); {
+		w.pass(time.Hour)
+	}
+	w.settle()
+	w.box.restore(backup, fileLost)
+	g := w.gap
+	w.gap, w.restored, w.rough, w.requests = nil, true, true, nil
+	for _, o := range w.orders {
+		o.eventful, o.compared, o.arrived = true, true, slices.Contains(known, o)
+		o.acknowledged = o.arrived
+		w.tell(o, "the backup is restored; the replaced file is lost: %v", fileLost)
+	}
+	w.box.start()
+	for _, target := range pausedThen {
+		w.must(w.box.post("/api/targets/"+target+"/resume", object{}))
+	}
+	w.catchUp(g)
+	w.restored = false
+	w.box.mustRun("restore", "--caught-up")
+	return true
+}
+
+// catchUp repeats the gap. The vendors repeat nothing that their lists have.
+func (w *walk) catchUp(g *gap) {
+	for _, l := range g.letters {
+		if l.known, l.listed, l.fate = false, false, lost; l.source == byMouth {
+			l.fate = late
+		}
+	}
+	for _, l := range g.letters {
+		for !l.inAList() && l.source != byMouth && !w.deliver(l) {
+			w.pass(time.Minute)
+		}
+	}
+	w.readLists()
+	for _, o := range w.orders {
+		if w.look(o); o.wanted != "" && o.standing != held {
+			w.must(w.box.post("/api/orders/decide", object{"orders": []string{o.id}, "choice": map[standing]string{accepted: "accept", refused: "refund"}[o.wanted]}))
+			o.wanted = ""
+		}
+	}
+	for _, r := range g.requests {
+		w.pass(time.Minute)
+		w.enterAgain(r)
+	}
+	w.pass(time.Minute)
+	w.glance()
+}
+
+// enterAgain repeats an act of the gap under its id. The staff first settle a refund that the program can't look up.
+func (w *walk) enterAgain(r request) {
+	o := r.order
+	a := w.box.post(r.path, r.body)
+	w.tell(o, "the staff enter %v again: %.200v", r.body, a)
+	for tries := 0; !a.taken() && tries < 3 && (strings.Contains(string(a.body), "may have been") || strings.Contains(string(a.body), "unknown")); tries++ {
+		w.pass(10 * time.Minute)
+		w.readTickets(o)
+		for _, t := range those(o.tickets, func(t ticket) bool { return t.refund() && t.Status == "review" && o.made(t) == nil }) {
+			w.onTicket(o, t, "resolve", object{"happened": false})
+		}
+		a = w.box.post(r.path, r.body)
+		w.tell(o, "the staff try once more: %.200v", a)
+	}
+	if !a.taken() && !strings.Contains(string(a.body), "lacks nothing") {
+		w.excuse(o, notEnteredAgain)
+	}
+}
+
+// readLists waits until the program has read each vendor's list anew. It must then know all that they have.
+func (w *walk) readLists() {
+	due, since := those(w.post, (*letter).inAList), time.Now()
+	if w.restored {
+		since = w.box.startedAt
+	}
+	for pause := 2 * time.Second; slices.ContainsFunc(items[source](w.box, "/api/sources?"), func(s source) bool {
+		return (s.Name == "woo" || s.Name == "stripe") && (s.PulledAt < since.UnixMilli()-1000 || s.PulledAt > time.Now().UnixMilli())
+	}); pause = min(4*pause, time.Hour) {
+		w.mend() // a send may have taken the line down
+		if w.pass(pause); time.Since(since) > patience {
+			w.giveUpRun(neverEnds, "the vendors' lists are not read: %+v", items[source](w.box, "/api/sources?"))
+		}
+	}
+	for !w.rest() {
+		w.pass(time.Hour)
+	}
+	for _, l := range due {
+		if !l.known {
+			w.tell(l.payment.order, "  the program has read the list that has: %s", l.about)
+			w.learn(l)
+		}
+	}
+}

@@ -1,0 +1,108 @@
+package simulation
+
+import (
+	"fmt"
+	"strings"
+	"time"
+)
+
+const (
+	secret    = "whsec_0123456789abcdef0123456789abcdef"
+	hexSecret = "00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff"
+)
+
+// settings are those that a seed draws.
+type settings struct {
+	// These stay for the shop's life.
+	gateways   []*gateway // Stripe first
+	compensate bool       // a line that is sold out takes its order back
+	findsMoves bool       // the warehouse can be asked for a key
+	movesKept  time.Duration
+	budget     int // of a ticket's failed tries
+	zone, shop string
+
+	simulated bool   // there is no gateway yet
+	reports   bool   // to a centre
+	limited   bool   // refunds beyond a limit wait for a person
+	general   string // lines that a restart may change
+	perTarget string
+	pullEvery time.Duration
+}
+
+// drawSettings gives a run of a year all that its steps need.
+func (w *walk) drawSettings() {
+	long := w.days >= 365
+	s := &w.settings
+	*s = settings{gateways: w.gateways[:1:1], compensate: w.chance(70), findsMoves: w.chance(75), movesKept: oneOf(w, day, day, time.Hour, 0),
+		zone: oneOf(w, "UTC", "America/Mexico_City", "Europe/Madrid", "Pacific/Auckland"), shop: oneOf(w, "centro", "tienda2", "none"), simulated: long || w.chance(25)}
+	if several := w.chance(70); several || long {
+		s.gateways = append(s.gateways, those(w.gateways[1:], func(*gateway) bool { return long || w.chance(45) })...)
+	}
+	if w.warehouse.keysFor = s.movesKept; w.control == shortKeys {
+		s.movesKept, w.warehouse.keysFor = day, time.Millisecond
+	}
+	s.budget = oneOf(w, 2, 5, 12)
+	s.tune(w)
+}
+
+// tune draws the settings that change no result.
+func (s *settings) tune(w *walk) {
+	schedule := 10 * time.Second
+	if s.pullEvery = 15 * time.Minute; w.idle > 0 {
+		schedule, s.pullEvery = min(w.idle, time.Hour), oneOf(w, 3*time.Hour, 8*time.Hour)
+	}
+	s.general = fmt.Sprintf("schedule = \"@every %v\"\nbatch = %d\nlease = %q\nretry-base = %q\nretry-max = %q\nretry-budget = %d\n", schedule,
+		oneOf(w, 1, 3, 100), oneOf(w, "45s", "2m", "10m"), oneOf(w, "1s", "5s", "30s"), oneOf(w, "15m", "1h", "6h"), s.budget)
+	if w.chance(15) {
+		s.general += fmt.Sprintf("backup-dir = \"backups\"\nbackup-every = %q\nbackup-keep = 2\n", oneOf(w, "24h", "168h"))
+	}
+	s.perTarget = fmt.Sprintf("timeout = %q\nlookup-grace = %q\nconcurrency = %d\nrate = %q\n", oneOf(w, "2s", "10s", "20s"), oneOf(w, "30s", "5m"), oneOf(w, 1, 4), oneOf(w, "0", "10/s", "30/m"))
+	s.limited = w.chance(15)
+}
+
+// text is the settings file.
+func (s settings) text(w *walk) string {
+	var b strings.Builder
+	add := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
+	add("zone = %q\nshop = %q\nalert-url = %q\non-line-failure = %q\n%s", s.zone, s.shop, w.pager.url(), map[bool]string{true: "compensate", false: "review"}[s.compensate], s.general)
+	for i, g := range s.gateways {
+		if s.simulated {
+			break
+		}
+		add("%s\npreset = %q\nurl = %q\n%s\n%s", map[bool]string{true: "[refund]", false: "[[refund]]"}[len(s.gateways) == 1], g.vendor.name, g.url(), g.vendor.settings, s.perTarget)
+		if s.limited && i == 0 {
+			add(`limit = ["6/day"]`)
+		}
+	}
+	for _, t := range [][2]string{{"inventory", "/take"}, {"release", "/release"}, {"effect.message", "/message"}} {
+		add("[%s]\nurl = %q\nkey-ttl = %q\n%s", t[0], w.warehouse.url()+t[1], s.movesKept, s.perTarget)
+		if s.findsMoves {
+			add("lookup-url = %q", w.warehouse.url()+t[1]+"?key={key}")
+		}
+	}
+	if s.reports {
+		add("[centre]\nurl = %q\ntoken-file = \"centre.token\"", w.centre.url())
+	}
+	for _, source := range [][3]string{{"stripe", "stripe", w.stripe.url()}, {"woo", "woocommerce", w.shop.url()}} {
+		add("[[source]]\nname = %q\npreset = %q\nurl = %q\nsecret-file = \"secret\"\ntoken-file = \"token\"\nunknown = \"review\"\npull = { every = %q }", source[0], source[1], source[2], s.pullEvery)
+	}
+	return b.String() + otherSources
+}
+
+const otherSources = `
+[[source]]
+name = "adyen"
+preset = "adyen"
+secret-file = "adyen.secret"
+unknown = "review"
+
+[[source]]
+name = "kiosk"
+signature = "woocommerce"
+secret-file = "secret"
+payment-ids = true
+credit = false
+map = '''
+{ order_id: .id, customer_id: null, amount: .total, currency: "MXN", given_back: .back,
+  refs: { payment, gateway: "stripe" }, line_items: .lines }'''
+`

@@ -1,0 +1,145 @@
+package simulation
+
+import (
+	"bufio"
+	"encoding/json"
+	"flag"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"comanda/e2e/simulation/internal/seeded"
+)
+
+// The flags of .ci/simulate.
+var (
+	seedFlag    = flag.Uint64("seed", 0, "the seed of TestSimulate")
+	daysFlag    = flag.Float64("days", 2, "how many days the shop lives")
+	ordersFlag  = flag.Int("orders", 10, "orders a day")
+	stormFlag   = flag.Int("storm", 3, "other steps for each order")
+	idleFlag    = flag.Duration("idle", 6*time.Hour, "stretches the program's idle intervals; 0 leaves those that are shipped")
+	controlFlag = flag.String("control", "", "keys or sync: breaks a condition of the program's promises, so that the run must be red")
+	traceFlag   = flag.String("trace", "", "a file for every request, answer, story and line of the log")
+	countsFlag  = flag.String("counts", "", "a file for the counts; for TestSum, a pattern of such files")
+)
+
+// result is what a run has found.
+type result struct {
+	counts
+	broken  []string
+	history string
+}
+
+// firstDay is far from the real date, which the files' metadata keep.
+var firstDay = time.Date(2040, 1, 2, 8, 0, 0, 0, time.UTC)
+
+// simulate runs a scenario in a bubble of its own. trace may be nil.
+func simulate(t *testing.T, s scenario, trace io.Writer) (r result) {
+	dir, began := seeded.Folder(t), cpuTime()
+	r.counts = counts{Seeds: 1, Of: map[string]int{}}
+	seeded.Reseed(t, s.seed)
+	synctest.Test(t, func(*testing.T) {
+		time.Sleep(time.Until(firstDay))
+		w := &walk{world: newWorld(rand.New(rand.NewPCG(s.seed, 0)), &r.counts, newHistory(dir, trace)), scenario: s, byID: map[string]*order{}, paused: map[string]bool{}}
+		w.watch()
+		w.drawSettings()
+		w.box = openSite(w, dir)
+		defer w.box.close()
+		w.run()
+		r.broken, r.history = w.broken, w.history.String()
+	})
+	r.CPU = (cpuTime() - began).Seconds()
+	return r
+}
+
+func cpuTime() time.Duration {
+	var used syscall.Rusage
+	check(syscall.Getrusage(syscall.RUSAGE_SELF, &used))
+	return time.Duration(used.Utime.Nano() + used.Stime.Nano())
+}
+
+// again is the command that repeats a scenario.
+func (s scenario) again() string {
+	command := fmt.Sprintf(".ci/simulate --seed %d --days %v --orders %d --storm %d --idle %v", s.seed, s.days, s.orders, s.storm, s.idle)
+	if s.control != "" {
+		command += " --control " + string(s.control)
+	}
+	return command
+}
+
+func (r result) report(s scenario) string {
+	return fmt.Sprintf("seed %d: %s\nagain: %s", s.seed, strings.Join(r.broken, "\n\n"), s.again())
+}
+
+// TestSimulate is the command .ci/simulate. Without flags it is two stormy days.
+func TestSimulate(t *testing.T) {
+	s := scenario{seed: *seedFlag, days: *daysFlag, orders: *ordersFlag, storm: *stormFlag, idle: *idleFlag, control: control(*controlFlag)}
+	byCommand := false
+	flag.Visit(func(f *flag.Flag) { byCommand = byCommand || !strings.HasPrefix(f.Name, "test.") })
+	if !byCommand {
+		s = stormyDays
+	}
+	if !(s.days > 0 && s.days <= 36500) || s.orders < 1 || s.orders > 1000 || s.storm < 0 || s.storm > 1000 || s.idle < 0 || s.idle > 6*time.Hour || s.control != "" && s.control != shortKeys && s.control != noSync {
+		t.Fatal("give --days above 0 and up to 36500, --orders from 1 and --storm from 0, both up to 1000, --idle up to 6h, and --control as keys or sync")
+	}
+	r := simulate(t, s, traceFile(t))
+	if *countsFlag != "" {
+		text, _ := json.Marshal(r.counts)
+		check(os.WriteFile(*countsFlag, text, 0o600))
+	} else if byCommand {
+		fmt.Print(&r.counts)
+	}
+	if len(r.broken) > 0 {
+		t.Fail()
+		fmt.Println(r.report(s))
+	} else if unreached := r.unreached(); len(unreached) > 0 && *countsFlag == "" {
+		t.Fail()
+		fmt.Printf("never reached: %q\n", unreached)
+	}
+	fmt.Println("history", r.history)
+}
+
+var stormyDays = scenario{seed: 1, days: 2, orders: 15, storm: 10, idle: time.Hour}
+
+func traceFile(t *testing.T) io.Writer {
+	if *traceFlag == "" {
+		return nil
+	}
+	file, err := os.Create(*traceFlag)
+	if err != nil {
+		t.Fatal(err)
+	}
+	buffered := bufio.NewWriter(file)
+	t.Cleanup(func() { check(buffered.Flush()); check(file.Close()) })
+	return buffered
+}
+
+// TestSum adds up the counts of several seeds. Without any, it holds that a year which has reached nothing is red.
+func TestSum(t *testing.T) {
+	all := counts{Of: map[string]int{}}
+	if *countsFlag == "" {
+		if all.Days = 365; len(all.unreached()) < len(steps) {
+			t.Error("a year without a step is not red")
+		}
+		return
+	}
+	files, _ := filepath.Glob(*countsFlag)
+	for _, name := range files {
+		var one counts
+		text, err := os.ReadFile(name)
+		check(err)
+		check(json.Unmarshal(text, &one))
+		all.merge(one)
+	}
+	fmt.Print(&all)
+	if unreached := all.unreached(); len(unreached) > 0 || len(files) == 0 {
+		t.Errorf("%d seeds have never reached %q", len(files), unreached)
+	}
+}

@@ -1,0 +1,265 @@
+package simulation
+
+import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+)
+
+const day = 24 * time.Hour
+
+// scenario is what a run is given. The seed draws everything else.
+type scenario struct {
+	seed    uint64
+	days    float64
+	orders  int           // a day
+	storm   int           // other steps for each order
+	idle    time.Duration // stretches the program's idle intervals; 0 leaves those that are shipped
+	control control
+}
+
+// control breaks a condition of the program's promises, so that the judge must find a fault.
+type control string
+
+const (
+	shortKeys control = "keys" // the warehouse forgets keys sooner than the settings say
+	noSync    control = "sync" // commits are not synced
+)
+
+// walk is one seed's shop, with its staff and its judge.
+type walk struct {
+	*world
+	scenario
+	settings settings
+	box      *box
+	centre   *centre
+	weights  []int // of the steps, this week
+
+	n        int      // of the step
+	ids      int      // that were given out
+	orders   []*order // in play
+	past     []*order // finished, and judged for the last time unless their customer comes back
+	byID     map[string]*order
+	accounts []*account
+	messages []*message
+	sends    []send // that are not judged yet
+	requests []request
+	broken   []string // rules, each with its story
+
+	calm       bool // every webhook arrives, and every refund succeeds
+	unread     bool // a delivery waited when the walk last looked
+	paused     map[string]bool
+	gap        *gap      // since the backup that is about to be restored
+	restored   bool      // and not caught up
+	noMendTill time.Time // an outage lasts at least so long
+	troubledAt time.Time // the program was last cut off, or its clock was wrong
+	nextAudit  time.Time
+	began      time.Time
+}
+
+// watch has the judge see what the world is asked for.
+func (w *walk) watch() {
+	for _, g := range w.gateways {
+		g.asked, g.strike = w.noteSend, w.strike
+	}
+	w.warehouse.moved, w.warehouse.doubled = w.judgeMove, w.judgeRepeat
+}
+
+// halt ends a run that can't go on.
+type halt struct{}
+
+// run lives through the scenario's days. Every few days the faults stop, and the staff see to everything.
+func (w *walk) run() {
+	defer func() {
+		if cause := recover(); cause != nil && cause != (halt{}) {
+			panic(cause)
+		}
+	}()
+	w.openShop()
+	w.began = time.Now()
+	defer func() { w.counts.Days = time.Since(w.began).Hours() / 24 }()
+	end := w.began.Add(time.Duration(w.days * float64(day)))
+	var nextWeek, nextCalm time.Time
+	nextStep := w.began
+	for now := time.Now(); now.Before(end); now = time.Now() {
+		if now.After(nextWeek) {
+			w.drawWeights()
+			nextWeek = now.Add(7 * day)
+		}
+		if nextCalm.IsZero() {
+			nextCalm = now.Add(day + w.upTo(4*day))
+		}
+		if now.After(nextCalm) && now.After(w.noMendTill) && !w.box.impaired() {
+			w.calmDown(false)
+			nextCalm = time.Time{}
+		}
+		nextStep = nextStep.Add(time.Duration(w.dice.ExpFloat64() * float64(day) / float64(w.scenario.orders*(1+w.storm))))
+		pause := max(time.Until(nextStep), w.upTo(time.Minute))
+		if (w.down || w.warehouse.closed) && now.After(w.noMendTill) { // much happens in a short outage, and less afterwards
+			pause = min(pause, w.upTo(5*time.Minute))
+		}
+		w.pass(pause)
+		w.live(ordinary)
+	}
+	w.calmDown(true)
+}
+
+// live takes a step, and perhaps more while the program is still busy with it. Then it judges what has followed.
+func (w *walk) live(when occasion) {
+	if w.stirred || w.rough {
+		w.settle()
+	}
+	if w.box.dark() || w.box.impaired() && w.chance(80) {
+		when |= outside
+	} else if w.box.impaired() {
+		when |= hurried
+		w.glance()
+	}
+	w.step(when)
+	for !w.box.impaired() && w.chance(25) {
+		w.mail()
+		if w.pass(w.upTo(oneOf(w, 300*time.Millisecond, time.Second, 20*time.Second))); !w.box.impaired() {
+			w.glance()
+			w.counts.add("a step in a hurry")
+			w.step(when | hurried)
+		}
+	}
+	w.settle()
+}
+
+// step takes one of the steps that fit an occasion and are possible now.
+func (w *walk) step(when occasion) {
+	total := 0
+	for _, weight := range w.weights {
+		total += weight
+	}
+	for tries := 0; tries < 20; tries++ {
+		s := selling
+		if tries > 0 || w.dice.IntN(1+w.storm) > 0 {
+			at := w.dice.IntN(total)
+			s = steps[slices.IndexFunc(w.weights, func(weight int) bool { at -= weight; return at < 0 })]
+		}
+		if s.fits&when == when && s.take(w) {
+			w.counts.add(s.name)
+			w.n++
+			return
+		}
+	}
+}
+
+// drawWeights leaves some steps out for a week and makes others frequent, so that rare steps meet.
+func (w *walk) drawWeights() {
+	w.weights = make([]int, len(steps))
+	for i, s := range steps {
+		if w.weights[i] = s.weight * oneOf(w, 0, 1, 1, 1, 1, 3); s.weight >= 100 {
+			w.weights[i] = s.weight
+		}
+	}
+}
+
+// pass lets time go by. A box that has gone off is started when it can be.
+func (w *walk) pass(d time.Duration) { w.box.wait(d + w.upTo(time.Millisecond)) }
+
+// settle lets the program and the post come to rest, and judges the orders that have changed.
+func (w *walk) settle() {
+	for w.mail(); w.rest() && w.mail(); {
+	}
+	for _, o := range w.orders {
+		if (o.changed || !o.arrived && o.acknowledged && o.judged()) && !w.box.impaired() && !w.rough {
+			w.look(o)
+			w.judge(o)
+		}
+	}
+	if len(w.broken) > 0 {
+		panic(halt{})
+	}
+}
+
+// giveUpRun ends the run with a fault that is about no single order.
+func (w *walk) giveUpRun(r rule, format string, args ...any) {
+	w.breaks(r, format, args...)
+	panic(halt{})
+}
+
+func (w *walk) must(a answer) {
+	if !a.taken() {
+		w.giveUpRun(refusesWork, "%v", a)
+	}
+}
+
+// tell adds a line to an order's story.
+func (w *walk) tell(o *order, format string, args ...any) {
+	line := stamp()[:18] + "  " + fmt.Sprintf(format, args...)
+	if w.down {
+		line += " (in an outage)"
+	}
+	if paused := slices.Sorted(maps.Keys(w.paused)); len(paused) > 0 {
+		line += fmt.Sprintf(" (paused: %s)", strings.Join(paused, ", "))
+	}
+	if w.box.skew != 0 {
+		line += fmt.Sprintf(" (the clock is off by %v)", w.box.skew)
+		o.misdated, o.eventful = true, true
+	}
+	o.story, o.changed, o.touched = append(o.story, line), true, w.n
+	fmt.Fprintln(w.history, "story", o.id, line)
+}
+
+// tellRecent tells the orders of the last steps, and those with work on the rail.
+func (w *walk) tellRecent(what string) {
+	for _, o := range w.orders {
+		if touched := o.touched; touched > w.n-4 || slices.ContainsFunc(o.tickets, ticket.onRail) {
+			w.tell(o, "%s", what)
+			o.touched = touched
+		}
+	}
+}
+
+func (w *walk) newID(prefix string) string {
+	w.ids++
+	return fmt.Sprint(prefix, w.ids)
+}
+
+func (w *walk) chance(percent int) bool { return w.dice.IntN(100) < percent }
+
+func (w *walk) upTo(d time.Duration) time.Duration { return time.Duration(w.dice.Int64N(int64(d))) }
+
+func oneOf[T any](w *walk, choices ...T) T { return pick(w.dice, choices...) }
+
+// pick is the zero value if there is no choice.
+func pick[T any](dice *rand.Rand, choices ...T) (chosen T) {
+	if len(choices) > 0 {
+		chosen = choices[dice.IntN(len(choices))]
+	}
+	return chosen
+}
+
+func those[T any](all []T, fits func(T) bool) (some []T) {
+	for _, one := range all {
+		if fits(one) {
+			some = append(some, one)
+		}
+	}
+	return some
+}
+
+// order chooses among the newest orders that fit, so that much happens to each. The staff know one that is to be held
+// from their shop, and any other only once the program shows it.
+func (w *walk) order(fits func(*order) bool) *order {
+	found := those(w.orders, func(o *order) bool {
+		return o.judged() && (o.arrived || o.standing == held) && fits(o)
+	})
+	return oneOf(w, found[max(0, len(found)-3):]...)
+}
+
+// ticket chooses a ticket of such an order.
+func (w *walk) ticket(fits func(*order, ticket) bool) (*order, ticket) {
+	fitting := func(o *order) []ticket { return those(o.tickets, func(t ticket) bool { return fits(o, t) }) }
+	o := w.order(func(o *order) bool { return len(fitting(o)) > 0 })
+	if o == nil {
+		return nil, ticket{}
+	}
+	return o, oneOf(w, fitting(o)...)
+}
