@@ -34,8 +34,9 @@ type Holder struct {
 	lock *flock.Flock
 	file *os.File
 
-	slots   int  // one a worker
-	witness bool // Close leaves the lock file
+	slots   int   // one a worker
+	witness bool  // Close leaves the lock file
+	missing int64 // see UncleanStop; counted by NewHolder, since the start's own writes fill the gap
 
 	mu   sync.Mutex
 	free []int // slots
@@ -66,6 +67,9 @@ func (db *DB) NewHolder(ctx context.Context, workers int) (*Holder, error) {
 	}
 	for slot := range workers {
 		h.free = append(h.free, slot)
+	}
+	if heard := db.unheard(); len(heard) > 0 {
+		h.missing = db.missing(ctx, heard)
 	}
 	return h, nil
 }

@@ -49,7 +49,10 @@ func (tx *Tx) processes() ([]process, error) {
 func (db *DB) Arrive(ctx context.Context, h *Holder) (stop UncleanStop, err error) {
 	flights := db.inFlight(ctx)
 	heard := db.testimonies()
-	if n := db.missing(ctx, heard); n > 0 { // also if the write below fails
+	if len(heard) == 0 { // another start has noted them meanwhile
+		h.missing = 0
+	}
+	if n := max(h.missing, db.missing(ctx, heard)); n > 0 { // also if the write below fails
 		db.markLoss(n)
 	}
 	err = db.Update(ctx, func(tx *Tx) (err error) {
@@ -93,7 +96,7 @@ func (db *DB) arrive(tx *Tx, h *Holder, flights map[string][]Flight, heard []tes
 	if err != nil {
 		return stop, err
 	}
-	stop.Missing = missing(heard, reached) // before any write hides the gap
+	stop.Missing = max(h.missing, missing(heard, reached)) // before any write hides the gap
 	if stop.Missing > 0 {
 		if _, err := tx.exec(sqlNoteMissing, stop.Missing); err != nil {
 			return stop, err

@@ -160,9 +160,17 @@ func TestForgottenCommitsAreSeen(t *testing.T) {
 	}
 	_ = os.Remove(path + "-shm")
 	db := open(t, path, Options{})
-	_, stop := arrive(t, db)
-	if stop.Missing != 3 {
-		t.Errorf("three commits were forgotten: %+v", stop)
+	h, err := db.NewHolder(t.Context(), 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer h.Close()
+	for range 3 { // a start records its settings before it arrives
+		update(t, db, func(tx *Tx) error { return tx.Log("start", "changed", "", "") })
+	}
+	stop, err := db.Arrive(t.Context(), h)
+	if err != nil || stop.Missing != 3 || db.Damage() == nil {
+		t.Errorf("three commits were forgotten: %+v, %v; damage: %v", stop, err, db.Damage())
 	}
 	update(t, db, func(tx *Tx) error { return tx.StopChecked(stop.ID, "lost 3", Verified{}) })
 	for range 5 { // what is written since hides nothing
