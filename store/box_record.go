@@ -80,7 +80,7 @@ func (tx *Tx) recordOrders(box string, r BoxReport, late bool) error {
 // Debt follows the box, since its book alone holds it.
 func (o *BoxOrder) keepReturned(was BoxOrder) {
 	o.Refunds = slices.Clone(o.Refunds)
-	heardAgain := o.newOutside(was)
+	heardAgain := o.newlyReturned(was)
 	for _, old := range was.Refunds {
 		if old.Outcome != moneyReturned || old.Key == "" || was.restored == o.restored && !old.LostAtBox {
 			continue
@@ -102,22 +102,22 @@ func (o *BoxOrder) keepReturned(was BoxOrder) {
 	}
 }
 
-// outsideRefunds are candidates for the refunds that a restored box has lost: it hears of those again from the gateway or
-// the shop, under another key.
-type outsideRefunds []ReportedRefund
+// candidates may be the refunds that a restored box has lost, under other keys: it hears of its own again as outside
+// refunds, and may find that an outside one was its own.
+type candidates []ReportedRefund
 
-// newOutside lists the outside refunds that the centre has not counted as returned yet.
-func (o BoxOrder) newOutside(was BoxOrder) outsideRefunds {
+// newlyReturned lists the refunds that the centre has not counted as returned yet.
+func (o BoxOrder) newlyReturned(was BoxOrder) candidates {
 	return slices.DeleteFunc(slices.Clone(o.Refunds), func(r ReportedRefund) bool {
 		counted := slices.ContainsFunc(was.Refunds, func(old ReportedRefund) bool { return old.Key == r.Key && old.Outcome == moneyReturned })
-		return !r.Outside || r.Outcome != moneyReturned || counted
+		return r.Key == "" || r.Outcome != moneyReturned || counted
 	})
 }
 
 // take removes a refund of the lost one's amount, and reports whether there was one.
-func (all *outsideRefunds) take(lost ReportedRefund) bool {
+func (all *candidates) take(lost ReportedRefund) bool {
 	i := slices.IndexFunc(*all, func(r ReportedRefund) bool {
-		return r.Currency == lost.Currency && exactSumOf(r.Amount) == exactSumOf(lost.Amount)
+		return (r.Outside || lost.Outside) && r.Currency == lost.Currency && exactSumOf(r.Amount) == exactSumOf(lost.Amount)
 	})
 	if i >= 0 {
 		*all = slices.Delete(*all, i, i+1)

@@ -207,6 +207,22 @@ func TestCentreCountsALostRefundOnce(t *testing.T) {
 	}
 }
 
+// Before its restore a box took its own refund, whose answer was lost, for an outside one.
+func TestCentreCountsAnOutsideRefundThatWasOurs(t *testing.T) {
+	t.Parallel()
+	centre := newCentre(t)
+	for i, key := range []string{outsideKey + "77", "", "refund:A"} {
+		o := ReportedOrder{OrderID: "A", Amount: "10.00", Currency: "MXN", State: OrderRefunded}
+		if key != "" {
+			o.Refunds = []ReportedRefund{{Key: key, Amount: "10.00", Currency: "MXN", Outcome: moneyReturned, Outside: i == 0}}
+		}
+		centre.record(norte, BoxReport{Key: "k", Number: int64(i + 1), Restored: int64(min(i, 1)), Orders: []ReportedOrder{o}})
+		if chain, _ := centre.chain(); chain.Totals[0].Returned.Amount != "10.00" {
+			t.Errorf("after %q: %+v", key, chain.Totals[0])
+		}
+	}
+}
+
 func TestTokenServesOneFile(t *testing.T) {
 	t.Parallel()
 	centre := newCentre(t)
