@@ -81,6 +81,9 @@ func (w *work) joinSums() {
 	}
 	if w.explainTogether(left, last) {
 		w.entries = slices.DeleteFunc(w.entries, func(e *entry) bool { return slices.Contains(left, e) })
+		for _, rise := range left { // it may have been cash all the same
+			w.doubts = append(w.doubts, doubt{rise.known, rise.Amount})
+		}
 	}
 	slices.SortFunc(w.entries, func(a, b *entry) int { return cmp.Compare(a.ID, b.ID) })
 }
@@ -97,8 +100,11 @@ func (w *work) explainTogether(left []*entry, last *entry) bool {
 		}
 	}
 	for _, rise := range left {
-		older := func(e *entry) bool { return e.sentSeq < rise.known && e.madeBefore(rise.Movements[0]) }
-		if rest = rest.Sub(rise.Amount); w.lastWord(rise, Pays, Parted, Struck).Seq != 0 || !slices.ContainsFunc(untold, older) {
+		sum, _ := w.amountOf(rise.Movements[0])
+		older := func(e *entry) bool {
+			return e.sentSeq < rise.known && e.madeBefore(rise.Movements[0]) && !e.Amount.Above(sum)
+		}
+		if rest = rest.Sub(rise.Amount); rise.Carried || w.lastWord(rise, Pays, Parted, Struck).Seq != 0 || !slices.ContainsFunc(untold, older) {
 			return false
 		}
 	}
