@@ -29,14 +29,11 @@ func (w workers) tryTake() bool {
 	}
 }
 
-// takeAll waits for every worker to finish and keeps them. It returns false if ctx ends first.
-func (w workers) takeAll(ctx context.Context) bool {
+// takeAll waits for every worker to finish and keeps them. Two callers would block each other for ever.
+func (w workers) takeAll() {
 	for range cap(w) {
-		if !w.take(ctx) {
-			return false
-		}
+		w <- struct{}{}
 	}
-	return true
 }
 
 // free gives n workers back.

@@ -54,6 +54,31 @@ func TestLaneKeepsToItsConcurrency(t *testing.T) {
 	})
 }
 
+// The runner is stopped while its lane, which is stopping too, waits for overdue requests. Both end with the last request.
+func TestRunnerAndLaneStopTogether(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		db, g, answer := openRemote(t, "test"), newGateway(), make(chan struct{})
+		remote := remoteOf(g)
+		remote.Concurrency = 4
+		g.set(func(_ context.Context, l store.Letter) store.Reply { <-answer; return g.perform(l) })
+		put(t, db, 4)
+		r := remoteRunner(t, db, remote)
+		schedule, _ := ParseSchedule("@every 10s")
+		ctx, stop := context.WithCancel(t.Context())
+		ended := NewLoop(r, schedule).Start(ctx, time.Minute)
+		time.Sleep(time.Second)
+		stop()
+		synctest.Wait()
+		if r.Stop(time.Second) {
+			t.Error("the runner has stopped with requests under way")
+		}
+		close(answer)
+		if !ended() || !r.Stop(time.Second) {
+			t.Error("the loop or the runner does not stop after the last request")
+		}
+	})
+}
+
 // A lane skips polling while its claims are full, and polls right after the first that is not.
 func TestLooksOnceClaimsAreNotFull(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -255,6 +255,35 @@ func TestOrderOfTheGapThatWasDecidedTheOtherWay(t *testing.T) {
 	}
 }
 
+// A gateway that can't be asked for the other decision is asked after 10 s at first, and every 5 minutes in the end.
+func TestLookUpOfTheOtherDecisionSlowsDown(t *testing.T) {
+	s := newRestoredShop(t, "refund")
+	s.restore()
+	s.accept("O")
+	s.g.lookup = func(context.Context, string) store.Finding { return store.Finding{Knowledge: store.CouldNotAsk} }
+	remote := remoteOf(s.g)
+	remote.Name, remote.CanLookup = "refund", true
+	r := newRunner(t, s.db, nil, func(o *Options) {
+		o.Effects = Effects{store.TicketInventorySync: builtIn{store.TicketInventorySync, store.LedgerInventory}}
+		o.Remotes, o.RetryMax = []Remote{remote}, time.Hour
+	})
+	for _, c := range []struct {
+		tries int // before this one
+		want  time.Duration
+	}{{0, 10 * time.Second}, {29, time.Minute}, {1000, 5 * time.Minute}} {
+		outside(t, s.db, fmt.Sprintf(`UPDATE outbox SET due_at = 0, attempts = %d WHERE aggregate_id = 'O'`, c.tries))
+		before := s.db.Now()
+		runOnce(t, r)
+		a, err := s.db.Query(t.Context(), `SELECT due_at FROM outbox WHERE aggregate_id = 'O'`)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if wait := time.UnixMilli(a.Rows[0][0].(int64)).Sub(before); wait < c.want-time.Second || wait > c.want+s.db.Now().Sub(before)+time.Second {
+			t.Errorf("after %d tries the line waits %v, want %v", c.tries, wait, c.want)
+		}
+	}
+}
+
 // replaceBy restores a backup over the shop's file, once that is closed and has been through harm.
 func (s *restoredShop) replaceBy(backup string, harm func(path string)) store.Restoration {
 	s.Helper()

@@ -86,7 +86,7 @@ func (r *Runner) Stopped() <-chan struct{} {
 			defer close(r.stopped)
 			_ = r.lockLocal(context.Background()) // it fails only when its context ends
 			for _, l := range r.lanes {
-				l.workers.takeAll(context.Background())
+				l.workers.takeAll()
 			}
 		}()
 	})

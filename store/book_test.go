@@ -516,3 +516,15 @@ func TestOtherProgramsTicketsMeetTheGate(t *testing.T) {
 		})
 	}
 }
+
+func TestQuestionsAboutMoneyHaveTheirOwnAlert(t *testing.T) {
+	c := newCounter(t, "A")
+	c.part("a", "300")
+	c.gateway("re_1", "300", book.Done)
+	wantCauses(t, c.db, "with a question", "review", "questions about money")
+	c.order("P", "ch_2", "A")
+	c.do(func(tx *Tx) error { return tx.Book("P", "shop", book.Report{Ends: book.Cancelled}) })
+	wantCauses(t, c.db, "with a cancellation too", "dead letters", "review", "cancelled after a decision", "questions about money")
+	c.act(MoneyAct{Do: book.ActYes})
+	wantCauses(t, c.db, "after the answer", "dead letters", "cancelled after a decision")
+}

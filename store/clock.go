@@ -36,14 +36,16 @@ func (tx *Tx) step() (boot string, offset, step int64, err error) {
 }
 
 // Shifts the due time of waiting tickets by the clock's step. Due times more than 24 h ahead are left alone, since they
-// count as due already. Due tickets stay due. The beginning of a target's trouble moves too, so that it keeps its age.
+// count as due already. Due tickets stay due. The beginning of a target's trouble moves too, so that it keeps its age,
+// unless it lies after the old clock's present ($3): an earlier boot's clock wrote that one.
 const (
 	sqlStepTickets = `UPDATE outbox SET due_at = max(1, due_at + $1) WHERE status = 'pending' AND due_at > 0 AND due_at <= $2`
 	sqlStepTargets = `UPDATE targets SET
 	probe_at   = CASE WHEN probe_at   BETWEEN 1 AND $2 THEN max(1, probe_at + $1)   ELSE probe_at   END,
 	hold_until = CASE WHEN hold_until BETWEEN 1 AND $2 THEN max(1, hold_until + $1) ELSE hold_until END,
-	held_since = CASE WHEN held_since > 0 THEN max(1, held_since + $1) ELSE 0 END,
-	offline_since = offline_since + $1, paused_at = paused_at + $1
+	held_since    = CASE WHEN held_since    BETWEEN 1 AND $3 THEN max(1, held_since + $1)    ELSE held_since    END,
+	offline_since = CASE WHEN offline_since BETWEEN 1 AND $3 THEN max(1, offline_since + $1) ELSE offline_since END,
+	paused_at     = CASE WHEN paused_at     BETWEEN 1 AND $3 THEN max(1, paused_at + $1)     ELSE paused_at     END
 	WHERE probe_at > 0 OR hold_until > 0 OR offline_since IS NOT NULL OR paused_at IS NOT NULL`
 )
 
@@ -61,7 +63,7 @@ func (tx *Tx) followClock() error {
 	if err := tx.stepTickets(step, longest); err != nil {
 		return err
 	}
-	if _, err := tx.exec(sqlStepTargets, step, longest); err != nil {
+	if _, err := tx.exec(sqlStepTargets, step, longest, tx.now-step+clockStep.Milliseconds()); err != nil {
 		return err
 	}
 	if err := tx.stepSources(step, boot); err != nil {

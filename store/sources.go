@@ -11,8 +11,8 @@ type Source struct {
 	PullError string `json:"pull_error"` // why the last pull did not end whole, or ""
 	Mapping   string `json:"-"`          // the fingerprint of the expressions by which stored orders were read
 
-	// PulledByShop says of a new PulledAt that it is by the shop's clock, so that it does not follow ours.
-	PulledByShop bool `json:"-"`
+	// ByShop says that a new PulledAt or BackAt is by the shop's clock, so that it does not follow ours.
+	ByShop bool `json:"-"`
 }
 
 const sourceColumns = `name, live_at, back_at, seen_at, pulled_at, pull_at, pull_error, mapping`
@@ -51,7 +51,7 @@ func (tx *Tx) Sources() ([]Source, error) { return collect(tx, sqlSources, nil, 
 
 // A time that has changed names the boot whose clock it follows, or none if it is known to be right.
 const sqlPutSource = `INSERT INTO sources (name, live_at, back_at, seen_at, pulled_at, pull_at, pull_error, mapping, live_boot, back_boot, seen_boot, pulled_boot)
-	VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $9, $10, $11)
+	VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $11, $10, $11)
 	ON CONFLICT (name) DO UPDATE SET pull_at = excluded.pull_at, pull_error = excluded.pull_error, mapping = excluded.mapping,
 	live_boot   = CASE WHEN sources.live_at IS NOT DISTINCT FROM excluded.live_at THEN sources.live_boot ELSE excluded.live_boot END, live_at = excluded.live_at,
 	back_boot   = CASE WHEN sources.back_at = excluded.back_at     THEN sources.back_boot   ELSE excluded.back_boot   END, back_at   = excluded.back_at,
@@ -68,7 +68,7 @@ func (tx *Tx) PutSource(s Source) error {
 		return boot
 	}
 	right := tx.synchronised()
-	_, err := tx.exec(sqlPutSource, s.Name, s.LiveAt, s.BackAt, s.SeenAt, s.PulledAt, s.PullAt, s.PullError, s.Mapping, unless(right), boot, unless(right || s.PulledByShop))
+	_, err := tx.exec(sqlPutSource, s.Name, s.LiveAt, s.BackAt, s.SeenAt, s.PulledAt, s.PullAt, s.PullError, s.Mapping, unless(right), boot, unless(right || s.ByShop))
 	return err
 }
 

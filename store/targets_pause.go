@@ -2,14 +2,22 @@ package store
 
 import "time"
 
-const sqlPauseTarget = `INSERT INTO targets (name, paused, paused_at, paused_why, paused_credential, probe_at) VALUES ($1, $2, $3, $4, $5, $6)
+const sqlPauseTarget = `INSERT INTO targets (name, paused, paused_at, paused_why, paused_credential, probe_at) VALUES ($1, $2, $3, $4, $5, 0)
 	ON CONFLICT (name) DO UPDATE SET paused = excluded.paused, paused_at = excluded.paused_at, paused_why = excluded.paused_why,
 	paused_credential = excluded.paused_credential, probe_at = excluded.probe_at
 	WHERE targets.paused IS NULL OR (targets.paused = 'answer' AND excluded.paused = 'operator')`
 
+// pause follows the clock first, or a step since the last claim would move the new pause's beginning.
+func (tx *Tx) pause(name, by, why string, credential any) (int64, error) {
+	if err := tx.followClock(); err != nil {
+		return 0, err
+	}
+	return tx.exec(sqlPauseTarget, name, by, tx.now, why, credential)
+}
+
 // PauseTarget keeps everything from being sent to a target, until an operator resumes it.
 func (tx *Tx) PauseTarget(name, who, why string) error {
-	n, err := tx.exec(sqlPauseTarget, name, "operator", tx.now, why, nil, 0)
+	n, err := tx.pause(name, "operator", why, nil)
 	if err != nil || n == 0 {
 		return err
 	}
@@ -31,7 +39,7 @@ func (tx *Tx) resume(name, who, why string) error {
 // PauseByAnswer pauses a target that does not let us in, until it is resumed by hand, by a start with another credential,
 // or by a probe that is let in. The next probe waits as long as the pause has lasted, within the bounds of pace.
 func (tx *Tx) PauseByAnswer(name, why, credential string, pace Pace) error {
-	n, err := tx.exec(sqlPauseTarget, name, "answer", tx.now, why, fingerprint(credential), 0)
+	n, err := tx.pause(name, "answer", why, fingerprint(credential))
 	if err != nil {
 		return err
 	}
@@ -39,7 +47,7 @@ func (tx *Tx) PauseByAnswer(name, why, credential string, pace Pace) error {
 	if err != nil || *t.Paused != "answer" {
 		return err
 	}
-	if err := tx.ProbeIn(name, pace.After(tx.now-*t.PausedAt)); err != nil || n == 0 {
+	if err := tx.ProbeIn(name, pace.After(tx.since(*t.PausedAt))); err != nil || n == 0 {
 		return err
 	}
 	return tx.Log("relay", "target paused", name, why)

@@ -93,6 +93,9 @@ const (
 // Offline notes that a target is, or is no longer, out of reach.
 func (tx *Tx) Offline(name string, offline bool) error {
 	if offline {
+		if err := tx.followClock(); err != nil { // as in pause
+			return err
+		}
 		_, err := tx.exec(sqlOffline, name, tx.now)
 		return err
 	}

@@ -2,15 +2,19 @@ package app_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"comanda/effects"
 	"comanda/handlers/app"
 	"comanda/handlers/settings"
+	"comanda/store"
 )
 
 // A goroutine or a connection that an appliance leaves behind fails the bubble.
@@ -113,5 +117,39 @@ func TestEnvIsTheWholeOutside(t *testing.T) {
 				t.Errorf("doctor does not say %q:\n%s", want, out.String())
 			}
 		}
+	})
+}
+
+// stuck stands in for the refund, and ignores its context until it is closed.
+type stuck chan struct{}
+
+func (stuck) Kind() store.Kind { return effects.IssueRefund{}.Kind() }
+
+func (s stuck) Carry(context.Context, store.Work) (store.Act, error) {
+	<-s
+	return store.Act{}, errors.New("too late")
+}
+
+// A stop does not wait for an overdue effect. The relay's lock guards its ticket until it has ended, and no longer.
+func TestLockOutlastsAnOverdueEffect(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, effect := newRig(t), make(stuck)
+		r.env.Effects = app.StandardEffects()
+		r.env.Effects[store.TicketIssueRefund] = effect
+		ctx, stop := context.WithCancel(t.Context())
+		var server sync.WaitGroup
+		server.Go(func() { app.Main(ctx, []string{"serve", "--db", r.db}, r.env) })
+		time.Sleep(time.Second)
+		r.order(here, "ORD-1")
+		time.Sleep(time.Second)
+		stop()
+		server.Wait()
+		time.Sleep(time.Minute)
+		if locks, _ := filepath.Glob(r.db + "*lock*"); locks == nil {
+			t.Errorf("the lock is gone while the effect runs:\n%s", r.log.String())
+		}
+		close(effect)
+		time.Sleep(time.Minute)
+		r.isFree()
 	})
 }

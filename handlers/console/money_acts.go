@@ -2,7 +2,6 @@ package console
 
 import (
 	"cmp"
-	"errors"
 	"net/http"
 	"net/url"
 	"regexp"
@@ -226,14 +225,9 @@ func (c *Console) actOnMoney(v *visit) error {
 
 // refuseMoneyAct shows the reason, above the form as it was typed.
 func (v *visit) refuseMoneyAct(s *moneySheet, err error) error {
-	r := acts.PartRefusal(err)
-	switch {
-	case errors.As(err, new(acts.Problem)):
-		return refusal{http.StatusBadRequest, "error.form", err.Error()}
-	case r == nil:
+	r, err := formRefusal(s.Fields, err)
+	if err != nil {
 		return err
-	case r.Code == "id_taken":
-		s.Fields.Set("id", newRefundID())
 	}
 	pairs := []any{"SKU", visible(r.SKU), "Left", r.Left, "Sum", v.lang.amount(cmp.Or(r.Left, s.Left.String()), s.Currency)}
 	word := "money.wrong." + r.Code

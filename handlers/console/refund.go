@@ -190,16 +190,26 @@ func (c *Console) giveBack(v *visit) error {
 	return v.done(orderPath(n.OrderID), text, undo{"/refund/undo", url.Values{"order": {n.OrderID}, "id": {n.ID}}})
 }
 
-// refuseRefund shows the form again, as it was typed, with the reason.
-func (v *visit) refuseRefund(s *refundSheet, err error) error {
+// formRefusal returns the refusal that a form about money shows, or else the error that ends the request. A form whose id
+// is taken gets a new one.
+func formRefusal(fields url.Values, err error) (*store.PartRefusal, error) {
 	r := acts.PartRefusal(err)
 	switch {
 	case errors.As(err, new(acts.Problem)):
-		return refusal{http.StatusBadRequest, "error.form", err.Error()}
+		return nil, refusal{http.StatusBadRequest, "error.form", err.Error()}
 	case r == nil:
-		return err
+		return nil, err
 	case r.Code == "id_taken":
-		s.Fields.Set("id", newRefundID())
+		fields.Set("id", newRefundID())
+	}
+	return r, nil
+}
+
+// refuseRefund shows the form again, as it was typed, with the reason.
+func (v *visit) refuseRefund(s *refundSheet, err error) error {
+	r, err := formRefusal(s.Fields, err)
+	if err != nil {
+		return err
 	}
 	s.Wrong = v.lang.say("refund.wrong."+r.Code, "SKU", visible(r.SKU), "Left", r.Left, "Sum", v.lang.amount(cmp.Or(r.Left, s.Back.Left), s.Back.Currency))
 	return v.show(http.StatusUnprocessableEntity, "refund", sheet{Body: s, Path: s.ChangePath()})

@@ -19,7 +19,12 @@ type rig struct {
 
 func newShop(t testing.TB, sources ...*Source) *rig {
 	t.Helper()
-	db, err := storetest.Open(t, storetest.Path(t), store.Options{})
+	return newShopOn(t, store.Options{}, sources...)
+}
+
+func newShopOn(t testing.TB, opt store.Options, sources ...*Source) *rig {
+	t.Helper()
+	db, err := storetest.Open(t, storetest.Path(t), opt)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -146,7 +146,7 @@ func (b *Inbox) endPull(ctx context.Context, s *Source, t turn, failed error) er
 		if failed != nil {
 			row.PullError, row.PullAt = failed.Error(), 0
 		} else {
-			row.PulledAt, row.PulledByShop = t.beganAt(s)
+			row.PulledAt, row.ByShop = t.beganAt(s)
 		}
 		if err := endListWait(tx, s, t, failed == nil); err != nil {
 			return err
@@ -189,13 +189,13 @@ func (b *Inbox) keepPulled(ctx context.Context, s *Source, t turn, item []byte, 
 		return false, err
 	}
 	err = b.director.DB.Accept(ctx, func(tx *store.Tx) error {
-		if began, _ := t.beganAt(s); began-t.from > s.CatchUp.Or(defaultCatchUp).Milliseconds() { // the shop has worked by hand meanwhile
+		if began, byShop := t.beganAt(s); began-t.from > s.CatchUp.Or(defaultCatchUp).Milliseconds() { // the shop has worked by hand meanwhile
 			row, _, err := tx.OpenSource(s.Name)
 			if err != nil {
 				return err
 			}
 			if row.BackAt < began-clocksAgree {
-				row.BackAt = began
+				row.BackAt, row.ByShop = began, byShop
 				if err := tx.PutSource(row); err != nil {
 					return err
 				}

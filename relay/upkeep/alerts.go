@@ -46,7 +46,18 @@ type Alerts struct {
 	Every time.Duration // from a change to its check, and between the first tries; 0 means 15 s
 
 	file        inMemory
-	undelivered atomic.Pointer[time.Time] // since when no alert has got through; nil after one has
+	undelivered atomic.Pointer[failedTries] // nil after an alert has got through
+}
+
+// failedTries is a run of alerts of which none got through.
+type failedTries struct{ first, last time.Time }
+
+// failingSince is the beginning of the present run of failed tries, or now. A run also ends when its troubles end untold.
+func (a *Alerts) failingSince() time.Time {
+	if f := a.undelivered.Load(); f != nil && time.Since(f.last) < 2*slowestTry {
+		return f.first
+	}
+	return time.Now()
 }
 
 // Causes that are tracked in memory.
@@ -91,11 +102,7 @@ func (a *Alerts) next(in time.Duration) wake.Next {
 	if in > 0 {
 		return wake.In(in)
 	}
-	pause := a.Every
-	if since := a.undelivered.Load(); since != nil {
-		pause = max(pause, min(time.Since(*since)/4, slowestTry))
-	}
-	return wake.Pause(pause)
+	return wake.Pause(max(a.Every, min(time.Since(a.failingSince())/4, slowestTry)))
 }
 
 func (a *Alerts) check(ctx context.Context, _ wake.Cause) wake.Next {
@@ -255,10 +262,10 @@ func (a *Alerts) tell(ctx context.Context, n Notice) bool {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
 	err := a.Tell(ctx, n)
-	if now := time.Now(); err == nil {
+	if err == nil {
 		a.undelivered.Store(nil)
 	} else {
-		a.undelivered.CompareAndSwap(nil, &now)
+		a.undelivered.Store(&failedTries{a.failingSince(), time.Now()})
 		a.Log.Warn("alert not delivered; it is tried again", "cause", n.Cause, "error", err)
 	}
 	return err == nil

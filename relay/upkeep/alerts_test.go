@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -21,12 +22,14 @@ type pager struct {
 	got  []string // "STATE CAUSE"
 	text []string
 	err  error
+
+	tries []time.Time
 }
 
 func (p *pager) tell(_ context.Context, n Notice) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.err != nil {
+	if p.tries = append(p.tries, time.Now()); p.err != nil {
 		return p.err
 	}
 	p.got = append(p.got, n.State+" "+n.Cause)
@@ -151,7 +154,7 @@ func TestAlertIsToldUntilItIsHeard(t *testing.T) {
 		p.mu.Lock()
 		p.err = nil
 		p.mu.Unlock()
-		time.Sleep(time.Minute)
+		time.Sleep(slowestTry + time.Second)
 		if got := p.take(); got != "onset review" {
 			t.Errorf("got %q", got)
 		}
@@ -163,10 +166,46 @@ func TestAlertIsToldUntilItIsHeard(t *testing.T) {
 		p.mu.Lock()
 		p.err = nil
 		p.mu.Unlock()
-		time.Sleep(time.Minute)
+		time.Sleep(slowestTry + time.Second)
 		if got := p.take(); got != "over review" {
 			t.Errorf("at its end: %q", got)
 		}
+	})
+}
+
+// The pauses between the tries of an undelivered alert grow to ten minutes. They are short again after a message has got
+// through, and after a trouble has ended untold.
+func TestUndeliveredAlertsSlowDown(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		db, p := openRemote(t, "test"), &pager{}
+		put(t, db, 1)
+		defer watchFor(t, db, p, nil)()
+		during := func(d time.Duration, status string, err error) (pauses []time.Duration) {
+			p.mu.Lock()
+			p.err, p.tries = err, nil
+			p.mu.Unlock()
+			outside(t, db, `UPDATE outbox SET status = '`+status+`'`)
+			time.Sleep(d)
+			p.mu.Lock()
+			defer p.mu.Unlock()
+			for i := 1; i < len(p.tries); i++ {
+				pauses = append(pauses, p.tries[i].Sub(p.tries[i-1]).Round(time.Second))
+			}
+			return pauses
+		}
+		outage := func(when, status string) {
+			t.Helper()
+			pauses := during(90*time.Minute, status, errors.New("no route"))
+			if len(pauses) < 2 || pauses[0] != 15*time.Second || !slices.IsSorted(pauses) || slices.Max(pauses) != 10*time.Minute {
+				t.Errorf("%s the pauses are %v", when, pauses)
+			}
+		}
+		outage("at first", "review")
+		during(30*time.Minute, "pending", nil)
+		outage("after a trouble that ended untold", "review")
+		during(11*time.Minute, "review", nil)
+		outage("after a message that got through", "pending")
 	})
 }
 

@@ -1,0 +1,87 @@
+package inbox
+
+import (
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"comanda/handlers/source"
+	"comanda/store"
+)
+
+const month = 30 * 24 * time.Hour
+
+// datedList is a list whose answers tell the right time.
+type datedList struct{ orderList }
+
+func (*datedList) Now() (time.Time, bool) { return time.Now(), true }
+
+// wrongClock is a shop that went live two months ago, on a machine whose clock is set by hand.
+type wrongClock struct {
+	*rig
+	source *Source
+	list   datedList
+	off    atomic.Int64 // the clock's error
+	boot   atomic.Value
+}
+
+func newWrongClock(t *testing.T, change ...func(*source.Config)) *wrongClock {
+	w, began := &wrongClock{}, time.Now()
+	w.boot.Store("first")
+	w.source = shopSource(t, append(change, func(c *source.Config) { c.Pull, c.TokenFile = &source.Pull{List: `"x"`}, "x" })...)
+	w.source.API = &w.list
+	w.rig = newShopOn(t, store.Options{
+		Now:          func() time.Time { return time.Now().Add(time.Duration(w.off.Load())) },
+		Boot:         func() (string, int64) { return w.boot.Load().(string), time.Since(began).Milliseconds() },
+		Synchronised: func() (bool, error) { return false, nil },
+	}, w.source)
+	w.exec(`UPDATE sources SET live_at = live_at - 5184000000, pulled_at = seen_at`)
+	return w
+}
+
+// bootWith boots the machine with a clock that is off by so much.
+func (w *wrongClock) bootWith(off time.Duration) {
+	w.boot.Store("second")
+	w.off.Store(int64(off))
+}
+
+func paidAgo(id string, d time.Duration) string {
+	return `{"id":` + id + `,"paid_at":"` + time.Now().Add(-d).Format(time.RFC3339) + `"}`
+}
+
+// Under a fast clock the list is asked from the shop's time, also after the clock is put right, and no stop is made up.
+func TestListUnderAFastClock(t *testing.T) {
+	w := newWrongClock(t)
+	w.bootWith(month)
+	w.list.items = []string{paidAgo("1", time.Minute)}
+	w.pull(w.source)
+	w.wants("decided shop/1 | ")
+	for _, off := range []time.Duration{month, 0} {
+		w.off.Store(int64(off))
+		w.pull(w.source)
+		if ago := time.Since(w.list.since); (ago - pullOverlap).Abs() > 10*time.Minute {
+			t.Errorf("with a clock that is %v fast the list is asked from %v ago", off, ago)
+		}
+	}
+}
+
+// A slow clock hides no long stop. The end of that stop stays where it is when the clock is put right.
+func TestLongStopUnderASlowClock(t *testing.T) {
+	w := newWrongClock(t)
+	w.exec(`UPDATE sources SET pulled_at = pulled_at - 25 * 3600000`)
+	w.bootWith(-month)
+	w.list.items = []string{paidAgo("1", 2*time.Hour)}
+	w.pull(w.source)
+	w.off.Store(0)
+	w.list.items = []string{paidAgo("2", -time.Minute)}
+	w.pull(w.source)
+	w.wants("held shop/1 after a stop; decided shop/2 | ")
+}
+
+// An order that names no time is dated by our own clock, which may stand before the go-live.
+func TestOrderWithoutATimeUnderASlowClock(t *testing.T) {
+	w := newWrongClock(t, func(c *source.Config) { c.Map = `.paid_at as $at | ` + c.Map + ` | .paid_at = $at` })
+	w.bootWith(-3 * month)
+	w.deliver(`{"id":1}`, paidAgo("2", 3*month))
+	w.wants("decided shop/1; held shop/2 before go-live | ")
+}

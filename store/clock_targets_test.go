@@ -1,0 +1,84 @@
+package store
+
+import (
+	"fmt"
+	"testing"
+	"time"
+)
+
+var slowPace = Pace{Least: time.Second, Most: 30 * time.Minute}
+
+// targetTroubles begin a trouble of the refund target or prolong it, by the last word of its alert's cause.
+var targetTroubles = map[string]func(*Tx) error{
+	"offline": func(tx *Tx) error { return tx.Offline(LedgerRefund, true) },
+	"paused":  func(tx *Tx) error { return tx.PauseTarget(LedgerRefund, "ana", "stocktaking") },
+	"held":    func(tx *Tx) error { return tx.HoldTarget(LedgerRefund, (2 * time.Minute).Milliseconds()) },
+}
+
+func wantCauses(t *testing.T, db *DB, when string, want ...string) {
+	t.Helper()
+	var got []string
+	for _, c := range view(t, db, (*Tx).Conditions) {
+		got = append(got, c.Cause)
+	}
+	if fmt.Sprintf("%q", got) != fmt.Sprintf("%q", want) {
+		t.Errorf("%s the alerts are %q, want %q", when, got, want)
+	}
+}
+
+// The alert comes after a quarter of an hour, whether the clock is set just before the trouble or during it.
+func TestTargetsTroubleKeepsItsAgeWhenTheClockIsSet(t *testing.T) {
+	for word, trouble := range targetTroubles {
+		t.Run(word, func(t *testing.T) {
+			m := newMachine()
+			db := open(t, migratedPath(t), m.options())
+			markRefund(t, db)
+			claim(t, db, ClaimRequest{})
+			for i, step := range []time.Duration{-480 * time.Hour, 900 * time.Hour, -100 * time.Hour} {
+				if m.wall = m.wall.Add(step); i > 0 {
+					claim(t, db, ClaimRequest{})
+				}
+				update(t, db, trouble)
+				claim(t, db, ClaimRequest{})
+				wantCauses(t, db, fmt.Sprint("after step ", i))
+				m.pass(6 * time.Minute)
+			}
+			update(t, db, trouble)
+			wantCauses(t, db, "after 18 minutes", "target refund "+word)
+		})
+	}
+}
+
+// A trouble that an earlier boot has dated in the future counts as old. It stays where it is when the clock catches up.
+func TestTargetsTroubleFromAnotherBootsClock(t *testing.T) {
+	miss := func(tx *Tx) error {
+		_, err := tx.NoteContact(LedgerRefund, Contact{Missed: true, Pace: slowPace})
+		return err
+	}
+	deny := func(tx *Tx) error { return tx.PauseByAnswer(LedgerRefund, "401", "old", slowPace) }
+	for name, c := range map[string]struct {
+		begin, probe func(*Tx) error
+		cause        string
+	}{
+		"offline":               {targetTroubles["offline"], miss, "offline"},
+		"paused by an answer":   {deny, deny, "paused"},
+		"paused by an operator": {targetTroubles["paused"], nil, "paused"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			m := newMachine()
+			db, began := open(t, migratedPath(t), m.options()), m.wall
+			markRefund(t, db)
+			update(t, db, c.begin)
+			m.boot, m.wall = "boot 2", began.Add(-480*time.Hour)
+			claim(t, db, ClaimRequest{})
+			wantCauses(t, db, "after the boot", "target refund "+c.cause)
+			if c.probe != nil {
+				update(t, db, c.probe)
+				wantNumber(t, db, m.wall.Add(slowPace.Most).UnixMilli(), `SELECT probe_at FROM targets WHERE name = 'refund'`)
+			}
+			m.wall = began.Add(time.Hour)
+			claim(t, db, ClaimRequest{})
+			wantNumber(t, db, began.UnixMilli(), `SELECT coalesce(offline_since, paused_at) FROM targets WHERE name = 'refund'`)
+		})
+	}
+}
