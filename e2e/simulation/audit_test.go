@@ -63,9 +63,9 @@ func (w *walk) audit(last bool) {
 	}
 	said, _ := w.box.run("doctor", "--json")
 	w.box.decode([]byte(said), &doctor)
-	mayBeWrong := slices.ContainsFunc(slices.Concat(w.past, w.orders), func(o *order) bool { return o.statement.Overpaid > 0 || o.excused != "" })
+	overpaid := slices.ContainsFunc(slices.Concat(w.past, w.orders), func(o *order) bool { return o.got() > o.payment.charged || o.excused != "" })
 	for _, c := range doctor.Checks {
-		if c.Level == "wrong" && !mayBeWrong {
+		if c.Level == "wrong" && !(overpaid && strings.Contains(c.Name, "no more is given back than was paid")) {
 			f = append(f, fmt.Sprintf("the doctor says %+v", c))
 		}
 	}
@@ -104,10 +104,13 @@ func (w *walk) judgeReceipt(o *order) {
 	}
 	page := w.box.request(http.MethodGet, "/orders/"+url.PathEscape(o.id)+"/slip?lang=en", nil, nil)
 	text := html.UnescapeString(tags.ReplaceAllString(string(page.body), " "))
+	if !page.taken() {
+		w.fault(o, viewDiffers, "its receipt gets %.200v", page)
+	}
 	var said pesos
 	if m := backSoFar.FindStringSubmatch(text); m != nil {
 		w.box.decode([]byte(strings.ReplaceAll(m[1], ",", "")), &said)
-	} else if page.taken() && len(those(o.payment.payouts, (*payout).stands)) <= 1 {
+	} else if len(those(o.payment.payouts, (*payout).stands)) <= 1 {
 		return // a single refund has no sum
 	}
 	right := o.inState(succeeded) + o.offDebt()

@@ -143,7 +143,10 @@ func (w *walk) clear(o *order) {
 		case i >= 0 && (!o.tickets[i].refund() || !o.judged()):
 			t := o.tickets[i]
 			o.goodsDropped = o.goodsDropped || t.target() == "inventory" && o.goodsWait()
-			o.restockedAtShop = o.restockedAtShop || t.target() == "release" && o.payment.sale != nil && o.payment.sale.cancelled
+			if t.target() == "release" && o.payment.sale != nil && o.payment.sale.cancelled {
+				o.restockedAtShop = true
+				w.counts.add(string(shopRestocks))
+			}
 			_ = w.onTicket(o, t, "discard", object{}) || w.onTicket(o, t, "resolve", object{"happened": o.made(t) != nil || w.warehouse.done[t.Key]})
 		case o.listed.State == "held" && !o.judged():
 			w.box.post("/api/orders/decide", object{"orders": []string{o.id}, "choice": "nothing"})
@@ -163,8 +166,15 @@ func (w *walk) judgeEnd() {
 		if letters := w.unknown(o); len(letters) > 0 {
 			w.fault(o, neverEnds, "the program never finds out that %s", letters[0].about)
 		}
-		if !o.arrived && len(o.payment.payouts) == 0 {
+		switch {
+		case !o.arrived && (o.standing != held || o.got() < price && len(o.records()) == 0):
 			w.fault(o, lostAcknowledged, "the program never finds the order")
+		case !o.arrived:
+			w.counts.add(string(goneAtOnce))
+		case o.unjudged:
+			w.fault(o, neverEnds, "its money can't be judged even now: %+v", o.statement)
+		case !o.eventful:
+			w.counts.add("an order ends as an ordinary one")
 		}
 		if w.chance(20) {
 			w.judgeReceipt(o)

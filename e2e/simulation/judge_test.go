@@ -35,6 +35,7 @@ const (
 	lookalike       excuse = "paid twice: cash that the shop recorded like the copy of an equal refund"
 	unlisted        excuse = "paid twice: the gateway's list gave an answer that could not be used"
 	ignoredKey      excuse = "doubled: a target ignores a key, although the settings say otherwise"
+	pendingIsOurs   excuse = "done early: a person has called a pending refund ours, at a gateway that echoes no key"
 	inDoubt         excuse = "asked: an outcome is unknown, and the target can't say"
 	spentBudget     excuse = "asked: a ticket has failed as often as the settings allow"
 	overLimit       excuse = "asked: a refund is beyond the limit"
@@ -42,11 +43,13 @@ const (
 	longOutage      excuse = "asked: a vendor could not be asked about a delivery for three days"
 	goneInGap       excuse = "no longer judged: an order that a restore has lost was refunded before it came again"
 	takenBackInGap  excuse = "no longer judged: a restore has lost that an order was taken back, and a person is told"
+	goneAtOnce      excuse = "no longer judged: an order was refunded at its shop before the program heard of it"
+	shopRestocks    excuse = "stock no longer judged: the shop has cancelled an order, and puts its goods back itself"
 	sumInDoubt      excuse = "no longer judged: a shop's sum has cash, and may have other refunds too"
 	notEnteredAgain excuse = "no longer judged: an act that a restore has lost can't be entered again"
 )
 
-var allExcuses = []excuse{untold, moment, inTheMail, lookalike, unlisted, ignoredKey, inDoubt, spentBudget, overLimit, heldAfterStop, longOutage, goneInGap, takenBackInGap, sumInDoubt, notEnteredAgain}
+var allExcuses = []excuse{untold, moment, inTheMail, lookalike, unlisted, ignoredKey, pendingIsOurs, inDoubt, spentBudget, overLimit, heldAfterStop, longOutage, goneInGap, goneAtOnce, takenBackInGap, shopRestocks, sumInDoubt, notEnteredAgain}
 
 // breaks notes a broken rule. The run ends when the program is next at rest. It may be called while the world answers.
 func (w *walk) breaks(r rule, format string, args ...any) {
@@ -56,13 +59,13 @@ func (w *walk) breaks(r rule, format string, args ...any) {
 
 // fault is breaks for an order, with its story.
 func (w *walk) fault(o *order, r rule, format string, args ...any) {
-	if len(o.faults) == 0 && o.excused == "" {
+	if len(o.faults) == 0 && (o.excused == "" || r == doubled) {
 		o.faults[r] = true
 		w.breaks(r, "%s: %s\n%s", o.id, fmt.Sprintf(format, args...), strings.Join(o.story, "\n"))
 	}
 }
 
-// excuse ends the judging of an order.
+// excuse ends the judging of an order, but for doubled effects.
 func (w *walk) excuse(o *order, why excuse) {
 	w.tell(o, "%s", why)
 	w.counts.add(string(why))
@@ -99,7 +102,7 @@ func (w *walk) noteSend(p *payment, r *payout) {
 	for _, rec := range those(s.order.records(), func(rec *record) bool { return rec.told }) {
 		rec.apart = append(rec.apart, r)
 	}
-	w.sends = append(w.sends, s)
+	w.sends, w.sentAt = append(w.sends, s), append(w.sentAt[max(0, len(w.sentAt)-refundLimit):], time.Now())
 	w.tell(s.order, "  the program sends %d", r.amount)
 	if w.restored {
 		w.fault(s.order, paidTwice, "a refund that the gateway does not know is sent after a restore, before a person has caught up")
@@ -209,7 +212,7 @@ func (w *walk) judge(o *order) {
 	for _, rec := range o.records() {
 		rec.vouched = rec.vouched || rec.money != nil && rec.money.stands()
 	}
-	if o.misleading() && w.correction(o) != nil {
+	if o.unjudged = o.misleading() && w.correction(o) != nil; o.unjudged {
 		return
 	}
 	if o.blurredBySum() {
@@ -268,11 +271,14 @@ func (w *walk) judgeDone(o *order) {
 	for _, t := range those(o.tickets, func(t ticket) bool { return t.Status == "done" }) {
 		happened := w.warehouse.done[t.Key]
 		if t.refund() {
-			happened = o.simulatedOnce || slices.ContainsFunc(o.payment.payouts, func(r *payout) bool {
-				return r.key == "" && r.pays == o.promiseOf(t.Key) || r.wasMade && (r.key == t.WireKey || r.pays == o.promiseOf(t.Key))
+			p := o.promiseOf(t.Key)
+			happened = o.simulatedOnce && t.WireKey == "" || slices.ContainsFunc(o.payment.payouts, func(r *payout) bool {
+				return r.wasMade && r.ticket == t.Key || p != nil && r.pays == p && (r.key == "" || r.wasMade)
 			})
 		}
-		if !happened {
+		if r := o.made(t); !happened && r != nil && !o.payment.gateway.echoes {
+			w.counts.add(string(pendingIsOurs))
+		} else if !happened {
 			w.fault(o, falselyDone, "%+v has had no effect", t)
 		}
 	}
@@ -318,7 +324,7 @@ func (w *walk) mayAsk(o *order, t ticket) excuse {
 		finds = o.payment.gateway.finds
 	}
 	switch {
-	case t.refund() && strings.Contains(t.Detail, "limit"):
+	case t.refund() && t.inReview() && w.settings.limited && strings.Contains(t.Detail, "refund limit") && (w.refundsOfADay() >= refundLimit || o.misdated):
 		return overLimit
 	case t.Status != "review":
 	case o.shaken && t.Failures+1 >= w.settings.budget:
@@ -327,6 +333,14 @@ func (w *walk) mayAsk(o *order, t ticket) excuse {
 		return inDoubt
 	}
 	return ""
+}
+
+// refundsOfADay counts the refunds that the program has sent lately, or still may.
+func (w *walk) refundsOfADay() (n int) {
+	for _, o := range w.orders {
+		n += len(those(o.tickets, func(t ticket) bool { return t.refund() && t.Status != "done" }))
+	}
+	return n + len(those(w.sentAt, func(at time.Time) bool { return time.Since(at) < 26*time.Hour || w.misdatedTill.After(at) }))
 }
 
 // figures compares what a view says with what is true.

@@ -86,6 +86,9 @@ func (w *walk) readTickets(o *order) {
 			if o.misdated && w.box.backups > 0 && strings.Contains(t.Detail, "restored") { // a slow clock has dated it before the restore
 				o.compared = true
 			}
+			if t.stopped() && t.refund() {
+				o.mustAsk = ""
+			}
 			if t.stopped() {
 				w.tell(o, "  %s is %s: %s", t.Key, t.Status, t.Detail)
 			}
@@ -189,7 +192,7 @@ func (w *walk) meet(o *order) {
 	case story.Sale.State == "gone" && o.compared:
 		o.standing = held
 		w.excuse(o, goneInGap)
-	case story.Sale.Cause == "after a stop" && (w.troubledAt.After(o.soldAt) || o.compared), story.Sale.Cause == "given back" && len(o.payment.payouts) > 0:
+	case story.Sale.Cause == "after a stop" && w.afterLongStop(o), story.Sale.Cause == "given back" && len(o.payment.payouts) > 0:
 		w.tell(o, "it is held: %s", story.Sale.Cause)
 		w.counts.add(string(heldAfterStop))
 		if o.wanted = o.standing; !o.compared {

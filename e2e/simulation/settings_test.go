@@ -11,6 +11,9 @@ const (
 	hexSecret = "00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff"
 )
 
+// refundLimit is how many refunds a day need no person, in a shop that has a limit.
+const refundLimit = 6
+
 // settings are those that a seed draws.
 type settings struct {
 	// These stay for the shop's life.
@@ -18,12 +21,12 @@ type settings struct {
 	compensate bool       // a line that is sold out takes its order back
 	findsMoves bool       // the warehouse can be asked for a key
 	movesKept  time.Duration
-	budget     int // of a ticket's failed tries
+	budget     int  // of a ticket's failed tries
+	limited    bool // to refundLimit
 	zone, shop string
 
 	simulated bool   // there is no gateway yet
 	reports   bool   // to a centre
-	limited   bool   // refunds beyond a limit wait for a person
 	general   string // lines that a restart may change
 	perTarget string
 	pullEvery time.Duration
@@ -41,7 +44,7 @@ func (w *walk) drawSettings() {
 	if w.warehouse.keysFor = s.movesKept; w.control == shortKeys {
 		s.movesKept, w.warehouse.keysFor = day, time.Millisecond
 	}
-	s.budget = oneOf(w, 2, 5, 12)
+	s.budget, s.limited = oneOf(w, 2, 5, 12), w.chance(15)
 	s.tune(w)
 }
 
@@ -57,7 +60,6 @@ func (s *settings) tune(w *walk) {
 		s.general += fmt.Sprintf("backup-dir = \"backups\"\nbackup-every = %q\nbackup-keep = 2\n", oneOf(w, "24h", "168h"))
 	}
 	s.perTarget = fmt.Sprintf("timeout = %q\nlookup-grace = %q\nconcurrency = %d\nrate = %q\n", oneOf(w, "2s", "10s", "20s"), oneOf(w, "30s", "5m"), oneOf(w, 1, 4), oneOf(w, "0", "10/s", "30/m"))
-	s.limited = w.chance(15)
 }
 
 // text is the settings file.
@@ -71,7 +73,7 @@ func (s settings) text(w *walk) string {
 		}
 		add("%s\npreset = %q\nurl = %q\n%s\n%s", map[bool]string{true: "[refund]", false: "[[refund]]"}[len(s.gateways) == 1], g.vendor.name, g.url(), g.vendor.settings, s.perTarget)
 		if s.limited && i == 0 {
-			add(`limit = ["6/day"]`)
+			add(`limit = ["%d/day"]`, refundLimit)
 		}
 	}
 	for _, t := range [][2]string{{"inventory", "/take"}, {"release", "/release"}, {"effect.message", "/message"}} {

@@ -47,7 +47,8 @@ func simulate(t *testing.T, s scenario, trace io.Writer) (r result) {
 	seeded.Reseed(t, s.seed)
 	synctest.Test(t, func(*testing.T) {
 		time.Sleep(time.Until(firstDay))
-		w := &walk{world: newWorld(rand.New(rand.NewPCG(s.seed, 0)), &r.counts, newHistory(dir, trace)), scenario: s, byID: map[string]*order{}, paused: map[string]bool{}}
+		w := &walk{world: newWorld(rand.New(rand.NewPCG(s.seed, 0)), &r.counts, newHistory(dir, trace)), scenario: s, byID: map[string]*order{}, paused: map[string]bool{},
+			listReadAt: map[string]time.Time{}}
 		w.watch()
 		w.drawSettings()
 		w.box = openSite(w, dir)

@@ -66,8 +66,9 @@ func (s *stripe) page(r *http.Request) reply {
 		l := rest[len(rest)-1].letter
 		rows, letters = append(rows, l.body), append(letters, l)
 	}
-	a := ok(object{"has_more": len(rest) > 0 && rest[len(rest)-1].Created >= since, "data": rows})
-	a.given = s.world.listing(letters)
+	more := len(rest) > 0 && rest[len(rest)-1].Created >= since
+	a := ok(object{"has_more": more, "data": rows})
+	a.given = s.world.listing("stripe", letters, !more)
 	return a
 }
 

@@ -41,9 +41,7 @@ func (w *walk) mend() bool {
 		w.paused["refund"] = true
 	}
 	targets := slices.Sorted(maps.Keys(w.paused))
-	if w.down {
-		w.troubledAt, w.rough = time.Now(), true
-	}
+	w.rough = w.rough || w.down
 	w.down, w.offline, w.warehouse.closed, w.paused = false, false, false, map[string]bool{}
 	if w.missed {
 		w.revealShop()
@@ -84,20 +82,19 @@ func (w *walk) cutPower() bool {
 func (w *walk) longBlackout() bool {
 	w.box.cutPowerAfter(0)
 	w.box.darkTill = time.Now().Add(oneOf(w, 5*time.Hour, 20*time.Hour, 30*time.Hour, 4*day))
-	w.troubledAt = w.box.darkTill
 	return true
 }
 
 func (w *walk) fillDisk() bool {
 	w.box.fill(oneOf(w, time.Minute, time.Hour, 6*time.Hour))
-	w.troubledAt, w.rough = w.box.fullTill, true
+	w.rough = true
 	w.tellRecent("the disk is full")
 	return true
 }
 
 func (w *walk) stepClock() bool {
 	w.box.setSkew(oneOf(w, 2*time.Minute, 3*time.Hour, 30*time.Hour, 20*day) * oneOf[time.Duration](w, -1, 1))
-	w.troubledAt, w.rough = time.Now().Add(w.box.skew.Abs()), true
+	w.misdatedTill, w.rough = later(w.misdatedTill, time.Now().Add(w.box.skew.Abs())), true
 	w.tellRecent("the clock steps")
 	return true
 }
@@ -107,9 +104,28 @@ func (w *walk) setClock() bool {
 		return false
 	}
 	w.tellRecent("the clock is set right")
-	w.troubledAt, w.rough = time.Now().Add(w.box.skew.Abs()), true
+	w.misdatedTill, w.rough = later(w.misdatedTill, time.Now().Add(w.box.skew.Abs())), true
 	w.box.setSkew(0)
 	return true
+}
+
+func later(a, b time.Time) time.Time { return slices.MaxFunc([]time.Time{a, b}, time.Time.Compare) }
+
+// listWasRead notes the end of a long stop, which is a day without a whole list.
+func (w *walk) listWasRead(source string) {
+	if w.box.impaired() { // it could not be stored
+		return
+	}
+	if last := w.listReadAt[source]; !last.IsZero() && time.Since(last) > day-2*time.Hour {
+		w.stoppedTill = time.Now().Add(time.Minute)
+	}
+	w.listReadAt[source] = time.Now()
+}
+
+// afterLongStop reports whether the program may hold an order because it was paid during a long stop.
+func (w *walk) afterLongStop(o *order) bool {
+	unread := slices.ContainsFunc([]string{"woo", "stripe"}, func(source string) bool { return time.Since(w.listReadAt[source]) > day-2*time.Hour })
+	return unread || w.stoppedTill.After(o.soldAt) || w.misdatedTill.After(o.soldAt) || o.compared
 }
 
 // strike carries out a gateway's plan against the box.

@@ -45,19 +45,22 @@ type walk struct {
 	byID     map[string]*order
 	accounts []*account
 	messages []*message
-	sends    []send // that are not judged yet
+	sends    []send      // that are not judged yet
+	sentAt   []time.Time // of the last few sends
 	requests []request
 	broken   []string // rules, each with its story
 
-	calm       bool // every webhook arrives, and every refund succeeds
-	unread     bool // a delivery waited when the walk last looked
-	paused     map[string]bool
-	gap        *gap      // since the backup that is about to be restored
-	restored   bool      // and not caught up
-	noMendTill time.Time // an outage lasts at least so long
-	troubledAt time.Time // the program was last cut off, or its clock was wrong
-	nextAudit  time.Time
-	began      time.Time
+	calm         bool // every webhook arrives, and every refund succeeds
+	unread       bool // a delivery waited when the walk last looked
+	paused       map[string]bool
+	gap          *gap                 // since the backup that is about to be restored
+	restored     bool                 // and not caught up
+	noMendTill   time.Time            // an outage lasts at least so long
+	misdatedTill time.Time            // the box's rows may be dated as late as this
+	listReadAt   map[string]time.Time // by source
+	stoppedTill  time.Time            // the end of the last stop that may count as a long one
+	nextAudit    time.Time
+	began        time.Time
 }
 
 // watch has the judge see what the world is asked for.
@@ -65,6 +68,7 @@ func (w *walk) watch() {
 	for _, g := range w.gateways {
 		g.asked, g.strike = w.noteSend, w.strike
 	}
+	w.listRead = w.listWasRead
 	w.warehouse.moved, w.warehouse.doubled = w.judgeMove, w.judgeRepeat
 }
 

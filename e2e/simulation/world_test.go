@@ -31,6 +31,8 @@ type world struct {
 	rough   bool // a fault has struck since the program was last at rest
 	stirred bool // the program has sent or learnt something since the walk last looked
 	ended   chan struct{}
+
+	listRead func(source string) // is called with the last page of a list
 }
 
 // object is a JSON object.
@@ -229,12 +231,15 @@ func (w *world) write(p *payment, source, about string, body any) *letter {
 }
 
 // listing is the given of a list's page that has the content of letters.
-func (w *world) listing(letters []*letter) func() {
+func (w *world) listing(source string, letters []*letter, last bool) func() {
 	return func() {
 		for _, l := range letters {
 			if !l.known {
 				l.listed, w.stirred = true, true
 			}
+		}
+		if last {
+			w.listRead(source)
 		}
 	}
 }
