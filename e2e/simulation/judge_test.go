@@ -45,11 +45,12 @@ const (
 	takenBackInGap  excuse = "no longer judged: a restore has lost that an order was taken back, and a person is told"
 	goneAtOnce      excuse = "no longer judged: an order was refunded at its shop before the program heard of it"
 	shopRestocks    excuse = "stock no longer judged: the shop has cancelled an order, and puts its goods back itself"
+	misdatedSum     excuse = "no longer judged: a shop's sum of refunds came under a wrong clock"
 	sumInDoubt      excuse = "no longer judged: a shop's sum has cash, and may have other refunds too"
 	notEnteredAgain excuse = "no longer judged: an act that a restore has lost can't be entered again"
 )
 
-var allExcuses = []excuse{untold, moment, inTheMail, lookalike, unlisted, ignoredKey, pendingIsOurs, inDoubt, spentBudget, overLimit, heldAfterStop, longOutage, goneInGap, goneAtOnce, takenBackInGap, shopRestocks, sumInDoubt, notEnteredAgain}
+var allExcuses = []excuse{untold, moment, inTheMail, lookalike, unlisted, ignoredKey, pendingIsOurs, inDoubt, spentBudget, overLimit, heldAfterStop, longOutage, goneInGap, goneAtOnce, takenBackInGap, shopRestocks, misdatedSum, sumInDoubt, notEnteredAgain}
 
 // breaks notes a broken rule. The run ends when the program is next at rest. It may be called while the world answers.
 func (w *walk) breaks(r rule, format string, args ...any) {
@@ -213,6 +214,10 @@ func (w *walk) judge(o *order) {
 		rec.vouched = rec.vouched || rec.money != nil && rec.money.stands()
 	}
 	if o.unjudged = o.misleading() && w.correction(o) != nil; o.unjudged {
+		return
+	}
+	if o.payment.summed() && o.misdated && o.statement.Reported > 0 {
+		w.excuse(o, misdatedSum)
 		return
 	}
 	if o.blurredBySum() {
