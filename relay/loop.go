@@ -23,7 +23,7 @@ type Loop struct {
 	restarts     restarts
 	failedPasses failedPasses
 	alarm        alarm
-	standby      func() store.Claim // ends the standby between two rounds; nil without one
+	standby      *func() store.Claim // ends the standby between two rounds; a pointer keeps Loop comparable
 }
 
 // NewLoop returns a Loop. It starts nothing.
@@ -136,12 +136,13 @@ func (l *Loop) round(ctx context.Context, mayBeEmpty bool) {
 	default:
 		l.failedPasses.failed(err)
 	}
-	l.standby = l.runner.onStandby(ctx)
+	end := l.runner.onStandby(ctx)
+	l.standby = &end
 }
 
 func (l *Loop) endStandby() (claim store.Claim) {
-	if end := l.standby; end != nil {
-		l.standby, claim = nil, end()
+	if end := l.standby; end != nil && *end != nil {
+		l.standby, claim = nil, (*end)()
 	}
 	return claim
 }
