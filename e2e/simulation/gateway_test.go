@@ -36,10 +36,8 @@ type gateway struct {
 type call struct {
 	*http.Request
 	body   []byte
-	struck mishap // meets the request
 	answer standin.Answer
 	mishap mishap // meets its answer
-	seen   []*payout
 }
 
 // keyed is the first answer to a key.

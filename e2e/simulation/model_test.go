@@ -275,11 +275,12 @@ func (rec *record) longAfterItsMoney() bool {
 	return rec.money != nil && at.Sub(rec.money.at) > 55*time.Minute
 }
 
-// blurredBySum reports whether a refund was made after some cash, and before the shop's sum told of that cash.
+// blurredBySum reports whether cash in a shop's sum can pass for other money: for equal cash, or for a refund that was made
+// before the sum told of it.
 func (o *order) blurredBySum() bool {
 	return o.payment.summed() && slices.ContainsFunc(o.records(), func(rec *record) bool {
 		return rec.money.id == "" && (o.statement.InDoubt > 0 || slices.ContainsFunc(o.payment.payouts, func(r *payout) bool {
-			return r != rec.money && !r.at.Before(rec.at) && !r.at.After(rec.toldAt)
+			return r != rec.money && (!r.at.Before(rec.at) && !r.at.After(rec.toldAt) || r.id == "" && r.amount == rec.amount)
 		}))
 	})
 }
