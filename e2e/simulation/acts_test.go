@@ -202,6 +202,8 @@ func (w *walk) retryTicket(o *order, t ticket) bool {
 	switch {
 	case plain.taken() || t.Status == "dead" && o.questioned(t):
 		return plain.taken()
+	case bytes.Contains(plain.body, []byte("in the ledger")) && !o.untouched(o.promiseOf(t.Key)):
+		return w.onTicket(o, t, "resolve", object{"happened": true})
 	case bytes.Contains(plain.body, []byte("waits until it is known")):
 		return false
 	case bytes.Contains(plain.body, []byte("resolve it first")), bytes.Contains(plain.body, []byte("outside comanda")): // to confirm would be to say No
