@@ -211,6 +211,8 @@ func TestStatements(t *testing.T) {
 		{"by hand with another id of the gateway", []step{part("a", "300"), part("b", "300"), byHand("a", "300", "", "re_1"), outside("re_2", "300", Done)}, "back 600, owed 300, left 100, instead?"},
 		{"a note that fits two refunds hides neither", []step{part("a", "100"), part("b", "100"), byHand("b", "100", "", ""), outside("x", "100", Done), outside("y", "100", Done),
 			say(Remark{Says: NotInstead, Return: "a", Word: "instead", Refund: 50})}, "back 200, owed 100, left 700, instead?"},
+		{"the rest of a return is not asked about its own note", []step{part("a", "300"), byHand("a", "150", "", ""), outside("x", "150", Done), outside("y", "150", Done), rest("r", "a", "150"),
+			say(Remark{Says: NotInstead, Return: "r", Word: "instead", Refund: 40})}, "back 300, owed 150, left 550"},
 		{"two notes explain two refunds", []step{part("a", "100"), part("b", "100"), part("c", "100"), byHand("b", "100", "", ""), byHand("c", "100", "", ""),
 			outside("x", "100", Done), outside("y", "100", Done)}, "back 200, owed 100, left 700"},
 		{"by hand with a voucher's number", []step{part("a", "300"), byHand("a", "300", "", "V-17"), outside("re_2", "300", Done)}, "back 300, left 700"},

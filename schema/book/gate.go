@@ -115,12 +115,23 @@ func (w *work) answered(p *Promised, e *entry) bool {
 	return false
 }
 
-// cameAfter reports whether a refund is news since a return was promised. A rest and a real payment were promised with the
-// return that they complete. An older record that was joined by amount does not make a refund older than its own time.
-func (w *work) cameAfter(e *entry, p *Promised) bool {
+// first is the return that a rest or a real payment completes in the end, or else the return itself.
+func (w *work) first(p *Promised) *Promised {
 	for w.byKey[p.Completes] != nil {
 		p = w.byKey[p.Completes]
 	}
+	return p
+}
+
+// paysFor reports whether a refund already pays a part of the same promise as a return. A Yes would count it again.
+func (w *work) paysFor(e *entry, p *Promised) bool {
+	return slices.ContainsFunc(e.Pays, func(key string) bool { return w.byKey[key] != nil && w.first(w.byKey[key]) == w.first(p) })
+}
+
+// cameAfter reports whether a refund is news since a return was promised. A rest and a real payment were promised with the
+// return that they complete. An older record that was joined by amount does not make a refund older than its own time.
+func (w *work) cameAfter(e *entry, p *Promised) bool {
+	p = w.first(p)
 	mayBeYounger := e.toldBy(Gateway) && !e.Carried && (!e.timed || e.madeAt > p.At-wholeSeconds)
 	return e.known > p.Seq || e.ID > p.Seq && (e.timed && e.madeAt > p.At || mayBeYounger || e.onlyBy(Person))
 }
@@ -142,7 +153,7 @@ func (w *work) objection(p *Promised) *Question {
 				Text: fmt.Sprintf("the customer has disputed %s of this payment at the bank", w.say(e.Amount))}
 		case later && e.perhapsOurs && !p.ticket.Unknown: // it may as well have been made in place of this one
 			wait = &Question{Refund: e.ID, Text: fmt.Sprintf("it waits until it is known whether a refund of %s%s is another of ours, or was made outside comanda", w.say(e.Amount), e.called())}
-		case e.Kind == Refunded && later && (!e.free.IsZero() || e.Counts && e.guessed || !e.Counts && ofSharer):
+		case e.Kind == Refunded && later && (!e.free.IsZero() || e.Counts && e.guessed && !w.paysFor(e, p) || !e.Counts && ofSharer):
 			return &Question{Topic: AskInstead, Refund: e.ID, Amount: e.Amount, Answers: []Act{ActYes, ActNo},
 				Text: fmt.Sprintf("a refund of %s was made outside comanda%s: was it made in place of this one of %s?", w.say(e.Amount), e.called(), w.say(p.Money()))}
 		}
