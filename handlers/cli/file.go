@@ -23,7 +23,7 @@ const readers = 2
 func (s *session) onDisk(own store.Options) store.Options {
 	opt := s.program.Disk
 	opt.Readers, opt.ReadFor = cmp.Or(opt.Readers, readers), cmp.Or(own.ReadFor, opt.ReadFor)
-	opt.MustExist, opt.Progress = own.MustExist, own.Progress
+	opt.MustExist, opt.Progress, opt.BeforeUpgrade, opt.Log = own.MustExist, own.Progress, own.BeforeUpgrade, cmp.Or(own.Log, opt.Log)
 	return opt
 }
 
