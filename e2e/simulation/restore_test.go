@@ -40,6 +40,9 @@ func (w *walk) restore() bool {
 		o.acknowledged = o.arrived
 		w.tell(o, "the backup is restored; the replaced file is lost: %v", fileLost)
 	}
+	for _, o := range w.past {
+		o.eventful, o.compared = true, true
+	}
 	w.box.start()
 	for _, target := range pausedThen {
 		w.must(w.box.post("/api/targets/"+target+"/resume", object{}))
