@@ -128,7 +128,7 @@ func (w *walk) finishOrder(o *order) {
 	w.clear(o)
 }
 
-// clear takes what is left of an order off the staff's list: goods that are not to leave, and orders that are not theirs.
+// clear takes an order's last items off the staff's list: goods that are not to leave, and orders that are not theirs.
 func (w *walk) clear(o *order) {
 	for tries := 0; tries < 8; tries++ {
 		w.readTickets(o)

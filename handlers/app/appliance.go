@@ -38,7 +38,7 @@ type Appliance struct {
 	boot     *upkeep.BootReport // nil until the start is recorded
 	server   *server            // nil in a relay
 
-	closers []func() error // of what is open, oldest first
+	closers []func() error // each undoes a step of the start, oldest first
 	overdue bool           // the relay did not stop in time
 }
 

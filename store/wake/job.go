@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Job is one piece of background work. Do is required. It may be called early, so it finds out by itself what is due.
+// Job is one piece of background work. Do is required. It may be called early, so it checks by itself which work is due.
 type Job struct {
 	Do func(ctx context.Context, why Cause) Next
 
