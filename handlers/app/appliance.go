@@ -43,8 +43,8 @@ type Appliance struct {
 }
 
 // New starts a server with its relay. It returns with the listeners open and the start recorded in the database. Nothing
-// is answered or sent before Run. After an error nothing is recorded and nothing is open; a wrong setting is a
-// *settings.UsageError. ctx bounds the start alone.
+// is answered or sent before Run. After an error no setting is recorded and nothing is open, but the database may have
+// been made or upgraded. A wrong setting is a *settings.UsageError. ctx bounds the start alone.
 func New(ctx context.Context, c settings.ServeConfig, env Env) (*Appliance, error) {
 	a := &Appliance{env: env.withDefaults(), server: &server{config: c}, config: settings.RelayConfig{
 		DB: c.DB, Schedule: c.Schedule, Batch: c.Batch, Lease: c.Lease, Workers: c.Workers, Remote: c.Remote, Home: c.Home, Log: c.Log,
