@@ -94,12 +94,15 @@ func TestMovingHouse(t *testing.T) {
 
 func TestCopyByHandIsToldFromACrash(t *testing.T) {
 	testrun.Long(t, "starts several servers")
-	p, alone, whole := newPatient(t), filepath.Join(t.TempDir(), "c.db"), t.TempDir()
+	p, alone, whole, slow := newPatient(t), filepath.Join(t.TempDir(), "c.db"), t.TempDir(), t.TempDir()
 	s := p.up()
 	p.answers(s, 4, "accepted")
 	p.ok(exec.Command("cp", p.file, alone).Run())
 	p.ok(os.CopyFS(whole, os.DirFS(filepath.Dir(p.file))))
 	p.says("verified", "backup", alone+".backup")
+	p.ok(exec.Command("cp", p.file, p.file+"-wal", slow).Run())
+	p.answers(s, 5, "accepted") // the lock file, which is copied after this, tells of it
+	p.ok(exec.Command("cp", append(must(filepath.Glob(p.file+".relay-*"))(t), slow)...).Run())
 	s.kill()
 	p.ok(s.waitGone(t.Context()))
 	p.ok(p.doctor()) // which removes the -wal
@@ -108,7 +111,7 @@ func TestCopyByHandIsToldFromACrash(t *testing.T) {
 	p.down(s)
 
 	p.ok(exec.Command("cp", alone, p.file).Run())
-	for _, p.file = range []string{p.file, alone, filepath.Join(whole, filepath.Base(p.file)), alone + ".backup"} {
+	for _, p.file = range []string{p.file, alone, filepath.Join(whole, filepath.Base(p.file)), filepath.Join(slow, filepath.Base(p.file)), alone + ".backup"} {
 		s = p.up()
 		p.shows(s, "/readyz", "may have forgotten orders and refunds")
 		p.ok(p.until(t.Context(), `SELECT count(*) FROM unclean_stops WHERE report LIKE '%IS A COPY%'`, "1"))

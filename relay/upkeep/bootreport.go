@@ -109,10 +109,11 @@ func (b *BootReport) words(began time.Time, found store.Verified, resumed, parke
 		line += " · " + b.DB.Damage().Error()
 	case b.DB.OnServer(): // the dead process has left no note of its last commit
 		line += " · acknowledged lost 0 (checked), unless the database has failed over meanwhile"
-	case b.Copied:
-		line += " · THE FILE IS A COPY, and may have forgotten acknowledged orders and refunds"
-	default:
+	case !b.Copied:
 		line += " · acknowledged lost 0 (checked)"
+	}
+	if b.Copied && !b.DB.OnServer() { // also beside a counted loss, which may be a small part of what the copy lacks
+		line += " · THE FILE IS A COPY, and may have forgotten acknowledged orders and refunds"
 	}
 	if b.Stop.Missing > 0 {
 		line += fmt.Sprintf(" · at least %d acknowledged changes are not in the file: the disk forgot them, or another copy was put in its place", b.Stop.Missing)
