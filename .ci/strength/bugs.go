@@ -1,0 +1,72 @@
+package main
+
+// bug is a piece of one file and what it becomes, or a guard of the build tag comanda_mutants.
+//
+// In new, OLD stands for the piece, and BUG is true while this bug is chosen. A seed that never evaluates BUG is not tried
+// for it, so BUG comes last in a condition.
+type bug struct {
+	name     string
+	file     string // from the top
+	old, new string
+	guard    string
+}
+
+func change(name, file, old, new string) bug { return bug{name: name, file: file, old: old, new: new} }
+
+func without(guard string) bug { return bug{name: "the guard " + guard + " is out", guard: guard} }
+
+var bugs = []bug{
+	// The rules of the book.
+	change("records that share a name stay apart", "schema/book/names.go", "func (m Movement) names() (all []string) {",
+		`OLD; if m.Teller == Gateway && m.Key != "" && BUG { return []string{"apart " + m.GatewayID} }`),
+	change("an outside refund does not count", "schema/book/state.go", "if e.OrderID != w.Order.ID {\n\t\t\te.Counts",
+		"if e.onlyBy(Gateway) && e.Origin != Ours && e.Kind == Refunded && BUG { e.Counts = false }; OLD"),
+	change("an outside refund pays a return by its amount", "schema/book/state.go", "func (w *work) allot() {",
+		`OLD; for _, e := range w.counted { for _, p := range w.returns {
+			if e.Origin == Elsewhere && e.Kind == Refunded && len(e.Pays) == 0 && e.Amount.Equal(p.Money()) && BUG { e.Pays = append(e.Pays, p.Key) } } }`),
+	change("a shop's record is taken for money", "schema/book/joins.go", "func (w *work) joinRecords() {", "OLD; if BUG { return }"),
+	change("a refund's state goes back", "schema/book/names.go", "if m.State.rank() > e.State.rank() {",
+		"if m.State.rank() > e.State.rank() || m.Teller == Gateway && m.State != e.State && BUG {"),
+	change("a refund that fails later needs no person", "schema/book/questions.go", "!failure.Carried && !w.paysStanding(e)", "OLD && !BUG"),
+	change("a lower total is a refund", "schema/book/state.go", "\tw.findRefunds()\n",
+		`for _, r := range f.Remarks { if r.Says == NewTotal && BUG { w.Movements = append(slices.Clone(w.Movements),
+			Movement{Seq: r.Seq, Kind: Refunded, Teller: Shop, State: Reported, OwnID: "total", OrderID: f.Order.ID, Amount: f.Order.Amount.Less(r.Amount).String()}) } }; OLD`),
+	change("the gate does not ask whether the payment covers a refund", "schema/book/gate.go", "case p.Money().Above(money.Min(room, lacks))", "OLD && !BUG"),
+	change("a refund's send does not ask the gate", "relay/lane_gate.go", `case why != "" && past.Unknown > 0 && l.remote.CanLookup:`,
+		`case why != "" && store.IsRefund(j.ticket.EffectType) && BUG: ; OLD`),
+	change("lines leave although the order is stopped", "schema/book/gate.go", "since := w.stopSeq", "OLD; if since != 0 && BUG { since = 0 }"),
+	change("an order waits to be accepted although it is stopped", "store/book_follow.go", "closes := b.saleState == SaleHeld && b.Stopped", "OLD && !BUG"),
+	change("the gateway's list is not read first", "relay/lane_list.go", "(next.do == stepLookup || next.do == stepPark))", "OLD && !BUG"),
+	change("an outside refund parks no ticket", "schema/book/gate.go", "|| !e.Counts && ofSharer)", "OLD && !BUG"),
+	change("Yes and No are offered while ours is unknown", "schema/book/questions.go", "case open && p.ticket.Unknown", "OLD && !BUG"),
+	change("an ordinary refund's echo raises a question", "schema/book/joins.go", "func (w *work) mayEcho(record, e *entry) bool {",
+		"OLD; if e.Origin == Ours && len(w.unsent) > 0 && BUG { return false }"),
+	change("goods that were given back before they left stay out", "store/part_refunds_stock.go", "} else {\n\t\t\tawaits = 1", "} else if !BUG { awaits = 1"),
+	change("a payment is decided twice", "schema/book/gate.go", "case SamePayment, OtherDecision:", "OLD if BUG { continue }"),
+	change("an unsigned order causes a real refund", "handlers/doors.go", "(c.Echo() == s.webhooks || access.ByProxy(c.Request()))", "OLD && !BUG"),
+	change("a view adds up refunds in its own way", "store/given_back.go", "atShop := s.Outside", "OLD; if !atShop.IsZero() && BUG { atShop = money.Amount{} }"),
+
+	// The bugs of e2e/bugs_test.go.
+	change("an error of COMMIT is taken for success", "store/internal/engine/seam_file.go", "tx.conn.exec(tx.ctx, sqlCommit)); err != nil", "OLD && !BUG"),
+	change("a write transaction begins deferred", "store/internal/engine/seam_file.go", "err := translate(tx.conn.exec(tx.ctx, sqlBeginWrite))",
+		`if BUG { return translate(tx.conn.exec(tx.ctx, "BEGIN TRANSACTION")) }; OLD`),
+	change("a claim is taken back by its ticket's age", "store/lease.go", "case w.age(first, now) >= time.Duration(l.ms)*time.Millisecond", "OLD || BUG"),
+	change("what a killed process left is trusted to be on the disk", "store/internal/engine/open.go", "if !db.opt.MustExist {", "if !db.opt.MustExist && !BUG {"),
+	change("a file that was taken away is written to", "store/internal/engine/moved.go", "if was != nil && !isAt(names[i], was)", "OLD && !BUG"),
+	change("a schema that another program changed is not noticed", "store/internal/engine/migrate.go", "if version != db.version", "OLD && !BUG"),
+	change("evidence is given up at an I/O error", "relay/settle.go", " || store.IsDiskFault(err)", "OLD && !BUG"),
+	change("a full disk keeps its ballast", "store/internal/engine/ballast.go", "return b.size > 0 && ballastHeld(b.path) > 0", "OLD && !BUG"),
+	change("duplicates are looked up before the transaction only", "handlers/triage/director.go", "f, err := in.lookUp(tx)\n\t\tif !f.isEvent",
+		"f, err := in.lookUp(tx); if (f.isEvent || f.isDecided) && BUG { f = findings{} }; if !f.isEvent"),
+	change("a panic ends the relay", "store/wake/routine.go", "if p := recover(); p != nil {\n\t\t\t\terr =", "if p := recover(); p != nil { if BUG { panic(p) }; err ="),
+	change("the ledger is not asked before a send", "relay/lane_rules.go", "case p.InLedger", "OLD && !BUG"),
+	change("something unknown is sent again when the key may be forgotten", "relay/lane_rules.go", "case r.remembers(p) && t.Failures < budget:",
+		"case t.Failures < budget && (r.remembers(p) || BUG):"),
+	change("redirects are followed", "effects/target.go", "res, err := by.RoundTrip(req)",
+		`OLD; if err == nil && res.StatusCode == http.StatusFound && BUG {
+			res.Body.Close(); to, _ := res.Location(); next, _ := http.NewRequestWithContext(ctx, http.MethodGet, to.String(), nil); res, err = by.RoundTrip(next) }`),
+	change("the HTTP client repeats a request by itself", "effects/target.go", "req.GetBody = nil", "if !BUG { OLD }"),
+	change("a captive portal's 200 is a success", "effects/weigh.go", "case !a.isJSON()", "OLD && !BUG"),
+
+	without("dedupe"), without("unique-key"), without("fence"), without("ledger-check"), without("gate"), without("full-sync"), without("one-decision"),
+}
