@@ -528,3 +528,20 @@ func TestQuestionsAboutMoneyHaveTheirOwnAlert(t *testing.T) {
 	c.act(MoneyAct{Do: book.ActYes})
 	wantCauses(t, c.db, "after the answer", "dead letters", "cancelled after a decision")
 }
+
+// A restore puts every open ticket in doubt. The original can't have sent it before a sum that the backup already had.
+func TestSumFromBeforeARestoreIsNoEcho(t *testing.T) {
+	c := newCounter(t, "A")
+	c.do(func(tx *Tx) error {
+		return tx.Book("O", "kiosk", book.Report{Movements: []book.Movement{{Kind: book.Sum, Teller: book.Shop, State: book.Reported, Amount: "500", Currency: "MXN"}}})
+	})
+	c.part("a", "400")
+	c.do(func(tx *Tx) error {
+		if _, err := tx.beginEpoch(byRestore, 0, "ana"); err != nil {
+			return err
+		}
+		return tx.presumeSend(2)
+	})
+	c.settle("part_refund:O:a", "remote")
+	c.wants("back 900, owed 0, left 100 | inventory:A pending; part_refund:a done 400;")
+}

@@ -66,9 +66,7 @@ func (w *work) room(p *Promised) money.Amount {
 		}
 	}
 	for _, e := range w.counted {
-		if e.perhapsOurs { // it is counted as its send
-			gone = gone.Less(e.free)
-		}
+		gone = gone.Less(e.echoed) // it is counted as its send
 	}
 	if p != nil {
 		gone = gone.Less(w.ownMovement(p))

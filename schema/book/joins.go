@@ -134,13 +134,19 @@ func (w *work) meantBy(note *entry) *entry {
 	return nil
 }
 
+// longID is the length from which a text is no voucher's number. The ids of PayPal have 17 characters, and Adyen's 16.
+const longID = 12
+
 // twoIDs reports whether a person's reference is another id of the gateway that gave one: it has the same prefix, as in
-// "re_", or as many digits. Any other reference may be a voucher's number, and tells no refunds apart.
+// "re_", or as many digits, or is long and as long. Any other reference may be a voucher's number, and tells no refunds apart.
 func twoIDs(reference, id string) bool {
-	if prefix, _, has := strings.Cut(id, "_"); has {
-		return reference != id && strings.HasPrefix(reference, prefix+"_")
+	if strings.EqualFold(reference, id) {
+		return false
 	}
-	return reference != id && len(reference) == len(id) && strings.Trim(reference+id, "0123456789") == ""
+	if prefix, _, has := strings.Cut(id, "_"); has {
+		return strings.HasPrefix(reference, prefix+"_")
+	}
+	return len(reference) == len(id) && (len(id) >= longID || strings.Trim(reference+id, "0123456789") == "")
 }
 
 // joinRecords joins each shop's record that has no name in common with a refund to the oldest refund of its amount.
@@ -212,7 +218,7 @@ func (w *work) markPerhapsOurs() {
 			continue
 		}
 		if e := w.echoOf(p); e != nil {
-			e.perhapsOurs = true
+			e.perhapsOurs, e.echoed = true, p.Money()
 		}
 	}
 }

@@ -205,11 +205,11 @@ func (w *work) addUp() {
 		}
 		if e.Way == Simulated {
 			s.Simulated = s.Simulated.Add(e.Amount)
-		} else if !e.perhapsOurs && (e.Kind == Refunded || e.State == Done) {
-			sure = sure.Add(e.Amount)
+		} else if e.Kind == Refunded || e.State == Done {
+			sure = sure.Add(e.Amount.Less(e.echoed))
 		}
-		if !e.perhapsOurs && !e.free.IsZero() {
-			others, lastOther = others.Add(e.free), max(lastOther, e.known)
+		if e.free.Above(e.echoed) {
+			others, lastOther = others.Add(e.free.Sub(e.echoed)), max(lastOther, e.known)
 		}
 		if w.isFlawed(e) && e.Flaw != TwoAmounts && !w.seen(w.aboutRefund(AskFlawed, e)) {
 			w.doubts = append(w.doubts, doubt{e.known, w.held})
