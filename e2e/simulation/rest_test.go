@@ -111,7 +111,11 @@ func (w *walk) readAside() bool {
 	aside := items[delivery](w.box, "/api/deliveries?state=aside&")
 	w.unread = w.unread || len(aside) > 0
 	for _, d := range aside {
-		if time.UnixMilli(d.SettledAt).Sub(time.UnixMilli(d.ReceivedAt)) < 3*day-2*time.Hour {
+		tried := time.UnixMilli(d.SettledAt).Sub(time.UnixMilli(d.ReceivedAt))
+		if time.Since(w.misdatedTill) < 4*day { // its times tell nothing, and the later tries are an hour apart
+			tried = time.Duration(d.Tries) * time.Hour
+		}
+		if tried < 3*day-2*time.Hour {
 			w.giveUpRun(needlessQuestion, "the delivery %+v is set aside", d)
 		}
 		if !w.down {

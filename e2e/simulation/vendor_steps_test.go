@@ -30,7 +30,9 @@ func (w *walk) fail() bool {
 	if o == nil {
 		return false
 	}
-	if o.eventful = true; r.counted {
+	if o.eventful = true; r.counted && o.standing == held && !o.stated { // the program has no book of it
+		w.counts.add(string(goneAtOnce))
+	} else if r.counted {
 		o.mustAsk = r.id + " has failed"
 	}
 	if sale := o.payment.sale; !o.cancelled && (sale == nil || !sale.cancelled) {
