@@ -56,9 +56,10 @@ type BreakIt struct {
 	sent          int
 	left          int // orders that may still flow
 	away, keyless bool
-	pressed       breakit.Button // the last one
-	subject       *breakOrder    // the newest order that it concerns, or nil
-	trouble       error          // the next press clears it
+	pressed       breakit.Button  // the last one
+	subject       *breakOrder     // the newest order that it concerns, or nil
+	taken         []breakit.Press // the newest ones that had a form's id
+	trouble       error           // the next press clears it
 }
 
 // NewBreakIt prepares the game on a demo's file, in whose directory it will put its own. exe is this program. Call Opened before
@@ -98,37 +99,45 @@ func (g *BreakIt) Close() error {
 	return errors.Join(gateway.close(), g.ledger.close())
 }
 
+// keptPresses is how many presses are remembered, so that their repeats do nothing.
+const keptPresses = 64
+
 // Press implements breakit.Game.
-func (g *BreakIt) Press(b breakit.Button) error {
+func (g *BreakIt) Press(p breakit.Press) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	act := g.actOf(b)
-	if act == nil {
+	act := g.actOf(p)
+	switch {
+	case act == nil:
 		return breakit.ErrNoButton
+	case slices.Contains(g.taken, p):
+		return nil
+	case p.Form != "":
+		g.taken = append(g.taken[max(0, len(g.taken)+1-keptPresses):], p)
 	}
-	g.left, g.pressed, g.subject = g.pace.run, b, nil
+	g.left, g.pressed, g.subject = g.pace.run, p.Button, nil
 	if g.trouble = g.begin(); g.trouble == nil {
 		g.trouble = act()
 	}
 	return nil
 }
 
-func (g *BreakIt) actOf(b breakit.Button) func() error {
-	switch b {
-	case breakit.Start:
-		return func() error { return nil }
-	case breakit.Twice, breakit.Kill, breakit.Lie, breakit.ByHand:
+func (g *BreakIt) actOf(p breakit.Press) func() error {
+	switch b := p.Button; {
+	case b == breakit.Start, b == breakit.Back && !g.away, b == breakit.KeyOn && !g.keyless: // nothing comes back that was not gone
+		return func() error { g.pressed = breakit.Start; return nil }
+	case b == breakit.Twice, b == breakit.Kill, b == breakit.Lie, b == breakit.ByHand:
 		return func() (err error) { g.subject, err = g.sell(b); return err }
-	case breakit.Yes:
-		return g.answerYes
-	case breakit.Away, breakit.Back:
+	case b == breakit.Yes:
+		return func() error { return g.answerYes(p.Order) }
+	case b == breakit.Away, b == breakit.Back:
 		return func() error {
 			if g.away = b == breakit.Away; len(g.orders) > 0 {
 				g.subject = g.orders[len(g.orders)-1]
 			}
 			return nil
 		}
-	case breakit.KeyOff, breakit.KeyOn:
+	case b == breakit.KeyOff, b == breakit.KeyOn:
 		return func() error { g.keyless = b == breakit.KeyOff; return nil }
 	}
 	return nil
@@ -207,14 +216,14 @@ func (g *BreakIt) sell(b breakit.Button) (*breakOrder, error) {
 	return o, err
 }
 
-// answerYes answers the newest question through the API, as the order's own page would.
-func (g *BreakIt) answerYes() error {
+// answerYes answers an order's question through the API, as its own page would.
+func (g *BreakIt) answerYes(orderID string) error {
 	books, err := g.readBooks(g.ctx)
 	if err != nil {
 		return err
 	}
-	i := slices.IndexFunc(g.orders, func(o *breakOrder) bool { return o.id == books.asked })
-	if i < 0 { // it was answered on another page
+	i := slices.IndexFunc(g.orders, func(o *breakOrder) bool { return o.id == orderID && books.asks(o) })
+	if i < 0 { // it has been answered
 		g.pressed = breakit.Start
 		return nil
 	}

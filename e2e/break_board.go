@@ -21,11 +21,16 @@ const (
 // breakBooks counts the refunds of each order in comanda's file, and of each payment in the gateway's.
 type breakBooks struct {
 	ledger, paid, review map[string]int
-	asked                string // the newest order that was refunded by hand and waits for an answer
+	asked                string // the newest order that asks
 }
 
 func (b breakBooks) of(o *breakOrder) breakit.Counts {
 	return breakit.Counts{Owed: 1, Ledger: b.ledger[o.id], Paid: b.paid[o.payment()]}
+}
+
+// asks reports whether an order was refunded by hand and waits for an answer.
+func (b breakBooks) asks(o *breakOrder) bool {
+	return o.button == breakit.ByHand && b.review[o.id] > 0 && !o.denied
 }
 
 // readBooks reads the gateway last, so that a refund that ends meanwhile is never in the ledger and unpaid.
@@ -37,7 +42,7 @@ func (g *BreakIt) readBooks(ctx context.Context) (b breakBooks, err error) {
 		return b, err
 	}
 	for _, o := range g.orders {
-		if o.button == breakit.ByHand && b.review[o.id] > 0 && !o.denied {
+		if b.asks(o) {
 			b.asked = o.id
 		}
 	}

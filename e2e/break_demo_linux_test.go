@@ -92,7 +92,11 @@ func TestBreakItInTheDemo(t *testing.T) {
 		t.Error("the game has started without a press")
 	}
 
-	visitPage(t, page, "do=away", 200)
+	form := regexp.MustCompile(`name="form" value="(\w+)"`).FindStringSubmatch(visitPage(t, page, "do=away", 200))[1]
+	visitPage(t, page, "do=twice&form="+form, 200)
+	if again := visitPage(t, page, "do=twice&form="+form, 200); strings.Count(again, "<small>twice</small>") != 1 || strings.Contains(again, form) {
+		t.Errorf("a form that was sent twice must give one order and a new form: %s", again)
+	}
 	c := newClient()
 	defer c.close()
 	must(c.order(t.Context(), d.base, orderBody("EVT-1", "ORD-2041", "CUS-7", "1999.00", line{"CF-ARA-500", 11})))(t)
@@ -212,6 +216,14 @@ func TestBreakItByKeyboard(t *testing.T) {
 	p.counts("answered “500 error”", -1, 0)
 	p.counts("paid only once", 0, 0)
 	p.await("the focus and the spoken sentence", `document.activeElement.id === "lie" && document.getElementById("say").textContent.includes("paid only once")`)
+	p.await("a double click to be one press", `(() => {
+		let sent = 0;
+		const count = (e) => { sent++; e.preventDefault(); e.stopPropagation(); };
+		window.addEventListener("submit", count, true);
+		for (const id of ["twice", "twice", "outage"]) document.getElementById(id).click();
+		window.removeEventListener("submit", count, true);
+		return window.clicks ??= sent;
+	})() === 2`)
 	tabTo("#key")
 	p.press(" ", "gets no key")
 	p.await("the switch", `document.activeElement.id === "key" && document.activeElement.ariaChecked === "false"`)

@@ -54,8 +54,12 @@ func (p player) sees(what breakit.Event, owed, ledger, paid int) breakit.Board {
 
 func (p player) press(buttons ...breakit.Button) {
 	for _, b := range buttons {
-		must(0, p.Press(b))(p.t)
+		must(0, p.Press(breakit.Press{Button: b}))(p.t)
 	}
+}
+
+func (p player) confirm(order string) {
+	must(0, p.Press(breakit.Press{Button: breakit.Yes, Order: order}))(p.t)
 }
 
 // gatewaySaw checks the gateway's own record of the requests for refunds since the last call: whether each had a key, and was paid.
@@ -101,9 +105,9 @@ func TestBreakItButtons(t *testing.T) {
 	if b := p.sees(breakit.Asks, 6, 5, 6); b.Asked != "LAB6" {
 		t.Errorf("comanda asks about %q", b.Asked)
 	}
-	p.press(breakit.Yes)
+	p.confirm("LAB6")
 	p.sees(breakit.Settled, 6, 6, 6)
-	p.press(breakit.Yes)
+	p.confirm("LAB6")
 	p.sees(breakit.Flows, 6, 6, 6)
 	p.press(breakit.Away)
 	p.sees(breakit.Gone, 6, 6, 6)
@@ -120,7 +124,7 @@ func TestBreakItButtons(t *testing.T) {
 	if b := p.sees(breakit.Repeated, 9, 9, 11); b.TooMany != 2 {
 		t.Errorf("%d too many, want 2", b.TooMany)
 	}
-	if err := p.Press("other"); !errors.Is(err, breakit.ErrNoButton) {
+	if err := p.Press(breakit.Press{Button: "other"}); !errors.Is(err, breakit.ErrNoButton) {
 		t.Errorf("an unknown button gives %v", err)
 	}
 }
@@ -130,6 +134,37 @@ func TestBreakItAllAtOnce(t *testing.T) {
 	p := newPlayer(t, breakPace{order: time.Millisecond, gap: 10 * time.Millisecond, run: 20, most: 20})
 	p.press(breakit.Kill, breakit.Kill, breakit.Lie, breakit.Away, breakit.Twice, breakit.Lie, breakit.Kill, breakit.Back, breakit.Start)
 	p.sees(breakit.Over, 20, 20, 20)
+}
+
+// A form that is sent twice is one act, and a Yes is about the order that its page showed.
+func TestBreakItRepeatedPress(t *testing.T) {
+	p := newPlayer(t, breakPace{order: time.Hour, run: 5, most: 5})
+	p.press(breakit.Start)
+	p.sees(breakit.Flows, 1, 1, 1)
+	for _, form := range []string{"a", "a", "b", "a"} {
+		must(0, p.Press(breakit.Press{Button: breakit.ByHand, Form: form}))(t)
+	}
+	p.press(breakit.Away, breakit.Back) // the news of a return waits for all orders
+	p.sees(breakit.Asks, 3, 1, 3)
+	p.confirm("LAB3")
+	p.sees(breakit.Settled, 3, 2, 3)
+	p.confirm("LAB3")
+	if b := p.sees(breakit.Flows, 3, 2, 3); b.Asked != "LAB2" {
+		t.Errorf("comanda asks about %q, want LAB2", b.Asked)
+	}
+}
+
+// The page says that the gateway or the key is back only if it was gone.
+func TestBreakItNothingToBringBack(t *testing.T) {
+	p := newPlayer(t, breakPace{order: time.Hour, run: 5, most: 5})
+	p.press(breakit.Start)
+	p.sees(breakit.Flows, 1, 1, 1)
+	for _, b := range []breakit.Button{breakit.Back, breakit.KeyOn} {
+		p.press(b)
+		if news := must(p.Look(t.Context()))(t).News; news.What != breakit.Flows {
+			t.Errorf("%s: the page says %s", b, news.What)
+		}
+	}
 }
 
 // After a No on the order's own page, the game offers its Yes no more.
@@ -145,7 +180,7 @@ func TestBreakItAfterANo(t *testing.T) {
 		must(0, p.client.call(t.Context(), http.MethodGet, order+"/statement", "", &s))(t)
 		return b.Asked != "" && len(s.Questions) > 0
 	})
-	p.press(breakit.Yes)
+	p.confirm("LAB1")
 	if b := p.sees(breakit.Denied, 1, 0, 1); b.Asked != "" {
 		t.Errorf("the game still asks about %s", b.Asked)
 	}

@@ -21,6 +21,7 @@ func (c *Console) breakRoutes() []access.Route {
 type breakSheet struct {
 	breakit.Board
 	Says sentence
+	Form string // its id
 }
 
 // newsLevels colour the news. Other news is good.
@@ -39,7 +40,7 @@ func (c *Console) breakPage(v *visit) error {
 	news := board.News
 	says := sentence{Level: newsLevels[news.What], Said: news.Detail,
 		Text: v.lang.say("break.news."+string(news.What), "Order", news.Order, "PID", strconv.Itoa(news.Process))}
-	return v.show(http.StatusOK, "break", sheet{Live: true, Every: 5, Body: breakSheet{Board: board, Says: says}})
+	return v.show(http.StatusOK, "break", sheet{Live: true, Every: 5, Body: breakSheet{Board: board, Says: says, Form: newFormID()}})
 }
 
 // pressButton is POST /break.
@@ -48,7 +49,8 @@ func (c *Console) pressButton(v *visit) error {
 	if err != nil {
 		return err
 	}
-	if errors.Is(c.opt.Break.Press(breakit.Button(f.Get("do"))), breakit.ErrNoButton) {
+	press := breakit.Press{Button: breakit.Button(f.Get("do")), Form: f.Get("form"), Order: f.Get("order")}
+	if errors.Is(c.opt.Break.Press(press), breakit.ErrNoButton) {
 		return refusal{http.StatusBadRequest, "error.form", ""}
 	}
 	return v.back("/break")

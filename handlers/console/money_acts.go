@@ -119,7 +119,7 @@ func (c *Console) moneyForm(v *visit) error {
 	case err != nil:
 		return err
 	case !s.Fields.Has("id"):
-		s.Fields.Set("id", newRefundID())
+		s.Fields.Set("id", newFormID())
 		return v.back(s.ChangePath())
 	case !s.HasForm() || v.QueryParam("step") != "":
 		if err := s.preview(v); err != nil {

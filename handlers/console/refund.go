@@ -41,7 +41,7 @@ func (s *refundSheet) ChangePath() string { return "/refund?" + s.Fields.Encode(
 
 func (v *visit) readRefund(sent url.Values) (*refundSheet, error) {
 	s := &refundSheet{Fields: keepFields(sent, refundField)}
-	s.Fields.Set("id", cmp.Or(sent.Get("id"), newRefundID()))
+	s.Fields.Set("id", cmp.Or(sent.Get("id"), newFormID()))
 	if s.Fields.Get("way") == byComanda {
 		s.Fields.Del("way")
 		s.Fields.Del("reference")
@@ -71,7 +71,7 @@ const byComanda = "comanda"
 
 var refundField = regexp.MustCompile(`^(order|id|amount|restock|way|reference|q[0-9]+)$`)
 
-func newRefundID() string { return rand.Text()[:10] }
+func newFormID() string { return rand.Text()[:10] }
 
 // takeAll fills the form with all that is left.
 func (s *refundSheet) takeAll(l *language) {
@@ -200,7 +200,7 @@ func formRefusal(fields url.Values, err error) (*store.PartRefusal, error) {
 	case r == nil:
 		return nil, err
 	case r.Code == "id_taken":
-		fields.Set("id", newRefundID())
+		fields.Set("id", newFormID())
 	}
 	return r, nil
 }

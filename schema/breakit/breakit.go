@@ -11,13 +11,20 @@ import (
 type Game interface {
 	// Press carries a button out, and lets the orders flow if they don't. Its only error is ErrNoButton: other
 	// failures become the news.
-	Press(Button) error
+	Press(Press) error
 	// Look changes nothing.
 	Look(context.Context) (Board, error)
 }
 
 // ErrNoButton is the answer to a Button that is none of the constants.
 var ErrNoButton = errors.New("no such button")
+
+// Press is one sent form.
+type Press struct {
+	Button Button
+	Form   string // the form's id: the same press of the same form counts once. Without an id, each counts.
+	Order  string // that Yes is about
+}
 
 // Button is one act of the visitor.
 type Button string

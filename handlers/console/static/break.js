@@ -8,6 +8,14 @@
   // The gateway's file sends no events, so the page asks. live.js drops the request of a hidden or paused page.
   setInterval(() => page.classList.contains("htmx-request") || htmx.trigger(page, "refresh"), 300);
 
+  // The answer to a press brings a new form before the second half of a double click, so the server would see two acts.
+  let last = {};
+  page.addEventListener("click", (e) => {
+    const place = e.target.closest("button")?.closest("[id]");
+    if (place && place === last.place && e.timeStamp - last.at < 500) e.preventDefault();
+    last = { place, at: e.timeStamp };
+  });
+
   function follow(part, fresh) {
     for (const name of part.getAttributeNames()) if (!fresh.hasAttribute(name)) part.removeAttribute(name);
     for (const { name, value } of fresh.attributes) if (part.getAttribute(name) !== value) part.setAttribute(name, value);
