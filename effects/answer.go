@@ -20,6 +20,8 @@ import (
 	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
+
+	"comanda/schema/retryafter"
 )
 
 // How much of an answer is read, in bytes.
@@ -46,7 +48,7 @@ type answer struct {
 }
 
 func (t *Target) read(ctx context.Context, res *http.Response, most int) *answer {
-	a := &answer{status: res.StatusCode, header: res.Header, retryAfter: RetryAfter(res.Header, t.now()), secrets: t.secrets,
+	a := &answer{status: res.StatusCode, header: res.Header, retryAfter: retryafter.Read(res.Header, t.now()), secrets: t.secrets,
 		key: strings.Trim(res.Header.Get("Idempotency-Key"), `"`), replayed: isReplay(res.Header)}
 	if res.StatusCode >= 300 && res.StatusCode < 400 {
 		a.location = a.hide(whereTo(res))
@@ -208,3 +210,8 @@ func (a *answer) says() string {
 	}
 	return s
 }
+
+// RetryAfter reads the header of that name.
+//
+// Deprecated: use [retryafter.Read].
+func RetryAfter(h http.Header, now time.Time) time.Duration { return retryafter.Read(h, now) }

@@ -10,6 +10,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"comanda/schema/retryafter"
 	"comanda/store"
 )
 
@@ -89,7 +90,7 @@ func FuzzRetryAfter(f *testing.F) {
 		f.Add(seed, int64(1_790_000_000))
 	}
 	f.Fuzz(func(t *testing.T, text string, now int64) {
-		wait := RetryAfter(http.Header{"Retry-After": {text}}, time.Unix(now%(1<<40), 0))
+		wait := retryafter.Read(http.Header{"Retry-After": {text}}, time.Unix(now%(1<<40), 0))
 		if wait < 0 || wait > store.LongestWait {
 			t.Fatalf("%q asks to wait %s", text, wait)
 		}

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"comanda/schema/retryafter"
 	"comanda/store"
 )
 
@@ -138,7 +139,7 @@ func TestKeysOnTheWire(t *testing.T) {
 func TestRetryAfterCountsFromTheAnswersDate(t *testing.T) {
 	h := http.Header{"Date": {"Fri, 25 Dec 2026 10:00:00 GMT"}, "Retry-After": {"Fri, 25 Dec 2026 10:00:02 GMT"}}
 	for _, year := range []int{1970, 2030} {
-		if wait := RetryAfter(h, time.Date(year, 1, 1, 0, 0, 0, 0, time.UTC)); wait != 2*time.Second {
+		if wait := retryafter.Read(h, time.Date(year, 1, 1, 0, 0, 0, 0, time.UTC)); wait != 2*time.Second {
 			t.Errorf("a box in %d waits %s", year, wait)
 		}
 	}
