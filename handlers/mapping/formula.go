@@ -1,11 +1,12 @@
 package mapping
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
 
-	"github.com/itchyny/gojq"
+	"comanda/schema/jq"
 )
 
 // Formula is a jq expression of a target. It has the bounds of a mapping, variables of its own, and no verdicts.
@@ -16,13 +17,9 @@ func NewFormula(name, source string, variables ...string) (*Formula, error) {
 	if source == "" {
 		return nil, nil
 	}
-	query, err := gojq.Parse(source)
+	code, err := jq.Compile(source, variables)
 	if err != nil {
-		return nil, syntaxError(name, source, err)
-	}
-	code, err := gojq.Compile(query, gojq.WithVariables(variables), gojq.WithEnvironLoader(func() []string { return nil }))
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w; its variables are %s", name, err, strings.Join(variables, ", "))
+		return nil, cmp.Or(syntaxError(name, source, err), fmt.Errorf("%s: %w; its variables are %s", name, err, strings.Join(variables, ", ")))
 	}
 	return &Formula{expression{name, code}}, nil
 }

@@ -2,13 +2,11 @@ package mapping
 
 import (
 	"bytes"
-	"encoding/json"
-	"errors"
 	"fmt"
-	"io"
-	"unicode/utf8"
 
 	"github.com/itchyny/gojq"
+
+	"comanda/schema/jq"
 )
 
 // variables are an expression's inputs beside the body.
@@ -39,26 +37,8 @@ func (m *Mapping) input(d Delivery) (in input, err error) {
 	return in, nil
 }
 
-// decode reads one JSON value and nothing after it. Other bytes than UTF-8 are refused, since encoding/json makes one
-// character of all of them, and so one id of two.
-func decode(text []byte) (v any, err error) {
-	text = bytes.TrimPrefix(text, []byte("\ufeff")) // a byte order mark
-	if !utf8.Valid(text) {
-		return nil, errors.New("it holds bytes that are not UTF-8")
-	}
-	d := json.NewDecoder(bytes.NewReader(text))
-	d.UseNumber()
-	if err := d.Decode(&v); err != nil {
-		if errors.Is(err, io.EOF) {
-			err = errors.New("it is empty")
-		}
-		return nil, err
-	}
-	if _, err := d.Token(); !errors.Is(err, io.EOF) {
-		return nil, errors.New("something follows its JSON value")
-	}
-	return v, nil
-}
+// decode reads one JSON value, which may have a byte order mark before it.
+func decode(text []byte) (any, error) { return jq.Decode(bytes.TrimPrefix(text, []byte("\ufeff"))) }
 
 // encode writes one of jq's values.
 func encode(v any) []byte {

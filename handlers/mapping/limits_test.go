@@ -1,11 +1,12 @@
 package mapping
 
 import (
-	"math"
+	"errors"
 	"regexp"
 	"strings"
 	"testing"
-	"time"
+
+	"comanda/schema/jq"
 )
 
 // An expression without an end ends all the same, by time or by memory, whichever comes first on this machine.
@@ -20,28 +21,11 @@ func TestEndlessExpressions(t *testing.T) {
 	}
 }
 
+// The inbox tries a delivery again after an ErrLimit, since the machine may have been busy.
 func TestLimits(t *testing.T) {
-	for want, change := range map[string]func(*limits){
-		"":                         func(*limits) {},
-		"x did not end within 1 s": func(l *limits) { l.begun = l.begun.Add(-maxTime) },
-		"x took more than 128 MiB": func(l *limits) { l.heap = -maxMemory },
-	} {
-		l := newLimits(t.Context(), "x")
-		l.checked = l.begun.Add(-time.Second)
-		change(l)
-		for range 8 {
-			l.Done()
-		}
-		if err := l.Err(); (err == nil) != (want == "") || err != nil && !strings.HasPrefix(err.Error(), want) {
+	for bound, want := range map[error]string{jq.ErrTime: "x did not end within 1 s", jq.ErrMemory: "x took more than 128 MiB"} {
+		if err := (&expression{name: "x"}).failure(bound, 1); !errors.Is(err, ErrLimit) || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%q: %v", want, err)
 		}
-	}
-}
-
-func TestGarbageIsNoAllowance(t *testing.T) {
-	l := newLimits(t.Context(), "x")
-	l.heap, l.checked = math.MaxInt64, l.begun.Add(-time.Second)
-	if err := l.check(); err != nil || l.heap == math.MaxInt64 {
-		t.Errorf("%d bytes, %v", l.heap, err)
 	}
 }

@@ -9,11 +9,11 @@ import (
 	"github.com/itchyny/gojq"
 )
 
-// syntaxError names the line at which jq stopped reading, and shows it.
+// syntaxError names the line at which jq stopped reading, and shows it. It is nil for a fault of another kind.
 func syntaxError(name, source string, err error) error {
 	var parse *gojq.ParseError
 	if !errors.As(err, &parse) {
-		return fmt.Errorf("%s: %w", name, err)
+		return nil
 	}
 	if parse.Token == "" && parse.Offset >= len(strings.TrimSpace(source)) {
 		return at(name, source, len(strings.TrimRight(source, " \t\r\n")), "it ends too early: an end, a bracket or a quote is missing")

@@ -1,0 +1,124 @@
+package jq
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"runtime/metrics"
+	"time"
+)
+
+// Bounds limit one run. Results and Time are required; any other bound that is 0 does not apply.
+type Bounds struct {
+	Results int
+	Time    time.Duration
+	Steps   int   // instructions of jq
+	Memory  int64 // bytes by which the heap of the whole process may grow meanwhile
+	Output  int   // bytes of all results as JSON, roughly; it also limits their depth
+}
+
+// The errors of the bounds. No try of jq can catch them.
+var (
+	ErrResults = errors.New("too many results")
+	ErrTime    = errors.New("too much time")
+	ErrSteps   = errors.New("too many steps")
+	ErrMemory  = errors.New("too much memory")
+	ErrOutput  = errors.New("too much output")
+)
+
+// watch is the context of one run. jq asks for Done before each of its instructions, in the run's own goroutine: so a
+// run needs no timer and no second goroutine, and one that takes memory ends before it has taken all. A single
+// instruction can't be interrupted.
+type watch struct {
+	context.Context
+	bounds  Bounds
+	steps   int
+	begun   time.Time
+	checked time.Time
+	heap    int64 // the fewest bytes seen
+	over    chan struct{}
+	why     error
+}
+
+func newWatch(ctx context.Context, b Bounds) *watch {
+	now := time.Now()
+	w := &watch{Context: ctx, bounds: b, begun: now, checked: now}
+	if b.Memory > 0 {
+		w.heap = heapBytes()
+	}
+	return w
+}
+
+// Done is closed once a bound is passed, or soon after the caller's context has ended. Until then it is nil.
+func (w *watch) Done() <-chan struct{} {
+	if w.steps++; w.steps%8 == 0 && w.why == nil {
+		if w.why = w.check(); w.why != nil {
+			w.over = make(chan struct{})
+			close(w.over)
+		}
+	}
+	return w.over
+}
+
+// Err is why Done is closed.
+func (w *watch) Err() error { return w.why }
+
+func (w *watch) check() error {
+	if w.bounds.Steps > 0 && w.steps > w.bounds.Steps {
+		return ErrSteps
+	}
+	now := time.Now()
+	if now.Sub(w.checked) < time.Millisecond {
+		return nil
+	}
+	w.checked = now
+	if err := w.Context.Err(); err != nil {
+		return err
+	}
+	if w.bounds.Memory > 0 {
+		heap := heapBytes()
+		w.heap = min(w.heap, heap) // garbage from before the run is no allowance
+		if heap-w.heap > w.bounds.Memory {
+			return ErrMemory
+		}
+	}
+	if now.Sub(w.begun) > w.bounds.Time {
+		return ErrTime
+	}
+	return nil
+}
+
+func heapBytes() int64 {
+	sample := []metrics.Sample{{Name: "/memory/classes/heap/objects:bytes"}}
+	metrics.Read(sample)
+	return int64(sample[0].Value.Uint64())
+}
+
+// maxDepth is how deep arrays and objects of a result may lie in one another.
+const maxDepth = 1_000
+
+// size is about how many bytes a value has as JSON. It stops counting beyond most.
+func size(v any, most, depth int) (n int) {
+	if depth > maxDepth {
+		return most + 1
+	}
+	switch v := v.(type) {
+	case string:
+		return len(v) + 2
+	case []any:
+		for _, item := range v {
+			if n += 1 + size(item, most-n, depth+1); n > most {
+				return n
+			}
+		}
+	case map[string]any:
+		for name, item := range v {
+			if n += len(name) + 4 + size(item, most-n, depth+1); n > most {
+				return n
+			}
+		}
+	case fmt.Stringer: // json.Number and *big.Int
+		return len(v.String())
+	}
+	return n + 2
+}

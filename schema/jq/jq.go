@@ -1,0 +1,84 @@
+// Package jq compiles the jq expressions of the settings and runs them within bounds. An expression has no environment,
+// files, modules or further input. Callers word the errors, since they know the setting and what its reader can do.
+package jq
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"unicode/utf8"
+
+	"github.com/itchyny/gojq"
+)
+
+// Program is a compiled expression. It may run in several goroutines at once.
+type Program struct{ code *gojq.Code }
+
+// Compile reads an expression that may use the variables, and functions made by gojq.WithFunction. A fault of syntax is a
+// *gojq.ParseError.
+func Compile(source string, variables []string, functions ...gojq.CompilerOption) (*Program, error) {
+	query, err := gojq.Parse(source)
+	if err != nil {
+		return nil, err
+	}
+	code, err := gojq.Compile(query, append([]gojq.CompilerOption{gojq.WithVariables(variables)}, functions...)...)
+	if err != nil {
+		return nil, err
+	}
+	return &Program{code}, nil
+}
+
+// ErrPanic is wrapped when jq itself has failed. One bad body must not end the server.
+var ErrPanic = errors.New("failed within jq")
+
+// Run returns the results for an input and the values of the variables, all as Decode makes them. With an error it
+// returns the results that came before it. The error is that of a bound, of ctx, ErrPanic, or the expression's own.
+func (p *Program) Run(ctx context.Context, b Bounds, input any, values ...any) (results []any, err error) {
+	defer func() {
+		if cause := recover(); cause != nil {
+			err = fmt.Errorf("%w: %v", ErrPanic, cause)
+		}
+	}()
+	left := b.Output
+	for all := p.code.RunWithContext(newWatch(ctx, b), input, values...); ; {
+		value, more := all.Next()
+		if !more {
+			return results, nil
+		}
+		if err, failed := value.(error); failed {
+			return results, err
+		}
+		if len(results) == b.Results {
+			return results, ErrResults
+		}
+		if b.Output > 0 {
+			if left -= size(value, left, 0); left < 0 {
+				return results, ErrOutput
+			}
+		}
+		results = append(results, value)
+	}
+}
+
+// Decode reads one JSON value and nothing after it. Numbers are json.Number, the digits that were sent. Other bytes than
+// UTF-8 are refused, since encoding/json makes one character of all of them, and so one id of two.
+func Decode(text []byte) (v any, err error) {
+	if !utf8.Valid(text) {
+		return nil, errors.New("it holds bytes that are not UTF-8")
+	}
+	d := json.NewDecoder(bytes.NewReader(text))
+	d.UseNumber()
+	if err := d.Decode(&v); err != nil {
+		if errors.Is(err, io.EOF) {
+			err = errors.New("it is empty")
+		}
+		return nil, err
+	}
+	if _, err := d.Token(); !errors.Is(err, io.EOF) {
+		return nil, errors.New("something follows its JSON value")
+	}
+	return v, nil
+}
