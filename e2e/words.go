@@ -1,17 +1,15 @@
 package e2e
 
 import (
+	"cmp"
 	"embed"
-	"fmt"
-	"slices"
 	"sync"
 
-	"github.com/nicksnyder/go-i18n/v2/i18n"
-	"golang.org/x/text/language"
+	"comanda/schema/translate"
 )
 
 // Languages are those that the proofs speak; the first is spoken where none is asked for.
-var Languages = []string{"en", "es"}
+var Languages = translate.Languages
 
 //go:embed words/*.json
 var catalogues embed.FS
@@ -20,7 +18,7 @@ var catalogues embed.FS
 type message string
 
 // words says messages in one language. The zero value speaks English.
-type words struct{ speaker *i18n.Localizer }
+type words struct{ speaker *translate.Catalogue }
 
 // english backs the zero words. Its catalogue is embedded and tested, so loading it can't fail at run time.
 var english = sync.OnceValue(func() words {
@@ -33,17 +31,8 @@ var english = sync.OnceValue(func() words {
 
 // speak returns the words of a language; SQL, keys, ids and statuses are the same in each, and so are errors.
 func speak(lang string) (words, error) {
-	if lang == "" {
-		lang = Languages[0]
-	}
-	if !slices.Contains(Languages, lang) {
-		return words{}, fmt.Errorf("the proofs do not speak %q: take one of %q", lang, Languages)
-	}
-	bundle := i18n.NewBundle(language.Make(lang))
-	if _, err := bundle.LoadMessageFileFS(catalogues, "words/"+lang+".json"); err != nil {
-		return words{}, fmt.Errorf("read the words of %q: %w", lang, err)
-	}
-	return words{i18n.NewLocalizer(bundle, lang)}, nil
+	c, err := translate.Load(catalogues, cmp.Or(lang, Languages[0]))
+	return words{c}, err
 }
 
 // text is a message with its placeholders filled, each given by its name and its value.
@@ -58,13 +47,5 @@ func (w words) localize(id message, plural any, filled []any) string {
 	if w.speaker == nil {
 		w = english()
 	}
-	values := map[string]any{}
-	for i := 0; i+1 < len(filled); i += 2 {
-		values[fmt.Sprint(filled[i])] = filled[i+1]
-	}
-	text, err := w.speaker.Localize(&i18n.LocalizeConfig{MessageID: string(id), PluralCount: plural, TemplateData: values})
-	if err != nil { // only an id that is in no catalogue
-		return string(id)
-	}
-	return text
+	return w.speaker.Say(string(id), plural, filled...)
 }

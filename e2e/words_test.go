@@ -39,36 +39,6 @@ func catalogue(t *testing.T, lang string) map[string]string {
 
 var placeholder = regexp.MustCompile(`{{\.(\w+)}}`)
 
-// Every language has the same messages, with the same things to fill in.
-func TestCataloguesAgree(t *testing.T) {
-	english := catalogue(t, "en")
-	filled := func(text string) []string {
-		var names []string
-		for _, m := range placeholder.FindAllStringSubmatch(text, -1) {
-			names = append(names, m[1])
-		}
-		slices.Sort(names)
-		return names
-	}
-	for _, lang := range Languages[1:] {
-		other := catalogue(t, lang)
-		if diff := cmp.Diff(slices.Sorted(maps.Keys(english)), slices.Sorted(maps.Keys(other))); diff != "" {
-			t.Errorf("%s has other messages:\n%s", lang, diff)
-		}
-		for id, text := range other {
-			if text == "" || text == english[id] {
-				t.Errorf("%s: %s is %q", lang, id, text)
-			}
-			if diff := cmp.Diff(filled(english[id]), filled(text)); diff != "" {
-				t.Errorf("%s: %s is filled with other things:\n%s", lang, id, diff)
-			}
-			if strings.Contains(placeholder.ReplaceAllString(text, ""), "{{") {
-				t.Errorf("%s: %s has a placeholder that is none: %s", lang, id, text)
-			}
-		}
-	}
-}
-
 // Every message that the source says is in the catalogue, with all that it is filled with, and every one in the
 // catalogue is said. A message is a literal: in a call that says it, in a constant, or in a field.
 func TestEveryMessageExists(t *testing.T) {

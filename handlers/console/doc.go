@@ -9,7 +9,7 @@
 //   - without a login only this machine sees a page: TestOnlyThisMachine
 //   - every view links to its section of the manual: TestEveryViewLinksToTheManual
 //   - no script or style but our own files runs, whatever an order holds: TestNoForeignScript, e2e's TestConsoleLooks
-//   - both languages say everything, with the same placeholders: TestWordsAgree
+//   - both languages say everything, with the same placeholders: TestEveryMessageExists, and TestCataloguesAgree of schema/translate
 //   - an order that waits for a person is decided as it was shown, and no payment is given back twice: TestChoose
 //   - a body is shown up to a bound, however it is nested: TestPrettyIsBounded
 //   - the rail's counters follow its filter: TestRailCounts

@@ -2,30 +2,30 @@ package console
 
 import (
 	"embed"
-	"encoding/json"
 	"fmt"
 	"html/template"
 	"io/fs"
 	"net/http"
 	"net/url"
 	"path"
+	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/bojanz/currency"
-	"github.com/nicksnyder/go-i18n/v2/i18n"
 	textlanguage "golang.org/x/text/language"
 	"golang.org/x/text/message"
 
 	"comanda/handlers/graph"
+	"comanda/schema/translate"
 )
 
 //go:embed words/*.json templates/*.html
 var embedded embed.FS
 
 // languages are the console's languages. The first is the default.
-var languages = []string{"en", "es"}
+var languages = translate.Languages
 
 const languageCookie = "comanda_lang"
 
@@ -34,7 +34,7 @@ type language struct {
 	code    string
 	name    string // as it calls itself
 	region  region
-	local   *i18n.Localizer
+	local   *translate.Catalogue
 	numbers *message.Printer
 	money   *currency.Formatter
 	zone    *time.Location
@@ -44,7 +44,8 @@ type language struct {
 
 // pageNames lists the templates that are pages. The layout and the files *parts.html are shared by all of them.
 func pageNames() (names []string) {
-	for _, file := range embeddedFiles("templates/*.html") {
+	files, _ := fs.Glob(embedded, "templates/*.html") // only a malformed pattern fails
+	for _, file := range files {
 		if name := strings.TrimSuffix(path.Base(file), ".html"); name != "layout" && !strings.HasSuffix(name, "parts") {
 			names = append(names, name)
 		}
@@ -52,30 +53,18 @@ func pageNames() (names []string) {
 	return names
 }
 
-// wordFiles lists the catalogues of a language: en.json with the common words, and TOPIC.en.json for each topic.
-func wordFiles(code string) []string { return embeddedFiles("words/*" + code + ".json") }
-
-func embeddedFiles(pattern string) []string {
-	files, _ := fs.Glob(embedded, pattern) // only a malformed pattern fails
-	return files
-}
-
 // readLanguages loads the catalogues. It runs at the first request, since it would add a tenth to the server's start.
 func readLanguages(zone *time.Location, static map[string]asset) map[string]*language {
-	bundle := i18n.NewBundle(textlanguage.English)
-	bundle.RegisterUnmarshalFunc("json", json.Unmarshal)
 	all := map[string]*language{}
 	for _, code := range languages {
-		for _, file := range wordFiles(code) {
-			if _, err := bundle.LoadMessageFileFS(embedded, file); err != nil {
-				panic(fmt.Errorf("the words of the console: %w", err))
-			}
+		local, err := translate.Load(embedded, code)
+		if err != nil {
+			panic(fmt.Errorf("the words of the console: %w", err))
 		}
 		labels, err := graph.Words(code)
 		if err != nil {
 			panic(err)
 		}
-		local := i18n.NewLocalizer(bundle, code)
 		for _, r := range regionsOf(code) {
 			l := &language{code: code, region: r, zone: zone, local: local, graph: labels, pages: map[string]func() *template.Template{}}
 			l.numbers = message.NewPrinter(textlanguage.MustParse(r.Tag))
@@ -106,32 +95,20 @@ func (l *language) readPages(static map[string]asset) {
 
 // say returns a message of the catalogue. pairs are names and values of its placeholders; N selects singular or plural.
 func (l *language) say(id string, pairs ...any) string {
-	c := &i18n.LocalizeConfig{MessageID: id}
-	data := map[string]any{}
-	for i := 0; i+1 < len(pairs); i += 2 {
-		name := fmt.Sprint(pairs[i])
-		switch value := pairs[i+1].(type) {
+	var count any
+	pairs = slices.Clone(pairs)
+	for i := 1; i < len(pairs); i += 2 {
+		if pairs[i-1] == "N" {
+			count = pairs[i]
+		}
+		switch value := pairs[i].(type) {
 		case int:
-			data[name] = l.number(int64(value))
+			pairs[i] = l.number(int64(value))
 		case int64:
-			data[name] = l.number(value)
-		default:
-			data[name] = value
-		}
-		if name == "N" {
-			c.PluralCount = pairs[i+1]
+			pairs[i] = l.number(value)
 		}
 	}
-	c.TemplateData = data
-	text, err := l.local.Localize(c)
-	if err != nil && c.PluralCount != nil { // a message that is the same for every number
-		c.PluralCount = nil
-		text, err = l.local.Localize(c)
-	}
-	if err != nil {
-		return id // TestWordsAgree finds it
-	}
-	return text
+	return l.local.Say(id, count, pairs...)
 }
 
 // sayOr says a message if there is one, and the given text if not.

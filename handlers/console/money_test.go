@@ -377,7 +377,7 @@ func TestTheBookHasWords(t *testing.T) {
 		for prefix, typeName := range map[string]string{"ask.": "Topic", "hold.": "Hold", "flaw.": "Flaw", "entry.": "Progress",
 			"money.offer.": "Act", "money.will.": "Act", "money.done.": "Act"} {
 			for _, value := range constantsOf(t, typeName) {
-				if id := prefix + value; words[id] == nil && id != "ask.held" { // each hold has its own sentence
+				if id := prefix + value; words[id] == "" && id != "ask.held" { // each hold has its own sentence
 					t.Errorf("%s lacks %s", code, id)
 				}
 			}

@@ -116,12 +116,12 @@ func TestCausesSpeak(t *testing.T) {
 	for _, code := range languages {
 		words := readWords(t, code)
 		for _, cause := range causes {
-			if words["cause."+cause] == nil || words["cause.why."+cause] == nil || words["cause.do."+cause] == nil {
+			if words["cause."+cause] == "" || words["cause.why."+cause] == "" || words["cause.do."+cause] == "" {
 				t.Errorf("%s does not explain the cause %q", code, cause)
 			}
 		}
 		for _, o := range triage.Objections() {
-			if words["objection."+o] == nil {
+			if words["objection."+o] == "" {
 				t.Errorf("%s does not say the objection %q", code, o)
 			}
 		}

@@ -1,7 +1,6 @@
 package console
 
 import (
-	"encoding/json"
 	"fmt"
 	"go/ast"
 	"go/parser"
@@ -13,58 +12,29 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"comanda/handlers/acts"
+	"comanda/schema/translate"
 	"comanda/store"
 )
 
-func readWords(t *testing.T, code string) map[string]any {
+func readWords(t *testing.T, code string) map[string]string {
 	t.Helper()
-	all := map[string]any{}
-	for _, file := range wordFiles(code) {
-		var words map[string]any
-		if err := json.Unmarshal([]byte(readFile(t, file)), &words); err != nil {
-			t.Fatal(file, err)
-		}
-		for id, message := range words {
-			if all[id] != nil {
-				t.Errorf("%s repeats %q", file, id)
-			}
-			all[id] = message
-		}
+	all, err := translate.Texts(embedded, code)
+	if err != nil {
+		t.Fatal(err)
 	}
 	return all
 }
 
-// Both catalogues say everything, with the same placeholders; and what the templates and the code ask for is there.
-func TestWordsAgree(t *testing.T) {
+// What the templates and the code ask for is in the catalogue.
+func TestEveryMessageExists(t *testing.T) {
 	t.Parallel()
-	holes := func(message any) []string {
-		found := map[string]bool{}
-		for _, m := range regexp.MustCompile(`{{\.\w+}}|{n}`).FindAllString(fmt.Sprint(message), -1) {
-			found[m] = true
-		}
-		var all []string
-		for m := range found {
-			all = append(all, m)
-		}
-		slices.Sort(all)
-		return all
-	}
-	en, es := readWords(t, "en"), readWords(t, "es")
-	for id, message := range en {
-		if es[id] == nil || !slices.Equal(holes(message), holes(es[id])) {
-			t.Errorf("%s: %v in English, %v in Spanish", id, message, es[id])
-		}
-	}
-	if len(en) != len(es) {
-		t.Errorf("%d messages in English, %d in Spanish", len(en), len(es))
-	}
+	en := readWords(t, "en")
 	asked := regexp.MustCompile(`(?:\bt|say)\(? ?"([a-z_.]+[a-z])"`)
 	for _, pattern := range []string{"templates/*.html", "*.go"} {
 		files, _ := filepath.Glob(pattern)
@@ -73,7 +43,7 @@ func TestWordsAgree(t *testing.T) {
 				continue
 			}
 			for _, m := range asked.FindAllStringSubmatch(readFile(t, file), -1) {
-				if en[m[1]] == nil {
+				if en[m[1]] == "" {
 					t.Errorf("%s asks for %q, which no catalogue has", file, m[1])
 				}
 			}
@@ -188,7 +158,7 @@ func TestRefusalsSpeak(t *testing.T) {
 	for _, code := range languages {
 		words := readWords(t, code)
 		for _, o := range reasons {
-			if words["refused."+string(o)] == nil {
+			if words["refused."+string(o)] == "" {
 				t.Errorf("%s does not say the refusal %q", code, o)
 			}
 		}

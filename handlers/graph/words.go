@@ -1,13 +1,11 @@
 package graph
 
 import (
+	"cmp"
 	"embed"
-	"encoding/json"
-	"fmt"
 	"slices"
 
-	"github.com/nicksnyder/go-i18n/v2/i18n"
-	"golang.org/x/text/language"
+	"comanda/schema/translate"
 )
 
 // The labels beside the pieces.
@@ -24,53 +22,27 @@ const (
 )
 
 // Languages are those that the graph speaks; the first is the one it is written in.
-var Languages = []string{"en", "es"}
+var Languages = translate.Languages
 
 //go:embed words/*.json
 var catalogues embed.FS
 
-// catalogue reads a language's texts by their ids.
-func catalogue(lang string) (map[string]string, []byte, error) {
-	raw, err := catalogues.ReadFile("words/" + lang + ".json")
-	if err != nil {
-		return nil, nil, fmt.Errorf("the graph does not speak %q: take one of %q", lang, Languages)
-	}
-	var texts map[string]string
-	if err := json.Unmarshal(raw, &texts); err != nil {
-		return nil, nil, fmt.Errorf("read the graph's words of %q: %w", lang, err)
-	}
-	return texts, raw, nil
-}
-
 // Words translates the labels of New and of the shipped effects. Others, such as those of an added effect, stay as they
 // are.
 func Words(lang string) (func(string) string, error) {
-	if !slices.Contains(Languages, lang) {
-		return nil, fmt.Errorf("the graph does not speak %q: take one of %q", lang, Languages)
-	}
-	english, _, err := catalogue(Languages[0])
+	english, err := translate.Texts(catalogues, Languages[0])
 	if err != nil {
 		return nil, err
 	}
-	_, raw, err := catalogue(lang)
+	other, err := translate.Texts(catalogues, lang)
 	if err != nil {
 		return nil, err
 	}
-	bundle := i18n.NewBundle(language.Make(lang))
-	if _, err := bundle.ParseMessageFileBytes(raw, lang+".json"); err != nil {
-		return nil, fmt.Errorf("read the graph's words of %q: %w", lang, err)
-	}
-	ids := map[string]string{}
+	said := map[string]string{}
 	for id, text := range english {
-		ids[text] = id
+		said[text] = other[id]
 	}
-	speaker := i18n.NewLocalizer(bundle, lang)
-	return func(text string) string {
-		if said, err := speaker.Localize(&i18n.LocalizeConfig{MessageID: ids[text]}); err == nil {
-			return said
-		}
-		return text
-	}, nil
+	return func(text string) string { return cmp.Or(said[text], text) }, nil
 }
 
 // In is the graph with everything that is read by a person in other words. Names, and the output of MarshalJSON, are those

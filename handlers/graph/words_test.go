@@ -1,7 +1,6 @@
 package graph
 
 import (
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -9,30 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
+	"comanda/schema/translate"
 )
-
-// Every language has a text for every id, and none is left as it was by mistake.
-func TestCataloguesAgree(t *testing.T) {
-	english, _, err := catalogue("en")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, lang := range Languages[1:] {
-		other, _, err := catalogue(lang)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if diff := cmp.Diff(slices.Sorted(maps.Keys(english)), slices.Sorted(maps.Keys(other))); diff != "" {
-			t.Errorf("%s has other ids:\n%s", lang, diff)
-		}
-		for id, text := range other {
-			if text == "" || text == english[id] && id != "sync" {
-				t.Errorf("%s: %s is %q", lang, id, text)
-			}
-		}
-	}
-}
 
 // Every label of a graph is in the catalogue: nothing of it stays English.
 func TestSpanishKnowsEveryWord(t *testing.T) {
@@ -68,7 +45,7 @@ func TestSpanishKnowsEveryWord(t *testing.T) {
 
 // Every text of the catalogue is used in a graph: here, by an effect, or in main.
 func TestNoDeadWords(t *testing.T) {
-	english, _, err := catalogue("en")
+	english, err := translate.Texts(catalogues, "en")
 	if err != nil {
 		t.Fatal(err)
 	}
