@@ -176,3 +176,11 @@ func TestCutRowAndSimulatedRefundAreNoted(t *testing.T) {
 		t.Errorf("notes: %v", r.Notes)
 	}
 }
+
+func TestEveryKindSpeaks(t *testing.T) {
+	for _, k := range kinds {
+		if k.Title("en") == "" || k.Advice("en") == "" {
+			t.Errorf("%s lacks its title or its advice", k)
+		}
+	}
+}

@@ -15,7 +15,7 @@ import (
 	"comanda/store"
 )
 
-// Kind is a way in which a statement and the shop disagree. words.go says what each means.
+// Kind is a way in which a statement and the shop disagree. The folder words says what each means.
 type Kind string
 
 // The kinds.
@@ -38,10 +38,10 @@ const (
 var kinds = []Kind{Twice, Missing, Failed, Different, Extra, Unrecorded, Simulated, ByHand, Reported, AtEdge, Repeated, Probable}
 
 // Title names the kind in a language.
-func (k Kind) Title(lang string) string { return titles[k].In(lang) }
+func (k Kind) Title(lang string) string { return phrase("title." + string(k)).In(lang) }
 
 // Advice says what to do.
-func (k Kind) Advice(lang string) string { return advice[k].In(lang) }
+func (k Kind) Advice(lang string) string { return phrase("advice." + string(k)).In(lang) }
 
 // Finding is one disagreement. Ours or Theirs is nil for a refund that only one side has.
 type Finding struct {

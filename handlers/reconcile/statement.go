@@ -58,7 +58,7 @@ func (st *statement) read(s spreadsheet.Sheet, c columns, l Layout, shop *time.L
 			m, _ := r.numbers.Read(row.Cell(c["amount"]...), "")
 			return m.Negative && !row.IsTotal()
 		})
-		st.notes.Add(spreadsheet.Place{Sheet: s.Name}, map[bool]phrase{true: negativeRows, false: allRows}[r.signed].With())
+		st.notes.Add(spreadsheet.Place{Sheet: s.Name}, map[bool]spreadsheet.Phrase{true: negativeRows, false: allRows}[r.signed].With())
 	}
 	for _, row := range s.Rows {
 		switch {
