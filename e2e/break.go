@@ -13,6 +13,7 @@ import (
 
 	"comanda/schema/book"
 	"comanda/schema/breakit"
+	"comanda/store/wake"
 )
 
 // breakPace is the game's timing and its bounds.
@@ -171,7 +172,7 @@ func (g *BreakIt) begin() (err error) {
 
 // flow sends orders until Close.
 func (g *BreakIt) flow() {
-	for wait := g.pace.step; rest(g.ctx, wait); wait = g.pace.order {
+	for wait := g.pace.step; wake.Sleep(g.ctx, wait) == nil; wait = g.pace.order {
 		g.mu.Lock()
 		if g.left > 0 && !g.faultInSight() {
 			g.left--
@@ -237,13 +238,4 @@ func (g *BreakIt) answerYes(orderID string) error {
 		return nil
 	}
 	return g.client.call(g.ctx, http.MethodPost, order+"/acts", fmt.Sprintf(`{"id":"yes","do":"yes","question":%q}`, s.Questions[0].ID), nil)
-}
-
-// rest waits, and reports whether ctx is still alive.
-func rest(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
-	return ctx.Err() == nil
 }

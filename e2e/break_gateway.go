@@ -18,6 +18,7 @@ import (
 
 	"comanda/e2e/world"
 	"comanda/schema/breakit"
+	"comanda/store/wake"
 )
 
 // breakGateway is the world's stand-in for Stripe behind a door. All faults of the gateway happen at that door, and so does the
@@ -89,9 +90,9 @@ func (w *breakGateway) door(out http.ResponseWriter, r *http.Request) {
 	if p.keyless {
 		r.Header.Del("Idempotency-Key")
 	}
-	rest(r.Context(), p.before)
+	_ = wake.Sleep(r.Context(), p.before)
 	w.inside.ServeHTTP(out, r) // its short answer leaves when the door returns
-	rest(r.Context(), p.after)
+	_ = wake.Sleep(r.Context(), p.after)
 }
 
 // admit plans the passage of a request, and arms the fault of its order. payment is "" for a request that pays nothing.

@@ -6,6 +6,8 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"comanda/store/wake"
 )
 
 // breakSettings are the relay's. %q is the gateway's address.
@@ -62,7 +64,7 @@ func (g *BreakIt) keepRelay(relay *child, gateway string) {
 				g.mourn(relay)
 			}
 		}
-		if !rest(g.ctx, g.pace.gap) {
+		if wake.Sleep(g.ctx, g.pace.gap) != nil {
 			return
 		}
 		var err error

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"comanda/store/wake"
 )
 
 // child is one process of the built program.
@@ -107,10 +109,8 @@ func (c *child) awaitReady(line <-chan string) error {
 func (c *child) cancelIfStopped(ctx context.Context, cancel func()) {
 	for stopped := false; !stopped; {
 		stopped = len(c.stopped) > 0 // one more round follows, for a line that is still in the pipe
-		select {
-		case <-ctx.Done():
+		if wake.Sleep(ctx, time.Second) != nil {
 			return
-		case <-time.After(time.Second):
 		}
 	}
 	cancel()

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"comanda/store/crashdisk"
+	"comanda/store/wake"
 )
 
 // diskFault is one way in which a disk fails.
@@ -175,10 +176,8 @@ func (w *labDay) untilTaken(ctx context.Context, base string, i int) error {
 		if a.code == http.StatusOK {
 			return nil
 		}
-		select {
-		case <-ctx.Done():
+		if wake.Sleep(ctx, 10*time.Millisecond) != nil {
 			return fmt.Errorf("an order after the disk has recovered: expected 200, found %s", a)
-		case <-time.After(10 * time.Millisecond):
 		}
 	}
 }

@@ -14,6 +14,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"comanda/store/wake"
 )
 
 // What an idle server costs beside the program that COMANDA_BEFORE names. A wake-up is a sleep of one of its threads, as
@@ -36,12 +38,12 @@ func BenchmarkIdleBeside(b *testing.B) {
 	for _, args := range setups {
 		meters = append(meters, newIdleMeter(b, programs[0], args), newIdleMeter(b, programs[1], args))
 	}
-	wait(b.Context(), 75*time.Second) // the start, and the jobs that its commits wake
+	_ = wake.Sleep(b.Context(), 75*time.Second) // the start, and the jobs that its commits wake
 	var before [][4]float64
 	for _, m := range meters {
 		before = append(before, m.read())
 	}
-	wait(b.Context(), idle)
+	_ = wake.Sleep(b.Context(), idle)
 	for i, name := range []string{"no settings", "two targets, alerts, a secret"} {
 		was, is := meters[2*i].read(), meters[2*i+1].read()
 		for n, what := range []string{"wake-ups", "reads", "syncs", "processor ms"} {

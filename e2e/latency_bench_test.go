@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"context"
 	"fmt"
 	"os"
 	"slices"
@@ -9,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"comanda/store/wake"
 )
 
 const (
@@ -89,12 +90,12 @@ func BenchmarkIdle(b *testing.B) {
 	if _, err := cpuTicks(children[0].pid); err != nil {
 		b.Skip("nothing here tells what a process has used")
 	}
-	wait(b.Context(), time.Second) // the start is not what is measured
+	_ = wake.Sleep(b.Context(), time.Second) // the start is not what is measured
 	var before []int64
 	for _, c := range children {
 		before = append(before, must(cpuTicks(c.pid))(b))
 	}
-	wait(b.Context(), idle)
+	_ = wake.Sleep(b.Context(), idle)
 	for i, c := range children {
 		const tick = 10 * time.Millisecond // USER_HZ is 100 (proc_pid_stat(5))
 		used := time.Duration(must(cpuTicks(c.pid))(b)-before[i]) * tick
@@ -103,13 +104,6 @@ func BenchmarkIdle(b *testing.B) {
 	b.ReportMetric(0, "ns/op")
 	if err := p.endAll(b.Context(), children...); err != nil {
 		b.Fatal(err)
-	}
-}
-
-func wait(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
 	}
 }
 

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"comanda/store/wake"
 )
 
 // How long a server needs from its start to its first 200, after a clean stop and after SIGKILL, on a young file and on one
@@ -47,7 +49,7 @@ func BenchmarkStart(b *testing.B) {
 			for range b.N {
 				s, _ := startAndAsk(b, p)
 				b.ReportMetric(residentMB(s.pid), "MB-at-start")
-				wait(b.Context(), idle)
+				_ = wake.Sleep(b.Context(), idle)
 				b.ReportMetric(residentMB(s.pid), "MB-idle")
 				end(b, p, s, false)
 			}

@@ -14,6 +14,7 @@ import (
 
 	"comanda/store"
 	"comanda/store/crashdisk"
+	"comanda/store/wake"
 )
 
 // promise is an acknowledged order. It must survive any power cut from the disk's at-th operation on.
@@ -195,10 +196,8 @@ func (w *labDay) settle(ctx context.Context) error {
 		if a.Rows[0][0] == int64(0) {
 			break
 		}
-		select {
-		case <-ctx.Done():
+		if wake.Sleep(ctx, 5*time.Millisecond) != nil {
 			return fmt.Errorf("expected 0 open tickets, found %v: %w", a.Rows[0][0], ctx.Err())
-		case <-time.After(5 * time.Millisecond):
 		}
 	}
 	w.mu.Lock()

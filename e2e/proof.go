@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/wake"
 )
 
 // Step is one action or check of a proof. A step with neither SQL nor Want is narration.
@@ -228,10 +229,8 @@ func (p *proof) poll(ctx context.Context, ask func(context.Context, string) (str
 				return err
 			}
 		}
-		select {
-		case <-ctx.Done():
+		if wake.Sleep(ctx, pause) != nil {
 			return fmt.Errorf("waited in vain for %s: expected %s, found %s", query, want, last)
-		case <-time.After(pause):
 		}
 	}
 }

@@ -20,6 +20,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"comanda/store/wake"
 )
 
 // The secret that webhooks are signed with, and the token that the shop's API is asked with.
@@ -196,10 +198,8 @@ func (s *shopSystem) send(ctx context.Context, h hook) error {
 			return fmt.Errorf("the webhook of order %d: expected 200 or 503, found %d", h.id, code)
 		}
 		s.failed.Add(1)
-		select {
-		case <-ctx.Done():
+		if wake.Sleep(ctx, retryPause) != nil {
 			return fmt.Errorf("the webhook of order %d was never answered 200: %w", h.id, errors.Join(err, ctx.Err()))
-		case <-time.After(retryPause):
 		}
 	}
 }

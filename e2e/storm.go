@@ -7,6 +7,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"comanda/store/wake"
 )
 
 // storm sends orders to a server that is killed again and again, and records the acknowledged ones.
@@ -80,10 +82,7 @@ func (s *storm) send(ctx context.Context, client int, r *rand.Rand) {
 		if r.IntN(5) == 0 {
 			s.sendUntilAnswered(order, body)
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(s.pause):
-		}
+		_ = wake.Sleep(ctx, s.pause)
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/wake"
 )
 
 // root is comanda's own directory, seen from this module's.
@@ -167,7 +168,7 @@ func start(ctx context.Context, env []string, log string, says *regexp.Regexp, e
 			err = errors.New("it does not listen")
 		}
 		if err == nil {
-			err = pause(ctx, 2*time.Millisecond)
+			err = wake.Sleep(ctx, 2*time.Millisecond)
 		}
 		if err != nil {
 			return nil, errors.Join(fmt.Errorf("start %s: %w\n%s", exe, err, text), s.cmd.Process.Kill(), s.cmd.Wait())

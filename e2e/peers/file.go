@@ -9,6 +9,8 @@ import (
 	"time"
 
 	_ "modernc.org/sqlite"
+
+	"comanda/store/wake"
 )
 
 // pragmas of every file, as comanda sets them for its own.
@@ -62,18 +64,9 @@ func until(ctx context.Context, db *sql.DB, query string, want int) error {
 		if err := count(ctx, db, query, &got); err != nil || got == want {
 			return err
 		}
-		if err := pause(ctx, 2*time.Millisecond); err != nil {
+		if err := wake.Sleep(ctx, 2*time.Millisecond); err != nil {
 			return fmt.Errorf("%d instead of %d: %w", got, want, err)
 		}
-	}
-}
-
-func pause(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
 	}
 }
 
