@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 )
@@ -78,17 +79,22 @@ func (w *walk) judgeCentre() {
 	}
 }
 
+// atCentre is how often the centre lists an order, and what it says has gone back.
+func (w *walk) atCentre(o *order) (times int, returned pesos) {
+	listed := items[boxOrder](w.centre.box, "/api/centre/orders?order_id="+url.QueryEscape("norte:"+o.id)+"&")
+	for _, said := range listed {
+		for _, r := range those(said.Refunds, func(r boxRefund) bool { return r.Outcome == "returned" }) {
+			returned += r.Amount
+		}
+	}
+	return len(listed), returned
+}
+
 // compareCentre returns the first order that differs, or else compares the totals.
 func (w *walk) compareCentre() (_ *order, f figures) {
 	for _, o := range those(w.orders, func(o *order) bool { return o.judged() && o.standing != held }) {
-		var returned pesos
-		listed := items[boxOrder](w.centre.box, "/api/centre/orders?order_id="+url.QueryEscape("norte:"+o.id)+"&")
-		for _, said := range listed {
-			for _, r := range those(said.Refunds, func(r boxRefund) bool { return r.Outcome == "returned" }) {
-				returned += r.Amount
-			}
-		}
-		f.compare("its count at the centre", pesos(len(listed)), 1)
+		times, returned := w.atCentre(o)
+		f.compare("its count at the centre", pesos(times), 1)
 		if f.compare("returned at the centre", returned, o.inState(succeeded)+int(o.statement.Simulated)+o.offDebt()); len(f) > 0 {
 			return o, f
 		}
@@ -104,6 +110,11 @@ func (w *walk) compareCentre() (_ *order, f figures) {
 		}
 	}
 	right := w.trueSums()
+	for _, o := range those(slices.Concat(w.past, w.orders), func(o *order) bool { return o.excused == goneInGap }) {
+		if times, returned := w.atCentre(o); times > 0 { // it was reported before the box lost it
+			right.sold, right.returned = right.sold+price, right.returned+int(returned)
+		}
+	}
 	f.compare("sold at the centre", sold, right.sold)
 	f.compare("returned at the centre", returned, right.returned)
 	return nil, f

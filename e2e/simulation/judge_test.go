@@ -197,7 +197,7 @@ func (w *walk) judge(o *order) {
 	if !o.judged() || !o.arrived {
 		return
 	}
-	if o.takenBack && slices.ContainsFunc(o.statement.Questions, func(q question) bool { return q.Hold == "other_decision" }) {
+	if o.takenBack && slices.ContainsFunc(o.statement.Questions, o.tellsOfLostTakingBack) {
 		w.excuse(o, takenBackInGap)
 		return
 	}
@@ -240,6 +240,12 @@ func (w *walk) judge(o *order) {
 	}
 	w.judgeStatement(o)
 	w.judgeStock(o)
+}
+
+// tellsOfLostTakingBack reports whether a question is about the refund of an order that a restored file takes for delivered.
+func (o *order) tellsOfLostTakingBack(q question) bool {
+	r := o.moneyOf(q.Refund)
+	return q.Hold == "other_decision" || q.Topic == "failed" && o.compared && r != nil && r.pays == o.whole && len(o.statement.Returns) == len(o.promises)
 }
 
 // awaitsCopies reports whether amounts can't tell which refunds a shop's sum has: some are not copied yet, or a copy came
