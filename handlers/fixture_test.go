@@ -1,7 +1,6 @@
 package handlers
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"io"
@@ -9,7 +8,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -17,6 +15,7 @@ import (
 	"comanda/handlers/triage"
 	"comanda/store"
 	"comanda/store/storetest"
+	"comanda/store/testrun"
 )
 
 // contractBody is the example of the contract, byte for byte.
@@ -29,25 +28,7 @@ type rig struct {
 	db   *store.DB
 	srv  *Server
 	http *httptest.Server
-	log  *syncBuffer
-}
-
-// syncBuffer is a log that requests write to at the same time.
-type syncBuffer struct {
-	mu sync.Mutex
-	b  bytes.Buffer
-}
-
-func (s *syncBuffer) Write(p []byte) (int, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.b.Write(p)
-}
-
-func (s *syncBuffer) String() string {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.b.String()
+	log  *testrun.Log
 }
 
 func newRig(t testing.TB, change ...func(*Options)) *rig {
@@ -68,7 +49,7 @@ func newClosedRig(t testing.TB, change ...func(*Options)) *rig {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = db.Close() })
-	r := &rig{t: t, db: db, log: &syncBuffer{}}
+	r := &rig{t: t, db: db, log: &testrun.Log{}}
 	opt := Options{DB: db, Log: slog.New(slog.NewJSONHandler(r.log, &slog.HandlerOptions{Level: slog.LevelDebug}))}
 	for _, c := range change {
 		c(&opt)

@@ -26,6 +26,7 @@ import (
 	"comanda/handlers/signature"
 	"comanda/store"
 	"comanda/store/storetest"
+	"comanda/store/testrun"
 )
 
 var (
@@ -408,7 +409,7 @@ func TestFiveHundredAndTwelveAtOnce(t *testing.T) {
 		})
 	}
 	sent.Wait()
-	await(t, "all to be under way", func() bool { return r.srv.inFlight.Load() == n })
+	testrun.Await(t, "all to be under way", func() bool { return r.srv.inFlight.Load() == n })
 	headers.Done()
 	all.Wait()
 	for i, code := range codes {

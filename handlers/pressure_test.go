@@ -15,6 +15,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"comanda/store/testrun"
 )
 
 // Large bodies that arrive together are refused with 503 once they hold too much, a common order passes
@@ -41,7 +43,7 @@ func TestBodiesAreBounded(t *testing.T) {
 		sent.Go(func() { _, _ = c.Write(bytes.Repeat([]byte(" "), maxBody-1)) }) // and the last byte never
 	}
 	sent.Wait()
-	await(t, "the room to be used up", func() bool { return r.srv.bodyBytes.Load() > mostBodies })
+	testrun.Await(t, "the room to be used up", func() bool { return r.srv.bodyBytes.Load() > mostBodies })
 	r.post(contractBody).wants(200)
 	big := body("EVT-B", "ORD-B", "1", oneLine) + strings.Repeat(" ", 64<<10)
 	if m := r.post(big).problem(503, "not-now"); m["reason"] != "busy" {
@@ -50,19 +52,9 @@ func TestBodiesAreBounded(t *testing.T) {
 	for _, c := range open {
 		c.Close()
 	}
-	await(t, "the room to come back", func() bool { return r.srv.bodyBytes.Load() == 0 })
+	testrun.Await(t, "the room to come back", func() bool { return r.srv.bodyBytes.Load() == 0 })
 	r.post(big).wants(200)
 	r.holds(2, 2, 2)
-}
-
-func await(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(20 * time.Second); !ok(); {
-		if time.Now().After(deadline) {
-			t.Fatalf("waited in vain for %s", what)
-		}
-		<-time.After(5 * time.Millisecond)
-	}
 }
 
 // zeros is n bytes of zeros, never held.
@@ -260,7 +252,7 @@ func TestSlowClients(t *testing.T) {
 	if p99 >= h.ReadHeaderTimeout {
 		t.Errorf("orders waited for the slow ones: p99 %s", p99)
 	}
-	await(t, "no request to be under way", func() bool { return r.srv.inFlight.Load() == 0 })
+	testrun.Await(t, "no request to be under way", func() bool { return r.srv.inFlight.Load() == 0 })
 }
 
 // The API too refuses a body that is too large early, with an answer, and does nothing.

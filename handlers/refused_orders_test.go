@@ -8,12 +8,13 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/testrun"
 )
 
 // wantsRefused waits until so many bodies are kept, and checks how many orders need a person.
 func (r *rig) wantsRefused(t *testing.T, kept, open int) {
 	t.Helper()
-	await(t, "the refused bodies", func() bool { return r.count(`SELECT count(*) FROM refused_bodies`) == int64(kept) })
+	testrun.Await(t, "the refused bodies", func() bool { return r.count(`SELECT count(*) FROM refused_bodies`) == int64(kept) })
 	err := r.db.View(t.Context(), func(tx *store.Tx) error {
 		if n, err := tx.RefusedCount(); err != nil || n != int64(open) {
 			return fmt.Errorf("%d refused orders count, want %d (%v)", n, open, err)

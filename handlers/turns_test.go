@@ -4,6 +4,8 @@ import (
 	"context"
 	"strings"
 	"testing"
+
+	"comanda/store/testrun"
 )
 
 // A large order waits while others use up the room, an ordinary one passes it, and all room comes back.
@@ -17,7 +19,7 @@ func TestLargeOrdersTakeTurns(t *testing.T) {
 	go func() {
 		status <- r.post(body("EVT-B", "ORD-B", "1", oneLine) + strings.Repeat(" ", ordinaryBody)).status
 	}()
-	await(t, "the large order to queue", func() bool { return len(status) > 0 || !r.srv.turns.large.TryAcquire(0) })
+	testrun.Await(t, "the large order to queue", func() bool { return len(status) > 0 || !r.srv.turns.large.TryAcquire(0) })
 	r.post(contractBody).wants(200)
 	r.holds(1, 1, 1)
 	over, cancel := context.WithCancel(t.Context())

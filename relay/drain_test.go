@@ -14,6 +14,7 @@ import (
 
 	"comanda/store"
 	"comanda/store/pgtest"
+	"comanda/store/testrun"
 	"comanda/store/wake"
 )
 
@@ -259,7 +260,7 @@ func TestDrainFreesTheDead(t *testing.T) {
 // When a drain returns, the log has one line for each ticket, however slow the log is.
 func TestDrainLogsEveryTicket(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		db, log := openRemote(t), &syncBuffer{}
+		db, log := openRemote(t), &testrun.Log{}
 		slow := &slog.HandlerOptions{ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr { time.Sleep(time.Millisecond); return a }}
 		r := newRunner(t, db, nil, func(o *Options) { o.Batch, o.Log = 2, slog.New(slog.NewTextHandler(log, slow)) })
 		put(t, db, 6)

@@ -1,7 +1,6 @@
 package relay
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"log/slog"
@@ -16,6 +15,7 @@ import (
 	"comanda/store"
 	"comanda/store/pgtest"
 	"comanda/store/storetest"
+	"comanda/store/testrun"
 )
 
 // causes lists a watchdog's findings: "cause" for a wedged fault, "(cause)" for one that ends by itself, "?cause" for a
@@ -35,16 +35,6 @@ func causes(w *upkeep.Watchdog) string {
 	return strings.Join(all, ", ")
 }
 
-func awaitTrue(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(20 * time.Second); !ok(); {
-		if time.Now().After(deadline) {
-			t.Fatalf("waited in vain for %s", what)
-		}
-		<-time.After(2 * time.Millisecond)
-	}
-}
-
 // A file that another program holds is wrong, and no reason to begin anew: it comes right by itself.
 func TestHeldFileStarvesNobody(t *testing.T) {
 	db, err := storetest.Open(t, storetest.Path(t), store.Options{BusyTimeout: 20 * time.Millisecond})
@@ -58,16 +48,16 @@ func TestHeldFileStarvesNobody(t *testing.T) {
 	w := &upkeep.Watchdog{DB: db, Loop: l, Log: slog.New(slog.DiscardHandler), WriterLimit: 40 * time.Millisecond}
 	held := pgtest.Either("(file held)", "(database held)")
 	other := pgtest.HoldWriteLock(t, storetest.Client(t, db.Path()))
-	awaitTrue(t, "the lock to be felt", func() bool {
+	testrun.Await(t, "the lock to be felt", func() bool {
 		return errors.Is(db.Update(t.Context(), (*store.Tx).Touch), store.ErrBusy) && causes(w) == held
 	})
 	l.pulse.began = l.pulse.began.Add(-time.Hour) // the loop is late for the same reason
-	awaitTrue(t, "both to be told, and neither as wedged", func() bool { return causes(w) == held+", (relay stalled)" })
+	testrun.Await(t, "both to be told, and neither as wedged", func() bool { return causes(w) == held+", (relay stalled)" })
 	other()
 	if err := db.Update(t.Context(), (*store.Tx).Touch); err != nil {
 		t.Fatal(err)
 	}
-	awaitTrue(t, "the stalled relay alone", func() bool { return causes(w) == "relay stalled" }) // the writer goes idle after its answer
+	testrun.Await(t, "the stalled relay alone", func() bool { return causes(w) == "relay stalled" }) // the writer goes idle after its answer
 }
 
 // A relay's goroutine that panics, or ends without a word, is begun again and carries on; that is told for a while.
@@ -89,7 +79,7 @@ func TestRelayIsBegunAgain(t *testing.T) {
 			})
 			l, _ := startLoop(t, r)
 			w := &upkeep.Watchdog{DB: db, Loop: l, Log: slog.New(slog.DiscardHandler)}
-			awaitTrue(t, "the fall to be told", func() bool { return causes(w) == "?relay panicked" })
+			testrun.Await(t, "the fall to be told", func() bool { return causes(w) == "?relay panicked" })
 			if words := w.Conditions()[0].Detail; !strings.Contains(words, "begun again") {
 				t.Error(words)
 			}
@@ -120,7 +110,7 @@ func TestRelayThatKeepsFallingIsLate(t *testing.T) {
 	var run sync.WaitGroup
 	run.Go(func() { _ = l.Run(ctx) })
 	w := &upkeep.Watchdog{DB: db, Loop: l, Log: slog.New(slog.DiscardHandler)}
-	awaitTrue(t, "it to fall twice", func() bool { n, _ := l.restarts.recent(time.Hour); return n >= 2 })
+	testrun.Await(t, "it to fall twice", func() bool { n, _ := l.restarts.recent(time.Hour); return n >= 2 })
 	cancel()
 	run.Wait()
 	l.pulse.began = l.pulse.began.Add(-61 * time.Second) // stands for the time that it took
@@ -155,13 +145,13 @@ func TestStalledLoopStarves(t *testing.T) {
 	<-begun
 	l.pulse.began = l.pulse.began.Add(-61 * time.Second) // stands for the time that it took
 	run.Go(func() { w.Run(ctx) })
-	awaitTrue(t, "the stall to be seen", func() bool { return causes(w) == "relay stalled" })
+	testrun.Await(t, "the stall to be seen", func() bool { return causes(w) == "relay stalled" })
 	<-time.After(50 * time.Millisecond) // fifty meals
 	if n := fed.Load(); n != 0 {
 		t.Errorf("fed %d times though the loop stands still", n)
 	}
 	close(release)
-	awaitTrue(t, "food", func() bool { return fed.Load() > 2 })
+	testrun.Await(t, "food", func() bool { return fed.Load() > 2 })
 }
 
 // A lane that waits for an answer within its time is not late, one whose passes fail or do not end is.
@@ -189,22 +179,4 @@ func TestLateLane(t *testing.T) {
 	if got := causes(w); got != "" {
 		t.Errorf("saw %s", got)
 	}
-}
-
-// syncBuffer is a log that several goroutines write to.
-type syncBuffer struct {
-	mu sync.Mutex
-	b  bytes.Buffer
-}
-
-func (s *syncBuffer) Write(p []byte) (int, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.b.Write(p)
-}
-
-func (s *syncBuffer) String() string {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.b.String()
 }

@@ -16,6 +16,7 @@ import (
 	"comanda/store/crashdisk"
 	"comanda/store/pgtest"
 	"comanda/store/storetest"
+	"comanda/store/testrun"
 )
 
 // sickFile is a file with a real target on a disk that can be made to fail.
@@ -52,7 +53,7 @@ var (
 )
 
 // linesWith is how many lines of a log hold a part.
-func linesWith(log *syncBuffer, part string) (n int) {
+func linesWith(log *testrun.Log, part string) (n int) {
 	for line := range strings.Lines(log.String()) {
 		if strings.Contains(line, part) {
 			n++
@@ -74,7 +75,7 @@ func failForAMinute(t *testing.T, ill map[crashdisk.Kind]int32) {
 	synctest.Test(t, func(t *testing.T) {
 		db, disk := sickFile(t)
 		markReal(t, db, "test")
-		g, log := newGateway(), &syncBuffer{}
+		g, log := newGateway(), &testrun.Log{}
 		r := remoteRunner(t, db, remoteOf(g), func(o *Options) {
 			o.Effects["lab"] = effect{"lab", nil}
 			o.Log = slog.New(slog.NewTextHandler(log, nil))

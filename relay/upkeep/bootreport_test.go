@@ -10,6 +10,7 @@ import (
 	"comanda/relay"
 	"comanda/store"
 	"comanda/store/storetest"
+	"comanda/store/testrun"
 )
 
 // killed leaves the file as after a kill with n claimed tickets, and arrives as the next process.
@@ -38,7 +39,7 @@ func TestBootReport(t *testing.T) {
 	db := openFile(t)
 	h, stop := killed(t, db, 2)
 	r := relay.NewRunner(relay.Options{DB: db, Holder: h, Effects: relay.Effects{"test": simulated{}}})
-	var log syncBuffer
+	var log testrun.Log
 	b := &BootReport{DB: db, Stop: stop, Log: slog.New(slog.NewTextHandler(&log, nil))}
 	ended := make(chan struct{})
 	go func() { defer close(ended); b.Run(t.Context()) }()
@@ -64,7 +65,7 @@ func TestBootReportOfAWorseKind(t *testing.T) {
 	_, stop := killed(t, db, 3, `INSERT INTO events (event_id, order_id, body, received_at) VALUES ('E', 'O-9', `+storetest.Blob("")+`, 1)`,
 		`INSERT INTO external_effects_log (effect_key, effect_type, order_id) VALUES ('k', 'refund', 'O'), ('k', 'refund', 'O')`)
 	outside(t, db, `UPDATE outbox SET status = 'review', claim_token = NULL, lease_holder = NULL, lease_ms = NULL WHERE id = 3`)
-	var log syncBuffer
+	var log testrun.Log
 	b := &BootReport{DB: db, Stop: stop, Log: slog.New(slog.NewTextHandler(&log, nil)), Within: time.Millisecond}
 	b.Run(t.Context())
 	want := "in flight 3, 0 resumed, 1 for a person, 2 waiting for a relay · acknowledged lost AT LEAST 1 (checked) · 1 rows contradict others"
@@ -94,7 +95,7 @@ func TestBootReportOfMissingPlaces(t *testing.T) {
 func TestBootReportThatIsInterrupted(t *testing.T) {
 	db := openFile(t)
 	_, stop := killed(t, db, 1)
-	var log syncBuffer
+	var log testrun.Log
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	(&BootReport{DB: db, Stop: stop, Log: slog.New(slog.NewTextHandler(&log, nil))}).Run(ctx)

@@ -1,7 +1,6 @@
 package upkeep
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"log/slog"
@@ -14,6 +13,7 @@ import (
 	"comanda/store"
 	"comanda/store/pgtest"
 	"comanda/store/storetest"
+	"comanda/store/testrun"
 )
 
 // causes lists a watchdog's findings: "cause" for a wedged fault, "(cause)" for one that ends by itself, "?cause" for a
@@ -33,16 +33,6 @@ func causes(w *Watchdog) string {
 	return strings.Join(all, ", ")
 }
 
-func awaitTrue(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(20 * time.Second); !ok(); {
-		if time.Now().After(deadline) {
-			t.Fatalf("waited in vain for %s", what)
-		}
-		<-time.After(2 * time.Millisecond)
-	}
-}
-
 // wedge keeps the writer in a transaction until release is called.
 func wedge(t *testing.T, db *store.DB) (release func()) {
 	t.Helper()
@@ -60,7 +50,7 @@ func wedge(t *testing.T, db *store.DB) (release func()) {
 func TestWedgedWriterIsSeenAndStarves(t *testing.T) {
 	db := openFile(t)
 	var fed atomic.Int64
-	var log syncBuffer
+	var log testrun.Log
 	w := &Watchdog{DB: db, Log: slog.New(slog.NewTextHandler(&log, nil)), WriterLimit: 30 * time.Millisecond,
 		Every: 5 * time.Millisecond, Feed: func() { fed.Add(1) }}
 	ctx, cancel := context.WithCancel(t.Context())
@@ -68,18 +58,18 @@ func TestWedgedWriterIsSeenAndStarves(t *testing.T) {
 	run.Go(func() { w.Run(ctx) })
 	defer run.Wait()
 	defer cancel()
-	awaitTrue(t, "food", func() bool { return fed.Load() > 2 })
+	testrun.Await(t, "food", func() bool { return fed.Load() > 2 })
 	release := wedge(t, db)
 	defer release()
-	awaitTrue(t, "the wedge to be seen", func() bool { return causes(w) == "writer wedged" })
-	awaitTrue(t, "the wedge to be told", func() bool { return strings.Contains(log.String(), "writer wedged") })
+	testrun.Await(t, "the wedge to be seen", func() bool { return causes(w) == "writer wedged" })
+	testrun.Await(t, "the wedge to be told", func() bool { return strings.Contains(log.String(), "writer wedged") })
 	before := fed.Load()
 	<-time.After(100 * time.Millisecond) // twenty meals
 	if after := fed.Load(); after != before {
 		t.Errorf("fed %d times though the writer is wedged", after-before)
 	}
 	release()
-	awaitTrue(t, "food again", func() bool { return fed.Load() > before+2 && causes(w) == "" })
+	testrun.Await(t, "food again", func() bool { return fed.Load() > before+2 && causes(w) == "" })
 	cancel()
 	run.Wait()
 	if n := strings.Count(log.String(), `msg=watchdog cause="writer wedged"`); n != 1 || !strings.Contains(log.String(), "watchdog: over") {
@@ -101,12 +91,12 @@ func TestAlertThoughTheWriterIsWedged(t *testing.T) {
 	var run sync.WaitGroup
 	run.Go(func() { a.Run(ctx) })
 	var heard strings.Builder
-	awaitTrue(t, "the alert", func() bool {
+	testrun.Await(t, "the alert", func() bool {
 		heard.WriteString(p.take())
 		return strings.Contains(heard.String(), "onset writer wedged")
 	})
 	release()
-	awaitTrue(t, "its end", func() bool {
+	testrun.Await(t, "its end", func() bool {
 		heard.WriteString(p.take())
 		return strings.Contains(heard.String(), "over writer wedged")
 	})
@@ -129,7 +119,7 @@ func TestFullDiskIsTold(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer db.Close()
-	p, log := &pager{}, &syncBuffer{}
+	p, log := &pager{}, &testrun.Log{}
 	w := &Watchdog{DB: db, Log: slog.New(slog.NewTextHandler(log, nil)), Every: time.Millisecond, WriterLimit: 300 * time.Millisecond}
 	a := &Alerts{DB: db, Tell: p.tell, Watch: w.Conditions, Log: slog.New(slog.DiscardHandler), Every: 5 * time.Millisecond}
 	ctx, cancel := context.WithCancel(t.Context())
@@ -143,35 +133,17 @@ func TestFullDiskIsTold(t *testing.T) {
 		sees, told string
 	}{{95, "?disk nearly full", "onset disk nearly full"}, {98, "?disk too full", "onset disk too full"}, {94, "", "over disk too full"}, {-1, "(disk silent)", "onset disk silent"}} {
 		used.Store(step.used)
-		awaitTrue(t, step.sees, func() bool { return causes(w) == step.sees })
+		testrun.Await(t, step.sees, func() bool { return causes(w) == step.sees })
 		_, cause, _ := strings.Cut(step.told, " ")
-		awaitTrue(t, "a line of the log", func() bool { return strings.Contains(log.String(), cause) })
+		testrun.Await(t, "a line of the log", func() bool { return strings.Contains(log.String(), cause) })
 		heard := ""
-		awaitTrue(t, step.told, func() bool { heard += p.take(); return strings.Contains(heard, step.told) })
+		testrun.Await(t, step.told, func() bool { heard += p.take(); return strings.Contains(heard, step.told) })
 		if tight := step.used >= 98; step.used >= 0 && db.Tight() != tight {
 			t.Errorf("at %d %%: tight %v", step.used, db.Tight())
 		}
 	}
 	used.Store(50)
 	close(silent)
-	awaitTrue(t, "all to be well", func() bool { return causes(w) == "" })
-	awaitTrue(t, "its onset and its end in the log, once each", func() bool { return strings.Count(log.String(), "cause=\"disk nearly full\"") == 2 })
-}
-
-// syncBuffer is a log that several goroutines write to.
-type syncBuffer struct {
-	mu sync.Mutex
-	b  bytes.Buffer
-}
-
-func (s *syncBuffer) Write(p []byte) (int, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.b.Write(p)
-}
-
-func (s *syncBuffer) String() string {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.b.String()
+	testrun.Await(t, "all to be well", func() bool { return causes(w) == "" })
+	testrun.Await(t, "its onset and its end in the log, once each", func() bool { return strings.Count(log.String(), "cause=\"disk nearly full\"") == 2 })
 }

@@ -1,5 +1,6 @@
 // Package testrun tells a test whether it is part of the quick run, `go test ./...`, or of the whole one,
-// `COMANDA_TEST=all go test ./...`. It stands under store because every package may import from there.
+// `COMANDA_TEST=all go test ./...`. It also holds what tests of several packages need to watch other goroutines.
+// It stands under store because every package may import from there.
 package testrun
 
 import (
