@@ -61,5 +61,3 @@ var standardForm = form{"whsec_ and base64", func(number int, line string) ([]by
 	}
 	return secret, nil
 }}
-
-func parse(text []byte) ([][]byte, error) { return standardForm.parse(text) }

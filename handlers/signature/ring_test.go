@@ -88,7 +88,7 @@ func TestSecretsAreNotTold(t *testing.T) {
 			t.Errorf("%s is taken for a file of secrets", path)
 		}
 	}
-	if _, err := parse([]byte(strings.TrimPrefix(oldSecret, "whsec_"))); err != nil {
+	if _, err := standardForm.parse([]byte(strings.TrimPrefix(oldSecret, "whsec_"))); err != nil {
 		t.Errorf("a secret without whsec_ before it: %v", err)
 	}
 }
