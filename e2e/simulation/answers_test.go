@@ -16,8 +16,13 @@ func (o *order) behind(m movement) *payout {
 			return rec.money
 		}
 	}
+	for _, r := range o.payment.payouts { // a key that has expired may have made two
+		if m.GatewayID != "" && m.GatewayID == r.id {
+			return r
+		}
+	}
 	for _, r := range o.payment.payouts {
-		if m.GatewayID != "" && m.GatewayID == r.id || m.WireKey != "" && m.WireKey == r.key || r.act != "" && (m.OwnID == r.act || m.ToldBy == "person" && m.Pays == r.act) {
+		if m.WireKey != "" && m.WireKey == r.key || r.act != "" && (m.OwnID == r.act || m.ToldBy == "person" && m.Pays == r.act) {
 			return r
 		}
 	}

@@ -63,6 +63,9 @@ func (w *walk) fault(o *order, r rule, format string, args ...any) {
 	if len(o.faults) == 0 && (o.excused == "" || r == doubled) {
 		o.faults[r] = true
 		w.breaks(r, "%s: %s\n%s", o.id, fmt.Sprintf(format, args...), strings.Join(o.story, "\n"))
+		if w.goOn {
+			o.excused = excuse(r) // the sums take the program's word for it
+		}
 	}
 }
 

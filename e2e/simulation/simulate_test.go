@@ -26,6 +26,7 @@ var (
 	stormFlag   = flag.Int("storm", 3, "other steps for each order")
 	idleFlag    = flag.Duration("idle", 6*time.Hour, "stretches the program's idle intervals; 0 leaves those that are shipped")
 	controlFlag = flag.String("control", "", "keys or sync: breaks a condition of the program's promises, so that the run must be red")
+	goOnFlag    = flag.Bool("go-on", false, "goes on after a fault that is about one order, and prints all at the end")
 	traceFlag   = flag.String("trace", "", "a file for every request, answer, story and line of the log")
 	countsFlag  = flag.String("counts", "", "a file for the counts; for TestSum, a pattern of such files")
 )
@@ -72,6 +73,9 @@ func (s scenario) again() string {
 	if s.control != "" {
 		command += " --control " + string(s.control)
 	}
+	if s.goOn {
+		command += " --go-on"
+	}
 	return command
 }
 
@@ -81,7 +85,7 @@ func (r result) report(s scenario) string {
 
 // TestSimulate is the command .ci/simulate. Without flags it is two stormy days.
 func TestSimulate(t *testing.T) {
-	s := scenario{seed: *seedFlag, days: *daysFlag, orders: *ordersFlag, storm: *stormFlag, idle: *idleFlag, control: control(*controlFlag)}
+	s := scenario{seed: *seedFlag, days: *daysFlag, orders: *ordersFlag, storm: *stormFlag, idle: *idleFlag, control: control(*controlFlag), goOn: *goOnFlag}
 	byCommand := false
 	flag.Visit(func(f *flag.Flag) { byCommand = byCommand || !strings.HasPrefix(f.Name, "test.") })
 	if !byCommand {

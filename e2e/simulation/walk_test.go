@@ -19,6 +19,7 @@ type scenario struct {
 	storm   int           // other steps for each order
 	idle    time.Duration // stretches the program's idle intervals; 0 leaves those that are shipped
 	control control
+	goOn    bool // after a fault that is about one order
 }
 
 // control breaks a condition of the program's promises, so that the judge must find a fault.
@@ -177,7 +178,7 @@ func (w *walk) settle() {
 			w.judge(o)
 		}
 	}
-	if len(w.broken) > 0 {
+	if len(w.broken) > 0 && !w.goOn {
 		panic(halt{})
 	}
 }
