@@ -102,7 +102,7 @@ func TestDocumentsRunRealTests(t *testing.T) {
 
 // Every flag that the README or the manual names is one of the program's.
 func TestDocumentsNameRealFlags(t *testing.T) {
-	known := map[string]bool{"--help": true, "--version": true}
+	known := map[string]bool{"--help": true, "--help-all": true, "--version": true}
 	for _, f := range must(cli.Flags())(t) {
 		known[f.Name] = true
 	}

@@ -79,29 +79,30 @@ func (p *proof) naiveRelays(ctx context.Context, file string, act func(context.C
 		if r.tickets, err = r.query(ctx, sqlNaiveSelect); err != nil {
 			return err
 		}
-		p.expectRows(fmt.Sprintf("relay %d", i+1), sqlNaiveSelect, len(r.tickets), naiveTickets)
+		p.expectRows(fmt.Sprintf("relay %d", i+1), "naive.selects", sqlNaiveSelect, len(r.tickets), naiveTickets)
 	}
 	err = errors.Join(
-		p.each(ctx, relays, sqlNaiveClaim, both, 0),
+		p.each(ctx, relays, "naive.claims", sqlNaiveClaim, both, 0),
 		act(ctx, p, relays),
-		p.each(ctx, relays, sqlNaiveDone, both, 0),
+		p.each(ctx, relays, "naive.ends", sqlNaiveDone, both, 0),
 	)
 	if err != nil {
 		return err
 	}
 	for _, q := range []struct {
-		sql  string
-		want int
+		label message
+		sql   string
+		want  int
 	}{
-		{"SELECT count(*) FROM outbox WHERE attempts = 2;", naiveTickets},
-		{"SELECT count(*) FROM external_effects_log;", naiveTickets + doubled},
-		{"SELECT count(*) FROM\n  (SELECT effect_key FROM external_effects_log GROUP BY effect_key HAVING count(*) > 1);", doubled},
+		{"measure.twice", "SELECT count(*) FROM outbox WHERE attempts = 2;", naiveTickets},
+		{"measure.effects", "SELECT count(*) FROM external_effects_log;", naiveTickets + doubled},
+		{"measure.doubled", "SELECT count(*) FROM\n  (SELECT effect_key FROM external_effects_log GROUP BY effect_key HAVING count(*) > 1);", doubled},
 	} {
 		rows, err := relays[0].query(ctx, q.sql)
 		if err != nil {
 			return err
 		}
-		p.add(Step{SQL: q.sql, Answer: rowsText(rows), Want: fmt.Sprint(q.want), OK: rowsText(rows) == fmt.Sprint(q.want)})
+		p.add(Step{label: p.text(q.label), SQL: q.sql, Answer: rowsText(rows), Want: fmt.Sprint(q.want), OK: rowsText(rows) == fmt.Sprint(q.want)})
 	}
 	return nil
 }
@@ -118,11 +119,11 @@ func actAfterChecking(ctx context.Context, p *proof, relays []*naive) error {
 			}
 			known += len(rows)
 		}
-		p.expectRows(p.text("naive.each", "Relay", i+1), sqlFirstCheck, known, 0)
+		p.expectRows(p.text("naive.each", "Relay", i+1), "naive.asks", sqlFirstCheck, known, 0)
 	}
 	return errors.Join(
-		p.each(ctx, relays, sqlFirstEffect, both, 1, 2),
-		p.each(ctx, relays, sqlFirstLedger, [2]int{naiveTickets, 0}, 1, 2),
+		p.each(ctx, relays, "naive.acts", sqlFirstEffect, both, 1, 2),
+		p.each(ctx, relays, "naive.notes", sqlFirstLedger, [2]int{naiveTickets, 0}, 1, 2),
 	)
 }
 
@@ -138,7 +139,7 @@ func actUnderTheLedger(ctx context.Context, p *proof, relays []*naive) error {
 			effects += n
 		}
 		want := map[int]int{0: naiveTickets}[i]
-		p.expectRows(p.text("naive.each", "Relay", i+1),
+		p.expectRows(p.text("naive.each", "Relay", i+1), "naive.locks",
 			"BEGIN IMMEDIATE;\n"+sqlLockLedger+"\n"+sqlLockEffect+"\nCOMMIT;", int(effects), want)
 	}
 	return nil
@@ -163,7 +164,7 @@ func (r *naive) underLock(ctx context.Context, ticket []any) (effects int64, err
 
 // each runs a statement for every ticket of every relay, the relays taking turns, and checks how
 // many rows each relay changed. columns says which of a ticket's columns the statement binds.
-func (p *proof) each(ctx context.Context, relays []*naive, text string, want [2]int, columns ...int) error {
+func (p *proof) each(ctx context.Context, relays []*naive, label message, text string, want [2]int, columns ...int) error {
 	changed := make([]int64, len(relays))
 	for t := range naiveTickets {
 		for i, r := range relays {
@@ -179,11 +180,11 @@ func (p *proof) each(ctx context.Context, relays []*naive, text string, want [2]
 		}
 	}
 	for i := range relays {
-		p.expectRows(p.text("naive.each", "Relay", i+1), text, int(changed[i]), want[i])
+		p.expectRows(p.text("naive.each", "Relay", i+1), label, text, int(changed[i]), want[i])
 	}
 	return nil
 }
 
-func (p *proof) expectRows(who, text string, got, want int) {
-	p.add(Step{Text: who, SQL: text, Answer: p.text("proof.rows", "N", got), Want: p.text("proof.rows", "N", want), OK: got == want})
+func (p *proof) expectRows(who string, label message, text string, got, want int) {
+	p.add(Step{Text: who, label: p.text(label), SQL: text, Answer: p.text("proof.rows", "N", got), Want: p.text("proof.rows", "N", want), OK: got == want})
 }

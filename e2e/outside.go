@@ -84,6 +84,6 @@ func (p *proof) execOutside(ctx context.Context, statement string, want int64) e
 	if err != nil {
 		got = "error: " + err.Error()
 	}
-	p.add(Step{SQL: statement, Answer: got, Want: p.rowsChanged(want), OK: got == p.rowsChanged(want)})
+	p.add(Step{label: p.text("measure.by-hand"), SQL: statement, Answer: got, Want: p.rowsChanged(want), OK: got == p.rowsChanged(want)})
 	return o.close()
 }

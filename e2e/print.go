@@ -55,6 +55,21 @@ func (s Step) print(w io.Writer, in words) {
 	}
 }
 
+// printLabelled shows a step by its label: an answer of one row beside it, a longer one below.
+func (s Step) printLabelled(w io.Writer, in words) {
+	head := s.label
+	if s.Text != "" {
+		head = s.Text + ": " + head
+	}
+	answer := in.answer(s.Answer)
+	if strings.Contains(answer, "\n") {
+		answer = strings.ReplaceAll("\n"+answer, "\n", "\n       ")
+	} else {
+		answer = " " + answer
+	}
+	fmt.Fprintf(w, "   %s %s:%s\n", tick(s.OK), wrap(head, 5), answer)
+}
+
 // answer is a query's answer as it is printed.
 func (w words) answer(text string) string {
 	if text == noRow {

@@ -22,7 +22,9 @@ type Step struct {
 	Want   string `json:"want,omitempty"`
 	OK     bool   `json:"ok"`
 
+	label  string // says what SQL does, and is printed in its place
 	silent bool   // printed only if it fails
+	detail bool   // printed only if it fails, or if the SQL is asked for
 	row    bool   // a row of a table: text and answer on one line
 	table  string // the name of that table, where a proof has several
 }
@@ -41,6 +43,7 @@ type proof struct {
 	name    string
 	file    string // or the URL of a PostgreSQL schema
 	out     io.Writer
+	showSQL bool
 	client  *client
 
 	pg        *postgres // nil for files
@@ -53,7 +56,7 @@ type proof struct {
 }
 
 func newProof(c Config, e entry, dir string) *proof {
-	p := &proof{words: c.words, pg: c.pg, exe: c.Exe, mutant: c.Mutant, without: c.without, as: c.As, dir: dir, name: e.name, file: filepath.Join(dir, e.name+".db"), out: io.Discard, client: newClient(), appliance: c.Appliance}
+	p := &proof{words: c.words, pg: c.pg, exe: c.Exe, mutant: c.Mutant, without: c.without, as: c.As, dir: dir, name: e.name, file: filepath.Join(dir, e.name+".db"), out: io.Discard, showSQL: c.SQL, client: newClient(), appliance: c.Appliance}
 	if !c.JSON && c.Stdout != nil {
 		p.out = c.Stdout
 	}
@@ -82,7 +85,13 @@ func (p *proof) apart(ctx context.Context, name string, run part) error {
 
 func (p *proof) add(s Step) {
 	p.steps = append(p.steps, s)
-	if !s.silent || !s.OK {
+	switch {
+	case !s.OK:
+		s.print(p.out, p.words)
+	case s.silent, s.detail && !p.showSQL:
+	case s.label != "" && !p.showSQL:
+		s.printLabelled(p.out, p.words)
+	default:
 		s.print(p.out, p.words)
 	}
 }
@@ -97,24 +106,37 @@ func (p *proof) expect(text, got, want string) {
 	p.add(Step{Text: text, Answer: got, Want: want, OK: got == want})
 }
 
-// ask runs one query on the live file and compares its answer: columns joined by " | ", rows by
-// newlines, "no row" where there is none.
-func (p *proof) ask(ctx context.Context, query, want string) string {
-	return p.askAs(ctx, Step{SQL: query, Want: want})
+// measure runs one query on the live file and compares its answer: columns joined by " | ", rows by newlines, "no row"
+// where there is none.
+func (p *proof) measure(ctx context.Context, label message, query, want string) {
+	p.askAs(ctx, Step{label: p.text(label), SQL: query, Want: want})
 }
 
-// show runs one query and prints its answer unchecked, for comparison with a later one.
+// measureAll runs queries that must all give the same answer. Without their SQL, one line stands for those that do.
+func (p *proof) measureAll(ctx context.Context, queries []string, want string) {
+	right := 0
+	for _, query := range queries {
+		if p.askAs(ctx, Step{SQL: query, Want: want, detail: true}) == want {
+			right++
+		}
+	}
+	if !p.showSQL {
+		Step{label: p.text("measure.all", "Right", right, "All", len(queries)), Answer: want, OK: right == len(queries)}.printLabelled(p.out, p.words)
+	}
+}
+
+// show runs one query and returns its answer unchecked, for comparison with a later one.
 func (p *proof) show(ctx context.Context, query string) string {
 	answer, err := p.query(ctx, query)
 	if err != nil {
 		p.add(Step{SQL: query, Answer: err.Error(), Want: p.text("proof.no-error")})
 		return "error: " + err.Error()
 	}
-	p.add(Step{SQL: query, Answer: answer, OK: true})
+	p.add(Step{SQL: query, Answer: answer, OK: true, detail: true})
 	return answer
 }
 
-// note is ask for a cell of a table: it is printed only when it is wrong.
+// note is measure for a cell of a table: it is printed only when it is wrong.
 func (p *proof) note(ctx context.Context, text, query, want string) string {
 	return p.askAs(ctx, Step{Text: text, SQL: query, Want: want, silent: true})
 }
@@ -246,9 +268,7 @@ const sqlNotDone = `SELECT count(*) FROM outbox WHERE status <> 'done';`
 // invariants runs the queries that must never return a row.
 func (p *proof) invariants(ctx context.Context) {
 	p.say("proof.invariants")
-	for _, query := range store.Invariants() {
-		p.ask(ctx, query, noRow)
-	}
+	p.measureAll(ctx, store.Invariants(), noRow)
 }
 
 // end kills the remaining children, closes the file and reports whether it was drained.

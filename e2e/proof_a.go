@@ -23,7 +23,7 @@ func proveA(ctx context.Context, p *proof) error {
 	if err := proveInventory(ctx, p, s); err != nil {
 		return err
 	}
-	p.ask(ctx, sqlNotDone, "0")
+	p.measure(ctx, "measure.open", sqlNotDone, "0")
 	p.invariants(ctx)
 	return p.endAll(ctx, s)
 }
@@ -35,7 +35,7 @@ func proveRefund(ctx context.Context, p *proof, s *child) error {
 	if _, err := p.post(ctx, s, body, "200 accepted, refund, [refund:ORD-2041]"); err != nil {
 		return err
 	}
-	p.ask(ctx, "SELECT status, attempts FROM outbox WHERE idempotency_key='refund:ORD-2041';", "pending | 0")
+	p.measure(ctx, "measure.ticket", "SELECT status, attempts FROM outbox WHERE idempotency_key='refund:ORD-2041';", "pending | 0")
 
 	p.say("a.relay")
 	r, err := p.relay("relay", "relay.claimed:stop")
@@ -45,18 +45,18 @@ func proveRefund(ctx context.Context, p *proof, s *child) error {
 	if err := r.waitStopped(ctx); err != nil {
 		return err
 	}
-	p.ask(ctx, "SELECT status, attempts FROM outbox WHERE idempotency_key='refund:ORD-2041';", "processing | 1")
-	p.ask(ctx, "SELECT count(*) FROM external_effects_log WHERE order_id='ORD-2041';", "0")
+	p.measure(ctx, "measure.ticket", "SELECT status, attempts FROM outbox WHERE idempotency_key='refund:ORD-2041';", "processing | 1")
+	p.measure(ctx, "measure.refunds", "SELECT count(*) FROM external_effects_log WHERE order_id='ORD-2041';", "0")
 
 	p.say("a.continued")
 	r.resume()
 	if err := p.untilDrained(ctx); err != nil {
 		return err
 	}
-	p.ask(ctx, "SELECT status, attempts FROM outbox WHERE idempotency_key='refund:ORD-2041';", "done | 1")
-	p.ask(ctx, "SELECT effect_type, status FROM ledger WHERE effect_key='refund:ORD-2041';", "refund | done")
+	p.measure(ctx, "measure.ticket", "SELECT status, attempts FROM outbox WHERE idempotency_key='refund:ORD-2041';", "done | 1")
+	p.measure(ctx, "measure.entry", "SELECT effect_type, status FROM ledger WHERE effect_key='refund:ORD-2041';", "refund | done")
 	p.say("proof.truth")
-	p.ask(ctx, "SELECT count(*) FROM external_effects_log\nWHERE order_id='ORD-2041' AND effect_type='refund';", "1")
+	p.measure(ctx, "measure.refunds", "SELECT count(*) FROM external_effects_log\nWHERE order_id='ORD-2041' AND effect_type='refund';", "1")
 	return p.endAll(ctx, r)
 }
 
@@ -74,12 +74,12 @@ func proveInventory(ctx context.Context, p *proof, s *child) error {
 	}
 	p.expect(p.text("a.pass"), a.String(),
 		`200 {"claimed":3,"done":3,"retried":0,"dead":0,"review":0,"offline":0}`)
-	p.ask(ctx, "SELECT idempotency_key, payload, status FROM outbox\nWHERE aggregate_id='ORD-2042' ORDER BY id;",
+	p.measure(ctx, "measure.tickets", "SELECT idempotency_key, payload, status FROM outbox\nWHERE aggregate_id='ORD-2042' ORDER BY id;",
 		`inventory:ORD-2042:CF-ARA-500 | {"sku":"CF-ARA-500","quantity":12} | done`+"\n"+
 			`inventory:ORD-2042:TE-CHM-100 | {"sku":"TE-CHM-100","quantity":10} | done`+"\n"+
 			`inventory:ORD-2042:CF-DEC-250 | {"sku":"CF-DEC-250","quantity":2} | done`)
 	p.say("a.lines")
-	p.ask(ctx, "SELECT effect_type, effect_key, count(*) FROM external_effects_log\nWHERE order_id='ORD-2042' GROUP BY effect_type, effect_key ORDER BY min(id);",
+	p.measure(ctx, "measure.each-effect", "SELECT effect_type, effect_key, count(*) FROM external_effects_log\nWHERE order_id='ORD-2042' GROUP BY effect_type, effect_key ORDER BY min(id);",
 		"inventory | inventory:ORD-2042:CF-ARA-500 | 1\n"+
 			"inventory | inventory:ORD-2042:TE-CHM-100 | 1\n"+
 			"inventory | inventory:ORD-2042:CF-DEC-250 | 1")

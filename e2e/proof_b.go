@@ -37,8 +37,8 @@ func proveB(ctx context.Context, p *proof) error {
 	if err := p.untilDrained(ctx); err != nil {
 		return err
 	}
-	p.ask(ctx, sqlTickets2041, "1")
-	p.ask(ctx, sqlEffects2041, "1")
+	p.measure(ctx, "measure.refund-tickets", sqlTickets2041, "1")
+	p.measure(ctx, "measure.refunds", sqlEffects2041, "1")
 	if err := proveStorm(ctx, p, s); err != nil {
 		return err
 	}
@@ -49,11 +49,11 @@ func proveB(ctx context.Context, p *proof) error {
 	if err := p.execOutside(ctx, sqlTicketAgain, 0); err != nil {
 		return err
 	}
-	p.ask(ctx, sqlTickets2041, "1")
+	p.measure(ctx, "measure.refund-tickets", sqlTickets2041, "1")
 	if err := p.untilDrained(ctx); err != nil {
 		return err
 	}
-	p.ask(ctx, sqlNotDone, "0")
+	p.measure(ctx, "measure.open", sqlNotDone, "0")
 	p.invariants(ctx)
 	if err := p.endAll(ctx, s); err != nil {
 		return err
@@ -91,8 +91,8 @@ func proveStorm(ctx context.Context, p *proof, s *child) error {
 	if err := p.untilDrained(ctx); err != nil {
 		return err
 	}
-	p.ask(ctx, "SELECT count(*) FROM outbox WHERE idempotency_key='refund:ORD-2043';", "1")
-	p.ask(ctx, "SELECT count(*) FROM external_effects_log\nWHERE order_id='ORD-2043' AND effect_type='refund';", "1")
+	p.measure(ctx, "measure.refund-tickets", "SELECT count(*) FROM outbox WHERE idempotency_key='refund:ORD-2043';", "1")
+	p.measure(ctx, "measure.refunds", "SELECT count(*) FROM external_effects_log\nWHERE order_id='ORD-2043' AND effect_type='refund';", "1")
 	return nil
 }
 
@@ -127,7 +127,7 @@ func proveStandingDecision(ctx context.Context, p *proof, s *child) error {
 		return err
 	}
 	p.say("b.once")
-	p.ask(ctx, "SELECT effect_key, count(*) FROM external_effects_log WHERE order_id='ORD-2041' GROUP BY effect_key;", "refund:ORD-2041 | 1")
+	p.measure(ctx, "measure.each-effect", "SELECT effect_key, count(*) FROM external_effects_log WHERE order_id='ORD-2041' GROUP BY effect_key;", "refund:ORD-2041 | 1")
 	return nil
 }
 
@@ -149,7 +149,7 @@ func proveWithoutDedupe(ctx context.Context, p *proof) error {
 	if err := p.untilDrained(ctx); err != nil {
 		return err
 	}
-	p.ask(ctx, sqlTickets2041, "1")
-	p.ask(ctx, sqlEffects2041, "1")
+	p.measure(ctx, "measure.refund-tickets", sqlTickets2041, "1")
+	p.measure(ctx, "measure.refunds", sqlEffects2041, "1")
 	return nil
 }

@@ -135,9 +135,9 @@ func (p *proof) serveAgain(s *child) (*child, error) {
 func (p *proof) lessonQueries(ctx context.Context, key, state string) {
 	var world, ledger, ticket string
 	_, _ = fmt.Sscan(state, &world, &ledger, &ticket)
-	p.ask(ctx, fmt.Sprintf("SELECT count(*) FROM external_effects_log WHERE effect_key='%s';", key), world)
-	p.ask(ctx, fmt.Sprintf("SELECT count(*) FROM ledger WHERE effect_key='%s';", key), ledger)
-	p.ask(ctx, fmt.Sprintf("SELECT status FROM outbox WHERE idempotency_key='%s';", key), ticket)
+	p.measure(ctx, "measure.refunds", fmt.Sprintf("SELECT count(*) FROM external_effects_log WHERE effect_key='%s';", key), world)
+	p.measure(ctx, "measure.entries", fmt.Sprintf("SELECT count(*) FROM ledger WHERE effect_key='%s';", key), ledger)
+	p.measure(ctx, "measure.state", fmt.Sprintf("SELECT status FROM outbox WHERE idempotency_key='%s';", key), ticket)
 }
 
 func sqlState(key string) string {
@@ -183,7 +183,7 @@ ON CONFLICT (idempotency_key) DO NOTHING;`,
 	}
 	p.say("c.known-done")
 	p.lessonQueries(ctx, "refund:ORD-2060", "1 1 done")
-	p.ask(ctx, sqlNotDone, "0")
+	p.measure(ctx, "measure.open", sqlNotDone, "0")
 	p.invariants(ctx)
 	if err := p.noLocksLeft(1); err != nil {
 		return err

@@ -28,15 +28,15 @@ func proveD(ctx context.Context, p *proof) error {
 	if err := proveKilledRelay(ctx, p, "effect.after_commit:2"); err != nil {
 		return err
 	}
-	p.ask(ctx, sqlFanOutEffects, "2")
-	p.ask(ctx, sqlFanOutTickets, threeTickets("pending"))
+	p.measure(ctx, "measure.lines", sqlFanOutEffects, "2")
+	p.measure(ctx, "measure.tickets", sqlFanOutTickets, threeTickets("pending"))
 
 	p.say("d.second")
 	if err := proveKilledRelay(ctx, p, "effect.before_commit:1"); err != nil {
 		return err
 	}
-	p.ask(ctx, sqlFanOutEffects, "2")
-	p.ask(ctx, sqlFanOutTickets, threeTickets("processing"))
+	p.measure(ctx, "measure.lines", sqlFanOutEffects, "2")
+	p.measure(ctx, "measure.tickets", sqlFanOutTickets, threeTickets("processing"))
 
 	p.say("d.third")
 	r, err := p.relay("relay", "", "--batch", "1")
@@ -46,10 +46,10 @@ func proveD(ctx context.Context, p *proof) error {
 	if err := p.untilDrained(ctx); err != nil {
 		return err
 	}
-	p.ask(ctx, sqlFanOutEffects, "3")
-	p.ask(ctx, sqlFanOutDone, "3")
-	p.ask(ctx, sqlFanOutTickets, threeTickets("done"))
-	p.ask(ctx, sqlNotDone, "0")
+	p.measure(ctx, "measure.lines", sqlFanOutEffects, "3")
+	p.measure(ctx, "measure.done", sqlFanOutDone, "3")
+	p.measure(ctx, "measure.tickets", sqlFanOutTickets, threeTickets("done"))
+	p.measure(ctx, "measure.open", sqlNotDone, "0")
 	p.invariants(ctx)
 	if err := p.noLocksLeft(2); err != nil {
 		return err

@@ -155,7 +155,7 @@ func (m *moneyProof) killAndReconnect(ctx context.Context) error {
 		return err
 	}
 	m.counts("money.count.once", "1, 1, 1")
-	m.ask(ctx, sqlParts, partsAre("review", "done"))
+	m.measure(ctx, "measure.parts", sqlParts, partsAre("review", "done"))
 	return nil
 }
 
@@ -179,7 +179,7 @@ func (m *moneyProof) answerYes(ctx context.Context) error {
 			return err
 		}
 	}
-	m.ask(ctx, sqlParts, partsAre("done", "done"))
+	m.measure(ctx, "measure.parts", sqlParts, partsAre("done", "done"))
 	m.counts("money.count.still", "1, 1, 1")
 	return nil
 }

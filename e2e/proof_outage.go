@@ -177,7 +177,7 @@ func proveOutages(ctx context.Context, p *proof, relays int) error {
 	if err := o.run(ctx); err != nil {
 		return err
 	}
-	p.ask(ctx, sqlNotDone, "0")
+	p.measure(ctx, "measure.open", sqlNotDone, "0")
 	return o.judge(ctx, func(string) bool { return true })
 }
 
@@ -198,7 +198,7 @@ func proveOutagesOfSends(ctx context.Context, p *proof) error {
 		return err
 	}
 	p.show(ctx, sqlByStatus)
-	p.ask(ctx, "SELECT id, status FROM outbox WHERE status <> 'done' AND id NOT IN\n  (SELECT ticket_id FROM attempts WHERE kind='send' AND coalesce(outcome, 'unknown')='unknown');", noRow)
+	p.measure(ctx, "measure.stuck", "SELECT id, status FROM outbox WHERE status <> 'done' AND id NOT IN\n  (SELECT ticket_id FROM attempts WHERE kind='send' AND coalesce(outcome, 'unknown')='unknown');", noRow)
 	if err := o.countAtGateway(ctx); err != nil {
 		return err
 	}

@@ -41,7 +41,7 @@ func proveRelays(ctx context.Context, p *proof) error {
 	if err := putBurst(ctx, p, relayTickets); err != nil {
 		return err
 	}
-	p.ask(ctx, sqlByStatus, fmt.Sprintf("pending | %d", relayTickets))
+	p.measure(ctx, "measure.by-state", sqlByStatus, fmt.Sprintf("pending | %d", relayTickets))
 	if err := proveKilledInTheBurst(ctx, p); err != nil {
 		return err
 	}
@@ -56,8 +56,8 @@ func proveRelays(ctx context.Context, p *proof) error {
 		return err
 	}
 	p.say("relays.measure")
-	p.ask(ctx, sqlNotDone, "0")
-	p.ask(ctx, "SELECT count(*) FROM external_effects_log;", fmt.Sprint(relayTickets))
+	p.measure(ctx, "measure.open", sqlNotDone, "0")
+	p.measure(ctx, "measure.effects", "SELECT count(*) FROM external_effects_log;", fmt.Sprint(relayTickets))
 	p.invariants(ctx)
 	if err := errors.Join(p.noLocksLeft(len(relays)), p.endAll(ctx, relays...)); err != nil {
 		return err
@@ -80,7 +80,7 @@ func putBurst(ctx context.Context, p *proof, tickets int) error {
 		if err != nil {
 			return errors.Join(fmt.Errorf("put tickets on the rail: %w", err), o.close())
 		}
-		p.add(Step{SQL: text, Answer: p.rowsChanged(n), Want: p.rowsChanged(portion), OK: n == portion, silent: from > 1})
+		p.add(Step{label: p.text("measure.by-hand"), SQL: text, Answer: p.rowsChanged(n), Want: p.rowsChanged(portion), OK: n == portion, silent: from > 1})
 	}
 	return o.close()
 }
@@ -115,8 +115,8 @@ func proveKilledInTheBurst(ctx context.Context, p *proof) error {
 		return err
 	}
 	p.say("relays.killed", "Batch", batch, "Ticket", thousands(killedAt))
-	p.ask(ctx, sqlClaims, claimRow(killedClaim, 1))
-	p.ask(ctx, "SELECT count(*) FROM external_effects_log;", fmt.Sprint(killedClaim-1))
+	p.measure(ctx, "measure.claims", sqlClaims, claimRow(killedClaim, 1))
+	p.measure(ctx, "measure.effects", "SELECT count(*) FROM external_effects_log;", fmt.Sprint(killedClaim-1))
 	return nil
 }
 
@@ -133,7 +133,7 @@ func proveSeparateClaims(ctx context.Context, p *proof) (relays []*child, err er
 		}
 		relays = append(relays, r)
 	}
-	p.ask(ctx, sqlClaims, claimRow(killedClaim, 2)+"\n"+claimRow(secondClaim, 1)+"\n"+claimRow(sleeperClaim, 1))
+	p.measure(ctx, "measure.claims", sqlClaims, claimRow(killedClaim, 2)+"\n"+claimRow(secondClaim, 1)+"\n"+claimRow(sleeperClaim, 1))
 	return relays, nil
 }
 
@@ -150,10 +150,10 @@ func proveSideBySide(ctx context.Context, p *proof, first, second *child) error 
 	if err := p.untilDrained(ctx); err != nil {
 		return err
 	}
-	p.ask(ctx, fmt.Sprintf("SELECT status, attempts, count(*) FROM outbox\nWHERE id BETWEEN %d AND %d GROUP BY status, attempts;", sleeperClaim, sleeperClaim+batch-1),
+	p.measure(ctx, "measure.sleeper", fmt.Sprintf("SELECT status, attempts, count(*) FROM outbox\nWHERE id BETWEEN %d AND %d GROUP BY status, attempts;", sleeperClaim, sleeperClaim+batch-1),
 		fmt.Sprintf("done | 2 | %d", batch))
 	p.say("relays.once")
-	p.ask(ctx, "SELECT attempts, count(*) FROM outbox GROUP BY attempts ORDER BY 1;", fmt.Sprintf("1 | %d\n2 | %d", relayTickets-2*batch, 2*batch))
+	p.measure(ctx, "measure.by-attempts", "SELECT attempts, count(*) FROM outbox GROUP BY attempts ORDER BY 1;", fmt.Sprintf("1 | %d\n2 | %d", relayTickets-2*batch, 2*batch))
 	return nil
 }
 
@@ -170,7 +170,7 @@ func proveSleeper(ctx context.Context, p *proof, sleeper *child) error {
 	if _, err := sleeper.await(ctx, outcome, "the end of its claim"); err != nil {
 		return err
 	}
-	p.ask(ctx, sqlFingerprint, before)
+	p.measure(ctx, "measure.unchanged", sqlFingerprint, before)
 	return nil
 }
 
@@ -197,7 +197,7 @@ func proveKillsInARow(ctx context.Context, p *proof) error {
 	if err := p.untilDrained(ctx); err != nil {
 		return err
 	}
-	p.ask(ctx, "SELECT status, attempts, crashes, count(*) FROM outbox GROUP BY 1, 2, 3;", fmt.Sprintf("done | %d | 0 | %d", kills+1, tickets))
-	p.ask(ctx, "SELECT count(*) FROM external_effects_log;", fmt.Sprint(tickets))
+	p.measure(ctx, "measure.crashes", "SELECT status, attempts, crashes, count(*) FROM outbox GROUP BY 1, 2, 3;", fmt.Sprintf("done | %d | 0 | %d", kills+1, tickets))
+	p.measure(ctx, "measure.effects", "SELECT count(*) FROM external_effects_log;", fmt.Sprint(tickets))
 	return p.endAll(ctx, r)
 }

@@ -37,10 +37,10 @@ func proveTwoServers(ctx context.Context, p *proof) (err error) {
 	if err := p.untilDrained(ctx); err != nil {
 		return err
 	}
-	p.ask(ctx, "SELECT count(*) FROM events;", fmt.Sprint(twinEvents))
-	p.ask(ctx, "SELECT decision, count(*) FROM orders GROUP BY decision ORDER BY 1;", fmt.Sprintf("inventory | %d\nrefund | %[1]d", twinEvents/2))
-	p.ask(ctx, sqlByStatus, fmt.Sprint("done | ", twinEvents))
-	p.ask(ctx, "SELECT count(*), count(DISTINCT order_id) FROM external_effects_log;", fmt.Sprintf("%d | %[1]d", twinEvents))
+	p.measure(ctx, "measure.events", "SELECT count(*) FROM events;", fmt.Sprint(twinEvents))
+	p.measure(ctx, "measure.decisions", "SELECT decision, count(*) FROM orders GROUP BY decision ORDER BY 1;", fmt.Sprintf("inventory | %d\nrefund | %[1]d", twinEvents/2))
+	p.measure(ctx, "measure.by-state", sqlByStatus, fmt.Sprint("done | ", twinEvents))
+	p.measure(ctx, "measure.effects-orders", "SELECT count(*), count(DISTINCT order_id) FROM external_effects_log;", fmt.Sprintf("%d | %[1]d", twinEvents))
 	return p.endAll(ctx, servers[:]...)
 }
 

@@ -91,7 +91,7 @@ func (s *sourceProof) proveBetween(ctx context.Context) (*child, error) {
 	if err := s.killed(ctx, server); err != nil {
 		return nil, err
 	}
-	s.ask(ctx, sqlDeliveries, fmt.Sprintf("till | waiting | %d", tillOrders))
+	s.measure(ctx, "measure.webhooks", sqlDeliveries, fmt.Sprintf("till | waiting | %d", tillOrders))
 	if server, err = s.next(""); err != nil {
 		return nil, err
 	}
@@ -108,7 +108,7 @@ func (s *sourceProof) proveBetween(ctx context.Context) (*child, error) {
 	decided := "SELECT state, count(*) FROM sales WHERE source='till' GROUP BY state ORDER BY 1;"
 	want := fmt.Sprintf("decided | %d\ngone | %d", tillOrders-tillCancelled, tillCancelled)
 	err = s.until(ctx, decided, want)
-	s.ask(ctx, decided, want)
+	s.measure(ctx, "measure.orders", decided, want)
 	return server, err
 }
 
@@ -228,15 +228,13 @@ func (s *sourceProof) proveNothingLost(ctx context.Context) error {
 		err = s.untilDrained(ctx)
 	}
 	s.say("sources.sent", "Tries", s.tries.Load(), "Failed", s.failed.Load())
-	s.ask(ctx, "SELECT source, state, count(*) FROM sales GROUP BY source, state ORDER BY 1, 2;",
+	s.measure(ctx, "measure.orders", "SELECT source, state, count(*) FROM sales GROUP BY source, state ORDER BY 1, 2;",
 		fmt.Sprintf("shop | decided | %s\ntill | decided | %d\ntill | gone | %d", all, webOrders+webMore+tillOrders-tillCancelled, tillCancelled))
 	s.say("sources.pulled")
-	s.ask(ctx, fmt.Sprintf("SELECT came_by, count(*) FROM sales WHERE source='shop' AND CAST(substr(order_id, 6) AS INTEGER) %% %d = 0 GROUP BY came_by;", unsent),
+	s.measure(ctx, "measure.came-by", fmt.Sprintf("SELECT came_by, count(*) FROM sales WHERE source='shop' AND CAST(substr(order_id, 6) AS INTEGER) %% %d = 0 GROUP BY came_by;", unsent),
 		fmt.Sprintf("pull | %d", (webOrders+webMore)/unsent))
 	s.say("sources.measures")
-	for _, query := range []string{sqlUndecided, sqlNotDone, sqlLost, sqlDoubled} {
-		s.ask(ctx, query, "0")
-	}
+	s.measureAll(ctx, []string{sqlUndecided, sqlNotDone, sqlLost, sqlDoubled}, "0")
 	s.invariants(ctx)
 	return err
 }

@@ -92,8 +92,8 @@ func proveLessonCrash(ctx context.Context, s *proof) error {
 			n = err.Error()
 		}
 		s.expect(s.text("world.effects"), n, world)
-		s.ask(ctx, "SELECT count(*) FROM ledger WHERE effect_key='refund:ORD-2041';", ledger)
-		s.ask(ctx, "SELECT status FROM outbox WHERE idempotency_key='refund:ORD-2041';", ticket)
+		s.measure(ctx, "measure.entries", "SELECT count(*) FROM ledger WHERE effect_key='refund:ORD-2041';", ledger)
+		s.measure(ctx, "measure.state", "SELECT status FROM outbox WHERE idempotency_key='refund:ORD-2041';", ticket)
 	}
 	state("1", "0", "processing")
 	s.say("world.same-bytes")
@@ -104,7 +104,7 @@ func proveLessonCrash(ctx context.Context, s *proof) error {
 		return err
 	}
 	state("1", "1", "done")
-	s.ask(ctx, "SELECT kind, outcome FROM attempts ORDER BY id;", "send | <nil>\nsend | done")
+	s.measure(ctx, "measure.sends", "SELECT kind, outcome FROM attempts ORDER BY id;", "send | <nil>\nsend | done")
 	return nil
 }
 

@@ -21,6 +21,7 @@ type Config struct {
 	As     []string  // the gateways whose presets the proof world tries, or "all"; empty tries comanda's own format
 	Dir    string    // for the temporary files; empty means the system's temporary directory
 	Keep   string    // where the proofs' files are left, closed and checkpointed; empty keeps none
+	SQL    bool      // print the query of every check, and not only of those that fail
 	JSON   bool      // one machine-readable document instead of text
 	Stdout io.Writer // nil discards
 	Lang   string    // one of Languages; empty is English, as JSON always is
@@ -81,7 +82,7 @@ type Result struct {
 	Faults  []FaultSummary `json:"faults,omitempty"` // lost and doubled effects, by class of fault
 }
 
-// Prove runs proofs against the built program and prints each step, each query and its answer. It
+// Prove runs proofs against the built program and prints each step and its answer. It
 // returns an error when any of them fails. The error and the last lines printed name the failed checks, each with the
 // expected answer and the one found.
 func Prove(ctx context.Context, c Config) error {

@@ -286,3 +286,35 @@ func TestInterruptedLeavesNothing(t *testing.T) {
 		t.Errorf("left in --dir: %q", left)
 	}
 }
+
+// ask is measure for a check that only a test makes.
+func (p *proof) ask(ctx context.Context, query, want string) {
+	p.askAs(ctx, Step{SQL: query, Want: want})
+}
+
+// A proof shows a query only if it is asked to, or if the answer is wrong.
+func TestProveShowsSQLOnRequestOrFailure(t *testing.T) {
+	short, _, _ := run(t, nil, builtProgram(t), "prove", "A")
+	if strings.Contains(short, "SELECT") || !strings.Contains(short, "✓ refunds made: 1\n") || !strings.Contains(short, "queries answer: no row\n") {
+		t.Errorf("without --sql:\n%s", short)
+	}
+	full, _, _ := run(t, nil, builtProgram(t), "prove", "A", "--sql")
+	for _, query := range append(store.Invariants(), sqlNotDone) {
+		if first, _, _ := strings.Cut(query, "\n"); !strings.Contains(full, "✓ "+first) {
+			t.Errorf("--sql does not show %s", query)
+		}
+	}
+	var out bytes.Buffer
+	wrong := entry{name: "X", run: func(ctx context.Context, p *proof) error {
+		db := must(store.Open(ctx, p.file, store.Options{Readers: 1}))(t)
+		p.measure(ctx, "measure.refunds", "SELECT 2", "1")
+		p.measureAll(ctx, []string{"SELECT 0", "SELECT 3"}, "0")
+		return db.Close()
+	}}
+	must(runOne(t.Context(), Config{Stdout: &out}, wrong, filepath.Join(t.TempDir(), "X")))(t)
+	for part, want := range map[string]bool{"✗ SELECT 2\n": true, "✗ SELECT 3\n": true, "✗ 1 of 2 queries": true, "SELECT 0": false} {
+		if strings.Contains(out.String(), part) != want {
+			t.Errorf("%q is shown: %v, in\n%s", part, !want, &out)
+		}
+	}
+}

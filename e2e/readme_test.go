@@ -66,8 +66,11 @@ func flagTable(t *testing.T) string {
 	var b strings.Builder
 	b.WriteString("| flag | variable | default | meaning | commands |\n|---|---|---|---|---|\n")
 	for _, r := range rows {
-		fmt.Fprintf(&b, "| `%s` | %s | %s | %s | %s |\n", r.name, codeOrNone(r.twin), codeOrNone(r.standard),
-			strings.ReplaceAll(r.help, "|", `\|`), strings.Join(slices.Compact(commands[r]), ", "))
+		where := strings.Join(commands[r], ", ")
+		if len(commands[r]) > 40 {
+			where = "most commands"
+		}
+		fmt.Fprintf(&b, "| `%s` | %s | %s | %s | %s |\n", r.name, codeOrNone(r.twin), codeOrNone(r.standard), strings.ReplaceAll(r.help, "|", `\|`), where)
 	}
 	return b.String()
 }

@@ -15,10 +15,19 @@ var (
 	twinLine    = regexp.MustCompile(`^ +(COMANDA_[A-Z_]+)?(?:; )?(?:default (.*))?$`)
 )
 
+// fullHelp is the flag by which a program lists everything. The releases so far have only --help.
+func fullHelp(t *testing.T, exe string) string {
+	t.Helper()
+	if _, _, code := run(t, nil, exe, "--help-all"); code != 0 {
+		return "--help"
+	}
+	return "--help-all"
+}
+
 // commandsIn are the commands that a program lists.
 func commandsIn(t *testing.T, exe string) (commands []string) {
 	t.Helper()
-	help, _, _ := run(t, nil, exe, "--help")
+	help, _, _ := run(t, nil, exe, fullHelp(t, exe))
 	_, list, _ := strings.Cut(help, "\nCommands:\n")
 	list, _, _ = strings.Cut(list, "\n\n")
 	for _, m := range commandLine.FindAllStringSubmatch(list, -1) {
@@ -40,10 +49,10 @@ func commandsOf(face []string) (commands []string) {
 // helpFace asks each command for its help.
 func helpFace(t *testing.T, exe string, commands []string) (face []string) {
 	t.Helper()
-	helps := make([]string, len(commands))
+	helps, flag := make([]string, len(commands)), fullHelp(t, exe)
 	var asking sync.WaitGroup
 	for i, command := range commands {
-		asking.Go(func() { helps[i], _, _ = run(t, nil, exe, append(strings.Fields(command), "--help")...) })
+		asking.Go(func() { helps[i], _, _ = run(t, nil, exe, append(strings.Fields(command), flag)...) })
 	}
 	asking.Wait()
 	for i, command := range commands {

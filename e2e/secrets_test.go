@@ -195,7 +195,7 @@ func TestSecretsAreToldNowhere(t *testing.T) {
 	if !strings.Contains(said["/relay"], "--refund-url") || !strings.Contains(said["/api/orders/ORD-1"], "[token]") {
 		t.Errorf("it does not show its settings, or what the target said: %s", said["/api/orders/ORD-1"])
 	}
-	for _, args := range []string{"targets list", "tickets list", "tickets show 1", "order show ORD-1", "receipt ORD-1", "doctor", "serve --help", "relay --help", "version", "sql SELECT_*_FROM_targets", "sql SELECT_*_FROM_attempts"} {
+	for _, args := range []string{"targets list", "tickets list", "tickets show 1", "order show ORD-1", "receipt ORD-1", "doctor --sql", "serve --help", "serve --help-all", "relay --help-all", "version", "sql SELECT_*_FROM_targets", "sql SELECT_*_FROM_attempts"} {
 		words := strings.Fields(args)
 		words[len(words)-1] = strings.ReplaceAll(words[len(words)-1], "_", " ")
 		stdout, stderr, _ := run(t, env, builtProgram(t), words...)

@@ -139,7 +139,7 @@ func TestProveInSpanish(t *testing.T) {
 	if found := foreign(t, "es", stdout); len(found) > 0 || strings.Contains(stdout, "<no value>") {
 		t.Errorf("it is not Spanish: %q\n%s", found, stdout)
 	}
-	for _, part := range []string{"── A ── El camino feliz", "Pasaron 2 de 2 pruebas", "✓ SELECT count(*) FROM ledger", "→ ninguna fila", "1 fila cambiada"} {
+	for _, part := range []string{"── A ── El camino feliz", "Pasaron 2 de 2 pruebas", "✓ anotaciones en el ledger: 1", "responden: ninguna fila", "1 fila cambiada"} {
 		if !strings.Contains(stdout, part) {
 			t.Errorf("it does not say %q:\n%s", part, stdout)
 		}

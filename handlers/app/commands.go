@@ -119,7 +119,7 @@ func (a *Appliance) runAloud(ctx context.Context, words cli.Words, opened func(b
 	stderr, shown := a.env.Stderr, a.server != nil && a.env.process != nil && a.env.process.logsShown
 	err := a.run(ctx, func(ctx context.Context) error {
 		if shown {
-			cli.Banner(stderr, a.banner(words, opened != nil))
+			cli.Banner(stderr, a.banner(ctx, words, opened != nil))
 		}
 		if opened != nil {
 			if err := opened(a.URL()); err != nil {
@@ -138,9 +138,9 @@ func (a *Appliance) runAloud(ctx context.Context, words cli.Words, opened func(b
 	return errors.Join(err, a.Close())
 }
 
-func (a *Appliance) banner(words cli.Words, throwaway bool) cli.BannerInfo {
+func (a *Appliance) banner(ctx context.Context, words cli.Words, throwaway bool) cli.BannerInfo {
 	c, endpoints := a.server.config, a.server.endpoints
 	all, webhooks := endpoints[0], endpoints[len(endpoints)-1]
 	return cli.BannerInfo{URL: all.Base, Cert: c.TLS.Cert, Name: a.server.keys.Pair.NameFor(all.Addr()), WebhookURL: webhooks.Base, Webhooks: c.Webhooks, File: a.db.Path(),
-		Targets: a.modes(), Words: words, Throwaway: throwaway, Insecure: c.Exposed(), RequireLogin: c.RequireLogin}
+		Targets: a.modes(), Words: words, InUse: a.inUse(ctx), Throwaway: throwaway, Insecure: c.Exposed(), RequireLogin: c.RequireLogin}
 }

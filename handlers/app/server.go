@@ -151,3 +151,19 @@ func (a *Appliance) consoleOptions() console.Options {
 	}
 	return opt
 }
+
+// inUse reports whether a shop's systems are connected, or the database holds a shop's data. One that can't be read may.
+func (a *Appliance) inUse(ctx context.Context) (used bool) {
+	if c := a.server.config; len(c.Sources) > 0 || c.Credit.URL != "" {
+		return true
+	}
+	err := a.db.View(ctx, func(tx *store.Tx) error {
+		tickets, errTickets := tx.Counts()
+		orders, errOrders := tx.Orders(0, 1)
+		limits, errLimits := tx.HasCreditLimits()
+		boxes, errBoxes := tx.Boxes()
+		used = tickets != store.Counts{} || len(orders) > 0 || limits || len(boxes) > 0
+		return errors.Join(errTickets, errOrders, errLimits, errBoxes)
+	})
+	return used || err != nil
+}

@@ -62,7 +62,7 @@ func (s *session) withProgress() (opt store.Options, done func()) {
 
 type restoreCmd struct {
 	File     string `arg:"" optional:"" help:"A backup, any other copy of the file, or a dump."`
-	CaughtUp bool   `env:"-" help:"Without FILE: state that the senders have repeated their old orders, so that new ones without a time are carried out as usual."`
+	CaughtUp bool   `env:"-" help:"Without FILE: confirm that your shops have sent their old orders again. New orders without a time are then carried out as usual."`
 	HomeConfig
 	fileFlag
 	jsonFlag
@@ -173,8 +173,8 @@ func (c *restoreCmd) afterwards(s *session) error {
 }
 
 type upgradeCmd struct {
-	Check    bool `env:"-" help:"Change nothing: name the steps, try them on a private copy, and list the orders whose sums change. The shop can keep running."`
-	NoBackup bool `env:"-" help:"Make no backup beside the file first."`
+	Check    bool `env:"-" help:"Only try the upgrade on a copy, and list the orders whose amounts would change. The shop can keep running."`
+	NoBackup bool `env:"-" help:"Skip the backup before the upgrade."`
 	fileFlag
 	jsonFlag
 }

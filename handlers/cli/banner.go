@@ -28,6 +28,8 @@ type BannerInfo struct {
 	File       string            // absolute path, or a URL without its secrets
 	Targets    map[string]string // name → "lab" or "real"
 	Words      Words
+	// InUse says that the file holds a shop's data, or that a shop's systems are connected.
+	InUse bool
 	// Throwaway: the file goes when the program stops.
 	Throwaway bool
 	// Insecure says that other machines can reach the server although no account may exist.
@@ -39,7 +41,7 @@ type BannerInfo struct {
 // bannerOrder is an order that has no credit, so that the first curl shows a refund.
 const bannerOrder = `{"event_id":"EVT-1","order_id":"ORD-2041","customer_id":"CUS-7","amount":2154.00,"currency":"MXN","line_items":[{"sku":"CF-ARA-500","quantity":12}]}`
 
-// Banner says where everything is, what to try, how to stop and how to start afresh.
+// Banner says where everything is and how to stop. Unless the shop is real, it offers a sample order and a fresh start.
 func Banner(w io.Writer, b BannerInfo) {
 	var modes []string
 	for _, name := range slices.Sorted(maps.Keys(b.Targets)) {
@@ -50,7 +52,12 @@ func Banner(w io.Writer, b BannerInfo) {
 		insecure = b.Words.Text("insecure")
 	}
 	b.URL, b.WebhookURL = fromHere(b.URL), fromHere(b.WebhookURL)
-	_, _ = io.WriteString(w, b.Words.Text("banner", "URL", b.named(b.URL), "Webhooks", b.webhooks(), "Try", b.try(), "Look", b.accessLine(), "File", b.File, "OnServer", store.IsURL(b.File), "Targets", strings.Join(modes, ", "), "Afresh", b.afresh(), "Insecure", insecure))
+	_, _ = io.WriteString(w, b.Words.Text("banner", "URL", b.named(b.URL), "Webhooks", b.webhooks(), "Practice", b.practice(), "Try", b.try(), "Look", b.accessLine(), "File", b.File, "OnServer", store.IsURL(b.File), "Targets", strings.Join(modes, ", "), "Afresh", b.afresh(), "Insecure", insecure))
+}
+
+// practice reports whether neither a sample order nor the removal of the file can do harm.
+func (b BannerInfo) practice() bool {
+	return b.Throwaway || !b.InUse && !slices.Contains(slices.Collect(maps.Values(b.Targets)), "real")
 }
 
 // fromHere is the address under which this machine reaches the server, and is recognised as local.
@@ -125,6 +132,9 @@ func (b BannerInfo) afresh() string {
 	}
 	if store.IsURL(b.File) {
 		return b.Words.Text("afresh-server")
+	}
+	if !b.practice() {
+		return b.Words.Text("manual")
 	}
 	return b.Words.Text("afresh", "File", shellQuote(b.File))
 }

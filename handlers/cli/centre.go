@@ -103,7 +103,7 @@ type centreOrdersCmd struct {
 	ID    string `arg:"" optional:"" help:"An order's id, with or without its box."`
 	Box   string `env:"-" placeholder:"NAME" help:"Only the orders of this box."`
 	State string `env:"-" placeholder:"STATE" help:"Only the orders in this state, such as refunded or needs_you."`
-	After string `env:"-" placeholder:"ID" help:"Go on after this order."`
+	After string `env:"-" placeholder:"ID" help:"Continue the list after this order."`
 	Limit int    `env:"-" default:"50" placeholder:"N" help:"How many orders, 1 to 10000."`
 	fileFlag
 	jsonFlag
@@ -152,7 +152,7 @@ func boxOutcomes(o store.BoxOrder) string {
 type centreReportCmd struct {
 	Period string `arg:"" enum:"day,week,month" help:"day, week or month."`
 	Date   string `arg:"" optional:"" help:"A date in it, such as 2026-11-30, or yesterday; today if not given."`
-	Zone   string `placeholder:"ZONE" help:"The shop's time zone in the console, such as America/Mexico_City; the machine's if not given."`
+	Zone   string `placeholder:"ZONE" help:"The shop's time zone. Give a name such as America/Mexico_City. Without this flag it is the machine's."`
 	fileFlag
 	jsonFlag
 }

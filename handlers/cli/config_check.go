@@ -14,7 +14,7 @@ import (
 )
 
 type configCmd struct {
-	Check configCheckCmd `cmd:"" help:"Say what the settings mean, and everything that is wrong with them. No connection is made and no database changed."`
+	Check configCheckCmd `cmd:"" help:"Explain the settings and list their faults. No connection is made, and the database is not changed."`
 }
 
 type configCheckCmd struct {

@@ -37,7 +37,7 @@ func (c *doctorCmd) Run(s *session) error {
 	if c.JSON {
 		err = s.json(report)
 	} else {
-		s.doctor(report, c.DB)
+		c.print(s, report)
 	}
 	if err == nil && !report.OK {
 		return fmt.Errorf("doctor found something wrong with %s (%s): the report says what to do", store.Redact(c.DB), strings.Join(wrong, "; "))
@@ -86,15 +86,15 @@ func onFile(detail, db string) string {
 	})
 }
 
-// doctor prints each check with its answer, and below it its SQL and what to do.
-func (s *session) doctor(r doctorReport, db string) {
-	for _, c := range r.Checks {
-		s.printf("%-8s %s: %s\n", c.Level, s.show(c.Name), s.show(c.Answer))
-		if c.SQL != "" {
-			s.printf("         %s\n", s.show(strings.Join(strings.Fields(c.SQL), " ")))
+// print lists each check with its answer and what to do.
+func (c *doctorCmd) print(s *session, r doctorReport) {
+	for _, check := range r.Checks {
+		s.printf("%-8s %s: %s\n", check.Level, s.show(check.Name), s.show(check.Answer))
+		if check.SQL != "" && (c.SQL || check.Level == store.LevelWrong) {
+			s.printf("         %s\n", s.show(strings.Join(strings.Fields(check.SQL), " ")))
 		}
-		if c.Detail != "" {
-			s.printf("         → %s\n", s.show(onFile(c.Detail, db)))
+		if check.Detail != "" {
+			s.printf("         → %s\n", s.show(onFile(check.Detail, c.DB)))
 		}
 	}
 	s.printf("\n%s: %d wrong, %s\n", plural(len(r.Checks), "check"), r.Wrong, plural(r.Warnings, "warning"))

@@ -67,7 +67,7 @@ func (e *environment) misspelt(command *kong.Node) error {
 	for _, name := range slices.Sorted(maps.Keys(e.values)) {
 		begins := func(prefix string) bool { return strings.HasPrefix(name, prefix) }
 		if !slices.Contains(known, name) && slices.ContainsFunc(outside, begins) {
-			return Usage(fmt.Errorf("%s is no setting: `comanda %s --help` names those that there are", name, command.Name))
+			return Usage(fmt.Errorf("%s is no setting: `comanda %s --help-all` names those that there are", name, command.Path()))
 		}
 	}
 	return nil

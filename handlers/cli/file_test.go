@@ -300,7 +300,10 @@ func TestSQLIsInterrupted(t *testing.T) {
 
 func TestDoctor(t *testing.T) {
 	b, path := shop(t)
-	text := b.must(t, "doctor")
+	if text := b.must(t, "doctor"); strings.Contains(text, "SELECT") || !strings.Contains(text, "ok       invariant: no effect twice") {
+		t.Errorf("a sound file is reported without SQL:\n%s", text)
+	}
+	text := b.must(t, "doctor", "--sql")
 	for _, part := range []string{"SELECT count(*) FROM outbox WHERE status <> 'done';", "PRAGMA integrity_check", "ok       invariant: no effect twice", " 0 wrong, "} {
 		if !strings.Contains(text, part) {
 			t.Errorf("the report does not tell %q:\n%s", part, text)
@@ -311,7 +314,7 @@ func TestDoctor(t *testing.T) {
 		t.Errorf("a ticket that waits must be a warning and exit 0:\n%s", text)
 	}
 	inserts(t, path, `INSERT INTO external_effects_log (effect_key, effect_type, order_id) VALUES ('refund:ORD-1', 'refund', 'ORD-1')`)
-	if code := b.run("doctor"); code != exitFailed || !strings.Contains(b.out.String(), "wrong    invariant: no effect twice: 1 row: refund:ORD-1 2") || !strings.Contains(b.err.String(), "no effect twice") {
+	if code := b.run("doctor"); code != exitFailed || !strings.Contains(b.out.String(), "wrong    invariant: no effect twice: 1 row: refund:ORD-1 2\n         SELECT effect_key") || !strings.Contains(b.err.String(), "no effect twice") {
 		t.Errorf("an effect twice: exits %d: %s%s", code, b.err.String(), b.out.String())
 	}
 	if code := b.run("doctor", "--json"); code != exitFailed {

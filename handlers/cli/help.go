@@ -8,7 +8,7 @@ import (
 	"github.com/alecthomas/kong"
 )
 
-// Help is the text that `comanda COMMAND --help` prints; without a command that of `comanda --help`.
+// Help is the text that `comanda COMMAND --help-all` prints; without a command that of `comanda --help-all`.
 func Help(command ...string) (string, error) {
 	var g grammar
 	k, _, err := parser(&g, documentedTargets, nil)
@@ -65,16 +65,17 @@ func Commands() ([]string, error) {
 	return names, nil
 }
 
-const aboutComanda = `comanda takes an order by webhook, decides it, and writes what must happen as tickets into one SQLite file, in one transaction; the relay carries each ticket out once, whatever is killed, repeated or unplugged.`
+const aboutComanda = `comanda takes a shop's orders by webhook and decides each one. In the same transaction it writes a ticket for each refund or change of stock. A relay then carries each ticket out once, even after a crash or a repeated webhook.`
 
 const aboutEnvironment = `Each flag can be set by the variable that its help names; the flag wins, and an empty variable is none. prove, demo, drill and world read no COMANDA_* variable but COMANDA_LANG. Exit codes: 0 fine, 1 failed, 2 wrong usage or setting (78 with COMANDA_SYSEXITS=1).`
 
+// helpFor is the full help: every command, or every flag with its variable.
 func helpFor(n *kong.Node) string {
 	var b strings.Builder
 	if n.Parent == nil {
 		b.WriteString("Usage: comanda [COMMAND] [flags]\n\n" + wrap(aboutComanda, "", helpWidth) + "\nCommands:\n")
 		writeCommands(&b, n)
-		b.WriteString("\n" + wrap("`comanda COMMAND --help` tells the flags of a command, and `comanda help` lists the pages of the manual.", "", helpWidth) + "\n" + wrap(aboutEnvironment, "", helpWidth))
+		b.WriteString("\n" + wrap("`comanda COMMAND --help-all` lists the flags of a command, and `comanda help` lists the pages of the manual.", "", helpWidth) + "\n" + wrap(aboutEnvironment, "", helpWidth))
 		return b.String()
 	}
 	name := commandName(n)
@@ -87,7 +88,7 @@ func helpFor(n *kong.Node) string {
 	if len(n.Positional) > 0 {
 		b.WriteString("\nArguments:\n")
 		for _, a := range n.Positional {
-			twoColumns(&b, strings.ToUpper(a.Name), a.Help)
+			wide.write(&b, strings.ToUpper(a.Name), a.Help)
 		}
 	}
 	b.WriteString("\nFlags:\n")
@@ -131,7 +132,7 @@ func lastWords(v *kong.Value) []string {
 
 func writeCommands(b *strings.Builder, n *kong.Node) {
 	for _, leaf := range n.Leaves(true) {
-		twoColumns(b, usage(leaf), leaf.Help)
+		wide.write(b, usage(leaf), leaf.Help)
 	}
 }
 
@@ -153,7 +154,8 @@ func writeFlags(b *strings.Builder, n *kong.Node) {
 			}
 		}
 		if g == "" {
-			twoColumns(b, "-h, --help", "Show this help.")
+			wide.write(b, "-h, --help", "Show the short help.")
+			wide.write(b, "--help-all", "Show this help.")
 		}
 	}
 }
@@ -167,7 +169,7 @@ func groupOf(f *kong.Flag) string {
 
 // writeFlag tells of one flag, its variable and its default.
 func writeFlag(b *strings.Builder, f *kong.Flag) {
-	twoColumns(b, flagName(f), f.Help)
+	wide.write(b, flagName(f), f.Help)
 	var notes []string
 	if twin := twin(f); twin != "" {
 		notes = append(notes, twin)
@@ -176,7 +178,7 @@ func writeFlag(b *strings.Builder, f *kong.Flag) {
 		notes = append(notes, "default "+f.Default)
 	}
 	if len(notes) > 0 {
-		twoColumns(b, "", strings.Join(notes, "; "))
+		wide.write(b, "", strings.Join(notes, "; "))
 	}
 }
 
@@ -198,20 +200,22 @@ func twin(f *kong.Flag) string {
 	return f.Envs[0]
 }
 
-const (
-	helpWidth  = 100
-	leftColumn = 26
-)
+const helpWidth = 100
 
-// twoColumns writes a name and its description; a name too long for its column has a line of its own.
-func twoColumns(b *strings.Builder, left, right string) {
-	indent := strings.Repeat(" ", leftColumn)
-	text := wrap(right, indent, helpWidth)
-	if len(left) > leftColumn-4 {
-		b.WriteString("  " + left + "\n" + text)
+// columns is the layout of a list of names with their descriptions.
+type columns struct{ left, width int }
+
+var wide = columns{left: 26, width: helpWidth}
+
+// write adds one entry. A name that is too long for its column has a line of its own.
+func (c columns) write(b *strings.Builder, name, description string) {
+	indent := strings.Repeat(" ", c.left)
+	text := wrap(description, indent, c.width)
+	if len(name) > c.left-4 {
+		b.WriteString("  " + name + "\n" + text)
 		return
 	}
-	fmt.Fprintf(b, "  %-*s%s", leftColumn-2, left, strings.TrimPrefix(text, indent))
+	fmt.Fprintf(b, "  %-*s%s", c.left-2, name, strings.TrimPrefix(text, indent))
 }
 
 // wrap breaks text into lines of at most width bytes, each with the indent before it.

@@ -1,8 +1,10 @@
 package cli
 
 import (
+	"slices"
 	"strings"
 	"testing"
+	"unicode/utf8"
 )
 
 // A server's start reads its own part of the grammar alone: it is the same there.
@@ -31,5 +33,74 @@ func TestServeIsTheSameAlone(t *testing.T) {
 	}
 	if len(help) != 2 || help[0] != help[1] || !strings.Contains(help[0], "--require-login") {
 		t.Errorf("%q", help)
+	}
+}
+
+// The overview, and the help of the commands with the most flags, fit 24 lines of 80 columns.
+func TestHelpFitsAScreen(t *testing.T) {
+	b := newBench()
+	commands, err := Commands()
+	if err != nil {
+		t.Fatal(err)
+	}
+	help := func(command string) string {
+		if code := b.run(append(strings.Fields(command), "--help")...); code != 0 || b.asked != nil || !strings.HasPrefix(b.out.String(), "Usage: comanda "+command) {
+			t.Errorf("%s --help exits %d: %s%s", command, code, &b.out, &b.err)
+		}
+		return b.out.String()
+	}
+	for _, command := range append(commands, "", "order", "credit") {
+		text := help(command)
+		_, short := usualFlags[command]
+		if lines := strings.Count(text, "\n"); (short || command == "") && lines > 24 {
+			t.Errorf("%q has %d lines of help:\n%s", command, lines, text)
+		}
+		for line := range strings.Lines(text) {
+			if utf8.RuneCountInString(line) > 80+1 {
+				t.Errorf("%q: too wide: %s", command, line)
+			}
+		}
+	}
+	overview := help("")
+	for _, g := range usualCommands {
+		for _, name := range g.names {
+			if !slices.Contains(commands, name) || !strings.Contains(overview, "\n  "+name+" ") {
+				t.Errorf("%s is no command, or is not in\n%s", name, overview)
+			}
+		}
+	}
+	for command, names := range usualFlags {
+		text := help(command)
+		for _, name := range append(names, "help-all") {
+			if !strings.Contains(text, " --"+name) {
+				t.Errorf("the help of %s lacks --%s", command, name)
+			}
+		}
+	}
+}
+
+// Of any other command --help shows every flag, and --help-all is the text that the documents are checked against.
+func TestHelpHidesNoFlag(t *testing.T) {
+	b := newBench()
+	flags, err := Flags()
+	if err != nil {
+		t.Fatal(err)
+	}
+	var command, short string
+	for _, f := range flags {
+		if f.Command != command {
+			command = f.Command
+			b.run(append(strings.Fields(command), "--help")...)
+			short = b.out.String()
+		}
+		if usualFlags[command] == nil && !strings.Contains(short, "\n  "+f.Name) {
+			t.Errorf("%s --help lacks %s", command, f.Name)
+		}
+	}
+	for _, command := range [][]string{nil, {"serve"}, {"order"}, {"order", "show"}} {
+		want, err := Help(command...)
+		if code := b.run(append(command, "--help-all")...); code != 0 || err != nil || b.out.String() != want {
+			t.Errorf("%q --help-all exits %d (%v): %s%s", command, code, err, &b.out, &b.err)
+		}
 	}
 }

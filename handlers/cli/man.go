@@ -86,7 +86,7 @@ func manCommand(b *strings.Builder, n *kong.Node) {
 			fmt.Fprintf(b, "Environment: %s.\n", roff(env))
 		}
 	}
-	b.WriteString(".TP\n.B \\-h, \\-\\-help\nShow this help.\n")
+	b.WriteString(".TP\n.B \\-h, \\-\\-help\nShow the short help.\n.TP\n.B \\-\\-help\\-all\nShow every flag, with its variable.\n")
 }
 
 // roff spells text so that the typesetter shows it as it is: no escape of its own, no minus made a hyphen, and no line

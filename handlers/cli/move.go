@@ -10,12 +10,12 @@ import (
 )
 
 type moveCmd struct {
-	From       string `env:"-" placeholder:"DB" help:"Where the shop is: a file, or postgres://USER@HOST/DATABASE with the password in PGPASSWORD."`
-	To         string `env:"-" placeholder:"DB" help:"Where it goes: an empty PostgreSQL database, or a new file."`
-	Check      bool   `env:"-" help:"Move nothing: check both sides, and count the sends of unknown outcome."`
-	GiveUp     bool   `env:"-" help:"End an unfinished move: the source takes orders again."`
-	TargetLost bool   `env:"-" help:"With --give-up: state that the target is gone for good. An epoch begins, as after a restore."`
-	Machine    string `placeholder:"NAME" help:"This machine's name, where the system's id changes, as in containers."`
+	From       string `env:"-" placeholder:"DB" help:"The shop's present database: a file, or postgres://USER@HOST/DATABASE with the password in PGPASSWORD."`
+	To         string `env:"-" placeholder:"DB" help:"The new database: an empty one on PostgreSQL, or a new file."`
+	Check      bool   `env:"-" help:"Only check both databases, and count the sends whose outcome is unknown."`
+	GiveUp     bool   `env:"-" help:"Abandon an unfinished move, so that the old database takes orders again."`
+	TargetLost bool   `env:"-" help:"With --give-up: confirm that the new database is gone for good. comanda then takes the same care as after a restore."`
+	Machine    string `placeholder:"NAME" help:"A fixed name for this machine. Give one where the system's id changes, as in a container."`
 	jsonFlag
 }
 

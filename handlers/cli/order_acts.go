@@ -12,9 +12,9 @@ import (
 // moneyFlags are shared by the acts on an order's money.
 type moneyFlags struct {
 	Order  string `arg:"" name:"order-id" help:"The order's id."`
-	ID     string `name:"id" env:"-" placeholder:"ID" help:"Your id of this act. It is required: a repeat counts once."`
-	Reason string `env:"-" placeholder:"TEXT" help:"Why; it is kept in the operator log."`
-	Yes    bool   `env:"-" help:"Do it; it is only previewed without."`
+	ID     string `name:"id" env:"-" placeholder:"ID" help:"Your own id for this action. It is required, so that a repeat counts once."`
+	Reason string `env:"-" placeholder:"TEXT" help:"Your reason, for the operator log."`
+	Yes    bool   `env:"-" help:"Really do it. Without this flag you see a preview."`
 	fileFlag
 	jsonFlag
 }
@@ -48,7 +48,7 @@ func (c *orderAnswerCmd) Run(s *session) error {
 type orderPaidBackCmd struct {
 	moneyFlags
 	returnArg
-	Amount string `env:"-" placeholder:"AMOUNT" help:"How much, if it was not all that the return lacks."`
+	Amount string `env:"-" placeholder:"AMOUNT" help:"The amount that you paid, if it was less than is still owed."`
 	wayFlags
 }
 

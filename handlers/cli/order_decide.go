@@ -12,7 +12,7 @@ import (
 )
 
 type orderHeldCmd struct {
-	Cause string `placeholder:"CAUSE" help:"Only those that wait for this, such as 'unknown customer'; notice lists decided orders of which you have to hear something."`
+	Cause string `placeholder:"CAUSE" help:"List only orders with this cause, such as 'unknown customer'. The cause notice lists decided orders with a notice for you."`
 	rowLimit
 	fileFlag
 	jsonFlag
@@ -58,9 +58,9 @@ func whyHeld(s store.Sale) string {
 }
 
 type orderDecideCmd struct {
-	Words  []string `arg:"" name:"order-id" last:"accept,refund,nothing" help:"The orders' ids, and after them what to do: accept moves their goods, refund gives back the rest of their money, nothing closes orders that were dealt with elsewhere."`
-	Reason string   `env:"-" placeholder:"TEXT" help:"Why; it is kept in the operator log."`
-	Yes    bool     `env:"-" help:"Do it; several orders are only previewed without."`
+	Words  []string `arg:"" name:"order-id" last:"accept,refund,nothing" help:"The orders' ids, followed by the decision. accept takes their goods from the stock, refund gives back the rest of their money, and nothing closes orders that you have dealt with elsewhere."`
+	Reason string   `env:"-" placeholder:"TEXT" help:"Your reason, for the operator log."`
+	Yes    bool     `env:"-" help:"Really do it. Without this flag several orders are only previewed."`
 	fileFlag
 	jsonFlag
 }

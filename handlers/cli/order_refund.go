@@ -13,12 +13,12 @@ import (
 type orderRefundCmd struct {
 	Order   string   `arg:"" name:"order-id" help:"The order's id."`
 	Amount  string   `arg:"" help:"How much goes back, in the order's currency, such as 150.00."`
-	ID      string   `name:"id" env:"-" placeholder:"ID" help:"Your id of this refund, such as the till's receipt number. It is required: a repeat counts once."`
+	ID      string   `name:"id" env:"-" placeholder:"ID" help:"Your own id for this refund, such as the till's receipt number. It is required, so that a repeat counts once."`
 	Article []string `env:"-" sep:"none" placeholder:"SKU=N" help:"An article that comes back, and how many. Give it once for each."`
 	Restock bool     `env:"-" help:"Put these articles back into stock."`
 	wayFlags
-	Reason string `env:"-" placeholder:"TEXT" help:"Why; it is kept in the operator log."`
-	Yes    bool   `env:"-" help:"Do it; it is only previewed without."`
+	Reason string `env:"-" placeholder:"TEXT" help:"Your reason, for the operator log."`
+	Yes    bool   `env:"-" help:"Really do it. Without this flag you see a preview."`
 	fileFlag
 	jsonFlag
 }

@@ -14,11 +14,11 @@ import (
 )
 
 type passwdCmd struct {
-	Name         string `arg:"" optional:"" default:"admin" help:"The account's name; admin if not given."`
-	Role         string `env:"-" enum:"view,operate," default:"" placeholder:"ROLE" help:"What the account may do: view (look) or operate (act too). Without it an account keeps its role, and a new one may act."`
-	PasswordFile string `placeholder:"FILE" help:"Take the password from a file; otherwise it is asked for at the terminal, or read from standard input."`
-	Remove       bool   `env:"-" help:"Take the account away instead."`
-	List         bool   `env:"-" help:"List the accounts instead."`
+	Name         string `arg:"" optional:"" default:"admin" help:"The name of the login. Without one it is admin."`
+	Role         string `env:"-" enum:"view,operate," default:"" placeholder:"ROLE" help:"view can only look, and operate can act too. Without this flag a login keeps its role, and a new one gets operate."`
+	PasswordFile string `placeholder:"FILE" help:"Read the password from this file instead of the terminal or the standard input."`
+	Remove       bool   `env:"-" help:"Remove the login instead."`
+	List         bool   `env:"-" help:"List the logins instead."`
 	fileFlag
 	jsonFlag
 }

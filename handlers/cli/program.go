@@ -53,6 +53,7 @@ type ProveConfig struct {
 	Names []string // "A", "B", "C", "D", "relays", each once; none means the usual five
 	All   bool     // every proof there is
 	As    []string // gateways for the proof world, or "all"
+	SQL   bool     // print the query of every check
 	JSON  bool
 	Dir   string // where the temporary files go; "" is the system's directory
 	Keep  string // where closed files are kept; "" keeps none

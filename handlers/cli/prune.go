@@ -11,11 +11,11 @@ import (
 )
 
 type pruneCmd struct {
-	Nightly     string `env:"-" placeholder:"on|off" help:"Prune nothing now: switch the nightly pruning on or off, and keep the given days in the file."`
-	BodiesDays  *int   `env:"-" placeholder:"N" help:"Keep bodies and attempts for so many days instead of the file's setting, at first 30."`
-	TicketsDays *int   `env:"-" placeholder:"N" help:"Keep done tickets for so many days instead of the file's setting, at first 400."`
-	TrustClock  bool   `env:"-" help:"The clock is and was right: count weeks without orders or nightly care too."`
-	DryRun      bool   `env:"-" help:"Only count."`
+	Nightly     string `env:"-" placeholder:"on|off" help:"Switch the nightly pruning on or off, and save the given days. Nothing is pruned now."`
+	BodiesDays  *int   `env:"-" placeholder:"N" help:"Keep bodies and attempts for this many days. Without this flag the saved setting applies, which starts at 30."`
+	TicketsDays *int   `env:"-" placeholder:"N" help:"Keep done tickets for this many days. Without this flag the saved setting applies, which starts at 400."`
+	TrustClock  bool   `env:"-" help:"Confirm that the clock has been right, so that weeks without any activity count too."`
+	DryRun      bool   `env:"-" help:"Only count what would be removed."`
 	Yes         bool   `env:"-" help:"Prune once, although the nightly pruning is off."`
 	Hurry       bool   `env:"-" help:"Do not slow down while orders come."`
 	fileFlag

@@ -19,7 +19,7 @@ type replayCmd struct {
 	Event string `arg:"" optional:"" name:"event-id" help:"The event's id, or else an order's."`
 	All   bool   `env:"-" help:"List every order that would be decided otherwise today."`
 	Since string `env:"-" placeholder:"WHEN" help:"With --all: only orders since a date (2026-11-30), a time in RFC 3339, or for so long (30d, 12h)."`
-	Dir   string `env:"-" placeholder:"DIR" help:"Where the copy lies meanwhile; beside the file if not given."`
+	Dir   string `env:"-" placeholder:"DIR" help:"The directory for the temporary copy. Without this flag it is that of the database."`
 	fileFlag
 	jsonFlag
 }

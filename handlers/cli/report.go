@@ -15,9 +15,9 @@ import (
 type reportCmd struct {
 	Period  string `arg:"" enum:"day,week,month" help:"day, week or month."`
 	Date    string `arg:"" optional:"" help:"A date in it, such as 2026-11-30, or yesterday; today if not given."`
-	Zone    string `placeholder:"ZONE" help:"The shop's time zone in the console, such as America/Mexico_City; the machine's if not given."`
+	Zone    string `placeholder:"ZONE" help:"The shop's time zone. Give a name such as America/Mexico_City. Without this flag it is the machine's."`
 	CSV     bool   `name:"csv" env:"-" help:"Print CSV: a row for each day, source and currency."`
-	Recount bool   `env:"-" help:"Make the index of search and totals anew first: after another program has changed old orders."`
+	Recount bool   `env:"-" help:"Rebuild the index for search and totals first. Use it after another program has changed old orders."`
 	fileFlag
 	jsonFlag
 }

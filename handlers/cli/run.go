@@ -5,11 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/alecthomas/kong"
 
 	"comanda/handlers/config"
 	"comanda/handlers/internal/terminal"
@@ -36,6 +33,8 @@ func Run(ctx context.Context, args []string, p Program) int {
 	kctx, err := k.Parse(args)
 	switch {
 	case errors.Is(err, errHelp):
+		return p.finish(p.print([]byte(shortHelp(commandMeant(err, k, args)))), env)
+	case errors.Is(err, errHelpAll):
 		return p.finish(p.print([]byte(helpFor(commandMeant(err, k, args)))), env)
 	case env.fault != nil:
 		return p.fail(Usage(env.fault), env)
@@ -64,21 +63,6 @@ type session struct {
 	settings []Setting    // of the command
 	file     *config.File // comanda.toml, or nil
 	out      bytes.Buffer
-}
-
-// commandMeant is the command whose help was asked for: the last one named. kong takes serve for
-// named where no command is.
-func commandMeant(err error, k *kong.Kong, args []string) *kong.Node {
-	var parse *kong.ParseError
-	if !errors.As(err, &parse) || parse.Context == nil {
-		return k.Model.Node
-	}
-	for _, p := range slices.Backward(parse.Context.Path) {
-		if p.Command != nil && slices.Contains(args, p.Command.Name) {
-			return p.Command
-		}
-	}
-	return k.Model.Node
 }
 
 func (p Program) print(text []byte) error {

@@ -54,7 +54,7 @@ func (c *proveCmd) Run(s *session) error {
 	if err != nil {
 		return err
 	}
-	return call(s, s.program.Prove, ProveConfig{Names: names, As: c.As, All: c.All, JSON: c.JSON, Dir: dir, Keep: keep, Lang: c.Lang, DB: c.DB, OwnPostgres: c.OwnPostgres})
+	return call(s, s.program.Prove, ProveConfig{Names: names, As: c.As, All: c.All, SQL: c.SQL, JSON: c.JSON, Dir: dir, Keep: keep, Lang: c.Lang, DB: c.DB, OwnPostgres: c.OwnPostgres})
 }
 
 func (c *proveCmd) checkPostgres() error {

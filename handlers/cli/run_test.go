@@ -115,7 +115,7 @@ func TestFlagsReachTheCommands(t *testing.T) {
 		{"demo --log-level warn --lang es", DemoConfig{LogConfig{Format: "text", Level: "warn"}, "es"}},
 		{"prove", ProveConfig{Lang: "en"}},
 		{"prove c RELAYS A C --json --dir /d --keep /k", ProveConfig{Names: []string{"C", "relays", "A"}, JSON: true, Dir: "/d", Keep: "/k", Lang: "en"}},
-		{"prove --all --lang es", ProveConfig{All: true, Lang: "es"}},
+		{"prove --all --sql --lang es", ProveConfig{All: true, SQL: true, Lang: "es"}},
 		{"drill --db /d/a.db --time 24h --dir /d --json", DrillConfig{DB: "/d/a.db", Time: 24 * time.Hour, Dir: "/d", JSON: true}},
 	} {
 		if code := b.run(strings.Fields(want.args)...); code != 0 {
@@ -323,15 +323,15 @@ func TestHelpListsWhatExists(t *testing.T) {
 		t.Error(diff, err)
 	}
 	b := newBench()
-	if code := b.run("--help"); code != 0 || b.err.Len() > 0 {
-		t.Errorf("--help exits %d: %s", code, b.err.String())
+	if code := b.run("--help-all"); code != 0 || b.err.Len() > 0 {
+		t.Errorf("--help-all exits %d: %s", code, b.err.String())
 	}
 	whole := b.out.String()
 	for _, name := range want {
 		if !strings.Contains(whole, "\n  "+name) {
-			t.Errorf("--help does not list %s", name)
+			t.Errorf("--help-all does not list %s", name)
 		}
-		args := append(strings.Fields(name), "--help")
+		args := append(strings.Fields(name), "--help-all")
 		if code := b.run(args...); code != 0 || !strings.HasPrefix(b.out.String(), "Usage: comanda "+name) || b.asked != nil {
 			t.Errorf("%q exits %d: %s%s", args, code, b.out.String(), b.err.String())
 		}

@@ -13,11 +13,11 @@ import (
 )
 
 type sourceCmd struct {
-	List  sourceListCmd  `cmd:"" help:"List the sources and how they fare, or the deliveries of one."`
-	Save  sourceSaveCmd  `cmd:"" help:"Write a delivery, as it came, into a file that source test reads."`
-	Retry sourceRetryCmd `cmd:"" help:"Have deliveries read again that were set aside or skipped, or at once those that wait."`
-	Close sourceCloseCmd `cmd:"" help:"Close deliveries that were set aside and need no person any more."`
-	Test  sourceTestCmd  `cmd:"" help:"Show what a delivery, read from the standard input, would lead to. Nothing is sent, and no database is opened."`
+	List  sourceListCmd  `cmd:"" help:"List the sources with their state, or the webhooks of one."`
+	Save  sourceSaveCmd  `cmd:"" help:"Save a webhook as it arrived, in a file that source test can read."`
+	Retry sourceRetryCmd `cmd:"" help:"Process webhooks again that were set aside or skipped. Waiting ones are processed at once."`
+	Close sourceCloseCmd `cmd:"" help:"Close webhooks that were set aside and need no more attention."`
+	Test  sourceTestCmd  `cmd:"" help:"Show what a webhook on the standard input would lead to. Nothing is sent, and no database is opened."`
 }
 
 type sourceTestCmd struct {

@@ -17,7 +17,7 @@ const maxRows = 10_000
 
 // rowLimit bounds a list that is newest first.
 type rowLimit struct {
-	Limit int `default:"100" placeholder:"N" help:"At most so many, 1 to 10000."`
+	Limit int `default:"100" placeholder:"N" help:"The most rows to list, 1 to 10000."`
 }
 
 func (l rowLimit) check() error {
@@ -28,8 +28,8 @@ func (l rowLimit) check() error {
 }
 
 type sourceListCmd struct {
-	Name  string `arg:"" optional:"" help:"List the deliveries of this source, newest first."`
-	State string `placeholder:"STATE" help:"List deliveries in this state: waiting, decided, known, skipped, held, gone, news, split, aside or closed."`
+	Name  string `arg:"" optional:"" help:"List the webhooks of this source, newest first."`
+	State string `placeholder:"STATE" help:"List the webhooks in this state: waiting, decided, known, skipped, held, gone, news, split, aside or closed."`
 	rowLimit
 	fileFlag
 	jsonFlag

@@ -12,11 +12,11 @@ import (
 )
 
 type sourceRetryCmd struct {
-	IDs    []int64 `arg:"" optional:"" name:"id" help:"The deliveries' numbers, as source list shows them."`
-	Source string  `env:"-" placeholder:"NAME" help:"All deliveries of this source in the state of --state instead."`
-	State  string  `env:"-" default:"aside" enum:"aside,skipped,waiting" placeholder:"STATE" help:"Of --source: aside, skipped or waiting."`
-	Reason string  `env:"-" placeholder:"TEXT" help:"Why; it is kept in the operator log."`
-	Yes    bool    `env:"-" help:"Do it; several deliveries are only previewed without."`
+	IDs    []int64 `arg:"" optional:"" name:"id" help:"The webhooks' numbers, as source list shows them."`
+	Source string  `env:"-" placeholder:"NAME" help:"Instead of numbers: all webhooks of this source that are in the state of --state."`
+	State  string  `env:"-" default:"aside" enum:"aside,skipped,waiting" placeholder:"STATE" help:"With --source: aside, skipped or waiting."`
+	Reason string  `env:"-" placeholder:"TEXT" help:"Your reason, for the operator log."`
+	Yes    bool    `env:"-" help:"Really do it. Without this flag several webhooks are only previewed."`
 	fileFlag
 	jsonFlag
 }
@@ -25,10 +25,10 @@ type sourceRetryCmd struct {
 func (c *sourceRetryCmd) Run(s *session) error { return c.run(s, acts.DeliveryAct{}) }
 
 type sourceCloseCmd struct {
-	IDs    []int64 `arg:"" optional:"" name:"id" help:"The deliveries' numbers, as source list shows them."`
-	Source string  `env:"-" placeholder:"NAME" help:"All deliveries of this source that were set aside instead."`
-	Reason string  `env:"-" placeholder:"TEXT" help:"Why; it is kept in the operator log."`
-	Yes    bool    `env:"-" help:"Do it; several deliveries are only previewed without."`
+	IDs    []int64 `arg:"" optional:"" name:"id" help:"The webhooks' numbers, as source list shows them."`
+	Source string  `env:"-" placeholder:"NAME" help:"Instead of numbers: all webhooks of this source that were set aside."`
+	Reason string  `env:"-" placeholder:"TEXT" help:"Your reason, for the operator log."`
+	Yes    bool    `env:"-" help:"Really do it. Without this flag several webhooks are only previewed."`
 	fileFlag
 	jsonFlag
 }

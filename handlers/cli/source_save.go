@@ -13,8 +13,8 @@ import (
 )
 
 type sourceSaveCmd struct {
-	ID    int64  `arg:"" name:"id" help:"The delivery's number, as source list shows it."`
-	File  string `arg:"" optional:"" help:"The new file to write; without it the delivery is printed."`
+	ID    int64  `arg:"" name:"id" help:"The webhook's number, as source list shows it."`
+	File  string `arg:"" optional:"" help:"The new file to write. Without one the webhook is printed."`
 	Asked string `env:"-" placeholder:"FILE" help:"Write the vendor's answer to the look-up into this new file, for source test --asked."`
 	fileFlag
 }

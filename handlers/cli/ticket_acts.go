@@ -15,15 +15,15 @@ import (
 // actFlags are shared by the acts on tickets.
 type actFlags struct {
 	IDs    []int64 `arg:"" name:"id" help:"The tickets' numbers."`
-	Reason string  `env:"-" placeholder:"TEXT" help:"Why; it is kept in the operator log."`
-	Yes    bool    `env:"-" help:"Do it; several tickets are only previewed without."`
+	Reason string  `env:"-" placeholder:"TEXT" help:"Your reason, for the operator log."`
+	Yes    bool    `env:"-" help:"Really do it. Without this flag several tickets are only previewed."`
 	fileFlag
 	jsonFlag
 }
 
 type ticketRetryCmd struct {
 	actFlags
-	Confirm string `env:"-" placeholder:"'send again'" help:"For tickets whose outcome is unknown."`
+	Confirm string `env:"-" placeholder:"'send again'" help:"Confirm that tickets with an unknown outcome may be sent again."`
 }
 
 type ticketDiscardCmd struct{ actFlags }
@@ -32,9 +32,9 @@ type ticketFailCmd struct{ actFlags }
 
 type ticketResolveCmd struct {
 	actFlags
-	Happened    bool     `env:"-" help:"It happened: the ledger is written and the ticket is done." xor:"what" required:""`
-	NotHappened bool     `env:"-" help:"It did not happen: the ticket is dead, and can be retried." xor:"what" required:""`
-	Reference   string   `env:"-" placeholder:"TEXT" help:"The target's own id, or whom was asked."`
+	Happened    bool     `env:"-" help:"The effect has happened. The ticket becomes done." xor:"what" required:""`
+	NotHappened bool     `env:"-" help:"The effect has not happened. The ticket becomes dead, and can be retried." xor:"what" required:""`
+	Reference   string   `env:"-" placeholder:"TEXT" help:"The target's id for the effect, or the name of the person whom you asked."`
 	Way         book.Way `env:"-" placeholder:"WAY" help:"How you have paid a refund: cash, transfer, or gateway for a refund at its dashboard."`
 }
 
@@ -121,11 +121,11 @@ func (s *session) report(r acts.Report) error {
 }
 
 type targetsCmd struct {
-	List   targetListCmd   `cmd:"" help:"List the targets and how they fare."`
-	Test   targetTestCmd   `cmd:"" help:"Say whether a target's address and token are right. Nothing is sent but a look-up."`
+	List   targetListCmd   `cmd:"" help:"List the targets with their state."`
+	Test   targetTestCmd   `cmd:"" help:"Check a target's address and token. Only a look-up is sent."`
 	Pause  targetPauseCmd  `cmd:"" help:"Send nothing to a target until it is resumed."`
-	Resume targetResumeCmd `cmd:"" help:"Send to a target again: end its pause, its hold and its tickets' waits."`
-	Local  targetLocalCmd  `cmd:"" help:"Make a target local again: its effects are simulated in this file from then on."`
+	Resume targetResumeCmd `cmd:"" help:"Resume sending to a target. This ends its pause, its hold, and the waits of its tickets."`
+	Local  targetLocalCmd  `cmd:"" help:"Stop using a target's address, and only simulate its effects from now on."`
 }
 
 type targetListCmd struct {
@@ -139,7 +139,7 @@ type targetFlag struct {
 
 type targetPauseCmd struct {
 	targetFlag
-	Reason string `env:"-" placeholder:"TEXT" help:"Why; it is kept in the operator log."`
+	Reason string `env:"-" placeholder:"TEXT" help:"Your reason, for the operator log."`
 	fileFlag
 }
 
@@ -150,7 +150,7 @@ type targetResumeCmd struct {
 
 type targetLocalCmd struct {
 	targetFlag
-	IKnow bool `name:"i-know" env:"-" help:"Yes: what this target was for is only simulated from now on."`
+	IKnow bool `name:"i-know" env:"-" help:"Confirm that this target's effects are only simulated from now on."`
 	fileFlag
 }
 

@@ -11,12 +11,12 @@ import (
 type tokenCmd struct {
 	Add    tokenAddCmd    `cmd:"" help:"Make a token for a program, and show it once."`
 	List   tokenListCmd   `cmd:"" help:"List the tokens by name, with their last use."`
-	Revoke tokenRevokeCmd `cmd:"" help:"Revoke a token: it opens nothing any more."`
+	Revoke tokenRevokeCmd `cmd:"" help:"Revoke a token, so that it no longer works."`
 }
 
 type tokenAddCmd struct {
 	Name string `arg:"" help:"The token's name, such as prometheus."`
-	Role string `env:"-" required:"" enum:"view,operate,send" placeholder:"ROLE" help:"What the token may do: view (look), operate (act too) or send (send orders from a page of --allow-origin, and nothing else)."`
+	Role string `env:"-" required:"" enum:"view,operate,send" placeholder:"ROLE" help:"view can only look, and operate can act too. send can only send orders, from a page of --allow-origin."`
 
 	HoldRefunds bool `env:"-" help:"With --role send: the real refunds of its orders wait for a person."`
 	fileFlag

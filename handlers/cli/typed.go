@@ -90,16 +90,35 @@ func misunderstood(err error, args []string, k *kong.Kong) error {
 	}
 	if len(args) > 0 && !strings.HasPrefix(args[0], "-") && !slices.Contains(topCommands(k), args[0]) {
 		if near := config.Nearest(args[0], topCommands(k)); near != "" {
-			return fmt.Errorf("there is no command %q, did you mean %q? See `comanda --help`", args[0], near)
+			return fmt.Errorf("there is no command %q, did you mean %q? See `comanda help commands`", args[0], near)
 		}
-		return fmt.Errorf("there is no command %q; see `comanda --help`", args[0])
+		return fmt.Errorf("there is no command %q; see `comanda help commands`", args[0])
+	}
+	help := "comanda --help"
+	if n := commandMeant(err, k, args); n.Parent != nil {
+		help = "comanda " + commandName(n) + " --help"
 	}
 	if strings.HasSuffix(err.Error(), "?") {
-		return fmt.Errorf("%w See `comanda --help`", err)
+		return fmt.Errorf("%w See `%s`", err, help)
 	}
-	return fmt.Errorf("%w; see `comanda --help`", err)
+	return fmt.Errorf("%w; see `%s`", err, help)
 }
 
 func negativeLimit(amount string) error {
 	return fmt.Errorf("a credit limit can't be negative, and %s is: 0 gives no credit", amount)
+}
+
+// commandMeant is the command whose help was asked for: the last one named. kong takes serve for
+// named where no command is.
+func commandMeant(err error, k *kong.Kong, args []string) *kong.Node {
+	var parse *kong.ParseError
+	if !errors.As(err, &parse) || parse.Context == nil {
+		return k.Model.Node
+	}
+	for _, p := range slices.Backward(parse.Context.Path) {
+		if p.Command != nil && slices.Contains(args, p.Command.Name) {
+			return p.Command
+		}
+	}
+	return k.Model.Node
 }

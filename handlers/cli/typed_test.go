@@ -13,6 +13,7 @@ func TestFirstContact(t *testing.T) {
 		"help credit set":                  "Usage: comanda credit set CUSTOMER AMOUNT CURRENCY",
 		"serv":                             `there is no command "serv", did you mean "serve"?`,
 		"ordr show 1":                      `did you mean "order"?`,
+		"tickets list --odd":               "`comanda tickets list --help`",
 		"frobnicate":                       `there is no command "frobnicate"; see`,
 		"--port 9000":                      "--addr 127.0.0.1:9000",
 		"serve --port=9000":                "--addr 127.0.0.1:9000",

@@ -15,13 +15,13 @@ import (
 
 // worldCmd reads no environment variables, like demoCmd.
 type worldCmd struct {
-	Addr   string        `env:"-" default:"127.0.0.1:8090" placeholder:"HOST:PORT" help:"Where to listen; this machine only."`
+	Addr   string        `env:"-" default:"127.0.0.1:8090" placeholder:"HOST:PORT" help:"The address to listen on. It must be a loopback address."`
 	DB     string        `name:"db" env:"-" default:"world.db" placeholder:"FILE" help:"The world's own file."`
 	KeyTTL time.Duration `name:"key-ttl" env:"-" default:"24h" placeholder:"DURATION" help:"How long a key is honoured; 0 honours none."`
-	Fault  []string      `env:"-" sep:"none" placeholder:"TARGET:FAULT[:N]" help:"What goes wrong, and how often: refund:perform-then-500:2, or * for ever. Targets are refund, inventory, release, order, lookup, credit, all; GET / lists the faults. Can be given more than once."`
+	Fault  []string      `env:"-" sep:"none" placeholder:"TARGET:FAULT[:N]" help:"A fault, and how often it strikes: refund:perform-then-500:2, or * for always. Targets are refund, inventory, release, order, lookup, credit and all. GET / lists the faults. Can be given more than once."`
 	TLS    string        `name:"tls" env:"-" enum:",expired" default:"" placeholder:"expired" help:"Speak TLS with a certificate that has expired."`
 
-	As                string        `env:"-" placeholder:"GATEWAY" help:"Answer in the words and by the rules of stripe, square, mercadopago, paypal, adyen, shopify or woocommerce. --key-ttl is then the gateway's own, unless given."`
+	As                string        `env:"-" placeholder:"GATEWAY" help:"Imitate stripe, square, mercadopago, paypal, adyen, shopify or woocommerce. --key-ttl then defaults to that gateway's own."`
 	SettleAfter       time.Duration `env:"-" default:"5s" placeholder:"DURATION" help:"With --as: how long a refund stays pending if it is not looked up; 0 waits for POST /settle."`
 	TokenTTL          time.Duration `name:"token-ttl" env:"-" placeholder:"DURATION" help:"With --as paypal or shopify: how long a granted token lasts; the gateway's own time if not given."`
 	WebhookURL        string        `group:"Webhooks" name:"webhook-url" env:"-" placeholder:"URL" help:"With --as adyen, stripe or square: where signed news of refunds goes; a loopback address only."`

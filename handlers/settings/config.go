@@ -58,8 +58,8 @@ type RelayConfig struct {
 
 // BackupConfig are the settings of a server's backups.
 type BackupConfig struct {
-	Dir   string        `placeholder:"DIR" help:"Make checked backups in this directory, best on another disk."`
-	Every time.Duration `default:"24h" placeholder:"DURATION" help:"The time between backups in --backup-dir, at least 1s; 0 leaves them to the console's button."`
+	Dir   string        `placeholder:"DIR" help:"Make regular backups in this directory. It is best on another disk."`
+	Every time.Duration `default:"24h" placeholder:"DURATION" help:"The time between backups in --backup-dir, at least 1s. With 0, only the console's button makes one."`
 	Keep  int           `default:"7" placeholder:"N" help:"How many backups to keep, at least 1."`
 }
 
@@ -78,8 +78,8 @@ func (c BackupConfig) checked() (_ BackupConfig, err error) {
 
 // HomeConfig says which machine this is. Adopt has no twin: left in the settings, it would adopt every copy.
 type HomeConfig struct {
-	Machine string `placeholder:"NAME" help:"This machine's name, where the system's id changes, as in containers."`
-	Adopt   bool   `env:"-" help:"Take over a file from another machine. The old box must stay off."`
+	Machine string `placeholder:"NAME" help:"A fixed name for this machine. Give one where the system's id changes, as in a container."`
+	Adopt   bool   `env:"-" help:"Take over a database from another machine. The old machine must stay off."`
 }
 
 // Setting is one setting that a process was started with, as it may be shown.

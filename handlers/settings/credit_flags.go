@@ -8,12 +8,12 @@ import (
 
 // creditFlags are the flags of serve for the credit check.
 type creditFlags struct {
-	URL       string        `name:"url" placeholder:"URL" help:"Who is asked for credit instead of the local book: POSTed to, answers {\"credit_ok\":true}."`
+	URL       string        `name:"url" placeholder:"URL" help:"A service that decides on credit instead of the local credit book. comanda sends a POST and expects {\"credit_ok\":true} or false."`
 	Timeout   time.Duration `default:"2s" placeholder:"DURATION" help:"How long the answer may take, 50ms to 15s."`
 	TokenFile string        `placeholder:"FILE" help:"The file with the bearer token."`
-	Fallback  string        `enum:"refuse,book" default:"refuse" placeholder:"WHAT" help:"When there is no answer: refuse the order for now, or ask the local book."`
+	Fallback  string        `enum:"refuse,book" default:"refuse" placeholder:"WHAT" help:"What to do when the service does not answer: refuse turns the order away for now, and book asks the local credit book."`
 
-	InsecureHTTP bool `name:"insecure-http" help:"Take an address with plain http, which anybody on the way reads and answers; for this machine it is taken anyway."`
+	InsecureHTTP bool `name:"insecure-http" help:"Allow plain http to another machine, although others on the network can read and change it."`
 }
 
 // CreditConfig is the source of credit decisions; without URL it is the local book.

@@ -8,10 +8,10 @@ import (
 )
 
 type relayFlags struct {
-	Schedule string        `default:"@every 10s" placeholder:"SPEC" help:"How often the relay looks at the least: a cron spec or @every DURATION."`
-	Batch    int           `default:"100" placeholder:"N" help:"Tickets in one claim, 1 to 10000."`
+	Schedule string        `default:"@every 10s" placeholder:"SPEC" help:"How often the relay checks for tickets when nothing wakes it: a cron spec, or @every DURATION."`
+	Batch    int           `default:"100" placeholder:"N" help:"How many tickets a relay claims at once, 1 to 10000."`
 	Lease    time.Duration `default:"2m" placeholder:"DURATION" help:"How long a claim lasts, 100ms to 24h."`
-	Workers  int           `default:"4" placeholder:"N" help:"Added effects that work in code and run at the same time, 1 to 256."`
+	Workers  int           `default:"4" placeholder:"N" help:"How many effects of your own Go code run at the same time, 1 to 256."`
 	remoteFlags
 	HomeConfig
 }
@@ -26,11 +26,11 @@ type ServeFlags struct {
 	Backup  BackupConfig `embed:"" prefix:"backup-" group:"Backups"`
 	sourceFlag
 	originFlags
-	NoRelay           bool   `help:"Take orders only; another process carries them out."`
-	Zone              string `placeholder:"ZONE" help:"The shop's time zone in the console, such as America/Mexico_City; the machine's if not given."`
-	AdminPasswordFile string `group:"Operators" placeholder:"FILE" help:"The password of the account admin, which may act: given to it at the start and whenever the file changes. Without it accounts are made by comanda passwd."`
-	RequireLogin      bool   `group:"Operators" help:"Ask for a login or a token at this machine too: for a forwarder here that says nothing of itself."`
-	Insecure          bool   `group:"Operators" help:"Listen on other than the loopback address without an account: orders are taken there, and the console stays closed."`
+	NoRelay           bool   `help:"Only take orders, and leave the tickets to a separate comanda relay."`
+	Zone              string `placeholder:"ZONE" help:"The shop's time zone. Give a name such as America/Mexico_City. Without this flag it is the machine's."`
+	AdminPasswordFile string `group:"Operators" placeholder:"FILE" help:"A file with the password of the login admin. It is read at the start and whenever it changes. Without it, make logins with comanda passwd."`
+	RequireLogin      bool   `group:"Operators" help:"Require a login or a token from this machine too. Use it behind a local proxy that adds no forwarding header."`
+	Insecure          bool   `group:"Operators" help:"Accept other machines although no login exists. They can send orders, but can't open the console."`
 	logFlags
 }
 

@@ -13,7 +13,7 @@ import (
 
 // originFlags have no prefix: --allow-origin https://till.example.
 type originFlags struct {
-	AllowOrigin []string `group:"Webhooks" placeholder:"ORIGIN" help:"The address of a till's own page, such as https://till.example, that may send orders from the browser; its key is a token of the role send. Can be given more than once, or with commas between."`
+	AllowOrigin []string `group:"Webhooks" placeholder:"ORIGIN" help:"The address of a till's web page that may send orders from the browser, such as https://till.example. The page needs a token with the role send. Can be given more than once, or with commas."`
 }
 
 // origins returns each origin as browsers write it in their Origin header, once.

@@ -16,16 +16,16 @@ import (
 type remoteFlags struct {
 	TargetSets
 
-	RefundLimit []string `group:"Refund target" sep:"none" placeholder:"LIMIT" help:"Hold refunds beyond this for a person, such as '5000 MXN/day' or 20/day; may be given more than once."`
+	RefundLimit []string `group:"Refund target" sep:"none" placeholder:"LIMIT" help:"Ask before refunding more than this. Examples are '5000 MXN/day' and 20/day. Can be given more than once."`
 
-	Shop          string        `placeholder:"NAME" help:"The shop's own part of its keys on the wire, kept in the file; a new file has a random one. none sends keys without one."`
-	RetryBase     time.Duration `group:"Retries" default:"5s" placeholder:"DURATION" help:"The longest first wait after a try that came to nothing; it doubles with each."`
-	RetryMax      time.Duration `group:"Retries" default:"6h" placeholder:"DURATION" help:"The longest wait there is, at most 24h."`
-	RetryBudget   int           `group:"Retries" default:"12" placeholder:"N" help:"Unknown answers before the target is asked, or a person, 1 to 1000."`
-	OnLineFailure string        `enum:"review,compensate" default:"review" placeholder:"WHAT" help:"What a line that was rejected does to its order: review leaves it to a person, compensate takes the other lines back and refunds."`
-	AlertURL      string        `name:"alert-url" placeholder:"URL" help:"Where to tell a person that something needs one (Slack, ntfy, n8n)."`
-	AlertInsecure bool          `name:"alert-insecure-http" help:"Take an address with plain http, which anybody on the way reads and answers; for this machine it is taken anyway."`
-	AlertFormat   string        `enum:"json,text" default:"json" placeholder:"FORMAT" help:"How to tell it: json, an object with text in it as Slack and n8n take it, or text, as an ntfy topic does."`
+	Shop          string        `placeholder:"NAME" help:"The shop's name within the idempotency keys that comanda sends. It is saved in the database, and starts as a random one. none leaves it out."`
+	RetryBase     time.Duration `group:"Retries" default:"5s" placeholder:"DURATION" help:"The longest wait after the first failed try. It doubles with each further one."`
+	RetryMax      time.Duration `group:"Retries" default:"6h" placeholder:"DURATION" help:"The longest wait between two tries, at most 24h."`
+	RetryBudget   int           `group:"Retries" default:"12" placeholder:"N" help:"How many tries may end with an unknown outcome before comanda asks the target or you, 1 to 1000."`
+	OnLineFailure string        `enum:"review,compensate" default:"review" placeholder:"WHAT" help:"What to do when the warehouse rejects a line: review asks you, and compensate puts the other lines back and refunds the order."`
+	AlertURL      string        `name:"alert-url" placeholder:"URL" help:"Where to send alerts, such as Slack or ntfy."`
+	AlertInsecure bool          `name:"alert-insecure-http" help:"Allow plain http to another machine, although others on the network can read and change it."`
+	AlertFormat   string        `enum:"json,text" default:"json" placeholder:"FORMAT" help:"The format of alerts: json for Slack and n8n, or text for ntfy."`
 }
 
 // RetryConfig is the backoff and the budget of failed tries.

@@ -107,7 +107,7 @@ func (f *targetFlags) set(table config.Target) error {
 	if table.Flags == nil {
 		return nil
 	}
-	k, err := kong.New(f)
+	k, err := kong.New(f, kong.Vars{"target": table.Name})
 	if err == nil && table.Effect {
 		_, err = k.Parse(nil)
 	}

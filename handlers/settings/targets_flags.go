@@ -17,25 +17,25 @@ import (
 
 // targetFlags are the flags of one target, behind its prefix: --refund-url.
 type targetFlags struct {
-	URL         string        `name:"url" placeholder:"URL" help:"The complete address that is POSTed to. Without one the effect is a row in this file."`
-	Timeout     time.Duration `default:"20s" placeholder:"DURATION" help:"How long one request may take in all, 100ms to 10m; the lease must be twice as long."`
-	TokenFile   string        `placeholder:"FILE" help:"The file with the bearer token."`
-	KeyTTL      time.Duration `name:"key-ttl" default:"24h" placeholder:"DURATION" help:"How long the target honours an idempotency key; 0 says that it honours none, and an unknown try is never repeated."`
-	LookupURL   string        `name:"lookup-url" placeholder:"URL" help:"Where to ask whether a key was carried out; {key} in it becomes the key."`
-	LookupGrace time.Duration `default:"60s" placeholder:"DURATION" help:"How long after a request the target may not yet know it, 0 to 24h."`
-	Rate        string        `default:"20/s" placeholder:"N/s" help:"Requests a second, N/s, N/m or N/h; 0 is without limit."`
-	Concurrency int           `default:"4" placeholder:"N" help:"Requests at the same time, 1 to 256."`
-	Accept      string        `enum:"json,any" default:"json" placeholder:"WHAT" help:"What counts as done besides a status of 2xx: json, an object that does not say otherwise, or any."`
-	RejectCodes []string      `placeholder:"CODE" help:"Which code in a 404, 405 or 409 says no for good, by commas; for inventory out_of_stock unless given."`
+	URL         string        `name:"url" placeholder:"URL" help:"Where ${target} requests are sent. They are POSTed to exactly this address. Without one, the effect is only simulated."`
+	Timeout     time.Duration `default:"20s" placeholder:"DURATION" help:"How long one request may take, 100ms to 10m. --lease must be at least twice as long."`
+	TokenFile   string        `placeholder:"FILE" help:"A file with the ${target} target's bearer token."`
+	KeyTTL      time.Duration `name:"key-ttl" default:"24h" placeholder:"DURATION" help:"How long the target remembers an idempotency key. Give 0 if it remembers none: a try with an unknown outcome is then never repeated."`
+	LookupURL   string        `name:"lookup-url" placeholder:"URL" help:"Where to ask whether a request was carried out. {key} in the address is replaced by its key."`
+	LookupGrace time.Duration `default:"60s" placeholder:"DURATION" help:"How long the target may need before a look-up shows a request, 0 to 24h."`
+	Rate        string        `default:"20/s" placeholder:"N/s" help:"The most requests to send, as N/s, N/m or N/h. 0 means no limit."`
+	Concurrency int           `default:"4" placeholder:"N" help:"How many requests are sent at the same time, 1 to 256."`
+	Accept      string        `enum:"json,any" default:"json" placeholder:"WHAT" help:"Which 2xx answers mean done: json takes a JSON object that reports no failure, and any takes every answer."`
+	RejectCodes []string      `placeholder:"CODE" help:"The codes in a 404, 405 or 409 answer that mean a final refusal, separated by commas. For inventory the default is out_of_stock."`
 	QuoteKey    bool          `help:"Send the key in double quotes, as the IETF draft has it."`
 
 	KeyHeader    string        `default:"Idempotency-Key" placeholder:"NAME" help:"The header that carries the key."`
-	KeyForm      string        `enum:"plain,uuid" default:"plain" placeholder:"FORM" help:"The key on the wire: plain, such as centro_refund_ORD-1, or uuid, 36 letters, digits and hyphens."`
-	SuccessWords []string      `placeholder:"WORD" help:"Further states in an answer that mean done, by commas."`
-	On202        string        `name:"on-202" placeholder:"WHAT" help:"What a 202 means: done or pending; pending for refunds and done for others unless given."`
-	PendingFor   time.Duration `default:"72h" placeholder:"DURATION" help:"How long an effect may be pending at the target before a person is asked, 1s to 8760h."`
+	KeyForm      string        `enum:"plain,uuid" default:"plain" placeholder:"FORM" help:"The form of the key that is sent: plain, such as centro_refund_ORD-1, or uuid."`
+	SuccessWords []string      `placeholder:"WORD" help:"More states in an answer that mean done, separated by commas."`
+	On202        string        `name:"on-202" placeholder:"WHAT" help:"What a 202 answer means: done or pending. The default is pending for refunds, and done for others."`
+	PendingFor   time.Duration `default:"72h" placeholder:"DURATION" help:"How long an effect may stay pending at the target before comanda asks you, 1s to 8760h."`
 
-	InsecureHTTP bool `name:"insecure-http" help:"Take an address with plain http, which anybody on the way reads and answers; for this machine it is taken anyway."`
+	InsecureHTTP bool `name:"insecure-http" help:"Allow plain http to another machine, although others on the network can read and change it."`
 }
 
 // namedTarget is the flags of one target, with its name.
@@ -54,7 +54,7 @@ type TargetSets struct {
 // is made here.
 func (f *TargetSets) AddTargets(names []string) {
 	for _, name := range names {
-		tag := fmt.Sprintf(`embed:"" prefix:"%s-" group:"%s target"`, name, strings.ToUpper(name[:1])+name[1:])
+		tag := fmt.Sprintf(`embed:"" prefix:"%s-" group:"%s target" set:"target=%[1]s"`, name, strings.ToUpper(name[:1])+name[1:])
 		field := reflect.StructField{Name: "Flags", Type: reflect.TypeFor[targetFlags](), Tag: reflect.StructTag(tag)}
 		plugin := reflect.New(reflect.StructOf([]reflect.StructField{field}))
 		f.Targets = append(f.Targets, plugin.Interface())

@@ -12,18 +12,18 @@ import (
 
 // webhookFlags are serve's flags about senders, behind the prefix webhook-.
 type webhookFlags struct {
-	SecretFile  string        `placeholder:"FILE" help:"The secrets that sign what comes to /webhooks/orders, as Standard Webhooks has it: whsec_ and base64, one a line; read again when it changes. Without it nothing has to be signed there."`
-	Addr        string        `placeholder:"HOST:PORT" help:"Another address that serves /webhooks alone, for a tunnel or a proxy to end at."`
-	Window      time.Duration `default:"5m" placeholder:"DURATION" help:"How old a signature may be, and how far ahead, 1s to 24h; 0 leaves its time out."`
-	Rate        string        `default:"0" placeholder:"N/s" help:"Requests that each sender may make, N/s, N/m or N/h; 0 is without limit."`
-	Concurrency int           `default:"768" placeholder:"N" help:"Requests of each sender at the same time, 1 to 1024."`
+	SecretFile  string        `placeholder:"FILE" help:"A file with the secrets that sign orders. They follow Standard Webhooks: whsec_ and base64, one a line. The file is read again when it changes. Without it, /webhooks/orders takes unsigned orders."`
+	Addr        string        `placeholder:"HOST:PORT" help:"A second address that serves only /webhooks, for a tunnel or a proxy."`
+	Window      time.Duration `default:"5m" placeholder:"DURATION" help:"How far a signature's time may be from now, 1s to 24h. 0 turns this check off."`
+	Rate        string        `default:"0" placeholder:"N/s" help:"The most requests from each sender, as N/s, N/m or N/h. 0 means no limit."`
+	Concurrency int           `default:"768" placeholder:"N" help:"How many requests each sender may make at the same time, 1 to 1024."`
 
-	UnsignedRefunds string `default:"wait" enum:"wait,send" placeholder:"WHAT" help:"Beside a source, the real refund of an unsigned order that came through a proxy or --webhook-addr: wait for a person, or send."`
+	UnsignedRefunds string `default:"wait" enum:"wait,send" placeholder:"WHAT" help:"In a shop with a source: what happens to the real refund of an unsigned order that came through a proxy or --webhook-addr. wait asks you first, and send sends it."`
 }
 
 // sourceFlag has no prefix: --source shop2=FILE.
 type sourceFlag struct {
-	Source []string `group:"Webhooks" placeholder:"NAME=FILE" help:"A sender with a path, secrets and ids of its own: orders to /webhooks/NAME/orders are signed with the secrets in FILE, and their event and order ids begin with NAME/ here. Can be given more than once, or with commas between."`
+	Source []string `group:"Webhooks" placeholder:"NAME=FILE" help:"A further sender. It signs its orders with the secrets in FILE and sends them to /webhooks/NAME/orders. Its event and order ids get the prefix NAME/. Can be given more than once, or with commas."`
 }
 
 // WebhookConfig says who may send orders and where.

@@ -10,13 +10,13 @@ import (
 
 // TLSFlags name a certificate and its key.
 type TLSFlags struct {
-	TLSCert string `name:"tls-cert" placeholder:"FILE" help:"The certificate, with its chain, as PEM: every address speaks TLS, and nothing else. Read again when it changes."`
-	TLSKey  string `name:"tls-key" placeholder:"FILE" help:"The key of --tls-cert, without a passphrase, as PEM."`
+	TLSCert string `name:"tls-cert" placeholder:"FILE" help:"The certificate for HTTPS, as PEM with its chain. Every address then speaks only TLS. The file is read again when it changes."`
+	TLSKey  string `name:"tls-key" placeholder:"FILE" help:"The certificate's key, as PEM. It must have no passphrase."`
 }
 
 // wireFlags are serve's about the wire to it.
 type wireFlags struct {
-	Host []string `placeholder:"NAME" help:"A name or address under which the server is asked for, beside those of this machine, of the certificate and the address that it listens on. Can be given more than once, or with commas between."`
+	Host []string `placeholder:"NAME" help:"Another name or address that the server answers to. It already knows those of this machine, of the certificate and of --addr. Can be given more than once, or with commas."`
 	TLSFlags
 }
 

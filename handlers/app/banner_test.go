@@ -1,0 +1,57 @@
+package app
+
+import (
+	"io"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"comanda/handlers/cli"
+	"comanda/handlers/settings"
+	"comanda/store"
+	"comanda/store/storetest"
+)
+
+// The banner offers a sample order and the removal of the file only while neither can do harm.
+func TestBannerOfARealShop(t *testing.T) {
+	gateway := settings.TargetConfig{Name: "refund", URL: "https://gateway.example/refunds", Timeout: time.Second, Concurrency: 1}
+	for name, c := range map[string]struct {
+		targets   []settings.TargetConfig
+		creditURL string
+		before    string // a command
+		offers    bool
+	}{
+		"a new file":      {offers: true},
+		"a real gateway":  {targets: []settings.TargetConfig{gateway}},
+		"a credit source": {creditURL: "https://credit.example"},
+		"a credit book":   {before: "credit set CUS-7 5 MXN"},
+		"a centre":        {before: "centre add norte"},
+	} {
+		db := filepath.Join(t.TempDir(), "shop.db")
+		env := Env{Stdout: io.Discard, Stderr: io.Discard, Environ: []string{}, NoBallast: true, Disk: store.Options{Readers: 1, Synchronous: "OFF"}}
+		if c.before != "" && Main(t.Context(), append(strings.Fields(c.before), "--db", db), env) != 0 {
+			t.Fatalf("%s has failed", c.before)
+		}
+		a, err := New(t.Context(), settings.ServeConfig{DB: db, Addr: "127.0.0.1:0", Schedule: "@every 10s", Batch: 1, Lease: time.Minute, Workers: 1,
+			Remote: settings.RemoteConfig{Targets: c.targets}, Credit: settings.CreditConfig{URL: c.creditURL}}, env)
+		if err != nil {
+			t.Fatal(err)
+		}
+		check := func(offers bool) {
+			var text strings.Builder
+			cli.Banner(&text, a.banner(t.Context(), cli.Words{}, false))
+			if got := text.String(); strings.Contains(got, "rm -f") != offers || strings.Contains(got, "ORD-2041") != offers || !strings.Contains(got, a.URL()) {
+				t.Errorf("%s, offers wanted: %v\n%s", name, offers, got)
+			}
+		}
+		check(c.offers)
+		if c.offers {
+			storetest.Exec(t, db, `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key) VALUES ('T-1', 'issue_refund', '{}', 'refund:T-1')`)
+			check(false)
+		}
+		if err := a.Close(); err != nil {
+			t.Error(err)
+		}
+	}
+}
