@@ -82,7 +82,7 @@ func (a *Appliance) open(ctx context.Context, progress func(string)) error {
 		return err
 	}
 	if a.server != nil {
-		if err := a.openDoors(); err != nil {
+		if err := a.openDoors(ctx); err != nil {
 			return err
 		}
 	}

@@ -105,7 +105,7 @@ func Throwaway(ctx context.Context, c settings.ServeConfig, env Env, words cli.W
 		env.process = &process{logsShown: env.process.logsShown}
 	}
 	if c.Start == nil {
-		c.Start = cli.PlainStart(c.DB)
+		c.Start = &settings.Start{}
 	}
 	a, err := New(ctx, c, env)
 	if err != nil {

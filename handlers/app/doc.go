@@ -9,6 +9,7 @@
 //
 //   - a start that fails returns its cause, records nothing and sends nothing: TestFailedStartChangesNothing
 //   - a stopped appliance leaves no goroutine, lock, listener or connection: TestStopAndStartWithOtherSettings
+//   - a server without a login listens on loopback only, however its settings were made: TestNewGuardsItsListeners
 //   - every connection and every date comes from the Env: TestEnvIsTheWholeOutside
 //   - only commands.go knows the command line: TestStar in package e2e
 package app

@@ -52,7 +52,8 @@ type process struct {
 	stdoutShown, logsShown bool // the stream is a terminal
 }
 
-// StandardEffects are the four effects that come with comanda.
+// StandardEffects are the four effects that come with comanda, for programs other than comanda itself. main.go lists them
+// too, since that is where an effect is added; TestMainHasTheStandardEffects keeps the two lists equal.
 func StandardEffects() relay.Effects {
 	return relay.Effects{
 		store.TicketIssueRefund:      effects.IssueRefund{},

@@ -33,8 +33,11 @@ type server struct {
 }
 
 // openDoors reads the secrets and takes the ports. A client that connects now waits until Run.
-func (a *Appliance) openDoors() (err error) {
+func (a *Appliance) openDoors(ctx context.Context) (err error) {
 	s := a.server
+	if err := s.config.CheckListeners(ctx); err != nil {
+		return err
+	}
 	if err := s.config.CheckServices(effects.CheckAddress); err != nil {
 		return err
 	}
@@ -141,8 +144,10 @@ func (a *Appliance) runOnce(ctx context.Context) (handlers.RelayRun, error) {
 func (a *Appliance) consoleOptions() console.Options {
 	c := a.server.config
 	opt := console.Options{DB: a.db, Graph: a.env.graph(c.Remote), TargetNames: a.targets, LedgerTypes: a.effects.LedgerTypes(), Zone: c.Zone,
-		Version: build.Read().Line(), Rules: classify.New(c.Classify), Log: a.log, Backups: a.server.backups, Break: a.env.Lab.Break,
-		Setup: c.Editor(a.db, effects.CheckAddress, a.env.tryAlert)}
+		Version: build.Read().Line(), Rules: classify.New(c.Classify), Log: a.log, Backups: a.server.backups, Break: a.env.Lab.Break}
+	if c.Start != nil { // settings that were made in code are not read from comanda.toml, so editing it would change nothing
+		opt.Setup = c.Editor(a.db, effects.CheckAddress, a.env.tryAlert)
+	}
 	if sample := a.env.Lab.Sample; sample != nil {
 		opt.Sample = func(ctx context.Context) (string, error) { return sample(ctx, a.URL()) }
 	}

@@ -2,6 +2,7 @@ package app_test
 
 import (
 	"context"
+	"errors"
 	"os"
 	"strings"
 	"testing"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"comanda/handlers/app"
+	"comanda/handlers/settings"
 	"comanda/store/storetest"
 )
 
@@ -148,5 +150,28 @@ func TestWrongSettingMakesNoFile(t *testing.T) {
 				t.Errorf("exit code %d, and the file is there: %t\n%s", code, err == nil, r.log.String())
 			}
 		})
+	}
+}
+
+// Settings that were made in code pass the same guards as those of a command line.
+func TestNewGuardsItsListeners(t *testing.T) {
+	for cause, c := range map[string]settings.ServeConfig{
+		"--addr 0.0.0.0:8080 can be reached":         {Addr: "0.0.0.0:8080"},
+		"--require-login asks for a password":        {Addr: "127.0.0.1:8080", RequireLogin: true},
+		"--webhook-addr 0.0.0.0:8081 can be reached": {Addr: "127.0.0.1:8080", Webhooks: settings.WebhookConfig{Addr: "0.0.0.0:8081"}},
+	} {
+		r := newRig(t) // its network is in memory
+		c.DB, c.Schedule, c.Batch, c.Lease, c.Workers = r.db, "@every 10s", 1, time.Minute, 1
+		a, err := app.New(t.Context(), c, r.env)
+		if err == nil {
+			err = a.Close()
+		}
+		var usage *settings.UsageError
+		if !errors.As(err, &usage) || !strings.Contains(err.Error(), cause) {
+			t.Errorf("New returned %v, want %q", err, cause)
+		}
+		if _, err := os.Stat(r.db); err == nil {
+			t.Errorf("%s: the database was made", cause)
+		}
 	}
 }

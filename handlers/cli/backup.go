@@ -13,6 +13,12 @@ import (
 	"comanda/store"
 )
 
+// The ways in which a PostgreSQL database does the jobs that comanda does for a file.
+const (
+	usePgDump    = "back the database up with pg_dump"
+	usePgRestore = "stop every comanda and load the dump into a new database with pg_restore; the next start begins an epoch"
+)
+
 type backupCmd struct {
 	File string `arg:"" help:"The new file. Its manifest goes beside it."`
 	fileFlag

@@ -139,17 +139,6 @@ func (b BannerInfo) afresh() string {
 	return b.Words.Text("afresh", "File", shellQuote(b.File))
 }
 
-// shellQuote makes a path safe to paste into a shell.
-func shellQuote(s string) string {
-	plain := func(r rune) bool {
-		return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("/._-", r)
-	}
-	if strings.IndexFunc(s, func(r rune) bool { return !plain(r) }) < 0 {
-		return s
-	}
-	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
-}
-
 // SayWhatWaits prints, at a stop, how many tickets wait in the file.
 func SayWhatWaits(w io.Writer, words Words, db *store.DB) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)

@@ -14,15 +14,6 @@ import (
 	"comanda/store"
 )
 
-type centreCmd struct {
-	Add    centreAddCmd    `cmd:"" help:"At the centre: let a box report, and show its token once."`
-	Revoke centreRevokeCmd `cmd:"" help:"At the centre: end a box's token. Its orders stay."`
-	Boxes  centreBoxesCmd  `cmd:"" help:"At the centre: list the boxes, and when each was last heard."`
-	Orders centreOrdersCmd `cmd:"" help:"At the centre: list the boxes' orders with their outcomes."`
-	Report centreReportCmd `cmd:"" help:"At the centre: print the money of a day, a week or a month, by box and currency."`
-	Resend centreResendCmd `cmd:"" help:"At a box: report all past orders again. Nothing counts twice."`
-}
-
 type centreAddCmd struct {
 	Name string `arg:"" help:"The box's name, such as norte. The ids of its orders begin with it."`
 	fileFlag

@@ -4,19 +4,21 @@ import (
 	"fmt"
 	"strings"
 
+	"comanda/handlers/internal/cmdline"
+
 	"github.com/alecthomas/kong"
 )
 
+type completionCmd struct {
+	Shell string `arg:"" enum:"bash,zsh,fish" help:"bash, zsh or fish."`
+}
+
 // Run prints the script by which a shell completes commands, flags and the values that there are to choose from. It
 // is made from the grammar, and the shell needs no running comanda for it.
-func (c *completionCmd) Run(s *session) error {
-	k, _, err := parser(&grammar{}, s.program.TargetNames, nil)
-	if err != nil {
-		return err
-	}
+func (c *completionCmd) Run(s *session, line *kong.Context) error {
 	script := map[string]func(*strings.Builder, []stop){"bash": bash, "zsh": zsh, "fish": fish}[c.Shell]
 	var b strings.Builder
-	script(&b, stops(k.Model.Node))
+	script(&b, stops(line.Model.Node))
 	s.printf("%s", b.String())
 	return nil
 }
@@ -30,7 +32,7 @@ type stop struct {
 }
 
 func stops(root *kong.Node) (all []stop) {
-	eachNode(root, func(n *kong.Node) {
+	cmdline.EachNode(root, func(n *kong.Node) {
 		one := stop{children: n.Children, flags: n.Flags}
 		if n.Parent != nil {
 			one.path = commandName(n)
@@ -51,9 +53,6 @@ func choices(v *kong.Value) []string {
 	}
 	return strings.Split(v.Enum, ",")
 }
-
-// isPath tells the flags whose value is a file or a directory.
-func isPath(f *kong.Flag) bool { return f.PlaceHolder == "FILE" || f.PlaceHolder == "DIR" }
 
 // words are the completions at a stop.
 func (s stop) words() string {
@@ -101,7 +100,7 @@ _comanda() {
 			switch {
 			case f.Enum != "":
 				fmt.Fprintf(b, "    %q) COMPREPLY=($(compgen -W %q -- \"$cur\")); return ;;\n", s.path+" --"+f.Name, strings.Join(choices(f.Value), " "))
-			case isPath(f):
+			case cmdline.IsPath(f):
 				fmt.Fprintf(b, "    %q) COMPREPLY=($(compgen -f -- \"$cur\")); return ;;\n", s.path+" --"+f.Name)
 			case !f.IsBool():
 				fmt.Fprintf(b, "    %q) return ;;\n", s.path+" --"+f.Name)
@@ -133,7 +132,7 @@ _comanda() {
 			switch {
 			case f.Enum != "":
 				fmt.Fprintf(b, "    (%q) compadd -- %s; return ;;\n", s.path+" --"+f.Name, strings.Join(choices(f.Value), " "))
-			case isPath(f):
+			case cmdline.IsPath(f):
 				fmt.Fprintf(b, "    (%q) _files; return ;;\n", s.path+" --"+f.Name)
 			case !f.IsBool():
 				fmt.Fprintf(b, "    (%q) return ;;\n", s.path+" --"+f.Name)
@@ -182,7 +181,7 @@ complete -c comanda -f
 			switch {
 			case f.Enum != "":
 				value = fmt.Sprintf(" -x -a %q", strings.Join(choices(f.Value), " "))
-			case isPath(f):
+			case cmdline.IsPath(f):
 				value = " -r -F"
 			case !f.IsBool():
 				value = " -x"

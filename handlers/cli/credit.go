@@ -12,8 +12,25 @@ import (
 	"github.com/bojanz/currency"
 )
 
-// page is how many rows one read of the file brings.
-const page = 500
+type creditSetCmd struct {
+	Customer string `arg:"" help:"The customer's id or name."`
+	Amount   string `arg:"" help:"The most that one order may cost, or that an account may owe, such as 5000.00."`
+	Currency string `arg:"" help:"ISO 4217 code, such as MXN."`
+	fileFlag
+	jsonFlag
+}
+
+type creditGetCmd struct {
+	Customer string `arg:"" help:"The customer's id or name."`
+	Currency string `arg:"" optional:"" help:"ISO 4217 code, such as MXN."`
+	fileFlag
+	jsonFlag
+}
+
+type creditListCmd struct {
+	fileFlag
+	jsonFlag
+}
 
 func (c *creditSetCmd) Run(s *session) error {
 	if err := checkID("CUSTOMER", c.Customer); err != nil {
@@ -105,26 +122,6 @@ func (c *creditListCmd) Run(s *session) error {
 		return err
 	}
 	return out.end("the credit book is empty: no customer has credit")
-}
-
-// eachRow reads a whole list, each page in a transaction of its own.
-func eachRow[T any](s *session, db *store.DB, do func(T) error, next func(tx *store.Tx, last T) ([]T, error)) error {
-	var last T
-	for {
-		var some []T
-		err := db.View(s.ctx, func(tx *store.Tx) (err error) {
-			some, err = next(tx, last)
-			return err
-		})
-		if err != nil || len(some) == 0 {
-			return err
-		}
-		for _, last = range some {
-			if err := do(last); err != nil {
-				return err
-			}
-		}
-	}
 }
 
 func creditHead() []string { return []string{"customer", "limit", "currency", "updated at"} }

@@ -1,6 +1,9 @@
 // Package cli is the command line: it reads arguments, environment and comanda.toml, and either passes the settings to a
 // function of its Program (serve, relay, demo, prove, drill, world) or answers from the file. Package settings has the flags
-// of serve and relay, and checks them.
+// of serve and relay, and the rules that keep a start safe. Package acts has those for an operator's actions.
+//
+// run.go parses a line by grammar.go, which lists the commands. Each command stands in the file of its topic with its
+// flags, and works through a session: file.go opens the database, and print.go prints.
 //
 // A command is a request too: it reads through store and writes to one stream. Exit codes are 0 fine, 1 failed, 2 wrong
 // usage or setting; an error goes to the error stream in one sentence. This package ends no process and reads no
@@ -9,6 +12,7 @@
 // Invariants, and the tests that hold them:
 //
 //   - the help lists the commands that exist and nothing else: TestHelpListsWhatExists
+//   - the short help fits a screen, and hides only the rare flags of a server: TestHelpFitsAScreen, TestHelpHidesNoFlag
 //   - every flag has an environment twin, and prove, demo and world have none: TestEveryFlagHasATwin,
 //     TestProveAndDemoReadOnlyTheLanguage, TestOutsideDoesNotReachTheLab
 //   - settings that can't work are refused before anything is opened: TestSettingsAreChecked, TestTargetSettings,

@@ -2,14 +2,22 @@ package cli
 
 import (
 	"fmt"
-	"os"
-	"regexp"
 	"strings"
 	"time"
 
 	"comanda/handlers/certificate"
+	"comanda/handlers/settings"
 	"comanda/store"
 )
+
+type doctorCmd struct {
+	fileFlag
+	AcceptLoss bool   `env:"-" help:"Take orders again although the database has lost confirmed data. comanda then takes the same care as after a restore."`
+	Machine    string `placeholder:"NAME" help:"A fixed name for this machine. Give one where the system's id changes, as in a container."`
+	SQL        bool   `name:"sql" help:"Show the query of every check. A check that finds something wrong always shows its query."`
+	settings.TLSFlags
+	jsonFlag
+}
 
 func (c *doctorCmd) Run(s *session) error {
 	if c.AcceptLoss {
@@ -59,31 +67,11 @@ func (c *doctorCmd) acceptLoss(s *session) error {
 	})
 }
 
-func exists(path string) bool {
-	_, err := os.Stat(path)
-	return err == nil
-}
-
 type doctorReport struct {
 	OK       bool          `json:"ok"` // nothing is wrong; warnings may be there
 	Wrong    int           `json:"wrong"`
 	Warnings int           `json:"warnings"`
 	Checks   []store.Check `json:"checks"`
-}
-
-var command = regexp.MustCompile("`comanda [^`]+")
-
-// onFile has the commands that a detail names ask the file that was examined, if it is not the usual one.
-func onFile(detail, db string) string {
-	if db == "comanda.db" {
-		return detail
-	}
-	return command.ReplaceAllStringFunc(detail, func(c string) string {
-		if strings.HasPrefix(c, "`comanda help") { // takes no file
-			return c
-		}
-		return c + " --db " + dbArgument(db)
-	})
 }
 
 // print lists each check with its answer and what to do.

@@ -10,6 +10,7 @@ import (
 	"os/user"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"time"
 
 	"comanda/handlers/internal/terminal"
@@ -108,4 +109,17 @@ func who() string {
 		return "cli " + u.Username
 	}
 	return "cli uid " + strconv.Itoa(os.Getuid())
+}
+
+func noSuchOrder(id, db string) string {
+	text := fmt.Sprintf("there is no order %s in %s: check --db, and the id, which for a shop's order begins with its source, as in shop/1001", id, store.Redact(db))
+	if strings.Contains(id, ":") {
+		text += "; a box's order is listed by `comanda centre orders`, and has its story at the box"
+	}
+	return text
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
 }

@@ -2,12 +2,10 @@ package cli
 
 import (
 	"errors"
-	"time"
+
+	"comanda/handlers/internal/cmdline"
 
 	"github.com/alecthomas/kong"
-
-	"comanda/handlers/settings"
-	"comanda/store"
 )
 
 // grammar is every command and flag that there is. Flags get their environment twins by name
@@ -86,10 +84,6 @@ func (g *grammar) addTargets(names []string) {
 	g.Targets.Test.AddTargets(names)
 }
 
-// documentedTargets are the targets that the manual describes. Help, Flags and Commands, which check documents, use
-// them; a running program uses Program.TargetNames.
-var documentedTargets = []string{store.LedgerRefund, store.LedgerInventory, store.LedgerRelease}
-
 // helpFlag stops the parsing where it stands and has the help of the command so far printed.
 type helpFlag bool
 
@@ -107,96 +101,6 @@ func (helpFlag) BeforeReset() error { return errHelp }
 // BeforeReset is called by kong when the flag was given.
 func (helpAllFlag) BeforeReset() error { return errHelpAll }
 
-type fileFlag struct {
-	DB string `name:"db" default:"comanda.db" placeholder:"FILE" help:"The database. Give a file, or a postgres:// address."`
-	configFlag
-}
-
-// configFlag is read by environment.readFile, before the other flags have their values.
-type configFlag struct {
-	Config string `name:"config" placeholder:"FILE" help:"The settings file, such as comanda.toml. Without this flag, comanda looks beside the database: shop.toml for shop.db."`
-}
-
-type jsonFlag struct {
-	JSON bool `name:"json" help:"Print one JSON document."`
-}
-
-// langFlag has a twin in every command, also in those that read no other variable: it changes no more than words.
-type langFlag struct {
-	Lang string `enum:"en,es" default:"en" placeholder:"LANG" help:"The language of the output: en or es."`
-}
-
-type serveCmd struct {
-	fileFlag
-	settings.ServeFlags
-}
-
-type relayCmd struct {
-	fileFlag
-	settings.RelayFlags
-}
-
-// demoCmd, proveCmd and drillCmd read no environment variable but the language's: their processes must not meet the
-// settings of a real shop.
-type demoCmd struct {
-	LogFormat string `env:"-" enum:"text,json" default:"text" placeholder:"FORMAT" help:"How to log: text or json."`
-	LogLevel  string `env:"-" enum:"debug,info,warn,error" default:"info" placeholder:"LEVEL" help:"What to log: debug, info, warn or error."`
-	langFlag
-}
-
-type proveCmd struct {
-	Names []string `arg:"" optional:"" name:"proof" help:"A, B, C, D, relays, world, sources, money, kills, power or disk. Without a name, the first five run."`
-	All   bool     `env:"-" help:"Run every proof there is."`
-	As    []string `env:"-" placeholder:"GATEWAY" help:"With the proof world: test the presets of these gateways. Separate them by commas, or give all."`
-	SQL   bool     `name:"sql" env:"-" help:"Show the query of every check. A check that fails always shows its query."`
-	JSON  bool     `name:"json" env:"-" help:"Print one JSON document."`
-	Dir   string   `env:"-" placeholder:"DIR" help:"The directory for temporary files. Without this flag it is the system's."`
-	Keep  string   `env:"-" placeholder:"DIR" help:"Keep the closed files of the proofs in this directory."`
-
-	DB          string `name:"db" env:"-" placeholder:"URL" help:"Prove on this PostgreSQL, in schemas that are dropped afterwards. Only the proofs' own sessions are ended."`
-	OwnPostgres bool   `env:"-" help:"Prove on a throw-away PostgreSQL, which is killed too. Its programs must be installed."`
-	langFlag
-}
-
-type drillCmd struct {
-	DB   string        `name:"db" env:"-" default:"comanda.db" placeholder:"FILE" help:"The database to copy. It is read once and not changed."`
-	Time time.Duration `env:"-" default:"1m" placeholder:"DURATION" help:"How long to kill and to cut the power, 2s to 24h."`
-	Dir  string        `env:"-" placeholder:"DIR" help:"The directory for the temporary copy. Without this flag it is that of the database."`
-	JSON bool          `name:"json" env:"-" help:"Print one JSON document."`
-}
-
-type graphCmd struct {
-	Format string `enum:"text,mermaid,svg,json" default:"text" placeholder:"FORMAT" help:"text, mermaid, svg or json."`
-	fileFlag
-	langFlag
-}
-
-type doctorCmd struct {
-	fileFlag
-	AcceptLoss bool   `env:"-" help:"Take orders again although the database has lost confirmed data. comanda then takes the same care as after a restore."`
-	Machine    string `placeholder:"NAME" help:"A fixed name for this machine. Give one where the system's id changes, as in a container."`
-	SQL        bool   `name:"sql" help:"Show the query of every check. A check that finds something wrong always shows its query."`
-	settings.TLSFlags
-	jsonFlag
-}
-
-// The address is that of serve, and so is its twin: in a container both read the same settings.
-type healthCmd struct {
-	Addr string        `default:"127.0.0.1:8080" placeholder:"HOST:PORT" help:"Where the server listens."`
-	URL  string        `name:"url" placeholder:"URL" help:"The server's base address instead of --addr, such as https://shop.example:8443."`
-	CA   string        `name:"ca" placeholder:"FILE" help:"Trust the certificates in this PEM file instead of the system's."`
-	Cert string        `name:"tls-cert" placeholder:"FILE" help:"The server's certificate. comanda asks --addr over TLS, and accepts only this certificate."`
-	Wait time.Duration `default:"0s" placeholder:"DURATION" help:"Keep asking for this long until the server is ready, 0 to 1h."`
-	configFlag
-	jsonFlag
-}
-
-type watchCmd struct {
-	fileFlag
-	Since *int64 `placeholder:"SEQ" help:"Start after this sequence number instead of now. 0 starts with the oldest change that is kept."`
-	JSON  bool   `name:"json" help:"Print one JSON object a line."`
-}
-
 type creditCmd struct {
 	Set  creditSetCmd  `cmd:"" help:"Set a customer's credit limit in a currency. It is for each order alone, unless the customer has an account."`
 	Get  creditGetCmd  `cmd:"" help:"Show a customer's limits, or the one in a currency."`
@@ -210,26 +114,6 @@ type creditCmd struct {
 	Undo      creditUndoCmd      `cmd:"" help:"Take back a payment that was recorded by mistake. It no longer counts in its day's takings."`
 	Charge    creditChargeCmd    `cmd:"" help:"Add to a customer's debt without an order, such as an old debt or money paid out."`
 	Import    creditImportCmd    `cmd:"" help:"Set limits from a CSV or xlsx file. It only shows the changes until you add --yes."`
-}
-
-type creditSetCmd struct {
-	Customer string `arg:"" help:"The customer's id or name."`
-	Amount   string `arg:"" help:"The most that one order may cost, or that an account may owe, such as 5000.00."`
-	Currency string `arg:"" help:"ISO 4217 code, such as MXN."`
-	fileFlag
-	jsonFlag
-}
-
-type creditGetCmd struct {
-	Customer string `arg:"" help:"The customer's id or name."`
-	Currency string `arg:"" optional:"" help:"ISO 4217 code, such as MXN."`
-	fileFlag
-	jsonFlag
-}
-
-type creditListCmd struct {
-	fileFlag
-	jsonFlag
 }
 
 type orderCmd struct {
@@ -252,26 +136,8 @@ type orderCmd struct {
 	PayForReal orderRealCmd     `cmd:"" help:"Send a return that was only simulated to the gateway."`
 }
 
-type orderShowCmd struct {
-	Order string `arg:"" name:"order-id" help:"The order's id."`
-	fileFlag
-	jsonFlag
-}
-
-type receiptCmd struct {
-	Order string `arg:"" name:"order-id" help:"The order's id."`
-	fileFlag
-	jsonFlag
-}
-
 type eventsCmd struct {
 	Show eventShowCmd `cmd:"" help:"Show an event with its original body, and the decision of its order."`
-}
-
-type eventShowCmd struct {
-	Event string `arg:"" name:"event-id" help:"The event's id."`
-	fileFlag
-	jsonFlag
 }
 
 type ticketsCmd struct {
@@ -285,58 +151,43 @@ type ticketsCmd struct {
 	Fail    ticketFailCmd    `cmd:"" help:"Record that done or pending refunds have failed at the gateway. They go to review."`
 }
 
-type ticketListCmd struct {
-	Status     string `placeholder:"STATUS" help:"List only tickets in this state: pending, processing, done, dead, review or discarded."`
-	EffectType string `placeholder:"TYPE" help:"List only tickets of this effect type, such as issue_refund."`
-	Order      string `placeholder:"ORDER_ID" help:"List only the tickets of this order."`
-	Limit      int    `default:"100" placeholder:"N" help:"The most tickets to list, 1 to 1000000."`
-	fileFlag
-	jsonFlag
+type targetsCmd struct {
+	List   targetListCmd   `cmd:"" help:"List the targets with their state."`
+	Test   targetTestCmd   `cmd:"" help:"Check a target's address and token. Only a look-up is sent."`
+	Pause  targetPauseCmd  `cmd:"" help:"Send nothing to a target until it is resumed."`
+	Resume targetResumeCmd `cmd:"" help:"Resume sending to a target. This ends its pause, its hold, and the waits of its tickets."`
+	Local  targetLocalCmd  `cmd:"" help:"Stop using a target's address, and only simulate its effects from now on."`
 }
 
-type ticketShowCmd struct {
-	ID int64 `arg:"" name:"id" help:"The ticket's number."`
-	fileFlag
-	jsonFlag
+type sourceCmd struct {
+	List  sourceListCmd  `cmd:"" help:"List the sources with their state, or the webhooks of one."`
+	Save  sourceSaveCmd  `cmd:"" help:"Save a webhook as it arrived, in a file that source test can read."`
+	Retry sourceRetryCmd `cmd:"" help:"Process webhooks again that were set aside or skipped. Waiting ones are processed at once."`
+	Close sourceCloseCmd `cmd:"" help:"Close webhooks that were set aside and need no more attention."`
+	Test  sourceTestCmd  `cmd:"" help:"Show what a webhook on the standard input would lead to. Nothing is sent, and no database is opened."`
 }
 
-type sqlCmd struct {
-	Query string `arg:"" help:"The query, such as 'SELECT * FROM outbox_v'."`
-	fileFlag
-	jsonFlag
+type configCmd struct {
+	Check configCheckCmd `cmd:"" help:"Explain the settings and list their faults. No connection is made, and the database is not changed."`
 }
 
-type completionCmd struct {
-	Shell string `arg:"" enum:"bash,zsh,fish" help:"bash, zsh or fish."`
+type tokenCmd struct {
+	Add    tokenAddCmd    `cmd:"" help:"Make a token for a program, and show it once."`
+	List   tokenListCmd   `cmd:"" help:"List the tokens by name, with their last use."`
+	Revoke tokenRevokeCmd `cmd:"" help:"Revoke a token, so that it no longer works."`
 }
 
-type manCmd struct{}
-
-type versionCmd struct {
-	jsonFlag
+type centreCmd struct {
+	Add    centreAddCmd    `cmd:"" help:"At the centre: let a box report, and show its token once."`
+	Revoke centreRevokeCmd `cmd:"" help:"At the centre: end a box's token. Its orders stay."`
+	Boxes  centreBoxesCmd  `cmd:"" help:"At the centre: list the boxes, and when each was last heard."`
+	Orders centreOrdersCmd `cmd:"" help:"At the centre: list the boxes' orders with their outcomes."`
+	Report centreReportCmd `cmd:"" help:"At the centre: print the money of a day, a week or a month, by box and currency."`
+	Resend centreResendCmd `cmd:"" help:"At a box: report all past orders again. Nothing counts twice."`
 }
 
-// parser builds the parser for a grammar. The twins are taken away from kong, which would read the
-// process's own environment, and looked up in environ instead.
-func parser(g targetGrammar, targets, environ []string) (*kong.Kong, *environment, error) {
+// parser builds the parser for a grammar, with the flags of the targets.
+func parser(g targetGrammar, targets, environ []string) (*kong.Kong, *cmdline.Environment, error) {
 	g.addTargets(targets)
-	env := newEnvironment(environ)
-	k, err := kong.New(g, kong.Name("comanda"), kong.NoDefaultHelp(), kong.DefaultEnvars("COMANDA"),
-		kong.Exit(func(int) {}), kong.Resolvers(kong.ResolverFunc(env.resolve)), kong.WithBeforeResolve(env.readFile))
-	if err != nil {
-		return nil, nil, err
-	}
-	eachNode(k.Model.Node, func(n *kong.Node) {
-		for _, f := range n.Flags {
-			f.Tag.Envs = nil // Flag.Envs stays, for the help and for env.resolve
-		}
-	})
-	return k, env, nil
-}
-
-func eachNode(n *kong.Node, do func(*kong.Node)) {
-	do(n)
-	for _, child := range n.Children {
-		eachNode(child, do)
-	}
+	return cmdline.New(g, environ)
 }

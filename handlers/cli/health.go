@@ -22,6 +22,17 @@ import (
 	"comanda/handlers/settings"
 )
 
+// The address is that of serve, and so is its twin: in a container both read the same settings.
+type healthCmd struct {
+	Addr string        `default:"127.0.0.1:8080" placeholder:"HOST:PORT" help:"Where the server listens."`
+	URL  string        `name:"url" placeholder:"URL" help:"The server's base address instead of --addr, such as https://shop.example:8443."`
+	CA   string        `name:"ca" placeholder:"FILE" help:"Trust the certificates in this PEM file instead of the system's."`
+	Cert string        `name:"tls-cert" placeholder:"FILE" help:"The server's certificate. comanda asks --addr over TLS, and accepts only this certificate."`
+	Wait time.Duration `default:"0s" placeholder:"DURATION" help:"Keep asking for this long until the server is ready, 0 to 1h."`
+	configFlag
+	jsonFlag
+}
+
 // The bounds of asking a server how it is.
 const (
 	healthTimeout = 5 * time.Second // of one question; the server answers its own doubts within 3 s

@@ -5,65 +5,10 @@ import (
 	"slices"
 	"strings"
 
+	"comanda/handlers/internal/cmdline"
+
 	"github.com/alecthomas/kong"
 )
-
-// Help is the text that `comanda COMMAND --help-all` prints; without a command that of `comanda --help-all`.
-func Help(command ...string) (string, error) {
-	var g grammar
-	k, _, err := parser(&g, documentedTargets, nil)
-	if err != nil {
-		return "", err
-	}
-	n := k.Model.Node
-	for _, name := range command {
-		i := slices.IndexFunc(n.Children, func(c *kong.Node) bool { return c.Name == name })
-		if i < 0 {
-			return "", fmt.Errorf("there is no command %q", strings.Join(command, " "))
-		}
-		n = n.Children[i]
-	}
-	return helpFor(n), nil
-}
-
-// Flag is one flag of one command, for tests that check a document against the program.
-type Flag struct {
-	Command string // "tickets list"
-	Name    string // "--limit"
-	Twin    string // "COMANDA_LIMIT", or "" if it has none
-	Default string // "100", or ""
-	Help    string
-}
-
-// Flags lists every flag of every command, in the order of the help.
-func Flags() ([]Flag, error) {
-	var g grammar
-	k, _, err := parser(&g, documentedTargets, nil)
-	if err != nil {
-		return nil, err
-	}
-	var all []Flag
-	for _, leaf := range k.Model.Leaves(true) {
-		for _, f := range leaf.Flags {
-			all = append(all, Flag{Command: commandName(leaf), Name: "--" + f.Name, Twin: twin(f), Default: f.Default, Help: f.Help})
-		}
-	}
-	return all, nil
-}
-
-// Commands lists the names of the commands in the order of the help: "serve", "credit set".
-func Commands() ([]string, error) {
-	var g grammar
-	k, _, err := parser(&g, documentedTargets, nil)
-	if err != nil {
-		return nil, err
-	}
-	var names []string
-	for _, leaf := range k.Model.Leaves(true) {
-		names = append(names, commandName(leaf))
-	}
-	return names, nil
-}
 
 const aboutComanda = `comanda takes a shop's orders by webhook and decides each one. In the same transaction it writes a ticket for each refund or change of stock. A relay then carries each ticket out once, even after a crash or a repeated webhook.`
 
@@ -171,7 +116,7 @@ func groupOf(f *kong.Flag) string {
 func writeFlag(b *strings.Builder, f *kong.Flag) {
 	wide.write(b, flagName(f), f.Help)
 	var notes []string
-	if twin := twin(f); twin != "" {
+	if twin := cmdline.Twin(f); twin != "" {
 		notes = append(notes, twin)
 	}
 	if f.HasDefault {
@@ -191,47 +136,4 @@ func flagName(f *kong.Flag) string {
 		name += "=" + f.PlaceHolder
 	}
 	return name
-}
-
-func twin(f *kong.Flag) string {
-	if len(f.Envs) == 0 || f.Envs[0] == "-" {
-		return ""
-	}
-	return f.Envs[0]
-}
-
-const helpWidth = 100
-
-// columns is the layout of a list of names with their descriptions.
-type columns struct{ left, width int }
-
-var wide = columns{left: 26, width: helpWidth}
-
-// write adds one entry. A name that is too long for its column has a line of its own.
-func (c columns) write(b *strings.Builder, name, description string) {
-	indent := strings.Repeat(" ", c.left)
-	text := wrap(description, indent, c.width)
-	if len(name) > c.left-4 {
-		b.WriteString("  " + name + "\n" + text)
-		return
-	}
-	fmt.Fprintf(b, "  %-*s%s", c.left-2, name, strings.TrimPrefix(text, indent))
-}
-
-// wrap breaks text into lines of at most width bytes, each with the indent before it.
-func wrap(text, indent string, width int) string {
-	var b strings.Builder
-	line := indent
-	for word := range strings.FieldsSeq(text) {
-		if line != indent && len(line)+1+len(word) > width {
-			b.WriteString(line + "\n")
-			line = indent
-		}
-		if line != indent {
-			line += " "
-		}
-		line += word
-	}
-	b.WriteString(line + "\n")
-	return b.String()
 }

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"unicode/utf8"
+
+	"comanda/handlers/settings"
 )
 
 // A server's start reads its own part of the grammar alone: it is the same there.
@@ -21,7 +23,7 @@ func TestServeIsTheSameAlone(t *testing.T) {
 	}
 	var help []string
 	for _, g := range []targetGrammar{&grammar{}, &serveGrammar{}} {
-		k, _, err := parser(g, documentedTargets, nil)
+		k, _, err := parser(g, settings.StandardTargets(), nil)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -33,3 +33,26 @@ func (l list[T]) print(s *session, file string, asJSON bool) error {
 		}
 	})
 }
+
+// page is how many rows one read of the file brings.
+const page = 500
+
+// eachRow reads a whole list, each page in a transaction of its own.
+func eachRow[T any](s *session, db *store.DB, do func(T) error, next func(tx *store.Tx, last T) ([]T, error)) error {
+	var last T
+	for {
+		var some []T
+		err := db.View(s.ctx, func(tx *store.Tx) (err error) {
+			some, err = next(tx, last)
+			return err
+		})
+		if err != nil || len(some) == 0 {
+			return err
+		}
+		for _, last = range some {
+			if err := do(last); err != nil {
+				return err
+			}
+		}
+	}
+}

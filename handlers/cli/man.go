@@ -4,16 +4,16 @@ import (
 	"fmt"
 	"strings"
 
+	"comanda/handlers/internal/cmdline"
+
 	"github.com/alecthomas/kong"
 )
 
+type manCmd struct{}
+
 // Run prints the manual page, made from the grammar. Its source is the same for the same program.
-func (c *manCmd) Run(s *session) error {
-	k, _, err := parser(&grammar{}, s.program.TargetNames, nil)
-	if err != nil {
-		return err
-	}
-	s.printf("%s", manPage(k.Model.Node, s.program.Version))
+func (c *manCmd) Run(s *session, line *kong.Context) error {
+	s.printf("%s", manPage(line.Model.Node, s.program.Version))
 	return nil
 }
 
@@ -82,7 +82,7 @@ func manCommand(b *strings.Builder, n *kong.Node) {
 		if f.HasDefault {
 			fmt.Fprintf(b, "Default: %s.\n", roff(f.Default))
 		}
-		if env := twin(f); env != "" {
+		if env := cmdline.Twin(f); env != "" {
 			fmt.Fprintf(b, "Environment: %s.\n", roff(env))
 		}
 	}

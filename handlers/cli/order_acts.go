@@ -1,8 +1,10 @@
 package cli
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
+	"strings"
 
 	"comanda/handlers/acts"
 	"comanda/schema/book"
@@ -177,4 +179,16 @@ func (f moneyFlags) carry(s *session, a store.MoneyAct) error {
 		return errors.New("nothing was done: add --yes to do this")
 	}
 	return err
+}
+
+// articles reads the values of --article.
+func articles(given []string) (lines []store.PartLine, err error) {
+	for _, a := range given {
+		i := strings.LastIndex(a, "=")
+		if i < 0 {
+			return nil, Usage(fmt.Errorf("--article %.100q has no quantity: write it as SKU=2", a))
+		}
+		lines = append(lines, store.PartLine{SKU: a[:i], Quantity: json.Number(a[i+1:])})
+	}
+	return lines, nil
 }

@@ -1,10 +1,7 @@
 package cli
 
 import (
-	"encoding/json"
 	"errors"
-	"fmt"
-	"strings"
 
 	"comanda/handlers/acts"
 	"comanda/store"
@@ -33,18 +30,6 @@ func (c *orderRefundCmd) Run(s *session) (err error) {
 		return err
 	}
 	return s.tellPart(c.DB, c.JSON, func(db *store.DB) (acts.PartReport, error) { return acts.GiveBack(s.ctx, db, n, !c.Yes) })
-}
-
-// articles reads the values of --article.
-func articles(given []string) (lines []store.PartLine, err error) {
-	for _, a := range given {
-		i := strings.LastIndex(a, "=")
-		if i < 0 {
-			return nil, Usage(fmt.Errorf("--article %.100q has no quantity: write it as SKU=2", a))
-		}
-		lines = append(lines, store.PartLine{SKU: a[:i], Quantity: json.Number(a[i+1:])})
-	}
-	return lines, nil
 }
 
 type orderUndoCmd struct {

@@ -83,3 +83,19 @@ func plural(n int, one string) string {
 	}
 	return strconv.Itoa(n) + " " + one + "s"
 }
+
+// told prints a report: as JSON, or its sentence and a row for each thing.
+func (s *session) told(asJSON bool, report any, text string, rows func(row func(...string))) error {
+	if asJSON {
+		return s.json(report)
+	}
+	s.printf("%s\n", s.show(text))
+	return s.table(rows)
+}
+
+func textOrDash(s string) string {
+	if s == "" {
+		return "-"
+	}
+	return s
+}

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"io"
 	"net"
 	"time"
@@ -71,7 +70,24 @@ type DrillConfig struct {
 	JSON bool
 }
 
-func isUsage(err error) bool {
-	var u *UsageError
-	return errors.As(err, &u)
+// WorldConfig are the settings of `comanda world`.
+type WorldConfig struct {
+	Addr   string
+	DB     string
+	KeyTTL time.Duration
+	Faults []string
+	TLS    string // "" or "expired"
+	As     WorldAs
+}
+
+// WorldAs is the real gateway that the world stands in for; the zero value is none. The world checks name and address.
+type WorldAs struct {
+	Name          string
+	OwnKeyTTL     bool // --key-ttl was not given
+	TokenTTL      time.Duration
+	SettleAfter   time.Duration
+	WebhookURL    string
+	WebhookSecret string
+	Currency      string
+	PaidBy        string
 }

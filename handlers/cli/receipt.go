@@ -5,6 +5,12 @@ import (
 	"comanda/store"
 )
 
+type receiptCmd struct {
+	Order string `arg:"" name:"order-id" help:"The order's id."`
+	fileFlag
+	jsonFlag
+}
+
 // receiptAnswer is a receipt as JSON. sha256 is that of the lines, each with its line break.
 type receiptAnswer struct {
 	OrderID string          `json:"order_id"`

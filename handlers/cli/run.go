@@ -1,14 +1,16 @@
 package cli
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"strconv"
 	"strings"
 
-	"comanda/handlers/config"
+	"github.com/alecthomas/kong"
+
+	"comanda/handlers/internal/cmdline"
 	"comanda/handlers/internal/terminal"
 	"comanda/store"
 )
@@ -26,43 +28,33 @@ const (
 func Run(ctx context.Context, args []string, p Program) int {
 	k, env, err := parser(grammarFor(args), p.TargetNames, p.Environ)
 	if err != nil {
-		return p.fail(fmt.Errorf("the command line can't be built: %w", err), env)
+		return p.fail("the command line can't be built: "+err.Error(), err)
 	}
 	args = asMeant(args, topCommands(k))
-	env.args = args
-	kctx, err := k.Parse(args)
-	switch {
-	case errors.Is(err, errHelp):
-		return p.finish(p.print([]byte(shortHelp(commandMeant(err, k, args)))), env)
-	case errors.Is(err, errHelpAll):
-		return p.finish(p.print([]byte(helpFor(commandMeant(err, k, args)))), env)
-	case env.fault != nil:
-		return p.fail(Usage(env.fault), env)
-	case err != nil:
-		return p.fail(Usage(misunderstood(err, args, k)), env)
+	if err := p.run(ctx, k, env, args); err != nil {
+		return p.fail(env.Blame(env.WithoutPasswords(strings.TrimSpace(advice(err)), args)), err)
 	}
-	if err := env.misspelt(kctx.Selected()); err != nil {
-		return p.fail(err, env)
-	}
-	if err := env.contradiction(kctx); err != nil {
-		return p.fail(err, env)
-	}
-	s := &session{ctx: ctx, program: p, args: args, settings: settingsOf(kctx, env), file: env.file}
-	if err := kctx.Run(s); err != nil {
-		_ = p.print(s.out.Bytes()) // the output up to the failure
-		return p.fail(err, env)
-	}
-	return p.finish(p.print(s.out.Bytes()), env)
+	return exitFine
 }
 
-// session is one run of one command. Its output is printed when the command has ended, except that of a stream.
-type session struct {
-	ctx      context.Context
-	program  Program
-	args     []string
-	settings []Setting    // of the command
-	file     *config.File // comanda.toml, or nil
-	out      bytes.Buffer
+func (p Program) run(ctx context.Context, k *kong.Kong, env *cmdline.Environment, args []string) error {
+	parsed, err := k.Parse(args)
+	switch {
+	case errors.Is(err, errHelp):
+		return p.print([]byte(shortHelp(commandMeant(err, k, args))))
+	case errors.Is(err, errHelpAll):
+		return p.print([]byte(helpFor(commandMeant(err, k, args))))
+	case env.Fault != nil:
+		return Usage(env.Fault)
+	case err != nil:
+		return Usage(misunderstood(err, args, k))
+	}
+	if err := env.Check(parsed); err != nil {
+		return Usage(err)
+	}
+	s := &session{ctx: ctx, program: p, args: args, settings: settingsOf(parsed, env), file: env.File}
+	err = parsed.Run(s)
+	return cmp.Or(err, p.print(s.out.Bytes())) // also the output up to a failure
 }
 
 func (p Program) print(text []byte) error {
@@ -75,18 +67,8 @@ func (p Program) print(text []byte) error {
 	return nil
 }
 
-func (p Program) finish(err error, env *environment) int {
-	if err != nil {
-		return p.fail(err, env)
-	}
-	return exitFine
-}
-
-func (p Program) fail(err error, env *environment) int {
-	text := strings.TrimSpace(advice(err))
-	if env != nil {
-		text = env.blame(env.withoutPasswords(text))
-	}
+// fail prints text as one line, and returns the exit code for err.
+func (p Program) fail(text string, err error) int {
 	fmt.Fprintf(p.Stderr, "comanda: %s\n", terminal.Visible(strings.ReplaceAll(text, "\n", "; "), true))
 	if isUsage(err) || errors.Is(err, store.ErrRefused) {
 		return p.usageCode()
@@ -97,7 +79,7 @@ func (p Program) fail(err error, env *environment) int {
 // usageCode is the exit code for a wrong setting. Go ends with 2 after a panic or a watchdog's signal too, so a service
 // manager asks for a code that tells them apart.
 func (p Program) usageCode() int {
-	if asked, _ := strconv.ParseBool(newEnvironment(p.Environ).values["COMANDA_SYSEXITS"]); asked {
+	if asked, _ := strconv.ParseBool(cmdline.Variables(p.Environ)["COMANDA_SYSEXITS"]); asked {
 		return exitConfig
 	}
 	return exitUsage
@@ -117,4 +99,9 @@ func advice(err error) string {
 		return err.Error() + ": look whether it was written before you try again"
 	}
 	return err.Error()
+}
+
+func isUsage(err error) bool {
+	var u *UsageError
+	return errors.As(err, &u)
 }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"net/url"
 	"slices"
@@ -8,42 +9,27 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"comanda/handlers/config"
+	"comanda/handlers/internal/cmdline"
+	"comanda/handlers/settings"
 	"comanda/store"
 )
 
 // settingsOf lists the flags of the command that was parsed, in the order of its help. Secrets come from files, so
 // that a flag holds none but in an address.
-func settingsOf(parsed *kong.Context, env *environment) (all []Setting) {
+func settingsOf(parsed *kong.Context, env *cmdline.Environment) (all []Setting) {
 	node := parsed.Selected()
 	if node == nil {
 		return nil
 	}
-	given := typedFlags(parsed)
+	origins := env.Origins(parsed)
 	for _, f := range node.Flags {
 		if f.Name == "help" || f.Hidden {
 			continue
 		}
-		s := Setting{Name: "--" + f.Name, Value: shownValue(f), Origin: "default"}
-		if variable := env.used[f.Name]; variable != "" {
-			s.Origin = variable
-		}
-		if given[f.Name] {
-			s.Origin = s.Name
-		}
-		all = append(all, s)
+		all = append(all, Setting{Name: "--" + f.Name, Value: shownValue(f), Origin: cmp.Or(origins[f.Name], "default")})
 	}
 	return all
-}
-
-// typedFlags are the names of the flags that stand on the command line.
-func typedFlags(parsed *kong.Context) map[string]bool {
-	typed := map[string]bool{}
-	for _, p := range parsed.Path {
-		if p.Flag != nil && !p.Resolved {
-			typed[p.Flag.Name] = true
-		}
-	}
-	return typed
 }
 
 func shownValue(f *kong.Flag) string {
@@ -83,4 +69,17 @@ func withoutSecret(flag, value string) string {
 		short += "?…"
 	}
 	return short
+}
+
+// asServer reads the settings as a server would: see settings.CommandLine.Read. file, if given, wins over --config.
+func (s *session) asServer(f fileFlag, file string) (ServeConfig, *config.File, error) {
+	args := []string{"serve", "--db", f.DB}
+	if file = cmp.Or(file, f.Config); file != "" {
+		args = []string{"serve", "--config", file}
+	}
+	return s.commandLine(args).Read(nil)
+}
+
+func (s *session) commandLine(args []string) *settings.CommandLine {
+	return &settings.CommandLine{Args: args, Environ: s.program.Environ, TargetNames: s.program.TargetNames, File: s.file, Try: s.program.Try}
 }

@@ -12,14 +12,6 @@ import (
 	"comanda/handlers/source"
 )
 
-type sourceCmd struct {
-	List  sourceListCmd  `cmd:"" help:"List the sources with their state, or the webhooks of one."`
-	Save  sourceSaveCmd  `cmd:"" help:"Save a webhook as it arrived, in a file that source test can read."`
-	Retry sourceRetryCmd `cmd:"" help:"Process webhooks again that were set aside or skipped. Waiting ones are processed at once."`
-	Close sourceCloseCmd `cmd:"" help:"Close webhooks that were set aside and need no more attention."`
-	Test  sourceTestCmd  `cmd:"" help:"Show what a webhook on the standard input would lead to. Nothing is sent, and no database is opened."`
-}
-
 type sourceTestCmd struct {
 	Name   string   `arg:"" help:"The source's name in the settings."`
 	Header []string `env:"-" sep:"none" placeholder:"'NAME: VALUE'" help:"A header that came with the body. Can be given more than once."`

@@ -12,21 +12,6 @@ import (
 	"comanda/store"
 )
 
-// maxRows is how many deliveries or orders a list may have.
-const maxRows = 10_000
-
-// rowLimit bounds a list that is newest first.
-type rowLimit struct {
-	Limit int `default:"100" placeholder:"N" help:"The most rows to list, 1 to 10000."`
-}
-
-func (l rowLimit) check() error {
-	if l.Limit < 1 || l.Limit > maxRows {
-		return Usage(fmt.Errorf("--limit must be between 1 and %d, not %d", maxRows, l.Limit))
-	}
-	return nil
-}
-
 type sourceListCmd struct {
 	Name  string `arg:"" optional:"" help:"List the webhooks of this source, newest first."`
 	State string `placeholder:"STATE" help:"List the webhooks in this state: waiting, decided, known, skipped, held, gone, news, split, aside or closed."`

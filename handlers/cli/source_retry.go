@@ -111,21 +111,3 @@ func (c *sourceRetryCmd) ids(ctx context.Context, db *store.DB) (ids []int64, er
 		}
 	}
 }
-
-// usageOf turns an act that is invalid in itself into wrong usage.
-func usageOf(err error) error {
-	var wrong acts.Problem
-	if errors.As(err, &wrong) {
-		return Usage(wrong)
-	}
-	return err
-}
-
-// told prints a report: as JSON, or its sentence and a row for each thing.
-func (s *session) told(asJSON bool, report any, text string, rows func(row func(...string))) error {
-	if asJSON {
-		return s.json(report)
-	}
-	s.printf("%s\n", s.show(text))
-	return s.table(rows)
-}

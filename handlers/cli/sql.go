@@ -14,6 +14,12 @@ import (
 	"comanda/store"
 )
 
+type sqlCmd struct {
+	Query string `arg:"" help:"The query, such as 'SELECT * FROM outbox_v'."`
+	fileFlag
+	jsonFlag
+}
+
 func (c *sqlCmd) Run(s *session) error {
 	if strings.TrimSpace(c.Query) == "" {
 		return Usage(errors.New("sql needs a query, such as 'SELECT * FROM outbox_v'"))

@@ -12,6 +12,18 @@ import (
 	"comanda/store"
 )
 
+type orderShowCmd struct {
+	Order string `arg:"" name:"order-id" help:"The order's id."`
+	fileFlag
+	jsonFlag
+}
+
+type eventShowCmd struct {
+	Event string `arg:"" name:"event-id" help:"The event's id."`
+	fileFlag
+	jsonFlag
+}
+
 func (c *orderShowCmd) Run(s *session) error {
 	var story store.Story
 	err := s.view(c.DB, noSuchOrder(c.Order, c.DB), func(tx *store.Tx) (err error) {
@@ -243,12 +255,4 @@ func (s *session) event(e store.Event, decided *store.Order) error {
 	}
 	s.printf("\n")
 	return s.order(e.OrderID, decided)
-}
-
-func noSuchOrder(id, db string) string {
-	text := fmt.Sprintf("there is no order %s in %s: check --db, and the id, which for a shop's order begins with its source, as in shop/1001", id, store.Redact(db))
-	if strings.Contains(id, ":") {
-		text += "; a box's order is listed by `comanda centre orders`, and has its story at the box"
-	}
-	return text
 }

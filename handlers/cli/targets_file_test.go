@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"comanda/handlers/config"
+	"comanda/handlers/internal/cmdline"
+	"comanda/handlers/settings"
 	"comanda/handlers/target"
 )
 
@@ -91,7 +93,7 @@ func TestRefundedAndStillPackedIsSaid(t *testing.T) {
 
 // The output of `comanda preset KIND/NAME` is a table that means the same as the preset.
 func TestPresetsOfTargetsCanBeCopied(t *testing.T) {
-	k, _, err := parser(&serveGrammar{}, documentedTargets, nil)
+	k, _, err := parser(&serveGrammar{}, settings.StandardTargets(), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -101,7 +103,7 @@ func TestPresetsOfTargetsCanBeCopied(t *testing.T) {
 			b.run("preset", kind+"/"+name)
 			want, _ := target.Merged(kind, map[string]any{"preset": name})
 			send, _ := want["send"].(string)
-			f, err := config.Read(filepath.Join(folder(t, "c.toml", b.out.String()), "c.toml"), fileSettings(k.Model.Node))
+			f, err := config.Read(filepath.Join(folder(t, "c.toml", b.out.String()), "c.toml"), cmdline.FileSettings(k.Model.Node))
 			if len(f.Targets) != 1 || f.Targets[0].Config.Send != send || err != nil && want["needs"] == nil {
 				t.Errorf("%s/%s can't be copied: %v", kind, name, err)
 			}

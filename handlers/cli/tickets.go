@@ -8,6 +8,21 @@ import (
 	"comanda/store"
 )
 
+type ticketListCmd struct {
+	Status     string `placeholder:"STATUS" help:"List only tickets in this state: pending, processing, done, dead, review or discarded."`
+	EffectType string `placeholder:"TYPE" help:"List only tickets of this effect type, such as issue_refund."`
+	Order      string `placeholder:"ORDER_ID" help:"List only the tickets of this order."`
+	Limit      int    `default:"100" placeholder:"N" help:"The most tickets to list, 1 to 1000000."`
+	fileFlag
+	jsonFlag
+}
+
+type ticketShowCmd struct {
+	ID int64 `arg:"" name:"id" help:"The ticket's number."`
+	fileFlag
+	jsonFlag
+}
+
 const maxTickets = 1_000_000
 
 func (c *ticketListCmd) Run(s *session) error {

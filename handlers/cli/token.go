@@ -8,12 +8,6 @@ import (
 	"comanda/store"
 )
 
-type tokenCmd struct {
-	Add    tokenAddCmd    `cmd:"" help:"Make a token for a program, and show it once."`
-	List   tokenListCmd   `cmd:"" help:"List the tokens by name, with their last use."`
-	Revoke tokenRevokeCmd `cmd:"" help:"Revoke a token, so that it no longer works."`
-}
-
 type tokenAddCmd struct {
 	Name string `arg:"" help:"The token's name, such as prometheus."`
 	Role string `env:"-" required:"" enum:"view,operate,send" placeholder:"ROLE" help:"view can only look, and operate can act too. send can only send orders, from a page of --allow-origin."`

@@ -14,6 +14,12 @@ import (
 	"comanda/store/wake"
 )
 
+type watchCmd struct {
+	fileFlag
+	Since *int64 `placeholder:"SEQ" help:"Start after this sequence number instead of now. 0 starts with the oldest change that is kept."`
+	JSON  bool   `name:"json" help:"Print one JSON object a line."`
+}
+
 // How often watch asks for commits, and how often it reads the file without one, to notice that the file was taken away.
 const (
 	watchEvery = 100 * time.Millisecond

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/alecthomas/kong"
@@ -28,43 +27,6 @@ type worldCmd struct {
 	WebhookSecretFile string        `group:"Webhooks" env:"-" placeholder:"FILE" help:"The file with the secret that signs this news: the secret-file of the source."`
 	Currency          string        `env:"-" default:"MXN" placeholder:"CODE" help:"With --as: the currency of a payment that is asked for."`
 	PaidBy            string        `env:"-" placeholder:"NAME" help:"With --as shopify or woocommerce: the payment method of an order that is asked for; the shop's own if not given."`
-}
-
-// WorldConfig are the settings of `comanda world`.
-type WorldConfig struct {
-	Addr   string
-	DB     string
-	KeyTTL time.Duration
-	Faults []string
-	TLS    string // "" or "expired"
-	As     WorldAs
-}
-
-// WorldAs is the real gateway that the world stands in for; the zero value is none. The world checks name and address.
-type WorldAs struct {
-	Name          string
-	OwnKeyTTL     bool // --key-ttl was not given
-	TokenTTL      time.Duration
-	SettleAfter   time.Duration
-	WebhookURL    string
-	WebhookSecret string
-	Currency      string
-	PaidBy        string
-}
-
-var standIns = []string{"stripe", "square", "mercadopago", "paypal", "adyen", "shopify", "woocommerce"}
-
-// checkAs checks the --as of prove.
-func (c *proveCmd) checkAs(proofs []string) error {
-	for _, name := range c.As {
-		if name != "all" && !slices.Contains(standIns, name) {
-			return Usage(fmt.Errorf("--as %q is no gateway that the world knows: take all, or some of %s", name, strings.Join(standIns, ", ")))
-		}
-		if !slices.Contains(proofs, "world") {
-			return Usage(fmt.Errorf("--as belongs to one proof: write comanda prove world --as %s", name))
-		}
-	}
-	return nil
 }
 
 func (c *worldCmd) gateway(line *kong.Context) (WorldAs, error) {

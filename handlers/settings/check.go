@@ -15,30 +15,6 @@ import (
 	"comanda/store"
 )
 
-// The bounds of the settings.
-const (
-	maxBatch   = 10_000
-	maxWorkers = 256
-	minLease   = 100 * time.Millisecond
-	maxLease   = 24 * time.Hour
-)
-
-func (f relayFlags) check() error {
-	if f.Batch < 1 || f.Batch > maxBatch {
-		return Usage(fmt.Errorf("--batch must be between 1 and %d, not %d", maxBatch, f.Batch))
-	}
-	if f.Workers < 1 || f.Workers > maxWorkers {
-		return Usage(fmt.Errorf("--workers must be between 1 and %d, not %d", maxWorkers, f.Workers))
-	}
-	if f.Lease < minLease || f.Lease > maxLease {
-		return Usage(fmt.Errorf("--lease must be between %s and %s, not %s", minLease, "24h", f.Lease))
-	}
-	if err := checkSchedule(f.Schedule, time.Now()); err != nil {
-		return Usage(fmt.Errorf("--schedule %q %w: try '@every 10s' or a cron spec such as '*/5 * * * *'", f.Schedule, err))
-	}
-	return nil
-}
-
 // checkSchedule refuses a spec that can't be parsed or that never comes round. The parser panics on
 // a time zone without a schedule.
 func checkSchedule(spec string, now time.Time) (err error) {
@@ -110,16 +86,4 @@ func NeedsFile(db, what, instead string) error {
 		return nil
 	}
 	return Usage(fmt.Errorf("%s is for a file, not for PostgreSQL: %s (see `comanda help postgres`)", what, instead))
-}
-
-// checkDatabase finds the faults of a start's settings for PostgreSQL. It makes no connection.
-func checkDatabase(db string, home HomeConfig, backup BackupConfig) error {
-	wrong := []error{Usage(store.CheckURL(db))}
-	if backup.Dir != "" {
-		wrong = append(wrong, NeedsFile(db, "--backup-dir", "leave it out, and back the database up with pg_dump"))
-	}
-	if home.Adopt {
-		wrong = append(wrong, NeedsFile(db, "--adopt at a start", "leave it out; after a restore, run `comanda restore --adopt` once"))
-	}
-	return errors.Join(wrong...)
 }

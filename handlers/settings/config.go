@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"comanda/handlers/classify"
-	"comanda/handlers/setup"
+	"comanda/handlers/config"
 	"comanda/handlers/source"
 	"comanda/store"
 )
@@ -89,20 +89,20 @@ type Setting struct {
 	Origin string // "default", "--batch" or "COMANDA_BATCH"
 }
 
-// Start is the command line and the environment of a running server, which its next start will have too.
-type Start struct {
-	Command interface {
-		Editor(c ServeConfig, db *store.DB, check AddressCheck, alert AlertSender) *setup.Editor
-	}
+// Start is how a running server was started, and will be the next time. The zero value is `comanda serve --db DB`.
+type Start struct{ Line *CommandLine }
+
+// CommandLine is a command line of serve, with what it is read against.
+type CommandLine struct {
+	Args        []string     // without the program's name
+	Environ     []string     // KEY=value
+	TargetNames []string     // of the effects in code
+	File        *config.File // comanda.toml as the start has read it, or nil
+	// Try sends a target one read-only request. It may be nil.
+	Try func(context.Context, TargetConfig) (string, error)
 }
 
-// AlertSender sends one alert to the address of the settings.
-type AlertSender func(ctx context.Context, c RemoteConfig, text string) error
-
-// Editor returns the editor of the server's comanda.toml. It is nil if there can be none, as without a Start.
-func (c ServeConfig) Editor(db *store.DB, check AddressCheck, alert AlertSender) *setup.Editor {
-	if c.Start == nil || c.Start.Command == nil {
-		return nil
-	}
-	return c.Start.Command.Editor(c, db, check, alert)
+// StandardTargets are the targets of the effects that come with comanda.
+func StandardTargets() []string {
+	return []string{store.LedgerRefund, store.LedgerInventory, store.LedgerRelease}
 }

@@ -1,13 +1,18 @@
 package settings
 
 import (
+	"context"
+	"errors"
+	"fmt"
 	"log/slog"
 	"maps"
 	"net"
 	"slices"
 	"strings"
 
+	"comanda/handlers/access"
 	"comanda/handlers/endpoint"
+	"comanda/store"
 )
 
 // Addresses are where a server listens: the one that serves everything, and that of the webhooks alone.
@@ -60,4 +65,23 @@ func (c ServeConfig) LogListening(log *slog.Logger, all []endpoint.Endpoint, fil
 			log.Warn("any caller that reaches this address may send orders: /webhooks/orders asks for no signature; give --webhook-secret-file", "url", e.Base)
 		}
 	}
+}
+
+// CheckListeners refuses to listen where other machines reach a server that has no login, or that takes unsigned orders at
+// its address for webhooks, unless Insecure allows it. It changes no database and makes none.
+func (c ServeConfig) CheckListeners(ctx context.Context) error {
+	if err := c.Webhooks.checkAddr(c.Addr, c.Insecure); err != nil {
+		return err
+	}
+	host, err := CheckHostPort("--addr", c.Addr)
+	if err != nil || access.IsLoopback(host) && !c.RequireLogin || c.Insecure || c.AdminPasswordFile != "" {
+		return err
+	}
+	switch has, err := store.HasAccounts(ctx, c.DB); {
+	case err != nil || has:
+		return err
+	case access.IsLoopback(host):
+		return Usage(errors.New("--require-login asks for a password and there is no account: give --admin-password-file, or set one with `comanda passwd`"))
+	}
+	return Usage(fmt.Errorf("--addr %s can be reached from other machines and nobody has a password: give --admin-password-file, set one with `comanda passwd`, or use 127.0.0.1; --insecure starts all the same", c.Addr))
 }

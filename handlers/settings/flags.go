@@ -2,10 +2,23 @@ package settings
 
 import (
 	"errors"
+	"fmt"
 	"time"
 
 	"comanda/handlers/config"
+	"comanda/store"
 )
+
+// FileFlags name the database and the settings file.
+type FileFlags struct {
+	DB string `name:"db" default:"comanda.db" placeholder:"FILE" help:"The database. Give a file, or a postgres:// address."`
+	ConfigFlag
+}
+
+// ConfigFlag names the settings file. It is read before the other flags have their values.
+type ConfigFlag struct {
+	Config string `name:"config" placeholder:"FILE" help:"The settings file, such as comanda.toml. Without this flag, comanda looks beside the database: shop.toml for shop.db."`
+}
 
 type relayFlags struct {
 	Schedule string        `default:"@every 10s" placeholder:"SPEC" help:"How often the relay checks for tickets when nothing wakes it: a cron spec, or @every DURATION."`
@@ -70,4 +83,64 @@ func (f *RelayFlags) Checked(db string, file *config.File) (RelayConfig, error) 
 	return RelayConfig{
 		DB: db, Schedule: f.Schedule, Batch: f.Batch, Lease: f.Lease, Workers: f.Workers, Remote: remote, Home: f.HomeConfig, Log: f.logFlags.config(),
 	}, err
+}
+
+func (c *ServeFlags) webhooks() (w WebhookConfig, err error) {
+	f := c.Webhook
+	w = WebhookConfig{Addr: f.Addr, Window: f.Window, Concurrency: f.Concurrency, RefundUnsigned: f.UnsignedRefunds == "send"}
+	if f.Window != 0 && (f.Window < time.Second || f.Window > 24*time.Hour) {
+		return w, Usage(fmt.Errorf("--webhook-window must be between 1s and 24h, or 0, not %s", f.Window))
+	}
+	if f.Concurrency < 1 || f.Concurrency > 1024 {
+		return w, Usage(fmt.Errorf("--webhook-concurrency must be between 1 and 1024, not %d", f.Concurrency))
+	}
+	if w.Rate, err = parseRate(f.Rate); err != nil {
+		return w, Usage(fmt.Errorf("--webhook-rate %q %w", f.Rate, err))
+	}
+	if f.SecretFile != "" {
+		w.Senders = append(w.Senders, SenderConfig{Flag: "--webhook-secret-file", SecretFile: f.SecretFile})
+	}
+	if w.AllowOrigins, err = c.origins(); err != nil {
+		return w, err
+	}
+	if w.Senders, err = withSources(w.Senders, c.Source); err != nil {
+		return w, Usage(err)
+	}
+	return w, w.checkAddr(c.Addr, c.Insecure)
+}
+
+// The bounds of the settings.
+const (
+	maxBatch   = 10_000
+	maxWorkers = 256
+	minLease   = 100 * time.Millisecond
+	maxLease   = 24 * time.Hour
+)
+
+func (f relayFlags) check() error {
+	if f.Batch < 1 || f.Batch > maxBatch {
+		return Usage(fmt.Errorf("--batch must be between 1 and %d, not %d", maxBatch, f.Batch))
+	}
+	if f.Workers < 1 || f.Workers > maxWorkers {
+		return Usage(fmt.Errorf("--workers must be between 1 and %d, not %d", maxWorkers, f.Workers))
+	}
+	if f.Lease < minLease || f.Lease > maxLease {
+		return Usage(fmt.Errorf("--lease must be between %s and %s, not %s", minLease, "24h", f.Lease))
+	}
+	if err := checkSchedule(f.Schedule, time.Now()); err != nil {
+		return Usage(fmt.Errorf("--schedule %q %w: try '@every 10s' or a cron spec such as '*/5 * * * *'", f.Schedule, err))
+	}
+	return nil
+}
+
+// checkDatabase finds the faults of a start's settings for PostgreSQL. It makes no connection.
+func checkDatabase(db string, home HomeConfig, backup BackupConfig) error {
+	wrong := []error{Usage(store.CheckURL(db))}
+	if backup.Dir != "" {
+		wrong = append(wrong, NeedsFile(db, "--backup-dir", "leave it out, and back the database up with pg_dump"))
+	}
+	if home.Adopt {
+		wrong = append(wrong, NeedsFile(db, "--adopt at a start", "leave it out; after a restore, run `comanda restore --adopt` once"))
+	}
+	return errors.Join(wrong...)
 }

@@ -51,30 +51,6 @@ func (c WebhookConfig) Unsigned() bool {
 	return len(c.Senders) == 0 || c.Senders[0].Name != ""
 }
 
-func (c *ServeFlags) webhooks() (w WebhookConfig, err error) {
-	f := c.Webhook
-	w = WebhookConfig{Addr: f.Addr, Window: f.Window, Concurrency: f.Concurrency, RefundUnsigned: f.UnsignedRefunds == "send"}
-	if f.Window != 0 && (f.Window < time.Second || f.Window > 24*time.Hour) {
-		return w, Usage(fmt.Errorf("--webhook-window must be between 1s and 24h, or 0, not %s", f.Window))
-	}
-	if f.Concurrency < 1 || f.Concurrency > 1024 {
-		return w, Usage(fmt.Errorf("--webhook-concurrency must be between 1 and 1024, not %d", f.Concurrency))
-	}
-	if w.Rate, err = parseRate(f.Rate); err != nil {
-		return w, Usage(fmt.Errorf("--webhook-rate %q %w", f.Rate, err))
-	}
-	if f.SecretFile != "" {
-		w.Senders = append(w.Senders, SenderConfig{Flag: "--webhook-secret-file", SecretFile: f.SecretFile})
-	}
-	if w.AllowOrigins, err = c.origins(); err != nil {
-		return w, err
-	}
-	if w.Senders, err = withSources(w.Senders, c.Source); err != nil {
-		return w, Usage(err)
-	}
-	return w, c.checkWebhookAddr(w)
-}
-
 // sourceName matches names that need no escaping in a path, and are short enough to leave room for the ids behind it.
 var sourceName = regexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,19}$`)
 
@@ -96,7 +72,7 @@ func withSources(senders []SenderConfig, sources []string) ([]SenderConfig, erro
 	return senders, nil
 }
 
-func (c *ServeFlags) checkWebhookAddr(w WebhookConfig) error {
+func (w WebhookConfig) checkAddr(mainAddr string, insecure bool) error {
 	if w.Addr == "" {
 		return nil
 	}
@@ -104,10 +80,10 @@ func (c *ServeFlags) checkWebhookAddr(w WebhookConfig) error {
 	if err != nil {
 		return err
 	}
-	if _, port, _ := net.SplitHostPort(w.Addr); w.Addr == c.Addr && port != "0" {
+	if _, port, _ := net.SplitHostPort(w.Addr); w.Addr == mainAddr && port != "0" {
 		return Usage(fmt.Errorf("--webhook-addr %s is --addr too, which serves everything: give another port", w.Addr))
 	}
-	if w.Unsigned() && !c.Insecure && !access.IsLoopback(host) {
+	if w.Unsigned() && !insecure && !access.IsLoopback(host) {
 		return Usage(fmt.Errorf("--webhook-addr %s can be reached from other machines and /webhooks/orders asks for no signature: give --webhook-secret-file, or --insecure if that is what you want", w.Addr))
 	}
 	return nil

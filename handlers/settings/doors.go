@@ -1,13 +1,16 @@
-package cli
+package settings
 
 import (
-	"comanda/handlers/settings"
+	"context"
+	"errors"
+	"os"
+
 	"comanda/store"
 )
 
-// doorWarnings tells of the ways in which a stranger's order could cause a real refund.
-func (s *session) doorWarnings(c ServeConfig) (all []string) {
-	if len(settings.Gateways(c.Remote.Targets)) == 0 {
+// DoorWarnings tells of the ways in which a stranger's order could cause a real refund. disk is how the database is opened.
+func (c ServeConfig) DoorWarnings(ctx context.Context, disk store.Options) (all []string) {
+	if len(Gateways(c.Remote.Targets)) == 0 {
 		return nil
 	}
 	if c.Webhooks.RefundUnsigned && c.Webhooks.Unsigned() {
@@ -16,7 +19,7 @@ func (s *session) doorWarnings(c ServeConfig) (all []string) {
 	if len(c.Webhooks.AllowOrigins) == 0 { // no token sends orders then
 		return all
 	}
-	names, known := s.tokensThatRefund(c.DB)
+	names, known := tokensThatRefund(ctx, c.DB, disk)
 	if !known {
 		return append(all, "refunds are REAL, and a till's token that was made without --hold-refunds can cause them: `comanda doctor` names such tokens")
 	}
@@ -27,19 +30,24 @@ func (s *session) doorWarnings(c ServeConfig) (all []string) {
 }
 
 // tokensThatRefund asks the file, unless that would take a connection or an upgrade.
-func (s *session) tokensThatRefund(path string) (names []string, known bool) {
+func tokensThatRefund(ctx context.Context, path string, disk store.Options) (names []string, known bool) {
 	if store.IsURL(path) {
 		return nil, false
 	}
-	if !exists(path) {
+	if _, err := os.Stat(path); err != nil {
 		return nil, true
 	}
-	if plan, err := store.PlanUpgrade(s.ctx, path, s.onDisk(store.Options{})); err != nil || plan.From != plan.To {
+	if plan, err := store.PlanUpgrade(ctx, path, disk); err != nil || plan.From != plan.To {
 		return nil, false
 	}
-	err := s.view(path, "", func(tx *store.Tx) (err error) {
+	disk.MustExist = true
+	db, err := store.Open(ctx, path, disk)
+	if err != nil {
+		return nil, false
+	}
+	err = db.View(ctx, func(tx *store.Tx) (err error) {
 		names, err = tx.TokensThatRefund()
 		return err
 	})
-	return names, err == nil
+	return names, errors.Join(err, db.Close()) == nil
 }

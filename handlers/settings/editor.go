@@ -1,4 +1,4 @@
-package cli
+package settings
 
 import (
 	"cmp"
@@ -9,36 +9,38 @@ import (
 
 	"comanda/handlers/config"
 	"comanda/handlers/inbox"
-	"comanda/handlers/settings"
+	"comanda/handlers/internal/cmdline"
 	"comanda/handlers/setup"
 	"comanda/store"
 )
 
-// PlainStart is the start `comanda serve --db DB`, for a server whose settings were made in code.
-func PlainStart(db string) *Start {
-	return &Start{Command: &session{program: Program{TargetNames: documentedTargets}, args: []string{"serve", "--db", db}}}
-}
+// AlertSender sends one alert to the address of the settings.
+type AlertSender func(ctx context.Context, c RemoteConfig, text string) error
 
 // Editor returns the editor of the server's comanda.toml. It is nil if there can be none.
-func (s *session) Editor(c ServeConfig, db *store.DB, check AddressCheck, alert AlertSender) *setup.Editor {
-	if s.file == nil && besideFile(c.DB) == c.DB { // a new database called shop.toml, which only SQLite may open
+func (c ServeConfig) Editor(db *store.DB, check AddressCheck, alert AlertSender) *setup.Editor {
+	line := CommandLine{Args: []string{"serve", "--db", c.DB}, TargetNames: StandardTargets()}
+	if c.Start != nil && c.Start.Line != nil {
+		line = *c.Start.Line
+	}
+	if line.File == nil && cmdline.BesideFile(c.DB) == c.DB { // a new database called shop.toml, which only SQLite may open
 		return nil
 	}
-	path, _ := filepath.Abs(besideFile(c.DB)) // the database was opened by the same path
-	file := cmp.Or(s.file, &config.File{Path: path})
+	path, _ := filepath.Abs(cmdline.BesideFile(c.DB)) // the database was opened by the same path
+	file := cmp.Or(line.File, &config.File{Path: path})
 	given := map[string]setup.Override{}
 	for _, one := range c.Settings {
 		if one.Origin == one.Name || strings.HasPrefix(one.Origin, "COMANDA_") {
 			given[strings.TrimPrefix(one.Name, "--")] = setup.Override{By: one.Origin, Value: one.Value}
 		}
 	}
-	return setup.New(setup.Options{Path: file.Path, Started: file.Text, Targets: s.program.TargetNames, Overrides: given,
-		CheckAddress: check, Next: nextStart{s, file.Path, db, check, alert}})
+	return setup.New(setup.Options{Path: file.Path, Started: file.Text, Targets: line.TargetNames, Overrides: given,
+		CheckAddress: check, Next: nextStart{line, file.Path, db, check, alert}})
 }
 
 // nextStart reads texts as a start with the same command line and environment would. It is a setup.NextStart.
 type nextStart struct {
-	*session
+	line  CommandLine
 	path  string
 	db    *store.DB
 	check AddressCheck
@@ -46,7 +48,7 @@ type nextStart struct {
 }
 
 func (n nextStart) read(text []byte) (ServeConfig, error) {
-	c, _, err := n.asStart(n.args, &config.File{Path: n.path, Text: text})
+	c, _, err := n.line.Read(&config.File{Path: n.path, Text: text})
 	if err != nil {
 		return c, err
 	}
@@ -54,9 +56,9 @@ func (n nextStart) read(text []byte) (ServeConfig, error) {
 }
 
 func (n nextStart) Parse(text []byte) error {
-	k, _, err := parser(&serveGrammar{}, n.program.TargetNames, nil)
+	k, _, err := n.line.parser(&serveOnly{})
 	if err == nil {
-		_, err = config.Parse(n.path, text, fileSettings(k.Model.Node))
+		_, err = config.Parse(n.path, text, cmdline.FileSettings(k.Model.Node))
 	}
 	return err
 }
@@ -67,7 +69,7 @@ func (n nextStart) Check(ctx context.Context, text []byte) (warnings []string, e
 		return nil, err
 	}
 	err = n.db.View(ctx, c.Remote.CheckReal)
-	return c.Warnings, errors.Join(err, c.CheckServices(n.check), inbox.CheckSources(ctx, n.db, c.Sources, settings.NoNetwork{}))
+	return c.Warnings, errors.Join(err, c.CheckServices(n.check), inbox.CheckSources(ctx, n.db, c.Sources, NoNetwork{}))
 }
 
 func (n nextStart) Try(ctx context.Context, text []byte, target string) (string, error) {
@@ -76,8 +78,8 @@ func (n nextStart) Try(ctx context.Context, text []byte, target string) (string,
 		return "", err
 	}
 	for _, t := range c.Remote.Targets {
-		if t.Name == target && n.program.Try != nil {
-			return n.program.Try(ctx, t)
+		if t.Name == target && n.line.Try != nil {
+			return n.line.Try(ctx, t)
 		}
 	}
 	return "", setup.ErrNoAddress

@@ -1,0 +1,44 @@
+package cli
+
+import (
+	"regexp"
+	"strings"
+
+	"comanda/store"
+)
+
+// Commands that are printed for the reader to paste into a shell.
+
+// shellQuote makes a path safe to paste into a shell.
+func shellQuote(s string) string {
+	plain := func(r rune) bool {
+		return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("/._-", r)
+	}
+	if strings.IndexFunc(s, func(r rune) bool { return !plain(r) }) < 0 {
+		return s
+	}
+	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
+}
+
+// dbArgument is the value of --db in a command to paste. A URL would either show its password or lack it.
+func dbArgument(db string) string {
+	if store.IsURL(db) {
+		return `"$COMANDA_DB"`
+	}
+	return shellQuote(db)
+}
+
+var command = regexp.MustCompile("`comanda [^`]+")
+
+// onFile has the commands that a detail names ask the file that was examined, if it is not the usual one.
+func onFile(detail, db string) string {
+	if db == "comanda.db" {
+		return detail
+	}
+	return command.ReplaceAllStringFunc(detail, func(c string) string {
+		if strings.HasPrefix(c, "`comanda help") { // takes no file
+			return c
+		}
+		return c + " --db " + dbArgument(db)
+	})
+}

@@ -1,0 +1,35 @@
+package cli
+
+import (
+	"comanda/handlers/settings"
+)
+
+type serveCmd struct {
+	fileFlag
+	settings.ServeFlags
+}
+
+type relayCmd struct {
+	fileFlag
+	settings.RelayFlags
+}
+
+func (c *serveCmd) Run(s *session) error {
+	config, err := c.Checked(c.DB, s.file)
+	if err != nil {
+		return err
+	}
+	if err := config.CheckListeners(s.ctx); err != nil {
+		return err
+	}
+	config.Settings, config.Start = s.settings, &Start{Line: s.commandLine(s.args)}
+	return callUntilStopped(s, s.program.Serve, config)
+}
+
+func (c *relayCmd) Run(s *session) error {
+	config, err := c.Checked(c.DB, s.file)
+	if err != nil {
+		return err
+	}
+	return callUntilStopped(s, s.program.Relay, config)
+}

@@ -1,0 +1,48 @@
+package cli
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+
+	"comanda/handlers/acts"
+	"comanda/handlers/config"
+	"comanda/store"
+)
+
+// session is one run of one command. Its output is printed when the command has ended, except that of a stream.
+type session struct {
+	ctx      context.Context
+	program  Program
+	args     []string
+	settings []Setting    // of the command
+	file     *config.File // comanda.toml, or nil
+	out      bytes.Buffer
+}
+
+func call[C any](s *session, do func(context.Context, C) error, config C) error {
+	if do == nil {
+		return fmt.Errorf("this build of comanda can't do that: use a complete one")
+	}
+	return do(s.ctx, config)
+}
+
+// callUntilStopped is call for a command that a signal ends. A start that was stopped, also while it waited for the file,
+// has not failed.
+func callUntilStopped[C any](s *session, run func(context.Context, C) error, config C) error {
+	err := call(s, run, config)
+	if s.ctx.Err() != nil && (errors.Is(err, context.Canceled) || errors.Is(err, store.ErrBusy)) && !errors.Is(err, store.ErrMoved) {
+		return nil
+	}
+	return err
+}
+
+// usageOf turns an act that is invalid in itself into wrong usage.
+func usageOf(err error) error {
+	var wrong acts.Problem
+	if errors.As(err, &wrong) {
+		return Usage(wrong)
+	}
+	return err
+}

@@ -1,0 +1,181 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"comanda/handlers/acts"
+	"comanda/handlers/settings"
+	"comanda/store"
+)
+
+type targetListCmd struct {
+	fileFlag
+	jsonFlag
+}
+
+type targetFlag struct {
+	Name string `arg:"" help:"The target: refund, inventory, release, an effect of the settings, or a gateway such as refund.stripe."`
+}
+
+type targetPauseCmd struct {
+	targetFlag
+	Reason string `env:"-" placeholder:"TEXT" help:"Your reason, for the operator log."`
+	fileFlag
+}
+
+type targetResumeCmd struct {
+	targetFlag
+	fileFlag
+}
+
+type targetLocalCmd struct {
+	targetFlag
+	IKnow bool `name:"i-know" env:"-" help:"Confirm that this target's effects are only simulated from now on."`
+	fileFlag
+}
+
+func (c *targetListCmd) Run(s *session) error {
+	var rows []acts.Target
+	err := s.view(c.DB, "", func(tx *store.Tx) (err error) {
+		rows, err = acts.Targets(tx, s.targetNames())
+		return err
+	})
+	switch {
+	case err != nil:
+		return err
+	case c.JSON:
+		return s.json(rows)
+	}
+	return s.table(func(line func(...string)) {
+		line("target", "mode", "state", "address", "why")
+		for _, t := range rows {
+			line(t.Name, strings.ToUpper(t.Mode), t.State, textOrDash(t.Address), whyWaiting(t))
+		}
+	})
+}
+
+// whyWaiting names each reason for which a target is not sent to.
+func whyWaiting(t acts.Target) string {
+	var all []string
+	if t.PausedWhy != "" {
+		all = append(all, t.PausedWhy)
+	}
+	if t.OfflineSince != nil {
+		all = append(all, "not reached since "+instant(*t.OfflineSince))
+	}
+	if t.Until > 0 {
+		all = append(all, "it asked for a wait until "+instant(t.Until))
+	}
+	return strings.Join(all, "; ")
+}
+
+func (c *targetPauseCmd) Run(s *session) error {
+	return s.target(c.targetFlag, c.DB, func(tx *store.Tx) (string, error) { return "paused", tx.PauseTarget(c.Name, who(), c.Reason) })
+}
+
+func (c *targetResumeCmd) Run(s *session) error {
+	return s.target(c.targetFlag, c.DB, func(tx *store.Tx) (string, error) {
+		ended, err := tx.EndWaits(c.Name, who())
+		if err != nil {
+			return "", err
+		}
+		is := "resumed"
+		if !ended {
+			is = "neither paused nor held: there was no wait to end"
+		}
+		t, err := tx.Target(c.Name)
+		if err != nil {
+			return "", err
+		}
+		if t.OfflineSince != nil {
+			is += "; it stays offline until a ticket reaches it"
+		}
+		paused, err := tx.Paused()
+		if paused {
+			is += "; all relays are still paused"
+		}
+		return is, err
+	})
+}
+
+func (c *targetLocalCmd) Run(s *session) error {
+	if err := acts.CheckLocal(c.Name); err != nil {
+		return Usage(err)
+	}
+	if !c.IKnow {
+		return Usage(fmt.Errorf("targets local %s makes %s effects a simulation in this file, and no request leaves for them any more: add --i-know if that is what you want", c.Name, c.Name))
+	}
+	return s.target(c.targetFlag, c.DB, func(tx *store.Tx) (string, error) {
+		changed, err := tx.TargetLocal(c.Name, who())
+		if err == nil && !changed {
+			err = fmt.Errorf("%s is local already", c.Name)
+		}
+		return "local", err
+	})
+}
+
+// target changes a target and prints the state that do returns.
+func (s *session) target(f targetFlag, path string, do func(*store.Tx) (string, error)) error {
+	var t acts.Target
+	var becomes string
+	err := s.update(path, func(tx *store.Tx) (err error) {
+		if _, err = acts.FindTarget(tx, s.targetNames(), f.Name); err == nil {
+			becomes, err = do(tx)
+		}
+		if err == nil {
+			t, err = acts.FindTarget(tx, s.targetNames(), f.Name)
+		}
+		return err
+	})
+	switch {
+	case errors.Is(err, store.ErrNotFound):
+		return Usage(err)
+	case err == nil && t.Paused == nil && t.State == "paused":
+		s.printf("%s still waits, since all of %[2]s is paused: `comanda targets resume %[2]s` ends that\n", f.Name, store.Family(f.Name))
+	case err == nil:
+		s.printf("%s is %s\n", f.Name, becomes)
+	}
+	return err
+}
+
+// targetNames includes the effects of the settings, so that one can be paused before its first start.
+func (s *session) targetNames() []string {
+	return TargetNames(s.program.TargetNames, settings.Outline(s.file).Targets)
+}
+
+type targetTestCmd struct {
+	targetFlag
+	fileFlag
+	settings.TargetSets
+}
+
+// Run tries a target, or each gateway of its family. It exits with 1 if one is wrong.
+func (c *targetTestCmd) Run(s *session) error {
+	targets, err := c.AllTargets(s.file, 24*time.Hour) // no claim is made, so any lease will do
+	if err != nil {
+		return Usage(err)
+	}
+	tried := 0
+	var wrong []error
+	for _, t := range targets {
+		if t.Name != c.Name && store.Family(t.Name) != c.Name {
+			continue
+		}
+		tried++
+		if says, err := s.program.Try(s.ctx, t); err != nil {
+			wrong = append(wrong, fmt.Errorf("%s: %w", t.Name, err))
+		} else {
+			s.printf("%s: %s\n", t.Name, s.show(says))
+		}
+	}
+	if tried == 0 {
+		return Usage(fmt.Errorf("the settings give no address to a target %q: `comanda config check` lists the targets, and --config names another file", c.Name))
+	}
+	if wrong == nil {
+		s.printf("nothing was sent but a look-up\n")
+	}
+	return errors.Join(wrong...)
+}

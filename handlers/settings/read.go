@@ -1,0 +1,80 @@
+package settings
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/alecthomas/kong"
+
+	"comanda/handlers/config"
+	"comanda/handlers/internal/cmdline"
+	"comanda/handlers/signature"
+	"comanda/handlers/source"
+	"comanda/handlers/vendor"
+)
+
+// serveOnly is the grammar of a command line that starts a server.
+type serveOnly struct {
+	Serve struct {
+		FileFlags
+		ServeFlags
+	} `cmd:"" default:"withargs"`
+}
+
+func (l CommandLine) parser(g *serveOnly) (*kong.Kong, *cmdline.Environment, error) {
+	g.Serve.AddTargets(l.TargetNames)
+	return cmdline.New(g, l.Environ)
+}
+
+// Read reads the settings as a start would, but goes on past problems: the error is *config.Problems where the file could
+// be read. A draft, if there is one, takes the place of the file on disk. file is nil if there is none.
+func (l CommandLine) Read(draft *config.File) (c ServeConfig, file *config.File, err error) {
+	var g serveOnly
+	k, env, err := l.parser(&g)
+	if err != nil {
+		return c, nil, err
+	}
+	env.Lenient, env.Draft = true, draft
+	parsed, err := k.Parse(l.Args)
+	if env.Fault != nil {
+		return c, nil, Usage(env.Fault)
+	}
+	if err == nil {
+		c, err = g.Serve.Checked(g.Serve.DB, env.File)
+		err = errors.Join(env.Check(parsed), err, checkKeys(c.Sources))
+	}
+	problems := &config.Problems{List: env.Problems}
+	if err != nil {
+		for line := range strings.Lines(err.Error()) {
+			problems.List = append(problems.List, config.Problem{Says: env.Blame(strings.TrimSpace(line))})
+		}
+	}
+	if env.File != nil {
+		problems.Path, c.Sources = env.File.Path, env.File.Sources
+	}
+	if len(problems.List) == 0 {
+		return c, env.File, nil
+	}
+	return c, env.File, problems
+}
+
+// checkKeys opens the files of secrets that sources name, as a server does.
+func checkKeys(sources []source.Config) error {
+	var wrong []error
+	for _, c := range sources {
+		if c.Signature == "" { // without its preset nothing is known of it
+			continue
+		}
+		if c.SecretFile != "" {
+			_, err := signature.OpenScheme(c.Signing(), "source "+c.Name, c.SecretFile)
+			wrong = append(wrong, err)
+		}
+		if c.URL != "" && (c.TokenFile != "" || c.ClientFile != "") {
+			if _, err := vendor.Open(vendor.Options{Source: c, Transport: NoNetwork{}}); err != nil {
+				wrong = append(wrong, fmt.Errorf("source %s: %w", c.Name, err))
+			}
+		}
+	}
+	return errors.Join(wrong...)
+}
