@@ -143,7 +143,7 @@ func TestSettingsAreChecked(t *testing.T) {
 		"bogus": "bogus", "serve now": "now", "tickets": "", "credit": "", "order ORD-1": "", "--nonsense": "--nonsense", "version --nonsense": "--nonsense",
 		"credit set CUS-7 5000.001 MXN": "AMOUNT", "credit set CUS-7 1e3 MXN": "AMOUNT", "credit set CUS-7 5 mxn": "CURRENCY", "credit set CUS-7 5 XXQ": "CURRENCY", "credit set CUS-7 5": "", "credit get CUS-7 pesos": "CURRENCY",
 		"tickets retry": "", "tickets retry x": "", "tickets retry 1 --confirm yes": "send again", "tickets resolve 1 --reason r": "happened", "tickets resolve 1 --happened --not-happened --reason r": "happened",
-		"targets pause shop": "there is no file", "targets local refund": "--i-know", "replay EVT-1": "", "backup f": "", "restore f": "", "prune --older-than 90d": "", "drill --time 1s": "--time 1s", "world --addr 0.0.0.0:80": "--addr", "world --tls new": "--tls", "world --key-ttl -1s": "--key-ttl",
+		"targets pause shop": "there is no file", "targets local refund": "--i-know", "targets local refund.stripe --i-know": "beside real ones", "replay EVT-1": "", "backup f": "", "restore f": "", "prune --older-than 90d": "", "drill --time 1s": "--time 1s", "world --addr 0.0.0.0:80": "--addr", "world --tls new": "--tls", "world --key-ttl -1s": "--key-ttl",
 	} {
 		b.failed(t, exitUsage, what, strings.Fields(args)...)
 	}
