@@ -74,8 +74,10 @@ func (t *Target) weighWord(a *answer, key string, r store.Reply) (store.Reply, b
 	case is == "done" && a.ok(), decisive && (is == "pending" || is == "failed" || is == "rejected"), heard && (is == "unclear" || is == "not yet"):
 		return as(store.Evidence(is))
 	case is == "ask" && heard:
-		r.MadeBefore = true
-		return as(store.Unknown)
+		refused := r.Evidence == store.Rejected // the target keeps that answer, also if the other refund fails later
+		as(store.Unknown)
+		r.MadeBefore, r.Final = true, refused
+		return r, true
 	case decisive:
 		return as(store.Unknown)
 	}

@@ -46,6 +46,15 @@ func TestWordsWithinTheStatus(t *testing.T) {
 	}
 }
 
+// Once a person has said that it was not ours, only a new key gets past a stored "already refunded".
+func TestRefusalAsMadeBeforeSpendsTheKey(t *testing.T) {
+	for text, final := range map[string]bool{"400 {}": true, "409 {}": false, "200 {}": false} {
+		if r := weighed(t, TargetConfig{Dialect: stubborn{word: "ask"}}, text, nil); r.Evidence != store.Unknown || !r.MadeBefore || r.Final != final {
+			t.Errorf("%s is %+v", text, r)
+		}
+	}
+}
+
 func TestAnswersThatADialectCannotRead(t *testing.T) {
 	sized := func(n int) string { return `{"a":"` + strings.Repeat("x", n-8) + `"}` }
 	for _, c := range []struct{ body, charset, says string }{

@@ -206,7 +206,8 @@ func (w *walk) retryTicket(o *order, t ticket) bool {
 		return w.onTicket(o, t, "resolve", object{"happened": true})
 	case bytes.Contains(plain.body, []byte("waits until it is known")):
 		return false
-	case bytes.Contains(plain.body, []byte("resolve it first")), bytes.Contains(plain.body, []byte("outside comanda")): // to confirm would be to say No
+	case t.inReview() && strings.Contains(t.Detail, "look there, and resolve it"), bytes.Contains(plain.body, []byte("resolve it first")),
+		bytes.Contains(plain.body, []byte("outside comanda")): // to confirm would be to say No
 		return w.onTicket(o, t, "resolve", object{"happened": false})
 	}
 	return w.onTicket(o, t, "retry", object{"confirm": "send again"})
