@@ -245,10 +245,10 @@ func (w *walk) judge(o *order) {
 	w.judgeStock(o)
 }
 
-// tellsOfLostTakingBack reports whether a question is about the refund of an order that a restored file takes for delivered.
+// tellsOfLostTakingBack reports whether a question is about the money of an order that a restored file takes for delivered.
 func (o *order) tellsOfLostTakingBack(q question) bool {
-	r := o.moneyOf(q.Refund)
-	return q.Hold == "other_decision" || q.Topic == "failed" && o.compared && r != nil && r.pays == o.whole && len(o.statement.Returns) == len(o.promises)
+	lost := o.compared && !slices.ContainsFunc(o.statement.Returns, func(r stated) bool { return r.Key == "refund:"+o.id })
+	return q.Hold == "other_decision" || lost && (q.Topic == "failed" || q.Topic == "stopped")
 }
 
 // awaitsCopies reports whether amounts can't tell which refunds a shop's sum has: some are not copied yet, or a copy came

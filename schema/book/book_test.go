@@ -217,7 +217,7 @@ func TestStatements(t *testing.T) {
 			outside("x", "100", Done), outside("y", "100", Done)}, "back 200, owed 100, left 700"},
 		{"by hand with another of a gateway's long ids", []step{outside("1JU08902781691411", "300", Done), part("a", "300"), byHand("a", "300", "", "7TK53561YB803214S")}, "back 600, left 400"},
 		{"by hand with such an id in small letters", []step{part("a", "300"), outside("1JU08902781691411", "300", Done), byHand("a", "300", "", "1ju08902781691411")}, "back 300, left 700"},
-		{"a lost send explains only its own share of a sum", []step{part("a", "100"), send("a"), total("500"), part("b", "600")}, "back 500, reported 500, owed 700, uncovered?"},
+		{"a lost send explains only its own share of a sum", []step{part("a", "100"), send("a"), total("500"), part("b", "700")}, "back 500, reported 500, owed 800, uncovered?"},
 		{"by hand with a voucher's number", []step{part("a", "300"), byHand("a", "300", "", "V-17"), outside("re_2", "300", Done)}, "back 300, left 700"},
 		{"cash long after a record", []step{record("51", "300"), hours(48), part("a", "300"), byHand("a", "300", ByCash, "")}, "back 600, reported 300, left 400"},
 		{"cash is no gateway's refund", []step{part("a", "300"), byHand("a", "300", ByCash, ""), outside("x", "300", Done)}, "back 600, left 400"},
@@ -280,12 +280,16 @@ func TestStatements(t *testing.T) {
 
 // Two sends can't both take the same rest of a payment, and a repeat is not weighed against itself.
 func TestGateCountsSendsInDoubt(t *testing.T) {
-	s := play(outside("x", "300", Done), part("a", "600"), part("b", "400"), send("a"))
+	doubt := []step{outside("x", "300", Done), part("a", "600"), part("b", "400"), send("a")}
+	s := play(doubt...)
 	if q := s.Gate("a"); q != nil {
 		t.Errorf("the repeat: %+v", q)
 	}
-	if q := s.Gate("b"); q == nil || q.Topic != AskUncovered || q.Amount.String() != "100" || s.Covers("b") {
-		t.Errorf("the second: %+v", q)
+	if q := s.Gate("b"); q == nil || q.Topic != "" || s.Covers("b") || s.Room("b").String() != "100" {
+		t.Errorf("the second must wait, and not be offered to be given up: %+v", q)
+	}
+	if q := play(append(doubt, answer("a", "re", Done))...).Gate("b"); q == nil || q.Topic != AskUncovered || q.Amount.String() != "100" {
+		t.Errorf("the second, once the first is made: %+v", q)
 	}
 	if q := play(part("a", "300"), send("a"), outside("x", "300", Done)).Gate("a"); q == nil {
 		t.Error("an unknown send is repeated beside an outside refund")

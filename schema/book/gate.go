@@ -22,6 +22,8 @@ func (s Statement) Gate(key string) *Question {
 	room := w.room(p)
 	switch {
 	case q != nil:
+	case p.Money().Above(room) && !p.Money().Above(money.Min(lacks, w.held.Less(w.goneBeside(p)))): // to give it up would be a guess
+		return &Question{Return: key, Text: "it waits until it is known whether another refund of this order was made: the payment does not cover both"}
 	case p.Money().Above(money.Min(room, lacks)):
 		q = &Question{Topic: AskUncovered, Amount: money.Min(room, lacks), Answers: []Act{ActRest, ActGiveUp}}
 		if q.Text = fmt.Sprintf("only %s of this refund of %s can still be given back", w.say(q.Amount), w.say(p.Money())); q.Amount.IsZero() {
@@ -59,19 +61,25 @@ func (w *work) ownMovement(p *Promised) money.Amount {
 
 // room is how much of the payment has neither gone back nor may have by another return's send. p may be nil.
 func (w *work) room(p *Promised) money.Amount {
-	gone := w.gone
+	gone := w.goneBeside(p)
 	for _, other := range w.returns {
 		if other != p && other.ticket.Unknown && other.ticket.Open() && p != nil {
 			gone = gone.Add(other.Money().Less(other.Paid))
 		}
 	}
+	return w.held.Less(gone)
+}
+
+// goneBeside is the money that has gone back, without the echoes of sends in doubt and without a return's own send. p may be nil.
+func (w *work) goneBeside(p *Promised) money.Amount {
+	gone := w.gone
 	for _, e := range w.counted {
-		gone = gone.Less(e.echoed) // it is counted as its send
+		gone = gone.Less(e.echoed)
 	}
 	if p != nil {
 		gone = gone.Less(w.ownMovement(p))
 	}
-	return w.held.Less(gone)
+	return gone
 }
 
 // confirmed is the sequence number up to which a person wants a ticket to go out in spite of a topic. A No to one
