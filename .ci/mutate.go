@@ -30,10 +30,12 @@ import (
 )
 
 const (
-	coreFiles = `store/claim.go store/claim_due.go store/claim_free.go store/claim_scope.go store/lease.go store/settle.go store/setback.go
-		store/attempts.go store/past.go store/evidence.go relay/settle.go relay/lane_rules.go relay/lane_verdict.go`
-	testFiles = `store/claim* store/lease* store/sleep* store/settle* store/lanes* store/remote* store/targets* store/takeback* store/clock*
-		store/compensate* store/impossible* store/rail* store/guards* store/operator* relay/relay* relay/drain* relay/lane* relay/setback* relay/guards* relay/repeated* relay/jump*`
+	outbox    = "store/internal/outbox/"
+	coreFiles = outbox + "claim.go " + outbox + "claim_due.go " + outbox + "claim_free.go " + outbox + "claim_scope.go " + outbox + "lease.go " +
+		outbox + "settle.go " + outbox + "setback.go " + outbox + "attempts.go " + outbox + "past.go " + outbox + "evidence.go " +
+		"relay/settle.go relay/lane_rules.go relay/lane_verdict.go"
+	testFiles = outbox + `* store/takeback* store/clock* store/compensate* store/impossible* store/operator*
+		relay/relay* relay/drain* relay/lane* relay/setback* relay/guards* relay/repeated* relay/jump*`
 )
 
 var (
@@ -139,13 +141,14 @@ func (l *lab) build(files []string) {
 	for _, name := range files {
 		replace(name, l.rewrite(name))
 	}
-	replace("store/db.go", strings.ReplaceAll(string(must(os.ReadFile("store/db.go"))), "(text, args", "(mutantSQL(text), args"))
-	for _, pkg := range []string{"store", "relay"} {
-		replace(pkg+"/mutant.go", fmt.Sprintf("package %s%s%#v", pkg, switches, l.texts))
+	const statements = "store/internal/engine/tx.go"
+	replace(statements, strings.ReplaceAll(string(must(os.ReadFile(statements))), "tx.prepare(text, args", "tx.prepare(mutantSQL(text), args"))
+	for _, dir := range []string{"store/internal/engine", outbox, "relay"} {
+		replace(filepath.Join(dir, "mutant.go"), fmt.Sprintf("package %s%s%#v", filepath.Base(dir), switches, l.texts))
 	}
 	path := filepath.Join(l.dir, "overlay.json")
 	check(os.WriteFile(path, must(json.Marshal(map[string]any{"Replace": overlay})), 0o600))
-	cmd := exec.Command("go", "test", "-c", "-vet=off", "-overlay", path, "-o", l.dir, "./store", "./relay")
+	cmd := exec.Command("go", "test", "-c", "-vet=off", "-overlay", path, "-o", l.dir, "./store", "./"+outbox, "./relay")
 	cmd.Stderr = os.Stderr
 	check(cmd.Run())
 }
@@ -162,7 +165,7 @@ type test struct {
 func (l *lab) run(t *test, mutant int) (result string, cost time.Duration) {
 	ctx, cancel := context.WithTimeout(context.Background(), t.limit)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, filepath.Join(l.dir, t.pkg+".test"), "-test.failfast", "-test.run=^"+t.name+"$")
+	cmd := exec.CommandContext(ctx, filepath.Join(l.dir, filepath.Base(t.pkg)+".test"), "-test.failfast", "-test.run=^"+t.name+"$")
 	cmd.Dir, cmd.SysProcAttr = t.pkg, &syscall.SysProcAttr{Setpgid: true}
 	cmd.Env = append(os.Environ(), fmt.Sprint("COMANDA_MUTANT=", mutant), "COMANDA_MUTANT_NOTES="+l.notes(), "TMPDIR="+l.dir)
 	check(cmd.Start())

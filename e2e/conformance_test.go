@@ -16,6 +16,10 @@ import (
 	"comanda/store/testrun"
 )
 
+// storeLayers is the front door and the layers above the engine, whose own tests choose their database themselves.
+const storeLayers = `comanda/store comanda/store/internal/outbox comanda/store/internal/login comanda/store/internal/backup comanda/store/internal/shop
+	comanda/store/internal/views comanda/store/internal/centre comanda/store/internal/retain comanda/store/internal/doctor`
+
 // The quick tests of store, relay and handlers pass with a PostgreSQL schema in place of each file.
 func TestConformance(t *testing.T) {
 	pgtest.Long(t)
@@ -29,13 +33,14 @@ func TestConformance(t *testing.T) {
 	for _, suite := range []struct {
 		name, packages string
 		least          int
-	}{{"store", "comanda/store", 190}, {"relay", "comanda/relay/...", 100}, {"handlers", "comanda/handlers/...", 200}, {"years", "comanda/e2e/years", 4}} {
+	}{{"store", storeLayers, 190}, {"relay", "comanda/relay/...", 100}, {"handlers", "comanda/handlers/...", 200}, {"years", "comanda/e2e/years", 4}} {
 		t.Run(suite.name, func(t *testing.T) {
 			var limit time.Duration
 			if end, has := t.Deadline(); has {
 				limit = time.Until(end) * 9 / 10 // so that a test that hangs is named
 			}
-			cmd := exec.Command("go", "test", "-json", "-vet=off", "-count=1", "-p=2", "-parallel=2", "-timeout="+limit.String(), suite.packages)
+			cmd := exec.Command("go", "test", "-json", "-vet=off", "-count=1", "-p=2", "-parallel=2", "-timeout="+limit.String())
+			cmd.Args = append(cmd.Args, strings.Fields(suite.packages)...)
 			cmd.Env = append(os.Environ(), testrun.Var+"=", pgtest.EngineVar+"=postgres", pgtest.Var+"="+url, pgtest.PoolVar+"="+pool)
 			out, err := cmd.CombinedOutput()
 			n, faults := judgeSuite(out)

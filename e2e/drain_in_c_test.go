@@ -64,13 +64,13 @@ PRAGMA synchronous = FULL; PRAGMA foreign_keys = ON; PRAGMA cache_size = -8000; 
 
 func idList(ids []int) string { return strings.ReplaceAll(fmt.Sprint(ids), " ", ",") }
 
-// texts are constants of package store by name: what a statement says is told in one place.
+// texts are constants of the outbox by name: what a statement says is told in one place.
 type texts map[string]ast.Expr
 
 func storeTexts(tb testing.TB) texts {
 	tb.Helper()
 	all := texts{}
-	for _, path := range must(filepath.Glob("../store/*.go"))(tb) {
+	for _, path := range must(filepath.Glob("../store/internal/outbox/*.go"))(tb) {
 		f := must(parser.ParseFile(token.NewFileSet(), path, nil, parser.SkipObjectResolution))(tb)
 		ast.Inspect(f, func(n ast.Node) bool {
 			if spec, ok := n.(*ast.ValueSpec); ok && len(spec.Names) == 1 && len(spec.Values) == 1 {

@@ -117,27 +117,27 @@ var allowed = map[string]map[string]string{
 		`demo: os.MkdirTemp("", "comanda-demo-")`: "a new directory",
 		"demo: os.RemoveAll(dir)":                 "the same, after the server has closed its file",
 	},
-	"store/backup_manifest.go": {
+	"store/internal/backup/manifest.go": {
 		"readManifest: os.ReadFile(backup + ManifestSuffix)": "a manifest, by its ending",
 		"removeBackup: os.Remove(path + ManifestSuffix)":     "the same",
 		"removeBackup: os.Remove(path)":                      "a backup that has a manifest and a name that we gave",
 		"readBack: os.OpenFile(path, os.O_RDWR, 0)":          "a closed copy in a scratch directory",
 	},
-	"store/backup_scratch.go": {
+	"store/internal/backup/scratch.go": {
 		"newScratch: os.MkdirTemp(parent, scratchPrefix)":                          "a new directory",
-		"remove: os.RemoveAll(s.dir)":                                              "the same",
+		"Remove: os.RemoveAll(s.dir)":                                              "the same",
 		`scratchAt: flock.New(filepath.Join(dir, "lock"))`:                         "its lock file",
 		"writeSynced: os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)": "a new file in it",
 		"renameSynced: os.Rename(from, to)":                                        "to a backup's name, or a file that checkVacant found unused",
 		"renameSynced: os.Open(filepath.Dir(to))":                                  "a directory",
 	},
-	"store/backup_series.go": {
+	"store/internal/backup/series.go": {
 		"makeDir: os.Mkdir(s.Dir, 0o700)": "a directory",
 	},
-	"store/home.go": {
+	"store/internal/outbox/home.go": {
 		"Machine: os.ReadFile(path)": "the system's id",
 	},
-	"store/restore.go": {
+	"store/internal/backup/restore.go": {
 		"served: flock.New(name, flock.SetFlag(os.O_RDONLY))": "a relay's lock file",
 		"copyIn: os.Open(from)":                               "the source, while restore has no database open",
 		"replace: os.Link(done.File, done.Replaced)":          "a file that checkVacant found unused",
@@ -158,12 +158,12 @@ var allowed = map[string]map[string]string{
 		"xOpen: vfs.FxOpen":                                    "the same",
 		"xDelete: at[sqlitelib.Tsqlite3_vfs](theirs).FxDelete": "the same",
 	},
-	"store/doctor_disk.go": {
+	"store/internal/doctor/disk.go": {
 		`TimeSyncs: os.CreateTemp(dir, ".comanda-sync-*")`: "a new file under a name of its own",
 		"TimeSyncs: os.Remove(f.Name())":                   "the same",
 	},
-	"store/holder.go": {
-		"alive: flock.New(path, flock.SetFlag(os.O_RDWR))":        "a relay's lock file: its name is the database's with more behind it",
+	"store/internal/outbox/holder.go": {
+		"HasLock: flock.New(path, flock.SetFlag(os.O_RDWR))":      "a relay's lock file: its name is the database's with more behind it",
 		"makeSlots: os.OpenFile(h.path, os.O_RDWR, 0)":            "this relay's own lock file",
 		"lockNew: flock.New(h.path, flock.SetPermissions(0o600))": "the same",
 		"lockWithSlots: os.Remove(h.path)":                        "the same",
@@ -221,11 +221,11 @@ var allowed = map[string]map[string]string{
 	"store/internal/engine/rewrite_wal.go": {
 		"openWAL: os.OpenFile(name, os.O_RDWR|noFollow, 0)": "the -wal, on which SQLite takes no lock: its locks are on the file and on the -shm",
 	},
-	"store/lease.go": {
+	"store/internal/outbox/lease.go": {
 		"takeIfDead: flock.New(path, flock.SetFlag(os.O_RDWR))": "another relay's lock file",
 		"Done: os.Remove(v.lock.Path())":                        "a dead relay's lock file",
 	},
-	"store/witness.go": {
+	"store/internal/outbox/witness.go": {
 		"witnessIn: os.ReadFile(name)":                          "a lock file: the pattern asks for its ending",
 		"lockOfDead: flock.New(name, flock.SetFlag(os.O_RDWR))": "the same",
 		"dismiss: os.Truncate(t.lock.Path(), at)":               "the same",

@@ -72,7 +72,7 @@ func TestStar(t *testing.T) {
 	}
 }
 
-// mayImport is the table of who may know whom.
+// mayImport is the table of who may know whom. TestLayers in store has the layers inside it.
 func mayImport(f source, imported string) bool {
 	from, _, _ := strings.Cut(f.pkg, "/")
 	to, _, _ := strings.Cut(imported, "/")

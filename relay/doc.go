@@ -2,7 +2,8 @@
 //
 // Local effects are drained in batches (drain.go). Each real target has a lane (lane*.go), whose rules are two pure
 // functions: Remote.plan before a send, Remote.judge after it. Loop drives both, on a schedule and after each commit
-// of new tickets. DESIGN.md has the flow and the reasons.
+// of new tickets. Of store it calls the outbox, and the shop only through shopSide (shop.go). DESIGN.md has the flow and
+// the reasons.
 //
 // # Invariants, and the tests that hold them
 //

@@ -4,7 +4,7 @@ import "comanda/store"
 
 // atTheGate is the step for a ticket that is ready to be sent. It runs in the transaction that begins the send.
 func (l *lane) atTheGate(tx *store.Tx, j *job, past store.Past) (step, error) {
-	switch why, err := tx.Gate(j.ticket); {
+	switch why, err := shopOf(tx).Gate(j.ticket); {
 	case err != nil:
 		return step{}, err
 	case why != "" && past.Unknown > 0 && l.remote.CanLookup:
@@ -22,7 +22,7 @@ func (l *lane) atTheGate(tx *store.Tx, j *job, past store.Past) (step, error) {
 // refundMayGo is the step for a refund that the gate lets through.
 func (l *lane) refundMayGo(tx *store.Tx, j *job, past store.Past) (step, error) {
 	send := step{stepSend, ""}
-	switch w, err := tx.WantLists(l.waiter(j, past)); {
+	switch w, err := shopOf(tx).WantLists(l.waiter(j, past)); {
 	case err != nil:
 		return step{}, err
 	case w.Why != "":
@@ -33,7 +33,7 @@ func (l *lane) refundMayGo(tx *store.Tx, j *job, past store.Past) (step, error) 
 	case past.Unknown > 0: // a repeat counts against no limit again
 		return send, nil
 	}
-	limit, err := tx.OverLimit(j.ticket, l.r.opt.RefundLimits)
+	limit, err := shopOf(tx).OverLimit(j.ticket, l.r.opt.RefundLimits)
 	if limit != "" {
 		return step{stepPark, "nothing was sent: it would exceed the refund limit of " + limit + ". If it is right, retry it with --confirm 'send again', or in the console"}, err
 	}
@@ -47,7 +47,7 @@ func (l *lane) stop(j *job, why string) (e end, err error) {
 		outcome = review
 	}
 	err = l.write(j, func(tx *store.Tx) error {
-		ours, err := tx.Stop(j.claim.Token, j.ticket, why)
+		ours, err := shopOf(tx).Stop(j.claim.Token, j.ticket, why)
 		e = end{orLost(ours, outcome), why}
 		return err
 	})

@@ -55,7 +55,7 @@ func (l *lane) readList(ctx context.Context, j *job) (e end, over bool, err erro
 	}
 	var after store.Ticket
 	err = l.write(j, func(tx *store.Tx) (err error) {
-		if err = tx.BookListing(j.outgoing, l.remote.Name, list.Rows); err == nil {
+		if err = shopOf(tx).BookListing(j.outgoing, l.remote.Name, list.Rows); err == nil {
 			after, err = tx.Ticket(j.ticket.ID)
 		}
 		return err

@@ -112,7 +112,7 @@ func (l *lane) settleLookup(j *job, past store.Past, attempt int64, a lookupResu
 		} else if old { // a lookup that does not go by the wire key
 			a.Finding = store.Finding{Knowledge: store.Unclear, Status: a.Status, Detail: "the lookup finds " + a.Receipt + ", which is of an earlier key"}
 		}
-		if other, err := tx.OfAnotherRefund(j.ticket, a.Receipt); err != nil {
+		if other, err := shopOf(tx).OfAnotherRefund(j.ticket, a.Receipt); err != nil {
 			return err
 		} else if other {
 			a.Finding = store.Finding{Knowledge: store.Unclear, Status: a.Status, Detail: "the lookup finds " + a.Receipt + ", which is another refund of this order"}

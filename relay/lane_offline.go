@@ -29,7 +29,7 @@ func (l *lane) noteContact(tx *store.Tx, c store.Contact, interrupted bool) (sto
 		return store.Reach{}, nil
 	}
 	if c.Missed && store.Family(l.remote.Name) == store.LedgerRefund { // webhooks may have missed us too
-		if err := tx.ListsAreBehind(); err != nil {
+		if err := shopOf(tx).ListsAreBehind(); err != nil {
 			return store.Reach{}, err
 		}
 	}

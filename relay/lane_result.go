@@ -56,7 +56,7 @@ func applyNews(tx *store.Tx, j *job) error {
 	if !store.IsRefund(j.ticket.EffectType) {
 		return nil
 	}
-	return tx.ApplyNews(j.ticket.ID)
+	return shopOf(tx).ApplyNews(j.ticket.ID)
 }
 
 // settleUnprepared records that the target did not answer a read that a send needs. Nothing was sent. It counts against
@@ -141,7 +141,7 @@ func (l *lane) apply(tx *store.Tx, j *job, v verdict, past store.Past, offline b
 	case doBury:
 		bury := tx.Bury
 		if l.r.opt.Compensate {
-			bury = tx.BuryLine
+			bury = shopOf(tx).BuryLine
 		}
 		if j.ticket.EffectType == store.TicketInventoryRelease { // a compensation is never compensated
 			bury = tx.Park

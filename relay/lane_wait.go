@@ -82,7 +82,7 @@ func (l *lane) lookAhead(ctx context.Context, j *job) (reads bool, why string, e
 				return err
 			}
 			next := l.remote.plan(j.ticket, past, int64(l.r.opt.RetryBudget))
-			if w, err = tx.RefundWait(l.waiter(j, past)); next.do != stepSend {
+			if w, err = shopOf(tx).RefundWait(l.waiter(j, past)); next.do != stepSend {
 				w.Why = ""
 			}
 			reads = w.HasOrder && l.remote.readsFirst(next, past)

@@ -30,7 +30,7 @@ func (r *Runner) compare(ctx context.Context, claim store.Claim, t store.Ticket)
 	var at *lane
 	var state string
 	err = r.opt.DB.View(context.Background(), func(tx *store.Tx) (err error) {
-		if others, err = tx.OtherDecision(t); err != nil || len(others) == 0 {
+		if others, err = shopOf(tx).OtherDecision(t); err != nil || len(others) == 0 {
 			return err
 		}
 		if at = r.laneToAsk(others[0]); at != nil {
@@ -98,7 +98,7 @@ func (c comparison) record(tx *store.Tx, token string, tickets ...store.Ticket) 
 	if !c.asked {
 		return nil
 	}
-	return tx.Compared(tickets[0].AggregateID, c.found)
+	return shopOf(tx).Compared(tickets[0].AggregateID, c.found)
 }
 
 // compareFirst runs before a job's first send. over means that the ticket was put back.

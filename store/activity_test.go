@@ -6,6 +6,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"comanda/store/internal/shop"
 )
 
 // Each order and effect counts once, in its minute, with two processes and a clock that is set back.
@@ -24,8 +26,8 @@ func TestActivity(t *testing.T) {
 			settleAll(t, db, c, c.Tickets...)
 		}
 	}
-	got := view(t, dbs[0], func(tx *Tx) ([]Bucket, error) { return tx.Activity(10*minuteMS, 18*minuteMS, 4) })
-	want := []Bucket{{10 * minuteMS, 3, 0}, {12 * minuteMS, 1, 0}, {14 * minuteMS, 1, 3}, {16 * minuteMS, 1, 0}}
+	got := view(t, dbs[0], func(tx *Tx) ([]Bucket, error) { return tx.Activity(10*shop.MinuteMS, 18*shop.MinuteMS, 4) })
+	want := []Bucket{{From: 10 * shop.MinuteMS, Orders: 3, Effects: 0}, {From: 12 * shop.MinuteMS, Orders: 1, Effects: 0}, {From: 14 * shop.MinuteMS, Orders: 1, Effects: 3}, {From: 16 * shop.MinuteMS, Orders: 1, Effects: 0}}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}

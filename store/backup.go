@@ -2,147 +2,68 @@ package store
 
 import (
 	"context"
-	"database/sql"
-	"errors"
-	"fmt"
-	"os"
-	"path/filepath"
-	"slices"
-	"strings"
 
-	"comanda/store/internal/engine"
+	"comanda/store/internal/backup"
+	"comanda/store/internal/shop"
 )
 
-// ErrFindings says that a backup was made, of a file whose rows break an invariant.
-var ErrFindings = errors.New("the backup was made, but it is not verified")
+// The types of package backup. They are documented there.
+type (
+	BackupState    = backup.BackupState
+	GapRefund      = backup.GapRefund
+	GapRefunds     = backup.GapRefunds
+	Manifest       = backup.Manifest
+	Restoration    = backup.Restoration
+	RestoreRequest = backup.RestoreRequest
+	Sum            = backup.Sum
+	Verified       = backup.Verified
+)
 
-// Backup copies the file at from, which may be in use and of an older schema, to the new file to. The copy gets its
-// name only when it is synced and checked and has its manifest. Of opt it uses Now, Space and Progress.
+// ManifestSuffix is [backup.ManifestSuffix].
+const ManifestSuffix = backup.ManifestSuffix
+
+// ErrFindings is [backup.ErrFindings].
+var ErrFindings = backup.ErrFindings
+
+// Backup copies the file at from, which may be in use and of an older schema, to the new file to. See [backup.Backup].
 func Backup(ctx context.Context, from, to string, opt Options) (Manifest, error) {
-	from, err := engine.Resolve(from, true)
+	return backup.Backup(ctx, from, to, opt)
+}
+
+// NoBackup is the Options.BeforeUpgrade for a file that is a copy itself.
+func NoBackup(ctx context.Context, path string, from, to int, opt Options) error {
+	return backup.NoBackup(ctx, path, from, to, opt)
+}
+
+// Restore checks and upgrades a private copy of r.From, begins an epoch in it, and only then puts it at r.To. A file that
+// was there is kept under another name. ErrRefused means that nothing was touched.
+func Restore(ctx context.Context, r RestoreRequest, opt Options) (done Restoration, err error) {
+	return backup.Restore(ctx, r, opt, backup.Above{Open: openForRestore, ReadClosed: shop.ReadClosed})
+}
+
+func openForRestore(ctx context.Context, path string, opt Options) (*backup.DB, error) {
+	db, err := Open(ctx, path, opt)
 	if err != nil {
-		return Manifest{}, err
+		return nil, err
 	}
-	if to, err = freeName(from, to); err != nil {
-		return Manifest{}, err
-	}
-	m, err := backUp(ctx, from, to, opt.WithDefaults(), engine.ThrottleBeside(from), false)
-	switch {
-	case err != nil:
-		return m, fmt.Errorf("no backup was made in %s, and earlier ones are untouched: %w", filepath.Dir(to), err)
-	case !m.Verified:
-		return m, fmt.Errorf("%w: %s; run `comanda doctor`", ErrFindings, strings.Join(m.Findings, "; "))
-	}
-	return m, nil
+	return db.backupDB, nil
 }
 
-// freeName returns the absolute path of a backup that overwrites nothing.
-func freeName(from, to string) (string, error) {
-	if _, name := filepath.Split(to); name == "" {
-		return "", engine.Refuse("%s names a directory: name a new file in it", to)
-	}
-	to, err := filepath.Abs(to)
-	if err != nil {
-		return "", err
-	}
-	dir, err := filepath.EvalSymlinks(filepath.Dir(to))
-	if err != nil {
-		return "", engine.Refuse("the directory %s can't be reached: make it, or plug its disk in", filepath.Dir(to))
-	}
-	to = filepath.Join(dir, filepath.Base(to))
-	if _, err := os.Lstat(to); err == nil || sizeOf(to+"-wal") > 0 || slices.Contains(engine.Companions(from), to) {
-		return "", engine.Refuse("the name %s is taken, and a backup overwrites nothing: name a new file", to)
-	}
-	return to, nil
+// Series is [backup.Series] for a DB of this package: the numbered backups of one shop's file in a directory.
+type Series struct {
+	DB   *DB
+	Dir  string
+	Keep int
 }
 
-func backUp(ctx context.Context, from, to string, opt Options, throttle *engine.Throttle, evenDamaged bool) (m Manifest, err error) {
-	s, err := newScratch(filepath.Dir(to), roomForCopy(from, filepath.Dir(to), opt), opt)
-	if err != nil {
-		return m, err
-	}
-	defer s.remove()
-	m = Manifest{File: to, MadeAt: opt.Now().UTC(), Findings: []string{}}
-	advanced := func(doing string) {
-		opt.Report(doing)
-		throttle.Pause()
-	}
-	if err := engine.Copy(ctx, from, s.file, advanced); err != nil {
-		return m, err
-	}
-	if err := markBackup(ctx, s.file); err != nil && !IsDamage(err) { // the check names damage
-		return m, err
-	}
-	opt.Report("reading the backup back")
-	if m.Bytes, m.SHA256, err = readBack(ctx, s.file, throttle); err != nil {
-		return m, err
-	}
-	opt.Report("checking the backup")
-	err = engine.Inspect(ctx, s.file, func(c *sql.Conn) error {
-		return throttle.During(c, func() error { return m.check(ctx, c) })
-	})
-	if evenDamaged && (errors.Is(err, ErrDamaged) || IsDamage(err)) {
-		m.Findings, err = append(m.Findings, err.Error()), nil
-	}
-	if err != nil {
-		return m, err
-	}
-	m.Verified = len(m.Findings) == 0
-	return m, s.publish(m)
+func (s Series) below() backup.Series {
+	return backup.Series{DB: s.DB.backupDB, Dir: s.Dir, Keep: s.Keep}
 }
 
-// markBackup has the copy begin an epoch even if it is put in place by hand.
-func markBackup(ctx context.Context, path string) error {
-	return engine.Edit(ctx, path, func(c *sql.Conn) error {
-		_, err := c.ExecContext(ctx, sqlMarkBackup)
-		return unlessOlder(err)
-	})
+// Latest returns the newest backup; its File is "" if there is none.
+func (s Series) Latest(ctx context.Context) (Manifest, error) { return s.below().Latest(ctx) }
+
+// Add makes a backup, and then removes the oldest beyond Keep.
+func (s Series) Add(ctx context.Context, progress func(string)) (Manifest, error) {
+	return s.below().Add(ctx, progress)
 }
-
-// unlessOlder drops the error of a statement that an older schema can't prepare.
-func unlessOlder(err error) error {
-	if engine.Unprepared(err) {
-		return nil
-	}
-	return err
-}
-
-const sqlOrphans = `SELECT count(*) FROM pragma_foreign_key_check`
-
-// check describes the copy and adds its broken invariants to the findings. Broken pages or indexes are ErrDamaged.
-func (m *Manifest) check(ctx context.Context, c *sql.Conn) error {
-	described := m.describe(ctx, c)
-	var found engine.Findings
-	if err := found.Check(ctx, c, `PRAGMA integrity_check`); err != nil {
-		return err
-	}
-	if !found.None() {
-		return fmt.Errorf("%w, or the backup's disk is (%s): `comanda doctor` tells which", ErrDamaged, firstFindings(slices.Concat(found.Pages, found.Gaps, found.Indexes)))
-	}
-	var v Verified
-	var orphans, missing, accepted int64
-	_ = c.QueryRowContext(ctx, sqlLosses).Scan(&missing, &accepted) // most files have no such row
-	if err := errors.Join(described, c.QueryRowContext(ctx, sqlOrphans).Scan(&orphans), unlessOlder(compareTables(ctx, c, &v))); err != nil {
-		return err
-	}
-	if missing > 0 {
-		m.Findings = append(m.Findings, fmt.Sprintf("%d acknowledged changes are missing", missing))
-	}
-	if v.Lost > accepted {
-		m.Findings = append(m.Findings, fmt.Sprintf("%d orders are incomplete", v.Lost))
-	}
-	if n := v.Contradicts + orphans; n > 0 {
-		m.Findings = append(m.Findings, fmt.Sprintf("%d rows contradict others", n))
-	}
-	return nil
-}
-
-func sizeOf(path string) int64 {
-	st, err := os.Stat(path)
-	if err != nil {
-		return 0
-	}
-	return st.Size()
-}
-
-func sizeWithWAL(path string) int64 { return sizeOf(path) + sizeOf(path+"-wal") }

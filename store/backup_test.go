@@ -3,6 +3,7 @@ package store
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"os"
 	"os/exec"
@@ -12,25 +13,12 @@ import (
 	"testing"
 	"time"
 
-	"comanda/schema"
+	"comanda/store/internal/backup"
 	"comanda/store/internal/filetest"
+	"comanda/store/internal/outbox"
 	"comanda/store/pgtest"
 	"comanda/store/testrun"
 )
-
-func noError(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
-func wantError(t *testing.T, err error, part string) {
-	t.Helper()
-	if err == nil || !strings.Contains(err.Error(), part) {
-		t.Errorf("got %v, want an error with %q", err, part)
-	}
-}
 
 func backupOf(t *testing.T, db *DB) Manifest {
 	t.Helper()
@@ -39,66 +27,25 @@ func backupOf(t *testing.T, db *DB) Manifest {
 	return m
 }
 
+// fileSize is 0 for a missing file.
+func fileSize(path string) int64 {
+	st, err := os.Stat(path)
+	if err != nil {
+		return 0
+	}
+	return st.Size()
+}
+
 // bareCopy copies a closed file without its manifest, and runs a statement on the copy.
 func bareCopy(t *testing.T, from, change string) string {
 	t.Helper()
 	to := filetest.NewPath(t)
-	noError(t, copyIn(t.Context(), from, to))
+	bytes, err := os.ReadFile(from)
+	noError(t, errors.Join(err, os.WriteFile(to, bytes, 0o600)))
 	c := filetest.Client(t, to)
 	filetest.Exec(t, c, change)
 	noError(t, c.Close())
 	return to
-}
-
-func TestBackupIsWholeOrAbsent(t *testing.T) {
-	pgtest.FileOnly(t, "backups")
-	db, dir := openNew(t), t.TempDir()
-	put(t, db, "test", 3)
-	try := func(ctx context.Context, opt Options, want string) {
-		t.Helper()
-		_, err := Backup(ctx, db.Path(), filepath.Join(dir, "b"), opt)
-		if wantError(t, err, want); len(withPrefix(dir+"/")) > 0 {
-			t.Fatalf("%s: left %v", want, withPrefix(dir+"/"))
-		}
-	}
-	at := func(stage string, do func()) Options {
-		return Options{Progress: func(doing string) {
-			if strings.HasPrefix(doing, stage) {
-				do()
-			}
-		}}
-	}
-	try(t.Context(), Options{Space: func(string) (Space, error) { return Space{Free: 1 << 20, Total: 1 << 30}, nil }}, "no room")
-	stopped, stop := context.WithCancel(t.Context())
-	try(stopped, at("copying", stop), "canceled")
-	try(t.Context(), at("reading", func() { // a stick that keeps other bytes
-		path := scratchAt(withPrefix(dir + "/")[0]).file
-		body, _ := os.ReadFile(path)
-		root := number(t, db, `SELECT rootpage FROM sqlite_schema WHERE name = 'attempts'`)
-		clear(body[(root-1)*schema.PageSize:][:schema.PageSize])
-		noError(t, os.WriteFile(path, body, 0o600))
-	}), "damaged")
-	var stick string
-	for _, stage := range []string{"copying", "reading", "checking"} { // pulled out: an empty mount point stays
-		stick = filepath.Join(t.TempDir(), "stick")
-		try(t.Context(), at(stage, func() { _, _ = os.Rename(dir, stick), os.Mkdir(dir, 0o700) }), "no backup was made")
-	}
-
-	m, err := Backup(t.Context(), db.Path(), filepath.Join(stick, "b"), Options{})
-	noError(t, err)
-	left := withPrefix(stick + "/")
-	if !slices.Equal(left, []string{m.File, m.File + ManifestSuffix}) || m.Shop == "" || m.Seq < 3 || !m.Verified {
-		t.Errorf("%v: %+v", left, m)
-	}
-	for _, name := range left {
-		if st, _ := os.Stat(name); st.Mode().Perm() != 0o600 {
-			t.Errorf("%s has mode %v", name, st.Mode())
-		}
-	}
-	for _, name := range []string{m.File, db.Path(), db.Path() + "-journal"} {
-		_, err := Backup(t.Context(), db.Path(), name, Options{})
-		wantError(t, err, "is taken")
-	}
 }
 
 func TestBackupSeries(t *testing.T) {
@@ -121,7 +68,7 @@ func TestBackupSeries(t *testing.T) {
 			want = append(want, m.File, m.File+ManifestSuffix)
 		}
 	}
-	if got := withPrefix(s.Dir + "/"); !slices.Equal(got, want) {
+	if got := outbox.PathsWithPrefix(s.Dir + "/"); !slices.Equal(got, want) {
 		t.Errorf("kept %v, want %v", got, want)
 	}
 	noError(t, os.RemoveAll(s.Dir))
@@ -140,7 +87,7 @@ func TestRestoreRefuses(t *testing.T) {
 	}
 	fresh := func() string { return filetest.NewPath(t) }
 	cut := bareCopy(t, good, `SELECT 1`)
-	noError(t, os.Truncate(cut, sizeOf(cut)/2))
+	noError(t, os.Truncate(cut, fileSize(cut)/2))
 	for _, c := range []struct{ from, to, want string }{
 		{good, open(t, bareCopy(t, good, `SELECT 1`), Options{MustExist: true}).Path(), "in use"},
 		{good, withFile(fresh(), "-wal", "x"), "-wal holds"},
@@ -156,10 +103,10 @@ func TestRestoreRefuses(t *testing.T) {
 		{withFile(fresh(), "", "BEGIN;\nCREATE TABLE t (a);\n"), fresh(), "no tables"},
 		{fresh(), fresh(), "there is no file"},
 	} {
-		before := withPrefix(filepath.Dir(c.to) + "/")
+		before := outbox.PathsWithPrefix(filepath.Dir(c.to) + "/")
 		_, err := Restore(t.Context(), RestoreRequest{From: c.from, To: c.to}, Options{})
 		wantError(t, err, c.want)
-		if after := withPrefix(filepath.Dir(c.to) + "/"); !errors.Is(err, ErrRefused) || !slices.Equal(before, after) {
+		if after := outbox.PathsWithPrefix(filepath.Dir(c.to) + "/"); !errors.Is(err, ErrRefused) || !slices.Equal(before, after) {
 			t.Errorf("%s: %v; %v became %v", c.want, err, before, after)
 		}
 	}
@@ -180,7 +127,7 @@ func TestRestoreWithoutAManifest(t *testing.T) {
 	noError(t, load.Run())
 	for _, from := range []string{inPlace, pair, text, text + ".loaded", olderFile(t, 10)} {
 		r, err := Restore(t.Context(), RestoreRequest{From: from, To: inPlace}, Options{})
-		if err != nil || r.Manifest || !r.Epoch.Open() || sizeOf(r.Replaced) == 0 {
+		if err != nil || r.Manifest || !r.Epoch.Open() || fileSize(r.Replaced) == 0 {
 			t.Fatalf("%s: %+v, %v", from, r, err)
 		}
 		back := open(t, inPlace, Options{MustExist: true})
@@ -203,7 +150,7 @@ func TestBackupBeforeAnUpgrade(t *testing.T) {
 	_, err := Open(t.Context(), path, Options{Space: func(string) (Space, error) { return Space{Total: 1}, nil }})
 	wantError(t, err, "--no-backup")
 	u, err := TryUpgrade(t.Context(), path, Options{})
-	if left := withPrefix(filepath.Dir(path) + "/"); err != nil || u.From != 10 || len(left) != 1 {
+	if left := outbox.PathsWithPrefix(filepath.Dir(path) + "/"); err != nil || u.From != 10 || len(left) != 1 {
 		t.Fatalf("%+v, %v, %v", u, err, left)
 	}
 	ctx, stop := context.WithCancel(t.Context())
@@ -215,28 +162,10 @@ func TestBackupBeforeAnUpgrade(t *testing.T) {
 	}})
 	wantError(t, err, "interrupted")
 	open(t, path, Options{})
-	if m, err := readManifest(u.Backup); err != nil || m.Schema != 10 || !m.Verified {
+	var m Manifest
+	text, _ := os.ReadFile(u.Backup + ManifestSuffix)
+	if err := json.Unmarshal(text, &m); err != nil || m.Schema != 10 || !m.Verified {
 		t.Errorf("%+v, %v", m, err)
-	}
-}
-
-func TestMachineOfAFile(t *testing.T) {
-	pgtest.FileOnly(t, "backups")
-	db := openNew(t)
-	for i, c := range []struct {
-		machine         string
-		adopt, grounded bool
-		epochs          int64
-	}{{}, {machine: "a"}, {}, {"b", false, true, 0}, {"b", false, true, 0}, {"a", true, false, 0}, {"b", true, false, 1}, {"b", false, false, 1}, {"a", false, true, 1}} {
-		db.grounded.Store(nil)
-		h, err := db.NewHolder(t.Context(), 1)
-		noError(t, err)
-		_, err = db.MoveIn(t.Context(), h, c.machine, c.adopt)
-		noError(t, errors.Join(err, db.Depart(t.Context(), h), h.Close()))
-		if got := claim(t, db, ClaimRequest{Limit: 1}).Paused; got != c.grounded {
-			t.Errorf("start %d: grounded %v", i, got)
-		}
-		wantNumber(t, db, c.epochs, `SELECT count(*) FROM epochs`)
 	}
 }
 
@@ -244,10 +173,10 @@ func TestUpgradeReusesTheBackupOfAnUnchangedFile(t *testing.T) {
 	pgtest.FileOnly(t, "backups")
 	path := olderFile(t, 10)
 	full := Options{Space: func(string) (Space, error) { return Space{Free: 100 << 20, Total: 8 << 30}, nil }}.WithDefaults() // but for the reserve
-	noError(t, backUpForUpgrade(t.Context(), path, 10, 11, Options{}.WithDefaults()))
-	noError(t, backUpForUpgrade(t.Context(), path, 10, 11, full))
+	noError(t, backup.BeforeUpgrade(t.Context(), path, 10, 11, Options{}.WithDefaults()))
+	noError(t, backup.BeforeUpgrade(t.Context(), path, 10, 11, full))
 	filetest.Exec(t, filetest.Client(t, path), `UPDATE sequence SET value = value + 1`)
-	wantError(t, backUpForUpgrade(t.Context(), path, 10, 11, full), "--no-backup")
+	wantError(t, backup.BeforeUpgrade(t.Context(), path, 10, 11, full), "--no-backup")
 }
 
 func TestFullStickRotates(t *testing.T) {
@@ -255,7 +184,7 @@ func TestFullStickRotates(t *testing.T) {
 	testrun.Long(t, "copies and checks many files")
 	dir, fits := t.TempDir(), 2
 	s := Series{Dir: dir, Keep: 2, DB: open(t, filetest.NewPath(t), Options{Space: func(string) (Space, error) {
-		return Space{Free: uint64(max(0, fits-len(withPrefix(dir+"/"))/2)) << 30, Total: 2 << 30}, nil
+		return Space{Free: uint64(max(0, fits-len(outbox.PathsWithPrefix(dir+"/"))/2)) << 30, Total: 2 << 30}, nil
 	}})}
 	for range 3 {
 		_, err := s.Add(t.Context(), nil)
@@ -264,7 +193,7 @@ func TestFullStickRotates(t *testing.T) {
 	fits, s.Keep = 1, 1
 	_, err := s.Add(t.Context(), nil)
 	wantError(t, err, "no room")
-	if left := withPrefix(dir + "/"); len(left) != 2 || !strings.Contains(left[0], "_0000003_") {
+	if left := outbox.PathsWithPrefix(dir + "/"); len(left) != 2 || !strings.Contains(left[0], "_0000003_") {
 		t.Errorf("left %v, want the newest", left)
 	}
 }
@@ -281,14 +210,4 @@ func TestBackupNeedsAFilesName(t *testing.T) {
 	pgtest.FileOnly(t, "backups")
 	_, err := Backup(t.Context(), openNew(t).Path(), t.TempDir()+"/stick/", Options{})
 	wantError(t, err, "names a directory")
-}
-
-func TestEmptyScratchGoesOnceItIsOld(t *testing.T) {
-	pgtest.FileOnly(t, "backups")
-	prefix := filepath.Join(t.TempDir(), scratchPrefix)
-	noError(t, errors.Join(os.Mkdir(prefix+"new", 0o700), os.Mkdir(prefix+"old", 0o700), os.Chtimes(prefix+"old", time.Time{}, time.Now().Add(-2*time.Hour))))
-	removeAbandoned(filepath.Dir(prefix))
-	if left := withPrefix(prefix); len(left) != 1 || left[0] != prefix+"new" {
-		t.Error(left)
-	}
 }

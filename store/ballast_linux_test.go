@@ -7,10 +7,10 @@ import (
 	"os"
 	"strings"
 	"sync/atomic"
-	"syscall"
 	"testing"
 
 	"comanda/store/crashdisk"
+	"comanda/store/internal/doctor"
 	"comanda/store/internal/engine"
 	"comanda/store/pgtest"
 )
@@ -33,7 +33,7 @@ func TestBallastIsMade(t *testing.T) {
 	if err := db.Accept(t.Context(), credit("a")); err != nil {
 		t.Error(err)
 	}
-	if c := db.checkBallast(); c.Level != LevelOK {
+	if c := doctor.CheckBallast(db.doctorDB); c.Level != LevelOK {
 		t.Errorf("doctor: %+v", c)
 	}
 }
@@ -87,11 +87,11 @@ func TestBallastIsGivenUp(t *testing.T) {
 		t.Error("the ballast is still there")
 	}
 	update(t, db, credit("full"))
-	if c := db.checkBallast(); c.Level != LevelWarning || strings.Contains(c.Detail, "refused") { // there is room
+	if c := doctor.CheckBallast(db.doctorDB); c.Level != LevelWarning || strings.Contains(c.Detail, "refused") { // there is room
 		t.Errorf("doctor: %+v", c)
 	}
 	full.Store(true)
-	if c := db.checkBallast(); c.Level != LevelWrong || !strings.Contains(c.Detail, "orders are refused") {
+	if c := doctor.CheckBallast(db.doctorDB); c.Level != LevelWrong || !strings.Contains(c.Detail, "orders are refused") {
 		t.Errorf("doctor on a full disk: %+v", c)
 	}
 }
@@ -124,11 +124,11 @@ func TestBallastThatCanNotBeFilled(t *testing.T) {
 		if err := db.NoBallast(); !errors.Is(err, os.ErrPermission) {
 			t.Errorf("%s it says %v", name, err)
 		}
-		if c := db.checkBallast(); c.Level != LevelWarning || !strings.Contains(c.Answer, "permission denied") || strings.Contains(c.Detail, "refused") {
+		if c := doctor.CheckBallast(db.doctorDB); c.Level != LevelWarning || !strings.Contains(c.Answer, "permission denied") || strings.Contains(c.Detail, "refused") {
 			t.Errorf("%s doctor: %+v", name, c)
 		}
 	}
-	if c := open(t, path, Options{MustExist: true}).checkBallast(); c.Level != LevelWarning || strings.Contains(c.Detail, "refused") {
+	if c := doctor.CheckBallast(open(t, path, Options{MustExist: true}).doctorDB); c.Level != LevelWarning || strings.Contains(c.Detail, "refused") {
 		t.Errorf("another's doctor: %+v", c)
 	}
 	refuses.Store(false)
@@ -152,7 +152,7 @@ func TestFilesystemThatReservesNothing(t *testing.T) {
 				t.Errorf("%s: %v", name, err)
 			}
 		}
-		if c := db.checkBallast(); c.Level != LevelWarning || !strings.Contains(c.Answer, "reserves no room") {
+		if c := doctor.CheckBallast(db.doctorDB); c.Level != LevelWarning || !strings.Contains(c.Answer, "reserves no room") {
 			t.Errorf("%s: doctor: %+v", name, c)
 		}
 	}
@@ -193,36 +193,5 @@ func TestWhatIsNoBallast(t *testing.T) {
 				t.Errorf("%q, %v", b, err)
 			}
 		})
-	}
-}
-
-// A relay's lock file reserves the room for its notes when it is made.
-func TestNotesHaveRoomFromTheStart(t *testing.T) {
-	pgtest.FileOnly(t, "the ballast")
-	h, err := openNew(t).NewHolder(t.Context(), 300)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if st, err := os.Stat(h.path); err != nil || st.Sys().(*syscall.Stat_t).Blocks*512 < 300*slotWidth {
-		t.Errorf("a new lock file: %v, %v", st, err)
-	}
-	if err := h.Close(); err != nil {
-		t.Error(err)
-	}
-}
-
-func TestJudgeBallast(t *testing.T) {
-	for _, c := range []struct {
-		held, want  int64
-		there, room bool
-		level       Level
-	}{
-		{8 << 20, 8 << 20, true, false, LevelOK}, {0, 8 << 20, false, false, LevelOK}, {0, 8 << 20, true, false, LevelWrong},
-		{4 << 20, 8 << 20, true, false, LevelWrong}, {0, 0, false, false, LevelWarning}, {9 << 20, 8 << 20, true, false, LevelOK},
-		{4 << 20, 8 << 20, true, true, LevelWarning},
-	} {
-		if got := judgeBallast(c.held, c.want, c.there, c.room); got.Level != c.level {
-			t.Errorf("%d of %d, there %t: %s, want %s", c.held, c.want, c.there, got.Level, c.level)
-		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"comanda/schema/book"
+	"comanda/store/internal/outbox"
 )
 
 // counter is a file with the order O of 1000.00, which has the lines A and B and the payment ch_1.
@@ -75,7 +76,7 @@ func (c *counter) act(a MoneyAct) {
 func (c *counter) settle(key, how string) {
 	c.Helper()
 	c.do(func(tx *Tx) error {
-		t, _, err := tx.ticketByKey(key)
+		t, _, err := outbox.TicketByKey(tx.outboxTx, key)
 		if err == nil {
 			_, err = tx.Remember(t.ID, ledgerTypeOf[t.EffectType], how)
 		}
@@ -182,7 +183,7 @@ func TestResumeEndsTheWaitForAList(t *testing.T) {
 	c.part("listed", "100")
 	c.part("fresh", "100")
 	c.do(func(tx *Tx) error {
-		_, err := tx.exec(`UPDATE outbox SET due_at = $1, detail = CASE id WHEN 2 THEN 'waits for the list' ELSE '' END`, tx.now+60_000)
+		_, err := tx.exec(`UPDATE outbox SET due_at = $1, detail = CASE id WHEN 2 THEN 'waits for the list' ELSE '' END`, tx.Now()+60_000)
 		return cmp.Or(err, tx.ResumeTarget(LedgerRefund, "ana"))
 	})
 	if due := fmt.Sprint(c.rows(`SELECT id FROM outbox WHERE due_at = 0`)); due != "[[2]]" {
@@ -537,10 +538,10 @@ func TestSumFromBeforeARestoreIsNoEcho(t *testing.T) {
 	})
 	c.part("a", "400")
 	c.do(func(tx *Tx) error {
-		if _, err := tx.beginEpoch(byRestore, 0, "ana"); err != nil {
+		if _, err := outbox.BeginEpoch(tx.outboxTx, outbox.ByRestore, 0, "ana"); err != nil {
 			return err
 		}
-		return tx.presumeSend(2)
+		return outbox.PresumeSend(tx.outboxTx, 2)
 	})
 	c.settle("part_refund:O:a", "remote")
 	c.wants("back 900, owed 0, left 100 | inventory:A pending; part_refund:a done 400;")

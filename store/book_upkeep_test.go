@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
 	"comanda/schema/book"
+	"comanda/store/internal/views"
 	"comanda/store/pgtest"
 )
 
@@ -43,7 +45,7 @@ func TestStoryTellsTheBook(t *testing.T) {
 }
 
 func (s *till) pruneAll() PruneReport {
-	s.now.Add(500 * dayMS)
+	s.now.Add(500 * 24 * time.Hour.Milliseconds())
 	r, err := s.db.Prune(s.Context(), Pruning{Seal: sealFinished, TrustClock: true})
 	s.check(err)
 	return r
@@ -106,7 +108,7 @@ func TestDerivedRowsKnowTheBook(t *testing.T) {
 	mustExec(t, other, `DELETE FROM questions`)
 	update(t, s.db, func(tx *Tx) error {
 		_, err := tx.exec(`DELETE FROM sequence`)
-		return errors.Join(err, tx.deriveRows())
+		return errors.Join(err, views.DeriveRows(tx.viewsTx))
 	})
 	wantNumber(t, s.db, 1, `SELECT count(*) FROM questions WHERE topic = 'overpaid' AND seq > 1000`)
 }

@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"testing"
 
+	"comanda/store/internal/doctor"
 	"comanda/store/pgtest"
 )
 
@@ -31,7 +32,7 @@ func TestOrdinaryOrderIsInNoIndexOnItsID(t *testing.T) {
 	pgtest.FileOnly(t, "its pages")
 	db := openNew(t)
 	update(t, db, func(tx *Tx) error {
-		if _, err := tx.InsertTickets(NewTicket{"shop/2", TicketInventorySync, "{}", Key(LedgerInventory, "shop/2", "SKU")}); err != nil {
+		if _, err := tx.InsertTickets(NewTicket{OrderID: "shop/2", EffectType: TicketInventorySync, Payload: "{}", Key: Key(LedgerInventory, "shop/2", "SKU")}); err != nil {
 			return err
 		}
 		return accept(tx, "1")
@@ -48,7 +49,7 @@ func TestPlansByOrderScanNoTable(t *testing.T) {
 	db := openNew(t)
 	byOrder := regexp.MustCompile(`(?s)^\s*(SELECT|INSERT|UPDATE|DELETE|WITH)\b.*\b(events|ledger|external_effects_log)\b.*order_id (=|IN) [$(]`)
 	scan := regexp.MustCompile(`SCAN (events|ledger|external_effects_log|outbox|orders|sales|e|line)\b|AUTOMATIC`)
-	for _, text := range append(readSource(t).texts(byOrder), sqlNoOrderBothWays) {
+	for _, text := range append(readSource().texts(byOrder), doctor.SQLNoOrderBothWays) {
 		if got := plan(t, db, text); scan.MatchString(got) {
 			t.Errorf("use eventOfOrder or effectOfOrder in\n%s\n%s", text, got)
 		}

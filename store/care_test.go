@@ -172,7 +172,7 @@ func TestCareLeavesLargeTablesUnread(t *testing.T) {
 	put(t, db, TicketInventorySync, 1)
 	analysed(0)
 	again := open(t, db.Path(), Options{})
-	for _, p := range plans {
+	for _, p := range plans() {
 		if got := plan(t, again, p.text); !passesBy(got) {
 			t.Errorf("%s: %s", p.name, got)
 		}

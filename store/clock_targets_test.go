@@ -31,17 +31,17 @@ func TestTargetsTroubleKeepsItsAgeWhenTheClockIsSet(t *testing.T) {
 	for word, trouble := range targetTroubles {
 		t.Run(word, func(t *testing.T) {
 			m := newMachine()
-			db := open(t, migratedPath(t), m.options())
+			db := open(t, migratedPath(t), m.Options())
 			markRefund(t, db)
 			claim(t, db, ClaimRequest{})
 			for i, step := range []time.Duration{-480 * time.Hour, 900 * time.Hour, -100 * time.Hour} {
-				if m.wall = m.wall.Add(step); i > 0 {
+				if m.Wall = m.Wall.Add(step); i > 0 {
 					claim(t, db, ClaimRequest{})
 				}
 				update(t, db, trouble)
 				claim(t, db, ClaimRequest{})
 				wantCauses(t, db, fmt.Sprint("after step ", i))
-				m.pass(6 * time.Minute)
+				m.Pass(6 * time.Minute)
 			}
 			update(t, db, trouble)
 			wantCauses(t, db, "after 18 minutes", "target refund "+word)
@@ -66,17 +66,17 @@ func TestTargetsTroubleFromAnotherBootsClock(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			m := newMachine()
-			db, began := open(t, migratedPath(t), m.options()), m.wall
+			db, began := open(t, migratedPath(t), m.Options()), m.Wall
 			markRefund(t, db)
 			update(t, db, c.begin)
-			m.boot, m.wall = "boot 2", began.Add(-480*time.Hour)
+			m.Boot, m.Wall = "boot 2", began.Add(-480*time.Hour)
 			claim(t, db, ClaimRequest{})
 			wantCauses(t, db, "after the boot", "target refund "+c.cause)
 			if c.probe != nil {
 				update(t, db, c.probe)
-				wantNumber(t, db, m.wall.Add(slowPace.Most).UnixMilli(), `SELECT probe_at FROM targets WHERE name = 'refund'`)
+				wantNumber(t, db, m.Wall.Add(slowPace.Most).UnixMilli(), `SELECT probe_at FROM targets WHERE name = 'refund'`)
 			}
-			m.wall = began.Add(time.Hour)
+			m.Wall = began.Add(time.Hour)
 			claim(t, db, ClaimRequest{})
 			wantNumber(t, db, began.UnixMilli(), `SELECT coalesce(offline_since, paused_at) FROM targets WHERE name = 'refund'`)
 		})

@@ -5,21 +5,9 @@ import (
 	"strings"
 	"testing"
 	"time"
-)
 
-// waitAll claims the due tickets and has each ticket wait for so long.
-func waitAll(t *testing.T, db *DB, d time.Duration) {
-	t.Helper()
-	c := claim(t, db, ClaimRequest{Limit: 100})
-	update(t, db, func(tx *Tx) error {
-		for _, id := range idsOf(c.Tickets) {
-			if ok, err := tx.Retry(c.Token, id, d.Milliseconds(), "later"); err != nil || !ok {
-				return fmt.Errorf("retry %d: %t, %w", id, ok, err)
-			}
-		}
-		return nil
-	})
-}
+	"comanda/store/internal/outbox"
+)
 
 // A clock that is set, by a year, from 1970, or back by two hours, ends no wait and lengthens none: due tickets stay due,
 // waiting ones keep their wait, and the log says where the times changed.
@@ -35,14 +23,14 @@ func TestWaitsOutlastAClockThatIsSet(t *testing.T) {
 		{now, -2 * time.Hour, "back by 2h0m0s"}, {now, 90 * time.Second, "forward by 1m30s"},
 	} {
 		t.Run(c.says, func(t *testing.T) {
-			m := &machine{c.from, "boot 1", 40_000}
-			db := open(t, newPath(t), m.options())
+			m := &machine{Wall: c.from, Boot: "boot 1", BootMS: 40_000}
+			db := open(t, newPath(t), m.Options())
 			markRefund(t, db)
 			put(t, db, TicketInventorySync, 50)
 			waitAll(t, db, 6*time.Hour)
 			due := put(t, db, TicketInventorySync, 3)
 			waitAll(t, db, time.Second)
-			m.pass(2 * time.Second) // over before the step
+			m.Pass(2 * time.Second) // over before the step
 			update(t, db, func(tx *Tx) error { return tx.HoldTarget(LedgerRefund, (5 * time.Hour).Milliseconds()) })
 			put(t, db, TicketIssueRefund, 1)
 			claimed := func(target string) int {
@@ -55,20 +43,20 @@ func TestWaitsOutlastAClockThatIsSet(t *testing.T) {
 				}
 				return n
 			}
-			m.wall = m.wall.Add(c.step)
+			m.Wall = m.Wall.Add(c.step)
 			if n := claimed(LedgerRefund); n != 0 {
 				t.Errorf("a hold was over with the step")
 			}
 			wantIDs(t, "due after the step", claim(t, db, ClaimRequest{Limit: 100, TargetOf: targetOf}).Tickets, due...)
-			m.pass(5*time.Hour - time.Minute)
+			m.Pass(5*time.Hour - time.Minute)
 			if n := claimed("") + claimed(LedgerRefund); n != 0 {
 				t.Errorf("%d claimed before their time", n)
 			}
-			m.pass(time.Minute)
+			m.Pass(time.Minute)
 			if n := claimed(LedgerRefund); n != 1 {
 				t.Errorf("%d claimed when the hold was over", n)
 			}
-			m.pass(time.Hour)
+			m.Pass(time.Hour)
 			if n := claimed(""); n != 50 {
 				t.Errorf("%d claimed when the wait was over, want 50", n)
 			}
@@ -84,39 +72,39 @@ func TestWaitsOutlastAClockThatIsSet(t *testing.T) {
 func TestStepIsFollowedOnce(t *testing.T) {
 	m := newMachine()
 	path := newPath(t)
-	db, other := open(t, path, m.options()), open(t, path, m.options())
+	db, other := open(t, path, m.Options()), open(t, path, m.Options())
 	put(t, db, TicketInventorySync, 1)
 	waitAll(t, db, time.Hour)
-	m.wall = m.wall.Add(-3 * time.Hour)
+	m.Wall = m.Wall.Add(-3 * time.Hour)
 	claim(t, db, ClaimRequest{})
 	claim(t, other, ClaimRequest{})
 	claim(t, db, ClaimRequest{})
 	wantNumber(t, db, 1, `SELECT count(*) FROM operator_log WHERE who = 'clock'`)
-	wantNumber(t, db, m.wall.Add(time.Hour).UnixMilli(), `SELECT due_at FROM outbox`)
+	wantNumber(t, db, m.Wall.Add(time.Hour).UnixMilli(), `SELECT due_at FROM outbox`)
 }
 
 // After a reboot the clock's steps are unknown: waits follow the wall clock, for a day at most.
 func TestWaitsAfterABoot(t *testing.T) {
 	m := newMachine()
-	db := open(t, newPath(t), m.options())
+	db := open(t, newPath(t), m.Options())
 	ids := put(t, db, TicketInventorySync, 1)
 	waitAll(t, db, time.Hour)
-	m.boot, m.bootMS = "boot 2", 0
-	m.wall = m.wall.Add(-12 * time.Hour)
+	m.Boot, m.BootMS = "boot 2", 0
+	m.Wall = m.Wall.Add(-12 * time.Hour)
 	wantIDs(t, "set back in between", claim(t, db, ClaimRequest{}).Tickets)
-	m.pass(13*time.Hour + time.Second)
+	m.Pass(13*time.Hour + time.Second)
 	wantIDs(t, "after that", claim(t, db, ClaimRequest{}).Tickets, ids...)
 	wantNumber(t, db, 0, `SELECT count(*) FROM operator_log WHERE who = 'clock'`)
 	mustExec(t, raw(t, db.Path()), `UPDATE outbox SET status = 'pending', claim_token = NULL, lease_holder = NULL, lease_ms = NULL, due_at = 9223372036854775807`)
-	m.wall = m.wall.Add(time.Hour)
+	m.Wall = m.Wall.Add(time.Hour)
 	wantIDs(t, "what no clock can have meant is no obstacle to the step", claim(t, db, ClaimRequest{}).Tickets, ids...)
 }
 
 // A clock that goes back between any two things changes nothing in their order.
 func TestStoryUnderAClockThatGoesBack(t *testing.T) {
 	m := newMachine()
-	opt := m.options()
-	opt.Now = func() time.Time { m.wall = m.wall.Add(-time.Hour); return m.wall }
+	opt := m.Options()
+	opt.Now = func() time.Time { m.Wall = m.Wall.Add(-time.Hour); return m.Wall }
 	db := open(t, newPath(t), opt)
 	ids := put(t, db, TicketIssueRefund, 3)
 	waitAll(t, db, 0)
@@ -148,8 +136,8 @@ func text(t testing.TB, db *DB, query string, args ...any) string {
 
 // A wait that begins after a step, and before the next claim, is not shifted by it.
 func TestClockSetDuringASend(t *testing.T) {
-	m := &machine{time.Date(2027, 6, 1, 12, 0, 0, 0, time.UTC), "boot 1", 40_000}
-	db := open(t, migratedPath(t), m.options())
+	m := &machine{Wall: time.Date(2027, 6, 1, 12, 0, 0, 0, time.UTC), Boot: "boot 1", BootMS: 40_000}
+	db := open(t, migratedPath(t), m.Options())
 	markRefund(t, db)
 	id := put(t, db, TicketInventorySync, 1)[0]
 	c := claim(t, db, ClaimRequest{Limit: 1})
@@ -158,10 +146,10 @@ func TestClockSetDuringASend(t *testing.T) {
 		"max(hold_until) FROM targets": func(tx *Tx) error { return tx.HoldTarget(LedgerRefund, 60_000) },
 		"max(probe_at) FROM targets":   func(tx *Tx) error { return tx.ProbeIn(LedgerRefund, time.Minute) },
 	} {
-		m.wall = m.wall.Add(time.Hour)
+		m.Wall = m.Wall.Add(time.Hour)
 		update(t, db, wait)
-		update(t, db, (*Tx).followClock)
-		if got, want := text(t, db, "SELECT '' || "+column), fmt.Sprint(m.wall.Add(time.Minute).UnixMilli()); got != want {
+		update(t, db, func(tx *Tx) error { return outbox.FollowClock(tx.outboxTx) })
+		if got, want := text(t, db, "SELECT '' || "+column), fmt.Sprint(m.Wall.Add(time.Minute).UnixMilli()); got != want {
 			t.Errorf("%s is %s, want %s", column, got, want)
 		}
 	}

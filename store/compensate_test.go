@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"comanda/store/internal/doctor"
 	"comanda/store/testrun"
 )
 
@@ -19,21 +20,21 @@ var lineStates = []lineState{"pending", "unknown", "processing", "review", "done
 var lineEnds = []string{"done", "discarded", "dead"}
 
 // shop is an order with three lines: the first will be rejected.
-type shop struct {
+type lineShop struct {
 	t      *testing.T
 	db     *DB
 	ids    []int64
 	tokens []string
 }
 
-func newShop(t *testing.T) *shop {
+func newShop(t *testing.T) *lineShop {
 	t.Helper()
 	return fillShop(t, open(t, migratedPath(t), Options{Synchronous: "OFF", Readers: 1}))
 }
 
-func fillShop(t *testing.T, db *DB) *shop {
+func fillShop(t *testing.T, db *DB) *lineShop {
 	t.Helper()
-	s := &shop{t: t, db: db}
+	s := &lineShop{t: t, db: db}
 	update(t, s.db, func(tx *Tx) error { return recordShop(tx, "O") })
 	for range 3 {
 		c := claim(t, s.db, ClaimRequest{Limit: 1, Lease: time.Hour})
@@ -53,10 +54,10 @@ func recordShop(tx *Tx, order string) error {
 	return err
 }
 
-func (s *shop) do(fn func(tx *Tx) error) { s.t.Helper(); update(s.t, s.db, fn) }
+func (s *lineShop) do(fn func(tx *Tx) error) { s.t.Helper(); update(s.t, s.db, fn) }
 
 // bring brings line i into a state.
-func (s *shop) bring(i int, state lineState) {
+func (s *lineShop) bring(i int, state lineState) {
 	s.t.Helper()
 	s.do(func(tx *Tx) error {
 		var ok bool
@@ -84,7 +85,7 @@ func (s *shop) bring(i int, state lineState) {
 }
 
 // end brings line i, which is open, to its end.
-func (s *shop) end(i int, how string) {
+func (s *lineShop) end(i int, how string) {
 	s.t.Helper()
 	s.do(func(tx *Tx) error {
 		switch how {
@@ -114,7 +115,7 @@ func (s *shop) end(i int, how string) {
 
 // check compares the rail with the tickets that must be there: a release for each line that went out, and the refund when
 // no line is open.
-func (s *shop) check(what string) {
+func (s *lineShop) check(what string) {
 	s.t.Helper()
 	open := number(s.t, s.db, `SELECT count(*) FROM outbox WHERE effect_type = 'inventory_sync' AND status IN ('pending', 'processing', 'review')`)
 	done := number(s.t, s.db, `SELECT count(*) FROM outbox WHERE effect_type = 'inventory_sync' AND status = 'done'`)
@@ -186,10 +187,10 @@ func TestCompensationMatrix(t *testing.T) {
 							return nil
 						})
 						s.check(name + ", at the end")
-						wantNumber(t, s.db, 0, `SELECT count(*) FROM (`+sqlNoOrderBothWays[:len(sqlNoOrderBothWays)-1]+`) AS broken`)
+						wantNumber(t, s.db, 0, `SELECT count(*) FROM (`+doctor.SQLNoOrderBothWays[:len(doctor.SQLNoOrderBothWays)-1]+`) AS broken`)
 						if number(t, s.db, `SELECT count(*) FROM outbox WHERE effect_type = 'inventory_release'`) > 0 {
 							mustExec(t, raw(t, s.db.Path()), `DELETE FROM outbox WHERE effect_type = 'inventory_release'; DELETE FROM ledger WHERE effect_key LIKE 'release:%'`)
-							wantNumber(t, s.db, 1, `SELECT count(*) FROM (`+sqlNoOrderBothWays[:len(sqlNoOrderBothWays)-1]+`) AS broken`)
+							wantNumber(t, s.db, 1, `SELECT count(*) FROM (`+doctor.SQLNoOrderBothWays[:len(doctor.SQLNoOrderBothWays)-1]+`) AS broken`)
 						}
 					})
 				}

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"comanda/store/internal/views"
 )
 
 // The file of a big shop: two million done tickets, a thousand of them dead, and fifty thousand pending ones, of which
@@ -87,7 +89,7 @@ func asks() (names []string, all []func(*Tx) error) {
 	for _, q := range []string{"ORD-1500000", "1500000", "EVT-1500000", "refund:ORD-1500000", "ORD-15000000"} {
 		add("find/"+q, func(tx *Tx) error { _, _, err := tx.Find(q); return err })
 	}
-	add("position", func(tx *Tx) error { _, err := tx.position(); return err })
+	add("position", func(tx *Tx) error { _, err := views.CurrentPosition(tx.viewsTx); return err })
 	add("waiting tickets", func(tx *Tx) error { _, err := tx.WaitingTickets(); return err })
 	return names, all
 }

@@ -57,7 +57,7 @@ func TestCopy(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if a, err := copied.Query(t.Context(), `SELECT count(*) FROM operator_log WHERE action = 'copied'`); err != nil || firstValue(a) != "1" {
+		if a, err := copied.Query(t.Context(), `SELECT count(*) FROM operator_log WHERE action = 'copied'`); err != nil || cell(a) != "1" {
 			t.Errorf("the copy has %v, %v", a.Rows, err)
 		}
 		if err := copied.Close(); err != nil {
@@ -106,8 +106,8 @@ func TestCopyOfAFileThatWakesUp(t *testing.T) {
 			t.Fatal(err)
 		}
 		copied := open(t, to, Options{Readers: 1, ReadFor: time.Minute}) // the whole file is looked through
-		if a, err := copied.Query(t.Context(), `PRAGMA integrity_check`); err != nil || firstValue(a) != "ok" {
-			t.Errorf("copy %d: %v, %v", i, firstRows(a, 3), err)
+		if a, err := copied.Query(t.Context(), `PRAGMA integrity_check`); err != nil || cell(a) != "ok" {
+			t.Errorf("copy %d: %v, %v", i, a.Rows, err)
 		}
 		wantNumber(t, copied, 1, `SELECT count(DISTINCT detail) FROM outbox WHERE id % 3000 = 1`) // one transaction wrote them all
 		if err := copied.Close(); err != nil {

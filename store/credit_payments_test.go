@@ -4,8 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"testing"
+	"time"
 
 	"comanda/schema/book"
+	"comanda/store/internal/retain"
+	"comanda/store/internal/shop"
 )
 
 func notePayment(id, amount, orderID string) func(*Tx) error {
@@ -25,17 +28,15 @@ func takeBack(id string) func(*Tx) error {
 func TestAPaymentThatIsTakenBackLeavesItsOwnDay(t *testing.T) {
 	const day = 24 * 60 * 60 * 1000
 	db, _ := drawnOrder(t)
+	thatDay := open(t, db.Path(), Options{Now: func() time.Time { return time.UnixMilli(day) }})
 	for id, amount := range map[string]string{"R-1": "40.00", "R-2": "7.00"} {
-		update(t, db, func(tx *Tx) error {
-			tx.now = day
-			return notePayment(id, amount, "")(tx)
-		})
+		update(t, thatDay, notePayment(id, amount, ""))
 	}
 	update(t, db, takeBack("R-1"))
 	wantDebt(t, db, 93)
 	for _, to := range []int64{2 * day, 1 << 50} {
 		got := view(t, db, func(tx *Tx) (Totals, error) { return tx.Totals(0, to) }).ByCurrency[0].Collected
-		if got != (Tally{1, "7.00"}) {
+		if got != (Tally{N: 1, Amount: "7.00"}) {
 			t.Errorf("collected until %d: %+v", to, got)
 		}
 	}
@@ -46,7 +47,7 @@ func TestTheIDOfAForgottenPaymentForAnOrderStaysTaken(t *testing.T) {
 	update(t, db, notePayment("R-1", "100.00", "O"))
 	update(t, db, takeBack("R-1"))
 	update(t, db, notePayment("R-2", "100.00", "O"))
-	update(t, db, func(tx *Tx) error { return tx.forgetCredit("C-1", new(ForgetReport)) })
+	update(t, db, func(tx *Tx) error { return retain.ForgetCredit(tx.retainTx, "C-1", new(ForgetReport)) })
 	wantDebt(t, db, 0)
 	for _, id := range []string{"R-1", "R-2"} {
 		if err := db.Update(t.Context(), notePayment(id, "100.00", "")); !errors.Is(err, ErrEntryReused) {
@@ -70,9 +71,9 @@ func TestAReturnOfWhatWasPaidOffIsInTheCustomersFavour(t *testing.T) {
 func TestOpenOrdersLeaveOutWhatPaymentsCovered(t *testing.T) {
 	db, _ := drawnOrder(t)
 	for i, want := range []string{"[{O 40.00 MXN}]", "[]"} {
-		update(t, db, notePayment(digits(int64(i)), "60.00", ""))
+		update(t, db, notePayment(shop.Digits(int64(i)), "60.00", ""))
 		update(t, db, func(tx *Tx) error {
-			_, _, err := tx.NoteEntry(digits(int64(i)), Entry{Kind: EntryCharge, CustomerID: "C-1", Amount: "500.00", Currency: "MXN"})
+			_, _, err := tx.NoteEntry(shop.Digits(int64(i)), Entry{Kind: EntryCharge, CustomerID: "C-1", Amount: "500.00", Currency: "MXN"})
 			return err
 		})
 		got := view(t, db, func(tx *Tx) ([]OpenOrder, error) {

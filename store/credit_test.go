@@ -6,6 +6,8 @@ import (
 	"os"
 	"testing"
 	"time"
+
+	"comanda/store/internal/shop"
 )
 
 // drawnOrder is a file with one unpaid order of 100.00 on the account of C-1.
@@ -24,7 +26,7 @@ func drawnOrder(t *testing.T) (*DB, Order) {
 func wantDebt(t *testing.T, db *DB, pesos int64) {
 	t.Helper()
 	wantNumber(t, db, pesos, `SELECT coalesce(sum(CAST(CAST(balance AS NUMERIC) AS BIGINT)), 0) FROM credit_balances`)
-	if a, err := db.Query(t.Context(), sqlNoBalanceWrong); err != nil || len(a.Rows) > 0 {
+	if a, err := db.Query(t.Context(), sqlText("doctor.sqlNoBalanceWrong")); err != nil || len(a.Rows) > 0 {
 		t.Errorf("the invariant finds %v, %v", a.Rows, err)
 	}
 }
@@ -47,7 +49,7 @@ func TestBalanceOrderAndDayAgree(t *testing.T) {
 		wantDebt(t, db, step.owed)
 		g := view(t, db, func(tx *Tx) (GivenBack, error) { return tx.GivenBackOf("O") })
 		day := view(t, db, func(tx *Tx) (Totals, error) { return tx.Totals(0, 1<<50) }).ByCurrency[0]
-		if err := db.Index(t.Context(), 1, nil); err != nil || g.Left != digits(step.owed)+".00" || day.Net != g.Left {
+		if err := db.Index(t.Context(), 1, nil); err != nil || g.Left != shop.Digits(step.owed)+".00" || day.Net != g.Left {
 			t.Errorf("step %d: %s left and %s net, want %d; %v", i, g.Left, day.Net, step.owed, err)
 		}
 	}
@@ -106,7 +108,7 @@ func TestBalanceInvariantSeesAnotherClient(t *testing.T) {
 		`UPDATE orders SET decision = 'refund', credit_ok = 0`, `UPDATE credit_entries SET order_id = 'another'`} {
 		db, _ := drawnOrder(t)
 		mustExec(t, raw(t, db.Path()), change)
-		if a, err := db.Query(t.Context(), sqlNoBalanceWrong); err != nil || len(a.Rows) != 1 {
+		if a, err := db.Query(t.Context(), sqlText("doctor.sqlNoBalanceWrong")); err != nil || len(a.Rows) != 1 {
 			t.Errorf("%s: %v, %v", change, a.Rows, err)
 		}
 	}

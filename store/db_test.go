@@ -1,57 +1,18 @@
 package store
 
 import (
-	"context"
 	"errors"
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"testing"
-	"testing/synctest"
 	"time"
 
-	"comanda/store/internal/filetest"
+	"comanda/store/internal/outbox"
 	"comanda/store/pgtest"
 	"comanda/store/testrun"
 )
-
-// inBubble runs fn with a new file, in a bubble in which synctest.Wait returns once every goroutine
-// waits for another one.
-func inBubble(t *testing.T, opt Options, fn func(t *testing.T, db *DB)) {
-	t.Helper()
-	path := migratedPath(t)
-	synctest.Test(t, func(t *testing.T) {
-		opt.Readers = 1
-		db, err := Open(context.Background(), path, opt)
-		if err != nil {
-			t.Fatal(err)
-		}
-		fn(t, db)
-		if err := db.Close(); err != nil && !errors.Is(err, ErrClosed) {
-			t.Errorf("Close: %v", err)
-		}
-	})
-}
-
-// hold keeps the writer busy with a member of its own until the returned function is called.
-func hold(db *DB) (letGo func()) {
-	gate := make(chan struct{})
-	go func() {
-		_ = db.Update(context.Background(), func(*Tx) error { <-gate; return nil })
-	}()
-	synctest.Wait()
-	return func() { close(gate) }
-}
-
-// later hands a write in and returns where its answer arrives.
-func later(ctx context.Context, db *DB, fn func(*Tx) error) chan error {
-	answer := make(chan error, 1)
-	go func() { answer <- db.Update(ctx, fn) }()
-	synctest.Wait()
-	return answer
-}
 
 const sqlCreditCount = `SELECT count(*) FROM credit_limits`
 
@@ -77,7 +38,7 @@ func TestWakeOnlyForTickets(t *testing.T) {
 		{"a ticket", insert, true},
 		{"the same ticket", insert, false},
 		{"a claim", func(tx *Tx) (err error) {
-			c, err = tx.claim(ClaimRequest{Limit: 1, Lease: time.Minute, Holder: "h", Token: "token"})
+			c, err = tx.Claim(ClaimRequest{Limit: 1, Lease: time.Minute, Holder: "h", Token: "token"})
 			return err
 		}, false},
 		{"a release: this process has no use for it", func(tx *Tx) error { _, err := tx.Release("token", idsOf(c.Tickets)); return err }, false},
@@ -106,15 +67,15 @@ func TestFourProcessesMakeOneFile(t *testing.T) {
 		all = append(all, spawn(t, "open"))
 	}
 	for _, c := range all {
-		c.hear()
+		c.Hear()
 	}
 	for range testrun.Size(2, 10) {
 		path := emptyPath(t)
 		for _, c := range all {
-			c.say(path)
+			c.Say(path)
 		}
 		for _, c := range all {
-			if got, want := c.hear(), []string{"steps", strconv.Itoa(len(steps(t)))}; !slices.Equal(got, want) {
+			if got, want := c.Hear(), []string{"steps", strconv.Itoa(len(steps(t)))}; !slices.Equal(got, want) {
 				t.Fatalf("a process found %q, want %q", got, want)
 			}
 		}
@@ -149,8 +110,8 @@ func TestLinksLeadToTheSameLocks(t *testing.T) {
 	want = filepath.Join(want, "comanda.db")
 	for _, name := range []string{"shop/first.db", "shop/second.db", "shop/dir/comanda.db", "data/../shop/dir/comanda.db", "data/comanda.db"} {
 		db := open(t, filepath.Join(dir, name), Options{})
-		if db.Path() != want || db.lockPath("h") != want+".relay-h.lock" {
-			t.Errorf("%s leads to %s and %s, want %s", name, db.Path(), db.lockPath("h"), want)
+		if db.Path() != want || outbox.LockPath(db.outboxDB, "h") != want+".relay-h.lock" {
+			t.Errorf("%s leads to %s and %s, want %s", name, db.Path(), outbox.LockPath(db.outboxDB, "h"), want)
 		}
 	}
 }
@@ -174,13 +135,4 @@ func TestPathsMayHoldAnything(t *testing.T) {
 			t.Errorf("%q made %d files", name, len(got))
 		}
 	}
-}
-
-var folder = filetest.Folder
-
-var template filetest.Template
-
-// migratedPath is the path of a new file that has the schema already.
-func migratedPath(t testing.TB) string {
-	return template.Path(t, func(path string) io.Closer { return open(t, path, Options{}) })
 }

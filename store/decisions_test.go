@@ -2,7 +2,6 @@ package store
 
 import (
 	"bytes"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"strings"
@@ -11,34 +10,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
+
+	"comanda/store/internal/shop"
 )
-
-// decision is what an event of a refunded order brings about.
-func decision(id string) Decision {
-	digest := sha256.Sum256([]byte(id))
-	return Decision{
-		Event: Event{EventID: "EVT-" + id, OrderID: "ORD-" + id, Body: Text("{\"ñ\":\x00\xff}"), Digest: digest[:], Outcome: "decided"},
-		Order: &Order{OrderID: "ORD-" + id, EventID: "EVT-" + id, CustomerID: "CUS-7", Amount: "2154.00", Currency: "MXN", Category: "deposit",
-			Priority: "normal", Decision: "refund", LineItems: JSON(`[{"sku":"CF-ARA-500","quantity":12}]`)},
-		Tickets: []NewTicket{{OrderID: "ORD-" + id, EffectType: TicketIssueRefund, Payload: `{"amount":2154.00,"currency":"MXN"}`, Key: Key("refund", "ORD-"+id)}},
-	}
-}
-
-// accept takes an event as the director does.
-func accept(tx *Tx, id string) error {
-	d := decision(id)
-	if _, ok, err := tx.Event(d.Event.EventID); ok || err != nil {
-		return err
-	}
-	if _, ok, err := tx.Order(d.Event.OrderID); ok || err != nil {
-		return err
-	}
-	if _, _, err := tx.CreditLimit(d.Order.CustomerID, d.Order.Currency); err != nil {
-		return err
-	}
-	_, err := tx.Record(d)
-	return err
-}
 
 func TestRecordIsReadBack(t *testing.T) {
 	db := openNew(t)
@@ -160,16 +134,16 @@ func TestCreditBook(t *testing.T) {
 func TestRefusedBodiesAreBounded(t *testing.T) {
 	db := openNew(t)
 	update(t, db, func(tx *Tx) error {
-		for i := range refusedKept + 10 {
+		for i := range shop.RefusedKept + 10 {
 			if err := tx.KeepRefused(Refused{Problem: "bad-json", Detail: fmt.Sprint(i), Body: bytes.Repeat([]byte{'x'}, i*5)}); err != nil {
 				return err
 			}
 		}
 		return tx.KeepRefused(Refused{Problem: "unsigned", EventID: "E"}) // without a body
 	})
-	wantNumber(t, db, refusedKept, `SELECT count(*) FROM refused_bodies`)
+	wantNumber(t, db, shop.RefusedKept, `SELECT count(*) FROM refused_bodies`)
 	wantNumber(t, db, RefusedBytes, `SELECT max(length(body)) FROM refused_bodies`)
-	wantNumber(t, db, (refusedKept+9)*5, `SELECT max(body_bytes) FROM refused_bodies`)
+	wantNumber(t, db, (shop.RefusedKept+9)*5, `SELECT max(body_bytes) FROM refused_bodies`)
 	wantNumber(t, db, 1, `SELECT count(*) FROM refused_bodies WHERE event_id = 'E' AND body_bytes = 0`)
 	wantNumber(t, db, 11, `SELECT min(CAST(detail AS BIGINT)) FROM refused_bodies WHERE event_id IS NULL`)
 }

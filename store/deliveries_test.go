@@ -44,8 +44,8 @@ func TestDeliveriesOnce(t *testing.T) {
 
 // A go-live that was stored by a wrong clock moves when that clock is set; one of an earlier boot was right.
 func TestSourcesFollowTheClock(t *testing.T) {
-	m := &machine{time.Unix(1_000_000, 0), "boot 1", 40_000}
-	db := open(t, migratedPath(t), m.options())
+	m := &machine{Wall: time.Unix(1_000_000, 0), Boot: "boot 1", BootMS: 40_000}
+	db := open(t, migratedPath(t), m.Options())
 	claim(t, db, ClaimRequest{Limit: 1}) // the file learns of this boot
 	live := func(name string) int64 {
 		t.Helper()
@@ -58,16 +58,16 @@ func TestSourcesFollowTheClock(t *testing.T) {
 		})
 	}
 	begin("wrong")
-	m.wall = m.wall.Add(50 * 365 * 24 * time.Hour)
+	m.Wall = m.Wall.Add(50 * 365 * 24 * time.Hour)
 	claim(t, db, ClaimRequest{Limit: 1})
-	if got := live("wrong"); got != m.wall.UnixMilli() {
-		t.Errorf("the go-live is %s, the clock says %s", time.UnixMilli(got), m.wall)
+	if got := live("wrong"); got != m.Wall.UnixMilli() {
+		t.Errorf("the go-live is %s, the clock says %s", time.UnixMilli(got), m.Wall)
 	}
 	begin("right")
 	right := live("right")
-	m.boot, m.wall = "boot 2", time.Unix(40, 0) // without a battery
+	m.Boot, m.Wall = "boot 2", time.Unix(40, 0) // without a battery
 	claim(t, db, ClaimRequest{Limit: 1})
-	m.wall = time.UnixMilli(right).Add(time.Hour)
+	m.Wall = time.UnixMilli(right).Add(time.Hour)
 	claim(t, db, ClaimRequest{Limit: 1})
 	if live("right") != right || live("wrong") != right {
 		t.Errorf("go-lives of an earlier boot moved by %d ms", live("right")-right)
@@ -77,10 +77,10 @@ func TestSourcesFollowTheClock(t *testing.T) {
 // A time that a clock wrote while it was kept right never moves, and a time in the future of such a clock is cut back.
 // One that is written just after a step is not moved by that step again.
 func TestSourcesUnderAWrongClock(t *testing.T) {
-	m, right := &machine{time.Unix(2_000_000_000, 0), "boot 1", 40_000}, true
-	options := m.options()
+	m, right := &machine{Wall: time.Unix(2_000_000_000, 0), Boot: "boot 1", BootMS: 40_000}, true
+	options := m.Options()
 	options.Synchronised = func() (bool, error) { return right, nil }
-	db, began := open(t, migratedPath(t), options), m.wall.UnixMilli()
+	db, began := open(t, migratedPath(t), options), m.Wall.UnixMilli()
 	change := func(fn func(s *Source, now int64)) (s Source) {
 		update(t, db, func(tx *Tx) (err error) {
 			if s, _, err = tx.OpenSource("shop"); err != nil {
@@ -94,12 +94,12 @@ func TestSourcesUnderAWrongClock(t *testing.T) {
 		return view(t, db, func(tx *Tx) (Source, error) { s, _, err := tx.Source("shop"); return s, err })
 	}
 	change(func(s *Source, now int64) { s.LiveAt, s.SeenAt = &now, now })
-	m.wall, right = m.wall.Add(480*time.Hour), false
-	if s := change(func(s *Source, now int64) { s.BackAt = now }); *s.LiveAt != began || s.BackAt != m.wall.UnixMilli() {
-		t.Errorf("under a fast clock the go-live has moved by %d ms, and the new time by %d", *s.LiveAt-began, s.BackAt-m.wall.UnixMilli())
+	m.Wall, right = m.Wall.Add(480*time.Hour), false
+	if s := change(func(s *Source, now int64) { s.BackAt = now }); *s.LiveAt != began || s.BackAt != m.Wall.UnixMilli() {
+		t.Errorf("under a fast clock the go-live has moved by %d ms, and the new time by %d", *s.LiveAt-began, s.BackAt-m.Wall.UnixMilli())
 	}
-	m.boot, m.wall, right = "boot 2", time.UnixMilli(began).Add(time.Hour), true
-	if s := change(func(*Source, int64) {}); s.BackAt != m.wall.UnixMilli() || s.SeenAt != s.BackAt {
+	m.Boot, m.Wall, right = "boot 2", time.UnixMilli(began).Add(time.Hour), true
+	if s := change(func(*Source, int64) {}); s.BackAt != m.Wall.UnixMilli() || s.SeenAt != s.BackAt {
 		t.Errorf("after a boot with the right time: %+v", s)
 	}
 }
@@ -110,7 +110,7 @@ func TestStopUnbegun(t *testing.T) {
 	update(t, db, func(tx *Tx) error {
 		var tickets []NewTicket
 		for i := range 3 {
-			tickets = append(tickets, NewTicket{"O", TicketInventorySync, "{}", fmt.Sprint(i)})
+			tickets = append(tickets, NewTicket{OrderID: "O", EffectType: TicketInventorySync, Payload: "{}", Key: fmt.Sprint(i)})
 		}
 		_, err := tx.InsertTickets(tickets...)
 		return err

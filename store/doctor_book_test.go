@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"comanda/schema/book"
+	"comanda/store/internal/doctor"
 	"comanda/store/pgtest"
 )
 
@@ -40,7 +41,7 @@ func gatewayRefund(id, amount string, state book.Progress) book.Report {
 func (s *till) wantBookFaults(want string) {
 	s.Helper()
 	var got []string
-	for _, c := range s.db.checkTruth(s.Context()) {
+	for _, c := range doctor.CheckTruth(s.Context(), s.db.doctorDB) {
 		if c.Level != LevelOK {
 			got = append(got, strings.TrimPrefix(c.Name, "invariant: ")+": "+c.Answer)
 		}
@@ -110,7 +111,8 @@ func TestDoctorFindsADoneRefundWithoutItsMovement(t *testing.T) {
 func TestViewsOfTheBookUseIndexes(t *testing.T) {
 	pgtest.FileOnly(t, "SQLite's plans")
 	db := openNew(t)
-	for _, query := range []string{sqlMovementSlice, sqlOrdersGivenBack, sqlOthersWithName, sqlOrdersWithRefunds, sqlOrderByReceipt} {
+	for _, query := range []string{sqlText("doctor.sqlMovementSlice"), sqlText("doctor.sqlOrdersGivenBack"), sqlText("doctor.sqlOthersWithName"),
+		sqlText("views.sqlOrdersWithRefunds"), sqlText("views.sqlOrderByReceipt")} {
 		if got := plan(t, db, query); strings.Contains(got, "SCAN m") || strings.Contains(got, "SCAN later") || strings.Contains(got, "AUTOMATIC") {
 			t.Errorf("%.60s: %s", query, got)
 		}

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"comanda/schema"
 	"comanda/store/internal/engine/postgres"
+	"comanda/store/internal/outbox"
 	"comanda/store/pglab"
 	"comanda/store/pgtest"
 )
@@ -75,7 +75,7 @@ func TestDoctorOnServer(t *testing.T) {
 	asClient(t, url, `INSERT INTO lost_commits (token, commits, orders) VALUES (1, 3, 7)`)
 	wantFindings(t, url, "wrong lost commits", "7 acknowledged orders", "wrong damage", "--accept-loss")
 	noError(t, open(t, url, Options{MustExist: true}).AcceptLoss(t.Context(), "ana"))
-	wantFindings(t, url, "warning epoch", byLoss)
+	wantFindings(t, url, "warning epoch", outbox.ByLoss)
 
 	asClient(t, url, `DELETE FROM epochs; ALTER ROLE shop SET synchronous_commit = off;
 		DROP INDEX outbox_pending; ALTER TABLE outbox DISABLE TRIGGER outbox_by_hand; ALTER TABLE ledger DROP CONSTRAINT ledger_pkey;
@@ -100,14 +100,6 @@ func TestDoctorOnReplication(t *testing.T) {
 	noError(t, server.Await(t.Context(), `SELECT count(*) = 0 FROM pg_stat_replication`))
 	wantFindings(t, server.URL(), "wrong replication", "no synchronous standby")
 	wantFindings(t, standby.URL(), "ok loaded from a dump", "not since")
-}
-
-func TestDoctorComparesTheClocks(t *testing.T) {
-	for apart, want := range map[time.Duration]Level{time.Second: LevelOK, time.Minute: LevelWarning, -time.Minute: LevelWarning} {
-		if c := judgeServerClock(apart); c.Level != want {
-			t.Errorf("%s apart: %+v", apart, c)
-		}
-	}
 }
 
 // Only the names that PostgreSQL makes up are unknown to the doctor.
@@ -155,7 +147,7 @@ func TestLoadedDumpBeginsAnEpoch(t *testing.T) {
 		}
 	}
 	wantFindings(t, url+"2", "warning loaded from a dump", "epoch", "warning tickets waiting", "2")
-	wantNumber(t, start(url+"2", true, 1), 2, `SELECT count(*) FROM attempts WHERE `+isPresumed)
+	wantNumber(t, start(url+"2", true, 1), 2, `SELECT count(*) FROM attempts WHERE `+outbox.IsPresumed)
 	start(url+"2", false, 1)
 	update(t, start(url, false, 0), func(tx *Tx) error { return tx.Adopt("", "ana") })
 	start(url, false, 1)

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"comanda/store/internal/outbox"
 	"comanda/store/pgtest"
 )
 
@@ -43,18 +44,6 @@ func patient(t *testing.T) *DB {
 	}
 	t.Cleanup(func() { _ = db.Close() })
 	return db
-}
-
-// byHand runs statements the way another client would.
-func byHand(t *testing.T, path string, statements ...string) {
-	t.Helper()
-	other := raw(t, path)
-	defer other.Close()
-	for _, s := range statements {
-		if _, err := other.Exec(s); err != nil {
-			t.Fatalf("%s: %v", s, err)
-		}
-	}
 }
 
 const insertTicket = `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key) VALUES ('ORD-1', 'issue_refund', '{}', 'refund:ORD-1')`
@@ -160,7 +149,7 @@ func TestDoctorSeesADeadLeaseAndRemovesNothing(t *testing.T) {
 		t.Errorf("a holder without a lock file: %+v", c)
 	}
 	if !db.OnServer() {
-		lock := db.lockPath("00000000000000aa")
+		lock := outbox.LockPath(db.outboxDB, "00000000000000aa")
 		if _, err := os.Stat(lock); !errors.Is(err, os.ErrNotExist) {
 			t.Errorf("the doctor made a lock file: %v", err)
 		}
@@ -184,7 +173,7 @@ func TestDoctorSeesALeaseThatNobodyCanFree(t *testing.T) {
 	pgtest.FileOnly(t, "lock files")
 	db := patient(t)
 	claim := claimOne(t, db, "00000000000000bb")
-	if err := os.Mkdir(db.lockPath("00000000000000bb"), 0o700); err != nil {
+	if err := os.Mkdir(outbox.LockPath(db.outboxDB, "00000000000000bb"), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	if c := doctored(t, db)["lease "+claim.Token]; c.Level != LevelWrong || !strings.Contains(c.Answer, "a lease nobody can free") {
@@ -275,25 +264,6 @@ func TestDoctorRefusesANewerFileInUse(t *testing.T) {
 		t.Errorf("%v, %v", checks, err)
 	}
 }
-
-func TestDoctorJudgesDiskAndClock(t *testing.T) {
-	for _, j := range []struct {
-		got  Check
-		want Level
-	}{
-		{judgeSpace(Space{Free: 16<<20 - 1, Total: 1 << 20}), LevelWrong}, {judgeSpace(Space{Free: 16 << 20, Total: 1 << 30, Used: 98}), LevelWarning}, {judgeSpace(Space{Free: 1 << 29, Total: 1 << 30, Used: 50}), LevelOK},
-		{judgeFilesystem("ext4"), LevelOK}, {judgeFilesystem("FAT"), LevelWarning}, {judgeFilesystem("exFAT"), LevelWarning}, {judgeFilesystem("tmpfs"), LevelWarning}, {judgeFilesystem("FUSE"), LevelWarning},
-		{judgeSync(19 * time.Microsecond), LevelWarning}, {judgeSync(20 * time.Microsecond), LevelOK},
-		{judgeWAL(128 << 20), LevelOK}, {judgeWAL(128<<20 + 1), LevelWarning},
-		{judgeClock(true, nil), LevelOK}, {judgeClock(false, nil), LevelWarning}, {judgeClock(false, errOfTest), LevelWarning},
-	} {
-		if j.got.Level != j.want {
-			t.Errorf("%s %s is %s, not %s", j.got.Name, j.got.Answer, j.got.Level, j.want)
-		}
-	}
-}
-
-var errOfTest = errors.New("of the test")
 
 func TestDoctorLeavesNothingBehindAndStopsWhenAsked(t *testing.T) {
 	db := patient(t)

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"comanda/store/internal/outbox"
 	"comanda/store/pgtest"
 )
 
@@ -33,7 +34,7 @@ func (s *gapShop) exec(text string, args ...any) {
 }
 
 func (s *gapShop) begin() {
-	update(s.T, s.db, func(tx *Tx) error { _, err := tx.beginEpoch(byRestore, 0, "ana"); return err })
+	update(s.T, s.db, func(tx *Tx) error { _, err := outbox.BeginEpoch(tx.outboxTx, outbox.ByRestore, 0, "ana"); return err })
 }
 
 func (s *gapShop) sale(order, sale string, paidAt *int64) {
@@ -70,8 +71,8 @@ func TestWhichOrdersFallIntoTheGap(t *testing.T) {
 	s.synchronised = true
 	s.doubts("in the backup", false)
 	s.begin()
-	update(t, s.db, (*Tx).takeOver)
-	wantNumber(t, s.db, 1, `SELECT count(*) FROM attempts WHERE `+isUnknown)
+	update(t, s.db, func(tx *Tx) error { return outbox.TakeOver(tx.outboxTx) })
+	wantNumber(t, s.db, 1, `SELECT count(*) FROM attempts WHERE `+outbox.IsUnknown)
 	s.sale("paid before", "", new(s.now.UnixMilli()-1))
 	s.sale("paid after", "", new(s.now.UnixMilli()+1))
 	s.sale("made after", `{"created_at":"2030-01-02T00:00:05.123456789Z"}`, nil)
@@ -131,7 +132,7 @@ func TestGapLastsUntilTheFirstStart(t *testing.T) {
 func TestUnsynchronisedEpochAfterAReboot(t *testing.T) {
 	s := newGapShop(t)
 	s.begin()
-	update(t, s.db, (*Tx).takeOver)
+	update(t, s.db, func(tx *Tx) error { return outbox.TakeOver(tx.outboxTx) })
 	s.exec(`UPDATE epochs SET boot = 'earlier'`)
 	s.now, s.synchronised = s.now.Add(time.Hour), true
 	s.sale("old", "", new(s.now.UnixMilli()-1))
@@ -147,11 +148,11 @@ func TestRenamedCopyAsksAPersonOnce(t *testing.T) {
 		s := newGapShop(t)
 		id := s.insert("in the backup")
 		if byHand {
-			s.exec(sqlMarkBackup)
+			s.exec(outbox.SQLMarkBackup)
 		} else {
 			s.begin()
 		}
-		for _, want := range []string{renamedSince, ""} {
+		for _, want := range []string{outbox.RenamedSince, ""} {
 			update(t, s.db, func(tx *Tx) error {
 				before := errors.Join(tx.NameShop("x", "start"), tx.MindGap(id, true))
 				p, err := tx.Past(Ticket{ID: id}, "refund", "https://a.example")
@@ -168,12 +169,12 @@ func TestGapBeginsWithTheOldestOpenEpoch(t *testing.T) {
 	s := newGapShop(t)
 	adopt := func(knownAt, want int64) {
 		update(t, s.db, func(tx *Tx) error {
-			_, begun := tx.beginEpoch(byAdoption, knownAt, "ana")
+			_, begun := outbox.BeginEpoch(tx.outboxTx, outbox.ByAdoption, knownAt, "ana")
 			e, err := tx.Epoch()
 			if e.KnownAt != want {
 				t.Errorf("want a gap from %d: %+v", want, e)
 			}
-			return errors.Join(begun, err, tx.takeOver())
+			return errors.Join(begun, err, outbox.TakeOver(tx.outboxTx))
 		})
 	}
 	adopt(1, 1)

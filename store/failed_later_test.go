@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"comanda/store/internal/doctor"
 )
 
 // sendRefund sends the one due refund under a key, unless it has a frozen one, and settles it as done or pending.
@@ -46,7 +48,7 @@ func wantSoundWith(t *testing.T, db *DB, want Counts) {
 		t.Errorf("%+v, %v; want %+v", s, err, want)
 	}
 	wantNumber(t, db, want.Done, `SELECT count(*) FROM ledger`)
-	for _, c := range slices.Concat(db.checkTruth(t.Context()), db.checkImpossible(t.Context())) {
+	for _, c := range slices.Concat(doctor.CheckTruth(t.Context(), db.doctorDB), doctor.CheckImpossible(t.Context(), db.doctorDB)) {
 		if c.Level != LevelOK {
 			t.Errorf("%+v", c)
 		}
@@ -61,12 +63,12 @@ func TestRefundFailsLater(t *testing.T) {
 	for _, outcome := range []Evidence{Happened, Accepted} {
 		db := openNew(t)
 		put(t, db, TicketIssueRefund, 1)
-		wantAct(t, db, fail, notConfirmed)
+		wantAct(t, db, fail, "not_confirmed")
 		sendRefund(t, db, "first", outcome)
 		wantAct(t, db, fail, "")
 		wantSoundWith(t, db, Counts{Review: 1})
-		wantAct(t, db, fail, hasFailed)
-		wantAct(t, db, TicketAct{Do: ActRetry}, hasFailed)
+		wantAct(t, db, fail, "failed")
+		wantAct(t, db, TicketAct{Do: ActRetry}, "failed")
 		wantAct(t, db, TicketAct{Do: ActRetry, SendAgain: true}, "")
 		if key := sendRefund(t, db, "second", Happened); key != "second" {
 			t.Errorf("after %s it went out again under the %s key", outcome, key)
@@ -82,7 +84,7 @@ func TestSimulatedRefundCannotFail(t *testing.T) {
 	put(t, db, TicketIssueRefund, 1)
 	c := claim(t, db, ClaimRequest{})
 	update(t, db, func(tx *Tx) error { _, err := settle(tx, c.Token, c.Tickets[0]); return err })
-	wantAct(t, db, TicketAct{Do: ActFail}, notConfirmed)
+	wantAct(t, db, TicketAct{Do: ActFail}, "not_confirmed")
 }
 
 func TestFollowerSeesADoneTicketReopened(t *testing.T) {

@@ -2,6 +2,9 @@ package store
 
 import (
 	"testing"
+
+	"comanda/store/internal/engine"
+	"comanda/store/internal/shop"
 )
 
 // A search term is found by its exact name, an order before a ticket's number.
@@ -13,11 +16,11 @@ func TestFind(t *testing.T) {
 	mustExec(t, other, byOrder)
 	mustExec(t, other, `INSERT INTO ledger (effect_key, order_id, effect_type, status) VALUES ('refund:HAND', 'HAND', 'refund', 'done')`)
 	event := view(t, db, func(tx *Tx) ([]Event, error) {
-		return collect(tx, `SELECT `+eventColumns+` FROM events`, nil, scanEvent)
+		return engine.Collect(tx.sql(), `SELECT `+shop.EventColumns+` FROM events`, nil, shop.ScanEvent)
 	})[0]
 	for q, want := range map[string]Hit{
-		event.OrderID: {"order", event.OrderID}, event.EventID: {"event", event.EventID}, "77": {"order", "77"}, " 77 ": {"order", "77"},
-		"12": {"ticket", "12"}, "#12": {"ticket", "12"}, "x:77": {"ticket", "12"}, "HAND": {"order", "HAND"}, "refund:HAND": {"order", "HAND"},
+		event.OrderID: {Kind: "order", ID: event.OrderID}, event.EventID: {Kind: "event", ID: event.EventID}, "77": {Kind: "order", ID: "77"}, " 77 ": {Kind: "order", ID: "77"},
+		"12": {Kind: "ticket", ID: "12"}, "#12": {Kind: "ticket", ID: "12"}, "x:77": {Kind: "ticket", ID: "12"}, "HAND": {Kind: "order", ID: "HAND"}, "refund:HAND": {Kind: "order", ID: "HAND"},
 		"": {}, "#": {}, "13": {}, "#77": {}, "nothing": {}, "-1": {}, "99999999999999999999": {},
 	} {
 		if event.EventID == event.OrderID && q == event.EventID {

@@ -56,10 +56,10 @@ func TestPruneAndForgetBesideLitestream(t *testing.T) {
 func TestForgetRemovesAnAbandonedCopy(t *testing.T) {
 	pgtest.FileOnly(t, "copies")
 	db := openNew(t)
-	left := scratchAt(filepath.Join(filepath.Dir(db.Path()), scratchPrefix+"1"))
-	noError(t, errors.Join(os.Mkdir(left.dir, 0o700), os.WriteFile(left.file, []byte("CUS-7"), 0o600)))
+	copied := filepath.Join(filepath.Dir(db.Path()), ".comanda-partial-1", "copy")
+	noError(t, errors.Join(os.Mkdir(filepath.Dir(copied), 0o700), os.WriteFile(copied, []byte("CUS-7"), 0o600)))
 	_, err := db.Forget(t.Context(), "CUS-7", "ana", nil)
-	if noError(t, err); sizeOf(left.file) > 0 {
+	if noError(t, err); fileSize(copied) > 0 {
 		t.Error("the copy of a killed process is still there")
 	}
 }
@@ -101,7 +101,7 @@ func TestForgottenPaymentCountsOnce(t *testing.T) {
 	noError(t, err)
 	wantError(t, note(EntryPayment), "was forgotten")
 	wantError(t, note(EntryCharge), "was forgotten")
-	if a, err := db.Query(t.Context(), sqlNoBalanceWrong); err != nil || len(a.Rows) > 0 {
+	if a, err := db.Query(t.Context(), sqlText("doctor.sqlNoBalanceWrong")); err != nil || len(a.Rows) > 0 {
 		t.Errorf("wrong balances: %v (%v)", a.Rows, err)
 	}
 }

@@ -11,6 +11,10 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"comanda/schema/book"
+	"comanda/store/internal/centre"
+	"comanda/store/internal/outbox"
+	"comanda/store/internal/shop"
+	"comanda/store/internal/views"
 	"comanda/store/testrun"
 )
 
@@ -47,6 +51,8 @@ func (s *till) giveCentre() {
 	})
 }
 
+const quietMS = centre.QuietReportMS
+
 // reportTo does a lane's work until no report is due. Each goes twice, as if its first answer were lost.
 func (s *till) reportTo(centre *till) (sent []BoxReport) {
 	for s.index(); len(sent) < 20; {
@@ -54,8 +60,8 @@ func (s *till) reportTo(centre *till) (sent []BoxReport) {
 		if s.check(err); !step.UnderWay {
 			return sent
 		}
-		row := s.rows(`SELECT id, payload FROM outbox WHERE effect_type = 'centre' AND status = 'pending'`)[0]
-		r := BoxReport{Key: step.openKey}
+		row := s.rows(`SELECT id, payload, (SELECT open_key FROM forwarding) FROM outbox WHERE effect_type = 'centre' AND status = 'pending'`)[0]
+		r := BoxReport{Key: row[2].(string)}
 		s.check(json.Unmarshal([]byte(row[1].(string)), &r))
 		centre.record(norte, r)
 		receipt := centre.record(norte, r).Receipt()
@@ -77,7 +83,7 @@ func (s *till) wantAt(centre *till) {
 	own, states, want := s.totals(0, 2*tillOpens), map[string]int64{}, []BoxTotal{}
 	for _, box := range []string{"", "norte"} {
 		for _, t := range own.ByCurrency {
-			want = append(want, BoxTotal{box, t.Currency, t.Sold, t.Returned, t.Waiting, t.Failed, t.Net, t.Cancelled})
+			want = append(want, BoxTotal{Box: box, Currency: t.Currency, Sold: t.Sold, Returned: t.Returned, Waiting: t.Waiting, Failed: t.Failed, Net: t.Net, Cancelled: t.Cancelled})
 		}
 	}
 	chain, orders := centre.chain()
@@ -102,20 +108,20 @@ func TestCentreAgreesWithBox(t *testing.T) {
 	box.giveCentre()
 	var sent []BoxReport
 	for step := range testrun.Size(50, 400) {
-		box.now.Add(r.Int64N(quarterMS))
+		box.now.Add(r.Int64N(shop.QuarterMS))
 		box.happen(r, step)
 		sent = append(sent, box.reportTo(centre)...)
 		centre.record(norte, sent[r.IntN(len(sent))])
 		box.wantAt(centre)
 	}
 	empty := newCentre(t) // as after the loss of its database
-	box.now.Add(quietReportMS)
+	box.now.Add(quietMS)
 	box.reportTo(empty)
 	box.wantAt(empty)
 	if kept := box.rows(`SELECT 1 FROM outbox WHERE effect_type = 'centre' UNION ALL SELECT 1 FROM ledger WHERE effect_type = 'centre'`); len(kept) != 2 {
 		t.Errorf("the reports have left %d rows", len(kept))
 	}
-	if wrong := slices.Concat(box.rows(sqlNoCountWrong), centre.rows(sqlNoBoxTotalWrong)); len(wrong) > 0 {
+	if wrong := slices.Concat(box.rows(sqlText("doctor.sqlNoCountWrong")), centre.rows(sqlText("doctor.sqlNoBoxTotalWrong"))); len(wrong) > 0 {
 		t.Error(wrong)
 	}
 }
@@ -126,13 +132,14 @@ func TestDiscardedReportLosesNothing(t *testing.T) {
 	box.giveCentre()
 	box.sell(pesos("A", "C", "10.00"))
 	box.index()
-	step, err := box.db.Forward(t.Context())
+	_, err := box.db.Forward(t.Context())
 	box.check(err)
+	openKey := box.rows(`SELECT open_key FROM forwarding`)[0][0].(string)
 	update(t, box.db, func(tx *Tx) error {
 		if waiting, err := tx.WaitingTickets(); len(waiting) != 1 {
 			t.Errorf("only the refund keeps a customer waiting, not %v (%v)", waiting, err)
 		}
-		ticket, _, _ := tx.ticketByKey(step.openKey)
+		ticket, _, _ := outbox.TicketByKey(tx.outboxTx, openKey)
 		_, err := tx.Act(ticket.ID, TicketAct{Do: ActDiscard, Who: "test", Reason: "a slip"})
 		return err
 	})
@@ -147,12 +154,12 @@ func TestCentreKeepsRefundsOfRestoredBox(t *testing.T) {
 		restored, failedAt int64
 		outcome, returned  string
 	}{
-		{0, 0, moneyReturned, "4.00"},
-		{0, 0, moneyFailed, "0.00"}, // a settlement by hand was undone
-		{0, 5, moneyReturned, "4.00"},
+		{0, 0, views.MoneyReturned, "4.00"},
+		{0, 0, views.MoneyFailed, "0.00"}, // a settlement by hand was undone
+		{0, 5, views.MoneyReturned, "4.00"},
 		{3, 0, "", "4.00"},
-		{3, 5, moneyFailed, "4.00"}, // old news
-		{3, 9, moneyFailed, "0.00"},
+		{3, 5, views.MoneyFailed, "4.00"}, // old news
+		{3, 9, views.MoneyFailed, "0.00"},
 	} {
 		o := ReportedOrder{OrderID: "A", Amount: "10.00", Currency: "MXN", State: OrderDelivered}
 		if step.outcome != "" {
@@ -183,8 +190,8 @@ func TestCentreCountsOutsideRefundsAndCancellations(t *testing.T) {
 	}
 	box.wantAt(centre)
 	chain, _ := centre.chain()
-	if got := chain.Totals[0]; got.Net != "80.00" || got.Returned != (Tally{2, "1500.00"}) || got.Cancelled != (Tally{1, "8000.00"}) || len(centre.rows(sqlNoBoxTotalWrong)) > 0 {
-		t.Errorf("%+v, %v", got, centre.rows(sqlNoBoxTotalWrong))
+	if got := chain.Totals[0]; got.Net != "80.00" || got.Returned != (Tally{N: 2, Amount: "1500.00"}) || got.Cancelled != (Tally{N: 1, Amount: "8000.00"}) || len(centre.rows(sqlText("doctor.sqlNoBoxTotalWrong"))) > 0 {
+		t.Errorf("%+v, %v", got, centre.rows(sqlText("doctor.sqlNoBoxTotalWrong")))
 	}
 	box.vendorSays("B", gatewayRefund("re_1", "500", book.Failed))
 	box.reportTo(centre)
@@ -195,10 +202,10 @@ func TestCentreCountsOutsideRefundsAndCancellations(t *testing.T) {
 func TestCentreCountsALostRefundOnce(t *testing.T) {
 	t.Parallel()
 	centre := newCentre(t)
-	for i, keys := range [][]string{{"part:1", "part:2"}, {}, {outsideKey + "re_1"}, {outsideKey + "re_1"}} {
+	for i, keys := range [][]string{{"part:1", "part:2"}, {}, {views.OutsideKey + "re_1"}, {views.OutsideKey + "re_1"}} {
 		o := ReportedOrder{OrderID: "A", Amount: "10.00", Currency: "MXN", State: OrderPartRefunded}
 		for _, key := range keys {
-			o.Refunds = append(o.Refunds, ReportedRefund{Key: key, Amount: "4.00", Currency: "MXN", Outcome: moneyReturned, Outside: i > 0})
+			o.Refunds = append(o.Refunds, ReportedRefund{Key: key, Amount: "4.00", Currency: "MXN", Outcome: views.MoneyReturned, Outside: i > 0})
 		}
 		centre.record(norte, BoxReport{Key: "k", Number: int64(i + 1), Restored: int64(min(i, 1)), Orders: []ReportedOrder{o}})
 		if chain, _ := centre.chain(); chain.Totals[0].Returned.Amount != "8.00" {
@@ -211,10 +218,10 @@ func TestCentreCountsALostRefundOnce(t *testing.T) {
 func TestCentreCountsAnOutsideRefundThatWasOurs(t *testing.T) {
 	t.Parallel()
 	centre := newCentre(t)
-	for i, key := range []string{outsideKey + "77", "", "refund:A"} {
+	for i, key := range []string{views.OutsideKey + "77", "", "refund:A"} {
 		o := ReportedOrder{OrderID: "A", Amount: "10.00", Currency: "MXN", State: OrderRefunded}
 		if key != "" {
-			o.Refunds = []ReportedRefund{{Key: key, Amount: "10.00", Currency: "MXN", Outcome: moneyReturned, Outside: i == 0}}
+			o.Refunds = []ReportedRefund{{Key: key, Amount: "10.00", Currency: "MXN", Outcome: views.MoneyReturned, Outside: i == 0}}
 		}
 		centre.record(norte, BoxReport{Key: "k", Number: int64(i + 1), Restored: int64(min(i, 1)), Orders: []ReportedOrder{o}})
 		if chain, _ := centre.chain(); chain.Totals[0].Returned.Amount != "10.00" {

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"comanda/store/internal/doctor"
+	"comanda/store/internal/outbox"
 	"comanda/store/pgtest"
 )
 
@@ -44,7 +46,7 @@ func TestImpossibleTicket(t *testing.T) {
 		mustExec(t, client, fmt.Sprintf(`PRAGMA ignore_check_constraints = ON; UPDATE outbox SET %s WHERE id = %d`, row[1], ids[i]))
 	}
 	doctorTells := func() {
-		if c := db.checkImpossible(t.Context())[0]; c.Level != LevelWarning || !strings.HasPrefix(c.Answer, rowCount(len(impossibleRows))) {
+		if c := doctor.CheckImpossible(t.Context(), db.doctorDB)[0]; c.Level != LevelWarning || !strings.HasPrefix(c.Answer, fmt.Sprint(len(impossibleRows), " rows")) {
 			t.Errorf("the doctor says %+v", c)
 		}
 	}
@@ -72,8 +74,8 @@ func TestImpossibleTicket(t *testing.T) {
 	wantNumber(t, db, int64(len(impossibleRows)), `SELECT sum(n) FROM ticket_counts`)
 
 	table, _ := db.Query(t.Context(), `SELECT sql FROM sqlite_schema WHERE name = 'outbox'`)
-	for _, rule := range regexp.MustCompile(`CONSTRAINT (\w+)\s+CHECK`).FindAllStringSubmatch(firstValue(table), -1) {
-		if !strings.Contains(brokenRule, "'"+rule[1]+"'") {
+	for _, rule := range regexp.MustCompile(`CONSTRAINT (\w+)\s+CHECK`).FindAllStringSubmatch(cell(table), -1) {
+		if !strings.Contains(outbox.BrokenRule, "'"+rule[1]+"'") {
 			t.Errorf("brokenRule lacks the constraint %s", rule[1])
 		}
 	}
@@ -90,19 +92,4 @@ func TestImpossibleRowsOfOtherTables(t *testing.T) {
 	wantIDs(t, "simulated", claim(t, db, ClaimRequest{TargetOf: targetOf}).Tickets)
 	update(t, db, func(tx *Tx) error { _, err := tx.Conditions(); return err })
 	update(t, db, func(tx *Tx) error { _, err := tx.Orders(0, 9); return err })
-}
-
-// startAndClaim makes the steps of a relay from its start to its first claim.
-func startAndClaim(t *testing.T, db *DB) Claim {
-	t.Helper()
-	h, err := db.NewHolder(t.Context(), 1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = h.Close() })
-	void, err := db.NewWatch(h.ID).Void(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	return claim(t, db, ClaimRequest{Holder: h.ID, Void: void, Limit: 1000})
 }

@@ -9,6 +9,9 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"comanda/store/internal/outbox"
+	"comanda/store/internal/views"
 )
 
 // spent returns this process's processor time in µs, the bytes that it has written, and the size of the file.
@@ -19,7 +22,7 @@ func (s *till) spent() [3]float64 {
 	_, after, _ := strings.Cut(string(io), "wchar:")
 	var written float64
 	_, _ = fmt.Sscan(after, &written)
-	size, err := s.db.bytes(s.Context())
+	size, err := outbox.ReadNumber(s.Context(), s.db.outboxDB, views.SQLSize)
 	s.check(err)
 	return [3]float64{float64(usage.Utime.Nano()+usage.Stime.Nano()) / 1000, written, float64(size)}
 }

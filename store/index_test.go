@@ -13,6 +13,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"comanda/store/internal/shop"
 	"comanda/store/pgtest"
 	"comanda/store/testrun"
 )
@@ -24,7 +25,7 @@ type till struct {
 	now atomic.Int64
 }
 
-const tillOpens = 2_000_000 * quarterMS
+const tillOpens = 2_000_000 * shop.QuarterMS
 
 func newTill(t testing.TB) *till {
 	s := &till{TB: t}
@@ -36,29 +37,6 @@ func newTill(t testing.TB) *till {
 // sell decides an order: with SKUs to be delivered, without to be refunded.
 func (s *till) sell(o Order, skus ...string) {
 	update(s, s.db, func(tx *Tx) error { _, err := tx.Record(decisionOf(o, skus...)); return err })
-}
-
-func decisionOf(o Order, skus ...string) Decision {
-	d := Decision{Event: Event{EventID: "E" + o.OrderID, OrderID: o.OrderID, Body: Text(`{}`), Digest: make([]byte, 32), Outcome: "decided"}, Order: &o}
-	if source, _, named := strings.Cut(o.OrderID, "/"); named {
-		d.Event.Source = source
-	}
-	var lines []string
-	for _, sku := range skus {
-		line := fmt.Sprintf(`{"sku":%q,"quantity":1}`, sku)
-		lines, d.Tickets = append(lines, line), append(d.Tickets, NewTicket{o.OrderID, TicketInventorySync, line, Key(LedgerInventory, o.OrderID, sku)})
-	}
-	o.EventID, o.LineItems, o.Decision, o.CreditOK = d.Event.EventID, JSON("["+strings.Join(lines, ",")+"]"), "inventory", true
-	if len(skus) == 0 {
-		if o.Decision, o.CreditOK = "refund", false; !o.Unpaid {
-			d.Tickets = []NewTicket{{o.OrderID, TicketIssueRefund, RefundPayload(o.Amount, o.Currency), Key(LedgerRefund, o.OrderID)}}
-		}
-	}
-	return d
-}
-
-func pesos(id, customer, amount string) Order {
-	return Order{OrderID: id, CustomerID: customer, Amount: amount, Currency: "MXN"}
 }
 
 func (s *till) check(err error) {
@@ -176,13 +154,13 @@ func TestIndexAgreesWithRecount(t *testing.T) {
 	for seed := range uint64(testrun.Size(1, 4)) {
 		s, r, money := newTill(t), rand.New(rand.NewPCG(seed, 26)), map[any][]any{}
 		for step := range testrun.Size(100, 300) {
-			s.now.Add(1 + r.Int64N(20*quarterMS))
+			s.now.Add(1 + r.Int64N(20*shop.QuarterMS))
 			s.happen(r, step)
 			for _, row := range s.rows(recountMoney) {
 				money[row[0]] = row
 			}
-			from := tillOpens + r.Int64N(int64(1+5*step))*quarterMS
-			for _, span := range [][2]int64{{0, 2 * tillOpens}, {from, from + r.Int64N(2500)*quarterMS}} {
+			from := tillOpens + r.Int64N(int64(1+5*step))*shop.QuarterMS
+			for _, span := range [][2]int64{{0, 2 * tillOpens}, {from, from + r.Int64N(2500)*shop.QuarterMS}} {
 				if diff := cmp.Diff(recount(money, span), flatTotals(s.totals(span[0], span[1]))); diff != "" {
 					t.Fatalf("seed %d, step %d (-recount +index):\n%s", seed, step, diff)
 				}
@@ -199,7 +177,7 @@ func recount(money map[any][]any, span [2]int64) map[string]Tally {
 	for _, row := range money {
 		if key, at := fmt.Sprint(row[1], row[2]), row[3].(int64); row[2] != "" && span[0] <= at && at < span[1] {
 			cents[key] += row[4].(int64)
-			all[key] = Tally{all[key].N + 1, fmt.Sprintf("%d.%02d", cents[key]/100, cents[key]%100)}
+			all[key] = Tally{N: all[key].N + 1, Amount: fmt.Sprintf("%d.%02d", cents[key]/100, cents[key]%100)}
 		}
 	}
 	return all
@@ -209,7 +187,7 @@ func flatTotals(totals Totals) map[string]Tally {
 	all := map[string]Tally{}
 	for _, t := range totals.BySource {
 		for kind, tally := range map[string]Tally{"sold": t.Sold, "returned": t.Returned, "waiting": t.Waiting, "failed": t.Failed} {
-			if tally != (Tally{0, "0.00"}) {
+			if tally != (Tally{N: 0, Amount: "0.00"}) {
 				all[t.Source+t.Currency+kind] = tally
 			}
 		}
@@ -263,7 +241,7 @@ func TestTotalsOfUnpaidOrders(t *testing.T) {
 
 func TestExactSums(t *testing.T) {
 	for _, c := range [][4]string{{"0.10", "0.30", "MXN", "-0.20"}, {"100000", "1", "JPY", "99999"}, {"1.005", "x", "KWD", "1.005"}, {"999999999999999999.99", "0.01", "USD", "999999999999999999.98"}} {
-		if got := exactSumOf(c[0]).plus(exactSumOf(c[1]), -1).text(c[2]); got != c[3] {
+		if got := shop.ExactSumOf(c[0]).Plus(shop.ExactSumOf(c[1]), -1).Text(c[2]); got != c[3] {
 			t.Errorf("%v: %s", c, got)
 		}
 	}
@@ -274,8 +252,11 @@ func TestIndexPlans(t *testing.T) {
 	t.Parallel()
 	db := openNew(t)
 	bounded := regexp.MustCompile(`^SCAN (w|wanted)$|json_each|VALUES|CONSTANT|INDEX outbox_(pending|accepted)$`) // by the open tickets, or the arguments
-	for _, text := range []string{sqlSummaries, sqlSummaryTickets, sqlOrdersRefundTickets, sqlTwins, sqlWithinWindow, sqlStaleOrders, sqlStaleOrder,
-		sqlStaleTicket, sqlOrdersAfter, sqlOrdersBefore, sqlLinesSize, sqlIndexedState, sqlIndexedRefunds, sqlSumTotals, sqlTermBits, sqlExactBits, sqlOrderAmounts} {
+	for _, text := range []string{sqlText("views.sqlSummaries"), sqlText("views.sqlSummaryTickets"), sqlText("shop.sqlOrdersRefundTickets"),
+		sqlText("views.sqlTwins"), sqlText("views.sqlWithinWindow"), sqlText("views.sqlStaleOrders"), sqlText("shop.sqlStaleOrder"),
+		sqlText("shop.sqlStaleTicket"), sqlText("views.sqlOrdersAfter"), sqlText("views.sqlOrdersBefore"), sqlText("views.sqlLinesSize"),
+		sqlText("views.sqlIndexedState"), sqlText("views.sqlIndexedRefunds"), sqlText("views.sqlSumTotals"), sqlText("views.sqlTermBits"),
+		sqlText("views.sqlExactBits"), sqlText("views.sqlOrderAmounts")} {
 		for step := range strings.SplitSeq(plan(t, db, text), " | ") {
 			if strings.HasPrefix(step, "SCAN") && !bounded.MatchString(step) || strings.Contains(step, "AUTOMATIC") ||
 				strings.HasSuffix(step, "(rowid<?)") || strings.HasSuffix(step, "(segment=?)") || strings.HasSuffix(step, "(span=?)") {
@@ -303,21 +284,4 @@ func TestNoticeMakesAnOrderNeedYou(t *testing.T) {
 			t.Errorf("with the notice %q, %d orders need you", notice, len(got))
 		}
 	}
-}
-
-func TestBacklogIsReadOnceASnapshot(t *testing.T) {
-	t.Parallel()
-	s := newTill(t)
-	s.sell(pesos("1", "C", "5.00"))
-	s.index()
-	s.sell(pesos("2", "C", "7.00"))
-	s.check(s.db.View(t.Context(), func(tx *Tx) error {
-		before, _ := tx.Totals(0, 2*tillOpens)
-		kept := tx.backlog
-		again, err := tx.Totals(0, 2*tillOpens)
-		if kept == nil || kept != tx.backlog || fmt.Sprint(before) != fmt.Sprint(again) {
-			t.Errorf("backlog %p, then %p; totals %v, then %v", kept, tx.backlog, before, again)
-		}
-		return err
-	}))
 }

@@ -515,7 +515,7 @@ func TestFullDiskWhileMigrating(t *testing.T) {
 		db = open(t, l.path, Options{})
 		wantNumber(t, db, int64(len(steps(t))), `SELECT count(*) FROM schema_steps`)
 		wantNumber(t, db, 1, `SELECT count(*) FROM ledger`)
-		if a, err := db.Query(t.Context(), `PRAGMA integrity_check`); err != nil || firstValue(a) != "ok" {
+		if a, err := db.Query(t.Context(), `PRAGMA integrity_check`); err != nil || cell(a) != "ok" {
 			t.Errorf("write %d of %d: %v, %v", nth, writes, a.Rows, err)
 		}
 	}

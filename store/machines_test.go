@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"comanda/store/internal/outbox"
 	"comanda/store/pglab"
 	"comanda/store/pgtest"
 )
@@ -46,7 +47,7 @@ func TestMachinesNoneDiesWhileTheDatabaseIsSilent(t *testing.T) {
 	waitFor(t, "the watcher to be woken", func() bool { return len(watcher.Wake()) > 0 })
 	wantIDs(t, "taken over", takeOver(t, watcher, watch, lookForVoid(t, watch)).Tickets, ids...)
 	release()
-	waitFor(t, "the heartbeat to come back", func() bool { return watcher.lives(h.ID) })
+	waitFor(t, "the heartbeat to come back", func() bool { return outbox.HolderLives(watcher.outboxDB, h.ID) })
 }
 
 // setServerClock puts the database's clock ahead of the true time.
@@ -129,7 +130,7 @@ func TestMachinesClockJumps(t *testing.T) {
 			if p := past(db); p.Age != AgeUnproven || p.LastMS != 0 {
 				t.Errorf("%+v: %+v", c, p)
 			}
-			if off := time.Until(db.opt.Now()) - c.by; off.Abs() > time.Hour {
+			if off := time.Until(db.Options().Now()) - c.by; off.Abs() > time.Hour {
 				t.Errorf("%+v: the time is off by %s", c, off)
 			}
 			if now, ms := db.Boot(); now != boot || ms < up {

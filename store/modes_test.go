@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
 	"comanda/store/pgtest"
 )
 
@@ -62,12 +63,12 @@ func TestFilesArePrivate(t *testing.T) {
 				}
 				name = filepath.Base(name)
 				c := spawn(t, "modes", filepath.Join(dir, name), umask)
-				c.hear()
+				c.Hear()
 				seen := 0
 				for name, mode := range modes(t, dir) {
 					seen++
 					want := os.FileMode(0o600)
-					if strings.HasSuffix(name, lockSuffix) && umask == "0277" {
+					if strings.HasSuffix(name, ".lock") && umask == "0277" {
 						continue // a relay can't write in it, and says so
 					}
 					if mode != want {
@@ -77,7 +78,7 @@ func TestFilesArePrivate(t *testing.T) {
 				if seen != 4 {
 					t.Errorf("there are %d files, want the file, its -wal, its -shm and a relay's lock: %v", seen, modes(t, dir))
 				}
-				c.say("go")
+				c.Say("go")
 			}
 		})
 	}
@@ -130,7 +131,7 @@ func TestDoctorSeesWideModes(t *testing.T) {
 	if err := os.WriteFile(engine.BallastPath(db.Path()), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for _, path := range []string{db.lockPath(h.ID), engine.BallastPath(db.Path())} {
+	for _, path := range []string{outbox.LockPath(db.outboxDB, h.ID), engine.BallastPath(db.Path())} {
 		set(path, 0o640)
 		if c := checkNamed(t, db, "files' modes"); c.Level != LevelWarning || !strings.Contains(c.Answer, filepath.Base(path)) {
 			t.Errorf("%s that a group can read: %+v", path, c)

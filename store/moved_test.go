@@ -14,14 +14,6 @@ import (
 	"comanda/store/pgtest"
 )
 
-// ticketOf puts one ticket of an order on the rail.
-func ticketOf(order string) func(*Tx) error {
-	return func(tx *Tx) error {
-		_, err := tx.InsertTickets(NewTicket{OrderID: order, EffectType: "test", Payload: "{}", Key: order})
-		return err
-	}
-}
-
 // childPut puts a ticket on the rail of the order that each line names, and says how that ended. At the end of
 // its input it closes the file and goes.
 func childPut(args []string, in *bufio.Scanner, out io.Writer) error {
@@ -58,7 +50,7 @@ func childCount(args []string, _ *bufio.Scanner, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintln(out, firstValue(tickets), firstValue(whole))
+	fmt.Fprintln(out, cell(tickets), cell(whole))
 	return db.Close()
 }
 
@@ -66,22 +58,12 @@ func childCount(args []string, _ *bufio.Scanner, out io.Writer) error {
 func another(t *testing.T, path, order string) *child {
 	t.Helper()
 	c := spawn(t, "put", path)
-	c.hear()
-	c.say(order)
-	if got := c.hear(); got[0] != "put" {
+	c.Hear()
+	c.Say(order)
+	if got := c.Hear(); got[0] != "put" {
 		t.Fatalf("another process: %q", got)
 	}
 	return c
-}
-
-func (c *child) leave() {
-	c.t.Helper()
-	if err := c.in.Close(); err != nil {
-		c.t.Fatal(err)
-	}
-	if got := c.hear(); got[0] != "closed" {
-		c.t.Errorf("the other process: %q", got)
-	}
 }
 
 func remove(t *testing.T, paths ...string) {
@@ -100,7 +82,7 @@ func wantOrders(t *testing.T, path string, want ...string) {
 		wantNumber(t, db, 1, `SELECT count(*) FROM outbox WHERE aggregate_id = $1`, order)
 	}
 	wantNumber(t, db, int64(len(want)), `SELECT count(*) FROM outbox`)
-	if a, err := db.Query(t.Context(), `PRAGMA integrity_check`); err != nil || firstValue(a) != "ok" {
+	if a, err := db.Query(t.Context(), `PRAGMA integrity_check`); err != nil || cell(a) != "ok" {
 		t.Errorf("integrity: %v, %v", a.Rows, err)
 	}
 	if err := db.Close(); err != nil {
@@ -156,13 +138,13 @@ func TestRemovedWALIsSavedAtTheEnd(t *testing.T) {
 		"nobody looked": func(*testing.T, string) {},
 		"another process looked": func(t *testing.T, path string) {
 			c := spawn(t, "put", path)
-			if c.out.Scan(); c.out.Text() == "ready" {
-				c.say("ANOTHER")
-				if got := c.hear(); got[0] == "put" {
+			if c.Out.Scan(); c.Out.Text() == "ready" {
+				c.Say("ANOTHER")
+				if got := c.Hear(); got[0] == "put" {
 					t.Errorf("it takes orders beside a -wal that it can't see")
 				}
 			}
-			c.kill()
+			c.Kill()
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -196,11 +178,11 @@ func TestClosingLeavesTheNewFileAlone(t *testing.T) {
 	if err := db.Close(); !errors.Is(err, ErrMoved) {
 		t.Errorf("Close: %v, want ErrMoved", err)
 	}
-	c.say("NEWER")
-	if got := c.hear(); got[0] != "put" {
+	c.Say("NEWER")
+	if got := c.Hear(); got[0] != "put" {
 		t.Errorf("after it was closed the other process says %q", got)
 	}
-	c.kill()
+	c.Kill()
 	wantOrders(t, path, "NEW", "NEWER")
 	wantOrders(t, old, "OLD")
 }
@@ -208,15 +190,15 @@ func TestClosingLeavesTheNewFileAlone(t *testing.T) {
 // A process whose -shm was removed shares no lock with later ones. Its Close must not overwrite their commits.
 func TestClosingWithoutItsIndexOverwritesNothing(t *testing.T) {
 	pgtest.FileOnly(t, "its path")
-	for name, end := range map[string]func(c *child){"it lives": func(*child) {}, "it has left": (*child).leave, "it was killed": (*child).kill} {
+	for name, end := range map[string]func(c *child){"it lives": func(*child) {}, "it has left": (*child).Leave, "it was killed": (*child).Kill} {
 		t.Run(name, func(t *testing.T) {
 			db := openNew(t)
 			update(t, db, ticketOf("FIRST"))
 			remove(t, db.Path()+"-shm")
 			c := another(t, db.Path(), "SECOND")
 			for i := range 50 {
-				c.say(fmt.Sprintf("MORE-%d", i))
-				c.hear()
+				c.Say(fmt.Sprintf("MORE-%d", i))
+				c.Hear()
 			}
 			end(c)
 			if err := db.Update(t.Context(), ticketOf("LATE")); !errors.Is(err, ErrMoved) {
@@ -225,9 +207,9 @@ func TestClosingWithoutItsIndexOverwritesNothing(t *testing.T) {
 			if err := db.Close(); !errors.Is(err, ErrMoved) {
 				t.Errorf("Close: %v, want ErrMoved", err)
 			}
-			c.kill()
+			c.Kill()
 			// Here the file is still open, with the index that nobody shares: another process must look.
-			if got := spawn(t, "count", db.Path()).hear(); !slices.Equal(got, []string{"52", "ok"}) {
+			if got := spawn(t, "count", db.Path()).Hear(); !slices.Equal(got, []string{"52", "ok"}) {
 				t.Errorf("the file holds %q, want 52 tickets and ok", got)
 			}
 		})
@@ -237,7 +219,7 @@ func TestClosingWithoutItsIndexOverwritesNothing(t *testing.T) {
 // The same holds for a replaced -wal: the shared index describes the new one.
 func TestClosingWithoutItsWALOverwritesNothing(t *testing.T) {
 	pgtest.FileOnly(t, "its path")
-	for name, end := range map[string]func(c *child){"it lives": func(*child) {}, "it has left": (*child).leave, "it was killed": (*child).kill} {
+	for name, end := range map[string]func(c *child){"it lives": func(*child) {}, "it has left": (*child).Leave, "it was killed": (*child).Kill} {
 		t.Run(name, func(t *testing.T) {
 			db := openNew(t)
 			for i := range 20 {
@@ -255,15 +237,15 @@ func TestClosingWithoutItsWALOverwritesNothing(t *testing.T) {
 			remove(t, db.Path()+"-wal")
 			c := another(t, db.Path(), "SECOND")
 			for i := range 50 {
-				c.say(fmt.Sprintf("MORE-%d", i))
-				c.hear()
+				c.Say(fmt.Sprintf("MORE-%d", i))
+				c.Hear()
 			}
 			end(c)
 			if err := db.Close(); !errors.Is(err, ErrMoved) {
 				t.Errorf("Close: %v, want ErrMoved", err)
 			}
-			c.kill()
-			if got := spawn(t, "count", db.Path()).hear(); !slices.Equal(got, []string{"72", "ok"}) {
+			c.Kill()
+			if got := spawn(t, "count", db.Path()).Hear(); !slices.Equal(got, []string{"72", "ok"}) {
 				t.Errorf("the file holds %q, want 72 tickets and ok", got)
 			}
 		})
@@ -283,9 +265,9 @@ func TestCareLeavesAMovedFileAlone(t *testing.T) {
 			}
 			if tail == "-shm" { // who comes now shares no lock with us
 				c := another(t, db.Path(), "SECOND")
-				c.say("THIRD")
-				c.hear()
-				c.leave()
+				c.Say("THIRD")
+				c.Hear()
+				c.Leave()
 			}
 			if _, err := db.Checkpoint(t.Context()); !errors.Is(err, ErrMoved) {
 				t.Errorf("a checkpoint: %v, want ErrMoved", err)
@@ -294,7 +276,7 @@ func TestCareLeavesAMovedFileAlone(t *testing.T) {
 				t.Errorf("new statistics: %v, want ErrMoved", err)
 			}
 			if tail == "-shm" {
-				if got := spawn(t, "count", db.Path()).hear(); !slices.Equal(got, []string{"3", "ok"}) {
+				if got := spawn(t, "count", db.Path()).Hear(); !slices.Equal(got, []string{"3", "ok"}) {
 					t.Errorf("the file holds %q, want 3 tickets and ok", got)
 				}
 			}
@@ -308,8 +290,8 @@ func TestRemovedWALIsSaidBeforeTheKill(t *testing.T) {
 	path := newPath(t)
 	c := another(t, path, "PROMISED")
 	remove(t, path+"-wal")
-	c.say("LATE")
-	if got := c.hear(); got[0] != "refused" {
+	c.Say("LATE")
+	if got := c.Hear(); got[0] != "refused" {
 		t.Errorf("the process says %q, want that its file was taken away", got)
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"comanda/store/internal/shop"
 )
 
 // Large deliveries are read, and overwritten at night, a few at a time.
@@ -11,7 +13,7 @@ func TestDeliveriesAreBoundedByBytes(t *testing.T) {
 	db := openNew(t)
 	for i := range 3 {
 		update(t, db, func(tx *Tx) error {
-			_, err := tx.KeepDelivery(delivery(strings.Repeat(strconv.Itoa(i), pageBytes/2)))
+			_, err := tx.KeepDelivery(delivery(strings.Repeat(strconv.Itoa(i), shop.PageBytes/2)))
 			return err
 		})
 	}
@@ -32,7 +34,7 @@ func TestDeliveriesAreBoundedByBytes(t *testing.T) {
 func TestOrdersAreBoundedByBytes(t *testing.T) {
 	db := openNew(t)
 	mustExec(t, raw(t, db.Path()), `INSERT INTO orders (order_id, event_id, customer_id, amount, currency, category, priority, credit_ok, decision, decided_at, seq, line_items)
-		SELECT value, value, 'C', '1.00', 'MXN', '', '', 0, 'refund', 1, value, $1 FROM json_each('[1,2,3,4]')`, "["+strings.Repeat(" ", pageBytes/3)+"]")
+		SELECT value, value, 'C', '1.00', 'MXN', '', '', 0, 'refund', 1, value, $1 FROM json_each('[1,2,3,4]')`, "["+strings.Repeat(" ", shop.PageBytes/3)+"]")
 	got := ""
 	for before, more := int64(0), true; more; got += "|" {
 		var page []Order

@@ -10,34 +10,37 @@ import (
 	"time"
 
 	"comanda/schema/book"
+	"comanda/store/internal/outbox"
+	"comanda/store/internal/retain"
+	"comanda/store/internal/shop"
 	"comanda/store/pgtest"
 )
 
 // soldShop has the order O of 2154.00, whose line A has gone out.
-func soldShop(t *testing.T) *shop {
+func soldShop(t *testing.T) *lineShop {
 	s := newShop(t)
 	mustExec(t, raw(t, s.db.Path()), `UPDATE orders SET line_items = '[{"sku":"A","quantity":2},{"sku":"B","quantity":2}]'`)
 	s.bring(0, "done")
 	return s
 }
 
-func (s *shop) giveBack(id, amount string, lines ...PartLine) (t Ticket) {
+func (s *lineShop) giveBack(id, amount string, lines ...PartLine) (t Ticket) {
 	s.t.Helper()
 	s.do(func(tx *Tx) error {
 		r, err := tx.GiveBack(NewPart{OrderID: "O", ID: id, Amount: amount, Lines: lines, Restock: true})
 		if err == nil {
-			t, _, err = tx.ticketByKey(r.Part.Key)
+			t, _, err = outbox.TicketByKey(tx.outboxTx, r.Part.Key)
 		}
 		return err
 	})
 	return t
 }
 
-func (s *shop) undoPart(id string) error {
+func (s *lineShop) undoPart(id string) error {
 	return s.db.Update(s.t.Context(), func(tx *Tx) error { _, err := tx.UndoPart("O", id, "test"); return err })
 }
 
-func (s *shop) hold(t Ticket) string {
+func (s *lineShop) hold(t Ticket) string {
 	return view(s.t, s.db, func(tx *Tx) (string, error) { return tx.Gate(t) })
 }
 
@@ -65,7 +68,7 @@ func TestPartOfAnUnpaidOrder(t *testing.T) {
 	s := soldShop(t)
 	mustExec(t, raw(t, s.db.Path()), `UPDATE orders SET unpaid = 1`)
 	s.do(func(tx *Tx) error {
-		return tx.changeShare(Order{OrderID: "O", CustomerID: "C", Currency: "MXN"}, EntryOrder, "order:O", "2154.00")
+		return shop.ChangeShare(tx.shopTx, Order{OrderID: "O", CustomerID: "C", Currency: "MXN"}, EntryOrder, "order:O", "2154.00")
 	})
 	const owed = `SELECT sum(CAST(CAST(amount AS NUMERIC) AS BIGINT)) FROM credit_entries`
 	s.giveBack("1", "154")
@@ -89,7 +92,7 @@ func TestPartsAtTheGateway(t *testing.T) {
 	}
 	s.do(func(tx *Tx) error {
 		for i, ticket := range []Ticket{a, b} {
-			if over, err := tx.OverLimit(ticket, []Limit{{"150 MXN/h", big.NewRat(150, 1), "MXN", time.Hour}}); (over != "") != (i == 1) {
+			if over, err := tx.OverLimit(ticket, []Limit{{Text: "150 MXN/h", Most: big.NewRat(150, 1), Currency: "MXN", Within: time.Hour}}); (over != "") != (i == 1) {
 				t.Errorf("part %d and the limit: %q, %v", i, over, err)
 			}
 		}
@@ -101,7 +104,7 @@ func TestPartsAtTheGateway(t *testing.T) {
 	})
 	wantNumber(t, s.db, 1, `SELECT count(*) FROM ledger WHERE effect_type = 'part_refund'`)
 	s.do(func(tx *Tx) error { // pruned, and failed after all
-		if err := tx.applyCut("O", []byte{1}, cut{attempts: []int64{a.ID}, tickets: []int64{a.ID}}); err != nil {
+		if err := retain.ApplyCut(tx.retainTx, "O", []byte{1}, retain.Cut{AttemptsOf: []int64{a.ID}, WholeTickets: []int64{a.ID}}); err != nil {
 			return err
 		}
 		_, err := tx.Hear(News{Receipt: "re_a", Outcome: Failed})
@@ -119,7 +122,7 @@ func TestPartAfterARestore(t *testing.T) {
 	s.do(func(tx *Tx) error {
 		_, err := tx.MakeReal([]TargetAddress{{Name: LedgerRefund, URL: "https://g.example"}}, "test")
 		if err == nil {
-			_, err = tx.beginEpoch(byRestore, 0, "test")
+			_, err = outbox.BeginEpoch(tx.outboxTx, outbox.ByRestore, 0, "test")
 		}
 		return err
 	})
@@ -141,7 +144,7 @@ func TestPartAfterARestore(t *testing.T) {
 func TestPartsHaveRulesOfTheirOwn(t *testing.T) {
 	s := soldShop(t)
 	s.do(func(tx *Tx) error {
-		_, err := tx.SetRules([]Rule{{"refund.decided", "cancel"}, {"part_refund.decided", "note"}}, "test")
+		_, err := tx.SetRules([]Rule{{On: "refund.decided", Ticket: "cancel"}, {On: "part_refund.decided", Ticket: "note"}}, "test")
 		return err
 	})
 	s.giveBack("1", "1", PartLine{SKU: "A", Quantity: "1"})
@@ -168,8 +171,11 @@ func TestPartThenTakenBack(t *testing.T) {
 func TestPartPlans(t *testing.T) {
 	pgtest.FileOnly(t, "SQLite's plans")
 	other := raw(t, migratedPath(t))
-	for _, query := range []string{sqlAwaitingStock, sqlOtherRefundsReceipt, sqlDelayPart, sqlNewsTickets, sqlPartAfterGap, sqlBookOrders, sqlBookReturns,
-		sqlBookRemarks, sqlBookMovements, sqlOrdersRefundTickets, sqlRefundTickets, sqlHasBook, sqlWaitingGoods, sqlOrdersPaidBy, sqlPlaceOfRefund, sqlAdopt, sqlShopsRemarks} {
+	for _, query := range []string{sqlText("shop.sqlAwaitingStock"), sqlText("shop.sqlOtherRefundsReceipt"), sqlText("shop.sqlDelayPart"),
+		sqlText("shop.sqlNewsTickets"), sqlText("shop.sqlPartAfterGap"), sqlText("shop.sqlBookOrders"), sqlText("shop.sqlBookReturns"),
+		sqlText("shop.sqlBookRemarks"), sqlText("shop.sqlBookMovements"), sqlText("shop.sqlOrdersRefundTickets"), sqlText("shop.sqlRefundTickets"),
+		sqlText("shop.sqlHasBook"), sqlText("shop.sqlWaitingGoods"), sqlText("shop.sqlOrdersPaidBy"), sqlText("shop.sqlPlaceOfRefund"), sqlText("shop.sqlAdopt"),
+		sqlText("shop.sqlShopsRemarks")} {
 		rows, err := other.Query(`EXPLAIN QUERY PLAN `+query, "[]", 2, 3, 4)
 		if err != nil {
 			t.Fatal(err)
@@ -188,7 +194,10 @@ func TestPartPlans(t *testing.T) {
 
 func TestPartStaysOnceAnnounced(t *testing.T) {
 	s := soldShop(t)
-	s.do(func(tx *Tx) error { _, err := tx.SetRules([]Rule{{"part_refund.decided", "note"}}, "test"); return err })
+	s.do(func(tx *Tx) error {
+		_, err := tx.SetRules([]Rule{{On: "part_refund.decided", Ticket: "note"}}, "test")
+		return err
+	})
 	part := s.giveBack("1", "1")
 	s.do(func(tx *Tx) error { _, err := tx.Remember(part.ID+1, "note", "remote"); return err })
 	if s.undoPart("1") == nil {

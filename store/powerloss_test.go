@@ -17,6 +17,7 @@ import (
 
 	"comanda/store/crashdisk"
 	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
 	"comanda/store/pgtest"
 	"comanda/store/testrun"
 )
@@ -123,9 +124,9 @@ func (l *lab) work(limit int) {
 
 // carry is work with its error. What an earlier claim of this lab left behind is claimed again.
 func (l *lab) carry(limit int) error {
-	var leases []lease
+	var leases []outbox.Lease
 	err := l.db.View(l.t.Context(), func(tx *Tx) (err error) {
-		leases, err = tx.leases()
+		leases, err = outbox.Leases(tx.outboxTx)
 		return err
 	})
 	if err != nil {
@@ -133,7 +134,7 @@ func (l *lab) carry(limit int) error {
 	}
 	r := ClaimRequest{Limit: limit, Holder: "h", Lease: time.Minute, Token: NewToken()}
 	for _, left := range leases {
-		r.Void = append(r.Void, VoidLease{Token: left.token, Holder: left.holder})
+		r.Void = append(r.Void, VoidLease{Token: left.Token, Holder: left.Holder})
 	}
 	c, err := l.db.Claim(l.t.Context(), r)
 	if err != nil || len(c.Tickets) == 0 {
@@ -208,7 +209,7 @@ func (l *lab) examine(dir string, image map[string]crashdisk.Content, promised [
 		if err != nil {
 			return err.Error()
 		}
-		return firstValue(answer)
+		return cell(answer)
 	}
 	if got := one(`PRAGMA integrity_check`); got != "ok" {
 		a.corrupt = append(a.corrupt, got)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"comanda/store/internal/backup"
 	"comanda/store/internal/engine"
 )
 
@@ -21,15 +22,15 @@ func WithCopyUsing(ctx context.Context, path, dir string, opt Options, do func(*
 	}
 	opt.Readers, opt.Synchronous, opt.ReadFor, opt.BeforeUpgrade = 1, "OFF", time.Minute, NoBackup
 	opt = opt.WithDefaults()
-	s, err := newScratch(dir, roomForCopy(path, dir, opt), opt)
+	s, err := backup.ScratchFor(path, dir, opt)
 	if err != nil {
 		return err
 	}
-	defer s.remove()
-	if err := engine.Copy(ctx, path, s.file, opt.Report); err != nil {
+	defer s.Remove()
+	if err := engine.Copy(ctx, path, s.File, opt.Report); err != nil {
 		return err
 	}
-	db, err := Open(ctx, s.file, opt)
+	db, err := Open(ctx, s.File, opt)
 	if err != nil {
 		return err
 	}

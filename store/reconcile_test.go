@@ -12,12 +12,12 @@ func TestReconciliationPlans(t *testing.T) {
 	pgtest.FileOnly(t, "SQLite's plans")
 	db := open(t, migratedPath(t), Options{})
 	for query, indexes := range map[string]string{
-		sqlOrdersWithRefunds:  "ledger_refunded_at movements_outside outbox_pending outbox_processing outbox_aside",
-		sqlOrderByReceipt:     "attempts_receipt pruned_refund_receipt",
-		sqlOrdersPaidBy:       "sales_payments",
-		sqlOrderByNumber:      "sqlite_autoindex_orders_1",
-		sqlRefundsToReconcile: "outbox_order_id ledger_order_id",
-		sqlRefundTrail:        "attempts_ticket_id",
+		sqlText("views.sqlOrdersWithRefunds"):  "ledger_refunded_at movements_outside outbox_pending outbox_processing outbox_aside",
+		sqlText("views.sqlOrderByReceipt"):     "attempts_receipt pruned_refund_receipt",
+		sqlText("shop.sqlOrdersPaidBy"):        "sales_payments",
+		sqlText("views.sqlOrderByNumber"):      "sqlite_autoindex_orders_1",
+		sqlText("views.sqlRefundsToReconcile"): "outbox_order_id ledger_order_id",
+		sqlText("views.sqlRefundTrail"):        "attempts_ticket_id",
 	} {
 		got := plan(t, db, query)
 		for index := range strings.FieldsSeq(indexes) {

@@ -8,7 +8,7 @@ import (
 
 func TestRefundLimits(t *testing.T) {
 	m := newMachine()
-	db := open(t, newPath(t), m.options())
+	db := open(t, newPath(t), m.Options())
 	limits := []Limit{{Text: "money", Most: big.NewRat(3, 10), Currency: "MXN", Within: time.Hour}, {Text: "count", Most: big.NewRat(3, 1), Within: time.Hour}}
 	ids, other := put(t, db, TicketIssueRefund, 6), raw(t, db.Path())
 	weigh := func(what string, i int, amount, currency, want string) {
@@ -30,8 +30,8 @@ func TestRefundLimits(t *testing.T) {
 	weigh("held, after a kill", 1, "0.21", "MXN", "count")
 	update(t, db, func(tx *Tx) error { _, err := tx.Act(ids[1], TicketAct{Do: ActRetry}); return err })
 	weigh("let out by a person", 1, "0.21", "MXN", "")
-	m.wall = m.wall.Add(-48 * time.Hour)
+	m.Wall = m.Wall.Add(-48 * time.Hour)
 	weigh("the clock is set back", 5, "0.30", "MXN", "count")
-	m.pass(49 * time.Hour)
+	m.Pass(49 * time.Hour)
 	weigh("an hour later", 5, "0.30", "MXN", "")
 }

@@ -36,7 +36,7 @@ func TestNewsOfARefund(t *testing.T) {
 				t.Errorf("%s: %s (%s), want %s", story, got.Status, got.Detail, want)
 			}
 			wantNumber(t, db, 0, `SELECT (SELECT count(*) FROM ledger) - (SELECT count(*) FROM outbox WHERE status = 'done' OR `+fmt.Sprint(strings.HasSuffix(story, "confirmed"))+`)`)
-			wantNumber(t, db, 0, `SELECT count(*) FROM (`+strings.TrimSuffix(sqlNoCountWrong, ";")+`) AS broken`)
+			wantNumber(t, db, 0, `SELECT count(*) FROM (`+strings.TrimSuffix(sqlText("doctor.sqlNoCountWrong"), ";")+`) AS broken`)
 		})
 	}
 }

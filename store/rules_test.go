@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"comanda/store/internal/outbox"
 )
 
 // ruleAll gives a note at every moment.
@@ -11,13 +13,13 @@ func ruleAll(t *testing.T, db *DB) {
 	t.Helper()
 	var rules []Rule
 	for _, on := range Moments() {
-		rules = append(rules, Rule{on, "note"})
+		rules = append(rules, Rule{On: on, Ticket: "note"})
 	}
 	update(t, db, func(tx *Tx) error {
 		if _, err := tx.SetRules(rules, "test"); err != nil {
 			return err
 		}
-		return tx.makeOneReal(TargetAddress{Name: "note", URL: gate}, "test")
+		return outbox.MakeOneReal(tx.outboxTx, TargetAddress{Name: "note", URL: gate}, "test")
 	})
 }
 

@@ -5,6 +5,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"comanda/store/internal/shop"
+	"comanda/store/internal/views"
 )
 
 func TestSearchFinds(t *testing.T) {
@@ -16,7 +19,7 @@ func TestSearchFinds(t *testing.T) {
 	s.sell(pesos("ORD-10420", "cus-7", "5.00"), "CAFÉ-02")
 	update(t, s.db, func(tx *Tx) error { return tx.NameCustomer("CUS-7", "José Pérez", "test") })
 	update(t, s.db, func(tx *Tx) error {
-		_, err := tx.noteNews(c.Tickets[0].ID, Confirmed, News{Receipt: "re_3NxQ9"})
+		_, err := shop.NoteNews(tx.shopTx, c.Tickets[0].ID, Confirmed, News{Receipt: "re_3NxQ9"})
 		return err
 	})
 	const lupe, jose, other = "shop/1042", "ORD-001042", "ORD-10420"
@@ -65,7 +68,7 @@ func TestOrdersWhileTheIndexCatchesUp(t *testing.T) {
 	go func() { done <- second.Index(t.Context(), IndexSet, nil) }()
 	s.check(s.db.Index(t.Context(), IndexSet, nil))
 	s.check(<-done)
-	for i := range mostNamesakes + 1 {
+	for i := range views.MostNamesakes + 1 {
 		update(t, s.db, func(tx *Tx) error {
 			return tx.NameCustomer(fmt.Sprint("C", i), "María "+[]string{"Ruiz", "Paz"}[min(i/10, 1)], "test")
 		})
@@ -77,7 +80,7 @@ func TestOrdersWhileTheIndexCatchesUp(t *testing.T) {
 	if s.check(s.db.Index(t.Context(), IndexSet, nil)); s.db.Commits() != commits {
 		t.Error("less than a set was written")
 	}
-	for f, want := range map[OrderFilter]Tally{{Limit: 7}: {1700, "1870.00"}, {Limit: 7, Customer: "C95"}: {17, "18.70"}} {
+	for f, want := range map[OrderFilter]Tally{{Limit: 7}: {N: 1700, Amount: "1870.00"}, {Limit: 7, Customer: "C95"}: {N: 17, Amount: "18.70"}} {
 		page := func(before, after int64) OrderList { f.Before, f.After = before, after; return s.list(f) }
 		one := page(0, 0)
 		two := page(one.Older, 0)
@@ -100,26 +103,12 @@ func TestTwinOrders(t *testing.T) {
 	for i := range 70 {
 		s.sell(pesos(fmt.Sprint(i), fmt.Sprint(i), "9.00"), "A", "B")
 	}
-	s.now.Add(twinWindowMS)
+	s.now.Add(views.TwinWindowMS)
 	s.sell(pesos("second", "C", "9.00"), "B", "A")
-	s.now.Add(twinWindowMS + 1)
+	s.now.Add(views.TwinWindowMS + 1)
 	s.sell(pesos("late", "C", "9.00"), "A", "B")
 	marked := slices.DeleteFunc(s.list(OrderFilter{Limit: 100}).Rows, func(o OrderRow) bool { return !o.Twin })
 	if got := strings.Join(orderIDs(marked), " "); got != "second first" {
 		t.Errorf("twins are %q", got)
 	}
-}
-
-func TestRareNameIsFoundBehindCommonOnes(t *testing.T) {
-	t.Parallel()
-	s := newTill(t)
-	mustExec(t, raw(t, s.db.Path()), fmt.Sprintf(`WITH RECURSIVE n(i) AS (SELECT 0 UNION ALL SELECT i + 1 FROM n WHERE i < %d)
-		INSERT INTO customers SELECT '' || i, 'Ana', '' || i, 'ana', 'book' FROM n UNION ALL SELECT 'Z', 'Ruiz', 'z', 'ruiz', 'book'`, mostNamesRead))
-	s.check(s.db.View(t.Context(), func(tx *Tx) error {
-		fits, err := tx.namesWith([]string{"ana", "ruiz"})
-		if len(fits) != mostNamesRead+1 || len(fits["Z"]) != 1 {
-			t.Errorf("%d names, the last with %v", len(fits), fits["Z"])
-		}
-		return err
-	}))
 }

@@ -2,30 +2,33 @@ package store
 
 import (
 	"fmt"
+	"go/ast"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
+	"comanda/store/internal/login"
+	"comanda/store/internal/outbox"
+	"comanda/store/internal/shop"
+	"comanda/store/internal/views"
 	"comanda/store/pgtest"
 )
 
-// openOnServer is openNew on PostgreSQL.
-func openOnServer(t testing.TB) (db *DB, url string) {
-	t.Helper()
-	pgtest.Long(t)
-	url = pgtest.URL(t)
-	return open(t, url, Options{}), url
+// filesOwn are the statements that never run on a server, besides those of the engine.
+func filesOwn() []string {
+	return append([]string{sqlText("backup.sqlTables"), sqlText("backup.sqlIndexesOf"), sqlText("doctor.sqlSchema"), sqlText("backup.sqlOrphans"),
+		sqlText("backup.sqlDescribe"), sqlText("outbox.sqlNewHome"), sqlText("shop.sqlReplacedHas")}, views.SQLDerivedRows...)
 }
 
-// filesOwn are the statements that never run on a server, besides those of the engine.
-var filesOwn = append([]string{sqlTables, sqlIndexesOf, sqlSchema, sqlOrphans, sqlDescribe, sqlNewHome, sqlReplacedHas}, sqlDerivedRows...)
-
 // commonStatements are those that run on both databases.
-func commonStatements(t *testing.T) []string {
-	beginnings := []string{sqlInsertTickets, insertForm, forgetReasons, sqlOldAtShop} // the last is for an older schema
-	return slices.DeleteFunc(slices.Concat(readDirs(t, ".").texts(statement), variants(), Invariants()), func(text string) bool {
-		return slices.Contains(filesOwn, text) || slices.Contains(beginnings, text)
+func commonStatements() []string {
+	s, own := readSource(), filesOwn()
+	s.files = slices.DeleteFunc(slices.Clone(s.files), func(f *ast.File) bool { return f.Name.Name == "engine" })
+	beginnings := []string{sqlText("outbox.sqlInsertTickets"), sqlText("shop.insertForm"), sqlText("retain.forgetReasons"),
+		sqlText("shop.sqlOldAtShop")} // the last is for an older schema
+	return slices.DeleteFunc(slices.Concat(s.texts(statement), variants(), Invariants()), func(text string) bool {
+		return slices.Contains(own, text) || slices.Contains(beginnings, text)
 	})
 }
 
@@ -35,7 +38,7 @@ func prepareOnServer(t *testing.T) {
 	noError(t, err)
 	defer client.Close()
 	const untypedParameter = "42P18" // the driver declares the types
-	for _, text := range commonStatements(t) {
+	for _, text := range commonStatements() {
 		if _, err := client.Exec(`DEALLOCATE ALL; PREPARE x AS ` + text); err != nil && !strings.Contains(err.Error(), untypedParameter) {
 			t.Errorf("%s\n%v", text, err)
 		}
@@ -61,8 +64,8 @@ var wordsOfSQLite = map[string]string{
 }
 
 func TestNoWordsOfSQLiteAlone(t *testing.T) {
-	all := strings.Join(commonStatements(t), "\n")
-	for pair := range slices.Chunk(secondTexts, 2) {
+	all := strings.Join(commonStatements(), "\n")
+	for pair := range slices.Chunk(slices.Concat(outbox.SecondTexts, login.SecondTexts, shop.SecondTexts, views.SecondTexts), 2) {
 		if !strings.Contains(all, pair[0]) {
 			t.Errorf("no statement needs the second text of %s", pair[0])
 		}
@@ -92,14 +95,14 @@ func TestFunctionsAgree(t *testing.T) {
 	server, _ := openOnServer(t)
 	file := openNew(t)
 	for expression, docs := range map[string][]string{
-		impersonal:  {`{"z":2154.00,"reason":"x","customer_id":"7","refs":{"mail":"a","payment":"p\"ñ"},"a":[1e2]}`, `{"refs":null}`, `{}`, `[1]`, `7`, `{"a`, ``},
-		namesWanted: {`{"customer_id":7}`, `[{"Customer":{"ID":"7"}}]`, `{"customer":[7]}`, `{"id":7}`, "{\"customer\":\t{\r\n\"id\": \"7\"", `{"customer_id":77,`},
-		`json_valid(doc), json_extract(doc, '$.refs'), doc -> '$.refs'`:           {`{"refs":{"b":"\\u0000","a":"\ud83d\ude00"},"x":"\u0000 \ud83d","n":1e999999}`, `{"refs":null}`, `{"refs":"a"}`, `[]`},
-		`json_set(doc, '$.for', '')`:                                              {`{}`, `{"for":"a","b":{"c":1}}`, `{"b":1}`},
-		`unixepoch(doc)`:                                                          {`2026-03-01T10:00:00.7-06:00`, `2026-03-01T10:00:00`, `2026-13-01`, `today`, ``},
-		`instr(doc, ':'), quote(doc), +doc`:                                       {`ñ:'`, ``},
-		`(SELECT sum(value) FROM json_each(doc))`:                                 {`[]`, `[1,5000000000]`},
-		`(SELECT string_agg(` + lineSKU + `, ',') FROM json_each(doc, '$') AS l)`: {`[{"sku":"a"},"b",{},{"sku":"c"}]`, `null`},
+		sqlText("retain.impersonal"):                                    {`{"z":2154.00,"reason":"x","customer_id":"7","refs":{"mail":"a","payment":"p\"ñ"},"a":[1e2]}`, `{"refs":null}`, `{}`, `[1]`, `7`, `{"a`, ``},
+		sqlText("retain.namesWanted"):                                   {`{"customer_id":7}`, `[{"Customer":{"ID":"7"}}]`, `{"customer":[7]}`, `{"id":7}`, "{\"customer\":\t{\r\n\"id\": \"7\"", `{"customer_id":77,`},
+		`json_valid(doc), json_extract(doc, '$.refs'), doc -> '$.refs'`: {`{"refs":{"b":"\\u0000","a":"\ud83d\ude00"},"x":"\u0000 \ud83d","n":1e999999}`, `{"refs":null}`, `{"refs":"a"}`, `[]`},
+		`json_set(doc, '$.for', '')`:                                    {`{}`, `{"for":"a","b":{"c":1}}`, `{"b":1}`},
+		`unixepoch(doc)`:                                                {`2026-03-01T10:00:00.7-06:00`, `2026-03-01T10:00:00`, `2026-13-01`, `today`, ``},
+		`instr(doc, ':'), quote(doc), +doc`:                             {`ñ:'`, ``},
+		`(SELECT sum(value) FROM json_each(doc))`:                       {`[]`, `[1,5000000000]`},
+		`(SELECT string_agg(` + sqlText("backup.lineSKU") + `, ',') FROM json_each(doc, '$') AS l)`: {`[{"sku":"a"},"b",{},{"sku":"c"}]`, `null`},
 	} {
 		query := `SELECT ` + expression + ` FROM (SELECT CAST($1 AS TEXT) AS doc, '7' AS wanted LIMIT 1) AS one`
 		for _, doc := range docs {
@@ -115,9 +118,14 @@ func TestUpkeepOnServer(t *testing.T) {
 	db, url := openOnServer(t)
 	ctx := t.Context()
 	for _, key := range []string{"a", "a", "b"} {
-		update(t, db, func(tx *Tx) error { _, err := tx.InsertTickets(NewTicket{"o", "test", "{}", key}); return err })
+		update(t, db, func(tx *Tx) error {
+			_, err := tx.InsertTickets(NewTicket{OrderID: "o", EffectType: "test", Payload: "{}", Key: key})
+			return err
+		})
 	}
-	update(t, db, func(tx *Tx) error { return tx.overwriting(func() error { return tx.execAll(sqlPruneTicket, 1) }) })
+	update(t, db, func(tx *Tx) error {
+		return shop.Overwriting(tx.shopTx, func() error { return tx.sql().ExecAll(shop.SQLPruneTicket, 1) })
+	})
 	if m, err := db.Metrics(ctx); err != nil || m.TicketsEver != 2 || m.DatabaseBytes == 0 {
 		t.Errorf("metrics: %+v, %v", m, err)
 	}
@@ -134,7 +142,10 @@ func TestUpkeepOnServer(t *testing.T) {
 	noError(t, err)
 	_, err = (&RailCheck{DB: db}).ParkImpossible(ctx)
 	noError(t, err)
-	update(t, db, func(tx *Tx) error { _, err := tx.exec(sqlSetAccount, "ana", "view", "$argon2id$", 1); return err })
+	update(t, db, func(tx *Tx) error {
+		_, err := tx.exec(sqlText("login.sqlSetAccount"), "ana", "view", "$argon2id$", 1)
+		return err
+	})
 	for url, want := range map[string]bool{url: true, pgtest.URL(t): false} {
 		if has, err := HasAccounts(ctx, url); err != nil || has != want {
 			t.Errorf("HasAccounts = %v, %v; want %v", has, err, want)

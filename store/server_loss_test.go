@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"comanda/store/internal/filetest"
+	"comanda/store/internal/outbox"
 	"comanda/store/pglab"
 	"comanda/store/pgtest"
 )
@@ -56,7 +57,7 @@ func TestFailoverBeginsAnEpoch(t *testing.T) {
 			}
 			var doubted int64
 			update(t, heir, func(tx *Tx) error {
-				_, err := tx.find(`SELECT count(*) FROM attempts WHERE `+isPresumed, nil, &doubted)
+				_, err := tx.find(`SELECT count(*) FROM attempts WHERE `+outbox.IsPresumed, nil, &doubted)
 				return err
 			})
 			if wantNumber(t, heir, epochs, `SELECT count(*) FROM epochs`); doubted != epochs {

@@ -5,46 +5,10 @@ import (
 	"strconv"
 	"sync"
 	"testing"
-	"time"
 
 	"comanda/store/internal/filetest"
+	"comanda/store/internal/outbox"
 )
-
-const sqlEntriesRead = `SELECT sum(pg_stat_get_xact_tuples_returned(oid)) FROM pg_class
-	WHERE oid = 'outbox'::regclass OR oid IN (SELECT indexrelid FROM pg_index WHERE indrelid = 'outbox'::regclass)`
-
-func TestClaimUnderAnOldSnapshot(t *testing.T) {
-	db, url := openOnServer(t)
-	other, snapshot := raw(t, url), raw(t, url)
-	ids := put(t, db, TicketInventorySync, 8000)
-	filetest.Exec(t, other, `ANALYZE outbox`) // while every ticket is pending
-	filetest.Exec(t, snapshot, `BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT count(*) FROM outbox`)
-	held := claim(t, db, ClaimRequest{Limit: 1})
-	for range 79 {
-		c := claim(t, db, ClaimRequest{})
-		update(t, db, func(tx *Tx) error { _, err := tx.SettleLocal(c.Token, c.Tickets, LedgerInventory); return err })
-	}
-	var before, after int64
-	update(t, db, func(tx *Tx) error {
-		db.floorsChecked.Store(tx.now)
-		_, _ = tx.find(sqlEntriesRead, nil, &before) // the transaction repeats an error
-		c, err := tx.Claim(ClaimRequest{Limit: 1, Lease: time.Minute, Holder: "tester"})
-		_, _ = tx.find(sqlEntriesRead, nil, &after)
-		wantIDs(t, "the next", c.Tickets, ids[7901])
-		return err
-	})
-	if read := after - before; read == 0 || read > 4000 {
-		t.Errorf("a claim read %d entries", read)
-	}
-
-	update(t, db, func(tx *Tx) error { _, err := tx.Release(held.Token, ids[:1]); return err })
-	wantIDs(t, "released below the floor", claim(t, db, ClaimRequest{Limit: 1}).Tickets, ids[0])
-	filetest.Exec(t, other, `INSERT INTO outbox (id, aggregate_id, effect_type, payload, idempotency_key) VALUES (-5, 'o', 'inventory_sync', '{}', 'k')`)
-	wantIDs(t, "inserted below the floor", claim(t, db, ClaimRequest{Limit: 1}).Tickets, -5)
-	filetest.Exec(t, other, `INSERT INTO outbox (id, seq, aggregate_id, effect_type, payload, idempotency_key) VALUES (-9, 1, 'o', 'inventory_sync', '{}', 'old')`)
-	db.floorsChecked.Add(-floorsTrustedMS)
-	wantIDs(t, "put back unnoticed", claim(t, db, ClaimRequest{Limit: 1}).Tickets, -9)
-}
 
 // inOneGroup has n orders share a commit, and returns their errors.
 func inOneGroup(t *testing.T, db *DB, n int, id func(int) string, decide func(tx *Tx, id string) error) []error {
@@ -69,7 +33,7 @@ func decideOnce(tx *Tx, id string) error {
 	_, err := tx.Record(Decision{
 		Event:   Event{EventID: "E" + id, OrderID: id, Body: Text("{}"), Digest: []byte{}, Outcome: "decided"},
 		Order:   &Order{OrderID: id, EventID: "E" + id, Amount: "1.00", Currency: "MXN", Decision: "refund"},
-		Tickets: []NewTicket{{id, TicketIssueRefund, "{}", Key(LedgerRefund, id)}},
+		Tickets: []NewTicket{{OrderID: id, EffectType: TicketIssueRefund, Payload: "{}", Key: Key(LedgerRefund, id)}},
 	})
 	return err
 }
@@ -125,7 +89,7 @@ func TestInsertsInStep(t *testing.T) {
 	for _, name := range []string{"new", "taken", "dropped"} {
 		added := map[string]int{}
 		noError(t, errors.Join(inOneGroup(t, db, 20, func(i int) string { return name + strconv.Itoa(i) }, func(tx *Tx, id string) (err error) {
-			added[id], err = tx.insertTickets([]NewTicket{{id, "test", name, id}, {id, "test", name, id + "+"}})
+			added[id], err = outbox.InsertFirstTickets(tx.outboxTx, []NewTicket{{OrderID: id, EffectType: "test", Payload: name, Key: id}, {OrderID: id, EffectType: "test", Payload: name, Key: id + "+"}})
 			return err
 		})...))
 		for id, n := range added {

@@ -1,51 +1,166 @@
 package store
 
 import (
-	"errors"
-	"fmt"
+	"time"
+
+	"comanda/schema/book"
+	"comanda/store/internal/shop"
 )
 
-const sqlShop = `SELECT name FROM shop WHERE id = 1`
+// The types of package shop. They are documented there.
+type (
+	Bucket         = shop.Bucket
+	ChangedSums    = shop.ChangedSums
+	Class          = shop.Class
+	ClockDoubt     = shop.ClockDoubt
+	Conflict       = shop.Conflict
+	Copies         = shop.Copies
+	Credit         = shop.Credit
+	CreditLine     = shop.CreditLine
+	Customer       = shop.Customer
+	CustomerCredit = shop.CustomerCredit
+	Decision       = shop.Decision
+	Delivery       = shop.Delivery
+	DeliveryCount  = shop.DeliveryCount
+	Entry          = shop.Entry
+	Event          = shop.Event
+	GivenBack      = shop.GivenBack
+	HeldCause      = shop.HeldCause
+	JSON           = shop.JSON
+	LeftLine       = shop.LeftLine
+	Letterhead     = shop.Letterhead
+	Limit          = shop.Limit
+	ListPage       = shop.ListPage
+	ListState      = shop.ListState
+	Listing        = shop.Listing
+	MoneyAct       = shop.MoneyAct
+	MoneyResult    = shop.MoneyResult
+	NewPart        = shop.NewPart
+	News           = shop.News
+	Objection      = shop.Objection
+	OpenOrder      = shop.OpenOrder
+	Order          = shop.Order
+	OrderSums      = shop.OrderSums
+	Part           = shop.Part
+	PartLine       = shop.PartLine
+	PartRefusal    = shop.PartRefusal
+	PartResult     = shop.PartResult
+	Pruned         = shop.Pruned
+	PrunedTicket   = shop.PrunedTicket
+	Questioned     = shop.Questioned
+	Refused        = shop.Refused
+	RefusedBody    = shop.RefusedBody
+	Rule           = shop.Rule
+	Sale           = shop.Sale
+	Source         = shop.Source
+	Terms          = shop.Terms
+	Text           = shop.Text
+	TicketAct      = shop.TicketAct
+	UnbookedDebt   = shop.UnbookedDebt
+	Unclassified   = shop.Unclassified
+	Wait           = shop.Wait
+	Waiter         = shop.Waiter
+)
 
-// Shop is the shop's own part of its keys on the wire, by which two files on one gateway account differ. A new file has
-// a random one. It is "" in a file from before shops had names.
-func (tx *Tx) Shop() (name string, err error) {
-	_, err = tx.find(sqlShop, nil, &name)
-	return name, err
-}
-
-// ErrShopNamed says that keys have gone out under the shop's name. A backup and the file must make the same keys, so it stays.
-var ErrShopNamed = errors.New("this file has sent keys under another name")
-
+// The constants of package shop. They are documented there.
 const (
-	shopNamed   = "shop named"
-	sqlAnySend  = `SELECT 1 FROM attempts WHERE kind = 'send' AND NOT ` + isPresumed + ` UNION ALL SELECT 1 FROM pruned_tickets LIMIT 1`
-	sqlNameShop = `INSERT INTO shop (id, name) VALUES (1, $1) ON CONFLICT (id) DO UPDATE SET name = excluded.name`
+	MoneyAction         = shop.MoneyAction
+	CauseGivenBack      = shop.CauseGivenBack
+	ClockUnsynchronised = shop.ClockUnsynchronised
+	ClockBeforeBuild    = shop.ClockBeforeBuild
+	ClockBehindFile     = shop.ClockBehindFile
+	EntryOrder          = shop.EntryOrder
+	EntryReturn         = shop.EntryReturn
+	EntryPayment        = shop.EntryPayment
+	EntryCharge         = shop.EntryCharge
+	ModeOrder           = shop.ModeOrder
+	ModeAccount         = shop.ModeAccount
+	ModeBook            = shop.ModeBook
+	DeliveryWaiting     = shop.DeliveryWaiting
+	DeliveryDecided     = shop.DeliveryDecided
+	DeliveryKnown       = shop.DeliveryKnown
+	DeliverySkipped     = shop.DeliverySkipped
+	DeliveryHeld        = shop.DeliveryHeld
+	DeliveryGone        = shop.DeliveryGone
+	DeliveryNews        = shop.DeliveryNews
+	DeliverySplit       = shop.DeliverySplit
+	DeliveryAside       = shop.DeliveryAside
+	DeliveryClosed      = shop.DeliveryClosed
+	ByWebhook           = shop.ByWebhook
+	ByPull              = shop.ByPull
+	FailedLater         = shop.FailedLater
+	AdviceAfterFailure  = shop.AdviceAfterFailure
+	Forgotten           = shop.Forgotten
+	PaperPage           = shop.PaperPage
+	PaperRoll           = shop.PaperRoll
+	ActRetry            = shop.ActRetry
+	ActDiscard          = shop.ActDiscard
+	ActResolve          = shop.ActResolve
+	ActSettle           = shop.ActSettle
+	ActUndo             = shop.ActUndo
+	ActFail             = shop.ActFail
+	RefusedBytes        = shop.RefusedBytes
+	AwaitsCatchUp       = shop.AwaitsCatchUp
+	SaleHeld            = shop.SaleHeld
+	SaleDecided         = shop.SaleDecided
+	SaleClosed          = shop.SaleClosed
+	SaleGone            = shop.SaleGone
+	NoList              = shop.NoList
+	ListRead            = shop.ListRead
+	ListBehind          = shop.ListBehind
+	ListWanted          = shop.ListWanted
+	ListReading         = shop.ListReading
 )
 
-// NameShop names a shop that has no name, or has sent nothing yet. Frozen letters keep their keys. The error wraps
-// ErrShopNamed for any other.
-func (tx *Tx) NameShop(name, who string) error {
-	was, err := tx.Shop()
-	if err != nil || was == name {
-		return err
-	}
-	sent, err := tx.find(sqlAnySend, nil, new(int64))
-	if err != nil {
-		return err
-	}
-	if sent && was != "" {
-		return fmt.Errorf("%w, %s", ErrShopNamed, was)
-	}
-	_, cause, err := tx.arrival("", tx.db.Inode())
-	if err == nil && cause != "" { // a copy that MoveIn has yet to see: its gap lies under the old name
-		_, err = tx.beginEpoch(cause, 0, who)
-	}
-	if err != nil {
-		return err
-	}
-	if _, err := tx.exec(sqlNameShop, name); err != nil {
-		return err
-	}
-	return tx.Log(who, shopNamed, "", name)
-}
+// The errors of package shop. They are documented there.
+var (
+	ErrEntryReused = shop.ErrEntryReused
+	ErrForwarded   = shop.ErrForwarded
+	ErrNoPayment   = shop.ErrNoPayment
+	ErrNotOwed     = shop.ErrNotOwed
+	ErrReport      = shop.ErrReport
+	ErrShopNamed   = shop.ErrShopNamed
+	ErrUnpaid      = shop.ErrUnpaid
+	ErrUnreadable  = shop.ErrUnreadable
+)
+
+// WhereEventOf is the condition that finds an order's events by index. See [shop.WhereEventOf].
+func WhereEventOf(id string) string { return shop.WhereEventOf(id) }
+
+// WhereEffectOf is WhereEventOf for the ledger and external_effects_log.
+func WhereEffectOf(id string) string { return shop.WhereEffectOf(id) }
+
+// RefundPayload is the payload of a refund; amount is exact decimal text with the currency's decimals.
+func RefundPayload(amount, currency string) string { return shop.RefundPayload(amount, currency) }
+
+// AddSigned adds signed decimal texts exactly. See [shop.AddSigned].
+func AddSigned(amounts ...string) (string, error) { return shop.AddSigned(amounts...) }
+
+// Negated turns the sign of a decimal text.
+func Negated(amount string) string { return shop.Negated(amount) }
+
+// SignOf is -1, 0 or 1 for a decimal text.
+func SignOf(amount string) int { return shop.SignOf(amount) }
+
+// DeliveryStates are all of them.
+func DeliveryStates() []string { return shop.DeliveryStates() }
+
+// Fold returns the form in which names are compared: without letter case, accents, invisible characters and extra
+// spaces. See [shop.Fold].
+func Fold(text string) string { return shop.Fold(text) }
+
+// StoppedBy reports whether its order's statement keeps a ticket from leaving.
+func StoppedBy(t Ticket, s book.Statement) bool { return shop.StoppedBy(t, s) }
+
+// Objections are all that there are, by their word.
+func Objections() []Objection { return shop.Objections() }
+
+// Page takes the rows of a list that was asked for limit+1, and returns those to show and whether more follow. See
+// [shop.Page].
+func Page[T any](rows []T, limit int) (page []T, more bool) { return shop.Page(rows, limit) }
+
+// Moments are the values of Rule.On: an effect's name in the ledger, and a stage of one of its tickets.
+func Moments() []string { return shop.Moments() }
+
+// NewClockDoubt asks DB.ClockSynchronised, the date of the build (the zero time where that is not known) and the file.
+func NewClockDoubt(db *DB, built time.Time) *ClockDoubt { return shop.NewClockDoubt(db.shopDB, built) }

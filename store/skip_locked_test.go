@@ -3,6 +3,8 @@ package store
 import (
 	"database/sql"
 	"testing"
+
+	"comanda/store/internal/engine"
 )
 
 // lessonRelay is a relay's open transaction on a server. Its first error stays in err.
@@ -27,7 +29,7 @@ func (r *lessonRelay) claim(lock string) (id int64) {
 	if r.rows(lock); r.err == nil {
 		r.err = r.QueryRow(`SELECT id FROM outbox WHERE status = 'pending' ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED`).Scan(&id)
 	}
-	r.rows(sqlSetClaimed, idList([]int64{id}), "token", "holder", 1000, 1, 1)
+	r.rows(sqlText("outbox.sqlSetClaimed"), engine.IDList([]int64{id}), "token", "holder", 1000, 1, 1)
 	return id
 }
 
@@ -50,16 +52,16 @@ func TestSkipLockedBesideOneWriter(t *testing.T) {
 		}
 
 		rejected := first.claim(way.lock)
-		first.rows(sqlBury, rejected, "token", "out of stock", 1, 1)
-		first.rows(sqlStartCompensating, "O")
-		releases := first.rows(sqlDoneLines, "O")
+		first.rows(sqlText("outbox.sqlBury"), rejected, "token", "out of stock", 1, 1)
+		first.rows(sqlText("shop.sqlStartCompensating"), "O")
+		releases := first.rows(sqlText("shop.sqlDoneLines"), "O")
 
 		var out int64
 		found := make(chan int, 1)
 		go func() {
 			out = second.claim(way.lock)
-			second.rows(sqlDone, idList([]int64{out}), "token", 1, 1)
-			found <- second.rows(sqlCompensatingLines, idList([]int64{out}))
+			second.rows(sqlText("outbox.sqlDone"), engine.IDList([]int64{out}), "token", 1, 1)
+			found <- second.rows(sqlText("shop.sqlCompensatingLines"), engine.IDList([]int64{out}))
 		}()
 		for waiting := 0; len(found)+waiting == 0 && first.err == nil; {
 			waiting = first.rows(`SELECT 1 FROM pg_locks WHERE NOT granted AND pg_backend_pid() = ANY (pg_blocking_pids(pid))`)

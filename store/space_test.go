@@ -5,7 +5,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
-	"strings"
 	"testing"
 
 	"comanda/store/pgtest"
@@ -36,25 +35,6 @@ func TestTightDiskStopsWhatCanWait(t *testing.T) {
 	}
 	look(97, false)
 	pass(1)
-}
-
-func TestSpaceInWords(t *testing.T) {
-	for _, c := range []struct {
-		s     Space
-		want  string
-		level Level
-	}{
-		{Space{Free: 1 << 30, Total: 1 << 40, Used: 94, UsedFiles: 94}, "", LevelOK},
-		{Space{Free: 1 << 30, Total: 1 << 40, Used: 95}, "95 % of the disk is used: make room", LevelWarning},
-		{Space{Free: 1 << 30, Total: 1 << 40, Used: 98}, "98 % of the disk is used: orders are taken while there is room", LevelWarning},
-		{Space{Free: 1 << 30, Total: 1 << 40, UsedFiles: 95}, "95 % of the disk's files are used", LevelWarning},
-		{Space{Free: LeastFree - 1, Total: 1 << 40, Used: 99}, "there is no room to take orders", LevelWrong},
-	} {
-		got := judgeSpace(c.s)
-		if got.Level != c.level || !strings.HasPrefix(got.Detail, c.want) || c.want == "" && got.Detail != "" {
-			t.Errorf("%+v: %+v", c.s, got)
-		}
-	}
 }
 
 // A small filesystem of its own is filled for real: each mark is seen where it is passed, and left again.

@@ -1,7 +1,6 @@
 package store
 
 import (
-	"context"
 	"go/ast"
 	"go/build"
 	"go/parser"
@@ -11,116 +10,142 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
+	"comanda/store/internal/outbox"
+	"comanda/store/internal/shop"
 	"comanda/store/pgtest"
 )
 
-// source is the code of this package and its engine as it is built here.
+// source is the code of some packages as it is built here.
 type source struct {
 	files  []*ast.File
-	consts map[string]ast.Expr // every constant with a value of its own, by name
+	consts map[string]ast.Expr // every constant with a value of its own, as "outbox.sqlDone"
 }
 
-func readSource(t *testing.T) source { return readDirs(t, ".", "internal/engine") }
+// readSource is the code of this package and all its layers.
+var readSource = sync.OnceValue(func() source { return readDirs(append(layerDirs(), ".")...) })
 
-func readDirs(t *testing.T, dirs ...string) source {
-	t.Helper()
-	var names []string
+func readDirs(dirs ...string) source {
+	s := source{consts: map[string]ast.Expr{}}
 	for _, dir := range dirs {
 		pkg, err := build.ImportDir(dir, 0)
 		if err != nil {
-			t.Fatal(err)
+			panic(err)
 		}
 		for _, name := range pkg.GoFiles {
 			if name != "second.go" { // forPostgres brings its texts in
-				names = append(names, filepath.Join(dir, name))
+				s.add(filepath.Join(dir, name))
 			}
 		}
-	}
-	s := source{consts: map[string]ast.Expr{}}
-	for _, name := range names {
-		f, err := parser.ParseFile(gotoken.NewFileSet(), name, nil, parser.SkipObjectResolution)
-		if err != nil {
-			t.Fatal(err)
-		}
-		s.files = append(s.files, f)
-		ast.Inspect(f, func(n ast.Node) bool {
-			if spec, ok := n.(*ast.ValueSpec); ok && len(spec.Names) == len(spec.Values) {
-				for i, name := range spec.Names {
-					s.consts[name.Name] = spec.Values[i]
-				}
-			}
-			return true
-		})
 	}
 	return s
 }
 
-// text is the value of a constant string expression.
-func (s source) text(e ast.Expr) (string, bool) {
+func (s *source) add(path string) {
+	f, err := parser.ParseFile(gotoken.NewFileSet(), path, nil, parser.SkipObjectResolution)
+	if err != nil {
+		panic(err)
+	}
+	s.files = append(s.files, f)
+	for n := range ast.Preorder(f) {
+		if spec, ok := n.(*ast.ValueSpec); ok && len(spec.Names) == len(spec.Values) {
+			for i, name := range spec.Names {
+				s.consts[f.Name.Name+"."+name.Name] = spec.Values[i]
+			}
+		}
+	}
+}
+
+func (s source) inspect(visit func(ast.Node)) {
+	for _, f := range s.files {
+		for n := range ast.Preorder(f) {
+			visit(n)
+		}
+	}
+}
+
+// sqlText is the value of a layer's own constant, such as "outbox.sqlDone".
+func sqlText(name string) string {
+	pkg, _, _ := strings.Cut(name, ".")
+	text, ok := readSource().text(pkg, readSource().consts[name])
+	if !ok {
+		panic(name + " is no constant text")
+	}
+	return text
+}
+
+// text is the value of a constant string expression in a package.
+func (s source) text(pkg string, e ast.Expr) (string, bool) {
 	switch e := e.(type) {
 	case *ast.BasicLit:
 		text, err := strconv.Unquote(e.Value)
 		return text, err == nil && e.Kind == gotoken.STRING
 	case *ast.Ident:
-		value, ok := s.consts[e.Name]
-		if !ok {
-			return "", false
+		return s.text(pkg, s.consts[pkg+"."+e.Name])
+	case *ast.SelectorExpr:
+		if other, ok := e.X.(*ast.Ident); ok {
+			return s.text(other.Name, e.Sel)
 		}
-		return s.text(value)
 	case *ast.BinaryExpr:
-		a, okA := s.text(e.X)
-		b, okB := s.text(e.Y)
+		a, okA := s.text(pkg, e.X)
+		b, okB := s.text(pkg, e.Y)
 		return a + b, okA && okB && e.Op == gotoken.ADD
 	}
 	return "", false
 }
 
-// texts are the constant strings in the code that begin with what the pattern says, each as long as it is built.
-func (s source) texts(pattern *regexp.Regexp) []string {
-	var all []string
+// texts are the constant strings in the code that match the pattern, each as long as it is built.
+func (s source) texts(pattern *regexp.Regexp) (all []string) {
 	for _, f := range s.files {
-		ast.Inspect(f, func(n ast.Node) bool {
-			e, ok := n.(ast.Expr)
-			if !ok {
-				return true
-			}
-			if _, ok := e.(*ast.Ident); ok {
-				return true // its value stands elsewhere
-			}
-			text, ok := s.text(e)
-			if ok && pattern.MatchString(text) {
-				all = append(all, text)
-			}
-			return !ok
-		})
+		all = append(all, s.textsIn(f, pattern)...)
 	}
 	slices.Sort(all)
 	return slices.Compact(all)
 }
 
+func (s source) textsIn(f *ast.File, pattern *regexp.Regexp) (all []string) {
+	ast.Inspect(f, func(n ast.Node) bool {
+		switch e := n.(type) {
+		case *ast.BasicLit, *ast.BinaryExpr: // the value of a name stands elsewhere
+			text, ok := s.text(f.Name.Name, e.(ast.Expr))
+			if ok && pattern.MatchString(text) {
+				all = append(all, text)
+			}
+			return !ok
+		}
+		return true
+	})
+	return all
+}
+
 // variants are the texts that the code puts together while it runs.
 func variants() (texts []string) {
-	for _, insert := range ticketInserts {
-		texts = append(texts, insert.text)
+	for _, insert := range outbox.TicketInserts {
+		texts = append(texts, insert.Text)
 	}
-	return append(texts, sqlInsertReturns, sqlInsertMovements)
+	for _, text := range readSource().texts(statement) {
+		if filled := shop.OrderSQL.Fill(text); filled != text {
+			texts = append(texts, filled)
+		}
+	}
+	return append(texts, shop.SQLInsertReturns, shop.SQLInsertMovements)
 }
 
 var statement = regexp.MustCompile(`^\s*(SELECT|INSERT|UPDATE|DELETE|WITH)\b`)
 
 func TestEveryStatementPrepares(t *testing.T) {
 	pgtest.FileOnly(t, "SQLite's texts; the subtest has a server of its own")
-	texts := readSource(t).texts(statement)
-	if len(texts) < 40 || !slices.Contains(texts, sqlSetClaimed) || !slices.Contains(texts, sqlTicket) || !slices.Contains(texts, ticketLists["done"].ofType) {
+	texts := readSource().texts(statement)
+	if len(texts) < 500 || !slices.Contains(texts, sqlText("outbox.sqlSetClaimed")) || !slices.Contains(texts, sqlText("outbox.sqlTicket")) || !slices.Contains(texts, outbox.TicketLists["done"].OfType) {
 		t.Fatalf("only %d statements were found in the source", len(texts))
 	}
 	client := raw(t, openNew(t).Path())
 	texts = slices.DeleteFunc(texts, func(text string) bool { // two forms that variants has whole, and one for an older schema
-		return text == sqlInsertTickets || text == insertForm || text == sqlOldAtShop
+		return text == sqlText("outbox.sqlInsertTickets") || text == sqlText("shop.insertForm") || text == sqlText("shop.sqlOldAtShop")
 	})
 	for _, text := range append(texts, variants()...) {
 		s, err := client.PrepareContext(t.Context(), text)
@@ -138,7 +163,7 @@ func TestEveryStatementPrepares(t *testing.T) {
 func TestNoWriteBeginsDeferred(t *testing.T) {
 	const sqlBeginRead, sqlBeginWrite = "BEGIN DEFERRED", "BEGIN IMMEDIATE"
 	begins := regexp.MustCompile(`^\s*(BEGIN|START|SAVEPOINT)\b`)
-	s := readSource(t)
+	s := readSource()
 	if got, want := s.texts(begins), []string{sqlBeginRead, sqlBeginWrite}; !slices.Equal(got, want) {
 		t.Errorf("transactions begin with %q, want %q", got, want)
 	}
@@ -152,7 +177,7 @@ func TestNoWriteBeginsDeferred(t *testing.T) {
 			ast.Inspect(fn, func(n ast.Node) bool {
 				switch n := n.(type) {
 				case *ast.Ident, *ast.BasicLit:
-					if text, ok := s.text(n.(ast.Expr)); ok && begins.MatchString(text) {
+					if text, ok := s.text(f.Name.Name, n.(ast.Expr)); ok && begins.MatchString(text) {
 						where[text] = append(where[text], fn.Name.Name)
 					}
 				case *ast.SelectorExpr:
@@ -175,7 +200,7 @@ func TestNoWriteBeginsDeferred(t *testing.T) {
 
 // One function reads SQLite's result codes, so that no other compares an extended code with a primary one.
 func TestOneReaderOfCodes(t *testing.T) {
-	for _, f := range readSource(t).files {
+	for _, f := range readSource().files {
 		for _, d := range f.Decls {
 			fn, ok := d.(*ast.FuncDecl)
 			if !ok {
@@ -193,30 +218,4 @@ func TestOneReaderOfCodes(t *testing.T) {
 			})
 		}
 	}
-}
-
-// plan is how SQLite would run a statement, its steps joined by " | ".
-func plan(t testing.TB, db *DB, text string) string {
-	t.Helper()
-	var args []any
-	for strings.Contains(text, "$"+strconv.Itoa(len(args)+1)) {
-		args = append(args, 1)
-	}
-	client := raw(t, db.Path())
-	defer client.Close()
-	rows, err := client.QueryContext(context.Background(), "EXPLAIN QUERY PLAN "+text, args...)
-	if err != nil {
-		t.Fatalf("%s: %v", text, err)
-	}
-	defer rows.Close()
-	var steps []string
-	for rows.Next() {
-		var id, parent, unused int
-		var step string
-		if err := rows.Scan(&id, &parent, &unused, &step); err != nil {
-			t.Fatal(err)
-		}
-		steps = append(steps, step)
-	}
-	return strings.Join(steps, " | ")
 }

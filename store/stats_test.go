@@ -16,7 +16,7 @@ func TestMigrateFillsTheCounts(t *testing.T) {
 	now := open(t, path, Options{})
 	wantNumber(t, now, int64(len(steps(t))), `PRAGMA user_version`)
 	wantNumber(t, now, 350, `SELECT sum(n) FROM ticket_counts WHERE status = 'done'`)
-	if a, err := now.Query(t.Context(), sqlNoCountWrong); err != nil || len(a.Rows) > 0 {
+	if a, err := now.Query(t.Context(), sqlText("doctor.sqlNoCountWrong")); err != nil || len(a.Rows) > 0 {
 		t.Errorf("wrong counts: %v, %v", a.Rows, err)
 	}
 }
@@ -37,7 +37,7 @@ func TestCountsOfSettledTickets(t *testing.T) {
 	}
 	for i, a := range asked {
 		wrong := a.Level == LevelWrong
-		if a.SQL != pgtest.Either(Invariants()[i], forPostgres(Invariants()[i])) || a.Took <= 0 || wrong != (Invariants()[i] == sqlNoCountWrong) {
+		if a.SQL != pgtest.Either(Invariants()[i], forPostgres(Invariants()[i])) || a.Took <= 0 || wrong != (Invariants()[i] == sqlText("doctor.sqlNoCountWrong")) {
 			t.Errorf("%+v", a)
 		}
 		if wrong && !strings.Contains(a.Answer, "issue_refund done 4") {

@@ -9,6 +9,9 @@ import (
 
 	"pgregory.net/rapid"
 
+	"comanda/store/internal/doctor"
+	"comanda/store/internal/outbox"
+	"comanda/store/internal/shop"
 	"comanda/store/pgtest"
 )
 
@@ -40,9 +43,9 @@ func TestWindowAnewIsFenced(t *testing.T) {
 // A send of an unknown boot may have left just now.
 func TestLastByteWithoutABoot(t *testing.T) {
 	m, db, c, b := sending(t)
-	m.boot = ""
+	m.Boot = ""
 	begin(t, db, b)
-	m.boot, m.bootMS = "boot 1", 3600_000
+	m.Boot, m.BootMS = "boot 1", 3600_000
 	past := view(t, db, func(tx *Tx) (Past, error) { return tx.Past(c.Tickets[0], LedgerRefund, gate) })
 	if past.Unknown != 1 || past.LastMS != 0 || past.Age != AgeUnproven {
 		t.Errorf("the past is %+v", past)
@@ -71,7 +74,7 @@ func TestPendingLineThatTheLedgerKnows(t *testing.T) {
 // has resolved it; then it is released.
 func TestLateSuccessOfABuriedLine(t *testing.T) {
 	s := newShop(t)
-	both := `SELECT count(*) FROM (` + strings.TrimSuffix(sqlNoOrderBothWays, ";") + `) AS broken`
+	both := `SELECT count(*) FROM (` + strings.TrimSuffix(doctor.SQLNoOrderBothWays, ";") + `) AS broken`
 	s.bring(1, "pending")
 	s.bring(2, "pending")
 	s.do(func(tx *Tx) error { _, err := tx.BuryLine(s.tokens[0], s.ids[0], "out of stock"); return err })
@@ -127,24 +130,27 @@ func TestOnlyCompensationRefunds(t *testing.T) {
 }
 
 // lastActs are the acts that end the last open line of a compensating order: each must write what follows.
-var lastActs = map[string]func(tx *Tx, s *shop) error{
-	"remember": func(tx *Tx, s *shop) error { _, err := tx.Remember(s.ids[1], LedgerInventory, "remote"); return err },
-	"bury":     func(tx *Tx, s *shop) error { _, err := tx.BuryLine(s.tokens[1], s.ids[1], "no"); return err },
-	"settle": func(tx *Tx, s *shop) error {
+var lastActs = map[string]func(tx *Tx, s *lineShop) error{
+	"remember": func(tx *Tx, s *lineShop) error {
+		_, err := tx.Remember(s.ids[1], LedgerInventory, "remote")
+		return err
+	},
+	"bury": func(tx *Tx, s *lineShop) error { _, err := tx.BuryLine(s.tokens[1], s.ids[1], "no"); return err },
+	"settle": func(tx *Tx, s *lineShop) error {
 		one, err := tx.Ticket(s.ids[1])
 		if err == nil {
 			_, err = tx.SettleLocal(s.tokens[1], []Ticket{one}, LedgerInventory)
 		}
 		return err
 	},
-	"resolve": func(tx *Tx, s *shop) error {
+	"resolve": func(tx *Tx, s *lineShop) error {
 		if ok, err := tx.Park(s.tokens[1], s.ids[1], "ask"); !ok {
 			return errors.Join(err, errors.New("not parked"))
 		}
 		_, err := tx.Act(s.ids[1], TicketAct{Do: ActResolve, Reason: "r", Who: "me"})
 		return err
 	},
-	"discard": func(tx *Tx, s *shop) error {
+	"discard": func(tx *Tx, s *lineShop) error {
 		if ok, err := tx.Requeue(s.tokens[1], s.ids[1], Requeue{}); !ok {
 			return errors.Join(err, errors.New("not requeued"))
 		}
@@ -215,10 +221,13 @@ func TestCompensationInAGroupThatFails(t *testing.T) {
 // allow changes nothing.
 var lineActs = map[string]func(tx *Tx, t Ticket, token string) error{
 	"claim": func(tx *Tx, t Ticket, token string) error {
-		_, err := tx.setClaimed([]int64{t.ID}, ClaimRequest{Token: token, Holder: "h", Lease: 1e9})
+		_, err := outbox.SetClaimed(tx.outboxTx, []int64{t.ID}, ClaimRequest{Token: token, Holder: "h", Lease: 1e9})
 		return err
 	},
-	"free": func(tx *Tx, _ Ticket, token string) error { _, _, err := tx.free(VoidLease{Token: token}); return err },
+	"free": func(tx *Tx, _ Ticket, token string) error {
+		_, _, err := outbox.Free(tx.outboxTx, VoidLease{Token: token})
+		return err
+	},
 	"begin": func(tx *Tx, t Ticket, token string) error {
 		_, err := tx.BeginAttempt(Begin{Ticket: t.ID, Token: token, Kind: "send", Target: LedgerInventory, Address: gate, Letter: Letter{Key: t.Key, Body: []byte("{}")}})
 		return err
@@ -341,7 +350,7 @@ func wellTakenBack(tx *Tx, order string) error {
 		case t.EffectType == TicketIssueRefund:
 			refunds++
 		case t.Status == "done":
-			done[releaseKey(t.Key)] = true
+			done[shop.ReleaseKey(t.Key)] = true
 		case t.ProcessedAt == nil:
 			open++
 		case t.Status == "discarded" && t.Detail == discardedByRule:

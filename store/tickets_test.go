@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 
+	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
 	"comanda/store/pgtest"
 )
 
@@ -37,9 +39,9 @@ func TestTicketListsChooseByIndexes(t *testing.T) {
 	db := openNew(t)
 	mustExec(t, raw(t, db.Path()), insertMixed)
 	all := view(t, db, func(tx *Tx) ([]Ticket, error) {
-		return collect(tx, `SELECT `+ticketColumns+` FROM outbox`, nil, scanTicket)
+		return engine.Collect(tx.sql(), `SELECT `+outbox.TicketColumns+` FROM outbox`, nil, outbox.ScanTicket)
 	})
-	for status := range ticketLists {
+	for status := range outbox.TicketLists {
 		for _, effect := range []string{"", "issue_refund", "rare", "none"} {
 			for _, order := range []string{"", "ORD-5", "ORD-none"} {
 				for _, before := range []int64{0, 300, 1} {

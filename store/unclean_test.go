@@ -90,15 +90,15 @@ func TestKilledProcessIsFoundOnce(t *testing.T) {
 	db := open(t, path, Options{})
 	put(t, db, TicketIssueRefund, 2)
 	c := spawn(t, "arrive", path)
-	if here := c.hear(); here[1] != "2" {
+	if here := c.Hear(); here[1] != "2" {
 		t.Fatalf("the child claimed %s tickets", here[1])
 	}
 	if _, stop := arrive(t, db); stop.ID != 0 {
 		t.Errorf("beside a living process: %+v", stop)
 	}
-	c.say("commit")
-	c.hear()
-	c.kill()
+	c.Say("commit")
+	c.Hear()
+	c.Kill()
 	if got := checkNamed(t, db, "processes that ended without a word"); got.Level != LevelWarning || got.Answer != "1" {
 		t.Errorf("doctor: %+v", got)
 	}
@@ -137,9 +137,9 @@ func TestForgottenCommitsAreSeen(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := spawn(t, "arrive", path)
-	c.hear()
-	c.say("commit")
-	c.hear()
+	c.Hear()
+	c.Say("commit")
+	c.Hear()
 	before := map[string][]byte{}
 	for _, name := range []string{path, path + "-wal"} { // nobody writes now
 		text, err := os.ReadFile(name)
@@ -149,10 +149,10 @@ func TestForgottenCommitsAreSeen(t *testing.T) {
 		before[name] = text
 	}
 	for range 3 {
-		c.say("commit")
-		c.hear()
+		c.Say("commit")
+		c.Hear()
 	}
-	c.kill()
+	c.Kill()
 	for name, text := range before {
 		if err := os.WriteFile(name, text, 0o600); err != nil {
 			t.Fatal(err)
@@ -196,12 +196,12 @@ func TestLossIsHeardWithoutTheRow(t *testing.T) {
 				t.Fatal(err)
 			}
 			c := spawn(t, "arrive", path)
-			c.hear()
+			c.Hear()
 			for range 3 {
-				c.say("commit")
-				c.hear()
+				c.Say("commit")
+				c.Hear()
 			}
-			c.kill()
+			c.Kill()
 			if err := lose(path); err != nil {
 				t.Fatal(err)
 			}

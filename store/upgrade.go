@@ -8,53 +8,13 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"comanda/schema"
+	"comanda/store/internal/backup"
 	"comanda/store/internal/engine"
+	"comanda/store/internal/shop"
 )
-
-const (
-	beforeSchema       = ".before-schema-"
-	upgradeWithoutRoom = "Or run `comanda backup` to another disk, and then `comanda upgrade --no-backup`"
-)
-
-func upgradeBackup(path string, to int) string { return fmt.Sprint(path, beforeSchema, to) }
-
-// backUpForUpgrade is the usual Options.BeforeUpgrade. It keeps one backup, that of the latest upgrade. A damaged file
-// is saved as it is, since only the upgraded one can be examined and mended.
-func backUpForUpgrade(ctx context.Context, path string, from, to int, opt Options) error {
-	name := upgradeBackup(path, to)
-	if m, err := readManifest(name); err == nil && sizeOf(name) == m.Bytes && (m.Schema < from || m.Verified && sameState(ctx, name, path)) {
-		return nil // an interrupted upgrade goes on
-	}
-	opt.Report("making a backup before the upgrade: " + name)
-	m, err := backUp(ctx, path, name, opt, nil, true)
-	if err != nil {
-		return fmt.Errorf("the file was not upgraded, since its backup failed: %w. %s", err, upgradeWithoutRoom)
-	}
-	if !m.Verified {
-		opt.Report("the backup is not verified: " + strings.Join(m.Findings, "; "))
-		return nil
-	}
-	for _, old := range withPrefix(path + beforeSchema) {
-		if _, err := readManifest(old); err == nil && old != name {
-			_ = removeBackup(old) // it only takes room
-		}
-	}
-	return nil
-}
-
-// sameState reports whether a file has not changed since its backup.
-func sameState(ctx context.Context, backup, path string) bool {
-	then, unread := describeFile(ctx, backup)
-	now, err := describeFile(ctx, path)
-	return unread == nil && err == nil && then.Schema == now.Schema && then.Seq == now.Seq && then.Shop == now.Shop && then.Orders == now.Orders
-}
-
-// NoBackup is the Options.BeforeUpgrade for a file that is a copy itself.
-func NoBackup(context.Context, string, int, int, Options) error { return nil }
 
 // Upgrade is what opening a file with this program does to it.
 type Upgrade struct {
@@ -76,7 +36,7 @@ func newUpgrade(from, to int) Upgrade {
 // restOfBook stands among the steps for an interrupted filling of the book.
 const restOfBook = "the rest of the book of money"
 
-// bookUnfinished reads the answer to sqlBookCursor.
+// bookUnfinished reads the answer to SQLBookCursor.
 func bookUnfinished(cursor *sql.Row) bool { return cursor.Scan(new(int64), new(string)) == nil }
 
 // PlanUpgrade reads a file, which may be in use, and changes nothing. It returns ErrRefused as Open does.
@@ -94,13 +54,13 @@ func PlanUpgrade(ctx context.Context, path string, opt Options) (u Upgrade, err 
 	todo, err := engine.Remaining(ctx, path, steps)
 	u = newUpgrade(len(steps)-len(todo), len(steps))
 	for _, step := range todo {
-		u.Steps, u.Backup = append(u.Steps, step.Name), upgradeBackup(path, u.To)
+		u.Steps, u.Backup = append(u.Steps, step.Name), backup.BeforeUpgradeName(path, u.To)
 	}
 	if err != nil || len(todo) > 0 {
 		return u, err
 	}
 	return u, engine.Inspect(ctx, path, func(c *sql.Conn) error {
-		if bookUnfinished(c.QueryRowContext(ctx, sqlBookCursor)) {
+		if bookUnfinished(c.QueryRowContext(ctx, shop.SQLBookCursor)) {
 			u.Steps = []string{restOfBook}
 		}
 		return nil
@@ -120,7 +80,7 @@ func planOnServer(ctx context.Context, url string, opt Options, compare bool) (U
 	}
 	u, unfinished := newUpgrade(0, steps[len(steps)-1].Version), false
 	unread := engine.ReadServerAsItIs(url, forPostgres, func(c *sql.DB) error {
-		unfinished = bookUnfinished(c.QueryRowContext(ctx, sqlBookCursor))
+		unfinished = bookUnfinished(c.QueryRowContext(ctx, shop.SQLBookCursor))
 		return c.QueryRowContext(ctx, sqlLastStep).Scan(&u.From)
 	})
 	if unfinished && u.From == u.To {
@@ -141,7 +101,7 @@ func planOnServer(ctx context.Context, url string, opt Options, compare bool) (U
 	return u, errors.Join(unread, db.Close())
 }
 
-func (u Upgrade) bringsBook() bool { return u.From < bookSchema && u.To >= bookSchema }
+func (u Upgrade) bringsBook() bool { return u.From < shop.BookSchema && u.To >= shop.BookSchema }
 
 // TryUpgrade is PlanUpgrade with a rehearsal: it upgrades and checks a private copy, which needs the backup's room. On a
 // server it tries no step, and only compares the sums.
@@ -158,25 +118,25 @@ func TryUpgrade(ctx context.Context, path string, opt Options) (Upgrade, error) 
 	if path, err = engine.Resolve(path, true); err != nil {
 		return u, err
 	}
-	s, err := newScratch(filepath.Dir(path), roomForCopy(path, filepath.Dir(path), opt), opt)
+	s, err := backup.ScratchFor(path, filepath.Dir(path), opt)
 	if err != nil {
-		return u, fmt.Errorf("%w. %s", err, upgradeWithoutRoom)
+		return u, fmt.Errorf("%w. %s", err, backup.UpgradeWithoutRoom)
 	}
-	defer s.remove()
-	if err := engine.Copy(ctx, path, s.file, opt.Report); err != nil {
+	defer s.Remove()
+	if err := engine.Copy(ctx, path, s.File, opt.Report); err != nil {
 		return u, err
 	}
 	var db *DB
-	if err = u.compareInCopy(ctx, s.file, opt); err == nil {
-		db, err = Open(ctx, s.file, opt)
+	if err = u.compareInCopy(ctx, s.File, opt); err == nil {
+		db, err = Open(ctx, s.File, opt)
 	}
 	if err != nil {
 		return u, fmt.Errorf("the upgrade fails on a copy, so keep the older comanda: %w", cmp.Or(errors.Unwrap(err), err))
 	}
-	var m Manifest
-	err = errors.Join(db.Close(), engine.Inspect(ctx, s.file, func(c *sql.Conn) error { return m.check(ctx, c) }))
-	u.Findings = append(u.Findings, m.Findings...)
-	return u, err
+	closed := db.Close()
+	findings, err := backup.FindingsIn(ctx, s.File)
+	u.Findings = append(u.Findings, findings...)
+	return u, errors.Join(closed, err)
 }
 
 // compareInCopy brings a private copy up to the last schema before the book, and compares the sums there.
@@ -185,13 +145,20 @@ func (u *Upgrade) compareInCopy(ctx context.Context, path string, opt Options) e
 	if err != nil || !u.bringsBook() {
 		return err
 	}
-	opt.ReadFor, opt.Steps = time.Minute, func() ([]schema.Step, error) { return steps[:bookSchema-1], nil }
+	opt.ReadFor, opt.Steps = time.Minute, func() ([]schema.Step, error) { return steps[:shop.BookSchema-1], nil }
 	db, err := Open(ctx, path, opt)
-	if u.From == bookSchema-1 && errors.Is(err, ErrRefused) { // the step was begun, and has taken the older tables
+	if u.From == shop.BookSchema-1 && errors.Is(err, ErrRefused) { // the step was begun, and has taken the older tables
 		return nil
 	}
 	if err != nil {
 		return err
 	}
 	return errors.Join(u.compareSums(ctx, db), db.Close())
+}
+
+// compareSums fills in Changed and Unbooked.
+func (u *Upgrade) compareSums(ctx context.Context, db *DB) error {
+	return shop.CompareSums(ctx, db.shopDB, func(changed []ChangedSums, unbooked []UnbookedDebt) {
+		u.Changed, u.Unbooked = append(u.Changed, changed...), append(u.Unbooked, unbooked...)
+	})
 }

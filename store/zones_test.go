@@ -3,32 +3,19 @@ package store
 import (
 	"fmt"
 	"os"
-	"os/exec"
 	"strings"
 	"testing"
 	"time"
-	_ "time/tzdata" // the zones of the tests, whatever the machine knows
 
+	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox/outboxtest"
 	"comanda/store/pgtest"
 )
 
-// inZones are the tests that are run again where the wall clock is another one.
-const inZones = "TestTimesInTheFile|TestDueRules|TestDelayedAndNewGoById|TestWaitsOutlastAClockThatIsSet|TestStepIsFollowedOnce|TestStoryUnderAClockThatGoesBack|TestLeaseIsWatchedForItsWholeLength|TestDoctorSeesAClockBehindTheNewestRow"
-
-// Where the machine stands changes nothing: a quarter of an hour off, the other side of the date line, a zone that is
-// called by a number.
+// Where the machine stands changes nothing.
 func TestElsewhereInTheWorld(t *testing.T) {
-	for _, zone := range []string{"Asia/Kathmandu", "America/St_Johns", "Pacific/Apia", "Etc/GMT+12"} {
-		t.Run(zone, func(t *testing.T) {
-			t.Parallel()
-			cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.v", "-test.run=^("+inZones+")$")
-			cmd.Env = append(os.Environ(), "TZ="+zone, "STORE_TEST_ZONE="+zone)
-			out, err := cmd.CombinedOutput()
-			if passed := strings.Count(string(out), "\n--- PASS"); err != nil || passed != strings.Count(inZones, "|")+1 {
-				t.Errorf("%d tests passed (%v):\n%s", passed, err, out)
-			}
-		})
-	}
+	outboxtest.InZones(t, "TestTimesInTheFile", "TestWaitsOutlastAClockThatIsSet", "TestStepIsFollowedOnce", "TestStoryUnderAClockThatGoesBack",
+		"TestDoctorSeesAClockBehindTheNewestRow")
 }
 
 var sqlTimeColumns = pgtest.Either(`SELECT l.name || '.' || c.name FROM pragma_table_list AS l, pragma_table_info(l.name) AS c
@@ -50,7 +37,7 @@ func TestTimesInTheFile(t *testing.T) {
 	wantIDs(t, "the first", c.Tickets, ids[:3]...)
 	settleAll(t, db, c, c.Tickets...)
 	update(t, db, func(tx *Tx) error {
-		if _, _, err := tx.RaiseAlert(Condition{"review", "1"}); err != nil {
+		if _, _, err := tx.RaiseAlert(Condition{Cause: "review", Detail: "1"}); err != nil {
 			return err
 		}
 		return tx.PauseTarget(LedgerRefund, "me", "stocktaking")
@@ -59,7 +46,7 @@ func TestTimesInTheFile(t *testing.T) {
 	after := time.Now().UnixMilli()
 	filled := 0
 	for _, column := range view(t, db, func(tx *Tx) ([]string, error) {
-		return collect(tx, sqlTimeColumns, nil, func(scan func(...any) error, s *string) error { return scan(s) })
+		return engine.Collect(tx.sql(), sqlTimeColumns, nil, func(scan func(...any) error, s *string) error { return scan(s) })
 	}) {
 		table, name, _ := strings.Cut(column, ".")
 		if name == "due_at" || name == "probe_at" || name == "told_at" { // 0 stands for none

@@ -73,7 +73,7 @@ func (v *visit) stuckSteps(tx *store.Tx, story store.Story, back string) (all []
 	for _, t := range story.Tickets {
 		parked := len(parking(*story.Money, t.ID, t.EffectType).Questions) > 0
 		if receipt.WantsPerson(story, t) && !parked && len(all) < mostStuckSteps {
-			one := v.stuckStep(tx, t, t.StoppedBy(*story.Money))
+			one := v.stuckStep(tx, t, store.StoppedBy(t, *story.Money))
 			one.Back, one.First = back, len(all)+len(story.Money.Questions) == 0
 			all = append(all, one)
 		}

@@ -55,11 +55,17 @@ const (
 // Migrated returns the URL of a schema that is as open leaves a new one. It is the test's own until the test ends.
 func Migrated(t testing.TB, open func(url string) io.Closer) string {
 	t.Helper()
+	return MigratedAs(t, "", open)
+}
+
+// MigratedAs is Migrated for an open that leaves other rows than store.Open does. Each kind has schemas of its own.
+func MigratedAs(t testing.TB, kind string, open func(url string) io.Closer) string {
+	t.Helper()
 	c := connect(t)
 	t.Cleanup(c.close)
 	steps, err := schema.PostgresSteps()
 	check(t, err, "")
-	prefix := fmt.Sprintf("%s_%08x_", cmp.Or(os.Getenv(PoolVar), "test_pool"), crc32.ChecksumIEEE(fmt.Append(nil, steps)))
+	prefix := fmt.Sprintf("%s_%08x_", cmp.Or(os.Getenv(PoolVar), "test_pool"), crc32.ChecksumIEEE(fmt.Append([]byte(kind), steps)))
 	name := c.ask(`SELECT '` + prefix + `' || n FROM generate_series(1, 1000) AS n WHERE pg_try_advisory_lock(hashtext('` + prefix + `'), n) LIMIT 1`)
 	c.ask(`SET search_path = ` + name)
 	url := inSchema(Database(t), name)

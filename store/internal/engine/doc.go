@@ -15,7 +15,7 @@
 //   - A file of another or a newer program is not touched: TestRefusedFilesStayUntouched.
 //   - Every read ends, so the -wal stays under 64 MB, unless another program or the doctor reads on: TestReadsEnd, TestWALStaysShort.
 //
-// Package store tests these:
+// The tests of the layers above hold these:
 //
 //   - A full disk refuses new work and leaves room to finish accepted work: TestBallastIsGivenUp.
 //   - An answered commit survives a power cut: TestPowerLoss, TestFailedSyncThenKillThenPowerLoss.

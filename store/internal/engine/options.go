@@ -50,7 +50,7 @@ type Options struct {
 	Heartbeat time.Duration
 	// Log is told of a server's overruled settings, outages and lost commits; nil discards.
 	Log *slog.Logger
-	// Rephrase gives a statement's text for a server; nil changes none. Package store sets it.
+	// Rephrase gives a statement's text for a server; nil changes none. See Rephraser.
 	Rephrase func(text string) string
 	// AfterFailover begins the first write of any process to a promoted asynchronous standby. Package store sets it.
 	AfterFailover func(*Tx) error

@@ -104,6 +104,8 @@ func Folder(t *testing.T, dir string) map[string]string {
 
 // Template makes migrated files by copying one, since applying the schema costs more than most tests do.
 type Template struct {
+	Kind string // see pgtest.MigratedAs
+
 	once sync.Once
 	body []byte
 }
@@ -112,7 +114,7 @@ type Template struct {
 func (p *Template) Path(t testing.TB, open func(path string) io.Closer) string {
 	t.Helper()
 	if pgtest.On() {
-		return pgtest.Migrated(t, open)
+		return pgtest.MigratedAs(t, p.Kind, open)
 	}
 	path := NewPath(t)
 	p.once.Do(func() {

@@ -1,0 +1,30 @@
+package relay
+
+import (
+	"comanda/schema/book"
+	"comanda/store"
+)
+
+// shopSide is all that the relay asks of the layers above the outbox. Each call is part of the relay's own transaction.
+// The methods are documented in store/internal/shop, and TestLayers in store keeps other calls out.
+type shopSide interface {
+	// Before a send.
+	Gate(t store.Ticket) (why string, err error)
+	RefundWait(w store.Waiter) (store.Wait, error)
+	WantLists(w store.Waiter) (store.Wait, error)
+	OverLimit(t store.Ticket, limits []store.Limit) (string, error)
+	OtherDecision(t store.Ticket) ([]store.Outgoing, error)
+
+	// After a target's answer, or the lack of one.
+	BookListing(o store.Outgoing, target string, rows []book.Report) error
+	OfAnotherRefund(t store.Ticket, receipt string) (bool, error)
+	ApplyNews(ticket int64) error
+	ListsAreBehind() error
+	Compared(orderID string, found bool) error
+
+	// To end a claim.
+	Stop(token string, t store.Ticket, why string) (bool, error)
+	BuryLine(token string, ticket int64, detail string) (bool, error)
+}
+
+func shopOf(tx *store.Tx) shopSide { return tx }

@@ -1,0 +1,156 @@
+package backup
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
+)
+
+// ErrFindings says that a backup was made, of a file whose rows break an invariant.
+var ErrFindings = errors.New("the backup was made, but it is not verified")
+
+// Backup copies the file at from, which may be in use and of an older schema, to the new file to. The copy gets its
+// name only when it is synced and checked and has its manifest. Of opt it uses Now, Space and Progress.
+func Backup(ctx context.Context, from, to string, opt engine.Options) (Manifest, error) {
+	from, err := engine.Resolve(from, true)
+	if err != nil {
+		return Manifest{}, err
+	}
+	if to, err = freeName(from, to); err != nil {
+		return Manifest{}, err
+	}
+	m, err := backUp(ctx, from, to, opt.WithDefaults(), engine.ThrottleBeside(from), false)
+	switch {
+	case err != nil:
+		return m, fmt.Errorf("no backup was made in %s, and earlier ones are untouched: %w", filepath.Dir(to), err)
+	case !m.Verified:
+		return m, fmt.Errorf("%w: %s; run `comanda doctor`", ErrFindings, strings.Join(m.Findings, "; "))
+	}
+	return m, nil
+}
+
+// freeName returns the absolute path of a backup that overwrites nothing.
+func freeName(from, to string) (string, error) {
+	if _, name := filepath.Split(to); name == "" {
+		return "", engine.Refuse("%s names a directory: name a new file in it", to)
+	}
+	to, err := filepath.Abs(to)
+	if err != nil {
+		return "", err
+	}
+	dir, err := filepath.EvalSymlinks(filepath.Dir(to))
+	if err != nil {
+		return "", engine.Refuse("the directory %s can't be reached: make it, or plug its disk in", filepath.Dir(to))
+	}
+	to = filepath.Join(dir, filepath.Base(to))
+	if _, err := os.Lstat(to); err == nil || sizeOf(to+"-wal") > 0 || slices.Contains(engine.Companions(from), to) {
+		return "", engine.Refuse("the name %s is taken, and a backup overwrites nothing: name a new file", to)
+	}
+	return to, nil
+}
+
+func backUp(ctx context.Context, from, to string, opt engine.Options, throttle *engine.Throttle, evenDamaged bool) (m Manifest, err error) {
+	s, err := ScratchFor(from, filepath.Dir(to), opt)
+	if err != nil {
+		return m, err
+	}
+	defer s.Remove()
+	m = Manifest{File: to, MadeAt: opt.Now().UTC(), Findings: []string{}}
+	advanced := func(doing string) {
+		opt.Report(doing)
+		throttle.Pause()
+	}
+	if err := engine.Copy(ctx, from, s.File, advanced); err != nil {
+		return m, err
+	}
+	if err := markBackup(ctx, s.File); err != nil && !engine.IsDamage(err) { // the check names damage
+		return m, err
+	}
+	opt.Report("reading the backup back")
+	if m.Bytes, m.SHA256, err = readBack(ctx, s.File, throttle); err != nil {
+		return m, err
+	}
+	opt.Report("checking the backup")
+	err = engine.Inspect(ctx, s.File, func(c *sql.Conn) error {
+		return throttle.During(c, func() error { return m.check(ctx, c) })
+	})
+	if evenDamaged && (errors.Is(err, engine.ErrDamaged) || engine.IsDamage(err)) {
+		m.Findings, err = append(m.Findings, err.Error()), nil
+	}
+	if err != nil {
+		return m, err
+	}
+	m.Verified = len(m.Findings) == 0
+	return m, s.publish(m)
+}
+
+// markBackup has the copy begin an epoch even if it is put in place by hand.
+func markBackup(ctx context.Context, path string) error {
+	return engine.Edit(ctx, path, func(c *sql.Conn) error {
+		_, err := c.ExecContext(ctx, outbox.SQLMarkBackup)
+		return unlessOlder(err)
+	})
+}
+
+// unlessOlder drops the error of a statement that an older schema can't prepare.
+func unlessOlder(err error) error {
+	if engine.Unprepared(err) {
+		return nil
+	}
+	return err
+}
+
+const sqlOrphans = `SELECT count(*) FROM pragma_foreign_key_check`
+
+// check describes the copy and adds its broken invariants to the findings. Broken pages or indexes are ErrDamaged.
+func (m *Manifest) check(ctx context.Context, c *sql.Conn) error {
+	described := m.describe(ctx, c)
+	var found engine.Findings
+	if err := found.Check(ctx, c, `PRAGMA integrity_check`); err != nil {
+		return err
+	}
+	if !found.None() {
+		return fmt.Errorf("%w, or the backup's disk is (%s): `comanda doctor` tells which", engine.ErrDamaged, firstFindings(slices.Concat(found.Pages, found.Gaps, found.Indexes)))
+	}
+	var v Verified
+	var orphans, missing, accepted int64
+	_ = c.QueryRowContext(ctx, outbox.SQLLosses).Scan(&missing, &accepted) // most files have no such row
+	if err := errors.Join(described, c.QueryRowContext(ctx, sqlOrphans).Scan(&orphans), unlessOlder(compareTables(ctx, c, &v))); err != nil {
+		return err
+	}
+	if missing > 0 {
+		m.Findings = append(m.Findings, fmt.Sprintf("%d acknowledged changes are missing", missing))
+	}
+	if v.Lost > accepted {
+		m.Findings = append(m.Findings, fmt.Sprintf("%d orders are incomplete", v.Lost))
+	}
+	if n := v.Contradicts + orphans; n > 0 {
+		m.Findings = append(m.Findings, fmt.Sprintf("%d rows contradict others", n))
+	}
+	return nil
+}
+
+// FindingsIn checks a closed copy as a backup is checked, and returns its broken invariants.
+func FindingsIn(ctx context.Context, path string) ([]string, error) {
+	var m Manifest
+	err := engine.Inspect(ctx, path, func(c *sql.Conn) error { return m.check(ctx, c) })
+	return m.Findings, err
+}
+
+func sizeOf(path string) int64 {
+	st, err := os.Stat(path)
+	if err != nil {
+		return 0
+	}
+	return st.Size()
+}
+
+func sizeWithWAL(path string) int64 { return sizeOf(path) + sizeOf(path+"-wal") }

@@ -1,0 +1,78 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"comanda/schema"
+	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
+	"comanda/store/pgtest"
+)
+
+func TestBackupIsWholeOrAbsent(t *testing.T) {
+	pgtest.FileOnly(t, "backups")
+	db, dir := openNew(t), t.TempDir()
+	put(t, db, "test", 3)
+	try := func(ctx context.Context, opt engine.Options, want string) {
+		t.Helper()
+		_, err := Backup(ctx, db.Path(), filepath.Join(dir, "b"), opt)
+		if wantError(t, err, want); len(outbox.PathsWithPrefix(dir+"/")) > 0 {
+			t.Fatalf("%s: left %v", want, outbox.PathsWithPrefix(dir+"/"))
+		}
+	}
+	at := func(stage string, do func()) engine.Options {
+		return engine.Options{Progress: func(doing string) {
+			if strings.HasPrefix(doing, stage) {
+				do()
+			}
+		}}
+	}
+	try(t.Context(), engine.Options{Space: func(string) (engine.Space, error) { return engine.Space{Free: 1 << 20, Total: 1 << 30}, nil }}, "no room")
+	stopped, stop := context.WithCancel(t.Context())
+	try(stopped, at("copying", stop), "canceled")
+	try(t.Context(), at("reading", func() { // a stick that keeps other bytes
+		path := scratchAt(outbox.PathsWithPrefix(dir + "/")[0]).File
+		body, _ := os.ReadFile(path)
+		root := number(t, db, `SELECT rootpage FROM sqlite_schema WHERE name = 'attempts'`)
+		clear(body[(root-1)*schema.PageSize:][:schema.PageSize])
+		noError(t, os.WriteFile(path, body, 0o600))
+	}), "damaged")
+	var stick string
+	for _, stage := range []string{"copying", "reading", "checking"} { // pulled out: an empty mount point stays
+		stick = filepath.Join(t.TempDir(), "stick")
+		try(t.Context(), at(stage, func() { _, _ = os.Rename(dir, stick), os.Mkdir(dir, 0o700) }), "no backup was made")
+	}
+
+	m, err := Backup(t.Context(), db.Path(), filepath.Join(stick, "b"), engine.Options{})
+	noError(t, err)
+	left := outbox.PathsWithPrefix(stick + "/")
+	if !slices.Equal(left, []string{m.File, m.File + ManifestSuffix}) || m.Shop == "" || m.Seq < 3 || !m.Verified {
+		t.Errorf("%v: %+v", left, m)
+	}
+	for _, name := range left {
+		if st, _ := os.Stat(name); st.Mode().Perm() != 0o600 {
+			t.Errorf("%s has mode %v", name, st.Mode())
+		}
+	}
+	for _, name := range []string{m.File, db.Path(), db.Path() + "-journal"} {
+		_, err := Backup(t.Context(), db.Path(), name, engine.Options{})
+		wantError(t, err, "is taken")
+	}
+}
+
+func TestEmptyScratchGoesOnceItIsOld(t *testing.T) {
+	pgtest.FileOnly(t, "backups")
+	prefix := filepath.Join(t.TempDir(), scratchPrefix)
+	noError(t, errors.Join(os.Mkdir(prefix+"new", 0o700), os.Mkdir(prefix+"old", 0o700), os.Chtimes(prefix+"old", time.Time{}, time.Now().Add(-2*time.Hour))))
+	RemoveAbandoned(filepath.Dir(prefix))
+	if left := outbox.PathsWithPrefix(prefix); len(left) != 1 || left[0] != prefix+"new" {
+		t.Error(left)
+	}
+}

@@ -1,0 +1,31 @@
+package backup
+
+import (
+	"context"
+
+	"comanda/store/internal/engine"
+	"comanda/store/internal/filetest"
+	"comanda/store/internal/outbox"
+	"comanda/store/internal/outbox/outboxtest"
+)
+
+var (
+	rephrase = engine.Rephraser(outbox.SecondTexts)
+	layer    = &outboxtest.Layer[*DB]{Opener: openLayer, Rephrase: rephrase, Template: filetest.Template{Kind: "no shop"}}
+)
+
+// openLayer opens this layer on an outbox without a shop.
+func openLayer(ctx context.Context, path string, opt engine.Options) (*DB, error) {
+	opt.Rephrase = rephrase
+	db, err := outbox.Open(ctx, path, opt, outbox.Above{})
+	return On(db), err
+}
+
+// The shared fixtures, for this package's Tx.
+var (
+	noError   = outboxtest.NoError
+	number    = outboxtest.Number
+	openNew   = layer.New
+	put       = outboxtest.Put[*Tx]
+	wantError = outboxtest.WantError
+)

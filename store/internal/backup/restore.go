@@ -1,0 +1,295 @@
+package backup
+
+import (
+	"bufio"
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/gofrs/flock"
+
+	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
+)
+
+// RestoreRequest asks to make a copy the shop's file.
+type RestoreRequest struct {
+	From    string // a backup, any other copy, or the text of a dump; may be To itself
+	To      string
+	Machine string // see Machine
+	Adopt   bool
+	Who     string
+}
+
+// Restoration is the result of Restore.
+type Restoration struct {
+	File         string       `json:"file"`
+	Shop         string       `json:"shop"`
+	Orders       int64        `json:"orders"`
+	Manifest     bool         `json:"manifest"` // the copy had one, and fits it
+	Epoch        outbox.Epoch `json:"epoch"`
+	InDoubt      int          `json:"in_doubt"`            // tickets that count as perhaps sent
+	Foreign      bool         `json:"needs_adopt"`         // see NotAdopted
+	Replaced     string       `json:"replaced"`            // the new name of the file that was there, or ""
+	Forgotten    int64        `json:"forgotten_orders"`    // how many orders only that file has
+	ForgottenIDs []string     `json:"forgotten_order_ids"` // their ids, oldest first, as far as it can be read
+	Loss         string       `json:"loss"`                // why the restored file takes no orders yet, or ""
+
+	Closed GapRefunds `json:"closed_refunds"`  // undone, discarded or paid another way in the replaced file, and so here
+	Unread string     `json:"replaced_unread"` // why that file could not be read to its end, or ""
+}
+
+// Above is the part of a restore that only the layers above this one can do.
+type Above struct {
+	// Open opens and upgrades the private copy.
+	Open func(ctx context.Context, path string, opt engine.Options) (*DB, error)
+	// ReadClosed reads the refunds that the file at path has closed. Beside an error, it returns those that it had read.
+	ReadClosed func(ctx context.Context, path string) (KeepClosed, error)
+}
+
+// KeepClosed closes refunds in the restored file, and returns those that were news to it.
+type KeepClosed func(*outbox.Tx) (GapRefunds, error)
+
+// Restore checks and upgrades a private copy of r.From, begins an epoch in it, and only then puts it at r.To. A file that
+// was there is kept under another name. ErrRefused means that nothing was touched.
+func Restore(ctx context.Context, r RestoreRequest, opt engine.Options, above Above) (done Restoration, err error) {
+	opt = opt.WithDefaults()
+	opt.BeforeUpgrade = NoBackup
+	if done.File, err = engine.Resolve(r.To, false); err != nil {
+		return done, err
+	}
+	if err := checkVacant(ctx, done.File); err != nil {
+		return done, err
+	}
+	s, err := newScratch(filepath.Dir(done.File), sizeWithWAL(r.From), opt)
+	if err != nil {
+		return done, err
+	}
+	defer s.Remove()
+	opt.Report("copying " + r.From)
+	m, err := fetch(ctx, r.From, s.File)
+	if err != nil {
+		return done, err
+	}
+	db, err := above.Open(ctx, s.File, opt)
+	if err != nil {
+		return done, fmt.Errorf("%s can't be restored: %w", r.From, err)
+	}
+	keep := func(*outbox.Tx) (GapRefunds, error) { return GapRefunds{}, nil }
+	if sizeOf(done.File) > 0 {
+		if keep, err = above.ReadClosed(ctx, done.File); err != nil {
+			done.Unread = err.Error()
+		}
+	}
+	opt.Report("checking the copy")
+	if err := errors.Join(done.prepare(ctx, db, r, m, keep), db.Close()); err != nil {
+		return done, err
+	}
+	if sizeOf(s.File+"-wal") > 0 { // closing reports no failed checkpoint
+		return done, errors.New("the restored file could not be written whole, and nothing was replaced: free some space, or check the disk")
+	}
+	done.ForgottenIDs = []string{}
+	_ = engine.Inspect(ctx, done.File, func(replaced *sql.Conn) error { // it may be missing, or beyond reading
+		return engine.Inspect(ctx, s.File, func(restored *sql.Conn) error { return done.listForgotten(ctx, replaced, restored) })
+	})
+	err = done.replace(ctx, s.File)
+	return done, err
+}
+
+// checkVacant refuses a path whose file must not be replaced.
+func checkVacant(ctx context.Context, path string) error {
+	switch wal := sizeOf(path+"-wal") > 0; {
+	case served(path), !wal && engine.InUse(ctx, path):
+		return engine.Refuse("%s is in use by a running process: stop comanda, and any other program that has it open; nothing was touched", path)
+	case wal:
+		return engine.Refuse("%[1]s-wal holds commits that no backup has, and would damage the restored file. If %[1]s is whole, start comanda on it instead. "+
+			"Otherwise move it and its -wal to another directory, and restore again; nothing was touched", path)
+	case sizeOf(path) > 0 && !engine.MayBeOurs(ctx, path):
+		return engine.CheckOurs(ctx, path, path)
+	}
+	if err := engine.Inspect(ctx, path, func(c *sql.Conn) error { return engine.CheckNotClosed(ctx, c, path) }); errors.Is(err, engine.ErrRefused) {
+		return err
+	}
+	return nil
+}
+
+// served reports whether a server or a relay runs on the file at path.
+func served(path string) bool {
+	for _, name := range outbox.LocksBeside(path) {
+		lock := flock.New(name, flock.SetFlag(os.O_RDONLY))
+		free, err := lock.TryRLock()
+		if _ = lock.Close(); err == nil && !free {
+			return true
+		}
+	}
+	return false
+}
+
+// fetch copies a source, which may lie on a read-only disk or a share, and compares it with its manifest if it has one.
+func fetch(ctx context.Context, from, to string) (*Manifest, error) {
+	if real, err := filepath.EvalSymlinks(from); err == nil {
+		from = real
+	}
+	m, err := readManifest(from)
+	listed, wal := !errors.Is(err, os.ErrNotExist), sizeOf(from+"-wal") > 0
+	switch st, missing := os.Stat(from); {
+	case missing == nil && st.IsDir():
+		return nil, engine.Refuse("%s is a directory: name one backup in it", from)
+	case strings.HasSuffix(from, ManifestSuffix):
+		return nil, engine.Refuse("%s is a manifest: name its backup, %s", from, strings.TrimSuffix(from, ManifestSuffix))
+	case missing != nil || !st.Mode().IsRegular():
+		return nil, engine.Refuse("there is no file %s that can be read: name a backup", from)
+	case served(from):
+		return nil, engine.Refuse("%s is in use by a running comanda: stop that, or copy it with `comanda backup`", from)
+	case listed && err != nil:
+		return nil, engine.Refuse("%s%s can't be read (%v): take another backup, or move the manifest away to restore without it", from, ManifestSuffix, err)
+	case listed && wal:
+		return nil, engine.Refuse("%s-wal is no part of the backup: move it away; nothing was touched", from)
+	}
+	if err = copyIn(ctx, from, to); err == nil && wal {
+		err = copyIn(ctx, from+"-wal", to+"-wal")
+	}
+	if err == nil {
+		err = engine.CheckOurs(ctx, to, from)
+	}
+	if err != nil || !listed {
+		return nil, err
+	}
+	_, sum, err := readBack(ctx, to, nil)
+	if err == nil && sum != m.SHA256 {
+		err = engine.Refuse("%s does not have the SHA-256 of its manifest: it was damaged or changed. Take another backup, or move the manifest away to restore it as it is", from)
+	}
+	return &m, err
+}
+
+func copyIn(ctx context.Context, from, to string) error {
+	f, err := os.Open(from)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	source := bufio.NewReader(untilDone{ctx, f})
+	if !engine.IsDump(source) {
+		return writeSynced(to, source)
+	}
+	return engine.LoadDump(ctx, source, to)
+}
+
+// prepare checks the private copy, begins its epoch, and closes the refunds that the replaced file had closed.
+func (done *Restoration) prepare(ctx context.Context, db *DB, r RestoreRequest, m *Manifest, keep KeepClosed) error {
+	v, err := db.CheckFile(ctx, true)
+	if err != nil {
+		return err
+	}
+	if v.Damage != "" {
+		return engine.Refuse("%s is damaged (%s): take another backup, or save its rows as `comanda help file` shows; nothing was touched", r.From, v.Damage)
+	}
+	if err := db.Damage(); err != nil {
+		done.Loss = err.Error()
+	}
+	return db.Update(ctx, func(tx *Tx) (err error) {
+		var madeAt *time.Time
+		if done.Manifest = m != nil; done.Manifest {
+			madeAt = &m.MadeAt
+		}
+		if done.Foreign, err = outbox.BeginRestored(tx.outboxTx, madeAt, r.Machine, r.Adopt, r.Who); err != nil {
+			return err
+		}
+		if done.Closed, err = keep(tx.outboxTx); err != nil {
+			return fmt.Errorf("close the refunds that %s had closed: %w; nothing was replaced: move that file away to restore without it", done.File, err)
+		}
+		if done.InDoubt, err = outbox.CountInDoubt(tx.outboxTx); err == nil {
+			done.Epoch, err = tx.Epoch()
+		}
+		return err
+	})
+}
+
+// replace puts the finished copy in its place. The old file gets a second name first: if a kill left the path empty, the
+// next start would make a new file that knows no refund.
+func (done *Restoration) replace(ctx context.Context, finished string) error {
+	now, err := describeFile(ctx, finished)
+	if err = errors.Join(err, checkVacant(ctx, done.File)); err != nil { // again, since the copy took its time
+		return err
+	}
+	done.Shop, done.Orders = now.Shop, now.Orders
+	engine.InheritOwner(finished, done.File)
+	if sizeOf(done.File) > 0 {
+		old, _ := describeFile(ctx, done.File) // it may be beyond reading
+		if old.Orders > 0 && old.Shop != now.Shop {
+			return engine.Refuse("the backup is of the shop %q, and %s has orders of the shop %q: take that shop's backup, or move the file away; nothing was touched", now.Shop, done.File, old.Shop)
+		}
+		done.Forgotten = max(int64(len(done.ForgottenIDs)), old.Orders-now.Orders)
+		for n := 1; done.Replaced == "" || sizeOf(done.Replaced) > 0; n++ {
+			done.Replaced = fmt.Sprint(done.File, beforeRestore, n)
+		}
+		if os.Link(done.File, done.Replaced) != nil { // FAT has no links
+			if err := renameSynced(done.File, done.Replaced); err != nil {
+				return err
+			}
+		}
+	}
+	if err := renameSynced(finished, done.File); err != nil {
+		return err
+	}
+	for _, name := range append(engine.Companions(done.File), outbox.LocksBeside(done.File)...) { // they speak of the old file
+		_ = os.Remove(name)
+	}
+	if done.Loss != "" {
+		err = engine.CheckAtStart(done.File)
+		for _, name := range engine.Companions(done.File) {
+			engine.InheritOwner(name, done.File)
+		}
+	}
+	return err
+}
+
+const (
+	sqlEveryOrderID = `SELECT order_id FROM orders ORDER BY rowid`
+	sqlKnowsOrder   = `SELECT EXISTS (SELECT 1 FROM orders WHERE order_id = $1)`
+)
+
+// listForgotten compares every id, since orders that were repeated after an earlier restore lie in another sequence.
+func (done *Restoration) listForgotten(ctx context.Context, replaced, restored *sql.Conn) error {
+	knows, err := restored.PrepareContext(ctx, sqlKnowsOrder)
+	if err != nil {
+		return err
+	}
+	defer knows.Close()
+	rows, err := replaced.QueryContext(ctx, sqlEveryOrderID)
+	if err != nil {
+		return err
+	}
+	defer rows.Close()
+	for rows.Next() {
+		var id string
+		var known bool
+		if err := rows.Scan(&id); err != nil {
+			return err
+		}
+		if err := knows.QueryRowContext(ctx, id).Scan(&known); err != nil {
+			return err
+		}
+		if !known {
+			done.ForgottenIDs = append(done.ForgottenIDs, id)
+		}
+	}
+	return rows.Err()
+}
+
+const beforeRestore = ".before-restore-"
+
+// EarlierFiles returns the paths of the files that restores and upgrades have kept beside this one.
+func (db *DB) EarlierFiles() []string {
+	if db.OnServer() {
+		return nil
+	}
+	all := slices.Concat(outbox.PathsWithPrefix(db.Path()+beforeRestore), outbox.PathsWithPrefix(db.Path()+beforeSchema))
+	return slices.DeleteFunc(all, func(path string) bool { return strings.HasSuffix(path, ManifestSuffix) })
+}

@@ -1,0 +1,132 @@
+package backup
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"runtime"
+	"syscall"
+	"time"
+
+	"github.com/gofrs/flock"
+
+	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
+)
+
+// scratch is a private directory in which a backup or a restored file is finished, on the disk where it will lie.
+type scratch struct {
+	dir, File string
+	lock      *flock.Flock // tells it from one that a killed process left
+}
+
+const scratchPrefix = ".comanda-partial-"
+
+func scratchAt(dir string) scratch {
+	return scratch{dir, filepath.Join(dir, "copy"), flock.New(filepath.Join(dir, "lock"))}
+}
+
+// newScratch removes abandoned scratch directories in parent, checks the room for need bytes, and makes a new one.
+func newScratch(parent string, need int64, opt engine.Options) (scratch, error) {
+	RemoveAbandoned(parent)
+	if err := checkRoom(parent, need, opt); err != nil {
+		return scratch{}, err
+	}
+	dir, err := os.MkdirTemp(parent, scratchPrefix)
+	if err != nil {
+		return scratch{}, err
+	}
+	if dir, err = filepath.Abs(dir); err != nil { // SQLite takes no relative path in a URI
+		return scratch{}, err
+	}
+	s := scratchAt(dir)
+	_, _ = s.lock.TryLock() // on a disk without locks no other process gets it either
+	return s, nil
+}
+
+// ScratchFor makes a scratch directory in dir with room for a copy of the file at path.
+func ScratchFor(path, dir string, opt engine.Options) (scratch, error) {
+	return newScratch(dir, roomForCopy(path, dir, opt), opt)
+}
+
+// RemoveAbandoned removes the scratch directories that killed processes have left in parent.
+func RemoveAbandoned(parent string) {
+	for _, dir := range outbox.PathsWithPrefix(filepath.Join(parent, scratchPrefix)) {
+		st, err := os.Lstat(dir)
+		if old := scratchAt(dir); err == nil && (sizeOf(old.File) > 0 || time.Since(st.ModTime()) > time.Hour) { // a new, empty one may not be locked yet
+			if free, _ := old.lock.TryLock(); free {
+				old.Remove()
+			}
+		}
+	}
+}
+
+// Remove deletes the directory with all that is in it.
+func (s scratch) Remove() {
+	_ = s.lock.Close()
+	_ = os.RemoveAll(s.dir) // or the next backup does
+}
+
+// roomForCopy is the room that a copy of a shop's file needs in dir. On the file's own disk it has a reserve for orders.
+func roomForCopy(path, dir string, opt engine.Options) int64 {
+	need := sizeWithWAL(path)
+	if space, err := opt.Space(dir); err == nil && engine.SameDisk(filepath.Dir(path), dir) {
+		need += int64(min(space.Total/10, 256<<20))
+	}
+	return need
+}
+
+var errNoRoom = errors.New("there is no room")
+
+// checkRoom asks for a little more than need, since the file may grow meanwhile.
+func checkRoom(dir string, need int64, opt engine.Options) error {
+	space, err := opt.Space(dir)
+	switch want := uint64(need + need/16 + 1<<20); {
+	case err != nil || space.Total == 0: // the system can't tell
+	case space.Filesystem == "FAT" && need >= 1<<32:
+		return fmt.Errorf("%s is on FAT, which has no room for a file of 4 GiB: format it as ext4 or exFAT", dir)
+	case space.Free < want:
+		return fmt.Errorf("%w in %s: %d MiB are needed and %d MiB are free; free some space", errNoRoom, dir, want>>20+1, space.Free>>20)
+	}
+	return nil
+}
+
+// publish gives the copy its name. The manifest goes first, so that no backup is ever without one.
+func (s scratch) publish(m Manifest) error {
+	text, _ := json.MarshalIndent(m, "", "  ") // its fields always can be
+	if err := writeSynced(s.File+ManifestSuffix, bytes.NewReader(append(text, '\n'))); err != nil {
+		return err
+	}
+	if err := renameSynced(s.File+ManifestSuffix, m.File+ManifestSuffix); err != nil {
+		return err
+	}
+	return renameSynced(s.File, m.File)
+}
+
+func writeSynced(path string, from io.Reader) error {
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(f, from)
+	return errors.Join(err, f.Sync(), f.Close())
+}
+
+func renameSynced(from, to string) error {
+	if err := os.Rename(from, to); err != nil || runtime.GOOS == "windows" {
+		return err
+	}
+	dir, err := os.Open(filepath.Dir(to))
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	if err := dir.Sync(); !errors.Is(err, syscall.EINVAL) && !errors.Is(err, errors.ErrUnsupported) { // some shares sync no directory
+		return err
+	}
+	return nil
+}

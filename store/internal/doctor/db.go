@@ -1,0 +1,61 @@
+package doctor
+
+import (
+	"context"
+
+	"comanda/store/internal/backup"
+	"comanda/store/internal/centre"
+	"comanda/store/internal/engine"
+	"comanda/store/internal/login"
+	"comanda/store/internal/outbox"
+	"comanda/store/internal/retain"
+	"comanda/store/internal/shop"
+)
+
+// Lower layers are embedded under unexported names, which package store does not hand on.
+type (
+	outboxDB = outbox.DB
+	backupDB = backup.DB
+	outboxTx = outbox.Tx
+	loginTx  = login.Tx
+	shopTx   = shop.Tx
+	centreTx = centre.Tx
+	retainTx = retain.Tx
+)
+
+// DB is this layer's side of one open database.
+type DB struct {
+	*outboxDB
+	*backupDB
+	asking chan struct{} // held while the invariants are checked
+}
+
+// On puts this layer on the outbox of a shop.
+func On(db *outbox.DB) *DB {
+	return &DB{outboxDB: db, backupDB: backup.On(db), asking: make(chan struct{}, 1)}
+}
+
+// Update is the outbox's, with this layer's Tx.
+func (db *DB) Update(ctx context.Context, fn func(*Tx) error) error {
+	return db.outboxDB.Update(ctx, func(tx *outbox.Tx) error { return fn(In(tx)) })
+}
+
+// View is the outbox's, with this layer's Tx.
+func (db *DB) View(ctx context.Context, fn func(*Tx) error) error {
+	return db.outboxDB.View(ctx, func(tx *outbox.Tx) error { return fn(In(tx)) })
+}
+
+// Tx is this layer's side of one transaction.
+type Tx struct {
+	*outboxTx
+	*loginTx
+	*shopTx
+	*centreTx
+	*retainTx
+	sql *engine.Tx
+}
+
+// In returns this layer's side of a transaction.
+func In(tx *outbox.Tx) *Tx {
+	return &Tx{outboxTx: tx, loginTx: login.In(tx), shopTx: shop.In(tx), centreTx: centre.In(tx), retainTx: retain.In(tx), sql: outbox.SQL(tx)}
+}

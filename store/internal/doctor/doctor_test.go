@@ -1,0 +1,5 @@
+package doctor
+
+import "errors"
+
+var errOfTest = errors.New("of the test")

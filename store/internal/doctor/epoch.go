@@ -1,0 +1,46 @@
+package doctor
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"comanda/store/internal/outbox"
+	"comanda/store/internal/shop"
+)
+
+func checkEpoch(ctx context.Context, db *DB) (all []Check) {
+	if why := db.Grounded(); why != "" && !outbox.FailedOver(db.outboxDB) {
+		all = append(all, Check{Name: "machine", SQL: outbox.SQLHome, Level: LevelWarning, Answer: "no ticket is carried out here", Detail: why})
+	}
+	_ = db.View(ctx, func(tx *Tx) error { // other checks report a file that can't be read
+		if e, _ := tx.Epoch(); e.Open() {
+			all = append(all, Check{Name: "epoch", SQL: outbox.SQLEpoch, Level: LevelWarning, Answer: fmt.Sprint(e.Number), Detail: e.Words()})
+		}
+		all = append(all, tx.checkAwaiting()...)
+		if _, cause, _ := outbox.ArrivalOf(tx.outboxTx, "", db.Inode()); cause == outbox.ByHandCopy || cause == outbox.ByOverwriting {
+			all = append(all, Check{Name: "copy", SQL: outbox.SQLHome, Level: LevelWarning, Answer: "this file was " + cause,
+				Detail: "it may have forgotten the orders and refunds that were in the -wal, and knows no later ones: see `comanda help backup`"})
+		}
+		return nil
+	})
+	return all
+}
+
+// checkAwaiting is the doctor's view of the list.
+func (tx *Tx) checkAwaiting() []Check {
+	all, _ := tx.AwaitingCatchUp() // other checks report a file that can't be read
+	if len(all) == 0 {
+		return nil
+	}
+	const shown = 50
+	var lines []string
+	for _, r := range all[:min(shown, len(all))] {
+		lines = append(lines, fmt.Sprintf("ticket %d of the order %q, %s %s", r.TicketID, r.OrderID, r.Amount, r.Currency))
+	}
+	if len(all) > shown {
+		lines = append(lines, fmt.Sprint("and ", len(all)-shown, " more"))
+	}
+	return []Check{{Name: "refunds of the gap", SQL: shop.SQLAwaitingTicket, Level: LevelWarning, Answer: all.Total(),
+		Detail: "the gateway does not know these: " + strings.Join(lines, "; ") + ". Settle any that were paid another way or given up; the others go out with `comanda restore --caught-up`"}}
+}

@@ -1,0 +1,45 @@
+package doctor
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"comanda/schema"
+	"comanda/store/internal/engine"
+)
+
+const sqlSchema = `SELECT name, sql FROM sqlite_schema WHERE sql IS NOT NULL`
+
+// checkSchema compares the file's tables, indexes, views and triggers with those of the embedded steps. Additional objects
+// are allowed; missing or changed ones are wrong.
+func checkSchema(ctx context.Context, db *DB) []Check {
+	want, err := schemaOfSteps(ctx)
+	if err != nil {
+		return []Check{{Name: "schema", SQL: sqlSchema, Level: LevelWrong, Answer: err.Error()}}
+	}
+	return []Check{db.ask(ctx, "schema", sqlSchema, func(a engine.Answer, c *Check) {
+		have := map[string]string{}
+		for _, row := range a.Rows {
+			have[fmt.Sprint(row[0])] = fmt.Sprint(row[1])
+		}
+		var wrong []string
+		for _, o := range want {
+			if have[o.Name] != o.SQL {
+				wrong = append(wrong, o.Name)
+			}
+		}
+		c.Answer = fmt.Sprintf("%d objects as they should be", len(want)-len(wrong))
+		if len(wrong) > 0 {
+			c.Level, c.Detail = LevelWrong, "missing or changed by hand: "+strings.Join(wrong, ", ")
+		}
+	})}
+}
+
+func schemaOfSteps(ctx context.Context) ([]engine.Object, error) {
+	steps, err := schema.Steps()
+	if err != nil {
+		return nil, err
+	}
+	return engine.SchemaOf(ctx, steps)
+}

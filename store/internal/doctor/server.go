@@ -1,0 +1,159 @@
+package doctor
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"comanda/store/internal/engine"
+	"comanda/store/internal/engine/postgres"
+	"comanda/store/internal/outbox"
+	"comanda/store/internal/shop"
+	"comanda/store/internal/views"
+)
+
+// doctorOnServer is Doctor for PostgreSQL. The server's pages and its disk are out of SQL's reach.
+func (db *DB) doctorOnServer(ctx context.Context) ([]Check, error) {
+	held := db.ask(ctx, "tables that can't be read", postgres.SQLHeldWhole, noRow("a migration, VACUUM FULL or LOCK holds them, so nothing else was checked: wait, or "+endSession))
+	if held.Level != LevelOK {
+		return []Check{held}, ctx.Err()
+	}
+	return db.run(ctx, checkSettings, checkReplication, checkSessions, checkObjects, CheckTruth, CheckTickets, checkTargets, checkCentre,
+		CheckImpossible, checkHeartbeats, checkLeases, checkStops, checkLosses, checkEpoch, checkTasks, checkClock)
+}
+
+const endSession = "end the session with pg_terminate_backend(PID)"
+
+// serverSettings are judged as this role has them.
+var serverSettings = []struct {
+	name   string
+	bad    []string
+	level  Level
+	detail string
+}{
+	{name: "server_version"},
+	{"fsync", []string{"off"}, LevelWrong, "a power cut could lose acknowledged orders, so none is taken: switch it on in postgresql.conf"},
+	{"full_page_writes", []string{"off"}, LevelWrong, "a power cut could break pages, so no order is taken: switch it on in postgresql.conf"},
+	{"synchronous_commit", []string{"off", "local", "remote_write"}, LevelWarning, "comanda switches it on for its own commits, but tickets from your programs can be lost: set it to on for the role, the database and the server"},
+	{"session_replication_role", []string{"replica"}, LevelWrong, "no trigger runs for this role: reset the setting with ALTER ROLE"},
+	{"autovacuum", []string{"off"}, LevelWarning, "finished tickets leave dead rows, and claims get ever slower: switch it on"},
+	{"idle_in_transaction_session_timeout", []string{"0"}, LevelOK, "a transaction that is forgotten in psql can hold up all orders: set this to 1min with ALTER DATABASE"},
+	{"data_checksums", []string{"off"}, LevelOK, "damaged pages can go unnoticed: see pg_checksums and pg_amcheck"},
+}
+
+func checkSettings(ctx context.Context, db *DB) (all []Check) {
+	for _, s := range serverSettings {
+		all = append(all, db.ask(ctx, "setting "+s.name, postgres.SQLSetting+"'"+s.name+"'", func(a engine.Answer, c *Check) {
+			if c.Answer = firstValue(a); slices.Contains(s.bad, c.Answer) {
+				c.Level, c.Detail = s.level, s.detail
+			}
+		}))
+	}
+	return append(all, db.ask(ctx, "size", views.SQLSize, func(a engine.Answer, c *Check) {
+		c.Answer, c.Detail = fmt.Sprintf("%d KiB", numberAt(a, 0)>>10), "comanda can't see the free space of the server: watch it there"
+	}))
+}
+
+// numberAt is a value of the first row.
+func numberAt(a engine.Answer, column int) int64 {
+	n, _ := a.Rows[0][column].(int64)
+	return n
+}
+
+func checkReplication(ctx context.Context, db *DB) []Check {
+	return []Check{db.ask(ctx, "replication", postgres.SQLReplication, func(a engine.Answer, c *Check) {
+		waits, connected, synchronous, hidden, absent := firstValue(a) != "", numberAt(a, 1), numberAt(a, 2), numberAt(a, 3), numberAt(a, 4)
+		switch c.Answer = "synchronous"; {
+		case !waits && connected+absent == 0:
+			c.Answer, c.Detail = "no standby", "with this server's disk all orders since the last backup would be lost"
+		case !waits && connected > 0:
+			c.Level, c.Answer, c.Detail = LevelWarning, "not synchronous", "a failover can lose acknowledged orders: set synchronous_standby_names"
+		case waits && synchronous+hidden == 0:
+			c.Level, c.Answer, c.Detail = LevelWrong, "no synchronous standby is connected", "every commit waits, and orders get 503: start the standby, or change synchronous_standby_names and do not promote it before it has caught up"
+		case absent > 0:
+			c.Level, c.Answer, c.Detail = LevelWarning, "a standby is away", "an unused replication slot fills the server's disk: start its standby, or drop the slot"
+		case hidden > 0:
+			c.Detail = "grant this role pg_read_all_stats to see whether a connected standby is the synchronous one"
+		}
+	})}
+}
+
+func checkSessions(ctx context.Context, db *DB) []Check {
+	warn := func(detail string) func(engine.Answer, *Check) {
+		return func(a engine.Answer, c *Check) {
+			if noRow(detail)(a, c); c.Level == LevelWrong {
+				c.Level = LevelWarning
+			}
+		}
+	}
+	return []Check{
+		db.ask(ctx, "transactions that hold up orders", postgres.SQLHeld, warn("if one stays, "+endSession)),
+		db.ask(ctx, "idle transactions", postgres.SQLIdleTransactions, warn("they have been open and silent for over a minute: "+endSession)),
+		db.ask(ctx, "old snapshots", postgres.SQLOldSnapshots, warn("dead rows can't be cleared meanwhile, so tables grow and slow down: let a pg_dump finish, and end any other")),
+		db.ask(ctx, "connections", postgres.SQLConnections, func(a engine.Answer, c *Check) {
+			const perProcess = 12
+			used, most := numberAt(a, 0), numberAt(a, 1)
+			if c.Answer = fmt.Sprintf("%d of %d", used, most); most-used < perProcess {
+				c.Level, c.Detail = LevelWarning, "too few are left for another comanda: raise max_connections"
+			}
+		}),
+	}
+}
+
+// checkObjects is checkSchema for a server. It compares names, not definitions.
+func checkObjects(ctx context.Context, db *DB) []Check {
+	steps, err := db.Options().Steps()
+	if err != nil {
+		return []Check{{Name: "schema", Level: LevelWrong, Answer: err.Error()}}
+	}
+	return []Check{db.ask(ctx, "schema", postgres.SQLObjects, func(a engine.Answer, c *Check) {
+		want := postgres.Objects(steps)
+		missing := slices.DeleteFunc(slices.Clone(want), func(name string) bool {
+			return slices.ContainsFunc(a.Rows, func(row []any) bool { return row[0] == name })
+		})
+		if c.Answer = fmt.Sprintf("%d of %d objects are there", len(want)-len(missing), len(want)); len(missing) > 0 {
+			c.Level, c.Detail = LevelWrong, "missing, invalid, switched off or unlogged: "+strings.Join(missing, ", ")+"; make them again as a dump of a new database shows"
+		}
+	})}
+}
+
+func checkHeartbeats(ctx context.Context, db *DB) []Check {
+	return []Check{db.ask(ctx, "heartbeats", postgres.SQLHeartbeats, func(a engine.Answer, c *Check) {
+		var silent []string
+		for _, row := range a.Rows {
+			if !outbox.HolderLives(db.outboxDB, fmt.Sprint(row[0])) {
+				silent = append(silent, fmt.Sprintf("%v (process %v, for %v ms)", row...))
+			}
+		}
+		if c.Answer = fmt.Sprintf("%d alive, %d silent", len(a.Rows)-len(silent), len(silent)); len(silent) > 0 {
+			c.Level, c.Detail = LevelWarning, "dead or cut off: "+strings.Join(silent, ", ")+"; a running relay takes their tickets over"
+		}
+	})}
+}
+
+func checkLosses(ctx context.Context, db *DB) []Check {
+	return []Check{
+		db.ask(ctx, "lost commits", postgres.SQLLostCommits, func(a engine.Answer, c *Check) {
+			if c.Answer = "none is known"; numberAt(a, 0) > 0 {
+				c.Level, c.Answer = LevelWrong, fmt.Sprintf("%d, with %d acknowledged orders", numberAt(a, 0), numberAt(a, 1))
+				c.Detail = "keep the old primary's disk, which has them, and see `comanda help postgres`"
+			}
+		}),
+		db.ask(ctx, "loaded from a dump", postgres.SQLRestored, func(a engine.Answer, c *Check) {
+			if c.Answer = "not since the last start"; len(a.Rows) > 0 {
+				c.Level, c.Answer, c.Detail = LevelWarning, "yes", "it knows no later orders and refunds, so the next start begins an epoch: see `comanda help postgres`"
+			}
+		}),
+	}
+}
+
+// judgeServerClock takes the distance of the database's clock from this machine's.
+func judgeServerClock(apart time.Duration) Check {
+	c := Check{Name: "clock", Level: LevelOK, Answer: fmt.Sprintf("the database's is %s from this machine's", apart.Abs().Round(time.Millisecond))}
+	if apart.Abs() > shop.ClockSlack {
+		c.Level, c.Detail = LevelWarning, "rows carry the database's time: run a time service on both machines"
+	}
+	return c
+}

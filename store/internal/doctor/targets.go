@@ -1,0 +1,44 @@
+package doctor
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"comanda/store/internal/engine"
+	"comanda/store/internal/login"
+	"comanda/store/internal/outbox"
+)
+
+// checkTargets reports the name that targets see in this file's keys, each hold with its end, and the tokens that can
+// cause real refunds.
+func checkTargets(ctx context.Context, db *DB) []Check {
+	all := []Check{db.ask(ctx, "shop", outbox.SQLShop, func(a engine.Answer, c *Check) {
+		c.Answer, c.Detail = firstValue(a), "write it down: after a lost file, --shop with this name gives a new one the same keys"
+		if c.Answer == "" {
+			c.Answer, c.Detail = "none", "its keys have no part of their own: give it --shop NAME before another file uses the same gateway account"
+		}
+	})}
+	err := db.View(ctx, func(tx *Tx) error {
+		targets, err := tx.Targets()
+		for _, t := range targets {
+			if t.HoldEnds(tx.Now()) != 0 {
+				all = append(all, Check{Name: "target " + t.Name + " held", Level: LevelWarning,
+					Answer: "until " + time.UnixMilli(t.HoldUntil).UTC().Format(time.RFC3339),
+					Detail: "it asked for this wait; `comanda targets resume " + t.Name + "` ends it"})
+			}
+		}
+		if err != nil || !slices.ContainsFunc(targets, func(t outbox.Target) bool { return t.Real() && outbox.Family(t.Name) == outbox.LedgerRefund }) {
+			return err
+		}
+		tokens, err := tx.TokensThatRefund()
+		for _, name := range tokens {
+			all = append(all, Check{Name: "token " + name, Level: LevelWarning, Answer: "its orders are refunded for real, without a person", Detail: login.TokenRefundsAdvice})
+		}
+		return err
+	})
+	if err != nil {
+		all = append(all, Check{Name: "targets held", Level: LevelWrong, Answer: "can't be read: " + err.Error()})
+	}
+	return all
+}

@@ -1,0 +1,109 @@
+package login
+
+import (
+	"context"
+	"database/sql"
+
+	"comanda/store/internal/engine"
+	"comanda/store/internal/engine/postgres"
+)
+
+// The roles of accounts and tokens: view, or view and act. A token may instead be for sending orders alone.
+const (
+	RoleView    = "view"
+	RoleOperate = "operate"
+	RoleSend    = "send"
+)
+
+// Account is a person who may log in.
+type Account struct {
+	Name      string `json:"name"`
+	Role      string `json:"role"`
+	Password  string `json:"-"` // argon2id, as a PHC string
+	CreatedAt int64  `json:"created_at"`
+	ChangedAt int64  `json:"changed_at"`
+}
+
+const accountColumns = `name, role, password, created_at, changed_at`
+
+func scanAccount(scan func(...any) error, a *Account) error {
+	return scan(&a.Name, &a.Role, &a.Password, &a.CreatedAt, &a.ChangedAt)
+}
+
+const sqlAccount = `SELECT ` + accountColumns + ` FROM accounts WHERE name = $1`
+
+// Account returns an account; false means that there is none of that name.
+func (tx *Tx) Account(name string) (Account, bool, error) {
+	return engine.First(tx.sql, sqlAccount, []any{name}, scanAccount)
+}
+
+const sqlAccounts = `SELECT ` + accountColumns + ` FROM accounts ORDER BY name`
+
+// Accounts lists all accounts by name.
+func (tx *Tx) Accounts() ([]Account, error) {
+	return engine.Collect(tx.sql, sqlAccounts, nil, scanAccount)
+}
+
+const (
+	sqlSetAccount = `INSERT INTO accounts (name, role, password, created_at, changed_at) VALUES ($1, $2, $3, $4, $4)
+	ON CONFLICT (name) DO UPDATE SET role = excluded.role, password = excluded.password, changed_at = excluded.changed_at`
+	sqlEndAccountSessions = `DELETE FROM sessions WHERE account = $1`
+)
+
+// SetAccount makes an account or gives it another password and role, and ends its sessions.
+func (tx *Tx) SetAccount(name, role, password, who string) error {
+	if _, err := tx.sql.Exec(sqlSetAccount, name, role, password, tx.Now()); err != nil {
+		return err
+	}
+	if _, err := tx.sql.Exec(sqlEndAccountSessions, name); err != nil {
+		return err
+	}
+	return tx.Log(who, "password set", "account "+name, "role "+role)
+}
+
+const sqlSetRole = `UPDATE accounts SET role = $2 WHERE name = $1 AND role <> $2`
+
+// SetRole gives an account another role. Its sessions go on with that role.
+func (tx *Tx) SetRole(name, role, who string) error {
+	n, err := tx.sql.Exec(sqlSetRole, name, role)
+	if err != nil || n == 0 {
+		return err
+	}
+	return tx.Log(who, "role set", "account "+name, "role "+role)
+}
+
+const sqlRemoveAccount = `DELETE FROM accounts WHERE name = $1`
+
+// RemoveAccount takes an account away, and its sessions with it. False means that there was none.
+func (tx *Tx) RemoveAccount(name, who string) (bool, error) {
+	if _, err := tx.sql.Exec(sqlEndAccountSessions, name); err != nil {
+		return false, err
+	}
+	n, err := tx.sql.Exec(sqlRemoveAccount, name)
+	if err != nil || n == 0 {
+		return false, err
+	}
+	return true, tx.Log(who, "account removed", "account "+name, "")
+}
+
+const (
+	sqlKnowsAccounts = `SELECT EXISTS (SELECT 1 FROM sqlite_schema WHERE name = 'accounts')`
+	sqlHasAccounts   = `SELECT EXISTS (SELECT 1 FROM accounts)`
+)
+
+// HasAccounts reports whether the file at path, if there is one, has an account. It makes no file and migrates none. It
+// returns ErrRefused as Open does.
+func HasAccounts(ctx context.Context, path string) (has bool, err error) {
+	ask := func(db *sql.DB) error {
+		if err := db.QueryRowContext(ctx, sqlKnowsAccounts).Scan(&has); err != nil || !has {
+			return err
+		}
+		return db.QueryRowContext(ctx, sqlHasAccounts).Scan(&has)
+	}
+	if postgres.IsURL(path) {
+		err = engine.ReadServerAsItIs(path, engine.Rephraser(SecondTexts), ask)
+	} else {
+		err = engine.ReadAsItIs(ctx, path, ask)
+	}
+	return has, err
+}

@@ -1,0 +1,44 @@
+package login
+
+import (
+	"context"
+
+	"comanda/store/internal/engine"
+	"comanda/store/internal/filetest"
+	"comanda/store/internal/outbox"
+	"comanda/store/internal/outbox/outboxtest"
+)
+
+var (
+	rephrase = engine.Rephraser(outbox.SecondTexts, SecondTexts)
+	layer    = &outboxtest.Layer[*DB]{Opener: openLayer, Rephrase: rephrase, Template: filetest.Template{Kind: "no shop"}}
+)
+
+// openLayer opens this layer on an outbox without a shop.
+func openLayer(ctx context.Context, path string, opt engine.Options) (*DB, error) {
+	opt.Rephrase = rephrase
+	db, err := outbox.Open(ctx, path, opt, outbox.Above{})
+	return &DB{db}, err
+}
+
+// DB hands this layer's Tx to the tests.
+type DB struct{ *outbox.DB }
+
+func (db *DB) Update(ctx context.Context, fn func(*Tx) error) error {
+	return db.DB.Update(ctx, func(tx *outbox.Tx) error { return fn(In(tx)) })
+}
+
+func (db *DB) View(ctx context.Context, fn func(*Tx) error) error {
+	return db.DB.View(ctx, func(tx *outbox.Tx) error { return fn(In(tx)) })
+}
+
+// The shared fixtures, for this package's Tx.
+var (
+	mustExec    = filetest.Exec
+	mustMigrate = layer.Migrate
+	newPath     = layer.NewPath
+	open        = layer.Open
+	raw         = layer.Client
+	steps       = outboxtest.Steps
+	update      = outboxtest.Update[*Tx]
+)

@@ -1,0 +1,92 @@
+package login
+
+import "comanda/store/internal/engine"
+
+// Token is the key of a program.
+type Token struct {
+	Name      string `json:"name"`
+	Role      string `json:"role"`
+	CreatedAt int64  `json:"created_at"`
+	UsedAt    *int64 `json:"used_at"` // nil for never; to the minute
+	Stale     bool   `json:"-"`       // its last use was so long ago that a use now is worth writing down
+
+	HoldRefunds bool `json:"hold_refunds,omitempty"` // of the role send: the real refunds of its orders wait for a person
+}
+
+// Allowed is the token's role, with its limit if it has one.
+func (t Token) Allowed() string {
+	if t.HoldRefunds {
+		return t.Role + ", refunds wait"
+	}
+	return t.Role
+}
+
+const tokenColumns = `name, role, created_at, used_at, coalesce(abs($1 - used_at) >= $2, TRUE), hold_refunds = 1`
+
+func scanToken(scan func(...any) error, t *Token) error {
+	return scan(&t.Name, &t.Role, &t.CreatedAt, &t.UsedAt, &t.Stale, &t.HoldRefunds)
+}
+
+const sqlToken = `SELECT ` + tokenColumns + ` FROM tokens WHERE secret = $3`
+
+// Token finds a token by its SHA-256; false means that there is none.
+func (tx *Tx) Token(secret [32]byte) (Token, bool, error) {
+	return engine.First(tx.sql, sqlToken, []any{tx.Now(), sessionSeen.Milliseconds(), secret[:]}, scanToken)
+}
+
+const sqlTokens = `SELECT ` + tokenColumns + ` FROM tokens ORDER BY name`
+
+// Tokens lists all tokens by name.
+func (tx *Tx) Tokens() ([]Token, error) {
+	return engine.Collect(tx.sql, sqlTokens, []any{tx.Now(), sessionSeen.Milliseconds()}, scanToken)
+}
+
+const sqlAddToken = `INSERT INTO tokens (name, role, secret, created_at, hold_refunds) VALUES ($1, $2, $3, $4, CASE WHEN $5 THEN 1 ELSE 0 END)
+	ON CONFLICT (name) DO NOTHING`
+
+// AddToken is PutToken for a token whose refunds do not wait.
+func (tx *Tx) AddToken(name, role string, secret [32]byte, who string) (bool, error) {
+	return tx.PutToken(Token{Name: name, Role: role}, secret, who)
+}
+
+// PutToken keeps a new token by its SHA-256. False means that the name is taken.
+func (tx *Tx) PutToken(t Token, secret [32]byte, who string) (bool, error) {
+	n, err := tx.sql.Exec(sqlAddToken, t.Name, t.Role, secret[:], tx.Now(), t.HoldRefunds)
+	if err != nil || n == 0 {
+		return false, err
+	}
+	return true, tx.Log(who, "token added", "token "+t.Name, "role "+t.Allowed())
+}
+
+// TokenRefundsAdvice is the warning of a token that TokensThatRefund lists, in a shop with real refunds.
+const TokenRefundsAdvice = "any visitor of the till's page can read this token, and cause a real refund with it: " +
+	"revoke it, and make another with `comanda token add NAME --role send --hold-refunds`"
+
+const sqlTokensThatRefund = `SELECT name FROM tokens WHERE role = 'send' AND hold_refunds = 0 ORDER BY name`
+
+// TokensThatRefund lists the tokens whose orders are refunded without a person's word.
+func (tx *Tx) TokensThatRefund() ([]string, error) {
+	return engine.Collect(tx.sql, sqlTokensThatRefund, nil, engine.ScanText)
+}
+
+const sqlRevokeToken = `DELETE FROM tokens WHERE name = $1`
+
+// RevokeToken takes a token away. False means that there is none of that name.
+func (tx *Tx) RevokeToken(name, who string) (bool, error) {
+	n, err := tx.sql.Exec(sqlRevokeToken, name)
+	if err != nil || n == 0 {
+		return false, err
+	}
+	return true, tx.Log(who, "token revoked", "token "+name, "")
+}
+
+const sqlUseToken = `UPDATE tokens SET used_at = $2 WHERE name = $1`
+
+// UseToken notes that a token is in use. On a disk that is nearly full it does nothing.
+func (tx *Tx) UseToken(name string) error {
+	if tx.db.Tight() {
+		return nil
+	}
+	_, err := tx.sql.Exec(sqlUseToken, name, tx.Now())
+	return err
+}

@@ -1,0 +1,214 @@
+package outbox
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"comanda/store/internal/engine"
+	"comanda/store/internal/engine/postgres"
+)
+
+// The rules of a claim that are not settings.
+const (
+	// LongestWait bounds a ticket's wait. A due time further ahead was written under a wrong clock, and counts as due.
+	LongestWait = 24 * time.Hour
+	// aloneAfter is how many crashes a ticket may be charged with before it is carried out alone, so
+	// that the next crash says for sure whether it was this one.
+	aloneAfter = 2
+	// reviewAfter is how many crashes park a ticket for a person.
+	reviewAfter = 5
+)
+
+// ClaimRequest asks for tickets.
+type ClaimRequest struct {
+	Limit  int           // at most this many
+	Lease  time.Duration // counted from before the claim, whole milliseconds
+	Holder string
+	Token  string      // of the claim; "" makes a new one
+	Void   []VoidLease // to be freed first, in the same transaction
+
+	Scope    Scope             // whose tickets; the zero value is LocalEffects()
+	TargetOf map[string]string // the target of each ticket type; a type that is not in it has none
+
+	Patience  Patience            // with tickets that can't be claimed or freed
+	OnSetback func(Setback, Fate) // is told of each; may be nil
+}
+
+// Claim is a set of tickets that belong to one holder until its lease is void.
+type Claim struct {
+	Token   string
+	Tickets []Ticket // by id; of their fields only those of claimedColumns are set
+	Freed   int      // tickets whose void lease was freed
+	Parked  int      // of these, sent to review because they keep crashing the process
+	Paused  bool     // nothing was claimed because the relay is paused
+	Halted  Halt     // why nothing was claimed for a real target
+	Probe   bool     // one ticket was claimed to try a target that is offline, or that an answer has paused
+	// Elsewhere are the real targets whose pending tickets a claim of local effects left alone.
+	Elsewhere []string
+
+	until time.Time // on Go's clock, which stops while the machine is suspended; Left corrects for that
+	made  reading
+	boot  engine.BootClock
+
+	timeline postgres.Timeline // see Outlived
+}
+
+// Left is how much of the lease is left, by Go's clock and by the time since boot, whichever is further.
+func (c Claim) Left() time.Duration {
+	left := time.Until(c.until)
+	if c.boot == nil {
+		return left
+	}
+	_, ms := c.boot()
+	return left - reading{time.Now(), ms}.asleep(c.made)
+}
+
+// Claim frees void leases and claims due tickets, oldest first, in one write transaction: 'processing' is on disk
+// before Claim returns, and so before any effect. The lease counts from before the claim, so the holder gives up before
+// another process may take over.
+//
+// If a row makes the claim fail, it is repeated ticket by ticket. The faulty ones are set back, and the others claimed.
+func (db *DB) Claim(ctx context.Context, r ClaimRequest) (Claim, error) {
+	began := time.Now()
+	c, err := db.tryClaim(ctx, r, began, false)
+	for tries := 0; IsRowFault(err) && tries <= mostSkipped; tries++ {
+		var s *Setback
+		if c, err = db.tryClaim(ctx, r, began, true); !IsRowFault(err) || !errors.As(err, &s) {
+			break
+		}
+		fate, err := db.SetBack(ctx, *s, r.Patience)
+		if err != nil {
+			return Claim{}, fmt.Errorf("claim tickets: %w", err)
+		}
+		if fate == FateLost { // only an index shows the ticket in that state, and would offer it again
+			db.skipped.add(*s, r.Patience)
+		}
+		if r.OnSetback != nil {
+			r.OnSetback(*s, fate)
+		}
+	}
+	if err != nil {
+		return Claim{}, fmt.Errorf("claim tickets: %w", err)
+	}
+	return c, nil
+}
+
+func (db *DB) tryClaim(ctx context.Context, r ClaimRequest, began time.Time, oneByOne bool) (c Claim, err error) {
+	made := readClocks(db.opt.Boot) // it may have to wait for its turn to write
+	err = db.Update(ctx, func(tx *Tx) (err error) {
+		tx.claimBegan, tx.oneByOne = began, oneByOne
+		c, err = tx.claimSince(r, made)
+		return err
+	})
+	return c, err
+}
+
+// Claim is DB.Claim as a part of a transaction, such as the one that settles the claim before: 'processing' is on
+// disk with its commit, and nothing of the claim may be begun before that.
+func (tx *Tx) Claim(r ClaimRequest) (Claim, error) {
+	return tx.claimSince(r, readClocks(tx.boot))
+}
+
+// Standby has fn run at the end of this process's next transaction that inserts tickets, so that their claim needs no
+// commit of its own. Wake is signalled once fn's writes are on disk. [engine.DB.Standby] describes end.
+func (db *DB) Standby(fn func(*Tx) error) (end func() (committed bool)) {
+	return db.file.Standby(db.inTx(func(tx *Tx) error {
+		tx.wake = true
+		return fn(tx)
+	}))
+}
+
+func (tx *Tx) claimSince(r ClaimRequest, made reading) (Claim, error) {
+	if r.Token == "" {
+		r.Token = NewToken()
+	}
+	c, err := tx.claim(r)
+	c.until, c.made, c.boot = made.at.Add(r.Lease), made, tx.boot
+	return c, err
+}
+
+func (tx *Tx) claim(r ClaimRequest) (Claim, error) {
+	c := Claim{Token: r.Token, timeline: tx.timeline()}
+	if err := NotePass(tx, r.Holder, BusyNoteAfter); err != nil {
+		return c, err
+	}
+	if err := cmp.Or(FollowClock(tx), tx.checkFloors()); err != nil {
+		return c, err
+	}
+	for _, v := range r.Void {
+		freed, parked, err := Free(tx, v)
+		if err != nil {
+			return c, err
+		}
+		c.Freed += freed
+		c.Parked += parked
+	}
+	var err error
+	if c.Paused, err = tx.Paused(); err != nil || c.Paused {
+		return c, err
+	}
+	kinds, err := tx.typesInScope(r, &c)
+	if err != nil || c.Halted != NotHalted {
+		return c, err
+	}
+	limit := r.Limit
+	if c.Probe {
+		limit = probesAmong
+	}
+	due, err := tx.dueIn(r.Scope, kinds, limit)
+	if err != nil || len(due) == 0 {
+		return c, err
+	}
+	ids, err := tx.together(due)
+	if err != nil {
+		return c, err
+	}
+	if c.Probe {
+		id, err := tx.chooseProbe(r.Scope.target, due)
+		if err != nil {
+			return c, err
+		}
+		ids = []int64{id}
+	}
+	err = tx.forTickets(ids, "", func(ids []int64) error {
+		claimed, err := SetClaimed(tx, ids, r)
+		if err == nil && len(claimed) < len(ids) {
+			return ErrIgnored
+		}
+		c.Tickets = append(c.Tickets, claimed...)
+		return err
+	})
+	return c, err
+}
+
+// The columns that the relay needs. With all 22 a drain took 6 % more processor time.
+const claimedColumns = `id, aggregate_id, effect_type, payload, idempotency_key, attempts, failures, detail, wire_key, lookups`
+
+func scanClaimed(scan func(...any) error, t *Ticket) error {
+	return scan(&t.ID, &t.AggregateID, &t.EffectType, &t.Payload, &t.Key, &t.Attempts, &t.Failures, &t.Detail, &t.WireKey, &t.Lookups)
+}
+
+// Claims the tickets that this transaction found due; the status is checked all the same. The concatenation keeps the
+// planner from the partial indexes, so that it finds the rows by id.
+const sqlSetClaimed = `UPDATE outbox SET status = 'processing', attempts = min(attempts, 9223372036854775806) + 1, claim_token = $2, lease_holder = $3, lease_ms = $4,
+	claimed_at = $5, claimed_seq = $6
+	WHERE id IN (SELECT value FROM json_each($1)) AND status || '' = 'pending' RETURNING ` + claimedColumns
+
+// SetClaimed marks pending tickets as claimed, and returns them.
+func SetClaimed(tx *Tx, ids []int64, r ClaimRequest) ([]Ticket, error) {
+	seq, err := tx.sql.Seq()
+	if err != nil {
+		return nil, err
+	}
+	tickets, err := engine.Collect(tx.sql, sqlSetClaimed,
+		[]any{engine.IDList(ids), r.Token, r.Holder, max(1, r.Lease.Milliseconds()), tx.now, seq}, scanClaimed)
+	if err != nil {
+		return nil, err
+	}
+	slices.SortFunc(tickets, func(a, b Ticket) int { return cmp.Compare(a.ID, b.ID) }) // RETURNING promises no order
+	return tickets, tx.raiseFloors(ids)
+}

@@ -1,0 +1,124 @@
+package outbox
+
+import (
+	"slices"
+	"time"
+
+	"comanda/store/internal/engine"
+)
+
+// The earliest future due time of a ticket type: one step in outbox_pending.
+const sqlSoonest = `SELECT due_at FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at > $2 ORDER BY due_at LIMIT 1`
+
+// Outlook is what a claim would find.
+type Outlook struct {
+	Due    bool          // a ticket can be claimed now
+	NextIn time.Duration // otherwise the time until the first one is due; 0 if none is pending
+	Halted Halt
+}
+
+// Outlook tells what a claim of a scope would find, without writing. targetOf is as in ClaimRequest.
+func (tx *Tx) Outlook(scope Scope, targetOf map[string]string) (o Outlook, err error) {
+	r := ClaimRequest{Scope: scope, TargetOf: targetOf}
+	paused, err := tx.Paused()
+	if err != nil || paused {
+		return o, err
+	}
+	_, _, step, err := tx.step()
+	if err != nil {
+		return o, err
+	}
+	tx.now -= step // due times were written before the clock's step; only a claim shifts them
+	var c Claim
+	kinds, err := tx.typesInScope(r, &c)
+	if err != nil {
+		return o, err
+	}
+	if c.Halted != NotHalted {
+		t, err := tx.Target(scope.target)
+		until := t.ProbeAt
+		if t.held(tx.now) {
+			until = t.HoldUntil
+		}
+		return Outlook{Halted: c.Halted, NextIn: time.Duration(max(until-tx.now, 0)) * time.Millisecond}, err
+	}
+	ids, err := tx.dueIn(scope, kinds, 1)
+	if err != nil || len(ids) > 0 {
+		return Outlook{Due: len(ids) > 0}, err
+	}
+	for _, kind := range kinds {
+		var due int64
+		found, err := tx.sql.Find(sqlSoonest, []any{kind, tx.now}, &due)
+		if err != nil {
+			return o, err
+		}
+		if in := time.Duration(due-tx.now) * time.Millisecond; found && (o.NextIn == 0 || in < o.NextIn) {
+			o.NextIn = in
+		}
+	}
+	return o, nil
+}
+
+// SQLPendingTypes finds the work of a claim.
+// The effect types that have pending tickets, by stepping from one to the next in outbox_pending.
+const SQLPendingTypes = `WITH RECURSIVE kinds(kind) AS (
+	SELECT min(effect_type) FROM outbox WHERE status = 'pending'
+	UNION ALL
+	SELECT (SELECT min(effect_type) FROM outbox WHERE status = 'pending' AND effect_type > kind) FROM kinds WHERE kind IS NOT NULL
+) SELECT kind FROM kinds WHERE kind IS NOT NULL`
+
+// The oldest new tickets of a type: they lie in id order at due_at = 0 in outbox_pending.
+const sqlNew = `SELECT id FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at = 0 ORDER BY id LIMIT $2`
+
+// Tickets whose due time has passed, or lies more than LongestWait ahead.
+const sqlDelayed = `SELECT id FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at > 0 AND due_at <= $2
+	UNION ALL SELECT id FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at > $3
+	ORDER BY id LIMIT $4`
+
+func (tx *Tx) pendingTypes() ([]string, error) {
+	return engine.Collect(tx.sql, SQLPendingTypes, nil, engine.ScanText)
+}
+
+// due returns the ids of the oldest due tickets, at most limit. It reads the index alone,
+// so a bad row can't make it fail.
+func (tx *Tx) due(kinds []string, limit int) ([]int64, error) {
+	var ids []int64
+	read := limit + tx.db.skipped.len()
+	for _, kind := range kinds {
+		fresh, err := engine.Collect(tx.sql, sqlNew, []any{kind, read}, engine.ScanID)
+		if err != nil {
+			return nil, err
+		}
+		delayed, err := engine.Collect(tx.sql, sqlDelayed, []any{kind, tx.now, tx.now + LongestWait.Milliseconds(), read}, engine.ScanID)
+		if err != nil {
+			return nil, err
+		}
+		ids = append(append(ids, fresh...), delayed...)
+	}
+	ids = tx.unskipped(ids)
+	slices.Sort(ids)
+	ids = slices.Compact(ids) // a wrong index may hold a ticket twice
+	return ids[:min(len(ids), limit)], nil
+}
+
+// Those of some tickets that must be claimed alone, or not at all.
+const sqlSuspects = `SELECT id, ` + IsImpossible + ` FROM outbox WHERE id IN (SELECT value FROM json_each($1)) AND (crashes >= $2 OR ` + IsImpossible + `)`
+
+// together returns the first ids that may share a claim. A ticket with aloneAfter crashes is claimed alone, and an
+// impossible row is an error.
+func (tx *Tx) together(ids []int64) ([]int64, error) {
+	n := len(ids)
+	err := tx.forTickets(ids, "", func(some []int64) error {
+		return tx.sql.Each(sqlSuspects, []any{engine.IDList(some), aloneAfter}, func(scan func(...any) error) error {
+			var id int64
+			var impossible bool
+			err := scan(&id, &impossible)
+			if impossible {
+				return errImpossible
+			}
+			n = min(n, max(1, slices.Index(ids, id)))
+			return err
+		})
+	})
+	return ids[:n], err
+}

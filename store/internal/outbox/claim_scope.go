@@ -1,0 +1,84 @@
+package outbox
+
+import (
+	"cmp"
+	"slices"
+)
+
+// Scope says whose tickets a claim takes.
+type Scope struct {
+	real            bool
+	target, address string
+	serves          func(gateway string) bool // see Serving
+}
+
+// LocalEffects is the scope of all targets that are not real in this file.
+func LocalEffects() Scope { return Scope{} }
+
+// RealTarget is the scope of one real target. address is where this process sends; tickets are claimed only while it
+// is the address in the file, which is that of the process that was started last.
+func RealTarget(name, address string) Scope { return Scope{real: true, target: name, address: address} }
+
+// Halt is the reason why no ticket of a real target may be claimed.
+type Halt string
+
+// The reasons.
+const (
+	NotHalted        Halt = ""
+	HaltPaused       Halt = "paused"        // by an operator, or by an answer such as 401
+	HaltHeld         Halt = "held"          // the target asked for a wait
+	HaltOffline      Halt = "offline"       // and no probe is due
+	HaltNotReal      Halt = "not real"      // the target is simulated in this file
+	HaltOtherAddress Halt = "other address" // another process has given the target another address
+)
+
+// typesInScope returns the ticket types that a claim may take, and sets c.Halted, c.Probe and c.Elsewhere. The targets
+// are read in the claim's own transaction, so no ticket is simulated whose target another process has made real.
+func (tx *Tx) typesInScope(r ClaimRequest, c *Claim) ([]string, error) {
+	pending, err := tx.pendingTypes()
+	if err != nil {
+		return nil, err
+	}
+	targets, err := tx.targetsByName()
+	if err != nil {
+		return nil, err
+	}
+	if r.Scope.real {
+		if c.Halted, c.Probe = r.Scope.halt(targets, tx.now); c.Halted != NotHalted {
+			return nil, nil
+		}
+		return slices.DeleteFunc(pending, func(kind string) bool { return r.TargetOf[kind] != Family(r.Scope.target) }), nil
+	}
+	var kinds []string
+	for _, kind := range pending {
+		switch target := targets[cmp.Or(r.TargetOf[kind], kind)]; { // an effect of the settings has its type's name
+		case target.Real():
+			c.Elsewhere = append(c.Elsewhere, target.Name)
+		case target.Paused == nil:
+			kinds = append(kinds, kind)
+		}
+	}
+	return kinds, nil
+}
+
+// halt says why nothing may be claimed for a real target. probe lets one ticket try it all the same.
+func (s Scope) halt(all map[string]Target, now int64) (why Halt, probe bool) {
+	t, family := all[s.target], all[Family(s.target)]
+	switch {
+	case !t.Real() || !family.Real():
+		return HaltNotReal, false
+	case t.Address != s.address:
+		return HaltOtherAddress, false
+	case family.pausedByOperator():
+		return HaltPaused, false
+	case t.probeDue(now) && !t.held(now):
+		return NotHalted, true
+	case t.Paused != nil:
+		return HaltPaused, false
+	case t.held(now):
+		return HaltHeld, false
+	case t.OfflineSince != nil:
+		return HaltOffline, false
+	}
+	return NotHalted, false
+}

@@ -1,0 +1,126 @@
+package outbox
+
+import (
+	"fmt"
+	"time"
+
+	"comanda/store/internal/engine"
+)
+
+// ClockStep is the least change of the wall clock that due times follow. A smaller one is the drift of a disciplined
+// clock.
+const ClockStep = 2 * time.Second
+
+const (
+	sqlClock    = `SELECT boot, offset_ms FROM clock WHERE id = 1`
+	sqlSetClock = `UPDATE clock SET boot = $1, offset_ms = $2 WHERE id = 1`
+)
+
+// step is by how much the wall clock was set, in milliseconds, since the waits in the file last followed it; 0 when that
+// can't be told: after a boot, or without a boot clock.
+func (tx *Tx) step() (boot string, offset, step int64, err error) {
+	boot, offset = tx.sql.ClockOffset()
+	if boot == "" {
+		return "", 0, 0, nil
+	}
+	var known string
+	var before int64
+	if _, err = tx.sql.Find(sqlClock, nil, &known, &before); err != nil {
+		return "", 0, 0, err
+	}
+	if step = offset - before; known != boot || max(step, -step) < ClockStep.Milliseconds() {
+		step = 0
+	}
+	if known == boot && step == 0 {
+		return "", 0, 0, nil // nothing to be written down
+	}
+	return boot, offset, step, nil
+}
+
+// Shifts the due time of waiting tickets by the clock's step. Due times more than 24 h ahead are left alone, since they
+// count as due already. Due tickets stay due. The beginning of a target's trouble moves too, so that it keeps its age,
+// unless it lies after the old clock's present ($3): an earlier boot's clock wrote that one.
+const (
+	sqlStepTickets = `UPDATE outbox SET due_at = max(1, due_at + $1) WHERE status = 'pending' AND due_at > 0 AND due_at <= $2`
+	sqlStepTargets = `UPDATE targets SET
+	probe_at   = CASE WHEN probe_at   BETWEEN 1 AND $2 THEN max(1, probe_at + $1)   ELSE probe_at   END,
+	hold_until = CASE WHEN hold_until BETWEEN 1 AND $2 THEN max(1, hold_until + $1) ELSE hold_until END,
+	held_since    = CASE WHEN held_since    BETWEEN 1 AND $3 THEN max(1, held_since + $1)    ELSE held_since    END,
+	offline_since = CASE WHEN offline_since BETWEEN 1 AND $3 THEN max(1, offline_since + $1) ELSE offline_since END,
+	paused_at     = CASE WHEN paused_at     BETWEEN 1 AND $3 THEN max(1, paused_at + $1)     ELSE paused_at     END
+	WHERE probe_at > 0 OR hold_until > 0 OR offline_since IS NOT NULL OR paused_at IS NOT NULL`
+)
+
+// FollowClock shifts due times after the wall clock was set, so that each wait keeps its length. It notes that in the
+// operator log: rows before that line carry the old clock's times.
+func FollowClock(tx *Tx) error {
+	boot, offset, step, err := tx.step()
+	if err != nil || boot == "" {
+		return err
+	}
+	if _, err := tx.sql.Exec(sqlSetClock, boot, offset); err != nil || step == 0 {
+		return err
+	}
+	longest := tx.now - step + LongestWait.Milliseconds()
+	if err := tx.stepTickets(step, longest); err != nil {
+		return err
+	}
+	if _, err := tx.sql.Exec(sqlStepTargets, step, longest, tx.now-step+ClockStep.Milliseconds()); err != nil {
+		return err
+	}
+	if err := tx.hooks.ClockSet(step, boot); err != nil {
+		return err
+	}
+	return tx.Log(ClockWho, "clock set", "", stepText(step)+"; times up to here were written before that")
+}
+
+// Since is the age of a time in milliseconds. One in the future was written by a wrong clock of an earlier boot, and
+// counts as old as it is far.
+func Since(tx *Tx, at int64) int64 { return max(tx.now-at, at-tx.now) }
+
+// EndOfWait is the time at which a wait that begins now ends. It follows the clock first, or a step since the last claim
+// would be added to this wait too.
+func EndOfWait(tx *Tx, ms int64) (int64, error) {
+	return tx.now + max(0, min(ms, LongestWait.Milliseconds())), FollowClock(tx)
+}
+
+const (
+	sqlWaiting    = `SELECT id FROM outbox WHERE status = 'pending' AND due_at > 0`
+	sqlStepTicket = sqlStepTickets + ` AND id = $3`
+)
+
+// stepTickets shifts the tickets' due times. One by one, it leaves out the tickets that take no write.
+func (tx *Tx) stepTickets(step, longest int64) error {
+	if !tx.oneByOne {
+		_, err := tx.sql.Exec(sqlStepTickets, step, longest)
+		return err
+	}
+	ids, err := engine.Collect(tx.sql, sqlWaiting, nil, engine.ScanID)
+	if err != nil {
+		return err
+	}
+	return tx.forTickets(tx.unskipped(ids), "", func(one []int64) error {
+		_, err := tx.sql.Exec(sqlStepTicket, step, longest, one[0])
+		return err
+	})
+}
+
+// ClockWho is the author of the clock's lines in the operator log.
+const ClockWho = "clock"
+
+func stepText(ms int64) string {
+	d, way := time.Duration(max(ms, -ms))*time.Millisecond, "forward"
+	if ms < 0 {
+		way = "back"
+	}
+	if days := ms / 86_400_000; days > 2 || days < -2 { // a duration ends at 292 years
+		return fmt.Sprintf("%s by %d days", way, max(days, -days))
+	}
+	return fmt.Sprintf("%s by %s", way, d.Round(time.Second))
+}
+
+// Now reads the wall clock by which the file's rows are dated.
+func (db *DB) Now() time.Time { return db.opt.Now() }
+
+// ClockSynchronised reports whether this machine's clock is kept right. It asks Options.Synchronised, or else the kernel.
+func (db *DB) ClockSynchronised() (bool, error) { return db.synchronised() }

@@ -1,0 +1,153 @@
+package outbox
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"comanda/store/internal/engine"
+)
+
+// file is the engine under an unexported name, so that other packages can't reach its Update and write free SQL.
+type file = engine.DB
+
+// DB is the outbox of one open database. It is safe for concurrent use. Its methods about the file itself (Path, Close,
+// Checkpoint, Listen, Query and others) are the engine's.
+type DB struct {
+	*file
+	opt    engine.Options
+	hooks  func(*Tx) Hooks
+	orders OrderSQL
+	wake   chan struct{}
+	passes sync.Map // the last pass of each relay of this process, by holder, in Unix milliseconds
+
+	floorsChecked atomic.Int64 // see checkFloors
+
+	skipped skipList
+	rebuilt atomic.Pointer[time.Time] // see RebuiltWithin
+
+	synchronised func() (bool, error) // of this machine's clock, also on a server
+
+	alone       bool        // neither a -wal nor a lock file lay beside the file
+	overwritten atomic.Bool // by an older copy, and no epoch has begun for it
+	movedIn     atomic.Bool
+	grounded    atomic.Pointer[string]
+}
+
+// Open is [engine.Open], and notes the signs by which MoveIn tells a copy from the original.
+func Open(ctx context.Context, path string, opt engine.Options, above Above) (*DB, error) {
+	db := &DB{hooks: above.Hooks, orders: above.Orders, wake: make(chan struct{}, 1), synchronised: opt.Synchronised}
+	if db.hooks == nil {
+		db.hooks = func(*Tx) Hooks { return noHooks{} }
+	}
+	if db.synchronised == nil {
+		db.synchronised = ClockSynchronised
+	}
+	opt.AfterFailover = db.inTx((*Tx).afterFailover)
+	f, err := engine.Open(ctx, path, opt)
+	if err != nil {
+		return nil, err
+	}
+	db.file, db.opt = f, f.Options()
+	if !db.OnServer() {
+		db.alone = !f.HadWAL() && len(LocksBeside(f.Path())) == 0
+		db.overwritten.Store(db.behindWatermark(ctx))
+	} else if err := db.noteDump(ctx); err != nil {
+		return nil, errors.Join(err, db.Close())
+	}
+	return db, nil
+}
+
+// SchemaVersion is the number of the last step that the database has.
+func SchemaVersion(db *DB) int { return engine.VersionOf(db.file) }
+
+// Update is [engine.DB.Update] with the hooks.
+func (db *DB) Update(ctx context.Context, fn func(*Tx) error) error {
+	return db.file.Update(ctx, db.inTx(fn))
+}
+
+// Accept is [engine.DB.Accept] with the hooks.
+func (db *DB) Accept(ctx context.Context, fn func(*Tx) error) error {
+	return db.file.Accept(ctx, db.inTx(fn))
+}
+
+// AcceptOrder is [engine.DB.AcceptInStep] with the hooks, for the decision on one event.
+func (db *DB) AcceptOrder(ctx context.Context, eventID, orderID string, fn func(*Tx) error) error {
+	return db.file.AcceptInStep(ctx, []string{eventID, orderID}, db.inTx(fn))
+}
+
+// View is [engine.DB.View] with the hooks.
+func (db *DB) View(ctx context.Context, fn func(*Tx) error) error {
+	return db.file.View(ctx, db.inTx(func(tx *Tx) error {
+		tx.readOnly = true
+		return fn(tx)
+	}))
+}
+
+func (db *DB) inTx(fn func(*Tx) error) func(*engine.Tx) error {
+	return func(sql *engine.Tx) error {
+		tx := &Tx{sql: sql, db: db, now: sql.Now()}
+		tx.hooks = db.hooks(tx)
+		err := fn(tx)
+		if err == nil {
+			err = tx.hooks.BeforeCommit()
+		}
+		if tx.wake {
+			sql.OnCommit(db.signal)
+		}
+		return err
+	}
+}
+
+// Wake is signalled after a commit that put tickets on the rail or made them due. It is a hint: one
+// signal may stand for many commits.
+func (db *DB) Wake() <-chan struct{} { return db.wake }
+
+func (db *DB) signal() {
+	select {
+	case db.wake <- struct{}{}:
+	default:
+	}
+}
+
+// ErrNotFound says that there is no such row.
+var ErrNotFound = errors.New("not found")
+
+// Tx is the outbox's side of one transaction.
+type Tx struct {
+	sql   *engine.Tx
+	db    *DB
+	hooks Hooks
+	now   int64
+	wake  bool // a ticket became due
+
+	readOnly bool
+
+	oneByOne   bool      // see forTickets
+	claimBegan time.Time // pauses that end after it still count, so that one claim tries a skipped ticket once
+}
+
+// Now is the transaction's one moment in Unix milliseconds.
+func (tx *Tx) Now() int64 { return tx.now }
+
+// Alone returns once no other order is in the middle of its decision.
+func (tx *Tx) Alone() { tx.sql.Alone() }
+
+func (tx *Tx) boot() (boot string, ms int64) { return tx.db.AgeClock() }
+
+// SQL is the engine's transaction, in which a higher layer runs its statements.
+func SQL(tx *Tx) *engine.Tx { return tx.sql }
+
+// DBOf is the database of a transaction.
+func DBOf(tx *Tx) *DB { return tx.db }
+
+// HooksOf returns the hooks that Above.Hooks has made for a transaction.
+func HooksOf(tx *Tx) Hooks { return tx.hooks }
+
+// InView reports whether a transaction only reads, so that its answers can't change.
+func InView(tx *Tx) bool { return tx.readOnly }
+
+// MadeDue has the commit signal Wake. A higher layer calls it when a statement of its own has made a ticket due.
+func MadeDue(tx *Tx) { tx.wake = true }

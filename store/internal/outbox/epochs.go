@@ -1,0 +1,140 @@
+package outbox
+
+import (
+	"fmt"
+	"time"
+
+	"comanda/store/internal/engine"
+)
+
+// Epoch begins when a copy takes the place of the original file. It is never part of a key: the copy must make the keys
+// that the original made.
+type Epoch struct {
+	Number   int64  `json:"number"` // 0 in a file that never was a copy
+	Cause    string `json:"cause"`
+	KnownAt  int64  `json:"known_at"` // the file knows nothing from then until BeganAt; Unix milliseconds
+	BeganAt  int64  `json:"began_at"`
+	CaughtUp bool   `json:"caught_up"`
+}
+
+// The causes of an epoch. Each completes "this file was".
+const (
+	ByRestore     = "restored from a backup"
+	ByHandCopy    = "copied from a running shop"
+	ByOverwriting = "overwritten with an older copy"
+	ByAdoption    = "adopted from another machine"
+	ByFailover    = "taken over by an asynchronous standby"
+	ByLoss        = "found to lack acknowledged changes"
+)
+
+// Open reports whether orders without a time of their own still count as perhaps carried out.
+func (e Epoch) Open() bool { return e.Number > 0 && !e.CaughtUp }
+
+// Words says what the file may have forgotten, and what follows.
+func (e Epoch) Words() string {
+	at := func(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339) }
+	return fmt.Sprintf("this file was %s and may have forgotten orders and refunds: it does not know what happened from %s to %s. "+
+		"Tickets that may have been sent then are looked up or left to a person. So are those of every new order without a time of its own (or with one, if the clock was not synchronised), "+
+		"until the senders have repeated their old orders and you run `comanda restore --caught-up`. Refunds among them that the gateway does not know wait until then", e.Cause, at(e.KnownAt), at(e.BeganAt))
+}
+
+// SQLEpoch is the query of Tx.Epoch.
+const SQLEpoch = `SELECT id, cause, coalesce((SELECT min(known_at) FROM epochs WHERE caught_up_seq IS NULL), known_at),
+	began_at, caught_up_seq IS NOT NULL FROM epochs ORDER BY id DESC LIMIT 1`
+
+// Epoch returns the latest epoch. Its gap includes those of earlier epochs that are still open.
+func (tx *Tx) Epoch() (e Epoch, err error) {
+	_, err = tx.sql.Find(SQLEpoch, nil, &e.Number, &e.Cause, &e.KnownAt, &e.BeganAt, &e.CaughtUp)
+	return e, err
+}
+
+const (
+	lastKnown = `max(coalesce((SELECT created_at FROM outbox ORDER BY id DESC LIMIT 1), (SELECT min(applied_at) FROM schema_steps)),
+	coalesce((SELECT begun_at FROM attempts ORDER BY id DESC LIMIT 1), 0))`
+	sqlBeginEpoch = `INSERT INTO epochs (cause, known_at, began_at, boot, boot_ms, synchronised, seq, addresses)
+	VALUES ($1, coalesce(nullif($2, 0), ` + lastKnown + `), $3, $4, $5, $6, $7, (SELECT json_group_object(name, url) FROM targets WHERE mode = 'real'))`
+	sqlUnfinishedReal = `SELECT id FROM outbox WHERE status IN ('pending', 'processing', 'dead', 'review') AND ` + ofRealTarget
+)
+
+// BeginEpoch returns how many tickets it has put in doubt. A knownAt of 0 is taken from the newest rows.
+func BeginEpoch(tx *Tx, cause string, knownAt int64, who string) (doubted int, err error) {
+	seq, err := tx.sql.Seq()
+	if err != nil {
+		return 0, err
+	}
+	boot, ms := tx.boot()
+	if _, err := tx.sql.Exec(sqlBeginEpoch, cause, knownAt, tx.now, boot, ms, Synchronised(tx), seq); err != nil {
+		return 0, err
+	}
+	if err := tx.hooks.EpochBegins(); err != nil {
+		return 0, err
+	}
+	tickets, err := engine.Collect(tx.sql, sqlUnfinishedReal, nil, engine.ScanID)
+	if err != nil {
+		return 0, err
+	}
+	for _, id := range tickets {
+		if err := PresumeSend(tx, id); err != nil {
+			return 0, err
+		}
+		if err := tx.WarnOfGap(id); err != nil {
+			return 0, err
+		}
+	}
+	return len(tickets), tx.Log(who, "epoch begun", "", "the file was "+cause)
+}
+
+// An epoch whose clock was never synchronised, or plainly wrong, has no better beginning than this moment.
+const sqlCatchUp = `UPDATE epochs SET caught_up_at = $1, caught_up_seq = $2, began_at = CASE WHEN began_at < known_at OR synchronised = 0 THEN $1 ELSE began_at END
+	WHERE caught_up_seq IS NULL`
+
+// The second case is an epoch that this very transaction has begun, as the first after a failover.
+const sqlAwaitsStart = `SELECT 1 FROM epochs WHERE caught_up_seq IS NULL AND (` + awaitsStart + ` OR seq > (SELECT value FROM sequence))`
+
+// EarlyCatchUp is the cost of catching up too early.
+const EarlyCatchUp = "an old order without a time that is repeated after --caught-up counts as new, and its refund may go out twice"
+
+// CloseEpochs ends the open epochs, and counts them. It returns ErrRefused before the copy's first start.
+func CloseEpochs(tx *Tx) (int64, error) {
+	if early, err := tx.sql.Find(sqlAwaitsStart, nil, new(int64)); err != nil {
+		return 0, err
+	} else if early {
+		return 0, engine.Refuse("this file has not been started on its own machine since it was restored, adopted or taken over: start comanda (on a new machine with --adopt), "+
+			"and have the senders repeat their old orders first; %s", EarlyCatchUp)
+	}
+	if err := tx.dateEpochs(); err != nil {
+		return 0, err
+	}
+	seq, err := tx.sql.Seq()
+	if err != nil {
+		return 0, err
+	}
+	return tx.sql.Exec(sqlCatchUp, tx.now, seq)
+}
+
+const sqlDateEpochs = `UPDATE epochs SET began_at = $1 - ($3 - boot_ms), synchronised = 1 WHERE synchronised = 0 AND boot = $2 AND boot <> ''`
+
+// dateEpochs corrects the beginning of this boot's epochs once the clock is right. A new box often starts in the past,
+// and old orders would pass for new ones.
+func (tx *Tx) dateEpochs() (err error) {
+	if boot, ms := tx.boot(); Synchronised(tx) {
+		_, err = tx.sql.Exec(sqlDateEpochs, tx.now, boot, ms)
+	}
+	return err
+}
+
+const (
+	tookOver    = "copy took over"
+	sqlTakeOver = `UPDATE epochs SET began_at = CASE WHEN $4 = 1 THEN $1 ELSE max($1, began_at) END, boot = $2, boot_ms = $3, synchronised = $4 WHERE ` + awaitsStart
+	awaitsStart = `cause NOT IN ('` + ByLoss + `', '` + ByFailover + `')
+	AND NOT EXISTS (SELECT 1 FROM operator_log AS l WHERE subject = '' AND action = '` + tookOver + `' AND l.seq > epochs.seq)`
+)
+
+// TakeOver moves an epoch's beginning to the first start after it. The original may have sold on since the restore.
+func TakeOver(tx *Tx) error {
+	boot, ms := tx.boot()
+	if n, err := tx.sql.Exec(sqlTakeOver, tx.now, boot, ms, Synchronised(tx)); err != nil || n == 0 {
+		return err
+	}
+	return tx.Log("start", tookOver, "", "")
+}

@@ -1,0 +1,81 @@
+package outbox
+
+// Makes an open ticket done, also one of another claim, whose token goes with it.
+const sqlDoneByEvidence = `UPDATE outbox SET status = 'done', processed_at = $2, claim_token = NULL, lease_holder = NULL, lease_ms = NULL, detail = '', ended_seq = $3,
+	accepted_at = NULL WHERE id = $1 AND status || '' IN ('pending', 'processing', 'review') AND ($4 = 'by hand' OR detail <> '` + PerhapsTwice + `')
+	RETURNING id, effect_type`
+
+const sqlLedgerByEvidence = `INSERT INTO ledger (effect_key, order_id, effect_type, status, created_at, how, seq)
+	SELECT idempotency_key, aggregate_id, $2, 'done', $3, $4, $5 FROM outbox WHERE id = $1
+	ON CONFLICT (effect_key) DO NOTHING`
+
+// Remember records that a ticket's effect happened at its target: the ledger row and, unless the ticket has ended, 'done'.
+// It names no token, because a late success is still a success. how is "remote" or "by hand". It returns Done, or
+// AlreadyDone if the ledger had the key. For a ticket that had ended it returns TooLate if the ledger row is new, else Lost.
+func (tx *Tx) Remember(ticket int64, ledgerType, how string) (Settled, error) {
+	seq, err := tx.sql.Seq()
+	if err != nil {
+		return "", err
+	}
+	fresh, err := tx.sql.Exec(sqlLedgerByEvidence, ticket, ledgerType, tx.now, how, seq)
+	if err != nil {
+		return "", err
+	}
+	done, err := tx.makeDone(sqlDoneByEvidence, ticket, tx.now, seq, how)
+	switch {
+	case err != nil:
+		return "", err
+	case len(done) > 0 && fresh > 0:
+		return Done, tx.hooks.Done(done, ledgerType)
+	case len(done) > 0:
+		return AlreadyDone, tx.hooks.Done(done, ledgerType)
+	case fresh > 0:
+		return TooLate, tx.noteTooLate(ticket)
+	}
+	return Lost, nil
+}
+
+const sqlTooLate = `UPDATE outbox SET detail = 'it happened after all, and this ticket had ended otherwise: ' || detail
+	WHERE id = $1 AND status IN ('dead', 'discarded')`
+
+func (tx *Tx) noteTooLate(ticket int64) error {
+	if err := tx.hooks.DoneTooLate(ticket); err != nil {
+		return err
+	}
+	_, err := tx.sql.Exec(sqlTooLate, ticket)
+	return err
+}
+
+const sqlResetCharges = `UPDATE outbox SET failures = 0, lookups = 0 WHERE id = $1 AND status = 'processing' AND claim_token = $2`
+
+// ResetUnknownSends closes the unknown sends of a claimed ticket because the target says that none of them happened: the next
+// send goes out as the first, under a new key if the old one is spent. False means that the claim was lost: another worker may have sent the ticket since the
+// target was asked, so nothing is closed.
+func (tx *Tx) ResetUnknownSends(token string, ticket int64) (bool, error) {
+	n, err := tx.sql.Exec(sqlResetCharges, ticket, token)
+	if err != nil || n == 0 {
+		return false, err
+	}
+	if err := tx.CloseUnknown(ticket); err != nil {
+		return false, err
+	}
+	spent, err := tx.Spent(ticket)
+	if err != nil || !spent {
+		return true, err
+	}
+	return true, RetireKey(tx, ticket)
+}
+
+const sqlAccepted = `UPDATE outbox SET accepted_at = $2 WHERE id = $1 AND accepted_at IS NULL
+	AND EXISTS (SELECT 1 FROM attempts WHERE ticket_id = $1 AND ` + IsUnknown + `)`
+
+// Accepted records that the target has taken a ticket's effect and has not finished it. Like a success, that needs no token.
+func (tx *Tx) Accepted(ticket int64) error {
+	if n, err := tx.sql.Exec(sqlAccepted, ticket, tx.now); err != nil || n == 0 {
+		return err
+	}
+	return tx.hooks.Accepted(ticket)
+}
+
+// Confirmed is the outcome of the attempt that news of a success adds to a ticket's story.
+const Confirmed = "confirmed"

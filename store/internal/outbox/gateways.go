@@ -1,0 +1,104 @@
+package outbox
+
+import (
+	"slices"
+	"strings"
+
+	"comanda/store/internal/engine"
+)
+
+// A shop with several gateways has a target for each, such as refund.stripe, so that one outage holds up no other. They
+// share the tickets of their family, refund, and an operator's pause of it.
+
+// Family is the target whose tickets a target takes: refund for refund.stripe, and any other name itself.
+func Family(target string) string {
+	family, _, _ := strings.Cut(target, ".")
+	return family
+}
+
+// SeveralGateways is the address of a family that has no lane of its own.
+const SeveralGateways = "several gateways"
+
+// The outage or refusal of a shop's one gateway ends when it gets several: no probe would ever end it.
+const sqlFamilyHasNoLane = `UPDATE targets SET offline_since = NULL, hold_until = 0, held_since = 0, missed = 0, risked = 0, paused_credential = NULL
+	WHERE name = $1 AND url = '` + SeveralGateways + `'`
+
+func (t Target) gatewayOf(family string) bool { return t.Name != family && Family(t.Name) == family }
+
+func (tx *Tx) gateways(family string) ([]Target, error) {
+	all, err := tx.Targets()
+	return slices.DeleteFunc(all, func(t Target) bool { return !t.gatewayOf(family) }), err
+}
+
+// resumeGateways resumes the gateways of a family, but for those that an operator has paused by their own name.
+func (tx *Tx) resumeGateways(family, who string) (waited bool, err error) {
+	all, err := tx.gateways(family)
+	for _, t := range all {
+		if err == nil && !t.pausedByOperator() {
+			var ended bool
+			ended, err = tx.EndWaits(t.Name, who)
+			waited = waited || ended
+		}
+	}
+	return waited, err
+}
+
+// Serving narrows a scope to the tickets for whose refs.gateway, which may be "", serves is true. nil takes all.
+func (s Scope) Serving(serves func(gateway string) bool) Scope {
+	s.serves = serves
+	return s
+}
+
+// By outbox_pending, tickets that have waited first. It reads past the due tickets of other gateways.
+const sqlDueWithRefs = `SELECT id, payload, ` + orderRefs + ` FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at > 0 AND (due_at <= $2 OR due_at > $3)
+	UNION ALL SELECT id, payload, ` + orderRefs + ` FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at = 0`
+
+// dueIn is due within a scope.
+func (tx *Tx) dueIn(s Scope, kinds []string, limit int) (ids []int64, err error) {
+	if s.serves == nil {
+		return tx.due(kinds, limit)
+	}
+	for _, kind := range kinds {
+		err := tx.sql.Each(tx.db.orders.Fill(sqlDueWithRefs), []any{kind, tx.now, tx.now + LongestWait.Milliseconds()}, func(scan func(...any) error) error {
+			var id int64
+			var o Outgoing
+			if len(ids) == limit {
+				return engine.ErrEnough
+			}
+			err := scan(&id, &o.Payload, &o.SaleRefs)
+			if s.serves(o.Refs()["gateway"]) {
+				ids = append(ids, tx.unskipped([]int64{id})...)
+			}
+			return err
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	slices.Sort(ids)
+	return ids, nil
+}
+
+const sqlForgetTarget = `DELETE FROM targets WHERE name = $1`
+
+// forgetGateways removes the gateways that a start no longer names. Their family stays real, so their tickets go to
+// another gateway that serves them, or to review.
+func (tx *Tx) forgetGateways(known []Target, given []TargetAddress, who string) error {
+	for _, t := range known {
+		if Family(t.Name) == t.Name || slices.ContainsFunc(given, func(m TargetAddress) bool { return m.Name == t.Name }) {
+			continue
+		}
+		if _, err := tx.sql.Exec(sqlForgetTarget, t.Name); err != nil {
+			return err
+		}
+		if t.Paused != nil && *t.Paused == "operator" { // its tickets must not go out under another name
+			if err := tx.PauseTarget(Family(t.Name), who, t.Name+" was paused when it left the settings"); err != nil {
+				return err
+			}
+		}
+		if err := tx.Log(who, "target removed", t.Name, t.Address); err != nil {
+			return err
+		}
+	}
+	return nil
+}

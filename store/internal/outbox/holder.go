@@ -1,0 +1,331 @@
+package outbox
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/gofrs/flock"
+
+	"comanda/store/internal/engine"
+	"comanda/store/internal/engine/postgres"
+)
+
+// Holder is a relay's identity on the file: an exclusive lock on a small file of its own beside the database. While the
+// process lives the kernel keeps the lock; when it dies, however it dies, the kernel lets go, and a process that can take
+// the lock knows that every lease in this name is void.
+//
+// The lock file also says which tickets are being carried out at this moment, one line a worker. It
+// is written without a sync: a process that is killed leaves it as it was, and that is all it is for.
+type Holder struct {
+	ID     string           // 16 hex digits
+	server *postgres.Server // keeps its heartbeat, in place of all the rest; nil for a file
+
+	path string
+	lock *flock.Flock
+	file *os.File
+
+	slots   int   // one a worker
+	witness bool  // Close leaves the lock file
+	missing int64 // see UncleanStop; counted by NewHolder, since the start's own writes fill the gap
+
+	mu   sync.Mutex
+	free []int // slots
+}
+
+const (
+	lockSuffix = ".lock"
+	slotWidth  = 20 // 19 digits and a newline
+)
+
+// LockPath is the path of a holder's lock file.
+func LockPath(db *DB, holder string) string { return db.Path() + ".relay-" + holder + lockSuffix }
+
+// NewHolder makes a lock file and takes its lock. It also removes dead relays' lock files that have neither a lease nor a
+// witness line, which is left for Arrive. workers is the most tickets carried out at the same time.
+func (db *DB) NewHolder(ctx context.Context, workers int) (*Holder, error) {
+	if db.OnServer() {
+		return db.holderOnServer(ctx)
+	}
+	if err := db.sweepLocks(ctx); err != nil {
+		return nil, err
+	}
+	h, err := db.lockWithSlots(workers)
+	if engine.IsFull(err) && db.GiveUpBallast() { // no statement of SQLite's met the full disk
+		h, err = db.lockWithSlots(workers)
+	}
+	if err != nil {
+		return nil, err
+	}
+	for slot := range workers {
+		h.free = append(h.free, slot)
+	}
+	if heard := Unheard(db); len(heard) > 0 {
+		h.missing = MissingCommits(ctx, db, heard)
+	}
+	return h, nil
+}
+
+func (db *DB) lockWithSlots(n int) (*Holder, error) {
+	h, err := db.lockNew()
+	if err != nil {
+		return nil, err
+	}
+	h.slots = n
+	if err := h.makeSlots(); err != nil {
+		err = errors.Join(fmt.Errorf("prepare the lock file: %w", err), os.Remove(h.path), h.lock.Unlock())
+		return nil, engine.OrFull(err)
+	}
+	return h, nil
+}
+
+// makeSlots opens the lock file and takes the room of every note: one that is taken later needs none.
+func (h *Holder) makeSlots() (err error) {
+	if h.file, err = os.OpenFile(h.path, os.O_RDWR, 0); err != nil {
+		return err
+	}
+	if _, err = h.file.Write(make([]byte, h.slots*slotWidth)); err != nil {
+		return errors.Join(err, h.file.Close())
+	}
+	return nil
+}
+
+// lockNew makes and locks a file under a new name. A relay that starts at the same time and sweeps may
+// lock or remove the file between its making and its locking: then another name is tried.
+func (db *DB) lockNew() (*Holder, error) {
+	for {
+		id := NewToken()
+		h := &Holder{ID: id, path: LockPath(db, id)}
+		h.lock = flock.New(h.path, flock.SetPermissions(0o600))
+		ok, err := h.lock.TryLock()
+		if engine.IsFull(err) {
+			return nil, engine.OrFull(fmt.Errorf("make the lock file: %w", err))
+		}
+		if err != nil {
+			return nil, engine.Refuse("the lock file %s can't be made or locked: %v: check that its directory can be written", h.path, err)
+		}
+		if ok && sameFile(h.lock, h.path) {
+			return h, nil
+		}
+		_ = h.lock.Unlock()
+	}
+}
+
+func sameFile(lock *flock.Flock, path string) bool {
+	mine, err := lock.Stat()
+	if err != nil {
+		return false
+	}
+	there, err := os.Stat(path)
+	return err == nil && os.SameFile(mine, there)
+}
+
+// NewToken returns a fresh random token, 16 hex digits.
+func NewToken() string {
+	var b [8]byte
+	_, _ = rand.Read(b[:]) // never fails (crypto/rand)
+	return fmt.Sprintf("%x", b)
+}
+
+// Begin notes in the lock file that a ticket is being carried out, and returns the function that ends that note. If this
+// process dies in between, the crash is charged to this ticket.
+func (h *Holder) Begin(ticket int64) (end func(), err error) {
+	if h.server != nil {
+		return h.server.NoteBegun(h.ID, ticket)
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if len(h.free) == 0 {
+		return nil, errors.New("more tickets begun than there are workers")
+	}
+	slot := h.free[len(h.free)-1]
+	if err := h.note(slot, ticket); err != nil {
+		return nil, err
+	}
+	h.free = h.free[:len(h.free)-1]
+	return func() {
+		h.mu.Lock()
+		defer h.mu.Unlock()
+		_ = h.note(slot, 0) // a stale note costs the ticket one charge of five, nothing else
+		h.free = append(h.free, slot)
+	}, nil
+}
+
+func (h *Holder) note(slot int, ticket int64) error {
+	line := fmt.Appendf(nil, "%0*d\n", slotWidth-1, ticket)
+	if _, err := h.file.WriteAt(line, int64(slot*slotWidth)); err != nil {
+		return fmt.Errorf("note a begun ticket in the lock file: %w", err)
+	}
+	return nil
+}
+
+// Close gives the lock back and removes the lock file.
+func (h *Holder) Close() error {
+	if h.server != nil {
+		h.server.Depart(h.ID)
+		return nil
+	}
+	if h.witness {
+		return errors.Join(h.file.Close(), h.lock.Unlock())
+	}
+	err := os.Remove(h.path)
+	if errors.Is(err, os.ErrNotExist) { // removed already
+		err = nil
+	}
+	return errors.Join(h.file.Close(), err, h.lock.Unlock())
+}
+
+// begunBy returns the tickets that a dead holder was carrying out.
+func (db *DB) begunBy(holder string) []int64 {
+	if db.OnServer() {
+		return db.server().BegunBy(holder)
+	}
+	return begunIn(LockPath(db, holder))
+}
+
+// begunIn reads the notes of a lock file. An unreadable note charges no ticket.
+func begunIn(path string) []int64 {
+	text, err := os.ReadFile(path) // a lock file of ours, not the database
+	if err != nil {
+		return nil
+	}
+	var ids []int64
+	for line := range slices.Chunk(text, slotWidth) { // a slot that was never used is a hole of zero bytes
+		if id, err := strconv.ParseInt(string(bytes.TrimSpace(line)), 10, 64); err == nil && id > 0 {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}
+
+// LockFiles lists the lock files of all holders, living or dead. A server has none.
+func LockFiles(db *DB) ([]string, error) {
+	if db.OnServer() {
+		return nil, nil
+	}
+	return filepath.Glob(globEscape(db.Path()) + ".relay-*" + lockSuffix)
+}
+
+func (db *DB) holderOf(lockFile string) string {
+	return strings.TrimSuffix(strings.TrimPrefix(lockFile, db.Path()+".relay-"), lockSuffix)
+}
+
+// HolderLives reports whether a holder has its lock. Another relay that asks in the same moment looks like a holder, so
+// a lock that is taken is asked for again.
+func HolderLives(db *DB, holder string) bool {
+	for range 3 {
+		if alive, err := HasLock(db, holder); err == nil && !alive || db.OnServer() {
+			return alive || err != nil
+		}
+		time.Sleep(2 * time.Millisecond)
+	}
+	return true
+}
+
+// HasLock reports whether a holder still has its lock. A missing lock file is a dead holder.
+func HasLock(db *DB, holder string) (bool, error) {
+	if db.OnServer() {
+		return db.server().Lives(holder)
+	}
+	if strings.ContainsRune(holder, filepath.Separator) {
+		return false, nil // not a name that comanda gives
+	}
+	path := LockPath(db, holder)
+	lock := flock.New(path, flock.SetFlag(os.O_RDWR)) // as a relay opens it; never made
+	ok, err := lock.TryRLock()
+	switch {
+	case errors.Is(err, os.ErrNotExist):
+		return false, nil
+	case err != nil:
+		return false, err
+	}
+	if ok {
+		err = lock.Unlock() // closes it, removes nothing
+	}
+	return !ok, err
+}
+
+// sweepLocks removes lock files that no process holds, no lease names and that testify to nothing, and the rows of relays
+// that have no lock file any more.
+func (db *DB) sweepLocks(ctx context.Context) error {
+	names, err := LockFiles(db)
+	if err != nil {
+		return fmt.Errorf("list lock files: %w", err)
+	}
+	held := map[string]bool{}
+	leases, err := db.readLeases(ctx)
+	if err != nil {
+		return fmt.Errorf("read leases: %w", err)
+	}
+	for _, l := range leases {
+		held[LockPath(db, l.Holder)] = true
+	}
+	for _, name := range names {
+		if held[name] {
+			continue
+		}
+		lock := flock.New(name, flock.SetFlag(os.O_RDWR))
+		if ok, err := lock.TryLock(); err == nil && ok {
+			if seq, _ := witnessIn(name); seq == 0 {
+				_ = os.Remove(name)
+			}
+			_ = lock.Unlock()
+		}
+	}
+	return db.forgetRelays(ctx)
+}
+
+func (db *DB) forgetRelays(ctx context.Context) error {
+	return db.Update(ctx, func(tx *Tx) error {
+		relays, err := tx.Relays()
+		if err != nil {
+			return err
+		}
+		for _, r := range relays {
+			if !db.gone(r.Holder) {
+				continue
+			}
+			if err := tx.forgetRelay(r.Holder); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// gone reports whether a holder has left no lock file, or no heartbeat.
+func (db *DB) gone(holder string) bool {
+	if db.OnServer() {
+		return !HolderLives(db, holder)
+	}
+	_, err := os.Stat(LockPath(db, holder))
+	return errors.Is(err, os.ErrNotExist)
+}
+
+func globEscape(path string) string {
+	return strings.NewReplacer(`\`, `\\`, `*`, `\*`, `?`, `\?`, `[`, `\[`).Replace(path)
+}
+
+// PathsWithPrefix lists the paths that begin with prefix, sorted. Unlike a glob, it takes any character literally.
+func PathsWithPrefix(prefix string) (paths []string) {
+	dir, name := filepath.Split(prefix)
+	entries, _ := os.ReadDir(filepath.Clean(dir))
+	for _, e := range entries {
+		if strings.HasPrefix(e.Name(), name) {
+			paths = append(paths, dir+e.Name())
+		}
+	}
+	return paths
+}
+
+// LocksBeside lists the holders' lock files beside the file at path, which need not be open.
+func LocksBeside(path string) []string { return PathsWithPrefix(path + ".relay-") }

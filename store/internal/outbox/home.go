@@ -1,0 +1,167 @@
+package outbox
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+)
+
+// Machine identifies this machine by the given name, or else by the system's id; "" if there is neither. It is a hash,
+// since machine-id(5) asks that the id be kept private.
+func Machine(name string) string {
+	for _, path := range []string{"/etc/machine-id", "/var/lib/dbus/machine-id"} {
+		if id, _ := os.ReadFile(path); name == "" && !strings.HasPrefix(string(id), "uninitialized") {
+			name = strings.TrimSpace(string(id))
+		}
+	}
+	if name == "" {
+		return ""
+	}
+	return fmt.Sprintf("%.16x", sha256.Sum256([]byte("comanda machine "+name)))
+}
+
+// OldBoxOff is the warning that goes with an adoption.
+const OldBoxOff = "the old box must stay off: two boxes with copies of one file would both send its refunds"
+
+// NotAdopted says why a file from another machine has no relay.
+const NotAdopted = "this file comes from another machine, so its relay is off. To move the shop here, start once with --adopt, " +
+	"or run `comanda restore --adopt` and restart; " + OldBoxOff + ". In a container, name the machine with COMANDA_MACHINE"
+
+// Arrival is how a start has found the file.
+type Arrival struct {
+	Copied  bool // it is a copy that did not come through Restore
+	Foreign bool // it was last used on another machine
+}
+
+const (
+	// SQLHome reads the machine, the inode and the process that used the file last.
+	SQLHome    = `SELECT machine, inode, used_by FROM home`
+	sqlMoveIn  = `INSERT INTO home (id, machine, inode, used_by) VALUES (1, $1, $2, $3) ON CONFLICT (id) DO UPDATE SET machine = coalesce(nullif($1, ''), home.machine), inode = $2, used_by = $3`
+	sqlMoveOut = `UPDATE home SET used_by = ''`
+	// SQLMarkBackup has a copy begin an epoch at its first start.
+	SQLMarkBackup = `INSERT INTO home (id, used_by) VALUES (1, 'backup') ON CONFLICT (id) DO UPDATE SET used_by = 'backup'`
+	sqlSetMachine = `UPDATE home SET machine = $1 WHERE machine <> $1`
+	sqlNoHome     = `DELETE FROM home`
+)
+
+// MoveIn follows Arrive. It begins an epoch if the file is a copy or is adopted, and records the machine. On another
+// machine's file that is not adopted, and on a copy whose epoch can't be written, this process claims nothing (Grounded).
+func (db *DB) MoveIn(ctx context.Context, h *Holder, machine string, adopt bool) (a Arrival, err error) {
+	if db.OnServer() {
+		return db.moveInOnServer(ctx)
+	}
+	inode := db.Inode()
+	err = db.Update(ctx, func(tx *Tx) (err error) {
+		var cause string
+		if a, cause, err = ArrivalOf(tx, machine, inode); err != nil {
+			return err
+		}
+		record := machine
+		if a.Foreign && adopt {
+			cause = ByAdoption
+		} else if a.Foreign {
+			record = ""
+		}
+		if cause != "" {
+			if _, err := BeginEpoch(tx, cause, 0, "start"); err != nil {
+				return err
+			}
+		}
+		if err := tx.watermarkOnCommit(); err != nil {
+			return err
+		}
+		tx.sql.OnCommit(func() { db.overwritten.Store(false) })
+		if _, err = tx.sql.Exec(sqlMoveIn, record, inode, h.ID); err != nil || a.Foreign && !adopt {
+			return err
+		}
+		return TakeOver(tx)
+	})
+	var unread error
+	if err != nil { // the write may not have come as far as reading
+		unread = db.View(context.WithoutCancel(ctx), func(tx *Tx) (err error) { a, _, err = ArrivalOf(tx, machine, inode); return err })
+	}
+	switch {
+	case err != nil && a != Arrival{}:
+		db.grounded.Store(new("this file is a copy, and that could not be recorded, so its relay is off: mend the cause and restart (" + err.Error() + ")"))
+	case a.Foreign && !adopt:
+		db.grounded.Store(new(NotAdopted))
+	}
+	db.movedIn.Store(err == nil || unread == nil && !a.Copied) // otherwise a clean stop would hide the copy
+	if err == nil && db.Damage() == nil {
+		err = db.WriteBack(ctx) // a copy without the -wal must show that the file was in use
+	}
+	return a, err
+}
+
+// ArrivalOf tells a copy from a crash. Both leave a file that says it is in use, but after a crash it is the same file,
+// with a -wal or a lock file beside it.
+func ArrivalOf(tx *Tx, machine string, inode int64) (a Arrival, cause string, err error) {
+	if tx.db.OnServer() {
+		return a, "", nil
+	}
+	var was, usedBy string
+	var wasInode int64
+	if _, err := tx.sql.Find(SQLHome, nil, &was, &wasInode, &usedBy); err != nil {
+		return a, "", err
+	}
+	switch {
+	case usedBy == "backup":
+		cause = ByRestore
+	case tx.db.overwritten.Load():
+		cause = ByOverwriting
+	case usedBy == "":
+	case inode != 0 && wasInode != 0 && inode != wasInode, tx.db.alone && !HolderLives(tx.db, usedBy):
+		cause = ByHandCopy
+	}
+	return Arrival{Copied: cause != "", Foreign: was != "" && machine != "" && was != machine}, cause, nil
+}
+
+// moveOut notes the clean stop of the last process.
+func (tx *Tx) moveOut() error {
+	others, err := tx.processes()
+	if err != nil || !tx.db.movedIn.Load() || slices.ContainsFunc(others, func(p process) bool { return HolderLives(tx.db, p.holder) }) {
+		return err
+	}
+	if _, err = tx.sql.Exec(sqlMoveOut); err != nil {
+		return err
+	}
+	return tx.watermarkOnCommit()
+}
+
+// Grounded says why this process claims no ticket, or is "". It does not block.
+func (db *DB) Grounded() string {
+	if FailedOver(db) {
+		return fmt.Sprint(db.Damage())
+	}
+	if why := db.grounded.Load(); why != nil {
+		return *why
+	}
+	return ""
+}
+
+// Adopt gives the file to a machine, in a new epoch; "" is the machine that starts it next. On a server it states that
+// the database was restored.
+func (tx *Tx) Adopt(machine, who string) error {
+	if tx.db.OnServer() {
+		return tx.adoptRestored(who)
+	}
+	n, err := tx.sql.Exec(sqlSetMachine, machine)
+	if err == nil && n > 0 {
+		_, err = BeginEpoch(tx, ByAdoption, 0, who)
+	}
+	return err
+}
+
+// GroundIfForeign lets the doctor see another machine's file as a start would.
+func GroundIfForeign(ctx context.Context, db *DB, machine string) {
+	_ = db.View(ctx, func(tx *Tx) error { // the doctor reports a file that can't be read
+		a, _, err := ArrivalOf(tx, machine, 0)
+		if a.Foreign {
+			db.grounded.Store(new(NotAdopted))
+		}
+		return err
+	})
+}

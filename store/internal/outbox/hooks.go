@@ -1,0 +1,75 @@
+package outbox
+
+import "strings"
+
+// Above is all that the outbox learns of the layers above it. The zero value is an outbox by itself.
+type Above struct {
+	Hooks  func(*Tx) Hooks // is called at the beginning of each transaction
+	Orders OrderSQL
+}
+
+// Hooks hear what happens to tickets. Each runs in the transaction of its cause, may write in it, and undoes it with an
+// error.
+type Hooks interface {
+	// BeforeInsert comes before tickets are added to orders that may have others.
+	BeforeInsert(tickets []NewTicket) error
+	// Inserted follows an insert. A ticket whose key was new has the sequence number firstSeq or a later one.
+	Inserted(tickets []NewTicket, firstSeq int64) error
+	// Accepted says that the target has taken a ticket's effect and has not finished it.
+	Accepted(ticket int64) error
+	// Changed says that a ticket went to review, or that its unknown sends were cleared up.
+	Changed(ticket int64) error
+	// BeforeDone comes before a statement that may make tickets done.
+	BeforeDone() error
+	// Done names tickets that became done, once their ledger rows stand.
+	Done(tickets []int64, ledgerType string) error
+	// DoneTooLate says that the effect of a dead or discarded ticket has happened after all.
+	DoneTooLate(ticket int64) error
+	// Failed says that a ticket's effect has failed at its target. The ticket is in review.
+	Failed(ticket int64) error
+	// Buried says that a ticket was rejected for good.
+	Buried(ticket int64, orderID string) error
+	// ClockSet says that the wall clock of a boot was set by step milliseconds.
+	ClockSet(step int64, boot string) error
+	// EpochBegins comes before a new epoch puts the unfinished tickets in doubt.
+	EpochBegins() error
+	// BeforeCommit follows the function of a transaction, unless that has failed.
+	BeforeCommit() error
+}
+
+// noHooks are those of an outbox by itself.
+type noHooks struct{}
+
+func (noHooks) BeforeInsert([]NewTicket) error    { return nil }
+func (noHooks) Inserted([]NewTicket, int64) error { return nil }
+func (noHooks) Accepted(int64) error              { return nil }
+func (noHooks) Changed(int64) error               { return nil }
+func (noHooks) BeforeDone() error                 { return nil }
+func (noHooks) Done([]int64, string) error        { return nil }
+func (noHooks) DoneTooLate(int64) error           { return nil }
+func (noHooks) Failed(int64) error                { return nil }
+func (noHooks) Buried(int64, string) error        { return nil }
+func (noHooks) ClockSet(int64, string) error      { return nil }
+func (noHooks) EpochBegins() error                { return nil }
+func (noHooks) BeforeCommit() error               { return nil }
+
+// OrderSQL answers the outbox's two questions about the order of a ticket. The answers are SQL expressions for a row of
+// outbox, because a claim asks them of many tickets in one statement.
+type OrderSQL struct {
+	Refs  string // a vendor's ids of the order as a JSON object, or the empty text
+	InGap string // whether the original of a restored file may have known the order before the epoch e
+}
+
+// The places of those expressions in a statement, each with its answer in an outbox by itself.
+const (
+	orderRefs  = `/* refs */ ''`
+	orderInGap = `/* in gap */ outbox.seq < e.seq`
+)
+
+// Fill puts the expressions into a statement.
+func (o OrderSQL) Fill(text string) string {
+	if o == (OrderSQL{}) {
+		return text
+	}
+	return strings.ReplaceAll(strings.ReplaceAll(text, orderRefs, o.Refs), orderInGap, o.InGap)
+}

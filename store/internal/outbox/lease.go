@@ -1,0 +1,222 @@
+package outbox
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/gofrs/flock"
+
+	"comanda/store/internal/engine"
+)
+
+// VoidLease is a claim whose lease no longer counts: its tickets may be claimed again.
+type VoidLease struct {
+	Token  string
+	Holder string
+	Dead   bool    // the holder is dead, not merely late
+	Begun  []int64 // tickets that a dead holder had begun and not ended
+	lock   *flock.Flock
+}
+
+// Watch tells which leases are void. No wall clock takes part: a holder's death is told by its lock,
+// and lateness by this process having itself seen the same token for the lease's whole length.
+//
+// Go's own clock stands still while the machine sleeps, the time since boot does not. Once the machine is awake
+// again its holders have handover to hear that their time is up; then its sleep counts too.
+type Watch struct {
+	db    *DB
+	mine  string // the holder that this process is
+	mu    sync.Mutex
+	inUse map[string]bool    // tokens of claims that this process works on
+	seen  map[string]reading // token → when this process first saw it
+
+	last reading   // of the clocks
+	woke time.Time // the first call after the machine had slept
+}
+
+// reading is one moment on the two clocks that can't be set.
+type reading struct {
+	at   time.Time // Go's
+	upMS int64     // since boot
+}
+
+func readClocks(boot engine.BootClock) reading {
+	_, ms := boot()
+	return reading{time.Now(), ms}
+}
+
+// asleep is how long the machine has slept between two readings; less than a second is how clocks differ.
+func (r reading) asleep(since reading) time.Duration {
+	slept := time.Duration(r.upMS-since.upMS)*time.Millisecond - r.at.Sub(since.at)
+	if slept < time.Second {
+		return 0
+	}
+	return slept
+}
+
+// handover is how long after its sleep a machine's relays have to let go of expired leases.
+const handover = 2 * time.Second
+
+// age is how long ago a token was first seen. The machine's sleep counts once its relays have had time to hear of it.
+func (w *Watch) age(first, now reading) time.Duration {
+	age := now.at.Sub(first.at)
+	if now.at.Sub(w.woke) >= handover {
+		age += now.asleep(first)
+	}
+	return age
+}
+
+// NewWatch begins to watch the file's leases for the process that is holder.
+func (db *DB) NewWatch(holder string) *Watch {
+	return &Watch{db: db, mine: holder, inUse: map[string]bool{}, seen: map[string]reading{}, last: readClocks(db.opt.Boot)}
+}
+
+// Take notes that this process works, or is about to work, on a claim. A claim in its name that it does not work on is
+// void at once: its pass panicked, or its commit was unsure.
+func (w *Watch) Take(token string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.inUse[token] = true
+}
+
+// Drop undoes Take.
+func (w *Watch) Drop(token string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	delete(w.inUse, token)
+}
+
+// SQLLeases is the query of Leases.
+// For every pass of a relay; the partial index holds only claimed tickets. A row without a whole lease is left to
+// RailCheck.
+const SQLLeases = `SELECT claim_token, lease_holder, max(lease_ms) FROM outbox WHERE status = 'processing' AND ` + hasLease + ` GROUP BY claim_token, lease_holder`
+
+const hasLease = `claim_token <> '' AND lease_holder IS NOT NULL AND lease_ms BETWEEN 1 AND 86400000`
+
+// Lease is a claim as the outbox's rows show it.
+type Lease struct {
+	Token, Holder string
+	ms            int64
+}
+
+// Leases lists the claims that stand.
+func Leases(tx *Tx) ([]Lease, error) {
+	return engine.Collect(tx.sql, SQLLeases, nil, func(scan func(...any) error, l *Lease) error { return scan(&l.Token, &l.Holder, &l.ms) })
+}
+
+const (
+	sqlClaimedIDs = `SELECT id FROM outbox WHERE status = 'processing'`
+	sqlLeaseOf    = `SELECT claim_token, lease_holder, lease_ms FROM outbox WHERE id = $1 AND ` + hasLease
+)
+
+// readLeases returns the leases that can be read. After a bad page it reads ticket by ticket, and leaves the unreadable
+// ones for RailCheck to report.
+func (db *DB) readLeases(ctx context.Context) (leases []Lease, err error) {
+	var ids []int64
+	err = db.View(ctx, func(tx *Tx) (err error) {
+		if ids, err = engine.Collect(tx.sql, sqlClaimedIDs, nil, engine.ScanID); err == nil {
+			leases, err = Leases(tx)
+		}
+		return err
+	})
+	if !engine.IsDamage(err) {
+		return leases, err
+	}
+	for _, id := range ids {
+		_ = db.View(ctx, func(tx *Tx) error {
+			var l Lease
+			found, err := tx.sql.Find(sqlLeaseOf, []any{id}, &l.Token, &l.Holder, &l.ms)
+			if found && !slices.Contains(leases, l) {
+				leases = append(leases, l)
+			}
+			return err
+		})
+	}
+	return leases, nil
+}
+
+// Void returns the leases that are void now. Done must be called with them, whatever became of them.
+func (w *Watch) Void(ctx context.Context) ([]VoidLease, error) {
+	leases, err := w.db.readLeases(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("read leases: %w", err)
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	now := readClocks(w.db.opt.Boot)
+	if now.asleep(w.last) > 0 {
+		w.woke = now.at
+	}
+	w.last = now
+	dead := map[string]*flock.Flock{}
+	alive := map[string]bool{w.mine: w.db.OnServer()} // though another process may have missed its heartbeat
+	current := make(map[string]reading, len(leases))
+	var void []VoidLease
+	for _, l := range leases {
+		first, ok := w.seen[l.Token]
+		if !ok {
+			first = now
+		}
+		current[l.Token] = first
+		if l.Holder == w.mine && !w.inUse[l.Token] {
+			void = append(void, VoidLease{Token: l.Token, Holder: l.Holder})
+			continue
+		}
+		switch lock := w.db.takeIfDead(l.Holder, dead, alive); {
+		case lock != nil || dead[l.Holder] != nil || !alive[l.Holder]:
+			void = append(void, VoidLease{Token: l.Token, Holder: l.Holder, Dead: true, Begun: w.db.begunBy(l.Holder), lock: lock})
+		case w.age(first, now) >= time.Duration(l.ms)*time.Millisecond:
+			void = append(void, VoidLease{Token: l.Token, Holder: l.Holder})
+		}
+	}
+	w.seen = current
+	return void, nil
+}
+
+// takeIfDead tries the holder's lock, once a holder. It returns the lock if that could be taken just
+// now; a missing lock file is a dead holder too (neither dead nor alive is set then).
+func (db *DB) takeIfDead(holder string, dead map[string]*flock.Flock, alive map[string]bool) *flock.Flock {
+	if dead[holder] != nil || alive[holder] {
+		return nil
+	}
+	if db.OnServer() {
+		alive[holder] = HolderLives(db, holder)
+		return nil
+	}
+	path := LockPath(db, holder)
+	if strings.ContainsRune(holder, filepath.Separator) {
+		return nil // not a name that comanda gives
+	}
+	if _, err := os.Stat(path); errors.Is(err, os.ErrNotExist) {
+		return nil
+	}
+	lock := flock.New(path, flock.SetFlag(os.O_RDWR))
+	ok, err := lock.TryLock()
+	if err != nil || !ok {
+		alive[holder] = !errors.Is(err, os.ErrNotExist)
+		return nil
+	}
+	dead[holder] = lock
+	return lock
+}
+
+// Done gives back the locks of dead holders; after their leases were freed it removes the files, except those with a
+// witness line that no start has read yet.
+func (w *Watch) Done(void []VoidLease, freed bool) {
+	for _, v := range void {
+		if v.lock == nil {
+			continue
+		}
+		if seq, _ := witnessIn(v.lock.Path()); freed && seq == 0 {
+			_ = os.Remove(v.lock.Path()) // while the lock is ours; a leftover is swept at the next start
+		}
+		_ = v.lock.Unlock()
+	}
+}

@@ -1,0 +1,123 @@
+package outbox
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+)
+
+// Letter is the request to a target, as it was frozen with the ticket's first attempt. The same letter goes out at every
+// try. It holds no credential.
+type Letter struct {
+	Key  string `json:"-"` // the idempotency key in its form for the wire
+	Body []byte `json:"-"`
+
+	Method string            `json:"method"`
+	URL    string            `json:"url"` // without the query, which may hold a secret
+	Header map[string]string `json:"header"`
+	Mapped bool              `json:"mapped,omitempty"`    // its body is in a vendor's own format
+	Own    bool              `json:"own_place,omitempty"` // its path names the ticket's payment or article
+	For    string            `json:"for"`                 // the target's address when it was frozen
+}
+
+// Outgoing is a ticket as a target's client sees it, to make its letter or to look it up.
+type Outgoing struct {
+	Work
+	LedgerType string // the effect's name in the ledger
+	CreatedAt  int64  // Unix milliseconds
+	SaleRefs   string // the vendor's ids of its order, as a JSON object; "" if it names none
+	Shop       string // see Tx.Shop
+	Retired    int    // how many keys of this ticket were retired; each makes the next key another one
+	Key        string // of its frozen letter; "" before the first send
+	FrozenFor  string // Letter.For of that letter
+	WentOut    bool   // a send of it is in doubt, or its effect is in the ledger
+	Receipt    string // the target's own id of the effect, if an answer to this key has named one
+}
+
+// Refs are the vendor's ids for a ticket: its order's, and over them those in its payload. None is "".
+func (o Outgoing) Refs() map[string]string {
+	var own struct{ Refs json.RawMessage }
+	_ = json.Unmarshal([]byte(o.Payload), &own) // a payload need not name any
+	refs := map[string]string{}
+	for _, text := range [][]byte{[]byte(o.SaleRefs), own.Refs} {
+		var some map[string]any
+		d := json.NewDecoder(bytes.NewReader(text))
+		d.UseNumber()
+		_ = d.Decode(&some)
+		for name, value := range some {
+			switch value.(type) {
+			case string, json.Number:
+				if value != "" {
+					refs[name] = fmt.Sprint(value)
+				}
+			}
+		}
+	}
+	return refs
+}
+
+// LastReceipt is Outgoing.Receipt for ticket $1, by attempts_ticket_id.
+const LastReceipt = `coalesce((SELECT receipt FROM attempts WHERE ` + UnderKey + ` AND +receipt <> '' ORDER BY id DESC LIMIT 1), '')`
+
+const sqlOutgoing = `SELECT aggregate_id, payload, idempotency_key, created_at, ` + orderRefs + `, coalesce(wire_key, ''),
+	coalesce(json_extract(wire_head, '$.for'), ''), coalesce((` + SQLShop + `), ''), (SELECT count(*) FROM retired_keys WHERE ticket_id = $1),
+	` + LastReceipt + `, EXISTS (` + sqlHasUnknown + `) OR EXISTS (SELECT 1 FROM ledger WHERE effect_key = idempotency_key) FROM outbox WHERE id = $1`
+
+// Outgoing reads a ticket for its target's client, or returns ErrNotFound.
+func (tx *Tx) Outgoing(ticket int64, ledgerType string) (Outgoing, error) {
+	o := Outgoing{LedgerType: ledgerType}
+	found, err := tx.sql.Find(tx.db.orders.Fill(sqlOutgoing), []any{ticket}, &o.OrderID, &o.Payload, &o.EffectKey, &o.CreatedAt, &o.SaleRefs, &o.Key, &o.FrozenFor, &o.Shop, &o.Retired, &o.Receipt, &o.WentOut)
+	if err == nil && !found {
+		err = ErrNotFound
+	}
+	return o, err
+}
+
+const (
+	sqlFrozen = `SELECT coalesce(wire_key, ''), wire_body, coalesce(wire_head, '{}') FROM outbox WHERE id = $1 AND status = 'processing' AND claim_token = $2`
+	// The trigger outbox_wire_is_frozen guards the letter from then on.
+	sqlFreeze = `UPDATE outbox SET wire_key = $2, wire_body = $3, wire_head = $4 WHERE id = $1`
+)
+
+// freeze returns the letter that a claimed ticket must send: the frozen one, or b's if none was frozen for this address.
+// A letter in comanda's own format keeps its key and body at a new address, as does any that is in doubt.
+// The look-up of a presumed send fixes only the key: a vendor may refuse the facts for a letter once it has refunded.
+func (tx *Tx) freeze(b Begin) (l Letter, ours bool, err error) {
+	var was Letter
+	var head []byte
+	if ours, err = tx.sql.Find(sqlFrozen, []any{b.Ticket, b.Token}, &was.Key, &was.Body, &head); err != nil || !ours {
+		return l, false, err
+	}
+	l = b.Letter
+	switch {
+	case b.Kind == "lookup" && was.Key != "":
+		err = json.Unmarshal(head, &was)
+		return was, true, err
+	case b.Kind == "lookup":
+		n, err := tx.sql.Exec(sqlTakeKey, b.Ticket, l.Key)
+		return l, n > 0, err
+	case was.Key != "" && (was.Body != nil || string(head) != "{}"):
+		if err := json.Unmarshal(head, &was); err != nil || was.For == b.Address {
+			return was, true, err
+		}
+		doubt, err := tx.HasUnknown(b.Ticket)
+		if err != nil {
+			return l, true, err
+		}
+		if doubt || l.Key == "" || !was.Mapped && !l.Mapped {
+			l.Key, l.Body = was.Key, was.Body
+		}
+	}
+	l.For = b.Address
+	head, _ = json.Marshal(l) // texts always can be
+	n, err := tx.sql.Exec(sqlFreeze, b.Ticket, l.Key, l.Body, string(head))
+	return l, n > 0, err
+}
+
+const sqlThaw = `UPDATE outbox SET wire_head = json_set(wire_head, '$.for', '') WHERE id = $1 AND wire_head IS NOT NULL AND NOT EXISTS (` + sqlWasSent + `)`
+
+// Thaw has a letter that the target has never read made anew, so that mended settings count.
+func Thaw(tx *Tx, ticket int64) error {
+	_, err := tx.sql.Exec(sqlThaw, ticket)
+	return err
+}

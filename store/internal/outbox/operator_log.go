@@ -1,0 +1,60 @@
+package outbox
+
+import (
+	"fmt"
+	"math"
+
+	"comanda/store/internal/engine"
+)
+
+// OperatorAct is one line of the operator log.
+type OperatorAct struct {
+	ID      int64
+	Seq     int64
+	At      int64 // Unix milliseconds
+	Who     string
+	Action  string
+	Subject string // "ticket 12", or an order's id
+	Detail  string
+}
+
+// ActColumns are those that ScanAct reads.
+const ActColumns = `id, seq, at, who, action, subject, detail`
+
+// ScanAct reads a row of ActColumns.
+func ScanAct(scan func(...any) error, a *OperatorAct) error {
+	return scan(&a.ID, &a.Seq, &a.At, &a.Who, &a.Action, &a.Subject, &a.Detail)
+}
+
+// By operator_log_subject. $2 is the prefix of the actions: a customer or a target may be called like the order.
+const sqlActs = `SELECT ` + ActColumns + ` FROM operator_log WHERE subject = $1 AND substr(action, 1, length($2)) = $2 ORDER BY id`
+
+// OperatorActs lists the lines of the operator log about a subject whose action begins with kind, oldest first.
+func OperatorActs(tx *Tx, kind, subject string) ([]OperatorAct, error) {
+	return engine.Collect(tx.sql, sqlActs, []any{subject, kind}, ScanAct)
+}
+
+const sqlActsPage = `SELECT ` + ActColumns + ` FROM operator_log WHERE id < $1 ORDER BY id DESC LIMIT $2`
+
+// OperatorLog lists the acts of operators and of the relay, newest first, below the given id; 0 means all.
+func (tx *Tx) OperatorLog(before int64, limit int) ([]OperatorAct, error) {
+	if before == 0 {
+		before = math.MaxInt64
+	}
+	return engine.Collect(tx.sql, sqlActsPage, []any{before, limit}, ScanAct)
+}
+
+const sqlLog = `INSERT INTO operator_log (at, who, action, subject, detail, seq) VALUES ($1, $2, $3, $4, $5, $6)`
+
+// Log appends an act to the operator log.
+func (tx *Tx) Log(who, action, subject, detail string) error {
+	seq, err := tx.sql.Seq()
+	if err != nil {
+		return err
+	}
+	_, err = tx.sql.Exec(sqlLog, tx.now, who, action, subject, detail, seq)
+	return err
+}
+
+// TicketSubject is how the operator log names a ticket.
+func TicketSubject(id int64) string { return fmt.Sprintf("ticket %d", id) }

@@ -1,0 +1,133 @@
+package outbox
+
+// Past sums up a ticket's earlier sends and the state of its target. Durations are milliseconds.
+type Past struct {
+	InLedger bool // the effect is known to have happened: by the ledger, or by a send that says so
+	Proven   bool // today's address has answered 2xx
+
+	// Of the sends whose outcome is unknown.
+	Unknown      int    // their number
+	Presumed     bool   // one of them is a presumed send
+	KeyTTL       int64  // the shortest time for which the target was said to honour a key when one went out
+	LastStatus   int    // the HTTP status that the newest was answered with; 0 when it was not
+	LastReplayed bool   // that answer was a stored one, and final
+	MadeBefore   bool   // that answer said that the effect was made before
+	Doubtful     string // the answer to one of them that needs a person; ""
+	Elsewhere    string // the address of one that is not today's; ""
+	FirstMS      int64  // age of the oldest
+	Age          Proof  // how sure that age is
+	LastMS       int64  // how long ago the last byte of one can have left, at the least
+
+	Accepted   bool  // the target has accepted the effect and has not finished
+	AcceptedMS int64 // how long ago, by the wall clock
+
+	Restarts     int  // how often a look-up has had it sent anew since a person last saw it
+	MayBeStored  bool // the target may have stored an answer to an earlier send of this key
+	RefusedAlone bool // its last request was refused, and the target has taken another ticket since
+	Unreached    bool // it was tried before, and no request has reached the target after a miss since
+}
+
+// By the ledger's key and attempts_ticket_id. A success that has failed later is closed.
+const sqlHappened = `SELECT 1 FROM ledger WHERE effect_key = $1
+	UNION ALL SELECT 1 FROM attempts WHERE ticket_id = $2 AND kind = 'send' AND outcome = 'done' AND closed_seq = 0 LIMIT 1`
+
+// The newest request of a ticket, by attempts_ticket_id.
+const sqlLastRequest = `SELECT max(seq, ended_seq), coalesce(outcome, '') IN ('denied', 'no place'), (SELECT accepted_at FROM outbox WHERE id = $1),
+	EXISTS (SELECT 1 FROM attempts WHERE ` + UnderKey + ` AND kind = 'send' AND replayed = 0 AND ` + leftOpen + `),
+	(SELECT count(DISTINCT closed_seq) FROM attempts WHERE ticket_id = $1 AND closed_seq > 0 AND seq > (SELECT ended_seq FROM outbox WHERE id = $1))
+	FROM attempts WHERE ticket_id = $1 AND kind <> 'claim' ORDER BY id DESC LIMIT 1`
+
+// Past reads the facts that decide whether a ticket may be sent. It runs before every send, so its cost does not depend on
+// other tickets.
+func (tx *Tx) Past(t Ticket, target, address string) (p Past, err error) {
+	if p.InLedger, err = tx.sql.Find(sqlHappened, []any{t.Key, t.ID}, new(int64)); err != nil {
+		return p, err
+	}
+	known, err := tx.Target(target)
+	if err != nil {
+		return p, err
+	}
+	p.Proven = known.Proven != "" && known.Proven == address
+	var seq int64
+	var refused bool
+	var accepted *int64
+	tried, err := tx.sql.Find(sqlLastRequest, []any{t.ID}, &seq, &refused, &accepted, &p.MayBeStored, &p.Restarts)
+	if err != nil || !tried {
+		return p, err
+	}
+	p.RefusedAlone = refused && known.admittedSeq > seq && known.Paused == nil
+	p.Unreached = known.reachedSeq < seq
+	if accepted != nil { // a clock that was set back must not keep a person waiting for ever
+		p.Accepted, p.AcceptedMS = true, max(tx.now-*accepted, *accepted-tx.now)
+	}
+	if err = tx.sumUnknown(&p, t.ID, address); err == nil {
+		err = tx.addPresumed(&p, t.ID, target, address)
+	}
+	return p, err
+}
+
+// By attempts_unknown.
+const sqlUnknown = `SELECT address, boot, boot_ms, begun_at, clock_synchronised, ended_at IS NOT NULL, ended_boot_ms, key_ttl_ms, timeout_ms,
+	http_status, replayed <> 0 AND final <> 0, made_before, CASE outcome WHEN 'unclear' THEN detail ELSE '' END, outcome IS NOT DISTINCT FROM 'pending'
+	FROM attempts WHERE ticket_id = $1 AND ` + IsUnknown + ` AND NOT ` + IsPresumed + ` ORDER BY id`
+
+type unknownSend struct {
+	stamp
+	address, doubtful      string
+	ended, pending         bool
+	endMS, keyTTL, timeout int64
+}
+
+// sumUnknown adds the unknown sends to p. The oldest began the key's life, so its age alone counts.
+func (tx *Tx) sumUnknown(p *Past, ticket int64, address string) error {
+	return tx.sql.Each(sqlUnknown, []any{ticket}, func(scan func(...any) error) error {
+		var u unknownSend
+		err := scan(&u.address, &u.boot, &u.bootMS, &u.wall, &u.synchronised, &u.ended, &u.endMS, &u.keyTTL, &u.timeout,
+			&p.LastStatus, &p.LastReplayed, &p.MadeBefore, &u.doubtful, &u.pending)
+		p.Accepted = p.Accepted || u.pending // also if the ticket's own row has refused the note
+		last := tx.sinceLastByte(u)
+		if p.Unknown++; p.Unknown == 1 {
+			p.FirstMS, p.Age = tx.ageOf(u.stamp)
+			p.KeyTTL, p.LastMS = u.keyTTL, last
+		}
+		p.KeyTTL, p.LastMS = min(p.KeyTTL, u.keyTTL), min(p.LastMS, last)
+		if u.address != address {
+			p.Elsewhere = u.address
+		}
+		if u.doubtful != "" {
+			p.Doubtful = u.doubtful
+		}
+		return err
+	})
+}
+
+// sinceLastByte is the least time since bytes of a send can have left. A send of an earlier boot is older than this boot;
+// one of an unknown boot may have left just now.
+func (tx *Tx) sinceLastByte(u unknownSend) int64 {
+	boot, now := tx.boot()
+	switch {
+	case boot == "", u.boot == "":
+		return 0
+	case u.boot != boot && tx.db.AgeSlack() > 0: // a server's clock is renamed under running sends
+		return max(0, now-u.timeout-tx.db.AgeSlack())
+	case u.boot != boot:
+		return now
+	case u.ended:
+		return max(0, now-u.endMS)
+	}
+	return max(0, now-u.bootMS-u.timeout)
+}
+
+// For a lookup that says never, by attempts_done. It passes over sends within the grace.
+const sqlControl = `SELECT o.id FROM attempts AS a JOIN outbox AS o ON o.id = a.ticket_id
+	WHERE a.target = $1 AND (a.outcome = 'done' OR a.outcome = 'found') AND a.closed_seq = 0 AND a.address = $2 AND a.ticket_id <> $3
+	AND o.wire_key IS NOT NULL AND (a.outcome = 'found' OR a.boot NOT IN ($4, '') OR a.ended_boot_ms <= $5)
+	ORDER BY a.id DESC LIMIT 1`
+
+// ControlTicket is another ticket that a look-up at this address must find to be believed: the newest success that is
+// older than graceMS, the time for which a target may not yet list its own work. 0 if there is none.
+func (tx *Tx) ControlTicket(t Ticket, target, address string, graceMS int64) (id int64, err error) {
+	boot, now := tx.boot()
+	_, err = tx.sql.Find(sqlControl, []any{target, address, t.ID, boot, now - graceMS}, &id)
+	return id, err
+}

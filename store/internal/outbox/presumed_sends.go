@@ -1,0 +1,148 @@
+package outbox
+
+import "comanda/store/internal/engine"
+
+// A presumed send is an attempt that stands for whatever the original file did with a ticket in the gap before an epoch.
+// Its outcome is unknown, so every rule for unknown sends holds for it. A ticket gets it when the epoch begins, or else
+// just before its first request, whichever program has inserted the ticket.
+
+// PerhapsSent tells a person of a presumed send.
+const PerhapsSent = "this file was restored or copied, and the original may have sent this since, also under a later key: ask the target whether it happened"
+
+// Presumed reports whether the attempt is a presumed send, which has no address.
+func (a Attempt) Presumed() bool { return a.ClaimToken == PresumedToken }
+
+const (
+	// PresumedToken stands in a presumed send for the token of a claim.
+	PresumedToken = "epoch"
+	// IsPresumed selects the presumed sends among the attempts.
+	IsPresumed = `claim_token = '` + PresumedToken + `'`
+
+	// The rest are conditions on a row of outbox.
+	ofRealTarget = `EXISTS (SELECT 1 FROM targets WHERE mode = 'real' AND name <> '` + Centre + `' AND name IN (outbox.effect_type, CASE outbox.effect_type
+		WHEN '` + TicketIssueRefund + `' THEN '` + LedgerRefund + `' WHEN '` + TicketInventorySync + `' THEN '` + LedgerInventory + `'
+		WHEN '` + TicketPartRefund + `' THEN '` + LedgerRefund + `'
+		WHEN '` + TicketInventoryRelease + `' THEN '` + LedgerRelease + `' ELSE substr(outbox.idempotency_key, 1, CAST(max(1, instr(outbox.idempotency_key, ':')) AS INT) - 1) END))`
+
+	lacksPresumed = `EXISTS (SELECT 1 FROM epochs AS e WHERE ` + orderInGap + `
+		AND NOT EXISTS (SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND ` + IsPresumed + ` AND seq > e.seq))`
+	awaitsPresumed = `(` + lacksPresumed + ` AND ` + ofRealTarget + `)`
+)
+
+const (
+	sqlAwaitsPresumed = `SELECT 1 FROM outbox WHERE id = $1 AND ` + awaitsPresumed
+	sqlNeedsPresumed  = `SELECT 1 FROM outbox WHERE id = $1 AND (` + lacksPresumed + `
+	OR $2 AND (SELECT ` + IsPresumed + ` AND closed_seq > 0 FROM attempts WHERE ticket_id = $1 AND kind <> 'claim' ORDER BY id DESC LIMIT 1))`
+	sqlPresumeSend = `INSERT INTO attempts (ticket_id, claim_token, kind, begun_at, ended_at, outcome, detail, seq, ended_seq)
+	VALUES ($1, '` + PresumedToken + `', 'send', $2, $2, 'unknown', '` + PerhapsSent + `', $3, $3)`
+)
+
+// MindGap gives a ticket of a real target its presumed send, if it is due one. A target with a look-up is asked once
+// even after a person's "send again", which is also the everyday answer to other troubles.
+func (tx *Tx) MindGap(ticket int64, canLookup bool) error {
+	if err := tx.dateEpochs(); err != nil {
+		return err
+	}
+	if due, err := tx.sql.Find(tx.db.orders.Fill(sqlNeedsPresumed), []any{ticket, canLookup}, new(int64)); err != nil || !due {
+		return err
+	}
+	return PresumeSend(tx, ticket)
+}
+
+// DuePresumed reports whether a ticket is due a presumed send that it does not have yet.
+func DuePresumed(tx *Tx, ticket int64) (bool, error) {
+	return tx.sql.Find(tx.db.orders.Fill(sqlAwaitsPresumed), []any{ticket}, new(int64))
+}
+
+const sqlOrderAwaitsPresumed = `SELECT id FROM outbox WHERE aggregate_id = $1 AND +status = 'pending' AND ` + awaitsPresumed
+
+// MindGapOf is MindGap for an order's pending tickets, before any of them is ended as never sent.
+func MindGapOf(tx *Tx, order string) error {
+	tickets, err := engine.Collect(tx.sql, tx.db.orders.Fill(sqlOrderAwaitsPresumed), []any{order}, engine.ScanID)
+	for _, id := range tickets {
+		if err == nil {
+			err = PresumeSend(tx, id)
+		}
+	}
+	return err
+}
+
+// PresumeSend gives a ticket a presumed send.
+func PresumeSend(tx *Tx, ticket int64) error {
+	seq, err := tx.sql.Seq()
+	if err == nil {
+		_, err = tx.sql.Exec(sqlPresumeSend, ticket, tx.now, seq)
+	}
+	return err
+}
+
+// OR IGNORE passes over an impossible row.
+const sqlWarnOfGap = `UPDATE OR IGNORE outbox SET detail = $2 || '; last: ' || detail WHERE id = $1 AND status IN ('dead', 'review') AND instr(detail, $2) = 0 AND detail <> $3
+	AND EXISTS (SELECT 1 FROM attempts WHERE ticket_id = $1 AND ` + IsPresumed + `)`
+
+// WarnOfGap puts PerhapsSent before the detail of a ticket that waits for a person and has a presumed send. The detail
+// alone may advise to send it again.
+func (tx *Tx) WarnOfGap(ticket int64) error {
+	_, err := tx.sql.Exec(sqlWarnOfGap, ticket, PerhapsSent, PerhapsTwice)
+	return err
+}
+
+// RenamedSince is PerhapsSent for a file whose keys have changed.
+const RenamedSince = PerhapsSent + ". The shop's name has changed since, so a lookup may ask for the wrong key"
+
+const sqlGap = `SELECT boot, boot_ms, began_at, coalesce((SELECT value FROM json_each(addresses, '$') WHERE key = $2), ''),
+	EXISTS (SELECT 1 FROM outbox, epochs AS e WHERE outbox.id = $1 AND ` + orderInGap + `
+		AND EXISTS (SELECT 1 FROM operator_log AS l WHERE subject = '' AND action = '` + ShopNamed + `' AND l.seq > e.seq)),
+	EXISTS (SELECT 1 FROM attempts WHERE ticket_id = $1 AND ` + IsPresumed + ` AND closed_seq > epochs.seq) FROM epochs
+	WHERE EXISTS (SELECT 1 FROM attempts WHERE ticket_id = $1 AND ` + IsUnknown + ` AND ` + IsPresumed + `) ORDER BY id DESC LIMIT 1`
+
+// addPresumed adds an open presumed send to p. It has no age, and its last byte left before the epoch began.
+func (tx *Tx) addPresumed(p *Past, ticket int64, target, address string) (err error) {
+	u := unknownSend{ended: true}
+	var renamed, answered bool
+	if p.Presumed, err = tx.sql.Find(tx.db.orders.Fill(sqlGap), []any{ticket, target}, &u.boot, &u.endMS, &u.wall, &u.address, &renamed, &answered); err != nil || !p.Presumed {
+		return err
+	}
+	last := tx.sinceLastByte(u)
+	if u.boot == "" {
+		last = max(0, tx.now-u.wall)
+	}
+	if p.Unknown++; p.Unknown == 1 || last < p.LastMS {
+		p.LastMS = last
+	}
+	if p.Age = AgeUnproven; answered { // or a person's "send again" would come back to them for ever
+		return nil
+	}
+	if renamed {
+		p.Doubtful = RenamedSince
+	}
+	if u.address != "" && u.address != address {
+		p.Elsewhere = u.address
+	}
+	return nil
+}
+
+const sqlTakeKey = `UPDATE outbox SET wire_key = $2 WHERE id = $1`
+
+// SkipKeys retires a claimed ticket's present key and those between, because the target knows the one that follows them.
+// The ticket stays in doubt under that key. False means that the claim was lost.
+func (tx *Tx) SkipKeys(token string, ticket int64, between []string) (bool, error) {
+	if n, err := tx.sql.Exec(sqlResetCharges, ticket, token); err != nil || n == 0 {
+		return false, err
+	}
+	if err := tx.CloseUnknown(ticket); err != nil {
+		return false, err
+	}
+	for _, key := range between {
+		if err := RetireKey(tx, ticket); err != nil {
+			return false, err
+		}
+		if _, err := tx.sql.Exec(sqlTakeKey, ticket, key); err != nil {
+			return false, err
+		}
+	}
+	if err := RetireKey(tx, ticket); err != nil {
+		return false, err
+	}
+	return true, PresumeSend(tx, ticket)
+}

@@ -1,0 +1,74 @@
+package outbox
+
+import "time"
+
+// Evidence is one send's finding about whether the effect happened. The relay weighs it with the findings of earlier
+// sends.
+type Evidence string
+
+// The kinds of evidence.
+const (
+	NotSent  Evidence = "not sent" // no byte of the letter left: nothing happened
+	Happened Evidence = "done"     // the target says that it did it
+	Accepted Evidence = "pending"  // it has taken the letter and has not finished
+	Failed   Evidence = "failed"   // it has made a record of the effect, and that has failed
+	Doubtful Evidence = "unclear"  // its answer needs a person, and another send would get the same
+	NotYet   Evidence = "not yet"  // 425, 429: the target has not read the letter
+	Rejected Evidence = "rejected" // it says that it will not do this
+	Denied   Evidence = "denied"   // 401, 403: it does not let us in
+	NoPlace  Evidence = "no place" // 404, 405: there is nothing at this address
+	Unknown  Evidence = "unknown"  // bytes left, and the outcome is unknown
+)
+
+// Reply is the outcome of one send.
+type Reply struct {
+	Evidence    Evidence
+	Status      int           // the HTTP status; 0 when no answer came
+	Receipt     string        // the target's own id of the effect
+	Detail      string        // one sentence, without secrets, for the story of the ticket
+	RetryAfter  time.Duration // how long the target asks to wait, at most 24 h; 0 when it does not
+	Unreachable bool          // it counts towards the target being offline
+	Replayed    bool          // the answer is marked as one that the target had stored for this key
+	Final       bool          // the target has answered this key for good: a refusal, or a stored answer
+	MadeBefore  bool          // of Unknown: the target says that the effect was made before, so it is looked up, not sent again
+	OwnPlace    bool          // of NoPlace: the address names this ticket's payment or article, so the target itself is fine
+}
+
+// Unprepared is the error of a letter that needs an answer from its target first, and got none. Its evidence is NotSent,
+// NotYet or Denied.
+type Unprepared struct{ Reply }
+
+func (u *Unprepared) Error() string { return u.Detail }
+
+// Word is the meaning of a target's answer, as the target's own settings read it.
+type Word struct {
+	Is      string // one of Words
+	Receipt string
+	Says    string
+}
+
+// Words are the meanings that settings can give to an answer. Only that of a lookup can be "absent".
+var Words = []string{"done", "pending", "failed", "rejected", "not yet", "unknown", "unclear", "ask", "absent"}
+
+// Knowledge is the finding of a look-up: whether the target knows a key.
+type Knowledge string
+
+// The answers to a lookup.
+const (
+	Found        Knowledge = "found"         // it did it
+	FoundPending Knowledge = "pending"       // it has it, and has not finished
+	FoundFailed  Knowledge = "failed"        // it has it, and it has failed
+	Absent       Knowledge = "absent"        // it says that it never did
+	CouldNotAsk  Knowledge = "could not ask" // no answer that means anything: asked again later
+	Unclear      Knowledge = "unclear"       // an answer that is neither
+)
+
+// Finding is the outcome of one lookup.
+type Finding struct {
+	Knowledge   Knowledge
+	Status      int
+	Receipt     string
+	Detail      string
+	RetryAfter  time.Duration
+	Unreachable bool
+}

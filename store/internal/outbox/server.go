@@ -1,0 +1,64 @@
+package outbox
+
+import (
+	"context"
+	"fmt"
+
+	"comanda/store/internal/engine"
+	"comanda/store/internal/engine/postgres"
+)
+
+// server is nil for a file.
+func (db *DB) server() *postgres.Server { return engine.ServerOf(db.file) }
+
+// TrimCommits is the nightly care of a server.
+func (db *DB) TrimCommits(ctx context.Context) error { return db.server().TrimCommits(ctx) }
+
+// holderOnServer is NewHolder with a heartbeat in place of the lock file.
+func (db *DB) holderOnServer(ctx context.Context) (*Holder, error) {
+	h := &Holder{ID: NewToken(), server: db.server()}
+	h.server.OnDeath(db.signal) // the dead holder's tickets can be claimed
+	if err := db.forgetRelays(ctx); err != nil {
+		return nil, err
+	}
+	return h, h.server.Arrive(ctx, h.ID)
+}
+
+// afterFailover puts the unfinished tickets in doubt before any of them can be claimed or sent (TestFailoverBeginsAnEpoch).
+func (tx *Tx) afterFailover() error {
+	tx.sql.OnCommit(func() {
+		tx.db.opt.Log.Warn("an asynchronous standby has taken over, and may lack the last orders and refunds. Tickets are looked up or left to a person " +
+			"until the senders have repeated their orders and you run `comanda restore --caught-up`")
+	})
+	_, err := BeginEpoch(tx, ByFailover, 0, "failover")
+	return err
+}
+
+// timeline is that of a write, and "" on a file.
+func (tx *Tx) timeline() postgres.Timeline {
+	if !tx.db.OnServer() {
+		return ""
+	}
+	return tx.db.server().Writer.Timeline
+}
+
+// Outlived reports, in a write, whether a claim was made before a failover that may have lost commits. The ids of its
+// tickets and attempts may then belong to others.
+func (tx *Tx) Outlived(c Claim) bool {
+	return tx.timeline().PromotedSince(c.timeline) && (c.timeline.Alone() || FailedOver(tx.db))
+}
+
+// FailedOver reports whether a server has lost acknowledged commits, and no operator has accepted that.
+func FailedOver(db *DB) bool { return db.OnServer() && db.server().Trouble().LostCommits > 0 }
+
+// acceptFailover undoes FailedOver.
+func (tx *Tx) acceptFailover(who string) error {
+	if !FailedOver(tx.db) {
+		return nil
+	}
+	t := tx.db.server().Trouble()
+	if err := tx.db.server().Writer.AcceptLoss(context.Background()); err != nil {
+		return err
+	}
+	return tx.Log(who, "loss accepted", "", fmt.Sprintf("%d acknowledged orders were lost in a failover, and %d deliveries", t.LostOrders, t.LostDeliveries))
+}

@@ -1,0 +1,48 @@
+package outbox
+
+import (
+	"context"
+
+	"comanda/store/internal/engine/postgres"
+)
+
+// A server's tables know where they were made, so a dump that is loaded anywhere is recognised. A base backup or a disk's
+// snapshot can't be told from the original, and needs Adopt.
+
+func (tx *Tx) fromDump() (bool, error) { return tx.sql.Find(postgres.SQLRestored, nil, new(int64)) }
+
+// noteDump is part of Open, so that a start knows of a dump even if its epoch can't be written.
+func (db *DB) noteDump(ctx context.Context) error {
+	return db.View(ctx, func(tx *Tx) error {
+		loaded, err := tx.fromDump()
+		db.overwritten.Store(loaded)
+		return err
+	})
+}
+
+// moveInOnServer is MoveIn for a database that is at home on every machine.
+func (db *DB) moveInOnServer(ctx context.Context) (Arrival, error) {
+	err := db.Update(ctx, func(tx *Tx) error {
+		loaded, err := tx.fromDump() // again: of several starts, one begins the epoch
+		if err == nil && loaded {
+			err = tx.adoptRestored("start")
+		}
+		if err != nil {
+			return err
+		}
+		return TakeOver(tx)
+	})
+	a := Arrival{Copied: db.overwritten.Load()}
+	if err != nil && a.Copied {
+		db.grounded.Store(new("this database was loaded from a dump and its epoch could not be begun, so the relay is off: mend the cause in the log, and restart comanda"))
+	}
+	return a, err
+}
+
+func (tx *Tx) adoptRestored(who string) error {
+	_, err := tx.sql.Exec(postgres.SQLNoteRestored)
+	if err == nil {
+		_, err = BeginEpoch(tx, ByRestore, 0, who)
+	}
+	return err
+}

@@ -1,0 +1,151 @@
+package outbox
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"comanda/store/internal/engine"
+)
+
+// ErrIgnored says that a statement left a ticket unchanged without an error.
+var ErrIgnored = errors.New("a change of its row was ignored: a trigger skips it, or an index is out of date")
+
+// IsRowFault reports whether err may be the fault of single rows or pages, so that other tickets can still be written.
+func IsRowFault(err error) bool {
+	if engine.AgainstRules(err) || engine.IsDamage(err) { // also at COMMIT, where a deferred foreign key is checked
+		return true
+	}
+	ofAllRows := []error{engine.ErrBusy, engine.ErrFull, engine.ErrUnknownOutcome, engine.ErrMoved, engine.ErrOtherSchema, engine.ErrClosed, engine.ErrRefused, engine.ErrTooLong, context.Canceled, context.DeadlineExceeded}
+	return err != nil && !engine.IsDiskFault(err) && !slices.ContainsFunc(ofAllRows, func(e error) bool { return errors.Is(err, e) })
+}
+
+// Setback is a write for one ticket that the file has refused.
+type Setback struct {
+	Ticket int64
+	Token  string // of the claim that holds the ticket; "" if none does
+	Cause  error
+}
+
+func (s *Setback) Error() string { return fmt.Sprintf("ticket %d: %v", s.Ticket, s.Cause) }
+
+func (s *Setback) Unwrap() error { return s.Cause }
+
+// forTickets calls fn with all ids at once. A transaction that searches for a faulty ticket calls it for each id, and
+// returns the first error as a *Setback.
+func (tx *Tx) forTickets(ids []int64, token string, fn func(ids []int64) error) error {
+	if !tx.oneByOne && len(ids) > 0 {
+		return fn(ids)
+	}
+	for _, id := range ids {
+		if err := fn([]int64{id}); err != nil {
+			return &Setback{id, token, err}
+		}
+	}
+	return nil
+}
+
+// Patience says how a ticket is tried again after a Setback. The zero value parks it at once.
+type Patience struct {
+	First time.Duration // the first pause; each further one is twice as long
+	Tries int64         // failures before the ticket is parked
+}
+
+// longestPause bounds the pause of a ticket that can't even be parked.
+const longestPause = 5 * time.Minute
+
+func (p Patience) pause(failures int64) time.Duration {
+	if p.First == 0 {
+		return longestPause
+	}
+	return min(p.First<<min(failures, 20), longestPause)
+}
+
+// Fate is the result of SetBack.
+type Fate string
+
+// The fates.
+const (
+	FateRetried Fate = "retried"   // pending, after a pause
+	FateReview  Fate = "review"    // parked with the reason
+	FateLost    Fate = "lost"      // the ticket was no longer in that claim, or pending
+	FateSkipped Fate = "unsettled" // its row takes no write, so this process skips it for a pause
+)
+
+// setbackForm is one way to record a Setback.
+type setbackForm struct{ park, inStory bool }
+
+// SetBack takes a ticket out of the way of the others: it gets a growing pause, and in the end goes to review with the
+// cause. The file may refuse that too, so ever smaller writes are tried, and last the pause is kept in memory.
+func (db *DB) SetBack(ctx context.Context, s Setback, p Patience) (Fate, error) {
+	for _, form := range []setbackForm{{inStory: true}, {}, {park: true}} {
+		var fate Fate
+		err := db.Update(ctx, func(tx *Tx) (err error) {
+			fate, err = tx.setBack(s, p, form)
+			return err
+		})
+		if err == nil {
+			return fate, nil
+		}
+		if !IsRowFault(err) {
+			return "", fmt.Errorf("set ticket %d back: %w", s.Ticket, err)
+		}
+	}
+	pause, ok := db.skipped.add(s, p)
+	if !ok {
+		return "", fmt.Errorf("more than %d tickets can't be written: %w", mostSkipped, s.Cause)
+	}
+	db.wakeAfter(pause)
+	return FateSkipped, nil
+}
+
+// wakeAfter wakes the relay at the end of a pause, which is mostly shorter than the schedule's period.
+func (db *DB) wakeAfter(pause time.Duration) { time.AfterFunc(pause+time.Millisecond, db.signal) }
+
+// The failures of a ticket that stands as the failed write found it.
+const sqlSetbackFailures = `SELECT failures FROM outbox WHERE id = $1 AND CASE $2 WHEN '' THEN status = 'pending' ELSE claim_token = $2 END`
+
+const sqlSetBack = `UPDATE outbox SET status = $2, claim_token = NULL, lease_holder = NULL, lease_ms = NULL,
+	failures = min(failures, 9223372036854775000) + 1, due_at = $3, detail = $4, ended_seq = CASE $2 WHEN 'review' THEN $5 ELSE ended_seq END WHERE id = $1`
+
+func (tx *Tx) setBack(s Setback, p Patience, form setbackForm) (Fate, error) {
+	if parked, err := tx.parkImpossible(s.Ticket); err != nil || parked {
+		return FateReview, err
+	}
+	var failures int64
+	switch found, err := tx.sql.Find(sqlSetbackFailures, []any{s.Ticket, s.Token}, &failures); {
+	case err != nil:
+		return "", err
+	case !found:
+		return FateLost, nil
+	}
+	fate, status, due := FateReview, "review", int64(0)
+	detail := "the file refuses a write for this ticket; mend the cause, then retry it: " + s.Cause.Error()
+	if !form.park && failures < p.Tries-1 {
+		pause := p.pause(failures)
+		fate, status, due = FateRetried, "pending", tx.now+pause.Milliseconds()
+		detail = "the file refuses a write for this ticket: " + s.Cause.Error()
+		tx.sql.OnCommit(func() { tx.db.wakeAfter(pause) })
+	}
+	if form.inStory && s.Token != "" {
+		if err := tx.noteAttempt(s.Ticket, s.Token, "failed", detail); err != nil {
+			return "", err
+		}
+	}
+	seq, err := tx.sql.Seq()
+	if err != nil {
+		return "", err
+	}
+	return fate, tx.change(1, sqlSetBack, s.Ticket, status, due, detail, seq)
+}
+
+// change runs a statement that must change so many rows.
+func (tx *Tx) change(rows int, text string, args ...any) error {
+	n, err := tx.sql.Exec(text, args...)
+	if err == nil && n < int64(rows) {
+		return ErrIgnored
+	}
+	return err
+}

@@ -1,0 +1,48 @@
+package outbox
+
+import (
+	"context"
+	"errors"
+	"math"
+
+	"comanda/store/internal/engine"
+)
+
+// BySlice reads a table in slices of rowids, each in a read of its own, and hands take the texts that a query finds in
+// it, even none. The query has the slice's bounds as $1 and $2, and then args.
+func BySlice(ctx context.Context, db *DB, slice, query string, args []any, take func([]string) error) error {
+	const rows = 200
+	for from := int64(math.MinInt64); ; {
+		var last *int64
+		var found []string
+		err := db.View(ctx, func(tx *Tx) (err error) {
+			if _, err = tx.sql.Find(slice, []any{from, rows}, &last); err == nil && last != nil {
+				found, err = engine.Collect(tx.sql, query, append([]any{from, *last}, args...), engine.ScanText)
+			}
+			return errors.Join(err, ctx.Err())
+		})
+		if err == nil && last != nil {
+			err = take(found)
+		}
+		if err != nil || last == nil {
+			return err
+		}
+		from = *last
+	}
+}
+
+// ReadNumber reads one integer without a time limit, since a backlog may be long.
+func ReadNumber(ctx context.Context, db *DB, text string) (int64, error) {
+	a, err := db.QueryWhole(ctx, text)
+	if err != nil {
+		return 0, err
+	}
+	n, _ := a.Rows[0][0].(int64)
+	return n, nil
+}
+
+// SliceRows is how many rows one read covers. An endless read would keep the -wal from being reused.
+const SliceRows = 5000
+
+// SQLTicketSlice finds the end of the slice of $2 tickets after the id $1.
+const SQLTicketSlice = `SELECT max(n) FROM (SELECT id AS n FROM outbox WHERE id > $1 ORDER BY id LIMIT $2) AS slice`

@@ -1,0 +1,260 @@
+package outbox
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"net/url"
+	"slices"
+
+	"comanda/store/internal/engine"
+)
+
+// Target is where the effects of one key prefix go, as the file knows it.
+type Target struct {
+	Name         string  `json:"name"`
+	Mode         string  `json:"mode"` // "lab": a row in this file; "real": a request to an address
+	Address      string  `json:"address"`
+	Paused       *string `json:"paused"` // "operator" or "answer"; nil when it is not
+	PausedAt     *int64  `json:"paused_at"`
+	PausedWhy    string  `json:"paused_why"`
+	ProbeAt      int64   `json:"probe_at"`   // when one ticket may try a target that is offline, or that an answer has paused
+	HoldUntil    int64   `json:"hold_until"` // the target asked to be left alone until then
+	OfflineSince *int64  `json:"offline_since"`
+	Proven       string  `json:"proven"` // the address that has answered 2xx
+
+	credential              []byte
+	missed, risked          int64
+	reachedSeq, admittedSeq int64
+	heldSince               int64
+	familyPaused            bool // set by AllTargets
+}
+
+// Real reports whether this file sends the target's effects out for real.
+func (t Target) Real() bool { return t.Mode == "real" }
+
+// State is one word for how the target fares: "paused", "offline", "held" or "up".
+func (t Target) State(now int64) string {
+	switch {
+	case t.Paused != nil || t.familyPaused:
+		return "paused"
+	case t.OfflineSince != nil:
+		return "offline"
+	case t.held(now):
+		return "held"
+	}
+	return "up"
+}
+
+// held: a hold that ends further ahead than the longest wait was written by a clock that was wrong.
+func (t Target) held(now int64) bool {
+	return now < t.HoldUntil && t.HoldUntil <= now+LongestWait.Milliseconds()
+}
+
+// Address is how an address is kept and shown: without its query, which may hold a secret, but telling
+// two queries apart.
+func Address(raw string) string {
+	u, err := url.Parse(raw)
+	if err != nil || u.RawQuery == "" {
+		return raw
+	}
+	sum := sha256.Sum256([]byte(u.RawQuery))
+	u.RawQuery = ""
+	return fmt.Sprintf("%s?…%x", u, sum[:4])
+}
+
+const targetColumns = `name, mode, url, paused, paused_at, paused_why, probe_at, hold_until, offline_since, proven_url, paused_credential,
+	missed, risked, reached_seq, admitted_seq, held_since`
+
+func scanTarget(scan func(...any) error, t *Target) error {
+	err := scan(&t.Name, &t.Mode, &t.Address, &t.Paused, &t.PausedAt, &t.PausedWhy, &t.ProbeAt, &t.HoldUntil, &t.OfflineSince, &t.Proven, &t.credential,
+		&t.missed, &t.risked, &t.reachedSeq, &t.admittedSeq, &t.heldSince)
+	// An impossible row is read the safe way: nothing is simulated, and a pause stands.
+	if t.Mode != "lab" {
+		t.Mode = "real"
+	}
+	if t.Paused != nil && t.PausedAt == nil {
+		t.PausedAt = new(int64)
+	}
+	return err
+}
+
+const sqlTargets = `SELECT ` + targetColumns + ` FROM targets ORDER BY name`
+
+// Targets lists the targets that this file knows by name; one that never had an address, a pause or a
+// hold is not among them.
+func (tx *Tx) Targets() ([]Target, error) { return engine.Collect(tx.sql, sqlTargets, nil, scanTarget) }
+
+const sqlTarget = `SELECT ` + targetColumns + ` FROM targets WHERE name = $1`
+
+// Target returns the state of a target. One that the file does not know is simulated.
+func (tx *Tx) Target(name string) (Target, error) {
+	t, found, err := engine.First(tx.sql, sqlTarget, []any{name}, scanTarget)
+	if !found {
+		t = Target{Name: name, Mode: "lab"}
+	}
+	return t, err
+}
+
+// AllTargets lists the program's targets in the order of names, then those that only the file knows. A family's gateways
+// follow it.
+func (tx *Tx) AllTargets(names []string) ([]Target, error) {
+	known, err := tx.targetsByName()
+	inFile := slices.Sorted(maps.Keys(known))
+	all, listed := []Target{}, map[string]bool{}
+	for _, name := range slices.Concat(names, inFile) {
+		if name = Family(name); listed[name] {
+			continue
+		}
+		family, found := known[name]
+		if !found {
+			family = Target{Name: name, Mode: "lab"}
+		}
+		all, listed[name] = append(all, family), true
+		for _, other := range inFile {
+			if t := known[other]; t.gatewayOf(name) {
+				t.familyPaused = family.pausedByOperator()
+				all = append(all, t)
+			}
+		}
+	}
+	return all, err
+}
+
+func (t Target) pausedByOperator() bool { return t.Paused != nil && *t.Paused == "operator" }
+
+func (tx *Tx) targetsByName() (map[string]Target, error) {
+	byName := map[string]Target{}
+	targets, err := tx.Targets()
+	for _, t := range targets {
+		byName[t.Name] = t
+	}
+	return byName, err
+}
+
+// TargetAddress is a target's address as a relay gives it at its start.
+type TargetAddress struct {
+	Name       string
+	URL        string // "" makes it real without an address: it is neither simulated nor sent
+	Credential string // compared with the one that was refused, never kept
+}
+
+const sqlMakeReal = `INSERT INTO targets (name, mode, url) VALUES ($1, 'real', $2)
+	ON CONFLICT (name) DO UPDATE SET mode = 'real', url = CASE WHEN $2 = '' THEN targets.url ELSE $2 END
+	WHERE targets.mode <> 'real' OR ($2 <> '' AND targets.url <> $2)`
+
+// MakeReal makes the marked targets real for ever: an effect that a file once sent out for real is
+// never simulated. It returns the names that have an address in the file and none here; then nothing is
+// marked. A target that an answer has paused goes on with another credential.
+func (tx *Tx) MakeReal(addresses []TargetAddress, who string) (missing []string, err error) {
+	known, err := tx.Targets()
+	if err != nil {
+		return nil, err
+	}
+	if missing = MissingAddresses(known, addresses); len(missing) > 0 {
+		return missing, nil
+	}
+	for _, m := range addresses {
+		if err := MakeOneReal(tx, m, who); err != nil {
+			return nil, err
+		}
+	}
+	return nil, tx.forgetGateways(known, addresses, who)
+}
+
+// MissingAddresses lists the known targets that have an address in the file and none among addresses.
+func MissingAddresses(known []Target, addresses []TargetAddress) (missing []string) {
+	for _, t := range known {
+		here := slices.ContainsFunc(addresses, func(m TargetAddress) bool { return m.Name == t.Name && m.URL != "" })
+		if t.Real() && t.Address != "" && !here && Family(t.Name) == t.Name {
+			missing = append(missing, t.Name)
+		}
+	}
+	return missing
+}
+
+// TargetIsReal is the operator log's line from which on a target's effects really go out.
+const TargetIsReal = "target is real"
+
+// A start tries an offline target at once.
+const sqlProbeAtStart = `UPDATE targets SET probe_at = 0 WHERE name = $1 AND paused IS NULL AND probe_at <> 0`
+
+// MakeOneReal is MakeReal for one target, whatever addresses the file knows.
+func MakeOneReal(tx *Tx, m TargetAddress, who string) error {
+	n, err := tx.sql.Exec(sqlMakeReal, m.Name, Address(m.URL))
+	if err != nil {
+		return err
+	}
+	if n > 0 {
+		if err := tx.Log(who, TargetIsReal, m.Name, Address(m.URL)); err != nil {
+			return err
+		}
+	}
+	if _, err := tx.sql.Exec(sqlFamilyHasNoLane, m.Name); err != nil {
+		return err
+	}
+	if _, err := tx.sql.Exec(sqlProbeAtStart, m.Name); err != nil {
+		return err
+	}
+	t, err := tx.Target(m.Name)
+	if err != nil || t.Paused == nil || *t.Paused != "answer" || bytes.Equal(t.credential, fingerprint(m.Credential)) {
+		return err
+	}
+	return tx.resume(m.Name, who, "started with another credential")
+}
+
+func fingerprint(credential string) []byte {
+	sum := sha256.Sum256([]byte("comanda credential\x00" + credential))
+	return sum[:]
+}
+
+const sqlTargetLocal = `UPDATE targets SET mode = 'lab', url = '', paused = NULL, paused_at = NULL, paused_why = '', paused_credential = NULL,
+	probe_at = 0, hold_until = 0, offline_since = NULL, proven_url = '', missed = 0, risked = 0, held_since = 0 WHERE name = $1 AND mode = 'real'`
+
+// TargetLocal undoes MakeReal: from now on the effect is simulated. False means that it was not real.
+func (tx *Tx) TargetLocal(name, who string) (bool, error) {
+	n, err := tx.sql.Exec(sqlTargetLocal, name)
+	if err != nil || n == 0 {
+		return false, err
+	}
+	gateways, err := tx.gateways(name)
+	if err != nil {
+		return false, err
+	}
+	if err := tx.forgetGateways(gateways, nil, who); err != nil {
+		return false, err
+	}
+	tx.wake = true
+	return true, tx.Log(who, targetIsLocal, name, "from now on its effects are simulated in this file")
+}
+
+const targetIsLocal = "target is local"
+
+// By operator_log_subject.
+const sqlMadeLocal = `SELECT name FROM targets WHERE mode = 'lab' AND EXISTS (SELECT 1 FROM operator_log WHERE subject = name AND action = '` + targetIsLocal + `')`
+
+// MadeLocal names the targets that are simulated because an operator said so.
+func (tx *Tx) MadeLocal() ([]string, error) {
+	return engine.Collect(tx.sql, sqlMadeLocal, nil, engine.ScanText)
+}
+
+// MakeLab makes a private copy of a shop's file one that sends nothing: every target is local, and nothing is paused.
+func (tx *Tx) MakeLab(who string) error {
+	if _, err := tx.sql.Exec(sqlNoHome); err != nil { // it runs on any machine
+		return err
+	}
+	targets, err := tx.Targets()
+	if err != nil {
+		return err
+	}
+	for _, t := range targets {
+		if _, err := tx.TargetLocal(t.Name, who); err != nil {
+			return err
+		}
+		if err := tx.ResumeTarget(t.Name, who); err != nil {
+			return err
+		}
+	}
+	return tx.Pause(false, who)
+}

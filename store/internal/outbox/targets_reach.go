@@ -1,0 +1,162 @@
+package outbox
+
+import (
+	"math"
+	"time"
+
+	"comanda/store/internal/engine"
+)
+
+// Whether a target can be reached is kept in the file, so that all processes and a restarted one agree. While it is
+// offline, or paused by an answer, one ticket at a time probes it.
+
+// offlineAfter is how many requests in a row must miss a target before it is offline.
+const offlineAfter = 5
+
+// LongestProbeWait bounds the time between two probes. A time further ahead was written under a wrong clock.
+const LongestProbeWait = time.Hour
+
+// Pace bounds a wait that grows.
+type Pace struct{ Least, Most time.Duration }
+
+// After is the next wait in a state that has lasted for ms: as long again, so that waits double.
+func (p Pace) After(ms int64) time.Duration {
+	return min(p.Most, max(p.Least, time.Duration(min(ms, p.Most.Milliseconds()))*time.Millisecond))
+}
+
+// Contact is the part of a request's outcome that concerns its target.
+type Contact struct {
+	Missed bool // it did not reach the target
+	Risked bool // it has put a ticket in doubt that was not before
+	NotYet bool // the target asked for a wait
+	Pace   Pace // of the probes, if the target is offline
+}
+
+// Reach is the state of a target after a request.
+type Reach struct {
+	Missed  int64 // requests in a row
+	Offline bool
+	Changed bool // it has just gone offline, or come back
+}
+
+const (
+	sqlMissed  = `UPDATE targets SET missed = missed + 1, risked = risked + $2 WHERE name = $1`
+	sqlReached = `UPDATE targets SET missed = 0, risked = 0, reached_seq = $2,
+	probe_at = CASE WHEN paused IS NULL THEN 0 ELSE probe_at END WHERE name = $1`
+	sqlHoldOver = `UPDATE targets SET held_since = 0 WHERE name = $1`
+)
+
+// NoteContact records whether a request has reached its target. A target that works costs no write.
+func (tx *Tx) NoteContact(name string, c Contact) (Reach, error) {
+	t, err := tx.Target(name)
+	switch {
+	case err != nil || !t.Real():
+		return Reach{}, err
+	case c.Missed:
+		return tx.noteMiss(t, c)
+	case t.heldSince != 0 && !c.NotYet && !t.held(tx.now):
+		_, err = tx.sql.Exec(sqlHoldOver, name)
+	}
+	if err != nil || t.missed == 0 && t.OfflineSince == nil {
+		return Reach{}, err
+	}
+	seq, err := tx.sql.Seq()
+	if err == nil {
+		_, err = tx.sql.Exec(sqlReached, name, seq)
+	}
+	if err == nil {
+		err = tx.Offline(name, false)
+	}
+	return Reach{Changed: t.OfflineSince != nil}, err
+}
+
+func (tx *Tx) noteMiss(t Target, c Contact) (Reach, error) {
+	r := Reach{Missed: t.missed + 1, Offline: t.OfflineSince != nil || t.missed+1 >= offlineAfter}
+	r.Changed = r.Offline && t.OfflineSince == nil
+	if _, err := tx.sql.Exec(sqlMissed, t.Name, c.Risked); err != nil || !r.Offline {
+		return r, err
+	}
+	if err := tx.Offline(t.Name, true); err != nil {
+		return r, err
+	}
+	var lasted int64
+	if t.OfflineSince != nil {
+		lasted = Since(tx, *t.OfflineSince)
+	}
+	return r, tx.ProbeIn(t.Name, c.Pace.After(lasted))
+}
+
+const (
+	sqlOffline = `INSERT INTO targets (name, offline_since) VALUES ($1, $2)
+	ON CONFLICT (name) DO UPDATE SET offline_since = excluded.offline_since WHERE targets.offline_since IS NULL`
+	sqlOnline = `UPDATE targets SET offline_since = NULL WHERE name = $1 AND offline_since IS NOT NULL`
+)
+
+// Offline notes that a target is, or is no longer, out of reach.
+func (tx *Tx) Offline(name string, offline bool) error {
+	if offline {
+		if err := FollowClock(tx); err != nil { // as in pause
+			return err
+		}
+		_, err := tx.sql.Exec(sqlOffline, name, tx.now)
+		return err
+	}
+	n, err := tx.sql.Exec(sqlOnline, name)
+	tx.wake = tx.wake || n > 0
+	return err
+}
+
+const sqlNextProbe = `UPDATE targets SET probe_at = $2 WHERE name = $1`
+
+// ProbeIn sets the time of a target's next probe.
+func (tx *Tx) ProbeIn(name string, wait time.Duration) error {
+	at, err := EndOfWait(tx, min(wait, LongestProbeWait).Milliseconds())
+	if err != nil {
+		return err
+	}
+	_, err = tx.sql.Exec(sqlNextProbe, name, at)
+	return err
+}
+
+// probeDue says whether one ticket may try a target that is offline or paused. An operator's pause is never tried.
+func (t Target) probeDue(now int64) bool {
+	probed := t.Paused == nil && t.OfflineSince != nil || t.Paused != nil && *t.Paused == "answer"
+	return probed && (now >= t.ProbeAt || t.ProbeAt > now+LongestProbeWait.Milliseconds())
+}
+
+// mayRisk reports whether the next probe should be a ticket that was never sent. The others may get a stored failure, or
+// be the cause themselves. But a probe that is swallowed is in doubt from then on, so each new ticket waits a quarter
+// longer than the one before: the first dozen probes are all new ones, and three days risk some forty.
+func (t Target) mayRisk() bool {
+	return float64(t.missed+1) >= math.Pow(1.25, float64(t.risked))
+}
+
+// probesAmong is how many of the oldest due tickets a probe is chosen from.
+const probesAmong = 128
+
+// Tickets in doubt come last or first ($2). Those take turns, as do those without a letter, and all at a paused target
+// ($3); else the oldest goes.
+const sqlProbe = `SELECT id FROM (SELECT id, claimed_seq, wire_key, EXISTS (SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND ` + IsUnknown + `) AS doubt
+	FROM outbox WHERE id IN (SELECT value FROM json_each($1))) AS due
+	ORDER BY NOT $3 AND doubt = $2, CASE WHEN doubt OR $3 OR wire_key IS NULL THEN claimed_seq ELSE 0 END, id LIMIT 1`
+
+// chooseProbe picks the ticket that tries a target from the due ones.
+func (tx *Tx) chooseProbe(name string, due []int64) (id int64, err error) {
+	t, err := tx.Target(name)
+	if err == nil {
+		_, err = tx.sql.Find(sqlProbe, []any{engine.IDList(due), t.mayRisk(), t.OfflineSince == nil}, &id)
+	}
+	return id, err
+}
+
+const sqlProven = `UPDATE targets SET proven_url = $2 WHERE name = $1 AND proven_url <> $2`
+
+// ProveAddress notes that an address has answered 2xx.
+func (tx *Tx) ProveAddress(name, address string) error {
+	t, err := tx.Target(name)
+	if err != nil || t.Proven == address {
+		return err
+	}
+	_, err = tx.sql.Exec(sqlProven, name, address)
+	return err
+}

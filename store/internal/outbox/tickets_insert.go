@@ -1,0 +1,94 @@
+package outbox
+
+import (
+	"fmt"
+	"strings"
+
+	"comanda/store/internal/engine"
+)
+
+// NewTicket is a ticket as the director writes it.
+type NewTicket struct {
+	OrderID    string
+	EffectType string
+	Payload    string // JSON text
+	Key        string
+}
+
+const sqlInsertTickets = `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, status, created_at, seq) VALUES `
+
+// onKeyConflict lets a ticket that is on the rail already stand as it is.
+const onKeyConflict = ` ON CONFLICT (idempotency_key) DO NOTHING`
+
+// TicketInserts are the statements that put so many tickets on the rail at once, the most first. SQLite's overhead for a
+// statement costs as much as a row, so a statement a ticket is half as fast.
+var TicketInserts = []ticketInsert{insertOf(64), insertOf(16), insertOf(8), insertOf(4), insertOf(3), insertOf(2), insertOf(1)}
+
+type ticketInsert struct {
+	rows int
+	Text string
+}
+
+// insertOf is the statement for n rows: $1 is the time, $2 the first one's sequence number, and each row has four of its
+// own.
+func insertOf(n int) ticketInsert {
+	rows := make([]string, n)
+	for i := range rows {
+		rows[i] = fmt.Sprintf("($%d, $%d, $%d, $%d, 'pending', $1, $2 + %d)", 4*i+3, 4*i+4, 4*i+5, 4*i+6, i)
+	}
+	text := sqlInsertTickets + strings.Join(rows, ", ")
+	if engine.WithUniqueKey {
+		text += onKeyConflict
+	}
+	return ticketInsert{n, text}
+}
+
+// InsertTickets puts tickets on the rail in their order, due at once, and returns how many keys were new.
+func (tx *Tx) InsertTickets(tickets ...NewTicket) (added int, err error) {
+	if err := tx.hooks.BeforeInsert(tickets); err != nil {
+		return 0, err
+	}
+	return InsertFirstTickets(tx, tickets)
+}
+
+// InsertFirstTickets is InsertTickets without the hook BeforeInsert, for an order that has no tickets yet.
+func InsertFirstTickets(tx *Tx, tickets []NewTicket) (added int, err error) {
+	for _, insert := range TicketInserts {
+		for len(tickets) >= insert.rows {
+			n, err := tx.insertRows(insert.Text, tickets[:insert.rows])
+			if err != nil {
+				return 0, err
+			}
+			added, tickets = added+int(n), tickets[insert.rows:]
+		}
+	}
+	if added > 0 {
+		tx.wake = true
+		tx.sql.InviteStandby()
+	}
+	return added, nil
+}
+
+func (tx *Tx) insertRows(text string, tickets []NewTicket) (int64, error) {
+	first, err := tx.sql.Seqs(int64(len(tickets)))
+	if err != nil {
+		return 0, err
+	}
+	args := make([]any, 0, 2+4*len(tickets))
+	args = append(args, tx.now, first)
+	for _, t := range tickets {
+		args = append(args, t.OrderID, t.EffectType, t.Payload, t.Key)
+	}
+	n, err := tx.sql.Insert(text, args...)
+	if err != nil {
+		return 0, err
+	}
+	return n, tx.hooks.Inserted(tickets, first)
+}
+
+const sqlTicketByKey = `SELECT ` + TicketColumns + ` FROM outbox WHERE idempotency_key = $1`
+
+// TicketByKey returns the ticket that has an idempotency key, if there is one.
+func TicketByKey(tx *Tx, key string) (Ticket, bool, error) {
+	return engine.First(tx.sql, sqlTicketByKey, []any{key}, ScanTicket)
+}

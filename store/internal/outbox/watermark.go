@@ -1,0 +1,45 @@
+package outbox
+
+import (
+	"context"
+	"slices"
+
+	"golang.org/x/time/rate"
+)
+
+// watermarksPerSecond bounds the cost under load. Only then may the last commits before a kill go without a watermark.
+const watermarksPerSecond = 20
+
+// behindWatermark reports whether an older copy was written over the file. The watermarks are read before the snapshot, since
+// another process may commit and watermark in between.
+func (db *DB) behindWatermark(ctx context.Context) (behind bool) {
+	if all := watermarks(db.Path()); len(all) > 0 {
+		_ = db.View(ctx, func(tx *Tx) error { // other checks report a file that can't be read
+			seq, err := tx.sql.CommittedSeq()
+			behind = err == nil && seq < slices.Max(all)
+			return err
+		})
+	}
+	return behind
+}
+
+// watermarkOnCommit watermarks the file with the state before this transaction.
+func (tx *Tx) watermarkOnCommit() error {
+	seq, err := tx.sql.CommittedSeq()
+	tx.sql.OnCommit(func() { watermark(tx.db.Path(), seq) })
+	return err
+}
+
+// recordCommits has each commit noted outside the file's bytes: in h's witness line, and in a watermark.
+func (db *DB) recordCommits(h *Holder) {
+	if db.OnServer() {
+		return
+	}
+	pace := rate.NewLimiter(watermarksPerSecond, watermarksPerSecond)
+	db.OnSeq(func(seq int64) {
+		h.testify(seq)
+		if db.movedIn.Load() && pace.Allow() {
+			watermark(db.Path(), seq)
+		}
+	})
+}

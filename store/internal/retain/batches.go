@@ -1,0 +1,74 @@
+package retain
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"comanda/store/internal/outbox"
+	"comanda/store/wake"
+)
+
+// The bounds of one transaction of a long job. Orders wait for it.
+const (
+	batchTime  = 3 * time.Millisecond
+	batchSteps = 200
+)
+
+// courtesy sets the rests of a long job. The zero value takes no notice of orders.
+type courtesy struct {
+	patience time.Duration // how long the job will still give way to orders; a busy shop must not hold it up for ever
+	newest   int64         // the rowid of the last order at the previous rest
+}
+
+// An order that meets a batch waits however short that is, so a job gives way by making its batches rare.
+const restForOrders = 2 * time.Second
+
+// A read holds no lock, but takes a core.
+const restAfterRead = 5 * time.Millisecond
+
+const sqlNewestOrder = `SELECT coalesce(max(rowid), 0) FROM orders`
+
+// rest pauses for d, or for restForOrders if any process has taken an order since the previous rest began.
+func (db *DB) rest(ctx context.Context, p *courtesy, d time.Duration) error {
+	if p.patience > 0 {
+		newest, err := outbox.ReadNumber(ctx, db.outboxDB, sqlNewestOrder)
+		if err != nil {
+			return err
+		}
+		if p.newest != 0 && p.newest != newest {
+			d, p.patience = restForOrders, p.patience-restForOrders
+		}
+		p.newest = newest
+	}
+	return wake.Sleep(ctx, d)
+}
+
+// inBatches calls step with 0, 1, 2 and on until it reports no more, in short transactions. It rests at least as long as each
+// took. A step may run more than once.
+func (db *DB) inBatches(ctx context.Context, p *courtesy, step func(tx *Tx, i int) (more bool, err error)) error {
+	for done := 0; ; {
+		if err := errors.Join(ctx.Err(), db.Damage()); err != nil {
+			return err
+		}
+		var began time.Time
+		var next int
+		var more bool
+		err := db.Update(ctx, func(tx *Tx) (err error) {
+			began = time.Now()
+			for next = done; ; {
+				more, err = step(tx, next)
+				if next++; err != nil || !more || next-done == batchSteps || time.Since(began) > batchTime {
+					return err
+				}
+			}
+		})
+		if err != nil || !more {
+			return err
+		}
+		done = next
+		if err := db.rest(ctx, p, min(time.Since(began), time.Second)); err != nil {
+			return err
+		}
+	}
+}

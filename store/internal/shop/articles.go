@@ -1,0 +1,48 @@
+package shop
+
+import (
+	"cmp"
+	"encoding/json"
+	"slices"
+	"strings"
+)
+
+// Article is one of an order's line_items.
+type Article struct {
+	SKU      string      `json:"sku"`
+	Quantity json.Number `json:"quantity"`
+}
+
+// ArticlesOf lists an order's lines by SKU; none if they can't be read.
+func ArticlesOf(o Order) []Article {
+	all := plainArticles(string(o.LineItems))
+	if all == nil {
+		_ = json.Unmarshal(o.LineItems, &all)
+	}
+	slices.SortFunc(all, func(a, b Article) int { return cmp.Compare(a.SKU, b.SKU) })
+	return all
+}
+
+// plainArticles reads whole quantities of SKUs without escapes, as the director writes them, and is nil for any other
+// text. encoding/json took a tenth of the order index's time.
+func plainArticles(text string) (all []Article) {
+	text, begins := strings.CutPrefix(text, `[{"sku":"`)
+	text, ends := strings.CutSuffix(text, `}]`)
+	if !begins || !ends {
+		return nil
+	}
+	for line := range strings.SplitSeq(text, `},{"sku":"`) {
+		sku, quantity, _ := strings.Cut(line, `","quantity":`)
+		if strings.ContainsAny(sku, `"\`) || !IsPlain(sku, 0, len(sku)) || quantity == "" || quantity[0] == '0' || !OnlyDigits(quantity) {
+			return nil
+		}
+		all = append(all, Article{sku, json.Number(quantity)})
+	}
+	return all
+}
+
+// Same reports whether two lines have the same article and quantity.
+func (a Article) Same(b Article) bool {
+	quantity := ExactSumOf(a.Quantity.String()) // 1.25 is 1.250
+	return a == b || a.SKU == b.SKU && quantity != ExactSum{} && quantity == ExactSumOf(b.Quantity.String())
+}

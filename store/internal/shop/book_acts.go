@@ -1,0 +1,304 @@
+package shop
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"slices"
+	"time"
+
+	"comanda/schema/book"
+	"comanda/schema/money"
+)
+
+// MoneyAct is a person's act on an order's money.
+type MoneyAct struct {
+	OrderID  string
+	ID       string // the caller's, unique in the order: a repeat counts once
+	Do       book.Act
+	Question string // the id of the question that it answers, which gives Return and Refund; may be ""
+	Return   string // a return's key or id
+	Refund   int64  // a refund's id, or the Seq of one of its movements
+	With     int64  // join: the other refund
+	Amount   string // paid: "" for all that the return lacks; note; cancel: of the lines
+
+	Way       book.Way // paid, note
+	Reference string   // the gateway's id of the refund, or another proof
+	Lines     []PartLine
+	Wait      time.Duration // before a new ticket leaves
+	Who       string
+	Reason    string
+}
+
+// MoneyAction begins the action of a MoneyAct in the operator log. Its Do follows.
+const MoneyAction = "order money: "
+
+// MoneyResult is the outcome of an act, or of its preview.
+type MoneyResult struct {
+	Repeat    bool           `json:"repeat"`     // it had been done before, and nothing has changed
+	Amount    money.Amount   `json:"amount"`     // that the act is about
+	ToAccount money.Amount   `json:"to_account"` // so much of Amount comes off the customer's debt
+	Overpays  money.Amount   `json:"overpays"`   // so much more will have gone back than was paid
+	Statement book.Statement `json:"statement"`
+}
+
+// plannedAct is an act that may be done.
+type plannedAct struct {
+	amount money.Amount
+	do     func() error
+}
+
+// digest tells the repeat of an act from another one with its id.
+func (a MoneyAct) digest() string {
+	if amount, err := money.Parse(a.Amount); err == nil {
+		a.Amount = amount.Short().String()
+	}
+	a.Wait, a.Who, a.Reason = 0, "", ""
+	text, _ := json.Marshal(a) // an unreadable quantity is refused before a digest is kept
+	return fmt.Sprintf("%.8x", sha256.Sum256(text))
+}
+
+// PlanMoney tells what DoMoney would do, with the statement before it. It returns a *PartRefusal or ErrNotFound.
+func (tx *Tx) PlanMoney(a MoneyAct) (MoneyResult, error) {
+	b, err := ReadBook(tx, a.OrderID)
+	if err != nil {
+		return MoneyResult{}, err
+	}
+	r, _, err := tx.planMoney(b, a)
+	return r, err
+}
+
+// DoMoney carries an act out, and returns the statement after it. It fails as PlanMoney does.
+func (tx *Tx) DoMoney(a MoneyAct) (MoneyResult, error) {
+	b, err := OpenBook(tx, a.OrderID)
+	if err != nil {
+		return MoneyResult{}, err
+	}
+	r, do, err := tx.planMoney(b, a)
+	if err != nil || r.Repeat {
+		return r, err
+	}
+	detail := r.Amount.String() + " " + b.Currency + " as " + a.ID + TicketAct{Reason: a.Reason, Reference: a.Reference}.remarks()
+	if err := tx.Log(a.Who, MoneyAction+string(a.Do), a.OrderID, detail); err != nil {
+		return r, err
+	}
+	if err := tx.Remark(a.OrderID, book.Remark{Says: book.Acted, Word: a.ID, Names: []string{a.digest()}, Amount: r.Amount}); err != nil {
+		return r, err
+	}
+	if err := do(); err != nil {
+		return r, err
+	}
+	if err := tx.followTouched(); err != nil {
+		return r, err
+	}
+	r.Statement, err = tx.Statement(a.OrderID)
+	return r, err
+}
+
+func (tx *Tx) planMoney(b *OrderBook, a MoneyAct) (r MoneyResult, do func() error, err error) {
+	r.Statement = b.Statement
+	for _, said := range b.Rows.Remarks {
+		if said.Says == book.Acted && said.Word == a.ID {
+			if r.Repeat, r.Amount = slices.Contains(said.Names, a.digest()), said.Amount; r.Repeat {
+				return r, nil, nil
+			}
+			return r, nil, idTaken(a.ID)
+		}
+	}
+	plan := map[book.Act]func(*OrderBook, MoneyAct, book.Question) (plannedAct, error){
+		book.ActYes: tx.planYes, book.ActNo: tx.planNo, book.ActSeen: tx.planSeen, book.ActPaid: tx.planPaid, book.ActNote: tx.planNote,
+		book.ActRest: tx.planRest, book.ActGiveUp: tx.planGiveUp, book.ActCancel: tx.planCancel, book.ActReal: tx.planReal,
+		book.ActStrike: tx.planStrike, book.ActPart: tx.planParting, book.ActJoin: tx.planJoin,
+	}[a.Do]
+	switch {
+	case plan == nil:
+		return r, nil, &PartRefusal{Code: "act", Invalid: true, Why: fmt.Sprintf("there is no act %.40q on an order's money", a.Do)}
+	case a.ID == "" || b.usesID(a.ID):
+		return r, nil, idTaken(a.ID)
+	}
+	q, err := b.questionOf(&a)
+	if err != nil {
+		return r, nil, err
+	}
+	planned, err := plan(b, a, q)
+	r.Amount = planned.amount.Like(b.Amount)
+	if byHand := a.Way == book.ByCash || a.Way == book.ByTransfer; byHand { // a refund at the gateway may be one that counts already
+		r.Overpays = b.GivenBack.Add(b.UnderWay).Less(b.Simulated).Add(r.Amount).Less(b.Paid)
+	} else if a.Do == book.ActCancel {
+		r.ToAccount = money.Min(r.Amount, b.OnCredit())
+	}
+	return r, planned.do, err
+}
+
+var errLapsed = &PartRefusal{Code: "lapsed", Why: "this question is not open: it was answered, or has lapsed. Look at the order again"}
+
+// questionOf finds the open question that an act answers, and fills in the act from it. An act that is only an answer may
+// name the question by its return or refund.
+func (b *OrderBook) questionOf(a *MoneyAct) (book.Question, error) {
+	if r, found := b.Return(a.Return); found {
+		a.Return = r.Key
+	}
+	if a.Question == "" && a.Do != book.ActYes && a.Do != book.ActNo && a.Do != book.ActSeen {
+		return book.Question{}, nil
+	}
+	fits := slices.DeleteFunc(slices.Clone(b.Questions), func(q book.Question) bool {
+		if a.Question != "" {
+			return q.ID != a.Question
+		}
+		return !slices.Contains(q.Answers, a.Do) || a.Return != "" && a.Return != q.Return || a.Refund != 0 && a.Do == book.ActSeen && a.Refund != q.Refund
+	})
+	switch {
+	case len(fits) == 0:
+		return book.Question{}, errLapsed
+	case len(fits) > 1:
+		return book.Question{}, &PartRefusal{Code: "which", Invalid: true, Why: "this order has several questions with that answer: name one"}
+	}
+	q := fits[0]
+	if paysIt := a.Do == book.ActPaid && q.Return != ""; !slices.Contains(q.Answers, a.Do) && !paysIt {
+		return q, &PartRefusal{Code: "answer", Invalid: true, Why: fmt.Sprintf("this question is answered with %v", q.Answers)}
+	}
+	a.Return, a.Refund = q.Return, cmp.Or(a.Refund, q.Refund)
+	return q, nil
+}
+
+func (tx *Tx) remarking(b *OrderBook, amount money.Amount, r book.Remark) (plannedAct, error) {
+	return plannedAct{amount, func() error { return tx.Remark(b.OrderID, r) }}, nil
+}
+
+func (tx *Tx) planSeen(b *OrderBook, _ MoneyAct, q book.Question) (plannedAct, error) {
+	return tx.remarking(b, q.Amount, book.Remark{Says: book.Seen, Word: q.ID})
+}
+
+func checkWay(way book.Way, reference string) error {
+	switch {
+	case !slices.Contains([]book.Way{"", book.ByCash, book.ByTransfer, book.ByGateway}, way):
+		return &PartRefusal{Code: "way", Invalid: true, Why: fmt.Sprintf("the way must be cash, transfer or gateway, not %.40q", way)}
+	case !IsPlain(reference, 0, 500):
+		return &PartRefusal{Code: "way", Invalid: true, Why: "a reference has at most 500 characters, and no control characters"}
+	}
+	return nil
+}
+
+// checkProof is checkWay, and refuses the id of a refund that can't have paid an amount of this order.
+func (tx *Tx) checkProof(b *OrderBook, way book.Way, reference string, amount money.Amount) error {
+	if err := checkWay(way, reference); err != nil || reference == "" || way == book.ByCash || way == book.ByTransfer {
+		return err
+	}
+	refuse := func(why string) error {
+		return &PartRefusal{Code: "reference", Why: "the refund " + reference + " " + why}
+	}
+	for _, r := range b.Refunds {
+		switch {
+		case r.Reference != reference || !slices.ContainsFunc(r.Movements, func(m book.Movement) bool { return m.Teller != book.Person }):
+		case r.State == book.Failed:
+			return refuse("has failed, so it has paid nothing: give the id of the refund that went through")
+		case r.Flaw == "" && amount.Above(r.Amount):
+			return refuse(fmt.Sprintf("is of only %s %s: give that amount", r.Amount, b.Currency))
+		default:
+			return nil
+		}
+	}
+	var other, payment string
+	if found, err := tx.sql.Find(sqlPlaceOfRefund, []any{reference}, &other, &payment); err != nil || !found || other == "" || other == b.OrderID {
+		return err
+	}
+	return refuse("is one of the order " + other)
+}
+
+// likeAnID matches a reference that may be a gateway's id. Any other may be a name, and stays in the operator log alone.
+var likeAnID = regexp.MustCompile(`^[A-Za-z0-9_.:/#-]*[0-9_][A-Za-z0-9_.:/#-]*$`)
+
+// noteOf is a person's word that money went back.
+func (b *OrderBook) noteOf(a MoneyAct, amount money.Amount) book.Movement {
+	m := book.Movement{OrderID: b.OrderID, Payment: b.payment, Kind: book.Refunded, Teller: book.Person, Way: a.Way, State: book.Done,
+		Amount: amount.Like(b.Amount).String(), Currency: b.Currency, OwnID: a.ID}
+	if a.Way != book.ByCash && a.Way != book.ByTransfer && (likeAnID.MatchString(a.Reference) || !b.knownRefund(a.Reference).IsZero()) {
+		m.GatewayID = a.Reference
+	}
+	return m
+}
+
+func (tx *Tx) planNote(b *OrderBook, a MoneyAct, _ book.Question) (p plannedAct, err error) {
+	if p.amount, err = b.typedAmount(a.Amount); err != nil {
+		return p, err
+	}
+	if err := tx.checkProof(b, a.Way, a.Reference, p.amount); err != nil {
+		return p, err
+	}
+	if p.amount.Above(b.Paid) {
+		return p, &PartRefusal{Code: "too_much", Left: b.Paid.String(), Why: fmt.Sprintf("only %s %s were paid for this order, so no refund of it can be larger", b.Paid, b.Currency)}
+	}
+	note := b.noteOf(a, p.amount)
+	if note.Lines, err = tx.planLines(b, a.Lines, false); err != nil {
+		return p, err
+	}
+	for i := range note.Lines {
+		note.Lines[i].PutBack = money.Amount{} // an outside refund moves no stock
+	}
+	p.do = func() error { return cmp.Or(tx.insertMovements(note), tx.touchPaidBy(b.payment)) }
+	return p, nil
+}
+
+// record finds the refund that an act names, with the movements that its own teller reported.
+func (b *OrderBook) record(id int64) (book.Refund, book.Movement, error) {
+	r, found := b.Refund(id)
+	i := slices.IndexFunc(r.Movements, func(m book.Movement) bool { return m.Seq == id })
+	if !found || i < 0 {
+		return r, book.Movement{}, &PartRefusal{Code: "no_refund", Invalid: true, Why: fmt.Sprintf("this order has no refund %d: its statement lists them", id)}
+	}
+	return r, r.Movements[i], nil
+}
+
+// isWord reports whether a movement of a refund is only somebody's word, which a person may correct.
+func isWord(r book.Refund, m book.Movement) bool {
+	return m.Teller == book.Person || m.Teller == book.Shop && (slices.Contains(r.Joined, m.Seq) || r.Origin != book.Ours &&
+		!slices.ContainsFunc(r.Movements, func(o book.Movement) bool { return o.Teller == book.Gateway }))
+}
+
+var errProven = &PartRefusal{Code: "proven", Why: "a gateway has reported this refund, so only the gateway can take it back: correct a shop's record or a person's note"}
+
+func (tx *Tx) planStrike(b *OrderBook, a MoneyAct, _ book.Question) (plannedAct, error) {
+	r, m, err := b.record(a.Refund)
+	switch {
+	case err != nil:
+		return plannedAct{}, err
+	case !isWord(r, m):
+		return plannedAct{}, errProven
+	case r.Struck:
+		return plannedAct{}, &PartRefusal{Code: "nothing", Why: "this record is struck already"}
+	}
+	return tx.remarking(b, r.Amount, book.Remark{Says: book.Struck, Refund: m.Seq})
+}
+
+// planParting parts a record from the refund that it was joined with, or a refund from the return that it was said to pay.
+func (tx *Tx) planParting(b *OrderBook, a MoneyAct, _ book.Question) (plannedAct, error) {
+	r, m, err := b.record(a.Refund)
+	switch {
+	case err != nil:
+		return plannedAct{}, err
+	case a.Return != "" && r.Origin != book.Ours && slices.Contains(r.Pays, a.Return):
+		return tx.remarking(b, r.Amount, book.Remark{Says: book.NotPays, Refund: r.ID, Return: a.Return})
+	case slices.Contains(r.Joined, m.Seq):
+	case m.Seq == r.ID && len(r.Joined) > 0:
+		m.Seq = r.Joined[len(r.Joined)-1]
+	default:
+		return plannedAct{}, &PartRefusal{Code: "nothing", Why: "no record was joined with this refund by its amount or by a person, so there is nothing to part"}
+	}
+	return tx.remarking(b, r.Amount, book.Remark{Says: book.Parted, Refund: m.Seq})
+}
+
+func (tx *Tx) planJoin(b *OrderBook, a MoneyAct, _ book.Question) (plannedAct, error) {
+	r, m, err := b.record(a.Refund)
+	host, _, missing := b.record(a.With)
+	switch {
+	case err != nil || missing != nil:
+		return plannedAct{}, cmp.Or(err, missing)
+	case r.ID == host.ID || !r.Counts || !host.Counts || host.Way == book.Simulated:
+		return plannedAct{}, &PartRefusal{Code: "nothing", Why: "only two refunds that count, and by which money has moved, can be joined"}
+	case !isWord(r, m) && (host.Origin != book.Ours || r.Origin == book.Ours || !r.Amount.Equal(host.Amount)): // ours through a shop has no name at the gateway
+		return plannedAct{}, errProven
+	}
+	return tx.remarking(b, r.Amount, book.Remark{Says: book.Joined, Refund: m.Seq, With: host.ID})
+}

@@ -1,0 +1,285 @@
+package shop
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"comanda/schema/book"
+	"comanda/schema/money"
+	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
+)
+
+// The acts on an order's money that change a return and its ticket.
+
+// unpaidReturn finds a return that lacks money. Its ticket, if it is open, has surely made no refund.
+func (tx *Tx) unpaidReturn(b *OrderBook, name string) (r book.Promised, err error) {
+	r, found := b.Return(name)
+	if !found {
+		return r, &PartRefusal{Code: "no_return", Invalid: true, Why: fmt.Sprintf("this order has no return %.100q: its statement lists them", name)}
+	}
+	if r.Promise != book.Stands || r.Lacks.IsZero() && !IsOpen(r) {
+		return r, &PartRefusal{Code: "nothing", Why: "this return is paid, given up or undone, so it lacks nothing"}
+	}
+	if !IsOpen(r) {
+		return r, nil
+	}
+	s, err := tx.ticketFacts(r.TicketID)
+	if err != nil {
+		return r, err
+	}
+	gateway, err := tx.Target(outbox.LedgerRefund) // no byte goes there before an attempt's row, so its mere claim is no doubt
+	if err == nil && (s.unknown || s.inLedger || s.ticket.AcceptedAt != nil || r.Status == "processing" && !gateway.Real()) {
+		err = &PartRefusal{Code: "in_doubt", Why: "comanda's own refund may have been made: wait until it is looked up, or ask the gateway and resolve its ticket. " +
+			"If the customer has got the money otherwise, note that refund now, and ours is not repeated"}
+	}
+	return r, err
+}
+
+// unclaimed reads a ticket, and takes it from a worker that has not begun to send it.
+func (tx *Tx) unclaimed(id int64) (outbox.Ticket, error) {
+	t, err := tx.Ticket(id)
+	if err != nil || t.ClaimToken == nil {
+		return t, err
+	}
+	if _, err := tx.Release(*t.ClaimToken, []int64{id}); err != nil {
+		return t, err
+	}
+	return tx.Ticket(id)
+}
+
+// IsOpen reports whether the ticket of a return is unfinished.
+func IsOpen(r book.Promised) bool { return book.Ticket{ID: r.TicketID, Status: r.Status}.Open() }
+
+// endTicketOf ends the open ticket of a return that others pay: as done by hand if they pay all of it.
+func (tx *Tx) endTicketOf(orderID, key, who string) error {
+	b, err := ReadBook(tx, orderID)
+	if err != nil {
+		return err
+	}
+	r, _ := b.Return(key)
+	if !IsOpen(r) {
+		return nil
+	}
+	t, err := tx.unclaimed(r.TicketID)
+	if err != nil {
+		return err
+	}
+	if err := tx.Log(who, actionPaidOtherwise, outbox.TicketSubject(t.ID), TicketAct{}.detail(t)); err != nil {
+		return err
+	}
+	if r.Money().Above(r.Paid) {
+		return cmp.Or(tx.CloseUnknown(t.ID), tx.endByOperator(t, "discarded", outbox.ReplacedDetail))
+	}
+	return tx.doneByHand(t, ruled[t.EffectType])
+}
+
+func (tx *Tx) payAnotherWay(orderID, key string, amount money.Amount, a MoneyAct) error {
+	b, err := ReadBook(tx, orderID)
+	if err != nil {
+		return err
+	}
+	note := b.noteOf(a, amount)
+	note.Pays = key
+	tx.touch(orderID)
+	if err := cmp.Or(tx.insertMovements(note), tx.touchPaidBy(b.payment)); err != nil {
+		return err
+	}
+	return tx.endTicketOf(orderID, key, a.Who)
+}
+
+func (tx *Tx) planPaid(b *OrderBook, a MoneyAct, _ book.Question) (p plannedAct, err error) {
+	r, err := tx.unpaidReturn(b, a.Return)
+	if err = cmp.Or(checkWay(a.Way, a.Reference), err); err != nil {
+		return p, err
+	}
+	if p.amount = r.Lacks; a.Amount != "" {
+		if p.amount, err = b.typedAmount(a.Amount); err != nil {
+			return p, err
+		}
+	}
+	if p.amount.Above(r.Lacks) || p.amount.IsZero() {
+		return p, &PartRefusal{Code: "too_much", Left: r.Lacks.String(), Why: fmt.Sprintf("this return lacks only %s %s: note any more as a refund of its own", r.Lacks, b.Currency)}
+	}
+	p.do = func() error { return tx.payAnotherWay(b.OrderID, r.Key, p.amount, a) }
+	return p, tx.checkProof(b, a.Way, a.Reference, p.amount)
+}
+
+// planYes has an outside refund pay a return, or takes it for ours whose answer was lost.
+func (tx *Tx) planYes(b *OrderBook, a MoneyAct, q book.Question) (p plannedAct, err error) {
+	r, _ := b.Return(a.Return)
+	if q.Topic != book.AskOurs {
+		r, err = tx.unpaidReturn(b, a.Return)
+	}
+	refund, _, missing := b.record(a.Refund)
+	if err = cmp.Or(err, missing); err != nil {
+		return p, err
+	}
+	if p.amount = money.Min(refund.Free, r.Lacks); refund.OrderID != b.OrderID && !refund.Counts { // of a shared payment
+		p.amount = money.Min(refund.Amount, r.Lacks)
+		a.Way, a.Reference = book.ByGateway, ""
+		p.do = func() error { return tx.payAnotherWay(b.OrderID, r.Key, p.amount, a) }
+		return p, nil
+	}
+	if p.amount.IsZero() && q.Topic == book.AskInstead && q.Refund == refund.ID { // the Yes takes it from a note that was joined by a guess
+		p.amount = money.Min(refund.Amount, r.Lacks)
+	}
+	if p.amount.IsZero() {
+		return p, &PartRefusal{Code: "nothing", Why: "this refund does not count, or pays other returns already"}
+	}
+	p.do = func() error {
+		if err := tx.Remark(b.OrderID, book.Remark{Says: book.Pays, Return: r.Key, Refund: refund.ID}); err != nil {
+			return err
+		}
+		return tx.endTicketOf(b.OrderID, r.Key, a.Who)
+	}
+	return p, nil
+}
+
+// planNo lets a ticket go in spite of its question, or all tickets of an order that is held.
+func (tx *Tx) planNo(b *OrderBook, a MoneyAct, q book.Question) (p plannedAct, err error) {
+	r, _ := b.Return(q.Return)
+	if p.amount = r.Money(); q.Return == "" {
+		p.amount = q.Amount
+	}
+	p.do = func() error {
+		if err := cmp.Or(tx.Remark(b.OrderID, q.No()), tx.followTouched()); err != nil {
+			return err
+		}
+		tickets, err := engine.Collect(tx.sql, outbox.SQLOrderTickets, []any{b.OrderID}, outbox.ScanTicket)
+		for _, t := range tickets {
+			if err == nil && (t.Key == q.Return && !b.parked[t.Key] && t.Status != "pending" || q.Return == "" && t.Status == "dead" && b.wasStopped(t)) {
+				err = tx.retryIfLetGo(t, a)
+			}
+		}
+		return err
+	}
+	return p, nil
+}
+
+// wasStopped reports whether a ticket of goods, or its announcement, was never tried and is kept from leaving.
+func (b *OrderBook) wasStopped(t outbox.Ticket) bool {
+	return t.Failures == 0 && !outbox.IsRefund(t.EffectType) && b.gateGoods(t) != ""
+}
+
+// retryIfLetGo retries a ticket unless the gate still refuses it.
+func (tx *Tx) retryIfLetGo(t outbox.Ticket, a MoneyAct) error {
+	if v, err := tx.gate(t); err != nil || v.why != "" {
+		return err
+	}
+	_, err := tx.Act(t.ID, TicketAct{Do: ActRetry, SendAgain: outbox.IsRefund(t.EffectType), Who: a.Who, Reason: a.Reason})
+	if conflict, refused := err.(*Conflict); refused {
+		return &PartRefusal{Code: "in_doubt", Why: conflict.Why}
+	}
+	return err
+}
+
+// completion is a new return that pays what another lacks.
+func completion(b *OrderBook, a MoneyAct, cause book.Cause, of book.Promised, amount money.Amount) book.Return {
+	return book.Return{Key: outbox.Key(outbox.LedgerPartRefund, b.OrderID, a.ID), ID: a.ID, Cause: cause, Completes: of.Key, Amount: amount.Like(b.Amount), Promise: book.Stands}
+}
+
+// orderLacks is the money that an order without goods has left, though no return promises it.
+func (b *OrderBook) orderLacks() (money.Amount, error) {
+	if rest := b.Left.Less(b.OnCredit()); b.OwedAll() && !rest.IsZero() {
+		return rest, nil
+	}
+	return money.Amount{}, &PartRefusal{Code: "no_return", Invalid: true, Why: "name a return that lacks money: the order's statement lists them"}
+}
+
+func (tx *Tx) planRest(b *OrderBook, a MoneyAct, _ book.Question) (p plannedAct, err error) {
+	var r book.Promised
+	if a.Return == "" {
+		p.amount, err = b.orderLacks()
+	} else if r, err = tx.unpaidReturn(b, a.Return); err == nil {
+		p.amount = money.Min(r.Lacks, b.Room(r.Key))
+	}
+	switch {
+	case err != nil:
+		return p, err
+	case IsOpen(r) && (b.Gate(r.Key) == nil || b.Gate(r.Key).Topic != book.AskUncovered):
+		return p, &PartRefusal{Code: "has_ticket", Why: "this return has a ticket that pays all of it: answer its question, or retry it"}
+	case p.amount.IsZero():
+		return p, &PartRefusal{Code: "too_much", Left: p.amount.Like(b.Amount).String(), Why: "nothing of this payment is left to give back"}
+	}
+	p.do = func() error {
+		rest := completion(b, a, book.ForRest, r, p.amount)
+		if r.Key != "" {
+			if err := tx.endTicketOf(b.OrderID, r.Key, a.Who); err != nil {
+				return err
+			}
+		}
+		return tx.promise(b, &rest, a.Wait)
+	}
+	return p, nil
+}
+
+func (tx *Tx) planReal(b *OrderBook, a MoneyAct, _ book.Question) (p plannedAct, err error) {
+	r, _ := b.Return(a.Return)
+	if i := slices.IndexFunc(b.Returns, func(r book.Promised) bool { return r.Simulated }); a.Return == "" && i >= 0 {
+		r = b.Returns[i]
+	}
+	gateway, err := tx.Target(outbox.LedgerRefund)
+	switch {
+	case err != nil:
+		return p, err
+	case !r.Simulated:
+		return p, &PartRefusal{Code: "not_simulated", Why: "name a return that was only simulated, and has not been paid for real since"}
+	case !gateway.Real():
+		return p, &PartRefusal{Code: "no_gateway", Why: "refunds are still simulated: connect a gateway first"}
+	}
+	p.amount = r.Money()
+	p.do = func() error {
+		real := completion(b, a, book.ForReal, r, p.amount)
+		return tx.promise(b, &real, a.Wait)
+	}
+	return p, nil
+}
+
+func (tx *Tx) planGiveUp(b *OrderBook, a MoneyAct, q book.Question) (p plannedAct, err error) {
+	if a.Return == "" && q.Topic == book.AskHeld {
+		return plannedAct{q.Amount, func() error { return tx.discardHeld(b, a, q) }}, nil
+	}
+	if a.Return == "" {
+		p.amount, err = b.orderLacks()
+		waived := completion(b, a, book.ForRest, book.Promised{}, p.amount)
+		waived.Promise = book.Waived
+		p.do = func() error { return tx.promise(b, &waived, 0) }
+		return p, err
+	}
+	r, err := tx.unpaidReturn(b, a.Return)
+	p.amount, p.do = r.Lacks, func() error {
+		if !IsOpen(r) {
+			return tx.setPromise(b.OrderID, r.Key, b.afterDiscard(r.Return))
+		}
+		return tx.discardWithLog(r.TicketID, a)
+	}
+	return p, err
+}
+
+// afterDiscard is the state of a return that a person gives up. In an order that is owed all its money it keeps its amount;
+// otherwise giving it up would bring a refund of that money about.
+func (b *OrderBook) afterDiscard(r book.Return) book.Promise {
+	return promiseAfterDiscard(r.Completes == "" && r.Cause != book.ForTicket && (b.OwedAll() || b.Rows.Order.Standing != book.Accepted))
+}
+
+func (tx *Tx) discardWithLog(id int64, a MoneyAct) error {
+	t, err := tx.unclaimed(id)
+	if err != nil {
+		return err
+	}
+	act := TicketAct{Reason: cmp.Or(a.Reason, "given up")}
+	return cmp.Or(tx.Log(a.Who, actionDiscarded, outbox.TicketSubject(id), act.detail(t)), tx.discardByOperator(t, act.Reason))
+}
+
+// discardHeld gives up the tickets that a hold has stopped.
+func (tx *Tx) discardHeld(b *OrderBook, a MoneyAct, q book.Question) error {
+	tickets, err := engine.Collect(tx.sql, outbox.SQLOrderTickets, []any{b.OrderID}, outbox.ScanTicket)
+	for _, t := range tickets {
+		if err == nil && t.Status == "dead" && b.wasStopped(t) {
+			err = tx.discardWithLog(t.ID, a)
+		}
+	}
+	return cmp.Or(err, tx.Remark(b.OrderID, book.Remark{Says: book.Seen, Word: q.ID}))
+}

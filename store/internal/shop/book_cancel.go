@@ -1,0 +1,96 @@
+package shop
+
+import (
+	"cmp"
+	"slices"
+
+	"comanda/schema/book"
+	"comanda/schema/money"
+	"comanda/store/internal/outbox"
+)
+
+// planCancel cancels an order, or some of its lines for an amount. A line that has not gone out is discarded; one that has
+// is put back, where the warehouse takes stock back.
+func (tx *Tx) planCancel(b *OrderBook, a MoneyAct, _ book.Question) (p plannedAct, err error) {
+	whole := len(a.Lines) == 0
+	if p.amount = b.Left; !whole && a.Amount == "" {
+		err = &PartRefusal{Code: "amount", Invalid: true, Why: "say which amount goes back for these articles, since comanda does not know their prices"}
+	} else if !whole {
+		p.amount, err = b.typedAmount(a.Amount)
+	} else if a.Amount != "" && !sameNumber(a.Amount, b.Left.String()) {
+		err = &PartRefusal{Code: "amount", Invalid: true, Why: "cancelling a whole order gives back all that is left, " + b.Left.String() + ": leave the amount out, or name the lines"}
+	}
+	if err = cmp.Or(err, b.mayPromise(p.amount)); err != nil {
+		return p, err
+	}
+	if b.OwedAll() {
+		return p, &PartRefusal{Code: "nothing", Why: "this order is cancelled already"}
+	}
+	can, err := tx.CanRestock()
+	if err != nil {
+		return p, err
+	}
+	r := book.Return{Key: outbox.Key(outbox.LedgerPartRefund, b.OrderID, a.ID), ID: a.ID, Cause: book.ForCancellation, Amount: p.amount, ToAccount: money.Min(p.amount, b.OnCredit()), Promise: book.Stands}
+	if r.Lines, err = tx.planLines(b, b.cancelledLines(a.Lines), can); err != nil {
+		return p, err
+	}
+	unsent, err := tx.unsentLines(b, r.Lines, whole)
+	for i, l := range r.Lines {
+		if slices.ContainsFunc(unsent, func(t outbox.Ticket) bool { return t.Key == outbox.Key(outbox.LedgerInventory, b.OrderID, l.SKU) }) {
+			r.Lines[i].PutBack = money.Amount{}
+		}
+		r.Restock = r.Restock || !r.Lines[i].PutBack.IsZero()
+	}
+	p.do = func() error { return tx.cancel(b, a, r, unsent) }
+	return p, err
+}
+
+// cancelledLines are the named lines, or all of them. One without a quantity has all that is left of it.
+func (b *OrderBook) cancelledLines(named []PartLine) (all []PartLine) {
+	all = slices.Clone(named)
+	for _, a := range b.Articles {
+		if i := slices.IndexFunc(all, func(l PartLine) bool { return l.SKU == a.SKU && l.Quantity == "" }); i >= 0 {
+			all[i].Quantity = quantityOf(a.Left)
+		} else if len(named) == 0 && !a.Left.IsZero() {
+			all = append(all, PartLine{SKU: a.SKU, Quantity: quantityOf(a.Left)})
+		}
+	}
+	return all
+}
+
+// unsentLines are the tickets of the lines of which nothing is wanted any more, and that surely have not gone out.
+func (tx *Tx) unsentLines(b *OrderBook, cancelled []book.Line, whole bool) (all []outbox.Ticket, err error) {
+	for _, a := range b.Articles {
+		if !whole && !slices.ContainsFunc(cancelled, func(l book.Line) bool { return l.SKU == a.SKU && l.Quantity.Equal(a.Left) }) {
+			continue
+		}
+		key := outbox.Key(outbox.LedgerInventory, b.OrderID, a.SKU)
+		t, found, err := outbox.TicketByKey(tx.outboxTx, key)
+		if err != nil {
+			return nil, err
+		}
+		if left, err := tx.mayHaveLeft(key); err != nil {
+			return nil, err
+		} else if found && !left {
+			all = append(all, t)
+		}
+	}
+	return all, nil
+}
+
+func (tx *Tx) cancel(b *OrderBook, a MoneyAct, r book.Return, unsent []outbox.Ticket) error {
+	if len(a.Lines) == 0 {
+		if err := tx.Remark(b.OrderID, book.Remark{Says: book.Withdrawn}); err != nil {
+			return err
+		}
+	}
+	for _, t := range unsent {
+		if t.Status == "discarded" {
+			continue
+		}
+		if err := tx.endByOperator(t, "discarded", outbox.CancelledDetail); err != nil {
+			return err
+		}
+	}
+	return tx.promise(b, &r, a.Wait)
+}

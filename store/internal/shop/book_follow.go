@@ -1,0 +1,221 @@
+package shop
+
+import (
+	"errors"
+	"slices"
+
+	"comanda/schema/book"
+	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
+)
+
+// Whatever changes an order's book touches the order. Before the transaction ends, follow draws all consequences from its
+// statement, so no kill comes between a report and the ticket that it stops.
+
+func (tx *Tx) touch(orderIDs ...string) {
+	for _, id := range orderIDs {
+		if tx.touched == nil {
+			tx.touched = new([]string)
+		}
+		if id != "" && !slices.Contains(*tx.touched, id) {
+			*tx.touched = append(*tx.touched, id)
+		}
+	}
+}
+
+// NoBook reports whether an error only says that an order has no statement. The gate stops the refunds of an unreadable one.
+func NoBook(err error) bool {
+	return errors.Is(err, outbox.ErrNotFound) || errors.Is(err, ErrUnreadable)
+}
+
+// followTouched follows the touched orders, and those that doing so touches.
+func (tx *Tx) followTouched() error {
+	for tx.touched != nil && len(*tx.touched) > 0 {
+		id := (*tx.touched)[0]
+		*tx.touched = (*tx.touched)[1:]
+		if err := tx.follow(id); err != nil && !NoBook(err) {
+			return err
+		}
+	}
+	return nil
+}
+
+func (tx *Tx) follow(orderID string) error {
+	b, err := OpenBook(tx, orderID)
+	if err != nil {
+		return err
+	}
+	if b.Rows.Order.Standing == book.Undecided {
+		if err := tx.followSale(b); err != nil {
+			return err
+		}
+		return tx.indexQuestions(b)
+	}
+	if slices.ContainsFunc(b.Rows.Remarks, func(r book.Remark) bool { return r.Says == book.Closed }) {
+		if err := tx.closeAgain(orderID); err != nil {
+			return err
+		}
+		if b, err = OpenBook(tx, orderID); err != nil {
+			return err
+		}
+	}
+	if slices.ContainsFunc(b.Returns, func(r book.Promised) bool { return r.Status == "pending" && b.Gate(r.Key) != nil }) {
+		if err := outbox.MindGapOf(tx.outboxTx, orderID); err != nil { // before any ticket is taken for unsent
+			return err
+		}
+		if b, err = ReadBook(tx, orderID); err != nil {
+			return err
+		}
+	}
+	for _, step := range []func(*OrderBook) error{tx.parkRefunds, tx.stopGoods, tx.followDebt, tx.indexQuestions} {
+		if err := step(b); err != nil {
+			return err
+		}
+	}
+	return tx.orderChanged(orderID)
+}
+
+// CauseGivenBack is why a sale waits of which money has gone back.
+const CauseGivenBack = "given back"
+
+const sqlSaleWaitsAgain = `UPDATE deliveries SET state = 'held', reason = $2 WHERE id = $1 AND state = 'gone'`
+
+// followSale ends the waiting of a sale that is cancelled or whose money is back, and has it wait again if that refund fails.
+func (tx *Tx) followSale(b *OrderBook) error {
+	closes := b.saleState == SaleHeld && b.Stopped
+	reopens := b.saleState == SaleGone && !b.Stopped && slices.ContainsFunc(b.Refunds, func(r book.Refund) bool { return !r.Counts && !r.Carried })
+	if !closes && !reopens {
+		return nil
+	}
+	s, _, err := tx.Sale(b.OrderID)
+	if err != nil {
+		return err
+	}
+	if closes {
+		if s.State, s.Cause = SaleGone, "refunded"; b.Cancelled {
+			s.Cause = "cancelled"
+		}
+		err = tx.SettleHeld(s.OrderID, DeliveryGone, "cancelled before it was decided")
+	} else {
+		s.State, s.Cause = SaleHeld, CauseGivenBack
+		_, err = tx.sql.Exec(sqlSaleWaitsAgain, s.DeliveryID, s.Cause)
+	}
+	if err != nil {
+		return err
+	}
+	return tx.PutSale(s)
+}
+
+const (
+	sqlParkRefund   = `UPDATE outbox SET status = 'review', detail = $2, ended_seq = $3 WHERE id = $1 AND ` + isUnbegun
+	sqlRewordParked = `UPDATE outbox SET detail = $2, ended_seq = $3 WHERE id = $1 AND status = 'review' AND detail <> $2`
+	sqlUnparkRefund = `UPDATE outbox SET status = 'pending', detail = $2, ended_seq = $3 WHERE id = $1 AND status = 'review'`
+	sqlSetParked    = `UPDATE returns SET parked = CASE WHEN $3 THEN 1 ELSE 0 END WHERE order_id = $1 AND effect_key = $2`
+)
+
+// parkRefunds sends the waiting refunds to review that the gate would refuse, and brings them back once it would not.
+func (tx *Tx) parkRefunds(b *OrderBook) error {
+	for _, r := range b.Returns {
+		was := b.parked[r.Key]
+		if !was && r.Status != "pending" {
+			continue
+		}
+		var statement, detail string
+		q, parked := b.Gate(r.Key), false
+		switch {
+		case r.Status == "pending" && q != nil && engine.WithGate:
+			statement, detail = sqlParkRefund, nothingSent+q.Text
+		case r.Status != "review" || b.inDoubt(r.Key):
+		case q != nil:
+			statement, detail, parked = sqlRewordParked, nothingSent+q.Text, true
+		default:
+			statement = sqlUnparkRefund
+			outbox.MadeDue(tx.outboxTx)
+		}
+		if statement != "" {
+			seq, err := tx.sql.Seq()
+			if err != nil {
+				return err
+			}
+			n, err := tx.sql.Exec(statement, r.TicketID, detail, seq)
+			if parked = parked || statement == sqlParkRefund && n > 0; err != nil {
+				return err
+			}
+		}
+		if parked != was {
+			if _, err := tx.sql.Exec(sqlSetParked, b.OrderID, r.Key, parked); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// inDoubt reports whether a send of a return's ticket may have made the refund.
+func (b *OrderBook) inDoubt(key string) bool {
+	return slices.ContainsFunc(b.Rows.Tickets, func(t book.Ticket) bool { return t.Key == key && t.Unknown })
+}
+
+// isUnbegun selects pending tickets that can't have had an effect, by attempts_unknown. A try that surely did nothing, as at
+// a target that was offline, is no beginning.
+const isUnbegun = `status = 'pending' AND NOT EXISTS (SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND ` + outbox.IsUnknown + `)
+	AND NOT EXISTS (SELECT 1 FROM ledger WHERE effect_key = outbox.idempotency_key)`
+
+// isInCode leaves out the tickets of the settings' effects, whose type is their target's name. A shop's "refunded" is no
+// reason to hold back the receipt of that very refund.
+const isInCode = `+effect_type NOT IN (SELECT name FROM targets)`
+
+// By outbox_order_id. The last stops the tickets that rules gave for the decision of a stopped one.
+const (
+	sqlWaitingGoods  = `SELECT ` + outbox.TicketColumns + ` FROM outbox WHERE aggregate_id = $1 AND +status = 'pending' AND NOT ` + outbox.IsRefundType + ` AND ` + isInCode
+	stopUnbegun      = `UPDATE outbox SET status = 'dead', processed_at = $2, detail = $3, ended_seq = $4 WHERE aggregate_id = $1 AND ` + isUnbegun
+	sqlStopTicket    = stopUnbegun + ` AND id = $5`
+	sqlStopAnnounced = stopUnbegun + ` AND substr(idempotency_key, length(effect_type) + 1) = ':` + stageDecided + `:' || $5`
+)
+
+// stopGoods ends the waiting tickets of goods that the gate would refuse. They are dead: a person discards them, or sends
+// them after all.
+func (tx *Tx) stopGoods(b *OrderBook) error {
+	if !b.Stopped && !b.hasRemarks && !slices.ContainsFunc(b.Articles, func(a book.Article) bool { return a.Back.Above(a.PutBack) }) {
+		return nil
+	}
+	waiting, err := engine.Collect(tx.sql, sqlWaitingGoods, []any{b.OrderID}, outbox.ScanTicket)
+	stopped := false
+	for _, t := range waiting {
+		if why := b.gateGoods(t); err == nil && why != "" {
+			var one bool
+			one, err = tx.stopTicket(t, why+stoppedAdvice)
+			stopped = stopped || one
+		}
+	}
+	if err != nil || !stopped {
+		return err
+	}
+	return tx.goodsStopped(b)
+}
+
+// goodsStopped tells a person of stopped goods, unless a cancellation does.
+func (tx *Tx) goodsStopped(b *OrderBook) error {
+	if b.Stopped && !b.Cancelled && !slices.ContainsFunc(b.Questions, func(q book.Question) bool { return q.Topic == book.AskStopped }) {
+		if err := tx.Remark(b.OrderID, book.Remark{Says: book.Ask, Word: string(book.AskStopped)}); err != nil {
+			return err
+		}
+	}
+	return tx.lineEnded(b.OrderID)
+}
+
+// stopTicket makes a ticket dead if it can't have had an effect, and its announcements with it.
+func (tx *Tx) stopTicket(t outbox.Ticket, why string) (bool, error) {
+	if err := outbox.MindGapOf(tx.outboxTx, t.AggregateID); err != nil {
+		return false, err
+	}
+	seq, err := tx.sql.Seq()
+	if err != nil {
+		return false, err
+	}
+	if n, err := tx.sql.Exec(sqlStopTicket, t.AggregateID, tx.Now(), why, seq, t.ID); err != nil || n == 0 {
+		return false, err
+	}
+	_, err = tx.sql.Exec(sqlStopAnnounced, t.AggregateID, tx.Now(), why, seq, t.Key)
+	return true, err
+}

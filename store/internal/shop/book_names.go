@@ -1,0 +1,146 @@
+package shop
+
+import (
+	"cmp"
+	"slices"
+
+	"comanda/store/internal/engine"
+)
+
+// A payment may have several names, such as Stripe's charge and intent. One of them stands for all in movements.payment.
+
+const sqlThing = `SELECT thing FROM names WHERE name = $1`
+
+// paymentCalled returns the name that stands for all of a payment's.
+func (tx *Tx) paymentCalled(name string) (string, error) {
+	if name == "" {
+		return "", nil
+	}
+	_, err := tx.sql.Find(sqlThing, []any{name}, &name)
+	return name, err
+}
+
+const (
+	// All names of the payment $1, by names_thing.
+	namesOfPayment  = `SELECT CAST($1 AS TEXT) AS name UNION SELECT name FROM names WHERE thing = (` + sqlThing + `)`
+	sqlPaymentNames = namesOfPayment + ` ORDER BY 1`
+
+	// By sales_payments and movements_payment. Decided orders come first.
+	sqlOrdersPaidBy = `SELECT p.order_id, o.order_id IS NOT NULL FROM (
+	SELECT order_id, first_at AS at FROM sales WHERE payment_id IS NOT NULL AND payment_id IN (` + namesOfPayment + `)
+	UNION ALL SELECT order_id, known_at FROM movements WHERE payment <> '' AND payment = coalesce((` + sqlThing + `), $1) AND kind = 'payment') AS p
+	LEFT JOIN orders AS o ON o.order_id = p.order_id ORDER BY o.order_id IS NULL, o.seq, p.at, p.order_id`
+)
+
+// PaymentNames lists all names that are known of a payment, the given one included.
+func (tx *Tx) PaymentNames(payment string) ([]string, error) {
+	return engine.Collect(tx.sql, sqlPaymentNames, []any{payment}, engine.ScanText)
+}
+
+// OrdersPaidBy lists the orders and the undecided sales that name a payment by any of its names: the decided ones first,
+// and the oldest first.
+func (tx *Tx) OrdersPaidBy(payment string) ([]string, error) {
+	all, _, err := tx.ordersPaidBy(payment)
+	return all, err
+}
+
+// ordersPaidBy also returns the payment's owner: the order that was first decided with it, or "".
+func (tx *Tx) ordersPaidBy(payment string) (all []string, owner string, err error) {
+	if payment == "" {
+		return nil, "", nil
+	}
+	err = tx.sql.Each(sqlOrdersPaidBy, []any{payment}, func(scan func(...any) error) error {
+		var id string
+		var decided bool
+		err := scan(&id, &decided)
+		if decided {
+			owner = cmp.Or(owner, id)
+		}
+		if !slices.Contains(all, id) {
+			all = append(all, id)
+		}
+		return err
+	})
+	return all, owner, err
+}
+
+// thingsOf lists the names that stand for some names, without repeats.
+func (tx *Tx) thingsOf(names []string) (things []string, err error) {
+	for _, name := range names {
+		if name, err = tx.paymentCalled(name); err != nil {
+			return nil, err
+		}
+		if !slices.Contains(things, name) {
+			things = append(things, name)
+		}
+	}
+	return things, nil
+}
+
+var sqlRenameThing = []string{
+	`INSERT INTO names (name, thing) VALUES ($1, $2) ON CONFLICT (name) DO NOTHING`,
+	`UPDATE names SET thing = $2 WHERE thing = $1`,
+	`UPDATE movements SET payment = $2 WHERE payment = $1 AND payment <> '' AND payment <> $2`,
+}
+
+// joinNames notes that several things are one payment, for which the first stands from now on.
+func (tx *Tx) joinNames(things []string) error {
+	before := 0
+	for _, thing := range things {
+		_, owner, err := tx.ordersPaidBy(thing)
+		if err != nil {
+			return err
+		}
+		if owner != "" {
+			before++
+		}
+	}
+	for _, thing := range things {
+		if err := tx.sql.ExecAll(sqlRenameThing, thing, things[0]); err != nil {
+			return err
+		}
+	}
+	if before > 1 {
+		if err := tx.holdLaterOrders(things[0]); err != nil {
+			return err
+		}
+	}
+	if err := tx.touchPaidBy(things[0]); err != nil {
+		return err
+	}
+	return tx.adoptMovements(things[0])
+}
+
+// holdLaterOrders holds the decided orders that turn out to have the payment of an earlier one: it is one sale, told twice.
+func (tx *Tx) holdLaterOrders(payment string) error {
+	all, owner, err := tx.ordersPaidBy(payment)
+	for _, id := range all {
+		if err == nil && id != owner {
+			err = tx.HoldSamePayment(id, owner)
+		}
+	}
+	return err
+}
+
+const (
+	sqlAnyMovementOf = `SELECT 1 FROM movements WHERE payment = $1 AND payment <> '' AND kind <> 'payment' LIMIT 1`
+	sqlAdopt         = `UPDATE movements SET order_id = $2 WHERE payment = $1 AND payment <> '' AND +order_id = ''`
+)
+
+// adoptMovements gives the refunds that were reported of a payment before it had an order to its owner.
+func (tx *Tx) adoptMovements(payment string) error {
+	if some, err := tx.sql.Find(sqlAnyMovementOf, []any{payment}, new(int64)); err != nil || !some {
+		return err
+	}
+	all, owner, err := tx.ordersPaidBy(payment)
+	if tx.touch(all...); err == nil && owner != "" {
+		_, err = tx.sql.Exec(sqlAdopt, payment, owner)
+	}
+	return err
+}
+
+func (tx *Tx) touchPaidBy(payment string) error {
+	all, _, err := tx.ordersPaidBy(payment)
+	tx.touch(all...)
+	return err
+}

@@ -1,0 +1,306 @@
+package shop
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+
+	"comanda/schema/book"
+	"comanda/schema/money"
+	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
+)
+
+// Statement works out where an order's money stands. A sale that waits for a person has one too. It returns ErrNotFound
+// for any other id.
+func (tx *Tx) Statement(orderID string) (book.Statement, error) {
+	b, err := ReadBook(tx, orderID)
+	if err != nil {
+		return book.Statement{}, err
+	}
+	return b.Statement, nil
+}
+
+// OrderBook is an order's statement with the facts beside it that only the store needs.
+type OrderBook struct {
+	book.Statement
+	Rows       book.Facts
+	payment    string // the name that stands for all of its payment's, or ""
+	customer   string
+	saleState  string // "" without a sale
+	askedIDs   string // as the index of questions has them
+	parked     map[string]bool
+	awaiting   map[string]bool
+	unwritten  unwritten // rows that follow from tickets and are not stored yet
+	hasRemarks bool
+	hasReturns bool
+}
+
+// ReadBook loads an order's book and makes its statement.
+func ReadBook(tx *Tx, orderID string) (*OrderBook, error) {
+	all, err := tx.readBooks([]string{orderID})
+	b := all[orderID]
+	if err != nil || b == nil {
+		return nil, cmp.Or(err, outbox.ErrNotFound)
+	}
+	if b.Rows.Order.Unpaid && b.Rows.Order.Standing != book.Undecided {
+		share, err := tx.openShare(orderID)
+		if err != nil {
+			return nil, err
+		}
+		b.Rows.Order.PaidOff = share.all.Less(share.open)
+	}
+	b.Statement = book.State(b.Rows)
+	return b, nil
+}
+
+// Statements is Statement for many orders in a few queries. It leaves out the orders that have none, and takes account of
+// payments that name no order only where an order would be overpaid without them.
+func (tx *Tx) Statements(orderIDs []string) (map[string]book.Statement, error) {
+	books, err := tx.readBooks(orderIDs)
+	all := make(map[string]book.Statement, len(books))
+	for id, b := range books {
+		if all[id] = book.State(b.Rows); err == nil && b.Rows.Order.Unpaid && !all[id].Overpaid.IsZero() {
+			all[id], err = tx.Statement(id)
+		}
+	}
+	return all, err
+}
+
+// textList is texts as a JSON array, for inTexts.
+func textList(texts []string) string {
+	list, _ := json.Marshal(append([]string{}, texts...)) // texts always can be
+	return string(list)
+}
+
+const (
+	inTexts = ` IN (SELECT value FROM json_each($1, '$'))`
+
+	// The payment of the order k.value, by the name that stands for all of its names.
+	paymentOfOrder = `coalesce((SELECT thing FROM names WHERE name = s.payment_id), s.payment_id,
+	(SELECT payment FROM movements WHERE order_id = k.value AND kind = 'payment' AND +payment <> '' LIMIT 1), '')`
+
+	sqlBookOrders = `SELECT k.value, coalesce(o.amount, ''), coalesce(o.currency, ''), coalesce(o.decision, ''), coalesce(o.compensating, 0), coalesce(o.unpaid, 0),
+	coalesce(o.line_items, ''), coalesce(o.customer_id, ''), coalesce(s.state, ''), CASE WHEN o.order_id IS NULL THEN coalesce(s.sale, '') ELSE '' END, ` + paymentOfOrder + `,
+	coalesce((SELECT ids FROM questions WHERE order_id = k.value), ''), EXISTS (SELECT 1 FROM remarks WHERE order_id = k.value), EXISTS (SELECT 1 FROM returns WHERE order_id = k.value)
+	FROM json_each($1, '$') AS k LEFT JOIN orders AS o ON o.order_id = k.value LEFT JOIN sales AS s ON s.order_id = k.value`
+)
+
+// readBooks reads the facts of those orders that are decided, or whose sale is known.
+func (tx *Tx) readBooks(orderIDs []string) (map[string]*OrderBook, error) {
+	all := make(map[string]*OrderBook, len(orderIDs))
+	if len(orderIDs) == 0 {
+		return all, nil
+	}
+	var remarks, returns bool
+	args := []any{textList(orderIDs)}
+	err := tx.eachOfBook(sqlBookOrders, args, func(scan func(...any) error) error {
+		b, err := scanBookOrder(scan)
+		if b != nil {
+			all[b.Rows.Order.ID], remarks, returns = b, remarks || b.hasRemarks, returns || b.hasReturns
+		}
+		return err
+	})
+	if err != nil || len(all) == 0 {
+		return all, err
+	}
+	if returns {
+		err = tx.readReturns(all, args)
+	}
+	if err == nil && remarks {
+		err = tx.readRemarks(all, args)
+	}
+	if err == nil {
+		err = tx.readMovements(all, args)
+	}
+	if err == nil {
+		err = tx.readRefundTickets(all, args)
+	}
+	return all, err
+}
+
+func scanBookOrder(scan func(...any) error) (*OrderBook, error) {
+	b := &OrderBook{}
+	o := &b.Rows.Order
+	var amount, decision, lines, sale string
+	var compensating, unpaid int64
+	err := scan(&o.ID, &amount, &o.Currency, &decision, &compensating, &unpaid, &lines, &b.customer, &b.saleState, &sale, &b.payment, &b.askedIDs, &b.hasRemarks, &b.hasReturns)
+	switch o.Unpaid = unpaid == 1; {
+	case err != nil || decision == "" && sale == "":
+		return nil, err
+	case decision == "":
+		return b, b.readSale(sale)
+	case decision != outbox.LedgerInventory:
+		o.Standing = book.Refused
+	case compensating == 1:
+		o.Standing = book.TakenBack
+	default:
+		o.Standing = book.Accepted
+	}
+	if json.Unmarshal([]byte(lines), &o.Lines) != nil {
+		o.Lines = nil // lines that another client wrote unreadably can't be given back
+	}
+	o.Amount, err = money.Parse(amount)
+	return b, unreadable(err, "the order", o.ID)
+}
+
+// ErrUnreadable is wrapped by the error for an amount in the book that another client has made unreadable.
+var ErrUnreadable = errors.New("an amount can't be read: run `comanda doctor`")
+
+func unreadable(err error, what, name string) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("%s %q: %v: %w", what, name, err, ErrUnreadable)
+}
+
+// eachOfBook is each, except that an unreadable amount does not end the transaction: it concerns one order.
+func (tx *Tx) eachOfBook(text string, args []any, row func(scan func(...any) error) error) error {
+	var fault error
+	err := tx.sql.Each(text, args, func(scan func(...any) error) error {
+		if fault = row(scan); errors.Is(fault, ErrUnreadable) {
+			return engine.ErrEnough
+		}
+		return fault
+	})
+	return cmp.Or(err, fault)
+}
+
+// readSale takes the order from a sale that is not decided.
+func (b *OrderBook) readSale(text string) error {
+	var s struct {
+		Amount, Deposit money.Amount
+		Currency        string
+		Unpaid          bool
+		Lines           []book.Line `json:"line_items"`
+	}
+	o := &b.Rows.Order
+	if err := json.Unmarshal([]byte(text), &s); err != nil {
+		return unreadable(err, "the sale", o.ID)
+	}
+	o.Standing, o.Amount, o.Currency, o.Unpaid, o.Lines = book.Undecided, s.Amount, s.Currency, s.Unpaid, s.Lines
+	if !s.Deposit.IsZero() {
+		b.Rows.Movements = []book.Movement{depositOf(o.ID, s.Deposit.String())}
+	}
+	return nil
+}
+
+const sqlBookReturns = `SELECT order_id, effect_key, return_id, cause, completes, amount, to_account, line_items, restock, awaits_stock, parked, state, created_at, seq
+	FROM returns WHERE order_id` + inTexts + ` ORDER BY seq`
+
+func (tx *Tx) readReturns(all map[string]*OrderBook, args []any) error {
+	return tx.eachOfBook(sqlBookReturns, args, func(scan func(...any) error) error {
+		var r book.Return
+		var orderID, amount, toAccount, lines string
+		var awaits, parked bool
+		if err := scan(&orderID, &r.Key, &r.ID, (*string)(&r.Cause), &r.Completes, &amount, &toAccount, &lines, &r.Restock, &awaits, &parked,
+			(*string)(&r.Promise), &r.At, &r.Seq); err != nil || all[orderID] == nil {
+			return err
+		}
+		var faults [3]error
+		r.Amount, faults[0] = money.Parse(amount)
+		r.ToAccount, faults[1] = money.Parse(toAccount)
+		faults[2] = json.Unmarshal([]byte(lines), &r.Lines)
+		b := all[orderID]
+		if b.parked == nil {
+			b.parked, b.awaiting = map[string]bool{}, map[string]bool{}
+		}
+		b.Rows.Returns, b.parked[r.Key], b.awaiting[r.Key] = append(b.Rows.Returns, r), parked, awaits
+		return unreadable(cmp.Or(faults[:]...), "the return", r.Key)
+	})
+}
+
+const (
+	remarkColumns  = `seq, order_id, says, effect_key, refund, other, word, names, amount, carried, at`
+	sqlBookRemarks = `SELECT ` + remarkColumns + `, says = 'held' AND EXISTS (SELECT 1 FROM targets WHERE name = '` + outbox.LedgerRefund + `' AND mode = 'real')
+	FROM remarks WHERE order_id` + inTexts + ` ORDER BY seq`
+)
+
+func (tx *Tx) readRemarks(all map[string]*OrderBook, args []any) error {
+	return tx.eachOfBook(sqlBookRemarks, args, func(scan func(...any) error) (err error) {
+		var r book.Remark
+		var orderID, names, amount string
+		var real bool
+		if err := scan(&r.Seq, &orderID, (*string)(&r.Says), &r.Return, &r.Refund, &r.With, &r.Word, &names, &amount, &r.Carried, &r.At, &real); err != nil || all[orderID] == nil {
+			return err
+		}
+		if r.Amount, err = money.Parse(amount); err == nil && names != "" {
+			err = json.Unmarshal([]byte(names), &r.Names)
+		}
+		f := &all[orderID].Rows
+		f.Remarks, f.Order.RealRefunds = append(f.Remarks, r), f.Order.RealRefunds || real
+		return unreadable(err, "a remark on the order", orderID)
+	})
+}
+
+const (
+	movementColumns = `seq, order_id, payment, kind, teller, source, way, state, amount, currency, wire_key, gateway_id, own_id, pays, line_items, sent_seq, keyless, carried, at, known_at`
+	// By movements_order and movements_payment.
+	sqlBookMovements = `SELECT ` + movementColumns + ` FROM movements WHERE seq IN (SELECT seq FROM movements WHERE order_id` + inTexts + `
+	UNION ALL SELECT seq FROM movements WHERE payment <> '' AND payment IN (SELECT value FROM json_each($2, '$'))) ORDER BY seq`
+)
+
+func scanMovement(scan func(...any) error, m *book.Movement) error {
+	var lines string
+	err := scan(&m.Seq, &m.OrderID, &m.Payment, (*string)(&m.Kind), (*string)(&m.Teller), &m.Source, (*string)(&m.Way), (*string)(&m.State), &m.Amount, &m.Currency,
+		&m.Key, &m.GatewayID, &m.OwnID, &m.Pays, &lines, &m.SentSeq, &m.Keyless, &m.Carried, &m.At, &m.KnownAt)
+	if err == nil && lines != "" {
+		err = unreadable(json.Unmarshal([]byte(lines), &m.Lines), "a movement of the order", m.OrderID)
+	}
+	return err
+}
+
+// readMovements gives each order its own movements, and those of other orders with its payment.
+func (tx *Tx) readMovements(all map[string]*OrderBook, args []any) error {
+	byPayment, payments := map[string][]*OrderBook{}, []string{}
+	for _, b := range all {
+		if b.payment != "" {
+			byPayment[b.payment], payments = append(byPayment[b.payment], b), append(payments, b.payment)
+		}
+	}
+	return tx.eachOfBook(sqlBookMovements, []any{args[0], textList(payments)}, func(scan func(...any) error) error {
+		var m book.Movement
+		err := scanMovement(scan, &m)
+		own := all[m.OrderID]
+		if own != nil {
+			own.Rows.Movements = append(own.Rows.Movements, m)
+		}
+		for _, b := range byPayment[m.Payment] {
+			if b != own {
+				b.Rows.Movements = append(b.Rows.Movements, m)
+			}
+		}
+		return err
+	})
+}
+
+// readRefundTickets adds the tickets, with the returns and movements that follow from them and are not stored yet. So the
+// director writes no row for a refused order's return, and another program's INSERT is a return too.
+func (tx *Tx) readRefundTickets(all map[string]*OrderBook, args []any) error {
+	tickets, err := engine.Collect(tx.sql, sqlOrdersRefundTickets, args, scanRefundTicket)
+	for _, t := range tickets {
+		b := all[t.orderID]
+		if b == nil {
+			continue
+		}
+		f := &b.Rows
+		f.Tickets = append(f.Tickets, t.Ticket)
+		if r, is := t.asReturn(); is && !t.hasReturn {
+			for _, m := range f.Movements {
+				if t.seq == 0 && m.KnownAt <= r.At { // an INSERT has no sequence number
+					r.Seq = m.Seq
+				}
+			}
+			f.Returns, b.unwritten.returns = append(f.Returns, r), append(b.unwritten.returns, ofOrder[book.Return]{t.orderID, r})
+			slices.SortStableFunc(f.Returns, func(a, b book.Return) int { return cmp.Compare(a.Seq, b.Seq) })
+		}
+		if t.how != "" && !t.hasMovement {
+			m := t.movement(book.Done)
+			m.Seq, m.KnownAt = t.ledgerSeq, t.doneAt
+			f.Movements, b.unwritten.movements = append(f.Movements, m), append(b.unwritten.movements, m)
+		}
+	}
+	return err
+}

@@ -1,0 +1,201 @@
+package shop
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"github.com/bojanz/currency"
+
+	"comanda/schema/book"
+	"comanda/schema/money"
+	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
+)
+
+// refundTicket is a refund's ticket with the facts from which its rows in the book follow.
+type refundTicket struct {
+	book.Ticket
+	orderID, payload, wireKey, receipt string
+	createdAt, seq                     int64
+	how                                string // of its ledger row; "" without one
+	doneAt, ledgerSeq                  int64
+	decision, currency, payment        string // of its order
+	takenBack                          bool
+	hasReturn, hasMovement, asked      bool
+}
+
+const (
+	ofTicket = `a.ticket_id = t.id AND a.seq > coalesce((SELECT max(seq) FROM retired_keys WHERE ticket_id = t.id), -1)`
+	// A presumed send was made after all that the restored file knew, and perhaps before all that it has learnt since.
+	presumedSince  = `coalesce((SELECT min(e.seq) FROM outbox, epochs AS e WHERE outbox.id = t.id AND ` + inGap + `), 1)`
+	refundTicketIn = `SELECT t.id, t.idempotency_key, t.status, EXISTS (SELECT 1 FROM attempts WHERE ticket_id = t.id AND ` + outbox.IsUnknown + `),
+	coalesce((SELECT min(CASE WHEN ` + outbox.IsPresumed + ` THEN ` + presumedSince + ` ELSE a.seq END) FROM attempts AS a WHERE ` + ofTicket + ` AND a.kind = 'send'), 0),
+	t.aggregate_id, coalesce(t.payload, ''), coalesce(t.wire_key, ''), coalesce((SELECT a.receipt FROM attempts AS a WHERE ` + ofTicket + ` AND +a.receipt <> '' ORDER BY a.id DESC LIMIT 1), ''),
+	t.created_at, t.seq, coalesce(l.how, ''), coalesce(l.created_at, 0), coalesce(l.seq, 0), o.decision, o.currency, o.compensating = 1,
+	coalesce((SELECT thing FROM names WHERE name = s.payment_id), s.payment_id, (SELECT payment FROM movements WHERE order_id = o.order_id AND kind = 'payment' AND +payment <> '' LIMIT 1), ''),
+	EXISTS (SELECT 1 FROM returns WHERE order_id = o.order_id AND effect_key = t.idempotency_key),
+	EXISTS (SELECT 1 FROM movements WHERE order_id = o.order_id AND pays = t.idempotency_key) OR EXISTS (SELECT 1 FROM remarks WHERE order_id = o.order_id AND says = 'pays' AND effect_key = t.idempotency_key),
+	EXISTS (SELECT 1 FROM questions WHERE order_id = o.order_id)
+	FROM outbox AS t CROSS JOIN orders AS o LEFT JOIN sales AS s ON s.order_id = o.order_id LEFT JOIN ledger AS l ON l.effect_key = t.idempotency_key
+	WHERE o.order_id = t.aggregate_id AND t.effect_type || '' IN ` + outbox.RefundTypeList
+
+	// By outbox_order_id, and by the primary key.
+	sqlOrdersRefundTickets = refundTicketIn + ` AND t.aggregate_id` + inTexts + ` ORDER BY t.id`
+	sqlRefundTickets       = refundTicketIn + ` AND t.id IN (SELECT value FROM json_each($1)) ORDER BY t.id`
+)
+
+func scanRefundTicket(scan func(...any) error, t *refundTicket) error {
+	return scan(&t.ID, &t.Key, &t.Status, &t.Unknown, &t.SentSeq, &t.orderID, &t.payload, &t.wireKey, &t.receipt, &t.createdAt, &t.seq,
+		&t.how, &t.doneAt, &t.ledgerSeq, &t.decision, &t.currency, &t.takenBack, &t.payment, &t.hasReturn, &t.hasMovement, &t.asked)
+}
+
+// RefundMoney reads a refund's payload. amount is "" if it has none.
+func RefundMoney(payload string) (amount, code string) {
+	var p struct {
+		Amount   json.Number
+		Currency string
+	}
+	if json.Unmarshal([]byte(payload), &p) != nil {
+		return "", ""
+	}
+	return p.Amount.String(), strings.ToUpper(p.Currency)
+}
+
+// asReturn is the return that a ticket stands for. One without an amount in its order's currency stands for none.
+func (t refundTicket) asReturn() (book.Return, bool) {
+	text, code := RefundMoney(t.payload)
+	amount, err := money.Parse(text)
+	r := book.Return{Key: t.Key, Cause: book.ForTicket, Amount: amount, Promise: book.Stands, At: t.createdAt, Seq: t.seq}
+	if t.Key == outbox.Key(outbox.LedgerRefund, t.orderID) && t.decision != outbox.LedgerInventory {
+		r.Cause = book.ForRefusal
+	} else if t.Key == outbox.Key(outbox.LedgerRefund, t.orderID) && t.takenBack {
+		r.Cause = book.ForTakingBack
+	}
+	if t.Status == "discarded" {
+		r.Promise = promiseAfterDiscard(r.Cause != book.ForTicket)
+	}
+	places, known := currency.GetDigits(code)
+	return r, err == nil && amount.Sign() > 0 && code == t.currency && (!known || amount.Short().Places() <= int(places))
+}
+
+func promiseAfterDiscard(owedAll bool) book.Promise {
+	if owedAll {
+		return book.Waived
+	}
+	return book.GivenUp
+}
+
+// movement is the row for a ticket's present key in a state.
+func (t refundTicket) movement(state book.Progress) book.Movement {
+	m := book.Movement{OrderID: t.orderID, Payment: t.payment, Kind: book.Refunded, Teller: book.Comanda, Way: book.ByGateway, State: state, Pays: t.Key}
+	m.Amount, m.Currency = RefundMoney(t.payload)
+	switch t.how {
+	case "local":
+		m.Way, m.At = book.Simulated, t.doneAt
+	case "by hand":
+		m.Teller, m.Way, m.OwnID, m.At = book.Person, "", "ticket "+Digits(t.ID), t.doneAt
+	default:
+		m.Key, m.GatewayID, m.SentSeq, m.At = t.wireKey, t.receipt, t.SentSeq, t.doneAt
+		if m.Key == "" { // its ledger row is another program's
+			m.Key = t.Key + " " + Digits(t.ledgerSeq)
+		}
+	}
+	return m
+}
+
+const sqlKnowsOurMovement = `SELECT 1 FROM movements WHERE order_id = $1 AND teller = 'comanda' AND wire_key = $2 AND state = $3 AND gateway_id = $4 AND pays = $5`
+
+// bookTickets is told of tickets of any type whose effect is pending, done or has failed, and books those that are refunds.
+func (tx *Tx) bookTickets(state book.Progress, ids ...int64) error {
+	tickets, err := engine.Collect(tx.sql, sqlRefundTickets, []any{engine.IDList(ids)}, scanRefundTicket)
+	if err != nil {
+		return err
+	}
+	var u unwritten
+	for _, t := range tickets {
+		m, known := t.movement(state), t.hasMovement && t.how == "by hand" // a person's act books its own
+		if r, is := t.asReturn(); is && !t.hasReturn {
+			u.returns = append(u.returns, ofOrder[book.Return]{t.orderID, r})
+		}
+		if t.hasMovement && !known {
+			if known, err = tx.sql.Find(sqlKnowsOurMovement, []any{t.orderID, m.Key, string(state), m.GatewayID, t.Key}, new(int64)); err != nil {
+				return err
+			}
+		}
+		if !known {
+			u.movements = append(u.movements, m)
+		}
+		if m.Way == book.Simulated && !t.asked { // nothing follows from it
+			continue
+		}
+		tx.touch(t.orderID)
+		if err := tx.touchPaidBy(t.payment); err != nil {
+			return err
+		}
+	}
+	return tx.write(u)
+}
+
+const sqlRefundOrder = `SELECT aggregate_id FROM outbox WHERE id = $1 AND ` + outbox.IsRefundType
+
+// touchTicket is touch for the order of a ticket, if that is a refund.
+func (tx *Tx) touchTicket(id int64) error {
+	orders, err := engine.Collect(tx.sql, sqlRefundOrder, []any{id}, engine.ScanText)
+	tx.touch(orders...)
+	return err
+}
+
+// bookFailure books that a ticket's refund has failed. If it was paid by hand, that payment is the one that failed.
+func (tx *Tx) bookFailure(id int64) error {
+	t, found, err := engine.First(tx.sql, sqlRefundTickets, []any{engine.IDList([]int64{id})}, scanRefundTicket)
+	if err != nil || !found {
+		return err
+	}
+	if t.how != "by hand" {
+		return tx.bookTickets(book.Failed, id)
+	}
+	b, err := OpenBook(tx, t.orderID)
+	if err != nil {
+		return err
+	}
+	var rows []book.Movement
+	for _, r := range b.Refunds {
+		if r.Counts && slices.Contains(r.Pays, t.Key) {
+			m := r.Movements[0]
+			m.State, m.At, m.KnownAt, m.Carried = book.Failed, 0, 0, false
+			rows = append(rows, m)
+		}
+	}
+	tx.touch(t.orderID)
+	return tx.insertMovements(rows...)
+}
+
+// strikePayers strikes the movements of a teller that pay a ticket's return and count.
+func (tx *Tx) strikePayers(t outbox.Ticket, teller book.Teller) error {
+	b, err := tx.bookOfRefund(t)
+	if err != nil || b == nil {
+		return err
+	}
+	for _, r := range b.Refunds {
+		i := slices.IndexFunc(r.Movements, func(m book.Movement) bool { return m.Teller == teller && m.Pays == t.Key })
+		if r.Counts && i >= 0 && (teller == book.Person || r.State == book.Pending) {
+			if err := tx.Remark(t.AggregateID, book.Remark{Says: book.Struck, Refund: r.Movements[i].Seq}); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// bookOfRefund is OpenBook for a ticket's order. It is nil unless the ticket is a refund of a known order.
+func (tx *Tx) bookOfRefund(t outbox.Ticket) (*OrderBook, error) {
+	if !outbox.IsRefund(t.EffectType) {
+		return nil, nil
+	}
+	b, err := OpenBook(tx, t.AggregateID)
+	if NoBook(err) {
+		return nil, nil
+	}
+	return b, err
+}

@@ -1,0 +1,142 @@
+package shop
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+
+	"comanda/schema/book"
+	"comanda/schema/money"
+	"comanda/store/internal/engine"
+)
+
+// A payment that a person notes may name the order that it is for, and can be taken back. The history is never edited: a
+// charge of the same amount takes it back.
+
+// takenBack begins the key of the entry that takes a payment back. The payment's id follows.
+const takenBack = "undo:" + EntryPayment + ":"
+
+// ErrNotOwed is wrapped by NoteEntry for a payment that names an order on which its customer does not owe so much.
+var ErrNotOwed = errors.New("this payment can't be for the order")
+
+// ErrNoPayment is wrapped by TakeBackPayment for an id under which the customer has none.
+var ErrNoPayment = errors.New("no such payment was noted")
+
+// CheckOwed returns an error that wraps ErrNotOwed unless a customer owes at least an amount on an order. Payments that
+// name no order do not count here: they go to the next debt instead.
+func (tx *Tx) CheckOwed(customerID, orderID, amount, currency string) error {
+	share, entries, err := tx.Share(orderID)
+	if err != nil {
+		return err
+	}
+	o, _, err := tx.Order(orderID)
+	if err != nil {
+		return err
+	}
+	open, openErr := money.Parse(share)
+	paid, paidErr := money.Parse(amount)
+	var why string
+	switch {
+	case openErr != nil || paidErr != nil:
+		return cmp.Or(openErr, paidErr)
+	case len(entries) == 0 || entries[0].CustomerID != customerID:
+		why = fmt.Sprintf("it is not on the account of %q", customerID)
+	case entries[0].Currency != currency:
+		why = "it is owed in " + entries[0].Currency
+	case open.Sign() <= 0 || !o.Unpaid:
+		why = "nothing is open on it"
+	case paid.Above(open):
+		why = fmt.Sprintf("only %s %s is open on it; note the rest without an order", open, currency)
+	default:
+		return nil
+	}
+	return fmt.Errorf("%w %q: %s", ErrNotOwed, orderID, why)
+}
+
+// bookPayment puts a payment that names its order into that order's statement, or with Failed takes it out again. The
+// movement is called by the entry's number, since a person's id may hold a name and the book is kept for ever.
+func (tx *Tx) bookPayment(payment Entry, state book.Progress) error {
+	if payment.OrderID == "" {
+		return nil
+	}
+	tx.touch(payment.OrderID)
+	return tx.insertMovements(book.Movement{OrderID: payment.OrderID, Kind: book.Payment, Teller: book.Person, State: state,
+		Amount: Negated(payment.Amount), Currency: payment.Currency, OwnID: "entry " + Digits(payment.Seq), At: tx.Now()})
+}
+
+// PaymentTakenBack returns the entry that has taken a noted payment back.
+func (tx *Tx) PaymentTakenBack(payment Entry) (Entry, bool, error) {
+	if back, found, err := tx.entryByKey(takenBack + payment.NotedID()); err != nil || found {
+		return back, found, err
+	}
+	back, found, err := tx.NotedEntry(EntryCharge, payment.NotedID()+"-undo") // the console of older releases undid it so
+	return back, found && back.CustomerID == payment.CustomerID && back.Amount == Negated(payment.Amount), err
+}
+
+// TakeBackPayment takes back, once, the payment that was noted for a customer under an id. The customer owes its amount
+// again, and it leaves the takings of its day. It returns the entry that stands.
+func (tx *Tx) TakeBackPayment(customerID, id, note, who string) (_ Entry, added bool, err error) {
+	payment, found, err := tx.NotedEntry(EntryPayment, id)
+	if err != nil || !found || payment.CustomerID != customerID {
+		return Entry{}, false, cmp.Or(err, fmt.Errorf("%w for %q as %q: `comanda credit history` lists the payments with their ids", ErrNoPayment, customerID, id))
+	}
+	if back, found, err := tx.PaymentTakenBack(payment); err != nil || found {
+		return back, false, err
+	}
+	e := Entry{Key: takenBack + id, Kind: EntryCharge, CustomerID: customerID, Currency: payment.Currency, Amount: Negated(payment.Amount),
+		Note: note, Who: who, TakesBack: id}
+	o, _, err := tx.Order(payment.OrderID)
+	if err != nil {
+		return e, false, err
+	}
+	if o.Unpaid { // an order that the shop has called paid since stays so, and the debt is on the account alone
+		e.OrderID = o.OrderID
+	}
+	if err := tx.addEntry(&e); err != nil {
+		return e, false, err
+	}
+	if err := tx.bookPayment(payment, book.Failed); err != nil {
+		return e, false, err
+	}
+	day := TotalKey{QuarterOf(payment.At), "", e.Currency, Collected}
+	if err := AddTotals(tx, TotalRows{day: {-1, ExactSum{}.Plus(ExactSumOf(e.Amount), -1)}}); err != nil {
+		return e, false, err
+	}
+	return e, true, tx.Log(who, "credit payment undone", "entry "+Digits(payment.Seq), e.Amount+" "+e.Currency)
+}
+
+// OpenOrder is an order with the amount that is open on it.
+type OpenOrder struct{ OrderID, Amount, Currency string }
+
+// By credit_entries_customer and credit_entries_order.
+const sqlOpenOrders = `SELECT e.order_id FROM credit_entries AS e CROSS JOIN orders AS o
+	WHERE e.customer_id = $1 AND e.currency = $2 AND e.entry_key LIKE 'order:%' AND o.order_id = e.order_id AND o.unpaid = 1
+	AND (SELECT sum(` + EntryUnits + `) FROM credit_entries AS s WHERE s.order_id = e.order_id AND s.order_id <> '') > 0
+	ORDER BY e.seq DESC LIMIT $3`
+
+// OpenOrders lists the orders on which a customer still owes something, newest first and up to a limit in each currency.
+func (tx *Tx) OpenOrders(c CustomerCredit, limit int) (all []OpenOrder, err error) {
+	for _, line := range c.Lines {
+		if SignOf(line.Balance) <= 0 {
+			continue
+		}
+		ids, err := engine.Collect(tx.sql, sqlOpenOrders, []any{c.ID, line.Currency, limit}, engine.ScanText)
+		if err != nil {
+			return nil, err
+		}
+		for _, id := range ids {
+			share, err := tx.openShare(id)
+			if err != nil {
+				return nil, err
+			}
+			if share.open.Sign() <= 0 { // payments go to the oldest debt, so the older orders are paid too
+				break
+			}
+			all = append(all, OpenOrder{id, share.open.String(), line.Currency})
+		}
+	}
+	return all, nil
+}
+
+// EntryUnits is the amount of a row of credit_entries in the currency's smallest unit.
+const EntryUnits = `CAST(replace(amount, '.', '') AS BIGINT)`

@@ -1,0 +1,286 @@
+package shop
+
+import (
+	"math"
+
+	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
+)
+
+// The states of a delivery.
+const (
+	DeliveryWaiting = "waiting" // to be mapped and decided
+	DeliveryDecided = "decided" // its order was decided by it
+	DeliveryKnown   = "known"   // its order is known from an earlier one
+	DeliverySkipped = "skipped" // it tells of no paid order
+	DeliveryHeld    = "held"    // its order waits for a person
+	DeliveryGone    = "gone"    // the shop cancelled the order
+	DeliveryNews    = "news"    // it tells of a refund
+	DeliverySplit   = "split"   // a batch, whose parts are deliveries of their own
+	DeliveryAside   = "aside"   // it can't be used, and a person has to look
+	DeliveryClosed  = "closed"  // a person has seen to it, and nothing follows from it
+)
+
+// DeliveryStates are all of them.
+func DeliveryStates() []string {
+	return []string{DeliveryWaiting, DeliveryDecided, DeliveryKnown, DeliverySkipped, DeliveryHeld, DeliveryGone, DeliveryNews, DeliverySplit, DeliveryAside, DeliveryClosed}
+}
+
+// How a delivery came.
+const (
+	ByWebhook = "webhook"
+	ByPull    = "pull"
+)
+
+// Delivery is one request of a shop's system, or one order of its list, as it came.
+type Delivery struct {
+	ID         int64  `json:"id"`
+	Source     string `json:"source"`
+	CameBy     string `json:"came_by"` // ByWebhook or ByPull
+	ReceivedAt int64  `json:"received_at"`
+	Headers    JSON   `json:"headers,omitempty"` // an object of those that the mapping reads, names in lower case; nil in lists
+	Body       Text   `json:"body,omitempty"`    // nil in lists, and once it was dropped
+	Asked      Text   `json:"asked,omitempty"`   // the answer of the look-up before the mapping, or nil
+	Dropped    bool   `json:"dropped"`           // its body is not kept any more
+	Digest     []byte `json:"-"`                 // SHA-256 of headers and body: the same delivery again has the same
+	Batch      int64  `json:"batch"`             // the delivery that this one is a part of, or 0
+	State      string `json:"state"`
+	Reason     string `json:"reason"`
+	OrderID    string `json:"order_id"`
+	PaymentID  string `json:"-"`    // of news and cancellations: the payment that the vendor refunds, or ""
+	News       string `json:"news"` // JSON: the vendor's news of a refund, or ""
+	Tries      int    `json:"tries"`
+	DueAt      int64  `json:"due_at"`
+	SettledAt  *int64 `json:"settled_at"`
+	Copies     int64  `json:"copies"` // how often the same came again
+	Seq        int64  `json:"seq"`
+}
+
+const deliveryColumns = `id, source, came_by, received_at, coalesce(headers, '{}'), body, answer, has_body = 0, digest, coalesce(batch, 0), state, reason, order_id, payment_id, news, tries, due_at, settled_at, copies, seq`
+
+func scanDelivery(scan func(...any) error, d *Delivery) error {
+	return scan(&d.ID, &d.Source, &d.CameBy, &d.ReceivedAt, (*[]byte)(&d.Headers), (*[]byte)(&d.Body), (*[]byte)(&d.Asked), &d.Dropped, &d.Digest, &d.Batch, &d.State, &d.Reason,
+		&d.OrderID, &d.PaymentID, &d.News, &d.Tries, &d.DueAt, &d.SettledAt, &d.Copies, &d.Seq)
+}
+
+// WholeDeliveries joins deliveries with their bodies and look-ups.
+const WholeDeliveries = ` FROM deliveries LEFT JOIN delivery_bodies AS b ON b.delivery_id = id LEFT JOIN delivery_answers AS a ON a.delivery_id = id `
+
+const (
+	sqlKeepDelivery = `INSERT INTO deliveries (source, came_by, received_at, digest, batch, seq)
+	VALUES ($1, $2, $3, $4, NULLIF($5, 0), $6) ON CONFLICT (source, digest) DO NOTHING`
+	sqlKeepBody  = `INSERT INTO delivery_bodies (delivery_id, headers, body) VALUES (last_insert_rowid(), $1, $2)`
+	sqlCountCopy = `UPDATE deliveries SET copies = copies + 1 WHERE source = $1 AND digest = $2`
+)
+
+// KeepDelivery keeps a delivery, to be decided soon, and reports whether it is new. One that came before is counted,
+// unless it was found in the shop's list, which shows each order many times.
+func (tx *Tx) KeepDelivery(d Delivery) (fresh bool, err error) {
+	seq, err := tx.sql.Seq()
+	if err != nil {
+		return false, err
+	}
+	n, err := tx.sql.Exec(sqlKeepDelivery, d.Source, d.CameBy, tx.Now(), d.Digest, d.Batch, seq)
+	switch {
+	case err != nil:
+	case n > 0:
+		if d.CameBy == ByWebhook && d.Batch == 0 {
+			tx.sql.Delivered()
+		}
+		_, err = tx.sql.Exec(sqlKeepBody, string(d.Headers), []byte(d.Body))
+	case d.CameBy == ByWebhook:
+		_, err = tx.sql.Exec(sqlCountCopy, d.Source, d.Digest)
+	}
+	return n > 0, err
+}
+
+// By deliveries_of, in the order in which they came.
+const sqlWaitingDeliveries = `SELECT ` + deliveryColumns + WholeDeliveries + `WHERE source = $1 AND state = 'waiting' AND id > $2 ORDER BY id LIMIT $3`
+
+// WaitingDeliveries lists the deliveries of a source that wait to be decided, oldest first, after the given id.
+// Large ones end the list before its limit.
+func (tx *Tx) WaitingDeliveries(source string, after int64, limit int) ([]Delivery, error) {
+	return collectPage(tx, sqlWaitingDeliveries, []any{source, after, limit}, scanDelivery)
+}
+
+const (
+	sqlSettleDelivery = `UPDATE deliveries SET state = $2, reason = $3, order_id = $4, news = $5, settled_at = $6, seq = $7, payment_id = $8
+	WHERE id = $1 AND state = 'waiting'`
+	sqlKeepAnswer = `INSERT INTO delivery_answers (delivery_id, answer) VALUES ($1, $2) ON CONFLICT (delivery_id) DO NOTHING`
+)
+
+// SettleDelivery ends the waiting of a delivery with d's State, Reason, OrderID, PaymentID, News and Asked. It reports false, and
+// the caller writes nothing else, when another server did so before.
+func (tx *Tx) SettleDelivery(d Delivery) (bool, error) {
+	seq, err := tx.sql.Seq()
+	if err != nil {
+		return false, err
+	}
+	n, err := tx.sql.Exec(sqlSettleDelivery, d.ID, d.State, d.Reason, d.OrderID, d.News, tx.Now(), seq, d.PaymentID)
+	if err == nil && n > 0 && d.Asked != nil {
+		_, err = tx.sql.Exec(sqlKeepAnswer, d.ID, []byte(d.Asked))
+	}
+	return n > 0, err
+}
+
+const sqlPostponeDelivery = `UPDATE deliveries SET tries = tries + 1, due_at = $2, reason = $3, order_id = $4 WHERE id = $1 AND state = 'waiting'`
+
+// PostponeDelivery lets a delivery wait until a time in Unix milliseconds, and says why. orderID is "" if it
+// could not be mapped.
+func (tx *Tx) PostponeDelivery(id, until int64, why, orderID string) error {
+	_, err := tx.sql.Exec(sqlPostponeDelivery, id, until, why, orderID)
+	return err
+}
+
+const (
+	sqlRetryDelivery = `UPDATE deliveries SET state = 'waiting', settled_at = NULL, reason = '', tries = 0, due_at = 0, seq = $2
+	WHERE id = $1 AND (state = 'aside' OR state = 'closed' OR state = 'skipped' OR state = 'waiting') AND has_body = 1`
+	// SQLForgetAnswer deletes the answer to a delivery's look-up.
+	SQLForgetAnswer = `DELETE FROM delivery_answers WHERE delivery_id = $1`
+)
+
+// RetryDelivery has a delivery mapped again that was set aside, closed or skipped, or at once one that waits. It reports
+// false for any other.
+func (tx *Tx) RetryDelivery(id int64) (bool, error) {
+	seq, err := tx.sql.Seq()
+	if err != nil {
+		return false, err
+	}
+	n, err := tx.sql.Exec(sqlRetryDelivery, id, seq)
+	if err != nil || n == 0 {
+		return false, err
+	}
+	return true, Overwriting(tx, func() error {
+		_, err := tx.sql.Exec(SQLForgetAnswer, id)
+		return err
+	})
+}
+
+const sqlCloseDelivery = `UPDATE deliveries SET state = 'closed', settled_at = $2, seq = $3 WHERE id = $1 AND state = 'aside'`
+
+// CloseDelivery notes that a person has seen to a delivery that was set aside. Its body is dropped like others, counted
+// from now. It reports false for a delivery in any other state.
+func (tx *Tx) CloseDelivery(id int64) (bool, error) {
+	seq, err := tx.sql.Seq()
+	if err != nil {
+		return false, err
+	}
+	n, err := tx.sql.Exec(sqlCloseDelivery, id, tx.Now(), seq)
+	return n > 0, err
+}
+
+// By deliveries_order.
+const sqlSettleHeld = `UPDATE deliveries SET state = $2, reason = $3, seq = $4 WHERE order_id = $1 AND order_id <> '' AND state = 'held'`
+
+// SettleHeld gives the deliveries of a held order their final state. The time until their bodies are dropped does not
+// begin anew.
+func (tx *Tx) SettleHeld(orderID, state, reason string) error {
+	seq, err := tx.sql.Seq()
+	if err == nil {
+		_, err = tx.sql.Exec(sqlSettleHeld, orderID, state, reason, seq)
+	}
+	return err
+}
+
+const sqlDelivery = `SELECT ` + deliveryColumns + WholeDeliveries + `WHERE id = $1`
+
+// Delivery returns one delivery, or ErrNotFound.
+func (tx *Tx) Delivery(id int64) (Delivery, error) {
+	d, found, err := engine.First(tx.sql, sqlDelivery, []any{id}, scanDelivery)
+	if err == nil && !found {
+		err = outbox.ErrNotFound
+	}
+	return d, err
+}
+
+// By its primary key.
+const sqlDeliveryRow = `SELECT ` + listedColumns + ` FROM deliveries WHERE id = $1`
+
+// DeliveryRow returns one delivery without headers, body and look-up, as a list has it; false if there is none.
+func (tx *Tx) DeliveryRow(id int64) (Delivery, bool, error) {
+	return engine.First(tx.sql, sqlDeliveryRow, []any{id}, scanDelivery)
+}
+
+// listedColumns are those of a list: bodies may have a megabyte each.
+const listedColumns = `id, source, came_by, received_at, NULL, NULL, NULL, has_body = 0, '', coalesce(batch, 0), state, reason, order_id, payment_id, news, tries, due_at, settled_at, copies, seq`
+
+// The lists of deliveries, newest first: of all, of a source, and of a source in a state.
+const (
+	sqlDeliveriesPage  = `SELECT ` + listedColumns + ` FROM deliveries WHERE id < $1 ORDER BY id DESC LIMIT $2`
+	sqlDeliveriesOf    = `SELECT ` + listedColumns + ` FROM deliveries WHERE source = $3 AND state = $4 AND id < $1 ORDER BY id DESC LIMIT $2`
+	sqlDeliveriesIn    = `SELECT ` + listedColumns + ` FROM deliveries WHERE state = $3 AND id < $1 ORDER BY id DESC LIMIT $2`
+	sqlDeliveriesFrom  = `SELECT ` + listedColumns + ` FROM deliveries WHERE +source = $3 AND id < $1 ORDER BY id DESC LIMIT $2` // the + has it read by id
+	sqlDeliveriesAside = `SELECT ` + listedColumns + ` FROM deliveries WHERE state = 'aside' AND id < $1 ORDER BY id DESC LIMIT $2`
+)
+
+// Deliveries lists deliveries without their bodies, newest first, below the given id; 0 means all. An empty source or
+// state stands for any.
+func (tx *Tx) Deliveries(source, state string, before int64, limit int) ([]Delivery, error) {
+	if before == 0 {
+		before = math.MaxInt64
+	}
+	text, args := sqlDeliveriesPage, []any{before, limit}
+	switch {
+	case source != "" && state != "":
+		text, args = sqlDeliveriesOf, append(args, source, state)
+	case state == DeliveryAside:
+		text = sqlDeliveriesAside
+	case state != "":
+		text, args = sqlDeliveriesIn, append(args, state)
+	case source != "":
+		text, args = sqlDeliveriesFrom, append(args, source)
+	}
+	return engine.Collect(tx.sql, text, args, scanDelivery)
+}
+
+const sqlOrderDeliveries = `SELECT ` + listedColumns + ` FROM deliveries WHERE order_id = $1 AND order_id <> '' ORDER BY id`
+
+// OrderDeliveries lists the deliveries that told of an order, oldest first, without their bodies.
+func (tx *Tx) OrderDeliveries(orderID string) ([]Delivery, error) {
+	return engine.Collect(tx.sql, sqlOrderDeliveries, []any{orderID}, scanDelivery)
+}
+
+const sqlUnreadAfter = `SELECT id FROM deliveries INDEXED BY deliveries_unread WHERE source = $1 AND id > $2 AND state = 'waiting' AND tries > 0 AND order_id = '' LIMIT 1`
+
+// UnreadAfter returns a later delivery of the source that was tried and could not be mapped yet, or 0.
+func (tx *Tx) UnreadAfter(source string, id int64) (later int64, err error) {
+	_, err = tx.sql.Find(sqlUnreadAfter, []any{source, id}, &later)
+	return later, err
+}
+
+// DeliveryCount is how many deliveries of a source are in a state.
+type DeliveryCount struct {
+	Source string `json:"source"`
+	State  string `json:"state"`
+	N      int64  `json:"n"`
+	Last   int64  `json:"last"` // the id of the newest
+}
+
+// Over the whole of deliveries_of, which holds no body: for a page that a person opens, not for each second.
+const sqlDeliveryCounts = `SELECT source, state, count(*), max(id) FROM deliveries GROUP BY source, state`
+
+// DeliveryCounts counts the deliveries of each source by their state.
+func (tx *Tx) DeliveryCounts() ([]DeliveryCount, error) {
+	return engine.Collect(tx.sql, sqlDeliveryCounts, nil, func(scan func(...any) error, c *DeliveryCount) error {
+		return scan(&c.Source, &c.State, &c.N, &c.Last)
+	})
+}
+
+// By deliveries_aside, which holds nothing of an ordinary day.
+const sqlAsideCount = `SELECT count(*) FROM deliveries WHERE state = 'aside'`
+
+// AsideCount is how many deliveries were set aside.
+func (tx *Tx) AsideCount() (n int64, err error) {
+	_, err = tx.sql.Find(sqlAsideCount, nil, &n)
+	return n, err
+}
+
+// By deliveries_of, for each source that ever started.
+const sqlWaitingSources = `SELECT name, 'waiting', count(*), max(id) FROM sources CROSS JOIN deliveries WHERE source = name AND state = 'waiting' GROUP BY name`
+
+// WaitingSources counts the deliveries that wait, by source.
+func (tx *Tx) WaitingSources() ([]DeliveryCount, error) {
+	return engine.Collect(tx.sql, sqlWaitingSources, nil, func(scan func(...any) error, c *DeliveryCount) error {
+		return scan(&c.Source, &c.State, &c.N, &c.Last)
+	})
+}

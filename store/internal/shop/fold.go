@@ -1,0 +1,23 @@
+package shop
+
+import (
+	"strings"
+	"unicode"
+
+	"golang.org/x/text/cases"
+	"golang.org/x/text/unicode/norm"
+)
+
+// Fold returns the form in which names are compared: without letter case, accents, invisible characters and extra
+// spaces. " Doña  LUPE" becomes "dona lupe". Folded texts are stored, so the result for a text must never change.
+func Fold(text string) string {
+	if strings.ContainsFunc(text, func(r rune) bool { return r > unicode.MaxASCII }) {
+		text = strings.Map(func(r rune) rune {
+			if r >= 0x300 && r <= 0x36F || unicode.Is(unicode.Cf, r) { // the marks of other scripts are letters, not accents
+				return -1
+			}
+			return r
+		}, cases.Fold().String(norm.NFKD.String(text)))
+	}
+	return strings.Join(strings.Fields(strings.ToLower(text)), " ")
+}

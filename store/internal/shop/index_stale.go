@@ -1,0 +1,22 @@
+package shop
+
+// LastIndexed is the number of the last order that the index holds.
+const LastIndexed = `coalesce((SELECT last_order FROM index_cursor WHERE id = 1), 0)`
+
+const (
+	insertStale    = `INSERT INTO index_open (number, ticket_id, phase) SELECT rowid, 0, '' FROM orders WHERE rowid <= ` + LastIndexed
+	sqlStaleOrder  = insertStale + ` AND order_id = $1 ON CONFLICT DO NOTHING`
+	sqlStaleTicket = insertStale + ` AND order_id = (SELECT aggregate_id FROM outbox WHERE id = $1) ON CONFLICT DO NOTHING`
+)
+
+// orderChanged must be told of a change to a decided order, unless an open ticket of it changes its status too.
+func (tx *Tx) orderChanged(orderID string) error {
+	_, err := tx.sql.Exec(sqlStaleOrder, orderID)
+	return err
+}
+
+// endedTicketChanged is orderChanged for late news of a ticket.
+func (tx *Tx) endedTicketChanged(ticket int64) error {
+	_, err := tx.sql.Exec(sqlStaleTicket, ticket)
+	return err
+}

@@ -1,0 +1,61 @@
+package shop
+
+const sqlAddTotal = `INSERT INTO index_totals (span, quarter, source, currency, kind, n, high, low) VALUES ($1, $2, $3, $4, $5, $6, $7, $8)
+	ON CONFLICT (span, quarter, source, currency, kind) DO UPDATE
+	SET n = index_totals.n + excluded.n, high = index_totals.high + excluded.high, low = index_totals.low + excluded.low`
+
+// AddTotals adds changes to the totals of every span.
+func AddTotals(tx *Tx, totals TotalRows) error {
+	for _, span := range TotalSpans {
+		rows := TotalRows{}
+		for key, c := range totals {
+			key.Quarter -= key.Quarter % span
+			rows[key] = rows[key].Plus(c)
+		}
+		for key, c := range rows {
+			if _, err := tx.sql.Exec(sqlAddTotal, span, key.Quarter, key.Source, key.Currency, key.Kind, c.N, c.Sum.High, c.Sum.Low); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+const (
+	// QuarterMS is a quarter of an hour, the shortest span of the totals.
+	QuarterMS = 15 * 60 * 1000
+	// LastQuarter bounds the quarters of a clock that is far ahead.
+	LastQuarter = 999_999_999
+)
+
+// TotalSpans are the spans of index_totals in quarters. The longer ones keep the sum of years short.
+var TotalSpans = []int64{1, 16, 1024}
+
+// QuarterOf is the number of the quarter in which a time lies.
+func QuarterOf(ms int64) int64 { return min(max(ms, 0)/QuarterMS, LastQuarter) }
+
+// TotalKey names a row of the totals.
+type TotalKey struct {
+	Quarter                int64
+	Source, Currency, Kind string
+}
+
+// CountedSum is a number of orders or refunds, and their sum.
+type CountedSum struct {
+	N   int64
+	Sum ExactSum
+}
+
+// Plus adds two counted sums.
+func (c CountedSum) Plus(o CountedSum) CountedSum { return CountedSum{c.N + o.N, c.Sum.Plus(o.Sum, 1)} }
+
+// TotalRows are totals, or changes to them.
+type TotalRows map[TotalKey]CountedSum
+
+// Collected is the kind of total for payments of debt.
+const Collected = "collected"
+
+// countPayment adds a payment of debt to the totals. It has no source.
+func (tx *Tx) countPayment(amount, currency string) error {
+	return AddTotals(tx, TotalRows{{QuarterOf(tx.Now()), "", currency, Collected}: {1, ExactSumOf(amount)}})
+}

@@ -1,0 +1,72 @@
+package shop
+
+import (
+	"maps"
+	"slices"
+)
+
+// Conflict is the reason why an operator's act is refused: the ticket's state, or a word for more than that.
+type Conflict struct {
+	State     string
+	Objection Objection
+	Why       string // its sentence
+}
+
+// Objection is one reason for which an act is refused: a key for translations.
+type Objection string
+
+// The objections.
+const (
+	alreadyDone      Objection = "done"
+	alreadyDiscarded Objection = "discarded"
+	beingCarried     Objection = "in_hand"
+	didHappen        Objection = "happened"       // a person may say so
+	willBeDone       Objection = "happened_alone" // the relay will
+	beingTakenBack   Objection = "taken_back"
+	underReview      Objection = "review"  // against a retry
+	unclearSend      Objection = "unknown" // against a retry
+	findingOut       Objection = "finding_out"
+	stillPending     Objection = "at_target"
+	hasFailed        Objection = "failed"
+	resolveFirst     Objection = "resolve_first"
+	resolveIt        Objection = "resolve"
+	nothingOpen      Objection = "nothing_open"
+	notConfirmed     Objection = "not_confirmed" // against a later failure
+	moreThanPaid     Objection = "more_than_paid"
+	hasQuestion      Objection = "question"   // against a retry
+	onItsWay         Objection = "on_its_way" // against settling
+	pastUndoing      Objection = "past_undoing"
+	changedSince     Objection = "changed" // since the operator saw it
+)
+
+// sentences say each objection of a ticket.
+var sentences = map[Objection]string{
+	alreadyDone:      "is done, and a done ticket is never run again",
+	alreadyDiscarded: "was discarded, and stays so",
+	beingCarried:     "is being carried out; look again when that has ended",
+	didHappen:        "has its effect in the ledger: it happened; resolve it as that",
+	willBeDone:       "has its effect in the ledger: it happened, and the relay notes it as done when its turn comes",
+	beingTakenBack:   "is a line of an order that is being taken back",
+	underReview:      `is in review: if it was sent, ask the target whether it happened and resolve it; to have it go out, confirm with "send again" (--confirm)`,
+	unclearSend:      `has a send whose outcome is unknown: resolve it, or confirm with "send again"`,
+	findingOut:       "has a send whose outcome is unknown, and the relay is finding out: look again when that has ended",
+	stillPending:     "is pending at the target: wait for its end, or resolve it",
+	hasFailed:        `has failed at the target: mend the cause and retry it with "send again", or do it by hand and resolve it`,
+	resolveFirst:     "has a send whose outcome is unknown: resolve it first",
+	resolveIt:        "is in review: resolve it",
+	moreThanPaid:     "would give back more than is left of its order: send only the rest from the order's page, or discard it",
+	hasQuestion:      `waits for a person's answer: to have it go out all the same, confirm with "send again" (--confirm)`,
+	onItsWay:         "is on its way: wait for its end, or discard it",
+	pastUndoing:      "or its order has moved on, so the act can't be undone",
+	changedSince:     "is not as it was when you looked: look again",
+	notConfirmed:     "is no refund that a gateway has accepted or confirmed, so it can't have failed there",
+	nothingOpen:      "has nothing to resolve: its outcome is known",
+}
+
+// AsksToResolve reports whether the ticket has to be resolved instead.
+func (o Objection) AsksToResolve() bool { return o == resolveFirst || o == resolveIt || o == didHappen }
+
+// Objections are all that there are, by their word.
+func Objections() []Objection { return slices.Sorted(maps.Keys(sentences)) }
+
+func (c *Conflict) Error() string { return c.Why }

@@ -1,0 +1,25 @@
+package shop
+
+import "comanda/store/internal/outbox"
+
+// OrderSQL answers the outbox's questions about an order.
+var OrderSQL = outbox.OrderSQL{Refs: SaleRefs, InGap: inGap}
+
+// SaleRefs is outbox.Outgoing.SaleRefs for a row of outbox: those that a mapping gave, or those in an event of comanda's own format.
+const SaleRefs = `coalesce((SELECT CASE WHEN json_valid(CAST(sale AS TEXT)) THEN json_extract(CAST(sale AS TEXT), '$.refs') END
+	FROM sales WHERE order_id = outbox.aggregate_id),
+	(SELECT CASE WHEN json_valid(CAST(body AS TEXT)) THEN json_extract(CAST(body AS TEXT), '$.refs') END
+	FROM events WHERE event_id = (SELECT event_id FROM orders WHERE order_id = outbox.aggregate_id)),
+	(SELECT refs FROM pruned_orders WHERE order_id = outbox.aggregate_id), '')`
+
+// Expressions for a row of outbox.
+const (
+	orderCame = `coalesce((SELECT seq FROM orders WHERE order_id = outbox.aggregate_id), (SELECT min(+t.seq) FROM outbox AS t WHERE t.aggregate_id = outbox.aggregate_id))`
+	orderTime = `(SELECT coalesce(paid_at, CASE WHEN json_valid(sale) THEN 1000 * unixepoch(json_extract(sale, '$.created_at')) END) FROM sales WHERE order_id = outbox.aggregate_id)`
+	// The original may have known the order: it is older than epoch e by the file or by its own time, or it has no
+	// time to compare and came before the senders had caught up.
+	inGap = `(min(outbox.seq, ` + orderCame + `) < e.seq OR coalesce(
+		CASE WHEN e.synchronised <> 0 AND e.began_at >= e.known_at OR e.caught_up_seq IS NOT NULL THEN ` + orderTime + ` <= e.began_at END,
+		e.caught_up_seq IS NULL OR ` + orderCame + ` < e.caught_up_seq
+			OR EXISTS (SELECT 1 FROM sales WHERE order_id = outbox.aggregate_id AND first_at < e.caught_up_at)))`
+)

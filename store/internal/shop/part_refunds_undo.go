@@ -1,0 +1,116 @@
+package shop
+
+import (
+	"slices"
+	"strings"
+
+	"comanda/schema/book"
+	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
+)
+
+// owns reports whether a ticket is a part's refund, one of its releases, or a rule's announcement of it.
+func (p Part) owns(t outbox.Ticket) bool {
+	return t.Key == p.Key || strings.HasSuffix(t.Key, ":"+stageDecided+":"+p.Key) ||
+		t.EffectType == outbox.TicketInventoryRelease && slices.Contains(p.ReleaseKeys(t.AggregateID), t.Key)
+}
+
+// MayUndo reports whether a part stands and none of its tickets can have left. The parts of an order that is
+// taken back stay: its rest was reckoned with them.
+func (tx *Tx) MayUndo(orderID string, p Part) (bool, error) {
+	if compensating, err := tx.Compensating(orderID); err != nil || compensating || p.promise != book.Stands {
+		return false, err
+	}
+	if o, _, err := tx.Order(orderID); err != nil || p.OnAccount() && (!o.Unpaid || o.CustomerID == Forgotten) { // its customer has paid without this part
+		return false, err
+	}
+	b, err := ReadBook(tx, orderID)
+	if err != nil {
+		return false, err
+	}
+	r, _ := b.Return(p.Key)
+	completed := slices.ContainsFunc(b.Returns, func(other book.Promised) bool { return other.Completes == p.Key })
+	if r.Cause != book.ForPart || !r.Paid.IsZero() || completed {
+		return false, nil
+	}
+	tickets, err := tx.ticketsOfPart(orderID, p)
+	if err != nil {
+		return false, err
+	}
+	keys := append([]string{p.Key}, p.ReleaseKeys(orderID)...) // their tickets may be pruned
+	for _, t := range tickets {
+		if !slices.Contains(keys, t.Key) {
+			keys = append(keys, t.Key)
+		}
+	}
+	for _, key := range keys {
+		if left, err := tx.mayHaveLeft(key); err != nil || left {
+			return false, err
+		}
+	}
+	return true, nil
+}
+
+func (tx *Tx) mayHaveLeft(key string) (bool, error) {
+	t, found, err := outbox.TicketByKey(tx.outboxTx, key)
+	if err != nil {
+		return true, err
+	}
+	if !found {
+		return tx.inLedger(key)
+	}
+	s, err := tx.ticketFacts(t.ID)
+	return s.unknown || s.inLedger || t.Status == "processing" || t.Detail == outbox.PerhapsTwice, err
+}
+
+// UndoPart takes a part refund back with all its tickets. Its id stays used. It returns a *PartRefusal or ErrNotFound.
+func (tx *Tx) UndoPart(orderID, id, who string) (PartResult, error) {
+	r, err := tx.partResult(orderID, id)
+	if r.Repeat = r.Part.promise == book.Undone; err != nil || r.Repeat {
+		return r, err
+	}
+	if may, err := tx.MayUndo(orderID, r.Part); err != nil {
+		return r, err
+	} else if !may {
+		return r, &PartRefusal{Code: "too_late", Why: "this refund can't be undone: its money, its stock or its announcement may have left, it was discarded, or its order was taken back; see `comanda order show`"}
+	}
+	if err := tx.Log(who, "order part undone", orderID, id); err != nil {
+		return r, err
+	}
+	if err := tx.setPromise(orderID, r.Part.Key, book.Undone); err != nil {
+		return r, err
+	}
+	if err := tx.discardTicketsOf(orderID, r.Part); err != nil {
+		return r, err
+	}
+	return tx.partResult(orderID, id)
+}
+
+func (tx *Tx) ticketsOfPart(orderID string, p Part) ([]outbox.Ticket, error) {
+	tickets, err := engine.Collect(tx.sql, outbox.SQLOrderTickets, []any{orderID}, outbox.ScanTicket)
+	return slices.DeleteFunc(tickets, func(t outbox.Ticket) bool { return !p.owns(t) }), err
+}
+
+func (tx *Tx) discardTicketsOf(orderID string, p Part) error {
+	tickets, err := tx.ticketsOfPart(orderID, p)
+	for _, t := range tickets {
+		if err == nil {
+			err = tx.endByOperator(t, "discarded", outbox.UndoneDetail)
+		}
+	}
+	return err
+}
+
+// discardByOperator gives a ticket up, and a refund's return with it.
+func (tx *Tx) discardByOperator(t outbox.Ticket, reason string) error {
+	b, err := tx.bookOfRefund(t)
+	if err == nil && b != nil {
+		if r, is := b.Return(t.Key); is && r.Promise == book.Stands {
+			err = tx.setPromise(t.AggregateID, t.Key, b.afterDiscard(r.Return))
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return tx.endByOperator(t, "discarded", reason)
+}

@@ -1,0 +1,77 @@
+package shop
+
+import (
+	"encoding/json"
+	"math/big"
+	"strings"
+	"time"
+
+	"comanda/store/internal/outbox"
+)
+
+// Limit bounds the refunds that go out within any stretch of time, at all gateways together.
+type Limit struct {
+	Text     string   // as it was given: "5000 MXN/day"
+	Most     *big.Rat // major units of Currency
+	Currency string   // "" counts refunds, whatever their amounts
+	Within   time.Duration
+}
+
+// share is how much of a limit a refund's payload takes.
+func (l Limit) share(payload string) *big.Rat {
+	if l.Currency == "" {
+		return big.NewRat(1, 1)
+	}
+	var p struct {
+		Amount   json.Number
+		Currency string
+	}
+	_ = json.Unmarshal([]byte(payload), &p) // the effect has checked it
+	if amount, ok := new(big.Rat).SetString(p.Amount.String()); ok && strings.EqualFold(p.Currency, l.Currency) {
+		return amount
+	}
+	return new(big.Rat)
+}
+
+const (
+	sqlReleased = `SELECT 1 FROM limited_refunds WHERE ticket_id = $1 AND released = 1`
+	// By limited_refunds_counted. Times ahead count too, since the clock may have been set back.
+	sqlCounted = `SELECT payload FROM limited_refunds CROSS JOIN outbox
+	WHERE id = ticket_id AND counted_at > CAST($2 AS BIGINT) - $3 AND ticket_id <> $1 AND status <> 'dead' AND status <> 'discarded'`
+	sqlWeighed = `INSERT INTO limited_refunds (ticket_id, counted_at) VALUES ($1, $2) ON CONFLICT (ticket_id) DO UPDATE SET counted_at = excluded.counted_at`
+	// A person's retry of a held refund lets it out.
+	sqlReleaseHeld = `UPDATE limited_refunds SET released = 1 WHERE ticket_id = $1 AND counted_at IS NULL`
+)
+
+// OverLimit counts a refund that is about to be sent, or returns the text of a limit that it would exceed. Called in the
+// transaction that begins the send, it lets no two workers take the same remainder.
+func (tx *Tx) OverLimit(t outbox.Ticket, limits []Limit) (exceeded string, err error) {
+	if len(limits) == 0 || !outbox.IsRefund(t.EffectType) {
+		return "", nil
+	}
+	released, err := tx.sql.Find(sqlReleased, []any{t.ID}, new(int64))
+	if err != nil {
+		return "", err
+	}
+	counted := new(tx.Now())
+	for _, l := range limits {
+		sum := l.share(t.Payload)
+		if released || sum.Sign() == 0 {
+			continue
+		}
+		err := tx.sql.Each(sqlCounted, []any{t.ID, tx.Now(), l.Within.Milliseconds()}, func(scan func(...any) error) error {
+			var payload string
+			err := scan(&payload)
+			sum.Add(sum, l.share(payload))
+			return err
+		})
+		if err != nil {
+			return "", err
+		}
+		if sum.Cmp(l.Most) > 0 {
+			exceeded, counted = l.Text, nil
+		}
+	}
+	_, err = tx.sql.Exec(sqlWeighed, t.ID, counted)
+	return exceeded, err
+}

@@ -1,0 +1,167 @@
+package shop
+
+import (
+	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
+)
+
+// News is a gateway's own word on a refund, by webhook. It belongs to a ticket by our key or by the gateway's id of the
+// refund, never by the payment alone: a person may have refunded the same payment by hand.
+type News struct {
+	Key     string          // as it went over the wire; ""
+	Receipt string          // the gateway's id of the refund; ""
+	Payment string          // "", or without our key it must be the ticket's: two gateways may give one id
+	Outcome outbox.Evidence // Happened, Accepted or Failed
+	Says    string
+}
+
+const (
+	sqlKeepNews = `INSERT INTO refund_news (wire_key, receipt, outcome, payment_id, says, received_at) VALUES ($1, $2, $3, $4, $5, $6) ON CONFLICT DO NOTHING`
+	// By outbox_refund_key, outbox_part_refund_key and attempts_receipt.
+	sqlNewsTickets = `SELECT id FROM outbox WHERE wire_key = $1 AND effect_type = '` + outbox.TicketIssueRefund + `'
+	UNION SELECT id FROM outbox WHERE wire_key = $1 AND effect_type = '` + outbox.TicketPartRefund + `'
+	UNION SELECT o.id FROM attempts AS a CROSS JOIN outbox AS o WHERE o.id = a.ticket_id AND receipt = $2 AND receipt <> '' AND ` + outbox.IsRefundType
+)
+
+// Hear keeps news and applies it to its refund. ours reports whether there is one; news without one is tried again
+// whenever an attempt ends (ApplyNews).
+func (tx *Tx) Hear(n News) (ours bool, err error) {
+	if n.Key == "" && n.Receipt == "" {
+		return false, nil
+	}
+	fresh, err := tx.sql.Exec(sqlKeepNews, n.Key, n.Receipt, string(n.Outcome), n.Payment, n.Says, tx.Now())
+	if err != nil {
+		return false, err
+	}
+	if err := tx.revive(sqlPrunedByNews, n.Key, n.Receipt); err != nil {
+		return false, err
+	}
+	tickets, err := engine.Collect(tx.sql, sqlNewsTickets, []any{n.Key, n.Receipt}, engine.ScanID)
+	if err != nil {
+		return false, err
+	}
+	for _, id := range tickets {
+		o, err := tx.Outgoing(id, outbox.LedgerRefund)
+		if err != nil {
+			return false, err
+		}
+		fits, err := tx.fits(n, o)
+		if ours = ours || fits; err != nil {
+			return false, err
+		}
+		if err := tx.ApplyNews(id); err != nil {
+			return false, err
+		}
+	}
+	if fresh > 0 && n.Outcome == outbox.Happened {
+		err = tx.hearOfRetired(n)
+	}
+	return ours, err
+}
+
+// fits reports whether news that was found by key or receipt is about a ticket. Our key is enough: Stripe's news
+// names the intent of a payment that a ticket may know by its charge.
+func (tx *Tx) fits(n News, o outbox.Outgoing) (bool, error) {
+	payment := o.Refs()["payment"]
+	if n.Key != "" && n.Key == o.Key || n.Payment == "" || payment == "" || n.Payment == payment {
+		return true, nil
+	}
+	things, err := tx.thingsOf([]string{payment, n.Payment})
+	return len(things) == 1, err
+}
+
+// The news under a ticket's present key and receipt. Webhooks come in any order, and a failure is the last word.
+const sqlTicketNews = `SELECT wire_key, receipt, payment_id, outcome, says FROM refund_news
+	WHERE wire_key = (SELECT wire_key FROM outbox WHERE id = $1) OR receipt = nullif(` + outbox.LastReceipt + `, '')
+	ORDER BY outcome = 'failed' DESC, outcome = 'done' DESC`
+
+// ApplyNews brings a refund's ticket in line with the news of it. Applying it again changes nothing.
+func (tx *Tx) ApplyNews(ticket int64) error {
+	if err := tx.touchTicket(ticket); err != nil {
+		return err
+	}
+	all, err := engine.Collect(tx.sql, sqlTicketNews, []any{ticket}, func(scan func(...any) error, n *News) error {
+		return scan(&n.Key, &n.Receipt, &n.Payment, (*string)(&n.Outcome), &n.Says)
+	})
+	if err != nil || len(all) == 0 {
+		return err
+	}
+	o, err := tx.Outgoing(ticket, outbox.LedgerRefund)
+	for _, n := range all {
+		var fits bool
+		if err == nil {
+			fits, err = tx.fits(n, o)
+		}
+		if fits {
+			return tx.applyNews(ticket, n)
+		}
+	}
+	return err
+}
+
+// How the ticket is in the ledger, whether a failure of its key is known, and whether that key may be another shop's.
+const sqlNewsStanding = `SELECT effect_type, status, coalesce((SELECT how FROM ledger WHERE effect_key = idempotency_key), ''),
+	EXISTS (SELECT 1 FROM attempts WHERE ` + outbox.UnderKey + ` AND final = 1 AND outcome IN ('failed', '` + FailedLater + `')),
+	EXISTS (SELECT 1 FROM attempts WHERE ` + outbox.UnderKey + ` AND final = 1 AND outcome = 'unclear') FROM outbox WHERE id = $1`
+
+func (tx *Tx) applyNews(ticket int64, n News) error {
+	var kind, status, how string
+	var failed, foreign bool
+	if _, err := tx.sql.Find(sqlNewsStanding, []any{ticket}, &kind, &status, &how, &failed, &foreign); err != nil {
+		return err
+	}
+	last, err := tx.lastAct(ticket)
+	if err != nil {
+		return err
+	}
+	givenUp := status == "dead" || status == "discarded"
+	switch {
+	case (last.Action == actionByHand || last.Action == actionPaidOtherwise) && !failed && !foreign:
+		return tx.hearOfSettled(ticket, n)
+	case n.Outcome == outbox.Failed && (how == "remote" || !failed && !givenUp):
+		return tx.failLater(ticket, "the gateway's webhook says "+n.Says)
+	case n.Outcome == outbox.Failed, failed, foreign, how != "":
+		return nil
+	case n.Outcome == outbox.Accepted:
+		return tx.Accepted(ticket)
+	}
+	if err := tx.CloseUnknown(ticket); err != nil {
+		return err
+	}
+	if _, err := NoteNews(tx, ticket, outbox.Confirmed, n); err != nil {
+		return err
+	}
+	_, err = tx.Remember(ticket, ruled[kind], "remote")
+	return err
+}
+
+const sqlNoteNews = `INSERT INTO attempts (ticket_id, claim_token, begun_at, ended_at, outcome, receipt, detail, seq, ended_seq)
+	VALUES ($1, 'none', $2, $2, $3, $4, $5, $6, $6)`
+
+// NoteNews adds a gateway's news to a ticket's story.
+func NoteNews(tx *Tx, ticket int64, outcome string, n News) (seq int64, err error) {
+	if seq, err = tx.sql.Seq(); err == nil {
+		_, err = tx.sql.Exec(sqlNoteNews, ticket, tx.Now(), outcome, n.Receipt, "the gateway's webhook says "+n.Says, seq)
+	}
+	return seq, err
+}
+
+// Retired keys are few. One whose refund is known to have failed may still have an older success on its way.
+const sqlRetiredUnfailed = `SELECT ticket_id FROM retired_keys AS k WHERE wire_key = $1
+	AND NOT EXISTS (SELECT 1 FROM attempts WHERE ticket_id = k.ticket_id AND seq < k.seq AND outcome IN ('failed', '` + FailedLater + `'))`
+
+// hearOfRetired asks a person if a refund was made under a key of which a look-up or a person had said that it was not.
+func (tx *Tx) hearOfRetired(n News) error {
+	ticket, found, err := engine.First(tx.sql, sqlRetiredUnfailed, []any{n.Key}, engine.ScanID)
+	if err != nil || !found {
+		return err
+	}
+	if err := tx.endedTicketChanged(ticket); err != nil {
+		return err
+	}
+	seq, err := NoteNews(tx, ticket, string(outbox.Doubtful), News{Says: n.Says + " of " + n.Receipt + ", under the retired key " + n.Key})
+	if err == nil {
+		_, err = tx.sql.Exec(sqlReopen, ticket, outbox.PerhapsTwice, seq)
+	}
+	return err
+}

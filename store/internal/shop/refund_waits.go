@@ -1,0 +1,163 @@
+package shop
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
+)
+
+// Before the gate is asked, a refund waits for news that may change the answer. Every wait for a server has an end,
+// since that server may be down, or may no longer have the source.
+const (
+	takenWithin  = 30 * time.Second // a running server begins with a wanted list, or with the deliveries that it finds
+	listWithin   = 5 * time.Minute  // it ends a list
+	unreadWithin = 2 * time.Minute  // it reads a delivery
+)
+
+// Waiter is a refund that is ready to be sent.
+type Waiter struct {
+	Ticket   outbox.Ticket
+	Outgoing outbox.Outgoing
+	Through  int64         // Wait.Through of its last look, or 0. Later webhooks are not waited for, so no stream of them starves it.
+	Running  time.Duration // since the relay's start
+	Keyless  bool          // this send will be without its id until it is answered, and its gateway echoes no key
+}
+
+// Wait is what a refund waits for.
+type Wait struct {
+	HasOrder bool   // without one it has no statement, and waits for nothing
+	Why      string // "" if it need not wait
+	Through  int64  // the newest delivery that counts; 0 while a list is awaited
+	behind   []string
+}
+
+// By the primary keys.
+const sqlRefundsOrder = `SELECT coalesce((SELECT source FROM sales WHERE order_id = $1), ''),
+	EXISTS (SELECT 1 FROM orders WHERE order_id = $1) OR EXISTS (SELECT 1 FROM pruned_orders WHERE order_id = $1)`
+
+// RefundWait only reads. So it does not yet wait for a list that is behind: see WantLists.
+func (tx *Tx) RefundWait(r Waiter) (w Wait, err error) {
+	var own string
+	if _, err := tx.sql.Find(sqlRefundsOrder, []any{r.Ticket.AggregateID}, &own, &w.HasOrder); err != nil || !w.HasOrder {
+		return w, err
+	}
+	if r.Keyless {
+		if w.Why, err = tx.otherWithoutID(r); err != nil || w.Why != "" {
+			return w, err
+		}
+	}
+	refs := r.Outgoing.Refs()
+	anySource := refs["payment"] != "" || own == "" && refs["order"] != ""
+	if own == "" && !anySource {
+		return w, nil
+	}
+	sources, err := engine.Collect(tx.sql, sqlListeners, nil, func(scan func(...any) error, s *listener) error {
+		return scan(&s.name, &s.seenAt, (*string)(&s.list), &s.listAt)
+	})
+	if err != nil {
+		return w, err
+	}
+	sources = slices.DeleteFunc(sources, func(s listener) bool { return s.name != own && !anySource })
+	if tx.awaitLists(&w, sources, r.Running); w.Why != "" || len(sources) == 0 {
+		return w, nil
+	}
+	return w, tx.awaitDeliveries(&w, sources, r)
+}
+
+// WantLists is RefundWait in the transaction that would begin the send. It also asks for the lists that are behind.
+func (tx *Tx) WantLists(r Waiter) (Wait, error) {
+	w, err := tx.RefundWait(r)
+	for _, name := range w.behind {
+		if err == nil {
+			w.Why, w.Through, err = awaitsList(name), 0, tx.SetListState(name, ListWanted)
+		}
+	}
+	return w, err
+}
+
+// listener is a source that may know of an order.
+type listener struct {
+	name           string
+	list           ListState
+	seenAt, listAt int64
+}
+
+const sqlListeners = `SELECT name, seen_at, list_state, list_at FROM sources ORDER BY name`
+
+// within reports whether a time is that near. One far ahead was written under a wrong clock.
+func (tx *Tx) within(at int64, d time.Duration) bool {
+	return outbox.Since(tx.outboxTx, at) < d.Milliseconds()
+}
+
+func awaitsList(source string) string {
+	return "waits until the list of the source " + source + " has been read, which may tell of another refund"
+}
+
+func (tx *Tx) awaitLists(w *Wait, sources []listener, running time.Duration) {
+	for _, s := range sources {
+		switch {
+		case s.list == ListBehind, s.list == ListRead && tx.Now()-s.listAt > running.Milliseconds():
+			w.behind = append(w.behind, s.name)
+		case s.list == ListWanted && tx.within(s.listAt, takenWithin), s.list == ListReading && tx.within(s.listAt, listWithin):
+			w.Why = awaitsList(s.name)
+		}
+	}
+}
+
+const (
+	sqlNewestDelivery = `SELECT coalesce(max(id), 0) FROM deliveries`
+	// By deliveries_of. A delivery's order is not known until it is mapped. It counts while it is new ($4 to $5), or has
+	// just become due ($6 is now), or is due after a start ($7).
+	sqlUnreadDelivery = `SELECT id FROM deliveries WHERE source = $1 AND state = 'waiting' AND order_id || '' IN ('', $2)
+	AND (id <= $3 OR batch <= $3 OR came_by = 'pull')
+	AND (received_at BETWEEN $4 AND $5 OR due_at <= $6 AND (due_at >= $4 OR $7)) LIMIT 1`
+)
+
+func (tx *Tx) awaitDeliveries(w *Wait, sources []listener, r Waiter) error {
+	if w.Through = r.Through; w.Through == 0 {
+		if _, err := tx.sql.Find(sqlNewestDelivery, nil, &w.Through); err != nil {
+			return err
+		}
+	}
+	near := unreadWithin.Milliseconds()
+	for _, s := range sources {
+		var id int64
+		started := tx.within(s.seenAt, unreadWithin) || r.Running < takenWithin
+		unread, err := tx.sql.Find(sqlUnreadDelivery, []any{s.name, r.Ticket.AggregateID, w.Through, tx.Now() - near, tx.Now() + near, tx.Now(), started}, &id)
+		if unread {
+			w.Why = fmt.Sprintf("waits until delivery %d of the source %s has been read, which may tell of another refund", id, s.name)
+		}
+		if err != nil || unread {
+			return err
+		}
+	}
+	return nil
+}
+
+// By outbox_order_id and attempts_unknown. A send that is under way is unknown too.
+const sqlWithoutID = `SELECT t.id FROM outbox AS t WHERE t.aggregate_id = $1 AND t.id <> $2 AND ` + outbox.IsRefundType + `
+	AND t.status || '' IN ('pending', 'processing', 'review')
+	AND (SELECT max(length(receipt)) FROM attempts WHERE ticket_id = t.id AND ` + outbox.IsUnknown + `) = 0 LIMIT 1`
+
+// otherWithoutID keeps a payment to one refund whose id is not known. With two, nobody could tell whose a new id is.
+func (tx *Tx) otherWithoutID(r Waiter) (why string, err error) {
+	var orders []string
+	if payment := r.Outgoing.Refs()["payment"]; payment != "" {
+		if orders, err = tx.OrdersPaidBy(payment); err != nil {
+			return "", err
+		}
+	}
+	if !slices.Contains(orders, r.Ticket.AggregateID) {
+		orders = append(orders, r.Ticket.AggregateID)
+	}
+	for _, order := range orders {
+		var other int64
+		if found, err := tx.sql.Find(sqlWithoutID, []any{order, r.Ticket.ID}, &other); err != nil || found {
+			return fmt.Sprintf("waits until it is known how ticket %d has ended: this gateway's refunds of one payment can't be told apart", other), err
+		}
+	}
+	return "", nil
+}

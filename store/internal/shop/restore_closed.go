@@ -1,0 +1,220 @@
+package shop
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"comanda/schema/book"
+	"comanda/schema/money"
+	"comanda/store/internal/backup"
+	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
+)
+
+// Refunds that were closed in the file that a restore replaces stay closed. The restored file keeps each as remarks, since
+// its ticket may appear only later, when a sender repeats the order.
+
+// The words of the remark book.Closed. One with closedPaid stands for one refund that paid the return: its Names are that
+// refund's way, the gateway's id, the id of a person's act, and our key.
+const (
+	closedUndone    = "undone"
+	closedDiscarded = "discarded"
+	closedPaid      = "paid"
+)
+
+const (
+	closedBeforeDetail = "it was not sent: it had been closed in the file that a restore has replaced"
+	actionClosedAgain  = "ticket closed as before the restore"
+	byRestoring        = "restore"
+)
+
+// closedRefund is a refund that the replaced file had closed without sending it.
+type closedRefund struct {
+	backup.GapRefund
+	remarks []book.Remark
+	part    *book.Return // nil unless it is a part that was not undone
+}
+
+// ReadClosed is backup.Above.ReadClosed.
+func ReadClosed(ctx context.Context, path string) (backup.KeepClosed, error) {
+	closed, err := closedIn(ctx, path)
+	return func(tx *outbox.Tx) (backup.GapRefunds, error) { return In(tx).keepClosed(closed) }, err
+}
+
+// keepClosed closes the same refunds in the restored file, and returns those that were news to it.
+func (tx *Tx) keepClosed(all []closedRefund) (backup.GapRefunds, error) {
+	kept := backup.GapRefunds{}
+	for _, c := range all {
+		ended, err := tx.hasEnded(c)
+		if err != nil {
+			return nil, err
+		}
+		if ended {
+			continue
+		}
+		for _, r := range c.remarks {
+			if err := tx.Remark(c.OrderID, r); err != nil {
+				return nil, err
+			}
+		}
+		if err := cmp.Or(tx.enterAgain(c), tx.closeAgain(c.OrderID), tx.followTouched()); err != nil {
+			return nil, err
+		}
+		t, _, err := outbox.TicketByKey(tx.outboxTx, c.Key)
+		if err != nil {
+			return nil, err
+		}
+		c.TicketID = t.ID
+		kept = append(kept, c.GapRefund)
+	}
+	return kept, nil
+}
+
+const sqlHasEnded = `SELECT 1 FROM ledger WHERE effect_key = $2
+	UNION ALL SELECT 1 FROM outbox WHERE idempotency_key = $2 AND status || '' IN ('done', 'discarded')
+	UNION ALL SELECT 1 FROM returns WHERE order_id = $1 AND effect_key = $2 AND state <> 'standing'
+	UNION ALL SELECT 1 FROM remarks WHERE order_id = $1 AND effect_key = $2 AND says = 'closed'
+	UNION ALL SELECT 1 FROM pruned_orders WHERE order_id = $1 AND EXISTS (SELECT 1 FROM pruned_tickets WHERE order_id = $1 AND effect_key = $2) LIMIT 1`
+
+// hasEnded reports whether the backup knows how a refund has ended.
+func (tx *Tx) hasEnded(c closedRefund) (bool, error) {
+	return tx.sql.Find(sqlHasEnded, []any{c.OrderID, c.Key}, new(int64))
+}
+
+// enterAgain records a part that is younger than the backup, so that its money and its articles count as given back. It
+// does nothing if the restored order has no room for it.
+func (tx *Tx) enterAgain(c closedRefund) error {
+	if c.part == nil {
+		return nil
+	}
+	b, err := OpenBook(tx, c.OrderID)
+	if NoBook(err) {
+		return nil
+	}
+	if err != nil || b.usesID(c.part.ID) || b.mayPromise(c.part.Amount) != nil || c.part.ToAccount.Above(b.OnCredit()) {
+		return err
+	}
+	return tx.promise(b, c.part, 0)
+}
+
+// By remarks_order, the key of outbox, and operator_log_subject. A person may open a ticket again that was closed so.
+const sqlClosedBefore = `SELECT effect_key, word, names, amount, at FROM remarks AS r WHERE order_id = $1 AND says = 'closed'
+	AND NOT EXISTS (SELECT 1 FROM outbox AS t, operator_log AS l WHERE t.idempotency_key = r.effect_key
+		AND l.subject = 'ticket ' || CAST(t.id AS TEXT) AND l.action = '` + actionClosedAgain + `') ORDER BY seq`
+
+// closedBefore returns the remarks about an order's refunds that are still to be closed, by their key.
+func (tx *Tx) closedBefore(orderID string) (map[string][]book.Remark, error) {
+	all, err := engine.Collect(tx.sql, sqlClosedBefore, []any{orderID}, scanClosed)
+	byKey := map[string][]book.Remark{}
+	for _, r := range all {
+		byKey[r.Return] = append(byKey[r.Return], r)
+	}
+	return byKey, err
+}
+
+// closeAgain closes those of an order's refunds that the replaced file had closed. It leaves a claimed one to the gate.
+func (tx *Tx) closeAgain(orderID string) error {
+	closed, err := tx.closedBefore(orderID)
+	if err != nil || len(closed) == 0 {
+		return err
+	}
+	tickets, err := engine.Collect(tx.sql, outbox.SQLOrderTickets, []any{orderID}, outbox.ScanTicket)
+	for _, t := range tickets {
+		if said := closed[t.Key]; err == nil && said != nil && isUnclaimed(t) {
+			err = tx.closeTicketAgain(t, said)
+		}
+	}
+	for key, said := range closed {
+		if err == nil && said[0].Word == closedUndone {
+			err = tx.undoAgain(orderID, key)
+		}
+	}
+	return err
+}
+
+func isUnclaimed(t outbox.Ticket) bool {
+	return slices.Contains([]string{"pending", "dead", "review"}, t.Status)
+}
+
+func (tx *Tx) closeTicketAgain(t outbox.Ticket, said []book.Remark) error {
+	if happened, err := tx.inLedger(t.Key); err != nil || happened {
+		return err
+	}
+	if err := tx.Log(byRestoring, actionClosedAgain, outbox.TicketSubject(t.ID), TicketAct{Reason: said[0].Word}.detail(t)); err != nil {
+		return err
+	}
+	ours := slices.ContainsFunc(said, func(r book.Remark) bool { return r.Word == closedPaid && noteIn(r).Key != "" })
+	if !ours { // what the backup had pending at the gateway has failed since
+		if err := tx.strikePayers(t, book.Comanda); err != nil {
+			return err
+		}
+	}
+	if err := tx.CloseUnknown(t.ID); err != nil {
+		return err
+	}
+	switch said[0].Word {
+	case closedUndone:
+		return tx.endByOperator(t, "discarded", outbox.UndoneDetail)
+	case closedDiscarded:
+		return tx.discardByOperator(t, closedBeforeDetail)
+	}
+	return tx.payAgain(t, said)
+}
+
+// payAgain notes the refunds that paid a ticket's return in its place, and ends the ticket.
+func (tx *Tx) payAgain(t outbox.Ticket, said []book.Remark) error {
+	b, err := tx.bookOfRefund(t)
+	if err != nil {
+		return err
+	}
+	if b == nil {
+		return tx.doneByHand(t, ruled[t.EffectType])
+	}
+	var notes []book.Movement
+	for _, r := range said {
+		if note := noteIn(r); !r.Amount.IsZero() {
+			note.OrderID, note.Payment, note.Currency = b.OrderID, b.payment, b.Currency
+			notes = append(notes, note)
+		}
+	}
+	if err := cmp.Or(tx.insertMovements(notes...), tx.touchPaidBy(b.payment)); err != nil {
+		return err
+	}
+	return tx.endTicketOf(b.OrderID, t.Key, byRestoring)
+}
+
+// paidBy is the remark for a refund that paid the return with a key; noteIn is its opposite.
+func paidBy(key string, amount money.Amount, m book.Movement) book.Remark {
+	return book.Remark{Says: book.Closed, Return: key, Word: closedPaid, Amount: amount, At: m.At, Names: []string{string(m.Way), m.GatewayID, m.OwnID, m.Key}}
+}
+
+func noteIn(r book.Remark) book.Movement {
+	names := append(slices.Clone(r.Names), "", "", "", "")
+	return book.Movement{Kind: book.Refunded, Teller: book.Person, State: book.Done, Amount: r.Amount.String(), At: r.At, Pays: r.Return,
+		Way: book.Way(names[0]), GatewayID: names[1], OwnID: names[2], Key: names[3]}
+}
+
+// undoAgain takes a part back with its releases and announcements, none of which had left the replaced file.
+func (tx *Tx) undoAgain(orderID, key string) error {
+	b, err := ReadBook(tx, orderID)
+	if NoBook(err) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	r, found := b.Return(key)
+	if !found || r.Promise != book.Stands || !r.Paid.IsZero() || r.Status == "processing" {
+		return nil
+	}
+	if err := cmp.Or(tx.Log(byRestoring, "order part undone", orderID, r.ID), tx.setPromise(orderID, key, book.Undone)); err != nil {
+		return err
+	}
+	tickets, err := tx.ticketsOfPart(orderID, partOf(r, ""))
+	for _, t := range tickets {
+		if err == nil && isUnclaimed(t) {
+			err = cmp.Or(tx.CloseUnknown(t.ID), tx.endByOperator(t, "discarded", outbox.UndoneDetail))
+		}
+	}
+	return err
+}

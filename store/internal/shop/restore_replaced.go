@@ -1,0 +1,204 @@
+package shop
+
+import (
+	"cmp"
+	"context"
+	"database/sql"
+	"encoding/json"
+	"slices"
+
+	"comanda/schema/book"
+	"comanda/schema/money"
+	"comanda/store/internal/backup"
+	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
+)
+
+// replacedFile reads the file that a restore replaces. It may be damaged or of an older schema, so it is neither opened nor
+// upgraded, and only the rows that are needed are read.
+type replacedFile struct {
+	ctx  context.Context
+	conn *sql.Conn
+}
+
+func (f replacedFile) each(text string, args []any, row func(scan func(...any) error) error) error {
+	rows, err := f.conn.QueryContext(f.ctx, text, args...)
+	if err != nil {
+		return err
+	}
+	defer rows.Close()
+	for rows.Next() {
+		if err := row(rows.Scan); err != nil {
+			return err
+		}
+	}
+	return rows.Err()
+}
+
+const sqlReplacedHas = `SELECT 1 FROM sqlite_schema WHERE name = $1`
+
+func (f replacedFile) has(table string) bool {
+	return f.conn.QueryRowContext(f.ctx, sqlReplacedHas, table).Scan(new(int64)) == nil
+}
+
+// closedIn lists the refunds that a file has closed without sending them. After an error it returns those that it had read.
+func closedIn(ctx context.Context, path string) (all []closedRefund, err error) {
+	err = engine.Inspect(ctx, path, func(conn *sql.Conn) error {
+		f := replacedFile{ctx, conn}
+		var faults [3]error
+		if all, faults[0] = f.closedTickets(); f.has("part_refunds") {
+			all, faults[1] = f.addParts(all)
+		}
+		if f.has("remarks") {
+			all, faults[2] = f.addBook(all)
+		}
+		return cmp.Or(faults[:]...)
+	})
+	return all, err
+}
+
+const sqlClosedTickets = `SELECT t.id, t.aggregate_id, t.idempotency_key, coalesce(t.payload, ''), t.status = 'done', t.detail = $1, coalesce(t.processed_at, 0) FROM outbox AS t
+	WHERE ` + outbox.IsRefundType + ` AND (t.status = 'discarded' OR t.status = 'done' AND EXISTS (SELECT 1 FROM ledger WHERE effect_key = t.idempotency_key AND how = 'by hand')) ORDER BY t.id`
+
+// closedTickets takes a ticket that was done by hand as paid in full, in a way that nobody named.
+func (f replacedFile) closedTickets() (all []closedRefund, err error) {
+	err = f.each(sqlClosedTickets, []any{outbox.ReplacedDetail}, func(scan func(...any) error) error {
+		var c closedRefund
+		var payload string
+		var byHand, replaced bool
+		var at int64
+		if err := scan(&c.TicketID, &c.OrderID, &c.Key, &payload, &byHand, &replaced, &at); err != nil {
+			return err
+		}
+		c.Amount, c.Currency = RefundMoney(payload)
+		said := book.Remark{Says: book.Closed, Return: c.Key, Word: closedDiscarded}
+		if amount, unread := money.Parse(c.Amount); byHand && unread == nil {
+			said = paidBy(c.Key, amount, book.Movement{OwnID: "restored " + c.Key, At: at})
+		} else if replaced {
+			said = paidBy(c.Key, money.Amount{}, book.Movement{})
+		}
+		c.remarks = []book.Remark{said}
+		all = append(all, c)
+		return nil
+	})
+	return all, err
+}
+
+const sqlReplacedParts = `SELECT order_id, effect_key, refund_id, amount, to_account, line_items, restock, state = 'undone',
+	coalesce((SELECT currency FROM orders WHERE order_id = p.order_id), '') FROM part_refunds AS p ORDER BY seq`
+
+// addParts gives the closed parts their returns, and adds the undone ones that had no ticket.
+func (f replacedFile) addParts(all []closedRefund) ([]closedRefund, error) {
+	byKey := map[string]int{}
+	for i, c := range all {
+		byKey[c.Key] = i
+	}
+	err := f.each(sqlReplacedParts, nil, func(scan func(...any) error) error {
+		var c closedRefund
+		var toAccount, lines string
+		var undone bool
+		r := book.Return{Cause: book.ForPart, Promise: book.Stands}
+		if err := scan(&c.OrderID, &c.Key, &r.ID, &c.Amount, &toAccount, &lines, &r.Restock, &undone, &c.Currency); err != nil {
+			return err
+		}
+		c.remarks = []book.Remark{{Says: book.Closed, Return: c.Key, Word: closedUndone}}
+		switch i, closed := byKey[c.Key]; {
+		case undone && closed:
+			all[i] = c
+		case undone:
+			all = append(all, c)
+		case closed:
+			var faults [2]error
+			r.Key = c.Key
+			r.Amount, faults[0] = money.Parse(c.Amount)
+			r.ToAccount, faults[1] = money.Parse(toAccount)
+			if cmp.Or(faults[0], faults[1], json.Unmarshal([]byte(lines), &r.Lines)) == nil {
+				all[i].part = &r
+			}
+		}
+		return nil
+	})
+	return all, err
+}
+
+const sqlStillToClose = `SELECT order_id, effect_key, word, names, amount, at FROM remarks AS r WHERE says = 'closed'
+	AND NOT EXISTS (SELECT 1 FROM outbox WHERE idempotency_key = r.effect_key AND (status = 'done' OR status = 'discarded' OR EXISTS
+		(SELECT 1 FROM operator_log WHERE subject = 'ticket ' || CAST(outbox.id AS TEXT) AND action = '` + actionClosedAgain + `'))) ORDER BY seq`
+
+func scanClosed(scan func(...any) error, r *book.Remark) (err error) {
+	var names, amount string
+	if err := scan(&r.Return, &r.Word, &names, &amount, &r.At); err != nil {
+		return err
+	}
+	r.Says = book.Closed
+	if r.Amount, err = money.Parse(amount); err == nil && names != "" {
+		err = json.Unmarshal([]byte(names), &r.Names)
+	}
+	return unreadable(err, "a remark on the refund", r.Return)
+}
+
+// addBook names the refunds that paid each return, and adds what an earlier restore had still to close.
+func (f replacedFile) addBook(all []closedRefund) ([]closedRefund, error) {
+	for i, c := range all {
+		if c.remarks[0].Word != closedPaid {
+			continue
+		}
+		payers, err := f.payers(c)
+		if err != nil {
+			return all, err
+		}
+		if len(payers) > 0 {
+			all[i].remarks = payers
+		}
+	}
+	err := f.each(sqlStillToClose, nil, func(scan func(...any) error) error {
+		var orderID string
+		var r book.Remark
+		if err := scanClosed(func(into ...any) error { return scan(append([]any{&orderID}, into...)...) }, &r); err != nil {
+			return err
+		}
+		if len(all) == 0 || all[len(all)-1].Key != r.Return {
+			all = append(all, closedRefund{GapRefund: backup.GapRefund{OrderID: orderID, Key: r.Return}})
+		}
+		all[len(all)-1].remarks = append(all[len(all)-1].remarks, r)
+		return nil
+	})
+	return all, err
+}
+
+const (
+	sqlReplacedMovements = `SELECT ` + movementColumns + ` FROM movements WHERE order_id = $1 ORDER BY seq`
+	sqlReplacedRemarks   = `SELECT seq, says, effect_key, refund, other FROM remarks WHERE order_id = $1 AND refund <> 0 ORDER BY seq`
+)
+
+// payers are the refunds, made elsewhere or noted by a person, that pay a return.
+func (f replacedFile) payers(c closedRefund) (all []book.Remark, err error) {
+	facts := book.Facts{Order: book.Order{ID: c.OrderID, Currency: c.Currency}}
+	args := []any{c.OrderID}
+	err = cmp.Or(f.each(sqlReplacedMovements, args, func(scan func(...any) error) error {
+		var m book.Movement
+		err := scanMovement(scan, &m)
+		facts.Movements = append(facts.Movements, m)
+		return err
+	}), f.each(sqlReplacedRemarks, args, func(scan func(...any) error) error {
+		var r book.Remark
+		err := scan(&r.Seq, (*string)(&r.Says), &r.Return, &r.Refund, &r.With)
+		facts.Remarks = append(facts.Remarks, r)
+		return err
+	}))
+	if err != nil {
+		return nil, err
+	}
+	for _, r := range book.State(facts).Refunds {
+		if !r.Counts || !slices.Contains(r.Pays, c.Key) {
+			continue
+		}
+		note := book.Movement{GatewayID: r.Reference, OwnID: "restored " + Digits(r.ID), At: r.At}
+		if i := slices.IndexFunc(r.Movements, func(m book.Movement) bool { return m.Teller == book.Person }); i >= 0 {
+			m := r.Movements[i]
+			note.Way, note.GatewayID, note.OwnID, note.Key = m.Way, m.GatewayID, m.OwnID, m.Key
+		}
+		all = append(all, paidBy(c.Key, r.Amount, note))
+	}
+	return all, nil
+}

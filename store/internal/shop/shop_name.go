@@ -1,0 +1,43 @@
+package shop
+
+import (
+	"errors"
+	"fmt"
+
+	"comanda/store/internal/outbox"
+)
+
+// ErrShopNamed says that keys have gone out under the shop's name. A backup and the file must make the same keys, so it stays.
+var ErrShopNamed = errors.New("this file has sent keys under another name")
+
+const (
+	sqlAnySend  = `SELECT 1 FROM attempts WHERE kind = 'send' AND NOT ` + outbox.IsPresumed + ` UNION ALL SELECT 1 FROM pruned_tickets LIMIT 1`
+	sqlNameShop = `INSERT INTO shop (id, name) VALUES (1, $1) ON CONFLICT (id) DO UPDATE SET name = excluded.name`
+)
+
+// NameShop names a shop that has no name, or has sent nothing yet. Frozen letters keep their keys. The error wraps
+// ErrShopNamed for any other.
+func (tx *Tx) NameShop(name, who string) error {
+	was, err := tx.Shop()
+	if err != nil || was == name {
+		return err
+	}
+	sent, err := tx.sql.Find(sqlAnySend, nil, new(int64))
+	if err != nil {
+		return err
+	}
+	if sent && was != "" {
+		return fmt.Errorf("%w, %s", ErrShopNamed, was)
+	}
+	_, cause, err := outbox.ArrivalOf(tx.outboxTx, "", tx.db.Inode())
+	if err == nil && cause != "" { // a copy that MoveIn has yet to see: its gap lies under the old name
+		_, err = outbox.BeginEpoch(tx.outboxTx, cause, 0, who)
+	}
+	if err != nil {
+		return err
+	}
+	if _, err := tx.sql.Exec(sqlNameShop, name); err != nil {
+		return err
+	}
+	return tx.Log(who, outbox.ShopNamed, "", name)
+}

@@ -1,0 +1,98 @@
+package shop
+
+import (
+	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
+)
+
+// Source is the stored state of one [[source]]. Times are Unix milliseconds.
+type Source struct {
+	Name      string `json:"name"`
+	LiveAt    *int64 `json:"live_at"`    // the first start without a trial
+	BackAt    int64  `json:"back_at"`    // the end of the last long stop, or 0
+	SeenAt    int64  `json:"seen_at"`    // the last sign of life, at most an hour old in a running server
+	PulledAt  int64  `json:"pulled_at"`  // the beginning of the last pull that ended whole, or 0
+	PullAt    int64  `json:"pull_at"`    // when the next pull is due
+	PullError string `json:"pull_error"` // why the last pull did not end whole, or ""
+	Mapping   string `json:"-"`          // the fingerprint of the expressions by which stored orders were read
+
+	// ByShop says that a new PulledAt or BackAt is by the shop's clock, so that it does not follow ours.
+	ByShop bool `json:"-"`
+}
+
+const sourceColumns = `name, live_at, back_at, seen_at, pulled_at, pull_at, pull_error, mapping`
+
+func scanSource(scan func(...any) error, s *Source) error {
+	return scan(&s.Name, &s.LiveAt, &s.BackAt, &s.SeenAt, &s.PulledAt, &s.PullAt, &s.PullError, &s.Mapping)
+}
+
+const (
+	sqlSource  = `SELECT ` + sourceColumns + ` FROM sources WHERE name = $1`
+	sqlSources = `SELECT ` + sourceColumns + ` FROM sources ORDER BY name`
+)
+
+// Source returns the state of a source; false before its first start.
+func (tx *Tx) Source(name string) (Source, bool, error) {
+	return engine.First(tx.sql, sqlSource, []any{name}, scanSource)
+}
+
+// OpenSource is Source for a transaction that goes on to write the row. Its times have followed the last step of the
+// clock, and none is in the future of a clock that is kept right: a wrong clock of an earlier boot wrote those.
+func (tx *Tx) OpenSource(name string) (Source, bool, error) {
+	if err := outbox.FollowClock(tx.outboxTx); err != nil {
+		return Source{}, false, err
+	}
+	s, found, err := tx.Source(name)
+	if outbox.Synchronised(tx.outboxTx) {
+		if s.BackAt, s.SeenAt = min(s.BackAt, tx.Now()), min(s.SeenAt, tx.Now()); s.LiveAt != nil {
+			*s.LiveAt = min(*s.LiveAt, tx.Now())
+		}
+	}
+	return s, found, err
+}
+
+// Sources lists the sources that ever were in use.
+func (tx *Tx) Sources() ([]Source, error) { return engine.Collect(tx.sql, sqlSources, nil, scanSource) }
+
+// A time that has changed names the boot whose clock it follows, or none if it is known to be right.
+const sqlPutSource = `INSERT INTO sources (name, live_at, back_at, seen_at, pulled_at, pull_at, pull_error, mapping, live_boot, back_boot, seen_boot, pulled_boot)
+	VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $11, $10, $11)
+	ON CONFLICT (name) DO UPDATE SET pull_at = excluded.pull_at, pull_error = excluded.pull_error, mapping = excluded.mapping,
+	live_boot   = CASE WHEN sources.live_at IS NOT DISTINCT FROM excluded.live_at THEN sources.live_boot ELSE excluded.live_boot END, live_at = excluded.live_at,
+	back_boot   = CASE WHEN sources.back_at = excluded.back_at     THEN sources.back_boot   ELSE excluded.back_boot   END, back_at   = excluded.back_at,
+	seen_boot   = CASE WHEN sources.seen_at = excluded.seen_at     THEN sources.seen_boot   ELSE excluded.seen_boot   END, seen_at   = excluded.seen_at,
+	pulled_boot = CASE WHEN sources.pulled_at = excluded.pulled_at THEN sources.pulled_boot ELSE excluded.pulled_boot END, pulled_at = excluded.pulled_at`
+
+// PutSource writes the state of a source. The caller has read it in the same transaction.
+func (tx *Tx) PutSource(s Source) error {
+	boot, _ := tx.db.AgeClock()
+	unless := func(right bool) string {
+		if right {
+			return ""
+		}
+		return boot
+	}
+	right := outbox.Synchronised(tx.outboxTx)
+	_, err := tx.sql.Exec(sqlPutSource, s.Name, s.LiveAt, s.BackAt, s.SeenAt, s.PulledAt, s.PullAt, s.PullError, s.Mapping, unless(right), boot, unless(right || s.ByShop))
+	return err
+}
+
+// The times of this boot were taken by the clock as it stood before it was set.
+const (
+	sqlStepSources = `UPDATE sources SET
+	live_at   = live_at + CASE WHEN live_boot = $2 THEN $1 ELSE 0 END,
+	back_at   = back_at + CASE WHEN back_boot = $2 AND back_at > 0 THEN $1 ELSE 0 END,
+	seen_at   = seen_at + CASE WHEN seen_boot = $2 THEN $1 ELSE 0 END,
+	pulled_at = pulled_at + CASE WHEN pulled_boot = $2 AND pulled_at > 0 THEN $1 ELSE 0 END,
+	list_at = list_at + $1, pull_at = 0`
+	sqlStepDeliveries = `UPDATE deliveries SET due_at = max(1, due_at + $1) WHERE state = 'waiting' AND due_at > 0`
+)
+
+// stepSources has the times of sources, and the waits of deliveries, follow the clock by step milliseconds.
+func (tx *Tx) stepSources(step int64, boot string) error {
+	if _, err := tx.sql.Exec(sqlStepSources, step, boot); err != nil {
+		return err
+	}
+	_, err := tx.sql.Exec(sqlStepDeliveries, step)
+	return err
+}

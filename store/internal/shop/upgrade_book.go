@@ -1,0 +1,172 @@
+package shop
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
+)
+
+// A schema step makes the tables of the book. Their rows for older orders are made here, since that takes arithmetic and
+// JSON. The step leaves a cursor, each batch moves it in the batch's own transaction, and the last one removes it. So a kill
+// repeats one batch at most, several processes share the work, and Open returns no database that has a cursor.
+
+// BookSchema is the version of the schema from which there is a book.
+const BookSchema = 33
+
+// fillPass is one walk over the older rows. step carries the next few after a cursor, and returns "" at the end.
+type fillPass struct {
+	of   string
+	step func(tx *Tx, after string) (next string, err error)
+}
+
+// fillPasses are in an order that a cursor on disk relies on. Deliveries find their order by the names of its payment, and
+// questions follow from all rows.
+func fillPasses() []fillPass {
+	return []fillPass{{"orders", (*Tx).carryOrders}, {"sales that wait", (*Tx).carryHeldSales}, {"vendors' news", (*Tx).carryDeliveries},
+		{"open questions", (*Tx).carryQuestions}}
+}
+
+const (
+	// SQLBookCursor has a row while the upgrade to the book is unfinished.
+	SQLBookCursor     = `SELECT pass, last FROM book_cursor`
+	sqlMoveBookCursor = `UPDATE book_cursor SET pass = $1, last = $2`
+	sqlDropBookCursor = `DELETE FROM book_cursor`
+)
+
+// FillBook ends an upgrade to the book, if one is unfinished.
+func FillBook(ctx context.Context, db *DB) error {
+	if outbox.SchemaVersion(db.outboxDB) < BookSchema {
+		return nil
+	}
+	var open bool
+	err := db.View(ctx, func(tx *Tx) (err error) {
+		open, err = tx.sql.Find(SQLBookCursor, nil, new(int64), new(string))
+		return err
+	})
+	if err == nil && open && db.Options().MustExist {
+		return engine.Refuse("the upgrade of %s is not finished: run `comanda upgrade` or start `comanda serve`, which goes on with it", db.Path())
+	}
+	for err == nil && open {
+		var at string
+		err = db.Update(ctx, func(tx *Tx) (err error) {
+			at, err = tx.fillBatch()
+			return err
+		})
+		if errors.Is(err, engine.ErrBusy) { // another process is at it
+			at, err = "waiting for another process", nil
+		}
+		if open, err = at != "", errors.Join(err, ctx.Err()); open {
+			db.Options().Report("filling the book of money: " + at)
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("fill the book of money in %s: %w", db.Path(), err)
+	}
+	return nil
+}
+
+// fillBatchTime is how long a batch goes on taking further steps.
+const fillBatchTime = 200 * time.Millisecond
+
+// fillBatch says how far it has come, or returns "" if the book is filled.
+func (tx *Tx) fillBatch() (at string, err error) {
+	var pass int
+	var last string
+	if open, err := tx.sql.Find(SQLBookCursor, nil, &pass, &last); err != nil || !open {
+		return "", err
+	}
+	if _, err := tx.sql.Seq(); err != nil { // the sequence links a -wal to its file
+		return "", err
+	}
+	passes := fillPasses()
+	for began := time.Now(); pass < len(passes); {
+		if last, err = passes[pass].step(tx, last); err != nil {
+			return "", fmt.Errorf("%s: %w", passes[pass].of, err)
+		}
+		if last == "" {
+			pass++
+		}
+		if pass < len(passes) && time.Since(began) > fillBatchTime {
+			_, err = tx.sql.Exec(sqlMoveBookCursor, pass, last)
+			return fmt.Sprintf("%s, after %q", passes[pass].of, last), err
+		}
+	}
+	_, err = tx.sql.Exec(sqlDropBookCursor)
+	return "", err
+}
+
+// fillSlice is how many orders or deliveries one step looks at.
+const fillSlice = 500
+
+// Orders are walked by their ids, since a dump numbers them anew.
+const sqlEndOfSlice = `SELECT coalesce(max(order_id), '') FROM (SELECT order_id FROM orders WHERE order_id > $1 ORDER BY order_id LIMIT $2) AS slice`
+
+// orderSlice is the orders with an id above one, and up to another. upTo is "" after the last order.
+type orderSlice struct{ after, upTo string }
+
+func (s orderSlice) args() []any { return []any{s.after, s.upTo} }
+
+func (tx *Tx) sliceAfter(after string) (s orderSlice, err error) {
+	s.after = after
+	_, err = tx.sql.Find(sqlEndOfSlice, []any{after, fillSlice}, &s.upTo)
+	return s, err
+}
+
+func (tx *Tx) carryOrders(after string) (string, error) {
+	s, err := tx.sliceAfter(after)
+	if err != nil || s.upTo == "" {
+		return "", err
+	}
+	if err := tx.carryPayments(s); err != nil {
+		return "", err
+	}
+	ids, err := engine.Collect(tx.sql, sqlNotPlain, s.args(), engine.ScanText)
+	if err != nil {
+		return "", err
+	}
+	if err := tx.carryEach(ids); err != nil {
+		return "", err
+	}
+	return s.upTo, tx.warnOfUnbooked(s)
+}
+
+// By sales_held.
+const sqlHeldAfter = `SELECT order_id FROM sales WHERE state = 'held' AND +order_id > $1 AND instr(sale, '"given_back"') > 0
+	AND NOT EXISTS (SELECT 1 FROM orders WHERE order_id = sales.order_id) ORDER BY +order_id LIMIT $2`
+
+func (tx *Tx) carryHeldSales(after string) (string, error) {
+	ids, err := engine.Collect(tx.sql, sqlHeldAfter, []any{after, fillSlice}, engine.ScanText)
+	if err != nil || len(ids) == 0 {
+		return "", err
+	}
+	return ids[len(ids)-1], tx.carryEach(ids)
+}
+
+func (tx *Tx) carryEach(orderIDs []string) error {
+	var rows carried
+	for _, id := range orderIDs {
+		o, err := tx.readOldOrder(id)
+		if err != nil {
+			return fmt.Errorf("order %q: %w", id, err)
+		}
+		if o != nil {
+			o.carry(&rows)
+		}
+	}
+	return tx.writeCarried(rows)
+}
+
+// warnOfUnbooked names each such order once, since its slice is carried once.
+func (tx *Tx) warnOfUnbooked(s orderSlice) error {
+	all, err := tx.unbookedDebts(s)
+	tx.sql.OnCommit(func() {
+		for _, d := range all {
+			tx.db.Options().Log.Warn("an order was delivered unpaid, and is on no account: if it is still owed, note a charge", "order", d.OrderID, "amount", d.Amount, "currency", d.Currency)
+		}
+	})
+	return err
+}

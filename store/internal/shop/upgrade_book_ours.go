@@ -1,0 +1,161 @@
+package shop
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"comanda/schema/book"
+	"comanda/store/internal/outbox"
+)
+
+// carry adds the rows of an order, except for its parts, which the schema step has taken over, and for the vendors' news and
+// cancellations, which may name no order.
+func (o *oldOrder) carry(c *carried) {
+	for _, r := range o.refunds {
+		o.carryRefund(c, r)
+	}
+	o.carryTotals(c, o.carrySums(c))
+	if paid, is := o.act(oldPaid); is {
+		c.remark(o.ID, book.Remark{Says: book.PaidUp, Seq: paid.Seq, At: paid.At})
+	}
+	if o.Unpaid && o.Standing == book.TakenBack && !o.lineOpen {
+		o.carryDebtTakenBack(c)
+	}
+}
+
+func (o *oldOrder) carryDebtTakenBack(c *carried) {
+	_, inParts := o.inParts()
+	act, _ := o.act(oldTakenBack)
+	if rest := o.stillAsked().Less(inParts); !rest.IsZero() {
+		c.returns = append(c.returns, ofOrder[book.Return]{o.ID, book.Return{Key: outbox.Key(outbox.LedgerRefund, o.ID), Cause: book.ForTakingBack, Amount: rest, ToAccount: rest,
+			Promise: book.Stands, At: cmp.Or(act.At, o.decidedAt), Seq: max(act.Seq, o.seq)}})
+	}
+}
+
+// whole fills in what pruning has taken from a refund. A simulated one has left no payload.
+func (o *oldOrder) whole(r oldRefund) oldRefund {
+	r.orderID, r.currency, r.payment, r.takenBack = o.ID, o.Currency, o.payment, o.Standing == book.TakenBack
+	if r.decision = outbox.LedgerInventory; o.Standing == book.Refused {
+		r.decision = outbox.LedgerRefund
+	}
+	part, isPart := o.part(r.Key)
+	switch inParts, _ := o.inParts(); {
+	case r.payload != "":
+	case isPart:
+		r.payload = RefundPayload(part.Amount.String(), o.Currency)
+	case r.Key == outbox.Key(outbox.LedgerRefund, o.ID):
+		r.payload = RefundPayload(o.Amount.Less(inParts).String(), o.Currency)
+	}
+	if r.ID == 0 {
+		act, _ := o.act(oldTakenBack)
+		r.seq = max(part.Seq, o.seq)
+		if !isPart {
+			r.seq = max(r.seq, act.Seq)
+		}
+	}
+	return r
+}
+
+func (o *oldOrder) carryRefund(c *carried, r oldRefund) {
+	if r = o.whole(r); r.payload == "" || o.Standing == book.Undecided {
+		return
+	}
+	if _, isPart := o.part(r.Key); !isPart {
+		if promised, is := r.asReturn(); is {
+			c.returns = append(c.returns, ofOrder[book.Return]{o.ID, promised})
+		}
+	}
+	from := int64(-1)
+	for _, k := range r.retired {
+		r.under(k.WireKey, from, k.Seq).carryUnledgered(c)
+		from = k.Seq
+	}
+	now := r.under(r.wireKey, from, math.MaxInt64)
+	now.present = true
+	if r.how == "" || r.how == "by hand" {
+		now.carryUnledgered(c)
+	}
+	if r.how == "" {
+		return
+	}
+	m := now.movement(book.Done)
+	if m.Seq, m.KnownAt = r.ledgerSeq, r.doneAt; r.how == "by hand" && r.ID == 0 { // another program's row
+		m.OwnID = r.Key
+	}
+	if now.vouchedFor() {
+		m.Key = r.wireKey
+	}
+	c.move(m)
+}
+
+// oldKey is a refund with only the attempts under one of its keys.
+type oldKey struct {
+	oldRefund
+	present bool
+}
+
+func (r oldRefund) under(wireKey string, after, before int64) oldKey {
+	if r.wireKey = wireKey; before != math.MaxInt64 {
+		r.receipt = ""
+	}
+	r.attempts = slices.DeleteFunc(slices.Clone(r.attempts), func(a outbox.Attempt) bool { return a.Seq <= after || a.Seq >= before })
+	for _, a := range r.attempts {
+		if r.receipt = cmp.Or(a.Receipt, r.receipt); a.Kind == "send" {
+			r.SentSeq = cmp.Or(r.SentSeq, a.Seq)
+		}
+		if a.ClaimToken == outbox.PresumedToken { // another copy of the file may have sent it at any time
+			r.SentSeq = 1
+		}
+	}
+	r.SentSeq = cmp.Or(r.SentSeq, r.seq)
+	return oldKey{oldRefund: r}
+}
+
+// firstWith returns the first attempt with one of some outcomes.
+func (k oldKey) firstWith(outcomes ...string) (outbox.Attempt, bool) {
+	i := slices.IndexFunc(k.attempts, func(a outbox.Attempt) bool { return a.Outcome != nil && slices.Contains(outcomes, *a.Outcome) })
+	if i < 0 {
+		return outbox.Attempt{}, false
+	}
+	return k.attempts[i], true
+}
+
+// vouchedFor reports whether a person has said that the send under this key made the refund.
+func (k oldKey) vouchedFor() bool {
+	_, failed := k.firstWith("failed", FailedLater)
+	return k.present && k.how == "by hand" && k.lastAct == oldHappened && !failed
+}
+
+// carryUnledgered adds what a gateway has said of a key that is not in the ledger: its refund is pending, has failed, or was
+// found not to have happened.
+func (k oldKey) carryUnledgered(c *carried) {
+	t := k.refundTicket
+	t.how, t.doneAt = "", 0
+	add := func(state book.Progress, seq, at int64) int64 {
+		m := t.movement(state)
+		m.Seq, m.KnownAt = seq, at
+		c.move(m)
+		return seq
+	}
+	ofAttempt := func(state book.Progress, a outbox.Attempt) int64 {
+		return add(state, cmp.Or(a.EndedSeq, a.Seq), *cmp.Or(a.EndedAt, &a.BegunAt))
+	}
+	failure, failed := k.firstWith("failed", FailedLater)
+	success, succeeded := k.firstWith("done", "found", outbox.Confirmed)
+	taken, accepted := k.firstWith("pending")
+	stillPending := k.present && k.acceptedAt != nil && !failed
+	switch {
+	case succeeded && failed:
+		ofAttempt(book.Done, success)
+	case accepted:
+		if seq := ofAttempt(book.Pending, taken); seq != 0 && !failed && !stillPending && !k.vouchedFor() {
+			c.remark(k.orderID, book.Remark{Says: book.Struck, Refund: seq, Seq: max(taken.ClosedSeq, seq), At: taken.BegunAt})
+		}
+	case stillPending: // a webhook has said so
+		add(book.Pending, k.SentSeq, *k.acceptedAt)
+	}
+	if failed {
+		ofAttempt(book.Failed, failure)
+	}
+}

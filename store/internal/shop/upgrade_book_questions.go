@@ -1,0 +1,86 @@
+package shop
+
+import (
+	"maps"
+	"slices"
+
+	"comanda/schema/book"
+	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
+)
+
+// The upgrade changes no ticket. It notes what people had decided already, and lists the questions that stay open. The gate
+// asks those before the next send.
+
+const sqlWithBook = `SELECT order_id FROM returns WHERE order_id > $1 AND order_id <= $2
+	UNION SELECT order_id FROM remarks WHERE order_id > $1 AND order_id <= $2
+	UNION SELECT order_id FROM movements WHERE order_id > $1 AND order_id <= $2 AND kind <> 'payment'`
+
+func (tx *Tx) carryQuestions(after string) (string, error) {
+	s, err := tx.sliceAfter(after)
+	if err != nil || s.upTo == "" {
+		return "", err
+	}
+	ids, err := engine.Collect(tx.sql, sqlWithBook, s.args(), engine.ScanText)
+	if err != nil {
+		return "", err
+	}
+	all, err := tx.Statements(ids)
+	if err == nil {
+		ids = slices.Sorted(maps.Keys(all))
+		ids = slices.DeleteFunc(ids, func(id string) bool { return len(all[id].Questions) == 0 && !all[id].Stopped })
+	} else if !NoBook(err) { // else one order is unreadable, and each is tried alone
+		return "", err
+	}
+	for _, id := range ids {
+		if err := tx.carryAnswers(id); err != nil && !NoBook(err) {
+			return "", err
+		}
+	}
+	return s.upTo, nil
+}
+
+// By operator_log_subject: the acts on an order's tickets, and the closing of its notice.
+const sqlOldAnswers = `SELECT l.seq, l.at, l.action, t.idempotency_key, t.status FROM outbox AS t CROSS JOIN operator_log AS l
+	WHERE t.aggregate_id = $1 AND l.subject = 'ticket ' || t.id AND (l.action = '` + actionRetried + `' OR t.effect_type || '' IN ` + outbox.RefundTypeList + `)
+	UNION ALL SELECT seq, at, action, '', '' FROM operator_log WHERE subject = $1 AND action = '` + oldClosed + `' ORDER BY 1`
+
+// carryAnswers takes a person's retry of a ticket that still waits for the wish that it goes out in spite of all that was
+// known then. A later act on the order's notice or refunds has seen to whatever only needs to be seen.
+func (tx *Tx) carryAnswers(orderID string) error {
+	b, err := ReadBook(tx, orderID)
+	if err != nil {
+		return err
+	}
+	var rows carried
+	var last outbox.OperatorAct
+	err = tx.sql.Each(sqlOldAnswers, []any{orderID}, func(scan func(...any) error) error {
+		var key, status string
+		err := scan(&last.Seq, &last.At, &last.Action, &key, &status)
+		if last.Action == actionRetried && status != "discarded" {
+			rows.remark(orderID, book.Remark{Says: book.NotInstead, Return: key, Seq: last.Seq, At: last.At})
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	news := slices.ContainsFunc(b.Rows.Movements, func(m book.Movement) bool {
+		return m.Seq > last.Seq && m.Kind != book.Payment && m.Teller != book.Person
+	})
+	for _, q := range b.Questions {
+		if q.MayBeSeen() && !news {
+			rows.remark(orderID, book.Remark{Says: book.Seen, Word: q.ID, Seq: last.Seq, At: last.At})
+		}
+	}
+	if err := tx.writeCarried(rows); err != nil {
+		return err
+	}
+	if b, err = ReadBook(tx, orderID); err != nil || len(b.Questions) == 0 {
+		return err
+	}
+	if err := tx.indexQuestions(b); err != nil {
+		return err
+	}
+	return tx.orderChanged(orderID)
+}

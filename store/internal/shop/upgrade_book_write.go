@@ -1,0 +1,99 @@
+package shop
+
+import (
+	"slices"
+
+	"comanda/schema/book"
+	"comanda/store/internal/engine"
+)
+
+// carried are rows of the book that were made from older ones. Each has the sequence number of the row that it was made
+// from, since the statement asks what was known before what.
+type carried struct {
+	returns   []ofOrder[book.Return]
+	movements []book.Movement
+	remarks   []ofOrder[book.Remark]
+}
+
+func (c *carried) move(m book.Movement) {
+	m.Carried = true
+	c.movements = append(c.movements, m)
+}
+
+func (c *carried) remark(orderID string, r book.Remark) {
+	r.Carried = true
+	c.remarks = append(c.remarks, ofOrder[book.Remark]{orderID, r})
+}
+
+const (
+	sqlTakenMovements = `SELECT seq FROM movements WHERE seq IN (SELECT value FROM json_each($1))`
+	sqlTakenRemarks   = `SELECT seq FROM remarks WHERE seq IN (SELECT value FROM json_each($1))`
+)
+
+func (tx *Tx) writeCarried(c carried) error {
+	if err := tx.insertReturns(c.returns...); err != nil {
+		return err
+	}
+	var ofMovements, ofRemarks []*int64
+	about := map[*int64]*int64{} // a remark's refund, and the sequence number of that movement
+	for i := range c.movements {
+		ofMovements = append(ofMovements, &c.movements[i].Seq)
+	}
+	for i := range c.remarks {
+		r := &c.remarks[i]
+		if ofRemarks = append(ofRemarks, &r.row.Seq); r.row.Refund != 0 {
+			j := slices.IndexFunc(c.movements, func(m book.Movement) bool { return m.OrderID == r.orderID && m.Seq == r.row.Refund })
+			about[&r.row.Refund] = &c.movements[j].Seq
+		}
+	}
+	if err := tx.makeUnique(sqlTakenMovements, ofMovements); err != nil {
+		return err
+	}
+	if err := tx.makeUnique(sqlTakenRemarks, ofRemarks); err != nil {
+		return err
+	}
+	for refund, seq := range about {
+		*refund = *seq
+	}
+	for _, r := range c.remarks {
+		if err := tx.storeRemark(r.orderID, r.row); err != nil {
+			return err
+		}
+	}
+	return tx.storeMovements(c.movements)
+}
+
+// nearSeqs is how many neighbours of a taken sequence number are tried.
+const nearSeqs = 8
+
+// makeUnique moves each sequence number that a table has, or that is listed twice, to the next free one. Rows of other
+// programs have none, and get a new one.
+func (tx *Tx) makeUnique(takenOf string, seqs []*int64) error {
+	if len(seqs) == 0 {
+		return nil
+	}
+	newest, err := tx.sql.CommittedSeq()
+	given := map[int64]bool{}
+	for try := 0; err == nil && len(seqs) > 0; try++ {
+		wanted := make([]int64, len(seqs))
+		for i, seq := range seqs {
+			wanted[i] = *seq
+		}
+		var taken []int64
+		taken, err = engine.Collect(tx.sql, takenOf, []any{engine.IDList(wanted)}, engine.ScanID)
+		for _, seq := range taken {
+			given[seq] = true
+		}
+		seqs = slices.DeleteFunc(seqs, func(seq *int64) bool {
+			if (*seq <= 0 || *seq > newest || try == nearSeqs) && err == nil {
+				*seq, err = tx.sql.Seq()
+			} else if given[*seq] {
+				*seq++
+				return false
+			}
+			given[*seq] = true
+			return true
+		})
+	}
+	return err
+}

@@ -1,0 +1,91 @@
+package views
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+
+	"comanda/store/internal/outbox"
+)
+
+// Cause is why tickets are dead or in review: those of one effect type whose details differ in nothing but numbers
+// and ids.
+type Cause struct {
+	OpenTicket                     // the newest
+	EffectState outbox.EffectState // of the newest one's effect
+	Tickets     []OpenTicket       // newest first
+}
+
+// Causes groups StuckTickets by why they are stuck, and returns the causes with the most tickets first.
+func (tx *Tx) Causes(limit int) ([]Cause, error) {
+	stuck, err := tx.StuckTickets()
+	if err != nil {
+		return nil, err
+	}
+	all := byCause(stuck)
+	slices.SortFunc(all, func(a, b Cause) int {
+		return cmp.Or(cmp.Compare(len(b.Tickets), len(a.Tickets)), cmp.Compare(b.ID, a.ID))
+	})
+	all = all[:min(max(limit, 0), len(all))]
+	for i := range all {
+		t, err := tx.Ticket(all[i].ID)
+		if err == nil {
+			all[i].EffectState, err = tx.EffectState(t)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+// Key names the cause in an address. It stays the same while tickets come and go.
+func (c Cause) Key() string {
+	sum := sha256.Sum256(fmt.Append(nil, c.alike(common(c.Detail))))
+	return hex.EncodeToString(sum[:8])
+}
+
+// alike is the part of a ticket that all tickets of its cause share.
+func (t OpenTicket) alike(detail string) OpenTicket {
+	return OpenTicket{Status: t.Status, EffectType: t.EffectType, Detail: detail, InDoubt: t.InDoubt, Happened: t.Happened, TakenBack: t.TakenBack,
+		Asked: t.Asked, stopped: t.stopped}
+}
+
+func byCause(tickets []OpenTicket) (all []Cause) {
+	index := map[OpenTicket]int{}
+	for _, t := range tickets {
+		key := t.alike(common(t.Detail))
+		i, known := index[key]
+		if !known {
+			i, index[key] = len(all), len(all)
+			all = append(all, Cause{OpenTicket: t})
+		}
+		all[i].Tickets = append(all[i].Tickets, t)
+	}
+	return all
+}
+
+// commonLength is how many bytes of a detail's words tell its cause.
+const commonLength = 300
+
+// common is a detail's words without those that tell one ticket from another. A word with a digit is a number or an id.
+// An HTTP status is still told by its text: "Unprocessable Entity" and "Not Found" are two causes.
+func common(detail string) string {
+	between := func(r rune) bool {
+		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("_%./-", r)
+	}
+	words := make([]byte, 0, commonLength)
+	for word := range strings.FieldsFuncSeq(detail, between) {
+		if len(words) >= commonLength {
+			break
+		}
+		if !strings.ContainsFunc(word, unicode.IsDigit) {
+			words = append(append(words, word...), ' ')
+		}
+	}
+	return string(words)
+}

@@ -1,0 +1,109 @@
+package views
+
+import (
+	"maps"
+	"math"
+	"slices"
+	"strings"
+
+	"comanda/store/internal/engine"
+	"comanda/store/internal/shop"
+)
+
+// CustomerQuery chooses a page of the book, which is sorted by folded label.
+type CustomerQuery struct {
+	Text  string // each of its words is part of the name or the id, folded
+	Open  bool   // only customers with a balance
+	After string // the id of the previous page's last customer
+	Limit int
+}
+
+// It reads the whole book, never the orders. $1 is the first word as a pattern; the others are compared in Go.
+const (
+	foldedLabel  = `coalesce(nullif(c.name_fold, ''), c.id_fold)`
+	sqlCustomers = `SELECT ` + shop.CustomerColumns + ` FROM customers AS c WHERE c.name_fold || ' ' || c.id_fold LIKE $1 ESCAPE '!'
+	AND (` + foldedLabel + `, c.customer_id) > ($2, $3)
+	AND ($4 = 'all' OR EXISTS (SELECT 1 FROM credit_balances AS o WHERE o.customer_id = c.customer_id))
+	ORDER BY ` + foldedLabel + `, c.customer_id LIMIT $5`
+)
+
+// Customers lists customers of the book.
+func (tx *Tx) Customers(q CustomerQuery) ([]shop.Customer, error) {
+	after, _, err := tx.Customer(q.After)
+	if err != nil {
+		return nil, err
+	}
+	words, which := strings.Split(shop.Fold(q.Text), " "), "all"
+	if q.Open {
+		which = "open"
+	}
+	pattern := "%" + strings.NewReplacer("!", "!!", "%", "!%", "_", "!_").Replace(words[0]) + "%"
+	rows := q.Limit // spares the database a sort of the whole book
+	if len(words) > 1 || rows < 0 {
+		rows = math.MaxInt32
+	}
+	page := []shop.Customer{}
+	err = tx.sql.Each(sqlCustomers, []any{pattern, shop.Fold(after.Label()), after.ID, which, rows}, func(scan func(...any) error) error {
+		if len(page) == q.Limit {
+			return engine.ErrEnough
+		}
+		var c shop.Customer
+		err := shop.ScanCustomer(scan, &c)
+		text := shop.Fold(c.Name + " " + c.ID)
+		if !slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(text, word) }) {
+			page = append(page, c)
+		}
+		return err
+	})
+	return page, err
+}
+
+const sqlCreditLines = `SELECT currency, max(limit_amount), max(balance) FROM (
+	SELECT currency, limit_amount, '' AS balance FROM credit_limits WHERE customer_id = $1
+	UNION ALL SELECT currency, '', balance FROM credit_balances WHERE customer_id = $1) AS parts GROUP BY currency ORDER BY currency`
+
+// CreditOf adds its limits and balances to a customer.
+func (tx *Tx) CreditOf(c shop.Customer) (shop.CustomerCredit, error) {
+	lines, err := engine.Collect(tx.sql, sqlCreditLines, []any{c.ID}, func(scan func(...any) error, l *shop.CreditLine) error {
+		err := scan(&l.Currency, &l.Limit, &l.Balance)
+		if l.Balance == "" {
+			l.Balance, _ = shop.AddSigned(l.Limit, shop.Negated(l.Limit)) // 0 with the limit's decimals
+		}
+		if l.Available = l.Limit; c.Account {
+			l.Available, _ = shop.AddSigned(l.Limit, shop.Negated(l.Balance)) // "" for a missing or unreadable limit
+		}
+		return err
+	})
+	return shop.CustomerCredit{Customer: c, Lines: lines}, err
+}
+
+// CustomersWithCredit is Customers with CreditOf each.
+func (tx *Tx) CustomersWithCredit(q CustomerQuery) ([]shop.CustomerCredit, error) {
+	customers, err := tx.Customers(q)
+	all := make([]shop.CustomerCredit, len(customers))
+	for i := 0; i < len(all) && err == nil; i++ {
+		all[i], err = tx.CreditOf(customers[i])
+	}
+	return all, err
+}
+
+const sqlDebts = `SELECT customer_id, currency, balance FROM credit_balances WHERE substr(balance, 1, 1) <> '-'`
+
+// Debts counts the customers that owe money, and sums their balances by currency.
+func (tx *Tx) Debts() (customers int, sums []shop.CreditLine, err error) {
+	debtors, balances := map[string]bool{}, map[string][]string{}
+	err = tx.sql.Each(sqlDebts, nil, func(scan func(...any) error) error {
+		var id, code, balance string
+		err := scan(&id, &code, &balance)
+		debtors[id], balances[code] = true, append(balances[code], balance)
+		return err
+	})
+	for _, code := range slices.Sorted(maps.Keys(balances)) {
+		sum, err := shop.AddSigned(balances[code]...)
+		if err != nil {
+			return 0, nil, err
+		}
+		sums = append(sums, shop.CreditLine{Currency: code, Balance: sum})
+	}
+	return len(debtors), sums, err
+}

@@ -1,0 +1,51 @@
+package views
+
+import (
+	"context"
+
+	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
+	"comanda/store/internal/shop"
+)
+
+// Lower layers are embedded under unexported names, which package store does not hand on.
+type (
+	outboxDB = outbox.DB
+	outboxTx = outbox.Tx
+	shopTx   = shop.Tx
+)
+
+// DB is this layer's side of one open database.
+type DB struct{ *outboxDB }
+
+// On puts this layer on the outbox of a shop.
+func On(db *outbox.DB) *DB { return &DB{outboxDB: db} }
+
+// Update is the outbox's, with this layer's Tx.
+func (db *DB) Update(ctx context.Context, fn func(*Tx) error) error {
+	return db.outboxDB.Update(ctx, func(tx *outbox.Tx) error { return fn(In(tx)) })
+}
+
+// Accept is the outbox's, with this layer's Tx.
+func (db *DB) Accept(ctx context.Context, fn func(*Tx) error) error {
+	return db.outboxDB.Accept(ctx, func(tx *outbox.Tx) error { return fn(In(tx)) })
+}
+
+// View is the outbox's, with this layer's Tx.
+func (db *DB) View(ctx context.Context, fn func(*Tx) error) error {
+	return db.outboxDB.View(ctx, func(tx *outbox.Tx) error { return fn(In(tx)) })
+}
+
+// Tx is this layer's side of one transaction.
+type Tx struct {
+	*outboxTx
+	*shopTx
+	sql *engine.Tx
+
+	backlog *unindexed // kept in a transaction that only reads
+}
+
+// In returns this layer's side of a transaction.
+func In(tx *outbox.Tx) *Tx {
+	return &Tx{outboxTx: tx, shopTx: shop.In(tx), sql: outbox.SQL(tx)}
+}

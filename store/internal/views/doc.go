@@ -1,0 +1,6 @@
+// Package views answers what people ask: lists, search, summaries, totals, stories, metrics, and the conditions that
+// deserve an alert.
+//
+// It may read the tables of the outbox and the shop, and call both. It writes the order index (index.go), other rows that
+// can be made anew (derived_rows.go), and the record of the alerts that were told. No decision depends on it.
+package views

@@ -1,0 +1,139 @@
+package views
+
+import (
+	"context"
+	"maps"
+	"math"
+	"slices"
+
+	"comanda/store/internal/engine"
+	"comanda/store/internal/shop"
+)
+
+// Rows that are only ever added, newest first from $1 on, at most $2: id, seq, and whether there is something to tell of
+// them.
+const (
+	sqlOrdersBack   = `SELECT rowid, seq, 1 FROM orders WHERE rowid < $1 ORDER BY rowid DESC LIMIT $2`
+	sqlEventsBack   = `SELECT rowid, seq, outcome = 'already_decided' OR clock_untrusted <> '' FROM events WHERE rowid < $1 ORDER BY rowid DESC LIMIT $2`
+	sqlActsBack     = `SELECT id, seq, 1 FROM operator_log WHERE id < $1 ORDER BY id DESC LIMIT $2`
+	sqlAttemptsBack = `SELECT id, seq, 1 FROM attempts WHERE id < $1 ORDER BY id DESC LIMIT $2`
+	sqlTicketsBack  = `SELECT id, seq, 0 FROM outbox WHERE id < $1 ORDER BY id DESC LIMIT $2`
+)
+
+// addedRows finds the rows that were added since.
+func (f *Follower) addedRows(ctx context.Context, to int64) (all []found, err error) {
+	for _, of := range []struct {
+		text string
+		tell teller
+		note map[int64]struct{} // rows that may still change
+	}{
+		{sqlEventsBack, tellEvent, nil}, {sqlOrdersBack, tellOrder, nil}, {sqlActsBack, tellAct, nil},
+		{sqlAttemptsBack, tellBegun, f.tries}, {sqlTicketsBack, nil, f.open},
+	} {
+		err := f.scanBack(ctx, of.text, func(id, seq int64, told bool) {
+			if of.note != nil {
+				of.note[id] = struct{}{}
+			}
+			if told && seq <= to {
+				all = append(all, found{seq, id, of.tell})
+			}
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+// scanBack walks from the newest row to the first that is told already. A row without a sequence number was inserted by
+// another client.
+func (f *Follower) scanBack(ctx context.Context, text string, row func(id, seq int64, told bool)) error {
+	id, seq := int64(math.MaxInt64), int64(0)
+	for more, page := true, 32; more; page = min(4*page, followRows) { // most calls find few new rows
+		n := 0
+		err := f.db.View(ctx, func(tx *Tx) error {
+			return tx.sql.Each(text, []any{id, page}, func(scan func(...any) error) error {
+				var told bool
+				if !more {
+					return nil
+				}
+				if err := scan(&id, &seq, &told); err != nil {
+					return err
+				}
+				n++
+				if more = seq > f.seq || seq == 0; more && seq > 0 {
+					row(id, seq, told)
+				}
+				return nil
+			})
+		})
+		if err != nil {
+			return err
+		}
+		more = more && n == page
+	}
+	return nil
+}
+
+const sqlReopened = `SELECT ticket_id FROM attempts WHERE id IN (SELECT value FROM json_each($1)) AND outcome = '` + shop.FailedLater + `'`
+
+// watchReopened watches done tickets again that a new attempt reports as failed.
+func (f *Follower) watchReopened(ctx context.Context) error {
+	for page := range slices.Chunk(slices.Collect(maps.Keys(f.tries)), followRows) {
+		if err := f.db.View(ctx, func(tx *Tx) error { return tx.ids(sqlReopened, f.open, engine.IDList(page)) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// The state of rows that are updated: id, two sequence numbers, and whether the row is final. $1 is a JSON array of ids.
+const (
+	sqlTicketSeqs = `SELECT id, claimed_seq, CASE WHEN status IN ('pending', 'processing') THEN 0 ELSE ended_seq END, status IN ('done', 'discarded')
+	FROM outbox WHERE id IN (SELECT value FROM json_each($1))`
+	sqlAttemptSeqs = `SELECT id, 0, CASE kind WHEN 'claim' THEN 0 ELSE ended_seq END, ended_at IS NOT NULL
+	FROM attempts WHERE id IN (SELECT value FROM json_each($1))`
+)
+
+var ticketTellers, attemptTellers = [2]teller{tellClaim, tellEnd}, [2]teller{nil, tellEnded}
+
+// changedAmong returns the watched rows that changed, and the ids of those that are final.
+func (f *Follower) changedAmong(ctx context.Context, to int64, text string, among map[int64]struct{}, tell [2]teller) (all []found, ended []int64, err error) {
+	ids := make([]int64, 0, len(among))
+	for id := range among {
+		ids = append(ids, id)
+	}
+	slices.Sort(ids)
+	for page := range slices.Chunk(ids, followRows) {
+		there := map[int64]bool{}
+		err := f.db.View(ctx, func(tx *Tx) error {
+			return tx.sql.Each(text, []any{engine.IDList(page)}, func(scan func(...any) error) error {
+				var id int64
+				var at [2]int64
+				var over bool
+				if err := scan(&id, &at[0], &at[1], &over); err != nil {
+					return err
+				}
+				there[id] = true
+				for i, seq := range at {
+					if seq > f.seq && seq <= to {
+						all = append(all, found{seq, id, tell[i]})
+					}
+				}
+				if over && max(at[0], at[1]) <= to {
+					ended = append(ended, id)
+				}
+				return nil
+			})
+		})
+		if err != nil {
+			return nil, nil, err
+		}
+		for _, id := range page {
+			if !there[id] { // another client has deleted it
+				ended = append(ended, id)
+			}
+		}
+	}
+	return all, ended, nil
+}

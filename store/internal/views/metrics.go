@@ -1,0 +1,139 @@
+package views
+
+import (
+	"context"
+	"path/filepath"
+
+	"comanda/store/internal/engine"
+	"comanda/store/internal/engine/postgres"
+	"comanda/store/internal/outbox"
+)
+
+// Depth is how many tickets of one effect type are in one state.
+type Depth struct {
+	EffectType, Status string
+	N                  int64
+}
+
+// Metrics are the figures of a file and its machine at one moment. Their cost does not grow with the file: finished
+// tickets are counted already, and open ones stand in partial indexes.
+type Metrics struct {
+	Depths        []Depth          // only those above 0; PendingAtTarget counts tickets that pending and processing count too
+	OldestPending map[string]int64 // by effect type: see Tx.OldestPending
+	Paused        bool             // the relays are paused
+	PassAges      []int64          // since each relay's last pass, as Relays tells it, in milliseconds
+	Targets       []outbox.Target  // see AllTargets
+	TicketsEver   int64            // put on the rail since the file was made
+	EffectsEver   int64            // of the lab's world
+	AttemptsEver  int64
+	DatabaseBytes int64 // pages times page size, without the WAL
+	WALBytes      int64
+	ClockBehindMS int64 // see ClockBehind
+	Space         engine.Space
+	At            int64          // Unix milliseconds
+	Server        *ServerMetrics // nil for a file; otherwise WALBytes and Space are unknown
+}
+
+// ServerMetrics are the figures of a PostgreSQL server.
+type ServerMetrics struct {
+	Processes      int64 // with a heartbeat
+	Standbys       int64 // connected
+	Synchronous    bool  // commits wait for a standby
+	OldestSnapshot int64 // its age in transactions
+	LostOrders     int64 // in a failover, until the loss is accepted
+}
+
+// Open tickets by effect type, and the first of each, in their partial indexes. The plus keeps SQLite from grouping the
+// few claimed tickets along the index of all tickets.
+const (
+	sqlDepthPending = `SELECT effect_type, count(*), coalesce(min(id) FILTER (WHERE ` + outbox.NotAccepted + `), 0)
+	FROM outbox WHERE status = 'pending' GROUP BY effect_type`
+	sqlDepthProcessing = `SELECT +effect_type, 'processing', count(*) FROM outbox WHERE status = 'processing' GROUP BY +effect_type`
+	sqlDepthRest       = `SELECT effect_type, status, n FROM ticket_counts`
+	sqlCreatedAt       = `SELECT created_at FROM outbox WHERE id = $1`
+)
+
+// SQLite's own note of the largest id that each table ever had.
+const sqlEver = `SELECT coalesce(max(CASE name WHEN 'outbox' THEN seq END), 0), coalesce(max(CASE name WHEN 'external_effects_log' THEN seq END), 0),
+	coalesce(max(CASE name WHEN 'attempts' THEN seq END), 0) FROM sqlite_sequence`
+
+// Metrics reads the file in one transaction, and asks the disk, which may keep the caller waiting, how much room it has.
+func (db *DB) Metrics(ctx context.Context, targets ...string) (d Metrics, err error) {
+	err = db.View(ctx, func(tx *Tx) (err error) {
+		if d, err = tx.metrics(targets); err == nil && db.OnServer() {
+			s := &ServerMetrics{}
+			d.Server = s
+			_, err = tx.sql.Find(postgres.SQLGauges, nil, &s.Processes, &s.Standbys, &s.Synchronous, &s.OldestSnapshot, &s.LostOrders)
+		}
+		return err
+	})
+	if err != nil {
+		return Metrics{}, err
+	}
+	if db.OnServer() { // SQL can't tell the room on its disk
+		return d, nil
+	}
+	d.WALBytes = db.WALBytes()
+	d.Space, err = db.Options().Space(filepath.Dir(db.Path()))
+	return d, err
+}
+
+func (tx *Tx) metrics(targets []string) (d Metrics, err error) {
+	d.At = tx.Now()
+	if d.Targets, err = tx.AllTargets(targets); err != nil {
+		return d, err
+	}
+	if err = tx.depths(&d); err != nil {
+		return d, err
+	}
+	if _, err = tx.sql.Find(sqlEver, nil, &d.TicketsEver, &d.EffectsEver, &d.AttemptsEver); err != nil {
+		return d, err
+	}
+	if _, err = tx.sql.Find(SQLSize, nil, &d.DatabaseBytes); err != nil {
+		return d, err
+	}
+	behind, err := tx.ClockBehind()
+	if err != nil {
+		return d, err
+	}
+	d.ClockBehindMS = behind.Milliseconds()
+	if d.Paused, err = tx.Paused(); err != nil {
+		return d, err
+	}
+	relays, err := tx.Relays()
+	for _, r := range relays {
+		d.PassAges = append(d.PassAges, max(0, tx.Now()-r.LastPassAt))
+	}
+	return d, err
+}
+
+func (tx *Tx) depths(d *Metrics) (err error) {
+	first := map[string]int64{}
+	pending, err := engine.Collect(tx.sql, sqlDepthPending, nil, func(scan func(...any) error, one *Depth) error {
+		var id int64
+		err := scan(&one.EffectType, &one.N, &id)
+		one.Status, first[one.EffectType] = "pending", id
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	d.Depths, d.OldestPending = pending, map[string]int64{}
+	for kind, id := range first {
+		created := tx.Now() // stays if the target has accepted them all
+		if _, err := tx.sql.Find(sqlCreatedAt, []any{id}, &created); err != nil {
+			return err
+		}
+		d.OldestPending[kind] = max(0, tx.Now()-created)
+	}
+	for _, text := range []string{sqlDepthProcessing, outbox.SQLDepthAtTarget, sqlDepthRest} {
+		some, err := engine.Collect(tx.sql, text, nil, func(scan func(...any) error, one *Depth) error {
+			return scan(&one.EffectType, &one.Status, &one.N)
+		})
+		if err != nil {
+			return err
+		}
+		d.Depths = append(d.Depths, some...)
+	}
+	return nil
+}

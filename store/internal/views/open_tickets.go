@@ -1,0 +1,142 @@
+package views
+
+import (
+	"slices"
+
+	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
+	"comanda/store/internal/shop"
+)
+
+// OpenTicket is an unfinished ticket with the facts that a shop asks for.
+type OpenTicket struct {
+	ID         int64
+	Status     string
+	EffectType string
+	OrderID    string
+	Customer   string // "" for a ticket without an order
+	Payload    string
+	Detail     string
+	CreatedAt  int64
+	InDoubt    bool // a send may have had its effect; only read for dead tickets and those in review
+	Happened   bool // its effect is in the ledger; likewise
+	TakenBack  bool // it is a line of an order that is taken back
+	Partial    bool // its type and state have more tickets than were read
+
+	// These are only read for dead tickets and those in review.
+	Asked   bool // its order has an open question
+	Outside bool // others than comanda have told of a refund of its order
+
+	stopped bool
+}
+
+// Stopped reports whether the order's book keeps the ticket from leaving, so that its effect may not be owed.
+func (t OpenTicket) Stopped() bool { return t.stopped }
+
+// MostOpen is how many tickets of one type and state are read, so that a page's cost does not grow with a backlog.
+const MostOpen = 1000
+
+const (
+	openColumns = `id, status, effect_type, aggregate_id, coalesce(o.customer_id, ''), coalesce(payload, ''), created_at, coalesce(o.compensating, 0), `
+	openRows    = ` FROM outbox LEFT JOIN orders AS o ON o.order_id = aggregate_id WHERE `
+	isAsked     = `EXISTS (SELECT 1 FROM questions WHERE order_id = aggregate_id)`
+
+	sqlStuckKinds = `SELECT status, effect_type FROM ticket_counts WHERE status IN ('dead', 'review') AND n > 0 ORDER BY status, effect_type`
+	// By outbox_aside.
+	sqlStuckTickets = `SELECT ` + openColumns + `detail, EXISTS (SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND ` + outbox.IsUnknown + `),
+	EXISTS (SELECT 1 FROM ledger WHERE effect_key = idempotency_key), ` + isAsked + `,
+	EXISTS (SELECT 1 FROM movements WHERE order_id = aggregate_id AND kind <> 'payment' AND teller <> 'comanda')` + openRows + `status = $2 AND effect_type = $3` + outbox.AndAside + ` ORDER BY id DESC LIMIT $1`
+	// By outbox_pending and outbox_processing.
+	sqlQueuedTickets  = `SELECT ` + openColumns + `'', FALSE, FALSE, FALSE, FALSE` + openRows + `status = 'pending' AND effect_type = $2 LIMIT $1`
+	sqlCarriedTickets = `SELECT ` + openColumns + `'', FALSE, FALSE, FALSE, FALSE` + openRows + `status = 'processing' LIMIT $1`
+)
+
+// StuckTickets lists the tickets that are dead or in review: of each type and state the newest MostOpen, newest first.
+func (tx *Tx) StuckTickets() (all []OpenTicket, err error) {
+	kinds, err := engine.Collect(tx.sql, sqlStuckKinds, nil, func(scan func(...any) error, k *[2]string) error { return scan(&k[0], &k[1]) })
+	for i := 0; i < len(kinds) && err == nil; i++ {
+		all, err = tx.appendOpen(all, sqlStuckTickets, kinds[i][0], kinds[i][1])
+	}
+	if err != nil {
+		return nil, err
+	}
+	return all, tx.markStopped(all)
+}
+
+// By the primary keys: those of the tickets whose order has anything in its book that could stop them.
+const sqlPerhapsStopped = `SELECT ` + outbox.TicketColumns + ` FROM outbox WHERE id IN (SELECT value FROM json_each($1))
+	AND (EXISTS (SELECT 1 FROM remarks WHERE order_id = aggregate_id) OR EXISTS (SELECT 1 FROM returns WHERE order_id = aggregate_id AND cause <> 'refused')
+	OR EXISTS (SELECT 1 FROM movements WHERE order_id = aggregate_id AND kind <> 'payment' AND teller <> 'comanda'))`
+
+// markStopped finds the tickets that their order's book stops. It passes over orders with a question, which says so itself.
+func (tx *Tx) markStopped(all []OpenTicket) error {
+	var ids []int64
+	for _, t := range all {
+		if !t.Asked && !t.InDoubt && !t.Happened {
+			ids = append(ids, t.ID)
+		}
+	}
+	if len(ids) == 0 {
+		return nil
+	}
+	tickets, err := engine.Collect(tx.sql, sqlPerhapsStopped, []any{engine.IDList(ids)}, outbox.ScanTicket)
+	if err != nil || len(tickets) == 0 {
+		return err
+	}
+	orders := make([]string, len(tickets))
+	for i, t := range tickets {
+		orders[i] = t.AggregateID
+	}
+	slices.Sort(orders)
+	statements, err := tx.Statements(slices.Compact(orders))
+	if err != nil && !shop.NoBook(err) { // an unreadable order must not hide the list
+		return err
+	}
+	stopped := map[int64]bool{}
+	for _, t := range tickets {
+		s, has := statements[t.AggregateID]
+		stopped[t.ID] = has && shop.StoppedBy(t, s)
+	}
+	for i := range all {
+		all[i].stopped = stopped[all[i].ID]
+	}
+	return nil
+}
+
+// WaitingTickets lists pending and claimed tickets, MostOpen of each type, without their details. It leaves out
+// the report to a centre, for which no customer waits.
+func (tx *Tx) WaitingTickets() (all []OpenTicket, err error) {
+	types, err := engine.Collect(tx.sql, outbox.SQLPendingTypes, nil, engine.ScanText)
+	for i := 0; i < len(types) && err == nil; i++ {
+		all, err = tx.appendOpen(all, sqlQueuedTickets, types[i])
+	}
+	if err != nil {
+		return nil, err
+	}
+	all, err = tx.appendOpen(all, sqlCarriedTickets)
+	return slices.DeleteFunc(all, func(t OpenTicket) bool { return t.EffectType == outbox.Centre }), err
+}
+
+func (tx *Tx) appendOpen(all []OpenTicket, text string, args ...any) ([]OpenTicket, error) {
+	some, err := engine.Collect(tx.sql, text, append([]any{MostOpen + 1}, args...), func(scan func(...any) error, t *OpenTicket) error {
+		var compensating int64
+		err := scan(&t.ID, &t.Status, &t.EffectType, &t.OrderID, &t.Customer, &t.Payload, &t.CreatedAt, &compensating, &t.Detail, &t.InDoubt, &t.Happened, &t.Asked, &t.Outside)
+		t.TakenBack = compensating == 1 && t.EffectType == outbox.TicketInventorySync
+		return err
+	})
+	for i := range some {
+		some[i].Partial = len(some) > MostOpen
+	}
+	return append(all, some[:min(len(some), MostOpen)]...), err
+}
+
+// By outbox_dead and outbox_review.
+const sqlStuckOrders = `SELECT count(DISTINCT CASE WHEN NOT ` + isAsked + ` THEN aggregate_id END), count(*)
+	FROM (SELECT aggregate_id FROM outbox WHERE status = 'dead' UNION ALL SELECT aggregate_id FROM outbox WHERE status = 'review' LIMIT $1) AS stuck`
+
+// StuckOrders counts the orders with a ticket that is dead or in review, and no open question. partial means that there may be more.
+func (tx *Tx) StuckOrders() (n int64, partial bool, err error) {
+	var read int64
+	_, err = tx.sql.Find(sqlStuckOrders, []any{MostOpen + 1}, &n, &read)
+	return n, read > MostOpen, err
+}

@@ -1,0 +1,243 @@
+package views
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strings"
+
+	"comanda/store/internal/engine"
+	"comanda/store/internal/shop"
+)
+
+// OrderFilter chooses a page of orders. Zero fields choose all.
+type OrderFilter struct {
+	Text          string // as a person has typed it
+	Buyer         string // words of the customer's name or id
+	Customer      string // the exact id
+	State         string
+	Source        *string
+	From, To      int64 // Unix milliseconds at a quarter of an hour; To is left out
+	Before, After int64 // an OrderList's Older or Newer
+	Limit         int
+}
+
+// OrderRow is an order in a list.
+type OrderRow struct {
+	OrderSummary
+	CustomerName string // or else the id
+	Twin         bool   // see Twins
+	Why          []Match
+}
+
+// OrderList is a page of orders, newest first.
+type OrderList struct {
+	Rows         []OrderRow
+	Held         []OrderRow // on the first page: sales that fit too, and wait for a person's decision
+	Older, Newer int64      // for the neighbouring pages; 0 if there is none
+	Totals       []Total    // Sold of the orders on all pages
+	Partial      bool       // Totals are of the newest orders only
+	Sources      []string   // of all orders
+	Ignored      []string   // words of the text that no order has
+	Namesakes    bool       // the text fits more customers' names than were searched
+	Behind       int64      // as in Totals
+}
+
+func (f OrderFilter) quarters() (from, to int64) {
+	return shop.QuarterOf(f.From), shop.QuarterOf(cmp.Or(f.To, math.MaxInt64))
+}
+
+func (f OrderFilter) conditions() (all []*condition) {
+	if from, to := f.quarters(); f.From != 0 || f.To != 0 {
+		all = append(all, anyTerm(termRange{quarterTerm(from), quarterTerm(to - 1)}))
+	}
+	if f.Customer != "" {
+		all = append(all, anyTerm(exactTerm(customerTerms(f.Customer)[0])))
+	}
+	if f.State != "" {
+		all = append(all, anyTerm(exactTerm(statePrefix+f.State)))
+	}
+	if f.Source != nil {
+		all = append(all, anyTerm(exactTerm(sourcePrefix+*f.Source)))
+	}
+	return all
+}
+
+// listing is an OrderList in the making.
+type listing struct {
+	OrderList
+	*indexReader
+	filter     OrderFilter
+	search     search
+	conditions []*condition
+}
+
+// ListOrders returns a page of the orders that fit a filter, with the totals of all pages.
+func (tx *Tx) ListOrders(f OrderFilter) (OrderList, error) {
+	r, err := tx.readIndex()
+	f.Text, f.Limit = strings.TrimSpace(f.Text), cmp.Or(f.Limit, 50)
+	l := listing{OrderList: OrderList{Behind: r.behind}, indexReader: r, filter: f, conditions: f.conditions()}
+	for _, step := range []func() error{l.readSearch, l.readPage, l.readTotals} {
+		if err == nil {
+			err = step()
+		}
+	}
+	return l.OrderList, err
+}
+
+// readSearch adds the conditions of the text, and finds the held sales, which the index does not have.
+func (l *listing) readSearch() error {
+	f := l.filter
+	if f.Text+f.Buyer+f.Customer == "" && f.State != OrderNeedsYou {
+		return nil
+	}
+	held, err := l.tx.heldSummaries()
+	if err != nil {
+		return err
+	}
+	terms, known := make([][]string, len(held)), phraseCache{}
+	for i, s := range held {
+		terms[i] = s.terms(known)
+	}
+	if l.search, err = l.understand(f.Text, slices.Concat(terms...)); err != nil {
+		return err
+	}
+	if f.Text != "" && len(l.search.conditions) == 0 {
+		l.conditions = []*condition{anyTerm()}
+		return nil
+	}
+	buyer, err := l.tx.buyerCalled(f.Buyer)
+	if err != nil {
+		return err
+	}
+	l.conditions = slices.Concat(l.conditions, l.search.conditions, buyer.conditions)
+	l.Ignored, l.Namesakes = l.search.ignored, l.search.namesakes || buyer.namesakes
+	var fit []OrderSummary
+	for i, s := range held {
+		if f.Before+f.After == 0 && len(fit) < f.Limit && !slices.ContainsFunc(l.conditions, func(c *condition) bool { return !c.holds(terms[i]) }) {
+			fit = append(fit, s)
+		}
+	}
+	l.Held, err = l.rowsOf(fit)
+	return err
+}
+
+func (l *listing) readPage() error {
+	f := l.filter
+	beyond, direction, onward := l.Newest+1, int64(toOlder), &l.Older
+	switch {
+	case f.After > 0 && f.After < l.Newest:
+		beyond, direction, onward, l.Older = f.After, toNewer, &l.Newer, f.After+1
+	case f.Before > 0 && f.Before <= l.Newest:
+		beyond, l.Newer = f.Before, f.Before-1
+	}
+	numbers, next, err := l.beyond(beyond, direction)
+	if err != nil {
+		return err
+	}
+	shown, err := Fitting(l.tx, numbers[:min(len(numbers), f.Limit)], shop.PageBytes)
+	if err != nil {
+		return err
+	}
+	if *onward = next; len(shown) < len(numbers) {
+		*onward = shown[len(shown)-1]
+	}
+	orders, err := Summaries(l.tx, shown)
+	if err == nil {
+		slices.Reverse(orders)
+		l.Rows, err = l.rowsOf(orders)
+	}
+	return err
+}
+
+// beyond is walk, which a list of all orders does not need. That one tells of further orders by a surplus one.
+func (l *listing) beyond(number, direction int64) (numbers []int64, next int64, err error) {
+	switch {
+	case len(l.conditions) > 0:
+		return l.walk(l.conditions, number, direction, l.filter.Limit)
+	case direction == toNewer:
+		numbers, err = engine.Collect(l.tx.sql, sqlOrdersAfter, []any{number, l.filter.Limit + 1}, engine.ScanID)
+	default:
+		numbers, err = engine.Collect(l.tx.sql, sqlOrdersBefore, []any{number, l.filter.Limit + 1, 0}, engine.ScanID)
+	}
+	return numbers, 0, err
+}
+
+func (l *listing) rowsOf(orders []OrderSummary) (rows []OrderRow, err error) {
+	for _, s := range orders {
+		customer, _, err := l.tx.Customer(s.CustomerID)
+		if err != nil {
+			return nil, err
+		}
+		row := OrderRow{OrderSummary: s, CustomerName: customer.Label()}
+		if l.filter.Text != "" {
+			row.Why = l.search.why(s)
+		}
+		if s.number > 0 {
+			twins, err := l.tx.twinsOf(s, twinReachInLists, 1)
+			if row.Twin = len(twins) > 0; err != nil {
+				return nil, err
+			}
+		}
+		rows = append(rows, row)
+	}
+	return rows, nil
+}
+
+func (l *listing) readTotals() error {
+	rows, err := l.tx.sumQuarters(l.unindexed, 0, shop.LastQuarter)
+	if err != nil {
+		return err
+	}
+	for key := range rows {
+		if key.Kind != shop.Collected {
+			l.Sources = append(l.Sources, key.Source)
+		}
+	}
+	slices.Sort(l.Sources)
+	l.Sources = slices.Compact(l.Sources)
+	f := l.filter
+	if f.Text+f.Buyer+f.Customer != "" {
+		return l.sumFound()
+	}
+	if from, to := f.quarters(); f.From != 0 || f.To != 0 {
+		rows, err = l.tx.sumQuarters(l.unindexed, from, to)
+	}
+	shown := shop.TotalRows{}
+	for key, c := range rows {
+		if slices.Contains(OrderStates, key.Kind) && (f.State == "" || key.Kind == f.State) && (f.Source == nil || key.Source == *f.Source) {
+			if f.State == OrderDeclined { // otherwise they are left out, as in the day's totals
+				key.Kind = OrderDelivered
+			}
+			shown[key] = shown[key].Plus(c)
+		}
+	}
+	l.Totals = TotalsOf(shown).ByCurrency
+	return err
+}
+
+const (
+	mostSummed      = 1000
+	sqlOrderAmounts = `SELECT amount, currency, unpaid = 1 AND decision = 'refund' FROM orders WHERE rowid IN (SELECT value FROM json_each($1))`
+)
+
+// sumFound adds up the orders one by one, since index_totals knows neither words nor customers.
+func (l *listing) sumFound() error {
+	numbers, next, err := l.walk(l.conditions, l.Newest+1, toOlder, mostSummed)
+	if err != nil {
+		return err
+	}
+	rows := shop.TotalRows{}
+	err = l.tx.sql.Each(sqlOrderAmounts, []any{engine.IDList(numbers)}, func(scan func(...any) error) error {
+		s := OrderSummary{State: OrderDelivered}
+		var declined bool
+		err := scan(&s.Amount, &s.Currency, &declined)
+		if declined && l.filter.State != OrderDeclined {
+			s.State = OrderDeclined
+		}
+		CountOrder(rows, s, 1)
+		return err
+	})
+	l.Totals, l.Partial = TotalsOf(rows).ByCurrency, next > 0
+	return err
+}

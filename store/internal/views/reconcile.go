@@ -1,0 +1,124 @@
+package views
+
+import (
+	"errors"
+
+	"comanda/schema/book"
+	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
+	"comanda/store/internal/shop"
+)
+
+// Refund is a refund or a chargeback, with every id under which a gateway's statement may list it.
+type Refund struct {
+	OrderID   string            `json:"-"`
+	Customer  string            `json:"customer"` // the name, or else the id
+	Key       string            `json:"idempotency_key"`
+	TicketID  int64             `json:"ticket_id"` // 0 after pruning
+	Part      bool              `json:"part"`
+	Amount    string            `json:"amount"`
+	Currency  string            `json:"currency"`
+	Receipt   string            `json:"reference"` // the gateway's id of it, or ""
+	Gateway   string            `json:"gateway"`   // "" if neither its order nor its target names one
+	DoneAt    int64             `json:"done_at"`   // 0 unless it was made
+	How       string            `json:"how"`       // as in the ledger, or HowOutside or HowReported
+	CreatedAt int64             `json:"-"`
+	WireKey   string            `json:"-"`
+	Refs      map[string]string `json:"-"`
+
+	Way        string   `json:"way,omitempty"` // a book.Way
+	Chargeback bool     `json:"chargeback,omitempty"`
+	Pending    bool     `json:"pending,omitempty"` // it was made elsewhere, and the gateway has not finished it
+	Names      []string `json:"-"`                 // its further ids
+	Payments   []string `json:"-"`                 // all names of its payment
+
+	payload   string
+	elsewhere bool
+}
+
+// How a refund came about that no ticket has made.
+const (
+	HowOutside  = "outside"  // a gateway vouches for it
+	HowReported = "reported" // only the shop's record tells of it
+)
+
+// PastGateway reports whether the refund was paid in cash or by transfer, so that no gateway's statement lists it.
+func (r Refund) PastGateway() bool {
+	return r.Way == string(book.ByCash) || r.Way == string(book.ByTransfer)
+}
+
+// ErrManyRefunds says that a period has more refunds than can be compared in memory.
+var ErrManyRefunds = errors.New("too many refunds")
+
+const (
+	maxReconciled = 200_000
+	// The predicate of ledger_refunded_at.
+	isLedgerRefund = `(effect_type = '` + outbox.LedgerRefund + `' OR effect_type = '` + outbox.LedgerPartRefund + `')`
+
+	sqlOrdersWithRefunds = `SELECT order_id FROM ledger WHERE ` + isLedgerRefund + ` AND created_at >= $1 AND created_at < $2
+	UNION ALL SELECT order_id FROM movements WHERE ` + shop.IsOutside + ` AND known_at >= $1 AND (known_at < $2 OR at BETWEEN $1 AND $2)
+	UNION ALL SELECT aggregate_id FROM outbox WHERE status = 'pending' AND effect_type IN ` + outbox.RefundTypeList + ` AND created_at < $2
+	UNION ALL SELECT aggregate_id FROM outbox WHERE status = 'processing' AND ` + outbox.IsRefundType + `
+	UNION ALL SELECT aggregate_id FROM outbox WHERE status <> 'pending' AND status <> 'processing' AND status <> 'done'
+		AND status IN ('dead', 'review', 'discarded') AND effect_type IN ` + outbox.RefundTypeList + ` AND created_at < $2 LIMIT $3`
+)
+
+// OrdersWithRefunds lists the orders with a refund that was done between two times, or is not done. An order may be
+// listed twice. It returns ErrManyRefunds rather than a part of them.
+func (tx *Tx) OrdersWithRefunds(from, to int64) ([]string, error) {
+	ids, err := engine.Collect(tx.sql, sqlOrdersWithRefunds, []any{from, to, maxReconciled + 1}, engine.ScanText)
+	if len(ids) > maxReconciled {
+		return nil, ErrManyRefunds
+	}
+	return ids, err
+}
+
+const (
+	sqlOrderByReceipt = `SELECT o.aggregate_id FROM attempts AS a JOIN outbox AS o ON o.id = a.ticket_id WHERE a.receipt = $1 AND a.receipt <> '' AND ` + outbox.IsRefundType + `
+	UNION ALL SELECT order_id FROM pruned_tickets WHERE refund IS NOT NULL AND receipt = $1
+	UNION ALL SELECT order_id FROM movements WHERE gateway_id = $1 AND gateway_id <> '' AND +order_id <> '' LIMIT 1`
+	sqlOrderByNumber = `SELECT order_id FROM orders WHERE order_id = $1
+	UNION ALL SELECT order_id FROM orders WHERE order_id IN (SELECT name || '/' || $1 FROM sources) LIMIT 1`
+)
+
+// OrderOnStatement returns the first order that a statement's ids of a refund, a payment or an order lead to, or "".
+func (tx *Tx) OrderOnStatement(receipts, payments, orders []string) (orderID string, err error) {
+	for _, id := range receipts {
+		if found, err := tx.sql.Find(sqlOrderByReceipt, []any{id}, &orderID); found || err != nil {
+			return orderID, err
+		}
+	}
+	for _, id := range payments {
+		if paid, err := tx.OrdersPaidBy(id); err != nil {
+			return "", err
+		} else if len(paid) > 0 {
+			return paid[0], nil
+		}
+	}
+	for _, id := range orders {
+		if found, err := tx.sql.Find(sqlOrderByNumber, []any{id}, &orderID); found || err != nil {
+			return orderID, err
+		}
+	}
+	return "", nil
+}
+
+const (
+	sqlStatementLayout     = `SELECT layout FROM statement_layouts WHERE header_sha256 = $1`
+	sqlKeepStatementLayout = `INSERT INTO statement_layouts (header_sha256, layout) VALUES ($1, $2)
+	ON CONFLICT (header_sha256) DO UPDATE SET layout = excluded.layout`
+)
+
+// StatementLayout returns the columns that were chosen for a header, as JSON, or "".
+func (tx *Tx) StatementLayout(header string) (layout string, err error) {
+	_, err = tx.sql.Find(sqlStatementLayout, []any{header}, &layout)
+	return layout, err
+}
+
+// KeepStatementLayout remembers the columns that were chosen for a header.
+func (tx *Tx) KeepStatementLayout(header, layout, who string) error {
+	if _, err := tx.sql.Exec(sqlKeepStatementLayout, header, layout); err != nil {
+		return err
+	}
+	return tx.Log(who, "statement columns chosen", "", layout)
+}

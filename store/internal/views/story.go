@@ -1,0 +1,181 @@
+package views
+
+import (
+	"slices"
+
+	"comanda/schema/book"
+	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
+	"comanda/store/internal/shop"
+)
+
+// Story is everything that the file knows about one order.
+type Story struct {
+	Order    *shop.Order          `json:"order"` // nil when it was not decided, or only tickets put in by hand name the order
+	Decision *string              `json:"decision"`
+	Events   []shop.Event         `json:"events"`
+	Tickets  []outbox.Ticket      `json:"tickets"`
+	Attempts []outbox.Attempt     `json:"attempts"`
+	Retired  []outbox.RetiredKey  `json:"retired_keys"`
+	Ledger   []outbox.LedgerRow   `json:"ledger"`
+	Effects  []outbox.EffectRow   `json:"effects"`
+	Sale     *shop.Sale           `json:"sale"`       // as the shop's own system told of it; nil for other senders
+	Told     []shop.Delivery      `json:"deliveries"` // that told of it, without their bodies
+	Acts     []outbox.OperatorAct `json:"-"`          // of operators, on the order and its tickets: lines of the timeline
+	Copies   []shop.Copies        `json:"-"`          // of its events, that came after them: lines of the timeline
+	Refused  []shop.RefusedBody   `json:"-"`          // that name one of its events: lines of the timeline
+	Timeline []Moment             `json:"timeline"`
+	Pruned   *shop.Pruned         `json:"pruned,omitempty"`     // nil while the order is whole
+	Back     *shop.GivenBack      `json:"given_back,omitempty"` // nil unless the order has parts or is taken back
+
+	Money *book.Statement `json:"-"` // nil unless the order is decided or waits
+
+	// Simulated are the keys of stock movements that were carried out in this file alone while refunds went out for real:
+	// the shop's stock was not moved by them.
+	Simulated map[string]bool `json:"-"`
+}
+
+// The rows of an order, by index in each table.
+const (
+	sqlOrderEvents  = `SELECT ` + shop.EventColumns + ` FROM events WHERE ` + shop.EventOfOrder + ` ORDER BY seq`
+	sqlOrderLedger  = `SELECT ` + outbox.LedgerColumns + ` FROM ledger WHERE ` + shop.EffectOfOrder + ` ORDER BY seq, effect_key`
+	sqlOrderEffects = `SELECT ` + outbox.EffectColumns + ` FROM external_effects_log WHERE ` + shop.EffectOfOrder + ` ORDER BY +id`
+)
+
+// Story returns the story of an order, or ErrNotFound.
+func (tx *Tx) Story(orderID string) (Story, error) {
+	var s Story
+	o, found, err := engine.First(tx.sql, shop.SQLOrder, []any{orderID}, shop.ScanOrder)
+	if err != nil {
+		return s, err
+	}
+	if found {
+		s.Order, s.Decision = &o, &o.Decision
+	}
+	args := []any{orderID}
+	if s.Events, err = engine.Collect(tx.sql, sqlOrderEvents, args, shop.ScanEvent); err != nil {
+		return s, err
+	}
+	if s.Tickets, err = engine.Collect(tx.sql, outbox.SQLOrderTickets, args, outbox.ScanTicket); err != nil {
+		return s, err
+	}
+	if s.Ledger, err = engine.Collect(tx.sql, sqlOrderLedger, args, outbox.ScanLedger); err != nil {
+		return s, err
+	}
+	if s.Effects, err = engine.Collect(tx.sql, sqlOrderEffects, args, outbox.ScanEffect); err != nil {
+		return s, err
+	}
+	if err := tx.shopStory(&s, orderID); err != nil {
+		return s, err
+	}
+	if s.Copies, err = shop.CopiesOf(tx.shopTx, orderID); err != nil {
+		return s, err
+	}
+	if s.Refused, err = engine.Collect(tx.sql, shop.SQLOrderRefused, args, shop.ScanRefused); err != nil {
+		return s, err
+	}
+	if err := tx.ticketStories(&s, orderID); err != nil {
+		return s, err
+	}
+	if !found && s.Sale == nil && len(s.Events)+len(s.Tickets)+len(s.Ledger)+len(s.Effects)+len(s.Told) == 0 {
+		return s, outbox.ErrNotFound
+	}
+	if err := tx.simulated(&s); err != nil {
+		return s, err
+	}
+	if s.Pruned, err = shop.PrunedOf(tx.shopTx, orderID); err != nil {
+		return s, err
+	}
+	if err := tx.moneyStory(&s, orderID); err != nil {
+		return s, err
+	}
+	s.Timeline = s.timeline()
+	return s, nil
+}
+
+func (tx *Tx) moneyStory(s *Story, orderID string) error {
+	b, err := shop.ReadBook(tx.shopTx, orderID)
+	if shop.NoBook(err) { // the story of an unreadable order is the way to mend it
+		return nil
+	} else if err != nil {
+		return err
+	}
+	s.Money = &b.Statement
+	if s.Order == nil || !s.Order.Compensating && !slices.ContainsFunc(b.Rows.Returns, shop.IsPart) {
+		return nil
+	}
+	back, err := shop.GivenBackOf(tx.shopTx, b)
+	s.Back = &back
+	return err
+}
+
+// shopStory adds the order's sale and deliveries.
+func (tx *Tx) shopStory(s *Story, orderID string) error {
+	sale, found, err := tx.Sale(orderID)
+	if err != nil {
+		return err
+	}
+	if found {
+		s.Sale = &sale
+	}
+	s.Told, err = tx.OrderDeliveries(orderID)
+	return err
+}
+
+// simulated asks the operator log how refunds went at the time of each stock movement: a receipt must not change when the
+// targets do.
+func (tx *Tx) simulated(s *Story) error {
+	s.Simulated = map[string]bool{}
+	var modes []outbox.OperatorAct
+	for _, l := range s.Ledger {
+		if l.How != "local" || l.EffectType != outbox.LedgerInventory && l.EffectType != outbox.LedgerRelease {
+			continue
+		}
+		if modes == nil {
+			var err error
+			if modes, err = outbox.OperatorActs(tx.outboxTx, "target is ", outbox.LedgerRefund); err != nil || len(modes) == 0 {
+				return err
+			}
+		}
+		for _, m := range modes {
+			if m.Seq < l.Seq {
+				s.Simulated[l.EffectKey] = m.Action == outbox.TargetIsReal
+			}
+		}
+	}
+	return nil
+}
+
+// ticketStories adds the tickets' attempts and retired keys, and the operators' acts.
+func (tx *Tx) ticketStories(s *Story, orderID string) (err error) {
+	s.Attempts, s.Retired = []outbox.Attempt{}, []outbox.RetiredKey{}
+	if s.Acts, err = outbox.OperatorActs(tx.outboxTx, "order ", orderID); err != nil {
+		return err
+	}
+	for _, t := range s.Tickets {
+		attempts, err := tx.Attempts(t.ID)
+		if err != nil {
+			return err
+		}
+		acts, err := outbox.OperatorActs(tx.outboxTx, "ticket ", outbox.TicketSubject(t.ID))
+		if err != nil {
+			return err
+		}
+		s.Attempts, s.Acts = append(s.Attempts, attempts...), append(s.Acts, acts...)
+		if len(attempts) == 0 {
+			continue
+		}
+		retired, err := tx.RetiredKeys(t.ID)
+		if err != nil {
+			return err
+		}
+		s.Retired = append(s.Retired, retired...)
+	}
+	return nil
+}
+
+// inLabWorld reports whether the lab's gateway and warehouse stand in for the target of a ledger type. The row of any
+// other local effect shows only that its ticket was settled, and a story must not say that it went out.
+func inLabWorld(ledgerType string) bool {
+	return outbox.TargetOf(ledgerType) == outbox.LedgerRefund || ledgerType == outbox.LedgerInventory || ledgerType == outbox.LedgerRelease
+}

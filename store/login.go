@@ -1,0 +1,31 @@
+package store
+
+import (
+	"context"
+
+	"comanda/store/internal/login"
+)
+
+// The types of package login. They are documented there.
+type (
+	Account    = login.Account
+	LoginDebt  = login.LoginDebt
+	NewSession = login.NewSession
+	Session    = login.Session
+	Token      = login.Token
+)
+
+// The constants of package login. They are documented there.
+const (
+	RoleView           = login.RoleView
+	RoleOperate        = login.RoleOperate
+	RoleSend           = login.RoleSend
+	SessionIdle        = login.SessionIdle
+	SessionLife        = login.SessionLife
+	TokenRefundsAdvice = login.TokenRefundsAdvice
+)
+
+// HasAccounts reports whether the file at path, if there is one, has an account. See [login.HasAccounts].
+func HasAccounts(ctx context.Context, path string) (has bool, err error) {
+	return login.HasAccounts(ctx, path)
+}

@@ -1,0 +1,208 @@
+package store
+
+import (
+	"context"
+
+	"comanda/store/internal/outbox"
+)
+
+// The types of package outbox. They are documented there.
+type (
+	Act           = outbox.Act
+	Arrival       = outbox.Arrival
+	Attempt       = outbox.Attempt
+	Begin         = outbox.Begin
+	Begun         = outbox.Begun
+	Claim         = outbox.Claim
+	ClaimRequest  = outbox.ClaimRequest
+	Contact       = outbox.Contact
+	EffectRow     = outbox.EffectRow
+	EffectState   = outbox.EffectState
+	Ended         = outbox.Ended
+	Epoch         = outbox.Epoch
+	Evidence      = outbox.Evidence
+	Fate          = outbox.Fate
+	Finding       = outbox.Finding
+	Flight        = outbox.Flight
+	Halt          = outbox.Halt
+	Holder        = outbox.Holder
+	Kind          = outbox.Kind
+	Knowledge     = outbox.Knowledge
+	Leaving       = outbox.Leaving
+	LedgerRow     = outbox.LedgerRow
+	Letter        = outbox.Letter
+	NewTicket     = outbox.NewTicket
+	OperatorAct   = outbox.OperatorAct
+	Outgoing      = outbox.Outgoing
+	Outlook       = outbox.Outlook
+	Pace          = outbox.Pace
+	Past          = outbox.Past
+	Patience      = outbox.Patience
+	Proof         = outbox.Proof
+	Reach         = outbox.Reach
+	Relay         = outbox.Relay
+	Reply         = outbox.Reply
+	Requeue       = outbox.Requeue
+	RetiredKey    = outbox.RetiredKey
+	Scope         = outbox.Scope
+	Setback       = outbox.Setback
+	Settled       = outbox.Settled
+	Skipped       = outbox.Skipped
+	Target        = outbox.Target
+	TargetAddress = outbox.TargetAddress
+	Ticket        = outbox.Ticket
+	TicketFilter  = outbox.TicketFilter
+	UncleanStop   = outbox.UncleanStop
+	Unprepared    = outbox.Unprepared
+	VoidLease     = outbox.VoidLease
+	Watch         = outbox.Watch
+	Word          = outbox.Word
+	Work          = outbox.Work
+)
+
+// The constants of package outbox. They are documented there.
+const (
+	AgeProven              = outbox.AgeProven
+	AgeLikely              = outbox.AgeLikely
+	AgeAwaitsClock         = outbox.AgeAwaitsClock
+	AgeUnproven            = outbox.AgeUnproven
+	Centre                 = outbox.Centre
+	EffectPending          = outbox.EffectPending
+	EffectInDoubt          = outbox.EffectInDoubt
+	EffectFailed           = outbox.EffectFailed
+	EffectUntaken          = outbox.EffectUntaken
+	LongestWait            = outbox.LongestWait
+	NotHalted              = outbox.NotHalted
+	HaltPaused             = outbox.HaltPaused
+	HaltHeld               = outbox.HaltHeld
+	HaltOffline            = outbox.HaltOffline
+	HaltNotReal            = outbox.HaltNotReal
+	HaltOtherAddress       = outbox.HaltOtherAddress
+	EarlyCatchUp           = outbox.EarlyCatchUp
+	SeveralGateways        = outbox.SeveralGateways
+	OldBoxOff              = outbox.OldBoxOff
+	NotAdopted             = outbox.NotAdopted
+	TicketIssueRefund      = outbox.TicketIssueRefund
+	TicketInventorySync    = outbox.TicketInventorySync
+	LedgerRefund           = outbox.LedgerRefund
+	LedgerInventory        = outbox.LedgerInventory
+	TicketInventoryRelease = outbox.TicketInventoryRelease
+	LedgerRelease          = outbox.LedgerRelease
+	TicketPartRefund       = outbox.TicketPartRefund
+	LedgerPartRefund       = outbox.LedgerPartRefund
+	PendingAtTarget        = outbox.PendingAtTarget
+	PerhapsSent            = outbox.PerhapsSent
+	Confirmed              = outbox.Confirmed
+	NotSent                = outbox.NotSent
+	Happened               = outbox.Happened
+	Accepted               = outbox.Accepted
+	Failed                 = outbox.Failed
+	Doubtful               = outbox.Doubtful
+	NotYet                 = outbox.NotYet
+	Rejected               = outbox.Rejected
+	Denied                 = outbox.Denied
+	NoPlace                = outbox.NoPlace
+	Unknown                = outbox.Unknown
+	Found                  = outbox.Found
+	FoundPending           = outbox.FoundPending
+	FoundFailed            = outbox.FoundFailed
+	Absent                 = outbox.Absent
+	CouldNotAsk            = outbox.CouldNotAsk
+	Unclear                = outbox.Unclear
+	FateRetried            = outbox.FateRetried
+	FateReview             = outbox.FateReview
+	FateLost               = outbox.FateLost
+	FateSkipped            = outbox.FateSkipped
+	Done                   = outbox.Done
+	AlreadyDone            = outbox.AlreadyDone
+	Lost                   = outbox.Lost
+	TooLate                = outbox.TooLate
+	LongestProbeWait       = outbox.LongestProbeWait
+)
+
+// The errors of package outbox. They are documented there.
+var (
+	ErrIgnored     = outbox.ErrIgnored
+	ErrNotFound    = outbox.ErrNotFound
+	ErrUndecodable = outbox.ErrUndecodable
+)
+
+// The lists and values of package outbox. They are documented there.
+var (
+	InLab = outbox.InLab
+	Words = outbox.Words
+)
+
+// LocalEffects is the scope of all targets that are not real in this file.
+func LocalEffects() Scope { return outbox.LocalEffects() }
+
+// RealTarget is the scope of one real target. See [outbox.RealTarget].
+func RealTarget(name, address string) Scope { return outbox.RealTarget(name, address) }
+
+// ClockSynchronised asks the kernel whether something keeps the clock right.
+func ClockSynchronised() (bool, error) { return outbox.ClockSynchronised() }
+
+// Family is the target whose tickets a target takes: refund for refund.stripe, and any other name itself.
+func Family(target string) string { return outbox.Family(target) }
+
+// NewToken returns a fresh random token, 16 hex digits.
+func NewToken() string { return outbox.NewToken() }
+
+// Machine identifies this machine by the given name, or else by the system's id; "" if there is neither. See
+// [outbox.Machine].
+func Machine(name string) string { return outbox.Machine(name) }
+
+// IsRefund reports whether tickets of a type give money back.
+func IsRefund(ticketType string) bool { return outbox.IsRefund(ticketType) }
+
+// TargetOf is the target of a built-in or configured effect, by its name in the ledger.
+func TargetOf(ledgerType string) string { return outbox.TargetOf(ledgerType) }
+
+// Key builds an idempotency key: the prefix and its parts joined by colons, "inventory:ORD-1:SKU-9". See [outbox.Key].
+func Key(prefix string, parts ...string) string { return outbox.Key(prefix, parts...) }
+
+// TicketSubject is how the operator log names a ticket.
+func TicketSubject(id int64) string { return outbox.TicketSubject(id) }
+
+// IsRowFault reports whether err may be the fault of single rows or pages, so that other tickets can still be written.
+func IsRowFault(err error) bool { return outbox.IsRowFault(err) }
+
+// Address is how an address is kept and shown: without its query, which may hold a secret, but telling two queries apart.
+func Address(raw string) string { return outbox.Address(raw) }
+
+// MissingAddresses lists the known targets that have an address in the file and none among addresses.
+func MissingAddresses(known []Target, addresses []TargetAddress) (missing []string) {
+	return outbox.MissingAddresses(known, addresses)
+}
+
+// IsStatus reports whether s is one of the six states of a ticket.
+func IsStatus(s string) bool { return outbox.IsStatus(s) }
+
+// RailCheck is [outbox.RailCheck] for a DB of this package. It is for one goroutine.
+type RailCheck struct {
+	DB    *DB
+	check outbox.RailCheck
+}
+
+func (c *RailCheck) below() *outbox.RailCheck {
+	c.check.DB = c.DB.outboxDB
+	return &c.check
+}
+
+// WrongIndexes names the indexes that disagree with the table.
+func (c *RailCheck) WrongIndexes(ctx context.Context) (names []string, err error) {
+	return c.below().WrongIndexes(ctx)
+}
+
+// Rebuild makes the named indexes anew.
+func (c *RailCheck) Rebuild(ctx context.Context, names []string) error {
+	return c.below().Rebuild(ctx, names)
+}
+
+// ParkImpossible sends the tickets with impossible rows to review, and returns their ids.
+func (c *RailCheck) ParkImpossible(ctx context.Context) (parked []int64, err error) {
+	return c.below().ParkImpossible(ctx)
+}
+
+// ForgetEnded takes tickets off the list of skipped ones that have ended.
+func (c *RailCheck) ForgetEnded(ctx context.Context) { c.below().ForgetEnded(ctx) }
