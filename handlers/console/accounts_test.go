@@ -13,13 +13,13 @@ func TestLastOperatorStays(t *testing.T) {
 	s := newShop(t, func(o *Options) { o.Settings = []Setting{{Name: "--admin-password-file", Value: "p"}} })
 	for _, step := range []struct{ do, name, role, says string }{
 		{"add", "ana", "operate", "ana can log in"},
-		{"remove", "ana", "", "needs one account"},
-		{"role", "ana", "view", "needs one account"},
+		{"remove", "ana", "", "needs one user"},
+		{"role", "ana", "view", "needs one user"},
 		{"add", "ana", "view", "in the list already"},
 		{"add", "admin", "view", "--admin-password-file"},
 		{"add", "luis", "operate", "luis can log in"},
 		{"role", "ana", "view", "is saved"},
-		{"remove", "luis", "", "needs one account"},
+		{"remove", "luis", "", "needs one user"},
 		{"password", "luis", "", "has a new password"},
 		{"remove", "ana", "", "can't log in any more"},
 		{"remove", "ana", "", "has changed since"},

@@ -217,7 +217,7 @@ func TestViewRole(t *testing.T) {
 			s.do("GET", path, nil, keyed(eve)).wants(200, `<body class="view-only">`)
 		}
 	}
-	s.do("POST", "/relay", url.Values{"do": {"pause"}}, keyed(eve)).wants(403, "Your account may look, not act.", "eve, may look")
+	s.do("POST", "/relay", url.Values{"do": {"pause"}}, keyed(eve)).wants(403, "You may look, not act.", "eve, may look")
 	if n := s.count(`SELECT count(*) FROM relay_state WHERE paused = 1`); n != 0 {
 		t.Error("a relay is paused")
 	}
