@@ -129,3 +129,21 @@ func TestDocumentsExplainDependencies(t *testing.T) {
 		t.Errorf("-go.mod +RELEASE.md:\n%s", diff)
 	}
 }
+
+// The README's map of the code names each folder of handlers, and no other.
+func TestDocumentsMapHandlers(t *testing.T) {
+	_, part, _ := strings.Cut(readText(t, readmePath), "\nhandlers/ ")
+	part, _, _ = strings.Cut(part, "\nrelay/ ")
+	var mapped, there []string
+	for _, m := range regexp.MustCompile(`(?m)^  (\w+) `).FindAllStringSubmatch(part, -1) {
+		mapped = append(mapped, m[1])
+	}
+	for _, entry := range must(os.ReadDir("../handlers"))(t) {
+		if entry.IsDir() && entry.Name() != "testdata" {
+			there = append(there, entry.Name())
+		}
+	}
+	if diff := cmp.Diff(there, slices.Sorted(slices.Values(mapped))); diff != "" {
+		t.Errorf("-handlers +README.md:\n%s", diff)
+	}
+}

@@ -16,7 +16,7 @@ func TestPages(t *testing.T) {
 	for _, path := range documents(t) {
 		text := readText(t, path)
 		runs := consoleBlock.MatchString(text) || strings.Contains(text, "<!-- ")
-		if !runs || path == readmePath || path == connectPath || strings.HasSuffix(path, ".es.md") {
+		if !runs || path == readmePath || path == mappingPath || strings.HasSuffix(path, ".es.md") {
 			continue
 		}
 		t.Run(filepath.Base(path), func(t *testing.T) {
@@ -29,11 +29,11 @@ func TestPages(t *testing.T) {
 	}
 }
 
-const connectPath = "../handlers/manual/connect.md"
+const mappingPath = "../handlers/manual/mapping.md"
 
-// A command of the page about shops sees the settings and the body that stand before it.
+// A command of the page about mappings sees the settings and the body that stand before it.
 func TestPagesWithSettings(t *testing.T) {
-	text := readText(t, connectPath)
+	text := readText(t, mappingPath)
 	want := text
 	for _, at := range consoleBlock.FindAllStringIndex(text, -1) {
 		term, before, block := newTerminal(t), text[:at[0]], text[at[0]:at[1]]
@@ -42,7 +42,7 @@ func TestPagesWithSettings(t *testing.T) {
 		}
 		want = strings.Replace(want, block, term.replay(block), 1)
 	}
-	comparePage(t, connectPath, want)
+	comparePage(t, mappingPath, want)
 }
 
 // lastBlock is the last block of code of a kind in a text.

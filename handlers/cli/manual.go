@@ -29,16 +29,21 @@ func (c *manualCmd) Run(s *session) error {
 	return nil
 }
 
+// listManual prints the table of contents.
 func (s *session) listManual(lang string) error {
-	s.printf("Pages of the manual, for `comanda help PAGE`:\n\n")
-	err := s.table(func(row func(...string)) {
-		row("page", "title")
-		for _, p := range manual.Pages(lang) {
-			row(p.Topic, p.Title)
+	words, err := Speak(lang)
+	if err != nil {
+		return err
+	}
+	s.printf("%s\n", words.Text("manual-first"))
+	for _, g := range manual.Contents(lang) {
+		s.printf("\n%s\n", g.Title)
+		for _, p := range g.Pages {
+			s.printf("  %-14s%s\n", p.Topic, p.Title)
 		}
-	})
-	s.printf("\n`comanda --help` lists the commands, and `comanda COMMAND --help` tells of one.\n")
-	return err
+	}
+	s.printf("\n%s\n", words.Text("manual-last"))
+	return nil
 }
 
 // bullet begins an item of a list.

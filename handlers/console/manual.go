@@ -29,14 +29,14 @@ var helpSections = map[string]string{
 	"attention":  "attention",
 	"orders":     "day#search",
 	"day":        "day",
-	"order":      "orders#the-story-and-the-receipt",
-	"receipt":    "orders#the-story-and-the-receipt",
-	"money":      "attention#questions-about-money",
+	"order":      "returns",
+	"receipt":    "orders#the-story-and-the-audit-trail",
+	"money":      "returns#when-you-refund-by-hand",
 	"refund":     "returns",
 	"relay":      "gateway",
 	"pause":      "console#technical-pages",
 	"sessions":   "access",
-	"token":      "setup#accounts-and-tokens",
+	"token":      "setup#users-and-tokens",
 	"settings":   "setup",
 	"setting":    "setup#sources-targets-and-alerts",
 	"letterhead": "setup#the-receipt-for-a-customer",
@@ -45,10 +45,10 @@ var helpSections = map[string]string{
 	"import":     "spreadsheets#import-credit-limits",
 	"reconcile":  "spreadsheets#reconcile-a-statement",
 	"sources":    "connect",
-	"deliveries": "connect#when-a-delivery-was-set-aside",
-	"delivery":   "connect#when-a-delivery-was-set-aside",
-	"waiting":    "connect#orders-that-wait-for-a-person",
-	"choose":     "connect#orders-that-wait-for-a-person",
+	"deliveries": "connect#when-a-message-was-set-aside",
+	"delivery":   "connect#when-a-message-was-set-aside",
+	"waiting":    "attention#orders-that-wait-for-a-person",
+	"choose":     "attention#orders-that-wait-for-a-person",
 }
 
 // Help returns the address of the view's section of the manual, or "".
@@ -59,17 +59,17 @@ func (s sheet) Help() string {
 	return ""
 }
 
-// manualSheet is a page of the manual, or the list of all pages.
+// manualSheet is a page of the manual, or the table of contents.
 type manualSheet struct {
-	Pages []manual.Page
-	Lang  string // of Text
-	Text  template.HTML
-	Note  string // set if Text is not in the visitor's language
+	Groups []manual.Group
+	Lang   string // of Text
+	Text   template.HTML
+	Note   string // set if Text is not in the visitor's language
 }
 
 // manualPages is GET /manual.
 func (c *Console) manualPages(v *visit) error {
-	return v.show(http.StatusOK, "manual", sheet{Body: manualSheet{Pages: manual.Pages(v.lang.code)}})
+	return v.show(http.StatusOK, "manual", sheet{Body: manualSheet{Groups: manual.Contents(v.lang.code)}})
 }
 
 // manualPage is GET /manual/connect. The script for a till's own page lies beside the pages.

@@ -36,8 +36,8 @@ func TestHelpLinkFollowsViewAndLanguage(t *testing.T) {
 	s, link := newShop(t), regexp.MustCompile(`rel="help" href="([^"]*)"`)
 	for _, c := range []struct{ lang, path, want string }{
 		{"en", "/", "/manual/console"},
-		{"en", "/waiting", "/manual/connect#orders-that-wait-for-a-person"},
-		{"es", "/waiting", "/manual/connect#pedidos-que-esperan-a-una-persona"},
+		{"en", "/waiting", "/manual/attention#orders-that-wait-for-a-person"},
+		{"es", "/waiting", "/manual/attention#pedidos-que-esperan-a-una-persona"},
 		{"es", "/sessions", "/manual/access"},
 		{"en", "/manual", ""},
 	} {
@@ -62,5 +62,15 @@ func TestUntranslatedPageSaysSo(t *testing.T) {
 				t.Errorf("%s in %s says that it is untranslated: %v, want %v", topic, s.lang, says, want)
 			}
 		}
+	}
+}
+
+// The list of pages is grouped by reader, in the visitor's language.
+func TestManualIsGroupedByReader(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	for lang, title := range map[string]string{"en": "Run a shop", "es": "Atienda la tienda"} {
+		s.lang = lang
+		s.get("/manual").wants(200, "<h2>"+title+"</h2>\n<ul>\n<li><a href=\"/manual/console\"")
 	}
 }

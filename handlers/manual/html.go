@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"html/template"
+	"maps"
 	"slices"
 	"strings"
 	"unicode"
@@ -27,7 +28,12 @@ func (p Page) HTML() (template.HTML, error) {
 	if err := markdown.Convert([]byte(p.Text), &b, parser.WithContext(parser.NewContext(parser.WithIDs(anchors{})))); err != nil {
 		return "", fmt.Errorf("show the page %s of the manual: %w", p.Topic, err)
 	}
-	return template.HTML(b.String()), nil // the page is part of the program
+	html := b.String()
+	for _, former := range slices.Sorted(maps.Keys(formerAnchors[p.Topic])) {
+		heading := ` id="` + p.anchor(formerAnchors[p.Topic][former]) + `">`
+		html = strings.Replace(html, heading, heading+`<span id="`+former+`"></span>`, 1)
+	}
+	return template.HTML(html), nil // the page is part of the program
 }
 
 // links turns links to Markdown files into addresses below /manual.
@@ -81,14 +87,22 @@ func (p Page) Anchors() (all []string) {
 	return all
 }
 
+// anchor translates the English anchor of a section into the page's language. A translation has the same headings in the
+// same order.
+func (p Page) anchor(english string) string {
+	original, _ := Find(p.Topic, "en")
+	if i, all := slices.Index(original.Anchors(), english), p.Anchors(); i >= 0 && i < len(all) {
+		return all[i]
+	}
+	return english
+}
+
 // Address returns the console's address of a section, such as "operate#health", for a reader of lang. The section is named
-// by its English anchor; a translation has the same headings in the same order.
+// by its English anchor.
 func Address(section, lang string) string {
-	topic, anchor, _ := strings.Cut(section, "#")
-	english, _ := Find(topic, "en")
-	shown, _ := Find(topic, lang)
-	if i, all := slices.Index(english.Anchors(), anchor), shown.Anchors(); i >= 0 && i < len(all) {
-		section = topic + "#" + all[i]
+	if topic, anchor, within := strings.Cut(section, "#"); within {
+		shown, _ := Find(topic, lang)
+		section = topic + "#" + shown.anchor(anchor)
 	}
 	return "/manual/" + section
 }

@@ -1,5 +1,5 @@
-// Package manual holds the pages for the people who run a shop, one topic a page, in English and
-// Spanish. The console shows them at /manual, and `comanda help TOPIC` prints them.
+// Package manual holds the manual, one topic a page, in English and Spanish. The console shows it at /manual, and
+// `comanda help TOPIC` prints a page. contents.go groups the pages by reader, and glossary.md fixes their words.
 //
 // A page is TOPIC.md, its translation TOPIC.es.md. Its first line is its title. Pages name each other by their files, as
 // [A way in](connect.md#a-way-in-for-webhooks), so that they can be read on GitHub too.

@@ -44,7 +44,7 @@ func keys(settings string) map[string]string {
 // A reader copies the settings and `comanda config check` finds nothing wrong. Lines without a table are added to the
 // source before them.
 func TestSettingsCanBeCopied(t *testing.T) {
-	text, connected, sourceBefore := page(t, "connect", "en").Text, []string{}, ""
+	text, connected, sourceBefore := page(t, "connect", "en").Text+page(t, "mapping", "en").Text, []string{}, ""
 	for _, m := range block.FindAllStringSubmatch(text, -1) {
 		settings := m[2]
 		switch {
@@ -172,6 +172,51 @@ func TestHelpPrintsEveryPage(t *testing.T) {
 			}
 			if says := strings.Contains(out.String(), manual.OnlyInEnglish); says != (p.Lang != lang) {
 				t.Errorf("help %s in %s is in %s, and says that it is untranslated: %v", p.Topic, lang, p.Lang, says)
+			}
+		}
+	}
+}
+
+// Every page stands in one group, and `comanda help` lists the groups in their order.
+func TestContentsHaveEveryPage(t *testing.T) {
+	for _, lang := range []string{"en", "es"} {
+		var listed []manual.Page
+		var lines []string
+		for _, g := range manual.Contents(lang) {
+			listed, lines = append(listed, g.Pages...), append(lines, g.Title)
+			for _, p := range g.Pages {
+				lines = append(lines, p.Topic+" "+p.Title)
+			}
+		}
+		slices.SortFunc(listed, func(a, b manual.Page) int { return strings.Compare(a.Topic, b.Topic) })
+		if diff := cmp.Diff(manual.Pages(lang), listed); diff != "" {
+			t.Errorf("-files +contents in %s:\n%s", lang, diff)
+		}
+		var out bytes.Buffer
+		cli.Run(t.Context(), []string{"help", "--lang", lang}, cli.Program{Stdout: &out, Stderr: &out})
+		if !strings.Contains(strings.Join(strings.Fields(out.String()), " "), strings.Join(lines, " ")) {
+			t.Errorf("help in %s does not list the contents:\n%s", lang, &out)
+		}
+	}
+}
+
+// The topics of the released manual, and the sections that its console linked to, still lead to a page and a heading.
+func TestReleasedAddresses(t *testing.T) {
+	const topics = `access answers api attention backup box centre commands connect console credit day effects file forget gateway limits
+		litestream metrics move operate orders postgres problems returns services settings setup spreadsheets till upgrading `
+	for lang, sections := range map[string]string{
+		"en": `connect#orders-that-wait-for-a-person connect#when-a-delivery-was-set-aside console#before-and-after-an-act console#technical-pages
+			credit#payments-and-charges day#search file#states-of-a-ticket orders#the-story-and-the-receipt setup#accounts-and-tokens
+			setup#sources-targets-and-alerts setup#the-receipt-for-a-customer spreadsheets#import-credit-limits spreadsheets#reconcile-a-statement`,
+		"es": `connect#pedidos-que-esperan-a-una-persona connect#cuando-una-entrega-se-apartó console#antes-y-después-de-confirmar console#páginas-técnicas
+			credit#abonos-y-cargos day#buscar file#estados-de-una-comanda orders#la-historia-y-el-comprobante setup#cuentas-y-tokens
+			setup#orígenes-destinos-y-alertas setup#el-comprobante-para-el-cliente spreadsheets#importar-límites-de-crédito spreadsheets#conciliar-un-estado-de-cuenta`,
+	} {
+		for address := range strings.FieldsSeq(topics + sections) {
+			topic, anchor, within := strings.Cut(address, "#")
+			p, found := manual.Find(topic, lang)
+			if html, err := p.HTML(); !found || err != nil || within && !strings.Contains(string(html), ` id="`+anchor+`"`) {
+				t.Errorf("/manual/%s leads nowhere in %s", address, lang)
 			}
 		}
 	}
