@@ -49,7 +49,14 @@ func (s *session) listManual(lang string) error {
 // bullet begins an item of a list.
 var bullet = regexp.MustCompile(`^(- |\d+\. )?`)
 
-// inLines breaks the paragraphs and lists of a Markdown text. Code is left as it is, and so are tables.
+// Links to another page of the manual, and to a heading of the same page.
+var (
+	pageLink    = regexp.MustCompile(`\[([^]]+)\]\((\w+)(?:\.es)?\.md[^)]*\)`)
+	headingLink = regexp.MustCompile(`\[([^]]+)\]\(#[^)]*\)`)
+)
+
+// inLines breaks the paragraphs and lists of a Markdown text, and names each linked page as `help` takes it. Code is left as
+// it is, and the rows of tables are not broken.
 func inLines(text string) string {
 	var b strings.Builder
 	code := false
@@ -58,6 +65,9 @@ func inLines(text string) string {
 		code = code != fence
 		if strings.HasPrefix(line, "<!--") {
 			continue
+		}
+		if !code {
+			line = headingLink.ReplaceAllString(pageLink.ReplaceAllString(line, "$1 [help $2]"), "$1")
 		}
 		if code || fence || len(line) <= helpWidth || strings.HasPrefix(line, "|") {
 			b.WriteString(line)

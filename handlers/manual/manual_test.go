@@ -157,7 +157,7 @@ func TestLinks(t *testing.T) {
 	}
 }
 
-// `comanda help` prints every page with its code blocks intact, so that they can be pasted.
+// `comanda help` prints every page with its code blocks intact, so that they can be pasted, and its links as topics.
 func TestHelpPrintsEveryPage(t *testing.T) {
 	for _, lang := range []string{"en", "es"} {
 		for _, p := range manual.Pages(lang) {
@@ -169,6 +169,9 @@ func TestHelpPrintsEveryPage(t *testing.T) {
 				if !strings.Contains(out.String(), want) {
 					t.Errorf("help %s in %s lacks\n%s", p.Topic, lang, want)
 				}
+			}
+			if strings.Contains(out.String(), ".md)") || strings.Contains(out.String(), ".md#") || strings.Contains(out.String(), "](#") {
+				t.Errorf("help %s in %s shows a link to a file or a heading, which a terminal can't follow", p.Topic, lang)
 			}
 			if says := strings.Contains(out.String(), manual.OnlyInEnglish); says != (p.Lang != lang) {
 				t.Errorf("help %s in %s is in %s, and says that it is untranslated: %v", p.Topic, lang, p.Lang, says)
