@@ -73,11 +73,13 @@ func TestReleasedNamesAreJudged(t *testing.T) {
 	for report, passes := range map[string]bool{
 		"":    true,
 		moved: true,
-		"- ./store.Order: changed from Order to comanda/store/internal/shop.Order\n": true,
-		moved + "- ./store.SignOf: removed\n":                                        false,
-		"- ./store.Order: changed from Order to comanda/store/internal/shop.Sale\n":  false,
-		"- ./store.Part: old is comparable, new is not\n":                            false,
-		"- ./relay.Effect.Ask: added\n":                                              false,
+		"- ./store.Order: changed from Order to comanda/store/internal/shop.Order\n":                 true,
+		moved + "- ./store.SignOf: removed\n":                                                        false,
+		"- ./store.Order: changed from Order to comanda/store/internal/shop.Sale\n":                  false,
+		"- ./store.Add: changed from func(...Order) to func(...comanda/store/internal/shop.Order)\n": true,
+		"- ./store.Add: changed from func(Order) to func(...comanda/store/internal/shop.Order)\n":    false,
+		"- ./store.Part: old is comparable, new is not\n":                                            false,
+		"- ./relay.Effect.Ask: added\n":                                                              false,
 	} {
 		cmd := exec.Command("bash", "../.ci/api", "--judge")
 		cmd.Stdin = strings.NewReader(report)
