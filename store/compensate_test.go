@@ -19,7 +19,7 @@ var lineStates = []lineState{"pending", "unknown", "processing", "review", "done
 // lineEnds are the ways in which a line that was open may end.
 var lineEnds = []string{"done", "discarded", "dead"}
 
-// shop is an order with three lines: the first will be rejected.
+// lineShop is an order with three lines: the first will be rejected.
 type lineShop struct {
 	t      *testing.T
 	db     *DB
@@ -241,4 +241,20 @@ func TestLocalLineInACompensatingOrder(t *testing.T) {
 	}
 	wantNumber(t, s.db, 2, `SELECT count(*) FROM outbox WHERE effect_type = 'inventory_release'`)
 	wantNumber(t, s.db, 1, `SELECT count(*) FROM outbox WHERE effect_type = 'issue_refund'`)
+}
+
+// A worker that has lost its claim takes no order back.
+func TestLateWorkerTakesNothingBack(t *testing.T) {
+	s := newShop(t)
+	line, before := ticket(t, s.db, 1), dump(t, s.db)
+	s.do(func(tx *Tx) error {
+		ours, err := tx.BuryLine("another claim", line.ID, "late")
+		if ours {
+			t.Error("the line was buried under another claim's token")
+		}
+		return err
+	})
+	if after := dump(t, s.db); line.EffectType != TicketInventorySync || after != before {
+		t.Errorf("a ticket of %s has changed the rows\n%s\ninto\n%s", line.EffectType, before, after)
+	}
 }

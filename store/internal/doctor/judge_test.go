@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -67,3 +68,5 @@ func TestSpaceInWords(t *testing.T) {
 		}
 	}
 }
+
+var errOfTest = errors.New("of the test")

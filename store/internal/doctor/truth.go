@@ -35,7 +35,7 @@ GROUP BY effect_type, status HAVING sum(n) <> 0;`
 )
 
 // SQLNoOrderBothWays finds the orders that got both the goods and the money.
-// Both only where every line that went out is taken back: a compensation. Only these two exclude each other; an effect
+// An order may have both only where every line that went out is taken back: a compensation. Only these two exclude each other; an effect
 // that was added may stand beside either. The pluses keep SQLite from building an index of the whole ledger.
 var SQLNoOrderBothWays = strings.ReplaceAll(`SELECT DISTINCT order_id FROM ledger refund WHERE effect_type = 'refund' AND EXISTS (
   SELECT 1 FROM ledger line WHERE +effect_type = 'inventory'

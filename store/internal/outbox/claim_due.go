@@ -59,8 +59,7 @@ func (tx *Tx) Outlook(scope Scope, targetOf map[string]string) (o Outlook, err e
 	return o, nil
 }
 
-// SQLPendingTypes finds the work of a claim.
-// The effect types that have pending tickets, by stepping from one to the next in outbox_pending.
+// SQLPendingTypes lists the effect types that have pending tickets, by stepping from one to the next in outbox_pending.
 const SQLPendingTypes = `WITH RECURSIVE kinds(kind) AS (
 	SELECT min(effect_type) FROM outbox WHERE status = 'pending'
 	UNION ALL

@@ -93,8 +93,7 @@ func (w *Watch) Drop(token string) {
 	delete(w.inUse, token)
 }
 
-// SQLLeases is the query of Leases.
-// For every pass of a relay; the partial index holds only claimed tickets. A row without a whole lease is left to
+// SQLLeases runs at every pass of a relay; the partial index holds only claimed tickets. A row without a whole lease is left to
 // RailCheck.
 const SQLLeases = `SELECT claim_token, lease_holder, max(lease_ms) FROM outbox WHERE status = 'processing' AND ` + hasLease + ` GROUP BY claim_token, lease_holder`
 

@@ -20,7 +20,7 @@ func (t Ticket) State() string {
 const (
 	isAtTarget = `accepted_at IS NOT NULL AND status IN ('pending', 'processing')`
 	// NotAccepted leaves out the tickets that are pending at their target.
-	// Asks outbox_accepted, so that a query over outbox_pending need not read its rows.
+	// It asks outbox_accepted, so that a query over outbox_pending need not read its rows.
 	NotAccepted = `id NOT IN (SELECT id FROM outbox WHERE accepted_at IS NOT NULL)`
 
 	// SQLAtTarget is the query of Tx.CountAtTarget.

@@ -8,6 +8,9 @@ import (
 	"comanda/store/internal/outbox"
 )
 
+const sqlEntriesRead = `SELECT sum(pg_stat_get_xact_tuples_returned(oid)) FROM pg_class
+	WHERE oid = 'outbox'::regclass OR oid IN (SELECT indexrelid FROM pg_index WHERE indrelid = 'outbox'::regclass)`
+
 func TestClaimUnderAnOldSnapshot(t *testing.T) {
 	db, url := openOnServer(t)
 	other, snapshot := raw(t, url), raw(t, url)

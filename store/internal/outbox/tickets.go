@@ -63,8 +63,7 @@ const (
 	// The indexes of pending and claimed tickets are not ordered by id, so all are read and the newest kept. The plus keeps
 	// SQLite from walking the primary key past all finished tickets.
 	newestOpen = ` AND +id < $1 ORDER BY +id DESC LIMIT $3) ORDER BY id DESC`
-	// AndAside is a condition for the rows of outbox.
-	// Tickets that are dead, discarded or in review, by outbox_aside.
+	// AndAside adds the condition for tickets that are dead, discarded or in review, by outbox_aside.
 	AndAside = ` AND status <> 'pending' AND status <> 'processing' AND status <> 'done'`
 )
 

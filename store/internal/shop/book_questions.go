@@ -181,6 +181,5 @@ func DeriveQuestions(tx *Tx) error {
 	return err
 }
 
-// IsOutside selects the refunds that others have reported.
-// The predicate of movements_outside.
+// IsOutside selects the refunds that others have reported. It is the predicate of movements_outside.
 const IsOutside = `teller <> 'comanda' AND kind <> 'payment'`

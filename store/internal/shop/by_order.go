@@ -6,8 +6,7 @@ import "strings"
 // on order_id hold only the rows that no key leads to (TestRowsOfAnOrder).
 const (
 	EventOfOrder = `order_id = $1 AND (event_id = (SELECT event_id FROM orders WHERE order_id = $1) OR order_id = $1 AND ` + OtherEvent + `)`
-	// EffectOfOrder is for the rows of effects.
-	// For the ledger and external_effects_log.
+	// EffectOfOrder serves the ledger and external_effects_log.
 	EffectOfOrder = `order_id = $1 AND (effect_key = 'refund:' || $1 OR effect_key BETWEEN 'inventory:' || $1 || ':' AND 'inventory:' || $1 || ':~'` +
 		` OR order_id = $1 AND ` + otherKey + `)`
 )

@@ -103,8 +103,7 @@ func ScanOrder(scan func(...any) error, o *Order) error {
 	return err
 }
 
-// SQLOrder is the query of Tx.Order.
-// For the director's second look-up, by primary key.
+// SQLOrder is the director's second look-up, by primary key.
 const SQLOrder = `SELECT ` + OrderColumns + ` FROM orders WHERE order_id = $1`
 
 // Order returns the standing decision of an order.

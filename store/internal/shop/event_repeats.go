@@ -34,7 +34,6 @@ func CopiesOf(tx *Tx, orderID string) ([]Copies, error) {
 	})
 }
 
-// SQLOrderRefused belongs to an order's story.
-// The bodies that name one of the order's events and were refused: of at most 1,000 rows.
+// SQLOrderRefused lists the refused bodies that name one of an order's events, among at most 1,000 rows.
 const SQLOrderRefused = `SELECT ` + refusedColumns + ` FROM refused_bodies
 	WHERE event_id IN (SELECT event_id FROM events WHERE ` + EventOfOrder + `) ORDER BY id`

@@ -18,9 +18,8 @@ type Refused struct {
 	Size    int // of the whole body, if Body is only its beginning
 }
 
-// The limits for refused bodies: the newest refusedKept, RefusedBytes of each.
+// The limits for refused bodies: the newest RefusedKept, RefusedBytes of each.
 const (
-	// RefusedKept is how many refused bodies are kept.
 	RefusedKept  = 1000
 	RefusedBytes = 4096
 )

@@ -2,8 +2,7 @@ package views
 
 import "comanda/store/internal/shop"
 
-// SQLDerivedRows make the outbox's counters anew.
-// The rows that follow from others, made anew for a file that was rebuilt from a dump: any page of its original may have
+// SQLDerivedRows make the rows anew that follow from others, for a file that was rebuilt from a dump: any page of its original may have
 // been unreadable. Tickets are counted one by one, since a GROUP BY would sort them all in memory.
 var SQLDerivedRows = []string{
 	`INSERT INTO sequence (id, value) SELECT 1, (SELECT coalesce(max(seq), 0) FROM (SELECT max(seq, claimed_seq, ended_seq) AS seq FROM outbox

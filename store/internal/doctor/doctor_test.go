@@ -1,5 +1,0 @@
-package doctor
-
-import "errors"
-
-var errOfTest = errors.New("of the test")
