@@ -167,7 +167,7 @@ func (l *lab) run(t *test, mutant int) (result string, cost time.Duration) {
 	defer cancel()
 	cmd := exec.CommandContext(ctx, filepath.Join(l.dir, filepath.Base(t.pkg)+".test"), "-test.failfast", "-test.run=^"+t.name+"$")
 	cmd.Dir, cmd.SysProcAttr = t.pkg, &syscall.SysProcAttr{Setpgid: true}
-	cmd.Env = append(os.Environ(), fmt.Sprint("COMANDA_MUTANT=", mutant), "COMANDA_MUTANT_NOTES="+l.notes(), "TMPDIR="+l.dir)
+	cmd.Env = append(append([]string{"COMANDA_TEST=slow"}, os.Environ()...), fmt.Sprint("COMANDA_MUTANT=", mutant), "COMANDA_MUTANT_NOTES="+l.notes(), "TMPDIR="+l.dir)
 	check(cmd.Start())
 	err := cmd.Wait()
 	_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // the test's own children

@@ -41,7 +41,7 @@ func TestConformance(t *testing.T) {
 			}
 			cmd := exec.Command("go", "test", "-json", "-vet=off", "-count=1", "-p=2", "-parallel=2", "-timeout="+limit.String())
 			cmd.Args = append(cmd.Args, strings.Fields(suite.packages)...)
-			cmd.Env = append(os.Environ(), testrun.Var+"=", pgtest.EngineVar+"=postgres", pgtest.Var+"="+url, pgtest.PoolVar+"="+pool)
+			cmd.Env = append(os.Environ(), testrun.Var+"=slow", pgtest.EngineVar+"=postgres", pgtest.Var+"="+url, pgtest.PoolVar+"="+pool)
 			out, err := cmd.CombinedOutput()
 			n, faults := judgeSuite(out)
 			t.Logf("%s: %d passed on PostgreSQL, %d without it; skipped: %d file only, %d long", suite.name, n.onServer, n.without, n.fileOnly, n.long)

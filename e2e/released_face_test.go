@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"comanda/store/testrun"
 )
 
 // released is the path of a released program, for making what lies in testdata/released. Each release has its own tests:
@@ -31,6 +33,9 @@ var releases = []struct {
 // The public face of each released program (commands, flags, their environment names and defaults, settings, exit codes,
 // routes with their fields, public columns, metrics) is part of today's. Something new never fails here.
 func TestReleasedFace(t *testing.T) {
+	if *released == "" {
+		testrun.Long(t, "runs every command of each release")
+	}
 	var earlier []string
 	for _, r := range releases {
 		t.Run(r.commit, func(t *testing.T) {

@@ -81,7 +81,8 @@ func bookOf(t *testing.T, file string) string {
 // Two processes upgrade one file, and both are killed whenever its cursor has moved. The book ends up as without a kill,
 // and until then no command reads it.
 func TestReleasedUpgradeSurvivesKills(t *testing.T) {
-	calm := largeOldShop(t, testrun.Size(40_000, 200_000))
+	testrun.Long(t, "kills many upgrades of a large file")
+	calm := largeOldShop(t, 200_000)
 	file := filepath.Join(t.TempDir(), "killed.db")
 	if err := os.WriteFile(file, must(os.ReadFile(calm))(t), 0o600); err != nil {
 		t.Fatal(err)

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"comanda/store/testrun"
 )
 
 const (
@@ -34,6 +36,9 @@ type oldAnswers struct {
 // Today's program says of the released shop's money what the released one said, but for the corrections that
 // `upgrade --check` lists. No refund is counted again when its vendor repeats it, and the refunds that waited go out once.
 func TestReleasedMoney(t *testing.T) {
+	if *released == "" {
+		testrun.Long(t, "asks about every order of a released shop")
+	}
 	if *released != "" {
 		makeOldShop(t)
 	}

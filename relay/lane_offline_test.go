@@ -14,13 +14,13 @@ import (
 )
 
 // Three days without a network: nothing dies, nothing is charged, one ticket knocks now and then, and on its
-// return everything goes out in order at the target's pace. The quick run has six hours, or 15 minutes on a server,
+// return everything goes out in order at the target's pace. The quick run has one hour, or 15 minutes on a server,
 // where the poll of each second costs round trips.
 func TestThreeDaysOffline(t *testing.T) {
 	for name, reply := range map[string]store.Reply{"not sent": notSent, "bytes out": timedOut} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				orders, minutes := testrun.Size(pgtest.Either(600, 100), 3000), testrun.Size(pgtest.Either(6*60, 15), 72*60)
+				orders, minutes := testrun.Size(pgtest.Either(200, 100), 3000), testrun.Size(pgtest.Either(60, 15), 72*60)
 				db, g := openRemote(t, "test"), newGateway()
 				put(t, db, 1)
 				runOnce(t, remoteRunner(t, db, remoteOf(g))) // by which a lookup can be tested
@@ -204,6 +204,7 @@ func TestPoisonTicketDoesNotHoldTheTarget(t *testing.T) {
 
 // However long an outage lasts, its ticket keeps few attempts, so each probe costs the same. No unknown send is dropped.
 func TestOutageKeepsFewAttempts(t *testing.T) {
+	testrun.Slow(t, "thousands of attempts")
 	for name, c := range map[string]struct {
 		reply store.Reply
 		sends func(sent int) int

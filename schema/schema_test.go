@@ -14,16 +14,25 @@ import (
 	_ "modernc.org/sqlite"
 )
 
+// original is the first file that newFile has made. The others are copies, since the steps cost more than most tests do.
+var original []byte
+
 // newFile makes a file with every step, as plain SQLite.
 func newFile(t *testing.T) (db *sql.DB, path string) {
 	t.Helper()
 	path = filepath.Join(t.TempDir(), "comanda.db")
+	if err := os.WriteFile(path, original, 0o600); err != nil {
+		t.Fatal(err)
+	}
 	db, err := sql.Open("sqlite", "file://"+path+"?_foreign_keys=ON&_synchronous=OFF")
 	if err != nil {
 		t.Fatal(err)
 	}
 	db.SetMaxOpenConns(1)
 	t.Cleanup(func() { db.Close() })
+	if original != nil {
+		return db, path
+	}
 	steps, err := Steps()
 	if err != nil {
 		t.Fatal(err)
@@ -32,6 +41,9 @@ func newFile(t *testing.T) (db *sql.DB, path string) {
 		if _, err := db.Exec(s.SQL); err != nil {
 			t.Fatalf("%s: %v", s.Name, err)
 		}
+	}
+	if original, err = os.ReadFile(path); err != nil {
+		t.Fatal(err)
 	}
 	return db, path
 }

@@ -101,7 +101,7 @@ func TestCheckpointWaitsForNoReader(t *testing.T) {
 // Another process that holds the file is not waited for either.
 func TestCareWaitsForNoOtherProcess(t *testing.T) {
 	pgtest.FileOnly(t, "checkpoints")
-	path := newPath(t)
+	path := migratedPath(t)
 	db := open(t, path, Options{})
 	put(t, db, TicketIssueRefund, 1)
 	other := raw(t, path)

@@ -24,7 +24,7 @@ func TestWaitsOutlastAClockThatIsSet(t *testing.T) {
 	} {
 		t.Run(c.says, func(t *testing.T) {
 			m := &machine{Wall: c.from, Boot: "boot 1", BootMS: 40_000}
-			db := open(t, newPath(t), m.Options())
+			db := open(t, migratedPath(t), m.Options())
 			markRefund(t, db)
 			put(t, db, TicketInventorySync, 50)
 			waitAll(t, db, 6*time.Hour)
@@ -71,7 +71,7 @@ func TestWaitsOutlastAClockThatIsSet(t *testing.T) {
 // Two processes see the same step, and the waits follow it once.
 func TestStepIsFollowedOnce(t *testing.T) {
 	m := newMachine()
-	path := newPath(t)
+	path := migratedPath(t)
 	db, other := open(t, path, m.Options()), open(t, path, m.Options())
 	put(t, db, TicketInventorySync, 1)
 	waitAll(t, db, time.Hour)
@@ -86,7 +86,7 @@ func TestStepIsFollowedOnce(t *testing.T) {
 // After a reboot the clock's steps are unknown: waits follow the wall clock, for a day at most.
 func TestWaitsAfterABoot(t *testing.T) {
 	m := newMachine()
-	db := open(t, newPath(t), m.Options())
+	db := open(t, migratedPath(t), m.Options())
 	ids := put(t, db, TicketInventorySync, 1)
 	waitAll(t, db, time.Hour)
 	m.Boot, m.BootMS = "boot 2", 0
@@ -105,7 +105,7 @@ func TestStoryUnderAClockThatGoesBack(t *testing.T) {
 	m := newMachine()
 	opt := m.Options()
 	opt.Now = func() time.Time { m.Wall = m.Wall.Add(-time.Hour); return m.Wall }
-	db := open(t, newPath(t), opt)
+	db := open(t, migratedPath(t), opt)
 	ids := put(t, db, TicketIssueRefund, 3)
 	waitAll(t, db, 0)
 	order := text(t, db, `SELECT aggregate_id FROM outbox WHERE id = $1`, ids[0])

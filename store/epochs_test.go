@@ -22,7 +22,7 @@ type gapShop struct {
 
 func newGapShop(t *testing.T) *gapShop {
 	s := &gapShop{T: t, now: time.Date(2030, 1, 2, 0, 0, 0, 0, time.UTC)}
-	s.db = open(t, newPath(t), Options{Now: func() time.Time { return s.now }, Synchronous: "OFF",
+	s.db = open(t, migratedPath(t), Options{Now: func() time.Time { return s.now }, Synchronous: "OFF",
 		Boot: func() (string, int64) { return "boot", 1 }, Synchronised: func() (bool, error) { return s.synchronised, nil }})
 	s.exec(`INSERT INTO targets (name, mode, url) VALUES ('refund', 'real', 'https://a.example')`)
 	return s

@@ -20,7 +20,7 @@ var handStates = map[string]string{
 // bring1 is a file with one refund in a state; unknown gives it a send with an unknown outcome.
 func bring1(t *testing.T, state string, unknown bool) (*DB, int64) {
 	t.Helper()
-	path := newPath(t)
+	path := migratedPath(t)
 	db := open(t, path, Options{Synchronous: "OFF", Readers: 1})
 	id := put(t, db, TicketIssueRefund, 1)[0]
 	other := raw(t, path)

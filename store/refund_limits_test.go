@@ -8,7 +8,7 @@ import (
 
 func TestRefundLimits(t *testing.T) {
 	m := newMachine()
-	db := open(t, newPath(t), m.Options())
+	db := open(t, migratedPath(t), m.Options())
 	limits := []Limit{{Text: "money", Most: big.NewRat(3, 10), Currency: "MXN", Within: time.Hour}, {Text: "count", Most: big.NewRat(3, 1), Within: time.Hour}}
 	ids, other := put(t, db, TicketIssueRefund, 6), raw(t, db.Path())
 	weigh := func(what string, i int, amount, currency, want string) {

@@ -10,10 +10,12 @@ import (
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox/outboxtest"
 	"comanda/store/pgtest"
+	"comanda/store/testrun"
 )
 
 // Where the machine stands changes nothing.
 func TestElsewhereInTheWorld(t *testing.T) {
+	testrun.Slow(t, "repeats tests in four time zones")
 	outboxtest.InZones(t, "TestTimesInTheFile", "TestWaitsOutlastAClockThatIsSet", "TestStepIsFollowedOnce", "TestStoryUnderAClockThatGoesBack",
 		"TestDoctorSeesAClockBehindTheNewestRow")
 }

@@ -104,13 +104,13 @@ func TestFailedStartChangesNothing(t *testing.T) {
 				if code != c.code || ctx.Err() != nil || !strings.Contains(r.log.String(), c.cause) {
 					t.Errorf("exit code %d, want %d and %q at once:\n%s", code, c.code, c.cause, r.log.String())
 				}
-				for line := range strings.Lines(storetest.Contents(t, r.db)) {
-					if !strings.Contains(before, line) {
-						t.Errorf("the file has gained %s", line)
-					}
-				}
-				if storetest.Contents(t, r.db) != before {
+				if after := storetest.Contents(t, r.db); after != before {
 					t.Error("the file has changed")
+					for line := range strings.Lines(after) {
+						if !strings.Contains(before, line) {
+							t.Errorf("the file has gained %s", line)
+						}
+					}
 				}
 				if sent := r.requests(); sent != "" {
 					t.Errorf("sent: %s", sent)

@@ -11,12 +11,13 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/storetest"
 )
 
 // shop is a file with one decided and carried out order, and a bench whose commands use it.
 func shop(t *testing.T) (*bench, string) {
 	t.Helper()
-	path := filepath.Join(t.TempDir(), "shop.db")
+	path := storetest.File(t, "shop.db")
 	db, err := store.Open(t.Context(), path, store.Options{Readers: 1})
 	if err != nil {
 		t.Fatal(err)
@@ -109,7 +110,7 @@ func TestCreditBook(t *testing.T) {
 }
 
 func TestALongCreditBookIsListedWhole(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "long.db")
+	path := storetest.File(t, "long.db")
 	db, err := store.Open(t.Context(), path, store.Options{Readers: 1})
 	if err != nil {
 		t.Fatal(err)

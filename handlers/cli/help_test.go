@@ -7,6 +7,7 @@ import (
 	"unicode/utf8"
 
 	"comanda/handlers/settings"
+	"comanda/store/testrun"
 )
 
 // A server's start reads its own part of the grammar alone: it is the same there.
@@ -40,6 +41,7 @@ func TestServeIsTheSameAlone(t *testing.T) {
 
 // The overview, and the help of the commands with the most flags, fit 24 lines of 80 columns.
 func TestHelpFitsAScreen(t *testing.T) {
+	testrun.Slow(t, "runs every command")
 	b := newBench()
 	commands, err := Commands()
 	if err != nil {
@@ -83,6 +85,7 @@ func TestHelpFitsAScreen(t *testing.T) {
 
 // Of any other command --help shows every flag, and --help-all is the text that the documents are checked against.
 func TestHelpHidesNoFlag(t *testing.T) {
+	testrun.Slow(t, "runs every command")
 	b := newBench()
 	flags, err := Flags()
 	if err != nil {

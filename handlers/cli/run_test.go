@@ -14,6 +14,7 @@ import (
 
 	"comanda/handlers/graph"
 	"comanda/store"
+	"comanda/store/testrun"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -200,6 +201,7 @@ var typedOnly = map[string]bool{"--csv": true, "--recount": true, "--adopt": tru
 	"--role": true, "--remove": true, "--list": true, "--header": true, "--asked": true, "--accept-loss": true}
 
 func TestEveryFlagHasATwin(t *testing.T) {
+	testrun.Slow(t, "runs every command")
 	flags, err := Flags()
 	if err != nil {
 		t.Fatal(err)
@@ -312,6 +314,7 @@ func TestProveAndDemoReadOnlyTheLanguage(t *testing.T) {
 }
 
 func TestHelpListsWhatExists(t *testing.T) {
+	testrun.Slow(t, "runs every command")
 	want := []string{"serve", "relay", "demo", "prove", "drill", "graph", "health", "watch", "doctor", "credit set", "credit get", "credit list",
 		"credit customers", "credit history", "credit name", "credit mode", "credit pay", "credit undo", "credit charge", "credit import", "order show", "order held", "order decide", "order refund", "order undo",
 		"order money", "order answer", "order paid-back", "order note-refund", "order send-rest", "order give-up", "order cancel", "order strike", "order separate", "order join", "order pay-for-real",

@@ -14,6 +14,7 @@ import (
 
 	"comanda/store"
 	"comanda/store/storetest"
+	"comanda/store/testrun"
 )
 
 // pager is whom the alerts of the tests are told.
@@ -61,6 +62,7 @@ func watchFor(t *testing.T, db *store.DB, p *pager, stalled *atomic.Bool) (stop 
 
 // 3,000 failures make one alert, reminders after one and three hours while they last, and one word when they are over.
 func TestOneAlertForManyFailures(t *testing.T) {
+	testrun.Slow(t, "many failures")
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		db, p := openRemote(t, "test"), &pager{}

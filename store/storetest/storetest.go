@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
@@ -20,13 +21,23 @@ var template filetest.Template
 // If pgtest.On, it returns the URL of a PostgreSQL schema.
 func Path(t testing.TB) string {
 	t.Helper()
-	return template.Path(t, func(path string) io.Closer {
+	return template.Path(t, opener(t))
+}
+
+// File is Path for a test that needs a file of that name, whichever the engine under test is.
+func File(t testing.TB, name string) string {
+	t.Helper()
+	return template.File(t, filepath.Join(t.TempDir(), name), opener(t))
+}
+
+func opener(t testing.TB) func(path string) io.Closer {
+	return func(path string) io.Closer {
 		db, err := store.Open(t.Context(), path, store.Options{Readers: 1, Synchronous: "OFF"})
 		if err != nil {
 			t.Fatal(err)
 		}
 		return db
-	})
+	}
 }
 
 // Client opens the database of Path or DB.Path as another program would, with one connection, until the test ends.

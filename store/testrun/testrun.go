@@ -22,6 +22,18 @@ func Long(t testing.TB, kind string) {
 	}
 }
 
+// Quick reports whether this is the quick run. The value "slow" adds the tests that call Slow, and no others. It is for
+// the runs that repeat a package's tests: on PostgreSQL, under the race detector, and on mutants.
+func Quick() bool { return !All() && os.Getenv(Var) != "slow" }
+
+// Slow is Long for a test of seconds, which the repeating runs can still afford.
+func Slow(t testing.TB, kind string) {
+	t.Helper()
+	if Quick() {
+		Long(t, kind)
+	}
+}
+
 // Size is the size of a test that takes part in both runs.
 func Size[T any](quick, all T) T {
 	if All() {

@@ -116,7 +116,12 @@ func (p *Template) Path(t testing.TB, open func(path string) io.Closer) string {
 	if pgtest.On() {
 		return pgtest.MigratedAs(t, p.Kind, open)
 	}
-	path := NewPath(t)
+	return p.File(t, NewPath(t), open)
+}
+
+// File makes a migrated file at path, and returns path.
+func (p *Template) File(t testing.TB, path string, open func(path string) io.Closer) string {
+	t.Helper()
 	p.once.Do(func() {
 		err := open(path).Close()
 		if err == nil {

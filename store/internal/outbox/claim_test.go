@@ -14,6 +14,7 @@ import (
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
 	"comanda/store/internal/outbox/outboxtest"
+	"comanda/store/testrun"
 )
 
 func TestClaimGoesById(t *testing.T) {
@@ -42,7 +43,7 @@ func TestClaimGoesById(t *testing.T) {
 
 // 'processing' is visible to other processes before Claim returns.
 func TestClaimIsCommitted(t *testing.T) {
-	path := newPath(t)
+	path := migratedPath(t)
 	db, other := open(t, path, engine.Options{}), open(t, path, engine.Options{})
 	put(t, db, outbox.TicketIssueRefund, 1)
 	c := claim(t, db, outbox.ClaimRequest{})
@@ -179,7 +180,7 @@ func TestReleaseChargesNothing(t *testing.T) {
 // another claim may take the tickets. Then there is nothing to free.
 func TestReclaimChangesOnlyWhatItLookedAt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		db, err := openLayer(t.Context(), newPath(t), engine.Options{Readers: 1})
+		db, err := openLayer(t.Context(), migratedPath(t), engine.Options{Readers: 1})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -244,7 +245,7 @@ func TestLeaseCountsFromBeforeTheClaim(t *testing.T) {
 
 // A ticket that another client puts in by hand, as in the lesson, is claimed and settled like any other.
 func TestTicketByHandIsCarriedOut(t *testing.T) {
-	path := newPath(t)
+	path := migratedPath(t)
 	db := open(t, path, engine.Options{})
 	mustExec(t, raw(t, path), `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, status)
 		VALUES ('ORD-2041', 'issue_refund', '{"amount":2154.00,"currency":"MXN"}', 'refund:ORD-2041', 'pending') ON CONFLICT (idempotency_key) DO NOTHING`)
@@ -293,5 +294,6 @@ func TestClaimedTicketIsWhole(t *testing.T) {
 
 // Due times and leases are the same wherever the machine stands.
 func TestClaimsElsewhereInTheWorld(t *testing.T) {
+	testrun.Slow(t, "repeats tests in four time zones")
 	outboxtest.InZones(t, "TestDueRules", "TestDelayedAndNewGoById", "TestLeaseIsWatchedForItsWholeLength")
 }

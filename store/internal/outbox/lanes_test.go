@@ -52,7 +52,7 @@ func TestLanesTakeTheirOwn(t *testing.T) {
 
 // The targets are read in the claim's own transaction: another process may have made one real a moment ago.
 func TestClaimSeesAnothersMark(t *testing.T) {
-	path := newPath(t)
+	path := migratedPath(t)
 	db, other := open(t, path, engine.Options{}), open(t, path, engine.Options{})
 	ids := put(t, db, outbox.TicketIssueRefund, 1)
 	c := lane(t, db, "")

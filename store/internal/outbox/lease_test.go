@@ -32,7 +32,7 @@ func holding(t *testing.T, path string, lease time.Duration) (c *child, token, h
 // The kernel lets go of a killed process's lock: its lease, an hour long, is void at once, and the crash is
 // charged to the ticket that it had begun.
 func TestDeadHolderFreedAtOnce(t *testing.T) {
-	path := newPath(t)
+	path := migratedPath(t)
 	db := open(t, path, engine.Options{})
 	ids := put(t, db, outbox.TicketIssueRefund, 3)
 	c, token, holder := holding(t, path, time.Hour)
@@ -69,7 +69,7 @@ func TestDeadHolderFreedAtOnce(t *testing.T) {
 // wakes up it has lost everything.
 func TestStoppedHolderFreedAfterItsLease(t *testing.T) {
 	const lease = 300 * time.Millisecond
-	path := newPath(t)
+	path := migratedPath(t)
 	db := open(t, path, engine.Options{})
 	ids := put(t, db, outbox.TicketIssueRefund, 2)
 	c, token, holder := holding(t, path, lease)
@@ -108,7 +108,7 @@ func TestClaimsShareNothing(t *testing.T) {
 	if !testrun.All() {
 		tickets = 1000
 	}
-	path := newPath(t)
+	path := migratedPath(t)
 	db := open(t, path, engine.Options{})
 	put(t, db, outbox.TicketIssueRefund, tickets/2)
 	put(t, db, outbox.TicketInventorySync, tickets/2)
@@ -162,7 +162,7 @@ func TestClaimsShareNothing(t *testing.T) {
 // Only the watcher's own monotonic clock ends a lease: neither the first look nor a wall clock that
 // steps, and a token that was renewed is watched anew.
 func TestLeaseIsWatchedForItsWholeLength(t *testing.T) {
-	path := newPath(t)
+	path := migratedPath(t)
 	synctest.Test(t, func(t *testing.T) {
 		wall := time.Now()
 		db, err := openLayer(context.Background(), path, engine.Options{Readers: 1, Now: func() time.Time { return wall }})
@@ -234,7 +234,7 @@ func TestStrangeHolders(t *testing.T) {
 
 // Relays that start at the same time sweep at the same time, and all of them get a lock of their own.
 func TestHoldersStartAtOnce(t *testing.T) {
-	path := newPath(t)
+	path := migratedPath(t)
 	files := []*outbox.DB{open(t, path, engine.Options{}), open(t, path, engine.Options{})}
 	var wg sync.WaitGroup
 	for i := range 4 {

@@ -12,7 +12,7 @@ import (
 // A relay with waiting tickets writes to the disk twice a minute, not at every pass; its own process knows its last one all the same.
 func TestPassesAreNotedNowAndThen(t *testing.T) {
 	now := time.UnixMilli(1_000_000)
-	path := newPath(t)
+	path := migratedPath(t)
 	db := open(t, path, engine.Options{Now: func() time.Time { return now }})
 	other := open(t, path, engine.Options{})
 	before := db.Commits()

@@ -34,7 +34,7 @@ func TestSettleLocalOnce(t *testing.T) {
 // Whatever statement of a settlement fails, nothing of it stays: not even for the tickets before it.
 func TestSettleAllOrNothing(t *testing.T) {
 	for _, table := range []string{"ledger", "external_effects_log"} {
-		path := newPath(t)
+		path := migratedPath(t)
 		db := open(t, path, engine.Options{})
 		put(t, db, outbox.TicketIssueRefund, 2)
 		c := claim(t, db, outbox.ClaimRequest{})

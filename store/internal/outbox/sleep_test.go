@@ -32,7 +32,7 @@ func sleeper(t *testing.T, path string, slept *time.Duration) (*outbox.DB, *outb
 // A machine sleeps for three hours in the middle of a lease, which Go's clock does not see. The holder's time is up
 // as soon as it is awake, then the ticket is taken over, once, and what the holder settles changes nothing.
 func TestLeaseEndsWhileTheMachineSleeps(t *testing.T) {
-	path := newPath(t)
+	path := migratedPath(t)
 	synctest.Test(t, func(t *testing.T) {
 		slept := time.Duration(0)
 		db, holder := sleeper(t, path, &slept)
@@ -77,7 +77,7 @@ func TestLeaseEndsWhileTheMachineSleeps(t *testing.T) {
 
 // A short sleep ends nothing before its time.
 func TestShortSleepEndsNoLease(t *testing.T) {
-	path := newPath(t)
+	path := migratedPath(t)
 	synctest.Test(t, func(t *testing.T) {
 		slept := time.Duration(0)
 		db, holder := sleeper(t, path, &slept)
