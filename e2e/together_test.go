@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/testrun"
 )
 
 // Two servers on one file are safe: both take orders, an order or an event that comes to both is decided once, and no
@@ -216,6 +217,7 @@ func said(t *testing.T, res *http.Response) string {
 // A newer program brings the file up to date while an older one serves it: the older one promises and carries out nothing
 // more and says why, the newer one goes on with the pending tickets, and the older one is refused when it starts again.
 func TestNewerProgramUnderAnOlderOne(t *testing.T) {
+	testrun.Long(t, "builds a second program")
 	p := onFile(t, builtProgram(t))
 	older := must(p.serve(""))(t)
 	if a := postTo(t, older, "ORD-OLD"); !strings.HasPrefix(a, "200") {
