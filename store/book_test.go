@@ -546,3 +546,60 @@ func TestSumFromBeforeARestoreIsNoEcho(t *testing.T) {
 	c.settle("part_refund:O:a", "remote")
 	c.wants("back 900, owed 0, left 100 | inventory:A pending; part_refund:a done 400;")
 }
+
+// begin writes down a send of a claimed ticket, whose outcome is unknown from then on.
+func (c *counter) begin(token string, ticket int64) (attempt int64) {
+	c.do(func(tx *Tx) error {
+		begun, err := tx.BeginAttempt(Begin{Ticket: ticket, Token: token, Kind: "send", Target: LedgerRefund, Address: "https://a.example", Letter: Letter{Key: fmt.Sprint("k", ticket), Body: []byte("{}")}})
+		attempt = begun.ID
+		return err
+	})
+	return attempt
+}
+
+func (c *counter) claimReal() Claim {
+	mustExec(c.TB, raw(c.TB, c.db.Path()), `INSERT INTO targets (name, mode, url) VALUES ('refund', 'real', 'https://a.example')`)
+	return claim(c, c.db, ClaimRequest{Limit: 1, Scope: RealTarget(LedgerRefund, "https://a.example"), TargetOf: map[string]string{TicketPartRefund: LedgerRefund}})
+}
+
+// Once a look-up has cleared the doubt, a refund is as old as its own send, and older cash is not its echo.
+func TestCashAfterARestoreIsNoEchoOfALaterSend(t *testing.T) {
+	c := newCounter(t, "A")
+	c.do(func(tx *Tx) error { _, err := outbox.BeginEpoch(tx.outboxTx, outbox.ByRestore, 0, "ana"); return err })
+	c.do(func(tx *Tx) error {
+		return tx.Book("O", "woo", book.Report{Movements: []book.Movement{{Teller: book.Shop, State: book.Reported, OwnID: "51", Amount: "300", Currency: "MXN"}}})
+	})
+	c.part("a", "300")
+	claimed := c.claimReal()
+	c.do(func(tx *Tx) error { return cmp.Or(outbox.PresumeSend(tx.outboxTx, 2), tx.CloseUnknown(2)) })
+	c.begin(claimed.Token, 2)
+	c.settle("part_refund:O:a", "remote")
+	c.wants("back 600, owed 0, left 400 | inventory:A pending; part_refund:a done 300;")
+}
+
+// The payment covers one of two refunds. The second is not given up while the first is in doubt, and goes if that is rejected.
+func TestRefundWaitsForAnothersAnswer(t *testing.T) {
+	c := newCounter(t, "A")
+	c.part("a", "600")
+	c.part("b", "400")
+	c.gateway("re_1", "300", book.Done)
+	c.act(MoneyAct{Do: book.ActNo, Question: c.statement().Questions[0].ID})
+	c.act(MoneyAct{Do: book.ActNo, Question: c.statement().Questions[0].ID})
+	claimed := c.claimReal()
+	attempt := c.begin(claimed.Token, 2)
+	c.gateway("re_2", "10", book.Failed)
+	c.act(MoneyAct{Do: book.ActSeen})
+	c.wants("back 300, owed 1000, left 0 | inventory:A pending; part_refund:a processing 600; part_refund:b review 400;")
+	err := c.db.Update(t.Context(), func(tx *Tx) error { _, err := tx.Act(3, TicketAct{Do: ActRetry, SendAgain: true}); return err })
+	if err == nil || !strings.Contains(err.Error(), "see to that one first") {
+		t.Errorf("a confirmed retry: %v", err)
+	}
+	c.do(func(tx *Tx) error {
+		if err := tx.EndAttempt(Ended{ID: attempt, Outcome: string(Rejected), Final: true}); err != nil {
+			return err
+		}
+		_, err := tx.Bury(claimed.Token, 2, "declined")
+		return err
+	})
+	c.wants("back 300, owed 1000, left 0 | inventory:A pending; part_refund:a dead 600; part_refund:b pending 400;")
+}

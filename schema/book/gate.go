@@ -22,8 +22,8 @@ func (s Statement) Gate(key string) *Question {
 	room := w.room(p)
 	switch {
 	case q != nil:
-	case p.Money().Above(room) && !p.Money().Above(money.Min(lacks, w.held.Less(w.goneBeside(p)))): // to give it up would be a guess
-		return &Question{Return: key, Text: "it waits until it is known whether another refund of this order was made: the payment does not cover both"}
+	case p.Money().Above(room) && !p.Money().Above(money.Min(lacks, w.held.Less(w.gone.Less(w.ownMovement(p))))): // to give it up would be a guess
+		return &Question{Return: key, Waits: true, Text: "it waits until it is known whether another refund of this order was made: the payment does not cover both"}
 	case p.Money().Above(money.Min(room, lacks)):
 		q = &Question{Topic: AskUncovered, Amount: money.Min(room, lacks), Answers: []Act{ActRest, ActGiveUp}}
 		if q.Text = fmt.Sprintf("only %s of this refund of %s can still be given back", w.say(q.Amount), w.say(p.Money())); q.Amount.IsZero() {
@@ -61,25 +61,19 @@ func (w *work) ownMovement(p *Promised) money.Amount {
 
 // room is how much of the payment has neither gone back nor may have by another return's send. p may be nil.
 func (w *work) room(p *Promised) money.Amount {
-	gone := w.goneBeside(p)
+	gone := w.gone
 	for _, other := range w.returns {
 		if other != p && other.ticket.Unknown && other.ticket.Open() && p != nil {
 			gone = gone.Add(other.Money().Less(other.Paid))
 		}
 	}
-	return w.held.Less(gone)
-}
-
-// goneBeside is the money that has gone back, without the echoes of sends in doubt and without a return's own send. p may be nil.
-func (w *work) goneBeside(p *Promised) money.Amount {
-	gone := w.gone
 	for _, e := range w.counted {
-		gone = gone.Less(e.echoed)
+		gone = gone.Less(e.echoed) // it is counted as its send
 	}
 	if p != nil {
 		gone = gone.Less(w.ownMovement(p))
 	}
-	return gone
+	return w.held.Less(gone)
 }
 
 // confirmed is the sequence number up to which a person wants a ticket to go out in spite of a topic. A No to one
@@ -158,7 +152,7 @@ func (w *work) objection(p *Promised) *Question {
 			return &Question{Topic: AskDispute, Refund: e.ID, Amount: e.Amount, Answers: []Act{ActNo, ActGiveUp},
 				Text: fmt.Sprintf("the customer has disputed %s of this payment at the bank", w.say(e.Amount))}
 		case later && e.perhapsOurs && !p.ticket.Unknown: // it may as well have been made in place of this one
-			wait = &Question{Refund: e.ID, Text: fmt.Sprintf("it waits until it is known whether a refund of %s%s is another of ours, or was made outside comanda", w.say(e.Amount), e.called())}
+			wait = &Question{Refund: e.ID, Waits: true, Text: fmt.Sprintf("it waits until it is known whether a refund of %s%s is another of ours, or was made outside comanda", w.say(e.Amount), e.called())}
 		case e.Kind == Refunded && later && (!e.free.IsZero() || e.Counts && e.guessed && !w.paysFor(e, p) || !e.Counts && ofSharer):
 			return &Question{Topic: AskInstead, Refund: e.ID, Amount: e.Amount, Answers: []Act{ActYes, ActNo},
 				Text: fmt.Sprintf("a refund of %s was made outside comanda%s: was it made in place of this one of %s?", w.say(e.Amount), e.called(), w.say(p.Money()))}

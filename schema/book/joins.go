@@ -124,10 +124,13 @@ func (w *work) joinNotes() {
 
 // meantBy returns the oldest outside refund that a note may tell of, or nil.
 func (w *work) meantBy(note *entry) *entry {
-	shared := w.newest(Shared).Seq != 0
+	shared, reference := w.newest(Shared).Seq != 0, note.Movements[0].GatewayID
+	if reference == note.Movements[0].Payment { // it names no refund
+		reference = ""
+	}
 	for _, e := range w.entries {
 		outside := e.host == nil && e.Origin == Elsewhere && e.Kind == Refunded && !e.noted && !e.Struck && (e.OrderID == note.OrderID || !shared)
-		if outside && e.Amount.Equal(note.Amount) && e.stoodAt(note) && w.lastWord(e, Pays).Seq == 0 && !twoIDs(note.Movements[0].GatewayID, e.gatewayID) {
+		if outside && e.Amount.Equal(note.Amount) && e.stoodAt(note) && w.lastWord(e, Pays).Seq == 0 && !twoIDs(reference, e.gatewayID) {
 			return e
 		}
 	}

@@ -28,9 +28,12 @@ type refundTicket struct {
 const (
 	ofTicket = `a.ticket_id = t.id AND a.seq > coalesce((SELECT max(seq) FROM retired_keys WHERE ticket_id = t.id), -1)`
 	// A presumed send was made after all that the restored file knew, and perhaps before all that it has learnt since.
-	presumedSince  = `coalesce((SELECT min(e.seq) FROM outbox, epochs AS e WHERE outbox.id = t.id AND ` + inGap + `), 1)`
+	presumedSince = `coalesce((SELECT min(e.seq) FROM outbox, epochs AS e WHERE outbox.id = t.id AND ` + inGap + `), 1)`
+	// One that was cleared up was never made, if a later send was new to the gateway.
+	disproved = outbox.IsPresumed + ` AND a.closed_seq > 0 AND EXISTS (SELECT 1 FROM attempts AS l WHERE l.ticket_id = t.id AND l.kind = 'send' AND l.seq > a.closed_seq
+		AND l.replayed = 0 AND NOT l.` + outbox.IsPresumed + `)`
 	refundTicketIn = `SELECT t.id, t.idempotency_key, t.status, EXISTS (SELECT 1 FROM attempts WHERE ticket_id = t.id AND ` + outbox.IsUnknown + `),
-	coalesce((SELECT min(CASE WHEN ` + outbox.IsPresumed + ` THEN ` + presumedSince + ` ELSE a.seq END) FROM attempts AS a WHERE ` + ofTicket + ` AND a.kind = 'send'), 0),
+	coalesce((SELECT min(CASE WHEN ` + outbox.IsPresumed + ` THEN ` + presumedSince + ` ELSE a.seq END) FROM attempts AS a WHERE ` + ofTicket + ` AND a.kind = 'send' AND NOT (` + disproved + `)), 0),
 	t.aggregate_id, coalesce(t.payload, ''), coalesce(t.wire_key, ''), coalesce((SELECT a.receipt FROM attempts AS a WHERE ` + ofTicket + ` AND +a.receipt <> '' ORDER BY a.id DESC LIMIT 1), ''),
 	t.created_at, t.seq, coalesce(l.how, ''), coalesce(l.created_at, 0), coalesce(l.seq, 0), o.decision, o.currency, o.compensating = 1,
 	coalesce((SELECT thing FROM names WHERE name = s.payment_id), s.payment_id, (SELECT payment FROM movements WHERE order_id = o.order_id AND kind = 'payment' AND +payment <> '' LIMIT 1), ''),

@@ -61,6 +61,9 @@ func (h hooks) Failed(ticket int64) error {
 }
 
 func (h hooks) Buried(ticket int64, orderID string) error {
+	if err := h.tx.touchTicket(ticket); err != nil { // another refund may have waited for this one's answer
+		return err
+	}
 	if err := h.tx.rulesOnFailed(ticket); err != nil {
 		return err
 	}

@@ -147,6 +147,8 @@ func (s ticketFacts) againstRetry(a TicketAct) Objection {
 	switch {
 	case s.gate.beyond && s.ticket.AcceptedAt == nil && s.unknown && s.mayResolve(): // only then can its rest be sent
 		return resolveFirst
+	case s.gate.beyond && s.ticket.AcceptedAt == nil && s.gate.asked.Waits:
+		return awaitsOther
 	case s.gate.beyond && s.ticket.AcceptedAt == nil:
 		return moreThanPaid
 	case s.gate.why != "" && s.ticket.Status != "pending" && !a.SendAgain:

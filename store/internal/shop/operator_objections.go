@@ -33,8 +33,9 @@ const (
 	nothingOpen      Objection = "nothing_open"
 	notConfirmed     Objection = "not_confirmed" // against a later failure
 	moreThanPaid     Objection = "more_than_paid"
-	hasQuestion      Objection = "question"   // against a retry
-	onItsWay         Objection = "on_its_way" // against settling
+	awaitsOther      Objection = "awaits_other" // against a retry
+	hasQuestion      Objection = "question"     // against a retry
+	onItsWay         Objection = "on_its_way"   // against settling
 	pastUndoing      Objection = "past_undoing"
 	changedSince     Objection = "changed" // since the operator saw it
 )
@@ -55,6 +56,7 @@ var sentences = map[Objection]string{
 	resolveFirst:     "has a send whose outcome is unknown: resolve it first",
 	resolveIt:        "is in review: resolve it",
 	moreThanPaid:     "would give back more than is left of its order: send only the rest from the order's page, or discard it",
+	awaitsOther:      "waits until it is known whether another refund of its order was made: see to that one first",
 	hasQuestion:      `waits for a person's answer: to have it go out all the same, confirm with "send again" (--confirm)`,
 	onItsWay:         "is on its way: wait for its end, or discard it",
 	pastUndoing:      "or its order has moved on, so the act can't be undone",
