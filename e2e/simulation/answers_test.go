@@ -184,7 +184,14 @@ func (w *walk) seeTo(o *order) bool {
 		w.pass(20 * time.Minute) // the program looks a pending refund up at least hourly
 		return true
 	}
-	if w.correct(o) || w.answer(o) || w.makeReal(o) || w.seeToLines(o) {
+	if w.correct(o) || w.answer(o) {
+		return true
+	}
+	if w.makeReal(o) {
+		w.counts.add(realPayment)
+		return true
+	}
+	if w.seeToLines(o) {
 		return true
 	}
 	if o.standing == held && o.listed.OrderID != "" {

@@ -74,7 +74,9 @@ func (w *walk) stopFaults() {
 	for _, o := range w.orders {
 		o.payment.plan, o.payment.onRead = succeeds, nil
 	}
-	w.calm, w.warehouse.deaf = true, false
+	if w.calm, w.warehouse.deaf = true, false; w.settings.simulated {
+		w.counts.add(connection)
+	}
 	for _, take := range []func(*walk) bool{(*walk).setClock, (*walk).mend, (*walk).connect, (*walk).confess} {
 		for take(w) {
 			w.settle()

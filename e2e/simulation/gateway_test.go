@@ -112,11 +112,12 @@ type payout struct {
 	effect  standin.Effect
 	wasMade bool // it has succeeded, whatever followed
 
-	pays    *promise // nil for goodwill
-	act     string   // the id of the act in which the staff told the program of it
-	unknown excuse   // why the program can't know of it; "" once it can
-	counted bool     // the program was told of it while it stood
-	buried  bool     // the program was told that it has failed
+	pays    *promise  // nil for goodwill
+	act     string    // the id of the act in which the staff told the program of it
+	unknown excuse    // why the program can't know of it; "" once it can
+	toldAt  time.Time // when a webhook ended that excuse
+	counted bool      // the program was told of it while it stood
+	buried  bool      // the program was told that it has failed
 }
 
 func (r *payout) stands() bool { return r.state != failed }

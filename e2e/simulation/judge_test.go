@@ -92,7 +92,7 @@ func (w *walk) noteSend(p *payment, r *payout) {
 		case !other.stands() || other.dispute && !other.counted: // a gateway lists no disputes beside its refunds, and refuses what they have taken
 			continue
 		case other.unknown != "" || other.act != "" || other.counted:
-		case other.id != "" && other.key == "" && read && i >= p.readUpTo:
+		case other.id != "" && other.key == "" && read && i >= p.readUpTo, read && time.Since(other.toldAt) < 10*time.Millisecond:
 			then.unknown = moment
 		case other.id != "" && time.Since(p.gateway.blindAt) < 2*time.Minute:
 			then.unknown = unlisted

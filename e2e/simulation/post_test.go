@@ -113,11 +113,11 @@ func (w *walk) learn(l *letter) {
 // reveal takes away the excuse for the money in a letter.
 func (l *letter) reveal() {
 	if l.payout != nil && l.payout.unknown == inTheMail {
-		l.payout.unknown = ""
+		l.payout.unknown, l.payout.toldAt = "", time.Now()
 	}
 	for _, rec := range l.records {
 		if rec.money != nil && rec.money.unknown == inTheMail {
-			rec.money.unknown = ""
+			rec.money.unknown, rec.money.toldAt = "", time.Now()
 		}
 	}
 }

@@ -49,6 +49,9 @@ func (w *walk) sell() bool {
 	if door == "till" && customer == newCustomer || door == "kiosk" {
 		customer = goodCustomer
 	}
+	if w.days >= 365 && len(w.byID) == 0 { // a year must have a simulated refund
+		door, customer = "till", poorCustomer
+	}
 	name := fmt.Sprint("till", customer)
 	known := door == "till" && customer == goodCustomer && w.gap == nil && !w.box.impaired() && w.chance(40)
 	if known {

@@ -20,6 +20,12 @@ const (
 
 var selling = step{"sell", 0, hurried | outside | inGap, (*walk).sell}
 
+// These steps are possible only early in a shop's life, and count also when they are taken at closing time.
+const (
+	connection  = "connect the gateway"
+	realPayment = "pay a simulated refund for real"
+)
+
 var steps = []step{
 	{"decide a held order", 100, ordinary, (*walk).decide},
 	{"a payment comes by a second door", 8, ordinary, (*walk).secondDoor},
@@ -38,7 +44,7 @@ var steps = []step{
 	{"retry a refund", 160, ordinary, (*walk).retry},
 	{"see to a ticket of the warehouse", 100, ordinary, (*walk).seeToOneLine},
 	{"give up a refund", 40, ordinary, (*walk).giveUp},
-	{"pay a simulated refund for real", 100, ordinary, (*walk).payForReal},
+	{realPayment, 100, ordinary, (*walk).payForReal},
 	{"answer a question", 200, ordinary, (*walk).answerOne},
 	{"correct a record", 80, ordinary, (*walk).correctOne},
 	{"part a record by mistake", 50, ordinary, (*walk).partByMistake},
@@ -80,7 +86,7 @@ var steps = []step{
 
 	{"a second relay comes or goes", 10, hurried, (*walk).secondRelay},
 	{"restart with other settings", 5, ordinary, (*walk).reconfigure},
-	{"connect the gateway", 100, ordinary, (*walk).connect},
+	{connection, 100, ordinary, (*walk).connect},
 	{"prune", 5, ordinary, (*walk).prune},
 	{"forget a customer", 8, ordinary, (*walk).forget},
 	{"back up and restore", 8, ordinary, nil}, // it takes steps itself: see init

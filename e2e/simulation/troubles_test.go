@@ -16,7 +16,7 @@ func (w *walk) outage() bool {
 	} else {
 		w.down, w.offline = true, w.offline || what == "the internet is gone"
 	}
-	if w.chance(3) && w.gap == nil {
+	if (w.chance(3) || w.overdue("an outage of days")) && w.gap == nil {
 		w.noMendTill = time.Now().Add(day + w.upTo(3*day))
 		w.counts.add("an outage of days")
 	}

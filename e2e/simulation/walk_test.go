@@ -155,12 +155,19 @@ func (w *walk) step(when occasion) {
 	}
 }
 
+// overdue reports whether something has not happened in the first two months. It is then made likely.
+func (w *walk) overdue(name string) bool {
+	return w.counts.Of[name] == 0 && time.Since(w.began) > 60*day
+}
+
 // drawWeights leaves some steps out for a week and makes others frequent, so that rare steps meet.
 func (w *walk) drawWeights() {
 	w.weights = make([]int, len(steps))
 	for i, s := range steps {
 		if w.weights[i] = s.weight * oneOf(w, 0, 1, 1, 1, 1, 3); s.weight >= 100 {
 			w.weights[i] = s.weight
+		} else if w.overdue(s.name) {
+			w.weights[i] = 500
 		}
 	}
 }
