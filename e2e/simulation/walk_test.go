@@ -103,7 +103,8 @@ func (w *walk) run() {
 		}
 		nextStep = nextStep.Add(time.Duration(w.dice.ExpFloat64() * float64(day) / float64(w.scenario.orders*(1+w.storm))))
 		pause := max(time.Until(nextStep), w.upTo(time.Minute))
-		if (w.down || w.warehouse.closed) && now.After(w.noMendTill) { // much happens in a short outage, and less afterwards
+		short := now.After(w.noMendTill) && time.Until(w.box.darkTill) < 2*time.Hour // none ends while the power is off
+		if (w.down || w.warehouse.closed) && short {                                 // much happens in a short outage, and less afterwards
 			pause = min(pause, w.upTo(5*time.Minute))
 		}
 		w.pass(pause)

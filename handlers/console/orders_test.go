@@ -37,7 +37,8 @@ func TestDayAndItsDownloads(t *testing.T) {
 	s := newShop(t)
 	s.bury(s.decide("ORD-1"), "rejected: 422")
 	s.decide("ORD-2")
-	storetest.Exec(t, s.db.Path(), fmt.Sprintf(`UPDATE orders SET decided_at = %[1]d; UPDATE outbox SET created_at = %[1]d; UPDATE events SET source = '=1+1'`,
+	storetest.Exec(t, s.db.Path(), fmt.Sprintf(`UPDATE orders SET decided_at = %[1]d; UPDATE outbox SET created_at = %[1]d;
+		UPDATE returns SET created_at = %[1]d; UPDATE events SET source = '=1+1'`,
 		time.Date(2024, 3, 1, 5, 59, 0, 0, time.UTC).UnixMilli()))
 	const day = "/day?date=2024-02-29"
 	s.get(day).wants(200, "SoldMXN 4,308.00 2 orders", "FailedMXN 2,154.00 1 refund", "23:00: MXN 4,308.00", ">18:00</text>", "from=2024-02-29&to=2024-02-29&state=needs_you")
