@@ -44,7 +44,8 @@ func (b *Inbox) askIfPossible(ctx context.Context, r *reading, address string) (
 	}
 	r.asked = nil
 	if ctx.Err() != nil || vendor.IsOutage(err) && r.delivery.Tries < mostTries || errors.As(err, new(errNotYet)) {
-		return mapping.Result{}, errNotYet{err}
+		result, _ = b.mapOne(ctx, *r) // only for its order, whose refunds wait for it
+		return result, errNotYet{err}
 	}
 	unusable := err
 	if result, err = b.mapOne(ctx, *r); err == nil && !r.source.askFails.Swap(true) {

@@ -6,9 +6,11 @@ import (
 	"log/slog"
 	"strings"
 	"testing"
+	"time"
 
 	"comanda/handlers/source"
 	"comanda/handlers/vendor"
+	"comanda/store"
 )
 
 // optionalAsk lets the answer of a look-up name the order's customer.
@@ -75,5 +77,26 @@ func TestAPullIsWholeWithoutItsListOfRefunds(t *testing.T) {
 	r.pull(s)
 	if warnings := strings.Count(log.String(), "level=WARN"); warnings != 1 || r.count(`SELECT pulled_at FROM sources`) == 0 {
 		t.Errorf("%d warnings, or the pull does not count:\n%s", warnings, log)
+	}
+}
+
+// The shop is down, and its webhook may tell of cash. Only the refunds of that order wait, however long the pause is.
+func TestRefundWaitsForItsOrdersPostponedDelivery(t *testing.T) {
+	r, _, l := pullingShop(t, optionalAsk)
+	l.answer = func(string) ([]byte, error) { return []byte(`{}`), nil }
+	r.deliver(`{"id":1}`, `{"id":2}`)
+	l.answer = func(string) ([]byte, error) { return nil, &vendor.Refused{Status: 503} }
+	r.deliver(`{"id":1,"changed":true}`)
+	r.exec(`UPDATE deliveries SET received_at = received_at - 3600000, due_at = due_at + 3600000 WHERE state = 'waiting'`)
+	r.exec(`UPDATE sources SET list_state = ''`)
+	for order, waits := range map[string]bool{"shop/1": true, "shop/2": false} {
+		var w store.Wait
+		err := r.db.View(t.Context(), func(tx *store.Tx) (err error) {
+			w, err = tx.RefundWait(store.Waiter{Ticket: store.Ticket{AggregateID: order}, Running: time.Hour})
+			return err
+		})
+		if err != nil || !w.HasOrder || (w.Why != "") != waits {
+			t.Errorf("%s: %+v, %v", order, w, err)
+		}
 	}
 }

@@ -143,6 +143,8 @@ func (r reading) settle(tx *store.Tx) error {
 	case errors.As(r.err, &notYet):
 		if r.result.Sale != nil {
 			d.OrderID = r.result.Sale.Order.OrderID
+		} else if r.result.Kind == mapping.Gone {
+			d.OrderID = r.result.OrderID
 		}
 		return tx.PostponeDelivery(d.ID, tx.Now()+pauseAfter(d.Tries).Milliseconds(), notYet.Error(), d.OrderID)
 	case r.err != nil:

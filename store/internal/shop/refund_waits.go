@@ -110,10 +110,10 @@ func (tx *Tx) awaitLists(w *Wait, sources []listener, running time.Duration) {
 const (
 	sqlNewestDelivery = `SELECT coalesce(max(id), 0) FROM deliveries`
 	// By deliveries_of. A delivery's order is not known until it is mapped. It counts while it is new ($4 to $5), or has
-	// just become due ($6 is now), or is due after a start ($7).
+	// just become due ($6 is now), or is due after a start ($7). One that names the order counts until it is overdue.
 	sqlUnreadDelivery = `SELECT id FROM deliveries WHERE source = $1 AND state = 'waiting' AND order_id || '' IN ('', $2)
 	AND (id <= $3 OR batch <= $3 OR came_by = 'pull')
-	AND (received_at BETWEEN $4 AND $5 OR due_at <= $6 AND (due_at >= $4 OR $7)) LIMIT 1`
+	AND (received_at BETWEEN $4 AND $5 OR due_at <= $6 AND (due_at >= $4 OR $7) OR order_id || '' = $2 AND due_at >= $4) LIMIT 1`
 )
 
 func (tx *Tx) awaitDeliveries(w *Wait, sources []listener, r Waiter) error {

@@ -20,8 +20,8 @@ const (
 	sqlListState    = `SELECT list_state FROM sources WHERE name = $1`
 	sqlSetListState = `UPDATE sources SET list_state = $2, list_at = $3 WHERE name = $1`
 	sqlBehind       = `UPDATE sources SET list_state = 'behind', list_at = $1 WHERE list_state = 'read'`
-	// By deliveries_unread.
-	sqlUnreadAreDue = `UPDATE deliveries SET due_at = $2 WHERE source = $1 AND state = 'waiting' AND tries > 0 AND order_id = '' AND due_at > $2`
+	// By deliveries_of.
+	sqlUnreadAreDue = `UPDATE deliveries SET due_at = $2 WHERE source = $1 AND state = 'waiting' AND tries > 0 AND due_at > $2`
 )
 
 // ListState returns the state of a source's list.
