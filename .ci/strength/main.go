@@ -32,8 +32,12 @@ var (
 	only   = flag.String("only", "", "try only the bugs whose name matches")
 )
 
-// runLimit ends a run that hangs. Such a run is not green, and has found nothing.
-const runLimit = time.Minute
+// The limits end a run that spins or hangs. Such a run is not green, and has found nothing. The first counts processor
+// time, so that a busy machine changes no verdict.
+const (
+	limited  = `ulimit -t 90 && exec "$0" "$@"`
+	runLimit = 10 * time.Minute
+)
 
 // switches is added to each package that has a bug.
 const switches = `package %s
@@ -200,7 +204,7 @@ var verdict = regexp.MustCompile(`(?m)^(seed \d+|panic|fatal error): .*`)
 func (p *pass) run(ctx context.Context, seed int, b bug) (said, broken string) {
 	ctx, cancel := context.WithTimeout(ctx, runLimit)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, p.program, "-test.run", "^TestSimulate$", "-seed", fmt.Sprint(seed), "-days", "0.7", "-orders", "30", "-storm", "8")
+	cmd := exec.CommandContext(ctx, "sh", "-c", limited, p.program, "-test.run", "^TestSimulate$", "-seed", fmt.Sprint(seed), "-days", "0.7", "-orders", "30", "-storm", "8")
 	// A run that is killed leaves its files behind.
 	cmd.Env = append(os.Environ(), "GOMAXPROCS=1", "TMPDIR="+filepath.Dir(p.program), "COMANDA_BUG="+b.name, "COMANDA_WITHOUT="+b.guard)
 	out, err := cmd.CombinedOutput()

@@ -217,6 +217,10 @@ func (w *walk) judge(o *order) {
 		rec.vouched = rec.vouched || rec.money != nil && rec.money.stands()
 	}
 	if o.unjudged = o.misleading() && w.correction(o) != nil; o.unjudged {
+		if o.stopped && !o.cancelled && !o.payment.sale.cancelled { // the program takes the cash for a failed refund's copy
+			o.stopped = false
+			w.counts.add(string(lookalike))
+		}
 		return
 	}
 	if o.payment.summed() && o.misdated && o.statement.Reported > 0 {
@@ -341,7 +345,7 @@ func (w *walk) mayAsk(o *order, t ticket) excuse {
 	case t.refund() && t.inReview() && w.settings.limited && strings.Contains(t.Detail, "refund limit") && (w.refundsOfADay() >= refundLimit || o.misdated):
 		return overLimit
 	case t.Status != "review":
-	case o.shaken && t.Failures+1 >= w.settings.budget:
+	case o.shaken && (t.Failures+1 >= w.settings.budget || strings.HasPrefix(t.Detail, "could not ask the target 5 times")):
 		return spentBudget
 	case o.shaken && (!finds || strings.Contains(t.Detail, "no finished one to test the lookup with")), t.AcceptedAt != 0 && o.made(t) != nil && time.Since(o.made(t).at) > 3*day:
 		return inDoubt
