@@ -241,6 +241,8 @@ func TestStatements(t *testing.T) {
 		{"a sum of an outside refund and the second of ours", []step{sent("a", "200"), outside("x", "200", Done), sent("b", "300"), total("500")}, "back 700, left 300"},
 		{"sums in the end equal all refunds", []step{outside("x", "200", Done), sent("a", "300"), outside("y", "150", Done), outside("z", "150", Done), total("500"), total("650"), total("800")},
 			"back 800, left 200, doubt 200"},
+		{"cash, and then our refunds in another order", []step{total("200"), sent("a", "300"), sent("b", "300"), sent("c", "100"), total("600"), total("900")},
+			"back 900, reported 200, left 100, doubt 100"},
 		{"a sum that no refund can have made", []step{sent("a", "300"), total("100"), total("300")}, "back 600, reported 300, left 400"},
 		{"an older rise is not explained by younger refunds", []step{total("300"), sent("a", "300"), sent("b", "100"), total("400")}, "back 700, reported 300, left 300"},
 		{"a larger sum", []step{sent("a", "100"), total("250")}, "back 250, reported 150, left 750, doubt 100"},

@@ -79,18 +79,17 @@ func (w *work) joinSums() {
 			w.entries, left = append(w.entries, rise), append(left, rise)
 		}
 	}
-	if w.explainTogether(left, last) {
-		w.entries = slices.DeleteFunc(w.entries, func(e *entry) bool { return slices.Contains(left, e) })
-		for _, rise := range left { // it may have been cash all the same
-			w.doubts = append(w.doubts, doubt{rise.known, rise.Amount})
-		}
+	for _, rise := range w.explainTogether(left, last) {
+		w.entries = slices.DeleteFunc(w.entries, func(e *entry) bool { return e == rise })
+		w.doubts = append(w.doubts, doubt{rise.known, rise.Amount}) // it may have been cash all the same
 	}
 	slices.SortFunc(w.entries, func(a, b *entry) int { return cmp.Compare(a.ID, b.ID) })
 }
 
-// explainTogether reports whether the rises that are left equal, together, the refunds that the last sum may tell of and
-// that no rise has taken. A shop copies refunds in any order, so an earlier rise may have been given the wrong ones.
-func (w *work) explainTogether(left []*entry, last *entry) bool {
+// explainTogether returns the rises that equal, together, the refunds that the last sum may tell of and that no rise has
+// taken. A shop copies refunds in any order, so an earlier rise may have been given the wrong ones. A rise that is older
+// than all those refunds stands for other money.
+func (w *work) explainTogether(left []*entry, last *entry) (explained []*entry) {
 	var untold []*entry
 	var rest money.Amount
 	for _, e := range w.entries {
@@ -104,11 +103,18 @@ func (w *work) explainTogether(left []*entry, last *entry) bool {
 		older := func(e *entry) bool {
 			return e.sentSeq < rise.known && e.madeBefore(rise.Movements[0]) && !e.Amount.Above(sum)
 		}
-		if rest = rest.Sub(rise.Amount); rise.Carried || w.lastWord(rise, Pays, Parted, Struck).Seq != 0 || !slices.ContainsFunc(untold, older) {
-			return false
+		if !slices.ContainsFunc(untold, older) {
+			continue
 		}
+		if rise.Carried || w.lastWord(rise, Pays, Parted, Struck).Seq != 0 {
+			return nil
+		}
+		rest, explained = rest.Sub(rise.Amount), append(explained, rise)
 	}
-	return len(left) > 0 && rest.IsZero()
+	if !rest.IsZero() {
+		return nil
+	}
+	return explained
 }
 
 // isOutside reports whether a gateway's refund is not ours, and has no record of its own at the shop.
