@@ -392,7 +392,8 @@ func (w *walk) judgeStatement(o *order) {
 	f.compare("off_debt", s.OffDebt, o.offDebt())
 	if o.account == nil {
 		f.compare("paid", s.Paid, o.payment.charged)
-		f.compare("overpaid", s.Overpaid, max(0, o.got()-o.payment.charged))
+		disputed := o.payment.back(func(r *payout) bool { return r.dispute && r.state == pending }) // the shop may yet win
+		f.compare("overpaid", s.Overpaid, max(0, o.got()-disputed-o.payment.charged))
 	} else if !o.account.inFavour() {
 		f.compare("owed_by_customer", s.Owes, o.account.open()[o])
 	}

@@ -74,10 +74,11 @@ func (w *walk) forget() bool {
 	said, done := w.box.run("forget", o.customer)
 	w.tell(o, "the staff forget its customer: %.200q", said)
 	open := slices.ContainsFunc(o.tickets, func(t ticket) bool { return t.onRail() || t.stopped() && !(o.takenBack && t.target() == "inventory") })
+	doubted := o.compared && slices.ContainsFunc(o.tickets, ticket.stopped) // a restore puts a dead line in doubt
 	switch {
 	case done && open:
 		w.fault(o, neverPaid, "its customer is forgotten while a ticket is open")
-	case !done && !open && !o.asks() && o.inState(pending) == 0 && o.statement.Simulated == 0 && !w.rough:
+	case !done && !open && !doubted && !o.asks() && o.inState(pending) == 0 && o.statement.Simulated == 0 && !w.rough:
 		w.fault(o, refusesWork, "its customer can't be forgotten")
 	}
 	o.forgotten, o.pruned = done || w.rough, o.pruned || done || w.rough
