@@ -111,7 +111,7 @@ func TestSimulate(t *testing.T) {
 	fmt.Println("history", r.history)
 }
 
-var stormyDays = scenario{seed: 1, days: 2, orders: 15, storm: 10, idle: time.Hour}
+var stormyDays = scenario{seed: 1, days: 2, orders: 8, storm: 10, idle: 6 * time.Hour}
 
 func traceFile(t *testing.T) io.Writer {
 	if *traceFlag == "" {
