@@ -22,7 +22,8 @@ func (s Statement) Gate(key string) *Question {
 	room := w.room(p)
 	switch {
 	case q != nil:
-	case p.Money().Above(room) && !p.Money().Above(money.Min(lacks, w.held.Less(w.gone.Less(w.ownMovement(p))))): // to give it up would be a guess
+	// The payment covers it unless another send in doubt was made. To offer giving it up would be a guess.
+	case p.Money().Above(room) && !p.Money().Above(money.Min(lacks, w.held.Less(w.gone.Less(w.ownMovement(p))))):
 		return &Question{Return: key, Waits: true, Text: "it waits until it is known whether another refund of this order was made: the payment does not cover both"}
 	case p.Money().Above(money.Min(room, lacks)):
 		q = &Question{Topic: AskUncovered, Amount: money.Min(room, lacks), Answers: []Act{ActRest, ActGiveUp}}

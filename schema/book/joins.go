@@ -140,8 +140,9 @@ func (w *work) meantBy(note *entry) *entry {
 // longID is the length from which a text is no voucher's number. The ids of PayPal have 17 characters, and Adyen's 16.
 const longID = 12
 
-// twoIDs reports whether a person's reference is another id of the gateway that gave one: it has the same prefix, as in
-// "re_", or as many digits, or is long and as long. Any other reference may be a voucher's number, and tells no refunds apart.
+// twoIDs reports whether a person's reference looks like another of the gateway's ids. It does if it has the same prefix,
+// such as "re_". Without a prefix it must have the same length, and be all digits or at least longID long. Any other
+// reference may be a voucher's number, and tells no refunds apart.
 func twoIDs(reference, id string) bool {
 	if strings.EqualFold(reference, id) {
 		return false

@@ -149,7 +149,7 @@ type Question struct {
 	Refund   int64        `json:"refund,omitempty"`
 	Hold     Hold         `json:"hold,omitempty"`
 	Answers  []Act        `json:"answers"` // the acts that end it, two at most
-	Waits    bool         `json:"-"`       // of the gate's answer: it ends with the outcome of another send
+	Waits    bool         `json:"-"`       // the gate only waits for the outcome of another send, and asks nothing
 }
 
 // Act is something that a person does about an order's money.
