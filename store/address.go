@@ -23,8 +23,8 @@ func CheckURL(db string) error {
 	if !IsURL(db) {
 		return nil
 	}
-	return engine.ReadServerAsItIs(db, forPostgres, func(*sql.DB) error { return nil })
+	return engine.ReadServerAsItIs(db, func(*sql.DB) error { return nil })
 }
 
 // Client opens a PostgreSQL database as another program would, for proofs and tests. Arguments and values have SQLite's types.
-func Client(url string) (*sql.DB, error) { return postgres.Client(url, forPostgres) }
+func Client(url string) (*sql.DB, error) { return postgres.Client(url) }

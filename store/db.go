@@ -8,7 +8,6 @@ import (
 	"comanda/store/internal/backup"
 	"comanda/store/internal/centre"
 	"comanda/store/internal/doctor"
-	"comanda/store/internal/engine"
 	"comanda/store/internal/login"
 	"comanda/store/internal/outbox"
 	"comanda/store/internal/retain"
@@ -59,16 +58,12 @@ type Tx struct {
 	*doctorTx
 }
 
-// forPostgres returns PostgreSQL's text of any layer's statement.
-var forPostgres = engine.Rephraser(outbox.SecondTexts, login.SecondTexts, shop.SecondTexts, views.SecondTexts)
-
 // Open opens or makes the file at path and brings its schema up to date. Several processes may do so at once. It returns
 // ErrRefused, and touches nothing, for a file that is not ours, is newer than this program, or lies on a network filesystem.
 func Open(ctx context.Context, path string, opt Options) (*DB, error) {
 	if opt.BeforeUpgrade == nil && opt.VFS == "" { // a backup would bypass a simulated disk
 		opt.BeforeUpgrade = backup.BeforeUpgrade
 	}
-	opt.Rephrase = forPostgres
 	s, err := shop.Open(ctx, path, opt)
 	if err != nil {
 		return nil, err

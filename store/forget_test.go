@@ -30,13 +30,13 @@ func TestForgetSparesOtherAndOpenRefusals(t *testing.T) {
 	for id := range int64(theirs) {
 		_, err := db.Forget(t.Context(), "shop/7", "ana", nil)
 		wantError(t, err, "dismiss it")
-		wantNumber(t, db, 0, `SELECT count(*) FROM refused_bodies WHERE body = X''`)
+		wantNumber(t, db, 0, `SELECT count(*) FROM refused_bodies WHERE length(body) = 0`)
 		update(t, db, func(tx *Tx) error { _, err := tx.DismissRefused(id+1, "ana", "Lupe came by"); return err })
 	}
 	_, err := db.Forget(t.Context(), "shop/7", "ana", nil)
 	noError(t, err)
 	wantNumber(t, db, 0, `SELECT count(*) FROM operator_log WHERE detail LIKE 'Lupe%'`)
-	wantNumber(t, db, theirs, `SELECT count(*) FROM refused_bodies WHERE body = X''`)
+	wantNumber(t, db, theirs, `SELECT count(*) FROM refused_bodies WHERE length(body) = 0`)
 }
 
 func TestPruneAndForgetBesideLitestream(t *testing.T) {

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store/internal/login"
-	"comanda/store/internal/outbox"
+	"comanda/store/internal/engine/postgres"
+
 	"comanda/store/internal/shop"
 	"comanda/store/internal/views"
 	"comanda/store/pgtest"
@@ -56,6 +56,7 @@ var wordsOfSQLite = map[string]string{
 	`CROSS JOIN \w+( AS \w+)? ON`:    "WHERE for the condition",
 	`AS INTEGER`:                     "BIGINT, which has 64 bits in both",
 	`X'|AS BLOB`:                     "an argument",
+	`INDEXED`:                        "a second text",
 	`LIMIT -`:                        "a large limit",
 	`substr\([\w.]+, -`:              "a start counted from length()",
 	`json_each\([^$,()]*\)`:          "json_each(…, '$'), except for a list of ids",
@@ -64,13 +65,13 @@ var wordsOfSQLite = map[string]string{
 }
 
 func TestNoWordsOfSQLiteAlone(t *testing.T) {
-	all := strings.Join(commonStatements(), "\n")
-	for pair := range slices.Chunk(slices.Concat(outbox.SecondTexts, login.SecondTexts, shop.SecondTexts, views.SecondTexts), 2) {
-		if !strings.Contains(all, pair[0]) {
-			t.Errorf("no statement needs the second text of %s", pair[0])
-		}
+	var all string
+	for _, text := range commonStatements() {
+		all += postgres.Text(shop.OrderSQL.Fill(text)) + "\n"
 	}
-	all = forPostgres(all)
+	for _, found := range regexp.MustCompile(`(/\*|\*/).*`).FindAllString(all, -1) {
+		t.Errorf("%s\n\tis left of a second text: write /*SQLite*/ … /*PostgreSQL …*/, and no other comment", found)
+	}
 	for words, instead := range wordsOfSQLite {
 		for _, found := range regexp.MustCompile(`\b(`+words+`).*`).FindAllString(all, -1) {
 			t.Errorf("%s\n\tis SQLite's alone: use %s", found, instead)

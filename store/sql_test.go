@@ -37,9 +37,7 @@ func readDirs(dirs ...string) source {
 			panic(err)
 		}
 		for _, name := range pkg.GoFiles {
-			if name != "second.go" { // forPostgres brings its texts in
-				s.add(filepath.Join(dir, name))
-			}
+			s.add(filepath.Join(dir, name))
 		}
 	}
 	return s
@@ -135,7 +133,7 @@ func variants() (texts []string) {
 	return append(texts, shop.SQLInsertReturns, shop.SQLInsertMovements)
 }
 
-var statement = regexp.MustCompile(`^\s*(SELECT|INSERT|UPDATE|DELETE|WITH)\b`)
+var statement = regexp.MustCompile(`^\s*(/\*SQLite\*/\s*)?(SELECT|INSERT|UPDATE|DELETE|WITH)\b`)
 
 func TestEveryStatementPrepares(t *testing.T) {
 	pgtest.FileOnly(t, "SQLite's texts; the subtest has a server of its own")

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"comanda/store/internal/engine/postgres"
+
 	"comanda/store/pgtest"
 )
 
@@ -37,7 +39,7 @@ func TestCountsOfSettledTickets(t *testing.T) {
 	}
 	for i, a := range asked {
 		wrong := a.Level == LevelWrong
-		if a.SQL != pgtest.Either(Invariants()[i], forPostgres(Invariants()[i])) || a.Took <= 0 || wrong != (Invariants()[i] == sqlText("doctor.sqlNoCountWrong")) {
+		if a.SQL != pgtest.Either(Invariants()[i], postgres.Text(Invariants()[i])) || a.Took <= 0 || wrong != (Invariants()[i] == sqlText("doctor.sqlNoCountWrong")) {
 			t.Errorf("%+v", a)
 		}
 		if wrong && !strings.Contains(a.Answer, "issue_refund done 4") {

@@ -12,7 +12,7 @@ import (
 	"comanda/store/internal/shop/shoptest"
 )
 
-var layer = &outboxtest.Layer[*DB]{Opener: Open, Rephrase: forPostgres}
+var layer = &outboxtest.Layer[*DB]{Opener: Open}
 
 func TestMain(m *testing.M) {
 	os.Exit(outboxtest.Parts{"open": childOpen, "arrive": childArrive, "modes": childModes, "put": childPut, "count": childCount, "fuse": childFUSE}.Run(m))

@@ -79,7 +79,7 @@ func planOnServer(ctx context.Context, url string, opt Options, compare bool) (U
 		return Upgrade{}, err
 	}
 	u, unfinished := newUpgrade(0, steps[len(steps)-1].Version), false
-	unread := engine.ReadServerAsItIs(url, forPostgres, func(c *sql.DB) error {
+	unread := engine.ReadServerAsItIs(url, func(c *sql.DB) error {
 		unfinished = bookUnfinished(c.QueryRowContext(ctx, shop.SQLBookCursor))
 		return c.QueryRowContext(ctx, sqlLastStep).Scan(&u.From)
 	})

@@ -65,7 +65,7 @@ func bookQueries(s store.Story) (all []string) {
 		seqs[l.table] = append(seqs[l.table], strconv.FormatInt(l.seq, 10))
 	}
 	for _, q := range [][2]string{
-		{"returns", "SELECT seq, created_at, return_id, cause, completes, amount, to_account, line_items, state FROM returns WHERE order_id = " + literal(orderID(s)) + " AND"},
+		{"returns", "SELECT seq, created_at, return_id, cause, completes, amount, to_account, line_items, state FROM returns WHERE order_id = " + literal(s, orderID(s)) + " AND"},
 		{"movements", "SELECT seq, known_at, kind, teller, way, amount, currency, state, gateway_id, own_id, pays FROM movements WHERE"},
 		{"remarks", "SELECT seq, at, says FROM remarks WHERE"},
 	} {

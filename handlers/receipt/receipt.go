@@ -33,7 +33,7 @@ func Of(s store.Story) Receipt {
 	r.Text = strings.Join(r.Lines, "\n") + "\n"
 	sum := sha256.Sum256([]byte(r.Text))
 	r.SHA256 = hex.EncodeToString(sum[:])
-	r.SQL = append(queries(r.OrderID), bookQueries(s)...)
+	r.SQL = append(queries(s, r.OrderID), bookQueries(s)...)
 	return r
 }
 

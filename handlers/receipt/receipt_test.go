@@ -271,7 +271,7 @@ func FuzzQuote(f *testing.F) {
 		if back, err := strconv.Unquote(quote(a)); err != nil || back != a {
 			t.Errorf("%q is read back as %q, %v", a, back, err)
 		}
-		if (a == b) != (quote(a) == quote(b)) || (a == b) != (literal(a) == literal(b)) {
+		if (a == b) != (quote(a) == quote(b)) || (a == b) != (literal(store.Story{}, a) == literal(store.Story{}, b)) {
 			t.Errorf("%q and %q have one form", a, b)
 		}
 		story := func(order, key string) Receipt {

@@ -1,7 +1,6 @@
 package receipt
 
 import (
-	"encoding/hex"
 	"fmt"
 	"strings"
 
@@ -10,8 +9,8 @@ import (
 
 // queries list the rows of which a receipt has its lines, table by table, in the order of the sequence. The program
 // itself never runs them: they are for a person to run.
-func queries(orderID string) []string {
-	id := literal(orderID)
+func queries(s store.Story, orderID string) []string {
+	id := literal(s, orderID)
 	tickets := "SELECT id FROM outbox WHERE aggregate_id = " + id
 	return []string{
 		"SELECT seq, received_at, event_id, outcome, differs, length(body) AS body_bytes, body FROM events WHERE " + store.WhereEventOf(id) + " ORDER BY seq",
@@ -29,9 +28,9 @@ const plainLetters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ012345
 
 // literal is a text for SQL. Any character that could mean something to SQL, to a shell or to a terminal is written as its
 // bytes, since the query will be pasted by a person who trusts it.
-func literal(s string) string {
-	if strings.Trim(s, plainLetters) == "" {
-		return "'" + s + "'"
+func literal(s store.Story, text string) string {
+	if strings.Trim(text, plainLetters) == "" {
+		return "'" + text + "'"
 	}
-	return "CAST(X'" + strings.ToUpper(hex.EncodeToString([]byte(s))) + "' AS TEXT)"
+	return s.HexLiteral(text)
 }

@@ -78,7 +78,7 @@ func (db *DB) run(ctx context.Context, checks ...func(context.Context, *DB) []Ch
 func (db *DB) ask(ctx context.Context, name, text string, judge func(engine.Answer, *Check)) Check {
 	c := Check{Name: name, SQL: text, Level: LevelOK}
 	if db.OnServer() {
-		c.SQL = db.Options().Rephrase(text)
+		c.SQL = postgres.Text(text)
 	}
 	a, err := db.QueryWhole(ctx, text)
 	if err != nil {

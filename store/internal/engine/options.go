@@ -50,7 +50,7 @@ type Options struct {
 	Heartbeat time.Duration
 	// Log is told of a server's overruled settings, outages and lost commits; nil discards.
 	Log *slog.Logger
-	// Rephrase gives a statement's text for a server; nil changes none. See Rephraser.
+	// Deprecated: Rephrase is ignored. A statement carries its own text for PostgreSQL.
 	Rephrase func(text string) string
 	// AfterFailover begins the first write of any process to a promoted asynchronous standby. Package store sets it.
 	AfterFailover func(*Tx) error
@@ -90,9 +90,6 @@ func (o Options) WithDefaults() Options {
 	}
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
-	}
-	if o.Rephrase == nil {
-		o.Rephrase = func(text string) string { return text }
 	}
 	if o.GroupMax == 0 {
 		o.GroupMax = 128

@@ -35,7 +35,7 @@ func openServer(ctx context.Context, url string, given Options) (*DB, error) {
 		steps[i].SQL = mutateSchema(steps[i].SQL)
 	}
 	server, err := postgres.Open(ctx, postgres.Config{URL: url, Steps: steps, Serves: !opt.MustExist, Durable: opt.Synchronous == "FULL",
-		BusyTimeout: opt.BusyTimeout, Heartbeat: opt.Heartbeat, Uptime: uptime(), Rephrase: opt.Rephrase, Log: opt.Log})
+		BusyTimeout: opt.BusyTimeout, Heartbeat: opt.Heartbeat, Uptime: uptime(), Log: opt.Log})
 	if err != nil {
 		return nil, unlessInterrupted(ctx, postgres.Redact(url), translate(err))
 	}
@@ -62,8 +62,8 @@ func openServer(ctx context.Context, url string, given Options) (*DB, error) {
 }
 
 // ReadServerAsItIs is ReadAsItIs for a URL.
-func ReadServerAsItIs(url string, rephrase func(string) string, read func(*sql.DB) error) error {
-	client, err := postgres.Client(url, rephrase)
+func ReadServerAsItIs(url string, read func(*sql.DB) error) error {
+	client, err := postgres.Client(url)
 	if err != nil {
 		return translate(err)
 	}

@@ -47,7 +47,7 @@ func askServer(t *testing.T, url, text string) string {
 // holdOpen is another client that has run text in a transaction.
 func holdOpen(t *testing.T, url, text string) *sql.Tx {
 	t.Helper()
-	client, err := postgres.Client(url, strings.TrimSpace)
+	client, err := postgres.Client(url)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -87,8 +87,9 @@ func (tx *Tx) RemoveAccount(name, who string) (bool, error) {
 }
 
 const (
-	sqlKnowsAccounts = `SELECT EXISTS (SELECT 1 FROM sqlite_schema WHERE name = 'accounts')`
-	sqlHasAccounts   = `SELECT EXISTS (SELECT 1 FROM accounts)`
+	sqlKnowsAccounts = `SELECT /*SQLite*/ EXISTS (SELECT 1 FROM sqlite_schema WHERE name = 'accounts')
+	/*PostgreSQL to_regclass('accounts') IS NOT NULL AND to_regclass('schema_steps') IS NOT NULL*/`
+	sqlHasAccounts = `SELECT EXISTS (SELECT 1 FROM accounts)`
 )
 
 // HasAccounts reports whether the file at path, if there is one, has an account. It makes no file and migrates none. It
@@ -101,7 +102,7 @@ func HasAccounts(ctx context.Context, path string) (has bool, err error) {
 		return db.QueryRowContext(ctx, sqlHasAccounts).Scan(&has)
 	}
 	if postgres.IsURL(path) {
-		err = engine.ReadServerAsItIs(path, engine.Rephraser(SecondTexts), ask)
+		err = engine.ReadServerAsItIs(path, ask)
 	} else {
 		err = engine.ReadAsItIs(ctx, path, ask)
 	}

@@ -9,14 +9,10 @@ import (
 	"comanda/store/internal/outbox/outboxtest"
 )
 
-var (
-	rephrase = engine.Rephraser(outbox.SecondTexts, SecondTexts)
-	layer    = &outboxtest.Layer[*DB]{Opener: openLayer, Rephrase: rephrase, Template: filetest.Template{Kind: "no shop"}}
-)
+var layer = &outboxtest.Layer[*DB]{Opener: openLayer, Template: filetest.Template{Kind: "no shop"}}
 
 // openLayer opens this layer on an outbox without a shop.
 func openLayer(ctx context.Context, path string, opt engine.Options) (*DB, error) {
-	opt.Rephrase = rephrase
 	db, err := outbox.Open(ctx, path, opt, outbox.Above{})
 	return &DB{db}, err
 }

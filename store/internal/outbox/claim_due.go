@@ -60,14 +60,19 @@ func (tx *Tx) Outlook(scope Scope, targetOf map[string]string) (o Outlook, err e
 }
 
 // SQLPendingTypes lists the effect types that have pending tickets, by stepping from one to the next in outbox_pending.
-const SQLPendingTypes = `WITH RECURSIVE kinds(kind) AS (
+// PostgreSQL's view queue_heads begins at each type's row in queue_floors.
+const SQLPendingTypes = `/*SQLite*/ WITH RECURSIVE kinds(kind) AS (
 	SELECT min(effect_type) FROM outbox WHERE status = 'pending'
 	UNION ALL
 	SELECT (SELECT min(effect_type) FROM outbox WHERE status = 'pending' AND effect_type > kind) FROM kinds WHERE kind IS NOT NULL
-) SELECT kind FROM kinds WHERE kind IS NOT NULL`
+) SELECT kind FROM kinds WHERE kind IS NOT NULL
+/*PostgreSQL SELECT kind FROM queue_heads WHERE head IS NOT NULL
+	OR EXISTS (SELECT 1 FROM outbox WHERE status = 'pending' AND effect_type = kind AND due_at > 0) ORDER BY kind*/`
 
 // The oldest new tickets of a type: they lie in id order at due_at = 0 in outbox_pending.
-const sqlNew = `SELECT id FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at = 0 ORDER BY id LIMIT $2`
+const sqlNew = `SELECT id FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at = 0
+	/*SQLite*/ /*PostgreSQL AND id >= coalesce((SELECT floor FROM queue_floors WHERE effect_type = $1), -9223372036854775808)*/
+	ORDER BY id LIMIT $2`
 
 // Tickets whose due time has passed, or lies more than LongestWait ahead.
 const sqlDelayed = `SELECT id FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at > 0 AND due_at <= $2

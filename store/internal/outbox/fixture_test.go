@@ -11,14 +11,10 @@ import (
 	"comanda/store/internal/outbox/outboxtest"
 )
 
-var (
-	rephrase = engine.Rephraser(outbox.SecondTexts)
-	layer    = &outboxtest.Layer[*outbox.DB]{Opener: openLayer, Rephrase: rephrase, Template: filetest.Template{Kind: "no shop"}}
-)
+var layer = &outboxtest.Layer[*outbox.DB]{Opener: openLayer, Template: filetest.Template{Kind: "no shop"}}
 
 // openLayer opens an outbox by itself, without hooks.
 func openLayer(ctx context.Context, path string, opt engine.Options) (*outbox.DB, error) {
-	opt.Rephrase = rephrase
 	return outbox.Open(ctx, path, opt, outbox.Above{})
 }
 

@@ -76,8 +76,8 @@ func PresumeSend(tx *Tx, ticket int64) error {
 	return err
 }
 
-// OR IGNORE passes over an impossible row.
-const sqlWarnOfGap = `UPDATE OR IGNORE outbox SET detail = $2 || '; last: ' || detail WHERE id = $1 AND status IN ('dead', 'review') AND instr(detail, $2) = 0 AND detail <> $3
+// OR IGNORE passes over an impossible row, which no client can put into PostgreSQL.
+const sqlWarnOfGap = `UPDATE /*SQLite*/ OR IGNORE /*PostgreSQL*/ outbox SET detail = $2 || '; last: ' || detail WHERE id = $1 AND status IN ('dead', 'review') AND instr(detail, $2) = 0 AND detail <> $3
 	AND EXISTS (SELECT 1 FROM attempts WHERE ticket_id = $1 AND ` + IsPresumed + `)`
 
 // WarnOfGap puts PerhapsSent before the detail of a ticket that waits for a person and has a presumed send. The detail

@@ -19,17 +19,17 @@ type railIndex struct {
 
 // The parts of those queries: i is an entry of the index, t a row of the table. An unqualified column is the innermost's.
 const (
-	inPending    = `outbox AS i INDEXED BY outbox_pending WHERE status = 'pending'`
-	inProcessing = `outbox AS i INDEXED BY outbox_processing WHERE status = 'processing'`
-	inAside      = `outbox AS i INDEXED BY outbox_aside WHERE true` + AndAside
+	inPending    = `outbox AS i /*SQLite*/ INDEXED BY outbox_pending /*PostgreSQL*/ WHERE status = 'pending'`
+	inProcessing = `outbox AS i /*SQLite*/ INDEXED BY outbox_processing /*PostgreSQL*/ WHERE status = 'processing'`
+	inAside      = `outbox AS i /*SQLite*/ INDEXED BY outbox_aside /*PostgreSQL*/ WHERE true` + AndAside
 
 	samePending    = ` AND i.id = t.id AND i.effect_type = t.effect_type AND i.due_at = t.due_at)`
 	sameProcessing = ` AND i.id = t.id AND i.claim_token IS NOT DISTINCT FROM t.claim_token)`
 	sameAside      = ` AND i.id = t.id AND i.status = t.status AND i.effect_type = t.effect_type)`
 
-	lacksRow   = ` AND NOT EXISTS (SELECT 1 FROM outbox AS t NOT INDEXED WHERE `
+	lacksRow   = ` AND NOT EXISTS (SELECT 1 FROM outbox AS t /*SQLite*/ NOT INDEXED /*PostgreSQL*/ WHERE `
 	lacksEntry = ` AND NOT EXISTS (SELECT 1 FROM `
-	inRange    = `outbox AS t NOT INDEXED WHERE id > $1 AND id <= $2`
+	inRange    = `outbox AS t /*SQLite*/ NOT INDEXED /*PostgreSQL*/ WHERE id > $1 AND id <= $2`
 )
 
 var railIndexes = []railIndex{

@@ -63,6 +63,8 @@ const (
 	// The indexes of pending and claimed tickets are not ordered by id, so all are read and the newest kept. The plus keeps
 	// SQLite from walking the primary key past all finished tickets.
 	newestOpen = ` AND +id < $1 ORDER BY +id DESC LIMIT $3) ORDER BY id DESC`
+	// The index outbox_effect_type has the first condition in SQLite, and the second in PostgreSQL.
+	ofType = `effect_type <> '' AND length(effect_type) > 0 AND effect_type = $2`
 	// AndAside adds the condition for tickets that are dead, discarded or in review, by outbox_aside.
 	AndAside = ` AND status <> 'pending' AND status <> 'processing' AND status <> 'done'`
 )
@@ -72,11 +74,11 @@ const (
 var TicketLists = map[string]struct{ All, OfType string }{
 	"": {
 		`SELECT ` + ticketsWhere + `id < $1 AND $2 = ''` + newest,
-		`SELECT ` + ticketsWhere + `effect_type <> '' AND effect_type = $2 AND id < $1` + newest,
+		`SELECT ` + ticketsWhere + ofType + ` AND id < $1` + newest,
 	},
 	"done": {
 		`SELECT ` + ticketsWhere + `status = 'done' AND id < $1 AND $2 = ''` + newest,
-		`SELECT ` + ticketsWhere + `status = 'done' AND effect_type <> '' AND effect_type = $2 AND id < $1` + newest,
+		`SELECT ` + ticketsWhere + `status = 'done' AND ` + ofType + ` AND id < $1` + newest,
 	},
 	"pending": {
 		`SELECT ` + ticketsWhere + `status = 'pending' AND $2 = ''` + newestOpen,

@@ -36,18 +36,19 @@ const (
 
 	sqlOrdersOf = `SELECT order_id FROM orders WHERE rowid > $1 AND rowid <= $2 AND customer_id = $3`
 	sqlSalesOf  = `SELECT order_id FROM sales WHERE rowid > $1 AND rowid <= $2 AND CASE WHEN json_valid(sale) THEN json_extract(sale, '$.customer_id') = $3 END`
-	sqlLateOf   = `SELECT order_id FROM (SELECT order_id, source, CAST(body AS TEXT) AS doc FROM events WHERE rowid > $1 AND rowid <= $2 AND outcome <> 'decided') AS late
+	sqlLateOf   = `SELECT order_id FROM (SELECT order_id, source, ` + shop.BodyText + ` AS doc FROM events WHERE rowid > $1 AND rowid <= $2 AND outcome <> 'decided') AS late
 	WHERE CASE WHEN json_valid(doc) THEN json_extract(doc, '$.customer_id') IN ($3, ` + idAtSource + `) END`
 	// Deliveries that are not known to be another customer's: of unpaid orders, for example.
-	sqlLooseOf = `SELECT id FROM (SELECT id, ` + idAtSource + ` AS wanted, CASE part WHEN 0 THEN CAST(body AS TEXT) ELSE CAST(answer AS TEXT) END AS doc
+	sqlLooseOf = `SELECT id FROM (SELECT id, ` + idAtSource + ` AS wanted, CASE part WHEN 0 THEN ` + shop.BodyText + ` ELSE ` + answerText + ` END AS doc
 		FROM deliveries AS d JOIN delivery_bodies AS b ON b.delivery_id = id LEFT JOIN delivery_answers AS a ON a.delivery_id = id, (SELECT 0 AS part UNION SELECT 1) AS parts
 		WHERE id > $1 AND id <= $2 AND ` + looseDelivery + `) AS loose
 	WHERE ` + namesWanted + ` GROUP BY id`
 	// A refused body that names no source, event or order may be of any source.
-	sqlRefusedOf = `SELECT id FROM (SELECT id, CAST(body AS TEXT) AS doc, CASE WHEN source IS NOT NULL THEN ` + idAtSource + `
+	sqlRefusedOf = `SELECT id FROM (SELECT id, ` + shop.BodyText + ` AS doc, CASE WHEN source IS NOT NULL THEN ` + idAtSource + `
 			WHEN bare = 1 AND coalesce(event_id, order_id) IS NULL THEN substr($3, instr($3, '/') + 1) ELSE $3 END AS wanted
 		FROM refused_bodies, (SELECT 0 AS bare UNION SELECT 1) AS readings WHERE id > $1 AND id <= $2) AS refused WHERE ` + namesWanted + ` GROUP BY id`
 
+	answerText    = `/*SQLite*/ CAST(answer AS TEXT) /*PostgreSQL as_text(answer)*/`
 	looseDelivery = `state <> 'held' AND NOT EXISTS (SELECT 1 FROM orders WHERE order_id = d.order_id AND customer_id <> '` + shop.Forgotten + `')`
 	// The id as the row's source writes it; NULL for a customer of another source.
 	idAtSource = `CASE WHEN instr($3, source || '/') = 1 THEN substr($3, length(source) + 2) END`
@@ -163,7 +164,7 @@ var sqlForgetOrder = []string{
 	// A reference that a person typed is free words, unless a vendor knows a refund by it.
 	`UPDATE movements SET gateway_id = '' WHERE order_id = $1 AND teller = 'person' AND +gateway_id <> ''
 		AND NOT EXISTS (SELECT 1 FROM movements AS told WHERE told.order_id = $1 AND told.teller <> 'person' AND +movements.gateway_id IN (told.gateway_id, told.own_id))`,
-	`UPDATE refused_bodies SET body = X'', detail = '' WHERE order_id = $1`,
+	`UPDATE refused_bodies SET body = ` + noBytes + `, detail = '' WHERE order_id = $1`,
 	forgetReasons + `IN (SELECT 'refused body ' || id FROM refused_bodies WHERE order_id = $1)`,
 	`UPDATE operator_log SET detail = '` + shop.Forgotten + `' || CASE WHEN ` + saysSendAgain + ` THEN ' (send again)' ELSE '' END
 		WHERE subject = $1 AND action LIKE 'order %' OR action LIKE 'ticket %'
@@ -238,7 +239,7 @@ const (
 	WHERE detail <> '' AND subject `
 	sqlForgetReason = forgetReasons + `= $1`
 
-	sqlForgetRefused = `UPDATE refused_bodies SET body = X'', detail = '' WHERE id = CAST($1 AS BIGINT)`
+	sqlForgetRefused = `UPDATE refused_bodies SET body = ` + noBytes + `, detail = '' WHERE id = CAST($1 AS BIGINT)`
 )
 
 func (tx *Tx) forgetRest(customer, who string, refused []string, r *ForgetReport) error {

@@ -19,11 +19,11 @@ const (
 	sqlSaleTexts    = `SELECT ' ' || sale FROM sales WHERE rowid > $1 AND rowid <= $2`
 	sqlLateTexts    = `SELECT ` + sourceAndBody + ` FROM events WHERE rowid > $1 AND rowid <= $2 AND outcome <> 'decided'`
 	sqlRefusedTexts = `SELECT ` + sourceAndBody + ` FROM refused_bodies WHERE id > $1 AND id <= $2`
-	sqlLooseTexts   = `SELECT ` + sourceAndBody + ` || coalesce(CAST(answer AS TEXT), '')
+	sqlLooseTexts   = `SELECT ` + sourceAndBody + ` || coalesce(` + answerText + `, '')
 	FROM deliveries AS d JOIN delivery_bodies AS b ON b.delivery_id = id LEFT JOIN delivery_answers AS a ON a.delivery_id = id
 	WHERE id > $1 AND id <= $2 AND ` + looseDelivery
 
-	sourceAndBody = `coalesce(source || '/', '') || ' ' || coalesce(CAST(body AS TEXT), '')`
+	sourceAndBody = `coalesce(source || '/', '') || ' ' || coalesce(` + shop.BodyText + `, '')`
 )
 
 // customerValue matches the strings under customerPaths and some more, also in a body that was cut off.

@@ -60,7 +60,7 @@ const sqlPrunable = `SELECT order_id FROM orders AS o WHERE o.rowid > $1 AND o.r
 		OR t.status = 'done' AND o.seq < $4 OR EXISTS (SELECT 1 FROM attempts WHERE ticket_id = t.id))))`
 
 // Of 1,000 rows at most.
-const sqlPruneRefused = `UPDATE refused_bodies SET body = X'', detail = '' WHERE length(body) > 0 AND seq < $1 AND received_at <= $2
+const sqlPruneRefused = `UPDATE refused_bodies SET body = ` + noBytes + `, detail = '' WHERE length(body) > 0 AND seq < $1 AND received_at <= $2
 	AND id NOT IN (` + shop.SQLOpenRefusals + `)`
 
 // Prune removes the old bodies, attempts and done tickets of orders with nothing open, and shrinks the file. Each order is

@@ -60,12 +60,14 @@ func (tx *Tx) planCut(s views.Story, bodies Horizon, ticketsToo bool) (c Cut, er
 	return c, nil
 }
 
+const noBytes = `/*SQLite*/ X'' /*PostgreSQL ''*/`
+
 // Setting a rowid to itself has SQLite delete and insert the row. Only then does it merge pages that have become empty.
 const (
 	sqlSealOrder = `INSERT INTO pruned_orders (order_id, receipt_sha256, pruned_at, seq, refs) VALUES ($1, $2, $3, $4,
-	(SELECT CASE WHEN json_valid(CAST(body AS TEXT)) THEN CAST(body AS TEXT) -> '$.refs' END FROM events
+	(SELECT CASE WHEN json_valid(` + shop.BodyText + `) THEN ` + shop.BodyText + ` -> '$.refs' END FROM events
 		WHERE event_id = (SELECT event_id FROM orders WHERE order_id = $1) AND NOT EXISTS (SELECT 1 FROM sales WHERE order_id = $1))) ON CONFLICT DO NOTHING`
-	sqlPruneEvents = `UPDATE events SET rowid = rowid, body = X'' WHERE event_id = $1`
+	sqlPruneEvents = `UPDATE events SET rowid = rowid, body = ` + noBytes + ` WHERE event_id = $1`
 )
 
 // The statements for one ticket.

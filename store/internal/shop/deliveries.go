@@ -240,7 +240,7 @@ func (tx *Tx) OrderDeliveries(orderID string) ([]Delivery, error) {
 	return engine.Collect(tx.sql, sqlOrderDeliveries, []any{orderID}, scanDelivery)
 }
 
-const sqlUnreadAfter = `SELECT id FROM deliveries INDEXED BY deliveries_unread WHERE source = $1 AND id > $2 AND state = 'waiting' AND tries > 0 AND order_id = '' LIMIT 1`
+const sqlUnreadAfter = `SELECT id FROM deliveries /*SQLite*/ INDEXED BY deliveries_unread /*PostgreSQL*/ WHERE source = $1 AND id > $2 AND state = 'waiting' AND tries > 0 AND order_id = '' LIMIT 1`
 
 // UnreadAfter returns a later delivery of the source that was tried and could not be mapped yet, or 0.
 func (tx *Tx) UnreadAfter(source string, id int64) (later int64, err error) {

@@ -4,18 +4,13 @@ import (
 	"context"
 
 	"comanda/store/internal/engine"
-	"comanda/store/internal/outbox"
 	"comanda/store/internal/outbox/outboxtest"
 )
 
-var (
-	rephrase = engine.Rephraser(outbox.SecondTexts, SecondTexts)
-	layer    = &outboxtest.Layer[*DB]{Opener: openLayer, Rephrase: rephrase}
-)
+var layer = &outboxtest.Layer[*DB]{Opener: openLayer}
 
 // openLayer opens a shop, and ends the upgrade of its new book.
 func openLayer(ctx context.Context, path string, opt engine.Options) (*DB, error) {
-	opt.Rephrase = rephrase
 	db, err := Open(ctx, path, opt)
 	if err != nil {
 		return nil, err

@@ -5,10 +5,13 @@ import "comanda/store/internal/outbox"
 // OrderSQL answers the outbox's questions about an order.
 var OrderSQL = outbox.OrderSQL{Refs: SaleRefs, InGap: inGap}
 
+// BodyText is the column body as text. PostgreSQL's cast would give hex digits.
+const BodyText = `/*SQLite*/ CAST(body AS TEXT) /*PostgreSQL as_text(body)*/`
+
 // SaleRefs is outbox.Outgoing.SaleRefs for a row of outbox: those that a mapping gave, or those in an event of comanda's own format.
 const SaleRefs = `coalesce((SELECT CASE WHEN json_valid(CAST(sale AS TEXT)) THEN json_extract(CAST(sale AS TEXT), '$.refs') END
 	FROM sales WHERE order_id = outbox.aggregate_id),
-	(SELECT CASE WHEN json_valid(CAST(body AS TEXT)) THEN json_extract(CAST(body AS TEXT), '$.refs') END
+	(SELECT CASE WHEN json_valid(` + BodyText + `) THEN json_extract(` + BodyText + `, '$.refs') END
 	FROM events WHERE event_id = (SELECT event_id FROM orders WHERE order_id = outbox.aggregate_id)),
 	(SELECT refs FROM pruned_orders WHERE order_id = outbox.aggregate_id), '')`
 

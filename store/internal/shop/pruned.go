@@ -51,8 +51,9 @@ const (
 	sqlPrunedByTicket = prunedTicket + `WHERE refund IS NOT NULL AND (order_id, effect_key) = (SELECT aggregate_id, idempotency_key FROM outbox WHERE id = $1)`
 )
 
-// The ticket's id if it is still free. For NULL, SQLite takes a new one.
-const formerID = `(SELECT CAST($3 AS BIGINT) WHERE NOT EXISTS (SELECT 1 FROM outbox WHERE id = $3))`
+// formerID is the ticket's id if that is still free, or else a new one, which SQLite takes for NULL.
+const formerID = `coalesce((SELECT CAST($3 AS BIGINT) WHERE NOT EXISTS (SELECT 1 FROM outbox WHERE id = $3)),
+	/*SQLite*/ NULL /*PostgreSQL nextval('outbox_id_seq')*/)`
 
 // Another client may have put a ticket under the key meanwhile. It then takes the place of the pruned one.
 var sqlRevive = []string{

@@ -19,10 +19,10 @@ type oldNamed struct {
 }
 
 const sqlOldRefs = `SELECT o.order_id, o.amount, o.currency, o.seq, o.decided_at,
-	coalesce(p.refs, CASE WHEN json_valid(CAST(body AS TEXT)) THEN json_extract(CAST(body AS TEXT), '$.refs') END, '')
+	coalesce(p.refs, CASE WHEN json_valid(` + BodyText + `) THEN json_extract(` + BodyText + `, '$.refs') END, '')
 	FROM orders AS o LEFT JOIN events AS e ON e.event_id = o.event_id LEFT JOIN pruned_orders AS p ON p.order_id = o.order_id
 	WHERE o.order_id > $1 AND o.order_id <= $2 AND NOT EXISTS (SELECT 1 FROM sales WHERE order_id = o.order_id)
-	AND (p.refs IS NOT NULL OR instr(CAST(body AS TEXT), '"refs"') > 0) ORDER BY o.order_id`
+	AND (p.refs IS NOT NULL OR instr(` + BodyText + `, '"refs"') > 0) ORDER BY o.order_id`
 
 func (tx *Tx) oldRefs(s orderSlice) ([]oldNamed, error) {
 	return engine.Collect(tx.sql, sqlOldRefs, s.args(), func(scan func(...any) error, n *oldNamed) error {

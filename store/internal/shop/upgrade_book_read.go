@@ -65,7 +65,7 @@ type oldRefund struct {
 
 const sqlOldOrder = `SELECT coalesce(o.amount, ''), coalesce(o.currency, ''), coalesce(o.decision, ''), coalesce(o.compensating, 0) = 1, coalesce(o.unpaid, 0) = 1,
 	coalesce(o.seq, s.seq, 0), coalesce(o.decided_at, s.first_at, 0), coalesce(s.source, ''), coalesce(s.sale, ''), coalesce(s.payment_id, ''),
-	coalesce((SELECT CAST(body AS TEXT) FROM events WHERE event_id = o.event_id), ''), coalesce((SELECT refs FROM pruned_orders WHERE order_id = k.id), '')
+	coalesce((SELECT ` + BodyText + ` FROM events WHERE event_id = o.event_id), ''), coalesce((SELECT refs FROM pruned_orders WHERE order_id = k.id), '')
 	FROM (SELECT CAST($1 AS TEXT) AS id) AS k LEFT JOIN orders AS o ON o.order_id = k.id LEFT JOIN sales AS s ON s.order_id = k.id`
 
 // readOldOrder returns nil for an unknown order, and for one whose amount another client has made unreadable.

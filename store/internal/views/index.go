@@ -36,8 +36,9 @@ const (
 	sqlStaleOrders = `SELECT DISTINCT w.number FROM index_open AS w LEFT JOIN outbox AS t ON t.id = w.ticket_id
 	WHERE ` + unlessPending + `(t.id IS NULL OR w.phase <> ` + ticketPhase + `) ORDER BY w.number LIMIT $1`
 	// Tickets that still wait are told by outbox_pending and outbox_accepted, which spares a page of the outbox for each.
-	unlessPending = `(w.phase <> 'pending' OR w.ticket_id NOT IN (SELECT id FROM outbox WHERE status = 'pending')
-	OR w.ticket_id IN (SELECT id FROM outbox INDEXED BY outbox_accepted WHERE accepted_at IS NOT NULL)) AND `
+	// Beyond work_mem, PostgreSQL would scan the list of NOT IN for each row.
+	unlessPending = `/*SQLite*/ (w.phase <> 'pending' OR w.ticket_id NOT IN (SELECT id FROM outbox WHERE status = 'pending')
+	OR w.ticket_id IN (SELECT id FROM outbox INDEXED BY outbox_accepted WHERE accepted_at IS NOT NULL)) AND /*PostgreSQL*/ `
 )
 
 // IndexBacklog reads the backlog. That costs a look-up for each open ticket.

@@ -53,9 +53,12 @@ const (
 	sqlCreatedAt       = `SELECT created_at FROM outbox WHERE id = $1`
 )
 
-// SQLite's own note of the largest id that each table ever had.
-const sqlEver = `SELECT coalesce(max(CASE name WHEN 'outbox' THEN seq END), 0), coalesce(max(CASE name WHEN 'external_effects_log' THEN seq END), 0),
-	coalesce(max(CASE name WHEN 'attempts' THEN seq END), 0) FROM sqlite_sequence`
+// sqlEver reads the largest id that each table ever had. On PostgreSQL tickets are counted instead, since each repeated
+// key uses an id up there.
+const sqlEver = `SELECT /*SQLite*/ coalesce(max(CASE name WHEN 'outbox' THEN seq END), 0), coalesce(max(CASE name WHEN 'external_effects_log' THEN seq END), 0),
+	coalesce(max(CASE name WHEN 'attempts' THEN seq END), 0) FROM sqlite_sequence
+	/*PostgreSQL tickets_gone + (SELECT coalesce(sum(n), 0) FROM ticket_counts) + (SELECT sum(count) FROM (` + sqlCountsOpen + `) AS open),
+	coalesce(pg_sequence_last_value('external_effects_log_id_seq'), 0), coalesce(pg_sequence_last_value('attempts_id_seq'), 0) FROM server_state*/`
 
 // Metrics reads the file in one transaction, and asks the disk, which may keep the caller waiting, how much room it has.
 func (db *DB) Metrics(ctx context.Context, targets ...string) (d Metrics, err error) {

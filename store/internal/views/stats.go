@@ -106,7 +106,9 @@ const sqlDuplicateEffects = `SELECT count(*) FROM effects_doubled AS d
 	WHERE (SELECT count(*) FROM (SELECT 1 FROM external_effects_log WHERE effect_key = d.effect_key LIMIT 2) AS two) = 2`
 
 // SQLSize is the size of the database in bytes.
-const SQLSize = `SELECT c.page_count * s.page_size FROM pragma_page_count AS c, pragma_page_size AS s`
+const SQLSize = `SELECT /*SQLite*/ c.page_count * s.page_size FROM pragma_page_count AS c, pragma_page_size AS s
+	/*PostgreSQL coalesce(sum(pg_total_relation_size(oid)), 0) FROM pg_class
+	WHERE relkind = 'r' AND relnamespace = (SELECT relnamespace FROM pg_class WHERE oid = 'outbox'::regclass)*/`
 
 // Stats reads the state of the file, and of the named targets, in one transaction.
 func (db *DB) Stats(ctx context.Context, targets ...string) (Stats, error) {

@@ -1,6 +1,7 @@
 package views
 
 import (
+	"fmt"
 	"slices"
 
 	"comanda/schema/book"
@@ -33,6 +34,16 @@ type Story struct {
 	// Simulated are the keys of stock movements that were carried out in this file alone while refunds went out for real:
 	// the shop's stock was not moved by them.
 	Simulated map[string]bool `json:"-"`
+
+	OnServer bool `json:"-"` // the story was read from PostgreSQL
+}
+
+// HexLiteral writes a text as its bytes, in the SQL of the story's database.
+func (s Story) HexLiteral(text string) string {
+	if s.OnServer {
+		return fmt.Sprintf(`convert_from(decode('%X', 'hex'), 'UTF8')`, text)
+	}
+	return fmt.Sprintf(`CAST(X'%X' AS TEXT)`, text)
 }
 
 // The rows of an order, by index in each table.
@@ -44,7 +55,7 @@ const (
 
 // Story returns the story of an order, or ErrNotFound.
 func (tx *Tx) Story(orderID string) (Story, error) {
-	var s Story
+	s := Story{OnServer: outbox.DBOf(tx.outboxTx).OnServer()}
 	o, found, err := engine.First(tx.sql, shop.SQLOrder, []any{orderID}, shop.ScanOrder)
 	if err != nil {
 		return s, err

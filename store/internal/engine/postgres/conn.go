@@ -16,9 +16,8 @@ import (
 // Otherwise the rest of a transaction would commit statement by statement.
 type Conn struct {
 	address  address
-	settings string              // SQL that each new session runs
-	patience time.Duration       // for an answer, after which the session is given up; 0 is no limit
-	rephrase func(string) string // see Config
+	settings string        // SQL that each new session runs
+	patience time.Duration // for an answer, after which the session is given up; 0 is no limit
 
 	mu       sync.Mutex
 	session  *pgconn.PgConn
@@ -150,7 +149,7 @@ func (c *Conn) prepare(ctx context.Context, text string, types []rune) (string, 
 	for i, t := range types {
 		ids[i] = uint32(t)
 	}
-	if _, err := c.session.Prepare(ctx, name, c.rephrase(text), ids); err != nil {
+	if _, err := c.session.Prepare(ctx, name, Text(text), ids); err != nil {
 		if ctx.Err() != nil { // the name may be taken now
 			_ = c.session.Close(ctx)
 		}
@@ -210,7 +209,7 @@ func (c *Conn) first(ctx context.Context, all ...Statement) (results []Result, e
 // script runs any number of statements without arguments, and returns the last one's result.
 func (c *Conn) script(ctx context.Context, text string) (last Result, err error) {
 	err = c.use(func() error {
-		all, err := c.readAll(c.session.Exec(ctx, c.rephrase(text)))
+		all, err := c.readAll(c.session.Exec(ctx, Text(text)))
 		if len(all) > 0 {
 			last = all[len(all)-1]
 		}

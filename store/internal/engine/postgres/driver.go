@@ -18,14 +18,14 @@ func (c *Conn) Pool() *sql.DB {
 	return pool
 }
 
-// Client opens a database as any other program would: it checks and migrates nothing. rephrase is as in Config.
-func Client(url string, rephrase func(string) string) (*sql.DB, error) {
+// Client opens a database as any other program would: it checks and migrates nothing.
+func Client(url string) (*sql.DB, error) {
 	a, err := parseAddress(url)
 	if err != nil {
 		return nil, err
 	}
 	return sql.OpenDB(connector(func(ctx context.Context) (*Conn, error) {
-		c := &Conn{address: a, settings: everySession, rephrase: rephrase}
+		c := &Conn{address: a, settings: everySession}
 		return c, c.connect(ctx)
 	})), nil
 }

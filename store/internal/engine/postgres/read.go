@@ -40,7 +40,7 @@ func (c *Conn) BeginRead(ctx context.Context) (Versions, error) {
 // such as ANALYZE, LOCK, DO and COPY.
 func (c *Conn) CheckQuery(ctx context.Context, text string) error {
 	return c.use(func() error {
-		described, err := c.session.Prepare(ctx, "", c.rephrase(text), nil)
+		described, err := c.session.Prepare(ctx, "", Text(text), nil)
 		if isSeveral(err) {
 			return refuse("more than one statement was given: ask them one at a time")
 		}
@@ -63,7 +63,7 @@ func (c *Conn) Stream(ctx context.Context, s Statement, head func([]string) erro
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	return c.use(func() (err error) {
-		reader := c.session.ExecParams(ctx, c.rephrase(s.Text), p.values, nil, p.formats, nil)
+		reader := c.session.ExecParams(ctx, Text(s.Text), p.values, nil, p.formats, nil)
 		names, more := columnNames(reader), reader.NextRow()
 		if !more {
 			if _, err := reader.Close(); err != nil {

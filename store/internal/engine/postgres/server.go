@@ -18,12 +18,11 @@ import (
 type Config struct {
 	URL         string
 	Steps       []schema.Step
-	Serves      bool                // false for a command, which neither migrates nor watches heartbeats
-	Durable     bool                // false lets tests use a server that does not sync
-	BusyTimeout time.Duration       // how long a write waits for the lock, or for the outcome of its COMMIT
-	Heartbeat   time.Duration       // the pause between two beats
-	Uptime      func() int64        // this machine's monotonic clock in milliseconds
-	Rephrase    func(string) string // gives PostgreSQL's text of a statement
+	Serves      bool          // false for a command, which neither migrates nor watches heartbeats
+	Durable     bool          // false lets tests use a server that does not sync
+	BusyTimeout time.Duration // how long a write waits for the lock, or for the outcome of its COMMIT
+	Heartbeat   time.Duration // the pause between two beats
+	Uptime      func() int64  // this machine's monotonic clock in milliseconds
 	Log         *slog.Logger
 }
 
@@ -78,7 +77,7 @@ func Open(ctx context.Context, config Config) (*Server, error) {
 }
 
 func (s *Server) newConn(settings string, patience time.Duration) *Conn {
-	return &Conn{address: s.address, settings: everySession + "; " + settings, patience: patience, rephrase: s.config.Rephrase}
+	return &Conn{address: s.address, settings: everySession + "; " + settings, patience: patience}
 }
 
 // String is the database's URL without secrets.

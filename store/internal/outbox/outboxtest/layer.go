@@ -31,7 +31,6 @@ type File interface {
 // Layer opens databases for the tests of one package.
 type Layer[D File] struct {
 	Opener   func(ctx context.Context, path string, opt engine.Options) (D, error)
-	Rephrase func(text string) string
 	Template filetest.Template
 }
 
@@ -124,7 +123,7 @@ func (l *Layer[D]) Migrate(t *testing.T, path string, some []schema.Step) {
 // Client opens the database as another program would.
 func (l *Layer[D]) Client(t testing.TB, path string) *sql.DB {
 	t.Helper()
-	return filetest.EitherClient(t, path, func(url string) (*sql.DB, error) { return postgres.Client(url, l.Rephrase) })
+	return filetest.EitherClient(t, path, postgres.Client)
 }
 
 // ByHand runs statements as another program would.

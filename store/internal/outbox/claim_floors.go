@@ -1,0 +1,28 @@
+package outbox
+
+import "slices"
+
+// No trigger lowers a floor for a row that is put back with its old id and seq, or with triggers off.
+const (
+	sqlDropWrongFloors = `SELECT /*SQLite*/ NULL /*PostgreSQL drop_wrong_floors()*/`
+	floorsTrustedMS    = 10_000
+)
+
+// checkFloors looks below a server's floors at a process's first claim, and then from time to time.
+func (tx *Tx) checkFloors() (err error) {
+	if last := tx.db.floorsChecked.Load(); tx.db.OnServer() && max(tx.now-last, last-tx.now) >= floorsTrustedMS {
+		tx.sql.OnCommit(func() { tx.db.floorsChecked.Store(tx.now) })
+		_, err = tx.sql.Exec(sqlDropWrongFloors)
+	}
+	return err
+}
+
+const sqlRaiseFloors = `SELECT /*SQLite*/ NULL /*PostgreSQL raise_floors()*/`
+
+// raiseFloors lets a server's claims skip finished tickets. It does so about once in 500 claimed ones.
+func (tx *Tx) raiseFloors(claimed []int64) (err error) {
+	if tx.db.OnServer() && slices.ContainsFunc(claimed, func(id int64) bool { return id%500 == 0 }) {
+		_, err = tx.sql.Exec(sqlRaiseFloors)
+	}
+	return err
+}
