@@ -42,7 +42,7 @@ func (s *Server) postTicket(c echo.Context) error {
 		return err
 	})
 	switch {
-	case errors.Is(err, store.ErrUnpaid), errors.Is(err, store.ErrForwarded), errors.Is(err, store.ErrReport):
+	case errors.Is(err, store.ErrUnpaid), errors.Is(err, store.ErrAtTill), errors.Is(err, store.ErrForwarded), errors.Is(err, store.ErrReport):
 		return refusalProblem("done", err.Error())
 	case err != nil:
 		return err

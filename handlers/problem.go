@@ -11,17 +11,19 @@ import (
 	"comanda/handlers/access"
 	"comanda/handlers/order"
 	"comanda/handlers/strictjson"
+	"comanda/schema/till"
 	"comanda/store"
 )
 
 // Problem is an error as the client is told it, RFC 9457. The cause goes to the log and nowhere else.
 type Problem struct {
-	Status int
-	Name   string // the last part of type: "/problems/NAME"
-	Detail string
-	Reason string        // not-now: "busy", "disk-full", "disk", "database", "schema" or "credit"
-	State  string        // conflict: the state that stands in the way
-	Faults []order.Fault // invalid-order, invalid-credit
+	Status  int
+	Name    string // the last part of type: "/problems/NAME"
+	Detail  string
+	Reason  string        // not-now: "busy", "disk-full", "disk", "database", "schema" or "credit"
+	State   string        // conflict: the state that stands in the way
+	Faults  []order.Fault // invalid-order, invalid-credit
+	Refusal *till.Refusal // the till's, with what a page needs to say it in another language
 	// RetryAfter is in seconds; 0 sends no such header.
 	RetryAfter int
 
@@ -79,6 +81,7 @@ func problemOf(err error) *Problem {
 	var p *Problem
 	var fromEcho *echo.HTTPError
 	var refused *access.Refusal
+	var atTill *till.Refusal
 	switch {
 	case errors.As(err, &p):
 		return p
@@ -92,6 +95,11 @@ func problemOf(err error) *Problem {
 	case errors.Is(err, store.ErrForwarded):
 		return &Problem{Status: http.StatusUnprocessableEntity, Name: "invalid-order", Detail: store.ErrForwarded.Error(),
 			Faults: []order.Fault{{Pointer: "/order_id", Detail: "must not begin with the name of a box and a colon"}}}
+	case errors.Is(err, store.ErrTillsID):
+		return &Problem{Status: http.StatusUnprocessableEntity, Name: "invalid-order", Detail: store.ErrTillsID.Error(),
+			Faults: []order.Fault{{Pointer: "/order_id", Detail: "must not be the id of a sale of comanda's own till, and neither may event_id"}}}
+	case errors.As(err, &atTill):
+		return tillProblem(atTill)
 	case errors.Is(err, store.ErrNotFound):
 		return notFound("there is no such row")
 	case errors.Is(err, store.ErrUnknownOutcome):
@@ -183,6 +191,7 @@ type problemBody struct {
 	Reason    string        `json:"reason,omitempty"`
 	State     string        `json:"state,omitempty"`
 	Errors    []order.Fault `json:"errors,omitempty"`
+	Refusal   *till.Refusal `json:"refusal,omitempty"`
 	RequestID string        `json:"request_id"`
 }
 
@@ -198,7 +207,7 @@ func writeProblem(c echo.Context, p *Problem) error {
 		c.Response().Header().Set(echo.HeaderRetryAfter, strconv.Itoa(p.RetryAfter))
 	}
 	b, err := strictjson.Encode(problemBody{Type: "/problems/" + p.Name, Title: titles[p.Name], Status: p.Status, Detail: p.Detail,
-		Reason: p.Reason, State: p.State, Errors: p.Faults, RequestID: requestID(c)})
+		Reason: p.Reason, State: p.State, Errors: p.Faults, Refusal: p.Refusal, RequestID: requestID(c)})
 	if err != nil {
 		return err
 	}

@@ -70,6 +70,7 @@ func (s *Server) routes() []access.Route {
 	for _, do := range []string{store.ActRetry, store.ActDiscard, store.ActResolve, store.ActFail, store.ActSettle} {
 		all = append(all, act(http.MethodPost, "/api/tickets/"+do, s.actOnMany(do)), act(http.MethodPost, "/api/tickets/:id/"+do, s.actOn(do)))
 	}
+	all = append(all, s.tillRoutes()...)
 	if s.opt.Metrics != nil {
 		all = append(all, view("/metrics", echo.WrapHandler(s.opt.Metrics)))
 	}

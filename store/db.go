@@ -8,10 +8,12 @@ import (
 	"comanda/store/internal/backup"
 	"comanda/store/internal/centre"
 	"comanda/store/internal/doctor"
+	"comanda/store/internal/journal"
 	"comanda/store/internal/login"
 	"comanda/store/internal/outbox"
 	"comanda/store/internal/retain"
 	"comanda/store/internal/shop"
+	"comanda/store/internal/stock"
 	"comanda/store/internal/views"
 )
 
@@ -25,14 +27,16 @@ type (
 	retainDB = retain.DB
 	doctorDB = doctor.DB
 
-	outboxTx = outbox.Tx
-	loginTx  = login.Tx
-	backupTx = backup.Tx
-	shopTx   = shop.Tx
-	viewsTx  = views.Tx
-	centreTx = centre.Tx
-	retainTx = retain.Tx
-	doctorTx = doctor.Tx
+	outboxTx  = outbox.Tx
+	loginTx   = login.Tx
+	stockTx   = stock.Tx
+	journalTx = journal.Tx
+	backupTx  = backup.Tx
+	shopTx    = shop.Tx
+	viewsTx   = views.Tx
+	centreTx  = centre.Tx
+	retainTx  = retain.Tx
+	doctorTx  = doctor.Tx
 )
 
 // DB is one open comanda database, with the methods of all layers. It is safe for concurrent use.
@@ -50,6 +54,8 @@ type DB struct {
 type Tx struct {
 	*outboxTx
 	*loginTx
+	*stockTx
+	*journalTx
 	*backupTx
 	*shopTx
 	*viewsTx
@@ -113,6 +119,6 @@ func (db *DB) Standby(fn func(*Tx) error) (end func() (committed bool)) {
 
 func withLayers(fn func(*Tx) error) func(*outbox.Tx) error {
 	return func(tx *outbox.Tx) error {
-		return fn(&Tx{tx, login.In(tx), backup.In(tx), shop.In(tx), views.In(tx), centre.In(tx), retain.In(tx), doctor.In(tx)})
+		return fn(&Tx{tx, login.In(tx), stock.In(tx), journal.In(tx), backup.In(tx), shop.In(tx), views.In(tx), centre.In(tx), retain.In(tx), doctor.In(tx)})
 	}
 }

@@ -17,15 +17,17 @@ import (
 
 // layers is the table of who may import whom, among the packages in internal. All may use the engine.
 var layers = map[string][]string{
-	"doctor": {"retain", "centre", "views", "shop", "backup", "login", "outbox"},
-	"retain": {"centre", "views", "shop", "backup", "login", "outbox"},
-	"centre": {"views", "shop", "outbox"},
-	"views":  {"shop", "outbox"},
-	"shop":   {"backup", "outbox"},
-	"backup": {"outbox"},
-	"login":  {"outbox"},
-	"outbox": {},
-	"engine": {},
+	"doctor":  {"retain", "centre", "views", "journal", "shop", "stock", "backup", "login", "outbox"},
+	"retain":  {"centre", "views", "shop", "backup", "login", "outbox"},
+	"centre":  {"views", "shop", "outbox"},
+	"views":   {"shop", "outbox"},
+	"journal": {"shop", "stock", "outbox"},
+	"shop":    {"stock", "backup", "outbox"},
+	"stock":   {"outbox"},
+	"backup":  {"outbox"},
+	"login":   {"outbox"},
+	"outbox":  {},
+	"engine":  {},
 }
 
 // outboxTables are the only tables that the outbox's SQL may name. The table shop has the file's name, a part of its keys.

@@ -19,6 +19,7 @@ type (
 const (
 	RoleView           = login.RoleView
 	RoleOperate        = login.RoleOperate
+	RoleCashier        = login.RoleCashier
 	RoleSend           = login.RoleSend
 	SessionIdle        = login.SessionIdle
 	SessionLife        = login.SessionLife

@@ -93,6 +93,7 @@ const (
 	Forgotten           = shop.Forgotten
 	PaperPage           = shop.PaperPage
 	PaperRoll           = shop.PaperRoll
+	PaperNarrowRoll     = shop.PaperNarrowRoll
 	ActRetry            = shop.ActRetry
 	ActDiscard          = shop.ActDiscard
 	ActResolve          = shop.ActResolve
@@ -114,6 +115,8 @@ const (
 
 // The errors of package shop. They are documented there.
 var (
+	ErrAtTill      = shop.ErrAtTill
+	ErrTillsID     = shop.ErrTillsID
 	ErrEntryReused = shop.ErrEntryReused
 	ErrForwarded   = shop.ErrForwarded
 	ErrNoPayment   = shop.ErrNoPayment
@@ -146,7 +149,7 @@ func SignOf(amount string) int { return shop.SignOf(amount) }
 func DeliveryStates() []string { return shop.DeliveryStates() }
 
 // Fold returns the form in which names are compared: without letter case, accents, invisible characters and extra
-// spaces. See [shop.Fold].
+// spaces. See [comanda/schema/fold.Name].
 func Fold(text string) string { return shop.Fold(text) }
 
 // StoppedBy reports whether its order's statement keeps a ticket from leaving.

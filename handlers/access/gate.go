@@ -58,6 +58,17 @@ type Visitor struct {
 // MayOperate reports whether the visitor may change something.
 func (v Visitor) MayOperate() bool { return v.Role == store.RoleOperate }
 
+// MaySell reports whether the visitor may act at the till.
+func (v Visitor) MaySell() bool { return v.MayOperate() || v.Role == store.RoleCashier }
+
+// Name is the name that the visitor's acts at the till bear: the user's, "token NAME", or "" at this machine without a login.
+func (v Visitor) Name() string {
+	if v.ByToken() {
+		return v.Who[:strings.LastIndex(v.Who, " from ")]
+	}
+	return v.Account
+}
+
 // ByToken reports whether the visitor came in with a token.
 func (v Visitor) ByToken() bool { return strings.HasPrefix(v.Who, "token ") }
 
@@ -86,6 +97,7 @@ var (
 	wrongKey      = &Refusal{Status: http.StatusUnauthorized, Name: LoginRequired, Detail: "the Authorization header holds no token that is known here: `comanda token add` makes one"}
 	LowRole       = &Refusal{Status: http.StatusForbidden, Name: Forbidden, Detail: "this takes the role operate, and yours is view"}
 	sendsOnly     = &Refusal{Status: http.StatusForbidden, Name: Forbidden, Detail: "this token may send orders and nothing else"}
+	tillOnly      = &Refusal{Status: http.StatusForbidden, Name: Forbidden, Detail: "a cashier may use the till and nothing else"}
 	foreignOrigin = &Refusal{Status: http.StatusForbidden, Name: CrossOrigin, Detail: "a page of another origin may not change anything here"}
 )
 
@@ -103,7 +115,9 @@ func (g *Gate) admit(r *http.Request, d Level) (Visitor, error) {
 		return v, err
 	case v.Role == store.RoleSend:
 		return v, sendsOnly
-	case d == Operate && !v.MayOperate():
+	case v.Role == store.RoleCashier && d != TillView && d != Till:
+		return v, tillOnly
+	case d == Operate && !v.MayOperate(), d == Till && !v.MaySell():
 		return v, LowRole
 	}
 	return v, nil

@@ -11,17 +11,19 @@ import (
 // Level is the access that a route requires. The zero value is none, and no route may have it.
 type Level int
 
-// The levels, from the widest to the narrowest.
+// The levels.
 const (
-	Open    Level = iota + 1 // no key: health, the pages' own files, the login
-	Webhook                  // senders of orders; the handler checks their signatures
-	View                     // the role view or operate
-	Operate                  // the role operate
+	Open     Level = iota + 1 // no key: health, the pages' own files, the login
+	Webhook                   // senders of orders; the handler checks their signatures
+	View                      // the role view or operate
+	Operate                   // the role operate
+	TillView                  // View, or the role cashier
+	Till                      // Operate, or the role cashier
 )
 
 // String is the level's name, as it is shown.
 func (d Level) String() string {
-	return map[Level]string{Open: "open", Webhook: "webhook", View: "view", Operate: "operate"}[d]
+	return map[Level]string{Open: "open", Webhook: "webhook", View: "view", Operate: "operate", TillView: "till view", Till: "till"}[d]
 }
 
 // Route is one address of the server with its level.

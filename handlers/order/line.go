@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+
+	"comanda/handlers/strictjson"
 )
 
 // maxPart is how many digits a quantity may have after its decimal point.
@@ -15,6 +17,16 @@ type Line struct {
 	SKU      string
 	Quantity int64  // whole units, at most 1,000,000,000; 0 only beside a Part
 	Part     string // goods by weight: the digits after the decimal point as they were sent, "250" of 1.250; "" for a whole number
+
+	Sold Sold // no part of the digest, nor of a ticket
+}
+
+// Sold is what a line was sold as. Each field is "" if the sender did not say. Amounts are decimal text with tax included.
+type Sold struct {
+	Name  string `json:"name,omitempty"`
+	Price string `json:"price,omitempty"` // of one unit
+	Total string `json:"total,omitempty"` // of the line, after discounts
+	Tax   string `json:"tax,omitempty"`   // so much of the line's total is tax
 }
 
 // Amount returns the quantity in digits: "12" or "1.250".
@@ -112,6 +124,14 @@ func (l Line) JSON() string {
 	return `{"sku":"` + inJSON.Replace(l.SKU) + `","quantity":` + l.Amount() + `}`
 }
 
+// Kept is JSON with what the line was sold as. An order's row keeps its lines so.
+func (l Line) Kept() string {
+	if l.Sold == (Sold{}) {
+		return l.JSON()
+	}
+	return strings.TrimSuffix(l.JSON(), "}") + "," + strictjson.Text(l.Sold)[1:]
+}
+
 // MarshalJSON is JSON for encoding/json.
 func (l Line) MarshalJSON() ([]byte, error) { return []byte(l.JSON()), nil }
 
@@ -133,6 +153,6 @@ func (l *Line) UnmarshalJSON(text []byte) error {
 	if err != nil {
 		return fmt.Errorf("quantity %w", err)
 	}
-	*l = Line{sku, quantity, part}
+	*l = Line{SKU: sku, Quantity: quantity, Part: part}
 	return nil
 }

@@ -126,7 +126,7 @@ func (l lister) moved() (all []Refund) {
 		if made.Kind == book.Chargeback {
 			r.Kind = string(book.Chargeback)
 		}
-		if made.Way == book.ByCash || made.Way == book.ByTransfer {
+		if made.Way.ByHand() {
 			r.Way = string(made.Way)
 		}
 		r.Amount, r.State, r.At, r.Reference = made.Amount.String(), stateOf(made), made.At, made.Reference

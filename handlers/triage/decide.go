@@ -66,7 +66,7 @@ func Row(o *order.Order, d Decision, creditSource string, rules *classify.Rules)
 	category, priority := rules.Classify(o.Lines)
 	lines := make([]string, len(o.Lines))
 	for i, l := range o.Lines {
-		lines[i] = l.JSON()
+		lines[i] = l.Kept()
 	}
 	var deposit string
 	if !o.Deposit.IsZero() {

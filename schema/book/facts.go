@@ -124,10 +124,17 @@ type Way string
 const (
 	ByGateway  Way = "gateway"
 	ByCash     Way = "cash"
+	ByCard     Way = "card" // at a till's own card terminal, of which comanda only takes note
 	ByTransfer Way = "transfer"
 	ByDebt     Way = "debt"
 	Simulated  Way = "simulated"
 )
+
+// ByHand reports whether money moved in a way of which no gateway tells.
+func (w Way) ByHand() bool { return w == ByCash || w == ByCard || w == ByTransfer }
+
+// Till is the Source of the movements that comanda's own till books, and of its orders. No sender can have this name.
+const Till = "(till)"
 
 // Progress is the state of a movement. For one refund it only advances, in this order.
 type Progress string

@@ -207,6 +207,9 @@ const (
 
 // GateGoods says why a ticket that moves no money must not leave, or returns "". made is its sequence number.
 func (s Statement) GateGoods(kind Goods, key, sku string, made int64) string {
+	if s.AtTill {
+		return ""
+	}
 	w, cancellation := s.work, s.work.cancellation()
 	since := w.stopSeq
 	if kind == LineBack { // only a cancellation restocks at the shop; a refund does not

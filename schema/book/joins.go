@@ -102,14 +102,12 @@ func (e *entry) stoodAt(record *entry) bool {
 	return !failed || record.known < failure.Seq || record.timed && record.madeAt+wholeSeconds <= failure.KnownAt && e.known < failure.Seq
 }
 
-func (w Way) byHand() bool { return w == ByCash || w == ByTransfer }
-
 // joinNotes joins a person's note of a refund at the gateway with an outside refund of its amount. If another such
 // refund is left over, the join is only a guess.
 func (w *work) joinNotes() {
 	var joined []*entry
 	for _, note := range w.entries {
-		if !note.onlyBy(Person) || note.Way.byHand() || !w.mayJoin(note) {
+		if !note.onlyBy(Person) || note.Way.ByHand() || !w.mayJoin(note) {
 			continue
 		}
 		if e := w.meantBy(note); e != nil {
@@ -198,11 +196,11 @@ func (w *work) mayEcho(record, e *entry) bool {
 		return false
 	case record.gatewayID != "" && e.gatewayID != "": // two ids of one gateway
 		return false
-	case record.State != Reported && (e.Origin == Ours || e.Way.byHand()): // the shop had the gateway make it, without our key
+	case record.State != Reported && (e.Origin == Ours || e.Way.ByHand()): // the shop had the gateway make it, without our key
 		return false
 	case e.Origin == Ours && (e.sentSeq > record.known || e.Movements[0].State == Failed || w.lastWord(record, Pays).Seq > 0):
 		return false
-	case e.Way.byHand() && len(e.Pays) > 0 && w.byKey[e.Pays[0]] != nil && w.byKey[e.Pays[0]].At-record.madeAt > echoWithin: // older than the return that the cash pays
+	case e.Way.ByHand() && len(e.Pays) > 0 && w.byKey[e.Pays[0]] != nil && w.byKey[e.Pays[0]].At-record.madeAt > echoWithin: // older than the return that the cash pays
 		return false
 	case e.Origin == Ours && len(e.Pays) > 0 && w.saidNo(e.Pays[0], record) && w.confirmed(e.Pays[0], AskInstead) < e.ID: // a person has said that they are two
 		return false

@@ -40,7 +40,7 @@ type doubt struct {
 func State(f Facts) Statement {
 	s := &Statement{OrderID: f.Order.ID, Currency: f.Order.Currency, Amount: f.Order.Amount}
 	w := &work{Facts: f, statement: s, byMovement: map[int64]*entry{}, about: map[int64][]Remark{}, byKey: map[string]*Promised{}}
-	s.work = w
+	s.work, s.AtTill = w, slices.ContainsFunc(f.Movements, func(m Movement) bool { return m.Kind == Payment && m.Source == Till })
 	w.readReturns()
 	w.findRefunds()
 	w.followDebt()

@@ -25,6 +25,8 @@ type Statement struct {
 	Overpaid  money.Amount `json:"overpaid"` // has gone back beyond Paid
 	Voided    money.Amount `json:"voided"`   // what was left of it when it was cancelled
 
+	AtTill bool `json:"at_till,omitempty"` // it was sold at the till: its goods have left, and its money goes back only there
+
 	Cancelled   bool  `json:"cancelled"`
 	CancelledAt int64 `json:"cancelled_at,omitempty"`
 	Stopped     bool  `json:"stopped"` // no line leaves: it is cancelled, or others have given back all its money

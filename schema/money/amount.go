@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"math/big"
 	"strconv"
 	"strings"
 )
@@ -121,6 +122,29 @@ func (a Amount) Less(b Amount) Amount {
 	}
 	return Amount{places: max(a.places, b.places)}
 }
+
+// Of is a × b ÷ c with so many decimals, rounded once and halves away from 0. c must not be 0, and the result must have
+// no more digits than an amount may.
+func (a Amount) Of(b, c Amount, places int) Amount {
+	step := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(mostPlaces-places)), nil)
+	top, bottom := new(big.Int).Mul(a.inNanos(), b.inNanos()), new(big.Int).Mul(c.inNanos(), step)
+	negative := top.Sign()*bottom.Sign() < 0
+	top.Abs(top).Lsh(top, 1).Add(top, bottom.Abs(bottom)).Quo(top, bottom.Lsh(bottom, 1)).Mul(top, step)
+	whole, nanos := top.QuoRem(top, big.NewInt(unit), new(big.Int))
+	result := Amount{whole.Int64(), int32(nanos.Int64()), uint8(places)}
+	if negative {
+		return result.Neg()
+	}
+	return result
+}
+
+func (a Amount) inNanos() *big.Int {
+	n := big.NewInt(a.whole)
+	return n.Mul(n, big.NewInt(unit)).Add(n, big.NewInt(int64(a.nanos)))
+}
+
+// Whole is a whole number as an amount without decimals.
+func Whole(n int64) Amount { return Amount{whole: n} }
 
 // Min is the smaller amount.
 func Min(a, b Amount) Amount { return a.Sub(a.Less(b)) }

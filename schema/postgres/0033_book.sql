@@ -26,7 +26,7 @@ CREATE TABLE movements (
   kind        text COLLATE "C" NOT NULL CONSTRAINT movements_kind CHECK (kind IN ('payment', 'refund', 'chargeback', 'sum')),
   teller      text COLLATE "C" NOT NULL CONSTRAINT movements_teller CHECK (teller IN ('comanda', 'gateway', 'shop', 'person')),
   source      text COLLATE "C" NOT NULL,
-  way         text COLLATE "C" NOT NULL CONSTRAINT movements_way CHECK (way IN ('', 'gateway', 'cash', 'transfer', 'debt', 'simulated')),
+  way         text COLLATE "C" NOT NULL CONSTRAINT movements_way CHECK (way IN ('', 'gateway', 'cash', 'card', 'transfer', 'debt', 'simulated')),
   state       text COLLATE "C" NOT NULL CONSTRAINT movements_state CHECK (state IN ('reported', 'pending', 'done', 'failed')),
   amount      text COLLATE "C" NOT NULL,
   currency    text COLLATE "C" NOT NULL,

@@ -29,7 +29,7 @@ CREATE TABLE movements (
   kind        TEXT    NOT NULL CONSTRAINT movements_kind CHECK (kind IN ('payment', 'refund', 'chargeback', 'sum')),
   teller      TEXT    NOT NULL CONSTRAINT movements_teller CHECK (teller IN ('comanda', 'gateway', 'shop', 'person')),
   source      TEXT    NOT NULL,
-  way         TEXT    NOT NULL CONSTRAINT movements_way CHECK (way IN ('', 'gateway', 'cash', 'transfer', 'debt', 'simulated')),
+  way         TEXT    NOT NULL CONSTRAINT movements_way CHECK (way IN ('', 'gateway', 'cash', 'card', 'transfer', 'debt', 'simulated')),
   state       TEXT    NOT NULL CONSTRAINT movements_state CHECK (state IN ('reported', 'pending', 'done', 'failed')),
   amount      TEXT    NOT NULL, -- '' if the report had none that could be read
   currency    TEXT    NOT NULL,

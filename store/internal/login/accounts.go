@@ -12,6 +12,7 @@ import (
 const (
 	RoleView    = "view"
 	RoleOperate = "operate"
+	RoleCashier = "cashier"
 	RoleSend    = "send"
 )
 

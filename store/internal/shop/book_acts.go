@@ -115,6 +115,8 @@ func (tx *Tx) planMoney(b *OrderBook, a MoneyAct) (r MoneyResult, do func() erro
 	switch {
 	case plan == nil:
 		return r, nil, &PartRefusal{Code: "act", Invalid: true, Why: fmt.Sprintf("there is no act %.40q on an order's money", a.Do)}
+	case b.AtTill && a.Do != book.ActSeen:
+		return r, nil, errAtTill
 	case a.ID == "" || b.usesID(a.ID):
 		return r, nil, idTaken(a.ID)
 	}

@@ -27,7 +27,7 @@ const sqlDiscardLines = `UPDATE outbox SET status = 'discarded', processed_at = 
 const sqlDoneLines = `SELECT ` + outbox.TicketColumns + ` FROM outbox WHERE aggregate_id = $1 AND effect_type = '` + outbox.TicketInventorySync + `' AND status = 'done' ORDER BY id`
 
 // BuryLine is Bury for a line of an order that is to be taken back for its sake. An order that this file
-// does not know, or that was refunded, is left as it is.
+// does not know, that was refunded or that was sold at the till is left as it is.
 func (tx *Tx) BuryLine(token string, id int64, detail string) (bool, error) {
 	t, err := tx.Ticket(id)
 	if err != nil {
@@ -36,6 +36,9 @@ func (tx *Tx) BuryLine(token string, id int64, detail string) (bool, error) {
 	ok, err := tx.Bury(token, id, detail)
 	if err != nil || !ok || t.EffectType != outbox.TicketInventorySync {
 		return ok, err
+	}
+	if sold, err := tx.soldAtTill(t.AggregateID); err != nil || sold {
+		return true, err
 	}
 	n, err := tx.sql.Exec(sqlStartCompensating, t.AggregateID)
 	if err != nil || n == 0 {
@@ -99,12 +102,19 @@ const sqlCompensatingLines = `SELECT ` + outbox.TicketColumns + ` FROM outbox WH
 	AND effect_type = '` + outbox.TicketInventorySync + `' AND status = 'done'
 	AND aggregate_id IN (SELECT order_id FROM orders WHERE compensating = 1) ORDER BY id`
 
-const sqlAnyCompensating = `SELECT 1 FROM orders WHERE compensating = 1 UNION ALL SELECT 1 FROM returns WHERE awaits_stock = 1 LIMIT 1`
+// sqlFollowsLines is all that done tickets cost a shop without articles, and with no order to take back.
+const sqlFollowsLines = `SELECT EXISTS (SELECT 1 FROM orders WHERE compensating = 1) OR EXISTS (SELECT 1 FROM returns WHERE awaits_stock = 1),
+	EXISTS (SELECT 1 FROM articles)`
 
-// linesDone releases those of the done tickets that are lines of a compensating order, or that a part refund puts back.
+// linesDone moves the stock of the done tickets. It releases those that are lines of a compensating order, or that a part
+// refund puts back.
 func (tx *Tx) linesDone(ids []int64) error {
-	some, err := tx.sql.Find(sqlAnyCompensating, nil, new(int64))
-	if err != nil || !some {
+	var releases, articles bool
+	_, err := tx.sql.Find(sqlFollowsLines, nil, &releases, &articles)
+	if err == nil && articles {
+		err = tx.moveStock(ids)
+	}
+	if err != nil || !releases {
 		return err
 	}
 	if err := tx.restockAwaiting(ids); err != nil {

@@ -164,6 +164,9 @@ const sqlInsertEvent = `INSERT INTO events (` + EventColumns + `) VALUES ($1, $2
 	ON CONFLICT (event_id) DO NOTHING`
 
 func (tx *Tx) insertEvent(e Event) error {
+	if err := tx.refuseTillsID(e); err != nil {
+		return err
+	}
 	seq, err := tx.sql.Seq()
 	if err != nil {
 		return err

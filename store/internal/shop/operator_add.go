@@ -22,6 +22,9 @@ func (tx *Tx) AddTicket(n outbox.NewTicket, who string) (t outbox.Ticket, added 
 	if err := tx.refuseForwarded(n.OrderID); err != nil {
 		return t, false, err
 	}
+	if sold, err := tx.soldAtTill(n.OrderID); err != nil || sold && outbox.IsRefund(n.EffectType) {
+		return t, false, cmp.Or(err, ErrAtTill)
+	}
 	if o, _, err := tx.Order(n.OrderID); err != nil || o.Unpaid && o.Deposit == "" && outbox.IsRefund(n.EffectType) {
 		return t, false, cmp.Or(err, ErrUnpaid)
 	}

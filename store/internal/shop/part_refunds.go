@@ -57,6 +57,9 @@ func (tx *Tx) planPart(n NewPart) (r PartResult, b *OrderBook, promised book.Ret
 	if err != nil {
 		return r, b, promised, err
 	}
+	if b.AtTill {
+		return r, b, promised, errAtTill
+	}
 	n.Restock = n.Restock && len(n.Lines) > 0
 	if r.Part, r.Repeat = r.GivenBack.Part(n.ID); r.Repeat && n.sameAs(r.Part) && b.paidAlike(n, r.Part) {
 		return r, b, promised, nil

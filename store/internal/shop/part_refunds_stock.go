@@ -31,7 +31,7 @@ func (p Part) ReleaseKeys(orderID string) (keys []string) {
 const quantityPlaces = 5
 
 // planLines checks the articles of a new return, and adds how much of each returns to the stock. Goods that have not gone
-// out yet always do, and no more than went out.
+// out yet always do, and no more than went out. At the till they are out before their ticket is done.
 func (tx *Tx) planLines(b *OrderBook, typed []PartLine, restock bool) ([]book.Line, error) {
 	can, err := tx.CanRestock()
 	var all []book.Line
@@ -50,7 +50,7 @@ func (tx *Tx) planLines(b *OrderBook, typed []PartLine, restock bool) ([]book.Li
 			return nil, &PartRefusal{Code: "too_many", SKU: l.SKU, Left: left, Why: fmt.Sprintf("only %s of %q are left to give back", left, l.SKU)}
 		}
 		line, out := book.Line{SKU: l.SKU, Quantity: quantity}, false
-		if out, err = tx.inLedger(outbox.Key(outbox.LedgerInventory, b.OrderID, l.SKU)); restock || can && !out {
+		if out, err = tx.inLedger(outbox.Key(outbox.LedgerInventory, b.OrderID, l.SKU)); restock || can && !out && !b.AtTill {
 			line.PutBack = money.Min(quantity, b.Articles[i].Quantity.Less(b.Articles[i].PutBack))
 		}
 		all = append(all, line)

@@ -30,7 +30,7 @@ func (tx *Tx) MayUndo(orderID string, p Part) (bool, error) {
 	}
 	r, _ := b.Return(p.Key)
 	completed := slices.ContainsFunc(b.Returns, func(other book.Promised) bool { return other.Completes == p.Key })
-	if r.Cause != book.ForPart || !r.Paid.IsZero() || completed {
+	if b.AtTill || r.Cause != book.ForPart || !r.Paid.IsZero() || completed {
 		return false, nil
 	}
 	tickets, err := tx.ticketsOfPart(orderID, p)

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"comanda/schema/fold"
 )
 
 // IsPlain reports whether a text has no control characters, and a length within the bounds.
@@ -12,6 +14,9 @@ func IsPlain(text string, least, most int) bool {
 	n := utf8.RuneCountInString(text)
 	return least <= n && n <= most && utf8.ValidString(text) && !strings.ContainsFunc(text, unicode.IsControl)
 }
+
+// Fold is [fold.Name].
+func Fold(text string) string { return fold.Name(text) }
 
 // OnlyDigits reports whether a text is one or more decimal digits.
 func OnlyDigits(s string) bool {

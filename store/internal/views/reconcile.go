@@ -44,7 +44,7 @@ const (
 
 // PastGateway reports whether the refund was paid in cash or by transfer, so that no gateway's statement lists it.
 func (r Refund) PastGateway() bool {
-	return r.Way == string(book.ByCash) || r.Way == string(book.ByTransfer)
+	return book.Way(r.Way).ByHand()
 }
 
 // ErrManyRefunds says that a period has more refunds than can be compared in memory.

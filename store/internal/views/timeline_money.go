@@ -57,7 +57,7 @@ func (b bookStory) say(seq, at int64, kind, phrase, sentence, detail string, nam
 var inEnglish = map[string]map[string]string{
 	"Teller":   {string(book.Gateway): "the gateway", string(book.Shop): "the shop", string(book.Person): "a person"},
 	"Progress": {string(book.Reported): "made"},
-	"Way": {string(book.ByGateway): "through the gateway", string(book.ByCash): "in cash", string(book.ByTransfer): "by transfer",
+	"Way": {string(book.ByGateway): "through the gateway", string(book.ByCash): "in cash", string(book.ByCard): "by card", string(book.ByTransfer): "by transfer",
 		string(book.ByDebt): "off the debt"},
 }
 

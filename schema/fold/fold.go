@@ -1,4 +1,5 @@
-package shop
+// Package fold gives the form in which the names of customers and articles are compared.
+package fold
 
 import (
 	"strings"
@@ -8,9 +9,9 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// Fold returns the form in which names are compared: without letter case, accents, invisible characters and extra
+// Name returns a text without letter case, accents, invisible characters and extra
 // spaces. " Doña  LUPE" becomes "dona lupe". Folded texts are stored, so the result for a text must never change.
-func Fold(text string) string {
+func Name(text string) string {
 	if strings.ContainsFunc(text, func(r rune) bool { return r > unicode.MaxASCII }) {
 		text = strings.Map(func(r rune) rune {
 			if r >= 0x300 && r <= 0x36F || unicode.Is(unicode.Cf, r) { // the marks of other scripts are letters, not accents

@@ -1,0 +1,130 @@
+package handlers
+
+import (
+	"cmp"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/labstack/echo/v4"
+
+	"comanda/handlers/access"
+	"comanda/handlers/order"
+	"comanda/schema/till"
+	"comanda/store"
+)
+
+// listArticles is GET /api/articles. ?code= finds a scanned or typed code, and ?q= the words of a name.
+func (s *Server) listArticles(c echo.Context) error {
+	l, err := readList(c, "code", "q", "low", "archived")
+	if err != nil {
+		return err
+	}
+	f := store.ArticleFilter{Words: l.values.Get("q"), Low: l.values.Get("low") == "1", Archived: l.values.Get("archived") == "1"}
+	if f.After, err = l.after("articles"); err != nil {
+		return err
+	}
+	if text := f.Words + f.After + l.values.Get("code"); !utf8.ValidString(text) || strings.ContainsRune(text, 0) {
+		return badRequest("this is no text: scan or type it again")
+	}
+	p, err := readPage(c.Request().Context(), s.opt.DB, l, "articles", func(a till.Article) string { return a.SKU },
+		func(tx *store.Tx, limit int) ([]till.Article, error) {
+			if f.Limit = limit; l.values.Has("code") {
+				return tx.ArticlesCoded(l.values.Get("code"))
+			}
+			return tx.Articles(f)
+		})
+	return ok(c, p, err)
+}
+
+// markedArticle is an article with the mark that a count of its shelf names.
+type markedArticle struct {
+	till.Article
+	Mark int64 `json:"mark"`
+}
+
+func (m *markedArticle) read(tx *store.Tx, sku string) (err error) {
+	var found bool
+	if order.CheckID("", sku) == "" {
+		m.Article, found, err = tx.Article(sku)
+	}
+	if err != nil || !found {
+		return cmp.Or[error](err, notFound("no article has this code"))
+	}
+	m.Mark, err = tx.StockMark()
+	return err
+}
+
+// getArticle is GET /api/articles/{sku}.
+func (s *Server) getArticle(c echo.Context) error {
+	var a markedArticle
+	err := s.opt.DB.View(c.Request().Context(), func(tx *store.Tx) error { return a.read(tx, pathID(c)) })
+	return ok(c, a, err)
+}
+
+// putArticle is PUT /api/articles/{sku}. With If-None-Match: * it replaces none.
+func (s *Server) putArticle(c echo.Context) error {
+	var form till.ArticleForm
+	if err := readRequest(c, &form); err != nil {
+		return err
+	}
+	if fault := order.CheckID("an article's code", pathID(c)); fault != "" || form.SKU != "" && form.SKU != pathID(c) {
+		return till.Refuse(till.BadID, pathID(c), "", "%s", cmp.Or(fault, "the body names another sku than the address"))
+	}
+	form.SKU = pathID(c)
+	var a till.Article
+	var added bool
+	err := s.opt.DB.AtTill(c.Request().Context(), func(tx *store.Tx) (err error) {
+		if c.Request().Header.Get("If-None-Match") == "*" {
+			if was, taken, err := tx.Article(form.SKU); err != nil || taken {
+				return cmp.Or[error](err, till.Refuse(till.CodeTaken, was.Name, form.SKU, "%q is the code of %q already", form.SKU, was.Name))
+			}
+		}
+		a, added, err = tx.PutArticle(form, who(c))
+		return err
+	})
+	return created(c, added, a, err)
+}
+
+// postStockMove is POST /api/articles/{sku}/stock: goods were received, counted or lost.
+func (s *Server) postStockMove(c echo.Context) error {
+	var act till.StockAct
+	if err := readRequest(c, &act); err != nil {
+		return err
+	}
+	var answer struct {
+		till.Move
+		Article markedArticle `json:"article"`
+	}
+	if err := s.opt.DB.View(c.Request().Context(), func(tx *store.Tx) error { return answer.Article.read(tx, pathID(c)) }); err != nil {
+		return err
+	}
+	var added bool
+	err := s.opt.DB.AtTill(c.Request().Context(), func(tx *store.Tx) (err error) {
+		if answer.Move, added, err = tx.MoveStock(pathID(c), act, access.VisitorOf(c).Name()); err != nil {
+			return err
+		}
+		return answer.Article.read(tx, pathID(c))
+	})
+	answer.Article.Mark = max(answer.Article.Mark, answer.Seq)
+	return created(c, added, answer, err)
+}
+
+// listStockMoves is GET /api/articles/{sku}/stock.
+func (s *Server) listStockMoves(c echo.Context) error {
+	l, err := readList(c)
+	if err != nil {
+		return err
+	}
+	before, err := l.before("stock")
+	if err != nil {
+		return err
+	}
+	p, err := readPage(c.Request().Context(), s.opt.DB, l, "stock", func(m till.Move) string { return number(m.Seq) },
+		func(tx *store.Tx, limit int) ([]till.Move, error) {
+			if err := new(markedArticle).read(tx, pathID(c)); err != nil {
+				return nil, err
+			}
+			return tx.StockMoves(pathID(c), before, limit)
+		})
+	return ok(c, p, err)
+}

@@ -1,0 +1,102 @@
+package handlers
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/labstack/echo/v4"
+
+	"comanda/handlers/access"
+	"comanda/schema/money"
+	"comanda/schema/till"
+	"comanda/store"
+)
+
+// tillState is the answer of /api/till.
+type tillState struct {
+	till.Shop
+	KeepsStock bool          `json:"keeps_stock"`
+	Drawers    []till.Drawer `json:"drawers"`
+}
+
+// getTill is GET /api/till. A cashier is not told a drawer's sums, so that the count comes first.
+func (s *Server) getTill(c echo.Context) error {
+	var state tillState
+	err := s.opt.DB.View(c.Request().Context(), func(tx *store.Tx) (err error) {
+		var faults [3]error
+		state.Shop, faults[0] = tx.TillShop()
+		state.KeepsStock, faults[1] = tx.KeepsStock()
+		state.Drawers, faults[2] = tx.Drawers()
+		return cmp.Or(faults[:]...)
+	})
+	state.Drawers = append([]till.Drawer{}, state.Drawers...)
+	for i := range state.Drawers {
+		if access.VisitorOf(c).Role == store.RoleCashier {
+			state.Drawers[i].Sums = nil
+		}
+	}
+	return ok(c, state, err)
+}
+
+// putTill is PUT /api/till.
+func (s *Server) putTill(c echo.Context) error {
+	var asked struct {
+		CashStep till.Typed `json:"cash_step"`
+	}
+	if err := readRequest(c, &asked); err != nil {
+		return err
+	}
+	if err := s.opt.DB.AtTill(c.Request().Context(), func(tx *store.Tx) error { return tx.SetCashStep(asked.CashStep, who(c)) }); err != nil {
+		return err
+	}
+	return s.getTill(c)
+}
+
+// listJournal is GET /api/till/journal.
+func (s *Server) listJournal(c echo.Context) error {
+	l, err := readList(c, "kind", "drawer")
+	if err != nil {
+		return err
+	}
+	f := store.JournalFilter{Kind: till.Kind(l.values.Get("kind"))}
+	if f.Before, err = l.before("journal"); err != nil {
+		return err
+	}
+	if l.values.Has("drawer") {
+		if f.Drawer, err = strconv.ParseInt(l.values.Get("drawer"), 10, 64); err != nil || f.Drawer < 1 {
+			return badRequest("drawer must be the id of a drawer")
+		}
+	}
+	if !slices.Contains(till.Kinds(), f.Kind) && (f.Kind != "" || f.Drawer == 0) {
+		return badRequest(fmt.Sprintf("name a drawer, or a kind: one of %v", till.Kinds()))
+	}
+	p, err := readPage(c.Request().Context(), s.opt.DB, l, "journal", func(e till.Entry) string { return number(e.Seq) },
+		func(tx *store.Tx, limit int) ([]till.Entry, error) {
+			f.Limit = limit
+			return tx.TillEntries(f)
+		})
+	return ok(c, p, err)
+}
+
+// getJournalEntry is GET /api/till/journal/{number}. A sale comes with its returns, and with what is left of each line.
+func (s *Server) getJournalEntry(c echo.Context) error {
+	var answer struct {
+		till.Entry
+		Returns []till.Entry   `json:"returns,omitempty"`
+		Left    []money.Amount `json:"left,omitempty"`
+	}
+	var found bool
+	err := s.opt.DB.View(c.Request().Context(), func(tx *store.Tx) (err error) {
+		if answer.Entry, found, err = tx.TillEntry(pathID(c)); found && answer.Kind == till.Sale {
+			answer.Returns, err = tx.TillReturns(answer.OrderID)
+			answer.Left = answer.Entry.Left(answer.Returns)
+		}
+		return err
+	})
+	if err == nil && !found {
+		return notFound("no entry of the till has this number")
+	}
+	return ok(c, answer, err)
+}

@@ -1,0 +1,103 @@
+package till
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"comanda/schema/money"
+)
+
+// Unit is what an article's price is for.
+type Unit string
+
+// The units.
+const (
+	Piece Unit = "piece"
+	Kilo  Unit = "kilo"
+)
+
+// Article is something that the shop sells.
+type Article struct {
+	SKU      string        `json:"sku"`
+	Name     string        `json:"name"`
+	Barcodes []string      `json:"barcodes"`
+	Unit     Unit          `json:"unit"`
+	Price    *money.Amount `json:"price"` // with tax; nil is asked for at each sale
+	Currency Currency      `json:"currency"`
+	TaxRate  money.Amount  `json:"tax_rate"` // per cent
+	Minimum  *money.Amount `json:"minimum"`
+	Archived bool          `json:"archived"` // scans and searches pass it by
+	Stock    *money.Amount `json:"stock"`    // nil while a real warehouse keeps the stock
+	Low      bool          `json:"low"`
+}
+
+// IsLow reports whether a level is below 0, or not above the article's minimum.
+func (a Article) IsLow(level money.Amount) bool {
+	return !a.Archived && (level.Sign() < 0 || a.Minimum != nil && !level.Above(*a.Minimum))
+}
+
+// fits refuses a part of a piece.
+func (u Unit) fits(name string, quantity money.Amount) error {
+	if u == Piece && quantity.Short().Places() > 0 {
+		return Refuse(WholePieces, name, "", "%q is sold by the piece, so its quantity must be a whole number", name)
+	}
+	return nil
+}
+
+// ArticleForm is an article as a person enters it.
+type ArticleForm struct {
+	SKU      string   `json:"sku"`
+	Name     string   `json:"name"`
+	Barcodes []string `json:"barcodes"`
+	Unit     Unit     `json:"unit"` // "" is Piece
+	Price    Typed    `json:"price"`
+	Currency Currency `json:"currency"` // "" is that of the shop's other articles
+	TaxRate  Typed    `json:"tax_rate"`
+	Minimum  Typed    `json:"minimum"`
+	Archived bool     `json:"archived"`
+}
+
+// MostBarcodes is how many an article may have.
+const MostBarcodes = 20
+
+// Article checks a form. shop is the currency of the shop's articles, or "".
+func (f ArticleForm) Article(shop Currency) (a Article, err error) {
+	a = Article{SKU: f.SKU, Barcodes: []string{}, Unit: cmp.Or(f.Unit, Piece), Currency: Currency(strings.ToUpper(string(cmp.Or(f.Currency, shop)))), Archived: f.Archived}
+	var faults [4]error
+	a.Name, faults[0] = plainText("an article's name", cmp.Or(strings.TrimSpace(f.Name), f.SKU), mostName)
+	a.TaxRate, faults[1] = f.TaxRate.Rate()
+	if f.Price != "" {
+		a.Price = new(money.Amount)
+		*a.Price, faults[2] = f.Price.Money(a.Currency)
+	}
+	if f.Minimum != "" {
+		a.Minimum = new(money.Amount)
+		*a.Minimum, faults[3] = f.Minimum.quantity(mostStock)
+	}
+	if err := cmp.Or(checkID("an article's code", a.SKU), a.Currency.Check(), cmp.Or(faults[:]...)); err != nil {
+		return a, err
+	}
+	if a.Unit != Piece && a.Unit != Kilo || len(f.Barcodes) > MostBarcodes {
+		return a, Refuse(BadRequest, "", "", "an article is sold by the piece or by the kilo, and has %d barcodes at most", MostBarcodes)
+	}
+	for _, code := range f.Barcodes {
+		if err := checkID("a barcode", code); err != nil {
+			return a, err
+		}
+		if !slices.ContainsFunc(a.Barcodes, func(other string) bool { return CodeKey(other) == CodeKey(code) }) {
+			a.Barcodes = append(a.Barcodes, strings.TrimSpace(code))
+		}
+	}
+	return a, nil
+}
+
+// CodeKey is the form in which codes and barcodes are compared. Letter case does not count, since a scanner types through
+// the keyboard. Neither do the zeros before a long number: scanners and spreadsheets add and drop them.
+func CodeKey(code string) string {
+	code = strings.ToUpper(strings.TrimSpace(code))
+	if short := strings.TrimLeft(code, "0"); allDigits(code) && len(short) >= 5 {
+		return short
+	}
+	return code
+}

@@ -1,0 +1,156 @@
+package till
+
+import (
+	"cmp"
+	"slices"
+
+	"comanda/schema/money"
+)
+
+// Drawer is a till's money in one currency, from its first act to its closing.
+type Drawer struct {
+	ID       int64    `json:"id"`
+	Till     string   `json:"till"`
+	Currency Currency `json:"currency"`
+	OpenedAt int64    `json:"opened_at"`
+	Sums     Sums     `json:"sums,omitzero"`
+}
+
+// Sum is the money of one kind of entry that was paid in one way. The way "" has their totals.
+type Sum struct {
+	Kind   Kind         `json:"kind"`
+	Way    Way          `json:"way"`
+	Count  int64        `json:"count"`
+	Amount money.Amount `json:"amount"`
+}
+
+// Sums are the sums of some entries, in the order of Kinds and Ways.
+type Sums []Sum
+
+// Plus returns the sums with one more entry.
+func (s Sums) Plus(e Entry) Sums {
+	s = slices.Clone(s)
+	for _, p := range append([]Paid{{"", e.Total}}, e.Payments...) {
+		sum := Sum{Kind: e.Kind, Way: p.Way}
+		i, found := slices.BinarySearchFunc(s, sum, func(a, b Sum) int {
+			return cmp.Or(slices.Index(Kinds(), a.Kind)-slices.Index(Kinds(), b.Kind), slices.Index(Ways(), a.Way)-slices.Index(Ways(), b.Way))
+		})
+		if !found {
+			s = slices.Insert(s, i, sum)
+		}
+		s[i].Count, s[i].Amount = s[i].Count+1, s[i].Amount.Add(p.Amount)
+	}
+	return s
+}
+
+// Net is what came in less what went out in a way. That of Cash is the money that the drawer should hold.
+func (s Sums) Net(w Way) (net money.Amount) {
+	for _, sum := range s {
+		if sum.Way == w && sum.Kind.PaysOut() {
+			net = net.Sub(sum.Amount)
+		} else if sum.Way == w {
+			net = net.Add(sum.Amount)
+		}
+	}
+	return net
+}
+
+// Rounding is what the shop has gained by the rounding of cash.
+func (s Sums) Rounding() money.Amount {
+	gained := s.Net("").Neg()
+	for _, w := range Ways() {
+		gained = gained.Add(s.Net(w))
+	}
+	return gained
+}
+
+// Count is the result of a closing.
+type Count struct {
+	OpenedAt   int64        `json:"opened_at"`
+	Sums       Sums         `json:"sums"`
+	Rounding   money.Amount `json:"rounding"`
+	Expected   money.Amount `json:"expected"`
+	Counted    money.Amount `json:"counted"`
+	Difference money.Amount `json:"difference"` // below 0 if cash is missing
+}
+
+// CashAct asks for a float, for cash to go in or out, or for a closing.
+type CashAct struct {
+	Request
+	Kind   Kind   `json:"kind"`   // Float, CashIn, CashOut or Closing
+	Amount Typed  `json:"amount"` // of a closing: the cash that was counted
+	Note   string `json:"note"`   // the reason, which CashIn and CashOut need
+}
+
+// Digest is the same for requests that ask for the same act.
+func (c CashAct) Digest() string {
+	c.Request, c.Amount = c.canonical(), c.Amount.canonical()
+	return digestOf(c)
+}
+
+// Reckon works out the act at a drawer. One that is not open has its currency alone.
+func (c CashAct) Reckon(d Drawer) (e Entry, err error) {
+	if e, err = c.Entry(c.Kind, d.Currency); err != nil {
+		return e, err
+	}
+	var noted error
+	e.Note, noted = plainText("a note", c.Note, mostNote)
+	e.Total, err = c.Amount.Money(e.Currency)
+	moves := c.Kind == CashIn || c.Kind == CashOut
+	switch {
+	case !moves && c.Kind != Float && c.Kind != Closing:
+		return e, Refuse(BadRequest, string(c.Kind), "", "the kind must be float, in, out or closing")
+	case err != nil || noted != nil:
+		return e, cmp.Or(err, noted)
+	case moves && e.Total.IsZero():
+		return e, Refuse(BadAmount, string(c.Amount), "", "the amount must be above 0")
+	case moves && e.Note == "":
+		return e, Refuse(NoReason, "", "", "say in the note why this cash goes in or out")
+	case c.Kind != Closing:
+		e.pay(Cash, e.Total)
+		return e, nil
+	case d.ID == 0:
+		return e, Refuse(NotOpen, e.Till, "", "the drawer of the till %q is not open: it was closed, and nothing has happened at it since", e.Till)
+	}
+	expected := d.Sums.Net(Cash).Like(e.Total)
+	e.Closing = &Count{d.OpenedAt, d.Sums, d.Sums.Rounding().Like(e.Total), expected, e.Total, e.Total.Sub(expected)}
+	return e, nil
+}
+
+// DebtPayment asks for a payment of a customer's debt.
+type DebtPayment struct {
+	Request
+	CustomerID string `json:"customer_id"` // an id or a name
+	Way        Way    `json:"way"`         // "" is Cash
+	Amount     Typed  `json:"amount"`
+}
+
+// Digest is the same for requests that ask for the same payment.
+func (p DebtPayment) Digest() string {
+	p.Request, p.Way, p.Amount = p.canonical(), cmp.Or(p.Way, Cash), p.Amount.canonical()
+	return digestOf(p)
+}
+
+// Reckon works out the payment of a customer who owes an amount. Cash may pay the debt as it is rounded.
+func (p DebtPayment) Reckon(c Currency, customer string, owes money.Amount, shop Shop) (e Entry, err error) {
+	if e, err = p.Entry(Payment, c); err != nil {
+		return e, err
+	}
+	way := cmp.Or(p.Way, Cash)
+	paid, err := p.Amount.Money(c)
+	owes = owes.Less(money.Amount{}).Like(e.Total)
+	switch err = cmp.Or(err, way.Check(Cash, Card, Transfer)); {
+	case err != nil:
+		return e, err
+	case paid.IsZero():
+		return e, Refuse(BadAmount, string(p.Amount), "", "the amount must be above 0")
+	case way == Cash && paid.Equal(shop.round(owes)):
+		e.Total, e.Rounding = owes, paid.Sub(owes)
+	case paid.Above(owes):
+		return e, Refuse(NotOwed, customer, owes.String(), "%s owes only %s %s: note that much, and give the rest as change", customer, owes, c)
+	default:
+		e.Total = paid
+	}
+	e.pay(way, paid)
+	return e, nil
+}

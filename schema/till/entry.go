@@ -1,0 +1,241 @@
+package till
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"comanda/schema/money"
+)
+
+// Kind is the kind of an act at a till.
+type Kind string
+
+// The kinds of entries.
+const (
+	Sale      Kind = "sale"
+	Return    Kind = "return"
+	Payment   Kind = "payment"   // of a customer's debt
+	Unpayment Kind = "unpayment" // a payment that was noted by mistake is taken back
+	Float     Kind = "float"     // the cash with which a drawer begins
+	CashIn    Kind = "in"
+	CashOut   Kind = "out"
+	Closing   Kind = "closing"
+)
+
+// Kinds are all that there are, in the order of a closing.
+func Kinds() []Kind { return []Kind{Float, Sale, Return, Payment, Unpayment, CashIn, CashOut, Closing} }
+
+// PaysOut reports whether money leaves the shop by an entry of this kind.
+func (k Kind) PaysOut() bool { return k == Return || k == Unpayment || k == CashOut }
+
+// letter stands before the count in the number of an entry. A sale has none.
+func (k Kind) letter() string {
+	return map[Kind]string{Return: "R", Payment: "P", Unpayment: "U", Float: "F", CashIn: "I", CashOut: "O", Closing: "Z"}[k]
+}
+
+// Way is how money is paid at a till. Card and Transfer are only noted.
+type Way string
+
+// The ways.
+const (
+	Cash     Way = "cash"
+	Card     Way = "card"
+	Transfer Way = "transfer"
+	Account  Way = "account"
+)
+
+// Ways are all that there are.
+func Ways() []Way { return []Way{Cash, Card, Transfer, Account} }
+
+// Paid is money that came or went in one way. Cash is counted without the change.
+type Paid struct {
+	Way    Way          `json:"way"`
+	Amount money.Amount `json:"amount"`
+}
+
+// Line is a line of a receipt. Amounts include tax.
+type Line struct {
+	SKU      string       `json:"sku,omitempty"` // "" for a free line
+	Name     string       `json:"name"`
+	Unit     Unit         `json:"unit"`
+	Quantity money.Amount `json:"quantity"`
+	Price    money.Amount `json:"price"`               // of one unit, before the discount
+	Listed   money.Amount `json:"list_price,omitzero"` // the article's price, if the cashier has changed it
+	Discount money.Amount `json:"discount,omitzero"`
+	Total    money.Amount `json:"total"`
+	TaxRate  money.Amount `json:"tax_rate"`
+	Tax      money.Amount `json:"tax"`
+	Of       int          `json:"line,omitempty"` // of a return: the line of the sale, from 1
+}
+
+// Entry is one act in the journal. It is never changed.
+type Entry struct {
+	Seq        int64        `json:"seq"`
+	Kind       Kind         `json:"kind"`
+	ID         string       `json:"id"`
+	Number     Number       `json:"number"` // empty in a preview
+	Till       string       `json:"till"`
+	Drawer     int64        `json:"drawer"`
+	OrderID    string       `json:"order_id,omitempty"`
+	CustomerID string       `json:"customer_id,omitempty"` // is read from the order or the account
+	Currency   Currency     `json:"currency"`
+	Lines      []Line       `json:"line_items"`
+	Total      money.Amount `json:"total"`    // of a closing: the cash that was counted
+	Payments   []Paid       `json:"payments"` // they add up to Total and Rounding; a closing has none
+	Rounding   money.Amount `json:"rounding"`
+	Change     money.Amount `json:"change"`
+	Closing    *Count       `json:"closing,omitempty"`
+	Note       string       `json:"note,omitempty"`
+	Who        string       `json:"who"`
+	At         int64        `json:"at"`
+
+	Digest string `json:"-"` // of its request
+}
+
+// By is the amount that was paid in a way.
+func (e Entry) By(w Way) money.Amount {
+	sum := e.Currency.Zero()
+	for _, p := range e.Payments {
+		if p.Way == w {
+			sum = sum.Add(p.Amount)
+		}
+	}
+	return sum
+}
+
+// Exactly is By without the rounding of cash. Over all ways it adds up to Total.
+func (e Entry) Exactly(w Way) money.Amount {
+	if w == Cash {
+		return e.By(w).Sub(e.Rounding)
+	}
+	return e.By(w)
+}
+
+func (e *Entry) pay(w Way, amount money.Amount) {
+	if !amount.IsZero() {
+		e.Payments = append(e.Payments, Paid{w, amount.Like(e.Currency.Zero())})
+	}
+}
+
+// TaxSum is the share of an entry that has one tax rate.
+type TaxSum struct {
+	Rate  money.Amount `json:"rate"`
+	Total money.Amount `json:"total"`
+	Tax   money.Amount `json:"tax"`
+}
+
+// Taxes adds the lines up by their rate, the lowest first.
+func (e Entry) Taxes() (all []TaxSum) {
+	for _, l := range e.Lines {
+		i, found := slices.BinarySearchFunc(all, l.TaxRate, func(s TaxSum, rate money.Amount) int { return s.Rate.Cmp(rate) })
+		if !found {
+			all = slices.Insert(all, i, TaxSum{Rate: l.TaxRate})
+		}
+		all[i].Total, all[i].Tax = all[i].Total.Add(l.Total), all[i].Tax.Add(l.Tax)
+	}
+	return all
+}
+
+// Request is the part that all requests for an entry have.
+type Request struct {
+	ID       string   `json:"id"`       // the caller's, unique for the kind of act: a repeat counts once
+	Till     string   `json:"till"`     // "" is FirstTill
+	Currency Currency `json:"currency"` // seldom needed: a sale has its articles', and other acts the shop's
+	Who      string   `json:"-"`
+}
+
+// FirstTill is the name of the till of a request that names none.
+const FirstTill = "1"
+
+// TillName is the form in which a till's name is kept: "Caja  2" and "caja 2" are one till.
+func TillName(name string) (string, error) {
+	name, err := plainText("a till's name", strings.ToLower(name), mostTill)
+	return cmp.Or(name, FirstTill), err
+}
+
+func (r Request) canonical() Request {
+	r.Till, _ = TillName(r.Till)
+	return r
+}
+
+// Check refuses an id or a till's name that can't be kept.
+func (r Request) Check() error {
+	_, err := TillName(r.Till)
+	return cmp.Or(checkID("the id", r.ID), err)
+}
+
+// Entry begins the entry of a request.
+func (r Request) Entry(kind Kind, c Currency) (Entry, error) {
+	zero := c.Zero()
+	return Entry{Kind: kind, ID: r.ID, Till: r.canonical().Till, Currency: c, Who: r.Who, Lines: []Line{}, Payments: []Paid{}, Total: zero, Rounding: zero, Change: zero},
+		cmp.Or(r.Check(), c.Check())
+}
+
+// Number is what paper calls an entry: "KDRTV-12" for a sale, "KDRTV-R3" for a return. Each kind counts from 1.
+type Number struct {
+	Series string
+	Kind   Kind
+	N      int64
+}
+
+// SeriesLetters are those of a series. They spell no word, and stand on the same keys in the common keyboard layouts,
+// through which a scanner types.
+const SeriesLetters = "BCDFGHJKLNPRSTVX"
+
+// SeriesLength is how many letters a series has.
+const SeriesLength = 5
+
+func (n Number) String() string {
+	if n.N == 0 {
+		return ""
+	}
+	return n.Series + "-" + n.Kind.letter() + strconv.FormatInt(n.N, 10)
+}
+
+// Barcode is the number without its hyphen, which keyboard layouts disagree about.
+func (n Number) Barcode() string { return strings.Replace(n.String(), "-", "", 1) }
+
+// MarshalText is String.
+func (n Number) MarshalText() ([]byte, error) { return []byte(n.String()), nil }
+
+// UnmarshalText leaves the zero value for a text that is no number.
+func (n *Number) UnmarshalText(text []byte) error {
+	*n, _ = ParseNumber(string(text))
+	return nil
+}
+
+var numberForm = regexp.MustCompile(`^([` + SeriesLetters + `]{5})[^A-Z0-9]?([A-Z]?)([0-9]{1,15})$`)
+
+// ParseNumber reads a number as it is printed, scanned or typed.
+func ParseNumber(text string) (Number, bool) {
+	parts := numberForm.FindStringSubmatch(strings.ToUpper(strings.TrimSpace(text)))
+	for _, k := range Kinds() {
+		if parts != nil && parts[2] == k.letter() {
+			n, _ := strconv.ParseInt(parts[3], 10, 64) // its digits were counted
+			return Number{parts[1], k, n}, n > 0
+		}
+	}
+	return Number{}, false
+}
+
+// OrderPrefix stands before a sale's number in the id of its order.
+const OrderPrefix = "sale-"
+
+// OrderID is the id of the order of the sale with this number.
+func (n Number) OrderID() string { return OrderPrefix + n.String() }
+
+// NumberOf is the reverse of OrderID. It tells by the form alone; only the file knows whether the series is the shop's.
+func NumberOf(orderID string) (Number, bool) {
+	text, has := strings.CutPrefix(orderID, OrderPrefix)
+	if !has {
+		return Number{}, false
+	}
+	n, ok := ParseNumber(text)
+	return n, ok && n.Kind == Sale && n.OrderID() == orderID
+}
+
+// WalkIn is the customer of the order of a sale that names none.
+const WalkIn = "(walk-in)"

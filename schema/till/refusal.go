@@ -1,0 +1,90 @@
+package till
+
+import (
+	"fmt"
+	"strings"
+)
+
+// Refusal says why an act is not done. Nothing was booked.
+type Refusal struct {
+	Code   Code   `json:"code"`
+	Line   int    `json:"line,omitempty"`   // the line of the request that it is about, from 1
+	Name   string `json:"name,omitempty"`   // the article, customer or text that it is about
+	Amount string `json:"amount,omitempty"` // the amount or quantity that the sentence names
+	Why    string `json:"-"`                // one English sentence
+}
+
+func (r *Refusal) Error() string { return r.Why }
+
+// Code is the kind of a refusal, for programs and translations.
+type Code string
+
+// The codes of requests that are wrong whatever the shop's state. Name has the text at fault.
+const (
+	BadID       Code = "bad_id"
+	BadText     Code = "bad_text" // a name or a note
+	BadAmount   Code = "bad_amount"
+	BadQuantity Code = "bad_quantity"
+	BadDiscount Code = "bad_discount"
+	BadTax      Code = "bad_tax"
+	BadWay      Code = "bad_way"
+	BadCurrency Code = "bad_currency"
+	BadLines    Code = "bad_lines" // none, or too many; Amount is the most
+	BadRequest  Code = "bad_request"
+	Scanned     Code = "scanned" // a barcode stands in place of an amount or a quantity
+	NoReason    Code = "no_reason"
+)
+
+// The codes of requests that the shop's state does not allow.
+const (
+	IDReused      Code = "id_reused"       // Name is the number of the entry that has the id
+	NoArticle     Code = "no_article"      // Name is the code
+	NoPrice       Code = "no_price"        // the article Name has none
+	WholePieces   Code = "whole_pieces"    // the article Name is sold by the piece
+	TwoCurrencies Code = "two_currencies"  // the article Name has another than the cart
+	TotalChanged  Code = "total_changed"   // Amount is the total now
+	Short         Code = "short"           // Amount is still due
+	Overpaid      Code = "overpaid"        // only cash gives change; Amount is the total
+	NoCustomer    Code = "no_customer"     // none is called Name
+	WhichCustomer Code = "which_customer"  // several are called Name
+	NoLimit       Code = "no_limit"        // the customer Name has no credit limit
+	OverLimit     Code = "over_limit"      // the customer Name has only Amount of credit left
+	NoCredit      Code = "no_credit"       // the credit source outside has refused the customer Name
+	NotOwed       Code = "not_owed"        // the customer Name owes only Amount
+	NoSale        Code = "no_sale"         // none has the number or the order id Name
+	NotInSale     Code = "not_in_sale"     // the sale has no line Name
+	TooMany       Code = "too_many"        // only Amount of the article Name can still come back
+	TooMuch       Code = "too_much"        // only Amount of the order's money can still go back
+	NothingLeft   Code = "nothing_left"    // all of the sale has come back
+	NoRestocking  Code = "no_restocking"   // the real warehouse has no address for putting stock back
+	NotAtTill     Code = "not_at_till"     // a web order needs a person with the role operate
+	NotOpen       Code = "not_open"        // the till Name has no open drawer
+	CodeTaken     Code = "code_taken"      // the barcode or code Amount is that of the article Name
+	CountedSince  Code = "counted_since"   // the article Name was counted again after this count began
+	HasWarehouse  Code = "has_a_warehouse" // a real warehouse keeps the stock
+)
+
+// Codes are all that there are.
+func Codes() []Code {
+	return []Code{BadID, BadText, BadAmount, BadQuantity, BadDiscount, BadTax, BadWay, BadCurrency, BadLines, BadRequest, Scanned, NoReason,
+		IDReused, NoArticle, NoPrice, WholePieces, TwoCurrencies, TotalChanged, Short, Overpaid, NoCustomer, WhichCustomer, NoLimit, OverLimit, NoCredit,
+		NotOwed, NoSale, NotInSale, TooMany, TooMuch, NothingLeft, NoRestocking, NotAtTill, NotOpen, CodeTaken, CountedSince, HasWarehouse}
+}
+
+// Invalid reports whether a request with this fault is wrong whatever the shop's state.
+func (c Code) Invalid() bool {
+	return c == Scanned || c == NoReason || strings.HasPrefix(string(c), "bad_")
+}
+
+// Refuse makes a refusal. A name that was typed is cut to a length that fits a sentence.
+func Refuse(code Code, name, amount, why string, args ...any) *Refusal {
+	return &Refusal{Code: code, Name: fmt.Sprintf("%.120s", name), Amount: amount, Why: fmt.Sprintf(why, args...)}
+}
+
+// inLine has a refusal name the line that it is about.
+func inLine(i int, err error) error {
+	if r, is := err.(*Refusal); is {
+		r.Line = i + 1
+	}
+	return err
+}

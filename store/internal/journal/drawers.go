@@ -1,0 +1,71 @@
+package journal
+
+import (
+	"cmp"
+	"encoding/json"
+
+	"comanda/schema/till"
+	"comanda/store/internal/engine"
+)
+
+const (
+	selectDrawers = `SELECT till, currency, id, opened_at, sums FROM drawers`
+	sqlDrawers    = selectDrawers + ` ORDER BY till, currency`
+	sqlDrawersOf  = selectDrawers + ` WHERE till = $1 ORDER BY currency`
+	sqlPutDrawer  = `INSERT INTO drawers (till, currency, id, opened_at, sums) VALUES ($1, $2, $3, $4, $5) ON CONFLICT (till, currency) DO UPDATE SET sums = excluded.sums`
+	sqlEndDrawer  = `DELETE FROM drawers WHERE till = $1 AND currency = $2`
+)
+
+func scanDrawer(scan func(...any) error, d *till.Drawer) error {
+	var sums string
+	if err := scan(&d.Till, (*string)(&d.Currency), &d.ID, &d.OpenedAt, &sums); err != nil {
+		return err
+	}
+	return json.Unmarshal([]byte(sums), &d.Sums)
+}
+
+// Drawers lists the drawers that are open.
+func (tx *Tx) Drawers() ([]till.Drawer, error) {
+	return engine.Collect(tx.sql, sqlDrawers, nil, scanDrawer)
+}
+
+// drawer returns a till's drawer in a currency. Its ID is 0 if it is not open. The currency "" stands for that of the till's
+// one open drawer, or else for the shop's.
+func (tx *Tx) drawer(name string, c till.Currency) (d till.Drawer, err error) {
+	name, _ = till.TillName(name) // act has checked it
+	open, err := engine.Collect(tx.sql, sqlDrawersOf, []any{name}, scanDrawer)
+	if err == nil && c == "" && len(open) != 1 {
+		c, err = tx.ArticlesCurrency()
+	}
+	for _, d := range open {
+		if d.Currency == c || c == "" && len(open) == 1 {
+			return d, err
+		}
+	}
+	return till.Drawer{Till: name, Currency: c}, err
+}
+
+// moveDrawer adds an entry to its drawer, which it opens if need be. A closing ends the drawer.
+func (tx *Tx) moveDrawer(e *till.Entry) error {
+	d, err := tx.drawer(e.Till, e.Currency)
+	if e.Drawer = cmp.Or(d.ID, e.Seq); err != nil {
+		return err
+	}
+	if e.Kind == till.Closing {
+		_, err = tx.sql.Exec(sqlEndDrawer, e.Till, string(e.Currency))
+	} else {
+		_, err = tx.sql.Exec(sqlPutDrawer, e.Till, string(e.Currency), e.Drawer, e.At, jsonOf(d.Sums.Plus(*e)))
+	}
+	return err
+}
+
+// MoveCash books a float, cash that goes in or out, or a closing.
+func (tx *Tx) MoveCash(c till.CashAct) (Outcome, error) {
+	return tx.act(request{c.Kind, c.Request, c.Digest(), false}, func() (p plan, err error) {
+		d, err := tx.drawer(c.Till, c.Currency)
+		if err == nil {
+			p.Entry, err = c.Reckon(d)
+		}
+		return p, err
+	})
+}

@@ -1,0 +1,81 @@
+package journal
+
+import (
+	"encoding/json"
+
+	"comanda/schema/till"
+)
+
+// Outcome is the entry of an act.
+type Outcome struct {
+	till.Entry
+	Repeat bool `json:"repeat"` // it had been booked before, and nothing has changed
+}
+
+// plan is an act that may be booked.
+type plan struct {
+	till.Entry
+	write func(numbered *till.Entry) error // books all but the journal and the drawer; may be nil
+}
+
+// request names an act: a known id is its repeat if the digest is the same.
+type request struct {
+	kind till.Kind
+	till.Request
+	digest  string
+	preview bool
+}
+
+// act answers a repeat with its first entry, and otherwise plans the act and books it. A preview only plans.
+func (tx *Tx) act(r request, planAct func() (plan, error)) (Outcome, error) {
+	if err := r.Check(); err != nil {
+		return Outcome{}, err
+	}
+	first, repeat, err := tx.TillEntryByID(r.kind, r.ID)
+	if err == nil && repeat && first.Digest != r.digest {
+		err = till.Refuse(till.IDReused, first.Number.String(), "", "the id %q is that of %s, which has other content: a new %s needs an id of its own", r.ID, first.Number, r.kind)
+	}
+	if err != nil || repeat {
+		return Outcome{first, true}, err
+	}
+	p, err := planAct()
+	if err != nil || r.preview {
+		return Outcome{Entry: p.Entry}, err
+	}
+	p.Digest = r.digest
+	err = tx.book(&p)
+	return Outcome{Entry: p.Entry}, err
+}
+
+const sqlInsertEntry = `INSERT INTO till_journal (` + entryTable + `) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19)`
+
+// book gives an act its number, and writes it with its drawer.
+func (tx *Tx) book(p *plan) (err error) {
+	e := &p.Entry
+	if e.Number, err = tx.nextNumber(e.Kind); err != nil {
+		return err
+	}
+	if e.At = tx.Now(); p.write != nil {
+		if err := p.write(e); err != nil {
+			return err
+		}
+	}
+	if e.Seq, err = tx.sql.Seq(); err != nil {
+		return err
+	}
+	if err := tx.moveDrawer(e); err != nil {
+		return err
+	}
+	var closing string
+	if e.Closing != nil {
+		closing = jsonOf(e.Closing)
+	}
+	_, err = tx.sql.Exec(sqlInsertEntry, e.Seq, string(e.Kind), e.ID, e.Digest, e.Number.Series, e.Number.N, e.Till, e.Drawer, e.OrderID, string(e.Currency),
+		e.Total.String(), e.Rounding.String(), e.Change.String(), jsonOf(e.Lines), jsonOf(e.Payments), closing, e.Note, e.Who, e.At)
+	return err
+}
+
+func jsonOf(v any) string {
+	text, _ := json.Marshal(v) // texts and amounts always can be
+	return string(text)
+}

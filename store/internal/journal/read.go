@@ -1,0 +1,95 @@
+package journal
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"math"
+
+	"comanda/schema/money"
+	"comanda/schema/till"
+	"comanda/store/internal/engine"
+	"comanda/store/internal/shop"
+)
+
+const (
+	entryTable    = `seq, kind, act_id, digest, series, n, till, drawer, order_id, currency, total, rounding, change, line_items, payments, closing, note, who, at`
+	selectEntries = `SELECT ` + entryTable + `, coalesce(CASE WHEN kind IN ('payment', 'unpayment')
+	THEN (SELECT customer_id FROM credit_entries WHERE entry_key = '` + shop.EntryPayment + `:' || CASE j.kind WHEN 'payment' THEN j.series || '-P' || j.n ELSE j.act_id END)
+	ELSE (SELECT nullif(customer_id, '` + till.WalkIn + `') FROM orders WHERE order_id = j.order_id) END, '') FROM till_journal AS j`
+)
+
+func scanEntry(scan func(...any) error, e *till.Entry) error {
+	var total, rounding, change, lines, payments, closing string
+	if err := scan(&e.Seq, (*string)(&e.Kind), &e.ID, &e.Digest, &e.Number.Series, &e.Number.N, &e.Till, &e.Drawer, &e.OrderID, (*string)(&e.Currency),
+		&total, &rounding, &change, &lines, &payments, &closing, &e.Note, &e.Who, &e.At, &e.CustomerID); err != nil {
+		return err
+	}
+	e.Number.Kind = e.Kind
+	var faults [6]error
+	e.Total, faults[0] = money.Parse(total)
+	e.Rounding, faults[1] = money.Parse(rounding)
+	e.Change, faults[2] = money.Parse(change)
+	faults[3], faults[4] = json.Unmarshal([]byte(lines), &e.Lines), json.Unmarshal([]byte(payments), &e.Payments)
+	faults[5] = json.Unmarshal([]byte(cmp.Or(closing, "null")), &e.Closing)
+	if err := cmp.Or(faults[:]...); err != nil {
+		return fmt.Errorf("the till's entry %s: %v: %w", e.Number, err, shop.ErrUnreadable)
+	}
+	return nil
+}
+
+// By till_journal_once.
+const sqlEntryByID = selectEntries + ` WHERE kind = $1 AND act_id = $2`
+
+// TillEntryByID returns the entry that a caller's id has booked.
+func (tx *Tx) TillEntryByID(kind till.Kind, id string) (till.Entry, bool, error) {
+	return engine.First(tx.sql, sqlEntryByID, []any{string(kind), id}, scanEntry)
+}
+
+// By till_journal_number.
+const sqlEntryByNumber = selectEntries + ` WHERE kind = $1 AND series = $2 AND n = $3`
+
+// TillEntry returns the entry with a number as it is printed, scanned or typed, or the sale with an order's id.
+func (tx *Tx) TillEntry(name string) (till.Entry, bool, error) {
+	n, is := till.NumberOf(name)
+	if !is {
+		if n, is = till.ParseNumber(name); !is {
+			return till.Entry{}, false, nil
+		}
+	}
+	return engine.First(tx.sql, sqlEntryByNumber, []any{string(n.Kind), n.Series, n.N}, scanEntry)
+}
+
+// By till_journal_returns.
+const sqlReturns = selectEntries + ` WHERE order_id = $1 AND kind = 'return' ORDER BY +seq`
+
+// TillReturns lists the returns that the tills have taken for an order, oldest first.
+func (tx *Tx) TillReturns(orderID string) ([]till.Entry, error) {
+	return engine.Collect(tx.sql, sqlReturns, []any{orderID}, scanEntry)
+}
+
+// JournalFilter chooses a page of the journal.
+type JournalFilter struct {
+	Kind        till.Kind // needed, unless Drawer is given
+	From, Until int64     // with Kind: Unix milliseconds, Until excluded; 0 is no bound
+	Drawer      int64
+	Before      int64 // the Seq of the last entry of the page before
+	Limit       int
+}
+
+const (
+	// By till_journal_kind_at.
+	sqlEntriesOfKind = selectEntries + ` WHERE kind = $1 AND at >= $2 AND at < $3 AND at <= coalesce((SELECT b.at FROM till_journal AS b WHERE b.seq = $4), $3)
+	AND (+seq < $4 OR at < (SELECT b.at FROM till_journal AS b WHERE b.seq = $4)) ORDER BY at DESC, seq DESC LIMIT $5`
+	// By till_journal_drawer.
+	sqlEntriesOfDrawer = selectEntries + ` WHERE drawer = $1 AND seq < $2 AND ($3 = '' OR kind || '' = $3) ORDER BY seq DESC LIMIT $4`
+)
+
+// TillEntries lists entries, newest first.
+func (tx *Tx) TillEntries(f JournalFilter) ([]till.Entry, error) {
+	before := cmp.Or(f.Before, math.MaxInt64)
+	if f.Drawer != 0 {
+		return engine.Collect(tx.sql, sqlEntriesOfDrawer, []any{f.Drawer, before, string(f.Kind), f.Limit}, scanEntry)
+	}
+	return engine.Collect(tx.sql, sqlEntriesOfKind, []any{string(f.Kind), f.From, cmp.Or(f.Until, math.MaxInt64), before, f.Limit}, scanEntry)
+}

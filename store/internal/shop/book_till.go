@@ -1,0 +1,99 @@
+package shop
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+
+	"comanda/schema/book"
+	"comanda/schema/till"
+	"comanda/store/internal/outbox"
+)
+
+// A sale at the till is an order whose payments the till has booked. Its goods have left with the customer, so nothing
+// stops its lines or takes it back. Its money goes back at the till, and never by a ticket.
+
+// The errors of an act or an order that belongs to the till.
+var (
+	ErrAtTill  = errors.New("this order was sold at the till, so its money goes back at the till")
+	ErrTillsID = errors.New("this id is of the series in which comanda's own till numbers its sales: give the order another")
+)
+
+var errAtTill = &PartRefusal{Code: "at_till", Why: ErrAtTill.Error()}
+
+const sqlIsSeries = `SELECT 1 FROM till_series WHERE series = $1`
+
+// soldAtTill reports whether an id is, or will be, that of a sale at the till. An id of another form costs no look-up.
+func (tx *Tx) soldAtTill(id string) (bool, error) {
+	n, is := till.NumberOf(id)
+	if !is {
+		return false, nil
+	}
+	return tx.sql.Find(sqlIsSeries, []any{n.Series}, new(int64))
+}
+
+// refuseTillsID returns ErrTillsID for a sender's event with an id of the till. A series is drawn at random among those
+// that no order has, so a sender meets it only by copying it.
+func (tx *Tx) refuseTillsID(e Event) error {
+	for _, id := range []string{e.OrderID, e.EventID} {
+		if e.Source == book.Till {
+			return nil
+		}
+		if taken, err := tx.soldAtTill(id); err != nil || taken {
+			return cmp.Or(err, ErrTillsID)
+		}
+	}
+	return nil
+}
+
+// tillMovements are an entry's payments as rows of the book, without the rounding of cash.
+func tillMovements(e till.Entry, kind book.Kind) (all []book.Movement) {
+	for _, w := range till.Ways() {
+		m := book.Movement{OrderID: e.OrderID, Kind: kind, Teller: book.Person, Source: book.Till, Way: book.Way(w), State: book.Done,
+			Amount: e.Exactly(w).String(), Currency: string(e.Currency), At: e.At}
+		if w == till.Account {
+			m.Way = book.ByDebt
+		}
+		if !e.Exactly(w).IsZero() || w == till.Cash && kind == book.Payment && e.Total.IsZero() { // a gift is a sale at the till too
+			all = append(all, m)
+		}
+	}
+	return all
+}
+
+// BookTillSale puts the payments of a sale into the book of its order.
+func BookTillSale(tx *Tx, sale till.Entry) error {
+	return tx.insertMovements(tillMovements(sale, book.Payment)...)
+}
+
+// PlanTillReturn checks a return of a sale against its order's book. It returns a *PartRefusal, or the write.
+func PlanTillReturn(tx *Tx, b *OrderBook, e till.Entry, restock bool) (func(numbered till.Entry) error, error) {
+	var goods []PartLine
+	for _, l := range e.Goods() {
+		goods = append(goods, PartLine{SKU: l.SKU, Quantity: quantityOf(l.Quantity)})
+	}
+	r := book.Return{Cause: book.ForPart, Amount: e.Total, ToAccount: e.By(till.Account), Restock: restock && len(goods) > 0, Promise: book.Stands}
+	var err error
+	if r.Lines, err = tx.planLines(b, goods, r.Restock); err != nil {
+		return nil, err
+	}
+	return func(e till.Entry) (err error) {
+		r.ID, r.At = e.Number.String(), e.At
+		r.Key = outbox.Key(outbox.LedgerPartRefund, e.OrderID, r.ID)
+		if r.Seq, err = tx.sql.Seq(); err != nil {
+			return err
+		}
+		paid := slices.DeleteFunc(tillMovements(e, book.Refunded), func(m book.Movement) bool { return m.Way == book.ByDebt })
+		for i, m := range paid {
+			paid[i].OwnID, paid[i].Pays = r.ID+" "+string(m.Way), r.Key
+		}
+		tx.touch(e.OrderID)
+		if err := tx.write(unwritten{[]ofOrder[book.Return]{{e.OrderID, r}}, paid}); err != nil {
+			return err
+		}
+		if err := tx.restock(e.OrderID, r); err != nil {
+			return err
+		}
+		return tx.followTouched()
+	}, nil
+}

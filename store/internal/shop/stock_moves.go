@@ -1,0 +1,55 @@
+package shop
+
+import (
+	"encoding/json"
+
+	"comanda/schema/book"
+	"comanda/schema/till"
+	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
+	"comanda/store/internal/stock"
+)
+
+// The done tickets that move goods, as far as their ledger rows came with this settling and not from a warehouse.
+const sqlGoodsMoved = `SELECT t.effect_type, t.aggregate_id, coalesce(t.payload, ''), t.idempotency_key, t.seq FROM outbox AS t CROSS JOIN ledger AS l
+	WHERE t.id IN (SELECT value FROM json_each($1)) AND t.effect_type || '' IN ('` + outbox.TicketInventorySync + `', '` + outbox.TicketInventoryRelease + `')
+	AND l.effect_key = t.idempotency_key AND l.seq = t.ended_seq AND l.how <> 'remote' ORDER BY t.id`
+
+// moveStock changes the levels of the articles of tickets that have become done.
+func (tx *Tx) moveStock(ids []int64) error {
+	tickets, err := engine.Collect(tx.sql, sqlGoodsMoved, []any{engine.IDList(ids)}, func(scan func(...any) error, t *outbox.Ticket) error {
+		return scan(&t.EffectType, &t.AggregateID, &t.Payload, &t.Key, &t.Seq)
+	})
+	for _, t := range tickets {
+		var l book.Line
+		if json.Unmarshal([]byte(t.Payload), &l) != nil || l.Quantity.Sign() <= 0 || !IsPlain(l.SKU, 1, 100) { // a person has resolved a ticket that no effect could read
+			continue
+		}
+		m, cause := till.Move{SKU: l.SKU, Kind: till.Sold, Quantity: l.Quantity.Short(), OrderID: t.AggregateID}, t.Seq
+		if err == nil && t.EffectType == outbox.TicketInventoryRelease {
+			m.Kind = till.Returned
+			cause, err = tx.cameBackAt(t, l.SKU)
+		}
+		if err == nil {
+			err = stock.Carried(stock.In(tx.outboxTx), m, t.Key, cause)
+		}
+	}
+	return err
+}
+
+// By the primary key.
+const sqlReturnsOfOrder = `SELECT return_id, seq FROM returns WHERE order_id = $1`
+
+// cameBackAt is the sequence number of a release's return. The ticket is younger if it had to wait for its line.
+func (tx *Tx) cameBackAt(release outbox.Ticket, sku string) (int64, error) {
+	at := release.Seq
+	err := tx.sql.Each(sqlReturnsOfOrder, []any{release.AggregateID}, func(scan func(...any) error) error {
+		var r book.Return
+		err := scan(&r.ID, &r.Seq)
+		if outbox.Key(outbox.LedgerRelease, release.AggregateID, sku, r.ID) == release.Key {
+			at = r.Seq
+		}
+		return err
+	})
+	return at, err
+}

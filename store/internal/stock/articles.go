@@ -1,0 +1,152 @@
+package stock
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"comanda/schema/fold"
+	"comanda/schema/money"
+	"comanda/schema/till"
+	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
+)
+
+// KeepsStock reports whether the levels in this database count. They don't while a real warehouse gets the tickets.
+func (tx *Tx) KeepsStock() (bool, error) {
+	warehouse, err := tx.Target(outbox.LedgerInventory)
+	return !warehouse.Real(), err
+}
+
+// shelf is an article with its level, whether that is shown or not.
+type shelf struct {
+	till.Article
+	level      money.Amount
+	countedSeq int64
+	shown      bool
+}
+
+const selectArticles = `SELECT sku, name, barcodes, unit, price, currency, tax_rate, minimum, archived, stock, counted_seq,
+	NOT EXISTS (SELECT 1 FROM targets WHERE targets.name = '` + outbox.LedgerInventory + `' AND mode = 'real') FROM articles`
+
+func scanShelf(scan func(...any) error, s *shelf) error {
+	var barcodes, price, rate, minimum, level string
+	err := scan(&s.SKU, &s.Name, &barcodes, (*string)(&s.Unit), &price, (*string)(&s.Currency), &rate, &minimum, &s.Archived, &level, &s.countedSeq, &s.shown)
+	if err != nil {
+		return err
+	}
+	var faults [5]error
+	faults[0] = json.Unmarshal([]byte(barcodes), &s.Barcodes)
+	s.Price, faults[1] = optional(price)
+	s.Minimum, faults[2] = optional(minimum)
+	s.TaxRate, faults[3] = money.Parse(rate)
+	s.level, faults[4] = money.Parse(level)
+	if s.shown {
+		s.Stock, s.Low = new(s.level), s.IsLow(s.level)
+	}
+	if err := cmp.Or(faults[:]...); err != nil {
+		return fmt.Errorf("read the article %q: %w", s.SKU, err)
+	}
+	return nil
+}
+
+func scanArticle(scan func(...any) error, a *till.Article) error {
+	var s shelf
+	err := scanShelf(scan, &s)
+	*a = s.Article
+	return err
+}
+
+func optional(text string) (*money.Amount, error) {
+	if text == "" {
+		return nil, nil
+	}
+	a, err := money.Parse(text)
+	return &a, err
+}
+
+func textOf(a *money.Amount) string {
+	if a == nil {
+		return ""
+	}
+	return a.String()
+}
+
+func bit(b bool) int64 {
+	if b {
+		return 1
+	}
+	return 0
+}
+
+const sqlArticle = selectArticles + ` WHERE sku = $1`
+
+// Article returns the article with a code, byte for byte.
+func (tx *Tx) Article(sku string) (till.Article, bool, error) {
+	return engine.First(tx.sql, sqlArticle, []any{sku}, scanArticle)
+}
+
+const sqlArticlesIn = selectArticles + ` WHERE sku IN (SELECT value FROM json_each($1, '$'))`
+
+// ArticlesWith returns those of some codes that are articles.
+func (tx *Tx) ArticlesWith(skus []string) (map[string]till.Article, error) {
+	list, _ := json.Marshal(slices.DeleteFunc(append([]string{}, skus...), func(sku string) bool { return strings.ContainsRune(sku, 0) })) // texts always can be
+	all, err := engine.Collect(tx.sql, sqlArticlesIn, []any{string(list)}, scanArticle)
+	bySKU := make(map[string]till.Article, len(all))
+	for _, a := range all {
+		bySKU[a.SKU] = a
+	}
+	return bySKU, err
+}
+
+// By the primary key of article_codes, and articles_by_key.
+const sqlArticlesCoded = selectArticles + ` WHERE archived = 0 AND sku IN (SELECT sku FROM article_codes WHERE code = $1 UNION ALL SELECT sku FROM articles WHERE sku_key = $1)
+	ORDER BY sku LIMIT 20`
+
+// ArticlesCoded returns the articles with a scanned or typed code or barcode. More than one is a doubt for the cashier.
+func (tx *Tx) ArticlesCoded(code string) ([]till.Article, error) {
+	all, err := engine.Collect(tx.sql, sqlArticlesCoded, []any{till.CodeKey(code)}, scanArticle)
+	if i := slices.IndexFunc(all, func(a till.Article) bool { return a.SKU == code }); i >= 0 {
+		all = all[i : i+1]
+	}
+	return all, err
+}
+
+// ArticleFilter chooses a page of articles, in the order of their names.
+type ArticleFilter struct {
+	Words    string // each stands somewhere in the name; the first four count
+	Low      bool
+	Archived bool   // list the archived ones instead
+	After    string // the code of the last article of the page before
+	Limit    int
+}
+
+const (
+	articlesAfter = ` (name_fold, sku) > (coalesce((SELECT a.name_fold FROM articles AS a WHERE a.sku = $1), ''), $1)
+	AND instr(name_fold, $3) > 0 AND instr(name_fold, $4) > 0 AND instr(name_fold, $5) > 0 AND instr(name_fold, $6) > 0 AND archived = $7 ORDER BY name_fold, sku LIMIT $2`
+	// By articles_by_name, which is all that is read of an article that does not match.
+	sqlArticles = selectArticles + ` WHERE sku IN (SELECT sku FROM articles WHERE` + articlesAfter + `) ORDER BY name_fold, sku`
+	// By articles_low.
+	sqlLowArticles = selectArticles + ` WHERE low = 1 AND` + articlesAfter
+)
+
+// Articles lists a page of articles. None is low while a real warehouse keeps the stock.
+func (tx *Tx) Articles(f ArticleFilter) ([]till.Article, error) {
+	words := append(strings.Fields(fold.Name(f.Words)), "", "", "", "")
+	args := []any{f.After, f.Limit, words[0], words[1], words[2], words[3], bit(f.Archived)}
+	if !f.Low {
+		return engine.Collect(tx.sql, sqlArticles, args, scanArticle)
+	}
+	all, err := engine.Collect(tx.sql, sqlLowArticles, args, scanArticle)
+	return slices.DeleteFunc(all, func(a till.Article) bool { return !a.Low }), err
+}
+
+const sqlArticlesCurrency = `SELECT currency FROM articles WHERE archived = 0 ORDER BY sku LIMIT 1`
+
+// ArticlesCurrency is the currency of the shop's articles, or "" if it has none for sale.
+func (tx *Tx) ArticlesCurrency() (c till.Currency, err error) {
+	_, err = tx.sql.Find(sqlArticlesCurrency, nil, (*string)(&c))
+	return c, err
+}

@@ -1,0 +1,25 @@
+// Package stock knows the shop's articles and their levels. A level is the sum of an article's movements, which are only
+// added to.
+//
+// It writes only its own tables. Of the outbox it uses the operator log, and asks whether a real warehouse keeps the stock.
+// It knows no order: package shop tells it of each ticket that has moved goods, in the transaction of the ledger's row.
+//
+// A count is an anchor in the sequence of all changes, see count in moves.go: TestCountWhileTicketsWait.
+package stock
+
+import (
+	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
+)
+
+// The outbox is embedded under an unexported name, which package store does not hand on.
+type outboxTx = outbox.Tx
+
+// Tx is this layer's side of one transaction.
+type Tx struct {
+	*outboxTx
+	sql *engine.Tx
+}
+
+// In returns this layer's side of a transaction.
+func In(tx *outbox.Tx) *Tx { return &Tx{outboxTx: tx, sql: outbox.SQL(tx)} }

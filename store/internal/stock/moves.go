@@ -1,0 +1,132 @@
+package stock
+
+import (
+	"cmp"
+	"math"
+
+	"comanda/schema/money"
+	"comanda/schema/till"
+	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
+)
+
+const (
+	moveColumns   = `seq, sku, kind, quantity, change, order_id, note, who, at`
+	sqlInsertMove = `INSERT INTO stock_moves (` + moveColumns + `, move_key, cause_seq) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11) ON CONFLICT (move_key) DO NOTHING`
+	sqlSetLevel   = `UPDATE articles SET stock = $2, low = $3, counted_seq = $4 WHERE sku = $1`
+)
+
+func scanMove(scan func(...any) error, m *till.Move) error {
+	var quantity, change string
+	var faults [3]error
+	faults[0] = scan(&m.Seq, &m.SKU, (*string)(&m.Kind), &quantity, &change, &m.OrderID, &m.Note, &m.Who, &m.At)
+	m.Quantity, faults[1] = money.Parse(quantity)
+	m.Change, faults[2] = money.Parse(change)
+	return cmp.Or(faults[:]...)
+}
+
+// add is the only writer of a level beside an import. A key moves stock once. cause is when it happened on the shelf; 0 is now.
+func (tx *Tx) add(s *shelf, m *till.Move, key string, cause int64) (err error) {
+	if m.Seq, err = tx.sql.Seq(); err != nil {
+		return err
+	}
+	m.At, m.Change = tx.Now(), m.Change.Short()
+	n, err := tx.sql.Exec(sqlInsertMove, m.Seq, s.SKU, string(m.Kind), m.Quantity.String(), m.Change.String(), m.OrderID, m.Note, m.Who, m.At, key, cmp.Or(cause, m.Seq))
+	if err != nil || n == 0 {
+		return err
+	}
+	s.level = s.level.Add(m.Change).Short()
+	_, err = tx.sql.Exec(sqlSetLevel, s.SKU, s.level.String(), bit(s.IsLow(s.level)), s.countedSeq)
+	return err
+}
+
+// Carried moves the stock of a ticket that was carried out, if its article is known. cause is the sequence number at which
+// the goods left the shelf or came back to it. A count that was made after that has included them, and is corrected.
+func Carried(tx *Tx, m till.Move, key string, cause int64) error {
+	s, known, err := engine.First(tx.sql, sqlArticle, []any{m.SKU}, scanShelf)
+	if err != nil || !known || !s.shown {
+		return err
+	}
+	if m.Change = m.Quantity; m.Kind == till.Sold {
+		m.Change = m.Quantity.Neg()
+	}
+	if err := tx.add(&s, &m, key, cause); err != nil || cause > s.countedSeq {
+		return err
+	}
+	m.Kind, m.Change = till.Counted, m.Change.Neg()
+	return tx.add(&s, &m, outbox.Key("in count", key), cause)
+}
+
+// StockMark is the present place in the sequence of all changes. A count names the mark at which the shelf was counted.
+func (tx *Tx) StockMark() (int64, error) { return tx.sql.CommittedSeq() }
+
+const sqlMoveByKey = `SELECT ` + moveColumns + ` FROM stock_moves WHERE move_key = $1`
+
+// StockMoved returns the movement that the ticket with a key has made, if it has made one.
+func (tx *Tx) StockMoved(key string) (till.Move, bool, error) {
+	return engine.First(tx.sql, sqlMoveByKey, []any{key}, scanMove)
+}
+
+// MoveStock books a person's word on an article's stock, once for its id. It returns the movement that stands, or a
+// *till.Refusal before anything is written.
+func (tx *Tx) MoveStock(sku string, act till.StockAct, who string) (m till.Move, added bool, err error) {
+	s, known, err := engine.First(tx.sql, sqlArticle, []any{sku}, scanShelf)
+	switch {
+	case err != nil:
+		return m, false, err
+	case !known:
+		return m, false, till.Refuse(till.NoArticle, sku, "", "no article has the code %.100q", sku)
+	case !s.shown:
+		return m, false, till.Refuse(till.HasWarehouse, "", "", "your warehouse keeps the stock, so change it there")
+	}
+	if m, err = act.Move(s.Article); err != nil {
+		return m, false, err
+	}
+	m.Who = who
+	key := outbox.Key("by hand", sku, act.ID)
+	if first, repeat, err := tx.StockMoved(key); err != nil || repeat {
+		if repeat && (first.Kind != m.Kind || !first.Quantity.Equal(m.Quantity)) {
+			err = till.Refuse(till.IDReused, "", "", "the id %q is that of another movement of this article: a new one needs an id of its own", act.ID)
+		}
+		return first, false, err
+	}
+	var cause int64
+	if m.Kind == till.Counted {
+		if cause, err = tx.count(&s, &m, act.Mark); err != nil {
+			return m, false, err
+		}
+	}
+	return m, true, tx.add(&s, &m, key, cause)
+}
+
+// By stock_moves_sku. No movement is written before its cause.
+const sqlMovesAfter = `SELECT ` + moveColumns + ` FROM stock_moves WHERE sku = $1 AND seq > $2 AND cause_seq > $2`
+
+// count gives a count its change, and returns its mark. The level becomes the quantity that was counted, and all that has
+// happened on the shelf since the mark. Tickets from before the mark that still wait are set off by Carried.
+func (tx *Tx) count(s *shelf, m *till.Move, given *int64) (int64, error) {
+	mark, err := tx.sql.Seq()
+	if err != nil {
+		return 0, err
+	}
+	if given != nil {
+		mark = min(max(*given, 1), mark)
+	}
+	if mark < s.countedSeq {
+		return 0, till.Refuse(till.CountedSince, s.Name, "", "%q was counted again after this count began: count it anew, if the level is still wrong", s.Name)
+	}
+	since, err := engine.Collect(tx.sql, sqlMovesAfter, []any{s.SKU, mark}, scanMove)
+	m.Change, s.countedSeq = m.Quantity.Sub(s.level), mark
+	for _, later := range since {
+		m.Change = m.Change.Add(later.Change)
+	}
+	return mark, err
+}
+
+// By stock_moves_sku.
+const sqlMoves = `SELECT ` + moveColumns + ` FROM stock_moves WHERE sku = $1 AND seq < $2 ORDER BY seq DESC LIMIT $3`
+
+// StockMoves lists an article's movements, newest first, below a sequence number; 0 means all.
+func (tx *Tx) StockMoves(sku string, before int64, limit int) ([]till.Move, error) {
+	return engine.Collect(tx.sql, sqlMoves, []any{sku, cmp.Or(before, math.MaxInt64), limit}, scanMove)
+}

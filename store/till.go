@@ -1,0 +1,36 @@
+package store
+
+import (
+	"cmp"
+	"context"
+	"errors"
+
+	"comanda/schema/till"
+	"comanda/store/internal/journal"
+	"comanda/store/internal/stock"
+)
+
+// The types of the packages journal and stock. They are documented there.
+type (
+	ArticleFilter = stock.ArticleFilter
+	JournalFilter = journal.JournalFilter
+	TillOutcome   = journal.Outcome
+)
+
+// TakeBackPayment takes back, once, the payment that was noted for a customer under an id. See [journal.TakeBackPayment].
+func (tx *Tx) TakeBackPayment(customerID, id, note, who string) (_ Entry, added bool, err error) {
+	return journal.TakeBackPayment(tx.journalTx, customerID, id, note, who)
+}
+
+// AtTill runs an act of the till, on its articles or on their stock, as Accept does. A *till.Refusal comes before any
+// write, so it is returned without undoing the other functions of the commit.
+func (db *DB) AtTill(ctx context.Context, act func(*Tx) error) error {
+	var refused error
+	err := db.Accept(ctx, func(tx *Tx) error {
+		if refused = act(tx); errors.As(refused, new(*till.Refusal)) {
+			return nil
+		}
+		return refused
+	})
+	return cmp.Or(err, refused)
+}
