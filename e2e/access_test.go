@@ -48,7 +48,7 @@ func TestDoorOnTheNetwork(t *testing.T) {
 		return
 	}
 	p := onFile(t, builtProgram(t))
-	if out, errs, code := run(t, nil, p.exe, "serve", "--addr", addr, "--db", p.file); code != 2 || !strings.Contains(errs, "nobody has a password") || strings.Contains(out, "listening") {
+	if out, errs, code := run(t, nil, p.exe, "serve", "--addr", addr, "--db", p.file); code != 2 || !strings.Contains(errs, "there is no user") || strings.Contains(out, "listening") {
 		t.Errorf("without an account it exits %d: %s", code, errs)
 	}
 	password := passwordFile(t)

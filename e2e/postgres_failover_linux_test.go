@@ -59,7 +59,7 @@ func TestPostgresFailsOverToAsynchronousStandby(t *testing.T) {
 	stop()
 
 	orders, deliveries := tr.missing(standby.URL())
-	sentence := fmt.Sprintf(`"%d acknowledged orders are missing from the database, and %d acknowledged deliveries`, orders, deliveries)
+	sentence := fmt.Sprintf(`"%d acknowledged orders are missing from the database, and %d acknowledged messages`, orders, deliveries)
 	whole := tr.logs(busy, sentence)
 	idle.resume()
 	whole()

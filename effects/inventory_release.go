@@ -10,7 +10,7 @@ type InventoryRelease struct{}
 func (InventoryRelease) Kind() store.Kind {
 	return store.Kind{
 		Name: "inventory-release", TicketType: store.TicketInventoryRelease, LedgerType: store.LedgerRelease, KeyPrefix: "release",
-		Mark: "E", Does: "gives stock back", Resource: "warehouse system", SharedWith: "whoever counts the stock", Rank: 3,
+		Mark: "E", Does: "gives stock back", Resource: "warehouse system", SharedWith: "the stock count", Rank: 3,
 	}
 }
 

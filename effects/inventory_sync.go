@@ -17,7 +17,7 @@ type InventorySync struct{}
 func (InventorySync) Kind() store.Kind {
 	return store.Kind{
 		Name: "inventory-sync", TicketType: store.TicketInventorySync, LedgerType: store.LedgerInventory, KeyPrefix: "inventory",
-		Mark: "E", Does: "changes stock", Resource: "warehouse system", SharedWith: "whoever counts the stock", Rank: 2,
+		Mark: "E", Does: "changes stock", Resource: "warehouse system", SharedWith: "the stock count", Rank: 2,
 	}
 }
 

@@ -56,7 +56,7 @@ type deliveryStory struct {
 func (s *Server) getDelivery(c echo.Context) error {
 	id, err := strconv.ParseInt(pathID(c), 10, 64)
 	if err != nil {
-		return notFound("a delivery's id is a whole number")
+		return notFound("a message's id is a whole number")
 	}
 	var d deliveryStory
 	err = s.opt.DB.View(c.Request().Context(), func(tx *store.Tx) (err error) {
@@ -71,7 +71,7 @@ func (s *Server) getDelivery(c echo.Context) error {
 		return err
 	})
 	if errors.Is(err, store.ErrNotFound) {
-		return notFound("there is no delivery with this id")
+		return notFound("there is no message with this id")
 	}
 	d.Headers = d.Delivery.Headers
 	if !d.Dropped {
@@ -87,7 +87,7 @@ func (s *Server) getDelivery(c echo.Context) error {
 func (s *Server) retryDelivery(c echo.Context) error {
 	id, err := strconv.ParseInt(pathID(c), 10, 64)
 	if err != nil {
-		return notFound("a delivery's id is a whole number")
+		return notFound("a message's id is a whole number")
 	}
 	act, _, err := s.readDeliveryAct(c, "reason")
 	if err != nil {

@@ -16,7 +16,7 @@ func TestRetryDelivery(t *testing.T) {
 	r.get("/api/sources").wants(200, `"name":"shop"`, `"in_settings":true,"deliveries":{"aside":1},"last_delivery":1,"last_at":1`, `"found_by_pull":0`)
 	r.get("/api/deliveries/1").wants(200, `"body":"{\"id\":1,`, `"asked":null,"sale":null`, `no such field`)
 	*shop = *shopSource(t)
-	r.act("/api/deliveries/retry", `{"ids":[1],"preview":true}`).is(200, `{"text":"this has 1 delivery read again: 1 of shop; paid orders among them are then decided","preview":true,`+
+	r.act("/api/deliveries/retry", `{"ids":[1],"preview":true}`).is(200, `{"text":"this has 1 message read again: 1 of shop; paid orders among them are then decided","preview":true,`+
 		`"deliveries":[{"id":1,"source":"shop","state":"aside"}],"refused":[]}`)
 	r.settle()
 	if got := r.outcome(); !strings.HasPrefix(got, "aside") {
@@ -47,7 +47,7 @@ func TestDeliveriesThatAreNotRetried(t *testing.T) {
 	} {
 		r.act("/api/deliveries/"+path+"/retry", ``).problem(409, "conflict")
 		r.act("/api/deliveries/"+path+"/retry", ``).wants(409, `"state":"`+want[0]+`"`, want[1])
-		r.act("/api/deliveries/retry", `{"ids":[`+path+`]}`).wants(200, "this has 0 deliveries read again; 1 left alone", want[1])
+		r.act("/api/deliveries/retry", `{"ids":[`+path+`]}`).wants(200, "this has 0 messages read again; 1 left alone", want[1])
 	}
 	if got := r.outcome(); got != before {
 		t.Errorf("%s became %s", before, got)
@@ -140,8 +140,8 @@ func TestNothingWaitsAfterAChoice(t *testing.T) {
 func TestCloseDeliveries(t *testing.T) {
 	r := newShop(t, shopSource(t))
 	r.deliver(`{"id":1}`, `{"bad":"junk"}`)
-	r.act("/api/deliveries/close", `{"ids":[1,2],"preview":true}`).wants(200, "this closes 1 delivery", `"state":"aside"`)
-	r.act("/api/deliveries/close", `{"ids":[1,2]}`).wants(200, "1 left alone", "only a delivery that was set aside")
+	r.act("/api/deliveries/close", `{"ids":[1,2],"preview":true}`).wants(200, "this closes 1 message", `"state":"aside"`)
+	r.act("/api/deliveries/close", `{"ids":[1,2]}`).wants(200, "1 left alone", "only a message that was set aside")
 	r.settle()
 	if got, want := r.outcome(), "decided shop/1; closed map refused it: junk | "; got != want {
 		t.Errorf("got %s, want %s", got, want)

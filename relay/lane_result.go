@@ -42,7 +42,7 @@ func (l *lane) settle(j *job, past store.Past, attempt int64, reply store.Reply,
 		l.logTarget(v)
 	}
 	if errors.Is(err, errOutlived) {
-		return e, fmt.Errorf("its send ended as %q, receipt %q: %w", reply.Evidence, reply.Receipt, err)
+		return e, fmt.Errorf("its send ended as %q, reference %q: %w", reply.Evidence, reply.Receipt, err)
 	}
 	if store.IsRowFault(err) && ended.ID != 0 { // the reply alone may still be written, and spares the next try a send
 		_ = l.writeEvidence(j, func(tx *store.Tx) error { return tx.EndAttempt(ended) })

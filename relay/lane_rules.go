@@ -107,10 +107,10 @@ const madeBefore = "the target says that this was done before, and it is not kno
 
 // whyPark tells the operator why the ticket is not sent again, with the last answer.
 func (r Remote) whyPark(t store.Ticket, budget int64) string {
-	why := "nobody knows whether it happened, and by now the target may have forgotten the key: ask it before it is sent again"
+	why := "it is not known whether it happened, and by now the target may have forgotten the key: ask it before it is sent again"
 	switch {
 	case r.KeyTTL == 0:
-		why = "nobody knows whether it happened, and the target honours no keys: ask it before it is sent again"
+		why = "it is not known whether it happened, and the target honours no keys: ask it before it is sent again"
 	case t.Failures >= budget:
 		why = fmt.Sprintf("gave up after %d answers that tell nothing: ask the target whether it happened", t.Failures)
 	}

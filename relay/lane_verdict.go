@@ -92,7 +92,7 @@ func (r Remote) unknown(v verdict, p store.Past, reply store.Reply, wait time.Du
 	switch canList, _ := r.lists(); {
 	case reply.MadeBefore: // due at once, for its lookup
 	case r.KeyTTL == 0 && !r.CanLookup && !canList:
-		v.do, v.detail = doPark, "nobody knows whether it happened, and the target honours no keys: ask it before it is sent again. "+reply.Detail
+		v.do, v.detail = doPark, "it is not known whether it happened, and the target honours no keys: ask it before it is sent again. "+reply.Detail
 	case reach.Offline:
 		v.hold = reply.RetryAfter
 	default:

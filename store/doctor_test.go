@@ -176,7 +176,7 @@ func TestDoctorSeesALeaseThatNobodyCanFree(t *testing.T) {
 	if err := os.Mkdir(outbox.LockPath(db.outboxDB, "00000000000000bb"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if c := doctored(t, db)["lease "+claim.Token]; c.Level != LevelWrong || !strings.Contains(c.Answer, "a lease nobody can free") {
+	if c := doctored(t, db)["lease "+claim.Token]; c.Level != LevelWrong || !strings.Contains(c.Answer, "a lease that can't be freed") {
 		t.Errorf("a lock file that can't be opened: %+v", c)
 	}
 }

@@ -1,4 +1,4 @@
-# comanda listens beyond its container only with an account. Write the password of "admin" into admin.secret, then:
+# comanda listens beyond its container only with a user. Write the password of "admin" into admin.secret, then:
 #   chmod 600 admin.secret && sudo chown 65532 admin.secret
 #   export COMANDA_MACHINE=$(cat /etc/machine-id)
 #   docker compose up -d --build

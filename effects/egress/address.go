@@ -9,7 +9,7 @@ import (
 )
 
 // ErrPlain is returned by Check for an address that nothing protects on the way.
-var ErrPlain = errors.New("is plain http, which anybody on the way reads and answers")
+var ErrPlain = errors.New("is plain http, which any machine on the way can read and answer")
 
 // Check tells before anything is sent why nothing will go to an address. plain says that http will do, which it always
 // does for this machine. Its errors hold nothing of the address but its host, and go on from the name of a setting.

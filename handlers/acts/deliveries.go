@@ -77,9 +77,9 @@ func (a DeliveryAct) Carry(ctx context.Context, db *store.DB) (r DeliveryReport,
 func (a DeliveryAct) check() error {
 	switch {
 	case len(a.IDs) == 0:
-		return Problem("name at least one delivery")
+		return Problem("name at least one message")
 	case len(a.IDs) > MostAtOnce:
-		return Problem(fmt.Sprintf("name at most %d deliveries at once", MostAtOnce))
+		return Problem(fmt.Sprintf("name at most %d messages at once", MostAtOnce))
 	}
 	return CheckReason(a.Reason)
 }
@@ -95,7 +95,7 @@ func (a DeliveryAct) each(tx *store.Tx, r *DeliveryReport, do func(*Delivery) er
 		}
 		one := Delivery{ID: id, Source: d.Source, State: d.State, OrderID: d.OrderID, Why: a.against(d)}
 		if !found {
-			one.State, one.Why = "unknown", fmt.Sprintf("there is no delivery %d", id)
+			one.State, one.Why = "unknown", fmt.Sprintf("there is no message %d", id)
 		}
 		if one.Why != "" {
 			r.Refused = append(r.Refused, one)
@@ -111,10 +111,10 @@ func (a DeliveryAct) each(tx *store.Tx, r *DeliveryReport, do func(*Delivery) er
 
 // against is why a delivery is left alone and what to do instead, or "".
 func (a DeliveryAct) against(d store.Delivery) string {
-	name := fmt.Sprintf("delivery %d", d.ID)
+	name := fmt.Sprintf("message %d", d.ID)
 	if a.Close {
 		if d.State != store.DeliveryAside {
-			return name + " is " + d.State + ": only a delivery that was set aside can be closed"
+			return name + " is " + d.State + ": only a message that was set aside can be closed"
 		}
 		return ""
 	}
@@ -168,7 +168,7 @@ func (r *DeliveryReport) sumUp() {
 
 func deliveries(n int) string {
 	if n == 1 {
-		return "1 delivery"
+		return "1 message"
 	}
-	return fmt.Sprintf("%d deliveries", n)
+	return fmt.Sprintf("%d messages", n)
 }

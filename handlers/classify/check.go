@@ -99,7 +99,7 @@ func (c Config) badURL() string {
 	case strings.HasSuffix(strings.TrimRight(u.Path, "/"), "/chat/completions"):
 		return "must end before /chat/completions, which is added to it"
 	case u.Scheme == "http" && c.TokenFile != "" && !access.IsLoopback(u.Hostname()):
-		return "is plain http, on which anybody on the way reads the token: use https, or leave token-file out"
+		return "is plain http, on which the token can be read on its way: use https, or leave token-file out"
 	}
 	return ""
 }

@@ -98,7 +98,7 @@ func notesOn(t TargetConfig) (all []string) {
 		steps += fmt.Sprintf(" the same key again within %s, then", t.KeyTTL/2)
 	}
 	if t.LookupURL != "" {
-		steps += " a look-up, then"
+		steps += " a lookup, then"
 	}
 	return append(all, steps+" a person")
 }

@@ -28,7 +28,7 @@ type grammar struct {
 	Events  eventsCmd  `cmd:"" help:"Look at the events that orders came with."`
 	Tickets ticketsCmd `cmd:"" help:"Look at tickets, and deal with those that have failed."`
 	Targets targetsCmd `cmd:"" help:"Manage the targets, such as the payment gateway and the warehouse."`
-	Passwd  passwdCmd  `cmd:"" help:"Set the password of a login. A login opens the console and the API from other machines."`
+	Passwd  passwdCmd  `cmd:"" help:"Add a user, or set a user's password. A user can log in to the console from other machines."`
 	Token   tokenCmd   `cmd:"" help:"Manage the tokens with which other programs use the API."`
 	World   worldCmd   `cmd:"" help:"Run a practice gateway and warehouse, which fail on demand."`
 	SQL     sqlCmd     `cmd:"" name:"sql" help:"Run one read-only SQL query on the database."`
@@ -39,7 +39,7 @@ type grammar struct {
 	Move    moveCmd    `cmd:"" help:"Move the shop from its file to PostgreSQL, or back, and compare every table."`
 
 	Config configCmd `cmd:"" help:"Check the settings in comanda.toml."`
-	Source sourceCmd `cmd:"" help:"Look after the connected shops and the webhooks that they send."`
+	Source sourceCmd `cmd:"" help:"Look after the connected shops and the messages that they send."`
 	Preset presetCmd `cmd:"" help:"List the vendors that there are presets for, or print a preset to copy and change."`
 
 	Centre centreCmd `cmd:"" help:"Manage a chain of shops, whose boxes report their orders to a central comanda."`
@@ -153,18 +153,18 @@ type ticketsCmd struct {
 
 type targetsCmd struct {
 	List   targetListCmd   `cmd:"" help:"List the targets with their state."`
-	Test   targetTestCmd   `cmd:"" help:"Check a target's address and token. Only a look-up is sent."`
+	Test   targetTestCmd   `cmd:"" help:"Check a target's address and token. Only a lookup is sent."`
 	Pause  targetPauseCmd  `cmd:"" help:"Send nothing to a target until it is resumed."`
 	Resume targetResumeCmd `cmd:"" help:"Resume sending to a target. This ends its pause, its hold, and the waits of its tickets."`
 	Local  targetLocalCmd  `cmd:"" help:"Stop using a target's address, and only simulate its effects from now on."`
 }
 
 type sourceCmd struct {
-	List  sourceListCmd  `cmd:"" help:"List the sources with their state, or the webhooks of one."`
-	Save  sourceSaveCmd  `cmd:"" help:"Save a webhook as it arrived, in a file that source test can read."`
-	Retry sourceRetryCmd `cmd:"" help:"Process webhooks again that were set aside or skipped. Waiting ones are processed at once."`
-	Close sourceCloseCmd `cmd:"" help:"Close webhooks that were set aside and need no more attention."`
-	Test  sourceTestCmd  `cmd:"" help:"Show what a webhook on the standard input would lead to. Nothing is sent, and no database is opened."`
+	List  sourceListCmd  `cmd:"" help:"List the sources with their state, or the messages of one."`
+	Save  sourceSaveCmd  `cmd:"" help:"Save a message as it arrived, in a file that source test can read."`
+	Retry sourceRetryCmd `cmd:"" help:"Read messages again that were set aside or skipped. Waiting ones are read at once."`
+	Close sourceCloseCmd `cmd:"" help:"Close messages that were set aside and need no more attention."`
+	Test  sourceTestCmd  `cmd:"" help:"Show what a message on the standard input would lead to. Nothing is sent, and no database is opened."`
 }
 
 type configCmd struct {

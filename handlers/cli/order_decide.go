@@ -58,7 +58,7 @@ func whyHeld(s store.Sale) string {
 }
 
 type orderDecideCmd struct {
-	Words  []string `arg:"" name:"order-id" last:"accept,refund,nothing" help:"The orders' ids, followed by the decision. accept takes their goods from the stock, refund gives back the rest of their money, and nothing closes orders that you have dealt with elsewhere."`
+	Words  []string `arg:"" name:"order-id" last:"accept,refund,nothing" help:"The orders' ids, followed by the decision. accept takes their articles from the stock, refund gives back the rest of their money, and nothing closes orders that you have dealt with elsewhere."`
 	Reason string   `env:"-" placeholder:"TEXT" help:"Your reason, for the operator log."`
 	Yes    bool     `env:"-" help:"Really do it. Without this flag several orders are only previewed."`
 	fileFlag

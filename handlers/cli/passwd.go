@@ -14,11 +14,11 @@ import (
 )
 
 type passwdCmd struct {
-	Name         string `arg:"" optional:"" default:"admin" help:"The name of the login. Without one it is admin."`
-	Role         string `env:"-" enum:"view,operate," default:"" placeholder:"ROLE" help:"view can only look, and operate can act too. Without this flag a login keeps its role, and a new one gets operate."`
+	Name         string `arg:"" optional:"" default:"admin" help:"The name of the user. Without one it is admin."`
+	Role         string `env:"-" enum:"view,operate," default:"" placeholder:"ROLE" help:"view can only look, and operate can act too. Without this flag a user keeps the same role, and a new one gets operate."`
 	PasswordFile string `placeholder:"FILE" help:"Read the password from this file instead of the terminal or the standard input."`
-	Remove       bool   `env:"-" help:"Remove the login instead."`
-	List         bool   `env:"-" help:"List the logins instead."`
+	Remove       bool   `env:"-" help:"Remove the user instead."`
+	List         bool   `env:"-" help:"List the users instead."`
 	fileFlag
 	jsonFlag
 }
@@ -64,7 +64,7 @@ func (c *passwdCmd) Run(s *session) error {
 	if c.JSON {
 		return s.json(map[string]string{"name": c.Name, "role": role, "file": file.path})
 	}
-	s.printf("%s may log in, with the role %s; earlier sessions of %s have ended\n", c.Name, role, c.Name)
+	s.printf("%s may log in, with the role %s; earlier logins of %s have ended\n", c.Name, role, c.Name)
 	s.printf("%s\n", file)
 	return nil
 }
@@ -74,7 +74,7 @@ func (c *passwdCmd) remove(s *session) error {
 	err := s.update(c.DB, func(tx *store.Tx) error {
 		removed, err := tx.RemoveAccount(c.Name, who())
 		if err == nil && !removed {
-			err = fmt.Errorf("there is no account %s: `comanda passwd --list` lists them", c.Name)
+			err = fmt.Errorf("there is no user %s: `comanda passwd --list` lists them", c.Name)
 		}
 		if err == nil {
 			left, err = tx.Accounts()
@@ -87,9 +87,9 @@ func (c *passwdCmd) remove(s *session) error {
 	case c.JSON:
 		return s.json(map[string]string{"removed": c.Name})
 	}
-	s.printf("%s may not log in any more, and the sessions of %s have ended\n", c.Name, c.Name)
+	s.printf("%s may not log in any more, and the logins of %s have ended\n", c.Name, c.Name)
 	if len(left) == 0 {
-		fmt.Fprintln(s.program.Stderr, "comanda: that was the last account: a server beyond this machine starts again only once `comanda passwd` has made another")
+		fmt.Fprintln(s.program.Stderr, "comanda: that was the last user: a server beyond this machine starts again only once `comanda passwd` has made another")
 	}
 	return nil
 }
@@ -97,8 +97,8 @@ func (c *passwdCmd) remove(s *session) error {
 func (c *passwdCmd) list(s *session) error {
 	return list[store.Account]{
 		read: (*store.Tx).Accounts,
-		none: "there is no account: `comanda passwd` makes one",
-		head: []string{"account", "role", "made at", "password set at"},
+		none: "there is no user: `comanda passwd` makes one",
+		head: []string{"user", "role", "made at", "password set at"},
 		row: func(a store.Account) []string {
 			return []string{a.Name, a.Role, instant(a.CreatedAt), instant(a.ChangedAt)}
 		},

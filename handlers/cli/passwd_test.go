@@ -39,16 +39,16 @@ func TestPasswd(t *testing.T) {
 	if code := b.passwd("\ufeff"+goodPassword+" 2", "passwd", "ana", "--db", db); code != 0 || !strings.Contains(b.out.String(), "with the role view") || !strings.Contains(b.out.String(), "in "+db+"\n") {
 		t.Errorf("a new password exits %d: %s", code, b.out.String())
 	}
-	if code := b.run("passwd", "ana", "--remove", "--db", db); code != 0 || strings.Contains(b.err.String(), "last account") {
+	if code := b.run("passwd", "ana", "--remove", "--db", db); code != 0 || strings.Contains(b.err.String(), "last user") {
 		t.Errorf("the removal exits %d: %s", code, b.err.String())
 	}
 	if code := b.passwd(goodPassword, "passwd", "--db", filepath.Join(t.TempDir(), "new.db")); code != 0 || !strings.Contains(b.out.String(), "new.db, which is new") {
 		t.Errorf("in a new file: %d %s", code, b.out.String())
 	}
-	b.failed(t, exitFailed, "there is no account ana", "passwd", "ana", "--remove", "--db", db)
+	b.failed(t, exitFailed, "there is no user ana", "passwd", "ana", "--remove", "--db", db)
 	other := filepath.Join(t.TempDir(), "other.db")
 	b.passwd(goodPassword, "passwd", "--db", other)
-	if code := b.run("passwd", "admin", "--remove", "--db", other); code != 0 || !strings.Contains(b.err.String(), "that was the last account") {
+	if code := b.run("passwd", "admin", "--remove", "--db", other); code != 0 || !strings.Contains(b.err.String(), "that was the last user") {
 		t.Errorf("the last one's removal exits %d: %s", code, b.err.String())
 	}
 	if code := b.run("sql", "SELECT group_concat(action || ' ' || subject, ', ') FROM operator_log WHERE who LIKE 'cli %'", "--db", db); code != 0 || !strings.Contains(b.out.String(), "password set account admin, password set account ana, password set account ana, account removed account ana") {
@@ -115,7 +115,7 @@ func TestAddressWantsAnAccount(t *testing.T) {
 			b.failed(t, exitUsage, way, "serve", "--addr", addr, "--db", db)
 		}
 	}
-	b.failed(t, exitUsage, "--require-login asks for a password and there is no account", "serve", "--addr", "127.0.0.1:8080", "--require-login", "--db", db)
+	b.failed(t, exitUsage, "--require-login asks for a password and there is no user", "serve", "--addr", "127.0.0.1:8080", "--require-login", "--db", db)
 	if _, err := os.Stat(db); err == nil {
 		t.Error("a start that was refused has made a file")
 	}
@@ -135,9 +135,9 @@ func TestAddressWantsAnAccount(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer opened.Close()
-	b.failed(t, exitUsage, "nobody has a password", "serve", "--addr", ":8080", "--db", db)
+	b.failed(t, exitUsage, "there is no user", "serve", "--addr", ":8080", "--db", db)
 	b.passwd(goodPassword, "passwd", "--db", db)
 	serves()
 	b.run("passwd", "--remove", "--db", db)
-	b.failed(t, exitUsage, "nobody has a password", "serve", "--addr", ":8080", "--db", db)
+	b.failed(t, exitUsage, "there is no user", "serve", "--addr", ":8080", "--db", db)
 }

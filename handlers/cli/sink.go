@@ -47,7 +47,7 @@ const pipeBuf = 4096
 func (s *Sink) flush(w io.Writer, lines []byte) []byte {
 	_, _ = w.Write(lines) // a reader that has gone loses only what it would have read
 	if n := s.dropped.Swap(0); n > 0 {
-		_, _ = fmt.Fprintf(w, "comanda: %d lines of this log were dropped: nobody read it\n", n)
+		_, _ = fmt.Fprintf(w, "comanda: %d lines of this log were dropped: the log was not being read\n", n)
 	}
 	return lines[:0]
 }

@@ -15,7 +15,7 @@ import (
 type sourceTestCmd struct {
 	Name   string   `arg:"" help:"The source's name in the settings."`
 	Header []string `env:"-" sep:"none" placeholder:"'NAME: VALUE'" help:"A header that came with the body. Can be given more than once."`
-	Asked  string   `env:"-" placeholder:"FILE" help:"The vendor's answer to the look-up, for sources that need one."`
+	Asked  string   `env:"-" placeholder:"FILE" help:"The vendor's answer to the lookup, for sources that need one."`
 	fileFlag
 }
 
@@ -61,9 +61,9 @@ func noSource(name string, sources []source.Config) error {
 // read takes the delivery from the standard input, and the answer to its look-up from a file.
 func (t *trial) read(c *sourceTestCmd) error {
 	if t.program.Stdin == nil {
-		return Usage(errors.New("give a delivery's body on the standard input: comanda source test " + c.Name + " < body.json"))
+		return Usage(errors.New("give a message's body on the standard input: comanda source test " + c.Name + " < body.json"))
 	}
-	text, err := readAtMost(t.program.Stdin, "the delivery")
+	text, err := readAtMost(t.program.Stdin, "the message")
 	if err != nil {
 		return err
 	}

@@ -86,7 +86,7 @@ func TestSourceAndOrderActs(t *testing.T) {
 	run(0, "2 aside, 3 held  on trial", "source", "list")
 	run(0, `"in_settings": true`, "source", "list", "--json")
 	run(0, "shop/3", "source", "list", "shop")
-	run(0, "no such deliveries", "source", "list", "shop", "--state", "skipped")
+	run(0, "no such messages", "source", "list", "shop", "--state", "skipped")
 	run(2, "--state must be one of", "source", "list", "--state", "lost")
 	run(2, "--limit must be between", "source", "list", "--limit", "0")
 
@@ -94,7 +94,7 @@ func TestSourceAndOrderActs(t *testing.T) {
 	run(0, "comanda source test shop < "+saved, "source", "save", "5", saved, "--asked", asked)
 	run(1, "is there already", "source", "save", "4", saved)
 	run(1, "leave out --asked", "source", "save", "4", "--asked", filepath.Join(dir, "none"))
-	run(1, "there is no delivery 99", "source", "save", "99")
+	run(1, "there is no message 99", "source", "save", "99")
 	for path, want := range map[string]string{saved: "X-Topic: paid\n\n{\"id\":\"5\"}", asked: `{"asked":true}`} {
 		info, err := os.Stat(path)
 		if text, _ := os.ReadFile(path); err != nil || string(text) != want || info.Mode().Perm() != 0o600 {
@@ -102,18 +102,18 @@ func TestSourceAndOrderActs(t *testing.T) {
 		}
 	}
 
-	run(2, "name the deliveries", "source", "retry")
-	run(2, "name the deliveries", "source", "retry", "4", "--source", "shop")
-	run(1, "this has 2 deliveries read again: 2 of shop", "source", "retry", "--source", "shop")
+	run(2, "name the messages", "source", "retry")
+	run(2, "name the messages", "source", "retry", "4", "--source", "shop")
+	run(1, "this has 2 messages read again: 2 of shop", "source", "retry", "--source", "shop")
 	run(1, "nothing was done: add --yes", "source", "retry", "4", "5")
 	run(1, "order decide", "source", "retry", "1")
 	run(1, "put its [[source]] back", "source", "retry", "6")
-	run(1, "no delivery of the source till is aside", "source", "retry", "--source", "till")
+	run(1, "no message of the source till is aside", "source", "retry", "--source", "till")
 	run(0, "0", "sql", "SELECT count(*) FROM operator_log")
-	run(1, "only a delivery that was set aside", "source", "close", "1")
-	run(0, "delivery 4  closed  shop", "source", "close", "4")
-	run(0, "delivery 4  waiting  shop", "source", "retry", "4")
-	run(0, "delivery 5  waiting  shop", "source", "retry", "--source", "shop", "--state", "aside", "--yes")
+	run(1, "only a message that was set aside", "source", "close", "1")
+	run(0, "message 4  closed  shop", "source", "close", "4")
+	run(0, "message 4  waiting  shop", "source", "retry", "4")
+	run(0, "message 5  waiting  shop", "source", "retry", "--source", "shop", "--state", "aside", "--yes")
 	run(0, "2", "sql", "SELECT count(*) FROM operator_log WHERE action = 'delivery retried'")
 
 	run(0, "shop/1  held   2.50 USD", "order", "held", "--cause", "trial")

@@ -13,8 +13,8 @@ import (
 )
 
 type sourceListCmd struct {
-	Name  string `arg:"" optional:"" help:"List the webhooks of this source, newest first."`
-	State string `placeholder:"STATE" help:"List the webhooks in this state: waiting, decided, known, skipped, held, gone, news, split, aside or closed."`
+	Name  string `arg:"" optional:"" help:"List the messages of this source, newest first."`
+	State string `placeholder:"STATE" help:"List the messages in this state: waiting, decided, known, skipped, held, gone, news, split, aside or closed."`
 	rowLimit
 	fileFlag
 	jsonFlag
@@ -44,7 +44,7 @@ func (c *sourceListCmd) Run(s *session) error {
 		return nil
 	}
 	return s.table(func(line func(...string)) {
-		line("source", "live since", "last delivery", "by pull", "deliveries", "")
+		line("source", "live since", "last message", "by pull", "messages", "")
 		for _, r := range rows {
 			line(r.Name, instantOr(r.LiveAt, "-"), instantOr(r.LastAt, "-"), strconv.FormatInt(r.FoundByPull, 10), countsOf(r.Counts), remarkOn(r))
 		}
@@ -71,7 +71,7 @@ func countsOf(counts map[string]int64) string {
 func remarkOn(r acts.Source) string {
 	switch {
 	case !r.InSettings && r.Counts[store.DeliveryWaiting] > 0:
-		return "not in the settings, and deliveries wait: put its [[source]] back"
+		return "not in the settings, and messages wait: put its [[source]] back"
 	case !r.InSettings:
 		return "not in the settings"
 	case r.PullError != "":
@@ -106,7 +106,7 @@ func (s *session) deliveryList(c *sourceListCmd) error {
 	case c.JSON:
 		return s.json(rows)
 	case len(rows) == 0:
-		s.printf("no such deliveries\n")
+		s.printf("no such messages\n")
 		return nil
 	}
 	return s.deliveries(rows)

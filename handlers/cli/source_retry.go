@@ -12,11 +12,11 @@ import (
 )
 
 type sourceRetryCmd struct {
-	IDs    []int64 `arg:"" optional:"" name:"id" help:"The webhooks' numbers, as source list shows them."`
-	Source string  `env:"-" placeholder:"NAME" help:"Instead of numbers: all webhooks of this source that are in the state of --state."`
+	IDs    []int64 `arg:"" optional:"" name:"id" help:"The messages' numbers, as source list shows them."`
+	Source string  `env:"-" placeholder:"NAME" help:"Instead of numbers: all messages of this source that are in the state of --state."`
 	State  string  `env:"-" default:"aside" enum:"aside,skipped,waiting" placeholder:"STATE" help:"With --source: aside, skipped or waiting."`
 	Reason string  `env:"-" placeholder:"TEXT" help:"Your reason, for the operator log."`
-	Yes    bool    `env:"-" help:"Really do it. Without this flag several webhooks are only previewed."`
+	Yes    bool    `env:"-" help:"Really do it. Without this flag several messages are only previewed."`
 	fileFlag
 	jsonFlag
 }
@@ -25,10 +25,10 @@ type sourceRetryCmd struct {
 func (c *sourceRetryCmd) Run(s *session) error { return c.run(s, acts.DeliveryAct{}) }
 
 type sourceCloseCmd struct {
-	IDs    []int64 `arg:"" optional:"" name:"id" help:"The webhooks' numbers, as source list shows them."`
-	Source string  `env:"-" placeholder:"NAME" help:"Instead of numbers: all webhooks of this source that were set aside."`
+	IDs    []int64 `arg:"" optional:"" name:"id" help:"The messages' numbers, as source list shows them."`
+	Source string  `env:"-" placeholder:"NAME" help:"Instead of numbers: all messages of this source that were set aside."`
 	Reason string  `env:"-" placeholder:"TEXT" help:"Your reason, for the operator log."`
-	Yes    bool    `env:"-" help:"Really do it. Without this flag several webhooks are only previewed."`
+	Yes    bool    `env:"-" help:"Really do it. Without this flag several messages are only previewed."`
 	fileFlag
 	jsonFlag
 }
@@ -41,7 +41,7 @@ func (c *sourceCloseCmd) Run(s *session) error {
 
 func (c *sourceRetryCmd) run(s *session, act acts.DeliveryAct) error {
 	if (len(c.IDs) > 0) == (c.Source != "") {
-		return Usage(errors.New("name the deliveries by their numbers, or all of a source by --source NAME: `comanda source list` shows both"))
+		return Usage(errors.New("name the messages by their numbers, or all of a source by --source NAME: `comanda source list` shows both"))
 	}
 	act.Who, act.Reason, act.Sources = who(), c.Reason, s.sourceNames(c.fileFlag)
 	preview := len(c.IDs) != 1 && !c.Yes
@@ -70,7 +70,7 @@ func (c *sourceRetryCmd) run(s *session, act acts.DeliveryAct) error {
 	}
 	if err := s.told(c.JSON, r, r.Text, func(row func(...string)) {
 		for _, d := range r.Deliveries {
-			row("delivery "+strconv.FormatInt(d.ID, 10), d.State, d.Source)
+			row("message "+strconv.FormatInt(d.ID, 10), d.State, d.Source)
 		}
 		for _, d := range r.Refused {
 			row("left alone", d.State, d.Why)
@@ -105,7 +105,7 @@ func (c *sourceRetryCmd) ids(ctx context.Context, db *store.DB) (ids []int64, er
 		case err != nil:
 			return nil, err
 		case len(ids) == 0:
-			return nil, fmt.Errorf("no delivery of the source %s is %s: see `comanda source list`", c.Source, c.State)
+			return nil, fmt.Errorf("no message of the source %s is %s: see `comanda source list`", c.Source, c.State)
 		case len(some) < page:
 			return ids, nil
 		}

@@ -13,9 +13,9 @@ import (
 )
 
 type sourceSaveCmd struct {
-	ID    int64  `arg:"" name:"id" help:"The webhook's number, as source list shows it."`
-	File  string `arg:"" optional:"" help:"The new file to write. Without one the webhook is printed."`
-	Asked string `env:"-" placeholder:"FILE" help:"Write the vendor's answer to the look-up into this new file, for source test --asked."`
+	ID    int64  `arg:"" name:"id" help:"The message's number, as source list shows it."`
+	File  string `arg:"" optional:"" help:"The new file to write. Without one the message is printed."`
+	Asked string `env:"-" placeholder:"FILE" help:"Write the vendor's answer to the lookup into this new file, for source test --asked."`
 	fileFlag
 }
 
@@ -23,7 +23,7 @@ type sourceSaveCmd struct {
 // private.
 func (c *sourceSaveCmd) Run(s *session) error {
 	var d store.Delivery
-	err := s.view(c.DB, fmt.Sprintf("there is no delivery %d in %s: see `comanda source list NAME`", c.ID, store.Redact(c.DB)), func(tx *store.Tx) (err error) {
+	err := s.view(c.DB, fmt.Sprintf("there is no message %d in %s: see `comanda source list NAME`", c.ID, store.Redact(c.DB)), func(tx *store.Tx) (err error) {
 		if d, err = tx.Delivery(c.ID); err != nil || d.Batch == 0 {
 			return err
 		}
@@ -37,13 +37,13 @@ func (c *sourceSaveCmd) Run(s *session) error {
 	case err != nil:
 		return err
 	case d.Dropped:
-		return fmt.Errorf("the body of delivery %d was dropped, as keep-bodies says: have the shop's system send it again", c.ID)
+		return fmt.Errorf("the body of message %d was dropped, as keep-bodies says: have the shop's system send it again", c.ID)
 	case c.Asked != "" && d.Asked == nil:
-		return fmt.Errorf("delivery %d has no answer to a look-up: leave out --asked", c.ID)
+		return fmt.Errorf("message %d has no answer to a lookup: leave out --asked", c.ID)
 	}
 	headers := map[string]string{}
 	if err := json.Unmarshal(d.Headers, &headers); err != nil {
-		return fmt.Errorf("the headers of delivery %d can't be read: %w", c.ID, err)
+		return fmt.Errorf("the headers of message %d can't be read: %w", c.ID, err)
 	}
 	if c.Asked != "" {
 		if err := writeNew(c.Asked, d.Asked); err != nil {

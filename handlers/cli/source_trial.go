@@ -43,7 +43,7 @@ func (t *trial) signature() {
 	case errors.Is(err, signature.ErrNoSignature):
 		t.line("signature", "not checked: "+err.Error())
 	case err != nil:
-		t.line("signature", "WRONG, a server refuses this delivery: "+err.Error())
+		t.line("signature", "WRONG, a server refuses this message: "+err.Error())
 	case v.Open():
 		t.line("signature", "none is asked for")
 	default:
@@ -62,7 +62,7 @@ func (t *trial) orders() error {
 	}
 	parts, err := m.Split(t.ctx, t.body)
 	if err != nil {
-		return fmt.Errorf("this delivery would be set aside: %w", err)
+		return fmt.Errorf("this message would be set aside: %w", err)
 	}
 	if len(parts) == 0 {
 		t.line("skipped", "an empty batch")
@@ -86,7 +86,7 @@ func (t *trial) orders() error {
 func (t *trial) ownFormat() error {
 	o, err := order.DecodeFrom(t.body, order.Sender{Prefix: t.source.Name + "/"})
 	if err != nil {
-		return fmt.Errorf("this delivery would be refused: %w", err)
+		return fmt.Errorf("this message would be refused: %w", err)
 	}
 	return t.sale(&mapping.Sale{Order: o}, &book.Report{})
 }
@@ -99,9 +99,9 @@ func (t *trial) part(m *mapping.Mapping, d mapping.Delivery) error {
 		}
 		t.line("look-up", "GET "+l.Address)
 		if !l.Optional {
-			return errors.New("the order is in the vendor's answer to that look-up: save it as a file and name that by --asked")
+			return errors.New("the order is in the vendor's answer to that lookup: save it as a file and name that by --asked")
 		}
-		t.line("", "the delivery is read without its answer; --asked names a file with one")
+		t.line("", "the message is read without its answer; --asked names a file with one")
 	}
 	var result mapping.Result
 	switch {
@@ -112,7 +112,7 @@ func (t *trial) part(m *mapping.Mapping, d mapping.Delivery) error {
 		result, err = m.Map(t.ctx, d, order.Sender{Prefix: t.source.Name + "/"})
 	}
 	if err != nil {
-		return fmt.Errorf("this delivery would be set aside: %w", err)
+		return fmt.Errorf("this message would be set aside: %w", err)
 	}
 	switch result.Kind {
 	case mapping.Skip:
@@ -179,12 +179,12 @@ func (t *trial) outcomes(s *mapping.Sale) error {
 
 func (t *trial) outcome(what string, s *mapping.Sale, creditOK bool) error {
 	if t.program.Preview == nil {
-		t.line(what, map[bool]string{true: "the stock of each line is moved", false: "the money goes back"}[creditOK])
+		t.line(what, map[bool]string{true: "the stock of each article is moved", false: "the money goes back"}[creditOK])
 		return nil
 	}
 	tickets := triage.Sale{Sale: s}.Decide(creditOK).Tickets
 	if len(tickets) == 0 {
-		t.line(what, "nothing goes out: the order has no lines")
+		t.line(what, "nothing goes out: the order has no articles")
 	}
 	for _, ticket := range tickets {
 		t.request(what, store.Outgoing{Work: store.Work{OrderID: ticket.OrderID, Payload: ticket.Payload, EffectKey: ticket.Key},

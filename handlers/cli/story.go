@@ -101,7 +101,7 @@ func saleRows(sale store.Sale, decided bool, row func(...string)) {
 		}
 		row("  customer", read.Order.CustomerID)
 		row("  amount", read.Order.Amount.String()+" "+read.Order.Currency)
-		row("  lines", textOrDash(strings.Join(lines, ", ")))
+		row("  articles", textOrDash(strings.Join(lines, ", ")))
 	}
 	row("  source    ", sale.Source) // as wide as the rows of a decided order
 	switch {
@@ -130,7 +130,7 @@ func (s *session) order(id string, o *store.Order) error {
 		} else if o.Unpaid {
 			row("  paid", "no, so no money goes back")
 		}
-		row("  lines", lineItems(string(o.LineItems)))
+		row("  articles", lineItems(string(o.LineItems)))
 		row("  class", o.Category+", "+o.Priority)
 		row("  event", o.EventID)
 		row("  decided at", instant(o.DecidedAt))

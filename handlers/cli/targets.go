@@ -175,7 +175,7 @@ func (c *targetTestCmd) Run(s *session) error {
 		return Usage(fmt.Errorf("the settings give no address to a target %q: `comanda config check` lists the targets, and --config names another file", c.Name))
 	}
 	if wrong == nil {
-		s.printf("nothing was sent but a look-up\n")
+		s.printf("nothing was sent but a lookup\n")
 	}
 	return errors.Join(wrong...)
 }

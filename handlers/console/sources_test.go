@@ -184,8 +184,8 @@ func TestStockNotMoved(t *testing.T) {
 		did, err := tx.SettleLocal(token, []store.Ticket{ticket}, store.LedgerInventory)
 		return did[1] != store.Lost, err
 	})
-	p = s.get("/orders/shop%2F1").wants(200, "Accepted for 1 line: stock not moved by comanda", "simulated: stock not moved by comanda")
-	if strings.Contains(p.body, "went out") || strings.Contains(p.body, "Inventory taken") {
+	p = s.get("/orders/shop%2F1").wants(200, "Accepted for 1 article: stock not moved by comanda", "simulated: stock not moved by comanda")
+	if strings.Contains(p.body, "went out") || strings.Contains(p.body, "Stock taken") {
 		t.Error("it says that goods were moved")
 	}
 	s.lang = "es"

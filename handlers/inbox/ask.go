@@ -49,7 +49,7 @@ func (b *Inbox) askIfPossible(ctx context.Context, r *reading, address string) (
 	}
 	unusable := err
 	if result, err = b.mapOne(ctx, *r); err == nil && !r.source.askFails.Swap(true) {
-		b.log.Warn("the shop's answer to a look-up can't be used, so deliveries are read without it", "source", r.source.Name, "error", unusable)
+		b.log.Warn("the shop's answer to a lookup can't be used, so messages are read without it", "source", r.source.Name, "error", unusable)
 	}
 	return result, err
 }

@@ -49,7 +49,7 @@ func (l *lane) round(ctx context.Context, _ wake.Cause) wake.Next {
 	case ctx.Err() != nil:
 		return wake.End()
 	case err != nil:
-		l.log.Warn("deliveries wait: the file can't be read or written", "source", l.source.Name, "error", err)
+		l.log.Warn("messages wait: the file can't be read or written", "source", l.source.Name, "error", err)
 		return wake.Pause(passAfter)
 	case more:
 		return wake.In(0)

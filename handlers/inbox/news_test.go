@@ -70,7 +70,7 @@ func TestRefundWaitsForAnUnreadDelivery(t *testing.T) {
 	r, _, l := pullingShop(t, withUnknown(UnknownRefund), func(c *source.Config) { c.Ask, c.Map = `.ask`, `$asked // . | `+c.Map })
 	l.answer = func(string) ([]byte, error) { return nil, &vendor.Refused{Status: 500, Says: "down"} }
 	r.deliver(`{"id":1}`, `{"id":2}`, `{"ask":"x"}`, `{"id":3}`)
-	const waits = " its refund waits until delivery 3 can be read; "
+	const waits = " its refund waits until message 3 can be read; "
 	r.wants("waiting shop/1" + waits + "waiting shop/2" + waits + "waiting the shop's API answered 500: down; decided shop/3 | refund:shop/3")
 	l.answer = func(string) ([]byte, error) { return []byte(`{"id":1,"gone":"refunded"}`), nil }
 	r.exec(`UPDATE deliveries SET due_at = 0`)

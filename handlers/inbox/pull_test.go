@@ -167,7 +167,7 @@ func TestOlderDeliveryComesLast(t *testing.T) {
 	r.deliver(`{"ask":"x","id":1,"amount":"5.00"}`)
 	r.exec(`UPDATE deliveries SET due_at = 0`)
 	r.settle()
-	r.wants("known shop/1 a later delivery is known; decided shop/1 | ")
+	r.wants("known shop/1 a later message is known; decided shop/1 | ")
 }
 
 // A changed mapping that would give decided orders other ids is refused: the next word of each would be a new order.

@@ -74,7 +74,7 @@ func (b *Inbox) orAside(ctx context.Context, r reading, err error) error {
 	if !store.AgainstRules(err) {
 		return err
 	}
-	b.log.Error("a delivery was set aside that the file refuses", "source", r.source.Name, "delivery", r.delivery.ID, "error", err)
+	b.log.Error("a message was set aside that the file refuses", "source", r.source.Name, "delivery", r.delivery.ID, "error", err)
 	r.err = fmt.Errorf("comanda could not write down what follows from it, which is a fault of comanda: report it, and see to the order by hand (%w)", err)
 	return b.director.DB.Update(ctx, func(tx *store.Tx) error { return r.settle(tx) })
 }
@@ -159,7 +159,7 @@ func (s *sale) decide(tx *store.Tx) error {
 	case known && row.State == store.SaleGone && row.DeliveryID > s.delivery.ID:
 		return s.outdated(tx, row, store.DeliveryGone, "cancelled before it was decided")
 	case known && row.DeliveryID > s.delivery.ID: // this one waited for something, or was set aside
-		return s.outdated(tx, row, store.DeliveryKnown, "a later delivery is known")
+		return s.outdated(tx, row, store.DeliveryKnown, "a later message is known")
 	case decided:
 		return s.decidedBefore(tx, row, standing)
 	case known && row.State == store.SaleClosed:
@@ -254,7 +254,7 @@ func (s *sale) waitForUnread(tx *store.Tx) (waits bool, err error) {
 		return false, err
 	}
 	r := s.reading
-	r.err = errNotYet{fmt.Errorf("its refund waits until delivery %d can be read", later)}
+	r.err = errNotYet{fmt.Errorf("its refund waits until message %d can be read", later)}
 	return true, r.settle(tx)
 }
 

@@ -201,13 +201,13 @@ func (b *Inbox) checkMapped(ctx context.Context, s *Source, id int64) error {
 	result, err := b.mapOne(ctx, r)
 	switch {
 	case err != nil:
-		b.log.Warn("by its changed mapping a delivery that was decided would be set aside", "source", s.Name, "delivery", id, "error", err)
+		b.log.Warn("by its changed mapping a message that was decided would be set aside", "source", s.Name, "delivery", id, "error", err)
 		return nil
 	case result.Kind != mapping.Order:
 		return nil
 	}
 	if now := result.Sale.Order.OrderID; !order.CameUnder(r.delivery.OrderID, now) {
-		return settingsError{fmt.Errorf("the source %s has a changed mapping by which the order %s, which was decided, would be %s: its next delivery would be decided a second time. "+
+		return settingsError{fmt.Errorf("the source %s has a changed mapping by which the order %s, which was decided, would be %s: its next message would be decided a second time. "+
 			"Put order_id back as it was, or give the source another name", s.Name, r.delivery.OrderID, now)}
 	}
 	return nil

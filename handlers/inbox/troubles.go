@@ -42,7 +42,7 @@ func (b *Inbox) findTroubles(ctx context.Context) {
 		waiting, err := tx.WaitingSources()
 		for _, w := range waiting {
 			if b.sources[w.Source] == nil {
-				all = append(all, trouble{"source " + w.Source + " missing", fmt.Sprintf("%d deliveries of the source %s wait, and the settings name no such source: put its [[source]] back into comanda.toml, and they are decided", w.N, w.Source)})
+				all = append(all, trouble{"source " + w.Source + " missing", fmt.Sprintf("%d messages of the source %s wait, and the settings name no such source: put its [[source]] back into comanda.toml, and they are decided", w.N, w.Source)})
 			}
 		}
 		if err != nil || !b.refundsAll {

@@ -126,7 +126,7 @@ func (m *Mapping) lookup(ctx context.Context, in input) (l Lookup, v *verdict, e
 	}
 	l.Optional = m.askOptional
 	if l.Address, _ = result.(string); strings.TrimSpace(l.Address) == "" {
-		return Lookup{}, nil, fmt.Errorf("ask gave %s: give the address of the look-up as a text, null to ask nothing, or skip(\"why\")", found(result))
+		return Lookup{}, nil, fmt.Errorf("ask gave %s: give the address of the lookup as a text, null to ask nothing, or skip(\"why\")", found(result))
 	}
 	return l, nil, nil
 }
@@ -135,7 +135,7 @@ func (m *Mapping) lookup(ctx context.Context, in input) (l Lookup, v *verdict, e
 func (m *Mapping) Map(ctx context.Context, d Delivery, from order.Sender) (Result, error) {
 	result, l, err := m.mapUnless(ctx, d, from, func(l Lookup) bool { return !l.Optional })
 	if l.Address != "" {
-		err = errors.New("it can't be mapped without the answer of its look-up")
+		err = errors.New("it can't be mapped without the answer of its lookup")
 	}
 	return result, err
 }

@@ -178,11 +178,11 @@ func TestQuestion(t *testing.T) {
 		elif .type == "odd"    then 5
 		else null end`})
 	for body, want := range map[string][2]string{
-		`{"type":"sale","id":820982911946154508}`: {"https://shop.example/orders/820982911946154508", "it can't be mapped without the answer of its look-up"},
+		`{"type":"sale","id":820982911946154508}`: {"https://shop.example/orders/820982911946154508", "it can't be mapped without the answer of its lookup"},
 		`{"type":"ping"}`:                         {"skip a ping", "skip a ping "},
 		`{"type":"refund","id":"5"}`:              {"", "gone refunded shop/5"},
 		`{}`:                                      {"", "skip mapped "},
-		`{"type":"odd"}`:                          {`ask gave the number 5: give the address of the look-up as a text, null to ask nothing, or skip("why")`, "ask gave the number 5: give the address of the look-up as a text, null to ask nothing, or skip(\"why\")"},
+		`{"type":"odd"}`:                          {`ask gave the number 5: give the address of the lookup as a text, null to ask nothing, or skip("why")`, "ask gave the number 5: give the address of the lookup as a text, null to ask nothing, or skip(\"why\")"},
 	} {
 		d := Delivery{Body: []byte(body)}
 		got, skip, err := m.Question(t.Context(), d)

@@ -102,7 +102,7 @@ func (h *hearing) mapAgain(ctx context.Context, then *mapping.Sale) (sale *mappi
 		return nil, "", err
 	}
 	if len(d.Body) == 0 || d.Batch != 0 && len(batch.Body) == 0 {
-		h.notes = append(h.notes, "its delivery's body is gone: the order is taken as it was mapped then")
+		h.notes = append(h.notes, "its message's body is gone: the order is taken as it was mapped then")
 		return then, "", nil
 	}
 	m, err := h.mappingOf(h.source)
@@ -112,9 +112,9 @@ func (h *hearing) mapAgain(ctx context.Context, then *mapping.Sale) (sale *mappi
 	result, err := inbox.MapAgain(ctx, &inbox.Source{Config: h.source, Mapping: m}, d, batch.Body)
 	switch {
 	case err != nil:
-		return nil, "its delivery can't be mapped: " + err.Error(), ctx.Err()
+		return nil, "its message can't be mapped: " + err.Error(), ctx.Err()
 	case result.Kind != mapping.Order:
-		return nil, fmt.Sprintf("its delivery would be no paid order (%s %s)", result.Kind, result.Why), nil
+		return nil, fmt.Sprintf("its message would be no paid order (%s %s)", result.Kind, result.Why), nil
 	}
 	sale = result.Sale
 	if order.CameUnder(then.Order.OrderID, sale.Order.OrderID) {

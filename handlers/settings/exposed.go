@@ -26,7 +26,7 @@ func (c ServeConfig) Addresses() []string {
 // Exposed reports whether --insecure was needed to listen where other machines reach it.
 func (c ServeConfig) Exposed() bool { return c.Insecure && !onlyHere(c.Addr) }
 
-const exposed = "started with --insecure: other machines reach this server, and perhaps nobody has a password"
+const exposed = "started with --insecure: other machines reach this server, and perhaps there is no user"
 
 // WarnOfExposure adds the server's exposure to the warnings of watch.
 func (c ServeConfig) WarnOfExposure(watch func() (reasons, warnings []string)) func() (reasons, warnings []string) {
@@ -81,7 +81,7 @@ func (c ServeConfig) CheckListeners(ctx context.Context) error {
 	case err != nil || has:
 		return err
 	case access.IsLoopback(host):
-		return Usage(errors.New("--require-login asks for a password and there is no account: give --admin-password-file, or set one with `comanda passwd`"))
+		return Usage(errors.New("--require-login asks for a password and there is no user: give --admin-password-file, or add one with `comanda passwd`"))
 	}
-	return Usage(fmt.Errorf("--addr %s can be reached from other machines and nobody has a password: give --admin-password-file, set one with `comanda passwd`, or use 127.0.0.1; --insecure starts all the same", c.Addr))
+	return Usage(fmt.Errorf("--addr %s can be reached from other machines and there is no user: give --admin-password-file, add one with `comanda passwd`, or use 127.0.0.1; --insecure starts all the same", c.Addr))
 }

@@ -41,9 +41,9 @@ type ServeFlags struct {
 	originFlags
 	NoRelay           bool   `help:"Only take orders, and leave the tickets to a separate comanda relay."`
 	Zone              string `placeholder:"ZONE" help:"The shop's time zone. Give a name such as America/Mexico_City. Without this flag it is the machine's."`
-	AdminPasswordFile string `group:"Operators" placeholder:"FILE" help:"A file with the password of the login admin. It is read at the start and whenever it changes. Without it, make logins with comanda passwd."`
+	AdminPasswordFile string `group:"Operators" placeholder:"FILE" help:"A file with the password of the user admin. It is read at the start and whenever it changes. Without it, add users with comanda passwd."`
 	RequireLogin      bool   `group:"Operators" help:"Require a login or a token from this machine too. Use it behind a local proxy that adds no forwarding header."`
-	Insecure          bool   `group:"Operators" help:"Accept other machines although no login exists. They can send orders, but can't open the console."`
+	Insecure          bool   `group:"Operators" help:"Accept other machines although there is no user. They can send orders, but can't open the console."`
 	logFlags
 }
 

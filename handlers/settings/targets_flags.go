@@ -22,7 +22,7 @@ type targetFlags struct {
 	TokenFile   string        `placeholder:"FILE" help:"A file with the ${target} target's bearer token."`
 	KeyTTL      time.Duration `name:"key-ttl" default:"24h" placeholder:"DURATION" help:"How long the target remembers an idempotency key. Give 0 if it remembers none: a try with an unknown outcome is then never repeated."`
 	LookupURL   string        `name:"lookup-url" placeholder:"URL" help:"Where to ask whether a request was carried out. {key} in the address is replaced by its key."`
-	LookupGrace time.Duration `default:"60s" placeholder:"DURATION" help:"How long the target may need before a look-up shows a request, 0 to 24h."`
+	LookupGrace time.Duration `default:"60s" placeholder:"DURATION" help:"How long the target may need before a lookup shows a request, 0 to 24h."`
 	Rate        string        `default:"20/s" placeholder:"N/s" help:"The most requests to send, as N/s, N/m or N/h. 0 means no limit."`
 	Concurrency int           `default:"4" placeholder:"N" help:"How many requests are sent at the same time, 1 to 256."`
 	Accept      string        `enum:"json,any" default:"json" placeholder:"WHAT" help:"Which 2xx answers mean done: json takes a JSON object that reports no failure, and any takes every answer."`

@@ -40,7 +40,7 @@ func ReadSaved(text []byte) (http.Header, []byte, error) {
 		}
 		name, value, ok := strings.Cut(string(line), ":")
 		if !ok || !ended {
-			return nil, nil, fmt.Errorf("line %d of the saved delivery is no header: write headers, an empty line and the body, or the body alone", number)
+			return nil, nil, fmt.Errorf("line %d of the saved message is no header: write headers, an empty line and the body, or the body alone", number)
 		}
 		h.Add(strings.TrimSpace(name), strings.TrimSpace(value))
 	}

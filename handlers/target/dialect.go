@@ -95,7 +95,7 @@ func (d *Dialect) Lookup(o store.Outgoing) (store.Letter, error) {
 		return d.readOnly(d.At.Follow, "", o)
 	}
 	if o.LedgerType == store.LedgerPartRefund && !d.looksUpByKey() {
-		return store.Letter{}, errors.New("the lookup goes by neither key nor receipt, so it can't tell one refund of an order from another")
+		return store.Letter{}, errors.New("the lookup goes by neither key nor reference, so it can't tell one refund of an order from another")
 	}
 	return d.readOnly(d.At.Lookup, "lookup", o)
 }

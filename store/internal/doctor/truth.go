@@ -157,7 +157,7 @@ func CheckTickets(ctx context.Context, db *DB) []Check {
 			some(LevelWarning, "they need attention, and are settled in the console: `comanda sql \"SELECT event_id, order_id, differs FROM events WHERE "+shop.IsDiffering+"\"`")),
 		db.ask(ctx, "effects that happened though their ticket had ended otherwise", `SELECT count(*) FROM outbox JOIN ledger ON effect_key = idempotency_key WHERE outbox.status IN ('dead', 'discarded')`,
 			some(LevelWarning, "they need attention (a dead one: `comanda tickets resolve ID --happened`): `comanda sql \"SELECT id, idempotency_key FROM outbox JOIN ledger ON effect_key = idempotency_key WHERE outbox.status IN ('dead', 'discarded')\"`")),
-		db.ask(ctx, "sends of which nobody knows what came", `SELECT count(DISTINCT ticket_id) FROM attempts JOIN outbox ON outbox.id = ticket_id WHERE `+outbox.IsUnknown+` AND outbox.status <> 'done' AND accepted_at IS NULL`,
+		db.ask(ctx, "sends with an unknown outcome", `SELECT count(DISTINCT ticket_id) FROM attempts JOIN outbox ON outbox.id = ticket_id WHERE `+outbox.IsUnknown+` AND outbox.status <> 'done' AND accepted_at IS NULL`,
 			some(LevelWarning, "the relay clears them up, or leaves them in review")),
 		db.ask(ctx, "targets out of reach or paused", `SELECT count(*) FROM targets WHERE offline_since IS NOT NULL OR paused IS NOT NULL`,
 			some(LevelWarning, "their tickets wait: `comanda targets list` says since when and why")),
@@ -202,7 +202,7 @@ func (db *DB) checkLease(l outbox.Lease, pid int) Check {
 	case err != nil && db.OnServer():
 		c.Level, c.Answer = LevelWrong, "its holder's heartbeat can't be read: "+err.Error()
 	case err != nil:
-		c.Level, c.Answer = LevelWrong, fmt.Sprintf("a lease nobody can free: the lock file of its holder %s can't be read: %v", l.Holder, err)
+		c.Level, c.Answer = LevelWrong, fmt.Sprintf("a lease that can't be freed: the lock file of its holder %s can't be read: %v", l.Holder, err)
 		c.Detail = "make " + outbox.LockPath(db.outboxDB, l.Holder) + " readable and writable for comanda, or remove it if no comanda runs"
 	case !alive:
 		c.Level, c.Answer, c.Detail = LevelWarning, "its holder "+l.Holder+" is dead", "the next pass of a relay frees it"

@@ -60,5 +60,5 @@ func (tx *Tx) acceptFailover(who string) error {
 	if err := tx.db.server().Writer.AcceptLoss(context.Background()); err != nil {
 		return err
 	}
-	return tx.Log(who, "loss accepted", "", fmt.Sprintf("%d acknowledged orders were lost in a failover, and %d deliveries", t.LostOrders, t.LostDeliveries))
+	return tx.Log(who, "loss accepted", "", fmt.Sprintf("%d acknowledged orders were lost in a failover, and %d messages", t.LostOrders, t.LostDeliveries))
 }

@@ -223,7 +223,7 @@ const sqlUnsettled = `SELECT id FROM deliveries WHERE source = (SELECT source FR
 func (tx *Tx) forgetDelivery(id int64, checkOnly bool) error {
 	unsettled, found, err := engine.First(tx.sql, sqlUnsettled, []any{id}, engine.ScanID)
 	if found {
-		return fmt.Errorf("%w: delivery %d may be an order of theirs and is not settled: see `comanda source list`", ErrStillOpen, unsettled)
+		return fmt.Errorf("%w: message %d may be an order of theirs and is not settled: see `comanda source list`", ErrStillOpen, unsettled)
 	}
 	if err == nil && !checkOnly {
 		if _, err = tx.dropBody(id); err == nil {

@@ -186,7 +186,7 @@ func sealStory(s views.Story, seal Seal) (sha256 []byte, open string) {
 	}
 	for _, d := range s.Told {
 		if d.State == shop.DeliveryWaiting || d.State == shop.DeliveryAside {
-			return nil, fmt.Sprintf("its delivery %d is not settled", d.ID)
+			return nil, fmt.Sprintf("its message %d is not settled", d.ID)
 		}
 	}
 	return seal(s)

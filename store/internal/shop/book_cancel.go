@@ -18,7 +18,7 @@ func (tx *Tx) planCancel(b *OrderBook, a MoneyAct, _ book.Question) (p plannedAc
 	} else if !whole {
 		p.amount, err = b.typedAmount(a.Amount)
 	} else if a.Amount != "" && !sameNumber(a.Amount, b.Left.String()) {
-		err = &PartRefusal{Code: "amount", Invalid: true, Why: "cancelling a whole order gives back all that is left, " + b.Left.String() + ": leave the amount out, or name the lines"}
+		err = &PartRefusal{Code: "amount", Invalid: true, Why: "cancelling a whole order gives back all that is left, " + b.Left.String() + ": leave the amount out, or name the articles"}
 	}
 	if err = cmp.Or(err, b.mayPromise(p.amount)); err != nil {
 		return p, err

@@ -47,7 +47,7 @@ var sentences = map[Objection]string{
 	beingCarried:     "is being carried out; look again when that has ended",
 	didHappen:        "has its effect in the ledger: it happened; resolve it as that",
 	willBeDone:       "has its effect in the ledger: it happened, and the relay notes it as done when its turn comes",
-	beingTakenBack:   "is a line of an order that is being taken back",
+	beingTakenBack:   "is an article of an order that is being taken back",
 	underReview:      `is in review: if it was sent, ask the target whether it happened and resolve it; to have it go out, confirm with "send again" (--confirm)`,
 	unclearSend:      `has a send whose outcome is unknown: resolve it, or confirm with "send again"`,
 	findingOut:       "has a send whose outcome is unknown, and the relay is finding out: look again when that has ended",

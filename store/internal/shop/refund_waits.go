@@ -128,7 +128,7 @@ func (tx *Tx) awaitDeliveries(w *Wait, sources []listener, r Waiter) error {
 		started := tx.within(s.seenAt, unreadWithin) || r.Running < takenWithin
 		unread, err := tx.sql.Find(sqlUnreadDelivery, []any{s.name, r.Ticket.AggregateID, w.Through, tx.Now() - near, tx.Now() + near, tx.Now(), started}, &id)
 		if unread {
-			w.Why = fmt.Sprintf("waits until delivery %d of the source %s has been read, which may tell of another refund", id, s.name)
+			w.Why = fmt.Sprintf("waits until message %d of the source %s has been read, which may tell of another refund", id, s.name)
 		}
 		if err != nil || unread {
 			return err

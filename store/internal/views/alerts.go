@@ -84,7 +84,7 @@ func (tx *Tx) sourceConditions(all []Condition) ([]Condition, error) {
 		return nil, err
 	}
 	if aside > 0 {
-		all = append(all, Condition{"deliveries set aside", fmt.Sprintf("%d deliveries can't be used as they are", aside)})
+		all = append(all, Condition{"deliveries set aside", fmt.Sprintf("%d messages can't be used as they are", aside)})
 	}
 	refused, err := tx.RefusedCount()
 	if err != nil {

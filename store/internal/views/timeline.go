@@ -83,7 +83,7 @@ func (s *Story) timeline() []Moment {
 		endMoments(t, add, s.lastAt(t))
 	}
 	if p := s.Pruned; p != nil {
-		add(p.Seq, p.At, "pruned", "pruned; the whole receipt had the SHA-256 "+p.ReceiptSHA256, "pruned", "", "Key", p.ReceiptSHA256)
+		add(p.Seq, p.At, "pruned", "pruned; the whole audit trail had the SHA-256 "+p.ReceiptSHA256, "pruned", "", "Key", p.ReceiptSHA256)
 	}
 	slices.SortStableFunc(m, func(a, b Moment) int { return cmp.Compare(a.Seq, b.Seq) })
 	return m
@@ -150,12 +150,12 @@ func attemptMoments(a outbox.Attempt, add telling) {
 		add(a.Seq, a.BegunAt, a.Kind, fmt.Sprintf("ticket %s: %s %s", id, what, a.Address), a.Kind, "", "Ticket", id, "Address", a.Address)
 	}
 	if a.Outcome == nil || a.EndedAt == nil {
-		add(a.Seq, a.BegunAt, a.Kind, "ticket "+id+": nobody knows what came of that", "open", "", "Ticket", id)
+		add(a.Seq, a.BegunAt, a.Kind, "ticket "+id+": the outcome of that is unknown", "open", "", "Ticket", id)
 		return
 	}
 	receipt := ""
 	if a.Receipt != "" {
-		receipt = ", receipt " + a.Receipt
+		receipt = ", reference " + a.Receipt
 	}
 	add(a.EndedSeq, *a.EndedAt, a.Kind, fmt.Sprintf("ticket %s: %s: %s%s", id, *a.Outcome, a.Detail, receipt), "outcome", strings.TrimPrefix(a.Detail+receipt, ", "), "Ticket", id, "Outcome", *a.Outcome)
 }

@@ -86,7 +86,7 @@ type Trouble struct {
 func (t Trouble) Loss() string {
 	deliveries := ""
 	if t.LostDeliveries > 0 {
-		deliveries = fmt.Sprintf(", and %d acknowledged deliveries of mapped sources", t.LostDeliveries)
+		deliveries = fmt.Sprintf(", and %d acknowledged messages of mapped sources", t.LostDeliveries)
 	}
 	return fmt.Sprintf("%d acknowledged orders are missing from the database%s (%d commits), as after a failover to an asynchronous standby. "+
 		"No order is taken and nothing is sent, since it could be carried out twice: run `comanda doctor --accept-loss`, "+
