@@ -32,34 +32,10 @@ func (t took) at(part float64) float64 { return ms(t[min(len(t)-1, int(part*floa
 
 func ms(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
 
-// closed sends requests from..to over so many connections, each the next one as soon as it has an answer.
-func (l load) closed(ctx context.Context, connections, from, to int) (took, time.Duration, error) {
-	next := atomic.Int64{}
-	next.Store(int64(from))
-	return l.over(ctx, connections, to-from, func(time.Time) (int, time.Time, bool) {
-		i := int(next.Add(1) - 1)
-		return i, time.Now(), i < to
-	})
-}
-
-// open sends requests from..to at a steady rate a second, whatever the answers do; each is counted from the moment at
-// which it was due.
-func (l load) open(ctx context.Context, connections, from, to int, rate float64) (took, time.Duration, error) {
-	next := atomic.Int64{}
-	next.Store(int64(from))
-	return l.over(ctx, connections, to-from, func(begun time.Time) (int, time.Time, bool) {
-		i := int(next.Add(1) - 1)
-		due := begun.Add(time.Duration(float64(i-from) / rate * float64(time.Second)))
-		if i < to {
-			time.Sleep(time.Until(due))
-		}
-		return i, due, i < to
-	})
-}
-
-// over makes the connections, and then runs them until next, which is told when they began, says that there is nothing
-// left.
-func (l load) over(ctx context.Context, connections, n int, next func(begun time.Time) (i int, since time.Time, more bool)) (took, time.Duration, error) {
+// send sends requests from..to over so many connections, each the next one as soon as it has an answer.
+func (l load) send(ctx context.Context, connections, from, to int) (took, time.Duration, error) {
+	var sent atomic.Int64
+	next := func() int { return from + int(sent.Add(1)) - 1 }
 	each := make([]took, connections)
 	errs := make([]error, connections)
 	lines := make([]*wire, connections)
@@ -75,7 +51,8 @@ func (l load) over(ctx context.Context, connections, n int, next func(begun time
 	var all sync.WaitGroup
 	for c, line := range lines {
 		all.Go(func() {
-			for i, since, more := next(begun); more; i, since, more = next(begun) {
+			for i := next(); i < to; i = next() {
+				since := time.Now()
 				if err := line.ask(l.request(i), l.wants); err != nil {
 					errs[c] = fmt.Errorf("request %d: %w", i, err)
 					return
@@ -86,16 +63,9 @@ func (l load) over(ctx context.Context, connections, n int, next func(begun time
 	}
 	all.Wait()
 	spent := time.Since(begun)
-	sum := make(took, 0, n)
-	for _, t := range each {
-		sum = append(sum, t...)
-	}
+	sum := slices.Concat(each...)
 	slices.Sort(sum)
-	err := errors.Join(errs...)
-	if err == nil && len(sum) != n {
-		err = fmt.Errorf("%d of %d requests were answered", len(sum), n)
-	}
-	return sum, spent, err
+	return sum, spent, errors.Join(errs...)
 }
 
 // wire is one connection.

@@ -14,13 +14,6 @@ var builds string
 
 func TestMain(m *testing.M) {
 	os.Exit(func() int {
-		if name := os.Getenv(besideVar); name != "" {
-			if err := serveBeside(name); err != nil {
-				fmt.Fprintln(os.Stderr, err)
-				return 1
-			}
-			return 0
-		}
 		if builds = os.Getenv(ownNetworkVar); builds != "" {
 			return m.Run()
 		}

@@ -134,28 +134,16 @@ func nextCursor(t *testing.T, file, before string) string {
 	return ""
 }
 
-// BenchmarkUpgradeToBook upgrades a file of 1,000,000 orders without a backup, and with -short one of 100,000.
-func BenchmarkUpgradeToBook(b *testing.B) {
-	orders := 1_000_000
-	if testing.Short() {
-		orders /= 10
+// What the upgrade of a released program's file with 100,000 orders costs, without its backup.
+func BenchmarkUpgrade(b *testing.B) {
+	file := largeOldShop(b, scaled(100_000))
+	cmd, size, began := upgradeOf(b, file), must(os.Stat(file))(b).Size(), time.Now()
+	peakKB, err := runForPeak(cmd)
+	if err != nil {
+		b.Fatalf("%v: %s", err, cmd.Stderr)
 	}
-	for b.Loop() {
-		b.StopTimer()
-		file := largeOldShop(b, orders)
-		cmd, size := upgradeOf(b, file), must(os.Stat(file))(b).Size()
-		b.StartTimer()
-		began := time.Now()
-		peakKB, err := runForPeak(cmd)
-		if err != nil {
-			b.Fatalf("%v: %s", err, cmd.Stderr)
-		}
-		b.ReportMetric(time.Since(began).Seconds(), "s")
-		b.ReportMetric((cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()).Seconds(), "cpu-s")
-		b.ReportMetric(float64(peakKB>>10), "peak-MiB")
-		b.ReportMetric(float64(size>>20), "file-MiB")
-		b.ReportMetric(float64((must(os.Stat(file))(b).Size()-size)>>20), "added-MiB")
-	}
+	printFigures(b, [][]figure{{{"the upgrade of 100,000 orders, s", time.Since(began).Seconds()}, {"its most memory, MiB", float64(peakKB) / 1024},
+		{"the growth of the file by it, %", 100 * float64(must(os.Stat(file))(b).Size()-size) / float64(size)}}})
 }
 
 // runForPeak runs a command and watches its peak of memory. The kernel's account at its end would include the parent's.

@@ -7,8 +7,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
-	"strings"
 	"testing"
 	"time"
 )
@@ -21,16 +19,15 @@ secret-file = "webhook-secret"
 credit      = false
 `
 
-// newShopUnderLoad is a server that takes a web shop's webhooks and carries nothing out.
-func newShopUnderLoad(b *testing.B) (*proof, *child) {
-	b.Helper()
-	p := onFile(b, builtProgram(b))
+// newBenchShop starts a server without a relay, whose orders are a web shop's webhooks.
+func newBenchShop(b *testing.B, exe string) *benchServer {
+	p := onFile(b, exe)
 	for name, text := range map[string]string{"test.toml": benchedShop, "webhook-secret": hookSecret} {
-		if err := os.WriteFile(filepath.Join(p.dir, name), []byte(text), 0o600); err != nil {
-			b.Fatal(err)
-		}
+		must(0, os.WriteFile(filepath.Join(p.dir, name), []byte(text), 0o600))(b)
 	}
-	return p, must(p.serve("", "--no-relay"))(b)
+	s := newBenchServer(b, p, "--no-relay")
+	s.load.request, s.load.wants = webRequest(time.Now().Add(time.Minute).Format(time.RFC3339)), `"received"`
+	return s
 }
 
 // webRequest is the request of a web shop's paid order with three lines, signed as Shopify does.
@@ -47,80 +44,36 @@ func webRequest(paidAt string) func(i int) []byte {
 	}
 }
 
-// Webhooks of a web shop that are answered once they are on disk and decided afterwards, beside orders with as many
-// lines that /webhooks/orders decides before its answer. Both are measured in turns, and medians of the rounds are told.
-// decided/s counts from the first webhook until the last one is decided.
-func BenchmarkSources(b *testing.B) {
-	for _, connections := range []int{1, 64} {
-		b.Run(fmt.Sprintf("connections=%d", connections), func(b *testing.B) {
-			beside := newUnderLoad(b, "", "--no-relay")
-			p, server := newShopUnderLoad(b)
-			shop := load{addr: strings.TrimPrefix(server.url, "http://"), request: webRequest(time.Now().Add(time.Minute).Format(time.RFC3339)), wants: `"received"`}
-			o := must(openOutside(p.file))(b)
-			defer o.close()
-			n := min(32_000, 8000*connections) // long enough for decisions to take their turns during the rush
-			var accepted, decided, orders, ratios, half, most []float64
-			for i := range b.N * rounds() {
-				_, spent, err := beside.load.closed(b.Context(), connections, i*n, (i+1)*n)
-				if err != nil {
-					b.Fatal(err)
+// How fast a web shop's webhooks are answered, and how soon after the first one all are decided.
+func BenchmarkWebhooks(b *testing.B) {
+	for _, l := range benchLoads {
+		b.Run(fmt.Sprint(l.senders), func(b *testing.B) {
+			inTurns(b, 7, func(exe string) turn {
+				s, n := newBenchShop(b, exe), scaled(2*l.burst)
+				return func() []figure {
+					began := time.Now()
+					t, rate := s.send(l.senders, n)
+					awaitRow(b, s.sql, 5*time.Millisecond, `SELECT 1 WHERE NOT EXISTS (SELECT 1 FROM deliveries WHERE state = 'waiting')`)
+					return []figure{{"webhooks answered a second, " + l.name, rate}, {"p99 of the webhooks' answers, " + l.name + ", ms", t.at(0.99)},
+						{"the longest of them, " + l.name + ", ms", t.at(1)}, {"webhooks decided a second, " + l.name, float64(n) / time.Since(began).Seconds()}}
 				}
-				began := time.Now()
-				t, took, err := shop.closed(b.Context(), connections, i*n, (i+1)*n)
-				if err != nil {
-					b.Fatal(err)
-				}
-				awaitRow(b, o, 5*time.Millisecond, `SELECT 1 WHERE NOT EXISTS (SELECT 1 FROM deliveries WHERE state = 'waiting')`)
-				decided = append(decided, float64(n)/time.Since(began).Seconds())
-				accepted, orders = append(accepted, float64(n)/took.Seconds()), append(orders, float64(n)/spent.Seconds())
-				ratios, half, most = append(ratios, spent.Seconds()/took.Seconds()), append(half, t.at(0.5)), append(most, t.at(0.99))
-			}
-			for unit, of := range map[string][]float64{"accepted/s": accepted, "decided/s": decided, "beside-orders/s": orders, "accepted/beside": ratios, "p50-ms": half, "p99-ms": most} {
-				b.ReportMetric(median(of), unit)
-			}
-			b.ReportMetric(0, "ns/op")
+			})
 		})
 	}
-}
-
-// awaitRow waits until another client of the file gets a row.
-func awaitRow(b *testing.B, o *outside, pause time.Duration, query string, args ...any) {
-	b.Helper()
-	for began := time.Now(); len(must(o.query(b.Context(), query, args...))(b)) == 0; time.Sleep(pause) {
-		if time.Since(began) > time.Minute {
-			b.Fatalf("no row within a minute: %s", query)
-		}
-	}
-}
-
-// How long a web shop's order takes from the sending of its webhook until another client of the file sees its decision,
-// on a box that does nothing else. The answer comes earlier.
-func BenchmarkSourceLatency(b *testing.B) {
-	p, server := newShopUnderLoad(b)
-	shop := load{addr: strings.TrimPrefix(server.url, "http://"), request: webRequest(time.Now().Add(time.Minute).Format(time.RFC3339))}
-	line := must(shop.dial(b.Context()))(b)
-	defer line.conn.Close()
-	o := must(openOutside(p.file))(b)
-	defer o.close()
-	orders := latencyOrders
-	if testing.Short() {
-		orders = 50
-	}
-	var answered, decided []time.Duration
-	for i := range b.N * orders {
-		time.Sleep(latencyPause)
-		request, began := shop.request(i), time.Now()
-		if err := line.ask(request, `"received"`); err != nil {
-			b.Fatal(err)
-		}
-		answered = append(answered, time.Since(began))
-		awaitRow(b, o, 200*time.Microsecond, `SELECT 1 FROM orders WHERE order_id = $1`, fmt.Sprintf("shop/%d", i))
-		decided = append(decided, time.Since(began))
-	}
-	slices.Sort(answered)
-	slices.Sort(decided)
-	b.ReportMetric(ms(answered[len(answered)/2]), "p50-answered-ms")
-	b.ReportMetric(ms(decided[len(decided)/2]), "p50-decided-ms")
-	b.ReportMetric(ms(decided[len(decided)*99/100]), "p99-decided-ms")
-	b.ReportMetric(0, "ns/op")
+	b.Run("lone", func(b *testing.B) {
+		inTurns(b, 3, func(exe string) turn {
+			s := newBenchShop(b, exe)
+			send := s.sender()
+			return func() []figure {
+				var decided []float64
+				for range scaled(50) {
+					time.Sleep(lonePause)
+					began := send()
+					awaitRow(b, s.sql, lookEvery, `SELECT 1 FROM orders WHERE order_id = $1`, fmt.Sprint("shop/", s.sent-1))
+					decided = append(decided, ms(time.Since(began)))
+				}
+				return []figure{{"from a lone webhook to its decision, ms", median(decided)}}
+			}
+		})
+	})
 }

@@ -1,11 +1,15 @@
 package e2e
 
 import (
+	"cmp"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
+	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -13,7 +17,7 @@ import (
 	"comanda/store"
 )
 
-// A shop's file after three years: $1 orders up to the time $2, of 20,000 customers. Every twentieth is refunded. The
+// A shop's file after years: $1 orders up to the time $2, of 20,000 customers. Every twentieth is refunded. The
 // refunds of the newest tenth wait, and a few of those are dead. Keys grow with the rows, which makes the file quick to build.
 var sqlYears = []string{
 	`PRAGMA synchronous = OFF`, `PRAGMA cache_size = -400000`,
@@ -37,23 +41,15 @@ var sqlYears = []string{
 }
 
 func fileOfYears(b *testing.B, path string, orders int) {
-	check := func(err error) {
-		if err != nil {
-			b.Fatal(err)
-		}
-	}
-	began := time.Now()
-	check(must(store.Open(b.Context(), path, store.Options{}))(b).Close())
-	client := must(openOutside(path))(b)
+	must(0, must(store.Open(b.Context(), path, store.Options{}))(b).Close())(b)
+	client, fill := must(openOutside(path))(b), strings.NewReplacer("$1", fmt.Sprint(orders), "$2", fmt.Sprint(time.Now().UnixMilli()))
 	for _, text := range sqlYears {
-		must(client.exec(b.Context(), strings.NewReplacer("$1", fmt.Sprint(orders), "$2", fmt.Sprint(began.UnixMilli())).Replace(text)))(b)
+		must(client.exec(b.Context(), fill.Replace(text)))(b)
 	}
-	check(client.close())
-	built := time.Now()
+	must(0, client.close())(b)
 	db := must(store.Open(b.Context(), path, store.Options{Synchronous: "OFF"}))(b)
-	check(db.Index(b.Context(), store.IndexSet, nil))
-	check(db.Close())
-	fmt.Printf("%d orders: built in %.1f s, indexed in %.1f s\n", orders, built.Sub(began).Seconds(), time.Since(built).Seconds())
+	must(0, db.Index(b.Context(), store.IndexSet, nil))(b)
+	must(0, db.Close())(b)
 }
 
 func pagesOfYears(orders int) []string {
@@ -63,7 +59,8 @@ func pagesOfYears(orders int) []string {
 		/customers /customers?q=maria /customers/CUS-7919 /orders/ORD-1000021 /orders/ORD-1000020/receipt /orders/ORD-1000020/slip
 		/orders /orders?before=1000 /orders?state=needs_you /orders?state=waits_gateway /orders?state=closed /orders?state=refunded&source=web
 		/orders?customer=CUS-7919 /orders?name=maria /day /day?span=week /day?span=month /day?span=month&format=csv /day?span=month&format=xlsx
-		/search?q=ORD-1000020 /search?q=20`)
+		/search?q=ORD-1000020 /search?q=20
+		/api/stats /api/orders /api/orders/ORD-1000021 /api/tickets /api/tickets?status=done /api/ledger /api/effects /metrics`)
 	paths = append(paths, "/orders?from="+old+"&to="+old, "/day?span=month&date="+old)
 	for _, text := range []string{"lupe", "Doña Lupe 5,409", "Doña Lupe asks for her 5,409 pesos", "5409.00", "1000020", "ord 1000020", "ord-10000", "cf-7", "cf-7 cf-8",
 		"c", "ord 5409", "maria", "maria kaaez", "maria 5409", "RE_20xq", "nothing"} {
@@ -72,30 +69,44 @@ func pagesOfYears(orders int) []string {
 	return paths
 }
 
-// The time of each page and each kind of search over HTTP with 2,000,000 orders; 20,000 with -short.
-func BenchmarkConsolePages(b *testing.B) {
-	p, orders := onFile(b, builtProgram(b)), 2_000_000
-	if testing.Short() {
-		orders = 20_000
-	}
+// The start, an order and the pages with 300,000 orders in the file, or as many as COMANDA_TEST_ORDERS says. Each page's time
+// is the median of five requests, and is logged. The file has this tree's schema, so no other program is measured.
+func BenchmarkYears(b *testing.B) {
+	p := onFile(b, builtProgram(b))
+	orders := must(strconv.Atoi(cmp.Or(os.Getenv("COMANDA_TEST_ORDERS"), fmt.Sprint(scaled(300_000)))))(b)
 	fileOfYears(b, p.file, orders)
-	base, slowest := must(p.serve("", "--no-relay"))(b).url, 0.0
-	fmt.Println("  median    first (ms)")
+	var starts [][]figure
+	for range 5 {
+		began := time.Now()
+		server := must(p.serve("", "--no-relay"))(b)
+		timeGet(b, server.url+"/readyz")
+		starts = append(starts, []figure{{"from the start to the first answer, ms", ms(time.Since(began))}})
+		must(0, p.endAll(b.Context(), server))(b)
+	}
+	printFigures(b, starts)
+
+	s, pages := newBenchServer(b, p, "--no-relay"), map[string]float64{}
 	for _, path := range pagesOfYears(orders) {
 		var took []float64
 		for range 5 {
-			began := time.Now()
-			res := must(http.DefaultTransport.RoundTrip(must(http.NewRequestWithContext(b.Context(), http.MethodGet, base+path, nil))(b)))(b)
-			if _, err := io.Copy(io.Discard, res.Body); (err != nil || res.StatusCode >= 400) && took == nil {
-				b.Errorf("%s: %s, %v", path, res.Status, err)
-			}
-			_ = res.Body.Close()
-			took = append(took, time.Since(began).Seconds()*1000)
+			took = append(took, timeGet(b, s.server.url+path))
 		}
-		median := slices.Sorted(slices.Values(took))[2]
-		slowest = max(slowest, median)
-		fmt.Printf("%8.1f %8.1f  %s\n", median, took[0], path)
+		pages[path] = median(took)
 	}
-	b.ReportMetric(slowest, "slowest-ms")
-	b.ReportMetric(0, "ns/op")
+	b.Log(pages)
+	all := slices.Collect(maps.Values(pages))
+	_, rate := s.send(1, scaled(1000))
+	printFigures(b, [][]figure{{{"the console's first page, ms", pages["/"]}, {fmt.Sprintf("the median of %d pages and searches, ms", len(all)), median(all)},
+		{"the slowest of them, ms", slices.Max(all)}, {"orders a second into this file, 1 sender", rate}}})
+}
+
+// timeGet is how many milliseconds a page takes.
+func timeGet(b *testing.B, address string) float64 {
+	began := time.Now()
+	res := must(http.DefaultTransport.RoundTrip(must(http.NewRequestWithContext(b.Context(), http.MethodGet, address, nil))(b)))(b)
+	defer res.Body.Close()
+	if _, err := io.Copy(io.Discard, res.Body); err != nil || res.StatusCode >= 400 {
+		b.Fatalf("%s: %s, %v", address, res.Status, err)
+	}
+	return ms(time.Since(began))
 }
