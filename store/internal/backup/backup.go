@@ -27,7 +27,7 @@ func Backup(ctx context.Context, from, to string, opt engine.Options) (Manifest,
 	if to, err = freeName(from, to); err != nil {
 		return Manifest{}, err
 	}
-	m, err := backUp(ctx, from, to, opt.WithDefaults(), engine.ThrottleBeside(from), false)
+	m, err := backUp(ctx, from, to, opt.WithDefaults(), false)
 	switch {
 	case err != nil:
 		return m, fmt.Errorf("no backup was made in %s, and earlier ones are untouched: %w", filepath.Dir(to), err)
@@ -57,31 +57,25 @@ func freeName(from, to string) (string, error) {
 	return to, nil
 }
 
-func backUp(ctx context.Context, from, to string, opt engine.Options, throttle *engine.Throttle, evenDamaged bool) (m Manifest, err error) {
+func backUp(ctx context.Context, from, to string, opt engine.Options, evenDamaged bool) (m Manifest, err error) {
 	s, err := ScratchFor(from, filepath.Dir(to), opt)
 	if err != nil {
 		return m, err
 	}
 	defer s.Remove()
 	m = Manifest{File: to, MadeAt: opt.Now().UTC(), Findings: []string{}}
-	advanced := func(doing string) {
-		opt.Report(doing)
-		throttle.Pause()
-	}
-	if err := engine.Copy(ctx, from, s.File, advanced); err != nil {
+	if err := engine.Copy(ctx, from, s.File, opt.Report); err != nil {
 		return m, err
 	}
 	if err := markBackup(ctx, s.File); err != nil && !engine.IsDamage(err) { // the check names damage
 		return m, err
 	}
 	opt.Report("reading the backup back")
-	if m.Bytes, m.SHA256, err = readBack(ctx, s.File, throttle); err != nil {
+	if m.Bytes, m.SHA256, err = readBack(ctx, s.File); err != nil {
 		return m, err
 	}
 	opt.Report("checking the backup")
-	err = engine.Inspect(ctx, s.File, func(c *sql.Conn) error {
-		return throttle.During(c, func() error { return m.check(ctx, c) })
-	})
+	err = engine.Inspect(ctx, s.File, func(c *sql.Conn) error { return m.check(ctx, c) })
 	if evenDamaged && (errors.Is(err, engine.ErrDamaged) || engine.IsDamage(err)) {
 		m.Findings, err = append(m.Findings, err.Error()), nil
 	}

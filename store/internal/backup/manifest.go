@@ -61,7 +61,7 @@ func removeBackup(path string) error {
 }
 
 // readBack syncs a closed copy and hashes it as its disk has it, not as the system's cache does.
-func readBack(ctx context.Context, path string, throttle *engine.Throttle) (size int64, sum string, err error) {
+func readBack(ctx context.Context, path string) (size int64, sum string, err error) {
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
 		return 0, "", err
@@ -72,19 +72,8 @@ func readBack(ctx context.Context, path string, throttle *engine.Throttle) (size
 	}
 	engine.DropCache(f)
 	hash := sha256.New()
-	size, err = io.Copy(hash, throttled{throttle, untilDone{ctx, f}})
+	size, err = io.Copy(hash, untilDone{ctx, f})
 	return size, hex.EncodeToString(hash.Sum(nil)), err
-}
-
-// throttled is a reader that pauses between reads.
-type throttled struct {
-	throttle *engine.Throttle
-	r        io.Reader
-}
-
-func (t throttled) Read(p []byte) (int, error) {
-	t.throttle.Pause()
-	return t.r.Read(p)
 }
 
 // untilDone is a reader that ends with its context.

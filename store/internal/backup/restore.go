@@ -161,7 +161,7 @@ func fetch(ctx context.Context, from, to string) (*Manifest, error) {
 	if err != nil || !listed {
 		return nil, err
 	}
-	_, sum, err := readBack(ctx, to, nil)
+	_, sum, err := readBack(ctx, to)
 	if err == nil && sum != m.SHA256 {
 		err = engine.Refuse("%s does not have the SHA-256 of its manifest: it was damaged or changed. Take another backup, or move the manifest away to restore it as it is", from)
 	}
