@@ -24,7 +24,6 @@ type Inbox struct {
 	log      *slog.Logger
 	now      func() time.Time
 	bells    map[string]chan struct{} // of the lanes, by source
-	rush     rush
 
 	refundsAll bool // real refunds follow from the local credit book alone, which nothing else limits
 	found      atomic.Pointer[[]trouble]
@@ -72,7 +71,6 @@ func (b *Inbox) Keep(ctx context.Context, s *Source, h http.Header, body []byte)
 		return err
 	})
 	if err == nil {
-		b.rush.note()
 		b.Wake()
 	}
 	return fresh, err

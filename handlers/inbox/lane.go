@@ -39,7 +39,6 @@ func (l *lane) run(ctx context.Context) {
 
 // round makes one pass, and says when the next delivery or sign of life is due.
 func (l *lane) round(ctx context.Context, _ wake.Cause) wake.Next {
-	l.rush.wait(ctx)
 	l.soon = beatEvery
 	more, err := false, l.beat(ctx)
 	if err == nil {
@@ -62,12 +61,7 @@ func (l *lane) round(ctx context.Context, _ wake.Cause) wake.Next {
 func (l *lane) pass(ctx context.Context) (more bool, err error) {
 	var sales []reading
 	var after, bytes int64
-	most := passDeliveries
-	if l.rush.left() > 0 {
-		most = rushPass
-		defer l.rush.prolong()
-	}
-	for len(sales) < most && bytes < passBytes {
+	for len(sales) < passDeliveries && bytes < passBytes {
 		page, err := l.waiting(ctx, after)
 		if err != nil || len(page) == 0 {
 			return false, errors.Join(err, l.decide(ctx, sales))
