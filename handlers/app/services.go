@@ -81,9 +81,6 @@ func (a *Appliance) services() (all []service) {
 	add(func(ctx context.Context) { upkeep.WatchDamage(ctx, a.db, a.log) })
 	add(func(ctx context.Context) { upkeep.KeepIndex(ctx, a.db, a.log) })
 	add(func(ctx context.Context) { upkeep.Forward(ctx, a.db, a.log) })
-	if a.env.process != nil {
-		add(func(ctx context.Context) { upkeep.FreeMemory(ctx, a.db) })
-	}
 	add(a.report)
 	return all
 }

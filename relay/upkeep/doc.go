@@ -4,5 +4,4 @@
 //   - Alerts notifies a person once for each cause, even when the file can't be read: TestAlertsWithoutTheFile.
 //   - Care runs the nightly tasks, once a night across all processes: TestTaskRunsOnceOverProcesses.
 //   - BootReport verifies the file after a crash and reports the result: TestBootReport.
-//   - FreeMemory returns the unused heap to the system when the process is idle.
 package upkeep

@@ -1,0 +1,25 @@
+package upkeep
+
+import (
+	"context"
+	"os"
+	"runtime/debug"
+
+	"comanda/store"
+)
+
+// softLimit leaves room for SQLite and the program's own pages on a box of 128 MB.
+const softLimit = 64 << 20
+
+// LimitMemory has Go collect sooner as it nears softLimit, unless GOMEMLIMIT is set. Otherwise the bodies of a rush
+// would take three times their size.
+func LimitMemory() {
+	if os.Getenv("GOMEMLIMIT") == "" {
+		debug.SetMemoryLimit(softLimit)
+	}
+}
+
+// FreeMemory returns at once.
+//
+// Deprecated: Go's runtime returns unused memory to the system by itself.
+func FreeMemory(context.Context, *store.DB) {}
