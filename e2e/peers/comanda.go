@@ -33,8 +33,8 @@ func build(ctx context.Context, exe string) error {
 
 // buildIn builds the program in dir.
 func buildIn(ctx context.Context, dir, exe string) error {
-	cmd := exec.CommandContext(ctx, "go", "build", "-trimpath", "-o", exe, ".")
-	cmd.Dir, cmd.Env = dir, append(os.Environ(), "CGO_ENABLED=0")
+	cmd := exec.CommandContext(ctx, "go", "build", "-o", exe, ".")
+	cmd.Dir = dir
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("build %s: %w\n%s", exe, err, out)
 	}

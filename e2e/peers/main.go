@@ -1,10 +1,9 @@
-// Command peers measures comanda beside what a shop could pick instead, in one run: River on SQLite,
-// goqite, backlite, the plain version by hand with a transaction each, and PocketBase. All get the same tickets, the
-// same SQLite, the same pragmas and a fresh file in the same directory; who measures what is in turns,
-// and the medians are told, ratios first. It is a module of its own, so that none of them is ever a
-// dependency of comanda.
+// Command peers measures comanda beside what a shop could pick instead. On SQLite these are River, goqite, backlite, the
+// plain version by hand with a transaction each, and on request PocketBase. All get the same tickets, the same pragmas
+// and a fresh file in the same directory. On PostgreSQL it is River. They are measured in turns, and medians are printed.
+// It is a module of its own, so that none of them is ever a dependency of comanda.
 //
-//	cd e2e/peers && go run . [-short | -lone | -postgres] [-dir DIR]
+//	cd e2e/peers && go run . [-short] [-lone | -postgres] [-pocketbase] [-dir DIR]
 package main
 
 import (
@@ -26,32 +25,33 @@ type plan struct {
 	tickets int           // that each of the others works in one measurement
 	ours    int           // that comanda works: it would be done with the others' before the clock has turned
 
-	postgres   bool // see runPostgres
-	pocketbase bool // is measured too; it takes a minute to build
+	sqlite, postgres bool // which of the two comparisons are made
+	pocketbase       bool // is measured too; it takes minutes to build
 }
 
 var (
-	full  = plan{rounds: 5, accept: 2 * time.Second, tickets: 6_000, ours: 60_000, pocketbase: true}
-	short = plan{rounds: 3, accept: 350 * time.Millisecond, tickets: 1_500, ours: 15_000}
-	lone  = plan{rounds: 7, accept: 700 * time.Millisecond, tickets: 300, ours: 3_000}
+	full = plan{rounds: 3, accept: time.Second, tickets: 3_000, ours: 15_000, sqlite: true, postgres: true}
+	lone = plan{rounds: 7, accept: 700 * time.Millisecond, tickets: 300, ours: 3_000, sqlite: true}
 )
 
 func main() {
-	brief := flag.Bool("short", false, "less of everything, without PocketBase, in under a minute")
-	alone := flag.Bool("lone", false, "one caller only, without PocketBase, in about a minute")
-	server := flag.Bool("postgres", false, "comanda and River on a PostgreSQL that it starts, in about two minutes")
+	brief := flag.Bool("short", false, "only show that everything runs; the figures mean nothing")
+	alone := flag.Bool("lone", false, "only one caller on SQLite, in more rounds")
+	server := flag.Bool("postgres", false, "only comanda and River on a PostgreSQL that it starts")
+	pocketbase := flag.Bool("pocketbase", false, "PocketBase too, which takes minutes to build")
 	dir := flag.String("dir", "", "directory of the files; its disk is what is measured (default: the system's for temporary files)")
 	flag.Parse()
 	p := full
-	if *brief {
-		p = short
-	}
-	if *alone {
+	switch {
+	case *server:
+		p.sqlite = false
+	case *alone:
 		p, callers, columns = lone, callers[:1], 2
 	}
-	if *server {
-		p, callers, columns = onPostgres, []int{1, 64}, 3
+	if *brief {
+		p.rounds, p.accept, p.tickets, p.ours = 1, 50*time.Millisecond, 90, 90
 	}
+	p.pocketbase = *pocketbase
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
 	if err := run(ctx, p, *dir); err != nil {
@@ -70,9 +70,18 @@ func run(ctx context.Context, p plan, parent string) (err error) {
 	if err := build(ctx, exe); err != nil {
 		return err
 	}
+	if p.sqlite {
+		if err := runSQLite(ctx, p, exe, dir); err != nil {
+			return err
+		}
+	}
 	if p.postgres {
 		return runPostgres(ctx, os.Stdout, p, exe, dir)
 	}
+	return nil
+}
+
+func runSQLite(ctx context.Context, p plan, exe, dir string) error {
 	ours, others := ours(exe, p.ours), others()
 	if p.pocketbase {
 		more, err := pocketbaseKinds(ctx, filepath.Join(dir, "pocketbase"))

@@ -13,7 +13,7 @@ import (
 )
 
 // callers at the same time, for each measurement of accepting.
-var callers = []int{1, 16, 64}
+var callers = []int{1, 64}
 
 // columns of the figures: orders a second for each number of callers, then tickets worked a second.
 var columns = len(callers) + 1

@@ -16,8 +16,6 @@ import (
 // roundTrip is the added latency of a database in another building.
 const roundTrip = 2500 * time.Microsecond
 
-var onPostgres = plan{rounds: 3, accept: 1500 * time.Millisecond, tickets: 4_500, postgres: true}
-
 // runPostgres measures comanda on a file, and comanda and River on a server of its own, near and far.
 func runPostgres(ctx context.Context, w io.Writer, p plan, exe, dir string) (err error) {
 	server, err := pglab.New(ctx)
@@ -31,7 +29,7 @@ func runPostgres(ctx context.Context, w io.Writer, p plan, exe, dir string) (err
 	}
 	defer far.Close()
 	far.Delay(roundTrip)
-	all := []kind{comandaKind(exe, 15_000)}
+	all := []kind{comandaKind(exe, p.ours)}
 	for _, at := range []struct{ name, url string }{{"PostgreSQL", server.URL()}, {"PostgreSQL behind " + roundTrip.String(), far.URL()}} {
 		fresh := func() string { return fmt.Sprintf("%s?search_path=peer_%.8x", at.url, rand.Text()) }
 		all = append(all,
@@ -45,7 +43,7 @@ func runPostgres(ctx context.Context, w io.Writer, p plan, exe, dir string) (err
 		return err
 	}
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprintf(table, "median of %d (least–most)", p.rounds)
+	fmt.Fprintf(table, "\nmedian of %d (least–most)", p.rounds)
 	for _, n := range callers {
 		fmt.Fprintf(table, "\torders/s, %d at once", n)
 	}
