@@ -102,8 +102,8 @@ func limitMeans(account bool) string {
 }
 
 type creditModeCmd struct {
-	Mode     string `arg:"" optional:"" help:"account: unpaid orders use the limit up. order: it is for each order alone. book: the customer follows the whole book. None shows the book's mode."`
-	Customer string `arg:"" optional:"" help:"The customer's id or name; the whole book if not given."`
+	Mode     string `arg:"" optional:"" help:"account: unpaid orders use the limit up. order: it is for each order alone. book: the customer follows the shop's mode. Without MODE, that mode is shown."`
+	Customer string `arg:"" optional:"" help:"The customer's id or name. Without one, the mode is the whole shop's."`
 	fileFlag
 	jsonFlag
 }
@@ -122,7 +122,7 @@ func (c *creditModeCmd) Run(s *session) error {
 	case store.ModeAccount, store.ModeOrder:
 		_, err = s.makeOrUpdate(c.DB, func(tx *store.Tx) error { return tx.SetBookMode(c.Mode, who()) })
 	default:
-		err = Usage(errors.New("MODE must be account or order for the whole book"))
+		err = Usage(errors.New("MODE must be account or order for the whole shop"))
 	}
 	if err != nil {
 		return err

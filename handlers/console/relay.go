@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net/http"
 	"net/url"
+	"strings"
 
 	"comanda/handlers/acts"
 	"comanda/store"
@@ -26,6 +27,17 @@ type relaySheet struct {
 	OnServer   bool
 	Shop       string
 	Backup     store.BackupState
+}
+
+// storedWords are the names under which the operator log stores a user and a source's message.
+var storedWords = map[string]string{"account": "user", "delivery": "message"}
+
+// inGlossaryWords rewrites an action or a subject, such as "delivery 7", that begins with one of storedWords.
+func inGlossaryWords(stored string) string {
+	if first, rest, more := strings.Cut(stored, " "); more && storedWords[first] != "" {
+		return storedWords[first] + " " + rest
+	}
+	return stored
 }
 
 func (c *Console) relay(v *visit) error {
@@ -60,6 +72,9 @@ func (c *Console) relay(v *visit) error {
 	if len(s.Log) > logRows {
 		s.Log = s.Log[:logRows]
 		s.Older = s.Log[logRows-1].ID
+	}
+	for i, a := range s.Log {
+		s.Log[i].Action, s.Log[i].Subject = inGlossaryWords(a.Action), inGlossaryWords(a.Subject)
 	}
 	every := 15
 	if c.opt.Backups != nil {

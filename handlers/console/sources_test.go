@@ -78,14 +78,14 @@ func TestSources(t *testing.T) {
 
 	one := url.Values{"id": {fmt.Sprint(aside)}, "back": {"/deliveries/1"}}
 	s.do("POST", "/deliveries/retry", url.Values{"id": one["id"], "close": {"1"}})
-	s.get("/relay").wants(200, "delivery closed")
+	s.get("/relay").wants(200, "message closed <bdi>message ")
 	if p := s.do("POST", "/deliveries/retry", one); p.status != 303 || p.header.Get("Location") != "/deliveries/1" {
 		t.Errorf("retry: %d to %s", p.status, p.header.Get("Location"))
 	}
 	s.get("/attention").wants(200, "1 message from")
 	s.do("POST", "/deliveries/retry", url.Values{"source": {"shop"}})
 	s.get("/attention").wants(200, "Nothing needs you.")
-	s.get("/relay").wants(200, "delivery retried")
+	s.get("/relay").wants(200, "message retried")
 	s.do("POST", "/deliveries/retry", url.Values{}).wants(400)
 	s.update(func(tx *store.Tx) error {
 		return tx.PutSource(store.Source{Name: "tienda", PullError: "401 of the shop"})

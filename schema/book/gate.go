@@ -190,7 +190,7 @@ func holdText(h Remark) string {
 	case OtherDecision:
 		return "before the file was restored this order was decided the other way: check what has gone out for it"
 	case Unsigned:
-		return "its order came unsigned from outside, so anyone may have sent it"
+		return "its order came unsigned from outside, so a stranger may have sent it"
 	}
 	return "its order came with a token whose refunds wait for a person"
 }
@@ -217,7 +217,7 @@ func (s Statement) GateGoods(kind Goods, key, sku string, made int64) string {
 	i := slices.IndexFunc(s.Articles, func(a Article) bool { return a.SKU == sku && a.Back.Above(a.PutBack) })
 	switch {
 	case since == 0 && kind == LineOut && i >= 0 && w.confirmed(key, AskStopped) == 0:
-		return fmt.Sprintf("%s of this line were given back before it went out", s.Articles[i].Back)
+		return fmt.Sprintf("%s of this article were given back before it went out", s.Articles[i].Back)
 	case since <= w.confirmed(key, AskStopped) || kind != LineOut && since < made:
 		return ""
 	case cancellation.Seq != 0:

@@ -183,7 +183,7 @@ func (w *work) askOfOrder() (all []Question) {
 	said := w.cancellation()
 	echo := s.Left.IsZero() && s.Outside.IsZero() && s.Voided.IsZero() && !slices.ContainsFunc(s.Reduced, func(r Reduced) bool { return r.Return == "" })
 	if said.Seq != 0 && !said.Carried && w.Order.Standing == Accepted && !echo {
-		ask(AskStopped, said.Seq, s.Left, "the shop has cancelled this order after it was decided: its lines that had not gone out are stopped", ActSeen)
+		ask(AskStopped, said.Seq, s.Left, "the shop has cancelled this order after it was decided: its articles that had not gone out are stopped", ActSeen)
 	}
 	for _, r := range w.Remarks {
 		if text, known := askTexts[Topic(r.Word)]; r.Says == Ask && known {
@@ -195,7 +195,7 @@ func (w *work) askOfOrder() (all []Question) {
 
 // askTexts are the sentences of the topics that a remark raises.
 var askTexts = map[Topic]string{
-	AskStopped:  "all the money of this order has gone back outside comanda: its lines that had not gone out are stopped",
+	AskStopped:  "all the money of this order has gone back outside comanda: its articles that had not gone out are stopped",
 	AskAccount:  "the shop reports this order as paid, and an earlier payment may have been for it or for another debt: check the customer's balance",
 	AskPaidLate: "it was paid at the shop after it was declined, cancelled or taken back: deliver it, or give the money back there",
 }
