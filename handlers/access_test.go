@@ -127,7 +127,7 @@ func TestEveryRouteAtItsDoor(t *testing.T) {
 	}
 	for _, route := range routes {
 		name, path := route.Method+" "+route.Path, strings.ReplaceAll(route.Path, ":id", "1")
-		if route.Method != "GET" && (route.Level == access.View || route.Level == access.Open) && !slices.Contains(ownActs, name) {
+		if route.Method != "GET" && (route.Level == access.View || route.Level == access.TillView || route.Level == access.Open) && !slices.Contains(ownActs, name) {
 			t.Errorf("%s changes something behind the door %s", name, route.Level)
 		}
 		if route.Path == store.ReportsPath { // only a box's token opens it
@@ -147,7 +147,7 @@ func TestEveryRouteAtItsDoor(t *testing.T) {
 			if name == "POST /logout" && strings.HasSuffix(who, "session") {
 				continue // it would be the last that is done with it
 			}
-			wrong := strings.HasPrefix(who, "view") && (route.Level == access.Operate || name == "POST /sessions" && !strings.HasSuffix(who, "session"))
+			wrong := strings.HasPrefix(who, "view") && (route.Level == access.Operate || route.Level == access.Till || name == "POST /sessions" && !strings.HasSuffix(who, "session"))
 			w := a.send(r.srv, route.Method, path)
 			if h := w.Header(); route.Level >= access.View && (h.Get("Cache-Control") != "no-store" || h.Get("Referrer-Policy") == "" || h.Get("X-Content-Type-Options") != "nosniff") {
 				t.Errorf("%s %s: %v", who, name, h)

@@ -6,6 +6,8 @@
 //     in package handlers
 //   - without a key only this machine comes in, under its own names and past no proxy: TestExempt, and TestOnlyThisMachine
 //     in package console
+//   - a cashier reaches the till alone, and logging out gains nothing: TestCashierAtEveryRoute and
+//     TestCashierSwitchesLoginOn in package handlers
 //   - a try to log in is charged before anything is hashed, and no more than two passwords are hashed at the same time:
 //     TestBruteForce, TestTwoHashesAtOnce
 //   - each login has a key of its own, whatever the browser brought along: TestNoFixation in package console

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"comanda/store"
 )
@@ -16,7 +17,7 @@ import (
 type Options struct {
 	DB  *store.DB
 	Log *slog.Logger // nil discards
-	// RequireLogin asks for a login or a token at this machine too.
+	// RequireLogin asks for a login or a token at this machine too. A cashier has the same effect: see Gate.LoginRequired.
 	RequireLogin bool
 	// AllowOrigins are the origins of other pages that may use routes of the level Webhook, and no others.
 	AllowOrigins []string
@@ -27,6 +28,7 @@ type Gate struct {
 	db           *store.DB
 	log          *slog.Logger
 	requireLogin bool
+	noCashier    atomic.Bool // when the database was last read
 	allowOrigins []string
 	crossOrigin  *http.CrossOriginProtection
 	hashing      hashing
@@ -39,7 +41,11 @@ func New(opt Options) *Gate {
 	if opt.Log == nil {
 		opt.Log = slog.New(slog.DiscardHandler)
 	}
-	return &Gate{db: opt.DB, log: opt.Log, requireLogin: opt.RequireLogin, allowOrigins: opt.AllowOrigins, crossOrigin: http.NewCrossOriginProtection(), hashing: newHashing(), verify: verifyPassword}
+	g := &Gate{db: opt.DB, log: opt.Log, requireLogin: opt.RequireLogin, allowOrigins: opt.AllowOrigins, crossOrigin: http.NewCrossOriginProtection(), hashing: newHashing(), verify: verifyPassword}
+	if opt.DB != nil {
+		g.LoginRequired() // the first answer, in case the database can't be read at the first request
+	}
+	return g
 }
 
 // Close waits for the writes in the background.
@@ -58,8 +64,11 @@ type Visitor struct {
 // MayOperate reports whether the visitor may change something.
 func (v Visitor) MayOperate() bool { return v.Role == store.RoleOperate }
 
+// IsCashier reports whether the visitor may use the till and nothing else.
+func (v Visitor) IsCashier() bool { return v.Role == store.RoleCashier }
+
 // MaySell reports whether the visitor may act at the till.
-func (v Visitor) MaySell() bool { return v.MayOperate() || v.Role == store.RoleCashier }
+func (v Visitor) MaySell() bool { return v.MayOperate() || v.IsCashier() }
 
 // Name is the name that the visitor's acts at the till bear: the user's, "token NAME", or "" at this machine without a login.
 func (v Visitor) Name() string {
@@ -110,12 +119,15 @@ func (g *Gate) admit(r *http.Request, d Level) (Visitor, error) {
 		return Visitor{}, nil
 	}
 	v, err := g.identify(r)
+	if v.IsCashier() {
+		g.noCashier.Store(false)
+	}
 	switch {
 	case err != nil:
 		return v, err
 	case v.Role == store.RoleSend:
 		return v, sendsOnly
-	case v.Role == store.RoleCashier && d != TillView && d != Till:
+	case v.IsCashier() && d != TillView && d != Till:
 		return v, tillOnly
 	case d == Operate && !v.MayOperate(), d == Till && !v.MaySell():
 		return v, LowRole
@@ -133,7 +145,7 @@ func (g *Gate) identify(r *http.Request) (Visitor, error) {
 	switch {
 	case err != nil || found:
 		return v, err
-	case !g.requireLogin && exempt(r):
+	case exempt(r) && !g.LoginRequired():
 		return Visitor{Who: peerOf(r), Role: store.RoleOperate}, nil
 	}
 	return Visitor{}, noKey

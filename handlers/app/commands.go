@@ -16,6 +16,7 @@ import (
 	"comanda/handlers/settings"
 	"comanda/relay/upkeep"
 	"comanda/schema/breakit"
+	"comanda/store"
 )
 
 // Lab holds the commands and hooks that need package e2e; e2e/commands has them. Each may be nil.
@@ -141,6 +142,11 @@ func (a *Appliance) runAloud(ctx context.Context, words cli.Words, opened func(b
 func (a *Appliance) banner(ctx context.Context, words cli.Words, throwaway bool) cli.BannerInfo {
 	c, endpoints := a.server.config, a.server.endpoints
 	all, webhooks := endpoints[0], endpoints[len(endpoints)-1]
+	var cashier bool
+	_ = a.db.View(ctx, func(tx *store.Tx) (err error) { // on an error the banner says nothing of the login
+		cashier, err = tx.HasCashier()
+		return err
+	})
 	return cli.BannerInfo{URL: all.Base, Cert: c.TLS.Cert, Name: a.server.keys.Pair.NameFor(all.Addr()), WebhookURL: webhooks.Base, Webhooks: c.Webhooks, File: a.db.Path(),
-		Targets: a.modes(), Words: words, InUse: a.inUse(ctx), Throwaway: throwaway, Insecure: c.Exposed(), RequireLogin: c.RequireLogin}
+		Targets: a.modes(), Words: words, InUse: cashier || a.inUse(ctx), Throwaway: throwaway, Insecure: c.Exposed(), RequireLogin: c.RequireLogin, Cashier: cashier}
 }

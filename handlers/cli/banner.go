@@ -36,6 +36,8 @@ type BannerInfo struct {
 	Insecure bool
 	// RequireLogin: the API takes a token at this machine too.
 	RequireLogin bool
+	// Cashier: the shop has one, which has the effect of RequireLogin.
+	Cashier bool
 }
 
 // bannerOrder is an order that has no credit, so that the first curl shows a refund.
@@ -51,8 +53,12 @@ func Banner(w io.Writer, b BannerInfo) {
 	if b.Insecure {
 		insecure = b.Words.Text("insecure")
 	}
+	login := ""
+	if b.Cashier {
+		b.RequireLogin, login = true, b.Words.Text("cashier")
+	}
 	b.URL, b.WebhookURL = fromHere(b.URL), fromHere(b.WebhookURL)
-	_, _ = io.WriteString(w, b.Words.Text("banner", "URL", b.named(b.URL), "Webhooks", b.webhooks(), "Practice", b.practice(), "Try", b.try(), "Look", b.accessLine(), "File", b.File, "OnServer", store.IsURL(b.File), "Targets", strings.Join(modes, ", "), "Afresh", b.afresh(), "Insecure", insecure))
+	_, _ = io.WriteString(w, b.Words.Text("banner", "URL", b.named(b.URL), "Webhooks", b.webhooks(), "Practice", b.practice(), "Try", b.try(), "Look", b.accessLine(), "File", b.File, "OnServer", store.IsURL(b.File), "Targets", strings.Join(modes, ", "), "Afresh", b.afresh(), "Login", login, "Insecure", insecure))
 }
 
 // practice reports whether neither a sample order nor the removal of the file can do harm.

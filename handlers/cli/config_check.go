@@ -42,6 +42,7 @@ func (c *configCheckCmd) read(s *session) (m meaning, err error) {
 		m.Problems, err = problems.List, nil
 	}
 	m.tell(settings, s.program.TargetNames)
+	m.Login = settings.WhyLogin(s.ctx)
 	m.Warnings = append(m.Warnings, settings.DoorWarnings(s.ctx, s.onDisk(store.Options{}))...)
 	return m, err
 }

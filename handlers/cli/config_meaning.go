@@ -19,6 +19,7 @@ type meaning struct {
 	Targets  []targetMeaning  `json:"targets"`
 	Rules    []store.Rule     `json:"rules,omitempty"`
 	Classify string           `json:"classify"`
+	Login    string           `json:"login,omitempty"` // why the machine itself needs one
 	Warnings []string         `json:"warnings"`
 	Problems []config.Problem `json:"problems"`
 }
@@ -153,6 +154,9 @@ func (s *session) explain(m meaning) {
 		s.printf("%-22s gives a ticket for %s\n", "rule "+r.On, r.Ticket)
 	}
 	s.printf("%-22s %s\n", "classification", s.show(m.Classify))
+	if m.Login != "" {
+		s.printf("%-22s %s\n", "login", m.Login)
+	}
 	for _, w := range m.Warnings {
 		s.printf("%-22s %s\n", "warning", s.show(w))
 	}

@@ -15,7 +15,7 @@ import (
 
 type passwdCmd struct {
 	Name         string `arg:"" optional:"" default:"admin" help:"The name of the user. Without one it is admin."`
-	Role         string `env:"-" enum:"view,operate," default:"" placeholder:"ROLE" help:"view can only look, and operate can act too. Without this flag a user keeps the same role, and a new one gets operate."`
+	Role         string `env:"-" enum:"view,operate,cashier," default:"" placeholder:"ROLE" help:"view can only look, and operate can act too. cashier can only use the till. Without this flag a user keeps the same role, and a new one gets operate."`
 	PasswordFile string `placeholder:"FILE" help:"Read the password from this file instead of the terminal or the standard input."`
 	Remove       bool   `env:"-" help:"Remove the user instead."`
 	List         bool   `env:"-" help:"List the users instead."`
@@ -36,6 +36,9 @@ func (c *passwdCmd) Run(s *session) error {
 	if c.Remove {
 		return c.remove(s)
 	}
+	if err := s.checkOwnerFirst(c.DB, c.Role); err != nil {
+		return err
+	}
 	password, err := c.password(s)
 	if err != nil {
 		return err
@@ -45,7 +48,8 @@ func (c *passwdCmd) Run(s *session) error {
 	}
 	kept := access.HashPassword(password)
 	role := c.Role
-	file, err := s.makeOrUpdate(c.DB, func(tx *store.Tx) error {
+	var login loginSwitch
+	file, err := s.makeOrUpdate(c.DB, login.around(func(tx *store.Tx) error {
 		before, known, err := tx.Account(c.Name)
 		if err != nil {
 			return err
@@ -57,10 +61,11 @@ func (c *passwdCmd) Run(s *session) error {
 			role = store.RoleOperate
 		}
 		return tx.SetAccount(c.Name, role, kept, who())
-	})
+	}))
 	if err != nil {
 		return err
 	}
+	defer login.tell(s)
 	if c.JSON {
 		return s.json(map[string]string{"name": c.Name, "role": role, "file": file.path})
 	}
@@ -71,7 +76,8 @@ func (c *passwdCmd) Run(s *session) error {
 
 func (c *passwdCmd) remove(s *session) error {
 	var left []store.Account
-	err := s.update(c.DB, func(tx *store.Tx) error {
+	var login loginSwitch
+	err := s.update(c.DB, login.around(func(tx *store.Tx) error {
 		removed, err := tx.RemoveAccount(c.Name, who())
 		if err == nil && !removed {
 			err = fmt.Errorf("there is no user %s: `comanda passwd --list` lists them", c.Name)
@@ -80,11 +86,12 @@ func (c *passwdCmd) remove(s *session) error {
 			left, err = tx.Accounts()
 		}
 		return err
-	})
-	switch {
-	case err != nil:
+	}))
+	if err != nil {
 		return err
-	case c.JSON:
+	}
+	defer login.tell(s)
+	if c.JSON {
 		return s.json(map[string]string{"removed": c.Name})
 	}
 	s.printf("%s may not log in any more, and the logins of %s have ended\n", c.Name, c.Name)

@@ -10,7 +10,7 @@ import (
 
 type tokenAddCmd struct {
 	Name string `arg:"" help:"The token's name, such as prometheus."`
-	Role string `env:"-" required:"" enum:"view,operate,send" placeholder:"ROLE" help:"view can only look, and operate can act too. send can only send orders, from a page of --allow-origin."`
+	Role string `env:"-" required:"" enum:"view,operate,send,cashier" placeholder:"ROLE" help:"view can only look, and operate can act too. send can only send orders, from a page of --allow-origin. cashier can only use the till."`
 
 	HoldRefunds bool `env:"-" help:"With --role send: the real refunds of its orders wait for a person."`
 	fileFlag
@@ -35,18 +35,23 @@ func (c *tokenAddCmd) Run(s *session) error {
 	if c.HoldRefunds && c.Role != store.RoleSend {
 		return Usage(errors.New("--hold-refunds is for a token that sends orders: give --role send, or leave it out"))
 	}
+	if err := s.checkOwnerFirst(c.DB, c.Role); err != nil {
+		return err
+	}
 	token, secret := access.NewToken()
-	file, err := s.makeOrUpdate(c.DB, func(tx *store.Tx) error {
+	var login loginSwitch
+	file, err := s.makeOrUpdate(c.DB, login.around(func(tx *store.Tx) error {
 		added, err := tx.PutToken(store.Token{Name: c.Name, Role: c.Role, HoldRefunds: c.HoldRefunds}, secret, who())
 		if err == nil && !added {
 			err = fmt.Errorf("there is a token %s already: give another name, or take that one away with `comanda token revoke %s`", c.Name, c.Name)
 		}
 		return err
-	})
-	switch {
-	case err != nil:
+	}))
+	if err != nil {
 		return err
-	case c.JSON:
+	}
+	defer login.tell(s)
+	if c.JSON {
 		return s.json(map[string]string{"name": c.Name, "role": c.Role, "token": token, "file": file.path})
 	}
 	s.printf("%s\n", token)
@@ -66,17 +71,19 @@ func (c *tokenListCmd) Run(s *session) error {
 }
 
 func (c *tokenRevokeCmd) Run(s *session) error {
-	err := s.update(c.DB, func(tx *store.Tx) error {
+	var login loginSwitch
+	err := s.update(c.DB, login.around(func(tx *store.Tx) error {
 		revoked, err := tx.RevokeToken(c.Name, who())
 		if err == nil && !revoked {
 			err = fmt.Errorf("there is no token %s: `comanda token list` lists them", c.Name)
 		}
 		return err
-	})
-	switch {
-	case err != nil:
+	}))
+	if err != nil {
 		return err
-	case c.JSON:
+	}
+	defer login.tell(s)
+	if c.JSON {
 		return s.json(map[string]string{"revoked": c.Name})
 	}
 	s.printf("the token %s is let in no more\n", c.Name)

@@ -19,6 +19,9 @@ func (f accessFault) Error() string { return string(f) }
 
 // refuseAccess shows an accessFault above the forms, and returns any other error.
 func (v *visit) refuseAccess(err error) error {
+	if errors.Is(err, store.ErrNoOwner) {
+		err = accessFault("access.owner_first")
+	}
 	if fault, ok := errors.AsType[accessFault](err); ok {
 		return v.tell("/sessions", &flash{Text: v.lang.say(string(fault)), Warn: true})
 	}
@@ -56,6 +59,8 @@ func (c *Console) mayChangeAccess(v *visit, account, password string) error {
 	return err
 }
 
+var userRoles = []string{store.RoleOperate, store.RoleView, store.RoleCashier}
+
 // accountChange is a form about one account.
 type accountChange struct {
 	do         string // "add", "password", "role" or "remove"
@@ -74,13 +79,14 @@ func (c *Console) changeAccount(v *visit) error {
 	if err == nil {
 		err = c.mayChangeAccess(v, change.name, f.Get("yours"))
 	}
+	var notes []string
 	if err == nil {
-		err = c.opt.DB.Update(v.Request().Context(), func(tx *store.Tx) error { return change.apply(tx, v.who()) })
+		notes, err = v.changeAccess(func(tx *store.Tx) error { return change.apply(tx, v.who()) })
 	}
 	if err != nil {
 		return v.refuseAccess(err)
 	}
-	return v.done("/sessions", v.lang.say("access.done."+change.do, "Name", change.name))
+	return v.tell("/sessions", &flash{Text: v.lang.say("access.done."+change.do, "Name", change.name), Notes: notes})
 }
 
 func (c *Console) readAccountChange(v *visit, f url.Values) (a accountChange, err error) {
@@ -88,7 +94,7 @@ func (c *Console) readAccountChange(v *visit, f url.Values) (a accountChange, er
 	byFile := slices.ContainsFunc(c.opt.Settings, func(s Setting) bool { return s.Name == "--admin-password-file" && s.Value != "" })
 	switch {
 	case !slices.Contains([]string{"add", "password", "role", "remove"}, a.do),
-		(a.do == "add" || a.do == "role") && a.role != store.RoleView && a.role != store.RoleOperate:
+		(a.do == "add" || a.do == "role") && !slices.Contains(userRoles, a.role):
 		return a, refusal{http.StatusBadRequest, "error.form", ""}
 	case access.CheckName(a.name) != "":
 		return a, accessFault("access.bad_name")
@@ -142,7 +148,7 @@ func (c *Console) addToken(v *visit) error {
 		return err
 	}
 	name, role := strings.ToLower(strings.TrimSpace(f.Get("name"))), f.Get("role")
-	if !slices.Contains([]string{store.RoleView, store.RoleOperate, store.RoleSend}, role) {
+	if !slices.Contains(userRoles, role) && role != store.RoleSend {
 		return refusal{http.StatusBadRequest, "error.form", ""}
 	}
 	if access.CheckName(name) != "" {
@@ -152,7 +158,7 @@ func (c *Console) addToken(v *visit) error {
 		return v.refuseAccess(err)
 	}
 	token, secret := access.NewToken()
-	err = c.opt.DB.Update(v.Request().Context(), func(tx *store.Tx) error {
+	notes, err := v.changeAccess(func(tx *store.Tx) error {
 		added, err := tx.PutToken(store.Token{Name: name, Role: role, HoldRefunds: role == store.RoleSend && f.Has("hold")}, secret, v.who())
 		if err == nil && !added {
 			return accessFault("access.taken")
@@ -162,5 +168,5 @@ func (c *Console) addToken(v *visit) error {
 	if err != nil {
 		return v.refuseAccess(err)
 	}
-	return v.show(http.StatusOK, "token", sheet{Path: "/sessions", Body: map[string]string{"Name": name, "Role": role, "Token": token}})
+	return v.show(http.StatusOK, "token", sheet{Path: "/sessions", Body: map[string]any{"Name": name, "Role": role, "Token": token, "Notes": notes}})
 }

@@ -55,6 +55,7 @@ type Console struct {
 	under    sync.WaitGroup // background goroutines
 	mapped   atomic.Bool    // the file has a source; sources are never removed
 	isCentre atomic.Bool    // it has a box; boxes are never removed
+	sells    atomic.Bool    // it has had an article for sale
 
 	flashes flashes
 

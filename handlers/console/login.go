@@ -19,6 +19,7 @@ type loginSheet struct {
 	Wrong    string // the last try's error, or ""
 	Minutes  int64  // until the next try, of "login.wait"
 	Accounts bool   // at least one account exists
+	Required bool   // the machine itself needs a login too
 }
 
 // askToLogin sends a visitor to the login page. A posted form is not repeated after the login.
@@ -54,6 +55,7 @@ func (v *visit) showLogin(status int, s loginSheet) error {
 	if err != nil {
 		return err
 	}
+	s.Required = v.console.gate.LoginRequired()
 	if status == http.StatusUnauthorized {
 		v.Response().Header().Set("WWW-Authenticate", access.Challenge)
 	}
@@ -72,7 +74,7 @@ func (c *Console) login(v *visit) error {
 	switch {
 	case err == nil:
 		v.SetCookie(access.Cookie(v.Request(), key))
-		return v.back(s.Next)
+		return v.back(v.landing(s.Name, s.Next))
 	case errors.As(err, &wait):
 		seconds := math.Ceil(wait.Wait.Seconds())
 		v.Response().Header().Set("Retry-After", strconv.Itoa(int(seconds)))
@@ -163,7 +165,7 @@ func (c *Console) endSession(v *visit) error {
 	if token != "" && !you.MayOperate() {
 		return refusal{http.StatusForbidden, "error.forbidden", ""}
 	}
-	err = c.opt.DB.Update(v.Request().Context(), func(tx *store.Tx) (err error) {
+	notes, err := v.changeAccess(func(tx *store.Tx) (err error) {
 		if token != "" {
 			_, err = tx.RevokeToken(token, v.who())
 		} else {
@@ -174,5 +176,5 @@ func (c *Console) endSession(v *visit) error {
 	if err != nil {
 		return err
 	}
-	return v.done("/sessions", v.lang.say("result.access"))
+	return v.tell("/sessions", &flash{Text: v.lang.say("result.access"), Notes: notes})
 }

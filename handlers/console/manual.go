@@ -53,6 +53,9 @@ var helpSections = map[string]string{
 
 // Help returns the address of the view's section of the manual, or "".
 func (s sheet) Help() string {
+	if s.You.IsCashier() {
+		return manual.Address(tillManual, s.Lang)
+	}
 	if section, has := helpSections[s.Page]; has {
 		return manual.Address(section, s.Lang)
 	}
@@ -77,7 +80,11 @@ func (c *Console) manualPage(v *visit) error {
 	if v.Param("id") == "till.js" {
 		return v.Blob(http.StatusOK, "text/javascript; charset=utf-8", manual.Script())
 	}
-	p, found := manual.Find(v.Param("id"), v.lang.code)
+	return v.showManual(v.Param("id"))
+}
+
+func (v *visit) showManual(topic string) error {
+	p, found := manual.Find(topic, v.lang.code)
 	if !found {
 		return refusal{http.StatusNotFound, "error.not_found", ""}
 	}

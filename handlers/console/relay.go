@@ -41,7 +41,7 @@ func inGlossaryWords(stored string) string {
 }
 
 func (c *Console) relay(v *visit) error {
-	s := relaySheet{Settings: c.opt.Settings, File: c.opt.DB.Path(), OnServer: c.opt.DB.OnServer(), Grounded: c.opt.DB.Grounded()}
+	s := relaySheet{Settings: v.settingsInForce(), File: c.opt.DB.Path(), OnServer: c.opt.DB.OnServer(), Grounded: c.opt.DB.Grounded()}
 	first, err := before(v)
 	if err != nil {
 		return err

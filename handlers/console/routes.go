@@ -13,7 +13,7 @@ func (c *Console) Routes(gate *access.Gate, ready func() (reasons, warnings []st
 	if ready != nil {
 		c.ready = ready
 	}
-	return slices.Concat(c.pageRoutes(), c.actRoutes(), c.bookRoutes(), c.setupRoutes(), c.breakRoutes())
+	return slices.Concat(c.pageRoutes(), c.actRoutes(), c.bookRoutes(), c.setupRoutes(), c.breakRoutes(), c.cashierRoutes())
 }
 
 func (c *Console) route(method, path string, level access.Level, page func(*visit) error) access.Route {
@@ -107,7 +107,7 @@ func (c *Console) setupRoutes() []access.Route {
 		c.route(http.MethodGet, "/language", access.Open, c.chooseLanguage),
 		c.route(http.MethodGet, "/login", access.Open, c.loginPage),
 		c.route(http.MethodPost, "/login", access.Open, c.login),
-		c.route(http.MethodPost, "/logout", access.View, c.logout),
+		c.route(http.MethodPost, "/logout", access.TillView, c.logout),
 		c.get("/sessions", c.sessions),
 		c.route(http.MethodPost, "/sessions", access.View, c.endSession), // endSession requires the role operate for another account's session
 		c.get("/settings", c.settings),

@@ -48,6 +48,9 @@ func (c *Console) turnAway(e echo.Context, why *access.Refusal) error {
 	case access.LoginRequired:
 		return v.askToLogin()
 	case access.Forbidden:
+		if access.VisitorOf(e).IsCashier() {
+			return v.turnCashierAway()
+		}
 		return v.refuse(refusal{http.StatusForbidden, "error.forbidden", ""})
 	}
 	return v.refuse(refusal{http.StatusForbidden, "error.elsewhere", ""})
@@ -123,7 +126,7 @@ func (v *visit) id() string {
 	return plain
 }
 
-// view runs fn in a read transaction. It also notes whether the file has sources or boxes, for the navigation.
+// view runs fn in a read transaction. It also notes whether the file has sources, boxes or articles, for the navigation.
 func (v *visit) view(fn func(*store.Tx) error) error {
 	return v.console.opt.DB.View(v.Request().Context(), func(tx *store.Tx) error {
 		if !v.console.mapped.Load() {
@@ -139,6 +142,13 @@ func (v *visit) view(fn func(*store.Tx) error) error {
 				return err
 			}
 			v.console.isCentre.Store(len(boxes) > 0)
+		}
+		if !v.console.sells.Load() {
+			currency, err := tx.ArticlesCurrency()
+			if err != nil {
+				return err
+			}
+			v.console.sells.Store(currency != "")
 		}
 		return fn(tx)
 	})
@@ -158,6 +168,7 @@ type sheet struct {
 	Query     string // in the search field
 	Sources   bool   // the navigation links to /sources
 	Centre    bool   // the navigation links to /centre
+	Sells     bool   // the till and the articles stand first in the navigation
 	Needs     string // the number of items that need a person; "" for none
 	Flash     *flash
 	You       access.Visitor
@@ -172,15 +183,19 @@ func (v *visit) show(status int, name string, s sheet) error {
 	s.Page, s.Lang, s.Version, s.You = name, v.lang.code, v.console.opt.Version, access.VisitorOf(v.Context)
 	s.Clock = v.lang.time(v.console.opt.DB.Now().UnixMilli(), "2006-01-02T15:04:05.000")
 	v.Response().Header().Set("Comanda-Clock", s.Clock)
-	if s.You.Role != "" && name != "login" && status < http.StatusInternalServerError {
+	if s.You.IsCashier() {
+		s.Live, s.Needs = false, ""
+	} else if s.You.Role != "" && name != "login" && status < http.StatusInternalServerError {
 		v.countNeeds(&s)
 	}
-	s.Sources, s.Centre = v.console.mapped.Load(), v.console.isCentre.Load()
+	s.Sources, s.Centre, s.Sells = v.console.mapped.Load(), v.console.isCentre.Load(), v.console.sells.Load()
 	for _, code := range languages {
 		s.Languages = append(s.Languages, otherLanguage{code, v.console.shown()[code].name})
 	}
 	switch {
 	case s.Path != "":
+	case r.Method == http.MethodPost && s.You.IsCashier():
+		s.Path = tillPath
 	case r.Method == http.MethodPost: // a link can't repeat a POST
 		s.Path = "/rail"
 	default:

@@ -67,6 +67,28 @@ func (c ServeConfig) LogListening(log *slog.Logger, all []endpoint.Endpoint, fil
 	}
 }
 
+// WhyLogin says why this machine needs a login too, or "" if it needs none. It opens no connection to PostgreSQL.
+func (c ServeConfig) WhyLogin(ctx context.Context) string {
+	switch {
+	case c.hasCashier(ctx):
+		return store.CashierLogin
+	case c.RequireLogin:
+		return "required at this machine too, by require-login"
+	case store.IsURL(c.DB):
+		return "required at this machine too if the shop has a cashier, which `comanda doctor` tells"
+	}
+	return ""
+}
+
+// hasCashier is false for PostgreSQL, and for a file that can't be read.
+func (c ServeConfig) hasCashier(ctx context.Context) bool {
+	if store.IsURL(c.DB) {
+		return false
+	}
+	has, err := store.HasCashier(ctx, c.DB)
+	return has && err == nil
+}
+
 // CheckListeners refuses to listen where other machines reach a server that has no login, or that takes unsigned orders at
 // its address for webhooks, unless Insecure allows it. It changes no database and makes none.
 func (c ServeConfig) CheckListeners(ctx context.Context) error {

@@ -8,7 +8,7 @@ import (
 	"comanda/store/internal/engine/postgres"
 )
 
-// The roles of accounts and tokens: view, or view and act. A token may instead be for sending orders alone.
+// The roles of accounts and tokens: view, view and act, or use the till alone. A token may instead be for sending orders alone.
 const (
 	RoleView    = "view"
 	RoleOperate = "operate"
@@ -51,7 +51,8 @@ const (
 	sqlEndAccountSessions = `DELETE FROM sessions WHERE account = $1`
 )
 
-// SetAccount makes an account or gives it another password and role, and ends its sessions.
+// SetAccount makes an account or gives it another password and role, and ends its sessions. Like SetRole,
+// RemoveAccount and PutToken it may return ErrNoOwner.
 func (tx *Tx) SetAccount(name, role, password, who string) error {
 	if _, err := tx.sql.Exec(sqlSetAccount, name, role, password, tx.Now()); err != nil {
 		return err
@@ -59,7 +60,7 @@ func (tx *Tx) SetAccount(name, role, password, who string) error {
 	if _, err := tx.sql.Exec(sqlEndAccountSessions, name); err != nil {
 		return err
 	}
-	return tx.Log(who, "password set", "account "+name, "role "+role)
+	return tx.logChange(who, "password set", "account "+name, "role "+role)
 }
 
 const sqlSetRole = `UPDATE accounts SET role = $2 WHERE name = $1 AND role <> $2`
@@ -70,7 +71,7 @@ func (tx *Tx) SetRole(name, role, who string) error {
 	if err != nil || n == 0 {
 		return err
 	}
-	return tx.Log(who, "role set", "account "+name, "role "+role)
+	return tx.logChange(who, "role set", "account "+name, "role "+role)
 }
 
 const sqlRemoveAccount = `DELETE FROM accounts WHERE name = $1`
@@ -84,7 +85,7 @@ func (tx *Tx) RemoveAccount(name, who string) (bool, error) {
 	if err != nil || n == 0 {
 		return false, err
 	}
-	return true, tx.Log(who, "account removed", "account "+name, "")
+	return true, tx.logChange(who, "account removed", "account "+name, "")
 }
 
 const (
@@ -96,11 +97,16 @@ const (
 // HasAccounts reports whether the file at path, if there is one, has an account. It makes no file and migrates none. It
 // returns ErrRefused as Open does.
 func HasAccounts(ctx context.Context, path string) (has bool, err error) {
+	return askUnopened(ctx, path, sqlHasAccounts)
+}
+
+// askUnopened asks a question about users or tokens. The answer is false for a database that has no tables for them.
+func askUnopened(ctx context.Context, path, question string) (has bool, err error) {
 	ask := func(db *sql.DB) error {
 		if err := db.QueryRowContext(ctx, sqlKnowsAccounts).Scan(&has); err != nil || !has {
 			return err
 		}
-		return db.QueryRowContext(ctx, sqlHasAccounts).Scan(&has)
+		return db.QueryRowContext(ctx, question).Scan(&has)
 	}
 	if postgres.IsURL(path) {
 		err = engine.ReadServerAsItIs(path, ask)

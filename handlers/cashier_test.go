@@ -1,0 +1,108 @@
+package handlers
+
+import (
+	"crypto/sha256"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"comanda/handlers/access"
+	"comanda/store"
+	"comanda/store/pgtest"
+)
+
+const cashierToken = "comanda_CASHIER"
+
+// cashiersRoutes are all the routes that need a login and let a cashier in.
+var cashiersRoutes = []string{
+	"POST /logout", "GET /manual/sell",
+	"GET /api/till", "GET /api/till/journal", "GET /api/till/journal/:id", "GET /api/articles", "GET /api/articles/:id",
+	"POST /api/till/sales", "POST /api/till/returns", "POST /api/till/payments", "POST /api/till/drawer",
+}
+
+// hire makes an owner, and a cashier with a token and a session.
+func (r *rig) hire() {
+	r.t.Helper()
+	r.update(func(tx *store.Tx) error {
+		const password = "$argon2id$"
+		if err := tx.SetAccount("owner", store.RoleOperate, password, "test"); err != nil {
+			return err
+		}
+		if err := tx.SetAccount("eva", store.RoleCashier, password, "test"); err != nil {
+			return err
+		}
+		if _, err := tx.AddToken("tablet", store.RoleCashier, sha256.Sum256([]byte(cashierToken)), "test"); err != nil {
+			return err
+		}
+		_, err := tx.BeginSession(store.NewSession{Secret: sha256.Sum256([]byte("cashier-session")), Account: "eva", Password: password, Who: "test"})
+		return err
+	})
+}
+
+// A cashier tries every route of the server, at the machine itself, and gets into those of the list alone.
+func TestCashierAtEveryRoute(t *testing.T) {
+	r := accessRig(t)
+	r.hire()
+	var got []string
+	for _, route := range r.srv.routes() {
+		name, path := route.Method+" "+route.Path, strings.ReplaceAll(route.Path, ":id", "1")
+		if route.Level == access.Open || route.Level == access.Webhook { // no login counts there
+			continue
+		}
+		for _, key := range [][]string{bearer(cashierToken), {"Cookie", "comanda_session=cashier-session"}} {
+			if name == "POST /logout" && key[0] == "Cookie" {
+				continue // it would end the session
+			}
+			w := asking{"127.0.0.1:4000", "localhost:8080", key}.send(r.srv, route.Method, path)
+			refused := w.Code == 403 || path == "/" && w.Header().Get("Location") == "/till"
+			if refused == slices.Contains(cashiersRoutes, name) || w.Code == 401 {
+				t.Errorf("%s with %s: %d", name, key[0], w.Code)
+			}
+		}
+		got = append(got, name)
+	}
+	for _, name := range cashiersRoutes {
+		if !slices.Contains(got, name) {
+			t.Errorf("%s is no route", name)
+		}
+	}
+}
+
+func TestCashierSendsNoOrder(t *testing.T) {
+	r := tillRig(t, senderWith(t, "", shopSecret))
+	r.hire()
+	r.fromPage(tillPage, "/webhooks/orders", contractBody, bearer(cashierToken)...).problem(401, "unsigned")
+	r.do("POST", "/webhooks/orders", contractBody, "Content-Type", "application/json", "Cookie", "comanda_session=cashier-session").problem(401, "unsigned")
+	r.do("POST", store.ReportsPath, "{}", bearer(cashierToken)...).wants(401)
+	r.holds(0, 0, 0)
+}
+
+// A running server without RequireLogin asks its own machine for a login from the first cashier to the last.
+func TestCashierSwitchesLoginOn(t *testing.T) {
+	r := newRig(t)
+	r.get("/api/stats").wants(200)
+	r.hire()
+	r.get("/api/stats").problem(401, access.LoginRequired)
+	r.get("/healthz").wants(200)
+	r.update(func(tx *store.Tx) error { _, err := tx.RemoveAccount("eva", "test"); return err })
+	r.get("/api/stats").problem(401, access.LoginRequired)
+	r.update(func(tx *store.Tx) error { _, err := tx.RevokeToken("tablet", "test"); return err })
+	r.get("/api/stats").wants(200)
+}
+
+// The schema of an order is served without the database, so only the gate can refuse it.
+func TestCashierHoldsWhileTheFileIsAway(t *testing.T) {
+	pgtest.FileOnly(t, "its path")
+	for hired, want := range map[bool]int{false: 200, true: 401} {
+		r := newRig(t)
+		if hired {
+			r.hire()
+			r.do("GET", "/api/till", "", bearer(cashierToken)...).wants(200)
+		}
+		if err := os.Rename(r.db.Path(), r.db.Path()+".gone"); err != nil {
+			t.Fatal(err)
+		}
+		r.get("/schemas/order.json").wants(want)
+	}
+}

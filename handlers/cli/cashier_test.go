@@ -1,0 +1,49 @@
+package cli
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// The first cashier needs an owner and switches the login on, and the commands say so.
+func TestCashierByCommand(t *testing.T) {
+	b, db := newBench(), filepath.Join(t.TempDir(), "c.db")
+	says := func(want string, args ...string) {
+		t.Helper()
+		if code := b.passwd(goodPassword, append(args, "--db", db)...); code != 0 || !strings.Contains(b.out.String()+b.err.String(), want) {
+			t.Errorf("%q exits %d without %q: %s%s", args, code, want, b.out.String(), b.err.String())
+		}
+	}
+	fails := func(want string, args ...string) {
+		t.Helper()
+		b.program.Stdin = strings.NewReader(goodPassword)
+		b.failed(t, exitFailed, want, append(args, "--db", db)...)
+	}
+	fails("make one first with `comanda passwd`", "passwd", "eva", "--role", "cashier")
+	if _, err := os.Stat(db); err == nil {
+		t.Error("a refused cashier has made a file")
+	}
+	says("role view", "passwd", "ana", "--role", "view")
+	fails("make one first", "token", "add", "tablet", "--role", "cashier")
+	says("role operate", "passwd", "ana", "--role", "operate")
+	says("require-login is on", "passwd", "eva", "--role", "cashier")
+	says("comanda_", "token", "add", "tablet", "--role", "cashier")
+	says("because the shop has a cashier", "config", "check")
+	says("because the shop has a cashier", "doctor")
+	fails("make another", "passwd", "ana", "--remove")
+	fails("make another", "passwd", "ana", "--role", "view")
+	says("role operate", "passwd", "ana") // a lost password
+	says("eva may not log in", "passwd", "eva", "--remove")
+	says("that was the last cashier", "token", "revoke", "tablet")
+}
+
+func TestBannerTellsOfTheCashier(t *testing.T) {
+	words, err := Speak("en")
+	var text strings.Builder
+	Banner(&text, BannerInfo{URL: "http://127.0.0.1:8080", Cashier: true, Words: words})
+	if got := text.String(); err != nil || !strings.Contains(got, "because the shop has a cashier") || strings.Contains(got, "/api/orders") {
+		t.Errorf("the banner says %s", got)
+	}
+}

@@ -1,0 +1,60 @@
+package console
+
+import (
+	"fmt"
+	"net/http"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// The owner makes the first cashier at the machine itself, and the cashier finds nothing but the till.
+func TestFirstCashier(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, func(o *Options) { o.Settings = []Setting{{"--require-login", "false", "default"}} })
+	s.bury(s.decide("ORD-1"), "rejected: 422")
+	with := func(cookies ...string) func(*http.Request) {
+		return func(r *http.Request) { r.Header.Set("Cookie", strings.Join(cookies, "; ")) }
+	}
+	change := func(do, name, role, session string) (flash string) {
+		seen := s.count(`SELECT coalesce(max(changed_at), 0) FROM accounts WHERE name = '` + name + `'`)
+		p := s.do("POST", "/settings/accounts", url.Values{"do": {do}, "name": {name}, "role": {role}, "seen": {fmt.Sprint(seen)},
+			"password": {goodPassword}, "again": {goodPassword}, "yours": {goodPassword}}, with(session)).wants(303)
+		flash, _, _ = strings.Cut(p.header.Get("Set-Cookie"), ";")
+		return flash
+	}
+	s.do("GET", "/sessions", nil, with(change("add", "eva", "cashier", ""))).wants(200, "Add such a user for yourself first")
+	s.do("POST", "/settings/tokens", url.Values{"name": {"tablet"}, "role": {"cashier"}}).wants(303)
+	change("add", "ana", "operate", "")
+	s.do("GET", "/login", nil, with(change("add", "eva", "cashier", ""))).wants(200, "require-login is on", "comanda passwd NAME").never("--addr")
+	s.get("/sessions").wants(303)
+
+	p := s.do("POST", "/login", url.Values{"name": {"Eva "}, "password": {goodPassword}, "next": {"/orders"}}).wants(303)
+	if to := p.header.Get("Location"); to != "/till" {
+		t.Errorf("a cashier lands on %s", to)
+	}
+	eva, _, _ := strings.Cut(p.header.Get("Set-Cookie"), ";")
+	p = s.do("GET", "/orders", nil, with(eva)).wants(403, "A cashier may use the till", "Log out")
+	p.never("/events")
+	p.never("(1)")
+	for _, link := range regexp.MustCompile(`(?:href|action)="(/[^"?#]*)`).FindAllStringSubmatch(p.body, -1) {
+		if !slices.Contains([]string{"/till", "/language", "/logout", "/manual/sell"}, link[1]) && !strings.HasPrefix(link[1], "/static/") {
+			t.Errorf("a cashier's frame leads to %s", link[1])
+		}
+	}
+	if count := p.header.Get("Comanda-Needs"); count != "" {
+		t.Errorf("a cashier is told the count %s", count)
+	}
+	s.do("POST", "/logout", url.Values{}, with(eva)).wants(303)
+	s.get("/").wants(303)
+
+	ana := s.login("ana")
+	s.do("GET", "/relay", nil, with(ana)).wants(200, "the shop has a cashier")
+	for _, do := range []string{"remove", "role"} {
+		s.do("GET", "/sessions", nil, with(ana, change(do, "ana", "cashier", ana))).wants(200, "Nothing was changed: a shop with a cashier")
+	}
+	s.do("GET", "/sessions", nil, with(ana, change("remove", "eva", "", ana))).wants(200, "That was the last cashier")
+	s.get("/").wants(200)
+}

@@ -1,0 +1,47 @@
+package login
+
+import (
+	"context"
+	"errors"
+)
+
+// ErrNoOwner is returned by a change that would leave a cashier without a user of the role operate. While a cashier
+// exists the machine itself needs a login, so only the terminal could then change anything.
+var ErrNoOwner = errors.New("a shop with a cashier needs an owner, which is a user with the role operate")
+
+// CashierLogin says why the machine itself needs a login, whatever the settings are.
+const CashierLogin = "required at this machine too, because the shop has a cashier"
+
+const (
+	hasCashier    = `(EXISTS (SELECT 1 FROM accounts WHERE role = 'cashier') OR EXISTS (SELECT 1 FROM tokens WHERE role = 'cashier'))`
+	sqlHasCashier = `SELECT ` + hasCashier
+	sqlLacksOwner = `SELECT ` + hasCashier + ` AND NOT EXISTS (SELECT 1 FROM accounts WHERE role = 'operate')`
+)
+
+// HasCashier reports whether a user or a token has the role cashier.
+func (tx *Tx) HasCashier() (has bool, err error) {
+	_, err = tx.sql.Find(sqlHasCashier, nil, &has)
+	return has, err
+}
+
+// HasCashier is Tx.HasCashier for a database that is not open. It reads as HasAccounts does.
+func HasCashier(ctx context.Context, path string) (bool, error) {
+	return askUnopened(ctx, path, sqlHasCashier)
+}
+
+// CheckOwner returns ErrNoOwner if the shop has a cashier and no owner.
+func (tx *Tx) CheckOwner() error {
+	var lacks bool
+	if _, err := tx.sql.Find(sqlLacksOwner, nil, &lacks); err != nil || !lacks {
+		return err
+	}
+	return ErrNoOwner
+}
+
+// logChange ends a change of users or tokens. Its ErrNoOwner must fail the transaction.
+func (tx *Tx) logChange(who, action, subject, detail string) error {
+	if err := tx.CheckOwner(); err != nil {
+		return err
+	}
+	return tx.Log(who, action, subject, detail)
+}
