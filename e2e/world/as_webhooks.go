@@ -11,6 +11,8 @@ import (
 	"net/url"
 	"time"
 
+	"comanda/store/wake"
+
 	"comanda/e2e/world/standin"
 )
 
@@ -49,14 +51,8 @@ func atLoopback(address string) bool {
 
 // keepSettling moves refunds on as their time comes, and repeats webhooks until they are taken. It ends with Release.
 func (w *World) keepSettling() {
-	ctx, cancel := context.WithCancel(context.Background())
-	go func() { <-w.closing; cancel() }()
-	for last := ""; ; {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(min(max(w.opt.As.SettleAfter, 100*time.Millisecond), time.Second)):
-		}
+	ctx, every := w.life, min(max(w.opt.As.SettleAfter, 100*time.Millisecond), time.Second)
+	for last := ""; wake.Sleep(ctx, every) == nil; {
 		if _, err := w.settle(ctx, w.opt.Now().Add(-w.opt.As.SettleAfter).UnixMilli()); err == nil {
 			last = ""
 		} else if err.Error() != last && ctx.Err() == nil {

@@ -48,7 +48,7 @@ func (w *World) misbehave(out http.ResponseWriter, r *http.Request, fault string
 func (w *World) hang(r *http.Request) {
 	select {
 	case <-r.Context().Done():
-	case <-w.closing:
+	case <-w.life.Done():
 	}
 }
 
@@ -77,7 +77,7 @@ func (w *World) drip(out http.ResponseWriter, r *http.Request) {
 		select {
 		case <-r.Context().Done():
 			return
-		case <-w.closing:
+		case <-w.life.Done():
 			return
 		case <-time.After(dripEvery):
 			_, err = io.WriteString(out, " ")
@@ -90,7 +90,7 @@ func (w *World) endless(out http.ResponseWriter, r *http.Request) {
 	_, err := io.WriteString(out, `{"id":"x"`)
 	for blank := strings.Repeat(" ", 16<<10); err == nil && r.Context().Err() == nil; {
 		select {
-		case <-w.closing:
+		case <-w.life.Done():
 			return
 		default:
 			_, err = io.WriteString(out, blank)

@@ -41,8 +41,8 @@ type World struct {
 	opt     Options
 	db      *sql.DB // one connection: one thing at a time
 	plan    *plan
-	closing chan struct{}
-	once    sync.Once
+	life    context.Context // ends with Release
+	release context.CancelFunc
 
 	mu     sync.Mutex
 	flying map[string]bool // keys of requests that are under way
@@ -99,7 +99,8 @@ func Open(ctx context.Context, o Options) (*World, error) {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
-	w := &World{opt: o, plan: &plan{}, closing: make(chan struct{}), flying: map[string]bool{}}
+	w := &World{opt: o, plan: &plan{}, flying: map[string]bool{}}
+	w.life, w.release = context.WithCancel(context.Background())
 	if err := w.chooseGateway(); err != nil {
 		return nil, err
 	}
@@ -150,7 +151,7 @@ func (w *World) Close() error {
 }
 
 // Release ends every request that hangs on purpose, so that a server can shut down.
-func (w *World) Release() { w.once.Do(func() { close(w.closing) }) }
+func (w *World) Release() { w.release() }
 
 // Expired has a listener speak TLS with a certificate that expired yesterday, and tells its base address.
 func Expired(l net.Listener) (net.Listener, string, error) {

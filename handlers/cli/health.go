@@ -17,6 +17,8 @@ import (
 	"strings"
 	"time"
 
+	"comanda/store/wake"
+
 	"comanda/handlers/certificate"
 	"comanda/handlers/internal/terminal"
 	"comanda/handlers/settings"
@@ -161,13 +163,8 @@ func askUntil(ctx context.Context, client *http.Client, base string, wait time.D
 	for {
 		answer := ask(ctx, client, base)
 		left := time.Until(deadline)
-		if answer.Ready || left <= 0 {
+		if answer.Ready || left <= 0 || wake.Sleep(ctx, min(left, healthEvery)) != nil {
 			return answer
-		}
-		select {
-		case <-ctx.Done():
-			return answer
-		case <-time.After(min(left, healthEvery)):
 		}
 	}
 }

@@ -297,10 +297,8 @@ func (db *DB) openConn(ctx context.Context, dsn string) (*conn, error) {
 		if !errors.Is(err, ErrBusy) || time.Now().After(deadline) {
 			return nil, err
 		}
-		select {
-		case <-ctx.Done():
-			return nil, ctx.Err()
-		case <-time.After(10 * time.Millisecond):
+		if err := wake.Sleep(ctx, 10*time.Millisecond); err != nil {
+			return nil, err
 		}
 	}
 }

@@ -7,7 +7,8 @@ import (
 	"strings"
 	"sync"
 	"syscall"
-	"time"
+
+	"comanda/store/wake"
 )
 
 // A process lives while it has a row in heartbeats. It makes the row's number grow, and another process removes a row
@@ -107,13 +108,8 @@ func ended(pid int) bool {
 }
 
 func (s *Server) keepBeating(ctx context.Context) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(s.config.Heartbeat):
-			_ = s.refresh(ctx) // writes report a server that is away
-		}
+	for wake.Sleep(ctx, s.config.Heartbeat) == nil {
+		_ = s.refresh(ctx) // writes report a server that is away
 	}
 }
 
