@@ -176,7 +176,7 @@ func (f moneyFlags) carry(s *session, a store.MoneyAct) error {
 		}
 	}
 	if err == nil && r.Preview && !r.Repeat {
-		return errors.New("nothing was done: add --yes to do this")
+		return errPreview
 	}
 	return err
 }

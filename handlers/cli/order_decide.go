@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -100,7 +99,7 @@ func (c *orderDecideCmd) Run(s *session) error {
 	}
 	switch {
 	case preview:
-		return errors.New("nothing was done: add --yes to do this")
+		return errPreview
 	case len(r.Refused) > 0:
 		return fmt.Errorf("order %s: %s", r.Refused[0].OrderID, r.Refused[0].Why)
 	}

@@ -65,7 +65,7 @@ func (s *session) tellPart(file string, asJSON bool, act func(*store.DB) (acts.P
 		}
 	})
 	if err == nil && r.Preview && !r.Repeat {
-		return errors.New("nothing was done: add --yes to do this")
+		return errPreview
 	}
 	return err
 }

@@ -80,7 +80,7 @@ func (c *sourceRetryCmd) run(s *session, act acts.DeliveryAct) error {
 	}
 	switch {
 	case preview:
-		return errors.New("nothing was done: add --yes to do this")
+		return errPreview
 	case len(r.Refused) > 0:
 		return errors.New(r.Refused[0].Why)
 	}

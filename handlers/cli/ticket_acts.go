@@ -99,12 +99,15 @@ func (s *session) act(f actFlags, what store.TicketAct) error {
 	}
 	switch {
 	case preview:
-		return errors.New("nothing was done: add --yes to do this")
+		return errPreview
 	case len(r.Refused) > 0:
 		return errors.New(r.Refused[0].Why)
 	}
 	return nil
 }
+
+// errPreview ends a command that has only shown what it would do.
+var errPreview = errors.New("nothing was done: add --yes to do this")
 
 func (s *session) report(r acts.Report) error {
 	s.printf("%s\n", s.show(r.Text))
