@@ -1,11 +1,8 @@
 package handlers
 
 import (
-	"context"
 	"errors"
-	"fmt"
 	"net/http"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -60,21 +57,12 @@ func (s *Server) notReady() (reasons, warnings []string) {
 	return reasons, warnings
 }
 
-// checkFile says why no order can be taken, or "". After a failed commit it tries a small one: an idle server without a
-// relay would never learn otherwise that the disk works again. It may hang with the disk.
+// checkFile says why no order can be taken, or "". It may hang with the disk.
 func (s *Server) checkFile() string {
 	if err := s.opt.DB.Damage(); err != nil {
 		return err.Error()
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), probeWait)
-	defer cancel()
-	err := s.opt.DB.View(ctx, func(*store.Tx) error { return nil })
-	if err == nil && s.opt.DB.LastCommit() != nil {
-		err = s.opt.DB.Update(ctx, (*store.Tx).Touch)
-	}
-	if err == nil && s.opt.DB.OnServer() {
-		err = s.opt.DB.LatelyFull()
-	}
+	err := s.opt.DB.Probe(probeWait)
 	switch {
 	case errors.Is(err, store.ErrMoved):
 		return "the file, its -wal or its -shm was removed, moved or replaced; stop the server and put it back"
@@ -82,26 +70,20 @@ func (s *Server) checkFile() string {
 		return "another comanda has brought the file up to date; stop this server and start that one"
 	case store.FromServer(err):
 		return serverFault(err)
-	case s.opt.DB.OnServer() && (errors.Is(err, store.ErrTooLong) || errors.Is(err, context.DeadlineExceeded)):
-		return silence(s.opt.DB.Writer(), probeWait)
-	case errors.Is(err, context.DeadlineExceeded):
-		if state := s.opt.DB.Writer(); state.Doing != store.Idle {
-			return state.String()
-		}
-		return "the file is busy: neither its readers nor its writer came free within " + probeWait.String()
+	case errors.As(err, new(store.NoAnswer)):
+		return err.Error()
 	case err != nil:
 		if p := problemOf(err); p.Reason != "" {
 			return "the last commit failed: " + p.Reason
 		}
 		return "the last commit failed; the log says why"
-	case s.opt.DB.OnServer():
-		return ""
-	}
-	if s.opt.DB.Room() != nil {
+	case s.opt.DB.Room() != nil:
 		return "the disk is full"
 	}
-	if space, err := s.space(filepath.Dir(s.opt.DB.Path())); err == nil && space.Free < leastFree {
-		return "the disk is full"
+	if dir := s.opt.DB.Folder(); dir != "" {
+		if space, err := s.space(dir); err == nil && space.Free < leastFree {
+			return "the disk is full"
+		}
 	}
 	return ""
 }
@@ -141,16 +123,5 @@ func (l *fileChecks) ask(find func() string, writer func() store.WriterState) st
 		return under.reason
 	case <-time.After(time.Until(under.began.Add(l.wait))):
 	}
-	return silence(writer(), time.Since(under.began))
-}
-
-// silence words a check that has had no answer for so long.
-func silence(writer store.WriterState, took time.Duration) string {
-	switch {
-	case writer.Doing != store.Idle:
-		return writer.String()
-	case writer.OnServer:
-		return fmt.Sprintf("the database has not answered for %s", took.Round(time.Second))
-	}
-	return fmt.Sprintf("the disk has not answered for %s", took.Round(time.Second))
+	return writer().Silence(time.Since(under.began))
 }

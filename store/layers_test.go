@@ -4,8 +4,10 @@ import (
 	"go/ast"
 	"go/build"
 	"go/types"
+	"io/fs"
 	"maps"
 	"os"
+	"path/filepath"
 	"reflect"
 	"regexp"
 	"slices"
@@ -44,6 +46,7 @@ func TestLayers(t *testing.T) {
 	t.Run("a layer imports only what stands below it", testImports)
 	t.Run("the outbox names no table of a shop", testOutboxTables)
 	t.Run("the relay calls the outbox and its shopSide", testRelayCalls)
+	t.Run("only store asks which database it is", testOnServer)
 	t.Run("the front door hands on no field", func(t *testing.T) {
 		for _, door := range []reflect.Type{reflect.TypeFor[DB](), reflect.TypeFor[Tx]()} {
 			for _, f := range reflect.VisibleFields(door) {
@@ -134,6 +137,26 @@ func testRelayCalls(t *testing.T) {
 			}
 		}
 	})
+}
+
+func testOnServer(t *testing.T) {
+	asks, read := regexp.MustCompile(`.*\.OnServer\b.*`), 0
+	for _, top := range []string{"../handlers", "../relay", "../effects"} {
+		noError(t, filepath.WalkDir(top, func(path string, _ fs.DirEntry, err error) error {
+			if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
+				return err
+			}
+			text, err := os.ReadFile(path)
+			for _, line := range asks.FindAll(text, -1) {
+				t.Errorf("%s: %s\n\tlet store answer what this code needs to know", path, line)
+			}
+			read++
+			return err
+		}))
+	}
+	if read < 100 {
+		t.Fatalf("read only %d files", read)
+	}
 }
 
 // receiver is the type of a method, and "store" for a function.

@@ -8,6 +8,8 @@ import (
 
 // The types of package outbox. They are documented there.
 type (
+	Chore         = outbox.Chore
+	NoAnswer      = outbox.NoAnswer
 	Act           = outbox.Act
 	Arrival       = outbox.Arrival
 	Attempt       = outbox.Attempt

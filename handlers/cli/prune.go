@@ -130,8 +130,8 @@ func (c *forgetCmd) Run(s *session) error {
 			EarlierFiles []string `json:"earlier_files"`
 		}{r, append([]string{}, db.EarlierFiles()...)}
 		elsewhere := "logs and earlier backups may still hold this customer"
-		if db.OnServer() {
-			elsewhere += "; so may PostgreSQL's pages and its WAL (see `comanda help postgres`)"
+		if kept := db.BeyondErasing(); kept != "" {
+			elsewhere += "; so may " + kept
 		}
 		if len(answer.EarlierFiles) > 0 {
 			elsewhere += "; so may these files, until you delete them (`comanda help forget` says when): " + strings.Join(answer.EarlierFiles, ", ")

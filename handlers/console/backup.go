@@ -14,7 +14,7 @@ type Backups interface {
 
 // backUp is POST /backup. The backup stays on the server, since it holds every order and the accounts.
 func (c *Console) backUp(v *visit) error {
-	if c.opt.DB.OnServer() {
+	if c.opt.DB.Folder() == "" {
 		return refusal{http.StatusConflict, "backup.server", ""}
 	}
 	if c.opt.Backups == nil {

@@ -24,7 +24,7 @@ type relaySheet struct {
 	Older      int64 // the number below which the log's next page begins; 0 on the last
 	Now        int64
 	File       string
-	OnServer   bool
+	Folder     string // of the file; "" if the database is no file
 	Shop       string
 	Backup     store.BackupState
 }
@@ -41,7 +41,7 @@ func inGlossaryWords(stored string) string {
 }
 
 func (c *Console) relay(v *visit) error {
-	s := relaySheet{Settings: c.opt.Settings, File: c.opt.DB.Path(), OnServer: c.opt.DB.OnServer(), Grounded: c.opt.DB.Grounded()}
+	s := relaySheet{Settings: c.opt.Settings, File: c.opt.DB.Path(), Folder: c.opt.DB.Folder(), Grounded: c.opt.DB.Grounded()}
 	first, err := before(v)
 	if err != nil {
 		return err

@@ -96,7 +96,7 @@ func (f *file) Collect(ch chan<- prometheus.Metric) {
 	}
 	gauge("writer_busy_seconds", f.db.Writer().For.Seconds())
 	gauge("last_commit_failed", truth(f.db.LastCommit() != nil))
-	if ok, err := f.db.ClockSynchronised(); err == nil && !f.db.OnServer() { // there the clock is another machine's
+	if ok, err := f.db.ClockSynchronised(); err == nil {
 		gauge("clock_synchronised", truth(ok))
 	}
 	d, ok := f.current()

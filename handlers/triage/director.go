@@ -91,14 +91,14 @@ func (d *Director) Triage(ctx context.Context, from Arrival, body []byte) (Answe
 	digest := o.Digest()
 	in := incoming{order: o, body: body, digest: digest[:], from: from, rules: d.Rules, claim: d.Doors.claimOf(o)}
 
-	if d.Credit == nil && (d.DB.OnServer() || d.DB.Writable()) {
+	if d.Credit == nil && (!d.DB.ReadsAreDurable() || d.DB.Writable()) {
 		return d.decideByBook(ctx, in)
 	}
 	seen, err := d.readStanding(ctx, in)
 	if err != nil {
 		return Answer{}, fmt.Errorf("look up the event: %w", err)
 	}
-	if seen.isEvent && !d.DB.OnServer() {
+	if seen.isEvent && d.DB.ReadsAreDurable() {
 		return in.again(seen)
 	}
 	var verdict Verdict
@@ -112,8 +112,7 @@ func (d *Director) Triage(ctx context.Context, from Arrival, body []byte) (Answe
 }
 
 // decideByBook skips the first look-ups, which only spare a remote credit source a question. If the transaction fails (a
-// full disk, a held file), an event that was accepted before is still answered as a duplicate. Not so on a server:
-// a row can be visible there before the standby has it, and only a commit waits for that.
+// full disk, a held file), an event that was accepted before is still answered as a duplicate, if a read proves it.
 func (d *Director) decideByBook(ctx context.Context, in incoming) (Answer, error) {
 	verdict, err := d.creditOf(ctx, in)
 	if err != nil {
@@ -121,7 +120,7 @@ func (d *Director) decideByBook(ctx context.Context, in incoming) (Answer, error
 	}
 	answer, known, err := d.commitDecision(ctx, in, verdict)
 	refused := errors.As(err, new(EventReusedError)) || errors.Is(err, ErrNoCreditAnswer)
-	if err == nil || refused || d.DB.OnServer() || errors.Is(err, store.ErrUnknownOutcome) && !known {
+	if err == nil || refused || !d.DB.ReadsAreDurable() || errors.Is(err, store.ErrUnknownOutcome) && !known {
 		return answer, err
 	}
 	if seen, readErr := d.readStanding(ctx, in); readErr == nil && seen.isEvent {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
-	"path/filepath"
 	"sync"
 	"time"
 
@@ -33,11 +32,11 @@ const (
 // NewBackups keeps backups in dir. Without a dir there is no schedule, and requested backups lie beside the file.
 // For PostgreSQL it makes none.
 func NewBackups(db *store.DB, dir string, every time.Duration, keep int, log *slog.Logger) *Backups {
-	if db.OnServer() {
+	if db.Folder() == "" {
 		return &Backups{now: db.Now, asked: make(chan struct{}, 1)}
 	}
 	if dir == "" {
-		dir, every = filepath.Dir(db.Path()), 0
+		dir, every = db.Folder(), 0
 	}
 	return &Backups{series: store.Series{DB: db, Dir: dir, Keep: cmp.Or(keep, 1)}, every: every, log: log, now: db.Now,
 		asked: make(chan struct{}, 1), state: store.BackupState{Dir: dir, Scheduled: every > 0}}

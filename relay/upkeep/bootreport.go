@@ -98,23 +98,10 @@ func (b *BootReport) whereabouts(ctx context.Context) (resumed, parked int, err 
 // words is the report in one line. It claims no more than was checked.
 func (b *BootReport) words(began time.Time, found store.Verified, resumed, parked int) string {
 	line := fmt.Sprintf("restarted %s after an unclean stop · %s", began.Format("15:04"), inFlight(len(b.Stop.InFlight), resumed, parked))
-	switch {
-	case found.Damage != "":
+	if found.Damage != "" {
 		return line + " · THE FILE IS DAMAGED: " + found.Damage
-	case found.Lost+b.Stop.Missing > 0:
-		line += fmt.Sprintf(" · acknowledged lost AT LEAST %d (checked)", found.Lost+b.Stop.Missing)
-	case b.Copied && b.DB.OnServer():
-		line += " · THE DATABASE WAS LOADED FROM A DUMP, and may have forgotten acknowledged orders and refunds"
-	case b.DB.OnServer() && b.DB.Damage() != nil:
-		line += " · " + b.DB.Damage().Error()
-	case b.DB.OnServer(): // the dead process has left no note of its last commit
-		line += " · acknowledged lost 0 (checked), unless the database has failed over meanwhile"
-	case !b.Copied:
-		line += " · acknowledged lost 0 (checked)"
 	}
-	if b.Copied && !b.DB.OnServer() { // also beside a counted loss, which may be a small part of what the copy lacks
-		line += " · THE FILE IS A COPY, and may have forgotten acknowledged orders and refunds"
-	}
+	line += " · " + b.DB.LossWords(found.Lost+b.Stop.Missing, b.Copied)
 	if b.Stop.Missing > 0 {
 		line += fmt.Sprintf(" · at least %d acknowledged changes are not in the file: the disk forgot them, or another copy was put in its place", b.Stop.Missing)
 	}
@@ -150,7 +137,7 @@ func inFlight(n, resumed, parked int) string {
 func (b *BootReport) Troubles() (wrong, warnings []Trouble) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if why := b.DB.Grounded(); why != "" && !(b.DB.OnServer() && b.DB.Damage() != nil) { // a failover's loss is told as damage
+	if why := b.DB.Unadopted(); why != "" {
 		wrong = append(wrong, Trouble{store.Condition{Cause: "file not adopted", Detail: why}, false})
 	}
 	if b.epoch.Open() {

@@ -84,7 +84,7 @@ func TestBootReportOfAWorseKind(t *testing.T) {
 
 // Missing sequence numbers are reported even if the remaining rows are consistent.
 func TestBootReportOfMissingPlaces(t *testing.T) {
-	b := &BootReport{Stop: store.UncleanStop{ID: 1, Missing: 7}}
+	b := &BootReport{DB: openFile(t), Stop: store.UncleanStop{ID: 1, Missing: 7}}
 	want := "acknowledged lost AT LEAST 7 (checked) · at least 7 acknowledged changes are not in the file"
 	if got := b.words(time.Now(), store.Verified{}, 0, 0); !strings.Contains(got, want) {
 		t.Error(got)

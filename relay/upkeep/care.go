@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"math"
 	"time"
@@ -22,27 +21,12 @@ type Task struct {
 	Do   func(ctx context.Context) (outcome string, err error)
 }
 
-// FileTasks are SQLite's own maintenance: emptying the -wal and updating the planner's statistics. A server does
-// both by itself, and only has its table of commits trimmed.
-func FileTasks(db *store.DB) []Task {
-	if db.OnServer() {
-		return []Task{{"trim commits", func(ctx context.Context) (string, error) { return "done", db.TrimCommits(ctx) }}}
+// FileTasks are the database's own maintenance.
+func FileTasks(db *store.DB) (all []Task) {
+	for _, chore := range db.Chores() {
+		all = append(all, Task(chore))
 	}
-	return []Task{
-		{"checkpoint", func(ctx context.Context) (string, error) {
-			done, err := db.Checkpoint(ctx)
-			if done.Litestream && errors.Is(err, store.ErrBusy) {
-				return "left to Litestream", nil
-			}
-			return fmt.Sprintf("wal %d KiB, now %d KiB", done.Before>>10, done.After>>10), err
-		}},
-		{"optimize", func(ctx context.Context) (string, error) {
-			if db.Tight() {
-				return "left out: the disk is nearly full", nil
-			}
-			return "done", db.Optimize(ctx)
-		}},
-	}
+	return all
 }
 
 // Care runs tasks at calendar times. Runs are recorded in the file, so only one of several processes runs a task, a

@@ -1,6 +1,7 @@
 package upkeep
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -30,8 +31,6 @@ type Watchdog struct {
 	space   atomic.Pointer[store.Space] // the disk's last answer
 	damage  atomic.Pointer[error]       // the last answer of DB.Damage, which asks the disk
 	asked   atomic.Pointer[time.Time]   // start of the unanswered question to the disk, or nil
-
-	unreached atomic.Pointer[time.Time] // the same for a server
 }
 
 // Loop is the relay's loop as the watchdog sees it. No method may block.
@@ -58,12 +57,13 @@ func (w *Watchdog) Troubles() (wrong, warnings []Trouble) {
 		limit = writerLimit
 	}
 	writer := w.DB.Writer()
-	serverFails := false
-	if writer.OnServer {
-		wrong = w.serverTroubles(writer, limit)
-		serverFails = len(wrong) > 0
-	} else {
-		wrong = w.fileTroubles(writer, limit)
+	stall, detail, wedged := writer.Stall(limit)
+	if stall != "" {
+		wrong = append(wrong, Trouble{store.Condition{Cause: stall, Detail: detail}, wedged})
+	}
+	if asked := w.asked.Load(); asked != nil && time.Since(*asked) > limit && writer.Doing != store.Syncing {
+		wrong = append(wrong, Trouble{store.Condition{Cause: "disk silent",
+			Detail: fmt.Sprintf("the disk has not answered for %s", time.Since(*asked).Round(time.Second))}, false})
 	}
 	if space := w.space.Load(); space != nil && space.Words() != "" {
 		cause := "disk nearly full"
@@ -79,7 +79,7 @@ func (w *Watchdog) Troubles() (wrong, warnings []Trouble) {
 		warnings = append(warnings, Trouble{store.Condition{Cause: "no ballast", Detail: "no room is kept for a full disk: " + err.Error()}, false})
 	}
 	// A loop that is late because the file can't be written recovers by itself; a restart would not help.
-	waits := w.DB.LastCommit() != nil || writer.Doing == store.Locked || serverFails
+	waits := w.DB.LastCommit() != nil || writer.Doing == store.Locked || stall != "" && !wedged
 	if w.Loop != nil {
 		for _, late := range w.Loop.Late() {
 			wrong = append(wrong, Trouble{store.Condition{Cause: "relay stalled", Detail: late}, !waits})
@@ -107,19 +107,6 @@ func (w *Watchdog) Troubles() (wrong, warnings []Trouble) {
 		}
 	}
 	return wrong, warnings
-}
-
-// fileTroubles reports a writer or a disk that takes longer than limit.
-func (w *Watchdog) fileTroubles(writer store.WriterState, limit time.Duration) (wrong []Trouble) {
-	if writer.For > limit {
-		cause := map[store.Doing]string{store.Locked: "file held", store.Working: "writer wedged", store.Syncing: "disk silent"}[writer.Doing]
-		wrong = append(wrong, Trouble{store.Condition{Cause: cause, Detail: writer.String()}, writer.Doing != store.Locked})
-	}
-	if asked := w.asked.Load(); asked != nil && time.Since(*asked) > limit && writer.Doing != store.Syncing {
-		wrong = append(wrong, Trouble{store.Condition{Cause: "disk silent",
-			Detail: fmt.Sprintf("the disk has not answered for %s", time.Since(*asked).Round(time.Second))}, false})
-	}
-	return wrong
 }
 
 // WarnOf adds a source of warnings, which returns one detail for each cause. Call it before the watchdog is in use.
@@ -155,9 +142,7 @@ const checkAfter = time.Second
 // Run logs the onset and the end of each trouble and calls Feed, until ctx ends.
 func (w *Watchdog) Run(ctx context.Context) {
 	go w.watch(ctx, w.measure) // a silent disk blocks this goroutine only
-	if w.DB.OnServer() {
-		go w.watchServer(ctx)
-	}
+	w.DB.WatchReach(ctx, min(cmp.Or(w.Every, checkAfter), checkAfter))
 	told := map[string]bool{}
 	w.watch(ctx, func() (changed bool) {
 		wrong, warnings := w.Troubles()

@@ -6,6 +6,7 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"time"
 
 	"comanda/schema"
@@ -17,6 +18,18 @@ type onServer struct{ *DB }
 
 // OnServer reports whether the database is PostgreSQL's. It then has no file, -wal, ballast or lock files.
 func (db *DB) OnServer() bool { return db.server != nil }
+
+// Folder is the directory of the file, in which its backups may lie too. A server has none, and "" is returned.
+func (db *DB) Folder() string {
+	if db.OnServer() {
+		return ""
+	}
+	return filepath.Dir(db.Path())
+}
+
+// ReadsAreDurable reports whether a row that can be read may be acknowledged. A server shows a row before its standby
+// has it, and only a commit waits for that.
+func (db *DB) ReadsAreDurable() bool { return !db.OnServer() }
 
 // ServerOf returns a DB's server, or nil. It is no method, since package store passes those on.
 func ServerOf(db *DB) *postgres.Server { return db.server }

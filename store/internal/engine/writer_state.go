@@ -23,8 +23,9 @@ type WriterState struct {
 	Doing Doing
 	For   time.Duration
 
-	OnServer bool
-	Away     bool // it is Locked, and its last try did not reach the server
+	OnServer  bool
+	Away      bool          // it is Locked, and its last try did not reach the server
+	Unreached time.Duration // since the oldest read of WatchReach that the server has not answered
 }
 
 // String is the state in words, for a person.
@@ -52,6 +53,8 @@ type activity struct {
 	born   time.Time // for its monotonic clock
 	now    atomic.Int64
 	locked atomic.Int64 // start of the current run of failed waits for the lock; 0 if none
+
+	unreached atomic.Pointer[time.Time] // see WatchReach
 }
 
 const doingBits = 2 // the low bits of stage.now hold the Doing
@@ -77,6 +80,9 @@ func (db *DB) Writer() WriterState {
 	state := WriterState{Doing: Doing(now & (1<<doingBits - 1)), For: age - time.Duration(now>>doingBits), OnServer: db.OnServer()}
 	if since := db.activity.locked.Load(); since != 0 && (state.Doing == Idle || state.Doing == Locked) {
 		state.Doing, state.For, state.Away = Locked, age-time.Duration(since), errors.Is(db.LastCommit(), ErrAway)
+	}
+	if since := db.activity.unreached.Load(); since != nil {
+		state.Unreached = time.Since(*since)
 	}
 	if state.Doing == Idle {
 		state.For = 0

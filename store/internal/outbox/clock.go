@@ -1,6 +1,7 @@
 package outbox
 
 import (
+	"errors"
 	"fmt"
 	"time"
 
@@ -123,4 +124,10 @@ func stepText(ms int64) string {
 func (db *DB) Now() time.Time { return db.opt.Now() }
 
 // ClockSynchronised reports whether this machine's clock is kept right. It asks Options.Synchronised, or else the kernel.
-func (db *DB) ClockSynchronised() (bool, error) { return db.synchronised() }
+// A server's clock is another machine's, so there it returns errors.ErrUnsupported.
+func (db *DB) ClockSynchronised() (bool, error) {
+	if db.OnServer() {
+		return false, errors.ErrUnsupported
+	}
+	return db.synchronised()
+}

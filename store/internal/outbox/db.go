@@ -28,7 +28,7 @@ type DB struct {
 	skipped skipList
 	rebuilt atomic.Pointer[time.Time] // see RebuiltWithin
 
-	synchronised func() (bool, error) // of this machine's clock, also on a server
+	synchronised func() (bool, error) // see ClockSynchronised
 
 	alone       bool        // neither a -wal nor a lock file lay beside the file
 	overwritten atomic.Bool // by an older copy, and no epoch has begun for it

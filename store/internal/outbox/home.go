@@ -142,6 +142,14 @@ func (db *DB) Grounded() string {
 	return ""
 }
 
+// Unadopted is Grounded without a failover's loss, which Damage tells.
+func (db *DB) Unadopted() string {
+	if db.OnServer() && db.Damage() != nil {
+		return ""
+	}
+	return db.Grounded()
+}
+
 // Adopt gives the file to a machine, in a new epoch; "" is the machine that starts it next. On a server it states that
 // the database was restored.
 func (tx *Tx) Adopt(machine, who string) error {

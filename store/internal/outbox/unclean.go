@@ -197,3 +197,26 @@ func (tx *Tx) Whereabouts(flights []Flight) (resumed, parked int, err error) {
 	_, err = tx.sql.Find(sqlWhereabouts, []any{string(list)}, &resumed, &parked)
 	return resumed, parked, err
 }
+
+// LossWords says what is known of acknowledged commits after an unclean stop. lost is how many were found missing, and
+// copied that the database is a copy. It claims no more than was checked.
+func (db *DB) LossWords(lost int64, copied bool) string {
+	const mayLack = ", and may have forgotten acknowledged orders and refunds"
+	counted := fmt.Sprintf("acknowledged lost AT LEAST %d (checked)", lost)
+	switch {
+	case lost > 0 && copied && !db.OnServer(): // the count may be a small part of what the copy lacks
+		return counted + " · THE FILE IS A COPY" + mayLack
+	case lost > 0:
+		return counted
+	case copied && db.OnServer():
+		return "THE DATABASE WAS LOADED FROM A DUMP" + mayLack
+	case copied:
+		return "THE FILE IS A COPY" + mayLack
+	case !db.OnServer():
+		return "acknowledged lost 0 (checked)"
+	}
+	if err := db.Damage(); err != nil {
+		return err.Error()
+	}
+	return "acknowledged lost 0 (checked), unless the database has failed over meanwhile" // the dead process has left no note of its last commit
+}

@@ -29,6 +29,14 @@ func (db *DB) wipe(ctx context.Context) error {
 	return db.shrink(ctx, &courtesy{})
 }
 
+// BeyondErasing names the parts of the database in which Forget can't overwrite a deleted row. A file has none.
+func (db *DB) BeyondErasing() string {
+	if db.OnServer() {
+		return "PostgreSQL's pages and its WAL (see `comanda help postgres`)"
+	}
+	return ""
+}
+
 // shrink gives free pages back to the filesystem, and empties the -wal.
 func (db *DB) shrink(ctx context.Context, p *courtesy) error {
 	if db.OnServer() { // autovacuum frees the room
