@@ -82,7 +82,7 @@ func (b bug) seed(t *testing.T) (row string) {
 		t.Fatal(err)
 	}
 	pkg, test, _ := strings.Cut(b.caught, " ")
-	cmd := exec.CommandContext(t.Context(), "go", "test", "-count=1", "-run", "^"+test+"$", pkg)
+	cmd := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-count=1", "-run", "^"+test+"$", pkg)
 	cmd.Dir, cmd.Env = "..", append(os.Environ(), "GOFLAGS=-overlay="+overlay) // a build within the test gets it too
 	cmd.Env = append(cmd.Env, "TMPDIR="+dir)                                   // a test that panics removes nothing
 	out, err := cmd.CombinedOutput()

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -30,27 +31,54 @@ func TestConformance(t *testing.T) {
 		t.Cleanup(func() { pgtest.DropPool(t, pool) })
 	}
 	// The least counts lie a little under the real ones: a fixture that falls back to a file must not pass.
-	for _, suite := range []struct {
+	suites := []struct {
 		name, packages string
 		least          int
-	}{{"store", storeLayers, 190}, {"relay", "comanda/relay/...", 100}, {"handlers", "comanda/handlers/...", 200}, {"years", "comanda/e2e/years", 4}} {
-		t.Run(suite.name, func(t *testing.T) {
-			var limit time.Duration
-			if end, has := t.Deadline(); has {
-				limit = time.Until(end) * 9 / 10 // so that a test that hangs is named
-			}
-			cmd := exec.Command("go", "test", "-json", "-vet=off", "-count=1", "-p=2", "-parallel=2", "-timeout="+limit.String())
-			cmd.Args = append(cmd.Args, strings.Fields(suite.packages)...)
-			cmd.Env = append(os.Environ(), testrun.Var+"=slow", pgtest.EngineVar+"=postgres", pgtest.Var+"="+url, pgtest.PoolVar+"="+pool)
-			out, err := cmd.CombinedOutput()
-			n, faults := judgeSuite(out)
-			t.Logf("%s: %d passed on PostgreSQL, %d without it; skipped: %d file only, %d long", suite.name, n.onServer, n.without, n.fileOnly, n.long)
-			if err != nil || len(faults) > 0 || n.onServer < suite.least {
-				t.Errorf("want no fault, and %d tests on PostgreSQL (%v). Repeat one with %s=postgres %s=URL go test PACKAGE -run NAME\n%s",
-					suite.least, err, pgtest.EngineVar, pgtest.Var, strings.Join(faults, "\n"))
-			}
-		})
+	}{{"store", storeLayers, 190}, {"relay", "comanda/relay/...", 100}, {"handlers", "comanda/handlers/...", 200}, {"years", "comanda/e2e/years", 4}}
+	var limit time.Duration
+	if end, has := t.Deadline(); has {
+		limit = time.Until(end) * 9 / 10 // so that a test that hangs is named
 	}
+	// One command runs all suites, so that no processor waits for the longest package of a suite.
+	cmd := exec.Command("go", "test", "-json", "-vet=off", "-count=1", "-p=2", "-parallel=2", "-timeout="+limit.String())
+	cmd.Env = append(os.Environ(), testrun.Var+"=slow", pgtest.EngineVar+"=postgres", pgtest.Var+"="+url, pgtest.PoolVar+"="+pool)
+	suiteOf := map[string]int{}
+	for i, suite := range suites {
+		for _, name := range withDatabase(t, suite.packages) {
+			cmd.Args, suiteOf[name] = append(cmd.Args, name), i
+		}
+	}
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		t.Errorf("go test: %v", err)
+	}
+	lines := make([][]byte, len(suites))
+	for line := range bytes.Lines(out) {
+		var e struct{ Package string }
+		_ = json.Unmarshal(line, &e) // a line without a package is a fault of the first suite
+		lines[suiteOf[e.Package]] = append(lines[suiteOf[e.Package]], line...)
+	}
+	for i, suite := range suites {
+		n, faults := judgeSuite(lines[i])
+		t.Logf("%s: %d passed on PostgreSQL, %d without it; skipped: %d file only, %d long", suite.name, n.onServer, n.without, n.fileOnly, n.long)
+		if len(faults) > 0 || n.onServer < suite.least {
+			t.Errorf("%s: want no fault, and %d tests on PostgreSQL. Repeat one with %s=postgres %s=URL go test PACKAGE -run NAME\n%s",
+				suite.name, suite.least, pgtest.EngineVar, pgtest.Var, strings.Join(faults, "\n"))
+		}
+	}
+}
+
+// withDatabase lists the packages whose tests have pgtest among their imports. The others would run just as on a file.
+func withDatabase(t *testing.T, patterns string) (packages []string) {
+	t.Helper()
+	list := exec.Command("go", append([]string{"list", "-test", "-f", `{{.ImportPath}} {{join .Deps " "}}`}, strings.Fields(patterns)...)...)
+	for line := range strings.Lines(string(must(list.Output())(t))) {
+		names := strings.Fields(line)
+		if name, isTest := strings.CutSuffix(names[0], ".test"); isTest && slices.Contains(names, "comanda/store/pgtest") {
+			packages = append(packages, name)
+		}
+	}
+	return packages
 }
 
 // conformanceServer starts a server with a database that sorts by a language, as most do, and not by bytes as SQLite does.

@@ -111,6 +111,9 @@ func killAt(ctx context.Context, p *proof, c crashCase, body string) (*child, er
 			found = err.Error()
 		}
 		p.add(Step{Text: p.text("c.no-answer"), OK: err != nil, Answer: found, Want: p.text("c.broken"), silent: true})
+		if err == nil {
+			return nil, s.complain("answered, so it has not come to its crash point")
+		}
 		return nil, s.waitKilled(ctx)
 	}
 	if err != nil || a.body.Status != "accepted" {
