@@ -83,13 +83,16 @@ func (r result) report(s scenario) string {
 	return fmt.Sprintf("seed %d: %s\nagain: %s", s.seed, strings.Join(r.broken, "\n\n"), s.again())
 }
 
-// TestSimulate is the command .ci/simulate. Without flags it is two stormy days.
+// TestSimulate is the command .ci/simulate. Without flags it is two stormy days. A plain `go test` can't repeat a history,
+// so a fault that it found by chance could not be looked into: there it is a calm day.
 func TestSimulate(t *testing.T) {
 	s := scenario{seed: *seedFlag, days: *daysFlag, orders: *ordersFlag, storm: *stormFlag, idle: *idleFlag, control: control(*controlFlag), goOn: *goOnFlag}
 	byCommand := false
 	flag.Visit(func(f *flag.Flag) { byCommand = byCommand || !strings.HasPrefix(f.Name, "test.") })
 	if !byCommand {
-		s = stormyDays
+		if s = calmDay; seeded.Exact {
+			s = stormyDays
+		}
 	}
 	if !(s.days > 0 && s.days <= 36500) || s.orders < 1 || s.orders > 1000 || s.storm < 0 || s.storm > 1000 || s.idle < 0 || s.idle > 6*time.Hour || s.control != "" && s.control != shortKeys && s.control != noSync {
 		t.Fatal("give --days above 0 and up to 36500, --orders from 1 and --storm from 0, both up to 1000, --idle up to 6h, and --control as keys or sync")
@@ -108,10 +111,16 @@ func TestSimulate(t *testing.T) {
 		t.Fail()
 		fmt.Printf("never reached: %q\n", unreached)
 	}
+	if s.faultless && (r.Of["order"] == 0 || r.Of["ticket done"] == 0) {
+		t.Errorf("a calm day without an order or a ticket that is done:\n%s", &r.counts)
+	}
 	fmt.Println("history", r.history)
 }
 
-var stormyDays = scenario{seed: 1, days: 2, orders: 8, storm: 10, idle: 6 * time.Hour}
+var (
+	stormyDays = scenario{seed: 1, days: 2, orders: 8, storm: 10, idle: 6 * time.Hour}
+	calmDay    = scenario{seed: 1, days: 0.5, orders: 30, idle: 6 * time.Hour, faultless: true}
+)
 
 func traceFile(t *testing.T) io.Writer {
 	if *traceFlag == "" {

@@ -13,13 +13,14 @@ const day = 24 * time.Hour
 
 // scenario is what a run is given. The seed draws everything else.
 type scenario struct {
-	seed    uint64
-	days    float64
-	orders  int           // a day
-	storm   int           // other steps for each order
-	idle    time.Duration // stretches the program's idle intervals; 0 leaves those that are shipped
-	control control
-	goOn    bool // after a fault that is about one order
+	seed      uint64
+	days      float64
+	orders    int           // a day
+	storm     int           // other steps for each order
+	faultless bool          // until the first calm, no send fails and no webhook is lost
+	idle      time.Duration // stretches the program's idle intervals; 0 leaves those that are shipped
+	control   control
+	goOn      bool // after a fault that is about one order
 }
 
 // control breaks a condition of the program's promises, so that the judge must find a fault.
@@ -83,6 +84,7 @@ func (w *walk) run() {
 			panic(cause)
 		}
 	}()
+	w.calm = w.faultless
 	w.openShop()
 	w.began = time.Now()
 	defer func() { w.counts.Days = time.Since(w.began).Hours() / 24 }()
