@@ -407,6 +407,7 @@ func (l *lab) syncsAfterAFault() {
 // not on the disk. That order, once answered "duplicate", and later ones survive a power cut. The negative control,
 // without the rewrite of the -wal, loses them.
 func TestFailedSyncThenKillThenPowerLoss(t *testing.T) {
+	testrun.Slow(t, "many power cuts")
 	pgtest.FileOnly(t, "a simulated disk")
 	for _, trusting := range []bool{false, true} {
 		l := newLab(t, "FULL")
@@ -474,13 +475,15 @@ func TestFailedCommitIsUnknownToTheWholeGroup(t *testing.T) {
 }
 
 // A disk runs full while an older file is brought up to date: the error says so, the file keeps what it had, and
-// the next start with room brings it up to date.
+// the next start with room brings it up to date. It runs full once between any two syncs, so in every transaction, at the
+// first, a middle or the last write in turn. COMANDA_SWEEP=all tries every write.
 func TestFullDiskWhileMigrating(t *testing.T) {
 	pgtest.FileOnly(t, "a simulated disk")
 	testrun.Long(t, "an exhaustive test")
 	l := &lab{t: t, disk: newDisk(t), opt: Options{Readers: 1}}
 	l.opt.VFS, l.opt.OpenWAL = l.disk.VFS(), l.openWAL
-	writes := 0
+	writes, synced := 0, 0
+	var chosen []int
 	older := func() {
 		l.path = newPath(t)
 		mustMigrate(t, l.path, steps(t)[:1])
@@ -488,8 +491,14 @@ func TestFullDiskWhileMigrating(t *testing.T) {
 	}
 	older()
 	l.disk.Break(func(op crashdisk.Op) crashdisk.Verdict {
-		if op.Kind == crashdisk.Write {
-			writes++
+		switch all := os.Getenv("COMANDA_SWEEP") == "all"; {
+		case op.Kind == crashdisk.Write:
+			if writes++; all {
+				chosen = append(chosen, writes)
+			}
+		case op.Kind == crashdisk.Sync && writes > synced && !all:
+			chosen = append(chosen, []int{synced + 1, (synced + 1 + writes) / 2, writes}[len(chosen)%3])
+			synced = writes
 		}
 		return crashdisk.Verdict{}
 	})
@@ -498,7 +507,7 @@ func TestFullDiskWhileMigrating(t *testing.T) {
 		t.Fatal(err)
 	}
 	tried := 0
-	for nth := 1; nth <= writes; nth += 3 {
+	for _, nth := range chosen {
 		older()
 		fault, _ := ailment{kind: crashdisk.Write, verdict: crashdisk.Verdict{Code: crashdisk.Full, Short: nth%2 == 0}, nth: nth, forGood: true}.fault()
 		l.disk.Break(fault)
@@ -518,10 +527,11 @@ func TestFullDiskWhileMigrating(t *testing.T) {
 		if a, err := db.Query(t.Context(), `PRAGMA integrity_check`); err != nil || cell(a) != "ok" {
 			t.Errorf("write %d of %d: %v, %v", nth, writes, a.Rows, err)
 		}
+		noError(t, db.Close())
 	}
 	t.Logf("%d writes of a migration, full at %d of them: nothing lost", writes, tried)
-	if tried == 0 {
-		t.Error("no write of the migration failed")
+	if tried < len(steps(t))-1 {
+		t.Errorf("only %d writes of the migration failed, want one in each step", tried)
 	}
 }
 

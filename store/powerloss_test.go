@@ -325,29 +325,42 @@ func firstOf(all []string) string {
 // orders are lost, so the disk of this test does lose unsynced writes.
 func TestPowerLoss(t *testing.T) {
 	pgtest.FileOnly(t, "a simulated disk")
-	budget := testrun.Size(25, 1500)
-	for _, sync := range []string{"FULL", "NORMAL"} {
-		l := newLab(t, sync)
-		l.run()
-		const seed = 1
-		images, lost, corrupt, half := l.cutEverywhere(0, seed, budget)
-		t.Logf("%s: %d operations, %d acknowledgements, %d images (seed %d): lost %d, corrupt %d, half %d", sync, l.disk.At(), len(l.acks), images, seed, len(lost), len(corrupt), len(half))
-		if len(corrupt)+len(half) > 0 {
-			t.Errorf("%s: corrupt %s; half %s", sync, firstOf(corrupt), firstOf(half))
+	t.Run("FULL", func(t *testing.T) {
+		l := newLab(t, "FULL")
+		from := l.disk.At() // an image from before this has to be migrated, which is slow
+		if !testrun.Quick() {
+			from = 0
 		}
-		if sync == "FULL" && len(lost) > 0 {
+		if lost := l.lostInADay(from, testrun.Size(25, 1500)); len(lost) > 0 {
 			t.Errorf("lost %s", firstOf(lost))
 		}
-		if sync == "NORMAL" && len(lost) == 0 {
+	})
+	t.Run("NORMAL", func(t *testing.T) {
+		testrun.Slow(t, "many power cuts")
+		l := newLab(t, "NORMAL")
+		if lost := l.lostInADay(l.disk.At(), testrun.Size(60, 200)); len(lost) == 0 {
 			t.Error("nothing is lost without syncs: this test can't see a loss")
 		}
+	})
+}
+
+// lostInADay runs a day, and returns what power cuts from an operation on lose. No cut may corrupt the file or leave a half.
+func (l *lab) lostInADay(from, budget int) (lost []string) {
+	l.run()
+	const seed = 1
+	images, lost, corrupt, half := l.cutEverywhere(from, seed, budget)
+	l.t.Logf("%d operations, %d acknowledgements, %d images (seed %d): lost %d, corrupt %d, half %d", l.disk.At(), len(l.acks), images, seed, len(lost), len(corrupt), len(half))
+	if len(corrupt)+len(half) > 0 || images == 0 {
+		l.t.Errorf("%d images: corrupt %s; half %s", images, firstOf(corrupt), firstOf(half))
 	}
+	return lost
 }
 
 // A process is killed before its sync, which leaves a commit in the page cache: visible, not on disk. The next one writes
 // and syncs the -wal before it answers, so an order that it then tells as a duplicate is on disk; without that, the
 // negative control, a power cut takes it away again.
 func TestKillThenPowerLoss(t *testing.T) {
+	testrun.Slow(t, "many power cuts")
 	pgtest.FileOnly(t, "a simulated disk")
 	for _, trusting := range []bool{false, true} {
 		lostAll, images := []string(nil), 0
