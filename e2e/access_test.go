@@ -43,6 +43,7 @@ func ask(t *testing.T, method, url, body string, headers ...string) (*http.Respo
 
 // A server on the network asks for a key, of which the command line makes one while it runs, and forgets it again.
 func TestDoorOnTheNetwork(t *testing.T) {
+	testrun.Slow(t, "starts several servers")
 	addr, inside := ownNetwork(t)
 	if !inside {
 		return
@@ -111,7 +112,7 @@ func TestInsecureIsLoud(t *testing.T) {
 	if !inside {
 		return
 	}
-	p := onFile(t, builtProgram(t))
+	p := onMigrated(t)
 	s := must(p.serve("", "--addr", addr, "--insecure"))(t)
 	if res, body := ask(t, "GET", s.url+"/readyz", ""); res.StatusCode != 200 || !strings.Contains(body, "--insecure") {
 		t.Errorf("readiness: %d %s", res.StatusCode, body)

@@ -15,6 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"comanda/store/testrun"
+
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp/kb"
 )
@@ -73,7 +75,7 @@ func awaitPage(t *testing.T, url, text string) {
 
 // A shop has neither the page nor its switch.
 func TestBreakItIsNotInAShop(t *testing.T) {
-	base := must(onFile(t, builtProgram(t)).serve(""))(t).url
+	base := must(onMigrated(t).serve(""))(t).url
 	visitPage(t, base+"/break", "", 404)
 	visitPage(t, base+"/break", "do=key_off", 404)
 	if strings.Contains(visitPage(t, base+"/", "", 200), "/break") {
@@ -116,6 +118,7 @@ func TestBreakItInTheDemo(t *testing.T) {
 
 // However the demo ends, its relay ends too. After Ctrl-C no file is left.
 func TestBreakItLeavesNothing(t *testing.T) {
+	testrun.Slow(t, "starts several servers")
 	for name, end := range map[string]func(pid int) error{
 		"Ctrl-C":  func(pid int) error { return syscall.Kill(-pid, syscall.SIGINT) },
 		"SIGTERM": func(pid int) error { return syscall.Kill(pid, syscall.SIGTERM) },

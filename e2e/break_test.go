@@ -14,6 +14,7 @@ import (
 
 	"comanda/schema/book"
 	"comanda/schema/breakit"
+	"comanda/store/testrun"
 )
 
 // player plays "Break it" on a server's file, without its page and faster than a visitor.
@@ -23,7 +24,7 @@ type player struct {
 }
 
 func newPlayer(t *testing.T, pace breakPace) player {
-	p := onFile(t, builtProgram(t))
+	p := onMigrated(t)
 	server := must(p.serve(""))(t)
 	g := NewBreakIt(t.Context(), p.exe, p.file)
 	g.pace = pace
@@ -77,6 +78,7 @@ func isAlive(pid int) bool { return syscall.Kill(pid, 0) == nil }
 
 // Each button has its fault, and only the lack of the key has a refund paid twice.
 func TestBreakItButtons(t *testing.T) {
+	testrun.Slow(t, "waits in real time")
 	p := newPlayer(t, breakPace{order: time.Hour, gap: time.Second, run: 5, most: 20}) // the flow sends its first order and no more
 	p.sees(breakit.NotStarted, 0, 0, 0)
 	p.press(breakit.Start)
@@ -131,6 +133,7 @@ func TestBreakItButtons(t *testing.T) {
 
 // A visitor who presses everything at once, but leaves the key on, gets each refund paid once.
 func TestBreakItAllAtOnce(t *testing.T) {
+	testrun.Slow(t, "waits in real time")
 	p := newPlayer(t, breakPace{order: time.Millisecond, gap: 10 * time.Millisecond, run: 20, most: 20})
 	p.press(breakit.Kill, breakit.Kill, breakit.Lie, breakit.Away, breakit.Twice, breakit.Lie, breakit.Kill, breakit.Back, breakit.Start)
 	p.sees(breakit.Over, 20, 20, 20)

@@ -29,7 +29,7 @@ func TestAuditFindsFaults(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			p := onFile(t, builtProgram(t))
+			p := onMigrated(t)
 			s := must(p.serve(""))(t)
 			a := must(p.client.order(t.Context(), s.url, orderBody("EVT-1", "ORD-1", "CUS-7", "1", line{"SKU", 1})))(t)
 			if err := p.untilDrained(t.Context()); err != nil {

@@ -10,7 +10,7 @@ import (
 
 // A child that can't start is noticed when it ends, with what it said.
 func TestChildThatEndsIsNoticed(t *testing.T) {
-	p := onFile(t, builtProgram(t))
+	p := onMigrated(t)
 	if _, err := p.serve("", "--batch", "0"); err == nil || !strings.Contains(err.Error(), "--batch must be") {
 		t.Errorf("serve --batch 0: %v", err)
 	}
@@ -19,6 +19,7 @@ func TestChildThatEndsIsNoticed(t *testing.T) {
 // A process that stops itself right after its claim has really come to rest there: the file's write
 // lock is free.
 func TestStoppedOutsideOfTransactions(t *testing.T) {
+	testrun.Slow(t, "waits in real time")
 	for range testrun.Size(2, 8) {
 		p := onFile(t, builtProgram(t))
 		s := must(p.serve("", "--no-relay"))(t)

@@ -145,6 +145,7 @@ func TestDamageMetWhileServing(t *testing.T) {
 
 // An old copy that was moved under a server is whole in itself. It takes no order until the loss is accepted.
 func TestOldCopyWaitsForTheOperator(t *testing.T) {
+	testrun.Slow(t, "starts several servers")
 	p := newPatient(t)
 	p.ok(os.WriteFile(p.file+".old", must(os.ReadFile(p.file))(t), 0o600))
 	s := p.up()

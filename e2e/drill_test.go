@@ -48,6 +48,7 @@ func drillOn(t *testing.T, exe, file string, env []string, args ...string) (out 
 // A drill never connects to a real target and leaves the file as it was, even with a pending refund and with settings that
 // name the target.
 func TestDrill(t *testing.T) {
+	testrun.Slow(t, "a drill")
 	t.Parallel()
 	url, came := knocks(t)
 	p := onFile(t, builtProgram(t))
@@ -164,6 +165,7 @@ func TestDrillFindsALoss(t *testing.T) {
 
 // A drill that is interrupted leaves nothing behind, and says so.
 func TestDrillInterrupted(t *testing.T) {
+	testrun.Slow(t, "a drill")
 	t.Parallel()
 	p := onFile(t, builtProgram(t))
 	s := must(p.serve(""))(t)

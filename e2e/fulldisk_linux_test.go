@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"comanda/store/testrun"
 )
 
 // smallDisk mounts a filesystem of its own in memory, mib MiB large. Who may not mount runs the whole test again
@@ -175,6 +177,7 @@ func fillUp(t *testing.T, path string, leave uint64) {
 // refuses new orders; with room again it takes orders. A first start there says what is wrong, and leaves nothing that a
 // later one stumbles over.
 func TestStartOnAFullDisk(t *testing.T) {
+	testrun.Slow(t, "starts several servers")
 	dir := smallDisk(t, 40)
 	if dir == "" {
 		return

@@ -28,7 +28,7 @@ func ranOnce(t *testing.T, args ...string) (code int, out, errs string) {
 
 // A health check that began before the server finds it ready; one of a server whose file is gone says so.
 func TestHealthOfAServer(t *testing.T) {
-	p := onFile(t, builtProgram(t))
+	p := onMigrated(t)
 	addr := freeAddr(t)
 	if code, _, errs := ranOnce(t, "health", "--addr", addr); code != 1 || !strings.Contains(errs, "no comanda answers at http://"+addr) {
 		t.Errorf("before the start: exit %d, %s", code, errs)

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"sync"
 	"testing"
+
+	"comanda/store/storetest"
 )
 
 // builds is where the programs under test lie; TestMain makes and removes it.
@@ -68,6 +70,17 @@ func onFile(t testing.TB, exe string) *proof {
 	t.Helper()
 	p := newProof(Config{Exe: exe, JSON: true}, entry{name: "test"}, t.TempDir())
 	t.Cleanup(func() { p.end(t.Context()) })
+	return p
+}
+
+// onMigrated is onFile for the built program and a file that has the schema already, which saves its first start the
+// migration. All such files have the same shop name.
+func onMigrated(t testing.TB) *proof {
+	t.Helper()
+	p := onFile(t, builtProgram(t))
+	if err := os.Rename(storetest.File(t, "test.db"), p.file); err != nil {
+		t.Fatal(err)
+	}
 	return p
 }
 

@@ -22,6 +22,8 @@ func TestPages(t *testing.T) {
 		t.Run(filepath.Base(path), func(t *testing.T) {
 			if strings.Contains(text, "\n$ comanda prove") {
 				testrun.Long(t, "a page that runs proofs")
+			} else if consoleBlock.MatchString(text) {
+				testrun.Slow(t, "a page with a server")
 			}
 			t.Parallel()
 			checkPage(t, path)

@@ -13,6 +13,7 @@ import (
 // The dials of the file are right at the first scrape after a kill, and tell of both relays; a relay that hangs is told
 // by its last pass, which another process hears of every 30 s, while the other goes on.
 func TestMetricsAfterAKill(t *testing.T) {
+	testrun.Slow(t, "waits in real time")
 	t.Parallel()
 	p := onFile(t, builtProgram(t))
 	s := must(p.serve("", "--no-relay"))(t)

@@ -49,7 +49,7 @@ func TestModel(t *testing.T) {
 		seeds = must(strconv.Atoi(s))(t)
 	}
 	if !testrun.All() {
-		seeds = min(seeds, 3)
+		seeds = 1
 	}
 	empty := emptyFile(t)
 	counts := map[string]int{}

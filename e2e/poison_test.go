@@ -22,7 +22,7 @@ var spoilt = map[string]string{
 // A ticket whose payload can't be read is set aside at its first try, whatever is in it, with the reason, and can be
 // looked at; those before and after it are carried out.
 func TestSpoiltTicketsAreSetAside(t *testing.T) {
-	p := onFile(t, builtProgram(t))
+	p := onMigrated(t)
 	s := must(p.serve("", "--no-relay"))(t)
 	for i := range 20 {
 		order := fmt.Sprintf("ORD-%d", i)

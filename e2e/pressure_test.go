@@ -122,6 +122,7 @@ func memory(t *testing.T, pid int, name string) int {
 // A client opens connections until the server has no more to give, and keeps them. Accepted orders stay, the file and the
 // relay go on working, nothing is answered with 500, and when the connections go the server takes orders again by itself.
 func TestDescriptorsUsedUp(t *testing.T) {
+	testrun.Slow(t, "waits in real time")
 	p := onFile(t, limitedTo(t, "-n 200"))
 	server := must(p.serve(""))(t)
 	a := &acks{tickets: map[string][]string{}}

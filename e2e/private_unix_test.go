@@ -14,6 +14,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"comanda/store/testrun"
 )
 
 // underUmask returns a program that runs the built one under an umask.
@@ -112,6 +114,7 @@ func (s sightings) during(t *testing.T, dir string, cmd *exec.Cmd, enough string
 // Whatever the umask is, every file that the program makes is for its owner alone from its first moment on, and so is
 // every directory: the shop's own, the lab's, copies, and what proofs keep.
 func TestEverythingWrittenIsPrivate(t *testing.T) {
+	testrun.Slow(t, "a drill")
 	t.Parallel()
 	for _, umask := range []string{"000", "022", "077"} {
 		t.Run(umask, func(t *testing.T) {

@@ -24,6 +24,8 @@ func TestProofs(t *testing.T) {
 		t.Run(e.name, func(t *testing.T) {
 			if i >= usual {
 				testrun.Long(t, "a proof with many faults")
+			} else if e.name == "relays" {
+				testrun.Slow(t, "thousands of tickets")
 			}
 			t.Parallel()
 			if e.inside {
@@ -68,6 +70,7 @@ func run(t *testing.T, env []string, exe string, args ...string) (stdout, stderr
 // The command runs the proofs that are named, keeps their files closed and whole, and leaves nothing
 // else behind.
 func TestProveCommand(t *testing.T) {
+	testrun.Slow(t, "runs proofs")
 	keep, dir := filepath.Join(t.TempDir(), "kept"), t.TempDir()
 	stdout, stderr, code := run(t, nil, builtProgram(t), "prove", "A", "D", "--keep", keep, "--dir", dir)
 	if code != 0 || !strings.Contains(stdout, "2 proofs, 2 passed") {
@@ -190,6 +193,7 @@ func TestRedCheckSaysExpectedAndFound(t *testing.T) {
 
 // A cell of proof world is repeated when its time-out runs out before the gateway has the request.
 func TestLateCellIsRepeated(t *testing.T) {
+	testrun.Slow(t, "runs proofs")
 	t.Parallel()
 	ctx := t.Context()
 	w := &table{proof: onFile(t, builtProgram(t)), kind: gatewayKinds()[0]}
@@ -294,6 +298,7 @@ func (p *proof) ask(ctx context.Context, query, want string) {
 
 // A proof shows a query only if it is asked to, or if the answer is wrong.
 func TestProveShowsSQLOnRequestOrFailure(t *testing.T) {
+	testrun.Slow(t, "runs proofs")
 	short, _, _ := run(t, nil, builtProgram(t), "prove", "A")
 	if strings.Contains(short, "SELECT") || !strings.Contains(short, "✓ refunds made: 1\n") || !strings.Contains(short, "queries answer: no row\n") {
 		t.Errorf("without --sql:\n%s", short)

@@ -34,7 +34,7 @@ func TestReceiptHash(t *testing.T) {
 	if err != nil {
 		t.Skip("no sha256sum here")
 	}
-	p := onFile(t, builtProgram(t))
+	p := onMigrated(t)
 	hash := func() string {
 		t.Helper()
 		print := exec.Command(p.exe, "receipt", "ORD-1", "--db", p.file)

@@ -132,6 +132,7 @@ func waitDrained(t *testing.T, p *proof, relay *child) <-chan struct{} {
 
 // The lab never reaches a shop's own targets.
 func TestLabReachesNoTarget(t *testing.T) {
+	testrun.Slow(t, "starts several servers")
 	shop := must(net.Listen("tcp", "127.0.0.1:0"))(t)
 	defer shop.Close()
 	var connections atomic.Int64
@@ -182,7 +183,7 @@ func TestLabReachesNoTarget(t *testing.T) {
 // Where effects go is a property of the file: without the address no process starts, and a running one claims nothing for
 // the target from the moment that another process has sent for real.
 func TestRealFileIsNotSimulated(t *testing.T) {
-	p := onFile(t, builtProgram(t))
+	p := onMigrated(t)
 	lab := must(p.serve("", "--schedule", "@every 1s"))(t) // runs, without an address
 	w := must(p.world("24h"))(t)
 	real := must(p.relay("relay", "", p.toWorld(w, nil)...))(t)
@@ -228,6 +229,7 @@ func TestRealFileIsNotSimulated(t *testing.T) {
 
 // Whatever is done to a ticket, its body stays the same, byte for byte. Its key changes only with the retry of a refusal.
 func TestSameLetterWhateverHappens(t *testing.T) {
+	testrun.Slow(t, "starts several servers")
 	p := onFile(t, builtProgram(t))
 	s := must(p.serve("", "--no-relay"))(t)
 	w := must(p.world("24h"))(t)
@@ -344,7 +346,7 @@ func TestLeaseUnderTwiceTheTimeout(t *testing.T) {
 
 // Rows of the file are for a person too: the story of a refund that went out for real.
 func TestStoryOfARemoteRefund(t *testing.T) {
-	p := onFile(t, builtProgram(t))
+	p := onMigrated(t)
 	s := must(p.serve("", "--no-relay"))(t)
 	w := must(p.world("24h"))(t)
 	if a := must(p.client.order(t.Context(), s.url, orderBody("EVT-1", "ORD-1", "CUS-7", "5", line{"A", 1})))(t); a.code != 200 {
@@ -456,6 +458,7 @@ func TestConnectionsOfATargetWithoutKeys(t *testing.T) {
 // A gateway whose connections break as they are used again, with and without the refund: all go out, each once, and no
 // person is asked.
 func TestConnectionsThatBreak(t *testing.T) {
+	testrun.Slow(t, "starts several servers")
 	const refunds = 500
 	g := newBreaking(t, func(n int, c net.Conn, perform func()) {
 		switch n % 5 {

@@ -16,6 +16,8 @@ import (
 	"testing"
 	"time"
 	"unicode"
+
+	"comanda/store/testrun"
 )
 
 // logged is a server whose whole log is kept.
@@ -151,6 +153,7 @@ func TestLogOfHostileRequests(t *testing.T) {
 // A secret in a setting stands in no log, no listing, no page and no file, though the target repeats it in its answers,
 // refuses, and goes away.
 func TestSecretsAreToldNowhere(t *testing.T) {
+	testrun.Slow(t, "starts several servers")
 	t.Parallel()
 	echo := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		said, _ := json.Marshal("no: " + r.Header.Get("Authorization") + " " + r.URL.String())

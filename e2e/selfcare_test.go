@@ -9,13 +9,15 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"comanda/store/testrun"
 )
 
 const sqlReports = `SELECT substr(report, 17) FROM unclean_stops WHERE checked_at IS NOT NULL`
 
 // A server that is killed with a ticket in hand says at the next start what became of it, once.
 func TestRestartAfterAKillIsReported(t *testing.T) {
-	p := onFile(t, builtProgram(t))
+	p := onMigrated(t)
 	s := must(p.serve("relay.claimed:1"))(t)
 	s.expectEnd()
 	// The relay may claim, and die, before the answer is out.
@@ -44,6 +46,7 @@ func TestRestartAfterAKillIsReported(t *testing.T) {
 // A service manager hears that the program is ready, how it fares, again and again that it is well, and that it stops:
 // of a server with a relay and without one, and of a relay alone. A process that stands still is not fed.
 func TestServiceManagerHears(t *testing.T) {
+	testrun.Slow(t, "waits in real time")
 	for _, args := range [][]string{{"serve", "--addr", "127.0.0.1:0"}, {"serve", "--addr", "127.0.0.1:0", "--no-relay"}, {"relay"}} {
 		t.Run(strings.Join(args, " "), func(t *testing.T) {
 			t.Parallel()

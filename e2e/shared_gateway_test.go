@@ -14,6 +14,7 @@ import (
 // Two shops on one gateway account each refund their order 1001. A third file under the first one's name gets the first
 // one's answer, and does not take it for its own.
 func TestFilesThatShareAGateway(t *testing.T) {
+	testrun.Slow(t, "starts several servers")
 	t.Parallel()
 	ctx := t.Context()
 	for _, form := range testrun.Size([]string{"plain"}, []string{"plain", "uuid"}) {

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"comanda/store/testrun"
 )
 
 // The three shops of the manual's page, each with a paid order of the customer 7, whose credit is too small.
@@ -77,6 +79,7 @@ Square-Version: 2025-08-20`,
 
 // A signed webhook goes in, and the requests come out byte for byte. The settings are the page's, with our gateway as each url.
 func TestThreeShops(t *testing.T) {
+	testrun.Slow(t, "starts several servers")
 	t.Parallel()
 	page, secret := readText(t, "../handlers/manual/gateway.md"), strings.Repeat("0a", 32)
 	for _, shop := range threeShops {

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"comanda/store/testrun"
 )
 
 // A server dies with a thousand tickets on the rail and a hundred of them claimed: the next one goes on long before
@@ -16,7 +18,7 @@ import (
 func TestThousandWaitAfterAKill(t *testing.T) {
 	t.Parallel()
 	const lease = 20 * time.Second
-	p := onFile(t, builtProgram(t))
+	p := onMigrated(t)
 	if err := p.endAll(t.Context(), must(p.serve("", "--no-relay"))(t)); err != nil {
 		t.Fatal(err)
 	}
@@ -78,7 +80,7 @@ func slowGateway(t *testing.T) (url string, came <-chan string, let chan<- struc
 // the ticket stays as it was claimed: the next start sends it again under the same key.
 func TestEndWhileSending(t *testing.T) {
 	t.Parallel()
-	p := onFile(t, builtProgram(t))
+	p := onMigrated(t)
 	url, came, let := slowGateway(t)
 	gateway := []string{"--refund-url", url, "--refund-timeout", "20s", "--lease", "60s"}
 	key := func() string {
@@ -184,6 +186,7 @@ func awaitRefused(ctx context.Context, base string) error {
 // Another process holds the file for longer than anybody waits for it: the server promises nothing, says so, stays,
 // and goes on by itself when the file is free.
 func TestFileHeldByAnother(t *testing.T) {
+	testrun.Slow(t, "waits in real time")
 	t.Parallel()
 	p := onFile(t, builtProgram(t))
 	s := must(p.serve(""))(t)
@@ -217,6 +220,7 @@ func TestFileHeldByAnother(t *testing.T) {
 
 // A clock that stands before the file's last row is said once at the start, and holds nothing up.
 func TestClockBehindTheFileIsSaid(t *testing.T) {
+	testrun.Slow(t, "waits in real time")
 	t.Parallel()
 	p := onFile(t, builtProgram(t))
 	if err := p.endAll(t.Context(), must(p.serve("", "--no-relay"))(t)); err != nil {
@@ -246,7 +250,7 @@ VALUES ('ORD-1', 'issue_refund', '{"amount":2154.00,"currency":"MXN"}', 'refund:
 
 // Pages that listen do not hold up a stop: their streams end with the server.
 func TestStreamsEndWithTheServer(t *testing.T) {
-	p := onFile(t, builtProgram(t))
+	p := onMigrated(t)
 	s := must(p.serve(""))(t)
 	for range 5 {
 		res := must(http.Get(s.url + "/events"))(t)

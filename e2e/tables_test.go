@@ -14,6 +14,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"comanda/store/testrun"
 )
 
 // tabled is a file whose settings point at a gateway of the test's own.
@@ -113,6 +115,7 @@ func TestSeveralGateways(t *testing.T) {
 
 // The process is killed after a send, and started with another version of its table. The token ends in the middle.
 func TestLetterOutlivesItsSettings(t *testing.T) {
+	testrun.Slow(t, "starts several servers")
 	t.Parallel()
 	var tokens int
 	var heads []string

@@ -21,6 +21,7 @@ import (
 // ticket is claimed by both. Looking at the file with the program's other commands in the meantime loses no commit.
 // When one is killed the other goes on, and what the dead one had claimed is carried out.
 func TestTwoServersOnOneFile(t *testing.T) {
+	testrun.Slow(t, "starts several servers")
 	p := onFile(t, builtProgram(t))
 	first := must(p.serve("", "--batch", "3"))(t)
 	link := filepath.Join(t.TempDir(), "link.db") // another name for it, which leads to the same -wal and the same locks
@@ -130,6 +131,7 @@ func TestTwoServersOnOneFile(t *testing.T) {
 // all is well. Acknowledged orders are there when the file is put back; and if only the -wal was removed, ending the
 // server brings it into the file.
 func TestFileTakenAwayUnderAServer(t *testing.T) {
+	testrun.Slow(t, "starts several servers")
 	for _, tail := range []string{"", "-wal", "-shm"} {
 		t.Run("file"+tail, func(t *testing.T) {
 			p := onFile(t, builtProgram(t))
@@ -282,7 +284,7 @@ func TestNewerProgramUnderAnOlderOne(t *testing.T) {
 // A serve that comes to nothing, since its address is taken, leaves the file as it was: in the lab, with the shop's
 // server going on.
 func TestServeOnATakenAddressChangesNothing(t *testing.T) {
-	p := onFile(t, builtProgram(t))
+	p := onMigrated(t)
 	first := must(p.serve(""))(t)
 	_, stderr, code := run(t, nil, p.exe, "serve", "--db", p.file, "--addr", strings.TrimPrefix(first.url, "http://"), "--refund-url", "http://127.0.0.1:9/refunds")
 	if code != 1 || !strings.Contains(stderr, "can't listen on ") || strings.Contains(stderr, "msg=stopped") {

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/testrun"
 
 	"github.com/google/go-cmp/cmp"
 )
@@ -94,6 +95,7 @@ func (w *watcher) end(t *testing.T) time.Duration {
 // Every order and every end of a ticket is told once, in the order of the sequence, though the server is killed in
 // between; a watch that begins behind a line is told exactly the rest.
 func TestWatch(t *testing.T) {
+	testrun.Slow(t, "waits in real time")
 	p := onFile(t, builtProgram(t))
 	s := must(p.serve(""))(t)
 	w := watch(t, p)
@@ -173,7 +175,7 @@ func withoutTakenOver(all []store.Change) (kept []store.Change) {
 // A watcher whose reader goes away ends without a word, a place that the file has not come to is refused, and what
 // operators wrote can't steer a terminal.
 func TestWatchEnds(t *testing.T) {
-	p := onFile(t, builtProgram(t))
+	p := onMigrated(t)
 	s := must(p.serve(""))(t)
 	if code, _, errs := ranOnce(t, "targets", "pause", "refund", "--reason", "look\x1b[31m\u202e", "--db", p.file); code != 0 {
 		t.Fatal(errs)

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"comanda/store/testrun"
 )
 
 // reaching are the names by which a program comes to a connection that it makes itself.
@@ -78,6 +80,7 @@ func TestEveryWayOut(t *testing.T) {
 // An address that nothing may go to is refused before there is a file, and in a file that remembers it: with exit code
 // 2, by the name of its flag. Nothing of the address is repeated but its host.
 func TestAddressesThatNothingGoesTo(t *testing.T) {
+	testrun.Slow(t, "starts several servers")
 	const plain = "http://gateway.invalid/s3cret"
 	for _, command := range []string{"serve", "relay"} {
 		for _, flags := range [][]string{

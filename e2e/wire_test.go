@@ -56,7 +56,7 @@ func TestServeOverTLS(t *testing.T) {
 	dir := t.TempDir()
 	cert, key := writePair(t, dir, "one.example", 24*time.Hour)
 	otherCert, _ := writePair(t, t.TempDir(), "one.example", 24*time.Hour)
-	p := onFile(t, builtProgram(t))
+	p := onMigrated(t)
 	s := must(p.serve("", "--tls-cert", cert, "--tls-key", key, "--host", "box.lan", "--webhook-addr", "127.0.0.1:0"))(t)
 	if !strings.HasPrefix(s.url, "https://127.0.0.1:") {
 		t.Fatalf("it says %s", s.url)

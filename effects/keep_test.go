@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/testrun"
 )
 
 // keepsOpen is a gateway that lets its connections stand and answers what say makes of each request, which is the
@@ -85,6 +86,7 @@ func TestConnectionsAreKept(t *testing.T) {
 
 // An idle connection is closed after a second, before a server would close it.
 func TestIdleConnectionsAreClosedFirst(t *testing.T) {
+	testrun.Slow(t, "waits in real time")
 	k := newKeepsOpen(t, done)
 	began := time.Now()
 	if r := k.target(1).Send(t.Context(), letter("a")); r.Evidence != store.Happened {
@@ -160,6 +162,7 @@ func TestAnswerToAnotherLetter(t *testing.T) {
 
 // An answer that arrives after its timeout is not taken for the next letter's.
 func TestLateAnswer(t *testing.T) {
+	testrun.Slow(t, "waits in real time")
 	late := make(chan struct{})
 	e := rawGateway(t, func(c net.Conn, _ *evil) {
 		in := bufio.NewReader(c)

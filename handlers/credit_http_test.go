@@ -20,6 +20,7 @@ import (
 	"comanda/handlers/triage"
 	"comanda/store"
 	"comanda/store/storetest"
+	"comanda/store/testrun"
 )
 
 // lender is a credit source of the tests, on a real listener.
@@ -183,6 +184,7 @@ var creditSilences = map[string]http.HandlerFunc{
 
 // Only a clear answer counts. Without one nothing is kept and nothing assumed, unless the book is to be asked.
 func TestRemoteCredit(t *testing.T) {
+	testrun.Slow(t, "waits in real time")
 	refusing, falling := newLenderRig(t, false), newLenderRig(t, true)
 	for name, c := range creditAnswers {
 		t.Run(name, func(t *testing.T) {

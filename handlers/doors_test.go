@@ -11,6 +11,7 @@ import (
 
 	"comanda/handlers/inbox"
 	"comanda/store"
+	"comanda/store/testrun"
 )
 
 // orderWith is an order of 1,000 with further members.
@@ -83,6 +84,7 @@ func TestAPaymentIsDecidedOnce(t *testing.T) {
 }
 
 func TestOnlyAnIDThatCouldBeUsedIsAName(t *testing.T) {
+	testrun.Slow(t, "a file for each case")
 	nothing := func(*Options) {}
 	for i, c := range []struct {
 		shop func(*Options)

@@ -324,6 +324,7 @@ func TestWebhookServerServesWebhooksAlone(t *testing.T) {
 
 // A sender that asks for more than it may is told so before anything of its body is read, another one is not.
 func TestSenderRate(t *testing.T) {
+	testrun.Slow(t, "waits in real time")
 	c := &clock{time.Unix(1_800_000_000, 0)}
 	r := newRig(t, asks(senderWith(t, "shop2", otherSecret)), func(o *Options) { o.SenderRate, o.Now = 2, c.now })
 	r.post(body("E1", "O1", "1", oneLine)).wants(200)
@@ -355,6 +356,7 @@ func unread(t *testing.T, r *rig, want string) {
 
 // As many as may be under way of one sender are; the next one is told to come again, and another sender is served.
 func TestSenderConcurrency(t *testing.T) {
+	testrun.Slow(t, "waits in real time")
 	g := newGate()
 	r := newRig(t, asks(senderWith(t, "shop2", otherSecret)), func(o *Options) { o.Credit, o.SenderConcurrency = g, 2 })
 	var all sync.WaitGroup

@@ -153,6 +153,7 @@ func TestHostileBodies(t *testing.T) {
 
 // A body that is announced without a length and never ends is cut off, and answered.
 func TestEndlessBody(t *testing.T) {
+	testrun.Slow(t, "waits in real time")
 	r := newRig(t)
 	req, err := http.NewRequestWithContext(t.Context(), "POST", r.http.URL+"/webhooks/orders", io.LimitReader(zeros{}, 1<<40))
 	if err != nil {
@@ -198,6 +199,7 @@ func drip(c net.Conn, head string, within time.Duration) bool {
 // Five hundred clients that send a byte now and then hold up no order, and are cut off. The timeouts are shorter here than
 // they are; an order that had to wait until a slow client is gone would take as long as the shortest.
 func TestSlowClients(t *testing.T) {
+	testrun.Slow(t, "waits in real time")
 	r := newClosedRig(t)
 	h := r.srv.HTTPServer()
 	if h.ReadHeaderTimeout <= 0 || h.ReadTimeout <= 0 || h.WriteTimeout <= 0 || h.IdleTimeout <= 0 || h.MaxHeaderBytes <= 0 {
@@ -257,6 +259,7 @@ func TestSlowClients(t *testing.T) {
 
 // The API too refuses a body that is too large early, with an answer, and does nothing.
 func TestOversizedElsewhere(t *testing.T) {
+	testrun.Slow(t, "waits in real time")
 	r := newRig(t)
 	huge := strings.Repeat("a", 80<<10)
 	for _, c := range [][2]string{{"GET", "/api/orders"}, {"GET", "/healthz"}, {"POST", "/api/relay/pause"}, {"PUT", "/api/customers/CUS-7/credit"}, {"GET", "/nowhere"}} {

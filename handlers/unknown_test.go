@@ -11,6 +11,7 @@ import (
 	"comanda/store"
 	"comanda/store/crashdisk"
 	"comanda/store/pgtest"
+	"comanda/store/storetest"
 )
 
 // newSickRig is a rig whose disk can be made to fail.
@@ -21,7 +22,7 @@ func newSickRig(t *testing.T) (*rig, *crashdisk.Disk) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	db, err := store.Open(context.Background(), filepath.Join(t.TempDir(), "comanda.db"), store.Options{BusyTimeout: 50 * time.Millisecond, VFS: disk.VFS()})
+	db, err := store.Open(context.Background(), storetest.Path(t), store.Options{Readers: 2, BusyTimeout: 50 * time.Millisecond, VFS: disk.VFS()})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,6 +13,7 @@ import (
 	"comanda/store"
 	"comanda/store/pgtest"
 	"comanda/store/storetest"
+	"comanda/store/testrun"
 )
 
 // outside runs a statement as another client of the file would.
@@ -78,6 +79,7 @@ func childRelay(path string) int {
 // A ticket that kills the process, however it does, is set aside after five crashes that were surely its own; the
 // others are carried out in the meantime.
 func TestTicketThatKillsTheProcess(t *testing.T) {
+	testrun.Slow(t, "starts several processes")
 	for _, death := range append(slices.Sorted(maps.Keys(deaths)), deathInCheck) {
 		t.Run(death, func(t *testing.T) { dieOf(t, death) })
 	}

@@ -229,6 +229,7 @@ func TestDrainHandsOver(t *testing.T) {
 
 // A long drain frees the tickets of a relay that dies meanwhile, before its own end.
 func TestDrainFreesTheDead(t *testing.T) {
+	testrun.Slow(t, "waits in real time")
 	t.Parallel()
 	db := openFile(t)
 	other, err := db.NewHolder(t.Context(), 1)

@@ -131,7 +131,7 @@ func openRemote(t *testing.T, targets ...string) *store.DB {
 // openRemoteBy is openRemote with another clock since boot.
 func openRemoteBy(t *testing.T, boot store.BootClock, targets ...string) *store.DB {
 	t.Helper()
-	db, err := storetest.Open(t, storetest.Path(t), store.Options{Boot: boot, Readers: 4, Synchronous: "OFF"})
+	db, err := storetest.Open(t, storetest.Path(t), store.Options{Boot: boot, Synchronous: "OFF"})
 	if err != nil {
 		t.Fatal(err)
 	}

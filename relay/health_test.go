@@ -62,6 +62,7 @@ func TestHeldFileStarvesNobody(t *testing.T) {
 
 // A relay's goroutine that panics, or ends without a word, is begun again and carries on; that is told for a while.
 func TestRelayIsBegunAgain(t *testing.T) {
+	testrun.Slow(t, "waits in real time")
 	t.Parallel()
 	for name, fall := range map[string]func(){"panic": func() { panic("loose wire") }, "end": runtime.Goexit} {
 		t.Run(name, func(t *testing.T) {
@@ -94,6 +95,7 @@ func TestRelayIsBegunAgain(t *testing.T) {
 
 // A relay that falls again and again does not come round: it is late after three periods, and wedged.
 func TestRelayThatKeepsFallingIsLate(t *testing.T) {
+	testrun.Slow(t, "waits in real time")
 	t.Parallel()
 	db := openFile(t)
 	put(t, db, 1)

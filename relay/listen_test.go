@@ -8,6 +8,7 @@ import (
 
 	"comanda/store"
 	"comanda/store/storetest"
+	"comanda/store/testrun"
 )
 
 // A ticket that another process puts on the rail is carried out long before the schedule, which is hourly here.
@@ -24,6 +25,7 @@ func TestAnotherProcessWakesTheLoop(t *testing.T) {
 
 // A commit without new tickets wakes no relay: two idle relays that record their passes would keep each other awake.
 func TestIdleRelaysLetEachOtherSleep(t *testing.T) {
+	testrun.Slow(t, "waits in real time")
 	t.Parallel()
 	db := openFile(t)
 	other, err := storetest.Open(t, db.Path(), store.Options{})

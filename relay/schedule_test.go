@@ -5,6 +5,8 @@ import (
 	"time"
 	_ "time/tzdata" // the zones of the tests, whatever the machine knows
 
+	"comanda/store/testrun"
+
 	"github.com/robfig/cron/v3"
 )
 
@@ -51,6 +53,7 @@ func TestDailyAtAClockChange(t *testing.T) {
 
 // Two years of nights in each zone, at times at which clocks are changed: one run on every date that there is.
 func TestDailyRunsOnceADate(t *testing.T) {
+	testrun.Slow(t, "many simulated days")
 	for _, name := range []string{
 		"America/New_York", "Australia/Lord_Howe", "Asia/Kathmandu", "Pacific/Apia", "America/St_Johns",
 		"America/Nuuk", "America/Asuncion", "Africa/Casablanca", "Etc/GMT+12", "UTC",

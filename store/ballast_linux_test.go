@@ -13,6 +13,7 @@ import (
 	"comanda/store/internal/doctor"
 	"comanda/store/internal/engine"
 	"comanda/store/pgtest"
+	"comanda/store/testrun"
 )
 
 const ballastBytes = 8 << 20
@@ -99,6 +100,7 @@ func TestBallastIsGivenUp(t *testing.T) {
 // A ballast that can't be filled though there is room is reported and refuses no order. It is filled once that is
 // possible.
 func TestBallastThatCanNotBeFilled(t *testing.T) {
+	testrun.Slow(t, "large files")
 	pgtest.FileOnly(t, "the ballast")
 	t.Parallel()
 	path := migratedPath(t)
@@ -160,6 +162,7 @@ func TestFilesystemThatReservesNothing(t *testing.T) {
 
 // A link or a directory at the ballast's path is neither filled nor emptied.
 func TestWhatIsNoBallast(t *testing.T) {
+	testrun.Slow(t, "a file for each case")
 	pgtest.FileOnly(t, "the ballast")
 	for name, put := range map[string]func(t *testing.T, at, elsewhere string) error{
 		"a directory":     func(_ *testing.T, at, _ string) error { return os.Mkdir(at, 0o700) },

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"comanda/store/pgtest"
+	"comanda/store/testrun"
 )
 
 // growWAL writes until the -wal holds at least that many bytes, which a reader keeps it from giving up.
@@ -41,6 +42,7 @@ func holdSnapshot(t *testing.T, db *DB) (release func()) {
 
 // While the -wal is written back and emptied orders go on being taken: the longest wait of one is told.
 func TestCheckpointKeepsNobodyLong(t *testing.T) {
+	testrun.Slow(t, "large files")
 	pgtest.FileOnly(t, "checkpoints")
 	db := openNew(t)
 	growWAL(t, db, 8<<20)
@@ -156,6 +158,7 @@ func TestDoctorTellsOfTasks(t *testing.T) {
 // A table that has grown large is not analysed under the write lock. It loses the statistics of its small days, and no
 // hot statement scans it.
 func TestCareLeavesLargeTablesUnread(t *testing.T) {
+	testrun.Slow(t, "large files")
 	pgtest.FileOnly(t, "SQLite's plans")
 	db := openNew(t)
 	analysed := func(want int64) {

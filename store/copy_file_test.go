@@ -75,6 +75,7 @@ func TestCopy(t *testing.T) {
 
 // A copy of an idle file is whole even if a writer starts, and checkpoints, in the middle of it.
 func TestCopyOfAFileThatWakesUp(t *testing.T) {
+	testrun.Slow(t, "large files")
 	pgtest.FileOnly(t, "copies")
 	db := openNew(t)
 	tickets, rounds := 30_000, 10

@@ -62,6 +62,7 @@ func TestWakeOnlyForTickets(t *testing.T) {
 
 // Four processes that start at once on a new file all get it, and the schema is applied once.
 func TestFourProcessesMakeOneFile(t *testing.T) {
+	testrun.Slow(t, "starts several processes")
 	all := []*child{}
 	for range 4 {
 		all = append(all, spawn(t, "open"))
@@ -117,6 +118,7 @@ func TestLinksLeadToTheSameLocks(t *testing.T) {
 }
 
 func TestPathsMayHoldAnything(t *testing.T) {
+	testrun.Slow(t, "a file for each case")
 	pgtest.FileOnly(t, "its path")
 	for _, name := range []string{"a b.db", "a?mode=memory.db", "a#b.db", "a%20b.db", "ñandú 🍊.db", "a&b=c;d.db", "'a\"b.db", "[a]*.db", "a+b.db", `a\b.db`} {
 		path := filepath.Join(t.TempDir(), name)

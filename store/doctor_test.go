@@ -11,6 +11,7 @@ import (
 
 	"comanda/store/internal/outbox"
 	"comanda/store/pgtest"
+	"comanda/store/testrun"
 )
 
 func doctored(t *testing.T, db *DB) map[string]Check {
@@ -60,6 +61,7 @@ func TestDoctorFindsAHealthyFileHealthy(t *testing.T) {
 }
 
 func TestDoctorSeesEachInvariantViolated(t *testing.T) {
+	testrun.Slow(t, "a file for each case")
 	const effect = `INSERT INTO external_effects_log (effect_key, effect_type, order_id) VALUES ('refund:ORD-2041', 'refund', 'ORD-2041')`
 	for _, violation := range []struct {
 		name, check, shown string
@@ -203,6 +205,7 @@ func TestDoctorSeesAClockBehindTheNewestRow(t *testing.T) {
 }
 
 func TestDoctorTellsADamagedFileFromAnothersFile(t *testing.T) {
+	testrun.Slow(t, "a file for each case")
 	pgtest.FileOnly(t, "its pages")
 	dir := t.TempDir()
 	ours := filepath.Join(dir, "ours.db")

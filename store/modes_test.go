@@ -17,6 +17,7 @@ import (
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
 	"comanda/store/pgtest"
+	"comanda/store/testrun"
 )
 
 // childModes makes a file under the umask that it is given, with a ticket and a relay's lock in it, and
@@ -53,7 +54,7 @@ func childModes(args []string, in *bufio.Scanner, out io.Writer) error {
 // Whatever the umask is, only the owner can read the program's files.
 func TestFilesArePrivate(t *testing.T) {
 	pgtest.FileOnly(t, "its modes")
-	for _, umask := range []string{"0", "022", "077", "0277"} {
+	for _, umask := range testrun.Size([]string{"0"}, []string{"0", "022", "077", "0277"}) {
 		t.Run(umask, func(t *testing.T) {
 			for _, name := range []string{"D/comanda.db", "D/a b+c%20&d.db", "R&D/comanda.db", "R&vfs=unix-none&mode=memory/comanda.db"} {
 				top := t.TempDir()

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"comanda/store/pgtest"
+	"comanda/store/testrun"
 )
 
 // childPut puts a ticket on the rail of the order that each line names, and says how that ended. At the end of
@@ -189,6 +190,7 @@ func TestClosingLeavesTheNewFileAlone(t *testing.T) {
 
 // A process whose -shm was removed shares no lock with later ones. Its Close must not overwrite their commits.
 func TestClosingWithoutItsIndexOverwritesNothing(t *testing.T) {
+	testrun.Slow(t, "a file for each case")
 	pgtest.FileOnly(t, "its path")
 	for name, end := range map[string]func(c *child){"it lives": func(*child) {}, "it has left": (*child).Leave, "it was killed": (*child).Kill} {
 		t.Run(name, func(t *testing.T) {
@@ -218,6 +220,7 @@ func TestClosingWithoutItsIndexOverwritesNothing(t *testing.T) {
 
 // The same holds for a replaced -wal: the shared index describes the new one.
 func TestClosingWithoutItsWALOverwritesNothing(t *testing.T) {
+	testrun.Slow(t, "a file for each case")
 	pgtest.FileOnly(t, "its path")
 	for name, end := range map[string]func(c *child){"it lives": func(*child) {}, "it has left": (*child).Leave, "it was killed": (*child).Kill} {
 		t.Run(name, func(t *testing.T) {

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"comanda/store/testrun"
 )
 
 // handStates are the six states, as the columns that belong to each.
@@ -46,6 +48,7 @@ func byHand1(t *testing.T, db *DB, id int64, a TicketAct) (got Ticket, err error
 // The result of each act in each state, "?" behind those with an unknown send; any other pair is refused, and a refusal
 // writes nothing.
 func TestByHandInEveryState(t *testing.T) {
+	testrun.Slow(t, "a file for each case")
 	acts := []struct {
 		name    string
 		act     TicketAct
@@ -158,6 +161,7 @@ func TestByHandAgainstTheLedger(t *testing.T) {
 
 // A sentence that sends the operator to another act must not send there in vain.
 func TestConflictsLeadSomewhere(t *testing.T) {
+	testrun.Slow(t, "a file for each case")
 	for state := range handStates {
 		for _, unknown := range []bool{false, true} {
 			for _, ledger := range []bool{false, true} {

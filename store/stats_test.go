@@ -12,7 +12,7 @@ import (
 // A file of the program before this one is brought up to date with its tickets counted.
 func TestMigrateFillsTheCounts(t *testing.T) {
 	pgtest.FileOnly(t, "schema steps before PostgreSQL's first")
-	path := newPath(t)
+	path := migratedPath(t)
 	mustMigrate(t, path, steps(t)[:4])
 	mustExec(t, raw(t, path), insertMixed)
 	now := open(t, path, Options{})

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"comanda/store/pgtest"
+	"comanda/store/testrun"
 )
 
 // childArrive notes that it works on the file, claims the due tickets and says "here CLAIMED". At each line that it reads
@@ -86,7 +87,7 @@ func TestCleanStopLeavesNothingToFindOut(t *testing.T) {
 // A process that is killed is found by the next start, and by one alone: what it had claimed, and up to where it
 // had answered. A living one is not taken for dead.
 func TestKilledProcessIsFoundOnce(t *testing.T) {
-	path := newPath(t)
+	path := migratedPath(t)
 	db := open(t, path, Options{})
 	put(t, db, TicketIssueRefund, 2)
 	c := spawn(t, "arrive", path)
@@ -132,7 +133,7 @@ func TestKilledProcessIsFoundOnce(t *testing.T) {
 // synced data.
 func TestForgottenCommitsAreSeen(t *testing.T) {
 	pgtest.FileOnly(t, "the -wal")
-	path := newPath(t)
+	path := migratedPath(t)
 	if err := open(t, path, Options{}).Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -191,7 +192,7 @@ func TestLossIsHeardWithoutTheRow(t *testing.T) {
 		"the file": func(path string) error { return errors.Join(os.Remove(path), os.Remove(path+"-wal")) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			path := newPath(t)
+			path := migratedPath(t)
 			if err := open(t, path, Options{}).Close(); err != nil {
 				t.Fatal(err)
 			}
@@ -333,7 +334,7 @@ func TestLossIsLookedForAgain(t *testing.T) {
 // A page of the file that was overwritten is found, and the file is looked at again at each start until it is whole.
 func TestDamageIsFound(t *testing.T) {
 	pgtest.FileOnly(t, "its pages")
-	path := newPath(t)
+	path := migratedPath(t)
 	db := open(t, path, Options{})
 	put(t, db, TicketIssueRefund, 500)
 	root := number(t, db, `SELECT rootpage FROM sqlite_schema WHERE name = 'outbox'`)
@@ -368,6 +369,7 @@ func TestDamageIsFound(t *testing.T) {
 
 // Looking through a file ends when the process stops, and keeps no commit waiting meanwhile.
 func TestVerifyKeepsNobody(t *testing.T) {
+	testrun.Slow(t, "large files")
 	db := openNew(t)
 	put(t, db, TicketIssueRefund, 20_000)
 	ctx, cancel := context.WithCancel(t.Context())
@@ -400,7 +402,7 @@ func TestVerifyKeepsNobody(t *testing.T) {
 // The look through the file steps from row to row: ids that lie far apart, or below 0, which another client has given
 // out, neither keep it busy for ever nor hide anything.
 func TestVerifyFindsWhateverTheId(t *testing.T) {
-	db := open(t, newPath(t), Options{})
+	db := open(t, migratedPath(t), Options{})
 	put(t, db, TicketIssueRefund, 2)
 	other := raw(t, db.Path())
 	for _, id := range []int64{-7, 1_700_000_000_000, 1<<63 - 10} {

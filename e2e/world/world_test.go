@@ -16,6 +16,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"comanda/store/testrun"
 )
 
 const refundBody = `{"order_id":"O-1","effect_type":"refund","effect_key":"refund:O-1","amount":2154.00,"currency":"MXN"}`
@@ -167,6 +169,7 @@ func (s *stage) giveUpOnceNoted() {
 
 // Every fault strikes once, and does to the effect and the connection as its name says.
 func TestFaults(t *testing.T) {
+	testrun.Slow(t, "waits in real time")
 	for kind, performed := range performs {
 		t.Run(kind, func(t *testing.T) {
 			s := open(t, Options{KeyTTL: time.Hour, Faults: []string{"refund:" + kind}})

@@ -47,6 +47,9 @@ ticket = "mail"
 // shopAtWork has a decided delivery, and a refund that waits for a relay.
 func shopAtWork(t *testing.T) *rig {
 	r := newRig(t)
+	if err := os.Rename(storetest.File(t, "shop.db"), r.db); err != nil {
+		t.Fatal(err)
+	}
 	r.standIn("gateway.example:80", `{"id":"re_1"}`)
 	r.write("shop.toml", tillSource)
 	stop := r.start("serve", "--no-relay")

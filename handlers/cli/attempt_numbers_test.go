@@ -2,15 +2,16 @@ package cli
 
 import (
 	"database/sql"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
+
+	"comanda/store/storetest"
 )
 
 // `tickets show` numbers an attempt as the log does: by its ticket's count of claims.
 func TestAttemptsAreNumberedByClaim(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "c.db")
+	path := storetest.File(t, "c.db")
 	b := newBench("COMANDA_DB=" + path)
 	b.must(t, "credit", "set", "C", "1", "MXN")
 	db, err := sql.Open("sqlite", path)

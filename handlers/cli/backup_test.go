@@ -7,9 +7,11 @@ import (
 	"testing"
 
 	"comanda/store"
+	"comanda/store/testrun"
 )
 
 func TestRestoreCommands(t *testing.T) {
+	testrun.Slow(t, "runs many commands")
 	b, path := shop(t)
 	t.Chdir(filepath.Dir(path))
 	run := func(args string, code int, want string) string {

@@ -7,9 +7,11 @@ import (
 
 	"comanda/handlers/target"
 	"comanda/store/storetest"
+	"comanda/store/testrun"
 )
 
 func TestATokenThatCanRefundIsWarnedOf(t *testing.T) {
+	testrun.Slow(t, "runs many commands")
 	const origin, real = "allow-origin = [\"https://till.example\"]\n", "[refund]\nurl = \"https://gateway.example/refunds\"\n"
 	for settings, want := range map[string]string{
 		origin + real: "token open: any visitor",

@@ -12,6 +12,7 @@ import (
 
 	"comanda/store"
 	"comanda/store/storetest"
+	"comanda/store/testrun"
 )
 
 // shop is a file with one decided and carried out order, and a bench whose commands use it.
@@ -300,6 +301,7 @@ func TestSQLIsInterrupted(t *testing.T) {
 }
 
 func TestDoctor(t *testing.T) {
+	testrun.Slow(t, "runs many commands")
 	b, path := shop(t)
 	if text := b.must(t, "doctor"); strings.Contains(text, "SELECT") || !strings.Contains(text, "ok       invariant: no effect twice") {
 		t.Errorf("a sound file is reported without SQL:\n%s", text)
@@ -346,6 +348,7 @@ func TestDoctorOfADamagedFile(t *testing.T) {
 // Names, bodies and what a target said come from elsewhere: no listing lets them act on a terminal or look like
 // another name, and as JSON they stay what they are.
 func TestListingsObeyNobody(t *testing.T) {
+	testrun.Slow(t, "runs many commands")
 	b, path := shop(t)
 	b.program.Terminal = true
 	quoted := "'" + strings.ReplaceAll(hostile, "'", "''") + "'"

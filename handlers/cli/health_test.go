@@ -12,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"comanda/store/testrun"
+
 	"github.com/google/go-cmp/cmp"
 )
 
@@ -71,6 +73,7 @@ func TestHealthAsJSON(t *testing.T) {
 
 // A server that becomes ready while it is waited for is ready, and the wait has an end.
 func TestHealthWaits(t *testing.T) {
+	testrun.Slow(t, "waits in real time")
 	var asked atomic.Int64
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		if asked.Add(1) < 3 {

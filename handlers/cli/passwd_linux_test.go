@@ -11,6 +11,8 @@ import (
 	"sync"
 	"testing"
 
+	"comanda/store/testrun"
+
 	"golang.org/x/sys/unix"
 )
 
@@ -64,6 +66,7 @@ func (p *prompted) Write(b []byte) (int, error) {
 
 // At a terminal the password is asked for twice and not shown; whatever ends the questions leaves the terminal as it was.
 func TestPasswdAtATerminal(t *testing.T) {
+	testrun.Slow(t, "waits in real time")
 	const signal = "a signal, not a key"
 	for name, c := range map[string]struct {
 		keys []string

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"comanda/store"
+	"comanda/store/testrun"
 )
 
 const goodPassword = "correct horse battery"
@@ -58,6 +59,7 @@ func TestPasswd(t *testing.T) {
 
 // A password that is no good is refused before the file is touched, and is not told again.
 func TestPasswdRefuses(t *testing.T) {
+	testrun.Slow(t, "runs many commands")
 	b, db := newBench(), filepath.Join(t.TempDir(), "c.db")
 	for in, want := range map[string]string{
 		"ninechars": "has 9 characters", "": "has 0 characters", strings.Repeat("ñ", 1001): "take at most 1000", strings.Repeat("a", 20<<10): "take at most 1000",
@@ -109,6 +111,7 @@ func TestToken(t *testing.T) {
 // An address that other machines reach is listened on only if an account exists, or against the warning. A file that is
 // not there is not made by that question.
 func TestAddressWantsAnAccount(t *testing.T) {
+	testrun.Slow(t, "runs many commands")
 	b, db := newBench(), filepath.Join(t.TempDir(), "c.db")
 	for _, addr := range []string{":8080", "0.0.0.0:8080", "[::]:8080", "192.168.1.4:8080", "shop.example:8080"} {
 		for _, way := range []string{"--admin-password-file", "`comanda passwd`", "--insecure"} {

@@ -4,9 +4,12 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"comanda/store/testrun"
 )
 
 func TestPruneForgetAndReplayCommands(t *testing.T) {
+	testrun.Slow(t, "runs many commands")
 	b, path := shop(t)
 	t.Chdir(filepath.Dir(path))
 	for _, step := range []struct {

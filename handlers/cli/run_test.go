@@ -129,6 +129,7 @@ func TestFlagsReachTheCommands(t *testing.T) {
 }
 
 func TestSettingsAreChecked(t *testing.T) {
+	testrun.Slow(t, "runs many commands")
 	b := newBench()
 	for args, what := range map[string]string{
 		"serve --batch 0": "--batch", "serve --batch 10001": "--batch", "serve --batch many": "--batch", "relay --batch -1": "",
@@ -170,6 +171,7 @@ func TestGoodSchedulesAndAddresses(t *testing.T) {
 }
 
 func TestExitCodesOfWhatMainHandsIn(t *testing.T) {
+	testrun.Slow(t, "runs many commands")
 	b := newBench()
 	for _, want := range []struct {
 		answer error
@@ -355,6 +357,7 @@ func TestHelpListsWhatExists(t *testing.T) {
 }
 
 func TestRefusedFilesAreWrongSettings(t *testing.T) {
+	testrun.Slow(t, "runs many commands")
 	b := newBench()
 	missing := filepath.Join(t.TempDir(), "none.db")
 	for _, args := range []string{"doctor", "credit list", "credit customers", "credit history C", "credit name C N", "credit mode", "credit pay C 1 MXN --id 1",

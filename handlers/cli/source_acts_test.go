@@ -12,6 +12,7 @@ import (
 	"comanda/handlers/mapping"
 	"comanda/handlers/order"
 	"comanda/store"
+	"comanda/store/testrun"
 )
 
 // heldShop is a file beside its settings: deliveries 1 to 3 told of orders that wait for a person, 4 to 6 were set aside,
@@ -73,6 +74,7 @@ func tell(ctx context.Context, tx *store.Tx, id int64, source string) error {
 }
 
 func TestSourceAndOrderActs(t *testing.T) {
+	testrun.Slow(t, "runs many commands")
 	b, db := heldShop(t)
 	dir := t.TempDir()
 	saved, asked := filepath.Join(dir, "saved"), filepath.Join(dir, "asked")

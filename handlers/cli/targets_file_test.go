@@ -10,6 +10,7 @@ import (
 	"comanda/handlers/internal/cmdline"
 	"comanda/handlers/settings"
 	"comanda/handlers/target"
+	"comanda/store/testrun"
 )
 
 // withTables writes settings beside a file "token", and returns their path. A | ends a line.
@@ -93,6 +94,7 @@ func TestRefundedAndStillPackedIsSaid(t *testing.T) {
 
 // The output of `comanda preset KIND/NAME` is a table that means the same as the preset.
 func TestPresetsOfTargetsCanBeCopied(t *testing.T) {
+	testrun.Slow(t, "runs many commands")
 	k, _, err := parser(&serveGrammar{}, settings.StandardTargets(), nil)
 	if err != nil {
 		t.Fatal(err)

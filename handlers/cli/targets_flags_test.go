@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"comanda/store/testrun"
+
 	"github.com/google/go-cmp/cmp"
 )
 
@@ -131,6 +133,7 @@ func TestTargetDefaults(t *testing.T) {
 
 // A value out of bounds is refused even if unused; the checks of an address apply only to targets that have one.
 func TestBoundsHoldWithoutAnAddress(t *testing.T) {
+	testrun.Slow(t, "runs many commands")
 	b := newBench()
 	for _, name := range []string{"refund", "inventory", "release"} {
 		for _, setting := range []string{"timeout 99ms", "timeout 10m1s", "key-ttl 8760h1s", "lookup-grace 24h1s", "rate fast", "rate 1/d", "rate -1/s", "concurrency 0", "concurrency 257", "reject-codes a,,b", "reject-codes ,",

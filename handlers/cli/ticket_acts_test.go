@@ -9,6 +9,7 @@ import (
 
 	"comanda/store"
 	"comanda/store/storetest"
+	"comanda/store/testrun"
 )
 
 // deadTickets is a file with n dead refunds.
@@ -30,6 +31,7 @@ func deadTickets(t *testing.T, n int) string {
 }
 
 func TestHands(t *testing.T) {
+	testrun.Slow(t, "runs many commands")
 	path := deadTickets(t, 3)
 	run := commandsOn(t, path)
 	run(1, "this sends 3 calls: 3 refund never sent; 7.50 MXN in all", "tickets", "retry", "1", "2", "3")

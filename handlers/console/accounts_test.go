@@ -6,9 +6,12 @@ import (
 	"net/url"
 	"regexp"
 	"testing"
+
+	"comanda/store/testrun"
 )
 
 func TestLastOperatorStays(t *testing.T) {
+	testrun.Slow(t, "hashes many passwords")
 	t.Parallel()
 	s := newShop(t, func(o *Options) { o.Settings = []Setting{{Name: "--admin-password-file", Value: "p"}} })
 	for _, step := range []struct{ do, name, role, says string }{
@@ -45,6 +48,7 @@ func TestTokenIsShownOnce(t *testing.T) {
 }
 
 func TestAccessChangesNeedTheVisitorsPassword(t *testing.T) {
+	testrun.Slow(t, "hashes many passwords")
 	t.Parallel()
 	s := newShop(t)
 	form := func(do, name, yours string) url.Values {

@@ -41,7 +41,7 @@ func newShop(t *testing.T, change ...func(*Options)) *shop {
 // newShopWithin is newShop with a server that gives a request, and its answer, so much time; 0 is without a limit.
 func newShopWithin(t *testing.T, within time.Duration, change ...func(*Options)) *shop {
 	t.Helper()
-	db, err := store.Open(t.Context(), storetest.Path(t), store.Options{Synchronous: "OFF"})
+	db, err := store.Open(t.Context(), storetest.Path(t), store.Options{Readers: 2, Synchronous: "OFF"})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"comanda/handlers/access"
 	"comanda/store"
+	"comanda/store/testrun"
 )
 
 const goodPassword = "correct horse battery"
@@ -86,6 +87,7 @@ func TestLogin(t *testing.T) {
 
 // Too many tries are told how long to wait, in the reader's language.
 func TestLoginWaits(t *testing.T) {
+	testrun.Slow(t, "hashes many passwords")
 	t.Parallel()
 	s := newShop(t)
 	s.account("ana", store.RoleOperate)
@@ -121,6 +123,7 @@ func TestNoFixation(t *testing.T) {
 
 // A login leads to a page of this server, whatever the link to it said.
 func TestNoOpenRedirect(t *testing.T) {
+	testrun.Slow(t, "hashes many passwords")
 	t.Parallel()
 	s := newShop(t)
 	s.account("ana", store.RoleOperate)
@@ -241,6 +244,7 @@ func TestRefreshIsLedToLogin(t *testing.T) {
 
 // A stream ends within seconds of its session, its token or its account.
 func TestStreamEndsWithItsSession(t *testing.T) {
+	testrun.Slow(t, "hashes many passwords")
 	t.Parallel()
 	s := newShop(t)
 	s.account("ana", store.RoleOperate)

@@ -165,6 +165,7 @@ func TestSecretsOnlyGoIn(t *testing.T) {
 }
 
 func TestStoredSecretStaysAtItsAddress(t *testing.T) {
+	testrun.Slow(t, "hashes many passwords")
 	t.Parallel()
 	const moved = "url=https://new.example/r"
 	for _, c := range []struct{ text, variable, inputs, says string }{

@@ -9,6 +9,7 @@ import (
 	"comanda/handlers/source"
 	"comanda/store"
 	"comanda/store/pgtest"
+	"comanda/store/testrun"
 )
 
 func TestInbox(t *testing.T) {
@@ -66,6 +67,7 @@ func TestAgainstRules(t *testing.T) {
 
 // A machine that slept while an expression ran is no reason to bother a person; an expression without an end is.
 func TestExpressionsThatTakeTooLong(t *testing.T) {
+	testrun.Slow(t, "waits in real time")
 	t.Parallel()
 	r := newShop(t, shopSource(t, func(c *source.Config) { c.Map = `last(repeat(1))` }))
 	r.deliver(`{}`)

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"comanda/store"
+	"comanda/store/testrun"
 )
 
 // after is a story that was played and then spoilt.
@@ -37,6 +38,7 @@ func attempt(outcome store.Evidence, receipt string) store.Attempt {
 // "exactly once" needs a ledger row that says that it was carried out here, one row of the effect, a ticket that says
 // nothing else, and no target that did it or may have done it. Each is taken away alone.
 func TestNeverOnceWithoutProof(t *testing.T) {
+	testrun.Slow(t, "a file for each case")
 	for _, c := range []struct {
 		what, play, code string
 		spoil            func(s *store.Story)

@@ -17,6 +17,7 @@ import (
 	"comanda/store"
 	"comanda/store/pgtest"
 	"comanda/store/storetest"
+	"comanda/store/testrun"
 )
 
 func calendar(t *testing.T, spec string) cron.Schedule {
@@ -71,6 +72,7 @@ var someDay = time.Date(2027, 5, 10, 9, 0, 0, 0, time.UTC)
 
 // A program that is started anew every 50 s runs its hourly task on time all the same.
 func TestTaskRunsThoughRestartsAreFrequent(t *testing.T) {
+	testrun.Slow(t, "waits in real time")
 	path := storetest.Path(t)
 	var runs []time.Time
 	for at := someDay.Add(10 * time.Minute); at.Before(someDay.Add(70 * time.Minute)); at = at.Add(50 * time.Second) {
@@ -218,6 +220,7 @@ func childCare(path string) int {
 
 // Three processes at one tick: one row, one run.
 func TestTaskRunsOnceOverProcesses(t *testing.T) {
+	testrun.Slow(t, "starts several processes")
 	t.Parallel()
 	db := openFile(t)
 	var children []*exec.Cmd

@@ -79,6 +79,7 @@ func TestWedgedWriterIsSeenAndStarves(t *testing.T) {
 
 // The watchdog's findings are sent as alerts though the file is stuck.
 func TestAlertThoughTheWriterIsWedged(t *testing.T) {
+	testrun.Slow(t, "waits in real time")
 	db, p := openFile(t), &pager{}
 	if err := db.Update(t.Context(), func(*store.Tx) error { return store.ErrFull }); !errors.Is(err, store.ErrFull) {
 		t.Fatal(err) // so that the look at the file tries a commit

@@ -57,10 +57,14 @@ func Exec(t testing.TB, path, text string, args ...any) {
 // Blob is the SQL literal of some bytes.
 func Blob(bytes string) string { return fmt.Sprintf(pgtest.Either(`X'%x'`, `'\x%x'`), bytes) }
 
-// Open is store.Open for the value of Path or DB.Path. In a synctest bubble the bubble's clock stands for the server's,
-// and no heart beats, since simulated days would cost real round trips.
+// Open is store.Open for the value of Path or DB.Path. It opens two readers by default, since each has to parse the
+// schema. In a synctest bubble the bubble's clock stands for the server's, and no heart beats, since simulated days would
+// cost real round trips.
 func Open(t testing.TB, path string, opt store.Options) (*store.DB, error) {
 	t.Helper()
+	if _, isTest := t.(*testing.T); isTest && opt.Readers == 0 { // a benchmark measures the program's default
+		opt.Readers = 2
+	}
 	if inBubble := time.Now().Year() < 2020; inBubble && store.IsURL(path) { // a bubble begins in 2000
 		opt.Heartbeat = 365 * 24 * time.Hour
 		if opt.Now == nil {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/testrun"
 )
 
 // manager is a service manager's socket, and the variables by which it asks to be told.
@@ -75,6 +76,7 @@ func TestNoService(t *testing.T) {
 
 // A service manager that has gone, or does not read, blocks nothing.
 func TestServiceThatDoesNotListen(t *testing.T) {
+	testrun.Slow(t, "waits in real time")
 	manager(t, "", "").Close()
 	NewService().Tell(ServiceContent)
 

@@ -13,10 +13,12 @@ import (
 	"time"
 
 	"comanda/schema"
+	"comanda/store/testrun"
 )
 
 // A step whose checksum differs between file and program is refused.
 func TestMigrateRefusesAChangedStep(t *testing.T) {
+	testrun.Slow(t, "a file for each case")
 	for name, statement := range map[string]string{
 		"another checksum": `UPDATE schema_steps SET checksum = 'oranges' WHERE version = 1`,
 		"an upper case":    `UPDATE schema_steps SET checksum = upper(checksum)`,

@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"comanda/schema"
+	"comanda/store/testrun"
 )
 
 // foreign makes a file with plain SQLite statements.
@@ -109,6 +110,7 @@ var refusals = []struct {
 
 // A foreign file is refused with a sentence. It and its directory stay unchanged, byte for byte.
 func TestRefusedFilesStayUntouched(t *testing.T) {
+	testrun.Slow(t, "a file for each case")
 	for _, c := range refusals {
 		t.Run(c.name, func(t *testing.T) {
 			path := newPath(t)

@@ -82,6 +82,7 @@ func TestReadsEndForAReason(t *testing.T) {
 
 // A snapshot is released at its time limit, even while its reader is busy elsewhere.
 func TestSnapshotEnds(t *testing.T) {
+	testrun.Slow(t, "waits in real time")
 	t.Parallel()
 	db := open(t, migratedPath(t), Options{Readers: 1, ReadFor: 20 * walTry})
 	err := db.View(t.Context(), func(tx *Tx) error {

@@ -178,6 +178,7 @@ func TestAcknowledgedCommitsSurviveCutsAndKills(t *testing.T) {
 }
 
 func TestCutsLoseCommitsThatWereNotSynced(t *testing.T) {
+	testrun.Slow(t, "many power cuts")
 	onBox(t, func(t *testing.T, m *Machine) {
 		if storm(t, m, "NORMAL", 60) == 0 {
 			t.Error("nothing was lost without syncs")
