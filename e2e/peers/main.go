@@ -3,7 +3,7 @@
 // and a fresh file in the same directory. On PostgreSQL it is River. They are measured in turns, and medians are printed.
 // It is a module of its own, so that none of them is ever a dependency of comanda.
 //
-//	cd e2e/peers && go run . [-short] [-lone | -postgres] [-pocketbase] [-dir DIR]
+//	cd e2e/peers && go run . [-short] [-lone | -postgres] [-rounds N] [-pocketbase] [-dir DIR]
 package main
 
 import (
@@ -30,7 +30,7 @@ type plan struct {
 }
 
 var (
-	full = plan{rounds: 3, accept: time.Second, tickets: 3_000, ours: 15_000, sqlite: true, postgres: true}
+	full = plan{rounds: 3, accept: time.Second, tickets: 1_500, ours: 9_000, sqlite: true, postgres: true}
 	lone = plan{rounds: 7, accept: 700 * time.Millisecond, tickets: 300, ours: 3_000, sqlite: true}
 )
 
@@ -39,6 +39,7 @@ func main() {
 	alone := flag.Bool("lone", false, "only one caller on SQLite, in more rounds")
 	server := flag.Bool("postgres", false, "only comanda and River on a PostgreSQL that it starts")
 	pocketbase := flag.Bool("pocketbase", false, "PocketBase too, which takes minutes to build")
+	rounds := flag.Int("rounds", 0, "how often each is measured (default 3, and 7 with -lone)")
 	dir := flag.String("dir", "", "directory of the files; its disk is what is measured (default: the system's for temporary files)")
 	flag.Parse()
 	p := full
@@ -50,6 +51,9 @@ func main() {
 	}
 	if *brief {
 		p.rounds, p.accept, p.tickets, p.ours = 1, 50*time.Millisecond, 90, 90
+	}
+	if *rounds > 0 {
+		p.rounds = *rounds
 	}
 	p.pocketbase = *pocketbase
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
