@@ -210,3 +210,20 @@ func startsOne(declared map[string]bool, name string) bool {
 	}
 	return false
 }
+
+// The README's figures are rows of SPEED.md.
+func TestReadmeRepeatsTheFigures(t *testing.T) {
+	section := regexp.MustCompile(`(?s)\n## Figures\n.*?\n\|---\S*\n(.*?)\n\n`).FindStringSubmatch(readText(t, readmePath))
+	if section == nil {
+		t.Fatal("the README has no table under Figures")
+	}
+	row, measured := regexp.MustCompile(`(?m)^\| (.+?) \| (.+?) \|`), map[string]string{}
+	for _, m := range row.FindAllStringSubmatch(readText(t, "SPEED.md"), -1) {
+		measured[m[1]] = m[2]
+	}
+	for _, m := range row.FindAllStringSubmatch(section[1], -1) {
+		if measured[m[1]] != m[2] {
+			t.Errorf("%s: the README says %q, and SPEED.md %q", m[1], m[2], measured[m[1]])
+		}
+	}
+}
