@@ -193,6 +193,7 @@ func TestOpenAPIAnswers(t *testing.T) {
 	answered{newRig(t), a.came}.refunds()
 	answered{newRig(t), a.came}.money()
 	answered{newRig(t), a.came}.centre()
+	answered{newRig(t), a.came}.till()
 	a.orders()
 	a.tickets()
 	a.others()
