@@ -156,7 +156,7 @@ var impossible = []struct {
 	{"a token of half a key", insert("tokens", "secret", "zeroblob(16)"), "tokens_secret"},
 	{"two tokens of one key", insert("tokens") + "; " + insert("tokens", "name", "'other'"), "UNIQUE constraint failed: tokens.secret"},
 	{"a second letterhead", insert("letterhead", "id", "2"), "letterhead_one"},
-	{"an unknown paper", insert("letterhead", "paper", "'58'"), "letterhead_paper"},
+	{"an unknown paper", insert("letterhead", "paper", "'57'"), "letterhead_paper"},
 	{"a debt of neither", insert("login_debts", "kind", "'planet'"), "login_debts_kind"},
 	{"a debt of nobody", insert("login_debts", "subject", "''"), "login_debts_subject"},
 	{"a debt of nothing", insert("login_debts", "debt_ms", "0"), "login_debts_some"},
@@ -192,6 +192,24 @@ var impossible = []struct {
 	{"two boxes of one token", insert("boxes") + "; " + insert("boxes", "name", "'sur'"), "UNIQUE constraint failed: boxes.secret"},
 	{"an order under another box's name", insert("box_orders", "box", "'sur'"), "box_orders_id"},
 
+	{"an article without a code", insert("articles", "sku", "''"), "articles_sku"},
+	{"an article without a name", insert("articles", "name", "''"), "articles_name"},
+	{"an article by the dozen", insert("articles", "unit", "'dozen'"), "articles_unit"},
+	{"stock that moves by magic", insert("stock_moves", "kind", "'magic'"), "stock_moves_kind"},
+	{"one key that moves stock twice", insert("stock_moves") + "; " + insert("stock_moves", "seq", "2"), "UNIQUE constraint failed: stock_moves.move_key"},
+	{"another past of the stock", insert("stock_moves") + "; UPDATE stock_moves SET change = '2'", "stock_moves is append-only"},
+	{"a shorter past of the stock", insert("stock_moves") + "; DELETE FROM stock_moves", "stock_moves is append-only"},
+	{"two epochs of one series", insert("till_series") + "; " + insert("till_series", "epoch", "1"), "UNIQUE constraint failed: till_series.series"},
+	{"an act of no kind at a till", insert("till_journal", "kind", "'theft'"), "till_journal_kind"},
+	{"a sale with the number 0", insert("till_journal", "n", "0"), "till_journal_n"},
+	{"two sales of one cart", insert("till_journal") + "; " + insert("till_journal", "seq", "2", "n", "2"), "UNIQUE constraint failed: till_journal.kind, till_journal.act_id"},
+	{"two sales with one number", insert("till_journal") + "; " + insert("till_journal", "seq", "2", "act_id", "'2'"), "UNIQUE constraint failed: till_journal.kind, till_journal.series"},
+	{"a sale that is edited", insert("till_journal") + "; UPDATE till_journal SET total = '0'", "till_journal is append-only"},
+	{"a sale that is deleted", insert("till_journal") + "; DELETE FROM till_journal", "till_journal is append-only"},
+	{"a refund ticket for a sale of the till", insert("movements", "order_id", "'S'", "kind", "'payment'", "source", "'(till)'") + "; " +
+		insert("outbox", "aggregate_id", "'S'", "effect_type", "'part_refund'"), "sold at the till"},
+	{"a second rounding of cash", insert("till_settings", "id", "2"), "till_settings_one"},
+
 	{"another history", insert("operator_log") + "; UPDATE operator_log SET who = 'nobody'", "operator_log is append-only"},
 	{"a shorter history", insert("operator_log") + "; DELETE FROM operator_log", "operator_log is append-only"},
 }
@@ -225,6 +243,9 @@ func TestEachConstraintIsShown(t *testing.T) {
 	shown := map[string]bool{"outbox_key_once": true, "task_runs_once": true, "sessions_secret_once": true, "tokens_secret_once": true, "boxes_secret_once": true} // SQLite names a UNIQUE by its columns
 	for _, dropped := range []string{"part_refunds_id", "part_refunds_amount", "part_refunds_state"} {                                                             // a later step has made the table a view
 		shown[dropped] = true
+	}
+	for _, unique := range []string{"stock_moves_once", "till_series_once", "till_journal_once", "till_journal_number"} {
+		shown[unique] = true
 	}
 	for _, c := range impossible {
 		shown[c.by] = true

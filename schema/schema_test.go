@@ -173,8 +173,16 @@ var good = map[string][]string{
 	"delivery_answers": {"delivery_id", "1", "answer", "X'7B7D'"},
 	"sales":            {"order_id", "'shop/1'", "source", "'shop'", "payment_id", "NULL", "paid_at", "NULL", "state", "'held'", "cause", "'trial'", "first_at", "1", "settled_at", "NULL"},
 	"classes":          {"order_id", "'o'", "class", "'tea'", "classified_by", "'model m'", "failure", "''", "tries", "1", "classified_at", "1"},
-	"letterhead":       {"id", "1", "name", "''", "note", "''", "language", "''", "paper", "'80'"},
-	"login_debts":      {"kind", "'account'", "subject", "'ana'", "debt_ms", "1", "boot", "'b'", "asked_ms", "1", "told", "0"},
+	"articles": {"sku", "'A'", "sku_key", "''", "name", "'a'", "name_fold", "''", "barcodes", "''", "unit", "'piece'", "price", "''",
+		"currency", "''", "tax_rate", "''", "minimum", "''", "archived", "0", "stock", "''", "low", "0", "counted_seq", "0"},
+	"stock_moves": {"seq", "1", "move_key", "'k'", "sku", "''", "kind", "'sold'", "quantity", "''", "change", "''", "cause_seq", "1", "order_id", "''", "note", "''", "who", "''", "at", "1"},
+	"till_series": {"epoch", "0", "series", "'KDRTV'"},
+	"till_journal": {"seq", "1", "kind", "'sale'", "act_id", "'1'", "digest", "''", "series", "''", "n", "1", "till", "''", "drawer", "1", "order_id", "''",
+		"currency", "''", "total", "''", "rounding", "''", "change", "''", "line_items", "''", "payments", "''", "closing", "''", "note", "''", "who", "''", "at", "1"},
+	"drawers":       {"till", "''", "currency", "''", "id", "1", "opened_at", "1", "sums", "''"},
+	"till_settings": {"id", "1", "cash_step", "''"},
+	"letterhead":    {"id", "1", "name", "''", "note", "''", "language", "''", "paper", "'80'"},
+	"login_debts":   {"kind", "'account'", "subject", "'ana'", "debt_ms", "1", "boot", "'b'", "asked_ms", "1", "told", "0"},
 }
 
 // insert is a good row of table with some columns set otherwise.

@@ -14,13 +14,13 @@ import (
 
 // counter is a file with the order O of 1000.00, which has the lines A and B and the payment ch_1.
 type counter struct {
-	*till
+	*testShop
 	acts int
 }
 
 func newCounter(t *testing.T, skus ...string) *counter {
 	t.Parallel()
-	c := &counter{till: newTill(t)}
+	c := &counter{testShop: newTill(t)}
 	c.order("O", "ch_1", skus...)
 	return c
 }
@@ -242,7 +242,7 @@ func TestGateStopsAClaimedTicket(t *testing.T) {
 
 func TestNewsBeforeItsOrder(t *testing.T) {
 	t.Parallel()
-	c := &counter{till: newTill(t)}
+	c := &counter{testShop: newTill(t)}
 	c.gateway("re_1", "400", book.Done)
 	c.order("O", "ch_1")
 	c.wants("back 400, owed 1000, left 0 | refund review 1000; uncovered?")
@@ -254,7 +254,7 @@ func TestNewsBeforeItsOrder(t *testing.T) {
 // Two orders turn out to have one payment when a gateway gives both its names.
 func TestPaymentUnderTwoNames(t *testing.T) {
 	t.Parallel()
-	c := &counter{till: newTill(t)}
+	c := &counter{testShop: newTill(t)}
 	c.order("first", "pi_1", "A")
 	c.order("O", "ch_1", "A")
 	c.gateway("re_1", "1", book.Done)
@@ -378,7 +378,7 @@ func TestGoodsGivenBackBeforeTheyLeft(t *testing.T) {
 
 func TestDepositAndDebt(t *testing.T) {
 	t.Parallel()
-	c := &counter{till: newTill(t)}
+	c := &counter{testShop: newTill(t)}
 	sell := func(id, deposit string) Order {
 		o := pesos(id, "C", "1000.00")
 		o.Unpaid, o.Deposit = true, deposit
@@ -438,7 +438,7 @@ func TestUnreadableSumAfterAReadableOne(t *testing.T) {
 // A payment that names no order covers a refund in the list of orders as on the order's page.
 func TestListKnowsPaymentsOnAccount(t *testing.T) {
 	t.Parallel()
-	c := &counter{till: newTill(t)}
+	c := &counter{testShop: newTill(t)}
 	o := pesos("O", "C", "1000.00")
 	o.Unpaid = true
 	d := decisionOf(o, "A")

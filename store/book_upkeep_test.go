@@ -44,7 +44,7 @@ func TestStoryTellsTheBook(t *testing.T) {
 	}
 }
 
-func (s *till) pruneAll() PruneReport {
+func (s *testShop) pruneAll() PruneReport {
 	s.now.Add(500 * 24 * time.Hour.Milliseconds())
 	r, err := s.db.Prune(s.Context(), Pruning{Seal: sealFinished, TrustClock: true})
 	s.check(err)

@@ -11,12 +11,12 @@ import (
 )
 
 // deliver sells an order whose one line goes out.
-func (s *till) deliver(id, amount string) {
+func (s *testShop) deliver(id, amount string) {
 	s.sell(pesos(id, "C", amount), "A")
 	s.carryHere()
 }
 
-func (s *till) carryHere() {
+func (s *testShop) carryHere() {
 	c := claim(s, s.db, ClaimRequest{Limit: 1, Scope: LocalEffects()})
 	update(s, s.db, func(tx *Tx) error {
 		_, err := tx.SettleLocal(c.Token, c.Tickets, ledgerTypeOf[c.Tickets[0].EffectType])
@@ -24,11 +24,11 @@ func (s *till) carryHere() {
 	})
 }
 
-func (s *till) vendorSays(orderID string, r book.Report) {
+func (s *testShop) vendorSays(orderID string, r book.Report) {
 	update(s, s.db, func(tx *Tx) error { return tx.Book(orderID, "vendor", r) })
 }
 
-func (s *till) personDoes(orderID string, a MoneyAct) {
+func (s *testShop) personDoes(orderID string, a MoneyAct) {
 	a.OrderID, a.ID, a.Who = orderID, fmt.Sprint(a.Do, a.Amount), "test"
 	update(s, s.db, func(tx *Tx) error { _, err := tx.DoMoney(a); return err })
 }
@@ -38,7 +38,7 @@ func gatewayRefund(id, amount string, state book.Progress) book.Report {
 }
 
 // wantBookFaults compares the doctor's wrong checks, each as "name: answer".
-func (s *till) wantBookFaults(want string) {
+func (s *testShop) wantBookFaults(want string) {
 	s.Helper()
 	var got []string
 	for _, c := range doctor.CheckTruth(s.Context(), s.db.doctorDB) {

@@ -20,7 +20,7 @@ import (
 
 var norte, sur = [32]byte{1}, [32]byte{2}
 
-func newCentre(t *testing.T) *till {
+func newCentre(t *testing.T) *testShop {
 	c := newTill(t)
 	for name, token := range map[string][32]byte{"norte": norte, "sur": sur} {
 		update(t, c.db, func(tx *Tx) error { _, err := tx.AddBox(name, token, "test"); return err })
@@ -28,13 +28,13 @@ func newCentre(t *testing.T) *till {
 	return c
 }
 
-func (s *till) record(token [32]byte, r BoxReport) (a ReportAnswer) {
+func (s *testShop) record(token [32]byte, r BoxReport) (a ReportAnswer) {
 	s.check(r.Check())
 	update(s, s.db, func(tx *Tx) (err error) { a, err = tx.RecordReport(token, r); return err })
 	return a
 }
 
-func (s *till) chain() (c Chain, orders []BoxOrder) {
+func (s *testShop) chain() (c Chain, orders []BoxOrder) {
 	s.check(s.db.View(s.Context(), func(tx *Tx) (err error) {
 		if c, err = tx.Chain(0, 2*tillOpens); err == nil {
 			orders, err = tx.BoxOrders(BoxFilter{Limit: 1000})
@@ -44,7 +44,7 @@ func (s *till) chain() (c Chain, orders []BoxOrder) {
 	return c, orders
 }
 
-func (s *till) giveCentre() {
+func (s *testShop) giveCentre() {
 	update(s, s.db, func(tx *Tx) error {
 		_, err := tx.MakeReal([]TargetAddress{{Name: Centre, URL: "https://centre.example"}}, "test")
 		return err
@@ -54,7 +54,7 @@ func (s *till) giveCentre() {
 const quietMS = centre.QuietReportMS
 
 // reportTo does a lane's work until no report is due. Each goes twice, as if its first answer were lost.
-func (s *till) reportTo(centre *till) (sent []BoxReport) {
+func (s *testShop) reportTo(centre *testShop) (sent []BoxReport) {
 	for s.index(); len(sent) < 20; {
 		step, err := s.db.Forward(s.Context())
 		if s.check(err); !step.UnderWay {
@@ -78,7 +78,7 @@ func (s *till) reportTo(centre *till) (sent []BoxReport) {
 	return nil
 }
 
-func (s *till) wantAt(centre *till) {
+func (s *testShop) wantAt(centre *testShop) {
 	s.Helper()
 	own, states, want := s.totals(0, 2*tillOpens), map[string]int64{}, []BoxTotal{}
 	for _, box := range []string{"", "norte"} {

@@ -15,7 +15,7 @@ import (
 )
 
 // spent returns this process's processor time in µs, the bytes that it has written, and the size of the file.
-func (s *till) spent() [3]float64 {
+func (s *testShop) spent() [3]float64 {
 	var usage syscall.Rusage
 	s.check(syscall.Getrusage(syscall.RUSAGE_SELF, &usage))
 	io, _ := os.ReadFile("/proc/self/io") // without it, 0 bytes are reported

@@ -18,8 +18,8 @@ import (
 	"comanda/store/testrun"
 )
 
-// till is a file with a clock of its own.
-type till struct {
+// testShop is a file with a clock of its own.
+type testShop struct {
 	testing.TB
 	db  *DB
 	now atomic.Int64
@@ -27,38 +27,38 @@ type till struct {
 
 const tillOpens = 2_000_000 * shop.QuarterMS
 
-func newTill(t testing.TB) *till {
-	s := &till{TB: t}
+func newTill(t testing.TB) *testShop {
+	s := &testShop{TB: t}
 	s.now.Store(tillOpens)
 	s.db = open(t, migratedPath(t), Options{Synchronous: "OFF", Now: func() time.Time { return time.UnixMilli(s.now.Load()) }})
 	return s
 }
 
 // sell decides an order: with SKUs to be delivered, without to be refunded.
-func (s *till) sell(o Order, skus ...string) {
+func (s *testShop) sell(o Order, skus ...string) {
 	update(s, s.db, func(tx *Tx) error { _, err := tx.Record(decisionOf(o, skus...)); return err })
 }
 
-func (s *till) check(err error) {
+func (s *testShop) check(err error) {
 	s.Helper()
 	if err != nil {
 		s.Fatal(err)
 	}
 }
 
-func (s *till) index() { s.check(s.db.Index(s.Context(), 1, nil)) }
+func (s *testShop) index() { s.check(s.db.Index(s.Context(), 1, nil)) }
 
-func (s *till) list(f OrderFilter) (l OrderList) {
+func (s *testShop) list(f OrderFilter) (l OrderList) {
 	s.check(s.db.View(s.Context(), func(tx *Tx) (err error) { l, err = tx.ListOrders(f); return err }))
 	return l
 }
 
-func (s *till) totals(from, to int64) (all Totals) {
+func (s *testShop) totals(from, to int64) (all Totals) {
 	s.check(s.db.View(s.Context(), func(tx *Tx) (err error) { all, err = tx.Totals(from, to); return err }))
 	return all
 }
 
-func (s *till) rows(text string) [][]any {
+func (s *testShop) rows(text string) [][]any {
 	a, err := s.db.Query(s.Context(), text)
 	s.check(err)
 	return a.Rows
@@ -83,7 +83,7 @@ func sealFinished(s Story) ([]byte, string) {
 var ledgerTypeOf = map[string]string{TicketIssueRefund: LedgerRefund, TicketPartRefund: LedgerPartRefund, TicketInventorySync: LedgerInventory, TicketInventoryRelease: LedgerRelease}
 
 // happen does one random thing to the shop.
-func (s *till) happen(r *rand.Rand, step int) {
+func (s *testShop) happen(r *rand.Rand, step int) {
 	pick := func(query string, do func(tx *Tx, row []any) error) {
 		if rows := s.rows(query); len(rows) > 0 {
 			row := rows[r.IntN(len(rows))]
@@ -123,7 +123,7 @@ func (s *till) happen(r *rand.Rand, step int) {
 	}
 }
 
-func (s *till) carry(r *rand.Rand) {
+func (s *testShop) carry(r *rand.Rand) {
 	c := claim(s, s.db, ClaimRequest{Limit: 2})
 	for _, t := range c.Tickets {
 		n := r.IntN(6)
@@ -196,7 +196,7 @@ func flatTotals(totals Totals) map[string]Tally {
 }
 
 // wantStatesListed compares the filters with the list of all orders, which uses no index.
-func (s *till) wantStatesListed() {
+func (s *testShop) wantStatesListed() {
 	all, counts := s.list(OrderFilter{Limit: 1000}).Rows, s.totals(0, 2*tillOpens).States
 	for _, state := range OrderStates {
 		want := orderIDs(slices.DeleteFunc(slices.Clone(all), func(o OrderRow) bool { return o.State != state }))
