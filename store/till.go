@@ -12,6 +12,7 @@ import (
 
 // The types of the packages journal and stock. They are documented there.
 type (
+	ArticleChange = stock.ArticleChange
 	ArticleFilter = stock.ArticleFilter
 	JournalFilter = journal.JournalFilter
 	TillOutcome   = journal.Outcome

@@ -44,6 +44,8 @@ type grammar struct {
 
 	Centre centreCmd `cmd:"" help:"Manage a chain of shops, whose boxes report their orders to a central comanda."`
 
+	Articles articlesCmd `cmd:"" help:"Import, list and export the articles that the till sells, with their stock."`
+
 	Reconcile reconcileCmd `cmd:"" help:"Compare a gateway's statement with comanda's refunds. The exit code is 1 if they differ."`
 
 	Prune  pruneCmd  `cmd:"" help:"Remove old bodies, attempts and done tickets of finished orders, and shrink the file."`
@@ -114,6 +116,12 @@ type creditCmd struct {
 	Undo      creditUndoCmd      `cmd:"" help:"Take back a payment that was recorded by mistake. It no longer counts in its day's takings."`
 	Charge    creditChargeCmd    `cmd:"" help:"Add to a customer's debt without an order, such as an old debt or money paid out."`
 	Import    creditImportCmd    `cmd:"" help:"Set limits from a CSV or xlsx file. It only shows the changes until you add --yes."`
+}
+
+type articlesCmd struct {
+	Import articlesImportCmd `cmd:"" help:"Add and change articles from a CSV or xlsx file. It only shows the changes until you add --yes."`
+	List   articlesListCmd   `cmd:"" help:"List or find articles, with price and stock."`
+	Export articlesExportCmd `cmd:"" help:"Print all articles with their stock as CSV, which import can read."`
 }
 
 type orderCmd struct {

@@ -213,7 +213,7 @@ func TestEveryFlagHasATwin(t *testing.T) {
 		want := "COMANDA_" + strings.ToUpper(strings.ReplaceAll(strings.TrimPrefix(f.Name, "--"), "-", "_"))
 		if f.Name == "--lang" { // it changes no more than words
 			want = "COMANDA_LANG"
-		} else if (f.Command == "reconcile" || f.Command == "credit import") && !strings.Contains("--db --config --json --zone", f.Name) { // they describe one file
+		} else if (f.Command == "reconcile" || f.Command == "credit import" || strings.HasPrefix(f.Command, "articles ")) && !strings.Contains("--db --config --json --zone", f.Name) { // they describe one file
 			want = ""
 		} else if f.Command == "prove" || f.Command == "demo" || f.Command == "drill" || f.Command == "world" || typedOnly[f.Name] || f.Name == "--way" ||
 			strings.HasPrefix(f.Command, "credit ") && (f.Name == "--id" || f.Name == "--note" || f.Name == "--owing" || f.Name == "--order") || f.Name == "--hold-refunds" ||
@@ -322,7 +322,7 @@ func TestHelpListsWhatExists(t *testing.T) {
 		"order money", "order answer", "order paid-back", "order note-refund", "order send-rest", "order give-up", "order cancel", "order strike", "order separate", "order join", "order pay-for-real",
 		"receipt", "report", "events show", "tickets list", "tickets show", "tickets retry", "tickets discard", "tickets resolve", "tickets settle", "tickets fail",
 		"targets list", "targets test", "targets pause", "targets resume", "targets local", "passwd", "token add", "token list", "token revoke", "world", "sql", "backup", "restore", "upgrade", "move", "config check", "source list", "source save", "source retry", "source close", "source test", "preset",
-		"centre add", "centre revoke", "centre boxes", "centre orders", "centre report", "centre resend", "reconcile", "prune", "replay", "forget", "completion", "man", "help", "version"}
+		"centre add", "centre revoke", "centre boxes", "centre orders", "centre report", "centre resend", "articles import", "articles list", "articles export", "reconcile", "prune", "replay", "forget", "completion", "man", "help", "version"}
 	got, err := Commands()
 	if diff := cmp.Diff(want, got); diff != "" || err != nil {
 		t.Error(diff, err)

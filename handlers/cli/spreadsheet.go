@@ -6,6 +6,7 @@ import (
 	"os"
 
 	"comanda/handlers/creditlist"
+	"comanda/handlers/internal/articlelist"
 	"comanda/handlers/reconcile"
 	"comanda/handlers/spreadsheet"
 )
@@ -34,6 +35,9 @@ var choiceFlags = map[spreadsheet.Phrase]string{
 	spreadsheet.AmbiguousNumber: " (--decimal point, or comma)",
 	spreadsheet.AmbiguousDate:   " (--dates dmy, or mdy)",
 	creditlist.NoCurrency:       " (--currency MXN)",
+	articlelist.NoCurrency:      " (--currency MXN)",
+	articlelist.FirstShop:       " (--shop NAME)",
+	articlelist.NoTax:           " (--tax 16)",
 	reconcile.NoAmountColumn:    " (--column amount=NAME)",
 	reconcile.NoIDColumn:        " (--column reference=NAME)",
 	reconcile.NoPeriod:          " (--column date=NAME, or --from and --to)",

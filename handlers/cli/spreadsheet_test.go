@@ -32,3 +32,30 @@ func TestSpreadsheetCommands(t *testing.T) {
 		}
 	}
 }
+
+func TestArticlesCommands(t *testing.T) {
+	db := storetest.Path(t)
+	dir := folder(t, "a.csv", "sku,name,price,stock,minimum\nA,Agua,12.50,3,5\nB,Pan,8,9,\n")
+	for _, c := range []struct {
+		args string
+		code int
+		says string
+	}{
+		{"import --yes", exitFailed, "(--currency MXN)"},
+		{"import --currency MXN", exitFine, "2 new, 0 changed, 0 unchanged, 0 skipped; nothing was changed yet"},
+		{"list", exitFine, "no articles"},
+		{"import --currency MXN --yes", exitFine, "2 new, 0 changed, 0 unchanged, 0 skipped; saved"},
+		{"import --json", exitFine, `"unchanged": 2`},
+		{"list --low", exitFine, "3 (low)"},
+		{"list b", exitFine, "8.00 MXN"},
+		{"export", exitFine, "\nA,Agua,12.50,MXN,3,5,piece,0%,,no\n"},
+	} {
+		b, args := newBench(), strings.Fields("articles "+c.args)
+		if args[1] == "import" {
+			args = append(args, filepath.Join(dir, "a.csv"))
+		}
+		if code := b.run(append(args, "--db", db)...); code != c.code || !strings.Contains(b.out.String(), c.says) {
+			t.Errorf("%s ends with %d: %s%s", c.args, code, &b.out, &b.err)
+		}
+	}
+}

@@ -146,12 +146,6 @@ func (l *List) readSheet(s spreadsheet.Sheet, c columns, opt Options) {
 	}
 }
 
-// garbled finds the traces of a wrong encoding: Doña as DoÃ±a, Do¤a, Do–a or Do?a.
-var garbled = regexp.MustCompile(`\x{FFFD}|[ÃÂ][\x{80}-\x{BF}‘“‰š]|[a-zA-Z][¤¥¢£¡‚‡]|[a-z]Ž|[a-zA-Z][–—?][a-z]|\?\?`)
-
-// failedFormula matches #N/A, #REF!, #¿NOMBRE? and their like.
-var failedFormula = regexp.MustCompile(`^#(N/[AD]|[¡¿]?[\p{Lu}/0]+[!?])$`)
-
 func (c columns) customer(row spreadsheet.Row) entry {
 	name := row.Cell(c.name...).Text
 	for _, i := range c.surname {
@@ -163,9 +157,9 @@ func (c columns) customer(row spreadsheet.Row) entry {
 		e.faults = append(e.faults, noCustomer.With())
 	}
 	for _, text := range []string{e.id, e.name} {
-		if failedFormula.MatchString(text) {
+		if spreadsheet.IsFailedFormula(text) {
 			e.faults = append(e.faults, formulaError.With(text))
-		} else if garbled.MatchString(text) {
+		} else if spreadsheet.IsGarbled(text) {
 			e.faults = append(e.faults, wrongEncoding.With(text))
 		} else if text != "" && order.CheckID("", text) != "" {
 			e.faults = append(e.faults, badCustomer.With(text))

@@ -10,7 +10,7 @@ import (
 	"comanda/store"
 )
 
-// The limits of a file. Rows and cells are counted over all sheets.
+// The limits of a file. Rows and cells are counted over all sheets, and a title and a header come on top of the rows.
 const (
 	MaxBytes    = 10 << 20
 	maxUnzipped = 50 << 20
@@ -184,3 +184,16 @@ func CheckID(id string) Remarks {
 	}
 	return nil
 }
+
+var (
+	garbled       = regexp.MustCompile(`\x{FFFD}|[ÃÂ][\x{80}-\x{BF}‘“‰š]|[a-zA-Z][¤¥¢£¡‚‡]|[a-z]Ž|[a-zA-Z][–—?][a-z]|\?\?`)
+	failedFormula = regexp.MustCompile(`^#(N/[AD]|[¡¿]?[\p{Lu}/0]+[!?])$`)
+)
+
+// IsGarbled finds the traces of a wrong encoding: Doña as DoÃ±a, Do¤a, Do–a or Do?a.
+func IsGarbled(text string) bool {
+	return strings.ContainsFunc(text, func(r rune) bool { return r > unicode.MaxASCII || r == '?' }) && garbled.MatchString(text)
+}
+
+// IsFailedFormula finds #N/A, #REF!, #¿NOMBRE? and their like.
+func IsFailedFormula(text string) bool { return failedFormula.MatchString(text) }

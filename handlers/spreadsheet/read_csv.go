@@ -23,7 +23,7 @@ func readCSV(data []byte, names []string) ([]Sheet, Remarks) {
 		return nil, fault(noTable)
 	}
 	if max(strings.Count(text, ","), strings.Count(text, ";"), strings.Count(text, "\t"), strings.Count(text, "|")) > maxCells {
-		return nil, fault(tooManyRows, maxRows, maxCells)
+		return nil, fault(TooManyRows, maxRows, maxCells)
 	}
 	var separator rune
 	if m := separatorLine.FindStringSubmatch(text); m != nil {
@@ -31,14 +31,14 @@ func readCSV(data []byte, names []string) ([]Sheet, Remarks) {
 	} else {
 		separator = findSeparator(text[:min(len(text), 64<<10)], names)
 	}
-	rows, faults := split(text, separator, maxRows+1)
-	if len(rows) > maxRows {
-		faults = fault(tooManyRows, maxRows, maxCells)
+	rows, faults := split(text, separator, headerRows+maxRows+1)
+	s := newSheet("", rows, names)
+	if len(rows) > headerRows+maxRows || len(s.Rows) > maxRows {
+		faults = fault(TooManyRows, maxRows, maxCells)
 	}
 	if faults != nil || len(rows) == 0 {
 		return nil, faults
 	}
-	s := newSheet("", rows, names)
 	s.findWideRows()
 	return []Sheet{s}, nil
 }

@@ -29,7 +29,7 @@ func readXLSX(data []byte, names []string) ([]Sheet, Remarks, Remarks) {
 	case errors.Is(err, errUnzipped):
 		return nil, nil, fault(tooLargeUnzipped, maxUnzipped>>20)
 	case errors.Is(err, errRows):
-		return nil, nil, fault(tooManyRows, maxRows, maxCells)
+		return nil, nil, fault(TooManyRows, maxRows, maxCells)
 	case err != nil:
 		return nil, nil, fault(badWorkbook)
 	}
@@ -149,7 +149,7 @@ func (r *bookReader) readRows(book *excelize.File, tab, name string) (rows []Row
 		if filled {
 			rows, r.rows = append(rows, row), r.rows+1
 		}
-		if r.cells += len(values); r.rows > maxRows || r.cells > maxCells {
+		if r.cells += len(values); r.rows > headerRows+maxRows || r.cells > maxCells {
 			return nil, errRows
 		}
 	}

@@ -115,6 +115,7 @@ func fault(p Phrase, values ...any) Remarks { return Remarks{p.With(values...)} 
 // The phrases that callers use or look for.
 var (
 	TooLarge        = phrase("too_large")
+	TooManyRows     = phrase("too_many_rows")
 	AmbiguousNumber = phrase("ambiguous_number")
 	AmbiguousDate   = phrase("ambiguous_date")
 	TotalSkipped    = phrase("total_skipped")
@@ -122,7 +123,6 @@ var (
 
 var (
 	tooLargeUnzipped = phrase("too_large_unzipped")
-	tooManyRows      = phrase("too_many_rows")
 	emptyFile        = phrase("empty_file")
 	oldWorkbook      = phrase("old_workbook")
 	badWorkbook      = phrase("bad_workbook")

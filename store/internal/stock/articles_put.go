@@ -1,62 +1,58 @@
 package stock
 
 import (
+	"cmp"
 	"encoding/json"
+	"fmt"
 	"slices"
+	"strconv"
+	"strings"
 
 	"comanda/schema/fold"
+	"comanda/schema/money"
 	"comanda/schema/till"
 	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
 )
 
+// ArticleChange is an article that has passed till.ArticleForm.Article. The Stock of a new one is its first count, or nil.
+type ArticleChange struct {
+	till.Article
+	Was *till.Article // nil for a new one
+}
+
+// The actions in the operator log that change articles.
 const (
-	sqlPutArticle = `INSERT INTO articles (sku, sku_key, name, name_fold, barcodes, unit, price, currency, tax_rate, minimum, archived, stock, low, counted_seq)
-	VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, '0', $12, 0)
-	ON CONFLICT (sku) DO UPDATE SET name = excluded.name, name_fold = excluded.name_fold, barcodes = excluded.barcodes, unit = excluded.unit, price = excluded.price,
-	currency = excluded.currency, tax_rate = excluded.tax_rate, minimum = excluded.minimum, archived = excluded.archived, low = excluded.low`
-	sqlDropCode = `DELETE FROM article_codes WHERE code = $1 AND sku = $2`
-	sqlPutCode  = `INSERT INTO article_codes (code, sku) VALUES ($1, $2) ON CONFLICT (code) DO UPDATE SET sku = excluded.sku`
+	actionSet    = "article set"
+	actionImport = "articles import"
 )
 
 // PutArticle adds or replaces an article, and leaves its stock as it is. It returns the article that stands, or a
 // *till.Refusal before anything is written.
 func (tx *Tx) PutArticle(f till.ArticleForm, who string) (_ till.Article, added bool, err error) {
-	was, known, err := engine.First(tx.sql, sqlArticle, []any{f.SKU}, scanShelf)
-	if err == nil && !known {
+	var c ArticleChange
+	was, known, err := tx.Article(f.SKU)
+	if known {
+		c.Was = &was
+	} else if err == nil {
 		was.Currency, err = tx.ArticlesCurrency()
 	}
+	if err == nil {
+		c.Article, err = f.Article(was.Currency)
+	}
+	if err == nil && !c.Archived {
+		err = tx.checkCodes(c.Article)
+	}
+	if err == nil {
+		err = tx.put([]ArticleChange{c}, who)
+	}
+	if err == nil {
+		err = tx.Log(who, actionSet, c.SKU, textOf(c.Price)+" "+string(c.Currency))
+	}
 	if err != nil {
-		return was.Article, false, err
+		return c.Article, false, err
 	}
-	a, err := f.Article(was.Currency)
-	if err == nil && !a.Archived {
-		err = tx.checkCodes(a)
-	}
-	if err != nil {
-		return a, false, err
-	}
-	barcodes, _ := json.Marshal(a.Barcodes) // texts always can be
-	if _, err := tx.sql.Exec(sqlPutArticle, a.SKU, till.CodeKey(a.SKU), a.Name, fold.Name(a.Name), string(barcodes), string(a.Unit), textOf(a.Price),
-		string(a.Currency), a.TaxRate.String(), textOf(a.Minimum), bit(a.Archived), bit(a.IsLow(was.level))); err != nil {
-		return a, false, err
-	}
-	for _, code := range was.Barcodes {
-		if _, err := tx.sql.Exec(sqlDropCode, till.CodeKey(code), a.SKU); err != nil {
-			return a, false, err
-		}
-	}
-	for _, code := range a.Barcodes {
-		if a.Archived { // its barcodes are free for others
-			break
-		}
-		if _, err := tx.sql.Exec(sqlPutCode, till.CodeKey(code), a.SKU); err != nil {
-			return a, false, err
-		}
-	}
-	if err := tx.Log(who, "article set", a.SKU, textOf(a.Price)+" "+string(a.Currency)); err != nil {
-		return a, false, err
-	}
-	a, _, err = tx.Article(a.SKU)
+	a, _, err := tx.Article(c.SKU)
 	return a, !known, err
 }
 
@@ -72,4 +68,126 @@ func (tx *Tx) checkCodes(a till.Article) error {
 		}
 	}
 	return nil
+}
+
+const sqlArticleSetSince = `SELECT 1 FROM operator_log WHERE seq > $1 AND action IN ('` + actionSet + `', '` + actionImport + `') LIMIT 1`
+
+// ImportArticles writes the changes of a list. The caller has compared it with all articles, codes included, outside this
+// transaction, since sales wait for it. mark is the StockMark from before that. If an article was set since, nothing is
+// written and done is false.
+func (tx *Tx) ImportArticles(changes []ArticleChange, mark int64, who string) (done bool, err error) {
+	if stale, err := tx.sql.Find(sqlArticleSetSince, []any{mark}, new(int64)); err != nil || stale {
+		return false, err
+	}
+	changes = slices.Clone(changes) // in the order of the tables' keys, far fewer pages are written
+	slices.SortFunc(changes, func(a, b ArticleChange) int { return strings.Compare(a.SKU, b.SKU) })
+	if err := tx.put(changes, who); err != nil {
+		return false, err
+	}
+	return true, tx.Log(who, actionImport, "", fmt.Sprintf("%d new or changed", len(changes)))
+}
+
+const (
+	// inRows reads the rows of the JSON array $1, each an array of texts. PostgreSQL's json_extract would parse a row once a column.
+	inRows = ` FROM /*SQLite*/ jsonb_each($1) /*PostgreSQL jsonb_array_elements($1::text::jsonb)*/ WHERE true`
+
+	sqlPutArticles = `INSERT INTO articles (sku, sku_key, name, name_fold, barcodes, unit, price, currency, tax_rate, minimum, archived, stock, low, counted_seq)
+	SELECT value ->> 0, value ->> 1, value ->> 2, value ->> 3, value ->> 4, value ->> 5, value ->> 6, value ->> 7, value ->> 8, value ->> 9,
+	CAST(value ->> 10 AS BIGINT), value ->> 11, CAST(value ->> 12 AS BIGINT), CAST(value ->> 13 AS BIGINT)` + inRows + `
+	ON CONFLICT (sku) DO UPDATE SET name = excluded.name, name_fold = excluded.name_fold, barcodes = excluded.barcodes, unit = excluded.unit, price = excluded.price,
+	currency = excluded.currency, tax_rate = excluded.tax_rate, minimum = excluded.minimum, archived = excluded.archived, low = excluded.low`
+	sqlDropCodes   = `DELETE FROM article_codes WHERE code IN (SELECT value ->> 0` + inRows + `)`
+	sqlPutCodes    = `INSERT INTO article_codes (code, sku) SELECT value ->> 0, value ->> 1` + inRows
+	sqlFirstCounts = `INSERT INTO stock_moves (` + moveColumns + `, move_key, cause_seq) SELECT CAST(value ->> 0 AS BIGINT), value ->> 1, 'counted',
+	value ->> 2, value ->> 2, '', '', $2, $3, value ->> 3, CAST(value ->> 0 AS BIGINT)` + inRows
+	sqlLevels = `SELECT sku, stock FROM articles WHERE sku IN (SELECT value ->> 0` + inRows + `)`
+)
+
+// rowsAtOnce keeps the pauses between statements short. A server ends a transaction that is idle for 2 s.
+const rowsAtOnce = 2000
+
+// put is the only writer of articles and their codes. It changes the level of no article that exists.
+func (tx *Tx) put(changes []ArticleChange, who string) error {
+	var dropped, coded [][]string
+	for some := range slices.Chunk(changes, rowsAtOnce) {
+		if err := tx.putRows(some, who); err != nil {
+			return err
+		}
+		for _, c := range some {
+			if before, after := codeRows(c.Was), codeRows(&c.Article); !slices.EqualFunc(before, after, slices.Equal) {
+				dropped, coded = append(dropped, before...), append(coded, after...)
+			}
+		}
+	}
+	slices.SortFunc(coded, slices.Compare)
+	if err := tx.execRows(sqlDropCodes, dropped); err != nil { // first, since a barcode may pass to another article
+		return err
+	}
+	return tx.execRows(sqlPutCodes, coded)
+}
+
+// codeRows are an article's rows in article_codes. An archived one leaves its barcodes to others.
+func codeRows(a *till.Article) (rows [][]string) {
+	if a != nil && !a.Archived {
+		for _, code := range a.Barcodes {
+			rows = append(rows, []string{till.CodeKey(code), a.SKU})
+		}
+	}
+	return rows
+}
+
+func (tx *Tx) putRows(changes []ArticleChange, who string) error {
+	levels, err := tx.levels(changes)
+	if err != nil {
+		return err
+	}
+	var articles, counts [][]string
+	for _, c := range changes {
+		level, counted := levels[c.SKU], "0"
+		if c.Was == nil && c.Stock != nil {
+			seq, err := tx.sql.Seq()
+			if err != nil {
+				return err
+			}
+			level, counted = c.Stock.Short(), strconv.FormatInt(seq, 10)
+			counts = append(counts, []string{counted, c.SKU, level.String(), outbox.Key("first count", c.SKU)})
+		}
+		articles = append(articles, []string{c.SKU, till.CodeKey(c.SKU), c.Name, fold.Name(c.Name), jsonOf(c.Barcodes), string(c.Unit), textOf(c.Price), string(c.Currency),
+			c.TaxRate.String(), textOf(c.Minimum), strconv.FormatInt(bit(c.Archived), 10), level.String(), strconv.FormatInt(bit(c.IsLow(level)), 10), counted})
+	}
+	if err := tx.execRows(sqlPutArticles, articles); err != nil {
+		return err
+	}
+	return tx.execRows(sqlFirstCounts, counts, who, tx.Now())
+}
+
+// levels reads the levels of the articles that exist, since sales have gone on.
+func (tx *Tx) levels(changes []ArticleChange) (map[string]money.Amount, error) {
+	known, levels := [][]string{}, map[string]money.Amount{}
+	for _, c := range changes {
+		if c.Was != nil {
+			known = append(known, []string{c.SKU})
+		}
+	}
+	return levels, tx.sql.Each(sqlLevels, []any{jsonOf(known)}, func(scan func(...any) error) (bad error) {
+		var sku, level string
+		err := scan(&sku, &level)
+		levels[sku], bad = money.Parse(level)
+		return cmp.Or(err, bad)
+	})
+}
+
+// execRows runs a statement that has inRows.
+func (tx *Tx) execRows(text string, rows [][]string, more ...any) error {
+	for some := range slices.Chunk(rows, rowsAtOnce) {
+		if _, err := tx.sql.Exec(text, append([]any{jsonOf(some)}, more...)...); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func jsonOf[T string | []string](texts []T) string {
+	text, _ := json.Marshal(texts) // texts always can be
+	return string(text)
 }

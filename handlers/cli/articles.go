@@ -1,0 +1,143 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"comanda/handlers/internal/articlelist"
+	"comanda/handlers/spreadsheet"
+	"comanda/schema/money"
+	"comanda/schema/till"
+	"comanda/store"
+)
+
+type articlesImportCmd struct {
+	spreadsheetFlags
+	Yes      bool   `env:"-" help:"Make the changes. Without it they are only shown."`
+	Currency string `env:"-" placeholder:"CODE" help:"The currency of the prices, if the list names none and you have no articles yet."`
+	Tax      string `env:"-" placeholder:"RATE" help:"The tax rate in per cent of new articles for which the list has none."`
+	Shop     string `env:"-" placeholder:"NAME" help:"Whose prices and stock to read, if the list has several shops."`
+	fileFlag
+	jsonFlag
+}
+
+func (c *articlesImportCmd) Run(s *session) error {
+	data, err := c.content()
+	if err != nil {
+		return err
+	}
+	list := articlelist.Read(data, articlelist.Options{Currency: c.Currency, Decimal: c.Decimal, Shop: c.Shop, Tax: c.Tax})
+	var plan articlelist.Plan
+	err = s.open(c.DB, store.Options{}, func(db *store.DB) (err error) {
+		if c.Yes {
+			plan, err = list.Apply(s.ctx, db, "", who())
+		} else {
+			plan, err = list.Plan(s.ctx, db)
+		}
+		return err
+	})
+	switch {
+	case err != nil:
+		return err
+	case c.JSON:
+		err = s.json(plan)
+	case len(plan.Faults) > 0:
+		s.remarks("", plan.Faults)
+	default:
+		err = s.articlesPlan(plan)
+	}
+	if len(plan.Faults) > 0 {
+		return fmt.Errorf("%s has %s, so nothing was changed: mend the list and import it again", c.File, plural(len(plan.Faults), "fault"))
+	}
+	return err
+}
+
+func (s *session) articlesPlan(plan articlelist.Plan) error {
+	shown := plan.Changes
+	if plan.Applied {
+		shown = shown[:plan.Changed] // `articles list` has the new ones
+	}
+	out := newStream(s, false, []string{"code", "name", "before", "price", "tax", "stock", "change"}, func(c articlelist.Change) []string {
+		before, change := "", "new"
+		if c.Was != nil {
+			before, change = priceOf(*c.Was), strings.Join(c.Fields, ", ")
+		}
+		return []string{c.SKU, c.Name, before, priceOf(c.Article), c.TaxRate.String() + "%", amountOr(c.Stock, ""), change}
+	})
+	var err error
+	for _, c := range shown {
+		err = cmp.Or(err, out.add(c))
+	}
+	err = cmp.Or(err, out.flush())
+	s.remarks("skipped: ", plan.Skipped)
+	s.remarks("note: ", plan.Notes)
+	end := "nothing was changed yet: add --yes"
+	if len(plan.Changes) == 0 {
+		end = "nothing to change"
+	} else if plan.Applied {
+		end = "saved"
+	}
+	s.printf("%d new, %d changed, %d unchanged, %d skipped; %s\n", plan.New, plan.Changed, plan.Unchanged, len(plan.Skipped), end)
+	return err
+}
+
+func amountOr(a *money.Amount, none string) string {
+	if a == nil {
+		return none
+	}
+	return a.String()
+}
+
+func priceOf(a till.Article) string {
+	text := amountOr(a.Price, "variable") + " " + string(a.Currency)
+	if a.Unit == till.Kilo {
+		text += "/kg"
+	}
+	return text
+}
+
+type articlesListCmd struct {
+	Words    []string `arg:"" optional:"" help:"A code, a barcode, or words of the name."`
+	Low      bool     `env:"-" help:"List only articles whose stock is low."`
+	Archived bool     `env:"-" help:"List the archived articles instead."`
+	fileFlag
+	jsonFlag
+}
+
+func (c *articlesListCmd) Run(s *session) error {
+	out := newStream(s, c.JSON, []string{"code", "name", "price", "tax", "stock", "minimum", "barcodes"}, func(a till.Article) []string {
+		stock := amountOr(a.Stock, "-")
+		if a.Low {
+			stock += " (low)"
+		}
+		return []string{a.SKU, a.Name, priceOf(a), a.TaxRate.String() + "%", stock, amountOr(a.Minimum, ""), strings.Join(a.Barcodes, " ")}
+	})
+	words := strings.Join(c.Words, " ")
+	next := func(tx *store.Tx, last till.Article) ([]till.Article, error) {
+		if len(c.Words) == 1 && !c.Low && !c.Archived {
+			if coded, err := tx.ArticlesCoded(words); err != nil || len(coded) > 0 && last.SKU == "" {
+				return coded, err
+			} else if len(coded) > 0 {
+				return nil, nil
+			}
+		}
+		return tx.Articles(store.ArticleFilter{Words: words, Low: c.Low, Archived: c.Archived, After: last.SKU, Limit: page})
+	}
+	if err := s.withFile(c.DB, func(db *store.DB) error { return eachRow(s, db, out.add, next) }); err != nil {
+		return err
+	}
+	return out.end("no articles were found")
+}
+
+type articlesExportCmd struct{ fileFlag }
+
+func (c *articlesExportCmd) Run(s *session) error {
+	return s.withFile(c.DB, func(db *store.DB) error {
+		table, err := articlelist.Export(s.ctx, db, "en")
+		if err != nil {
+			return err
+		}
+		return spreadsheet.WriteCSV(&s.out, table)
+	})
+}

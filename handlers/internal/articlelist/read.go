@@ -1,0 +1,135 @@
+// Package articlelist imports a shop's articles from a spreadsheet, and exports them.
+//
+// Read needs only the file. Plan compares it with the shop's articles, and Apply writes the plan in one transaction. A
+// list with a fault changes nothing (TestAllFaultsAndNothingHalf). Only a new article takes its stock from a list, and
+// an empty or missing cell leaves a known article as it is (TestSecondImport).
+//
+// No vendor is recognised. Each of their habits follows from the columns that a sheet has.
+package articlelist
+
+import (
+	"slices"
+	"strings"
+
+	"comanda/handlers/spreadsheet"
+	"comanda/schema/till"
+)
+
+// MostArticles bounds a list, since sales wait for its transaction.
+const MostArticles = 100_000
+
+// Options say what a file leaves open.
+type Options struct {
+	Currency string // of prices that name none; "" means that of the shop's articles
+	Decimal  string // spreadsheet.Point, spreadsheet.Comma or ""
+	Shop     string // whose prices and stock are read, if the file has several; "" means the first
+	Tax      string // the rate of new articles that have none in the file
+}
+
+// List is a file that was read.
+type List struct {
+	Shops []string // that have columns of their own
+
+	opt                    Options
+	entries                []entry
+	skipped, notes, faults spreadsheet.Remarks
+}
+
+// Read reads every sheet that has articles.
+func Read(data []byte, opt Options) (l List) {
+	opt.Currency = strings.ToUpper(strings.TrimSpace(opt.Currency))
+	if opt.Currency != "" && till.Currency(opt.Currency).Check() != nil {
+		return List{faults: spreadsheet.Remarks{badCurrency.With(opt.Currency)}}
+	}
+	if _, err := till.Typed(opt.Tax).Rate(); err != nil {
+		return List{faults: spreadsheet.Remarks{badTax.With(opt.Tax)}}
+	}
+	var sheets []spreadsheet.Sheet
+	sheets, l.notes, l.faults = spreadsheet.Read(data, strings.Fields(strings.Join(headers[:vendorID], " ")))
+	rows := 0
+	for _, s := range sheets {
+		rows += len(s.Rows)
+	}
+	if rows > MostArticles || l.faults.Has(spreadsheet.TooManyRows) || l.faults.Has(spreadsheet.TooLarge) {
+		return List{faults: spreadsheet.Remarks{tooLong.With(MostArticles, spreadsheet.MaxBytes>>20)}}
+	}
+	l.opt, l.entries = opt, make([]entry, 0, rows)
+	var unread spreadsheet.Remarks
+	for _, s := range sheets {
+		at, c := spreadsheet.Place{Sheet: s.Name}, findColumns(s.Header, opt.Shop)
+		l.Shops = append(l.Shops, c.shops...)
+		switch {
+		case s.Header == nil:
+			unread.Add(at, noHeader.With())
+		case len(c.shops) > 0 && c.shop == "":
+			l.faults.Add(at, noShop.With(opt.Shop, strings.Join(c.shops, ", ")))
+		case !c.has(code, name, barcode):
+			unread.Add(at, noArticleColumn.With(strings.Join(s.Header, ", ")))
+		case !c.has(price) && (len(sheets) > 1 || !c.has(stock, minimum, unit, byWeight, tax, archived) && len(slices.Concat(c.of[code], c.of[name], c.of[barcode])) < 2):
+			unread.Add(at, noPriceColumn.With(strings.Join(s.Header, ", ")))
+		default:
+			l.readSheet(s, c)
+		}
+	}
+	if len(l.entries) > 0 {
+		l.notes = append(l.notes, unread...)
+	} else if l.faults = append(l.faults, unread...); len(l.faults) == 0 {
+		l.faults = append(l.faults, noRows.With())
+	}
+	return l
+}
+
+// reader reads the rows of one sheet.
+type reader struct {
+	*List
+	columns
+	header  []string
+	numbers [fields]spreadsheet.Numbers
+	firsts  map[string]spreadsheet.Row // the row with the name, by handle
+	noted   map[string]bool            // the notes that were given once for the whole sheet
+}
+
+func (l *List) readSheet(s spreadsheet.Sheet, c columns) {
+	at := spreadsheet.Place{Sheet: s.Name}
+	l.notes.Add(at, columnsRead.With(c.read(s.Header)))
+	if len(c.shops) > 1 && l.opt.Shop == "" {
+		l.notes.Add(at, FirstShop.With(strings.Join(c.shops, ", "), c.shop))
+	}
+	r := reader{List: l, columns: c, header: s.Header, firsts: map[string]spreadsheet.Row{}, noted: map[string]bool{}}
+	r.numbers[price] = s.Numbers(l.opt.Decimal, slices.Concat(c.of[price], c.of[salePrice])...)
+	mark := r.quantityMark()
+	r.numbers[stock], r.numbers[minimum] = s.Numbers(mark, c.of[stock]...), s.Numbers(mark, c.of[minimum]...)
+	for _, row := range slices.Backward(s.Rows) {
+		if of := r.text(row, handle); of != "" && r.text(row, name) != "" {
+			r.firsts[of] = row
+		}
+	}
+	for _, row := range s.Rows {
+		if why, skip := r.skip(row); skip {
+			l.skipped.Add(row.Place, why)
+		} else {
+			l.entries = append(l.entries, r.entry(row))
+		}
+	}
+}
+
+// quantityMark is the decimal mark of a quantity such as 11.000: that of the prices. Loyverse always writes a point.
+func (r *reader) quantityMark() string {
+	for mark, thousand := range map[string]string{spreadsheet.Point: "1,000", spreadsheet.Comma: "1.000"} {
+		if m, _ := r.numbers[price].Read(spreadsheet.Text(thousand), ""); m.Amount == "1000" {
+			return mark
+		}
+	}
+	if r.shop != "" && r.has(handle) {
+		return spreadsheet.Point
+	}
+	return r.opt.Decimal
+}
+
+// noteOnce gives a note at the first row that it is true of.
+func (r *reader) noteOnce(at spreadsheet.Place, p spreadsheet.Phrase, value string) {
+	if !r.noted[p.EN+value] {
+		r.noted[p.EN+value] = true
+		r.notes.Add(at, p.With(value))
+	}
+}
