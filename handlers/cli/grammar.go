@@ -45,6 +45,7 @@ type grammar struct {
 	Centre centreCmd `cmd:"" help:"Manage a chain of shops, whose boxes report their orders to a central comanda."`
 
 	Articles articlesCmd `cmd:"" help:"Import, list and export the articles that the till sells, with their stock."`
+	Till     tillCmd     `cmd:"" help:"Export the till's receipts for the accountant."`
 
 	Reconcile reconcileCmd `cmd:"" help:"Compare a gateway's statement with comanda's refunds. The exit code is 1 if they differ."`
 

@@ -27,16 +27,9 @@ func (c *reportCmd) Run(s *session) error {
 	if c.CSV && c.JSON {
 		return Usage(errors.New("give --csv or --json, not both"))
 	}
-	zone, err := settings.ReadZone(c.Zone)
+	period, err := s.period(report.PeriodOf, c.Period, c.Date, c.Zone)
 	if err != nil {
 		return err
-	}
-	period, err := report.PeriodOf(c.Period, c.Date, s.now().In(cmp.Or(zone, time.Local)))
-	if err != nil {
-		return Usage(err)
-	}
-	if c.Zone == "" {
-		fmt.Fprintln(s.program.Stderr, "these are the machine's days: if serve has --zone, give it here too, or set zone in the settings file for both")
 	}
 	return s.withFile(c.DB, func(db *store.DB) error {
 		r, err := c.read(s, db, period)
@@ -50,6 +43,21 @@ func (c *reportCmd) Run(s *session) error {
 		}
 		return s.printReport(r)
 	})
+}
+
+// period reads the arguments of a period, and warns if no zone is given.
+func (s *session) period(of func(span, date string, now time.Time) (report.Period, error), span, date, zoneName string) (p report.Period, err error) {
+	zone, err := settings.ReadZone(zoneName)
+	if err != nil {
+		return p, err
+	}
+	if p, err = of(span, date, s.now().In(cmp.Or(zone, time.Local))); err != nil {
+		return p, Usage(err)
+	}
+	if zoneName == "" {
+		fmt.Fprintln(s.program.Stderr, "these are the machine's days: if serve has --zone, give it here too, or set zone in the settings file for both")
+	}
+	return p, nil
 }
 
 // read returns a complete report. It brings an index that is far behind up to date, since no server may be running.

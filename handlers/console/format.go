@@ -26,6 +26,7 @@ func (l *language) funcs() template.FuncMap {
 		"ids": idList, "shell": shellQuoted, "db": dbArgument, "orderpath": orderPath, "receiptpath": receiptPath,
 		"date": l.date, "minute": l.minute, "datelayout": func() string { return l.region.day },
 		"region": func() region { return l.region }, "regions": regionsOf,
+		"papers": func() []string { return papers }, "papername": paperName, "accountpath": accountPath,
 		"slippath": slipPath, "vendor": vendorName, "vendors": vendors,
 		"deref": func(n *int64) int64 {
 			if n == nil {

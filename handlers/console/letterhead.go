@@ -21,6 +21,7 @@ const (
 	mostShopName   = 80
 	mostShopNote   = 300
 	mostNoteLines  = 6
+	mostTaxID      = 60
 )
 
 // letterheadSheet is the form of the shop's name and logo.
@@ -55,12 +56,15 @@ func (c *Console) setLetterhead(v *visit) error {
 	text := func(name string) string {
 		return visible(strings.TrimSpace(strings.NewReplacer("\r", "", "\u00a0", " ").Replace(r.PostForm.Get(name))))
 	}
-	l := store.Letterhead{Name: text("name"), Note: text("note"), Language: text("language"), Paper: text("paper")}
+	l := store.Letterhead{Name: text("name"), Note: text("note"), TaxID: text("tax_id"), Language: text("language"), Paper: text("paper")}
 	if !isPaper(l.Paper) || l.Language != "" && c.shown()[l.Language] == nil {
 		return refusal{http.StatusBadRequest, "error.form", ""}
 	}
 	if utf8.RuneCountInString(l.Name) > mostShopName || utf8.RuneCountInString(l.Note) > mostShopNote || strings.Count(l.Note, "\n") >= mostNoteLines {
 		return v.showLetterhead(http.StatusUnprocessableEntity, &l, "letterhead.too_long")
+	}
+	if utf8.RuneCountInString(l.TaxID) > mostTaxID {
+		return v.showLetterhead(http.StatusUnprocessableEntity, &l, "letterhead.tax_id_hint")
 	}
 	if file, _, err := r.FormFile("logo"); err == nil {
 		defer file.Close()
@@ -75,8 +79,6 @@ func (c *Console) setLetterhead(v *visit) error {
 	}
 	return v.done("/settings", v.lang.say("letterhead.saved"))
 }
-
-func isPaper(paper string) bool { return paper == store.PaperPage || paper == store.PaperRoll }
 
 // isLogo reports whether a file is a whole picture within the limits. Its size is checked before it is unpacked.
 func isLogo(file []byte) bool {

@@ -13,7 +13,7 @@ func (c *Console) Routes(gate *access.Gate, ready func() (reasons, warnings []st
 	if ready != nil {
 		c.ready = ready
 	}
-	return slices.Concat(c.pageRoutes(), c.actRoutes(), c.bookRoutes(), c.setupRoutes(), c.breakRoutes(), c.cashierRoutes())
+	return slices.Concat(c.pageRoutes(), c.actRoutes(), c.bookRoutes(), c.setupRoutes(), c.breakRoutes(), c.cashierRoutes(), c.paperRoutes())
 }
 
 func (c *Console) route(method, path string, level access.Level, page func(*visit) error) access.Route {
@@ -111,7 +111,7 @@ func (c *Console) setupRoutes() []access.Route {
 		c.get("/sessions", c.sessions),
 		c.route(http.MethodPost, "/sessions", access.View, c.endSession), // endSession requires the role operate for another account's session
 		c.get("/settings", c.settings),
-		c.get("/settings/logo", c.logo),
+		c.route(http.MethodGet, "/settings/logo", access.TillView, c.logo),
 		c.route(http.MethodGet, "/settings/shop", access.Operate, c.letterhead),
 		c.route(http.MethodGet, "/settings/edit", access.Operate, c.setting),
 		c.post("/settings/shop", c.setLetterhead),

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
-	"fmt"
-	"html/template"
 	"net/http"
 	"net/url"
 	"strings"
@@ -14,6 +12,7 @@ import (
 	"comanda/handlers/order"
 	"comanda/handlers/receipt"
 	"comanda/handlers/triage"
+	"comanda/schema/till"
 	"comanda/store"
 )
 
@@ -22,7 +21,7 @@ const mostPageLines = 90
 
 // slipSheet is the customer's receipt. The proof receipt is receiptSheet.
 type slipSheet struct {
-	Shop             store.Letterhead
+	printout
 	OrderID, Number  string // Number has no source in front
 	Customer         string // "" for a guest
 	Payment          string // the gateway's id of it, or ""
@@ -37,9 +36,8 @@ type slipSheet struct {
 	Deposit, Beyond  string // as in book.Statement; "" for 0
 	Hash             string
 
-	Lang, Tag, Paper string
-	Printed          template.HTML // the paper, in its own language
-	locale           string        // the customer's, as the shop's system gave it
+	sale   till.Number // if it was sold at the till, which has its own paper
+	locale string      // the customer's, as the shop's system gave it
 }
 
 func slipPath(id string) string {
@@ -49,48 +47,32 @@ func slipPath(id string) string {
 	return orderPath(id) + "/slip"
 }
 
-// Link is the address of this receipt in a language and on a paper.
-func (s *slipSheet) Link(lang, paper string) string {
-	path, query, _ := strings.Cut(slipPath(s.OrderID), "?")
-	return path + "?" + strings.TrimPrefix(query+"&", "&") + url.Values{"lang": {lang}, "paper": {paper}}.Encode()
-}
-
 // slip is GET /orders/{id}/slip?lang=es&paper=80.
 func (c *Console) slip(v *visit) error {
 	s := &slipSheet{OrderID: cmp.Or(v.QueryParam("id"), v.id())}
 	if err := v.view(s.read); err != nil {
 		return err
 	}
-	if s.Paper = v.QueryParam("paper"); !isPaper(s.Paper) {
-		s.Paper = s.Shop.Paper
+	if s.sale.N > 0 {
+		query := v.QueryParams()
+		query.Set("copy", "1")
+		return v.back(paperPath(s.sale) + "?" + query.Encode())
 	}
+	s.choose(v, slipPath(s.OrderID), s.locale)
 	if s.Paper == store.PaperPage && len(s.Lines) > mostPageLines {
 		s.Lines, s.Omitted = s.Lines[:mostPageLines], len(s.Lines)-mostPageLines
 	}
-	usual := cmp.Or(c.shown()[s.Shop.Language], v.lang)
-	l := cmp.Or(c.languageNear(v.QueryParam("lang"), usual), c.languageNear(s.locale, usual), usual)
-	s.Lang, s.Tag = l.code, l.region.Tag
-	var paper strings.Builder
-	if err := l.pages["slip"]().ExecuteTemplate(&paper, "paper", s); err != nil {
-		return fmt.Errorf("write the customer's receipt: %w", err)
+	if err := s.print("slip", s); err != nil {
+		return err
 	}
-	s.Printed = template.HTML(paper.String()) // its template has escaped it
-	return v.show(http.StatusOK, "slip", sheet{Title: l.say("slip.heading") + " " + visible(s.Number), Body: s})
-}
-
-// languageNear returns the language of a tag, or nil. Without a known region it has that of usual, if that fits.
-func (c *Console) languageNear(tag string, usual *language) *language {
-	code, _, hasRegion := strings.Cut(tag, "-")
-	switch exact := c.shown()[tag]; {
-	case hasRegion && exact != nil:
-		return exact
-	case code == usual.code:
-		return usual
-	}
-	return c.shown()[code]
+	return v.show(http.StatusOK, "slip", sheet{Title: s.words.say("slip.heading") + " " + visible(s.Number), Body: s})
 }
 
 func (s *slipSheet) read(tx *store.Tx) error {
+	if sale, _, err := tx.TillEntry(s.OrderID); err != nil || sale.Kind == till.Sale && sale.OrderID == s.OrderID {
+		s.sale = sale.Number
+		return err
+	}
 	story, err := tx.Story(s.OrderID)
 	if err != nil {
 		return err

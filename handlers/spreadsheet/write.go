@@ -2,16 +2,13 @@ package spreadsheet
 
 import (
 	"encoding/csv"
-	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"regexp"
 	"strings"
 	"time"
 	"unicode"
-	"unicode/utf8"
-
-	"github.com/xuri/excelize/v2"
 )
 
 // The media types of the two formats.
@@ -69,31 +66,58 @@ type Table struct {
 	Rows   [][]Cell
 }
 
-func (t Table) withHeader() [][]Cell {
-	header := make([]Cell, len(t.Header))
-	for i, name := range t.Header {
+// Stream is a Table whose rows are read one by one, since they may not fit the memory. An error ends them.
+type Stream struct {
+	Name   string
+	Header []string
+	Rows   iter.Seq2[[]Cell, error]
+}
+
+func (t Table) stream() Stream {
+	return Stream{t.Name, t.Header, func(yield func([]Cell, error) bool) {
+		for _, row := range t.Rows {
+			if !yield(row, nil) {
+				return
+			}
+		}
+	}}
+}
+
+func (s Stream) header() []Cell {
+	header := make([]Cell, len(s.Header))
+	for i, name := range s.Header {
 		header[i] = Text(name)
 	}
-	return append([][]Cell{header}, t.Rows...)
+	return header
 }
 
 // WriteCSV writes t with commas and decimal points. Text that a spreadsheet would run gets a leading apostrophe.
-func WriteCSV(w io.Writer, t Table) error {
+func WriteCSV(w io.Writer, t Table) error { return StreamCSV(w, t.stream()) }
+
+// StreamCSV is WriteCSV for a stream. After an error, w may have a part of the rows.
+func StreamCSV(w io.Writer, s Stream) error {
 	out := csv.NewWriter(w)
-	for _, row := range t.withHeader() {
-		fields := make([]string, len(row))
-		for i, c := range row {
-			fields[i] = c.Text
-			if c.kind == text {
-				fields[i] = withoutFormulas(c.Text)
-			}
+	_ = out.Write(csvFields(s.header())) // out keeps its error
+	for row, err := range s.Rows {
+		if err == nil {
+			err = out.Write(csvFields(row))
 		}
-		if err := out.Write(fields); err != nil {
+		if err != nil {
 			return fmt.Errorf("write CSV: %w", err)
 		}
 	}
 	out.Flush()
 	return out.Error()
+}
+
+func csvFields(row []Cell) []string {
+	fields := make([]string, len(row))
+	for i, c := range row {
+		if fields[i] = c.Text; c.kind == text {
+			fields[i] = withoutFormulas(c.Text)
+		}
+	}
+	return fields
 }
 
 // withoutFormulas also guards the text after a semicolon, a tab or a line break, where a
@@ -109,76 +133,4 @@ func withoutFormulas(s string) string {
 		begins = strings.ContainsRune(";\t\r\n", r) || begins && (r == '"' || unicode.IsSpace(r))
 	}
 	return out.String()
-}
-
-// WriteXLSX writes a workbook with a sheet for each table. Headers are bold and stay in view.
-func WriteXLSX(w io.Writer, tables ...Table) error {
-	book := workbook{excelize.NewFile(), map[string]int{}}
-	defer book.Close()
-	for i, t := range tables {
-		if err := book.add(i, t); err != nil {
-			return fmt.Errorf("write sheet %q: %w", t.Name, err)
-		}
-	}
-	return book.Write(w)
-}
-
-type workbook struct {
-	*excelize.File
-	styles map[string]int // by number format
-}
-
-func (b workbook) add(index int, t Table) (err error) {
-	if t.Name == "" {
-		t.Name = fmt.Sprint("Sheet", index+1)
-	}
-	if index == 0 {
-		err = b.SetSheetName("Sheet1", t.Name)
-	} else {
-		_, err = b.NewSheet(t.Name)
-	}
-	if err != nil {
-		return err
-	}
-	widths := map[int]int{}
-	for y, row := range t.withHeader() {
-		for x, c := range row {
-			widths[x] = max(widths[x], utf8.RuneCountInString(c.Text))
-			if err := b.set(t.Name, x, y, c); err != nil {
-				return err
-			}
-		}
-	}
-	bold, err := b.NewStyle(&excelize.Style{Font: &excelize.Font{Bold: true}})
-	for x := range len(widths) {
-		column, _ := excelize.ColumnNumberToName(x + 1)
-		err = errors.Join(err, b.SetColWidth(t.Name, column, column, float64(min(widths[x]+5, 60))))
-	}
-	return errors.Join(err, b.SetRowStyle(t.Name, 1, 1, bold),
-		b.SetPanes(t.Name, &excelize.Panes{Freeze: true, YSplit: 1, TopLeftCell: "A2", ActivePane: "bottomLeft"}))
-}
-
-func (b workbook) set(sheet string, x, y int, c Cell) error {
-	at, err := excelize.CoordinatesToCellName(x+1, y+1)
-	if err != nil || c.Text == "" {
-		return err
-	}
-	whole, fraction, _ := strings.Cut(strings.TrimPrefix(c.Text, "-"), ".")
-	format := "@"
-	switch {
-	case c.kind == number && len(whole)+len(fraction) <= exactDigits:
-		format = strings.TrimSuffix("#,##0."+strings.Repeat("0", len(fraction)), ".")
-		err = b.SetCellDefault(sheet, at, c.Text)
-	case c.kind == date:
-		length := min(len(c.Text), len(time.DateTime))
-		format = "yyyy-mm-dd hh:mm:ss"[:length]
-		t, bad := time.Parse(time.DateTime[:length], c.Text)
-		err = errors.Join(bad, b.SetCellValue(sheet, at, t))
-	default:
-		err = b.SetCellStr(sheet, at, c.Text)
-	}
-	if _, known := b.styles[format]; !known && err == nil {
-		b.styles[format], err = b.NewStyle(&excelize.Style{CustomNumFmt: &format})
-	}
-	return errors.Join(err, b.SetCellStyle(sheet, at, at, b.styles[format]))
 }
