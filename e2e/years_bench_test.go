@@ -40,10 +40,10 @@ var sqlYears = []string{
 	`UPDATE sequence SET value = $1 + 1`,
 }
 
-func fileOfYears(b *testing.B, path string, orders int) {
+func fillFile(b *testing.B, path string, orders int, statements []string) {
 	must(0, must(store.Open(b.Context(), path, store.Options{}))(b).Close())(b)
 	client, fill := must(openOutside(path))(b), strings.NewReplacer("$1", fmt.Sprint(orders), "$2", fmt.Sprint(time.Now().UnixMilli()))
-	for _, text := range sqlYears {
+	for _, text := range statements {
 		must(client.exec(b.Context(), fill.Replace(text)))(b)
 	}
 	must(0, client.close())(b)
@@ -74,7 +74,7 @@ func pagesOfYears(orders int) []string {
 func BenchmarkYears(b *testing.B) {
 	p := onFile(b, builtProgram(b))
 	orders := must(strconv.Atoi(cmp.Or(os.Getenv("COMANDA_TEST_ORDERS"), fmt.Sprint(scaled(300_000)))))(b)
-	fileOfYears(b, p.file, orders)
+	fillFile(b, p.file, orders, sqlYears)
 	var starts [][]figure
 	for range 5 {
 		began := time.Now()
