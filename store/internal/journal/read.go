@@ -16,7 +16,7 @@ const (
 	entryTable    = `seq, kind, act_id, digest, series, n, till, drawer, order_id, currency, total, rounding, change, line_items, payments, closing, note, who, at`
 	selectEntries = `SELECT ` + entryTable + `, coalesce(CASE WHEN kind IN ('payment', 'unpayment')
 	THEN (SELECT customer_id FROM credit_entries WHERE entry_key = '` + shop.EntryPayment + `:' || CASE j.kind WHEN 'payment' THEN j.series || '-P' || j.n ELSE j.act_id END)
-	ELSE (SELECT nullif(customer_id, '` + till.WalkIn + `') FROM orders WHERE order_id = j.order_id) END, '') FROM till_journal AS j`
+	ELSE (SELECT customer_id FROM orders WHERE order_id = j.order_id) END, '') FROM till_journal AS j`
 )
 
 func scanEntry(scan func(...any) error, e *till.Entry) error {
@@ -25,7 +25,9 @@ func scanEntry(scan func(...any) error, e *till.Entry) error {
 		&total, &rounding, &change, &lines, &payments, &closing, &e.Note, &e.Who, &e.At, &e.CustomerID); err != nil {
 		return err
 	}
-	e.Number.Kind = e.Kind
+	if e.Number.Kind = e.Kind; e.CustomerID == till.WalkIn {
+		e.CustomerID = ""
+	}
 	var faults [6]error
 	e.Total, faults[0] = money.Parse(total)
 	e.Rounding, faults[1] = money.Parse(rounding)
