@@ -30,6 +30,7 @@ func TestCountWhileSalesGoOn(t *testing.T) {
 	c.has("A", "5")
 	c.act("articles/A/stock", `"kind":"counted","quantity":"4"`).wants(201)
 	c.counted("A", 8, mark).refused(till.CountedSince)
+	c.act("articles/A/stock", `"kind":"received","quantity":"1,000"`).refused(till.BadQuantity)
 	c.has("A", "4")
 }
 

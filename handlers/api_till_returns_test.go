@@ -52,6 +52,19 @@ func TestReturn(t *testing.T) {
 	})
 }
 
+func TestReturnOfAForgottenCustomer(t *testing.T) {
+	t.Parallel()
+	c := newCounter(t)
+	sale := c.sell("account", "A 5")
+	c.act("till/payments", `"customer_id":"lupe","amount":"600"`).wants(201)
+	c.carryOut()
+	if _, err := c.db.Forget(t.Context(), "lupe", "test", nil); err != nil {
+		t.Fatal(err)
+	}
+	reads(t, c.back(sale, "1").entry().Payments, "[{cash 120.00}]")
+	c.get("/api/orders/"+sale.OrderID+"/statement").wants(200, `"overpaid":"0.00"`, `"questions":[]`)
+}
+
 // Cash for a web order is booked as paid another way, so that no refund leaves for it.
 func TestCashForAWebOrder(t *testing.T) {
 	t.Parallel()
@@ -61,7 +74,8 @@ func TestCashForAWebOrder(t *testing.T) {
 	c.has("A", "8")
 	back := `"sale":"WEB-1","line_items":[{"sku":"A","quantity":"1"}],"restock":true`
 	c.act("till/returns", back+`,"total":"241"`).refused(till.TooMuch)
-	reads(t, c.act("till/returns", back+`,"total":"120"`).entry().Payments, "[{cash 120.00}]")
+	c.act("till/returns", `"sale":"WEB-1","total":"240"`).refused(till.BadLines)
+	c.act("till/returns", back+`,"total":"120"`).wants(201, `[{"way":"cash","amount":"120.00"}]`, `"note":"1 × A"`)
 	c.has("A", "9")
 
 	c.post(body("E-2", "WEB-2", "900", oneLine)).wants(200, `"refund"`)

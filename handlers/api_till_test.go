@@ -89,6 +89,18 @@ func TestOnlyTheAccountsPartNeedsCredit(t *testing.T) {
 	c.holds(1, 1, 1)
 }
 
+// The shop's mode is a limit for each order, which would bound no debt.
+func TestLimitBoundsTheDebtAtATill(t *testing.T) {
+	t.Parallel()
+	c := newCounter(t)
+	c.put("/api/customers/lupe/account", `{"mode":"book"}`).wants(200)
+	c.sell("account", "A 5")
+	c.act("till/sales", cartOf("account", "A 4")).refused(till.OverLimit, `"amount":"400.00"`)
+	c.put("/api/customers/lupe/account", `{"mode":"order"}`).wants(200)
+	c.sell("account", "A 4")
+	c.act("till/sales", cartOf("account", "A 9")).refused(till.OverLimit, `"amount":"1000.00"`)
+}
+
 func TestSaleAsksACreditSourceOutside(t *testing.T) {
 	t.Parallel()
 	var asked []string
@@ -163,6 +175,7 @@ func TestDrawer(t *testing.T) {
 		c.act("till/drawer", `"till":"caja  2","kind":"closing","amount":"120"`).wants(201, `"difference":"0.00"`, `-Z2"`)
 	})
 	t.Run("a double click on a payment of 50 leaves 250 of 300", func(t *testing.T) {
+		c.put("/api/articles/0", `{"price":"1","currency":"USD"}`).wants(201) // the shop's currency stays
 		c.sell("account", "B 15")
 		for _, status := range []int{201, 200} {
 			c.send("till/payments", `{"id":"pay-1","customer_id":"lupe","amount":"50"}`).wants(status, `"customer_id":"lupe"`)

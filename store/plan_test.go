@@ -43,17 +43,17 @@ func plans() []struct{ name, text, want string } {
 		{"close unknown", sqlText("outbox.sqlCloseUnknown"), "SEARCH attempts USING INDEX attempts_unknown (ticket_id=?)"},
 		{"done by evidence", sqlText("outbox.sqlDoneByEvidence"), "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?)"},
 		{"ledger by evidence", sqlText("outbox.sqlLedgerByEvidence"), "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?)"},
-		{"what follows from done lines", sqlText("shop.sqlFollowsLines"), ""},
-		{"goods that have moved", sqlText("shop.sqlGoodsMoved"), ""},
-		{"a scan", sqlText("stock.sqlArticlesCoded"), ""},
-		{"articles by name", sqlText("stock.sqlArticles"), ""},
-		{"low articles", sqlText("stock.sqlLowArticles"), ""},
-		{"moves since a count", sqlText("stock.sqlMovesAfter"), ""},
-		{"a cart's sale", sqlText("journal.sqlEntryByID"), ""},
-		{"the last number", sqlText("journal.sqlLastNumber"), ""},
-		{"a sale's returns", sqlText("journal.sqlReturns"), ""},
-		{"the journal by kind", sqlText("journal.sqlEntriesOfKind"), ""},
-		{"a drawer's journal", sqlText("journal.sqlEntriesOfDrawer"), ""},
+		{"what follows from done lines", sqlText("shop.sqlFollowsLines"), "SCAN CONSTANT ROW | SCALAR SUBQUERY 1 | SCAN orders USING COVERING INDEX orders_compensating | SCALAR SUBQUERY 2 | SCAN returns USING COVERING INDEX returns_awaiting | SCALAR SUBQUERY 3 | SCAN articles USING COVERING INDEX articles_by_name"},
+		{"goods that have moved", sqlText("shop.sqlGoodsMoved"), "SEARCH t USING INTEGER PRIMARY KEY (rowid=?) | LIST SUBQUERY 1 | SCAN json_each VIRTUAL TABLE INDEX 1: | SEARCH l USING PRIMARY KEY (effect_key=?)"},
+		{"a scan", sqlText("stock.sqlArticlesCoded"), "SEARCH articles USING PRIMARY KEY (sku=?) | LIST SUBQUERY 3 | COMPOUND QUERY | LEFT-MOST SUBQUERY | SEARCH article_codes USING PRIMARY KEY (code=?) | UNION ALL | SEARCH articles USING COVERING INDEX articles_by_key (sku_key=?) | SCALAR SUBQUERY 1 | SEARCH targets USING PRIMARY KEY (name=?)"},
+		{"articles by name", sqlText("stock.sqlArticles"), "SEARCH articles USING PRIMARY KEY (sku=?) | LIST SUBQUERY 3 | SEARCH articles USING COVERING INDEX articles_by_name (name_fold>?) | SCALAR SUBQUERY 2 | SEARCH a USING PRIMARY KEY (sku=?) | REUSE SUBQUERY 2 | USE TEMP B-TREE FOR LAST TERM OF ORDER BY | SCALAR SUBQUERY 1 | SEARCH targets USING PRIMARY KEY (name=?) | USE TEMP B-TREE FOR ORDER BY"},
+		{"low articles", sqlText("stock.sqlLowArticles"), "SEARCH articles USING INDEX articles_low ((name_fold,sku)>(?,?)) | SCALAR SUBQUERY 2 | SEARCH a USING PRIMARY KEY (sku=?) | REUSE SUBQUERY 2 | SCALAR SUBQUERY 1 | SEARCH targets USING PRIMARY KEY (name=?)"},
+		{"moves since a count", sqlText("stock.sqlMovesAfter"), "SEARCH stock_moves USING INDEX stock_moves_sku (sku=? AND seq>?)"},
+		{"a cart's sale", sqlText("journal.sqlEntryByID"), "SEARCH j USING INDEX sqlite_autoindex_till_journal_1 (kind=? AND act_id=?)" + entrysCustomer},
+		{"the last number", sqlText("journal.sqlLastNumber"), "SEARCH s USING INTEGER PRIMARY KEY (rowid=?) | SCALAR SUBQUERY 2 | SEARCH epochs | CORRELATED SCALAR SUBQUERY 1 | SEARCH till_journal USING COVERING INDEX sqlite_autoindex_till_journal_2 (kind=? AND series=?)"},
+		{"a sale's returns", sqlText("journal.sqlReturns"), "SEARCH j USING INDEX till_journal_returns (order_id=?)" + entrysCustomer + " | USE TEMP B-TREE FOR ORDER BY"},
+		{"the journal by kind", sqlText("journal.sqlEntriesOfKind"), "SEARCH j USING INDEX till_journal_kind_at (kind=? AND at>? AND at<?) | SCALAR SUBQUERY 3 | SEARCH b USING INTEGER PRIMARY KEY (rowid=?) | SCALAR SUBQUERY 4 | SEARCH b USING INTEGER PRIMARY KEY (rowid=?)" + entrysCustomer},
+		{"a drawer's journal", sqlText("journal.sqlEntriesOfDrawer"), "SEARCH j USING INDEX till_journal_drawer (drawer=? AND seq<?)" + entrysCustomer},
 		{"open line", sqlText("shop.sqlOpenLine"), "SEARCH outbox USING INDEX outbox_order_id (aggregate_id=?)"},
 		{"event or order", sqlText("shop.sqlKnown"), "COMPOUND QUERY | LEFT-MOST SUBQUERY | SEARCH events USING COVERING INDEX sqlite_autoindex_events_1 (event_id=?) | UNION ALL | SEARCH orders USING COVERING INDEX sqlite_autoindex_orders_1 (order_id=?)"},
 		{"event", sqlText("shop.sqlEvent"), "SEARCH events USING INDEX sqlite_autoindex_events_1 (event_id=?)"},
@@ -162,6 +162,10 @@ func passesBy(plan string) bool {
 	}
 	return true
 }
+
+// entrysCustomer is how an entry of the till finds its customer.
+const entrysCustomer = " | CORRELATED SCALAR SUBQUERY 1 | SEARCH credit_entries USING INDEX sqlite_autoindex_credit_entries_1 (entry_key=?)" +
+	" | CORRELATED SCALAR SUBQUERY 2 | SEARCH orders USING INDEX sqlite_autoindex_orders_1 (order_id=?)"
 
 // The statements keep their plans on a new file and on one with many done tickets. After ANALYZE SQLite may choose
 // among the indexes of open tickets, but still scans no done ticket.

@@ -24,7 +24,8 @@ func (tx *Tx) TakeBackPayment(customerID, id, note, who string) (_ Entry, added 
 }
 
 // AtTill runs an act of the till, on its articles or on their stock, as Accept does. A *till.Refusal comes before any
-// write, so it is returned without undoing the other functions of the commit.
+// write, so it is returned without undoing the other functions of the commit. A repeat is answered on a full disk too, or
+// a cashier would take the act for lost.
 func (db *DB) AtTill(ctx context.Context, act func(*Tx) error) error {
 	var refused error
 	err := db.Accept(ctx, func(tx *Tx) error {
@@ -33,5 +34,8 @@ func (db *DB) AtTill(ctx context.Context, act func(*Tx) error) error {
 		}
 		return refused
 	})
+	if errors.Is(err, ErrFull) && !errors.Is(err, ErrUnknownOutcome) && db.ReadsAreDurable() && db.View(ctx, act) == nil { // only a repeat writes nothing
+		return nil
+	}
 	return cmp.Or(err, refused)
 }

@@ -3,7 +3,6 @@ package triage
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -37,11 +36,6 @@ func (d *Director) Sell(ctx context.Context, cart till.Cart, clockUntrusted stri
 	})
 	if err == nil && !out.Repeat {
 		d.CrashAt("triage.after_commit")
-	}
-	if errors.Is(err, store.ErrFull) { // a sale that was booked before the disk ran full must not be taken for lost
-		if known, unread := d.PreviewSale(ctx, cart); unread == nil && known.Repeat {
-			return known, nil
-		}
 	}
 	return out, err
 }
@@ -92,31 +86,37 @@ func saleCredit(tx *store.Tx, sale till.Entry, outside *askedOutside) (c Credit,
 	default:
 		c, err = outside.verdict(tx)
 	}
-	if err != nil || c.OK {
+	if err != nil {
 		return c, err
 	}
-	return c, creditRefusal(tx, sale, c)
+	return c, withinAccount(tx, sale, c)
 }
 
-// creditRefusal tells a cashier why a customer has no credit.
-func creditRefusal(tx *store.Tx, sale till.Entry, c Credit) error {
+// withinAccount refuses a sale without credit. At a till the limit bounds the customer's whole debt, whatever the shop's mode
+// is, unless the owner has given this very customer a limit for each order.
+func withinAccount(tx *store.Tx, sale till.Entry, c Credit) error {
 	customer, _, err := tx.Customer(sale.CustomerID)
 	name, balance := customer.Label(), "0"
-	if err == nil && c.Terms.Account {
+	if err == nil && customer.Mode != store.ModeOrder {
 		balance, err = tx.Balance(sale.CustomerID, string(sale.Currency))
 	}
 	switch {
 	case err != nil:
 		return err
-	case c.Source == SourceRemote:
+	case !c.OK && c.Source == SourceRemote:
 		return till.Refuse(till.NoCredit, name, "", "the credit check has refused %s: take another payment", name)
-	case c.Unknown:
+	case !c.OK && c.Unknown:
 		return till.Refuse(till.NoLimit, name, "", "%s has no credit limit in %s: take another payment, or have the owner set one", name, sale.Currency)
+	case c.OK && (c.Terms.Limit == "" || customer.Mode == store.ModeOrder):
+		return nil
 	}
 	limit, err := money.Parse(c.Terms.Limit)
 	owes, unread := money.Parse(balance)
 	left := limit.Less(owes).Like(sale.Total)
-	return cmp.Or[error](err, unread, till.Refuse(till.OverLimit, name, left.String(), "%s has only %s %s of credit left: take the rest in another way", name, left, sale.Currency))
+	if err = cmp.Or(err, unread); err != nil || c.OK && !sale.By(till.Account).Above(left) {
+		return err
+	}
+	return till.Refuse(till.OverLimit, name, left.String(), "%s has only %s %s of credit left: take the rest in another way", name, left, sale.Currency)
 }
 
 // orderOf is the order of a sale. Free lines are in its amount, but move no stock and so are none of its lines.

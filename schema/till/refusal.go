@@ -57,7 +57,7 @@ const (
 	TooMuch       Code = "too_much"        // only Amount of the order's money can still go back
 	NothingLeft   Code = "nothing_left"    // all of the sale has come back
 	NoRestocking  Code = "no_restocking"   // the real warehouse has no address for putting stock back
-	NotAtTill     Code = "not_at_till"     // a web order needs a person with the role operate
+	NotAtTill     Code = "not_at_till"     // the book of a web order has a matter that only the owner can judge
 	NotOpen       Code = "not_open"        // the till Name has no open drawer
 	CodeTaken     Code = "code_taken"      // the barcode or code Amount is that of the article Name
 	CountedSince  Code = "counted_since"   // the article Name was counted again after this count began

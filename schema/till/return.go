@@ -159,12 +159,12 @@ func (e *Entry) payBack(chosen Way, sale Entry, earlier []Entry, owes money.Amou
 		e.pay(w, money.Min(rest, room))
 		rest = rest.Less(room)
 	}
-	e.PayOutCash(rest, earlier, shop)
+	e.PayOutCash(rest, sale, earlier, shop)
 }
 
 // PayOutCash has an amount go back in cash. It is rounded together with the earlier returns of its order, so that many
-// small returns cost the shop no more than one.
-func (e *Entry) PayOutCash(amount money.Amount, earlier []Entry, shop Shop) {
+// small returns cost the shop no more than one. All the cash of a sale goes back as it came. sale may be the zero value.
+func (e *Entry) PayOutCash(amount money.Amount, sale Entry, earlier []Entry, shop Shop) {
 	if amount.IsZero() {
 		return
 	}
@@ -172,7 +172,11 @@ func (e *Entry) PayOutCash(amount money.Amount, earlier []Entry, shop Shop) {
 	for _, r := range earlier {
 		exact, paid = exact.Add(r.Exactly(Cash)), paid.Add(r.By(Cash))
 	}
-	cash := shop.round(exact).Less(paid)
+	rounded := shop.round(exact)
+	if came := sale.Exactly(Cash); exact.Equal(came) || came.Above(exact) && rounded.Above(sale.By(Cash)) {
+		rounded = sale.By(Cash)
+	}
+	cash := rounded.Less(paid)
 	e.Rounding = cash.Sub(amount).Like(e.Total)
 	e.pay(Cash, cash)
 }

@@ -59,5 +59,8 @@ func (s StockAct) Move(a Article) (m Move, err error) {
 	default:
 		err = Refuse(BadRequest, string(s.Kind), "", "the kind must be received, counted or lost")
 	}
+	if err == nil && a.Unit == Piece && perhapsGroup.MatchString(string(s.Quantity)) {
+		err = Refuse(BadQuantity, string(s.Quantity), mostStock.String(), "%q may be one piece or a thousand: write the number without a sign for the thousands", s.Quantity)
+	}
 	return m, cmp.Or(checkID("the id", s.ID), err, noted, a.Unit.fits(a.Name, m.Quantity))
 }

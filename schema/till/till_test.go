@@ -122,7 +122,9 @@ func TestReturnsAddUp(t *testing.T) {
 		cart := Cart{Request: Request{ID: "1"}, Lines: []CartLine{{Name: "Queso", Price: "133.37", Quantity: grams(left), TaxRate: "16", Discount: Typed(fmt.Sprint(random.IntN(50), "%"))}}}
 		sale, err := cart.Price(nil, shop)
 		if err == nil {
-			err = sale.Pay([]Offer{{Card, Typed(fmt.Sprint(random.IntN(20)))}, {Cash, ""}}, shop)
+			card := money.Whole(random.Int64N(20))
+			exactCoins := Typed(sale.Total.Sub(card).String())
+			err = sale.Pay([]Offer{{Card, Typed(card.String())}, {Cash, []Typed{"", exactCoins}[random.IntN(2)]}}, shop)
 		}
 		sums, tax := Sums{}.Plus(sale), sale.Lines[0].Tax
 		var returns []Entry

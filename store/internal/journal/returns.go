@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
+	"strconv"
 	"strings"
 
 	"comanda/schema/book"
@@ -37,6 +38,9 @@ func (tx *Tx) planReturn(b till.Back, sale till.Entry, s till.Shop) (p plan, err
 	its, err := shop.ReadBook(tx.shopTx, sale.OrderID)
 	if err != nil {
 		return p, err
+	}
+	if sale.CustomerID == shop.Forgotten { // the account was settled first, and its payments are erased
+		its.Owes = money.Amount{}
 	}
 	if p.Entry, err = b.Reckon(sale, earlier, its.Owes, s); err != nil {
 		return p, err
@@ -73,7 +77,7 @@ func (tx *Tx) planOrdersReturn(b till.Back, s till.Shop) (p plan, err error) {
 	} else {
 		err = tx.planPart(&p, b, o)
 	}
-	p.PayOutCash(p.Total.Sub(p.By(till.Account)), earlier, s)
+	p.PayOutCash(p.Total.Sub(p.By(till.Account)), till.Entry{}, earlier, s)
 	return p, err
 }
 
@@ -110,20 +114,23 @@ func (tx *Tx) planPaying(p *plan, b till.Back) (err error) {
 
 // planPart makes a new return of the order.
 func (tx *Tx) planPart(p *plan, b till.Back, o shop.Order) (err error) {
-	if b.All {
-		return till.Refuse(till.BadRequest, "", "", "this order was not sold at the till: name the articles that come back, and the total to give back")
+	if b.All || len(b.Lines) == 0 {
+		return till.Refuse(till.BadLines, "", strconv.Itoa(till.MostLines), "this order was not sold at the till: name the articles that come back, and the total to give back")
 	}
 	if p.Total, err = b.Total.Money(p.Currency); err != nil {
 		return err
 	}
 	part := shop.NewPart{OrderID: o.OrderID, ID: plannedID, Amount: p.Total.String(), Restock: b.Restock, Way: book.ByCash, Who: whoAt(p.Entry), Reason: p.Note}
+	var goods []string
 	for _, l := range b.Lines {
 		quantity, err := l.Some()
 		if err != nil {
 			return err
 		}
 		part.Lines = append(part.Lines, shop.PartLine{SKU: l.SKU, Quantity: json.Number(quantity.String())})
+		goods = append(goods, quantity.String()+" × "+l.SKU)
 	}
+	p.Note = strings.TrimSuffix(strings.Join(goods, ", ")+". "+p.Note, ". ") // the till knows neither their prices nor their tax
 	r, err := tx.PlanPart(part)
 	if err != nil {
 		return err

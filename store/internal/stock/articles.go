@@ -143,9 +143,11 @@ func (tx *Tx) Articles(f ArticleFilter) ([]till.Article, error) {
 	return slices.DeleteFunc(all, func(a till.Article) bool { return !a.Low }), err
 }
 
-const sqlArticlesCurrency = `SELECT currency FROM articles WHERE archived = 0 ORDER BY sku LIMIT 1`
+const sqlArticlesCurrency = `SELECT currency FROM (SELECT currency FROM articles WHERE archived = 0 ORDER BY sku LIMIT 25) AS sample
+	GROUP BY currency ORDER BY count(*) DESC, currency LIMIT 1`
 
-// ArticlesCurrency is the currency of the shop's articles, or "" if it has none for sale.
+// ArticlesCurrency is the currency of the shop's articles, or "" if it has none for sale. It is the commonest among
+// the first few, so that a stray article in another currency does not change it.
 func (tx *Tx) ArticlesCurrency() (c till.Currency, err error) {
 	_, err = tx.sql.Find(sqlArticlesCurrency, nil, (*string)(&c))
 	return c, err
