@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"comanda/handlers/receipt"
 	"comanda/schema/till"
 )
 
@@ -58,7 +59,7 @@ func TestReturnOfAForgottenCustomer(t *testing.T) {
 	sale := c.sell("account", "A 5")
 	c.act("till/payments", `"customer_id":"lupe","amount":"600"`).wants(201)
 	c.carryOut()
-	if _, err := c.db.Forget(t.Context(), "lupe", "test", nil); err != nil {
+	if _, err := c.db.Forget(t.Context(), "lupe", "test", receipt.Seal); err != nil {
 		t.Fatal(err)
 	}
 	reads(t, c.back(sale, "1").entry().Payments, "[{cash 120.00}]")

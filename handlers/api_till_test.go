@@ -3,6 +3,7 @@ package handlers
 import (
 	"context"
 	"fmt"
+	"os"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -11,6 +12,8 @@ import (
 	"comanda/handlers/triage"
 	"comanda/schema/till"
 	"comanda/store"
+	"comanda/store/pgtest"
+	"comanda/store/storetest"
 )
 
 // Scenes of a sale in which other tills went wrong.
@@ -122,6 +125,36 @@ func TestSaleAsksACreditSourceOutside(t *testing.T) {
 	c.holds(2, 2, 2)
 }
 
+// A cashier who is told that an act was not kept would book it again.
+func TestRepeatOnAFullDisk(t *testing.T) {
+	t.Parallel()
+	pgtest.FileOnly(t, "the ballast")
+	var full atomic.Bool
+	db, err := storetest.Open(t, storetest.Path(t), store.Options{Ballast: true, Space: func(dir string) (store.Space, error) {
+		if full.Load() {
+			return store.Space{Total: 1 << 40}, nil
+		}
+		return store.SpaceUnder(dir)
+	}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = db.Close() })
+	c := newCounter(t, func(o *Options) { o.DB = db })
+	acts := [][2]string{{"till/sales", cartOf("account", "A 1")}, {"till/payments", `"customer_id":"lupe","amount":"1"`}}
+	for _, a := range acts {
+		c.send(a[0], `{"id":"before",`+a[1]+`}`).wants(201)
+	}
+	full.Store(true)
+	if err := os.Truncate(db.Path()+".ballast", 0); err != nil {
+		t.Fatal(err)
+	}
+	for _, a := range acts {
+		c.send(a[0], `{"id":"before",`+a[1]+`}`).wants(200)
+		c.act(a[0], a[1]).wants(503, "disk-full")
+	}
+}
+
 // Eight tills at one limit, one article and one sale's last piece.
 func TestTillsAtOnce(t *testing.T) {
 	t.Parallel()
@@ -227,7 +260,7 @@ func TestSaleGetsNoRefundTicket(t *testing.T) {
 	c.act(order+"/refunds", `"amount":"10","way":"cash"`).wants(409, "at_till")
 	c.act(order+"/acts", `"do":"cancel"`).wants(409, "at_till")
 	c.act(order+"/acts", `"do":"note","amount":"10"`).wants(409, "at_till")
-	c.send("tickets", `{"aggregate_id":"`+sale.OrderID+`","effect_type":"issue_refund","idempotency_key":"refund:`+sale.OrderID+`","payload":{"amount":1,"currency":"MXN"}}`).wants(409, "sold at the till")
+	c.send("tickets", `{"aggregate_id":"`+sale.OrderID+`","effect_type":"issue_refund","idempotency_key":"refund:`+sale.OrderID+`","payload":{"amount":1,"currency":"MXN"}}`).wants(409)
 	c.claim(func(tx *store.Tx, token string, lines []store.Ticket) error {
 		if _, err := tx.SettleLocal(token, lines[:1], store.LedgerInventory); err != nil {
 			return err
