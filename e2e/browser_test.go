@@ -28,6 +28,9 @@ type browser struct {
 	complaints []string
 }
 
+// networkName leads the browser to this machine as a shop's network would. Plain http under it is no secure context.
+const networkName = "caja.test"
+
 // newBrowser starts Chromium, or skips the test where there is none.
 func newBrowser(t *testing.T) *browser {
 	t.Helper()
@@ -46,7 +49,7 @@ func newBrowser(t *testing.T) *browser {
 	opts := append(slices.Clone(chromedp.DefaultExecAllocatorOptions[:]), chromedp.ExecPath(exe), chromedp.WindowSize(1200, 900),
 		chromedp.UserDataDir(tmp), chromedp.Env("TMPDIR="+tmp, "HOME="+tmp), chromedp.WSURLReadTimeout(2*time.Minute),
 		chromedp.Flag("disable-component-update", true), chromedp.Flag("disable-quic", true), chromedp.Flag("no-proxy-server", true),
-		chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE 127.0.0.*, EXCLUDE 192.0.2.1"))
+		chromedp.Flag("host-resolver-rules", "MAP "+networkName+" 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE 127.0.0.*, EXCLUDE 192.0.2.1"))
 	ctx, stop := chromedp.NewExecAllocator(context.WithoutCancel(t.Context()), opts...)
 	t.Cleanup(stop)
 	ctx, closeTab := chromedp.NewContext(ctx)

@@ -164,6 +164,10 @@ func (a answered) till() {
 	}
 	twice("/api/articles/A/stock", `"kind":"received","quantity":"1"`, `"kind":"lost","quantity":"1"`)
 	sale := twice("/api/till/sales", `"customer_id":"C","line_items":[{"sku":"A","quantity":"3","price":"9","discount":"5%"}],"payments":[{"way":"account"}]`, `"line_items":[]`).entry()
+	for _, search := range []string{"/api/till/sales", "/api/till/customers"} {
+		a.do("GET", search, "", 200)
+		a.do("GET", search+"?q=%00", "", 400)
+	}
 	twice("/api/till/payments", `"customer_id":"C","amount":"1"`, `"customer_id":"C","amount":"2"`)
 	twice("/api/till/returns", `"sale":"`+sale.OrderID+`","all":true,"way":"card"`, `"sale":"x"`)
 	a.do("GET", "/api/till", "", 200)

@@ -71,6 +71,7 @@ func (s *Server) routes() []access.Route {
 		all = append(all, act(http.MethodPost, "/api/tickets/"+do, s.actOnMany(do)), act(http.MethodPost, "/api/tickets/:id/"+do, s.actOn(do)))
 	}
 	all = append(all, s.tillRoutes()...)
+	all = append(all, s.tillSearchRoutes()...)
 	if s.opt.Metrics != nil {
 		all = append(all, view("/metrics", echo.WrapHandler(s.opt.Metrics)))
 	}

@@ -1,8 +1,10 @@
-// Package console serves the operator's web pages. They load nothing from other servers and work without JavaScript.
+// Package console serves the operator's web pages. They load nothing from other servers, and all but the till's work
+// without JavaScript.
 //
 // The server renders each page from templates/NAME.html inside templates/layout.html. With JavaScript, one stream per
 // browser (GET /events) reports changes, and the page reloads its <main> (static/live.js). The console decides nothing:
-// an operator's acts go through package acts, as they do from the API and the command line.
+// an operator's acts go through package acts, as they do from the API and the command line. The till's pages are
+// scripts that use the public API; start at static/till.js.
 //
 // Invariants, and the tests that hold them:
 //

@@ -10,6 +10,10 @@ import (
 // helpSections maps each view to the section of the manual that explains it. The login has none, since the manual
 // needs a login too.
 var helpSections = map[string]string{
+	"till":        "sell",
+	"till_return": "sell#take-goods-back",
+	"till_drawer": "sell#the-drawer",
+
 	"customers":     "credit",
 	"customer":      "credit",
 	"customer_form": "credit",

@@ -36,7 +36,7 @@ func TestEveryMessageExists(t *testing.T) {
 	t.Parallel()
 	en := readWords(t, "en")
 	asked := regexp.MustCompile(`(?:\bt|say)\(? ?"([a-z_.]+[a-z])"`)
-	for _, pattern := range []string{"templates/*.html", "*.go"} {
+	for _, pattern := range []string{"templates/*.html", "*.go", "static/till*.js"} {
 		files, _ := filepath.Glob(pattern)
 		for _, file := range files {
 			if strings.HasSuffix(file, "_test.go") {
@@ -66,7 +66,7 @@ func TestNoDeadWords(t *testing.T) {
 	t.Parallel()
 	var written strings.Builder
 	literals := literalsOf(t, "../..")
-	for _, pattern := range []string{"templates/*.html", "*.go"} {
+	for _, pattern := range []string{"templates/*.html", "*.go", "static/till*.js"} {
 		files, err := filepath.Glob(pattern)
 		if err != nil || len(files) == 0 {
 			t.Fatalf("%s: %d files, %v", pattern, len(files), err)

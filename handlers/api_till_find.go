@@ -1,0 +1,240 @@
+package handlers
+
+import (
+	"cmp"
+	"net/http"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/labstack/echo/v4"
+
+	"comanda/handlers/access"
+	"comanda/schema/money"
+	"comanda/schema/till"
+	"comanda/store"
+)
+
+// tillSearchRoutes find a customer or a sale for a cashier. They answer with one short page and no cursor, and tell
+// only what the till needs: nothing of tickets, gateways or the shop's totals.
+func (s *Server) tillSearchRoutes() []access.Route {
+	return []access.Route{
+		{Method: http.MethodGet, Path: "/api/till/customers", Level: access.TillView, Handler: s.findTillCustomers},
+		{Method: http.MethodGet, Path: "/api/till/sales", Level: access.TillView, Handler: s.findTillSales},
+	}
+}
+
+const (
+	mostFound       = 20
+	mostSearchRunes = 200
+	// mostNamedArticles is how many articles with a typed name are searched for in the sales.
+	mostNamedArticles = 5
+)
+
+// found is the answer of a search at the till.
+type found[T any] struct {
+	Items []T `json:"items"`
+}
+
+// readSearch reads ?q= and some filters.
+func readSearch(c echo.Context, filters ...string) (l list, text string, err error) {
+	l, err = readList(c, append(filters, "q")...)
+	text = strings.TrimSpace(l.values.Get("q"))
+	switch {
+	case err != nil:
+	case l.values.Has("cursor") || l.values.Has("limit"):
+		err = badRequest("this search has one page: narrow it with q")
+	case !utf8.ValidString(text) || strings.ContainsRune(text, 0) || utf8.RuneCountInString(text) > mostSearchRunes:
+		err = badRequest("q must be a text of 200 characters at most: scan or type it again")
+	}
+	return l, text, err
+}
+
+// tillCustomer is a customer's account in the shop's currency.
+type tillCustomer struct {
+	ID      string `json:"customer_id"`
+	Name    string `json:"name"` // or else the id
+	Balance string `json:"balance"`
+	Limit   string `json:"limit"` // "" if there is none
+}
+
+// findTillCustomers is GET /api/till/customers.
+func (s *Server) findTillCustomers(c echo.Context) error {
+	l, text, err := readSearch(c, "balance")
+	if err != nil {
+		return err
+	}
+	q := store.CustomerQuery{Text: text, Open: l.values.Get("balance") == "open", Limit: mostFound}
+	if !q.Open && l.values.Has("balance") {
+		return badRequest("balance must be open, or be left out")
+	}
+	answer := found[tillCustomer]{[]tillCustomer{}}
+	err = s.opt.DB.View(c.Request().Context(), func(tx *store.Tx) error {
+		currency, err := tx.ArticlesCurrency()
+		customers, unread := tx.CustomersWithCredit(q)
+		for _, one := range customers {
+			shown := tillCustomer{ID: one.ID, Name: one.Label(), Balance: currency.Zero().String()}
+			if i := slices.IndexFunc(one.Lines, func(l store.CreditLine) bool { return l.Currency == string(currency) }); i >= 0 {
+				shown.Balance, shown.Limit = cmp.Or(one.Lines[i].Balance, shown.Balance), one.Lines[i].Limit
+			}
+			if one.ID != till.WalkIn && one.ID != store.Forgotten {
+				answer.Items = append(answer.Items, shown)
+			}
+		}
+		return cmp.Or(err, unread)
+	})
+	return ok(c, answer, err)
+}
+
+// returnable is a sale of the till or another order, with what can still come back of it.
+type returnable struct {
+	Sale     string           `json:"sale"` // as a return names it
+	AtTill   bool             `json:"at_till"`
+	At       int64            `json:"at"`
+	Customer string           `json:"customer"` // the name, or ""
+	Currency string           `json:"currency"`
+	Total    money.Amount     `json:"total"`
+	Left     money.Amount     `json:"left"`
+	Lines    []returnableLine `json:"line_items"`
+	Unpaid   []unpaidReturn   `json:"unpaid_returns"`
+}
+
+type returnableLine struct {
+	SKU      string        `json:"sku"`
+	Name     string        `json:"name"`
+	Unit     till.Unit     `json:"unit"`
+	Quantity money.Amount  `json:"quantity"`
+	Left     money.Amount  `json:"left"`
+	Total    *money.Amount `json:"total,omitempty"` // of a sale of the till
+}
+
+// unpaidReturn is a return of a web order that lacks money, which the till can pay.
+type unpaidReturn struct {
+	Key   string       `json:"key"`
+	Lacks money.Amount `json:"lacks"`
+}
+
+// findTillSales is GET /api/till/sales. Without ?q= it lists the newest sales of the tills, and no other orders.
+func (s *Server) findTillSales(c echo.Context) error {
+	_, text, err := readSearch(c)
+	if err != nil {
+		return err
+	}
+	answer := found[returnable]{[]returnable{}}
+	err = s.opt.DB.View(c.Request().Context(), func(tx *store.Tx) error {
+		ids, err := ordersFor(tx, text)
+		for i := 0; i < len(ids) && err == nil; i++ {
+			var r returnable
+			r, err = readReturnable(tx, ids[i])
+			answer.Items = append(answer.Items, r)
+		}
+		return err
+	})
+	return ok(c, answer, err)
+}
+
+// ordersFor returns the order that a paper's number names, or else those that a text finds, newest first.
+func ordersFor(tx *store.Tx, text string) (ids []string, err error) {
+	if text == "" {
+		sales, err := tx.TillEntries(store.JournalFilter{Kind: till.Sale, Limit: mostFound})
+		for _, e := range sales {
+			ids = append(ids, e.OrderID)
+		}
+		return ids, err
+	}
+	if e, _, err := tx.TillEntry(text); err != nil || e.OrderID != "" {
+		return []string{e.OrderID}, err
+	}
+	searches, err := searchesFor(tx, text)
+	var rows []store.OrderRow
+	for i := 0; i < len(searches) && err == nil; i++ {
+		var page store.OrderList
+		if page, err = tx.ListOrders(store.OrderFilter{Text: searches[i], Limit: mostFound}); len(page.Ignored) == 0 {
+			rows = append(rows, page.Rows...)
+		}
+	}
+	slices.SortStableFunc(rows, func(a, b store.OrderRow) int { return cmp.Compare(b.DecidedAt, a.DecidedAt) })
+	exact, isID, unread := tx.Order(text)
+	if isID {
+		ids = append(ids, exact.OrderID)
+	}
+	for _, row := range rows {
+		if len(ids) < mostFound && !slices.Contains(ids, row.OrderID) {
+			ids = append(ids, row.OrderID)
+		}
+	}
+	return ids, cmp.Or(err, unread)
+}
+
+// searchesFor is a text with the codes of the articles that it may mean. The index of orders knows no barcode and no name.
+func searchesFor(tx *store.Tx, text string) ([]string, error) {
+	articles, err := tx.ArticlesCoded(text)
+	if err == nil && len(articles) == 0 && strings.ContainsFunc(text, unicode.IsLetter) {
+		articles, err = tx.Articles(store.ArticleFilter{Words: text, Limit: mostNamedArticles})
+	}
+	searches := []string{text}
+	for _, a := range articles {
+		searches = append(searches, a.SKU)
+	}
+	return searches, err
+}
+
+func readReturnable(tx *store.Tx, orderID string) (r returnable, err error) {
+	o, _, err := tx.Order(orderID)
+	if err != nil {
+		return r, err
+	}
+	r = returnable{Sale: orderID, At: o.DecidedAt, Lines: []returnableLine{}, Unpaid: []unpaidReturn{}}
+	sale, _, err := tx.TillEntry(orderID)
+	if err == nil && o.CustomerID != till.WalkIn && o.CustomerID != store.Forgotten {
+		var customer store.Customer
+		customer, _, err = tx.Customer(o.CustomerID)
+		r.Customer = cmp.Or(customer.Name, o.CustomerID)
+	}
+	switch {
+	case err != nil:
+		return r, err
+	case sale.OrderID == orderID:
+		err = r.readSale(tx, sale)
+	default:
+		err = r.readOrder(tx)
+	}
+	return r, err
+}
+
+func (r *returnable) readSale(tx *store.Tx, sale till.Entry) error {
+	r.Sale, r.AtTill, r.At, r.Currency, r.Total, r.Left = sale.Number.String(), true, sale.At, string(sale.Currency), sale.Total, sale.Total
+	returns, err := tx.TillReturns(sale.OrderID)
+	for _, back := range returns {
+		r.Left = r.Left.Sub(back.Total)
+	}
+	for i, left := range sale.Left(returns) {
+		l := sale.Lines[i]
+		r.Lines = append(r.Lines, returnableLine{l.SKU, l.Name, l.Unit, l.Quantity, left, &l.Total})
+	}
+	return err
+}
+
+func (r *returnable) readOrder(tx *store.Tx) error {
+	its, err := tx.Statement(r.Sale)
+	if err != nil {
+		return err
+	}
+	r.Currency, r.Total, r.Left = its.Currency, its.Amount, its.Left
+	for _, back := range its.Returns {
+		if !back.Lacks.IsZero() {
+			r.Unpaid = append(r.Unpaid, unpaidReturn{back.Key, back.Lacks})
+		}
+	}
+	var skus []string
+	for _, l := range its.Articles {
+		skus = append(skus, l.SKU)
+	}
+	articles, err := tx.ArticlesWith(skus)
+	for _, l := range its.Articles {
+		a := articles[l.SKU]
+		r.Lines = append(r.Lines, returnableLine{l.SKU, cmp.Or(a.Name, l.SKU), cmp.Or(a.Unit, till.Piece), l.Quantity, l.Left, nil})
+	}
+	return err
+}

@@ -1,0 +1,87 @@
+// Paying for the cart of the page Sell.
+"use strict";
+
+// pay asks for the payments and books the sale, until that is done or the cashier leaves. A refusal keeps the cart.
+async function pay() {
+  if (!cart().priced) return setLines(cart().lines); // the cashier must see a total first
+  const paying = { parts: [], way: "cash", amount: "", customer: null };
+  for (let fault = null; cart().priced && await askPayment(paying, fault);) {
+    try {
+      await book("/api/till/sales", saleOf(paying));
+      return complain(null);
+    } catch (refused) {
+      await quiet();
+      fault = refused.code === "total_changed" ? null : refused;
+      if (refused.code === "scanned") paying.amount = "";
+      if (!fault && !await acceptNewTotal()) return;
+    }
+  }
+}
+
+const onAccount = (p) => [p, ...p.parts].some((part) => part.way === "account");
+
+// saleOf names the total that the page shows, so the server books no other.
+const saleOf = (p) => ({
+  line_items: askedFor(cart().lines),
+  payments: [...p.parts, { way: p.way, amount: p.amount }],
+  customer_id: onAccount(p) ? p.customer?.customer_id : undefined,
+  total: cart().priced.total,
+});
+
+async function acceptNewTotal() {
+  const was = cart().priced.total;
+  await setLines(cart().lines);
+  showCart();
+  await quiet();
+  return cart().priced && ask({
+    id: "new-total", title: say("till.pay.new_total"), ok: say("till.pay.go_on"),
+    lead: say("till.pay.new_total_text", { Was: figure(was), Now: figure(cart().priced.total) }),
+  });
+}
+
+// notesFor are the next three banknotes above a total.
+const notesFor = (total) => [1, 10, 100, 1000, 10000, 100000].flatMap((n) => [n, 2 * n, 5 * n]).filter((n) => n >= 5 && n > Number(total)).slice(0, 3).map(String);
+
+function askPayment(p, fault) {
+  const { total, currency } = cart().priced;
+  const outcome = h("div", { id: "outcome", role: "status" }), parts = h("div", { class: "parts" }), notes = h("div", { class: "notes" });
+  let form;
+  const set = (amount, way = p.way) => {
+    form.elements.amount.value = amount;
+    form.elements.way.value = way;
+    form.dispatchEvent(new Event("input"));
+  };
+  const split = button(say("till.pay.split"), () => {
+    p.parts.push({ way: p.way, amount: p.amount });
+    set("", p.way === "cash" ? "card" : "cash");
+  }, { id: "split", key: "F4", hidden: true });
+  const customer = button("", pickCustomer, { id: "customer", key: "F8" });
+  async function pickCustomer() {
+    p.customer = await chooseCustomer() ?? p.customer;
+    set(p.amount, p.customer ? p.way : "cash");
+  }
+  const reckon = newest(() => preview("/api/till/sales", saleOf(p)), (entry) => fill(outcome, moneyOf(entry)), (refused) => {
+    fill(outcome, refused.message !== form.querySelector(".wrong").textContent && h("p", { class: "due" }, refused.message));
+    split.hidden = refused.code !== "short" || isZero(p.amount);
+  });
+  function onInput(values, its) {
+    form = its;
+    Object.assign(p, values);
+    split.hidden = true;
+    form.elements.amount.placeholder = p.parts.length ? say("till.pay.rest") : say("till.pay.exact");
+    fill(notes, p.way === "cash" && notesFor(total).map((n) => button(figure(n), () => set(n), { tabindex: "-1" })));
+    fill(parts, p.parts.map((part, i) => button(`${say("till.way." + part.way)} ${part.amount} ✕`, () => p.parts.splice(i, 1) && set(p.amount))));
+    customer.hidden = !onAccount(p) || !p.customer;
+    if (p.customer) fill(customer, h("b", {}, p.customer.name), h("span", {}, creditOf(p.customer)));
+    if (onAccount(p) && !p.customer) pickCustomer();
+    else reckon();
+  }
+  return ask({
+    id: "payment", title: say("till.pay.title", { Total: `${figure(total)}\u00a0${currency}` }), ok: say("till.pay.book"), books: true, fault, onInput,
+    fields: [
+      { name: "way", label: say("till.pay.way"), value: p.way, choices: ["cash", "card", "transfer", "account"].map((way) => [way, say("till.way." + way)]) },
+      { name: "amount", label: say("till.pay.amount"), value: p.amount, number: true },
+    ],
+    extra: [notes, parts, customer, outcome, split, cart().warnings.filter((w) => w.code).map((w) => h("p", { class: "due" }, w.text))],
+  }).finally(reckon.drop);
+}

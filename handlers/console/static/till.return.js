@@ -1,0 +1,148 @@
+// The page Return: finds a sale or a web order, and books what comes back of it.
+"use strict";
+const scan = byId("scan"), found = byId("found"), form = byId("back");
+let sale = null; // the one that is open
+let shown = null; // the request whose outcome the page shows, with that outcome's total
+let typingTimer;
+
+const captionOf = (s) => [moment(s.at), s.customer, !s.at_till && say("till.return.web")].filter(Boolean).join(" · ");
+const isOpen = (s) => s.line_items.some((l) => !isZero(l.left)) || !s.at_till && (!isZero(s.left) || s.unpaid_returns.length > 0);
+
+const search = newest((q) => read("/api/till/sales", { q }), ({ items }, q, entered) => {
+  complain(null);
+  if (entered && items.length === 1) return openSale(items[0]);
+  closeSale();
+  fill(found, h("h2", {}, q ? say("till.return.found", { Text: q }) : say("till.return.recent")), items.length ? items.map((s) => button([
+    h("b", {}, s.sale), h("b", { class: "num" }, figure(s.total)),
+    h("span", {}, s.line_items.slice(0, 4).map((l) => l.name).join(", ") + (s.line_items.length > 4 ? " …" : "")),
+    h("span", {}, captionOf(s), !isOpen(s) && " · " + say("till.return.all_back")),
+  ], () => openSale(s))) : h("p", {}, q ? say("till.return.no_match") : say("till.return.no_sales")));
+});
+
+function closeSale() {
+  sale = shown = null;
+  reckon.drop();
+  form.hidden = true;
+  found.hidden = false;
+}
+
+const quantityFields = () => [...form.querySelectorAll("#back-lines input")];
+function setQuantity(i, text) {
+  quantityFields()[i].value = text;
+  changed();
+}
+function stepQuantity(i, by) {
+  const l = sale.line_items[i], next = Math.max(0, (parseInt(quantityFields()[i].value, 10) || 0) + by);
+  if (l.unit === "kilo") setQuantity(i, by > 0 ? l.left : "");
+  else setQuantity(i, next ? String(next) : "");
+}
+
+function lineRow(l, i) {
+  const none = isZero(l.left), step = (sign, by, label) => button(sign, () => stepQuantity(i, by), { tabindex: "-1", disabled: none, "aria-label": label + ": " + l.name });
+  return h("li", {},
+    h("span", { class: "what" }, h("b", {}, l.name), h("small", {},
+      say("till.return.line", { Sold: measure(l.quantity, l.unit), Left: measure(l.left, l.unit) }), l.total && " · " + figure(l.total))),
+    h("span", { class: "steps" }, step("−", -1, say("till.less")),
+      h("input", { type: "text", inputmode: "decimal", placeholder: "0", autocomplete: "off", disabled: none, "aria-label": say("till.return.how_many", { Name: l.name }) }),
+      step("+", 1, say("till.more"))));
+}
+
+function openSale(s) {
+  sale = s;
+  form.reset();
+  showLast(false);
+  [form.hidden, found.hidden, scan.value] = [false, true, ""];
+  fill(byId("sale"), h("h2", {}, `${s.sale} · ${figure(s.total)}\u00a0${s.currency}`), h("p", { class: "quiet" }, captionOf(s)), s.at_till && paperLink(s.sale, say("till.print_again")));
+  fill(byId("back-lines"), s.line_items.map(lineRow));
+  fill(byId("pays"), s.unpaid_returns.length > 0 && fieldRow({
+    name: "pays", label: say("till.return.which"), value: isZero(s.left) ? s.unpaid_returns[0].key : "",
+    choices: [...s.unpaid_returns.map((r) => [r.key, say("till.return.unpaid", { Amount: figure(r.lacks) })]), ...(isZero(s.left) ? [] : [["", say("till.return.new")]])],
+  }));
+  byId("web-left").textContent = s.at_till ? "" : say("till.return.web_left", { Amount: figure(s.left) });
+  byId("ways").hidden = byId("all").hidden = !s.at_till;
+  byId("web").hidden = s.at_till;
+  changed();
+  goHome();
+}
+
+// asked is the request that the form stands for, or null while it names nothing.
+function asked() {
+  const v = Object.fromEntries(new FormData(form));
+  const line_items = quantityFields().map((f, i) => ({ ...(sale.at_till ? { line: i + 1 } : { sku: sale.line_items[i].sku }), quantity: f.value.trim() })).filter((l) => !/^0*$/.test(l.quantity));
+  const request = { sale: sale.sale, note: v.note };
+  if (v.pays) return { ...request, pays: v.pays };
+  if (sale.at_till) return line_items.length ? { ...request, line_items, restock: !!v.restock, way: v.way } : null;
+  return line_items.length && v.total.trim() ? { ...request, line_items, restock: !!v.restock, total: v.total } : null;
+}
+
+const reckon = newest((request) => preview("/api/till/returns", request), (entry, request) => {
+  shown = { ...request, total: entry.total };
+  fill(byId("outcome"), moneyOf(entry));
+  byId("book").disabled = false;
+}, (fault) => fill(byId("outcome"), h("p", { class: "wrong" }, fault.message)));
+
+function changed() {
+  const request = asked();
+  shown = null;
+  reckon.drop();
+  complain(null);
+  byId("book").disabled = true;
+  byId("goods").hidden = !!request?.pays || !sale.at_till && isZero(sale.left);
+  if (request) return reckon(request);
+  fill(byId("outcome"), h("p", {}, !isOpen(sale) ? say("till.return.nothing") : sale.at_till ? say("till.return.choose") : say("till.return.type_total")));
+}
+
+async function bookReturn() {
+  const request = shown;
+  if (!request) return;
+  shown = null;
+  form.inert = true;
+  try {
+    await book("/api/till/returns", request);
+    closeSale();
+    search("");
+  } catch (fault) {
+    changed();
+    complain(fault);
+  }
+  form.inert = false;
+  goHome();
+}
+
+// An article that is scanned while its sale is open comes back. Any other text is a search.
+async function entered(text) {
+  const articles = sale && text ? (await read("/api/articles", { code: text })).items : [];
+  const lines = (sale?.line_items ?? []).flatMap((l, i) => articles.some((a) => a.sku === l.sku) ? [i] : []);
+  if (sale && articles.length && !lines.length) return complain(new Fault(409, { refusal: { code: "not_in_sale", name: articles[0].name } }));
+  if (lines.length) return stepQuantity(lines.find((i) => Number(quantityFields()[i].value) < Number(sale.line_items[i].left)) ?? lines[0], 1);
+  return search(text, true);
+}
+
+let scans = openTill().then(() => sale || search(""));
+scan.addEventListener("input", () => {
+  clearTimeout(typingTimer);
+  if (!sale) typingTimer = setTimeout(() => sale || search(scan.value.trim()), 250);
+});
+scan.addEventListener("keydown", (e) => {
+  const text = scan.value.trim(), by = { ArrowDown: 1, ArrowUp: -1 }[e.key];
+  if (by && sale) quantityFields().find((f) => !f.disabled)?.focus();
+  else if (by) mark(found, by);
+  else if (e.key !== "Enter") return;
+  else if (!sale && mark(found) && (!text || !typing.scanned)) mark(found).click();
+  else if (text) {
+    clearTimeout(typingTimer);
+    scan.value = "";
+    scans = scans.then(() => entered(text)).catch(complain);
+  }
+  e.preventDefault();
+});
+form.addEventListener("input", changed);
+form.addEventListener("submit", (e) => e.preventDefault());
+byId("book").addEventListener("click", bookReturn);
+byId("all").addEventListener("click", () => {
+  quantityFields().forEach((f, i) => f.value = f.disabled ? "" : sale.line_items[i].left);
+  changed();
+});
+byId("other-sale").addEventListener("click", () => search(""));
+till.addEventListener("keydown", (e) => e.key === "Escape" && !tab.pending && search("").then(goHome));
+goHome();

@@ -1,0 +1,145 @@
+// The page Sell: the one field to scan or search, and the articles to tap.
+"use strict";
+const scan = byId("scan"), tiles = byId("tiles");
+
+// "3*CODE" is three of an article, "0.250*CODE" a weight, and "$20*CODE" so much money's worth.
+function parseScan(text) {
+  const [, sign, number, rest] = text.match(/^([$€]?)\s*([\d.,]+)\s*\*\s*(.*)$/) ?? [];
+  return number ? { code: rest, much: sign ? { amount: number } : { quantity: number } } : { code: text, much: {} };
+}
+
+// scanned queues a code. offered is the article that a search had marked, which counts if no article has that code.
+function scanned(text, offered) {
+  const { code, much } = parseScan(text);
+  queue(() => lookUp(code, much, offered));
+}
+
+async function lookUp(code, much, offered) {
+  try {
+    const { items } = await read("/api/articles", { code });
+    const a = items.length > 1 ? await whichOf(items, code) : items[0] ?? await stillFirst(offered, code);
+    if (a) return await addArticle(a, much);
+    warn({ text: items.length ? say("till.sell.left_out", { Name: code }) : say("till.sell.unknown", { Code: code.slice(0, 60) }), code, much, unknown: !items.length });
+    if (/\p{L}/u.test(code) && !scan.value) search(code, "", cart().warnings.at(-1));
+  } catch (fault) {
+    warn({ text: say("till.sell.not_added", { Code: code.slice(0, 60), Why: fault.message }), code, much, again: !fault.code && fault.status !== 400 });
+    if (fault.status === 401) complain(fault);
+  }
+}
+
+// The list may be that of the text's first letters. Its marked article counts if the whole text finds it first too.
+const stillFirst = async (a, q) => a && (await read("/api/articles", { q, limit: 1 })).items.find((first) => first.sku === a.sku);
+
+async function whichOf(articles, code) {
+  await quiet();
+  return choose({
+    title: say("till.sell.which", { Code: code }), label: say("till.sell.name"), none: say("till.sell.no_match"),
+    find: async (q) => articles.filter((a) => a.name.toLowerCase().includes(q.toLowerCase())).map((a) => ({ value: a, label: a.name, detail: priceOf(a) })),
+  });
+}
+
+const priceOf = (a) => a.price === null ? say("till.sell.asks_price") : figure(a.price) + (a.unit === "kilo" ? "/kg" : "");
+
+// Articles that were tapped on this device come first, since those are the ones without a barcode.
+const mostFavourites = 12;
+let start = { items: [], next: null }, shownFor = "", typingTimer;
+
+function tapped(a, warning) {
+  const much = warning?.much ?? parseScan(scan.value.trim()).much;
+  device.set("tapped", [a.sku, ...(device.get("tapped") ?? []).filter((sku) => sku !== a.sku)].slice(0, mostFavourites));
+  clearScan();
+  queue(async () => await addArticle(a, much) && warning && dismiss(warning.id));
+}
+
+function showTiles({ items, next }, q = "", cursor = "", warning) {
+  const row = items.map((a) => Object.assign(button([h("b", {}, a.name), h("span", {}, priceOf(a))], () => tapped(a, warning), { tabindex: "-1" }), { article: a }));
+  const more = next && button(say("till.show_more"), () => search(q, next, warning), { class: "more", tabindex: "-1" });
+  const before = cursor ? [...tiles.children].filter((b) => b.article) : [];
+  fill(tiles, before, row.filter((b) => !before.some((other) => other.article.sku === b.article.sku)), more, !items.length && !cursor && h("p", {}, say("till.sell.no_match")));
+  shownFor = q;
+  till.classList.toggle("searching", q !== "" && items.length > 0);
+  if (!cursor) tiles.scrollTop = 0;
+  if (!cursor && /\p{L}/u.test(q)) mark(tiles, 1);
+}
+const search = newest((q, cursor) => read("/api/articles", { q, cursor, limit: 24 }), showTiles);
+
+async function readStart() {
+  const favourites = (device.get("tapped") ?? []).map((sku) => read("/api/articles/" + encodeURIComponent(sku)).catch(() => null));
+  const page = await read("/api/articles", { limit: 24 });
+  const first = (await Promise.all(favourites)).filter((a) => a && !a.archived).sort((a, b) => a.name.localeCompare(b.name));
+  const fresh = { items: [...first, ...page.items.filter((a) => !first.some((f) => f.sku === a.sku))], next: page.next };
+  const look = (list) => JSON.stringify(list.items.map((a) => [a.sku, a.name, a.unit, a.price]));
+  if (look(fresh) !== look(start) && !shownFor) showTiles(fresh);
+  start = fresh;
+}
+
+function endSearch() {
+  clearTimeout(typingTimer);
+  search.drop();
+  if (shownFor) showTiles(start);
+}
+function clearScan() {
+  scan.value = "";
+  if (touchy) scan.inputMode = "none";
+  endSearch();
+}
+
+function enterScan() {
+  const text = scan.value.trim(), { code } = parseScan(text);
+  const marked = shownFor && (code.startsWith(shownFor) || !text) && mark(tiles);
+  if (marked && (!text || marked.byArrow)) return marked.click();
+  if (!code) return; // "3*" waits for its article
+  clearScan();
+  scanned(text, marked?.article);
+}
+
+scan.addEventListener("input", () => {
+  const { code } = parseScan(scan.value.trim());
+  clearTimeout(typingTimer);
+  if (code) typingTimer = setTimeout(search, 150, code, ""); // a scanner is done before that
+  else endSearch();
+});
+
+scan.addEventListener("keydown", (e) => {
+  const by = { ArrowDown: 1, ArrowUp: -1 }[e.key];
+  const onLine = (job) => !scan.value && pressed(() => job(cart().lines[chosenLine]?.id));
+  const act = {
+    Enter: enterScan,
+    Tab: typing.scanned >= 6 && enterScan, // some scanners end with Tab
+    Escape: clearScan,
+    Delete: onLine(removeLine),
+    ArrowLeft: onLine((id) => count(id, -1)),
+    ArrowRight: onLine((id) => count(id, 1)),
+  }[e.key];
+  if (e.isComposing || !act && !by) return;
+  e.preventDefault();
+  if (act) act();
+  else if (shownFor) Object.assign(mark(tiles, by) ?? {}, { byArrow: true });
+  else queue(() => chosenLine = Math.max(0, Math.min(cart().lines.length - 1, chosenLine + by)));
+});
+
+let wantsToPay = false; // a second F2 before the total is shown must not ask twice
+byId("pay").addEventListener("click", () => {
+  if (wantsToPay) return;
+  wantsToPay = true;
+  queue(() => pay().finally(() => {
+    wantsToPay = false;
+    readStart().catch(() => {}); // the tiles keep their old prices, which book nothing
+  }));
+});
+byId("change-line").addEventListener("click", pressed(() => changeLine(cart().lines[chosenLine]?.id)));
+byId("free-line").addEventListener("click", pressed(() => freeLine()));
+byId("park").addEventListener("click", pressed(() => cart().lines.length ? park() : unpark(parked()[0]?.id)));
+byId("clear").addEventListener("click", pressed(async () => {
+  if (!cart().lines.length || await ask({ title: say("till.sell.clear_title"), ok: say("till.sell.clear") })) delete tab.cart;
+}));
+byId("show-keypad").addEventListener("click", (e) => e.currentTarget.setAttribute("aria-pressed", !(byId("pad").hidden = !byId("pad").hidden)));
+byId("pad").append(keypad(() => scan, "*", "$", button("↵", enterScan, { tabindex: "-1", class: "primary", "aria-label": say("till.ok") })));
+addEventListener("storage", () => showCart());
+
+goHome();
+queue(async () => {
+  await openTill(showCart);
+  readStart().catch(complain);
+  if (cart().lines.length) await setLines(cart().lines);
+});

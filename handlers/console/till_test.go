@@ -1,0 +1,61 @@
+package console
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"comanda/schema/till"
+	"comanda/store"
+)
+
+// Every refusal of the till has a sentence in each language, with no placeholder that a refusal can't fill.
+func TestTillRefusalsSpeak(t *testing.T) {
+	t.Parallel()
+	for _, lang := range languages {
+		words := readWords(t, lang)
+		for _, code := range till.Codes() {
+			text := strings.NewReplacer("{{.Name}}", "", "{{.Amount}}", "").Replace(words["till.refused."+string(code)])
+			if !strings.HasSuffix(text, ".") || strings.Contains(text, "{{") {
+				t.Errorf("%s says the refusal %s as %q", lang, code, text)
+			}
+		}
+		for id := range words {
+			if code, is := strings.CutPrefix(id, "till.refused."); is && !slices.Contains(till.Codes(), till.Code(code)) {
+				t.Errorf("%s has a sentence for %s, which is no refusal", lang, code)
+			}
+		}
+		for _, kind := range till.Kinds() {
+			if words["till.kind."+string(kind)] == "" {
+				t.Errorf("%s has no name for the kind %s", lang, kind)
+			}
+		}
+		for _, way := range till.Ways() {
+			if words["till.way."+string(way)] == "" || words["till.back."+string(way)] == "" {
+				t.Errorf("%s lacks words for the way %s", lang, way)
+			}
+		}
+	}
+}
+
+// Without articles the till says how to begin. With one, each page has all its scripts, and their words.
+func TestTillBeginsWithAnArticle(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.get("/till").wants(200, "The till has no articles yet", `class="button primary" href="/articles"`).never(`id="scan"`)
+	s.update(func(tx *store.Tx) error {
+		_, _, err := tx.PutArticle(till.ArticleForm{SKU: "A", Price: "10", Currency: "MXN"}, "test")
+		return err
+	})
+	s.lang = "es"
+	for _, path := range []string{"/till", "/till/return", "/till/drawer"} {
+		p := s.get(path).wants(200, `data-zone="America/Mexico_City"`, "Aún no se sabe si se registró")
+		p.never(`class="button primary" href="/articles"`)
+		for _, script := range regexp.MustCompile(`<script defer src="([^"]*)"`).FindAllStringSubmatch(p.body, -1) {
+			if !strings.HasPrefix(script[1], "/static/") {
+				t.Errorf("%s names a script that is missing", path)
+			}
+		}
+	}
+}
