@@ -43,6 +43,7 @@ var document = sync.OnceValue(func() *openapi3.T {
 var notForPrograms = []string{
 	"GET /centre", "GET /centre/orders",
 	"GET /till", "GET /till/return", "GET /till/drawer", "GET /day/receipts", "GET /till/account/:id", "GET /till/paper/:id", "GET /manual/sell",
+	"GET /articles", "GET /articles/export", "GET /articles/import", "POST /articles/import", "GET /articles/stock", "POST /articles/stock", "GET /article", "POST /article",
 	"GET /credit/import", "POST /credit/import", "GET /reconcile", "POST /reconcile",
 	"GET /refund", "POST /refund", "POST /refund/undo", "POST /refund/paid", "POST /restore/caught-up", "GET /money", "POST /money",
 	"GET /", "GET /rail", "GET /tickets/:id", "GET /orders", "GET /orders/:id", "GET /orders/:id/receipt", "GET /attention", "GET /day",

@@ -31,6 +31,9 @@ func demo(ctx context.Context, c cli.DemoConfig, env app.Env) (err error) {
 	if err := e2e.SampleWeek(ctx, serve.DB); err != nil {
 		return err
 	}
+	if err := e2e.SampleArticles(ctx, serve.DB); err != nil {
+		return err
+	}
 	serve.Log = c.Log
 	game := e2e.NewBreakIt(ctx, exe, serve.DB)
 	defer func() { err = errors.Join(err, game.Close()) }()

@@ -35,6 +35,7 @@ func (l *language) funcs() template.FuncMap {
 			return *n
 		},
 		"customerpath": customerPath, "owes": l.owes, "creditleft": l.creditLeft,
+		"articlepath": articlePath, "articleprice": l.articlePrice, "shelf": l.shelf,
 		"word": func(s *string) string {
 			if s == nil {
 				return ""

@@ -20,6 +20,11 @@ var helpSections = map[string]string{
 	"posting":       "credit#payments-and-charges",
 	"payment":       "credit#payments-and-charges",
 
+	"articles":        "articles",
+	"article":         "articles",
+	"articles_stock":  "articles#keep-the-stock",
+	"articles_import": "articles#import-your-list",
+
 	"centre":        "centre",
 	"box_orders":    "centre",
 	"counter":       "console",

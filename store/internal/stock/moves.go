@@ -130,3 +130,12 @@ const sqlMoves = `SELECT ` + moveColumns + ` FROM stock_moves WHERE sku = $1 AND
 func (tx *Tx) StockMoves(sku string, before int64, limit int) ([]till.Move, error) {
 	return engine.Collect(tx.sql, sqlMoves, []any{sku, cmp.Or(before, math.MaxInt64), limit}, scanMove)
 }
+
+// By the primary key. The second bound keeps an old mark from reading the movements of years.
+const sqlMovesByHand = `SELECT ` + moveColumns + ` FROM stock_moves WHERE seq > $1 AND seq > (SELECT max(seq) FROM stock_moves) - 100000
+	AND kind = $2 AND order_id = '' ORDER BY seq DESC LIMIT $3`
+
+// StockMovesByHand lists the recent movements of one kind that people have entered after a mark, newest first.
+func (tx *Tx) StockMovesByHand(kind till.MoveKind, mark int64, limit int) ([]till.Move, error) {
+	return engine.Collect(tx.sql, sqlMovesByHand, []any{mark, string(kind), limit}, scanMove)
+}

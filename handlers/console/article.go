@@ -1,0 +1,172 @@
+package console
+
+import (
+	"cmp"
+	"crypto/rand"
+	"net/http"
+	"net/url"
+	"reflect"
+	"strconv"
+	"strings"
+
+	"comanda/schema/money"
+	"comanda/schema/till"
+	"comanda/store"
+)
+
+// articleView is an article with its form and movements, or the form of a new one.
+type articleView struct {
+	Article    *till.Article // nil for a new one
+	Form       till.ArticleForm
+	ID         string // of a new one's form
+	First      string // the stock of a new one
+	Back       string // where a new one leads, if it was missed at a scan
+	KeepsStock bool
+	Problem    string
+	Moves      []till.Move
+	Older      int64 // the next page of movements begins below it
+}
+
+// Barcodes is the text of the form's field.
+func (s articleView) Barcodes() string { return strings.Join(s.Form.Barcodes, "\n") }
+
+func formOf(a till.Article) till.ArticleForm {
+	typed := func(n *money.Amount) till.Typed {
+		if n == nil {
+			return ""
+		}
+		return till.Typed(n.String())
+	}
+	return till.ArticleForm{SKU: a.SKU, Name: a.Name, Barcodes: a.Barcodes, Unit: a.Unit, Price: typed(a.Price), Currency: a.Currency,
+		TaxRate: typed(&a.TaxRate), Minimum: typed(a.Minimum), Archived: a.Archived}
+}
+
+// article is GET /article?sku=. Without a code it adds an article, whose name or barcode may be in ?q=.
+func (c *Console) article(v *visit) error {
+	if err := v.plainQuery(); err != nil {
+		return err
+	}
+	s := articleView{ID: rand.Text(), Back: v.QueryParam("back")}
+	if text := v.QueryParam("q"); text != "" && strings.Trim(text, "0123456789") == "" {
+		s.Form.Barcodes = []string{text}
+	} else {
+		s.Form.Name = text
+	}
+	return c.showArticle(v, v.QueryParam("sku"), s)
+}
+
+// showArticle keeps the form as it was sent if that has a Problem.
+func (c *Console) showArticle(v *visit, sku string, s articleView) error {
+	before, _ := strconv.ParseInt(v.QueryParam("before"), 10, 64) // 0 begins with the newest
+	err := v.view(func(tx *store.Tx) (err error) {
+		if s.KeepsStock, err = tx.KeepsStock(); err != nil {
+			return err
+		}
+		if sku == "" {
+			usual, err := tx.ArticlesCurrency()
+			s.Form.Currency = cmp.Or(s.Form.Currency, usual)
+			return err
+		}
+		a, known, err := tx.Article(sku)
+		if err != nil || !known {
+			return cmp.Or(err, store.ErrNotFound)
+		}
+		s.Article = &a
+		s.Moves, err = tx.StockMoves(sku, before, articlesOnAPage+1)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	if len(s.Moves) > articlesOnAPage {
+		s.Moves, s.Older = s.Moves[:articlesOnAPage], s.Moves[articlesOnAPage-1].Seq
+	}
+	status, title := http.StatusOK, v.lang.say("article.new")
+	if s.Article != nil {
+		title = visible(s.Article.Name)
+	}
+	if s.Problem != "" {
+		status = http.StatusUnprocessableEntity
+	} else if s.Article != nil {
+		s.Form = formOf(*s.Article)
+	}
+	return v.show(status, "article", sheet{Title: title, Path: articlePath(sku), Body: s})
+}
+
+// saveArticle is POST /article. A new article's form has an id, and a known one's has none.
+func (c *Console) saveArticle(v *visit) error {
+	f, err := v.form()
+	if err != nil {
+		return err
+	}
+	s := articleView{Form: readArticleForm(f), ID: f.Get("id"), First: strings.TrimSpace(f.Get("stock")), Back: f.Get("back")}
+	var a till.Article
+	who, sku := v.who(), s.Form.SKU
+	if s.ID != "" {
+		sku = ""
+	}
+	err = c.opt.DB.AtTill(v.Request().Context(), func(tx *store.Tx) (err error) {
+		if s.ID != "" {
+			a, err = s.add(tx, who)
+		} else {
+			a, _, err = tx.PutArticle(s.Form, who)
+		}
+		return err
+	})
+	if s.Problem, _ = v.lang.articleRefusal(err); s.Problem != "" {
+		s.Form.Archived = f.Get("archived") != ""
+		return c.showArticle(v, strings.ToValidUTF8(strings.ReplaceAll(sku, "\x00", ""), ""), s)
+	} else if err != nil {
+		return err
+	}
+	next, word := articlePath(a.SKU), "article.saved"
+	if strings.HasPrefix(s.Back, stockPath+"?") {
+		next = s.Back + "&" + string(queryWith("sku", a.SKU))
+	}
+	if a.Archived {
+		word = "article.archived"
+	}
+	return v.done(next, v.lang.say(word, "Name", visible(a.Name)))
+}
+
+func readArticleForm(f url.Values) till.ArticleForm {
+	typed := func(name string) till.Typed { return till.Typed(strings.TrimSpace(f.Get(name))) }
+	a := till.ArticleForm{SKU: f.Get("sku"), Name: f.Get("name"), Unit: till.Unit(f.Get("unit")), Price: typed("price"), Currency: till.Currency(typed("currency")),
+		TaxRate: typed("tax"), Minimum: typed("minimum"), Archived: f.Get("do") == "archive" || f.Get("archived") != "" && f.Get("do") != "restore"}
+	for line := range strings.Lines(f.Get("barcodes")) {
+		if line = strings.TrimSpace(line); line != "" {
+			a.Barcodes = append(a.Barcodes, line)
+		}
+	}
+	return a
+}
+
+// add puts a new article with its first count. It replaces none, and a repeat of its form changes nothing.
+func (s articleView) add(tx *store.Tx, who string) (till.Article, error) {
+	f := s.Form
+	if f.SKU = strings.TrimSpace(f.SKU); f.SKU == "" && len(f.Barcodes) > 0 {
+		f.SKU = f.Barcodes[0]
+	}
+	f.SKU = cmp.Or(f.SKU, "A-"+s.ID[:min(len(s.ID), 8)])
+	a, err := f.Article("")
+	count := till.StockAct{ID: s.ID, Kind: till.Counted, Quantity: till.Typed(s.First)}
+	if err == nil && s.First != "" {
+		_, err = count.Move(a) // its refusal must come before the article is written
+	}
+	if err != nil {
+		return a, err
+	}
+	was, taken, err := tx.Article(a.SKU)
+	switch {
+	case err != nil:
+		return a, err
+	case taken && !reflect.DeepEqual(formOf(was), formOf(a)):
+		return a, till.Refuse(till.CodeTaken, was.Name, a.SKU, "%q is the code of %q already", a.SKU, was.Name)
+	case taken:
+		return was, nil
+	}
+	if a, _, err = tx.PutArticle(f, who); err == nil && s.First != "" && a.Stock != nil {
+		_, _, err = tx.MoveStock(a.SKU, count, who)
+	}
+	return a, err
+}

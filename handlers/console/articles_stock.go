@@ -1,0 +1,154 @@
+package console
+
+import (
+	"cmp"
+	"crypto/rand"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"comanda/schema/till"
+	"comanda/store"
+)
+
+const stockPath = "/articles/stock"
+
+// stockView is the page for a delivery, a count or a loss. It asks in turn for an article and for its quantity.
+type stockView struct {
+	Kind  till.MoveKind
+	Since int64  // the mark at which the person began; 0 for one article, whose own page then follows
+	Note  string // stays from one article to the next
+
+	Text    string         // was scanned or typed
+	Found   []till.Article // if that was no code
+	Article *till.Article
+
+	ID       string
+	Mark     int64 // at which the article was chosen, and so its count began
+	Quantity string
+	Problem  string
+
+	Done  []till.Move // since Since, newest first
+	Named map[string]till.Article
+}
+
+func readStockView(f url.Values) (stockView, error) {
+	s := stockView{Kind: till.MoveKind(f.Get("kind")), Note: f.Get("note"), Text: strings.TrimSpace(f.Get("q")), ID: f.Get("id"), Quantity: strings.TrimSpace(f.Get("quantity"))}
+	s.Since, _ = strconv.ParseInt(f.Get("since"), 10, 64)
+	s.Mark, _ = strconv.ParseInt(f.Get("mark"), 10, 64)
+	if s.Kind != till.Received && s.Kind != till.Counted && s.Kind != till.Lost {
+		return s, refusal{http.StatusBadRequest, "error.form", ""}
+	}
+	return s, nil
+}
+
+// Path is the address at which the next article is scanned.
+func (s stockView) Path() string {
+	return stockPath + "?" + string(queryWith("kind", s.Kind, "since", s.Since, "note", s.Note))
+}
+
+// PathOf is the address at which an article's quantity is asked for.
+func (s stockView) PathOf(sku string) string { return s.Path() + "&" + string(queryWith("sku", sku)) }
+
+// stockPage is GET /articles/stock?kind=, with a scan in ?q= or an article in ?sku=.
+func (c *Console) stockPage(v *visit) error {
+	s, err := readStockView(v.QueryParams())
+	if err := cmp.Or(err, v.plainQuery()); err != nil {
+		return err
+	}
+	s.ID = ""
+	return c.showStock(v, v.QueryParam("sku"), s)
+}
+
+// showStock gives a form without an ID a new one, and a new mark.
+func (c *Console) showStock(v *visit, sku string, s stockView) error {
+	err := v.view(func(tx *store.Tx) error {
+		if keeps, err := tx.KeepsStock(); err != nil || !keeps {
+			return cmp.Or[error](err, refusal{http.StatusConflict, "articles.warehouse", ""})
+		}
+		mark, err := tx.StockMark()
+		if s.ID == "" {
+			s.ID, s.Mark = rand.Text(), mark
+		}
+		if sku == "" {
+			s.Since = cmp.Or(s.Since, mark)
+		}
+		if err := cmp.Or(err, s.choose(tx, sku)); err != nil || s.Since == 0 {
+			return err
+		}
+		if s.Done, err = tx.StockMovesByHand(s.Kind, s.Since, articlesOnAPage); err != nil {
+			return err
+		}
+		var skus []string
+		for _, m := range s.Done {
+			skus = append(skus, m.SKU)
+		}
+		s.Named, err = tx.ArticlesWith(skus)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	status := http.StatusOK
+	if s.Problem != "" {
+		status = http.StatusUnprocessableEntity
+	}
+	return v.show(status, "articles_stock", sheet{Title: v.lang.say("stock.title." + string(s.Kind)), Path: s.Path(), Body: s})
+}
+
+// choose finds the article by its code, or else by the text.
+func (s *stockView) choose(tx *store.Tx, sku string) (err error) {
+	if sku != "" {
+		a, known, err := tx.Article(sku)
+		if s.Article = &a; !known {
+			return cmp.Or(err, store.ErrNotFound)
+		}
+	} else if s.Text != "" {
+		if s.Found, _, err = findArticles(tx, store.ArticleFilter{Words: s.Text, Limit: articlesOnAPage}); len(s.Found) == 1 {
+			s.Article = &s.Found[0]
+		}
+	}
+	return err
+}
+
+// moveStock is POST /articles/stock.
+func (c *Console) moveStock(v *visit) error {
+	f, err := v.form()
+	if err != nil {
+		return err
+	}
+	s, err := readStockView(f)
+	if err != nil || !f.Has("mark") || s.ID == "" {
+		return refusal{http.StatusBadRequest, "error.form", ""}
+	}
+	var m till.Move
+	var a till.Article
+	sku, who := strings.ToValidUTF8(strings.ReplaceAll(f.Get("sku"), "\x00", ""), ""), v.who()
+	err = c.opt.DB.AtTill(v.Request().Context(), func(tx *store.Tx) (err error) {
+		if m, _, err = tx.MoveStock(sku, till.StockAct{ID: s.ID, Kind: s.Kind, Quantity: till.Typed(s.Quantity), Mark: &s.Mark, Note: s.Note}, who); err == nil {
+			a, _, err = tx.Article(sku)
+		}
+		return err
+	})
+	var code till.Code
+	switch s.Problem, code = v.lang.articleRefusal(err); code {
+	case "":
+	case till.IDReused:
+		s.ID, s.Problem = "", v.lang.say("stock.sent_before")
+	case till.CountedSince:
+		s.ID, s.Quantity = "", ""
+	case till.Scanned:
+		s.Quantity = ""
+	}
+	if s.Problem != "" {
+		return c.showStock(v, sku, s)
+	} else if err != nil {
+		return err
+	}
+	next := s.Path()
+	if s.Since == 0 {
+		next = articlePath(sku)
+	}
+	return v.done(next, v.lang.say("stock.done."+string(s.Kind), "Name", visible(a.Name), "Quantity", v.lang.shelf(m.Quantity, a.Unit), "Stock", v.lang.shelf(*a.Stock, a.Unit)))
+}

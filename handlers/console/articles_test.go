@@ -1,0 +1,135 @@
+package console
+
+import (
+	"html"
+	"net/url"
+	"regexp"
+	"strings"
+	"testing"
+
+	"comanda/schema/till"
+	"comanda/store"
+)
+
+// filled is a page's hidden fields, with names and values on top.
+func (p page) filled(pairs ...string) url.Values {
+	main, _, _ := strings.Cut(p.body, "</main>")
+	form := url.Values{}
+	for _, m := range regexp.MustCompile(`type="hidden" name="(\w+)" value="([^"]*)"`).FindAllStringSubmatch(main, -1) {
+		form.Set(m[1], html.UnescapeString(m[2]))
+	}
+	for i := 0; i < len(pairs); i += 2 {
+		form.Set(pairs[i], pairs[i+1])
+	}
+	return form
+}
+
+func (s *shop) hasInStock(sku, want string) {
+	s.Helper()
+	s.update(func(tx *store.Tx) error {
+		a, known, err := tx.Article(sku)
+		if !known || a.Stock.String() != want {
+			s.Errorf("%s has %v in stock, want %s", sku, a.Stock, want)
+		}
+		return err
+	})
+}
+
+func shopWithWater(t *testing.T) *shop {
+	s := newShop(t)
+	form := s.get("/article?q=012345678905").wants(200, ">012345678905</textarea>").
+		filled("name", "<i>Agua", "price", "12,50", "currency", "mxn", "barcodes", "012345678905\r\n", "sku", "../A", "stock", "1.5", "minimum", "5")
+	s.do("POST", "/article", form).wants(422, "whole number", `value="12,50"`)
+	s.get("/articles").wants(200, "no articles yet")
+	form.Set("stock", "10")
+	s.do("POST", "/article", form).wants(303)
+	s.do("POST", "/article", form).wants(303)
+	form.Set("name", "Pan")
+	s.do("POST", "/article", form).wants(422, "<i>Agua")
+	s.hasInStock("../A", "10")
+	return s
+}
+
+func TestArticleIsAddedEditedAndArchived(t *testing.T) {
+	t.Parallel()
+	s := shopWithWater(t)
+	s.get("/articles?q=12345678905").wants(303)
+	s.get("/articles?q=%00").wants(400, "scan it again")
+	if p := s.get("/articles?q=agua").wants(200, "<i>Agua", "In stock: 10"); strings.Contains(p.body, "<i>Agua") {
+		t.Error("a name is markup")
+	}
+	s.get("/articles?show=low").wants(200, "No article is on this list")
+	form := s.get(articlePath("../A")).wants(200, "Counted: 10", "12.50").filled("name", "Agua", "price", "13", "currency", "MXN", "minimum", "10")
+	s.do("POST", "/article", form).wants(303)
+	s.get("/articles?show=low").wants(200, "Agua", "13.00")
+	form.Set("do", "archive")
+	s.do("POST", "/article", form).wants(303)
+	s.get("/articles?q=agua").wants(200, "No article was found")
+	s.get("/articles?show=archived").wants(200, "Agua")
+	s.get("/articles/export").wants(200, "../A,Agua,13.00,MXN,10,10,piece,0%,,yes")
+}
+
+func TestStockByScanning(t *testing.T) {
+	t.Parallel()
+	s := shopWithWater(t)
+	scan := func(kind string) page {
+		return s.get(stockPath+"?"+s.get(stockPath+"?kind="+kind).filled("q", "0012345678905").Encode()).wants(200, "Agua")
+	}
+	count, stale, delivery := scan("counted"), scan("counted"), scan("received")
+	s.do("POST", stockPath, delivery.filled("quantity", "7501000000012")).wants(422, "scanned barcode")
+	s.do("POST", stockPath, delivery.filled("quantity", "24")).wants(303)
+	s.do("POST", stockPath, delivery.filled("quantity", "24")).wants(303)
+	s.do("POST", stockPath, delivery.filled("quantity", "42")).wants(422, "saved before", "Saved so far")
+	s.hasInStock("../A", "34")
+
+	// The shelf had 8 when the count began. A refused quantity must not move that moment.
+	again := s.do("POST", stockPath, count.filled("quantity", "ocho")).wants(422)
+	s.do("POST", stockPath, again.filled("quantity", "8")).wants(303)
+	s.hasInStock("../A", "32")
+	s.do("POST", stockPath, scan("counted").filled("quantity", "30")).wants(303)
+	s.do("POST", stockPath, stale.filled("quantity", "8")).wants(422, "counted again")
+	s.do("POST", stockPath, scan("lost").filled("quantity", "2")).wants(303)
+	s.hasInStock("../A", "28")
+	s.get(stockPath+"?kind=received&q=999").wants(200, "No article was found for “999”", "Add it")
+}
+
+func TestArticlesOfAWarehouseAndAViewer(t *testing.T) {
+	t.Parallel()
+	s := shopWithWater(t)
+	s.account("eve", store.RoleView)
+	eve := s.login("eve")
+	s.do("GET", articlePath("../A"), nil, keyed(eve)).wants(200, `id="level"`)
+	for _, path := range []string{"/article", stockPath, "/articles/import"} {
+		s.do("POST", path, url.Values{"sku": {"B"}}, keyed(eve)).wants(403)
+	}
+	s.update(func(tx *store.Tx) error {
+		_, err := tx.MakeReal([]store.TargetAddress{{Name: store.LedgerInventory, URL: "https://stock.example/x"}}, "test")
+		return err
+	})
+	for _, path := range []string{"/articles", articlePath("../A")} {
+		if p := s.get(path).wants(200, "Your warehouse keeps"); strings.Contains(p.body, "In stock") || strings.Contains(p.body, `id="level"`) || strings.Contains(p.body, stockPath) {
+			t.Errorf("%s shows a level", path)
+		}
+	}
+	s.get(stockPath + "?kind=counted").wants(409)
+}
+
+func TestUploadOfArticles(t *testing.T) {
+	t.Parallel()
+	const path = "/articles/import"
+	s := newShop(t)
+	s.lang = "es"
+	s.get(path).wants(200, `type="file"`)
+	preview := s.sendFile(path, "file", "Código;Nombre;Precio;Existencias\nA;<i>Agua;12,50;7\n;BEBIDAS;;").wants(422, "en qué moneda").
+		carryOn(path, "currency", "mxn").wants(200, "<i>Agua", "12.50", "nuevos: 1", "fila 3: La fila no tiene precio")
+	s.get("/articles").wants(200, "Todavía no hay")
+	save := []string{"currency", "mxn", "shown", regexp.MustCompile(`name="shown" value="(\w+)"`).FindStringSubmatch(preview.body)[1]}
+	preview.carryOn(path, save...).wants(303)
+	preview.carryOn(path, save...).wants(303)
+	s.hasInStock("A", "7")
+	s.update(func(tx *store.Tx) error {
+		_, _, err := tx.PutArticle(till.ArticleForm{SKU: "A", Name: "Agua", Price: "14"}, "test")
+		return err
+	})
+	preview.carryOn(path, save...).wants(409, "no se guardó nada", "14.00", "12.50")
+}
