@@ -23,17 +23,25 @@ func (tx *Tx) TakeBackPayment(customerID, id, note, who string) (_ Entry, added 
 	return journal.TakeBackPayment(tx.journalTx, customerID, id, note, who)
 }
 
+// tillTries is how many busy timeouts an act waits for another process. The largest import of articles takes about one.
+const tillTries = 6
+
 // AtTill runs an act of the till, on its articles or on their stock, as Accept does. A *till.Refusal comes before any
 // write, so it is returned without undoing the other functions of the commit. A repeat is answered on a full disk too, or
 // a cashier would take the act for lost.
 func (db *DB) AtTill(ctx context.Context, act func(*Tx) error) error {
-	var refused error
-	err := db.Accept(ctx, func(tx *Tx) error {
-		if refused = act(tx); errors.As(refused, new(*till.Refusal)) {
-			return nil
+	var refused, err error
+	for range tillTries {
+		err = db.Accept(ctx, func(tx *Tx) error {
+			if refused = act(tx); errors.As(refused, new(*till.Refusal)) {
+				return nil
+			}
+			return refused
+		})
+		if !errors.Is(err, ErrBusy) || errors.Is(err, ErrAway) || errors.Is(err, ErrUnknownOutcome) {
+			break
 		}
-		return refused
-	})
+	}
 	if errors.Is(err, ErrFull) && !errors.Is(err, ErrUnknownOutcome) && db.ReadsAreDurable() && db.View(ctx, act) == nil { // only a repeat writes nothing
 		return nil
 	}

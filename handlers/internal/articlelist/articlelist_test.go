@@ -223,6 +223,30 @@ func TestExportIsReadBack(t *testing.T) {
 	}
 }
 
+func TestTillWaitsForAnotherProcess(t *testing.T) {
+	const timeout = 500 * time.Millisecond
+	path := storetest.Path(t)
+	var dbs [2]*store.DB
+	for i := range dbs {
+		db, err := store.Open(t.Context(), path, store.Options{Synchronous: "OFF", Readers: 1, BusyTimeout: timeout})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer db.Close()
+		dbs[i] = db
+	}
+	sold := make(chan error, 1)
+	err := dbs[0].Update(t.Context(), func(tx *store.Tx) error {
+		_, err := tx.StockMark()
+		go func() { sold <- dbs[1].AtTill(t.Context(), func(*store.Tx) error { return nil }) }()
+		time.Sleep(timeout * 3 / 2) // the length of the import is the subject
+		return err
+	})
+	if waited := <-sold; err != nil || waited != nil {
+		t.Errorf("the import ends with %v, and the sale with %v", err, waited)
+	}
+}
+
 // BenchmarkLargestList prints for how long the first import of the largest list, and then one of new prices, keeps sales waiting.
 func BenchmarkLargestList(b *testing.B) {
 	for b.Loop() {
