@@ -2,6 +2,7 @@ package handlers
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -62,6 +63,9 @@ func otherwiseDecided(tx *store.Tx, t store.NewTicket) (string, error) {
 	against := map[string]string{store.LedgerRefund: store.TicketInventorySync, store.LedgerInventory: store.TicketIssueRefund}
 	if against[o.Decision] != t.EffectType {
 		return "", err
+	}
+	if sale, atTill, err := tx.TillEntry(t.OrderID); err != nil || atTill && sale.OrderID == t.OrderID {
+		return "", cmp.Or(err, store.ErrAtTill)
 	}
 	return o.Decision, err
 }

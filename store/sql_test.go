@@ -5,6 +5,7 @@ import (
 	"go/build"
 	"go/parser"
 	gotoken "go/token"
+	"maps"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -27,7 +28,11 @@ type source struct {
 }
 
 // readSource is the code of this package and all its layers.
-var readSource = sync.OnceValue(func() source { return readDirs(append(layerDirs(), ".")...) })
+var readSource = sync.OnceValue(func() source {
+	s := readDirs(append(layerDirs(), ".")...)
+	maps.Copy(s.consts, readDirs("../schema/book", "../schema/till").consts) // statements name their words
+	return s
+})
 
 func readDirs(dirs ...string) source {
 	s := source{consts: map[string]ast.Expr{}}

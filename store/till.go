@@ -7,12 +7,14 @@ import (
 
 	"comanda/schema/till"
 	"comanda/store/internal/journal"
+	"comanda/store/internal/shop"
 	"comanda/store/internal/stock"
 )
 
-// The types of the packages journal and stock. They are documented there.
+// The types of the packages journal, shop and stock. They are documented there.
 type (
 	ArticleChange = stock.ArticleChange
+	SoldLine      = shop.SoldLine
 	ArticleFilter = stock.ArticleFilter
 	JournalFilter = journal.JournalFilter
 	TillOutcome   = journal.Outcome

@@ -14,3 +14,17 @@ func ReadConnected(tx *store.Tx) (Connected, error) {
 	warehouse, err := tx.Target(store.LedgerRelease)
 	return Connected{gateway.Real(), warehouse.Real()}, err
 }
+
+// Restocks reports whether a return to stock of these lines is real: a warehouse hears of it, or this file keeps all their levels.
+func Restocks(tx *store.Tx, lines []store.PartLine) (bool, error) {
+	to, err := ReadConnected(tx)
+	if err != nil || to.Warehouse || len(lines) == 0 {
+		return to.Warehouse, err
+	}
+	for _, l := range lines {
+		if a, _, err := tx.Article(l.SKU); err != nil || a.Stock == nil {
+			return false, err
+		}
+	}
+	return true, nil
+}

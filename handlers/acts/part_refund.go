@@ -20,6 +20,7 @@ type PartReport struct {
 	Waits     []Wait    `json:"-"`
 	Way       book.Way  `json:"-"` // how a person has paid it; "" if comanda does
 	Connected Connected `json:"-"`
+	Restocks  bool      `json:"-"` // see Restocks
 }
 
 // GiveBack gives a part of an order back, or previews that. Its error may be a Problem, a *store.PartRefusal or
@@ -41,6 +42,9 @@ func GiveBack(ctx context.Context, db *store.DB, n store.NewPart, preview bool) 
 	}
 	err = within(ctx, func(tx *store.Tx) (err error) {
 		if r.PartResult, err = do(tx, n); err != nil {
+			return err
+		}
+		if r.Restocks, err = Restocks(tx, r.Part.Lines); err != nil {
 			return err
 		}
 		if r.Connected, err = ReadConnected(tx); err == nil && r.Part.Status == "pending" && r.Sent() {
@@ -67,7 +71,7 @@ func (r PartReport) Doubtful() bool {
 func (r PartReport) says() string {
 	p, g := r.Part, r.GivenBack
 	s := p.Amount + " " + g.Currency + r.how()
-	if p.Restock && r.Connected.Warehouse && !r.Repeat {
+	if p.Restock && r.Restocks && !r.Repeat {
 		s += ", and " + count(len(p.Lines), "article") + " to go back into stock"
 	}
 	switch {
@@ -78,7 +82,7 @@ func (r PartReport) says() string {
 	default:
 		s = fmt.Sprintf("noted: %s; %s is left", s, g.Left)
 	}
-	if p.Restock && !r.Connected.Warehouse {
+	if p.Restock && !r.Restocks {
 		s += "; no warehouse is connected, so the return to stock is only noted: put the articles back by hand"
 	}
 	if p.OnAccount() && !g.Drawn {

@@ -6,6 +6,7 @@ import (
 
 	"comanda/schema/book"
 	"comanda/schema/money"
+	"comanda/schema/till"
 	"comanda/store"
 )
 
@@ -30,7 +31,9 @@ func Figures(s book.Statement) []Figure {
 		{"under_way", s.UnderWay, false}, {"overpaid", s.Overpaid, false}, {"off_debt", s.OffDebt, false},
 		{owed, s.Owed, false}, {"owed_by_customer", s.Owes, false}, {"given_up", s.Waived, false},
 		{"left", s.Left, false}, {"beyond", s.Beyond, true}, {"in_doubt", s.InDoubt, false},
-	}, func(f Figure) bool { return f.Amount.IsZero() && f.Name != "paid" && f.Name != "left" })
+	}, func(f Figure) bool {
+		return f.Amount.IsZero() && f.Name != "paid" && f.Name != "left" || s.AtTill && f.Name == "deposit"
+	})
 }
 
 // Entry is a line of a statement: a refund, an amount that came off the debt, or the unpaid share of a return.
@@ -64,7 +67,10 @@ func Entries(s book.Statement) (all []Entry) {
 	for i := range all {
 		e := &all[i]
 		e.First, shown[e.Return] = !shown[e.Return], true
-		e.Acts = slices.DeleteFunc(e.Acts, func(do book.Act) bool { return e.asked(s.Questions, do) })
+		e.Acts = slices.DeleteFunc(e.Acts, func(do book.Act) bool { return s.AtTill || e.asked(s.Questions, do) })
+		if s.AtTill && e.State == "owed" && e.Amount.IsZero() { // a gift has come back
+			e.State = "done"
+		}
 	}
 	return all
 }
@@ -138,4 +144,12 @@ func Parks(q book.Question, ticketID int64, effectType string) bool {
 		return effectType == store.TicketInventorySync
 	}
 	return q.TicketID == ticketID && q.Topic != book.AskTwice
+}
+
+// PaidAtTill reports whether a till has paid an entry out.
+func PaidAtTill(story store.Story, e Entry) bool {
+	return e.Refund != nil && slices.ContainsFunc(story.Till, func(paid till.Entry) bool {
+		return e.Return != nil && e.Return.ID == paid.Number.String() ||
+			slices.ContainsFunc(e.Refund.Movements, func(m book.Movement) bool { return m.Teller == book.Person && m.OwnID == paid.Number.String() })
+	})
 }

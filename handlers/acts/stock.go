@@ -11,7 +11,7 @@ import (
 type Stock string
 
 const (
-	stockBack  Stock = "back"  // the warehouse has confirmed it, or a person
+	stockBack  Stock = "back"  // by the warehouse's word, a person's, or in this file's own stock
 	stockDue   Stock = "due"   // its release is not done yet
 	stockNoted Stock = "noted" // its release is simulated
 	stockKept  Stock = "kept"  // no release was asked for, or it was discarded
@@ -36,7 +36,7 @@ func StockOf(story store.Story, r book.Return, to Connected) Stock {
 		}
 		state := stockKept
 		if !l.PutBack.IsZero() {
-			state = releaseState(story, store.Key(store.LedgerRelease, order, l.SKU, r.ID), to)
+			state = releaseState(story, store.Key(store.LedgerRelease, order, l.SKU, r.ID), to.Warehouse || story.Stocked[l.SKU])
 		}
 		worst = max(worst, slices.Index(stocks, state))
 	}
@@ -46,16 +46,16 @@ func StockOf(story store.Story, r book.Return, to Connected) Stock {
 	return stocks[worst]
 }
 
-func releaseState(story store.Story, key string, to Connected) Stock {
+func releaseState(story store.Story, key string, willMove bool) Stock {
 	done := slices.IndexFunc(story.Ledger, func(l store.LedgerRow) bool { return l.EffectKey == key })
 	switch {
-	case done >= 0 && story.Ledger[done].How != "local":
+	case done >= 0 && story.How(story.Ledger[done]) != "local":
 		return stockBack
 	case done >= 0:
 		return stockNoted
 	case slices.ContainsFunc(story.Tickets, func(t store.Ticket) bool { return t.Key == key && t.Status == "discarded" }):
 		return stockKept
-	case !to.Warehouse:
+	case !willMove:
 		return stockNoted
 	}
 	return stockDue

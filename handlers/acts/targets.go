@@ -1,6 +1,7 @@
 package acts
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -12,16 +13,23 @@ type Target struct {
 	store.Target
 	State string `json:"state"` // "up", "paused", "offline" or "held"
 	Until int64  `json:"-"`     // see store.Target.HoldEnds
+	Till  bool   `json:"-"`     // the shop uses its till, so a target that is not real is no trial
+}
+
+// OwnStock reports whether this file's levels stand in the target's place.
+func (t Target) OwnStock() bool {
+	return t.Till && !t.Real() && (t.Name == store.LedgerInventory || t.Name == store.LedgerRelease)
 }
 
 // Targets are the program's targets, which names lists, and those of the file, as they stand.
 func Targets(tx *store.Tx, names []string) ([]Target, error) {
 	known, err := tx.AllTargets(names)
+	till, unread := tx.UsesTill()
 	all := make([]Target, len(known))
 	for i, t := range known {
-		all[i] = Target{t, t.State(tx.Now()), t.HoldEnds(tx.Now())}
+		all[i] = Target{t, t.State(tx.Now()), t.HoldEnds(tx.Now()), till}
 	}
-	return all, err
+	return all, cmp.Or(err, unread)
 }
 
 // FindTarget returns one of Targets, or an error that lists them and is store.ErrNotFound.

@@ -9,6 +9,7 @@ import (
 
 	"comanda/handlers/cli"
 	"comanda/handlers/settings"
+	"comanda/schema/till"
 	"comanda/store"
 	"comanda/store/storetest"
 )
@@ -20,12 +21,14 @@ func TestBannerOfARealShop(t *testing.T) {
 		targets   []settings.TargetConfig
 		creditURL string
 		before    string // a command
+		article   bool
 		offers    bool
 	}{
 		"a new file":      {offers: true},
 		"a real gateway":  {targets: []settings.TargetConfig{gateway}},
 		"a credit source": {creditURL: "https://credit.example"},
 		"a credit book":   {before: "credit set CUS-7 5 MXN"},
+		"articles":        {article: true},
 		"a centre":        {before: "centre add norte"},
 	} {
 		db := filepath.Join(t.TempDir(), "shop.db")
@@ -38,10 +41,19 @@ func TestBannerOfARealShop(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		if c.article {
+			err := a.db.AtTill(t.Context(), func(tx *store.Tx) error {
+				_, _, err := tx.PutArticle(till.ArticleForm{SKU: "A", Name: "Coffee", Currency: "MXN"}, "test")
+				return err
+			})
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
 		check := func(offers bool) {
 			var text strings.Builder
 			cli.Banner(&text, a.banner(t.Context(), cli.Words{}, false))
-			if got := text.String(); strings.Contains(got, "rm -f") != offers || strings.Contains(got, "ORD-2041") != offers || !strings.Contains(got, a.URL()) {
+			if got := text.String(); strings.Contains(got, "rm -f") != offers || strings.Contains(got, "ORD-2041") != offers || !strings.Contains(got, a.URL()) || strings.Contains(got, "LAB") == c.article {
 				t.Errorf("%s, offers wanted: %v\n%s", name, offers, got)
 			}
 		}

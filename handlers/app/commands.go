@@ -142,11 +142,13 @@ func (a *Appliance) runAloud(ctx context.Context, words cli.Words, opened func(b
 func (a *Appliance) banner(ctx context.Context, words cli.Words, throwaway bool) cli.BannerInfo {
 	c, endpoints := a.server.config, a.server.endpoints
 	all, webhooks := endpoints[0], endpoints[len(endpoints)-1]
-	var cashier bool
-	_ = a.db.View(ctx, func(tx *store.Tx) (err error) { // on an error the banner says nothing of the login
-		cashier, err = tx.HasCashier()
+	var cashier, till bool
+	_ = a.db.View(ctx, func(tx *store.Tx) (err error) { // on an error the banner says nothing of the login or the till
+		if cashier, err = tx.HasCashier(); err == nil {
+			till, err = tx.UsesTill()
+		}
 		return err
 	})
 	return cli.BannerInfo{URL: all.Base, Cert: c.TLS.Cert, Name: a.server.keys.Pair.NameFor(all.Addr()), WebhookURL: webhooks.Base, Webhooks: c.Webhooks, File: a.db.Path(),
-		Targets: a.modes(), Words: words, InUse: cashier || a.inUse(ctx), Throwaway: throwaway, Insecure: c.Exposed(), RequireLogin: c.RequireLogin, Cashier: cashier}
+		Targets: a.modes(), Words: words, InUse: cashier || a.inUse(ctx), Throwaway: throwaway, Insecure: c.Exposed(), RequireLogin: c.RequireLogin, Cashier: cashier, Till: till}
 }

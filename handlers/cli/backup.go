@@ -105,6 +105,8 @@ func (c *restoreCmd) Run(s *session) error {
 	say(true, "wait for the senders: "+store.EarlyCatchUp)
 	say(r.InDoubt > 0, "perhaps sent since the backup: "+plural(r.InDoubt, "ticket"))
 	say(true, "accounts, tokens, credit limits and forgotten customers are as in the backup: repeat later changes")
+	say(r.Till, "the till's sales, returns, payments and closings since the backup are lost, and so are changes to articles and stock: "+
+		"count the drawers and the shelves, and check your customers' debts. New receipts get a new series")
 	say(r.Replaced != "", "the file that was there is now "+r.Replaced)
 	say(r.Forgotten > 0, "that file has "+plural(int(r.Forgotten), "order")+" more"+firstIDs(r.ForgottenIDs))
 	say(len(r.Closed) > 0, "undone, discarded or paid another way in that file, and so not sent: "+r.Closed.Total()+firstIDs(keysOf(r.Closed)))

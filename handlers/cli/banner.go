@@ -30,6 +30,8 @@ type BannerInfo struct {
 	Words      Words
 	// InUse says that the file holds a shop's data, or that a shop's systems are connected.
 	InUse bool
+	// Till says that the shop has articles, or has sold at its till.
+	Till bool
 	// Throwaway: the file goes when the program stops.
 	Throwaway bool
 	// Insecure says that other machines can reach the server although no account may exist.
@@ -47,7 +49,7 @@ const bannerOrder = `{"event_id":"EVT-1","order_id":"ORD-2041","customer_id":"CU
 func Banner(w io.Writer, b BannerInfo) {
 	var modes []string
 	for _, name := range slices.Sorted(maps.Keys(b.Targets)) {
-		modes = append(modes, name+" "+strings.ToUpper(b.Targets[name]))
+		modes = append(modes, name+" "+b.mode(name))
 	}
 	insecure := ""
 	if b.Insecure {
@@ -61,9 +63,20 @@ func Banner(w io.Writer, b BannerInfo) {
 	_, _ = io.WriteString(w, b.Words.Text("banner", "URL", b.named(b.URL), "Webhooks", b.webhooks(), "Practice", b.practice(), "Try", b.try(), "Look", b.accessLine(), "File", b.File, "OnServer", store.IsURL(b.File), "Targets", strings.Join(modes, ", "), "Afresh", b.afresh(), "Login", login, "Insecure", insecure))
 }
 
+// mode names a target's mode. A till's shop is no trial: it keeps its own stock, and needs no gateway.
+func (b BannerInfo) mode(name string) string {
+	switch {
+	case !b.Till || b.Targets[name] == "real":
+		return strings.ToUpper(b.Targets[name])
+	case name == store.LedgerInventory || name == store.LedgerRelease:
+		return "OWN STOCK"
+	}
+	return "NOT CONNECTED"
+}
+
 // practice reports whether neither a sample order nor the removal of the file can do harm.
 func (b BannerInfo) practice() bool {
-	return b.Throwaway || !b.InUse && !slices.Contains(slices.Collect(maps.Values(b.Targets)), "real")
+	return b.Throwaway || !b.InUse && !b.Till && !slices.Contains(slices.Collect(maps.Values(b.Targets)), "real")
 }
 
 // fromHere is the address under which this machine reaches the server, and is recognised as local.

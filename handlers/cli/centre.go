@@ -126,6 +126,7 @@ func boxOutcomes(o store.BoxOrder) string {
 			all = append(all, text)
 		}
 	}
+	add(o.AtTill, "sold at the till")
 	add(o.TakenBack, "taken back")
 	for _, r := range o.Refunds {
 		add(true, r.Amount+" "+r.Outcome)

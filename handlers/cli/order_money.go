@@ -100,7 +100,9 @@ func entryNotes(e acts.Entry, story store.Story, to acts.Connected) (notes []str
 		if r.Reference != "" {
 			notes = append(notes, r.Reference)
 		}
-		if r.Origin == book.Elsewhere {
+		if acts.PaidAtTill(story, e) {
+			notes = append(notes, "at the till")
+		} else if r.Origin == book.Elsewhere {
 			notes = append(notes, "made outside comanda")
 		}
 		if r.Flaw != "" {

@@ -87,7 +87,7 @@ func (s *session) printReport(r report.Report) error {
 	s.printf("%s to %s (%s)\n", r.FirstDay(), r.LastDay(), r.From.Format("MST"))
 	if len(r.ByCurrency) == 0 {
 		s.printf("no orders and no refunds\n")
-		return nil
+		return s.printTill(r)
 	}
 	err := s.table(func(row func(...string)) {
 		cell := func(t store.Tally) string { return fmt.Sprintf("%s (%d)", t.Amount, t.N) }
@@ -107,5 +107,28 @@ func (s *session) printReport(r report.Report) error {
 			s.printf("takings %s %s: net, less %s sold on credit, plus %s taken off debts and %s in payments\n", t.Takings, t.Currency, t.OnCredit.Amount, t.OffDebt.Amount, t.Collected.Amount)
 		}
 	}
-	return err
+	return cmp.Or(err, s.printTill(r))
+}
+
+// printTill prints the tills' money by way of payment, and their closings.
+func (s *session) printTill(r report.Report) (err error) {
+	for _, m := range r.Till {
+		s.printf("\nat the till, in %s: cash in %s, cash out %s, rounding %s\n", s.show(string(m.Currency)), m.CashIn, m.CashOut, m.Rounding)
+		err = cmp.Or(err, s.table(func(row func(...string)) {
+			row("WAY", "SOLD", "RETURNED", "PAYMENTS", "NET")
+			for _, w := range m.Ways {
+				row(string(w.Way), w.Sold.String(), w.Returned.String(), w.Collected.String(), w.Net.String())
+			}
+		}))
+	}
+	if err != nil || len(r.Closings) == 0 {
+		return err
+	}
+	s.printf("\n")
+	return s.table(func(row func(...string)) {
+		row("CLOSING", "AT", "TILL", "CASHIER", "CURRENCY", "EXPECTED", "COUNTED", "DIFFERENCE")
+		for _, c := range r.Closings {
+			row(c.Number, c.At.Format("2006-01-02 15:04"), c.Till, c.Who, string(c.Currency), c.Expected.String(), c.Counted.String(), c.Difference.String())
+		}
+	})
 }

@@ -43,6 +43,9 @@ func (s *session) story(id string, story store.Story) error {
 	if err := s.order(id, story.Order); err != nil {
 		return err
 	}
+	if sale := story.AtTill(); sale != nil {
+		s.printf("  sold at till %s as %s; take it back at the till\n", s.show(sale.Till), sale.Number)
+	}
 	if err := s.sale(story); err != nil {
 		return err
 	}
@@ -139,16 +142,16 @@ func (s *session) order(id string, o *store.Order) error {
 
 // lineItems shortens [{"sku":"A","quantity":2}] to "2 × A"; unreadable text stays as it is.
 func lineItems(text string) string {
-	var lines []struct {
-		SKU      string      `json:"sku"`
-		Quantity json.Number `json:"quantity"`
-	}
+	var lines []store.SoldLine
 	if json.Unmarshal([]byte(text), &lines) != nil || len(lines) == 0 {
 		return text
 	}
 	parts := make([]string, len(lines))
 	for i, l := range lines {
 		parts[i] = l.Quantity.String() + " × " + l.SKU
+		if sold := strings.TrimSpace(l.Name + " " + l.Total); sold != "" {
+			parts[i] += " (" + sold + ")"
+		}
 	}
 	return strings.Join(parts, ", ")
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"comanda/handlers/acts"
+	"comanda/schema/till"
 	"comanda/store"
 )
 
@@ -116,6 +117,7 @@ func (s *attentionSheet) readStuck(v *visit, tx *store.Tx) error {
 
 // remedy returns the advice for a cause, and the acts that can end it.
 func remedy(c store.Cause) (advice string, offered []string) {
+	_, sold := till.NumberOf(c.OrderID)
 	switch word := reasonWord(c.Detail, c.Stopped()); {
 	case c.Happened, c.EffectState == store.EffectInDoubt:
 		return "in_doubt", []string{store.ActResolve}
@@ -123,6 +125,8 @@ func remedy(c store.Cause) (advice string, offered []string) {
 		return "accepted", []string{store.ActResolve}
 	case c.TakenBack:
 		return "taken_back", []string{store.ActSettle}
+	case sold && partyOf(c.EffectType) == "warehouse":
+		return "sale", []string{store.ActSettle, store.ActRetry}
 	case slices.Contains([]string{"stopped", "already", "twice", "disputed"}, word):
 		return "check", []string{store.ActSettle, store.ActRetry}
 	case word == "stock" || word == "limit":

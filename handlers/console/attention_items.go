@@ -167,7 +167,7 @@ func (i *item) compare(l *language, tx *store.Tx) error {
 func linesNotIn(o, other *order.Order) string {
 	var parts []string
 	for _, line := range o.Lines {
-		if !slices.Contains(other.Lines, line) {
+		if !slices.ContainsFunc(other.Lines, func(l order.Line) bool { return l.JSON() == line.JSON() }) {
 			parts = append(parts, fmt.Sprint(line.Amount(), " × ", visible(line.SKU)))
 		}
 	}

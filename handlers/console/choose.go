@@ -63,7 +63,7 @@ func (s *choiceSheet) readTargets(v *visit) error {
 		case triage.ChooseRefund:
 			s.Target = &refund
 		case triage.ChooseAccept:
-			s.Target, s.Unmoved = &stock, refund.Real() && !stock.Real()
+			s.Target, s.Unmoved = &stock, refund.Real() && !stock.Real() && !stock.OwnStock()
 		}
 		return nil
 	})

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"comanda/handlers/acts"
+	"comanda/schema/money"
+	"comanda/schema/till"
 	"comanda/store"
 )
 
@@ -17,28 +19,29 @@ const (
 
 // counterSheet is the data of the first page.
 type counterSheet struct {
-	Says     []sentence // the most important first
-	Targets  []acts.Target
-	To       acts.Connected
-	Boxes    []store.Box
-	Needs    needs
-	Stuck    []store.OpenTicket
-	Waiting  []store.OpenTicket
-	AtTarget int64         // of Waiting
-	Today    []store.Total // by currency
-	Shop     string
-	Oldest   int64 // age of the oldest pending ticket, ms; 0 for none
-	Paused   bool
-	LastPass *int64 // ms ago
-	Relays   []store.Relay
-	Now      int64
-	Chart    chart
-	First    bool   // no order has come yet
-	Real     bool   // some effects go out for real
-	Host     string // for the sample curl command
-	File     string
-	Sample   bool // show the button that sends a sample order
-	Break    bool // invite to "Break it"
+	Says      []sentence // the most important first
+	Targets   []acts.Target
+	To        acts.Connected
+	Boxes     []store.Box
+	Needs     needs
+	Stuck     []store.OpenTicket
+	Waiting   []store.OpenTicket
+	AtTarget  int64         // of Waiting
+	Today     []store.Total // by currency
+	Shop      string
+	Oldest    int64 // age of the oldest pending ticket, ms; 0 for none
+	Paused    bool
+	LastPass  *int64 // ms ago
+	Relays    []store.Relay
+	Now       int64
+	Chart     chart
+	First     bool   // no order has come yet
+	Real      bool   // some effects go out for real
+	Host      string // for the sample curl command
+	File      string
+	Sample    bool            // show the button that sends a sample order
+	Simulated map[string]bool // by currency: today's refunds may have been simulated
+	Break     bool            // invite to "Break it"
 }
 
 // counter is GET /: the shop's status.
@@ -114,7 +117,7 @@ func (s *counterSheet) readOrders(tx *store.Tx) error {
 		return err
 	}
 	known, err := tx.Sources() // with one, orders come from the shop's own system
-	s.First = len(known)+len(s.Boxes) == 0
+	s.First = len(known)+len(s.Boxes) == 0 && !slices.ContainsFunc(s.Targets, func(t acts.Target) bool { return t.Till })
 	return err
 }
 
@@ -123,6 +126,14 @@ func (s *counterSheet) readToday(tx *store.Tx, zone *time.Location) error {
 	year, month, day := time.UnixMilli(s.Now).In(zone).Date()
 	from := time.Date(year, month, day, 0, 0, 0, 0, zone)
 	totals, err := tx.Totals(from.UnixMilli(), from.AddDate(0, 0, 1).UnixMilli())
-	s.Today = totals.ByCurrency
+	if err != nil {
+		return err
+	}
+	atTill, err := tx.TillTotals(from.UnixMilli(), from.AddDate(0, 0, 1).UnixMilli())
+	s.Today, s.Simulated = totals.ByCurrency, map[string]bool{}
+	for _, t := range s.Today {
+		returned, _ := money.Parse(t.Returned.Amount) // the store wrote it
+		s.Simulated[t.Currency] = returned.Above(atTill[till.Currency(t.Currency)].Amount(till.Return, ""))
+	}
 	return err
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"comanda/handlers/acts"
+	"comanda/schema/till"
 	"comanda/store"
 )
 
@@ -105,7 +106,7 @@ func (c *Console) customer(v *visit) error {
 	switch {
 	case err != nil:
 		return err
-	case text == store.Forgotten:
+	case text == store.Forgotten, text == till.WalkIn:
 		return store.ErrNotFound
 	case terms.Doubt:
 		return v.back("/customers?q=" + url.QueryEscape(text))

@@ -34,6 +34,7 @@ func (l *language) funcs() template.FuncMap {
 			}
 			return *n
 		},
+		"sourcename": l.source, "buyer": l.buyer,
 		"customerpath": customerPath, "owes": l.owes, "creditleft": l.creditLeft,
 		"articlepath": articlePath, "articleprice": l.articlePrice, "shelf": l.shelf,
 		"word": func(s *string) string {

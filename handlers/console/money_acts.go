@@ -70,7 +70,14 @@ func (v *visit) readMoneyAct(sent url.Values) (*moneySheet, error) {
 		if s.Statement, err = tx.Statement(sent.Get("order")); err != nil {
 			return err
 		}
-		if s.to, err = acts.ReadConnected(tx); err == nil && s.to.Warehouse {
+		if s.to, err = acts.ReadConnected(tx); err != nil {
+			return err
+		}
+		var lines []store.PartLine
+		for _, a := range s.Articles {
+			lines = append(lines, store.PartLine{SKU: a.SKU})
+		}
+		if s.restocks, err = acts.Restocks(tx, lines); s.restocks {
 			s.restocks, err = tx.CanRestock()
 		}
 		return err
@@ -118,6 +125,8 @@ func (c *Console) moneyForm(v *visit) error {
 	switch {
 	case err != nil:
 		return err
+	case s.AtTill && s.Do != book.ActSeen:
+		return v.back(tillReturnPath(s.OrderID))
 	case !s.Fields.Has("id"):
 		s.Fields.Set("id", newFormID())
 		return v.back(s.ChangePath())

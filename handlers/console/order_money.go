@@ -42,7 +42,7 @@ func (v *visit) readMoney(tx *store.Tx, story store.Story, people *orderForPeopl
 	m := &orderMoney{Statement: *story.Money}
 	m.Asks = v.questions(m.Statement, orderPath(m.OrderID))
 	entries := acts.Entries(m.Statement)
-	if v.mayOperate() && !m.Paid.IsZero() {
+	if v.mayOperate() && !m.Paid.IsZero() && !m.AtTill {
 		m.NotePath = moneyPath(m.OrderID, book.ActNote)
 	}
 	if people != nil && m.plain(entries) {
@@ -71,7 +71,7 @@ func (v *visit) readMoney(tx *store.Tx, story store.Story, people *orderForPeopl
 
 // plain reports whether the headline says all: nothing went back, or the gateway has refunded the whole order at once.
 func (m *orderMoney) plain(entries []acts.Entry) bool {
-	if len(m.Questions) > 0 || !m.Deposit.IsZero() || !m.Beyond.IsZero() || !m.InDoubt.IsZero() || len(entries) > 1 {
+	if len(m.Questions) > 0 || !m.Deposit.IsZero() && !m.AtTill || !m.Beyond.IsZero() || !m.InDoubt.IsZero() || len(entries) > 1 {
 		return false
 	}
 	return !slices.ContainsFunc(entries, func(e acts.Entry) bool {

@@ -1,9 +1,12 @@
 package console
 
 import (
+	"slices"
+
 	"comanda/handlers/acts"
 	"comanda/handlers/receipt"
 	"comanda/schema/book"
+	"comanda/schema/till"
 	"comanda/store"
 )
 
@@ -16,6 +19,10 @@ type orderForPeople struct {
 	Money    book.Statement
 	Twins    []store.Order
 	Stuck    []stuckStep
+	Lines    []orderedLine
+
+	Sale        *till.Entry // nil unless it was sold at the till
+	TillReturns []till.Entry
 
 	mayOperate  bool
 	undelivered bool // a line has not left
@@ -44,6 +51,8 @@ func (v *visit) readForPeople(tx *store.Tx, story store.Story) (p *orderForPeopl
 	if p.Back, err = tx.GivenBack(p.Order); err != nil {
 		return nil, err
 	}
+	p.Lines, p.Sale = orderedLines(story, p.Back), story.AtTill()
+	p.TillReturns = slices.DeleteFunc(slices.Clone(story.Till), func(e till.Entry) bool { return e.Kind != till.Return })
 	for _, t := range story.Tickets {
 		p.undelivered = p.undelivered || t.EffectType == store.TicketInventorySync && t.Status != "done" && t.Status != "discarded"
 	}
@@ -101,7 +110,10 @@ func (v *visit) stuckStep(tx *store.Tx, t store.Ticket, stopped bool) stuckStep 
 
 // Headline is the id of the sentence that says how the order stands.
 func (p *orderForPeople) Headline() string {
-	if state := p.Summary.State; p.Unpaid && p.CreditOK && (state == store.OrderDelivered || state == store.OrderPartRefunded || state == store.OrderRefunded) {
+	if p.Sale != nil && p.Summary.State == store.OrderDelivered {
+		return "order.is.sold"
+	}
+	if state := p.Summary.State; p.Sale == nil && p.Unpaid && p.CreditOK && (state == store.OrderDelivered || state == store.OrderPartRefunded || state == store.OrderRefunded) {
 		if p.Back.All() {
 			return "order.is.taken_back"
 		}
@@ -118,7 +130,7 @@ func (p *orderForPeople) Headline() string {
 
 // HeadlineSum is the money that has gone back. With a deposit, the summary's sum also has the rest, which was never paid.
 func (p *orderForPeople) HeadlineSum() string {
-	if !p.Money.Deposit.IsZero() {
+	if !p.Money.Deposit.IsZero() && p.Sale == nil {
 		return p.Money.GivenBack.String()
 	}
 	return p.Summary.Returned()
@@ -147,7 +159,9 @@ func (p *orderForPeople) Tone() string {
 }
 
 // CanGiveBack reports whether a part refund would be taken.
-func (p *orderForPeople) CanGiveBack() bool { return p.CreditOK && !p.Compensating && p.Back.AnyLeft() }
+func (p *orderForPeople) CanGiveBack() bool {
+	return p.Sale == nil && p.CreditOK && !p.Compensating && p.Back.AnyLeft()
+}
 
 // References are the first ids of the payment and its refunds. The statement's lines have those of all refunds.
 func (p *orderForPeople) References() []string {
@@ -157,5 +171,5 @@ func (p *orderForPeople) References() []string {
 
 // CanCancel reports whether goods of the order have yet to leave.
 func (p *orderForPeople) CanCancel() bool {
-	return p.undelivered && p.mayOperate && !p.Compensating && !p.Money.Stopped
+	return p.Sale == nil && p.undelivered && p.mayOperate && !p.Compensating && !p.Money.Stopped
 }

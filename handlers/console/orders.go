@@ -1,7 +1,6 @@
 package console
 
 import (
-	"cmp"
 	"maps"
 	"net/http"
 	"net/url"
@@ -11,6 +10,7 @@ import (
 	"time"
 
 	"comanda/handlers/report"
+	"comanda/schema/till"
 	"comanda/store"
 )
 
@@ -98,7 +98,7 @@ func (s *ordersSheet) readFilter(v *visit, now time.Time) (f store.OrderFilter, 
 			label = v.lang.say("orders.state." + label)
 		case name == "source":
 			f.Source = new(strings.TrimPrefix(label, directSource))
-			label = cmp.Or(*f.Source, v.lang.say("orders.direct"))
+			label = v.lang.source(*f.Source)
 		case name == "from":
 			f.From, label = from.From.UnixMilli(), "≥ "+from.From.Format(v.lang.region.day)
 		case name == "to":
@@ -136,8 +136,11 @@ func (c *Console) search(v *visit) error {
 	}
 	var hit store.Hit
 	var found bool
+	var paper till.Entry // one that belongs to no order, such as a closing
 	err := v.view(func(tx *store.Tx) (err error) {
-		hit, found, err = tx.Find(q)
+		if hit, found, err = tx.Find(q); err == nil && !found {
+			paper, _, err = tx.TillEntry(q)
+		}
 		if err == nil && found && strings.Trim(q, "#0123456789 ") == "" {
 			var list store.OrderList
 			list, err = tx.ListOrders(store.OrderFilter{Text: q, Limit: 2})
@@ -153,6 +156,8 @@ func (c *Console) search(v *visit) error {
 	switch {
 	case err != nil:
 		return err
+	case paper.Seq != 0:
+		return v.back("/till/paper/" + paper.Number.String())
 	case !found:
 		return v.back("/orders?" + url.Values{"q": {q}}.Encode())
 	case hit.Kind == "ticket":

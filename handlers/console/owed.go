@@ -125,6 +125,7 @@ func (v *visit) ticketLine(tx *store.Tx, orderID, effectType, payload string) (o
 		return line, err
 	}
 	line.Customer, err = labelOf(tx, o.CustomerID)
+	line.Customer = v.lang.buyer(line.Customer)
 	return line, err
 }
 

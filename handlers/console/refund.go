@@ -125,7 +125,7 @@ func (s *refundSheet) describe(l *language, plan acts.PartReport) {
 	case len(p.Lines) == 0:
 	case !slices.ContainsFunc(p.Lines, func(l store.PartLine) bool { return l.PutBack != "" }):
 		s.Details = append(s.Details, l.say("stock.kept"))
-	case s.To.Warehouse:
+	case plan.Restocks:
 		s.Details = append(s.Details, l.say("refund.to_restock"))
 	default:
 		s.Details = append(s.Details, l.say("refund.restock_by_hand"))
@@ -138,6 +138,9 @@ func (c *Console) refundForm(v *visit) error {
 	s, err := v.readRefund(v.QueryParams())
 	if err != nil {
 		return err
+	}
+	if s.Back.Statement.AtTill {
+		return v.back(tillReturnPath(s.Order.OrderID))
 	}
 	step := v.QueryParam("step")
 	if step == "all" {

@@ -15,6 +15,7 @@ const mostRestored = 200
 // restoredSheet is the notice of a restore, with the refunds that wait for its end.
 type restoredSheet struct {
 	store.Epoch
+	Till  bool // the shop uses its own
 	N     int
 	Sums  string
 	Lines []restoredLine
@@ -37,6 +38,9 @@ func (s *attentionSheet) readRestored(v *visit, tx *store.Tx) error {
 		return err
 	}
 	r := &restoredSheet{Epoch: epoch, N: len(waiting), More: max(0, len(waiting)-mostRestored)}
+	if r.Till, err = tx.UsesTill(); err != nil {
+		return err
+	}
 	var sums []string
 	for _, sum := range waiting.Sums() {
 		sums = append(sums, v.lang.amount(sum.Amount.String(), sum.Currency))

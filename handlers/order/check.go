@@ -54,7 +54,7 @@ func (c *checker) order(f *fields) *Order {
 		c.fault(codeFault, "currency")
 	}
 	o.Currency = code
-	o.Lines = c.lines(f)
+	o.Lines = c.lines(f, code)
 	o.Unpaid = c.flag(f.unpaid, "unpaid")
 	if f.deposit.given() {
 		before = c.total
@@ -130,24 +130,26 @@ func (c *checker) code(t token) (code, fault string) {
 // amount reads an amount, a JSON string or a JSON number. An empty code
 // stands for a currency that has a fault of its own.
 func (c *checker) amount(t token, code, name string) Amount {
-	var a Amount
-	var detail string
-	switch t.kind {
-	case kindString:
-		a, detail = amountFromText(t.text(c.src), code)
-	case kindNumber:
-		a, detail = newAmount(parseDecimal(t.text(c.src)), code)
-	default:
-		detail = wrongKind(t, kindNumber, "must be a number, or a string with a decimal number")
-	}
+	a, detail := readAmount(t, c.src, code)
 	if detail != "" {
 		c.fault(detail, name)
 	}
 	return a
 }
 
+// readAmount returns an amount, or says what is wrong with it.
+func readAmount(t token, src, code string) (Amount, string) {
+	switch t.kind {
+	case kindString:
+		return amountFromText(t.text(src), code)
+	case kindNumber:
+		return newAmount(parseDecimal(t.text(src)), code)
+	}
+	return Amount{}, wrongKind(t, kindNumber, "must be a number, or a string with a decimal number")
+}
+
 // lines reads the line items and sums the quantities of each SKU.
-func (c *checker) lines(f *fields) []Line {
+func (c *checker) lines(f *fields, code string) []Line {
 	if detail := wrongKind(f.lineItems, kindArray, "must be an array"); detail != "" {
 		c.fault(detail, "line_items")
 		return nil
@@ -162,6 +164,7 @@ func (c *checker) lines(f *fields) []Line {
 		if !ok {
 			continue
 		}
+		line.Sold = f.lines[i].sold.read(c.src, code)
 		at, known := index[line.SKU]
 		if !known {
 			index[line.SKU] = len(lines)
@@ -169,6 +172,7 @@ func (c *checker) lines(f *fields) []Line {
 			continue
 		}
 		c.add(&lines[at], line.Quantity, i)
+		lines[at].Sold = lines[at].Sold.plus(line.Sold)
 	}
 	return lines
 }

@@ -51,8 +51,23 @@ func (f *lineFields) field(key string) *token {
 		return &f.sku
 	case "quantity":
 		return &f.quantity
+	case "name":
+		return &f.soldAs().name
+	case "price":
+		return &f.soldAs().price
+	case "total":
+		return &f.soldAs().total
+	case "tax":
+		return &f.soldAs().tax
 	}
 	return nil
+}
+
+func (f *lineFields) soldAs() *soldFields {
+	if f.sold == nil {
+		f.sold = new(soldFields)
+	}
+	return f.sold
 }
 
 // keyring is the keys of one open object: the scanner's keys from base on

@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-
-	"comanda/handlers/strictjson"
 )
 
 // maxPart is how many digits a quantity may have after its decimal point.
@@ -19,14 +17,6 @@ type Line struct {
 	Part     string // goods by weight: the digits after the decimal point as they were sent, "250" of 1.250; "" for a whole number
 
 	Sold Sold // no part of the digest, nor of a ticket
-}
-
-// Sold is what a line was sold as. Each field is "" if the sender did not say. Amounts are decimal text with tax included.
-type Sold struct {
-	Name  string `json:"name,omitempty"`
-	Price string `json:"price,omitempty"` // of one unit
-	Total string `json:"total,omitempty"` // of the line, after discounts
-	Tax   string `json:"tax,omitempty"`   // so much of the line's total is tax
 }
 
 // Amount returns the quantity in digits: "12" or "1.250".
@@ -129,7 +119,13 @@ func (l Line) Kept() string {
 	if l.Sold == (Sold{}) {
 		return l.JSON()
 	}
-	return strings.TrimSuffix(l.JSON(), "}") + "," + strictjson.Text(l.Sold)[1:]
+	text := strings.TrimSuffix(l.JSON(), "}")
+	for _, member := range [][2]string{{"name", l.Sold.Name}, {"price", l.Sold.Price}, {"total", l.Sold.Total}, {"tax", l.Sold.Tax}} {
+		if member[1] != "" {
+			text += `,"` + member[0] + `":"` + inJSON.Replace(member[1]) + `"`
+		}
+	}
+	return text + "}"
 }
 
 // MarshalJSON is JSON for encoding/json.

@@ -50,7 +50,7 @@ func mustLine(t testing.TB, quantity string) Line {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return Line{"S", whole, part}
+	return Line{SKU: "S", Quantity: whole, Part: part}
 }
 
 // A line is kept as encoding/json wrote it when a quantity was an int64, and comes back as it was.

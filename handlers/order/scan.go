@@ -56,7 +56,11 @@ type fields struct {
 type lineFields struct {
 	kind          kind
 	sku, quantity token
+	sold          *soldFields // nil for a line without any
 }
+
+// soldFields is where the fields of Sold stand.
+type soldFields struct{ name, price, total, tax token }
 
 // section is where in an order a value stands, so which names are expected in it.
 type section uint8

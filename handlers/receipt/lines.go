@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strconv"
@@ -46,6 +47,12 @@ func rowLines(s store.Story) []string {
 	}
 	for _, l := range purseOf(s).lines() {
 		add(l.seq, instant(l.at), "%s", l.text)
+	}
+	for _, e := range s.Till {
+		lines, _ := json.Marshal(e.Lines) // they were read from JSON
+		paid, _ := json.Marshal(e.Payments)
+		add(e.Seq, instant(e.At), "till %s %s till=%s who=%s total=%s rounding=%s payments=%s lines=%s",
+			quote(string(e.Kind)), quote(e.Number.String()), quote(e.Till), quote(e.Who), e.Total, e.Rounding, quote(string(paid)), quote(string(lines)))
 	}
 	for _, t := range s.Tickets {
 		add(t.Seq, instant(t.CreatedAt), "ticket %d %s effect=%s payload=%s state=%s ended=%s detail=%s",

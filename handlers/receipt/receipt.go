@@ -34,6 +34,9 @@ func Of(s store.Story) Receipt {
 	sum := sha256.Sum256([]byte(r.Text))
 	r.SHA256 = hex.EncodeToString(sum[:])
 	r.SQL = append(queries(s, r.OrderID), bookQueries(s)...)
+	if len(s.Till) > 0 {
+		r.SQL = append(r.SQL, "SELECT seq, at, kind, series, n, till, who, total, rounding, payments, line_items FROM till_journal WHERE order_id = "+literal(s, r.OrderID)+" ORDER BY seq")
+	}
 	return r
 }
 

@@ -37,6 +37,9 @@ func (h *hearing) decide(ctx context.Context) (Outcome, error) {
 	if i := slices.IndexFunc(h.Sources, func(c source.Config) bool { return c.Name == h.event.Source }); i >= 0 {
 		h.source = h.Sources[i]
 	}
+	if h.story.AtTill() != nil { // a cashier has decided it, with the customer's limit of then
+		return h.outcome(triage.Standing(*h.story.Order), triage.Inventory, "it was sold at the till", nil), nil
+	}
 	sale, whyNot, err := h.read(ctx)
 	if err != nil || whyNot != "" {
 		return undecided(None, whyNot), err
@@ -53,6 +56,14 @@ func (h *hearing) decide(ctx context.Context) (Outcome, error) {
 	if err != nil || decision == Held {
 		return undecided(Held, why), err
 	}
+	if h.netted {
+		return h.outcome(o, decision, why, nil), nil
+	}
+	return h.outcome(o, decision, why, sale.Order), nil
+}
+
+// outcome is a decision on o, with today's class and rules. Its row has the amounts of whole, unless that is nil.
+func (h *hearing) outcome(o *order.Order, decision, why string, whole *order.Order) Outcome {
 	d := triage.Decide(o, decision == triage.Inventory)
 	var ruled []string
 	for _, r := range h.Rules {
@@ -62,10 +73,10 @@ func (h *hearing) decide(ctx context.Context) (Outcome, error) {
 			}
 		}
 	}
-	if !h.netted {
-		o.Amount, o.Deposit = sale.Order.Amount, sale.Order.Deposit
+	if whole != nil {
+		o.Amount, o.Deposit = whole.Amount, whole.Deposit
 	}
-	return outcomeOf(*triage.Row(o, d, "", h.Classes), why, ruled), nil
+	return outcomeOf(*triage.Row(o, d, "", h.Classes), why, ruled)
 }
 
 func (h *hearing) heldBySetting() bool {

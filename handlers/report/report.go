@@ -12,6 +12,9 @@ type Report struct {
 	Period
 	store.Totals
 	Steps []Step `json:"steps"`
+
+	Till     []TillMoney `json:"till,omitempty"`
+	Closings []Closing   `json:"closings,omitempty"`
 }
 
 // Step is an hour of a day, or a day of a longer period.
@@ -28,6 +31,9 @@ func Read(tx *store.Tx, p Period) (Report, error) {
 	for i, step := range steps {
 		r.Steps = append(r.Steps, Step{time.UnixMilli(bounds[i]).In(p.From.Location()), step})
 	}
+	if err == nil {
+		err = r.readTill(tx)
+	}
 	return r, err
 }
 
@@ -35,9 +41,13 @@ func Read(tx *store.Tx, p Period) (Report, error) {
 type Words func(name string) string
 
 func (say Words) table(name string, columns ...string) spreadsheet.Table {
+	return say.headed(name, append(columns, "currency", "sold", "sold_count", "returned", "returned_count", "waiting", "waiting_count", "failed", "failed_count", "net",
+		"on_credit", "off_debt", "collected", "takings", "cancelled", "cancelled_count")...)
+}
+
+func (say Words) headed(name string, columns ...string) spreadsheet.Table {
 	t := spreadsheet.Table{Name: say(name)}
-	for _, column := range append(columns, "currency", "sold", "sold_count", "returned", "returned_count", "waiting", "waiting_count", "failed", "failed_count", "net",
-		"on_credit", "off_debt", "collected", "takings", "cancelled", "cancelled_count") {
+	for _, column := range columns {
 		t.Header = append(t.Header, say(column))
 	}
 	return t
@@ -68,7 +78,7 @@ func (r Report) Days(say Words) spreadsheet.Table {
 	return t
 }
 
-// Sheets are the tables of a workbook: by currency, by source, and by day or hour.
+// Sheets are the tables of a workbook: by currency, by source, by day or hour, and those of the till.
 func (r Report) Sheets(say Words) []spreadsheet.Table {
 	from, to := spreadsheet.Day(r.From), spreadsheet.Day(r.Last())
 	currencies, sources := say.table("by_currency", "from", "to"), say.table("by_source", "from", "to", "source")
@@ -79,7 +89,7 @@ func (r Report) Sheets(say Words) []spreadsheet.Table {
 		sources.Rows = append(sources.Rows, row(s.Total, from, to, spreadsheet.Text(s.Source)))
 	}
 	if r.Span != Day {
-		return []spreadsheet.Table{currencies, sources, r.Days(say)}
+		return append([]spreadsheet.Table{currencies, sources, r.Days(say)}, r.tillSheets(say)...)
 	}
 	hours := say.table("by_hour", "from")
 	for _, hour := range r.Steps {
@@ -87,5 +97,5 @@ func (r Report) Sheets(say Words) []spreadsheet.Table {
 			hours.Rows = append(hours.Rows, row(t, spreadsheet.Time(hour.From)))
 		}
 	}
-	return []spreadsheet.Table{currencies, sources, hours}
+	return append([]spreadsheet.Table{currencies, sources, hours}, r.tillSheets(say)...)
 }

@@ -84,6 +84,14 @@ CREATE TABLE drawers (
   PRIMARY KEY (till, currency)
 );
 
+-- The sums of all tills for each quarter of an hour, so that a report reads no entries.
+CREATE TABLE till_totals (
+  quarter   bigint NOT NULL,
+  currency  text COLLATE "C" NOT NULL,
+  sums      text COLLATE "C" NOT NULL,
+  PRIMARY KEY (quarter, currency)
+);
+
 CREATE TABLE till_settings (
   id         bigint NOT NULL PRIMARY KEY CONSTRAINT till_settings_one CHECK (id = 1),
   cash_step  text COLLATE "C" NOT NULL

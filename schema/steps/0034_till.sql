@@ -84,6 +84,14 @@ CREATE TABLE drawers (
   PRIMARY KEY (till, currency)
 ) STRICT, WITHOUT ROWID;
 
+-- The sums of all tills for each quarter of an hour, so that a report reads no entries.
+CREATE TABLE till_totals (
+  quarter   INTEGER NOT NULL,
+  currency  TEXT    NOT NULL,
+  sums      TEXT    NOT NULL, -- JSON
+  PRIMARY KEY (quarter, currency)
+) STRICT, WITHOUT ROWID;
+
 CREATE TABLE till_settings (
   id         INTEGER NOT NULL PRIMARY KEY CONSTRAINT till_settings_one CHECK (id = 1),
   cash_step  TEXT    NOT NULL -- cash is rounded to this; '0' for not at all

@@ -29,18 +29,34 @@ type Sums []Sum
 
 // Plus returns the sums with one more entry.
 func (s Sums) Plus(e Entry) Sums {
+	more := Sums{{e.Kind, "", 1, e.Total}}
+	for _, p := range e.Payments {
+		more = append(more, Sum{e.Kind, p.Way, 1, p.Amount})
+	}
+	return s.Add(more)
+}
+
+// Add returns the sums with further ones.
+func (s Sums) Add(more Sums) Sums {
 	s = slices.Clone(s)
-	for _, p := range append([]Paid{{"", e.Total}}, e.Payments...) {
-		sum := Sum{Kind: e.Kind, Way: p.Way}
+	for _, sum := range more {
 		i, found := slices.BinarySearchFunc(s, sum, func(a, b Sum) int {
 			return cmp.Or(slices.Index(Kinds(), a.Kind)-slices.Index(Kinds(), b.Kind), slices.Index(Ways(), a.Way)-slices.Index(Ways(), b.Way))
 		})
 		if !found {
-			s = slices.Insert(s, i, sum)
+			s = slices.Insert(s, i, Sum{Kind: sum.Kind, Way: sum.Way})
 		}
-		s[i].Count, s[i].Amount = s[i].Count+1, s[i].Amount.Add(p.Amount)
+		s[i].Count, s[i].Amount = s[i].Count+sum.Count, s[i].Amount.Add(sum.Amount)
 	}
 	return s
+}
+
+// Amount is the sum of a kind of entry in a way.
+func (s Sums) Amount(k Kind, w Way) (amount money.Amount) {
+	if i := slices.IndexFunc(s, func(sum Sum) bool { return sum.Kind == k && sum.Way == w }); i >= 0 {
+		amount = s[i].Amount
+	}
+	return amount
 }
 
 // Net is what came in less what went out in a way. That of Cash is the money that the drawer should hold.

@@ -14,6 +14,7 @@ import (
 
 	"github.com/gofrs/flock"
 
+	"comanda/schema/till"
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
 )
@@ -40,6 +41,8 @@ type Restoration struct {
 	Forgotten    int64        `json:"forgotten_orders"`    // how many orders only that file has
 	ForgottenIDs []string     `json:"forgotten_order_ids"` // their ids, oldest first, as far as it can be read
 	Loss         string       `json:"loss"`                // why the restored file takes no orders yet, or ""
+
+	Till bool `json:"till,omitempty"` // the shop uses the till, whose later acts no sender repeats
 
 	Closed GapRefunds `json:"closed_refunds"`  // undone, discarded or paid another way in the replaced file, and so here
 	Unread string     `json:"replaced_unread"` // why that file could not be read to its end, or ""
@@ -98,6 +101,7 @@ func Restore(ctx context.Context, r RestoreRequest, opt engine.Options, above Ab
 	_ = engine.Inspect(ctx, done.File, func(replaced *sql.Conn) error { // it may be missing, or beyond reading
 		return engine.Inspect(ctx, s.File, func(restored *sql.Conn) error { return done.listForgotten(ctx, replaced, restored) })
 	})
+	done.Till = done.Till || slices.ContainsFunc(done.ForgottenIDs, func(id string) bool { _, is := till.NumberOf(id); return is })
 	err = done.replace(ctx, s.File)
 	return done, err
 }
@@ -181,6 +185,9 @@ func copyIn(ctx context.Context, from, to string) error {
 	return engine.LoadDump(ctx, source, to)
 }
 
+// SQLUsesTill asks whether the shop has an article, or has booked anything at a till.
+const SQLUsesTill = `SELECT EXISTS (SELECT 1 FROM articles) OR EXISTS (SELECT 1 FROM till_series)`
+
 // prepare checks the private copy, begins its epoch, and closes the refunds that the replaced file had closed.
 func (done *Restoration) prepare(ctx context.Context, db *DB, r RestoreRequest, m *Manifest, keep KeepClosed) error {
 	v, err := db.CheckFile(ctx, true)
@@ -203,6 +210,9 @@ func (done *Restoration) prepare(ctx context.Context, db *DB, r RestoreRequest, 
 		}
 		if done.Closed, err = keep(tx.outboxTx); err != nil {
 			return fmt.Errorf("close the refunds that %s had closed: %w; nothing was replaced: move that file away to restore without it", done.File, err)
+		}
+		if _, err := tx.sql.Find(SQLUsesTill, nil, &done.Till); err != nil {
+			return err
 		}
 		if done.InDoubt, err = outbox.CountInDoubt(tx.outboxTx); err == nil {
 			done.Epoch, err = tx.Epoch()

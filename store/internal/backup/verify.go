@@ -8,6 +8,7 @@ import (
 	"math"
 	"strings"
 
+	"comanda/schema/book"
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
 )
@@ -40,6 +41,19 @@ const (
 	// The ledger has no rowid: slices by key. The newest key of the slice, and how many of it the world does not know.
 	sqlUnacted = `SELECT max(effect_key), count(*) FILTER (WHERE unacted) FROM (SELECT l.effect_key, l.how = 'local' AND NOT EXISTS
 		(SELECT 1 FROM external_effects_log AS e WHERE e.effect_key = l.effect_key) AS unacted FROM ledger AS l WHERE l.effect_key > $1 ORDER BY l.effect_key LIMIT $2) AS slice`
+)
+
+const (
+	// IsSaleOfEvent finds the row j of the till's journal that an event e of the till stands for. By till_journal_number.
+	IsSaleOfEvent = `j.kind = 'sale' AND j.series = substr(e.order_id, 6, 5) AND j.n = CAST(substr(e.order_id, 12) AS BIGINT)`
+	// LacksSale is true of an event e of the till that the journal does not have.
+	LacksSale = `CASE WHEN e.source = '` + book.Till + `' THEN NOT EXISTS (SELECT 1 FROM till_journal AS j WHERE ` + IsSaleOfEvent + `) ELSE FALSE END`
+
+	sqlJournalSlice = `SELECT max(n) FROM (SELECT seq AS n FROM till_journal WHERE seq > $1 ORDER BY seq LIMIT $2) AS slice`
+	sqlUnjournaled  = `SELECT count(*) FROM events AS e WHERE e.rowid > $1 AND e.rowid <= $2 AND ` + LacksSale
+	sqlUnordered    = `SELECT count(*) FROM till_journal AS j WHERE j.seq > $1 AND j.seq <= $2 AND j.kind || '' = 'sale'
+	AND NOT EXISTS (SELECT 1 FROM orders AS o WHERE o.order_id = j.order_id) AND NOT EXISTS (SELECT 1 FROM events AS e WHERE e.event_id = j.order_id)`
+	sqlHasSeries = `SELECT EXISTS (SELECT 1 FROM till_series)`
 )
 
 // An order o that has effects and no ticket without being pruned, or lacks one that its decision asks for: a refund, or one for each SKU of its
@@ -112,13 +126,19 @@ func quickCheck(ctx context.Context, c *sql.Conn) (found engine.Findings, err er
 }
 
 func compareTables(ctx context.Context, c *sql.Conn, v *Verified) error {
-	for _, check := range []struct {
+	type comparison struct {
 		table, slice, text string
 		into               *int64
-	}{
+	}
+	checks := []comparison{
 		{"events", SQLEventSlice, sqlUndecided, &v.Lost}, {"orders", SQLOrderSlice, sqlUnticketed, &v.Lost}, {"orders", SQLOrderSlice, sqlUncaused, &v.Lost},
 		{"outbox", outbox.SQLTicketSlice, sqlUnledgered, &v.Contradicts}, {"external_effects_log", sqlEffectSlice, sqlTwice, &v.Contradicts},
-	} {
+	}
+	var sells bool
+	if _ = c.QueryRowContext(ctx, sqlHasSeries).Scan(&sells); sells { // the backup before an upgrade may lack the table
+		checks = append(checks, comparison{"events", SQLEventSlice, sqlUnjournaled, &v.Lost}, comparison{"till_journal", sqlJournalSlice, sqlUnordered, &v.Lost})
+	}
+	for _, check := range checks {
 		if err := inSlices(ctx, c, check.slice, check.text, check.into); err != nil {
 			return fmt.Errorf("look through %s: %w", check.table, err)
 		}

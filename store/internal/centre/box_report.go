@@ -39,6 +39,7 @@ type ReportedOrder struct {
 	Unpaid    bool             `json:"unpaid,omitempty"`
 	TakenBack bool             `json:"taken_back,omitempty"`
 	ByHand    bool             `json:"by_hand,omitempty"` // a person has settled one of its effects
+	AtTill    bool             `json:"at_till,omitempty"`
 	Lines     []shop.Article   `json:"line_items,omitempty"`
 	Refunds   []ReportedRefund `json:"refunds,omitempty"`
 

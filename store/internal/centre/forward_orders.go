@@ -79,7 +79,7 @@ const (
 func (tx *Tx) reported(s views.OrderSummary) (ReportedOrder, error) {
 	byHand, err := engine.Collect(tx.sql, sqlDoneByHand, []any{s.OrderID}, engine.ScanText)
 	o := ReportedOrder{OrderID: s.OrderID, Amount: s.Amount, Currency: s.Currency, DecidedAt: s.DecidedAt, State: s.State,
-		Accepted: s.CreditOK, Unpaid: s.Unpaid, TakenBack: s.Compensating, ByHand: len(byHand) > 0, Lines: shop.ArticlesOf(s.Order)}
+		Accepted: s.CreditOK, Unpaid: s.Unpaid, TakenBack: s.Compensating, ByHand: len(byHand) > 0, AtTill: s.AtTill(), Lines: shop.ArticlesOf(s.Order)}
 	for _, r := range s.Refunds {
 		if r.Outcome == views.MoneyCancelled {
 			o.Cancelled = &ReportedCancellation{r.Amount, r.At}

@@ -38,8 +38,8 @@ type bookFindings struct {
 	overpaid, named, unreadable []string
 }
 
-// CheckBook examines the statement of every order of which money has gone back. No query can ask what it does, so
-// Invariants lacks it.
+// CheckBook examines the statement of every order of which money has gone back, and the till's journal and stock.
+// Invariants lacks these checks: no query can ask the first, and only some shops have a till.
 func (db *DB) CheckBook(ctx context.Context) []Check {
 	var f bookFindings
 	err := outbox.BySlice(ctx, db.outboxDB, sqlMovementSlice, sqlOrdersGivenBack, nil, func(orders []string) error {
@@ -57,13 +57,13 @@ func (db *DB) CheckBook(ctx context.Context) []Check {
 	if f.seenTo > 0 {
 		overpaid.Answer += ", apart from " + rowCount(f.seenTo) + " that a person has seen to"
 	}
-	return []Check{
+	return append([]Check{
 		overpaid,
 		bookCheck("no name has two movements", f.named, err,
 			"these ids of a gateway count as two refunds: look each up at the gateway, and strike the wrong record on its order's page"),
 		bookCheck("the book's amounts can be read", f.unreadable, err, "another client changed these orders' rows: compare them with a backup"),
 		db.askInvariant(ctx, invariant{"a done refund has its movement", sqlNoRefundUnbooked, "another client has changed the book: compare these tickets' orders with a backup"}),
-	}
+	}, db.checkTill(ctx)...)
 }
 
 func bookCheck(name string, found []string, err error, detail string) Check {

@@ -66,6 +66,9 @@ func (tx *Tx) book(p *plan) (err error) {
 	if err := tx.moveDrawer(e); err != nil {
 		return err
 	}
+	if err := tx.countEntry(*e); err != nil {
+		return err
+	}
 	var closing string
 	if e.Closing != nil {
 		closing = jsonOf(e.Closing)

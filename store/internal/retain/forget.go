@@ -2,12 +2,14 @@ package retain
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
 	"strconv"
 
+	"comanda/schema/till"
 	"comanda/store/internal/backup"
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
@@ -94,6 +96,9 @@ func (db *DB) tracesOf(ctx context.Context, c shop.Customer) (t traces, err erro
 // Forget removes a customer's personal data from the file and its -wal. It changes nothing, and wraps ErrStillOpen,
 // while money, a ticket or a refusal of the customer is open. A run that was cut short is finished by the next.
 func (db *DB) Forget(ctx context.Context, customer, who string, seal Seal) (ForgetReport, error) {
+	if customer == till.WalkIn {
+		return ForgetReport{}, engine.Refuse("%s is no customer: it stands on the till's sales that name none", customer)
+	}
 	if !db.OnServer() {
 		backup.RemoveAbandoned(filepath.Dir(db.Path())) // a killed replay leaves a whole copy
 	}
@@ -192,7 +197,11 @@ func (tx *Tx) forgetOrder(orderID string, spellings []string, seal Seal, checkOn
 	if s.Order != nil && slices.Contains(spellings, s.Order.CustomerID) {
 		customer = s.Order.CustomerID
 	}
-	if err := views.ForgetTerms(tx.viewsTx, orderID, customer); err != nil {
+	names, err := tx.forgetLineNames(s, customer)
+	if err != nil {
+		return err
+	}
+	if err := views.ForgetTerms(tx.viewsTx, orderID, customer, names...); err != nil {
 		return err
 	}
 	cut, err := tx.planCut(s, byClockAlone(tx.Now(), 0), false)
@@ -203,6 +212,27 @@ func (tx *Tx) forgetOrder(orderID string, spellings []string, seal Seal, checkOn
 		return err
 	}
 	return tx.sql.ExecAll(sqlForgetOrder, orderID, customer)
+}
+
+const sqlForgetLineNames = `UPDATE orders SET line_items = $2 WHERE order_id = $1`
+
+// forgetLineNames removes and returns the names that a sender gave an order's lines, such as "Cake for Ana". Those of a
+// sale at the till are the shop's own articles.
+func (tx *Tx) forgetLineNames(s views.Story, customer string) (names []string, err error) {
+	if s.Order == nil || s.Order.CustomerID != customer || s.AtTill() != nil {
+		return nil, nil
+	}
+	lines := s.Order.SoldLines()
+	for i, l := range lines {
+		if l.Name != "" {
+			names, lines[i].Name = append(names, l.Name), ""
+		}
+	}
+	if len(names) > 0 {
+		text, _ := json.Marshal(lines) // they were read from JSON
+		_, err = tx.sql.Exec(sqlForgetLineNames, s.Order.OrderID, string(text))
+	}
+	return names, err
 }
 
 // checkRefusals keeps the body of an open refusal, which may be an order's only copy.

@@ -46,3 +46,23 @@ func (a Article) Same(b Article) bool {
 	quantity := ExactSumOf(a.Quantity.String()) // 1.25 is 1.250
 	return a == b || a.SKU == b.SKU && quantity != ExactSum{} && quantity == ExactSumOf(b.Quantity.String())
 }
+
+// SoldLine is an Article with what it was sold as. Each further field is "" if the order did not say.
+type SoldLine struct {
+	Article
+	Name  string `json:"name,omitempty"`
+	Price string `json:"price,omitempty"`
+	Total string `json:"total,omitempty"`
+	Tax   string `json:"tax,omitempty"`
+}
+
+// SoldLines lists an order's lines as it keeps them; none if they can't be read.
+func (o Order) SoldLines() (all []SoldLine) {
+	for _, a := range plainArticles(string(o.LineItems)) {
+		all = append(all, SoldLine{Article: a})
+	}
+	if all == nil {
+		_ = json.Unmarshal(o.LineItems, &all)
+	}
+	return all
+}

@@ -76,6 +76,8 @@ func (tx *Tx) gate(t outbox.Ticket) (v verdict, err error) {
 		}
 		v.why = v.book.gateGoods(t)
 		return v, nil
+	case v.book.AtTill:
+		return verdict{why: ErrAtTill.Error(), beyond: true}, nil
 	}
 	r, is := v.book.Return(t.Key)
 	var other string

@@ -41,7 +41,7 @@ type Order struct {
 	CreditOK   bool   `json:"credit_ok"`
 	Decision   string `json:"decision"` // "refund" or "inventory"
 	DecidedAt  int64  `json:"decided_at"`
-	LineItems  JSON   `json:"line_items"` // [{"sku":…,"quantity":…}], one a SKU
+	LineItems  JSON   `json:"line_items"` // [{"sku":…,"quantity":…}], one a SKU; see SoldLine
 	// CreditSource is the source of the credit answer: "book", "remote", "book: remote silent", "person", or "" if none was
 	// asked.
 	CreditSource string `json:"credit_source"`

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"comanda/schema/till"
 	"comanda/store/internal/outbox"
 )
 
@@ -86,7 +87,8 @@ func (tx *Tx) applyRule(r Rule, stage string, cause outbox.Ticket) error {
 	return err
 }
 
-const sqlRuleFacts = `SELECT coalesce((SELECT customer_id FROM orders WHERE order_id = $1), ''), coalesce((SELECT how FROM ledger WHERE effect_key = $2), '')`
+const sqlRuleFacts = `SELECT coalesce((SELECT nullif(customer_id, '` + till.WalkIn + `') FROM orders WHERE order_id = $1), ''),
+	coalesce((SELECT how FROM ledger WHERE effect_key = $2), '')`
 
 // rulePayload is the cause's payload, numbers to the last digit, with the facts of the moment that are known.
 func (tx *Tx) rulePayload(r Rule, cause outbox.Ticket) (string, error) {

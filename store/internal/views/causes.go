@@ -9,6 +9,7 @@ import (
 	"strings"
 	"unicode"
 
+	"comanda/schema/till"
 	"comanda/store/internal/outbox"
 )
 
@@ -51,7 +52,11 @@ func (c Cause) Key() string {
 
 // alike is the part of a ticket that all tickets of its cause share.
 func (t OpenTicket) alike(detail string) OpenTicket {
-	return OpenTicket{Status: t.Status, EffectType: t.EffectType, Detail: detail, InDoubt: t.InDoubt, Happened: t.Happened, TakenBack: t.TakenBack,
+	var sale string // a sale at the till needs other advice
+	if _, is := till.NumberOf(t.OrderID); is {
+		sale = till.OrderPrefix
+	}
+	return OpenTicket{OrderID: sale, Status: t.Status, EffectType: t.EffectType, Detail: detail, InDoubt: t.InDoubt, Happened: t.Happened, TakenBack: t.TakenBack,
 		Asked: t.Asked, stopped: t.stopped}
 }
 

@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"strings"
 
+	"comanda/store/internal/journal"
 	"comanda/store/internal/shop"
 )
 
@@ -31,11 +32,11 @@ const (
 const sqlKeyOrder = `SELECT order_id FROM ledger WHERE effect_key = $1
 	UNION ALL SELECT order_id FROM external_effects_log WHERE effect_key = $1 LIMIT 1`
 
-// Find searches for the exact text: an order's id, the number of a ticket ("12", "#12"), an event's id or an idempotency
-// key, in this order, since a shop's orders may be called "12" too. False means that there is nothing of that name;
+// Find searches for the exact text: an order's id, the number of a ticket ("12", "#12"), an event's id, an idempotency
+// key or the number of a sale or a return at the till, in this order, since a shop's orders may be called "12" too. False means that there is nothing of that name;
 // SearchOrders then finds orders that begin with it. Customers are not searched.
 func (tx *Tx) Find(q string) (Hit, bool, error) {
-	for _, search := range []func(string) (Hit, bool, error){tx.findOrder, tx.findTicket, tx.findEvent, tx.findKey} {
+	for _, search := range []func(string) (Hit, bool, error){tx.findOrder, tx.findTicket, tx.findEvent, tx.findKey, tx.findReceipt} {
 		for _, text := range []string{q, strings.TrimSpace(q)} {
 			f, found, err := search(text)
 			if err != nil || found {
@@ -74,4 +75,9 @@ func (tx *Tx) findKey(key string) (Hit, bool, error) {
 	var order string
 	found, err = tx.sql.Find(sqlKeyOrder, []any{key}, &order)
 	return Hit{"order", order}, found, err
+}
+
+func (tx *Tx) findReceipt(number string) (Hit, bool, error) {
+	e, _, err := journal.In(tx.outboxTx).TillEntry(number)
+	return Hit{"order", e.OrderID}, e.OrderID != "", err
 }

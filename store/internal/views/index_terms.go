@@ -14,6 +14,7 @@ const (
 	statePrefix, sourcePrefix, quarterPrefix, amountPrefix = "!", "&", "@", "$"
 
 	customerSuffix = "=" // ends a customer's phrases, so that they can be forgotten apart from others
+	nameSuffix     = "#" // and so do the phrases of a line's name
 
 	phraseRunes = 48
 	mostPhrases = 6 // of one text
@@ -69,6 +70,18 @@ func customerTerms(id string) []string {
 	return terms
 }
 
+// nameTerms are the phrases of each word of a line's name. Words are shared by far more orders than whole names.
+func nameTerms(name string) (terms []string) {
+	const mostWords = 12
+	words := strings.Fields(name)
+	for _, word := range words[:min(len(words), mostWords)] {
+		for _, phrase := range phrasesOf(word) {
+			terms = append(terms, phrase+nameSuffix)
+		}
+	}
+	return terms
+}
+
 // amountTerm is "$5409." for 5409.00, and "$5409.5" for 5409.50. Three decimals stay, so that 5,000 does not find 5.00.
 func amountTerm(decimal string) string {
 	whole, part, _ := strings.Cut(decimal, ".")
@@ -86,13 +99,21 @@ type Match struct {
 	Value string
 }
 
-// phraseCache keeps the phrases of SKUs, which many orders share.
+// phraseCache keeps the phrases of SKUs and names, which many orders share.
 type phraseCache map[string][]string
+
+func (known phraseCache) ofName(name string) []string {
+	key := "\n" + name // no SKU begins so
+	if known[key] == nil {
+		known[key] = nameTerms(name)
+	}
+	return known[key]
+}
 
 // facts hands take each searchable fact of an order with its terms.
 func (s OrderSummary) facts(known phraseCache, take func(Match, ...string)) {
 	take(Match{"order", s.OrderID}, phrasesOf(s.OrderID)...)
-	if s.CustomerID != shop.Forgotten {
+	if s.CustomerID != shop.Forgotten && !s.WalkIn() {
 		take(Match{"customer", s.CustomerID}, customerTerms(s.CustomerID)...)
 	}
 	take(Match{"amount", s.Amount}, amountTerm(s.Amount))
@@ -101,11 +122,17 @@ func (s OrderSummary) facts(known phraseCache, take func(Match, ...string)) {
 			take(Match{"refund", r.Amount}, amountTerm(r.Amount))
 		}
 	}
-	for _, a := range shop.ArticlesOf(s.Order) {
+	for _, a := range s.SoldLines() {
 		if known[a.SKU] == nil {
 			known[a.SKU] = phrasesOf(a.SKU)
 		}
 		take(Match{"article", a.SKU}, known[a.SKU]...)
+		if a.Name != "" {
+			take(Match{"article", a.Name}, known.ofName(a.Name)...)
+		}
+	}
+	for _, name := range s.free {
+		take(Match{"article", name}, known.ofName(name)...)
 	}
 	for _, id := range s.References {
 		take(Match{"reference", id}, phrasesOf(id)...)

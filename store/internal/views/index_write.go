@@ -129,10 +129,14 @@ func (tx *Tx) addTerms(terms map[termRow]int64) error {
 
 const sqlNumberOfCustomers = sqlOrderNumber + ` AND customer_id = $2`
 
-// ForgetTerms removes a customer's words from an order's terms.
-func ForgetTerms(tx *Tx, orderID, customer string) error {
+// ForgetTerms removes a customer's words, and those of some lines' names, from an order's terms.
+func ForgetTerms(tx *Tx, orderID, customer string, names ...string) error {
+	terms := customerTerms(customer)
+	for _, name := range names {
+		terms = append(terms, nameTerms(name)...)
+	}
 	number, found, err := engine.First(tx.sql, sqlNumberOfCustomers, []any{orderID, customer}, engine.ScanID)
-	for _, term := range customerTerms(customer) {
+	for _, term := range terms {
 		if found && err == nil {
 			err = tx.sql.ExecAll(sqlRemoveTerm, termOf(number, term).args(bitOf(number))...)
 		}

@@ -42,7 +42,7 @@ const (
 	HowReported = "reported" // only the shop's record tells of it
 )
 
-// PastGateway reports whether the refund was paid in cash or by transfer, so that no gateway's statement lists it.
+// PastGateway reports whether the refund was paid in cash, by transfer or at a till's card terminal, so that no gateway's statement lists it.
 func (r Refund) PastGateway() bool {
 	return book.Way(r.Way).ByHand()
 }
@@ -56,7 +56,7 @@ const (
 	isLedgerRefund = `(effect_type = '` + outbox.LedgerRefund + `' OR effect_type = '` + outbox.LedgerPartRefund + `')`
 
 	sqlOrdersWithRefunds = `SELECT order_id FROM ledger WHERE ` + isLedgerRefund + ` AND created_at >= $1 AND created_at < $2
-	UNION ALL SELECT order_id FROM movements WHERE ` + shop.IsOutside + ` AND known_at >= $1 AND (known_at < $2 OR at BETWEEN $1 AND $2)
+	UNION ALL SELECT order_id FROM movements WHERE ` + shop.IsOutside + ` AND known_at >= $1 AND (known_at < $2 OR at BETWEEN $1 AND $2) AND source <> '` + book.Till + `'
 	UNION ALL SELECT aggregate_id FROM outbox WHERE status = 'pending' AND effect_type IN ` + outbox.RefundTypeList + ` AND created_at < $2
 	UNION ALL SELECT aggregate_id FROM outbox WHERE status = 'processing' AND ` + outbox.IsRefundType + `
 	UNION ALL SELECT aggregate_id FROM outbox WHERE status <> 'pending' AND status <> 'processing' AND status <> 'done'

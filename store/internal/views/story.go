@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"comanda/schema/book"
+	"comanda/schema/till"
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
 	"comanda/store/internal/shop"
@@ -34,6 +35,10 @@ type Story struct {
 	// Simulated are the keys of stock movements that were carried out in this file alone while refunds went out for real:
 	// the shop's stock was not moved by them.
 	Simulated map[string]bool `json:"-"`
+
+	Till    []till.Entry    `json:"-"` // its sale at the till, if it is one, and then the returns that tills have taken
+	Moved   map[string]bool `json:"-"` // the keys of the tickets that have changed a level in this file
+	Stocked map[string]bool `json:"-"` // the SKUs whose levels this file keeps now
 
 	OnServer bool `json:"-"` // the story was read from PostgreSQL
 }
@@ -91,6 +96,9 @@ func (tx *Tx) Story(orderID string) (Story, error) {
 	if !found && s.Sale == nil && len(s.Events)+len(s.Tickets)+len(s.Ledger)+len(s.Effects)+len(s.Told) == 0 {
 		return s, outbox.ErrNotFound
 	}
+	if err := tx.tillStory(&s, orderID); err != nil {
+		return s, err
+	}
 	if err := tx.simulated(&s); err != nil {
 		return s, err
 	}
@@ -139,7 +147,7 @@ func (tx *Tx) simulated(s *Story) error {
 	s.Simulated = map[string]bool{}
 	var modes []outbox.OperatorAct
 	for _, l := range s.Ledger {
-		if l.How != "local" || l.EffectType != outbox.LedgerInventory && l.EffectType != outbox.LedgerRelease {
+		if l.How != "local" || s.Moved[l.EffectKey] || l.EffectType != outbox.LedgerInventory && l.EffectType != outbox.LedgerRelease {
 			continue
 		}
 		if modes == nil {

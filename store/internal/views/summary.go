@@ -6,6 +6,9 @@ import (
 	"encoding/json"
 	"slices"
 
+	"comanda/schema/book"
+	"comanda/schema/till"
+	"comanda/store/internal/backup"
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
 	"comanda/store/internal/shop"
@@ -48,12 +51,19 @@ type OrderSummary struct {
 	Simulated  string   // so much of its refunds moved no money; "" for nothing
 	References []string // the gateway's ids of the payment and the refunds
 
-	number  int64 // the order's rowid
+	free    []string // the names of a sale's free lines
+	number  int64    // the order's rowid
 	pruned  bool
 	hasBook bool // it is more than a plain sale
 	open    []openTicket
 	credit  []RefundSummary // its sums of the kinds soldOnCredit and takenOffDebt
 }
+
+// AtTill reports whether the order was sold at the till.
+func (s OrderSummary) AtTill() bool { return s.Source == book.Till }
+
+// WalkIn reports whether the order is a sale that names no customer.
+func (s OrderSummary) WalkIn() bool { return s.AtTill() && s.CustomerID == till.WalkIn }
 
 // NumberOf is the number by which the index knows an order.
 func NumberOf(s OrderSummary) int64 { return s.number }
@@ -115,7 +125,8 @@ const sqlSummaries = `SELECT o.rowid, o.order_id, o.customer_id, o.amount, o.cur
 	CASE WHEN p.order_id IS NOT NULL THEN coalesce(p.refs, '{}') END,
 	EXISTS (SELECT 1 FROM returns WHERE order_id = o.order_id) OR EXISTS (SELECT 1 FROM remarks WHERE order_id = o.order_id)
 	OR EXISTS (SELECT 1 FROM movements WHERE order_id = o.order_id AND kind <> 'payment'),
-	o.unpaid = 1 AND EXISTS (SELECT 1 FROM movements WHERE order_id = o.order_id AND own_id = 'deposit')
+	o.unpaid = 1 AND EXISTS (SELECT 1 FROM movements WHERE order_id = o.order_id AND own_id = 'deposit'),
+	CASE WHEN e.source = '` + book.Till + `' THEN (SELECT j.line_items FROM till_journal AS j WHERE ` + backup.IsSaleOfEvent + ` AND instr(j.line_items, '{"name":') > 0) END
 	FROM orders AS o LEFT JOIN events AS e ON e.event_id = o.event_id LEFT JOIN sales AS s ON s.order_id = o.order_id
 	LEFT JOIN pruned_orders AS p ON p.order_id = o.order_id WHERE o.rowid IN (SELECT value FROM json_each($1)) ORDER BY o.rowid`
 
@@ -123,10 +134,11 @@ const sqlSummaries = `SELECT o.rowid, o.order_id, o.customer_id, o.amount, o.cur
 func scanSummary(scan func(...any) error, s *OrderSummary) error {
 	var compensating, unpaid int64
 	var payment, notice string
-	var body, prunedRefs []byte
+	var body, prunedRefs, withFreeLines []byte
 	var deposit bool
 	err := scan(&s.number, &s.OrderID, &s.CustomerID, &s.Amount, &s.Currency, &s.Decision, &s.DecidedAt, (*[]byte)(&s.LineItems), &compensating, &unpaid,
-		&s.Source, &payment, &notice, &body, &prunedRefs, &s.hasBook, &deposit)
+		&s.Source, &payment, &notice, &body, &prunedRefs, &s.hasBook, &deposit, &withFreeLines)
+	s.free = freeNames(withFreeLines)
 	var sent struct{ Refs struct{ Payment string } }
 	if s.pruned = prunedRefs != nil; s.pruned {
 		_ = json.Unmarshal(prunedRefs, &sent.Refs) // unreadable refs name no payment
@@ -146,6 +158,20 @@ func scanSummary(scan func(...any) error, s *OrderSummary) error {
 		s.raise(OrderNeedsYou)
 	}
 	return err
+}
+
+// freeNames lists the names of those lines of a sale that are no articles.
+func freeNames(journaled []byte) (names []string) {
+	var lines []struct{ SKU, Name string }
+	if journaled != nil {
+		_ = json.Unmarshal(journaled, &lines) // unreadable lines have no names
+	}
+	for _, l := range lines {
+		if l.SKU == "" {
+			names = append(names, l.Name)
+		}
+	}
+	return names
 }
 
 // Summaries reads orders by their numbers, oldest first.
@@ -212,7 +238,7 @@ func (s *OrderSummary) addTicket(t summaryTicket) {
 			s.raise(OrderNeedsYou)
 		}
 	case "discarded":
-		if line {
+		if line && !s.AtTill() { // a sale's goods have left all the same
 			s.raise(OrderClosed)
 		}
 	}

@@ -94,11 +94,15 @@ func (s *OrderSummary) addRefunds(st book.Statement) (returned money.Amount) {
 		}
 		s.addReference(r.Reference)
 		key := OutsideKey + cmp.Or(r.Reference, shop.Digits(r.ID))
-		if len(r.Pays) > 0 && !slices.ContainsFunc(s.Refunds, func(known RefundSummary) bool { return known.Key == r.Pays[0] }) {
+		share := slices.IndexFunc(s.Refunds, func(known RefundSummary) bool { return len(r.Pays) > 0 && known.Key == r.Pays[0] })
+		if len(r.Pays) > 0 && share < 0 {
 			key = r.Pays[0]
 		}
 		switch {
 		case !r.Counts || r.Carried && len(r.Pays) == 0:
+		case st.AtTill && share >= 0: // one return in several ways
+			first, _ := money.Parse(s.Refunds[share].Amount) // addMoney wrote it
+			returned, s.Refunds[share].Amount = returned.Add(r.Amount), first.Add(r.Amount).String()
 		case r.State != book.Pending:
 			returned = returned.Add(r.Amount)
 			s.addMoney(key, r.Amount, MoneyReturned, r.At)

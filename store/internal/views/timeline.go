@@ -61,7 +61,14 @@ func (s *Story) timeline() []Moment {
 		id := shop.Digits(k.TicketID)
 		add(k.Seq, k.RetiredAt, "key_retired", "ticket "+id+": key "+k.WireKey+" retired; the next send has a new one", "key_retired", "", "Ticket", id, "Key", k.WireKey)
 	}
+	for _, e := range s.Till {
+		tillMoment(e, add)
+	}
 	for _, e := range s.Effects {
+		if s.Moved[e.EffectKey] {
+			add(e.Seq, e.OccurredAt, "effect", e.EffectType+" "+e.EffectKey+" changed the stock", "stock_moved", "", "Key", e.EffectKey)
+			continue
+		}
 		if s.Simulated[e.EffectKey] {
 			add(e.Seq, e.OccurredAt, "effect", e.EffectType+" "+e.EffectKey+" simulated: stock not moved by comanda", "simulated", "", "Key", e.EffectKey)
 			continue
@@ -73,7 +80,7 @@ func (s *Story) timeline() []Moment {
 		add(e.Seq, e.OccurredAt, "effect", e.EffectType+" "+e.EffectKey+" went out", "effect", "", "Key", e.EffectKey)
 	}
 	for _, l := range s.Ledger {
-		add(l.Seq, l.CreatedAt, "ledger", fmt.Sprintf("%s noted as done (%s)", l.EffectKey, l.How), "ledger_"+l.How, "", "Key", l.EffectKey)
+		add(l.Seq, l.CreatedAt, "ledger", fmt.Sprintf("%s noted as done (%s)", l.EffectKey, l.How), "ledger_"+s.How(l), "", "Key", l.EffectKey)
 	}
 	s.tellMoney(add)
 	for _, a := range s.Acts {
@@ -87,6 +94,14 @@ func (s *Story) timeline() []Moment {
 	}
 	slices.SortStableFunc(m, func(a, b Moment) int { return cmp.Compare(a.Seq, b.Seq) })
 	return m
+}
+
+// How is a ledger row's How, or "stock" for a row whose ticket has changed a level here.
+func (s Story) How(l outbox.LedgerRow) string {
+	if l.How == "local" && s.Moved[l.EffectKey] {
+		return "stock"
+	}
+	return l.How
 }
 
 func eventMoments(e shop.Event, add telling) {

@@ -29,7 +29,7 @@ func (s *Story) tellMoney(add telling) {
 		}
 	}
 	for _, m := range b.facts.Movements {
-		if m.Teller != book.Comanda && !m.Carried {
+		if m.Teller != book.Comanda && !m.Carried && !b.statement.AtTill { // a sale's money is told with its entries
 			b.tellMovement(m)
 		}
 	}

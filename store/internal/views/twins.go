@@ -35,7 +35,7 @@ func (tx *Tx) Twins(orderID string) ([]shop.Order, error) {
 }
 
 func (tx *Tx) twinsOf(s OrderSummary, farthest int64, most int) (twins []shop.Order, err error) {
-	if s.CustomerID == shop.Forgotten {
+	if s.CustomerID == shop.Forgotten || s.AtTill() { // equal sales are a till's daily work
 		return nil, nil
 	}
 	var around []any

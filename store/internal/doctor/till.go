@@ -1,0 +1,101 @@
+package doctor
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"comanda/schema/book"
+	"comanda/schema/till"
+	"comanda/store/internal/backup"
+	"comanda/store/internal/journal"
+	"comanda/store/internal/outbox"
+)
+
+const (
+	// Quantities have five decimals at most. By stock_moves_sku.
+	sqlNoLevelWrong = `SELECT a.sku FROM articles AS a WHERE round(CAST(a.stock AS NUMERIC) * 100000)
+  <> coalesce((SELECT sum(round(CAST(m.change AS NUMERIC) * 100000)) FROM stock_moves AS m WHERE m.sku = a.sku), 0)
+UNION ALL SELECT DISTINCT m.sku FROM stock_moves AS m WHERE NOT EXISTS (SELECT 1 FROM articles WHERE sku = m.sku);`
+
+	sqlNoNumberMissing = `SELECT series, kind, max(n) - count(*) FROM till_journal AS j GROUP BY kind, series
+HAVING count(*) <> max(n) OR NOT EXISTS (SELECT 1 FROM till_series AS s WHERE s.series = j.series);`
+
+	// Amounts of one currency have the same decimals, so their digits are minor units.
+	sqlNoSaleUnbooked = `SELECT j.order_id FROM till_journal AS j WHERE j.kind = 'sale' AND (
+  NOT EXISTS (SELECT 1 FROM orders AS o WHERE o.order_id = j.order_id AND o.amount = j.total AND o.currency = j.currency)
+  OR CAST(replace(j.total, '.', '') AS BIGINT) <> coalesce((SELECT sum(CAST(replace(m.amount, '.', '') AS BIGINT)) FROM movements AS m
+    WHERE m.order_id = j.order_id AND m.kind = 'payment' AND m.source = '` + book.Till + `'), -1))
+UNION ALL SELECT j.order_id FROM till_journal AS j WHERE j.kind = 'return' AND ` + isOfSale + `
+  AND NOT EXISTS (SELECT 1 FROM returns AS r WHERE r.order_id = j.order_id AND r.return_id = j.series || '-R' || j.n AND r.amount = j.total)
+UNION ALL SELECT e.order_id FROM events AS e WHERE ` + backup.LacksSale + `;`
+	isOfSale = `EXISTS (SELECT 1 FROM events WHERE event_id = j.order_id AND source = '` + book.Till + `')`
+
+	sqlNoSaleRefunded = `SELECT t.id, t.aggregate_id FROM outbox AS t WHERE t.effect_type IN ` + outbox.RefundTypeList + ` AND t.status <> 'discarded'
+AND EXISTS (SELECT 1 FROM events WHERE event_id = t.aggregate_id AND source = '` + book.Till + `');`
+
+	sqlNoDrawerGone = `SELECT j.till, j.currency FROM till_journal AS j WHERE j.seq = j.drawer AND NOT EXISTS (SELECT 1 FROM drawers WHERE id = j.drawer)
+AND (SELECT l.kind FROM till_journal AS l WHERE l.drawer = j.drawer ORDER BY l.seq DESC LIMIT 1) <> 'closing';`
+)
+
+var tillInvariants = []invariant{
+	{"a level is the sum of its movements", sqlNoLevelWrong, "another client changed these articles: compare `stock_moves_v` with a backup"},
+	{"the till's numbers have no gap", sqlNoNumberMissing, "so many entries are missing from these series: compare `till_journal_v` with a backup"},
+	{"a sale has its order and its money in the book", sqlNoSaleUnbooked, "the till's journal and these orders disagree: compare them with a backup"},
+	{"no sale has a refund ticket", sqlNoSaleRefunded, "another client made these tickets: discard them, and take the goods back at the till"},
+	{"a drawer is open until its closing", sqlNoDrawerGone, "another client removed these tills' drawers: their entries are still in `till_journal_v`"},
+}
+
+// checkTill examines the journal, the drawers and the stock. A shop that uses no till gets no check.
+func (db *DB) checkTill(ctx context.Context) (all []Check) {
+	var used bool
+	var drawers []till.Drawer
+	var last int64
+	err := db.View(ctx, func(tx *Tx) (err error) {
+		j := journal.In(tx.outboxTx)
+		if used, err = j.UsesTill(); err == nil {
+			last, err = tx.sql.CommittedSeq()
+		}
+		if err == nil {
+			drawers, err = j.Drawers()
+		}
+		return err
+	})
+	if err == nil && !used {
+		return nil
+	}
+	for _, i := range tillInvariants {
+		all = append(all, db.askInvariant(ctx, i))
+	}
+	var wrong []string
+	for i := 0; i < len(drawers) && err == nil; i++ {
+		var sums till.Sums
+		if sums, err = db.sumEntries(ctx, drawers[i].ID, last); !slices.EqualFunc(sums, drawers[i].Sums, sameSum) {
+			wrong = append(wrong, fmt.Sprint(drawers[i].Till, " ", drawers[i].Currency))
+		}
+	}
+	c := bookCheck("a drawer's sums are those of its entries", wrong, err, "another client changed these tills' drawers, so their next closings expect a wrong sum")
+	c.SQL = "/* the entries of */ SELECT till, currency, id, sums FROM drawers;"
+	return append(all, c)
+}
+
+func sameSum(a, b till.Sum) bool {
+	return a.Kind == b.Kind && a.Way == b.Way && a.Count == b.Count && a.Amount.Equal(b.Amount)
+}
+
+// sumEntries adds a drawer's entries up to a sequence number. Entries never change, so each page has a read of its own.
+func (db *DB) sumEntries(ctx context.Context, drawer, last int64) (sums till.Sums, err error) {
+	for f := (journal.JournalFilter{Drawer: drawer, Before: last + 1, Limit: 500}); ; {
+		var page []till.Entry
+		err := db.View(ctx, func(tx *Tx) (err error) {
+			page, err = journal.In(tx.outboxTx).TillEntries(f)
+			return err
+		})
+		if err != nil || len(page) == 0 {
+			return sums, err
+		}
+		for _, e := range page {
+			sums, f.Before = sums.Plus(e), e.Seq
+		}
+	}
+}

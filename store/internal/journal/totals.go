@@ -1,0 +1,52 @@
+package journal
+
+import (
+	"encoding/json"
+
+	"comanda/schema/till"
+	"comanda/store/internal/backup"
+	"comanda/store/internal/shop"
+)
+
+// UsesTill reports whether the shop has an article, or has booked anything at a till.
+func (tx *Tx) UsesTill() (used bool, err error) {
+	_, err = tx.sql.Find(backup.SQLUsesTill, nil, &used)
+	return used, err
+}
+
+const sqlPutTotals = `INSERT INTO till_totals (quarter, currency, sums) VALUES ($1, $2, $3) ON CONFLICT (quarter, currency) DO UPDATE SET sums = excluded.sums`
+
+// countEntry adds an entry to the totals of its quarter of an hour. A closing moves no money.
+func (tx *Tx) countEntry(e till.Entry) error {
+	if e.Kind == till.Closing {
+		return nil
+	}
+	quarter := shop.QuarterOf(e.At)
+	before, err := tx.sumQuarters(quarter, quarter+1)
+	if err == nil {
+		_, err = tx.sql.Exec(sqlPutTotals, quarter, string(e.Currency), jsonOf(before[e.Currency].Plus(e)))
+	}
+	return err
+}
+
+// TillTotals returns the sums of all tills from one time up to another. Both are Unix milliseconds at a quarter of an hour.
+func (tx *Tx) TillTotals(from, to int64) (map[till.Currency]till.Sums, error) {
+	return tx.sumQuarters(shop.QuarterOf(from), shop.QuarterOf(to))
+}
+
+const sqlTotals = `SELECT currency, sums FROM till_totals WHERE quarter >= $1 AND quarter < $2`
+
+func (tx *Tx) sumQuarters(from, to int64) (map[till.Currency]till.Sums, error) {
+	all := map[till.Currency]till.Sums{}
+	return all, tx.sql.Each(sqlTotals, []any{from, to}, func(scan func(...any) error) error {
+		var c till.Currency
+		var text []byte
+		var sums till.Sums
+		err := scan((*string)(&c), &text)
+		if err == nil {
+			err = json.Unmarshal(text, &sums)
+		}
+		all[c] = all[c].Add(sums)
+		return err
+	})
+}

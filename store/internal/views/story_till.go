@@ -1,0 +1,60 @@
+package views
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"comanda/schema/till"
+	"comanda/store/internal/journal"
+	"comanda/store/internal/stock"
+)
+
+// AtTill returns the sale of a story whose order was sold at the till, and otherwise nil.
+func (s Story) AtTill() *till.Entry {
+	if len(s.Till) == 0 || s.Till[0].Kind != till.Sale {
+		return nil
+	}
+	return &s.Till[0]
+}
+
+// tillStory adds the order's entries in the till's journal, and the stock that its tickets have moved.
+func (tx *Tx) tillStory(s *Story, orderID string) error {
+	tills, shelves := journal.In(tx.outboxTx), stock.In(tx.outboxTx)
+	if used, err := tills.UsesTill(); err != nil || !used {
+		return err
+	}
+	sale, found, err := tills.TillEntry(orderID)
+	if found && sale.OrderID == orderID {
+		s.Till = []till.Entry{sale}
+	}
+	returns, unread := tills.TillReturns(orderID)
+	s.Till, s.Moved, s.Stocked, err = append(s.Till, returns...), map[string]bool{}, map[string]bool{}, cmp.Or(err, unread)
+	for i := 0; i < len(s.Ledger) && err == nil; i++ {
+		_, s.Moved[s.Ledger[i].EffectKey], err = shelves.StockMoved(s.Ledger[i].EffectKey)
+	}
+	if err != nil || s.Order == nil {
+		return err
+	}
+	var skus []string
+	for _, l := range s.Order.SoldLines() {
+		skus = append(skus, l.SKU)
+	}
+	articles, err := shelves.ArticlesWith(skus)
+	for sku, a := range articles {
+		s.Stocked[sku] = a.Stock != nil
+	}
+	return err
+}
+
+func tillMoment(e till.Entry, add telling) {
+	text := fmt.Sprintf("%s %s at till %s by %s: %s %s", e.Kind, e.Number, e.Till, e.Who, e.Total, e.Currency)
+	var paid []string
+	for _, p := range e.Payments {
+		paid = append(paid, fmt.Sprint(p.Way, " ", p.Amount))
+	}
+	if len(paid) > 0 {
+		text += " (" + strings.Join(paid, ", ") + ")"
+	}
+	add(e.Seq, e.At, "till", text, "till_"+string(e.Kind), "", "Number", e.Number.String(), "Till", e.Till, "Who", e.Who, "Sum", fmt.Sprint(e.Total, " ", e.Currency))
+}
