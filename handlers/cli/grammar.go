@@ -1,7 +1,11 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
+	"reflect"
+	"slices"
+	"strings"
 
 	"comanda/handlers/internal/cmdline"
 
@@ -74,6 +78,30 @@ func grammarFor(args []string) targetGrammar {
 		return &serveGrammar{}
 	}
 	return &grammar{}
+}
+
+// onlyNamed leaves out the commands that a command line does not name, since building them takes longer than most commands
+// run. serve stays, because its flags are the settings of comanda.toml. A line that names no command gets them all, and
+// so does a command that tells of the others.
+func onlyNamed(args []string) []kong.Option {
+	if len(args) == 0 || slices.Contains([]string{"help", "man", "completion"}, args[0]) {
+		return nil
+	}
+	var others []string
+	named := false
+	for f := range reflect.TypeFor[grammar]().Fields() {
+		switch {
+		case f.Anonymous:
+		case cmp.Or(f.Tag.Get("name"), strings.ToLower(f.Name)) == args[0]:
+			named = true
+		default:
+			others = append(others, f.Name)
+		}
+	}
+	if !named {
+		return nil
+	}
+	return []kong.Option{kong.IgnoreFields(`^grammar\.(` + strings.Join(others, "|") + `)$`)}
 }
 
 // targetGrammar is a grammar with commands that take the flags of targets.
@@ -196,7 +224,7 @@ type centreCmd struct {
 }
 
 // parser builds the parser for a grammar, with the flags of the targets.
-func parser(g targetGrammar, targets, environ []string) (*kong.Kong, *cmdline.Environment, error) {
+func parser(g targetGrammar, targets, environ []string, more ...kong.Option) (*kong.Kong, *cmdline.Environment, error) {
 	g.addTargets(targets)
-	return cmdline.New(g, environ)
+	return cmdline.New(g, environ, more...)
 }

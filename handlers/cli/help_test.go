@@ -39,6 +39,36 @@ func TestServeIsTheSameAlone(t *testing.T) {
 	}
 }
 
+// A command is built without the others, and has the same help and the same refusals as among them.
+func TestCommandIsTheSameAlone(t *testing.T) {
+	whole, _, err := parser(&grammar{}, settings.StandardTargets(), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, n := range whole.Model.Children[1:] { // after serve
+		if slices.Contains([]string{"help", "man", "completion"}, n.Name) {
+			continue
+		}
+		alone, _, err := parser(&grammar{}, settings.StandardTargets(), nil, onlyNamed([]string{n.Name})...)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := topCommands(alone); !slices.Equal(got, []string{"serve", n.Name}) {
+			t.Fatalf("%s builds %q", n.Name, got)
+		}
+		if got, want := helpFor(alone.Model.Children[1]), helpFor(n); got != want {
+			t.Errorf("%s alone has the help\n%s\nwant\n%s", n.Name, got, want)
+		}
+		for _, args := range [][]string{{n.Name, "--dbb"}, {n.Name, "lisst", "doctor", "--no-such-flag"}} {
+			_, got := alone.Parse(args)
+			_, want := whole.Parse(args)
+			if got == nil || want == nil || misunderstood(got, args, alone).Error() != misunderstood(want, args, whole).Error() {
+				t.Errorf("%q alone: %v, want %v", args, got, want)
+			}
+		}
+	}
+}
+
 // The overview, and the help of the commands with the most flags, fit 24 lines of 80 columns.
 func TestHelpFitsAScreen(t *testing.T) {
 	testrun.Slow(t, "runs every command")

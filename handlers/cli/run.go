@@ -26,7 +26,7 @@ const (
 // Run runs the command that args name (without the program's own name) and returns the exit code. Output goes to p's
 // streams.
 func Run(ctx context.Context, args []string, p Program) int {
-	k, env, err := parser(grammarFor(args), p.TargetNames, p.Environ)
+	k, env, err := parser(grammarFor(args), p.TargetNames, p.Environ, onlyNamed(args)...)
 	if err != nil {
 		return p.fail("the command line can't be built: "+err.Error(), err)
 	}
