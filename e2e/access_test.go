@@ -108,6 +108,7 @@ func TestDoorOnTheNetwork(t *testing.T) {
 
 // --insecure starts without an account, warns in the log and in /readyz, and still lets no visitor in.
 func TestInsecureIsLoud(t *testing.T) {
+	testrun.Slow(t, "starts the program")
 	addr, inside := ownNetwork(t)
 	if !inside {
 		return

@@ -141,6 +141,7 @@ func TestBreakItAllAtOnce(t *testing.T) {
 
 // A form that is sent twice is one act, and a Yes is about the order that its page showed.
 func TestBreakItRepeatedPress(t *testing.T) {
+	testrun.Slow(t, "starts the program")
 	p := newPlayer(t, breakPace{order: time.Hour, run: 5, most: 5})
 	p.press(breakit.Start)
 	p.sees(breakit.Flows, 1, 1, 1)
@@ -159,6 +160,7 @@ func TestBreakItRepeatedPress(t *testing.T) {
 
 // The page says that the gateway or the key is back only if it was gone.
 func TestBreakItNothingToBringBack(t *testing.T) {
+	testrun.Slow(t, "starts the program")
 	p := newPlayer(t, breakPace{order: time.Hour, run: 5, most: 5})
 	p.press(breakit.Start)
 	p.sees(breakit.Flows, 1, 1, 1)
@@ -172,6 +174,7 @@ func TestBreakItNothingToBringBack(t *testing.T) {
 
 // After a No on the order's own page, the game offers its Yes no more.
 func TestBreakItAfterANo(t *testing.T) {
+	testrun.Slow(t, "starts the program")
 	p := newPlayer(t, breakPace{order: time.Hour, run: 1, most: 1})
 	p.press(breakit.ByHand)
 	p.sees(breakit.Asks, 1, 0, 1)
@@ -191,6 +194,7 @@ func TestBreakItAfterANo(t *testing.T) {
 
 // The flow pauses without a press, and ends for good.
 func TestBreakItIsBounded(t *testing.T) {
+	testrun.Slow(t, "starts the program")
 	p := newPlayer(t, breakPace{order: time.Millisecond, run: 3, most: 5})
 	p.press(breakit.Start)
 	p.sees(breakit.Rests, 3, 3, 3)
@@ -202,6 +206,7 @@ func TestBreakItIsBounded(t *testing.T) {
 
 // The gateway's door lets through neither the world's own routes nor a request without a token.
 func TestBreakItDoor(t *testing.T) {
+	testrun.Slow(t, "starts the program")
 	p := newPlayer(t, breakPace{order: time.Hour, run: 5, most: 5})
 	p.press(breakit.Start)
 	for path, token := range map[string]string{"/by-hand": "Bearer lab", "/v1/refunds": ""} {
@@ -217,6 +222,7 @@ func TestBreakItDoor(t *testing.T) {
 
 // A relay that can't start is told on the page, and the next press tries again.
 func TestBreakItTellsItsOwnFailure(t *testing.T) {
+	testrun.Slow(t, "starts the program")
 	p := newPlayer(t, breakPace{order: time.Hour, run: 5, most: 5})
 	exe := p.exe
 	p.exe = filepath.Join(t.TempDir(), "missing")

@@ -5,11 +5,13 @@ import (
 	"testing"
 
 	"comanda/store"
+	"comanda/store/testrun"
 )
 
 // The checker of the soak finds each kind of fault that it looks for: a checker that could not fail
 // would prove nothing.
 func TestAuditFindsFaults(t *testing.T) {
+	testrun.Slow(t, "a file for each case")
 	for _, c := range []struct {
 		name   string
 		damage []string

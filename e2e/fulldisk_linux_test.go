@@ -74,6 +74,7 @@ func wideOrder(i int) (order, body string) {
 // there. A relay that is started on the full disk finishes everything that was accepted, in the room of the
 // ballast, while orders are still refused. When there is room again the same processes go on by themselves.
 func TestDiskFull(t *testing.T) {
+	testrun.Slow(t, "starts the program")
 	dir := smallDisk(t, 40)
 	if dir == "" {
 		return
@@ -251,6 +252,7 @@ func TestStartOnAFullDisk(t *testing.T) {
 // A server that was killed is started again on a disk without a byte of room. Its -wal is there, so no statement
 // meets the full disk before the lock file does: the ballast is given up for that too.
 func TestStartOnAFullDiskAfterAKill(t *testing.T) {
+	testrun.Slow(t, "starts the program")
 	dir := smallDisk(t, 40)
 	if dir == "" {
 		return

@@ -30,14 +30,14 @@ func TestMain(m *testing.M) {
 	}())
 }
 
-// built builds the program once, when it is first asked for.
+// built builds the program once, when it is first asked for. It leaves out the debugger's tables, which are half of linking.
 func built(name string, flags ...string) func() (string, error) {
 	return sync.OnceValues(func() (string, error) {
 		exe := filepath.Join(builds, name)
 		if _, err := os.Stat(exe); err == nil { // built by the process that started this one
 			return exe, nil
 		}
-		cmd := exec.Command("go", append(append([]string{"build", "-o", exe}, flags...), "comanda")...)
+		cmd := exec.Command("go", append(append([]string{"build", "-ldflags=-w", "-o", exe}, flags...), "comanda")...)
 		if out, err := cmd.CombinedOutput(); err != nil {
 			return "", fmt.Errorf("%s: %w\n%s", cmd, err, out)
 		}

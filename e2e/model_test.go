@@ -41,6 +41,7 @@ var sometimes = []string{
 //	COMANDA_MODEL_SEED=7 go test ./e2e -run TestModel -v     replays one seed and shortens what fails
 //	COMANDA_MODEL_SEEDS=2000 go test ./e2e -run TestModel -v a soak
 func TestModel(t *testing.T) {
+	testrun.Slow(t, "many steps")
 	first, seeds, one := uint64(1), modelSeeds, false
 	if s := os.Getenv("COMANDA_MODEL_SEED"); s != "" {
 		first, seeds, one = must(strconv.ParseUint(s, 10, 64))(t), 1, true

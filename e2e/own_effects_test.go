@@ -97,6 +97,7 @@ url = "GATEWAY/others"
 `
 
 func TestOwnEffectByAPIAndRule(t *testing.T) {
+	testrun.Slow(t, "starts the program")
 	t.Parallel()
 	s := newMailShop(t, stripeAndOthers)
 	curl := strings.Replace(lastBlock(s.page, "sh"), "http://127.0.0.1:8080", "$URL", 1)

@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"comanda/store/testrun"
 )
 
 // Payloads that another client, or a disk, has spoilt.
@@ -22,6 +24,7 @@ var spoilt = map[string]string{
 // A ticket whose payload can't be read is set aside at its first try, whatever is in it, with the reason, and can be
 // looked at; those before and after it are carried out.
 func TestSpoiltTicketsAreSetAside(t *testing.T) {
+	testrun.Slow(t, "starts the program")
 	p := onMigrated(t)
 	s := must(p.serve("", "--no-relay"))(t)
 	for i := range 20 {

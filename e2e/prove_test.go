@@ -113,6 +113,7 @@ func askFile(t *testing.T, path, query string) string {
 
 // --json prints one document in which every query stands with its answer.
 func TestProveJSON(t *testing.T) {
+	testrun.Slow(t, "starts the program")
 	stdout, stderr, code := run(t, nil, builtProgram(t), "prove", "A", "--json")
 	var results []Result
 	if err := json.Unmarshal([]byte(stdout), &results); code != 0 || err != nil {
@@ -245,6 +246,7 @@ func TestNotDrainedLiesApart(t *testing.T) {
 
 // A shop's environment variables reach neither prove nor its children.
 func TestScrubbedEnvironment(t *testing.T) {
+	testrun.Slow(t, "starts the program")
 	shop := filepath.Join(t.TempDir(), "shop.db")
 	env := []string{
 		"COMANDA_DB=" + shop, "COMANDA_ADDR=127.0.0.1:1", "COMANDA_NO_RELAY=true", "COMANDA_SCHEDULE=@yearly", "COMANDA_KEEP=" + filepath.Dir(shop),

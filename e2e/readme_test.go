@@ -117,7 +117,7 @@ func TestReadmeEffectCanBeAdded(t *testing.T) {
 	}
 	goTool(t, root, "test", "-overlay", file, "-run", "TestSendReceipt", "-v", "./effects")
 	exe := filepath.Join(dir, "comanda")
-	goTool(t, root, "build", "-overlay", file, "-o", exe, ".")
+	goTool(t, root, "build", "-ldflags=-w", "-overlay", file, "-o", exe, ".")
 	out, err := exec.Command(exe, "graph").Output()
 	if err != nil || !strings.Contains(string(out), "send-receipt [E]") {
 		t.Errorf("the added effect does not stand in the graph: %v\n%s", err, out)

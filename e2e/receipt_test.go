@@ -5,6 +5,8 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+
+	"comanda/store/testrun"
 )
 
 // printedReceipt is what comanda receipt --json says of an order.
@@ -30,6 +32,7 @@ func receiptOf(t *testing.T, p *proof, order string) (r printedReceipt) {
 // The printed receipt has the hash that it names, by another program's reckoning, while the server runs, after a restart,
 // and whatever came meanwhile.
 func TestReceiptHash(t *testing.T) {
+	testrun.Slow(t, "starts the program")
 	sha256sum, err := exec.LookPath("sha256sum")
 	if err != nil {
 		t.Skip("no sha256sum here")

@@ -13,6 +13,7 @@ import (
 	"comanda/schema"
 	"comanda/store"
 	"comanda/store/pgtest"
+	"comanda/store/testrun"
 )
 
 // corrections are the sums that the released program had wrong, with their right values and a word of the cause.
@@ -152,6 +153,7 @@ INSERT INTO deliveries (source, came_by, received_at, settled_at, digest, state,
 
 // No row stops the upgrade. An order that was overpaid is a question, unless a person has settled its refund since.
 func TestReleasedMoneyWithOddRows(t *testing.T) {
+	testrun.Slow(t, "starts the program")
 	s, _ := unpackOldShop(t)
 	o := must(openOutside(s.file))(t)
 	must(o.exec(t.Context(), sqlOddRows))(t)
@@ -178,6 +180,7 @@ func TestReleasedMoneyWithOddRows(t *testing.T) {
 
 // A copy of the released file that is restored gets its book too.
 func TestReleasedMoneyIsRestored(t *testing.T) {
+	testrun.Slow(t, "starts the program")
 	s, was := unpackOldShop(t)
 	backup := s.file
 	s.file = filepath.Join(s.dir, "restored.db")

@@ -183,6 +183,7 @@ func TestLabReachesNoTarget(t *testing.T) {
 // Where effects go is a property of the file: without the address no process starts, and a running one claims nothing for
 // the target from the moment that another process has sent for real.
 func TestRealFileIsNotSimulated(t *testing.T) {
+	testrun.Slow(t, "starts the program")
 	p := onMigrated(t)
 	lab := must(p.serve("", "--schedule", "@every 1s"))(t) // runs, without an address
 	w := must(p.world("24h"))(t)
@@ -346,6 +347,7 @@ func TestLeaseUnderTwiceTheTimeout(t *testing.T) {
 
 // Rows of the file are for a person too: the story of a refund that went out for real.
 func TestStoryOfARemoteRefund(t *testing.T) {
+	testrun.Slow(t, "starts the program")
 	p := onMigrated(t)
 	s := must(p.serve("", "--no-relay"))(t)
 	w := must(p.world("24h"))(t)
@@ -445,6 +447,7 @@ SELECT 'ORD-' || i, 'issue_refund', '{"amount":2154.00,"currency":"MXN"}', 'refu
 
 // A target that honours no keys gets each letter on a connection that carried nothing before.
 func TestConnectionsOfATargetWithoutKeys(t *testing.T) {
+	testrun.Slow(t, "starts the program")
 	const letters = 20
 	for ttl, shared := range map[string]bool{"24h": true, "0s": false} {
 		g := newBreaking(t, nil)

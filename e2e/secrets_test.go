@@ -95,6 +95,7 @@ func unseen(text string) (found []rune) {
 // Whatever is sent, a request is one line of the log, in the fields that it should have, and that line repeats no body,
 // no query, no header and nothing that a terminal would obey.
 func TestLogOfHostileRequests(t *testing.T) {
+	testrun.Slow(t, "starts the program")
 	t.Parallel()
 	const forged = `a\u202e\u2066\u2028level=ERROR\u200b\ufeff` // as JSON; an id may hold it
 	post := func(path, headers, body string) string {

@@ -17,6 +17,7 @@ const sqlReports = `SELECT substr(report, 17) FROM unclean_stops WHERE checked_a
 
 // A server that is killed with a ticket in hand says at the next start what became of it, once.
 func TestRestartAfterAKillIsReported(t *testing.T) {
+	testrun.Slow(t, "starts the program")
 	p := onMigrated(t)
 	s := must(p.serve("relay.claimed:1"))(t)
 	s.expectEnd()

@@ -127,6 +127,7 @@ func TestThreeShops(t *testing.T) {
 // The table that the page about targets shows refunds an order in comanda's own format, after it has read the list, and follows the refund.
 // Trying it first sends only a lookup.
 func TestTableOfThePage(t *testing.T) {
+	testrun.Slow(t, "starts the program")
 	t.Parallel()
 	s := withGateway(t, func(r *http.Request, _ string) (int, string) {
 		if r.Method == http.MethodGet && strings.HasSuffix(r.URL.Path, "/refunds") {

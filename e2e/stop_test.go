@@ -16,6 +16,7 @@ import (
 // A server dies with a thousand tickets on the rail and a hundred of them claimed: the next one goes on long before
 // the lease would have ended, and carries all of them out once.
 func TestThousandWaitAfterAKill(t *testing.T) {
+	testrun.Slow(t, "starts the program")
 	t.Parallel()
 	const lease = 20 * time.Second
 	p := onMigrated(t)
@@ -79,6 +80,7 @@ func slowGateway(t *testing.T) (url string, came <-chan string, let chan<- struc
 // A server that is asked to end while a refund is on its way waits for the answer; asked twice it ends at once, and
 // the ticket stays as it was claimed: the next start sends it again under the same key.
 func TestEndWhileSending(t *testing.T) {
+	testrun.Slow(t, "starts the program")
 	t.Parallel()
 	p := onMigrated(t)
 	url, came, let := slowGateway(t)

@@ -97,6 +97,7 @@ func (s *tabled) got(prefix string, want ...string) {
 
 // Each gateway has its lane. One that is down holds up no other, and its refunds are not lost when its table is removed.
 func TestSeveralGateways(t *testing.T) {
+	testrun.Slow(t, "starts the program")
 	t.Parallel()
 	s := withGateway(t, func(r *http.Request, _ string) (int, string) {
 		return cmp.Or(map[string]int{"/a/gone": 404, "/b": 401}[r.URL.Path], 200), `{"id":"1"}`
@@ -143,6 +144,7 @@ func TestLetterOutlivesItsSettings(t *testing.T) {
 
 // An ask that fails sends nothing. "Already refunded" is looked up, and a refund by another's hand is left to a person.
 func TestAskAndAlreadyRefunded(t *testing.T) {
+	testrun.Slow(t, "starts the program")
 	t.Parallel()
 	failures := 3
 	s := withGateway(t, func(r *http.Request, text string) (int, string) {
@@ -173,6 +175,7 @@ found = '{ours: "done", failed: "failed"}[.body.of] // "absent"'`, "")
 
 // A gateway's webhook may overtake its answer, or come after the refund was done.
 func TestNewsSettlesAPendingRefund(t *testing.T) {
+	testrun.Slow(t, "starts the program")
 	t.Parallel()
 	s := withGateway(t, func(r *http.Request, _ string) (int, string) { return 202, `{"id":"re_` + path.Base(r.URL.Path) + `"}` })
 	server := s.serveWith("[refund]\nurl = 'GATEWAY/{payment}'\n[[source]]\nname = 'g'\nsignature = 'none'\ncredit = false\nmap = 'news({refund, payment, state})'", "")

@@ -175,6 +175,7 @@ func withoutTakenOver(all []store.Change) (kept []store.Change) {
 // A watcher whose reader goes away ends without a word, a place that the file has not come to is refused, and what
 // operators wrote can't steer a terminal.
 func TestWatchEnds(t *testing.T) {
+	testrun.Slow(t, "starts the program")
 	p := onMigrated(t)
 	s := must(p.serve(""))(t)
 	if code, _, errs := ranOnce(t, "targets", "pause", "refund", "--reason", "look\x1b[31m\u202e", "--db", p.file); code != 0 {

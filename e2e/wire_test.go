@@ -15,6 +15,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"comanda/store/testrun"
 )
 
 // writePair writes a certificate for a name, good for so long, and its key.
@@ -53,6 +55,7 @@ func askAs(t *testing.T, url, name, certFile string) (status int, body string) {
 // The built program speaks TLS at both of its addresses and nothing else, answers to the names of its certificate and
 // of --host (without a login only to those of this machine), and takes up a new certificate while it runs.
 func TestServeOverTLS(t *testing.T) {
+	testrun.Slow(t, "starts the program")
 	dir := t.TempDir()
 	cert, key := writePair(t, dir, "one.example", 24*time.Hour)
 	otherCert, _ := writePair(t, t.TempDir(), "one.example", 24*time.Hour)

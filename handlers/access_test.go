@@ -120,6 +120,7 @@ var ownActs = []string{"POST /login", "POST /logout", "POST /sessions"}
 
 // Every route names its access level. It is tried without a key, with the wrong one, and with the right one.
 func TestEveryRouteAtItsDoor(t *testing.T) {
+	testrun.Slow(t, "tries every route")
 	r := accessRig(t)
 	routes := r.srv.routes()
 	if len(routes) < 50 {

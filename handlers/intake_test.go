@@ -378,6 +378,7 @@ func TestSenderConcurrency(t *testing.T) {
 
 // By default 512 requests at once are all served.
 func TestFiveHundredAndTwelveAtOnce(t *testing.T) {
+	testrun.Slow(t, "many requests")
 	const n = 512
 	r := newRig(t, asks(senderWith(t, "", shopSecret)))
 	r.http.Client().Transport.(*http.Transport).MaxConnsPerHost = 0
@@ -439,6 +440,7 @@ func TestUnsignedBodiesAreKeptSeldom(t *testing.T) {
 
 // Headers that are too large or too many end before anything is hashed; a body that is too large is 413 as ever.
 func TestOversizedRequests(t *testing.T) {
+	testrun.Slow(t, "many requests")
 	r := newRig(t, asks(senderWith(t, "", shopSecret)))
 	huge := strings.Repeat("a", 80<<10)
 	if got := r.do("POST", "/webhooks/orders", contractBody, "Content-Type", "application/json", signature.HeaderSignature, huge); got.status != 431 {

@@ -78,6 +78,7 @@ func packed(t *testing.T, pack func(io.Writer) io.WriteCloser, plain io.Reader) 
 // A body made to hurt a parser is refused with a problem in the 400s, takes no memory to speak of, and
 // leaves nothing behind but a few bytes of refused bodies.
 func TestHostileBodies(t *testing.T) {
+	testrun.Slow(t, "many requests")
 	r := newRig(t)
 	zip := func(w io.Writer) io.WriteCloser { return gzip.NewWriter(w) }
 	bomb := bytes.Repeat(packed(t, zip, io.LimitReader(zeros{}, 16<<20)), 64) // a megabyte that stands for a gigabyte

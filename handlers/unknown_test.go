@@ -12,6 +12,7 @@ import (
 	"comanda/store/crashdisk"
 	"comanda/store/pgtest"
 	"comanda/store/storetest"
+	"comanda/store/testrun"
 )
 
 // newSickRig is a rig whose disk can be made to fail.
@@ -47,6 +48,7 @@ func broken(v crashdisk.Verdict, kinds ...crashdisk.Kind) crashdisk.Fault {
 // While the disk fails nothing is promised: each order is answered 503 with a time to come back, and readiness says
 // so. Once the disk is well the same server takes them, each once.
 func TestSickDisk(t *testing.T) {
+	testrun.Slow(t, "many requests")
 	for name, c := range map[string]struct {
 		fault  crashdisk.Fault
 		reason string

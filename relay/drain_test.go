@@ -125,6 +125,7 @@ func TestDrainGoesOnAfterAFailedTicket(t *testing.T) {
 
 // After a panic in a drain its claims are void at once, and the next drain finishes the work.
 func TestDrainPanics(t *testing.T) {
+	testrun.Slow(t, "many tickets")
 	for at := range int32(4) {
 		db := openFile(t)
 		var told, running atomic.Int32
@@ -200,6 +201,7 @@ func TestNextClaimFailsAlone(t *testing.T) {
 
 // RunOnce in the middle of a long drain waits for the current batch only.
 func TestDrainHandsOver(t *testing.T) {
+	testrun.Slow(t, "many tickets")
 	db := openFile(t)
 	var r *Runner
 	left := make(chan int64, 1)

@@ -9,12 +9,14 @@ import (
 
 	"comanda/store"
 	"comanda/store/storetest"
+	"comanda/store/testrun"
 )
 
 // The wall clock is set while two relays work on one file: a ticket is on its way, two wait for another try of which
 // the outcome of the first is unknown, the others are pending. Nothing is lost, sent twice at once, or sent before its
 // time, and none waits longer for it.
 func TestClockIsSetUnderTwoRelays(t *testing.T) {
+	testrun.Slow(t, "a long simulated time")
 	const year = 365 * 24 * time.Hour
 	for name, step := range map[string]time.Duration{
 		"a year forward": year, "a year back": -year, "from 1970": 30 * year, "two hours back": -2 * time.Hour, "a little": 3 * time.Second, "a little back": -3 * time.Second,

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/testrun"
 )
 
 var (
@@ -22,6 +23,7 @@ var (
 )
 
 func TestPendingIsNeverSentAgain(t *testing.T) {
+	testrun.Slow(t, "a long simulated time")
 	for end, want := range map[store.Knowledge]string{store.Found: "done", store.FoundFailed: "review", store.Unclear: "review", store.Absent: "pending", store.CouldNotAsk: "pending"} {
 		inShop(t, string(end), func(s *shop) {
 			s.answers(accepted)
@@ -181,6 +183,7 @@ func TestNewKeyOnlyAfterAFinalAnswer(t *testing.T) {
 }
 
 func TestProbesPreferTicketsNeverSent(t *testing.T) {
+	testrun.Slow(t, "a long simulated time")
 	inShop(t, "each key keeps its 500", func(s *shop) {
 		put(s.T, s.db, 9)
 		s.g.set(func(_ context.Context, l store.Letter) store.Reply {

@@ -9,6 +9,7 @@ import (
 
 	"comanda/schema/book"
 	"comanda/store"
+	"comanda/store/testrun"
 )
 
 func TestListIsReadBeforeEverySend(t *testing.T) {
@@ -72,6 +73,7 @@ func TestListIsReadBeforeEverySend(t *testing.T) {
 }
 
 func TestListInAnOutage(t *testing.T) {
+	testrun.Slow(t, "a long simulated time")
 	for name, outage := range map[string]store.Reply{"no answer": notSent, "429": {Evidence: store.NotYet, Status: 429, Detail: "429"}} {
 		atTill(t, name, func(s *till) {
 			s.part("P", "a")

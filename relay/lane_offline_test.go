@@ -17,6 +17,7 @@ import (
 // return everything goes out in order at the target's pace. The quick run has one hour, or 15 minutes on a server,
 // where the poll of each second costs round trips.
 func TestThreeDaysOffline(t *testing.T) {
+	testrun.Slow(t, "a long simulated time")
 	for name, reply := range map[string]store.Reply{"not sent": notSent, "bytes out": timedOut} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

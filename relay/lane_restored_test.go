@@ -40,6 +40,7 @@ func (s *shop) restore() {
 }
 
 func TestRestoredTicketIsFoundUnderALaterKey(t *testing.T) {
+	testrun.Slow(t, "restores a backup")
 	inShop(t, "two refused keys left no trace", func(s *shop) {
 		s.restore()
 		s.remote.CanLookup, s.g.did["test:O-2''"] = true, 1

@@ -14,6 +14,7 @@ import (
 	"comanda/store"
 	"comanda/store/pgtest"
 	"comanda/store/storetest"
+	"comanda/store/testrun"
 )
 
 func TestPlan(t *testing.T) {
@@ -227,6 +228,7 @@ func TestRetryBudget(t *testing.T) {
 
 // A target that does not let us in is paused: one request, not one for each ticket. Then one an hour.
 func TestDeniedPausesTheTarget(t *testing.T) {
+	testrun.Slow(t, "a long simulated time")
 	synctest.Test(t, func(t *testing.T) {
 		db, g := openRemote(t, "test"), newGateway()
 		put(t, db, 500)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/testrun"
 )
 
 func TestParseSchedule(t *testing.T) {
@@ -66,6 +67,7 @@ func TestCommitWakesTheLoop(t *testing.T) {
 }
 
 func TestLoopOutlivesAPanic(t *testing.T) {
+	testrun.Slow(t, "a long simulated time")
 	t.Parallel()
 	db := openFile(t)
 	put(t, db, 1)

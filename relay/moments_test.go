@@ -6,10 +6,12 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/testrun"
 )
 
 // A refund has failed only when it is known not to have happened.
 func TestMomentsOfARefund(t *testing.T) {
+	testrun.Slow(t, "a file for each case")
 	failed := store.Reply{Evidence: store.Failed, Status: 200, Final: true}
 	happened := store.TicketAct{Do: store.ActResolve, Happened: true}
 	for name, c := range map[string]struct {

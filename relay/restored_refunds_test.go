@@ -14,6 +14,7 @@ import (
 	"comanda/store"
 	"comanda/store/pgtest"
 	"comanda/store/storetest"
+	"comanda/store/testrun"
 )
 
 // builtIn stands for one of the program's own effects.
@@ -200,6 +201,7 @@ func TestRefundsOfTheGapWaitForTheCatchUp(t *testing.T) {
 }
 
 func TestRefundThatIsLookedUpAfterTheCatchUpIsSent(t *testing.T) {
+	testrun.Slow(t, "restores a backup")
 	s := newRestoredShop(t, "refund")
 	s.refuse("late")
 	s.restore()
@@ -211,6 +213,7 @@ func TestRefundThatIsLookedUpAfterTheCatchUpIsSent(t *testing.T) {
 }
 
 func TestSecondRestoreLooksWaitingRefundsUpAgain(t *testing.T) {
+	testrun.Slow(t, "restores a backup")
 	s := newRestoredShop(t, "refund")
 	s.refuse("made")
 	s.restore()
@@ -224,6 +227,7 @@ func TestSecondRestoreLooksWaitingRefundsUpAgain(t *testing.T) {
 }
 
 func TestOrderOfTheGapThatWasDecidedTheOtherWay(t *testing.T) {
+	testrun.Slow(t, "restores a backup")
 	for _, real := range [][]string{{"refund"}, {"refund", "inventory"}} {
 		t.Run(strings.Join(real, " and "), func(t *testing.T) {
 			s := newRestoredShop(t, real...)
@@ -257,6 +261,7 @@ func TestOrderOfTheGapThatWasDecidedTheOtherWay(t *testing.T) {
 
 // A gateway that can't be asked for the other decision is asked after 10 s at first, and every 5 minutes in the end.
 func TestLookUpOfTheOtherDecisionSlowsDown(t *testing.T) {
+	testrun.Slow(t, "a long simulated time")
 	s := newRestoredShop(t, "refund")
 	s.restore()
 	s.accept("O")
@@ -310,6 +315,7 @@ func (s *restoredShop) backUp() string {
 }
 
 func TestRefundsThatTheReplacedFileClosedStayClosed(t *testing.T) {
+	testrun.Slow(t, "restores a backup")
 	pgtest.FileOnly(t, "backups")
 	s := newRestoredShop(t, "refund", "release")
 	for _, order := range []string{"undone", "younger", "given up"} {
@@ -362,6 +368,7 @@ func TestRefundsThatTheReplacedFileClosedStayClosed(t *testing.T) {
 }
 
 func TestRefundsWaitIfTheReplacedFileCannotBeRead(t *testing.T) {
+	testrun.Slow(t, "restores a backup")
 	pgtest.FileOnly(t, "backups")
 	s := newRestoredShop(t, "refund")
 	s.refuse("cash")

@@ -67,6 +67,7 @@ func wantParkedAlone(t *testing.T, db *store.DB, reason string) {
 }
 
 func TestTicketThatNeverSettles(t *testing.T) {
+	testrun.Slow(t, "a long simulated time")
 	for name, c := range refusals {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -82,6 +83,7 @@ func TestTicketThatNeverSettles(t *testing.T) {
 
 // The same for a real target that honours no keys: whichever write fails, no request goes out twice, nor without its row.
 func TestSendThatCantBeWritten(t *testing.T) {
+	testrun.Slow(t, "a file for each case")
 	all := map[string]struct{ trigger, reason string }{
 		"begin ignored":  {pgtest.Trigger("own", `BEFORE INSERT ON attempts`, `NEW.ticket_id = 1`, ignore), "ignored"},
 		"letter ignored": {pgtest.Trigger("own", `BEFORE UPDATE OF wire_key ON outbox`, `NEW.id = 1`, ignore), "ignored"},

@@ -42,6 +42,7 @@ func TestBallastIsMade(t *testing.T) {
 // A write that meets a full disk gives the ballast up. Every process then refuses Accept until one has refilled it;
 // Update goes on.
 func TestBallastIsGivenUp(t *testing.T) {
+	testrun.Slow(t, "waits for real time")
 	pgtest.FileOnly(t, "the ballast")
 	t.Parallel()
 	disk := newDisk(t)

@@ -132,6 +132,7 @@ func TestNoCareForAClosedFile(t *testing.T) {
 
 // Doctor tells the result of the newest run of each task.
 func TestDoctorTellsOfTasks(t *testing.T) {
+	testrun.Slow(t, "runs every check of the doctor")
 	db := openNew(t)
 	if c := checkNamed(t, db, "nightly care"); c.Level != LevelOK || c.Answer != "no run yet" {
 		t.Errorf("%+v", c)

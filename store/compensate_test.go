@@ -133,6 +133,7 @@ func (s *lineShop) check(what string) {
 
 // A rejected line takes its order back, however the other two stand then and however they end.
 func TestCompensationMatrix(t *testing.T) {
+	testrun.Slow(t, "a file for each case")
 	cases := 0
 	for _, b := range lineStates {
 		for _, c := range lineStates {

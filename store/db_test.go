@@ -88,6 +88,7 @@ func TestFourProcessesMakeOneFile(t *testing.T) {
 
 // Whatever name a process knows the file by, all agree on the lock files beside it.
 func TestLinksLeadToTheSameLocks(t *testing.T) {
+	testrun.Slow(t, "opens files many times")
 	pgtest.FileOnly(t, "its path")
 	dir := t.TempDir()
 	for _, d := range []string{"data", "shop"} {

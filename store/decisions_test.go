@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"comanda/store/internal/shop"
+	"comanda/store/testrun"
 )
 
 func TestRecordIsReadBack(t *testing.T) {
@@ -132,6 +133,7 @@ func TestCreditBook(t *testing.T) {
 }
 
 func TestRefusedBodiesAreBounded(t *testing.T) {
+	testrun.Slow(t, "many rows")
 	db := openNew(t)
 	update(t, db, func(tx *Tx) error {
 		for i := range shop.RefusedKept + 10 {

@@ -98,6 +98,7 @@ func TestDoctorSeesEachInvariantViolated(t *testing.T) {
 }
 
 func TestDoctorWarnsOfWhatWaits(t *testing.T) {
+	testrun.Slow(t, "runs every check of the doctor")
 	db := patient(t)
 	byHand(t, db.Path(), insertTicket,
 		`INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, status, processed_at) VALUES ('O', 'x', '{}', 'k1', 'dead', 1)`,
@@ -127,6 +128,7 @@ func claimOne(t *testing.T, db *DB, holder string) Claim {
 }
 
 func TestDoctorSeesALivingHolderAndLetsItBe(t *testing.T) {
+	testrun.Slow(t, "runs every check of the doctor")
 	db := patient(t)
 	h, err := db.NewHolder(t.Context(), 1)
 	if err != nil {
@@ -145,6 +147,7 @@ func TestDoctorSeesALivingHolderAndLetsItBe(t *testing.T) {
 }
 
 func TestDoctorSeesADeadLeaseAndRemovesNothing(t *testing.T) {
+	testrun.Slow(t, "runs every check of the doctor")
 	db := patient(t)
 	claim := claimOne(t, db, "00000000000000aa")
 	if c := doctored(t, db)["lease "+claim.Token]; c.Level != LevelWarning || !strings.Contains(c.Answer, "dead") {
@@ -172,6 +175,7 @@ func TestDoctorSeesADeadLeaseAndRemovesNothing(t *testing.T) {
 }
 
 func TestDoctorSeesALeaseThatNobodyCanFree(t *testing.T) {
+	testrun.Slow(t, "runs every check of the doctor")
 	pgtest.FileOnly(t, "lock files")
 	db := patient(t)
 	claim := claimOne(t, db, "00000000000000bb")
@@ -184,6 +188,7 @@ func TestDoctorSeesALeaseThatNobodyCanFree(t *testing.T) {
 }
 
 func TestDoctorSeesAClockBehindTheNewestRow(t *testing.T) {
+	testrun.Slow(t, "runs every check of the doctor")
 	var behind time.Duration
 	path := newPath(t)
 	db, err := Open(t.Context(), path, Options{Readers: 1, Now: func() time.Time { return time.Now().Add(-behind) }})
@@ -260,6 +265,7 @@ func TestDoctorTellsADamagedFileFromAnothersFile(t *testing.T) {
 // A newer file that is in use has its header in the -wal alone: it is refused like any other newer one, without advice to
 // restore it from a backup.
 func TestDoctorRefusesANewerFileInUse(t *testing.T) {
+	testrun.Slow(t, "runs every check of the doctor")
 	db := patient(t)
 	byHand(t, db.Path(), pgtest.Either(`PRAGMA user_version = 99`, `UPDATE writer SET oldest = 99, version = 99`))
 	checks, err := Examine(t.Context(), pgtest.Address(t, db.Path()), "", Options{Readers: 1, MustExist: true})
@@ -269,6 +275,7 @@ func TestDoctorRefusesANewerFileInUse(t *testing.T) {
 }
 
 func TestDoctorLeavesNothingBehindAndStopsWhenAsked(t *testing.T) {
+	testrun.Slow(t, "runs every check of the doctor")
 	db := patient(t)
 	dir := pgtest.Either(filepath.Dir(db.Path()), ".")
 	before, err := os.ReadDir(dir)

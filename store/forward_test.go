@@ -97,6 +97,7 @@ func (s *testShop) wantAt(centre *testShop) {
 
 // Whatever happens at a box, and whichever old report comes again, the centre's totals and states are the box's.
 func TestCentreAgreesWithBox(t *testing.T) {
+	testrun.Slow(t, "many rows")
 	t.Parallel()
 	box, centre, r := newTill(t), newCentre(t), rand.New(rand.NewPCG(1, 27))
 	for step := range 20 {

@@ -150,6 +150,7 @@ const recountMoney = `SELECT o.order_id, source || currency, 'sold', decided_at,
 
 // Whenever the index is written, dropped or left behind, totals equal a recount that remembers pruned tickets.
 func TestIndexAgreesWithRecount(t *testing.T) {
+	testrun.Slow(t, "many rows")
 	t.Parallel()
 	for seed := range uint64(testrun.Size(1, 4)) {
 		s, r, money := newTill(t), rand.New(rand.NewPCG(seed, 26)), map[any][]any{}

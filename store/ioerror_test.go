@@ -537,6 +537,7 @@ func TestFullDiskWhileMigrating(t *testing.T) {
 
 // A start fails, and blames the disk, when the -wal can't be rewritten or synced.
 func TestFailedRewriteStopsTheStart(t *testing.T) {
+	testrun.Slow(t, "opens files many times")
 	pgtest.FileOnly(t, "a simulated disk")
 	db := open(t, newPath(t), Options{}) // the migration fills its -wal
 	l := &lab{t: t, disk: newDisk(t)}

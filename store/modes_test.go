@@ -53,6 +53,7 @@ func childModes(args []string, in *bufio.Scanner, out io.Writer) error {
 
 // Whatever the umask is, only the owner can read the program's files.
 func TestFilesArePrivate(t *testing.T) {
+	testrun.Slow(t, "a file for each case")
 	pgtest.FileOnly(t, "its modes")
 	for _, umask := range testrun.Size([]string{"0"}, []string{"0", "022", "077", "0277"}) {
 		t.Run(umask, func(t *testing.T) {
@@ -105,6 +106,7 @@ func TestModesAreKept(t *testing.T) {
 
 // A mode that is wider than it need be is told, and stays as it is.
 func TestDoctorSeesWideModes(t *testing.T) {
+	testrun.Slow(t, "runs every check of the doctor")
 	pgtest.FileOnly(t, "its modes")
 	db := openNew(t)
 	dir := filepath.Dir(db.Path())

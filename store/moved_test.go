@@ -93,6 +93,7 @@ func wantOrders(t *testing.T, path string, want ...string) {
 
 // A file that was moved takes no write and answers no read.
 func TestMovedFileTakesNothing(t *testing.T) {
+	testrun.Slow(t, "a file for each case")
 	pgtest.FileOnly(t, "its path")
 	for name, move := range map[string]func(t *testing.T, path string) error{
 		"removed":     func(_ *testing.T, path string) error { return os.Remove(path) },
@@ -166,6 +167,7 @@ func TestRemovedWALIsSavedAtTheEnd(t *testing.T) {
 
 // Closing a moved file does not touch the new one at its path, whose -wal SQLite would remove.
 func TestClosingLeavesTheNewFileAlone(t *testing.T) {
+	testrun.Slow(t, "opens files many times")
 	pgtest.FileOnly(t, "its path")
 	db := openNew(t)
 	path, old := db.Path(), filepath.Join(t.TempDir(), "old.db")
@@ -257,6 +259,7 @@ func TestClosingWithoutItsWALOverwritesNothing(t *testing.T) {
 
 // A moved file gets no checkpoint, which could overwrite commits of other processes.
 func TestCareLeavesAMovedFileAlone(t *testing.T) {
+	testrun.Slow(t, "opens files many times")
 	pgtest.FileOnly(t, "its path")
 	for _, tail := range []string{"", "-wal", "-shm"} {
 		t.Run("file"+tail, func(t *testing.T) {
@@ -289,6 +292,7 @@ func TestCareLeavesAMovedFileAlone(t *testing.T) {
 
 // A process refuses writes once its -wal is removed, since a kill would lose them.
 func TestRemovedWALIsSaidBeforeTheKill(t *testing.T) {
+	testrun.Slow(t, "opens files many times")
 	pgtest.FileOnly(t, "its path")
 	path := newPath(t)
 	c := another(t, path, "PROMISED")

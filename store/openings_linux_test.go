@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"comanda/store/pgtest"
+	"comanda/store/testrun"
 )
 
 // opened tells which files of a directory were opened since it began, by whom it can't.
@@ -82,6 +83,7 @@ func locks(t *testing.T, path string) int {
 // Ordinary use opens the database, its -wal and its -shm no second time. A second Open, a refused one and an
 // examination keep SQLite's locks, which closing a descriptor outside SQLite would drop.
 func TestNothingOpensAnOpenFile(t *testing.T) {
+	testrun.Slow(t, "opens files many times")
 	pgtest.FileOnly(t, "its locks")
 	path := newPath(t)
 	watch := watchOpenings(t, filepath.Dir(path))

@@ -123,6 +123,7 @@ func checkByHand(t *testing.T, name string, db *DB, got Ticket, after string, un
 
 // Whose effect is in the ledger is not sent again and not thrown away, whatever else is asked for.
 func TestByHandAgainstTheLedger(t *testing.T) {
+	testrun.Slow(t, "a file for each case")
 	for _, c := range []struct {
 		state   string
 		unknown bool

@@ -202,6 +202,7 @@ func TestQueryPlans(t *testing.T) {
 
 // Done tickets leave the two partial indexes that a claim reads.
 func TestDoneTicketsLeaveTheClaimsIndexes(t *testing.T) {
+	testrun.Slow(t, "many rows")
 	pgtest.FileOnly(t, "its pages")
 	db := openNew(t)
 	put(t, db, TicketIssueRefund, 300)

@@ -4,10 +4,13 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"comanda/store/testrun"
 )
 
 // Each story is of one refund of the payment "pay", which was sent under the key k and has no answer yet.
 func TestNewsOfARefund(t *testing.T) {
+	testrun.Slow(t, "a file for each case")
 	for story, want := range map[string]string{
 		"key:done":                              "done",
 		"pending id:done":                       "done",

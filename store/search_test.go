@@ -8,6 +8,7 @@ import (
 
 	"comanda/store/internal/shop"
 	"comanda/store/internal/views"
+	"comanda/store/testrun"
 )
 
 func TestSearchFinds(t *testing.T) {
@@ -56,6 +57,7 @@ func TestSearchFinds(t *testing.T) {
 
 // The orders of a migrated file, which lie across the end of a segment.
 func TestOrdersWhileTheIndexCatchesUp(t *testing.T) {
+	testrun.Slow(t, "many rows")
 	t.Parallel()
 	s := newTill(t)
 	mustExec(t, raw(t, s.db.Path()), `WITH RECURSIVE n(i) AS (SELECT 3001 UNION ALL SELECT i + 1 FROM n WHERE i < 4700)

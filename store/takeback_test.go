@@ -13,6 +13,7 @@ import (
 	"comanda/store/internal/outbox"
 	"comanda/store/internal/shop"
 	"comanda/store/pgtest"
+	"comanda/store/testrun"
 )
 
 // A lookup says what the target knew when it was asked. By the time a worker that lost its claim hears that,
@@ -161,6 +162,7 @@ var lastActs = map[string]func(tx *Tx, s *lineShop) error{
 
 // The consequences of a line's end are in the transaction of that end: whichever of its rows fails, nothing stays.
 func TestCompensationIsInTheTransactionOfItsCause(t *testing.T) {
+	testrun.Slow(t, "a file for each case")
 	for name, act := range lastActs {
 		for _, failing := range []string{TicketInventoryRelease, TicketIssueRefund} {
 			if failing == TicketInventoryRelease && name != "remember" && name != "settle" {
@@ -278,6 +280,7 @@ func endAll(tx *Tx, id int64, outcome string) error {
 // Whatever is done to the lines of an order, in whatever sequence: once one was rejected there is a release for
 // each line that went out, and the refund as soon as no line is open; before that there is neither.
 func TestCompensationHoldsAlways(t *testing.T) {
+	testrun.Slow(t, "many rows")
 	db := open(t, migratedPath(t), Options{Synchronous: "OFF", Readers: 1})
 	update(t, db, func(tx *Tx) error {
 		_, err := tx.MakeReal([]TargetAddress{{Name: LedgerInventory, URL: gate}}, "tester")

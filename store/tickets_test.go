@@ -8,6 +8,7 @@ import (
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
 	"comanda/store/pgtest"
+	"comanda/store/testrun"
 )
 
 const insertMixed = `INSERT INTO outbox (id, aggregate_id, effect_type, payload, idempotency_key, status, created_at, processed_at, claim_token, lease_holder, lease_ms, detail)
@@ -35,6 +36,7 @@ func chosen(all []Ticket, f TicketFilter) (ids []int64, c Counts) {
 
 // Every combination of a filter chooses what it says, newest first, and the counts follow its type and order.
 func TestTicketListsChooseByIndexes(t *testing.T) {
+	testrun.Slow(t, "many rows")
 	pgtest.FileOnly(t, "SQLite's plans")
 	db := openNew(t)
 	mustExec(t, raw(t, db.Path()), insertMixed)

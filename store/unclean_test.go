@@ -186,6 +186,7 @@ func TestForgottenCommitsAreSeen(t *testing.T) {
 // removed, or the whole file. Doctor sees it before the start, a start that fails in between leaves it, and it is
 // told once.
 func TestLossIsHeardWithoutTheRow(t *testing.T) {
+	testrun.Slow(t, "waits for real time")
 	pgtest.FileOnly(t, "the -wal")
 	for name, lose := range map[string]func(path string) error{
 		"the -wal": func(path string) error { return os.Remove(path + "-wal") },
@@ -267,6 +268,7 @@ func TestVerifyCountsWhatIsMissing(t *testing.T) {
 // An order has all the tickets that its decision asks for, each of which may be in the ledger instead; what others
 // added beside them, or put there before, is no loss, and neither is a compensation.
 func TestVerifyCountsEachTicket(t *testing.T) {
+	testrun.Slow(t, "a file for each case")
 	const lines = `[{"sku":"A:1","quantity":1},{"sku":"B%","quantity":2},{"sku":"B%","quantity":3}]`
 	event := `INSERT INTO events (event_id, order_id, body, received_at) VALUES ('E', 'O:7', ` + blob("") + `, 1);`
 	inventory := func(lines string) string {

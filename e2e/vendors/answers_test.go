@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"comanda/store/testrun"
 )
 
 // Each vendor's answers and lookups have the outcome that testdata/answers.txt names.
@@ -49,6 +51,7 @@ func settlesNothingElsewhere(t *testing.T, r *rig, step, body string) {
 
 // A 200 that is not in the vendor's words, as from a proxy or a wrong address, settles nothing.
 func TestStrangeAnswers(t *testing.T) {
+	testrun.Slow(t, "a stand-in for each vendor")
 	for _, preset := range vendorPresets() {
 		r := newRig(t, preset)
 		for _, body := range []string{``, `null`, `[]`, `"ok"`, `<html>`, `{"ok":true}`, `{"id":"1"}`, `{"data":null}`, `{"errors":"Not Found"}`} {

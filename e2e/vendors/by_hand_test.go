@@ -11,6 +11,7 @@ import (
 	"comanda/relay"
 	"comanda/store"
 	"comanda/store/storetest"
+	"comanda/store/testrun"
 )
 
 // shop is a file with one order of 1,000, and a relay that sends its refunds by a preset.
@@ -80,6 +81,7 @@ func (s *shop) ends(want string) {
 // With every preset that has a list, two equal parts go out without a question, and a third that was made by hand during
 // an outage does not. No webhook tells of it.
 func TestRefundByHandInAnOutage(t *testing.T) {
+	testrun.Slow(t, "a stand-in for each vendor")
 	for name, payment := range map[string]string{"stripe": "pi_7", "square": "7", "mercadopago": "7", "paypal": "7", "shopify": "812", "woocommerce": "812"} {
 		t.Run(name, func(t *testing.T) {
 			gateway := newStandIn(t, name, payment)
@@ -103,6 +105,7 @@ func TestRefundByHandInAnOutage(t *testing.T) {
 
 // After a lost answer the gateway's list shows whether the refund is ours, or at Mercado Pago has a person say so.
 func TestLostAnswerIsInTheList(t *testing.T) {
+	testrun.Slow(t, "a stand-in for each vendor")
 	for name, payment := range map[string]string{"stripe": "ch_7", "square": "7", "mercadopago": "7", "paypal": "7", "shopify": "812", "woocommerce": "812"} {
 		t.Run(name, func(t *testing.T) {
 			gateway := newStandIn(t, name, payment)

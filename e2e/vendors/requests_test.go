@@ -13,6 +13,7 @@ import (
 	gocmp "github.com/google/go-cmp/cmp"
 
 	"comanda/handlers/target"
+	"comanda/store/testrun"
 )
 
 var update = flag.Bool("update", false, "write testdata/requests.txt anew")
@@ -120,6 +121,7 @@ func TestServes(t *testing.T) {
 
 // A ticket and the vendor's answer to the question give the right letter, or a reason for a person.
 func TestLetters(t *testing.T) {
+	testrun.Slow(t, "a stand-in for each vendor")
 	refund := func(refs string) string { return `{"amount":5,"currency":"USD","refs":{` + refs + `}}` }
 	with := strings.ReplaceAll
 	for _, c := range []struct{ preset, payload, asked, want string }{

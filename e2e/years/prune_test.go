@@ -175,6 +175,7 @@ func TestClockThatJumpsPrunesNothingYoung(t *testing.T) {
 }
 
 func TestPruningShrinksTheFile(t *testing.T) {
+	testrun.Slow(t, "many orders")
 	pgtest.FileOnly(t, "its size")
 	s := newOldShop(t)
 	for i := range 200 {

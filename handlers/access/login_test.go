@@ -17,6 +17,7 @@ import (
 
 	"comanda/store"
 	"comanda/store/storetest"
+	"comanda/store/testrun"
 )
 
 const goodPassword = "correct horse battery"
@@ -96,6 +97,7 @@ func throttled(err error) bool { return errors.As(err, new(*TooManyTries)) }
 // A guesser has five tries from one network and then one a minute; even the right password is not checked meanwhile. A
 // restart, and a clock that is set, change nothing.
 func TestBruteForce(t *testing.T) {
+	testrun.Slow(t, "hashes passwords")
 	h := newHouse(t, "ana")
 	hashed := 0
 	h.gate.verify = func(phc, password string) (bool, error) { hashed++; return verifyPassword(phc, password) }
@@ -297,6 +299,7 @@ func TestPasswords(t *testing.T) {
 // The file's password is that of the account admin, from the start and whenever it changes; the same one again ends no
 // session, and one that is no good changes nothing.
 func TestPasswordFile(t *testing.T) {
+	testrun.Slow(t, "hashes passwords")
 	h := newHouse(t)
 	path := filepath.Join(t.TempDir(), "password")
 	write := func(text string) {

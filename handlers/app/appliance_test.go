@@ -15,6 +15,7 @@ import (
 	"comanda/handlers/app"
 	"comanda/handlers/settings"
 	"comanda/store"
+	"comanda/store/testrun"
 )
 
 // A goroutine or a connection that an appliance leaves behind fails the bubble.
@@ -75,6 +76,7 @@ func TestApplianceIsAValue(t *testing.T) {
 
 // A server, a second relay and commands share one process, and know no other network, clock or machine than the Env's.
 func TestEnvIsTheWholeOutside(t *testing.T) {
+	testrun.Slow(t, "starts many servers")
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t)
 		for _, host := range []string{"gateway", "alerts", "model"} {

@@ -12,6 +12,7 @@ import (
 	"comanda/handlers/app"
 	"comanda/handlers/settings"
 	"comanda/store/storetest"
+	"comanda/store/testrun"
 )
 
 const (
@@ -74,6 +75,7 @@ func refuseWrites(table string) string {
 }
 
 func TestFailedStartChangesNothing(t *testing.T) {
+	testrun.Slow(t, "starts many servers")
 	for name, c := range map[string]struct {
 		command, settings string
 		args              []string

@@ -19,6 +19,7 @@ import (
 	"comanda/handlers/triage"
 	"comanda/store"
 	"comanda/store/storetest"
+	"comanda/store/testrun"
 )
 
 // shop is a real file whose orders are decided and carried out.
@@ -180,6 +181,7 @@ func status(code int) http.HandlerFunc {
 // Whatever a model does, orders, events, tickets, ledger and effects are the same rows as without one, and orders are
 // decided while it hangs.
 func TestModelChangesNoEffect(t *testing.T) {
+	testrun.Slow(t, "many orders")
 	const orders = 8
 	without := openShop(t)
 	without.decide(0, orders)

@@ -10,6 +10,7 @@ import (
 
 	"comanda/store"
 	"comanda/store/storetest"
+	"comanda/store/testrun"
 )
 
 // commandsOn returns a function that runs a command on a file and checks its exit code and output.
@@ -27,6 +28,7 @@ func commandsOn(t *testing.T, path string) func(code int, want string, args ...s
 const pendingSend = `INSERT INTO attempts (ticket_id, claim_token, begun_at, ended_at, kind, target, address, outcome) VALUES (1, 't', 1, 1, 'send', 'refund', 'https://g', 'pending')`
 
 func TestPendingRefundFails(t *testing.T) {
+	testrun.Slow(t, "runs many commands")
 	path := deadTickets(t, 1)
 	inserts(t, path, `UPDATE outbox SET status = 'pending', processed_at = NULL, accepted_at = 1, wire_key = 'k-1', wire_body = `+storetest.Blob("{}")+`; `+pendingSend)
 	run := commandsOn(t, path)
@@ -40,6 +42,7 @@ func TestPendingRefundFails(t *testing.T) {
 }
 
 func TestHoldIsShownAndEnded(t *testing.T) {
+	testrun.Slow(t, "runs many commands")
 	path := deadTickets(t, 0)
 	inserts(t, path, `INSERT INTO targets (name, hold_until) VALUES ('refund', (CAST(`+fmt.Sprint(time.Now().Unix())+` AS BIGINT) + 3600) * 1000)`)
 	run := commandsOn(t, path)
@@ -52,6 +55,7 @@ func TestHoldIsShownAndEnded(t *testing.T) {
 }
 
 func TestShopFlag(t *testing.T) {
+	testrun.Slow(t, "runs many commands")
 	for _, name := range []string{"a_b", "a--b", "a-", "café", "a b", strings.Repeat("a", 41)} {
 		newBench().failed(t, exitUsage, "--shop", "relay", "--shop", name)
 	}

@@ -5,10 +5,13 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"comanda/store/testrun"
 )
 
 // The first cashier needs an owner and switches the login on, and the commands say so.
 func TestCashierByCommand(t *testing.T) {
+	testrun.Slow(t, "hashes passwords")
 	b, db := newBench(), filepath.Join(t.TempDir(), "c.db")
 	says := func(want string, args ...string) {
 		t.Helper()

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"comanda/store/testrun"
 )
 
 // scriptFile is a shell's script in a file.
@@ -35,6 +37,7 @@ func shellOf(t *testing.T, name string) string {
 
 // A real bash completes what the grammar has at that place, and nothing else.
 func TestCompletionInBash(t *testing.T) {
+	testrun.Slow(t, "writes out every command")
 	bash, script := shellOf(t, "bash"), scriptFile(t, "bash")
 	complete := func(words ...string) []string {
 		t.Helper()
@@ -79,6 +82,7 @@ func TestCompletionInBash(t *testing.T) {
 }
 
 func TestCompletionParses(t *testing.T) {
+	testrun.Slow(t, "writes out every command")
 	for shell, args := range map[string][]string{"bash": {"-n"}, "zsh": {"-n"}, "fish": {"--no-execute"}} {
 		t.Run(shell, func(t *testing.T) {
 			if out, err := exec.Command(shellOf(t, shell), append(args, scriptFile(t, shell))...).CombinedOutput(); err != nil {
@@ -90,6 +94,7 @@ func TestCompletionParses(t *testing.T) {
 
 // Every shell's script names every command and every flag, whether or not the shell is here.
 func TestCompletionIsComplete(t *testing.T) {
+	testrun.Slow(t, "writes out every command")
 	flags, err := Flags()
 	if err != nil {
 		t.Fatal(err)

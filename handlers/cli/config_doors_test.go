@@ -32,6 +32,7 @@ func TestATokenThatCanRefundIsWarnedOf(t *testing.T) {
 }
 
 func TestTheDoctorNamesATokenThatCanRefund(t *testing.T) {
+	testrun.Slow(t, "runs many commands")
 	path := storetest.Path(t)
 	b, run := newBench(), commandsOn(t, path)
 	run(2, "give --role send", "token", "add", "reader", "--role", "view", "--hold-refunds")

@@ -5,9 +5,11 @@ import (
 	"testing"
 
 	"comanda/store/storetest"
+	"comanda/store/testrun"
 )
 
 func TestCreditAccounts(t *testing.T) {
+	testrun.Slow(t, "runs many commands")
 	b, path := newBench(), storetest.Path(t)
 	for _, c := range [][2]string{
 		{"mode account", "on account"},
@@ -31,6 +33,7 @@ func TestCreditAccounts(t *testing.T) {
 }
 
 func TestSlipsOfTheHandAreCaught(t *testing.T) {
+	testrun.Slow(t, "runs many commands")
 	run := commandsOn(t, storetest.Path(t))
 	run(0, "on account", "credit", "mode", "account")
 	run(0, "the machine's days", "report", "day")

@@ -271,6 +271,7 @@ func TestSQL(t *testing.T) {
 }
 
 func TestSQLOnlyReads(t *testing.T) {
+	testrun.Slow(t, "runs many commands")
 	b, path := shop(t)
 	attached := filepath.Join(filepath.Dir(path), "attached.db")
 	for _, query := range []string{

@@ -4,10 +4,13 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+
+	"comanda/store/testrun"
 )
 
 // The page has every command and flag with its variable and its default, and is the same each time.
 func TestManTellsEverything(t *testing.T) {
+	testrun.Slow(t, "writes out every command")
 	b := newBench("COMANDA_DB=elsewhere.db")
 	if code := b.run("man"); code != 0 || b.err.Len() > 0 {
 		t.Fatal(b.err.String())
@@ -57,6 +60,7 @@ func TestManIsPlain(t *testing.T) {
 
 // The typesetter has nothing to complain of.
 func TestManIsSet(t *testing.T) {
+	testrun.Slow(t, "writes out every command")
 	groff, err := exec.LookPath("groff")
 	if err != nil {
 		t.Skip("groff is not installed here")

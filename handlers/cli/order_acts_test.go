@@ -8,6 +8,7 @@ import (
 	"comanda/schema/book"
 	"comanda/store"
 	"comanda/store/storetest"
+	"comanda/store/testrun"
 )
 
 // soldOrder is a file with the accepted order O of 1,000, and a way to change it.
@@ -36,6 +37,7 @@ func soldOrder(t *testing.T) (path string, update func(func(*store.Tx) error)) {
 }
 
 func TestActsOnMoney(t *testing.T) {
+	testrun.Slow(t, "runs many commands")
 	path, _ := soldOrder(t)
 	run, b := commandsOn(t, path), newBench()
 	statement := func() book.Statement {
@@ -66,6 +68,7 @@ func TestActsOnMoney(t *testing.T) {
 }
 
 func TestThePrintedCommandAnswersTheQuestion(t *testing.T) {
+	testrun.Slow(t, "runs many commands")
 	path, update := soldOrder(t)
 	run, b := commandsOn(t, path), newBench()
 	run(0, "noted", "order", "refund", "O", "300", "--id", "R-1", "--yes")

@@ -23,6 +23,7 @@ func (b *bench) passwd(in string, args ...string) int {
 
 // An account is made with the password that is piped in or stands in a file, listed without it, and taken away.
 func TestPasswd(t *testing.T) {
+	testrun.Slow(t, "hashes passwords")
 	b, db := newBench(), filepath.Join(t.TempDir(), "c.db")
 	if code := b.passwd(goodPassword+"\n", "passwd", "--db", db); code != 0 || !strings.Contains(b.out.String(), "admin may log in, with the role operate") {
 		t.Errorf("passwd exits %d: %s%s", code, b.out.String(), b.err.String())

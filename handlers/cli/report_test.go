@@ -6,10 +6,13 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"comanda/store/testrun"
 )
 
 // A file whose orders no server has indexed. They came at 2024-03-01 03:00 UTC, which in Mexico is still February.
 func TestReportCommand(t *testing.T) {
+	testrun.Slow(t, "runs many commands")
 	b, path := shop(t)
 	client, err := sql.Open("sqlite", path)
 	if err != nil {

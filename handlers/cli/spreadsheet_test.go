@@ -6,9 +6,11 @@ import (
 	"testing"
 
 	"comanda/store/storetest"
+	"comanda/store/testrun"
 )
 
 func TestSpreadsheetCommands(t *testing.T) {
+	testrun.Slow(t, "runs many commands")
 	db := storetest.Path(t)
 	const list, statement = "Cliente;Límite\nAna;9.000,00\n", "Folio,Lana,Fecha\nre_1,5.00,2026-03-14\n"
 	for _, c := range []struct {

@@ -168,6 +168,7 @@ func TestLeaseIsTwiceTheTimeout(t *testing.T) {
 }
 
 func TestAddresses(t *testing.T) {
+	testrun.Slow(t, "runs many commands")
 	for address, ok := range map[string]bool{
 		"https://g.example/refunds?shop=7": true, "HTTP://g": true, "http://127.0.0.1:1/": true, "http://[::1]:65535/": true, "http://[::1]/": true,
 		"": true, "g.example/refunds": false, "//g.example/": false, "https:///refunds": false, "http://:80/refunds": false, "http://g:0/": false, "http://g:65536/": false,

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/testrun"
 )
 
 // pendingRefund is a shop whose ticket 1 the gateway has accepted under the key k-1.
@@ -47,6 +48,7 @@ func (p page) never(text string) {
 }
 
 func TestPendingAtTheTargetIsToldApart(t *testing.T) {
+	testrun.Slow(t, "many pages")
 	t.Parallel()
 	s := pendingRefund(t)
 	s.get("/").wants(200, "1 request was accepted")

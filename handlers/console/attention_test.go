@@ -105,6 +105,7 @@ func TestWordAfterAnActIsShownOnce(t *testing.T) {
 }
 
 func TestSettledRefundIsNeverSent(t *testing.T) {
+	testrun.Slow(t, "many pages")
 	t.Parallel()
 	s := newShop(t)
 	s.bury(s.decide("ORD-1"), "rejected: card closed")
@@ -141,6 +142,7 @@ func TestDoubtIsNotSettled(t *testing.T) {
 }
 
 func TestLateNewsOfARefundPaidByHand(t *testing.T) {
+	testrun.Slow(t, "many pages")
 	t.Parallel()
 	for outcome, want := range map[store.Evidence]string{store.Failed: "Nothing needs you.", store.Happened: "may have been paid twice"} {
 		s := pendingRefund(t)
@@ -161,6 +163,7 @@ func TestUndoEndsWhenTheOrderMovesOn(t *testing.T) {
 }
 
 func TestRetryIsUndoneUntilItLeaves(t *testing.T) {
+	testrun.Slow(t, "many pages")
 	t.Parallel()
 	s := newShop(t)
 	s.bury(s.decide("ORD-1"), "rejected")
@@ -174,6 +177,7 @@ func TestRetryIsUndoneUntilItLeaves(t *testing.T) {
 }
 
 func TestDifferenceIsSettled(t *testing.T) {
+	testrun.Slow(t, "many pages")
 	t.Parallel()
 	s := newShop(t)
 	s.decide("ORD-1")

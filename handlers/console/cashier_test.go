@@ -8,10 +8,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"comanda/store/testrun"
 )
 
 // The owner makes the first cashier at the machine itself, and the cashier finds nothing but the till.
 func TestFirstCashier(t *testing.T) {
+	testrun.Slow(t, "hashes passwords")
 	t.Parallel()
 	s := newShop(t, func(o *Options) { o.Settings = []Setting{{"--require-login", "false", "default"}} })
 	s.bury(s.decide("ORD-1"), "rejected: 422")

@@ -22,6 +22,7 @@ import (
 	"comanda/store"
 	"comanda/store/pgtest"
 	"comanda/store/storetest"
+	"comanda/store/testrun"
 )
 
 // shop is a console over a real file, behind a real server.
@@ -291,6 +292,7 @@ func TestNoForeignScript(t *testing.T) {
 }
 
 func TestRailCounts(t *testing.T) {
+	testrun.Slow(t, "many pages")
 	t.Parallel()
 	s := newShop(t)
 	for i := range 120 {

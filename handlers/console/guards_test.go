@@ -10,6 +10,7 @@ import (
 
 	"comanda/handlers/acts"
 	"comanda/store"
+	"comanda/store/testrun"
 )
 
 // A form that is too large, or names too many tickets, is refused before anything is done.
@@ -33,6 +34,7 @@ func TestFormsAreBounded(t *testing.T) {
 
 // Invisible and direction-changing characters are made visible on every page.
 func TestWhatCantBeSeenIsShown(t *testing.T) {
+	testrun.Slow(t, "many pages")
 	t.Parallel()
 	const name = "ORD-\u202e1\u2066\u2028\u200b"
 	s := newShop(t)

@@ -104,6 +104,7 @@ func TestLoginWaits(t *testing.T) {
 
 // A login makes a new session: a planted cookie and the previous session are both void.
 func TestNoFixation(t *testing.T) {
+	testrun.Slow(t, "hashes passwords")
 	t.Parallel()
 	s := newShop(t)
 	s.account("ana", store.RoleOperate)
@@ -158,6 +159,7 @@ func TestLoginFromElsewhere(t *testing.T) {
 
 // The role operate sees and ends all logins and tokens; the role view only its own logins.
 func TestSessionsPage(t *testing.T) {
+	testrun.Slow(t, "hashes passwords")
 	t.Parallel()
 	s := newShop(t)
 	s.account("ana", store.RoleOperate)
@@ -206,6 +208,7 @@ func TestSessionsPage(t *testing.T) {
 
 // The role view gets no buttons, and 403 if it posts anyway.
 func TestViewRole(t *testing.T) {
+	testrun.Slow(t, "hashes passwords")
 	t.Parallel()
 	s := newShop(t)
 	s.account("eve", store.RoleView)

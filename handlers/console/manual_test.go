@@ -7,10 +7,12 @@ import (
 	"testing"
 
 	"comanda/handlers/manual"
+	"comanda/store/testrun"
 )
 
 // Every view has a section of the manual, and that section exists in both languages.
 func TestEveryViewLinksToTheManual(t *testing.T) {
+	testrun.Slow(t, "many pages")
 	t.Parallel()
 	s := newShop(t)
 	for _, s.lang = range languages {
@@ -32,6 +34,7 @@ func TestEveryViewLinksToTheManual(t *testing.T) {
 }
 
 func TestHelpLinkFollowsViewAndLanguage(t *testing.T) {
+	testrun.Slow(t, "many pages")
 	t.Parallel()
 	s, link := newShop(t), regexp.MustCompile(`rel="help" href="([^"]*)"`)
 	for _, c := range []struct{ lang, path, want string }{

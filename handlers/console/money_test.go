@@ -22,6 +22,7 @@ import (
 	"comanda/handlers/acts"
 	"comanda/schema/book"
 	"comanda/store"
+	"comanda/store/testrun"
 )
 
 // sold is an accepted order of 1,000 with five mugs that have not left.
@@ -152,6 +153,7 @@ func (p page) confirm() {
 }
 
 func TestAQuestionIsAskedOnce(t *testing.T) {
+	testrun.Slow(t, "many pages")
 	t.Parallel()
 	s := newShop(t)
 	s.connect("refund")
@@ -249,6 +251,7 @@ func TestSettlingSaysTheWay(t *testing.T) {
 }
 
 func TestEveryQuestionIsOnSomePage(t *testing.T) {
+	testrun.Slow(t, "many pages")
 	t.Parallel()
 	s := newShop(t)
 	for i := range shownItems + 1 {
@@ -294,6 +297,7 @@ func TestAnActHoldsForTheSumThatWasShown(t *testing.T) {
 }
 
 func TestCorrectingRecords(t *testing.T) {
+	testrun.Slow(t, "many pages")
 	t.Parallel()
 	s := newShop(t)
 	s.sell("A")

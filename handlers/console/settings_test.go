@@ -96,6 +96,7 @@ func (s *configured) hasSent(want ...string) {
 }
 
 func TestOnlyAManagedFileIsWritten(t *testing.T) {
+	testrun.Slow(t, "many pages")
 	t.Parallel()
 	for _, first := range []string{"\n\n", "# a\n" + managedLine, "managed = false\n\n", managedLine + "\n"} {
 		s := newConfigured(t, first+oldGateway, "")

@@ -14,6 +14,7 @@ import (
 	"comanda/schema/book"
 	"comanda/schema/money"
 	"comanda/store"
+	"comanda/store/testrun"
 )
 
 const (
@@ -34,6 +35,7 @@ func (s *shop) gatewayConfirms(ticket int64, ledgerType, reference string) {
 }
 
 func TestSlipIsHonestAboutARefund(t *testing.T) {
+	testrun.Slow(t, "many pages")
 	t.Parallel()
 	pendingRefund(t).get(slipOfFirst).wants(200, "Not confirmed yet").never(saysConfirmed)
 	s := newShop(t)

@@ -12,6 +12,7 @@ import (
 
 	"comanda/handlers/spreadsheet"
 	"comanda/store"
+	"comanda/store/testrun"
 )
 
 // sendFile posts a multipart form of names and values. The field "file" is a file.
@@ -79,6 +80,7 @@ func TestUploadOfLimits(t *testing.T) {
 }
 
 func TestUploadOfStatement(t *testing.T) {
+	testrun.Slow(t, "many pages")
 	t.Parallel()
 	const path, file = "/reconcile", "Pedido,Lana,Fecha\nORD-1,2100.00,\n=1+1,5.00,2026-03-14\n"
 	s := newShop(t)

@@ -20,6 +20,7 @@ import (
 	"comanda/handlers/acts"
 	"comanda/schema/translate"
 	"comanda/store"
+	"comanda/store/testrun"
 )
 
 func readWords(t *testing.T, code string) map[string]string {
@@ -63,6 +64,7 @@ func TestStoryInBothLanguages(t *testing.T) {
 
 // Every message is used. Its id stands in a template or in the code, whole or as a prefix plus one of the program's words.
 func TestNoDeadWords(t *testing.T) {
+	testrun.Slow(t, "reads all the source")
 	t.Parallel()
 	var written strings.Builder
 	literals := literalsOf(t, "../..")

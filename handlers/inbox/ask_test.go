@@ -11,6 +11,7 @@ import (
 	"comanda/handlers/source"
 	"comanda/handlers/vendor"
 	"comanda/store"
+	"comanda/store/testrun"
 )
 
 // optionalAsk lets the answer of a look-up name the order's customer.
@@ -25,6 +26,7 @@ func (r *rig) logged() *bytes.Buffer {
 }
 
 func TestOptionalLookup(t *testing.T) {
+	testrun.Slow(t, "a file for each case")
 	const with, without, waits = "shop/asked shop/asked", "shop/unasked shop/unasked", "waiting waiting"
 	for _, c := range []struct {
 		answer   string

@@ -8,6 +8,7 @@ import (
 	"comanda/handlers/triage"
 	"comanda/store"
 	"comanda/store/storetest"
+	"comanda/store/testrun"
 )
 
 // The shop cancels a decided order: tickets that have not begun are stopped.
@@ -36,6 +37,7 @@ func TestCancelledWithAnotherPayment(t *testing.T) {
 // A refund that was tried in vain is parked with a question. One that may have arrived stays on the rail to be looked up,
 // and is not repeated.
 func TestCancelledAfterATry(t *testing.T) {
+	testrun.Slow(t, "a file for each case")
 	for _, c := range []struct{ outcome, later, status, notice string }{
 		{"offline", `{"id":1,"gone":"cancelled"}`, "review", "may have gone back outside comanda"},
 		{"unknown", `{"id":1,"gone":"cancelled"}`, "pending", ""},

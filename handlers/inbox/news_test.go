@@ -7,6 +7,7 @@ import (
 	"comanda/handlers/source"
 	"comanda/handlers/triage"
 	"comanda/handlers/vendor"
+	"comanda/store/testrun"
 )
 
 func withUnknown(choice string) func(*source.Config) {
@@ -21,6 +22,7 @@ func refundOfP(id, state, amount string) string {
 
 // A person can refund only the rest of 5.00, however and whenever the shop reported its own refunds.
 func TestRestAfterTheShopsRefunds(t *testing.T) {
+	testrun.Slow(t, "a file for each case")
 	for name, c := range map[string]struct {
 		bodies []string
 		rest   string // "" if the refund is refused
@@ -51,6 +53,7 @@ func TestRestAfterTheShopsRefunds(t *testing.T) {
 
 // No refund goes out by itself for a payment whose money the shop has touched, before or after the decision.
 func TestNoRefundBesideTheShops(t *testing.T) {
+	testrun.Slow(t, "a file for each case")
 	const other = `{"id":2,"gone":"refunded","payment":"p"}`
 	news := refundOfP("a", "succeeded", "5")
 	for _, bodies := range [][2]string{{paidByP, news}, {news, paidByP}, {paidByP, refundOfP("a", "pending", "1")},

@@ -6,10 +6,12 @@ import (
 	"testing"
 
 	"comanda/store"
+	"comanda/store/testrun"
 )
 
 // An order of 5.00 has a part that has gone out and, if money is left, one of 1.00 that has not.
 func TestPartsAndTheShopsRefunds(t *testing.T) {
+	testrun.Slow(t, "a file for each case")
 	echo := func(amount string) string {
 		return `{"news":{"payment":"p","refund":"re","key":"ours","state":"succeeded","amount":"` + amount + `","currency":"USD"}}`
 	}
@@ -91,6 +93,7 @@ func (r *rig) holdsNewest() (held bool) {
 }
 
 func TestRestIsWeighedAgainstTheShop(t *testing.T) {
+	testrun.Slow(t, "a file for each case")
 	for body, want := range map[string]string{reportOf("1.50"): "pending", reportOf("1.00"): "review", reportOf("3.50"): "review", refundOfP("x", "succeeded", "1"): "review"} {
 		r := newPartShop(t, "remote")
 		r.exec(`UPDATE orders SET compensating = 1`)
@@ -103,6 +106,7 @@ func TestRestIsWeighedAgainstTheShop(t *testing.T) {
 }
 
 func TestMoneyInDoubtNeedsAPerson(t *testing.T) {
+	testrun.Slow(t, "a file for each case")
 	for _, c := range []struct {
 		how, body, amount string
 		held              bool

@@ -9,6 +9,7 @@ import (
 	"comanda/handlers/source"
 	"comanda/handlers/triage"
 	"comanda/store"
+	"comanda/store/testrun"
 )
 
 // vendorSays is a webhook, the answer to its look-up, and the money of the order shop/1 after it.
@@ -112,6 +113,7 @@ func TestWooCommercesRecordAndItsGatewayID(t *testing.T) {
 }
 
 func TestRefundsOfOtherGateways(t *testing.T) {
+	testrun.Slow(t, "a file for each case")
 	const mp = `{"id": 7, "external_reference": "1", "transaction_amount": 100, "currency_id": "MXN", "date_approved": "NOW", "status": "approved"`
 	const notice = `{"type": "payment", "data": {"id": "7"}}`
 	tell(t, "mercadopago", vendorSays{notice, mp + `}`, "100.00"}, vendorSays{notice, mp + `, "transaction_amount_refunded": 30}`, "70.00"},

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"comanda/handlers/triage"
+	"comanda/store/testrun"
 )
 
 // A payment that the shop names only later is decided once all the same.
@@ -41,6 +42,7 @@ func TestLongIDUsedAgain(t *testing.T) {
 
 // A part refund at the shop counts whether it is delivered after the paid order or before it, also behind a long queue.
 func TestPartRefundInAnyOrder(t *testing.T) {
+	testrun.Slow(t, "a file for each case")
 	t.Parallel()
 	const paid, part = `{"id":1}`, `{"id":1,"given_back":"2.00"}`
 	var queue []string

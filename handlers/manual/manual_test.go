@@ -15,6 +15,7 @@ import (
 	"comanda/handlers/cli"
 	"comanda/handlers/manual"
 	"comanda/handlers/source"
+	"comanda/store/testrun"
 )
 
 var block = regexp.MustCompile("(?s)```([a-z]+)\n(.*?)```\n")
@@ -159,6 +160,7 @@ func TestLinks(t *testing.T) {
 
 // `comanda help` prints every page with its code blocks intact, so that they can be pasted, and its links as topics.
 func TestHelpPrintsEveryPage(t *testing.T) {
+	testrun.Slow(t, "prints every page")
 	for _, lang := range []string{"en", "es"} {
 		for _, p := range manual.Pages(lang) {
 			var out bytes.Buffer

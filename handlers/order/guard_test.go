@@ -5,10 +5,13 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"comanda/store/testrun"
 )
 
 // TestAnOrderDoesNotKeepItsBody: orders may be held on to, bodies of 1 MiB not.
 func TestAnOrderDoesNotKeepItsBody(t *testing.T) {
+	testrun.Slow(t, "large bodies")
 	const n = 64
 	heap := func() uint64 {
 		runtime.GC()

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"comanda/store/testrun"
 )
 
 func TestBadJSON(t *testing.T) {
@@ -186,6 +188,7 @@ func TestDuplicateKeys(t *testing.T) {
 
 // TestDuplicateKeysAmongMany passes the number of keys at which a map takes over.
 func TestDuplicateKeysAmongMany(t *testing.T) {
+	testrun.Slow(t, "large bodies")
 	for n := range 4 * linearKeys {
 		var members []string
 		for i := range n {

@@ -10,6 +10,7 @@ import (
 	"comanda/schema/book"
 	"comanda/schema/money"
 	"comanda/store"
+	"comanda/store/testrun"
 )
 
 const theOrder = "ORD-1"
@@ -164,6 +165,7 @@ func listOf(s store.Story) string {
 
 // The proof and the customer's list tell each refund once, and the same after pruning.
 func TestReceiptsReadTheStatement(t *testing.T) {
+	testrun.Slow(t, "a file for each case")
 	for _, p := range moneyPlays {
 		t.Run(p.name, func(t *testing.T) {
 			s := newShop(t)

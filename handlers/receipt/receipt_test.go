@@ -15,6 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"comanda/store"
+	"comanda/store/testrun"
 )
 
 var update = flag.Bool("update", false, "write the golden receipts; then the form is another version")
@@ -140,6 +141,7 @@ func TestGolden(t *testing.T) {
 
 // At the end an order's receipt stays what it is: whatever else happens in the file, and in another process a year later.
 func TestTheReceiptStays(t *testing.T) {
+	testrun.Slow(t, "a file for each case")
 	for _, p := range plays {
 		if p.open {
 			continue
@@ -188,6 +190,7 @@ func TestWaitingAgainIsNoNews(t *testing.T) {
 
 // Every line but the two at the head, the open one and the verdict is a row that one of the queries lists.
 func TestQueriesListTheRows(t *testing.T) {
+	testrun.Slow(t, "a file for each case")
 	for _, p := range plays {
 		t.Run(p.name, func(t *testing.T) {
 			s := newShop(t)

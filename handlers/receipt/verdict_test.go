@@ -139,6 +139,7 @@ func TestNeverOnceWithoutProof(t *testing.T) {
 
 // The time of a verdict is that of the last effect, and there is none where nothing happened.
 func TestVerdictAt(t *testing.T) {
+	testrun.Slow(t, "a file for each case")
 	for _, p := range plays {
 		s := newShop(t)
 		p.play(s)

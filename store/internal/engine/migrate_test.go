@@ -126,6 +126,7 @@ func schemaText(t *testing.T, db *DB) string {
 
 // A migration that is ended after every part repeats none, and no program uses the file in between.
 func TestSlowStepGoesOnWhereItEnded(t *testing.T) {
+	testrun.Slow(t, "migrates a file")
 	path := newPath(t)
 	older := open(t, path, upTo(t, 4))
 	conn, err := raw(t, path).Conn(t.Context())
@@ -187,6 +188,7 @@ func TestImpossibleRowStopsNoMigration(t *testing.T) {
 }
 
 func TestDumpOfAnOlderSchemaIsMigrated(t *testing.T) {
+	testrun.Slow(t, "migrates a file")
 	path := newPath(t)
 	older := open(t, path, upTo(t, 10))
 	update(t, older, credit("a"))

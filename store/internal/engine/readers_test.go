@@ -22,6 +22,7 @@ const (
 // No read outlasts its limit, whether it computes, runs many queries or runs none. The next read on the connection is
 // not affected.
 func TestReadsEnd(t *testing.T) {
+	testrun.Slow(t, "waits for real time")
 	t.Parallel()
 	const limit = 200 * time.Millisecond
 	db := open(t, migratedPath(t), Options{Readers: 1, ReadFor: limit})
@@ -64,6 +65,7 @@ func TestReadsEnd(t *testing.T) {
 // A reader is told why even when it comes to its end between the moment its time is over and the one at which it
 // would be cut short.
 func TestReadsEndForAReason(t *testing.T) {
+	testrun.Slow(t, "waits for real time")
 	t.Parallel()
 	db := open(t, migratedPath(t), Options{Readers: 1, ReadFor: time.Second})
 	r, err := db.beginRead(t.Context(), t.Context(), db.opt.ReadFor)

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"comanda/store/testrun"
 )
 
 func writeFile(t *testing.T, path, body string) {
@@ -41,6 +43,7 @@ func grow(tx *Tx) error       { return errors.Join(growByHand(tx), credit("a")(t
 
 // An old copy beside a later -wal is refused untouched, by commands too. The right file then opens whole.
 func TestOldCopyBesideANewWAL(t *testing.T) {
+	testrun.Slow(t, "migrates a file")
 	for name, c := range map[string]struct {
 		before string
 		last   func(*Tx) error

@@ -105,7 +105,9 @@ func TestStoppedHolderFreedAfterItsLease(t *testing.T) {
 // busy.
 func TestClaimsShareNothing(t *testing.T) {
 	tickets := 5000
-	if !testrun.All() {
+	if testrun.Quick() {
+		tickets = 400
+	} else if !testrun.All() {
 		tickets = 1000
 	}
 	path := migratedPath(t)

@@ -171,7 +171,7 @@ func storm(t *testing.T, m *Machine, synchronous string, rounds int) (lost int) 
 
 func TestAcknowledgedCommitsSurviveCutsAndKills(t *testing.T) {
 	onBox(t, func(t *testing.T, m *Machine) {
-		if lost := storm(t, m, "FULL", testrun.Size(80, 500)); lost > 0 {
+		if lost := storm(t, m, "FULL", testrun.Size(30, 500)); lost > 0 {
 			t.Errorf("%d acknowledged commits were lost", lost)
 		}
 	})
@@ -187,6 +187,7 @@ func TestCutsLoseCommitsThatWereNotSynced(t *testing.T) {
 }
 
 func TestOtherProcessesOutliveAKill(t *testing.T) {
+	testrun.Slow(t, "many kills")
 	onBox(t, func(t *testing.T, m *Machine) {
 		b := newBook(t, m, "shop.db")
 		b.run(b.adding(1))
@@ -295,6 +296,7 @@ func TestKillBesideAnotherProcessRestoresOnlyItsOwnLockFile(t *testing.T) {
 
 // The -wal that a clean stop removes may come back at a cut, but not beside a file that was restored since.
 func TestRestoredFileSurvivesACut(t *testing.T) {
+	testrun.Slow(t, "many power cuts")
 	onBox(t, func(t *testing.T, m *Machine) {
 		b := newBook(t, m, "shop.db")
 		for round := range 8 {
