@@ -46,6 +46,16 @@ var bugs = []bug{
 	change("an unsigned order causes a real refund", "handlers/doors.go", "(c.Echo() == s.webhooks || access.ByProxy(c.Request()))", "OLD && !BUG"),
 	change("a view adds up refunds in its own way", "store/internal/shop/given_back.go", "atShop := s.Outside", "OLD; if !atShop.IsZero() && BUG { atShop = money.Amount{} }"),
 
+	// The till.
+	change("the till books a repeat again", "store/internal/journal/journal.go", "first, repeat, err := tx.TillEntryByID(r.kind, r.ID)",
+		`OLD; if once := planAct; repeat && BUG { repeat, planAct = false, func() (plan, error) { p, err := once(); p.ID += "+"; return p, err } }`),
+	change("the till's count ignores tickets that wait", "store/internal/stock/moves.go", "err != nil || cause > s.countedSeq", "OLD || BUG"),
+	change("the till's series follows from the file", "store/internal/journal/numbers.go", "rand.Read(letters)",
+		`OLD; var n int64; if tx.sql.Find("SELECT count(*) FROM till_series", nil, &n); n > 0 && BUG { letters = []byte{byte(n), 0, 0, 0, 0} }`),
+	change("the till's return forgets earlier ones", "store/internal/journal/returns.go", "earlier, err := tx.TillReturns(sale.OrderID)",
+		"OLD; if len(earlier) > 0 && BUG { earlier = nil }"),
+	change("the till sells beyond an account's limit", "handlers/triage/till.go", "c.OK && !sale.By(till.Account).Above(left)", "OLD || BUG"),
+
 	// The bugs of e2e/bugs_test.go.
 	change("an error of COMMIT is taken for success", "store/internal/engine/seam_file.go", "tx.conn.exec(tx.ctx, sqlCommit)); err != nil", "OLD && !BUG"),
 	change("a write transaction begins deferred", "store/internal/engine/seam_file.go", "err := translate(tx.conn.exec(tx.ctx, sqlBeginWrite))",

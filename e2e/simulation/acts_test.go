@@ -94,7 +94,7 @@ func (w *walk) part() bool {
 		amount = o.promises[0].amount
 	}
 	body := object{"id": w.newID("R"), "amount": decimal(amount)}
-	restock := o.soldOut || w.gap != nil || slices.ContainsFunc(o.tickets, func(t ticket) bool { return t.mugs() && t.Status != "done" && (o.shaken || o.taken) }) || w.chance(70)
+	restock := o.soldOut || w.gap != nil || w.settings.ownStock && !o.taken || slices.ContainsFunc(o.tickets, func(t ticket) bool { return t.mugs() && t.Status != "done" && (o.shaken || o.taken) }) || w.chance(70)
 	if back > 0 {
 		body["line_items"], body["restock"] = []line{{"MUG", back}}, restock
 	}

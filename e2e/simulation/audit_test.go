@@ -12,10 +12,11 @@ import (
 )
 
 // sums are those of a shop's whole life.
-type sums struct{ sold, returned, collected int }
+type sums struct{ sold, returned, collected cents }
 
 // trueSums takes the program's word for an order that is no longer judged.
-func (w *walk) trueSums() (right sums) {
+func (w *walk) trueSums() sums {
+	var right struct{ sold, returned, collected int }
 	for _, o := range slices.Concat(w.past, w.orders) {
 		if o.standing == held && !o.twin {
 			continue
@@ -31,7 +32,8 @@ func (w *walk) trueSums() (right sums) {
 			}
 		}
 	}
-	return right
+	till := w.till.sums()
+	return sums{till.sold + cents(right.sold)*peso, till.returned + cents(right.returned)*peso, till.collected + cents(right.collected)*peso}
 }
 
 // months has a day of each month in which the box's clock can have been.
@@ -44,8 +46,9 @@ func (w *walk) months() (days []string) {
 
 // audit compares the views of the whole shop. The last one also looks for every order that the shop has ever had.
 func (w *walk) audit(last bool) {
+	w.judgeJournal()
 	f, right := figures{}, w.trueSums()
-	var sold, returned, collected pesos
+	var sold, returned, collected cents
 	for _, month := range w.months() {
 		var report struct {
 			ByCurrency []struct{ Sold, Returned, Collected tally } `json:"by_currency"`
@@ -55,9 +58,9 @@ func (w *walk) audit(last bool) {
 			sold, returned, collected = sold+c.Sold.Amount, returned+c.Returned.Amount, collected+c.Collected.Amount
 		}
 	}
-	f.compare("sold in the reports", sold, right.sold)
-	f.compare("returned in the reports", returned, right.returned)
-	f.compare("collected in the reports", collected, right.collected)
+	f.same("sold in the reports", sold, right.sold)
+	f.same("returned in the reports", returned, right.returned)
+	f.same("collected in the reports", collected, right.collected)
 	var doctor struct {
 		Checks []struct{ Name, Level, Answer, Detail string }
 	}

@@ -407,7 +407,7 @@ func (b *box) backUp() string {
 	return name
 }
 
-// restore leaves the box stopped, and removes the copies that it no longer needs.
+// restore leaves the box stopped, and removes the file that it has replaced.
 func (b *box) restore(backup string, fileLost bool) {
 	b.heal()
 	b.start() // a killed server leaves a -wal, over which no backup is restored
@@ -420,7 +420,6 @@ func (b *box) restore(backup string, fileLost bool) {
 		b.remove("comanda.db*")
 	}
 	b.mustRun("restore", b.path(backup))
-	b.remove(backup + "*")
 	b.remove("comanda.db.before-restore-*")
 }
 

@@ -61,14 +61,17 @@ func (w *walk) sayOf(r *payout, o *order, do string, details object) {
 
 // payCashAtOnce is for a customer who will not wait. The program must refuse if its own refund may have left.
 func (w *walk) payCashAtOnce() bool {
-	o, t := w.ticket(func(o *order, t ticket) bool {
-		p := o.promiseOf(t.Key)
-		return t.refund() && t.onRail() && p != nil && o.untouched(p) && o.lacks(p) == t.amount() && o.covered() >= t.amount()
-	})
+	o, t := w.ticket(func(o *order, t ticket) bool { return t.onRail() && o.mayGetCash(t) })
 	if o != nil && !w.settings.simulated {
 		w.payInCash(o, t)
 	}
 	return o != nil && !w.settings.simulated
+}
+
+// mayGetCash reports whether the customer lacks all of a ticket's refund.
+func (o *order) mayGetCash(t ticket) bool {
+	p := o.promiseOf(t.Key)
+	return t.refund() && p != nil && o.untouched(p) && o.lacks(p) == t.amount() && o.covered() >= t.amount()
 }
 
 // hasEqual reports whether a refund could be taken for another by its amount. The staff then give its id.

@@ -25,6 +25,7 @@ func (w *walk) openShop() {
 		w.setLimit(fmt.Sprint(source, poorCustomer), 1)
 	}
 	w.openAccounts()
+	w.openTills()
 	w.rest()
 }
 
@@ -49,6 +50,7 @@ func (w *walk) calmDown(last bool) {
 		w.finishOrder(o)
 	}
 	w.seeToMessages()
+	w.seeToSales()
 	for _, o := range w.orders {
 		o.changed = true
 	}

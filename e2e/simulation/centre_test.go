@@ -40,6 +40,7 @@ func (w *walk) upsetCentre() bool {
 		return false
 	case w.chance(15):
 		w.centre.restore(w.centre.backup, true)
+		w.centre.remove(w.centre.backup + "*")
 		w.centre.start()
 		w.centre.backup = w.centre.backUp()
 		w.counts.add("the centre is restored")
@@ -80,8 +81,8 @@ func (w *walk) judgeCentre() {
 }
 
 // atCentre is how often the centre lists an order, and what it says has gone back.
-func (w *walk) atCentre(o *order) (times int, returned pesos) {
-	listed := items[boxOrder](w.centre.box, "/api/centre/orders?order_id="+url.QueryEscape("norte:"+o.id)+"&")
+func (w *walk) atCentre(orderID string) (times int, returned cents) {
+	listed := items[boxOrder](w.centre.box, "/api/centre/orders?order_id="+url.QueryEscape("norte:"+orderID)+"&")
 	for _, said := range listed {
 		for _, r := range those(said.Refunds, func(r boxRefund) bool { return r.Outcome == "returned" }) {
 			returned += r.Amount
@@ -93,13 +94,13 @@ func (w *walk) atCentre(o *order) (times int, returned pesos) {
 // compareCentre returns the first order that differs, or else compares the totals.
 func (w *walk) compareCentre() (_ *order, f figures) {
 	for _, o := range those(w.orders, func(o *order) bool { return o.judged() && o.standing != held }) {
-		times, returned := w.atCentre(o)
+		times, returned := w.atCentre(o.id)
 		f.compare("its count at the centre", pesos(times), 1)
-		if f.compare("returned at the centre", returned, o.inState(succeeded)+int(o.statement.Simulated)+o.offDebt()); len(f) > 0 {
+		if f.same("returned at the centre", returned, peso*cents(o.inState(succeeded)+int(o.statement.Simulated)+o.offDebt())); len(f) > 0 {
 			return o, f
 		}
 	}
-	var sold, returned pesos
+	var sold, returned cents
 	for _, month := range w.months() {
 		var chain struct {
 			Totals []boxTotal
@@ -111,11 +112,18 @@ func (w *walk) compareCentre() (_ *order, f figures) {
 	}
 	right := w.trueSums()
 	for _, o := range those(slices.Concat(w.past, w.orders), func(o *order) bool { return o.excused == goneInGap }) {
-		if times, returned := w.atCentre(o); times > 0 { // it was reported before the box lost it
-			right.sold, right.returned = right.sold+price, right.returned+int(returned)
+		if times, returned := w.atCentre(o.id); times > 0 { // it was reported before the box lost it
+			right.sold, right.returned = right.sold+price*peso, right.returned+returned
 		}
 	}
-	f.compare("sold at the centre", sold, right.sold)
-	f.compare("returned at the centre", returned, right.returned)
+	for _, sale := range w.traces.lost { // the centre keeps what it has heard of them
+		times, returned := w.atCentre(sale.order)
+		money, offDebt := w.till.givenBack(sale)
+		if right.returned += max(0, returned-money-offDebt); !slices.Contains(w.till.deeds, sale) {
+			right.sold += cents(times) * sale.total
+		}
+	}
+	f.same("sold at the centre", sold, right.sold)
+	f.same("returned at the centre", returned, right.returned)
 	return nil, f
 }

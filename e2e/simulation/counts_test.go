@@ -40,7 +40,7 @@ func named[T ~string](prefix string, all ...T) (names []string) {
 // toReach is what a run of a year must have met.
 func toReach() []group {
 	taken := []string{selling.name, "a step in a hurry"}
-	for _, s := range steps {
+	for _, s := range slices.Concat(steps, tillSteps) {
 		taken = append(taken, s.name)
 	}
 	return []group{

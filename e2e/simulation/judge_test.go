@@ -159,10 +159,13 @@ func (w *walk) judgeSend(s send) {
 	}
 }
 
-// judgeMove is called as mugs leave the warehouse or come back, and as a message is sent.
-func (w *walk) judgeMove(orderID string, count int) {
-	o := w.byID[orderID]
-	if o == nil {
+// judgeMove is called as goods leave the warehouse or come back, and as a message is sent.
+func (w *walk) judgeMove(orderID, ticket string, quantity grams) {
+	o, count := w.byID[orderID], int(quantity/piece)
+	if soldAtTill(orderID) { // the till's answer may come later
+		w.traces.got[ticket] += quantity
+		return
+	} else if o == nil {
 		w.judgeMessage(orderID)
 		return
 	}
@@ -183,7 +186,7 @@ func (w *walk) judgeRepeat(orderID string) {
 	if o := w.byID[orderID]; o != nil {
 		w.fault(o, doubled, "the warehouse gets a movement again, after the time of its key")
 	} else {
-		w.breaks(doubled, "the message %s is sent again, after the time of its key", orderID)
+		w.breaks(doubled, "a ticket of %s is sent again, after the time of its key", orderID)
 	}
 }
 
@@ -287,7 +290,7 @@ func (w *walk) judgeKept(o *order) {
 // judgeDone looks for the effect of each ticket that is done.
 func (w *walk) judgeDone(o *order) {
 	for _, t := range those(o.tickets, func(t ticket) bool { return t.Status == "done" }) {
-		happened := w.warehouse.done[t.Key]
+		happened := w.warehouse.done[t.Key] || w.settings.ownStock && o.taken
 		if t.refund() {
 			p := o.promiseOf(t.Key)
 			happened = o.simulatedOnce && t.WireKey == "" || slices.ContainsFunc(o.payment.payouts, func(r *payout) bool {
@@ -364,9 +367,11 @@ func (w *walk) refundsOfADay() (n int) {
 // figures compares what a view says with what is true.
 type figures []string
 
-func (f *figures) compare(name string, said pesos, truth int) {
-	if int(said) != truth {
-		*f = append(*f, fmt.Sprintf("%s is %d, not %d", name, said, truth))
+func (f *figures) compare(name string, said pesos, truth int) { f.same(name, int(said), truth) }
+
+func (f *figures) same(name string, said, truth any) {
+	if said != truth {
+		*f = append(*f, fmt.Sprintf("%s is %v, not %v", name, said, truth))
 	}
 }
 

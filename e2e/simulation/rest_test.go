@@ -67,6 +67,7 @@ func (w *walk) glance() (busy string) {
 			w.readTickets(o)
 		}
 	}
+	w.readMugs()
 	w.judgeSends()
 	if i := slices.IndexFunc(onRail, w.moves); i >= 0 {
 		if busy = fmt.Sprintf("the ticket %+v is open", onRail[i]); w.byID[onRail[i].OrderID] != nil {
@@ -137,12 +138,14 @@ func (w *walk) moves(t ticket) bool {
 		return false
 	case w.paused[target] || target == "release" && w.paused["inventory"]: // a release follows its line
 		return false
+	case w.settings.ownStock && (target == "inventory" || target == "release") && soldAtTill(t.OrderID):
+		return true
 	case w.restored || w.byID[t.OrderID] != nil && w.byID[t.OrderID].compared: // it may wait for a look-up at the other target
 		return !w.restored && !w.down && !w.warehouse.closed && len(w.paused) == 0
 	case t.refund():
 		return !w.down || w.settings.simulated
 	}
-	return !w.warehouse.closed
+	return !w.warehouse.closed || w.settings.ownStock && t.Effect != "message"
 }
 
 // look reads the program's side of an order.

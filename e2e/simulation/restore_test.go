@@ -19,7 +19,7 @@ func (w *walk) restore() bool {
 	if w.settings.simulated || w.box.skew != 0 || w.box.impaired() || time.Now().Before(w.noMendTill) {
 		return false
 	}
-	backup := w.box.backUp()
+	backup, till := w.box.backUp(), w.till
 	pausedThen, known := slices.Sorted(maps.Keys(w.paused)), those(w.orders, func(o *order) bool { return o.arrived })
 	w.gap = &gap{}
 	w.tellRecent("a backup is made")
@@ -32,7 +32,13 @@ func (w *walk) restore() bool {
 		w.pass(time.Hour)
 	}
 	w.settle()
+	if w.chance(40) {
+		w.restoreInVain(backup, till)
+		fileLost = true
+	}
 	w.box.restore(backup, fileLost)
+	w.box.remove(backup + "*")
+	w.loseDeeds(till)
 	g := w.gap
 	w.gap, w.restored, w.rough, w.requests = nil, true, true, nil
 	for _, o := range w.orders {
@@ -51,6 +57,21 @@ func (w *walk) restore() bool {
 	w.restored = false
 	w.box.mustRun("restore", "--caught-up")
 	return true
+}
+
+// restoreInVain sells on a copy of the backup that is lost too. That copy reaches nothing outside, but it prints numbers.
+func (w *walk) restoreInVain(backup string, till counter) {
+	w.box.restore(backup, true)
+	w.loseDeeds(till)
+	w.offline, w.warehouse.closed = true, true
+	w.box.start()
+	for range 3 {
+		w.ringUp()
+	}
+	w.box.heal()
+	w.box.stop()
+	w.offline, w.warehouse.closed = false, false
+	w.counts.add("one backup is restored twice")
 }
 
 // catchUp repeats the gap. The vendors repeat nothing that their lists have.

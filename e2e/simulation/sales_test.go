@@ -59,7 +59,7 @@ func (w *walk) sell() bool {
 		w.setLimit(name, 5*price)
 	}
 	o := w.newOrder(door, map[int]standing{goodCustomer: accepted, poorCustomer: refused, newCustomer: held}[customer])
-	if o.soldOut = w.chance(7); o.standing == refused {
+	if o.soldOut = w.chance(7) && !w.settings.ownStock; o.standing == refused {
 		o.oweAll()
 	}
 	if known {
@@ -185,7 +185,7 @@ func (w *walk) lowerTotal() bool {
 
 func (w *walk) sellOnCredit() bool {
 	o := w.newOrder("till", accepted)
-	o.account, o.deposit, o.soldOut = oneOf(w, w.accounts...), oneOf(w, 0, 0, 300), w.chance(10)
+	o.account, o.deposit, o.soldOut = oneOf(w, w.accounts...), oneOf(w, 0, 0, 300), w.chance(10) && !w.settings.ownStock
 	o.account.orders, o.payment.charged = append(o.account.orders, o), o.deposit
 	w.tell(o, "sold %v on credit to %s, with a deposit of %d; its refund will be %q", o.lines(), o.account.id, o.deposit, w.plan(o))
 	body := o.atTill(w.newID("E"), o.account.id)

@@ -19,6 +19,7 @@ type settings struct {
 	// These stay for the shop's life.
 	gateways   []*gateway // Stripe first
 	compensate bool       // a line that is sold out takes its order back
+	ownStock   bool       // the program keeps the stock, and the warehouse gets only messages
 	findsMoves bool       // the warehouse can be asked for a key
 	movesKept  time.Duration
 	budget     int  // of a ticket's failed tries
@@ -45,6 +46,7 @@ func (w *walk) drawSettings() {
 		s.movesKept, w.warehouse.keysFor = day, time.Millisecond
 	}
 	s.budget, s.limited = oneOf(w, 2, 5, 12), w.chance(15)
+	s.ownStock = w.chance(35) && !long && w.control != shortKeys
 	s.tune(w)
 }
 
@@ -77,6 +79,9 @@ func (s settings) text(w *walk) string {
 		}
 	}
 	for _, t := range [][2]string{{"inventory", "/take"}, {"release", "/release"}, {"effect.message", "/message"}} {
+		if s.ownStock && t[1] != "/message" {
+			continue
+		}
 		add("[%s]\nurl = %q\nkey-ttl = %q\n%s", t[0], w.warehouse.url()+t[1], s.movesKept, s.perTarget)
 		if s.findsMoves {
 			add("lookup-url = %q", w.warehouse.url()+t[1]+"?key={key}")

@@ -49,7 +49,7 @@ func simulate(t *testing.T, s scenario, trace io.Writer) (r result) {
 	synctest.Test(t, func(*testing.T) {
 		time.Sleep(time.Until(firstDay))
 		w := &walk{world: newWorld(rand.New(rand.NewPCG(s.seed, 0)), &r.counts, newHistory(dir, trace)), scenario: s, byID: map[string]*order{}, paused: map[string]bool{},
-			listReadAt: map[string]time.Time{}}
+			listReadAt: map[string]time.Time{}, traces: traces{printed: map[string]int{}, asked: map[string]grams{}, got: map[string]grams{}}}
 		w.watch()
 		w.drawSettings()
 		w.box = openSite(w, dir)

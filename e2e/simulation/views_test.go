@@ -9,7 +9,7 @@ import (
 
 // The program's documents, as far as the walk reads them.
 
-// pesos is an amount in a document. Every amount of the walk is whole, so cents are an error.
+// pesos is an amount in a document. Every amount of a web order is whole, so cents are an error.
 type pesos int
 
 func (p *pesos) UnmarshalJSON(text []byte) error {
@@ -137,11 +137,11 @@ type delivery struct {
 type boxOrder struct{ Refunds []boxRefund }
 
 type boxRefund struct {
-	Amount  pesos
+	Amount  cents
 	Outcome string
 }
 
-type tally struct{ Amount pesos }
+type tally struct{ Amount cents }
 
 type boxTotal struct {
 	Box            string

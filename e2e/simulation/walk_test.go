@@ -47,6 +47,8 @@ type walk struct {
 	byID     map[string]*order
 	accounts []*account
 	messages []*message
+	till     counter
+	traces   traces
 	sends    []send      // that are not judged yet
 	sentAt   []time.Time // of the last few sends
 	requests []request
@@ -135,25 +137,37 @@ func (w *walk) live(when occasion) {
 			w.step(when | hurried)
 		}
 	}
+	if when&outside == 0 && (w.chance(15) || when&inGap != 0) {
+		w.mail()
+		w.serve(when)
+	}
 	w.settle()
 }
 
 // step takes one of the steps that fit an occasion and are possible now.
 func (w *walk) step(when occasion) {
-	total := 0
-	for _, weight := range w.weights {
-		total += weight
-	}
 	for tries := 0; tries < 20; tries++ {
 		s := selling
 		if tries > 0 || w.dice.IntN(1+w.storm) > 0 {
-			at := w.dice.IntN(total)
-			s = steps[slices.IndexFunc(w.weights, func(weight int) bool { at -= weight; return at < 0 })]
+			s = w.draw(steps, func(i int) int { return w.weights[i] })
 		}
 		if s.fits&when == when && s.take(w) {
 			w.counts.add(s.name)
 			w.n++
 			return
+		}
+	}
+}
+
+// draw chooses a step by weight.
+func (w *walk) draw(among []step, weight func(i int) int) step {
+	total := 0
+	for i := range among {
+		total += weight(i)
+	}
+	for i, at := 0, w.dice.IntN(total); ; i++ {
+		if at -= weight(i); at < 0 {
+			return among[i]
 		}
 	}
 }
@@ -191,6 +205,7 @@ func (w *walk) settle() {
 	if len(w.broken) > 0 && !w.goOn {
 		panic(halt{})
 	}
+	w.judgeShelves()
 }
 
 // giveUpRun ends the run with a fault that is about no single order.

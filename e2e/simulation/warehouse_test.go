@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// warehouse counts the mugs that are out, and has none of the article GONE. Its post room sends the shop's messages.
+// warehouse counts the goods that are out, and has none of the article GONE. Its post room sends the shop's messages.
 // It speaks the program's own format.
 type warehouse struct {
 	*service
@@ -18,7 +18,7 @@ type warehouse struct {
 	deaf    bool             // it takes the next repeat for a new request, although the settings say that it honours keys
 	moves   map[string]*move // by key
 	done    map[string]bool  // by the keys of their tickets
-	moved   func(orderID string, mugs int)
+	moved   func(orderID, ticket string, out grams)
 	doubled func(orderID string)
 }
 
@@ -48,7 +48,7 @@ func (h *warehouse) respond(r *http.Request, body []byte, m mishap) reply {
 		OrderID  string `json:"order_id"`
 		Ticket   string `json:"effect_key"`
 		SKU      string
-		Quantity int
+		Quantity grams
 	}
 	if err := json.Unmarshal(body, &line); err != nil {
 		return reply{status: http.StatusBadRequest, body: object{"code": err.Error()}}
@@ -64,16 +64,16 @@ func (h *warehouse) respond(r *http.Request, body []byte, m mishap) reply {
 		line.Quantity = -line.Quantity
 	}
 	h.done[line.Ticket] = true
-	a := ok(h.carryOut(r.Header.Get("Idempotency-Key"), line.OrderID, line.Quantity))
+	a := ok(h.carryOut(r.Header.Get("Idempotency-Key"), line.OrderID, line.Ticket, line.Quantity))
 	a.mishap = m
 	return a
 }
 
-func (h *warehouse) carryOut(key, orderID string, mugs int) *move {
+func (h *warehouse) carryOut(key, orderID, ticket string, out grams) *move {
 	switch first := h.moves[key]; {
 	case first == nil:
 		h.moves[key] = &move{ID: fmt.Sprint("mv_", len(h.moves)), at: time.Now()}
-		h.moved(orderID, mugs)
+		h.moved(orderID, ticket, out)
 	case time.Since(first.at) >= h.keysFor:
 		h.doubled(orderID)
 	case h.deaf:

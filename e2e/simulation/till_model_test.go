@@ -1,0 +1,223 @@
+package simulation
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// The judge's own drawers, shelves and debts. They follow from what people did at the shop's own tills.
+
+type (
+	cents int
+	grams int // thousandths of a kilo, or of a piece
+)
+
+const (
+	peso  cents = 100
+	piece grams = 1000
+
+	accountLimit = 400 // pesos
+)
+
+func (c cents) String() string               { return fmt.Sprintf("%.2f", float64(c)/float64(peso)) }
+func (g grams) String() string               { return fmt.Sprint(float64(g) / float64(piece)) }
+func (c cents) MarshalText() ([]byte, error) { return []byte(c.String()), nil }
+func (g grams) MarshalText() ([]byte, error) { return []byte(g.String()), nil }
+
+func (c *cents) UnmarshalJSON(text []byte) error { return readScaled(text, c, peso) }
+func (g *grams) UnmarshalJSON(text []byte) error { return readScaled(text, g, piece) }
+
+func readScaled[T ~int](text []byte, into *T, one T) error {
+	n, err := strconv.ParseFloat(strings.Trim(string(text), `"`), 64)
+	if *into = T(math.Round(n * float64(one))); math.Abs(float64(*into)-n*float64(one)) > 0.001 {
+		return fmt.Errorf("%s has too many decimals", text)
+	}
+	return err
+}
+
+// share is n × times ÷ over, halves up.
+func share[N, T ~int](n N, times, over T) N { return (2*n*N(times) + N(over)) / (2 * N(over)) }
+
+// The articles. Web orders have mugs too, and a real warehouse rejects GONE.
+var skus = [...]string{"MUG", "GONE", "SOAP", "RICE", "HAM"}
+
+const (
+	mug = iota
+	soldOutWare
+	firstByKilo = 3
+	freeLine    = -1
+)
+
+var tills = []string{"1", "door"}
+
+// counter is all that a restore takes back. A copy of it stays as it was.
+type counter struct {
+	deeds     []*deed
+	judged    int // so many of them, at the last calm
+	prices    [len(skus)]cents
+	shelves   [len(skus)]grams
+	counting  [len(skus)]*shelfCount
+	coin      cents // cash is rounded to it
+	customers [2]string
+	mugsRead  int // the last movement of mugs that the walk has seen
+}
+
+// shelfCount is a count that is not saved yet.
+type shelfCount struct {
+	mark           int
+	found, missing grams
+}
+
+// deed is something that was done at a till or a shelf.
+type deed struct {
+	kind, till, number string // of its entry in the journal, if it has one
+	path               string
+	body               object
+	drawer             int
+	order, customer    string
+	of                 *deed // the sale of a return, or the payment that is taken back
+	items              []item
+	restock            bool
+
+	// The total is the sum of card, debt and cash before its rounding. The direction follows from the kind.
+	total, card, debt, cash, change cents
+}
+
+// item is a line of a sale or a return.
+type item struct {
+	line, ware int
+	quantity   grams
+	total      cents
+}
+
+func (d *deed) paysOut() bool    { return d.kind == "return" || d.kind == "unpayment" || d.kind == "out" }
+func (d *deed) exactCash() cents { return d.total - d.card - d.debt }
+
+func (c *counter) all(kind string) []*deed {
+	return those(c.deeds, func(d *deed) bool { return d.kind == kind })
+}
+
+// after are the returns of a sale, or the taking back of a payment.
+func (c *counter) after(first *deed) []*deed {
+	return those(c.deeds, func(d *deed) bool { return d.of == first })
+}
+
+func (c *counter) round(amount cents) cents { return share(amount, 1, c.coin) * c.coin }
+
+// inDrawer is a till's cash, and the deeds since its last closing.
+func (c *counter) inDrawer(till string) (cash cents, since []*deed) {
+	for _, d := range slices.Backward(c.deeds) {
+		switch {
+		case d.till != till:
+			continue
+		case d.kind == "closing":
+			return cash, since
+		case d.paysOut():
+			cash -= d.cash
+		default:
+			cash += d.cash
+		}
+		since = append(since, d)
+	}
+	return cash, since
+}
+
+// debts are what a customer owes in all, and on each sale. A payment goes to the oldest debt.
+func (c *counter) debts(customer string) (owes cents, open map[*deed]cents) {
+	deeds, paid := those(c.deeds, func(d *deed) bool { return d.customer == customer }), cents(0)
+	open = map[*deed]cents{}
+	for _, d := range deeds {
+		switch d.kind {
+		case "sale":
+			open[d] = d.debt
+		case "return":
+			open[d.of] -= d.debt
+		case "payment":
+			paid += d.total
+		case "unpayment":
+			paid -= d.total
+		}
+	}
+	for _, d := range deeds {
+		part := min(paid, open[d])
+		open[d], paid = open[d]-part, paid-part
+		owes += open[d]
+	}
+	return owes, open
+}
+
+// cameBack is the quantity of a sale's line that has been returned.
+func (c *counter) cameBack(sale *deed, line int) (back grams) {
+	for _, r := range c.after(sale) {
+		for _, it := range those(r.items, func(it item) bool { return it.line == line }) {
+			back += it.quantity
+		}
+	}
+	return back
+}
+
+// payBack shares a return out: open debt first, then the card unless the customer wants cash, and then cash. A sale's
+// returns are rounded together, and its own cash goes back as it came.
+func (c *counter) payBack(r *deed, inCash bool) {
+	_, open := c.debts(r.customer)
+	onCard, exact, paid := r.of.card, cents(0), cents(0)
+	for _, earlier := range c.after(r.of) {
+		onCard, exact, paid = onCard-earlier.card, exact+earlier.exactCash(), paid+earlier.cash
+	}
+	if r.debt = min(r.total, open[r.of]); !inCash {
+		r.card = min(r.total-r.debt, onCard)
+	}
+	exact += r.exactCash()
+	due := c.round(exact)
+	if exact == r.of.exactCash() {
+		due = r.of.cash
+	} else if exact < r.of.exactCash() {
+		due = min(due, r.of.cash)
+	}
+	if r.exactCash() > 0 {
+		r.cash = max(0, due-paid)
+	}
+}
+
+// givenBack is the money that has gone back of a sale, and what was taken off its debt.
+func (c *counter) givenBack(sale *deed) (money, offDebt cents) {
+	for _, r := range c.after(sale) {
+		money, offDebt = money+r.total-r.debt, offDebt+r.debt
+	}
+	return money, offDebt
+}
+
+// sums leave out the cash for web orders, which is in their payments.
+func (c *counter) sums() (s sums) {
+	for _, d := range c.deeds {
+		switch {
+		case d.kind == "sale":
+			s.sold += d.total
+		case d.kind == "return" && d.of != nil:
+			s.returned += d.total
+		case d.kind == "payment":
+			s.collected += d.total
+		case d.kind == "unpayment":
+			s.collected -= d.total
+		}
+	}
+	return s
+}
+
+// stockLines are the quantities that a warehouse must get for a deed, by the keys of their tickets.
+func (d *deed) stockLines() map[string]grams {
+	lines := map[string]grams{}
+	for _, it := range those(d.items, func(it item) bool { return it.ware != freeLine && it.ware != soldOutWare }) {
+		if d.kind == "sale" {
+			lines["inventory:"+d.order+":"+skus[it.ware]] += it.quantity
+		} else if d.restock {
+			lines["release:"+d.order+":"+skus[it.ware]+":"+d.number] -= it.quantity
+		}
+	}
+	return lines
+}
+
+func soldAtTill(orderID string) bool { return strings.HasPrefix(orderID, "sale-") }
