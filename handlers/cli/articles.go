@@ -15,7 +15,7 @@ import (
 type articlesImportCmd struct {
 	spreadsheetFlags
 	Yes      bool   `env:"-" help:"Make the changes. Without it they are only shown."`
-	Currency string `env:"-" placeholder:"CODE" help:"The currency of the prices, if the list names none and you have no articles yet."`
+	Currency string `env:"-" placeholder:"CODE" help:"The currency of the prices, if the list names none. The first import needs it."`
 	Tax      string `env:"-" placeholder:"RATE" help:"The tax rate in per cent of new articles for which the list has none."`
 	Shop     string `env:"-" placeholder:"NAME" help:"Whose prices and stock to read, if the list has several shops."`
 	fileFlag

@@ -40,7 +40,7 @@ func (a Article) IsLow(level money.Amount) bool {
 // fits refuses a part of a piece.
 func (u Unit) fits(name string, quantity money.Amount) error {
 	if u == Piece && quantity.Short().Places() > 0 {
-		return Refuse(WholePieces, name, "", "%q is sold by the piece, so its quantity must be a whole number", name)
+		return Refuse(WholePieces, name, "", "%q is sold by the piece, so its quantity must be a whole number; the owner can set its unit to kilo", name)
 	}
 	return nil
 }
@@ -65,7 +65,7 @@ const MostBarcodes = 20
 func (f ArticleForm) Article(shop Currency) (a Article, err error) {
 	a = Article{SKU: f.SKU, Barcodes: []string{}, Unit: cmp.Or(f.Unit, Piece), Currency: Currency(strings.ToUpper(string(cmp.Or(f.Currency, shop)))), Archived: f.Archived}
 	var faults [4]error
-	a.Name, faults[0] = plainText("an article's name", cmp.Or(strings.TrimSpace(f.Name), f.SKU), mostName)
+	a.Name, faults[0] = plainText("an article's name", cmp.Or(strings.TrimSpace(seen(f.Name)), f.SKU), mostName)
 	a.TaxRate, faults[1] = f.TaxRate.Rate()
 	if f.Price != "" {
 		a.Price = new(money.Amount)
@@ -75,14 +75,14 @@ func (f ArticleForm) Article(shop Currency) (a Article, err error) {
 		a.Minimum = new(money.Amount)
 		*a.Minimum, faults[3] = f.Minimum.quantity(mostStock)
 	}
-	if err := cmp.Or(checkID("an article's code", a.SKU), a.Currency.Check(), cmp.Or(faults[:]...)); err != nil {
+	if err := cmp.Or(checkCode("an article's code", a.SKU), a.Currency.Check(), cmp.Or(faults[:]...)); err != nil {
 		return a, err
 	}
 	if a.Unit != Piece && a.Unit != Kilo || len(f.Barcodes) > MostBarcodes {
 		return a, Refuse(BadRequest, "", "", "an article is sold by the piece or by the kilo, and has %d barcodes at most", MostBarcodes)
 	}
 	for _, code := range f.Barcodes {
-		if err := checkID("a barcode", code); err != nil {
+		if err := checkCode("a barcode", code); err != nil {
 			return a, err
 		}
 		if !slices.ContainsFunc(a.Barcodes, func(other string) bool { return CodeKey(other) == CodeKey(code) }) {

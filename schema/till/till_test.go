@@ -141,6 +141,19 @@ func TestReturnsAddUp(t *testing.T) {
 	}
 }
 
+func TestInvisibleCharactersAreNotKept(t *testing.T) {
+	for form, want := range map[[2]string]string{{"A", "a\u202ecba"}: "acba", {"A", "\u200b"}: "A", {"A", "می\u200cخواهم"}: "می\u200cخواهم", {"A\u200b", "a"}: "bad_id"} {
+		a, err := ArticleForm{SKU: form[0], Name: form[1]}.Article("MXN")
+		if got := said(err, a.Name); got != want {
+			t.Errorf("%+q: %+q, want %+q", form, got, want)
+		}
+	}
+	_, err := CashAct{Request: Request{ID: "1"}, Kind: CashOut, Amount: "1", Note: "\u200b"}.Reckon(Drawer{Currency: "MXN"})
+	if got := said(err); got != string(NoReason) {
+		t.Errorf("an invisible reason: %s", got)
+	}
+}
+
 func TestNumbers(t *testing.T) {
 	for typed, want := range map[string]string{
 		"KDRTV-12": "KDRTV-12", " kdrtv12 ": "KDRTV-12", "KDRTV'012": "KDRTV-12", "KDRTVR3": "KDRTV-R3", "KDRTV-Z1": "KDRTV-Z1",

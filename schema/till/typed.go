@@ -167,7 +167,7 @@ func isPlain(text string, most int) bool {
 	return utf8.ValidString(text) && utf8.RuneCountInString(text) <= most && !strings.ContainsFunc(text, unicode.IsControl)
 }
 
-// checkID refuses what can't be the id of an act or the code of an article.
+// checkID refuses what can't be the id of an act.
 func checkID(what, id string) error {
 	if strings.TrimSpace(id) == "" || !isPlain(id, mostID) {
 		return Refuse(BadID, id, "", "%s must have 1 to %d characters, and no control characters", what, mostID)
@@ -175,12 +175,35 @@ func checkID(what, id string) error {
 	return nil
 }
 
-// plainText is a name or a note without spaces at its ends, and with single ones inside.
+// plainText is a name or a note without spaces at its ends, and with single ones inside. It loses the characters that
+// can't be seen, of which some turn the text after them around.
 func plainText(what, text string, most int) (string, error) {
-	if text = strings.Join(strings.Fields(text), " "); !isPlain(text, most) {
+	if text = strings.Join(strings.Fields(seen(text)), " "); !isPlain(text, most) {
 		return "", Refuse(BadText, text, strconv.Itoa(most), "%s may have %d characters, and no control characters", what, most)
 	}
 	return text, nil
+}
+
+// seen is a text without formatting characters. It keeps the joiners inside a word, which some scripts and emoji need.
+func seen(text string) string {
+	const joiners = "\u200c\u200d"
+	if !utf8.ValidString(text) {
+		return text
+	}
+	return strings.Trim(strings.Map(func(r rune) rune {
+		if unicode.Is(unicode.Cf, r) && !strings.ContainsRune(joiners, r) {
+			return -1
+		}
+		return r
+	}, text), joiners)
+}
+
+// checkCode is checkID for a code that people read and type.
+func checkCode(what, code string) error {
+	if seen(code) != code {
+		return Refuse(BadID, seen(code), "", "%s must have no invisible characters", what)
+	}
+	return checkID(what, code)
 }
 
 // digestOf tells the repeat of a request from another one with its id.

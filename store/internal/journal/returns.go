@@ -114,8 +114,8 @@ func (tx *Tx) planPaying(p *plan, b till.Back) (err error) {
 
 // planPart makes a new return of the order.
 func (tx *Tx) planPart(p *plan, b till.Back, o shop.Order) (err error) {
-	if b.All || len(b.Lines) == 0 {
-		return till.Refuse(till.BadLines, "", strconv.Itoa(till.MostLines), "this order was not sold at the till: name the articles that come back, and the total to give back")
+	if b.All || len(b.Lines) == 0 || b.Total == "" {
+		return till.Refuse(till.BadLines, "", strconv.Itoa(till.MostLines), "this order was not sold at the till: name the articles that come back by their sku, and the total to give back")
 	}
 	if p.Total, err = b.Total.Money(p.Currency); err != nil {
 		return err

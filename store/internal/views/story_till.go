@@ -48,7 +48,8 @@ func (tx *Tx) tillStory(s *Story, orderID string) error {
 }
 
 func tillMoment(e till.Entry, add telling) {
-	text := fmt.Sprintf("%s %s at till %s by %s: %s %s", e.Kind, e.Number, e.Till, e.Who, e.Total, e.Currency)
+	where := strings.TrimSuffix(e.Till+" by "+e.Who, " by ") // the box itself needs no login
+	text := fmt.Sprintf("%s %s at till %s: %s %s", e.Kind, e.Number, where, e.Total, e.Currency)
 	var paid []string
 	for _, p := range e.Payments {
 		paid = append(paid, fmt.Sprint(p.Way, " ", p.Amount))
