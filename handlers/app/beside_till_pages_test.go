@@ -14,7 +14,7 @@ import (
 func TestPagesOfSales(t *testing.T) {
 	inTillShop(t, func(s *tillShop) {
 		trial := []string{"LAB", "in the lab", "simulated", "only noted", "put them back by hand", "not moved", "Ready for the first order", "curl ", "(walk-in)", "(till)"}
-		s.page("/").has("OWN STOCK").lacks(trial...)
+		s.page("/").has("OWN STOCK").lacks(trial...).lacks("state-up")
 		s.sellADay()
 		s.page("/").has("All is well", "MXN 322.90", "MXN 160.00").lacks(trial...)
 		s.page("/orders").has("Walk-in customer", "Doña Lupe").lacks("twin", "simulated")
@@ -88,7 +88,7 @@ func TestDayIncludesTheTill(t *testing.T) {
 	inTillShop(t, func(s *tillShop) {
 		s.sellADay()
 		s.page("/day").has("Net: MXN 162.90", "The till MXN 272.90 MXN 110.00", "Cash MXN 158.00 MXN 95.00 MXN 30.00 MXN 93.00", "Card MXN 35.00 MXN 15.00 MXN 0.00 MXN 20.00",
-			"On account MXN 70.00 MXN 40.00", "MXN 7.00 taken out", "Rounding of cash: MXN 0.10", "/till/paper/@-Z1", "MXN 586.00 MXN 567.00 -MXN 19.00", "5 refunds")
+			"On account MXN 70.00 MXN 40.00 -MXN 30.00 MXN 0.00", "MXN 7.00 taken out", "Rounding of cash: MXN 0.10", "/till/paper/@-Z1", "MXN 586.00 MXN 567.00 -MXN 19.00", "5 refunds")
 		s.page("/day?format=csv").has("(till),MXN,272.90,8,110.00,4")
 		_, book, _ := strings.Cut(s.page("/day?format=xlsx").text, "\n")
 		sheets, err := zip.NewReader(strings.NewReader(book), int64(len(book)))
@@ -111,6 +111,35 @@ func TestDayIncludesTheTill(t *testing.T) {
 		s.book("drawer", `{"id":"z2","kind":"closing","amount":"240"}`)
 		s.run("report day yesterday --zone America/Mexico_City").has("cash 178.00 95.00 30.00 113.00", "@-Z1").lacks("@-Z2")
 		s.run("report day --zone America/Mexico_City").has("(till) 20.00 (1)", "cash 20.00 0.00 0.00 20.00", "@-Z2 2091-03-05 00:10", "240.00 240.00 0.00").lacks("@-Z1")
+	})
+}
+
+// A return that lowers a debt and pays out the rest is one refund.
+func TestReturnInTwoWaysCountsOnce(t *testing.T) {
+	testrun.Slow(t, "a shop with its till")
+	inTillShop(t, func(s *tillShop) {
+		s.book("sales", `{"id":"1","customer_id":"LUPE","line_items":[{"sku":"A","quantity":"5"}],"payments":[{"way":"cash","amount":"30"},{"way":"account"}]}`)
+		s.book("returns", `{"id":"1","sale":"@-1","all":true}`)
+		s.page("/day?format=csv").has("(till),MXN,100.00,1,100.00,1,")
+	})
+}
+
+// The console's own forms know no drawer, and say where cash belongs.
+func TestFormsBesideTheTill(t *testing.T) {
+	testrun.Slow(t, "a shop with its till")
+	inTillShop(t, func(s *tillShop) {
+		s.ask("POST", here+"/api/articles/A/stock", `{"id":"in","kind":"received","quantity":"100"}`)
+		s.book("sales", `{"id":"1","customer_id":"LUPE","line_items":[{"sku":"A"}],"payments":[{"way":"account"}]}`)
+		s.ask("POST", here+"/webhooks/orders", `{"event_id":"W","order_id":"WEB-1","customer_id":"LUPE","amount":50,"currency":"MXN","line_items":[{"sku":"A","quantity":2}]}`)
+		s.ask("POST", here+"/webhooks/orders", `{"event_id":"X","order_id":"WEB-2","customer_id":"NEW","amount":50,"currency":"MXN","line_items":[{"sku":"A","quantity":2}]}`)
+		time.Sleep(time.Second)
+		s.page("/refund?order=WEB-1").has("leave the drawer short", "/till/return?sale=WEB-1").lacks("back by hand")
+		s.page("/money?order=WEB-1&do=note&id=n").has("leave the drawer short", "/till/return?sale=WEB-1")
+		s.page("/customers/LUPE").has("goes into the drawer", `href="/till/drawer"`, "covers the whole debt")
+		s.command("credit", "mode", "order", "LUPE")
+		s.page("/customers/LUPE").lacks("covers the whole debt")
+		s.page("/customers/NEW").has(`name="currency" value="MXN"`)
+		s.page("/customers?q=none").has(`name="currency" value="MXN"`)
 	})
 }
 

@@ -46,7 +46,8 @@ func (l *loginSwitch) tell(s *session) {
 	switch {
 	case l.after && !l.before:
 		fmt.Fprintln(s.program.Stderr, "comanda: this is the first cashier, so require-login is on from now, also in a running server and whatever its flags say. "+
-			"At this machine too, people log in and programs send a token. If you lose your password, `comanda passwd NAME` sets a new one.")
+			"At this machine too, people log in and programs send a token. Without a webhook secret, any person here can still post an order. "+
+			"If you lose your password, `comanda passwd NAME` sets a new one.")
 	case l.before && !l.after:
 		fmt.Fprintln(s.program.Stderr, "comanda: that was the last cashier, so this machine needs no login any more, unless the server runs with --require-login")
 	}

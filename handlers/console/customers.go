@@ -53,7 +53,7 @@ func (c *Console) customers(v *visit) error {
 	if rows, more := store.Page(s.Rows, customersAPage); more {
 		s.Rows, s.More = rows, rows[len(rows)-1].ID
 	}
-	if len(s.Rows) > 0 && len(s.Rows[0].Lines) > 0 {
+	if s.Form.Currency == "" && len(s.Rows) > 0 && len(s.Rows[0].Lines) > 0 {
 		s.Form.Currency = s.Rows[0].Lines[0].Currency
 	}
 	return v.show(http.StatusOK, "customers", sheet{Body: s})
@@ -66,6 +66,9 @@ func (s *customersSheet) read(tx *store.Tx, l *language) (err error) {
 	if s.BookMode, err = tx.BookMode(); err != nil {
 		return err
 	}
+	if err = s.Form.suggestCurrency(tx); err != nil {
+		return err
+	}
 	alike, err := tx.CustomersCalled(s.Text)
 	if err != nil {
 		return err
@@ -76,6 +79,13 @@ func (s *customersSheet) read(tx *store.Tx, l *language) (err error) {
 		sums[i] = l.amount(d.Balance, d.Currency)
 	}
 	s.Alike, s.Debtors, s.Debts = len(alike), debtors, strings.Join(sums, " + ")
+	return err
+}
+
+// suggestCurrency fills in that of the articles, if there are any.
+func (f *customerForm) suggestCurrency(tx *store.Tx) error {
+	currency, err := tx.ArticlesCurrency()
+	f.Currency = string(currency)
 	return err
 }
 
@@ -111,7 +121,7 @@ func (c *Console) customer(v *visit) error {
 	case terms.Doubt:
 		return v.back("/customers?q=" + url.QueryEscape(text))
 	}
-	s.Form = customerForm{ID: s.ID, Name: s.Name, Mode: s.Mode}
+	s.Form.ID, s.Form.Name, s.Form.Mode = s.ID, s.Name, s.Mode
 	if len(s.Lines) > 0 {
 		s.Form.Limit, s.Form.Currency = strings.Replace(s.Lines[0].Limit, ".", v.lang.decimalMark(), 1), s.Lines[0].Currency
 	}
@@ -124,6 +134,9 @@ func (s *customerSheet) read(tx *store.Tx, id string, before int64) error {
 		return err
 	}
 	if s.CustomerCredit, err = tx.CreditOf(customer); err != nil {
+		return err
+	}
+	if err = s.Form.suggestCurrency(tx); err != nil {
 		return err
 	}
 	if s.Namesakes, err = acts.Namesakes(tx, customer); err != nil {

@@ -35,7 +35,7 @@ func (l *language) funcs() template.FuncMap {
 			return *n
 		},
 		"sourcename": l.source, "buyer": l.buyer,
-		"customerpath": customerPath, "owes": l.owes, "creditleft": l.creditLeft,
+		"customerpath": customerPath, "tillreturnpath": tillReturnPath, "owes": l.owes, "creditleft": l.creditLeft,
 		"articlepath": articlePath, "articleprice": l.articlePrice, "shelf": l.shelf,
 		"word": func(s *string) string {
 			if s == nil {

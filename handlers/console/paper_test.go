@@ -102,7 +102,7 @@ func TestPaperOfEveryKind(t *testing.T) {
 	s.reads(paperPath(back), "De la venta "+sale.String(), "Total MXN 26.10 Redondeo -0.10 Devuelto en efectivo 26.00", "16% 22.50 3.60")
 	s.reads(paperPath(in), "Entrada de efectivo", "monedas")
 	s.reads(paperPath(out), "Salida de efectivo", "hielo")
-	s.reads(accountPath("C/1"), "Estado de cuenta Cliente Doña Lupe", owed.String()+" Compra MXN 300.00 Saldo MXN 300.00", payment.String()+" Abono", "Debe MXN 250.00")
+	s.reads(accountPath("C/1"), "Cuenta Cliente Doña Lupe", owed.String()+" Compra MXN 300.00 Saldo MXN 300.00", payment.String()+" Abono", "Debe MXN 250.00")
 
 	s.update(func(tx *store.Tx) error {
 		_, _, err := tx.TakeBackPayment("C/1", payment.String(), "", "test")

@@ -27,6 +27,7 @@ type refundSheet struct {
 	Customer   string
 	Back       store.GivenBack
 	CanRestock bool
+	Restocks   bool // for all the order's articles; see acts.Restocks
 	To         acts.Connected
 	Fields     url.Values       // as typed: order, id, amount, restock, way, reference, and q0, q1… by article
 	Plan       *acts.PartReport // of a confirmation
@@ -58,6 +59,13 @@ func (v *visit) readRefund(sent url.Values) (*refundSheet, error) {
 			return err
 		}
 		if s.CanRestock, err = tx.CanRestock(); err != nil {
+			return err
+		}
+		var lines []store.PartLine
+		for _, a := range s.Back.Articles {
+			lines = append(lines, store.PartLine{SKU: a.SKU})
+		}
+		if s.Restocks, err = acts.Restocks(tx, lines); err != nil {
 			return err
 		}
 		s.To, err = acts.ReadConnected(tx)

@@ -26,7 +26,7 @@ type WayTotal struct {
 	Way       till.Way     `json:"way"`
 	Sold      money.Amount `json:"sold"`
 	Returned  money.Amount `json:"returned"`
-	Collected money.Amount `json:"collected"` // payments of debt
+	Collected money.Amount `json:"collected"` // payments of debt; those of all ways lower the way "account"
 	Net       money.Amount `json:"net"`
 }
 
@@ -64,6 +64,9 @@ func tillMoney(c till.Currency, s till.Sums) TillMoney {
 	m := TillMoney{c, []WayTotal{}, s.Rounding().Like(c.Zero()), sum(till.CashIn, ""), sum(till.CashOut, "")}
 	for _, w := range till.Ways() {
 		t := WayTotal{Way: w, Sold: sum(till.Sale, w), Returned: sum(till.Return, w), Collected: sum(till.Payment, w).Sub(sum(till.Unpayment, w))}
+		if w == till.Account {
+			t.Collected = sum(till.Unpayment, "").Sub(sum(till.Payment, ""))
+		}
 		if t.Net = t.Sold.Sub(t.Returned).Add(t.Collected); !t.Sold.IsZero() || !t.Returned.IsZero() || !t.Collected.IsZero() {
 			m.Ways = append(m.Ways, t)
 		}

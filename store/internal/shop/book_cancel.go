@@ -14,7 +14,7 @@ import (
 func (tx *Tx) planCancel(b *OrderBook, a MoneyAct, _ book.Question) (p plannedAct, err error) {
 	whole := len(a.Lines) == 0
 	if p.amount = b.Left; !whole && a.Amount == "" {
-		err = &PartRefusal{Code: "amount", Invalid: true, Why: "say which amount goes back for these articles, since comanda does not know their prices"}
+		err = &PartRefusal{Code: "amount", Invalid: true, Why: "say which amount goes back for these articles"}
 	} else if !whole {
 		p.amount, err = b.typedAmount(a.Amount)
 	} else if a.Amount != "" && !sameNumber(a.Amount, b.Left.String()) {

@@ -49,6 +49,12 @@ func (s *OrderSummary) addMoney(key string, amount money.Amount, outcome string,
 	}
 }
 
+// add joins another share of the same return.
+func (r *RefundSummary) add(share money.Amount) {
+	first, _ := money.Parse(r.Amount) // addMoney wrote it
+	r.Amount = first.Add(share).String()
+}
+
 func (s *OrderSummary) addStatement(st book.Statement) {
 	returned := s.addRefunds(st).Add(s.addCredit(st))
 	for _, r := range st.Returns {
@@ -101,8 +107,8 @@ func (s *OrderSummary) addRefunds(st book.Statement) (returned money.Amount) {
 		switch {
 		case !r.Counts || r.Carried && len(r.Pays) == 0:
 		case st.AtTill && share >= 0: // one return in several ways
-			first, _ := money.Parse(s.Refunds[share].Amount) // addMoney wrote it
-			returned, s.Refunds[share].Amount = returned.Add(r.Amount), first.Add(r.Amount).String()
+			returned = returned.Add(r.Amount)
+			s.Refunds[share].add(r.Amount)
 		case r.State != book.Pending:
 			returned = returned.Add(r.Amount)
 			s.addMoney(key, r.Amount, MoneyReturned, r.At)
@@ -126,7 +132,11 @@ func (s *OrderSummary) addCredit(st book.Statement) (returned money.Amount) {
 	s.credit = []RefundSummary{{Amount: credit.String(), Currency: s.Currency, Outcome: soldOnCredit, At: s.DecidedAt}}
 	for _, r := range reduced {
 		returned = returned.Add(r.Amount)
-		s.addMoney("", r.Amount, MoneyReturned, r.At)
+		if share := slices.IndexFunc(s.Refunds, func(known RefundSummary) bool { return known.Key == r.Return }); st.AtTill && r.Return != "" && share >= 0 {
+			s.Refunds[share].add(r.Amount) // one return, partly in money
+		} else {
+			s.addMoney("", r.Amount, MoneyReturned, r.At)
+		}
 		s.credit = append(s.credit, RefundSummary{Amount: r.Amount.String(), Currency: s.Currency, Outcome: takenOffDebt, At: r.At})
 	}
 	return returned
