@@ -288,7 +288,7 @@ func (w *walk) repeatDeed() bool {
 		body["till"], status = "third", http.StatusConflict
 	}
 	a := w.box.post(d.path, body)
-	var e entry
+	var e struct{ Number string }
 	if w.tellTill("again %v: %d", body, a.status); a.taken() {
 		w.box.decode(a.body, &e)
 	}
