@@ -121,6 +121,9 @@ func TestExportsOfOtherTills(t *testing.T) {
 		{"WooCommerce", "ID,Type,SKU,\"GTIN, UPC, EAN, or ISBN\",Name,Date sale price ends,Tax class,In stock?,Stock,Low stock amount,Sale price,Regular price,Parent\n" +
 			"1,variable,H,,Hoodie,,,1,,,,,\n2,variation,,96385074,Hoodie - Red,,parent,1,parent,,42,45,H\n3,simple,M,,Mug,2020-01-01,zero-rate,1,7,2,5,9,\n", Options{Tax: "16"}, "“Hoodie” only groups",
 			[]string{"*,Hoodie - Red,42.00,0,,piece,16%,96385074", "M,Mug,9.00,7,2,piece,0%,"}},
+		{"WooCommerce's variations have their parent's tax class", "ID,Type,SKU,Name,Tax class,Regular price,Parent\n2,variation,T1,Tea - Green,parent,10,T\n1,variable,T,Tea,zero-rate,,\n" +
+			"3,variation,T2,Tea - Tin,,20,T\n4,variable,,Rice,zero-rate,,\n5,variation,R1,Rice - Long,parent,30,id:4\n6,variation,X1,Orphan,parent,40,\n", Options{Tax: "16"}, "“parent”",
+			[]string{"X1,Orphan,40.00,0,,piece,16%,", "R1,Rice - Long,30.00,0,,piece,0%,", "T1,Tea - Green,10.00,0,,piece,0%,", "T2,Tea - Tin,20.00,0,,piece,16%,"}},
 		{"plain", "Mi lista\n\nArtículo;Precio (costo);Precio;Existencias;IVA;Código de barras\nBEBIDAS;;;;;\nAgua;5;12,50;1.200;0,16;7 501000 000012\nAgua;9;20,00;3;exento;96385074, 7501000000029\nArroz;9;31;2,5;;\nTotal;;63,50;;;\n", Options{}, "line 8: Left out as a row of totals",
 			[]string{"'7501000000012,Agua,12.50,1200,,piece,16%,'7501000000012", "96385074,Agua,20.00,3,,piece,0%,96385074 | 7501000000029", "*,Arroz,31.00,2.5,,kilo,0%,"}},
 	} {

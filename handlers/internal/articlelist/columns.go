@@ -41,6 +41,7 @@ const (
 	forSale
 	taxable
 	taxClass
+	parent // of a variation: a code, or "id:" and the vendor's id
 	fields
 )
 
@@ -77,6 +78,7 @@ var headers = [fields]string{
 	forSale:      `availableforsale disponibleparaventa disponiblesparaventa enabled`,
 	taxable:      `varianttaxable chargetax taxable taxstatus estadoimpuesto`,
 	taxClass:     `taxclass claseimpuesto`,
+	parent:       `parent superior`,
 }
 
 var (

@@ -8,6 +8,7 @@
 package articlelist
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -86,6 +87,7 @@ type reader struct {
 	header  []string
 	numbers [fields]spreadsheet.Numbers
 	firsts  map[string]spreadsheet.Row // the row with the name, by handle
+	parents map[string]spreadsheet.Row // the rows with variations, by both names that a variation may give them
 	noted   map[string]bool            // the notes that were given once for the whole sheet
 }
 
@@ -95,13 +97,16 @@ func (l *List) readSheet(s spreadsheet.Sheet, c columns) {
 	if len(c.shops) > 1 && l.opt.Shop == "" {
 		l.notes.Add(at, FirstShop.With(strings.Join(c.shops, ", "), c.shop))
 	}
-	r := reader{List: l, columns: c, header: s.Header, firsts: map[string]spreadsheet.Row{}, noted: map[string]bool{}}
+	r := reader{List: l, columns: c, header: s.Header, firsts: map[string]spreadsheet.Row{}, parents: map[string]spreadsheet.Row{}, noted: map[string]bool{}}
 	r.numbers[price] = s.Numbers(l.opt.Decimal, slices.Concat(c.of[price], c.of[salePrice])...)
 	mark := r.quantityMark()
 	r.numbers[stock], r.numbers[minimum] = s.Numbers(mark, c.of[stock]...), s.Numbers(mark, c.of[minimum]...)
 	for _, row := range slices.Backward(s.Rows) {
 		if of := r.text(row, handle); of != "" && r.text(row, name) != "" {
 			r.firsts[of] = row
+		}
+		if r.word(row, kind) == "variable" {
+			r.parents[r.text(row, code)], r.parents["id:"+cmp.Or(r.text(row, vendorID), r.text(row, code))] = row, row
 		}
 	}
 	for _, row := range s.Rows {

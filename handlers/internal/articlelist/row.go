@@ -206,7 +206,7 @@ func (r *reader) readTax(row spreadsheet.Row, e *entry) {
 	if len(applied) > 1 {
 		r.noteOnce(row.Place, taxesAdded, strings.Join(applied, " + "))
 	}
-	switch text, class := r.text(row, tax), r.word(row, taxClass); {
+	switch text, class := r.text(row, tax), r.classOf(row); {
 	case e.TaxRate != "":
 	case slices.Contains(untaxed, r.word(row, tax)) || slices.Contains(untaxed, r.word(row, taxable)) || slices.Contains(untaxed, class):
 		e.TaxRate = "0"
@@ -218,9 +218,18 @@ func (r *reader) readTax(row spreadsheet.Row, e *entry) {
 			rate = rate.Of(money.Whole(100), money.Whole(1), 2)
 		}
 		e.TaxRate = till.Typed(rate.Short().String())
-	case !slices.Contains(noValue, class) && class != "standard":
+	case class == "parent" || !slices.Contains(noValue, class) && class != "standard":
 		r.noteOnce(row.Place, otherTaxClass, class)
 	}
+}
+
+// classOf is a row's tax class. A variation's stays "parent" only if the list lacks its parent.
+func (r *reader) classOf(row spreadsheet.Row) string {
+	class, of := r.word(row, taxClass), r.text(row, parent)
+	if above, listed := r.parents[of]; class == "parent" && of != "" && listed {
+		return r.word(above, taxClass)
+	}
+	return class
 }
 
 // mostStock is the bound of a count at the till.
