@@ -4,10 +4,12 @@ import (
 	"fmt"
 	"net/http"
 	"os/exec"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/chromedp/cdproto/network"
 	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/cdproto/target"
 	"github.com/chromedp/chromedp"
@@ -17,6 +19,9 @@ import (
 // The barcodes of the day's articles.
 const milkCode, breadCode, coffeeCode, unknownCode = "7501055300075", "7501000111206", "036000291452", "7509999999994"
 
+// The day's users: one with the role operate, and one with the role cashier.
+const owner, clerk, tillPassword = "ana", "eva", "a long day at the till"
+
 // tillDay is a shop with one box, and a cashier whose browser reaches it by plain http under a network name.
 type tillDay struct {
 	*cashier
@@ -24,11 +29,13 @@ type tillDay struct {
 	server *child
 }
 
-// A day at the till, in Spanish, by keyboard and by touch. Each scene says what it adds to the drawer; the closing
-// expects the sum to the cent, and the shelves hold what was not sold.
+// A day at the till, in Spanish, by keyboard and by touch. The owner only receives goods, adds an article and sets the
+// rounding. Each scene says what it adds to the drawer; the closing expects the sum to the cent, and the shelves hold
+// what was not sold.
 func TestADayAtTheTill(t *testing.T) {
 	d := openTillDay(t)
 	for _, scene := range []func(){
+		d.receiveGoods,
 		d.putFloat,        // 500.00
 		d.threeScans,      // 130.40
 		d.unrulyScanner,   // 114.00
@@ -41,6 +48,10 @@ func TestADayAtTheTill(t *testing.T) {
 		d.takeBack,        // -65.70
 		d.cashForWebOrder, // -40.00
 		d.closeDrawer,     // -35.50, and 23.00 for a rounded sale
+		d.restoredCart,
+		d.notNow,
+		d.overdueSales,
+		d.overdueClosing,
 		d.scanToLine,
 	} {
 		scene()
@@ -62,24 +73,59 @@ func openTillDay(t *testing.T) *tillDay {
 	} {
 		d.api(http.MethodPut, "/api/articles/"+sku, `{"currency":"MXN",`+article+`}`)
 	}
-	d.api(http.MethodPost, "/api/articles/LECHE/stock", `{"id":"delivery-1","kind":"received","quantity":"24"}`)
 	d.api(http.MethodPut, "/api/customers/CUS-7/credit", `{"limit":"200.00","currency":"MXN"}`)
 	d.api(http.MethodPut, "/api/customers/CUS-7/account", `{"name":"Doña Lupe","mode":"account"}`)
 
-	const password = "a long day at the till"
-	add := exec.Command(d.shop.exe, "passwd", "ana", "--db", d.shop.file)
-	add.Env, add.Stdin = scrubbed(), strings.NewReader(password+"\n")
-	if out, err := add.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	d.command("passwd", owner)
+	d.command("passwd", clerk, "--role", "cashier")
+	token := regexp.MustCompile(`comanda_\S+`).FindString(d.command("token", "add", "office", "--role", "operate"))
+	d.shop.client.http.Transport = bearing{d.shop.client.http.Transport.(*http.Transport), token}
 	d.sitAt(atCounter)
-	d.open(t, d.base+"/till")
-	d.must(t, chromedp.SendKeys("#name", "ana"), chromedp.SendKeys("#password", password+kb.Enter), chromedp.WaitVisible(".till-dialog"))
+	d.logIn(owner)
 	d.until(t, "a context that is not secure", `!isSecureContext && !crypto.randomUUID`)
 	d.sees("dialog", "¿Qué caja es esta?")
 	d.press("Caja 2" + kb.Enter)
 	d.sees("#till-name", "caja 2")
 	return d
+}
+
+// bearing sends a token with each request, since a shop with a cashier trusts no machine.
+type bearing struct {
+	*http.Transport
+	token string
+}
+
+func (b bearing) RoundTrip(r *http.Request) (*http.Response, error) {
+	r = r.Clone(r.Context())
+	r.Header.Set("Authorization", "Bearer "+b.token)
+	return b.Transport.RoundTrip(r)
+}
+
+// command runs the program on the shop's file, and types the password if it is asked for.
+func (d *tillDay) command(args ...string) string {
+	d.t.Helper()
+	cmd := exec.Command(d.shop.exe, append(args, "--db", d.shop.file)...)
+	cmd.Env, cmd.Stdin = scrubbed(), strings.NewReader(tillPassword+"\n")
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		d.t.Fatalf("%v: %s", err, out)
+	}
+	return string(out)
+}
+
+// await is until for a page that is being replaced by the next.
+func (d *tillDay) await(what, expression string) {
+	d.t.Helper()
+	(&person{browser: d.browser, t: d.t}).await(what, expression)
+}
+
+// logIn leads to the page Sell.
+func (d *tillDay) logIn(user string) {
+	d.t.Helper()
+	d.must(d.t, chromedp.Navigate("about:blank"), network.ClearBrowserCookies())
+	d.open(d.t, d.base+"/till")
+	d.must(d.t, chromedp.SendKeys("#name", user), chromedp.SendKeys("#password", tillPassword+kb.Enter))
+	d.await("the till of "+user, fmt.Sprintf(`document.querySelector("#till[data-ready], .till-dialog") && "operates" in till.dataset === %t`, user == owner))
 }
 
 func (d *tillDay) api(method, path, body string) {
@@ -109,7 +155,23 @@ func (d *tillDay) look(l screen, name string) {
 	d.looksRight(d.t, l, "till-"+name)
 }
 
+// The owner receives the milk. A second scan is no quantity.
+func (d *tillDay) receiveGoods() {
+	asks := func(field, text string) {
+		d.await(field+" and "+text, fmt.Sprintf(`document.activeElement.id === %q && document.body.innerText.includes(%q)`, field, text))
+	}
+	d.open(d.t, d.base+"/articles/stock?kind=received")
+	asks("scan", "Recibir mercancía")
+	d.scan(milkCode)
+	asks("quantity", "Leche entera")
+	d.scan("04963406")
+	asks("quantity", "04963406 parece un código escaneado")
+	d.press("24" + kb.Enter)
+	asks("scan", "Hay 24")
+}
+
 func (d *tillDay) putFloat() {
+	d.logIn(clerk)
 	d.goTo("/till/drawer")
 	d.sees("#state", "El cajón está cerrado")
 	d.tabTo(d.t, "#float")
@@ -120,7 +182,7 @@ func (d *tillDay) putFloat() {
 // A cash sale of three articles takes three scans and two keys. The scanner is ahead of a slow box, and adds a zero to one code.
 func (d *tillDay) threeScans() {
 	d.goTo("/till")
-	d.eval(d.t, `{ const real = fetch, held = new Promise(go => window.letGo = go); window.fetch = (...args) => held.then(() => real(...args)) }; 0`, nil)
+	d.eval(d.t, `{ const real = fetch, held = new Promise(go => window.letGo = go); window.fetch = (path, init) => held.then(() => real(path, {...init, signal: null})) }; 0`, nil)
 	d.keys = 0
 	d.scan(milkCode, breadCode, "0"+coffeeCode)
 	d.eval(d.t, `letGo()`, nil)
@@ -131,15 +193,25 @@ func (d *tillDay) threeScans() {
 	if d.booked("sale", 1); d.keys != 2 {
 		d.t.Errorf("the sale took %d keys", d.keys)
 	}
+	d.eval(d.t, `window.papers = [], window.print = () => papers.push(document.querySelector("#printed").textContent), 0`, nil)
+	d.press(kb.F7)
+	d.until(d.t, "one receipt on paper", `papers.length === 1 && [tab.last.number, "Pan de caja", "130.40"].every(text => papers[0].includes(text))`)
 }
 
-// An unknown scan leaves a warning, and neither a scan nor its Enter pays.
+// An unknown scan leaves a warning, and neither a scan nor its Enter pays or empties the cart.
 func (d *tillDay) unrulyScanner() {
 	d.scan("3*"+milkCode, unknownCode+kb.Enter, milkCode+kb.Enter)
 	d.hasTotal("114.00", 1)
 	d.must(d.t, chromedp.Reload())
 	d.hasTotal("114.00", 1)
 	d.sees("#warnings", "Ningún artículo tiene el código «"+unknownCode)
+	d.until(d.t, "no new article by a cashier", `!document.querySelector("#warnings").innerText.includes("Agregar")`)
+	d.click(d.t, "#clear")
+	d.sees("dialog", "carrito")
+	d.scan(breadCode)
+	d.sees("dialog .wrong", "No se tomó el código")
+	d.press(kb.Escape)
+	d.hasTotal("114.00", 1)
 	d.look(atCounter, "sell")
 	d.press(kb.F2)
 	for _, code := range []string{breadCode, "200"} {
@@ -158,6 +230,7 @@ func (d *tillDay) unrulyScanner() {
 
 // The unknown article is added in mid-sale. Then its price changes, and the cashier is asked before anything is booked.
 func (d *tillDay) priceChanges() {
+	d.logIn(owner)
 	d.scan(unknownCode)
 	d.sees("#warnings", "Agregar el artículo")
 	d.tabTo(d.t, "#warnings button")
@@ -180,6 +253,7 @@ func (d *tillDay) priceChanges() {
 
 // A tab that begins with a copy of another's storage, as a duplicated one does, has a cart of its own.
 func (d *tillDay) twoTabs() {
+	d.logIn(clerk)
 	d.scan(breadCode)
 	d.hasTotal("45.50", 1)
 	opened := chromedp.WaitNewTarget(d.Context, func(i *target.Info) bool { return i.Type == "page" })
@@ -351,11 +425,12 @@ func (d *tillDay) cashForWebOrder() {
 }
 
 func (d *tillDay) closeDrawer() {
+	d.logIn(owner)
 	d.goTo("/till/drawer")
 	d.click(d.t, "#set-rounding")
 	d.press("0.50" + kb.Enter)
 	d.sees("#step", "0.50")
-	d.goTo("/till")
+	d.logIn(clerk)
 	d.scan("200")
 	d.hasTotal("22.90", 1)
 	d.payExactly()
@@ -373,7 +448,7 @@ func (d *tillDay) closeDrawer() {
 	d.until(d.t, "no expected sum before the count", `!document.body.textContent.includes("`+expected+`")`)
 	d.press(expected + kb.F2)
 	d.sees("#last", "Efectivo esperado "+expected, "Diferencia 0.00")
-	d.sees("#closings", "-Z1", "ana", "Cuadra", "195.00")
+	d.sees("#closings", "-Z1", clerk, "Cuadra", "195.00")
 	d.look(atCounter, "drawer")
 	d.sitAt(onPhone)
 	d.look(onPhone, "drawer")

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chromedp/cdproto/cdp"
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/chromedp"
@@ -25,6 +26,12 @@ type cashier struct {
 // The pace of keys. The browser is told when each was struck, so a busy machine does not turn a scanner into a person.
 const byScanner, byHand = 4 * time.Millisecond, 120 * time.Millisecond
 
+// struck is a key with its time. The library's own type for that time keeps only whole seconds.
+type struck struct {
+	*input.DispatchKeyEventParams
+	Timestamp float64 `json:"timestamp"`
+}
+
 func (c *cashier) strike(text string, pace time.Duration) {
 	c.t.Helper()
 	keys := []rune(text)
@@ -37,7 +44,7 @@ func (c *cashier) strike(text string, pace time.Duration) {
 			c.at = first.Add(pace * time.Duration(i))
 			time.Sleep(time.Until(c.at)) // no key is struck in the future
 			for _, event := range keyEvents(key) {
-				if err := event.WithTimestamp(new(input.TimeSinceEpoch(c.at))).Do(ctx); err != nil {
+				if err := cdp.Execute(ctx, input.CommandDispatchKeyEvent, struck{event, float64(c.at.UnixMicro()) / 1e6}, nil); err != nil {
 					return err
 				}
 			}

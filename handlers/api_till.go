@@ -69,11 +69,8 @@ func readRequest(c echo.Context, into any) error {
 }
 
 // readTillAct is readRequest for an act that bears its cashier's name. It also reads ?preview=1.
-func readTillAct(c echo.Context, into any, r *till.Request, mayPreview bool) (preview bool, err error) {
-	if preview, err = previewAsked(c); err == nil && preview && !mayPreview {
-		err = badRequest("this act has no preview")
-	}
-	if err != nil {
+func readTillAct(c echo.Context, into any, r *till.Request) (preview bool, err error) {
+	if preview, err = previewAsked(c); err != nil {
 		return false, err
 	}
 	r.Who = access.VisitorOf(c).Name()
@@ -98,7 +95,7 @@ type shortage struct {
 // postSale is POST /api/till/sales: 201 with a new sale, and 200 with a repeated or previewed one.
 func (s *Server) postSale(c echo.Context) error {
 	var cart till.Cart
-	preview, err := readTillAct(c, &cart, &cart.Request, true)
+	preview, err := readTillAct(c, &cart, &cart.Request)
 	if err != nil {
 		return err
 	}
@@ -134,7 +131,7 @@ func (s *Server) levelsOf(ctx context.Context, cart till.Cart) (articles map[str
 // postReturn is POST /api/till/returns.
 func (s *Server) postReturn(c echo.Context) error {
 	var back till.Back
-	preview, err := readTillAct(c, &back, &back.Request, true)
+	preview, err := readTillAct(c, &back, &back.Request)
 	if err != nil {
 		return err
 	}
@@ -144,19 +141,21 @@ func (s *Server) postReturn(c echo.Context) error {
 // postDebtPayment is POST /api/till/payments.
 func (s *Server) postDebtPayment(c echo.Context) error {
 	var p till.DebtPayment
-	if _, err := readTillAct(c, &p, &p.Request, false); err != nil {
+	preview, err := readTillAct(c, &p, &p.Request)
+	if err != nil {
 		return err
 	}
-	return s.book(c, false, func(tx *store.Tx) (store.TillOutcome, error) { return tx.BookPayment(p) })
+	return s.book(c, preview, func(tx *store.Tx) (store.TillOutcome, error) { return tx.BookPayment(p, preview) })
 }
 
-// postCash is POST /api/till/drawer. A closing has no preview, which would show the expected sum before the count.
+// postCash is POST /api/till/drawer.
 func (s *Server) postCash(c echo.Context) error {
 	var a till.CashAct
-	if _, err := readTillAct(c, &a, &a.Request, false); err != nil {
+	preview, err := readTillAct(c, &a, &a.Request)
+	if err != nil {
 		return err
 	}
-	return s.book(c, false, func(tx *store.Tx) (store.TillOutcome, error) { return tx.MoveCash(a) })
+	return s.book(c, preview, func(tx *store.Tx) (store.TillOutcome, error) { return tx.MoveCash(a, preview) })
 }
 
 // book answers an act with its entry: 201 with a new one, and 200 with a repeated or previewed one.

@@ -71,8 +71,46 @@ func TestSale(t *testing.T) {
 		c.act("till/sales", cartOf("cash", "Z 1")).refused(till.NoArticle, `"line":1`)
 		c.act("till/sales", cartOf("cash", `{"sku":"A\u0000"}`)).refused(till.NoArticle)
 		c.send("till/sales", `{"id":"\u0000",`+cartOf("cash", "A 1")+`}`).refused(till.BadID)
-		c.act("till/drawer?preview=1", `"kind":"closing","amount":"1"`).wants(400, "no preview")
 	})
+}
+
+// A second scan lands in the field for a number. It is a UPC-E, a label of the shop, or an article's code.
+func TestAScanIsNoNumber(t *testing.T) {
+	t.Parallel()
+	c := newCounter(t)
+	const earlier = `{"id":"earlier","kind":"received","quantity":"10001"}`
+	c.send("articles/B/stock", earlier).wants(201)
+	c.article("20002", `"name":"Queso","price":"50","barcodes":["10001"]`, "1")
+	c.send("articles/B/stock", earlier).wants(200)
+	for _, code := range []string{"04963406", "00123", "10001", "20002"} {
+		for _, kind := range []string{"received", "counted", "lost"} {
+			c.act("articles/A/stock", `"kind":"`+kind+`","quantity":"`+code+`"`).refused(till.Scanned)
+		}
+		for _, kind := range []string{"float", "in", "out", "closing"} {
+			c.act("till/drawer", `"kind":"`+kind+`","note":"x","amount":"`+code+`"`).refused(till.Scanned)
+		}
+		c.act("till/sales", cartOf("card", "B 1", "A "+code)).refused(till.Scanned, `"line":2`)
+	}
+	c.act("articles/A/stock", `"kind":"received","quantity":"10001.0"`).wants(201)
+	c.act("articles/A/stock", `"kind":"received","quantity":"10002"`).wants(201)
+	c.has("A", "20013")
+}
+
+// A preview tells whether an act was booked. It books nothing, and shows no expected sum before the count.
+func TestAPreviewTellsWhatWasBooked(t *testing.T) {
+	t.Parallel()
+	c := newCounter(t)
+	c.sell("cash 77 + account", "A 1")
+	for _, act := range [][2]string{{"payments", `"customer_id":"lupe","amount":"10"`}, {"drawer", `"kind":"float","amount":"500"`}, {"drawer", `"kind":"closing","amount":"1"`}} {
+		path, body := "till/"+act[0], `{"id":"1",`+act[1]+`}`
+		if a := c.send(path+"?preview=1", body).wants(200, `"repeat":false`); strings.Contains(a.body, `"closing":`) || strings.Contains(a.body, "587.00") {
+			t.Errorf("the preview tells of the drawer: %s", a.body)
+		}
+		c.send(path+"?preview=1", `{"id":"2",`+act[1]+`}`).wants(200, `"number":""`)
+		number := c.send(path, body).entry().Number
+		c.send(path+"?preview=1", body).wants(200, `"repeat":true`, number.String())
+	}
+	c.owes("33.00")
 }
 
 func TestOnlyTheAccountsPartNeedsCredit(t *testing.T) {

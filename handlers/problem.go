@@ -26,6 +26,8 @@ type Problem struct {
 	Refusal *till.Refusal // the till's, with what a page needs to say it in another language
 	// RetryAfter is in seconds; 0 sends no such header.
 	RetryAfter int
+	// MaybeKept marks the one not-now after which the request may have taken effect.
+	MaybeKept bool
 
 	cause error
 }
@@ -103,7 +105,9 @@ func problemOf(err error) *Problem {
 	case errors.Is(err, store.ErrNotFound):
 		return notFound("there is no such row")
 	case errors.Is(err, store.ErrUnknownOutcome):
-		return notNow(diskReason(err), 1, "the commit failed and may have been kept or not; send it again: if it was kept the answer will be duplicate", err)
+		p = notNow(diskReason(err), 1, "the commit failed and may have been kept or not; send it again: if it was kept the answer will be duplicate", err)
+		p.MaybeKept = true
+		return p
 	case store.FromServer(err):
 		return serverProblem(err)
 	case errors.Is(err, store.ErrFull):
@@ -189,6 +193,7 @@ type problemBody struct {
 	Status    int           `json:"status"`
 	Detail    string        `json:"detail"`
 	Reason    string        `json:"reason,omitempty"`
+	MaybeKept bool          `json:"maybe_kept,omitempty"`
 	State     string        `json:"state,omitempty"`
 	Errors    []order.Fault `json:"errors,omitempty"`
 	Refusal   *till.Refusal `json:"refusal,omitempty"`
@@ -207,7 +212,7 @@ func writeProblem(c echo.Context, p *Problem) error {
 		c.Response().Header().Set(echo.HeaderRetryAfter, strconv.Itoa(p.RetryAfter))
 	}
 	b, err := strictjson.Encode(problemBody{Type: "/problems/" + p.Name, Title: titles[p.Name], Status: p.Status, Detail: p.Detail,
-		Reason: p.Reason, State: p.State, Errors: p.Faults, Refusal: p.Refusal, RequestID: requestID(c)})
+		Reason: p.Reason, MaybeKept: p.MaybeKept, State: p.State, Errors: p.Faults, Refusal: p.Refusal, RequestID: requestID(c)})
 	if err != nil {
 		return err
 	}

@@ -59,6 +59,9 @@ func TestStoreErrors(t *testing.T) {
 		if p.Status != c.status || p.Name != c.name || p.Reason != c.reason || !strings.Contains(p.Detail, c.detail) {
 			t.Errorf("%v: %+v", c.err, p)
 		}
+		if p.MaybeKept != errors.Is(c.err, store.ErrUnknownOutcome) {
+			t.Errorf("%v: maybe kept is %t", c.err, p.MaybeKept)
+		}
 		if (p.Status == 503) != (p.RetryAfter > 0) {
 			t.Errorf("%v: Retry-After %d", c.err, p.RetryAfter)
 		}

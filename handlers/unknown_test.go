@@ -104,7 +104,7 @@ func TestCommitThatErrsIsFoundOut(t *testing.T) {
 	fails := broken(crashdisk.Verdict{Code: crashdisk.SyncError}, crashdisk.Sync)
 	disk.Break(fails)
 	m := r.post(body("E1", "O1", "1", oneLine)).problem(503, "not-now")
-	if m["reason"] != "disk" || m["detail"] != "the commit failed and may have been kept or not; send it again: if it was kept the answer will be duplicate" {
+	if m["reason"] != "disk" || m["maybe_kept"] != true || m["detail"] != "the commit failed and may have been kept or not; send it again: if it was kept the answer will be duplicate" {
 		t.Errorf("%v", m)
 	}
 	left := leftBehind(t, r.db.Path()) // by a process that is killed now

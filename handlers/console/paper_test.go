@@ -31,14 +31,14 @@ func newPaperShop(t *testing.T) paperShop {
 }
 
 // books reads a request as the API does, and returns its entry's number.
-func books[R any](s paperShop, request string, act func(*store.Tx, R) (store.TillOutcome, error)) (n till.Number) {
+func books[R any](s paperShop, request string, act func(*store.Tx, R, bool) (store.TillOutcome, error)) (n till.Number) {
 	s.Helper()
 	var asked R
 	s.update(func(tx *store.Tx) error {
 		if err := json.Unmarshal([]byte(request), &asked); err != nil {
 			return err
 		}
-		out, err := act(tx, asked)
+		out, err := act(tx, asked, false)
 		n = out.Number
 		return err
 	})
@@ -55,8 +55,6 @@ func (s paperShop) sell(request string) till.Number {
 	}
 	return out.Number
 }
-
-func takeBack(tx *store.Tx, b till.Back) (store.TillOutcome, error) { return tx.BookReturn(b, false) }
 
 // reads returns the words on a page's paper, and checks that it has some phrases.
 func (s paperShop) reads(path string, phrases ...string) string {
@@ -93,7 +91,7 @@ func TestPaperOfEveryKind(t *testing.T) {
 
 	owed := s.sell(`{"id":"b","customer_id":"C/1","line_items":[{"sku":"Q","quantity":"2"}],"payments":[{"way":"account"}]}`)
 	payment := books(s, `{"id":"a","customer_id":"C/1","amount":"50"}`, (*store.Tx).BookPayment)
-	back := books(s, `{"id":"a","sale":"`+sale.String()+`","way":"cash","line_items":[{"line":2,"quantity":"1"}]}`, takeBack)
+	back := books(s, `{"id":"a","sale":"`+sale.String()+`","way":"cash","line_items":[{"line":2,"quantity":"1"}]}`, (*store.Tx).BookReturn)
 	in := books(s, `{"id":"a","kind":"in","amount":"10","note":"monedas"}`, (*store.Tx).MoveCash)
 	out := books(s, `{"id":"a","kind":"out","amount":"40","note":"hielo"}`, (*store.Tx).MoveCash)
 	s.reads(paperPath(float), "Fondo de caja", "Total MXN 500.00")

@@ -72,7 +72,7 @@ func (e *Entry) readOffers(offers []Offer) (offered map[Way]money.Amount, open W
 		}
 		amount, err := o.Amount.Money(e.Currency)
 		if err == nil && o.Amount.isShopsCode(amount, e.Total) {
-			err = o.Amount.scanned()
+			err = o.Amount.AsScan()
 		}
 		if err != nil {
 			return nil, "", err
@@ -85,7 +85,7 @@ func (e *Entry) readOffers(offers []Offer) (offered map[Way]money.Amount, open W
 // isShopsCode reports whether digits are more likely one of the shop's own short barcodes than money for a total. Notes
 // that are worth ten times a sale are round.
 func (t Typed) isShopsCode(amount, total money.Amount) bool {
-	return allDigits(string(t)) && len(t) >= 5 && (len(t) >= 8 || !strings.HasSuffix(string(t), "000")) && amount.Above(total.Of(money.Whole(10), one, 0))
+	return t.MayBeCode() && (len(t) >= 8 || !strings.HasSuffix(string(t), "000")) && amount.Above(total.Of(money.Whole(10), one, 0))
 }
 
 // round is an amount as it can be paid in cash, halves up.

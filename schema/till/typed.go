@@ -71,7 +71,7 @@ func (t Typed) Money(c Currency) (money.Amount, error) {
 	n, ok := t.number()
 	switch {
 	case t.isBarcode():
-		return n, t.scanned()
+		return n, t.AsScan()
 	case !ok || n.Places() > c.places() || n.Above(mostAmount) || c.places() < 3 && perhapsGroup.MatchString(string(t)):
 		return n, Refuse(BadAmount, string(t), "", "%.40q is no amount in %s: write it like %s, without a sign for the thousands", t, c, money.Whole(1250).Like(c.Zero()))
 	}
@@ -83,7 +83,7 @@ func (t Typed) quantity(most money.Amount) (money.Amount, error) {
 	n, ok := t.number()
 	switch {
 	case t.isBarcode():
-		return n, t.scanned()
+		return n, t.AsScan()
 	case !ok || n.Places() > Grams || n.Above(most):
 		return n, Refuse(BadQuantity, string(t), most.String(), "%.40q is no quantity: write a number up to %s, like 2 or 0.250", t, most)
 	}
@@ -108,10 +108,16 @@ func (t Typed) Rate() (money.Amount, error) {
 	return n, nil
 }
 
-// isBarcode reports whether a text has the digits of a retail barcode. Eight digits may be money in some currencies, so
-// their check digit must fit too.
+// MayBeCode reports whether a text has the form of a shop's own label: five digits or more, and nothing else.
+func (t Typed) MayBeCode() bool { return len(t) >= 5 && allDigits(string(t)) }
+
+// isBarcode reports whether a text has the digits of a barcode. A person types no zero before a long number. Eight digits
+// may be money in some currencies, so their check digit must fit too.
 func (t Typed) isBarcode() bool {
 	text := string(t)
+	if t.MayBeCode() && text[0] == '0' {
+		return true
+	}
 	if !allDigits(text) || len(text) != 8 {
 		return allDigits(text) && len(text) >= 11
 	}
@@ -122,8 +128,9 @@ func (t Typed) isBarcode() bool {
 	return sum%10 == 0 && !strings.HasSuffix(text, "00")
 }
 
-func (t Typed) scanned() error {
-	return Refuse(Scanned, string(t), "", "%.40s looks like a scanned barcode: type the number that belongs here", t)
+// AsScan is the refusal of a text that a scanner has typed in place of a number.
+func (t Typed) AsScan() error {
+	return Refuse(Scanned, string(t), "", "%.40s looks like a scanned barcode: type the number that belongs here, with .0 at its end if it is this one", t)
 }
 
 // canonical is the same text for the same number, however it was typed.

@@ -33,6 +33,8 @@ async function setLines(lines, at = -1) {
     if (!l.price && l.listed && l.listed !== price) warn({ text: say("till.sell.price_changed", { Name: name, Was: figure(l.listed), Now: figure(price) }) });
     if (!l.price) l.listed = price;
   });
+  // Copies of a cart share its key, and so are booked once. Copies of an empty one are carts of their own.
+  if (!cart().lines.length) cart().key = newKey();
   Object.assign(cart(), { lines, priced });
   chosenLine = at >= 0 ? at : Math.min(chosenLine < 0 ? Infinity : chosenLine, lines.length - 1);
   return true;

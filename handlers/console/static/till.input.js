@@ -25,7 +25,10 @@ document.addEventListener("keydown", (e) => {
     e.preventDefault();
     e.stopPropagation();
   };
-  if (e.key === "Enter") {
+  if (dialogs.length && !e.target.matches("input") && /^(Enter| )$/.test(e.key) && before.length === 1 && gap < doubledWithin) {
+    stop(); // a scan that has found no field presses no button
+    inFront().querySelector("[role=alert]")?.replaceChildren(say("till.scan_left"));
+  } else if (e.key === "Enter") {
     const byHand = before === "Tab" && gap > 100;
     if (before === "Enter" && gap < doubledWithin || e.repeat || e.target.matches(".confirms") && !byHand) stop();
   } else if (e.ctrlKey && e.key === "j") { // a scanner's line feed
@@ -126,7 +129,7 @@ function ask({ id, title, lead, fields = [], extra, fault, ok = say("till.ok"), 
   }
   function enter(field) {
     const text = field.value.trim();
-    if (field.type === "text" && (/^\d{11,}$/.test(text) || field.matches(".number") && typing.scanned >= (books ? 3 : 6) && !/[.,]/.test(text))) {
+    if (field.type === "text" && (/^\d{11,}$/.test(text) || field.matches(".number") && typing.scanned >= 3 && !/[.,]/.test(text))) {
       field.value = "";
       onInput?.(values(), form);
       onScan?.(text);

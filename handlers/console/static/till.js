@@ -44,7 +44,8 @@ class Fault extends Error {
   constructor(status, problem = {}) {
     const { code, name, amount, line } = problem.refusal ?? {};
     super(code ? say("till.refused." + code, { Name: name, Amount: amount && code !== "code_taken" ? figure(amount) : amount }) : Fault.sentence(status, problem));
-    Object.assign(this, { status, code, line, reason: problem.reason, isProblem: !!problem.type });
+    Object.assign(this, { status, code, line, about: name, reason: problem.reason });
+    this.keptNothing = !!problem.type && (status < 500 || status === 503 && !problem.maybe_kept);
   }
   static sentence(status, { reason, detail }) {
     if (status === 401) return say("till.fault.login");
@@ -119,40 +120,69 @@ async function claimTab() {
   addEventListener("pageshow", (e) => e.persisted && location.reload()); // another page of the tab may have changed the state
 }
 
-// book sends an act under a new key, and returns its entry. If it throws, nothing was booked.
+// book sends an act under its id or a new one, and returns its entry. If it throws, nothing was booked.
 async function book(path, request) {
   if (tab.pending) throw new Fault(0);
-  tab.pending = { path, body: JSON.stringify({ id: newKey(), till: tillName(), ...request }) };
+  tab.pending = { path, at: Date.now(), body: JSON.stringify({ id: newKey(), till: tillName(), ...request }) };
   saveTab();
   return settle(false);
 }
 
+// After so long the cashier may have entered the act elsewhere, and the customer may have left.
+const overdueAfter = 3 * 60 * 1000;
+
 // settle sends the pending act, byte for byte, until the server says what became of it. The page is locked meanwhile.
+// An overdue act is only asked about, and is sent again if the cashier says so.
 async function settle(doubted) {
-  const { path, body } = tab.pending;
-  let lock = doubted && lockPage();
+  const { path, body } = tab.pending, { id } = JSON.parse(body);
+  let lock = doubted && lockPage(), entry;
   try {
-    for (; ; doubted = true) {
+    while (!entry?.number) {
+      if (entry) {
+        lock &&= lock.end();
+        await confirmOverdue(entry);
+        [entry, doubted, tab.pending.at] = [null, false, Date.now()];
+        saveTab();
+      }
       try {
-        const entry = await call("POST", path, body);
-        if (entry?.id !== JSON.parse(body).id) throw new Fault(0); // the answer of a proxy or a portal
-        if (entry.kind === "sale") delete tab.cart;
-        tab.last = entry;
-        break;
+        const answer = await call("POST", path + (Math.abs(Date.now() - tab.pending.at) < overdueAfter ? "" : "?preview=1"), body);
+        if (answer?.id !== id) throw new Fault(0); // the answer of a proxy or a portal
+        entry = answer;
       } catch (fault) {
-        // The server looks for the key before it refuses an act or asks for credit. A lost login says nothing of an earlier try.
-        if (fault.code || fault.reason === "credit" || fault.isProblem && fault.status < 500 && !doubted) throw fault;
+        if (fault.code === "id_reused" && tab.cart) tab.cart.key = newKey();
+        // The server looks for the key before it refuses an act or asks for credit. Other faults say nothing of an earlier try.
+        if (fault.code || fault.reason === "credit" || fault.keptNothing && !doubted) throw fault;
+        doubted = true;
         await (lock ||= lockPage()).pause(fault);
       }
     }
+    if (entry.kind === "sale") delete tab.cart;
+    tab.last = entry;
   } finally {
     delete tab.pending;
     saveTab();
     if (lock) lock.end();
   }
   showLast();
-  if (device.get("print")) window.comandaPrint?.(tab.last.number);
-  return tab.last;
+  if (entry.repeat && !doubted) await ask({ id: "repeat", title: say("till.repeat.title"), lead: say("till.repeat.text"), extra: receiptOf(entry) });
+  else if (device.get("print")) window.comandaPrint?.(entry.number);
+  return entry;
+}
+
+// confirmOverdue throws unless the cashier wants the previewed act booked now. An old count closes no drawer.
+async function confirmOverdue(e) {
+  const When = moment(tab.pending.at);
+  if (e.kind === "closing") throw new Error(say("till.overdue.closing", { When }));
+  const wanted = await ask({
+    id: "overdue", title: say("till.not_booked"), lead: say("till.overdue.text", { When }), extra: receiptOf(e), ok: say("till.overdue.book"), books: true,
+  });
+  if (!wanted) throw new Error(say("till.overdue.dropped", { When }));
+}
+
+// tellNotBooked shows a refusal, with the entry that has the act's key if that is the reason.
+async function tellNotBooked(fault) {
+  const other = fault.code === "id_reused" && await read("/api/till/journal/" + encodeURIComponent(fault.about)).catch(() => null);
+  return ask({ id: "not-booked", title: say("till.not_booked"), lead: fault.message, extra: other && receiptOf(other) });
 }
 
 function lockPage() {
@@ -193,6 +223,10 @@ const nameOf = (e) => say("till.kind." + e.kind) + " " + e.number;
 const paperLink = (number, label = say("till.print"), copy = true) =>
   h("a", { class: "button", href: "/till/paper/" + encodeURIComponent(number) + (copy ? "?copy=1" : ""), "data-print": true }, label);
 
+const receiptOf = (e) => h("div", {},
+  h("p", {}, h("b", {}, nameOf(e)), [e.number && moment(e.at), e.customer_id, e.note].filter(Boolean).map((text) => " · " + text)),
+  sums(e.line_items.map((l) => [`${measure(l.quantity, l.unit)} × ${l.name}`, l.total])), moneyOf(e));
+
 // showLast shows the tab's last act on the page that books its kind.
 function showLast(shown = true) {
   const e = tab.last, box = byId("last");
@@ -228,7 +262,7 @@ async function openTill(refresh) {
   byId("print-always").addEventListener("change", (e) => device.set("print", e.target.checked));
   await claimTab();
   await named();
-  if (tab.pending) await settle(true).catch((fault) => ask({ title: say("till.not_booked"), lead: fault.message })).then(named);
+  if (tab.pending) await settle(true).catch(tellNotBooked).then(named);
   if (!device.get("name") && "sells" in till.dataset) await askName().then(named).catch(complain);
   till.dataset.ready = "";
 }

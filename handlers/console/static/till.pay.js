@@ -7,10 +7,11 @@ async function pay() {
   const paying = { parts: [], way: "cash", amount: "", customer: null };
   for (let fault = null; cart().priced && await askPayment(paying, fault);) {
     try {
-      await book("/api/till/sales", saleOf(paying));
+      await book("/api/till/sales", { id: cart().key, ...saleOf(paying) });
       return complain(null);
     } catch (refused) {
       await quiet();
+      if (refused.code === "id_reused") return tellNotBooked(refused);
       fault = refused.code === "total_changed" ? null : refused;
       if (refused.code === "scanned") paying.amount = "";
       if (!fault && !await acceptNewTotal()) return;

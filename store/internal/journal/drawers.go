@@ -6,6 +6,7 @@ import (
 
 	"comanda/schema/till"
 	"comanda/store/internal/engine"
+	"comanda/store/internal/stock"
 )
 
 const (
@@ -59,12 +60,16 @@ func (tx *Tx) moveDrawer(e *till.Entry) error {
 	return err
 }
 
-// MoveCash books a float, cash that goes in or out, or a closing.
-func (tx *Tx) MoveCash(c till.CashAct) (Outcome, error) {
-	return tx.act(request{c.Kind, c.Request, c.Digest(), false}, func() (p plan, err error) {
+// MoveCash books a float, cash that goes in or out, or a closing. The preview of a closing tells nothing of the drawer,
+// so that the count comes first.
+func (tx *Tx) MoveCash(c till.CashAct, preview bool) (Outcome, error) {
+	return tx.act(request{c.Kind, c.Request, c.Digest(), preview}, func() (p plan, err error) {
 		d, err := tx.drawer(c.Till, c.Currency)
-		if err == nil {
+		if err = cmp.Or(err, stock.RefuseCode(tx.stockTx, c.Amount)); err == nil {
 			p.Entry, err = c.Reckon(d)
+		}
+		if preview {
+			p.Closing = nil
 		}
 		return p, err
 	})

@@ -10,8 +10,8 @@ import (
 )
 
 // BookPayment books a payment of a customer's debt, in the drawer and on the account. There its id is its number.
-func (tx *Tx) BookPayment(asked till.DebtPayment) (Outcome, error) {
-	return tx.act(request{till.Payment, asked.Request, asked.Digest(), false}, func() (p plan, err error) {
+func (tx *Tx) BookPayment(asked till.DebtPayment, preview bool) (Outcome, error) {
+	return tx.act(request{till.Payment, asked.Request, asked.Digest(), preview}, func() (p plan, err error) {
 		customer, err := tx.customer(asked.CustomerID)
 		if err != nil {
 			return p, err

@@ -2,9 +2,11 @@ package journal
 
 import (
 	"cmp"
+	"errors"
 
 	"comanda/schema/till"
 	"comanda/store/internal/shop"
+	"comanda/store/internal/stock"
 )
 
 // Decider is the director's part in a sale. It checks the credit of the priced sale, and may refuse it with a *till.Refusal.
@@ -46,6 +48,14 @@ func (tx *Tx) price(c till.Cart) (e till.Entry, err error) {
 	}
 	if e, err = c.Price(articles, s); err != nil {
 		return e, err
+	}
+	for i, l := range c.Lines {
+		if err := stock.RefuseCode(tx.stockTx, l.Quantity); err != nil {
+			if r, is := errors.AsType[*till.Refusal](err); is {
+				r.Line = i + 1
+			}
+			return e, err
+		}
 	}
 	if err := e.Pay(c.Payments, s); err != nil || c.CustomerID == "" && e.By(till.Account).IsZero() {
 		return e, err

@@ -114,6 +114,18 @@ func (tx *Tx) ArticlesCoded(code string) ([]till.Article, error) {
 	return all, err
 }
 
+// RefuseCode refuses a quantity or an amount that is an article's code or barcode. With a decimal, as "10001.0", it is none.
+func RefuseCode(tx *Tx, number till.Typed) error {
+	if !number.MayBeCode() {
+		return nil
+	}
+	coded, err := tx.ArticlesCoded(string(number))
+	if err == nil && len(coded) > 0 {
+		err = number.AsScan()
+	}
+	return err
+}
+
 // ArticleFilter chooses a page of articles, in the order of their names.
 type ArticleFilter struct {
 	Words    string // each stands somewhere in the name; the first four count

@@ -90,6 +90,9 @@ func (tx *Tx) MoveStock(sku string, act till.StockAct, who string) (m till.Move,
 		}
 		return first, false, err
 	}
+	if err := RefuseCode(tx, act.Quantity); err != nil {
+		return m, false, err
+	}
 	var cause int64
 	if m.Kind == till.Counted {
 		if cause, err = tx.count(&s, &m, act.Mark); err != nil {
