@@ -379,6 +379,8 @@ func (d *tillDay) takeBack() {
 	d.look(onPhone, "return")
 
 	d.sitAt(atCounter)
+	d.goTo("/till/return?sale=" + must(d.shop.query(d.t.Context(), `SELECT order_id FROM till_journal WHERE kind = 'sale' AND total = '77.00'`))(d.t))
+	d.sees("#sale", "77.00")
 	d.goTo("/till/return")
 	d.scan(must(d.shop.query(d.t.Context(), `SELECT series || n FROM till_journal WHERE kind = 'sale' AND total = '225.60'`))(d.t))
 	d.sees("#sale", "225.60", "Doña Lupe")

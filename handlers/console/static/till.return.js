@@ -118,7 +118,9 @@ async function entered(text) {
   return search(text, true);
 }
 
-let scans = openTill().then(() => sale || search(""));
+// An order's page links here with its sale.
+const linked = new URLSearchParams(location.search).get("sale");
+let scans = openTill().then(() => sale || (linked ? entered(linked) : search("")));
 scan.addEventListener("input", () => {
   clearTimeout(typingTimer);
   if (!sale) typingTimer = setTimeout(() => sale || search(scan.value.trim()), 250);
