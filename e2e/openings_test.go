@@ -92,6 +92,10 @@ var allowed = map[string]map[string]string{
 	"handlers/cli/spreadsheet.go": {
 		"content: os.Open(f.File)": "a spreadsheet, read and closed before the database is opened",
 	},
+	"handlers/cli/till_export.go": {
+		`Run: os.OpenFile(c.XLSX, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)`: "a new file: O_EXCL opens none that is there",
+		`Run: os.Remove(c.XLSX)`: "the new file, if it could not be written whole",
+	},
 	"handlers/cli/source.go": {
 		`read: os.Open(c.Asked)`: "source test opens no database",
 	},

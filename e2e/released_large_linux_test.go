@@ -108,7 +108,9 @@ func TestReleasedUpgradeSurvivesKills(t *testing.T) {
 		if at = nextCursor(t, file, ""); at == noRow {
 			break
 		}
-		if _, errs, code := run(t, nil, builtProgram(t), "receipt", "refused", "--db", file); code == 0 || !strings.Contains(errs, "is not finished") {
+		_, errs, code := run(t, nil, builtProgram(t), "receipt", "refused", "--db", file)
+		stepsLeft := kills == 0 && strings.Contains(errs, "made by an older comanda") // the cursor comes with the book's step, and others follow it
+		if code == 0 || !stepsLeft && !strings.Contains(errs, "is not finished") {
 			t.Fatalf("a command on the half-filled book exits with %d: %s", code, errs)
 		}
 	}

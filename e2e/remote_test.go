@@ -362,7 +362,7 @@ func TestStoryOfARemoteRefund(t *testing.T) {
 		t.Fatal(err)
 	}
 	stdout, stderr, code := run(t, nil, builtProgram(t), "order", "show", "ORD-1", "--db", p.file)
-	for _, want := range []string{"ticket 1: sent to " + w.url + "/refunds", "unknown: 500", "receipt refund_000001", "noted as done (remote)", "refund: 1 effect"} {
+	for _, want := range []string{"ticket 1: sent to " + w.url + "/refunds", "unknown: 500", "reference refund_000001", "noted as done (remote)", "refund: 1 effect"} {
 		if !strings.Contains(stdout, want) {
 			t.Errorf("%q does not stand in the story (exit %d, %s):\n%s", want, code, stderr, stdout)
 		}
