@@ -2,7 +2,6 @@ package report
 
 import (
 	"bytes"
-	"context"
 	"fmt"
 	"strings"
 	"sync/atomic"
@@ -80,9 +79,8 @@ S-2,sale,2027-01-01 00:00:00,'=1+1,eva,sale-S-2,MXN,16,100.00,16.00,116.00,,,,,
 		t.Errorf("the totals are %v", rows)
 	}
 
-	stopped, stop := context.WithCancel(t.Context())
-	stop()
-	if receipts, _ = Receipts(stopped, db, year, plain); spreadsheet.StreamCSV(&file, receipts) == nil {
+	ok(db.Close())
+	if receipts, _ = Receipts(t.Context(), db, year, plain); spreadsheet.StreamCSV(&file, receipts) == nil {
 		t.Error("an export that could not read has ended well")
 	}
 }
