@@ -60,10 +60,12 @@ func drainAll(b *testing.B, p *proof, n int, args ...string) time.Duration {
 	relay := must(p.relay("relay", "", args...))(b)
 	awaitDone(b, client, n)
 	spent := time.Since(began)
+	awaitRow(b, client, time.Second, `SELECT 1 WHERE (SELECT count(*) FROM outbox AS o JOIN ledger AS l ON l.effect_key = o.idempotency_key WHERE o.status = 'done') = $1`, n)
 	must(0, client.close())(b)
 	must(0, p.endAll(b.Context(), relay))(b)
-	p.ask(b.Context(), `SELECT count(*) FROM outbox AS o JOIN ledger AS l ON l.effect_key = o.idempotency_key WHERE o.status = 'done';`, strconv.Itoa(n))
-	p.invariants(b.Context())
+	if p.exe == builtProgram(b) { // another build's file may have another schema
+		p.invariants(b.Context())
+	}
 	if !p.ok() {
 		b.Fatal("not every ticket is done once")
 	}
