@@ -80,7 +80,7 @@ func (s *Server) listJournal(c echo.Context) error {
 	return ok(c, p, err)
 }
 
-// getJournalEntry is GET /api/till/journal/{number}. A sale comes with its returns, and with what is left of each line.
+// getJournalEntry is GET /api/till/journal/{number}. A sale comes with its returns, and with each line's quantity that can still come back.
 func (s *Server) getJournalEntry(c echo.Context) error {
 	var answer struct {
 		till.Entry

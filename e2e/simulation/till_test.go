@@ -169,7 +169,7 @@ func (w *walk) lately(deeds []*deed) *deed {
 	return oneOf(w, deeds[max(0, len(deeds)-oneOf(w, 2, 6, len(deeds))):]...)
 }
 
-// takeBack returns a part of a line, or cancels what is left of a sale. The staff rely on the program to refuse too much.
+// takeBack returns a part of a line, or cancels the rest of a sale. The staff rely on the program to refuse too much.
 func (w *walk) takeBack() bool {
 	sale := w.lately(w.till.all("sale"))
 	if sale == nil {

@@ -12,7 +12,7 @@ const cashierWait = 2 * time.Second
 
 // LoginRequired reports whether this machine needs a login or a token too. It does by Options.RequireLogin, and while the
 // shop has a cashier, who would otherwise become the owner by logging out. The database is asked each time, since another
-// process may have made the cashier. While it can't be read its last answer holds, so that the owner still sees what is wrong.
+// process may have made the cashier. While it can't be read its last answer holds, so that the owner still sees the fault.
 func (g *Gate) LoginRequired() bool {
 	if g.requireLogin {
 		return true

@@ -32,7 +32,7 @@ func (t *Typed) UnmarshalJSON(text []byte) error {
 	return nil
 }
 
-// The bounds of what is typed. They keep every product and sum of a cart within an amount.
+// The bounds of typed amounts and quantities. They keep every product and sum of a cart within an amount.
 var (
 	mostAmount   = money.Whole(9_999_999_999)
 	mostQuantity = money.Whole(99_999)

@@ -130,7 +130,7 @@ func (tx *Tx) planPart(p *plan, b till.Back, o shop.Order) (err error) {
 		part.Lines = append(part.Lines, shop.PartLine{SKU: l.SKU, Quantity: json.Number(quantity.String())})
 		goods = append(goods, quantity.String()+" × "+l.SKU)
 	}
-	p.Note = strings.TrimSuffix(strings.Join(goods, ", ")+". "+p.Note, ". ") // the till knows neither their prices nor their tax
+	p.Note = strings.TrimSuffix(strings.Join(goods, ", ")+". "+p.Note, ". ") // the entry has no lines, since a web order may lack their prices and tax
 	r, err := tx.PlanPart(part)
 	if err != nil {
 		return err

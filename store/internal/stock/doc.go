@@ -4,7 +4,7 @@
 // It writes only its own tables. Of the outbox it uses the operator log, and asks whether a real warehouse keeps the stock.
 // It knows no order: package shop tells it of each ticket that has moved goods, in the transaction of the ledger's row.
 //
-// A count is an anchor in the sequence of all changes, see count in moves.go: TestCountWhileTicketsWait.
+// A count stays right while sales go on and tickets wait: see count in moves.go, and TestCountWhileTicketsWait.
 package stock
 
 import (
