@@ -12,8 +12,8 @@ import (
 // The names of an order's fields, as a mapping gives them.
 const (
 	orderFields = "event_id order_id customer_id amount amount_minor currency given_back given_back_minor paid_at created_at unpaid refs line_items " +
-		"line_items_net total total_minor deposit deposit_minor outstanding outstanding_minor " + reportFields
-	lineFields = "sku quantity refs"
+		"line_items_net total total_minor deposit deposit_minor outstanding outstanding_minor " + reportFields + " " + descriptionFields
+	lineFields = "sku quantity refs " + soldFields
 )
 
 // sale reads the object that a mapping gave. Every fault is told at once.
@@ -35,6 +35,7 @@ func (m *Mapping) sale(v any, from order.Sender) (Result, error) {
 	r.deposit(s.Order)
 	s.Refs = r.refs(fields["refs"], "refs")
 	r.lines(s)
+	r.describe(s)
 	s.NetLines = r.flag("line_items_net", false)
 	result := Result{Kind: Order, Sale: s}
 	if s.Order.Currency != "" { // without it every refund would be a further fault
@@ -120,9 +121,11 @@ func (r *reader) lines(s *Sale) {
 	for i, item := range items {
 		name := fmt.Sprintf("line_items[%d]", i)
 		line, refs := r.line(item, name)
+		line.Sold = r.sold(item, s.Order.Currency)
 		at, isKnown := index[line.SKU]
 		if isKnown {
 			r.wrong(name+".quantity", s.Order.Lines[at].Add(line))
+			s.Order.Lines[at].Sold = s.Order.Lines[at].Sold.Plus(line.Sold)
 			continue
 		}
 		index[line.SKU] = len(s.Order.Lines)

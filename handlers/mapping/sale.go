@@ -13,7 +13,7 @@ import (
 )
 
 // Sale is an order as a mapping gave it: the order itself and the further facts needed to decide it and to give it back.
-// It holds no personal data beside ids.
+// Only Buyer holds personal data beside ids, and JSON leaves it out.
 type Sale struct {
 	Order     *order.Order        // ids with the sender's prefix; EventID is "" when the vendor has none; it may have no lines
 	Guest     bool                // no customer at the vendor: CustomerID is NAME/guest-ORDER, a customer of its own
@@ -23,6 +23,9 @@ type Sale struct {
 	Refs      map[string]string   // payment, order, location …; nil when there are none
 	LineRefs  []map[string]string // by line of Order; nil for lines without any
 	NetLines  bool                // the vendor has taken the refunded articles out of the lines; it is not stored
+	Number    string              // as the shop and its customer call the order: "#1003"; "" when not given
+	Shipping  order.Sold          // the way of shipping and its price
+	Buyer     Buyer
 }
 
 // guestID is the customer of an order without one. A long order id gives way to its hash.
@@ -49,19 +52,23 @@ type stored struct {
 	CreatedAt  time.Time         `json:"created_at,omitzero"`
 	Refs       map[string]string `json:"refs,omitempty"`
 	Lines      []storedLine      `json:"line_items"`
+	Number     string            `json:"number,omitempty"`
+	Shipping   order.Sold        `json:"shipping,omitzero"`
 }
 
 type storedLine struct {
 	SKU      string            `json:"sku"`
 	Quantity json.Number       `json:"quantity"`
 	Refs     map[string]string `json:"refs,omitempty"`
+	order.Sold
 }
 
 // JSON returns the sale as the store keeps it. One sale always gives the same bytes.
 func (s *Sale) JSON() []byte {
 	o := s.Order
 	form := stored{EventID: o.EventID, OrderID: o.OrderID, CustomerID: o.CustomerID, Guest: s.Guest, Amount: o.Amount.String(), Currency: o.Currency,
-		Unpaid: o.Unpaid, PaidAt: s.PaidAt.UTC(), CreatedAt: s.CreatedAt.UTC(), Refs: s.Refs, Lines: make([]storedLine, len(o.Lines))}
+		Unpaid: o.Unpaid, PaidAt: s.PaidAt.UTC(), CreatedAt: s.CreatedAt.UTC(), Refs: s.Refs, Lines: make([]storedLine, len(o.Lines)),
+		Number: s.Number, Shipping: s.Shipping}
 	if !o.Deposit.IsZero() {
 		form.Deposit = o.Deposit.String()
 	}
@@ -69,7 +76,7 @@ func (s *Sale) JSON() []byte {
 		form.GivenBack = s.GivenBack.String()
 	}
 	for i, l := range o.Lines {
-		form.Lines[i] = storedLine{SKU: l.SKU, Quantity: json.Number(l.Amount())}
+		form.Lines[i] = storedLine{SKU: l.SKU, Quantity: json.Number(l.Amount()), Sold: l.Sold}
 		if i < len(s.LineRefs) {
 			form.Lines[i].Refs = s.LineRefs[i]
 		}
@@ -90,7 +97,7 @@ func Read(text []byte) (*Sale, error) {
 		return nil, fmt.Errorf("read a stored order: %w", err)
 	}
 	o := &order.Order{EventID: form.EventID, OrderID: form.OrderID, CustomerID: form.CustomerID, Currency: form.Currency, Unpaid: form.Unpaid, RawLines: len(form.Lines)}
-	s := &Sale{Order: o, Guest: form.Guest, PaidAt: form.PaidAt, CreatedAt: form.CreatedAt, Refs: form.Refs}
+	s := &Sale{Order: o, Guest: form.Guest, PaidAt: form.PaidAt, CreatedAt: form.CreatedAt, Refs: form.Refs, Number: form.Number, Shipping: form.Shipping}
 	var err error
 	if o.Amount, err = order.ParseAmount(form.Amount, form.Currency); err != nil {
 		return nil, fmt.Errorf("read a stored order: amount %w", err)
@@ -106,7 +113,7 @@ func Read(text []byte) (*Sale, error) {
 		}
 	}
 	for _, l := range form.Lines {
-		line := order.Line{SKU: l.SKU}
+		line := order.Line{SKU: l.SKU, Sold: l.Sold}
 		if line.Quantity, line.Part, err = order.ParseQuantity(l.Quantity.String()); err != nil {
 			return nil, fmt.Errorf("read a stored order: quantity of %s %w", l.SKU, err)
 		}

@@ -172,7 +172,7 @@ func (c *checker) lines(f *fields, code string) []Line {
 			continue
 		}
 		c.add(&lines[at], line.Quantity, i)
-		lines[at].Sold = lines[at].Sold.plus(line.Sold)
+		lines[at].Sold = lines[at].Sold.Plus(line.Sold)
 	}
 	return lines
 }

@@ -36,13 +36,31 @@ func (f *soldFields) read(src, code string) Sold {
 	s := Sold{Price: amount(f.price), Total: amount(f.total), Tax: amount(f.tax)}
 	name := strings.TrimSpace(f.name.text(src))
 	if f.name.kind == kindString && utf8.ValidString(name) && utf8.RuneCountInString(name) <= maxNameLength && !strings.ContainsFunc(name, unicode.IsControl) {
-		s.Name = strings.Clone(name)
+		s.Name = Name(name)
 	}
 	return s
 }
 
-// plus joins two lines of one SKU. They keep the first name, a price that both have, and the sums of amounts that both have.
-func (s Sold) plus(other Sold) Sold {
+// Name makes a vendor's name of a person or an article fit to be kept and shown: one line of at most 200 characters,
+// without the characters that reverse the text around them.
+func Name(text string) string {
+	name := strings.Join(strings.Fields(strings.Map(func(r rune) rune {
+		switch {
+		case unicode.IsControl(r):
+			return ' '
+		case r == utf8.RuneError || unicode.Is(unicode.Bidi_Control, r):
+			return -1
+		}
+		return r
+	}, text)), " ")
+	if utf8.RuneCountInString(name) > maxNameLength {
+		return strings.TrimSpace(string([]rune(name)[:maxNameLength]))
+	}
+	return strings.Clone(name)
+}
+
+// Plus joins two lines of one SKU. They keep the first name, a price that both have, and the sums of amounts that both have.
+func (s Sold) Plus(other Sold) Sold {
 	if s.Price != other.Price {
 		s.Price = ""
 	}
