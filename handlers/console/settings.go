@@ -12,6 +12,7 @@ import (
 
 	"comanda/handlers/access"
 	"comanda/handlers/setup"
+	"comanda/handlers/source"
 	"comanda/store"
 )
 
@@ -35,8 +36,11 @@ func vendorName(preset string) string {
 }
 
 func vendors(kind string) (all []vendor) {
-	for _, preset := range setup.Presets(kind) {
-		all = append(all, vendor{preset, vendorName(preset)})
+	presets := setup.Presets(kind)
+	for _, preset := range presets {
+		if preset == source.NewestOf(presets, preset) {
+			all = append(all, vendor{preset, vendorName(preset)})
+		}
 	}
 	return all
 }

@@ -53,9 +53,12 @@ func Versioned(preset string) string {
 }
 
 // Newest is the newest version of a preset, such as "shopify@2" for "shopify@1"; "" if there is no such preset.
-func Newest(preset string) (newest string) {
+func Newest(preset string) string { return NewestOf(Presets(), preset) }
+
+// NewestOf is Newest among presets whose versions are in their order.
+func NewestOf(all []string, preset string) (newest string) {
 	name, _ := splitPreset(preset)
-	for _, one := range Presets() {
+	for _, one := range all {
 		if other, _ := splitPreset(one); other == name {
 			newest = one
 		}
@@ -63,13 +66,13 @@ func Newest(preset string) (newest string) {
 	return newest
 }
 
-// PresetText is a preset as it is written in its file: the keys of a [[source]] without its header.
+// PresetText is a preset as it is written, with the one that it extends: the keys of a [[source]] without its header.
 func PresetText(preset string) (string, error) {
 	text, err := presets.ReadFile("presets/" + Versioned(preset) + ".toml")
 	if err != nil {
 		return "", fmt.Errorf("there is no preset %q: take one of %s, or write a map of your own", preset, strings.Join(Presets(), ", "))
 	}
-	return string(text), nil
+	return Extended(string(text), PresetText)
 }
 
 // Preset reads a preset: "shopify@2", or "shopify", which is version 1 for good. The error names those that there are.

@@ -35,7 +35,7 @@ func Presets(kind string) (all []string) {
 func PresetText(kind, preset string) (string, error) {
 	for _, dir := range []string{kind, "any"} {
 		if text, err := presets.ReadFile("presets/" + dir + "/" + source.Versioned(preset) + ".toml"); err == nil {
-			return string(text), nil
+			return source.Extended(string(text), func(below string) (string, error) { return PresetText(kind, below) })
 		}
 	}
 	return "", fmt.Errorf("there is no %s preset %q: take one of %s, or write a send of your own", kind, preset, strings.Join(Presets(kind), ", "))
