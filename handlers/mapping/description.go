@@ -1,6 +1,10 @@
 package mapping
 
-import "comanda/handlers/order"
+import (
+	"html"
+
+	"comanda/handlers/order"
+)
 
 // The fields that describe an order to people. No decision depends on them, so an odd value is left out and is no fault.
 const (
@@ -75,4 +79,12 @@ func nameOf(v any) string {
 	}
 	text, _ := digits(v)
 	return order.Name(text)
+}
+
+// unhtml is jq's function that reads the HTML entities of a text. It leaves other values as they are.
+func unhtml(v any, _ []any) any {
+	if text, isText := v.(string); isText {
+		return html.UnescapeString(text)
+	}
+	return v
 }

@@ -42,6 +42,7 @@ func compile(name, source string) (*expression, error) {
 	}
 	code, err := jq.Compile(source, variables,
 		gojq.WithFunction("skip", 1, 1, skip), gojq.WithFunction("gone", 1, 3, gone), gojq.WithFunction("news", 1, 1, news),
+		gojq.WithFunction("unhtml", 0, 0, unhtml),
 		gojq.WithFunction("plus", 2, 2, arithmetic("plus", money.Amount.Add)), gojq.WithFunction("minus", 2, 2, arithmetic("minus", money.Amount.Sub)))
 	if err != nil {
 		return nil, cmp.Or(syntaxError(name, source, err), meaningError(name, source, err))
