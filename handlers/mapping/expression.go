@@ -5,12 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/itchyny/gojq"
 
 	"comanda/schema/jq"
-	"comanda/schema/money"
 )
 
 // The bounds of one run of an expression.
@@ -40,10 +40,9 @@ func compile(name, source string) (*expression, error) {
 	if source == "" {
 		return nil, nil
 	}
-	code, err := jq.Compile(source, variables,
+	code, err := jq.Compile(source, variables, slices.Concat(arithmetic, []gojq.CompilerOption{
 		gojq.WithFunction("skip", 1, 1, skip), gojq.WithFunction("gone", 1, 3, gone), gojq.WithFunction("news", 1, 1, news),
-		gojq.WithFunction("unhtml", 0, 0, unhtml),
-		gojq.WithFunction("plus", 2, 2, arithmetic("plus", money.Amount.Add)), gojq.WithFunction("minus", 2, 2, arithmetic("minus", money.Amount.Sub)))
+		gojq.WithFunction("unhtml", 0, 0, unhtml)})...)
 	if err != nil {
 		return nil, cmp.Or(syntaxError(name, source, err), meaningError(name, source, err))
 	}
