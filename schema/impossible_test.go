@@ -172,6 +172,8 @@ var impossible = []struct {
 	{"a delivery that is decided at no time", insert("deliveries", "state", "'decided'"), "deliveries_settled"},
 	{"half a body", insert("deliveries", "has_body", "2"), "deliveries_has_body"},
 	{"a body of no delivery", insert("delivery_bodies"), "FOREIGN KEY"},
+	{"a name of no delivery", insert("delivery_names"), "FOREIGN KEY"},
+	{"an empty name", insert("delivery_names", "name", "''"), "delivery_names_name"},
 	{"one delivery twice", insert("deliveries") + "; " + insert("deliveries"), "UNIQUE constraint failed: deliveries.source, deliveries.digest"},
 	{"a sale without an order", insert("sales", "order_id", "''"), "sales_order"},
 	{"a sale of nobody", insert("sales", "source", "''"), "sales_source"},

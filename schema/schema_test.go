@@ -170,6 +170,7 @@ var good = map[string][]string{
 	"sources":          {"name", "'shop'", "live_at", "NULL", "back_at", "0", "seen_at", "1", "pulled_at", "0", "pull_at", "0"},
 	"deliveries":       {"source", "'shop'", "came_by", "'webhook'", "received_at", "1", "digest", "zeroblob(32)", "state", "'waiting'", "due_at", "0", "settled_at", "NULL"},
 	"delivery_bodies":  {"delivery_id", "1", "headers", "'{}'", "body", "X'7B7D'"},
+	"delivery_names":   {"delivery_id", "1", "name", "'Ana'", "name_fold", "'ana'"},
 	"delivery_answers": {"delivery_id", "1", "answer", "X'7B7D'"},
 	"sales":            {"order_id", "'shop/1'", "source", "'shop'", "payment_id", "NULL", "paid_at", "NULL", "state", "'held'", "cause", "'trial'", "first_at", "1", "settled_at", "NULL"},
 	"classes":          {"order_id", "'o'", "class", "'tea'", "classified_by", "'model m'", "failure", "''", "tries", "1", "classified_at", "1"},

@@ -52,6 +52,7 @@ type (
 	RefusedBody    = shop.RefusedBody
 	Rule           = shop.Rule
 	Sale           = shop.Sale
+	OrderName      = shop.OrderName
 	Source         = shop.Source
 	Terms          = shop.Terms
 	Text           = shop.Text

@@ -138,7 +138,7 @@ func (s *sale) payment() *string {
 // row is the sale as the file keeps it.
 func (s *sale) row(state, cause string) store.Sale {
 	row := store.Sale{OrderID: s.Order.OrderID, Source: s.source.Name, PaymentID: s.payment(), DeliveryID: s.delivery.ID, CameBy: s.delivery.CameBy,
-		Sale: s.JSON(), State: state, Cause: cause}
+		Sale: s.JSON(), State: state, Cause: cause, OrderName: store.OrderName{Number: s.Number}}
 	if !s.PaidAt.IsZero() {
 		at := s.PaidAt.UnixMilli()
 		row.PaidAt = &at
@@ -313,7 +313,7 @@ func otherPayment(a, b *string) bool { return a != nil && b != nil && *a != *b }
 // settled ends the delivery's waiting. It reports false when another server did before: then nothing else is written.
 func (s *sale) settled(tx *store.Tx, state, reason string) (bool, error) {
 	d := s.delivery
-	d.State, d.Reason, d.OrderID, d.Asked = state, reason, s.Order.OrderID, s.asked
+	d.State, d.Reason, d.OrderID, d.Asked, d.Buyer = state, reason, s.Order.OrderID, s.asked, s.Buyer.Name
 	return tx.SettleDelivery(d)
 }
 

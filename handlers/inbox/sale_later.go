@@ -19,6 +19,7 @@ type change struct {
 	differs    []string // the fields in which it contradicts the decision
 	payment    *string  // the order's payment, if it is named for the first time
 	twice      []string // the orders that were told with that payment before
+	corrects   bool     // it gives another number or another buyer's name
 	books      bool     // its report adds to the book
 	gave       string   // how much the shop has given back, if that has grown
 }
@@ -32,6 +33,7 @@ func (s *sale) changeOf(tx *store.Tx, row store.Sale, standing store.Order) (c c
 			c.gave = s.GivenBack.String() + " " + s.Order.Currency + " given back at the shop"
 		}
 	}
+	c.corrects = s.corrects(row)
 	c.paid = standing.Unpaid && before.Unpaid && !s.Order.Unpaid
 	c.instalment = standing.Unpaid && s.Order.Unpaid && s.Order.Deposit.Above(before.Deposit)
 	if c.differs, err = triage.Differs(tx, *before, *s.Order); err != nil {
@@ -51,9 +53,14 @@ func (s *sale) changeOf(tx *store.Tx, row store.Sale, standing store.Order) (c c
 	return c, err
 }
 
+// corrects reports whether the delivery calls a sale otherwise. A name that is no longer kept is not asked for again.
+func (s *sale) corrects(row store.Sale) bool {
+	return row.OrderID != "" && s.Number != "" && s.Number != row.Number || s.Buyer.Name != "" && row.Buyer != "" && s.Buyer.Name != row.Buyer
+}
+
 // any reports whether the delivery changes the file.
 func (c change) any() bool {
-	return c.reason() != "" || c.payment != nil || c.books || c.reinstated
+	return c.reason() != "" || c.payment != nil || c.books || c.reinstated || c.corrects
 }
 
 func (c change) reason() string {
@@ -108,7 +115,7 @@ func (s *sale) decidedBefore(tx *store.Tx, row store.Sale, standing store.Order)
 		}
 	}
 	if row.OrderID != "" { // else it was decided before this source had a mapping
-		row.Sale, row.DeliveryID, row.PaymentID = s.JSON(), s.delivery.ID, s.payment()
+		row.Sale, row.DeliveryID, row.PaymentID, row.Number = s.JSON(), s.delivery.ID, s.payment(), s.Number
 		if err := tx.PutSale(row); err != nil {
 			return err
 		}
@@ -173,7 +180,7 @@ func (s *sale) isKnown(tx *store.Tx) (bool, error) {
 		return !c.any(), err
 	}
 	before, unreadable := mapping.Read(row.Sale)
-	if unreadable != nil || len(order.Differs(before.Order, s.Order)) > 0 || before.Order.Unpaid && !s.Order.Unpaid || before.Refs["payment"] != s.Refs["payment"] {
+	if unreadable != nil || s.corrects(row) || len(order.Differs(before.Order, s.Order)) > 0 || before.Order.Unpaid && !s.Order.Unpaid || before.Refs["payment"] != s.Refs["payment"] {
 		return false, nil
 	}
 	books, err := tx.WouldBook(row.OrderID, s.source.Name, s.refunds())

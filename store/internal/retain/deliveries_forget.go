@@ -11,10 +11,11 @@ const (
 	ORDER BY settled_at LIMIT $3`
 	sqlBodySize     = `SELECT coalesce(octet_length(body), 0) + coalesce(octet_length(answer), 0)` + shop.WholeDeliveries + `WHERE id = $1`
 	sqlDropBody     = `DELETE FROM delivery_bodies WHERE delivery_id = $1`
+	sqlDropName     = `DELETE FROM delivery_names WHERE delivery_id = $1`
 	sqlNoteDropping = `UPDATE deliveries SET has_body = 0 WHERE id = $1`
 )
 
-// DropBodies forgets the bodies, headers and look-ups of a source's deliveries that were settled before a time in Unix
+// DropBodies forgets the bodies, headers, look-ups and buyers' names of a source's deliveries that were settled before a time in Unix
 // milliseconds, and returns of how many. It stops at limit or at PageBytes, since orders wait while the bodies are
 // overwritten. Those that were set aside are kept until a person has seen to them.
 func (tx *Tx) DropBodies(source string, before int64, limit int) (dropped int, err error) {
@@ -39,7 +40,7 @@ func (tx *Tx) dropBody(id int64) (size int, err error) {
 	if _, err := tx.sql.Find(sqlBodySize, []any{id}, &size); err != nil {
 		return 0, err
 	}
-	for _, text := range []string{sqlDropBody, shop.SQLForgetAnswer, sqlNoteDropping} {
+	for _, text := range []string{sqlDropBody, sqlDropName, shop.SQLForgetAnswer, sqlNoteDropping} {
 		if _, err := tx.sql.Exec(text, id); err != nil {
 			return 0, err
 		}

@@ -49,6 +49,7 @@ type Delivery struct {
 	OrderID    string `json:"order_id"`
 	PaymentID  string `json:"-"`    // of news and cancellations: the payment that the vendor refunds, or ""
 	News       string `json:"news"` // JSON: the vendor's news of a refund, or ""
+	Buyer      string `json:"-"`    // the buyer's name that it gives, for SettleDelivery; it is not read back
 	Tries      int    `json:"tries"`
 	DueAt      int64  `json:"due_at"`
 	SettledAt  *int64 `json:"settled_at"`
@@ -109,7 +110,7 @@ const (
 	sqlKeepAnswer = `INSERT INTO delivery_answers (delivery_id, answer) VALUES ($1, $2) ON CONFLICT (delivery_id) DO NOTHING`
 )
 
-// SettleDelivery ends the waiting of a delivery with d's State, Reason, OrderID, PaymentID, News and Asked. It reports false, and
+// SettleDelivery ends the waiting of a delivery with d's State, Reason, OrderID, PaymentID, News, Asked and Buyer. It reports false, and
 // the caller writes nothing else, when another server did so before.
 func (tx *Tx) SettleDelivery(d Delivery) (bool, error) {
 	seq, err := tx.sql.Seq()
@@ -119,6 +120,9 @@ func (tx *Tx) SettleDelivery(d Delivery) (bool, error) {
 	n, err := tx.sql.Exec(sqlSettleDelivery, d.ID, d.State, d.Reason, d.OrderID, d.News, tx.Now(), seq, d.PaymentID)
 	if err == nil && n > 0 && d.Asked != nil {
 		_, err = tx.sql.Exec(sqlKeepAnswer, d.ID, []byte(d.Asked))
+	}
+	if err == nil && n > 0 && d.Buyer != "" {
+		err = tx.keepBuyer(d)
 	}
 	return n > 0, err
 }

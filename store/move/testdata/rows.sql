@@ -26,6 +26,7 @@ INSERT INTO refused_bodies (received_at, problem, detail, body, body_bytes) VALU
 INSERT INTO sources (name, seen_at) VALUES ('shop', 1);
 INSERT INTO deliveries (id, source, came_by, received_at, digest, batch) VALUES (1, 'shop', 'pull', 1, randomblob(32), NULL), (2, 'shop', 'pull', 1, randomblob(32), 1);
 INSERT INTO delivery_bodies VALUES (1, '{}', randomblob(3000)), (2, '{}', X'');
+INSERT INTO delivery_names VALUES (2, 'Doña Lupe', 'dona lupe');
 INSERT INTO delivery_answers VALUES (2, X'C3');
 INSERT INTO sales (rowid, order_id, source, delivery_id, state, cause, first_at) VALUES (7, 'shop/2', 'shop', 2, 'held', 'old', 1), (9, 'shop/1', 'shop', NULL, 'held', 'old', 1);
 INSERT INTO classes VALUES ('ORD-3000', 'coffee', 'model m', '', 1, 1);

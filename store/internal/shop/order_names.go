@@ -1,0 +1,59 @@
+package shop
+
+import (
+	"strings"
+
+	"comanda/store/internal/engine"
+)
+
+// foldNumber is the form in which orders' numbers are compared: "#W-12" is "w-12".
+func foldNumber(number string) string { return strings.TrimLeft(Fold(number), "# ") }
+
+// By sales_numbers.
+const sqlOrdersNumbered = `SELECT order_id FROM sales WHERE number_fold = $1 AND number_fold <> '' ORDER BY first_at, order_id`
+
+// OrdersNumbered lists the ids of the orders to which a shop gave this number, oldest first, decided or not. A leading #
+// and letter case don't count. Two shops may use one number.
+func (tx *Tx) OrdersNumbered(number string) ([]string, error) {
+	return engine.Collect(tx.sql, sqlOrdersNumbered, []any{foldNumber(number)}, engine.ScanText)
+}
+
+// OrderName is what people call an order. Each field is "" if the shop did not say.
+type OrderName struct {
+	Number string `json:"number,omitempty"`
+	Buyer  string `json:"customer_name,omitempty"` // personal data, which goes with the bodies of the order's messages
+}
+
+const (
+	// The newest name is found by deliveries_order.
+	buyerOf    = `coalesce((SELECT n.name FROM deliveries AS d CROSS JOIN delivery_names AS n WHERE n.delivery_id = d.id AND d.order_id <> '' AND d.order_id = `
+	newestName = `.order_id ORDER BY d.id DESC LIMIT 1), '')`
+	// BuyerOfSale is the buyer's name of the sale s, or ''.
+	BuyerOfSale = buyerOf + `s` + newestName
+
+	sqlOrderNames = `SELECT s.order_id, s.number, ` + BuyerOfSale + ` FROM json_each($1, '$') AS k CROSS JOIN sales AS s WHERE s.order_id = k.value`
+)
+
+// OrderNames returns the numbers and buyers of orders by their ids. An order in comanda's own format has no entry.
+func (tx *Tx) OrderNames(orderIDs ...string) (map[string]OrderName, error) {
+	names := make(map[string]OrderName, len(orderIDs))
+	err := tx.sql.Each(sqlOrderNames, []any{textList(orderIDs)}, func(scan func(...any) error) error {
+		var id string
+		var n OrderName
+		err := scan(&id, &n.Number, &n.Buyer)
+		names[id] = n
+		return err
+	})
+	return names, err
+}
+
+const sqlKeepBuyer = `INSERT INTO delivery_names (delivery_id, name, name_fold) SELECT CAST($1 AS BIGINT), CAST($2 AS TEXT), CAST($3 AS TEXT)
+	WHERE NOT EXISTS (SELECT 1 FROM orders WHERE order_id = $4 AND customer_id = '` + Forgotten + `')
+	AND NOT EXISTS (SELECT 1 FROM sales WHERE order_id = $4 AND CASE WHEN json_valid(sale) THEN json_extract(sale, '$.customer_id') = '` + Forgotten + `' END)
+	ON CONFLICT (delivery_id) DO NOTHING`
+
+// keepBuyer stores the name that a message gives, unless the order's customer was forgotten.
+func (tx *Tx) keepBuyer(d Delivery) error {
+	_, err := tx.sql.Exec(sqlKeepBuyer, d.ID, d.Buyer, Fold(d.Buyer), d.OrderID)
+	return err
+}
