@@ -29,7 +29,7 @@ func (s *Server) holdOf(c echo.Context, g *intake) book.Hold {
 		}
 		return ""
 	}
-	besideSource := len(s.intakes) > 1
+	besideSource := len(s.intakes) > 1 || len(s.opt.Sources) > 0
 	if besideSource && !s.opt.RefundUnsigned && !g.sender.asksForSignature() && (c.Echo() == s.webhooks || access.ByProxy(c.Request())) {
 		return book.Unsigned
 	}

@@ -73,6 +73,9 @@ func newIntakes(opt Options) []*intake {
 		intakes = append(intakes, g)
 	}
 	for _, s := range opt.Sources {
+		if s.ByList() { // it has no secret, so it has no address
+			continue
+		}
 		g := newIntake(opt, Sender{Name: s.Name, Signed: s.Signed, MaxAge: s.MaxAge})
 		if s.Mapping != nil {
 			g.source = s

@@ -26,7 +26,7 @@ type meaning struct {
 
 type sourceMeaning struct {
 	Name      string `json:"name"`
-	Address   string `json:"address"` // path at the server
+	Address   string `json:"address"` // path at the server; "" without a webhook
 	Preset    string `json:"preset,omitempty"`
 	Newer     string `json:"newer,omitempty"` // version of the preset
 	AtVendor  string `json:"at_vendor,omitempty"`
@@ -34,7 +34,9 @@ type sourceMeaning struct {
 	Credit    string `json:"credit"`
 	LooksUp   bool   `json:"looks_up"` // asks the vendor before the mapping
 	Pulls     bool   `json:"pulls"`
-	HasList   bool   `json:"has_list"` // of orders at the vendor, for pulls
+	HasList   bool   `json:"has_list"`        // of orders at the vendor, for pulls
+	ByList    bool   `json:"by_list"`         // orders come from the list alone
+	Every     string `json:"every,omitempty"` // between two pulls
 	Trial     bool   `json:"trial"`
 }
 
@@ -106,7 +108,13 @@ func notesOn(t TargetConfig) (all []string) {
 
 func meaningOf(c source.Config) sourceMeaning {
 	m := sourceMeaning{Name: c.Name, Address: "/webhooks/" + c.Name + "/orders", Preset: c.Preset, AtVendor: c.About, Signature: c.Signature,
-		LooksUp: c.NeedsLookup(), Pulls: c.Pulls(), HasList: c.Pull != nil && c.Pull.List != "", Trial: c.Trial}
+		LooksUp: c.NeedsLookup(), Pulls: c.Pulls(), HasList: c.HasList(), ByList: c.ByList(), Trial: c.Trial}
+	if m.Pulls {
+		m.Every = c.Pace(m.ByList).String()
+	}
+	if m.ByList {
+		m.Address, m.AtVendor, m.Signature = "", "", ""
+	}
 	if newest := source.Newest(c.Preset); newest != c.Preset {
 		m.Newer = newest
 	}
@@ -168,7 +176,11 @@ func (s *session) explain(m meaning) {
 
 func (s *session) explainSource(one sourceMeaning) {
 	line := func(left, right string) { s.printf("%-22s %s\n", s.show(left), s.show(right)) }
-	line("source "+one.Name, "orders come to POST "+one.Address)
+	if one.ByList {
+		line("source "+one.Name, "orders come from the vendor's list, which is read every "+one.Every)
+	} else {
+		line("source "+one.Name, "orders come to POST "+one.Address)
+	}
 	switch {
 	case one.Newer != "":
 		line("", "preset "+one.Preset+"; "+one.Newer+" is newer: `comanda preset "+one.Newer+"` shows it")
@@ -178,11 +190,15 @@ func (s *session) explainSource(one sourceMeaning) {
 	if one.AtVendor != "" {
 		line("", "at the vendor, switch on: "+one.AtVendor)
 	}
-	line("", "signature "+one.Signature)
+	if one.Signature != "" {
+		line("", "signature "+one.Signature)
+	}
 	line("", one.Credit)
 	switch {
+	case one.ByList:
+		line("", "no webhook is taken, and no port or tunnel is needed; with secret-file, a webhook brings orders sooner")
 	case one.Pulls:
-		line("", "orders whose webhook never came are looked for at the vendor")
+		line("", "orders whose webhook never came are looked for at the vendor every "+one.Every)
 	case one.HasList:
 		line("", "orders whose webhook never came are not looked for: that needs url, and token-file or client-file")
 	default:

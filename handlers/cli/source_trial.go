@@ -34,6 +34,10 @@ func (t *trial) line(what, says string) { t.printf("%-10s %s\n", what, t.show(sa
 
 // signature is checked without its time: the delivery was saved a while ago.
 func (t *trial) signature() {
+	if t.source.ByList() {
+		t.line("signature", "not checked: this source has no webhook")
+		return
+	}
 	v, err := signature.OpenScheme(t.source.Signing(), "source "+t.source.Name, t.source.SecretFile)
 	if err != nil {
 		t.line("signature", "not checked: "+err.Error())

@@ -3,8 +3,10 @@ package inbox
 import (
 	"context"
 	"errors"
+	"fmt"
 
 	"comanda/handlers/mapping"
+	"comanda/handlers/vendor"
 	"comanda/store"
 )
 
@@ -40,6 +42,12 @@ func (b *Inbox) split(ctx context.Context, r reading) ([][]byte, error) {
 
 // single reports whether a delivery tells of one thing: alone, or as a batch of one.
 func (b *Inbox) single(ctx context.Context, r *reading) bool {
+	if r.delivery.CameBy == store.ByPull {
+		if size := r.mapped().Headers[vendor.TooLarge]; size != "" {
+			r.err = fmt.Errorf("this order of the shop's list has %s, and at most %d MiB are read: find it in the shop by the id in this message, and see to it by hand", size, vendor.MostBytes>>20)
+			return false
+		}
+	}
 	if r.source.Each == "" || r.delivery.Batch != 0 {
 		return true
 	}

@@ -12,10 +12,9 @@ import (
 )
 
 const (
-	defaultPullEvery = 15 * time.Minute
-	pullOverlap      = time.Hour   // of two pulls: vendors' lists lag behind, and their clocks are not ours
-	firstPullPause   = time.Minute // after one that did not end whole; twice as long after each further one
-	wantedAfter      = time.Second // from a commit to the check whether a refund wants the list
+	pullOverlap    = time.Hour   // of two pulls: vendors' lists lag behind, and their clocks are not ours
+	firstPullPause = time.Minute // after one that did not end whole; twice as long after each further one
+	wantedAfter    = time.Second // from a commit to the check whether a refund wants the list
 )
 
 // keepPulling asks a shop for its list of orders again and again, for those whose webhook never came.
@@ -32,7 +31,7 @@ func (b *Inbox) keepPulling(ctx context.Context, s *Source) {
 		wait, err := b.pull(ctx, s)
 		if err != nil && ctx.Err() == nil {
 			b.log.Warn("the shop's list of orders could not be read whole", "source", s.Name, "error", err, "again_in", pause)
-			wait, pause = pause, min(2*pause, s.Pull.Every.Or(defaultPullEvery))
+			wait, pause = pause, min(2*pause, s.Pace(s.ByList()))
 		} else {
 			pause = firstPullPause
 		}
@@ -72,7 +71,7 @@ func (b *Inbox) pull(ctx context.Context, s *Source) (wait time.Duration, err er
 		b.Wake()
 		b.log.Info("orders found in the shop's list", "source", s.Name, "new_or_changed", found)
 	}
-	return s.Pull.Every.Or(defaultPullEvery), b.endPull(ctx, s, turn, err)
+	return s.Pace(s.ByList()), b.endPull(ctx, s, turn, err)
 }
 
 // turn is one server's right to read a list.
@@ -102,7 +101,7 @@ func (t turn) beganAt(s *Source) (began int64, byShop bool) {
 }
 
 func (b *Inbox) takeTurn(ctx context.Context, s *Source) (t turn, err error) {
-	every := s.Pull.Every.Or(defaultPullEvery)
+	every := s.Pace(s.ByList())
 	err = b.director.DB.Update(ctx, func(tx *store.Tx) error {
 		t = turn{began: tx.Now(), start: time.Now()}
 		row, _, err := tx.OpenSource(s.Name)

@@ -21,9 +21,9 @@ import (
 // Source is a shop's own system. Its deliveries are kept as they come, and read and decided after the answer.
 type Source struct {
 	source.Config
-	Signed  *signature.Verifier
-	Mapping *mapping.Mapping // nil for comanda's own format, which is answered with its decision
-	API     API              // the shop's own; nil without a key for it
+	Signed  *signature.Verifier // nil without a webhook
+	Mapping *mapping.Mapping    // nil for comanda's own format, which is answered with its decision
+	API     API                 // the shop's own; nil without a key for it
 
 	askFails        atomic.Bool // the last optional look-up had an unusable answer, and the log has said so
 	refundListFails atomic.Bool // the same of the list of refunds
@@ -50,8 +50,10 @@ func OpenSource(c source.Config, rt http.RoundTripper) (*Source, error) {
 // OpenSourceAt is OpenSource with the wall clock by which the vendor's tokens expire.
 func OpenSourceAt(c source.Config, rt http.RoundTripper, now func() time.Time) (s *Source, err error) {
 	s = &Source{Config: c}
-	if s.Signed, err = signature.OpenScheme(c.Signing(), "the secret-file of the source "+c.Name, c.SecretFile); err != nil {
-		return nil, err
+	if !c.ByList() {
+		if s.Signed, err = signature.OpenScheme(c.Signing(), "the secret-file of the source "+c.Name, c.SecretFile); err != nil {
+			return nil, err
+		}
 	}
 	if c.Map == "" { // comanda's own format
 		return s, nil
@@ -82,8 +84,8 @@ type apiKey interface {
 
 // Trouble says why a changed secret file of the source is not in force, or "".
 func (s *Source) Trouble() string {
-	if trouble := s.Signed.Trouble(); trouble != "" {
-		return trouble
+	if s.Signed != nil && s.Signed.Trouble() != "" {
+		return s.Signed.Trouble()
 	}
 	if key, has := s.API.(apiKey); has {
 		return key.Trouble()
@@ -94,7 +96,9 @@ func (s *Source) Trouble() string {
 // Watch reads the source's files of secrets again when they change, until ctx ends.
 func (s *Source) Watch(ctx context.Context, log *slog.Logger) {
 	var all sync.WaitGroup
-	all.Go(func() { s.Signed.Watch(ctx, log) })
+	if s.Signed != nil {
+		all.Go(func() { s.Signed.Watch(ctx, log) })
+	}
 	if key, has := s.API.(apiKey); has {
 		all.Go(func() { key.Watch(ctx, log) })
 	}

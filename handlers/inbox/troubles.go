@@ -58,8 +58,8 @@ func (b *Inbox) findTroubles(ctx context.Context) {
 		return // the next check tells
 	}
 	for _, s := range b.order {
-		if says := s.Signed.Warning(); says != "" {
-			all = append(all, trouble{"secret of source " + s.Name, says})
+		if s.Signed != nil && s.Signed.Warning() != "" {
+			all = append(all, trouble{"secret of source " + s.Name, s.Signed.Warning()})
 		}
 	}
 	b.found.Store(&all)

@@ -1,7 +1,6 @@
 package mapping
 
 import (
-	"bytes"
 	"fmt"
 
 	"github.com/itchyny/gojq"
@@ -37,8 +36,8 @@ func (m *Mapping) input(d Delivery) (in input, err error) {
 	return in, nil
 }
 
-// decode reads one JSON value, which may have a byte order mark before it.
-func decode(text []byte) (any, error) { return jq.Decode(bytes.TrimPrefix(text, []byte("\ufeff"))) }
+// decode reads one JSON value, which may have byte order marks before it.
+func decode(text []byte) (any, error) { return jq.Decode(text) }
 
 // encode writes one of jq's values.
 func encode(v any) []byte {

@@ -63,7 +63,7 @@ func (l CommandLine) Read(draft *config.File) (c ServeConfig, file *config.File,
 func checkKeys(sources []source.Config) error {
 	var wrong []error
 	for _, c := range sources {
-		if c.Signature == "" { // without its preset nothing is known of it
+		if c.Signature == "" && !c.ByList() { // without its preset nothing is known of it
 			continue
 		}
 		if c.SecretFile != "" {

@@ -14,7 +14,7 @@ type value []byte
 
 // valueOf is nil for anything but one JSON value.
 func valueOf(body []byte) value {
-	if !json.Valid(body) {
+	if body = bytes.TrimLeft(body, "\ufeff"); !json.Valid(body) {
 		return nil
 	}
 	return value(body).after(' ')

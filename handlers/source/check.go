@@ -75,6 +75,9 @@ func (c Config) checkSigner(all *problems) {
 	if c.Signature != "" && !slices.Contains(signature.Schemes(), c.Signature) {
 		all.add("signature", "there is no signature %q: take one of %s", c.Signature, strings.Join(signature.Schemes(), ", "))
 	}
+	if c.ByList() {
+		return
+	}
 	if c.Signature == "square" && c.WebhookURL == "" {
 		all.add("name", "give webhook-url, the address as it stands at Square, letter by letter: Square signs it too")
 	}
@@ -84,8 +87,19 @@ func (c Config) checkSigner(all *problems) {
 	case c.Signature == "none" && c.SecretFile != "":
 		all.add("secret-file", "leave it out: signature = \"none\" checks no secret")
 	case c.Signature != "none" && c.SecretFile == "":
-		all.add("name", "give secret-file, the file with the secret that the vendor shows for the webhook, a line each where there are several")
+		all.add("name", "give secret-file, the file with the secret that the vendor shows for the webhook, a line each where there are several%s", c.orByList())
 	}
+}
+
+// orByList names the way without a webhook, where the vendor has one.
+func (c Config) orByList() string {
+	switch {
+	case c.Pulls():
+		return "; or leave webhook-url out, and orders come from the vendor's list alone"
+	case c.HasList() && !c.hasKey():
+		return "; or give token-file or client-file, the key to the vendor's API, and orders come from its list without a webhook"
+	}
+	return ""
 }
 
 // secretName matches names whose values must not stand in the file.
@@ -146,7 +160,23 @@ func (c Config) NeedsLookup() bool { return c.Ask != "" && !c.AskOptional }
 
 // Pulls reports whether the vendor's list of orders is asked: a preset's list is once there is a key for it.
 func (c Config) Pulls() bool {
-	return c.hasKey() && c.Pull != nil && c.Pull.List != "" && (!c.Pull.Every.Given || c.Pull.Every.Duration > 0)
+	return c.hasKey() && c.HasList() && (!c.Pull.Every.Given || c.Pull.Every.Duration > 0)
+}
+
+// HasList reports whether the vendor has a list of orders.
+func (c Config) HasList() bool { return c.Pull != nil && c.Pull.List != "" }
+
+// ByList reports whether orders come from the vendor's list alone: it is asked, and no setting speaks of a webhook.
+func (c Config) ByList() bool {
+	return c.Pulls() && c.Map != "" && c.SecretFile == "" && c.WebhookURL == "" && c.Signature != "none"
+}
+
+// Pace is the time between two reads of the list. It is short while the list is relied on for new orders.
+func (c Config) Pace(reliedOn bool) time.Duration {
+	if reliedOn {
+		return c.Pull.Every.Or(time.Minute)
+	}
+	return c.Pull.Every.Or(15 * time.Minute)
 }
 
 // checkAPI requires the settings that look-ups and lists need. pull is whether the shop itself asks for a list.
@@ -159,6 +189,9 @@ func (c Config) checkAPI(all *problems, pull bool) {
 	}
 	if pull && (c.Pull.List == "" || c.Pull.Items == "") {
 		all.add("pull", "give list and items, the address of the vendor's list of orders and where they stand in its answer")
+	}
+	if c.Pull != nil && c.Pull.Limit < 0 {
+		all.add("pull", "limit is the number of orders a page: give 1 or more")
 	}
 	if !c.NeedsLookup() && !pull && !c.hasKey() {
 		return

@@ -10,7 +10,7 @@ type Config struct {
 
 	// The signature.
 	Signature  string   `toml:"signature"`   // a scheme of signature.Schemes
-	SecretFile string   `toml:"secret-file"` // one secret a line, several while they are replaced
+	SecretFile string   `toml:"secret-file"` // one secret a line, several while they are replaced; without it see ByList
 	WebhookURL string   `toml:"webhook-url"` // the address that the vendor calls, for vendors that sign it (Square)
 	MaxAge     Duration `toml:"max-age"`     // how old a signature may be, and how far ahead; "0s" leaves its time out
 	Header     string   `toml:"header"`      // for hmac and token: the header with the signature or the token
@@ -47,9 +47,10 @@ type Config struct {
 	Pull       *Pull             `toml:"pull"`
 }
 
-// Pull says how the vendor's list of orders is asked for those whose webhook never came.
+// Pull says how the vendor's list of orders is asked for.
 type Pull struct {
-	Every   Duration          `toml:"every"`   // 15m unless given; "0s" switches it off
+	Every   Duration          `toml:"every"`   // unless given 1m, or 15m beside a webhook that works; "0s" switches it off
+	Limit   int               `toml:"limit"`   // $limit, the orders a page: 100 unless given, and less after a page that was too large
 	List    string            `toml:"list"`    // jq: the address of the first page; $since is RFC 3339 in UTC, $since_unix seconds
 	Items   string            `toml:"items"`   // jq: the array of bodies, each as a webhook would bring it
 	Next    string            `toml:"next"`    // "link" for the Link header, or jq: the address of the next page or null; $page counts from 1

@@ -69,7 +69,7 @@ func Decode(text []byte) (v any, err error) {
 	if !utf8.Valid(text) {
 		return nil, errors.New("it holds bytes that are not UTF-8")
 	}
-	d := json.NewDecoder(bytes.NewReader(text))
+	d := json.NewDecoder(bytes.NewReader(Unmarked(text)))
 	d.UseNumber()
 	if err := d.Decode(&v); err != nil {
 		if errors.Is(err, io.EOF) {
@@ -82,3 +82,6 @@ func Decode(text []byte) (v any, err error) {
 	}
 	return v, nil
 }
+
+// Unmarked is a JSON text without the byte order marks before it. A PHP site sends one for each of its files that has one.
+func Unmarked(text []byte) []byte { return bytes.TrimLeft(text, "\ufeff \t\r\n") }
