@@ -26,7 +26,7 @@ func Figures(s book.Statement) []Figure {
 		owed = "perhaps_owed"
 	}
 	return slices.DeleteFunc([]Figure{
-		{"paid", s.Paid, false}, {"deposit", s.Deposit, true},
+		{"paid", s.Paid, false}, {"deposit", s.Deposit, true}, {"to_collect", s.ToCollect, false},
 		{"given_back", s.GivenBack, false}, {"reported", s.Reported, true}, {"simulated", s.Simulated, true},
 		{"under_way", s.UnderWay, false}, {"overpaid", s.Overpaid, false}, {"off_debt", s.OffDebt, false},
 		{owed, s.Owed, false}, {"owed_by_customer", s.Owes, false}, {"given_up", s.Waived, false},

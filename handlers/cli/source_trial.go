@@ -141,9 +141,12 @@ func (t *trial) sale(s *mapping.Sale, report *book.Report) error {
 		says += "  " + l.Amount() + " × " + l.SKU
 	}
 	t.line("order", says)
-	if s.PaidAt.IsZero() {
+	switch {
+	case s.Collect:
+		t.line("paid", "not yet: the shop is still to collect the money, and no refund goes out before")
+	case s.PaidAt.IsZero():
 		t.line("paid", "the vendor does not say when")
-	} else {
+	default:
 		t.line("paid", s.PaidAt.Format(time.RFC3339))
 	}
 	if !o.Deposit.IsZero() {

@@ -189,8 +189,8 @@ func (s *sale) outdated(tx *store.Tx, row store.Sale, state, reason string) erro
 // holdAgain has an undecided sale wait with this delivery's version of it. Vendors deliver out of order, so a paid order
 // stays paid; and a lower total is no refund, so it keeps the amount that was paid.
 func (s *sale) holdAgain(tx *store.Tx, row store.Sale) error {
-	if before, err := mapping.Read(row.Sale); err == nil && !before.Order.Unpaid {
-		s.Order.Unpaid, s.Order.Deposit = false, order.Amount{}
+	if before, err := mapping.Read(row.Sale); err == nil && !before.Order.Unpaid && !before.Collect {
+		s.Order.Unpaid, s.Collect, s.Order.Deposit = false, false, order.Amount{}
 		if before.Order.Currency == s.Order.Currency {
 			s.Order.Amount = money.Max(s.Order.Amount, before.Order.Amount)
 		}

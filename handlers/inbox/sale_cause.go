@@ -18,6 +18,7 @@ const (
 	CauseBeforeLive      = "before go-live"   // paid before comanda decided anything of its source
 	CauseAfterStop       = "after a stop"     // paid while comanda was away for long: the shop has worked by hand
 	CauseNoTime          = "no time"          // found in the shop's list, which does not say when it was paid
+	CauseSkipped         = "skipped before"   // it is still to be collected, and older than the mapping that takes such orders
 	CauseUnknownCustomer = "unknown customer" // the credit book does not know the customer
 	CauseNameInDoubt     = "name in doubt"    // several customers of the book have its customer's name
 	CauseOverLimit       = "over limit"       // it is not paid, and has no credit
@@ -85,6 +86,8 @@ func (s *sale) timeCause(tx *store.Tx) (string, error) {
 		return CauseBeforeLive, nil
 	case paid.UnixMilli() < known.BackAt:
 		return CauseAfterStop, nil
+	case s.Collect && paid.UnixMilli() < known.MappedAt:
+		return CauseSkipped, nil
 	}
 	return "", nil
 }

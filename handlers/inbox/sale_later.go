@@ -14,6 +14,7 @@ import (
 // change is the difference between a later delivery and its decided order.
 type change struct {
 	paid       bool     // it was unpaid, and is paid now
+	collected  bool     // its money was still to be collected, and the shop has it now
 	instalment bool     // it is still unpaid, and the shop has got more of it
 	reinstated bool     // the shop has changed it since its cancellation
 	differs    []string // the fields in which it contradicts the decision
@@ -28,7 +29,7 @@ func (s *sale) changeOf(tx *store.Tx, row store.Sale, standing store.Order) (c c
 	before := triage.Standing(standing)
 	s.decidedLines = before.Lines
 	if old, err := mapping.Read(row.Sale); err == nil {
-		before = old.Order
+		before, c.collected = old.Order, s.followCollecting(old)
 		if s.GivenBack.Above(old.GivenBack) {
 			c.gave = s.GivenBack.String() + " " + s.Order.Currency + " given back at the shop"
 		}
@@ -58,6 +59,17 @@ func (s *sale) corrects(row store.Sale) bool {
 	return row.OrderID != "" && s.Number != "" && s.Number != row.Number || s.Buyer.Name != "" && row.Buyer != "" && s.Buyer.Name != row.Buyer
 }
 
+// followCollecting reports whether the shop has collected an order's money since. Until it has, the order stays to be collected
+// or on credit, as it was decided, and a late message never takes a payment back.
+func (s *sale) followCollecting(old *mapping.Sale) bool {
+	open := s.Collect || s.Order.Unpaid
+	if s.Collect && old.Order.Unpaid {
+		s.Order.Unpaid, s.Order.Deposit = true, old.Order.Deposit
+	}
+	s.Collect = old.Collect && open
+	return old.Collect && !open
+}
+
 // any reports whether the delivery changes the file.
 func (c change) any() bool {
 	return c.reason() != "" || c.payment != nil || c.books || c.reinstated || c.corrects
@@ -69,7 +81,7 @@ func (c change) reason() string {
 		return CauseSamePayment
 	case len(c.differs) > 0:
 		return "says otherwise: " + fmt.Sprint(c.differs)
-	case c.paid:
+	case c.paid, c.collected:
 		return "paid"
 	case c.instalment:
 		return "paid in part"
@@ -137,6 +149,9 @@ func (s *sale) bookChange(tx *store.Tx, standing store.Order, c change) error {
 		}
 	}
 	err := tx.Book(standing.OrderID, s.source.Name, book.Report{Total: s.report(standing.Currency).Total})
+	if err == nil && c.collected {
+		err = tx.Remark(standing.OrderID, book.Remark{Says: book.Collected, Amount: s.Order.Amount})
+	}
 	if err == nil && c.instalment {
 		err = tx.OrderPaidInPart(standing.OrderID, s.Order.Deposit)
 	}
@@ -180,7 +195,7 @@ func (s *sale) isKnown(tx *store.Tx) (bool, error) {
 		return !c.any(), err
 	}
 	before, unreadable := mapping.Read(row.Sale)
-	if unreadable != nil || s.corrects(row) || len(order.Differs(before.Order, s.Order)) > 0 || before.Order.Unpaid && !s.Order.Unpaid || before.Refs["payment"] != s.Refs["payment"] {
+	if unreadable != nil || s.corrects(row) || len(order.Differs(before.Order, s.Order)) > 0 || before.Order.Unpaid && !s.Order.Unpaid || before.Collect && !s.Collect || before.Refs["payment"] != s.Refs["payment"] {
 		return false, nil
 	}
 	books, err := tx.WouldBook(row.OrderID, s.source.Name, s.refunds())

@@ -63,7 +63,9 @@ func (s *Source) start(tx *store.Tx) error {
 		} else if row.LiveAt == nil {
 			row.LiveAt = &now
 		}
-		row.PullAt, row.Mapping = 0, s.fingerprint()
+		if row.PullAt = 0; row.Mapping != s.fingerprint() {
+			row.Mapping, row.MappedAt = s.fingerprint(), now
+		}
 	})
 	switch {
 	case err != nil:

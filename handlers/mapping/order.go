@@ -11,7 +11,7 @@ import (
 
 // The names of an order's fields, as a mapping gives them.
 const (
-	orderFields = "event_id order_id customer_id amount amount_minor currency given_back given_back_minor paid_at created_at unpaid refs line_items " +
+	orderFields = "event_id order_id customer_id amount amount_minor currency given_back given_back_minor paid_at created_at unpaid collect refs line_items " +
 		"line_items_net total total_minor deposit deposit_minor outstanding outstanding_minor " + reportFields + " " + descriptionFields
 	lineFields = "sku quantity refs " + soldFields
 )
@@ -33,6 +33,7 @@ func (m *Mapping) sale(v any, from order.Sender) (Result, error) {
 	s.PaidAt, s.CreatedAt = r.time("paid_at"), r.time("created_at")
 	s.Order.Unpaid = r.flag("unpaid", false)
 	r.deposit(s.Order)
+	s.Collect = r.flag("collect", false) && !s.Order.Unpaid
 	s.Refs = r.refs(fields["refs"], "refs")
 	r.lines(s)
 	r.describe(s)

@@ -17,6 +17,7 @@ import (
 type Sale struct {
 	Order     *order.Order        // ids with the sender's prefix; EventID is "" when the vendor has none; it may have no lines
 	Guest     bool                // no customer at the vendor: CustomerID is NAME/guest-ORDER, a customer of its own
+	Collect   bool                // it counts as paid, and its money is still to be collected
 	PaidAt    time.Time           // UTC; zero when not given
 	CreatedAt time.Time           // UTC; zero when not given
 	GivenBack order.Amount        // the sum of the vendor's refunds that count; Result.Report has them one by one
@@ -46,6 +47,7 @@ type stored struct {
 	Amount     string            `json:"amount"`
 	Currency   string            `json:"currency"`
 	Unpaid     bool              `json:"unpaid,omitempty"`
+	Collect    bool              `json:"collect,omitempty"`
 	Deposit    string            `json:"deposit,omitempty"`
 	GivenBack  string            `json:"given_back,omitempty"`
 	PaidAt     time.Time         `json:"paid_at,omitzero"`
@@ -67,7 +69,7 @@ type storedLine struct {
 func (s *Sale) JSON() []byte {
 	o := s.Order
 	form := stored{EventID: o.EventID, OrderID: o.OrderID, CustomerID: o.CustomerID, Guest: s.Guest, Amount: o.Amount.String(), Currency: o.Currency,
-		Unpaid: o.Unpaid, PaidAt: s.PaidAt.UTC(), CreatedAt: s.CreatedAt.UTC(), Refs: s.Refs, Lines: make([]storedLine, len(o.Lines)),
+		Unpaid: o.Unpaid, Collect: s.Collect, PaidAt: s.PaidAt.UTC(), CreatedAt: s.CreatedAt.UTC(), Refs: s.Refs, Lines: make([]storedLine, len(o.Lines)),
 		Number: s.Number, Shipping: s.Shipping}
 	if !o.Deposit.IsZero() {
 		form.Deposit = o.Deposit.String()
@@ -97,7 +99,7 @@ func Read(text []byte) (*Sale, error) {
 		return nil, fmt.Errorf("read a stored order: %w", err)
 	}
 	o := &order.Order{EventID: form.EventID, OrderID: form.OrderID, CustomerID: form.CustomerID, Currency: form.Currency, Unpaid: form.Unpaid, RawLines: len(form.Lines)}
-	s := &Sale{Order: o, Guest: form.Guest, PaidAt: form.PaidAt, CreatedAt: form.CreatedAt, Refs: form.Refs, Number: form.Number, Shipping: form.Shipping}
+	s := &Sale{Order: o, Guest: form.Guest, Collect: form.Collect, PaidAt: form.PaidAt, CreatedAt: form.CreatedAt, Refs: form.Refs, Number: form.Number, Shipping: form.Shipping}
 	var err error
 	if o.Amount, err = order.ParseAmount(form.Amount, form.Currency); err != nil {
 		return nil, fmt.Errorf("read a stored order: amount %w", err)

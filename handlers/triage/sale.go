@@ -7,6 +7,7 @@ import (
 	"comanda/handlers/mapping"
 	"comanda/handlers/order"
 	"comanda/handlers/strictjson"
+	"comanda/schema/book"
 	"comanda/store"
 )
 
@@ -42,7 +43,11 @@ func (s Sale) Record(tx *store.Tx, credit Credit, rules *classify.Rules) error {
 	o := *s.Order
 	o.EventID = event.EventID
 	d := s.Decide(credit.OK)
-	return credit.record(tx, store.Decision{Event: event, Order: Row(&o, d, credit.Source, rules), Tickets: d.Tickets, Delivered: true})
+	var remarks []book.Remark
+	if s.Collect {
+		remarks = []book.Remark{{Says: book.ToCollect}}
+	}
+	return credit.record(tx, store.Decision{Event: event, Order: Row(&o, d, credit.Source, rules), Tickets: d.Tickets, Delivered: true, Remarks: remarks})
 }
 
 // Event is the row of the delivery among the accepted events. A vendor's event id that is missing, or was used for

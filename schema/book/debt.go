@@ -40,6 +40,18 @@ func (w *work) followDebt() {
 	}
 }
 
+// followCollecting works out the money of an order that is paid on delivery. It may be edited until then, so the shop holds
+// what it has collected, whatever the order cost when it was decided.
+func (w *work) followCollecting() {
+	said := w.newest(ToCollect, Collected)
+	w.uncollected = said.Says == ToCollect
+	if total := w.newest(NewTotal); w.uncollected && total.Seq != 0 {
+		w.held = total.Amount
+	} else if said.Says == Collected {
+		w.held = said.Amount
+	}
+}
+
 // readPayments finds the deposit, the payments that a person noted for this order, and the instalments that the shop took.
 func (w *work) readPayments() (named money.Amount, instalments []change) {
 	takenBack := map[string]bool{}

@@ -185,6 +185,8 @@ const (
 	Released   Says = "released"   // the payment was only authorised, and never will be taken
 	Reinstated Says = "reinstated" // after a cancellation
 	PaidUp     Says = "paid"       // an order on credit is paid
+	ToCollect  Says = "collect"    // it counts as paid, and its money is still to be collected
+	Collected  Says = "collected"  // the shop has collected Amount for it
 	Listed     Says = "listed"     // at the time At the source Word had the refunds Names, and no others
 )
 

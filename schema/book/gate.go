@@ -21,6 +21,9 @@ func (s Statement) Gate(key string) *Question {
 	q := w.objection(p)
 	room := w.room(p)
 	switch {
+	case w.uncollected && !room.IsZero():
+		q = &Question{Topic: AskUncollected, Amount: p.Money(), Answers: []Act{ActGiveUp},
+			Text: "the money of this order is still to be collected: its refund goes out once the shop reports it as paid"}
 	case q != nil:
 	// The payment covers it unless another send in doubt was made. To offer giving it up would be a guess.
 	case p.Money().Above(room) && !p.Money().Above(money.Min(lacks, w.held.Less(w.gone.Less(w.ownMovement(p))))):
@@ -44,7 +47,7 @@ func (s Statement) Gate(key string) *Question {
 // Covers reports whether a person's confirmation could let a return's ticket go: it is owed, and the payment covers it.
 func (s Statement) Covers(key string) bool {
 	w, p := s.work, s.work.byKey[key]
-	return p != nil && p.Promise == Stands && !p.Money().Above(money.Min(w.room(p), p.Lacks.Add(w.ownMovement(p))))
+	return p != nil && p.Promise == Stands && !w.uncollected && !p.Money().Above(money.Min(w.room(p), p.Lacks.Add(w.ownMovement(p))))
 }
 
 // Room is the most that could be sent for a return now. The key "" stands for a new return.

@@ -10,7 +10,7 @@ import (
 
 // Topics lists all topics, the gravest first.
 func Topics() []Topic {
-	return []Topic{AskTwice, AskOverpaid, AskInstead, AskOurs, AskDispute, AskFailed, AskUncovered, AskRest, AskDoubt, AskHeld, AskFlawed, AskMissing,
+	return []Topic{AskTwice, AskOverpaid, AskInstead, AskOurs, AskDispute, AskFailed, AskUncovered, AskRest, AskDoubt, AskHeld, AskUncollected, AskFlawed, AskMissing,
 		AskPaidLate, AskStopped, AskAccount}
 }
 

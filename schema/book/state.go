@@ -20,14 +20,15 @@ type work struct {
 	byKey      map[string]*Promised
 	unsent     []int64 // the Seq of each return whose ticket is open and surely not made
 
-	held       money.Amount // money that the shop took for the order, and can refund
-	debt       money.Amount
-	paidOff    money.Amount // of debt: covered by payments into the account
-	paidOut    money.Amount // was paid off, and then paid back
-	gone       money.Amount // of held
-	doubts     []doubt
-	stopSeq    int64 // since when no line leaves
-	unreadable bool  // a payment's amount is
+	held        money.Amount // money that the shop took for the order, and can refund
+	debt        money.Amount
+	paidOff     money.Amount // of debt: covered by payments into the account
+	paidOut     money.Amount // was paid off, and then paid back
+	gone        money.Amount // of held
+	doubts      []doubt
+	stopSeq     int64 // since when no line leaves
+	unreadable  bool  // a payment's amount is
+	uncollected bool  // held is still to be collected
 }
 
 // doubt is money that may have gone back without a report.
@@ -44,6 +45,7 @@ func State(f Facts) Statement {
 	w.readReturns()
 	w.findRefunds()
 	w.followDebt()
+	w.followCollecting()
 	w.readCancellation()
 	w.recordAllBack(w.held)
 	w.count()
@@ -121,7 +123,7 @@ func (w *work) stop(seq int64) { w.stopSeq = max(w.stopSeq, seq) }
 
 func (w *work) readCancellation() {
 	s, said := w.statement, w.cancellation()
-	if w.newest(Released, Reinstated).Says == Released {
+	if w.newest(Released, Reinstated).Says == Released || said.Seq != 0 && w.uncollected {
 		w.held = money.Amount{}
 	} else if said.Seq != 0 {
 		w.doubts = append(w.doubts, doubt{said.Seq, w.held})
@@ -228,6 +230,9 @@ func (w *work) addUp() {
 	w.findLacks()
 	s.Paid, s.Owes, s.Stopped = w.held.Add(w.paidOff), w.debt.Less(w.paidOff), w.stopSeq != 0
 	s.Left, s.Overpaid = w.held.Add(w.debt).Less(w.gone).Less(s.Owed).Less(s.Waived), sure.Less(s.Paid)
+	if w.uncollected { // a refund that the shop records only lowers what it collects
+		s.ToCollect, s.Paid, s.Overpaid = w.held.Less(w.gone), money.Amount{}, sure.Less(money.Max(s.Paid, s.Amount))
+	}
 	for _, d := range w.doubts {
 		s.InDoubt = money.Min(s.InDoubt.Add(d.amount), w.held.Less(w.gone))
 	}
@@ -313,7 +318,7 @@ func (w *work) finish() {
 			*a = a.Like(s.Amount)
 		}
 	}
-	like(&s.Deposit, &s.Paid, &s.GivenBack, &s.Reported, &s.Simulated, &s.UnderWay, &s.Outside, &s.OffDebt, &s.Owed, &s.Owes, &s.Waived, &s.Left,
+	like(&s.Deposit, &s.Paid, &s.ToCollect, &s.GivenBack, &s.Reported, &s.Simulated, &s.UnderWay, &s.Outside, &s.OffDebt, &s.Owed, &s.Owes, &s.Waived, &s.Left,
 		&s.InDoubt, &s.Beyond, &s.Overpaid, &s.Voided)
 	s.Returns, s.Refunds, s.Reduced = make([]Promised, len(w.returns)), []Refund{}, append([]Reduced{}, s.Reduced...)
 	for i, p := range w.returns {

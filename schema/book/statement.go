@@ -10,6 +10,8 @@ type Statement struct {
 	Deposit  money.Amount `json:"deposit"` // paid when an order on credit was decided
 	Paid     money.Amount `json:"paid"`    // money that came in for it
 
+	ToCollect money.Amount `json:"to_collect,omitzero"` // the shop has yet to collect it, so no refund is sent
+
 	GivenBack money.Amount `json:"given_back"` // has gone back in any way, Reported and Simulated included
 	Reported  money.Amount `json:"reported"`   // by the shop's word alone
 	Simulated money.Amount `json:"simulated"`  // no money moved
@@ -119,10 +121,11 @@ type Topic string
 
 // The topics that park the ticket of Question.Return.
 const (
-	AskInstead   Topic = "instead"   // Was the refund Refund, of Amount, made in place of ours?
-	AskDoubt     Topic = "doubt"     // Amount may have gone back without a report. Is ours to go out?
-	AskUncovered Topic = "uncovered" // The payment covers only Amount of the return.
-	AskHeld      Topic = "held"      // It waits for the reason Hold. Return is "" if only goods wait.
+	AskInstead     Topic = "instead"     // Was the refund Refund, of Amount, made in place of ours?
+	AskDoubt       Topic = "doubt"       // Amount may have gone back without a report. Is ours to go out?
+	AskUncovered   Topic = "uncovered"   // The payment covers only Amount of the return.
+	AskHeld        Topic = "held"        // It waits for the reason Hold. Return is "" if only goods wait.
+	AskUncollected Topic = "uncollected" // The shop has not reported the order as paid yet.
 )
 
 // The other topics.

@@ -173,7 +173,7 @@ func (b *OrderBook) readSale(text string) error {
 	var s struct {
 		Amount, Deposit money.Amount
 		Currency        string
-		Unpaid          bool
+		Unpaid, Collect bool
 		Lines           []book.Line `json:"line_items"`
 	}
 	o := &b.Rows.Order
@@ -181,6 +181,9 @@ func (b *OrderBook) readSale(text string) error {
 		return unreadable(err, "the sale", o.ID)
 	}
 	o.Standing, o.Amount, o.Currency, o.Unpaid, o.Lines = book.Undecided, s.Amount, s.Currency, s.Unpaid, s.Lines
+	if s.Collect {
+		b.Rows.Remarks = []book.Remark{{Says: book.ToCollect}}
+	}
 	if !s.Deposit.IsZero() {
 		b.Rows.Movements = []book.Movement{depositOf(o.ID, s.Deposit.String())}
 	}

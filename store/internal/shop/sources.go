@@ -15,15 +15,16 @@ type Source struct {
 	PullAt    int64  `json:"pull_at"`    // when the next pull is due
 	PullError string `json:"pull_error"` // why the last pull did not end whole, or ""
 	Mapping   string `json:"-"`          // the fingerprint of the expressions by which stored orders were read
+	MappedAt  int64  `json:"-"`          // the first start with those expressions
 
 	// ByShop says that a new PulledAt or BackAt is by the shop's clock, so that it does not follow ours.
 	ByShop bool `json:"-"`
 }
 
-const sourceColumns = `name, live_at, back_at, seen_at, pulled_at, pull_at, pull_error, mapping`
+const sourceColumns = `name, live_at, back_at, seen_at, pulled_at, pull_at, pull_error, mapping, mapped_at`
 
 func scanSource(scan func(...any) error, s *Source) error {
-	return scan(&s.Name, &s.LiveAt, &s.BackAt, &s.SeenAt, &s.PulledAt, &s.PullAt, &s.PullError, &s.Mapping)
+	return scan(&s.Name, &s.LiveAt, &s.BackAt, &s.SeenAt, &s.PulledAt, &s.PullAt, &s.PullError, &s.Mapping, &s.MappedAt)
 }
 
 const (
@@ -44,7 +45,7 @@ func (tx *Tx) OpenSource(name string) (Source, bool, error) {
 	}
 	s, found, err := tx.Source(name)
 	if outbox.Synchronised(tx.outboxTx) {
-		if s.BackAt, s.SeenAt = min(s.BackAt, tx.Now()), min(s.SeenAt, tx.Now()); s.LiveAt != nil {
+		if s.BackAt, s.SeenAt, s.MappedAt = min(s.BackAt, tx.Now()), min(s.SeenAt, tx.Now()), min(s.MappedAt, tx.Now()); s.LiveAt != nil {
 			*s.LiveAt = min(*s.LiveAt, tx.Now())
 		}
 	}
@@ -55,9 +56,9 @@ func (tx *Tx) OpenSource(name string) (Source, bool, error) {
 func (tx *Tx) Sources() ([]Source, error) { return engine.Collect(tx.sql, sqlSources, nil, scanSource) }
 
 // A time that has changed names the boot whose clock it follows, or none if it is known to be right.
-const sqlPutSource = `INSERT INTO sources (name, live_at, back_at, seen_at, pulled_at, pull_at, pull_error, mapping, live_boot, back_boot, seen_boot, pulled_boot)
-	VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $11, $10, $11)
-	ON CONFLICT (name) DO UPDATE SET pull_at = excluded.pull_at, pull_error = excluded.pull_error, mapping = excluded.mapping,
+const sqlPutSource = `INSERT INTO sources (name, live_at, back_at, seen_at, pulled_at, pull_at, pull_error, mapping, live_boot, back_boot, seen_boot, pulled_boot, mapped_at)
+	VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $11, $10, $11, $12)
+	ON CONFLICT (name) DO UPDATE SET pull_at = excluded.pull_at, pull_error = excluded.pull_error, mapping = excluded.mapping, mapped_at = excluded.mapped_at,
 	live_boot   = CASE WHEN sources.live_at IS NOT DISTINCT FROM excluded.live_at THEN sources.live_boot ELSE excluded.live_boot END, live_at = excluded.live_at,
 	back_boot   = CASE WHEN sources.back_at = excluded.back_at     THEN sources.back_boot   ELSE excluded.back_boot   END, back_at   = excluded.back_at,
 	seen_boot   = CASE WHEN sources.seen_at = excluded.seen_at     THEN sources.seen_boot   ELSE excluded.seen_boot   END, seen_at   = excluded.seen_at,
@@ -73,7 +74,7 @@ func (tx *Tx) PutSource(s Source) error {
 		return boot
 	}
 	right := outbox.Synchronised(tx.outboxTx)
-	_, err := tx.sql.Exec(sqlPutSource, s.Name, s.LiveAt, s.BackAt, s.SeenAt, s.PulledAt, s.PullAt, s.PullError, s.Mapping, unless(right), boot, unless(right || s.ByShop))
+	_, err := tx.sql.Exec(sqlPutSource, s.Name, s.LiveAt, s.BackAt, s.SeenAt, s.PulledAt, s.PullAt, s.PullError, s.Mapping, unless(right), boot, unless(right || s.ByShop), s.MappedAt)
 	return err
 }
 

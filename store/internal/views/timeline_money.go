@@ -111,6 +111,8 @@ var remarkSentences = map[book.Says]string{
 	book.Released:   "the payment was only authorised, and has been released",
 	book.Reinstated: "the shop reinstated the order",
 	book.PaidUp:     "the shop reports the order as paid",
+	book.ToCollect:  "the order's money is still to be collected",
+	book.Collected:  "the shop has collected {Sum}",
 	book.Listed:     "the shop listed all its refunds of the order",
 	book.Pays:       "a person says that the refund of {Sum} was made in place of {Key}",
 	book.NotPays:    "a person says that the refund of {Sum} was not made in place of {Key} after all",
