@@ -153,6 +153,11 @@ func (l *lane) applyLookup(tx *store.Tx, j *job, past store.Past, a lookupResult
 		return l.closeAndRemember(tx, j)
 	case a.Knowledge == store.FoundFailed:
 		return failIn(tx, j, hasFailed(a.Detail))
+	case a.Knowledge == store.Unclear && a.tooEarly > 0 && l.remote.mayBeAtWork(past):
+		pace := store.Pace{Least: l.r.opt.RetryBase, Most: a.tooEarly}
+		return requeueIn(tx, j, retried, store.Requeue{WaitMS: pace.After(past.FirstMS).Milliseconds() + 1, Detail: "the target may still be working on it, and is asked again; " + a.Detail})
+	case a.Knowledge == store.Unclear && past.LastStatus != 0 && !past.Accepted:
+		return parkIn(tx, j, "the target was asked whether it happened and did not say: "+a.Detail+". It had answered "+past.LastAnswer)
 	case a.Knowledge == store.Unclear:
 		return parkIn(tx, j, "the target was asked whether it happened and did not say: "+a.Detail)
 	case a.interrupted || reach.Offline:
@@ -175,4 +180,10 @@ func (l *lane) applyLookup(tx *store.Tx, j *job, past store.Past, a lookupResult
 		return parkIn(tx, j, fmt.Sprintf("could not ask the target %d times whether it happened, last: %s", lookupBudget, a.Detail))
 	}
 	return requeueIn(tx, j, retried, again)
+}
+
+// mayBeAtWork reports whether the target may not have finished a recent send: it gave no answer, or only its proxy did.
+func (r Remote) mayBeAtWork(p store.Past) bool {
+	unanswered := p.LastStatus == 0 || p.LastStatus == http.StatusBadGateway || p.LastStatus >= http.StatusGatewayTimeout
+	return unanswered && !p.Presumed && !p.Accepted && p.FirstMS < (r.LookupGrace+r.Timeout).Milliseconds()
 }

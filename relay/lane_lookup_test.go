@@ -2,6 +2,7 @@ package relay
 
 import (
 	"context"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -138,4 +139,40 @@ func TestLookupThatCannotBeAskedIsLeftToAPersonAfterFiveTimes(t *testing.T) {
 			t.Errorf("%d sends, %d lookups", sent, asked)
 		}
 	})
+}
+
+// A shop's record of a refund exists before its bank has answered.
+func TestAnUnclearLookupIsRepeatedThroughTheGrace(t *testing.T) {
+	declined := store.Reply{Evidence: store.Unknown, Status: 500, Detail: "500: no funds"}
+	for name, c := range map[string]struct {
+		reply        store.Reply
+		bankTakes    time.Duration
+		status, says string
+	}{
+		"the bank answers":       {timedOut, 3 * time.Minute, "done", ""},
+		"it takes too long":      {timedOut, time.Hour, "review", "not paid out"},
+		"the send has an answer": {declined, 3 * time.Minute, "review", "no funds"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			db, g, began := openRemote(t, "test"), newGateway(), time.Now()
+			remote := remoteOf(g)
+			remote.CanLookup, remote.KeyTTL, remote.LookupGrace = true, 0, 10*time.Minute
+			g.lookup = func(context.Context, string) store.Finding {
+				if time.Since(began) < c.bankTakes {
+					return store.Finding{Knowledge: store.Unclear, Status: 200, Detail: "not paid out"}
+				}
+				return store.Finding{Knowledge: store.Found, Status: 200, Receipt: "7"}
+			}
+			r := remoteRunner(t, db, remote)
+			put(t, db, 1)
+			g.set(always(c.reply))
+			for range 20 {
+				runOnce(t, r)
+				time.Sleep(time.Minute)
+			}
+			if sent, _, _ := g.seen(); sent != 1 || ticket(t, db, 1).Status != c.status || !strings.Contains(ticket(t, db, 1).Detail, c.says) {
+				t.Errorf("%s: %d sends, %+v", name, sent, ticket(t, db, 1))
+			}
+		})
+	}
 }

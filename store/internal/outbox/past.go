@@ -10,6 +10,7 @@ type Past struct {
 	Presumed     bool   // one of them is a presumed send
 	KeyTTL       int64  // the shortest time for which the target was said to honour a key when one went out
 	LastStatus   int    // the HTTP status that the newest was answered with; 0 when it was not
+	LastAnswer   string // that answer, or why there was none
 	LastReplayed bool   // that answer was a stored one, and final
 	MadeBefore   bool   // that answer said that the effect was made before
 	Doubtful     string // the answer to one of them that needs a person; ""
@@ -68,14 +69,14 @@ func (tx *Tx) Past(t Ticket, target, address string) (p Past, err error) {
 
 // By attempts_unknown.
 const sqlUnknown = `SELECT address, boot, boot_ms, begun_at, clock_synchronised, ended_at IS NOT NULL, ended_boot_ms, key_ttl_ms, timeout_ms,
-	http_status, replayed <> 0 AND final <> 0, made_before, CASE outcome WHEN 'unclear' THEN detail ELSE '' END, outcome IS NOT DISTINCT FROM 'pending'
+	http_status, replayed <> 0 AND final <> 0, made_before, coalesce(detail, ''), outcome IS NOT DISTINCT FROM 'unclear', outcome IS NOT DISTINCT FROM 'pending'
 	FROM attempts WHERE ticket_id = $1 AND ` + IsUnknown + ` AND NOT ` + IsPresumed + ` ORDER BY id`
 
 type unknownSend struct {
 	stamp
-	address, doubtful      string
-	ended, pending         bool
-	endMS, keyTTL, timeout int64
+	address                  string
+	ended, doubtful, pending bool
+	endMS, keyTTL, timeout   int64
 }
 
 // sumUnknown adds the unknown sends to p. The oldest began the key's life, so its age alone counts.
@@ -83,7 +84,7 @@ func (tx *Tx) sumUnknown(p *Past, ticket int64, address string) error {
 	return tx.sql.Each(sqlUnknown, []any{ticket}, func(scan func(...any) error) error {
 		var u unknownSend
 		err := scan(&u.address, &u.boot, &u.bootMS, &u.wall, &u.synchronised, &u.ended, &u.endMS, &u.keyTTL, &u.timeout,
-			&p.LastStatus, &p.LastReplayed, &p.MadeBefore, &u.doubtful, &u.pending)
+			&p.LastStatus, &p.LastReplayed, &p.MadeBefore, &p.LastAnswer, &u.doubtful, &u.pending)
 		p.Accepted = p.Accepted || u.pending // also if the ticket's own row has refused the note
 		last := tx.sinceLastByte(u)
 		if p.Unknown++; p.Unknown == 1 {
@@ -94,8 +95,8 @@ func (tx *Tx) sumUnknown(p *Past, ticket int64, address string) error {
 		if u.address != address {
 			p.Elsewhere = u.address
 		}
-		if u.doubtful != "" {
-			p.Doubtful = u.doubtful
+		if u.doubtful && p.LastAnswer != "" {
+			p.Doubtful = p.LastAnswer
 		}
 		return err
 	})
