@@ -184,6 +184,8 @@ func fate(fault, kind string, rules standin.Rules) (states string, refused stand
 		return "", refused
 	case fault == "already-refunded" && !rules.RefusesLater:
 		return "", standin.Refunded
+	case fault == "slow-bank" && kind == "refund" && rules.NeverPending: // the web server gives up, and the shop goes on waiting
+		return "pending pending pending done", http.StatusGatewayTimeout
 	case final && strings.HasSuffix(states, "failed"):
 		return "", standin.Declined
 	case final:

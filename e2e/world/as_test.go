@@ -235,3 +235,15 @@ func TestWrongGatewaySettings(t *testing.T) {
 		}
 	}
 }
+
+func TestWooCommerceRecordsARefundBeforeItsBankAnswers(t *testing.T) {
+	s := openAs(t, "woocommerce", Options{Faults: []string{"refund:slow-bank"}})
+	s.send(samples["woocommerce"], "504")
+	for i, paid := range []bool{false, false, false, true} {
+		r, out := httptest.NewRequest(http.MethodGet, samples["woocommerce"].path, nil), httptest.NewRecorder()
+		r.SetBasicAuth("ck", "cs")
+		if s.w.Handler().ServeHTTP(out, r); !strings.Contains(out.Body.String(), fmt.Sprint(`"refunded_payment":`, paid)) {
+			t.Errorf("read %d: %s", i+1, out.Body)
+		}
+	}
+}

@@ -41,7 +41,7 @@ var keptFailures = map[string]int{"kept-500": 500, "perform-then-kept-500": 500,
 var pendingEnds = map[string]string{"pending-then-done": "done", "pending-then-failed": "failed"}
 
 // gatewayFaults need a real gateway's words: see As.
-var gatewayFaults = []string{"already-refunded", "done-then-failed"}
+var gatewayFaults = []string{"already-refunded", "done-then-failed", "slow-bank"}
 
 // behindKey reports whether a request's answer comes from the handling of its key. Other faults answer in its place.
 func behindKey(fault string) bool {

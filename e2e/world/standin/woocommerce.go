@@ -23,6 +23,9 @@ func (w wooCommerce) Routes() map[string]Route {
 		"GET" + orders:                           fixed([]any{}),
 		"GET" + orders + "/{order}":              w.order,
 		"PUT" + orders + "/{order}":              w.changeOrder,
+		"DELETE" + orders + "/{order}":           w.trash,
+		"POST" + orders + "/batch":               w.batch,
+		"POST" + products + "/batch":             w.batch,
 		"POST" + orders + "/{order}/refunds":     w.refund,
 		"GET" + orders + "/{order}/refunds":      w.list,
 		"GET" + orders + "/{order}/refunds/{id}": func(c *Call) Answer { return refundByID(c, w, c.PathValue("order"), w.show) },
@@ -69,7 +72,11 @@ func (w wooCommerce) refund(c *Call) Answer {
 	return created(w.show(made.Effect))
 }
 
+// show has a record before the bank has answered. It is then not paid out, and lacks its metadata.
 func (wooCommerce) show(e Effect) Object {
+	if e.State == Pending {
+		e.Fields = merged(e.Fields, Object{"api_refund": false, "meta_data": nil})
+	}
 	return Object{"id": e.ID, "amount": e.Fields["amount"], "reason": text(e.Fields, "reason"), "refunded_payment": text(e.Fields, "api_refund") != "false",
 		"date_created_gmt": e.At.UTC().Format("2006-01-02T15:04:05"), "line_items": []any{}, "meta_data": append([]any{}, typed[[]any](e.Fields, "meta_data")...)}
 }
@@ -101,11 +108,24 @@ func (w wooCommerce) order(c *Call) Answer {
 	return ok(o)
 }
 
-func (w wooCommerce) changeOrder(c *Call) Answer {
-	if made := c.Make("", Effect{Kind: "order", Subject: c.PathValue("order"), Fields: c.object()}); made.Refused != 0 {
+func (w wooCommerce) changeOrder(c *Call) Answer { return w.set(c, c.object()) }
+
+// trash keeps the order: it can still be read, changed and refunded.
+func (w wooCommerce) trash(c *Call) Answer { return w.set(c, Object{"status": "trash"}) }
+
+func (w wooCommerce) set(c *Call, fields Object) Answer {
+	if made := c.Make("", Effect{Kind: "order", Subject: c.PathValue("order"), Fields: fields}); made.Refused != 0 {
 		return w.Refusal(made.Refused)
 	}
 	return w.order(c)
+}
+
+// batch knows only the empty batch.
+func (w wooCommerce) batch(c *Call) Answer {
+	if in := c.object(); in["create"] != nil || in["update"] != nil || in["delete"] != nil {
+		return w.Refusal(http.StatusNotImplemented)
+	}
+	return ok([]any{})
 }
 
 // product is an article that began with 100 in stock.
