@@ -42,6 +42,7 @@ type answer struct {
 	ambiguous  bool                       // it is an object that names a member twice, and may say anything
 	retryAfter time.Duration
 	location   string   // of a redirect, without its query
+	cause      string   // why the vendor answers so, where the status misleads; ""
 	key        string   // the idempotency key that it says it belongs to; "" when it names none
 	cut        error    // the body did not arrive whole, or is too long
 	secrets    []string // our secrets, to be hidden if the target echoes them
@@ -69,6 +70,9 @@ func (t *Target) read(ctx context.Context, res *http.Response, most int) *answer
 		body = inUTF8(body, res.Header.Get("Content-Type"))
 		a.body, a.object = body, object(body)
 		a.json = a.object != nil || json.Valid(body) && utf8.Valid(body)
+		if d, explains := t.conf.Dialect.(interface{ Cause(int, []byte) string }); explains && !a.ok() {
+			a.cause = d.Cause(a.status, body)
+		}
 		a.ambiguous = a.json && a.object == nil && bytes.HasPrefix(bytes.TrimSpace(body), []byte("{"))
 	}
 	return a
@@ -188,8 +192,11 @@ func (a *answer) statusLine() string {
 // says is the status with the target's message.
 func (a *answer) says() string {
 	s := a.statusLine()
-	if a.location != "" {
-		return fmt.Sprintf("the target moved to %s (%s)", a.location, s)
+	switch {
+	case a.location != "":
+		return strings.TrimSuffix(fmt.Sprintf("the target moved to %s (%s): %s", a.location, s, a.cause), ": ")
+	case a.cause != "":
+		return s + ": " + a.cause
 	}
 	for _, name := range []string{"message", "error", "detail", "title", "code"} {
 		if m := clean(a.text(name), 200); m != "" {

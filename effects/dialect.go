@@ -47,7 +47,7 @@ func (a *answer) told(w store.Word, err error) (is, detail, receipt string) {
 	if err != nil {
 		w = store.Word{Is: "unknown", Says: err.Error()}
 	}
-	if detail = a.says(); w.Says != "" {
+	if detail = a.says(); w.Says != "" && a.cause == "" {
 		detail = a.statusLine() + ": " + clean(a.hide(w.Says), 300)
 	}
 	return w.Is, detail, clean(a.hide(w.Receipt), 200)

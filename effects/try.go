@@ -30,6 +30,8 @@ func (t *Target) Try(ctx context.Context) (string, error) {
 		return "", fmt.Errorf("the client gets no token: %s", plain(x.err))
 	case a == nil:
 		return "", fmt.Errorf("%s can't be reached (%s): check the address and the network", at, plain(x.err))
+	case a.cause != "":
+		return "", fmt.Errorf("%s answered %s", at, a.says())
 	case a.status == http.StatusUnauthorized:
 		return "", fmt.Errorf("the token is wrong, or has ended: %s answered %s", at, a.statusLine())
 	case a.status == http.StatusForbidden:

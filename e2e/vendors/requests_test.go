@@ -139,6 +139,8 @@ func TestLetters(t *testing.T) {
 		{"refund/woocommerce", refund(`"gateway":"mercadopago"`), "", "another one"},
 		{"refund/woocommerce", "", with(wooOrder, "USD", "MXN"), "another one"},
 		{"refund/woocommerce", "", with(wooOrder, "[]", `[{"reason":"comanda $KEY"}]`), "with this key already"},
+		{"refund/woocommerce", "", with(wooOrder, "processing", "trash"), "in WooCommerce's trash"},
+		{"effect/woocommerce-cancel", "", with(wooOrder, "processing", "trash"), "in the trash"},
 		{"inventory/shopify", `{"sku":"TEA","quantity":2.000}`, "", `"delta":-2,`},
 		{"inventory/shopify", `{"sku":"TEA","quantity":0.250}`, "", "whole pieces"},
 		{"inventory/shopify", `{"sku":"TE","quantity":1}`, "", "0 articles"},

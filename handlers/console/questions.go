@@ -28,6 +28,7 @@ var topicAnswers = map[book.Topic]map[book.Act]string{
 	book.AskOurs:      {book.ActYes: "answer.ours.yes", book.ActSeen: "answer.ours.no"},
 	book.AskUncovered: {book.ActRest: "answer.uncovered.rest"},
 	book.AskDispute:   {book.ActNo: "answer.dispute.no"},
+	book.AskCorrected: {book.ActNo: "answer.held.no"},
 	book.AskMissing:   {book.ActSeen: "answer.missing.seen"},
 }
 

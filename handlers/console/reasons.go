@@ -43,6 +43,7 @@ var knownReasons = []struct {
 	{"restored", []string{"restored or copied"}},
 	{"already", []string{"already refunded", "already been refunded", "done before", "fully refunded"}},
 	{"slow", []string{"still pending at the target"}},
+	{"declined", []string{"has declined the refund"}},
 	{"unknown", []string{"whether it happened", "may have been carried out", "look there"}},
 	{"stock", []string{"out of stock", "sold out", "insufficient stock", "not enough stock", "agotado", "sin existencia"}},
 	{"funds", []string{"insufficient funds", "balance insufficient", "insufficient balance", "saldo insuficiente", "fondos insuficientes"}},

@@ -13,6 +13,7 @@ import (
 	"comanda/handlers/mapping"
 	"comanda/handlers/order"
 	"comanda/handlers/triage"
+	"comanda/schema/book"
 	"comanda/store"
 )
 
@@ -108,7 +109,13 @@ func (r reading) takesBack() bool {
 		return false
 	}
 	kind := r.result.Kind
-	return kind == mapping.Gone || kind == mapping.News || kind == mapping.Order && len(r.result.Report.Movements) > 0
+	return kind == mapping.Gone || kind == mapping.News || kind == mapping.Order && (len(r.result.Report.Movements) > 0 || r.disputed())
+}
+
+// disputed reports whether the shop says that a dispute of the order is open or lost.
+func (r reading) disputed() bool {
+	d := r.result.Report.Dispute
+	return d != nil && d.State != book.Failed
 }
 
 // settleFirst settles every delivery but those of fully paid orders, which it returns. So a cancellation or a part refund

@@ -5,8 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 
 	"comanda/handlers/classify"
 	"comanda/handlers/mapping"
@@ -113,7 +111,8 @@ type sale struct {
 
 	decidedLines []order.Line // nil while the order is not decided
 
-	renamed bool // the shop names another payment than before, and means the same sale
+	renamed   bool   // the shop names a refund in the place of the payment
+	corrected string // the id by which the shop has replaced that of the payment, or ""
 }
 
 func (b *Inbox) newSale(r reading) *sale {
@@ -257,58 +256,6 @@ func (s *sale) waitForUnread(tx *store.Tx) (waits bool, err error) {
 	r.err = errNotYet{fmt.Errorf("its refund waits until message %d can be read", later)}
 	return true, r.settle(tx)
 }
-
-// find is the sale of this order as it stands. An order whose id comes back with another payment is another sale: it
-// gets an id of its own, "shop/1001~2". Not so one that has refunds and was paid at the same moment: some plug-ins
-// overwrite the payment's id with a refund's.
-func (s *sale) find(tx *store.Tx) (row store.Sale, known bool, err error) {
-	id := s.Order.OrderID
-	var first store.Sale
-	for n := 2; ; n++ {
-		if row, known, err = tx.Sale(s.Order.OrderID); err != nil || known && !otherPayment(row.PaymentID, s.payment()) {
-			return row, known, err
-		}
-		if !known {
-			break
-		}
-		if names, err := tx.PaymentNames(*row.PaymentID); err != nil || slices.ContainsFunc(names, s.namesPayment) {
-			s.keepPayment(row)
-			return row, true, err
-		}
-		if n == 2 {
-			first = row
-		}
-		s.Order.OrderID = idAgain(id, n)
-	}
-	if first.PaidAt != nil && *first.PaidAt == s.PaidAt.UnixMilli() && hasRecords(*s.result.Report) {
-		s.Order.OrderID, s.renamed = id, true
-		s.keepPayment(first)
-		return first, true, nil
-	}
-	return row, false, nil
-}
-
-func (s *sale) namesPayment(name string) bool {
-	return name == s.Refs["payment"] || slices.Contains(s.result.Report.Payments, name)
-}
-
-// keepPayment gives the sale the name of its payment that the file knows.
-func (s *sale) keepPayment(row store.Sale) {
-	s.Refs = maps.Clone(s.Refs)
-	s.Refs["payment"] = *row.PaymentID
-}
-
-// idAgain is the id under which comanda keeps the nth order that a shop gave one id. A long one loses its end, since an id
-// has at most 100 characters.
-func idAgain(id string, n int) string {
-	if n == 1 {
-		return id
-	}
-	return order.Numbered(id, n)
-}
-
-// otherPayment reports whether both payments are named and differ.
-func otherPayment(a, b *string) bool { return a != nil && b != nil && *a != *b }
 
 // settled ends the delivery's waiting. It reports false when another server did before: then nothing else is written.
 func (s *sale) settled(tx *store.Tx, state, reason string) (bool, error) {

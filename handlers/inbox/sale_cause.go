@@ -50,7 +50,7 @@ func (s *sale) cause(tx *store.Tx) (string, error) {
 	if other, err := tx.OrderThatNames(vendorOrder); err != nil || other != "" {
 		return CauseSamePayment, err
 	}
-	refunded := !s.GivenBack.IsZero() || s.result.Report.AllBack || slices.ContainsFunc(s.result.Report.Movements, func(m book.Movement) bool { return m.Amount == "" || m.Currency != s.Order.Currency })
+	refunded := !s.GivenBack.IsZero() || s.result.Report.AllBack || s.disputed() || slices.ContainsFunc(s.result.Report.Movements, func(m book.Movement) bool { return m.Amount == "" || m.Currency != s.Order.Currency })
 	for _, payment := range slices.Compact(append([]string{s.Refs["payment"]}, s.result.Report.Payments...)) {
 		if others, err := tx.OrdersPaidBy(payment); err != nil || len(others) > 0 {
 			return CauseSamePayment, err

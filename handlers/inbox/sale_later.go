@@ -8,6 +8,7 @@ import (
 	"comanda/handlers/order"
 	"comanda/handlers/triage"
 	"comanda/schema/book"
+	"comanda/schema/money"
 	"comanda/store"
 )
 
@@ -100,11 +101,14 @@ func (s *sale) report(currency string) book.Report {
 	return r
 }
 
-// refunds is the delivery's report without a total. A payment's name is never replaced, so another one is left out.
+// refunds is the delivery's report without a total. A payment's name is never replaced: a refund's id is left out, and a corrected
+// one is a further name.
 func (s *sale) refunds() book.Report {
 	r := *s.result.Report
 	if r.Total = nil; s.renamed {
 		r.Payments = nil
+	} else if s.corrected != "" {
+		r.Payments, r.Corrects = append([]string{s.Refs["payment"]}, r.Payments...), true
 	}
 	if s.NetLines {
 		r.Movements = linesSince(s.decidedLines, s.Order.Lines, r.Movements)
@@ -143,6 +147,11 @@ func (s *sale) decidedBefore(tx *store.Tx, row store.Sale, standing store.Order)
 // bookChange books a new total before a payment, since that settles what is left, and the refunds after it, since they are
 // money only once the shop has some.
 func (s *sale) bookChange(tx *store.Tx, standing store.Order, c change) error {
+	if slices.Contains(c.differs, "line_items") {
+		if err := tx.Remark(standing.OrderID, book.AddedBeyond(bookLines(s.decidedLines), bookLines(s.Order.Lines))); err != nil {
+			return err
+		}
+	}
 	if c.reinstated {
 		if err := tx.Remark(standing.OrderID, book.Remark{Says: book.Reinstated, With: s.result.Report.At}); err != nil {
 			return err
@@ -164,6 +173,15 @@ func (s *sale) bookChange(tx *store.Tx, standing store.Order, c change) error {
 		return err
 	}
 	return tx.Book(standing.OrderID, s.source.Name, s.refunds())
+}
+
+func bookLines(lines []order.Line) []book.Line {
+	all := make([]book.Line, len(lines))
+	for i, l := range lines {
+		all[i].SKU = l.SKU
+		all[i].Quantity, _ = money.Parse(l.Amount()) // it was read as a quantity
+	}
+	return all
 }
 
 // recordDifference keeps a changed order as an event. A change back to the decided order settles the earlier ones.

@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net/http"
+	"strings"
 	"testing"
 	"time"
 
@@ -23,7 +25,7 @@ type wooShop struct {
 }
 
 func newWooShop(t *testing.T, preset string, change ...func(*source.Config)) *wooShop {
-	w := &wooShop{at: time.Now().UTC().Add(time.Second), site: "https://shop.example/"}
+	w := &wooShop{at: time.Now().UTC().Add(time.Minute), site: "https://shop.example/"}
 	w.rig = newShop(t, w.source(t, preset, change...))
 	w.order = map[string]any{"id": 1, "status": "processing", "total": "100.00", "currency": "MXN", "customer_id": 0, "payment_method": "stripe", "transaction_id": "ch_1",
 		"date_created_gmt": w.now(), "date_paid_gmt": w.now(), "refunds": []any{}, "line_items": []any{map[string]any{"sku": "A", "quantity": 2}}}
@@ -61,9 +63,11 @@ func (w *wooShop) change(members string) {
 	w.t.Helper()
 	w.at = w.at.Add(time.Minute)
 	w.order["date_modified_gmt"] = w.now()
-	if err := json.Unmarshal([]byte("{"+members+"}"), &w.order); err != nil {
+	var changed map[string]any
+	if err := json.Unmarshal([]byte("{"+members+"}"), &changed); err != nil {
 		w.t.Fatal(err)
 	}
+	maps.Copy(w.order, changed)
 	body, _ := json.Marshal(w.order)
 	if _, err := w.inbox.Keep(w.t.Context(), w.inbox.sources["shop"], http.Header{"X-Wc-Webhook-Source": {w.site}}, body); err != nil {
 		w.t.Fatal(err)
@@ -148,4 +152,128 @@ func TestAChequeThatTheShopMarksAsPaid(t *testing.T) {
 	w.stands("paid 0.00, left 100.00")
 	w.change(`"status": "processing", "date_paid_gmt": "` + w.now() + `"`)
 	w.stands("paid 100.00, left 100.00")
+}
+
+func TestAStagingCopyDoesNothing(t *testing.T) {
+	w := newWooShop(t, "woocommerce", func(c *source.Config) { c.With = map[string]string{"site": "x.example, https://shop.example/en"} })
+	w.site = "http://www.Shop.example/"
+	w.change(``)
+	for _, w.site = range []string{"https://staging.shop.example/", "https://shop.example/staging/"} {
+		w.change(`"id": 1, "status": "cancelled"`)
+		w.change(`"id": 2, "status": "processing", "transaction_id": "ch_2"`)
+	}
+	w.site = "https://shop.example/en/"
+	w.change(`"id": 3`)
+	if n := w.count(`SELECT count(*) FROM deliveries WHERE state = 'aside' AND reason LIKE '%staging copy%'`); n != 4 || w.statement().Cancelled || w.count(`SELECT count(*) FROM orders`) != 2 {
+		t.Error(w.outcome())
+	}
+}
+
+const (
+	smallCap = `{"id": 1, "sku": "CAP", "quantity": 1, "product_id": 22, "variation_id": 23}`
+	twoCaps  = `"line_items": [` + smallCap + `, {"id": 2, "sku": "CAP", "quantity": 2, "product_id": 22, "variation_id": 24}]`
+)
+
+func TestVariationsAreArticlesOfTheirOwn(t *testing.T) {
+	w := newWooShop(t, "woocommerce@2")
+	w.change(twoCaps)
+	w.answer = `[{"id": 22, "sku": "CAP"}]`
+	w.change(`"id": 2, "transaction_id": "ch_2", "line_items": [` + smallCap + `, {"sku": "CAP-L", "quantity": 1, "product_id": 22, "variation_id": 25}]`)
+	w.answer = `[]` // the product is gone
+	w.change(``)
+	w.wants("decided shop/1; decided shop/2; known shop/2 | inventory:shop/1:variation-23; inventory:shop/1:variation-24; inventory:shop/2:variation-23; inventory:shop/2:CAP-L")
+}
+
+func TestAnotherVersionKeepsTheArticlesOfOldOrders(t *testing.T) {
+	for _, c := range [][3]string{{"woocommerce@1", "woocommerce@2", "CAP 2"}, {"woocommerce@2", "woocommerce@1", "variation-23 1, variation-24 1"}} {
+		w := newWooShop(t, c[0])
+		w.change(twoCaps)
+		w.restart(w.source(t, c[1]))
+		w.answer = `[{"id": 9, "line_items": [{"sku": "CAP", "quantity": -1, "product_id": 22, "variation_id": 24}]}]`
+		w.change(`"refunds": [{"id": 9, "total": "-10.00"}]`)
+		if n := w.count(`SELECT count(*) FROM events WHERE differs <> '[]'`); n > 0 || w.articles() != c[2] {
+			t.Errorf("%s to %s: %d differences, and %s left", c[0], c[1], n, w.articles())
+		}
+	}
+}
+
+// articles lists what is left of each.
+func (w *wooShop) articles() string {
+	var all []string
+	for _, a := range w.statement().Articles {
+		all = append(all, a.SKU+" "+a.Left.String())
+	}
+	return strings.Join(all, ", ")
+}
+
+func TestAnArticleThatWasAddedCanBeReturned(t *testing.T) {
+	w := newWooShop(t, "woocommerce")
+	w.change(``)
+	w.change(`"line_items": [{"sku": "A", "quantity": 3}, {"sku": "B b", "quantity": 1}]`)
+	w.giveBack("10", store.PartLine{SKU: "B b", Quantity: "1"})
+	if s := w.statement(); w.articles() != "A 3, B b 0" || !s.Articles[1].PutBack.IsZero() {
+		t.Errorf("%+v", s.Articles)
+	}
+}
+
+func TestACorrectedPaymentIsTheSameOrder(t *testing.T) {
+	w := newWooShop(t, "woocommerce")
+	w.change(``)
+	w.change(`"transaction_id": "ch_2"`)
+	w.change(`"status": "completed"`)
+	w.wants("decided shop/1; known shop/1; known shop/1 | inventory:shop/1:A")
+	w.update(func(tx *store.Tx) error { return tx.SeeNotices("shop/1") })
+	w.giveBack("30")
+	w.stands("paid 100.00, left 70.00 corrected, refund review")
+	w.update(func(tx *store.Tx) error {
+		_, err := tx.DoMoney(store.MoneyAct{OrderID: "shop/1", ID: "go", Do: book.ActNo})
+		return err
+	})
+	w.stands("paid 100.00, left 70.00, refund pending")
+	w.change(`"transaction_id": "ch_3", "date_created_gmt": "` + w.now() + `"`)
+	if w.count(`SELECT count(*) FROM sales WHERE cause = 'other payment'`) != 1 {
+		t.Errorf("another order with the same id does not wait: %s", w.outcome())
+	}
+}
+
+func TestCancelledAndReopened(t *testing.T) {
+	w := newWooShop(t, "woocommerce")
+	w.change(``)
+	w.change(`"status": "cancelled"`)
+	w.stands("paid 100.00, left 100.00 stopped")
+	w.change(`"status": "processing"`)
+	w.stands("paid 100.00, left 100.00")
+}
+
+func TestDisputesAtWooCommerce(t *testing.T) {
+	const held = `"status": "on-hold", "meta_data": [{"key": "_stripe_status_before_hold", "value": "processing"}]`
+	const final = `"meta_data": [{"key": "_stripe_status_before_hold", "value": "processing"}, {"key": "_stripe_status_final", "value": "1"}]`
+	const wooPayments, open, none = `"payment_method": "woocommerce_payments", `, "0.00 dispute", "100.00"
+	for name, story := range map[string][][2]string{
+		"won":            {{held, open}, {`"status": "processing", ` + final, none}, {`"status": "on-hold"`, none}},
+		"lost":           {{held, open}, {`"status": "failed", ` + final, open + " stopped"}},
+		"held by staff":  {{`"status": "on-hold"`, none}},
+		"twice":          {{wooPayments + `"status": "on-hold"`, open}, {`"status": "completed"`, none}, {`"status": "on-hold"`, open}},
+		"an old message": {{held, open}, {`"status": "processing", "date_modified_gmt": "2020-01-01T00:00:00"`, open}},
+		"lost, with a record": {{wooPayments + `"status": "on-hold"`, open},
+			{`"status": "refunded", "refunds": [{"id": 5, "total": "-100.00", "reason": "Dispute lost."}]`, open}},
+	} {
+		w := newWooShop(t, "woocommerce")
+		w.change(`"line_items": []`)
+		for i, step := range story {
+			if w.change(step[0]); w.moneyOf("shop/1") != step[1] {
+				t.Errorf("%s, step %d: %s, want %s", name, i+1, w.moneyOf("shop/1"), step[1])
+			}
+		}
+	}
+}
+
+func TestADisputeThatShopAndGatewayTellOfCountsOnce(t *testing.T) {
+	w := newWooShop(t, "woocommerce")
+	w.change(`"line_items": [], "payment_method": "woocommerce_payments"`)
+	w.change(`"status": "on-hold"`)
+	w.update(func(tx *store.Tx) error {
+		return tx.Book("", "stripe", book.Report{Payments: []string{"ch_1"}, Movements: []book.Movement{{Kind: book.Chargeback, State: book.Pending, GatewayID: "du_1", Amount: "40"}}})
+	})
+	w.stands("paid 100.00, left 60.00 dispute")
 }

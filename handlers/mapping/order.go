@@ -13,7 +13,7 @@ import (
 const (
 	orderFields = "event_id order_id customer_id amount amount_minor currency given_back given_back_minor paid_at created_at unpaid collect refs line_items " +
 		"line_items_net total total_minor deposit deposit_minor outstanding outstanding_minor " + reportFields + " " + descriptionFields
-	lineFields = "sku quantity refs " + soldFields
+	lineFields = "sku alias quantity refs " + soldFields
 )
 
 // sale reads the object that a mapping gave. Every fault is told at once.
@@ -123,15 +123,8 @@ func (r *reader) lines(s *Sale) {
 		name := fmt.Sprintf("line_items[%d]", i)
 		line, refs := r.line(item, name)
 		line.Sold = r.sold(item, s.Order.Currency)
-		at, isKnown := index[line.SKU]
-		if isKnown {
-			r.wrong(name+".quantity", s.Order.Lines[at].Add(line))
-			s.Order.Lines[at].Sold = s.Order.Lines[at].Sold.Plus(line.Sold)
-			continue
-		}
-		index[line.SKU] = len(s.Order.Lines)
-		s.Order.Lines = append(s.Order.Lines, line)
-		s.LineRefs = append(s.LineRefs, refs)
+		s.Given = append(s.Given, GivenLine{line, aliasOf(item), refs})
+		r.wrong(name+".quantity", s.addLine(index, line, refs))
 	}
 }
 

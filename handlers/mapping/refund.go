@@ -15,7 +15,7 @@ import (
 // The fields of an entry of refunds, and of its lines.
 const (
 	refundFields     = "id gateway_id key is amount amount_minor currency at line_items payment chargeback keyless"
-	refundLineFields = "sku quantity"
+	refundLineFields = "sku alias quantity"
 )
 
 const maxRefunds = 5_000
@@ -111,7 +111,7 @@ func counting(m book.Movement, code string) (a money.Amount, counts bool) {
 // refundLines reads the articles that a refund names. A line without a usable SKU or quantity, such as a fee, is no
 // article. A minus sign is left out.
 func (r *reader) refundLines() (lines []book.Line) {
-	index := map[string]int{}
+	index := map[[2]string]int{}
 	for i, v := range r.list("line_items", maxLines) {
 		r.within(fmt.Sprintf("line_items[%d]", i), v, refundLineFields, func(line *reader) {
 			sku, noSKU := ownID("sku", line.fields["sku"], order.Sender{})
@@ -124,10 +124,12 @@ func (r *reader) refundLines() (lines []book.Line) {
 				return
 			}
 			quantity, _ := money.Parse(l.Amount()) // its digits were counted
-			if _, listed := index[sku]; !listed {
-				index[sku], lines = len(lines), append(lines, book.Line{SKU: sku})
+			article := book.Line{SKU: sku, Alias: aliasOf(v)}
+			names := [2]string{sku, article.Alias}
+			if _, listed := index[names]; !listed {
+				index[names], lines = len(lines), append(lines, article)
 			}
-			lines[index[sku]].Quantity = lines[index[sku]].Quantity.Add(quantity)
+			lines[index[names]].Quantity = lines[index[names]].Quantity.Add(quantity)
 		})
 	}
 	return lines

@@ -1,6 +1,7 @@
 package mapping
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -10,7 +11,7 @@ import (
 )
 
 // The fields in which an order and gone tell of money.
-const reportFields = "refunds refunds_complete updated_at payment_names"
+const reportFields = "refunds refunds_complete updated_at payment_names dispute"
 
 const maxPaymentNames = 20
 
@@ -19,6 +20,7 @@ const maxPaymentNames = 20
 func (r *reader) report(payment, code string, givenBack order.Amount) (report *book.Report, counted order.Amount) {
 	report = &book.Report{Payments: r.paymentNames(payment), At: r.millis("updated_at")}
 	report.Complete = r.flag("refunds_complete", true) && r.fields["refunds"] != nil
+	report.Dispute = r.dispute(code)
 	var named, nameless order.Amount
 	var unclear []book.Movement
 	for _, m := range r.refunds(code) {
@@ -41,6 +43,18 @@ func (r *reader) report(payment, code string, givenBack order.Amount) (report *b
 	}
 	report.Movements = append(report.Movements, unclear...)
 	return report, counted
+}
+
+// dispute reads how a dispute stands, at a shop that gives it no id; nil if the mapping does not say.
+func (r *reader) dispute(code string) (m *book.Movement) {
+	if r.fields["dispute"] == nil {
+		return nil
+	}
+	r.within("dispute", r.fields["dispute"], "is amount amount_minor", func(d *reader) {
+		m = &book.Movement{Kind: book.Chargeback, Teller: book.Shop, Way: book.ByGateway, State: cmp.Or(d.progress(), book.Pending)}
+		m.Amount, m.Currency = d.refunded(code)
+	})
+	return m
 }
 
 func sumOf(amount, code string) book.Movement {

@@ -27,6 +27,7 @@ type Sale struct {
 	Number    string              // as the shop and its customer call the order: "#1003"; "" when not given
 	Shipping  order.Sold          // the way of shipping and its price
 	Buyer     Buyer
+	Given     []GivenLine // it is not stored
 }
 
 // guestID is the customer of an order without one. A long order id gives way to its hash.

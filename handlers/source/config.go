@@ -44,6 +44,7 @@ type Config struct {
 	Auth       string            `toml:"auth"`        // how the token is sent: bearer, basic, or a header's name
 	TokenURL   string            `toml:"token-url"`   // where a token is had for the client
 	APIHeaders map[string]string `toml:"api-headers"` // sent with each request, such as Square-Version
+	Causes     map[string]string `toml:"causes"`      // see Causes
 	Pull       *Pull             `toml:"pull"`
 }
 

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"comanda/handlers/mapping"
+	"comanda/handlers/source"
 	"comanda/store"
 )
 
@@ -22,6 +23,7 @@ type Dialect struct {
 	index    int
 	formulas map[string]*mapping.Formula // by key
 	with     map[string]any
+	causes   source.Causes // of the source preset of its vendor
 }
 
 // New compiles family[index], with its flags url and lookup-url. family are the tables that share one kind of tickets.
@@ -32,6 +34,9 @@ func New(family []Config, index int, url, lookupURL string) (d *Dialect, err err
 		return nil, errors.New(faults[0].Says)
 	}
 	d = &Dialect{Config: c, family: family, index: index, formulas: formulas, with: object(c.With)}
+	if same, err := source.Preset(c.Vendor); err == nil {
+		d.causes = same.Causes
+	}
 	d.At, err = c.addresses(url, lookupURL)
 	return d, err
 }
@@ -56,6 +61,9 @@ func (d *Dialect) run(formula string, input any, t ticket) (any, error) {
 	}
 	return d.formulas[formula].Run(input, d.with, t.Key, receipt, t.asked, t.fields)
 }
+
+// Cause explains an answer whose status misleads, or returns "".
+func (d *Dialect) Cause(status int, body []byte) string { return d.causes.Of(status, body) }
 
 // Claims reports whether this target's lane takes the tickets of a gateway. The first one also takes those that none
 // serves, to send them to review.

@@ -36,6 +36,7 @@ type Order struct {
 // Line is a quantity of an article.
 type Line struct {
 	SKU      string       `json:"sku"`
+	Alias    string       `json:"alias,omitempty"` // of a vendor's refund: the order may know the article by this SKU
 	Quantity money.Amount `json:"quantity"`
 	PutBack  money.Amount `json:"put_back,omitzero"` // so much of it returns to the stock
 }
@@ -117,6 +118,9 @@ const (
 	Person  Teller = "person"
 )
 
+// DisputeID begins the OwnID of a dispute that a shop has told of without an id.
+const DisputeID = "dispute-"
+
 // Way is how money has moved. It is "" if no report names the way.
 type Way string
 
@@ -187,6 +191,7 @@ const (
 	PaidUp     Says = "paid"       // an order on credit is paid
 	ToCollect  Says = "collect"    // it counts as paid, and its money is still to be collected
 	Collected  Says = "collected"  // the shop has collected Amount for it
+	Added      Says = "added"      // beyond its decision the order now has the articles Names, each a quantity, a space and a SKU
 	Listed     Says = "listed"     // at the time At the source Word had the refunds Names, and no others
 )
 

@@ -145,6 +145,11 @@ func (w *work) objection(p *Promised) *Question {
 	if h := w.hold(p.Key, p); h.Seq != 0 {
 		return &Question{Topic: AskHeld, Hold: Hold(h.Word), Amount: p.Money(), Answers: []Act{ActNo, ActGiveUp}, Text: holdText(h)}
 	}
+	if slices.ContainsFunc(w.Remarks, func(r Remark) bool {
+		return r.Says == Ask && Topic(r.Word) == AskCorrected && r.Seq > w.confirmed(p.Key, AskCorrected)
+	}) {
+		return &Question{Topic: AskCorrected, Amount: p.Money(), Answers: []Act{ActNo, ActGiveUp}, Text: askTexts[AskCorrected]}
+	}
 	var wait *Question
 	for _, e := range w.entries {
 		if e.host != nil || e.Origin == Ours && e.OrderID == w.Order.ID || w.answered(p, e) {

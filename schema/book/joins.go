@@ -61,6 +61,14 @@ func (w *work) mayJoin(e *entry) bool {
 	return e.host == nil && !e.Struck && e.State != Failed && e.Kind == Refunded && !e.Amount.IsZero() && w.lastWord(e, Parted, Joined).Says != Parted
 }
 
+// dropEchoedDisputes leaves out a shop's word that an order is disputed, if the gateway tells of the dispute itself.
+func (w *work) dropEchoedDisputes() {
+	disputes := slices.DeleteFunc(slices.Clone(w.entries), func(e *entry) bool { return e.Kind != Chargeback || !e.toldBy(Gateway) })
+	w.entries = slices.DeleteFunc(w.entries, func(e *entry) bool {
+		return e.Kind == Chargeback && e.onlyBy(Shop) && slices.ContainsFunc(disputes, func(d *entry) bool { return d.stoodAt(e) })
+	})
+}
+
 // joinAsSaid makes the joins that a person has asked for.
 func (w *work) joinAsSaid() {
 	for _, e := range w.entries {

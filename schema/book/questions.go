@@ -11,7 +11,7 @@ import (
 // Topics lists all topics, the gravest first.
 func Topics() []Topic {
 	return []Topic{AskTwice, AskOverpaid, AskInstead, AskOurs, AskDispute, AskFailed, AskUncovered, AskRest, AskDoubt, AskHeld, AskUncollected, AskFlawed, AskMissing,
-		AskPaidLate, AskStopped, AskAccount}
+		AskCorrected, AskPaidLate, AskStopped, AskAccount}
 }
 
 // questions lists the open questions, the gravest first.
@@ -195,9 +195,10 @@ func (w *work) askOfOrder() (all []Question) {
 
 // askTexts are the sentences of the topics that a remark raises.
 var askTexts = map[Topic]string{
-	AskStopped:  "all the money of this order has gone back outside comanda: its articles that had not gone out are stopped",
-	AskAccount:  "the shop reports this order as paid, and an earlier payment may have been for it or for another debt: check the customer's balance",
-	AskPaidLate: "it was paid at the shop after it was declined, cancelled or taken back: deliver it, or give the money back there",
+	AskStopped:   "all the money of this order has gone back outside comanda: its articles that had not gone out are stopped",
+	AskAccount:   "the shop reports this order as paid, and an earlier payment may have been for it or for another debt: check the customer's balance",
+	AskCorrected: "the shop now names another payment for this order, and comanda keeps the first: check at the gateway which one is right, and that it was not paid twice",
+	AskPaidLate:  "it was paid at the shop after it was declined, cancelled or taken back: deliver it, or give the money back there",
 }
 
 // OwedAll reports whether the customer gets no goods, and so is owed all that was paid.

@@ -14,4 +14,6 @@ type Report struct {
 	Total     *money.Amount // the order's total now, if that may differ from the amount that was paid
 	Ends      Says          // Cancelled, Released or ""
 	AllBack   bool          // all money of the payment has gone back, whatever Movements say
+	Dispute   *Movement     // a chargeback without a name, of a shop that only says how a dispute stands; Failed if there is none
+	Corrects  bool          // the shop has replaced the first of Payments by the others
 }

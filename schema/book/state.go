@@ -81,6 +81,7 @@ func (w *work) readReturns() {
 // findRefunds decides which reports are one refund.
 func (w *work) findRefunds() {
 	w.groupByName()
+	w.dropEchoedDisputes()
 	for _, e := range w.entries {
 		w.strike(e)
 	}
@@ -274,39 +275,6 @@ func (w *work) findLacks() {
 			}
 			p.Lacks = money.Amount{}
 		}
-	}
-}
-
-// countArticles counts the articles that returns and outside refunds name. Those of a return stay back when its money is
-// given up.
-func (w *work) countArticles() {
-	s := w.statement
-	s.Articles = make([]Article, len(w.Order.Lines))
-	bySKU := make(map[string]*Article, len(s.Articles))
-	for i, l := range w.Order.Lines {
-		s.Articles[i] = Article{SKU: l.SKU, Quantity: l.Quantity}
-		bySKU[l.SKU] = &s.Articles[i]
-	}
-	add := func(lines []Line) {
-		for _, l := range lines {
-			if a := bySKU[l.SKU]; a != nil {
-				a.Back, a.PutBack = money.Min(a.Back.Add(l.Quantity), a.Quantity).Short(), a.PutBack.Add(l.PutBack).Short()
-			}
-		}
-	}
-	for _, r := range w.Returns {
-		if r.Promise != Undone {
-			add(r.Lines)
-		}
-	}
-	for _, e := range w.live() {
-		named := slices.ContainsFunc(e.Pays, func(key string) bool { return w.byKey[key] != nil && len(w.byKey[key].Lines) > 0 })
-		if i := slices.IndexFunc(e.Movements, func(m Movement) bool { return len(m.Lines) > 0 }); i >= 0 && e.Counts && !named {
-			add(e.Movements[i].Lines)
-		}
-	}
-	for i, a := range s.Articles {
-		s.Articles[i].Left = a.Quantity.Less(a.Back).Short()
 	}
 }
 

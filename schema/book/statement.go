@@ -111,6 +111,7 @@ type Reduced struct {
 type Article struct {
 	SKU      string       `json:"sku"`
 	Quantity money.Amount `json:"quantity"`
+	Added    money.Amount `json:"added,omitzero"` // of Quantity: the shop added it after the decision, so comanda took no stock for it
 	Back     money.Amount `json:"given_back"`
 	PutBack  money.Amount `json:"put_back"` // returns to the stock, or has
 	Left     money.Amount `json:"left"`
@@ -130,17 +131,18 @@ const (
 
 // The other topics.
 const (
-	AskOurs     Topic = "ours"      // An answer was lost. Is the new refund Refund, of the same amount, ours?
-	AskRest     Topic = "rest"      // The return Return, or else the order, lacks Amount, and no ticket will pay it.
-	AskFailed   Topic = "failed"    // The refund Refund, made elsewhere, has failed.
-	AskMissing  Topic = "missing"   // The shop no longer lists its record Refund.
-	AskDispute  Topic = "dispute"   // The customer disputes Amount; it parks the tickets of waiting returns.
-	AskTwice    Topic = "twice"     // The return Return was paid twice, by Amount.
-	AskOverpaid Topic = "overpaid"  // Amount more has gone back than was paid.
-	AskStopped  Topic = "stopped"   // The shop cancelled an accepted order.
-	AskFlawed   Topic = "flawed"    // The refund Refund has a Flaw.
-	AskAccount  Topic = "account"   // The shop reports the order as paid, and an earlier payment may have been for it or for another.
-	AskPaidLate Topic = "paid_late" // It was paid at the shop after it was declined, cancelled or taken back.
+	AskOurs      Topic = "ours"      // An answer was lost. Is the new refund Refund, of the same amount, ours?
+	AskRest      Topic = "rest"      // The return Return, or else the order, lacks Amount, and no ticket will pay it.
+	AskFailed    Topic = "failed"    // The refund Refund, made elsewhere, has failed.
+	AskMissing   Topic = "missing"   // The shop no longer lists its record Refund.
+	AskDispute   Topic = "dispute"   // The customer disputes Amount; it parks the tickets of waiting returns.
+	AskTwice     Topic = "twice"     // The return Return was paid twice, by Amount.
+	AskOverpaid  Topic = "overpaid"  // Amount more has gone back than was paid.
+	AskStopped   Topic = "stopped"   // The shop cancelled an accepted order.
+	AskFlawed    Topic = "flawed"    // The refund Refund has a Flaw.
+	AskAccount   Topic = "account"   // The shop reports the order as paid, and an earlier payment may have been for it or for another.
+	AskPaidLate  Topic = "paid_late" // It was paid at the shop after it was declined, cancelled or taken back.
+	AskCorrected Topic = "corrected" // The shop has replaced the id of its payment; it parks the tickets of waiting returns.
 )
 
 // Question is a matter that waits for a person.

@@ -72,13 +72,19 @@ const (
 
 func (tx *Tx) planBooking(orderID, source string, r book.Report) (b booking, err error) {
 	names := slices.DeleteFunc(slices.Clone(r.Payments), func(name string) bool { return name == "" })
-	reported := reportedMovements(r)
+	dispute, err := tx.nextDispute(orderID, r)
+	if err != nil {
+		return b, err
+	}
+	reported := append(reportedMovements(r), dispute...)
 	if len(names) == 0 && len(reported) == 1 && orderID == "" && reported[0].Payment != "" {
 		names = []string{reported[0].Payment}
 	}
 	things, err := tx.thingsOf(names)
 	if len(things) > 1 {
-		b.things = things
+		if b.things = things; r.Corrects {
+			b.remarks = []book.Remark{{Says: book.Ask, Word: string(book.AskCorrected), Names: names}}
+		}
 	}
 	if b.orderID = orderID; err != nil || len(reported) == 0 && r.Total == nil && r.Ends == "" && !r.Complete {
 		return b, err
@@ -98,9 +104,11 @@ func (tx *Tx) planBooking(orderID, source string, r book.Report) (b booking, err
 			b.movements, known = append(b.movements, m), append(known, m)
 		}
 	}
-	if b.orderID != "" {
-		b.remarks, err = tx.newRemarks(b.orderID, source, r)
+	if b.orderID == "" {
+		return b, nil
 	}
+	fresh, err := tx.newRemarks(b.orderID, source, r)
+	b.remarks = append(b.remarks, fresh...)
 	return b, err
 }
 

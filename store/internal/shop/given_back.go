@@ -114,7 +114,7 @@ func (g GivenBack) Part(id string) (Part, bool) {
 // AllPutBack reports whether the parts return the whole of an article to the stock.
 func (g GivenBack) AllPutBack(l LeftLine) bool {
 	return slices.ContainsFunc(g.Statement.Articles, func(a book.Article) bool {
-		return a.SKU == l.SKU && !a.PutBack.IsZero() && !a.Quantity.Above(a.PutBack)
+		return a.SKU == l.SKU && !a.PutBack.IsZero() && !a.Quantity.Less(a.Added).Above(a.PutBack)
 	})
 }
 

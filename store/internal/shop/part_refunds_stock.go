@@ -51,7 +51,7 @@ func (tx *Tx) planLines(b *OrderBook, typed []PartLine, restock bool) ([]book.Li
 		}
 		line, out := book.Line{SKU: l.SKU, Quantity: quantity}, false
 		if out, err = tx.inLedger(outbox.Key(outbox.LedgerInventory, b.OrderID, l.SKU)); restock || can && !out && !b.AtTill {
-			line.PutBack = money.Min(quantity, b.Articles[i].Quantity.Less(b.Articles[i].PutBack))
+			line.PutBack = money.Min(quantity, b.Articles[i].Quantity.Less(b.Articles[i].Added).Less(b.Articles[i].PutBack))
 		}
 		all = append(all, line)
 	}

@@ -113,6 +113,7 @@ var remarkSentences = map[book.Says]string{
 	book.PaidUp:     "the shop reports the order as paid",
 	book.ToCollect:  "the order's money is still to be collected",
 	book.Collected:  "the shop has collected {Sum}",
+	book.Added:      "the shop changed the order's articles",
 	book.Listed:     "the shop listed all its refunds of the order",
 	book.Pays:       "a person says that the refund of {Sum} was made in place of {Key}",
 	book.NotPays:    "a person says that the refund of {Sum} was not made in place of {Key} after all",
@@ -132,7 +133,7 @@ func (b bookStory) tellRemark(r book.Remark) {
 	if r.Refund != 0 {
 		amount, detail = b.refunds[r.Refund].Amount, b.refunds[r.Refund].Reference
 	}
-	if r.Says == book.Listed {
+	if r.Says == book.Listed || r.Says == book.Added || r.Word == string(book.AskCorrected) {
 		detail = strings.Join(r.Names, ", ")
 	}
 	b.say(r.Seq, r.At, "remark", "remark_"+string(r.Says), cmp.Or(remarkSentences[r.Says], string(r.Says)), detail,
