@@ -80,10 +80,11 @@ func (l *lane) getReady(ctx context.Context, j *job) (e end, over bool, err erro
 	interrupted := l.timeRequest(ctx)
 	switch err := l.prepare(ctx, j); {
 	case errors.As(err, &unprepared):
+		unprepared.Detail = j.outgoing.Hide(unprepared.Detail)
 		e, err = l.settleUnprepared(j, unprepared.Reply, interrupted(), true)
 		return e, true, err
 	case err != nil:
-		return l.parkAs(*j, "undecodable", err.Error()), true, nil
+		return l.parkAs(*j, "undecodable", j.outgoing.Hide(err.Error())), true, nil
 	case reads:
 		return l.readList(ctx, j)
 	}
@@ -155,6 +156,7 @@ func (l *lane) step(ctx context.Context, j *job) (e end, more bool, err error) {
 		return e, false, err
 	case stepSend:
 		reply := l.send(sending, begun.Letter)
+		reply.Detail = j.outgoing.Hide(reply.Detail)
 		e, err = l.settle(j, past, begun.ID, reply, interrupted())
 		return e, false, err
 	}

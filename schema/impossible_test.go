@@ -201,6 +201,7 @@ var impossible = []struct {
 	{"one key that moves stock twice", insert("stock_moves") + "; " + insert("stock_moves", "seq", "2"), "UNIQUE constraint failed: stock_moves.move_key"},
 	{"another past of the stock", insert("stock_moves") + "; UPDATE stock_moves SET change = '2'", "stock_moves is append-only"},
 	{"a shorter past of the stock", insert("stock_moves") + "; DELETE FROM stock_moves", "stock_moves is append-only"},
+	{"a ticket that comes after itself", insert("turns", "after_id", "2"), "turns_follow_the_ids"},
 	{"two epochs of one series", insert("till_series") + "; " + insert("till_series", "epoch", "1"), "UNIQUE constraint failed: till_series.series"},
 	{"an act of no kind at a till", insert("till_journal", "kind", "'theft'"), "till_journal_kind"},
 	{"a sale with the number 0", insert("till_journal", "n", "0"), "till_journal_n"},

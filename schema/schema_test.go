@@ -176,8 +176,12 @@ var good = map[string][]string{
 	"classes":          {"order_id", "'o'", "class", "'tea'", "classified_by", "'model m'", "failure", "''", "tries", "1", "classified_at", "1"},
 	"articles": {"sku", "'A'", "sku_key", "''", "name", "'a'", "name_fold", "''", "barcodes", "''", "unit", "'piece'", "price", "''",
 		"currency", "''", "tax_rate", "''", "minimum", "''", "archived", "0", "stock", "''", "low", "0", "counted_seq", "0"},
-	"stock_moves": {"seq", "1", "move_key", "'k'", "sku", "''", "kind", "'sold'", "quantity", "''", "change", "''", "cause_seq", "1", "order_id", "''", "note", "''", "who", "''", "at", "1"},
-	"till_series": {"epoch", "0", "series", "'KDRTV'"},
+	"stock_moves":      {"seq", "1", "move_key", "'k'", "sku", "''", "kind", "'sold'", "quantity", "''", "change", "''", "cause_seq", "1", "order_id", "''", "note", "''", "who", "''", "at", "1"},
+	"turns":            {"ticket_id", "2", "after_id", "1"},
+	"private_letters":  {"ticket_id", "1", "body", "X'7B7D'"},
+	"handovers":        {"order_id", "'o'"},
+	"handover_details": {"order_id", "'o'", "source", "'shop'", "noted_at", "1", "sale", "'{}'", "buyer", "''"},
+	"till_series":      {"epoch", "0", "series", "'KDRTV'"},
 	"till_journal": {"seq", "1", "kind", "'sale'", "act_id", "'1'", "digest", "''", "series", "''", "n", "1", "till", "''", "drawer", "1", "order_id", "''",
 		"currency", "''", "total", "''", "rounding", "''", "change", "''", "line_items", "''", "payments", "''", "closing", "''", "note", "''", "who", "''", "at", "1"},
 	"drawers":       {"till", "''", "currency", "''", "id", "1", "opened_at", "1", "sums", "''"},
@@ -211,6 +215,7 @@ func insert(table string, changes ...string) string {
 func TestGoodRowsAreTaken(t *testing.T) {
 	db, _ := newFile(t)
 	mustExec(t, db, insert("outbox"))
+	mustExec(t, db, insert("outbox", "idempotency_key", "'later'"))
 	mustExec(t, db, insert("accounts"))
 	mustExec(t, db, insert("deliveries"))
 	for table := range good {

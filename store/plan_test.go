@@ -71,7 +71,7 @@ func plans() []struct{ name, text, want string } {
 		{"attempts", sqlText("outbox.sqlAttempts"), "SEARCH attempts USING INDEX attempts_ticket_id (ticket_id=?)"},
 		{"order's tickets", outbox.SQLOrderTickets, "SEARCH outbox USING INDEX outbox_order_id (aggregate_id=?)"},
 		{"duplicates", sqlText("views.sqlDuplicateEffects"), "SCAN d | CORRELATED SCALAR SUBQUERY 2 | CO-ROUTINE two | SEARCH external_effects_log USING COVERING INDEX external_effects_log_key (effect_key=?) | SCAN two"},
-		{"oldest pending", sqlText("views.sqlOldestPending"), "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?) | SCALAR SUBQUERY 2 | SEARCH outbox USING COVERING INDEX outbox_pending | LIST SUBQUERY 1 | SCAN outbox USING INDEX outbox_accepted | CREATE BLOOM FILTER"},
+		{"oldest pending", sqlText("views.sqlOldestPending"), "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?) | SCALAR SUBQUERY 4 | SEARCH outbox USING COVERING INDEX outbox_pending | LIST SUBQUERY 1 | SCAN outbox USING INDEX outbox_accepted | CREATE BLOOM FILTER | LIST SUBQUERY 3 | SCAN turns USING COVERING INDEX turns_after | SEARCH earlier EXISTS USING INTEGER PRIMARY KEY (rowid=?) | CREATE BLOOM FILTER"},
 		{"pending at the target", outbox.SQLAtTarget, "SCAN outbox USING INDEX outbox_accepted"},
 		{"depth at the target", outbox.SQLDepthAtTarget, "SCAN outbox USING INDEX outbox_accepted"},
 		{"tickets", outbox.TicketLists[""].All, "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?) | LIST SUBQUERY 1 | SEARCH outbox USING INTEGER PRIMARY KEY (rowid<?)"},

@@ -48,7 +48,7 @@ func TestRulesThroughACompensation(t *testing.T) {
 	s.bring(2, "pending")
 	s.do(func(tx *Tx) error { _, err := tx.BuryLine(s.tokens[0], s.ids[0], "sold out"); return err })
 	s.do(func(tx *Tx) error { return recordShop(tx, "P") })
-	wantNotes(t, s.db, "pending", "done:inventory:O:B failed:inventory:O:A decided:refund:O decided:inventory:P:A decided:inventory:P:B decided:inventory:P:C%3A%25")
+	wantNotes(t, s.db, "pending", "done:inventory:O:B failed:inventory:O:A decided:refund:O decided:inventory:P:A decided:inventory:P:B decided:inventory:P:C%3A%25 order.accepted:P")
 	const want = `{"cause":"inventory:O:A","customer_id":"C","moment":"inventory.failed","order_id":"O","quantity":2,"reason":"sold out","refs":{},"sku":"A"}`
 	if got := ticket(t, s.db, 5).Payload; got != want {
 		t.Errorf("the payload is %s, want %s", got, want)

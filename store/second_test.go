@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"comanda/store/internal/engine/postgres"
+	"comanda/store/internal/outbox"
 
 	"comanda/store/internal/shop"
 	"comanda/store/internal/views"
@@ -125,7 +126,7 @@ func TestUpkeepOnServer(t *testing.T) {
 		})
 	}
 	update(t, db, func(tx *Tx) error {
-		return shop.Overwriting(tx.shopTx, func() error { return tx.sql().ExecAll(shop.SQLPruneTicket, 1) })
+		return outbox.Overwriting(tx.outboxTx, func() error { return tx.sql().ExecAll(shop.SQLPruneTicket, 1) })
 	})
 	if m, err := db.Metrics(ctx); err != nil || m.TicketsEver != 2 || m.DatabaseBytes == 0 {
 		t.Errorf("metrics: %+v, %v", m, err)

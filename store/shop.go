@@ -22,6 +22,7 @@ type (
 	Decision       = shop.Decision
 	Delivery       = shop.Delivery
 	DeliveryCount  = shop.DeliveryCount
+	Details        = shop.Details
 	Entry          = shop.Entry
 	Event          = shop.Event
 	GivenBack      = shop.GivenBack

@@ -10,7 +10,7 @@ import (
 func (g Graph) WithRule(moment, ticket string) Graph {
 	name, stage, _ := strings.Cut(moment, ".")
 	from := director
-	if stage != "decided" {
+	if stage != "decided" && name != "order" {
 		from = g.effectOf(name)
 	}
 	g.edges = append(g.Edges(), Edge{From: from, To: ticket, Kind: "write", Label: moment})

@@ -33,10 +33,12 @@ func (b *Inbox) Forget(ctx context.Context) (string, error) {
 		if err == nil {
 			old, err = b.director.DB.Horizon(ctx, keep)
 		}
-		for n := forgetAtOnce; n > 0 && err == nil; total += n {
+		for n, addresses := forgetAtOnce, 0; n+addresses > 0 && err == nil; total += n {
 			time.Sleep(forgetPause)
 			err = b.director.DB.Update(ctx, func(tx *store.Tx) (err error) {
-				n, err = tx.DropBodies(row.Name, old.Before(), forgetAtOnce)
+				if n, err = tx.DropBodies(row.Name, old.Before(), forgetAtOnce); err == nil {
+					addresses, err = tx.DropAddresses(row.Name, old.Before(), forgetAtOnce)
+				}
 				return err
 			})
 		}

@@ -238,6 +238,9 @@ func (s *sale) put(tx *store.Tx, state, cause string) error {
 	if err := tx.PutSale(s.row(state, cause)); err != nil {
 		return err
 	}
+	if err := s.noteDetails(tx); err != nil {
+		return err
+	}
 	r := s.refunds()
 	if total := cmp.Or(s.result.Report.Total, &s.result.Sale.Order.Amount); !total.Equal(s.Order.Amount) {
 		r.Total = total

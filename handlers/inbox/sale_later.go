@@ -122,7 +122,10 @@ func (s *sale) decidedBefore(tx *store.Tx, row store.Sale, standing store.Order)
 	if err != nil {
 		return err
 	}
-	if first, err := s.settled(tx, store.DeliveryKnown, c.reason()); err != nil || !first || !c.any() {
+	if first, err := s.settled(tx, store.DeliveryKnown, c.reason()); err != nil || !first {
+		return err
+	}
+	if err := s.noteDetails(tx); err != nil || !c.any() {
 		return err
 	}
 	if len(c.differs) > 0 {
@@ -206,6 +209,9 @@ func (s *sale) isKnown(tx *store.Tx) (bool, error) {
 	}
 	standing, decided, err := tx.Order(row.OrderID)
 	if err != nil {
+		return false, err
+	}
+	if news, err := s.hasNewDetails(tx); err != nil || news && (decided || row.State == store.SaleHeld) {
 		return false, err
 	}
 	if decided {

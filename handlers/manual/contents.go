@@ -14,7 +14,7 @@ var groups = []struct {
 	{"Try it", "Pruébelo", []string{"try", "lesson"}},
 	{"Run a shop", "Atienda la tienda", []string{"console", "sell", "attention", "returns", "outage", "day", "credit", "articles", "spreadsheets", "setup"}},
 	{"Connect and install", "Conecte e instale", []string{
-		"box", "connect", "gateway", "access", "operate", "backup", "upgrading", "forget", "litestream", "postgres", "move", "centre",
+		"box", "connect", "gateway", "handover", "access", "operate", "backup", "upgrading", "forget", "litestream", "postgres", "move", "centre",
 	}},
 	{"Program against it", "Programe con comanda", []string{"orders", "till", "api", "sales", "problems", "mapping", "effects", "services", "answers", "file"}},
 	{"Reference", "Referencia", []string{"glossary", "commands", "settings", "metrics", "limits"}},

@@ -23,7 +23,7 @@ type Sale struct {
 	GivenBack order.Amount        // the sum of the vendor's refunds that count; Result.Report has them one by one
 	Refs      map[string]string   // payment, order, location …; nil when there are none
 	LineRefs  []map[string]string // by line of Order; nil for lines without any
-	NetLines  bool                // the vendor has taken the refunded articles out of the lines; it is not stored
+	NetLines  bool                // the vendor has taken the refunded articles out of the lines
 	Number    string              // as the shop and its customer call the order: "#1003"; "" when not given
 	Shipping  order.Sold          // the way of shipping and its price
 	Buyer     Buyer
@@ -57,6 +57,7 @@ type stored struct {
 	Lines      []storedLine      `json:"line_items"`
 	Number     string            `json:"number,omitempty"`
 	Shipping   order.Sold        `json:"shipping,omitzero"`
+	NetLines   bool              `json:"line_items_net,omitempty"`
 }
 
 type storedLine struct {
@@ -71,7 +72,7 @@ func (s *Sale) JSON() []byte {
 	o := s.Order
 	form := stored{EventID: o.EventID, OrderID: o.OrderID, CustomerID: o.CustomerID, Guest: s.Guest, Amount: o.Amount.String(), Currency: o.Currency,
 		Unpaid: o.Unpaid, Collect: s.Collect, PaidAt: s.PaidAt.UTC(), CreatedAt: s.CreatedAt.UTC(), Refs: s.Refs, Lines: make([]storedLine, len(o.Lines)),
-		Number: s.Number, Shipping: s.Shipping}
+		Number: s.Number, Shipping: s.Shipping, NetLines: s.NetLines}
 	if !o.Deposit.IsZero() {
 		form.Deposit = o.Deposit.String()
 	}
@@ -100,7 +101,8 @@ func Read(text []byte) (*Sale, error) {
 		return nil, fmt.Errorf("read a stored order: %w", err)
 	}
 	o := &order.Order{EventID: form.EventID, OrderID: form.OrderID, CustomerID: form.CustomerID, Currency: form.Currency, Unpaid: form.Unpaid, RawLines: len(form.Lines)}
-	s := &Sale{Order: o, Guest: form.Guest, Collect: form.Collect, PaidAt: form.PaidAt, CreatedAt: form.CreatedAt, Refs: form.Refs, Number: form.Number, Shipping: form.Shipping}
+	s := &Sale{Order: o, Guest: form.Guest, Collect: form.Collect, PaidAt: form.PaidAt, CreatedAt: form.CreatedAt, Refs: form.Refs,
+		Number: form.Number, Shipping: form.Shipping, NetLines: form.NetLines}
 	var err error
 	if o.Amount, err = order.ParseAmount(form.Amount, form.Currency); err != nil {
 		return nil, fmt.Errorf("read a stored order: amount %w", err)

@@ -70,9 +70,12 @@ const SQLPendingTypes = `/*SQLite*/ WITH RECURSIVE kinds(kind) AS (
 	OR EXISTS (SELECT 1 FROM outbox WHERE status = 'pending' AND effect_type = kind AND due_at > 0) ORDER BY kind*/`
 
 // The oldest new tickets of a type: they lie in id order at due_at = 0 in outbox_pending.
-const sqlNew = `SELECT id FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at = 0
-	/*SQLite*/ /*PostgreSQL AND id >= coalesce((SELECT floor FROM queue_floors WHERE effect_type = $1), -9223372036854775808)*/
-	ORDER BY id LIMIT $2`
+const (
+	selectNew = `SELECT id FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at = 0
+	/*SQLite*/ /*PostgreSQL AND id >= coalesce((SELECT floor FROM queue_floors WHERE effect_type = $1), -9223372036854775808)*/`
+	oldestFirst = ` ORDER BY id LIMIT $2`
+	sqlNew      = selectNew + oldestFirst
+)
 
 // Tickets whose due time has passed, or lies more than LongestWait ahead.
 const sqlDelayed = `SELECT id FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at > 0 AND due_at <= $2
@@ -89,7 +92,7 @@ func (tx *Tx) due(kinds []string, limit int) ([]int64, error) {
 	var ids []int64
 	read := limit + tx.db.skipped.len()
 	for _, kind := range kinds {
-		fresh, err := engine.Collect(tx.sql, sqlNew, []any{kind, read}, engine.ScanID)
+		fresh, err := engine.Collect(tx.sql, sqlNewOf(kind), []any{kind, read}, engine.ScanID)
 		if err != nil {
 			return nil, err
 		}

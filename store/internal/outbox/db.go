@@ -123,7 +123,8 @@ type Tx struct {
 	now   int64
 	wake  bool // a ticket became due
 
-	readOnly bool
+	readOnly    bool
+	overwriting bool // see Overwriting
 
 	oneByOne   bool      // see forTickets
 	claimBegan time.Time // pauses that end after it still count, so that one claim tries a skipped ticket once

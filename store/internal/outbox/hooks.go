@@ -53,17 +53,19 @@ func (noHooks) ClockSet(int64, string) error      { return nil }
 func (noHooks) EpochBegins() error                { return nil }
 func (noHooks) BeforeCommit() error               { return nil }
 
-// OrderSQL answers the outbox's two questions about the order of a ticket. The answers are SQL expressions for a row of
+// OrderSQL answers the outbox's questions about the order of a ticket. The answers are SQL expressions for a row of
 // outbox, because a claim asks them of many tickets in one statement.
 type OrderSQL struct {
-	Refs  string // a vendor's ids of the order as a JSON object, or the empty text
-	InGap string // whether the original of a restored file may have known the order before the epoch e
+	Refs    string // a vendor's ids of the order as a JSON object, or the empty text
+	InGap   string // whether the original of a restored file may have known the order before the epoch e
+	Private string // personal data for the request as a JSON object, or the empty text
 }
 
 // The places of those expressions in a statement, each with its answer in an outbox by itself.
 const (
-	orderRefs  = `/* refs */ ''`
-	orderInGap = `/* in gap */ outbox.seq < e.seq`
+	orderRefs    = `/* refs */ ''`
+	orderInGap   = `/* in gap */ outbox.seq < e.seq`
+	orderPrivate = `/* private */ ''`
 )
 
 // Fill puts the expressions into a statement.
@@ -71,5 +73,6 @@ func (o OrderSQL) Fill(text string) string {
 	if o == (OrderSQL{}) {
 		return text
 	}
+	text = strings.ReplaceAll(text, orderPrivate, o.Private)
 	return strings.ReplaceAll(strings.ReplaceAll(text, orderRefs, o.Refs), orderInGap, o.InGap)
 }

@@ -32,6 +32,7 @@ type Outgoing struct {
 	FrozenFor  string // Letter.For of that letter
 	WentOut    bool   // a send of it is in doubt, or its effect is in the ledger
 	Receipt    string // the target's own id of the effect, if an answer to this key has named one
+	Private    string // the members that were added to Payload and are personal data, as a JSON object; "" without any
 }
 
 // Refs are the vendor's ids for a ticket: its order's, and over them those in its payload. None is "".
@@ -61,20 +62,22 @@ const LastReceipt = `coalesce((SELECT receipt FROM attempts WHERE ` + UnderKey +
 
 const sqlOutgoing = `SELECT aggregate_id, payload, idempotency_key, created_at, ` + orderRefs + `, coalesce(wire_key, ''),
 	coalesce(json_extract(wire_head, '$.for'), ''), coalesce((` + SQLShop + `), ''), (SELECT count(*) FROM retired_keys WHERE ticket_id = $1),
-	` + LastReceipt + `, EXISTS (` + sqlHasUnknown + `) OR EXISTS (SELECT 1 FROM ledger WHERE effect_key = idempotency_key) FROM outbox WHERE id = $1`
+	` + LastReceipt + `, EXISTS (` + sqlHasUnknown + `) OR EXISTS (SELECT 1 FROM ledger WHERE effect_key = idempotency_key),
+	` + orderPrivate + ` FROM outbox WHERE id = $1`
 
 // Outgoing reads a ticket for its target's client, or returns ErrNotFound.
 func (tx *Tx) Outgoing(ticket int64, ledgerType string) (Outgoing, error) {
 	o := Outgoing{LedgerType: ledgerType}
-	found, err := tx.sql.Find(tx.db.orders.Fill(sqlOutgoing), []any{ticket}, &o.OrderID, &o.Payload, &o.EffectKey, &o.CreatedAt, &o.SaleRefs, &o.Key, &o.FrozenFor, &o.Shop, &o.Retired, &o.Receipt, &o.WentOut)
-	if err == nil && !found {
+	found, err := tx.sql.Find(tx.db.orders.Fill(sqlOutgoing), []any{ticket}, &o.OrderID, &o.Payload, &o.EffectKey, &o.CreatedAt, &o.SaleRefs, &o.Key, &o.FrozenFor, &o.Shop, &o.Retired, &o.Receipt, &o.WentOut, &o.Private)
+	if o.Payload = withPrivate(o.Payload, o.Private); err == nil && !found {
 		err = ErrNotFound
 	}
 	return o, err
 }
 
 const (
-	sqlFrozen = `SELECT coalesce(wire_key, ''), wire_body, coalesce(wire_head, '{}') FROM outbox WHERE id = $1 AND status = 'processing' AND claim_token = $2`
+	sqlFrozen = `SELECT coalesce(wire_key, ''), coalesce(wire_body, apart.body), coalesce(wire_head, '{}'), apart.body IS NOT NULL OR ` + orderPrivate + ` <> ''
+	FROM outbox LEFT JOIN private_letters AS apart ON apart.ticket_id = id WHERE id = $1 AND status = 'processing' AND claim_token = $2`
 	// The trigger outbox_wire_is_frozen guards the letter from then on.
 	sqlFreeze = `UPDATE outbox SET wire_key = $2, wire_body = $3, wire_head = $4 WHERE id = $1`
 )
@@ -85,7 +88,8 @@ const (
 func (tx *Tx) freeze(b Begin) (l Letter, ours bool, err error) {
 	var was Letter
 	var head []byte
-	if ours, err = tx.sql.Find(sqlFrozen, []any{b.Ticket, b.Token}, &was.Key, &was.Body, &head); err != nil || !ours {
+	var private bool
+	if ours, err = tx.sql.Find(tx.db.orders.Fill(sqlFrozen), []any{b.Ticket, b.Token}, &was.Key, &was.Body, &head, &private); err != nil || !ours {
 		return l, false, err
 	}
 	l = b.Letter
@@ -110,7 +114,13 @@ func (tx *Tx) freeze(b Begin) (l Letter, ours bool, err error) {
 	}
 	l.For = b.Address
 	head, _ = json.Marshal(l) // texts always can be
-	n, err := tx.sql.Exec(sqlFreeze, b.Ticket, l.Key, l.Body, string(head))
+	body := l.Body
+	if private {
+		if body, err = nil, tx.freezeApart(b.Ticket, l.Body); err != nil {
+			return l, true, err
+		}
+	}
+	n, err := tx.sql.Exec(sqlFreeze, b.Ticket, l.Key, body, string(head))
 	return l, n > 0, err
 }
 

@@ -2,6 +2,7 @@ package retain
 
 import (
 	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
 	"comanda/store/internal/shop"
 )
 
@@ -23,7 +24,7 @@ func (tx *Tx) DropBodies(source string, before int64, limit int) (dropped int, e
 	if err != nil || len(ids) == 0 {
 		return 0, err
 	}
-	err = shop.Overwriting(tx.shopTx, func() error {
+	err = outbox.Overwriting(tx.outboxTx, func() error {
 		for bytes := 0; dropped < len(ids) && bytes < shop.PageBytes; dropped++ {
 			size, err := tx.dropBody(ids[dropped])
 			if err != nil {

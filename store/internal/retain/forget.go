@@ -211,6 +211,9 @@ func (tx *Tx) forgetOrder(orderID string, spellings []string, seal Seal, checkOn
 	if err != nil {
 		return err
 	}
+	if err := tx.forgetHandover(orderID); err != nil {
+		return err
+	}
 	return tx.sql.ExecAll(sqlForgetOrder, orderID, customer)
 }
 

@@ -50,8 +50,8 @@ const sqlHasBook = `SELECT 1 FROM remarks WHERE order_id = $1 UNION ALL SELECT 1
 	UNION ALL SELECT 1 FROM movements WHERE order_id = $1 AND kind <> 'payment' LIMIT 1`
 
 func (tx *Tx) gate(t outbox.Ticket) (v verdict, err error) {
-	refund := outbox.IsRefund(t.EffectType)
-	if !refund {
+	refund, handsOn := outbox.IsRefund(t.EffectType), momentOf(t) != ""
+	if !refund && !handsOn {
 		if t.EffectType != outbox.TicketInventorySync && t.EffectType != outbox.TicketInventoryRelease {
 			return v, nil
 		}
@@ -69,6 +69,9 @@ func (tx *Tx) gate(t outbox.Ticket) (v verdict, err error) {
 		}
 		return verdict{}, nil
 	case err != nil:
+		return v, err
+	case handsOn && !refund:
+		v.why, err = tx.gateHandover(v.book, t)
 		return v, err
 	case !refund:
 		if t, err = tx.Ticket(t.ID); err != nil { // a claim does not read when it was made

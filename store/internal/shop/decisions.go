@@ -141,6 +141,9 @@ func (tx *Tx) Record(d Decision) (int, error) {
 		if err := tx.bookDecision(d); err != nil {
 			return 0, err
 		}
+		if err := tx.beginHandover(d); err != nil {
+			return 0, err
+		}
 	}
 	if d.Order != nil && !d.Delivered {
 		tx.sql.Decided()

@@ -154,7 +154,7 @@ func (tx *Tx) RetryDelivery(id int64) (bool, error) {
 	if err != nil || n == 0 {
 		return false, err
 	}
-	return true, Overwriting(tx, func() error {
+	return true, outbox.Overwriting(tx.outboxTx, func() error {
 		_, err := tx.sql.Exec(SQLForgetAnswer, id)
 		return err
 	})

@@ -6,7 +6,7 @@ import (
 )
 
 // OrderSQL answers the outbox's questions about an order.
-var OrderSQL = outbox.OrderSQL{Refs: SaleRefs, InGap: inGap}
+var OrderSQL = outbox.OrderSQL{Refs: SaleRefs, InGap: inGap, Private: orderBuyer}
 
 // BodyText is the column body as text. PostgreSQL's cast would give hex digits.
 const BodyText = `/*SQLite*/ CAST(body AS TEXT) /*PostgreSQL as_text(body)*/`

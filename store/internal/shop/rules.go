@@ -13,10 +13,11 @@ type Rule struct {
 	Ticket string `toml:"ticket" json:"ticket"` // the name of an [effect.NAME]
 }
 
-// Moments are the values of Rule.On: an effect's name in the ledger, and a stage of one of its tickets.
+// Moments are the values of Rule.On: an effect's name in the ledger, and a stage of one of its tickets; or a
+// moment of an order.
 func Moments() []string {
 	return []string{"refund.decided", "refund.done", "refund.failed", "inventory.decided", "inventory.done", "inventory.failed",
-		"part_refund.decided", "part_refund.done", "part_refund.failed"}
+		"part_refund.decided", "part_refund.done", "part_refund.failed", OrderAccepted, OrderChanged, OrderCancelled}
 }
 
 const (

@@ -88,10 +88,11 @@ func (tx *Tx) count(c *Counts, text string, args ...any) error {
 }
 
 // The plus keeps SQLite from looking for the smallest id along the primary key, past all that is done.
-const sqlOldestPending = `SELECT created_at FROM outbox WHERE id = (SELECT min(+id) FROM outbox WHERE status = 'pending' AND effect_type <> '` + outbox.Centre + `' AND ` + outbox.NotAccepted + `)`
+const sqlOldestPending = `SELECT created_at FROM outbox WHERE id = (SELECT min(+id) FROM outbox WHERE status = 'pending' AND effect_type <> '` + outbox.Centre + `' AND ` + outbox.NotAccepted + `
+	AND ` + outbox.NotHeldBack + `)`
 
 // OldestPending is the age of the oldest pending ticket that no target has accepted, in milliseconds; 0 when there is none.
-// A report to a centre does not count.
+// A report to a centre does not count, nor does a ticket that waits for another.
 func (tx *Tx) OldestPending() (int64, error) {
 	var created int64
 	found, err := tx.sql.Find(sqlOldestPending, nil, &created)

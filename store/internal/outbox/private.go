@@ -1,0 +1,113 @@
+package outbox
+
+import (
+	"encoding/json"
+	"regexp"
+	"strings"
+
+	"comanda/store/internal/engine"
+)
+
+// A higher layer may have personal data for a ticket's request. It is never in the ticket's row, which pages and receipts
+// print, and whose updates leave old copies in the file: it joins the payload on the way out, and its letter is frozen apart.
+
+// withPrivate adds the members of the JSON object private to those of a payload.
+func withPrivate(payload, private string) string {
+	rest, isObject := strings.CutPrefix(payload, `{"`)
+	if members, has := strings.CutSuffix(private, "}"); isObject && has && members != "{" {
+		return members + `,"` + rest
+	}
+	return payload
+}
+
+var word = regexp.MustCompile(`[\pL\pN]{3,}`)
+
+// Hide takes the words of a ticket's personal data out of a text, such as a target's reason for a refusal.
+func (o Outgoing) Hide(text string) string {
+	var private any
+	if o.Private == "" || json.Unmarshal([]byte(o.Private), &private) != nil {
+		return text
+	}
+	hidden := map[string]bool{}
+	collectWords(private, hidden)
+	return word.ReplaceAllStringFunc(text, func(w string) string {
+		if hidden[strings.ToLower(w)] {
+			return "…"
+		}
+		return w
+	})
+}
+
+func collectWords(v any, into map[string]bool) {
+	switch v := v.(type) {
+	case string:
+		for _, w := range word.FindAllString(strings.ToLower(v), -1) {
+			into[w] = true
+		}
+	case map[string]any:
+		for _, member := range v {
+			collectWords(member, into)
+		}
+	}
+}
+
+const (
+	sqlDropPrivateLetter = `DELETE FROM private_letters WHERE ticket_id = $1`
+	sqlKeepPrivateLetter = `INSERT INTO private_letters (ticket_id, body) VALUES ($1, $2)`
+)
+
+func (tx *Tx) freezeApart(ticket int64, body []byte) error {
+	return Overwriting(tx, func() error {
+		_, err := tx.sql.Exec(sqlDropPrivateLetter, ticket)
+		if err == nil && body != nil {
+			_, err = tx.sql.Exec(sqlKeepPrivateLetter, ticket, body)
+		}
+		return err
+	})
+}
+
+// By outbox_order_id.
+const sqlPrivateLetters = `SELECT id, status = 'discarded' FROM outbox WHERE aggregate_id = $1 AND EXISTS (SELECT 1 FROM private_letters WHERE ticket_id = outbox.id)`
+
+// DropPrivateLetters deletes the personal requests of an order whose tickets are finished. A discarded ticket can be
+// brought back, so its key is retired: it would need another request.
+func DropPrivateLetters(tx *Tx, orderID string) error {
+	type letter struct {
+		ticket    int64
+		discarded bool
+	}
+	all, err := engine.Collect(tx.sql, sqlPrivateLetters, []any{orderID}, func(scan func(...any) error, l *letter) error { return scan(&l.ticket, &l.discarded) })
+	for _, l := range all {
+		if err == nil && l.discarded {
+			if err = tx.CloseUnknown(l.ticket); err == nil {
+				err = RetireKey(tx, l.ticket)
+			}
+		}
+		if err == nil {
+			err = tx.freezeApart(l.ticket, nil)
+		}
+	}
+	return err
+}
+
+const (
+	sqlOverwriteFreed = `PRAGMA secure_delete = ON`
+	sqlLeaveFreed     = `PRAGMA secure_delete = OFF`
+)
+
+// Overwriting runs do and has the rows that it deletes overwritten with zeros, in a file.
+func Overwriting(tx *Tx, do func() error) error {
+	if tx.db.OnServer() || tx.overwriting {
+		return do()
+	}
+	nothing := func(func(...any) error) error { return nil }
+	if err := tx.sql.Each(sqlOverwriteFreed, nil, nothing); err != nil {
+		return err
+	}
+	tx.overwriting = true
+	err := do()
+	if tx.overwriting = false; err != nil {
+		return err
+	}
+	return tx.sql.Each(sqlLeaveFreed, nil, nothing)
+}

@@ -1,0 +1,37 @@
+package retain
+
+import (
+	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
+	"comanda/store/internal/shop"
+)
+
+// By handover_details_by_age and outbox_order_id.
+const sqlOldDetails = `SELECT order_id FROM handover_details AS d WHERE source = $1 AND noted_at < $2
+	AND NOT EXISTS (SELECT 1 FROM outbox WHERE aggregate_id = d.order_id AND ` + shop.IsHandover + ` AND (` + outbox.IsUnfinished + ` OR processed_at >= $2))
+	ORDER BY noted_at LIMIT $3`
+
+// DropAddresses forgets the buyers of at most limit orders of a source whose last message and last ticket ended before a
+// time in Unix milliseconds, and returns of how many.
+func (tx *Tx) DropAddresses(source string, before int64, limit int) (int, error) {
+	orders, err := engine.Collect(tx.sql, sqlOldDetails, []any{source, before, limit}, engine.ScanText)
+	for _, id := range orders {
+		if err == nil {
+			err = shop.DropDetails(tx.shopTx, id)
+		}
+	}
+	return len(orders), err
+}
+
+// Without its handover, an order gives no further ticket and keeps no buyer. A line's name may be a person's.
+var sqlForgetHandover = []string{
+	`DELETE FROM handovers WHERE order_id = $1`,
+	`UPDATE outbox SET payload = json_remove(payload, '$.line_items') WHERE aggregate_id = $1 AND ` + shop.IsHandover + ` AND json_valid(payload)`,
+}
+
+func (tx *Tx) forgetHandover(orderID string) error {
+	if err := shop.DropDetails(tx.shopTx, orderID); err != nil {
+		return err
+	}
+	return tx.sql.ExecAll(sqlForgetHandover, orderID)
+}

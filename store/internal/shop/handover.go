@@ -1,0 +1,225 @@
+package shop
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"comanda/schema/book"
+	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
+)
+
+// Rules on orders hand an accepted order on to other systems. No message is passed on as it came. Whenever the order is
+// followed, it is compared with the last version that was handed on, so a repeat gives no ticket and a lost message is
+// made up for by the next.
+
+// The moments of an order.
+const (
+	OrderAccepted  = "order.accepted"
+	OrderChanged   = "order.changed"
+	OrderCancelled = "order.cancelled"
+)
+
+// orderRules are the rules on orders.
+type orderRules []Rule
+
+func (tx *Tx) orderRules() (mine orderRules, err error) {
+	all, err := tx.rules()
+	for _, r := range all {
+		if strings.HasPrefix(r.On, "order.") {
+			mine = append(mine, r)
+		}
+	}
+	return mine, err
+}
+
+// related reports whether two effects may speak to the same system. Two that each get every accepted order do not, while
+// one that hears only of later moments may follow up on any other.
+func (all orderRules) related(a, b string) bool {
+	return a == b || !slices.Contains(all, Rule{OrderAccepted, a}) || !slices.Contains(all, Rule{OrderAccepted, b})
+}
+
+// handover is how far an order has been handed on.
+type handover struct {
+	accepted               bool
+	version, cancellations int
+	told                   map[string]string
+	asOf                   int64
+	saleDigest             string
+	buyerDigest            string
+	sale, buyer            string // "" once they are no longer kept
+}
+
+const sqlHandover = `SELECT accepted = 1, version, cancellations, told, as_of, sale_digest, buyer_digest, coalesce(sale, ''), coalesce(buyer, '')
+	FROM handovers AS h LEFT JOIN handover_details AS d ON d.order_id = h.order_id WHERE h.order_id = $1`
+
+func (tx *Tx) handover(orderID string) (h handover, found bool, err error) {
+	var told []byte
+	found, err = tx.sql.Find(sqlHandover, []any{orderID}, &h.accepted, &h.version, &h.cancellations, &told, &h.asOf, &h.saleDigest, &h.buyerDigest, &h.sale, &h.buyer)
+	_ = json.Unmarshal(told, &h.told) // without them every field counts as changed
+	return h, found, err
+}
+
+const sqlAcceptHandover = `INSERT INTO handovers (order_id, accepted) VALUES ($1, 1) ON CONFLICT (order_id) DO UPDATE SET accepted = 1`
+
+// beginHandover has a newly accepted order handed on at the end of the transaction, when its sale and book are written.
+// The goods of a sale at the till have left already.
+func (tx *Tx) beginHandover(d Decision) error {
+	if !d.Order.CreditOK || d.Event.Source == book.Till {
+		return nil
+	}
+	rules, err := tx.orderRules()
+	if err != nil || len(rules) == 0 {
+		return err
+	}
+	tx.touch(d.Order.OrderID)
+	_, err = tx.sql.Exec(sqlAcceptHandover, d.Order.OrderID)
+	return err
+}
+
+const sqlNoteHandover = `UPDATE handovers SET version = $2, cancellations = $3, told = $4 WHERE order_id = $1`
+
+// handOn gives the rules' tickets for an order that is new, or that differs from its last version.
+func (tx *Tx) handOn(b *OrderBook) error {
+	h, _, err := tx.handover(b.OrderID)
+	if err != nil || !h.accepted {
+		return err
+	}
+	whole, err := tx.wholeOrder(b, h)
+	if err != nil {
+		return err
+	}
+	now := whole.digests(h.buyerDigest)
+	if moment, name := h.next(whole, now); moment != "" {
+		told, _ := json.Marshal(now) // texts always can be
+		if _, err := tx.sql.Exec(sqlNoteHandover, b.OrderID, h.version, h.cancellations, string(told)); err != nil {
+			return err
+		}
+		if err := tx.addHandovers(b.OrderID, moment, name, whole); err != nil {
+			return err
+		}
+		if moment == OrderAccepted && b.Ended() != "" {
+			tx.touch(b.OrderID) // its cancellation follows
+		}
+	}
+	return tx.stopHandovers(b)
+}
+
+// next finds the moment that an order has reached, counts it, and writes it into the order; "" if nothing is new. name
+// stands for it in keys. A restored file may count otherwise than its original, so the name of a change holds its content.
+func (h *handover) next(whole wholeOrder, now map[string]string) (moment, name string) {
+	var changed []string
+	for _, field := range handedFields {
+		if now[field] != h.told[field] {
+			changed = append(changed, field)
+		}
+	}
+	switch cancelled := whole["cancelled"] == true; {
+	case h.version == 0:
+		moment, name = OrderAccepted, OrderAccepted
+		whole["cancelled"], now["cancelled"] = false, digestOf(false)
+		delete(whole, "reason")
+	case cancelled && !slices.Contains(changed, "cancelled"), len(changed) == 0:
+		return "", ""
+	case cancelled:
+		moment, name = OrderCancelled, OrderCancelled
+		if h.cancellations++; h.cancellations > 1 {
+			name = fmt.Sprintf("%s.%d", name, h.cancellations)
+		}
+	default:
+		moment, name = OrderChanged, fmt.Sprintf("%s.%d-%s", OrderChanged, h.version+1, digestOf(now))
+		whole["changed"] = changed
+	}
+	h.version++
+	whole["moment"], whole["version"] = moment, h.version
+	return moment, name
+}
+
+const (
+	// IsHandover selects the tickets of rules on orders, whose keys are such as courier:order.accepted:ORD-1.
+	IsHandover = `substr(idempotency_key, length(effect_type) + 1, 7) = ':order.'`
+	// By outbox_order_id.
+	sqlOpenHandovers = `SELECT ` + outbox.TicketColumns + ` FROM outbox WHERE aggregate_id = $1 AND ` + IsHandover + ` AND ` + outbox.IsUnfinished + ` ORDER BY id`
+)
+
+// momentOf is the moment of a ticket that hands an order on, or "".
+func momentOf(t outbox.Ticket) string {
+	for _, moment := range []string{OrderAccepted, OrderChanged, OrderCancelled} {
+		if strings.HasPrefix(t.Key, t.EffectType+":"+moment) {
+			return moment
+		}
+	}
+	return ""
+}
+
+// addHandovers puts a moment's tickets on the rail, each behind the unfinished ones of its system.
+func (tx *Tx) addHandovers(orderID, moment, name string, whole wholeOrder) error {
+	rules, err := tx.orderRules()
+	if err != nil {
+		return err
+	}
+	open, err := engine.Collect(tx.sql, sqlOpenHandovers, []any{orderID}, outbox.ScanTicket)
+	if err != nil {
+		return err
+	}
+	payload, err := json.Marshal(whole)
+	for _, r := range rules {
+		if err != nil || r.On != moment {
+			continue
+		}
+		var earlier []int64
+		for _, t := range open {
+			if rules.related(t.EffectType, r.Ticket) {
+				earlier = append(earlier, t.ID)
+			}
+		}
+		err = tx.addInTurn(outbox.NewTicket{OrderID: orderID, EffectType: r.Ticket, Payload: string(payload), Key: r.Ticket + ":" + name + ":" + orderID}, earlier)
+	}
+	return err
+}
+
+func (tx *Tx) addInTurn(t outbox.NewTicket, earlier []int64) error {
+	if added, err := tx.InsertTickets(t); err != nil || added == 0 || len(earlier) == 0 {
+		return err
+	}
+	made, _, err := outbox.TicketByKey(tx.outboxTx, t.Key)
+	if err != nil {
+		return err
+	}
+	return outbox.ComesAfter(tx.outboxTx, made.ID, earlier)
+}
+
+// gateHandover says why a ticket must not hand its order on, or returns "". An order that has ended still goes out where
+// a rule will tell of its end.
+func (tx *Tx) gateHandover(b *OrderBook, t outbox.Ticket) (string, error) {
+	h, found, err := tx.handover(b.OrderID)
+	if err != nil || !found || momentOf(t) == OrderCancelled {
+		return "", err
+	}
+	rules, err := tx.orderRules()
+	var objection string
+	switch {
+	case b.Ended() != "" && !slices.ContainsFunc(rules, func(r Rule) bool { return r.On == OrderCancelled && rules.related(r.Ticket, t.EffectType) }):
+		objection = "this order was " + b.Ended() + ", and no rule on " + OrderCancelled + " would tell of that"
+	case momentOf(t) == OrderAccepted && h.buyerDigest != "" && h.buyer == "":
+		objection = "the address of this order is no longer kept"
+	}
+	return b.GateHandover(t.Key, objection), err
+}
+
+// stopHandovers ends the waiting tickets that the gate would refuse.
+func (tx *Tx) stopHandovers(b *OrderBook) error {
+	open, err := engine.Collect(tx.sql, sqlOpenHandovers, []any{b.OrderID}, outbox.ScanTicket)
+	for _, t := range open {
+		var why string
+		if err == nil && t.Status == "pending" && momentOf(t) != "" {
+			why, err = tx.gateHandover(b, t)
+		}
+		if err == nil && why != "" {
+			_, err = tx.stopTicket(t, why+stoppedAdvice)
+		}
+	}
+	return err
+}
