@@ -203,6 +203,12 @@ func (a *answer) says() string {
 			return s + ": " + m
 		}
 	}
+	if _, says := a.outageWithin(); says != "" {
+		return s + ": " + clean(a.hide(says), 200)
+	}
+	if m := clean(a.text("errors"), 200); m != "" {
+		return s + ": " + m
+	}
 	var inner struct{ Message string }
 	if json.Unmarshal(a.object["error"], &inner) == nil && inner.Message != "" {
 		return s + ": " + clean(a.hide(inner.Message), 200)

@@ -73,13 +73,18 @@ func (t *Target) weighWord(a *answer, key string, r store.Reply) (store.Reply, b
 	switch {
 	case is == "done" && a.ok(), decisive && (is == "pending" || is == "failed" || is == "rejected"), heard && (is == "unclear" || is == "not yet"):
 		return as(store.Evidence(is))
+	case is == "offline" && (heard || a.status == http.StatusLocked):
+		as(store.NotSent)
+		r.Unreachable = true
+		return r, true
 	case is == "ask" && heard:
 		refused := r.Evidence == store.Rejected // the target keeps that answer, also if the other refund fails later
 		as(store.Unknown)
 		r.MadeBefore, r.Final = true, refused
 		return r, true
 	case decisive:
-		return as(store.Unknown)
+		as(store.Unknown)
+		r.Unreachable = a.ok() && a.miss() == store.NotSent // as a 500 would be
 	}
 	return r, true
 }
@@ -95,13 +100,13 @@ func (t *Target) tellWord(a *answer, o store.Outgoing, f store.Finding) (store.F
 	}
 	f.Detail = "the lookup answered " + detail
 	if a.ok() || a.status == http.StatusNotFound && is == "absent" {
-		f.Knowledge, f.Receipt = cmp.Or(findings[is], store.Unclear), receipt
+		f.Knowledge, f.Receipt, f.Unreachable = cmp.Or(findings[is], store.Unclear), receipt, is == "offline"
 	}
 	return f, true
 }
 
 var findings = map[string]store.Knowledge{"done": store.Found, "pending": store.FoundPending, "failed": store.FoundFailed,
-	"rejected": store.FoundFailed, "absent": store.Absent, "not yet": store.CouldNotAsk}
+	"rejected": store.FoundFailed, "absent": store.Absent, "not yet": store.CouldNotAsk, "offline": store.CouldNotAsk}
 
 // ask puts the dialect's question, if it has one, and returns the answer. The error is a *store.Unprepared if another
 // try may help.
@@ -116,11 +121,13 @@ func (t *Target) ask(ctx context.Context, o store.Outgoing) ([]byte, error) {
 		r = t.weighStatus(a)
 		word, _ := t.weighWord(a, o.Key, r)
 		switch {
-		case word.Evidence == store.NotYet: // GraphQL throttles with a 200
+		case a.miss() != "":
+			r = a.outage(a.miss())
+		case word.Evidence == store.NotYet, word.Evidence == store.NotSent:
 			r = word
 		case a.ok() && a.json:
 			return a.body, nil
-		case r.Evidence != store.Denied && !r.Unreachable && a.status != http.StatusRequestTimeout, a.tooLong:
+		case r.Evidence != store.Denied && !r.Unreachable, a.tooLong:
 			return nil, errors.New("nothing was sent: ask was answered " + r.Detail)
 		}
 	}

@@ -35,7 +35,7 @@ func TestWordsWithinTheStatus(t *testing.T) {
 			got, plain := weighed(t, conf, text, nil), weighed(t, TargetConfig{}, text, nil)
 			mayReject := ok || slices.Contains([]int{400, 402, 410, 413, 415, 422}, status)
 			if (got.Evidence == store.Happened) != (ok && word == "done") || (got.Evidence == store.Rejected) != (mayReject && word == "rejected") ||
-				!mayReject && got.Final || !mayReject && status != 404 && status != 409 && got.Evidence != plain.Evidence {
+				!mayReject && got.Final || !mayReject && status != 404 && status != 409 && (status != 423 || word != "offline") && got.Evidence != plain.Evidence {
 				t.Errorf("%q makes %+v of %d", word, got, status)
 			}
 			f := NewTarget(conf, failing{}).tell(&answer{status: status, json: true}, store.Outgoing{})

@@ -84,18 +84,8 @@ func (t *Target) readPage(ctx context.Context, d ListingDialect, o store.Outgoin
 	case err != nil:
 		l.Unusable = clean(a.hide(err.Error()), 300)
 	case page.Miss != "":
-		l.Outage = &store.Reply{Evidence: page.Miss, Status: a.status, Unreachable: page.Miss == store.NotSent, RetryAfter: a.retryAfter, Detail: a.says()}
+		outage := a.outage(page.Miss)
+		l.Outage = &outage
 	}
 	return page.Next
-}
-
-// miss tells whether the answer to a read shows an outage, and which; "" if it does not.
-func (a *answer) miss() store.Evidence {
-	switch {
-	case a.status == http.StatusTooManyRequests, a.status == http.StatusTooEarly:
-		return store.NotYet
-	case a.status >= 500, a.status == http.StatusRequestTimeout, a.ok() && a.cut != nil && !a.tooLong:
-		return store.NotSent
-	}
-	return ""
 }

@@ -48,20 +48,14 @@ func lookupAddress(pattern string, o store.Outgoing) string {
 	return fill(path, url.PathEscape) + "?" + fill(query, url.QueryEscape)
 }
 
-// couldNotAsk are the statuses that concern the request and say nothing about the key.
-var couldNotAsk = map[int]bool{
-	http.StatusUnauthorized: true, http.StatusForbidden: true, http.StatusRequestTimeout: true,
-	http.StatusTooEarly: true, http.StatusTooManyRequests: true,
-}
-
 // tell interprets the answer to a lookup.
 func (t *Target) tell(a *answer, o store.Outgoing) store.Finding {
 	f := store.Finding{Knowledge: store.Unclear, Status: a.status, Detail: "the lookup answered " + a.says(), RetryAfter: a.retryAfter}
-	switch {
-	case couldNotAsk[a.status]:
-		f.Knowledge, f.Unreachable = store.CouldNotAsk, a.status == http.StatusRequestTimeout
+	switch miss := a.miss(); {
+	case miss != "", a.status == http.StatusUnauthorized, a.status == http.StatusForbidden:
+		f.Knowledge, f.Unreachable = store.CouldNotAsk, miss == store.NotSent
 	case a.ok() && a.tooLong: // it will be as long the next time
-	case a.status >= 500, a.status >= 300 && a.status < 400, !a.json:
+	case a.status >= 300 && a.status < 400, !a.json:
 		f.Knowledge, f.Unreachable = store.CouldNotAsk, true
 	default:
 		if word, judged := t.tellWord(a, o, f); judged {

@@ -36,7 +36,7 @@ func (t *Target) Try(ctx context.Context) (string, error) {
 		return "", fmt.Errorf("the token is wrong, or has ended: %s answered %s", at, a.statusLine())
 	case a.status == http.StatusForbidden:
 		return "", fmt.Errorf("the token is wrong, or lacks a right: %s answered %s", at, a.says())
-	case a.status == http.StatusTooManyRequests, a.status >= 500:
+	case a.miss() != "":
 		return "", fmt.Errorf("%s answered %s: try again later", at, a.says())
 	case a.ok() && len(a.object["errors"]) > len("null"): // GraphQL
 		return "", fmt.Errorf("%s answered with errors, so check the token's rights: %s", at, clean(a.hide(string(a.object["errors"])), 200))

@@ -56,7 +56,7 @@ var keyReused = regexp.MustCompile(`(?i)"(idempotency_error|(idempotency_)?key_r
 // of its state today. A conflict or a pending effect may still end otherwise.
 func asStored(r store.Reply) store.Reply {
 	r.Replayed, r.Unreachable, r.Detail = true, false, r.Detail+" (replayed)"
-	if r.Evidence == store.NotYet || r.Evidence == store.Denied || r.Evidence == store.NoPlace {
+	if r.Evidence == store.NotYet || r.Evidence == store.NotSent || r.Evidence == store.Denied || r.Evidence == store.NoPlace {
 		r.Evidence = store.Unknown
 	}
 	r.Final = r.Final || r.Evidence == store.Unknown && r.Status >= 400 && r.Status != http.StatusConflict

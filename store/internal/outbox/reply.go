@@ -8,7 +8,7 @@ type Evidence string
 
 // The kinds of evidence.
 const (
-	NotSent  Evidence = "not sent" // no byte of the letter left: nothing happened
+	NotSent  Evidence = "not sent" // no byte of the letter left, or the target says that it is closed: nothing happened
 	Happened Evidence = "done"     // the target says that it did it
 	Accepted Evidence = "pending"  // it has taken the letter and has not finished
 	Failed   Evidence = "failed"   // it has made a record of the effect, and that has failed
@@ -48,7 +48,7 @@ type Word struct {
 }
 
 // Words are the meanings that settings can give to an answer. Only that of a lookup can be "absent".
-var Words = []string{"done", "pending", "failed", "rejected", "not yet", "unknown", "unclear", "ask", "absent"}
+var Words = []string{"done", "pending", "failed", "rejected", "not yet", "offline", "unknown", "unclear", "ask", "absent"}
 
 // Knowledge is the finding of a look-up: whether the target knows a key.
 type Knowledge string

@@ -1,0 +1,55 @@
+package effects
+
+import (
+	"encoding/json"
+	"net/http"
+	"strings"
+
+	"comanda/store"
+)
+
+// miss tells whether the answer to a read shows an outage, and which; "" if it does not. A read buys nothing and locks
+// nothing, so its 402 and 423 are about the account: a shop that is frozen or locked.
+func (a *answer) miss() store.Evidence {
+	switch a.status {
+	case http.StatusTooManyRequests, http.StatusTooEarly:
+		return store.NotYet
+	case http.StatusRequestTimeout, http.StatusPaymentRequired, http.StatusLocked:
+		return store.NotSent
+	}
+	switch {
+	case a.status >= 500, a.ok() && a.cut != nil && !a.tooLong:
+		return store.NotSent
+	case a.ok():
+		miss, _ := a.outageWithin()
+		return miss
+	}
+	return ""
+}
+
+// graphQLOutages are the codes by which a GraphQL server tells of an outage under the status 200.
+var graphQLOutages = map[string]store.Evidence{"THROTTLED": store.NotYet, "INTERNAL_SERVER_ERROR": store.NotSent,
+	"TIMEOUT": store.NotSent, "SERVICE_UNAVAILABLE": store.NotSent, "SHOP_INACTIVE": store.NotSent}
+
+// outageWithin finds such an error among an answer's errors, and its words.
+func (a *answer) outageWithin() (miss store.Evidence, says string) {
+	var all []struct {
+		Message    string
+		Extensions struct{ Code string }
+	}
+	_ = json.Unmarshal(a.object["errors"], &all) // errors of another shape are no outage
+	for _, e := range all {
+		if miss = graphQLOutages[e.Extensions.Code]; e.Extensions.Code == "" && strings.HasPrefix(e.Message, "Internal error") {
+			miss = store.NotSent
+		}
+		if miss != "" {
+			return miss, strings.TrimSpace(e.Extensions.Code + " " + e.Message)
+		}
+	}
+	return "", ""
+}
+
+// outage is the reply that a read's answer is, if it shows an outage.
+func (a *answer) outage(miss store.Evidence) store.Reply {
+	return store.Reply{Evidence: miss, Status: a.status, Unreachable: miss == store.NotSent, RetryAfter: a.retryAfter, Detail: a.says()}
+}
