@@ -86,7 +86,7 @@ func (k *keeper) offer(r store.Refused) bool {
 	if k.closed || !k.paces[kind].admits(order, now, every) {
 		return false
 	}
-	r.Size, r.Body = len(r.Body), bytes.Clone(r.Body[:min(len(r.Body), store.RefusedBytes)])
+	r.Size, r.Body = max(r.Size, len(r.Body)), bytes.Clone(r.Body[:min(len(r.Body), store.RefusedBytes)])
 	select {
 	case k.queue <- r:
 		return true

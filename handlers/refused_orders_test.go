@@ -88,3 +88,19 @@ func TestRefusalPaceIsBounded(t *testing.T) {
 		}
 	}
 }
+
+func TestAlertNamesTheSourceOfALargeBody(t *testing.T) {
+	r := newShop(t, shopSource(t))
+	r.do("POST", "/webhooks/shop/orders", strings.Repeat(" ", 1500<<10), "Content-Length", fmt.Sprint(1500<<10)).wants(413)
+	r.wantsRefused(t, 1, 1)
+	err := r.db.View(t.Context(), func(tx *store.Tx) error {
+		all, err := tx.Conditions()
+		if !strings.Contains(fmt.Sprint(all), "the source shop sent a body of 1500 KiB") {
+			t.Errorf("the alerts are %v", all)
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}

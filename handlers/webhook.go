@@ -8,6 +8,7 @@ import (
 	"io"
 	"mime"
 	"net/http"
+	"strconv"
 	"strings"
 
 	"github.com/labstack/echo/v4"
@@ -104,6 +105,9 @@ func (s *Server) keepRefused(err error, g *intake, h http.Header, body []byte) {
 		return
 	}
 	r := store.Refused{Problem: p.Name, Detail: p.Detail, Body: body}
+	if len(body) > maxBody { // only its beginning was read
+		r.Size, _ = strconv.Atoi(h.Get("Content-Length"))
+	}
 	if g.source != nil {
 		r.Source, r.Digest = g.source.Name, g.source.Digest(h, body)
 	} else {

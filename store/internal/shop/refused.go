@@ -103,6 +103,20 @@ func (tx *Tx) RefusedCount() (n int64, err error) {
 	return n, err
 }
 
+const sqlRefusedTooLarge = `SELECT source, max(body_bytes) FROM refused_bodies
+	WHERE problem = 'too-large' AND source IS NOT NULL AND id IN (` + SQLOpenRefusals + `) GROUP BY source ORDER BY source`
+
+// RefusedTooLarge has a sentence for each source with an open refusal of a body that was too large.
+func (tx *Tx) RefusedTooLarge() ([]string, error) {
+	return engine.Collect(tx.sql, sqlRefusedTooLarge, nil, func(scan func(...any) error, says *string) error {
+		var source string
+		var size int64
+		err := scan(&source, &size)
+		*says = fmt.Sprintf("the source %s sent a body of %d KiB, and 1024 is the most: have its webhook send fewer fields", source, (size+1023)>>10)
+		return err
+	})
+}
+
 const sqlDismissRefused = `UPDATE refused_bodies AS r SET dismissed = 1 FROM (SELECT order_id, event_id FROM refused_bodies WHERE id = $1) AS shown
 	WHERE r.dismissed = 0 AND r.id <= $1
 	AND (r.id = $1 OR r.order_id = shown.order_id OR coalesce(r.order_id, shown.order_id) IS NULL AND r.event_id = shown.event_id)`

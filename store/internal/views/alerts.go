@@ -3,6 +3,7 @@ package views
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"comanda/schema/book"
@@ -91,7 +92,12 @@ func (tx *Tx) sourceConditions(all []Condition) ([]Condition, error) {
 		return nil, err
 	}
 	if refused > 0 {
-		all = append(all, Condition{"orders refused", fmt.Sprintf("%d refused and not sent again correctly; the console says why", refused)})
+		large, err := tx.RefusedTooLarge()
+		if err != nil {
+			return nil, err
+		}
+		says := fmt.Sprintf("%d refused and not sent again correctly; the console says why", refused)
+		all = append(all, Condition{"orders refused", strings.Join(append([]string{says}, large...), "; ")})
 	}
 	notices, err := tx.NoticeCount()
 	if err != nil {
