@@ -71,6 +71,9 @@ func (w *World) serveAs(out http.ResponseWriter, r *http.Request, route standin.
 	default:
 		a = b.answer(r, route)
 	}
+	if closedShop[b.fault] != 0 { // not a refusal of the effect
+		a = w.gateway.Refusal(faultStatus(b.fault))
+	}
 	w.note(r, b.request, b.fault, b.performed)
 	if faultStatus(b.fault) == 0 && !inBooks(b.fault) {
 		w.misbehave(out, r, b.fault)
@@ -88,7 +91,7 @@ func (w *World) serveAs(out http.ResponseWriter, r *http.Request, route standin.
 // faultStatus is the status that a fault answers with in place of the real answer, or 0.
 func faultStatus(fault string) standin.Cause {
 	status, _ := strconv.Atoi(strings.TrimPrefix(fault, "perform-then-"))
-	return standin.Cause(status)
+	return standin.Cause(cmp.Or(status, closedShop[fault]))
 }
 
 // inBooks reports whether a fault decides what becomes of an effect, and leaves the answer to the gateway.

@@ -247,3 +247,15 @@ func TestWooCommerceRecordsARefundBeforeItsBankAnswers(t *testing.T) {
 		}
 	}
 }
+
+func TestClosedShopMakesNothing(t *testing.T) {
+	for fault, answer := range map[string]string{"frozen": `402 {"errors":"Unavailable Shop"}`, "locked": "423 "} {
+		s := openAs(t, "shopify", Options{})
+		if err := s.w.plan.set([]string{"all:" + fault + ":*"}); err != nil {
+			t.Fatal(err)
+		}
+		s.send(samples["shopify"], answer)
+		s.send(sample{path: shopifyPath, headers: "X-Shopify-Access-Token=good", body: `{"query":"{ shop { id } }"}`}, answer)
+		s.wantMade(0)
+	}
+}

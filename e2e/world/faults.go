@@ -43,6 +43,9 @@ var pendingEnds = map[string]string{"pending-then-done": "done", "pending-then-f
 // gatewayFaults need a real gateway's words: see As.
 var gatewayFaults = []string{"already-refunded", "done-then-failed", "slow-bank"}
 
+// closedShop are the faults of a gateway that serves an account no more, with their statuses.
+var closedShop = map[string]int{"frozen": 402, "locked": 423}
+
 // behindKey reports whether a request's answer comes from the handling of its key. Other faults answer in its place.
 func behindKey(fault string) bool {
 	return fault == "" || fault == "amnesia" || fault == "ignore-key" || keptFailures[fault] != 0 || pendingEnds[fault] != "" || slices.Contains(gatewayFaults, fault)
@@ -68,7 +71,7 @@ func ParseFault(s string) (Fault, error) {
 	if !slices.Contains(targets, f.Target) {
 		return f, fmt.Errorf("fault %q is for no target: take one of %s", s, strings.Join(targets, ", "))
 	}
-	if _, known := performs[f.Kind]; !known && !slices.Contains(gatewayFaults, f.Kind) {
+	if _, known := performs[f.Kind]; !known && !slices.Contains(gatewayFaults, f.Kind) && closedShop[f.Kind] == 0 {
 		return f, fmt.Errorf("there is no fault %q: take one of %s", f.Kind, strings.Join(Kinds(), ", "))
 	}
 	if len(parts) == 3 && parts[2] == "*" {
@@ -98,7 +101,7 @@ func (p *plan) set(texts []string) error {
 		if err != nil {
 			return err
 		}
-		if !p.standsIn && (f.Target == "order" || slices.Contains(gatewayFaults, f.Kind)) {
+		if !p.standsIn && (f.Target == "order" || closedShop[f.Kind] != 0 || slices.Contains(gatewayFaults, f.Kind)) {
 			return fmt.Errorf("fault %q is one of a real gateway: name that with --as", s)
 		}
 		faults = append(faults, f)

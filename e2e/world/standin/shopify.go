@@ -20,8 +20,19 @@ func (shopify) Credential(r *http.Request) string { return r.Header.Get("X-Shopi
 func (s shopify) Routes() map[string]Route {
 	return map[string]Route{
 		s.Rules().TokenRoute:                     s.token,
-		"POST /admin/api/{version}/graphql.json": s.graphQL,
-		"GET /admin/api/{version}/orders.json":   fixed(Object{"orders": []any{}}),
+		"POST /admin/api/{version}/graphql.json": s.versioned(s.graphQL),
+		"GET /admin/api/{version}/orders.json":   s.versioned(fixed(Object{"orders": []any{}})),
+
+		"GET /admin/api/{version}/shopify_payments/disputes.json": s.versioned(fixed(Object{"disputes": []any{}})),
+	}
+}
+
+// versioned names the version that has answered. A request for one that has ended gets the oldest that has not.
+func (shopify) versioned(route Route) Route {
+	return func(c *Call) Answer {
+		a := route(c)
+		a.Header = map[string]string{"X-Shopify-API-Version": max(c.PathValue("version"), "2026-10")}
+		return a
 	}
 }
 
@@ -44,6 +55,8 @@ func (s shopify) Refusal(why Cause) Answer {
 		return s.error("THROTTLED", "Throttled")
 	case Broken:
 		return s.error("INTERNAL_SERVER_ERROR", "Internal error.")
+	case http.StatusPaymentRequired:
+		return Answer{Status: 402, Body: Object{"errors": "Unavailable Shop"}}
 	case Unauthorized:
 		return Answer{Status: 401, Body: Object{"errors": "[API] Invalid API key or access token"}}
 	}
