@@ -35,6 +35,8 @@ type TargetConfig struct {
 	Dialect      Dialect       // nil means comanda's own format
 	QuoteKey     bool          // the key as a structured field string, as draft-ietf-httpapi-idempotency-key-header has it
 	Keep         int           // connections that are kept for the next letters; 0 gives each letter one of its own
+
+	Heard func(*http.Request, http.Header) // is shown each request with the headers of its answer; may be nil
 }
 
 // Target sends to one target. It sends once: it repeats nothing by itself, follows no redirect, and takes
@@ -119,6 +121,9 @@ func (t *Target) roundTrip(ctx context.Context, by channel, req *http.Request) e
 	if err != nil {
 		_, traced := by.RoundTripper.(*http.Transport)
 		return exchange{err: err, sent: connected.Load() || !traced && !beforeFirstByte(err)}
+	}
+	if t.conf.Heard != nil {
+		defer t.conf.Heard(req, res.Header) // last, so that it takes no time from reading the answer
 	}
 	defer res.Body.Close()
 	return exchange{answer: t.read(ctx, res, by.most), sent: true, kept: kept.Load()}

@@ -11,6 +11,7 @@ import (
 	"github.com/robfig/cron/v3"
 
 	"comanda/effects"
+	"comanda/handlers/internal/apiversion"
 	"comanda/handlers/internal/build"
 	"comanda/handlers/metrics"
 	"comanda/handlers/settings"
@@ -35,6 +36,7 @@ type Appliance struct {
 	runner   *relay.Runner
 	loop     *relay.Loop // nil with --no-relay
 	watchdog *upkeep.Watchdog
+	versions *apiversion.Watch
 	boot     *upkeep.BootReport // nil until the start is recorded
 	server   *server            // nil in a relay
 
@@ -60,6 +62,7 @@ func NewRelay(ctx context.Context, c settings.RelayConfig, env Env) (*Appliance,
 
 func (a *Appliance) start(ctx context.Context) (*Appliance, error) {
 	a.log, a.network = a.env.logger(a.config.Log), a.env.network()
+	a.versions = &apiversion.Watch{Log: a.log, Now: a.env.Now}
 	a.opened(func() error { a.network.Close(); return nil })
 	progress, started := a.env.service().Starting(a.log)
 	defer started()
@@ -101,7 +104,7 @@ func (a *Appliance) readSettings() (schedule cron.Schedule, remotes []relay.Remo
 	if err := remote.CheckAddresses(effects.CheckAddress); err != nil {
 		return nil, nil, err
 	}
-	if remotes, err = remotesOf(remote.Targets, a.network); err != nil {
+	if remotes, err = remotesOf(remote.Targets, a.network, a.versions); err != nil {
 		return nil, nil, settings.Usage(err)
 	}
 	if schedule, err = relay.ParseSchedule(a.config.Schedule); err != nil {
@@ -154,6 +157,8 @@ func (a *Appliance) buildRelay(ctx context.Context, schedule cron.Schedule, remo
 	})
 	a.opened(a.depart)
 	a.watchdog = &upkeep.Watchdog{DB: a.db, Rail: upkeep.NewRail(a.db, a.log), Log: a.log}
+	a.versions.DB = a.db
+	a.watchdog.WarnOf(a.versions.Troubles)
 	if a.server == nil || !a.server.config.NoRelay {
 		a.loop = relay.NewLoop(a.runner, schedule)
 		a.watchdog.Loop = a.loop

@@ -75,6 +75,11 @@ func (a *Appliance) buildServer() (err error) {
 	a.watchdog.WarnOf(s.keys.Troubles)
 	a.watchdog.WarnOf(s.backups.Troubles)
 	a.watchdog.WarnOf(s.handlers.Inbox().Troubles)
+	for _, source := range s.keys.Sources {
+		if source.API != nil {
+			source.Heard = a.versions.Add(source.Version())
+		}
+	}
 	return nil
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"comanda/effects"
 	"comanda/handlers/graph"
+	"comanda/handlers/internal/apiversion"
 	"comanda/handlers/settings"
 	"comanda/relay"
 	"comanda/store"
@@ -46,12 +47,13 @@ func (e Env) graph(c settings.RemoteConfig) graph.Graph {
 }
 
 // remotesOf gives each target the client that sends there.
-func remotesOf(targets []settings.TargetConfig, network *effects.Network) (all []relay.Remote, err error) {
+func remotesOf(targets []settings.TargetConfig, network *effects.Network, versions *apiversion.Watch) (all []relay.Remote, err error) {
 	for _, t := range targets {
 		client, err := clientOf(t, network)
 		if err != nil {
 			return nil, err
 		}
+		client.Heard = versions.Add(t.Table().Version(t.Name))
 		all = append(all, relay.Remote{
 			Name: t.Name, Address: store.Address(t.URL), Timeout: t.Timeout, KeyTTL: t.KeyTTL, CanLookup: t.LookupURL != "", LookupGrace: t.LookupGrace,
 			Rate: t.Rate, Concurrency: t.Concurrency, Credential: t.Credential, PendingFor: t.PendingFor, Client: network.Target(client),

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"comanda/effects"
+	"comanda/handlers/internal/apiversion"
 	"comanda/handlers/settings"
 )
 
@@ -31,7 +32,7 @@ func TestATargetKeepsItsSettings(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	remotes, err := remotesOf([]settings.TargetConfig{set}, network)
+	remotes, err := remotesOf([]settings.TargetConfig{set}, network, new(apiversion.Watch))
 	if err != nil {
 		t.Fatal(err)
 	}

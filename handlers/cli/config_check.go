@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"comanda/handlers/config"
+	"comanda/handlers/settings"
 	"comanda/store"
 )
 
@@ -44,5 +45,19 @@ func (c *configCheckCmd) read(s *session) (m meaning, err error) {
 	m.tell(settings, s.program.TargetNames)
 	m.Login = settings.WhyLogin(s.ctx)
 	m.Warnings = append(m.Warnings, settings.DoorWarnings(s.ctx, s.onDisk(store.Options{}))...)
+	m.tellAPIs(s, file, settings.DB)
 	return m, err
+}
+
+// tellAPIs makes no connection, so it lacks the vendors' notices on PostgreSQL.
+func (m *meaning) tellAPIs(s *session, file *config.File, db string) {
+	if store.IsURL(db) || !exists(db) {
+		db = ""
+	}
+	m.APIs = settings.APIVersions(s.ctx, file, db, s.onDisk(store.Options{}), s.now())
+	for _, r := range m.APIs {
+		if r.Warning != "" {
+			m.Warnings = append(m.Warnings, r.Sentence())
+		}
+	}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"comanda/handlers/config"
+	"comanda/handlers/internal/apiversion"
 	"comanda/handlers/settings"
 	"comanda/handlers/source"
 	"comanda/store"
@@ -13,15 +14,16 @@ import (
 
 // meaning describes the settings as a server would use them.
 type meaning struct {
-	File     string           `json:"file,omitempty"`     // "" without one
-	Database string           `json:"database,omitempty"` // on PostgreSQL, without its secrets
-	Sources  []sourceMeaning  `json:"sources"`
-	Targets  []targetMeaning  `json:"targets"`
-	Rules    []store.Rule     `json:"rules,omitempty"`
-	Classify string           `json:"classify"`
-	Login    string           `json:"login,omitempty"` // why the machine itself needs one
-	Warnings []string         `json:"warnings"`
-	Problems []config.Problem `json:"problems"`
+	File     string              `json:"file,omitempty"`     // "" without one
+	Database string              `json:"database,omitempty"` // on PostgreSQL, without its secrets
+	Sources  []sourceMeaning     `json:"sources"`
+	Targets  []targetMeaning     `json:"targets"`
+	Rules    []store.Rule        `json:"rules,omitempty"`
+	APIs     []apiversion.Report `json:"api_versions,omitempty"`
+	Classify string              `json:"classify"`
+	Login    string              `json:"login,omitempty"` // why the machine itself needs one
+	Warnings []string            `json:"warnings"`
+	Problems []config.Problem    `json:"problems"`
 }
 
 type sourceMeaning struct {
@@ -157,6 +159,9 @@ func (s *session) explain(m meaning) {
 		for _, note := range t.Notes {
 			s.printf("%-22s %s\n", "", s.show(note))
 		}
+	}
+	for _, r := range m.APIs {
+		s.printf("%-22s %s\n", "API version", s.show(r.Of+": "+r.Summary()))
 	}
 	for _, r := range m.Rules {
 		s.printf("%-22s gives a ticket for %s\n", "rule "+r.On, r.Ticket)

@@ -31,6 +31,7 @@ func (c *doctorCmd) Run(s *session) error {
 	if err != nil {
 		return err
 	}
+	checks = append(checks, c.checkAPIs(s)...)
 	report := doctorReport{Checks: append(checks, ofWire...)}
 	var wrong []string
 	for _, check := range checks {
@@ -103,4 +104,16 @@ func (c *doctorCmd) checkCertificate(now time.Time) ([]store.Check, error) {
 		check.Level, check.Detail = store.LevelWarning, strings.Join(details, "; ")
 	}
 	return []store.Check{check}, nil
+}
+
+// checkAPIs names the version of each vendor's API, and warns before it ends.
+func (c *doctorCmd) checkAPIs(s *session) (all []store.Check) {
+	for _, r := range settings.APIVersions(s.ctx, s.file, c.DB, s.onDisk(store.Options{}), s.now()) {
+		check := store.Check{Name: "API version of " + r.Of, Level: store.LevelOK, Answer: r.Summary(), Detail: r.Warning}
+		if r.Warning != "" {
+			check.Level = store.LevelWarning
+		}
+		all = append(all, check)
+	}
+	return all
 }

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"comanda/handlers/internal/apiversion"
 	"comanda/handlers/mapping"
 	"comanda/handlers/signature"
 	"comanda/handlers/source"
@@ -24,6 +25,7 @@ type Source struct {
 	Signed  *signature.Verifier // nil without a webhook
 	Mapping *mapping.Mapping    // nil for comanda's own format, which is answered with its decision
 	API     API                 // the shop's own; nil without a key for it
+	Heard   apiversion.Heard    // is shown the API's answers, if it is set before the first request
 
 	askFails        atomic.Bool // the last optional look-up had an unusable answer, and the log has said so
 	refundListFails atomic.Bool // the same of the list of refunds
@@ -62,11 +64,17 @@ func OpenSourceAt(c source.Config, rt http.RoundTripper, now func() time.Time) (
 		return nil, fmt.Errorf("the source %s: %w", c.Name, err)
 	}
 	if c.URL != "" && (c.TokenFile != "" || c.ClientFile != "") {
-		if s.API, err = vendor.Open(vendor.Options{Source: c, Transport: rt, Now: now}); err != nil {
+		if s.API, err = vendor.Open(vendor.Options{Source: c, Transport: c.Version().Transport(rt, s.hear), Now: now}); err != nil {
 			return nil, fmt.Errorf("the source %s: %w", c.Name, err)
 		}
 	}
 	return s, nil
+}
+
+func (s *Source) hear(req *http.Request, h http.Header) {
+	if s.Heard != nil {
+		s.Heard(req, h)
+	}
 }
 
 // ErrSettings says that a source's settings conflict with the file. The error's text says what to do.

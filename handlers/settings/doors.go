@@ -40,17 +40,19 @@ func tokensThatRefund(ctx context.Context, path string, disk store.Options) (nam
 	if _, err := os.Stat(path); err != nil {
 		return nil, true
 	}
-	if plan, err := store.PlanUpgrade(ctx, path, disk); err != nil || plan.From != plan.To {
-		return nil, false
-	}
-	disk.MustExist = true
-	db, err := store.Open(ctx, path, disk)
-	if err != nil {
-		return nil, false
-	}
-	err = db.View(ctx, func(tx *store.Tx) (err error) {
+	known = peek(ctx, path, disk, func(tx *store.Tx) (err error) {
 		names, err = tx.TokensThatRefund()
 		return err
 	})
-	return names, errors.Join(err, db.Close()) == nil
+	return names, known
+}
+
+// peek reads a database, unless it is missing or would have to be upgraded first.
+func peek(ctx context.Context, path string, disk store.Options, read func(*store.Tx) error) bool {
+	if plan, err := store.PlanUpgrade(ctx, path, disk); err != nil || plan.From != plan.To {
+		return false
+	}
+	disk.MustExist = true
+	db, err := store.Open(ctx, path, disk)
+	return err == nil && errors.Join(db.View(ctx, read), db.Close()) == nil
 }

@@ -37,6 +37,9 @@ func (c Config) Check() []Problem {
 	}
 	merged.checkRules(&all)
 	merged.checkNeeds(&all)
+	if key, err := merged.Version().Check(); err != nil {
+		all.add(key, "%s", err)
+	}
 	merged.checkSigner(&all)
 	merged.checkCredit(&all)
 	merged.checkAtOnce(&all)

@@ -46,6 +46,10 @@ type Config struct {
 	APIHeaders map[string]string `toml:"api-headers"` // sent with each request, such as Square-Version
 	Causes     map[string]string `toml:"causes"`      // see Causes
 	Pull       *Pull             `toml:"pull"`
+
+	WrittenFor string `toml:"written-for"` // the version of the vendor's API that addresses or headers name
+	APIVersion string `toml:"api-version"` // another version, which is sent in its place
+	APIEnds    string `toml:"api-ends"`    // when the vendor's support ends: a day, or "12 months" from the version's date
 }
 
 // Pull says how the vendor's list of orders is asked for.
@@ -64,4 +68,6 @@ type RefundList struct {
 	List  string `toml:"list"`
 	Items string `toml:"items"`
 	Next  string `toml:"next"`
+
+	Optional bool `toml:"optional"` // a shop may lack this list, so its 403 and 404 are no fault
 }

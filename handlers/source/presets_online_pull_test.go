@@ -28,9 +28,11 @@ func TestListsOfOrders(t *testing.T) {
 		want          []string
 	}{
 		{"shopify", "X-Shopify-Access-Token: name:key",
-			[]string{"/admin/api/2026-10/orders.json?status=any&limit=250&updated_at_min=2026-11-02T16:15:00Z", "/admin/api/2026-10/orders.json?limit=250&page_info=abc"},
-			[]string{`</admin/api/2026-10/orders.json?limit=250&page_info=abc>; rel="next" {"orders": [{"id": 900719925474099301}]}`, `{"orders": [{"id": 2}]}`},
-			[]string{`{"id":900719925474099301}`, `{"id":2}`}},
+			[]string{"/admin/api/2026-10/shopify_payments/disputes.json?limit=250",
+				"/admin/api/2026-10/orders.json?status=any&limit=250&updated_at_min=2026-11-02T16:15:00Z", "/admin/api/2026-10/orders.json?limit=250&page_info=abc"},
+			[]string{`{"disputes": [{"id": 5}, {"id": 6, "finalized_on": "2026-09-01T10:00:00-06:00"}]}`,
+				`</admin/api/2026-10/orders.json?limit=250&page_info=abc>; rel="next" {"orders": [{"id": 900719925474099301}]}`, `{"orders": [{"id": 2}]}`},
+			[]string{`{"id":5}`, `{"id":900719925474099301}`, `{"id":2}`}},
 		{"woocommerce", "Authorization: Basic bmFtZTprZXk=",
 			[]string{"/wp-json/wc/v3/orders?per_page=100&orderby=id&order=asc&dates_are_gmt=true&modified_after=2026-11-02T16:15:00", "/wp-json/wc/v3/orders?page=2"},
 			[]string{`</wp-json/wc/v3/orders?page=2>; rel="next" [{"id": 1}]`, `[{"id": 2}]`},

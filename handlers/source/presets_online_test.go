@@ -32,6 +32,8 @@ func TestShopifyPreset(t *testing.T) {
 		{name: "unpaid", body: `shopify {"financial_status": "pending"}`, want: "skip: not paid: pending"},
 		{name: "authorized, not captured", body: `shopify {"financial_status": "authorized"}`, want: "skip: not paid: authorized"},
 		{name: "voided", body: `shopify {"financial_status": "voided"}`, want: "gone " + id + ": voided"},
+		{name: "a dispute that the shop accepts", body: `{"id": 5, "order_id": 7, "type": "chargeback", "status": "accepted", "amount": "11.50", "currency": "USD", "reason": "fraudulent"}`,
+			want: "news s/7 gid://shopify/ShopifyPaymentsDispute/5: accepted, 11.50 USD, fraudulent"},
 		{name: "refunded", body: `shopify {"financial_status": "refunded"}`, want: "gone " + id + ": refunded"},
 		{name: "cancelled, though paid", body: `shopify {"cancelled_at": "2026-11-03T09:00:00-06:00"}`, want: "gone " + id + ": cancelled"},
 		{name: "a test order", body: `shopify {"test": true}`, want: "skip: a test order"},

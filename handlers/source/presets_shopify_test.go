@@ -66,3 +66,15 @@ func TestShopifyBuyerAndShipping(t *testing.T) {
 		}
 	}
 }
+
+func TestShopifyAuthorizationThatExpires(t *testing.T) {
+	with := map[string]string{"authorized": "take"}
+	if !shopifySale(t, with, `{"financial_status": "authorized"}`).Collect || shopifySale(t, with, `{}`).Collect {
+		t.Error("only an authorized order is still to be collected")
+	}
+	config, _ := source.Config{Name: "s", Preset: "shopify", With: with}.Merged()
+	m, _ := mapping.Compile(config.Rules())
+	if got := mapped(t, m, delivery{body: `shopify {"financial_status": "expired"}`}); !strings.HasSuffix(got, ": authorization expired") {
+		t.Errorf("it is %s", got)
+	}
+}

@@ -3,12 +3,22 @@ package source
 import (
 	"strings"
 
+	"comanda/handlers/internal/apiversion"
 	"comanda/handlers/mapping"
 )
 
 // Rules are how the source's deliveries are read, for mapping.Compile.
 func (c Config) Rules() mapping.Rules {
 	return mapping.Rules{Each: c.Each, Ask: c.Ask, AskOptional: c.AskOptional, Map: c.Map, MinorUnits: c.MinorUnits, With: c.With, URL: c.URL}
+}
+
+// Version is that of the vendor's API.
+func (c Config) Version() apiversion.Version {
+	addresses := []string{c.Ask}
+	if c.Pull != nil {
+		addresses = append(addresses, c.Pull.List)
+	}
+	return apiversion.Version{Of: "source " + c.Name, WrittenFor: c.WrittenFor, Chosen: c.APIVersion, Ends: c.APIEnds}.NamedIn(c.APIHeaders, addresses...)
 }
 
 // checkRules tells of each expression that does not compile. The preset of comanda's own format has none.

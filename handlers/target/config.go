@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/net/http/httpguts"
 
+	"comanda/handlers/internal/apiversion"
 	"comanda/handlers/mapping"
 )
 
@@ -44,6 +45,10 @@ type Config struct {
 	Headers    map[string]string `toml:"headers"`
 	MinorUnits string            `toml:"minor-units"`
 
+	WrittenFor string `toml:"written-for"` // the version of the vendor's API that addresses or headers name
+	APIVersion string `toml:"api-version"` // another version, which is sent in its place
+	APIEnds    string `toml:"api-ends"`    // when the vendor's support ends: a day, or "12 months" from the version's date
+
 	Auth       string `toml:"auth"`        // bearer unless given, basic, or a header's name
 	ClientFile string `toml:"client-file"` // a client id and its secret, a line each, for tokens that expire
 	TokenURL   string `toml:"token-url"`
@@ -64,6 +69,11 @@ type Config struct {
 	List    string `toml:"list"`     // jq: its JSON body, from the ticket and next
 	Listed  string `toml:"listed"`   // jq: {refunds, next} from {status, headers, body, page}, or "not yet" or "offline"
 	Keyless bool   `toml:"keyless"`  // the list's rows never have our key
+}
+
+// Version is that of the vendor's API, for the target of this name.
+func (c Config) Version(name string) apiversion.Version {
+	return apiversion.Version{Of: "target " + name, WrittenFor: c.WrittenFor, Chosen: c.APIVersion, Ends: c.APIEnds}.NamedIn(c.Headers, c.Path)
 }
 
 // Problem is a fault of one key of a table.
@@ -97,6 +107,9 @@ func (c Config) Check() (all []Problem) {
 	}
 	if _, err := mapping.MinorDigits(c.MinorUnits, ""); err != nil {
 		add("minor-units", "%s", err)
+	}
+	if key, err := c.Version("").Check(); err != nil {
+		add(key, "%s", err)
 	}
 	for _, name := range c.Needs {
 		if c.With[name] == "" {

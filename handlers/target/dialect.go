@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"comanda/handlers/internal/apiversion"
 	"comanda/handlers/mapping"
 	"comanda/handlers/source"
 	"comanda/store"
@@ -23,7 +24,8 @@ type Dialect struct {
 	index    int
 	formulas map[string]*mapping.Formula // by key
 	with     map[string]any
-	causes   source.Causes // of the source preset of its vendor
+	causes   source.Causes      // of the source preset of its vendor
+	version  apiversion.Version // it changes new requests and not At, so that frozen ones stay this target's
 }
 
 // New compiles family[index], with its flags url and lookup-url. family are the tables that share one kind of tickets.
@@ -33,7 +35,7 @@ func New(family []Config, index int, url, lookupURL string) (d *Dialect, err err
 	if len(faults) > 0 {
 		return nil, errors.New(faults[0].Says)
 	}
-	d = &Dialect{Config: c, family: family, index: index, formulas: formulas, with: object(c.With)}
+	d = &Dialect{Config: c, family: family, index: index, formulas: formulas, with: object(c.With), version: c.Version("")}
 	if same, err := source.Preset(c.Vendor); err == nil {
 		d.causes = same.Causes
 	}
@@ -140,14 +142,14 @@ func (d *Dialect) request(address, formula string, t ticket) (l store.Letter, er
 			return l, err
 		}
 	}
-	l.URL, err = fill(address, t.values())
+	l.URL, err = fill(d.version.Address(address), t.values())
 	return l, err
 }
 
 func (d *Dialect) headers() map[string]string {
 	all := map[string]string{}
 	for name, value := range d.Config.Headers {
-		all[http.CanonicalHeaderKey(name)] = d.Config.withValues(value)
+		all[http.CanonicalHeaderKey(name)] = d.version.Header(d.Config.withValues(value))
 	}
 	return all
 }
@@ -163,7 +165,7 @@ func (d *Dialect) Letter(o store.Outgoing, asked []byte) (l store.Letter, err er
 		return l, err
 	}
 	l = store.Letter{Method: strings.ToUpper(d.Config.Method), Header: d.headers(), Mapped: d.Config.Send != "", Own: placeholder.MatchString(d.At.Send)}
-	if l.URL, err = fill(d.At.Send, t.values()); err != nil || !l.Mapped {
+	if l.URL, err = fill(d.version.Address(d.At.Send), t.values()); err != nil || !l.Mapped {
 		return l, err
 	}
 	body, err := d.run("send", t.fields, t)

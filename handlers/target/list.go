@@ -30,7 +30,7 @@ func (d *Dialect) List(o store.Outgoing, next string) (l store.Letter, err error
 	switch l, err = d.request(d.At.List, "list", t); {
 	case err != nil, next == "", d.Config.List != "":
 	case strings.HasPrefix(next, "/") && !dots.MatchString(next):
-		l.URL = d.At.base + next
+		l.URL = d.At.base + d.version.Address(next)
 	case next[0] == '&' && strings.Contains(l.URL, "?"):
 		l.URL += next
 	case next[0] == '&':

@@ -34,6 +34,11 @@ func OperatorActs(tx *Tx, kind, subject string) ([]OperatorAct, error) {
 	return engine.Collect(tx.sql, sqlActs, []any{subject, kind}, ScanAct)
 }
 
+// ActsOn is OperatorActs for the layers above the store.
+func (tx *Tx) ActsOn(subject, kind string) ([]OperatorAct, error) {
+	return OperatorActs(tx, kind, subject)
+}
+
 const sqlActsPage = `SELECT ` + ActColumns + ` FROM operator_log WHERE id < $1 ORDER BY id DESC LIMIT $2`
 
 // OperatorLog lists the acts of operators and of the relay, newest first, below the given id; 0 means all.

@@ -1,0 +1,35 @@
+package settings
+
+import (
+	"context"
+	"time"
+
+	"comanda/handlers/config"
+	"comanda/handlers/internal/apiversion"
+	"comanda/store"
+)
+
+// APIVersions reports on the vendors' APIs that a file of settings speaks, which may be nil. The vendors' own notices
+// count if the database at path, which may be "", can be read as it is.
+func APIVersions(ctx context.Context, file *config.File, path string, disk store.Options, now time.Time) (all []apiversion.Report) {
+	if file == nil || len(file.Sources)+len(file.Targets) == 0 {
+		return nil
+	}
+	var versions []apiversion.Version
+	for _, s := range file.Sources {
+		if s.TokenFile+s.ClientFile != "" {
+			versions = append(versions, s.Version())
+		}
+	}
+	for _, t := range file.Targets {
+		versions = append(versions, t.Config.Version(t.Name))
+	}
+	judge := func(tx *store.Tx) (err error) {
+		all, err = apiversion.Reports(tx, versions, now)
+		return err
+	}
+	if path == "" || !peek(ctx, path, disk, judge) {
+		_ = judge(nil) // only the database can fail
+	}
+	return all
+}
