@@ -1,6 +1,9 @@
 package handlers
 
 import (
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/base64"
 	"os"
 	"path/filepath"
 	"strings"
@@ -38,4 +41,28 @@ func TestWhatADeliveryIsAnswered(t *testing.T) {
 		t.Errorf("%d of 6 are set aside\n%s", n, open.outcome())
 	}
 	open.do("POST", "/webhooks/shop/orders", `{"id":2}`, "X-Forwarded-For", "203.0.113.7").wants(401) // signature = "none" is for this machine
+}
+
+// A source without a secret must not have an address that takes unsigned orders.
+func TestSourceByListHasNoAddress(t *testing.T) {
+	r := newShop(t, shopSource(t, func(c *source.Config) { c.Signature, c.TokenFile, c.Pull = "shopify", "x", &source.Pull{List: `"x"`} }))
+	r.do("POST", "/webhooks/shop/orders", `{"id":1}`).wants(404)
+}
+
+// The signature is that of the bytes as they came, the mark included.
+func TestSignedDeliveryWithAByteOrderMark(t *testing.T) {
+	const key, body = "a-secret-of-the-shop", "\ufeff\ufeff" + `{"id":1}`
+	secret := filepath.Join(t.TempDir(), "secret")
+	if err := os.WriteFile(secret, []byte(key), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	r := newShop(t, shopSource(t, func(c *source.Config) { c.Signature, c.SecretFile = "woocommerce", secret }))
+	mac := hmac.New(sha256.New, []byte(key))
+	mac.Write([]byte(body))
+	signature := base64.StdEncoding.EncodeToString(mac.Sum(nil))
+	r.do("POST", "/webhooks/shop/orders", `{"id":1}`, "X-WC-Webhook-Signature", signature).wants(401)
+	r.do("POST", "/webhooks/shop/orders", body, "X-WC-Webhook-Signature", signature).wants(200)
+	if r.settle(); r.outcome() != "decided shop/1 | " {
+		t.Error(r.outcome())
+	}
 }

@@ -10,6 +10,16 @@ import (
 	"comanda/handlers/source"
 )
 
+func TestConfigCheckOfAShopByList(t *testing.T) {
+	token := filepath.Join(folder(t, "token", "a-token\n"), "token")
+	dir := folder(t, "shop.toml", "[[source]]\nname = 'shop'\npreset = 'square'\ntoken-file = '"+token+"'\n")
+	b := newBench()
+	code := b.run("config", "check", filepath.Join(dir, "shop.toml"))
+	if out := b.out.String(); code != 0 || !strings.Contains(out, "list, which is read every 1m") || strings.Contains(out, "/webhooks/") || strings.Contains(out, "switch on") {
+		t.Errorf("exit code %d: %s%s", code, b.err.String(), out)
+	}
+}
+
 // It says what a server would do, all that is wrong at once, and neither makes a file nor a connection.
 func TestConfigCheck(t *testing.T) {
 	dir := folder(t, "shop.toml", shopFile)

@@ -76,6 +76,8 @@ func remarkOn(r acts.Source) string {
 		return "not in the settings"
 	case r.PullError != "":
 		return "its list of orders can't be read: " + r.PullError
+	case r.WebhookSilent():
+		return "its webhook is silent, and its orders are found in the list"
 	case r.LiveAt == nil:
 		return "on trial"
 	}

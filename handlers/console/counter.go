@@ -23,6 +23,7 @@ type counterSheet struct {
 	Targets   []acts.Target
 	To        acts.Connected
 	Boxes     []store.Box
+	Sources   []store.Source
 	Needs     needs
 	Stuck     []store.OpenTicket
 	Waiting   []store.OpenTicket
@@ -83,6 +84,9 @@ func (s *counterSheet) read(tx *store.Tx, opt Options) (err error) {
 	if s.Boxes, err = tx.Boxes(); err != nil {
 		return err
 	}
+	if s.Sources, err = tx.Sources(); err != nil {
+		return err
+	}
 	if s.Shop, err = tx.Shop(); err != nil {
 		return err
 	}
@@ -116,9 +120,8 @@ func (s *counterSheet) readOrders(tx *store.Tx) error {
 	if err != nil || len(newest) > 0 {
 		return err
 	}
-	known, err := tx.Sources() // with one, orders come from the shop's own system
-	s.First = len(known)+len(s.Boxes) == 0 && !slices.ContainsFunc(s.Targets, func(t acts.Target) bool { return t.Till })
-	return err
+	s.First = len(s.Sources)+len(s.Boxes) == 0 && !slices.ContainsFunc(s.Targets, func(t acts.Target) bool { return t.Till })
+	return nil
 }
 
 // readToday reads the totals since the shop's midnight.

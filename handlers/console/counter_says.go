@@ -36,7 +36,8 @@ func (v *visit) sentences(s *counterSheet, reasons, warnings []string) (all []se
 	for _, r := range reasons {
 		all = append(all, sentence{"bad", "", r, "/truth"})
 	}
-	all = append(all, v.targetSentences(s)...)
+	ofSources, warnings := v.sourceSentences(s, warnings)
+	all = slices.Concat(all, v.targetSentences(s), ofSources)
 	if calm {
 		if len(all) == 0 {
 			all = append(all, v.calmSentence(s, warnings))

@@ -69,6 +69,7 @@ type settingField struct {
 	setup.Field
 	Label   string // the id of its word
 	Hint    string
+	About   string // the events of a webhook that is optional
 	Managed bool
 	Wrong   bool
 }
@@ -81,12 +82,14 @@ func (s settingSheet) Group(rare bool) (all []settingField) {
 	for _, f := range s.Fields {
 		wrong := s.Refusal != nil && s.Refusal.Key == f.Key
 		word := cmp.Or(presetValues[f.Key], f.Key)
-		one := settingField{f, "setting.field." + word, "setting.hint." + word, s.State == setup.Managed, wrong}
+		one := settingField{f, "setting.field." + word, "setting.hint." + word, "", s.State == setup.Managed, wrong}
 		switch {
 		case s.Kind == setup.Alert && word == "url":
 			one.Hint = "setting.alert_hint"
 		case s.Kind == setup.Source && word == "url":
 			one.Hint = "setting.source_hint"
+		case s.Lists && word == "secret":
+			one.Hint, one.About = "setting.webhook_hint", s.About
 		}
 		if rare == (f.Rare && f.Value == "" && !f.Stored && f.Override.By == "" && !wrong) {
 			all = append(all, one)

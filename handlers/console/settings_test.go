@@ -205,3 +205,14 @@ func TestEveryPresetCanBeSaved(t *testing.T) {
 	s.save("/settings/edit?kind=refund&preset=paypal@1", "url=https://new.example&client-id=i&client=SECRET").wants(303)
 	s.get("/settings").wants(200, "refund.stripe", "refund.paypal")
 }
+
+// A key is enough where the vendor has a list. Elsewhere the webhook's secret is still asked for.
+func TestSourceNeedsNoWebhook(t *testing.T) {
+	s := newConfigured(t, managedLine, "")
+	const add, inputs = "/settings/edit?kind=source&name=&preset=", "name=web&unknown=paid&url=https://shop.example"
+	s.get(add+"woocommerce@1").wants(200, "You need no webhook")
+	s.save(add+"woocommerce@1", inputs).wants(422, "API token: Fill this in")
+	s.save(add+"adyen@1", inputs).wants(422, "Webhook secret: Fill this in")
+	s.save(add+"square@1", inputs+"&token=SECRET").wants(303)
+	s.get("/settings").wants(200, "without a webhook").never("/webhooks/web")
+}

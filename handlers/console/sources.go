@@ -12,10 +12,6 @@ import (
 // shownAside is how many set-aside deliveries are shown for each source.
 const shownAside = 20
 
-// silence is the time without a sign of life after which a source counts as unused, in milliseconds. A running server
-// writes one about every hour.
-const silence = int64(2 * 60 * 60 * 1000)
-
 // sourceSheet is the state of one source.
 type sourceSheet struct {
 	store.Source
@@ -50,7 +46,7 @@ func (c *Console) sources(v *visit) error {
 }
 
 func readSource(tx *store.Tx, known store.Source, counts []store.DeliveryCount) (s sourceSheet, err error) {
-	s.Source, s.Silent = known, tx.Now()-known.SeenAt > silence
+	s.Source, s.Silent = known, !known.Served(tx.Now())
 	last := int64(0)
 	for _, n := range counts {
 		if n.Source != known.Name {
@@ -65,8 +61,10 @@ func readSource(tx *store.Tx, known store.Source, counts []store.DeliveryCount) 
 		}
 	}
 	s.Retry = min(s.AsideN, acts.MostAtOnce)
-	if s.Pulled, err = tx.FoundByPull(known.Name); err != nil {
-		return s, err
+	if !known.ByList { // else they are all its orders
+		if s.Pulled, err = tx.FoundByPull(known.Name); err != nil {
+			return s, err
+		}
 	}
 	newest, found, err := tx.DeliveryRow(last)
 	if err != nil || !found {
@@ -75,6 +73,25 @@ func readSource(tx *store.Tx, known store.Source, counts []store.DeliveryCount) 
 	s.Last = &newest
 	s.Aside, err = tx.Deliveries(known.Name, store.DeliveryAside, 0, shownAside)
 	return s, err
+}
+
+// sourceSentences reports failing lists and silent webhooks in the visitor's language. It returns the warnings that say
+// something else.
+func (v *visit) sourceSentences(s *counterSheet, warnings []string) (all []sentence, others []string) {
+	others = slices.Clone(warnings)
+	for _, one := range s.Sources {
+		if !one.Served(s.Now) {
+			continue
+		}
+		if one.ListFails() {
+			all = append(all, sentence{"bad", v.lang.say("say.list_fails", "Name", one.Name), "", "/sources"})
+		} else if one.WebhookSilent() {
+			all = append(all, sentence{"warn", v.lang.say("say.webhook_silent", "Name", one.Name), "", "/sources"})
+		}
+		_, said := one.Troubles()
+		others = slices.DeleteFunc(others, func(w string) bool { return slices.Contains(said, w) })
+	}
+	return all, others
 }
 
 // retryDeliveries is POST /deliveries/retry. It takes a delivery's id, or a source's name for its newest set-aside
@@ -135,7 +152,7 @@ func asideOf(tx *store.Tx, source string) (ids []int64, err error) {
 func served(tx *store.Tx) (names []string, err error) {
 	known, err := tx.Sources()
 	for _, s := range known {
-		if tx.Now()-s.SeenAt <= silence {
+		if s.Served(tx.Now()) {
 			names = append(names, s.Name)
 		}
 	}

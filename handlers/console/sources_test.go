@@ -2,6 +2,7 @@ package console
 
 import (
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"net/url"
 	"regexp"
@@ -216,4 +217,21 @@ func TestNotices(t *testing.T) {
 	if p := s.get("/attention"); strings.Contains(p.body, "the shop says") {
 		t.Error("it is shown for ever")
 	}
+}
+
+func TestListsSpeakOnTheFirstPage(t *testing.T) {
+	t.Parallel()
+	failing := store.Source{Name: "web", ByList: true, PullFailures: 3, PullError: "401 of the shop"}
+	_, inEnglish := failing.Troubles()
+	s := newShop(t)
+	s.console.ready = func() ([]string, []string) { return nil, inEnglish }
+	s.update(func(tx *store.Tx) error {
+		failing.SeenAt = tx.Now()
+		gone := store.Source{Name: "gone", ByList: true, PullFailures: 3}
+		return errors.Join(tx.PutSource(failing), tx.PutSource(gone), tx.PutSource(store.Source{Name: "till", SeenAt: tx.Now(), MissedWebhooks: 2}))
+	})
+	s.get("/").wants(200, "Orders from web are not arriving", "The webhook of till is silent").never("Orders from gone")
+	s.get("/sources").wants(200, "without a webhook", "401 of the shop", "that your tunnel runs")
+	s.lang = "es"
+	s.get("/").wants(200, "No están llegando los pedidos de web", "El webhook de till").never("do not arrive")
 }

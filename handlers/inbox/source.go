@@ -27,6 +27,7 @@ type Source struct {
 	API     API                 // the shop's own; nil without a key for it
 	Heard   apiversion.Heard    // is shown the API's answers, if it is set before the first request
 
+	reader          reader
 	askFails        atomic.Bool // the last optional look-up had an unusable answer, and the log has said so
 	refundListFails atomic.Bool // the same of the list of refunds
 }

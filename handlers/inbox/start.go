@@ -66,6 +66,12 @@ func (s *Source) start(tx *store.Tx) error {
 		if row.PullAt = 0; row.Mapping != s.fingerprint() {
 			row.Mapping, row.MappedAt = s.fingerprint(), now
 		}
+		if row.ByList = s.ByList(); row.ByList || !s.hasList() {
+			row.MissedWebhooks, row.CountFrom = 0, 0
+		}
+		if !s.hasList() {
+			row.PullError, row.PullFailures = "", 0
+		}
 	})
 	switch {
 	case err != nil:

@@ -35,10 +35,32 @@ func (b *Inbox) watchTroubles(ctx context.Context) {
 	}})
 }
 
+// listTroubles finds lists that fail and webhooks that are silent.
+func (b *Inbox) listTroubles(tx *store.Tx) (all []trouble, err error) {
+	known, err := tx.Sources()
+	for _, row := range known {
+		s := b.sources[row.Name]
+		if s == nil {
+			continue
+		}
+		causes, details := row.Troubles()
+		for i := range causes {
+			all = append(all, trouble{causes[i], details[i]})
+		}
+		if row.ReliesOnList() && s.refundListFails.Load() {
+			all = append(all, trouble{"refunds of source " + s.Name + " unread", fmt.Sprintf("refunds that are made at the source %s are not found: check that its key may read them; the log has the vendor's answer", s.Name)})
+		}
+	}
+	return all, err
+}
+
 func (b *Inbox) findTroubles(ctx context.Context) {
 	var all []trouble
 	err := b.director.DB.View(ctx, func(tx *store.Tx) error {
-		all = nil
+		var err error
+		if all, err = b.listTroubles(tx); err != nil {
+			return err
+		}
 		waiting, err := tx.WaitingSources()
 		for _, w := range waiting {
 			if b.sources[w.Source] == nil {

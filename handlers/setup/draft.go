@@ -58,6 +58,9 @@ func (e *Editor) draft(f *Form, c Change) (d *draft, err error) {
 			d.takeSecret(f, field, value, c.Inputs)
 		}
 	}
+	if f.Lists && !d.has("secret-file") && !d.has("token-file") && !d.has("client-file") && f.table.values["signature"] != "none" {
+		return nil, &Refusal{Code: "missing", Key: "token"}
+	}
 	if err := d.keepSecretsHome(e.opt.Overrides); err != nil {
 		return nil, err
 	}
@@ -103,6 +106,9 @@ func (d *draft) set(key string, value any) {
 func (d *draft) sets(key string) bool {
 	return slices.ContainsFunc(d.assignments, func(a assignment) bool { return a.key == key })
 }
+
+// has reports whether the table has a key, or is given it.
+func (d *draft) has(key string) bool { return d.table.values[key] != "" || d.sets(key) }
 
 func (d *draft) take(field Field, value string) {
 	switch {

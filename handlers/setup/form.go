@@ -47,6 +47,7 @@ type Form struct {
 	Exists bool
 	Vendor string // the preset in effect, or ""
 	About  string // the preset's own words
+	Lists  bool   // a source whose vendor has a list of orders, so that a webhook is optional
 	Fields []Field
 
 	table table
@@ -118,14 +119,15 @@ func (f *Form) sourceFields() {
 	if f.Name == "" {
 		f.add(true, Field{Key: "name", Type: typeText, Required: true})
 	}
-	f.add(cmp.Or(f.table.values["signature"], p.Signature) != "none", Field{Key: "secret", Type: typeSecret, Required: true})
-	f.add(p.Signature == "square", Field{Key: "webhook-url", Type: typeText, Required: true})
 	for _, name := range p.Needs {
 		f.add(true, Field{Key: "with." + name, Type: typeText, Required: true})
 	}
 	f.add(hasAPI, Field{Key: "url", Type: typeAddress, Default: p.URL, Rare: p.URL != ""})
 	f.add(hasAPI, Field{Key: "token", Type: typeSecret, Required: p.NeedsLookup()})
 	f.add(p.TokenURL != "", Field{Key: "client", Type: typeSecret})
+	f.Lists = hasList(p, f.table)
+	f.add(cmp.Or(f.table.values["signature"], p.Signature) != "none", Field{Key: "secret", Type: typeSecret, Required: !f.Lists, Rare: f.Lists})
+	f.add(p.Signature == "square", Field{Key: "webhook-url", Type: typeText, Required: !f.Lists, Rare: f.Lists})
 	choices := []string{paidAtOnce, "accept", "refund"}
 	if mapped {
 		choices = append(choices, "review")
@@ -133,6 +135,11 @@ func (f *Form) sourceFields() {
 	f.add(true, Field{Key: "unknown", Type: typeChoice, Choices: choices, Required: !f.Exists})
 	f.add(mapped, Field{Key: "trial", Type: typeSwitch})
 	f.add(p.PaymentIDs == nil || !*p.PaymentIDs, Field{Key: "own-sales", Type: typeSwitch})
+}
+
+// hasList reports whether a source's preset or table names a list of orders.
+func hasList(preset source.Config, t table) bool {
+	return preset.HasList() || t.values["pull-list"] != ""
 }
 
 var hostPlaceholder = regexp.MustCompile(`^https?://[^/]*\{(\w+)\}`)

@@ -26,6 +26,7 @@ type Entry struct {
 	Ref
 	Host      string // "" without an address
 	Trial     bool
+	ByList    bool // a source without a webhook
 	Pending   bool
 	Overrides []Override
 }
@@ -63,6 +64,7 @@ func (e *Editor) Overview(ctx context.Context) Overview {
 func (e *Editor) entry(t table, started document) Entry {
 	before, _ := started.find(t.kind, t.name) // a new table has no values there
 	entry := Entry{Ref: Ref{t.kind, t.name, t.values["preset"]}, Trial: t.values["trial"] == "true", Pending: !maps.Equal(before.values, t.values)}
+	entry.ByList = t.kind == Source && t.values["secret-file"] == "" && t.values["signature"] != "none"
 	preset, _ := target.Merged(t.kind, map[string]any{"preset": entry.Preset}) // a table may have none
 	entry.Host = host(cmp.Or(e.opt.Overrides[t.kind+"-url"].Value, t.values["url"], plain(preset["url"])))
 	for _, name := range slices.Sorted(maps.Keys(e.opt.Overrides)) {

@@ -33,6 +33,9 @@ func TestFill(t *testing.T) {
 func TestCheck(t *testing.T) {
 	no := false
 	good := Config{Name: "shop", Map: `skip("none")`, Signature: "shopify", SecretFile: "s"}
+	byList := func(c *Config) {
+		c.SecretFile, c.URL, c.TokenFile, c.Pull = "", "https://x", "t", &Pull{List: `"/"`, Items: "."}
+	}
 	for _, c := range []struct {
 		change func(*Config)
 		says   []string
@@ -46,6 +49,12 @@ func TestCheck(t *testing.T) {
 		{func(c *Config) { c.Signature = "shopfy" }, []string{"there is no signature \"shopfy\""}},
 		{func(c *Config) { c.Signature = "square" }, []string{"give webhook-url"}},
 		{func(c *Config) { c.SecretFile = "" }, []string{"give secret-file"}},
+		{func(c *Config) { byList(c); c.Signature = "square" }, nil},
+		{func(c *Config) { byList(c); c.Signature = "" }, nil},
+		{func(c *Config) { byList(c); c.WebhookURL = "https://x" }, []string{"leave webhook-url out"}},
+		{func(c *Config) { byList(c); c.Pull = nil }, []string{"give secret-file"}},
+		{func(c *Config) { byList(c); c.Pull.Every.Given = true }, []string{"give secret-file"}},
+		{func(c *Config) { c.Map, c.Preset, c.SecretFile = "", "shopify", "" }, []string{"orders come from its list without a webhook"}},
 		{func(c *Config) { c.Signature = "none" }, []string{"checks no secret"}},
 		{func(c *Config) { c.Signature, c.SecretFile = "none", "" }, nil},
 		{func(c *Config) { c.Unknown, c.Credit = "maybe", &no }, []string{"refund, review, accept", "leave it out, or credit = false"}},

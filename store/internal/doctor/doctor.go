@@ -58,7 +58,7 @@ func (db *DB) Doctor(ctx context.Context) ([]Check, error) {
 	if db.OnServer() {
 		return db.doctorOnServer(ctx)
 	}
-	return db.run(ctx, checkPragmas, checkSchema, checkIntegrity, CheckTruth, CheckTickets, checkTargets, checkCashiers, checkCentre,
+	return db.run(ctx, checkPragmas, checkSchema, checkIntegrity, CheckTruth, CheckTickets, checkTargets, checkSources, checkCashiers, checkCentre,
 		CheckImpossible, checkLeases, checkStops, checkEpoch, checkTasks, checkDisk, checkClock)
 }
 

@@ -20,7 +20,7 @@ func (db *DB) doctorOnServer(ctx context.Context) ([]Check, error) {
 	if held.Level != LevelOK {
 		return []Check{held}, ctx.Err()
 	}
-	return db.run(ctx, checkSettings, checkReplication, checkSessions, checkObjects, CheckTruth, CheckTickets, checkTargets, checkCashiers, checkCentre,
+	return db.run(ctx, checkSettings, checkReplication, checkSessions, checkObjects, CheckTruth, CheckTickets, checkTargets, checkSources, checkCashiers, checkCentre,
 		CheckImpossible, checkHeartbeats, checkLeases, checkStops, checkLosses, checkEpoch, checkTasks, checkClock)
 }
 

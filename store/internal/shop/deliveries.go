@@ -95,6 +95,13 @@ func (tx *Tx) KeepDelivery(d Delivery) (fresh bool, err error) {
 	return n > 0, err
 }
 
+const sqlHasDelivery = `SELECT 1 FROM deliveries WHERE source = $1 AND digest = $2`
+
+// HasDelivery reports whether KeepDelivery would find a delivery with this digest.
+func (tx *Tx) HasDelivery(source string, digest []byte) (bool, error) {
+	return tx.sql.Find(sqlHasDelivery, []any{source, digest}, new(int))
+}
+
 // By deliveries_of, in the order in which they came.
 const sqlWaitingDeliveries = `SELECT ` + deliveryColumns + WholeDeliveries + `WHERE source = $1 AND state = 'waiting' AND id > $2 ORDER BY id LIMIT $3`
 

@@ -15,6 +15,7 @@ const (
 	takenWithin  = 30 * time.Second // a running server begins with a wanted list, or with the deliveries that it finds
 	listWithin   = 5 * time.Minute  // it ends a list
 	unreadWithin = 2 * time.Minute  // it reads a delivery
+	freshWithin  = 10 * time.Second // a list that was read so lately tells as much as a webhook would
 )
 
 // Waiter is a refund that is ready to be sent.
@@ -54,8 +55,8 @@ func (tx *Tx) RefundWait(r Waiter) (w Wait, err error) {
 	if own == "" && !anySource {
 		return w, nil
 	}
-	sources, err := engine.Collect(tx.sql, sqlListeners, nil, func(scan func(...any) error, s *listener) error {
-		return scan(&s.name, &s.seenAt, (*string)(&s.list), &s.listAt)
+	sources, err := engine.Collect(tx.sql, sqlListeners, []any{silentFrom, r.Ticket.ID}, func(scan func(...any) error, s *listener) error {
+		return scan(&s.name, &s.seenAt, (*string)(&s.list), &s.listAt, &s.unheard)
 	})
 	if err != nil {
 		return w, err
@@ -83,9 +84,11 @@ type listener struct {
 	name           string
 	list           ListState
 	seenAt, listAt int64
+	unheard        bool // no webhook tells of its refunds, and the ticket is younger than listAt
 }
 
-const sqlListeners = `SELECT name, seen_at, list_state, list_at FROM sources ORDER BY name`
+const sqlListeners = `SELECT name, seen_at, list_state, list_at,
+	(by_list = 1 OR missed_webhooks >= $1) AND EXISTS (SELECT 1 FROM outbox WHERE id = $2 AND created_at > list_at) FROM sources ORDER BY name`
 
 // within reports whether a time is that near. One far ahead was written under a wrong clock.
 func (tx *Tx) within(at int64, d time.Duration) bool {
@@ -99,7 +102,8 @@ func awaitsList(source string) string {
 func (tx *Tx) awaitLists(w *Wait, sources []listener, running time.Duration) {
 	for _, s := range sources {
 		switch {
-		case s.list == ListBehind, s.list == ListRead && tx.Now()-s.listAt > running.Milliseconds():
+		case s.list == ListBehind, s.list == ListRead && tx.Now()-s.listAt > running.Milliseconds(),
+			s.list == ListRead && s.unheard && !tx.within(s.listAt, freshWithin):
 			w.behind = append(w.behind, s.name)
 		case s.list == ListWanted && tx.within(s.listAt, takenWithin), s.list == ListReading && tx.within(s.listAt, listWithin):
 			w.Why = awaitsList(s.name)

@@ -11,20 +11,27 @@ type Source struct {
 	LiveAt    *int64 `json:"live_at"`    // the first start without a trial
 	BackAt    int64  `json:"back_at"`    // the end of the last long stop, or 0
 	SeenAt    int64  `json:"seen_at"`    // the last sign of life, at most an hour old in a running server
-	PulledAt  int64  `json:"pulled_at"`  // the beginning of the last pull that ended whole, or 0
-	PullAt    int64  `json:"pull_at"`    // when the next pull is due
+	PulledAt  int64  `json:"pulled_at"`  // the beginning of the last pull that ended whole, or 0; minutes old while the list is relied on
+	PullAt    int64  `json:"pull_at"`    // when another server may pull
 	PullError string `json:"pull_error"` // why the last pull did not end whole, or ""
 	Mapping   string `json:"-"`          // the fingerprint of the expressions by which stored orders were read
 	MappedAt  int64  `json:"-"`          // the first start with those expressions
+
+	ByList         bool  `json:"by_list"`         // it has no webhook
+	PullFailures   int64 `json:"pull_failures"`   // in a row
+	MissedWebhooks int64 `json:"missed_webhooks"` // orders that only the list has brought since the last webhook
+	CountFrom      int64 `json:"-"`               // the first delivery that MissedWebhooks has not counted; 0 before the first count
 
 	// ByShop says that a new PulledAt or BackAt is by the shop's clock, so that it does not follow ours.
 	ByShop bool `json:"-"`
 }
 
-const sourceColumns = `name, live_at, back_at, seen_at, pulled_at, pull_at, pull_error, mapping, mapped_at`
+const sourceColumns = `name, live_at, back_at, seen_at, pulled_at, pull_at, pull_error, mapping, mapped_at,
+	by_list = 1, pull_failures, missed_webhooks, count_from`
 
 func scanSource(scan func(...any) error, s *Source) error {
-	return scan(&s.Name, &s.LiveAt, &s.BackAt, &s.SeenAt, &s.PulledAt, &s.PullAt, &s.PullError, &s.Mapping, &s.MappedAt)
+	return scan(&s.Name, &s.LiveAt, &s.BackAt, &s.SeenAt, &s.PulledAt, &s.PullAt, &s.PullError, &s.Mapping, &s.MappedAt,
+		&s.ByList, &s.PullFailures, &s.MissedWebhooks, &s.CountFrom)
 }
 
 const (
@@ -56,9 +63,11 @@ func (tx *Tx) OpenSource(name string) (Source, bool, error) {
 func (tx *Tx) Sources() ([]Source, error) { return engine.Collect(tx.sql, sqlSources, nil, scanSource) }
 
 // A time that has changed names the boot whose clock it follows, or none if it is known to be right.
-const sqlPutSource = `INSERT INTO sources (name, live_at, back_at, seen_at, pulled_at, pull_at, pull_error, mapping, live_boot, back_boot, seen_boot, pulled_boot, mapped_at)
-	VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $11, $10, $11, $12)
+const sqlPutSource = `INSERT INTO sources (name, live_at, back_at, seen_at, pulled_at, pull_at, pull_error, mapping, live_boot, back_boot, seen_boot, pulled_boot, mapped_at,
+	by_list, pull_failures, missed_webhooks, count_from)
+	VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $11, $10, $11, $12, $13, $14, $15, $16)
 	ON CONFLICT (name) DO UPDATE SET pull_at = excluded.pull_at, pull_error = excluded.pull_error, mapping = excluded.mapping, mapped_at = excluded.mapped_at,
+	by_list = excluded.by_list, pull_failures = excluded.pull_failures, missed_webhooks = excluded.missed_webhooks, count_from = excluded.count_from,
 	live_boot   = CASE WHEN sources.live_at IS NOT DISTINCT FROM excluded.live_at THEN sources.live_boot ELSE excluded.live_boot END, live_at = excluded.live_at,
 	back_boot   = CASE WHEN sources.back_at = excluded.back_at     THEN sources.back_boot   ELSE excluded.back_boot   END, back_at   = excluded.back_at,
 	seen_boot   = CASE WHEN sources.seen_at = excluded.seen_at     THEN sources.seen_boot   ELSE excluded.seen_boot   END, seen_at   = excluded.seen_at,
@@ -73,8 +82,12 @@ func (tx *Tx) PutSource(s Source) error {
 		}
 		return boot
 	}
-	right := outbox.Synchronised(tx.outboxTx)
-	_, err := tx.sql.Exec(sqlPutSource, s.Name, s.LiveAt, s.BackAt, s.SeenAt, s.PulledAt, s.PullAt, s.PullError, s.Mapping, unless(right), boot, unless(right || s.ByShop), s.MappedAt)
+	right, byList := outbox.Synchronised(tx.outboxTx), 0
+	if s.ByList {
+		byList = 1
+	}
+	_, err := tx.sql.Exec(sqlPutSource, s.Name, s.LiveAt, s.BackAt, s.SeenAt, s.PulledAt, s.PullAt, s.PullError, s.Mapping, unless(right), boot, unless(right || s.ByShop), s.MappedAt,
+		byList, s.PullFailures, s.MissedWebhooks, s.CountFrom)
 	return err
 }
 

@@ -18,6 +18,7 @@ const (
 
 const (
 	sqlListState    = `SELECT list_state FROM sources WHERE name = $1`
+	sqlListIsDue    = `SELECT 1 FROM sources WHERE name = $1 AND (list_state = 'wanted' OR pull_at = 0)`
 	sqlSetListState = `UPDATE sources SET list_state = $2, list_at = $3 WHERE name = $1`
 	sqlBehind       = `UPDATE sources SET list_state = 'behind', list_at = $1 WHERE list_state = 'read'`
 	// By deliveries_of.
@@ -28,6 +29,11 @@ const (
 func (tx *Tx) ListState(source string) (c ListState, err error) {
 	_, err = tx.sql.Find(sqlListState, []any{source}, (*string)(&c))
 	return c, err
+}
+
+// ListIsDue reports whether a source's list is wanted, or no server has the turn to read it.
+func (tx *Tx) ListIsDue(source string) (bool, error) {
+	return tx.sql.Find(sqlListIsDue, []any{source}, new(int))
 }
 
 // SetListState writes the state of a source's list.

@@ -1,0 +1,32 @@
+package doctor
+
+import (
+	"context"
+	"time"
+)
+
+// checkSources has a line for each source whose list a server reads.
+func checkSources(ctx context.Context, db *DB) (all []Check) {
+	err := db.View(ctx, func(tx *Tx) error {
+		sources, err := tx.Sources()
+		all = nil
+		for _, s := range sources {
+			if !s.Served(tx.Now()) || s.PulledAt == 0 && s.PullError == "" {
+				continue
+			}
+			c := Check{Name: "list of the source " + s.Name, Level: LevelOK, Answer: "read at " + time.UnixMilli(s.PulledAt).UTC().Format(time.RFC3339)}
+			if s.PullError != "" {
+				c.Level, c.Answer = LevelWarning, s.PullError
+			}
+			if _, details := s.Troubles(); details != nil {
+				c.Level, c.Detail = LevelWarning, details[0]
+			}
+			all = append(all, c)
+		}
+		return err
+	})
+	if err != nil {
+		return []Check{{Name: "sources", Level: LevelWrong, Answer: "can't be read: " + err.Error()}}
+	}
+	return all
+}

@@ -1,0 +1,75 @@
+package shop
+
+import "time"
+
+const (
+	// webhookWithin is how long after the list a webhook may bring the same order. WooCommerce sends its own from a queue.
+	webhookWithin = 10 * time.Minute
+	// silentFrom missed webhooks in a row are reported. Every vendor loses a single one now and then.
+	silentFrom = 2
+	// failsFrom failed reads in a row are reported, which is after three minutes.
+	failsFrom = 3
+	// servedWithin is twice the time between two signs of life.
+	servedWithin = 2 * time.Hour
+)
+
+// Served reports whether a server has had this source of late.
+func (s Source) Served(now int64) bool { return now-s.SeenAt <= servedWithin.Milliseconds() }
+
+// ReliesOnList reports whether new orders must be expected from the list alone.
+func (s Source) ReliesOnList() bool { return s.ByList || s.MissedWebhooks > 0 }
+
+// ListFails reports that no orders arrive, because the list that brings them can't be read.
+func (s Source) ListFails() bool { return s.ReliesOnList() && s.PullFailures >= failsFrom }
+
+// WebhookSilent reports that the list finds orders while no webhook arrives.
+func (s Source) WebhookSilent() bool { return s.MissedWebhooks >= silentFrom }
+
+// Troubles says ListFails and WebhookSilent in sentences. They quote nothing of the vendor's, since /readyz is open to all.
+func (s Source) Troubles() (causes, details []string) {
+	if s.ListFails() {
+		causes = append(causes, "list of source "+s.Name+" fails")
+		details = append(details, "orders of the source "+s.Name+" do not arrive, because its list can't be read: `comanda source list` says why")
+	}
+	if s.WebhookSilent() {
+		causes = append(causes, "webhook of source "+s.Name+" silent")
+		details = append(details, "the webhook of the source "+s.Name+" is silent, and its orders are found in the shop's list: check the webhook at the vendor, its secret and your tunnel")
+	}
+	return causes, details
+}
+
+// All by ranges of the deliveries' primary key.
+const (
+	sqlNewestWebhook = `SELECT coalesce(max(id), 0) FROM deliveries WHERE id >= $2 AND source || '' = $1 AND came_by = 'webhook'`
+	sqlNewestBefore  = `SELECT coalesce(max(id), 0) FROM deliveries WHERE id >= $1 AND received_at < $2`
+	// An order counts if its webhook could have come: it was paid after the last start or outage (list_at), and found
+	// within $4, so the machine did not sleep.
+	sqlMissedWebhooks = `SELECT count(DISTINCT d.order_id) FROM deliveries AS d
+	WHERE d.id >= $2 AND d.id <= $3 AND d.source || '' = $1 AND d.state || '' IN ('decided', 'held')
+	AND EXISTS (SELECT 1 FROM sales AS s WHERE s.order_id = d.order_id AND s.came_by = 'pull' AND d.received_at - s.paid_at < $4
+		AND s.paid_at > (SELECT list_at FROM sources WHERE name = $1 AND list_state = 'read'))
+	AND NOT EXISTS (SELECT 1 FROM deliveries AS w WHERE w.order_id = d.order_id AND w.order_id <> '' AND w.came_by = 'webhook')`
+)
+
+// CountMissedWebhooks brings s.MissedWebhooks up to date, for the caller to write. Any webhook of the source sets it to 0.
+// pace is the longest time between two reads of its list.
+func (tx *Tx) CountMissedWebhooks(s *Source, pace time.Duration) error {
+	var heard, to, missed int64
+	if s.CountFrom == 0 { // a source's past is not searched
+		_, err := tx.sql.Find(sqlNewestDelivery, nil, &s.CountFrom)
+		s.CountFrom++
+		return err
+	}
+	if _, err := tx.sql.Find(sqlNewestWebhook, []any{s.Name, s.CountFrom}, &heard); err != nil {
+		return err
+	}
+	if heard > 0 {
+		s.MissedWebhooks, s.CountFrom = 0, heard+1
+	}
+	if _, err := tx.sql.Find(sqlNewestBefore, []any{s.CountFrom, tx.Now() - webhookWithin.Milliseconds()}, &to); err != nil || to == 0 {
+		return err
+	}
+	_, err := tx.sql.Find(sqlMissedWebhooks, []any{s.Name, s.CountFrom, to, 2 * max(pace, webhookWithin).Milliseconds()}, &missed)
+	s.MissedWebhooks, s.CountFrom = s.MissedWebhooks+missed, to+1
+	return err
+}
