@@ -151,7 +151,7 @@ func (m *Model) read(answer []byte) (string, failure) {
 	return "", failure{"unknown label", fmt.Sprintf("the answer is none of the labels: %.80q", text), true}
 }
 
-// choose returns the label that an answer is, letter case and space around it aside: as text, as a JSON string, or as
+// choose returns the label that an answer is, letter case and the marks around it aside: as text, as a JSON string, or as
 // the one value of a JSON object. "" is none.
 func choose(answer string, labels []string) string {
 	var text string
@@ -163,11 +163,16 @@ func choose(answer string, labels []string) string {
 		for _, answer = range object {
 		}
 	}
-	answer = strings.TrimSpace(answer)
-	for _, label := range labels {
-		if strings.EqualFold(answer, label) {
-			return label
+	bare := func(text string) string { return strings.Trim(text, marks) }
+	for _, trim := range []func(string) string{strings.TrimSpace, bare} { // a label may itself end in a mark
+		for _, label := range labels {
+			if trim(answer) != "" && strings.EqualFold(trim(answer), trim(label)) {
+				return label
+			}
 		}
 	}
 	return ""
 }
+
+// marks are the punctuation, quotes and Markdown that models put around a word.
+const marks = " \t\r\n.!¡。*_`'\"«»“”‘’"

@@ -11,7 +11,8 @@ func TestChoose(t *testing.T) {
 	labels := []string{"coffee", "Tea", "sin azúcar"}
 	for answer, want := range map[string]string{
 		"coffee": "coffee", " TEA\n": "Tea", `"coffee"`: "coffee", `{"label": "tea"}`: "Tea", `{"label":" SIN AZÚCAR "}`: "sin azúcar",
-		"": "", "coffee.": "", "coffee, tea": "", "The label is coffee": "", "coffe": "", `["coffee"]`: "", `{"a":"coffee","b":"tea"}`: "", `{"label":1}`: "", "{}": "", `{"label":{"label":"tea"}}`: "",
+		"Coffee.": "coffee", "**Tea**\n": "Tea", "«sin azúcar».": "sin azúcar", `{"label":"tea."}`: "Tea", "coffee?": "", "not coffee.": "", "...": "",
+		"": "", "coffee, tea": "", "The label is coffee": "", "coffe": "", `["coffee"]`: "", `{"a":"coffee","b":"tea"}`: "", `{"label":1}`: "", "{}": "", `{"label":{"label":"tea"}}`: "",
 	} {
 		if got := choose(answer, labels); got != want {
 			t.Errorf("%q: %q, want %q", answer, got, want)

@@ -9,7 +9,10 @@ import (
 
 // cancel books that the shop has ended an order, or that all its money is back. An undecided sale will not be decided; for
 // a decided one the book stops what has not left.
-func (r reading) cancel(tx *store.Tx) error {
+func (r reading) cancel(tx *store.Tx) (err error) {
+	if r.result.OrderID, err = r.endedOrder(tx); err != nil {
+		return err
+	}
 	d, report := r.delivery, *r.result.Report
 	d.State, d.OrderID, d.Reason, d.Asked = store.DeliveryGone, r.result.OrderID, r.result.Why, r.asked
 	d.PaymentID = r.result.Payment
@@ -23,6 +26,11 @@ func (r reading) cancel(tx *store.Tx) error {
 	if len(sales) == 0 {
 		return tx.Book("", d.Source, report)
 	}
+	if sales[0].State == "" && d.PaymentID != "" && report.Ends == book.Released { // its order may yet come, under another id
+		if err := tx.Book("", d.Source, book.Report{Payments: report.Payments, AllBack: true}); err != nil {
+			return err
+		}
+	}
 	for _, row := range sales {
 		if err := tx.Book(row.OrderID, d.Source, report); err != nil {
 			return err
@@ -32,6 +40,21 @@ func (r reading) cancel(tx *store.Tx) error {
 		}
 	}
 	return nil
+}
+
+// endedOrder is the id of the order that has ended. A vendor may cancel under a reference of its own, so a sale of this
+// source that has the payment comes first.
+func (r reading) endedOrder(tx *store.Tx) (string, error) {
+	paidBy, err := tx.OrdersPaidBy(r.result.Payment)
+	if err != nil || slices.Contains(paidBy, r.result.OrderID) {
+		return r.result.OrderID, err
+	}
+	for _, id := range paidBy {
+		if row, known, err := tx.Sale(id); err != nil || known && row.Source == r.delivery.Source {
+			return id, err
+		}
+	}
+	return r.result.OrderID, nil
 }
 
 // ended lists the sales under the delivery's order id that it ends. News about one payment touches that payment alone.

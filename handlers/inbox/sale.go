@@ -111,6 +111,8 @@ type sale struct {
 
 	decidedLines []order.Line // nil while the order is not decided
 
+	taken order.Amount // what was paid, if the order was decided with a former reading of its amount
+
 	renamed   bool   // the shop names a refund in the place of the payment
 	corrected string // the id by which the shop has replaced that of the payment, or ""
 }
@@ -188,7 +190,11 @@ func (s *sale) outdated(tx *store.Tx, row store.Sale, state, reason string) erro
 // holdAgain has an undecided sale wait with this delivery's version of it. Vendors deliver out of order, so a paid order
 // stays paid; and a lower total is no refund, so it keeps the amount that was paid.
 func (s *sale) holdAgain(tx *store.Tx, row store.Sale) error {
-	if before, err := mapping.Read(row.Sale); err == nil && !before.Order.Unpaid && !before.Collect {
+	before, err := mapping.Read(row.Sale)
+	if err == nil && s.Guest {
+		s.keepCustomer(before)
+	}
+	if err == nil && !before.Order.Unpaid && !before.Collect {
 		s.Order.Unpaid, s.Collect, s.Order.Deposit = false, false, order.Amount{}
 		if before.Order.Currency == s.Order.Currency {
 			s.Order.Amount = money.Max(s.Order.Amount, before.Order.Amount)

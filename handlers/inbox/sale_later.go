@@ -1,6 +1,7 @@
 package inbox
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -29,8 +30,12 @@ type change struct {
 func (s *sale) changeOf(tx *store.Tx, row store.Sale, standing store.Order) (c change, err error) {
 	before := triage.Standing(standing)
 	s.decidedLines = before.Lines
-	if old, err := mapping.Read(row.Sale); err == nil {
+	s.keepAmount(before)
+	if old, err := mapping.Read(row.Sale); err != nil {
+		s.keepCustomer(&mapping.Sale{Order: before})
+	} else {
 		before, c.collected = old.Order, s.followCollecting(old)
+		s.keepCustomer(old)
 		if s.GivenBack.Above(old.GivenBack) {
 			c.gave = s.GivenBack.String() + " " + s.Order.Currency + " given back at the shop"
 		}
@@ -47,6 +52,7 @@ func (s *sale) changeOf(tx *store.Tx, row store.Sale, standing store.Order) (c c
 		if c.twice, err = tx.OrdersPaidBy(*c.payment); err != nil {
 			return c, err
 		}
+		c.twice = slices.DeleteFunc(c.twice, func(id string) bool { return id == standing.OrderID })
 	}
 	if c.reinstated, err = tx.CancelledBefore(standing.OrderID, s.result.Report.At); err != nil {
 		return c, err
@@ -69,6 +75,20 @@ func (s *sale) followCollecting(old *mapping.Sale) bool {
 	}
 	s.Collect = old.Collect && open
 	return old.Collect && !open
+}
+
+// keepCustomer leaves a sale with the customer that it is known with, unless the vendor's order names one.
+func (s *sale) keepCustomer(known *mapping.Sale) {
+	if s.CustomerInferred {
+		s.Order.CustomerID, s.Guest = known.Order.CustomerID, known.Guest
+	}
+}
+
+// keepAmount leaves an order with the amount that an earlier version of its mapping has read. The book learns what was paid.
+func (s *sale) keepAmount(decided *order.Order) {
+	if former := s.FormerAmount; !former.IsZero() && former.Equal(decided.Amount) && !former.Equal(s.Order.Amount) && s.Order.Currency == decided.Currency {
+		s.taken, s.Order.Amount = s.Order.Amount, decided.Amount
+	}
 }
 
 // any reports whether the delivery changes the file.
@@ -113,6 +133,16 @@ func (s *sale) refunds() book.Report {
 	if s.NetLines {
 		r.Movements = linesSince(s.decidedLines, s.Order.Lines, r.Movements)
 	}
+	paid := book.Movement{Kind: book.Payment, State: book.Done, Currency: s.Order.Currency}
+	switch {
+	case !s.taken.IsZero():
+		paid.Teller, paid.GatewayID, paid.Amount = book.Gateway, cmp.Or(s.Refs["payment"], s.Order.OrderID), s.taken.String()
+	case s.payment() == nil && len(r.Payments) > 0: // no refund is sent against it, but the vendor's own name it
+		paid.Teller, paid.GatewayID, paid.Amount = book.Shop, r.Payments[0], s.Order.Amount.String()
+	default:
+		return r
+	}
+	r.Movements = append(slices.Clip(r.Movements), paid)
 	return r
 }
 

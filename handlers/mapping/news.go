@@ -42,7 +42,7 @@ func (n NewsItem) Outcome() string {
 	return "pending"
 }
 
-const newsFields = "order_id payment payment_names refund id key state is amount amount_minor currency at line_items chargeback keyless says"
+const newsFields = "order_id payment payment_names refund id key state is amount amount_minor currency at line_items chargeback capture keyless says"
 
 // newsResult reads the argument of news. It is a gateway's word, unless it has id, which is a shop's or a till's own.
 func newsResult(v any, from order.Sender, u units) (Result, error) {
@@ -54,6 +54,9 @@ func newsResult(v any, from order.Sender, u units) (Result, error) {
 	r.note(known(fields, "news", newsFields))
 	m, is := r.movement(""), r.progress()
 	m.GatewayID = r.word("refund")
+	if r.flag("capture", false) {
+		m.Kind = book.Payment
+	}
 	n := &NewsItem{Payment: m.Payment, Refund: cmp.Or(m.GatewayID, m.OwnID), Key: m.Key, State: r.word("state"), Is: string(is),
 		Amount: m.Amount, Currency: m.Currency, Says: r.says()}
 	if n.State == "" {

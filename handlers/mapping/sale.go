@@ -28,6 +28,10 @@ type Sale struct {
 	Shipping  order.Sold          // the way of shipping and its price
 	Buyer     Buyer
 	Given     []GivenLine // it is not stored
+
+	// For a sale that is known already. They are not stored.
+	CustomerInferred bool         // the vendor's order names no customer, so another one is no contradiction
+	FormerAmount     order.Amount // as an earlier version of the mapping read it; zero when not given
 }
 
 // guestID is the customer of an order without one. A long order id gives way to its hash.

@@ -99,12 +99,34 @@ func positive(v any) any {
 		return strings.TrimPrefix(v, "-")
 	case json.Number:
 		return json.Number(strings.TrimPrefix(v.String(), "-"))
+	case []any:
+		parts := make([]any, len(v))
+		for i, part := range v {
+			parts[i] = positive(part)
+		}
+		return parts
 	}
 	return v
 }
 
-// money reads one amount in an order's currency; "" stands for one that is wrong itself.
+// money reads an amount in an order's currency; "" stands for one that is wrong itself. A list is the sum of its parts,
+// of which all but the first may be null.
 func (r *reader) money(field string, v any, code string) (a order.Amount) {
+	if parts, _ := v.([]any); len(parts) > 0 {
+		for i, part := range parts {
+			if i == 0 || part != nil {
+				a = a.Add(r.number(fmt.Sprintf("%s[%d]", field, i), part, code))
+			}
+		}
+		if _, err := order.ParseAmount(a.String(), code); r.faults == nil && code != "" {
+			r.wrong(field, err) // the sum may be too large
+		}
+		return a
+	}
+	return r.number(field, v, code)
+}
+
+func (r *reader) number(field string, v any, code string) (a order.Amount) {
 	text, err := exact(v)
 	if err != nil || code == "" {
 		r.wrong(field, err)
@@ -112,7 +134,7 @@ func (r *reader) money(field string, v any, code string) (a order.Amount) {
 	}
 	_, isText := v.(string)
 	switch {
-	case strings.HasSuffix(field, "_minor"):
+	case strings.Contains(field, "_minor"):
 		a, err = order.AmountOfMinor(text, r.units.digits(code), code)
 	case isText:
 		a, err = order.ParseAmount(text, code)
@@ -159,6 +181,9 @@ func (r *reader) refs(v any, name string) map[string]string {
 		text, err := digits(v)
 		if err == nil {
 			err = refFault(text)
+		}
+		if err != nil && key == "line" { // it only describes a line
+			continue
 		}
 		r.wrong(name+"."+key, err)
 		refs[key] = text

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"comanda/handlers/order"
 )
 
 // Vendors move the decimal point each by their own table.
@@ -87,5 +89,26 @@ func TestGuestsAreCustomersOfTheirOwn(t *testing.T) {
 			continue
 		}
 		seen[r.Sale.Order.CustomerID] = true
+	}
+}
+
+func TestAnAmountMayBeAList(t *testing.T) {
+	for amount, want := range map[string]string{
+		`amount: [.a, .b, .none]`: "0.30", `amount_minor: ["1990", "10"]`: "20.00", `amount: [.none, .a]`: "amount[0] is missing", `amount: []`: "amount must be a number",
+		`amount: [.a, .a * 2]`: "amount[1] was reckoned with", `amount: [.a, "-1"]`: "amount[1]", `amount: [.a, [.b]]`: "amount[1] must be a number",
+	} {
+		m, err := Compile(Rules{Map: `{ order_id: "1", customer_id: null, currency: "MXN", line_items: [], ` + amount + ` }`})
+		if err != nil {
+			t.Fatal(err)
+		}
+		var got string
+		if r, err := m.Map(t.Context(), Delivery{Body: []byte(`{"a": 0.1, "b": 0.2}`)}, order.Sender{}); err != nil {
+			got = err.Error()
+		} else {
+			got = r.Sale.Order.Amount.String()
+		}
+		if !strings.HasPrefix(got, want) {
+			t.Errorf("%s is %s, want %s", amount, got, want)
+		}
 	}
 }

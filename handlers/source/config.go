@@ -43,6 +43,7 @@ type Config struct {
 	ClientFile string            `toml:"client-file"` // a client id and its secret, a line each, for tokens that expire
 	Auth       string            `toml:"auth"`        // how the token is sent: bearer, basic, or a header's name
 	TokenURL   string            `toml:"token-url"`   // where a token is had for the client
+	TokenGrant string            `toml:"token-grant"` // client-credentials unless given, or jwt-bearer: the secret is an assertion
 	APIHeaders map[string]string `toml:"api-headers"` // sent with each request, such as Square-Version
 	Causes     map[string]string `toml:"causes"`      // see Causes
 	Pull       *Pull             `toml:"pull"`
@@ -54,16 +55,17 @@ type Config struct {
 
 // Pull says how the vendor's list of orders is asked for.
 type Pull struct {
-	Every   Duration          `toml:"every"`   // unless given 1m, or 15m beside a webhook that works; "0s" switches it off
-	Limit   int               `toml:"limit"`   // $limit, the orders a page: 100 unless given, and less after a page that was too large
-	List    string            `toml:"list"`    // jq: the address of the first page; $since is RFC 3339 in UTC, $since_unix seconds
-	Items   string            `toml:"items"`   // jq: the array of bodies, each as a webhook would bring it
-	Next    string            `toml:"next"`    // "link" for the Link header, or jq: the address of the next page or null; $page counts from 1
-	Headers map[string]string `toml:"headers"` // with which each item is mapped, as its webhook would come
-	Refunds *RefundList       `toml:"refunds"`
+	Every    Duration          `toml:"every"`   // unless given 1m, or 15m beside a webhook that works; "0s" switches it off
+	Limit    int               `toml:"limit"`   // $limit, the orders a page: 100 unless given, and less after a page that was too large
+	List     string            `toml:"list"`    // jq: the address of the first page; $since is RFC 3339 in UTC, $since_unix seconds
+	Items    string            `toml:"items"`   // jq: the array of bodies, each as a webhook would bring it
+	Next     string            `toml:"next"`    // "link" for the Link header, or jq: the address of the next page or null; $page counts from 1
+	Headers  map[string]string `toml:"headers"` // with which each item is mapped, as its webhook would come
+	Refunds  *RefundList       `toml:"refunds"`
+	Disputes *RefundList       `toml:"disputes"`
 }
 
-// RefundList is a second list, for a vendor whose list of orders does not bring their refunds. Its fields are those of Pull.
+// RefundList is a further list, for a vendor whose list of orders does not bring their refunds or disputes. Its fields are those of Pull.
 type RefundList struct {
 	List  string `toml:"list"`
 	Items string `toml:"items"`

@@ -178,11 +178,15 @@ func TestMercadoPagoMoney(t *testing.T) {
 			want: "order of 119.90; " + payment + strings.Replace(done, "done", "pending", 1)},
 		{name: "refunded", body: `mercadopago`, asked: `mercadopago-payment {"status": "refunded", ` + refunds, want: "gone; " + payment + done},
 		{name: "refunded without a list", body: `mercadopago`, asked: `mercadopago-payment {"status": "refunded"}`, want: "gone; " + payment + "all back"},
-		{name: "charged back", body: `mercadopago`, asked: `mercadopago-payment {"status": "charged_back", ` + refunds, want: "gone; " + payment + "all back"},
+		{name: "charged back", body: `mercadopago`, asked: `mercadopago-payment {"status": "charged_back", "status_detail": "settled", "transaction_amount_refunded": 19.9}`,
+			want: "news; " + payment + "shop chargeback done 100.00 BRL by gateway id=dispute-131000000007 gateway=dispute-131000000007 of=131000000007"},
+		{name: "shipping apart, and the buyer's interest", body: `mercadopago`, asked: `mercadopago-payment {"shipping_amount": 75.1, "transaction_details": {"total_paid_amount": 210}}`,
+			want: "order of 195.00; payment 131000000007"},
 		{name: "a refunded order", body: order, asked: `mercadopago-order {"status_detail": "refunded",
 			"transactions": {"refunds": [{"id": "REF1", "transaction_id": "PAY1", "amount": "119.90", "status": "processed"}]}}`,
 			want: "gone; gateway refund done 119.90 BRL gateway=REF1 of=PAY1 keyless"},
-		{name: "an order that was charged back", body: order, asked: `mercadopago-order {"status": "charged_back"}`, want: "gone; all back"},
+		{name: "an order that was charged back", body: order, asked: `mercadopago-order {"status": "charged_back", "transactions": {"chargebacks": [{"transaction_id": "PAY1"}]}}`,
+			want: "news; payment PAY1; shop chargeback pending 119.90 BRL by gateway id=dispute-ORD01JQ4S4KY8HWQ6NA5PXB65B3D3 gateway=dispute-ORD01JQ4S4KY8HWQ6NA5PXB65B3D3 of=PAY1"},
 	})
 }
 
@@ -212,12 +216,16 @@ func TestMoneyOfTills(t *testing.T) {
 			"gone; payment PAID1; gateway refund done 49.95 EUR gateway=TESTPSP000000001 of=PAID1 at 15:04"},
 		{"adyen", item + `.eventCode = "CANCEL_OR_REFUND")`, "gone; payment PAID1; all back"},
 		{"adyen", item + `.eventCode = "CAPTURE_FAILED")`, "gone; payment PAID1; cancelled"},
-		{"adyen", item + `.eventCode = "CHARGEBACK")`, "gone; payment PAID1; all back"},
+		{"adyen", item + `.eventCode = "CHARGEBACK")`, "news; payment PAID1; gateway chargeback done 49.95 EUR gateway=TESTPSP000000001 of=PAID1 at 15:04"},
+		{"adyen", item + `.eventCode = "EXPIRE" | del(.originalReference))`, "gone; payment TESTPSP000000001; released"},
+		{"adyen", item + `.eventCode = "CANCEL_OR_REFUND" | .success = "false" | .merchantReference = "` + ours + `")`,
+			"news; payment PAID1; gateway refund failed 49.95 EUR gateway=TESTPSP000000001 key=" + ours + " of=PAID1 at 15:04"},
 
 		{"paddle-adjustment", `.body.data.type = "full"`, "news; payment txn_01test; gateway refund done 10.00 USD gateway=adj_01test of=txn_01test"},
 		{"paddle-adjustment", `.body.data |= (.status = "pending_approval" | .reason = "refund: broken")`,
 			"news; payment txn_01test; gateway refund pending 10.00 USD gateway=adj_01test of=txn_01test"},
 		{"paddle-adjustment", `.body.data.action = "chargeback"`, "news; payment txn_01test; gateway chargeback done 10.00 USD gateway=adj_01test of=txn_01test"},
+		{"paddle-adjustment", `.body.data.action = "chargeback_warning"`, "news; payment txn_01test; gateway chargeback pending 10.00 USD gateway=adj_01test of=txn_01test"},
 		{"paddle-adjustment", `.body.data |= (.action = "chargeback" | .status = "reversed")`,
 			"news; payment txn_01test; gateway chargeback failed 10.00 USD gateway=adj_01test of=txn_01test"},
 

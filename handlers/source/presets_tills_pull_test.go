@@ -32,7 +32,7 @@ func TestListsOfTills(t *testing.T) {
 		t.Run(c.preset, func(t *testing.T) {
 			var asked []string
 			shop := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-				if r.URL.Path == "/v2/refunds" || r.URL.Path == "/adjustments" { // TestListsOfRefunds
+				if r.URL.Path == "/v2/refunds" || r.URL.Path == "/v2/disputes" || r.URL.Path == "/adjustments" { // TestListsOfRefunds
 					io.WriteString(w, `{"data": []}`)
 					return
 				}
@@ -62,6 +62,9 @@ func TestListsOfRefunds(t *testing.T) {
 	}{
 		{"square", "/v2/refunds", map[string]string{"": `{"refunds": [{"id": "R1"}], "cursor": "abc="}`, "abc=": `{"refunds": [{"id": "R2"}]}`},
 			[]string{`{"data":{"object":{"refund":{"id":"R1"}}},"type":"refund.updated"}`, `{"data":{"object":{"refund":{"id":"R2"}}},"type":"refund.updated"}`}},
+		{"square", "/v2/disputes", map[string]string{"": `{"disputes": [{"id": "D1", "updated_at": "2026-11-02T16:14:59.9Z"}], "cursor": "abc="}`,
+			"abc=": `{"disputes": [{"id": "D2", "updated_at": "2026-11-02T16:15:00.1Z"}]}`},
+			[]string{`{"data":{"object":{"dispute":{"id":"D2","updated_at":"2026-11-02T16:15:00.1Z"}}},"type":"dispute.state.updated"}`}},
 		{"paddle", "/adjustments", map[string]string{
 			"":      adjustments("adj_3", "2026-11-01T00:00:00Z", "2026-11-02T16:14:59.9Z"),
 			"adj_3": adjustments("adj_2", "2026-10-20T00:00:00Z", "2026-11-02T16:15:00.1Z"),

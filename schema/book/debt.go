@@ -21,6 +21,9 @@ func (w *work) followDebt() {
 	s := w.statement
 	paidUp := w.newest(PaidUp).Seq
 	if w.held = w.Order.Amount; !w.Order.Unpaid && paidUp == 0 {
+		if taken := w.captured(); !taken.IsZero() {
+			w.held = taken
+		}
 		return
 	}
 	named, changes := w.readPayments()
@@ -50,6 +53,19 @@ func (w *work) followCollecting() {
 	} else if said.Says == Collected {
 		w.held = said.Amount
 	}
+}
+
+// captured is the money that the gateway says it has taken, which may be more or less than the order's amount. It is 0 if
+// the gateway has not said.
+func (w *work) captured() (taken money.Amount) {
+	var counted []string
+	for _, m := range w.Movements {
+		if m.Kind == Payment && m.Teller == Gateway && m.State == Done && !slices.Contains(counted, m.GatewayID) {
+			amount, _ := w.amountOf(m)
+			taken, counted = taken.Add(amount), append(counted, m.GatewayID)
+		}
+	}
+	return taken
 }
 
 // readPayments finds the deposit, the payments that a person noted for this order, and the instalments that the shop took.

@@ -125,7 +125,7 @@ func (w *work) stop(seq int64) { w.stopSeq = max(w.stopSeq, seq) }
 func (w *work) readCancellation() {
 	s, said := w.statement, w.cancellation()
 	if w.newest(Released, Reinstated).Says == Released || said.Seq != 0 && w.uncollected {
-		w.held = money.Amount{}
+		w.held = w.captured()
 	} else if said.Seq != 0 {
 		w.doubts = append(w.doubts, doubt{said.Seq, w.held})
 	}

@@ -56,7 +56,7 @@ func (tx *Tx) ordersPaidBy(payment string) (all []string, owner string, err erro
 		if decided {
 			owner = cmp.Or(owner, id)
 		}
-		if !slices.Contains(all, id) {
+		if id != "" && !slices.Contains(all, id) { // a capture may be known before its order
 			all = append(all, id)
 		}
 		return err
@@ -123,7 +123,7 @@ func (tx *Tx) holdLaterOrders(payment string) error {
 }
 
 const (
-	sqlAnyMovementOf = `SELECT 1 FROM movements WHERE payment = $1 AND payment <> '' AND kind <> 'payment' LIMIT 1`
+	sqlAnyMovementOf = `SELECT 1 FROM movements WHERE payment = $1 AND payment <> '' AND (kind <> 'payment' OR teller = 'gateway') LIMIT 1`
 	sqlAdopt         = `UPDATE movements SET order_id = $2 WHERE payment = $1 AND payment <> '' AND +order_id = ''`
 )
 

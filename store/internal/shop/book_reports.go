@@ -55,6 +55,11 @@ func (tx *Tx) Book(orderID, source string, r book.Report) error {
 	if err := tx.insertMovements(rows...); err != nil {
 		return err
 	}
+	if slices.ContainsFunc(rows, func(m book.Movement) bool { return m.Kind == book.Payment }) {
+		if err := tx.adoptMovements(b.payment); err != nil {
+			return err
+		}
+	}
 	return tx.touchPaidBy(b.payment)
 }
 

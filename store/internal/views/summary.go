@@ -124,7 +124,7 @@ const sqlSummaries = `SELECT o.rowid, o.order_id, o.customer_id, o.amount, o.cur
 	coalesce(e.source, ''), coalesce(s.payment_id, ''), coalesce(s.notice, ''), CASE WHEN s.order_id IS NULL AND length(e.body) < 65536 THEN e.body END,
 	CASE WHEN p.order_id IS NOT NULL THEN coalesce(p.refs, '{}') END,
 	EXISTS (SELECT 1 FROM returns WHERE order_id = o.order_id) OR EXISTS (SELECT 1 FROM remarks WHERE order_id = o.order_id)
-	OR EXISTS (SELECT 1 FROM movements WHERE order_id = o.order_id AND kind <> 'payment'),
+	OR EXISTS (SELECT 1 FROM movements WHERE order_id = o.order_id AND (kind <> 'payment' OR teller = 'gateway')),
 	o.unpaid = 1 AND EXISTS (SELECT 1 FROM movements WHERE order_id = o.order_id AND own_id = 'deposit'),
 	CASE WHEN e.source = '` + book.Till + `' THEN (SELECT j.line_items FROM till_journal AS j WHERE ` + backup.IsSaleOfEvent + ` AND instr(j.line_items, '{"name":') > 0) END
 	FROM orders AS o LEFT JOIN events AS e ON e.event_id = o.event_id LEFT JOIN sales AS s ON s.order_id = o.order_id

@@ -68,7 +68,7 @@ func (b bookStory) tellMovement(m book.Movement) {
 		phrase, sentence, m.OwnID = "movement_all", "{Teller} reports that all the money has gone back", ""
 	case m.Kind == book.Sum:
 		phrase, sentence = "movement_sum", "{Teller} reports that {Sum} has been refunded in all"
-	case m.Kind == book.Payment && m.OwnID == "":
+	case m.Kind == book.Payment && m.OwnID == "" && m.Teller != book.Gateway:
 		return // it only names the payment
 	case m.Kind == book.Payment && m.OwnID == book.DepositID:
 		phrase, sentence, m.OwnID = "deposit", "a deposit of {Sum} was paid", ""
