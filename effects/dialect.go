@@ -77,6 +77,8 @@ func (t *Target) weighWord(a *answer, key string, r store.Reply) (store.Reply, b
 		as(store.NotSent)
 		r.Unreachable = true
 		return r, true
+	case is == "refused" && (decisive || heard && a.status == http.StatusNotFound):
+		return as(store.Rejected)
 	case is == "ask" && heard:
 		refused := r.Evidence == store.Rejected // the target keeps that answer, also if the other refund fails later
 		as(store.Unknown)
@@ -94,7 +96,11 @@ func (t *Target) tellWord(a *answer, o store.Outgoing, f store.Finding) (store.F
 	if a.ambiguous {
 		return f, true
 	}
-	is, detail, receipt := a.told(t.conf.Dialect.Found(o, a.status, a.header, a.body))
+	word, err := t.conf.Dialect.Found(o, a.status, a.header, a.body)
+	is, detail, receipt := a.told(word, err)
+	if is == "unclear" && a.ok() {
+		f.Next = word.Next
+	}
 	if is == "" {
 		return f, false
 	}

@@ -14,6 +14,23 @@ import (
 // Lookup asks the target what has become of a ticket's key.
 func (t *Target) Lookup(ctx context.Context, o store.Outgoing) store.Finding {
 	q, err := t.lookupRequest(o)
+	f := t.lookAt(ctx, o, q, err)
+	d, pages := t.conf.Dialect.(PagingDialect)
+	for n := 1; pages && f.Next != "" && n < mostPages; n++ {
+		q, err = d.LookupPage(o, f.Next)
+		f = t.lookAt(ctx, o, q, err)
+	}
+	return f
+}
+
+// PagingDialect is a Dialect whose lookups may search a list of several pages.
+type PagingDialect interface {
+	// LookupPage is the request for the page that a Word has named as Next.
+	LookupPage(o store.Outgoing, next string) (store.Letter, error)
+}
+
+// lookAt makes one request of a lookup, unless it could not be written.
+func (t *Target) lookAt(ctx context.Context, o store.Outgoing, q store.Letter, err error) store.Finding {
 	if err != nil {
 		return store.Finding{Knowledge: store.Unclear, Detail: clean(err.Error(), 300)}
 	}

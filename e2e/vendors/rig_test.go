@@ -38,6 +38,7 @@ const (
 	shopifyPaid    = `{"data":{"order":{"transactions":[{"id":"gid://shopify/OrderTransaction/4","gateway":"paypal","kind":"SALE","status":"FAILURE"},{"id":"gid://shopify/OrderTransaction/5","gateway":"shopify_payments","kind":"SALE","status":"SUCCESS","manualPaymentGateway":false}]}}}`
 	shopifyArticle = `{"data":{"productVariants":{"nodes":[{"id":"gid://shopify/ProductVariant/5","sku":"TEA-2","inventoryItem":{"id":"gid://shopify/InventoryItem/8"}},{"id":"gid://shopify/ProductVariant/6","sku":"TEA","inventoryItem":{"id":"gid://shopify/InventoryItem/9"}}]}}}`
 	squareArticle  = `{"objects":[{"id":"V2","item_variation_data":{"sku":"TEA-2"}},{"id":"V1","item_variation_data":{"sku":"TEA"}}]}`
+	mpOrder        = `{"id":"ORD1","transactions":{"payments":[{"id":"PAY0","status":"failed","amount":"20.00"},{"id":"PAY1","status":"processed","amount":"20.00"}]}}`
 	wooOrder       = `{"id":812,"status":"processing","currency":"USD","payment_method":"stripe","refunds":[]}`
 	wooArticle     = `[{"id":61,"parent_id":6,"type":"variation","sku":"TEA","manage_stock":true}]`
 )

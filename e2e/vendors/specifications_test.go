@@ -114,12 +114,20 @@ func TestSDKs(t *testing.T) {
 			continue
 		}
 		for _, q := range newRig(t, preset).requests(t) {
-			if q.Name = preset + " " + q.Name; q.Name != "refund/paypal test" { // PayPal's SDK lacks the Webhooks API
+			if q.Name = preset + " " + q.Name; q.Path != "/v1/notifications/webhooks" { // PayPal's SDK lacks the Webhooks API
 				right = append(right, q)
 			}
 			for _, c := range controls[strings.TrimSuffix(q.Name, " send")] {
 				wrong = append(wrong, q.spoiled(c[0], c[1]))
 			}
+		}
+	}
+	for _, c := range [][2]string{{"refund/mercadopago", `{"order":"ORD1","payment":"PAY1"}`}, {"refund/adyen@2", `{"payment":"P1","authorised":"1990 USD"}`}} { // their other paths
+		r := newRig(t, c[0])
+		r.ticket.SaleRefs, r.asked = c[1], mpOrder
+		for _, q := range r.requests(t) {
+			q.Name = c[0] + " " + q.Name
+			right = append(right, q)
 		}
 	}
 	all := slices.Concat(right, wrong)

@@ -10,6 +10,10 @@ import (
 	"github.com/itchyny/gojq"
 )
 
+// everything is the result of send for a gateway that refunds a whole payment by an empty object. A body that is empty by
+// a slip is refused.
+const everything = "everything"
+
 // asJSON writes a formula's result as a body, names in order.
 func asJSON(formula string, body any) ([]byte, error) {
 	if err := leaves(formula, body, func(string, any) error { return nil }); err != nil {

@@ -40,6 +40,7 @@ type Config struct {
 	TakesStock *bool             `toml:"takes-stock"` // false: the vendor has not moved the stock of its own orders
 
 	Path       string            `toml:"path"`   // below url
+	Paths      string            `toml:"paths"`  // jq: null, or {send, ask, lookup, follow, list}: other paths for this ticket
 	Method     string            `toml:"method"` // POST unless given
 	Encode     string            `toml:"encode"` // json unless given, or form
 	Headers    map[string]string `toml:"headers"`

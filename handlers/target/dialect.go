@@ -47,7 +47,7 @@ func (c Config) compile() (map[string]*mapping.Formula, []Problem) {
 	formulas := map[string]*mapping.Formula{}
 	var faults []Problem
 	for _, f := range [][2]string{{"ask", c.Ask}, {"refs", c.Refs}, {"send", c.Send}, {"answer", c.Answer}, {"lookup", c.Lookup}, {"found", c.Found}, {"test", c.Test},
-		{"list", c.List}, {"listed", c.Listed}} {
+		{"list", c.List}, {"listed", c.Listed}, {"paths", c.Paths}} {
 		var err error
 		if formulas[f[0]], err = mapping.NewFormula(f[0], f[1], "$with", "$key", "$receipt", "$asked", "$ticket"); err != nil {
 			faults = append(faults, Problem{f[0], err.Error()})
@@ -88,6 +88,9 @@ func (d *Dialect) Question(o store.Outgoing) (none store.Letter, err error) {
 			return none, fmt.Errorf("nothing was sent: its order names no %s id: %s", name, byHand)
 		}
 	}
+	if d, err = d.routed(o); err != nil {
+		return none, unsent(err)
+	}
 	q, err := d.readOnly(d.At.Ask, "ask", o)
 	return q, unsent(err)
 }
@@ -101,6 +104,10 @@ func unsent(err error) error {
 
 // Lookup implements effects.Dialect.
 func (d *Dialect) Lookup(o store.Outgoing) (store.Letter, error) {
+	d, err := d.routed(o)
+	if err != nil {
+		return store.Letter{}, err
+	}
 	if d.At.Follow != "" && (o.Receipt != "" || d.At.Lookup == "") {
 		return d.readOnly(d.At.Follow, "", o)
 	}
@@ -157,6 +164,9 @@ func (d *Dialect) headers() map[string]string {
 // Letter implements effects.Dialect.
 func (d *Dialect) Letter(o store.Outgoing, asked []byte) (l store.Letter, err error) {
 	defer func() { err = unsent(err) }()
+	if d, err = d.routed(o); err != nil {
+		return l, err
+	}
 	t, err := d.ticket(o)
 	if err == nil {
 		err = d.addAsked(&t, asked)
@@ -169,7 +179,7 @@ func (d *Dialect) Letter(o store.Outgoing, asked []byte) (l store.Letter, err er
 		return l, err
 	}
 	body, err := d.run("send", t.fields, t)
-	if err == nil && store.TargetOf(o.LedgerType) == store.LedgerRefund {
+	if err == nil && body != everything && store.TargetOf(o.LedgerType) == store.LedgerRefund {
 		err = leaves("send", body, namesItsMoney)
 	}
 	if err == nil && o.LedgerType == store.LedgerPartRefund {
@@ -177,6 +187,8 @@ func (d *Dialect) Letter(o store.Outgoing, asked []byte) (l store.Letter, err er
 	}
 	switch {
 	case err != nil:
+	case body == everything:
+		l.Body = []byte("{}")
 	case d.Config.Encode == "form":
 		l.Header["Content-Type"] = "application/x-www-form-urlencoded"
 		l.Body, err = asForm(body)
@@ -216,7 +228,7 @@ func (d *Dialect) word(formula string, t ticket, status int, h http.Header, body
 		return w, nil
 	}
 	fields, _ := result.(map[string]any)
-	w = store.Word{Is: cmp.Or(text(result), text(fields["is"])), Receipt: text(fields["receipt"]), Says: text(fields["says"])}
+	w = store.Word{Is: cmp.Or(text(result), text(fields["is"])), Receipt: text(fields["receipt"]), Says: text(fields["says"]), Next: text(fields["next"])}
 	if err == nil && !slices.Contains(store.Words, w.Is) {
 		err = fmt.Errorf(`%s gave %.40q: give { is: … } with one of %s`, formula, w.Is, strings.Join(store.Words, ", "))
 	}

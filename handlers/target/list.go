@@ -14,9 +14,25 @@ func (d *Dialect) Lists() (can, keyless bool) {
 	return d.At.List != "", d.At.List != "" && d.Config.Keyless
 }
 
-// List implements effects.ListingDialect. A POST gets next in its body. For a GET it is an address below the target's
-// base, or more of the first page's query, so that no answer can lead the token to another host.
+// List implements effects.ListingDialect.
 func (d *Dialect) List(o store.Outgoing, next string) (l store.Letter, err error) {
+	if d, err = d.routed(o); err != nil {
+		return l, err
+	}
+	return d.page(d.At.List, "list", o, next)
+}
+
+// LookupPage implements effects.PagingDialect.
+func (d *Dialect) LookupPage(o store.Outgoing, next string) (l store.Letter, err error) {
+	if d, err = d.routed(o); err != nil {
+		return l, err
+	}
+	return d.page(d.At.Lookup, "lookup", o, next)
+}
+
+// page is the request for one page. A POST gets next in its body. For a GET it is an address below the target's base, or
+// more of the first page's query, so that no answer can lead the token to another host.
+func (d *Dialect) page(address, formula string, o store.Outgoing, next string) (l store.Letter, err error) {
 	t, err := d.ticket(o)
 	if err == nil && d.At.Ask == "" {
 		err = d.addAsked(&t, nil)
@@ -27,8 +43,8 @@ func (d *Dialect) List(o store.Outgoing, next string) (l store.Letter, err error
 	if t.fields["next"] = nil; next != "" {
 		t.fields["next"] = next
 	}
-	switch l, err = d.request(d.At.List, "list", t); {
-	case err != nil, next == "", d.Config.List != "":
+	switch l, err = d.request(address, formula, t); {
+	case err != nil, next == "", d.formulas[formula] != nil:
 	case strings.HasPrefix(next, "/") && !dots.MatchString(next):
 		l.URL = d.At.base + d.version.Address(next)
 	case next[0] == '&' && strings.Contains(l.URL, "?"):
@@ -36,7 +52,7 @@ func (d *Dialect) List(o store.Outgoing, next string) (l store.Letter, err error
 	case next[0] == '&':
 		l.URL += "?" + next[1:]
 	default:
-		err = errors.New("listed gave a next that is no address at this target: let it begin with / or with &")
+		err = errors.New("next is no address at this target: let it begin with / or with &")
 	}
 	return l, err
 }

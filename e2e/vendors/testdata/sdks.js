@@ -52,13 +52,18 @@ const sdks = {
     const client = new adyen.Client({ apiKey: token, environment: "LIVE", liveEndpointUrlPrefix: "prefix" });
     client.httpClient = { request: async (url, body, _config, _needsKey, { method }) => { made = { url, method, body }; return "{}"; } };
     const api = new adyen.CheckoutAPI(client);
+    if (step === "send" && !body.amount) return api.ModificationsApi.refundOrCancelPayment("P1", body);
     return step === "send" ? api.ModificationsApi.refundCapturedPayment("P1", body) : api.PaymentsApi.paymentMethods(body);
   },
 
   // This SDK passes any body on, so its members are looked up in the SDK's types.
-  mercadopago({ step, body, query, headers }) {
+  mercadopago({ step, path, body, query, headers }) {
     const config = new mercadopago.MercadoPagoConfig({ accessToken: token }), refunds = new mercadopago.PaymentRefund(config);
     if (step === "test") return new mercadopago.Payment(config).search({ options: query });
+    if (path.includes("ORD1")) {
+      const orders = new mercadopago.Order(config);
+      return step === "send" ? orders.refund({ id: "ORD1", body, requestOptions: { idempotencyKey: headers.get("x-idempotency-key") } }) : orders.get({ id: "ORD1" });
+    }
     if (step !== "send") return refunds[step === "follow" ? "get" : "list"]({ payment_id: "P1", refund_id: "R1" });
     const types = String(read("mercadopago/dist/clients/paymentRefund/create/types.d.ts"));
     for (const [name, value] of Object.entries(body)) assert(types.includes(` ${name}?: ${typeof value};`), `no ${typeof value} ${name}`);
@@ -89,7 +94,7 @@ async function check(q) {
   const ours = parts({ url: q.Path, method: q.Method, body: q.Body });
   if (vendor.startsWith("shopify")) return checkShopify(q.Path, ours.body);
   made = null;
-  await sdks[vendor]({ kind, step, headers, ...ours });
+  await sdks[vendor.split("@")[0]]({ kind, step, headers, ...ours });
   assert.deepStrictEqual(ours, parts(made));
   for (const name of made.headers ? ["authorization", "square-version", "paypal-request-id", "x-idempotency-key"] : []) {
     assert.strictEqual(headers.get(name), new Headers(made.headers).get(name), name);

@@ -25,6 +25,7 @@ func (a adyen) Routes() map[string]Route {
 	routes := map[string]Route{}
 	for _, base := range []string{"/checkout/{version}", "/{version}"} { // live, test
 		routes["POST "+base+"/payments/{payment}/refunds"] = a.refund
+		routes["POST "+base+"/payments/{payment}/reversals"] = a.refund
 		routes["POST "+base+"/paymentMethods"] = a.paymentMethods
 	}
 	return routes
@@ -62,6 +63,10 @@ func (a adyen) paymentMethods(c *Call) Answer {
 func (a adyen) refund(c *Call) Answer {
 	in, key := c.object(), c.Header.Get("Idempotency-Key")
 	unknown := unknownMember(in, "amount applicationInfo capturePspReference enhancedSchemeData lineItems merchantAccount merchantRefundReason reference splits store")
+	reversal := strings.HasSuffix(c.URL.Path, "/reversals")
+	if reversal {
+		unknown = unknownMember(in, "applicationInfo enhancedSchemeData merchantAccount reference")
+	}
 	switch {
 	case in == nil || unknown != "":
 		return a.error(400, "validation", "702", "The body is no JSON, or has an unknown field: "+unknown)
@@ -69,6 +74,8 @@ func (a adyen) refund(c *Call) Answer {
 		return a.Refusal(http.StatusForbidden)
 	case len(key) > 64 || len(text(in, "reference")) > 80:
 		return a.error(422, "validation", "702", "An idempotency key has at most 64 characters, a reference 80")
+	case reversal: // no payment has a balance here, so its webhook can name no sum
+		in["amount"], in["reversal"] = Object{"currency": c.Currency}, true
 	case whole(typed[json.Number](in, "amount", "value")) < 1 || !currencyCode.MatchString(text(in, "amount", "currency")):
 		return a.error(422, "validation", "137", "Invalid amount specified")
 	}
@@ -101,6 +108,9 @@ func (a adyen) Webhook(e Effect, before State, to Endpoint, now time.Time) (http
 		item["eventCode"], item["reason"] = "REFUND_FAILED", "The card scheme rejected the refund"
 	case e.State == Failed:
 		item["success"], item["reason"] = "false", "Insufficient balance on payment"
+	}
+	if e.Fields["reversal"] != nil && item["eventCode"] == "REFUND" {
+		item["eventCode"] = "CANCEL_OR_REFUND"
 	}
 	var signed []string
 	for _, path := range strings.Fields("pspReference originalReference merchantAccountCode merchantReference amount.value amount.currency eventCode success") {

@@ -2,6 +2,7 @@ package standin
 
 import (
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"strings"
 	"time"
@@ -21,6 +22,8 @@ func (m mercadoPago) Routes() map[string]Route {
 		"GET /v1/payments/{payment}/refunds":      func(c *Call) Answer { return ok(m.refunds(c)) },
 		"GET /v1/payments/{payment}/refunds/{id}": func(c *Call) Answer { return refundByID(c, m, c.PathValue("payment"), m.show) },
 		"GET /v1/payments/{payment}":              m.payment,
+		"POST /v1/orders/{order}/refund":          m.refundOrder,
+		"GET /v1/orders/{order}":                  func(c *Call) Answer { return ok(m.order(c, c.Find("refund", paymentOfOrder(c)))) },
 		"GET /v1/payments/search":                 fixed(Object{"paging": Object{"total": 0}, "results": []any{}}),
 		"GET /v1/payment_methods":                 fixed([]any{Object{"id": "visa", "status": "active"}}),
 		"GET /users/me":                           fixed(Object{"id": 1, "nickname": "LAB", "site_id": "MLM"}),
@@ -53,6 +56,8 @@ func (m mercadoPago) refund(c *Call) Answer {
 		return m.error(400, 4292, "Header X-Idempotency-Key can't be null")
 	case whole(c.PathValue("payment")) < 1:
 		return m.Refusal(NotFound)
+	case c.PathValue("payment") == tooOld:
+		return m.error(404, 2024, "Payment too old to be refunded")
 	case in == nil && len(c.Raw) > 0:
 		return m.Refusal(http.StatusBadRequest)
 	case in["amount"] != nil && !positive(typed[json.Number](in, "amount")):
@@ -66,6 +71,50 @@ func (m mercadoPago) refund(c *Call) Answer {
 		return m.error(400, 400, "The refund is in process")
 	}
 	return created(m.show(made.Effect))
+}
+
+// tooOld is a payment that can no longer be refunded.
+const tooOld = "1999999999"
+
+// orderTotal is the sum of every order of the Orders API.
+const orderTotal = "1000.00"
+
+// paymentOfOrder is PAY7 for the order ORD7.
+func paymentOfOrder(c *Call) string { return "PAY" + strings.TrimPrefix(c.PathValue("order"), "ORD") }
+
+// refundOrder takes a part with its payment and amount, and the whole without either.
+func (m mercadoPago) refundOrder(c *Call) Answer {
+	refusal := func(status int, code string) Answer {
+		return Answer{Status: status, Body: Object{"errors": []any{Object{"code": code, "message": strings.ReplaceAll(code, "_", " ")}}}}
+	}
+	amount, key := orderTotal, c.Header.Get("X-Idempotency-Key")
+	if parts := typed[[]any](c.object(), "transactions"); len(parts) > 0 {
+		if amount = typed[string](parts[0], "amount"); text(parts[0], "id") != paymentOfOrder(c) {
+			return refusal(404, "transaction_not_found")
+		} else if !positive(amount) || amount == orderTotal {
+			return refusal(400, "property_value")
+		}
+	}
+	if key == "" {
+		return refusal(400, "empty_required_header")
+	}
+	switch made := c.Make(key, Effect{Kind: "refund", Subject: paymentOfOrder(c), Fields: Object{"amount": amount}}); made.Refused {
+	case 0:
+		return created(m.order(c, []Effect{made.Effect}))
+	case Refunded:
+		return refusal(409, "order_already_refunded")
+	default:
+		return m.Refusal(made.Refused)
+	}
+}
+
+// order names no currency, as some of the vendor's do.
+func (mercadoPago) order(c *Call, refunds []Effect) Object {
+	show := func(e Effect) Object {
+		return Object{"id": fmt.Sprintf("REF%08d", e.ID), "transaction_id": e.Subject, "amount": text(e.Fields, "amount"), "status": e.State.in("processing", "processed", "failed")}
+	}
+	return Object{"id": c.PathValue("order"), "status": "processed", "total_amount": orderTotal, "country_code": "MEX", "created_date": stamp(c.Now),
+		"transactions": Object{"payments": []any{Object{"id": paymentOfOrder(c), "status": "processed", "amount": orderTotal}}, "refunds": each(refunds, show)}}
 }
 
 func (mercadoPago) ByHand(r HandRefund) Effect {

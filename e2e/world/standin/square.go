@@ -26,6 +26,7 @@ func (s square) Routes() map[string]Route {
 		"GET /v2/refunds":        s.list,
 		"GET /v2/refunds/{id}":   s.one,
 		"GET /v2/payments":       fixed(Object{}),
+		"GET /v2/disputes":       fixed(Object{}),
 		"GET /v2/payments/{id}":  s.payment,
 		"GET /v2/orders/{id}":    s.order,
 		"GET /v2/locations":      fixed(Object{"locations": []any{location("LAB")}}),

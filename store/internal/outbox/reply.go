@@ -45,10 +45,12 @@ type Word struct {
 	Is      string // one of Words
 	Receipt string
 	Says    string
+	Next    string // of an unclear lookup: its next page
 }
 
-// Words are the meanings that settings can give to an answer. Only that of a lookup can be "absent".
-var Words = []string{"done", "pending", "failed", "rejected", "not yet", "offline", "unknown", "unclear", "ask", "absent"}
+// Words are the meanings that settings can give to an answer. Only that of a lookup can be "absent". "refused" is "rejected" in
+// words that only the gateway itself has, so it holds with a 404 too.
+var Words = []string{"done", "pending", "failed", "rejected", "refused", "not yet", "offline", "unknown", "unclear", "ask", "absent"}
 
 // Knowledge is the finding of a look-up: whether the target knows a key.
 type Knowledge string
@@ -65,6 +67,7 @@ const (
 
 // Finding is the outcome of one lookup.
 type Finding struct {
+	Next        string // of Unclear: the next page of the lookup
 	Knowledge   Knowledge
 	Status      int
 	Receipt     string
