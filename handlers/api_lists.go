@@ -11,6 +11,7 @@ import (
 
 	"github.com/labstack/echo/v4"
 
+	"comanda/handlers/acts"
 	"comanda/store"
 )
 
@@ -134,6 +135,23 @@ func (s *Server) listOrders(c echo.Context) error {
 	p, err := readPage(ctx, s.opt.DB, l, "orders", func(o store.Order) string { return number(o.Seq) },
 		func(tx *store.Tx, limit int) ([]store.Order, error) { return tx.Orders(before, limit) })
 	return ok(c, p, err)
+}
+
+// findOrders is GET /api/search.
+func (s *Server) findOrders(c echo.Context) error {
+	_, text, err := readSearch(c)
+	if err != nil {
+		return err
+	}
+	if text == "" {
+		return badRequest("q must say what to find, such as an order's number or a customer's name")
+	}
+	var found acts.Found
+	err = s.opt.DB.View(c.Request().Context(), func(tx *store.Tx) (err error) {
+		found, err = acts.Find(tx, text, defaultLimit)
+		return err
+	})
+	return ok(c, found, err)
 }
 
 // listTickets is GET /api/tickets, newest first, with ?status=, ?effect_type= and ?order_id=.

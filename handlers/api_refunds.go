@@ -24,8 +24,8 @@ func (s *Server) listRefunds(c echo.Context) error {
 // postRefund is POST /api/orders/{id}/refunds: 201 with a new part refund, and 200 with a repeated or previewed one.
 func (s *Server) postRefund(c echo.Context) error {
 	n := store.NewPart{OrderID: pathID(c), Who: who(c)}
-	preview, err := s.readFields(c, []string{"id", "amount", "line_items", "restock", "way", "reference", "reason", "preview"}, map[string]any{
-		"id": &n.ID, "amount": (*json.Number)(&n.Amount), "line_items": &n.Lines, "restock": &n.Restock,
+	preview, err := s.readFields(c, []string{"id", "amount", "line_items", "shipping", "restock", "way", "reference", "reason", "preview"}, map[string]any{
+		"id": &n.ID, "amount": (*json.Number)(&n.Amount), "line_items": &n.Lines, "shipping": &n.Shipping, "restock": &n.Restock,
 		"way": &n.Way, "reference": &n.Reference, "reason": &n.Reason, "preview": new(bool)})
 	if err != nil {
 		return err

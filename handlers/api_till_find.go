@@ -89,7 +89,8 @@ func (s *Server) findTillCustomers(c echo.Context) error {
 
 // returnable is a sale of the till or another order, with what can still come back of it.
 type returnable struct {
-	Sale     string           `json:"sale"` // as a return names it
+	Sale     string           `json:"sale"`             // as a return names it
+	Number   string           `json:"number,omitempty"` // the shop's, of a web order
 	AtTill   bool             `json:"at_till"`
 	At       int64            `json:"at"`
 	Customer string           `json:"customer"` // the name, or ""
@@ -106,7 +107,7 @@ type returnableLine struct {
 	Unit     till.Unit     `json:"unit"`
 	Quantity money.Amount  `json:"quantity"`
 	Left     money.Amount  `json:"left"`
-	Total    *money.Amount `json:"total,omitempty"` // of a sale of the till
+	Total    *money.Amount `json:"total,omitempty"`
 }
 
 // unpaidReturn is a return of a web order that lacks money, which the till can pay.
@@ -189,8 +190,8 @@ func readReturnable(tx *store.Tx, orderID string) (r returnable, err error) {
 	sale, _, err := tx.TillEntry(orderID)
 	if err == nil && o.CustomerID != till.WalkIn && o.CustomerID != store.Forgotten {
 		var customer store.Customer
-		customer, _, err = tx.Customer(o.CustomerID)
-		r.Customer = cmp.Or(customer.Name, o.CustomerID)
+		customer, err = tx.CustomerOf(o)
+		r.Customer = customer.Label()
 	}
 	switch {
 	case err != nil:
@@ -198,7 +199,7 @@ func readReturnable(tx *store.Tx, orderID string) (r returnable, err error) {
 	case sale.OrderID == orderID:
 		err = r.readSale(tx, sale)
 	default:
-		err = r.readOrder(tx)
+		err = r.readOrder(tx, o)
 	}
 	return r, err
 }
@@ -216,7 +217,11 @@ func (r *returnable) readSale(tx *store.Tx, sale till.Entry) error {
 	return err
 }
 
-func (r *returnable) readOrder(tx *store.Tx) error {
+func (r *returnable) readOrder(tx *store.Tx, o store.Order) error {
+	names, err := tx.OrderNames(o.OrderID)
+	if r.Number = names[o.OrderID].Number; err != nil {
+		return err
+	}
 	its, err := tx.Statement(r.Sale)
 	if err != nil {
 		return err
@@ -232,9 +237,17 @@ func (r *returnable) readOrder(tx *store.Tx) error {
 		skus = append(skus, l.SKU)
 	}
 	articles, err := tx.ArticlesWith(skus)
+	sold := map[string]store.SoldLine{}
+	for _, l := range o.SoldLines() {
+		sold[l.SKU] = l
+	}
 	for _, l := range its.Articles {
 		a := articles[l.SKU]
-		r.Lines = append(r.Lines, returnableLine{l.SKU, cmp.Or(a.Name, l.SKU), cmp.Or(a.Unit, till.Piece), l.Quantity, l.Left, nil})
+		line := returnableLine{l.SKU, cmp.Or(sold[l.SKU].Name, a.Name, l.SKU), cmp.Or(a.Unit, till.Piece), l.Quantity, l.Left, nil}
+		if total, known := sold[l.SKU].Worth(its.Amount.Places()); known {
+			line.Total = &total
+		}
+		r.Lines = append(r.Lines, line)
 	}
 	return err
 }

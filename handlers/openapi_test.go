@@ -249,6 +249,8 @@ func (a answered) orders() {
 	a.do("POST", "/webhooks/orders", `{"a":1,"a":2}`, 400)
 	a.do("GET", "/api/orders", "", 200)
 	a.do("GET", "/api/orders?q=ORD&limit=1", "", 200)
+	a.do("GET", "/api/search?q=2041", "", 200)
+	a.do("GET", "/api/search", "", 400)
 	a.do("GET", "/api/orders/ORD-2041", "", 200)
 	a.do("GET", "/api/orders/nobody", "", 404)
 	a.do("PUT", "/api/customers/CUS-7/credit", `{"limit":"5000.00","currency":"MXN"}`, 200)

@@ -25,6 +25,7 @@ func (s *Server) routes() []access.Route {
 		view("/schemas/order.json", s.getOrderSchema),
 
 		view("/api/orders", s.listOrders),
+		view("/api/search", s.findOrders),
 		view("/api/orders/:id", s.getOrder),
 		view("/api/orders/:id/refunds", s.listRefunds),
 		view("/api/orders/:id/statement", s.getStatement),

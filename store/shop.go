@@ -53,6 +53,7 @@ type (
 	RefusedBody    = shop.RefusedBody
 	Rule           = shop.Rule
 	Sale           = shop.Sale
+	Proposal       = shop.Proposal
 	OrderName      = shop.OrderName
 	Source         = shop.Source
 	Terms          = shop.Terms

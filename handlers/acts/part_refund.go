@@ -82,6 +82,11 @@ func (r PartReport) says() string {
 	default:
 		s = fmt.Sprintf("noted: %s; %s is left", s, g.Left)
 	}
+	if r.Proposal != nil && !r.Proposal.Shipping.IsZero() {
+		s += "; " + r.Proposal.Shipping.String() + " of it is shipping"
+	} else if r.Proposal != nil && !r.Proposal.ShippingLeft.IsZero() {
+		s += "; these are the last articles, and " + r.Proposal.ShippingLeft.String() + " of shipping is not included: ask for the shipping to give it back too"
+	}
 	if p.Restock && !r.Restocks {
 		s += "; no warehouse is connected, so the return to stock is only noted: put the articles back by hand"
 	}

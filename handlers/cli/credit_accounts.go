@@ -38,7 +38,13 @@ func (c *postingArgs) post(s *session, kind, orderID string) error {
 	if err := p.Check(); err != nil {
 		return Usage(err)
 	}
-	return s.noteEntry(c.DB, c.JSON, p.Carry, kind+" "+s.show(c.ID), "noted")
+	carry := func(tx *store.Tx, who string) (posted acts.Posted, err error) {
+		if p.Order, err = tx.OrderCalled(orderID); err != nil {
+			return posted, err
+		}
+		return p.Carry(tx, who)
+	}
+	return s.noteEntry(c.DB, c.JSON, carry, kind+" "+s.show(c.ID), "noted")
 }
 
 type creditUndoCmd struct {

@@ -155,6 +155,7 @@ type articlesCmd struct {
 
 type orderCmd struct {
 	Show   orderShowCmd   `cmd:"" help:"Show an order and all that has happened to it."`
+	Find   orderFindCmd   `cmd:"" help:"Find orders by their number, customer, article or amount."`
 	Held   orderHeldCmd   `cmd:"" help:"List the orders that wait for a person, with the cause."`
 	Decide orderDecideCmd `cmd:"" help:"Decide orders that wait for a person."`
 	Refund orderRefundCmd `cmd:"" help:"Give back some of an order's money, and articles. The order must have been delivered."`

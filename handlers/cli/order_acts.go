@@ -13,7 +13,7 @@ import (
 
 // moneyFlags are shared by the acts on an order's money.
 type moneyFlags struct {
-	Order  string `arg:"" name:"order-id" help:"The order's id."`
+	Order  string `arg:"" name:"order-id" help:"The order's id, or its number at the shop."`
 	ID     string `name:"id" env:"-" placeholder:"ID" help:"Your own id for this action. It is required, so that a repeat counts once."`
 	Reason string `env:"-" placeholder:"TEXT" help:"Your reason, for the operator log."`
 	Yes    bool   `env:"-" help:"Really do it. Without this flag you see a preview."`
@@ -78,7 +78,7 @@ func (c *orderNoteCmd) Run(s *session) error {
 type orderCancelCmd struct {
 	moneyFlags
 	Article []string `env:"-" sep:"none" placeholder:"SKU=N" help:"Cancel only this article, and so many. Give it once for each."`
-	Amount  string   `env:"-" placeholder:"AMOUNT" help:"How much goes back for these articles."`
+	Amount  string   `env:"-" placeholder:"AMOUNT" help:"How much goes back for these articles. Without it, what they cost."`
 }
 
 // Run cancels an order or some of its lines.
@@ -155,7 +155,7 @@ func (f moneyFlags) carry(s *session, a store.MoneyAct) error {
 	}
 	a.OrderID, a.ID, a.Reason, a.Who = f.Order, f.ID, f.Reason, who()
 	var r acts.MoneyReport
-	err := s.withFile(f.DB, func(db *store.DB) (err error) {
+	err := s.withOrder(f.DB, &a.OrderID, func(db *store.DB) (err error) {
 		r, err = acts.MoneyAct{MoneyAct: a}.Carry(s.ctx, db, !f.Yes)
 		return err
 	})

@@ -43,7 +43,7 @@ func (c *orderHeldCmd) Run(s *session) error {
 			for _, other := range h.SamePayment {
 				same = append(same, other.OrderID+" ("+other.State+")")
 			}
-			line(h.OrderID, h.State, h.Amount+" "+h.Currency, instantOr(h.PaidAt, "-"), textOrDash(strings.Join(same, ", ")), whyHeld(h.Sale))
+			line(called(h.OrderID, strings.TrimSpace(h.Number+" "+h.Buyer)), h.State, h.Amount+" "+h.Currency, instantOr(h.PaidAt, "-"), textOrDash(strings.Join(same, ", ")), whyHeld(h.Sale))
 		}
 	})
 }
@@ -77,6 +77,11 @@ func (c *orderDecideCmd) Run(s *session) error {
 	}
 	var r triage.Report
 	err := s.withFile(c.DB, func(db *store.DB) (err error) {
+		for i := range orders {
+			if err := s.byNumber(db, &orders[i]); err != nil {
+				return err
+			}
+		}
 		r, err = carry(s.ctx, db)
 		return err
 	})
@@ -89,7 +94,7 @@ func (c *orderDecideCmd) Run(s *session) error {
 	}
 	if err := s.told(c.JSON, r, text, func(row func(...string)) {
 		for _, o := range r.Orders {
-			row("order "+o.OrderID, o.Amount+" "+o.Currency, o.Cause)
+			row("order "+called(o.OrderID, o.Number), o.Amount+" "+o.Currency, o.Cause)
 		}
 		for _, o := range r.Refused {
 			row("left alone", o.OrderID, o.Why)

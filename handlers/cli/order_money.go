@@ -12,7 +12,7 @@ import (
 )
 
 type orderMoneyCmd struct {
-	Order string `arg:"" name:"order-id" help:"The order's id."`
+	Order string `arg:"" name:"order-id" help:"The order's id, or its number at the shop."`
 	fileFlag
 	jsonFlag
 }
@@ -21,7 +21,7 @@ type orderMoneyCmd struct {
 func (c *orderMoneyCmd) Run(s *session) error {
 	var story store.Story
 	var to acts.Connected
-	err := s.view(c.DB, noSuchOrder(c.Order, c.DB), func(tx *store.Tx) error {
+	err := s.viewOrder(c.DB, &c.Order, func(tx *store.Tx) error {
 		statement, err := tx.Statement(c.Order)
 		if err != nil {
 			return err

@@ -137,7 +137,7 @@ func (c *forgetCmd) Run(s *session) error {
 			elsewhere += "; so may these files, until you delete them (`comanda help forget` says when): " + strings.Join(answer.EarlierFiles, ", ")
 		}
 		if r == (store.ForgetReport{}) {
-			return fmt.Errorf("there is no customer %s in %s, or no longer: check --db, and the id, which for a shop's customer begins with its source, as in shop/207; %s", c.Customer, store.Redact(c.DB), elsewhere)
+			return fmt.Errorf("there is no customer %s in %s, or no longer: check --db, and the id, which for a shop's customer begins with its source, as in shop/207 (`comanda order find` shows it); %s", c.Customer, store.Redact(c.DB), elsewhere)
 		}
 		text := fmt.Sprintf("forgotten: orders %d, other messages %d, refused bodies %d, credit limits %d", r.Orders, r.Deliveries, r.Refused, r.Limits)
 		if r.Name || r.Entries > 0 {

@@ -6,7 +6,7 @@ import (
 )
 
 type receiptCmd struct {
-	Order string `arg:"" name:"order-id" help:"The order's id."`
+	Order string `arg:"" name:"order-id" help:"The order's id, or its number at the shop."`
 	fileFlag
 	jsonFlag
 }
@@ -23,7 +23,7 @@ type receiptAnswer struct {
 // Run prints the receipt's text and nothing else, so that its SHA-256 is that of the output.
 func (c *receiptCmd) Run(s *session) error {
 	var story store.Story
-	err := s.view(c.DB, noSuchOrder(c.Order, c.DB), func(tx *store.Tx) (err error) {
+	err := s.viewOrder(c.DB, &c.Order, func(tx *store.Tx) (err error) {
 		story, err = tx.Story(c.Order)
 		return err
 	})

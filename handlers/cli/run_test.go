@@ -219,7 +219,7 @@ func TestEveryFlagHasATwin(t *testing.T) {
 			strings.HasPrefix(f.Command, "credit ") && (f.Name == "--id" || f.Name == "--note" || f.Name == "--owing" || f.Name == "--order") || f.Name == "--hold-refunds" || f.Name == "--xlsx" && f.Command == "till export" ||
 			(f.Command == "source retry" || f.Command == "source close") && (f.Name == "--source" || f.Name == "--state") { // over what it acts
 			want = ""
-		} else if (f.Command == "prune" || f.Command == "replay" || strings.HasPrefix(f.Command, "order ") && f.Command != "order held" || f.Command == "centre orders" || f.Command == "move" && f.Name != "--machine") && f.Name != "--db" && f.Name != "--config" && f.Name != "--json" {
+		} else if (f.Command == "prune" || f.Command == "replay" || strings.HasPrefix(f.Command, "order ") && f.Command != "order held" && f.Command != "order find" || f.Command == "centre orders" || f.Command == "move" && f.Name != "--machine") && f.Name != "--db" && f.Name != "--config" && f.Name != "--json" {
 			want = ""
 		}
 		if f.Twin != want {
@@ -318,7 +318,7 @@ func TestProveAndDemoReadOnlyTheLanguage(t *testing.T) {
 func TestHelpListsWhatExists(t *testing.T) {
 	testrun.Slow(t, "runs every command")
 	want := []string{"serve", "relay", "demo", "prove", "drill", "graph", "health", "watch", "doctor", "credit set", "credit get", "credit list",
-		"credit customers", "credit history", "credit name", "credit mode", "credit pay", "credit undo", "credit charge", "credit import", "order show", "order held", "order decide", "order refund", "order undo",
+		"credit customers", "credit history", "credit name", "credit mode", "credit pay", "credit undo", "credit charge", "credit import", "order show", "order find", "order held", "order decide", "order refund", "order undo",
 		"order money", "order answer", "order paid-back", "order note-refund", "order send-rest", "order give-up", "order cancel", "order strike", "order separate", "order join", "order pay-for-real",
 		"receipt", "report", "events show", "tickets list", "tickets show", "tickets retry", "tickets discard", "tickets resolve", "tickets settle", "tickets fail",
 		"targets list", "targets test", "targets pause", "targets resume", "targets local", "passwd", "token add", "token list", "token revoke", "world", "sql", "backup", "restore", "upgrade", "move", "config check", "source list", "source save", "source retry", "source close", "source test", "preset",

@@ -118,7 +118,7 @@ func (s *session) deliveries(rows []store.Delivery) error {
 	return s.table(func(line func(...string)) {
 		line("delivery", "source", "came at", "state", "order", "why")
 		for _, d := range rows {
-			line(strconv.FormatInt(d.ID, 10), d.Source, instant(d.ReceivedAt), d.State, textOrDash(d.OrderID), d.Reason)
+			line(strconv.FormatInt(d.ID, 10), d.Source, instant(d.ReceivedAt), d.State, textOrDash(called(d.OrderID, d.Number)), d.Reason)
 		}
 	})
 }

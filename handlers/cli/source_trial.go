@@ -141,6 +141,7 @@ func (t *trial) sale(s *mapping.Sale, report *book.Report) error {
 		says += "  " + l.Amount() + " × " + l.SKU
 	}
 	t.line("order", says)
+	t.description(s)
 	switch {
 	case s.Collect:
 		t.line("paid", "not yet: the shop is still to collect the money, and no refund goes out before")
@@ -163,6 +164,21 @@ func (t *trial) sale(s *mapping.Sale, report *book.Report) error {
 		t.line("on trial", "nothing of this is decided: take trial out of the settings to begin")
 	}
 	return t.outcomes(s)
+}
+
+// description shows how people will know the order.
+func (t *trial) description(s *mapping.Sale) {
+	rows := [][2]string{{"number", s.Number}, {"name", s.Buyer.Name}}
+	for _, l := range s.Order.Lines {
+		if sold := priced(l.Sold); sold != "" {
+			rows = append(rows, [2]string{"article", l.SKU + ": " + sold})
+		}
+	}
+	for _, row := range append(rows, [2]string{"shipping", priced(s.Shipping)}) {
+		if row[1] != "" {
+			t.line(row[0], row[1])
+		}
+	}
 }
 
 // outcomes shows the requests with credit and without. A shop that sells nothing on credit has the first alone.

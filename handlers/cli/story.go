@@ -8,12 +8,13 @@ import (
 	"strings"
 
 	"comanda/handlers/mapping"
+	"comanda/handlers/order"
 	"comanda/schema/book"
 	"comanda/store"
 )
 
 type orderShowCmd struct {
-	Order string `arg:"" name:"order-id" help:"The order's id."`
+	Order string `arg:"" name:"order-id" help:"The order's id, or its number at the shop."`
 	fileFlag
 	jsonFlag
 }
@@ -26,7 +27,7 @@ type eventShowCmd struct {
 
 func (c *orderShowCmd) Run(s *session) error {
 	var story store.Story
-	err := s.view(c.DB, noSuchOrder(c.Order, c.DB), func(tx *store.Tx) (err error) {
+	err := s.viewOrder(c.DB, &c.Order, func(tx *store.Tx) (err error) {
 		story, err = tx.Story(c.Order)
 		return err
 	})
@@ -97,14 +98,21 @@ func (s *session) sale(story store.Story) error {
 }
 
 func saleRows(sale store.Sale, decided bool, row func(...string)) {
-	if read, err := mapping.Read(sale.Sale); err == nil && !decided { // a decided order has shown them
+	read, err := mapping.Read(sale.Sale)
+	if err == nil && !decided { // a decided order has shown them
 		lines := make([]string, len(read.Order.Lines))
 		for i, l := range read.Order.Lines {
-			lines[i] = l.Amount() + " × " + l.SKU
+			lines[i] = called(l.Amount()+" × "+l.SKU, priced(l.Sold))
 		}
-		row("  customer", read.Order.CustomerID)
+		if sale.Number != "" {
+			row("  number", sale.Number)
+		}
+		row("  customer", called(read.Order.CustomerID, sale.Buyer))
 		row("  amount", read.Order.Amount.String()+" "+read.Order.Currency)
 		row("  articles", textOrDash(strings.Join(lines, ", ")))
+	}
+	if err == nil && read.Shipping != (order.Sold{}) {
+		row("  shipping", priced(read.Shipping))
 	}
 	row("  source    ", sale.Source) // as wide as the rows of a decided order
 	switch {
@@ -125,7 +133,10 @@ func (s *session) order(id string, o *store.Order) error {
 	}
 	s.printf("order %s: %s\n", s.show(id), s.show(o.Decision))
 	return s.table(func(row func(...string)) {
-		row("  customer", o.CustomerID)
+		if o.Number != "" {
+			row("  number", o.Number)
+		}
+		row("  customer", called(o.CustomerID, o.Buyer))
 		row("  amount", o.Amount+" "+o.Currency)
 		row("  credit", map[bool]string{true: "enough", false: "not enough"}[o.CreditOK])
 		if o.Deposit != "" {
@@ -148,12 +159,21 @@ func lineItems(text string) string {
 	}
 	parts := make([]string, len(lines))
 	for i, l := range lines {
-		parts[i] = l.Quantity.String() + " × " + l.SKU
-		if sold := strings.TrimSpace(l.Name + " " + l.Total); sold != "" {
-			parts[i] += " (" + sold + ")"
-		}
+		parts[i] = called(l.Quantity.String()+" × "+l.SKU, priced(order.Sold{Name: l.Name, Price: l.Price, Total: l.Total, Tax: l.Tax}))
 	}
 	return strings.Join(parts, ", ")
+}
+
+// priced is "Clay mug 232.00, tax 32.00", or as much of it as is known.
+func priced(l order.Sold) string {
+	text := strings.TrimSpace(l.Name + " " + l.Total)
+	if l.Total == "" && l.Price != "" {
+		text = strings.TrimSpace(text + " at " + l.Price)
+	}
+	if store.SignOf(l.Tax) > 0 {
+		text = strings.TrimPrefix(text+", tax "+l.Tax, ", ")
+	}
+	return text
 }
 
 // effectCount is the last line of a story: "refund: 1 effect". The decided effect comes first, also

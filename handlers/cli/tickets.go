@@ -34,7 +34,7 @@ func (c *ticketListCmd) Run(s *session) error {
 	}
 	out, more := newStream(s, c.JSON, ticketHead(), ticketCells), false
 	f := store.TicketFilter{Status: c.Status, EffectType: c.EffectType, OrderID: c.Order, Limit: c.Limit + 1}
-	err := s.withFile(c.DB, func(db *store.DB) error {
+	err := s.withOrder(c.DB, &f.OrderID, func(db *store.DB) error {
 		return db.EachTicket(s.ctx, f, func(t store.Ticket) error {
 			if more = out.rows == c.Limit; more {
 				return nil

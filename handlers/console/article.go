@@ -24,7 +24,8 @@ type articleView struct {
 	KeepsStock bool
 	Problem    string
 	Moves      []till.Move
-	Older      int64 // the next page of movements begins below it
+	Names      orderNames // of their orders
+	Older      int64      // the next page of movements begins below it
 }
 
 // Barcodes is the text of the form's field.
@@ -72,7 +73,10 @@ func (c *Console) showArticle(v *visit, sku string, s articleView) error {
 			return cmp.Or(err, store.ErrNotFound)
 		}
 		s.Article = &a
-		s.Moves, err = tx.StockMoves(sku, before, articlesOnAPage+1)
+		if s.Moves, err = tx.StockMoves(sku, before, articlesOnAPage+1); err != nil {
+			return err
+		}
+		s.Names, err = nameOrders(tx, s.Moves, func(m till.Move) string { return m.OrderID })
 		return err
 	})
 	if err != nil {

@@ -18,6 +18,7 @@ import (
 type item struct {
 	ID      string
 	OrderID string // "" if it is not known
+	Number  string // the shop's, or ""
 	Link    string // the page with more, or ""
 	At      int64
 	Reason  string
@@ -133,8 +134,9 @@ func orderIn(body []byte) *order.Order {
 
 // compare puts the decided order beside the item's: both amounts, and the other fields where they differ.
 func (i *item) compare(l *language, tx *store.Tx) error {
-	row, decided, err := tx.Order(i.OrderID)
-	if err != nil || !decided || i.sent == nil {
+	named, decided, err := readNamed(tx, i.OrderID)
+	row := named.Order
+	if i.Number = row.Number; err != nil || !decided || i.sent == nil {
 		return err
 	}
 	i.Link = orderPath(i.OrderID)

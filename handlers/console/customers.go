@@ -63,6 +63,9 @@ func (s *customersSheet) read(tx *store.Tx, l *language) (err error) {
 	if s.Rows, err = tx.CustomersWithCredit(s.CustomerQuery); err != nil {
 		return err
 	}
+	if err = s.nameBuyers(tx); err != nil {
+		return err
+	}
 	if s.BookMode, err = tx.BookMode(); err != nil {
 		return err
 	}
@@ -82,6 +85,15 @@ func (s *customersSheet) read(tx *store.Tx, l *language) (err error) {
 	return err
 }
 
+// nameBuyers shows customers without a name as their orders name them.
+func (s *customersSheet) nameBuyers(tx *store.Tx) error {
+	all := make([]*store.Customer, len(s.Rows))
+	for i := range s.Rows {
+		all[i] = &s.Rows[i].Customer
+	}
+	return tx.NameBuyers(all...)
+}
+
 // suggestCurrency fills in that of the articles, if there are any.
 func (f *customerForm) suggestCurrency(tx *store.Tx) error {
 	currency, err := tx.ArticlesCurrency()
@@ -94,6 +106,7 @@ type customerSheet struct {
 	store.CustomerCredit
 	Namesakes acts.Doubt
 	Entries   []store.Entry
+	Names     orderNames // of the entries' orders
 	Older     int64
 	Orders    store.OrderList
 	Open      []store.OpenOrder
@@ -133,13 +146,16 @@ func (s *customerSheet) read(tx *store.Tx, id string, before int64) error {
 	if err != nil {
 		return err
 	}
+	if err = tx.NameBuyers(&customer); err != nil {
+		return err
+	}
 	if s.CustomerCredit, err = tx.CreditOf(customer); err != nil {
 		return err
 	}
 	if err = s.Form.suggestCurrency(tx); err != nil {
 		return err
 	}
-	if s.Namesakes, err = acts.Namesakes(tx, customer); err != nil {
+	if s.Namesakes, err = acts.Namesakes(tx, store.Customer{ID: customer.ID, Name: customer.Name}); err != nil {
 		return err
 	}
 	if s.Orders, err = tx.ListOrders(store.OrderFilter{Customer: id, Limit: lastOrders}); err != nil {
@@ -151,6 +167,9 @@ func (s *customerSheet) read(tx *store.Tx, id string, before int64) error {
 	s.Entries, err = tx.Entries(id, before, entriesAPage+1)
 	if rows, more := store.Page(s.Entries, entriesAPage); more {
 		s.Entries, s.Older = rows, rows[len(rows)-1].Seq
+	}
+	if err == nil {
+		s.Names, err = nameOrders(tx, s.Entries, func(e store.Entry) string { return e.OrderID })
 	}
 	return err
 }

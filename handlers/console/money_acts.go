@@ -17,6 +17,7 @@ import (
 // moneySheet is an act on an order's money: its form if it needs one, and then its confirmation.
 type moneySheet struct {
 	book.Statement
+	Named    namedOrder
 	Do       book.Act
 	Fields   url.Values // as typed
 	Asked    *question  // that the act answers, or nil
@@ -68,6 +69,9 @@ func (v *visit) readMoneyAct(sent url.Values) (*moneySheet, error) {
 	}
 	err := v.view(func(tx *store.Tx) (err error) {
 		if s.Statement, err = tx.Statement(sent.Get("order")); err != nil {
+			return err
+		}
+		if s.Named, _, err = readNamed(tx, s.OrderID); err != nil {
 			return err
 		}
 		if s.to, err = acts.ReadConnected(tx); err != nil {
@@ -154,7 +158,7 @@ func (s *moneySheet) preview(v *visit) error {
 	s.Plan, s.Will, s.Warnings = &plan, s.outcome(l, "money.will.", plan), l.waitTexts(plan.Waits)
 	s.Details = l.details(a.Way, a.Reference)
 	for _, line := range a.Lines {
-		s.Details = append(s.Details, string(line.Quantity)+" × "+visible(line.SKU))
+		s.Details = append(s.Details, string(line.Quantity)+" × "+s.Named.Articles.Of(line.SKU))
 	}
 	if !plan.ToAccount.IsZero() {
 		s.Warnings = append(s.Warnings, l.say("refund.will_split", "Debt", l.amount(plan.ToAccount.String(), s.Currency), "Out", l.amount(plan.Amount.Sub(plan.ToAccount).String(), s.Currency)))
@@ -238,7 +242,7 @@ func (v *visit) refuseMoneyAct(s *moneySheet, err error) error {
 	if err != nil {
 		return err
 	}
-	pairs := []any{"SKU", visible(r.SKU), "Left", r.Left, "Sum", v.lang.amount(cmp.Or(r.Left, s.Left.String()), s.Currency)}
+	pairs := []any{"SKU", s.Named.Articles.Of(r.SKU), "Left", r.Left, "Sum", v.lang.amount(cmp.Or(r.Left, s.Left.String()), s.Currency)}
 	word := "money.wrong." + r.Code
 	if r.Code == "amount" && s.Do == book.ActCancel {
 		word = "money.wrong.cancel_amount"

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"net/http"
 	"net/url"
 
@@ -11,6 +12,7 @@ import (
 // orderSheet is the story of an order.
 type orderSheet struct {
 	ID      string
+	Number  string // the shop's, or ""
 	Story   store.Story
 	Verdict receipt.Verdict
 	Hash    string // of the receipt
@@ -40,7 +42,7 @@ func (c *Console) orderOf(v *visit, id string) error {
 		if err != nil || s.Story.Sale == nil {
 			return err
 		}
-		s.Sale = newMappedSale(*s.Story.Sale)
+		s.Sale, s.Number = newMappedSale(*s.Story.Sale), s.Story.Sale.Number
 		s.SamePaid, err = samePaid(tx, *s.Story.Sale)
 		return err
 	})
@@ -49,7 +51,7 @@ func (c *Console) orderOf(v *visit, id string) error {
 	}
 	s.Begun = s.Story.Order != nil || len(s.Story.Events)+len(s.Story.Tickets)+len(s.Story.Ledger)+len(s.Story.Effects) > 0
 	s.Verdict, s.Hash = receipt.Judge(s.Story), receipt.Of(s.Story).SHA256
-	return v.show(http.StatusOK, "order", sheet{Live: true, Every: 30, Title: v.lang.say("order.heading", "ID", visible(s.ID)), Body: &s})
+	return v.show(http.StatusOK, "order", sheet{Live: true, Every: 30, Title: v.lang.say("order.heading", "ID", visible(cmp.Or(s.Number, s.ID))), Body: &s})
 }
 
 // receiptSheet is the proof receipt of an order, to be printed.

@@ -92,7 +92,7 @@ func (l *language) entry(e acts.Entry, story store.Story, to acts.Connected) ent
 		one.Notes = append(one.Notes, l.say("money.no_gateway"))
 	}
 	if e.First {
-		one.Notes = append(one.Notes, l.articles(e.Return.Lines)...)
+		one.Notes = append(one.Notes, articleNamesOf(story.Order).note(e.Return.Lines)...)
 		if stock := acts.StockOf(story, e.Return.Return, to); stock != "" {
 			one.Notes = append(one.Notes, l.say("stock."+string(stock)))
 		}
@@ -132,11 +132,11 @@ func inPlace(r book.Refund) bool {
 	return r.Counts && len(r.Pays) > 0 && !slices.ContainsFunc(r.Movements, func(m book.Movement) bool { return m.Pays != "" || m.Teller == book.Comanda })
 }
 
-// articles is one note for all lines, or none.
-func (l *language) articles(lines []book.Line) []string {
+// note is one note for all lines, or none.
+func (n articleNames) note(lines []book.Line) []string {
 	parts := make([]string, len(lines))
 	for i, line := range lines {
-		parts[i] = line.Quantity.Short().String() + " × " + visible(line.SKU)
+		parts[i] = line.Quantity.Short().String() + " × " + n.Of(line.SKU)
 	}
 	return slices.DeleteFunc([]string{strings.Join(parts, ", ")}, func(s string) bool { return s == "" })
 }

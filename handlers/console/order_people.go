@@ -20,6 +20,7 @@ type orderForPeople struct {
 	Twins    []store.Order
 	Stuck    []stuckStep
 	Lines    []orderedLine
+	Prices   priceSums
 
 	Sale        *till.Entry // nil unless it was sold at the till
 	TillReturns []till.Entry
@@ -45,13 +46,14 @@ func (v *visit) readForPeople(tx *store.Tx, story store.Story) (p *orderForPeopl
 	if p.Summary, _, err = tx.Summary(p.OrderID); err != nil {
 		return nil, err
 	}
-	if p.Customer, err = labelOf(tx, p.CustomerID); err != nil {
+	if p.Customer, err = labelOf(tx, p.CustomerID, p.Buyer); err != nil {
 		return nil, err
 	}
 	if p.Back, err = tx.GivenBack(p.Order); err != nil {
 		return nil, err
 	}
-	p.Lines, p.Sale = orderedLines(story, p.Back), story.AtTill()
+	p.Sale = story.AtTill()
+	p.readLines(story)
 	p.TillReturns = slices.DeleteFunc(slices.Clone(story.Till), func(e till.Entry) bool { return e.Kind != till.Return })
 	for _, t := range story.Tickets {
 		p.undelivered = p.undelivered || t.EffectType == store.TicketInventorySync && t.Status != "done" && t.Status != "discarded"

@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"encoding/json"
 	"slices"
 
 	"comanda/schema/book"
@@ -10,26 +11,32 @@ import (
 	"comanda/store"
 )
 
-// orderedLine is a line on an order's page. All but Quantity may be "".
-type orderedLine struct{ SKU, Name, Quantity, Price, Total, Back string }
+// orderedLine is a line on an order's page.
+type orderedLine struct {
+	store.SoldLine
+	Back string // the quantity that has come back
+}
 
-// orderedLines are those of a sale's receipt, or else the order's articles with the names and prices that it keeps.
-func orderedLines(story store.Story, back store.GivenBack) (all []orderedLine) {
-	if sale := story.AtTill(); sale != nil {
-		left := sale.Left(story.Till[1:])
-		for i, l := range sale.Lines {
-			all = append(all, orderedLine{l.SKU, l.Name, l.Quantity.String(), l.Price.String(), l.Total.String(), l.Quantity.Sub(left[i]).Short().String()})
+// readLines takes those of a sale's receipt, or else the order's articles with the names and prices that it keeps.
+func (p *orderForPeople) readLines(story store.Story) {
+	if p.Sale != nil {
+		left := p.Sale.Left(story.Till[1:])
+		for i, l := range p.Sale.Lines {
+			sold := store.SoldLine{Name: l.Name, Price: l.Price.String(), Total: l.Total.String()}
+			sold.SKU, sold.Quantity = l.SKU, json.Number(l.Quantity.String())
+			p.Lines = append(p.Lines, orderedLine{sold, l.Quantity.Sub(left[i]).Short().String()})
 		}
-		return all
+		return
 	}
-	sold := map[string]store.SoldLine{}
-	for _, l := range story.Order.SoldLines() {
-		sold[l.SKU] = l
+	sold := make([]store.SoldLine, len(p.Back.Articles))
+	for i, a := range p.Back.Articles {
+		sold[i] = store.SoldLine{Name: a.Name, Price: a.Price, Total: a.Total, Tax: a.Tax}
+		sold[i].SKU, sold[i].Quantity = a.SKU, a.Quantity
 	}
-	for _, a := range back.Articles {
-		all = append(all, orderedLine{a.SKU, sold[a.SKU].Name, string(a.Quantity), sold[a.SKU].Price, sold[a.SKU].Total, string(a.Back)})
+	p.Prices = sumPrices(sold, story.Sale, p.Amount)
+	for i, l := range sold {
+		p.Lines = append(p.Lines, orderedLine{l, string(p.Back.Articles[i].Back)})
 	}
-	return all
 }
 
 // ReturnPath leads to the till's return of a sale, or is "" if all of it has come back.

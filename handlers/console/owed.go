@@ -103,6 +103,7 @@ func capitalized(text string) string {
 // orderLine is an order in a list of items: its customer and an amount.
 type orderLine struct {
 	OrderID  string
+	Number   string // the shop's, or ""
 	Customer string
 	Amount   string // formatted, or ""
 	Link     string
@@ -110,7 +111,8 @@ type orderLine struct {
 
 // ticketLine shows a refund with its own amount, and any other ticket with its article.
 func (v *visit) ticketLine(tx *store.Tx, orderID, effectType, payload string) (orderLine, error) {
-	line := orderLine{OrderID: orderID, Link: orderPath(orderID)}
+	o, _, err := readNamed(tx, orderID)
+	line := orderLine{OrderID: orderID, Number: o.Number, Customer: v.lang.buyer(o.Customer), Link: orderPath(orderID)}
 	var article struct {
 		SKU      string      `json:"sku"`
 		Quantity json.Number `json:"quantity"`
@@ -118,19 +120,7 @@ func (v *visit) ticketLine(tx *store.Tx, orderID, effectType, payload string) (o
 	if number, code, ok := refundMoney(effectType, payload); ok {
 		line.Amount = v.lang.amount(number, code)
 	} else if json.Unmarshal([]byte(payload), &article) == nil && article.SKU != "" {
-		line.Amount = article.Quantity.String() + " × " + visible(article.SKU)
+		line.Amount = article.Quantity.String() + " × " + o.Articles.Of(article.SKU)
 	}
-	o, found, err := tx.Order(orderID)
-	if err != nil || !found {
-		return line, err
-	}
-	line.Customer, err = labelOf(tx, o.CustomerID)
-	line.Customer = v.lang.buyer(line.Customer)
 	return line, err
-}
-
-// labelOf is a customer's name, or else the id.
-func labelOf(tx *store.Tx, id string) (string, error) {
-	c, _, err := tx.Customer(id)
-	return cmp.Or(c.Label(), id), err
 }

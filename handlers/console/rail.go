@@ -19,6 +19,7 @@ var statuses = []string{"pending", "processing", "review", "dead", "done", "disc
 
 // railSheet is a page of tickets.
 type railSheet struct {
+	Names   orderNames
 	Filter  store.TicketFilter
 	Tabs    []tab
 	Types   []string // effect types to choose from
@@ -58,7 +59,10 @@ func (c *Console) rail(v *visit) error {
 			return err
 		}
 		s.tabs(counts)
-		s.Tickets, err = tx.Tickets(f)
+		if s.Tickets, err = tx.Tickets(f); err != nil {
+			return err
+		}
+		s.Names, err = nameOrders(tx, s.Tickets, func(t store.Ticket) string { return t.AggregateID })
 		return err
 	})
 	if err != nil {
@@ -96,6 +100,7 @@ func before(v *visit) (int64, error) {
 
 // ticketSheet is one ticket with its attempts.
 type ticketSheet struct {
+	Names     orderNames
 	Asks      []question // that park it
 	Simulated bool       // it is a refund for which no money moved
 	Ticket    store.Ticket
@@ -114,6 +119,9 @@ func (c *Console) ticket(v *visit) error {
 	err = v.view(func(tx *store.Tx) (err error) {
 		s.Now = tx.Now()
 		if s.Ticket, err = tx.Ticket(id); err != nil {
+			return err
+		}
+		if s.Names, err = tx.OrderNames(s.Ticket.AggregateID); err != nil {
 			return err
 		}
 		if s.Retired, err = tx.RetiredKeys(id); err != nil {

@@ -23,13 +23,12 @@ const undoRefundFor = 15 * time.Second
 
 // refundSheet is the form for a part refund, or its confirmation.
 type refundSheet struct {
-	Order      store.Order
-	Customer   string
+	Order      namedOrder
 	Back       store.GivenBack
 	CanRestock bool
 	Restocks   bool // for all the order's articles; see acts.Restocks
 	To         acts.Connected
-	Fields     url.Values       // as typed: order, id, amount, restock, way, reference, and q0, q1… by article
+	Fields     url.Values       // as typed: order, id, amount, shipping, restock, way, reference, and q0, q1… by article
 	Plan       *acts.PartReport // of a confirmation
 	Will       string
 	Details    []string
@@ -49,13 +48,10 @@ func (v *visit) readRefund(sent url.Values) (*refundSheet, error) {
 	}
 	err := v.view(func(tx *store.Tx) (err error) {
 		var found bool
-		if s.Order, found, err = tx.Order(sent.Get("order")); err != nil || !found {
+		if s.Order, found, err = readNamed(tx, sent.Get("order")); err != nil || !found {
 			return cmp.Or(err, store.ErrNotFound)
 		}
-		if s.Back, err = tx.GivenBack(s.Order); err != nil {
-			return err
-		}
-		if s.Customer, err = labelOf(tx, s.Order.CustomerID); err != nil {
+		if s.Back, err = tx.GivenBackOf(s.Order.OrderID); err != nil {
 			return err
 		}
 		if s.CanRestock, err = tx.CanRestock(); err != nil {
@@ -77,7 +73,7 @@ func (v *visit) readRefund(sent url.Values) (*refundSheet, error) {
 // byComanda is the form's way for a refund that no person pays.
 const byComanda = "comanda"
 
-var refundField = regexp.MustCompile(`^(order|id|amount|restock|way|reference|q[0-9]+)$`)
+var refundField = regexp.MustCompile(`^(order|id|amount|shipping|restock|way|reference|q[0-9]+)$`)
 
 func newFormID() string { return rand.Text()[:10] }
 
@@ -97,6 +93,26 @@ func (s *refundSheet) part(amount string) store.NewPart {
 	}
 	return n
 }
+
+// typedPart is the part that the form asks for. Without an amount it has the order's prices propose one.
+func (s *refundSheet) typedPart(l *language) store.NewPart {
+	typed := strings.TrimSpace(s.Fields.Get("amount"))
+	if typed == "" {
+		n := s.part("")
+		n.Shipping = s.Fields.Has("shipping")
+		return n
+	}
+	amount, _ := l.typedMoney(typed, s.Back.Currency) // an unreadable one is 0, which is refused
+	return s.part(amount.String())
+}
+
+// Priced reports whether an article that can come back has a price.
+func (s *refundSheet) Priced() bool {
+	return slices.ContainsFunc(s.Back.Articles, func(a store.LeftLine) bool { return a.Left != "0" && a.Total+a.Price != "" })
+}
+
+// WithShipping leads to the confirmation that includes the shipping.
+func (s *refundSheet) WithShipping() string { return s.ChangePath() + "&shipping=1&step=check" }
 
 // appendTyped adds the order's article number i to lines, if the form has a quantity for it.
 func appendTyped(lines []store.PartLine, form url.Values, i int, sku string) []store.PartLine {
@@ -127,7 +143,10 @@ func (s *refundSheet) describe(l *language, plan acts.PartReport) {
 	s.Will = l.say(word, "Sum", l.amount(p.Amount, s.Back.Currency), "Debt", l.amount(p.ToAccount, s.Back.Currency),
 		"Out", l.amount(p.Money(), s.Back.Currency))
 	for _, line := range p.Lines {
-		s.Details = append(s.Details, string(line.Quantity)+" × "+visible(line.SKU))
+		s.Details = append(s.Details, string(line.Quantity)+" × "+s.Order.Articles.Of(line.SKU))
+	}
+	if plan.Proposal != nil && !plan.Proposal.Shipping.IsZero() {
+		s.Details = append(s.Details, l.say("order.shipping")+" "+l.amount(plan.Proposal.Shipping.String(), s.Back.Currency))
 	}
 	switch {
 	case len(p.Lines) == 0:
@@ -156,8 +175,7 @@ func (c *Console) refundForm(v *visit) error {
 		return v.back(s.ChangePath() + "&step=check")
 	}
 	if step != "" {
-		amount, _ := v.lang.typedMoney(s.Fields.Get("amount"), s.Back.Currency) // an unreadable one is 0, which is refused
-		plan, err := acts.GiveBack(v.Request().Context(), c.opt.DB, s.part(amount.String()), true)
+		plan, err := acts.GiveBack(v.Request().Context(), c.opt.DB, s.typedPart(v.lang), true)
 		if err != nil {
 			return v.refuseRefund(s, err)
 		}
@@ -222,7 +240,10 @@ func (v *visit) refuseRefund(s *refundSheet, err error) error {
 	if err != nil {
 		return err
 	}
-	s.Wrong = v.lang.say("refund.wrong."+r.Code, "SKU", visible(r.SKU), "Left", r.Left, "Sum", v.lang.amount(cmp.Or(r.Left, s.Back.Left), s.Back.Currency))
+	if r.Code == "amount" && r.SKU != "" {
+		r.Code = "unpriced"
+	}
+	s.Wrong = v.lang.say("refund.wrong."+r.Code, "SKU", s.Order.Articles.Of(r.SKU), "Left", r.Left, "Sum", v.lang.amount(cmp.Or(r.Left, s.Back.Left), s.Back.Currency))
 	return v.show(http.StatusUnprocessableEntity, "refund", sheet{Body: s, Path: s.ChangePath()})
 }
 
@@ -255,7 +276,7 @@ func (c *Console) notePaid(v *visit) error {
 	paid := !s.Order.Unpaid
 	if !paid && !s.Back.Drawn {
 		err = c.opt.DB.Update(v.Request().Context(), func(tx *store.Tx) (err error) {
-			paid, err = tx.OrderPaid(s.Order, v.who())
+			paid, err = tx.OrderPaid(s.Order.Order, v.who())
 			return err
 		})
 	}

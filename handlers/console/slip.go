@@ -22,11 +22,13 @@ const mostPageLines = 90
 // slipSheet is the customer's receipt. The proof receipt is receiptSheet.
 type slipSheet struct {
 	printout
-	OrderID, Number  string // Number has no source in front
-	Customer         string // "" for a guest
+	OrderID, Number  string // Number is the shop's, or else the id without its source
+	Customer         string // "" for a guest without a name
 	Payment          string // the gateway's id of it, or ""
 	At, Now          int64
-	Lines            []order.Line
+	Lines            []store.SoldLine
+	Prices           priceSums
+	Articles         articleNames
 	Omitted          int // articles beyond Lines
 	Amount, Currency string
 	State            string // "held", "closed", "declined", "deposit", "cancelled", "unpaid", or "" for a paid and decided order
@@ -97,12 +99,19 @@ func (s *slipSheet) read(tx *store.Tx) error {
 	if err != nil {
 		return err
 	}
-	s.Lines, s.Amount, s.Currency = o.Lines, o.Amount.String(), o.Currency
+	s.Amount, s.Currency = o.Amount.String(), o.Currency
 	if err := s.readMoney(tx, story); err != nil {
 		return err
 	}
-	customer, _, err := tx.Customer(o.CustomerID)
-	if !sale.Guest && o.CustomerID != store.Forgotten {
+	sold := story.Order
+	if sold == nil {
+		sold = &store.Order{}
+		_ = json.Unmarshal(story.Sale.Sale, sold) // it was read above
+	}
+	s.Lines, s.Articles = sold.SoldLines(), articleNamesOf(sold)
+	s.Prices = sumPrices(s.Lines, story.Sale, s.Amount)
+	customer, err := tx.CustomerOf(*sold)
+	if (!sale.Guest || customer.Buyer != "") && o.CustomerID != store.Forgotten {
 		s.Customer = customer.Label()
 	}
 	return err
@@ -113,7 +122,7 @@ func (s *slipSheet) readSale(tx *store.Tx, row *store.Sale) (*mapping.Sale, erro
 	if row == nil {
 		return &mapping.Sale{}, nil
 	}
-	s.Number, s.At = strings.TrimPrefix(s.OrderID, row.Source+"/"), *cmp.Or(row.PaidAt, &row.FirstAt)
+	s.Number, s.At = cmp.Or(row.Number, strings.TrimPrefix(s.OrderID, row.Source+"/")), *cmp.Or(row.PaidAt, &row.FirstAt)
 	s.Payment = *cmp.Or(row.PaymentID, new(string))
 	d, err := tx.Delivery(row.DeliveryID)
 	if err != nil && !errors.Is(err, store.ErrNotFound) {

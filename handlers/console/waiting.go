@@ -122,7 +122,7 @@ func (s *waitingSheet) readOrders(tx *store.Tx, first int64) error {
 			return err
 		}
 		if one.Read != nil {
-			if one.Customer, err = labelOf(tx, one.Read.Order.CustomerID); err != nil {
+			if one.Customer, err = labelOf(tx, one.Read.Order.CustomerID, row.Buyer); err != nil {
 				return err
 			}
 		}

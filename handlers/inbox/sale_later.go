@@ -28,6 +28,9 @@ type change struct {
 }
 
 func (s *sale) changeOf(tx *store.Tx, row store.Sale, standing store.Order) (c change, err error) {
+	if standing.CustomerID == store.Forgotten {
+		s.forgetCustomer()
+	}
 	before := triage.Standing(standing)
 	s.decidedLines = before.Lines
 	s.keepAmount(before)
@@ -59,6 +62,14 @@ func (s *sale) changeOf(tx *store.Tx, row store.Sale, standing store.Order) (c c
 	}
 	c.books, err = tx.WouldBook(standing.OrderID, s.source.Name, s.report(standing.Currency))
 	return c, err
+}
+
+// forgetCustomer takes the personal data out of a delivery whose order's customer was forgotten.
+func (s *sale) forgetCustomer() {
+	s.Order.CustomerID, s.Buyer, s.Order.Lines = store.Forgotten, mapping.Buyer{}, slices.Clone(s.Order.Lines)
+	for i := range s.Order.Lines {
+		s.Order.Lines[i].Sold.Name = ""
+	}
 }
 
 // corrects reports whether the delivery calls a sale otherwise. A name that is no longer kept is not asked for again.
@@ -152,7 +163,11 @@ func (s *sale) decidedBefore(tx *store.Tx, row store.Sale, standing store.Order)
 	if err != nil {
 		return err
 	}
-	if first, err := s.settled(tx, store.DeliveryKnown, c.reason()); err != nil || !first {
+	first, err := s.settled(tx, store.DeliveryKnown, c.reason())
+	if err == nil && first && standing.CustomerID == store.Forgotten {
+		err = tx.DropBody(s.delivery.ID)
+	}
+	if err != nil || !first {
 		return err
 	}
 	if err := s.noteDetails(tx); err != nil || !c.any() {

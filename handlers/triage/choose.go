@@ -43,6 +43,7 @@ type Chosen struct {
 	Cause    string   `json:"cause,omitempty"`    // why it waited
 	Amount   string   `json:"amount,omitempty"`   // the amount that a refund gives back
 	Currency string   `json:"currency,omitempty"` // ISO 4217
+	Number   string   `json:"number,omitempty"`   // the shop's
 	SamePaid []string `json:"same_payment,omitempty"`
 	Why      string   `json:"reason,omitempty"` // of a refusal
 
@@ -181,7 +182,7 @@ func (c Choice) read(tx *store.Tx, id string) (one Chosen, s Sale, row store.Sal
 	case row.State != store.SaleHeld:
 		return one, s, row, refusal{ObjectSettled, "is not held: " + settled[shown.State]}
 	}
-	one.Cause, one.Seq = row.Cause, row.Seq
+	one.Number, one.Cause, one.Seq = row.Number, row.Cause, row.Seq
 	read, err := mapping.Read(row.Sale)
 	if err != nil {
 		return one, s, row, err
@@ -211,7 +212,7 @@ func (c Choice) read(tx *store.Tx, id string) (one Chosen, s Sale, row store.Sal
 
 // noticed is a decided order whose notice a person has seen to. A question that asks for a choice needs its own answer.
 func noticed(tx *store.Tx, shown store.Sale) (Chosen, error) {
-	one := Chosen{OrderID: shown.OrderID, Cause: shown.Notice, Seq: shown.Seq}
+	one := Chosen{OrderID: shown.OrderID, Number: shown.Number, Cause: shown.Notice, Seq: shown.Seq}
 	st, err := tx.Statement(shown.OrderID)
 	if err != nil {
 		return one, err

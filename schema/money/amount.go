@@ -138,6 +138,12 @@ func (a Amount) Of(b, c Amount, places int) Amount {
 	return result
 }
 
+// Share is the part of a that falls on some units of a whole, after others have had theirs. It is the difference of two
+// rounded shares, so the shares of all units add up to a.
+func (a Amount) Share(before, some, whole Amount, places int) Amount {
+	return a.Of(before.Add(some), whole, places).Sub(a.Of(before, whole, places))
+}
+
 func (a Amount) inNanos() *big.Int {
 	n := big.NewInt(a.whole)
 	return n.Mul(n, big.NewInt(unit)).Add(n, big.NewInt(int64(a.nanos)))

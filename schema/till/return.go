@@ -16,7 +16,7 @@ type Back struct {
 	All     bool       `json:"all"` // in place of Lines: all that has not come back yet. This cancels a sale.
 	Restock bool       `json:"restock"`
 	Way     Way        `json:"way"`   // "" is the way in which it was paid
-	Total   Typed      `json:"total"` // that the cashier saw. For an order that was not sold at the till: the amount to give back.
+	Total   Typed      `json:"total"` // that the cashier saw. For an order that was not sold at the till: the amount to give back, or "" for its prices.
 	Pays    string     `json:"pays"`  // for such an order: the key of a return that lacks money, in place of a new one
 	Note    string     `json:"note"`
 }
@@ -129,14 +129,10 @@ func (b Back) take(sale Entry, left []money.Amount) ([]money.Amount, error) {
 	return taken, nil
 }
 
-// part is a quantity of a line of which so much is left. Its amounts are the differences of rounded shares, so that all
-// parts add up to the line.
+// part is a quantity of a line of which so much is left. All parts add up to the line.
 func (l Line) part(left, quantity money.Amount) Line {
 	before := l.Quantity.Sub(left)
-	share := func(a money.Amount) money.Amount {
-		places := l.Total.Places()
-		return a.Of(before.Add(quantity), l.Quantity, places).Sub(a.Of(before, l.Quantity, places))
-	}
+	share := func(a money.Amount) money.Amount { return a.Share(before, quantity, l.Quantity, l.Total.Places()) }
 	l.Total, l.Tax, l.Discount, l.Quantity = share(l.Total), share(l.Tax), share(l.Discount), quantity
 	return l
 }

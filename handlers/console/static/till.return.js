@@ -13,7 +13,7 @@ const search = newest((q) => read("/api/till/sales", { q }), ({ items }, q, ente
   if (entered && items.length === 1) return openSale(items[0]);
   closeSale();
   fill(found, h("h2", {}, q ? say("till.return.found", { Text: q }) : say("till.return.recent")), items.length ? items.map((s) => button([
-    h("b", {}, s.sale), h("b", { class: "num" }, figure(s.total)),
+    h("b", {}, s.number ?? s.sale), h("b", { class: "num" }, figure(s.total)),
     h("span", {}, s.line_items.slice(0, 4).map((l) => l.name).join(", ") + (s.line_items.length > 4 ? " …" : "")),
     h("span", {}, captionOf(s), !isOpen(s) && " · " + say("till.return.all_back")),
   ], () => openSale(s))) : h("p", {}, q ? say("till.return.no_match") : say("till.return.no_sales")));
@@ -52,7 +52,7 @@ function openSale(s) {
   form.reset();
   showLast(false);
   [form.hidden, found.hidden, scan.value] = [false, true, ""];
-  fill(byId("sale"), h("h2", {}, `${s.sale} · ${figure(s.total)}\u00a0${s.currency}`), h("p", { class: "quiet" }, captionOf(s)), s.at_till && paperLink(s.sale, say("till.print_again")));
+  fill(byId("sale"), h("h2", {}, `${s.number ?? s.sale} · ${figure(s.total)}\u00a0${s.currency}`), h("p", { class: "quiet" }, captionOf(s)), s.at_till && paperLink(s.sale, say("till.print_again")));
   fill(byId("back-lines"), s.line_items.map(lineRow));
   fill(byId("pays"), s.unpaid_returns.length > 0 && fieldRow({
     name: "pays", label: say("till.return.which"), value: isZero(s.left) ? s.unpaid_returns[0].key : "",
@@ -72,7 +72,8 @@ function asked() {
   const request = { sale: sale.sale, note: v.note };
   if (v.pays) return { ...request, pays: v.pays };
   if (sale.at_till) return line_items.length ? { ...request, line_items, restock: !!v.restock, way: v.way } : null;
-  return line_items.length && v.total.trim() ? { ...request, line_items, restock: !!v.restock, total: v.total } : null;
+  const priced = line_items.every((l) => sale.line_items.some((sold) => sold.sku === l.sku && sold.total)); // then an empty total is proposed
+  return line_items.length && (priced || v.total.trim()) ? { ...request, line_items, restock: !!v.restock, total: v.total.trim() } : null;
 }
 
 const reckon = newest((request) => preview("/api/till/returns", request), (entry, request) => {

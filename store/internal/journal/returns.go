@@ -114,13 +114,16 @@ func (tx *Tx) planPaying(p *plan, b till.Back) (err error) {
 
 // planPart makes a new return of the order.
 func (tx *Tx) planPart(p *plan, b till.Back, o shop.Order) (err error) {
-	if b.All || len(b.Lines) == 0 || b.Total == "" {
-		return till.Refuse(till.BadLines, "", strconv.Itoa(till.MostLines), "this order was not sold at the till: name the articles that come back by their sku, and the total to give back")
+	if b.All || len(b.Lines) == 0 {
+		return till.Refuse(till.BadLines, "", strconv.Itoa(till.MostLines), "this order was not sold at the till: name the articles that come back by their sku")
 	}
-	if p.Total, err = b.Total.Money(p.Currency); err != nil {
-		return err
+	part := shop.NewPart{OrderID: o.OrderID, ID: plannedID, Restock: b.Restock, Way: book.ByCash, Who: whoAt(p.Entry), Reason: p.Note}
+	if b.Total != "" {
+		if p.Total, err = b.Total.Money(p.Currency); err != nil {
+			return err
+		}
+		part.Amount = p.Total.String()
 	}
-	part := shop.NewPart{OrderID: o.OrderID, ID: plannedID, Amount: p.Total.String(), Restock: b.Restock, Way: book.ByCash, Who: whoAt(p.Entry), Reason: p.Note}
 	var goods []string
 	for _, l := range b.Lines {
 		quantity, err := l.Some()
@@ -132,8 +135,13 @@ func (tx *Tx) planPart(p *plan, b till.Back, o shop.Order) (err error) {
 	}
 	p.Note = strings.TrimSuffix(strings.Join(goods, ", ")+". "+p.Note, ". ") // the entry has no lines, since a web order may lack their prices and tax
 	r, err := tx.PlanPart(part)
-	if err != nil {
+	if refused := new(shop.PartRefusal); b.Total == "" && errors.As(err, &refused) && refused.Code == "amount" {
+		return till.Refuse(till.BadLines, "", strconv.Itoa(till.MostLines), "this order's prices don't say what goes back for these articles: give the total")
+	} else if err != nil {
 		return err
+	}
+	if r.Proposal != nil {
+		p.Total = r.Proposal.Amount()
 	}
 	its, err := tx.Statement(o.OrderID)
 	if err == nil {
@@ -175,6 +183,6 @@ func atTheTill(err error) error {
 	if !errors.As(err, &refused) {
 		return err
 	}
-	code := map[string]till.Code{"too_many": till.TooMany, "too_much": till.TooMuch, "article": till.NotInSale, "no_warehouse": till.NoRestocking, "amount": till.BadAmount}[refused.Code]
+	code := map[string]till.Code{"too_many": till.TooMany, "too_much": till.TooMuch, "article": till.NotInSale, "no_warehouse": till.NoRestocking, "amount": till.BadAmount, "no_price": till.BadAmount}[refused.Code]
 	return till.Refuse(cmp.Or(code, till.NotAtTill), refused.SKU, refused.Left, "%s", refused.Why)
 }

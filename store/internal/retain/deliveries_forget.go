@@ -37,6 +37,14 @@ func (tx *Tx) DropBodies(source string, before int64, limit int) (dropped int, e
 	return dropped, err
 }
 
+// DropBody forgets the body of one settled delivery at once.
+func (tx *Tx) DropBody(id int64) error {
+	return outbox.Overwriting(tx.outboxTx, func() error {
+		_, err := tx.dropBody(id)
+		return err
+	})
+}
+
 func (tx *Tx) dropBody(id int64) (size int, err error) {
 	if _, err := tx.sql.Find(sqlBodySize, []any{id}, &size); err != nil {
 		return 0, err

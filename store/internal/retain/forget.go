@@ -1,6 +1,7 @@
 package retain
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -204,6 +205,9 @@ func (tx *Tx) forgetOrder(orderID string, spellings []string, seal Seal, checkOn
 	if err := views.ForgetTerms(tx.viewsTx, orderID, customer, names...); err != nil {
 		return err
 	}
+	if err := tx.forgetSalesLineNames(s.Sale); err != nil {
+		return err
+	}
 	cut, err := tx.planCut(s, byClockAlone(tx.Now(), 0), false)
 	if err == nil {
 		err = ApplyCut(tx, orderID, sum, cut)
@@ -236,6 +240,24 @@ func (tx *Tx) forgetLineNames(s views.Story, customer string) (names []string, e
 		_, err = tx.sql.Exec(sqlForgetLineNames, s.Order.OrderID, string(text))
 	}
 	return names, err
+}
+
+const sqlForgetSalesLineNames = `UPDATE sales SET sale = $2 WHERE order_id = $1`
+
+// forgetSalesLineNames does the same for the order as its shop last told it. sale may be nil.
+func (tx *Tx) forgetSalesLineNames(sale *shop.Sale) error {
+	var told map[string]json.RawMessage
+	var lines []map[string]json.RawMessage
+	if sale == nil || !bytes.Contains(sale.Sale, []byte(`"name"`)) || json.Unmarshal(sale.Sale, &told) != nil || json.Unmarshal(told["line_items"], &lines) != nil {
+		return nil //nolint:nilerr // sqlForgetOrder empties a sale that is no JSON
+	}
+	for _, l := range lines {
+		delete(l, "name")
+	}
+	told["line_items"], _ = json.Marshal(lines) // they were read from JSON
+	text, _ := json.Marshal(told)
+	_, err := tx.sql.Exec(sqlForgetSalesLineNames, sale.OrderID, string(text))
+	return err
 }
 
 // checkRefusals keeps the body of an open refusal, which may be an order's only copy.

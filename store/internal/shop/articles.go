@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"slices"
 	"strings"
+
+	"comanda/schema/money"
 )
 
 // Article is one of an order's line_items.
@@ -55,6 +57,22 @@ type SoldLine struct {
 	Total string `json:"total,omitempty"`
 	Tax   string `json:"tax,omitempty"`
 }
+
+// Worth is the line's total, or else its price times its quantity, with so many decimals.
+func (l SoldLine) Worth(places int) (total money.Amount, known bool) {
+	const mostDigits = 15 // so that the sum of an order's lines fits an amount
+	if total, err := money.Parse(l.Total); err == nil && wholeDigits(l.Total) <= mostDigits {
+		return total, true
+	}
+	price, err := money.Parse(l.Price)
+	quantity, unread := money.Parse(string(l.Quantity))
+	if err != nil || unread != nil || wholeDigits(l.Price)+wholeDigits(string(l.Quantity)) > mostDigits {
+		return total, false
+	}
+	return price.Of(quantity, money.Whole(1), places), true
+}
+
+func wholeDigits(decimal string) int { return strings.Index(decimal+".", ".") }
 
 // SoldLines lists an order's lines as it keeps them; none if they can't be read.
 func (o Order) SoldLines() (all []SoldLine) {

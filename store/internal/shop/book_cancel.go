@@ -9,12 +9,15 @@ import (
 	"comanda/store/internal/outbox"
 )
 
-// planCancel cancels an order, or some of its lines for an amount. A line that has not gone out is discarded; one that has
+// planCancel cancels an order, or some of its lines for an amount or their prices. A line that has not gone out is discarded; one that has
 // is put back, where the warehouse takes stock back.
 func (tx *Tx) planCancel(b *OrderBook, a MoneyAct, _ book.Question) (p plannedAct, err error) {
 	whole := len(a.Lines) == 0
 	if p.amount = b.Left; !whole && a.Amount == "" {
-		err = &PartRefusal{Code: "amount", Invalid: true, Why: "say which amount goes back for these articles"}
+		var proposed *Proposal
+		if proposed, err = tx.propose(b, b.cancelledLines(a.Lines), false); err == nil {
+			p.amount = proposed.Amount()
+		}
 	} else if !whole {
 		p.amount, err = b.typedAmount(a.Amount)
 	} else if a.Amount != "" && !sameNumber(a.Amount, b.Left.String()) {

@@ -29,6 +29,7 @@ type OrderBook struct {
 	Rows       book.Facts
 	payment    string // the name that stands for all of its payment's, or ""
 	customer   string
+	lineItems  string // as the order's row has them
 	saleState  string // "" without a sale
 	askedIDs   string // as the index of questions has them
 	parked     map[string]bool
@@ -127,6 +128,7 @@ func scanBookOrder(scan func(...any) error) (*OrderBook, error) {
 	var amount, decision, lines, sale string
 	var compensating, unpaid int64
 	err := scan(&o.ID, &amount, &o.Currency, &decision, &compensating, &unpaid, &lines, &b.customer, &b.saleState, &sale, &b.payment, &b.askedIDs, &b.hasRemarks, &b.hasReturns)
+	b.lineItems = lines
 	switch o.Unpaid = unpaid == 1; {
 	case err != nil || decision == "" && sale == "":
 		return nil, err

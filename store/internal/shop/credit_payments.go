@@ -106,7 +106,7 @@ func (tx *Tx) TakeBackPayment(customerID, id, note, who string) (_ Entry, added 
 }
 
 // OpenOrder is an order with the amount that is open on it.
-type OpenOrder struct{ OrderID, Amount, Currency string }
+type OpenOrder struct{ OrderID, Amount, Currency, Number string }
 
 // By credit_entries_customer and credit_entries_order.
 const sqlOpenOrders = `SELECT e.order_id FROM credit_entries AS e CROSS JOIN orders AS o
@@ -132,10 +132,10 @@ func (tx *Tx) OpenOrders(c CustomerCredit, limit int) (all []OpenOrder, err erro
 			if share.open.Sign() <= 0 { // payments go to the oldest debt, so the older orders are paid too
 				break
 			}
-			all = append(all, OpenOrder{id, share.open.String(), line.Currency})
+			all = append(all, OpenOrder{id, share.open.String(), line.Currency, ""})
 		}
 	}
-	return all, nil
+	return all, nameEach(tx, all, func(o OpenOrder) string { return o.OrderID }, func(o *OpenOrder, n OrderName) { o.Number = n.Number })
 }
 
 // EntryUnits is the amount of a row of credit_entries in the currency's smallest unit.

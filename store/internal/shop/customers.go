@@ -21,10 +21,17 @@ type Customer struct {
 	Name    string `json:"name"`    // "" if none was given
 	Mode    string `json:"mode"`    // ModeBook, ModeOrder or ModeAccount
 	Account bool   `json:"account"` // by the customer's mode or by the book's
+
+	Buyer string `json:"-"` // the name on an order, where a reader has asked for it
 }
 
-// Label is the name, or the id of a customer without one.
-func (c Customer) Label() string { return cmp.Or(c.Name, c.ID) }
+// Label is the name in the book, or else the buyer's name, or else the id.
+func (c Customer) Label() string {
+	if c.Name != "" && c.Name != c.ID {
+		return c.Name
+	}
+	return cmp.Or(c.Buyer, c.ID)
+}
 
 const (
 	bookMode = `coalesce((SELECT b.mode FROM credit_book AS b WHERE b.id = 1), 'order')`

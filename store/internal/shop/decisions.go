@@ -51,6 +51,8 @@ type Order struct {
 	Unpaid bool `json:"unpaid,omitempty"`
 	// Deposit is the part of an unpaid order that was paid when it was decided, or "".
 	Deposit string `json:"deposit,omitempty"`
+
+	OrderName // in lists and stories; it is stored with the order's sale
 }
 
 // Decision is everything that one event brings about. Order is nil for an event whose order had

@@ -1,6 +1,7 @@
 package shop
 
 import (
+	"cmp"
 	"math"
 
 	"comanda/store/internal/engine"
@@ -47,9 +48,10 @@ type Delivery struct {
 	State      string `json:"state"`
 	Reason     string `json:"reason"`
 	OrderID    string `json:"order_id"`
-	PaymentID  string `json:"-"`    // of news and cancellations: the payment that the vendor refunds, or ""
-	News       string `json:"news"` // JSON: the vendor's news of a refund, or ""
-	Buyer      string `json:"-"`    // the buyer's name that it gives, for SettleDelivery; it is not read back
+	Number     string `json:"number,omitempty"` // the shop's number of that order, in the list of Deliveries
+	PaymentID  string `json:"-"`                // of news and cancellations: the payment that the vendor refunds, or ""
+	News       string `json:"news"`             // JSON: the vendor's news of a refund, or ""
+	Buyer      string `json:"-"`                // the buyer's name that it gives, for SettleDelivery; it is not read back
 	Tries      int    `json:"tries"`
 	DueAt      int64  `json:"due_at"`
 	SettledAt  *int64 `json:"settled_at"`
@@ -241,7 +243,8 @@ func (tx *Tx) Deliveries(source, state string, before int64, limit int) ([]Deliv
 	case source != "":
 		text, args = sqlDeliveriesFrom, append(args, source)
 	}
-	return engine.Collect(tx.sql, text, args, scanDelivery)
+	all, err := engine.Collect(tx.sql, text, args, scanDelivery)
+	return all, cmp.Or(err, nameEach(tx, all, func(d Delivery) string { return d.OrderID }, func(d *Delivery, n OrderName) { d.Number = n.Number }))
 }
 
 const sqlOrderDeliveries = `SELECT ` + listedColumns + ` FROM deliveries WHERE order_id = $1 AND order_id <> '' ORDER BY id`

@@ -82,7 +82,15 @@ type LeftLine struct {
 	Quantity json.Number `json:"quantity"`
 	Back     json.Number `json:"given_back"`
 	Left     json.Number `json:"left"`
+
+	// As in SoldLine.
+	Name  string `json:"name,omitempty"`
+	Price string `json:"price,omitempty"`
+	Total string `json:"total,omitempty"`
+	Tax   string `json:"tax,omitempty"`
 }
+
+func (b *OrderBook) soldLines() []SoldLine { return Order{LineItems: JSON(b.lineItems)}.SoldLines() }
 
 // AnyLeft reports whether Left is above 0.
 func (g GivenBack) AnyLeft() bool { return SignOf(g.Left) > 0 }
@@ -173,8 +181,13 @@ func GivenBackOf(tx *Tx, b *OrderBook) (g GivenBack, err error) {
 	if g.Left = text(s.Amount.Less(total).Less(givenUp)); !s.OwedAll() && b.Rows.Order.Standing != book.Refused {
 		g.Left = s.Left.String()
 	}
+	sold := map[string]SoldLine{}
+	for _, l := range b.soldLines() {
+		sold[l.SKU] = l
+	}
 	for _, a := range s.Articles {
-		g.Articles = append(g.Articles, LeftLine{a.SKU, quantityOf(a.Quantity), quantityOf(a.Back), quantityOf(a.Left)})
+		l := sold[a.SKU]
+		g.Articles = append(g.Articles, LeftLine{a.SKU, quantityOf(a.Quantity), quantityOf(a.Back), quantityOf(a.Left), l.Name, l.Price, l.Total, l.Tax})
 	}
 	g.Drawn, err = tx.sql.Find(sqlDrawn, []any{s.OrderID}, new(int64))
 	return g, err

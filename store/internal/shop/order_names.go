@@ -47,6 +47,38 @@ func (tx *Tx) OrderNames(orderIDs ...string) (map[string]OrderName, error) {
 	return names, err
 }
 
+// nameEach hands each row the name of its order.
+func nameEach[T any](tx *Tx, rows []T, id func(T) string, take func(*T, OrderName)) error {
+	if len(rows) == 0 {
+		return nil
+	}
+	ids := make([]string, len(rows))
+	for i, row := range rows {
+		ids[i] = id(row)
+	}
+	names, err := tx.OrderNames(ids...)
+	for i := range rows {
+		take(&rows[i], names[ids[i]])
+	}
+	return err
+}
+
+// NameOrders fills in the numbers and buyers of orders.
+func NameOrders(tx *Tx, orders []Order) error {
+	return nameEach(tx, orders, func(o Order) string { return o.OrderID }, func(o *Order, n OrderName) { o.OrderName = n })
+}
+
+// CustomerOf returns an order's customer, with the buyer's name that the order has.
+func (tx *Tx) CustomerOf(o Order) (Customer, error) {
+	c, _, err := tx.Customer(o.CustomerID)
+	if err != nil {
+		return c, err
+	}
+	names, err := tx.OrderNames(o.OrderID)
+	c.Buyer = names[o.OrderID].Buyer
+	return c, err
+}
+
 const sqlKeepBuyer = `INSERT INTO delivery_names (delivery_id, name, name_fold) SELECT CAST($1 AS BIGINT), CAST($2 AS TEXT), CAST($3 AS TEXT)
 	WHERE NOT EXISTS (SELECT 1 FROM orders WHERE order_id = $4 AND customer_id = '` + Forgotten + `')
 	AND NOT EXISTS (SELECT 1 FROM sales WHERE order_id = $4 AND CASE WHEN json_valid(sale) THEN json_extract(sale, '$.customer_id') = '` + Forgotten + `' END)

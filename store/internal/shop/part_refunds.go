@@ -13,14 +13,15 @@ import (
 
 // NewPart asks for a part of an order to be given back.
 type NewPart struct {
-	OrderID string
-	ID      string // the caller's: a repeat counts once
-	Amount  string
-	Lines   []PartLine // may be empty
-	Restock bool
-	Wait    time.Duration // before anything leaves, so that it can be undone
-	Who     string
-	Reason  string
+	OrderID  string
+	ID       string     // the caller's: a repeat counts once
+	Amount   string     // "" has it proposed from Lines and Shipping
+	Lines    []PartLine // may be empty
+	Shipping bool       // a proposed amount includes the shipping
+	Restock  bool
+	Wait     time.Duration // before anything leaves, so that it can be undone
+	Who      string
+	Reason   string
 
 	Way       book.Way // how it was paid already; "" has the gateway pay it
 	Reference string   // the gateway's id of that refund, if it is known
@@ -42,6 +43,7 @@ type PartResult struct {
 	Part      Part      `json:"refund"`
 	Repeat    bool      `json:"repeat"` // it had been done before, and nothing has changed
 	GivenBack GivenBack `json:"given_back"`
+	Proposal  *Proposal `json:"proposal,omitempty"` // of a new part that named no amount
 }
 
 // PlanPart tells what GiveBack would do, with the order's account before it. It returns a *PartRefusal or ErrNotFound.
@@ -65,6 +67,9 @@ func (tx *Tx) planPart(n NewPart) (r PartResult, b *OrderBook, promised book.Ret
 		return r, b, promised, nil
 	} else if b.usesID(n.ID) {
 		return r, b, promised, idTaken(n.ID)
+	}
+	if r.Proposal, err = tx.price(b, &n); err != nil {
+		return r, b, promised, err
 	}
 	if promised, err = tx.planReturn(b, n); err == nil {
 		r.Part = partOf(book.Promised{Return: promised, Status: "pending"}, "")
@@ -96,7 +101,7 @@ func sameNumber[T ~string](a, b T) bool {
 }
 
 func (n NewPart) sameAs(p Part) bool {
-	same := sameNumber(n.Amount, p.Amount) && n.Restock == p.Restock && len(n.Lines) == len(p.Lines)
+	same := (n.proposes() || sameNumber(n.Amount, p.Amount)) && n.Restock == p.Restock && len(n.Lines) == len(p.Lines)
 	for _, a := range p.Lines {
 		same = same && slices.ContainsFunc(n.Lines, func(b PartLine) bool { return a.SKU == b.SKU && sameNumber(a.Quantity, b.Quantity) })
 	}
@@ -181,7 +186,9 @@ func (tx *Tx) GiveBack(n NewPart) (PartResult, error) {
 			return r, err
 		}
 	}
-	return tx.partResult(n.OrderID, n.ID)
+	done, err := tx.partResult(n.OrderID, n.ID)
+	done.Proposal = r.Proposal
+	return done, err
 }
 
 // By outbox_order_id: the tickets that this transaction has added.

@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"strings"
 
+	"comanda/store/internal/engine"
 	"comanda/store/internal/journal"
 	"comanda/store/internal/shop"
 )
@@ -32,11 +33,11 @@ const (
 const sqlKeyOrder = `SELECT order_id FROM ledger WHERE effect_key = $1
 	UNION ALL SELECT order_id FROM external_effects_log WHERE effect_key = $1 LIMIT 1`
 
-// Find searches for the exact text: an order's id, the number of a ticket ("12", "#12"), an event's id, an idempotency
-// key or the number of a sale or a return at the till, in this order, since a shop's orders may be called "12" too. False means that there is nothing of that name;
+// Find searches for the exact text: an order's id, a shop's number that one order has, the number of a ticket ("12", "#12"),
+// an event's id, an idempotency key or the number of a sale or a return at the till, in this order, since a shop's orders may be called "12" too. False means that there is nothing of that name;
 // SearchOrders then finds orders that begin with it. Customers are not searched.
 func (tx *Tx) Find(q string) (Hit, bool, error) {
-	for _, search := range []func(string) (Hit, bool, error){tx.findOrder, tx.findTicket, tx.findEvent, tx.findKey, tx.findReceipt} {
+	for _, search := range []func(string) (Hit, bool, error){tx.findOrder, tx.findNumber, tx.findTicket, tx.findEvent, tx.findKey, tx.findReceipt} {
 		for _, text := range []string{q, strings.TrimSpace(q)} {
 			f, found, err := search(text)
 			if err != nil || found {
@@ -50,6 +51,31 @@ func (tx *Tx) Find(q string) (Hit, bool, error) {
 func (tx *Tx) findOrder(id string) (Hit, bool, error) {
 	found, err := tx.sql.Find(sqlAnyOfOrder, []any{id}, new(int64))
 	return Hit{"order", id}, found, err
+}
+
+func (tx *Tx) findNumber(number string) (Hit, bool, error) {
+	ids, err := tx.OrdersNumbered(number)
+	if len(ids) != 1 {
+		return Hit{}, false, err
+	}
+	return Hit{"order", ids[0]}, true, err
+}
+
+// OrderCalled returns the id of the order with this id, or else with this number. It refuses a number that several orders
+// have, and returns any other text as it is.
+func (tx *Tx) OrderCalled(text string) (string, error) {
+	if _, found, err := tx.findOrder(text); found || err != nil || text == "" {
+		return text, err
+	}
+	ids, err := tx.OrdersNumbered(text)
+	switch {
+	case len(ids) == 0:
+		return text, err
+	case len(ids) > 1:
+		const most = 10
+		return text, engine.Refuse("%d orders have the number %s: name one by its id, such as %s", len(ids), text, strings.Join(ids[:min(len(ids), most)], ", "))
+	}
+	return ids[0], err
 }
 
 func (tx *Tx) findTicket(text string) (Hit, bool, error) {

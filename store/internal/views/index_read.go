@@ -16,10 +16,11 @@ func termsBeginning(text string) termRange { return termRange{text, text + "\U00
 // orderBits has a bit for each order of a segment.
 type orderBits [segmentBlocks]int64
 
-// condition holds for an order with a term in one of its ranges.
+// condition holds for an order with a term in one of its ranges, and for those in bought.
 type condition struct {
 	ranges []termRange
-	suffix string // which the term must have too
+	suffix string           // which the term must have too
+	bought map[string]int64 // orders that fit by their buyer's name, with their numbers in the index; 0 for a held one
 	read   map[int64]segmentRead
 }
 
@@ -29,9 +30,16 @@ type segmentRead struct {
 	effort int
 }
 
-func anyTerm(ranges ...termRange) *condition { return &condition{ranges, "", map[int64]segmentRead{}} }
+func anyTerm(ranges ...termRange) *condition {
+	return &condition{ranges: ranges, read: map[int64]segmentRead{}}
+}
 
 func (c *condition) many() bool { return len(c.ranges) > 3 }
+
+func (c *condition) wasBought(orderID string) bool {
+	_, is := c.bought[orderID]
+	return is
+}
 
 func (c *condition) holds(terms []string) bool {
 	return slices.ContainsFunc(c.ranges, func(r termRange) bool {
@@ -122,6 +130,11 @@ func (r *indexReader) bits(c *condition, segment int64) (*orderBits, error) {
 		block := &all[termOf(number, "").block]
 		if *block &^= bitOf(number); c.holds(terms) {
 			*block |= bitOf(number)
+		}
+	}
+	for _, number := range c.bought {
+		if number > 0 && number/segmentOrders == segment {
+			all[termOf(number, "").block] |= bitOf(number)
 		}
 	}
 	c.read[segment] = segmentRead{all, r.effort - before}

@@ -95,7 +95,7 @@ func quarterTerm(quarter int64) string { return fmt.Sprintf("%s%09d", quarterPre
 
 // Match is a fact of an order that a search can find.
 type Match struct {
-	Field string // "order", "customer", "amount", "refund", "article" or "reference"
+	Field string // "order" for its id or number, "customer", "amount", "refund", "article" or "reference"
 	Value string
 }
 
@@ -113,6 +113,9 @@ func (known phraseCache) ofName(name string) []string {
 // facts hands take each searchable fact of an order with its terms.
 func (s OrderSummary) facts(known phraseCache, take func(Match, ...string)) {
 	take(Match{"order", s.OrderID}, phrasesOf(s.OrderID)...)
+	if s.Number != "" {
+		take(Match{"order", s.Number}, phrasesOf(s.Number)...)
+	}
 	if s.CustomerID != shop.Forgotten && !s.WalkIn() {
 		take(Match{"customer", s.CustomerID}, customerTerms(s.CustomerID)...)
 	}

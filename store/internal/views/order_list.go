@@ -114,7 +114,7 @@ func (l *listing) readSearch() error {
 	l.Ignored, l.Namesakes = l.search.ignored, l.search.namesakes || buyer.namesakes
 	var fit []OrderSummary
 	for i, s := range held {
-		if f.Before+f.After == 0 && len(fit) < f.Limit && !slices.ContainsFunc(l.conditions, func(c *condition) bool { return !c.holds(terms[i]) }) {
+		if f.Before+f.After == 0 && len(fit) < f.Limit && !slices.ContainsFunc(l.conditions, func(c *condition) bool { return !c.holds(terms[i]) && !c.wasBought(s.OrderID) }) {
 			fit = append(fit, s)
 		}
 	}
@@ -165,10 +165,11 @@ func (l *listing) beyond(number, direction int64) (numbers []int64, next int64, 
 
 func (l *listing) rowsOf(orders []OrderSummary) (rows []OrderRow, err error) {
 	for _, s := range orders {
-		customer, _, err := l.tx.Customer(s.CustomerID)
+		customer, err := l.tx.CustomerOf(s.Order)
 		if err != nil {
 			return nil, err
 		}
+		s.Buyer = customer.Buyer
 		row := OrderRow{OrderSummary: s, CustomerName: customer.Label()}
 		if l.filter.Text != "" {
 			row.Why = l.search.why(s)

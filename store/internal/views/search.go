@@ -39,7 +39,12 @@ func (r *indexReader) understand(text string, held []string) (s search, err erro
 	}
 	s.namesakes = more
 	for _, word := range words {
-		c, err := r.firstKnown(readingsOf(word, named[word]), held)
+		readings := readingsOf(word, named[word])
+		more, err := r.tx.addBuyers(readings[0], word)
+		if s.namesakes = s.namesakes || more; err != nil {
+			return s, err
+		}
+		c, err := r.firstKnown(readings, held)
 		switch {
 		case err != nil:
 			return s, err
@@ -70,7 +75,7 @@ func (r *indexReader) joinThousands(text string, held []string) (string, error) 
 // firstKnown returns the first condition that may hold for an order, or nil.
 func (r *indexReader) firstKnown(readings []*condition, held []string) (*condition, error) {
 	for _, c := range readings {
-		if c.holds(held) {
+		if len(c.bought) > 0 || c.holds(held) {
 			return c, nil
 		}
 		if _, next, err := r.walk([]*condition{c}, r.Newest+1, toOlder, 0); err != nil || next > 0 {
@@ -138,6 +143,9 @@ func amountsOf(word string) (all []termRange) {
 // why lists the facts of an order that the search has found.
 func (s search) why(o OrderSummary) (matches []Match) {
 	const most = 6
+	if slices.ContainsFunc(s.conditions, func(c *condition) bool { return c.wasBought(o.OrderID) }) {
+		matches = append(matches, Match{"customer", o.Buyer})
+	}
 	o.facts(phraseCache{}, func(m Match, terms ...string) {
 		found := slices.ContainsFunc(s.conditions, func(c *condition) bool { return c.holds(terms) })
 		if found && len(matches) < most && !slices.Contains(matches, m) {
@@ -158,6 +166,7 @@ func (tx *Tx) heldSummaries() (all []OrderSummary, err error) {
 		_ = json.Unmarshal(sale.Sale, &told) // an unreadable sale is still found by its id
 		s := OrderSummary{Order: told.Order, Source: sale.Source, State: OrderNeedsYou}
 		s.OrderID, s.DecidedAt, s.LineItems = sale.OrderID, sale.FirstAt, shop.JSON(told.Lines)
+		s.OrderName = sale.OrderName
 		if sale.PaymentID != nil {
 			s.addReference(*sale.PaymentID)
 		}

@@ -84,6 +84,10 @@ func (tx *Tx) buyerCalled(text string) (search, error) {
 	for _, word := range words {
 		c := readingsOf(word, named[word])[0]
 		c.suffix = customerSuffix
+		if err == nil {
+			more, err = tx.addBuyers(c, word)
+			s.namesakes = s.namesakes || more
+		}
 		s.conditions = append(s.conditions, c)
 	}
 	return s, err

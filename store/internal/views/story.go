@@ -137,6 +137,9 @@ func (tx *Tx) shopStory(s *Story, orderID string) error {
 	if found {
 		s.Sale = &sale
 	}
+	if s.Order != nil {
+		s.Order.OrderName = sale.OrderName
+	}
 	s.Told, err = tx.OrderDeliveries(orderID)
 	return err
 }

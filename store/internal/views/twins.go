@@ -31,7 +31,11 @@ func (tx *Tx) Twins(orderID string) ([]shop.Order, error) {
 	if err != nil || !found {
 		return nil, err
 	}
-	return tx.twinsOf(s, twinReach, mostTwins)
+	twins, err := tx.twinsOf(s, twinReach, mostTwins)
+	if err != nil {
+		return nil, err
+	}
+	return twins, shop.NameOrders(tx.shopTx, twins)
 }
 
 func (tx *Tx) twinsOf(s OrderSummary, farthest int64, most int) (twins []shop.Order, err error) {

@@ -1,0 +1,74 @@
+package console
+
+import (
+	"cmp"
+	"html/template"
+
+	"comanda/store"
+)
+
+// orderName shows an order by the shop's number, with its id as the tooltip, or else by its id.
+func orderName(number, id string) template.HTML {
+	text := func(s string) string { return template.HTMLEscapeString(visible(s)) }
+	if number == "" {
+		return template.HTML("<bdi>" + text(id) + "</bdi>")
+	}
+	return template.HTML(`<bdi title="` + text(id) + `">` + text(number) + "</bdi>")
+}
+
+// orderNames has the names of the orders that a page shows, by id.
+type orderNames map[string]store.OrderName
+
+// Of is orderName for an id.
+func (n orderNames) Of(id string) template.HTML { return orderName(n[id].Number, id) }
+
+// nameOrders reads the names of some rows' orders.
+func nameOrders[T any](tx *store.Tx, rows []T, id func(T) string) (orderNames, error) {
+	ids := make([]string, len(rows))
+	for i, row := range rows {
+		ids[i] = id(row)
+	}
+	return tx.OrderNames(ids...)
+}
+
+// articleNames has the names that an order gives its articles, by SKU.
+type articleNames map[string]string
+
+func articleNamesOf(o *store.Order) articleNames {
+	names := articleNames{}
+	if o != nil {
+		for _, l := range o.SoldLines() {
+			names[l.SKU] = l.Name
+		}
+	}
+	return names
+}
+
+// Of is an article's name, or else its SKU, made visible.
+func (n articleNames) Of(sku string) string { return visible(cmp.Or(n[sku], sku)) }
+
+// namedOrder is a decided order as a form or a list names it.
+type namedOrder struct {
+	store.Order
+	Customer string // the label; "" if the order is not decided
+	Articles articleNames
+}
+
+func readNamed(tx *store.Tx, orderID string) (n namedOrder, decided bool, err error) {
+	if n.Order, decided, err = tx.Order(orderID); err != nil {
+		return n, false, err
+	}
+	names, err := tx.OrderNames(orderID)
+	if n.OrderName, n.Articles = names[orderID], articleNamesOf(&n.Order); err != nil || !decided {
+		return n, false, err
+	}
+	n.Customer, err = labelOf(tx, n.CustomerID, n.Buyer)
+	return n, true, err
+}
+
+// labelOf is a customer's name in the book, or else the buyer's name on an order, or else the id.
+func labelOf(tx *store.Tx, id, buyer string) (string, error) {
+	c, _, err := tx.Customer(id)
+	c.Buyer = buyer
+	return c.Label(), err
+}

@@ -1,0 +1,45 @@
+package console
+
+import (
+	"comanda/schema/money"
+	"comanda/store"
+)
+
+// priceSums are the rows below an order's articles that lead to its amount. Each is "" if there is none to show.
+type priceSums struct {
+	Shipping store.SoldLine
+	Discount string // by which the lines and the shipping exceed the amount
+	Charges  string // by which they fall short of it: fees and tips
+	Tax      string // included in the lines and the shipping
+}
+
+// sumPrices gives each line that has a price its total. It tells a sum only if every line has what that needs.
+func sumPrices(lines []store.SoldLine, sale *store.Sale, amount string) (p priceSums) {
+	paid, _ := money.Parse(amount) // an order whose amount can't be read has no page
+	if sale != nil {
+		p.Shipping = sale.Shipping()
+	}
+	var listed, taxes money.Amount
+	priced, taxed := len(lines) > 0, true
+	add := func(l *store.SoldLine) {
+		total, known := l.Worth(paid.Places())
+		tax, unread := money.Parse(l.Tax)
+		if known {
+			l.Total = total.String()
+		}
+		listed, taxes, priced, taxed = listed.Add(total), taxes.Add(tax), priced && known, taxed && (unread == nil || known && total.IsZero())
+	}
+	for i := range lines {
+		add(&lines[i])
+	}
+	if p.Shipping.Total+p.Shipping.Price != "" {
+		add(&p.Shipping)
+	}
+	if priced {
+		p.Discount, p.Charges = unlessZero(listed.Less(paid)), unlessZero(paid.Less(listed))
+	}
+	if priced && taxed && p.Discount == "" { // a discount on the whole order has lowered the tax by an unknown amount
+		p.Tax = unlessZero(taxes)
+	}
+	return p
+}
