@@ -34,6 +34,7 @@ type (
 	ListPage       = shop.ListPage
 	ListState      = shop.ListState
 	Listing        = shop.Listing
+	DisputeNote    = shop.DisputeNote
 	MoneyAct       = shop.MoneyAct
 	MoneyResult    = shop.MoneyResult
 	NewPart        = shop.NewPart

@@ -21,6 +21,7 @@ type (
 	Match         = views.Match
 	Metrics       = views.Metrics
 	Moment        = views.Moment
+	NamedOrder    = views.NamedOrder
 	OpenTicket    = views.OpenTicket
 	OrderFilter   = views.OrderFilter
 	OrderList     = views.OrderList

@@ -121,7 +121,9 @@ func refundEntry(r *book.Refund, returns map[string]*book.Promised) Entry {
 			e.Acts = []book.Act{book.ActReal}
 		}
 	case r.Kind == book.Chargeback:
-		e.State = "dispute_" + e.State
+		if e.State = "dispute_" + e.State; r.Counts && r.Movements[0].Teller == book.Person {
+			e.Acts = []book.Act{book.ActStrike}
+		}
 	case r.Counts && onlyNoted(r):
 		e.Acts = []book.Act{book.ActStrike, book.ActJoin}
 	}

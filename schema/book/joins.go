@@ -128,6 +128,21 @@ func (w *work) joinNotes() {
 	}
 }
 
+// joinDisputes joins a chargeback that a person took from a statement with a vendor's later report of its amount.
+func (w *work) joinDisputes() {
+	for _, note := range w.entries {
+		if note.Kind != Chargeback || !note.onlyBy(Person) || note.host != nil || note.Struck || note.State == Failed || w.lastWord(note, Parted).Seq != 0 {
+			continue
+		}
+		i := slices.IndexFunc(w.entries, func(e *entry) bool {
+			return e.Kind == Chargeback && e.host == nil && !e.onlyBy(Person) && len(e.Joined) == 0 && e.known > note.known && e.Amount.Equal(note.Amount)
+		})
+		if i >= 0 {
+			join(note, w.entries[i])
+		}
+	}
+}
+
 // meantBy returns the oldest outside refund that a note may tell of, or nil.
 func (w *work) meantBy(note *entry) *entry {
 	shared, reference := w.newest(Shared).Seq != 0, note.Movements[0].GatewayID

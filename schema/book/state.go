@@ -88,6 +88,7 @@ func (w *work) findRefunds() {
 	w.nameNotes()
 	w.joinAsSaid()
 	w.joinNotes()
+	w.joinDisputes()
 	w.backdateRecords()
 	w.joinRecords()
 	w.joinSums()

@@ -85,6 +85,17 @@ func (tx *Tx) ListOrders(f OrderFilter) (OrderList, error) {
 	return l.OrderList, err
 }
 
+// CustomersWithOrders counts the customers that have an order, by their exact ids.
+func (tx *Tx) CustomersWithOrders(ids []string) (n int, err error) {
+	r, err := tx.readIndex()
+	for i := 0; i < len(ids) && err == nil; i++ {
+		var found []int64
+		found, _, err = r.walk(OrderFilter{Customer: ids[i]}.conditions(), r.Newest+1, toOlder, 1)
+		n += len(found)
+	}
+	return n, err
+}
+
 // readSearch adds the conditions of the text, and finds the held sales, which the index does not have.
 func (l *listing) readSearch() error {
 	f := l.filter

@@ -1,9 +1,12 @@
 package views
 
 import (
+	"cmp"
 	"errors"
+	"slices"
 
 	"comanda/schema/book"
+	"comanda/schema/money"
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
 	"comanda/store/internal/shop"
@@ -12,6 +15,7 @@ import (
 // Refund is a refund or a chargeback, with every id under which a gateway's statement may list it.
 type Refund struct {
 	OrderID   string            `json:"-"`
+	Number    string            `json:"-"`        // of the order, at its shop
 	Customer  string            `json:"customer"` // the name, or else the id
 	Key       string            `json:"idempotency_key"`
 	TicketID  int64             `json:"ticket_id"` // 0 after pruning
@@ -29,6 +33,8 @@ type Refund struct {
 	Way        string   `json:"way,omitempty"` // a book.Way
 	Chargeback bool     `json:"chargeback,omitempty"`
 	Pending    bool     `json:"pending,omitempty"` // it was made elsewhere, and the gateway has not finished it
+	WonAt      int64    `json:"won_at,omitempty"`  // when a chargeback was reversed
+	BookID     int64    `json:"-"`                 // a chargeback's id in its order's statement
 	Names      []string `json:"-"`                 // its further ids
 	Payments   []string `json:"-"`                 // all names of its payment
 
@@ -77,30 +83,62 @@ const (
 	sqlOrderByReceipt = `SELECT o.aggregate_id FROM attempts AS a JOIN outbox AS o ON o.id = a.ticket_id WHERE a.receipt = $1 AND a.receipt <> '' AND ` + outbox.IsRefundType + `
 	UNION ALL SELECT order_id FROM pruned_tickets WHERE refund IS NOT NULL AND receipt = $1
 	UNION ALL SELECT order_id FROM movements WHERE gateway_id = $1 AND gateway_id <> '' AND +order_id <> '' LIMIT 1`
-	sqlOrderByNumber = `SELECT order_id FROM orders WHERE order_id = $1
-	UNION ALL SELECT order_id FROM orders WHERE order_id IN (SELECT name || '/' || $1 FROM sources) LIMIT 1`
+	sqlOrdersByID = `SELECT order_id FROM orders WHERE order_id = $1
+	UNION ALL SELECT order_id FROM orders WHERE order_id IN (SELECT name || '/' || $1 FROM sources)`
+	sqlRefsOfOrder = `SELECT ` + shop.SaleRefs + ` FROM (SELECT CAST($1 AS TEXT) AS aggregate_id) AS outbox`
 )
 
-// OrderOnStatement returns the first order that a statement's ids of a refund, a payment or an order lead to, or "".
+// NamedOrder is an order that a row of a statement names.
+type NamedOrder struct {
+	ID, Number, Currency, Gateway string
+	Amount                        money.Amount
+}
+
+// OrdersOnStatement returns the orders of the first id that leads to any: that of a refund, of a payment, or an order's id or
+// number. Two shops may use one number.
+func (tx *Tx) OrdersOnStatement(receipts, payments, orders []string) (all []NamedOrder, err error) {
+	ids, err := tx.idsOnStatement(receipts, payments, orders)
+	if err != nil || len(ids) == 0 {
+		return nil, err
+	}
+	names, err := tx.OrderNames(ids...)
+	for _, id := range ids {
+		var out outbox.Outgoing
+		_, noRefs := tx.sql.Find(sqlRefsOfOrder, []any{id}, &out.SaleRefs)
+		s, unstated := tx.Statement(id)
+		if errors.Is(unstated, outbox.ErrNotFound) { // a ticket without an order
+			unstated = nil
+		}
+		all, err = append(all, NamedOrder{id, names[id].Number, s.Currency, out.Refs()["gateway"], s.Amount}), cmp.Or(err, noRefs, unstated)
+	}
+	return all, err
+}
+
+// OrderOnStatement returns the first id of OrdersOnStatement, or "".
 func (tx *Tx) OrderOnStatement(receipts, payments, orders []string) (orderID string, err error) {
+	ids, err := tx.idsOnStatement(receipts, payments, orders)
+	return cmp.Or(ids...), err
+}
+
+func (tx *Tx) idsOnStatement(receipts, payments, orders []string) (ids []string, err error) {
 	for _, id := range receipts {
-		if found, err := tx.sql.Find(sqlOrderByReceipt, []any{id}, &orderID); found || err != nil {
-			return orderID, err
+		if ids, err = engine.Collect(tx.sql, sqlOrderByReceipt, []any{id}, engine.ScanText); len(ids) > 0 || err != nil {
+			return ids, err
 		}
 	}
 	for _, id := range payments {
-		if paid, err := tx.OrdersPaidBy(id); err != nil {
-			return "", err
-		} else if len(paid) > 0 {
-			return paid[0], nil
+		if ids, err = tx.OrdersPaidBy(id); len(ids) > 0 || err != nil {
+			return ids, err
 		}
 	}
 	for _, id := range orders {
-		if found, err := tx.sql.Find(sqlOrderByNumber, []any{id}, &orderID); found || err != nil {
-			return orderID, err
+		numbered, unread := tx.OrdersNumbered(id)
+		ids, err = engine.Collect(tx.sql, sqlOrdersByID, []any{id}, engine.ScanText)
+		if ids = slices.Concat(ids, numbered); len(ids) > 0 || cmp.Or(err, unread) != nil {
+			return distinct(ids), cmp.Or(err, unread)
 		}
 	}
-	return "", nil
+	return nil, nil
 }
 
 const (

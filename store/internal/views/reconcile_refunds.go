@@ -45,8 +45,11 @@ func (tx *Tx) RefundsOf(orderID string) ([]Refund, error) {
 		return nil, err
 	}
 	customer, _, err := tx.Customer(o.CustomerID)
+	names, unnamed := tx.OrderNames(orderID)
+	err = cmp.Or(err, unnamed)
 	for i := range all {
 		r := &all[i]
+		r.Number = names[orderID].Number
 		r.OrderID, r.Customer, r.CreatedAt = orderID, customer.Label(), cmp.Or(r.CreatedAt, o.DecidedAt)
 		err = cmp.Or(err, tx.readRefundIDs(r))
 	}
@@ -95,6 +98,12 @@ func statedRefund(s book.Statement, r book.Refund, ticket Refund) Refund {
 		one.DoneAt, one.How = r.At, howMade(r)
 	}
 	for _, m := range r.Movements {
+		if one.BookID = r.ID; one.Chargeback && m.State == book.Failed {
+			one.WonAt = cmp.Or(m.At, m.KnownAt)
+			if m.Teller != book.Person { // a vendor may give the time at which the dispute began
+				one.WonAt = m.KnownAt
+			}
+		}
 		one.Names, one.Payments = append(one.Names, m.Key, m.GatewayID), append(one.Payments, m.Payment)
 		if m.Teller == book.Shop && m.Kind != book.Sum {
 			one.Names = append(one.Names, m.OwnID)
