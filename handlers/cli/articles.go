@@ -2,7 +2,6 @@ package cli
 
 import (
 	"cmp"
-	"fmt"
 	"strings"
 
 	"comanda/handlers/internal/articlelist"
@@ -37,20 +36,10 @@ func (c *articlesImportCmd) Run(s *session) error {
 		}
 		return err
 	})
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
-	case c.JSON:
-		err = s.json(plan)
-	case len(plan.Faults) > 0:
-		s.remarks("", plan.Faults)
-	default:
-		err = s.articlesPlan(plan)
 	}
-	if len(plan.Faults) > 0 {
-		return fmt.Errorf("%s has %s, so nothing was changed: mend the list and import it again", c.File, plural(len(plan.Faults), "fault"))
-	}
-	return err
+	return c.endImport(s, c.JSON, plan, plan.Faults, func() error { return s.articlesPlan(plan) })
 }
 
 func (s *session) articlesPlan(plan articlelist.Plan) error {

@@ -3,7 +3,6 @@ package cli
 import (
 	"cmp"
 	"context"
-	"fmt"
 
 	"comanda/handlers/creditlist"
 	"comanda/store"
@@ -11,18 +10,25 @@ import (
 
 type creditImportCmd struct {
 	spreadsheetFlags
-	Yes      bool   `env:"-" help:"Make the changes. Without it they are only shown."`
-	Currency string `env:"-" placeholder:"CODE" help:"The currency of rows that name none; the book's if it has only one."`
+	Yes      bool     `env:"-" help:"Make the changes. Without it they are only shown."`
+	Currency string   `env:"-" placeholder:"CODE" help:"The currency of rows that name none; the book's if it has only one."`
+	Column   []string `env:"-" sep:"none" placeholder:"FIELD=NAME" help:"The column of id, name, surname, limit or currency; - for none. May be repeated."`
+	Source   string   `env:"-" placeholder:"NAME" help:"The source whose customers the list's ids are; - for your own. A vendor's export is recognised."`
 	fileFlag
 	jsonFlag
 }
 
 func (c *creditImportCmd) Run(s *session) error {
+	columns, err := chosenColumns(c.Column, creditlist.Fields)
+	if err != nil {
+		return err
+	}
 	data, err := c.content()
 	if err != nil {
 		return err
 	}
-	list := creditlist.Read(data, creditlist.Options{Currency: c.Currency, Decimal: c.Decimal})
+	server, _, _ := s.asServer(c.fileFlag, "") // `comanda config check` tells of faults in the settings
+	list := creditlist.Read(data, creditlist.Options{Currency: c.Currency, Decimal: c.Decimal, Columns: columns, Source: c.Source, Sources: creditlist.Presets(server.Sources)})
 	var plan creditlist.Plan
 	err = s.open(c.DB, store.Options{}, func(db *store.DB) error {
 		if c.Yes {
@@ -36,20 +42,10 @@ func (c *creditImportCmd) Run(s *session) error {
 			return err
 		})
 	})
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
-	case c.JSON:
-		err = s.json(plan)
-	case len(plan.Faults) > 0:
-		s.remarks("", plan.Faults)
-	default:
-		err = s.importPlan(plan)
 	}
-	if len(plan.Faults) > 0 {
-		return fmt.Errorf("%s has %s, so nothing was changed: mend the list and import it again", c.File, plural(len(plan.Faults), "fault"))
-	}
-	return err
+	return c.endImport(s, c.JSON, plan, plan.Faults, func() error { return s.importPlan(plan) })
 }
 
 func (s *session) importPlan(plan creditlist.Plan) error {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"comanda/handlers/reconcile"
@@ -16,15 +15,16 @@ import (
 
 type reconcileCmd struct {
 	spreadsheetFlags
-	From       string   `env:"-" placeholder:"DATE" help:"The period's first day, such as 2026-11-01; that of the earliest row if not given."`
-	To         string   `env:"-" placeholder:"DATE" help:"The period's last day; that of the latest row if not given."`
-	Column     []string `env:"-" sep:"none" placeholder:"FIELD=NAME" help:"The column of amount, reference, payment, order, date, type, status or currency; - for none. May be repeated, and is remembered."`
-	RefundType string   `env:"-" placeholder:"WORD" help:"The type column's word for a refund, if it is an unusual one."`
-	Dates      string   `env:"-" placeholder:"ORDER" help:"dmy or mdy: the order of dates, where a column does not tell."`
-	Gateway    string   `env:"-" placeholder:"NAME" help:"The statement's gateway, in a shop with several."`
-	Anew       bool     `env:"-" help:"Forget the choices that were remembered for this header."`
-	CSV        bool     `name:"csv" env:"-" help:"Print the differences as CSV."`
-	Zone       string   `placeholder:"ZONE" help:"The shop's time zone; the machine's if not given."`
+	From         string   `env:"-" placeholder:"DATE" help:"The period's first day, such as 2026-11-01; that of the earliest row if not given."`
+	To           string   `env:"-" placeholder:"DATE" help:"The period's last day; that of the latest row if not given."`
+	Column       []string `env:"-" sep:"none" placeholder:"FIELD=NAME" help:"The column of amount, reference, payment, order, date, type, status or currency; - for none. May be repeated, and is remembered."`
+	RefundType   string   `env:"-" placeholder:"WORD" help:"The type column's word for a refund, if it is an unusual one."`
+	Dates        string   `env:"-" placeholder:"ORDER" help:"dmy or mdy: the order of dates, where a column does not tell."`
+	Gateway      string   `env:"-" placeholder:"NAME" help:"The statement's gateway, in a shop with several."`
+	Anew         bool     `env:"-" help:"Forget the choices that were remembered for this header."`
+	BookDisputes bool     `env:"-" help:"Book the chargebacks and reversals that comanda does not know. Each counts once."`
+	CSV          bool     `name:"csv" env:"-" help:"Print the differences as CSV."`
+	Zone         string   `placeholder:"ZONE" help:"The shop's time zone; the machine's if not given."`
 	fileFlag
 	jsonFlag
 }
@@ -32,13 +32,10 @@ type reconcileCmd struct {
 func (c *reconcileCmd) options() (reconcile.Options, error) {
 	zone, err := settings.ReadZone(c.Zone)
 	opt := reconcile.Options{From: c.From, To: c.To, Anew: c.Anew, Zone: cmp.Or(zone, time.Local), Who: who(),
-		Layout: reconcile.Layout{Columns: map[string]string{}, RefundType: c.RefundType, Decimal: c.Decimal, Dates: c.Dates, Gateway: c.Gateway}}
-	for _, choice := range c.Column {
-		field, name, ok := strings.Cut(choice, "=")
-		if !ok || !slices.Contains(reconcile.Fields, field) {
-			return opt, Usage(fmt.Errorf("--column must be FIELD=NAME with one of %s, not %q", strings.Join(reconcile.Fields, ", "), choice))
-		}
-		opt.Layout.Columns[field] = name
+		Layout: reconcile.Layout{RefundType: c.RefundType, Decimal: c.Decimal, Dates: c.Dates, Gateway: c.Gateway}}
+	columns, badColumn := chosenColumns(c.Column, reconcile.Fields)
+	if opt.Layout.Columns, err = columns, cmp.Or(badColumn, err); c.BookDisputes {
+		opt.Book = reconcile.All
 	}
 	if c.Dates != "" && c.Dates != spreadsheet.DayFirst && c.Dates != spreadsheet.MonthFirst {
 		return opt, Usage(fmt.Errorf("--dates must be dmy or mdy, not %q", c.Dates))
@@ -102,13 +99,16 @@ func (s *session) reconciliation(r *reconcile.Report) (err error) {
 	for _, group := range r.Groups() {
 		s.printf("\n%s (%d)\n%s", group[0].Kind.Title("en"), len(group), wrap(group[0].Do, "", helpWidth))
 		err = errors.Join(err, s.table(func(row func(...string)) {
-			row("order", "customer", "here", "statement", "reference", "where")
+			row("order", "number", "customer", "here", "statement", "reference", "where")
 			for _, f := range group {
 				ours, theirs := cmp.Or(f.Ours, &store.Refund{Customer: "-", Amount: "-"}), cmp.Or(f.Theirs, &reconcile.Line{Amount: "-"})
-				row(cmp.Or(f.OrderID, "-"), ours.Customer, ours.Amount+" "+ours.Currency, theirs.Amount+" "+theirs.Currency,
+				row(cmp.Or(f.OrderID, "-"), cmp.Or(f.Number, "-"), ours.Customer, ours.Amount+" "+ours.Currency, theirs.Amount+" "+theirs.Currency,
 					cmp.Or(theirs.Reference, ours.Receipt, "-"), cmp.Or(theirs.In("en"), "-"))
 			}
 		}))
+		if slices.ContainsFunc(group, func(f reconcile.Finding) bool { return f.Book != "" }) {
+			s.printf("to book the disputes, run this command again with --book-disputes\n")
+		}
 		for _, f := range group {
 			if f.Kind == reconcile.Failed && f.Ours.TicketID != 0 {
 				s.printf("to reopen it: comanda tickets fail %d --reason 'failed on the statement'\n", f.Ours.TicketID)

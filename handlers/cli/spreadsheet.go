@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
+	"strings"
 
 	"comanda/handlers/creditlist"
 	"comanda/handlers/internal/articlelist"
@@ -30,11 +32,47 @@ func (f spreadsheetFlags) content() ([]byte, error) {
 	return io.ReadAll(io.LimitReader(in, spreadsheet.MaxBytes+1))
 }
 
+// chosenColumns reads the flags --column FIELD=NAME.
+func chosenColumns(flags, fields []string) (spreadsheet.Choice, error) {
+	chosen := spreadsheet.Choice{}
+	for _, choice := range flags {
+		field, name, ok := strings.Cut(choice, "=")
+		if !ok || !slices.Contains(fields, field) {
+			return nil, Usage(fmt.Errorf("--column must be FIELD=NAME with one of %s, not %q", strings.Join(fields, ", "), choice))
+		}
+		chosen[field] = name
+	}
+	return chosen, nil
+}
+
+// endImport prints an import's plan as JSON, its faults, or else what show prints. A list with faults fails.
+func (f spreadsheetFlags) endImport(s *session, asJSON bool, plan any, faults spreadsheet.Remarks, show func() error) (err error) {
+	switch {
+	case asJSON:
+		err = s.json(plan)
+	case len(faults) > 0:
+		s.remarks("", faults)
+	default:
+		err = show()
+	}
+	if len(faults) > 0 {
+		return fmt.Errorf("%s has %s, so nothing was changed: mend the list and import it again", f.File, plural(len(faults), "fault"))
+	}
+	return err
+}
+
 // choiceFlags has the flags for each remark that asks for a choice.
 var choiceFlags = map[spreadsheet.Phrase]string{
 	spreadsheet.AmbiguousNumber: " (--decimal point, or comma)",
 	spreadsheet.AmbiguousDate:   " (--dates dmy, or mdy)",
 	creditlist.NoCurrency:       " (--currency MXN)",
+	creditlist.NoLimitColumn:    " (--column limit=NAME)",
+	creditlist.TwoLimitColumns:  " (--column limit=NAME)",
+	creditlist.NoCustomerColumn: " (--column name=NAME, or id=NAME)",
+	creditlist.NoIDs:            " (--column id=NAME)",
+	creditlist.WhichSource:      " (--source NAME, or --source=-)",
+	creditlist.OwnIDs:           " (--source NAME)",
+	creditlist.AtSource:         " (--source=- if they are your own)",
 	articlelist.NoCurrency:      " (--currency MXN)",
 	articlelist.FirstShop:       " (--shop NAME)",
 	articlelist.NoTax:           " (--tax 16)",

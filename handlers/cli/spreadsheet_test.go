@@ -22,6 +22,8 @@ func TestSpreadsheetCommands(t *testing.T) {
 		{list, "credit import --currency MXN", exitFine, "1 change to make"},
 		{list, "credit import --currency MXN --yes", exitFine, "1 change made"},
 		{list, "credit import --json", exitFine, `"unchanged": 1`},
+		{"Wer;Rahmen\nAna;5", "credit import", exitFailed, "(--column limit=NAME)"},
+		{"Wer;Rahmen\nAna;5", "credit import --column limit=Rahmen --column name=Wer --source=-", exitFine, "1 change to make"},
 		{statement, "reconcile", exitUsage, "(--column amount=NAME)"},
 		{statement, "reconcile --column amount=Lana", exitFailed, "Extra: only on the statement (1)"},
 		{statement, "reconcile --csv", exitFailed, "5.00,,2026-03-14,re_1,line 2"},

@@ -24,6 +24,7 @@ type Options struct {
 	Settings    []Setting         // as this process was started
 	Rules       *classify.Rules   // classify an order that a person accepts; nil means the built-in rules
 	Setup       *setup.Editor     // of comanda.toml; nil hides its sources, targets and alerts
+	Presets     map[string]string // of the sources, as creditlist.Presets returns them
 	Version     string            // one line
 	// Zone is the time zone of the pages; nil means the machine's.
 	Zone *time.Location

@@ -4,17 +4,17 @@ import (
 	"net/http"
 
 	"comanda/handlers/creditlist"
-	"comanda/handlers/spreadsheet"
 	"comanda/store"
 )
 
 type importView struct {
 	File                  *upload // nil before one was sent
 	Options               creditlist.Options
+	Columns               columnChoice
 	Plan                  creditlist.Plan
 	Changes               clipped[creditlist.Change]
 	Faults, Doubts, Notes clipped[string]
-	Asks                  bool // a choice can mend a fault
+	Asks                  bool // the form of choices is open
 	Stale                 bool // the book has changed since the preview
 }
 
@@ -28,7 +28,8 @@ func (c *Console) importCredit(v *visit) error {
 	if err != nil {
 		return err
 	}
-	opt := creditlist.Options{Currency: file.Fields.Get("currency"), Decimal: file.Fields.Get("decimal")}
+	opt := creditlist.Options{Currency: file.Fields.Get("currency"), Decimal: file.Fields.Get("decimal"),
+		Columns: file.chosenColumns(creditlist.Fields), Source: file.Fields.Get("source"), Sources: c.opt.Presets}
 	list, shown := creditlist.Read(file.data, opt), file.Fields.Get("shown")
 	var p creditlist.Plan
 	if shown == "" {
@@ -58,6 +59,7 @@ func (c *Console) importCredit(v *visit) error {
 	}
 	page := importView{File: file, Options: opt, Plan: p, Changes: clip(p.Changes), Stale: shown != "",
 		Faults: v.lang.remarks(p.Faults), Doubts: v.lang.remarks(p.Doubts), Notes: v.lang.remarks(p.Notes),
-		Asks: p.Faults.Has(creditlist.NoCurrency) || p.Faults.Has(spreadsheet.AmbiguousNumber) || opt != creditlist.Options{}}
+		Columns: columnChoice{"import.field.", creditlist.Fields, list.Header, opt.Columns, list.Columns},
+		Asks:    len(p.Faults) > 0 || p.Doubts.Has(creditlist.OwnIDs) || p.Doubts.Has(creditlist.NoIDs)}
 	return v.show(status, "import", sheet{Path: "/credit/import", Body: page})
 }

@@ -15,7 +15,7 @@ type reconcileView struct {
 	Report        *reconcile.Report
 	Groups        []clipped[reconcile.Finding]
 	Faults, Notes clipped[string]
-	Fields        []string
+	Columns       columnChoice
 	Asks          bool // the form of choices is open
 	lang          *language
 }
@@ -40,11 +40,8 @@ func (c *Console) reconcile(v *visit) error {
 		return err
 	}
 	field := file.Fields.Get
-	opt := reconcile.Options{From: field("from"), To: field("to"), Zone: c.opt.Zone, Who: v.who(), Anew: file.Fields.Has("chosen"),
-		Layout: reconcile.Layout{Columns: map[string]string{}, RefundType: field("refund_type"), Decimal: field("decimal"), Dates: field("dates"), Gateway: field("gateway")}}
-	for _, name := range reconcile.Fields {
-		opt.Layout.Columns[name] = field("column_" + name)
-	}
+	opt := reconcile.Options{From: field("from"), To: field("to"), Zone: c.opt.Zone, Who: v.who(), Book: field("book"), Anew: file.Fields.Has("chosen"),
+		Layout: reconcile.Layout{Columns: file.chosenColumns(reconcile.Fields), RefundType: field("refund_type"), Decimal: field("decimal"), Dates: field("dates"), Gateway: field("gateway")}}
 	r, err := reconcile.Run(v.Request().Context(), c.opt.DB, file.data, opt)
 	status := http.StatusOK
 	switch {
@@ -60,8 +57,9 @@ func (c *Console) reconcile(v *visit) error {
 		v.Response().Header().Set("Content-Disposition", fmt.Sprintf(`attachment; filename="%s-%s-%s.xlsx"`, v.lang.say("reconcile.file_name"), r.From, r.To))
 		return v.Blob(status, spreadsheet.TypeXLSX, book.Bytes())
 	}
-	page := reconcileView{File: file, Report: r, Faults: v.lang.remarks(r.Faults), Notes: v.lang.remarks(r.Notes), Fields: reconcile.Fields,
-		Asks: len(r.Faults) > 0 || r.Notes.Has(reconcile.NoRefundRows), lang: v.lang}
+	page := reconcileView{File: file, Report: r, Faults: v.lang.remarks(r.Faults), Notes: v.lang.remarks(r.Notes),
+		Columns: columnChoice{"reconcile.field.", reconcile.Fields, r.Header, r.Layout.Columns, r.Columns},
+		Asks:    len(r.Faults) > 0 || r.Notes.Has(reconcile.NoRefundRows), lang: v.lang}
 	for _, group := range r.Groups() {
 		page.Groups = append(page.Groups, clip(group))
 	}

@@ -60,6 +60,21 @@ func (u *upload) Carried() string {
 	return base64.RawURLEncoding.EncodeToString(packed.Bytes())
 }
 
+// columnChoice is the part of a form in which a person says what each column means.
+type columnChoice struct {
+	Words          string // the prefix of the fields' names in the catalogue
+	Fields, Header []string
+	Chosen, Found  map[string]string
+}
+
+func (u *upload) chosenColumns(fields []string) spreadsheet.Choice {
+	chosen := spreadsheet.Choice{}
+	for _, field := range fields {
+		chosen[field] = u.Fields.Get("column_" + field)
+	}
+	return chosen
+}
+
 // clipped is the beginning of a list, and the number of its other rows.
 type clipped[T any] struct {
 	Rows []T

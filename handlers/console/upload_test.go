@@ -64,19 +64,25 @@ func TestUploadOfLimits(t *testing.T) {
 	s.get(path).wants(200, `type="file"`)
 	s.sendFile(path).wants(400, "No llegó ningún archivo")
 	preview := s.sendFile(path, "file", "Cliente;L\xedmite\r\n<i>Do\xf1a;9.000\r\n").wants(422, "fila 2: “9.000” puede llevar miles").
-		carryOn(path, "decimal", "comma", "currency", "mxn").wants(200, "9,000.00", "Guardar 1 cambio")
+		carryOn(path, "decimal", "comma", "currency", "mxn").wants(200, "9,000.00", "Guardar 1 cambio", `value="comma" selected`, `value="mxn"`)
+	save := func() page {
+		shown := regexp.MustCompile(`name="shown" value="(\w+)"`).FindStringSubmatch(preview.body)
+		return preview.carryOn(path, "decimal", "comma", "currency", "mxn", "shown", shown[1])
+	}
 	if strings.Contains(preview.body, "<i>Do") || strings.Contains(preview.body, "<b>.csv") {
 		t.Error("the file's text is markup")
 	}
 	has("", 0)
-	preview.carryOn(path).wants(303)
-	preview.carryOn(path).wants(303)
+	save().wants(303)
+	save().wants(303)
 	has("9000.00", 2)
 	s.update(func(tx *store.Tx) error {
 		return tx.SetCredit(store.Credit{CustomerID: "<i>Doña", Currency: "MXN", Limit: "5.00"}, "test")
 	})
-	preview.carryOn(path).wants(409, "Los límites cambiaron")
+	save().wants(409, "Los límites cambiaron")
 	has("5.00", 3)
+	s.sendFile(path, "file", "Quién,Cuánto\nEva,7").wants(422, `<option value="Cuánto">`).
+		carryOn(path, "column_name", "Quién", "column_limit", "Cuánto").wants(200, "7.00", `value="Cuánto" selected`)
 }
 
 func TestUploadOfStatement(t *testing.T) {
@@ -96,4 +102,16 @@ func TestUploadOfStatement(t *testing.T) {
 	s.lang = "es"
 	s.sendFile(path, "file", file).wants(200, "Hay 2 diferencias", "Importe distinto", "fila 3")
 	s.sendFile(path, "file", strings.Repeat("a", spreadsheet.MaxBytes+1)).wants(422, "más de 10 MB")
+}
+
+func TestChargebackIsBookedFromTheResult(t *testing.T) {
+	testrun.Slow(t, "many pages")
+	t.Parallel()
+	const path = "/reconcile"
+	s := newShop(t)
+	s.decide("ORD-1")
+	result := s.sendFile(path, "file", "Type,Order,Amount,Date\nchargeback,ORD-1,-100.00,2026-03-14").wants(200, "Book this chargeback", `name="book" value=":2"`)
+	result.carryOn(path, "book", ":2").wants(200, "The dispute is booked")
+	result.carryOn(path, "book", ":2").wants(200, "Disputes that were booked: 0")
+	s.get("/orders/ORD-1").wants(200, "disputed MXN 100.00")
 }

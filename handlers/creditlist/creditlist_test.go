@@ -62,7 +62,7 @@ func TestAllFaultsAndNothingHalf(t *testing.T) {
 	b := newBook(t)
 	b.apply("Lista\n\ncliente;límite;moneda\nAna;500;MXN\nBeto;mucho;MXN\n;5;MXN\nCarla;-5;MXN\nDora;9,000;MXN\nEva;5;XYZ\nANA;600;MXN\nDo¤a;5;MXN\nFer;;MXN\nGil;5;\n", "",
 		"line 5: “mucho”", "line 6: The customer is empty", "line 7: The limit “-5”", "line 8: “9,000” may", "line 9: “XYZ”",
-		"line 10: “ANA” has another limit or name in line 4", "line 11: “Do¤a”", "line 12: The amount is empty", "line 13: The limit has no currency", `"applied":false`)
+		"line 10: “ANA” has another limit or name in line 4", "line 11: “Do¤a”", "line 13: The limit has no currency", `"applied":false`)
 	b.apply("cliente,limite mxn\nAna,0.125", "", "at most 2 decimals")
 	b.apply("cliente,saldo\nAna,5", "", "none of these columns is the limit: cliente, saldo")
 	b.apply("cliente,limite (antes),limite (ahora)\nAna,5,6", "", "Both")

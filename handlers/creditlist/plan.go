@@ -29,6 +29,8 @@ type Change struct {
 type Plan struct {
 	Changes   []Change            `json:"changes"`
 	Unchanged int                 `json:"unchanged"`
+	Source    string              `json:"source,omitempty"` // whose name is put before the list's ids
+	Sources   []string            `json:"-"`                // all that can be chosen
 	Faults    spreadsheet.Remarks `json:"faults,omitempty"`
 	Doubts    spreadsheet.Remarks `json:"doubts,omitempty"` // rows that may mean another customer or limit
 	Notes     spreadsheet.Remarks `json:"notes,omitempty"`
@@ -42,24 +44,38 @@ func (p Plan) Digest() string {
 
 type planner struct {
 	Plan
-	tx       *store.Tx
-	currency string               // of the whole book, or ""
-	similar  map[string]string    // customers' ids by the outlines of their ids and names
-	added    map[string]string    // new customers' ids by the folded text that named them
-	listed   map[[2]string]Change // by customer and currency
-	unnamed  spreadsheet.Place    // the first row without a currency
+	tx        *store.Tx
+	currency  string               // of the whole book, or ""
+	similar   map[string]string    // customers' ids by the outlines of their ids and names
+	added     map[string]string    // new customers' ids by the folded text that named them
+	listed    map[[2]string]Change // by customer and currency
+	strangers []string             // the ids of rows whose customers the book lacks
+	unnamed   spreadsheet.Place    // the first row without a currency
 }
 
-// Plan compares the list with the book.
+// Plan compares the list with the book, and notes how many of its customers are known.
 func (l List) Plan(tx *store.Tx) (Plan, error) {
-	p := planner{Plan: Plan{Faults: slices.Clone(l.faults), Doubts: slices.Clone(l.doubts), Notes: slices.Clone(l.notes)},
+	p, err := l.plan(tx)
+	if err != nil || len(p.Faults) > 0 {
+		return p.Plan, err
+	}
+	ordered, err := tx.CustomersWithOrders(p.strangers)
+	p.Notes = append(p.Notes, knownCustomers.With(len(p.listed)-len(p.strangers)+ordered, len(p.listed)))
+	return p.Plan, err
+}
+
+func (l List) plan(tx *store.Tx) (*planner, error) {
+	p := &planner{Plan: Plan{Faults: slices.Clone(l.faults), Doubts: slices.Clone(l.doubts), Notes: slices.Clone(l.notes)},
 		tx: tx, similar: map[string]string{}, added: map[string]string{}, listed: map[[2]string]Change{}}
-	if err := p.readBook(); err != nil {
-		return Plan{}, err
+	if err := cmp.Or(p.readBook(), p.chooseSource(l)); err != nil {
+		return p, err
+	}
+	if p.Source != "" {
+		p.Notes = append(p.Notes, AtSource.With(p.Source))
 	}
 	for _, e := range l.entries {
 		if err := p.add(e); err != nil {
-			return Plan{}, err
+			return p, err
 		}
 	}
 	if p.unnamed.Line > 0 && p.currency == "" {
@@ -74,13 +90,14 @@ func (l List) Plan(tx *store.Tx) (Plan, error) {
 	if mode == store.ModeOrder && len(p.Changes) > 0 {
 		p.Notes = append(p.Notes, noAccounts.With())
 	}
-	return p.Plan, err
+	return p, err
 }
 
 // Apply plans anew and writes the changes. shown is the Digest of the plan that a person has confirmed, or "" for any
 // plan. Applied is false if the list has faults or the plan is another one now.
 func (l List) Apply(tx *store.Tx, shown, who string) (Plan, error) {
-	p, err := l.Plan(tx)
+	planned, err := l.plan(tx)
+	p := planned.Plan
 	if err != nil || len(p.Faults) > 0 || shown != "" && len(p.Changes) > 0 && shown != p.Digest() {
 		return p, err
 	}
@@ -133,8 +150,16 @@ func outline(name string) string {
 }
 
 func (p *planner) add(e entry) error {
+	if p.Source != "" && e.id != "" && !p.isAtSource(e.id) {
+		if e.id = p.Source + "/" + e.id; len(e.faults) == 0 && order.CheckID("", e.id) != "" {
+			e.faults = append(e.faults, badCustomer.With(e.id))
+		}
+	}
 	called := cmp.Or(e.id, e.name)
 	found, err := p.tx.FindCustomer(called)
+	if p.isAtSource(e.id) { // its orders name it byte for byte
+		found = slices.DeleteFunc(found, func(c store.Customer) bool { return c.ID != e.id })
+	}
 	if err != nil {
 		return err
 	}
@@ -169,7 +194,9 @@ func (p *planner) add(e entry) error {
 	case c.Limit == c.LimitBefore && c.Name == c.NameBefore:
 		p.listed[key], p.Unchanged = c, p.Unchanged+1
 	default:
-		p.listed[key], p.Changes = c, append(p.Changes, c)
+		if p.listed[key], p.Changes = c, append(p.Changes, c); len(found) == 0 {
+			p.strangers = append(p.strangers, c.CustomerID)
+		}
 	}
 	return nil
 }
@@ -195,6 +222,9 @@ func (p *planner) customer(e entry, found []store.Customer) Change {
 
 func (p *planner) newCustomer(e entry, called string) Change {
 	folded := store.Fold(called)
+	if p.isAtSource(e.id) {
+		folded = called
+	}
 	p.added[folded] = cmp.Or(p.added[folded], called)
 	c := Change{Place: e.at, CustomerID: p.added[folded]}
 	if e.id != "" || strings.Contains(e.name, " ") { // store tells whether a single word is a name or a code

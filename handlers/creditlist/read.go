@@ -19,28 +19,23 @@ import (
 // maxLimits bounds the transaction, for which orders wait.
 const maxLimits = 20_000
 
-// The names of columns, as spreadsheet.Key writes them.
-var (
-	idNames = strings.Fields(`customerid clientid idcliente clienteid customernumber customerno customercode numerocliente numcliente nocliente
-		ncliente nrocliente clavecliente codigocliente codcliente clave codigo code id`)
-	nameNames     = strings.Fields(`customername clientname nombrecliente name nombre fullname nombrecompleto razonsocial nombreorazonsocial`)
-	surnameNames  = strings.Fields(`apellido apellidos apellidopaterno apellidomaterno surname lastname`)
-	customerNames = strings.Fields(`customer cliente client customers clientes`) // an id or a name
-	limitNames    = strings.Fields(`creditlimit limitecredito limit limite limitamount limcredito lineacredito creditline linecredit
-		creditoautorizado limiteautorizado creditomaximo cupo cupocredito tope`)
-	amountNames   = strings.Fields(`credit credito amount monto importe`) // only without one of limitNames
-	currencyNames = strings.Fields(`currency moneda divisa currencycode codigomoneda tipomoneda ccy`)
-	balanceNames  = strings.Fields(`balance openbalance saldo saldoactual saldopendiente adeudo deuda`)
-)
-
 // Options say what a file leaves open.
 type Options struct {
-	Currency string // of rows that name none; "" means the book's, if it has only one
-	Decimal  string // spreadsheet.Point, spreadsheet.Comma or ""
+	Currency string             // of rows that name none; "" means the book's, if it has only one
+	Decimal  string             // spreadsheet.Point, spreadsheet.Comma or ""
+	Columns  spreadsheet.Choice // by Fields
+	Source   string             // whose customers the ids are: a source's name, spreadsheet.None for the shop's own, or "" to tell by the list
+	Sources  map[string]string  // the preset of each source in the settings, by its name
 }
 
 // List is a file that was read.
 type List struct {
+	Header  []string          // of the sheet that was read first, or else of the widest
+	Columns map[string]string // the first that was read for each field of it
+
+	opt                   Options
+	vendor                vendor
+	unlimited             int // rows without a limit
 	entries               []entry
 	notes, doubts, faults spreadsheet.Remarks
 }
@@ -53,53 +48,48 @@ type entry struct {
 	faults   spreadsheet.Remarks
 }
 
-type columns struct{ id, name, surname, limits, currency []int }
-
 // Read reads every sheet that has a column of customers and one of limits.
 func Read(data []byte, opt Options) (l List) {
 	var sheets []spreadsheet.Sheet
-	sheets, l.notes, l.faults = spreadsheet.Read(data, slices.Concat(idNames, nameNames, customerNames, limitNames, amountNames, currencyNames))
+	sheets, l.notes, l.faults = spreadsheet.Read(data, append(allNames(), opt.Columns.Names()...))
+	l.opt = opt
 	var unread spreadsheet.Remarks
 	for _, s := range sheets {
 		at, header := spreadsheet.Place{Sheet: s.Name}, strings.Join(s.Header, ", ")
-		switch c := findColumns(s); {
+		c, faults := findColumns(s, opt.Columns)
+		if len(l.entries) == 0 && (len(s.Header) > len(l.Header) || len(c["limit"]) > 0) {
+			l.Header, l.Columns = s.Header, s.Named(c)
+		}
+		switch limits := c["limit"]; {
 		case s.Header == nil:
 			unread.Add(at, noHeader.With())
-		case c.limits == nil:
-			unread.Add(at, noLimitColumn.With(header))
-		case c.id == nil && c.name == nil:
-			unread.Add(at, noCustomerColumn.With(header))
-		case !oneForEachCurrency(s, c.limits):
-			l.faults.Add(at, twoLimitColumns.With(s.Header[c.limits[0]], s.Header[c.limits[1]]))
+		case faults != nil:
+			unread.Add(at, faults...)
+		case len(limits) == 0:
+			unread.Add(at, NoLimitColumn.With(header))
+		case len(c["id"])+len(c["name"]) == 0:
+			unread.Add(at, NoCustomerColumn.With(header))
+		case !oneForEachCurrency(s, limits):
+			l.faults.Add(at, TwoLimitColumns.With(s.Header[limits[0]], s.Header[limits[1]]))
 		default:
-			l.readSheet(s, c, opt)
+			l.readSheet(s, c)
 		}
 	}
 	switch {
 	case len(l.entries) > maxLimits:
-		return List{faults: spreadsheet.Remarks{tooManyLimits.With(maxLimits)}}
+		return List{opt: opt, faults: spreadsheet.Remarks{tooManyLimits.With(maxLimits)}}
 	case len(l.entries) > 0:
-		l.notes = append(l.notes, unread...)
+		if l.notes = append(l.notes, unread...); l.unlimited > 0 {
+			l.notes = append(l.notes, withoutLimit.With(l.unlimited))
+		}
+	case l.unlimited > 0:
+		l.faults = append(l.faults, noLimits.With())
 	default:
 		if l.faults = append(l.faults, unread...); len(l.faults) == 0 {
 			l.faults = append(l.faults, noRows.With())
 		}
 	}
 	return l
-}
-
-func findColumns(s spreadsheet.Sheet) columns {
-	c := columns{s.Find(idNames...), s.Find(nameNames...), s.Find(surnameNames...), s.Find(limitNames...), s.Find(currencyNames...)}
-	if either := s.Find(customerNames...); c.name == nil {
-		c.name = either
-	} else if c.id == nil {
-		c.id = either
-	}
-	if c.limits == nil {
-		c.limits = s.Find(amountNames...)
-	}
-	c.id = c.id[:min(len(c.id), 1)]
-	return c
 }
 
 func oneForEachCurrency(s spreadsheet.Sheet, limits []int) bool {
@@ -115,43 +105,74 @@ var scaled = regexp.MustCompile(`\b(miles|mil|millones|thousands|millions|000s?|
 // cutNumber matches two cells that may be one number, cut at its comma.
 var cutNumber = regexp.MustCompile(`^\D*[1-9]\d{0,2},\d{3}(\.\d+)?$`)
 
-func (l *List) readSheet(s spreadsheet.Sheet, c columns, opt Options) {
-	for _, i := range s.Find(balanceNames...) {
-		l.notes.Add(spreadsheet.Place{Sheet: s.Name}, balanceIgnored.With(s.Header[i]))
+func (l *List) readSheet(s spreadsheet.Sheet, c spreadsheet.Columns) {
+	at, limits := spreadsheet.Place{Sheet: s.Name}, c["limit"]
+	var read []string
+	for _, field := range append(slices.Clone(Fields), "company") {
+		for _, i := range c[field] {
+			read = append(read, s.Header[i])
+		}
 	}
-	for n, column := range c.limits {
+	if len(read) < len(s.Header) {
+		l.notes.Add(at, columnsRead.With(strings.Join(read, ", ")))
+	}
+	for _, i := range s.Find(balanceNames...) {
+		if !slices.Contains(limits, i) {
+			l.notes.Add(at, balanceIgnored.With(s.Header[i]))
+		}
+	}
+	l.vendor = cmp.Or(l.vendor, vendorByColumns(s))
+	s.Rows = l.withLimits(s.Rows, c)
+	for _, column := range limits {
 		if scaled.MatchString(spreadsheet.Words(s.Header[column])) {
-			l.faults.Add(spreadsheet.Place{Sheet: s.Name}, scaledColumn.With(s.Header[column]))
+			l.faults.Add(at, scaledColumn.With(s.Header[column]))
 		}
-		numbers, code := s.Numbers(opt.Decimal, column), spreadsheet.HeaderCurrency(s.Header[column])
-		for _, row := range s.Rows {
-			if row.Cell(column).Text == "" && (n > 0 || row.Cell(c.limits...).Text != "") {
-				continue // its limit is in another currency's column
-			}
-			e := c.customer(row)
-			limit, faults := numbers.Read(row.Cell(column), cmp.Or(row.Cell(c.currency...).Text, code))
-			e.limit, e.faults = limit, append(e.faults, faults...)
-			e.limit.Currency = cmp.Or(limit.Currency, code, strings.ToUpper(strings.TrimSpace(opt.Currency)))
-			if limit.Negative {
-				e.faults = append(e.faults, negative.With(row.Cell(column).Text))
-			}
-			if whole, next := row.Cell(column).Text, row.Cell(column+1).Text; cutNumber.MatchString(whole+","+next) && !slices.Contains(slices.Concat(c.limits, c.id), column+1) {
-				l.doubts.Add(row.Place, cutLimit.With(whole, next))
-			}
-			if row.Faults != nil {
-				e.faults = row.Faults
-			}
-			l.entries = append(l.entries, e)
-		}
+		l.readLimits(s, c, column)
 	}
 }
 
-func (c columns) customer(row spreadsheet.Row) entry {
-	name := row.Cell(c.name...).Text
-	for _, i := range c.surname {
-		name += " " + row.Cell(i).Text
+// withLimits leaves out the rows without a limit, as an export has them, and a footer: last rows that name no customer.
+func (l *List) withLimits(rows []spreadsheet.Row, c spreadsheet.Columns) []spreadsheet.Row {
+	nameless := func(row spreadsheet.Row) bool { return row.Cell(c["id"]...).Text+nameOf(row, c) == "" }
+	rows = slices.DeleteFunc(slices.Clone(rows), func(row spreadsheet.Row) bool {
+		empty := row.Cell(c["limit"]...).Text == "" && row.Faults == nil
+		if empty && !nameless(row) && !row.IsTotal() {
+			l.unlimited++
+		}
+		return empty
+	})
+	for len(rows) > 1 && nameless(rows[len(rows)-1]) {
+		l.notes.Add(rows[len(rows)-1].Place, footer.With())
+		rows = rows[:len(rows)-1]
 	}
-	e := entry{at: row.Place, id: row.Cell(c.id...).Text, name: norm.NFC.String(strings.Join(strings.Fields(name), " "))}
+	return rows
+}
+
+func (l *List) readLimits(s spreadsheet.Sheet, c spreadsheet.Columns, column int) {
+	numbers, code := s.Numbers(l.opt.Decimal, column), spreadsheet.HeaderCurrency(s.Header[column])
+	for _, row := range s.Rows {
+		if row.Cell(column).Text == "" && row.Faults == nil {
+			continue // its limit is in another currency's column
+		}
+		e := customerOf(row, c)
+		limit, faults := numbers.Read(row.Cell(column), cmp.Or(row.Cell(c["currency"]...).Text, code))
+		e.limit, e.faults = limit, append(e.faults, faults...)
+		e.limit.Currency = cmp.Or(limit.Currency, code, strings.ToUpper(strings.TrimSpace(l.opt.Currency)))
+		if limit.Negative {
+			e.faults = append(e.faults, negative.With(row.Cell(column).Text))
+		}
+		if whole, next := row.Cell(column).Text, row.Cell(column+1).Text; cutNumber.MatchString(whole+","+next) && !slices.Contains(slices.Concat(c["limit"], c["id"]), column+1) {
+			l.doubts.Add(row.Place, cutLimit.With(whole, next))
+		}
+		if row.Faults != nil {
+			e.faults = row.Faults
+		}
+		l.entries = append(l.entries, e)
+	}
+}
+
+func customerOf(row spreadsheet.Row, c spreadsheet.Columns) entry {
+	e := entry{at: row.Place, id: row.Cell(c["id"]...).Text, name: norm.NFC.String(nameOf(row, c))}
 	e.total = row.IsTotal() && (e.id == "" || e.name == "")
 	if e.id == "" && e.name == "" {
 		e.faults = append(e.faults, noCustomer.With())

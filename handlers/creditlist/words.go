@@ -11,15 +11,23 @@ var catalogues embed.FS
 
 var phrase = spreadsheet.Phrases(catalogues)
 
-// NoCurrency is the fault that Options.Currency mends.
-var NoCurrency = phrase("no_currency")
+// The remarks that a field of Options answers.
+var (
+	NoCurrency       = phrase("no_currency")
+	NoLimitColumn    = phrase("no_limit_column")
+	NoCustomerColumn = phrase("no_customer_column")
+	TwoLimitColumns  = phrase("two_limit_columns")
+	NoIDs            = phrase("no_ids")
+	WhichSource      = phrase("which_source")
+	OwnIDs           = phrase("own_ids")
+	AtSource         = phrase("at_source")
+)
 
 // Faults.
 var (
 	noHeader         = phrase("no_header")
-	noLimitColumn    = phrase("no_limit_column")
-	noCustomerColumn = phrase("no_customer_column")
-	twoLimitColumns  = phrase("two_limit_columns")
+	noSuchSource     = phrase("no_such_source")
+	noLimits         = phrase("no_limits")
 	scaledColumn     = phrase("scaled_column")
 	noRows           = phrase("no_rows")
 	tooManyLimits    = phrase("too_many_limits")
@@ -43,5 +51,9 @@ var (
 	bookCurrency   = phrase("book_currency")
 	balanceIgnored = phrase("balance_ignored")
 	noAccounts     = phrase("no_accounts")
+	columnsRead    = phrase("columns_read")
+	withoutLimit   = phrase("without_limit")
+	footer         = phrase("footer")
+	knownCustomers = phrase("known_customers")
 	cutLimit       = phrase("cut_limit")
 )

@@ -69,6 +69,6 @@ func TestChargebacks(t *testing.T) {
 	} {
 		s.wants(rowsOf(rows), Options{}, want)
 	}
-	s.wants("type,id,order,amount,date\nchargeback,dp_2,shop/2,-500,2026-03-14", Options{}, "0 extra:2")
+	s.wants("type,id,order,amount,date\nchargeback,dp_2,shop/2,-500,2026-03-14", Options{}, "0 chargeback:2")
 	s.wants("type,id,order,amount,date\ndispute,dp_2,shop/2,-500,2026-03-14\ndispute_reversal,dp_2,shop/2,500,2026-03-14", Options{}, "0")
 }

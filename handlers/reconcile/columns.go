@@ -14,33 +14,39 @@ import (
 var Fields = []string{"amount", "reference", "payment", "order", "date", "type", "status", "currency"}
 
 // None is the choice of no column for a field.
-const None = "-"
+const None = spreadsheet.None
 
 // names are each field's columns as spreadsheet.Key writes them, the best first. Net amounts are left out, since they
-// hold the gateway's fee. Stripe's customer-facing amount is the one before a conversion.
+// hold the gateway's fee. Stripe's customer-facing amount and Shopify's presentment amount are those before a conversion.
 var names = map[string]string{
-	"amount": `customerfacingamount refundamount montoreembolso importereembolso grossdebit gross bruto grossamount montobruto importebruto
+	"amount": `customerfacingamount presentmentamount refundamount montoreembolso importereembolso grossdebit gross bruto brut avantcommission grossamount montobruto importebruto
 		montobrutooperacion transactionamount valorcompra purchaseamount totalcollected totalcobrado totalrecaudado mainamount amount importe monto
 		amountrefunded refundedamount montoreembolsado importereembolsado montodevuelto total valor`,
 	"reference": `refundid idreembolso iddevolucion modificationreference modificationpspreference sourceid source transactionid idtransaccion
-		gatewayreference reference referencia ref receipt folio id idempotencykey effectkey key modificationmerchantreference`,
+		numerotransaction gatewayreference reference referencia ref receipt folio id idempotencykey effectkey key modificationmerchantreference`,
 	"payment": `paymentintentid paymentintent paymentid idpago chargeid referencetxnid idreferenciatransaccion idtransaccionreferencia pspreference
-		sourceid source idoperacionmercadopago mercadopagotransactionid transactionidinmercadopago operationid idoperacion numerooperacion
-		transactionid idtransaccion reference referencia`,
+		idreferenciatrans numerotransactionreference sourceid source idoperacionmercadopago mercadopagotransactionid transactionidinmercadopago operationid idoperacion numerooperacion
+		transactionid idtransaccion numerotransaction reference referencia`,
 	"order": `orderid order ordernumber orderno pedido idpedido numeropedido nopedido orden externalreference referenciaexterna codigoreferencia
-		referencecode merchantreference invoicenumber invoiceid numerofactura paymentmetadataorderid orderreferenceid reference referencia`,
+		referencecode merchantreference invoicenumber invoiceid numerofactura idfactura numerofacture identifiantfacture
+		paymentmetadataorderid orderreferenceid reference referencia`,
 	"date": `refunddate fechareembolso createdutc createddateutc created createdat createddate transactiondate fechaorigen creationdate bookingdate
 		date fecha fechaoperacion fechatransaccion fechacreacion fechayhora datetime fechaliberacion releasedate`,
 	"type":     `reportingcategory transactiontype tipooperacion tipotransaccion eventtype tipoevento type tipo tipomovimiento recordtype`,
-	"status":   `refundstatus transactionstatus estadotransaccion status estado estatus`,
-	"currency": `customerfacingcurrency grosscurrency transactioncurrency maincurrency currency moneda divisa currencycode`,
+	"status":   `refundstatus transactionstatus estadotransaccion status estado estatus etat`,
+	"currency": `customerfacingcurrency presentmentcurrency grosscurrency transactioncurrency maincurrency currency moneda divisa devise currencycode`,
 }
+
+// balanceNames tell the statement of a whole account, in which money that leaves is negative.
+var balanceNames = []string{"balance", "saldo", "solde"}
 
 // vendors are told by a column that only their statements have.
 var vendors = []struct{ name, columns string }{
-	{"stripe", "reportingcategory balancetransactionid customerfacingamount availableon"},
+	{"stripe", "reportingcategory balancetransactionid customerfacingamount"},
+	{"shopify", "payoutstatus presentmentamount"},
+	{"stripe", "availableon"},
 	{"adyen", "pspreference"},
-	{"paypal", "referencetxnid idreferenciatransaccion idtransaccionreferencia"},
+	{"paypal", "referencetxnid idreferenciatransaccion idtransaccionreferencia idreferenciatrans numerotransactionreference balanceimpact"},
 	{"square", "totalcollected pansuffix"},
 	{"mercadopago", "settlementnetamount netdebitamount mpfeeamount idoperacionmercadopago mercadopagotransactionid transactionidinmercadopago"},
 }
@@ -92,26 +98,19 @@ func vendorOf(s spreadsheet.Sheet) string {
 }
 
 // columns has the indexes of each field. An id may stand in several.
-type columns map[string][]int
+type columns = spreadsheet.Columns
+
+func hasIDs(c columns) bool { return len(c["reference"])+len(c["payment"])+len(c["order"]) > 0 }
 
 func findColumns(s spreadsheet.Sheet, l Layout) (c columns, faults spreadsheet.Remarks) {
 	c = columnsByName(s)
 	header := strings.Join(s.Header, ", ")
-	for _, field := range Fields {
-		name := l.Columns[field]
-		if name == None {
-			c[field] = nil
-		} else if name != "" {
-			i := slices.IndexFunc(s.Header, func(h string) bool { return spreadsheet.Key(h) == spreadsheet.Key(name) })
-			if i < 0 {
-				return c, append(faults, noSuchColumn.With(name, header))
-			}
-			c[field] = []int{i}
-		}
+	if faults = s.Choose(c, l.Columns); faults != nil && s.Header != nil {
+		return c, faults
 	}
 	switch {
 	case s.Header == nil:
-		return c, append(faults, noHeader.With())
+		return c, spreadsheet.Remarks{noHeader.With()}
 	case len(c["amount"]) == 0:
 		faults = append(faults, NoAmountColumn.With(header))
 	case l.Columns["amount"] == "" && len(c["type"]) == 0:
@@ -119,7 +118,7 @@ func findColumns(s spreadsheet.Sheet, l Layout) (c columns, faults spreadsheet.R
 			faults = append(faults, listOfPayments.With(s.Header[sums[0]]))
 		}
 	}
-	if len(c["reference"])+len(c["payment"])+len(c["order"]) == 0 {
+	if !hasIDs(c) && (vendorOf(s) == "" || len(c["date"]) == 0) { // a vendor's rows can be compared by amount and time
 		faults = append(faults, NoIDColumn.With(header))
 	}
 	return c, faults
@@ -134,12 +133,14 @@ func columnsByName(s spreadsheet.Sheet) columns {
 	switch vendor := vendorOf(s); {
 	case vendor == "mercadopago" && s.Find("transactiontype", "tipooperacion") == nil, vendor == "paypal" && c["type"] == nil:
 		c["type"] = described
+	case c["type"] == nil && s.Find(balanceNames...) != nil && slices.ContainsFunc(s.Rows, func(r spreadsheet.Row) bool { return hasStem(r.Cell(described...).Text, refundStems) }):
+		c["type"] = described
 	case vendor == "square": // its Source is the app, and its Transaction ID the order
 		c["reference"], c["payment"] = s.Find("refundid"), s.Find("paymentid", "idpago")
 		c["order"] = append(s.Find("transactionid", "idtransaccion"), c["order"]...)
 	}
 	for _, field := range []string{"amount", "currency", "date", "type", "status"} {
-		most := 1 + len(s.Find("customerfacing"+field)) // that column may be empty
+		most := 1 + len(s.Find("customerfacing"+field, "presentment"+field)) // that column may be empty
 		c[field] = c[field][:min(len(c[field]), most)]
 	}
 	return c

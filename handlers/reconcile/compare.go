@@ -11,12 +11,12 @@ import (
 )
 
 func (r *Report) compare(ctx context.Context, db *store.DB, st *statement, p period, vendor string) error {
-	known, orderOf, err := ours(ctx, db, slices.Concat(st.lines, st.chargebacks), p)
+	known, err := ours(ctx, db, slices.Concat(st.lines, st.chargebacks), p, spreadsheet.Key(cmp.Or(r.Layout.Gateway, vendor)))
 	if err != nil {
 		return err
 	}
 	refunds := slices.DeleteFunc(slices.Clone(known), func(r *store.Refund) bool { return r.Chargeback })
-	r.compareChargebacks(st.chargebacks, slices.DeleteFunc(known, func(r *store.Refund) bool { return !r.Chargeback }), orderOf, p)
+	r.compareChargebacks(st, known, p)
 	made, failed := splitFailed(st.lines)
 	m := newMatcher(refunds)
 	m.pair(made)
@@ -33,7 +33,11 @@ func (r *Report) compare(ctx context.Context, db *store.DB, st *statement, p per
 		if refund != nil && refund.How == "local" {
 			r.Notes.Add(l.Place, onlySimulated.With(refund.OrderID))
 		}
-		r.add(Finding{Kind: kind, OrderID: orderOf[l], Ours: refund, Theirs: l})
+		var order store.NamedOrder
+		if len(l.orders) > 0 {
+			order = l.orders[0]
+		}
+		r.add(Finding{Kind: kind, OrderID: order.ID, Number: order.Number, Ours: refund, Theirs: l})
 	}
 	if outside > 0 {
 		r.Notes = append(r.Notes, outsidePeriod.With(outside))

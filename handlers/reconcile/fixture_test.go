@@ -115,3 +115,10 @@ func (s *shop) wants(file string, opt Options, want string) *Report {
 	}
 	return r
 }
+
+// number gives the order shop/N its number at the shop.
+func (s *shop) number(n, number string) {
+	s.update(func(tx *store.Tx) error {
+		return tx.PutSale(store.Sale{OrderID: "shop/" + n, Source: "shop", CameBy: store.ByWebhook, State: store.SaleDecided, FirstAt: tx.Now(), SettledAt: new(tx.Now()), OrderName: store.OrderName{Number: number}})
+	})
+}

@@ -66,6 +66,14 @@ func newMatcher(refunds []*store.Refund) *matcher {
 
 // named lists the refunds that a line's ids of one level lead to.
 func (m *matcher) named(l *Line, level int) (all []*store.Refund) {
+	if level == ofOrder && len(l.ids[level]) > 0 && len(l.orders) > 0 { // the store has told its number from another shop's
+		for _, o := range l.orders {
+			all = append(all, m.byID[level][plainID(o.ID)]...)
+		}
+		return slices.DeleteFunc(all, func(r *store.Refund) bool {
+			return !slices.ContainsFunc(l.orders, func(o store.NamedOrder) bool { return o.ID == r.OrderID })
+		})
+	}
 	for _, id := range l.ids[level] {
 		all = append(all, m.byID[level][plainID(id)]...)
 	}
@@ -135,6 +143,10 @@ func (m *matcher) guess(lines []*Line, expected []*store.Refund) {
 		}
 	}
 	for amount, some := range rows {
+		if !slices.ContainsFunc(some, func(l *Line) bool { return l.Reference != "" }) {
+			m.guessByTime(some, refunds[amount])
+			continue
+		}
 		if len(some) != 1 || len(refunds[amount]) != 1 {
 			continue
 		}
@@ -142,6 +154,23 @@ func (m *matcher) guess(lines []*Line, expected []*store.Refund) {
 		otherPayment := slices.ContainsFunc(l.ids[ofPayment], func(id string) bool { return shapeOf(id) == shapeOf(r.Refs["payment"]) })
 		if l.at != 0 && len(l.ids[ofOrder]) == 0 && !otherPayment && sameMoney(l, r) && m.mayBe(l, r) {
 			m.refundOf[l], m.lineOf[r], m.guessed[l] = r, l, true
+		}
+	}
+}
+
+// guessByTime pairs lines of one amount that have no id at all, each with the nearest refund.
+func (m *matcher) guessByTime(lines []*Line, free []*store.Refund) {
+	slices.SortFunc(free, func(a, b *store.Refund) int { return cmp.Compare(a.DoneAt, b.DoneAt) })
+	for _, l := range lines {
+		if l.at == 0 || len(free) == 0 {
+			continue
+		}
+		i, _ := slices.BinarySearchFunc(free, l.at, func(r *store.Refund, at int64) int { return cmp.Compare(r.DoneAt, at) })
+		if i == len(free) || i > 0 && (l.at-free[i-1].DoneAt <= free[i].DoneAt-l.at || !m.mayBe(l, free[i])) {
+			i--
+		}
+		if r := free[i]; sameMoney(l, r) && m.mayBe(l, r) {
+			m.refundOf[l], m.lineOf[r], m.guessed[l], free = r, l, true, slices.Delete(free, i, i+1)
 		}
 	}
 }

@@ -1,8 +1,8 @@
 // Package reconcile compares a gateway's statement with the shop's refunds.
 //
 // It finds the columns (columns.go), picks the refunds out of charges and fees (statement.go), pairs them with those
-// in the book (match.go, chargebacks.go) and reports the rest (report.go). It changes no refund, and keeps nothing of a statement but a person's
-// choice of columns.
+// in the book (match.go, chargebacks.go) and reports the rest (report.go). It changes no refund, and keeps nothing of a statement
+// but a person's choice of columns and the disputes that a person books.
 package reconcile
 
 import (
@@ -10,8 +10,8 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"comanda/handlers/spreadsheet"
@@ -23,15 +23,36 @@ type Options struct {
 	Layout   Layout // remembered once a statement was read with it
 	Anew     bool   // Layout replaces the remembered one, and is not laid over it
 	From, To string // the period's first and last day, "2026-01-31"; "" means that of the statement's rows
+	Book     string // the Book of the finding to book, All, or ""
 	Zone     *time.Location
 	Who      string
 }
 
-// Run reads a statement and compares it. A file that can't be read gives a Report with Faults.
+// All books every finding that can be booked.
+const All = "all"
+
+// Run reads a statement and compares it. A file that can't be read gives a Report with Faults. After a booking, the
+// Report has the differences that remain.
 func Run(ctx context.Context, db *store.DB, data []byte, opt Options) (*Report, error) {
+	r, err := run(ctx, db, data, opt)
+	if err != nil || opt.Book == "" || len(r.Faults) > 0 {
+		return r, err
+	}
+	booked, err := r.book(ctx, db, opt)
+	if err == nil && booked > 0 {
+		r, err = run(ctx, db, data, opt)
+	}
+	if err != nil {
+		return nil, err
+	}
+	r.Booked, r.Notes = booked, append(r.Notes, disputesBooked.With(booked))
+	return r, nil
+}
+
+func run(ctx context.Context, db *store.DB, data []byte, opt Options) (*Report, error) {
 	opt.Zone = cmp.Or(opt.Zone, time.Local)
 	r := &Report{Findings: []Finding{}, Totals: []Total{}}
-	sheets, notes, faults := spreadsheet.Read(data, allNames())
+	sheets, notes, faults := spreadsheet.Read(data, append(allNames(), spreadsheet.Choice(opt.Layout.Columns).Names()...))
 	if r.Notes, r.Faults = notes, faults; faults != nil {
 		return r, nil
 	}
@@ -85,12 +106,7 @@ func mainSheet(sheets []spreadsheet.Sheet) spreadsheet.Sheet {
 func (r *Report) read(sheets []spreadsheet.Sheet, main spreadsheet.Sheet, zone *time.Location) *statement {
 	st := &statement{others: map[string]int{}}
 	c, faults := findColumns(main, r.Layout)
-	r.Header, r.Columns = main.Header, map[string]string{}
-	for field, found := range c {
-		if len(found) > 0 {
-			r.Columns[field] = main.Header[found[0]]
-		}
-	}
+	r.Header, r.Columns = main.Header, main.Named(c)
 	if r.Faults.Add(spreadsheet.Place{Sheet: main.Name}, faults...); faults != nil {
 		return st
 	}
@@ -144,24 +160,29 @@ func (r *Report) period(st *statement, opt Options) period {
 	return p
 }
 
-// ours reads the refunds around the period, the open ones, and those of any time that a line names. It also returns
-// the order that each line names, since that may have no refund.
-func ours(ctx context.Context, db *store.DB, lines []*Line, p period) (refunds []*store.Refund, orderOf map[*Line]string, err error) {
+// ours reads the refunds around the period, the open ones, and those of any time that a line names. It gives each
+// line its orders, which may have no refund. Of several, those that were paid at the statement's gateway count.
+func ours(ctx context.Context, db *store.DB, lines []*Line, p period, gateway string) (refunds []*store.Refund, err error) {
 	var orders []string
 	if err := db.View(ctx, func(tx *store.Tx) (err error) {
 		orders, err = tx.OrdersWithRefunds(p.from-lag.Milliseconds(), p.to+lag.Milliseconds())
 		return err
 	}); err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	orderOf = map[*Line]string{}
+	elsewhere := func(o store.NamedOrder) bool { return !strings.Contains(spreadsheet.Key(o.Gateway), gateway) }
 	if err := inPages(ctx, db, lines, func(tx *store.Tx, l *Line) (err error) {
-		orderOf[l], err = tx.OrderOnStatement(l.ids[ofRefund], l.ids[ofPayment], l.ids[ofOrder])
+		l.orders, err = tx.OrdersOnStatement(l.ids[ofRefund], l.ids[ofPayment], l.ids[ofOrder])
+		if here := slices.DeleteFunc(slices.Clone(l.orders), elsewhere); len(here) > 0 {
+			l.orders = here
+		}
+		for _, o := range l.orders {
+			orders = append(orders, o.ID)
+		}
 		return err
 	}); err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	orders = slices.AppendSeq(orders, maps.Values(orderOf))
 	slices.Sort(orders)
 	err = inPages(ctx, db, slices.Compact(orders), func(tx *store.Tx, id string) error {
 		some, err := tx.RefundsOf(id)
@@ -170,7 +191,7 @@ func ours(ctx context.Context, db *store.DB, lines []*Line, p period) (refunds [
 		}
 		return err
 	})
-	return refunds, orderOf, err
+	return refunds, err
 }
 
 // inPages keeps each read short.

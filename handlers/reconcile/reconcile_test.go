@@ -35,6 +35,18 @@ pi_1;Devolución de dinero;-1.200,50;MXN;14/03/2026
 03/12/2026,22:00:00,PDT,Lupe,Express Checkout Payment,Refunded,MXN,"1,200.50",-40.00,"1,160.50",pi_1,
 03/14/2026,05:00:00,PDT,Lupe,Payment Refund,Completed,MXN,"-1,200.50",36.00,"-1,164.50",re_1,pi_1
 03/15/2026,05:00:00,PDT,,General Withdrawal,Completed,MXN,-500.00,0.00,-500.00,W1,`,
+	"PayPal, Spanish": `Fecha,Hora,Zona horaria,Descripción,Divisa,Bruto ,Comisión ,Neto,Saldo,Id. de transacción,Id. de factura,Id. de referencia de trans.
+13/3/2026,10:00:00,Europe/Berlin,Pago con Pago exprés,MXN,"1.200,50","-40,00","1.160,50","1.160,50",pi_1,,
+14/3/2026,13:00:00,Europe/Berlin,Reembolso de pago,MXN,"-1.200,50","0,00","-1.200,50","-40,00",re_1,,pi_1
+15/3/2026,10:00:00,Europe/Berlin,Reembolso de pago,MXN,"70,00","0,00","70,00","30,00",S2,,S1`,
+	"PayPal, French": `Date,Heure,Fuseau horaire,Nom,Type,État,Devise,Avant commission,Net,Numéro de transaction,Numéro de la transaction de référence
+13/03/2026,10:00:00,CET,Lupe,Paiement Express Checkout,Remboursé,MXN,"1 200,50","1 160,50",pi_1,
+14/03/2026,13:00:00,CET,Lupe,Remboursement de paiement,Effectué,MXN,"-1 200,50","-1 200,50",re_1,pi_1
+15/03/2026,10:00:00,CET,,Virement standard,Effectué,MXN,"-500,00","-500,00",W1,`,
+	"Shopify Payments": `Transaction Date,Type,Order,Payout Status,Available On,Amount,Fee,Net,Presentment Amount,Presentment Currency,Currency
+2026-03-13 10:00:00 -0400,charge,#1001,paid,2026-03-20,60.00,2.00,58.00,1200.50,MXN,USD
+2026-03-14 08:00:00 -0400,refund,#1001,paid,2026-03-20,-61.00,0.00,-61.00,1200.50,MXN,USD
+2026-03-15 10:00:00 -0400,adjustment,,paid,2026-03-20,-3.00,0.00,-3.00,,,USD`,
 	"Square": `Date,Time,Time Zone,Gross Sales,Partial Refunds,Total Collected,Source,Fees,Net Total,Transaction ID,Payment ID,Event Type
 03/13/26,10:00:00,Central Time (US & Canada),"$1,100.00",$0.00,"$1,200.50",Point of Sale,-$40.00,"$1,160.50",T1,pi_1,Payment
 03/15/26,06:00:00,Central Time (US & Canada),$0.00,"($1,200.50)","($1,200.50)",Point of Sale,$40.00,"($1,160.50)",T1,pi_1,Refund`,
@@ -51,6 +63,7 @@ func TestStatementsOfGateways(t *testing.T) {
 	s := newShop(t)
 	s.refund("1", "1200.50", "")
 	s.refund("2", "70.00", "")
+	s.number("1", "#1001")
 	for name, file := range statements {
 		r := s.wants(file, Options{}, "1 missing:2")
 		if got := fmt.Sprint(r.From, " ", r.To, r.Totals); got != "2026-03-13 2026-03-15[{MXN 1270.50 1200.50}]" {
@@ -181,6 +194,22 @@ func TestEveryKindSpeaks(t *testing.T) {
 	for _, k := range kinds {
 		if k.Title("en") == "" || k.Advice("en") == "" {
 			t.Errorf("%s lacks its title or its advice", k)
+		}
+	}
+}
+
+func TestTwoShopsUseOneNumber(t *testing.T) {
+	s := newShop(t)
+	s.refund("a", "10.00", "paypal")
+	s.order("b", "10.00", "inventory", "shopify_payments")
+	s.number("a", "1001")
+	s.number("b", "#1001")
+	const rows = "\n2026-03-14,refund,#1001,-10\n2026-03-14,chargeback,#1001,-4"
+	s.wants("Date,Type,Order,Amount"+rows, Options{Book: All}, "1 refund_and_chargeback:a chargeback:a") // not booked: it may be b's
+	r := s.wants("Date,Type,Order,Amount,Payout Status"+rows, Options{}, "0 missing:a chargeback:b extra:b")
+	for _, f := range r.Findings {
+		if want := map[string]string{"shop/a": "1001", "shop/b": "#1001"}[f.OrderID]; f.Order() != want {
+			t.Errorf("%s is shown as %s", f.OrderID, f.Order())
 		}
 	}
 }

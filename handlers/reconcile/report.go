@@ -21,6 +21,9 @@ type Kind string
 // The kinds.
 const (
 	Twice      Kind = "twice"
+	Both       Kind = "refund_and_chargeback"
+	Disputed   Kind = "chargeback"
+	Won        Kind = "dispute_won"
 	Missing    Kind = "missing"
 	Failed     Kind = "failed"
 	Different  Kind = "different"
@@ -35,7 +38,7 @@ const (
 )
 
 // kinds has the gravest first.
-var kinds = []Kind{Twice, Missing, Failed, Different, Extra, Unrecorded, Simulated, ByHand, Reported, AtEdge, Repeated, Probable}
+var kinds = []Kind{Twice, Both, Missing, Failed, Different, Disputed, Won, Extra, Unrecorded, Simulated, ByHand, Reported, AtEdge, Repeated, Probable}
 
 // Title names the kind in a language.
 func (k Kind) Title(lang string) string { return phrase("title." + string(k)).In(lang) }
@@ -46,11 +49,18 @@ func (k Kind) Advice(lang string) string { return phrase("advice." + string(k)).
 // Finding is one disagreement. Ours or Theirs is nil for a refund that only one side has.
 type Finding struct {
 	Kind    Kind          `json:"kind"`
-	OrderID string        `json:"order_id"` // "" if unknown
+	OrderID string        `json:"order_id"`               // "" if unknown
+	Number  string        `json:"order_number,omitempty"` // as its shop calls it
 	Ours    *store.Refund `json:"ours"`
 	Theirs  *Line         `json:"statement"`
 	Do      string        `json:"do"` // in English
+	Book    string        `json:"-"`  // for Options.Book; "" unless a person can book it
+
+	booking *store.DisputeNote
 }
+
+// Order is the order as people know it: its number, or else its id.
+func (f Finding) Order() string { return cmp.Or(f.Number, f.OrderID) }
 
 // Total has the sums of the compared refunds in one currency. Currency is "" for lines that name none and match nothing.
 type Total struct {
@@ -64,6 +74,7 @@ type Report struct {
 	From     string              `json:"from"`
 	To       string              `json:"to"`
 	Agreed   int                 `json:"agreed"`
+	Booked   int                 `json:"booked,omitempty"` // disputes, by this run
 	Totals   []Total             `json:"totals"`
 	Findings []Finding           `json:"findings"`
 	Notes    spreadsheet.Remarks `json:"notes,omitempty"`
@@ -77,7 +88,7 @@ type Report struct {
 func (r *Report) add(f Finding) {
 	code := ""
 	if f.Ours != nil {
-		f.OrderID, code = f.Ours.OrderID, f.Ours.Currency
+		f.OrderID, f.Number, code = f.Ours.OrderID, f.Ours.Number, f.Ours.Currency
 	}
 	if f.Kind == Extra {
 		f.Ours = nil // another refund of its order
@@ -165,7 +176,7 @@ func (r *Report) Table(lang string, zone *time.Location) spreadsheet.Table {
 		}
 		t.Rows = append(t.Rows, []spreadsheet.Cell{text(f.Kind.Title(lang)), text(f.OrderID), text(ours.Customer),
 			spreadsheet.Number(ours.Amount), text(ours.Currency), done, text(ours.Receipt),
-			spreadsheet.Number(theirs.Amount), text(theirs.Currency), text(theirs.Day), text(theirs.Reference), text(theirs.In(lang)), text(f.Kind.Advice(lang))})
+			spreadsheet.Number(theirs.Amount), text(theirs.Currency), text(theirs.Day), text(theirs.Reference), text(theirs.In(lang)), text(f.Kind.Advice(lang)), text(f.Number)})
 	}
 	return t
 }

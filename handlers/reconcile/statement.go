@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"comanda/handlers/spreadsheet"
+	"comanda/store"
 )
 
 // Line is a refund on a statement.
@@ -19,8 +20,10 @@ type Line struct {
 
 	at     int64
 	ids    [levels][]string
-	failed bool // the refund has failed
-	undoes bool // this row takes an earlier one back
+	orders []store.NamedOrder // that its ids lead to
+	hold   bool               // the money is only set aside for a dispute
+	failed bool               // the refund has failed
+	undoes bool               // this row takes an earlier one back
 }
 
 // statement is the content of all sheets.
@@ -35,7 +38,7 @@ type statement struct {
 
 type sheetReader struct {
 	*statement
-	columns
+	columns      columns
 	layout       Layout
 	numbers      spreadsheet.Numbers
 	dates        spreadsheet.Dates
@@ -43,22 +46,30 @@ type sheetReader struct {
 	known        map[string]*time.Location
 	shop, zone   *time.Location // zone is that of dates which name none
 	currency     string         // in the amount's header
-	signed       bool           // without types, the negative rows are the refunds
+	hasSigns     bool           // money that leaves is negative
+	buys         bool           // the account pays suppliers too, so only a negative refund is the shop's
 }
 
 func (st *statement) read(s spreadsheet.Sheet, c columns, l Layout, shop *time.Location) {
+	if s.Find("fuseauhoraire") != nil {
+		l.Dates = cmp.Or(l.Dates, spreadsheet.DayFirst)
+	}
 	r := sheetReader{statement: st, columns: c, layout: l, shop: shop, zone: shop, known: map[string]*time.Location{},
 		numbers: s.Numbers(l.Decimal, c["amount"]...), dates: s.Dates(l.Dates, c["date"]...),
-		clock: s.Find("time", "hora"), zones: s.Find("timezone", "zonahoraria"), currency: spreadsheet.HeaderCurrency(s.Header[c["amount"][0]])}
+		clock: s.Find("time", "hora", "heure"), zones: s.Find("timezone", "zonahoraria", "fuseauhoraire"), currency: spreadsheet.HeaderCurrency(s.Header[c["amount"][0]])}
 	if len(c["date"]) > 0 && strings.HasSuffix(spreadsheet.Key(s.Header[c["date"][0]]), "utc") {
 		r.zone = time.UTC
 	}
+	if l.Columns["amount"] == "" { // a chosen column may be one of debits
+		r.buys = vendorOf(s) == "paypal" || s.Find("settlementnetamount") != nil || s.Find(balanceNames...) != nil
+	}
+	r.hasSigns = r.buys || slices.Contains([]string{"stripe", "shopify"}, vendorOf(s)) && len(c["type"]) > 0 ||
+		slices.ContainsFunc(s.Rows, func(row spreadsheet.Row) bool { return r.isNegative(row) && !row.IsTotal() })
 	if len(c["type"]) == 0 {
-		r.signed = slices.ContainsFunc(s.Rows, func(row spreadsheet.Row) bool {
-			m, _ := r.numbers.Read(row.Cell(c["amount"]...), "")
-			return m.Negative && !row.IsTotal()
-		})
-		st.notes.Add(spreadsheet.Place{Sheet: s.Name}, map[bool]spreadsheet.Phrase{true: negativeRows, false: allRows}[r.signed].With())
+		st.notes.Add(spreadsheet.Place{Sheet: s.Name}, map[bool]spreadsheet.Phrase{true: negativeRows, false: allRows}[r.hasSigns].With())
+	}
+	if !hasIDs(c) {
+		st.notes.Add(spreadsheet.Place{Sheet: s.Name}, withoutIDs.With())
 	}
 	for _, row := range s.Rows {
 		switch {
@@ -75,12 +86,21 @@ func (st *statement) read(s spreadsheet.Sheet, c columns, l Layout, shop *time.L
 	}
 }
 
+// isNegative asks each column of the amount, since Shopify's presentment amount has no sign.
+func (r sheetReader) isNegative(row spreadsheet.Row) bool {
+	return slices.ContainsFunc(r.columns["amount"], func(i int) bool {
+		m, _ := r.numbers.Read(row.Cell(i), "")
+		return m.Negative
+	})
+}
+
 func (r sheetReader) readRow(row spreadsheet.Row) {
 	cell := func(field string) spreadsheet.Cell { return row.Cell(r.columns[field]...) }
 	money, faults := r.numbers.Read(cell("amount"), cmp.Or(cell("currency").Text, r.currency))
+	money.Negative = r.isNegative(row)
 	at, dateFaults := r.when(row)
 	line := &Line{Place: row.Place, Amount: withDecimals(money.Amount, money.Currency), Currency: money.Currency}
-	kind, refund := cell("type").Text, !r.signed || money.Negative || faults != nil
+	kind, refund := cell("type").Text, !r.hasSigns || money.Negative || faults != nil
 	if len(r.columns["type"]) > 0 {
 		refund, line.undoes = isRefund(kind, r.layout.RefundType)
 		if kind == "" && money.Negative {
@@ -98,6 +118,9 @@ func (r sheetReader) readRow(row spreadsheet.Row) {
 	}
 	if !refund && r.readChargeback(row, line, money.Negative, faults == nil) {
 		return
+	}
+	if refund && r.buys && faults == nil && !money.Negative && !line.undoes { // a supplier's refund to the shop
+		refund, kind = false, kind+" (+)"
 	}
 	if line.undoes && cell("amount").Text == "" { // Adyen books it in the column of credits
 		line.Amount, faults = "", nil
@@ -171,10 +194,10 @@ func (r sheetReader) zoneOf(name string) *time.Location {
 
 // The beginnings of words in a row's type or status.
 var (
-	refundStems  = strings.Fields("refund reembols devol devuelt t1107")
-	failureStems = strings.Fields("fail cancel revers denied declin reject fall rechaz deneg revert anula")
+	refundStems  = strings.Fields("refund reembols rembours devol devuelt t1107")
+	failureStems = strings.Fields("fail cancel revers denied declin reject fall rechaz deneg revert anula annul refus echou rejet")
 	// A fee that is returned, or money that is set aside for a refund, reaches no customer.
-	notRefundStems = strings.Fields("fee comision tarifa reserv transfer tax impuesto shipping envio refundauthorised")
+	notRefundStems = strings.Fields("fee frais comision tarifa reserv transfer tax impuesto shipping envio refundauthorised")
 )
 
 func hasStem(text string, stems []string) bool {

@@ -25,7 +25,6 @@ var (
 var (
 	noHeader       = phrase("no_header")
 	noRows         = phrase("no_rows")
-	noSuchColumn   = phrase("no_such_column")
 	listOfPayments = phrase("list_of_payments")
 	noType         = phrase("no_type")
 	badPeriod      = phrase("bad_period")
@@ -44,5 +43,7 @@ var (
 	failedThere      = phrase("failed_there")
 	undated          = phrase("undated")
 	onlySimulated    = phrase("only_simulated")
+	withoutIDs       = phrase("without_ids")
+	disputesBooked   = phrase("disputes_booked")
 	remembered       = phrase("remembered")
 )

@@ -135,5 +135,6 @@ var (
 	noDate           = phrase("no_date")
 	noCurrency       = phrase("no_currency")
 	twoCurrency      = phrase("two_currency")
+	noSuchColumn     = phrase("no_such_column")
 	roundedID        = phrase("rounded_id")
 )
