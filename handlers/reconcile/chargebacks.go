@@ -188,7 +188,9 @@ func reversal(l *Line, free *[]*store.Refund) Finding {
 	if won := take(free, func(c *store.Refund) bool { return c.WonAt != 0 && sameMoney(l, c) }); won != nil {
 		return Finding{Theirs: l, Ours: won}
 	}
-	c := take(free, func(c *store.Refund) bool { return sameMoney(l, c) && (l.at == 0 || c.DoneAt <= l.at+lead.Milliseconds()) })
+	c := take(free, func(c *store.Refund) bool {
+		return sameMoney(l, c) && (l.at == 0 || c.DoneAt <= l.at+lead.Milliseconds())
+	})
 	if c == nil {
 		return Finding{}
 	}

@@ -125,7 +125,7 @@ func (r sheetReader) readRow(row spreadsheet.Row) {
 	if line.undoes && cell("amount").Text == "" { // Adyen books it in the column of credits
 		line.Amount, faults = "", nil
 	} else if !refund || faults == nil && money.Amount == "0" {
-		r.others[cmp.Or(strings.ToLower(kind), "–")]++
+		r.others[cmp.Or(strings.Join(strings.Fields(strings.ToLower(kind)), " "), "–")]++
 		return
 	}
 	line.failed = line.undoes || hasStem(cell("status").Text, failureStems)
