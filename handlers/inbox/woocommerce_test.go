@@ -245,6 +245,8 @@ func TestCancelledAndReopened(t *testing.T) {
 	w.stands("paid 100.00, left 100.00")
 }
 
+const disputeNote = `[{"note": "<a href=\"?page=wc-admin\">Zahlung angefochten</a>", "date_created_gmt": "2199-01-01T00:00:00"}]`
+
 func TestDisputesAtWooCommerce(t *testing.T) {
 	const held = `"status": "on-hold", "meta_data": [{"key": "_stripe_status_before_hold", "value": "processing"}]`
 	const final = `"meta_data": [{"key": "_stripe_status_before_hold", "value": "processing"}, {"key": "_stripe_status_final", "value": "1"}]`
@@ -260,6 +262,7 @@ func TestDisputesAtWooCommerce(t *testing.T) {
 	} {
 		w := newWooShop(t, "woocommerce")
 		w.change(`"line_items": []`)
+		w.answer = disputeNote
 		for i, step := range story {
 			if w.change(step[0]); w.moneyOf("shop/1") != step[1] {
 				t.Errorf("%s, step %d: %s, want %s", name, i+1, w.moneyOf("shop/1"), step[1])
@@ -271,7 +274,12 @@ func TestDisputesAtWooCommerce(t *testing.T) {
 func TestADisputeThatShopAndGatewayTellOfCountsOnce(t *testing.T) {
 	w := newWooShop(t, "woocommerce")
 	w.change(`"line_items": [], "payment_method": "woocommerce_payments"`)
-	w.change(`"status": "on-hold"`)
+	w.answer = `[{"note": "<a href=\"?page=wc-admin\">Bezahlt</a>", "date_created_gmt": "` + w.now() + `"}]`
+	w.change(`"status": "on-hold"`) // by staff
+	w.stands("paid 100.00, left 100.00")
+	w.answer = disputeNote
+	w.change(``)
+	w.stands("paid 100.00, left 0.00 dispute")
 	w.update(func(tx *store.Tx) error {
 		return tx.Book("", "stripe", book.Report{Payments: []string{"ch_1"}, Movements: []book.Movement{{Kind: book.Chargeback, State: book.Pending, GatewayID: "du_1", Amount: "40"}}})
 	})

@@ -67,11 +67,12 @@ func TestSettingsCanBeCopied(t *testing.T) {
 			t.Errorf("%s\n%s%s", settings, out.String(), errs.String())
 		}
 		if preset := regexp.MustCompile(`preset += "(.*)"`).FindStringSubmatch(settings); preset != nil {
-			connected = append(connected, preset[1]+"@1")
+			connected = append(connected, source.Newest(preset[1]))
 		}
 	}
 	slices.Sort(connected)
-	if diff := cmp.Diff(source.Presets(), slices.Compact(connected)); diff != "" {
+	newest := slices.DeleteFunc(source.Presets(), func(preset string) bool { return preset != source.Newest(preset) })
+	if diff := cmp.Diff(newest, slices.Compact(connected)); diff != "" {
 		t.Errorf("the page connects other vendors than there are presets for: %s", diff)
 	}
 }
