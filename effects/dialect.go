@@ -25,6 +25,15 @@ type Dialect interface {
 	Trial() (store.Letter, error)
 }
 
+// TwiceAskingDialect is a Dialect whose letters may need the answer to a second question.
+type TwiceAskingDialect interface {
+	Dialect
+	// Also is that read-only request. Without a URL there is nothing to ask.
+	Also(o store.Outgoing) (store.Letter, error)
+	// LetterAfter is Letter with its answer.
+	LetterAfter(o store.Outgoing, asked, also []byte) (store.Letter, error)
+}
+
 // ownFormat is the Dialect of a target that flags alone describe.
 type ownFormat struct{}
 
@@ -114,14 +123,31 @@ func (t *Target) tellWord(a *answer, o store.Outgoing, f store.Finding) (store.F
 var findings = map[string]store.Knowledge{"done": store.Found, "pending": store.FoundPending, "failed": store.FoundFailed,
 	"rejected": store.FoundFailed, "absent": store.Absent, "not yet": store.CouldNotAsk, "offline": store.CouldNotAsk}
 
-// ask puts the dialect's question, if it has one, and returns the answer. The error is a *store.Unprepared if another
+// askedLetter is the dialect's letter after its questions.
+func (t *Target) askedLetter(ctx context.Context, o store.Outgoing) (none store.Letter, _ error) {
+	asked, err := t.ask(ctx, o, t.conf.Dialect.Question)
+	if err != nil {
+		return none, err
+	}
+	d, twice := t.conf.Dialect.(TwiceAskingDialect)
+	if !twice {
+		return t.conf.Dialect.Letter(o, asked)
+	}
+	also, err := t.ask(ctx, o, d.Also)
+	if err != nil {
+		return none, err
+	}
+	return d.LetterAfter(o, asked, also)
+}
+
+// ask puts a question of the dialect, if it has one, and returns the answer. The error is a *store.Unprepared if another
 // try may help.
-func (t *Target) ask(ctx context.Context, o store.Outgoing) ([]byte, error) {
-	q, err := t.conf.Dialect.Question(o)
+func (t *Target) ask(ctx context.Context, o store.Outgoing, question func(store.Outgoing) (store.Letter, error)) ([]byte, error) {
+	q, err := question(o)
 	if err != nil || q.URL == "" {
 		return nil, err
 	}
-	x := t.request(ctx, t.lookups, q)
+	x := t.request(ctx, t.lists, q) // an order of many lines is as long as a list
 	r := x.unanswered(q.URL)
 	if a := x.answer; a != nil {
 		r = t.weighStatus(a)

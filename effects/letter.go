@@ -20,11 +20,7 @@ const KeyInBody = "body"
 // says why a person must see to the ticket.
 func (t *Target) Letter(ctx context.Context, o store.Outgoing) (store.Letter, error) {
 	o.Key = t.Key(o)
-	asked, err := t.ask(ctx, o)
-	if err != nil {
-		return store.Letter{}, err
-	}
-	l, err := t.conf.Dialect.Letter(o, asked)
+	l, err := t.askedLetter(ctx, o)
 	if err == nil && !l.Mapped {
 		l.Body, err = Body(o.Payload, o.OrderID, o.LedgerType, o.EffectKey)
 	}

@@ -20,6 +20,7 @@ type job struct {
 	letter   store.Letter // empty if an earlier try has frozen one
 	wait     wait
 	listed   bool // the payment's refunds were read for the present step
+	shops    bool // it is a line that the target has taken by itself
 	restored bool // the file has had an epoch
 }
 
@@ -49,6 +50,9 @@ func (l *lane) advance(ctx context.Context, j *job) (end, error) {
 	for {
 		if err := l.load(j); err != nil {
 			return end{}, err
+		}
+		if j.shops && !j.outgoing.WentOut { // it has waited since other settings
+			return l.leaveToShop(j)
 		}
 		if e, over, err := l.compareFirst(ctx, j); err != nil || over {
 			return e, err
@@ -98,6 +102,12 @@ func (l *lane) load(j *job) error {
 	read := func(tx *store.Tx) (err error) {
 		if epoch, err = tx.Epoch(); err == nil {
 			j.outgoing, err = tx.Outgoing(j.ticket.ID, j.effect.Kind().LedgerType)
+		}
+		if err == nil {
+			j.outgoing.Goods, err = shopOf(tx).Goods(j.ticket)
+		}
+		if err == nil {
+			j.shops, err = shopOf(tx).LeftToShop(j.ticket)
 		}
 		return err
 	}
@@ -214,6 +224,16 @@ func (l *lane) remember(j *job, why string) (e end, err error) {
 		return err
 	})
 	e.detail = why
+	return e, err
+}
+
+// leaveToShop settles a line without a request.
+func (l *lane) leaveToShop(j *job) (e end, err error) {
+	err = l.write(j, func(tx *store.Tx) error {
+		settled, err := tx.Remember(j.ticket.ID, store.LedgerInventory, store.ByShop)
+		e = end{string(settled), "left to the shop"}
+		return err
+	})
 	return e, err
 }
 

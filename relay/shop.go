@@ -9,6 +9,8 @@ import (
 // The methods are documented in store/internal/shop, and TestLayers in store keeps other calls out.
 type shopSide interface {
 	// Before a send.
+	LeftToShop(t store.Ticket) (bool, error)
+	Goods(t store.Ticket) (string, error)
 	Gate(t store.Ticket) (why string, err error)
 	RefundWait(w store.Waiter) (store.Wait, error)
 	WantLists(w store.Waiter) (store.Wait, error)

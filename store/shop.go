@@ -53,6 +53,7 @@ type (
 	Refused        = shop.Refused
 	RefusedBody    = shop.RefusedBody
 	Rule           = shop.Rule
+	ShopStock      = shop.ShopStock
 	Sale           = shop.Sale
 	Proposal       = shop.Proposal
 	OrderName      = shop.OrderName
@@ -165,6 +166,9 @@ func Objections() []Objection { return shop.Objections() }
 // Page takes the rows of a list that was asked for limit+1, and returns those to show and whether more follow. See
 // [shop.Page].
 func Page[T any](rows []T, limit int) (page []T, more bool) { return shop.Page(rows, limit) }
+
+// ByShop is the ledger's word for a movement of stock that the order's own shop has made: at its checkout, or with a refund.
+const ByShop = shop.ByShop
 
 // Moments are the values of Rule.On: an effect's name in the ledger, and a stage of one of its tickets.
 func Moments() []string { return shop.Moments() }

@@ -23,6 +23,7 @@ type rig struct {
 	config cli.TargetConfig
 	ticket store.Outgoing
 	asked  string // the answer to the preset's question
+	also   string // and to its second one
 
 	status int
 	answer string
@@ -45,6 +46,7 @@ const (
 
 var usualAsked = map[string]string{
 	"refund/shopify": shopifyPaid, "refund/woocommerce": wooOrder, "effect/woocommerce-cancel": wooOrder,
+	"refund/shopify@2": shopifySold, "refund/woocommerce@2": wooSold, "release/woocommerce@2": wooArticle,
 	"inventory/shopify": shopifyArticle, "inventory/square": squareArticle, "inventory/woocommerce": wooArticle,
 	"release/shopify": shopifyArticle, "release/square": squareArticle, "release/woocommerce": wooArticle,
 }
@@ -54,11 +56,14 @@ func newRig(t *testing.T, preset string) *rig {
 	t.Helper()
 	kind, name, _ := strings.Cut(preset, "/")
 	c := readPreset(t, kind, name)
-	r := &rig{config: c, asked: usualAsked[preset]}
+	r := &rig{config: c, asked: usualAsked[preset], also: "[]"}
 	r.Target = effects.NewTarget(effects.TargetConfig{URL: c.URL, Timeout: c.Timeout, Token: c.Token, LookupURL: c.LookupURL,
 		KeyHeader: c.KeyHeader, UUIDKey: c.UUIDKey, Auth: c.Dialect.Config.Auth, Dialect: c.Dialect}, r)
 	r.ticket = store.Outgoing{LedgerType: kind, Shop: "centro", CreatedAt: 1793636100000, SaleRefs: `{"order":"812","payment":"P1"}`,
 		Work: store.Work{OrderID: "shop/812", EffectKey: kind + ":shop/812", Payload: `{"amount":19.90,"currency":"USD"}`}}
+	if kind == "refund" && strings.HasSuffix(name, "@2") {
+		r.giveBack("282.00", "", article("MUG", 2, ""))
+	}
 	if kind == "inventory" || kind == "release" {
 		r.ticket.Payload = `{"sku":"TEA","quantity":3,"refs":{"product":"777","variant":"778"}}` // ids of another system
 	}
@@ -77,7 +82,7 @@ func readPreset(t *testing.T, kind, name string) (c cli.TargetConfig) {
 	table := fmt.Sprintf("[%s]\npreset = %q\nurl = 'http://127.0.0.1:1'\ntoken-file = 'token'\nwith = { merchant = 'Centro', location = '31' }\n",
 		strings.Replace(kind, "effect", "effect.mark", 1), name)
 	if kind == "release" {
-		table += strings.Replace(table, "release", "inventory", 1)
+		table += strings.NewReplacer("release", "inventory", "@2", "").Replace(table)
 	}
 	file := filepath.Join(dir, "comanda.toml")
 	check(t, os.WriteFile(file, []byte(table), 0o600))
@@ -100,8 +105,12 @@ func (r *rig) RoundTrip(req *http.Request) (*http.Response, error) {
 		body, _ = io.ReadAll(req.Body)
 	}
 	r.seen = append(r.seen, request{Method: req.Method, Path: req.URL.RequestURI(), Body: string(body), Header: req.Header})
+	answer := r.answer
+	if strings.Contains(req.URL.RawQuery, "shipping_lines") {
+		answer = r.also
+	}
 	return &http.Response{StatusCode: r.status, Header: http.Header{"Content-Type": {"application/json"}},
-		Body: io.NopCloser(strings.NewReader(strings.ReplaceAll(r.answer, "$KEY", r.ticket.Key)))}, nil
+		Body: io.NopCloser(strings.NewReader(strings.ReplaceAll(answer, "$KEY", r.ticket.Key)))}, nil
 }
 
 func (r *rig) letter(t *testing.T) (store.Letter, error) {

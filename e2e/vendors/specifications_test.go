@@ -100,6 +100,7 @@ var controls = map[string][][2]string{
 	"refund/adyen":          {{"merchantAccount", "merchant"}, {"v71", "v17"}},
 	"refund/mercadopago":    {{"amount", "sum"}, {"19.90", `"19.90"`}, {"/refunds", "/refund"}},
 	"refund/shopify":        {{"field message", "code message"}, {"parentId", "parent"}},
+	"refund/shopify@2":      {{"RETURN", "BACK"}, {"fullRefund", "full"}, {"locationId", "location"}},
 	"inventory/shopify":     {{`"delta":-3`, `"delta":-0.5`}},
 	"effect/shopify-tag":    {{"tagsAdd", "tagAdd"}},
 	"effect/shopify-cancel": {{"restock: true, ", ""}},

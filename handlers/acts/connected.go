@@ -15,8 +15,12 @@ func ReadConnected(tx *store.Tx) (Connected, error) {
 	return Connected{gateway.Real(), warehouse.Real()}, err
 }
 
-// Restocks reports whether a return to stock of these lines is real: a warehouse hears of it, or this file keeps all their levels.
-func Restocks(tx *store.Tx, lines []store.PartLine) (bool, error) {
+// Restocks reports whether a return to stock of an order's lines is real: the shop's refund makes it, a warehouse hears of
+// it, or this file keeps all their levels.
+func Restocks(tx *store.Tx, orderID string, lines []store.PartLine) (bool, error) {
+	if byRefund, err := tx.RefundRestocks(orderID); err != nil || byRefund {
+		return byRefund, err
+	}
 	to, err := ReadConnected(tx)
 	if err != nil || to.Warehouse || len(lines) == 0 {
 		return to.Warehouse, err

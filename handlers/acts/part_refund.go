@@ -44,7 +44,7 @@ func GiveBack(ctx context.Context, db *store.DB, n store.NewPart, preview bool) 
 		if r.PartResult, err = do(tx, n); err != nil {
 			return err
 		}
-		if r.Restocks, err = Restocks(tx, r.Part.Lines); err != nil {
+		if r.Restocks, err = Restocks(tx, r.GivenBack.Statement.OrderID, r.Part.Lines); err != nil {
 			return err
 		}
 		if r.Connected, err = ReadConnected(tx); err == nil && r.Part.Status == "pending" && r.Sent() {

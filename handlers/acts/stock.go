@@ -11,7 +11,7 @@ import (
 type Stock string
 
 const (
-	stockBack  Stock = "back"  // by the warehouse's word, a person's, or in this file's own stock
+	stockBack  Stock = "back"  // by the warehouse's word, a person's, with the shop's refund, or in this file's own stock
 	stockDue   Stock = "due"   // its release is not done yet
 	stockNoted Stock = "noted" // its release is simulated
 	stockKept  Stock = "kept"  // no release was asked for, or it was discarded
@@ -36,7 +36,7 @@ func StockOf(story store.Story, r book.Return, to Connected) Stock {
 		}
 		state := stockKept
 		if !l.PutBack.IsZero() {
-			state = releaseState(story, store.Key(store.LedgerRelease, order, l.SKU, r.ID), to.Warehouse || story.Stocked[l.SKU])
+			state = releaseState(story, store.Key(store.LedgerRelease, order, l.SKU, r.ID), to.Warehouse || story.Stocked[l.SKU] || story.AwaitsRefund)
 		}
 		worst = max(worst, slices.Index(stocks, state))
 	}
@@ -55,7 +55,7 @@ func releaseState(story store.Story, key string, willMove bool) Stock {
 		return stockNoted
 	case slices.ContainsFunc(story.Tickets, func(t store.Ticket) bool { return t.Key == key && t.Status == "discarded" }):
 		return stockKept
-	case !willMove:
+	case !willMove && !slices.ContainsFunc(story.Tickets, func(t store.Ticket) bool { return t.Key == key && t.Status == "review" }):
 		return stockNoted
 	}
 	return stockDue

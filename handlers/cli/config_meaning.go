@@ -9,6 +9,7 @@ import (
 	"comanda/handlers/internal/apiversion"
 	"comanda/handlers/settings"
 	"comanda/handlers/source"
+	"comanda/handlers/target"
 	"comanda/store"
 )
 
@@ -62,7 +63,7 @@ func (m *meaning) tell(c ServeConfig, targets []string) {
 		t := targetMeaning{Name: name, Mode: "simulated"}
 		if i := slices.IndexFunc(c.Remote.Targets, func(t TargetConfig) bool { return t.Name == name }); i >= 0 {
 			t.Mode, t.Address = "real", withoutSecret(name+"-url", c.Remote.Targets[i].URL)
-			t.Notes = notesOn(c.Remote.Targets[i])
+			t.Notes = append(notesOn(c.Remote.Targets[i]), notesOnStock(c.Remote.Targets[i], c.Remote.ShopStocks)...)
 		} else if name == store.LedgerRefund && len(settings.Gateways(c.Remote.Targets)) > 0 {
 			t.Mode, t.Address = "real", store.SeveralGateways
 		}
@@ -87,9 +88,24 @@ func (m *meaning) tell(c ServeConfig, targets []string) {
 	}
 }
 
+// notesOnStock names the sources whose own shop a target is.
+func notesOnStock(t TargetConfig, shops []store.ShopStock) (all []string) {
+	for _, s := range shops {
+		if t.Name == store.LedgerInventory && t.URL == s.Inventory {
+			all = append(all, "the orders of source "+s.Source+" are left to this shop, which takes their stock itself; all others move it")
+		} else if store.Family(t.Name) == store.LedgerRefund && t.URL == s.Refund {
+			all = append(all, "its refunds put back the stock of source "+s.Source)
+		}
+	}
+	return all
+}
+
 func notesOn(t TargetConfig) (all []string) {
 	c := t.Table()
-	if c.Preset != "" {
+	kind := store.Family(t.Name)
+	if newest := source.NewestOf(target.Presets(kind), c.Preset); newest != "" && newest != c.Preset {
+		all = append(all, "preset "+c.Preset+"; "+newest+" is newer: `comanda preset "+kind+"/"+newest+"` shows it")
+	} else if c.Preset != "" {
 		all = append(all, "preset "+c.Preset)
 	}
 	if len(c.Serves) > 0 {

@@ -68,7 +68,7 @@ func TestTablesThatAreRefused(t *testing.T) {
 		`[effect.a]|url="https://a.example"|key-form="guid"`:         "target a, line 1: key-form must be one of",
 		fromShopify + `[refund]|` + atStripe:                         "never gives a payment id",
 		`[[rule]]|on="refund.decided"|ticket="c"|[effect.c]|` + strings.Replace(atShopify, "shopify", "shopify-cancel", 1): "stops that refund",
-		fromShopify + `[inventory]|` + atShopify: "count each sale twice",
+		fromShopify + strings.Replace(fromShopify, `name="`, `name="b`, 1) + `[inventory]|` + atShopify:                    "might count twice",
 	} {
 		newBench().failed(t, exitUsage, want, "serve", "--config", withTables(t, text))
 	}

@@ -81,8 +81,8 @@ func (v *visit) readMoneyAct(sent url.Values) (*moneySheet, error) {
 		for _, a := range s.Articles {
 			lines = append(lines, store.PartLine{SKU: a.SKU})
 		}
-		if s.restocks, err = acts.Restocks(tx, lines); s.restocks {
-			s.restocks, err = tx.CanRestock()
+		if s.restocks, err = acts.Restocks(tx, s.OrderID, lines); s.restocks {
+			s.restocks, err = tx.CanRestockOrder(s.OrderID)
 		}
 		return err
 	})

@@ -54,14 +54,14 @@ func (v *visit) readRefund(sent url.Values) (*refundSheet, error) {
 		if s.Back, err = tx.GivenBackOf(s.Order.OrderID); err != nil {
 			return err
 		}
-		if s.CanRestock, err = tx.CanRestock(); err != nil {
+		if s.CanRestock, err = tx.CanRestockOrder(s.Order.OrderID); err != nil {
 			return err
 		}
 		var lines []store.PartLine
 		for _, a := range s.Back.Articles {
 			lines = append(lines, store.PartLine{SKU: a.SKU})
 		}
-		if s.Restocks, err = acts.Restocks(tx, lines); err != nil {
+		if s.Restocks, err = acts.Restocks(tx, s.Order.OrderID, lines); err != nil {
 			return err
 		}
 		s.To, err = acts.ReadConnected(tx)

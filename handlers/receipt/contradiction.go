@@ -56,6 +56,8 @@ func (f facts) ledgerAgainst() string {
 			return key + " was carried out here, and nobody knows what came of a send of it"
 		case l.How == "remote" && !did:
 			return "the ledger says that a target did " + key + ", and no attempt shows it"
+		case l.How == store.ByShop && did:
+			return key + " was left to the shop, and a target says that it did it too"
 		case l.How == "remote" && out > 0:
 			return key + " was done by a target, and carried out here too"
 		}

@@ -21,6 +21,7 @@ const (
 	InventoryConfirmed = "inventory_confirmed"
 	InventoryByHand    = "inventory_by_hand"
 	InventorySentAgain = "inventory_sent_again"
+	InventoryByShop    = "inventory_by_shop"   // the order's own shop keeps the stock, and has taken it
 	InventoryNotMoved  = "inventory_not_moved" // accepted while refunds are real and inventory is simulated
 	InventoryMixed     = "inventory_mixed"     // several lines, and not all in the same way
 

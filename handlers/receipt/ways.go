@@ -8,7 +8,7 @@ import (
 )
 
 // ways counts how effects came about.
-type ways struct{ once, confirmed, again, byOperator, unmoved int }
+type ways struct{ once, confirmed, again, byOperator, unmoved, byShop int }
 
 // ways counts the ledger's rows of some kinds; "" is all. A simulated refund that was paid for real is left out.
 func (f facts) ways(kinds ...string) (w ways) {
@@ -17,6 +17,8 @@ func (f facts) ways(kinds ...string) (w ways) {
 		case kinds[0] != "" && !slices.Contains(kinds, f.kindOf(l)) || f.money.paidForReal(l.EffectKey):
 		case f.Simulated[l.EffectKey]:
 			w.unmoved++
+		case l.How == store.ByShop:
+			w.byShop++
 		case l.How == "local" && f.effects[l.EffectKey] == 1 && !f.wasUnclear(f.tickets[l.EffectKey].ID):
 			w.once++
 		case l.How == "remote" && f.sentAgain(l.EffectKey):
@@ -83,7 +85,7 @@ func (f facts) wasUnclear(ticket int64) bool {
 }
 
 func (w ways) code() string {
-	switch n := w.once + w.confirmed + w.again + w.byOperator + w.unmoved; n {
+	switch n := w.once + w.confirmed + w.again + w.byOperator + w.unmoved + w.byShop; n {
 	case w.once:
 		return "once"
 	case w.confirmed:
@@ -94,6 +96,8 @@ func (w ways) code() string {
 		return "by_hand"
 	case w.unmoved:
 		return "not_moved"
+	case w.byShop:
+		return "by_shop"
 	}
 	return "mixed"
 }
@@ -112,9 +116,11 @@ func (w ways) say(deed, of string) string {
 		return deed + of + ", confirmed by the target after it was sent again by hand: it may have happened before"
 	case "by_hand":
 		return deed + of + ", noted by hand"
+	case "by_shop":
+		return deed + of + " by the shop itself"
 	case "not_moved":
 		return "accepted" + of + ": stock not moved by comanda"
 	}
 	return deed + of + ": " + counted{{w.once, "exactly once"}, {w.confirmed, "confirmed by the target"},
-		{w.again, "sent again by hand and may have happened before"}, {w.byOperator, "noted by hand"}, {w.unmoved, "not moved by comanda"}}.String()
+		{w.again, "sent again by hand and may have happened before"}, {w.byOperator, "noted by hand"}, {w.unmoved, "not moved by comanda"}, {w.byShop, "by the shop itself"}}.String()
 }

@@ -51,12 +51,6 @@ func misfits(sources []source.Config, remote RemoteConfig) (all []error) {
 		if needPayment && !s.MayNamePayments() {
 			all = append(all, fmt.Errorf("source %s never gives a payment id, and every refund needs one: refund through the shop's own system, or have its map give refs.payment and write payment-ids = true (`comanda help gateway`)", s.Name))
 		}
-		for _, t := range targets {
-			c := t.Table()
-			if t.Name == store.LedgerInventory && c.Vendor != "" && c.Vendor == vendorOf(s) && (c.TakesStock == nil || *c.TakesStock) && (s.TakesStock == nil || *s.TakesStock) {
-				all = append(all, fmt.Errorf("source %s: %s takes the stock of its own orders, so [inventory] there would count each sale twice: remove it, or write takes-stock = false into it if that stock was not moved", s.Name, c.Vendor))
-			}
-		}
 	}
 	return all
 }

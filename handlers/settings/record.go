@@ -71,14 +71,17 @@ func (c RemoteConfig) CheckReal(tx *store.Tx) error {
 	return cmp.Or(err, refuseMissing(store.MissingAddresses(known, targetAddresses(c.Targets))))
 }
 
-// MakeReal records the real targets, and makes sure that a target that once was real is never simulated: the error is then
+// MakeReal records the real targets and their shops, and makes sure that a target that once was real is never simulated: the error is then
 // a *UsageError.
 func (c RemoteConfig) MakeReal(tx *store.Tx) error {
 	missing, err := tx.MakeReal(targetAddresses(c.Targets), "start")
 	if err != nil {
 		return fmt.Errorf("mark the targets: %w", err)
 	}
-	return refuseMissing(missing)
+	if len(missing) > 0 {
+		return refuseMissing(missing)
+	}
+	return tx.SetShopStocks(c.ShopStocks)
 }
 
 // SetRules makes the settings' rules those of the file. It follows MakeReal, which refuses a start that lacks their

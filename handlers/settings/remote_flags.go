@@ -39,6 +39,7 @@ type RemoteConfig struct {
 	Targets      []TargetConfig // only those with an address
 	Shop         string         // as given: "" leaves the file's name as it is
 	Rules        []store.Rule
+	ShopStocks   []store.ShopStock
 	Retry        RetryConfig
 	Compensate   bool
 	RefundLimits []store.Limit
@@ -57,6 +58,11 @@ func (f remoteFlags) config(file *config.File, lease time.Duration) (c RemoteCon
 	}
 	if c.Targets, err = f.AllTargets(file, lease); err != nil {
 		return c, Usage(err)
+	}
+	if file != nil {
+		if c.ShopStocks, err = shopStocks(file.Sources, c.Targets); err != nil {
+			return c, Usage(err)
+		}
 	}
 	if c.Shop = strings.ToLower(f.Shop); c.Shop != "" && (len(c.Shop) > 40 || !shopName.MatchString(c.Shop)) {
 		return c, Usage(fmt.Errorf("--shop %q can't be part of a key: take at most 40 letters a to z, digits and single hyphens, such as centro-2", f.Shop))

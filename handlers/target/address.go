@@ -12,7 +12,7 @@ import (
 
 // Addresses are the complete addresses of a target, with the placeholders of tickets still in them; "" is none.
 type Addresses struct {
-	Send, Ask, Lookup, Follow, Test, Token, List string
+	Send, Ask, Also, Lookup, Follow, Test, Token, List string
 
 	base string // in front of an address that begins with /
 }
@@ -56,20 +56,23 @@ func (c Config) addresses(given, lookup string) (a Addresses, err error) {
 	}
 	a.Ask, a.Lookup, a.Test = complete(c.AskURL, c.Ask), complete(lookup, c.Lookup), complete(c.TrialURL, c.Test)
 	a.Follow, a.Token = complete(c.FollowURL, ""), complete(c.TokenURL, "")
-	a.List, a.base = complete(c.ListURL, c.List), base
+	a.List, a.Also, a.base = complete(c.ListURL, c.List), complete(c.AlsoURL, ""), base
 	if strings.Contains(a.Lookup, "{receipt}") {
 		a.Follow, a.Lookup = a.Lookup, ""
 	}
 	return a, a.check()
 }
 
+// Base is the address of the shop or service itself.
+func (a Addresses) Base() string { return a.base }
+
 func (a Addresses) check() error {
-	for _, address := range []string{a.Send, a.Ask, a.Lookup, a.Follow, a.Test, a.Token, a.List} {
+	for _, address := range []string{a.Send, a.Ask, a.Also, a.Lookup, a.Follow, a.Test, a.Token, a.List} {
 		if name := placeholder.FindString(originPart.FindString(address)); name != "" {
 			return fmt.Errorf(`%s stands in the host of an address, which no ticket may choose: write it out, or give with = { %s = "…" }`, name, name[1:len(name)-1])
 		}
 	}
-	for _, address := range []string{a.Ask, a.Follow, a.Test, a.List} {
+	for _, address := range []string{a.Ask, a.Also, a.Follow, a.Test, a.List} {
 		if address != "" && !strings.EqualFold(originPart.FindString(address), originPart.FindString(a.Send)) {
 			return errors.New("list-url, ask-url, follow-url and test-url must be at the host of url: begin them with /")
 		}

@@ -26,7 +26,7 @@ import (
 //
 // Ask, Refs, Send and Lookup see the ticket: its payload with key, effect_key, effect_type, order_id, at and refs, and
 // beside an amount and a currency amount_minor and amount_text. Answer and Found see {status, headers, body}, and give
-// one of store.Words, or {is, receipt, says}. All have $with, $key, $receipt, $asked and $ticket, where these are known.
+// one of store.Words, or {is, receipt, says}. All have $with, $key, $receipt, $asked, $also, $goods and $ticket, where these are known.
 type Config struct {
 	Name   string `toml:"name"`   // tells several [[refund]] apart; the preset's name unless given
 	Preset string `toml:"preset"` // with its version, once it is merged
@@ -57,8 +57,11 @@ type Config struct {
 
 	AskURL    string `toml:"ask-url"`    // a GET before the letter is made; with Ask a POST, by default to url
 	Ask       string `toml:"ask"`        // jq: its JSON body; null asks nothing
+	AlsoURL   string `toml:"also-url"`   // a second GET, for a ticket whose goods matter; its answer is $also
 	Refs      string `toml:"refs"`       // jq: further refs, from $asked; in a table that asks nothing, for lookups too
 	Send      string `toml:"send"`       // jq: the body
+	Amend     string `toml:"amend"`      // jq: changes the result of send, so that a table can build on a preset's
+	Restocks  string `toml:"restocks"`   // jq: whether a refund with this body puts its goods back into stock
 	Answer    string `toml:"answer"`     // jq: the outcome of a send; "as usual" reads it as comanda's own format
 	Lookup    string `toml:"lookup"`     // jq: the JSON body that makes a lookup a POST, by default to url
 	FollowURL string `toml:"follow-url"` // in place of lookup-url once {receipt} is known

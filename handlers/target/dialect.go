@@ -46,10 +46,10 @@ func New(family []Config, index int, url, lookupURL string) (d *Dialect, err err
 func (c Config) compile() (map[string]*mapping.Formula, []Problem) {
 	formulas := map[string]*mapping.Formula{}
 	var faults []Problem
-	for _, f := range [][2]string{{"ask", c.Ask}, {"refs", c.Refs}, {"send", c.Send}, {"answer", c.Answer}, {"lookup", c.Lookup}, {"found", c.Found}, {"test", c.Test},
+	for _, f := range [][2]string{{"ask", c.Ask}, {"refs", c.Refs}, {"send", c.Send}, {"amend", c.Amend}, {"restocks", c.Restocks}, {"answer", c.Answer}, {"lookup", c.Lookup}, {"found", c.Found}, {"test", c.Test},
 		{"list", c.List}, {"listed", c.Listed}, {"paths", c.Paths}} {
 		var err error
-		if formulas[f[0]], err = mapping.NewFormula(f[0], f[1], "$with", "$key", "$receipt", "$asked", "$ticket"); err != nil {
+		if formulas[f[0]], err = mapping.NewFormula(f[0], f[1], "$with", "$key", "$receipt", "$asked", "$ticket", "$also", "$goods"); err != nil {
 			faults = append(faults, Problem{f[0], err.Error()})
 		}
 	}
@@ -61,7 +61,7 @@ func (d *Dialect) run(formula string, input any, t ticket) (any, error) {
 	if t.Receipt != "" {
 		receipt = t.Receipt
 	}
-	return d.formulas[formula].Run(input, d.with, t.Key, receipt, t.asked, t.fields)
+	return d.formulas[formula].Run(input, d.with, t.Key, receipt, t.asked, t.fields, t.also, t.goods)
 }
 
 // Cause explains an answer whose status misleads, or returns "".
@@ -92,6 +92,15 @@ func (d *Dialect) Question(o store.Outgoing) (none store.Letter, err error) {
 		return none, unsent(err)
 	}
 	q, err := d.readOnly(d.At.Ask, "ask", o)
+	return q, unsent(err)
+}
+
+// Also implements effects.TwiceAskingDialect.
+func (d *Dialect) Also(o store.Outgoing) (none store.Letter, _ error) {
+	if t, err := d.ticket(o); err != nil || d.At.Also == "" || !t.movesGoods() {
+		return none, unsent(err)
+	}
+	q, err := d.readOnly(d.At.Also, "", o)
 	return q, unsent(err)
 }
 
@@ -162,12 +171,20 @@ func (d *Dialect) headers() map[string]string {
 }
 
 // Letter implements effects.Dialect.
-func (d *Dialect) Letter(o store.Outgoing, asked []byte) (l store.Letter, err error) {
+func (d *Dialect) Letter(o store.Outgoing, asked []byte) (store.Letter, error) {
+	return d.LetterAfter(o, asked, nil)
+}
+
+// LetterAfter implements effects.TwiceAskingDialect.
+func (d *Dialect) LetterAfter(o store.Outgoing, asked, also []byte) (l store.Letter, err error) {
 	defer func() { err = unsent(err) }()
 	if d, err = d.routed(o); err != nil {
 		return l, err
 	}
 	t, err := d.ticket(o)
+	if err == nil && also != nil {
+		t.also, err = mapping.Decode(also)
+	}
 	if err == nil {
 		err = d.addAsked(&t, asked)
 	}
@@ -178,7 +195,12 @@ func (d *Dialect) Letter(o store.Outgoing, asked []byte) (l store.Letter, err er
 	if l.URL, err = fill(d.version.Address(d.At.Send), t.values()); err != nil || !l.Mapped {
 		return l, err
 	}
-	body, err := d.run("send", t.fields, t)
+	body, err := d.body(t)
+	if err == nil && d.Config.Restocks != "" {
+		var restocks any
+		restocks, err = d.run("restocks", body, t)
+		l.Restocks = restocks == true
+	}
 	if err == nil && body != everything && store.TargetOf(o.LedgerType) == store.LedgerRefund {
 		err = leaves("send", body, namesItsMoney)
 	}
@@ -196,6 +218,14 @@ func (d *Dialect) Letter(o store.Outgoing, asked []byte) (l store.Letter, err er
 		l.Body, err = asJSON("send", body)
 	}
 	return l, err
+}
+
+func (d *Dialect) body(t ticket) (any, error) {
+	body, err := d.run("send", t.fields, t)
+	if err != nil || d.Config.Amend == "" {
+		return body, err
+	}
+	return d.run("amend", body, t)
 }
 
 // Answer implements effects.Dialect.

@@ -17,7 +17,7 @@ func (d *Dialect) checkAmountIsSent(t ticket, body any) error {
 	if err := d.addAmounts(t.fields); err != nil {
 		return err
 	}
-	if other, err := d.run("send", t.fields, t); err == nil && reflect.DeepEqual(body, other) {
+	if other, err := d.body(t); err == nil && reflect.DeepEqual(body, other) {
 		return errors.New("send does not write the amount, so the gateway might refund everything: add .amount_minor or .amount_text to it, or give this part back by hand")
 	}
 	return nil

@@ -19,9 +19,15 @@ import (
 // ticket is a ticket as formulas see it.
 type ticket struct {
 	store.Outgoing
-	fields map[string]any
-	refs   map[string]string
-	asked  any
+	fields      map[string]any
+	refs        map[string]string
+	asked, also any
+	goods       map[string]any
+}
+
+// movesGoods reports whether a request may have to name the lines of its order.
+func (t ticket) movesGoods() bool {
+	return t.goods["restock"] == true || store.TargetOf(t.LedgerType) == store.LedgerRefund
 }
 
 func (d *Dialect) ticket(o store.Outgoing) (ticket, error) {
@@ -31,6 +37,8 @@ func (d *Dialect) ticket(o store.Outgoing) (ticket, error) {
 		return ticket{}, errors.New("its payload is no JSON object")
 	}
 	t := ticket{Outgoing: o, fields: fields, refs: o.Refs()}
+	goods, _ := mapping.Decode([]byte(o.Goods)) // other tickets have none
+	t.goods, _ = goods.(map[string]any)
 	fields["key"], fields["effect_key"], fields["effect_type"], fields["order_id"] = o.Key, o.EffectKey, o.LedgerType, o.OrderID
 	fields["at"], fields["refs"] = time.UnixMilli(o.CreatedAt).UTC().Format(time.RFC3339), object(t.refs)
 	if err := d.addAmounts(fields); err != nil && d.Config.Send != "" && store.TargetOf(o.LedgerType) == store.LedgerRefund {

@@ -1,6 +1,7 @@
 package standin
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"strings"
@@ -123,10 +124,12 @@ func (s shopify) queryRoot(c *Call) Object {
 		return Object{"id": gid("ProductVariant", id), "sku": sku, "inventoryItem": item(id, sku)}
 	}
 	return Object{
-		"shop":            Object{"id": gid("Shop", 1), "name": "Lab", "myshopifyDomain": "lab.myshopify.com"},
-		"order":           byID("Order", func(id string) Object { return s.order(c, id) }),
-		"orders":          connection(),
-		"location":        byID("Location", func(id string) Object { return Object{"id": gid("Location", id), "name": "Lab", "isActive": true} }),
+		"shop":   Object{"id": gid("Shop", 1), "name": "Lab", "myshopifyDomain": "lab.myshopify.com"},
+		"order":  byID("Order", func(id string) Object { return s.order(c, id) }),
+		"orders": connection(),
+		"location": resolver(func(f field) any {
+			return Object{"id": cmp.Or(text(f.args, "id"), gid("Location", 1)), "name": "Lab", "isActive": true}
+		}),
 		"productVariant":  byID("ProductVariant", func(id string) Object { return variant(id, "DEMO-1") }),
 		"productVariants": search(variant),
 		"inventoryItems":  search(item),
@@ -148,7 +151,7 @@ func (s shopify) order(c *Call, id string) Object {
 			o["cancelledAt"], o["cancellation"] = stamp(e.At), Object{"staffNote": e.Fields["staffNote"]}
 		}
 	}
-	return o
+	return s.soldLines(o, refunds)
 }
 
 func (shopify) transaction(id any, kind string, state State, amount, currency string) Object {

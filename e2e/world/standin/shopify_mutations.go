@@ -91,6 +91,8 @@ func (s shopify) refundCreate(_ *Call, args Object) mutation {
 		m.invalid = "orderId and one transaction with orderId, amount, gateway and the kind REFUND are needed."
 	case idIn("OrderTransaction", t["parentId"]) != order:
 		m.refused = userError("INVALID", "Unable to find parent transaction")
+	default:
+		m.refused = refusedLine(in)
 	}
 	return m
 }

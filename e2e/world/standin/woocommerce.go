@@ -34,6 +34,7 @@ func (w wooCommerce) Routes() map[string]Route {
 	for _, path := range []string{"/{id}", "/{product}/variations/{id}"} {
 		routes["GET"+products+path] = func(c *Call) Answer { return ok(w.product(c, c.PathValue("id"))) }
 		routes["PUT"+products+path] = w.adjust
+		routes["POST"+products+path] = w.adjust
 	}
 	return routes
 }
@@ -62,10 +63,10 @@ func (w wooCommerce) refund(c *Call) Answer {
 	switch {
 	case whole(c.PathValue("order")) < 1:
 		return w.Refusal(NotFound)
-	case !positive(typed[string](in, "amount")):
+	case !positive(typed[string](in, "amount")) && (in["amount"] != "0" || in["line_items"] == nil):
 		return w.error(400, "rest_invalid_param", "amount is not a positive number of type string.")
 	}
-	made := c.Make("", Effect{Kind: "refund", Subject: c.PathValue("order"), Fields: in})
+	made := c.Make("", Effect{Kind: "refund", Subject: c.PathValue("order"), Fields: refundLines(c, typed[Object](w.order(c).Body), in)})
 	if made.Refused != 0 {
 		return w.Refusal(made.Refused)
 	}
@@ -77,8 +78,9 @@ func (wooCommerce) show(e Effect) Object {
 	if e.State == Pending {
 		e.Fields = merged(e.Fields, Object{"api_refund": false, "meta_data": nil})
 	}
+	list := func(name string) []any { return append([]any{}, typed[[]any](e.Fields, name)...) }
 	return Object{"id": e.ID, "amount": e.Fields["amount"], "reason": text(e.Fields, "reason"), "refunded_payment": text(e.Fields, "api_refund") != "false",
-		"date_created_gmt": e.At.UTC().Format("2006-01-02T15:04:05"), "line_items": []any{}, "meta_data": append([]any{}, typed[[]any](e.Fields, "meta_data")...)}
+		"date_created_gmt": e.At.UTC().Format("2006-01-02T15:04:05"), "line_items": list("line_items"), "shipping_lines": list("shipping_lines"), "fee_lines": list("fee_lines"), "meta_data": list("meta_data")}
 }
 
 func (wooCommerce) ByHand(r HandRefund) Effect {
@@ -105,7 +107,7 @@ func (w wooCommerce) order(c *Call) Answer {
 	for _, e := range c.Find("order", c.PathValue("order")) {
 		o = merged(o, e.Fields)
 	}
-	return ok(o)
+	return ok(withPiecesOut(c, o))
 }
 
 func (w wooCommerce) changeOrder(c *Call) Answer { return w.set(c, c.object()) }
@@ -114,7 +116,7 @@ func (w wooCommerce) changeOrder(c *Call) Answer { return w.set(c, c.object()) }
 func (w wooCommerce) trash(c *Call) Answer { return w.set(c, Object{"status": "trash"}) }
 
 func (w wooCommerce) set(c *Call, fields Object) Answer {
-	if made := c.Make("", Effect{Kind: "order", Subject: c.PathValue("order"), Fields: fields}); made.Refused != 0 {
+	if made := c.Make("", Effect{Kind: "order", Subject: c.PathValue("order"), Fields: changeMoves(c, typed[Object](w.order(c).Body), fields)}); made.Refused != 0 {
 		return w.Refusal(made.Refused)
 	}
 	return w.order(c)
@@ -130,7 +132,7 @@ func (w wooCommerce) batch(c *Call) Answer {
 
 // product is an article that began with 100 in stock.
 func (wooCommerce) product(c *Call, id string) Object {
-	stock, meta := int64(100), []any{}
+	stock, meta := 100+movedByOrders(c, "", "product", id), []any{}
 	for _, e := range movements(c, id) {
 		stock, meta = stock+whole(text(e.Fields, "inventory_delta")), append(meta, typed[[]any](e.Fields, "meta_data")...)
 	}

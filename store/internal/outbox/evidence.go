@@ -10,7 +10,7 @@ const sqlLedgerByEvidence = `INSERT INTO ledger (effect_key, order_id, effect_ty
 	ON CONFLICT (effect_key) DO NOTHING`
 
 // Remember records that a ticket's effect happened at its target: the ledger row and, unless the ticket has ended, 'done'.
-// It names no token, because a late success is still a success. how is "remote" or "by hand". It returns Done, or
+// It names no token, because a late success is still a success. how is "remote", "by hand" or "shop". It returns Done, or
 // AlreadyDone if the ledger had the key. For a ticket that had ended it returns TooLate if the ledger row is new, else Lost.
 func (tx *Tx) Remember(ticket int64, ledgerType, how string) (Settled, error) {
 	seq, err := tx.sql.Seq()

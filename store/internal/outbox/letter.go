@@ -12,12 +12,13 @@ type Letter struct {
 	Key  string `json:"-"` // the idempotency key in its form for the wire
 	Body []byte `json:"-"`
 
-	Method string            `json:"method"`
-	URL    string            `json:"url"` // without the query, which may hold a secret
-	Header map[string]string `json:"header"`
-	Mapped bool              `json:"mapped,omitempty"`    // its body is in a vendor's own format
-	Own    bool              `json:"own_place,omitempty"` // its path names the ticket's payment or article
-	For    string            `json:"for"`                 // the target's address when it was frozen
+	Method   string            `json:"method"`
+	URL      string            `json:"url"` // without the query, which may hold a secret
+	Header   map[string]string `json:"header"`
+	Mapped   bool              `json:"mapped,omitempty"`    // its body is in a vendor's own format
+	Own      bool              `json:"own_place,omitempty"` // its path names the ticket's payment or article
+	Restocks bool              `json:"restocks,omitempty"`  // it is a refund that puts its goods back into stock
+	For      string            `json:"for"`                 // the target's address when it was frozen
 }
 
 // Outgoing is a ticket as a target's client sees it, to make its letter or to look it up.
@@ -26,6 +27,7 @@ type Outgoing struct {
 	LedgerType string // the effect's name in the ledger
 	CreatedAt  int64  // Unix milliseconds
 	SaleRefs   string // the vendor's ids of its order, as a JSON object; "" if it names none
+	Goods      string // the goods of a refund or a release as a JSON object, which the shop's layer adds; or ""
 	Shop       string // see Tx.Shop
 	Retired    int    // how many keys of this ticket were retired; each makes the next key another one
 	Key        string // of its frozen letter; "" before the first send
@@ -109,7 +111,7 @@ func (tx *Tx) freeze(b Begin) (l Letter, ours bool, err error) {
 			return l, true, err
 		}
 		if doubt || l.Key == "" || !was.Mapped && !l.Mapped {
-			l.Key, l.Body = was.Key, was.Body
+			l.Key, l.Body, l.Restocks = was.Key, was.Body, was.Restocks
 		}
 	}
 	l.For = b.Address

@@ -29,7 +29,7 @@ func (tx *Tx) planCancel(b *OrderBook, a MoneyAct, _ book.Question) (p plannedAc
 	if b.OwedAll() {
 		return p, &PartRefusal{Code: "nothing", Why: "this order is cancelled already"}
 	}
-	can, err := tx.CanRestock()
+	can, err := tx.CanRestockOrder(b.OrderID)
 	if err != nil {
 		return p, err
 	}

@@ -67,7 +67,7 @@ func (tx *Tx) follow(orderID string) error {
 			return err
 		}
 	}
-	for _, step := range []func(*OrderBook) error{tx.parkRefunds, tx.stopGoods, tx.followDebt, tx.handOn, tx.indexQuestions} {
+	for _, step := range []func(*OrderBook) error{tx.leaveLines, tx.restockAwaited, tx.parkRefunds, tx.stopGoods, tx.followDebt, tx.handOn, tx.indexQuestions} {
 		if err := step(b); err != nil {
 			return err
 		}

@@ -22,6 +22,9 @@ func (h hooks) BeforeInsert(tickets []outbox.NewTicket) error {
 }
 
 func (h hooks) Inserted(tickets []outbox.NewTicket, firstSeq int64) error {
+	if err := h.tx.touchShopLines(tickets); err != nil {
+		return err
+	}
 	return h.tx.rulesOnDecided(tickets, firstSeq)
 }
 

@@ -17,6 +17,14 @@ func (tx *Tx) CanRestock() (bool, error) {
 	return !t.Real() || t.Address != "", err
 }
 
+// CanRestockOrder is CanRestock for an order, whose refund may do without a release.
+func (tx *Tx) CanRestockOrder(orderID string) (bool, error) {
+	if can, err := tx.CanRestock(); err != nil || can {
+		return can, err
+	}
+	return tx.RefundRestocks(orderID)
+}
+
 // ReleaseKeys are the keys under which a part puts stock back: "release:ORD-1:SKU-9:ID".
 func (p Part) ReleaseKeys(orderID string) (keys []string) {
 	for _, l := range p.Lines {
@@ -33,7 +41,7 @@ const quantityPlaces = 5
 // planLines checks the articles of a new return, and adds how much of each returns to the stock. Goods that have not gone
 // out yet always do, and no more than went out. At the till they are out before their ticket is done.
 func (tx *Tx) planLines(b *OrderBook, typed []PartLine, restock bool) ([]book.Line, error) {
-	can, err := tx.CanRestock()
+	can, err := tx.CanRestockOrder(b.OrderID)
 	var all []book.Line
 	for _, l := range typed {
 		i := slices.IndexFunc(b.Articles, func(a book.Article) bool { return a.SKU == l.SKU })
@@ -68,24 +76,31 @@ func (tx *Tx) inLedger(key string) (bool, error) {
 const sqlAwaitStock = `UPDATE returns SET awaits_stock = $3 WHERE order_id = $1 AND effect_key = $2 AND awaits_stock <> $3`
 
 // restock puts a return's releases on the rail. That of a line which has not gone out waits for it: the line may be rejected.
+// All wait for a refund that may restock by itself.
 func (tx *Tx) restock(orderID string, r book.Return) error {
-	if len(r.Lines) == 0 {
+	back := slices.DeleteFunc(slices.Clone(r.Lines), func(l book.Line) bool { return l.PutBack.IsZero() })
+	if len(back) == 0 {
 		return nil
 	}
 	sale, err := tx.saleRefs(orderID)
 	if err != nil {
 		return err
 	}
+	way, err := tx.wayBackOf(orderID, r)
+	if err != nil {
+		return err
+	}
 	awaits := 0
-	for _, l := range r.Lines {
-		if l.PutBack.IsZero() {
-			continue
-		}
+	for _, l := range back {
+		key, added := outbox.Key(outbox.LedgerRelease, orderID, l.SKU, r.ID), 0
 		out, err := tx.inLedger(outbox.Key(outbox.LedgerInventory, orderID, l.SKU))
-		if out {
-			_, err = tx.InsertTickets(outbox.NewTicket{OrderID: orderID, EffectType: outbox.TicketInventoryRelease, Payload: sale.releasePayload(l), Key: outbox.Key(outbox.LedgerRelease, orderID, l.SKU, r.ID)})
+		if out && !way.waits {
+			added, err = tx.InsertTickets(outbox.NewTicket{OrderID: orderID, EffectType: outbox.TicketInventoryRelease, Payload: sale.releasePayload(l), Key: key})
 		} else {
 			awaits = 1
+		}
+		if err == nil && added > 0 {
+			err = tx.sendBack(key, way)
 		}
 		if err != nil {
 			return err
@@ -110,40 +125,49 @@ func (tx *Tx) saleRefs(orderID string) (ids vendorIDs, err error) {
 	return ids, err
 }
 
-// releasePayload takes the vendor's ids from the sale, since the line's own ticket may have been pruned.
-func (ids vendorIDs) releasePayload(l book.Line) string {
-	refs := ids.Refs
+func (ids vendorIDs) ofLine(sku string) (refs map[string]string) {
 	for _, sold := range ids.Lines {
-		if sold.SKU == l.SKU && len(sold.Refs) > 0 {
+		if sold.SKU == sku && len(sold.Refs) > 0 {
 			refs = sold.Refs
 		}
 	}
-	text, _ := json.Marshal(struct {
-		PartLine
-		Refs map[string]string `json:"refs,omitempty"`
-	}{PartLine{SKU: l.SKU, Quantity: quantityOf(l.PutBack)}, refs})
+	return refs
+}
+
+// releasePayload takes the vendor's ids from the sale, since the line's own ticket may have been pruned.
+func (ids vendorIDs) releasePayload(l book.Line) string {
+	refs := ids.ofLine(l.SKU)
+	if refs == nil {
+		refs = ids.Refs
+	}
+	text, _ := json.Marshal(goodsLine{PartLine{SKU: l.SKU, Quantity: quantityOf(l.PutBack)}, refs})
 	return string(text)
 }
 
-// By returns_awaiting: the orders of these tickets in which a release waits for its line.
+// By returns_awaiting: the orders of these lines in which a release waits.
 const sqlAwaitingStock = `SELECT DISTINCT aggregate_id || '' FROM outbox WHERE id IN (SELECT value FROM json_each($1))
-	AND EXISTS (SELECT 1 FROM returns AS r WHERE r.order_id = outbox.aggregate_id AND r.awaits_stock = 1)`
+	AND effect_type || '' = '` + outbox.TicketInventorySync + `' AND EXISTS (SELECT 1 FROM returns AS r WHERE r.order_id = outbox.aggregate_id AND r.awaits_stock = 1)`
 
 // restockAwaiting is told of tickets that have become done.
 func (tx *Tx) restockAwaiting(ids []int64) error {
 	orders, err := engine.Collect(tx.sql, sqlAwaitingStock, []any{engine.IDList(ids)}, engine.ScanText)
 	for _, orderID := range orders {
 		b, err := ReadBook(tx, orderID)
-		if err != nil {
-			return err
-		}
-		for _, r := range b.Rows.Returns {
-			if err == nil && b.awaiting[r.Key] {
-				err = tx.restock(orderID, r)
-			}
+		if err == nil {
+			err = tx.restockAwaited(b)
 		}
 		if err != nil {
 			return err
+		}
+	}
+	return err
+}
+
+// restockAwaited makes the releases that have waited for their line or their refund.
+func (tx *Tx) restockAwaited(b *OrderBook) (err error) {
+	for _, r := range b.Rows.Returns {
+		if err == nil && b.awaiting[r.Key] {
+			err = tx.restock(b.OrderID, r)
 		}
 	}
 	return err

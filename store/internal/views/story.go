@@ -40,6 +40,8 @@ type Story struct {
 	Moved   map[string]bool `json:"-"` // the keys of the tickets that have changed a level in this file
 	Stocked map[string]bool `json:"-"` // the SKUs whose levels this file keeps now
 
+	AwaitsRefund bool `json:"-"` // returned goods go back into stock with a refund that has not ended
+
 	OnServer bool `json:"-"` // the story was read from PostgreSQL
 }
 
@@ -120,6 +122,9 @@ func (tx *Tx) moneyStory(s *Story, orderID string) error {
 		return err
 	}
 	s.Money = &b.Statement
+	if s.AwaitsRefund, err = shop.AwaitsRefund(tx.shopTx, b); err != nil {
+		return err
+	}
 	if s.Order == nil || !s.Order.Compensating && !slices.ContainsFunc(b.Rows.Returns, shop.IsPart) {
 		return nil
 	}

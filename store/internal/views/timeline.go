@@ -80,6 +80,10 @@ func (s *Story) timeline() []Moment {
 		add(e.Seq, e.OccurredAt, "effect", e.EffectType+" "+e.EffectKey+" went out", "effect", "", "Key", e.EffectKey)
 	}
 	for _, l := range s.Ledger {
+		if l.How == shop.ByShop {
+			add(l.Seq, l.CreatedAt, "ledger", l.EffectKey+" left to the shop, which has moved this stock itself", "ledger_shop", "", "Key", l.EffectKey)
+			continue
+		}
 		add(l.Seq, l.CreatedAt, "ledger", fmt.Sprintf("%s noted as done (%s)", l.EffectKey, l.How), "ledger_"+s.How(l), "", "Key", l.EffectKey)
 	}
 	s.tellMoney(add)

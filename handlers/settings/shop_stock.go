@@ -1,0 +1,77 @@
+package settings
+
+import (
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+
+	"comanda/handlers/source"
+	"comanda/store"
+)
+
+// shopStocks says for each source which targets are the very shop that has taken the stock of its orders.
+func shopStocks(sources []source.Config, targets []TargetConfig) (all []store.ShopStock, err error) {
+	for _, s := range sources {
+		stock := store.ShopStock{Source: s.Name}
+		for _, t := range targets {
+			at := map[string]*string{store.LedgerInventory: &stock.Inventory, store.LedgerRelease: &stock.Release, store.LedgerRefund: &stock.Refund}[store.Family(t.Name)]
+			if at == nil || at == &stock.Refund && t.Table().Restocks == "" || slices.ContainsFunc(targets, t.deniesStock) {
+				continue
+			}
+			own := t.ownSources(sources)
+			if len(own) > 1 && t.Name == store.LedgerInventory {
+				return nil, fmt.Errorf("sources %s: comanda can't tell which is the shop of [inventory], so a sale might count twice: give each its own url, or write takes-stock = false into those whose sales that shop does not count", strings.Join(own, " and "))
+			}
+			if slices.Contains(own, s.Name) && (len(own) == 1 || s.URL != "") {
+				*at = t.URL
+			}
+		}
+		all = append(all, stock)
+	}
+	return all, nil
+}
+
+func isFalse(b *bool) bool { return b != nil && !*b }
+
+// deniesStock reports whether another target is the same shop, and says that it takes no stock by itself.
+func (t TargetConfig) deniesStock(other TargetConfig) bool {
+	return isFalse(other.Table().TakesStock) && other.Table().Vendor == t.Table().Vendor && t.Dialect != nil && sameShop(other.Dialect.At.Base(), t.Dialect.At.Base())
+}
+
+// ownSources names the sources that take their own stock and may be the target's shop: those of its vendor at its address,
+// or else those of its vendor without an address.
+func (t TargetConfig) ownSources(sources []source.Config) (names []string) {
+	var unplaced []string
+	placed := false
+	for _, s := range sources {
+		if vendor := t.Table().Vendor; vendor == "" || vendor != vendorOf(s) {
+			continue
+		}
+		here := s.URL != "" && sameShop(s.URL, t.Dialect.At.Base())
+		switch placed = placed || here; {
+		case isFalse(s.TakesStock):
+		case here:
+			names = append(names, s.Name)
+		case s.URL == "":
+			unplaced = append(unplaced, s.Name)
+		}
+	}
+	if placed {
+		return names
+	}
+	return unplaced
+}
+
+// sameShop compares two addresses as people write them: with or without www, https and a last slash.
+func sameShop(a, b string) bool {
+	plain := func(address string) string {
+		u, err := url.Parse(address)
+		if err != nil {
+			return address
+		}
+		host := strings.TrimSuffix(strings.TrimSuffix(strings.ToLower(u.Host), ":443"), ":80")
+		return strings.TrimPrefix(host, "www.") + strings.TrimRight(u.Path, "/")
+	}
+	return plain(a) == plain(b)
+}

@@ -1,0 +1,122 @@
+package shop
+
+import (
+	"encoding/json"
+	"strings"
+
+	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
+)
+
+// ByShop is the ledger's word for a movement of stock that the order's own shop has made: at its checkout, or with a refund.
+const ByShop = "shop"
+
+// ShopStock is a source whose shop takes the stock of its own orders. Each address is that of a target which is the same
+// shop, or "". Refund names only a target whose refunds put stock back.
+type ShopStock struct{ Source, Inventory, Release, Refund string }
+
+const sqlSetShopStock = `INSERT INTO shop_stocks (source, inventory_url, release_url, refund_url) VALUES ($1, $2, $3, $4)
+	ON CONFLICT (source) DO UPDATE SET inventory_url = excluded.inventory_url, release_url = excluded.release_url, refund_url = excluded.refund_url`
+
+// SetShopStocks records these sources for all processes of the file. It keeps the others, whose orders may still come back.
+func (tx *Tx) SetShopStocks(all []ShopStock) error {
+	for _, s := range all {
+		if _, err := tx.sql.Exec(sqlSetShopStock, s.Source, outbox.Address(s.Inventory), outbox.Address(s.Release), outbox.Address(s.Refund)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// stockPlaces says where an order's stock moves, by the present targets.
+type stockPlaces struct {
+	lines, releases, refunds bool // that target is the order's own shop, which has taken the stock; its refunds restock
+	otherLines, otherRelease bool // that target is another warehouse
+}
+
+// sqlShopStockOf finds the source by the order's id, since a decision adds its tickets before its sale.
+const (
+	sqlShopStockOf = `SELECT inventory_url, release_url, refund_url FROM shop_stocks WHERE source = $1 AND length(inventory_url || release_url || refund_url) > 0`
+	sqlSoldBy      = `SELECT 1 FROM sales WHERE order_id = $1 AND source = $2`
+)
+
+func (tx *Tx) shopStockOf(orderID string) (s ShopStock, found bool, err error) {
+	if s.Source, _, found = strings.Cut(orderID, "/"); found {
+		found, err = tx.sql.Find(sqlShopStockOf, []any{s.Source}, &s.Inventory, &s.Release, &s.Refund)
+	}
+	return s, found, err
+}
+
+// placesOf is the zero value for an order whose shop is no target.
+func (tx *Tx) placesOf(orderID string) (at stockPlaces, err error) {
+	s, found, err := tx.shopStockOf(orderID)
+	if found {
+		found, err = tx.sql.Find(sqlSoldBy, []any{orderID, s.Source}, new(int64))
+	}
+	if err != nil || !found {
+		return at, err
+	}
+	targets, err := tx.Targets()
+	for _, t := range targets {
+		switch {
+		case !t.Real() || t.Address == "":
+		case t.Name == outbox.LedgerInventory:
+			at.lines, at.otherLines = t.Address == s.Inventory, t.Address != s.Inventory
+		case t.Name == outbox.LedgerRelease:
+			at.releases, at.otherRelease = t.Address == s.Release, t.Address != s.Release
+		case outbox.Family(t.Name) == outbox.LedgerRefund && t.Address == s.Refund:
+			at.refunds = true
+		}
+	}
+	return at, err
+}
+
+// LeftToShop reports whether a ticket is a line whose stock the inventory target has taken by itself, at its checkout.
+func (tx *Tx) LeftToShop(t outbox.Ticket) (bool, error) {
+	if !isOwnLine(t) {
+		return false, nil
+	}
+	at, err := tx.placesOf(t.AggregateID)
+	return at.lines, err
+}
+
+// isOwnLine tells the lines of a decision from the movements that other programs add.
+func isOwnLine(t outbox.Ticket) bool {
+	var line struct{ SKU string }
+	return t.EffectType == outbox.TicketInventorySync && json.Unmarshal([]byte(t.Payload), &line) == nil && t.Key == outbox.Key(outbox.LedgerInventory, t.AggregateID, line.SKU)
+}
+
+// touchShopLines has the new lines of a shop that keeps the stock settled before their transaction ends.
+func (tx *Tx) touchShopLines(tickets []outbox.NewTicket) error {
+	for i, t := range tickets {
+		if t.EffectType != outbox.TicketInventorySync || i > 0 && t.OrderID == tickets[i-1].OrderID && t.EffectType == tickets[i-1].EffectType {
+			continue
+		}
+		s, _, err := tx.shopStockOf(t.OrderID)
+		if err != nil {
+			return err
+		}
+		if s.Inventory != "" {
+			tx.touch(t.OrderID)
+		}
+	}
+	return nil
+}
+
+// By outbox_order_id.
+const sqlUnbegunLines = `SELECT ` + outbox.TicketColumns + ` FROM outbox WHERE aggregate_id = $1 AND +` + isUnbegun + ` ORDER BY +id`
+
+// leaveLines settles the waiting lines that are left to the shop.
+func (tx *Tx) leaveLines(b *OrderBook) error {
+	at, err := tx.placesOf(b.OrderID)
+	if err != nil || !at.lines {
+		return err
+	}
+	waiting, err := engine.Collect(tx.sql, sqlUnbegunLines, []any{b.OrderID}, outbox.ScanTicket)
+	for _, t := range waiting {
+		if err == nil && isOwnLine(t) {
+			_, err = tx.Remember(t.ID, outbox.LedgerInventory, ByShop)
+		}
+	}
+	return err
+}
