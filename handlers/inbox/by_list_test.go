@@ -102,7 +102,7 @@ func run(t *testing.T, b *Inbox) (stop func()) {
 // timedShop is a shop whose time since the boot is virtual too, so that it sees no step of the clock.
 func timedShop(t *testing.T, s *Source) *rig {
 	boot := time.Now()
-	return newShopOn(t, store.Options{Boot: func() (string, int64) { return "first", time.Since(boot).Milliseconds() }}, s)
+	return newShopOn(t, store.Options{Synchronous: "OFF", Boot: func() (string, int64) { return "first", time.Since(boot).Milliseconds() }}, s)
 }
 
 // running is a shop whose inbox has run for half a minute.
@@ -275,7 +275,7 @@ func (v *idleVendor) RoundTrip(r *http.Request) (*http.Response, error) {
 	case strings.Contains(r.URL.Path, "wp-json"):
 		fmt.Fprint(w, `[]`)
 	default:
-		fmt.Fprint(w, `{"orders":[],"data":[],"receipts":[],"purchases":[],"results":[],"paging":{"total":0,"offset":0,"limit":30}}`)
+		fmt.Fprint(w, `{"orders":[],"data":[],"receipts":[],"purchases":[],"results":[],"disputes":[],"paging":{"total":0,"offset":0,"limit":30}}`)
 	}
 	return w.Result(), nil
 }
@@ -298,7 +298,7 @@ func TestIdleDayByList(t *testing.T) {
 		if c.URL == "" {
 			c.URL = "https://shop.example"
 		}
-		synctest.Test(t, func(t *testing.T) {
+		day := func(t *testing.T) {
 			var api idleVendor
 			s, err := OpenSource(c, &api)
 			if err != nil {
@@ -311,6 +311,7 @@ func TestIdleDayByList(t *testing.T) {
 			if t.Logf("%-14s %d requests a day", preset, n); n < 1440 || n > 3000 || r.value(`SELECT pull_error FROM sources`) != "" {
 				t.Errorf("the list ended with %q", r.value(`SELECT pull_error FROM sources`))
 			}
-		})
+		}
+		t.Run(preset, func(t *testing.T) { synctest.Test(t, day) })
 	}
 }
