@@ -54,7 +54,7 @@ var notForPrograms = []string{
 	"GET /rail/confirm", "GET /waiting/confirm", "GET /attention/confirm", "POST /attention/settle", "POST /attention/undo", "POST /rail/undo", "POST /waiting/undo",
 	"GET /login", "POST /login", "POST /logout", "GET /sessions", "POST /sessions",
 	"GET /orders/:id/slip", "GET /settings", "GET /settings/logo", "GET /settings/shop", "GET /settings/edit",
-	"POST /settings/shop", "POST /settings/edit", "POST /settings/test", "POST /settings/accounts", "POST /settings/tokens",
+	"POST /settings/shop", "POST /settings/edit", "POST /settings/test", "POST /settings/live", "POST /settings/apply", "POST /settings/accounts", "POST /settings/tokens",
 }
 
 // fullRig has all that a server can have.

@@ -48,10 +48,14 @@ type Appliance struct {
 // is answered or sent before Run. After an error no setting is recorded and nothing is open, but the database may have
 // been made or upgraded. A wrong setting is a *settings.UsageError. ctx bounds the start alone.
 func New(ctx context.Context, c settings.ServeConfig, env Env) (*Appliance, error) {
-	a := &Appliance{env: env.withDefaults(), server: &server{config: c}, config: settings.RelayConfig{
+	return newServer(c, env, nil).start(ctx)
+}
+
+// newServer is an appliance that is yet to start. Without a host it has listeners of its own, and is never restarted.
+func newServer(c settings.ServeConfig, env Env, h *host) *Appliance {
+	return &Appliance{env: env.withDefaults(), server: &server{config: c, host: h}, config: settings.RelayConfig{
 		DB: c.DB, Schedule: c.Schedule, Batch: c.Batch, Lease: c.Lease, Workers: c.Workers, Remote: c.Remote, Home: c.Home, Log: c.Log,
 	}}
-	return a.start(ctx)
 }
 
 // NewRelay is New for a relay without a server.

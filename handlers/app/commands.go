@@ -1,6 +1,7 @@
 package app
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -81,11 +82,7 @@ func (e Env) serve(ctx context.Context, c settings.ServeConfig) error {
 		cli.OutliveReaders()
 		upkeep.LimitMemory()
 	}
-	a, err := New(ctx, c, e)
-	if err != nil {
-		return err
-	}
-	return a.runAloud(ctx, cli.Words{}, nil)
+	return e.host(ctx, c)
 }
 
 func (e Env) relay(ctx context.Context, c settings.RelayConfig) error {
@@ -96,7 +93,7 @@ func (e Env) relay(ctx context.Context, c settings.RelayConfig) error {
 	if err != nil {
 		return err
 	}
-	return a.runAloud(ctx, cli.Words{}, nil)
+	return a.runAloud(ctx, cli.Words{}, true, nil)
 }
 
 // Throwaway serves a file that goes when the program stops, for a demo or a proof. It speaks to a terminal in words, and
@@ -112,14 +109,14 @@ func Throwaway(ctx context.Context, c settings.ServeConfig, env Env, words cli.W
 	if err != nil {
 		return err
 	}
-	return a.runAloud(ctx, words, opened)
+	return a.runAloud(ctx, words, true, opened)
 }
 
-// runAloud is Run with a banner and a farewell. opened is nil unless the file is thrown away.
-func (a *Appliance) runAloud(ctx context.Context, words cli.Words, opened func(base string) error) error {
+// runAloud is Run with a farewell, and with a banner at a process's first start. opened is nil unless the file is thrown away.
+func (a *Appliance) runAloud(ctx context.Context, words cli.Words, first bool, opened func(base string) error) error {
 	stderr, shown := a.env.Stderr, a.server != nil && a.env.process != nil && a.env.process.logsShown
 	err := a.run(ctx, func(ctx context.Context) error {
-		if shown {
+		if shown && first {
 			cli.Banner(stderr, a.banner(ctx, words, opened != nil))
 		}
 		if opened != nil {
@@ -127,11 +124,16 @@ func (a *Appliance) runAloud(ctx context.Context, words cli.Words, opened func(b
 				return err
 			}
 		}
-		if <-ctx.Done(); shown {
+		if <-ctx.Done(); shown && !errors.Is(context.Cause(ctx), errRestart) {
 			fmt.Fprintln(stderr, words.Text("stopping"))
 		}
 		return nil
 	})
+	if errors.Is(err, errRestart) && ctx.Err() == nil {
+		return cmp.Or(a.Close(), err)
+	} else if errors.Is(err, errRestart) {
+		err = nil
+	}
 	if a.overdue {
 		fmt.Fprintln(stderr, words.Text("overdue"))
 	}

@@ -25,6 +25,9 @@ import (
 // server is the deciding half of an appliance.
 type server struct {
 	config    settings.ServeConfig
+	host      *host // nil in an appliance that is not restarted
+	board     *endpoint.Board
+	pages     *console.Console
 	keys      keys.Set
 	endpoints []endpoint.Endpoint
 	model     *classify.Model // nil without one
@@ -42,10 +45,15 @@ func (a *Appliance) openDoors(ctx context.Context) (err error) {
 	if err := s.config.CheckServices(effects.CheckAddress); err != nil {
 		return err
 	}
-	if s.endpoints, err = endpoint.Listen(a.env.Listen).Open(s.config.Addresses()); err != nil {
+	if s.host != nil {
+		s.board = s.host.board
+	} else {
+		s.board = endpoint.NewBoard(a.env.Listen)
+		a.opened(func() error { s.board.Close(0); return nil })
+	}
+	if s.endpoints, err = s.board.Open(s.config.Addresses(), s.config.TLS.Cert != ""); err != nil {
 		return err
 	}
-	a.opened(func() error { endpoint.Close(s.endpoints); return nil })
 	if c := s.config.Classify; c.URL != "" { // a trial: the real one needs the database, which a wrong token must not upgrade
 		if _, err := classify.Open(classify.Options{Config: c}); err != nil {
 			return settings.Usage(err)
@@ -64,12 +72,10 @@ func (a *Appliance) buildServer() (err error) {
 		}
 	}
 	s.backups = upkeep.NewBackups(a.db, c.Backup.Dir, c.Backup.Every, c.Backup.Keep, a.log)
-	pages := console.New(a.consoleOptions())
-	a.opened(pages.Close)
-	s.handlers = handlers.New(a.handlerOptions(pages))
+	s.pages = console.New(a.consoleOptions())
+	a.opened(s.pages.Close)
+	s.handlers = handlers.New(a.handlerOptions(s.pages))
 	a.opened(s.handlers.Close)
-	endpoint.Use(s.endpoints, []*http.Server{s.handlers.HTTPServer(), s.handlers.WebhookServer()}, s.keys.TLS())
-	s.endpoints[0].Server.RegisterOnShutdown(pages.EndStreams)
 	if a.env.Lab.Break != nil && a.watchdog.Loop != nil {
 		a.watchdog.Loop = besideGame{a.watchdog.Loop}
 	}
@@ -82,6 +88,11 @@ func (a *Appliance) buildServer() (err error) {
 		}
 	}
 	return nil
+}
+
+// servers are those of the configured addresses, in their order.
+func (s *server) servers() []*http.Server {
+	return []*http.Server{s.handlers.HTTPServer(), s.handlers.WebhookServer()}
 }
 
 // besideGame is the demo's loop. It lacks the gateway's address on purpose, since the game's own relay sends the refunds.
@@ -154,6 +165,9 @@ func (a *Appliance) consoleOptions() console.Options {
 		Presets: creditlist.Presets(c.Sources)}
 	if c.Start != nil { // settings that were made in code are not read from comanda.toml, so editing it would change nothing
 		opt.Setup = c.Editor(a.db, effects.CheckAddress, a.env.tryAlert)
+	}
+	if h := a.server.host; h != nil && c.Start != nil && c.Start.Line != nil && c.Start.Line.Again != nil {
+		opt.Restart, opt.Memory = h.restart, &h.memory
 	}
 	if sample := a.env.Lab.Sample; sample != nil {
 		opt.Sample = func(ctx context.Context) (string, error) { return sample(ctx, a.URL()) }

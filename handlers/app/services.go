@@ -8,7 +8,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"comanda/effects"
-	"comanda/handlers/endpoint"
 	"comanda/handlers/internal/systemd"
 	"comanda/handlers/receipt"
 	"comanda/handlers/settings"
@@ -57,7 +56,7 @@ func (a *Appliance) services() (all []service) {
 		a.watchdog.Feed, a.watchdog.Every = feed, manager.Every()
 	}
 	if s := a.server; s != nil {
-		all = append(all, func(ctx context.Context) error { return endpoint.Serve(ctx, s.endpoints, stopWithin-time.Second) })
+		all = append(all, a.serveHTTP)
 		add(s.handlers.Inbox().Run)
 		add(func(ctx context.Context) { s.keys.Watch(ctx, a.log)() })
 		add(s.backups.Run)
@@ -111,8 +110,9 @@ func (a *Appliance) report(ctx context.Context) {
 		wrong, _ := a.watchdog.Details()
 		return systemd.ServiceLine(ctx, a.db, wrong)
 	})
-	<-ctx.Done()
-	manager.Tell(systemd.ServiceStopping)
+	if <-ctx.Done(); !errors.Is(context.Cause(ctx), errRestart) {
+		manager.Tell(systemd.ServiceStopping)
+	}
 }
 
 // modes tells of each target whether it is real.

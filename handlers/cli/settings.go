@@ -2,6 +2,8 @@ package cli
 
 import (
 	"cmp"
+	"context"
+	"errors"
 	"fmt"
 	"net/url"
 	"slices"
@@ -81,5 +83,17 @@ func (s *session) asServer(f fileFlag, file string) (ServeConfig, *config.File, 
 }
 
 func (s *session) commandLine(args []string) *settings.CommandLine {
-	return &settings.CommandLine{Args: args, Environ: s.program.Environ, TargetNames: s.program.TargetNames, File: s.file, Try: s.program.Try}
+	return &settings.CommandLine{Args: args, Environ: s.program.Environ, TargetNames: s.program.TargetNames, File: s.file, Try: s.program.Try, Again: s.readAgain}
+}
+
+// readAgain takes the way of any start, up to the call that would serve.
+func (s *session) readAgain(ctx context.Context) (c ServeConfig, err error) {
+	var said strings.Builder
+	p := s.program
+	p.Stdout, p.Stderr = &said, &said
+	p.Serve = func(_ context.Context, config ServeConfig) error { c = config; return nil }
+	if Run(ctx, s.args, p); c.Start == nil {
+		return c, errors.New(strings.TrimPrefix(strings.TrimSpace(said.String()), "comanda: "))
+	}
+	return c, nil
 }

@@ -12,11 +12,6 @@ import (
 	"comanda/store"
 )
 
-// accessFault is the id of the message that says why an account or a token was not changed.
-type accessFault string
-
-func (f accessFault) Error() string { return string(f) }
-
 // refuseAccess shows an accessFault above the forms, and returns any other error.
 func (v *visit) refuseAccess(err error) error {
 	if errors.Is(err, store.ErrNoOwner) {
@@ -28,35 +23,19 @@ func (v *visit) refuseAccess(err error) error {
 	return err
 }
 
-// mayChangeAccess guards a change to an account, or to tokens if account is "". An open browser or a token is not enough
-// for it. A visitor at this machine who needs no login has no password to give.
-func (c *Console) mayChangeAccess(v *visit, account, password string) error {
-	you := access.VisitorOf(v.Context)
-	if you.ByToken() {
-		return refusal{http.StatusForbidden, "error.forbidden", ""}
+// mayChangeAccess guards a change to an account, or to tokens if account is "".
+func (c *Console) mayChangeAccess(v *visit, account string, f url.Values) error {
+	you, err := v.confirmPerson(f)
+	if err != nil || you == "" {
+		return err
 	}
-	if you.Account == "" {
-		return nil
-	}
-	err := v.view(func(tx *store.Tx) error {
+	return v.view(func(tx *store.Tx) error {
 		admin, _, err := tx.Account(access.Admin)
-		if admin.Role == store.RoleOperate && you.Account != access.Admin && you.Account != account {
+		if admin.Role == store.RoleOperate && you != access.Admin && you != account {
 			return accessFault("access.only_admin")
 		}
 		return err
 	})
-	if err == nil {
-		err = c.gate.Confirm(v.Request(), you.Account, password)
-	}
-	switch {
-	case errors.As(err, new(*access.TooManyTries)):
-		return accessFault("access.wait")
-	case errors.Is(err, access.ErrBusy):
-		return accessFault("login.busy")
-	case errors.Is(err, access.ErrWrongLogin):
-		return accessFault("access.not_yours")
-	}
-	return err
 }
 
 var userRoles = []string{store.RoleOperate, store.RoleView, store.RoleCashier}
@@ -77,7 +56,7 @@ func (c *Console) changeAccount(v *visit) error {
 	}
 	change, err := c.readAccountChange(v, f)
 	if err == nil {
-		err = c.mayChangeAccess(v, change.name, f.Get("yours"))
+		err = c.mayChangeAccess(v, change.name, f)
 	}
 	var notes []string
 	if err == nil {
@@ -154,7 +133,7 @@ func (c *Console) addToken(v *visit) error {
 	if access.CheckName(name) != "" {
 		return v.refuseAccess(accessFault("access.bad_name"))
 	}
-	if err := c.mayChangeAccess(v, "", f.Get("yours")); err != nil {
+	if err := c.mayChangeAccess(v, "", f); err != nil {
 		return v.refuseAccess(err)
 	}
 	token, secret := access.NewToken()

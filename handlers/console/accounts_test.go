@@ -29,7 +29,7 @@ func TestLastOperatorStays(t *testing.T) {
 	} {
 		seen := s.count(`SELECT coalesce(max(changed_at), 0) FROM accounts WHERE name = '` + step.name + `'`)
 		p := s.do("POST", "/settings/accounts", url.Values{"do": {step.do}, "name": {step.name}, "role": {step.role}, "seen": {fmt.Sprint(seen)},
-			"password": {goodPassword}, "again": {goodPassword}}).wants(303)
+			"password": {goodPassword}, "again": {goodPassword}, "yours": {goodPassword}}).wants(303)
 		s.do("GET", "/sessions", nil, func(r *http.Request) { r.Header.Set("Cookie", p.header.Get("Set-Cookie")) }).wants(200, step.says)
 	}
 	s.login("luis")

@@ -33,6 +33,10 @@ type Options struct {
 	Break   breakit.Game // of the demo; with nil there is no page /break
 	Backups Backups      // nil hides the button
 	Log     *slog.Logger // nil discards
+	// Restart has the server start anew once the running requests are answered. With nil, saved settings wait for a
+	// restart by hand.
+	Restart func(Restart)
+	Memory  *Memory // of the start before; may be nil
 }
 
 // Setting is one setting of the process. For a secret, Value only says that it is set.
@@ -58,8 +62,6 @@ type Console struct {
 	isCentre atomic.Bool    // it has a box; boxes are never removed
 	sells    atomic.Bool    // it has had an article for sale
 
-	flashes flashes
-
 	testedAlert testedAlert
 }
 
@@ -67,6 +69,9 @@ type Console struct {
 func New(opt Options) *Console {
 	if opt.Log == nil {
 		opt.Log = slog.New(slog.DiscardHandler)
+	}
+	if opt.Memory == nil {
+		opt.Memory = new(Memory)
 	}
 	if opt.Zone == nil {
 		opt.Zone = time.Local

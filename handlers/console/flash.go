@@ -52,7 +52,7 @@ func (v *visit) done(path, text string, back ...undo) error {
 // tell is done for a word with more parts.
 func (v *visit) tell(path string, f *flash) error {
 	f.key, f.reader = rand.Text(), access.VisitorOf(v.Context).Account
-	kept := &v.console.flashes
+	kept := &v.console.opt.Memory.flashes
 	kept.mu.Lock()
 	kept.all = append(slices.Delete(kept.all, 0, max(0, len(kept.all)+1-mostFlashes)), f)
 	kept.mu.Unlock()
@@ -66,7 +66,7 @@ func (v *visit) takeFlash() *flash {
 	if err != nil || v.Request().Method != http.MethodGet {
 		return nil
 	}
-	kept, reader := &v.console.flashes, access.VisitorOf(v.Context).Account
+	kept, reader := &v.console.opt.Memory.flashes, access.VisitorOf(v.Context).Account
 	kept.mu.Lock()
 	defer kept.mu.Unlock()
 	i := slices.IndexFunc(kept.all, func(f *flash) bool { return f.key == cookie.Value && f.reader == reader })

@@ -116,6 +116,8 @@ func (c *Console) setupRoutes() []access.Route {
 		c.route(http.MethodGet, "/settings/edit", access.Operate, c.setting),
 		c.post("/settings/shop", c.setLetterhead),
 		c.post("/settings/edit", c.changeSetting),
+		c.post("/settings/live", c.endTrial),
+		c.post("/settings/apply", c.applySettings),
 		c.post("/settings/test", c.testSetting),
 		c.post("/settings/accounts", c.changeAccount),
 		c.post("/settings/tokens", c.addToken),

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"net/http"
 	"net/url"
 	"strings"
@@ -20,6 +21,7 @@ import (
 type settingsSheet struct {
 	*setup.Overview // nil for the role view
 	Shop            store.Letterhead
+	Restarts        bool // the server can start anew by itself
 }
 
 // vendor is a preset with the name by which a shop knows it.
@@ -47,7 +49,7 @@ func vendors(kind string) (all []vendor) {
 
 // settings is GET /settings.
 func (c *Console) settings(v *visit) error {
-	var s settingsSheet
+	s := settingsSheet{Restarts: c.opt.Restart != nil}
 	if err := v.view(func(tx *store.Tx) (err error) { s.Shop, err = tx.Letterhead(); return err }); err != nil {
 		return err
 	}
@@ -140,7 +142,7 @@ func (c *Console) changeSetting(v *visit) error {
 		return store.ErrNotFound
 	}
 	ref := settingRef(v.QueryParams())
-	result, err := c.opt.Setup.Apply(v.Request().Context(), setup.Change{Ref: ref, Version: f.Get("version"), Inputs: f, Remove: f.Has("remove")})
+	result, err := c.applySetting(v, ref, f)
 	if f.Has("remove") {
 		f = nil
 	}
@@ -154,12 +156,82 @@ func (c *Console) changeSetting(v *visit) error {
 		return err
 	case result.Paste != nil:
 		return c.showSetting(v, http.StatusOK, settingSheet{Paste: result.Paste}, f)
-	case !result.Saved:
-		return v.done("/settings", v.lang.say("settings.unchanged"))
-	case result.Summary != "":
+	}
+	return v.settingsSaved("/settings", ref, result)
+}
+
+// applySetting saves a form. All but the alerts may move money, so saving them needs a password.
+func (c *Console) applySetting(v *visit, ref setup.Ref, f url.Values) (setup.Result, error) {
+	if form, err := c.opt.Setup.Form(ref); err == nil && form.State == setup.Managed && ref.Kind != setup.Alert {
+		if err := v.confirmSetting(f); err != nil {
+			return setup.Result{}, err
+		}
+	}
+	change := setup.Change{Ref: ref, Version: f.Get("version"), Inputs: maps.Clone(f), Remove: f.Has("remove")}
+	change.Inputs.Del("yours")
+	return c.opt.Setup.Apply(v.Request().Context(), change)
+}
+
+// confirmSetting is confirmPerson with a wrong password as a *setup.Refusal.
+func (v *visit) confirmSetting(f url.Values) error {
+	_, err := v.confirmPerson(f)
+	switch {
+	case errors.Is(err, accessFault("access.not_yours")):
+		return &setup.Refusal{Code: "password"}
+	case errors.As(err, new(accessFault)):
+		return &setup.Refusal{Code: "wait"}
+	}
+	return err
+}
+
+// settingsSaved puts a saved change into effect, and leads to a page.
+func (v *visit) settingsSaved(path string, ref setup.Ref, result setup.Result) error {
+	if !result.Saved {
+		return v.done(path, v.lang.say("settings.unchanged"))
+	}
+	if result.Summary != "" {
 		v.logOutside("settings changed", strings.TrimSpace("["+ref.Kind+"] "+ref.Name), result.Summary)
 	}
-	return v.done("/settings", v.lang.say("settings.saved"))
+	if v.console.opt.Restart == nil {
+		return v.done(path, v.lang.say("settings.saved"))
+	}
+	return v.restart(path, &flash{Text: v.lang.say("settings.in_effect")}, Restart{Undo: result.Undo})
+}
+
+// endTrial is POST /settings/live with source=NAME.
+func (c *Console) endTrial(v *visit) error {
+	f, err := v.form()
+	if err != nil {
+		return err
+	}
+	if c.opt.Setup == nil {
+		return store.ErrNotFound
+	}
+	var result setup.Result
+	ref := setup.Ref{Kind: setup.Source, Name: f.Get("source")}
+	if err = v.confirmSetting(f); err == nil {
+		result, err = c.opt.Setup.EndTrial(v.Request().Context(), ref.Name)
+	}
+	if err != nil {
+		return v.warnOfSettings(err)
+	}
+	return v.settingsSaved("/settings", ref, result)
+}
+
+// applySettings is POST /settings/apply. It starts anew with a file that a person has changed.
+func (c *Console) applySettings(v *visit) error {
+	f, err := v.form()
+	if err != nil {
+		return err
+	}
+	if c.opt.Setup == nil || c.opt.Restart == nil {
+		return store.ErrNotFound
+	}
+	if err := v.confirmSetting(f); err != nil {
+		return v.warnOfSettings(err)
+	}
+	v.logOutside("settings applied", "", "")
+	return v.restart("/settings", &flash{Text: v.lang.say("settings.applied")}, Restart{})
 }
 
 // logOutside logs an act outside the database. The act stands even if the operator log can't be written.

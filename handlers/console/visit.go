@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"sync"
 
 	"github.com/labstack/echo/v4"
 
@@ -156,23 +157,24 @@ func (v *visit) view(fn func(*store.Tx) error) error {
 
 // sheet is the data of a template.
 type sheet struct {
-	Page      string // its name in the navigation
-	Title     string
-	Path      string // this page's address, for its refresh and the language links
-	Live      bool   // the page reloads its <main> when the file changes
-	Every     int    // seconds between reloads without a change
-	Clock     string // the shop's time, from which a live page tells since when it has no answer
-	Lang      string
-	Languages []otherLanguage
-	Version   string
-	Query     string // in the search field
-	Sources   bool   // the navigation links to /sources
-	Centre    bool   // the navigation links to /centre
-	Sells     bool   // the till and the articles stand first in the navigation
-	Needs     string // the number of items that need a person; "" for none
-	Flash     *flash
-	You       access.Visitor
-	Body      any
+	Page       string // its name in the navigation
+	Title      string
+	Path       string // this page's address, for its refresh and the language links
+	Live       bool   // the page reloads its <main> when the file changes
+	Every      int    // seconds between reloads without a change
+	Clock      string // the shop's time, from which a live page tells since when it has no answer
+	Lang       string
+	Languages  []otherLanguage
+	Version    string
+	Query      string // in the search field
+	Sources    bool   // the navigation links to /sources
+	Centre     bool   // the navigation links to /centre
+	Sells      bool   // the till and the articles stand first in the navigation
+	Needs      string // the number of items that need a person; "" for none
+	Flash      *flash
+	You        access.Visitor
+	Confirmers func() ([]string, error) // for the template "yourpassword"
+	Body       any
 }
 
 type otherLanguage struct{ Code, Name string }
@@ -181,6 +183,7 @@ type otherLanguage struct{ Code, Name string }
 func (v *visit) show(status int, name string, s sheet) error {
 	r := v.Request()
 	s.Page, s.Lang, s.Version, s.You = name, v.lang.code, v.console.opt.Version, access.VisitorOf(v.Context)
+	s.Confirmers = sync.OnceValues(v.confirmers)
 	s.Clock = v.lang.time(v.console.opt.DB.Now().UnixMilli(), "2006-01-02T15:04:05.000")
 	v.Response().Header().Set("Comanda-Clock", s.Clock)
 	if s.You.IsCashier() {

@@ -98,6 +98,8 @@ type CommandLine struct {
 	Environ     []string     // KEY=value
 	TargetNames []string     // of the effects in code
 	File        *config.File // comanda.toml as the start has read it, or nil
+	// Again reads the same command line anew, with the files as they stand now. It may be nil.
+	Again func(context.Context) (ServeConfig, error)
 	// Try sends a target one read-only request. It may be nil.
 	Try func(context.Context, TargetConfig) (string, error)
 }

@@ -34,7 +34,7 @@ func (c ServeConfig) Editor(db *store.DB, check AddressCheck, alert AlertSender)
 			given[strings.TrimPrefix(one.Name, "--")] = setup.Override{By: one.Origin, Value: one.Value}
 		}
 	}
-	return setup.New(setup.Options{Path: file.Path, Started: file.Text, Targets: line.TargetNames, Overrides: given,
+	return setup.New(setup.Options{Path: file.Path, Started: file.Text, Targets: line.TargetNames, Overrides: given, Creates: line.Again != nil,
 		CheckAddress: check, Next: nextStart{line, file.Path, db, check, alert}})
 }
 

@@ -2,7 +2,7 @@
 //
 // Invariants, and the tests that hold them, here and in package console:
 //
-//   - only a file whose first line is managed = true is written: TestOnlyAManagedFileIsWritten
+//   - only a file whose first line is managed = true is written, or a missing one made so: TestOnlyAManagedFileIsWritten
 //   - a text that a start would refuse is not written: TestSettingsAreCheckedAsAtAStart
 //   - every byte outside the changed keys stays: TestEditKeepsTheRest
 //   - another writer's change is not overwritten: TestConcurrentEditStands

@@ -37,6 +37,7 @@ type Options struct {
 	Started      []byte              // its text at the server's start
 	Targets      []string            // the built-in ones
 	Overrides    map[string]Override // by the flag's name
+	Creates      bool                // a missing file is made, as a managed one
 	Next         NextStart
 	CheckAddress func(setting, address, insecureFlag string, plainHTTP bool) error
 }
@@ -103,6 +104,8 @@ type Result struct {
 	Saved   bool
 	Summary string // the changed keys and the new host, for a log; "" if the same form was saved before
 	Paste   *Paste // set if the file may not be written
+	// Undo puts the file back as it was, unless it has changed again. It is nil if the same form was saved before.
+	Undo func(context.Context) error
 }
 
 // Apply checks a change, and writes it if the file allows that. The error is a *Refusal or store.ErrNotFound.
@@ -127,11 +130,39 @@ func (e *Editor) Apply(ctx context.Context, c Change) (Result, error) {
 	if f.State != Managed {
 		return Result{Paste: d.paste()}, e.checkPaste(ctx, d)
 	}
+	result, err := e.commit(ctx, d)
+	if err == nil {
+		e.last.change, e.last.version = sent, version(d.after, Managed)
+	}
+	return result, err
+}
+
+func (e *Editor) commit(ctx context.Context, d *draft) (Result, error) {
 	if err := e.save(ctx, d); err != nil {
 		return Result{}, refusal("unwritten", err)
 	}
-	e.last.change, e.last.version = sent, version(d.after, Managed)
-	return Result{Saved: true, Summary: d.summary()}, nil
+	return Result{Saved: true, Summary: d.summary(), Undo: func(ctx context.Context) error { return e.undo(ctx, d) }}, nil
+}
+
+// EndTrial has a source's orders decided from now on. The error is a *Refusal or store.ErrNotFound.
+func (e *Editor) EndTrial(ctx context.Context, source string) (Result, error) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	f, err := e.Form(Ref{Kind: Source, Name: source})
+	if err != nil {
+		return Result{}, err
+	}
+	d := &draft{table: f.table, before: f.text}
+	if d.set("trial", nil); d.assignments == nil {
+		return Result{}, nil
+	}
+	if f.State != Managed {
+		return Result{}, ErrByHand
+	}
+	if d.after, err = f.table.edit(f.text, d.assignments); err != nil {
+		return Result{}, err
+	}
+	return e.commit(ctx, d)
 }
 
 // checkPaste checks as much as it can: the files of new secrets are yet to be made.

@@ -50,6 +50,8 @@ func (e *Editor) read() (File, document, error) {
 		}
 	}
 	switch {
+	case errors.Is(err, fs.ErrNotExist) && e.mayCreate():
+		f.text, err = newFile, nil
 	case errors.Is(err, fs.ErrNotExist):
 		f.State, err = Absent, nil
 	case err != nil:
@@ -61,6 +63,15 @@ func (e *Editor) read() (File, document, error) {
 	}
 	f.Version = version(f.text, f.State)
 	return f, d, refusal(Unreadable, err)
+}
+
+// newFile is the text of a file that the editor is yet to make.
+const newFile = "managed = true\n"
+
+// mayCreate is false beside a link that leads nowhere.
+func (e *Editor) mayCreate() bool {
+	_, err := os.Lstat(e.opt.Path)
+	return e.opt.Creates && errors.Is(err, fs.ErrNotExist) && writable(filepath.Dir(e.opt.Path))
 }
 
 // replaceable reports whether this process may replace the file, and put secrets beside its name.
@@ -89,11 +100,31 @@ func (e *Editor) save(ctx context.Context, d *draft) (err error) {
 	if _, err := e.opt.Next.Check(ctx, []byte(d.after)); err != nil {
 		return refusal("no_start", err)
 	}
+	return e.write(ctx, d)
+}
+
+func (e *Editor) write(ctx context.Context, d *draft) error {
+	if e.mayCreate() {
+		if err := create(e.opt.Path, newFile, nil); err != nil {
+			return err
+		}
+	}
 	real, err := filepath.EvalSymlinks(e.opt.Path)
 	if err != nil {
 		return err
 	}
 	return d.replace(ctx, real)
+}
+
+// undo takes a saved draft back, with its secrets.
+func (e *Editor) undo(ctx context.Context, d *draft) error {
+	if err := e.write(ctx, &draft{before: d.after, after: d.before}); err != nil {
+		return fmt.Errorf("put the old settings back: %w", err)
+	}
+	for _, f := range d.files {
+		_ = os.Remove(f.Path) // no setting names it
+	}
+	return nil
 }
 
 // replace renames the new text over the file, if that still has the old one. The lock keeps other servers out. A text

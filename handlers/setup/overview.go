@@ -34,7 +34,7 @@ type Entry struct {
 // Overview lists the tables, and checks the file.
 func (e *Editor) Overview(ctx context.Context) Overview {
 	file, d, err := e.read()
-	o := Overview{File: file, Pending: file.text != string(e.opt.Started)}
+	o := Overview{File: file, Pending: file.text != string(e.opt.Started) && (file.text != newFile || len(e.opt.Started) > 0)}
 	if why, unread := err.(*Refusal); unread {
 		o.Problems = why.Says
 		return o

@@ -45,3 +45,22 @@ func (s *Service) starting(log *slog.Logger, every time.Duration) (progress func
 	}
 	return progress, func() { cancel(); running.Wait() }
 }
+
+// KeepFed feeds the manager's watchdog until done is called. It is for the time between two starts in one process.
+func (s *Service) KeepFed() (done func()) {
+	feed := s.Feed()
+	if feed == nil {
+		return func() {}
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	go func() {
+		for ctx.Err() == nil {
+			feed()
+			select {
+			case <-time.After(s.Every()):
+			case <-ctx.Done():
+			}
+		}
+	}()
+	return cancel
+}

@@ -1,0 +1,127 @@
+package app
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"comanda/handlers/cli"
+	"comanda/handlers/console"
+	"comanda/handlers/endpoint"
+	"comanda/handlers/settings"
+)
+
+// errRestart ends an appliance whose host starts the next one.
+var errRestart = errors.New("comanda starts anew")
+
+// host runs one appliance after another on the same listeners, so that the console can change what a start reads. No part
+// of an appliance ever changes its settings: each is built whole, by the code of any other start.
+type host struct {
+	env    Env
+	board  *endpoint.Board
+	memory console.Memory
+
+	mu     sync.Mutex
+	asked  []console.Restart
+	wanted chan struct{} // has a signal while asked is not empty
+}
+
+// host serves until ctx ends, or until neither new settings nor the old ones start.
+func (e Env) host(ctx context.Context, c settings.ServeConfig) error {
+	h := &host{env: e, board: endpoint.NewBoard(e.Listen), wanted: make(chan struct{}, 1)}
+	defer h.board.Close(stopWithin - time.Second)
+	a, err := h.start(ctx, c)
+	for first := true; err == nil; first = false {
+		if err = a.runAloud(ctx, cli.Words{}, first, nil); !errors.Is(err, errRestart) {
+			return err
+		}
+		a, err = h.startAnew(ctx, a.server.config)
+	}
+	return err
+}
+
+func (h *host) start(ctx context.Context, c settings.ServeConfig) (*Appliance, error) {
+	return newServer(c, h.env, h).start(ctx)
+}
+
+// restart is console.Options.Restart. From its return on, requests wait for the next appliance.
+func (h *host) restart(r console.Restart) {
+	h.board.Hold()
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.asked = append(h.asked, r)
+	select {
+	case h.wanted <- struct{}{}:
+	default:
+	}
+}
+
+// startAnew does the work that needs a closed database, and starts with the settings as they stand now. If that fails, it
+// has the changes undone and starts with the old settings.
+func (h *host) startAnew(ctx context.Context, old settings.ServeConfig) (*Appliance, error) {
+	defer h.env.service().KeepFed()()
+	h.mu.Lock()
+	asked := h.asked
+	h.asked = nil
+	select {
+	case <-h.wanted:
+	default:
+	}
+	h.mu.Unlock()
+
+	old.Home.Adopt = false // it was meant for the file of the first start
+	a, failure := h.startWith(ctx, old, asked)
+	for i := len(asked) - 1; i >= 0; i-- {
+		if failure != nil && asked[i].Undo != nil {
+			failure = errors.Join(failure, asked[i].Undo(context.WithoutCancel(ctx)))
+		}
+		asked[i].Ended(failure)
+	}
+	if failure == nil {
+		return a, nil
+	}
+	h.env.logger(old.Log).Error("a change did not start; the old settings go on", "error", failure)
+	return h.start(ctx, old)
+}
+
+func (h *host) startWith(ctx context.Context, old settings.ServeConfig, asked []console.Restart) (*Appliance, error) {
+	for _, r := range asked {
+		if r.Between == nil {
+			continue
+		}
+		if err := r.Between(ctx); err != nil {
+			return nil, err
+		}
+	}
+	next, err := old.Start.Line.Again(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("read the settings: %w", err)
+	}
+	next.Home.Adopt = false
+	return h.start(ctx, next)
+}
+
+// serveHTTP answers requests until the appliance stops. Before a restart it lets the running ones finish while the other
+// services still work, and leaves the listeners open.
+func (a *Appliance) serveHTTP(ctx context.Context) error {
+	s, grace := a.server, stopWithin-time.Second
+	var restart <-chan struct{}
+	if s.host != nil {
+		restart = s.host.wanted
+	}
+	s.board.Connect(s.servers(), s.keys.TLS())
+	var err error
+	select {
+	case <-restart:
+		s.pages.EndStreams()
+		s.board.Drain(grace)
+		return errRestart
+	case err = <-s.board.Failed():
+	case <-ctx.Done():
+	}
+	s.pages.EndStreams()
+	s.board.Close(grace)
+	return err
+}

@@ -1,0 +1,31 @@
+package console
+
+import (
+	"context"
+	"strings"
+)
+
+// Restart is a change that takes effect by starting the server anew, within the same process.
+type Restart struct {
+	Between func(context.Context) error // runs while the database is closed; may be nil
+	Undo    func(context.Context) error // puts the old state back if Between or the start fails; may be nil
+	Ended   func(failure error)         // is told before any further request is answered
+}
+
+// Memory is what a console hands on to that of the next start. The zero value is empty.
+type Memory struct{ flashes flashes }
+
+// restart starts the server anew and redirects to a page, which waits for that. The page shows done, or why the old
+// state goes on.
+func (v *visit) restart(path string, done *flash, r Restart) error {
+	kept, failed := &v.console.opt.Memory.flashes, v.lang.say("restart.failed")
+	r.Ended = func(failure error) {
+		if failure != nil {
+			kept.mu.Lock()
+			defer kept.mu.Unlock()
+			done.Text, done.Warn, done.Notes = failed, true, strings.Split(failure.Error(), "\n")
+		}
+	}
+	v.console.opt.Restart(r)
+	return v.tell(path, done)
+}
