@@ -75,6 +75,19 @@ func TestListsOfOrders(t *testing.T) {
 // pulled lists what a preset finds at a shop since 2026-11-02T16:15:00Z.
 func pulled(t *testing.T, preset, url string) (found []string) {
 	t.Helper()
+	client := clientOf(t, preset, url)
+	take := func(item []byte, _ map[string]string) error {
+		found = append(found, string(item))
+		return nil
+	}
+	if _, err := client.Pull(context.Background(), time.Unix(1793636100, 0), take); err != nil {
+		t.Fatal(err)
+	}
+	return found
+}
+
+func clientOf(t *testing.T, preset, url string) *vendor.Client {
+	t.Helper()
 	token := filepath.Join(t.TempDir(), "token")
 	if err := os.WriteFile(token, []byte("name:key\n"), 0o600); err != nil {
 		t.Fatal(err)
@@ -87,12 +100,5 @@ func pulled(t *testing.T, preset, url string) (found []string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	take := func(item []byte, _ map[string]string) error {
-		found = append(found, string(item))
-		return nil
-	}
-	if _, err := client.Pull(context.Background(), time.Unix(1793636100, 0), take); err != nil {
-		t.Fatal(err)
-	}
-	return found
+	return client
 }

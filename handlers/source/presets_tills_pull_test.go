@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 // Three more lists of two pages, whose items are what a webhook brings.
@@ -84,5 +85,19 @@ func TestListsOfRefunds(t *testing.T) {
 				t.Errorf("found\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(c.want, "\n"))
 			}
 		})
+	}
+}
+
+// Square's disputes can't be asked for by time, and are left to the reads with the long overlap.
+func TestAGlanceLeavesSquaresDisputesOut(t *testing.T) {
+	var asked []string
+	shop := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		asked = append(asked, r.URL.Path)
+		io.WriteString(w, `{}`)
+	}))
+	defer shop.Close()
+	_, err := clientOf(t, "square", shop.URL).Glance(t.Context(), time.Now(), nil)
+	if want := []string{"/v2/refunds", "/v2/payments"}; err != nil || !slices.Equal(asked, want) {
+		t.Errorf("asked for %s: %v", asked, err)
 	}
 }
