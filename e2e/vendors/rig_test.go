@@ -61,7 +61,7 @@ func newRig(t *testing.T, preset string) *rig {
 		KeyHeader: c.KeyHeader, UUIDKey: c.UUIDKey, Auth: c.Dialect.Config.Auth, Dialect: c.Dialect}, r)
 	r.ticket = store.Outgoing{LedgerType: kind, Shop: "centro", CreatedAt: 1793636100000, SaleRefs: `{"order":"812","payment":"P1"}`,
 		Work: store.Work{OrderID: "shop/812", EffectKey: kind + ":shop/812", Payload: `{"amount":19.90,"currency":"USD"}`}}
-	if kind == "refund" && strings.HasSuffix(name, "@2") {
+	if kind == "refund" && (name == "shopify@2" || name == "woocommerce@2") {
 		r.giveBack("282.00", "", article("MUG", 2, ""))
 	}
 	if kind == "inventory" || kind == "release" {

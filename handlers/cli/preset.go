@@ -37,6 +37,9 @@ var presetKinds = []string{"refund", "inventory", "release", "effect"}
 
 // targetPreset prints refund/stripe, or the first target's preset of a name. notSource is the error if there is none.
 func (s *session) targetPreset(given string, notSource error) error {
+	if source.Newest(given) != "" { // a source's name, in a version that only its targets may have
+		return Usage(fmt.Errorf("%w; for a target write its kind too, as in refund/%s", notSource, given))
+	}
 	for _, kind := range presetKinds {
 		name, named := strings.CutPrefix(given, kind+"/")
 		text, err := target.PresetText(kind, name)
