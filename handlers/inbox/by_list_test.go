@@ -308,7 +308,7 @@ func TestIdleDayByList(t *testing.T) {
 			run(t, r.inbox)
 			pass(24*time.Hour - time.Second)
 			n := api.requests.Load()
-			if t.Logf("%-14s %d requests a day", preset, n); n < 1440 || n > 3000 || r.value(`SELECT pull_error FROM sources`) != "" {
+			if t.Logf("%-14s %d requests a day", preset, n); n < 1440 || n > 3000 || s.refundListFails.Load() || r.value(`SELECT pull_error FROM sources`) != "" {
 				t.Errorf("the list ended with %q", r.value(`SELECT pull_error FROM sources`))
 			}
 		}
