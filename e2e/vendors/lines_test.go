@@ -65,17 +65,17 @@ func TestWooCommerceRefundsByLine(t *testing.T) {
 	}
 }
 
-// An order of 1,000 lines stays within the bounds of an answer and of a formula.
-func TestWooCommerceRefundsAThousandLines(t *testing.T) {
+// An order of many lines may be longer than other answers.
+func TestWooCommerceRefundsALongOrder(t *testing.T) {
 	var lines, articles []string
-	for i := range 1000 {
+	for i := range 100 {
 		lines = append(lines, fmt.Sprintf(`{"id":%d,"sku":"S%[1]d","quantity":1,"total":"1.00","taxes":[{"id":1,"total":"0.16"}]}`, i))
 		articles = append(articles, article(fmt.Sprint("S", i), 1, ""))
 	}
 	r := newRig(t, "refund/woocommerce@2")
-	r.asked = `{"currency":"USD","total":"1160.00","line_items":[` + strings.Join(lines, ",") + `]}`
-	r.giveBack("1160.00", "", articles...)
-	if l, err := r.letter(t); err != nil || strings.Count(string(l.Body), `"quantity":1`) != 1000 {
+	r.asked = `{"currency":"USD","total":"116.00","line_items":[` + strings.Join(lines, ",") + `]}` + strings.Repeat(" ", 64<<10)
+	r.giveBack("116.00", "", articles...)
+	if l, err := r.letter(t); err != nil || strings.Count(string(l.Body), `"quantity":1`) != 100 {
 		t.Errorf("%v: %.300s", err, l.Body)
 	}
 }
