@@ -41,6 +41,7 @@ var document = sync.OnceValue(func() *openapi3.T {
 // notForPrograms are the routes that openapi.json leaves out: the console's, for a person with a browser. They answer
 // HTML, or what its pages load, and promise nothing to programs.
 var notForPrograms = []string{
+	"GET /welcome",
 	"GET /centre", "GET /centre/orders",
 	"GET /till", "GET /till/return", "GET /till/drawer", "GET /day/receipts", "GET /till/account/:id", "GET /till/paper/:id", "GET /manual/sell",
 	"GET /articles", "GET /articles/export", "GET /articles/import", "POST /articles/import", "GET /articles/stock", "POST /articles/stock", "GET /article", "POST /article",

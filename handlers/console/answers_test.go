@@ -88,18 +88,18 @@ func TestHoldIsShownAndEnded(t *testing.T) {
 		s.update(func(tx *store.Tx) error { return tx.HoldTarget("refund", d.Milliseconds()) })
 	}
 	hold(10 * time.Minute)
-	s.get("/").wants(200, `id="headline">Ready`, "asked to wait until 2")
+	s.get("/?try").wants(200, `id="headline">Ready`, "asked to wait until 2")
 	hold(time.Hour)
-	s.get("/").wants(200, `id="headline">The gateway asked us to wait until `)
+	s.get("/?try").wants(200, `id="headline">The gateway asked us to wait until `)
 	s.get("/relay").wants(200, "Resume refund")
 	s.do("POST", "/targets/refund", url.Values{"do": {"resume"}}).wants(303)
-	s.get("/").never("to wait")
+	s.get("/?try").never("to wait")
 }
 
 func TestShopNameIsShown(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	s.update(func(tx *store.Tx) error { return tx.NameShop("centro", "test") })
-	s.get("/").wants(200, "<code>centro</code>")
+	s.get("/?try").wants(200, "<code>centro</code>")
 	s.get("/relay").wants(200, "centro · Write it down")
 }

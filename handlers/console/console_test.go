@@ -213,7 +213,7 @@ func TestPages(t *testing.T) {
 func TestCounterSays(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
-	s.get("/").wants(200, "Ready for the first order", "curl -sS "+s.http.URL+"/webhooks/orders")
+	s.get("/?try").wants(200, "Ready for the first order", "curl -sS "+s.http.URL+"/webhooks/orders")
 	id := s.decide("ORD-1")
 	s.get("/").wants(200, "All is well · 1 customer waits for MXN 2,154.00")
 	s.bury(id, "rejected")

@@ -43,6 +43,8 @@ type counterSheet struct {
 	Sample    bool            // show the button that sends a sample order
 	Simulated map[string]bool // by currency: today's refunds may have been simulated
 	Break     bool            // invite to "Break it"
+
+	empty bool
 }
 
 // counter is GET /: the shop's status.
@@ -53,12 +55,18 @@ func (c *Console) counter(v *visit) error {
 	if err != nil {
 		return err
 	}
+	if s.empty && len(reasons) == 0 && s.Needs.badge() == "" && !v.QueryParams().Has("try") {
+		return v.show(http.StatusOK, "welcome", sheet{Live: true}) // the first order turns it into the shop's status
+	}
 	s.Says = v.sentences(&s, reasons, warnings)
 	return v.show(http.StatusOK, "counter", sheet{Live: true, Every: 15, Needs: s.Needs.badge(), Body: &s})
 }
 
 func (s *counterSheet) read(tx *store.Tx, opt Options) (err error) {
 	s.Now = tx.Now()
+	if s.empty, err = tx.IsEmptyShop(); err != nil {
+		return err
+	}
 	if s.Needs, err = readNeeds(tx); err != nil {
 		return err
 	}

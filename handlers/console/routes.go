@@ -13,7 +13,9 @@ func (c *Console) Routes(gate *access.Gate, ready func() (reasons, warnings []st
 	if ready != nil {
 		c.ready = ready
 	}
-	return slices.Concat(c.pageRoutes(), c.actRoutes(), c.bookRoutes(), c.articleRoutes(), c.setupRoutes(), c.tillRoutes(), c.breakRoutes(), c.cashierRoutes(), c.paperRoutes())
+	return slices.Concat(c.pageRoutes(), c.actRoutes(), c.bookRoutes(), c.articleRoutes(), c.setupRoutes(), c.tillRoutes(), c.breakRoutes(), c.cashierRoutes(), c.paperRoutes(),
+		c.welcomeRoutes(),
+	)
 }
 
 func (c *Console) route(method, path string, level access.Level, page func(*visit) error) access.Route {

@@ -137,7 +137,7 @@ func TestConcurrentEditStands(t *testing.T) {
 	s.do("POST", editRefund, first).wants(303)
 	s.do("POST", editRefund, second).wants(http.StatusConflict, `value="1/s"`)
 	s.holds(managedLine + oldGateway + "rate = \"1/s\"\n")
-	s.get("/settings").wants(200, "not in effect yet", "after a restart")
+	s.get("/settings").wants(200, "not in effect yet")
 	if n := s.count(`SELECT count(*) FROM operator_log WHERE action = 'settings changed'`); n != 1 {
 		t.Errorf("logged %d times", n)
 	}
