@@ -15,7 +15,6 @@ func TestReconciliationPlans(t *testing.T) {
 		sqlText("views.sqlOrdersWithRefunds"):  "ledger_refunded_at movements_outside outbox_pending outbox_processing outbox_aside",
 		sqlText("views.sqlOrderByReceipt"):     "attempts_receipt pruned_refund_receipt",
 		sqlText("shop.sqlOrdersPaidBy"):        "sales_payments",
-		sqlText("views.sqlOrderByNumber"):      "sqlite_autoindex_orders_1",
 		sqlText("views.sqlRefundsToReconcile"): "outbox_order_id ledger_order_id",
 		sqlText("views.sqlRefundTrail"):        "attempts_ticket_id",
 	} {

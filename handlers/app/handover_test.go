@@ -27,7 +27,8 @@ credit = false
 own-sales = true
 map = '''if .gone then gone({order_id: .id, is: "cancelled", updated_at: .at}) else
   { order_id: .id, number: "#\(.id)", customer_id: 7, customer_name: "Ana Zamarripa", amount: "300.00", currency: "MXN", updated_at: .at,
-    paid_at: .paid, refs: {payment}, shipping: {name: "Post", total: "58.00"}, shipping_address: {line1: .street, city: "Oaxaca"},
+    paid_at: .paid, refs: {payment}, refunds: [.dispute // empty | {id: "dp_1", amount: "300.00", is: ., chargeback: true}],
+    shipping: {name: "Post", total: "58.00"}, shipping_address: {line1: .street, city: "Oaxaca"},
     line_items: [{sku: "MUG", quantity: (.mugs // "2"), name: "Clay mug", price: "121.00", total: "242.00"}] } end'''
 `
 
@@ -256,6 +257,25 @@ func TestEndedOrderIsNotHandedOnUnannounced(t *testing.T) {
 		s.got("invoice 1 accepted; invoice 1 cancelled")
 		s.command("tickets", "retry", stopped, "--confirm", "send again", "--yes")
 		s.got("invoice 1 accepted; invoice 1 cancelled; courier 1 accepted")
+	})
+}
+
+// An invoice must not be cancelled for a dispute that may yet be won.
+func TestDisputeOfAHandedOrder(t *testing.T) {
+	testrun.Slow(t, "runs a shop")
+	inHandingShop(t, rulesFor(courier), func(s *handingShop) {
+		for id, end := range []string{"failed", "done"} {
+			s.tell(fmt.Sprint(id), 1, street)
+			s.tell(fmt.Sprint(id), 2, street+`,"dispute":"pending"`)
+			s.tell(fmt.Sprint(id), 3, street+`,"dispute":"`+end+`"`)
+		}
+		const all = "courier 0 accepted; courier 0 changed disputed; courier 0 changed disputed; courier 1 accepted; courier 1 changed disputed; courier 1 cancelled"
+		s.got(all)
+		s.answers(func(handed) int { return 429 })
+		s.tell("unsent", 1, street)
+		s.tell("unsent", 2, street+`,"dispute":"pending"`)
+		s.answers(nil)
+		s.got(all)
 	})
 }
 

@@ -6,12 +6,22 @@ import (
 	"comanda/schema/money"
 )
 
-// Back is the money that the customer has got back, or is going to.
-func (s Statement) Back() money.Amount {
-	return s.GivenBack.Add(s.UnderWay).Add(s.Owed).Add(s.OffDebt).Like(s.Amount)
+// Disputed is the sum of the disputes that are still open.
+func (s Statement) Disputed() (sum money.Amount) {
+	for _, r := range s.Refunds {
+		if r.Kind == Chargeback && r.Counts && r.State == Pending {
+			sum = sum.Add(r.Amount)
+		}
+	}
+	return sum
 }
 
-// Ended says why no goods of an accepted order are to be sent any more: "cancelled", "taken back", "disputed" or
+// Back is the money that the customer has got back, or is going to. An open dispute may yet be won.
+func (s Statement) Back() money.Amount {
+	return s.GivenBack.Add(s.UnderWay).Add(s.Owed).Add(s.OffDebt).Less(s.Disputed()).Like(s.Amount)
+}
+
+// Ended says why no goods of an accepted order are to be sent any more: "cancelled", "taken back", "charged back" or
 // "refunded". It is "" while the order stands.
 func (s Statement) Ended() string {
 	switch {
@@ -19,10 +29,10 @@ func (s Statement) Ended() string {
 		return "cancelled"
 	case s.OwedAll():
 		return "taken back"
-	case !s.Stopped && (!s.Left.IsZero() || s.Back().IsZero()):
+	case !s.Disputed().IsZero(), !s.Stopped && (!s.Left.IsZero() || s.Back().IsZero()):
 		return ""
 	case slices.ContainsFunc(s.Refunds, func(r Refund) bool { return r.Kind == Chargeback && r.Counts }):
-		return "disputed"
+		return "charged back"
 	}
 	return "refunded"
 }

@@ -203,6 +203,8 @@ func (tx *Tx) gateHandover(b *OrderBook, t outbox.Ticket) (string, error) {
 	switch {
 	case b.Ended() != "" && !slices.ContainsFunc(rules, func(r Rule) bool { return r.On == OrderCancelled && rules.related(r.Ticket, t.EffectType) }):
 		objection = "this order was " + b.Ended() + ", and no rule on " + OrderCancelled + " would tell of that"
+	case momentOf(t) == OrderAccepted && b.Stopped && b.Ended() == "":
+		objection = "the customer disputes the payment of this order"
 	case momentOf(t) == OrderAccepted && h.buyerDigest != "" && h.buyer == "":
 		objection = "the address of this order is no longer kept"
 	}

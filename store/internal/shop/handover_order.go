@@ -16,7 +16,7 @@ import (
 type wholeOrder map[string]any
 
 // handedFields are the fields whose change is worth a ticket.
-var handedFields = []string{"cancelled", "line_items", "amount", "given_back", "unpaid", "collect", "shipping", "buyer"}
+var handedFields = []string{"cancelled", "line_items", "amount", "given_back", "disputed", "unpaid", "collect", "shipping", "buyer"}
 
 // wholeOrder is an order as it stands: its shop's newest word, less what has been given back since.
 func (tx *Tx) wholeOrder(b *OrderBook, h handover) (wholeOrder, error) {
@@ -39,6 +39,9 @@ func (tx *Tx) wholeOrder(b *OrderBook, h handover) (wholeOrder, error) {
 	whole["line_items"] = wantedLines(whole["line_items"], b.Articles, whole["line_items_net"] == true)
 	whole["order_id"], whole["customer_id"], whole["currency"] = o.OrderID, o.CustomerID, o.Currency
 	whole["given_back"], whole["cancelled"] = b.Back().String(), b.Ended() != ""
+	if !b.Disputed().IsZero() {
+		whole["disputed"] = true
+	}
 	for name, value := range map[string]string{"source": sale.Source, "reason": b.Ended()} {
 		if value != "" {
 			whole[name] = value

@@ -1,0 +1,68 @@
+package store
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"comanda/store/internal/outbox"
+	"comanda/store/internal/outbox/outboxtest"
+	"comanda/store/internal/shop/shoptest"
+)
+
+// The scenes are in package app. This is their SQL, on either database.
+func TestHandoverInTheStore(t *testing.T) {
+	db := newShop(t).db
+	tell := func(tx *Tx, at int64, street string) error {
+		return tx.NoteDetails("H", Details{Source: "shop", At: at, Sale: `{"line_items":[]}`, Buyer: `{"street":"` + street + `"}`})
+	}
+	update(t, db, func(tx *Tx) error {
+		if _, err := tx.SetRules([]Rule{{On: "order.accepted", Ticket: "note"}, {On: "order.changed", Ticket: "note"}}, "test"); err != nil {
+			return err
+		}
+		if _, err := tx.Record(shoptest.DecisionOf(shoptest.Pesos("H", "C", "5.00"), "A")); err != nil {
+			return err
+		}
+		if err := tell(tx, 1, "Tinoco"); err != nil {
+			return err
+		}
+		return outbox.MakeOneReal(tx.outboxTx, TargetAddress{Name: "note", URL: gate}, "test")
+	})
+	update(t, db, func(tx *Tx) error { return tell(tx, 2, "Porfirio") })
+
+	dropped := func() (n int) {
+		update(t, db, func(tx *Tx) (err error) { n, err = tx.DropAddresses("shop", tx.Now()+1, 10); return err })
+		return n
+	}
+	for _, moment := range []string{"order.accepted", "order.changed"} {
+		if dropped() != 0 {
+			t.Fatal("the address of an open ticket was dropped")
+		}
+		c := outboxtest.Claim(t, db, ClaimRequest{Limit: 9, Lease: time.Minute, Holder: "h", Scope: RealTarget("note", gate), TargetOf: map[string]string{"note": "note"}})
+		if len(c.Tickets) != 1 || !strings.Contains(c.Tickets[0].Key, moment) {
+			t.Fatalf("claimed %+v, want %s alone", c.Tickets, moment)
+		}
+		update(t, db, func(tx *Tx) error {
+			o, err := tx.Outgoing(c.Tickets[0].ID, "note")
+			for _, body := range []string{o.Payload, "the frozen one counts"} {
+				var begun Begun
+				if err == nil {
+					begun, err = tx.BeginAttempt(Begin{Ticket: c.Tickets[0].ID, Token: c.Token, Kind: "send", Target: "note", Address: gate, Letter: Letter{Key: moment, Body: []byte(body)}})
+				}
+				if err == nil && !strings.HasPrefix(string(begun.Letter.Body), `{"street":"Porfirio","`) {
+					t.Errorf("the letter is %s", begun.Letter.Body)
+				}
+			}
+			if err == nil {
+				_, err = outboxtest.Settle(tx, c.Token, c.Tickets[0])
+			}
+			return err
+		})
+	}
+	const kept = `SELECT (SELECT count(*) FROM private_letters) + (SELECT count(*) FROM handover_details) + (SELECT count(wire_body) FROM outbox)`
+	outboxtest.WantNumber(t, db, 3, kept)
+	if n := dropped(); n != 1 {
+		t.Errorf("%d addresses were dropped", n)
+	}
+	outboxtest.WantNumber(t, db, 0, kept+` + (SELECT count(*) FROM turns)`)
+}
