@@ -77,6 +77,10 @@ var allowed = map[string]map[string]string{
 		`Open: sql.Open("sqlite", dsn.String())`:                                   "SQLite itself, on the world's own file",
 		"makePrivate: os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)": "a new file of the world's own, before SQLite knows it",
 	},
+	"handlers/access/code.go": {
+		`newInvitation: os.WriteFile(path, []byte(in.code+"\n"+in.key+"\n"), 0o600)`: "the one-time code, under a name of its own",
+		"invitation: os.Truncate(s.File, 0)":                                         "the same",
+	},
 	"handlers/certificate/pair.go": {
 		"ReadFile: os.Open(path)": "a certificate or its key: a plain file of at most 256 KiB, and of a database's size only when it is named by mistake, before any is open, or replaced by one",
 	},

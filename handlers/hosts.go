@@ -17,10 +17,11 @@ import (
 type hosts struct {
 	names     map[string]bool        // lower case
 	certified func(name string) bool // by the certificate, without which no browser would go on
+	anyIP     bool                   // an address is no name, and can't be made to lead elsewhere
 }
 
 func newHosts(opt Options) hosts {
-	h := hosts{names: map[string]bool{}, certified: opt.Certified}
+	h := hosts{names: map[string]bool{}, certified: opt.Certified, anyIP: opt.Setup.File != ""}
 	for _, name := range opt.Hosts {
 		h.names[strings.ToLower(name)] = true
 	}
@@ -39,7 +40,7 @@ func (h hosts) know(r *http.Request) bool {
 	}
 	if a, err := netip.ParseAddr(name); err == nil {
 		a = a.Unmap()
-		return a.IsLoopback() || a == cameInBy(r) || h.names[a.String()]
+		return h.anyIP || a.IsLoopback() || a == cameInBy(r) || h.names[a.String()]
 	}
 	return name == "localhost" || h.names[name] || h.certified(name)
 }

@@ -20,7 +20,7 @@ type Problem struct {
 	Status  int
 	Name    string // the last part of type: "/problems/NAME"
 	Detail  string
-	Reason  string        // not-now: "busy", "disk-full", "disk", "database", "schema" or "credit"
+	Reason  string        // not-now: "busy", "disk-full", "disk", "database", "schema", "setup" or "credit"
 	State   string        // conflict: the state that stands in the way
 	Faults  []order.Fault // invalid-order, invalid-credit
 	Refusal *till.Refusal // the till's, with what a page needs to say it in another language
@@ -87,6 +87,8 @@ func problemOf(err error) *Problem {
 	switch {
 	case errors.As(err, &p):
 		return p
+	case errors.As(err, &refused) && refused.Name == access.NotSetUp:
+		return notNow("setup", 60, refused.Detail, nil)
 	case errors.As(err, &refused):
 		return &Problem{Status: refused.Status, Name: refused.Name, Detail: refused.Detail}
 	case errors.As(err, &fromEcho):

@@ -49,6 +49,8 @@ type Options struct {
 	Observe func(Seen)
 	// RequireLogin asks for a login or a token at this machine too.
 	RequireLogin bool
+	// Setup is access.Options.Setup. With it the server also answers to any IP address, as behind a forwarded port.
+	Setup access.Setup
 	// Hosts are the names and addresses under which the server is asked for, beside those of this machine and the
 	// address that a connection comes in by. Certified says of others whether its certificate is for them; nil says no.
 	Hosts     []string
@@ -167,7 +169,7 @@ func New(opt Options) *Server {
 		director:   triage.Director{DB: opt.DB, Credit: opt.Credit, Rules: opt.Rules, Crash: opt.Crash, Doors: doorsOf(opt)},
 		refused:    newKeeper(opt.DB, opt.Log, opt.Now),
 		copies:     &copies{db: opt.DB, log: opt.Log},
-		gate:       access.New(access.Options{DB: opt.DB, Log: opt.Log, RequireLogin: opt.RequireLogin, AllowOrigins: opt.AllowOrigins}),
+		gate:       access.New(access.Options{DB: opt.DB, Log: opt.Log, RequireLogin: opt.RequireLogin, AllowOrigins: opt.AllowOrigins, Setup: opt.Setup}),
 		hosts:      newHosts(opt),
 		intakes:    newIntakes(opt),
 		turns:      newTurns(),
@@ -189,6 +191,9 @@ func (s *Server) newEcho(meant echo.MiddlewareFunc) *echo.Echo {
 
 // Inbox decides the deliveries of Options.Sources. The caller starts and runs it.
 func (s *Server) Inbox() *inbox.Inbox { return s.inbox }
+
+// Gate checks the server's visitors.
+func (s *Server) Gate() *access.Gate { return s.gate }
 
 // ServeHTTP answers one request.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) { s.echo.ServeHTTP(w, r) }

@@ -10,5 +10,7 @@
 //     TestCashierSwitchesLoginOn in package handlers
 //   - a try to log in is charged before anything is hashed, and no more than two passwords are hashed at the same time:
 //     TestBruteForce, TestTwoHashesAtOnce
+//   - a shop that listens for its set-up shows other machines the page of its code alone until it has an account:
+//     TestOnlyTheCodesPage in package handlers
 //   - each login has a key of its own, whatever the browser brought along: TestNoFixation in package console
 package access

@@ -21,6 +21,8 @@ type Options struct {
 	RequireLogin bool
 	// AllowOrigins are the origins of other pages that may use routes of the level Webhook, and no others.
 	AllowOrigins []string
+	// Setup, if it has a file, closes a shop without an account to other machines until one gives its code.
+	Setup Setup
 }
 
 // Gate checks visitors against the levels of routes. Close it before its DB.
@@ -34,6 +36,7 @@ type Gate struct {
 	hashing      hashing
 	verify       func(phc, password string) (bool, error)
 	uses         uses
+	setup        setupState
 }
 
 // New builds a gate.
@@ -42,6 +45,7 @@ func New(opt Options) *Gate {
 		opt.Log = slog.New(slog.DiscardHandler)
 	}
 	g := &Gate{db: opt.DB, log: opt.Log, requireLogin: opt.RequireLogin, allowOrigins: opt.AllowOrigins, crossOrigin: http.NewCrossOriginProtection(), hashing: newHashing(), verify: verifyPassword}
+	g.setup.Setup = opt.Setup
 	if opt.DB != nil {
 		g.LoginRequired() // the first answer, in case the database can't be read at the first request
 	}
@@ -57,6 +61,7 @@ type Visitor struct {
 	Role    string // store.RoleView, store.RoleOperate or store.RoleSend; "" on a route that asks for no key
 	Account string // whose session it is, or ""
 	Session int64  // or 0
+	ByCode  bool   // gave the one-time code, and may operate until the shop has an account
 
 	HoldRefunds bool // its token was made so that the real refunds of its orders wait for a person
 }
@@ -83,7 +88,7 @@ func (v Visitor) ByToken() bool { return strings.HasPrefix(v.Who, "token ") }
 
 // Refusal says why a visitor is not let in.
 type Refusal struct {
-	Status int    // 401 or 403
+	Status int    // 401 or 403; 503 for NotSetUp
 	Name   string // of the problem
 	Detail string
 }
@@ -111,12 +116,13 @@ var (
 )
 
 // admit returns the visitor, a *Refusal, or the store's error. With LowRole it returns the visitor too.
-func (g *Gate) admit(r *http.Request, d Level) (Visitor, error) {
+func (g *Gate) admit(r *http.Request, route Route) (Visitor, error) {
+	d := route.Level
 	if g.crossOrigin.Check(r) != nil && !(d == Webhook && slices.Contains(g.allowOrigins, r.Header.Get("Origin"))) {
 		return Visitor{}, foreignOrigin
 	}
-	if d < View {
-		return Visitor{}, nil
+	if v, err := g.beforeAccount(r, route); err != nil || v.ByCode || d < View {
+		return v, err
 	}
 	v, err := g.identify(r)
 	if v.IsCashier() {

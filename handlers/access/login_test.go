@@ -356,7 +356,7 @@ func TestUsesAreNoted(t *testing.T) {
 		r := from("10.0.0.1")
 		r.AddCookie(Cookie(r, key))
 		r.Header.Set(header, value)
-		if _, err := h.gate.admit(r, View); err != nil {
+		if _, err := h.gate.admit(r, Route{Level: View}); err != nil {
 			t.Error(err)
 		}
 		h.gate.uses.under.Wait()
@@ -393,7 +393,7 @@ func TestUsesMayFail(t *testing.T) {
 	defer close(release)
 	r := from("10.0.0.1")
 	r.Header.Set("Authorization", "Bearer "+token)
-	if v, err := h.gate.admit(r, View); err != nil || v.Who != "token p from 10.0.0.1" || v.MayOperate() {
+	if v, err := h.gate.admit(r, Route{Level: View}); err != nil || v.Who != "token p from 10.0.0.1" || v.MayOperate() {
 		t.Errorf("%+v %v", v, err)
 	}
 }

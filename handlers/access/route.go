@@ -32,6 +32,8 @@ type Route struct {
 	Path    string // as echo has it
 	Level   Level
 	Handler echo.HandlerFunc
+	// BeforeCode lets other machines reach an Open route while the shop waits for its one-time code.
+	BeforeCode bool
 	// Refused answers a refused visitor; nil returns the Refusal to the server.
 	Refused func(echo.Context, *Refusal) error
 }
@@ -53,7 +55,7 @@ func (g *Gate) Mount(e *echo.Echo, routes []Route) {
 // behind wraps a route's handler in the check of its level.
 func (g *Gate) behind(r Route) echo.HandlerFunc {
 	return func(c echo.Context) error {
-		v, err := g.admit(c.Request(), r.Level)
+		v, err := g.admit(c.Request(), r)
 		c.Set(visitorKey, v)
 		var refusal *Refusal
 		if errors.As(err, &refusal) && r.Refused != nil {
@@ -63,7 +65,7 @@ func (g *Gate) behind(r Route) echo.HandlerFunc {
 			return err
 		}
 		c.Set(stillKey, func() bool {
-			_, err := g.admit(c.Request(), r.Level)
+			_, err := g.admit(c.Request(), r)
 			return !errors.As(err, new(*Refusal))
 		})
 		return r.Handler(c)

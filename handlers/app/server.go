@@ -8,6 +8,7 @@ import (
 
 	"comanda/effects"
 	"comanda/handlers"
+	"comanda/handlers/access"
 	"comanda/handlers/classify"
 	"comanda/handlers/console"
 	"comanda/handlers/creditlist"
@@ -90,6 +91,19 @@ func (a *Appliance) buildServer() (err error) {
 	return nil
 }
 
+// logDoors says where the server listens, and how the owner of a shop without a user comes in.
+func (a *Appliance) logDoors(ctx context.Context) {
+	s, gate := a.server, a.server.handlers.Gate()
+	code, err := gate.Code(ctx)
+	s.config.LogListening(a.log, s.endpoints, a.db.Path(), a.modes(), gate.HadCode())
+	switch {
+	case err == nil:
+		a.log.Info("to set up the shop, open this box's address in a browser and type the code", "code", code)
+	case !errors.Is(err, access.ErrNoCode) && !errors.Is(err, access.ErrCodeUsed):
+		a.log.Warn("other machines stay out until `comanda passwd` has made a user", "cause", err)
+	}
+}
+
 // servers are those of the configured addresses, in their order.
 func (s *server) servers() []*http.Server {
 	return []*http.Server{s.handlers.HTTPServer(), s.handlers.WebhookServer()}
@@ -129,7 +143,7 @@ func (a *Appliance) handlerOptions(pages handlers.Pages) handlers.Options {
 	opt := handlers.Options{
 		DB: a.db, Graph: a.env.graph(c.Remote), Rules: classify.New(c.Classify), Crash: a.crash, Log: a.log, TargetNames: a.targets, LedgerTypes: a.effects.LedgerTypes(),
 		Metrics: a.metrics.Handler(), Observe: func(s handlers.Seen) { a.metrics.Request(s.Route, s.Method, s.Status, s.Accept, s.Took) },
-		Watch: c.WarnOfExposure(a.watchdog.Details), RunRelay: a.runOnce, Hosts: c.Hosts, RequireLogin: c.RequireLogin, Console: pages,
+		Watch: c.WarnOfExposure(a.watchdog.Details), RunRelay: a.runOnce, Hosts: c.Hosts, RequireLogin: c.RequireLogin, Setup: c.Setup(), Console: pages,
 		Senders: k.Senders, Sources: k.Sources, SignatureWindow: c.Webhooks.Window, SenderRate: c.Webhooks.Rate, SenderConcurrency: c.Webhooks.Concurrency, AllowOrigins: c.Webhooks.AllowOrigins,
 		RefundsBy: c.Remote.RefundsBy(), RefundUnsigned: c.Webhooks.RefundUnsigned,
 		Zone: c.Zone, CheckPayload: a.effects.Check, ClockDoubt: store.NewClockDoubt(a.db, build.Time()).Reason,

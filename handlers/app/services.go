@@ -36,7 +36,7 @@ func (a *Appliance) run(ctx context.Context, more ...service) error {
 	g, ctx := errgroup.WithContext(wake.With(ctx, a.db.Jobs()))
 	if s := a.server; s != nil {
 		s.running = ctx
-		s.config.LogListening(a.log, s.endpoints, a.db.Path(), a.modes())
+		a.logDoors(ctx)
 	} else {
 		a.log.Info("relaying", "db", a.db.Path(), "holder", a.holder.ID)
 	}

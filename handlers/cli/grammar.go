@@ -33,6 +33,7 @@ type grammar struct {
 	Tickets ticketsCmd `cmd:"" help:"Look at tickets, and deal with those that have failed."`
 	Targets targetsCmd `cmd:"" help:"Manage the targets, such as the payment gateway and the warehouse."`
 	Passwd  passwdCmd  `cmd:"" help:"Add a user, or set a user's password. A user can log in to the console from other machines."`
+	Code    codeCmd    `cmd:"" help:"Print the address and the one-time code with which a new box is set up from a phone."`
 	Token   tokenCmd   `cmd:"" help:"Manage the tokens with which other programs use the API."`
 	World   worldCmd   `cmd:"" help:"Run a practice gateway and warehouse, which fail on demand."`
 	SQL     sqlCmd     `cmd:"" name:"sql" help:"Run one read-only SQL query on the database."`

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -31,6 +32,7 @@ type healthCmd struct {
 	CA   string        `name:"ca" placeholder:"FILE" help:"Trust the certificates in this PEM file instead of the system's."`
 	Cert string        `name:"tls-cert" placeholder:"FILE" help:"The server's certificate. comanda asks --addr over TLS, and accepts only this certificate."`
 	Wait time.Duration `default:"0s" placeholder:"DURATION" help:"Keep asking for this long until the server is ready, 0 to 1h."`
+	settings.SetupFlag
 	configFlag
 	jsonFlag
 }
@@ -94,6 +96,7 @@ func (c *healthCmd) base() (string, error) {
 		}
 		return strings.TrimRight(u.String(), "/"), nil
 	}
+	c.Addr = cmp.Or(c.SetupAddr, c.Addr)
 	host, err := settings.CheckHostPort("--addr", c.Addr)
 	if err != nil {
 		return "", err

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"errors"
 	"net/http"
 	"slices"
 	"strings"
@@ -49,6 +50,9 @@ func (v *visit) changeAccess(change func(*store.Tx) error) (notes []string, err 
 	err = v.console.opt.DB.Update(v.Request().Context(), func(tx *store.Tx) (err error) {
 		if before, err = tx.HasCashier(); err != nil {
 			return err
+		}
+		if access.VisitorOf(v.Context).ByCode && errors.Is(access.CodeBarred(tx), access.ErrCodeUsed) {
+			return refusal{http.StatusConflict, "code.used", ""} // another visitor with the code was first
 		}
 		if err = change(tx); err == nil {
 			after, err = tx.HasCashier()

@@ -2,7 +2,6 @@ package console
 
 import (
 	"errors"
-	"math"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -76,9 +75,7 @@ func (c *Console) login(v *visit) error {
 		v.SetCookie(access.Cookie(v.Request(), key))
 		return v.back(v.landing(s.Name, s.Next))
 	case errors.As(err, &wait):
-		seconds := math.Ceil(wait.Wait.Seconds())
-		v.Response().Header().Set("Retry-After", strconv.Itoa(int(seconds)))
-		s.Wrong, s.Minutes = "login.wait", int64(math.Ceil(seconds/60))
+		s.Wrong, s.Minutes = "login.wait", v.retryAfter(wait)
 		return v.showLogin(http.StatusTooManyRequests, s)
 	case errors.Is(err, access.ErrBusy):
 		v.Response().Header().Set("Retry-After", "5")

@@ -13,7 +13,7 @@ func (c *Console) Routes(gate *access.Gate, ready func() (reasons, warnings []st
 	if ready != nil {
 		c.ready = ready
 	}
-	return slices.Concat(c.pageRoutes(), c.actRoutes(), c.bookRoutes(), c.articleRoutes(), c.setupRoutes(), c.tillRoutes(), c.breakRoutes(), c.cashierRoutes(), c.paperRoutes(),
+	return slices.Concat(c.pageRoutes(), c.actRoutes(), c.bookRoutes(), c.articleRoutes(), c.setupRoutes(), c.tillRoutes(), c.breakRoutes(), c.boxRoutes(), c.cashierRoutes(), c.paperRoutes(),
 		c.welcomeRoutes(),
 	)
 }
@@ -54,7 +54,7 @@ func (c *Console) pageRoutes() []access.Route {
 		c.get("/waiting", c.waiting),
 		c.get("/orders/:id/slip", c.slip),
 		c.get("/events", c.events),
-		c.route(http.MethodGet, "/static/:id", access.Open, c.file),
+		beforeCode(c.route(http.MethodGet, "/static/:id", access.Open, c.file)),
 	}
 }
 
@@ -106,7 +106,7 @@ func (c *Console) bookRoutes() []access.Route {
 
 func (c *Console) setupRoutes() []access.Route {
 	return []access.Route{
-		c.route(http.MethodGet, "/language", access.Open, c.chooseLanguage),
+		beforeCode(c.route(http.MethodGet, "/language", access.Open, c.chooseLanguage)),
 		c.route(http.MethodGet, "/login", access.Open, c.loginPage),
 		c.route(http.MethodPost, "/login", access.Open, c.login),
 		c.route(http.MethodPost, "/logout", access.TillView, c.logout),

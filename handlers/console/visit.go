@@ -48,6 +48,8 @@ func (c *Console) turnAway(e echo.Context, why *access.Refusal) error {
 	switch why.Name {
 	case access.LoginRequired:
 		return v.askToLogin()
+	case access.NotSetUp:
+		return v.back(codePath)
 	case access.Forbidden:
 		if access.VisitorOf(e).IsCashier() {
 			return v.turnCashierAway()

@@ -15,7 +15,8 @@ import (
 // ServeConfig are the checked settings of `comanda serve`.
 type ServeConfig struct {
 	DB       string
-	Addr     string   // host:port; beyond loopback an account exists, or Insecure
+	Addr     string   // host:port; beyond loopback an account exists, or Insecure or ByCode
+	ByCode   bool     // the one-time code stands in for an account: see access.Setup
 	Hosts    []string // names in lower case, and addresses, that the server answers to beside its own
 	TLS      TLSConfig
 	Schedule string // a cron spec that robfig/cron's ParseStandard takes

@@ -41,7 +41,7 @@ func (c ServeConfig) WarnOfExposure(watch func() (reasons, warnings []string)) f
 
 // LogListening names the endpoints of the server on a file and where its targets' effects go, lab or real, and warns of
 // one that takes unsigned orders, or through which passwords are seen.
-func (c ServeConfig) LogListening(log *slog.Logger, all []endpoint.Endpoint, file string, targets map[string]string) {
+func (c ServeConfig) LogListening(log *slog.Logger, all []endpoint.Endpoint, file string, targets map[string]string, hadCode bool) {
 	if c.Exposed() {
 		log.Warn(exposed+"; `comanda passwd` sets one", "url", all[0].Base)
 	}
@@ -61,7 +61,7 @@ func (c ServeConfig) LogListening(log *slog.Logger, all []endpoint.Endpoint, fil
 	}
 	for i, e := range all {
 		forTunnels := i > 0 // an address for webhooks alone is there for others to reach
-		if at, ok := e.Addr().(*net.TCPAddr); ok && c.Webhooks.Unsigned() && (forTunnels || !at.IP.IsLoopback()) {
+		if at, ok := e.Addr().(*net.TCPAddr); ok && c.Webhooks.Unsigned() && (forTunnels || !at.IP.IsLoopback() && !hadCode) {
 			log.Warn("any caller that reaches this address may send orders: /webhooks/orders asks for no signature; give --webhook-secret-file", "url", e.Base)
 		}
 	}
@@ -90,13 +90,13 @@ func (c ServeConfig) hasCashier(ctx context.Context) bool {
 }
 
 // CheckListeners refuses to listen where other machines reach a server that has no login, or that takes unsigned orders at
-// its address for webhooks, unless Insecure allows it. It changes no database and makes none.
+// its address for webhooks, unless Insecure or ByCode allows it. It changes no database and makes none.
 func (c ServeConfig) CheckListeners(ctx context.Context) error {
 	if err := c.Webhooks.checkAddr(c.Addr, c.Insecure); err != nil {
 		return err
 	}
 	host, err := CheckHostPort("--addr", c.Addr)
-	if err != nil || access.IsLoopback(host) && !c.RequireLogin || c.Insecure || c.AdminPasswordFile != "" {
+	if err != nil || access.IsLoopback(host) && !c.RequireLogin || c.Insecure || c.ByCode || c.AdminPasswordFile != "" {
 		return err
 	}
 	switch has, err := store.HasAccounts(ctx, c.DB); {

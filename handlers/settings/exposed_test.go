@@ -23,7 +23,7 @@ func TestOpenWebhookAddressIsTold(t *testing.T) {
 	}
 	for told, senders := range map[bool][]SenderConfig{true: nil, false: {{SecretFile: "orders.secret"}}} {
 		var log bytes.Buffer
-		ServeConfig{Addr: "127.0.0.1:0", Webhooks: WebhookConfig{Senders: senders}}.LogListening(slog.New(slog.NewTextHandler(&log, nil)), all, "comanda.db", nil)
+		ServeConfig{Addr: "127.0.0.1:0", Webhooks: WebhookConfig{Senders: senders}}.LogListening(slog.New(slog.NewTextHandler(&log, nil)), all, "comanda.db", nil, false)
 		if n := strings.Count(log.String(), "may send orders"); n != map[bool]int{true: 1}[told] {
 			t.Errorf("with the senders %v it is told %d times:\n%s", senders, n, log.String())
 		}

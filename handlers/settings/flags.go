@@ -1,6 +1,7 @@
 package settings
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
@@ -32,6 +33,7 @@ type relayFlags struct {
 // ServeFlags are the flags of `comanda serve`, without --db and --config. Call AddTargets before they are parsed.
 type ServeFlags struct {
 	Addr string `default:"127.0.0.1:8080" placeholder:"HOST:PORT" help:"Where to listen."`
+	SetupFlag
 	wireFlags
 	relayFlags
 	Credit  creditFlags  `embed:"" prefix:"credit-" group:"Credit"`
@@ -57,7 +59,7 @@ type RelayFlags struct {
 // they name is opened.
 func (f *ServeFlags) Checked(db string, file *config.File) (ServeConfig, error) {
 	c := ServeConfig{
-		DB: db, Addr: f.Addr, Schedule: f.Schedule, Batch: f.Batch, Lease: f.Lease, Workers: f.Workers,
+		DB: db, Addr: cmp.Or(f.SetupAddr, f.Addr), ByCode: f.SetupAddr != "", Schedule: f.Schedule, Batch: f.Batch, Lease: f.Lease, Workers: f.Workers,
 		NoRelay: f.NoRelay, Insecure: f.Insecure, RequireLogin: f.RequireLogin, AdminPasswordFile: f.AdminPasswordFile,
 		Log: f.logFlags.config(), Home: f.HomeConfig,
 	}
@@ -106,7 +108,7 @@ func (c *ServeFlags) webhooks() (w WebhookConfig, err error) {
 	if w.Senders, err = withSources(w.Senders, c.Source); err != nil {
 		return w, Usage(err)
 	}
-	return w, w.checkAddr(c.Addr, c.Insecure)
+	return w, w.checkAddr(cmp.Or(c.SetupAddr, c.Addr), c.Insecure)
 }
 
 // The bounds of the settings.

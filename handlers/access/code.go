@@ -1,0 +1,183 @@
+package access
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"crypto/subtle"
+	"errors"
+	"fmt"
+	"io/fs"
+	"math/big"
+	"net/http"
+	"os"
+	"regexp"
+	"strings"
+	"sync"
+	"sync/atomic"
+
+	"comanda/handlers/secret"
+	"comanda/store"
+)
+
+// Setup lets the owner of a shop without an account in from another machine, by a one-time code. Until the shop has an
+// account, other machines reach only the routes that are marked BeforeCode.
+type Setup struct {
+	// File keeps the code. It is emptied once the shop has an account, and so tells that the box has had a code.
+	File string
+	// AnyShop has the code work on a shop that is not empty too, as long as it has no account.
+	AnyShop bool
+}
+
+// Why a code lets nobody in.
+var (
+	ErrWrongCode = errors.New("the code is wrong")
+	ErrCodeUsed  = errors.New("the shop has a user, so its code has ended")
+	ErrNotEmpty  = errors.New("the code works only on an empty shop, and this one holds data")
+	ErrNoCode    = errors.New("this server has no code")
+)
+
+// NotSetUp names the refusal of another machine while the shop waits for its owner.
+const NotSetUp = "not-set-up"
+
+var notSetUp = &Refusal{Status: http.StatusServiceUnavailable, Name: NotSetUp, Detail: "this shop is not set up yet: open its address in a browser"}
+
+// invitation is the content of Setup.File: the code that a person types, and the key that the browser gets for it.
+type invitation struct{ code, key string }
+
+var invitationText = regexp.MustCompile(`^(\d{4}-\d{4}-\d{4})\n(\w{52})\n$`)
+
+// readInvitation returns the zero value for a file that is missing, emptied or half written.
+func readInvitation(path string) (in invitation, exists bool, err error) {
+	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
+		return in, false, nil
+	}
+	text, err := secret.Read(path)
+	if m := invitationText.FindStringSubmatch(string(text)); m != nil {
+		in = invitation{m[1], m[2]}
+	}
+	return in, true, err
+}
+
+func newInvitation(path string) (invitation, error) {
+	n, _ := rand.Int(rand.Reader, big.NewInt(1e12)) // never fails
+	digits := fmt.Sprintf("%012d", n)
+	in := invitation{digits[:4] + "-" + digits[4:8] + "-" + digits[8:], rand.Text() + rand.Text()}
+	return in, os.WriteFile(path, []byte(in.code+"\n"+in.key+"\n"), 0o600)
+}
+
+// ReadCode returns the code that a server has put into a Setup.File, or "".
+func ReadCode(path string) (string, error) {
+	in, _, err := readInvitation(path)
+	return in.code, err
+}
+
+// CodeBarred returns ErrCodeUsed or ErrNotEmpty if no code works on this shop, or the store's error.
+func CodeBarred(tx *store.Tx) error {
+	if accounts, err := tx.Accounts(); err != nil || len(accounts) > 0 {
+		return cmp.Or(err, ErrCodeUsed)
+	}
+	if empty, err := tx.IsEmptyShop(); !empty {
+		return cmp.Or(err, ErrNotEmpty)
+	}
+	return nil
+}
+
+// setupState is what the gate knows of its Setup.
+type setupState struct {
+	Setup
+	file    sync.Mutex
+	owned   atomic.Bool // the shop had an account when it was last read, so no request needs to ask again
+	hadCode atomic.Bool
+}
+
+// invitation brings the file into line with the shop, and returns its content. With ErrNotEmpty the key is still good.
+func (g *Gate) invitation(ctx context.Context) (invitation, error) {
+	s := &g.setup
+	if s.File == "" {
+		return invitation{}, ErrNoCode
+	}
+	s.file.Lock()
+	defer s.file.Unlock()
+	barred := g.db.View(ctx, CodeBarred)
+	if s.AnyShop && errors.Is(barred, ErrNotEmpty) {
+		barred = nil
+	}
+	in, exists, err := readInvitation(s.File)
+	switch {
+	case errors.Is(barred, ErrCodeUsed):
+		if in.code != "" {
+			err = os.Truncate(s.File, 0)
+		}
+		if err != nil {
+			g.log.Warn("the used code could not be erased", "error", err)
+		}
+		defer s.owned.Store(true)
+	case barred == nil && err == nil && in.code == "":
+		in, err = newInvitation(s.File)
+		exists = true
+		fallthrough
+	case barred == nil, errors.Is(barred, ErrNotEmpty):
+		s.owned.Store(false)
+	}
+	s.hadCode.Store(exists)
+	return in, cmp.Or(barred, err)
+}
+
+// Code returns the shop's code, and makes one if an empty shop has none. Otherwise it returns ErrNoCode, ErrCodeUsed,
+// ErrNotEmpty, or the error of the store or the file.
+func (g *Gate) Code(ctx context.Context) (string, error) {
+	in, err := g.invitation(ctx)
+	if err != nil {
+		return "", err
+	}
+	return in.code, nil
+}
+
+// HadCode reports whether the box came onto the network by its code, and so without a person's choice of an address.
+func (g *Gate) HadCode() bool { return g.setup.hadCode.Load() }
+
+// beforeAccount checks a request to a shop that may have no account yet. It returns the visitor who gave the code, or none.
+func (g *Gate) beforeAccount(r *http.Request, route Route) (Visitor, error) {
+	if g.setup.File == "" || g.setup.owned.Load() {
+		return Visitor{}, nil
+	}
+	in, err := g.invitation(r.Context())
+	switch {
+	case errors.Is(err, ErrCodeUsed):
+		return Visitor{}, nil
+	case (err == nil || errors.Is(err, ErrNotEmpty)) && in.key != "" && same(sessionKey(r), in.key) && route.Level != Webhook:
+		return Visitor{Who: "with the code from " + addressOf(r), Role: store.RoleOperate, ByCode: true}, nil
+	case route.BeforeCode, exempt(r) && (route.Level < View || !g.LoginRequired()):
+		return Visitor{}, nil
+	}
+	return Visitor{}, notSetUp
+}
+
+// GiveCode returns a key for Cookie, with which the visitor may operate until the shop has an account. Beside the errors of
+// Code it returns ErrWrongCode and *TooManyTries: a try costs as much as one to log in.
+func (g *Gate) GiveCode(r *http.Request, typed string) (key string, err error) {
+	in, err := g.invitation(r.Context())
+	if err != nil {
+		return "", err
+	}
+	l := g.newLogin(r, "")
+	if err := l.mayTry(); err != nil {
+		return "", err
+	}
+	if _, err := l.charge(); err != nil {
+		return "", err
+	}
+	if !same(notDigit.ReplaceAllString(typed, ""), strings.ReplaceAll(in.code, "-", "")) {
+		return "", ErrWrongCode
+	}
+	return in.key, g.db.Update(l.ctx, func(tx *store.Tx) error {
+		return errors.Join(tx.ForgiveLogin(l.debts), tx.Log(l.who(), "code accepted", "set-up", ""))
+	})
+}
+
+var notDigit = regexp.MustCompile(`\D`)
+
+func same(given, secret string) bool {
+	return subtle.ConstantTimeCompare([]byte(given), []byte(secret)) == 1
+}
