@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"maps"
+	"net/http"
 	"net/http/httptest"
 	"slices"
 	"strings"
@@ -85,7 +86,7 @@ func accessRig(t *testing.T) *rig {
 	var shown *console.Console
 	r := newClosedRig(t, func(o *Options) {
 		shown = console.New(console.Options{DB: o.DB, Graph: graph.Graph{}, TargetNames: []string{"refund"}})
-		o.Console = shown
+		o.Console, o.Metrics = shown, http.NotFoundHandler()
 		o.TargetNames = []string{"refund"}
 		o.Hosts = []string{"192.168.1.5", "fe80::1"}
 		o.RunRelay = func(context.Context) (RelayRun, error) { return RelayRun{}, nil }
@@ -159,6 +160,24 @@ func TestEveryRouteAtItsDoor(t *testing.T) {
 				t.Errorf("%s %s: %d by the door %s", who, name, w.Code, route.Level)
 			}
 		}
+	}
+}
+
+func TestTheRoleMetricsOpensOneRoute(t *testing.T) {
+	r := accessRig(t)
+	r.update(func(tx *store.Tx) error {
+		_, err := tx.AddToken("prometheus", store.RoleMetrics, sha256.Sum256([]byte("comanda_METRICS")), "test")
+		return err
+	})
+	prometheus := asking{"192.168.1.7:4000", "192.168.1.5:8080", []string{"Authorization", "Bearer comanda_METRICS"}}
+	var open []string
+	for _, route := range r.srv.routes() {
+		if route.Level >= access.View && prometheus.send(r.srv, route.Method, strings.ReplaceAll(route.Path, ":id", "1")).Code != 403 {
+			open = append(open, route.Method+" "+route.Path)
+		}
+	}
+	if !slices.Equal(open, []string{"GET /metrics"}) {
+		t.Errorf("it opens %v", open)
 	}
 }
 

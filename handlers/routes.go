@@ -74,7 +74,7 @@ func (s *Server) routes() []access.Route {
 	all = append(all, s.tillRoutes()...)
 	all = append(all, s.tillSearchRoutes()...)
 	if s.opt.Metrics != nil {
-		all = append(all, view("/metrics", echo.WrapHandler(s.opt.Metrics)))
+		all = append(all, access.Route{Method: http.MethodGet, Path: "/metrics", Level: access.Metrics, Handler: echo.WrapHandler(s.opt.Metrics)})
 	}
 	if s.opt.Console != nil {
 		all = append(all, view("/problems/:id", s.getProblem))

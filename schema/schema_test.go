@@ -151,6 +151,7 @@ var good = map[string][]string{
 	"index_refunds":   {"number", "1", "nth", "0", "standing", "'waiting'", "at", "1", "amount", "'1.00'", "currency", "'MXN'"},
 	"nights":          {"at", "1"},
 	"pruned_orders":   {"order_id", "'O'", "receipt_sha256", "X''", "pruned_at", "1", "seq", "1"},
+	"forgettings":     {"digest", "'00'"},
 	"shop_stocks":     {"source", "'shop'", "inventory_url", "''", "release_url", "''", "refund_url", "''"},
 	"rules":           {"moment", "'refund.done'", "ticket", "'receipt'"},
 	"clock":           {"id", "2"},

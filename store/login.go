@@ -21,6 +21,7 @@ const (
 	RoleView           = login.RoleView
 	RoleOperate        = login.RoleOperate
 	RoleCashier        = login.RoleCashier
+	RoleMetrics        = login.RoleMetrics
 	RoleSend           = login.RoleSend
 	SessionIdle        = login.SessionIdle
 	SessionLife        = login.SessionLife

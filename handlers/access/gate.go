@@ -58,7 +58,7 @@ func (g *Gate) Close() { g.uses.under.Wait() }
 // Visitor is the person or program behind a request.
 type Visitor struct {
 	Who     string // for the operator log: "127.0.0.1" at this machine, else "as ana from 192.168.1.7" or "token p from 192.168.1.7"
-	Role    string // store.RoleView, store.RoleOperate or store.RoleSend; "" on a route that asks for no key
+	Role    string // such as store.RoleView; "" on a route that asks for no key
 	Account string // whose session it is, or ""
 	Session int64  // or 0
 	ByCode  bool   // gave the one-time code, and may operate until the shop has an account
@@ -111,6 +111,7 @@ var (
 	wrongKey      = &Refusal{Status: http.StatusUnauthorized, Name: LoginRequired, Detail: "the Authorization header holds no token that is known here: `comanda token add` makes one"}
 	LowRole       = &Refusal{Status: http.StatusForbidden, Name: Forbidden, Detail: "this takes the role operate, and yours is view"}
 	sendsOnly     = &Refusal{Status: http.StatusForbidden, Name: Forbidden, Detail: "this token may send orders and nothing else"}
+	metricsOnly   = &Refusal{Status: http.StatusForbidden, Name: Forbidden, Detail: "this token may read /metrics and nothing else"}
 	tillOnly      = &Refusal{Status: http.StatusForbidden, Name: Forbidden, Detail: "a cashier may use the till and nothing else"}
 	foreignOrigin = &Refusal{Status: http.StatusForbidden, Name: CrossOrigin, Detail: "a page of another origin may not change anything here"}
 )
@@ -133,6 +134,8 @@ func (g *Gate) admit(r *http.Request, route Route) (Visitor, error) {
 		return v, err
 	case v.Role == store.RoleSend:
 		return v, sendsOnly
+	case v.Role == store.RoleMetrics && d != Metrics:
+		return v, metricsOnly
 	case v.IsCashier() && d != TillView && d != Till:
 		return v, tillOnly
 	case d == Operate && !v.MayOperate(), d == Till && !v.MaySell():

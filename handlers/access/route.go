@@ -19,11 +19,12 @@ const (
 	Operate                   // the role operate
 	TillView                  // View, or the role cashier
 	Till                      // Operate, or the role cashier
+	Metrics                   // View, or the role metrics
 )
 
 // String is the level's name, as it is shown.
 func (d Level) String() string {
-	return map[Level]string{Open: "open", Webhook: "webhook", View: "view", Operate: "operate", TillView: "till view", Till: "till"}[d]
+	return map[Level]string{Open: "open", Webhook: "webhook", View: "view", Operate: "operate", TillView: "till view", Till: "till", Metrics: "metrics"}[d]
 }
 
 // Route is one address of the server with its level.

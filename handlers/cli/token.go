@@ -10,7 +10,7 @@ import (
 
 type tokenAddCmd struct {
 	Name string `arg:"" help:"The token's name, such as prometheus."`
-	Role string `env:"-" required:"" enum:"view,operate,send,cashier" placeholder:"ROLE" help:"view can only look, and operate can act too. send can only send orders, from a page of --allow-origin. cashier can only use the till."`
+	Role string `env:"-" required:"" enum:"view,operate,send,cashier,metrics" placeholder:"ROLE" help:"view can only look, and operate can act too. send can only send orders, from a page of --allow-origin. cashier can only use the till. metrics can only read /metrics."`
 
 	HoldRefunds bool `env:"-" help:"With --role send: the real refunds of its orders wait for a person."`
 	fileFlag

@@ -127,7 +127,7 @@ func (c *Console) addToken(v *visit) error {
 		return err
 	}
 	name, role := strings.ToLower(strings.TrimSpace(f.Get("name"))), f.Get("role")
-	if !slices.Contains(userRoles, role) && role != store.RoleSend {
+	if !slices.Contains(userRoles, role) && role != store.RoleSend && role != store.RoleMetrics {
 		return refusal{http.StatusBadRequest, "error.form", ""}
 	}
 	if access.CheckName(name) != "" {

@@ -8,12 +8,14 @@ import (
 	"comanda/store/internal/engine/postgres"
 )
 
-// The roles of accounts and tokens: view, view and act, or use the till alone. A token may instead be for sending orders alone.
+// The roles of accounts and tokens: view, view and act, or use the till alone. A token may instead be for sending orders
+// alone, or for reading the metrics alone.
 const (
 	RoleView    = "view"
 	RoleOperate = "operate"
 	RoleCashier = "cashier"
 	RoleSend    = "send"
+	RoleMetrics = "metrics"
 )
 
 // Account is a person who may log in.

@@ -21,6 +21,7 @@ INSERT INTO questions (order_id, topic, text, ids, asked_at, seq) VALUES ('shop/
 INSERT INTO pruned_orders VALUES ('pruned', randomblob(32), NULL, 1, 1);
 INSERT INTO pruned_tickets VALUES ('pruned', 'pruned', 900, 'k', 'r', NULL);
 INSERT INTO targets (name, paused, paused_at, paused_credential) VALUES ('mail', 'answer', 1, X'00');
+INSERT INTO forgettings VALUES ('00');
 INSERT INTO shop_stocks VALUES ('shop', 'https://shop.example', '', '');
 INSERT INTO rules VALUES ('never', 'mail');
 INSERT INTO refused_bodies (received_at, problem, detail, body, body_bytes) VALUES (1, 'json', '', X'', 0);
