@@ -131,7 +131,28 @@ var allowed = map[string]map[string]string{
 		"removeBackup: os.Remove(path)":                      "a backup that has a manifest and a name that we gave",
 		"readBack: os.OpenFile(path, os.O_RDWR, 0)":          "a closed copy in a scratch directory",
 	},
+	"handlers/internal/whole/write.go": {
+		"Encrypt: os.Open(c.scratch.File)": "a closed copy in a private directory",
+	},
+	"handlers/internal/whole/open.go": {
+		"unpack: os.WriteFile(c.scratch.File+store.ManifestSuffix, facts, 0o600)":               "a manifest in a private directory",
+		"unpackDatabase: os.OpenFile(c.scratch.File, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)": "a new file in the same",
+	},
+	"handlers/internal/whole/install.go": {
+		"stageFiles: os.Mkdir(p.Folder, 0o700)":          "a new directory",
+		"Finish: os.ReadFile(path + noteSuffix)":         "a note, under a name of its own",
+		`lock: flock.New(p.File + noteSuffix + ".lock")`: "its lock",
+		"settle: os.Remove(p.File + noteSuffix)":         "the note",
+		"settle: os.Remove(p.Settings)":                  "the settings that the installation has made",
+		"discard: os.RemoveAll(name)":                    "the new files of an installation",
+	},
+	"store/internal/backup/swap.go": {
+		"Settle: os.Remove(s.Kept)": "a second name of the closed file",
+		"Undo: os.Remove(name)":     "the companions of a restored file that no process serves",
+		"Undo: os.Remove(s.File)":   "that file",
+	},
 	"store/internal/backup/scratch.go": {
+		"WriteFile: os.OpenFile(s.File, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)": "a new file in a private directory",
 		"newScratch: os.MkdirTemp(parent, scratchPrefix)":                          "a new directory",
 		"Remove: os.RemoveAll(s.dir)":                                              "the same",
 		`scratchAt: flock.New(filepath.Join(dir, "lock"))`:                         "its lock file",

@@ -2,8 +2,11 @@ package store
 
 import (
 	"context"
+	"io"
 
+	"comanda/schema"
 	"comanda/store/internal/backup"
+	"comanda/store/internal/engine"
 	"comanda/store/internal/shop"
 )
 
@@ -15,6 +18,8 @@ type (
 	Manifest       = backup.Manifest
 	Restoration    = backup.Restoration
 	RestoreRequest = backup.RestoreRequest
+	Scratch        = backup.Scratch
+	Swap           = backup.Swap
 	Sum            = backup.Sum
 	Verified       = backup.Verified
 )
@@ -24,6 +29,34 @@ const ManifestSuffix = backup.ManifestSuffix
 
 // ErrFindings is [backup.ErrFindings].
 var ErrFindings = backup.ErrFindings
+
+// ErrNoRoom is [backup.ErrNoRoom].
+var ErrNoRoom = backup.ErrNoRoom
+
+// NewScratch is [backup.NewScratch].
+func NewScratch(parent string, need int64, opt Options) (Scratch, error) {
+	return backup.NewScratch(parent, need, opt)
+}
+
+// WriteFile is [backup.WriteFile].
+func WriteFile(ctx context.Context, path string, size int64, opt Options, write func(io.Writer) error) error {
+	return backup.WriteFile(ctx, path, size, opt, write)
+}
+
+// SwapAt is [backup.SwapAt].
+func SwapAt(path string) (Swap, error) { return backup.SwapAt(path) }
+
+// SameDisk is [engine.SameDisk].
+func SameDisk(a, b string) bool { return engine.SameDisk(a, b) }
+
+// InheritOwner is [engine.InheritOwner].
+func InheritOwner(path, like string) { engine.InheritOwner(path, like) }
+
+// KnowsSchema reports whether this program can open a file of a schema.
+func KnowsSchema(version int) bool {
+	steps, err := schema.Steps()
+	return err == nil && version <= len(steps)
+}
 
 // Backup copies the file at from, which may be in use and of an older schema, to the new file to. See [backup.Backup].
 func Backup(ctx context.Context, from, to string, opt Options) (Manifest, error) {

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"comanda/handlers/internal/whole"
 	"comanda/handlers/settings"
 )
 
@@ -15,6 +16,15 @@ type relayCmd struct {
 }
 
 func (c *serveCmd) Run(s *session) error {
+	if interrupted, err := whole.Finish(s.ctx, c.DB, s.program.Disk); err != nil {
+		return err
+	} else if interrupted {
+		config, err := s.readAgain(s.ctx)
+		if err != nil {
+			return Usage(err)
+		}
+		return callUntilStopped(s, s.program.Serve, config)
+	}
 	config, err := c.Checked(c.DB, s.file)
 	if err != nil {
 		return err

@@ -16,6 +16,7 @@ type decoder struct {
 	dir      string // the file's, from which relative paths count
 	keyLines *keyLines
 	problems *Problems
+	named    []string // see File.Named
 }
 
 // table brings a table into the struct that into points to, key by key, so that one wrong key hides no other.
@@ -153,17 +154,21 @@ func (d *decoder) absolute(s reflect.Value) {
 	for i := range s.NumField() {
 		name := keyOf(s.Type().Field(i))
 		if f := s.Field(i); strings.HasSuffix(name, "-file") && f.Kind() == reflect.String {
-			f.SetString(from(d.dir, f.String()))
+			f.SetString(d.path(f.String()))
 		}
 	}
 }
 
-// from is a path that counts from a folder; "" stays "".
-func from(dir, path string) string {
-	if path == "" || filepath.IsAbs(path) {
-		return path
+// path notes a path that the file names, and has it count from the file's folder; "" stays "".
+func (d *decoder) path(path string) string {
+	if path == "" {
+		return ""
 	}
-	return filepath.Join(dir, path)
+	if !filepath.IsAbs(path) {
+		path = filepath.Join(d.dir, path)
+	}
+	d.named = append(d.named, path)
+	return path
 }
 
 func keyOf(f reflect.StructField) string {

@@ -32,6 +32,7 @@ type File struct {
 	Rules    []store.Rule       // by line
 	Classify classify.Config    // the file that it names is absolute
 	Settings map[string]Setting // flag name → value: [refund] url = "…" is refund-url
+	Named    []string           // every file and folder that it names, absolute
 	Warnings []string           // faults that don't stop a start
 }
 
@@ -143,5 +144,6 @@ func (f *File) take(text []byte, flags []Flag, problems *Problems) {
 		}
 	}
 	f.Rules = d.rules(top["rule"], f.Targets)
+	f.Named = slices.Compact(slices.Sorted(slices.Values(d.named)))
 	slices.SortStableFunc(f.Targets, func(a, b Target) int { return a.Line - b.Line })
 }

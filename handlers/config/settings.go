@@ -135,7 +135,7 @@ func (d *decoder) value(f Flag, value any) (any, error) {
 		return nil, fmt.Errorf("must be a text in quotes, a whole number, true or false")
 	}
 	if f.File && !(f.Name == "db" && strings.Contains(text, "://")) {
-		text = from(d.dir, text)
+		text = d.path(text)
 	}
 	if f.List {
 		return []any{text}, nil

@@ -236,9 +236,7 @@ func (done *Restoration) replace(ctx context.Context, finished string) error {
 			return engine.Refuse("the backup is of the shop %q, and %s has orders of the shop %q: take that shop's backup, or move the file away; nothing was touched", now.Shop, done.File, old.Shop)
 		}
 		done.Forgotten = max(int64(len(done.ForgottenIDs)), old.Orders-now.Orders)
-		for n := 1; done.Replaced == "" || sizeOf(done.Replaced) > 0; n++ {
-			done.Replaced = fmt.Sprint(done.File, beforeRestore, n)
-		}
+		done.Replaced = keptName(done.File)
 		if os.Link(done.File, done.Replaced) != nil { // FAT has no links
 			if err := renameSynced(done.File, done.Replaced); err != nil {
 				return err

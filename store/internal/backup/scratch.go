@@ -2,6 +2,9 @@ package backup
 
 import (
 	"bytes"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -18,30 +21,30 @@ import (
 	"comanda/store/internal/outbox"
 )
 
-// scratch is a private directory in which a backup or a restored file is finished, on the disk where it will lie.
-type scratch struct {
+// Scratch is a private directory in which a backup or a restored file is finished, on the disk where it will lie.
+type Scratch struct {
 	dir, File string
 	lock      *flock.Flock // tells it from one that a killed process left
 }
 
 const scratchPrefix = ".comanda-partial-"
 
-func scratchAt(dir string) scratch {
-	return scratch{dir, filepath.Join(dir, "copy"), flock.New(filepath.Join(dir, "lock"))}
+func scratchAt(dir string) Scratch {
+	return Scratch{dir, filepath.Join(dir, "copy"), flock.New(filepath.Join(dir, "lock"))}
 }
 
 // newScratch removes abandoned scratch directories in parent, checks the room for need bytes, and makes a new one.
-func newScratch(parent string, need int64, opt engine.Options) (scratch, error) {
+func newScratch(parent string, need int64, opt engine.Options) (Scratch, error) {
 	RemoveAbandoned(parent)
 	if err := checkRoom(parent, need, opt); err != nil {
-		return scratch{}, err
+		return Scratch{}, err
 	}
 	dir, err := os.MkdirTemp(parent, scratchPrefix)
 	if err != nil {
-		return scratch{}, err
+		return Scratch{}, err
 	}
 	if dir, err = filepath.Abs(dir); err != nil { // SQLite takes no relative path in a URI
-		return scratch{}, err
+		return Scratch{}, err
 	}
 	s := scratchAt(dir)
 	_, _ = s.lock.TryLock() // on a disk without locks no other process gets it either
@@ -49,7 +52,7 @@ func newScratch(parent string, need int64, opt engine.Options) (scratch, error) 
 }
 
 // ScratchFor makes a scratch directory in dir with room for a copy of the file at path.
-func ScratchFor(path, dir string, opt engine.Options) (scratch, error) {
+func ScratchFor(path, dir string, opt engine.Options) (Scratch, error) {
 	return newScratch(dir, roomForCopy(path, dir, opt), opt)
 }
 
@@ -66,7 +69,7 @@ func RemoveAbandoned(parent string) {
 }
 
 // Remove deletes the directory with all that is in it.
-func (s scratch) Remove() {
+func (s Scratch) Remove() {
 	_ = s.lock.Close()
 	_ = os.RemoveAll(s.dir) // or the next backup does
 }
@@ -80,7 +83,8 @@ func roomForCopy(path, dir string, opt engine.Options) int64 {
 	return need
 }
 
-var errNoRoom = errors.New("there is no room")
+// ErrNoRoom says that a disk lacks the room for a copy. Nothing was written.
+var ErrNoRoom = errors.New("there is no room")
 
 // checkRoom asks for a little more than need, since the file may grow meanwhile.
 func checkRoom(dir string, need int64, opt engine.Options) error {
@@ -90,13 +94,44 @@ func checkRoom(dir string, need int64, opt engine.Options) error {
 	case space.Filesystem == "FAT" && need >= 1<<32:
 		return fmt.Errorf("%s is on FAT, which has no room for a file of 4 GiB: format it as ext4 or exFAT", dir)
 	case space.Free < want:
-		return fmt.Errorf("%w in %s: %d MiB are needed and %d MiB are free; free some space", errNoRoom, dir, want>>20+1, space.Free>>20)
+		return fmt.Errorf("%w in %s: %d MiB are needed and %d MiB are free; free some space", ErrNoRoom, dir, want>>20+1, space.Free>>20)
 	}
 	return nil
 }
 
+// NewScratch makes a scratch directory in parent, if that has room for need bytes.
+func NewScratch(parent string, need int64, opt engine.Options) (Scratch, error) {
+	return newScratch(parent, need, opt.WithDefaults())
+}
+
+// WriteFile puts a private file of about size bytes at path, in one step and only when its disk has returned what was
+// written. It replaces a file that is there.
+func WriteFile(ctx context.Context, path string, size int64, opt engine.Options, write func(io.Writer) error) error {
+	s, err := NewScratch(filepath.Dir(path), size, opt)
+	if err != nil {
+		return err
+	}
+	defer s.Remove()
+	f, err := os.OpenFile(s.File, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	written := sha256.New()
+	if err := errors.Join(write(io.MultiWriter(f, written)), f.Close()); err != nil {
+		return err
+	}
+	switch _, sum, err := readBack(ctx, s.File); {
+	case err != nil:
+		return err
+	case sum != hex.EncodeToString(written.Sum(nil)):
+		return fmt.Errorf("the disk of %s does not return what was written: take another", filepath.Dir(path))
+	}
+	engine.InheritOwner(s.File, path)
+	return renameSynced(s.File, path)
+}
+
 // publish gives the copy its name. The manifest goes first, so that no backup is ever without one.
-func (s scratch) publish(m Manifest) error {
+func (s Scratch) publish(m Manifest) error {
 	text, _ := json.MarshalIndent(m, "", "  ") // its fields always can be
 	if err := writeSynced(s.File+ManifestSuffix, bytes.NewReader(append(text, '\n'))); err != nil {
 		return err

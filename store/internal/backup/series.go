@@ -60,7 +60,7 @@ func (s Series) Add(ctx context.Context, progress func(string)) (Manifest, error
 	name := next + opt.Now().UTC().Format(timeInName) + ".db"
 	m, err := Backup(ctx, s.DB.Path(), name, opt)
 	for _, old := range s.surplus(all, false) {
-		if !errors.Is(err, errNoRoom) || old == all[len(all)-1].File || removeBackup(old) != nil {
+		if !errors.Is(err, ErrNoRoom) || old == all[len(all)-1].File || removeBackup(old) != nil {
 			break
 		}
 		all = slices.DeleteFunc(all, func(m Manifest) bool { return m.File == old })

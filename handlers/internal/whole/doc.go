@@ -1,0 +1,16 @@
+// Package whole makes and restores whole backups: the database, the settings and their secret files in one tar archive,
+// encrypted with age for the shop's recovery key.
+//
+//	comanda.db.manifest.json   Facts; always first
+//	comanda.toml               the settings, with those of flags and variables
+//	secrets/NAME               each file that they name, and the settings as they were written
+//	comanda.db                 a checked copy
+//
+// Invariants, and the tests that hold them:
+//
+//   - the age and tar programs open a backup: TestStandardToolsOpenIt
+//   - a faulty archive has a typed error and leaves nothing behind: TestBadArchives
+//   - restored settings name only the backup's files, and leave the box's own alone: TestSettingsStayInside
+//   - after a kill, database and settings are both old or both new: TestKillAtEachStep
+//   - no plain text reaches a stick, and a rotation removes only its own series: TestStick
+package whole

@@ -1,0 +1,63 @@
+package whole
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+
+	"comanda/handlers/config"
+	"comanda/store"
+)
+
+func put(ctx context.Context, path string, text []byte, opt store.Options) error {
+	return store.WriteFile(ctx, path, 0, opt, func(w io.Writer) error { _, err := w.Write(text); return err })
+}
+
+func copyText(ctx context.Context, from, to string, opt store.Options) error {
+	text, _, err := config.ReadText(from)
+	if err != nil {
+		return err
+	}
+	return put(ctx, to, text, opt)
+}
+
+func sameText(a, b string) bool {
+	x, _, errA := config.ReadText(a)
+	y, _, errB := config.ReadText(b)
+	return errA == nil && errB == nil && string(x) == string(y)
+}
+
+func writable(dir string, opt store.Options) bool {
+	s, err := store.NewScratch(dir, 0, opt)
+	if err == nil {
+		s.Remove()
+	}
+	return err == nil
+}
+
+func freeName(prefix string) string {
+	for n := 1; ; n++ {
+		if name := fmt.Sprint(prefix, n); !exists(name) {
+			return name
+		}
+	}
+}
+
+func exists(path string) bool {
+	_, err := os.Lstat(path)
+	return err == nil
+}
+
+// realPath is absolute and without links. Its last name need not exist.
+func realPath(path string) string {
+	path, _ = filepath.Abs(path) // without a working directory nothing else works either
+	if real, err := filepath.EvalSymlinks(path); err == nil {
+		return real
+	}
+	if dir, err := filepath.EvalSymlinks(filepath.Dir(path)); err == nil {
+		return filepath.Join(dir, filepath.Base(path))
+	}
+	return path
+}

@@ -1,0 +1,42 @@
+package whole
+
+import (
+	"errors"
+	"regexp"
+	"strings"
+
+	"filippo.io/age"
+)
+
+// ErrNoKey says that a text holds no recovery key, or one with a typing error.
+var ErrNoKey = errors.New("this is no recovery key, or it has a typing error: it begins with " + keyPrefix + " and has 74 characters")
+
+const keyPrefix = "AGE-SECRET-KEY-1"
+
+// NewKey makes a recovery key. Only the public half may be stored.
+func NewKey() (secret, public string, err error) {
+	id, err := age.GenerateX25519Identity()
+	if err != nil {
+		return "", "", err
+	}
+	return id.String(), id.Recipient().String(), nil
+}
+
+var (
+	notInKey   = regexp.MustCompile(`[^A-Z0-9]`)
+	keyInText  = regexp.MustCompile(`AGESECRETKEY[1IL](.{58})`)
+	lookalikes = strings.NewReplacer("O", "0", "I", "L", "1", "L", "B", "8") // a key has none of the former
+)
+
+// readKeys finds the keys in a saved file, or in a text that was typed from paper.
+func readKeys(text string) (keys []age.Identity, err error) {
+	for _, m := range keyInText.FindAllStringSubmatch(notInKey.ReplaceAllString(strings.ToUpper(text), ""), 20) {
+		if id, err := age.ParseX25519Identity(keyPrefix + lookalikes.Replace(m[1])); err == nil {
+			keys = append(keys, id)
+		}
+	}
+	if keys == nil {
+		return nil, ErrNoKey
+	}
+	return keys, nil
+}

@@ -1,0 +1,163 @@
+package whole
+
+import (
+	"archive/tar"
+	"bufio"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"syscall"
+
+	"filippo.io/age"
+
+	"comanda/handlers/config"
+	"comanda/store"
+)
+
+// The faults of a backup that Open returns, beside ErrNoKey.
+var (
+	ErrWrongKey = errors.New("this recovery key does not open the backup: take the key that the shop had when the backup was made")
+	ErrCutShort = errors.New("the backup is cut short or damaged: copy it again, or take an earlier one")
+	ErrNewer    = errors.New("the backup was made by a newer comanda: upgrade this one first")
+	ErrNoBackup = errors.New("this is no whole backup of comanda: take a file whose name ends in " + Suffix)
+	ErrOutside  = errors.New("the archive holds a link or a path that no backup of comanda has: take another backup")
+	ErrNoRoom   = store.ErrNoRoom
+)
+
+// Magic is how every whole backup begins.
+const Magic = "age-encryption.org/v1\n"
+
+// The bounds of what Open keeps in memory.
+const (
+	mostFiles = 1000
+	mostSmall = 16 << 20 // bytes
+)
+
+var secretName = regexp.MustCompile(`^` + secretsDir + `[A-Za-z0-9_][A-Za-z0-9._-]{0,99}$`)
+
+// Open decrypts a backup to its end, into a scratch folder beside the database at path, which need not exist. key is a
+// recovery key as it was saved or typed. The caller closes the Copy; after an error nothing is left.
+func Open(ctx context.Context, r io.Reader, key, path string, opt store.Options) (*Copy, error) {
+	in := bufio.NewReader(r)
+	if head, _ := in.Peek(len(Magic)); len(head) == 0 || !strings.HasPrefix(Magic, string(head)) {
+		return nil, ErrNoBackup
+	}
+	keys, err := readKeys(key)
+	if err != nil {
+		return nil, err
+	}
+	plain, err := age.Decrypt(in, keys...)
+	if errors.As(err, new(*age.NoIdentityMatchError)) {
+		return nil, ErrWrongKey
+	} else if err != nil {
+		return nil, ErrCutShort
+	}
+	plain = authentic{ctx, plain}
+	archive := tar.NewReader(plain)
+	c := &Copy{files: map[string][]byte{}}
+	if err := c.readFacts(archive); err != nil {
+		return nil, err
+	}
+	if c.scratch, err = store.NewScratch(filepath.Dir(path), 2*c.Bytes, opt); err != nil { // a restore makes a copy of its own
+		return nil, err
+	}
+	if err = c.unpack(archive); err == nil {
+		_, err = io.Copy(io.Discard, plain) // only the last chunk proves that nothing is missing
+	}
+	if err != nil {
+		c.Close()
+		return nil, classified(err)
+	}
+	return c, nil
+}
+
+// authentic reads decrypted text until its context ends. Each of its own faults is ErrCutShort.
+type authentic struct {
+	ctx context.Context
+	r   io.Reader
+}
+
+func (a authentic) Read(p []byte) (int, error) {
+	if err := a.ctx.Err(); err != nil {
+		return 0, err
+	}
+	n, err := a.r.Read(p)
+	if err != nil && err != io.EOF {
+		err = ErrCutShort
+	}
+	return n, err
+}
+
+func classified(err error) error {
+	switch {
+	case errors.Is(err, syscall.ENOSPC):
+		return fmt.Errorf("%w: %v; free some space", ErrNoRoom, err)
+	case errors.Is(err, tar.ErrInsecurePath):
+		return ErrOutside
+	case errors.Is(err, tar.ErrHeader), errors.Is(err, io.ErrUnexpectedEOF):
+		return ErrCutShort
+	}
+	return err
+}
+
+func (c *Copy) readFacts(archive *tar.Reader) error {
+	h, err := archive.Next()
+	if err == nil && h.Name == factsName {
+		err = json.NewDecoder(io.LimitReader(archive, config.MostBytes)).Decode(&c.Facts)
+	}
+	switch {
+	case errors.Is(err, ErrCutShort), errors.Is(err, context.Canceled):
+		return err
+	case c.Format > format || !store.KnowsSchema(c.Schema):
+		return ErrNewer
+	case err != nil || c.Format < 1 || c.Bytes <= 0 || c.Bytes > 1<<50:
+		return ErrNoBackup
+	}
+	return nil
+}
+
+// unpack takes no name from the archive to the disk.
+func (c *Copy) unpack(archive *tar.Reader) error {
+	var small int64
+	for hasDatabase := false; ; {
+		h, err := archive.Next()
+		switch {
+		case err == io.EOF && hasDatabase:
+			facts, _ := json.Marshal(c.Facts) // its fields always can be
+			return os.WriteFile(c.scratch.File+store.ManifestSuffix, facts, 0o600)
+		case err == io.EOF:
+			return ErrCutShort
+		case err != nil:
+		case h.Typeflag != tar.TypeReg, h.Name != databaseName && h.Name != settingsName && !secretName.MatchString(h.Name):
+			return ErrOutside
+		case h.Name == databaseName && !hasDatabase && h.Size == c.Bytes:
+			hasDatabase, err = true, c.unpackDatabase(archive)
+		case h.Name == databaseName, h.Size > mostSmall-small, len(c.files) >= mostFiles, c.files[h.Name] != nil:
+			return ErrNoBackup
+		default:
+			small += h.Size
+			c.files[h.Name], err = io.ReadAll(archive)
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+func (c *Copy) unpackDatabase(from io.Reader) error {
+	f, err := os.OpenFile(c.scratch.File, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(f, from)
+	return errors.Join(err, f.Close())
+}
+
+// HasSettings is false for the backup of a program whose settings are made in code.
+func (c *Copy) HasSettings() bool { return c.files[settingsName] != nil }
