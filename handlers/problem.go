@@ -20,7 +20,7 @@ type Problem struct {
 	Status  int
 	Name    string // the last part of type: "/problems/NAME"
 	Detail  string
-	Reason  string        // not-now: "busy", "disk-full", "disk", "database", "schema", "setup" or "credit"
+	Reason  string        // not-now: "busy", "disk-full", "disk", "database", "schema", "setup", "restore" or "credit"
 	State   string        // conflict: the state that stands in the way
 	Faults  []order.Fault // invalid-order, invalid-credit
 	Refusal *till.Refusal // the till's, with what a page needs to say it in another language

@@ -86,7 +86,7 @@ type Options struct {
 // Pages are the console's routes. ready returns the reasons why orders can't be taken or carried out now, and warnings.
 type Pages interface {
 	Routes(gate *access.Gate, ready func() (reasons, warnings []string)) []access.Route
-	// ShowError answers a browser with the page for 404 or 500.
+	// ShowError answers a browser with the page for 404, 500, or the 503 of a held file.
 	ShowError(c echo.Context, status int) error
 }
 
@@ -185,7 +185,7 @@ func New(opt Options) *Server {
 func (s *Server) newEcho(meant echo.MiddlewareFunc) *echo.Echo {
 	e := echo.New()
 	e.HTTPErrorHandler = s.echoError
-	e.Pre(s.observe, s.guard, s.allowOrigins, s.limit, meant, s.boundBodies)
+	e.Pre(s.observe, s.guard, s.allowOrigins, s.limit, meant, s.onlyRestore, s.boundBodies)
 	return e
 }
 
@@ -230,7 +230,7 @@ func (s *Server) Close() error {
 func (s *Server) echoError(err error, c echo.Context) {
 	p, r := problemOf(err), c.Request()
 	browser := c.Echo() == s.echo && strings.HasPrefix(r.Header.Get("Accept"), "text/html") && !strings.HasPrefix(r.URL.Path, "/api/") && !strings.HasPrefix(r.URL.Path, "/webhook")
-	hasPage := p.Status == http.StatusNotFound && r.Method == http.MethodGet || p.Status == http.StatusInternalServerError
+	hasPage := p.Status == http.StatusNotFound && r.Method == http.MethodGet || p.Status == http.StatusInternalServerError || p.Reason == reasonRestore
 	if browser && hasPage && s.opt.Console != nil && !c.Response().Committed && s.opt.Console.ShowError(c, p.Status) == nil {
 		return
 	}

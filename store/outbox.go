@@ -83,6 +83,7 @@ const (
 	EarlyCatchUp           = outbox.EarlyCatchUp
 	SeveralGateways        = outbox.SeveralGateways
 	OldBoxOff              = outbox.OldBoxOff
+	OnHold                 = outbox.OnHold
 	NotAdopted             = outbox.NotAdopted
 	TicketIssueRefund      = outbox.TicketIssueRefund
 	TicketInventorySync    = outbox.TicketInventorySync

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -99,7 +100,7 @@ func (h *host) startWith(ctx context.Context, old settings.ServeConfig, asked []
 	if err != nil {
 		return nil, fmt.Errorf("read the settings: %w", err)
 	}
-	next.Home.Adopt = false
+	next.Home.Adopt = slices.ContainsFunc(asked, func(r console.Restart) bool { return r.Adopt })
 	return h.start(ctx, next)
 }
 

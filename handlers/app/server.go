@@ -176,7 +176,7 @@ func (a *Appliance) consoleOptions() console.Options {
 	c := a.server.config
 	opt := console.Options{DB: a.db, Graph: a.env.graph(c.Remote), TargetNames: a.targets, LedgerTypes: a.effects.LedgerTypes(), Zone: c.Zone,
 		Version: build.Read().Line(), Rules: classify.New(c.Classify), Log: a.log, Backups: a.server.backups, Break: a.env.Lab.Break,
-		Presets: creditlist.Presets(c.Sources)}
+		Presets: creditlist.Presets(c.Sources), Missing: c.Remote.Missing}
 	if c.Start != nil { // settings that were made in code are not read from comanda.toml, so editing it would change nothing
 		opt.Setup = c.Editor(a.db, effects.CheckAddress, a.env.tryAlert)
 	}

@@ -57,30 +57,35 @@ func (a *Appliance) services() (all []service) {
 	}
 	if s := a.server; s != nil {
 		all = append(all, a.serveHTTP)
-		add(s.handlers.Inbox().Run)
 		add(func(ctx context.Context) { s.keys.Watch(ctx, a.log)() })
-		add(s.backups.Run)
-		if s.model != nil {
-			add(s.model.Run)
-		}
 	}
 	if a.loop != nil {
 		add(func(ctx context.Context) { a.overdue = !a.loop.Start(ctx, stopWithin)() })
 	} else { // a relay listens by itself
 		add(func(ctx context.Context) { _, _ = a.db.Listen(ctx, time.Second) }) // after an error the jobs poll
 	}
-	if a.config.Remote.AlertURL != "" {
-		add(a.alerts().Run)
-	}
-	add(a.care().Run)
 	add(a.watchdog.Run)
 	add(a.watchdog.Rail.Run)
 	add(a.boot.Run)
 	add(a.boot.WatchEpoch)
 	add(func(ctx context.Context) { upkeep.WatchDamage(ctx, a.db, a.log) })
 	add(func(ctx context.Context) { upkeep.KeepIndex(ctx, a.db, a.log) })
-	add(func(ctx context.Context) { upkeep.Forward(ctx, a.db, a.log) })
 	add(a.report)
+	if a.db.Held() { // its loop claims nothing; the services below reach other machines, or remove rows and backups
+		return all
+	}
+	if s := a.server; s != nil {
+		add(s.handlers.Inbox().Run)
+		add(s.backups.Run)
+		if s.model != nil {
+			add(s.model.Run)
+		}
+	}
+	if a.config.Remote.AlertURL != "" {
+		add(a.alerts().Run)
+	}
+	add(a.care().Run)
+	add(func(ctx context.Context) { upkeep.Forward(ctx, a.db, a.log) })
 	return all
 }
 

@@ -112,7 +112,8 @@ func (c *restoreCmd) Run(s *session) error {
 	say(len(r.Closed) > 0, "undone, discarded or paid another way in that file, and so not sent: "+r.Closed.Total()+firstIDs(keysOf(r.Closed)))
 	say(r.Unread != "", "that file could not be read to its end ("+r.Unread+"): before --caught-up, settle the refunds that were closed since the backup")
 	say(r.Loss != "", r.Loss)
-	say(r.Foreign, store.NotAdopted)
+	say(r.Held, store.OnHold)
+	say(r.Foreign && !r.Held, store.NotAdopted)
 	say(c.Adopt, store.OldBoxOff)
 	return nil
 }

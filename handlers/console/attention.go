@@ -27,7 +27,8 @@ type attentionSheet struct {
 	Groups    []itemGroup
 	Reasons   []string
 	Warnings  []string
-	Paused    bool           // all relays
+	Paused    bool // all relays
+	Missing   []missingTarget
 	Restored  *restoredSheet // nil unless a restore waits for its end
 }
 
@@ -52,7 +53,7 @@ type itemGroup struct {
 
 // Nothing reports whether the page is empty.
 func (s *attentionSheet) Nothing() bool {
-	return !s.Paused && s.Restored == nil && s.Asked == 0 && len(s.Causes)+len(s.Targets)+len(s.Groups)+len(s.Held)+len(s.Notices)+len(s.Reasons)+len(s.Warnings) == 0
+	return !s.Paused && s.Restored == nil && s.Asked == 0 && len(s.Missing)+len(s.Causes)+len(s.Targets)+len(s.Groups)+len(s.Held)+len(s.Notices)+len(s.Reasons)+len(s.Warnings) == 0
 }
 
 func (c *Console) attention(v *visit) error {

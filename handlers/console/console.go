@@ -33,6 +33,8 @@ type Options struct {
 	Break   breakit.Game // of the demo; with nil there is no page /break
 	Backups Backups      // nil hides the button
 	Log     *slog.Logger // nil discards
+	// Missing names the real targets for which the settings have no address. It may be nil.
+	Missing func(*store.Tx) ([]string, error)
 	// Restart has the server start anew once the running requests are answered. With nil, saved settings wait for a
 	// restart by hand.
 	Restart func(Restart)

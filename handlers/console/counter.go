@@ -43,6 +43,7 @@ type counterSheet struct {
 	Sample    bool            // show the button that sends a sample order
 	Simulated map[string]bool // by currency: today's refunds may have been simulated
 	Break     bool            // invite to "Break it"
+	Restore   afterRestore
 
 	empty bool
 }
@@ -58,7 +59,7 @@ func (c *Console) counter(v *visit) error {
 	if s.empty && len(reasons) == 0 && s.Needs.badge() == "" && !v.QueryParams().Has("try") {
 		return v.show(http.StatusOK, "welcome", sheet{Live: true}) // the first order turns it into the shop's status
 	}
-	s.Says = v.sentences(&s, reasons, warnings)
+	s.Says = v.sentencesAfterRestore(&s, reasons, warnings)
 	return v.show(http.StatusOK, "counter", sheet{Live: true, Every: 15, Needs: s.Needs.badge(), Body: &s})
 }
 
@@ -68,6 +69,9 @@ func (s *counterSheet) read(tx *store.Tx, opt Options) (err error) {
 		return err
 	}
 	if s.Needs, err = readNeeds(tx); err != nil {
+		return err
+	}
+	if err := s.Restore.read(tx, opt); err != nil {
 		return err
 	}
 	if s.Stuck, err = tx.StuckTickets(); err != nil {

@@ -73,7 +73,7 @@ func joined(by, text, more string) string {
 // stopSentence says that no ticket moves at all; its text is "" if they do.
 func (v *visit) stopSentence(s *counterSheet, reasons []string) sentence {
 	switch {
-	case s.Paused && !slices.ContainsFunc(reasons, func(r string) bool { return strings.Contains(r, store.NotAdopted) }):
+	case s.Paused:
 		return sentence{"warn", v.lang.say("say.paused"), "", "/attention"}
 	case len(reasons) > 0:
 		return sentence{"bad", v.lang.say("say.not_ready"), "", "/attention"}

@@ -9,6 +9,7 @@ import (
 type Restart struct {
 	Between func(context.Context) error // runs while the database is closed; may be nil
 	Undo    func(context.Context) error // puts the old state back if Between or the start fails; may be nil
+	Adopt   bool                        // the start adopts the file, as with --adopt
 	Ended   func(failure error)         // is told before any further request is answered
 }
 

@@ -28,24 +28,24 @@ type restoredLine struct {
 }
 
 // readRestored reads that notice. It takes the place of the warning, and of the cause of those refunds.
-func (s *attentionSheet) readRestored(v *visit, tx *store.Tx) error {
-	epoch, err := tx.Epoch()
-	if err != nil || epoch.Number == 0 {
+func (s *attentionSheet) readRestored(v *visit, tx *store.Tx) (err error) {
+	var a afterRestore
+	if err := a.read(tx, v.console.opt); err != nil {
 		return err
 	}
-	waiting, err := tx.AwaitingCatchUp()
-	if err != nil || !epoch.Open() && len(waiting) == 0 {
-		return err
+	s.Reasons, s.Warnings, s.Missing = withoutHold(s.Reasons), a.withoutTold(s.Warnings), a.Missing
+	if v.console.opt.DB.Held() {
+		s.Missing = nil
+		return nil
 	}
-	r := &restoredSheet{Epoch: epoch, N: len(waiting), More: max(0, len(waiting)-mostRestored)}
+	waiting := a.waiting
+	if !a.epoch.Open() && len(waiting) == 0 {
+		return nil
+	}
+	r := &restoredSheet{Epoch: a.epoch, N: len(waiting), Sums: v.lang.sums(waiting), More: max(0, len(waiting)-mostRestored)}
 	if r.Till, err = tx.UsesTill(); err != nil {
 		return err
 	}
-	var sums []string
-	for _, sum := range waiting.Sums() {
-		sums = append(sums, v.lang.amount(sum.Amount.String(), sum.Currency))
-	}
-	r.Sums = v.lang.series(sums)
 	for _, w := range waiting[:r.N-r.More] {
 		line, err := v.ticketLine(tx, w.OrderID, store.TicketIssueRefund, store.RefundPayload(w.Amount, w.Currency))
 		if err != nil {
@@ -54,9 +54,17 @@ func (s *attentionSheet) readRestored(v *visit, tx *store.Tx) error {
 		r.Lines = append(r.Lines, restoredLine{line, w.TicketID})
 	}
 	s.Restored = r
-	s.Warnings = slices.DeleteFunc(s.Warnings, func(w string) bool { return w == epoch.Words() })
 	s.Causes = slices.DeleteFunc(s.Causes, func(c stuckCause) bool { return c.Detail == store.AwaitsCatchUp })
 	return nil
+}
+
+// sums adds refunds up, one sum a currency.
+func (l *language) sums(refunds store.GapRefunds) string {
+	var sums []string
+	for _, sum := range refunds.Sums() {
+		sums = append(sums, l.amount(sum.Amount.String(), sum.Currency))
+	}
+	return l.series(sums)
 }
 
 // catchUp is POST /restore/caught-up. The form says how many refunds its page showed, so that none goes out unseen.

@@ -15,6 +15,7 @@ func (c *Console) Routes(gate *access.Gate, ready func() (reasons, warnings []st
 	}
 	return slices.Concat(c.pageRoutes(), c.actRoutes(), c.bookRoutes(), c.articleRoutes(), c.setupRoutes(), c.tillRoutes(), c.breakRoutes(), c.boxRoutes(), c.cashierRoutes(), c.paperRoutes(),
 		c.welcomeRoutes(),
+		c.restoreRoutes(),
 	)
 }
 
@@ -81,7 +82,6 @@ func (c *Console) actRoutes() []access.Route {
 		c.post("/truth", c.askTruth),
 		c.post("/relay", c.setRelay),
 		c.post("/backup", c.backUp),
-		c.post("/restore/caught-up", c.catchUp),
 		c.post("/targets/:id", c.setTarget),
 		c.post("/sample", c.sendSample),
 	}

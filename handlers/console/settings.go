@@ -22,6 +22,7 @@ type settingsSheet struct {
 	*setup.Overview // nil for the role view
 	Shop            store.Letterhead
 	Restarts        bool // the server can start anew by itself
+	Missing         map[string]bool
 }
 
 // vendor is a preset with the name by which a shop knows it.
@@ -49,8 +50,18 @@ func vendors(kind string) (all []vendor) {
 
 // settings is GET /settings.
 func (c *Console) settings(v *visit) error {
-	s := settingsSheet{Restarts: c.opt.Restart != nil}
-	if err := v.view(func(tx *store.Tx) (err error) { s.Shop, err = tx.Letterhead(); return err }); err != nil {
+	s := settingsSheet{Restarts: c.opt.Restart != nil, Missing: map[string]bool{}}
+	err := v.view(func(tx *store.Tx) error {
+		missing, err := readMissing(tx, c.opt)
+		for _, m := range missing {
+			s.Missing[m.Name] = true
+		}
+		if err == nil {
+			s.Shop, err = tx.Letterhead()
+		}
+		return err
+	})
+	if err != nil {
 		return err
 	}
 	if c.opt.Setup != nil && access.VisitorOf(v.Context).MayOperate() {

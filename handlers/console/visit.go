@@ -59,10 +59,13 @@ func (c *Console) turnAway(e echo.Context, why *access.Refusal) error {
 	return v.refuse(refusal{http.StatusForbidden, "error.elsewhere", ""})
 }
 
-// ShowError answers with the page for an unknown address or a defect.
+// ShowError answers with the page for an unknown address, a change to a held file, or a defect.
 func (c *Console) ShowError(e echo.Context, status int) error {
 	if status == http.StatusNotFound {
 		return c.enter(e).refuse(refusal{status, "error.not_found", ""})
+	}
+	if status == http.StatusServiceUnavailable {
+		return c.enter(e).refuse(refusal{status, "hold.refuses", ""})
 	}
 	return c.enter(e).refuse(refusal{http.StatusInternalServerError, "error.defect", ""})
 }
@@ -173,6 +176,7 @@ type sheet struct {
 	Centre     bool   // the navigation links to /centre
 	Sells      bool   // the till and the articles stand first in the navigation
 	Needs      string // the number of items that need a person; "" for none
+	Hold       string // see Console.hold
 	Flash      *flash
 	You        access.Visitor
 	Confirmers func() ([]string, error) // for the template "yourpassword"
@@ -185,7 +189,7 @@ type otherLanguage struct{ Code, Name string }
 func (v *visit) show(status int, name string, s sheet) error {
 	r := v.Request()
 	s.Page, s.Lang, s.Version, s.You = name, v.lang.code, v.console.opt.Version, access.VisitorOf(v.Context)
-	s.Confirmers = sync.OnceValues(v.confirmers)
+	s.Confirmers, s.Hold = sync.OnceValues(v.confirmers), v.console.hold()
 	s.Clock = v.lang.time(v.console.opt.DB.Now().UnixMilli(), "2006-01-02T15:04:05.000")
 	v.Response().Header().Set("Comanda-Clock", s.Clock)
 	if s.You.IsCashier() {

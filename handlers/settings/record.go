@@ -67,8 +67,17 @@ func LogShop(ctx context.Context, db *store.DB, log *slog.Logger) {
 
 // CheckReal returns the error with which MakeReal would refuse these targets. It writes nothing.
 func (c RemoteConfig) CheckReal(tx *store.Tx) error {
+	if may, err := tx.MayLackSettings(); may || err != nil {
+		return err
+	}
+	missing, err := c.Missing(tx)
+	return cmp.Or(err, refuseMissing(missing))
+}
+
+// Missing names the file's real targets for which these settings have no address.
+func (c RemoteConfig) Missing(tx *store.Tx) ([]string, error) {
 	known, err := tx.Targets()
-	return cmp.Or(err, refuseMissing(store.MissingAddresses(known, targetAddresses(c.Targets))))
+	return store.MissingAddresses(known, targetAddresses(c.Targets)), err
 }
 
 // MakeReal records the real targets and their shops, and makes sure that a target that once was real is never simulated: the error is then
@@ -81,12 +90,18 @@ func (c RemoteConfig) MakeReal(tx *store.Tx) error {
 	if len(missing) > 0 {
 		return refuseMissing(missing)
 	}
+	if lacks, err := tx.LacksSettings(); err != nil || lacks && len(c.ShopStocks) == 0 {
+		return err
+	}
 	return tx.SetShopStocks(c.ShopStocks)
 }
 
 // SetRules makes the settings' rules those of the file. It follows MakeReal, which refuses a start that lacks their
 // effects, so a forgotten --config removes none. After the commit, call warn to log the rules that were removed.
 func (c RemoteConfig) SetRules(tx *store.Tx) (warn func(log *slog.Logger), err error) {
+	if lacks, err := tx.LacksSettings(); err != nil || lacks && len(c.Rules) == 0 { // a restored file keeps its own meanwhile
+		return func(*slog.Logger) {}, err
+	}
 	removed, err := tx.SetRules(c.Rules, "start")
 	if err != nil {
 		return nil, fmt.Errorf("keep the rules: %w", err)

@@ -25,6 +25,7 @@ type RestoreRequest struct {
 	To      string
 	Machine string // see Machine
 	Adopt   bool
+	Hold    bool // unless Adopt is set, the file does nothing on any machine until it is adopted: see outbox.DB.Held
 	Who     string
 }
 
@@ -40,6 +41,7 @@ type Restoration struct {
 	Replaced     string       `json:"replaced"`            // the new name of the file that was there, or ""
 	Forgotten    int64        `json:"forgotten_orders"`    // how many orders only that file has
 	ForgottenIDs []string     `json:"forgotten_order_ids"` // their ids, oldest first, as far as it can be read
+	Held         bool         `json:"held,omitempty"`      // see OnHold
 	Loss         string       `json:"loss"`                // why the restored file takes no orders yet, or ""
 
 	Till bool `json:"till,omitempty"` // the shop uses the till, whose later acts no sender repeats
@@ -208,6 +210,15 @@ func (done *Restoration) prepare(ctx context.Context, db *DB, r RestoreRequest, 
 		if done.Foreign, err = outbox.BeginRestored(tx.outboxTx, madeAt, r.Machine, r.Adopt, r.Who); err != nil {
 			return err
 		}
+		if r.Hold && !r.Adopt {
+			if err := outbox.Hold(tx.outboxTx); err != nil {
+				return err
+			}
+		}
+		if done.Held, err = outbox.IsHeld(tx.outboxTx); err != nil {
+			return err
+		}
+		done.Foreign = done.Foreign || done.Held
 		if done.Closed, err = keep(tx.outboxTx); err != nil {
 			return fmt.Errorf("close the refunds that %s had closed: %w; nothing was replaced: move that file away to restore without it", done.File, err)
 		}

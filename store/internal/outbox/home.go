@@ -30,10 +30,18 @@ const OldBoxOff = "the old box must stay off: two boxes with copies of one file 
 const NotAdopted = "this file comes from another machine, so its relay is off. To move the shop here, start once with --adopt, " +
 	"or run `comanda restore --adopt` and restart; " + OldBoxOff + ". In a container, name the machine with COMANDA_MACHINE"
 
+// OnHold says why a held file does nothing.
+const OnHold = "this file was restored, and sends nothing and takes no orders until you confirm that the old box is off. " +
+	"Confirm it in the console, or run `comanda restore --adopt` and restart; " + OldBoxOff
+
+// noMachine is the home of a held file, which is foreign everywhere until it is adopted.
+const noMachine = "held"
+
 // Arrival is how a start has found the file.
 type Arrival struct {
 	Copied  bool // it is a copy that did not come through Restore
-	Foreign bool // it was last used on another machine
+	Foreign bool // it was last used on another machine, or is held
+	Held    bool // see DB.Held
 }
 
 const (
@@ -62,6 +70,9 @@ func (db *DB) MoveIn(ctx context.Context, h *Holder, machine string, adopt bool)
 		record := machine
 		if a.Foreign && adopt {
 			cause = ByAdoption
+			if _, err := tx.sql.Exec(sqlSetMachine, machine); err != nil { // a machine without a name ends a hold too
+				return err
+			}
 		} else if a.Foreign {
 			record = ""
 		}
@@ -84,6 +95,8 @@ func (db *DB) MoveIn(ctx context.Context, h *Holder, machine string, adopt bool)
 		unread = db.View(context.WithoutCancel(ctx), func(tx *Tx) (err error) { a, _, err = ArrivalOf(tx, machine, inode); return err })
 	}
 	switch {
+	case a.Held && (err != nil || !adopt):
+		db.grounded.Store(new(OnHold))
 	case err != nil && a != Arrival{}:
 		db.grounded.Store(new("this file is a copy, and that could not be recorded, so its relay is off: mend the cause and restart (" + err.Error() + ")"))
 	case a.Foreign && !adopt:
@@ -116,7 +129,8 @@ func ArrivalOf(tx *Tx, machine string, inode int64) (a Arrival, cause string, er
 	case inode != 0 && wasInode != 0 && inode != wasInode, tx.db.alone && !HolderLives(tx.db, usedBy):
 		cause = ByHandCopy
 	}
-	return Arrival{Copied: cause != "", Foreign: was != "" && machine != "" && was != machine}, cause, nil
+	held := was == noMachine
+	return Arrival{Copied: cause != "", Foreign: held || was != "" && machine != "" && was != machine, Held: held}, cause, nil
 }
 
 // moveOut notes the clean stop of the last process.
@@ -141,6 +155,10 @@ func (db *DB) Grounded() string {
 	}
 	return ""
 }
+
+// Held reports whether the file was restored with a hold, and has not been adopted. Beyond being Grounded, its process
+// must make no connection, change no backup and take no order.
+func (db *DB) Held() bool { return db.Grounded() == OnHold }
 
 // Unadopted is Grounded without a failover's loss, which Damage tells.
 func (db *DB) Unadopted() string {
@@ -167,7 +185,9 @@ func (tx *Tx) Adopt(machine, who string) error {
 func GroundIfForeign(ctx context.Context, db *DB, machine string) {
 	_ = db.View(ctx, func(tx *Tx) error { // the doctor reports a file that can't be read
 		a, _, err := ArrivalOf(tx, machine, 0)
-		if a.Foreign {
+		if a.Held {
+			db.grounded.Store(new(OnHold))
+		} else if a.Foreign {
 			db.grounded.Store(new(NotAdopted))
 		}
 		return err

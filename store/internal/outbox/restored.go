@@ -1,6 +1,7 @@
 package outbox
 
 import (
+	"strings"
 	"time"
 
 	"comanda/store/internal/engine"
@@ -35,6 +36,52 @@ func BeginRestored(tx *Tx, madeAt *time.Time, machine string, adopt bool, who st
 	}
 	_, err = BeginEpoch(tx, cause, knownAt, who)
 	return a.Foreign && !adopt, err
+}
+
+// Hold keeps a private copy from working on any machine until it is adopted. See DB.Held.
+func Hold(tx *Tx) error {
+	_, err := tx.sql.Exec(sqlNewHome, noMachine)
+	return err
+}
+
+// IsHeld reads the hold from the file.
+func IsHeld(tx *Tx) (bool, error) {
+	a, _, err := ArrivalOf(tx, "", 0)
+	return a.Held, err
+}
+
+// The operator log's lines between which a restored file lacks the addresses of real targets.
+const (
+	settingsMissing  = "settings missing"
+	settingsComplete = "settings complete"
+)
+
+// LacksSettings reports whether the file was restored, and no start since has had an address for each real target.
+func (tx *Tx) LacksSettings() (bool, error) {
+	lines, err := OperatorActs(tx, "settings ", "restore")
+	return len(lines) > 0 && lines[len(lines)-1].Action == settingsMissing, err
+}
+
+const sqlJustRestored = `SELECT 1 FROM epochs WHERE cause <> '` + ByAdoption + `' AND ` + awaitsStart + ` UNION ALL SELECT 1 FROM home WHERE used_by = 'backup'`
+
+// MayLackSettings reports whether a start goes on without the address of a real target. That holds from a restore until the
+// first start with all addresses: the settings may have been lost with the box, and the console is where they are typed again.
+func (tx *Tx) MayLackSettings() (bool, error) {
+	if lacks, err := tx.LacksSettings(); lacks || err != nil {
+		return lacks, err
+	}
+	return tx.sql.Find(sqlJustRestored, nil, new(int64))
+}
+
+// noteSettings logs a change of LacksSettings.
+func (tx *Tx) noteSettings(missing []string, who string) error {
+	switch lacked, err := tx.LacksSettings(); {
+	case err != nil || lacked == (len(missing) > 0):
+		return err
+	case lacked:
+		return tx.Log(who, settingsComplete, "restore", "")
+	}
+	return tx.Log(who, settingsMissing, "restore", strings.Join(missing, ", "))
 }
 
 // CountInDoubt is how many unfinished tickets go to real targets. A new epoch gives each a presumed send.

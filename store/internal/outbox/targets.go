@@ -146,14 +146,20 @@ const sqlMakeReal = `INSERT INTO targets (name, mode, url) VALUES ($1, 'real', $
 
 // MakeReal makes the marked targets real for ever: an effect that a file once sent out for real is
 // never simulated. It returns the names that have an address in the file and none here; then nothing is
-// marked. A target that an answer has paused goes on with another credential.
+// marked, unless the file MayLackSettings. A target that an answer has paused goes on with another credential.
 func (tx *Tx) MakeReal(addresses []TargetAddress, who string) (missing []string, err error) {
 	known, err := tx.Targets()
 	if err != nil {
 		return nil, err
 	}
 	if missing = MissingAddresses(known, addresses); len(missing) > 0 {
-		return missing, nil
+		if may, err := tx.MayLackSettings(); !may {
+			return missing, err
+		}
+		known = nil // so no gateway is forgotten
+	}
+	if err := tx.noteSettings(missing, who); err != nil {
+		return nil, err
 	}
 	for _, m := range addresses {
 		if err := MakeOneReal(tx, m, who); err != nil {

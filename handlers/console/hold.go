@@ -1,0 +1,144 @@
+package console
+
+import (
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"comanda/handlers/access"
+	"comanda/store"
+)
+
+// hold says why this server sends nothing, as the end of a message's id; "" if it may send.
+func (c *Console) hold() string {
+	switch why := c.opt.DB.Grounded(); {
+	case why == store.OnHold:
+		return "held"
+	case why == store.NotAdopted:
+		return "foreign"
+	}
+	return ""
+}
+
+// withoutHold leaves the hold out of the reasons of /readyz, since the pages say it in the reader's language.
+func withoutHold(reasons []string) []string {
+	return slices.DeleteFunc(reasons, func(r string) bool { return r == store.OnHold || r == store.NotAdopted })
+}
+
+// adopt is POST /restore/adopt: the owner confirms that the old box is off.
+func (c *Console) adopt(v *visit) error {
+	f, err := v.form()
+	if err != nil {
+		return err
+	}
+	if hold := c.hold(); hold != "held" && hold != "foreign" || c.opt.Restart == nil {
+		return v.back("/")
+	}
+	if _, err := v.confirmPerson(f); err != nil {
+		return v.refuseRestore(err)
+	}
+	if err := c.opt.DB.Update(v.Request().Context(), func(tx *store.Tx) error { return tx.Log(v.who(), "old box off", "", "") }); err != nil {
+		return err
+	}
+	return v.restart("/attention", &flash{Text: v.lang.say("hold.ended")}, Restart{Adopt: true})
+}
+
+// missingTarget is a real target of a restored file whose settings were lost.
+type missingTarget struct {
+	Name, Host string
+	HasForm    bool
+}
+
+// afterRestore is the part of the first page that a restore adds.
+type afterRestore struct {
+	epoch   store.Epoch
+	waiting store.GapRefunds
+	Missing []missingTarget
+}
+
+func (a *afterRestore) read(tx *store.Tx, opt Options) (err error) {
+	if a.epoch, err = tx.Epoch(); err != nil || a.epoch.Number == 0 {
+		return err
+	}
+	if a.waiting, err = tx.AwaitingCatchUp(); err != nil {
+		return err
+	}
+	a.Missing, err = readMissing(tx, opt)
+	return err
+}
+
+func readMissing(tx *store.Tx, opt Options) (all []missingTarget, err error) {
+	if lacks, err := tx.LacksSettings(); !lacks || opt.Missing == nil {
+		return nil, err
+	}
+	names, err := opt.Missing(tx)
+	for _, name := range names {
+		t, err := tx.Target(name)
+		if err != nil {
+			return nil, err
+		}
+		m := missingTarget{Name: name, HasForm: opt.Setup != nil && partyOf(name) != "other"}
+		if u, err := url.Parse(t.Address); err == nil {
+			m.Host = u.Host
+		}
+		all = append(all, m)
+	}
+	return all, err
+}
+
+// withoutTold leaves out the warnings that the pages tell in the reader's language.
+func (a *afterRestore) withoutTold(warnings []string) []string {
+	return slices.DeleteFunc(warnings, func(w string) bool {
+		return strings.HasPrefix(w, "this file was "+a.epoch.Cause) && a.epoch.Number > 0 ||
+			slices.ContainsFunc(a.Missing, func(m missingTarget) bool { return strings.HasSuffix(w, " --"+m.Name+"-url") })
+	})
+}
+
+// sentencesAfterRestore is sentences, led by the owner's next steps after a restore.
+func (v *visit) sentencesAfterRestore(s *counterSheet, reasons, warnings []string) (all []sentence) {
+	l, a, hold := v.lang, &s.Restore, v.console.hold()
+	if hold != "" {
+		s.Paused, s.Oldest = false, 0 // no relay is to blame
+		all = append(all, sentence{"bad", l.say("hold.is." + hold), "", "/restore"})
+	}
+	if v.console.opt.DB.Held() { // nothing can be mended yet
+		a.Missing, warnings = nil, nil
+	}
+	for _, m := range a.Missing {
+		all = append(all, sentence{"bad", l.say("missing.say", "Party", l.party(m.Name)), "", "#missing"})
+	}
+	if a.epoch.Open() && hold == "" {
+		text := l.say("restored.say")
+		if len(a.waiting) > 0 {
+			text += " " + l.say("restored.waiting", "N", len(a.waiting), "Sums", l.sums(a.waiting))
+			s.Stuck = slices.DeleteFunc(s.Stuck, func(t store.OpenTicket) bool { return t.Detail == store.AwaitsCatchUp })
+		}
+		all = append(all, sentence{"warn", text, "", "/attention#restored"})
+	}
+	others := v.sentences(s, withoutHold(reasons), a.withoutTold(warnings))
+	if len(all) > 0 && others[0].Level != "bad" && others[0].Link == "" { // "all is well"
+		others = others[1:]
+	}
+	return append(all, others...)
+}
+
+// refuseRestore shows an accessFault above the page /restore, and returns any other error.
+func (v *visit) refuseRestore(err error) error {
+	if fault, ok := err.(accessFault); ok {
+		return v.tell("/restore", &flash{Text: v.lang.say(string(fault)), Warn: true})
+	}
+	return err
+}
+
+func (c *Console) restoreRoutes() []access.Route {
+	return []access.Route{
+		c.route(http.MethodGet, "/restore", access.Operate, c.restorePage),
+		c.post("/restore/adopt", c.adopt),
+		c.post("/restore/caught-up", c.catchUp),
+	}
+}
+
+func (c *Console) restorePage(v *visit) error {
+	return v.show(http.StatusOK, "restore", sheet{})
+}

@@ -1,0 +1,24 @@
+package handlers
+
+import (
+	"net/http"
+	"strings"
+
+	"github.com/labstack/echo/v4"
+)
+
+const reasonRestore = "restore"
+
+// onlyRestore lets a held file be read, and refuses every change but those that end the hold. It comes before the routes,
+// so that a source whose settings are not in force gets 503 too, and its sender tries again.
+func (s *Server) onlyRestore(next echo.HandlerFunc) echo.HandlerFunc {
+	return func(c echo.Context) error {
+		switch r := c.Request(); {
+		case r.Method == http.MethodGet, r.Method == http.MethodHead, !s.opt.DB.Held():
+		case r.URL.Path == "/login", r.URL.Path == "/logout", r.URL.Path == "/code", strings.HasPrefix(r.URL.Path+"/", "/restore/"):
+		default:
+			return notNow(reasonRestore, 60, "the shop waits for its owner to finish a restore; nothing was kept", nil)
+		}
+		return next(c)
+	}
+}
