@@ -30,6 +30,12 @@ var releases = []struct {
 	{"e952c3b", "testdata/released/e952c3b/face.txt", shopFace},
 }
 
+// widened turns the lines of a released face into today's, where something that was required has become optional.
+var widened = strings.NewReplacer(
+	"comanda order refund ORDER_ID AMOUNT", "comanda order refund ORDER_ID [AMOUNT]",
+	"/refunds\ttakes application/json\t"+`needs ["amount" "id"]`, "/refunds\ttakes application/json\t"+`needs ["id"]`,
+)
+
 // The public face of each released program (commands, flags, their environment names and defaults, settings, exit codes,
 // routes with their fields, public columns, metrics) is part of today's. Something new never fails here.
 func TestReleasedFace(t *testing.T) {
@@ -52,7 +58,7 @@ func TestReleasedFace(t *testing.T) {
 				is[line] = true
 			}
 			for _, line := range was {
-				if !is[line] {
+				if !is[line] && !is[widened.Replace(line)] {
 					t.Errorf("gone or changed: %s", strings.ReplaceAll(line, "\t", " › "))
 				}
 			}

@@ -88,7 +88,7 @@ func TestThreeShops(t *testing.T) {
 			s := withGateway(t, func(r *http.Request, text string) (int, string) {
 				var head strings.Builder
 				_ = r.Header.WriteSubset(&head, map[string]bool{"Accept": true, "Accept-Encoding": true, "Connection": true, "Content-Length": true, "User-Agent": true})
-				if r.URL.Query().Has("updated_at_begin_time") { // the search for missed orders and refunds, whenever it comes
+				if r.URL.Query().Has("updated_at_begin_time") || r.URL.Path == "/v2/disputes" { // the search for missed orders, refunds and disputes, whenever it comes
 					return 200, `{}`
 				}
 				requests = append(requests, strings.TrimSpace(text+"\n"+strings.ReplaceAll(head.String(), "\r", "")))

@@ -43,6 +43,9 @@ func (s *sale) changeOf(tx *store.Tx, row store.Sale, standing store.Order) (c c
 			c.gave = s.GivenBack.String() + " " + s.Order.Currency + " given back at the shop"
 		}
 	}
+	if err := s.keepDebt(tx, standing); err != nil {
+		return c, err
+	}
 	c.corrects = s.corrects(row)
 	c.paid = standing.Unpaid && before.Unpaid && !s.Order.Unpaid
 	c.instalment = standing.Unpaid && s.Order.Unpaid && s.Order.Deposit.Above(before.Deposit)
@@ -100,6 +103,19 @@ func (s *sale) keepAmount(decided *order.Order) {
 	if former := s.FormerAmount; !former.IsZero() && former.Equal(decided.Amount) && !former.Equal(s.Order.Amount) && s.Order.Currency == decided.Currency {
 		s.taken, s.Order.Amount = s.Order.Amount, decided.Amount
 	}
+}
+
+// keepDebt leaves an order unpaid that the shop had marked as paid before its mapping began to follow that mark. The
+// owner has kept that debt in comanda since, and a repeated message must not erase it.
+func (s *sale) keepDebt(tx *store.Tx, standing store.Order) error {
+	if !s.FormerUnpaid || !standing.Unpaid {
+		return nil
+	}
+	source, _, err := tx.Source(s.source.Name)
+	if max(standing.DecidedAt, s.PaidAt.UnixMilli()) < source.MappedAt {
+		s.Order.Unpaid = true
+	}
+	return err
 }
 
 // any reports whether the delivery changes the file.

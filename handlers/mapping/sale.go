@@ -32,6 +32,7 @@ type Sale struct {
 	// For a sale that is known already. They are not stored.
 	CustomerInferred bool         // the vendor's order names no customer, so another one is no contradiction
 	FormerAmount     order.Amount // as an earlier version of the mapping read it; zero when not given
+	FormerUnpaid     bool         // an earlier version of the mapping read it as unpaid
 }
 
 // guestID is the customer of an order without one. A long order id gives way to its hash.
