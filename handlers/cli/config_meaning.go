@@ -220,6 +220,8 @@ func (s *session) explainSource(one sourceMeaning) {
 		line("", "no webhook is taken, and no port or tunnel is needed; with secret-file, a webhook brings orders sooner")
 	case one.Pulls:
 		line("", "orders whose webhook never came are looked for at the vendor every "+one.Every)
+	case one.HasList && one.LooksUp: // it has a key
+		line("", "orders whose webhook never came are not looked for: every = \"15m\" under [source.pull] has the vendor's list read, with all sales of the account")
 	case one.HasList:
 		line("", "orders whose webhook never came are not looked for: that needs url, and token-file or client-file")
 	default:

@@ -178,7 +178,8 @@ func TestASaleByListAndByWebhookIsOne(t *testing.T) {
 		if err := os.WriteFile(file, []byte(c.key), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		config := source.Config{Name: "shop", Preset: preset, Signature: "none", Credit: new(false), URL: api.URL, TokenFile: file}
+		config := source.Config{Name: "shop", Preset: preset, Signature: "none", Credit: new(false), URL: api.URL, TokenFile: file,
+			Pull: &source.Pull{Every: source.Duration{Duration: time.Hour, Given: true}}}
 		if preset == "zettle" {
 			config.TokenFile, config.ClientFile, config.TokenURL = "", file, "/token"
 		}

@@ -163,7 +163,14 @@ func (c Config) NeedsLookup() bool { return c.Ask != "" && !c.AskOptional }
 
 // Pulls reports whether the vendor's list of orders is asked: a preset's list is once there is a key for it.
 func (c Config) Pulls() bool {
-	return c.hasKey() && c.HasList() && (!c.Pull.Every.Given || c.Pull.Every.Duration > 0)
+	if !c.hasKey() || !c.HasList() {
+		return false
+	}
+	return c.Pull.Every.Duration > 0 || !c.Pull.Every.Given && !(c.Pull.Wider && c.hasWebhook())
+}
+
+func (c Config) hasWebhook() bool {
+	return c.SecretFile != "" || c.WebhookURL != "" || c.Signature == "none"
 }
 
 // HasList reports whether the vendor has a list of orders.
@@ -171,7 +178,7 @@ func (c Config) HasList() bool { return c.Pull != nil && c.Pull.List != "" }
 
 // ByList reports whether orders come from the vendor's list alone: it is asked, and no setting speaks of a webhook.
 func (c Config) ByList() bool {
-	return c.Pulls() && c.Map != "" && c.SecretFile == "" && c.WebhookURL == "" && c.Signature != "none"
+	return c.Pulls() && c.Map != "" && !c.hasWebhook()
 }
 
 // Pace is the time between two reads of the list. It is short while the list is relied on for new orders.

@@ -24,6 +24,9 @@ func (c Config) over(preset Config) Config {
 	if c.Ask != "" { // what the preset says of its look-up does not hold for another one
 		preset.AskOptional = false
 	}
+	if c.HasList() && preset.HasList() && preset.Pull.Wider { // nor do its pages continue a shop's own list
+		preset.Pull = nil
+	}
 	fill(reflect.ValueOf(&c).Elem(), reflect.ValueOf(preset))
 	return c
 }

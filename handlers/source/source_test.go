@@ -148,3 +148,25 @@ func TestVersioned(t *testing.T) {
 		t.Errorf("the newest is %q", got)
 	}
 }
+
+// Mercado Pago's list has the payments of every shop of the account, and its webhook those of one.
+func TestAWiderListIsNotReadUnaskedBesideAWebhook(t *testing.T) {
+	for name, c := range map[string]struct {
+		own   Config
+		pulls bool
+	}{
+		"no webhook":      {Config{}, true},
+		"a webhook":       {Config{SecretFile: "s"}, false},
+		"an unsigned one": {Config{Signature: "none"}, false},
+		"asked for":       {Config{SecretFile: "s", Pull: &Pull{Every: Duration{time.Hour, true}}}, true},
+		"its own list":    {Config{SecretFile: "s", Pull: &Pull{List: `"/mine"`, Items: "."}}, true},
+	} {
+		c.own.Preset, c.own.TokenFile = "mercadopago", "t"
+		for range 2 {
+			c.own, _ = c.own.Merged()
+			if c.own.Pulls() != c.pulls || name == "its own list" && c.own.Pull.Next != "" {
+				t.Errorf("with %s: pulls is %t, next is %q", name, c.own.Pulls(), c.own.Pull.Next)
+			}
+		}
+	}
+}
