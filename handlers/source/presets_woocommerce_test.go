@@ -2,6 +2,7 @@ package source_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"comanda/handlers/mapping"
@@ -40,6 +41,31 @@ func TestWooCommerceDescribesAnOrder(t *testing.T) {
 		s := wooResult(t, "woocommerce", patch).Sale
 		if got := fmt.Sprintf("%q %v %v %v %s", s.Number, s.Buyer, s.Shipping, s.Order.Lines[0].Sold, s.LineRefs[0]["line"]); got != want {
 			t.Errorf("got  %s\nwant %s", got, want)
+		}
+	}
+}
+
+func TestWooCommerceTellsTheShopFromItsCopy(t *testing.T) {
+	for url, c := range map[string]struct{ shop, copies string }{
+		"https://shop.example": {"https://shop.example/ http://www.Shop.example:80/ https://shop.example/en/ https://shop.example/tienda/ https://shop.example/?lang=es https://en.example/",
+			"https://staging.shop.example/ https://shop.example.net/ https://shop.example:8443/ https://shop.example/staging2/ https://shop.example/1699999999/ https://shop.example/en/dev/"},
+		"https://www.shop.example:443/wp/index.php": {"https://shop.example/", "https://shop.example/wp/test/"},
+		"https://dev.example/test":                  {"http://dev.example/test/en/", "https://dev.example/test/staging/"},
+		"http://10.0.0.7:8080":                      {"https://shop.example/", "https://staging.shop.example/"},
+		"http://wordpress":                          {"https://devon.example/", "https://dev.shop.example/"},
+	} {
+		config, _ := source.Config{Name: "s", Preset: "woocommerce", URL: url, With: map[string]string{"site": "x.example, https://en.example"}}.Merged()
+		m, err := mapping.Compile(config.Rules())
+		if err != nil {
+			t.Fatal(err)
+		}
+		for sites, isCopy := range map[string]bool{c.shop: false, c.copies: true} {
+			for site := range strings.FieldsSeq(sites) {
+				d := mapping.Delivery{Body: body(t, "woocommerce {}"), Headers: map[string]string{"x-wc-webhook-source": site}}
+				if _, err := m.Map(t.Context(), d, order.Sender{Prefix: "s/"}); (err != nil) != isCopy || isCopy && !strings.Contains(err.Error(), "staging copy") {
+					t.Errorf("%s beside %s: %v", site, url, err)
+				}
+			}
 		}
 	}
 }
