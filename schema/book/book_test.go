@@ -166,6 +166,13 @@ func TestStatements(t *testing.T) {
 	}{
 		{"a plain order", nil, "left 1000"},
 		{"ours with both its echoes", []step{sent("a", "300"), echo, record("51", "300")}, "back 300, left 700"},
+		{"ours through a shop, and the gateway's word without our key", []step{part("a", "500"), answer("a", "51", Done), outside("re_1", "500", Done)}, "back 500, left 500"},
+		{"that word before the shop's answer", []step{part("a", "500"), send("a"), outside("re_1", "500", Done), answer("a", "51", Done), record("51", "500")}, "back 500, left 500"},
+		{"that word and an equal refund by hand", []step{part("a", "300"), answer("a", "51", Done), outside("re_1", "300", Done), outside("re_2", "300", Done)}, "back 600, left 400"},
+		{"that word of a later failure", []step{part("a", "300"), answer("a", "51", Done), outside("re_1", "300", Done), outside("re_1", "300", Failed)}, "owed 300, left 700, rest?"},
+		{"ours through a shop after an equal refund", []step{outside("re_1", "300", Done), part("a", "300"), answer("a", "51", Done)}, "back 600, left 400"},
+		{"ours through a shop, and an equal one hours later", []step{part("a", "300"), answer("a", "51", Done), hours(2), outside("re_1", "300", Done)}, "back 600, left 400"},
+		{"ours at a gateway with numbers, and an equal one", []step{part("a", "300"), answer("a", "51", Done), outside("52", "300", Done)}, "back 600, left 400"},
 		{"two equal parts with their echoes", []step{sent("a", "200"), record("51", "200"), sent("b", "200"), record("52", "200")}, "back 400, left 600"},
 		{"an echo while a second equal part waits", []step{sent("a", "200"), part("b", "200"), record("51", "200")}, "back 200, owed 200, left 600"},
 		{"a mock answers two keys alike", []step{part("a", "200"), answer("a", "re", Done), part("b", "200"), answer("b", "re", Done)}, "back 400, left 600"},

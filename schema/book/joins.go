@@ -110,6 +110,33 @@ func (e *entry) stoodAt(record *entry) bool {
 	return !failed || record.known < failure.Seq || record.timed && record.madeAt+wholeSeconds <= failure.KnownAt && e.known < failure.Seq
 }
 
+// joinGatewayEchoes joins each refund that we had a shop make with the gateway's word of it, which may lack our key. If
+// that fails later, ours has failed.
+func (w *work) joinGatewayEchoes() {
+	for _, ours := range w.entries {
+		if !ours.knownByNumber() {
+			continue
+		}
+		i := slices.IndexFunc(w.entries, func(e *entry) bool {
+			free := e.host == nil && !e.Struck && w.lastWord(e, Parted, Pays).Seq == 0
+			keyless := e.Kind == Refunded && e.onlyBy(Gateway) && e.key == "" && e.Movements[0].State != Failed
+			return free && keyless && e.Amount.Equal(ours.Amount) && !twoIDs(ours.gatewayID, e.gatewayID) && e.known > ours.sentSeq && e.madeAt-ours.madeAt <= echoWithin
+		})
+		if i >= 0 && w.entries[i].State == Failed {
+			w.merge(w.entries[i], ours)
+		} else if i >= 0 {
+			join(w.entries[i], ours)
+		}
+	}
+}
+
+// knownByNumber reports whether a refund of ours was answered with a bare number, as WooCommerce's are, and neither the
+// gateway nor the shop has given it another id.
+func (e *entry) knownByNumber() bool {
+	return e.host == nil && e.toldBy(Comanda) && !e.toldBy(Gateway) && !e.Struck && e.State != Failed && e.gatewayID != "" && strings.Trim(e.gatewayID, "0123456789") == "" &&
+		!slices.ContainsFunc(e.Movements, func(m Movement) bool { return m.Teller == Shop && m.GatewayID != "" })
+}
+
 // joinNotes joins a person's note of a refund at the gateway with an outside refund of its amount. If another such
 // refund is left over, the join is only a guess.
 func (w *work) joinNotes() {

@@ -87,6 +87,7 @@ func (w *work) findRefunds() {
 	}
 	w.nameNotes()
 	w.joinAsSaid()
+	w.joinGatewayEchoes()
 	w.joinNotes()
 	w.joinDisputes()
 	w.backdateRecords()
