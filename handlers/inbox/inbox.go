@@ -27,6 +27,7 @@ type Inbox struct {
 
 	refundsAll bool // real refunds follow from the local credit book alone, which nothing else limits
 	found      atomic.Pointer[[]trouble]
+	finding    sync.Mutex // so that an older check does not replace a newer one
 	large      sync.Mutex // held while a large body is mapped
 }
 

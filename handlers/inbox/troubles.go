@@ -55,6 +55,8 @@ func (b *Inbox) listTroubles(tx *store.Tx) (all []trouble, err error) {
 }
 
 func (b *Inbox) findTroubles(ctx context.Context) {
+	b.finding.Lock()
+	defer b.finding.Unlock()
 	var all []trouble
 	err := b.director.DB.View(ctx, func(tx *store.Tx) error {
 		var err error
