@@ -79,6 +79,24 @@ func TestOwnLevelsFollowARefundThatRestocks(t *testing.T) {
 	})
 }
 
+// The shop tells of our release as a refund of 0, and its gateway of our refund without our key.
+func TestTheEchoesOfAReturnCountOnce(t *testing.T) {
+	testrun.Slow(t, "runs a shop")
+	const gateway = "[[source]]\nname = 'gateway'\nsignature = 'none'\ncredit = false\nown-sales = true\nmap = 'news(.)'\n"
+	inStockShop(t, gateway+refundByLine+releaseAt+atShop, func(s *stockShop) {
+		s.shop.call("PUT", "orders/7", `{"transaction_id":"ch_7"}`)
+		s.sell(s.shop, "shop", 7)
+		s.giveBack(7, "R1", "cash", true)
+		s.tell(s.shop, "shop", 7)
+		s.do("order", "refund", "shop/7", "232.00", "--id", "R2", "--article", "MUG=2", "--restock", "--yes")
+		s.ask("POST", here+"/webhooks/gateway/orders", `{"payment":"ch_7","refund":"re_1","state":"succeeded","is":"done","amount":"232.00","currency":"MXN"}`)
+		s.settle()
+		s.says("gateway gateway", "sql", "SELECT teller || ' ' || source FROM movements WHERE order_id = 'shop/7' AND gateway_id = 're_1'")
+		s.do("order", "refund", "shop/7", "290.00", "--id", "R3", "--article", "MUG=2", "--restock", "--yes")
+		s.hasStock(s.shop, 100)
+	})
+}
+
 func TestAfterARestoreAPersonIsAskedAboutReturnedStock(t *testing.T) {
 	testrun.Slow(t, "a restore")
 	settings := refundByLine + stockAt + atShop + releaseAt + atShop

@@ -216,6 +216,19 @@ func TestAnArticleThatWasAddedCanBeReturned(t *testing.T) {
 	}
 }
 
+func TestOurReleaseIsNoSecondReturn(t *testing.T) {
+	w := newWooShop(t, "woocommerce")
+	w.change(``)
+	w.giveBack("50", store.PartLine{SKU: "A", Quantity: "1"})
+	const one = `"line_items": [{"sku": "A", "quantity": -1}]`
+	w.answer = `[{"id": 8, ` + one + `}, {"id": 9, ` + one + `, "meta_data": [{"key": "comanda_release", "value": "1"}]}]`
+	for _, c := range [][2]string{{`{"id": 9, "total": "-0.00"}`, "A 1"}, {`{"id": 9, "total": "-0.00"}, {"id": 8, "total": "-0.00"}`, "A 0"}} {
+		if w.change(`"refunds": [` + c[0] + `]`); w.articles() != c[1] {
+			t.Errorf("after %s: %s left, want %s", c[0], w.articles(), c[1])
+		}
+	}
+}
+
 func TestACorrectedPaymentIsTheSameOrder(t *testing.T) {
 	w := newWooShop(t, "woocommerce")
 	w.change(``)
