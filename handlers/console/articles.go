@@ -21,7 +21,7 @@ func (c *Console) articleRoutes() []access.Route {
 		c.get("/articles", c.articles),
 		c.get("/articles/export", c.exportArticles),
 		c.get("/articles/import", c.articlesImportPage),
-		c.post("/articles/import", c.importArticles),
+		c.post("/articles/import", c.withUpload(c.importArticles)),
 		c.route(http.MethodGet, "/articles/stock", access.Operate, c.stockPage),
 		c.post("/articles/stock", c.moveStock),
 		c.get("/article", c.article),

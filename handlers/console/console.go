@@ -65,6 +65,7 @@ type Console struct {
 	sells    atomic.Bool    // it has had an article for sale
 
 	testedAlert testedAlert
+	uploads     uploads
 }
 
 // New builds the console. It panics if its own templates or words can't be read.
@@ -80,6 +81,7 @@ func New(opt Options) *Console {
 	}
 	c := &Console{opt: opt, static: readStatic(), ready: func() (_, _ []string) { return nil, nil }}
 	c.closed, c.close = context.WithCancel(context.Background())
+	c.uploads.reading = make(chan struct{}, 1)
 	c.hub = newHub(opt.DB, c.closed)
 	c.shown = sync.OnceValue(func() map[string]*language { return readLanguages(opt.Zone, c.static) })
 	return c

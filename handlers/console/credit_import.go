@@ -23,11 +23,7 @@ func (c *Console) importPage(v *visit) error {
 }
 
 // importCredit shows what a list would change. With the digest of that preview, it makes the changes.
-func (c *Console) importCredit(v *visit) error {
-	file, err := v.upload()
-	if err != nil {
-		return err
-	}
+func (c *Console) importCredit(v *visit, file *upload) (err error) {
 	opt := creditlist.Options{Currency: file.Fields.Get("currency"), Decimal: file.Fields.Get("decimal"),
 		Columns: file.chosenColumns(creditlist.Fields), Source: file.Fields.Get("source"), Sources: c.opt.Presets}
 	list, shown := creditlist.Read(file.data, opt), file.Fields.Get("shown")

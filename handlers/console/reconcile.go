@@ -34,11 +34,7 @@ func (c *Console) reconcilePage(v *visit) error {
 }
 
 // reconcile compares a statement, and shows the differences or sends them as a workbook.
-func (c *Console) reconcile(v *visit) error {
-	file, err := v.upload()
-	if err != nil {
-		return err
-	}
+func (c *Console) reconcile(v *visit, file *upload) error {
 	field := file.Fields.Get
 	opt := reconcile.Options{From: field("from"), To: field("to"), Zone: c.opt.Zone, Who: v.who(), Book: field("book"), Anew: file.Fields.Has("chosen"),
 		Layout: reconcile.Layout{Columns: file.chosenColumns(reconcile.Fields), RefundType: field("refund_type"), Decimal: field("decimal"), Dates: field("dates"), Gateway: field("gateway")}}

@@ -98,9 +98,9 @@ func (c *Console) bookRoutes() []access.Route {
 		c.post("/credit/note", c.notePosting),
 		c.post("/credit/undo", c.undoPayment),
 		c.get("/credit/import", c.importPage),
-		c.post("/credit/import", c.importCredit),
+		c.post("/credit/import", c.withUpload(c.importCredit)),
 		c.get("/reconcile", c.reconcilePage),
-		c.post("/reconcile", c.reconcile),
+		c.post("/reconcile", c.withUpload(c.reconcile)),
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"sync/atomic"
 
 	"comanda/handlers/spreadsheet"
 )
@@ -16,7 +17,37 @@ import (
 const (
 	maxUpload      = spreadsheet.MaxBytes*4/3 + 1<<20 // a file in base64, and the other fields
 	mostUploadRows = 500                              // rows of one list on a page
+	mostUploads    = 3                                // that arrive or wait at the same time
 )
+
+// uploads bound the memory of all spreadsheets together: few are held, and one at a time is read and shown.
+type uploads struct {
+	held    atomic.Int32
+	reading chan struct{} // has room for one
+}
+
+// withUpload gives a handler the spreadsheet of its form, when it is its turn.
+func (c *Console) withUpload(handle func(*visit, *upload) error) func(*visit) error {
+	return func(v *visit) error {
+		if c.uploads.held.Add(1) > mostUploads {
+			c.uploads.held.Add(-1)
+			_, _ = io.CopyN(io.Discard, v.Request().Body, maxUpload) // a browser shows no answer before it has sent all
+			return refusal{status: http.StatusTooManyRequests, word: "upload.busy"}
+		}
+		defer c.uploads.held.Add(-1)
+		file, err := v.upload()
+		if err != nil {
+			return err
+		}
+		select {
+		case c.uploads.reading <- struct{}{}:
+			defer func() { <-c.uploads.reading }()
+			return handle(v, file)
+		case <-v.Request().Context().Done():
+			return v.Request().Context().Err()
+		}
+	}
+}
 
 // upload is a spreadsheet that was sent with a form. The answer's form carries it to the next step, so the server keeps
 // no copy, and any process can take that step.

@@ -115,3 +115,24 @@ func TestChargebackIsBookedFromTheResult(t *testing.T) {
 	result.carryOn(path, "book", ":2").wants(200, "Disputes that were booked: 0")
 	s.get("/orders/ORD-1").wants(200, "disputed MXN 100.00")
 }
+
+// One file is read at a time, a few wait, and a further one is told to come again.
+func TestUploadsTakeTurns(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	send := func() page { return s.sendFile("/credit/import", "file", "Customer,Limit,Currency\nC-1,5,MXN\n") }
+	s.console.uploads.reading <- struct{}{}
+	answers := make(chan page)
+	for range mostUploads + 1 {
+		go func() { answers <- send() }()
+	}
+	if p := <-answers; p.status != http.StatusTooManyRequests || !strings.Contains(p.body, "Other files are being read") {
+		t.Errorf("the first answer is %d", p.status)
+	}
+	<-s.console.uploads.reading
+	for range mostUploads {
+		if p := <-answers; p.status != http.StatusOK {
+			t.Errorf("a file that waited got %d", p.status)
+		}
+	}
+}

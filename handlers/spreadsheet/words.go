@@ -123,6 +123,9 @@ var (
 
 var (
 	tooLargeUnzipped = phrase("too_large_unzipped")
+	tooManyParts     = phrase("too_many_parts")
+	tooManyTexts     = phrase("too_many_texts")
+	cellTooLong      = phrase("cell_too_long")
 	emptyFile        = phrase("empty_file")
 	oldWorkbook      = phrase("old_workbook")
 	badWorkbook      = phrase("bad_workbook")
