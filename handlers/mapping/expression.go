@@ -101,6 +101,8 @@ func (e *expression) failure(err error, most int) error {
 		return &limitError{e.name + " did not end within 1 s: look for a repeat, until, range or recursion without an end"}
 	case errors.Is(err, jq.ErrMemory):
 		return &limitError{fmt.Sprintf("%s took more than %d MiB of memory: look for a range, repeat or text that grows without an end", e.name, maxMemory>>20)}
+	case errors.Is(err, jq.ErrValue):
+		return fmt.Errorf("%s %w: look for a number of the message that repeats a text or is a place in an array", e.name, err)
 	case errors.Is(err, jq.ErrPanic):
 		return fmt.Errorf("%s %w", e.name, err)
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):

@@ -13,7 +13,7 @@ import (
 // An expression without an end ends all the same, by time or by memory, whichever comes first on this machine.
 func TestEndlessExpressions(t *testing.T) {
 	testrun.Slow(t, "waits in real time")
-	ended := regexp.MustCompile(`^map (did not end within 1 s|took more than 128 MiB of memory|stopped: repeat string result too large)`)
+	ended := regexp.MustCompile(`^map (did not end within 1 s|took more than 128 MiB of memory|would make a text or an array of more than 32 MiB)`)
 	for _, expression := range []string{
 		`last(repeat(1))`, `[range(1e12)]`, `"x" * 1e12`, `def f: 1 + f; f`, `[range(1e9) | "x" * 100000]`, `reduce range(60) as $i ("x"; . + .)`,
 	} {

@@ -23,12 +23,13 @@ var (
 	ErrTime    = errors.New("too much time")
 	ErrSteps   = errors.New("too many steps")
 	ErrMemory  = errors.New("too much memory")
+	ErrValue   = fmt.Errorf("would make a text or an array of more than %d MiB", MostValue>>20)
 	ErrOutput  = errors.New("too much output")
 )
 
 // watch is the context of one run. jq asks for Done before each of its instructions, in the run's own goroutine: so a
 // run needs no timer and no second goroutine, and one that takes memory ends before it has taken all. A single
-// instruction can't be interrupted.
+// instruction can't be interrupted, so those that can make a huge value are checked before (guard.go).
 type watch struct {
 	context.Context
 	bounds  Bounds

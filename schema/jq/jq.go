@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"unicode/utf8"
 
 	"github.com/itchyny/gojq"
@@ -24,7 +25,7 @@ func Compile(source string, variables []string, functions ...gojq.CompilerOption
 	if err != nil {
 		return nil, err
 	}
-	code, err := gojq.Compile(query, append([]gojq.CompilerOption{gojq.WithVariables(variables)}, functions...)...)
+	code, err := gojq.Compile(guarded(query), slices.Concat(guards, functions, []gojq.CompilerOption{gojq.WithVariables(variables)})...)
 	if err != nil {
 		return nil, err
 	}
@@ -38,7 +39,9 @@ var ErrPanic = errors.New("failed within jq")
 // returns the results that came before it. The error is that of a bound, of ctx, ErrPanic, or the expression's own.
 func (p *Program) Run(ctx context.Context, b Bounds, input any, values ...any) (results []any, err error) {
 	defer func() {
-		if cause := recover(); cause != nil {
+		if cause := recover(); cause == any(tooLarge{}) {
+			err = ErrValue
+		} else if cause != nil {
 			err = fmt.Errorf("%w: %v", ErrPanic, cause)
 		}
 	}()
