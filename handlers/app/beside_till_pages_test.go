@@ -13,7 +13,7 @@ import (
 
 func TestPagesOfSales(t *testing.T) {
 	inTillShop(t, func(s *tillShop) {
-		trial := []string{"LAB", "in the lab", "simulated", "only noted", "put them back by hand", "not moved", "Ready for the first order", "curl ", "(walk-in)", "(till)"}
+		trial := []string{"SIMULATED", "in the lab", "simulated", "only noted", "put them back by hand", "not moved", "Ready for the first order", "curl ", "(walk-in)", "(till)"}
 		s.page("/").has("OWN STOCK").lacks(trial...).lacks("state-up")
 		s.sellADay()
 		s.page("/").has("All is well", "MXN 322.90", "MXN 160.00").lacks(trial...)

@@ -217,7 +217,10 @@ func TestCounterSays(t *testing.T) {
 	id := s.decide("ORD-1")
 	s.get("/").wants(200, "All is well · 1 customer waits for MXN 2,154.00")
 	s.bury(id, "rejected")
-	p := s.get("/").wants(200, "1 customer has not got back", "LAB")
+	p := s.get("/").wants(200, "1 customer has not got back", "SIMULATED")
+	if strings.Contains(p.body, "state-up") {
+		t.Error(`a simulated target is called "up"`)
+	}
 	if strings.Contains(p.body, "All is well") {
 		t.Error("it says both")
 	}
@@ -336,7 +339,7 @@ func TestActs(t *testing.T) {
 	s.bury(dead, "rejected: 422")
 	waits := s.decide("ORD-2")
 	ids := url.Values{"id": {fmt.Sprint(dead), fmt.Sprint(waits), "99"}, "do": {"retry"}}
-	s.submit("/rail/confirm", ids).wants(200, "This sends 2 requests:", "2 × refund", "LAB", "(never sent before)", "MXN 4,308.00", "Retry 2 refunds", "#99: It does not exist.", "ORD-1")
+	s.submit("/rail/confirm", ids).wants(200, "This sends 2 requests:", "2 × refund", "SIMULATED", "(never sent before)", "MXN 4,308.00", "Retry 2 refunds", "#99: It does not exist.", "ORD-1")
 	with := func(more ...string) url.Values {
 		form := url.Values{"id": ids["id"], "do": {"retry"}, "seen": s.shown(ids)}
 		for i := 0; i < len(more); i += 2 {
