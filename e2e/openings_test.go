@@ -197,7 +197,7 @@ var allowed = map[string]map[string]string{
 		"lockNew: flock.New(h.path, flock.SetPermissions(0o600))": "the same",
 		"lockWithSlots: os.Remove(h.path)":                        "the same",
 		"Close: os.Remove(h.path)":                                "the same",
-		"begunIn: os.ReadFile(path)":                              "a dead relay's lock file",
+		"notesIn: os.ReadFile(path)":                              "a dead relay's lock file",
 		"sweepLocks: flock.New(name, flock.SetFlag(os.O_RDWR))":   "a lock file: the pattern asks for its ending",
 		"sweepLocks: os.Remove(name)":                             "the same",
 	},

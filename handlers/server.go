@@ -62,6 +62,8 @@ type Options struct {
 	AllowOrigins []string
 	// Sources are shops' own systems, whose deliveries are kept first and decided by Inbox.
 	Sources []*inbox.Source
+	// Marks let Inbox find a delivery that ends the process. They may be nil.
+	Marks inbox.Marks
 	// RefundsBy is triage.Doors.RefundsBy.
 	RefundsBy func(ref, gateway string) bool
 	// RefundUnsigned lets an unsigned order from outside cause a real refund beside a source, see holdOf.
@@ -176,7 +178,7 @@ func New(opt Options) *Server {
 		fileChecks: fileChecks{wait: checkWait},
 		space:      opt.Space,
 	}
-	s.inbox = inbox.New(inbox.Options{Director: &s.director, Sources: opt.Sources, Log: opt.Log, Now: opt.Now})
+	s.inbox = inbox.New(inbox.Options{Director: &s.director, Sources: opt.Sources, Marks: opt.Marks, Log: opt.Log, Now: opt.Now})
 	s.echo, s.webhooks = s.newEcho(s.knownHost), s.newEcho(s.noBrowser)
 	s.mount()
 	return s

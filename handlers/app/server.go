@@ -144,7 +144,7 @@ func (a *Appliance) handlerOptions(pages handlers.Pages) handlers.Options {
 		DB: a.db, Graph: a.env.graph(c.Remote), Rules: classify.New(c.Classify), Crash: a.crash, Log: a.log, TargetNames: a.targets, LedgerTypes: a.effects.LedgerTypes(),
 		Metrics: a.metrics.Handler(), Observe: func(s handlers.Seen) { a.metrics.Request(s.Route, s.Method, s.Status, s.Accept, s.Took) },
 		Watch: c.WarnOfExposure(a.watchdog.Details), RunRelay: a.runOnce, Hosts: c.Hosts, RequireLogin: c.RequireLogin, Setup: c.Setup(), Console: pages,
-		Senders: k.Senders, Sources: k.Sources, SignatureWindow: c.Webhooks.Window, SenderRate: c.Webhooks.Rate, SenderConcurrency: c.Webhooks.Concurrency, AllowOrigins: c.Webhooks.AllowOrigins,
+		Senders: k.Senders, Sources: k.Sources, Marks: a.holder, SignatureWindow: c.Webhooks.Window, SenderRate: c.Webhooks.Rate, SenderConcurrency: c.Webhooks.Concurrency, AllowOrigins: c.Webhooks.AllowOrigins,
 		RefundsBy: c.Remote.RefundsBy(), RefundUnsigned: c.Webhooks.RefundUnsigned,
 		Zone: c.Zone, CheckPayload: a.effects.Check, ClockDoubt: store.NewClockDoubt(a.db, build.Time()).Reason,
 		Now: a.env.Now, Space: a.env.Disk.Space,

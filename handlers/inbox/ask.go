@@ -10,13 +10,15 @@ import (
 )
 
 // askAndMap makes the look-up before the mapping, where there is one and its answer is not stored, and maps the delivery.
-func (b *Inbox) askAndMap(ctx context.Context, r *reading) (mapping.Result, error) {
-	leave := b.room(*r)
-	result, l, err := r.source.Mapping.MapOrLookup(ctx, r.mapped(), r.source.ids())
-	leave()
+func (b *Inbox) askAndMap(ctx context.Context, r *reading) (result mapping.Result, err error) {
+	var l mapping.Lookup
+	err = b.inRoom(*r, func() error {
+		result, l, err = r.source.Mapping.MapOrLookup(ctx, r.mapped(), r.source.ids())
+		return err
+	})
 	switch {
 	case l.Address == "":
-		return result, r.orLater(err)
+		return result, err
 	case l.Optional && r.source.API == nil:
 		return b.mapOne(ctx, *r)
 	case l.Optional:

@@ -12,5 +12,6 @@
 //   - A payment is decided once in the whole file: TestInbox, TestPaymentNamedLater.
 //   - An order paid before the go-live, or during a long stop, waits for a person: TestInbox, TestAfterALongStop.
 //   - A mapping that would give a decided order another id is refused: TestChangedMapping.
+//   - A delivery whose mapping ends the process twice is set aside, and no other with it: TestDeadlyDeliveries.
 //   - Only a pull that ended whole moves the start of the next: TestPullsOverlap.
 package inbox

@@ -29,12 +29,14 @@ type Inbox struct {
 	found      atomic.Pointer[[]trouble]
 	finding    sync.Mutex // so that an older check does not replace a newer one
 	large      sync.Mutex // held while a large body is mapped
+	deaths     *deathWatch
 }
 
 // Options configure an Inbox. Director is needed, the rest may be zero.
 type Options struct {
 	Director *triage.Director // has the file, the credit source and the rules
 	Sources  []*Source
+	Marks    Marks            // nil: a delivery that ends the process is not found
 	Log      *slog.Logger     // nil discards
 	Now      func() time.Time // nil means time.Now
 }
@@ -53,6 +55,7 @@ func New(opt Options) *Inbox {
 			b.sources[s.Name], b.bells[s.Name] = s, make(chan struct{}, 1)
 		}
 	}
+	b.deaths = newDeathWatch(opt.Marks, b.sources)
 	return b
 }
 

@@ -14,13 +14,19 @@ import (
 // hundred times its own room.
 const largeBody = 64 << 10
 
-// room waits until a delivery may be mapped.
-func (b *Inbox) room(r reading) (leave func()) {
-	if len(r.delivery.Body)+len(r.asked) < largeBody {
-		return func() {}
+// inRoom runs expressions on a delivery when there is room for it, unless it is known to end the process.
+func (b *Inbox) inRoom(r reading, run func() error) error {
+	if len(r.delivery.Body)+len(r.asked) >= largeBody {
+		b.large.Lock()
+		defer b.large.Unlock()
 	}
-	b.large.Lock()
-	return b.large.Unlock
+	leave, err := b.deaths.enter(r.delivery)
+	if err != nil {
+		return err
+	}
+	err = run()
+	leave() // not deferred: a panic leaves the mark
+	return r.orLater(err)
 }
 
 // mostTriesToMap is how often an expression may take too long before a person hears of it: the machine may have slept meanwhile.
@@ -34,10 +40,9 @@ func (r reading) orLater(err error) error {
 }
 
 // split returns the parts of a batch.
-func (b *Inbox) split(ctx context.Context, r reading) ([][]byte, error) {
-	defer b.room(r)()
-	parts, err := r.source.Mapping.Split(ctx, r.delivery.Body)
-	return parts, r.orLater(err)
+func (b *Inbox) split(ctx context.Context, r reading) (parts [][]byte, err error) {
+	err = b.inRoom(r, func() error { parts, err = r.source.Mapping.Split(ctx, r.delivery.Body); return err })
+	return parts, err
 }
 
 // single reports whether a delivery tells of one thing: alone, or as a batch of one.
@@ -57,16 +62,14 @@ func (b *Inbox) single(ctx context.Context, r *reading) bool {
 
 // lookup is the request before the mapping, if there is one.
 func (b *Inbox) lookup(ctx context.Context, r reading) (l mapping.Lookup, skip *mapping.Result, err error) {
-	defer b.room(r)()
-	l, skip, err = r.source.Mapping.Lookup(ctx, r.mapped())
-	return l, skip, r.orLater(err)
+	err = b.inRoom(r, func() error { l, skip, err = r.source.Mapping.Lookup(ctx, r.mapped()); return err })
+	return l, skip, err
 }
 
 // mapOne makes an order of a delivery, or says what else it is.
-func (b *Inbox) mapOne(ctx context.Context, r reading) (mapping.Result, error) {
-	defer b.room(r)()
-	result, err := r.source.Mapping.Map(ctx, r.mapped(), r.source.ids())
-	return result, r.orLater(err)
+func (b *Inbox) mapOne(ctx context.Context, r reading) (result mapping.Result, err error) {
+	err = b.inRoom(r, func() error { result, err = r.source.Mapping.Map(ctx, r.mapped(), r.source.ids()); return err })
+	return result, err
 }
 
 // MapAgain reads a stored delivery as if it came now, and writes nothing. batch is the body that it was a part of, or

@@ -157,6 +157,9 @@ func (b *Inbox) saysNothingNew(ctx context.Context, s *Source, d store.Delivery)
 	if err != nil || same {
 		return same, err
 	}
+	if b.deaths.suspects(d) { // its lane finds out
+		return false, nil
+	}
 	r := reading{delivery: d, source: s}
 	if !b.single(ctx, &r) {
 		return false, nil

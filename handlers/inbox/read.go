@@ -83,10 +83,12 @@ func (e errNotYet) Unwrap() error { return e.error }
 // deliveries of its parts.
 func (b *Inbox) read(ctx context.Context, d store.Delivery, event []byte) reading {
 	r := reading{delivery: d, source: b.sources[d.Source], event: event, asked: d.Asked}
-	if !b.single(ctx, &r) {
-		return r
+	if b.single(ctx, &r) {
+		r.result, r.err = b.askAndMap(ctx, &r)
 	}
-	r.result, r.err = b.askAndMap(ctx, &r)
+	if !errors.Is(r.err, errDeadly) {
+		b.deaths.release(d)
+	}
 	return r
 }
 
@@ -133,7 +135,12 @@ func (b *Inbox) settleFirst(ctx context.Context, readings []reading) (paid []rea
 		}
 	}
 	err = each(others, func(r reading) error {
-		return b.orAside(ctx, r, b.director.DB.Update(ctx, r.settle))
+		err := b.director.DB.Update(ctx, r.settle)
+		if err == nil && errors.Is(r.err, errDeadly) {
+			b.deaths.release(r.delivery)
+			b.log.Error("a message that has ended the server twice is set aside", "source", r.source.Name, "delivery", r.delivery.ID)
+		}
+		return b.orAside(ctx, r, err)
 	})
 	if err != nil {
 		return nil, err

@@ -24,8 +24,8 @@ import (
 // process lives the kernel keeps the lock; when it dies, however it dies, the kernel lets go, and a process that can take
 // the lock knows that every lease in this name is void.
 //
-// The lock file also says which tickets are being carried out at this moment, one line a worker. It
-// is written without a sync: a process that is killed leaves it as it was, and that is all it is for.
+// The lock file also says which tickets are being carried out at this moment, one line a worker, and has the
+// process's marks (marks.go). It is written without a sync: a process that is killed leaves it as it was.
 type Holder struct {
 	ID     string           // 16 hex digits
 	server *postgres.Server // keeps its heartbeat, in place of all the rest; nil for a file
@@ -34,12 +34,13 @@ type Holder struct {
 	lock *flock.Flock
 	file *os.File
 
-	slots   int   // one a worker
-	witness bool  // Close leaves the lock file
-	missing int64 // see UncleanStop; counted by NewHolder, since the start's own writes fill the gap
+	slots   int     // one a worker, and those of marks
+	witness bool    // Close leaves the lock file
+	missing int64   // see UncleanStop; counted by NewHolder, since the start's own writes fill the gap
+	left    []int64 // see LeftMarks
 
-	mu   sync.Mutex
-	free []int // slots
+	mu              sync.Mutex
+	free, freeMarks []int // slots
 }
 
 const (
@@ -56,19 +57,21 @@ func (db *DB) NewHolder(ctx context.Context, workers int) (*Holder, error) {
 	if db.OnServer() {
 		return db.holderOnServer(ctx)
 	}
+	left := db.leftMarks(ctx)
 	if err := db.sweepLocks(ctx); err != nil {
 		return nil, err
 	}
-	h, err := db.lockWithSlots(workers)
+	h, err := db.lockWithSlots(workers + markSlots)
 	if engine.IsFull(err) && db.GiveUpBallast() { // no statement of SQLite's met the full disk
-		h, err = db.lockWithSlots(workers)
+		h, err = db.lockWithSlots(workers + markSlots)
 	}
 	if err != nil {
 		return nil, err
 	}
-	for slot := range workers {
+	for slot := range h.slots {
 		h.free = append(h.free, slot)
 	}
+	h.free, h.freeMarks, h.left = h.free[:workers:workers], h.free[workers:], left
 	if heard := Unheard(db); len(heard) > 0 {
 		h.missing = MissingCommits(ctx, db, heard)
 	}
@@ -142,21 +145,25 @@ func (h *Holder) Begin(ticket int64) (end func(), err error) {
 	if h.server != nil {
 		return h.server.NoteBegun(h.ID, ticket)
 	}
+	return h.noteInSlot(&h.free, ticket)
+}
+
+func (h *Holder) noteInSlot(free *[]int, n int64) (end func(), err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if len(h.free) == 0 {
+	if len(*free) == 0 {
 		return nil, errors.New("more tickets begun than there are workers")
 	}
-	slot := h.free[len(h.free)-1]
-	if err := h.note(slot, ticket); err != nil {
+	slot := (*free)[len(*free)-1]
+	if err := h.note(slot, n); err != nil {
 		return nil, err
 	}
-	h.free = h.free[:len(h.free)-1]
+	*free = (*free)[:len(*free)-1]
 	return func() {
 		h.mu.Lock()
 		defer h.mu.Unlock()
 		_ = h.note(slot, 0) // a stale note costs the ticket one charge of five, nothing else
-		h.free = append(h.free, slot)
+		*free = append(*free, slot)
 	}, nil
 }
 
@@ -192,15 +199,20 @@ func (db *DB) begunBy(holder string) []int64 {
 	return begunIn(LockPath(db, holder))
 }
 
-// begunIn reads the notes of a lock file. An unreadable note charges no ticket.
+// begunIn reads the tickets of a lock file.
 func begunIn(path string) []int64 {
+	return slices.DeleteFunc(notesIn(path), func(n int64) bool { return n < 0 })
+}
+
+// notesIn reads the notes of a lock file. An unreadable note charges nothing.
+func notesIn(path string) []int64 {
 	text, err := os.ReadFile(path) // a lock file of ours, not the database
 	if err != nil {
 		return nil
 	}
 	var ids []int64
 	for line := range slices.Chunk(text, slotWidth) { // a slot that was never used is a hole of zero bytes
-		if id, err := strconv.ParseInt(string(bytes.TrimSpace(line)), 10, 64); err == nil && id > 0 {
+		if id, err := strconv.ParseInt(string(bytes.TrimSpace(line)), 10, 64); err == nil && id != 0 {
 			ids = append(ids, id)
 		}
 	}

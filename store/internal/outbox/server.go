@@ -16,7 +16,7 @@ func (db *DB) TrimCommits(ctx context.Context) error { return db.server().TrimCo
 
 // holderOnServer is NewHolder with a heartbeat in place of the lock file.
 func (db *DB) holderOnServer(ctx context.Context) (*Holder, error) {
-	h := &Holder{ID: NewToken(), server: db.server()}
+	h := &Holder{ID: NewToken(), server: db.server(), left: db.leftMarks(ctx)}
 	h.server.OnDeath(db.signal) // the dead holder's tickets can be claimed
 	if err := db.forgetRelays(ctx); err != nil {
 		return nil, err

@@ -7,7 +7,8 @@ import "context"
 const (
 	sqlNoteBegun = `INSERT INTO begun_tickets (ticket_id, holder) VALUES ($1, $2) ON CONFLICT (ticket_id) DO UPDATE SET holder = excluded.holder`
 	sqlNoteEnded = `DELETE FROM begun_tickets WHERE ticket_id = $1 AND holder = $2`
-	sqlBegunBy   = `SELECT ticket_id FROM begun_tickets WHERE holder = $1 ORDER BY ticket_id`
+	sqlBegunBy   = `SELECT ticket_id FROM begun_tickets WHERE holder = $1 AND ticket_id > 0 ORDER BY ticket_id`
+	sqlTakeMarks = `DELETE FROM begun_tickets WHERE ticket_id < 0 RETURNING -ticket_id`
 )
 
 // NoteBegun notes that a holder runs the code of a ticket's effect, until end is called. It needs no write lock and no sync.
@@ -26,4 +27,13 @@ func (s *Server) BegunBy(holder string) (tickets []int64) {
 		tickets = append(tickets, row[0].(int64))
 	}
 	return tickets
+}
+
+// TakeMarks removes the notes with a negative number, which name no ticket, and returns them without their sign.
+func (s *Server) TakeMarks(ctx context.Context) (marks []int64) {
+	r, _ := s.aside.one(ctx, sqlTakeMarks)
+	for _, row := range r.rows {
+		marks = append(marks, row[0].(int64))
+	}
+	return marks
 }

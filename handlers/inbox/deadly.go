@@ -1,0 +1,118 @@
+package inbox
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"errors"
+	"sync"
+
+	"comanda/store"
+)
+
+// Marks outlive a process that dies. *store.Holder has them.
+type Marks interface {
+	Mark(n int64) (end func(sync bool))
+	LeftMarks() []int64
+}
+
+// errDeadly is the cause with which a delivery is set aside after mostDeaths.
+var errDeadly = errors.New("the server ended twice while it mapped this message, the second time with no other beside it: the mapping probably " +
+	"takes too much memory for it. Mend the mapping and retry the message, or see to its order by hand")
+
+const (
+	mostDeaths   = 2
+	mostSuspects = 100 // that are handed on to a further process
+)
+
+// deathWatch finds the delivery whose mapping ends the process, which no error or panic reports. Every mapping is marked
+// while it runs. A delivery whose mark a dead process has left is a suspect, and is mapped with no other beside it. So a
+// second death is its own, and one that a kill met by chance is simply decided.
+//
+// A mark is a key, and in its lowest two bits the deaths that its being left would prove. The key is made of the digest,
+// so an item of a list has one before it is stored, and of the mapping, so a mended one is tried anew.
+type deathWatch struct {
+	marks Marks
+	salts map[string]uint64 // by source
+	turn  sync.RWMutex      // a suspect holds it alone
+
+	mu    sync.Mutex
+	byKey map[int64]*suspect
+}
+
+type suspect struct {
+	deaths int64
+	acquit func(sync bool) // ends the mark that hands it on, should another delivery end this process first; nil afterwards
+}
+
+// newDeathWatch returns nil without marks.
+func newDeathWatch(marks Marks, sources map[string]*Source) *deathWatch {
+	if marks == nil {
+		return nil
+	}
+	w := &deathWatch{marks: marks, salts: map[string]uint64{}, byKey: map[int64]*suspect{}}
+	for name, s := range sources {
+		sum := sha256.Sum256([]byte(name + s.fingerprint()))
+		w.salts[name] = binary.BigEndian.Uint64(sum[:])
+	}
+	for _, mark := range marks.LeftMarks() {
+		if s := w.byKey[mark&^3]; s != nil {
+			s.deaths = max(s.deaths, mark&3)
+		} else if len(w.byKey) < mostSuspects || mark&3 >= mostDeaths {
+			w.byKey[mark&^3] = &suspect{deaths: mark & 3}
+		}
+	}
+	for key, s := range w.byKey {
+		s.acquit = marks.Mark(key | s.deaths)
+	}
+	return w
+}
+
+func (w *deathWatch) key(d store.Delivery) int64 {
+	var digest [8]byte
+	copy(digest[:], d.Digest)
+	return int64((binary.BigEndian.Uint64(digest[:])^w.salts[d.Source])>>5) &^ 3
+}
+
+func (w *deathWatch) deaths(key int64) int64 {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if s := w.byKey[key]; s != nil {
+		return s.deaths
+	}
+	return 0
+}
+
+func (w *deathWatch) suspects(d store.Delivery) bool { return w != nil && w.deaths(w.key(d)) > 0 }
+
+// enter waits until a delivery may be mapped, and marks it until leave is called. The error is errDeadly.
+func (w *deathWatch) enter(d store.Delivery) (leave func(), err error) {
+	if w == nil {
+		return func() {}, nil
+	}
+	key := w.key(d)
+	switch w.deaths(key) {
+	case 0:
+		w.turn.RLock()
+		end := w.marks.Mark(key | 1)
+		return func() { end(false); w.turn.RUnlock() }, nil
+	case 1:
+		w.turn.Lock()
+		end := w.marks.Mark(key | mostDeaths)
+		return func() { end(true); w.turn.Unlock() }, nil
+	}
+	return nil, errDeadly
+}
+
+// release is called when a delivery has been through all of its expressions, or is set aside. The next process does not
+// hear of it. This one would still map a suspect alone, as when a person retries it.
+func (w *deathWatch) release(d store.Delivery) {
+	if w == nil {
+		return
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if s := w.byKey[w.key(d)]; s != nil && s.acquit != nil {
+		s.acquit(false)
+		*s = suspect{deaths: 1}
+	}
+}

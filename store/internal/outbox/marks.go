@@ -1,0 +1,50 @@
+package outbox
+
+import (
+	"context"
+	"slices"
+)
+
+// markSlots is how many marks a lock file has room for.
+const markSlots = 200
+
+// Mark notes a positive number below 10¹⁸ until end is called, without a sync. If the process dies in between, the next
+// holder has the number among its LeftMarks. A mark that can't be written is left out. With sync, end also waits until no
+// power cut can bring the mark back.
+func (h *Holder) Mark(n int64) (end func(sync bool)) {
+	if h.server != nil {
+		ended, _ := h.server.NoteBegun(h.ID, -n)
+		return func(bool) { ended() } // PostgreSQL empties that table after a power cut
+	}
+	ended, err := h.noteInSlot(&h.freeMarks, -n)
+	return func(sync bool) {
+		if err != nil {
+			return
+		}
+		if ended(); sync {
+			_ = h.file.Sync() // as if the mark's work had been interrupted
+		}
+	}
+}
+
+// LeftMarks are the marks that dead holders had left when this one was made. On a server a living holder's may be among
+// them, since a death shows there only after some seconds.
+func (h *Holder) LeftMarks() []int64 { return slices.Clone(h.left) }
+
+// leftMarks must be called before the lock files are swept. Marks are written as negative numbers, unlike tickets.
+func (db *DB) leftMarks(ctx context.Context) (marks []int64) {
+	if db.OnServer() {
+		return db.server().TakeMarks(ctx)
+	}
+	names, _ := LockFiles(db)
+	for _, name := range names {
+		notes := slices.DeleteFunc(notesIn(name), func(n int64) bool { return n > 0 })
+		if len(notes) == 0 || HolderLives(db, db.holderOf(name)) {
+			continue
+		}
+		for _, n := range notes {
+			marks = append(marks, -n)
+		}
+	}
+	return marks
+}
