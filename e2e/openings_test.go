@@ -79,7 +79,7 @@ var allowed = map[string]map[string]string{
 	},
 	"handlers/access/code.go": {
 		`newInvitation: os.WriteFile(path, []byte(in.code+"\n"+in.key+"\n"), 0o600)`: "the one-time code, under a name of its own",
-		"invitation: os.Truncate(s.File, 0)":                                         "the same",
+		"MarkOpened: os.WriteFile(path, nil, 0o600)":                                 "the same",
 	},
 	"handlers/certificate/pair.go": {
 		"ReadFile: os.Open(path)": "a certificate or its key: a plain file of at most 256 KiB, and of a database's size only when it is named by mistake, before any is open, or replaced by one",

@@ -44,7 +44,7 @@ func (s Sender) asksForSignature() bool {
 // errFromElsewhere: signature = "none" is for programs on this machine.
 var errFromElsewhere = errors.New("it comes from another machine, and its source asks for no signature")
 
-// errNeverOpened: the installation put the box on the network, and no person has chosen to take unsigned orders there.
+// errNeverOpened: see access.Gate.SignedOnly.
 var errNeverOpened = errors.New("it comes unsigned from another machine, which --setup-addr does not allow: sign it, or give --addr")
 
 func (s Sender) check(r signature.Request) error {
@@ -166,7 +166,7 @@ func (s *Server) verify(c echo.Context, g *intake, body []byte, from triage.Arri
 		return s.verifyToken(c)
 	case g.sender.Signed != nil && g.sender.Signed.Open() && !access.FromHere(c.Request()):
 		return unsigned(errFromElsewhere)
-	case !g.sender.asksForSignature() && s.gate.HadCode() && !access.FromHere(c.Request()):
+	case !g.sender.asksForSignature() && s.gate.BarsUnsigned(c.Request()):
 		return unsigned(errNeverOpened)
 	case !g.sender.asksForSignature():
 		return nil

@@ -54,7 +54,7 @@ var notForPrograms = []string{
 	"GET /sources", "GET /deliveries", "GET /deliveries/:id", "GET /waiting", "POST /deliveries/retry", "POST /waiting/confirm", "POST /waiting/act",
 	"GET /customers", "GET /customers/:id", "POST /customers", "GET /credit/confirm", "GET /credit/slip", "POST /credit/undo", "POST /credit/mode", "POST /credit/note",
 	"GET /rail/confirm", "GET /waiting/confirm", "GET /attention/confirm", "POST /attention/settle", "POST /attention/undo", "POST /rail/undo", "POST /waiting/undo",
-	"GET /code", "POST /code",
+	"GET /code", "POST /code", "GET /network", "POST /network",
 	"GET /login", "POST /login", "POST /logout", "GET /sessions", "POST /sessions",
 	"GET /orders/:id/slip", "GET /settings", "GET /settings/logo", "GET /settings/shop", "GET /settings/edit",
 	"POST /settings/shop", "POST /settings/edit", "POST /settings/test", "POST /settings/live", "POST /settings/apply", "POST /settings/accounts", "POST /settings/tokens",

@@ -23,7 +23,7 @@ import (
 // Setup lets the owner of a shop without an account in from another machine, by a one-time code. Until the shop has an
 // account, other machines reach only the routes that are marked BeforeCode.
 type Setup struct {
-	// File keeps the code. It is emptied once the shop has an account, and so tells that the box has had a code.
+	// File keeps the code. It is emptied once the shop has an account, and stays for Gate.SignedOnly.
 	File string
 	// AnyShop has the code work on a shop that is not empty too, as long as it has no account.
 	AnyShop bool
@@ -88,7 +88,7 @@ type setupState struct {
 	Setup
 	file    sync.Mutex
 	owned   atomic.Bool // the shop had an account when it was last read, so no request needs to ask again
-	hadCode atomic.Bool
+	hasFile atomic.Bool
 }
 
 // invitation brings the file into line with the shop, and returns its content. With ErrNotEmpty the key is still good.
@@ -107,7 +107,7 @@ func (g *Gate) invitation(ctx context.Context) (invitation, error) {
 	switch {
 	case errors.Is(barred, ErrCodeUsed):
 		if in.code != "" {
-			err = os.Truncate(s.File, 0)
+			err = MarkOpened(s.File)
 		}
 		if err != nil {
 			g.log.Warn("the used code could not be erased", "error", err)
@@ -120,7 +120,7 @@ func (g *Gate) invitation(ctx context.Context) (invitation, error) {
 	case barred == nil, errors.Is(barred, ErrNotEmpty):
 		s.owned.Store(false)
 	}
-	s.hadCode.Store(exists)
+	s.hasFile.Store(exists)
 	return in, cmp.Or(barred, err)
 }
 
@@ -134,8 +134,16 @@ func (g *Gate) Code(ctx context.Context) (string, error) {
 	return in.code, nil
 }
 
-// HadCode reports whether the box came onto the network by its code, and so without a person's choice of an address.
-func (g *Gate) HadCode() bool { return g.setup.hadCode.Load() }
+// SignedOnly reports whether other machines must sign their orders. They must where the Setup's file exists: an
+// installation or a button has put that box on the network, and no person has chosen to take unsigned orders there. A
+// container of an earlier release has no such file.
+func (g *Gate) SignedOnly() bool { return g.setup.hasFile.Load() }
+
+// BarsUnsigned is SignedOnly for one request. A proxy on this machine is a person's choice.
+func (g *Gate) BarsUnsigned(r *http.Request) bool { return g.SignedOnly() && !IsLoopback(peerOf(r)) }
+
+// MarkOpened leaves a Setup.File without a code, for a shop that has an account before it comes onto the network.
+func MarkOpened(path string) error { return os.WriteFile(path, nil, 0o600) }
 
 // beforeAccount checks a request to a shop that may have no account yet. It returns the visitor who gave the code, or none.
 func (g *Gate) beforeAccount(r *http.Request, route Route) (Visitor, error) {

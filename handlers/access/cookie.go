@@ -13,14 +13,14 @@ const (
 	secureCookieName = "__Host-" + cookieName
 )
 
-// overTLS reports whether the browser speaks TLS: to us, or to a proxy on this machine that says so.
-func overTLS(r *http.Request) bool {
+// OverTLS reports whether the browser speaks TLS: to us, or to a proxy on this machine that says so.
+func OverTLS(r *http.Request) bool {
 	return r.TLS != nil || IsLoopback(peerOf(r)) && r.Header.Get("X-Forwarded-Proto") == "https"
 }
 
 func cookieFor(r *http.Request, key string, life time.Duration) *http.Cookie {
 	c := &http.Cookie{Name: cookieName, Value: key, Path: "/", MaxAge: int(life.Seconds()), HttpOnly: true, SameSite: http.SameSiteStrictMode}
-	if overTLS(r) {
+	if OverTLS(r) {
 		c.Name, c.Secure = secureCookieName, true
 	}
 	if key == "" {
@@ -38,7 +38,7 @@ func NoCookie(r *http.Request) *http.Cookie { return cookieFor(r, "", 0) }
 // sessionKey is the key that a browser sends, "" for none. One that was set without TLS is none under it.
 func sessionKey(r *http.Request) string {
 	name := cookieName
-	if overTLS(r) {
+	if OverTLS(r) {
 		name = secureCookieName
 	}
 	c, err := r.Cookie(name)

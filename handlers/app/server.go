@@ -95,7 +95,7 @@ func (a *Appliance) buildServer() (err error) {
 func (a *Appliance) logDoors(ctx context.Context) {
 	s, gate := a.server, a.server.handlers.Gate()
 	code, err := gate.Code(ctx)
-	s.config.LogListening(a.log, s.endpoints, a.db.Path(), a.modes(), gate.HadCode())
+	s.config.LogListening(a.log, s.endpoints, a.db.Path(), a.modes(), gate.SignedOnly())
 	switch {
 	case err == nil:
 		a.log.Info("to set up the shop, open this box's address in a browser and type the code", "code", code)
@@ -176,7 +176,8 @@ func (a *Appliance) consoleOptions() console.Options {
 	c := a.server.config
 	opt := console.Options{DB: a.db, Graph: a.env.graph(c.Remote), TargetNames: a.targets, LedgerTypes: a.effects.LedgerTypes(), Zone: c.Zone,
 		Version: build.Read().Line(), Rules: classify.New(c.Classify), Log: a.log, Backups: a.server.backups, Break: a.env.Lab.Break,
-		Presets: creditlist.Presets(c.Sources), Missing: c.Remote.Missing}
+		Presets: creditlist.Presets(c.Sources), Missing: c.Remote.Missing,
+		Listens: a.server.endpoints[0].Addr().String(), CodeFile: settings.CodeFile(c.DB)}
 	if c.Start != nil { // settings that were made in code are not read from comanda.toml, so editing it would change nothing
 		opt.Setup = c.Editor(a.db, effects.CheckAddress, a.env.tryAlert)
 	}

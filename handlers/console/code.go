@@ -15,6 +15,8 @@ func (c *Console) boxRoutes() []access.Route {
 	return []access.Route{
 		beforeCode(c.route(http.MethodGet, codePath, access.Open, c.codePage)),
 		beforeCode(c.route(http.MethodPost, codePath, access.Open, c.giveCode)),
+		c.get(networkPath, c.network),
+		c.post(networkPath, c.openToNetwork),
 	}
 }
 

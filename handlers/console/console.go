@@ -25,6 +25,8 @@ type Options struct {
 	Rules       *classify.Rules   // classify an order that a person accepts; nil means the built-in rules
 	Setup       *setup.Editor     // of comanda.toml; nil hides its sources, targets and alerts
 	Presets     map[string]string // of the sources, as creditlist.Presets returns them
+	Listens     string            // HOST:PORT
+	CodeFile    string            // access.Setup.File, also where the server does not use one yet
 	Version     string            // one line
 	// Zone is the time zone of the pages; nil means the machine's.
 	Zone *time.Location

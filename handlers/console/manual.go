@@ -45,6 +45,8 @@ var helpSections = map[string]string{
 	"relay":         "gateway",
 	"pause":         "console#technical-pages",
 	"sessions":      "access",
+	"network":       "access#open-it-to-the-network",
+	"code":          "box",
 	"token":         "setup#users-and-tokens",
 	"settings":      "setup",
 	"setting":       "setup#sources-targets-and-alerts",

@@ -33,12 +33,13 @@ type line struct {
 	Endpoint
 	address string // as the settings have it
 	secure  bool
+	index   atomic.Int32 // of its server
 	speak   atomic.Pointer[tls.Config]
 }
 
 // shift is the time of one server on the board.
 type shift struct {
-	handlers map[*line]http.Handler
+	handlers []http.Handler
 	requests sync.WaitGroup
 }
 
@@ -52,7 +53,7 @@ func (b *Board) Open(addresses []string, secure bool) (all []Endpoint, err error
 	kept := slices.DeleteFunc(b.lines, func(l *line) bool { // first, since a new address may need the port of an old one
 		gone := l.secure != secure || !slices.Contains(addresses, l.address)
 		if gone {
-			l.close()
+			l.retire()
 		}
 		return gone
 	})
@@ -74,6 +75,16 @@ func (b *Board) Open(addresses []string, secure bool) (all []Endpoint, err error
 	return all, nil
 }
 
+// retire frees the port. The next server still answers the requests that wait there.
+func (l *line) retire() {
+	if l.Server != nil {
+		now, cancel := context.WithCancel(context.Background())
+		cancel()
+		_ = l.Server.Shutdown(now)
+	}
+	_ = l.Close()
+}
+
 func (l *line) close() {
 	if l.Server != nil {
 		_ = l.Server.Close()
@@ -84,9 +95,12 @@ func (l *line) close() {
 // Connect gives each address of Open to the handler of the server at the same index, and lets the held requests go on. The
 // limits of an address stay those of its first server. speak is nil without TLS.
 func (b *Board) Connect(servers []*http.Server, speak *tls.Config) {
-	next := &shift{handlers: map[*line]http.Handler{}}
+	next := &shift{}
+	for _, server := range servers {
+		next.handlers = append(next.handlers, server.Handler)
+	}
 	for i, l := range b.lines {
-		next.handlers[l] = servers[i].Handler
+		l.index.Store(int32(i))
 		if l.speak.Store(speak); l.Server == nil {
 			b.serve(l, servers[i])
 		}
@@ -127,13 +141,13 @@ func (b *Board) answer(l *line, w http.ResponseWriter, r *http.Request) {
 	if s != nil {
 		defer s.requests.Done()
 	}
-	if s == nil || s.handlers[l] == nil {
+	if s == nil || s.handlers == nil {
 		w.Header().Set("Retry-After", "5")
 		w.Header().Set("Refresh", "5")
 		http.Error(w, "comanda is starting. Try again in a moment.\ncomanda está arrancando. Vuelva a intentarlo en un momento.", http.StatusServiceUnavailable)
 		return
 	}
-	s.handlers[l].ServeHTTP(w, r)
+	s.handlers[l.index.Load()].ServeHTTP(w, r)
 }
 
 // enter counts a request for the present server, or returns the signal to wait for.

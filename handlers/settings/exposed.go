@@ -41,7 +41,7 @@ func (c ServeConfig) WarnOfExposure(watch func() (reasons, warnings []string)) f
 
 // LogListening names the endpoints of the server on a file and where its targets' effects go, lab or real, and warns of
 // one that takes unsigned orders, or through which passwords are seen.
-func (c ServeConfig) LogListening(log *slog.Logger, all []endpoint.Endpoint, file string, targets map[string]string, hadCode bool) {
+func (c ServeConfig) LogListening(log *slog.Logger, all []endpoint.Endpoint, file string, targets map[string]string, signedOnly bool) {
 	if c.Exposed() {
 		log.Warn(exposed+"; `comanda passwd` sets one", "url", all[0].Base)
 	}
@@ -61,7 +61,7 @@ func (c ServeConfig) LogListening(log *slog.Logger, all []endpoint.Endpoint, fil
 	}
 	for i, e := range all {
 		forTunnels := i > 0 // an address for webhooks alone is there for others to reach
-		if at, ok := e.Addr().(*net.TCPAddr); ok && c.Webhooks.Unsigned() && (forTunnels || !at.IP.IsLoopback() && !hadCode) {
+		if at, ok := e.Addr().(*net.TCPAddr); ok && c.Webhooks.Unsigned() && (forTunnels || !at.IP.IsLoopback() && !signedOnly) {
 			log.Warn("any caller that reaches this address may send orders: /webhooks/orders asks for no signature; give --webhook-secret-file", "url", e.Base)
 		}
 	}

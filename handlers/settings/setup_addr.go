@@ -32,9 +32,9 @@ func CodeFile(db string) string {
 	return db + ".code"
 }
 
-// Setup is the gate's part of ByCode. A password file makes a user at the start, and --insecure lets orders in without one.
+// Setup is the gate's part of ByCode. --insecure goes before it, and lets orders in without a user.
 func (c ServeConfig) Setup() access.Setup {
-	if !c.ByCode || c.Insecure || c.AdminPasswordFile != "" {
+	if !c.ByCode || c.Insecure {
 		return access.Setup{}
 	}
 	return access.Setup{File: CodeFile(c.DB)}
