@@ -1,8 +1,8 @@
-# comanda listens beyond its container only with a user. Write the password of "admin" into admin.secret, then:
-#   chmod 600 admin.secret && sudo chown 65532 admin.secret
-#   export COMANDA_MACHINE=$(cat /etc/machine-id)
-#   docker compose up -d --build
-name: comanda # names the volume, so that the next release's directory finds the same data
+# Start comanda, and print the code with which you set it up at http://THIS-BOX:8080:
+#   export COMANDA_MACHINE=$(cat /etc/machine-id) LISTEN=0.0.0.0
+#   docker compose up -d --build --wait
+#   docker compose exec comanda comanda code
+name: comanda # names the volumes, so that the next release's directory finds the same data
 services:
   comanda:
     build: .
@@ -11,16 +11,13 @@ services:
     read_only: true
     cap_drop: [ALL]
     security_opt: ["no-new-privileges:true"]
-    # For other machines, sign the orders, remove 127.0.0.1 here, and set COMANDA_HOST to this box's address.
-    ports: ["127.0.0.1:8080:8080"]
+    # It has no default, so that an upgrade opens no address by itself.
+    ports: ["${LISTEN:?export 0.0.0.0 for the network of the shop, or 127.0.0.1 for this box alone}:8080:8080"]
     environment:
-      COMANDA_ADMIN_PASSWORD_FILE: /run/secrets/admin
       # It tells the file from a copy on another box, so keep it out of this file and of .env, which get copied too.
       COMANDA_MACHINE: ${COMANDA_MACHINE:?export a name that only this box has}
-    secrets: [admin]
-    volumes: ["data:/data"]
-secrets:
-  admin:
-    file: admin.secret
+      COMANDA_BACKUP_DIR: /backups
+    volumes: ["data:/data", "backups:/backups"]
 volumes:
   data:
+  backups:

@@ -15,7 +15,9 @@ depends: [ca-certificates, passwd, init-system-helpers]
 contents:
   - {src: comanda, dst: /usr/bin/comanda}
   - {src: comanda.service, dst: /lib/systemd/system/comanda.service}
-  - {src: comanda.toml, dst: /etc/comanda/comanda.toml, type: config|noreplace}
+  # The settings are no conffile, since dpkg would replace an unedited one. postinst copies them once.
+  - {src: comanda.toml, dst: /usr/share/comanda/comanda.toml}
+  - {dst: /etc/comanda, type: dir}
   - {src: comanda.1.gz, dst: /usr/share/man/man1/comanda.1.gz}
   - {src: completions/comanda.bash, dst: /usr/share/bash-completion/completions/comanda}
   - {src: completions/comanda.zsh, dst: /usr/share/zsh/vendor-completions/_comanda}

@@ -18,7 +18,13 @@ import (
 
 const patience = 5 * time.Minute
 
-// box is a throw-away Debian under its own systemd, with loopback alone. Its user "shop" may sudo.
+// onLAN is the box's address on its network. comanda takes a visitor who asks for it for another machine.
+const (
+	onLAN = "192.0.2.1"
+	lan   = "http://" + onLAN + ":8080"
+)
+
+// box is a throw-away Debian under its own systemd, on a network of its own. Its user "shop" may sudo.
 type box struct {
 	t   *testing.T
 	pid string // of its systemd
@@ -52,6 +58,8 @@ func boot(t *testing.T) box {
 	go func() { _ = cmd.Wait(); close(ended) }()
 	t.Cleanup(func() { _ = cmd.Process.Signal(syscall.SIGTERM); <-ended })
 	b := box{t, awaitSystemd(t, cmd.Process.Pid, ended)}
+	output(t, "nsenter", "--target", b.pid, "--net", "sh", "-ec",
+		"ip link add lan type veth peer name switch; ip address add "+onLAN+"/24 dev lan; ip link set lan up; ip link set switch up")
 	b.as("root", `systemctl is-system-running --wait || true
 		echo "127.0.0.1 localhost $(hostname)" >/etc/hosts
 		useradd -m shop; echo 'shop ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/shop`)
@@ -150,6 +158,32 @@ func blocks(t *testing.T, topic, kind string) []string {
 func alias(t *testing.T) string {
 	t.Helper()
 	return found(t, "../../handlers/manual/box.md", `(?m)^(alias .*\n)`)[0]
+}
+
+// phone is curl for a browser on the shop's network. It prints the page that it ends at.
+const phone = "curl -sSL -b jar -c jar -H 'Accept: text/html' "
+
+// setUp gives the code that a text holds, makes the first user, and saves a setting, all from the network.
+func (b box) setUp(printed, base string) {
+	b.t.Helper()
+	code := codeIn(b.t, printed)
+	b.run(phone+base+"\ncurl -sS "+base+"/metrics; curl -sS "+base+"/webhooks/orders --json {}", `name="code"`, `"setup"`)
+	b.run(phone+base+"/code -d code="+code, `href="/restore"`)
+	b.run(phone+base+"/settings/accounts -d 'do=add&name=ana&role=operate&password="+password+"&again="+password+"'\n"+
+		phone+base+"/login -d 'name=ana&password="+password+"&next=/network'", "<svg", "<code>"+base+"</code>")
+	b.run(`form='`+base+`/settings/edit?kind=alert&name=alert'
+		version=$(`+phone+`"$form" | grep -oP 'name="version" value="\K\w+' | tail -1)
+		`+phone+`"$form" -d "version=$version&url=https://127.0.0.1:9/hook"`, "127.0.0.1:9", "in effect")
+	b.run(phone+base+"/code -d code="+code+"\ncurl -sS "+base+"/webhooks/orders --json {}", "set up already", "/problems/unsigned")
+}
+
+func codeIn(t *testing.T, printed string) string {
+	t.Helper()
+	code := regexp.MustCompile(`\d{4}-\d{4}-\d{4}`).FindString(printed)
+	if code == "" {
+		t.Fatalf("there is no code in:\n%s", printed)
+	}
+	return code
 }
 
 // order is a command that sends an order without credit.

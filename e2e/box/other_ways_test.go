@@ -37,25 +37,32 @@ func readImage(t *testing.T) image {
 	return im
 }
 
-// The image's files alone serve as the compose file starts them, and refuse to without the account. No image is built.
+// The image's files alone serve as the compose file starts them, and as that of an earlier release does. No image is built.
 func TestBoxImage(t *testing.T) {
 	b, im, compose := boot(t), readImage(t), given(t, "RELEASE")+"/compose.yaml"
 	set := im.settings
 	says(t, set["FROM"], "scratch")
-	b.as("root", strings.Join(im.steps, "\n"))
-	b.run("echo " + password + " >admin.secret\n" + found(t, compose, `(chmod .*)`)[0] + `
-		sudo mkdir -p /scratch/{proc,run/secrets}; sudo mount -t proc proc /scratch/proc
-		sudo cp -p admin.secret /scratch/run/secrets/admin; test -s /scratch/etc/ssl/certs/ca-certificates.crt`)
+	b.as("root", strings.Join(im.steps, "\n")+`
+		mkdir /scratch/proc; mount -t proc proc /scratch/proc; test -s /scratch/etc/ssl/certs/ca-certificates.crt`)
 	within := func(env, command string) string {
 		return fmt.Sprintf("env -i %s %s /usr/sbin/chroot --userspec %s /scratch %s", set["ENV"], env, set["USER"], command)
 	}
 	serve := set["ENTRYPOINT"] + " " + set["CMD"]
-	b.run("sudo "+within("", serve)+" || echo exit $?", "exit 2", "passwd")
+	up := func(env string) {
+		b.run("sudo systemd-run --unit comanda " + within(env, serve) + "\nsoon 'sudo " + within(env, set["HEALTHCHECK"]) + "'")
+	}
+	b.run("sudo "+within("COMANDA_ADDR=0.0.0.0:8080", serve)+" || echo exit $?", "exit 2", "passwd")
 
 	env := strings.ReplaceAll(strings.Join(found(t, compose, `(?m)^ +(COMANDA_\w+: .*)`), " "), ": ", "=")
 	env = strings.Replace(env, found(t, compose, `(\$\{COMANDA_MACHINE:\?.*\})`)[0], "box-1", 1)
-	b.run("sudo systemd-run --unit comanda "+within(env, serve)+"\nsoon 'sudo "+within(env, set["HEALTHCHECK"])+"'\n"+
-		order("ONE")+"sudo "+within(env, "comanda passwd --list"), `"accepted"`, "admin")
+	up(env)
+	b.run("echo 'connect-to = 192.0.2.99:80:" + onLAN + ":8080' >.curlrc") // as through a forwarded port
+	b.setUp(b.as("root", within(env, found(t, compose, `exec comanda (.*)`)[0])), "http://192.0.2.99")
+	b.as("root", `soon 'ls /scratch/backups/*.db'; grep -x 'managed = true' /scratch/data/comanda.toml
+		systemctl stop comanda; rm /scratch/data/*; echo `+password+` >/scratch/admin`)
+
+	up("COMANDA_MACHINE=box-1 COMANDA_ADMIN_PASSWORD_FILE=/admin")
+	b.run(strings.Replace(order("ONE"), "127.0.0.1", onLAN, 1)+phone+lan, `"accepted"`, `name="password"`)
 }
 
 // The ARM programs pass the proofs A and C. Their child processes need binfmt_misc, which a user namespace keeps private.

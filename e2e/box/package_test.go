@@ -3,8 +3,6 @@
 package box
 
 import (
-	"slices"
-	"strings"
 	"testing"
 )
 
@@ -14,29 +12,31 @@ const (
 	once     = "refunded exactly once"
 )
 
-// The page's ten commands lead from an empty machine to a backup that holds the first order.
+// The page's commands lead from an empty machine to a shop that is set up from the network, and has a backup.
 func TestBoxPage(t *testing.T) {
 	page := blocks(t, "box", "sh")
-	ten := strings.Split(page[0], "\n")
-	if len(ten) != 10 {
-		t.Fatalf("the page has %d commands", len(ten))
-	}
-	for file, commands := range map[string][]string{
-		"amd64.deb":          ten,
-		"linux_amd64.tar.gz": slices.Concat(ten[:1], page[1:2], ten[2:]),
-	} {
+	for file, commands := range map[string]string{"amd64.deb": page[0], "linux_amd64.tar.gz": page[2] + "\n" + page[1]} {
 		t.Run(file, func(t *testing.T) {
 			b := boot(t)
-			b.run("cp /given/new/{SHA256SUMS,*_" + file + "} .")
-			typed := strings.Replace(strings.Join(commands, "\n"), "comanda passwd", "comanda passwd <<<'"+password+"'", 1)
-			b.run(typed, file+": OK", "admin may log in", `"accepted"`, "TRY-1")
-			b.run(alias(t)+`systemctl is-enabled comanda; comanda health --wait 1m
+			printed := b.as("shop", "cp /given/new/{SHA256SUMS,*_"+file+"} .\n"+commands)
+			says(t, printed, lan)
+			b.run("sudo systemctl restart comanda\n"+page[1], codeIn(t, printed))
+			b.setUp(printed, lan)
+			b.run(alias(t)+order("TRY-1")+`systemctl is-enabled comanda; comanda health --wait 1m; comanda code || true
 				soon 'comanda receipt TRY-1 | grep "`+once+`"'
-				sudo stat -c '%U %a' /var/backups/comanda/first.db
-				sudo -u comanda comanda restore /var/backups/comanda/first.db --db /var/tmp/back.db
-				sudo -u comanda comanda sql --db /var/tmp/back.db "SELECT 'holds ' || order_id FROM orders"`, "comanda 600", "holds TRY-1")
+				soon 'sudo ls /var/backups/comanda | grep "\.db$"'
+				curl -sS http://127.0.0.1:8080/network`, "its code has ended", "<code>"+lan+"</code>")
 		})
 	}
+}
+
+// An upgrade leaves the settings as they were installed, and the box closed to the network.
+func TestBoxUpgradeOpensNothing(t *testing.T) {
+	b := boot(t)
+	b.run("sudo apt-get install -y /given/old/comanda_*_amd64.deb; sudo cat /etc/comanda/comanda.toml >before")
+	b.run(install+alias(t)+`comanda health --wait 1m; sudo cat /etc/comanda/comanda.toml | diff before -
+		curl -s `+lan+` || echo curl $?; comanda code || true`, "1 upgraded", "curl 7", "there is no code")
+	b.run("sudo apt-get purge -y comanda; sudo test ! -e /etc/comanda/comanda.toml")
 }
 
 // Orders and settings outlive an upgrade and a removal, and orders a purge too.
@@ -76,6 +76,8 @@ ExecStartPost=comanda backup /var/backups/comanda/one.db`)
 		test "$(sudo grep -c 'not permitted' /var/lib/comanda/doctor.txt)" = 0
 		sudo stat -c '%U %a' /var/lib/comanda{,/comanda.db}
 		cat /proc/$(systemctl show -P MainPID comanda)/status`, "comanda 700", "comanda 600", "NoNewPrivs:\t1", "CapBnd:\t0000000000000000")
+	b.as("root", `mkdir /media/late; mount -t tmpfs -o uid=comanda stick /media/late
+		nsenter --mount --target $(systemctl show -P MainPID comanda) runuser -u comanda -- touch /media/late/seen; test -e /media/late/seen`)
 	t.Log(b.as("root", "systemd-analyze security --threshold 20 comanda | tail -1"))
 	b.run(`echo 'batch = 0' | sudo tee -a /etc/comanda/comanda.toml; sudo systemctl restart comanda || true
 		systemctl show -p ExecMainStatus -p SubState comanda`, "=78", "=failed")
