@@ -47,6 +47,9 @@ var errFromElsewhere = errors.New("it comes from another machine, and its source
 // errNeverOpened: see access.Gate.SignedOnly.
 var errNeverOpened = errors.New("it comes unsigned from another machine, which --setup-addr does not allow: sign it, or give --addr")
 
+// errNoSecret is the cause of a refusal by Options.NoUnsigned.
+var errNoSecret = errors.New("this shop takes only signed orders, and has no --webhook-secret-file")
+
 func (s Sender) check(r signature.Request) error {
 	if s.Signed != nil {
 		return s.Signed.Verify(r)
@@ -168,6 +171,8 @@ func (s *Server) verify(c echo.Context, g *intake, body []byte, from triage.Arri
 		return unsigned(errFromElsewhere)
 	case !g.sender.asksForSignature() && s.gate.BarsUnsigned(c.Request()):
 		return unsigned(errNeverOpened)
+	case !g.sender.asksForSignature() && g.sender.Name == "" && s.opt.NoUnsigned:
+		return unsigned(errNoSecret)
 	case !g.sender.asksForSignature():
 		return nil
 	}

@@ -41,7 +41,7 @@ var document = sync.OnceValue(func() *openapi3.T {
 // notForPrograms are the routes that openapi.json leaves out: the console's, for a person with a browser. They answer
 // HTML, or what its pages load, and promise nothing to programs.
 var notForPrograms = []string{
-	"GET /welcome",
+	"GET /welcome", "GET /welcome/account", "POST /welcome/account", "GET /welcome/:id", "POST /settings/limit", "POST /settings/zone", "POST /settings/dismiss",
 	"GET /centre", "GET /centre/orders",
 	"GET /till", "GET /till/return", "GET /till/drawer", "GET /day/receipts", "GET /till/account/:id", "GET /till/paper/:id", "GET /manual/sell",
 	"GET /restore", "POST /restore/adopt", "POST /restore/caught-up",

@@ -57,6 +57,8 @@ type Options struct {
 	Certified func(name string) bool
 	// Senders may send orders. Unless one has an empty name, /webhooks/orders asks for no signature.
 	Senders []Sender
+	// NoUnsigned makes /webhooks/orders refuse the orders that it would take without a signature.
+	NoUnsigned bool
 	// AllowOrigins are the pages on other origins that may send orders from a browser, as browsers write an origin:
 	// https://till.example. They show a token, see byToken.
 	AllowOrigins []string

@@ -30,6 +30,7 @@ type (
 	JSON           = shop.JSON
 	LeftLine       = shop.LeftLine
 	Letterhead     = shop.Letterhead
+	SetUp          = shop.SetUp
 	Limit          = shop.Limit
 	ListPage       = shop.ListPage
 	ListState      = shop.ListState

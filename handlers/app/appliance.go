@@ -99,6 +99,9 @@ func (a *Appliance) open(ctx context.Context, progress func(string)) error {
 	if err := a.buildRelay(ctx, schedule, remotes); err != nil || a.server == nil {
 		return err
 	}
+	if err := a.db.View(ctx, a.server.config.Webhooks.CloseIfSetUp); err != nil {
+		return err
+	}
 	return a.buildServer()
 }
 

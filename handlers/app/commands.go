@@ -64,7 +64,7 @@ func Main(ctx context.Context, args []string, env Env) int {
 		Stdin: env.Stdin, Stdout: env.Stdout, Stderr: env.Stderr, Environ: env.Environ, Terminal: env.process != nil && env.process.stdoutShown,
 		Disk: env.Disk, Dial: env.Dial, Machine: env.Machine,
 		Version: cli.ReadVersion(), Graph: env.graph, TargetNames: env.Effects.Targets(), LedgerTypes: env.Effects.LedgerTypes(),
-		Preview: env.preview, Try: env.try, Serve: env.serve, Relay: env.relay,
+		Preview: env.preview, Try: env.try, TrySource: env.trySource, Serve: env.serve, Relay: env.relay,
 		Demo: under(env, env.Lab.Demo), Prove: under(env, env.Lab.Prove), Drill: under(env, env.Lab.Drill), World: under(env, env.Lab.World),
 	})
 }

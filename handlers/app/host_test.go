@@ -45,7 +45,7 @@ func (s *tillShop) withPlainGateway(more string) {
 
 func TestSavedSettingsTakeEffectAtOnce(t *testing.T) {
 	inTillShop(t, func(s *tillShop) {
-		s.save("/settings/edit?kind=alert&name=alert", "url=https://chat.example/hook").has("303")
+		s.save("/settings/edit?kind=alert&name=alert", "url=https://chat.example/hook&untested=1").has("303")
 		if text := s.settingsFile(); !strings.HasPrefix(text, "managed = true\n") || !strings.Contains(text, "chat.example") {
 			s.Errorf("a shop without a file of settings has got %q", text)
 		}

@@ -145,7 +145,7 @@ func (a *Appliance) handlerOptions(pages handlers.Pages) handlers.Options {
 		Metrics: a.metrics.Handler(), Observe: func(s handlers.Seen) { a.metrics.Request(s.Route, s.Method, s.Status, s.Accept, s.Took) },
 		Watch: c.WarnOfExposure(a.watchdog.Details), RunRelay: a.runOnce, Hosts: c.Hosts, RequireLogin: c.RequireLogin, Setup: c.Setup(), Console: pages,
 		Senders: k.Senders, Sources: k.Sources, Marks: a.holder, SignatureWindow: c.Webhooks.Window, SenderRate: c.Webhooks.Rate, SenderConcurrency: c.Webhooks.Concurrency, AllowOrigins: c.Webhooks.AllowOrigins,
-		RefundsBy: c.Remote.RefundsBy(), RefundUnsigned: c.Webhooks.RefundUnsigned,
+		RefundsBy: c.Remote.RefundsBy(), RefundUnsigned: c.Webhooks.RefundUnsigned, NoUnsigned: c.Webhooks.Closed,
 		Zone: c.Zone, CheckPayload: a.effects.Check, ClockDoubt: store.NewClockDoubt(a.db, build.Time()).Reason,
 		Now: a.env.Now, Space: a.env.Disk.Space,
 	}
@@ -184,7 +184,8 @@ func (a *Appliance) consoleOptions() console.Options {
 	if h := a.server.host; h != nil && c.Start != nil && c.Start.Line != nil && c.Start.Line.Again != nil {
 		opt.Restart, opt.Memory = h.restart, &h.memory
 	}
-	if sample := a.env.Lab.Sample; sample != nil {
+	opt.NoUnsigned = !c.Webhooks.Unsigned()
+	if sample := a.env.Lab.Sample; sample != nil && !opt.NoUnsigned {
 		opt.Sample = func(ctx context.Context) (string, error) { return sample(ctx, a.URL()) }
 	}
 	for _, s := range c.Settings {
@@ -195,7 +196,7 @@ func (a *Appliance) consoleOptions() console.Options {
 
 // inUse reports whether a shop's systems are connected, or the database holds a shop's data. One that can't be read may.
 func (a *Appliance) inUse(ctx context.Context) (used bool) {
-	if c := a.server.config; len(c.Sources) > 0 || c.Credit.URL != "" {
+	if c := a.server.config; len(c.Sources) > 0 || c.Credit.URL != "" || c.Webhooks.Closed {
 		return true
 	}
 	err := a.db.View(ctx, func(tx *store.Tx) error {

@@ -4,11 +4,14 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"time"
 
 	"comanda/effects"
 	"comanda/handlers/graph"
+	"comanda/handlers/inbox"
 	"comanda/handlers/internal/apiversion"
 	"comanda/handlers/settings"
+	"comanda/handlers/source"
 	"comanda/relay"
 	"comanda/store"
 )
@@ -96,6 +99,17 @@ func (e Env) try(ctx context.Context, t settings.TargetConfig) (string, error) {
 		return "", err
 	}
 	return network.Target(client).Try(ctx)
+}
+
+// trySource reads the last minute of a source's list.
+func (e Env) trySource(ctx context.Context, c source.Config) error {
+	network := e.network()
+	defer network.Close()
+	s, err := inbox.OpenSourceAt(c, network.PooledTransport(1), e.Now)
+	if err != nil {
+		return err
+	}
+	return s.TryList(ctx, e.Now().Add(-time.Minute))
 }
 
 // tryAlert sends one alert that is only a test.

@@ -126,7 +126,7 @@ func (b BannerInfo) curl() string {
 // try is a line that sends the order when it is pasted, signed where that is needed.
 func (b BannerInfo) try() string {
 	to := b.webhookURL() + "/webhooks/orders"
-	if b.Webhooks.Unsigned() {
+	if b.Webhooks.Unsigned() || b.Webhooks.Closed {
 		return b.curl() + " " + to + " -H 'Content-Type: application/json' -d '" + bannerOrder + "'"
 	}
 	return "t=$(date +%s) b='" + bannerOrder + "'; k=$(grep -m1 ^whsec_ " + shellQuote(b.Webhooks.Senders[0].SecretFile) + ` | cut -c7- | openssl base64 -d -A | od -An -v -tx1 | tr -d ' \n'); ` +

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"comanda/handlers/graph"
+	"comanda/handlers/source"
 	"comanda/store"
 )
 
@@ -32,6 +33,8 @@ type Program struct {
 	Preview func(context.Context, TargetConfig, store.Outgoing) ([]byte, error)
 	// Try sends a target one read-only request, and says what that shows. The error says what is wrong.
 	Try func(context.Context, TargetConfig) (string, error)
+	// TrySource reads a source's list, and keeps nothing of it. It may be nil.
+	TrySource func(context.Context, source.Config) error
 
 	Serve func(context.Context, ServeConfig) error
 	Relay func(context.Context, RelayConfig) error

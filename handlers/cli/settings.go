@@ -83,7 +83,7 @@ func (s *session) asServer(f fileFlag, file string) (ServeConfig, *config.File, 
 }
 
 func (s *session) commandLine(args []string) *settings.CommandLine {
-	return &settings.CommandLine{Args: args, Environ: s.program.Environ, TargetNames: s.program.TargetNames, File: s.file, Try: s.program.Try, Again: s.readAgain}
+	return &settings.CommandLine{Args: args, Environ: s.program.Environ, TargetNames: s.program.TargetNames, File: s.file, Try: s.program.Try, TrySource: s.program.TrySource, Again: s.readAgain}
 }
 
 // readAgain takes the way of any start, up to the call that would serve.

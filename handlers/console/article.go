@@ -20,7 +20,7 @@ type articleView struct {
 	Form       till.ArticleForm
 	ID         string // of a new one's form
 	First      string // the stock of a new one
-	Back       string // where a new one leads, if it was missed at a scan
+	Back       string // where a new one leads, if it was missed at a scan or is the shop's first
 	KeepsStock bool
 	Problem    string
 	Moves      []till.Move
@@ -64,8 +64,8 @@ func (c *Console) showArticle(v *visit, sku string, s articleView) error {
 			return err
 		}
 		if sku == "" {
-			usual, err := tx.ArticlesCurrency()
-			s.Form.Currency = cmp.Or(s.Form.Currency, usual)
+			usual, err := usualCurrency(tx)
+			s.Form.Currency = cmp.Or(s.Form.Currency, till.Currency(usual))
 			return err
 		}
 		a, known, err := tx.Article(sku)
@@ -126,6 +126,8 @@ func (c *Console) saveArticle(v *visit) error {
 	next, word := articlePath(a.SKU), "article.saved"
 	if strings.HasPrefix(s.Back, stockPath+"?") {
 		next = s.Back + "&" + string(queryWith("sku", a.SKU))
+	} else if s.Back == tillPath {
+		next, word = tillPath, "step.articles_done"
 	}
 	if a.Archived {
 		word = "article.archived"

@@ -25,7 +25,9 @@ func (c *Console) articlesImportPage(v *visit) error {
 	var s articlesImportView
 	err := v.view(func(tx *store.Tx) error {
 		usual, err := tx.ArticlesCurrency()
-		s.Asks = usual == ""
+		if s.Asks = usual == ""; s.Asks && err == nil {
+			s.Options.Currency, err = usualCurrency(tx)
+		}
 		return err
 	})
 	if err != nil {

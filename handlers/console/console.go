@@ -27,6 +27,7 @@ type Options struct {
 	Presets     map[string]string // of the sources, as creditlist.Presets returns them
 	Listens     string            // HOST:PORT
 	CodeFile    string            // access.Setup.File, also where the server does not use one yet
+	NoUnsigned  bool              // /webhooks/orders takes no unsigned order
 	Version     string            // one line
 	// Zone is the time zone of the pages; nil means the machine's.
 	Zone *time.Location
@@ -68,6 +69,7 @@ type Console struct {
 
 	testedAlert testedAlert
 	uploads     uploads
+	beginning   sync.Mutex // is held while an owner sets the shop up
 }
 
 // New builds the console. It panics if its own templates or words can't be read.

@@ -44,6 +44,8 @@ type counterSheet struct {
 	Simulated map[string]bool // by currency: today's refunds may have been simulated
 	Break     bool            // invite to "Break it"
 	Restore   afterRestore
+	Left      []string // of the owner's steps
+	Signed    bool     // orders need a signature, so the sample curl command would be refused
 
 	empty bool
 }
@@ -51,8 +53,13 @@ type counterSheet struct {
 // counter is GET /: the shop's status.
 func (c *Console) counter(v *visit) error {
 	reasons, warnings := c.ready() // outside the transaction, since it may wait for the disk
-	s := counterSheet{Host: v.Request().Host, File: c.opt.DB.Path(), Sample: c.opt.Sample != nil, Break: c.opt.Break != nil}
-	err := v.view(func(tx *store.Tx) error { return s.read(tx, c.opt) })
+	s := counterSheet{Host: v.Request().Host, File: c.opt.DB.Path(), Sample: c.opt.Sample != nil, Break: c.opt.Break != nil, Signed: c.opt.NoUnsigned}
+	err := v.view(func(tx *store.Tx) (err error) {
+		if s.Left, err = c.stepsLeft(tx); err != nil {
+			return err
+		}
+		return s.read(tx, c.opt)
+	})
 	if err != nil {
 		return err
 	}

@@ -94,10 +94,9 @@ func (s *customersSheet) nameBuyers(tx *store.Tx) error {
 	return tx.NameBuyers(all...)
 }
 
-// suggestCurrency fills in that of the articles, if there are any.
-func (f *customerForm) suggestCurrency(tx *store.Tx) error {
-	currency, err := tx.ArticlesCurrency()
-	f.Currency = string(currency)
+// suggestCurrency fills in the shop's usual one, if it has one.
+func (f *customerForm) suggestCurrency(tx *store.Tx) (err error) {
+	f.Currency, err = usualCurrency(tx)
 	return err
 }
 

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"crypto/rand"
 	"net/http"
 	"net/url"
@@ -51,7 +52,7 @@ func (v *visit) done(path, text string, back ...undo) error {
 
 // tell is done for a word with more parts.
 func (v *visit) tell(path string, f *flash) error {
-	f.key, f.reader = rand.Text(), access.VisitorOf(v.Context).Account
+	f.key, f.reader = rand.Text(), cmp.Or(f.reader, access.VisitorOf(v.Context).Account)
 	kept := &v.console.opt.Memory.flashes
 	kept.mu.Lock()
 	kept.all = append(slices.Delete(kept.all, 0, max(0, len(kept.all)+1-mostFlashes)), f)

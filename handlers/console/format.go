@@ -27,7 +27,7 @@ func (l *language) funcs() template.FuncMap {
 		"date": l.date, "minute": l.minute, "datelayout": func() string { return l.region.day },
 		"region": func() region { return l.region }, "regions": regionsOf,
 		"papers": func() []string { return papers }, "papername": paperName, "accountpath": accountPath,
-		"slippath": slipPath, "vendor": vendorName, "vendors": vendors,
+		"slippath": slipPath, "vendor": vendorName, "vendors": vendors, "stepafter": stepAfter,
 		"deref": func(n *int64) int64 {
 			if n == nil {
 				return 0

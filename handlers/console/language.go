@@ -135,8 +135,12 @@ func (c *Console) chooseLanguage(v *visit) error {
 	if c.shown()[code] == nil {
 		return refusal{http.StatusNotFound, "error.not_found", ""}
 	}
-	v.SetCookie(&http.Cookie{Name: languageCookie, Value: code, Path: "/", MaxAge: 365 * 24 * 3600, HttpOnly: true, SameSite: http.SameSiteStrictMode})
+	v.keepLanguage(code)
 	return v.back(ownPath(v.QueryParam("from")))
+}
+
+func (v *visit) keepLanguage(code string) {
+	v.SetCookie(&http.Cookie{Name: languageCookie, Value: code, Path: "/", MaxAge: 365 * 24 * 3600, HttpOnly: true, SameSite: http.SameSiteStrictMode})
 }
 
 // ownPath returns its argument if that is a path on this server, and otherwise "/".

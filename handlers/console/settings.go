@@ -9,7 +9,6 @@ import (
 	"net/url"
 	"strings"
 	"sync"
-	"time"
 
 	"comanda/handlers/access"
 	"comanda/handlers/setup"
@@ -21,6 +20,8 @@ import (
 type settingsSheet struct {
 	*setup.Overview // nil for the role view
 	Shop            store.Letterhead
+	Zone            string // "" for the machine's
+	NoUnsigned      bool
 	Restarts        bool // the server can start anew by itself
 	Missing         map[string]bool
 }
@@ -31,7 +32,7 @@ type vendor struct{ Preset, Name string }
 var vendorNames = map[string]string{"woocommerce": "WooCommerce", "mercadopago": "Mercado Pago", "paypal": "PayPal", "rest": "REST API", "n8n": "n8n"}
 
 func vendorName(preset string) string {
-	name, _, _ := strings.Cut(preset, "@")
+	name := setup.VendorOf(preset)
 	if known := vendorNames[name]; known != "" || name == "" {
 		return known
 	}
@@ -50,7 +51,10 @@ func vendors(kind string) (all []vendor) {
 
 // settings is GET /settings.
 func (c *Console) settings(v *visit) error {
-	s := settingsSheet{Restarts: c.opt.Restart != nil, Missing: map[string]bool{}}
+	s := settingsSheet{Restarts: c.opt.Restart != nil, Missing: map[string]bool{}, NoUnsigned: c.opt.NoUnsigned}
+	if isZone(c.opt.Zone.String()) {
+		s.Zone = c.opt.Zone.String()
+	}
 	err := v.view(func(tx *store.Tx) error {
 		missing, err := readMissing(tx, c.opt)
 		for _, m := range missing {
@@ -75,6 +79,7 @@ type settingSheet struct {
 	*setup.Form
 	Refusal *setup.Refusal
 	Paste   *setup.Paste
+	Step    string // the owner's step that the form does, or ""
 }
 
 // settingField is a field as its template needs it.
@@ -104,7 +109,8 @@ func (s settingSheet) Group(rare bool) (all []settingField) {
 		case s.Lists && word == "secret":
 			one.Hint, one.About = "setting.webhook_hint", s.About
 		}
-		if rare == (f.Rare && f.Value == "" && !f.Stored && f.Override.By == "" && !wrong) {
+		ownStep := s.Step != "" && f.Key == "limit"
+		if rare == ((f.Rare || ownStep) && f.Value == "" && !f.Stored && f.Override.By == "" && !wrong) {
 			all = append(all, one)
 		}
 	}
@@ -128,17 +134,21 @@ func (c *Console) showSetting(v *visit, status int, s settingSheet, inputs url.V
 	if s.Form, err = c.opt.Setup.Form(settingRef(v.QueryParams())); err != nil {
 		return v.warnOfSettings(err)
 	}
-	if inputs != nil {
+	if s.Step = v.inStep(); inputs != nil {
 		s.Refill(inputs)
 	}
 	title := v.lang.sayOr("settings.kind."+s.Kind, s.Kind)
 	return v.show(status, "setting", sheet{Title: title, Path: v.Request().URL.RequestURI(), Body: s})
 }
 
-// warnOfSettings shows a *setup.Refusal above the overview, and returns any other error.
+// warnOfSettings shows a *setup.Refusal above the overview or the step whose form was sent, and returns any other error.
 func (v *visit) warnOfSettings(err error) error {
+	path := "/settings"
+	if v.Request().Method == http.MethodPost { // a step may lead straight back to a form that can't be shown
+		path = v.afterSetting()
+	}
 	if why, refused := errors.AsType[*setup.Refusal](err); refused {
-		return v.tell("/settings", &flash{Text: v.lang.say("setting.refused." + why.Code), Warn: true, Notes: why.Says})
+		return v.tell(path, &flash{Text: v.lang.say("setting.refused." + why.Code), Warn: true, Notes: why.Says})
 	}
 	return err
 }
@@ -168,7 +178,7 @@ func (c *Console) changeSetting(v *visit) error {
 	case result.Paste != nil:
 		return c.showSetting(v, http.StatusOK, settingSheet{Paste: result.Paste}, f)
 	}
-	return v.settingsSaved("/settings", ref, result)
+	return v.settingsSaved(v.afterSetting(), ref, result)
 }
 
 // applySetting saves a form. All but the alerts may move money, so saving them needs a password.
@@ -178,7 +188,8 @@ func (c *Console) applySetting(v *visit, ref setup.Ref, f url.Values) (setup.Res
 			return setup.Result{}, err
 		}
 	}
-	change := setup.Change{Ref: ref, Version: f.Get("version"), Inputs: maps.Clone(f), Remove: f.Has("remove")}
+	change := setup.Change{Ref: ref, Version: f.Get("version"), Inputs: maps.Clone(f), Remove: f.Has("remove"),
+		Untested: f.Has("untested"), Alert: v.lang.say("settings.alert_text")}
 	change.Inputs.Del("yours")
 	return c.opt.Setup.Apply(v.Request().Context(), change)
 }
@@ -195,8 +206,9 @@ func (v *visit) confirmSetting(f url.Values) error {
 	return err
 }
 
-// settingsSaved puts a saved change into effect, and leads to a page.
-func (v *visit) settingsSaved(path string, ref setup.Ref, result setup.Result) error {
+// settingsSaved puts a saved change into effect, and leads to a page that says what now happens by itself. pairs fill that
+// sentence's placeholders.
+func (v *visit) settingsSaved(path string, ref setup.Ref, result setup.Result, pairs ...any) error {
 	if !result.Saved {
 		return v.done(path, v.lang.say("settings.unchanged"))
 	}
@@ -206,7 +218,14 @@ func (v *visit) settingsSaved(path string, ref setup.Ref, result setup.Result) e
 	if v.console.opt.Restart == nil {
 		return v.done(path, v.lang.say("settings.saved"))
 	}
-	return v.restart(path, &flash{Text: v.lang.say("settings.in_effect")}, Restart{Undo: result.Undo})
+	said := &flash{Text: v.lang.say("settings.in_effect")}
+	if result.Tested {
+		said.Text = v.lang.say("settings.passed")
+	}
+	if outlook := v.lang.sayOr("outlook."+result.Outlook, "", pairs...); outlook != "" {
+		said.Notes = []string{outlook}
+	}
+	return v.restart(path, said, Restart{Undo: result.Undo})
 }
 
 // endTrial is POST /settings/live with source=NAME.
@@ -226,7 +245,7 @@ func (c *Console) endTrial(v *visit) error {
 	if err != nil {
 		return v.warnOfSettings(err)
 	}
-	return v.settingsSaved("/settings", ref, result)
+	return v.settingsSaved(v.afterSetting(), ref, result)
 }
 
 // applySettings is POST /settings/apply. It starts anew with a file that a person has changed.
@@ -254,9 +273,6 @@ func (v *visit) logOutside(action, subject, detail string) {
 	}
 }
 
-// testWithin ends a test before the server would end its request.
-const testWithin = 25 * time.Second
-
 // testSetting is POST /settings/test with target=NAME or alert=TIME.
 func (c *Console) testSetting(v *visit) error {
 	f, err := v.form()
@@ -266,8 +282,7 @@ func (c *Console) testSetting(v *visit) error {
 	if c.opt.Setup == nil {
 		return store.ErrNotFound
 	}
-	ctx, cancel := context.WithTimeout(v.Request().Context(), testWithin)
-	defer cancel()
+	ctx := v.Request().Context()
 	if f.Has("alert") {
 		return c.testAlert(ctx, v, f.Get("alert"))
 	}

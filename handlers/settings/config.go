@@ -103,6 +103,8 @@ type CommandLine struct {
 	Again func(context.Context) (ServeConfig, error)
 	// Try sends a target one read-only request. It may be nil.
 	Try func(context.Context, TargetConfig) (string, error)
+	// TrySource reads a source's list, and keeps nothing of it. It may be nil.
+	TrySource func(context.Context, source.Config) error
 }
 
 // StandardTargets are the targets of the effects that come with comanda.

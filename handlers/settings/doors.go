@@ -13,10 +13,14 @@ func (c ServeConfig) DoorWarnings(ctx context.Context, disk store.Options) (all 
 	if len(Gateways(c.Remote.Targets)) == 0 {
 		return nil
 	}
+	cashier := c.Webhooks.Unsigned() && c.hasCashier(ctx)
+	if cashier {
+		peek(ctx, c.DB, disk, c.Webhooks.CloseIfSetUp)
+	}
 	if c.Webhooks.RefundUnsigned && c.Webhooks.Unsigned() {
 		all = append(all, "webhook-unsigned-refunds is send: any caller that reaches /webhooks/orders can cause a real refund; give webhook-secret-file")
 	}
-	if c.Webhooks.Unsigned() && c.hasCashier(ctx) {
+	if c.Webhooks.Unsigned() && cashier {
 		all = append(all, "refunds are REAL, and a cashier can cause one by an order to /webhooks/orders, which asks for no signature; give webhook-secret-file")
 	}
 	if len(c.Webhooks.AllowOrigins) == 0 { // no token sends orders then

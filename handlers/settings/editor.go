@@ -34,8 +34,9 @@ func (c ServeConfig) Editor(db *store.DB, check AddressCheck, alert AlertSender)
 			given[strings.TrimPrefix(one.Name, "--")] = setup.Override{By: one.Origin, Value: one.Value}
 		}
 	}
+	next := nextStart{line, file.Path, db, check, alert}
 	return setup.New(setup.Options{Path: file.Path, Started: file.Text, Targets: line.TargetNames, Overrides: given, Creates: line.Again != nil,
-		CheckAddress: check, Next: nextStart{line, file.Path, db, check, alert}})
+		CheckAddress: check, Next: next, TrySource: next.trySource})
 }
 
 // nextStart reads texts as a start with the same command line and environment would. It is a setup.NextStart.
@@ -78,11 +79,30 @@ func (n nextStart) Try(ctx context.Context, text []byte, target string) (string,
 		return "", err
 	}
 	for _, t := range c.Remote.Targets {
-		if t.Name == target && n.line.Try != nil {
+		switch {
+		case t.Name != target || n.line.Try == nil:
+		case t.LookupURL == "" && (t.Dialect == nil || t.Dialect.At.Test == ""):
+			return "", setup.ErrNoTest
+		default:
 			return n.line.Try(ctx, t)
 		}
 	}
 	return "", setup.ErrNoAddress
+}
+
+func (n nextStart) trySource(ctx context.Context, text []byte, name string) error {
+	c, err := n.read(text)
+	if err != nil {
+		return err
+	}
+	for _, s := range c.Sources {
+		if s.Name == name && n.line.TrySource != nil {
+			if err := n.line.TrySource(ctx, s); !errors.Is(err, inbox.ErrNoList) {
+				return err
+			}
+		}
+	}
+	return setup.ErrNoTest
 }
 
 func (n nextStart) Alert(ctx context.Context, text []byte, message string) error {

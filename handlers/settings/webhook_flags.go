@@ -8,11 +8,12 @@ import (
 	"time"
 
 	"comanda/handlers/access"
+	"comanda/store"
 )
 
 // webhookFlags are serve's flags about senders, behind the prefix webhook-.
 type webhookFlags struct {
-	SecretFile  string        `placeholder:"FILE" help:"A file with the secrets that sign orders. They follow Standard Webhooks: whsec_ and base64, one a line. The file is read again when it changes. Without it, /webhooks/orders takes unsigned orders."`
+	SecretFile  string        `placeholder:"FILE" help:"A file with the secrets that sign orders. They follow Standard Webhooks: whsec_ and base64, one a line. The file is read again when it changes. Without it, /webhooks/orders takes unsigned orders, unless the shop was set up on its welcome page."`
 	Addr        string        `placeholder:"HOST:PORT" help:"A second address that serves only /webhooks, for a tunnel or a proxy."`
 	Window      time.Duration `default:"5m" placeholder:"DURATION" help:"How far a signature's time may be from now, 1s to 24h. 0 turns this check off."`
 	Rate        string        `default:"0" placeholder:"N/s" help:"The most requests from each sender, as N/s, N/m or N/h. 0 means no limit."`
@@ -37,6 +38,8 @@ type WebhookConfig struct {
 	AllowOrigins []string
 	// RefundUnsigned lets an unsigned order from outside cause a real refund beside a source.
 	RefundUnsigned bool
+	// Closed: /webhooks/orders has no secret and takes no order, because the shop was set up on its welcome page.
+	Closed bool
 }
 
 // SenderConfig is one sender that signs. The one without a name is that of /webhooks/orders.
@@ -48,7 +51,14 @@ type SenderConfig struct {
 
 // Unsigned reports whether /webhooks/orders takes orders without a signature.
 func (c WebhookConfig) Unsigned() bool {
-	return len(c.Senders) == 0 || c.Senders[0].Name != ""
+	return !c.Closed && (len(c.Senders) == 0 || c.Senders[0].Name != "")
+}
+
+// CloseIfSetUp sets Closed from the database, so that it holds whatever becomes of the file of settings.
+func (c *WebhookConfig) CloseIfSetUp(tx *store.Tx) error {
+	chosen, err := tx.SetUp()
+	c.Closed = chosen.Way != "" && WebhookConfig{Senders: c.Senders}.Unsigned()
+	return err
 }
 
 // sourceName matches names that need no escaping in a path, and are short enough to leave room for the ids behind it.

@@ -4,6 +4,7 @@
 //
 //   - only a file whose first line is managed = true is written, or a missing one made so: TestOnlyAManagedFileIsWritten
 //   - a text that a start would refuse is not written: TestSettingsAreCheckedAsAtAStart
+//   - a new address or key that fails its test is not written: TestSettingsAreTestedBeforeTheyAreSaved, in package app
 //   - every byte outside the changed keys stays: TestEditKeepsTheRest
 //   - another writer's change is not overwritten: TestConcurrentEditStands
 //   - no form names a file, and no secret is shown: TestSecretsOnlyGoIn

@@ -47,9 +47,8 @@ func (d document) tables(kind string) (all []table) {
 		if kind == Source {
 			t.name = t.values["name"]
 		} else if len(list) > 1 {
-			preset, _, _ := strings.Cut(t.values["preset"], "@")
 			served, _, _ := strings.Cut(t.values["serves"], ",")
-			t.name += "." + cmp.Or(t.values["name"], preset, served)
+			t.name += "." + cmp.Or(t.values["name"], VendorOf(t.values["preset"]), served)
 		}
 		all = append(all, t)
 	}

@@ -18,6 +18,8 @@ type draft struct {
 	removes       bool
 	assignments   []assignment
 	files         []SecretFile
+	untested      bool
+	alert         string // the message that tests the alerts
 }
 
 // SecretFile is a new file for a secret. Its name is never a person's choice, and never that of an older file.
@@ -35,7 +37,7 @@ var (
 
 // draft turns a form's inputs into the next text of the file.
 func (e *Editor) draft(f *Form, c Change) (d *draft, err error) {
-	d = &draft{table: f.table, before: f.text, removes: c.Remove}
+	d = &draft{table: f.table, before: f.text, removes: c.Remove, untested: c.Untested, alert: c.Alert}
 	if c.Remove {
 		d.after, err = f.table.remove(f.text)
 		return d, err
@@ -60,6 +62,12 @@ func (e *Editor) draft(f *Form, c Change) (d *draft, err error) {
 	}
 	if f.Lists && !d.has("secret-file") && !d.has("token-file") && !d.has("client-file") && f.table.values["signature"] != "none" {
 		return nil, &Refusal{Code: "missing", Key: "token"}
+	}
+	if f.needsAddress && !d.has("url") && (d.sets("token-file") || d.sets("client-file")) {
+		return nil, &Refusal{Code: "missing", Key: "url"}
+	}
+	if err := d.borrow(f, c.Inputs); err != nil {
+		return nil, err
 	}
 	if err := d.keepSecretsHome(e.opt.Overrides); err != nil {
 		return nil, err
@@ -113,6 +121,8 @@ func (d *draft) has(key string) bool { return d.table.values[key] != "" || d.set
 func (d *draft) take(field Field, value string) {
 	switch {
 	case value == "" && field.Stored, field.Type == typeChoice && (value == "" || value == field.Value):
+	case field.Key == "name" && value == "" && field.Default != "":
+		d.set(field.Key, field.Default)
 	case field.Key == "unknown" && value == paidAtOnce:
 		d.set("credit", false)
 		d.set("unknown", nil)

@@ -40,17 +40,25 @@ type Options struct {
 	Creates      bool                // a missing file is made, as a managed one
 	Next         NextStart
 	CheckAddress func(setting, address, insecureFlag string, plainHTTP bool) error
+	// TrySource reads the list of a source as a text has it, or returns ErrNoTest. It may be nil.
+	TrySource func(ctx context.Context, text []byte, source string) error
 }
 
 // Editor reads and changes one file of settings.
 type Editor struct {
-	opt  Options
-	mu   sync.Mutex
-	last struct{ change, version string } // hashes of the last saved form and of its result
+	opt     Options
+	started func() document
+	mu      sync.Mutex
+	last    struct{ change, version string } // hashes of the last saved form and of its result
 }
 
 // New builds an editor. It opens nothing.
-func New(opt Options) *Editor { return &Editor{opt: opt} }
+func New(opt Options) *Editor {
+	return &Editor{opt: opt, started: sync.OnceValue(func() document {
+		d, _ := decode(string(opt.Started)) // the server runs with it
+		return d
+	})}
+}
 
 func (e *Editor) kinds() []string {
 	return slices.Concat([]string{Source, Alert}, e.opt.Targets, []string{Effect})
@@ -70,6 +78,7 @@ var (
 	ErrChanged   = &Refusal{Code: "changed"}    // the file is not the one that the form showed
 	ErrByHand    = &Refusal{Code: "by_hand"}    // the table is written in a way that only a person can change safely
 	ErrNoAddress = &Refusal{Code: "no_address"} // there is nothing to test
+	ErrNoTest    = &Refusal{Code: "no_test"}    // every request would have an effect
 )
 
 // refusal gives an error a code, unless it is nil or has one.
@@ -97,12 +106,17 @@ type Change struct {
 	Version string     // File.Version as the form showed it
 	Inputs  url.Values // by Field.Key; "client" comes with "client-id"
 	Remove  bool
+	// A new address or key is tested before it is saved, unless Untested is set. Alert is the message that tests the alerts.
+	Untested bool
+	Alert    string
 }
 
 // Result is the outcome of a change. It is zero if the file had those values already.
 type Result struct {
 	Saved   bool
 	Summary string // the changed keys and the new host, for a log; "" if the same form was saved before
+	Tested  bool   // the new address or key has passed its test
+	Outlook string // what now happens by itself: a kind of table, "limit", or for a source "trial" or "live"
 	Paste   *Paste // set if the file may not be written
 	// Undo puts the file back as it was, unless it has changed again. It is nil if the same form was saved before.
 	Undo func(context.Context) error
@@ -138,31 +152,11 @@ func (e *Editor) Apply(ctx context.Context, c Change) (Result, error) {
 }
 
 func (e *Editor) commit(ctx context.Context, d *draft) (Result, error) {
-	if err := e.save(ctx, d); err != nil {
+	tested, err := e.save(ctx, d)
+	if err != nil {
 		return Result{}, refusal("unwritten", err)
 	}
-	return Result{Saved: true, Summary: d.summary(), Undo: func(ctx context.Context) error { return e.undo(ctx, d) }}, nil
-}
-
-// EndTrial has a source's orders decided from now on. The error is a *Refusal or store.ErrNotFound.
-func (e *Editor) EndTrial(ctx context.Context, source string) (Result, error) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	f, err := e.Form(Ref{Kind: Source, Name: source})
-	if err != nil {
-		return Result{}, err
-	}
-	d := &draft{table: f.table, before: f.text}
-	if d.set("trial", nil); d.assignments == nil {
-		return Result{}, nil
-	}
-	if f.State != Managed {
-		return Result{}, ErrByHand
-	}
-	if d.after, err = f.table.edit(f.text, d.assignments); err != nil {
-		return Result{}, err
-	}
-	return e.commit(ctx, d)
+	return Result{Saved: true, Summary: d.summary(), Tested: tested, Outlook: d.outlook(), Undo: func(ctx context.Context) error { return e.undo(ctx, d) }}, nil
 }
 
 // checkPaste checks as much as it can: the files of new secrets are yet to be made.
@@ -193,21 +187,3 @@ func (d *draft) summary() string {
 }
 
 func hash(text string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(text))) }
-
-// Try tests a target as the file has it now, so before a restart too. The error is a *Refusal.
-func (e *Editor) Try(ctx context.Context, target string) (says string, err error) {
-	file, _, err := e.read()
-	if err == nil {
-		says, err = e.opt.Next.Try(ctx, []byte(file.text), target)
-	}
-	return says, refusal("test_failed", err)
-}
-
-// Alert sends a message to the address that the file has now. The error is a *Refusal.
-func (e *Editor) Alert(ctx context.Context, message string) error {
-	file, _, err := e.read()
-	if err == nil {
-		err = e.opt.Next.Alert(ctx, []byte(file.text), message)
-	}
-	return refusal("test_failed", err)
-}

@@ -84,11 +84,11 @@ func replaceable(path string) bool {
 	return err == nil && info.Mode()&0o222 != 0 && writable(real) && writable(filepath.Dir(real)) && writable(filepath.Dir(path))
 }
 
-// save writes the new secrets, checks the draft and replaces the file. After an error the secrets are gone again.
-func (e *Editor) save(ctx context.Context, d *draft) (err error) {
+// save writes the new secrets, checks and tests the draft, and replaces the file. After an error the secrets are gone again.
+func (e *Editor) save(ctx context.Context, d *draft) (tested bool, err error) {
 	for _, f := range d.files {
 		if err := create(f.Path, f.content, nil); err != nil {
-			return err
+			return false, err
 		}
 		defer func() {
 			if err != nil {
@@ -98,9 +98,12 @@ func (e *Editor) save(ctx context.Context, d *draft) (err error) {
 	}
 	syncDir(e.opt.Path)
 	if _, err := e.opt.Next.Check(ctx, []byte(d.after)); err != nil {
-		return refusal("no_start", err)
+		return false, refusal("no_start", err)
 	}
-	return e.write(ctx, d)
+	if tested, err = e.tryDraft(ctx, d); err != nil {
+		return false, err
+	}
+	return tested, e.write(ctx, d)
 }
 
 func (e *Editor) write(ctx context.Context, d *draft) error {

@@ -48,9 +48,11 @@ type Form struct {
 	Vendor string // the preset in effect, or ""
 	About  string // the preset's own words
 	Lists  bool   // a source whose vendor has a list of orders, so that a webhook is optional
+	Lender string // the source whose address and key a new target shares unless others are given, or ""
 	Fields []Field
 
-	table table
+	table, lender table
+	needsAddress  bool // a source's key is of no use without the shop's address
 }
 
 // Presets lists the presets for a kind of table.
@@ -83,7 +85,7 @@ func (e *Editor) Form(r Ref) (*Form, error) {
 	f := &Form{Ref: r, File: file, Exists: len(t.values) > 0, Vendor: cmp.Or(r.Preset, t.values["preset"]), table: t}
 	switch r.Kind {
 	case Source:
-		f.sourceFields()
+		f.sourceFields(len(d.tables(Source)) == 0)
 	case Alert:
 		f.Fields = []Field{{Key: "url", Type: typeAddress, Required: true}, {Key: "format", Type: typeChoice, Choices: []string{"json", "text"}, Default: "json"}}
 	default:
@@ -91,6 +93,9 @@ func (e *Editor) Form(r Ref) (*Form, error) {
 	}
 	for i := range f.Fields {
 		f.fill(&f.Fields[i], e.opt.Overrides)
+	}
+	if r.Kind != Source {
+		f.findLender(d)
 	}
 	return f, nil
 }
@@ -109,21 +114,27 @@ func (f Field) fileKey() string {
 	return flat(f.Key)
 }
 
+// firstSource is the name of a first source that is given none.
+const firstSource = "shop"
+
 // paidAtOnce is the choice for the key unknown that stands for credit = false.
 const paidAtOnce = "paid"
 
-func (f *Form) sourceFields() {
+func (f *Form) sourceFields(first bool) {
 	p, _ := source.Preset(f.Vendor) // a source with a map of its own has none
 	f.About = p.About
 	mapped, hasAPI := p.Map != "" || f.Vendor == "", p.Auth != ""
-	if f.Name == "" {
+	f.needsAddress = hasAPI && p.URL == ""
+	if f.Name == "" && first {
+		f.add(true, Field{Key: "name", Type: typeText, Default: firstSource, Rare: true})
+	} else if f.Name == "" {
 		f.add(true, Field{Key: "name", Type: typeText, Required: true})
 	}
 	for _, name := range p.Needs {
 		f.add(true, Field{Key: "with." + name, Type: typeText, Required: true})
 	}
 	f.add(hasAPI, Field{Key: "url", Type: typeAddress, Default: p.URL, Rare: p.URL != ""})
-	f.add(hasAPI, Field{Key: "token", Type: typeSecret, Required: p.NeedsLookup()})
+	f.add(hasAPI, Field{Key: "token", Type: typeSecret, Required: p.NeedsLookup(), Rare: p.TokenURL != "" && !p.NeedsLookup()})
 	f.add(p.TokenURL != "", Field{Key: "client", Type: typeSecret})
 	f.Lists = hasList(p, f.table)
 	f.add(cmp.Or(f.table.values["signature"], p.Signature) != "none", Field{Key: "secret", Type: typeSecret, Required: !f.Lists, Rare: f.Lists})
@@ -134,7 +145,7 @@ func (f *Form) sourceFields() {
 	}
 	f.add(true, Field{Key: "unknown", Type: typeChoice, Choices: choices, Required: !f.Exists})
 	f.add(mapped, Field{Key: "trial", Type: typeSwitch})
-	f.add(p.PaymentIDs == nil || !*p.PaymentIDs, Field{Key: "own-sales", Type: typeSwitch})
+	f.add(p.PaymentIDs == nil || !*p.PaymentIDs, Field{Key: "own-sales", Type: typeSwitch, Rare: first})
 }
 
 // hasList reports whether a source's preset or table names a list of orders.

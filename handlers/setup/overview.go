@@ -27,6 +27,7 @@ type Entry struct {
 	Host      string // "" without an address
 	Trial     bool
 	ByList    bool // a source without a webhook
+	Limited   bool // a gateway that names a limit of refunds
 	Pending   bool
 	Overrides []Override
 }
@@ -42,10 +43,20 @@ func (e *Editor) Overview(ctx context.Context) Overview {
 	if o.Warnings, err = e.opt.Next.Check(ctx, []byte(file.text)); err != nil {
 		o.Problems = sentences(err)
 	}
-	started, _ := decode(string(e.opt.Started)) // the server runs with it
+	e.list(&o, d)
+	return o
+}
+
+// Running lists the tables that the server runs with. It opens no file.
+func (e *Editor) Running() (o Overview) {
+	e.list(&o, e.started())
+	return o
+}
+
+func (e *Editor) list(o *Overview, d document) {
 	for _, kind := range e.kinds() {
 		for _, t := range d.tables(kind) {
-			switch entry := e.entry(t, started); kind {
+			switch entry := e.entry(t); kind {
 			case Source:
 				o.Sources = append(o.Sources, entry)
 			case Alert:
@@ -58,13 +69,13 @@ func (e *Editor) Overview(ctx context.Context) Overview {
 	if senders, given := e.opt.Overrides[Source]; given {
 		o.Senders = []Override{senders}
 	}
-	return o
 }
 
-func (e *Editor) entry(t table, started document) Entry {
-	before, _ := started.find(t.kind, t.name) // a new table has no values there
+func (e *Editor) entry(t table) Entry {
+	before, _ := e.started().find(t.kind, t.name) // a new table has no values there
 	entry := Entry{Ref: Ref{t.kind, t.name, t.values["preset"]}, Trial: t.values["trial"] == "true", Pending: !maps.Equal(before.values, t.values)}
 	entry.ByList = t.kind == Source && t.values["secret-file"] == "" && t.values["signature"] != "none"
+	entry.Limited = t.values["limit"]+e.opt.Overrides[t.kind+"-limit"].By != ""
 	preset, _ := target.Merged(t.kind, map[string]any{"preset": entry.Preset}) // a table may have none
 	entry.Host = host(cmp.Or(e.opt.Overrides[t.kind+"-url"].Value, t.values["url"], plain(preset["url"])))
 	for _, name := range slices.Sorted(maps.Keys(e.opt.Overrides)) {

@@ -1,0 +1,52 @@
+package setup
+
+import (
+	"net/url"
+	"strings"
+)
+
+// A new target may share the address and the key of a source of the same vendor, so that nobody types them twice.
+
+// VendorOf is a preset's name without its version.
+func VendorOf(preset string) string {
+	name, _, _ := strings.Cut(preset, "@")
+	return name
+}
+
+var keyFiles = []string{"token-file", "client-file"}
+
+// findLender looks for such a source, and lets the form do without what that has.
+func (f *Form) findLender(d document) {
+	if f.Exists || f.State != Managed || f.Preset == "" {
+		return
+	}
+	for _, t := range d.tables(Source) {
+		if VendorOf(t.values["preset"]) == VendorOf(f.Preset) && t.values["token-file"]+t.values["client-file"] != "" && !holdsSecret(Source, "url", t.values["url"]) {
+			f.Lender, f.lender = t.name, t
+			break
+		}
+	}
+	for i, field := range f.Fields {
+		switch {
+		case f.Lender == "":
+		case field.Type == typeSecret:
+			f.Fields[i].Required, f.Fields[i].Rare = false, true
+		case field.Key == "url":
+			f.Fields[i].Value = f.lender.values["url"]
+		}
+	}
+}
+
+// borrow names the lender's key if none was typed. The key goes to the lender's address alone.
+func (d *draft) borrow(f *Form, inputs url.Values) error {
+	if f.Lender == "" || len(d.files) > 0 {
+		return nil
+	}
+	if strings.TrimSpace(inputs.Get("url")) != f.lender.values["url"] {
+		return &Refusal{Code: "moved", Key: "token"}
+	}
+	for _, key := range keyFiles {
+		d.set(key, f.lender.values[key])
+	}
+	return nil
+}
