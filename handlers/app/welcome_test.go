@@ -24,7 +24,7 @@ var (
 const (
 	anOrder     = `{"event_id":"E","order_id":"O","customer_id":"C","amount":5,"currency":"MXN","line_items":[{"sku":"A","quantity":1}]}`
 	shopAddress = "url=http://127.0.0.1:9000"
-	addShop     = "/settings/edit?kind=source&preset=shopify@1&step=shop"
+	addShop     = "/settings/edit?kind=source&preset=shopify%401&step=shop"
 	addGateway  = "/settings/edit?kind=refund&name=refund&preset=shopify%402&step=gateway"
 )
 

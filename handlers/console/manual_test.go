@@ -38,7 +38,7 @@ func TestHelpLinkFollowsViewAndLanguage(t *testing.T) {
 	t.Parallel()
 	s, link := newShop(t), regexp.MustCompile(`rel="help" href="([^"]*)"`)
 	for _, c := range []struct{ lang, path, want string }{
-		{"en", "/", "/manual/console"},
+		{"en", "/?try", "/manual/console"},
 		{"en", "/waiting", "/manual/attention#orders-that-wait-for-a-person"},
 		{"es", "/waiting", "/manual/attention#pedidos-que-esperan-a-una-persona"},
 		{"es", "/sessions", "/manual/access"},

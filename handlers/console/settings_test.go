@@ -146,9 +146,10 @@ func TestConcurrentEditStands(t *testing.T) {
 func TestSecretsOnlyGoIn(t *testing.T) {
 	t.Parallel()
 	s := newConfigured(t, managedLine, "")
-	s.save(editRefund+"&preset=rest@1", "url=https://new.example/r?k=SECRET&token-file=old.token").wants(303)
+	s.save(editRefund+"&preset=rest@1", "url=https://new.example/r?k=SECRET&token-file=old.token&lookup-url=/{key}").wants(303)
 	s.save(editAlerts, "url=https://chat.example/SECRET").wants(303)
 	s.save(editAlerts, "format=text").wants(303)
+	s.hasSent("https://new.example/r?k=SECRET ", "https://chat.example/SECRET")
 	s.save("/settings/edit?kind=source&preset=shopify@1", "name=web&secret=SECRET0123456789abcdef&unknown=paid&trial=true").wants(303)
 	for _, path := range []string{"/settings", editRefund, editAlerts, "/settings/edit?kind=source&name=web", "/relay"} {
 		s.get(path).wants(200).never("SECRET")
@@ -183,8 +184,7 @@ func TestStoredSecretStaysAtItsAddress(t *testing.T) {
 		s.holds(managedLine + c.text)
 	}
 	s := newConfigured(t, managedLine+oldGateway, "")
-	s.save(editRefund, moved+"&token=SECRET-new").wants(303)
-	s.do("POST", "/settings/test", url.Values{"target": {"refund"}}).wants(303)
+	s.save(editRefund, moved+"&token=SECRET-new&lookup-url=/{key}").wants(303)
 	s.hasSent("https://new.example/r SECRET-new")
 }
 
