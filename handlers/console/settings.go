@@ -104,6 +104,8 @@ func (s settingSheet) Group(rare bool) (all []settingField) {
 		switch {
 		case s.Kind == setup.Alert && word == "url":
 			one.Hint = "setting.alert_hint"
+		case setup.VendorOf(s.Vendor) == "shopify" && word == "url":
+			one.Hint = "setting.shopify_hint"
 		case s.Kind == setup.Source && word == "url":
 			one.Hint = "setting.source_hint"
 		case s.Lists && word == "secret":

@@ -51,7 +51,9 @@ var formerAnchors = map[string]map[string]string{
 		"la-historia-y-el-comprobante": "the-story-and-the-audit-trail",
 	},
 	"setup": {
-		"accounts-and-tokens": "users-and-tokens",
-		"cuentas-y-tokens":    "users-and-tokens",
+		"accounts-and-tokens":                        "users-and-tokens",
+		"let-the-console-save-its-settings":          "sources-targets-and-alerts",
+		"permitir-que-la-consola-guarde-los-ajustes": "sources-targets-and-alerts",
+		"cuentas-y-tokens":                           "users-and-tokens",
 	},
 }
