@@ -1,7 +1,7 @@
 package handlers
 
 import (
-	"errors"
+	"io"
 	"net/http/httptest"
 	"net/url"
 	"path/filepath"
@@ -42,10 +42,16 @@ func phone(n string) asking {
 	return asking{peer: "192.168.1." + n + ":4000", host: "192.168.1.5:8080"}
 }
 
+const formType = "application/x-www-form-urlencoded"
+
 func (b newBox) send(a asking, path, body string) *httptest.ResponseRecorder {
-	r := httptest.NewRequest("POST", path, strings.NewReader(body))
+	return b.stream(a, path, map[bool]string{true: "application/json", false: formType}[body[0] == '{'], strings.NewReader(body))
+}
+
+func (b newBox) stream(a asking, path, kind string, body io.Reader) *httptest.ResponseRecorder {
+	r := httptest.NewRequest("POST", path, body)
 	r.RemoteAddr, r.Host = a.peer, a.host
-	r.Header.Set("Content-Type", map[bool]string{true: "application/json", false: "application/x-www-form-urlencoded"}[body[0] == '{'])
+	r.Header.Set("Content-Type", kind)
 	for pair := range slices.Chunk(a.headers, 2) {
 		r.Header.Add(pair[0], pair[1])
 	}
@@ -110,9 +116,13 @@ func TestTheCodeEndsWithTheFirstAccount(t *testing.T) {
 	b.wants(second.send(b.srv, "GET", "/settings"), 200, "")
 
 	const form = "do=add&role=operate&password=a+long+password&again=a+long+password&name="
+	body, rest := io.Pipe()
 	done := make(chan struct{})
-	go func() { b.send(second, "/settings/accounts", form+"eva"); close(done) }()
+	go func() { b.stream(second, "/settings/accounts", formType, body); close(done) }()
+	_, _ = io.WriteString(rest, form+"eva") // it is past the gate, and not even the winner's password helps it
 	b.send(first, "/settings/accounts", form+"ana")
+	_, _ = io.WriteString(rest, "&yours=a+long+password")
+	_ = rest.Close()
 	<-done
 	if n := b.count(`SELECT count(*) FROM accounts`); n != 1 {
 		t.Fatalf("two visitors made %d accounts", n)
@@ -121,9 +131,8 @@ func TestTheCodeEndsWithTheFirstAccount(t *testing.T) {
 	b.wants(b.send(phone("9"), "/code", "code="+b.code), 401, "set up already")
 
 	b.update(func(tx *store.Tx) error {
-		_, errAna := tx.RemoveAccount("ana", "test")
-		_, errEva := tx.RemoveAccount("eva", "test")
-		return errors.Join(errAna, errEva)
+		_, err := tx.RemoveAccount("ana", "test")
+		return err
 	})
 	b.wants(b.send(phone("9"), "/code", "code="+b.code), 403, "not the code")
 	b.wants(first.send(b.srv, "GET", "/settings"), 303, "/code")
