@@ -30,6 +30,16 @@ func TestBoxPage(t *testing.T) {
 	}
 }
 
+// After the installation the owner needs only a browser, up to the first sale.
+func TestBoxFirstSale(t *testing.T) {
+	b := boot(t)
+	code := codeIn(t, b.as("shop", install))
+	out := output(t, "nsenter", "--target", b.pid, "--net", "env", "COMANDA_TEST=all", "BOX_ADDRESS="+lan, "BOX_CODE="+code,
+		"go", "test", "-v", "-vet=off", "-count=1", "-timeout=2m", "-tags=comanda_release", "-run=^TestFirstSaleOnAnInstalledBox$", "..")
+	t.Log(out)
+	says(t, out, "--- PASS")
+}
+
 // An upgrade leaves the settings as they were installed, and the box closed to the network.
 func TestBoxUpgradeOpensNothing(t *testing.T) {
 	b := boot(t)
