@@ -316,6 +316,42 @@ func TestAddressIsKeptOnlyAsLongAsNeeded(t *testing.T) {
 	})
 }
 
+// The courier has no look-up, so a person is asked about each request that the lost file may have sent.
+func TestRestoredFileTellsTheCourierAnew(t *testing.T) {
+	testrun.Slow(t, "a restore")
+	inHandingShop(t, rulesFor(courier), func(s *handingShop) {
+		if strings.HasPrefix(s.db, "postgres") {
+			s.Skip("a backup is a file")
+		}
+		paid := fmt.Sprintf(`,"paid":%q`, s.env.Now().UTC().Format(time.RFC3339))
+		s.tell("known", 1, street)
+		s.command("backup", s.dir+"/backup.db")
+		s.tell("known", 2, another)
+		s.tell("lost", 1, street+paid)
+		s.got("courier known accepted; courier known changed buyer; courier lost accepted")
+		s.stop()
+		s.command("restore", s.dir+"/backup.db")
+		s.serve()
+		s.taken = nil
+		s.tell("known", 3, street)
+		s.tell("lost", 2, another+paid)
+		time.Sleep(10 * time.Minute)
+		s.run("tickets resolve " + s.ticket("courier:order.accepted:shop/lost") + " --happened --reason phoned --yes")
+		time.Sleep(time.Minute)
+		s.tell("known", 4, street)
+		s.tell("known", 5, `"gone":true`)
+		time.Sleep(10 * time.Minute)
+		s.stop()
+		var got []string
+		for _, h := range s.taken {
+			got = append(got, fmt.Sprint(h.OrderID, " ", h.Moment, " ", h.Address.Line1, " ", h.Version > 2))
+		}
+		if want := "shop/known order.changed Tinoco 12 true; shop/lost order.changed Porfirio 3 true; shop/known order.cancelled Tinoco 12 true"; strings.Join(got, "; ") != want {
+			s.Errorf("the courier got %q\n%s", got, s.command("tickets", "list"))
+		}
+	})
+}
+
 // Whichever messages are lost, repeated or overtaken, and whichever answers are lost, the courier takes each order once,
 // takes its versions in their order, and ends with the shop's last word.
 func TestHandoversThroughTrouble(t *testing.T) {

@@ -50,6 +50,7 @@ type handover struct {
 	saleDigest             string
 	buyerDigest            string
 	sale, buyer            string // "" once they are no longer kept
+	floor                  int    // above all versions that the original of a restored file may have handed on; or 0
 }
 
 const sqlHandover = `SELECT accepted = 1, version, cancellations, told, as_of, sale_digest, buyer_digest, coalesce(sale, ''), coalesce(buyer, '')
@@ -59,8 +60,24 @@ func (tx *Tx) handover(orderID string) (h handover, found bool, err error) {
 	var told []byte
 	found, err = tx.sql.Find(sqlHandover, []any{orderID}, &h.accepted, &h.version, &h.cancellations, &told, &h.asOf, &h.saleDigest, &h.buyerDigest, &h.sale, &h.buyer)
 	_ = json.Unmarshal(told, &h.told) // without them every field counts as changed
+	if found && err == nil {
+		_, err = tx.sql.Find(sqlVersionFloor, []any{orderID}, &h.floor)
+	}
 	return h, found, err
 }
+
+// A restored file does not know what its original has told of an order. So the versions go on from the second of the restore,
+// counted from 2020, which gives them keys of their own too. The shop's word on the order is then told anew.
+const (
+	sqlVersionFloor = `SELECT coalesce(max(max(e.began_at, e.known_at)) / 1000 - 1577836800, 0) FROM epochs AS e,
+	(SELECT CAST($1 AS TEXT) AS aggregate_id, 9223372036854775807 AS seq, '' AS idempotency_key, '' AS effect_type) AS outbox WHERE ` + inGap
+	isLaterHandover = `(outbox.seq > e.seq AND length(outbox.effect_type) + 1 IN
+	(instr(outbox.idempotency_key, ':` + OrderChanged + `.'), instr(outbox.idempotency_key, ':` + endedAgain + `')))`
+	endedAgain = OrderCancelled + "-"
+)
+
+// unsure reports whether the last version may be one of the original's.
+func (h handover) unsure() bool { return h.version < h.floor }
 
 const sqlAcceptHandover = `INSERT INTO handovers (order_id, accepted) VALUES ($1, 1) ON CONFLICT (order_id) DO UPDATE SET accepted = 1`
 
@@ -100,39 +117,42 @@ func (tx *Tx) handOn(b *OrderBook) error {
 		if err := tx.addHandovers(b.OrderID, moment, name, whole); err != nil {
 			return err
 		}
-		if moment == OrderAccepted && b.Ended() != "" {
-			tx.touch(b.OrderID) // its cancellation follows
+		if moment == OrderAccepted && (b.Ended() != "" || h.unsure()) {
+			tx.touch(b.OrderID) // its cancellation or a change follows
 		}
 	}
 	return tx.stopHandovers(b)
 }
 
 // next finds the moment that an order has reached, counts it, and writes it into the order; "" if nothing is new. name
-// stands for it in keys. A restored file may count otherwise than its original, so the name of a change holds its content.
+// stands for it in keys. A cancellation has the name that the original gave it, unless a change was told since the restore.
 func (h *handover) next(whole wholeOrder, now map[string]string) (moment, name string) {
 	var changed []string
 	for _, field := range handedFields {
-		if now[field] != h.told[field] {
+		if now[field] != h.told[field] || h.unsure() && h.sale != "" && field != "cancelled" {
 			changed = append(changed, field)
 		}
 	}
+	version := max(h.version, h.floor) + 1
 	switch cancelled := whole["cancelled"] == true; {
 	case h.version == 0:
-		moment, name = OrderAccepted, OrderAccepted
+		moment, name, version = OrderAccepted, OrderAccepted, 1
 		whole["cancelled"], now["cancelled"] = false, digestOf(false)
 		delete(whole, "reason")
 	case cancelled && !slices.Contains(changed, "cancelled"), len(changed) == 0:
 		return "", ""
 	case cancelled:
 		moment, name = OrderCancelled, OrderCancelled
-		if h.cancellations++; h.cancellations > 1 {
+		if h.cancellations++; h.floor > 0 && !h.unsure() {
+			name = fmt.Sprint(endedAgain, version)
+		} else if h.cancellations > 1 {
 			name = fmt.Sprintf("%s.%d", name, h.cancellations)
 		}
 	default:
-		moment, name = OrderChanged, fmt.Sprintf("%s.%d-%s", OrderChanged, h.version+1, digestOf(now))
+		moment, name = OrderChanged, fmt.Sprintf("%s.%d-%s", OrderChanged, version, digestOf(now))
 		whole["changed"] = changed
 	}
-	h.version++
+	h.version = version
 	whole["moment"], whole["version"] = moment, h.version
 	return moment, name
 }
