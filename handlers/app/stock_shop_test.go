@@ -22,7 +22,8 @@ type wooShop struct {
 	http.ServeMux
 	mu      sync.Mutex
 	effects []standin.Effect
-	fault   string // of the next refund through the gateway: "reject", "decline" or "lose"
+	fault   string    // of the next refund through the gateway: "reject", "decline", "lose" or "slow"
+	thaws   time.Time // until then it answers 402
 }
 
 func (w *wooShop) Grant() (string, int) { return "", 0 }
@@ -36,6 +37,16 @@ func (w *wooShop) Make(_ string, e standin.Effect) standin.Made {
 		return standin.Made{Refused: refused}
 	}
 	e.ID, e.State, e.At = int64(100+len(w.effects)), standin.Done, today
+	if fault == "slow" { // the shop has its record long before the bank answers
+		e.State = standin.Pending
+		w.effects = append(w.effects, e)
+		w.mu.Unlock()
+		time.Sleep(45 * time.Second)
+		w.mu.Lock()
+		e.State = standin.Done
+		w.effects[e.ID-100] = e
+		return standin.Made{Effect: e}
+	}
 	if w.effects = append(w.effects, e); fault == "lose" {
 		return standin.Made{Refused: http.StatusBadGateway}
 	}
@@ -62,6 +73,10 @@ func (r *rig) wooShop(address string) *wooShop {
 				body, _ := io.ReadAll(req.Body)
 				w.mu.Lock()
 				defer w.mu.Unlock()
+				if time.Now().Before(w.thaws) {
+					http.Error(out, `{"errors":"Unavailable Shop"}`, http.StatusPaymentRequired)
+					return
+				}
 				a := route(&standin.Call{Request: req, Books: w, Raw: body, Currency: "MXN"})
 				out.Header().Set("Content-Type", "application/json")
 				out.WriteHeader(a.Status)
@@ -99,7 +114,14 @@ func (w *wooShop) mug() (id, stock int) {
 func (w *wooShop) failNext(fault string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.fault = fault
+	if w.fault = fault; fault == "frozen" {
+		w.thaws = time.Now().Add(time.Minute)
+	}
+}
+
+// paidOut counts an order's refunds that went through the gateway.
+func (w *wooShop) paidOut(order int) int {
+	return strings.Count(w.call("GET", fmt.Sprint("orders/", order, "/refunds"), ""), `"refunded_payment":true`)
 }
 
 // stockShop is a comanda beside two WooCommerce shops: the source shop, and the warehouse other.
@@ -107,6 +129,7 @@ type stockShop struct {
 	*rig
 	shop, other *wooShop
 	stop        func()
+	settings    string
 }
 
 const (
@@ -132,6 +155,7 @@ func (s *stockShop) serve(settings string) {
 	s.Helper()
 	source := "[[source]]\nname = 'shop'\npreset = 'woocommerce'\nsignature = 'none'\ncredit = false\nown-sales = true\n" + atShop
 	s.stop = s.start("serve", "--config", s.write("shop.toml", source+settings))
+	s.settings = settings
 }
 
 // sell has a shop sell 5 mugs for 116.00 each, with shipping for 58.00, and tell a source.

@@ -133,7 +133,8 @@ var stockSettings = []stockSetting{
 	{tables: stockAt + atShop + releaseAt + atOther, otherGets: true},
 }
 
-var refundFates = []string{"paid", "lose", "cash", "button", "reject retry", "reject discard", "reject settle", "decline retry", "decline discard"}
+var refundFates = []string{"paid", "lose", "cash", "button", "reject retry", "reject discard", "reject settle", "decline retry", "decline discard",
+	"slow", "slow restart", "frozen"}
 
 // Whatever becomes of their refunds, returned goods go back into each stock once, and are said to be back only then.
 func TestStockGoesBackOnce(t *testing.T) {
@@ -152,7 +153,7 @@ func TestStockGoesBackOnce(t *testing.T) {
 }
 
 func (s *stockShop) returnThrice(setting stockSetting, number int, fates []string, dice *rand.Rand) {
-	order, back := fmt.Sprint("shop/", number), 0
+	order, back, paid := fmt.Sprint("shop/", number), 0, 0
 	_, shop := s.shop.mug()
 	_, other := s.other.mug()
 	s.sell(s.shop, "shop", number)
@@ -162,7 +163,12 @@ func (s *stockShop) returnThrice(setting stockSetting, number int, fates []strin
 		s.Log(order, id, fate, restock)
 		s.giveBack(number, id, fate, restock)
 		release, status := s.ticket("release:" + order + ":MUG:" + id)
-		asked := restock && setting.shopGets && (fate == "button" || setting.byHand && fate != "paid" && fate != "lose")
+		atOnce := slices.Contains([]string{"paid", "lose", "slow", "slow restart", "frozen"}, fate)
+		sent := atOnce || strings.HasSuffix(fate, "retry")
+		if paid += count(sent || fate == "button", 1); s.shop.paidOut(number) != paid {
+			s.Fatalf("%d refunds are paid out, want %d", s.shop.paidOut(number), paid)
+		}
+		asked := restock && setting.shopGets && (fate == "button" || setting.byHand && !atOnce)
 		if asked != (status == "review") {
 			s.Fatalf("the release is %q", status)
 		}
@@ -176,7 +182,7 @@ func (s *stockShop) returnThrice(setting stockSetting, number int, fates []strin
 		if back += count(restock, 1); dice.IntN(2) == 0 {
 			s.tell(s.shop, "shop", number)
 		}
-		byShop := fate == "button" || setting.otherTakes && (fate == "paid" || fate == "lose" || strings.HasSuffix(fate, "retry"))
+		byShop := fate == "button" || setting.otherTakes && sent
 		shop += count(restock && (setting.shopGets || byShop), 1)
 		s.hasStock(s.shop, shop-5)
 		s.hasStock(s.other, other-count(setting.otherTakes, 5)+count(setting.otherGets, back))
@@ -213,7 +219,11 @@ func (s *stockShop) giveBack(number int, id, fate string, restock bool) {
 	s.shop.failNext(fault)
 	s.do(args...)
 	ticket, _ := s.ticket("part_refund:" + order + ":" + id)
-	if fault == "lose" || fault == "decline" {
+	if then == "restart" {
+		s.stop()
+		s.serve(s.settings)
+	}
+	if fault != "paid" && fault != "reject" {
 		time.Sleep(3 * time.Minute)
 	}
 	if fault == "decline" {
