@@ -72,6 +72,8 @@ func (w *walk) repeatAct() bool {
 	a := w.box.post(r.path, r.body)
 	if w.tell(r.order, "the act %v is repeated: %d", r.body["id"], a.status); a.status == http.StatusCreated {
 		w.fault(r.order, lostAcknowledged, "the repeat of the act %v counts as new", r.body["id"])
+	} else if strings.HasSuffix(r.path, "/refunds") && r.body["amount"] == nil && !a.taken() && r.order.byID[r.body["id"].(string)].dropped == 0 {
+		w.fault(r.order, refusesWork, "the repeat of a return without an amount gets %v", a)
 	}
 	return true
 }
@@ -86,19 +88,29 @@ func (o *order) delivers() bool {
 // part is sometimes paid in cash as it is entered. The staff rely on the program to refuse too much.
 func (w *walk) part() bool {
 	o := w.order(func(o *order) bool { return o.delivers() && (o.free() > 0 || o.onCredit()) })
-	if o == nil {
-		return false
+	if o != nil {
+		w.givePart(o)
 	}
+	return o != nil
+}
+
+// givePart often leaves the amount for the web shop's mugs to the program.
+func (w *walk) givePart(o *order) {
 	amount, back := w.amount(), min(oneOf(w, 0, 0, 1, 2), mugs-o.mugsBack-o.mugsKept)
 	if len(o.promises) > 0 && o.promises[0].amount > 0 && w.chance(40) {
 		amount = o.promises[0].amount
 	}
 	body := object{"id": w.newID("R"), "amount": decimal(amount)}
+	if o.door == "woo" && back > 0 && w.told(o) && !o.unjudged && !o.misleading() && o.free() >= back*mugPrice && w.chance(60) {
+		amount = back * mugPrice
+		delete(body, "amount")
+		w.counts.add("an amount is proposed")
+	}
 	restock := o.soldOut || w.gap != nil || w.settings.ownStock && !o.taken || slices.ContainsFunc(o.tickets, func(t ticket) bool { return t.mugs() && t.Status != "done" && (o.shaken || o.taken) }) || w.chance(70)
 	if back > 0 {
 		body["line_items"], body["restock"] = []line{{"MUG", back}}, restock
 	}
-	cash := w.chance(8) && !o.onCredit() && amount <= o.free()
+	cash := w.chance(8) && !o.onCredit() && !o.uncollected() && amount <= o.free()
 	if cash {
 		body["way"], o.eventful = "cash", true
 	}
@@ -114,7 +126,6 @@ func (w *walk) part() bool {
 			o.payCash(amount, p).act = id
 		}
 	}
-	return true
 }
 
 func (w *walk) undo() bool {

@@ -184,7 +184,7 @@ func (w *walk) seeTo(o *order) bool {
 		w.pass(20 * time.Minute) // the program looks a pending refund up at least hourly
 		return true
 	}
-	if w.correct(o) || w.answer(o) {
+	if w.awaitList(o) || w.correct(o) || w.answer(o) || w.seeToHandovers(o) {
 		return true
 	}
 	if w.makeReal(o) {

@@ -267,10 +267,16 @@ func (b *box) keepRunning(u *unit, command string) {
 	u.log = &tail{}
 	u.process = b.launch([]string{command, "--log-format", "text", "--log-level", level}, io.Discard, b.w.history.beside(u.log), &u.code)
 	if u == &b.server {
-		b.starts, b.startedAt = b.starts+1, time.Now()
-		if b == b.w.box {
-			b.w.revealShop()
-		}
+		b.started()
+	}
+}
+
+// started notes that the server begins anew.
+func (b *box) started() {
+	b.starts, b.startedAt = b.starts+1, time.Now()
+	if b == b.w.box {
+		b.w.shop.leftAloneTill = time.Time{}
+		b.w.revealShop()
 	}
 }
 

@@ -73,13 +73,14 @@ func (w *walk) stopFaults() {
 	for _, s := range w.services {
 		s.flaky = 0
 	}
+	w.shop.failures = 0
 	for _, o := range w.orders {
 		o.payment.plan, o.payment.onRead = succeeds, nil
 	}
 	if w.calm, w.warehouse.deaf = true, false; w.settings.simulated {
 		w.counts.add(connection)
 	}
-	for _, take := range []func(*walk) bool{(*walk).setClock, (*walk).mend, (*walk).connect, (*walk).confess} {
+	for _, take := range []func(*walk) bool{(*walk).setClock, (*walk).mend, (*walk).connect, (*walk).confess, (*walk).collect} {
 		for take(w) {
 			w.settle()
 		}
@@ -152,6 +153,7 @@ func (w *walk) clear(o *order) {
 				w.counts.add(string(shopRestocks))
 			}
 			_ = w.onTicket(o, t, "discard", object{}) || w.onTicket(o, t, "resolve", object{"happened": o.made(t) != nil || w.warehouse.done[t.Key]})
+		case w.seeToHandovers(o):
 		case o.listed.State == "held" && !o.judged():
 			w.box.post("/api/orders/decide", object{"orders": []string{o.id}, "choice": "nothing"})
 		default:
@@ -164,8 +166,8 @@ func (w *walk) clear(o *order) {
 // judgeEnd holds that the staff have left nothing open.
 func (w *walk) judgeEnd() {
 	for _, o := range those(w.orders, (*order).judged) {
-		if i := slices.IndexFunc(o.tickets, func(t ticket) bool { return t.onRail() || t.stopped() }); i >= 0 {
-			w.fault(o, neverEnds, "the staff have done all that is offered, and %+v is left, with %+v", o.tickets[i], o.statement.Questions)
+		if open := those(slices.Concat(o.tickets, o.handovers), func(t ticket) bool { return t.onRail() || t.stopped() }); len(open) > 0 {
+			w.fault(o, neverEnds, "the staff have done all that is offered, and %+v is left, with %+v", open[0], o.statement.Questions)
 		}
 		if letters := w.unknown(o); len(letters) > 0 {
 			w.fault(o, neverEnds, "the program never finds out that %s", letters[0].about)
@@ -180,7 +182,7 @@ func (w *walk) judgeEnd() {
 		case !o.eventful:
 			w.counts.add("an order ends as an ordinary one")
 		}
-		if w.chance(20) {
+		if w.judgeHandover(o); w.chance(20) {
 			w.judgeReceipt(o)
 		}
 	}

@@ -106,6 +106,10 @@ func items[T any](b *box, path string) (all []T) {
 
 // hook tries a webhook once, with the signatures of Stripe and WooCommerce. Adyen's is in its body, and the till has none.
 func (b *box) hook(source string, body []byte) answer {
+	return b.hookFrom(b.w.shop.url()+"/", source, body)
+}
+
+func (b *box) hookFrom(site, source string, body []byte) answer {
 	if source == fromTill {
 		return b.try(http.MethodPost, "/webhooks/orders", body, nil)
 	}
@@ -118,5 +122,6 @@ func (b *box) hook(source string, body []byte) answer {
 	return b.try(http.MethodPost, "/webhooks/"+source+"/orders", body, map[string]string{
 		"Stripe-Signature":       fmt.Sprintf("t=%d,v1=%x", now, sign(fmt.Sprintf("%d.%s", now, body))),
 		"X-WC-Webhook-Signature": base64.StdEncoding.EncodeToString(sign(string(body))),
+		"X-WC-Webhook-Source":    site,
 		"X-WC-Webhook-Topic":     "order.updated"})
 }

@@ -48,9 +48,10 @@ const (
 	misdatedSum     excuse = "no longer judged: a shop's sum of refunds came under a wrong clock"
 	sumInDoubt      excuse = "no longer judged: a shop's sum has cash, and may have other refunds too"
 	notEnteredAgain excuse = "no longer judged: an act that a restore has lost can't be entered again"
+	failedUnheard   excuse = "no longer judged: a refund from before a restore has failed at a gateway without webhooks"
 )
 
-var allExcuses = []excuse{untold, moment, inTheMail, lookalike, unlisted, ignoredKey, pendingIsOurs, inDoubt, spentBudget, overLimit, heldAfterStop, longOutage, goneInGap, goneAtOnce, takenBackInGap, shopRestocks, misdatedSum, sumInDoubt, notEnteredAgain}
+var allExcuses = []excuse{untold, moment, inTheMail, lookalike, unlisted, ignoredKey, pendingIsOurs, inDoubt, spentBudget, overLimit, heldAfterStop, longOutage, goneInGap, goneAtOnce, takenBackInGap, shopRestocks, misdatedSum, sumInDoubt, notEnteredAgain, failedUnheard}
 
 // breaks notes a broken rule. The run ends when the program is next at rest. It may be called while the world answers.
 func (w *walk) breaks(r rule, format string, args ...any) {
@@ -108,6 +109,9 @@ func (w *walk) noteSend(p *payment, r *payout) {
 	}
 	w.sends, w.sentAt = append(w.sends, s), append(w.sentAt[max(0, len(w.sentAt)-refundLimit):], time.Now())
 	w.tell(s.order, "  the program sends %d", r.amount)
+	if s.order.uncollected() {
+		w.fault(s.order, paidTwice, "money goes back that the shop has not collected")
+	}
 	if w.restored {
 		w.fault(s.order, paidTwice, "a refund that the gateway does not know is sent after a restore, before a person has caught up")
 	}
@@ -240,7 +244,7 @@ func (w *walk) judge(o *order) {
 	if o.owed() > 0 && !o.asks() && !o.waits() && o.statement.Simulated == 0 {
 		w.fault(o, neverPaid, "the customer lacks %d, and nothing is open", o.owed())
 	}
-	if o.payment.sale != nil && o.payment.sale.cancelled || o.payment.back(func(r *payout) bool { return r.key == "" && r.pays == nil && r.state == succeeded }) >= price {
+	if o.payment.sale != nil && o.payment.sale.cancelled || o.payment.back(func(r *payout) bool { return r.key == "" && r.pays == nil && r.state == succeeded }) >= price-o.edited {
 		o.stopped = true
 	} else if !o.cancelled {
 		o.stopped = false
@@ -318,7 +322,7 @@ func (w *walk) judgeQuestions(o *order) {
 			w.fault(o, viewDiffers, "Yes and No are offered for %s, which the gateway has made", t.Key)
 		}
 	}
-	if o.eventful || o.standing == held {
+	if o.eventful || o.standing == held || o.uncollected() || o.onDelivery && !w.told(o) {
 		return
 	}
 	// While a send's answer is missing, its echo can't be told from a refund by hand. Other refunds then wait, unasked.
@@ -395,8 +399,12 @@ func (w *walk) judgeStatement(o *order) {
 		f.compare("under_way", s.UnderWay, o.inState(pending))
 	}
 	f.compare("off_debt", s.OffDebt, o.offDebt())
-	if o.account == nil {
+	if o.uncollected() {
+		f.compare("paid", s.Paid, 0)
+		f.compare("to_collect", s.ToCollect, o.payment.charged)
+	} else if o.account == nil {
 		f.compare("paid", s.Paid, o.payment.charged)
+		f.compare("to_collect", s.ToCollect, 0)
 		disputed := o.payment.back(func(r *payout) bool { return r.dispute && r.state == pending }) // the shop may yet win
 		f.compare("overpaid", s.Overpaid, max(0, o.got()-disputed-o.payment.charged))
 	} else if !o.account.inFavour() {

@@ -10,6 +10,9 @@ import (
 const (
 	price = 1000 // of every order
 	mugs  = 5    // in every order
+
+	mugPrice = 170 // at the web shop, with tax
+	shipping = price - mugs*mugPrice
 )
 
 // order is what the staff know of a sale: what they have promised, and why. The money itself is in its payment.
@@ -26,10 +29,15 @@ type order struct {
 	cancelled bool                // by the staff, in the program
 	soldOut   bool                // one of its lines is
 	takenBack bool                // for that line
+	twinned   bool                // another order names its payment
 	twin      bool                // its payment is another order's
 	customer  string              // "" unless no other order has it
 	soldAt    time.Time
 	wanted    standing // by the settings, if the program has held it for a cause of its own
+
+	onDelivery bool   // it was sold to be collected
+	edited     int    // off its price, before it was
+	parcel     parcel // the last version that the courier has
 
 	account *account // nil unless it was sold on credit
 	deposit int
@@ -61,6 +69,7 @@ type order struct {
 	stated    bool
 	statement statement
 	tickets   []ticket
+	handovers []ticket // for the courier, which tickets leaves out
 	listed    listedSale
 }
 

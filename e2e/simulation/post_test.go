@@ -36,10 +36,20 @@ func (w *walk) deliver(l *letter) bool {
 		return true
 	case byMouth:
 		return w.passOn(l)
+	case "woo":
+		if w.silent() {
+			l.fate = lost
+			return false
+		}
 	}
 	var a answer
 	if !w.offline || l.source == fromTill {
 		a = w.box.hook(l.source, l.body)
+	}
+	if l.source == "woo" {
+		if w.shop.failures++; a.taken() {
+			w.shop.failures = 0
+		}
 	}
 	switch misdated := a.status == http.StatusUnauthorized && w.box.skew != 0; {
 	case a.taken():
@@ -88,7 +98,19 @@ func (w *walk) passOn(l *letter) bool {
 		return true
 	}
 	i := slices.IndexFunc(o.tickets, func(t ticket) bool { return t.Key == r.ticket && t.Status == "done" })
-	return i >= 0 && !r.stands() && w.onTicket(o, o.tickets[i], "fail", object{})
+	counted := slices.ContainsFunc(o.statement.Refunds, func(said statedRefund) bool { return said.Counts && o.money(said) == r })
+	switch {
+	case r.stands():
+	case i >= 0 && !counted && !o.untouched(r.pays) && o.lacks(r.pays) == 0: // other money has finished its ticket
+		l.fate = arrived
+		w.learn(l)
+		return true
+	case i >= 0:
+		return w.onTicket(o, o.tickets[i], "fail", object{})
+	case o.compared && counted && o.judged() && !slices.ContainsFunc(o.tickets, func(t ticket) bool { return t.Key == r.ticket && (t.onRail() || t.stopped()) }):
+		w.excuse(o, failedUnheard)
+	}
+	return false
 }
 
 // learn notes that the program has a letter's content.
@@ -124,7 +146,7 @@ func (l *letter) reveal() {
 
 // revealShop is for the moments after which the program must read the shop's list before it sends a refund.
 func (w *walk) revealShop() {
-	if !w.down && w.shop.flaky == 0 && !w.box.hasRelay() && w.box.skew == 0 {
+	if !w.down && w.shop.flaky == 0 && time.Now().After(w.shop.leftAloneTill) && !w.box.hasRelay() && w.box.skew == 0 {
 		for _, l := range those(w.post, func(l *letter) bool { return l.source == "woo" }) {
 			l.reveal()
 		}

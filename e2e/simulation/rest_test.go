@@ -27,7 +27,11 @@ func (w *walk) rest() bool {
 			w.giveUpRun(neverEnds, "%s", busy)
 		}
 	}
+	if w.rough || w.down || w.box.skew != 0 || time.Now().Before(w.shop.leftAloneTill) {
+		w.troubledAt = time.Now()
+	}
 	w.rough = false
+	w.judgeList()
 	return true
 }
 
@@ -60,7 +64,9 @@ func (w *walk) glance() (busy string) {
 		open[t.OrderID] = append(open[t.OrderID], t)
 	}
 	for _, o := range w.orders {
-		was := those(o.tickets, ticket.onRail)
+		was := those(slices.Concat(o.tickets, o.handovers), ticket.onRail)
+		slices.SortFunc(was, byID)
+		slices.SortFunc(open[o.id], byID)
 		o.shaken = o.shaken || (w.rough || w.down) && (o.changed || len(was) > 0)
 		same := slices.EqualFunc(was, open[o.id], func(a, b ticket) bool { return a.ID == b.ID && a.Status == b.Status && a.AcceptedAt == b.AcceptedAt })
 		if o.changed || !same {
@@ -77,10 +83,13 @@ func (w *walk) glance() (busy string) {
 	return busy
 }
 
+func byID(a, b ticket) int { return a.ID - b.ID }
+
 func (w *walk) readTickets(o *order) {
-	before := o.tickets
-	o.tickets = items[ticket](w.box, "/api/tickets?order_id="+url.QueryEscape(o.id)+"&")
-	for _, t := range o.tickets {
+	before := slices.Concat(o.tickets, o.handovers)
+	all := items[ticket](w.box, "/api/tickets?order_id="+url.QueryEscape(o.id)+"&")
+	o.tickets, o.handovers = those(all, func(t ticket) bool { return !t.handsOn() }), those(all, ticket.handsOn)
+	for _, t := range all {
 		if !slices.ContainsFunc(before, func(old ticket) bool { return old.ID == t.ID && old.Status == t.Status }) {
 			o.changed = true
 			w.counts.add("ticket " + t.Status)
@@ -112,6 +121,11 @@ func (w *walk) readAside() bool {
 	aside := items[delivery](w.box, "/api/deliveries?state=aside&")
 	w.unread = w.unread || len(aside) > 0
 	for _, d := range aside {
+		if strings.Contains(d.Reason, stagingSite) {
+			w.must(w.box.post("/api/deliveries/close", object{"ids": []int{d.ID}}))
+			w.counts.add("a copy's message is set aside")
+			return true
+		}
 		tried := time.UnixMilli(d.SettledAt).Sub(time.UnixMilli(d.ReceivedAt))
 		if time.Since(w.misdatedTill) < 4*day { // its times tell nothing, and the later tries are an hour apart
 			tried = time.Duration(d.Tries) * time.Hour
@@ -134,6 +148,8 @@ func (w *walk) moves(t ticket) bool {
 		return false
 	case t.Status == "processing":
 		return true
+	case t.handsOn():
+		return !w.down && !slices.ContainsFunc(w.byID[t.OrderID].handovers, func(earlier ticket) bool { return earlier.ID < t.ID && earlier.stopped() })
 	case strings.Contains(t.Detail, "can't be told apart") && w.byID[t.OrderID] != nil && slices.ContainsFunc(w.byID[t.OrderID].tickets, ticket.inReview):
 		return false
 	case w.paused[target] || target == "release" && w.paused["inventory"]: // a release follows its line

@@ -49,6 +49,7 @@ func (w *walk) restore() bool {
 	for _, o := range w.past {
 		o.eventful, o.compared = true, true
 	}
+	w.changeAddress() // while the box is off
 	w.box.start()
 	for _, target := range pausedThen {
 		w.must(w.box.post("/api/targets/"+target+"/resume", object{}))

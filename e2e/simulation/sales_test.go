@@ -72,7 +72,10 @@ func (w *walk) sell() bool {
 	case "stripe":
 		w.stripe.checkout(o.payment, fmt.Sprint(customer), o.lines()).first = true
 	default:
-		w.shop.sell(&sale{payment: o.payment, customer: customer, lines: o.lines(), kiosk: door == "kiosk", copies: w.chance(70), names: door == "woo" && w.chance(30)}).first = true
+		if o.onDelivery = w.chance(20); o.onDelivery {
+			w.tell(o, "it is to be paid on delivery")
+		}
+		w.shop.sell(&sale{payment: o.payment, collect: o.onDelivery, customer: customer, lines: o.lines(), kiosk: door == "kiosk", copies: w.chance(70), names: door == "woo" && w.chance(30)}).first = true
 	}
 	return true
 }
@@ -106,12 +109,12 @@ func (w *walk) decideOn(o *order, choice string) {
 
 // secondDoor is a till that reports a sale of the shop as its own. Neither goods nor money may follow, with credit or without.
 func (w *walk) secondDoor() bool {
-	first := w.order(func(o *order) bool { return o.door != "till" && o.standing == accepted })
+	first := w.order(func(o *order) bool { return o.door != "till" && o.standing == accepted && (!o.onDelivery || w.told(o)) })
 	if first == nil || w.settings.simulated {
 		return false
 	}
 	o := w.newOrder("till", held)
-	o.twin, o.payment = true, first.payment
+	o.twin, o.payment, first.twinned = true, first.payment, true
 	w.tell(o, "it names the payment of %s", first.id)
 	w.tell(first, "the till sends %s with this order's payment", o.id)
 	body := o.atTill(w.newID("E"), fmt.Sprint("till", oneOf(w, goodCustomer, poorCustomer)))

@@ -24,6 +24,8 @@ type settings struct {
 	movesKept  time.Duration
 	budget     int  // of a ticket's failed tries
 	limited    bool // to refundLimit
+	handsOn    bool // rules give the orders to a courier
+	byList     bool // the web shop has no webhook
 	zone, shop string
 
 	simulated bool   // there is no gateway yet
@@ -47,6 +49,7 @@ func (w *walk) drawSettings() {
 	}
 	s.budget, s.limited = oneOf(w, 2, 5, 12), w.chance(15)
 	s.ownStock = w.chance(35) && !long && w.control != shortKeys
+	s.handsOn, s.byList = w.chance(60) || long, w.chance(25) && w.days < 30 // a list that is relied on makes idle days dear
 	s.tune(w)
 }
 
@@ -87,11 +90,19 @@ func (s settings) text(w *walk) string {
 			add("lookup-url = %q", w.warehouse.url()+t[1]+"?key={key}")
 		}
 	}
+	if s.handsOn {
+		add(courierSettings, w.courier.url(), s.perTarget)
+	}
 	if s.reports {
 		add("[centre]\nurl = %q\ntoken-file = \"centre.token\"", w.centre.url())
 	}
 	for _, source := range [][3]string{{"stripe", "stripe", w.stripe.url()}, {"woo", "woocommerce", w.shop.url()}} {
-		add("[[source]]\nname = %q\npreset = %q\nurl = %q\nsecret-file = \"secret\"\ntoken-file = \"token\"\nunknown = \"review\"\npull = { every = %q }", source[0], source[1], source[2], s.pullEvery)
+		add("[[source]]\nname = %q\npreset = %q\nurl = %q\ntoken-file = \"token\"\nunknown = \"review\"", source[0], source[1], source[2])
+		if source[0] != "woo" || !s.byList {
+			add("secret-file = \"secret\"\npull = { every = %q }", s.pullEvery)
+		} else if w.idle > 0 {
+			add("pull = { every = %q }", listEvery)
+		}
 	}
 	return b.String() + otherSources
 }
@@ -110,6 +121,6 @@ secret-file = "secret"
 payment-ids = true
 credit = false
 map = '''
-{ order_id: .id, customer_id: null, amount: .total, currency: "MXN", given_back: .back,
+{ order_id: .id, customer_id: null, amount: .total, currency: "MXN", given_back: .back, collect,
   refs: { payment, gateway: "stripe" }, line_items: .lines }'''
 `

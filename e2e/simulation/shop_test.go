@@ -17,6 +17,11 @@ type shop struct {
 	sales   map[string]*sale // by the path of their refunds
 	changed []*sale          // the last change last
 	records int
+
+	failures      int    // of its webhook, in a row
+	outage        mishap // its answer while the vendors are down
+	leftAloneTill time.Time
+	hurried       func() // is called if its list is asked for before that
 }
 
 // sale is an order at the shop.
@@ -29,6 +34,8 @@ type sale struct {
 	copies    bool // the gateway's plug-in copies each refund as a manual record
 	names     bool // and notes the gateway's id in it
 	cancelled bool
+	collect   bool // it is not paid yet
+	house     int  // in its address
 	records   []*record
 	paidAt    time.Time
 	changedAt time.Time
@@ -60,8 +67,8 @@ type line struct {
 const shopTime = "2006-01-02T15:04:05"
 
 func (s *shop) open(w *world) {
-	s.world, s.sales = w, map[string]*sale{}
-	s.service = w.add(&service{name: "shop", mishaps: append(slices.Clone(plainMishaps), throttles), answer: s.respond})
+	s.world, s.sales, s.outage = w, map[string]*sale{}, errs
+	s.service = w.add(&service{name: "shop", mishaps: append(slices.Clone(plainMishaps), throttles, throttles, frozen, locked), answer: s.respond})
 }
 
 func (s *shop) sell(o *sale) *letter {
@@ -75,7 +82,7 @@ func (s *shop) change(o *sale) (l *letter) {
 	o.changedAt = slices.MaxFunc([]time.Time{o.changedAt.Add(time.Second), time.Now().UTC()}, time.Time.Compare)
 	if o.kiosk {
 		back := o.payment.charged - o.unrecorded()
-		body := object{"id": o.payment.n, "total": decimal(o.payment.charged), "payment": o.payment.id, "lines": o.lines, "back": decimal(back)}
+		body := object{"id": o.payment.n, "total": decimal(o.payment.charged), "payment": o.payment.id, "lines": o.lines, "back": decimal(back), "collect": o.collect}
 		l = s.world.write(o.payment, "kiosk", fmt.Sprintf("the kiosk's order, with %d given back", back), body)
 	} else {
 		body := o.object()
@@ -121,10 +128,15 @@ func (s *shop) hear(r *payout) {
 
 func (s *shop) respond(r *http.Request, _ []byte, m mishap) reply {
 	if s.world.down {
-		m = errs
+		m = s.outage
 	}
 	o := s.sales[strings.TrimPrefix(r.URL.Path, "/wp-json/wc/v3/orders")]
+	if o == nil && time.Now().Before(s.leftAloneTill) {
+		s.hurried()
+	}
 	switch {
+	case m == throttles && o == nil:
+		return s.throttle()
 	case m != "":
 		return reply{mishap: m}
 	case o == nil:
@@ -176,11 +188,18 @@ func (o *sale) object() object {
 		refunds = append(refunds, object{"id": r.id, "reason": "", "total": "-" + decimal(r.amount)})
 	}
 	for i, l := range o.lines {
-		lines = append(lines, object{"id": i + 1, "sku": l.SKU, "quantity": l.Quantity, "product_id": i + 1, "variation_id": 0})
+		total := map[string]int{"MUG": mugs * mugPrice}[l.SKU]
+		lines = append(lines, object{"id": i + 1, "sku": l.SKU, "quantity": l.Quantity, "product_id": i + 1, "variation_id": 0,
+			"total": decimal(total - total/10), "total_tax": decimal(total / 10)})
 	}
-	return object{"id": o.payment.n, "status": status, "customer_id": o.customer, "total": decimal(o.payment.charged - o.lowered), "currency": "MXN",
+	said := object{"id": o.payment.n, "status": status, "customer_id": o.customer, "total": decimal(price - o.payment.order.edited - o.lowered), "currency": "MXN",
 		"date_created_gmt": o.paidAt.Format(shopTime), "date_paid_gmt": o.paidAt.Format(shopTime), "date_modified_gmt": o.changedAt.Format(shopTime),
-		"payment_method": "stripe", "transaction_id": otherName(o.payment.id), "line_items": lines, "refunds": refunds}
+		"payment_method": "stripe", "transaction_id": otherName(o.payment.id), "line_items": lines, "refunds": refunds,
+		"shipping": object{"first_name": "Ana", "address_1": o.street()}}
+	if o.collect {
+		said["date_paid_gmt"], said["transaction_id"] = nil, ""
+	}
+	return said
 }
 
 func (r *record) object() object {

@@ -27,6 +27,7 @@ var (
 	idleFlag    = flag.Duration("idle", 6*time.Hour, "stretches the program's idle intervals; 0 leaves those that are shipped")
 	controlFlag = flag.String("control", "", "keys or sync: breaks a condition of the program's promises, so that the run must be red")
 	goOnFlag    = flag.Bool("go-on", false, "goes on after a fault that is about one order, and prints all at the end")
+	oftenFlag   = flag.String("often", "", "makes the steps frequent whose names match this regular expression")
 	traceFlag   = flag.String("trace", "", "a file for every request, answer, story and line of the log")
 	countsFlag  = flag.String("counts", "", "a file for the counts; for TestSum, a pattern of such files")
 )
@@ -73,6 +74,9 @@ func (s scenario) again() string {
 	if s.control != "" {
 		command += " --control " + string(s.control)
 	}
+	if s.often != "" {
+		command += " --often '" + s.often + "'"
+	}
 	if s.goOn {
 		command += " --go-on"
 	}
@@ -86,7 +90,7 @@ func (r result) report(s scenario) string {
 // TestSimulate is the command .ci/simulate. Without flags it is two stormy days. A plain `go test` can't repeat a history,
 // so a fault that it found by chance could not be looked into: there it is a calm day.
 func TestSimulate(t *testing.T) {
-	s := scenario{seed: *seedFlag, days: *daysFlag, orders: *ordersFlag, storm: *stormFlag, idle: *idleFlag, control: control(*controlFlag), goOn: *goOnFlag}
+	s := scenario{seed: *seedFlag, days: *daysFlag, orders: *ordersFlag, storm: *stormFlag, idle: *idleFlag, control: control(*controlFlag), goOn: *goOnFlag, often: *oftenFlag}
 	byCommand := false
 	flag.Visit(func(f *flag.Flag) { byCommand = byCommand || !strings.HasPrefix(f.Name, "test.") })
 	if !byCommand {

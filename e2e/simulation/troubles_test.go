@@ -15,6 +15,7 @@ func (w *walk) outage() bool {
 		w.warehouse.closed = true
 	} else {
 		w.down, w.offline = true, w.offline || what == "the internet is gone"
+		w.shop.outage = oneOf(w, errs, errs, frozen, locked)
 	}
 	if (w.chance(3) || w.overdue("an outage of days")) && w.gap == nil {
 		w.noMendTill = time.Now().Add(day + w.upTo(3*day))
@@ -59,7 +60,7 @@ func (w *walk) mend() bool {
 
 // misbehave spoils the next requests to a service.
 func (w *walk) misbehave() bool {
-	s := oneOf(w, append(slices.Clone(w.services), w.stripe.service, w.stripe.service, w.warehouse.service, w.warehouse.service)...)
+	s := oneOf(w, append(slices.Clone(w.services), w.stripe.service, w.stripe.service, w.warehouse.service, w.warehouse.service, w.shop.service, w.courier.service)...)
 	s.flaky = oneOf(w, 1, 1, 2, 3, 8)
 	if s == w.warehouse.service && w.chance(10) {
 		w.warehouse.deaf = true

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"time"
 )
 
 // The steps in which the owner looks after the box.
@@ -29,6 +30,25 @@ func (w *walk) reconfigure() bool {
 	}
 	w.settings.tune(w)
 	w.restart()
+	return true
+}
+
+// applySettings has the server start anew inside its process, as a saved form of the console does.
+func (w *walk) applySettings() bool {
+	if w.box.impaired() {
+		return false
+	}
+	if !w.box.hasRelay() && w.chance(50) {
+		w.settings.tune(w)
+		w.box.save("comanda.toml", w.settings.text(w))
+	}
+	w.tellRecent("the settings are applied")
+	w.rough, w.shop.leftAloneTill = true, time.Time{}
+	a := w.box.request(http.MethodPost, "/settings/apply", nil, map[string]string{"Content-Type": "application/x-www-form-urlencoded"})
+	if w.must(a); bytes.Contains(a.body, []byte("did not start")) {
+		w.giveUpRun(refusesWork, "the settings do not start: %s", tags.ReplaceAll(a.body, []byte(" ")))
+	}
+	w.box.started()
 	return true
 }
 
@@ -73,7 +93,7 @@ func (w *walk) forget() bool {
 	}
 	said, done := w.box.run("forget", o.customer)
 	w.tell(o, "the staff forget its customer: %.200q", said)
-	open := slices.ContainsFunc(o.tickets, func(t ticket) bool { return t.onRail() || t.stopped() && !(o.takenBack && t.target() == "inventory") })
+	open := slices.ContainsFunc(slices.Concat(o.tickets, o.handovers), func(t ticket) bool { return t.onRail() || t.stopped() && !(o.takenBack && t.target() == "inventory") })
 	doubted := o.compared && slices.ContainsFunc(o.tickets, ticket.stopped) // a restore puts a dead line in doubt
 	switch {
 	case done && open:

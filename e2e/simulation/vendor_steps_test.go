@@ -1,5 +1,11 @@
 package simulation
 
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
 // The steps in which a gateway or a bank changes its mind about money.
 
 // payout chooses among the newest of the gateways' refunds and disputes.
@@ -61,6 +67,40 @@ func (w *walk) dispute() bool {
 	o.eventful, o.mustAsk = true, "a payment is disputed"
 	w.tell(o, "the customer disputes %d", amount)
 	w.stripe.openDispute(o.payment, amount)
+	return true
+}
+
+// bookDispute has the staff book Stripe's statement, twice. Its dispute counts once, whether or not Stripe has told of it.
+func (w *walk) bookDispute() bool {
+	opened := w.chance(50) && w.dispute()
+	o, r := w.payout(func(r *payout) bool {
+		others := slices.ContainsFunc(r.payment.payouts, func(other *payout) bool { return other.dispute && other != r })
+		return r.dispute && r.stands() && !others && !r.payment.order.twinned
+	})
+	if o == nil || w.box.impaired() {
+		return opened
+	}
+	name := o.payment.id
+	if o.door == "woo" {
+		name = otherName(name)
+	}
+	if w.look(o); o.statement.ToCollect > 0 || o.onDelivery && !w.told(o) { // the program does not know its payment yet
+		return opened
+	}
+	w.box.save("statement.csv", fmt.Sprintf("type,payment id,amount,date\nchargeback,%s,-%d,%s\n", name, r.amount, r.at.Format(time.DateOnly)))
+	for range 2 {
+		said, _ := w.box.run("reconcile", w.box.path("statement.csv"), "--book-disputes")
+		w.tell(o, "the staff book a statement with %s: %.200q", r.id, said)
+	}
+	w.look(o)
+	booked := those(o.statement.Refunds, func(said statedRefund) bool { return said.Counts && said.Movements[0].Kind == "chargeback" })
+	if len(booked) != 1 && w.box.fullTill.IsZero() {
+		w.fault(o, viewDiffers, "its statement has %d chargebacks", len(booked))
+	} else if slices.ContainsFunc(booked, func(said statedRefund) bool { return said.Movements[0].ToldBy == "person" }) {
+		r.act, r.counted = "statement", true
+		w.counts.add("a dispute is booked before its report")
+	}
+	o.changed = true
 	return true
 }
 

@@ -36,6 +36,7 @@ type ticket struct {
 }
 
 func (t ticket) refund() bool   { return strings.Contains(t.Effect, "refund") }
+func (t ticket) handsOn() bool  { return t.Effect == "courier" }
 func (t ticket) stopped() bool  { return t.Status == "dead" || t.Status == "review" }
 func (t ticket) inReview() bool { return t.Status == "review" }
 func (t ticket) onRail() bool   { return t.Status == "pending" || t.Status == "processing" }
@@ -67,6 +68,7 @@ type statement struct {
 	Paid      pesos
 	GivenBack pesos `json:"given_back"`
 	Reported  pesos
+	ToCollect pesos `json:"to_collect"`
 	Simulated pesos
 	UnderWay  pesos `json:"under_way"`
 	OffDebt   pesos `json:"off_debt"`

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -20,7 +21,8 @@ type scenario struct {
 	faultless bool          // until the first calm, no send fails and no webhook is lost
 	idle      time.Duration // stretches the program's idle intervals; 0 leaves those that are shipped
 	control   control
-	goOn      bool // after a fault that is about one order
+	goOn      bool   // after a fault that is about one order
+	often     string // a pattern for the names of steps that are made frequent
 }
 
 // control breaks a condition of the program's promises, so that the judge must find a fault.
@@ -63,6 +65,7 @@ type walk struct {
 	misdatedTill time.Time            // the box's rows may be dated as late as this
 	listReadAt   map[string]time.Time // by source
 	stoppedTill  time.Time            // the end of the last stop that may count as a long one
+	troubledAt   time.Time            // something was last wrong then
 	nextAudit    time.Time
 	began        time.Time
 }
@@ -74,6 +77,7 @@ func (w *walk) watch() {
 	}
 	w.listRead = w.listWasRead
 	w.warehouse.moved, w.warehouse.doubled = w.judgeMove, w.judgeRepeat
+	w.courier.took, w.courier.differ, w.shop.hurried = w.judgeParcel, w.judgeKeyOfParcel, w.judgeHaste
 }
 
 // halt ends a run that can't go on.
@@ -181,7 +185,9 @@ func (w *walk) overdue(name string) bool {
 func (w *walk) drawWeights() {
 	w.weights = make([]int, len(steps))
 	for i, s := range steps {
-		if w.weights[i] = s.weight * oneOf(w, 0, 1, 1, 1, 1, 3); s.weight >= 100 {
+		if w.weights[i] = s.weight * oneOf(w, 0, 1, 1, 1, 1, 3); w.often != "" && regexp.MustCompile(w.often).MatchString(s.name) {
+			w.weights[i] = max(s.weight, 200)
+		} else if s.weight >= 100 {
 			w.weights[i] = s.weight
 		} else if w.overdue(s.name) {
 			w.weights[i] = 500
@@ -279,7 +285,7 @@ func those[T any](all []T, fits func(T) bool) (some []T) {
 // from their shop, and any other only once the program shows it.
 func (w *walk) order(fits func(*order) bool) *order {
 	found := those(w.orders, func(o *order) bool {
-		return o.judged() && (o.arrived || o.standing == held) && fits(o)
+		return o.judged() && (o.arrived || o.standing == held) && !o.uncollected() && fits(o)
 	})
 	return oneOf(w, found[max(0, len(found)-3):]...)
 }

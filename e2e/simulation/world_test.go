@@ -23,6 +23,7 @@ type world struct {
 	shop      shop
 	warehouse warehouse
 	pager     pager
+	courier   courier
 	post      []*letter // webhooks and the till's orders, in the order in which they were written
 
 	down    bool // the gateways and the shop answer 503
@@ -60,6 +61,8 @@ const (
 	redirects mishap = "a redirect"
 	throttles mishap = "a request to slow down"
 	denies    mishap = "a refused token"
+	frozen    mishap = "a frozen shop"
+	locked    mishap = "a locked shop"
 )
 
 var (
@@ -93,6 +96,7 @@ func newWorld(dice *rand.Rand, all *counts, h *history) *world {
 	w.shop.open(w)
 	w.warehouse.open(w)
 	w.pager.open(w)
+	w.courier.open(w)
 	return w
 }
 
@@ -182,6 +186,8 @@ func (a reply) write(out http.ResponseWriter, text []byte) {
 		a.status, text = http.StatusTooManyRequests, []byte(`{"message":"slow down"}`)
 	case denies:
 		a.status, text = http.StatusUnauthorized, []byte(`{"message":"unknown token"}`)
+	case frozen, locked:
+		a.status, text = map[mishap]int{frozen: http.StatusPaymentRequired, locked: http.StatusLocked}[a.mishap], []byte(`{"errors":"Unavailable Shop"}`)
 	default:
 		panic(http.ErrAbortHandler) // net/http's own way to break a connection
 	}
@@ -194,6 +200,7 @@ type letter struct {
 	payment *payment
 	source  string // a source's name, or one of the three below
 	about   string
+	at      time.Time
 	body    []byte
 	records []*record // in a shop's letter
 	payout  *payout   // in a letter about a refund
@@ -225,7 +232,7 @@ func (l *letter) inAList() bool { return l.source == "woo" || l.source == "strip
 
 func (w *world) write(p *payment, source, about string, body any) *letter {
 	text, _ := json.Marshal(body)
-	l := &letter{payment: p, source: source, about: about, body: text}
+	l := &letter{payment: p, source: source, about: about, at: time.Now(), body: text}
 	w.post, w.stirred = append(w.post, l), true
 	return l
 }
