@@ -10,6 +10,7 @@ import (
 
 	"comanda/effects"
 	"comanda/handlers/internal/systemd"
+	"comanda/handlers/internal/terminal"
 	"comanda/handlers/settings"
 	"comanda/relay"
 	"comanda/store"
@@ -76,6 +77,7 @@ func (e Env) withDefaults() Env {
 	if e.Stderr == nil {
 		e.Stderr = os.Stderr
 	}
+	e.Stdout, e.Stderr = terminal.Guard(e.Stdout), terminal.Guard(e.Stderr)
 	if e.Environ == nil {
 		e.Environ = os.Environ()
 	}

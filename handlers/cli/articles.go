@@ -127,6 +127,6 @@ func (c *articlesExportCmd) Run(s *session) error {
 		if err != nil {
 			return err
 		}
-		return spreadsheet.WriteCSV(&s.out, table)
+		return spreadsheet.WriteCSV(s.data(), table)
 	})
 }

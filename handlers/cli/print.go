@@ -53,6 +53,14 @@ func (s *session) tableLine(cells []string) string {
 	return strings.TrimRight(strings.Join(cells, "\t"), "\t")
 }
 
+// data is where CSV and other formats without escapes go. A file or a pipe gets their values as they are.
+func (s *session) data() io.Writer {
+	if s.program.Terminal {
+		return s.program.Stdout
+	}
+	return terminal.Unguarded(s.program.Stdout)
+}
+
 // printf prints a line of its own making; values in it are made visible by the caller.
 func (s *session) printf(format string, args ...any) { fmt.Fprintf(&s.out, format, args...) }
 

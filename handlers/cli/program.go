@@ -16,7 +16,7 @@ type Program struct {
 	Stdin          io.Reader // where a password is read from; nil has none
 	Stdout, Stderr io.Writer
 	Environ        []string // KEY=value, looked up by the flags' twins; an empty value is no value
-	Terminal       bool     // Stdout is a terminal: values are shown with bidi marks made visible
+	Terminal       bool     // Stdout is a terminal: invisible characters are spelled out
 	Version        Version
 	Graph          func(RemoteConfig) graph.Graph
 	TargetNames    []string          // in the order in which they are listed

@@ -87,7 +87,7 @@ func (s *session) visibleCSV(t spreadsheet.Table) error {
 			row[i].Text = s.show(row[i].Text)
 		}
 	}
-	return spreadsheet.WriteCSV(&s.out, t)
+	return spreadsheet.WriteCSV(s.data(), t)
 }
 
 func (s *session) reconciliation(r *reconcile.Report) (err error) {

@@ -39,7 +39,7 @@ func (c *reportCmd) Run(s *session) error {
 		case c.JSON:
 			return s.json(r)
 		case c.CSV:
-			return spreadsheet.WriteCSV(&s.out, r.Days(func(name string) string { return name }))
+			return spreadsheet.WriteCSV(s.data(), r.Days(func(name string) string { return name }))
 		}
 		return s.printReport(r)
 	})

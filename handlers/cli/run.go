@@ -26,6 +26,7 @@ const (
 // Run runs the command that args name (without the program's own name) and returns the exit code. Output goes to p's
 // streams.
 func Run(ctx context.Context, args []string, p Program) int {
+	p.Stdout, p.Stderr = terminal.Guard(p.Stdout), terminal.Guard(p.Stderr)
 	k, env, err := parser(grammarFor(args), p.TargetNames, p.Environ, onlyNamed(args)...)
 	if err != nil {
 		return p.fail("the command line can't be built: "+err.Error(), err)

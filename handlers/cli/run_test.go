@@ -417,7 +417,7 @@ func TestValuesAreMadeVisible(t *testing.T) {
 			t.Errorf("%q is shown as %s instead of %s", in, got, want)
 		}
 	}
-	if got := terminal.Visible("\u202Eabc\x1b", false); got != "\u202Eabc\\x1b" {
+	if got := terminal.Visible("\u202Eabc\x1b", false); got != `\u202eabc\x1b` {
 		t.Errorf("in a pipe: %q", got)
 	}
 	b := newBench()

@@ -62,9 +62,9 @@ func (c *sourceSaveCmd) Run(s *session) error {
 			s.printf("%s\n", s.show(strings.TrimRight(line, "\r\n")))
 		}
 	default:
-		s.out.Write(text)
+		_, err = s.data().Write(text)
 	}
-	return nil
+	return err
 }
 
 // writeNew writes a file that only its owner may read, and none over another one.

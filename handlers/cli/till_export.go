@@ -31,7 +31,7 @@ func (c *tillExportCmd) Run(s *session) error {
 	return s.withFile(c.DB, func(db *store.DB) error {
 		receipts, totals := report.Receipts(s.ctx, db, period, func(name string) string { return name })
 		if c.XLSX == "" {
-			return spreadsheet.StreamCSV(s.program.Stdout, receipts)
+			return spreadsheet.StreamCSV(s.data(), receipts)
 		}
 		file, err := os.OpenFile(c.XLSX, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 		if err != nil {

@@ -11,8 +11,8 @@ import (
 	"unicode/utf8"
 )
 
-// Visible spells out characters that a terminal would obey instead of showing: control characters always, and for a
-// terminal also the marks that turn the direction of writing or hide characters.
+// Visible spells out characters that a terminal would obey instead of showing: control characters and the marks that
+// turn the direction of writing always, and for a terminal also those that hide.
 func Visible(s string, terminal bool) string {
 	if !strings.ContainsFunc(s, func(r rune) bool { return Hides(r, terminal) }) && utf8.ValidString(s) {
 		return s
@@ -34,7 +34,7 @@ func Visible(s string, terminal bool) string {
 
 // Hides reports whether Visible spells r out.
 func Hides(r rune, terminal bool) bool {
-	if unicode.IsControl(r) || r == '\u2028' || r == '\u2029' {
+	if unicode.IsControl(r) || r == '\u2028' || r == '\u2029' || turns(r) {
 		return true
 	}
 	return terminal && unicode.In(r, unicode.Cf, unicode.Co, unicode.Cs)
