@@ -20,6 +20,7 @@ func (t *Target) Lookup(ctx context.Context, o store.Outgoing) store.Finding {
 		q, err = d.LookupPage(o, f.Next)
 		f = t.lookAt(ctx, o, q, err)
 	}
+	f.Detail = t.veil(f.Detail)
 	return f
 }
 

@@ -14,7 +14,16 @@ func (t *Target) Send(ctx context.Context, l store.Letter) store.Reply {
 	if r.Evidence != store.Happened && r.Evidence != store.Accepted {
 		t.startAfresh()
 	}
+	r.Detail = t.veil(r.Detail)
 	return r
+}
+
+// veil takes the secret paths of the target's addresses out of a text, since answers repeat them.
+func (t *Target) veil(text string) string {
+	if t.conf.LookupURL != "" {
+		text = store.Veil(t.conf.Name, t.conf.LookupURL, text)
+	}
+	return store.Veil(t.conf.Name, t.conf.URL, text)
 }
 
 func (t *Target) send(ctx context.Context, l store.Letter) store.Reply {

@@ -12,6 +12,14 @@ import (
 // Try makes one read-only request, the dialect's trial or else a lookup of a key that no ticket has, and says what its
 // answer shows. The error says what is wrong with the address or the credential.
 func (t *Target) Try(ctx context.Context) (string, error) {
+	shows, err := t.try(ctx)
+	if err != nil && t.veil(err.Error()) != err.Error() {
+		err = errors.New(t.veil(err.Error()))
+	}
+	return shows, err
+}
+
+func (t *Target) try(ctx context.Context) (string, error) {
 	q, err := t.conf.Dialect.Trial()
 	madeUp := q.URL == ""
 	if err == nil && madeUp {

@@ -189,7 +189,7 @@ func (l *lane) logHalt(why store.Halt) {
 	}
 	switch why {
 	case store.HaltOtherAddress:
-		l.log.Error("another process was started with another address for this target; this one sends nothing there any more", "address", l.remote.Address)
+		l.log.Error("another process was started with another address for this target; this one sends nothing there any more", "address", l.veil(l.remote.Address))
 	case store.HaltNotReal:
 		l.log.Error("this target was made local; its effects are simulated in this file from now on")
 	}
@@ -212,3 +212,6 @@ func (l *lane) takeWorkers(ctx context.Context, limit int) (n int) {
 	}
 	return n
 }
+
+// veil is a text for the log, without the secret path of the target's address.
+func (l *lane) veil(text string) string { return store.Veil(l.remote.Name, l.remote.Address, text) }

@@ -74,7 +74,7 @@ func (l *lane) readList(ctx context.Context, j *job) (e end, over bool, err erro
 func (l *lane) warnOfList(j *job, list store.Listing) {
 	if _, warned := l.listWarnings.LoadOrStore(list.Status, true); !warned {
 		l.log.Warn("the list of a payment's refunds can't be used; refunds go on without it, so one that was made by hand may be paid again",
-			"order_id", j.ticket.AggregateID, "why", list.Unusable)
+			"order_id", j.ticket.AggregateID, "why", l.veil(list.Unusable))
 	}
 }
 

@@ -57,7 +57,7 @@ func (l *lane) logReach(r store.Reach, why string) {
 	switch {
 	case !r.Changed:
 	case r.Offline:
-		l.log.Warn("target is offline; tickets wait and nothing is charged", "why", why)
+		l.log.Warn("target is offline; tickets wait and nothing is charged", "why", l.veil(why))
 	default:
 		l.log.Info("target is back")
 	}

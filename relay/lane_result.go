@@ -86,7 +86,7 @@ func (l *lane) settleUnprepared(j *job, reply store.Reply, interrupted, mayCharg
 // logTarget logs a committed change of the target's state.
 func (l *lane) logTarget(v verdict) {
 	if v.pause != "" {
-		l.log.Error("target is paused; its tickets wait until it lets us in", "why", v.pause)
+		l.log.Error("target is paused; its tickets wait until it lets us in", "why", l.veil(v.pause))
 	}
 	if v.hold > 0 {
 		l.log.Warn("target asked to be left alone", "for", v.hold)

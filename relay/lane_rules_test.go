@@ -130,7 +130,7 @@ func TestRemoteSuccess(t *testing.T) {
 	if err != nil || len(a.Rows) != 1 || a.Rows[0][0] != "remote" || a.Rows[0][1] != "test" {
 		t.Errorf("ledger %v, %v", a.Rows, err)
 	}
-	if target(t, db).Proven != gatewayAddress {
+	if target(t, db).Proven != "https://gateway.example/…" {
 		t.Errorf("the address was not noted as one that answers: %+v", target(t, db))
 	}
 }

@@ -288,7 +288,7 @@ func (l *lane) report(j job, e end, err error, began time.Time) (sum Tally) {
 	attrs := []slog.Attr{slog.Int64("id", j.ticket.ID), slog.String("order_id", j.ticket.AggregateID), slog.String("effect", j.ticket.EffectType),
 		slog.String("key", j.ticket.Key), slog.Int64("attempt", j.ticket.Attempts), slog.String("outcome", e.outcome), slog.Duration("took", time.Since(began))}
 	if e.detail != "" {
-		attrs = append(attrs, slog.String("detail", e.detail))
+		attrs = append(attrs, slog.String("detail", l.veil(e.detail)))
 	}
 	if err != nil {
 		level = slog.LevelError

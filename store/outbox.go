@@ -170,8 +170,11 @@ func TicketSubject(id int64) string { return outbox.TicketSubject(id) }
 // IsRowFault reports whether err may be the fault of single rows or pages, so that other tickets can still be written.
 func IsRowFault(err error) bool { return outbox.IsRowFault(err) }
 
-// Address is how an address is kept and shown: without its query, which may hold a secret, but telling two queries apart.
+// Address is how an address is kept: without its query, which may hold a secret, but telling two queries apart.
 func Address(raw string) string { return outbox.Address(raw) }
+
+// Veil takes the secret path of an effect's address out of a text: see [outbox.Veil].
+func Veil(effect, address, text string) string { return outbox.Veil(effect, address, text) }
 
 // MissingAddresses lists the known targets that have an address in the file and none among addresses.
 func MissingAddresses(known []Target, addresses []TargetAddress) (missing []string) {

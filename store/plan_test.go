@@ -131,7 +131,7 @@ func plans() []struct{ name, text, want string } {
 			" | CORRELATED SCALAR SUBQUERY 5 | SEARCH e USING COVERING INDEX sqlite_autoindex_events_1 (event_id=?) | USE TEMP B-TREE FOR GROUP BY"},
 		{"differing", sqlText("shop.sqlDifferingPage"), "SEARCH events USING INDEX events_differing (seq<?)"},
 		{"differing events", shop.SQLDifferingCount, "SCAN events USING INDEX events_differing"},
-		{"operator log", sqlText("outbox.sqlActsPage"), "SEARCH operator_log USING INTEGER PRIMARY KEY (rowid<?)"},
+		{"operator log", sqlText("outbox.sqlActsPage"), "SEARCH operator_log USING INTEGER PRIMARY KEY (rowid<?) | CORRELATED SCALAR SUBQUERY 1 | SEARCH targets USING PRIMARY KEY (name=?)"},
 		{"a ticket by its key", sqlText("views.sqlKeyTicket"), "SEARCH outbox USING COVERING INDEX sqlite_autoindex_outbox_1 (idempotency_key=?)"},
 		{"an order by a key", sqlText("views.sqlKeyOrder"), "COMPOUND QUERY | LEFT-MOST SUBQUERY | SEARCH ledger USING PRIMARY KEY (effect_key=?) | UNION ALL | SEARCH external_effects_log USING INDEX external_effects_log_key (effect_key=?)"},
 		{"done of a type", sqlText("outbox.sqlDoneOf"), "SCAN ticket_counts"},

@@ -49,8 +49,7 @@ func shownValue(f *kong.Flag) string {
 	return withoutSecret(f.Name, value)
 }
 
-// withoutSecret shortens an address by the parts that may hold a password or a token in it. That of a chat's webhook is
-// secret in its path.
+// withoutSecret shortens an address by the parts that may hold a password or a token in it.
 func withoutSecret(flag, value string) string {
 	if store.IsURL(value) {
 		return store.Redact(value)
@@ -63,11 +62,12 @@ func withoutSecret(flag, value string) string {
 		return value
 	}
 	short := u.Scheme + "://" + u.Host
-	if flag == "alert-url" {
-		return short + "/…"
-	}
 	short += strings.NewReplacer("%7B", "{", "%7D", "}").Replace(u.EscapedPath()) // placeholders
-	if u.RawQuery != "" {
+	effect, _, _ := strings.Cut(flag, "-")
+	if effect == "credit" || effect == "classify" || !strings.HasSuffix(flag, "-url") { // an API, as a gateway has one
+		effect = store.LedgerRefund
+	}
+	if short = store.Veil(effect, short, short); u.RawQuery != "" {
 		short += "?…"
 	}
 	return short

@@ -207,9 +207,10 @@ func (f *Form) Refill(inputs url.Values) {
 	}
 }
 
-// holdsSecret reports whether a value is an address with a password or a query, or a chat's, whose path is its secret.
+// holdsSecret reports whether a value is an address with a password or a query, or one whose path is its secret.
 func holdsSecret(kind, key, value string) bool {
-	return strings.HasSuffix(key, "url") && (kind == Alert || strings.ContainsAny(keyQuery.ReplaceAllString(value, ""), "?@#"))
+	return strings.HasSuffix(key, "url") && (kind == Alert || kind != Source && store.Veil(kind, value, value) != value ||
+		strings.ContainsAny(keyQuery.ReplaceAllString(value, ""), "?@#"))
 }
 
 // keyQuery is a query that only carries a placeholder.

@@ -67,7 +67,7 @@ func (s Scope) halt(all map[string]Target, now int64) (why Halt, probe bool) {
 	switch {
 	case !t.Real() || !family.Real():
 		return HaltNotReal, false
-	case t.Address != s.address:
+	case !t.IsAt(s.address):
 		return HaltOtherAddress, false
 	case family.pausedByOperator():
 		return HaltPaused, false

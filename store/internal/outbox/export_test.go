@@ -33,3 +33,5 @@ func (t Target) Credential() []byte         { return t.credential }
 func (c *RailCheck) Harmless() int64        { return c.harmless }
 func (db *DB) FloorsChecked() *atomic.Int64 { return &db.floorsChecked }
 func (db *DB) Unground()                    { db.grounded.Store(nil) }
+
+func RealAt(address string) Target { return Target{Mode: "real", url: address} }

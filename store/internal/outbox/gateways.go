@@ -16,6 +16,8 @@ func Family(target string) string {
 	return family
 }
 
+const targetRemoved = "target removed"
+
 // SeveralGateways is the address of a family that has no lane of its own.
 const SeveralGateways = "several gateways"
 
@@ -96,7 +98,7 @@ func (tx *Tx) forgetGateways(known []Target, given []TargetAddress, who string) 
 				return err
 			}
 		}
-		if err := tx.Log(who, "target removed", t.Name, t.Address); err != nil {
+		if err := tx.Log(who, targetRemoved, t.Name, t.Address); err != nil {
 			return err
 		}
 	}

@@ -81,7 +81,7 @@ func TestAcceptedKeepsItsFirstTime(t *testing.T) {
 
 // A gateway is halted with its family.
 func TestHaltOfAGateway(t *testing.T) {
-	operator, up := "operator", outbox.Target{Mode: "real", Address: gate}
+	operator, up := "operator", outbox.RealAt(gate)
 	for _, c := range []struct {
 		family, gateway outbox.Target
 		want            outbox.Halt

@@ -3,6 +3,7 @@ package outbox
 import (
 	"fmt"
 	"math"
+	"strings"
 
 	"comanda/store/internal/engine"
 )
@@ -19,11 +20,19 @@ type OperatorAct struct {
 }
 
 // ActColumns are those that ScanAct reads.
-const ActColumns = `id, seq, at, who, action, subject, detail`
+const ActColumns = `id, seq, at, who, action, subject, detail, coalesce((SELECT url FROM targets WHERE name = subject), '')`
 
 // ScanAct reads a row of ActColumns.
 func ScanAct(scan func(...any) error, a *OperatorAct) error {
-	return scan(&a.ID, &a.Seq, &a.At, &a.Who, &a.Action, &a.Subject, &a.Detail)
+	var address string
+	err := scan(&a.ID, &a.Seq, &a.At, &a.Who, &a.Action, &a.Subject, &a.Detail, &address)
+	if a.Action == TargetIsReal || a.Action == targetRemoved {
+		address = a.Detail
+	}
+	if strings.HasPrefix(a.Action, "target ") {
+		a.Detail = Veil(a.Subject, address, a.Detail)
+	}
+	return err
 }
 
 // By operator_log_subject. $2 is the prefix of the actions: a customer or a target may be called like the order.

@@ -48,7 +48,7 @@ func (tx *Tx) Past(t Ticket, target, address string) (p Past, err error) {
 	if err != nil {
 		return p, err
 	}
-	p.Proven = known.Proven != "" && known.Proven == address
+	p.Proven = known.provenURL != "" && known.provenURL == address
 	var seq int64
 	var refused bool
 	var accepted *int64
@@ -61,7 +61,7 @@ func (tx *Tx) Past(t Ticket, target, address string) (p Past, err error) {
 	if accepted != nil { // a clock that was set back must not keep a person waiting for ever
 		p.Accepted, p.AcceptedMS = true, max(tx.now-*accepted, *accepted-tx.now)
 	}
-	if err = tx.sumUnknown(&p, t.ID, address); err == nil {
+	if err = tx.sumUnknown(&p, t.ID, target, address); err == nil {
 		err = tx.addPresumed(&p, t.ID, target, address)
 	}
 	return p, err
@@ -80,7 +80,7 @@ type unknownSend struct {
 }
 
 // sumUnknown adds the unknown sends to p. The oldest began the key's life, so its age alone counts.
-func (tx *Tx) sumUnknown(p *Past, ticket int64, address string) error {
+func (tx *Tx) sumUnknown(p *Past, ticket int64, target, address string) error {
 	return tx.sql.Each(sqlUnknown, []any{ticket}, func(scan func(...any) error) error {
 		var u unknownSend
 		err := scan(&u.address, &u.boot, &u.bootMS, &u.wall, &u.synchronised, &u.ended, &u.endMS, &u.keyTTL, &u.timeout,
@@ -93,7 +93,7 @@ func (tx *Tx) sumUnknown(p *Past, ticket int64, address string) error {
 		}
 		p.KeyTTL, p.LastMS = min(p.KeyTTL, u.keyTTL), min(p.LastMS, last)
 		if u.address != address {
-			p.Elsewhere = u.address
+			p.Elsewhere = Veil(target, u.address, u.address)
 		}
 		if u.doubtful && p.LastAnswer != "" {
 			p.Doubtful = p.LastAnswer

@@ -117,7 +117,7 @@ func (tx *Tx) addPresumed(p *Past, ticket int64, target, address string) (err er
 		p.Doubtful = RenamedSince
 	}
 	if u.address != "" && u.address != address {
-		p.Elsewhere = u.address
+		p.Elsewhere = Veil(target, u.address, u.address)
 	}
 	return nil
 }

@@ -3,9 +3,7 @@ package outbox
 import (
 	"bytes"
 	"crypto/sha256"
-	"fmt"
 	"maps"
-	"net/url"
 	"slices"
 
 	"comanda/store/internal/engine"
@@ -14,9 +12,9 @@ import (
 // Target is where the effects of one key prefix go, as the file knows it.
 type Target struct {
 	Name         string  `json:"name"`
-	Mode         string  `json:"mode"` // "lab": a row in this file; "real": a request to an address
-	Address      string  `json:"address"`
-	Paused       *string `json:"paused"` // "operator" or "answer"; nil when it is not
+	Mode         string  `json:"mode"`    // "lab": a row in this file; "real": a request to an address
+	Address      string  `json:"address"` // without a secret path: see Veil, and compare with IsAt
+	Paused       *string `json:"paused"`  // "operator" or "answer"; nil when it is not
 	PausedAt     *int64  `json:"paused_at"`
 	PausedWhy    string  `json:"paused_why"`
 	ProbeAt      int64   `json:"probe_at"`   // when one ticket may try a target that is offline, or that an answer has paused
@@ -24,6 +22,7 @@ type Target struct {
 	OfflineSince *int64  `json:"offline_since"`
 	Proven       string  `json:"proven"` // the address that has answered 2xx
 
+	url, provenURL          string // as they are kept
 	credential              []byte
 	missed, risked          int64
 	reachedSeq, admittedSeq int64
@@ -33,6 +32,9 @@ type Target struct {
 
 // Real reports whether this file sends the target's effects out for real.
 func (t Target) Real() bool { return t.Mode == "real" }
+
+// IsAt reports whether the target has an address, which is given as [Address] makes it.
+func (t Target) IsAt(address string) bool { return t.url == address }
 
 // State is one word for how the target fares: "paused", "offline", "held" or "up".
 func (t Target) State(now int64) string {
@@ -52,24 +54,13 @@ func (t Target) held(now int64) bool {
 	return now < t.HoldUntil && t.HoldUntil <= now+LongestWait.Milliseconds()
 }
 
-// Address is how an address is kept and shown: without its query, which may hold a secret, but telling
-// two queries apart.
-func Address(raw string) string {
-	u, err := url.Parse(raw)
-	if err != nil || u.RawQuery == "" {
-		return raw
-	}
-	sum := sha256.Sum256([]byte(u.RawQuery))
-	u.RawQuery = ""
-	return fmt.Sprintf("%s?…%x", u, sum[:4])
-}
-
 const targetColumns = `name, mode, url, paused, paused_at, paused_why, probe_at, hold_until, offline_since, proven_url, paused_credential,
 	missed, risked, reached_seq, admitted_seq, held_since`
 
 func scanTarget(scan func(...any) error, t *Target) error {
-	err := scan(&t.Name, &t.Mode, &t.Address, &t.Paused, &t.PausedAt, &t.PausedWhy, &t.ProbeAt, &t.HoldUntil, &t.OfflineSince, &t.Proven, &t.credential,
+	err := scan(&t.Name, &t.Mode, &t.url, &t.Paused, &t.PausedAt, &t.PausedWhy, &t.ProbeAt, &t.HoldUntil, &t.OfflineSince, &t.provenURL, &t.credential,
 		&t.missed, &t.risked, &t.reachedSeq, &t.admittedSeq, &t.heldSince)
+	t.Address, t.Proven, t.PausedWhy = Veil(t.Name, t.url, t.url), Veil(t.Name, t.provenURL, t.provenURL), Veil(t.Name, t.url, t.PausedWhy)
 	// An impossible row is read the safe way: nothing is simulated, and a pause stands.
 	if t.Mode != "lab" {
 		t.Mode = "real"

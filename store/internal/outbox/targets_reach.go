@@ -154,7 +154,7 @@ const sqlProven = `UPDATE targets SET proven_url = $2 WHERE name = $1 AND proven
 // ProveAddress notes that an address has answered 2xx.
 func (tx *Tx) ProveAddress(name, address string) error {
 	t, err := tx.Target(name)
-	if err != nil || t.Proven == address {
+	if err != nil || t.provenURL == address {
 		return err
 	}
 	_, err = tx.sql.Exec(sqlProven, name, address)

@@ -1,6 +1,7 @@
 package outbox
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 
@@ -36,13 +37,16 @@ type Ticket struct {
 
 // TicketColumns are those that ScanTicket reads.
 const TicketColumns = `id, aggregate_id, effect_type, coalesce(payload, ''), idempotency_key, status, attempts, created_at, processed_at,
-	due_at, claim_token, lease_holder, lease_ms, claimed_at, failures, crashes, detail, wire_key, lookups, accepted_at, seq, claimed_seq, ended_seq`
+	due_at, claim_token, lease_holder, lease_ms, claimed_at, failures, crashes, detail, wire_key, lookups, accepted_at, seq, claimed_seq, ended_seq, ` + FrozenFor
 
 // ScanTicket reads a row of TicketColumns.
 func ScanTicket(scan func(...any) error, t *Ticket) error {
-	return scan(&t.ID, &t.AggregateID, &t.EffectType, &t.Payload, &t.Key, &t.Status, &t.Attempts, &t.CreatedAt, &t.ProcessedAt,
+	var address string
+	err := scan(&t.ID, &t.AggregateID, &t.EffectType, &t.Payload, &t.Key, &t.Status, &t.Attempts, &t.CreatedAt, &t.ProcessedAt,
 		&t.DueAt, &t.ClaimToken, &t.LeaseHolder, &t.LeaseMS, &t.ClaimedAt, &t.Failures, &t.Crashes, &t.Detail,
-		&t.WireKey, &t.Lookups, &t.AcceptedAt, &t.Seq, &t.ClaimedSeq, &t.EndedSeq)
+		&t.WireKey, &t.Lookups, &t.AcceptedAt, &t.Seq, &t.ClaimedSeq, &t.EndedSeq, &address)
+	t.Detail = Veil(t.EffectType, address, t.Detail)
+	return err
 }
 
 // TicketFilter chooses tickets; an empty field chooses all.
@@ -179,8 +183,10 @@ const AttemptColumns = `id, ticket_id, number, kind, claim_token, target, addres
 
 // ScanAttempt reads a row of AttemptColumns.
 func ScanAttempt(scan func(...any) error, a *Attempt) error {
-	return scan(&a.ID, &a.TicketID, &a.Number, &a.Kind, &a.ClaimToken, &a.Target, &a.Address, &a.BegunAt, &a.EndedAt, &a.Outcome,
+	err := scan(&a.ID, &a.TicketID, &a.Number, &a.Kind, &a.ClaimToken, &a.Target, &a.Address, &a.BegunAt, &a.EndedAt, &a.Outcome,
 		&a.HTTPStatus, &a.Receipt, &a.Detail, &a.Seq, &a.EndedSeq, &a.ClosedSeq)
+	a.Address, a.Detail = Veil(a.Target, a.Address, a.Address), Veil(cmp.Or(a.Target, LedgerRefund), a.Address, a.Detail) // a claim names no target
+	return err
 }
 
 const sqlAttempts = `SELECT ` + AttemptColumns + ` FROM attempts WHERE ticket_id = $1 ORDER BY id`

@@ -61,10 +61,10 @@ func (tx *Tx) placesOf(orderID string) (at stockPlaces, err error) {
 		switch {
 		case !t.Real() || t.Address == "":
 		case t.Name == outbox.LedgerInventory:
-			at.lines, at.otherLines = t.Address == s.Inventory, t.Address != s.Inventory
+			at.lines, at.otherLines = t.IsAt(s.Inventory), !t.IsAt(s.Inventory)
 		case t.Name == outbox.LedgerRelease:
-			at.releases, at.otherRelease = t.Address == s.Release, t.Address != s.Release
-		case outbox.Family(t.Name) == outbox.LedgerRefund && t.Address == s.Refund:
+			at.releases, at.otherRelease = t.IsAt(s.Release), !t.IsAt(s.Release)
+		case outbox.Family(t.Name) == outbox.LedgerRefund && t.IsAt(s.Refund):
 			at.refunds = true
 		}
 	}

@@ -37,7 +37,7 @@ func (t OpenTicket) Stopped() bool { return t.stopped }
 const MostOpen = 1000
 
 const (
-	openColumns = `id, status, effect_type, aggregate_id, coalesce(o.customer_id, ''), coalesce(payload, ''), created_at, coalesce(o.compensating, 0), `
+	openColumns = `id, status, effect_type, aggregate_id, coalesce(o.customer_id, ''), coalesce(payload, ''), created_at, coalesce(o.compensating, 0), ` + outbox.FrozenFor + `, `
 	openRows    = ` FROM outbox LEFT JOIN orders AS o ON o.order_id = aggregate_id WHERE `
 	isAsked     = `EXISTS (SELECT 1 FROM questions WHERE order_id = aggregate_id)`
 
@@ -120,7 +120,9 @@ func (tx *Tx) WaitingTickets() (all []OpenTicket, err error) {
 func (tx *Tx) appendOpen(all []OpenTicket, text string, args ...any) ([]OpenTicket, error) {
 	some, err := engine.Collect(tx.sql, text, append([]any{MostOpen + 1}, args...), func(scan func(...any) error, t *OpenTicket) error {
 		var compensating int64
-		err := scan(&t.ID, &t.Status, &t.EffectType, &t.OrderID, &t.Customer, &t.Payload, &t.CreatedAt, &compensating, &t.Detail, &t.InDoubt, &t.Happened, &t.Asked, &t.Outside)
+		var address string
+		err := scan(&t.ID, &t.Status, &t.EffectType, &t.OrderID, &t.Customer, &t.Payload, &t.CreatedAt, &compensating, &address, &t.Detail, &t.InDoubt, &t.Happened, &t.Asked, &t.Outside)
+		t.Detail = outbox.Veil(t.EffectType, address, t.Detail)
 		t.TakenBack = compensating == 1 && t.EffectType == outbox.TicketInventorySync
 		return err
 	})

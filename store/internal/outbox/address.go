@@ -1,0 +1,89 @@
+package outbox
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// The rows keep an address with its path, because letters go there and attempts are compared by it. Every scan of a
+// target, a ticket, an attempt or an act takes a secret path out, so that no higher layer has one to show.
+
+// Address is how an address is kept: without its query, which may hold a secret, but telling two queries apart.
+func Address(raw string) string {
+	u, err := url.Parse(raw)
+	if err != nil || u.RawQuery == "" {
+		return raw
+	}
+	sum := sha256.Sum256([]byte(u.RawQuery))
+	u.RawQuery = ""
+	return fmt.Sprintf("%s?…%x", u, sum[:4])
+}
+
+// FrozenFor is the address for which a ticket with a detail was last frozen, or ”.
+const FrozenFor = `CASE WHEN detail <> '' AND json_valid(wire_head) THEN coalesce(json_extract(wire_head, '$.for'), '') ELSE '' END`
+
+var (
+	pathInText = regexp.MustCompile(`(https?://[^\s/?"<>]+|\B)(/[^\s?"<>()]*[^\s?"<>()'.,:;])`)
+	// Words, versions, dates and placeholders, as the paths of vendors' APIs have them.
+	plainSegment = regexp.MustCompile(`^(|[a-z]{1,15}([-_.][a-z]{1,15})*|v?\d{1,3}(\.\d)?|\d{4}(-\d\d){1,2}|(\{|%7B)[\w.]+(\}|%7D)(\.json)?)$`)
+
+	// The targets that may be a vendor's API, and the types of their tickets.
+	vendorsEffects = []string{LedgerRefund, LedgerInventory, LedgerRelease, Centre, TicketIssueRefund, TicketPartRefund, TicketInventorySync, TicketInventoryRelease}
+)
+
+// IsOwnEffect reports whether a target's name or a ticket's type is that of an effect that a shop has added.
+func IsOwnEffect(effect string) bool { return !slices.Contains(vendorsEffects, Family(effect)) }
+
+// shortestSecret is how long a segment of a path must be to be looked for on its own. Shorter ones would blank out numbers.
+const shortestSecret = 8
+
+// Veil writes /… for the secret paths in a text about an effect: in the effect's address, in others at its host, and where
+// an answer repeats the path. effect is a target's name or a ticket's type, and address is "" if it is not known.
+//
+// The path of a shop's own effect is always secret, since that of a chat or a workflow is its only key. That of a refund or a
+// warehouse is secret if it names a hook, or has more than plain words.
+func Veil(effect, address, text string) string {
+	if text == "" {
+		return ""
+	}
+	own := IsOwnEffect(effect)
+	origin, path := splitAddress(address)
+	secret := isSecret(own, path)
+	if secret && origin != "" {
+		text = strings.ReplaceAll(text, origin+path, origin+"/…")
+	}
+	text = pathInText.ReplaceAllStringFunc(text, func(found string) string {
+		at, p := splitAddress(found)
+		repeats := secret && (strings.HasPrefix(p, path) || strings.HasPrefix(path, strings.TrimSuffix(p, "…")))
+		if repeats || at != "" && (own || origin == "" || at == origin) && isSecret(own, p) {
+			return at + "/…"
+		}
+		return found
+	})
+	for segment := range strings.SplitSeq(path, "/") {
+		if secret && len(segment) >= shortestSecret && !plainSegment.MatchString(segment) {
+			text = strings.ReplaceAll(text, segment, "…")
+		}
+	}
+	return text
+}
+
+// splitAddress returns an address's scheme with its host, and its path, as they are written.
+func splitAddress(address string) (origin, path string) {
+	address, _, _ = strings.Cut(address, "?")
+	scheme, rest, whole := strings.Cut(address, "://")
+	if !whole || strings.HasPrefix(address, "/") {
+		return "", address[strings.IndexByte(address+"/", '/'):]
+	}
+	host, _, _ := strings.Cut(rest, "/")
+	return scheme + "://" + host, rest[len(host):]
+}
+
+func isSecret(own bool, path string) bool {
+	return len(path) > 1 && (own || strings.Contains(path, "hook") ||
+		slices.ContainsFunc(strings.Split(path, "/"), func(segment string) bool { return !plainSegment.MatchString(segment) }))
+}
