@@ -162,6 +162,30 @@ func TestAForgottenNameDoesNotComeBack(t *testing.T) {
 	r.holdsNo("quiroga", "ximena", "shop/751")
 }
 
+func TestAGuestIsForgottenByEmailForGood(t *testing.T) {
+	testrun.Slow(t, "rewrites the file")
+	r := newRig(t, func(o *Options) {
+		o.Sources = []*inbox.Source{shopSource(t, func(c *source.Config) {
+			c.Map = `if .ended then gone(.id; "cancelled") else { order_id: .id, customer_id: null, amount: "9.00", currency: "USD", customer_name: .name,
+				paid_at: "2001-01-01T00:00:00Z", line_items: [{sku: "c", quantity: "1"}] } end`
+		})}
+	})
+	if err := r.srv.Inbox().Start(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	const hers = `{"id":1,"name":"Ana Quiroga","mail":"Ana@mail.example"`
+	r.deliver(hers+`}`, `{"id":2,"mail":"susana@mail.example"}`)
+	r.do("POST", "/api/orders/decide", `{"orders":["shop/1"],"choice":"nothing"}`, "Content-Type", "application/json").wants(200)
+	if got, err := r.db.Forget(t.Context(), "ana@mail.example", "test", receipt.Seal); err != nil || got != (store.ForgetReport{Orders: 1}) {
+		t.Fatalf("forgotten: %+v (%v)", got, err)
+	}
+	r.deliver(hers+`,"changed":true}`, hers+`,"ended":true}`)
+	if bodies, messages := r.count(`SELECT count(*) FROM delivery_bodies`), r.count(`SELECT count(*) FROM deliveries WHERE order_id = 'shop/1'`); bodies != 1 || messages != 3 {
+		t.Errorf("%d bodies are kept, and %d messages are hers", bodies, messages)
+	}
+	r.holdsNo("quiroga", "guest-1")
+}
+
 func TestAReturnProposesItsAmount(t *testing.T) {
 	r := newNamingShop(t)
 	r.deliver(named(1, "", "", mugs), named(2, "", "", strings.Replace(mugs, "135.00", "115.00", 1)), named(3, "", "", mugs),

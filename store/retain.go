@@ -4,10 +4,12 @@ import "comanda/store/internal/retain"
 
 // The types of package retain. They are documented there.
 type (
+	Erasure      = retain.Erasure
 	ForgetReport = retain.ForgetReport
 	Horizon      = retain.Horizon
 	PruneReport  = retain.PruneReport
 	Pruning      = retain.Pruning
+	Remnant      = retain.Remnant
 	Retention    = retain.Retention
 	Seal         = retain.Seal
 	TaskRun      = retain.TaskRun

@@ -15,7 +15,8 @@ import (
 var layer = &outboxtest.Layer[*DB]{Opener: Open}
 
 func TestMain(m *testing.M) {
-	os.Exit(outboxtest.Parts{"open": childOpen, "arrive": childArrive, "modes": childModes, "put": childPut, "count": childCount, "fuse": childFUSE}.Run(m))
+	os.Exit(outboxtest.Parts{"open": childOpen, "arrive": childArrive, "modes": childModes, "put": childPut, "count": childCount, "fuse": childFUSE,
+		"forget": childForget}.Run(m))
 }
 
 func (tx *Tx) sql() *engine.Tx { return outbox.SQL(tx.outboxTx) }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 
 	"comanda/handlers/receipt"
 	"comanda/store"
@@ -107,42 +106,4 @@ func unfinished(err error) error {
 // Deprecated: an appliance of package app runs it.
 func PruneNightly(db *store.DB) func(context.Context) (string, error) {
 	return func(ctx context.Context) (string, error) { return db.PruneNightly(ctx, receipt.Seal) }
-}
-
-type forgetCmd struct {
-	Customer string `arg:"" help:"The customer's id; that of a connected shop begins with its source, as in shop/207."`
-	fileFlag
-	jsonFlag
-}
-
-// Run removes one customer's personal data.
-func (c *forgetCmd) Run(s *session) error {
-	if c.Customer == "" || c.Customer == store.Forgotten {
-		return Usage(errors.New("name a customer's id, as `comanda order show` prints it"))
-	}
-	return s.withFile(c.DB, func(db *store.DB) error {
-		r, err := db.Forget(s.ctx, c.Customer, who(), receipt.Seal)
-		if err != nil {
-			return unfinished(err)
-		}
-		answer := struct {
-			store.ForgetReport
-			EarlierFiles []string `json:"earlier_files"`
-		}{r, append([]string{}, db.EarlierFiles()...)}
-		elsewhere := "logs and earlier backups may still hold this customer"
-		if kept := db.BeyondErasing(); kept != "" {
-			elsewhere += "; so may " + kept
-		}
-		if len(answer.EarlierFiles) > 0 {
-			elsewhere += "; so may these files, until you delete them (`comanda help forget` says when): " + strings.Join(answer.EarlierFiles, ", ")
-		}
-		if r == (store.ForgetReport{}) {
-			return fmt.Errorf("there is no customer %s in %s, or no longer: check --db, and the id, which for a shop's customer begins with its source, as in shop/207 (`comanda order find` shows it); %s", c.Customer, store.Redact(c.DB), elsewhere)
-		}
-		text := fmt.Sprintf("forgotten: orders %d, other messages %d, refused bodies %d, credit limits %d", r.Orders, r.Deliveries, r.Refused, r.Limits)
-		if r.Name || r.Entries > 0 {
-			text += fmt.Sprintf(", account entries %d, and any name", r.Entries)
-		}
-		return s.told(c.JSON, answer, text, func(row func(...string)) { row(elsewhere) })
-	})
 }

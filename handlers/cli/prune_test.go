@@ -36,6 +36,8 @@ func TestPruneForgetAndReplayCommands(t *testing.T) {
 		{"credit set CUS-7 21.00 MXN", 0, ""},
 		{"replay --all --since 1d", 0, "today its goods would be reserved"},
 		{"forget CUS-7", 0, "orders 1"},
+		{"credit set CUS-8 1.00 MXN", 0, ""},
+		{"forget CUS-8", 0, "on a stick"},
 		{"forget CUS-7", 1, "there is no customer"},
 		{"doctor", 0, ""},
 	} {

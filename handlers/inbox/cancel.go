@@ -26,6 +26,11 @@ func (r reading) cancel(tx *store.Tx) (err error) {
 	if len(sales) == 0 {
 		return tx.Book("", d.Source, report)
 	}
+	if slices.ContainsFunc(sales, isForgotten) {
+		if err := tx.DropBody(d.ID); err != nil {
+			return err
+		}
+	}
 	if sales[0].State == "" && d.PaymentID != "" && report.Ends == book.Released { // its order may yet come, under another id
 		if err := tx.Book("", d.Source, book.Report{Payments: report.Payments, AllBack: true}); err != nil {
 			return err

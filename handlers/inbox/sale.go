@@ -154,6 +154,9 @@ func (s *sale) decide(tx *store.Tx) error {
 		return err
 	}
 	standing, decided, err := tx.Order(s.Order.OrderID)
+	if standing.CustomerID == store.Forgotten || known && !decided && isForgotten(row) {
+		s.forgetCustomer()
+	}
 	switch {
 	case err != nil:
 		return err
@@ -270,7 +273,11 @@ func (s *sale) waitForUnread(tx *store.Tx) (waits bool, err error) {
 func (s *sale) settled(tx *store.Tx, state, reason string) (bool, error) {
 	d := s.delivery
 	d.State, d.Reason, d.OrderID, d.Asked, d.Buyer = state, reason, s.Order.OrderID, s.asked, s.Buyer.Name
-	return tx.SettleDelivery(d)
+	first, err := tx.SettleDelivery(d)
+	if err == nil && first && s.Order.CustomerID == store.Forgotten {
+		err = tx.DropBody(d.ID)
+	}
+	return first, err
 }
 
 // hold leaves the order to a person, with this delivery's version of it.

@@ -67,6 +67,11 @@ func (s *sale) changeOf(tx *store.Tx, row store.Sale, standing store.Order) (c c
 	return c, err
 }
 
+func isForgotten(row store.Sale) bool {
+	customer, _ := row.Customer()
+	return customer == store.Forgotten
+}
+
 // forgetCustomer takes the personal data out of a delivery whose order's customer was forgotten.
 func (s *sale) forgetCustomer() {
 	s.Order.CustomerID, s.Buyer, s.Order.Lines = store.Forgotten, mapping.Buyer{}, slices.Clone(s.Order.Lines)
@@ -180,9 +185,6 @@ func (s *sale) decidedBefore(tx *store.Tx, row store.Sale, standing store.Order)
 		return err
 	}
 	first, err := s.settled(tx, store.DeliveryKnown, c.reason())
-	if err == nil && first && standing.CustomerID == store.Forgotten {
-		err = tx.DropBody(s.delivery.ID)
-	}
 	if err != nil || !first {
 		return err
 	}

@@ -23,15 +23,13 @@ func (tx *Tx) DropAddresses(source string, before int64, limit int) (int, error)
 	return len(orders), err
 }
 
-// Without its handover, an order gives no further ticket and keeps no buyer. A line's name may be a person's.
-var sqlForgetHandover = []string{
-	`DELETE FROM handovers WHERE order_id = $1`,
-	`UPDATE outbox SET payload = json_remove(payload, '$.line_items') WHERE aggregate_id = $1 AND ` + shop.IsHandover + ` AND json_valid(payload)`,
-}
+// Without its handover, an order gives no further ticket and keeps no buyer.
+const sqlForgetHandover = `DELETE FROM handovers WHERE order_id = $1`
 
 func (tx *Tx) forgetHandover(orderID string) error {
 	if err := shop.DropDetails(tx.shopTx, orderID); err != nil {
 		return err
 	}
-	return tx.sql.ExecAll(sqlForgetHandover, orderID)
+	_, err := tx.sql.Exec(sqlForgetHandover, orderID)
+	return err
 }

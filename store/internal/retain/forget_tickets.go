@@ -1,0 +1,79 @@
+package retain
+
+import (
+	"encoding/json"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+
+	"comanda/store/internal/outbox"
+	"comanda/store/internal/shop"
+)
+
+const (
+	sqlTicketSlice = `SELECT max(n) FROM (SELECT id AS n FROM outbox WHERE id > $1 ORDER BY id LIMIT $2) AS slice`
+	// The tickets that name customer $3, or have that id as their subject. Those of the customer's own orders are found with them.
+	sqlTicketsOf = `SELECT id FROM (SELECT id, aggregate_id, payload AS doc, CAST($3 AS TEXT) AS wanted FROM outbox WHERE id > $1 AND id <= $2) AS t
+	WHERE CASE WHEN aggregate_id = wanted AND ` + notYetCleared + ` THEN TRUE
+		WHEN EXISTS (SELECT 1 FROM orders WHERE order_id = aggregate_id AND customer_id = wanted) THEN FALSE ELSE ` + namesWanted + ` END`
+	// An order may be called like a customer. A subject is sealed when its tickets are cleared.
+	notYetCleared = `NOT EXISTS (SELECT 1 FROM orders WHERE order_id = aggregate_id) AND NOT EXISTS (SELECT 1 FROM sales WHERE order_id = aggregate_id)
+		AND NOT EXISTS (SELECT 1 FROM pruned_orders WHERE order_id = aggregate_id AND seq > (SELECT seq FROM outbox WHERE id = t.id))`
+)
+
+// The statements for ticket $1.
+var sqlForgetTicket = []string{
+	`UPDATE outbox SET payload = (SELECT ` + impersonal + ` FROM (SELECT payload AS doc) AS one),
+		detail = CASE WHEN detail IN ('` + outbox.WithdrawnDetail + `', '` + outbox.UndoneDetail + `', '` + outbox.ReplacedDetail + `', '` + outbox.CancelledDetail + `') THEN detail ELSE '' END WHERE id = $1`,
+	`UPDATE attempts SET detail = '' WHERE ticket_id = $1`,
+	`UPDATE retired_keys SET wire_body = NULL WHERE ticket_id = $1`,
+	`UPDATE operator_log SET detail = '` + shop.Forgotten + `' || CASE WHEN ` + saysSendAgain + ` THEN ' (send again)' ELSE '' END
+		WHERE action LIKE 'ticket %' AND subject = (SELECT 'ticket ' || id FROM outbox WHERE id = $1)`,
+	`UPDATE pruned_tickets SET refund = (SELECT payload FROM outbox WHERE id = $1)
+		WHERE order_id = (SELECT aggregate_id FROM outbox WHERE id = $1) AND ticket_id = $1 AND refund IS NOT NULL`,
+}
+
+// Other programs put into a payload whatever their effect needs. So a ticket of the shop's own effect keeps only the members
+// that comanda knows, and a refund or a movement of stock, whose members count in the books, loses those that sound personal.
+var (
+	knownMembers   = []string{"order_id", "customer_id", "refs", "amount", "currency", "sku", "quantity", "moment", "version", "cause", "how", "receipt"}
+	personalMember = regexp.MustCompile(`(?i)mail|name|phone|address|buyer|payer|shopper|note|^to$|^customer(id)?$`)
+)
+
+const sqlSetPayload = `UPDATE outbox SET payload = $2 WHERE id = $1`
+
+// forgetTicket clears a finished ticket, whose frozen request is gone already.
+func (tx *Tx) forgetTicket(t outbox.Ticket) error {
+	var members map[string]json.RawMessage
+	_ = json.Unmarshal([]byte(t.Payload), &members) // sqlForgetTicket empties what is no JSON
+	had := len(members)
+	maps.DeleteFunc(members, func(name string, _ json.RawMessage) bool {
+		return personalMember.MatchString(name) || outbox.IsOwnEffect(t.EffectType) && !slices.Contains(knownMembers, name)
+	})
+	if len(members) < had {
+		text, _ := json.Marshal(members) // they were read from JSON
+		if _, err := tx.sql.Exec(sqlSetPayload, t.ID, string(text)); err != nil {
+			return err
+		}
+	}
+	return tx.sql.ExecAll(sqlForgetTicket, t.ID)
+}
+
+// forgetLooseTicket clears a ticket that names the customer and belongs to none of their orders. Its subject is sealed as
+// a pruned order is, and the subject's other tickets stay whole.
+func (tx *Tx) forgetLooseTicket(id string, seal Seal, checkOnly bool) error {
+	n, _ := strconv.ParseInt(id, 10, 64) // a rowid
+	t, err := tx.Ticket(n)
+	if err != nil {
+		return err
+	}
+	_, sum, err := tx.closedStory(t.AggregateID, seal)
+	if err != nil || checkOnly {
+		return err
+	}
+	if err := ApplyCut(tx, t.AggregateID, sum, Cut{letters: []int64{t.ID}}); err != nil {
+		return err
+	}
+	return tx.forgetTicket(t)
+}
