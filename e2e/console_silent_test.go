@@ -19,7 +19,7 @@ func TestConsoleTurnsGrey(t *testing.T) {
 		well = live + ` && !` + grey + ` && !document.body.innerText.includes("No answer")`
 	)
 	b.lookLike(t, looksAt[0])
-	b.must(t, chromedp.Navigate(s.url), chromedp.WaitReady("footer"))
+	b.must(t, chromedp.Navigate(s.url+"/?try"), chromedp.WaitReady("footer"))
 	turnsGrey := func(name string, fault func()) {
 		b.until(t, "a live page", well)
 		began := time.Now()

@@ -173,7 +173,7 @@ func (b box) setUp(printed, base string) {
 		phone+base+"/login -d 'name=ana&password="+password+"&next=/network'", "<svg", "<code>"+base+"</code>")
 	b.run(`form='`+base+`/settings/edit?kind=alert&name=alert'
 		version=$(`+phone+`"$form" | grep -oP 'name="version" value="\K\w+' | tail -1)
-		`+phone+`"$form" -d "version=$version&url=https://127.0.0.1:9/hook"`, "127.0.0.1:9", "in effect")
+		`+phone+`"$form" -d "version=$version&url=https://127.0.0.1:9/hook&untested=1"`, "127.0.0.1:9", "in effect")
 	b.run(phone+base+"/code -d code="+code+"\ncurl -sS "+base+"/webhooks/orders --json {}", "set up already", "/problems/unsigned")
 }
 

@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync"
 	"testing"
@@ -88,6 +89,12 @@ func TestOwnersStepsGoOnAfterEachStart(t *testing.T) {
 	inEmptyShop(t, func(s *tillShop) {
 		for _, slip := range [][2]string{{"=cop", "=pesos"}, {"America/Bogota", "Local"}, {"again=a", "again=b"}, {"=ana", "=Ana+Mar%C3%ADa"}} {
 			s.send("POST", "/welcome/account", strings.Replace(ownerForm, slip[0], slip[1], 1)).has("422", `id="wrong"`)
+		}
+		token := regexp.MustCompile(`comanda_\S+`).FindString(s.command("token", "add", "office", "--role", "operate"))
+		req, _ := http.NewRequest("POST", here+"/welcome/account", strings.NewReader(ownerForm))
+		req.Header = http.Header{"Authorization": {"Bearer " + token}, "Content-Type": {"application/x-www-form-urlencoded"}}
+		if res, err := (&http.Transport{DialContext: s.dial, DisableKeepAlives: true}).RoundTrip(req); err != nil || res.Body.Close() != nil || res.StatusCode != http.StatusForbidden {
+			s.Fatalf("a token gets %v, %v", res, err)
 		}
 		s.write("shop.toml", "managed = true\nzone = 'Europe/Madrid' # left by a kill\n")
 		s.startAgain()

@@ -138,6 +138,8 @@ func (c *Console) showSetting(v *visit, status int, s settingSheet, inputs url.V
 	}
 	if s.Step = v.inStep(); inputs != nil {
 		s.Refill(inputs)
+	} else if s.Step == "alerts" { // the step suggests ntfy
+		s.Refill(url.Values{"format": {"text"}})
 	}
 	title := v.lang.sayOr("settings.kind."+s.Kind, s.Kind)
 	return v.show(status, "setting", sheet{Title: title, Path: v.Request().URL.RequestURI(), Body: s})
