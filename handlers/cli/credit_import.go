@@ -28,7 +28,7 @@ func (c *creditImportCmd) Run(s *session) error {
 		return err
 	}
 	server, _, _ := s.asServer(c.fileFlag, "") // `comanda config check` tells of faults in the settings
-	list := creditlist.Read(data, creditlist.Options{Currency: c.Currency, Decimal: c.Decimal, Columns: columns, Source: c.Source, Sources: creditlist.Presets(server.Sources)})
+	list := creditlist.ReadAs(data, creditlist.Choices{Currency: c.Currency, Decimal: c.Decimal, Columns: columns, Source: c.Source, Sources: creditlist.Presets(server.Sources)})
 	var plan creditlist.Plan
 	err = s.open(c.DB, store.Options{}, func(db *store.DB) error {
 		if c.Yes {

@@ -9,7 +9,7 @@ import (
 
 type importView struct {
 	File                  *upload // nil before one was sent
-	Options               creditlist.Options
+	Options               creditlist.Choices
 	Columns               columnChoice
 	Plan                  creditlist.Plan
 	Changes               clipped[creditlist.Change]
@@ -24,9 +24,9 @@ func (c *Console) importPage(v *visit) error {
 
 // importCredit shows what a list would change. With the digest of that preview, it makes the changes.
 func (c *Console) importCredit(v *visit, file *upload) (err error) {
-	opt := creditlist.Options{Currency: file.Fields.Get("currency"), Decimal: file.Fields.Get("decimal"),
+	opt := creditlist.Choices{Currency: file.Fields.Get("currency"), Decimal: file.Fields.Get("decimal"),
 		Columns: file.chosenColumns(creditlist.Fields), Source: file.Fields.Get("source"), Sources: c.opt.Presets}
-	list, shown := creditlist.Read(file.data, opt), file.Fields.Get("shown")
+	list, shown := creditlist.ReadAs(file.data, opt), file.Fields.Get("shown")
 	var p creditlist.Plan
 	if shown == "" {
 		err = v.view(func(tx *store.Tx) (err error) {

@@ -158,7 +158,7 @@ func (c *Console) beginShop(v *visit, s ownerSheet, user accountChange, said *fl
 		}
 	}
 	err = c.opt.DB.Update(ctx, func(tx *store.Tx) error { return s.write(tx, user, v.who()) })
-	if errors.Is(err, errNotEmpty) && zone.Undo != nil {
+	if errors.Is(err, errNotEmpty) {
 		return cmp.Or(zone.Undo(ctx), err)
 	}
 	return err

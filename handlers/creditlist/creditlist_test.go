@@ -38,7 +38,7 @@ func (b book) apply(file, want string, says ...string) {
 	var p Plan
 	var got []string
 	b.update(func(tx *store.Tx) (err error) {
-		if p, err = Read([]byte(file), Options{}).Apply(tx, "", "test"); err != nil {
+		if p, err = ReadAs([]byte(file), Choices{}).Apply(tx, "", "test"); err != nil {
 			return err
 		}
 		all, err := tx.Credits("", "", "", 100)

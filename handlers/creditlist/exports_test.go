@@ -10,11 +10,11 @@ import (
 )
 
 // plans checks a preview's changes, each as "id=name=limit", and its texts.
-func (b book) plans(file string, opt Options, want string, says ...string) {
+func (b book) plans(file string, opt Choices, want string, says ...string) {
 	b.Helper()
 	opt.Currency = "MXN"
 	b.update(func(tx *store.Tx) error {
-		p, err := Read([]byte(file), opt).Plan(tx)
+		p, err := ReadAs([]byte(file), opt).Plan(tx)
 		var got []string
 		for _, c := range p.Changes {
 			got = append(got, c.CustomerID+"="+c.Name+"="+strings.TrimSuffix(c.Limit, ".00"))
@@ -62,17 +62,17 @@ func TestNamesAreThoseOfTheList(t *testing.T) {
 		shopifyList: "7300000000011=Marta Ejemplo=5, 7300000000012=Bar Luna=6",
 		wooList:     "7=Marta Ejemplo=5",
 	} {
-		b.plans(file, Options{}, want)
+		b.plans(file, Choices{}, want)
 	}
-	b.plans("Customer,Limit\nAna Uno,5\nEva,\nIda,", Options{}, ana, "without a limit were left out: 2")
-	b.plans("Customer,Limit\nEva,", Options{}, "", "No row has a limit")
+	b.plans("Customer,Limit\nAna Uno,5\nEva,\nIda,", Choices{}, ana, "without a limit were left out: 2")
+	b.plans("Customer,Limit\nEva,", Choices{}, "", "No row has a limit")
 }
 
 func TestColumnsAreChosen(t *testing.T) {
 	b := newBook(t)
 	const file = "Liste;2026\nKunde;Vorname;Nachname;Limit;Rahmen\nK1;Ana;Uno;1;5"
-	chose := func(c spreadsheet.Choice) Options { return Options{Columns: c} }
-	b.plans(file, Options{}, "", "none of these columns is the customer")
+	chose := func(c spreadsheet.Choice) Choices { return Choices{Columns: c} }
+	b.plans(file, Choices{}, "", "none of these columns is the customer")
 	b.plans(file, chose(spreadsheet.Choice{"id": "kunde", "name": "Vorname", "surname": "Nachname", "limit": "Rahmen"}), "K1=Ana Uno=5")
 	b.plans(file, chose(spreadsheet.Choice{"name": "Firma"}), "", "There is no column “Firma”")
 	b.plans(shopifyList, chose(spreadsheet.Choice{"id": "-", "name": "Default Address Company"}), "Fonda Sol=Fonda Sol=5, Bar Luna=Bar Luna=6")
@@ -81,8 +81,8 @@ func TestColumnsAreChosen(t *testing.T) {
 
 func TestLimitsReachTheShopsCustomers(t *testing.T) {
 	b := newBook(t)
-	shops := func(chosen string, pairs ...string) Options {
-		opt := Options{Source: chosen, Sources: map[string]string{}}
+	shops := func(chosen string, pairs ...string) Choices {
+		opt := Choices{Source: chosen, Sources: map[string]string{}}
 		for _, pair := range pairs {
 			name, preset, _ := strings.Cut(pair, ":")
 			opt.Sources[name] = preset

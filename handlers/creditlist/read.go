@@ -19,8 +19,8 @@ import (
 // maxLimits bounds the transaction, for which orders wait.
 const maxLimits = 20_000
 
-// Options say what a file leaves open.
-type Options struct {
+// Choices say what a file leaves open.
+type Choices struct {
 	Currency string             // of rows that name none; "" means the book's, if it has only one
 	Decimal  string             // spreadsheet.Point, spreadsheet.Comma or ""
 	Columns  spreadsheet.Choice // by Fields
@@ -33,7 +33,7 @@ type List struct {
 	Header  []string          // of the sheet that was read first, or else of the widest
 	Columns map[string]string // the first that was read for each field of it
 
-	opt                   Options
+	opt                   Choices
 	vendor                vendor
 	unlimited             int // rows without a limit
 	entries               []entry
@@ -48,8 +48,8 @@ type entry struct {
 	faults   spreadsheet.Remarks
 }
 
-// Read reads every sheet that has a column of customers and one of limits.
-func Read(data []byte, opt Options) (l List) {
+// ReadAs reads every sheet that has a column of customers and one of limits.
+func ReadAs(data []byte, opt Choices) (l List) {
 	var sheets []spreadsheet.Sheet
 	sheets, l.notes, l.faults = spreadsheet.Read(data, append(allNames(), opt.Columns.Names()...))
 	l.opt = opt

@@ -43,7 +43,7 @@ func (v vendor) gave(ids []string) bool {
 	return v.id != nil && !slices.ContainsFunc(ids, func(id string) bool { return !v.id.MatchString(id) })
 }
 
-// Presets returns Options.Sources.
+// Presets returns Choices.Sources.
 func Presets(sources []source.Config) map[string]string {
 	presets := map[string]string{}
 	for _, s := range sources {

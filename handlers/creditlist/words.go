@@ -11,7 +11,7 @@ var catalogues embed.FS
 
 var phrase = spreadsheet.Phrases(catalogues)
 
-// The remarks that a field of Options answers.
+// The remarks that a field of Choices answers.
 var (
 	NoCurrency       = phrase("no_currency")
 	NoLimitColumn    = phrase("no_limit_column")

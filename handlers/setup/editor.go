@@ -118,8 +118,17 @@ type Result struct {
 	Tested  bool   // the new address or key has passed its test
 	Outlook string // what now happens by itself: a kind of table, "limit", or for a source "trial" or "live"
 	Paste   *Paste // set if the file may not be written
-	// Undo puts the file back as it was, unless it has changed again. It is nil if the same form was saved before.
-	Undo func(context.Context) error
+
+	editor *Editor
+	saved  *draft // nil if nothing was written
+}
+
+// Undo puts the file back as it was, unless it has changed again.
+func (r Result) Undo(ctx context.Context) error {
+	if r.saved == nil {
+		return nil
+	}
+	return r.editor.undo(ctx, r.saved)
 }
 
 // Apply checks a change, and writes it if the file allows that. The error is a *Refusal or store.ErrNotFound.
@@ -156,7 +165,7 @@ func (e *Editor) commit(ctx context.Context, d *draft) (Result, error) {
 	if err != nil {
 		return Result{}, refusal("unwritten", err)
 	}
-	return Result{Saved: true, Summary: d.summary(), Tested: tested, Outlook: d.outlook(), Undo: func(ctx context.Context) error { return e.undo(ctx, d) }}, nil
+	return Result{Saved: true, Summary: d.summary(), Tested: tested, Outlook: d.outlook(), editor: e, saved: d}, nil
 }
 
 // checkPaste checks as much as it can: the files of new secrets are yet to be made.
