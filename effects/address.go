@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"comanda/effects/egress"
+	"comanda/schema/translate"
 )
 
 // CheckAddress refuses an address that the HTTP client would refuse later; an empty one is accepted. The error names
@@ -16,7 +17,7 @@ func CheckAddress(setting, address, insecureFlag string, plainHTTP bool) error {
 	err := egress.Check(address, plainHTTP)
 	switch {
 	case errors.Is(err, egress.ErrPlain):
-		return fmt.Errorf("%s %w: give an address with https, or %s if the way there is your own", setting, err, insecureFlag)
+		return translate.Errorf("%s %w: give an address with https, or %s if the way there is your own", setting, err, translate.Phrase(insecureFlag))
 	case err != nil:
 		return fmt.Errorf("%s %w", setting, err)
 	}

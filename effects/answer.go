@@ -22,6 +22,7 @@ import (
 	"golang.org/x/text/transform"
 
 	"comanda/schema/retryafter"
+	"comanda/schema/translate"
 )
 
 // How much of an answer is read, in bytes.
@@ -190,38 +191,48 @@ func (a *answer) statusLine() string {
 }
 
 // says is the status with the target's message.
-func (a *answer) says() string {
-	s := a.statusLine()
-	switch {
+func (a *answer) says() string { return a.reason().Error() }
+
+// reason is says for a person who may speak another language.
+func (a *answer) reason() error {
+	s, cause := a.statusLine(), translate.Phrase(a.cause)
+	switch m := a.message(); {
+	case a.location != "" && cause == "":
+		return translate.Errorf("the target moved to %s (%s)", a.location, s)
 	case a.location != "":
-		return strings.TrimSuffix(fmt.Sprintf("the target moved to %s (%s): %s", a.location, s, a.cause), ": ")
-	case a.cause != "":
-		return s + ": " + a.cause
+		return translate.Errorf("the target moved to %s (%s): %s", a.location, s, cause)
+	case cause != "":
+		return translate.Errorf("%s: %s", s, cause)
+	case m != "":
+		return errors.New(s + ": " + m)
+	case a.cut != nil:
+		return translate.Errorf("%s, but its body did not arrive whole: %s", s, translate.Phrase(plain(a.cut)))
+	case !utf8.Valid(a.body):
+		return translate.Errorf("%s, in an unknown character set", s)
+	case !a.isJSON() && a.status != http.StatusNoContent:
+		return translate.Errorf("%s, and not a JSON object", s)
 	}
+	return errors.New(s)
+}
+
+// message is the target's own sentence in its answer, or "".
+func (a *answer) message() string {
 	for _, name := range []string{"message", "error", "detail", "title", "code"} {
 		if m := clean(a.text(name), 200); m != "" {
-			return s + ": " + m
+			return m
 		}
 	}
 	if _, says := a.outageWithin(); says != "" {
-		return s + ": " + clean(a.hide(says), 200)
+		return clean(a.hide(says), 200)
 	}
 	if m := clean(a.text("errors"), 200); m != "" {
-		return s + ": " + m
+		return m
 	}
 	var inner struct{ Message string }
 	if json.Unmarshal(a.object["error"], &inner) == nil && inner.Message != "" {
-		return s + ": " + clean(a.hide(inner.Message), 200)
+		return clean(a.hide(inner.Message), 200)
 	}
-	switch {
-	case a.cut != nil:
-		s += ", but its body did not arrive whole: " + plain(a.cut)
-	case !utf8.Valid(a.body):
-		s += ", in an unknown character set"
-	case !a.isJSON() && a.status != http.StatusNoContent:
-		s += ", and not a JSON object"
-	}
-	return s
+	return ""
 }
 
 // RetryAfter reads the header of that name.

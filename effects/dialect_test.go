@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"comanda/schema/translate"
 	"comanda/store"
 )
 
@@ -65,6 +66,25 @@ func TestAnswersThatADialectCannotRead(t *testing.T) {
 		if want := map[bool]store.Evidence{true: store.Happened, false: store.Unknown}[c.says == ""]; r.Evidence != want || !strings.Contains(r.Detail, c.says) {
 			t.Errorf("%.20q is %+v, want %s and %q", c.body, r, want, c.says)
 		}
+	}
+}
+
+func TestTryInSpanish(t *testing.T) {
+	for want, do := range map[string]func(net.Conn, *evil){
+		"son correctos": answers(200, `{}`), "el token es incorrecto": answers(401, `{}`), "y no con un objeto JSON: revise la dirección": answers(200, `<html>`),
+	} {
+		e := rawGateway(t, do)
+		says, err := NewTarget(TargetConfig{URL: e.url, LookupURL: e.url + "/{key}", Timeout: time.Minute}, nil).Try(translate.WithLanguage(t.Context(), "es"))
+		if err != nil {
+			says = translate.In(err, "es")
+		}
+		if !strings.Contains(says, want) {
+			t.Errorf("%q, want %q", says, want)
+		}
+	}
+	cause := answer{status: 401, cause: "the key may only read: give it Read/Write under WooCommerce > Settings > Advanced > REST API"}
+	if says := translate.In(cause.reason(), "es"); !strings.Contains(says, "la clave solo puede leer") {
+		t.Errorf("a preset's cause: %s", says)
 	}
 }
 

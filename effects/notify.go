@@ -11,6 +11,8 @@ import (
 	"net/url"
 	"strings"
 	"time"
+
+	"comanda/schema/translate"
 )
 
 // Notifier posts alerts to a Slack or n8n webhook, which take {"text":…}, or to an ntfy topic, which takes plain text.
@@ -42,7 +44,7 @@ func (n *Notifier) Notify(ctx context.Context, cause, state, text string, since 
 	}
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, n.URL, bytes.NewReader(body))
 	if err != nil {
-		return errors.New("the alert address can't be used")
+		return translate.Errorf("the alert address can't be used")
 	}
 	req.Header.Set("Content-Type", kind)
 	req.Header.Set("User-Agent", "comanda")
@@ -52,12 +54,12 @@ func (n *Notifier) Notify(ctx context.Context, cause, state, text string, since 
 		if errors.As(err, &u) {
 			err = u.Err
 		}
-		return fmt.Errorf("post the alert: %s", strings.ReplaceAll(err.Error(), n.URL, "the address"))
+		return translate.Errorf("post the alert: %s", strings.ReplaceAll(err.Error(), n.URL, "the address"))
 	}
 	defer res.Body.Close()
 	_, _ = io.Copy(io.Discard, io.LimitReader(res.Body, 64<<10))
 	if res.StatusCode < 200 || res.StatusCode > 299 {
-		return fmt.Errorf("the alert address answered %d", res.StatusCode)
+		return translate.Errorf("the alert address answered %d", res.StatusCode)
 	}
 	return nil
 }

@@ -2,10 +2,9 @@ package effects
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"net/http"
 
+	"comanda/schema/translate"
 	"comanda/store"
 )
 
@@ -14,7 +13,7 @@ import (
 func (t *Target) Try(ctx context.Context) (string, error) {
 	shows, err := t.try(ctx)
 	if err != nil && t.veil(err.Error()) != err.Error() {
-		err = errors.New(t.veil(err.Error()))
+		err = translate.Errorf(t.veil(err.Error()))
 	}
 	return shows, err
 }
@@ -24,7 +23,7 @@ func (t *Target) try(ctx context.Context) (string, error) {
 	madeUp := q.URL == ""
 	if err == nil && madeUp {
 		if t.conf.LookupURL == "" {
-			return "", errors.New("it has no lookup-url and no test-url, so it can't be tried without an effect: give one of them")
+			return "", translate.Errorf("it has no lookup-url and no test-url, so it can't be tried without an effect: give one of them")
 		}
 		q, err = t.lookupRequest(store.Outgoing{Key: "comanda-test", SaleRefs: `{"payment":"comanda-test","order":"comanda-test"}`,
 			Work: store.Work{OrderID: "comanda-test", EffectKey: "comanda-test", Payload: "{}"}})
@@ -35,24 +34,24 @@ func (t *Target) try(ctx context.Context) (string, error) {
 	x, at := t.request(ctx, t.lookups, q), host(q.URL)
 	switch a := x.answer; {
 	case a == nil && x.unanswered(q.URL).Evidence == store.Denied:
-		return "", fmt.Errorf("the client gets no token: %s", plain(x.err))
+		return "", translate.Errorf("the client gets no token: %s", translate.Phrase(plain(x.err)))
 	case a == nil:
-		return "", fmt.Errorf("%s can't be reached (%s): check the address and the network", at, plain(x.err))
+		return "", translate.Errorf("%s can't be reached (%s): check the address and the network", at, translate.Phrase(plain(x.err)))
 	case a.cause != "":
-		return "", fmt.Errorf("%s answered %s", at, a.says())
+		return "", translate.Errorf("%s answered %s", at, a.reason())
 	case a.status == http.StatusUnauthorized:
-		return "", fmt.Errorf("the token is wrong, or has ended: %s answered %s", at, a.statusLine())
+		return "", translate.Errorf("the token is wrong, or has ended: %s answered %s", at, a.statusLine())
 	case a.status == http.StatusForbidden:
-		return "", fmt.Errorf("the token is wrong, or lacks a right: %s answered %s", at, a.says())
+		return "", translate.Errorf("the token is wrong, or lacks a right: %s answered %s", at, a.reason())
 	case a.miss() != "":
-		return "", fmt.Errorf("%s answered %s: try again later", at, a.says())
+		return "", translate.Errorf("%s answered %s: try again later", at, a.reason())
 	case a.ok() && len(a.object["errors"]) > len("null"): // GraphQL
-		return "", fmt.Errorf("%s answered with errors, so check the token's rights: %s", at, clean(a.hide(string(a.object["errors"])), 200))
+		return "", translate.Errorf("%s answered with errors, so check the token's rights: %s", at, clean(a.hide(string(a.object["errors"])), 200))
 	case a.ok() && a.json:
-		return fmt.Sprintf("address and token are right: %s answered %s", at, a.statusLine()), nil
+		return translate.Sprintf(ctx, "address and token are right: %s answered %s", at, a.statusLine()), nil
 	case a.status == http.StatusNotFound && a.json && madeUp:
-		return fmt.Sprintf("address and token seem right: %s does not know a made-up key. A wrong path may answer 404 too", at), nil
+		return translate.Sprintf(ctx, "address and token seem right: %s does not know a made-up key. A wrong path may answer 404 too", at), nil
 	default:
-		return "", fmt.Errorf("%s answered %s: check the address", at, a.says())
+		return "", translate.Errorf("%s answered %s: check the address", at, a.reason())
 	}
 }

@@ -1,31 +1,32 @@
 package egress
 
 import (
-	"errors"
 	"net/netip"
 	"net/url"
 	"regexp"
 	"strings"
+
+	"comanda/schema/translate"
 )
 
 // ErrPlain is returned by Check for an address that nothing protects on the way.
-var ErrPlain = errors.New("is plain http, which any machine on the way can read and answer")
+var ErrPlain = translate.Errorf("is plain http, which any machine on the way can read and answer")
 
 // Check tells before anything is sent why nothing will go to an address. plain says that http will do, which it always
 // does for this machine. Its errors hold nothing of the address but its host, and go on from the name of a setting.
 func Check(address string, plain bool) error {
 	u, err := url.Parse(address)
 	if err != nil {
-		return errors.New("is not an address that can be read")
+		return translate.Errorf("is not an address that can be read")
 	}
 	name := strings.TrimSuffix(u.Hostname(), ".")
 	if name == "" || endsInNumber(name) && !isAddr(name) {
-		return errors.New("must name its host by a name or by an address as it is usually written, such as 192.168.1.5")
+		return translate.Errorf("must name its host by a name or by an address as it is usually written, such as 192.168.1.5")
 	}
 	here := namesThisMachine(name)
 	if a, err := netip.ParseAddr(name); err == nil {
 		if err := judge(a, here); err != nil {
-			return errors.New("can't be used: " + err.Error())
+			return translate.Errorf("can't be used: %s", err)
 		}
 	}
 	if u.Scheme != "https" && !plain && !here {

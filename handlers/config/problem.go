@@ -1,22 +1,33 @@
 package config
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
+
+	"comanda/schema/translate"
 )
 
 // Problem is one thing in the file that can't stay as it is.
 type Problem struct {
 	Line int    `json:"line"` // from 1 on; 0 is the file as a whole
 	Says string `json:"says"` // with what to do
+	Why  error  `json:"-"`    // Says, for translate.In; may be nil
 }
 
-func (p Problem) String() string {
-	if p.Line == 0 {
-		return p.Says
+func (p Problem) String() string { return p.In("en") }
+
+// In says the problem in a language, or else in English.
+func (p Problem) In(lang string) string {
+	why := errors.New(p.Says)
+	if p.Why != nil && lang != "en" {
+		why = p.Why
 	}
-	return fmt.Sprintf("line %d: %s", p.Line, p.Says)
+	if p.Line > 0 {
+		why = translate.Errorf("line %d: %s", p.Line, why)
+	}
+	return translate.In(why, lang)
 }
 
 // Problems are all those of a file, in the order of their lines.
@@ -40,7 +51,17 @@ func (p *Problems) Error() string {
 }
 
 func (p *Problems) add(line int, says string, args ...any) {
-	p.List = append(p.List, Problem{line, fmt.Sprintf(says, args...)})
+	why := translate.Errorf(says, args...)
+	p.List = append(p.List, Problem{line, why.Error(), why})
+}
+
+// In says the problems in a language, one a line.
+func (p *Problems) In(lang string) string {
+	var all []string
+	for _, one := range p.List {
+		all = append(all, one.In(lang))
+	}
+	return strings.Join(all, "\n")
 }
 
 // sorted is nil without problems.

@@ -1,6 +1,9 @@
 package config
 
-import "comanda/handlers/source"
+import (
+	"comanda/handlers/source"
+	"comanda/schema/translate"
+)
 
 // sources reads the [[source]] tables, and notes their faults.
 func (d *decoder) sources(value any) (all []source.Config) {
@@ -34,10 +37,10 @@ func (d *decoder) sources(value any) (all []source.Config) {
 
 func (d *decoder) check(path string, c source.Config) {
 	for _, p := range c.Check() {
-		says := p.Says
+		why := p.Why
 		if c.Name != "" {
-			says = "source " + c.Name + ": " + says
+			why = translate.Errorf("source %s: %w", c.Name, why)
 		}
-		d.problems.add(d.keyLines.line(at(path, p.Key)), "%s", says)
+		d.problems.add(d.keyLines.line(at(path, p.Key)), "%s", why)
 	}
 }

@@ -133,7 +133,7 @@ func (d *decoder) target(path, kind string, t Target, value any, flags []Flag, f
 		d.problems.add(t.Line, "%s: only [refund] has a list of refunds: leave list-url, list and listed out", cmp.Or(t.Name, kind))
 	}
 	for _, p := range t.Config.Check() {
-		d.problems.add(d.keyLines.line(at(path, p.Key)), "%s: %s", cmp.Or(t.Name, kind), p.Says)
+		d.problems.add(d.keyLines.line(at(path, p.Key)), "%s: %s", cmp.Or(t.Name, kind), p.Why)
 	}
 	return t
 }

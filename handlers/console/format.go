@@ -28,6 +28,7 @@ func (l *language) funcs() template.FuncMap {
 		"region": func() region { return l.region }, "regions": regionsOf,
 		"papers": func() []string { return papers }, "papername": paperName, "accountpath": accountPath,
 		"slippath": slipPath, "vendor": vendorName, "vendors": vendors, "stepafter": stepAfter,
+		"refusal": l.refusalSentences, "about": l.about, "where": l.where,
 		"deref": func(n *int64) int64 {
 			if n == nil {
 				return 0

@@ -2,7 +2,8 @@ package console
 
 import (
 	"context"
-	"strings"
+
+	"comanda/schema/translate"
 )
 
 // Restart is a change that takes effect by starting the server anew, within the same process.
@@ -24,7 +25,7 @@ func (v *visit) restart(path string, done *flash, r Restart) error {
 		if failure != nil {
 			kept.mu.Lock()
 			defer kept.mu.Unlock()
-			done.Text, done.Warn, done.Notes = failed, true, strings.Split(failure.Error(), "\n")
+			done.Text, done.Warn, done.Notes = failed, true, translate.Lines(failure, v.lang.code)
 		}
 	}
 	v.console.opt.Restart(r)

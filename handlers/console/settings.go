@@ -13,6 +13,7 @@ import (
 	"comanda/handlers/access"
 	"comanda/handlers/setup"
 	"comanda/handlers/source"
+	"comanda/schema/translate"
 	"comanda/store"
 )
 
@@ -87,7 +88,8 @@ type settingField struct {
 	setup.Field
 	Label   string // the id of its word
 	Hint    string
-	About   string // the events of a webhook that is optional
+	About   string   // the events of a webhook that is optional
+	Where   []string // the ids of the words that may say where the vendor shows its value, the best first
 	Managed bool
 	Wrong   bool
 }
@@ -100,7 +102,7 @@ func (s settingSheet) Group(rare bool) (all []settingField) {
 	for _, f := range s.Fields {
 		wrong := s.Refusal != nil && s.Refusal.Key == f.Key
 		word := cmp.Or(presetValues[f.Key], f.Key)
-		one := settingField{f, "setting.field." + word, "setting.hint." + word, "", s.State == setup.Managed, wrong}
+		one := settingField{f, "setting.field." + word, "setting.hint." + word, "", whereWords(s.Kind, s.Vendor, f.Key), s.State == setup.Managed, wrong}
 		switch {
 		case s.Kind == setup.Alert && word == "url":
 			one.Hint = "setting.alert_hint"
@@ -152,7 +154,7 @@ func (v *visit) warnOfSettings(err error) error {
 		path = v.afterSetting()
 	}
 	if why, refused := errors.AsType[*setup.Refusal](err); refused {
-		return v.tell(path, &flash{Text: v.lang.say("setting.refused." + why.Code), Warn: true, Notes: why.Says})
+		return v.tell(path, &flash{Text: v.lang.say("setting.refused." + why.Code), Warn: true, Notes: v.lang.refusalLines(why.Says, why.Why)})
 	}
 	return err
 }
@@ -286,7 +288,7 @@ func (c *Console) testSetting(v *visit) error {
 	if c.opt.Setup == nil {
 		return store.ErrNotFound
 	}
-	ctx := v.Request().Context()
+	ctx := translate.WithLanguage(v.Request().Context(), v.lang.code)
 	if f.Has("alert") {
 		return c.testAlert(ctx, v, f.Get("alert"))
 	}

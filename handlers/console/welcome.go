@@ -154,7 +154,7 @@ func (c *Console) beginShop(v *visit, s ownerSheet, user accountChange, said *fl
 	if s.Zone != "" && c.opt.Setup != nil {
 		zone, err = c.opt.Setup.SetZone(ctx, s.Zone)
 		if why, refused := errors.AsType[*setup.Refusal](err); refused {
-			said.Notes = append([]string{v.lang.say("owner.no_zone") + " " + v.lang.say("setting.refused."+why.Code)}, why.Says...)
+			said.Notes = append([]string{v.lang.say("owner.no_zone") + " " + v.lang.say("setting.refused."+why.Code)}, v.lang.refusalLines(why.Says, why.Why)...)
 		}
 	}
 	err = c.opt.DB.Update(ctx, func(tx *store.Tx) error { return s.write(tx, user, v.who()) })

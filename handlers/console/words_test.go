@@ -91,7 +91,7 @@ func TestNoDeadWords(t *testing.T) {
 		}
 	}
 	for id := range readWords(t, "en") {
-		if !strings.Contains(said, `"`+id+`"`) && !madeOf(id, said, literals) {
+		if !strings.Contains(said, `"`+id+`"`) && !madeOf(id, said, literals) && !strings.HasPrefix(id, "where.") { // TestPresetsSpeakSpanish has those
 			t.Errorf("the message %q is unused", id)
 		}
 	}

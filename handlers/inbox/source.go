@@ -3,7 +3,6 @@ package inbox
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"net/http"
 	"strings"
@@ -17,6 +16,7 @@ import (
 	"comanda/handlers/source"
 	"comanda/handlers/triage"
 	"comanda/handlers/vendor"
+	"comanda/schema/translate"
 )
 
 // Source is a shop's own system. Its deliveries are kept as they come, and read and decided after the answer.
@@ -62,11 +62,11 @@ func OpenSourceAt(c source.Config, rt http.RoundTripper, now func() time.Time) (
 		return s, nil
 	}
 	if s.Mapping, err = mapping.Compile(c.Rules()); err != nil {
-		return nil, fmt.Errorf("the source %s: %w", c.Name, err)
+		return nil, translate.Errorf("the source %s: %w", c.Name, err)
 	}
 	if c.URL != "" && (c.TokenFile != "" || c.ClientFile != "") {
 		if s.API, err = vendor.Open(vendor.Options{Source: c, Transport: c.Version().Transport(rt, s.hear), Now: now}); err != nil {
-			return nil, fmt.Errorf("the source %s: %w", c.Name, err)
+			return nil, translate.Errorf("the source %s: %w", c.Name, err)
 		}
 	}
 	return s, nil
@@ -82,6 +82,8 @@ func (s *Source) hear(req *http.Request, h http.Header) {
 var ErrSettings = errors.New("the settings of a source don't go with the file")
 
 type settingsError struct{ error }
+
+func (e settingsError) Unwrap() error { return e.error }
 
 func (settingsError) Is(target error) bool { return target == ErrSettings }
 

@@ -3,11 +3,9 @@ package inbox
 import (
 	"context"
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"net/http"
 	"slices"
-	"strings"
 	"time"
 
 	"comanda/handlers/mapping"
@@ -15,6 +13,7 @@ import (
 	"comanda/handlers/source"
 	"comanda/handlers/strictjson"
 	"comanda/handlers/triage"
+	"comanda/schema/translate"
 	"comanda/store"
 )
 
@@ -124,8 +123,8 @@ func (b *Inbox) checkReal(tx *store.Tx) error {
 	for i, s := range b.order {
 		settings[i] = s.Config
 	}
-	if problems := source.CheckReal(settings, refunds); problems != nil {
-		return settingsError{errors.New(strings.Join(problems, "\n"))}
+	if err := source.FitReal(settings, refunds); err != nil {
+		return settingsError{err}
 	}
 	return nil
 }
@@ -215,8 +214,7 @@ func (b *Inbox) checkMapped(ctx context.Context, s *Source, id int64) error {
 		return nil
 	}
 	if now := result.Sale.Order.OrderID; !order.CameUnder(r.delivery.OrderID, now) {
-		return settingsError{fmt.Errorf("the source %s has a changed mapping by which the order %s, which was decided, would be %s: its next message would be decided a second time. "+
-			"Put order_id back as it was, or give the source another name", s.Name, r.delivery.OrderID, now)}
+		return settingsError{translate.Errorf("the source %s has a changed mapping by which the order %s, which was decided, would be %s: its next message would be decided a second time. Put order_id back as it was, or give the source another name", s.Name, r.delivery.OrderID, now)}
 	}
 	return nil
 }

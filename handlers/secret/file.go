@@ -7,6 +7,8 @@ import (
 	"io"
 	"io/fs"
 	"os"
+
+	"comanda/schema/translate"
 )
 
 // MostBytes is how large a file may be.
@@ -23,7 +25,7 @@ func Open(flag, path string, take func(text []byte) error) (*File, error) {
 		return nil, fmt.Errorf("%s: %w", flag, err)
 	}
 	if err := take(text); err != nil {
-		return nil, fmt.Errorf("%s names %s: %w", flag, path, err)
+		return nil, translate.Errorf("%s names %s: %w", flag, path, err)
 	}
 	return &File{Watcher{
 		Read:    func() ([][]byte, error) { text, err := Read(path); return [][]byte{text}, err },
@@ -72,7 +74,7 @@ func Unread(err error) error {
 	if errors.As(err, &named) {
 		err = named.Err
 	}
-	return fmt.Errorf("the file of secrets can't be read (%w): it must name a file that holds the secret and that this user may read", err)
+	return translate.Errorf("the file of secrets can't be read (%w): it must name a file that holds the secret and that this user may read", err)
 }
 
 // Trouble says in a sentence why the file's content is not in force, or "" if it is.

@@ -1,8 +1,9 @@
 package secret
 
 import (
-	"errors"
 	"regexp"
+
+	"comanda/schema/translate"
 )
 
 var (
@@ -15,9 +16,9 @@ var (
 func CheckLine(line string) error {
 	switch {
 	case quoted.MatchString(line):
-		return errors.New("has quotes around the secret: leave them out")
+		return translate.Errorf("has quotes around the secret: leave them out")
 	case named.MatchString(line):
-		return errors.New("has a name before the secret: put in the secret alone")
+		return translate.Errorf("has a name before the secret: put in the secret alone")
 	}
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"comanda/handlers/config"
 	"comanda/handlers/source"
 	"comanda/handlers/target"
+	"comanda/schema/translate"
 	"comanda/store"
 )
 
@@ -49,7 +50,7 @@ func misfits(sources []source.Config, remote RemoteConfig) (all []error) {
 	needPayment := len(refunds) > 0 && !slices.ContainsFunc(refunds, func(t TargetConfig) bool { return !t.needsPayment() })
 	for _, s := range sources {
 		if needPayment && !s.MayNamePayments() {
-			all = append(all, fmt.Errorf("source %s never gives a payment id, and every refund needs one: refund through the shop's own system, or have its map give refs.payment and write payment-ids = true (`comanda help gateway`)", s.Name))
+			all = append(all, translate.Errorf("source %s never gives a payment id, and every refund needs one: refund through the shop's own system, or have its map give refs.payment and write payment-ids = true (`comanda help gateway`)", s.Name))
 		}
 	}
 	return all
@@ -117,14 +118,12 @@ func (to *ServeConfig) addFile(file *config.File) error {
 	var wrong []error
 	for _, one := range to.Sources {
 		if slices.ContainsFunc(to.Webhooks.Senders, func(sender SenderConfig) bool { return sender.Name == one.Name }) {
-			wrong = append(wrong, fmt.Errorf("--source %s is a [[source]] in %s too: leave one of them out", one.Name, file.Path))
+			wrong = append(wrong, translate.Errorf("--source %s is a [[source]] in %s too: leave one of them out", one.Name, file.Path))
 		}
 	}
 	if len(to.Remote.Targets) > 0 {
 		refunds := slices.ContainsFunc(to.Remote.Targets, func(t TargetConfig) bool { return store.Family(t.Name) == store.LedgerRefund })
-		for _, says := range source.CheckReal(to.Sources, refunds) {
-			wrong = append(wrong, errors.New(says))
-		}
+		wrong = append(wrong, source.FitReal(to.Sources, refunds))
 	}
 	to.Warnings = append(to.Warnings, StillPacked(to.Sources, to.Remote)...)
 	return Usage(errors.Join(append(wrong, misfits(to.Sources, to.Remote)...)...))

@@ -14,6 +14,7 @@ import (
 	"unicode"
 
 	"comanda/handlers/order"
+	"comanda/schema/translate"
 	"comanda/store"
 )
 
@@ -22,13 +23,13 @@ func checkURL(flag, raw string) error {
 	u, err := url.Parse(raw)
 	switch {
 	case err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "":
-		return fmt.Errorf("%s must be a complete address such as https://gateway.example/refunds", flag)
+		return translate.Errorf("%s must be a complete address such as https://gateway.example/refunds", flag)
 	case !isPort(u):
-		return fmt.Errorf("%s must have a port between 1 and 65535, or none", flag)
+		return translate.Errorf("%s must have a port between 1 and 65535, or none", flag)
 	case u.User != nil:
-		return fmt.Errorf("%s must not hold a name or password: put a token into a file and name that", flag)
+		return translate.Errorf("%s must not hold a name or password: put a token into a file and name that", flag)
 	case u.Fragment != "":
-		return fmt.Errorf("%s must not have a part after #, which is never sent", flag)
+		return translate.Errorf("%s must not have a part after #, which is never sent", flag)
 	}
 	return nil
 }
@@ -61,7 +62,7 @@ func parseRate(text string) (float64, error) {
 	count, err := strconv.Atoi(n)
 	seconds, ok := perSecond[unit]
 	if err != nil || !ok || count < 1 || count > 100_000 || n[0] == '+' {
-		return 0, errors.New("is not a rate: try 20/s, 30/m or 100/h, or 0 for none")
+		return 0, translate.Errorf("is not a rate: try 20/s, 30/m or 100/h, or 0 for none")
 	}
 	return float64(count) / seconds, nil
 }
@@ -74,7 +75,7 @@ func ReadSecret(flag, path string) (string, error) {
 	text, err := os.ReadFile(path)
 	var named *fs.PathError
 	if errors.As(err, &named) { // the name is not repeated: it may be the token itself, given in place of its file
-		return "", fmt.Errorf("%s can't be read: %w; it must name the file that the token is in", flag, named.Err)
+		return "", translate.Errorf("%s can't be read: %w; it must name the file that the token is in", flag, named.Err)
 	}
 	if err != nil {
 		return "", fmt.Errorf("%s can't be read", flag)
@@ -82,9 +83,9 @@ func ReadSecret(flag, path string) (string, error) {
 	s := strings.TrimSpace(string(text))
 	switch {
 	case s == "":
-		return "", fmt.Errorf("%s names an empty file: put the token into it", flag)
+		return "", translate.Errorf("%s names an empty file: put the token into it", flag)
 	case strings.ContainsFunc(s, func(r rune) bool { return r > unicode.MaxASCII || unicode.IsControl(r) || r == ' ' }):
-		return "", fmt.Errorf("%s holds more than one token of visible ASCII: put the token alone into it", flag)
+		return "", translate.Errorf("%s holds more than one token of visible ASCII: put the token alone into it", flag)
 	}
 	return s, nil
 }
@@ -95,16 +96,20 @@ var limitForm = regexp.MustCompile(`(?i)^\s*([^\sa-z/]+)\s*([a-z]{3})?\s*/\s*(ho
 func parseLimit(text string) (l store.Limit, err error) {
 	m := limitForm.FindStringSubmatch(text)
 	if m == nil {
-		return l, errors.New("must be like '5000 MXN/day' or 20/day, by the hour, day or week")
+		return l, translate.Errorf("must be like '5000 MXN/day' or 20/day, by the hour, day or week")
 	}
 	hours := map[string]time.Duration{"hour": 1, "day": 24, "week": 168}[strings.ToLower(m[3])]
 	l = store.Limit{Text: strings.TrimSpace(text), Currency: strings.ToUpper(m[2]), Within: hours * time.Hour}
 	if digits, known := order.Digits(l.Currency); known && strings.Contains(m[1][:max(0, len(m[1])-digits-1)], ".") {
-		err = errors.New("has too many decimals: write thousands without a separator, as in 5000")
+		err = translate.Errorf("has too many decimals: write thousands without a separator, as in 5000")
+	} else if l.Currency != "" && !known {
+		err = translate.Errorf("needs a currency that ISO 4217 knows, in upper case such as MXN, not %q", l.Currency)
 	} else if l.Currency != "" {
-		_, err = order.ParseAmount(m[1], l.Currency)
+		if _, err = order.ParseAmount(m[1], l.Currency); err != nil {
+			err = translate.Errorf("must have a plain amount: write a point before the cents and nothing between the thousands, as in 5000.50")
+		}
 	} else if _, wrong := strconv.ParseUint(m[1], 10, 31); wrong != nil {
-		err = errors.New("must be a whole number of refunds, or name a currency: '5000 MXN/day'")
+		err = translate.Errorf("must be a whole number of refunds, or name a currency: '5000 MXN/day'")
 	}
 	l.Most, _ = new(big.Rat).SetString(m[1])
 	return l, err

@@ -2,7 +2,6 @@ package settings
 
 import (
 	"errors"
-	"fmt"
 	"strings"
 
 	"github.com/alecthomas/kong"
@@ -12,6 +11,7 @@ import (
 	"comanda/handlers/signature"
 	"comanda/handlers/source"
 	"comanda/handlers/vendor"
+	"comanda/schema/translate"
 )
 
 // serveOnly is the grammar of a command line that starts a server.
@@ -46,8 +46,8 @@ func (l CommandLine) Read(draft *config.File) (c ServeConfig, file *config.File,
 	}
 	problems := &config.Problems{List: env.Problems}
 	if err != nil {
-		for line := range strings.Lines(err.Error()) {
-			problems.List = append(problems.List, config.Problem{Says: env.Blame(strings.TrimSpace(line))})
+		for _, why := range translate.Split(err) {
+			problems.List = append(problems.List, config.Problem{Says: env.Blame(strings.TrimSpace(why.Error())), Why: why})
 		}
 	}
 	if env.File != nil {
@@ -72,7 +72,7 @@ func checkKeys(sources []source.Config) error {
 		}
 		if c.URL != "" && (c.TokenFile != "" || c.ClientFile != "") {
 			if _, err := vendor.Open(vendor.Options{Source: c, Transport: NoNetwork{}}); err != nil {
-				wrong = append(wrong, fmt.Errorf("source %s: %w", c.Name, err))
+				wrong = append(wrong, translate.Errorf("source %s: %w", c.Name, err))
 			}
 		}
 	}

@@ -1,7 +1,6 @@
 package settings
 
 import (
-	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -9,6 +8,7 @@ import (
 	"time"
 
 	"comanda/handlers/config"
+	"comanda/schema/translate"
 	"comanda/store"
 )
 
@@ -70,7 +70,7 @@ func (f remoteFlags) config(file *config.File, lease time.Duration) (c RemoteCon
 	for _, text := range f.RefundLimit {
 		limit, err := parseLimit(text)
 		if err != nil {
-			return c, Usage(fmt.Errorf("--refund-limit %q %w", text, err))
+			return c, Usage(translate.Errorf("--refund-limit %q %w", text, err))
 		}
 		c.RefundLimits = append(c.RefundLimits, limit)
 	}
@@ -82,7 +82,7 @@ func (f remoteFlags) config(file *config.File, lease time.Duration) (c RemoteCon
 	}
 	c.Compensate = f.OnLineFailure == "compensate"
 	if c.Compensate && c.hasAddress(store.LedgerInventory) && !c.hasAddress(store.LedgerRelease) {
-		return c, Usage(errors.New("--on-line-failure compensate needs --release-url where there is an --inventory-url: stock that was really taken can't be given back in this file"))
+		return c, Usage(translate.Errorf("--on-line-failure compensate needs --release-url where there is an --inventory-url: stock that was really taken can't be given back in this file"))
 	}
 	if f.AlertURL != "" {
 		if err := checkURL("--alert-url", f.AlertURL); err != nil {

@@ -1,12 +1,12 @@
 package settings
 
 import (
-	"fmt"
 	"net/url"
 	"slices"
 	"strings"
 
 	"comanda/handlers/source"
+	"comanda/schema/translate"
 	"comanda/store"
 )
 
@@ -21,7 +21,7 @@ func shopStocks(sources []source.Config, targets []TargetConfig) (all []store.Sh
 			}
 			own := t.ownSources(sources)
 			if len(own) > 1 && t.Name == store.LedgerInventory {
-				return nil, fmt.Errorf("sources %s: comanda can't tell which is the shop of [inventory], so a sale might count twice: give each its own url, or write takes-stock = false into those whose sales that shop does not count", strings.Join(own, " and "))
+				return nil, translate.Errorf("sources %s: comanda can't tell which is the shop of [inventory], so a sale might count twice: give each its own url, or write takes-stock = false into those whose sales that shop does not count", strings.Join(own, " and "))
 			}
 			if slices.Contains(own, s.Name) && (len(own) == 1 || s.URL != "") {
 				*at = t.URL

@@ -17,6 +17,7 @@ import (
 	"comanda/handlers/source"
 	"comanda/handlers/target"
 	"comanda/handlers/vendor"
+	"comanda/schema/translate"
 	"comanda/store"
 )
 
@@ -73,7 +74,7 @@ func (f targetFlags) ofTable(family []config.Target, i int, lease time.Duration)
 	table := family[i]
 	defer func() {
 		if err != nil && (table.Flags != nil || !strings.HasPrefix(err.Error(), "--")) {
-			err = fmt.Errorf("target %s, line %d: %s", table.Name, table.Line, strings.ReplaceAll(err.Error(), "--"+table.Name+"-", ""))
+			err = translate.Errorf("target %s, line %d: %s", table.Name, table.Line, inTable{err, "--" + table.Name + "-"})
 		}
 	}()
 	if err := f.set(table); err != nil {
@@ -83,7 +84,7 @@ func (f targetFlags) ofTable(family []config.Target, i int, lease time.Duration)
 		return f.config(table.Name, lease, nil)
 	}
 	if f.URL == "" {
-		return c, errors.New(`url is missing: write url = "https://…", the address of your shop or service`)
+		return c, translate.Errorf(`url is missing: write url = "https://…", the address of your shop or service`)
 	}
 	var configs []target.Config
 	for _, t := range family {
@@ -100,6 +101,18 @@ func (f targetFlags) ofTable(family []config.Target, i int, lease time.Duration)
 	c.Effect = table.Effect
 	err = c.readCredential()
 	return c, err
+}
+
+// inTable is an error whose flags are named as the keys of a table.
+type inTable struct {
+	err    error
+	prefix string
+}
+
+func (e inTable) Error() string { return e.In("en") }
+
+func (e inTable) In(lang string) string {
+	return strings.ReplaceAll(translate.In(e.err, lang), e.prefix, "")
 }
 
 // set puts a table's settings into the flags, as the command line would. An effect begins with the defaults.
@@ -135,7 +148,7 @@ func (f *targetFlags) set(table config.Target) error {
 func (t *TargetConfig) readCredential() error {
 	switch c := t.Dialect.Config; {
 	case c.ClientFile != "" && t.Token != "":
-		return errors.New("token-file and client-file are two ways to the same API: give one of them")
+		return translate.Errorf("token-file and client-file are two ways to the same API: give one of them")
 	case c.ClientFile != "":
 		if _, err := t.Tokens(NoNetwork{}); err != nil {
 			return err
@@ -144,11 +157,11 @@ func (t *TargetConfig) readCredential() error {
 		t.Credential = string(text)
 		return err
 	case t.Token == "" && c.TokenURL != "":
-		return errors.New("client-file is missing: name a file with the client's id in its first line and the secret in its second, or a token-file")
+		return translate.Errorf("client-file is missing: name a file with the client's id in its first line and the secret in its second, or a token-file")
 	case t.Token == "" && c.Auth != "":
-		return errors.New("token-file is missing: name a file that holds the token of this API")
+		return translate.Errorf("token-file is missing: name a file that holds the token of this API")
 	case strings.EqualFold(c.Auth, "basic") && !strings.Contains(t.Token, ":"):
-		return errors.New("token-file has no colon: write NAME:PASSWORD, for WooCommerce the ck_… key, a colon and the cs_… secret")
+		return translate.Errorf("token-file has no colon: write NAME:PASSWORD, for WooCommerce the ck_… key, a colon and the cs_… secret")
 	}
 	return nil
 }

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/alecthomas/kong"
-
 	"golang.org/x/net/http/httpguts"
 
 	"comanda/handlers/target"
+	"comanda/schema/translate"
 	"comanda/store"
 )
 
@@ -107,14 +107,14 @@ func (f targetFlags) config(name string, lease time.Duration, d *target.Dialect)
 		Done202: f.On202 == "done" || f.On202 == "" && store.Family(name) != store.LedgerRefund}
 	flag := func(s string) string { return "--" + name + "-" + s }
 	if c.Rate, err = parseRate(f.Rate); err != nil {
-		return c, fmt.Errorf("%s %q %w", flag("rate"), f.Rate, err)
+		return c, translate.Errorf("%s %q %w", flag("rate"), f.Rate, err)
 	}
 	if err := f.check(flag); err != nil {
 		return c, err
 	}
 	if f.URL == "" {
 		if f.LookupURL != "" || f.TokenFile != "" {
-			return c, fmt.Errorf("%s and %s are for a target with an address: give %s too", flag("lookup-url"), flag("token-file"), flag("url"))
+			return c, translate.Errorf("%s and %s are for a target with an address: give %s too", flag("lookup-url"), flag("token-file"), flag("url"))
 		}
 		return c, nil
 	}
@@ -125,7 +125,7 @@ func (f targetFlags) config(name string, lease time.Duration, d *target.Dialect)
 		return c, err
 	}
 	if lease < 2*f.Timeout {
-		return c, fmt.Errorf("--lease %s is under twice %s %s, and a claim must outlast its request: make the lease longer or the timeout shorter", lease, flag("timeout"), f.Timeout)
+		return c, translate.Errorf("--lease %s is under twice %s %s, and a claim must outlast its request: make the lease longer or the timeout shorter", lease, flag("timeout"), f.Timeout)
 	}
 	c.Token, err = ReadSecret(flag("token-file"), f.TokenFile)
 	c.Credential = c.Token
@@ -138,13 +138,13 @@ func (f targetFlags) checkAddresses(flag func(string) string, searched bool) err
 		return err
 	}
 	if !searched && !strings.Contains(f.LookupURL, "{key}") && !strings.Contains(f.LookupURL, "{effect_key}") {
-		return fmt.Errorf("%s must have {key} where the key goes", flag("lookup-url"))
+		return translate.Errorf("%s must have {key} where the key goes", flag("lookup-url"))
 	}
 	if err := checkURL(flag("lookup-url"), strings.ReplaceAll(f.LookupURL, "{key}", "key")); err != nil {
 		return err
 	}
 	if f.TokenFile != "" && !strings.EqualFold(hostname(f.URL), hostname(f.LookupURL)) {
-		return fmt.Errorf("%s is at another host than %s, and the token in %s goes to that one alone: ask at the same host, or use no token", flag("lookup-url"), flag("url"), flag("token-file"))
+		return translate.Errorf("%s is at another host than %s, and the token in %s goes to that one alone: ask at the same host, or use no token", flag("lookup-url"), flag("url"), flag("token-file"))
 	}
 	return nil
 }
@@ -155,9 +155,9 @@ var ownHeaders = strings.Fields("accept authorization connection content-length 
 func (f targetFlags) check(flag func(string) string) error {
 	switch {
 	case f.Timeout < 100*time.Millisecond || f.Timeout > 10*time.Minute:
-		return fmt.Errorf("%s must be between 100ms and 10m, not %s", flag("timeout"), f.Timeout)
+		return translate.Errorf("%s must be between 100ms and 10m, not %s", flag("timeout"), f.Timeout)
 	case f.KeyTTL < 0 || f.KeyTTL > 8760*time.Hour:
-		return fmt.Errorf("%s must be between 0 and 8760h, not %s", flag("key-ttl"), f.KeyTTL)
+		return translate.Errorf("%s must be between 0 and 8760h, not %s", flag("key-ttl"), f.KeyTTL)
 	case f.LookupGrace < 0 || f.LookupGrace > 24*time.Hour:
 		return fmt.Errorf("%s must be between 0 and 24h, not %s", flag("lookup-grace"), f.LookupGrace)
 	case f.PendingFor < time.Second || f.PendingFor > 8760*time.Hour:

@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 	"unicode"
 	"unicode/utf8"
 )
@@ -89,13 +90,17 @@ func (e *Editor) fault(f *Form, field Field, value string) *Refusal {
 		return &Refusal{Code: "unprintable"}
 	case field.Key == "name" && f.Kind == Source && !sourceName.MatchString(value):
 		return &Refusal{Code: "name"}
+	case field.Key == "timeout" || field.Key == "key-ttl":
+		if _, err := time.ParseDuration(value); err != nil {
+			return &Refusal{Code: "duration"}
+		}
 	case field.Type != typeAddress || field.Key == "lookup-url" && value[0] == '/':
 	case !httpAddress.MatchString(value):
 		return &Refusal{Code: "address"}
 	default:
 		plainHTTP := f.table.values["insecure-http"] == "true" || e.opt.Overrides[f.Kind+"-insecure-http"].Value == "true"
 		if err := e.opt.CheckAddress(field.Key, value, "insecure-http = true in the file", plainHTTP); err != nil {
-			return &Refusal{Code: "address", Says: sentences(err)}
+			return &Refusal{Code: "address", Says: sentences(err), Why: err}
 		}
 	}
 	return nil

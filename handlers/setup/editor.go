@@ -10,7 +10,7 @@ import (
 	"strings"
 	"sync"
 
-	"comanda/handlers/config"
+	"comanda/schema/translate"
 )
 
 // NextStart reads a text of the file as the server's next start would.
@@ -69,6 +69,7 @@ type Refusal struct {
 	Code string   // for translations
 	Key  string   // of the faulty field, or ""
 	Says []string // details, in English
+	Why  error    // the same for translate.Lines, or nil
 }
 
 func (r *Refusal) Error() string { return r.Code + ": " + strings.Join(r.Says, "; ") }
@@ -86,19 +87,10 @@ func refusal(code string, err error) error {
 	if err == nil || errors.As(err, new(*Refusal)) {
 		return err
 	}
-	return &Refusal{Code: code, Says: sentences(err)}
+	return &Refusal{Code: code, Says: sentences(err), Why: err}
 }
 
-func sentences(err error) (all []string) {
-	var problems *config.Problems
-	if !errors.As(err, &problems) {
-		return strings.Split(err.Error(), "\n")
-	}
-	for _, p := range problems.List {
-		all = append(all, p.String())
-	}
-	return all
-}
+func sentences(err error) []string { return translate.Lines(err, "en") }
 
 // Change is a form that was sent.
 type Change struct {

@@ -19,6 +19,7 @@ type Overview struct {
 	Alerts             Entry
 	Senders            []Override // sources that flags give
 	Problems, Warnings []string   // of the next start, in English
+	Why                error      // Problems for translate.Lines, or nil
 }
 
 // Entry is one table in the overview.
@@ -37,11 +38,11 @@ func (e *Editor) Overview(ctx context.Context) Overview {
 	file, d, err := e.read()
 	o := Overview{File: file, Pending: file.text != string(e.opt.Started) && (file.text != newFile || len(e.opt.Started) > 0)}
 	if why, unread := err.(*Refusal); unread {
-		o.Problems = why.Says
+		o.Problems, o.Why = why.Says, why.Why
 		return o
 	}
 	if o.Warnings, err = e.opt.Next.Check(ctx, []byte(file.text)); err != nil {
-		o.Problems = sentences(err)
+		o.Problems, o.Why = sentences(err), err
 	}
 	e.list(&o, d)
 	return o

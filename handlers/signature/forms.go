@@ -2,11 +2,11 @@ package signature
 
 import (
 	"encoding/hex"
-	"errors"
 	"fmt"
 	"strings"
 
 	"comanda/handlers/secret"
+	"comanda/schema/translate"
 )
 
 // form is how the secrets of a sender are written, one a line.
@@ -26,7 +26,7 @@ func (f form) parse(text []byte) ([][]byte, error) {
 			continue
 		}
 		if err := secret.CheckLine(line); err != nil {
-			return nil, fmt.Errorf("line %d %w", number, err)
+			return nil, translate.Errorf("line %d %w", number, err)
 		}
 		key, err := f.key(number, line)
 		if err != nil {
@@ -36,7 +36,7 @@ func (f form) parse(text []byte) ([][]byte, error) {
 	}
 	switch {
 	case len(secrets) == 0:
-		return nil, errors.New("there is no secret in it: put one a line, " + f.says)
+		return nil, translate.Errorf("there is no secret in it: put one a line, %s", translate.Phrase(f.says))
 	case len(secrets) > mostSecrets:
 		return nil, fmt.Errorf("there are %d secrets in it, and each costs every order its time: keep at most %d", len(secrets), mostSecrets)
 	}
@@ -52,11 +52,11 @@ func textForm(says string, others ...string) form {
 	return form{says, func(number int, line string) ([]byte, error) {
 		for _, other := range others {
 			if strings.HasPrefix(line, other) {
-				return nil, fmt.Errorf("line %d begins with %s and is a key for something else: put in %s", number, other, says)
+				return nil, translate.Errorf("line %d begins with %s and is a key for something else: put in %s", number, other, translate.Phrase(says))
 			}
 		}
 		if len(line) < leastText {
-			return nil, fmt.Errorf("the secret in line %d has %d characters and can be guessed: take at least %d, such as `openssl rand -hex 32` makes", number, len(line), leastText)
+			return nil, translate.Errorf("the secret in line %d has %d characters and can be guessed: take at least %d, such as `openssl rand -hex 32` makes", number, len(line), leastText)
 		}
 		return []byte(line), nil
 	}}
@@ -67,7 +67,7 @@ func stripeForm(says string) form {
 	text := textForm(says)
 	return form{says, func(number int, line string) ([]byte, error) {
 		if !strings.HasPrefix(line, "whsec_") {
-			return nil, fmt.Errorf("line %d does not begin with whsec_: put in %s", number, says)
+			return nil, translate.Errorf("line %d does not begin with whsec_: put in %s", number, translate.Phrase(says))
 		}
 		return text.key(number, line)
 	}}
@@ -78,7 +78,7 @@ func hexForm(says string) form {
 	return form{says, func(number int, line string) ([]byte, error) {
 		key, err := hex.DecodeString(line)
 		if err != nil || len(key) < leastText {
-			return nil, fmt.Errorf("line %d is no key of hex digits: put in %s", number, says)
+			return nil, translate.Errorf("line %d is no key of hex digits: put in %s", number, translate.Phrase(says))
 		}
 		return key, nil
 	}}

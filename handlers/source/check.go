@@ -1,7 +1,6 @@
 package source
 
 import (
-	"fmt"
 	"maps"
 	"regexp"
 	"slices"
@@ -9,12 +8,14 @@ import (
 	"time"
 
 	"comanda/handlers/signature"
+	"comanda/schema/translate"
 )
 
 // Problem is one thing in a [[source]] that can't stay as it is.
 type Problem struct {
 	Key  string // under which it stands, such as "secret-file" or "pull"; the name's when a key is missing
 	Says string // a sentence with what to do
+	Why  error  // Says, for translate.In
 }
 
 // validName matches names that need no escaping in a path, and are short enough to leave room for the ids behind it.
@@ -52,7 +53,8 @@ func (c Config) Check() []Problem {
 type problems []Problem
 
 func (p *problems) add(key, says string, args ...any) {
-	*p = append(*p, Problem{key, fmt.Sprintf(says, args...)})
+	why := translate.Errorf(says, args...)
+	*p = append(*p, Problem{key, why.Error(), why})
 }
 
 func (c Config) checkName(all *problems) {
@@ -95,7 +97,7 @@ func (c Config) checkSigner(all *problems) {
 }
 
 // orByList names the way without a webhook, where the vendor has one.
-func (c Config) orByList() string {
+func (c Config) orByList() translate.Phrase {
 	switch {
 	case c.Pulls():
 		return "; or leave webhook-url out, and orders come from the vendor's list alone"
@@ -206,7 +208,7 @@ func (c Config) checkAPI(all *problems, pull bool) {
 	if !c.NeedsLookup() && !pull && !c.hasKey() {
 		return
 	}
-	why := "orders are looked up there"
+	why := translate.Phrase("orders are looked up there")
 	if !c.NeedsLookup() && pull {
 		why = "the list of orders is asked there; or leave [source.pull] out"
 	}

@@ -2,12 +2,13 @@ package target
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"net/url"
 	"path"
 	"regexp"
 	"strings"
+
+	"comanda/schema/translate"
 )
 
 // Addresses are the complete addresses of a target, with the placeholders of tickets still in them; "" is none.
@@ -69,16 +70,16 @@ func (a Addresses) Base() string { return a.base }
 func (a Addresses) check() error {
 	for _, address := range []string{a.Send, a.Ask, a.Also, a.Lookup, a.Follow, a.Test, a.Token, a.List} {
 		if name := placeholder.FindString(originPart.FindString(address)); name != "" {
-			return fmt.Errorf(`%s stands in the host of an address, which no ticket may choose: write it out, or give with = { %s = "…" }`, name, name[1:len(name)-1])
+			return translate.Errorf(`%s stands in the host of an address, which no ticket may choose: write it out, or give with = { %s = "…" }`, name, name[1:len(name)-1])
 		}
 	}
 	for _, address := range []string{a.Ask, a.Also, a.Follow, a.Test, a.List} {
 		if address != "" && !strings.EqualFold(originPart.FindString(address), originPart.FindString(a.Send)) {
-			return errors.New("list-url, ask-url, follow-url and test-url must be at the host of url: begin them with /")
+			return translate.Errorf("list-url, ask-url, follow-url and test-url must be at the host of url: begin them with /")
 		}
 	}
 	if _, query, _ := strings.Cut(a.Send, "?"); placeholder.MatchString(query) {
-		return errors.New("url has a placeholder in its query, which is not frozen: put it into the path, or into the body by send")
+		return translate.Errorf("url has a placeholder in its query, which is not frozen: put it into the path, or into the body by send")
 	}
 	return nil
 }

@@ -5,7 +5,6 @@ package target
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"net/http"
 	"path"
@@ -17,6 +16,7 @@ import (
 
 	"comanda/handlers/internal/apiversion"
 	"comanda/handlers/mapping"
+	"comanda/schema/translate"
 )
 
 // Config is the part of a target's table that no flag can give. The rest, such as url and key-ttl, are its flags.
@@ -81,11 +81,18 @@ func (c Config) Version(name string) apiversion.Version {
 }
 
 // Problem is a fault of one key of a table.
-type Problem struct{ Key, Says string }
+type Problem struct {
+	Key, Says string
+	Why       error // Says, for translate.In
+}
+
+func problem(key string, why error) Problem { return Problem{key, why.Error(), why} }
 
 // Check lists the faults of a table.
 func (c Config) Check() (all []Problem) {
-	add := func(key, format string, args ...any) { all = append(all, Problem{key, fmt.Sprintf(format, args...)}) }
+	add := func(key, format string, args ...any) {
+		all = append(all, problem(key, translate.Errorf(format, args...)))
+	}
 	oneOf := func(key, value string, allowed ...string) {
 		if value != "" && !slices.Contains(allowed, value) {
 			add(key, "%s must be one of %s, not %q", key, strings.Join(allowed, ", "), value)

@@ -33,7 +33,7 @@ func New(family []Config, index int, url, lookupURL string) (d *Dialect, err err
 	c := family[index]
 	formulas, faults := c.compile()
 	if len(faults) > 0 {
-		return nil, errors.New(faults[0].Says)
+		return nil, faults[0].Why
 	}
 	d = &Dialect{Config: c, family: family, index: index, formulas: formulas, with: object(c.With), version: c.Version("")}
 	if same, err := source.Preset(c.Vendor); err == nil {
@@ -50,7 +50,7 @@ func (c Config) compile() (map[string]*mapping.Formula, []Problem) {
 		{"list", c.List}, {"listed", c.Listed}, {"paths", c.Paths}} {
 		var err error
 		if formulas[f[0]], err = mapping.NewFormula(f[0], f[1], "$with", "$key", "$receipt", "$asked", "$ticket", "$also", "$goods"); err != nil {
-			faults = append(faults, Problem{f[0], err.Error()})
+			faults = append(faults, problem(f[0], err))
 		}
 	}
 	return formulas, faults

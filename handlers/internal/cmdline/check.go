@@ -12,6 +12,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"comanda/handlers/config"
+	"comanda/schema/translate"
 	"comanda/store"
 )
 
@@ -59,7 +60,7 @@ func (e *Environment) contradiction(parsed *kong.Context) error {
 			return fmt.Errorf("%s in %s can't be used: %w", f.Name, e.origin(setting), err)
 		}
 		if !same {
-			return fmt.Errorf("%s is one thing by %s and another in %s: leave it out in one of them", f.Name, other, e.origin(setting))
+			return translate.Errorf("%s is one thing by %s and another in %s: leave it out in one of them", f.Name, other, e.origin(setting))
 		}
 	}
 	return nil
