@@ -13,10 +13,20 @@ import (
 func (t *Target) Try(ctx context.Context) (string, error) {
 	shows, err := t.try(ctx)
 	if err != nil && t.veil(err.Error()) != err.Error() {
-		err = translate.Errorf(t.veil(err.Error()))
+		err = veiled{err, t}
 	}
 	return shows, err
 }
+
+// veiled is an error without the secret path of its target, in any language.
+type veiled struct {
+	err    error
+	target *Target
+}
+
+func (v veiled) Error() string { return v.In("en") }
+
+func (v veiled) In(lang string) string { return v.target.veil(translate.In(v.err, lang)) }
 
 func (t *Target) try(ctx context.Context) (string, error) {
 	q, err := t.conf.Dialect.Trial()
