@@ -131,6 +131,14 @@ var allowed = map[string]map[string]string{
 		"removeBackup: os.Remove(path)":                      "a backup that has a manifest and a name that we gave",
 		"readBack: os.OpenFile(path, os.O_RDWR, 0)":          "a closed copy in a scratch directory",
 	},
+	"handlers/cli/backup_whole.go": {
+		"isWhole: os.Open(path)": "a backup, read by a command that has no database open",
+		"whole: os.Open(c.File)": "the same",
+	},
+	"handlers/internal/whole/stick.go": {
+		"Choose: os.Mkdir(dir, 0o700)":              "a directory",
+		"write: os.Remove(filepath.Join(dir, old))": "an encrypted backup, by the form of its name",
+	},
 	"handlers/internal/whole/write.go": {
 		"Encrypt: os.Open(c.scratch.File)": "a closed copy in a private directory",
 	},

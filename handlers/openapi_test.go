@@ -42,6 +42,7 @@ var document = sync.OnceValue(func() *openapi3.T {
 // HTML, or what its pages load, and promise nothing to programs.
 var notForPrograms = []string{
 	"GET /welcome", "GET /welcome/account", "POST /welcome/account", "GET /welcome/:id", "POST /settings/limit", "POST /settings/zone", "POST /settings/dismiss",
+	"GET /backups", "POST /backups/key", "POST /backups/key/kept", "POST /backups/download", "POST /backups/stick",
 	"GET /centre", "GET /centre/orders",
 	"GET /till", "GET /till/return", "GET /till/drawer", "GET /day/receipts", "GET /till/account/:id", "GET /till/paper/:id", "GET /manual/sell",
 	"GET /restore", "POST /restore/adopt", "POST /restore/caught-up",

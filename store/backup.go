@@ -49,6 +49,9 @@ func SwapAt(path string) (Swap, error) { return backup.SwapAt(path) }
 // SameDisk is [engine.SameDisk].
 func SameDisk(a, b string) bool { return engine.SameDisk(a, b) }
 
+// RemovableDisks is [engine.RemovableDisks].
+func RemovableDisks(beside string) []string { return engine.RemovableDisks(beside) }
+
 // InheritOwner is [engine.InheritOwner].
 func InheritOwner(path, like string) { engine.InheritOwner(path, like) }
 
@@ -84,13 +87,14 @@ func openForRestore(ctx context.Context, path string, opt Options) (*backup.DB, 
 
 // Series is [backup.Series] for a DB of this package: the numbered backups of one shop's file in a directory.
 type Series struct {
-	DB   *DB
-	Dir  string
-	Keep int
+	DB    *DB
+	Dir   string
+	Keep  int
+	Extra bool
 }
 
 func (s Series) below() backup.Series {
-	return backup.Series{DB: s.DB.backupDB, Dir: s.Dir, Keep: s.Keep}
+	return backup.Series{DB: s.DB.backupDB, Dir: s.Dir, Keep: s.Keep, Extra: s.Extra}
 }
 
 // Latest returns the newest backup; its File is "" if there is none.

@@ -76,6 +76,38 @@ func TestBackupSeries(t *testing.T) {
 	wantError(t, err, "plug its disk in")
 }
 
+func TestRotationKeepsOtherBackups(t *testing.T) {
+	pgtest.FileOnly(t, "backups")
+	testrun.Slow(t, "copies and checks several files")
+	dir := t.TempDir()
+	series := func() Series {
+		db := open(t, filetest.NewPath(t), Options{})
+		noError(t, db.Update(t.Context(), func(tx *Tx) error { return tx.NameShop("centro", "test") }))
+		return Series{DB: db, Dir: dir, Keep: 1}
+	}
+	add := func(s Series, asOlderComanda bool) []string {
+		m, err := s.Add(t.Context(), nil)
+		if noError(t, err); asOlderComanda {
+			noError(t, os.WriteFile(m.File+ManifestSuffix, []byte(`{"verified":true}`), 0o600))
+		}
+		return []string{m.File, m.File + ManifestSuffix}
+	}
+	lost, s := series(), series()
+	lost.Keep = 2
+	want := slices.Concat(add(lost, true), add(lost, false))
+	if m, err := s.Latest(t.Context()); err != nil || m.File != "" {
+		t.Errorf("the new file takes %s for its own: %v", m.File, err)
+	}
+	add(s, true)
+	want = append(want, add(s, false)...)
+	s.Extra = true
+	add(s, false)
+	want = append(want, add(s, false)...)
+	if got := outbox.PathsWithPrefix(dir + "/"); !slices.Equal(got, want) {
+		t.Errorf("kept %v, want %v", got, want)
+	}
+}
+
 func TestRestoreRefuses(t *testing.T) {
 	pgtest.FileOnly(t, "backups")
 	testrun.Long(t, "copies and checks many files")

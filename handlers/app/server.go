@@ -15,6 +15,7 @@ import (
 	"comanda/handlers/endpoint"
 	"comanda/handlers/inbox"
 	"comanda/handlers/internal/build"
+	"comanda/handlers/internal/whole"
 	"comanda/handlers/keys"
 	"comanda/handlers/settings"
 	"comanda/handlers/triage"
@@ -33,6 +34,7 @@ type server struct {
 	endpoints []endpoint.Endpoint
 	model     *classify.Model // nil without one
 	backups   *upkeep.Backups
+	keeper    *whole.Keeper // nil on PostgreSQL
 	handlers  *handlers.Server
 	running   context.Context // of Run
 }
@@ -73,6 +75,10 @@ func (a *Appliance) buildServer() (err error) {
 		}
 	}
 	s.backups = upkeep.NewBackups(a.db, c.Backup.Dir, c.Backup.Every, c.Backup.Keep, a.log)
+	if a.db.Folder() != "" {
+		s.keeper = whole.NewKeeper(a.db, c.Line(), c.Backup.Keep, a.env.Disk)
+		a.watchdog.WarnOf(s.keeper.Troubles)
+	}
 	s.pages = console.New(a.consoleOptions())
 	a.opened(s.pages.Close)
 	s.handlers = handlers.New(a.handlerOptions(s.pages))
@@ -175,7 +181,7 @@ func (a *Appliance) runOnce(ctx context.Context) (handlers.RelayRun, error) {
 func (a *Appliance) consoleOptions() console.Options {
 	c := a.server.config
 	opt := console.Options{DB: a.db, Graph: a.env.graph(c.Remote), TargetNames: a.targets, LedgerTypes: a.effects.LedgerTypes(), Zone: c.Zone,
-		Version: build.Read().Line(), Rules: classify.New(c.Classify), Log: a.log, Backups: a.server.backups, Break: a.env.Lab.Break,
+		Version: build.Read().Line(), Rules: classify.New(c.Classify), Log: a.log, Backups: a.server.backups, Keeper: a.server.keeper, Break: a.env.Lab.Break,
 		Presets: creditlist.Presets(c.Sources), Missing: c.Remote.Missing,
 		Listens: a.server.endpoints[0].Addr().String(), CodeFile: settings.CodeFile(c.DB)}
 	if c.Start != nil { // settings that were made in code are not read from comanda.toml, so editing it would change nothing

@@ -77,6 +77,9 @@ func (a *Appliance) services() (all []service) {
 	if s := a.server; s != nil {
 		add(s.handlers.Inbox().Run)
 		add(s.backups.Run)
+		if s.keeper != nil {
+			add(s.keeper.Run)
+		}
 		if s.model != nil {
 			add(s.model.Run)
 		}

@@ -20,7 +20,9 @@ const (
 )
 
 type backupCmd struct {
-	File string `arg:"" help:"The new file. Its manifest goes beside it."`
+	File   string `arg:"" help:"The new file. Without --whole, its manifest goes beside it."`
+	Whole  bool   `env:"-" help:"Add the settings and their secrets, and encrypt it all for the shop's recovery key."`
+	NewKey string `env:"-" placeholder:"FILE" help:"With --whole: first make a new recovery key, and save it in this new file."`
 	fileFlag
 	jsonFlag
 }
@@ -34,6 +36,11 @@ func (c *backupCmd) Run(s *session) error {
 	}
 	opt, done := s.withProgress()
 	defer done()
+	if c.Whole {
+		return c.whole(s, opt)
+	} else if c.NewKey != "" {
+		return Usage(errors.New("--new-key needs --whole: only a whole backup is encrypted"))
+	}
 	m, err := store.Backup(s.ctx, c.DB, c.File, opt)
 	switch {
 	case err != nil && !errors.Is(err, store.ErrFindings):
@@ -69,6 +76,7 @@ func (s *session) withProgress() (opt store.Options, done func()) {
 type restoreCmd struct {
 	File     string `arg:"" optional:"" help:"A backup, any other copy of the file, or a dump."`
 	CaughtUp bool   `env:"-" help:"Without FILE: confirm that your shops have sent their old orders again. New orders without a time are then carried out as usual."`
+	KeyFile  string `placeholder:"FILE" help:"The file with the recovery key, for a whole backup."`
 	HomeConfig
 	fileFlag
 	jsonFlag
@@ -87,13 +95,23 @@ func (c *restoreCmd) Run(s *session) error {
 	}
 	opt, done := s.withProgress()
 	defer done()
-	r, err := store.Restore(s.ctx, store.RestoreRequest{From: c.File, To: c.DB, Machine: s.machine(c.Machine), Adopt: c.Adopt, Who: who()}, opt)
+	request := store.RestoreRequest{From: c.File, To: c.DB, Machine: s.machine(c.Machine), Adopt: c.Adopt, Who: who()}
+	if isWhole(c.File) {
+		return c.whole(s, request, opt)
+	}
+	r, err := store.Restore(s.ctx, request, opt)
 	if err != nil {
 		return err
 	}
 	if c.JSON {
 		return s.json(r)
 	}
+	c.report(s, r)
+	return nil
+}
+
+// report prints a restoration, and further lines among its own.
+func (c *restoreCmd) report(s *session, r store.Restoration, more ...string) {
 	s.printf("restored %s: %s of the shop %q, checked; epoch %d begins\n", s.show(r.File), plural(int(r.Orders), "order"), r.Shop, r.Epoch.Number)
 	say := func(when bool, text string) {
 		if when {
@@ -111,11 +129,13 @@ func (c *restoreCmd) Run(s *session) error {
 	say(r.Forgotten > 0, "that file has "+plural(int(r.Forgotten), "order")+" more"+firstIDs(r.ForgottenIDs))
 	say(len(r.Closed) > 0, "undone, discarded or paid another way in that file, and so not sent: "+r.Closed.Total()+firstIDs(keysOf(r.Closed)))
 	say(r.Unread != "", "that file could not be read to its end ("+r.Unread+"): before --caught-up, settle the refunds that were closed since the backup")
+	for _, line := range more {
+		say(true, line)
+	}
 	say(r.Loss != "", r.Loss)
 	say(r.Held, store.OnHold)
 	say(r.Foreign && !r.Held, store.NotAdopted)
 	say(c.Adopt, store.OldBoxOff)
-	return nil
 }
 
 func keysOf(refunds store.GapRefunds) (keys []string) {

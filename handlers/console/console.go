@@ -10,6 +10,7 @@ import (
 	"comanda/handlers/access"
 	"comanda/handlers/classify"
 	"comanda/handlers/graph"
+	"comanda/handlers/internal/whole"
 	"comanda/handlers/setup"
 	"comanda/schema/breakit"
 	"comanda/store"
@@ -33,9 +34,10 @@ type Options struct {
 	Zone *time.Location
 	// Sample sends a sample order and returns its id; nil hides the button.
 	Sample  func(context.Context) (orderID string, err error)
-	Break   breakit.Game // of the demo; with nil there is no page /break
-	Backups Backups      // nil hides the button
-	Log     *slog.Logger // nil discards
+	Break   breakit.Game  // of the demo; with nil there is no page /break
+	Backups Backups       // nil hides the button
+	Keeper  *whole.Keeper // of whole backups; nil on PostgreSQL
+	Log     *slog.Logger  // nil discards
 	// Missing names the real targets for which the settings have no address. It may be nil.
 	Missing func(*store.Tx) ([]string, error)
 	// Restart has the server start anew once the running requests are answered. With nil, saved settings wait for a
@@ -69,7 +71,8 @@ type Console struct {
 
 	testedAlert testedAlert
 	uploads     uploads
-	beginning   sync.Mutex // is held while an owner sets the shop up
+	beginning   sync.Mutex             // is held while an owner sets the shop up
+	shownKey    atomic.Pointer[string] // the public half of a recovery key that is not in force yet
 }
 
 // New builds the console. It panics if its own templates or words can't be read.

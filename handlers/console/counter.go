@@ -42,6 +42,7 @@ type counterSheet struct {
 	File      string
 	Sample    bool            // show the button that sends a sample order
 	Simulated map[string]bool // by currency: today's refunds may have been simulated
+	Unbacked  bool            // money or a till is real, and no recent backup is on another disk
 	Break     bool            // invite to "Break it"
 	Restore   afterRestore
 	Left      []string // of the owner's steps
@@ -96,6 +97,11 @@ func (s *counterSheet) read(tx *store.Tx, opt Options) (err error) {
 	s.Real = slices.ContainsFunc(s.Targets, func(t acts.Target) bool { return t.Real() && t.Name != store.Centre })
 	if s.To, err = acts.ReadConnected(tx); err != nil {
 		return err
+	}
+	if opt.Break == nil && (s.To.Gateway || slices.ContainsFunc(s.Targets, func(t acts.Target) bool { return t.Till })) {
+		if s.Unbacked, err = opt.lacksBackup(tx); err != nil {
+			return err
+		}
 	}
 	if s.AtTarget, err = tx.CountAtTarget(); err != nil {
 		return err

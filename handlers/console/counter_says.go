@@ -49,6 +49,9 @@ func (v *visit) sentences(s *counterSheet, reasons, warnings []string) (all []se
 	if s.AtTarget > 0 {
 		all = append(all, sentence{"good", l.say("say.at_target", "N", s.AtTarget), "", "/orders?state=waits_gateway"})
 	}
+	if s.Unbacked {
+		all = append(all, sentence{"warn", l.say("backups.missing"), "", backupsPath})
+	}
 	for _, w := range warnings {
 		all = append(all, sentence{"warn", "", w, "/truth"})
 	}

@@ -25,6 +25,8 @@ var helpSections = map[string]string{
 	"articles_stock":  "articles#keep-the-stock",
 	"articles_import": "articles#import-your-list",
 
+	"backups":       "backup#make-a-backup",
+	"recovery_key":  "backup#make-a-backup",
 	"centre":        "centre",
 	"box_orders":    "centre",
 	"counter":       "console",

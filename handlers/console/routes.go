@@ -14,6 +14,7 @@ func (c *Console) Routes(gate *access.Gate, ready func() (reasons, warnings []st
 		c.ready = ready
 	}
 	return slices.Concat(c.pageRoutes(), c.actRoutes(), c.bookRoutes(), c.articleRoutes(), c.setupRoutes(), c.tillRoutes(), c.breakRoutes(), c.boxRoutes(), c.cashierRoutes(), c.paperRoutes(),
+		c.backupRoutes(),
 		c.welcomeRoutes(),
 		c.restoreRoutes(),
 	)

@@ -54,7 +54,7 @@ func (c *Console) stepsLeft(tx *store.Tx) (left []string, err error) {
 		return nil, err
 	}
 	open := map[string]bool{"articles": chosen.Way == atCounter && sells == ""}
-	if open["backups"], err = c.lacksBackups(tx); err != nil {
+	if open["backups"], err = c.opt.lacksBackup(tx); err != nil {
 		return nil, err
 	}
 	if c.opt.Setup != nil {
@@ -67,10 +67,6 @@ func (c *Console) stepsLeft(tx *store.Tx) (left []string, err error) {
 		open["alerts"] = now.Alerts.Host == ""
 	}
 	return slices.DeleteFunc(slices.Clone(steps), func(step string) bool { return !open[step] || slices.Contains(chosen.Dismissed, step) }), nil
-}
-
-func (c *Console) lacksBackups(tx *store.Tx) (bool, error) {
-	return c.opt.DB.Folder() != "", nil
 }
 
 // stepSheet is the page of a step that has no form elsewhere.

@@ -16,6 +16,14 @@ type Given struct {
 	Path   string         // of the file, absolute; it need not exist
 }
 
+// Line is the command line that gave the settings, or nil.
+func (c ServeConfig) Line() *CommandLine {
+	if c.Start == nil {
+		return nil
+	}
+	return c.Start.Line
+}
+
 // Given reads the flags and the variables again. The values may hold secrets.
 func (l CommandLine) Given() (Given, error) {
 	var g serveOnly

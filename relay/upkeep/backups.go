@@ -95,11 +95,11 @@ func (b *Backups) loop(ctx context.Context) {
 	failures := 0
 	b.series.DB.Jobs().Run(ctx, wake.Job{Bell: b.asked, Do: func(ctx context.Context, why wake.Cause) wake.Next {
 		last, _ := b.series.Latest(ctx) // Add reports a file that can't be read
-		b.change(func(s *store.BackupState) { s.Last = last })
+		b.found(last)
 		age := b.now().Sub(last.MadeAt).Abs()
 		due := b.every > 0 && b.series.DB.Grounded() == "" && (failures > 0 || age >= b.every)
 		if why.Has(wake.Rung) || due {
-			if failures++; b.make(ctx) {
+			if failures++; b.make(ctx, !due && b.every > 0) {
 				failures, age = 0, 0
 			}
 		}
@@ -115,8 +115,14 @@ func (b *Backups) loop(ctx context.Context) {
 	}})
 }
 
+// found notes the newest backup.
+func (b *Backups) found(last store.Manifest) {
+	elsewhere := !store.SameDisk(b.series.DB.Path(), last.File)
+	b.change(func(s *store.BackupState) { s.Last, s.Elsewhere = last, elsewhere })
+}
+
 // make reports whether there is a new backup.
-func (b *Backups) make(ctx context.Context) bool {
+func (b *Backups) make(ctx context.Context, extra bool) bool {
 	began, told, since := time.Now(), time.Now(), b.now()
 	progress := func(doing string) {
 		b.change(func(s *store.BackupState) { s.Doing, s.Since = doing, since })
@@ -126,13 +132,14 @@ func (b *Backups) make(ctx context.Context) bool {
 		}
 	}
 	progress("beginning")
+	b.series.Extra = extra
 	m, err := b.series.Add(ctx, progress)
+	if m.File != "" {
+		b.found(m)
+	}
 	b.change(func(s *store.BackupState) {
 		if s.Doing, s.Failure = "", ""; err != nil && ctx.Err() == nil {
 			s.Failure = err.Error() // the watchdog logs it
-		}
-		if m.File != "" {
-			s.Last = m
 		}
 	})
 	if err == nil {

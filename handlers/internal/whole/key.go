@@ -22,6 +22,14 @@ func NewKey() (secret, public string, err error) {
 	return id.String(), id.Recipient().String(), nil
 }
 
+// KeyFile is the text of a file with a recovery key, as the age program reads it.
+func KeyFile(secret, public string) string {
+	return "# comanda recovery key " + KeyName(public) + "\n# public key: " + public + "\n" + secret + "\n"
+}
+
+// KeyName is a few characters by which a person tells one key from another.
+func KeyName(public string) string { return strings.ToUpper(public[max(0, len(public)-6):]) }
+
 var (
 	notInKey   = regexp.MustCompile(`[^A-Z0-9]`)
 	keyInText  = regexp.MustCompile(`AGESECRETKEY[1IL](.{58})`)

@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"filippo.io/age"
 
@@ -107,6 +108,34 @@ func (c *Copy) Encrypt(ctx context.Context, w io.Writer, public string) error {
 		return errors.Join(ctx.Err(), err)
 	}
 	return sealed.Close()
+}
+
+// Size is the length of what Encrypt writes. It takes as long as that.
+func (c *Copy) Size(ctx context.Context, public string) (int64, error) {
+	var n counter
+	err := c.Encrypt(ctx, &n, public)
+	return int64(n), err
+}
+
+type counter int64
+
+func (n *counter) Write(p []byte) (int, error) {
+	*n += counter(len(p))
+	return len(p), nil
+}
+
+// Name is a file name for the backup, without Suffix.
+func (f Facts) Name() string {
+	return strings.TrimSuffix("comanda-"+f.Shop, "-") + "_" + f.MadeAt.Format("20060102T150405Z")
+}
+
+// Flaws says in English what the backup lacks.
+func (f Facts) Flaws() []string {
+	flaws := slices.Clone(f.Findings)
+	for _, setting := range f.Unread {
+		flaws = append(flaws, "the file of "+setting+" can't be read")
+	}
+	return flaws
 }
 
 // Save writes the encrypted backup to a file, which gets its name only when it was read back.

@@ -20,17 +20,22 @@ var ErrFindings = errors.New("the backup was made, but it is not verified")
 // Backup copies the file at from, which may be in use and of an older schema, to the new file to. The copy gets its
 // name only when it is synced and checked and has its manifest. Of opt it uses Now, Space and Progress.
 func Backup(ctx context.Context, from, to string, opt engine.Options) (Manifest, error) {
+	return backUpAs(ctx, from, Manifest{File: to}, opt)
+}
+
+func backUpAs(ctx context.Context, from string, m Manifest, opt engine.Options) (Manifest, error) {
 	from, err := engine.Resolve(from, true)
 	if err != nil {
 		return Manifest{}, err
 	}
-	if to, err = freeName(from, to); err != nil {
+	if m.File, err = freeName(from, m.File); err != nil {
 		return Manifest{}, err
 	}
-	m, err := backUp(ctx, from, to, opt.WithDefaults(), false)
+	dir := filepath.Dir(m.File)
+	m, err = backUp(ctx, from, m, opt.WithDefaults(), false)
 	switch {
 	case err != nil:
-		return m, fmt.Errorf("no backup was made in %s, and earlier ones are untouched: %w", filepath.Dir(to), err)
+		return m, fmt.Errorf("no backup was made in %s, and earlier ones are untouched: %w", dir, err)
 	case !m.Verified:
 		return m, fmt.Errorf("%w: %s; run `comanda doctor`", ErrFindings, strings.Join(m.Findings, "; "))
 	}
@@ -57,13 +62,14 @@ func freeName(from, to string) (string, error) {
 	return to, nil
 }
 
-func backUp(ctx context.Context, from, to string, opt engine.Options, evenDamaged bool) (m Manifest, err error) {
-	s, err := ScratchFor(from, filepath.Dir(to), opt)
+// backUp fills in m, which names the new file.
+func backUp(ctx context.Context, from string, m Manifest, opt engine.Options, evenDamaged bool) (Manifest, error) {
+	s, err := ScratchFor(from, filepath.Dir(m.File), opt)
 	if err != nil {
-		return m, err
+		return Manifest{}, err
 	}
 	defer s.Remove()
-	m = Manifest{File: to, MadeAt: opt.Now().UTC(), Findings: []string{}}
+	m.MadeAt, m.Findings = opt.Now().UTC(), []string{}
 	if err := engine.Copy(ctx, from, s.File, opt.Report); err != nil {
 		return m, err
 	}
@@ -106,7 +112,7 @@ const sqlOrphans = `SELECT count(*) FROM pragma_foreign_key_check`
 
 // check describes the copy and adds its broken invariants to the findings. Broken pages or indexes are ErrDamaged.
 func (m *Manifest) check(ctx context.Context, c *sql.Conn) error {
-	described := m.describe(ctx, c)
+	described := errors.Join(m.describe(ctx, c), m.readOrigin(ctx, c))
 	var found engine.Findings
 	if err := found.Check(ctx, c, `PRAGMA integrity_check`); err != nil {
 		return err

@@ -26,7 +26,7 @@ func BeforeUpgrade(ctx context.Context, path string, from, to int, opt engine.Op
 		return nil // an interrupted upgrade goes on
 	}
 	opt.Report("making a backup before the upgrade: " + name)
-	m, err := backUp(ctx, path, name, opt, true)
+	m, err := backUp(ctx, path, Manifest{File: name}, opt, true)
 	if err != nil {
 		return fmt.Errorf("the file was not upgraded, since its backup failed: %w. %s", err, UpgradeWithoutRoom)
 	}

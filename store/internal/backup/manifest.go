@@ -30,9 +30,19 @@ type Manifest struct {
 	SHA256   string    `json:"sha256"`
 	Verified bool      `json:"verified"` // there are no findings
 	Findings []string  `json:"findings"`
+
+	Origin string `json:"origin,omitempty"` // tells a file and its copies from others of the same shop; "" before its first Series
+	Extra  bool   `json:"extra,omitempty"`  // see Series.Extra
 }
 
 const sqlDescribe = `SELECT user_version, coalesce((SELECT value FROM sequence), 0), (SELECT count(*) FROM orders) FROM pragma_user_version`
+
+// A file's first line about a Series is in all its later copies, and in no other file. Read once for each backup.
+const sqlOrigin = `SELECT coalesce((SELECT CAST(at AS TEXT) || detail FROM operator_log WHERE action = '` + seriesBegun + `' ORDER BY id LIMIT 1), '')`
+
+func (m *Manifest) readOrigin(ctx context.Context, c *sql.Conn) error {
+	return c.QueryRowContext(ctx, sqlOrigin).Scan(&m.Origin)
+}
 
 // describe reads a file of any schema.
 func (m *Manifest) describe(ctx context.Context, c *sql.Conn) error {

@@ -5,6 +5,8 @@ import (
 	"bytes"
 	"fmt"
 	"os"
+	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -84,6 +86,27 @@ func mountedAlone(path string) bool {
 		}
 	}
 	return false
+}
+
+// RemovableDisks lists the folders under /media, /run/media and /mnt at which another disk than that of beside is mounted.
+// It touches none of them, so one that hangs holds nothing up.
+func RemovableDisks(beside string) []string {
+	var st unix.Stat_t
+	_ = unix.Stat(beside, &st) // then no disk is its own
+	return removable(mounts(), fmt.Sprintf("%d:%d", unix.Major(uint64(st.Dev)), unix.Minor(uint64(st.Dev))))
+}
+
+var forSticks = regexp.MustCompile(`^(/run)?/(media|mnt)(/|$)`)
+
+func removable(table []mount, own string) (points []string) {
+	root := slices.IndexFunc(table, func(m mount) bool { return m.point == "/" })
+	for _, m := range table {
+		if forSticks.MatchString(m.point) && m.device != own && (root < 0 || m.device != table[root].device) &&
+			!slices.Contains([]string{"tmpfs", "autofs", "iso9660", "squashfs"}, m.kind) && !slices.Contains(points, m.point) {
+			points = append(points, m.point)
+		}
+	}
+	return points
 }
 
 // mount is a line of the mount table.

@@ -93,3 +93,17 @@ func TestFileMountedAloneIsRefused(t *testing.T) {
 		t.Errorf("under its own name: %v", err)
 	}
 }
+
+func TestRemovableDisks(t *testing.T) {
+	table := parseMounts([]byte(`1 0 8:1 / / rw - ext4 /dev/sda1 rw
+2 1 8:2 / /boot/firmware rw - vfat /dev/sda2 rw
+3 1 8:1 /media /media rw - ext4 /dev/sda1 rw
+4 1 8:17 / /mnt/shop rw - ext4 /dev/sdb1 rw
+5 1 0:40 / /media/ana/MY\040STICK rw - autofs systemd-1 rw
+6 5 8:33 / /media/ana/MY\040STICK rw - vfat /dev/sdc1 rw
+7 1 0:41 / /run/media rw - tmpfs tmpfs rw
+`))
+	if got := removable(table, "8:17"); len(got) != 1 || got[0] != "/media/ana/MY STICK" {
+		t.Errorf("found %q", got)
+	}
+}

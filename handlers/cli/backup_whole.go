@@ -1,0 +1,155 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"comanda/handlers/internal/whole"
+	"comanda/handlers/secret"
+	"comanda/handlers/settings"
+	"comanda/store"
+)
+
+// serving is the command line of a server with this command's database, settings file and variables.
+func (s *session) serving(f fileFlag) *settings.CommandLine {
+	args := []string{"serve", "--db", f.DB}
+	if f.Config != "" {
+		args = append(args, "--config", f.Config)
+	}
+	return s.commandLine(args)
+}
+
+func (c *backupCmd) whole(s *session, opt store.Options) error {
+	file, err := settings.Absolute(c.File)
+	if err != nil {
+		return err
+	}
+	for _, name := range []string{file, c.NewKey} {
+		if name != "" && (exists(name) || !exists(filepath.Dir(name))) {
+			return Usage(fmt.Errorf("%s is taken, or its directory is missing: name a new file, and plug its disk in", name))
+		}
+	}
+	if key, _ := settings.Absolute(c.NewKey); key == file {
+		return Usage(errors.New("the key and the backup need a file each: name another for --new-key"))
+	}
+	public, err := c.recoveryKey(s, opt)
+	if err != nil {
+		return err
+	}
+	backup, err := whole.Take(s.ctx, c.DB, s.serving(c.fileFlag), opt)
+	if err != nil {
+		return err
+	}
+	defer backup.Close()
+	if err := backup.Save(s.ctx, file, public, opt); err != nil {
+		return fmt.Errorf("no backup was made, and earlier ones are untouched: %w", err)
+	}
+	if err := s.update(c.DB, func(tx *store.Tx) error { return whole.NoteFile(tx, c.DB, file, who()) }); err != nil {
+		fmt.Fprintln(s.program.Stderr, "the backup is not in the operator log:", s.show(err.Error()))
+	}
+	if flaws := backup.Flaws(); len(flaws) > 0 {
+		return fmt.Errorf("%w: %s", whole.ErrFlawed, strings.Join(flaws, "; "))
+	}
+	if backup.File = file; c.JSON {
+		return s.json(backup.Facts)
+	}
+	s.printf("backup %s: %s of the shop %q with its settings, verified; it opens with the recovery key %s\n",
+		s.show(file), plural(int(backup.Orders), "order"), backup.Shop, whole.KeyName(public))
+	return nil
+}
+
+// recoveryKey returns the public half of the shop's key. A new key counts only once its file is written.
+func (c *backupCmd) recoveryKey(s *session, opt store.Options) (public string, err error) {
+	if c.NewKey == "" {
+		err = s.view(c.DB, "", func(tx *store.Tx) error {
+			r, err := whole.ReadRecord(tx)
+			if public = r.Key.Detail; err == nil && public == "" {
+				return whole.ErrKeyless
+			}
+			return err
+		})
+		return public, err
+	}
+	key, public, err := whole.NewKey()
+	if err != nil {
+		return "", err
+	}
+	return public, s.withFile(c.DB, func(db *store.DB) error {
+		err := store.WriteFile(s.ctx, c.NewKey, 0, opt, func(w io.Writer) error { _, err := io.WriteString(w, whole.KeyFile(key, public)); return err })
+		if err != nil {
+			return fmt.Errorf("save the recovery key: %w", err)
+		}
+		return db.Update(s.ctx, func(tx *store.Tx) error { return whole.SetKey(tx, public, who()) })
+	})
+}
+
+// isWhole is false for a file that can't be read, which a plain restore explains.
+func isWhole(path string) bool {
+	if st, err := os.Stat(path); err != nil || !st.Mode().IsRegular() {
+		return false
+	}
+	f, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	head, _ := io.ReadAll(io.LimitReader(f, int64(len(whole.Magic))))
+	return string(head) == whole.Magic
+}
+
+func (c *restoreCmd) whole(s *session, request store.RestoreRequest, opt store.Options) error {
+	if c.KeyFile == "" {
+		return Usage(fmt.Errorf("%s is encrypted: name the file with its recovery key by --key-file", c.File))
+	}
+	key, err := secret.Read(c.KeyFile)
+	if err != nil {
+		return fmt.Errorf("--key-file: %w", err)
+	}
+	f, err := os.Open(c.File)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	opt.Report("decrypting " + c.File)
+	backup, err := whole.Open(s.ctx, f, string(key), c.DB, opt)
+	if err != nil {
+		return fmt.Errorf("%w; nothing was touched", err)
+	}
+	defer backup.Close()
+	request.Hold = true
+	done, err := backup.Install(s.ctx, request, s.serving(c.fileFlag), opt)
+	if err != nil {
+		return err
+	}
+	if c.JSON {
+		return s.json(done)
+	}
+	c.report(s, done.Restoration, settingsNotes(done)...)
+	return nil
+}
+
+// settingsNotes says what became of a whole backup's settings.
+func settingsNotes(done *whole.Installed) (lines []string) {
+	beside := "the backup's settings are not in force, and lie in " + done.Settings + ": "
+	lines = append(lines, map[string]string{
+		"":               "the backup's settings are now in " + done.Settings,
+		whole.NoSettings: "the backup has no settings",
+		whole.Unmanaged:  beside + "this box's settings file lacks managed = true, so copy them over it yourself",
+		whole.ReadOnly:   beside + "this user may not replace the box's settings file, so copy them over it yourself",
+		whole.NoStart:    beside + strings.Join(done.Problems, "; "),
+	}[done.Without])
+	if done.KeptSettings != "" {
+		lines = append(lines, "the settings that were there are now "+done.KeptSettings)
+	}
+	if len(done.LeftOut) > 0 {
+		lines = append(lines, "these settings stay as this box has them: "+strings.Join(done.LeftOut, ", "))
+	}
+	for _, sender := range done.Senders {
+		lines = append(lines, "start with --source "+sender+", which no settings file can hold")
+	}
+	return lines
+}

@@ -1,0 +1,154 @@
+package whole
+
+import (
+	"context"
+	"errors"
+	"io"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"comanda/handlers/settings"
+	"comanda/store"
+	"comanda/store/wake"
+)
+
+// ErrBusy says that another backup is being made.
+var ErrBusy = errors.New("another backup is being made: try again when it has ended")
+
+// Keeper makes the whole backups of a running shop.
+type Keeper struct {
+	db   *store.DB
+	line *settings.CommandLine
+	keep int
+	disk store.Options
+	bell chan struct{}
+
+	writing, sending sync.Mutex            // to the stick, and to a browser
+	since            atomic.Int64          // when the running write began, in Unix milliseconds; 0 if none runs
+	failure          atomic.Pointer[error] // of the latest write to the stick
+}
+
+// NewKeeper keeps that many daily backups on a stick, and as many of those that were asked for. line may be nil.
+func NewKeeper(db *store.DB, line *settings.CommandLine, keep int, disk store.Options) *Keeper {
+	return &Keeper{db: db, line: line, keep: max(keep, 1), disk: store.Options{Now: db.Now, Space: disk.Space}, bell: make(chan struct{}, 1)}
+}
+
+func (k *Keeper) record(ctx context.Context) (r Record, err error) {
+	err = k.db.View(ctx, func(tx *store.Tx) (err error) { r, err = ReadRecord(tx); return err })
+	return r, err
+}
+
+// take is a copy for the shop's recovery key.
+func (k *Keeper) take(ctx context.Context) (c *Copy, public string, err error) {
+	r, err := k.record(ctx)
+	if err == nil && r.Key.ID == 0 {
+		err = ErrKeyless
+	}
+	if err = errors.Join(err, k.db.CheckPath()); err == nil {
+		c, err = Take(ctx, k.db.Path(), k.line, k.disk)
+	}
+	return c, r.Key.Detail, err
+}
+
+// SetKey brings a recovery key into force. The stick gets a backup for it at once.
+func (k *Keeper) SetKey(ctx context.Context, public, who string) error {
+	defer k.ring()
+	return k.db.Update(ctx, func(tx *store.Tx) error { return SetKey(tx, public, who) })
+}
+
+func (k *Keeper) ring() {
+	select {
+	case k.bell <- struct{}{}:
+	default:
+	}
+}
+
+// Download writes a backup to the writer that begin returns. All that can fail at this end has been tried by then.
+func (k *Keeper) Download(ctx context.Context, who string, begin func(name string, size int64) io.Writer) error {
+	if !k.sending.TryLock() {
+		return ErrBusy
+	}
+	defer k.sending.Unlock()
+	c, public, err := k.take(ctx)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	size, err := c.Size(ctx, public)
+	if err == nil {
+		err = c.Encrypt(ctx, begin(c.Name()+Suffix, size), public)
+	}
+	if err != nil {
+		return err
+	}
+	return k.db.Update(context.WithoutCancel(ctx), func(tx *store.Tx) error { return tx.Log(who, downloaded, ofSaved, c.Name()+Suffix) })
+}
+
+// Failure is why the latest backup did not reach the stick whole, or nil. It does not block, whatever the stick does.
+func (k *Keeper) Failure() error {
+	if began := k.since.Load(); began != 0 && k.db.Now().Sub(time.UnixMilli(began)) > stuckAfter {
+		return errStuck
+	}
+	if failure := k.failure.Load(); failure != nil {
+		return *failure
+	}
+	return nil
+}
+
+var errStuck = errors.New("a backup has not ended for hours: pull the stick, and take another")
+
+// Troubles is for the watchdog.
+func (k *Keeper) Troubles() (causes, details []string) {
+	if err := k.Failure(); err != nil {
+		return []string{"backup failed"}, []string{"the last backup to the stick failed: " + err.Error()}
+	}
+	return nil, nil
+}
+
+const (
+	day        = 24 * time.Hour
+	tryAgain   = 15 * time.Minute
+	stuckAfter = 6 * time.Hour
+)
+
+// Run writes the daily backups until ctx ends. It does not wait for a stick that hangs.
+func (k *Keeper) Run(ctx context.Context) {
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		k.db.Jobs().Run(ctx, wake.Job{Bell: k.bell, Do: k.daily})
+	}()
+	<-ctx.Done()
+	select {
+	case <-done:
+	case <-time.After(2 * time.Second):
+	}
+}
+
+func (k *Keeper) daily(ctx context.Context, _ wake.Cause) wake.Next {
+	r, err := k.record(ctx)
+	age := k.db.Now().Sub(time.UnixMilli(r.Daily.At)).Abs()
+	switch {
+	case err != nil:
+		return wake.Pause(tryAgain)
+	case r.Stick.Detail == "" || k.db.Grounded() != "":
+		return wake.Asleep()
+	case age < day && r.Daily.ID > r.Key.ID:
+		return wake.In(day - age)
+	case !k.writing.TryLock():
+		return wake.Pause(time.Minute)
+	}
+	defer k.writing.Unlock()
+	facts, err := k.write(ctx, r.Stick.Detail, ofDaily, "upkeep", nil)
+	if k.note(ctx, err); facts == nil {
+		return wake.Pause(tryAgain)
+	}
+	return wake.Pause(day) // also if the file could not record it
+}
+
+func (k *Keeper) note(ctx context.Context, failure error) {
+	if ctx.Err() == nil {
+		k.failure.Store(&failure)
+	}
+}
