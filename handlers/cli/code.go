@@ -61,7 +61,7 @@ func (c *codeCmd) check(s *session, code string) (err error) {
 	case errors.Is(err, access.ErrNotEmpty):
 		return fmt.Errorf("%w: make the first user with `comanda passwd`", err)
 	case err == nil && code == "":
-		return fmt.Errorf("there is no code for %s: a server makes one when it starts with --setup-addr and without --addr; on an installed box, give --config /etc/comanda/comanda.toml", store.Redact(c.DB))
+		return fmt.Errorf("there is no code for %s: a server makes one when it starts with --setup-addr and without --addr; on an installed box, run `sudo -u comanda comanda code --config /etc/comanda/comanda.toml`", store.Redact(c.DB))
 	}
 	return err
 }
