@@ -144,7 +144,7 @@ func TestTheCodeAndAShopWithData(t *testing.T) {
 		b := unpack(t, anyShop)
 		early := b.enter(phone("7"), b.code)
 		b.send(inside["this machine"], "/webhooks/orders", contractBody)
-		b.wants(early.send(b.srv, "GET", "/api/stats"), 200, "")
+		b.wants(early.send(b.srv, "GET", "/"), 200, "until you make a user")
 		b.wants(b.send(phone("8"), "/code", "code="+b.code), map[bool]int{false: 403, true: 303}[anyShop], "")
 	}
 }

@@ -25,13 +25,13 @@ func TestSetupAddress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &tillShop{rig: newRig(t)}
 		s.write("shop.toml", "setup-addr = '"+everywhere+"'\n")
-		s.refuses("serve --addr 0.0.0.0:9090").has("there is no user")
 		s.serve("--addr", "127.0.0.1:8080")
 		if s.listensOn(everywhere) {
-			t.Error("--addr did not go before setup-addr")
+			t.Fatal("--addr did not go before setup-addr")
 		}
 		s.refuses("code").has("there is no code")
 		s.stop()
+		s.refuses("serve --addr 0.0.0.0:9090").has("there is no user")
 
 		s.serve()
 		code := regexp.MustCompile(`\d{4}-\d{4}-\d{4}`).FindString(s.run("code").text)
