@@ -7,6 +7,8 @@ import (
 	"comanda/schema"
 	"comanda/store/internal/backup"
 	"comanda/store/internal/engine"
+	"comanda/store/internal/login"
+	"comanda/store/internal/outbox"
 	"comanda/store/internal/shop"
 )
 
@@ -15,6 +17,7 @@ type (
 	BackupState    = backup.BackupState
 	GapRefund      = backup.GapRefund
 	GapRefunds     = backup.GapRefunds
+	Glance         = backup.Glance
 	Manifest       = backup.Manifest
 	Restoration    = backup.Restoration
 	RestoreRequest = backup.RestoreRequest
@@ -22,6 +25,7 @@ type (
 	Swap           = backup.Swap
 	Sum            = backup.Sum
 	Verified       = backup.Verified
+	Visitor        = backup.Visitor
 )
 
 // ManifestSuffix is [backup.ManifestSuffix].
@@ -42,6 +46,18 @@ func NewScratch(parent string, need int64, opt Options) (Scratch, error) {
 func WriteFile(ctx context.Context, path string, size int64, opt Options, write func(io.Writer) error) error {
 	return backup.WriteFile(ctx, path, size, opt, write)
 }
+
+// ErrNotOurs is [backup.ErrNotOurs].
+var ErrNotOurs = backup.ErrNotOurs
+
+// GlanceAt is [backup.GlanceAt].
+func GlanceAt(ctx context.Context, path string) (Glance, error) { return backup.GlanceAt(ctx, path) }
+
+// RemoveAbandoned is [backup.RemoveAbandoned].
+func RemoveAbandoned(parent string) { backup.RemoveAbandoned(parent) }
+
+// ShopOfBallast is [engine.ShopOfBallast].
+func ShopOfBallast(path string) (shop string, marked bool) { return engine.ShopOfBallast(path) }
 
 // SwapAt is [backup.SwapAt].
 func SwapAt(path string) (Swap, error) { return backup.SwapAt(path) }
@@ -74,7 +90,8 @@ func NoBackup(ctx context.Context, path string, from, to int, opt Options) error
 // Restore checks and upgrades a private copy of r.From, begins an epoch in it, and only then puts it at r.To. A file that
 // was there is kept under another name. ErrRefused means that nothing was touched.
 func Restore(ctx context.Context, r RestoreRequest, opt Options) (done Restoration, err error) {
-	return backup.Restore(ctx, r, opt, backup.Above{Open: openForRestore, ReadClosed: shop.ReadClosed})
+	return backup.Restore(ctx, r, opt, backup.Above{Open: openForRestore, ReadClosed: shop.ReadClosed,
+		LetIn: func(tx *outbox.Tx, v Visitor) error { return login.In(tx).LetIn(NewSession(v)) }})
 }
 
 func openForRestore(ctx context.Context, path string, opt Options) (*backup.DB, error) {

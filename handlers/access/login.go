@@ -13,6 +13,8 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/labstack/echo/v4"
+
 	"comanda/store"
 )
 
@@ -181,6 +183,19 @@ func (l *login) begin(account store.Account, before Visitor) (key string, err er
 		return "", err
 	}
 	return key, nil
+}
+
+// CarryOver returns a request's login as a user, for a database that will take the place of the gate's. A visitor who has a
+// session as that user keeps its key, and so stays logged in to both; any other is sent a new one.
+func CarryOver(c echo.Context, user store.Account) store.NewSession {
+	r, v := c.Request(), VisitorOf(c)
+	key := sessionKey(r)
+	if v.Account != user.Name {
+		key = rand.Text() + rand.Text()
+		c.SetCookie(Cookie(r, key))
+	}
+	return store.NewSession{Secret: sha256.Sum256([]byte(key)), Account: user.Name, Password: user.Password,
+		Address: addressOf(r), Agent: shortAgent(r.UserAgent()), Who: "console " + v.Who}
 }
 
 // shortAgent is the User-Agent, cut for display.

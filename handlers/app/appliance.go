@@ -13,6 +13,7 @@ import (
 	"comanda/effects"
 	"comanda/handlers/internal/apiversion"
 	"comanda/handlers/internal/build"
+	"comanda/handlers/internal/recovery"
 	"comanda/handlers/metrics"
 	"comanda/handlers/settings"
 	"comanda/relay"
@@ -30,6 +31,8 @@ type Appliance struct {
 	targets []string // their names, in the order in which they are shown
 	crash   func(string)
 	metrics *metrics.Metrics
+
+	standIn string // why config.DB is a held file in the database's place, or ""
 
 	db       *store.DB
 	holder   *store.Holder
@@ -124,6 +127,9 @@ func (a *Appliance) readSettings() (schedule cron.Schedule, remotes []relay.Remo
 }
 
 func (a *Appliance) openDatabase(ctx context.Context, progress func(string)) (err error) {
+	if err := a.refuseLoss(ctx); err != nil {
+		return err
+	}
 	v := build.Read()
 	a.metrics = metrics.New(metrics.Options{Targets: a.effects.TargetOf(), Names: a.targets, // first, to count the commits of opening
 		Build: map[string]string{"version": v.Version, "commit": v.Commit, "go": v.Go, "sqlite": v.SQLite}})
@@ -138,6 +144,18 @@ func (a *Appliance) openDatabase(ctx context.Context, progress func(string)) (er
 		return err
 	}
 	return a.db.View(ctx, a.addFormerEffects)
+}
+
+// refuseLoss keeps a start without a stand-in from making a file with new keys where a shop's is gone.
+func (a *Appliance) refuseLoss(ctx context.Context) error {
+	var backups string
+	if a.server != nil {
+		backups = a.server.config.Backup.Dir
+	}
+	if loss := recovery.FindLoss(ctx, a.config.DB, backups); loss != nil && a.config.Remote.Shop == "" {
+		return loss
+	}
+	return nil
 }
 
 // addFormerEffects adds the effects of earlier settings, which an operator has made local: their tickets are simulated.
@@ -193,7 +211,7 @@ func (a *Appliance) record(ctx context.Context) (err error) {
 	} else {
 		err = a.recordServer(ctx, write)
 	}
-	if err == nil {
+	if err == nil && a.standIn == "" {
 		settings.LogShop(ctx, a.db, a.log)
 		warnOfRules(a.log)
 	}
@@ -205,7 +223,11 @@ func (a *Appliance) record(ctx context.Context) (err error) {
 func (a *Appliance) arrive(ctx context.Context, progress func(string)) {
 	home := a.config.Home
 	a.boot = upkeep.Arrive(ctx, a.db, a.holder, cmp.Or(home.Machine, a.env.Machine), home.Adopt, a.log)
-	a.watchdog.Also = a.boot.Troubles
+	if a.watchdog.Also = a.boot.Troubles; a.standIn != "" {
+		a.watchdog.Also = func() (wrong, _ []upkeep.Trouble) {
+			return []upkeep.Trouble{{Condition: store.Condition{Cause: "file not served", Detail: a.standIn}}}, nil
+		}
+	}
 	a.boot.Before(ctx, progress)
 }
 
@@ -225,6 +247,7 @@ func (a *Appliance) depart() error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
+	upkeep.MarkShop(ctx, a.db)
 	if err := a.db.Depart(ctx, a.holder); err != nil {
 		a.log.Warn("the clean stop could not be recorded; the next start verifies the file", "error", err)
 	}

@@ -116,7 +116,7 @@ func Throwaway(ctx context.Context, c settings.ServeConfig, env Env, words cli.W
 func (a *Appliance) runAloud(ctx context.Context, words cli.Words, first bool, opened func(base string) error) error {
 	stderr, shown := a.env.Stderr, a.server != nil && a.env.process != nil && a.env.process.logsShown
 	err := a.run(ctx, func(ctx context.Context) error {
-		if shown && first {
+		if shown && first && a.standIn == "" {
 			cli.Banner(stderr, a.banner(ctx, words, opened != nil))
 		}
 		if opened != nil {

@@ -11,7 +11,9 @@ import (
 	"comanda/handlers/cli"
 	"comanda/handlers/console"
 	"comanda/handlers/endpoint"
+	"comanda/handlers/internal/recovery"
 	"comanda/handlers/settings"
+	"comanda/store"
 )
 
 // errRestart ends an appliance whose host starts the next one.
@@ -23,6 +25,8 @@ type host struct {
 	env    Env
 	board  *endpoint.Board
 	memory console.Memory
+	desk   *recovery.Desk
+	config settings.ServeConfig // of the last start that succeeded
 
 	mu     sync.Mutex
 	asked  []console.Restart
@@ -32,20 +36,45 @@ type host struct {
 // host serves until ctx ends, or until neither new settings nor the old ones start.
 func (e Env) host(ctx context.Context, c settings.ServeConfig) error {
 	h := &host{env: e, board: endpoint.NewBoard(e.Listen), wanted: make(chan struct{}, 1)}
+	h.desk = &recovery.Desk{Disk: e.Disk, Sticks: func() []string { return nil }}
+	defer h.desk.Close()
 	defer h.board.Close(stopWithin - time.Second)
 	a, err := h.start(ctx, c)
 	for first := true; err == nil; first = false {
 		if err = a.runAloud(ctx, cli.Words{}, first, nil); !errors.Is(err, errRestart) {
 			return err
 		}
-		a, err = h.startAnew(ctx, a.server.config)
+		a, err = h.startAnew(ctx, h.config)
 	}
 	return err
 }
 
-func (h *host) start(ctx context.Context, c settings.ServeConfig) (*Appliance, error) {
-	return newServer(c, h.env, h).start(ctx)
+// start serves the database, or the desk's stand-in for it.
+func (h *host) start(ctx context.Context, c settings.ServeConfig) (a *Appliance, err error) {
+	a = newServer(c, h.env, h)
+	if restores(c) {
+		standIn, err := h.desk.Serve(ctx, c)
+		if err != nil {
+			return nil, err
+		}
+		if loss, _ := h.desk.State(); standIn != "" {
+			a = newServer(c.ForStandIn(loss != nil), h.env, h)
+			a.config.DB, a.standIn, a.env.NoBallast = standIn, h.desk.Trouble(), true
+		}
+	}
+	if a, err = a.start(ctx); err == nil {
+		h.config = c
+	}
+	return a, err
 }
+
+// restarts reports whether the settings can be read again.
+func restarts(c settings.ServeConfig) bool {
+	return c.Start != nil && c.Start.Line != nil && c.Start.Line.Again != nil
+}
+
+// restores reports whether a host can replace the database.
+func restores(c settings.ServeConfig) bool { return restarts(c) && !store.IsURL(c.DB) }
 
 // restart is console.Options.Restart. From its return on, requests wait for the next appliance.
 func (h *host) restart(r console.Restart) {

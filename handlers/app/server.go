@@ -42,7 +42,7 @@ type server struct {
 // openDoors reads the secrets and takes the ports. A client that connects now waits until Run.
 func (a *Appliance) openDoors(ctx context.Context) (err error) {
 	s := a.server
-	if err := s.config.CheckListeners(ctx); err != nil {
+	if err := s.config.CheckListeners(ctx); err != nil && a.standIn == "" { // a stand-in takes no order, and has the box's users or its code
 		return err
 	}
 	if err := s.config.CheckServices(effects.CheckAddress); err != nil {
@@ -184,11 +184,13 @@ func (a *Appliance) consoleOptions() console.Options {
 		Version: build.Read().Line(), Rules: classify.New(c.Classify), Log: a.log, Backups: a.server.backups, Keeper: a.server.keeper, Break: a.env.Lab.Break,
 		Presets: creditlist.Presets(c.Sources), Missing: c.Remote.Missing,
 		Listens: a.server.endpoints[0].Addr().String(), CodeFile: settings.CodeFile(c.DB)}
-	if c.Start != nil { // settings that were made in code are not read from comanda.toml, so editing it would change nothing
+	if c.Start != nil && a.standIn == "" { // settings that were made in code are not read from comanda.toml, so editing it would change nothing
 		opt.Setup = c.Editor(a.db, effects.CheckAddress, a.env.tryAlert)
 	}
-	if h := a.server.host; h != nil && c.Start != nil && c.Start.Line != nil && c.Start.Line.Again != nil {
-		opt.Restart, opt.Memory = h.restart, &h.memory
+	if h := a.server.host; h != nil && restarts(c) {
+		if opt.Restart, opt.Memory = h.restart, &h.memory; restores(c) {
+			opt.Recovery = h.desk
+		}
 	}
 	opt.NoUnsigned = !c.Webhooks.Unsigned()
 	if sample := a.env.Lab.Sample; sample != nil && !opt.NoUnsigned {

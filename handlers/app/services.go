@@ -70,6 +70,7 @@ func (a *Appliance) services() (all []service) {
 	add(a.boot.WatchEpoch)
 	add(func(ctx context.Context) { upkeep.WatchDamage(ctx, a.db, a.log) })
 	add(func(ctx context.Context) { upkeep.KeepIndex(ctx, a.db, a.log) })
+	add(func(ctx context.Context) { upkeep.KeepMark(ctx, a.db) })
 	add(a.report)
 	if a.db.Held() { // its loop claims nothing; the services below reach other machines, or remove rows and backups
 		return all

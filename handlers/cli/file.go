@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"comanda/handlers/internal/recovery"
 	"comanda/handlers/internal/terminal"
 	"comanda/store"
 )
@@ -45,6 +46,9 @@ func (s *session) withFile(path string, do func(*store.DB) error) error {
 }
 
 func (s *session) open(path string, opt store.Options, do func(*store.DB) error) error {
+	if loss := recovery.FindLoss(s.ctx, path, s.backupDir()); loss != nil && !opt.MustExist {
+		return loss
+	}
 	db, err := store.Open(s.ctx, path, s.onDisk(opt))
 	if err != nil {
 		return err
@@ -54,6 +58,14 @@ func (s *session) open(path string, opt store.Options, do func(*store.DB) error)
 		return fmt.Errorf("close %s: %w", db.Path(), closeErr)
 	}
 	return err
+}
+
+// backupDir is the folder of the server's backups, as far as a command can know it.
+func (s *session) backupDir() (dir string) {
+	if s.file != nil {
+		dir, _ = s.file.Settings["backup-dir"].Value.(string)
+	}
+	return dir
 }
 
 // view reads from the file in one transaction. A row that is not there is told by sentence.

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"comanda/handlers/internal/recovery"
 	"comanda/handlers/internal/whole"
 	"comanda/handlers/settings"
 )
@@ -29,7 +30,7 @@ func (c *serveCmd) Run(s *session) error {
 	if err != nil {
 		return err
 	}
-	if err := config.CheckListeners(s.ctx); err != nil {
+	if err := config.CheckListeners(s.ctx); err != nil && recovery.FindLoss(s.ctx, c.DB, config.Backup.Dir) == nil { // a loss takes the users along
 		return err
 	}
 	config.Settings, config.Start = s.settings, &Start{Line: s.commandLine(s.args)}

@@ -10,6 +10,7 @@ import (
 	"comanda/handlers/access"
 	"comanda/handlers/classify"
 	"comanda/handlers/graph"
+	"comanda/handlers/internal/recovery"
 	"comanda/handlers/internal/whole"
 	"comanda/handlers/setup"
 	"comanda/schema/breakit"
@@ -43,7 +44,9 @@ type Options struct {
 	// Restart has the server start anew once the running requests are answered. With nil, saved settings wait for a
 	// restart by hand.
 	Restart func(Restart)
-	Memory  *Memory // of the start before; may be nil
+	// Recovery restores backups, and needs Restart. With nil, /restore names the command.
+	Recovery *recovery.Desk
+	Memory   *Memory // of the start before; may be nil
 }
 
 // Setting is one setting of the process. For a secret, Value only says that it is set.

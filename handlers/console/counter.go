@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"comanda/handlers/access"
 	"comanda/handlers/acts"
 	"comanda/schema/money"
 	"comanda/schema/till"
@@ -53,6 +54,9 @@ type counterSheet struct {
 
 // counter is GET /: the shop's status.
 func (c *Console) counter(v *visit) error {
+	if c.hold() == "lost" && access.VisitorOf(v.Context).MayOperate() {
+		return c.restorePage(v)
+	}
 	reasons, warnings := c.ready() // outside the transaction, since it may wait for the disk
 	s := counterSheet{Host: v.Request().Host, File: c.opt.DB.Path(), Sample: c.opt.Sample != nil, Break: c.opt.Break != nil, Signed: c.opt.NoUnsigned}
 	err := v.view(func(tx *store.Tx) (err error) {

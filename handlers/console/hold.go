@@ -1,18 +1,21 @@
 package console
 
 import (
-	"net/http"
 	"net/url"
 	"slices"
 	"strings"
 
-	"comanda/handlers/access"
 	"comanda/store"
 )
 
 // hold says why this server sends nothing, as the end of a message's id; "" if it may send.
 func (c *Console) hold() string {
+	loss, looking := c.opt.Recovery.State()
 	switch why := c.opt.DB.Grounded(); {
+	case looking:
+		return "looks"
+	case loss != nil:
+		return "lost"
 	case why == store.OnHold:
 		return "held"
 	case why == store.NotAdopted:
@@ -22,8 +25,9 @@ func (c *Console) hold() string {
 }
 
 // withoutHold leaves the hold out of the reasons of /readyz, since the pages say it in the reader's language.
-func withoutHold(reasons []string) []string {
-	return slices.DeleteFunc(reasons, func(r string) bool { return r == store.OnHold || r == store.NotAdopted })
+func (c *Console) withoutHold(reasons []string) []string {
+	told := []string{store.OnHold, store.NotAdopted, c.opt.Recovery.Trouble()}
+	return slices.DeleteFunc(reasons, func(r string) bool { return slices.Contains(told, r) })
 }
 
 // adopt is POST /restore/adopt: the owner confirms that the old box is off.
@@ -116,29 +120,9 @@ func (v *visit) sentencesAfterRestore(s *counterSheet, reasons, warnings []strin
 		}
 		all = append(all, sentence{"warn", text, "", "/attention#restored"})
 	}
-	others := v.sentences(s, withoutHold(reasons), a.withoutTold(warnings))
+	others := v.sentences(s, v.console.withoutHold(reasons), a.withoutTold(warnings))
 	if len(all) > 0 && others[0].Level != "bad" && others[0].Link == "" { // "all is well"
 		others = others[1:]
 	}
 	return append(all, others...)
-}
-
-// refuseRestore shows an accessFault above the page /restore, and returns any other error.
-func (v *visit) refuseRestore(err error) error {
-	if fault, ok := err.(accessFault); ok {
-		return v.tell("/restore", &flash{Text: v.lang.say(string(fault)), Warn: true})
-	}
-	return err
-}
-
-func (c *Console) restoreRoutes() []access.Route {
-	return []access.Route{
-		c.route(http.MethodGet, "/restore", access.Operate, c.restorePage),
-		c.post("/restore/adopt", c.adopt),
-		c.post("/restore/caught-up", c.catchUp),
-	}
-}
-
-func (c *Console) restorePage(v *visit) error {
-	return v.show(http.StatusOK, "restore", sheet{})
 }

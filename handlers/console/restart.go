@@ -21,7 +21,11 @@ type Memory struct{ flashes flashes }
 // state goes on.
 func (v *visit) restart(path string, done *flash, r Restart) error {
 	kept, failed := &v.console.opt.Memory.flashes, v.lang.say("restart.failed")
+	ended := r.Ended
 	r.Ended = func(failure error) {
+		if ended != nil {
+			ended(failure)
+		}
 		if failure != nil {
 			kept.mu.Lock()
 			defer kept.mu.Unlock()

@@ -33,7 +33,7 @@ func (s *attentionSheet) readRestored(v *visit, tx *store.Tx) (err error) {
 	if err := a.read(tx, v.console.opt); err != nil {
 		return err
 	}
-	s.Reasons, s.Warnings, s.Missing = withoutHold(s.Reasons), a.withoutTold(s.Warnings), a.Missing
+	s.Reasons, s.Warnings, s.Missing = v.console.withoutHold(s.Reasons), a.withoutTold(s.Warnings), a.Missing
 	if v.console.opt.DB.Held() {
 		s.Missing = nil
 		return nil

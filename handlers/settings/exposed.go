@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"comanda/handlers/access"
+	"comanda/handlers/classify"
 	"comanda/handlers/endpoint"
 	"comanda/store"
 )
@@ -89,6 +90,22 @@ func (c ServeConfig) hasCashier(ctx context.Context) bool {
 	return has && err == nil
 }
 
+// NeedsUser reports whether these settings start only on a database that has a user.
+func (c ServeConfig) NeedsUser() bool {
+	return (!onlyHere(c.Addr) || c.RequireLogin) && !c.Insecure && !c.ByCode && c.AdminPasswordFile == ""
+}
+
+// ForStandIn are the settings with which a held file is served in the database's place: the same doors, and nothing that
+// sends or is kept. Beside a loss the users are gone too, so the one-time code lets the owner in.
+func (c ServeConfig) ForStandIn(lost bool) ServeConfig {
+	c.Remote, c.Credit, c.Backup, c.Classify, c.Sources = RemoteConfig{Retry: c.Remote.Retry}, CreditConfig{}, BackupConfig{}, classify.Config{}, nil
+	c.NoRelay, c.Home.Adopt = true, false
+	if lost {
+		c.ByCode, c.Insecure = true, false
+	}
+	return c
+}
+
 // CheckListeners refuses to listen where other machines reach a server that has no login, or that takes unsigned orders at
 // its address for webhooks, unless Insecure or ByCode allows it. It changes no database and makes none.
 func (c ServeConfig) CheckListeners(ctx context.Context) error {
@@ -96,7 +113,7 @@ func (c ServeConfig) CheckListeners(ctx context.Context) error {
 		return err
 	}
 	host, err := CheckHostPort("--addr", c.Addr)
-	if err != nil || access.IsLoopback(host) && !c.RequireLogin || c.Insecure || c.ByCode || c.AdminPasswordFile != "" {
+	if err != nil || !c.NeedsUser() {
 		return err
 	}
 	switch has, err := store.HasAccounts(ctx, c.DB); {

@@ -78,7 +78,7 @@ func (c *Copy) Install(ctx context.Context, r store.RestoreRequest, line *settin
 	if err != nil {
 		return nil, errors.Join(err, done.plan.discard())
 	}
-	r.From = c.scratch.File
+	r.From = c.Database()
 	done.Restoration, err = store.Restore(ctx, r, opt)
 	restored, unsettled := done.plan.settle(context.WithoutCancel(ctx), opt)
 	if err = errors.Join(err, unsettled); err != nil {

@@ -77,6 +77,15 @@ func Open(ctx context.Context, r io.Reader, key, path string, opt store.Options)
 	return c, nil
 }
 
+// Plain is a backup that is only a database, for Install. It stays where it is.
+func Plain(path string) *Copy {
+	c := &Copy{plain: path}
+	if text, _, err := config.ReadText(path + store.ManifestSuffix); err == nil {
+		_ = json.Unmarshal(text, &c.Manifest) // a restore refuses a wrong one
+	}
+	return c
+}
+
 // authentic reads decrypted text until its context ends. Each of its own faults is ErrCutShort.
 type authentic struct {
 	ctx context.Context

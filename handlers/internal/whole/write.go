@@ -3,6 +3,7 @@ package whole
 import (
 	"archive/tar"
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -44,6 +45,7 @@ type Facts struct {
 // Copy is a whole backup that is checked and not yet encrypted. It lies beside the database until Close.
 type Copy struct {
 	Facts
+	plain   string // the path of a backup that is only a database, or ""
 	scratch store.Scratch
 	files   map[string][]byte // all but the facts and the database, by their names in the archive
 }
@@ -69,7 +71,14 @@ func Take(ctx context.Context, path string, line *settings.CommandLine, opt stor
 }
 
 // Close removes the plain copy.
-func (c *Copy) Close() { c.scratch.Remove() }
+func (c *Copy) Close() {
+	if c.plain == "" {
+		c.scratch.Remove()
+	}
+}
+
+// Database is the path of the backup's database, for reading.
+func (c *Copy) Database() string { return cmp.Or(c.plain, c.scratch.File) }
 
 // Encrypt writes the backup for the public half of a recovery key.
 func (c *Copy) Encrypt(ctx context.Context, w io.Writer, public string) error {

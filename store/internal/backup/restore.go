@@ -27,6 +27,15 @@ type RestoreRequest struct {
 	Adopt   bool
 	Hold    bool // unless Adopt is set, the file does nothing on any machine until it is adopted: see outbox.DB.Held
 	Who     string
+
+	OverTrials bool    // another shop's file is replaced too, unless it has Glance.Traded
+	Visitor    Visitor // is logged in to the restored file; the zero value is nobody
+}
+
+// Visitor is a login.NewSession.
+type Visitor struct {
+	Secret                                 [32]byte
+	Account, Password, Address, Agent, Who string
 }
 
 // Restoration is the result of Restore.
@@ -56,6 +65,8 @@ type Above struct {
 	Open func(ctx context.Context, path string, opt engine.Options) (*DB, error)
 	// ReadClosed reads the refunds that the file at path has closed. Beside an error, it returns those that it had read.
 	ReadClosed func(ctx context.Context, path string) (KeepClosed, error)
+	// LetIn gives a visitor a user and a session.
+	LetIn func(*outbox.Tx, Visitor) error
 }
 
 // KeepClosed closes refunds in the restored file, and returns those that were news to it.
@@ -82,18 +93,22 @@ func Restore(ctx context.Context, r RestoreRequest, opt engine.Options, above Ab
 	if err != nil {
 		return done, err
 	}
+	trials := r.OverTrials && onlyTrials(ctx, done.File, s.File) // their ids may be those of real orders
 	db, err := above.Open(ctx, s.File, opt)
 	if err != nil {
 		return done, fmt.Errorf("%s can't be restored: %w", r.From, err)
 	}
 	keep := func(*outbox.Tx) (GapRefunds, error) { return GapRefunds{}, nil }
-	if sizeOf(done.File) > 0 {
+	if sizeOf(done.File) > 0 && !trials {
 		if keep, err = above.ReadClosed(ctx, done.File); err != nil {
 			done.Unread = err.Error()
 		}
 	}
 	opt.Report("checking the copy")
-	if err := errors.Join(done.prepare(ctx, db, r, m, keep), db.Close()); err != nil {
+	if err = done.prepare(ctx, db, r, m, keep); err == nil && r.Visitor.Account != "" {
+		err = db.Update(ctx, func(tx *Tx) error { return above.LetIn(tx.outboxTx, r.Visitor) })
+	}
+	if err := errors.Join(err, db.Close()); err != nil {
 		return done, err
 	}
 	if sizeOf(s.File+"-wal") > 0 { // closing reports no failed checkpoint
@@ -101,10 +116,13 @@ func Restore(ctx context.Context, r RestoreRequest, opt engine.Options, above Ab
 	}
 	done.ForgottenIDs = []string{}
 	_ = engine.Inspect(ctx, done.File, func(replaced *sql.Conn) error { // it may be missing, or beyond reading
+		if trials {
+			return nil
+		}
 		return engine.Inspect(ctx, s.File, func(restored *sql.Conn) error { return done.listForgotten(ctx, replaced, restored) })
 	})
 	done.Till = done.Till || slices.ContainsFunc(done.ForgottenIDs, func(id string) bool { _, is := till.NumberOf(id); return is })
-	err = done.replace(ctx, s.File)
+	err = done.replace(ctx, s.File, r.OverTrials)
 	return done, err
 }
 
@@ -211,7 +229,7 @@ func (done *Restoration) prepare(ctx context.Context, db *DB, r RestoreRequest, 
 			return err
 		}
 		if r.Hold && !r.Adopt {
-			if err := outbox.Hold(tx.outboxTx); err != nil {
+			if err := tx.Hold(); err != nil {
 				return err
 			}
 		}
@@ -234,7 +252,7 @@ func (done *Restoration) prepare(ctx context.Context, db *DB, r RestoreRequest, 
 
 // replace puts the finished copy in its place. The old file gets a second name first: if a kill left the path empty, the
 // next start would make a new file that knows no refund.
-func (done *Restoration) replace(ctx context.Context, finished string) error {
+func (done *Restoration) replace(ctx context.Context, finished string, overTrials bool) error {
 	now, err := describeFile(ctx, finished)
 	if err = errors.Join(err, checkVacant(ctx, done.File)); err != nil { // again, since the copy took its time
 		return err
@@ -243,6 +261,9 @@ func (done *Restoration) replace(ctx context.Context, finished string) error {
 	engine.InheritOwner(finished, done.File)
 	if sizeOf(done.File) > 0 {
 		old, _ := describeFile(ctx, done.File) // it may be beyond reading
+		if overTrials && onlyTrials(ctx, done.File, finished) {
+			old.Orders = 0
+		}
 		if old.Orders > 0 && old.Shop != now.Shop {
 			return engine.Refuse("the backup is of the shop %q, and %s has orders of the shop %q: take that shop's backup, or move the file away; nothing was touched", now.Shop, done.File, old.Shop)
 		}

@@ -37,6 +37,7 @@ type ballast struct {
 
 	mu    sync.Mutex // held during a refill
 	tried time.Time
+	mark  string // see MarkBallast
 	// trouble is why it can't be filled though there is room. Meanwhile orders are taken without a ballast.
 	trouble atomic.Pointer[error]
 }
@@ -200,6 +201,9 @@ func (b *ballast) reserve() (err error) {
 	}
 	if !b.whole() {
 		return errUnreserved
+	}
+	if b.mark != "" {
+		return b.writeMark(f)
 	}
 	return nil
 }

@@ -39,7 +39,7 @@ func BeginRestored(tx *Tx, madeAt *time.Time, machine string, adopt bool, who st
 }
 
 // Hold keeps a private copy from working on any machine until it is adopted. See DB.Held.
-func Hold(tx *Tx) error {
+func (tx *Tx) Hold() error {
 	_, err := tx.sql.Exec(sqlNewHome, noMachine)
 	return err
 }

@@ -1,0 +1,144 @@
+package console
+
+import (
+	"net/http"
+	"net/url"
+	"path/filepath"
+	"strings"
+
+	"comanda/handlers/access"
+	"comanda/handlers/internal/recovery"
+	"comanda/store"
+)
+
+// actOnBackup is POST /restore/act. All but "discard" start the server anew.
+func (c *Console) actOnBackup(v *visit) error {
+	f, err := v.form()
+	if err != nil {
+		return err
+	}
+	desk, do, id := c.opt.Recovery, f.Get("do"), f.Get("id")
+	plan := map[string]func(restoreSheet, url.Values) (recovery.Step, error){
+		"restore": v.planRestore, "look": v.planLook, "anew": v.planAnew,
+		"leave": func(restoreSheet, url.Values) (recovery.Step, error) { return desk.Leave(), nil },
+	}[do]
+	switch {
+	case do == "discard":
+		desk.Discard(id)
+		return v.back("/restore")
+	case plan == nil, id == "" && (do == "restore" || do == "look"):
+		return refusal{http.StatusBadRequest, "error.form", ""}
+	}
+	b, err := desk.Claim(id)
+	if err != nil {
+		return err
+	}
+	if id == "" {
+		b = nil
+	}
+	s, err := v.readDesk(b)
+	var step recovery.Step
+	if err == nil {
+		step, err = plan(s, f)
+	}
+	if err != nil {
+		desk.Release()
+		return err
+	}
+	r := Restart{Between: step.Do, Undo: step.Undo, Ended: step.Ended, Adopt: do == "restore"}
+	switch do {
+	case "restore": // it may take longer than a flash lasts, so the desk keeps its outcome
+		c.opt.Restart(r)
+		return v.back("/restore")
+	case "leave":
+		return v.restart("/restore", &flash{Text: v.lang.say("restore.left")}, r)
+	}
+	return v.restart("/", &flash{Text: v.lang.say("restore.done." + do)}, r)
+}
+
+func (v *visit) planRestore(s restoreSheet, f url.Values) (step recovery.Step, err error) {
+	if !s.Opened() || s.Barred() {
+		return step, recovery.ErrChanged
+	}
+	visitor, err := v.wayIn(s, f)
+	return v.console.opt.Recovery.Restore(s.Backup, visitor), err
+}
+
+func (v *visit) planAnew(s restoreSheet, f url.Values) (step recovery.Step, err error) {
+	switch {
+	case s.Loss == nil || s.Backup != nil:
+		return step, recovery.ErrChanged
+	case f.Get("sure") == "":
+		return step, accessFault("restore.fault.unsure")
+	}
+	visitor, err := v.wayIn(s, f)
+	return v.console.opt.Recovery.BeginAnew(visitor), err
+}
+
+// planLook is refused on a box that has a shop of its own, which would take no orders meanwhile.
+func (v *visit) planLook(s restoreSheet, _ url.Values) (step recovery.Step, err error) {
+	if !s.Opened() || s.Here.Matters {
+		return step, recovery.ErrChanged
+	}
+	var users []store.Account
+	if err := v.view(func(tx *store.Tx) (err error) { users, err = tx.Accounts(); return err }); err != nil {
+		return step, err
+	}
+	visitor := store.NewSession{Who: v.who()}
+	for _, u := range users {
+		if u.Name == access.VisitorOf(v.Context).Account {
+			visitor = access.CarryOver(v.Context, u)
+		}
+	}
+	return v.console.opt.Recovery.Look(s.Backup, users, visitor), nil
+}
+
+// wayIn asks for the password, and returns the visitor's login for the file that will take this one's place. That is their own
+// user, or a new one, or for a visitor with the code the backup's owner. At the machine itself there may be none.
+func (v *visit) wayIn(s restoreSheet, f url.Values) (visitor store.NewSession, err error) {
+	name, err := v.confirmPerson(f)
+	var user store.Account
+	switch {
+	case err != nil:
+	case name != "":
+		err = v.view(func(tx *store.Tx) (err error) { user, _, err = tx.Account(name); return err })
+	case s.NewUser:
+		var change accountChange
+		f = url.Values{"do": {"add"}, "role": {store.RoleOperate}, "name": f["name"], "password": f["password"], "again": f["again"]}
+		change, err = v.console.readAccountChange(v, f)
+		user = store.Account{Name: change.name, Password: change.password}
+	case access.VisitorOf(v.Context).ByCode:
+		user = store.Account{Name: s.Backup.Owner, Password: s.Backup.OwnersPassword}
+	}
+	if err != nil || user.Name == "" {
+		return store.NewSession{Who: v.who()}, err
+	}
+	return access.CarryOver(v.Context, user), nil
+}
+
+// tellOutcome leads on to the refunds that wait, or back to the backup.
+func (v *visit) tellOutcome(o *recovery.Outcome) error {
+	l := v.lang
+	if fault := restoreFault(o.Failure); fault != "" {
+		return v.refuseRestore(fault)
+	} else if o.Failure != nil {
+		return v.tell("/restore", &flash{Text: l.say("restore.failed"), Warn: true, Notes: strings.Split(o.Failure.Error(), "\n")})
+	}
+	done := &flash{Text: l.say("restore.done", "N", o.Orders), Warn: o.Without != "" && o.Settings != ""}
+	note := func(when bool, id string, pairs ...any) {
+		if when {
+			done.Notes = append(done.Notes, l.say(id, pairs...))
+		}
+	}
+	you := access.VisitorOf(v.Context).Account
+	note(you != "", "restore.note.you", "Name", you)
+	note(o.Replaced != "", "restore.note.replaced", "File", filepath.Base(o.Replaced))
+	note(o.Forgotten > 0, "restore.note.forgotten", "N", o.Forgotten)
+	note(len(o.Closed) > 0, "restore.note.closed", "N", len(o.Closed), "Sums", l.sums(o.Closed))
+	note(o.Unread != "", "restore.note.unread")
+	note(done.Warn, "restore.note.without."+o.Without, "File", o.Settings)
+	done.Notes = append(done.Notes, o.Problems...)
+	note(len(o.LeftOut) > 0, "restore.note.left_out", "Names", strings.Join(o.LeftOut, ", "))
+	note(len(o.Senders) > 0, "restore.note.senders", "Names", strings.Join(o.Senders, ", "))
+	return v.tell("/attention", done)
+}

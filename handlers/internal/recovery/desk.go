@@ -1,0 +1,300 @@
+package recovery
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"comanda/handlers/internal/whole"
+	"comanda/handlers/settings"
+	"comanda/store"
+)
+
+// ErrChanged says that the backup which a page has shown is no longer the chosen one.
+var ErrChanged = errors.New("another backup was chosen or restored meanwhile")
+
+// Desk holds one backup at a time, from its choice to its restore. It outlives the server's starts, and is safe for
+// concurrent use. Close it last.
+type Desk struct {
+	Disk   store.Options
+	Sticks func() []string // the folders at which other disks are mounted
+
+	file string // the database, absolute
+
+	mu       sync.Mutex
+	config   settings.ServeConfig
+	busy     bool
+	chosen   *Backup
+	expiry   *time.Timer
+	loss     *Loss
+	lastLoss *Loss          // a restore that is taken back removes the ballast, which may be the only trace
+	standIn  *store.Scratch // served in the database's place: empty beside a loss, or a backup that is looked at
+	looking  bool
+	outcome  *Outcome
+}
+
+// Outcome is the end of a restore.
+type Outcome struct {
+	*whole.Installed // nil after a failure
+	Failure          error
+}
+
+// Serve notes the settings of a start, and returns the held file that it must serve in the database's place, or "".
+func (d *Desk) Serve(ctx context.Context, c settings.ServeConfig) (standIn string, err error) {
+	at, err := store.SwapAt(c.DB)
+	if err != nil {
+		return "", nil // opening it says why
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.file == "" {
+		d.file = at.File
+		store.RemoveAbandoned(filepath.Dir(d.file)) // a kill leaves an opened backup behind
+	}
+	if d.config, d.loss = c, nil; at.Kept == "" && c.Remote.Shop == "" {
+		d.loss = cmp.Or(FindLoss(ctx, c.DB, c.Backup.Dir), d.lastLoss)
+		d.lastLoss = d.loss
+	}
+	if !d.looking {
+		d.dropStandIn()
+		if d.loss == nil {
+			return "", nil
+		}
+		s, err := d.newFile(ctx, (*store.Tx).Hold)
+		if err != nil {
+			return "", errors.Join(d.loss, err)
+		}
+		d.standIn = &s
+	}
+	return d.standIn.File, nil
+}
+
+// newFile makes an empty database in a scratch folder.
+func (d *Desk) newFile(ctx context.Context, first func(*store.Tx) error) (store.Scratch, error) {
+	s, err := store.NewScratch(filepath.Dir(d.file), 0, d.Disk)
+	if err == nil {
+		if err = d.edit(ctx, s.File, first); err != nil {
+			s.Remove()
+		}
+	}
+	return s, err
+}
+
+func (d *Desk) edit(ctx context.Context, path string, change func(*store.Tx) error) error {
+	db, err := store.Open(ctx, path, d.Disk)
+	if err != nil {
+		return err
+	}
+	return errors.Join(db.Update(ctx, change), db.Close())
+}
+
+func (d *Desk) dropStandIn() {
+	if d.standIn != nil {
+		d.standIn.Remove()
+	}
+	d.standIn, d.looking = nil, false
+}
+
+// Close removes all that the desk has put on the disk.
+func (d *Desk) Close() {
+	d.choose(nil)
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.dropStandIn()
+}
+
+// State tells why a stand-in is served: the database is lost, or a backup is looked at, or both. A nil desk has neither.
+func (d *Desk) State() (loss *Loss, looking bool) {
+	if d == nil {
+		return nil, false
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.loss, d.looking
+}
+
+// Trouble is State as a reason of /readyz, or "".
+func (d *Desk) Trouble() string {
+	switch loss, looking := d.State(); {
+	case looking:
+		return "a backup is open for looking only, so nothing is sent and no order is taken: close it at /restore, or restart comanda"
+	case loss != nil:
+		return loss.Error()
+	}
+	return ""
+}
+
+func (d *Desk) settings() settings.ServeConfig {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.config
+}
+
+// NeedsUser reports whether the settings start only on a database that has a user.
+func (d *Desk) NeedsUser() bool { return d.settings().NeedsUser() }
+
+// Here is the database that a restore would replace. It is zero if there is none.
+func (d *Desk) Here(ctx context.Context) (store.Glance, error) {
+	if loss, _ := d.State(); loss != nil {
+		return store.Glance{}, nil
+	}
+	return store.GlanceAt(ctx, d.file)
+}
+
+// choose puts a backup on the desk, or nil, and removes the one that was there.
+func (d *Desk) choose(b *Backup) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.chosen != nil {
+		d.chosen.remove()
+		d.expiry.Stop()
+	}
+	if d.chosen = b; b != nil {
+		d.expiry = time.AfterFunc(keepFor, func() { d.Discard(b.ID) })
+	}
+}
+
+// Discard removes the chosen backup, unless it is in use.
+func (d *Desk) Discard(id string) {
+	if _, looking := d.State(); looking {
+		return
+	}
+	if _, err := d.Claim(id); err == nil {
+		d.choose(nil)
+		d.Release()
+	}
+}
+
+// Claim reserves the desk for one step with the chosen backup, or with id "" for one that needs none. The step's end frees it.
+func (d *Desk) Claim(id string) (*Backup, error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	switch {
+	case d.busy:
+		return nil, ErrBusy
+	case id != "" && (d.chosen == nil || d.chosen.ID != id):
+		return nil, ErrChanged
+	}
+	d.busy = true
+	return d.chosen, nil
+}
+
+// Release ends a claim whose step is not taken.
+func (d *Desk) Release() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.busy = false
+}
+
+// Step is work that needs a closed database, with the way back if the start after it fails.
+type Step struct {
+	Do, Undo func(context.Context) error
+	Ended    func(failure error)
+}
+
+// Restore installs a claimed backup with a hold, which the start after it is to end. The visitor is let into the restored file.
+func (d *Desk) Restore(b *Backup, visitor store.NewSession) Step {
+	var done *whole.Installed
+	return Step{
+		Do: func(ctx context.Context) (err error) {
+			d.stopLooking()
+			r := store.RestoreRequest{To: d.file, Hold: true, OverTrials: true, Visitor: store.Visitor(visitor), Who: visitor.Who}
+			done, err = b.copy.Install(ctx, r, d.settings().Start.Line, d.Disk)
+			return err
+		},
+		Undo: func(ctx context.Context) error {
+			if done == nil {
+				return nil
+			}
+			return done.Undo(ctx)
+		},
+		Ended: func(failure error) {
+			if failure != nil {
+				done = nil
+			} else {
+				d.choose(nil)
+			}
+			d.mu.Lock()
+			defer d.mu.Unlock()
+			d.busy, d.outcome = false, &Outcome{done, failure}
+		},
+	}
+}
+
+// TakeOutcome returns the end of the last restore once; nil if there is none.
+func (d *Desk) TakeOutcome() (o *Outcome) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	o, d.outcome = d.outcome, nil
+	return o
+}
+
+// Look has a held copy of a claimed backup served until Leave or the end of the process. It has the box's own users instead of
+// the backup's users and tokens, so that the same people may see it.
+func (d *Desk) Look(b *Backup, users []store.Account, visitor store.NewSession) Step {
+	look := func(ctx context.Context) error {
+		d.stopLooking()
+		s, err := store.NewScratch(filepath.Dir(d.file), 0, d.Disk)
+		if err != nil {
+			return err
+		}
+		d.mu.Lock()
+		d.standIn, d.looking = &s, true
+		d.mu.Unlock()
+		if _, err := store.Restore(ctx, store.RestoreRequest{From: b.copy.Database(), To: s.File, Hold: true, Who: visitor.Who}, d.Disk); err != nil {
+			return err
+		}
+		return d.edit(ctx, s.File, func(tx *store.Tx) error {
+			if err := tx.ReplaceUsers(users); err != nil {
+				return err
+			}
+			return tx.LetIn(visitor)
+		})
+	}
+	return Step{look, d.Leave().Do, d.Leave().Ended}
+}
+
+// Leave ends Look. It needs a claim.
+func (d *Desk) Leave() Step {
+	return Step{Do: func(context.Context) error { d.stopLooking(); return nil }, Ended: func(error) { d.Release() }}
+}
+
+func (d *Desk) stopLooking() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.dropStandIn()
+}
+
+// BeginAnew makes an empty database in the place of a lost one, and lets the visitor in. It needs a claim.
+func (d *Desk) BeginAnew(visitor store.NewSession) Step {
+	made := false
+	return Step{
+		Do: func(ctx context.Context) error {
+			d.stopLooking()
+			s, err := d.newFile(ctx, func(tx *store.Tx) error {
+				return errors.Join(tx.Log(visitor.Who, "begun anew", "", "the file before this one was lost"), tx.LetIn(visitor))
+			})
+			if err != nil {
+				return err
+			}
+			defer s.Remove()
+			if _, err := os.Lstat(d.file); err == nil {
+				return errors.New(d.file + " is there again, and was not replaced")
+			}
+			err = os.Rename(s.File, d.file)
+			made = err == nil
+			return err
+		},
+		Undo: func(context.Context) error {
+			if !made {
+				return nil
+			}
+			return store.Swap{File: d.file}.Undo()
+		},
+		Ended: d.Leave().Ended,
+	}
+}
