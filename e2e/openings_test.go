@@ -135,6 +135,18 @@ var allowed = map[string]map[string]string{
 		"isWhole: os.Open(path)": "a backup, read by a command that has no database open",
 		"whole: os.Open(c.File)": "the same",
 	},
+	"handlers/internal/recovery/desk.go": {
+		"Serve: os.Remove(settings.CodeFile(c.DB))": "the one-time code, which never has the database's name",
+		"BeginAnew: os.Rename(s.File, d.file)":      "a new, closed file, to a path at which there is none",
+	},
+	"handlers/internal/recovery/open.go": {
+		"Upload: os.OpenFile(s.File, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)": "a new file: O_EXCL opens none that is there",
+		"open: os.Open(b.path)": "an upload, or one of backupsIn, which leaves the database out under any name",
+	},
+	"store/internal/engine/ballast_mark.go": {
+		"MarkBallast: os.OpenFile(b.path, os.O_RDWR|noFollow, 0)":                "the ballast, if it is a file of its own",
+		"ShopOfBallast: os.OpenFile(BallastPath(path), os.O_RDONLY|noFollow, 0)": "the same",
+	},
 	"handlers/internal/whole/stick.go": {
 		"Choose: os.Mkdir(dir, 0o700)":              "a directory",
 		"write: os.Remove(filepath.Join(dir, old))": "an encrypted backup, by the form of its name",

@@ -36,7 +36,7 @@ type host struct {
 // host serves until ctx ends, or until neither new settings nor the old ones start.
 func (e Env) host(ctx context.Context, c settings.ServeConfig) error {
 	h := &host{env: e, board: endpoint.NewBoard(e.Listen), wanted: make(chan struct{}, 1)}
-	h.desk = &recovery.Desk{Disk: e.Disk, Sticks: func() []string { return nil }}
+	h.desk = &recovery.Desk{Disk: e.Disk}
 	defer h.desk.Close()
 	defer h.board.Close(stopWithin - time.Second)
 	a, err := h.start(ctx, c)

@@ -107,7 +107,7 @@ func (v *visit) sentencesAfterRestore(s *counterSheet, reasons, warnings []strin
 		all = append(all, sentence{"bad", l.say("hold.is." + hold), "", "/restore"})
 	}
 	if v.console.opt.DB.Held() { // nothing can be mended yet
-		a.Missing, warnings = nil, nil
+		a.Missing, s.Left, warnings = nil, nil, nil
 	}
 	for _, m := range a.Missing {
 		all = append(all, sentence{"bad", l.say("missing.say", "Party", l.party(m.Name)), "", "#missing"})

@@ -20,8 +20,7 @@ var ErrChanged = errors.New("another backup was chosen or restored meanwhile")
 // Desk holds one backup at a time, from its choice to its restore. It outlives the server's starts, and is safe for
 // concurrent use. Close it last.
 type Desk struct {
-	Disk   store.Options
-	Sticks func() []string // the folders at which other disks are mounted
+	Disk store.Options
 
 	file string // the database, absolute
 
@@ -54,6 +53,9 @@ func (d *Desk) Serve(ctx context.Context, c settings.ServeConfig) (standIn strin
 	if d.file == "" {
 		d.file = at.File
 		store.RemoveAbandoned(filepath.Dir(d.file)) // a kill leaves an opened backup behind
+	}
+	if d.loss != nil && at.Kept != "" && c.Setup().File == "" { // only the loss had a code
+		_ = os.Remove(settings.CodeFile(c.DB))
 	}
 	if d.config, d.loss = c, nil; at.Kept == "" && c.Remote.Shop == "" {
 		d.loss = cmp.Or(FindLoss(ctx, c.DB, c.Backup.Dir), d.lastLoss)

@@ -57,7 +57,7 @@ func (b *Backup) remove() {
 func (d *Desk) Find() []Found {
 	c := d.settings()
 	folders := []string{filepath.Dir(d.file), c.Backup.Dir}
-	for _, stick := range d.Sticks() {
+	for _, stick := range store.RemovableDisks(filepath.Dir(d.file)) {
 		folders = append(folders, withChildren(stick)...)
 	}
 	return backupsIn(d.file, folders...)
