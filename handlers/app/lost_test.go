@@ -55,9 +55,9 @@ func TestLostFileIsNoticed(t *testing.T) {
 func TestLostFileIsRestoredFromTheNetwork(t *testing.T) {
 	inBoxes(t, func(newBox func() *box) {
 		o, phrase := newBox().withAPhone(), url.QueryEscape(theirPhrase)
-		o.trade("")
+		o.trade()
 		o.addUser("ana", theirPhrase)
-		flags := []string{"--addr", onNetwork, "--backup-dir", o.TempDir()}
+		flags := []string{"--addr", onNetwork, "--host", "192.0.2.1", "--backup-dir", o.TempDir()}
 		o.serve(flags...)
 		o.lose("shop.db*", true, flags...)
 		o.post("/restore/act", "do=anew&sure=yes").has("at /code")

@@ -35,7 +35,7 @@ func TestKillAtEachStepOfARestore(t *testing.T) {
 		b.serve()
 		b.order(here, "TRIAL")
 		b.stop()
-		saved, trial = newBox().trade(""), readFile(b.T, b.db)
+		saved, trial = newBox().trade(), readFile(b.T, b.db)
 	})
 	ends := map[string]int{}
 	for step, killed := 1, true; killed; step++ {
@@ -68,7 +68,7 @@ func restoreUntilKilled(b *box) {
 	}
 	b.env.Disk.Progress = func(string) { step() }
 	b.env.Disk.Space = func(string) (store.Space, error) {
-		if stack := string(debug.Stack()); strings.Contains(stack, "/recovery.") { // not the watchdog's measuring
+		if stack := string(debug.Stack()); strings.Contains(stack, "/recovery/") { // not the watchdog's measuring
 			step()
 		}
 		return store.Space{}, nil

@@ -30,7 +30,7 @@ lookup-grace = "1ms"
 token-file = "token"
 `
 
-// box is a machine of a shop that may be restored, beside a gateway that knows no refund.
+// box is a machine of a shop that may be restored, beside a gateway that knows only the refund of ORD-1.
 type box struct {
 	*tillShop
 	dials   atomic.Int64 // by comanda, to anywhere
@@ -62,9 +62,9 @@ func boxIn(t *testing.T, dir string) *box {
 	t.Cleanup(func() { _ = l.Close() })
 	go http.Serve(l, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body)
-		if w.Header().Set("Content-Type", "application/json"); r.Method == http.MethodGet {
+		if w.Header().Set("Content-Type", "application/json"); r.Method == http.MethodGet && !strings.HasSuffix(r.URL.RawQuery, "ORD-1") {
 			w.WriteHeader(http.StatusNotFound)
-		} else if r.URL.Path == "/refunds" && r.Header.Get("Authorization") == "Bearer sk_old" {
+		} else if r.Method == http.MethodPost && r.URL.Path == "/refunds" && r.Header.Get("Authorization") == "Bearer sk_old" {
 			b.refunds.Add(1)
 		}
 		_, _ = io.WriteString(w, `{"id":"re_1"}`)
@@ -85,9 +85,15 @@ func readFile(t *testing.T, path string) string {
 type backups struct{ whole, plain, key string }
 
 // trade runs the shop centro until it has refunded ORD-1 and owes the refund of ORD-2, backs it up, and stops it.
-func (b *box) trade(settings string) backups {
+func (b *box) trade() backups {
 	b.write("token", "sk_old")
-	b.write("shop.toml", oldSettings+settings)
+	b.write("shop.toml", oldSettings)
+	if traded.db != "" {
+		b.write("shop.db", traded.db)
+		b.env.Machine = traded.machine
+		time.Sleep(time.Minute)
+		return traded.backups
+	}
 	b.serve("--shop", "centro")
 	b.order(here, "ORD-1")
 	time.Sleep(time.Second)
@@ -95,7 +101,15 @@ func (b *box) trade(settings string) backups {
 	b.serve("--no-relay")
 	b.order(here, "ORD-2")
 	b.stop()
-	return b.backUp()
+	traded.backups, traded.machine = b.backUp(), b.env.Machine
+	traded.db = readFile(b.T, b.db)
+	return traded.backups
+}
+
+// traded is the result of the first trade, which the others reuse.
+var traded struct {
+	backups
+	db, machine string
 }
 
 func (b *box) backUp() backups {

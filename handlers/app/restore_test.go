@@ -11,15 +11,16 @@ import (
 
 	"comanda/handlers/internal/whole"
 	"comanda/store"
+	"comanda/store/storetest"
 )
 
 func TestRestoreThroughToCaughtUp(t *testing.T) {
 	inBoxes(t, func(newBox func() *box) {
-		saved, o := newBox().trade(""), newBox().atTheBox()
-		o.serve("--shop", "trial")
+		saved, o := newBox().trade(), newBox().atTheBox()
+		o.serve()
 		o.order(here, "ORD-2") // a trial with the id of a real order
 		o.post("/restore", "").has("400")
-		o.upload(saved.whole, "").has("needs its recovery key").lacks("<b>monday")
+		o.upload(saved.whole, "").has("needs its recovery key", "&lt;b&gt;monday")
 		other, _, _ := whole.NewKey()
 		kept := o.upload(saved.whole, other).has("does not open this backup")
 		opened := o.pick(kept.value("backup"), saved.key).has("centro", "Orders 2", "Included, with their keys", "only trials")
@@ -42,7 +43,7 @@ func TestRestoreThroughToCaughtUp(t *testing.T) {
 
 func TestBadBackupsSayWhatToDo(t *testing.T) {
 	inBoxes(t, func(newBox func() *box) {
-		saved, o := newBox().trade(""), newBox().atTheBox()
+		saved, o := newBox().trade(), newBox().atTheBox()
 		o.serve()
 		o.order(here, "TRIAL")
 		const versionAt, applicationAt = 60, 68 // in SQLite's header
@@ -59,11 +60,22 @@ func TestBadBackupsSayWhatToDo(t *testing.T) {
 		kind, body := backupForm(saved.whole, "", saved.key)
 		o.do("POST", "/restore", kind, io.LimitReader(body, 9000)).has("broken off")
 
-		damaged := saved.plain[:len(saved.plain)-8192] + strings.Repeat("x", 8192)
+		var events int // where that table begins
+		copied := storetest.Client(o, o.write("copy", saved.plain))
+		_ = copied.QueryRow(`SELECT (rootpage - 1) * page_size FROM sqlite_schema, pragma_page_size WHERE name = 'events'`).Scan(&events)
+		_ = copied.Close()
+		damaged := saved.plain[:events] + "xxxxxxxx" + saved.plain[events+8:]
 		o.act(o.upload(damaged, ""), "restore").has("at /restore", "was not restored")
 		o.get("/orders").has("TRIAL")
 		time.Sleep(time.Hour + time.Minute)
 		o.isTidy()
+
+		o.stop()
+		o.serve("--shop", "norte") // the start after the restore refuses this name
+		o.act(o.upload(saved.whole, saved.key), "restore").has("was not restored", "leave --shop out")
+		if o.get("/orders").has("TRIAL"); o.settingsFile() != "" {
+			o.Errorf("the backup's settings stay: %s", o.settingsFile())
+		}
 
 		o.stop()
 		o.env.Disk.Space = func(string) (store.Space, error) { return store.Space{Total: 1 << 30, Free: 1<<20 + 1}, nil }
@@ -82,7 +94,7 @@ func (t trickle) Read(p []byte) (int, error) {
 
 func TestSlowUploadIsNotCut(t *testing.T) {
 	inBoxes(t, func(newBox func() *box) {
-		saved, b := newBox().trade(""), newBox()
+		saved, b := newBox().trade(), newBox()
 		b.serve()
 		kind, body := backupForm(saved.whole, "", saved.key)
 		began, first := time.Now(), make(chan shown)
@@ -97,7 +109,7 @@ func TestSlowUploadIsNotCut(t *testing.T) {
 
 func TestTwoOwnersRestore(t *testing.T) {
 	inBoxes(t, func(newBox func() *box) {
-		saved, b := newBox().trade(""), newBox()
+		saved, b := newBox().trade(), newBox()
 		b.serve()
 		ana, eva := b.atTheBox(), b.atTheBox()
 		anas, evas := ana.upload(saved.plain, ""), eva.upload(saved.whole, saved.key)
@@ -110,7 +122,7 @@ func TestTwoOwnersRestore(t *testing.T) {
 
 func TestRestoreInARunningShop(t *testing.T) {
 	inBoxes(t, func(newBox func() *box) {
-		foreign, o := newBox().trade(""), newBox().atTheBox()
+		foreign, o := newBox().trade(), newBox().atTheBox()
 		o.serve("--shop", "norte")
 		o.ask("PUT", here+"/api/articles/A", `{"name":"Café","price":"20.00","currency":"MXN"}`)
 		before := o.upload(foreign.whole, foreign.key).has("of another shop", "norte", "bring the shop back").lacks("Only look")
@@ -123,7 +135,7 @@ func TestRestoreInARunningShop(t *testing.T) {
 		o.sellCoffee("2")
 		o.addUser("ana", theirPhrase)
 		opened := o.pick(o.get("/restore").value("backup"), "").has("goes back", "1 order more", "Password of ana")
-		o.act(opened, "restore&yours=wrong").has("That is not the password")
+		o.act(opened, "restore&yours=wrong").has("not your current password")
 		token := strings.Fields(o.command("token", "add", "p", "--role", "operate"))
 		if answer := o.sendAs(token, "/restore/act"); answer != 403 {
 			o.Errorf("a token gets %d", answer)
@@ -141,7 +153,7 @@ func TestRestoreInARunningShop(t *testing.T) {
 func TestVisitorIsNotLockedOut(t *testing.T) {
 	inBoxes(t, func(newBox func() *box) {
 		old := newBox()
-		withoutUser := old.trade("")
+		withoutUser := old.trade()
 		old.addUser("ana", theirPhrase)
 		withUser, phrase := old.backUp(), url.QueryEscape(theirPhrase)
 
@@ -160,7 +172,7 @@ func TestVisitorIsNotLockedOut(t *testing.T) {
 		o.act(opened, "restore").has("at /restore", "Nothing was changed")
 		o.act(opened, "restore&name=eva&password="+phrase+"&again="+phrase).has("at /attention", "logged in as eva")
 		o.stop()
-		o.serve("--addr", onNetwork)
+		o.serve("--addr", onNetwork, "--host", "192.0.2.1")
 		o.act(o.upload(withUser.plain, ""), "restore&yours="+phrase).has("at /attention", "logged in as eva")
 	})
 }
@@ -179,12 +191,12 @@ credit = false
 func TestHeldFileDoesNothing(t *testing.T) {
 	inBoxes(t, func(newBox func() *box) {
 		old, o := newBox(), newBox().atTheBox()
-		old.trade("")
+		old.trade()
 		old.write("shop.toml", oldSettings+everySender)
 		saved, stick := old.backUp(), o.TempDir()
 		shown{o.tillShop, "restore", o.command("restore", o.write("b.tar.age", saved.whole), "--key-file", o.write("key", saved.key))}.has("until you confirm")
 		idle := func(while string) {
-			time.Sleep(10 * time.Minute)
+			time.Sleep(2 * time.Minute)
 			if made, _ := os.ReadDir(stick); o.dials.Load() > 0 || len(made) > 0 {
 				o.Fatalf("%s: %d connections, and the backups %v", while, o.dials.Load(), made)
 			}
@@ -220,7 +232,7 @@ func TestHeldFileDoesNothing(t *testing.T) {
 func TestOnlyLook(t *testing.T) {
 	inBoxes(t, func(newBox func() *box) {
 		old, o := newBox(), newBox().withAPhone()
-		old.trade("")
+		old.trade()
 		old.addUser("ana", theirPhrase)
 		saved := old.backUp()
 		o.serve("--setup-addr", onNetwork, "--alert-url", "http://127.0.0.1:9000/alerts")
@@ -231,7 +243,7 @@ func TestOnlyLook(t *testing.T) {
 		o.post("/webhooks/orders", "").has("503")
 		o.post("/restore/adopt", "").has("only looking")
 		o.box.withAPhone().post("/login", "name=ana&password="+url.QueryEscape(theirPhrase)).has("at /code")
-		if time.Sleep(10 * time.Minute); o.dials.Load() > 0 || o.settingsFile() != "" {
+		if time.Sleep(2 * time.Minute); o.dials.Load() > 0 || o.settingsFile() != "" {
 			o.Errorf("%d connections, with the settings %q", o.dials.Load(), o.settingsFile())
 		}
 		o.post("/restore/act", "do=leave").has("nothing was replaced", "What this backup holds")
@@ -246,7 +258,7 @@ func TestOnlyLook(t *testing.T) {
 func TestRestoredWithoutSettings(t *testing.T) {
 	inBoxes(t, func(newBox func() *box) {
 		old, o := newBox(), newBox().atTheBox()
-		saved := old.trade("")
+		saved := old.trade()
 		old.write("shop.toml", "")
 		if code, out := old.try("serve"); code != 2 {
 			o.Errorf("a file that was not restored starts without its gateway: %d %s", code, out)

@@ -94,13 +94,13 @@ func FindLoss(ctx context.Context, db, backups string) *Loss {
 	if shop, marked := store.ShopOfBallast(at.File); marked {
 		return &Loss{at.File, at.File + ".ballast", shop}
 	}
-	ours := regexp.MustCompile(`^` + regexp.QuoteMeta(strings.TrimSuffix(filepath.Base(at.File), ".db")) + `(_[a-z0-9-]*_([a-z0-9]+_)?\d|(\.db)?\.before-)`)
+	ours := regexp.MustCompile(`^` + regexp.QuoteMeta(strings.TrimSuffix(filepath.Base(at.File), ".db")) + `(_[a-z0-9-]*_\d{7}_|(\.db)?\.before-)`)
 	for _, f := range backupsIn(at.File, filepath.Dir(at.File), backups) {
+		if f.Whole() && f.Folder() == backups { // it can't be read, but a practice file has none there
+			return &Loss{File: at.File, Trace: f.Path}
+		}
 		if !ours.MatchString(f.Name()) {
 			continue
-		}
-		if f.Whole() { // it takes a recovery key to make one
-			return &Loss{File: at.File, Trace: f.Path}
 		}
 		if g, _ := store.GlanceAt(ctx, f.Path); g.Matters { // one that can't be read shows nothing
 			return &Loss{at.File, f.Path, g.Shop}

@@ -56,7 +56,7 @@ func (b *Backup) remove() {
 // Find lists the backups in the backup folder, beside the database and on mounted sticks, newest first.
 func (d *Desk) Find() []Found {
 	c := d.settings()
-	folders := []string{filepath.Dir(d.file), c.Backup.Dir}
+	folders := append(withChildren(c.Backup.Dir), filepath.Dir(d.file))
 	for _, stick := range store.RemovableDisks(filepath.Dir(d.file)) {
 		folders = append(folders, withChildren(stick)...)
 	}

@@ -69,7 +69,9 @@ func (db *DB) MoveIn(ctx context.Context, h *Holder, machine string, adopt bool)
 		}
 		record := machine
 		if a.Foreign && adopt {
-			cause = ByAdoption
+			if cause = ByAdoption; a.Held {
+				cause = ByRestore
+			}
 			if _, err := tx.sql.Exec(sqlSetMachine, machine); err != nil { // a machine without a name ends a hold too
 				return err
 			}
