@@ -64,7 +64,7 @@ func (w *work) countArticles() {
 	}
 	for _, e := range w.live() {
 		named := slices.ContainsFunc(e.Pays, func(key string) bool { return w.byKey[key] != nil && len(w.byKey[key].Lines) > 0 })
-		if i := slices.IndexFunc(e.Movements, func(m Movement) bool { return len(m.Lines) > 0 }); i >= 0 && e.Counts && !named {
+		if i := slices.IndexFunc(e.Movements, func(m Movement) bool { return len(m.Lines) > 0 }); i >= 0 && e.Counts && !named && !e.echoedLines {
 			add(e.Movements[i].Lines)
 		}
 	}

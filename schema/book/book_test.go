@@ -307,6 +307,20 @@ func TestGateCountsSendsInDoubt(t *testing.T) {
 	}
 }
 
+func TestTheEchoOfASendInDoubtIsHandedOnOnce(t *testing.T) {
+	mugs := []Line{{SKU: "MUG", Quantity: amount("3")}}
+	inDoubt := []step{part("a", "600"), func(s *scene) { s.Returns[0].Lines = mugs }, send("a"),
+		move(Movement{Teller: Shop, Way: ByGateway, State: Done, Amount: "600", OwnID: "51", Lines: mugs})}
+	for want, s := range map[string]Statement{
+		"600 back, 2 left, ":          play(inDoubt...),
+		"1200 back, 0 left, refunded": play(append(inDoubt, answer("a", "re_a", Done))...),
+	} {
+		if got := fmt.Sprintf("%s back, %s left, %s", s.Back(), s.Articles[0].Left, s.Ended()); got != want {
+			t.Errorf("%s, want %s", got, want)
+		}
+	}
+}
+
 func TestGoodsStayOnceTheMoneyIsBack(t *testing.T) {
 	mugs := move(Movement{Teller: Shop, State: Reported, Amount: "200", OwnID: "51", Lines: []Line{{SKU: "MUG", Quantity: amount("1")}}})
 	for name, c := range map[string]struct {

@@ -18,7 +18,22 @@ func (s Statement) Disputed() (sum money.Amount) {
 
 // Back is the money that the customer has got back, or is going to. An open dispute may yet be won.
 func (s Statement) Back() money.Amount {
-	return s.GivenBack.Add(s.UnderWay).Add(s.Owed).Add(s.OffDebt).Less(s.Disputed()).Like(s.Amount)
+	return s.GivenBack.Add(s.UnderWay).Add(s.Owed).Add(s.OffDebt).Less(s.Disputed()).Less(s.work.echoes()).Like(s.Amount)
+}
+
+// echoes is the sum of the outside refunds that may be sends of ours in doubt. Left counts them beside their returns, so that
+// no money goes out twice. Other systems hear of them once, since they can't take back a cancellation.
+func (w *work) echoes() (sum money.Amount) {
+	for _, e := range w.counted {
+		sum = sum.Add(e.echoed)
+	}
+	return sum
+}
+
+// keepsMoney reports whether a part of the order is neither given back nor promised.
+func (s Statement) keepsMoney() bool {
+	w := s.work
+	return w.held.Add(w.debt).Add(w.echoes()).Above(w.gone.Add(s.Owed).Add(s.Waived))
 }
 
 // Ended says why no goods of an accepted order are to be sent any more: "cancelled", "taken back", "charged back" or
@@ -29,7 +44,7 @@ func (s Statement) Ended() string {
 		return "cancelled"
 	case s.OwedAll():
 		return "taken back"
-	case !s.Disputed().IsZero(), !s.Stopped && (!s.Left.IsZero() || s.Back().IsZero()):
+	case !s.Disputed().IsZero(), !s.Stopped && (s.keepsMoney() || s.Back().IsZero()):
 		return ""
 	case slices.ContainsFunc(s.Refunds, func(r Refund) bool { return r.Kind == Chargeback && r.Counts }):
 		return "charged back"

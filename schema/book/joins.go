@@ -270,7 +270,7 @@ func (w *work) markPerhapsOurs() {
 			continue
 		}
 		if e := w.echoOf(p); e != nil {
-			e.perhapsOurs, e.echoed = true, p.Money()
+			e.perhapsOurs, e.echoed, e.echoedLines = true, p.Money(), len(p.Lines) > 0 && e.free.Equal(p.Money())
 		}
 	}
 }

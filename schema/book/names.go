@@ -24,6 +24,7 @@ type entry struct {
 	inSums         money.Amount // the share that has taken the place of a shop's sum
 	perhapsOurs    bool         // it may be the echo of a send whose outcome is unknown
 	echoed         money.Amount // the amount of that send; a shop's sum may have more
+	echoedLines    bool         // it is no more than that send, whose return names its articles
 }
 
 func (e *entry) toldBy(t Teller) bool { return slices.Contains(e.tellers, t) }
