@@ -186,6 +186,25 @@ func TestAGuestIsForgottenByEmailForGood(t *testing.T) {
 	r.holdsNo("quiroga", "guest-1")
 }
 
+func TestAForgottenGuestsUnpaidMessagesGoToo(t *testing.T) {
+	testrun.Slow(t, "rewrites the file")
+	r := newRig(t, func(o *Options) {
+		o.Sources = []*inbox.Source{shopSource(t, func(c *source.Config) {
+			c.Map = `if .pending then skip("not paid") else { order_id: .id, customer_id: null, amount: "9.00", currency: "USD",
+				paid_at: "2001-01-01T00:00:00Z", line_items: [{sku: "c", quantity: "1"}] } end`
+		})}
+	})
+	if err := r.srv.Inbox().Start(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	r.deliver(`{"id":1,"street":"Tinoco 5","pending":true}`, `{"id":11,"pending":true,"lines":[{"id":1}]}`, `{"id":1,"street":"Tinoco 5"}`)
+	r.do("POST", "/api/orders/decide", `{"orders":["shop/1"],"choice":"nothing"}`, "Content-Type", "application/json").wants(200)
+	if got, err := r.db.Forget(t.Context(), "shop/guest-1", "test", receipt.Seal); err != nil || got != (store.ForgetReport{Orders: 1, Deliveries: 1}) {
+		t.Fatalf("forgotten: %+v (%v)", got, err)
+	}
+	r.holdsNo("tinoco")
+}
+
 func TestAReturnProposesItsAmount(t *testing.T) {
 	r := newNamingShop(t)
 	r.deliver(named(1, "", "", mugs), named(2, "", "", strings.Replace(mugs, "135.00", "115.00", 1)), named(3, "", "", mugs),

@@ -45,6 +45,11 @@ const (
 		FROM deliveries AS d JOIN delivery_bodies AS b ON b.delivery_id = id LEFT JOIN delivery_answers AS a ON a.delivery_id = id, (SELECT 0 AS part UNION SELECT 1) AS parts
 		WHERE id > $1 AND id <= $2 AND ` + looseDelivery + `) AS loose
 	WHERE ` + namesWanted + ` GROUP BY id`
+	// A guest has no id at the shop, and is called after the order. So are the messages from before that order was paid.
+	sqlSkippedOfGuest = `SELECT id FROM (SELECT id, substr($3, length(source || '/guest-') + 1) AS wanted, ` + shop.BodyText + ` AS doc
+		FROM deliveries AS d JOIN delivery_bodies AS b ON b.delivery_id = id WHERE id > $1 AND id <= $2 AND state = 'skipped' AND instr($3, source || '/guest-') = 1) AS skipped
+	WHERE CASE WHEN json_valid(doc) THEN wanted IN (CAST(json_extract(doc, '$.id') AS TEXT), CAST(json_extract(doc, '$.order_id') AS TEXT),
+		CAST(json_extract(doc, '$.data.id') AS TEXT), CAST(json_extract(doc, '$.data.object.id') AS TEXT)) END`
 	// A refused body that names no source, event or order may be of any source.
 	sqlRefusedOf = `SELECT id FROM (SELECT id, ` + shop.BodyText + ` AS doc, CASE WHEN source IS NOT NULL THEN ` + idAtSource + `
 			WHEN bare = 1 AND coalesce(event_id, order_id) IS NULL THEN substr($3, instr($3, '/') + 1) ELSE $3 END AS wanted
@@ -83,7 +88,8 @@ func (db *DB) tracesOf(ctx context.Context, c shop.Customer) (t traces, err erro
 		into         *[]string
 	}{
 		{backup.SQLOrderSlice, sqlOrdersOf, &t.orders}, {sqlSaleSlice, sqlSalesOf, &t.orders}, {backup.SQLEventSlice, sqlLateOf, &t.orders},
-		{sqlBodySlice, sqlLooseOf, &t.deliveries}, {sqlRefusedSlice, sqlRefusedOf, &t.refused}, {sqlTicketSlice, sqlTicketsOf, &t.tickets},
+		{sqlBodySlice, sqlLooseOf, &t.deliveries}, {sqlBodySlice, sqlSkippedOfGuest, &t.deliveries},
+		{sqlRefusedSlice, sqlRefusedOf, &t.refused}, {sqlTicketSlice, sqlTicketsOf, &t.tickets},
 	} {
 		for _, spelling := range t.spellings {
 			err := outbox.BySlice(ctx, db.outboxDB, search.slice, search.query, []any{spelling}, func(ids []string) error {
