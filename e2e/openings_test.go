@@ -112,6 +112,7 @@ var allowed = map[string]map[string]string{
 	"handlers/setup/file.go": {
 		`create: os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)`: "a new file",
 		`create: os.Remove(path)`:              "the same",
+		`undo: os.Remove(f.Path)`:              "the same",
 		`save: os.Remove(f.Path)`:              "the same",
 		`replace: os.Remove(next)`:             "the same",
 		`replace: flock.New(hidden + ".lock")`: "the lock of the settings",

@@ -93,7 +93,7 @@ func (e Env) relay(ctx context.Context, c settings.RelayConfig) error {
 	if err != nil {
 		return err
 	}
-	return a.runAloud(ctx, cli.Words{}, true, nil)
+	return a.runCommand(ctx, true)
 }
 
 // Throwaway serves a file that goes when the program stops, for a demo or a proof. It speaks to a terminal in words, and
@@ -110,6 +110,11 @@ func Throwaway(ctx context.Context, c settings.ServeConfig, env Env, words cli.W
 		return err
 	}
 	return a.runAloud(ctx, words, true, opened)
+}
+
+// runCommand is runAloud for the commands serve and relay.
+func (a *Appliance) runCommand(ctx context.Context, first bool) error {
+	return a.runAloud(ctx, cli.Words{}, first, nil)
 }
 
 // runAloud is Run with a farewell, and with a banner at a process's first start. opened is nil unless the file is thrown away.

@@ -8,7 +8,6 @@ import (
 	"sync"
 	"time"
 
-	"comanda/handlers/cli"
 	"comanda/handlers/console"
 	"comanda/handlers/endpoint"
 	"comanda/handlers/internal/recovery"
@@ -41,7 +40,7 @@ func (e Env) host(ctx context.Context, c settings.ServeConfig) error {
 	defer h.board.Close(stopWithin - time.Second)
 	a, err := h.start(ctx, c)
 	for first := true; err == nil; first = false {
-		if err = a.runAloud(ctx, cli.Words{}, first, nil); !errors.Is(err, errRestart) {
+		if err = a.runCommand(ctx, first); !errors.Is(err, errRestart) {
 			return err
 		}
 		a, err = h.startAnew(ctx, h.config)
