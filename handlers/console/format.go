@@ -35,7 +35,7 @@ func (l *language) funcs() template.FuncMap {
 			}
 			return *n
 		},
-		"sourcename": l.source, "buyer": l.buyer, "ordername": orderName, "above0": func(amount string) bool { return store.SignOf(amount) > 0 },
+		"sourcename": l.source, "buyer": l.buyer, "ordername": orderName, "linediscount": lineDiscount, "above0": func(amount string) bool { return store.SignOf(amount) > 0 },
 		"customerpath": customerPath, "tillreturnpath": tillReturnPath, "owes": l.owes, "creditleft": l.creditLeft,
 		"articlepath": articlePath, "articleprice": l.articlePrice, "shelf": l.shelf,
 		"word": func(s *string) string {

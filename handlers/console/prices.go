@@ -43,3 +43,17 @@ func sumPrices(lines []store.SoldLine, sale *store.Sale, amount string) (p price
 	}
 	return p
 }
+
+// lineDiscount is by how much a line's total is below its price times its quantity, or "". A shop rounds the price of one
+// piece, so a cent a piece is no discount, and neither is the difference of a weighed line.
+func lineDiscount(l store.SoldLine) string {
+	total, unread := money.Parse(l.Total)
+	quantity, _ := money.Parse(string(l.Quantity))
+	cent, _ := money.Parse("0.01")
+	l.Total = ""
+	listed, known := l.Worth(total.Places())
+	if unread != nil || !known || quantity.Short().Places() > 0 || !listed.Less(total).Above(cent.Of(quantity, money.Whole(1), 2)) {
+		return ""
+	}
+	return listed.Less(total).String()
+}

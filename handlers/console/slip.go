@@ -31,7 +31,7 @@ type slipSheet struct {
 	Articles         articleNames
 	Omitted          int // articles beyond Lines
 	Amount, Currency string
-	State            string // "held", "closed", "declined", "deposit", "cancelled", "unpaid", or "" for a paid and decided order
+	State            string // "held", "closed", "declined", "deposit", "cancelled", "unpaid", "collect", or "" for a paid and decided order
 	Refunds          []receipt.Refund
 	Rest, Balance    string // of an unpaid order: its amount after returns, and the customer's debt; "" if there is none to tell
 	Returned, Open   string // sums of Refunds; "" for 0

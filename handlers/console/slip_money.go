@@ -35,6 +35,8 @@ func (s *slipSheet) readMoney(tx *store.Tx, story store.Story) (err error) {
 		s.State = "deposit"
 	} else if st.Cancelled && s.State != "declined" {
 		s.State = "cancelled"
+	} else if s.State == "" && !st.ToCollect.IsZero() {
+		s.State = "collect"
 	}
 	var made, open error
 	s.Returned, made = s.sum(receipt.Refund.Made)

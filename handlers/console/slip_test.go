@@ -99,6 +99,39 @@ func TestSlipListsRefundsMadeElsewhere(t *testing.T) {
 	s.get("/orders/ORD-1").wants(200, "Una persona anota un reembolso de 5.00 MXN en efectivo", "unidos por su importe", "cambió el total del pedido a 40.00 MXN")
 }
 
+func TestCashOnDeliveryIsNotShownAsPaid(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.update(func(tx *store.Tx) error {
+		_, err := tx.Record(store.Decision{
+			Event: store.Event{EventID: "E", OrderID: "ORD-1", Body: store.Text(`{}`), Digest: make([]byte, 32), Outcome: "decided"},
+			Order: &store.Order{OrderID: "ORD-1", EventID: "E", CustomerID: "C", Amount: "100.00", Currency: "MXN", CreditOK: true, Decision: "inventory", LineItems: store.JSON(`[]`)}})
+		return errors.Join(err, tx.Remark("ORD-1", book.Remark{Says: book.ToCollect}))
+	})
+	s.get(slipOfFirst).wants(200, "To be paid on delivery")
+	s.get("/orders/ORD-1").wants(200, "Still to be collected")
+	s.update(func(tx *store.Tx) error {
+		return tx.Remark("ORD-1", book.Remark{Says: book.Collected, Amount: money.Whole(100)})
+	})
+	s.get(slipOfFirst).wants(200).never("To be paid on delivery")
+}
+
+func TestALineShowsItsDiscountButNotItsRounding(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.update(func(tx *store.Tx) error {
+		_, err := tx.Record(store.Decision{
+			Event: store.Event{EventID: "E", OrderID: "ORD-1", Body: store.Text(`{}`), Digest: make([]byte, 32), Outcome: "decided"},
+			Order: &store.Order{OrderID: "ORD-1", EventID: "E", CustomerID: "C", Amount: "436.20", Currency: "MXN", CreditOK: true, Decision: "inventory",
+				LineItems: store.JSON(`[{"sku":"POT","quantity":3,"price":"116.00","total":"313.20"},{"sku":"MUG","quantity":3,"price":"33.34","total":"100.00"},
+					{"sku":"CHEESE","quantity":0.047,"price":"500.00","total":"23.00"}]`)}})
+		return err
+	})
+	for _, path := range []string{slipOfFirst, "/orders/ORD-1"} {
+		s.get(path).wants(200, "less MXN 34.80").never("less MXN 0.")
+	}
+}
+
 func TestLetterhead(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
