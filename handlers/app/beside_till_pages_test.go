@@ -29,7 +29,7 @@ func TestPagesOfSales(t *testing.T) {
 		s.page("/orders/sale-@-4").has("Partly refunded: MXN 40.00", "Doña Lupe", "On account MXN 70.00")
 		s.page("/orders/sale-@-5").has("1 × Envoltura <b>fina</b>", "&lt;b&gt;fina")
 		s.page("/orders/WEB-1").has("2 × Pastel para Anacleta MXN 50.00", "in cash", "back into stock", "/till/paper/@-R6").lacks(trial[:6]...)
-		s.run("order show sale-@-1").has("2 × A (Café molido 40.00)", "changed the stock")
+		s.run("order show sale-@-1").has("2 × A (Café molido 40.00, tax 5.52)", "changed the stock")
 		s.run("order money WEB-1").has("at the till").lacks("outside comanda")
 
 		for q, leads := range map[string]string{"@-1": "/orders/sale-@-1", "@3": "/orders/sale-@-3", "@R6": "/orders/WEB-1", "@-Z1": "/till/paper/@-Z1"} {

@@ -26,6 +26,7 @@ var helpSections = map[string]string{
 	"articles_import": "articles#import-your-list",
 
 	"backups":       "backup#make-a-backup",
+	"restore":       "backup#restore",
 	"recovery_key":  "backup#make-a-backup",
 	"centre":        "centre",
 	"box_orders":    "centre",
