@@ -14,8 +14,6 @@ var helpSections = map[string]string{
 	"till_return": "sell#take-goods-back",
 	"till_drawer": "sell#the-drawer",
 
-	"restore": "backup#restore",
-
 	"customers":     "credit",
 	"customer":      "credit",
 	"customer_form": "credit",
