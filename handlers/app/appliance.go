@@ -152,7 +152,7 @@ func (a *Appliance) refuseLoss(ctx context.Context) error {
 	if a.server != nil {
 		backups = a.server.config.Backup.Dir
 	}
-	if loss := recovery.FindLoss(ctx, a.config.DB, backups); loss != nil && a.config.Remote.Shop == "" {
+	if loss := recovery.FindLoss(ctx, a.config.DB, backups); loss != nil && !a.config.Remote.BeginsAnew() {
 		return loss
 	}
 	return nil

@@ -72,3 +72,16 @@ func TestLostFileIsRestoredFromTheNetwork(t *testing.T) {
 		o.get("/sessions").has("eva")
 	})
 }
+
+func TestShopNameInTheSettingsHidesNoLoss(t *testing.T) {
+	inBoxes(t, func(newBox func() *box) {
+		o := newBox().atTheBox()
+		o.env.NoBallast = false
+		o.trade()
+		o.write("shop.toml", "shop = 'centro'\n"+oldSettings)
+		o.serve()
+		o.lose("shop.db", true)
+		o.refuses("relay").has("shop.db is gone")
+		o.lose("nothing", false, "--shop", "centro")
+	})
+}

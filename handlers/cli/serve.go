@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"slices"
+
 	"comanda/handlers/internal/recovery"
 	"comanda/handlers/internal/whole"
 	"comanda/handlers/settings"
@@ -33,6 +35,7 @@ func (c *serveCmd) Run(s *session) error {
 	if err := config.CheckListeners(s.ctx); err != nil && recovery.FindLoss(s.ctx, c.DB, config.Backup.Dir) == nil { // a loss takes the users along
 		return err
 	}
+	config.Remote.ShopOfFile = s.shopOfFile()
 	config.Settings, config.Start = s.settings, &Start{Line: s.commandLine(s.args)}
 	return callUntilStopped(s, s.program.Serve, config)
 }
@@ -42,5 +45,13 @@ func (c *relayCmd) Run(s *session) error {
 	if err != nil {
 		return err
 	}
+	config.Remote.ShopOfFile = s.shopOfFile()
 	return callUntilStopped(s, s.program.Relay, config)
+}
+
+// shopOfFile reports whether comanda.toml names the shop, and no flag or variable does.
+func (s *session) shopOfFile() bool {
+	return slices.ContainsFunc(s.settings, func(one settings.Setting) bool {
+		return one.Name == "--shop" && one.Value != "" && one.Origin != "--shop" && one.Origin != "COMANDA_SHOP"
+	})
 }

@@ -38,6 +38,7 @@ type RetryConfig struct {
 type RemoteConfig struct {
 	Targets      []TargetConfig // only those with an address
 	Shop         string         // as given: "" leaves the file's name as it is
+	ShopOfFile   bool           // Shop stands in comanda.toml
 	Rules        []store.Rule
 	ShopStocks   []store.ShopStock
 	Retry        RetryConfig
@@ -97,3 +98,7 @@ func (f remoteFlags) config(file *config.File, lease time.Duration) (c RemoteCon
 func (c RemoteConfig) hasAddress(target string) bool {
 	return slices.ContainsFunc(c.Targets, func(t TargetConfig) bool { return t.Name == target })
 }
+
+// BeginsAnew reports whether a start may make a new database beside the traces of a lost one. A name in comanda.toml was
+// written before the loss, and so is no answer to it.
+func (c RemoteConfig) BeginsAnew() bool { return c.Shop != "" && !c.ShopOfFile }
