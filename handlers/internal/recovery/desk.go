@@ -57,7 +57,7 @@ func (d *Desk) Serve(ctx context.Context, c settings.ServeConfig) (standIn strin
 	if d.loss != nil && at.Kept != "" && c.Setup().File == "" { // only the loss had a code
 		_ = os.Remove(settings.CodeFile(c.DB))
 	}
-	if d.config, d.loss = c, nil; at.Kept == "" && c.Remote.Shop == "" {
+	if d.config, d.loss = c, nil; at.Kept == "" && !c.Remote.BeginsAnew() {
 		d.loss = cmp.Or(FindLoss(ctx, c.DB, c.Backup.Dir), d.lastLoss)
 		d.lastLoss = d.loss
 	}
@@ -156,7 +156,17 @@ func (d *Desk) choose(b *Backup) {
 		d.expiry.Stop()
 	}
 	if d.chosen = b; b != nil {
-		d.expiry = time.AfterFunc(keepFor, func() { d.Discard(b.ID) })
+		d.expiry = time.AfterFunc(keepFor, func() { d.expire(b.ID) })
+	}
+}
+
+// expire discards a backup, or tries again later if it is in use.
+func (d *Desk) expire(id string) {
+	d.Discard(id)
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.chosen != nil && d.chosen.ID == id {
+		d.expiry.Reset(time.Minute)
 	}
 }
 
