@@ -286,3 +286,17 @@ func TestRestoredWithoutSettings(t *testing.T) {
 		}
 	})
 }
+
+func TestForgetNamesWhatBackupsAndRestoresKeep(t *testing.T) {
+	inBoxes(t, func(newBox func() *box) {
+		o, stick := newBox().atTheBox(), t.TempDir()
+		saved := o.trade()
+		o.serve()
+		o.act(o.upload(saved.whole, saved.key), "restore").has("The shop is back")
+		o.post("/backups/stick", "folder="+url.QueryEscape(stick))
+		o.post("/backups/download", "")
+		o.upload(saved.whole, saved.key)
+		o.command("credit", "set", "EVA", "5", "MXN")
+		o.run("forget EVA").has(stick+"/comanda-backups", "1 download from", "shop.db.before-restore-1", o.dir+"/.comanda-partial-")
+	})
+}

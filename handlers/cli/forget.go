@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"comanda/handlers/internal/whole"
 	"comanda/handlers/receipt"
 	"comanda/store"
 )
@@ -25,7 +26,7 @@ func (c *forgetCmd) Run(s *session) error {
 		if err != nil {
 			return unfinished(err)
 		}
-		r.Remnants = append(r.Remnants, c.outside(s)...)
+		r.Remnants = append(r.Remnants, c.outside(s, db)...)
 		if r.ForgetReport == (store.ForgetReport{}) {
 			return c.unknown(db)
 		}
@@ -65,17 +66,33 @@ func (c *forgetCmd) unknown(db *store.DB) error {
 		c.Customer, store.Redact(c.DB), strings.Join(elsewhere, ", "))
 }
 
-// outside lists the copies that the database does not know of.
-func (c *forgetCmd) outside(s *session) (all []store.Remnant) {
-	const renew = "make a new backup, and delete the older ones"
+const renew = "make a new backup, and delete the older ones"
+
+// outside lists the copies that the store does not know of.
+func (c *forgetCmd) outside(s *session, db *store.DB) (all []store.Remnant) {
 	if !store.IsURL(c.DB) {
 		scheduled := "in --backup-dir, if the server has one, and wherever `comanda backup` has written one"
 		if server, _, _ := s.asServer(c.fileFlag, ""); server.Backup.Dir != "" { // faulty settings are no reason to say nothing
 			scheduled = "in " + server.Backup.Dir + ", and wherever `comanda backup` has written one"
 		}
-		all = append(all, store.Remnant{Kind: "backups", Where: scheduled, Todo: renew},
-			store.Remnant{Kind: "whole backups", Where: "on a stick, or downloaded from the console", Todo: renew})
+		all = append(all, store.Remnant{Kind: "backups", Where: scheduled, Todo: renew})
+		for _, where := range wholeBackups(s, db) {
+			all = append(all, store.Remnant{Kind: "whole backups", Where: where, Todo: renew})
+		}
 	}
 	return append(all, store.Remnant{Kind: "downloads", Where: "exported lists, saved messages and printed paper", Todo: "delete those that name the customer"},
 		store.Remnant{Kind: "logs", Where: "the server's log, and alerts that were sent", Todo: "they may name the customer's id and orders"})
+}
+
+// wholeBackups says where they went. A restored file does not know of the backup that it came from, or of later ones.
+func wholeBackups(s *session, db *store.DB) (places []string) {
+	var folders, downloads []string
+	_ = db.View(s.ctx, func(tx *store.Tx) (err error) { folders, downloads, err = whole.Copies(tx); return err }) // the last place stands for all
+	for _, folder := range folders {
+		places = append(places, "in "+folder)
+	}
+	if n := len(downloads); n > 0 {
+		places = append(places, plural(n, "download")+" from the console, the last as "+downloads[n-1])
+	}
+	return append(places, "any others on a stick, or downloaded from the console")
 }

@@ -3,6 +3,8 @@ package whole
 import (
 	"cmp"
 	"errors"
+	"path/filepath"
+	"slices"
 	"time"
 
 	"comanda/store"
@@ -86,18 +88,20 @@ func where(db, path string) string {
 	return ""
 }
 
-// Copies lists every download, every file of the command, and the folder of every stick that the shop has had.
-func Copies(tx *store.Tx) (all []store.OperatorAct, err error) {
-	for _, kind := range [][2]string{{ofSaved, downloaded}, {ofSaved, wrote}, {ofStick, chose}} {
-		acts, err := tx.ActsOn(kind[0], kind[1])
+// Copies returns the folders to which whole backups were written, and the names of the downloaded ones, oldest first.
+func Copies(tx *store.Tx) (folders, downloads []string, err error) {
+	for _, subject := range []string{ofSaved, ofDaily, ofExtra} {
+		acts, err := tx.ActsOn(subject, "")
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		for _, act := range acts {
-			if act.Detail != "" {
-				all = append(all, act)
+			if folder := filepath.Dir(act.Detail); act.Action == downloaded {
+				downloads = append(downloads, act.Detail)
+			} else if !slices.Contains(folders, folder) {
+				folders = append(folders, folder)
 			}
 		}
 	}
-	return all, nil
+	return folders, downloads, nil
 }

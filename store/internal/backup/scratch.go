@@ -68,6 +68,14 @@ func RemoveAbandoned(parent string) {
 	}
 }
 
+// Scratches lists the scratch directories beside the file.
+func (db *DB) Scratches() []string {
+	if db.OnServer() {
+		return nil
+	}
+	return outbox.PathsWithPrefix(filepath.Join(filepath.Dir(db.Path()), scratchPrefix))
+}
+
 // Remove deletes the directory with all that is in it.
 func (s Scratch) Remove() {
 	_ = s.lock.Close()

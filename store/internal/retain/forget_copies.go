@@ -31,6 +31,9 @@ func (db *DB) remnants(tx *Tx, t traces) (all []Remnant, err error) {
 	for _, path := range backup.On(db.outboxDB).EarlierFiles() {
 		all = append(all, Remnant{"earlier file", path, "delete it: `comanda help forget` says when"})
 	}
+	for _, dir := range backup.On(db.outboxDB).Scratches() {
+		all = append(all, Remnant{"working copy", dir, "it is that of a backup or a restore: if it stays, stop comanda and delete it"})
+	}
 	if kept := db.BeyondErasing(); kept != "" {
 		all = append(all, Remnant{"postgresql", kept, "so may its standbys, archives and dumps"})
 	} else if replicated, err := tx.sql.Find(sqlHasLitestream, nil, new(int)); err != nil {
