@@ -22,12 +22,12 @@ type newBox struct {
 	code string
 }
 
-func unpack(t *testing.T, anyShop bool) newBox {
+func unpack(t *testing.T) newBox {
 	var shown *console.Console
 	r := newClosedRig(t, func(o *Options) {
 		shown = console.New(console.Options{DB: o.DB})
 		o.Console, o.Metrics = shown, metrics.New(metrics.Options{}).Handler()
-		o.Setup = access.Setup{File: filepath.Join(t.TempDir(), "shop.code"), AnyShop: anyShop}
+		o.Setup = access.Setup{File: filepath.Join(t.TempDir(), "shop.code")}
 	})
 	t.Cleanup(func() { _ = shown.Close() })
 	code, err := r.srv.gate.Code(t.Context())
@@ -82,7 +82,7 @@ func (b newBox) addOwner() {
 
 func TestOnlyTheCodesPage(t *testing.T) {
 	testrun.Slow(t, "tries every route")
-	b := unpack(t, false)
+	b := unpack(t)
 	onlyTheCode := func() {
 		t.Helper()
 		for _, route := range b.srv.routes() {
@@ -110,7 +110,7 @@ func TestOnlyTheCodesPage(t *testing.T) {
 
 func TestTheCodeEndsWithTheFirstAccount(t *testing.T) {
 	testrun.Slow(t, "hashes passwords")
-	b := unpack(t, false)
+	b := unpack(t)
 	first, second := b.enter(phone("7"), b.code), b.enter(phone("8"), " "+strings.ReplaceAll(b.code, "-", " "))
 	b.wants(b.send(first, "/webhooks/orders", contractBody), 503, "setup")
 	b.wants(second.send(b.srv, "GET", "/settings"), 200, "")
@@ -140,17 +140,15 @@ func TestTheCodeEndsWithTheFirstAccount(t *testing.T) {
 
 func TestTheCodeAndAShopWithData(t *testing.T) {
 	testrun.Slow(t, "builds two consoles")
-	for _, anyShop := range []bool{false, true} {
-		b := unpack(t, anyShop)
-		early := b.enter(phone("7"), b.code)
-		b.send(inside["this machine"], "/webhooks/orders", contractBody)
-		b.wants(early.send(b.srv, "GET", "/"), 200, "until you make a user")
-		b.wants(b.send(phone("8"), "/code", "code="+b.code), map[bool]int{false: 403, true: 303}[anyShop], "")
-	}
+	b := unpack(t)
+	early := b.enter(phone("7"), b.code)
+	b.send(inside["this machine"], "/webhooks/orders", contractBody)
+	b.wants(early.send(b.srv, "GET", "/"), 200, "until you make a user")
+	b.wants(b.send(phone("8"), "/code", "code="+b.code), 403, "")
 }
 
 func TestWrongCodesCountLikeWrongPasswords(t *testing.T) {
-	b := unpack(t, false)
+	b := unpack(t)
 	for _, wrong := range []string{"", "-", b.code[:9], b.code + "0", "x"} {
 		b.wants(b.send(phone("7"), "/code", "code="+wrong), 403, "not the code")
 	}

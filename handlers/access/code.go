@@ -25,8 +25,6 @@ import (
 type Setup struct {
 	// File keeps the code. It is emptied once the shop has an account, and stays for Gate.SignedOnly.
 	File string
-	// AnyShop has the code work on a shop that is not empty too, as long as it has no account.
-	AnyShop bool
 }
 
 // Why a code lets nobody in.
@@ -100,9 +98,6 @@ func (g *Gate) invitation(ctx context.Context) (invitation, error) {
 	s.file.Lock()
 	defer s.file.Unlock()
 	barred := g.db.View(ctx, CodeBarred)
-	if s.AnyShop && errors.Is(barred, ErrNotEmpty) {
-		barred = nil
-	}
 	in, exists, err := readInvitation(s.File)
 	switch {
 	case errors.Is(barred, ErrCodeUsed):
