@@ -102,6 +102,9 @@ func (h *host) startAnew(ctx context.Context, old settings.ServeConfig) (*Applia
 
 	old.Home.Adopt = false // it was meant for the file of the first start
 	a, failure := h.startWith(ctx, old, asked)
+	if failure != nil && ctx.Err() != nil { // being stopped is no fault of the change, which the next process takes up
+		return nil, ctx.Err()
+	}
 	for i := len(asked) - 1; i >= 0; i-- {
 		if failure != nil && asked[i].Undo != nil {
 			failure = errors.Join(failure, asked[i].Undo(context.WithoutCancel(ctx)))
@@ -112,7 +115,11 @@ func (h *host) startAnew(ctx context.Context, old settings.ServeConfig) (*Applia
 		return a, nil
 	}
 	h.env.logger(old.Log).Error("a change did not start; the old settings go on", "error", failure)
-	return h.start(ctx, old)
+	a, err := h.start(ctx, old)
+	if err == nil { // the log has the change already. A file that takes no write is among the warnings.
+		_ = a.db.Update(ctx, func(tx *store.Tx) error { return tx.Log("start", "change not started", "", "") })
+	}
+	return a, err
 }
 
 func (h *host) startWith(ctx context.Context, old settings.ServeConfig, asked []console.Restart) (*Appliance, error) {

@@ -110,6 +110,25 @@ func TestSettingsThatFailToStartLeaveTheOldOnes(t *testing.T) {
 		if failures := strings.Count(s.log.String(), "the old settings go on"); failures != 2 {
 			s.Errorf("%d failures were logged:\n%s", failures, s.log.String())
 		}
+		s.page("/relay").has("settings changed", "change not started")
+	})
+}
+
+// betweenStarts calls do once, when the running server has stopped.
+func (s *tillShop) betweenStarts(do func()) { s.log.atStop.Store(&do) }
+
+func TestAStopDuringARestartKeepsTheSavedSettings(t *testing.T) {
+	testrun.Slow(t, "starts a server several times")
+	inTillShop(t, func(s *tillShop) {
+		s.withPlainGateway("")
+		s.betweenStarts(func() { go s.stop(); time.Sleep(time.Millisecond) })
+		s.save(editGateway, "url=http://second.example/refunds").has("303")
+		time.Sleep(time.Second)
+		s.stop()
+		s.isFree()
+		if !strings.Contains(s.settingsFile(), "second.example") || strings.Contains(s.log.String(), "did not start") {
+			s.Errorf("the file is %q after:\n%s", s.settingsFile(), s.log.String())
+		}
 	})
 }
 

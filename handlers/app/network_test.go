@@ -66,6 +66,11 @@ func TestOpenToTheNetwork(t *testing.T) {
 		if time.Sleep(time.Second); s.listensOn(everywhere) {
 			s.Fatal("it was opened without a password")
 		}
+		s.betweenStarts(func() {
+			if _, err := os.Stat(s.dir + "/shop.code"); err != nil {
+				s.Errorf("after a kill here, the network could send unsigned orders: %v", err)
+			}
+		})
 		s.send("POST", "/network", "yours="+phrase).has("303")
 		time.Sleep(time.Second)
 		if _, err := os.Stat(s.dir + "/shop.code"); err != nil || !s.listensOn(everywhere) || s.listensOn("127.0.0.1:8080") {

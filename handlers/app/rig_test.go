@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -222,11 +223,17 @@ func (fromHere) RemoteAddr() net.Addr { return &net.TCPAddr{IP: net.IPv4(127, 0,
 func (fromHere) LocalAddr() net.Addr  { return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 8080} }
 
 type lockedBuffer struct {
-	mu   sync.Mutex
-	text bytes.Buffer
+	atStop atomic.Pointer[func()] // is called once, at the line of a server that has stopped
+	mu     sync.Mutex
+	text   bytes.Buffer
 }
 
 func (b *lockedBuffer) Write(p []byte) (int, error) {
+	if bytes.Contains(p, []byte("stopped")) {
+		if do := b.atStop.Swap(nil); do != nil {
+			(*do)()
+		}
+	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.text.Write(p)

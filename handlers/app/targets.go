@@ -114,5 +114,7 @@ func (e Env) trySource(ctx context.Context, c source.Config) error {
 
 // tryAlert sends one alert that is only a test.
 func (e Env) tryAlert(ctx context.Context, c settings.RemoteConfig, text string) error {
-	return effects.NewNotifier(c.AlertURL, c.AlertPlain, e.network().Transport(0)).Notify(ctx, "test", "test", text, e.Now())
+	network := e.network()
+	defer network.Close()
+	return effects.NewNotifier(c.AlertURL, c.AlertPlain, network.Transport(0)).Notify(ctx, "test", "test", text, e.Now())
 }

@@ -1,7 +1,6 @@
 package console
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"net"
@@ -80,6 +79,9 @@ func (c *Console) openToNetwork(v *visit) error {
 	if err == nil && you == "" {
 		err = accessFault("network.user_first")
 	}
+	if err == nil { // first, or after a kill the saved address would take unsigned orders
+		err = access.MarkOpened(c.opt.CodeFile)
+	}
 	var result setup.Result
 	if err == nil {
 		result, err = c.opt.Setup.OpenAt(v.Request().Context(), net.JoinHostPort("0.0.0.0", port))
@@ -90,8 +92,7 @@ func (c *Console) openToNetwork(v *visit) error {
 		return v.warnOfSettings(err)
 	}
 	v.logOutside("settings changed", "network", result.Summary)
-	return v.restart(networkPath, &flash{Text: v.lang.say("network.opened")},
-		Restart{Between: func(context.Context) error { return access.MarkOpened(c.opt.CodeFile) }, Undo: result.Undo})
+	return v.restart(networkPath, &flash{Text: v.lang.say("network.opened")}, Restart{Undo: result.Undo})
 }
 
 // qrCode is a QR code for an SVG, in modules and with its quiet zone.

@@ -8,6 +8,7 @@ import (
 
 	"comanda/handlers/access"
 	"comanda/handlers/internal/recovery"
+	"comanda/schema/translate"
 	"comanda/store"
 )
 
@@ -122,7 +123,7 @@ func (v *visit) tellOutcome(o *recovery.Outcome) error {
 	if fault := restoreFault(o.Failure); fault != "" {
 		return v.refuseRestore(fault)
 	} else if o.Failure != nil {
-		return v.tell("/restore", &flash{Text: l.say("restore.failed"), Warn: true, Notes: strings.Split(o.Failure.Error(), "\n")})
+		return v.tell("/restore", &flash{Text: l.say("restore.failed"), Warn: true, Notes: translate.Lines(o.Failure, l.code)})
 	}
 	done := &flash{Text: l.say("restore.done", "N", o.Orders), Warn: o.Without != "" && o.Settings != ""}
 	note := func(when bool, id string, pairs ...any) {
