@@ -16,6 +16,7 @@ type articlesImportCmd struct {
 	Yes      bool   `env:"-" help:"Make the changes. Without it they are only shown."`
 	Currency string `env:"-" placeholder:"CODE" help:"The currency of the prices, if the list names none. The first import needs it."`
 	Tax      string `env:"-" placeholder:"RATE" help:"The tax rate in per cent of new articles for which the list has none."`
+	AddTax   bool   `env:"-" help:"Add the tax to the list's prices, which lack it."`
 	Shop     string `env:"-" placeholder:"NAME" help:"Whose prices and stock to read, if the list has several shops."`
 	fileFlag
 	jsonFlag
@@ -26,7 +27,7 @@ func (c *articlesImportCmd) Run(s *session) error {
 	if err != nil {
 		return err
 	}
-	list := articlelist.Read(data, articlelist.Options{Currency: c.Currency, Decimal: c.Decimal, Shop: c.Shop, Tax: c.Tax})
+	list := articlelist.Read(data, articlelist.Options{Currency: c.Currency, Decimal: c.Decimal, Shop: c.Shop, Tax: c.Tax, AddTax: c.AddTax})
 	var plan articlelist.Plan
 	err = s.open(c.DB, store.Options{}, func(db *store.DB) (err error) {
 		if c.Yes {

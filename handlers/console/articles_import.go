@@ -39,7 +39,8 @@ func (c *Console) articlesImportPage(v *visit) error {
 // importArticles shows what a list would change. With the digest of that preview, it makes the changes.
 func (c *Console) importArticles(v *visit, file *upload) (err error) {
 	f, ctx := file.Fields, v.Request().Context()
-	opt := articlelist.Options{Currency: f.Get("currency"), Decimal: f.Get("decimal"), Shop: f.Get("shop"), Tax: strings.TrimSpace(f.Get("tax"))}
+	opt := articlelist.Options{Currency: f.Get("currency"), Decimal: f.Get("decimal"), Shop: f.Get("shop"), Tax: strings.TrimSpace(f.Get("tax")),
+		AddTax: f.Get("add-tax") != ""}
 	list, shown := articlelist.Read(file.data, opt), f.Get("shown")
 	var p articlelist.Plan
 	if shown == "" {

@@ -271,3 +271,13 @@ func BenchmarkLargestList(b *testing.B) {
 		}
 	}
 }
+
+func TestTaxIsAddedToNetPrices(t *testing.T) {
+	s := newShop(t)
+	s.opt.Tax, s.opt.AddTax = "16", true
+	const file = "sku,name,price,tax\nA,Mug,100,\nB,Cap,86.21,\nC,Bread,20,0"
+	s.apply(file, `"116.00"`, `"100.00"`, `"20.00"`, "The tax is added")
+	if again := s.apply(file, "The tax is added"); again.Unchanged != 3 {
+		t.Errorf("a second import leaves %d articles as they are", again.Unchanged)
+	}
+}

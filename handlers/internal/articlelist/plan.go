@@ -208,6 +208,9 @@ func (p *planner) add(e entry) {
 	} else {
 		form = p.fresh(e, sku)
 	}
+	if p.opt.AddTax && e.Price != "" {
+		form.Price = withTax(form)
+	}
 	if first, twice := p.listed[form.SKU]; twice {
 		p.Faults.Add(e.at, listedTwice.With(cmp.Or(e.SKU, e.Name, form.SKU), first))
 		return
@@ -228,6 +231,17 @@ func (p *planner) add(e entry) {
 	default:
 		p.Unchanged++
 	}
+}
+
+// withTax is a form's price with its tax added. The form's check names a price or a rate that can't be read.
+func withTax(f till.ArticleForm) till.Typed {
+	price, err := f.Price.Money(f.Currency)
+	rate, unread := f.TaxRate.Rate()
+	if err != nil || unread != nil {
+		return f.Price
+	}
+	hundred := money.Whole(100)
+	return till.Typed(price.Of(hundred.Add(rate), hundred, price.Places()).String())
 }
 
 func (p *planner) count(note spreadsheet.Phrase, applies bool) {

@@ -25,6 +25,7 @@ type Options struct {
 	Decimal  string // spreadsheet.Point, spreadsheet.Comma or ""
 	Shop     string // whose prices and stock are read, if the file has several; "" means the first
 	Tax      string // the rate of new articles that have none in the file
+	AddTax   bool   // the file's prices lack the tax
 }
 
 // List is a file that was read.
@@ -93,7 +94,11 @@ type reader struct {
 
 func (l *List) readSheet(s spreadsheet.Sheet, c columns) {
 	at := spreadsheet.Place{Sheet: s.Name}
-	l.notes.Add(at, columnsRead.With(c.read(s.Header)))
+	if l.opt.AddTax {
+		l.notes.Add(at, columnsReadNet.With(c.read(s.Header)))
+	} else {
+		l.notes.Add(at, columnsRead.With(c.read(s.Header)))
+	}
 	if len(c.shops) > 1 && l.opt.Shop == "" {
 		l.notes.Add(at, FirstShop.With(strings.Join(c.shops, ", "), c.shop))
 	}

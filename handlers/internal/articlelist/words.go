@@ -51,6 +51,7 @@ var (
 // Notes.
 var (
 	columnsRead    = phrase("columns_read")
+	columnsReadNet = phrase("columns_read_net")
 	garbled        = phrase("garbled")
 	datedOffer     = phrase("dated_offer")
 	taxesAdded     = phrase("taxes_added")
