@@ -26,6 +26,7 @@ type host struct {
 	memory console.Memory
 	desk   *recovery.Desk
 	config settings.ServeConfig // of the last start that succeeded
+	last   *Appliance           // of that start
 
 	mu     sync.Mutex
 	asked  []console.Restart
@@ -38,7 +39,7 @@ func (e Env) host(ctx context.Context, c settings.ServeConfig) error {
 	h.desk = &recovery.Desk{Disk: e.Disk}
 	defer h.desk.Close()
 	defer h.board.Close(stopWithin - time.Second)
-	a, err := h.start(ctx, c)
+	a, err := h.start(ctx, c, nil)
 	for first := true; err == nil; first = false {
 		if err = a.runCommand(ctx, first); !errors.Is(err, errRestart) {
 			return err
@@ -48,8 +49,8 @@ func (e Env) host(ctx context.Context, c settings.ServeConfig) error {
 	return err
 }
 
-// start serves the database, or the desk's stand-in for it.
-func (h *host) start(ctx context.Context, c settings.ServeConfig) (a *Appliance, err error) {
+// start serves the database, or the desk's stand-in for it. before is nil, or an appliance with the same settings.
+func (h *host) start(ctx context.Context, c settings.ServeConfig, before *Appliance) (a *Appliance, err error) {
 	a = newServer(c, h.env, h)
 	if restores(c) {
 		standIn, err := h.desk.Serve(ctx, c)
@@ -61,8 +62,11 @@ func (h *host) start(ctx context.Context, c settings.ServeConfig) (a *Appliance,
 			a.config.DB, a.standIn, a.env.NoBallast = standIn, h.desk.Trouble(), true
 		}
 	}
+	if before != nil && before.standIn == a.standIn {
+		a.server.keysBefore = new(before.server.keys)
+	}
 	if a, err = a.start(ctx); err == nil {
-		h.config = c
+		h.config, h.last = c, a
 	}
 	return a, err
 }
@@ -115,7 +119,7 @@ func (h *host) startAnew(ctx context.Context, old settings.ServeConfig) (*Applia
 		return a, nil
 	}
 	h.env.logger(old.Log).Error("a change did not start; the old settings go on", "error", failure)
-	a, err := h.start(ctx, old)
+	a, err := h.start(ctx, old, h.last)
 	if err == nil { // the log has the change already. A file that takes no write is among the warnings.
 		_ = a.db.Update(ctx, func(tx *store.Tx) error { return tx.Log("start", "change not started", "", "") })
 	}
@@ -136,7 +140,7 @@ func (h *host) startWith(ctx context.Context, old settings.ServeConfig, asked []
 		return nil, fmt.Errorf("read the settings: %w", err)
 	}
 	next.Home.Adopt = slices.ContainsFunc(asked, func(r console.Restart) bool { return r.Adopt })
-	return h.start(ctx, next)
+	return h.start(ctx, next, nil)
 }
 
 // serveHTTP answers requests until the appliance stops. Before a restart it lets the running ones finish while the other

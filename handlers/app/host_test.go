@@ -114,6 +114,20 @@ func TestSettingsThatFailToStartLeaveTheOldOnes(t *testing.T) {
 	})
 }
 
+func TestTheOldSettingsGoOnWithoutTheFileOfASecret(t *testing.T) {
+	testrun.Slow(t, "starts a server several times")
+	inTillShop(t, func(s *tillShop) {
+		s.stop()
+		secret := s.write("secret", strings.Repeat("0123456789abcdef", 3))
+		s.serve("--webhook-secret-file", secret)
+		_ = os.Remove(secret)
+		s.save("/settings/edit?kind=alert&name=alert", "url=https://chat.example/hook&untested=1").has("303")
+		s.sellCoffee("1")
+		s.page("/relay").has("change not started")
+		s.send("POST", "/webhooks/orders", `{}`).has("401")
+	})
+}
+
 // betweenStarts calls do once, when the running server has stopped.
 func (s *tillShop) betweenStarts(do func()) { s.log.atStop.Store(&do) }
 

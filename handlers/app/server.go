@@ -37,6 +37,8 @@ type server struct {
 	keeper    *whole.Keeper // nil on PostgreSQL
 	handlers  *handlers.Server
 	running   context.Context // of Run
+
+	keysBefore *keys.Set // those with which the same settings ran until now, or nil
 }
 
 // openDoors reads the secrets and takes the ports. A client that connects now waits until Run.
@@ -63,6 +65,9 @@ func (a *Appliance) openDoors(ctx context.Context) (err error) {
 		}
 	}
 	s.keys, err = keys.OpenAt(s.config, func(n int) http.RoundTripper { return a.network.PooledTransport(n) }, a.env.Now)
+	if err != nil && s.keysBefore != nil { // a running server outlasts a spoiled file too
+		s.keys, err = *s.keysBefore, nil
+	}
 	return err
 }
 
