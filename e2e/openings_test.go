@@ -114,9 +114,9 @@ var allowed = map[string]map[string]string{
 		`create: os.Remove(path)`:              "the same",
 		`undo: os.Remove(f.Path)`:              "the same",
 		`save: os.Remove(f.Path)`:              "the same",
-		`replace: os.Remove(next)`:             "the same",
-		`replace: flock.New(hidden + ".lock")`: "the lock of the settings",
-		`replace: os.Rename(next, path)`:       "over a file that begins with managed = true",
+		`write: os.Remove(next)`:               "the same",
+		`write: flock.New(hidden + ".lock")`:   "the lock of the settings",
+		`write: os.Rename(next, path)`:         "over a file that begins with managed = true, or none",
 		`syncDir: os.Open(filepath.Dir(file))`: "a directory",
 	},
 	"handlers/secret/file.go": {

@@ -3,6 +3,7 @@
 // Invariants, and the tests that hold them, here and in package console:
 //
 //   - only a file whose first line is managed = true is written, or a missing one made so: TestOnlyAManagedFileIsWritten
+//   - a kill leaves no empty file, which would pass for a person's: TestFirstFileComesWholeOrNotAtAll
 //   - a text that a start would refuse is not written: TestSettingsAreCheckedAsAtAStart
 //   - a new address or key that fails its test is not written: TestSettingsAreTestedBeforeTheyAreSaved, in package app
 //   - every byte outside the changed keys stays: TestEditKeepsTheRest

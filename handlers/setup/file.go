@@ -2,7 +2,6 @@ package setup
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -106,19 +105,6 @@ func (e *Editor) save(ctx context.Context, d *draft) (tested bool, err error) {
 	return tested, e.write(ctx, d)
 }
 
-func (e *Editor) write(ctx context.Context, d *draft) error {
-	if e.mayCreate() {
-		if err := create(e.opt.Path, newFile, nil); err != nil {
-			return err
-		}
-	}
-	real, err := filepath.EvalSymlinks(e.opt.Path)
-	if err != nil {
-		return err
-	}
-	return d.replace(ctx, real)
-}
-
 // undo takes a saved draft back, with its secrets.
 func (e *Editor) undo(ctx context.Context, d *draft) error {
 	if err := e.write(ctx, &draft{before: d.after, after: d.before}); err != nil {
@@ -130,23 +116,17 @@ func (e *Editor) undo(ctx context.Context, d *draft) error {
 	return nil
 }
 
-// replace renames the new text over the file, if that still has the old one. The lock keeps other servers out. A text
-// editor takes no lock, so the comparison comes last.
-func (d *draft) replace(ctx context.Context, path string) error {
-	info, err := os.Stat(path)
-	if err != nil {
-		return err
-	}
-	mode := info.Mode().Perm()
-	if slices.ContainsFunc(d.assignments, func(a assignment) bool { return holdsSecret(d.table.kind, a.key, plain(a.value)) }) {
-		mode &^= 0o007
+// write renames the new text over the file, if that still has the old one. A first file comes in the same way, since an
+// empty one would pass for a person's. The lock keeps other servers out. A text editor takes no lock, so the comparison
+// comes last.
+func (e *Editor) write(ctx context.Context, d *draft) (err error) {
+	path := e.opt.Path
+	if !e.mayCreate() {
+		if path, err = filepath.EvalSymlinks(path); err != nil {
+			return err
+		}
 	}
 	hidden := filepath.Join(filepath.Dir(path), "."+filepath.Base(path))
-	next := hidden + "." + rand.Text()
-	if err := create(next, d.after, func(f *os.File) error { keepOwner(f, info); return f.Chmod(mode) }); err != nil {
-		return err
-	}
-	defer os.Remove(next)
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	lock := flock.New(hidden + ".lock")
@@ -154,11 +134,33 @@ func (d *draft) replace(ctx context.Context, path string) error {
 		return fmt.Errorf("lock the settings: %w", err)
 	}
 	defer lock.Close()
-	if now, _, err := config.ReadText(path); err != nil || string(now) != d.before {
+	next := hidden + ".next"
+	_ = os.Remove(next) // a kill leaves one
+	if err := create(next, d.after, func(f *os.File) error { return d.inherit(f, path) }); err != nil {
+		return err
+	}
+	defer os.Remove(next)
+	if now, _, err := e.read(); err != nil || now.text != d.before {
 		return ErrChanged
 	}
 	defer syncDir(path)
 	return os.Rename(next, path)
+}
+
+// inherit gives a new file the owner and the mode of the one at path, if there is one.
+func (d *draft) inherit(f *os.File, path string) error {
+	info, err := os.Stat(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	mode := info.Mode().Perm()
+	if slices.ContainsFunc(d.assignments, func(a assignment) bool { return holdsSecret(d.table.kind, a.key, plain(a.value)) }) {
+		mode &^= 0o007
+	}
+	keepOwner(f, info)
+	return f.Chmod(mode)
 }
 
 // create writes and syncs a new private file, or leaves none. prepare may be nil.
