@@ -150,7 +150,7 @@ func TestEveryRouteAtItsDoor(t *testing.T) {
 				continue // it would be the last that is done with it
 			}
 			wrong := strings.HasPrefix(who, "view") && (route.Level == access.Operate || route.Level == access.Till || name == "POST /sessions" && !strings.HasSuffix(who, "session"))
-			wrong = wrong || name == "POST /welcome/account" && strings.HasSuffix(who, "token")
+			wrong = wrong || slices.Contains([]string{"POST /welcome/account", "POST /restore", "POST /restore/act"}, name) && strings.HasSuffix(who, "token")
 			w := a.send(r.srv, route.Method, path)
 			if h := w.Header(); route.Level >= access.View && (h.Get("Cache-Control") != "no-store" || h.Get("Referrer-Policy") == "" || h.Get("X-Content-Type-Options") != "nosniff") {
 				t.Errorf("%s %s: %v", who, name, h)
