@@ -57,8 +57,12 @@ func (h *host) start(ctx context.Context, c settings.ServeConfig, before *Applia
 		if err != nil {
 			return nil, err
 		}
-		if loss, _ := h.desk.State(); standIn != "" {
-			a = newServer(c.ForStandIn(loss != nil), h.env, h)
+		if loss, looking := h.desk.State(); standIn != "" {
+			held := c.ForStandIn(loss != nil)
+			if b := h.desk.Chosen(); looking && b != nil && b.Zone != nil {
+				held.Zone = b.Zone // or its days would end at another hour
+			}
+			a = newServer(held, h.env, h)
 			a.config.DB, a.standIn, a.env.NoBallast = standIn, h.desk.Trouble(), true
 		}
 	}

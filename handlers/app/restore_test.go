@@ -255,6 +255,34 @@ func TestOnlyLook(t *testing.T) {
 	})
 }
 
+func TestABackupIsShownInItsShopsZone(t *testing.T) {
+	inBoxes(t, func(newBox func() *box) {
+		old, o := newBox(), newBox().atTheBox()
+		old.trade()
+		old.write("shop.toml", "zone = \"Asia/Kathmandu\"\n"+oldSettings)
+		zone, _ := time.LoadLocation("Asia/Kathmandu")
+		saved, madeAt := old.backUp(), time.Now().In(zone).Format("15:04")
+		o.serve()
+		o.act(o.upload(saved.whole, saved.key).has(madeAt), "look")
+		o.get("/day").has("+05:45")
+		time.Sleep(time.Minute)
+		o.get("/attention").lacks("no customer has a credit limit") // of the settings that looking leaves out
+		o.post("/restore/act", "do=leave")
+		o.get("/day").lacks("+05:45")
+	})
+}
+
+func TestTheEmptyFileOfANewBoxIsNoBackup(t *testing.T) {
+	inBoxes(t, func(newBox func() *box) {
+		saved, o := newBox().trade(), newBox().atTheBox()
+		o.serve()
+		o.act(o.upload(saved.whole, saved.key), "restore").has("shop.db.before-restore-1")
+		o.get("/restore").lacks("before-restore-1")
+		o.act(o.upload(saved.whole, saved.key), "restore")
+		o.get("/restore").has("shop.db.before-restore-2")
+	})
+}
+
 func TestRestoredWithoutSettings(t *testing.T) {
 	inBoxes(t, func(newBox func() *box) {
 		old, o := newBox(), newBox().atTheBox()

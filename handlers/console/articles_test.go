@@ -59,7 +59,7 @@ func TestArticleIsAddedEditedAndArchived(t *testing.T) {
 		t.Error("a name is markup")
 	}
 	s.get("/articles?show=low").wants(200, "No article is on this list")
-	form := s.get(articlePath("../A")).wants(200, "Counted: 10", "12.50").filled("name", "Agua", "price", "13", "currency", "MXN", "minimum", "10")
+	form := s.get(articlePath("../A")).wants(200, "Counted: 10", "12.50").filled("name", "Agua", "price", "$ 13", "currency", "MXN", "minimum", "10")
 	s.do("POST", "/article", form).wants(303)
 	s.get("/articles?show=low").wants(200, "Agua", "13.00")
 	form.Set("do", "archive")

@@ -24,8 +24,8 @@ func (l *language) funcs() template.FuncMap {
 		"query":  queryWith,
 		"moment": l.moment, "toint64": func(n int) int64 { return int64(n) },
 		"ids": idList, "shell": shellQuoted, "db": dbArgument, "orderpath": orderPath, "receiptpath": receiptPath,
-		"date": l.date, "minute": l.minute, "datelayout": func() string { return l.region.day },
-		"region": func() region { return l.region }, "regions": regionsOf,
+		"date": l.date, "minute": l.minute, "minutein": l.minuteIn, "datelayout": func() string { return l.region.day },
+		"inenglish": func() bool { return l.code == "en" }, "region": func() region { return l.region }, "regions": regionsOf,
 		"papers": func() []string { return papers }, "papername": paperName, "accountpath": accountPath,
 		"slippath": slipPath, "vendor": vendorName, "vendors": vendors, "stepafter": stepAfter,
 		"refusal": l.refusalSentences, "about": l.about, "where": l.where,
@@ -103,6 +103,15 @@ func (l *language) when(ms int64) template.HTML {
 
 // minute is when without the seconds.
 func (l *language) minute(ms int64) template.HTML { return l.at(ms, l.region.day+" "+l.region.hours) }
+
+// minuteIn is minute in another shop's zone, which may be nil.
+func (l *language) minuteIn(zone *time.Location, ms int64) template.HTML {
+	there := *l
+	if zone != nil {
+		there.zone = zone
+	}
+	return there.minute(ms)
+}
 
 // date is when without the time of day.
 func (l *language) date(ms int64) template.HTML { return l.at(ms, l.region.day) }

@@ -71,7 +71,7 @@ func (c *Console) restorePage(v *visit) error {
 		return err
 	}
 	if !s.Opened() {
-		s.Found = desk.Find()
+		s.Found = desk.Find(v.Request().Context())
 		s.Found = s.Found[:min(len(s.Found), mostFound)]
 	}
 	return v.show(http.StatusOK, "restore", sheet{Body: &s})
@@ -152,7 +152,7 @@ func (c *Console) openBackup(v *visit) error {
 	_, _ = io.Copy(io.Discard, body) // a browser shows no answer before it has sent all
 	_ = body.conn.SetReadDeadline(time.Time{})
 	if err == nil {
-		err = turn.Pick(picked)
+		err = turn.Pick(r.Context(), picked)
 	}
 	if err == nil {
 		err = turn.Open(r.Context(), key)

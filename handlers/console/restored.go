@@ -34,8 +34,8 @@ func (s *attentionSheet) readRestored(v *visit, tx *store.Tx) (err error) {
 		return err
 	}
 	s.Reasons, s.Warnings, s.Missing = v.console.withoutHold(s.Reasons), a.withoutTold(s.Warnings), a.Missing
-	if v.console.opt.DB.Held() {
-		s.Missing = nil
+	if v.console.opt.DB.Held() { // nothing can be mended yet
+		s.Missing, s.Warnings = nil, nil
 		return nil
 	}
 	waiting := a.waiting

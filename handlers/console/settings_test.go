@@ -110,6 +110,13 @@ func TestOnlyAManagedFileIsWritten(t *testing.T) {
 	}
 }
 
+func TestALimitIsTypedInSpanish(t *testing.T) {
+	t.Parallel()
+	s := newConfigured(t, managedLine+oldGateway, "")
+	s.save(editRefund, "url=https://old.example/r&limit=1000+MXN+al+d%C3%ADa,+20/semana").wants(303)
+	s.get(editRefund).wants(200, "1000 MXN/day, 20/week")
+}
+
 func TestSettingsAreCheckedAsAtAStart(t *testing.T) {
 	t.Parallel()
 	s := newConfigured(t, managedLine+oldGateway, "COMANDA_REFUND_RATE=3/s")

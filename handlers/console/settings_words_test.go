@@ -60,7 +60,7 @@ func TestRefusalsInSpanish(t *testing.T) {
 		{refund + "rest@1", "url=https://a.example&key-ttl=un+día", "Escriba un tiempo"},
 		{refund + "rest@1", "url=https://a.example&rate=poco", "no es un ritmo"},
 		{refund + "rest@1", "url=https://a.example&limit=5,000+MXN/day", "sin nada entre los miles"},
-		{refund + "rest@1", "url=https://a.example&limit=5000+pesos", "debe escribirse como"},
+		{refund + "rest@1", "url=https://a.example&limit=5000+pesos", "como 5000 MXN al día"},
 		{refund + "rest@1", "url=https://a.example&limit=5.000+MXN/day", "demasiados decimales"},
 		{refund + "rest@1", "url=https://a.example&limit=5000+MXX/day", "moneda"},
 		{refund + "rest@1", "url=https://a.example:99999", "debe tener un puerto"},

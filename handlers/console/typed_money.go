@@ -10,6 +10,9 @@ import (
 
 func (l *language) decimalMark() string { return l.numbers.Sprintf("%.1f", 1.5)[1:2] }
 
+// moneySigns may stand around a typed amount.
+const moneySigns = "$€£ \t\u00a0"
+
 // inThousands matches a number with separators of thousands, by the region's decimal mark.
 var inThousands = map[string]*regexp.Regexp{
 	".": regexp.MustCompile(`^[1-9]\d{0,2}([, ])\d{3}(?:[, ]\d{3})*(?:\.\d+)?$`),
@@ -19,7 +22,7 @@ var inThousands = map[string]*regexp.Regexp{
 // typedMoney reads an amount as the visitor's region writes it: "$ 1,500.50" or "1.500,50". A phone's keypad may offer only
 // the other decimal mark, so that is taken too wherever it can't separate thousands.
 func (l *language) typedMoney(text, code string) (order.Amount, error) {
-	text = strings.Trim(text, "$€£ \u00a0")
+	text = strings.Trim(text, moneySigns)
 	if grouped := inThousands[l.decimalMark()].FindStringSubmatch(text); grouped != nil {
 		text = strings.ReplaceAll(text, grouped[1], "")
 	}

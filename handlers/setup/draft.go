@@ -139,6 +139,9 @@ func (d *draft) take(field Field, value string) {
 			d.set(field.Key, value != "")
 		}
 	case field.Type == typeList:
+		if field.Key == "limit" {
+			value = spanishPeriods.Replace(value)
+		}
 		var list []any
 		for _, one := range listComma.Split(value, -1) {
 			list = append(list, one)
@@ -148,6 +151,10 @@ func (d *draft) take(field Field, value string) {
 		d.set(field.Key, value)
 	}
 }
+
+// spanishPeriods turns a limit as the Spanish form asks for it into the file's words.
+var spanishPeriods = strings.NewReplacer("/hora", "/hour", "/día", "/day", "/dia", "/day", "/semana", "/week", " por hora", "/hour",
+	" al día", "/day", " al dia", "/day", " por día", "/day", " por dia", "/day", " por semana", "/week", " a la semana", "/week")
 
 // listComma needs a space, so that "5,000 MXN/day" is refused whole and not read as two limits.
 var listComma = regexp.MustCompile(` *, +`)

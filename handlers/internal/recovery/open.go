@@ -33,8 +33,9 @@ type Backup struct {
 	Name string
 
 	store.Glance
-	MadeAt   time.Time // zero if the backup does not say
-	Settings bool      // it has settings and secrets
+	MadeAt   time.Time      // zero if the backup does not say
+	Settings bool           // it has settings and secrets
+	Zone     *time.Location // its shop's; nil if it names none
 
 	path   string
 	upload *store.Scratch // nil for one that was found
@@ -53,14 +54,21 @@ func (b *Backup) remove() {
 	}
 }
 
-// Find lists the backups in the backup folder, beside the database and on mounted sticks, newest first.
-func (d *Desk) Find() []Found {
+// Find lists the backups in the backup folder, beside the database and on mounted sticks, newest first. It leaves out
+// the empty file that a restore has replaced on a new box.
+func (d *Desk) Find(ctx context.Context) []Found {
 	c := d.settings()
 	folders := append(withChildren(c.Backup.Dir), filepath.Dir(d.file))
 	for _, stick := range store.RemovableDisks(filepath.Dir(d.file)) {
 		folders = append(folders, withChildren(stick)...)
 	}
-	return backupsIn(d.file, folders...)
+	return slices.DeleteFunc(backupsIn(d.file, folders...), func(f Found) bool {
+		if !keptByRestore.MatchString(f.Path) {
+			return false
+		}
+		g, err := store.GlanceAt(ctx, f.Path)
+		return err == nil && !g.Matters && g.Orders+g.Articles == 0
+	})
 }
 
 // Chosen returns the backup on the desk, or nil.
@@ -114,7 +122,7 @@ func (o *Opening) Upload(name string, size int64, r io.Reader) error {
 }
 
 // Pick chooses one of Find by its path, or the chosen one by its ID. After an Upload it does nothing.
-func (o *Opening) Pick(which string) error {
+func (o *Opening) Pick(ctx context.Context, which string) error {
 	if o.backup != nil {
 		return nil
 	}
@@ -122,7 +130,7 @@ func (o *Opening) Pick(which string) error {
 		o.backup = b
 		return nil
 	}
-	if !slices.ContainsFunc(o.desk.Find(), func(f Found) bool { return f.Path == which }) {
+	if !slices.ContainsFunc(o.desk.Find(ctx), func(f Found) bool { return f.Path == which }) {
 		return ErrGone
 	}
 	o.take(&Backup{Name: filepath.Base(which), path: which})
@@ -174,7 +182,7 @@ func (b *Backup) open(ctx context.Context, key string, d *Desk) error {
 	} else if b.upload != nil {
 		b.upload.Remove()
 	}
-	b.MadeAt, b.Settings = b.copy.MadeAt, b.copy.HasSettings()
+	b.MadeAt, b.Settings, b.Zone = b.copy.MadeAt, b.copy.HasSettings(), b.copy.Zone()
 	switch b.Glance, err = store.GlanceAt(ctx, b.copy.Database()); {
 	case ctx.Err() != nil:
 		return ctx.Err()

@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"comanda/handlers/certificate"
 	"comanda/handlers/config"
@@ -62,6 +63,14 @@ func (c *Copy) collect(line settings.CommandLine) error {
 	}
 	c.files[settingsName], err = encode(t)
 	return err
+}
+
+// Zone is the time zone that the backup's settings name, or nil.
+func (c *Copy) Zone() *time.Location {
+	t, _ := decode(c.files[settingsName]) // a restore tells what is wrong with them
+	name, _ := t["zone"].(string)
+	zone, _ := settings.ReadZone(name)
+	return zone
 }
 
 var notInName = regexp.MustCompile(`[^a-z0-9-]+`)
