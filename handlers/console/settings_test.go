@@ -206,6 +206,9 @@ func TestEveryPresetCanBeSaved(t *testing.T) {
 			s.save(path+"&name="+strings.TrimPrefix(kind, "source")+"&preset="+preset, "name=source&url=https://new.example&token=ck_1:cs_2&unknown=paid"+
 				"&webhook-url=https://new.example/w&with.currency=MXN&with.location=1&with.merchant=m&secret="+secret).wants(303)
 			s.save(path+"&name="+kind, "remove=1").wants(303)
+			for len(s.sent) > 0 { // the tests before saving
+				<-s.sent
+			}
 		}
 	}
 	s.save(editRefund+"&preset=stripe@1", "url=https://old.example&token=t").wants(303)
