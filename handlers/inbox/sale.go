@@ -198,6 +198,7 @@ func (s *sale) holdAgain(tx *store.Tx, row store.Sale) error {
 		s.keepCustomer(before)
 	}
 	if err == nil && !before.Order.Unpaid && !before.Collect {
+		s.keepPaid(before)
 		s.Order.Unpaid, s.Collect, s.Order.Deposit = false, false, order.Amount{}
 		if before.Order.Currency == s.Order.Currency {
 			s.Order.Amount = money.Max(s.Order.Amount, before.Order.Amount)

@@ -88,12 +88,20 @@ func (s *sale) corrects(row store.Sale) bool {
 // followCollecting reports whether the shop has collected an order's money since. Until it has, the order stays to be collected
 // or on credit, as it was decided, and a late message never takes a payment back.
 func (s *sale) followCollecting(old *mapping.Sale) bool {
+	s.keepPaid(old)
 	open := s.Collect || s.Order.Unpaid
 	if s.Collect && old.Order.Unpaid {
 		s.Order.Unpaid, s.Order.Deposit = true, old.Order.Deposit
 	}
 	s.Collect = old.Collect && open
 	return old.Collect && !open
+}
+
+// keepPaid leaves a paid sale with its payment's ids and time if this message is from before the payment. Refunds need them.
+func (s *sale) keepPaid(known *mapping.Sale) {
+	if (s.Collect || s.Order.Unpaid) && !known.Collect && !known.Order.Unpaid {
+		s.Refs, s.PaidAt = known.Refs, known.PaidAt
+	}
 }
 
 // keepCustomer leaves a sale with the customer that it is known with, unless the vendor's order names one.

@@ -120,6 +120,17 @@ func TestNoMoneyGoesBackBeforeItIsCollected(t *testing.T) {
 	w.stands("paid 80.00, left 50.00, refund pending")
 }
 
+func TestALateMessageLeavesThePaymentsID(t *testing.T) {
+	for _, trial := range []bool{true, false} {
+		w := newWooShop(t, "woocommerce", func(c *source.Config) { c.Trial = trial })
+		w.change(`"number": "1"`)
+		w.change(onDelivery + `, "number": "W-1"`)
+		if sale := w.value(`SELECT sale FROM sales`).(string); !strings.Contains(sale, `"payment":"ch_1"`) || !strings.Contains(sale, `"number":"W-1"`) {
+			t.Errorf("on trial %t, the sale is %s", trial, sale)
+		}
+	}
+}
+
 func TestARefusedOrderThatIsNeverCollected(t *testing.T) {
 	w := newWooShop(t, "woocommerce", func(c *source.Config) { c.Credit, c.Unknown = nil, UnknownRefund })
 	w.change(onDelivery)
