@@ -94,8 +94,7 @@ func (t *Target) weighWord(a *answer, key string, r store.Reply) (store.Reply, b
 		r.MadeBefore, r.Final = true, refused
 		return r, true
 	case decisive:
-		as(store.Unknown)
-		r.Unreachable = a.ok() && a.miss() == store.NotSent // as a 500 would be
+		return as(store.Unknown) // no outage: the target may keep an error for this key alone
 	}
 	return r, true
 }

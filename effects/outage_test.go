@@ -70,7 +70,7 @@ func TestOutageAfterASend(t *testing.T) {
 		{"offline", "500 {}", nil, store.Unknown},
 		{"offline", "402 {}", http.Header{"Idempotent-Replayed": {"true"}}, store.Unknown},
 	} {
-		if r := weighed(t, TargetConfig{Dialect: stubborn{word: c.word}}, c.answer, c.header); r.Evidence != c.want || r.Unreachable != (c.header == nil) {
+		if r := weighed(t, TargetConfig{Dialect: stubborn{word: c.word}}, c.answer, c.header); r.Evidence != c.want || r.Unreachable != (c.header == nil && c.word == "offline") {
 			t.Errorf("%q of %s is %+v", c.word, c.answer, r)
 		}
 	}

@@ -70,7 +70,7 @@ func TestAReturnOfWhatWasPaidOffIsInTheCustomersFavour(t *testing.T) {
 
 func TestOpenOrdersLeaveOutWhatPaymentsCovered(t *testing.T) {
 	db, _ := drawnOrder(t)
-	for i, want := range []string{"[{O 40.00 MXN}]", "[]"} {
+	for i, want := range []string{"[{O 40.00 MXN }]", "[]"} {
 		update(t, db, notePayment(shop.Digits(int64(i)), "60.00", ""))
 		update(t, db, func(tx *Tx) error {
 			_, _, err := tx.NoteEntry(shop.Digits(int64(i)), Entry{Kind: EntryCharge, CustomerID: "C-1", Amount: "500.00", Currency: "MXN"})

@@ -73,7 +73,7 @@ func TestSpaceOfARealDisk(t *testing.T) {
 		percent int
 		words   bool
 		tight   bool
-	}{{90, false, false}, {96, true, false}, {99, true, true}, {50, false, false}} {
+	}{{90, false, false}, {96, true, false}, {99, true, true}, {70, false, false}} {
 		s := fill(c.percent)
 		if s.Used < c.percent || s.Used > c.percent+1 || (s.Words() != "") != c.words || db.Tight() != c.tight {
 			t.Errorf("filled to %d %%: %+v %q tight %v", c.percent, s, s.Words(), db.Tight())

@@ -32,6 +32,10 @@ func turns(r rune) bool { return r > unicode.MaxASCII && unicode.Is(unicode.Bidi
 
 func (g *guard) Write(b []byte) (int, error) {
 	g.mu.Lock()
+	if last, _ := utf8.DecodeLastRune(b); len(g.begun) == 0 && last != utf8.RuneError && !bytes.ContainsFunc(b, turns) {
+		g.mu.Unlock()
+		return g.w.Write(b) // a long list is not copied
+	}
 	var out bytes.Buffer
 	text := append(g.begun, b...)
 	for len(text) > 0 && utf8.FullRune(text) {
