@@ -14,6 +14,7 @@ import (
 	"comanda/handlers/source"
 	"comanda/handlers/triage"
 	"comanda/store"
+	"comanda/store/storetest"
 	"comanda/store/testrun"
 )
 
@@ -48,7 +49,7 @@ func TestOneLife(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	db, err := store.Open(t.Context(), path, store.Options{})
+	db, err := storetest.Open(t, path, store.Options{})
 	check(err)
 	var marks Marks
 	marks, err = db.NewHolder(t.Context(), 1)
