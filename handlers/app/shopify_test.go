@@ -213,7 +213,7 @@ func TestAPIVersionIsNamedBeforeItEnds(t *testing.T) {
 func TestRequestInDoubtKeepsItsAPIVersion(t *testing.T) {
 	inShopify(t, func(s *shopify) {
 		s.serve("", "")
-		s.after(5*time.Minute, func() { s.state, s.trouble = "paid", fails("refundCreate", 200, internalError) })
+		s.after(5*time.Minute, func() { s.state, s.trouble = "paid", fails("refundCreate", 502, "") })
 		s.refundIs("pending", -1)
 		s.serve("", `api-version = "2091-01"`)
 		s.after(3*time.Minute, func() { s.trouble, s.sends = nil, nil })
