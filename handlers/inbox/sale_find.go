@@ -3,6 +3,7 @@ package inbox
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	"comanda/handlers/mapping"
 	"comanda/handlers/order"
@@ -55,8 +56,12 @@ func (s *sale) findByPayment(tx *store.Tx) (row store.Sale, known bool, err erro
 	return first, true, nil
 }
 
-// madeWith reports whether a sale is the same order of the vendor, made at the same moment.
+// madeWith reports whether a sale is the same order of the vendor, made at the same moment. A gateway's own ids are
+// never corrected: there a second one is a second payment, however soon it came.
 func (s *sale) madeWith(row store.Sale) bool {
+	if vendor, _, _ := strings.Cut(s.source.Preset, "@"); vendor != "" && vendor == s.Refs["gateway"] {
+		return false
+	}
 	if len(row.Sale) == 0 || s.CreatedAt.IsZero() || s.Refs["order"] == "" {
 		return false
 	}

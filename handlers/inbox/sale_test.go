@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"comanda/handlers/source"
 	"comanda/handlers/triage"
 	"comanda/store/testrun"
 )
@@ -61,4 +62,14 @@ func TestPartRefundInAnyOrder(t *testing.T) {
 			t.Errorf("%s: %q, %v; want %q", name, would.Text, err, want)
 		}
 	}
+}
+
+func TestTwoPaymentsAtAGatewayInOneSecond(t *testing.T) {
+	r := newShop(t, shopSource(t, func(c *source.Config) {
+		c.Map = `{order_id: 1, customer_id: null, amount: "5.00", currency: "MXN", created_at: "2100-01-01T00:00:00Z", line_items: [],
+			refs: {order: "1", payment, gateway: "adyen"}}`
+	}))
+	r.inbox.sources["shop"].Preset = "adyen@1"
+	r.deliver(`{"payment":"p"}`, `{"payment":"q"}`)
+	r.wants("decided shop/1; held shop/1~2 other payment | ")
 }
