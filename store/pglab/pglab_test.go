@@ -76,6 +76,11 @@ func TestProxy(t *testing.T) {
 	p.Delay(50 * time.Millisecond)
 	want(t, p.URL(), `CREATE TABLE t (n int); SELECT now() - backend_start >= '50 ms' FROM pg_stat_activity WHERE pid = pg_backend_pid()`, "t")
 	p.Delay(0)
+	before := p.Flights()
+	want(t, p.URL(), `SELECT repeat('x', 100000) = ''`+strings.Repeat(" ", 100_000), "f")
+	if got := p.Flights() - before; got < 2 || got > 6 { // the login takes up to three, and each goodbye one
+		t.Errorf("a session with one long statement made %d flights", got)
+	}
 	p.Cut()
 	for rows, request := range []bool{true, false} {
 		p.CutWhen(func(toServer bool, data []byte) bool {

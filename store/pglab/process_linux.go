@@ -74,10 +74,17 @@ func releaseMemory(data string) {
 	}
 }
 
-// sleepUntil is more exact than Go's timers, which an idle process rounds up to a millisecond.
-func sleepUntil(t time.Time) {
-	for left := time.Until(t); left > 0; left = time.Until(t) {
-		span := syscall.NsecToTimespec(int64(left))
-		_ = syscall.Nanosleep(&span, nil) // a signal may end it early
+// newAlarm returns an exact sleep for one goroutine. Go's timers are rounded up to a millisecond in an idle process, and
+// as many goroutines in nanosleep as there are cores stop all others, so it waits for a timer's descriptor.
+func newAlarm() (sleep func(time.Duration), release func()) {
+	fd, err := unix.TimerfdCreate(unix.CLOCK_MONOTONIC, unix.TFD_NONBLOCK|unix.TFD_CLOEXEC)
+	if err != nil {
+		return time.Sleep, func() {}
 	}
+	timer := os.NewFile(uintptr(fd), "alarm")
+	return func(d time.Duration) {
+		if d > 0 && unix.TimerfdSettime(fd, 0, &unix.ItimerSpec{Value: unix.NsecToTimespec(int64(d))}, nil) == nil {
+			_, _ = timer.Read(make([]byte, 8)) // how often it has rung
+		}
+	}, func() { _ = timer.Close() }
 }

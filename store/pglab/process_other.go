@@ -14,4 +14,5 @@ func detached() *syscall.SysProcAttr     { return nil }
 func unprivileged() *syscall.SysProcAttr { return nil }
 func killChildren(*os.Process)           {}
 func releaseMemory(string)               {}
-func sleepUntil(t time.Time)             { time.Sleep(time.Until(t)) }
+
+func newAlarm() (sleep func(time.Duration), release func()) { return time.Sleep, func() {} }

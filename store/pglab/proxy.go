@@ -27,6 +27,13 @@ type Proxy struct {
 	delay   time.Duration
 	cutWhen func(toServer bool, data []byte) bool
 	swallow bool // in place of the cut
+	flights int
+}
+
+// link is the state of one connection, under the proxy's mutex.
+type link struct {
+	dead  bool // see SwallowWhen
+	asked bool // the last bytes were the client's
 }
 
 // NewProxy listens on a free port of the loopback, for the server of a URL.
@@ -60,6 +67,13 @@ func (p *Proxy) Delay(d time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.delay = d
+}
+
+// Flights counts the round trips so far: how often a client began to send, at first or after the server had sent.
+func (p *Proxy) Flights() int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.flights
 }
 
 // Cut closes the present connections, and loses the bytes under way.
@@ -117,21 +131,21 @@ func (p *Proxy) carry(client net.Conn) {
 		return
 	}
 	defer server.Close()
-	var dead bool // see SwallowWhen; under p.mu
+	var l link
 	for from, to := range map[net.Conn]net.Conn{client: server, server: client} {
 		underWay := make(chan packet, 256)
-		p.running.Go(func() { p.receive(ctx, from, to == server, underWay, &dead) })
+		p.running.Go(func() { p.receive(ctx, from, to == server, underWay, &l) })
 		p.running.Go(func() { deliver(ctx, underWay, to); end() })
 	}
 	<-ctx.Done()
 }
 
-func (p *Proxy) receive(ctx context.Context, from net.Conn, toServer bool, underWay chan<- packet, dead *bool) {
+func (p *Proxy) receive(ctx context.Context, from net.Conn, toServer bool, underWay chan<- packet, l *link) {
 	defer close(underWay)
 	buffer := make([]byte, 32<<10)
 	for more := true; more; {
 		n, _ := from.Read(buffer) // 0 at any error
-		next := p.pack(toServer, buffer[:n], dead)
+		next := p.pack(toServer, buffer[:n], l)
 		select {
 		case underWay <- next:
 			more = len(next.data) > 0
@@ -141,18 +155,22 @@ func (p *Proxy) receive(ctx context.Context, from net.Conn, toServer bool, under
 	}
 }
 
-func (p *Proxy) pack(toServer bool, data []byte, dead *bool) packet {
+func (p *Proxy) pack(toServer bool, data []byte, l *link) packet {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.cutWhen != nil && len(data) > 0 && p.cutWhen(toServer, data) {
 		p.cutWhen, data = nil, nil
 		if p.swallow {
-			*dead = true
+			l.dead = true
 		}
 	}
-	if *dead {
+	if l.dead {
 		return packet{} // held for ever
 	}
+	if toServer && !l.asked && len(data) > 0 {
+		p.flights++
+	}
+	l.asked = toServer
 	next := packet{bytes.Clone(data), time.Now(), p.held.Done()}
 	if toServer { // one sleep errs less than two
 		next.due = next.due.Add(p.delay)
@@ -161,10 +179,12 @@ func (p *Proxy) pack(toServer bool, data []byte, dead *bool) packet {
 }
 
 func deliver(ctx context.Context, underWay <-chan packet, to net.Conn) {
+	sleep, release := newAlarm()
+	defer release()
 	for next := range underWay {
 		select {
 		case <-next.held:
-			sleepUntil(next.due)
+			sleep(time.Until(next.due))
 		case <-ctx.Done():
 		}
 		if ctx.Err() != nil || len(next.data) == 0 {
