@@ -50,8 +50,8 @@ func (c *client) take() (*connection, error) {
 // patience is how long one answer may take.
 const patience = 30 * time.Second
 
-// do sends one request and wants 200. A connection that failed is not used again.
-func (c *client) do(ctx context.Context, method, path string, body []byte) (answer []byte, err error) {
+// do sends one request and wants 200 or 201. A connection that failed is not used again.
+func (c *client) do(ctx context.Context, method, path string, body []byte, headers ...string) (answer []byte, err error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
@@ -59,25 +59,29 @@ func (c *client) do(ctx context.Context, method, path string, body []byte) (answ
 	if err != nil {
 		return nil, err
 	}
-	status, answer, err := conn.roundTrip(c.addr, method, path, body)
+	status, answer, err := conn.roundTrip(c.addr, method, path, body, headers)
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("%s %s: %w", method, path, err), conn.Close())
 	}
 	c.mu.Lock()
 	c.idle = append(c.idle, conn)
 	c.mu.Unlock()
-	if status != http.StatusOK {
+	if status != http.StatusOK && status != http.StatusCreated {
 		return nil, fmt.Errorf("%s %s was answered with %d %s", method, path, status, answer)
 	}
 	return answer, nil
 }
 
-func (c *connection) roundTrip(host, method, path string, body []byte) (status int, answer []byte, err error) {
+func (c *connection) roundTrip(host, method, path string, body []byte, headers []string) (status int, answer []byte, err error) {
 	if err := c.SetDeadline(time.Now().Add(patience)); err != nil {
 		return 0, nil, err
 	}
 	c.out.Reset()
-	fmt.Fprintf(&c.out, "%s %s HTTP/1.1\r\nHost: %s\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n", method, path, host, len(body))
+	fmt.Fprintf(&c.out, "%s %s HTTP/1.1\r\nHost: %s\r\nContent-Type: application/json\r\nContent-Length: %d\r\n", method, path, host, len(body))
+	for _, h := range headers {
+		c.out.WriteString(h + "\r\n")
+	}
+	c.out.WriteString("\r\n")
 	c.out.Write(body)
 	if _, err := c.Write(c.out.Bytes()); err != nil {
 		return 0, nil, err

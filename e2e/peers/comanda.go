@@ -46,42 +46,88 @@ func comandaKind(exe string, tickets int) kind {
 		name: "comanda", job: overHTTP, work: tickets,
 		how:  "the built program with its standard settings (batch 100) over HTTP on loopback, keep-alive; its log, a line a request and a ticket, goes to a file",
 		less: "event, order, tickets, credit check, history; claim, lease, ledger and effect row of every ticket",
-		open: func(ctx context.Context, path string) (peer, error) { return openComanda(ctx, exe, path, path+".log") },
+		open: func(ctx context.Context, path string) (peer, error) {
+			return (&comanda{exe: exe, site: site{filepath.Dir(path), path, path}}).open(ctx, 1)
+		},
 	}
 }
 
-// comanda is a process of the built program.
+// comanda is the servers of the built program on one database.
 type comanda struct {
-	*server
-	exe, path, logPath string // path may be a URL
+	exe     string
+	site    site
+	relays  bool // run in the servers
+	flags   []string
+	servers []*server
 }
 
-func openComanda(ctx context.Context, exe, path, logPath string) (peer, error) {
-	c := &comanda{exe: exe, path: path, logPath: logPath}
-	if err := c.serve(ctx, "--no-relay"); err != nil {
-		return nil, err
+// site is a fresh database.
+type site struct {
+	dir    string // for logs and settings
+	path   string // by which the measured reach it; may be a URL
+	direct string // by which it is checked
+}
+
+// open starts so many servers, and gives the orders' customer credit.
+func (c *comanda) open(ctx context.Context, servers int) (*comanda, error) {
+	var err error
+	for err == nil && len(c.servers) < servers {
+		err = c.serve(ctx)
 	}
-	if _, err := c.client.do(ctx, http.MethodPut, "/api/customers/CUS-7/credit", []byte(`{"limit":"1000000.00","currency":"MXN"}`)); err != nil {
-		return nil, errors.Join(err, c.close())
+	if err == nil {
+		err = c.ask(ctx, http.MethodPut, "/api/customers/CUS-7/credit", `{"limit":"1000000.00","currency":"MXN"}`)
+	}
+	if err != nil {
+		return nil, errors.Join(err, c.stop())
 	}
 	return c, nil
 }
 
-func (c *comanda) serve(ctx context.Context, more ...string) (err error) {
-	args := append([]string{"serve", "--addr", "127.0.0.1:0"}, more...)
-	c.server, err = start(ctx, []string{"COMANDA_DB=" + c.path}, c.logPath, regexp.MustCompile(`msg=listening url=http://(\S+)`), c.exe, args...)
+// serve starts one more server.
+func (c *comanda) serve(ctx context.Context) error {
+	args := append([]string{"serve", "--addr", "127.0.0.1:0"}, c.flags...)
+	if !c.relays {
+		args = append(args, "--no-relay")
+	}
+	log := filepath.Join(c.site.dir, fmt.Sprint(len(c.servers), ".log"))
+	s, err := start(ctx, []string{"COMANDA_DB=" + c.site.path}, log, regexp.MustCompile(`msg=listening url=http://(\S+)`), c.exe, args...)
+	if err == nil {
+		c.servers = append(c.servers, s)
+	}
 	return err
 }
 
-func (c *comanda) put(ctx context.Context, o order) error { return c.client.order(ctx, o) }
+func (c *comanda) stop() (err error) {
+	for _, s := range c.servers {
+		err = errors.Join(err, s.stop())
+	}
+	c.servers = nil
+	return err
+}
+
+func (c *comanda) ask(ctx context.Context, method, path, body string, headers ...string) error {
+	_, err := c.servers[0].client.do(ctx, method, path, []byte(body), headers...)
+	return err
+}
+
+// put keeps each caller at one server.
+func (c *comanda) put(ctx context.Context, o order) error {
+	return c.servers[o.caller%len(c.servers)].client.order(ctx, o)
+}
+
+// worked waits until the relays have done n tickets, and wants each of them done once and no other.
+func (c *comanda) worked(ctx context.Context, n int) error {
+	err := withDB(c.site.direct, func(db *sql.DB) error { return until(ctx, db, `SELECT count(*) FROM ledger`, n) })
+	return errors.Join(err, check(ctx, c, rows{put: n, keys: n, done: n, most: 1}))
+}
 
 // work has a server with a relay begin with all tickets waiting: it is paused before it starts, so that
 // its start is not measured, and it is asked from outside when it is done.
 func (c *comanda) work(ctx context.Context, n int) error {
-	if _, err := c.client.do(ctx, http.MethodPost, "/api/relay/resume", nil); err != nil {
+	if err := c.ask(ctx, http.MethodPost, "/api/relay/resume", ""); err != nil {
 		return err
 	}
-	return withDB(c.path, untilWorked(ctx))
+	return withDB(c.site.direct, untilWorked(ctx))
 }
 
 func untilWorked(ctx context.Context) func(*sql.DB) error {
@@ -92,16 +138,17 @@ func untilWorked(ctx context.Context) func(*sql.DB) error {
 
 // ready makes everything ready for work.
 func (c *comanda) ready(ctx context.Context) error {
-	if _, err := c.client.do(ctx, http.MethodPost, "/api/relay/pause", nil); err != nil {
+	if err := c.ask(ctx, http.MethodPost, "/api/relay/pause", ""); err != nil {
 		return err
 	}
-	if err := c.server.stop(); err != nil {
+	if err := c.stop(); err != nil {
 		return err
 	}
+	c.relays = true
 	return c.serve(ctx)
 }
 
-func (c *comanda) rows(ctx context.Context) (rows, error) { return rowsIn(ctx, c.path) }
+func (c *comanda) rows(ctx context.Context) (rows, error) { return rowsIn(ctx, c.site.direct) }
 
 func rowsIn(ctx context.Context, path string) (r rows, err error) {
 	return r, withDB(path, func(db *sql.DB) error { return count(ctx, db, countOutbox, &r.put, &r.keys, &r.done, &r.most) })
@@ -128,11 +175,12 @@ func openOthers(path string) (*sql.DB, error) {
 // close ends the program and has its own doctor look at the file: pragmas, integrity and what must
 // never be.
 func (c *comanda) close() error {
-	if err := c.server.stop(); err != nil {
+	if err := c.stop(); err != nil {
 		return err
 	}
 	cmd := exec.Command(c.exe, "doctor")
-	cmd.Env = append(scrubbed(), "COMANDA_DB="+c.path)
+	cmd.Dir = c.site.dir
+	cmd.Env = append(scrubbed(), "COMANDA_DB="+c.site.direct)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("comanda doctor: %w\n%s", err, out)
 	}

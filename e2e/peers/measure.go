@@ -67,20 +67,24 @@ func measureOne(ctx context.Context, p plan, k kind, column int, dir string) (ra
 
 // accept returns how many orders a second are promised to so many callers.
 func accept(ctx context.Context, x peer, callers int, d time.Duration) (float64, error) {
-	warm, _, err := putAll(ctx, x, "W", callers, d/5, 1<<30)
+	warm, _, err := putAll(ctx, x.put, "W", callers, d/2, 1<<30)
 	if err != nil {
 		return 0, err
 	}
-	n, took, err := putAll(ctx, x, "ORD-", callers, d, 1<<30)
+	n, took, err := putAll(ctx, x.put, "ORD-", callers, d, 1<<30)
 	if err != nil {
 		return 0, err
 	}
-	return float64(n) / took.Seconds(), check(ctx, x, rows{put: (warm + n) * perOrder, keys: (warm + n) * perOrder})
+	all := (warm + n) * perOrder
+	if c, ok := x.(*comanda); ok && c.relays {
+		return float64(n) / took.Seconds(), c.worked(ctx, all)
+	}
+	return float64(n) / took.Seconds(), check(ctx, x, rows{put: all, keys: all})
 }
 
 // putAll puts orders for so long, or until there are most of them. It returns how many were promised.
-func putAll(ctx context.Context, x peer, prefix string, callers int, d time.Duration, most int) (int, time.Duration, error) {
-	var next, put atomic.Int64
+func putAll(ctx context.Context, put func(context.Context, order) error, prefix string, callers int, d time.Duration, most int) (int, time.Duration, error) {
+	var next, done atomic.Int64
 	errs := make([]error, callers)
 	began := time.Now()
 	var all sync.WaitGroup
@@ -91,21 +95,21 @@ func putAll(ctx context.Context, x peer, prefix string, callers int, d time.Dura
 				if i > int64(most) {
 					return
 				}
-				if errs[c] = x.put(ctx, order{fmt.Sprintf("%s%d", prefix, i)}); errs[c] == nil {
-					put.Add(1)
+				if errs[c] = put(ctx, order{fmt.Sprintf("%s%d", prefix, i), c}); errs[c] == nil {
+					done.Add(1)
 				}
 			}
 		})
 	}
 	all.Wait()
-	return int(put.Load()), time.Since(began), errors.Join(errs...)
+	return int(done.Load()), time.Since(began), errors.Join(errs...)
 }
 
 // work returns how many tickets a second are worked, from n that wait.
 func work(ctx context.Context, x peer, n int) (float64, error) {
 	orders := n / perOrder
 	n = orders * perOrder
-	if _, _, err := putAll(ctx, x, "ORD-", 64, time.Hour, orders); err != nil {
+	if _, _, err := putAll(ctx, x.put, "ORD-", 64, time.Hour, orders); err != nil {
 		return 0, err
 	}
 	if err := check(ctx, x, rows{put: n, keys: n}); err != nil {

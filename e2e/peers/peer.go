@@ -48,7 +48,10 @@ type rows struct {
 }
 
 // order is what comes in: three tickets, each under a key of its own.
-type order struct{ id string }
+type order struct {
+	id     string
+	caller int // which of those at once
+}
 
 // ticket is one job.
 type ticket struct {

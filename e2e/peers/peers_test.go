@@ -3,7 +3,10 @@ package main
 import (
 	"fmt"
 	"path/filepath"
+	"strings"
 	"testing"
+
+	"comanda/store/pglab"
 )
 
 // Every peer keeps the promise: a job is stored once, also when it is put twice (where the peer has keys), and is worked
@@ -39,7 +42,7 @@ func TestPeersKeepTheirPromise(t *testing.T) {
 				}
 			}()
 			for range 2 {
-				if err := x.put(t.Context(), order{"ORD-1"}); err != nil {
+				if err := x.put(t.Context(), order{id: "ORD-1"}); err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -54,6 +57,26 @@ func TestPeersKeepTheirPromise(t *testing.T) {
 	}
 }
 
+// Every row of the table is measured, and its rows are as they should be.
+func TestEveryRowRuns(t *testing.T) {
+	if _, err := pglab.Programs(); err != nil {
+		t.Skip(err)
+	}
+	exe := filepath.Join(t.TempDir(), "comanda")
+	if err := build(t.Context(), exe); err != nil {
+		t.Fatal(err)
+	}
+	var out strings.Builder
+	if err := runTable(t.Context(), &out, full.short(), []string{exe}, t.TempDir()); err != nil {
+		t.Fatal(err)
+	}
+	for _, r := range table() {
+		if !strings.Contains(out.String(), r.name) || strings.Contains(out.String(), "NaN") {
+			t.Fatalf("no figure for %s:\n%s", r.key, &out)
+		}
+	}
+}
+
 // A ticket that is lost, doubled, or worked twice ends the run.
 func TestCheckSees(t *testing.T) {
 	x, err := openPlain(t.Context(), filepath.Join(t.TempDir(), "peer.db"))
@@ -61,7 +84,7 @@ func TestCheckSees(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer x.close()
-	if err := x.put(t.Context(), order{"ORD-1"}); err != nil {
+	if err := x.put(t.Context(), order{id: "ORD-1"}); err != nil {
 		t.Fatal(err)
 	}
 	right := rows{put: 3, keys: 3}

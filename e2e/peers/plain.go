@@ -174,7 +174,7 @@ func (p *plainPeer) handle(c echo.Context) error {
 	if len(in.Lines) != perOrder {
 		return echo.NewHTTPError(http.StatusUnprocessableEntity, fmt.Sprintf("%d lines", len(in.Lines)))
 	}
-	if err := p.take(c.Request().Context(), order{in.Order}, body); err != nil {
+	if err := p.take(c.Request().Context(), order{id: in.Order}, body); err != nil {
 		return err
 	}
 	return c.JSON(http.StatusOK, map[string]string{"status": "accepted", "order_id": in.Order})

@@ -39,8 +39,8 @@ const (
 	INSERT INTO external_effects_log (effect_key, effect_type, order_id, seq) SELECT * FROM entry`
 )
 
-func openRiverOnServer(ctx context.Context, url string) (peer, error) {
-	db, err := store.Open(ctx, url, store.Options{})
+func openRiverOnServer(ctx context.Context, at site) (peer, error) {
+	db, err := store.Open(ctx, at.direct, store.Options{})
 	if err != nil {
 		return nil, err
 	}
@@ -48,8 +48,8 @@ func openRiverOnServer(ctx context.Context, url string) (peer, error) {
 	if err := errors.Join(db.Update(ctx, func(tx *store.Tx) error { return tx.SetCredit(limit, "peers") }), db.Close()); err != nil {
 		return nil, err
 	}
-	p := &riverOnServer{url: url}
-	if p.pool, err = pgxpool.New(ctx, url+"&pool_max_conns=32&pool_min_conns=32"); err != nil {
+	p := &riverOnServer{url: at.direct}
+	if p.pool, err = pgxpool.New(ctx, at.path+"&pool_max_conns=32&pool_min_conns=32"); err != nil {
 		return nil, err
 	}
 	if err := p.prepare(ctx); err != nil {
