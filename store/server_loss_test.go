@@ -4,6 +4,7 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"time"
 
 	"comanda/store/internal/filetest"
 	"comanda/store/internal/outbox"
@@ -34,7 +35,8 @@ func TestNoSendBeginsAfterAKnownLoss(t *testing.T) {
 func TestFailoverBeginsAnEpoch(t *testing.T) {
 	pgtest.Long(t)
 	t.Parallel()
-	for mode, epochs := range map[pglab.Replication]int64{pglab.Async: 1, pglab.Sync: 0} {
+	const epochs = 1 // no process has seen the old primary, so a synchronous standby could be a recovered copy
+	for _, mode := range []pglab.Replication{pglab.Async, pglab.Sync} {
 		primary := pgtest.Server(t)
 		url := ownedDatabase(t, primary)
 		db := open(t, url, Options{})
@@ -50,9 +52,9 @@ func TestFailoverBeginsAnEpoch(t *testing.T) {
 		primary.Kill()
 		noError(t, standby.Promote(t.Context()))
 		for turn := range 2 {
-			heir := open(t, strings.Replace(url, primary.Addr(), standby.Addr(), 1), Options{MustExist: true})
+			heir := open(t, strings.Replace(url, primary.Addr(), standby.Addr(), 1), Options{MustExist: true, BusyTimeout: 300 * time.Millisecond})
 			wantError(t, heir.Update(t.Context(), func(*Tx) error { return errors.New("rolled back") }), "rolled back")
-			if turn == 0 && epochs > 0 {
+			if turn == 0 {
 				wantError(t, heir.Update(t.Context(), func(tx *Tx) error { _, err := tx.CatchUp("ana"); return err }), "have the senders repeat")
 			}
 			var doubted int64

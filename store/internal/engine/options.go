@@ -52,7 +52,7 @@ type Options struct {
 	Log *slog.Logger
 	// Deprecated: Rephrase is ignored. A statement carries its own text for PostgreSQL.
 	Rephrase func(text string) string
-	// AfterFailover begins the first write of any process to a promoted asynchronous standby. Package store sets it.
+	// AfterFailover begins the first write to a server that may lack commits. Package store sets it.
 	AfterFailover func(*Tx) error
 
 	// Committed, if set, is called by the writer after each commit that wrote or failed, with the number of members, the

@@ -138,7 +138,13 @@ func (db onServer) commit(tx *Tx) error {
 	return translate(db.server.Writer.Commit(tx.ctx, seq, tx.counts))
 }
 
-func (db onServer) others() (int64, error) { return db.server.Writer.Others(context.Background()) }
+func (db onServer) others() (int64, error) {
+	version, err := db.server.Writer.Others(context.Background())
+	if err == nil && !db.opt.MustExist && db.server.Writer.Unsettled() { // an idle server must tell the others what it has seen
+		go func() { _ = db.Update(context.Background(), func(*Tx) error { return nil }) }() // the next poll tries again
+	}
+	return version, err
+}
 
 func (db onServer) checkWrite(tx *Tx) error {
 	mayLackCommits, err := db.server.Writer.FollowTimeline(tx.ctx)

@@ -24,6 +24,7 @@ const (
 	ByOverwriting = "overwritten with an older copy"
 	ByAdoption    = "adopted from another machine"
 	ByFailover    = "taken over by an asynchronous standby"
+	ByRecovery    = "recovered to an earlier time or taken over by an unverified standby"
 	ByLoss        = "found to lack acknowledged changes"
 )
 
@@ -126,7 +127,7 @@ func (tx *Tx) dateEpochs() (err error) {
 const (
 	tookOver    = "copy took over"
 	sqlTakeOver = `UPDATE epochs SET began_at = CASE WHEN $4 = 1 THEN $1 ELSE max($1, began_at) END, boot = $2, boot_ms = $3, synchronised = $4 WHERE ` + awaitsStart
-	awaitsStart = `cause NOT IN ('` + ByLoss + `', '` + ByFailover + `')
+	awaitsStart = `cause NOT IN ('` + ByLoss + `', '` + ByFailover + `', '` + ByRecovery + `')
 	AND NOT EXISTS (SELECT 1 FROM operator_log AS l WHERE subject = '' AND action = '` + tookOver + `' AND l.seq > epochs.seq)`
 )
 

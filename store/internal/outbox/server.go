@@ -24,13 +24,25 @@ func (db *DB) holderOnServer(ctx context.Context) (*Holder, error) {
 	return h, h.server.Arrive(ctx, h.ID)
 }
 
+const sqlEpochSince = `SELECT 1 FROM epochs WHERE began_at > $1 LIMIT 1`
+
 // afterFailover puts the unfinished tickets in doubt before any of them can be claimed or sent (TestFailoverBeginsAnEpoch).
 func (tx *Tx) afterFailover() error {
+	asynchronous, seenAt := tx.db.server().Writer.Doubt()
+	if seenAt != 0 {
+		if covered, err := tx.sql.Find(sqlEpochSince, []any{seenAt}, new(int64)); covered || err != nil {
+			return err
+		}
+	}
+	cause := ByRecovery
+	if asynchronous {
+		cause = ByFailover
+	}
 	tx.sql.OnCommit(func() {
-		tx.db.opt.Log.Warn("an asynchronous standby has taken over, and may lack the last orders and refunds. Tickets are looked up or left to a person " +
+		tx.db.opt.Log.Warn("the database was " + cause + ", and may lack the last orders and refunds. Tickets are looked up or left to a person " +
 			"until the senders have repeated their orders and you run `comanda restore --caught-up`")
 	})
-	_, err := BeginEpoch(tx, ByFailover, 0, "failover")
+	_, err := BeginEpoch(tx, cause, 0, "failover")
 	return err
 }
 

@@ -20,7 +20,9 @@ type Counts struct{ Orders, Deliveries int32 }
 // remembered is how many of its last commits a process can miss, at least.
 const remembered = 100_000
 
+// remember follows each commit of this process.
 func (w *Writer) remember(c commit) {
+	w.saw(c.id, c.token)
 	if len(w.acknowledged) == 2*remembered {
 		w.acknowledged = slices.Delete(w.acknowledged, 0, remembered)
 	}
@@ -28,24 +30,28 @@ func (w *Writer) remember(c commit) {
 }
 
 const (
+	commitMark = `coalesce(token, at)` // another client's commit has no token
 	// A commit before the oldest row was trimmed, not lost.
-	sqlKept     = `SELECT $1 < (SELECT min(id) FROM commits) OR EXISTS (SELECT 1 FROM commits WHERE id = $1 AND token = $2)`
+	sqlKept     = `SELECT $1 < (SELECT min(id) FROM commits) OR EXISTS (SELECT 1 FROM commits WHERE id = $1 AND ` + commitMark + ` = $2)`
 	sqlNoteLoss = `INSERT INTO lost_commits (token, commits, orders, deliveries) VALUES ($1, $2, $3, $4) ON CONFLICT DO NOTHING`
 )
 
 // recordLoss ends the open transaction with a row for the acknowledged commits that are missing, as after the promotion
 // of an asynchronous standby. Such a database lacks all commits from some point on.
 func (w *Writer) recordLoss(ctx context.Context) (err error) {
-	kept := sort.Search(len(w.acknowledged), func(i int) bool {
+	lacks := func(id, token int64) bool {
 		var r Result
 		if err == nil {
-			r, err = w.one(ctx, sqlKept, w.acknowledged[i].id, w.acknowledged[i].token)
+			r, err = w.one(ctx, sqlKept, id, token)
 		}
 		return r.number(0) == 0
-	})
+	}
+	missed := lacks(w.seen.id, w.seen.token)
+	kept := sort.Search(len(w.acknowledged), func(i int) bool { return lacks(w.acknowledged[i].id, w.acknowledged[i].token) })
 	if err != nil {
 		return err
 	}
+	w.missed = missed
 	var note []Statement
 	if gone := w.acknowledged[kept:]; len(gone) > 0 {
 		var sum Counts

@@ -20,6 +20,7 @@ type Writer struct {
 
 	Timeline Timeline // of the open transaction
 	recorded Timeline // of the commit before it
+	witness
 
 	acknowledged []commit
 	compared     *pgconn.PgConn // the session on which they were last looked for
@@ -55,6 +56,7 @@ const (
 	// The sequence is appended to, not updated: beside a long pg_dump every commit would walk all versions of one row.
 	sqlAppend = `INSERT INTO commits (id, seq, token) SELECT id + 1, coalesce($1, seq), $2 FROM commits ORDER BY id DESC LIMIT 1 RETURNING id`
 	sqlFind   = `SELECT id FROM commits WHERE id > $1 AND token = $2 ORDER BY id LIMIT 1`
+	sqlWatch  = `SELECT id, ` + commitMark + `, (SELECT timeline FROM server_state WHERE id = 1), timeline() FROM commits WHERE id = (` + sqlNewest + `)`
 )
 
 // Begin takes the write lock. On a new session it first records the acknowledged commits that the database has lost.
@@ -72,7 +74,7 @@ func (w *Writer) Begin(ctx context.Context) (Versions, error) {
 		err = failure{fmt.Errorf("the row of the table writer is gone from %s, so writes can't be ordered: restore the database", w.server), Sick}
 	case all[2].number(1) == 0 && w.server.config.Durable:
 		err = failure{fmt.Errorf("%s %s", w.server, adviceSyncs), Sick}
-	case w.compared != w.session && len(w.acknowledged) > 0:
+	case w.mustCompare():
 		if err = w.recordLoss(ctx); err == nil {
 			return w.Begin(ctx)
 		}
@@ -85,6 +87,14 @@ func (w *Writer) Begin(ctx context.Context) (Versions, error) {
 	}
 	w.compared, w.changed, w.newest = w.session, false, all[2].number(0)
 	w.recorded, w.Timeline = Timeline(all[2].text(5)), Timeline(all[2].text(6))
+	if wait, err := w.judgeTimeline(ctx); err != nil {
+		w.Rollback()
+		return Versions{}, err
+	} else if wait {
+		w.Rollback()
+		time.Sleep(retryPause)
+		return w.Begin(ctx)
+	}
 	w.server.trouble.Store(troubleIn(all[3]))
 	w.server.logLoss()
 	return versionsIn(all[1]), nil
@@ -115,7 +125,7 @@ func (w *Writer) Commit(ctx context.Context, seq *int64, counts Counts) error {
 	c := commit{token: rand.Int64(), Counts: counts}
 	all, err := w.commit(ctx, Statement{sqlAppend, []any{seq, c.token}})
 	if err == nil {
-		c.id = all[0].number(0)
+		c.id, w.recorded, w.witness = all[0].number(0), w.Timeline, witness{} // FollowTimeline has settled it
 	} else if FaultOf(err) == Lost {
 		c.id, err = w.findOut(ctx, c.token, err)
 	}
@@ -167,13 +177,16 @@ func (w *Writer) findOut(ctx context.Context, token int64, cause error) (int64, 
 // Others returns a number that changes when another process or client has committed. It runs between transactions, and
 // on a new session records lost commits as Begin does.
 func (w *Writer) Others(ctx context.Context) (int64, error) {
-	all, err := w.first(ctx, Statement{Text: sqlNewest})
+	all, err := w.first(ctx, Statement{Text: sqlWatch})
 	if w.logOutage(err); err != nil {
 		return 0, err
 	}
-	if w.compared != w.session && len(w.acknowledged) > 0 {
+	if w.mustCompare() {
 		_, err = w.Begin(ctx)
 		w.Rollback()
+	} else {
+		w.promoted = Timeline(all[0].text(3)).PromotedSince(Timeline(all[0].text(2)))
+		w.saw(all[0].number(0), all[0].number(1))
 	}
 	return all[0].number(0) - w.own, err
 }
