@@ -45,6 +45,7 @@ type stats struct {
 	Outbox           store.Counts           `json:"outbox"`
 	OldestPendingMS  int64                  `json:"oldest_pending_ms"`
 	AtTarget         int64                  `json:"pending_at_target"`
+	Scheduled        int64                  `json:"scheduled"`
 	DuplicateEffects int64                  `json:"duplicate_effects"`
 	DatabaseBytes    int64                  `json:"database_bytes"`
 	WALBytes         int64                  `json:"wal_bytes"`
@@ -68,6 +69,7 @@ func (s *Server) getStats(c echo.Context) error {
 		Outbox:           st.Outbox,
 		OldestPendingMS:  st.OldestPendingMS,
 		AtTarget:         st.AtTarget,
+		Scheduled:        st.Outbox.Scheduled,
 		DuplicateEffects: st.DuplicateEffects,
 		DatabaseBytes:    st.DatabaseBytes,
 		WALBytes:         st.WALBytes,

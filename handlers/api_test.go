@@ -184,7 +184,7 @@ func TestStatsAndGraph(t *testing.T) {
 		`"duplicate_effects":0,"database_bytes":`, `"wal_bytes":`, `"targets":{"refund":{"mode":"lab","state":"up"}}`)
 	var m map[string]any
 	a.into(&m)
-	if len(m) != 8 || m["database_bytes"].(float64) < 4096 || (m["wal_bytes"].(float64) == 0) != r.db.OnServer() {
+	if len(m) != 9 || m["database_bytes"].(float64) < 4096 || (m["wal_bytes"].(float64) == 0) != r.db.OnServer() {
 		t.Errorf("stats %s", a.body)
 	}
 	r.get("/api/graph").is(200, `{"edges":[],"nodes":[{"does":"","id":"<b>","kind":"table"}],"resources":[]}`)

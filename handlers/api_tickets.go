@@ -11,6 +11,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"time"
 	"unicode"
 
 	"github.com/labstack/echo/v4"
@@ -51,7 +52,7 @@ func (s *Server) postTicket(c echo.Context) error {
 		return refusalProblem("done", "this order was decided as "+decided+", and an order is refunded or delivered, never both: see to it by hand")
 	case added:
 		return writeJSON(c, http.StatusCreated, t)
-	case !sameTicket(asked, t.Ticket):
+	case !sameTicket(asked, t.Ticket) || !sameTime(asked, t.Ticket, s.opt.DB.Now()):
 		return refusalProblem(t.Status, fmt.Sprintf("ticket %d has this key and other content: a new ticket needs a key of its own", t.ID))
 	}
 	return ok(c, t, nil)
@@ -79,12 +80,16 @@ func readTicket(c echo.Context) (t store.NewTicket, err error) {
 	if err != nil {
 		return t, err
 	}
-	fields, err := readObject(body, ticketFields...)
+	fields, err := readObject(body, append(ticketFields, "not_before")...)
 	if err != nil {
 		return t, err
 	}
+	if t.NotBefore, err = readNotBefore(fields["not_before"]); err != nil {
+		return t, err
+	}
+	delete(fields, "not_before")
 	if !slices.Equal(slices.Sorted(maps.Keys(fields)), ticketFields) || c.QueryString() != "" {
-		return t, badRequest("give exactly these fields, and no query: " + strings.Join(ticketFields, ", "))
+		return t, badRequest("give exactly these fields, and no query: " + strings.Join(ticketFields, ", ") + "; not_before is optional")
 	}
 	if _, isText := fields["payload"].(string); !isText {
 		var raw struct{ Payload json.RawMessage }
@@ -99,6 +104,21 @@ func readTicket(c echo.Context) (t store.NewTicket, err error) {
 		}
 	}
 	return t, nil
+}
+
+// readNotBefore reads the time that a ticket waits for; without one it is zero.
+func readNotBefore(value any) (at time.Time, err error) {
+	if value == nil {
+		return at, nil
+	}
+	text, _ := value.(string)
+	if at, err = time.Parse(time.RFC3339, strings.ToUpper(text)); err != nil {
+		return at, badRequest(`not_before must be a time with its zone, such as "2030-01-31T09:00:00-06:00"`)
+	}
+	if _, err := (store.NewTicket{NotBefore: at}).NotBeforeMS(); err != nil {
+		return at, badRequest(err.Error())
+	}
+	return at, nil
 }
 
 // checkTicket refuses a ticket that could only go to review.
@@ -142,6 +162,12 @@ func (s *Server) checkKey(t store.NewTicket) error {
 		return badRequest(fmt.Sprintf("keys that begin with %q are another effect's: begin this one with %q", prefix+":", s.opt.LedgerTypes[t.EffectType]+":"))
 	}
 	return nil
+}
+
+// sameTime takes any time for that of a ticket whose own has come, since a person may have sent it early.
+func sameTime(asked store.NewTicket, t store.Ticket, now time.Time) bool {
+	at, _ := asked.NotBeforeMS() // readNotBefore has checked it
+	return at == t.NotBefore || t.NotBefore > 0 && t.NotBefore <= now.UnixMilli()
 }
 
 // sameTicket ignores white space and the order of a payload's members. Numbers must have the same digits.

@@ -57,3 +57,20 @@ func TestPostedTicketContradictsNoDecision(t *testing.T) {
 	r.post(body("E-9", "O-9", "5.00", oneLine)).wants(200, `"refund"`)
 	r.act("/api/tickets", `{"aggregate_id":"O-9","effect_type":"inventory_sync","idempotency_key":"inventory:O-9:A","payload":{"sku":"A","quantity":1}}`).wants(409, "never both")
 }
+
+func TestPostTicketForLater(t *testing.T) {
+	r := newHandsRig(t)
+	r.srv.opt.LedgerTypes["receipt"] = "receipt"
+	at := func(when string) string { return strings.Replace(receiptTicket, `"O"`, `"O","not_before":`+when, 1) }
+	for _, bad := range []string{`"2100-01-01"`, `"2100-01-01T09:00:00"`, `4102444800000`, `""`} {
+		r.act("/api/tickets", at(bad)).wants(400, "with its zone")
+	}
+	r.act("/api/tickets", at(`"1970-01-01T00:00:00Z"`)).wants(400, "between the years")
+	r.act("/api/tickets", at(`"2100-01-01T00:00:00Z"`)).wants(201, `"due_at":4102444800000`, `"not_before":4102444800000`)
+	r.act("/api/tickets", at(`"2099-12-31T18:00:00-06:00"`)).wants(200)
+	r.act("/api/tickets", at(`"2100-01-02T00:00:00Z"`)).wants(409)
+	r.act("/api/tickets", at(`null`)).wants(409)
+	r.get("/api/stats").wants(200, `"oldest_pending_ms":0`, `"scheduled":1`)
+	r.act("/api/tickets/1/retry", `{}`).wants(200)
+	r.act("/api/tickets", at(`"2100-01-01T00:00:00Z"`)).wants(200, `"due_at":0`)
+}

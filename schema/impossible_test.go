@@ -28,6 +28,8 @@ var impossible = []struct {
 	{"fewer than no attempts", insert("outbox", "attempts", "-1"), "outbox_attempts"},
 	{"fewer than no failures", insert("outbox", "failures", "-1"), "outbox_failures"},
 	{"fewer than no crashes", insert("outbox", "crashes", "-1"), "outbox_crashes"},
+	{"a time to wait for in seconds", insert("outbox", "not_before", "1900000000"), "outbox_not_before"},
+	{"a time to wait for in microseconds", insert("outbox", "not_before", "1900000000000000"), "outbox_not_before"},
 	{"a due time before all times", insert("outbox", "due_at", "-1"), "outbox_due"},
 	{"processing without a token", insert("outbox", "status", "'processing'", "lease_holder", "'h'", "lease_ms", "1"), "outbox_processing_is_claimed"},
 	{"processing without a holder", insert("outbox", "status", "'processing'", "claim_token", "'t'", "lease_ms", "1"), "outbox_processing_has_holder"},

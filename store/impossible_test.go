@@ -28,6 +28,7 @@ var impossibleRows = [][2]string{
 	{"outbox_ended_has_time", `status = 'dead'`},
 	{"outbox_attempts", `attempts = -5`},
 	{"outbox_due", `due_at = -1`},
+	{"outbox_not_before", `not_before = 5`},
 	{"outbox_failures", `failures = -5`},
 	{"outbox_crashes", `crashes = -5`},
 	{"outbox_lookups", `lookups = -5`},

@@ -19,8 +19,9 @@ func plans() []struct{ name, text, want string } {
 		{"pending types", outbox.SQLPendingTypes, "CO-ROUTINE kinds | SETUP | SEARCH outbox USING COVERING INDEX outbox_pending | RECURSIVE STEP | SCAN kinds | " +
 			"CORRELATED SCALAR SUBQUERY 2 | SEARCH outbox USING COVERING INDEX outbox_pending (effect_type>?) | SCAN kinds"},
 		{"new heads", sqlText("outbox.sqlNew"), "SEARCH outbox USING COVERING INDEX outbox_pending (effect_type=? AND due_at=?)"}, // in id order, without sorting
-		{"delayed heads", sqlText("outbox.sqlDelayed"), "MERGE (UNION ALL) | LEFT | SEARCH outbox USING COVERING INDEX outbox_pending (effect_type=? AND due_at>? AND due_at<?) | USE TEMP B-TREE FOR ORDER BY | " +
-			"RIGHT | SEARCH outbox USING COVERING INDEX outbox_pending (effect_type=? AND due_at>?) | USE TEMP B-TREE FOR ORDER BY"},
+		{"delayed heads", sqlText("outbox.sqlDelayed"), "COMPOUND QUERY | LEFT-MOST SUBQUERY | CO-ROUTINE passed | SEARCH outbox USING COVERING INDEX outbox_pending (effect_type=? AND due_at>? AND due_at<?) | " +
+			"CORRELATED SCALAR SUBQUERY 2 | SEARCH turns USING PRIMARY KEY (ticket_id=?) | SEARCH earlier EXISTS USING INTEGER PRIMARY KEY (rowid=?) | SCAN passed | " +
+			"UNION ALL | CO-ROUTINE far | SEARCH outbox USING INDEX outbox_backoff (effect_type=? AND due_at>?) | SCAN far"},
 		{"mark", sqlText("outbox.sqlSetClaimed"), "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?) | LIST SUBQUERY 1 | SCAN json_each VIRTUAL TABLE INDEX 1:"},
 		{"leases", outbox.SQLLeases, "SCAN outbox USING INDEX outbox_processing | USE TEMP B-TREE FOR GROUP BY"},
 		{"in flight", sqlText("outbox.sqlInFlight"), "SCAN outbox USING INDEX outbox_processing | USE TEMP B-TREE FOR ORDER BY"},
@@ -71,7 +72,10 @@ func plans() []struct{ name, text, want string } {
 		{"attempts", sqlText("outbox.sqlAttempts"), "SEARCH attempts USING INDEX attempts_ticket_id (ticket_id=?)"},
 		{"order's tickets", outbox.SQLOrderTickets, "SEARCH outbox USING INDEX outbox_order_id (aggregate_id=?)"},
 		{"duplicates", sqlText("views.sqlDuplicateEffects"), "SCAN d | CORRELATED SCALAR SUBQUERY 2 | CO-ROUTINE two | SEARCH external_effects_log USING COVERING INDEX external_effects_log_key (effect_key=?) | SCAN two"},
-		{"oldest pending", sqlText("views.sqlOldestPending"), "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?) | SCALAR SUBQUERY 4 | SEARCH outbox USING COVERING INDEX outbox_pending | LIST SUBQUERY 1 | SCAN outbox USING INDEX outbox_accepted | CREATE BLOOM FILTER | LIST SUBQUERY 3 | SCAN turns USING COVERING INDEX turns_after | SEARCH earlier EXISTS USING INTEGER PRIMARY KEY (rowid=?) | CREATE BLOOM FILTER"},
+		{"oldest pending", sqlText("views.sqlOldestPending"), "COMPOUND QUERY | LEFT-MOST SUBQUERY | SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?) | LIST SUBQUERY 4 | SCAN outbox USING COVERING INDEX outbox_pending | " +
+			"LIST SUBQUERY 1 | SCAN outbox USING INDEX outbox_accepted | CREATE BLOOM FILTER | LIST SUBQUERY 3 | SCAN turns USING COVERING INDEX turns_after | SEARCH earlier EXISTS USING INTEGER PRIMARY KEY (rowid=?) | CREATE BLOOM FILTER | " +
+			"UNION ALL | SCAN outbox USING INDEX outbox_pending | LIST SUBQUERY 6 | SCAN outbox USING INDEX outbox_backoff | CREATE BLOOM FILTER | " +
+			"LIST SUBQUERY 7 | SCAN outbox USING INDEX outbox_accepted | CREATE BLOOM FILTER | LIST SUBQUERY 9 | SCAN turns USING COVERING INDEX turns_after | SEARCH earlier EXISTS USING INTEGER PRIMARY KEY (rowid=?) | CREATE BLOOM FILTER"},
 		{"pending at the target", outbox.SQLAtTarget, "SCAN outbox USING INDEX outbox_accepted"},
 		{"depth at the target", outbox.SQLDepthAtTarget, "SCAN outbox USING INDEX outbox_accepted"},
 		{"tickets", outbox.TicketLists[""].All, "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?) | LIST SUBQUERY 1 | SEARCH outbox USING INTEGER PRIMARY KEY (rowid<?)"},
@@ -94,7 +98,7 @@ func plans() []struct{ name, text, want string } {
 		{"a type's counts of what rests", sqlText("views.sqlTypeRest"), "SEARCH ticket_counts USING PRIMARY KEY (effect_type=?)"},
 		{"an order's counts", sqlText("views.sqlOrderCounts"), "SEARCH outbox USING INDEX outbox_order_id (aggregate_id=?) | USE TEMP B-TREE FOR GROUP BY"},
 		{"stuck tickets", sqlText("views.sqlStuckTickets"), "SEARCH outbox USING INDEX outbox_aside (status=? AND effect_type=?) | SEARCH o USING INDEX sqlite_autoindex_orders_1 (order_id=?) LEFT-JOIN | CORRELATED SCALAR SUBQUERY 1 | SEARCH attempts USING INDEX attempts_unknown (ticket_id=?) | CORRELATED SCALAR SUBQUERY 2 | SEARCH ledger USING PRIMARY KEY (effect_key=?) | CORRELATED SCALAR SUBQUERY 3 | SEARCH questions USING PRIMARY KEY (order_id=?) | CORRELATED SCALAR SUBQUERY 4 | SEARCH movements USING INDEX movements_order (order_id=?)"},
-		{"queued tickets", sqlText("views.sqlQueuedTickets"), "SEARCH outbox USING INDEX outbox_pending (effect_type=?) | SEARCH o USING INDEX sqlite_autoindex_orders_1 (order_id=?) LEFT-JOIN"},
+		{"queued tickets", sqlText("views.sqlQueuedTickets"), "SEARCH outbox USING INDEX outbox_pending (effect_type=?) | LIST SUBQUERY 1 | SCAN outbox USING INDEX outbox_backoff | CREATE BLOOM FILTER | SEARCH o USING INDEX sqlite_autoindex_orders_1 (order_id=?) LEFT-JOIN"},
 		{"carried tickets", sqlText("views.sqlCarriedTickets"), "SCAN outbox USING INDEX outbox_processing | SEARCH o USING INDEX sqlite_autoindex_orders_1 (order_id=?) LEFT-JOIN"},
 		{"stuck orders", sqlText("views.sqlStuckOrders"), "CO-ROUTINE stuck | COMPOUND QUERY | LEFT-MOST SUBQUERY | SCAN outbox USING INDEX outbox_dead | UNION ALL | SCAN outbox USING INDEX outbox_review | USE TEMP B-TREE FOR count(DISTINCT) | SCAN stuck | CORRELATED SCALAR SUBQUERY 1 | SEARCH questions USING PRIMARY KEY (order_id=?)"},
 		{"settle differences", sqlText("shop.sqlSettleDifferences"), "SEARCH events USING INDEX events_order_id (order_id=?)"},
@@ -135,9 +139,8 @@ func plans() []struct{ name, text, want string } {
 		{"a ticket by its key", sqlText("views.sqlKeyTicket"), "SEARCH outbox USING COVERING INDEX sqlite_autoindex_outbox_1 (idempotency_key=?)"},
 		{"an order by a key", sqlText("views.sqlKeyOrder"), "COMPOUND QUERY | LEFT-MOST SUBQUERY | SEARCH ledger USING PRIMARY KEY (effect_key=?) | UNION ALL | SEARCH external_effects_log USING INDEX external_effects_log_key (effect_key=?)"},
 		{"done of a type", sqlText("outbox.sqlDoneOf"), "SCAN ticket_counts"},
-		{"depth of what waits", sqlText("views.sqlDepthPending"), "SCAN outbox USING COVERING INDEX outbox_pending | LIST SUBQUERY 1 | SCAN outbox USING INDEX outbox_accepted | CREATE BLOOM FILTER"},
+		{"depth of what waits", sqlText("views.sqlDepthPending"), "SCAN outbox USING COVERING INDEX outbox_pending | LIST SUBQUERY 1 | SCAN outbox USING INDEX outbox_backoff | CREATE BLOOM FILTER"},
 		{"depth of what is carried out", sqlText("views.sqlDepthProcessing"), "SCAN outbox USING INDEX outbox_processing | USE TEMP B-TREE FOR GROUP BY"},
-		{"when a ticket was put", sqlText("views.sqlCreatedAt"), "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?)"},
 	}
 }
 
@@ -156,7 +159,8 @@ func passesBy(plan string) bool {
 		named := strings.Contains(step, "PRIMARY KEY (") || strings.Contains(step, "INDEX sqlite_autoindex") || strings.Contains(step, "_id=?") ||
 			strings.Contains(step, "INDEX outbox_effect_type (effect_type=? AND id<?)") || step == "SEARCH outbox" // its largest id
 		waiting := strings.Contains(step, "INDEX outbox_pending") || strings.Contains(step, "INDEX outbox_processing") || strings.Contains(step, "INDEX outbox_dead") ||
-			strings.Contains(step, "INDEX outbox_review") || strings.Contains(step, "INDEX outbox_aside") || strings.Contains(step, "INDEX outbox_accepted")
+			strings.Contains(step, "INDEX outbox_review") || strings.Contains(step, "INDEX outbox_aside") || strings.Contains(step, "INDEX outbox_accepted") ||
+			strings.Contains(step, "INDEX outbox_backoff")
 		if strings.Contains(step+" ", " outbox ") && !named && !waiting {
 			return false
 		}

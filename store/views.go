@@ -44,6 +44,7 @@ const (
 	DigestEvery         = views.DigestEvery
 	IndexSet            = views.IndexSet
 	MostOpen            = views.MostOpen
+	Scheduled           = views.Scheduled
 	HowOutside          = views.HowOutside
 	HowReported         = views.HowReported
 	OrderNeedsYou       = views.OrderNeedsYou

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"strings"
 
 	"comanda/store"
 )
@@ -57,6 +58,9 @@ func ticketHead() []string {
 }
 
 func ticketCells(t store.Ticket) []string {
+	if t.Scheduled() {
+		t.Detail = strings.TrimSuffix("not before "+instant(t.NotBefore)+"; "+t.Detail, "; ")
+	}
 	return []string{strconv.FormatInt(t.ID, 10), t.State(), strconv.FormatInt(t.Attempts, 10), t.Key,
 		instant(t.CreatedAt), instantOr(t.ProcessedAt, "-"), t.Detail}
 }
@@ -113,7 +117,10 @@ func (s *session) ticket(t store.Ticket, retired []store.RetiredKey) error {
 		if t.AcceptedAt != nil {
 			row("  accepted at", instant(*t.AcceptedAt))
 		}
-		if t.Status == "pending" && t.DueAt > 0 {
+		if t.NotBefore > 0 {
+			row("  not before", instant(t.NotBefore))
+		}
+		if t.Status == "pending" && t.DueAt > 0 && !t.Scheduled() {
 			row("  due at", instant(t.DueAt))
 		}
 		if t.ProcessedAt != nil {

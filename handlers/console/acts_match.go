@@ -35,7 +35,8 @@ func (s *actSheet) takeMatching(v *visit, f url.Values) error {
 		if f.Has("cause") {
 			s.IDs, more, err = ticketsOfCause(tx, f.Get("cause"), below)
 		} else {
-			s.IDs, err = openTickets(tx, store.TicketFilter{Status: f.Get("status"), EffectType: f.Get("type"), OrderID: f.Get("of"), Before: below})
+			s.IDs, err = openTickets(tx, store.TicketFilter{Status: f.Get("status"), EffectType: f.Get("type"), OrderID: f.Get("of"), Before: below,
+				Unscheduled: f.Get("do") == store.ActRetry}) // only a ticket that is chosen by itself goes early
 		}
 		return err
 	})

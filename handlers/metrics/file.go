@@ -40,6 +40,7 @@ var metrics = []struct {
 	{"file_readable", "1 if the file could be read for this scrape; if 0 the series that come from it are missing.", nil},
 	{"outbox_tickets", "Tickets of the file by target and state.", []string{"target", "state"}},
 	{"outbox_oldest_pending_seconds", "Age of the pending ticket that was put first, without those pending at the target; 0 when there is none.", []string{"target"}},
+	{"outbox_scheduled", "Pending tickets whose time has not come.", []string{"target"}},
 	{"outbox_pending_at_target", "Pending and processing tickets that the target has accepted and not finished.", []string{"target"}},
 	{"outbox_tickets_created_total", "Tickets put on the rail since the file was made.", nil},
 	{"lab_effects_total", "Effects of the lab's own world since the file was made.", nil},
@@ -157,6 +158,7 @@ func (f *file) depths(d store.Metrics, gauge func(name string, value float64, la
 		for _, state := range ticketStates {
 			gauge("outbox_tickets", float64(states[state]), target, state)
 		}
+		gauge("outbox_scheduled", float64(states[store.Scheduled]), target)
 		gauge("outbox_pending_at_target", float64(states[store.PendingAtTarget]), target)
 		gauge("outbox_oldest_pending_seconds", float64(oldest[target])/1000, target)
 	}

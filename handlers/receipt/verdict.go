@@ -174,11 +174,13 @@ func WantsPerson(s store.Story, t store.Ticket) bool {
 }
 
 func (f facts) open() (Verdict, bool) {
-	var waiting, working, accepted, review, dead int
+	var waiting, scheduled, working, accepted, review, dead int
 	for _, t := range f.Tickets {
 		switch {
 		case t.AtTarget():
 			accepted++
+		case t.Scheduled():
+			scheduled++
 		case t.Status == "pending":
 			waiting++
 		case t.Status == "processing":
@@ -189,7 +191,7 @@ func (f facts) open() (Verdict, bool) {
 			dead++
 		}
 	}
-	rail := counted{{waiting, "waiting"}, {working, "being carried out"}, {accepted, "pending at the target"}}.String()
+	rail := counted{{waiting, "waiting"}, {scheduled, "scheduled"}, {working, "being carried out"}, {accepted, "pending at the target"}}.String()
 	switch {
 	case review+dead > 0:
 		text := "needs a person: " + counted{{review, "in review"}, {dead, "dead"}}.String()
@@ -197,8 +199,8 @@ func (f facts) open() (Verdict, bool) {
 			text += "; not finished: " + rail
 		}
 		return Verdict{Code: NeedsPerson, N: review + dead, Text: text}, true
-	case waiting+working > 0:
-		return Verdict{Code: InProgress, N: waiting + working + accepted, Text: "not finished: " + rail}, true
+	case waiting+scheduled+working > 0:
+		return Verdict{Code: InProgress, N: waiting + scheduled + working + accepted, Text: "not finished: " + rail}, true
 	case accepted > 0:
 		return Verdict{Code: AtTarget, N: accepted, Text: "not finished: " + rail}, true
 	}

@@ -143,7 +143,8 @@ func CheckTickets(ctx context.Context, db *DB) []Check {
 		}
 	}
 	return []Check{
-		db.ask(ctx, "tickets waiting", `SELECT count(*) FROM outbox WHERE status IN ('pending', 'processing') AND accepted_at IS NULL`,
+		db.ask(ctx, "tickets waiting", `SELECT count(*) FROM outbox WHERE status IN ('pending', 'processing') AND accepted_at IS NULL
+AND NOT (due_at = not_before AND due_at > /*SQLite*/ unixepoch() * 1000 /*PostgreSQL now_ms()*/)`,
 			some(LevelWarning, "`comanda serve` or `comanda relay` carries them out")),
 		db.ask(ctx, "tickets pending at their target", outbox.SQLAtTarget,
 			some(LevelOK, "accepted there and not finished: a lookup settles them, or `comanda tickets resolve`")),

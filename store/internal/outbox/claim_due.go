@@ -13,7 +13,7 @@ const sqlSoonest = `SELECT due_at FROM outbox WHERE status = 'pending' AND effec
 // Outlook is what a claim would find.
 type Outlook struct {
 	Due    bool          // a ticket can be claimed now
-	NextIn time.Duration // otherwise the time until the first one is due; 0 if none is pending
+	NextIn time.Duration // otherwise the time until the first one is due, LongestWait at most; 0 if none is pending
 	Halted Halt
 }
 
@@ -52,7 +52,7 @@ func (tx *Tx) Outlook(scope Scope, targetOf map[string]string) (o Outlook, err e
 		if err != nil {
 			return o, err
 		}
-		if in := time.Duration(due-tx.now) * time.Millisecond; found && (o.NextIn == 0 || in < o.NextIn) {
+		if in := time.Duration(min(due-tx.now, LongestWait.Milliseconds())) * time.Millisecond; found && (o.NextIn == 0 || in < o.NextIn) {
 			o.NextIn = in
 		}
 	}
@@ -60,14 +60,14 @@ func (tx *Tx) Outlook(scope Scope, targetOf map[string]string) (o Outlook, err e
 }
 
 // SQLPendingTypes lists the effect types that have pending tickets, by stepping from one to the next in outbox_pending.
-// PostgreSQL's view queue_heads begins at each type's row in queue_floors.
+// PostgreSQL's view queue_heads begins at each type's row in queue_floors. For an EXISTS it would hash all waiting tickets.
 const SQLPendingTypes = `/*SQLite*/ WITH RECURSIVE kinds(kind) AS (
 	SELECT min(effect_type) FROM outbox WHERE status = 'pending'
 	UNION ALL
 	SELECT (SELECT min(effect_type) FROM outbox WHERE status = 'pending' AND effect_type > kind) FROM kinds WHERE kind IS NOT NULL
 ) SELECT kind FROM kinds WHERE kind IS NOT NULL
 /*PostgreSQL SELECT kind FROM queue_heads WHERE head IS NOT NULL
-	OR EXISTS (SELECT 1 FROM outbox WHERE status = 'pending' AND effect_type = kind AND due_at > 0) ORDER BY kind*/`
+	OR (SELECT due_at FROM outbox WHERE status = 'pending' AND effect_type = kind AND due_at > 0 ORDER BY due_at LIMIT 1) > 0 ORDER BY kind*/`
 
 // The oldest new tickets of a type: they lie in id order at due_at = 0 in outbox_pending.
 const (
@@ -77,10 +77,10 @@ const (
 	sqlNew      = selectNew + oldestFirst
 )
 
-// Tickets whose due time has passed, or lies more than LongestWait ahead.
-const sqlDelayed = `SELECT id FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at > 0 AND due_at <= $2
-	UNION ALL SELECT id FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at > $3
-	ORDER BY id LIMIT $4`
+// The tickets whose due time has passed longest ago, and backoffs that end more than LongestWait ahead.
+const sqlDelayed = `SELECT id FROM (SELECT id FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at > 0 AND due_at <= $2` + andInTurn + `
+		ORDER BY due_at, id LIMIT $4) AS passed
+	UNION ALL SELECT id FROM (SELECT id FROM ` + inBackoff + ` AND effect_type = $1 AND due_at > $3 LIMIT $4) AS far`
 
 func (tx *Tx) pendingTypes() ([]string, error) {
 	return engine.Collect(tx.sql, SQLPendingTypes, nil, engine.ScanText)

@@ -38,11 +38,11 @@ func (tx *Tx) step() (boot string, offset, step int64, err error) {
 	return boot, offset, step, nil
 }
 
-// Shifts the due time of waiting tickets by the clock's step. Due times more than 24 h ahead are left alone, since they
+// Shifts the end of backoffs by the clock's step. Due times more than 24 h ahead are left alone, since they
 // count as due already. Due tickets stay due. The beginning of a target's trouble moves too, so that it keeps its age,
 // unless it lies after the old clock's present ($3): an earlier boot's clock wrote that one.
 const (
-	sqlStepTickets = `UPDATE outbox SET due_at = max(1, due_at + $1) WHERE status = 'pending' AND due_at > 0 AND due_at <= $2`
+	sqlStepTickets = `UPDATE outbox SET due_at = max(1, due_at + $1) WHERE ` + isBackoff + ` AND due_at <= $2`
 	sqlStepTargets = `UPDATE targets SET
 	probe_at   = CASE WHEN probe_at   BETWEEN 1 AND $2 THEN max(1, probe_at + $1)   ELSE probe_at   END,
 	hold_until = CASE WHEN hold_until BETWEEN 1 AND $2 THEN max(1, hold_until + $1) ELSE hold_until END,
@@ -86,7 +86,7 @@ func EndOfWait(tx *Tx, ms int64) (int64, error) {
 }
 
 const (
-	sqlWaiting    = `SELECT id FROM outbox WHERE status = 'pending' AND due_at > 0`
+	sqlWaiting    = `SELECT id FROM ` + inBackoff
 	sqlStepTicket = sqlStepTickets + ` AND id = $3`
 )
 

@@ -54,7 +54,9 @@ const (
 	coalesce((SELECT begun_at FROM attempts ORDER BY id DESC LIMIT 1), 0))`
 	sqlBeginEpoch = `INSERT INTO epochs (cause, known_at, began_at, boot, boot_ms, synchronised, seq, addresses)
 	VALUES ($1, coalesce(nullif($2, 0), ` + lastKnown + `), $3, $4, $5, $6, $7, (SELECT json_group_object(name, url) FROM targets WHERE mode = 'real'))`
-	sqlUnfinishedReal = `SELECT id FROM outbox WHERE status IN ('pending', 'processing', 'dead', 'review') AND ` + ofRealTarget
+	// A ticket that is scheduled for later is judged before its first request, when the epoch's time is known better.
+	sqlUnfinishedReal = `SELECT id FROM outbox WHERE status IN ('pending', 'processing', 'dead', 'review') AND ` + ofRealTarget + `
+	AND NOT (status = 'pending' AND attempts = 0 AND not_before > $1 AND ` + isOwnType + `)`
 )
 
 // BeginEpoch returns how many tickets it has put in doubt. A knownAt of 0 is taken from the newest rows.
@@ -70,7 +72,7 @@ func BeginEpoch(tx *Tx, cause string, knownAt int64, who string) (doubted int, e
 	if err := tx.hooks.EpochBegins(); err != nil {
 		return 0, err
 	}
-	tickets, err := engine.Collect(tx.sql, sqlUnfinishedReal, nil, engine.ScanID)
+	tickets, err := engine.Collect(tx.sql, sqlUnfinishedReal, []any{tx.now}, engine.ScanID)
 	if err != nil {
 		return 0, err
 	}

@@ -15,6 +15,7 @@ const BrokenRule = `CASE
 	WHEN lease_ms NOT BETWEEN 1 AND 86400000 THEN 'outbox_lease_positive'
 	WHEN attempts NOT` + isCount + `THEN 'outbox_attempts'
 	WHEN due_at NOT` + isCount + `THEN 'outbox_due'
+	WHEN not_before <> 0 AND not_before NOT BETWEEN 100000000000 AND 253402300799999 THEN 'outbox_not_before'
 	WHEN failures NOT` + isCount + `THEN 'outbox_failures'
 	WHEN crashes NOT` + isCount + `THEN 'outbox_crashes'
 	WHEN lookups NOT` + isCount + `THEN 'outbox_lookups'
@@ -33,7 +34,7 @@ const IsImpossible = `(` + BrokenRule + `) IS NOT NULL`
 var errImpossible = errors.New("its row is impossible")
 
 // Makes an impossible row a possible one in review. Its detail keeps the state that it named.
-const sqlParkImpossible = `UPDATE outbox SET status = 'review', claim_token = NULL, lease_holder = NULL, lease_ms = NULL, processed_at = NULL, due_at = 0,
+const sqlParkImpossible = `UPDATE outbox SET status = 'review', claim_token = NULL, lease_holder = NULL, lease_ms = NULL, processed_at = NULL, due_at = 0, not_before = 0,
 	attempts = max(0, CAST(attempts AS BIGINT)), failures = max(0, CAST(failures AS BIGINT)), crashes = max(0, CAST(crashes AS BIGINT)),
 	lookups = max(0, CAST(lookups AS BIGINT)), ended_seq = $2,
 	detail = 'impossible row: it said ' || quote(status) || ' and broke the rule ' || (` + BrokenRule + `) || '; find out whether it happened, then resolve or retry it'

@@ -24,7 +24,7 @@ const (
 		WHEN '` + TicketPartRefund + `' THEN '` + LedgerRefund + `'
 		WHEN '` + TicketInventoryRelease + `' THEN '` + LedgerRelease + `' ELSE substr(outbox.idempotency_key, 1, CAST(max(1, instr(outbox.idempotency_key, ':')) AS INT) - 1) END))`
 
-	lacksPresumed = `EXISTS (SELECT 1 FROM epochs AS e WHERE ` + orderInGap + `
+	lacksPresumed = `EXISTS (SELECT 1 FROM epochs AS e WHERE ` + orderInGap + ` AND NOT ` + aheadOfEpoch + `
 		AND NOT EXISTS (SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND ` + IsPresumed + ` AND seq > e.seq))`
 	awaitsPresumed = `(` + lacksPresumed + ` AND ` + ofRealTarget + `)`
 )

@@ -51,13 +51,16 @@ func NotePass(tx *Tx, holder string, after time.Duration) error {
 	return err
 }
 
-// One step each in outbox_pending and outbox_processing.
-const sqlRailIsEmpty = `SELECT (SELECT min(effect_type) FROM outbox WHERE status = 'pending') IS NULL
+// A few steps for each type in outbox_pending, and one each in outbox_backoff and outbox_processing.
+const sqlRailIsEmpty = `SELECT NOT EXISTS (SELECT 1 FROM (` + SQLPendingTypes + `) AS types
+		WHERE (SELECT min(due_at) FROM outbox WHERE status = 'pending' AND effect_type = kind) <= $1)
+	AND (SELECT min(effect_type) FROM ` + inBackoff + `) IS NULL
 	AND (SELECT min(claim_token) FROM outbox WHERE status = 'processing') IS NULL`
 
-// PassIfEmpty reports whether no ticket is pending or claimed. If so, it stands for a relay's whole pass.
+// PassIfEmpty reports whether no ticket is pending or claimed, but those scheduled for later. If so,
+// it stands for a relay's whole pass.
 func (tx *Tx) PassIfEmpty(holder string) (empty bool, err error) {
-	if _, err = tx.sql.Find(sqlRailIsEmpty, nil, &empty); err != nil || !empty {
+	if _, err = tx.sql.Find(sqlRailIsEmpty, []any{tx.now}, &empty); err != nil || !empty {
 		return false, err
 	}
 	after := idleNoteAfter

@@ -86,6 +86,6 @@ func (tx *Tx) noteSettings(missing []string, who string) error {
 
 // CountInDoubt is how many unfinished tickets go to real targets. A new epoch gives each a presumed send.
 func CountInDoubt(tx *Tx) (int, error) {
-	tickets, err := engine.Collect(tx.sql, sqlUnfinishedReal, nil, engine.ScanID)
+	tickets, err := engine.Collect(tx.sql, sqlUnfinishedReal, []any{tx.now}, engine.ScanID)
 	return len(tickets), err
 }

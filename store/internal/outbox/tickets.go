@@ -33,18 +33,19 @@ type Ticket struct {
 	Seq         int64   `json:"seq"`
 	ClaimedSeq  int64   `json:"claimed_seq"`
 	EndedSeq    int64   `json:"ended_seq"`
+	NotBefore   int64   `json:"not_before"` // the time that it was told to wait for; 0 without one
 }
 
 // TicketColumns are those that ScanTicket reads.
 const TicketColumns = `id, aggregate_id, effect_type, coalesce(payload, ''), idempotency_key, status, attempts, created_at, processed_at,
-	due_at, claim_token, lease_holder, lease_ms, claimed_at, failures, crashes, detail, wire_key, lookups, accepted_at, seq, claimed_seq, ended_seq, ` + FrozenFor
+	due_at, claim_token, lease_holder, lease_ms, claimed_at, failures, crashes, detail, wire_key, lookups, accepted_at, seq, claimed_seq, ended_seq, not_before, ` + FrozenFor
 
 // ScanTicket reads a row of TicketColumns.
 func ScanTicket(scan func(...any) error, t *Ticket) error {
 	var address string
 	err := scan(&t.ID, &t.AggregateID, &t.EffectType, &t.Payload, &t.Key, &t.Status, &t.Attempts, &t.CreatedAt, &t.ProcessedAt,
 		&t.DueAt, &t.ClaimToken, &t.LeaseHolder, &t.LeaseMS, &t.ClaimedAt, &t.Failures, &t.Crashes, &t.Detail,
-		&t.WireKey, &t.Lookups, &t.AcceptedAt, &t.Seq, &t.ClaimedSeq, &t.EndedSeq, &address)
+		&t.WireKey, &t.Lookups, &t.AcceptedAt, &t.Seq, &t.ClaimedSeq, &t.EndedSeq, &t.NotBefore, &address)
 	t.Detail = Veil(t.EffectType, address, t.Detail)
 	return err
 }
@@ -56,6 +57,8 @@ type TicketFilter struct {
 	OrderID    string
 	Before     int64 // only ids below this one; 0 means from the newest on
 	Limit      int
+	// Unscheduled leaves the tickets that are scheduled for later out of a list of pending ones.
+	Unscheduled bool
 }
 
 // The lists of tickets run newest first. $1 is the id below which they begin, $2 the effect type, $3 the limit.
@@ -110,6 +113,9 @@ var TicketLists = map[string]struct{ All, OfType string }{
 const sqlTicketsOrder = `SELECT ` + TicketColumns + ` FROM outbox WHERE aggregate_id = $4 AND id < $1 AND ($2 = '' OR effect_type = $2)
 	AND ($5 = '' OR status = $5) ORDER BY id DESC LIMIT $3`
 
+const sqlUnscheduled = `SELECT ` + ticketsWhere + `status = 'pending' AND ($2 = '' OR effect_type = $2) AND ($4 = '' OR aggregate_id = $4)
+	AND NOT (` + ScheduledAfter + `$5)` + newestOpen
+
 // IsStatus reports whether s is one of the six states of a ticket.
 func IsStatus(s string) bool { return s != "" && TicketLists[s].All != "" }
 
@@ -122,6 +128,9 @@ func (tx *Tx) Tickets(f TicketFilter) ([]Ticket, error) {
 	before := f.Before
 	if before == 0 {
 		before = math.MaxInt64
+	}
+	if f.Unscheduled && f.Status == "pending" {
+		return engine.Collect(tx.sql, sqlUnscheduled, []any{before, f.EffectType, f.Limit, f.OrderID, tx.now}, ScanTicket)
 	}
 	if f.OrderID != "" {
 		return engine.Collect(tx.sql, sqlTicketsOrder, []any{before, f.EffectType, f.Limit, f.OrderID, f.Status}, ScanTicket)

@@ -3,6 +3,7 @@ package outbox
 import (
 	"fmt"
 	"strings"
+	"time"
 
 	"comanda/store/internal/engine"
 )
@@ -13,6 +14,7 @@ type NewTicket struct {
 	EffectType string
 	Payload    string // JSON text
 	Key        string
+	NotBefore  time.Time // it waits until then; the zero time or a past one means at once
 }
 
 const sqlInsertTickets = `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, status, created_at, seq) VALUES `
@@ -43,7 +45,7 @@ func insertOf(n int) ticketInsert {
 	return ticketInsert{n, text}
 }
 
-// InsertTickets puts tickets on the rail in their order, due at once, and returns how many keys were new.
+// InsertTickets puts tickets on the rail in their order, and returns how many keys were new.
 func (tx *Tx) InsertTickets(tickets ...NewTicket) (added int, err error) {
 	if err := tx.hooks.BeforeInsert(tickets); err != nil {
 		return 0, err
@@ -80,6 +82,9 @@ func (tx *Tx) insertRows(text string, tickets []NewTicket) (int64, error) {
 		args = append(args, t.OrderID, t.EffectType, t.Payload, t.Key)
 	}
 	n, err := tx.sql.Insert(text, args...)
+	if err == nil {
+		err = tx.schedule(tickets, first)
+	}
 	if err != nil {
 		return 0, err
 	}

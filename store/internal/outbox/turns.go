@@ -12,7 +12,8 @@ const (
 	// NotHeldBack selects the tickets whose turn it is, for a statement that reads many.
 	NotHeldBack = `id NOT IN (SELECT ticket_id ` + heldBack + `)`
 
-	sqlNewInTurn = selectNew + ` AND NOT EXISTS (SELECT 1 ` + heldBack + ` AND turns.ticket_id = outbox.id)` + oldestFirst
+	andInTurn    = ` AND NOT EXISTS (SELECT 1 ` + heldBack + ` AND turns.ticket_id = outbox.id)`
+	sqlNewInTurn = selectNew + andInTurn + oldestFirst
 )
 
 // sqlNewOf is the statement for the oldest new tickets of a type whose turn it is.

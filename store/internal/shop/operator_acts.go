@@ -277,8 +277,9 @@ func (a TicketAct) remarks() (s string) {
 	return s
 }
 
-const sqlRetryByOperator = `UPDATE outbox SET status = 'pending', due_at = 0, failures = 0, lookups = 0, crashes = 0, processed_at = NULL, detail = ''
-	WHERE id = $1 AND status = $2`
+// A ticket that is sent early waits from now on, unless the clock shows a time that not_before does not take.
+const sqlRetryByOperator = `UPDATE outbox SET status = 'pending', due_at = 0, failures = 0, lookups = 0, crashes = 0, processed_at = NULL, detail = '',
+	not_before = CASE WHEN not_before > $3 THEN CASE WHEN $3 >= 100000000000 THEN $3 ELSE 0 END ELSE not_before END WHERE id = $1 AND status = $2`
 
 // A presumed send does not count: the original file would not have used a spent key either.
 const sqlOwnUnknown = `SELECT 1 FROM attempts WHERE ticket_id = $1 AND ` + outbox.IsUnknown + ` AND NOT ` + outbox.IsPresumed + ` LIMIT 1`
@@ -317,7 +318,7 @@ func (tx *Tx) retryByOperator(t outbox.Ticket, a TicketAct) error {
 	if err != nil {
 		return err
 	}
-	_, err = tx.sql.Exec(sqlRetryByOperator, t.ID, t.Status)
+	_, err = tx.sql.Exec(sqlRetryByOperator, t.ID, t.Status, tx.Now())
 	outbox.MadeDue(tx.outboxTx)
 	return err
 }

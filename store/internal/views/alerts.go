@@ -22,8 +22,8 @@ type Condition struct {
 // since nothing goes out until a person acts.
 func (tx *Tx) Conditions() ([]Condition, error) {
 	var all []Condition
-	counts, err := tx.Counts()
-	if err != nil {
+	var counts Counts
+	if err := tx.count(&counts, sqlCountsRest); err != nil {
 		return nil, err
 	}
 	if counts.Dead > 0 {

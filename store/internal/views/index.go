@@ -37,7 +37,7 @@ const (
 	WHERE ` + unlessPending + `(t.id IS NULL OR w.phase <> ` + ticketPhase + `) ORDER BY w.number LIMIT $1`
 	// Tickets that still wait are told by outbox_pending and outbox_accepted, which spares a page of the outbox for each.
 	// Beyond work_mem, PostgreSQL would scan the list of NOT IN for each row.
-	unlessPending = `/*SQLite*/ (w.phase <> 'pending' OR w.ticket_id NOT IN (SELECT id FROM outbox WHERE status = 'pending')
+	unlessPending = `/*SQLite*/ (w.phase <> 'pending' OR w.ticket_id NOT IN (SELECT id FROM outbox WHERE status = 'pending' AND due_at = 0)
 	OR w.ticket_id IN (SELECT id FROM outbox INDEXED BY outbox_accepted WHERE accepted_at IS NOT NULL)) AND /*PostgreSQL*/ `
 )
 

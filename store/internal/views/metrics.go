@@ -15,10 +15,13 @@ type Depth struct {
 	N                  int64
 }
 
+// Scheduled is the Status of a Depth of pending tickets whose time has not come.
+const Scheduled = "scheduled"
+
 // Metrics are the figures of a file and its machine at one moment. Their cost does not grow with the file: finished
 // tickets are counted already, and open ones stand in partial indexes.
 type Metrics struct {
-	Depths        []Depth          // only those above 0; PendingAtTarget counts tickets that pending and processing count too
+	Depths        []Depth          // only those above 0; PendingAtTarget and Scheduled count tickets that pending and processing count too
 	OldestPending map[string]int64 // by effect type: see Tx.OldestPending
 	Paused        bool             // the relays are paused
 	PassAges      []int64          // since each relay's last pass, as Relays tells it, in milliseconds
@@ -43,14 +46,13 @@ type ServerMetrics struct {
 	LostOrders     int64 // in a failover, until the loss is accepted
 }
 
-// Open tickets by effect type, and the first of each, in their partial indexes. The plus keeps SQLite from grouping the
+// Open tickets by effect type, in their partial indexes. The plus keeps SQLite from grouping the
 // few claimed tickets along the index of all tickets.
 const (
-	sqlDepthPending = `SELECT effect_type, count(*), coalesce(min(id) FILTER (WHERE ` + outbox.NotAccepted + `), 0)
+	sqlDepthPending = `SELECT effect_type, count(*), count(*) FILTER (WHERE ` + outbox.ScheduledAfter + `$1)
 	FROM outbox WHERE status = 'pending' GROUP BY effect_type`
 	sqlDepthProcessing = `SELECT +effect_type, 'processing', count(*) FROM outbox WHERE status = 'processing' GROUP BY +effect_type`
 	sqlDepthRest       = `SELECT effect_type, status, n FROM ticket_counts`
-	sqlCreatedAt       = `SELECT created_at FROM outbox WHERE id = $1`
 )
 
 // sqlEver reads the largest id that each table ever had. On PostgreSQL tickets are counted instead, since each repeated
@@ -111,23 +113,19 @@ func (tx *Tx) metrics(targets []string) (d Metrics, err error) {
 }
 
 func (tx *Tx) depths(d *Metrics) (err error) {
-	first := map[string]int64{}
-	pending, err := engine.Collect(tx.sql, sqlDepthPending, nil, func(scan func(...any) error, one *Depth) error {
-		var id int64
-		err := scan(&one.EffectType, &one.N, &id)
-		one.Status, first[one.EffectType] = "pending", id
+	if d.OldestPending, err = tx.oldestOfTypes(); err != nil {
+		return err
+	}
+	err = tx.sql.Each(sqlDepthPending, []any{tx.Now()}, func(scan func(...any) error) error {
+		all, later := Depth{Status: "pending"}, Depth{Status: Scheduled}
+		err := scan(&all.EffectType, &all.N, &later.N)
+		if d.Depths, later.EffectType = append(d.Depths, all), all.EffectType; later.N > 0 {
+			d.Depths = append(d.Depths, later)
+		}
 		return err
 	})
 	if err != nil {
 		return err
-	}
-	d.Depths, d.OldestPending = pending, map[string]int64{}
-	for kind, id := range first {
-		created := tx.Now() // stays if the target has accepted them all
-		if _, err := tx.sql.Find(sqlCreatedAt, []any{id}, &created); err != nil {
-			return err
-		}
-		d.OldestPending[kind] = max(0, tx.Now()-created)
 	}
 	for _, text := range []string{sqlDepthProcessing, outbox.SQLDepthAtTarget, sqlDepthRest} {
 		some, err := engine.Collect(tx.sql, text, nil, func(scan func(...any) error, one *Depth) error {

@@ -47,7 +47,7 @@ const (
 	EXISTS (SELECT 1 FROM ledger WHERE effect_key = idempotency_key), ` + isAsked + `,
 	EXISTS (SELECT 1 FROM movements WHERE order_id = aggregate_id AND kind <> 'payment' AND teller <> 'comanda')` + openRows + `status = $2 AND effect_type = $3` + outbox.AndAside + ` ORDER BY id DESC LIMIT $1`
 	// By outbox_pending and outbox_processing.
-	sqlQueuedTickets  = `SELECT ` + openColumns + `'', FALSE, FALSE, FALSE, FALSE` + openRows + `status = 'pending' AND effect_type = $2 LIMIT $1`
+	sqlQueuedTickets  = `SELECT ` + openColumns + `'', FALSE, FALSE, FALSE, FALSE` + openRows + `status = 'pending' AND effect_type = $2 AND NOT (` + outbox.ScheduledAfter + `$3) LIMIT $1`
 	sqlCarriedTickets = `SELECT ` + openColumns + `'', FALSE, FALSE, FALSE, FALSE` + openRows + `status = 'processing' LIMIT $1`
 )
 
@@ -104,11 +104,11 @@ func (tx *Tx) markStopped(all []OpenTicket) error {
 }
 
 // WaitingTickets lists pending and claimed tickets, MostOpen of each type, without their details. It leaves out
-// the report to a centre, for which no customer waits.
+// those scheduled for later, and the report to a centre, for which no customer waits.
 func (tx *Tx) WaitingTickets() (all []OpenTicket, err error) {
 	types, err := engine.Collect(tx.sql, outbox.SQLPendingTypes, nil, engine.ScanText)
 	for i := 0; i < len(types) && err == nil; i++ {
-		all, err = tx.appendOpen(all, sqlQueuedTickets, types[i])
+		all, err = tx.appendOpen(all, sqlQueuedTickets, types[i], tx.Now())
 	}
 	if err != nil {
 		return nil, err

@@ -14,10 +14,11 @@ type Counts struct {
 	Dead       int64 `json:"dead"`
 	Review     int64 `json:"review"`
 	Discarded  int64 `json:"discarded"`
+	Scheduled  int64 `json:"-"` // of the pending ones, those whose time has not come
 }
 
-// Waiting is the number of tickets that are not at their end and need no person.
-func (c Counts) Waiting() int64 { return c.Pending + c.Processing }
+// Waiting is the number of tickets that are not at their end, need no person, and are not scheduled for later.
+func (c Counts) Waiting() int64 { return c.Pending + c.Processing - c.Scheduled }
 
 // Stats is the state of the file at one moment.
 type Stats struct {
@@ -50,6 +51,9 @@ const (
 // An order has few tickets, by outbox_order_id.
 const sqlOrderCounts = `SELECT status, count(*) FROM outbox WHERE aggregate_id = $1 AND ($2 = '' OR effect_type = $2) GROUP BY status`
 
+const sqlCountScheduled = `SELECT count(*) FROM outbox WHERE status = 'pending' AND ` + outbox.ScheduledAfter + `$1
+	AND ($2 = '' OR effect_type = $2) AND ($3 = '' OR aggregate_id = $3)`
+
 // Counts returns the number of tickets in each state.
 func (tx *Tx) Counts() (Counts, error) { return tx.TicketCounts(outbox.TicketFilter{}) }
 
@@ -57,7 +61,7 @@ func (tx *Tx) Counts() (Counts, error) { return tx.TicketCounts(outbox.TicketFil
 func (tx *Tx) TicketCounts(f outbox.TicketFilter) (c Counts, err error) {
 	switch {
 	case f.OrderID != "":
-		return c, tx.count(&c, sqlOrderCounts, f.OrderID, f.EffectType)
+		err = tx.count(&c, sqlOrderCounts, f.OrderID, f.EffectType)
 	case f.EffectType != "":
 		if err = tx.count(&c, sqlTypeOpen, f.EffectType); err == nil {
 			err = tx.count(&c, sqlTypeRest, f.EffectType)
@@ -66,6 +70,9 @@ func (tx *Tx) TicketCounts(f outbox.TicketFilter) (c Counts, err error) {
 		if err = tx.count(&c, sqlCountsOpen); err == nil {
 			err = tx.count(&c, sqlCountsRest)
 		}
+	}
+	if err == nil && c.Pending > 0 {
+		_, err = tx.sql.Find(sqlCountScheduled, []any{tx.Now(), f.EffectType, f.OrderID}, &c.Scheduled)
 	}
 	return c, err
 }
@@ -87,19 +94,36 @@ func (tx *Tx) count(c *Counts, text string, args ...any) error {
 	})
 }
 
-// The plus keeps SQLite from looking for the smallest id along the primary key, past all that is done.
-const sqlOldestPending = `SELECT created_at FROM outbox WHERE id = (SELECT min(+id) FROM outbox WHERE status = 'pending' AND effect_type <> '` + outbox.Centre + `' AND ` + outbox.NotAccepted + `
-	AND ` + outbox.NotHeldBack + `)`
+// Since when the first new ticket of each type has waited, and the others that are not scheduled for later. Only the
+// rows of those others are read.
+const (
+	isBacklog        = `status = 'pending' AND ` + outbox.NotAccepted + ` AND ` + outbox.NotHeldBack
+	sqlOldestPending = `SELECT effect_type, max(created_at, not_before) FROM outbox
+		WHERE id IN (SELECT min(+id) FROM outbox WHERE due_at = 0 AND ` + isBacklog + ` GROUP BY effect_type)
+	UNION ALL SELECT effect_type, min(max(created_at, not_before)) FROM outbox
+		WHERE due_at > 0 AND NOT (` + outbox.ScheduledAfter + `$1) AND ` + isBacklog + ` GROUP BY effect_type`
+)
 
-// OldestPending is the age of the oldest pending ticket that no target has accepted, in milliseconds; 0 when there is none.
-// A report to a centre does not count, nor does a ticket that waits for another.
-func (tx *Tx) OldestPending() (int64, error) {
-	var created int64
-	found, err := tx.sql.Find(sqlOldestPending, nil, &created)
-	if err != nil || !found {
-		return 0, err
+// OldestPending is how long the oldest pending ticket has waited since it was added or its time came, in milliseconds; 0
+// when there is none. One that a target has accepted does not count, nor a report to a centre, nor one that waits for another.
+func (tx *Tx) OldestPending() (oldest int64, err error) {
+	ages, err := tx.oldestOfTypes()
+	delete(ages, outbox.Centre)
+	for _, age := range ages {
+		oldest = max(oldest, age)
 	}
-	return max(0, tx.Now()-created), nil
+	return oldest, err
+}
+
+func (tx *Tx) oldestOfTypes() (map[string]int64, error) {
+	ages := map[string]int64{}
+	return ages, tx.sql.Each(sqlOldestPending, []any{tx.Now()}, func(scan func(...any) error) error {
+		var kind string
+		var since int64
+		err := scan(&kind, &since)
+		ages[kind] = max(ages[kind], tx.Now()-since)
+		return err
+	})
 }
 
 // The measuring instrument: the keys that are noted as standing there more than once, and do.

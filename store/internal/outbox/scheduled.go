@@ -1,0 +1,63 @@
+package outbox
+
+import (
+	"time"
+
+	"comanda/store/internal/engine"
+)
+
+// A ticket that waits until a given time has that time in not_before, and the schema's triggers copy it to due_at. So it
+// lies in outbox_pending behind the due tickets, where no claim reads. Every other wait is a backoff: it keeps its length
+// when the clock is set, lasts LongestWait at most, and ends when its target is resumed.
+
+const (
+	// isBackoff is the condition of the index outbox_backoff.
+	isBackoff = `due_at > 0 AND due_at <> not_before AND status || '' = 'pending'`
+	inBackoff = `outbox /*SQLite*/ INDEXED BY outbox_backoff /*PostgreSQL*/ WHERE ` + isBackoff
+
+	// ScheduledAfter, followed by a time, selects the pending tickets that wait until a later one. SQLite reads no row for it.
+	ScheduledAfter = `/*SQLite*/ id NOT IN (SELECT id FROM outbox INDEXED BY outbox_backoff WHERE ` + isBackoff + `)
+	/*PostgreSQL due_at = not_before*/ AND due_at > `
+
+	isOwnType = `effect_type NOT IN ` + RefundTypeList + ` AND effect_type NOT IN ('` + TicketInventorySync + `', '` + TicketInventoryRelease + `')`
+	// aheadOfEpoch selects the tickets of a backup whose time had not come when epoch e began, by a clock that can be
+	// trusted. A person may have sent one early, so money and stock stay in doubt.
+	aheadOfEpoch = `(outbox.not_before > e.began_at AND outbox.seq < e.seq AND ` + isOwnType + `
+		AND (e.synchronised <> 0 AND e.began_at >= e.known_at OR e.caught_up_seq IS NOT NULL))`
+)
+
+// Scheduled reports whether the ticket is pending with NotBefore as its due time, which may have come.
+func (t Ticket) Scheduled() bool {
+	return t.Status == "pending" && t.NotBefore > 0 && t.DueAt == t.NotBefore
+}
+
+// The bounds of the constraint outbox_not_before.
+const earliestNotBefore, latestNotBefore = 100_000_000_000, 253_402_300_799_999
+
+// NotBeforeMS is NotBefore as the column not_before takes it. It returns ErrRefused for a time that does not fit.
+func (t NewTicket) NotBeforeMS() (int64, error) {
+	switch {
+	case t.NotBefore.IsZero():
+		return 0, nil
+	case t.NotBefore.Before(time.UnixMilli(earliestNotBefore)) || t.NotBefore.After(time.UnixMilli(latestNotBefore)):
+		return 0, engine.Refuse("not_before must lie between the years 1974 and 9999, not in %d", t.NotBefore.Year())
+	}
+	return t.NotBefore.Add(time.Millisecond - 1).UnixMilli(), nil
+}
+
+// The sequence number tells a new ticket from one that had the key before.
+const sqlSchedule = `UPDATE outbox SET not_before = $3 WHERE idempotency_key = $1 AND seq = $2`
+
+// schedule gives the tickets that were just inserted their times.
+func (tx *Tx) schedule(tickets []NewTicket, firstSeq int64) error {
+	for i, t := range tickets {
+		at, err := t.NotBeforeMS()
+		if at > 0 {
+			_, err = tx.sql.Exec(sqlSchedule, t.Key, firstSeq+int64(i), at)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
