@@ -11,7 +11,7 @@ import (
 )
 
 // Preview is the request by which a ticket would be sent to a target, as it goes over the wire. Nothing is sent, and
-// the token is hidden.
+// the token and the signature are hidden.
 func Preview(ctx context.Context, c TargetConfig, o store.Outgoing) ([]byte, error) {
 	if c.Token != "" || c.Tokens != nil {
 		c.Token, c.Tokens = "(hidden)", nil
@@ -39,6 +39,9 @@ var errShown = errors.New("the request was only shown")
 
 // RoundTrip implements http.RoundTripper.
 func (s *show) RoundTrip(r *http.Request) (*http.Response, error) {
+	if r.Header.Get(signatureHeader) != "" {
+		r.Header.Set(signatureHeader, "(hidden)")
+	}
 	s.text, s.err = httputil.DumpRequest(r, true)
 	s.text = bytes.Replace(s.text, []byte(" "+r.URL.RequestURI()+" "), []byte(" "+r.URL.String()+" "), 1)
 	return nil, errShown

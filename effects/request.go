@@ -2,8 +2,12 @@ package effects
 
 import (
 	"bytes"
+	"cmp"
 	"context"
+	"crypto/rand"
+	"crypto/sha256"
 	"encoding/base64"
+	"encoding/hex"
 	"errors"
 	"net/http"
 	"net/url"
@@ -48,10 +52,17 @@ func (t *Target) requestWith(ctx context.Context, by channel, l store.Letter, to
 	for name, value := range l.Header {
 		req.Header.Set(name, value)
 	}
-	if token == "" || !sameHost(req.URL, t.conf.URL) {
+	if !sameHost(req.URL, t.conf.URL) {
 		return t.roundTrip(ctx, by, req)
 	}
-	secrets := t.sign(req, token)
+	var secrets []string
+	if token != "" {
+		secrets = t.authorize(req, token)
+	}
+	if t.conf.Sign != nil {
+		t.conf.Sign(req.Header, messageID(l.Key), t.now(), l.Body)
+		secrets = append(secrets, strings.Fields(req.Header.Get(signatureHeader))...)
+	}
 	x := t.roundTrip(ctx, by, req)
 	if x.answer != nil {
 		x.answer.secrets = slices.Concat(x.answer.secrets, secrets)
@@ -59,8 +70,17 @@ func (t *Target) requestWith(ctx context.Context, by channel, l store.Letter, to
 	return x
 }
 
-// sign adds a token to a request, and returns the forms in which an answer might repeat it.
-func (t *Target) sign(req *http.Request, token string) []string {
+const signatureHeader = "Webhook-Signature"
+
+// messageID is a request's webhook-id. A letter's lasts as long as its key, which may itself hold the dot that a signature
+// uses as a separator. A question has no key, and gets a new id, so that no receiver takes it for a repeat.
+func messageID(key string) string {
+	sum := sha256.Sum256([]byte(cmp.Or(key, rand.Text())))
+	return "msg_" + hex.EncodeToString(sum[:16])
+}
+
+// authorize adds a token to a request, and returns the forms in which an answer might repeat it.
+func (t *Target) authorize(req *http.Request, token string) []string {
 	switch strings.ToLower(t.conf.Auth) {
 	case "", "bearer":
 		req.Header.Set("Authorization", "Bearer "+token)

@@ -36,6 +36,9 @@ type TargetConfig struct {
 	QuoteKey     bool          // the key as a structured field string, as draft-ietf-httpapi-idempotency-key-header has it
 	Keep         int           // connections that are kept for the next letters; 0 gives each letter one of its own
 
+	// Sign adds the headers of Standard Webhooks to each request to the host of URL, as it leaves; may be nil.
+	Sign func(h http.Header, id string, at time.Time, body []byte)
+
 	Heard func(*http.Request, http.Header) // is shown each request with the headers of its answer; may be nil
 }
 

@@ -184,6 +184,7 @@ func (a *Appliance) buildRelay(ctx context.Context, schedule cron.Schedule, remo
 	a.watchdog = &upkeep.Watchdog{DB: a.db, Rail: upkeep.NewRail(a.db, a.log), Log: a.log}
 	a.versions.DB = a.db
 	a.watchdog.WarnOf(a.versions.Troubles)
+	a.watchdog.WarnOf(a.signerTroubles)
 	if a.server == nil || !a.server.config.NoRelay {
 		a.loop = relay.NewLoop(a.runner, schedule)
 		a.watchdog.Loop = a.loop

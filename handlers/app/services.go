@@ -59,6 +59,11 @@ func (a *Appliance) services() (all []service) {
 		all = append(all, a.serveHTTP)
 		add(func(ctx context.Context) { s.keys.Watch(ctx, a.log)() })
 	}
+	for _, t := range a.config.Remote.Targets {
+		if t.Signer != nil {
+			add(func(ctx context.Context) { t.Signer.Watch(ctx, a.log) })
+		}
+	}
 	if a.loop != nil {
 		add(func(ctx context.Context) { a.overdue = !a.loop.Start(ctx, stopWithin)() })
 	} else { // a relay listens by itself

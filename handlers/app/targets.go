@@ -75,8 +75,21 @@ func clientOf(t settings.TargetConfig, network *effects.Network) (c effects.Targ
 	if t.Dialect != nil {
 		c.Dialect, c.Auth = t.Dialect, t.Dialect.Config.Auth
 	}
+	if t.Signer != nil {
+		c.Sign = t.Signer.Sign
+	}
 	c.Tokens, err = t.TokensAt(network.PooledTransport(1), network.Now)
 	return c, err
+}
+
+// signerTroubles lists the targets' files of secrets that could not be read again.
+func (a *Appliance) signerTroubles() (causes, details []string) {
+	for _, t := range a.config.Remote.Targets {
+		if t.Signer != nil && t.Signer.Trouble() != "" {
+			causes, details = append(causes, "secrets of "+t.Name+" not replaced"), append(details, t.Signer.Trouble())
+		}
+	}
+	return causes, details
 }
 
 // preview is the request by which a ticket would go to a target. It is not sent.

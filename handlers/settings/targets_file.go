@@ -14,6 +14,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"comanda/handlers/config"
+	"comanda/handlers/signature"
 	"comanda/handlers/source"
 	"comanda/handlers/target"
 	"comanda/handlers/vendor"
@@ -99,7 +100,9 @@ func (f targetFlags) ofTable(family []config.Target, i int, lease time.Duration)
 		return c, err
 	}
 	c.Effect = table.Effect
-	err = c.readCredential()
+	if err = c.readCredential(); err == nil && table.Config.SecretFile != "" {
+		err = c.readSecrets()
+	}
 	return c, err
 }
 
@@ -164,6 +167,16 @@ func (t *TargetConfig) readCredential() error {
 		return translate.Errorf("token-file has no colon: write NAME:PASSWORD, for WooCommerce the ck_… key, a colon and the cs_… secret")
 	}
 	return nil
+}
+
+// readSecrets sets Signer. A signature joins Credential, so that a start with other secrets ends the pause after a 401.
+func (t *TargetConfig) readSecrets() (err error) {
+	if t.Signer, err = signature.Open("secret-file of "+t.Name, t.Dialect.Config.SecretFile); err == nil {
+		mark := http.Header{}
+		t.Signer.Sign(mark, "", time.Time{}, nil)
+		t.Credential += mark.Get(signature.HeaderSignature)
+	}
+	return err
 }
 
 // Tokens returns the source of the target's expiring tokens, which are fetched over rt; nil if it has no client-file.

@@ -10,6 +10,7 @@ import (
 	"github.com/alecthomas/kong"
 	"golang.org/x/net/http/httpguts"
 
+	"comanda/handlers/signature"
 	"comanda/handlers/target"
 	"comanda/schema/translate"
 	"comanda/store"
@@ -85,7 +86,8 @@ type TargetConfig struct {
 
 	Dialect    *target.Dialect // of its table in the file; nil without one
 	Effect     bool            // it is an [effect.NAME]
-	Credential string          // its token, or its client's id and secret
+	Credential string          // its token, or its client's id and secret, and what tells its signing secrets from others
+	Signer     *signature.Ring // nil unless its table has a secret-file
 
 	InsecureHTTP bool // plain http will do for URL and LookupURL
 }

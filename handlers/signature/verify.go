@@ -74,6 +74,19 @@ func single(h http.Header, name string) (string, bool) {
 	return values[0], values[0] != ""
 }
 
+// Sign sets the three headers of a request that we send. It signs with every secret, so that a receiver may know any
+// one of them while they are rotated.
+func (r *Ring) Sign(h http.Header, id string, at time.Time, body []byte) {
+	stamp := strconv.FormatInt(at.Unix(), 10)
+	var all []string
+	for _, secret := range *r.secrets.Load() {
+		all = append(all, string(sign(secret, id, stamp, body)))
+	}
+	h.Set(HeaderID, id)
+	h.Set(HeaderTimestamp, stamp)
+	h.Set(HeaderSignature, strings.Join(all, " "))
+}
+
 // sign is the signature of a message as it is sent. The body is not copied.
 func sign(secret []byte, id, stamp string, body []byte) []byte {
 	mac := hmac.New(sha256.New, secret)

@@ -53,7 +53,8 @@ type Config struct {
 	Auth       string `toml:"auth"`        // bearer unless given, basic, or a header's name
 	ClientFile string `toml:"client-file"` // a client id and its secret, a line each, for tokens that expire
 	TokenURL   string `toml:"token-url"`
-	TokenAuth  string `toml:"token-auth"` // how the client names itself there: form unless given, or basic
+	TokenAuth  string `toml:"token-auth"`  // how the client names itself there: form unless given, or basic
+	SecretFile string `toml:"secret-file"` // secrets by which its requests are signed as Standard Webhooks
 
 	AskURL    string `toml:"ask-url"`    // a GET before the letter is made; with Ask a POST, by default to url
 	Ask       string `toml:"ask"`        // jq: its JSON body; null asks nothing
