@@ -46,3 +46,5 @@ INSERT INTO turns SELECT 500, min(id) FROM outbox;
 INSERT INTO private_letters VALUES (500, X'00C3');
 INSERT INTO handovers (order_id, accepted, version, told) VALUES ('shop/2', 1, 2, '{"buyer": "0a"}');
 INSERT INTO handover_details VALUES ('shop/2', 'shop', 1, '{}', '{"customer_name":"Doña Lupe"}');
+INSERT INTO outbox (id, aggregate_id, effect_type, payload, idempotency_key, not_before) VALUES (498, 'U', 'mail', '{}', 'later', 4102444800000), (499, 'U', 'mail', '{}', 'early', 4102444800000);
+UPDATE outbox SET due_at = 0 WHERE id = 499;
