@@ -145,3 +145,32 @@ func TestRecoveryIsNoFailover(t *testing.T) {
 		}
 	}
 }
+
+// Some hosted services refuse the functions of the WAL.
+func TestWithoutTheTimelinesFunctions(t *testing.T) {
+	pgtest.Long(t)
+	t.Parallel()
+	primary := pgtest.Server(t)
+	url := ownedDatabase(t, primary)
+	superuser := strings.TrimSuffix(primary.URL(), "postgres") + "shop"
+	asClient(t, superuser, `REVOKE EXECUTE ON FUNCTION pg_current_wal_lsn(), pg_walfile_name(pg_lsn), pg_control_system() FROM PUBLIC`)
+	writes := func(url string, epochs int64) {
+		t.Helper()
+		db := open(t, url, Options{Readers: 1})
+		history{T: t}.writeWith(db)
+		wantNumber(t, db, epochs, `SELECT count(*) FROM epochs`)
+		noError(t, db.Close())
+	}
+	writes(url, 0)
+	writes(superuser, 0)
+	wantFindings(t, url)
+	primary.Stop()
+	noError(t, primary.Start(t.Context()))
+	writes(url, 0)
+	standby := pgtest.Standby(t, primary, pglab.Async)
+	primary.Kill()
+	noError(t, standby.Promote(t.Context()))
+	for range 2 {
+		writes(strings.Replace(url, primary.Addr(), standby.Addr(), 1), 1)
+	}
+}

@@ -11,7 +11,7 @@ import (
 
 type moveCmd struct {
 	From       string `env:"-" placeholder:"DB" help:"The shop's present database: a file, or postgres://USER@HOST/DATABASE with the password in PGPASSWORD."`
-	To         string `env:"-" placeholder:"DB" help:"The new database: an empty one on PostgreSQL, or a new file."`
+	To         string `env:"-" placeholder:"DB" help:"The new database: an empty one on PostgreSQL, a new file, or the same one with ?search_path=NAME."`
 	Check      bool   `env:"-" help:"Only check both databases, and count the sends whose outcome is unknown."`
 	GiveUp     bool   `env:"-" help:"Abandon an unfinished move, so that the old database takes orders again."`
 	TargetLost bool   `env:"-" help:"With --give-up: confirm that the new database is gone for good. comanda then takes the same care as after a restore."`
@@ -70,6 +70,9 @@ func (c *moveCmd) print(s *session, r move.Report) error {
 		return nil
 	case c.Check:
 		s.printf("%s can be moved to %s; nothing was moved\n", s.show(r.From), s.show(r.To))
+		return nil
+	case r.InPlace:
+		s.printf("moved. Start comanda with --db '%s', and put the new schema before `outbox` in your programs' SQL\n", s.show(r.To))
 		return nil
 	}
 	rows := 0

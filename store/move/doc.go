@@ -15,5 +15,6 @@
 // Only a source that has left under the target's id opens that target, so the shop is never open twice. From every row
 // Run goes on to the last, and from all but the last GiveUp opens the source again (TestKilledAnywhere).
 //
-// One side is always a file, and the move locks it for the whole run. That keeps out other programs and a second move.
+// A move to another schema of the same database is one transaction instead (schema.go). Otherwise one side is a file,
+// and the move locks it for the whole run. That keeps out other programs and a second move.
 package move

@@ -9,9 +9,10 @@ import (
 	"comanda/schema"
 	"comanda/store"
 	"comanda/store/internal/engine"
+	"comanda/store/internal/engine/postgres"
 )
 
-// Request names a move. Of From and To, one is a file and the other a URL.
+// Request names a move. Of From and To, one is a file and the other a URL, or both name schemas of one database.
 type Request struct {
 	From, To string
 	Machine  string // see store.Machine
@@ -32,8 +33,9 @@ type Report struct {
 	To   string `json:"to"`
 	store.Leaving
 	Already    bool     `json:"already_moved"`
-	Resumed    int64    `json:"resumed_rows"` // that an earlier run had copied
-	Seq        int64    `json:"seq"`          // the source's last sequence number
+	InPlace    bool     `json:"in_place,omitempty"` // the tables went to another schema of their database, so none was copied
+	Resumed    int64    `json:"resumed_rows"`       // that an earlier run had copied
+	Seq        int64    `json:"seq"`                // the source's last sequence number
 	Tables     []Digest `json:"tables,omitempty"`
 	Findings   int64    `json:"findings"`              // rows that break an invariant on both sides
 	LeftBehind []string `json:"left_behind,omitempty"` // tables of other programs
@@ -52,6 +54,10 @@ type move struct {
 // Run moves a shop, or finishes the move. The text of store.ErrRefused says what to do.
 func Run(ctx context.Context, r Request) (Report, error) {
 	m := &move{Request: r}
+	if postgres.SameDatabase(r.From, r.To) {
+		err := m.toSchema(ctx)
+		return m.report, err
+	}
 	err := m.run(ctx)
 	if err != nil && !errors.Is(err, store.ErrRefused) && m.from != nil && m.from.progress.state != open {
 		err = fmt.Errorf("%w; the source is closed: run the same command again to finish the move, or add --give-up", err)
@@ -105,7 +111,7 @@ func (m *move) close() (err error) {
 func (m *move) openSource(ctx context.Context, prepare func(*store.DB) error) (err error) {
 	isFile := func(address string) bool { return address != "" && !strings.Contains(address, "://") }
 	if there, back := isFile(m.From) && store.IsURL(m.To), store.IsURL(m.From) && isFile(m.To); !there && !back {
-		return engine.Refuse("of --from and --to, one must be a file and the other postgres://…; between two files use `comanda backup`, between two servers pg_dump")
+		return engine.Refuse("of --from and --to, one must be a file and the other postgres://…, or they must differ only in ?search_path=NAME; between two files use `comanda backup`, between two servers pg_dump")
 	}
 	if m.Progress == nil {
 		m.Progress = func(string) {}

@@ -59,7 +59,7 @@ func (db *DB) Doctor(ctx context.Context) ([]Check, error) {
 		return db.doctorOnServer(ctx)
 	}
 	return db.run(ctx, checkPragmas, checkSchema, checkIntegrity, CheckTruth, CheckTickets, checkTargets, checkSources, checkCashiers, checkCentre,
-		CheckImpossible, checkLeases, checkStops, checkEpoch, checkTasks, checkDisk, checkClock)
+		CheckImpossible, twice(checkLeases), twice(checkStops), checkEpoch, checkTasks, checkDisk, checkClock)
 }
 
 func (db *DB) run(ctx context.Context, checks ...func(context.Context, *DB) []Check) (all []Check, err error) {
@@ -70,6 +70,17 @@ func (db *DB) run(ctx context.Context, checks ...func(context.Context, *DB) []Ch
 		}
 	}
 	return all, nil
+}
+
+// twice repeats checks that read a list of processes and then ask whether each lives. One that stops cleanly in between
+// looks dead, and is gone from the second list.
+func twice(check func(context.Context, *DB) []Check) func(context.Context, *DB) []Check {
+	return func(ctx context.Context, db *DB) []Check {
+		if all := check(ctx, db); !slices.ContainsFunc(all, func(c Check) bool { return c.Level != LevelOK }) {
+			return all
+		}
+		return check(ctx, db)
+	}
 }
 
 // ask runs a query for a check; judge turns its answer into the check's level, answer and detail. A

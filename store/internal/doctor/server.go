@@ -16,12 +16,13 @@ import (
 
 // doctorOnServer is Doctor for PostgreSQL. The server's pages and its disk are out of SQL's reach.
 func (db *DB) doctorOnServer(ctx context.Context) ([]Check, error) {
-	held := db.ask(ctx, "tables that can't be read", postgres.SQLHeldWhole, noRow("a migration, VACUUM FULL or LOCK holds them, so nothing else was checked: wait, or "+endSession))
+	held := db.checkHolders(ctx, "tables that can't be read", postgres.SQLHeldWhole(db.objects()), LevelWrong,
+		"a migration, VACUUM FULL or LOCK holds them or waits for this session, so nothing else was checked: wait, or "+endSession)
 	if held.Level != LevelOK {
 		return []Check{held}, ctx.Err()
 	}
-	return db.run(ctx, checkSettings, checkReplication, checkSessions, checkObjects, CheckTruth, CheckTickets, checkTargets, checkSources, checkCashiers, checkCentre,
-		CheckImpossible, checkHeartbeats, checkLeases, checkStops, checkLosses, checkEpoch, checkTasks, checkClock)
+	return db.run(ctx, checkSettings, checkReplication, checkSessions, checkObjects, checkNeighbours, CheckTruth, CheckTickets, checkTargets, checkSources, checkCashiers, checkCentre,
+		CheckImpossible, twice(checkHeartbeats), twice(checkLeases), twice(checkStops), checkLosses, checkEpoch, checkTasks, checkClock)
 }
 
 const endSession = "end the session with pg_terminate_backend(PID)"
@@ -89,7 +90,7 @@ func checkSessions(ctx context.Context, db *DB) []Check {
 		}
 	}
 	return []Check{
-		db.ask(ctx, "transactions that hold up orders", postgres.SQLHeld, warn("if one stays, "+endSession)),
+		db.checkHolders(ctx, "transactions that hold up orders", postgres.SQLHeld(db.objects()), LevelWarning, "if one stays, "+endSession),
 		db.ask(ctx, "idle transactions", postgres.SQLIdleTransactions, warn("they have been open and silent for over a minute: "+endSession)),
 		db.ask(ctx, "old snapshots", postgres.SQLOldSnapshots, warn("dead rows can't be cleared meanwhile, so tables grow and slow down: let a pg_dump finish, and end any other")),
 		db.ask(ctx, "connections", postgres.SQLConnections, func(a engine.Answer, c *Check) {
@@ -104,17 +105,28 @@ func checkSessions(ctx context.Context, db *DB) []Check {
 
 // checkObjects is checkSchema for a server. It compares names, not definitions.
 func checkObjects(ctx context.Context, db *DB) []Check {
-	steps, err := db.Options().Steps()
-	if err != nil {
-		return []Check{{Name: "schema", Level: LevelWrong, Answer: err.Error()}}
-	}
 	return []Check{db.ask(ctx, "schema", postgres.SQLObjects, func(a engine.Answer, c *Check) {
-		want := postgres.Objects(steps)
+		want := db.objects()
 		missing := slices.DeleteFunc(slices.Clone(want), func(name string) bool {
 			return slices.ContainsFunc(a.Rows, func(row []any) bool { return row[0] == name })
 		})
 		if c.Answer = fmt.Sprintf("%d of %d objects are there", len(want)-len(missing), len(want)); len(missing) > 0 {
 			c.Level, c.Detail = LevelWrong, "missing, invalid, switched off or unlogged: "+strings.Join(missing, ", ")+"; make them again as a dump of a new database shows"
+		}
+	})}
+}
+
+// objects names what the schema's steps make. Open has read them before.
+func (db *DB) objects() []string {
+	steps, _ := db.Options().Steps()
+	return postgres.Objects(steps)
+}
+
+func checkNeighbours(ctx context.Context, db *DB) []Check {
+	return []Check{db.ask(ctx, "a schema of its own", postgres.SQLNeighbours(db.objects()), func(a engine.Answer, c *Check) {
+		if c.Answer = firstValue(a); c.Answer == "public" && a.Rows[0][1] != nil {
+			c.Level, c.Answer = LevelWarning, fmt.Sprint("comanda is in public, and the database also has the table ", a.Rows[0][1])
+			c.Detail = "comanda's functions can change the meaning of another program's SQL, such as json_each('{}'): give comanda its own schema, as `comanda help move` shows"
 		}
 	})}
 }

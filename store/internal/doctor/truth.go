@@ -3,6 +3,7 @@ package doctor
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -142,10 +143,14 @@ func CheckTickets(ctx context.Context, db *DB) []Check {
 			}
 		}
 	}
+	waiting := LevelWarning
+	if db.relaysKeepUp(ctx) {
+		waiting = LevelOK
+	}
 	return []Check{
 		db.ask(ctx, "tickets waiting", `SELECT count(*) FROM outbox WHERE status IN ('pending', 'processing') AND accepted_at IS NULL
 AND NOT (due_at = not_before AND due_at > /*SQLite*/ unixepoch() * 1000 /*PostgreSQL now_ms()*/)`,
-			some(LevelWarning, "`comanda serve` or `comanda relay` carries them out")),
+			some(waiting, "`comanda serve` or `comanda relay` carries them out")),
 		db.ask(ctx, "tickets pending at their target", outbox.SQLAtTarget,
 			some(LevelOK, "accepted there and not finished: a lookup settles them, or `comanda tickets resolve`")),
 		db.ask(ctx, "tickets dead", `SELECT count(*) FROM outbox WHERE status = 'dead'`,
@@ -158,13 +163,29 @@ AND NOT (due_at = not_before AND due_at > /*SQLite*/ unixepoch() * 1000 /*Postgr
 			some(LevelWarning, "they need attention, and are settled in the console: `comanda sql \"SELECT event_id, order_id, differs FROM events WHERE "+shop.IsDiffering+"\"`")),
 		db.ask(ctx, "effects that happened though their ticket had ended otherwise", `SELECT count(*) FROM outbox JOIN ledger ON effect_key = idempotency_key WHERE outbox.status IN ('dead', 'discarded')`,
 			some(LevelWarning, "they need attention (a dead one: `comanda tickets resolve ID --happened`): `comanda sql \"SELECT id, idempotency_key FROM outbox JOIN ledger ON effect_key = idempotency_key WHERE outbox.status IN ('dead', 'discarded')\"`")),
-		db.ask(ctx, "sends with an unknown outcome", `SELECT count(DISTINCT ticket_id) FROM attempts JOIN outbox ON outbox.id = ticket_id WHERE `+outbox.IsUnknown+` AND outbox.status <> 'done' AND accepted_at IS NULL`,
+		db.ask(ctx, "sends with an unknown outcome", `SELECT count(DISTINCT ticket_id) FROM attempts JOIN outbox ON outbox.id = ticket_id WHERE `+outbox.IsUnknown+` AND outbox.status <> 'done' AND accepted_at IS NULL
+AND NOT (outcome IS NULL AND outbox.status = 'processing')`,
 			some(LevelWarning, "the relay clears them up, or leaves them in review")),
 		db.ask(ctx, "targets out of reach or paused", `SELECT count(*) FROM targets WHERE offline_since IS NOT NULL OR paused IS NOT NULL`,
 			some(LevelWarning, "their tickets wait: `comanda targets list` says since when and why")),
 		db.ask(ctx, "relays paused", `SELECT paused FROM relay_state WHERE id = 1`,
 			some(LevelWarning, "no relay carries anything out before an operator resumes them")),
 	}
+}
+
+const sqlOverdue = `SELECT 1 FROM outbox WHERE status = 'pending' AND accepted_at IS NULL AND created_at < $1 AND (due_at < $1 OR failures > 0) LIMIT 1`
+
+// relaysKeepUp reports whether a relay lives, and no ticket has been due or failing for more than a minute.
+func (db *DB) relaysKeepUp(ctx context.Context) bool {
+	var relays []outbox.Relay
+	var overdue bool
+	err := db.View(ctx, func(tx *Tx) (err error) {
+		if relays, err = tx.Relays(); err == nil {
+			overdue, err = tx.sql.Find(sqlOverdue, []any{tx.Now() - time.Minute.Milliseconds()}, new(int64))
+		}
+		return err
+	})
+	return err == nil && !overdue && slices.ContainsFunc(relays, func(r outbox.Relay) bool { return outbox.HolderLives(db.outboxDB, r.Holder) })
 }
 
 // checkLeases tells of each claim whether its holder lives. It asks for the holder's lock the way a

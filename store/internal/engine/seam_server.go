@@ -84,6 +84,15 @@ func ReadServerAsItIs(url string, read func(*sql.DB) error) error {
 	return translate(read(client))
 }
 
+// Relocate is postgres.Relocate with this package's errors.
+func Relocate(ctx context.Context, from, to string, onlyCheck bool) error {
+	steps, err := schema.PostgresSteps()
+	if err != nil {
+		return err
+	}
+	return translate(postgres.Relocate(ctx, from, to, steps, onlyCheck))
+}
+
 // uptime returns a monotonic clock in milliseconds, which counts the machine's sleep where it can.
 func uptime() func() int64 {
 	began := time.Now()

@@ -130,10 +130,11 @@ func (tx *Tx) oldestOfTypes() (map[string]int64, error) {
 const sqlDuplicateEffects = `SELECT count(*) FROM effects_doubled AS d
 	WHERE (SELECT count(*) FROM (SELECT 1 FROM external_effects_log WHERE effect_key = d.effect_key LIMIT 2) AS two) = 2`
 
-// SQLSize is the size of the database in bytes.
+// SQLSize is the size of the database in bytes. It leaves out a locked table, such as an application's, and so waits for none.
 const SQLSize = `SELECT /*SQLite*/ c.page_count * s.page_size FROM pragma_page_count AS c, pragma_page_size AS s
 	/*PostgreSQL coalesce(sum(pg_total_relation_size(oid)), 0) FROM pg_class
-	WHERE relkind = 'r' AND relnamespace = (SELECT relnamespace FROM pg_class WHERE oid = 'outbox'::regclass)*/`
+	WHERE relkind = 'r' AND relnamespace = (SELECT relnamespace FROM pg_class WHERE oid = 'outbox'::regclass)
+	AND oid <> ALL (ARRAY(SELECT relation FROM pg_locks WHERE locktype = 'relation' AND mode = 'AccessExclusiveLock'))*/`
 
 // Stats reads the state of the file, and of the named targets, in one transaction.
 func (db *DB) Stats(ctx context.Context, targets ...string) (Stats, error) {

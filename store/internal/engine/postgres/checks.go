@@ -1,5 +1,7 @@
 package postgres
 
+import "strings"
+
 // The queries of the doctor and the metrics. Any role may run them; one without pg_read_all_stats reads NULL for the
 // state and the times of other roles' sessions. None reads a session's query, which may hold a secret.
 const (
@@ -8,25 +10,21 @@ const (
 
 	// SQLReplication has the names of the synchronous standbys, and counts the standbys that are connected, synchronous,
 	// hidden from this role, and absent from their slots.
-	SQLReplication = `SELECT current_setting('synchronous_standby_names'), count(*), count(*) FILTER (WHERE sync_state IN ('sync', 'quorum')),
+	SQLReplication = `SELECT current_setting('synchronous_standby_names'), count(*) FILTER (WHERE application_name <> 'pg_basebackup'
+		AND pid NOT IN (SELECT active_pid FROM pg_replication_slots WHERE active AND slot_type = 'logical')), count(*) FILTER (WHERE sync_state IN ('sync', 'quorum')),
 	count(*) FILTER (WHERE sync_state IS NULL), (SELECT count(*) FROM pg_replication_slots WHERE NOT active) FROM pg_stat_replication`
 
 	// SQLConnections has the numbers of used and of allowed connections.
 	SQLConnections = `SELECT sum(numbackends), current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int FROM pg_stat_database`
 
-	// SQLOldSnapshots lists the holders of snapshots that keep many dead rows from being cleared.
-	SQLOldSnapshots = `SELECT holder, behind || ' transactions old' FROM (` + snapshots + `) AS s WHERE behind > 10000 ORDER BY behind DESC`
+	// SQLOldSnapshots lists the holders of snapshots that keep many dead rows from being cleared. A busy server gets
+	// that far ahead of any query in seconds.
+	SQLOldSnapshots = `SELECT holder, behind || ' transactions old' FROM (` + snapshots + `) AS s WHERE behind > 10000
+	AND coalesce(xact_start < now() - interval '1 minute', true) ORDER BY behind DESC`
 
 	// SQLIdleTransactions lists sessions that have left a transaction open.
 	SQLIdleTransactions = `SELECT ` + sessionName + ` FROM pg_stat_activity
 	WHERE datname = current_database() AND state LIKE 'idle in transaction%' AND state_change < now() - interval '1 minute'`
-
-	// SQLHeld lists the sessions that write or lock in comanda's tables, without comanda's own short transactions.
-	SQLHeld = ourLocks + ` AND mode NOT IN ('AccessShareLock', 'ShareUpdateExclusiveLock')
-	AND (application_name <> current_setting('application_name') OR xact_start < now() - interval '5 seconds')`
-
-	// SQLHeldWhole lists the sessions that keep readers from a table too.
-	SQLHeldWhole = ourLocks + ` AND mode = 'AccessExclusiveLock'`
 
 	// SQLHeartbeats has each process's holder, its id, and the milliseconds since its last beat.
 	SQLHeartbeats = `SELECT holder, pid, now_ms() - beat_at FROM heartbeats ORDER BY holder`
@@ -46,10 +44,45 @@ const (
 const (
 	ourSchema   = `(SELECT oid FROM pg_namespace WHERE nspname = current_schema())`
 	sessionName = `concat('pid ', pid, ' (', usename, ', ', application_name, ')')`
-	ourLocks    = `SELECT DISTINCT ` + sessionName + ` FROM pg_locks JOIN pg_stat_activity USING (pid) JOIN pg_class ON oid = relation
-	WHERE granted AND usename IS NOT NULL AND datname = current_database() AND relnamespace = ` + ourSchema
-	snapshots = `SELECT ` + sessionName + ` AS holder, greatest(age(backend_xmin), age(backend_xid)) AS behind FROM pg_stat_activity
+	snapshots   = `SELECT ` + sessionName + ` AS holder, greatest(age(backend_xmin), age(backend_xid)) AS behind, xact_start FROM pg_stat_activity
 		WHERE usename IS NOT NULL AND (datname IS NULL OR datname = current_database() OR backend_xid IS NOT NULL)
-	UNION ALL SELECT 'slot ' || slot_name, age(xmin) FROM pg_replication_slots
-	UNION ALL SELECT 'prepared transaction ' || gid, age(transaction) FROM pg_prepared_xacts`
+	UNION ALL SELECT 'slot ' || slot_name, age(xmin), NULL FROM pg_replication_slots
+	UNION ALL SELECT 'prepared transaction ' || gid, age(transaction), prepared FROM pg_prepared_xacts`
 )
+
+// SQLHeld lists the sessions, with their transactions, that keep comanda from writing. One that only waits for another is
+// left out, and the end of its chain is listed. objects is the result of Objects.
+func SQLHeld(objects []string) string {
+	return holders(objects, `mode IN ('ShareLock', 'ShareRowExclusiveLock', 'ExclusiveLock', 'AccessExclusiveLock')
+		OR relname = 'writer' AND mode IN ('RowShareLock', 'RowExclusiveLock')`)
+}
+
+// SQLHeldWhole is SQLHeld for those that keep readers from a table too.
+func SQLHeldWhole(objects []string) string { return holders(objects, `mode = 'AccessExclusiveLock'`) }
+
+// A lock that is only waited for stops the sessions behind it too. A prepared transaction has the pid 0.
+func holders(objects []string, lock string) string {
+	return `WITH RECURSIVE locks AS MATERIALIZED (SELECT coalesce(pid, 0) AS pid, virtualtransaction, locktype, database, relation, mode FROM pg_locks),
+	chain (pid) AS (SELECT pid FROM locks JOIN pg_class ON oid = relation WHERE locktype = 'relation' AND (` + lock + `)
+		AND database = (SELECT oid FROM pg_database WHERE datname = current_database()) AND ` + isOurTable(objects) + `
+	UNION SELECT unnest(pg_blocking_pids(pid)) FROM chain)
+	SELECT DISTINCT CASE pid WHEN 0 THEN 'a prepared transaction (see pg_prepared_xacts)' ELSE ` + sessionName + ` END, virtualtransaction
+	FROM chain JOIN locks USING (pid) LEFT JOIN pg_stat_activity USING (pid) WHERE pg_blocking_pids(pid) = '{}'`
+}
+
+// SQLNeighbours has comanda's schema, and a table of another program in this database.
+func SQLNeighbours(objects []string) string {
+	return `SELECT current_schema(), min(oid::regclass::text) FROM pg_class AS c WHERE relkind IN ('r', 'p') AND relpersistence = 'p' AND NOT (` + isOurTable(objects) + `)
+	AND relnamespace NOT IN ('pg_catalog'::regnamespace, 'information_schema'::regnamespace) AND ` + ofNoExtension
+}
+
+// isOurTable is a condition on pg_class. An application may have tables in the same schema.
+func isOurTable(objects []string) string {
+	var names []string
+	for _, object := range objects {
+		if name, is := strings.CutPrefix(object, "table "); is {
+			names = append(names, name)
+		}
+	}
+	return `relnamespace = ` + ourSchema + ` AND relname = ANY ('{` + strings.Join(names, ",") + `}')`
+}

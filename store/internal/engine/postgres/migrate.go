@@ -4,17 +4,20 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"comanda/schema"
 )
 
 const (
-	sqlInventory = `SELECT current_schema(), count(*), min(relname::text), count(*) FILTER (WHERE relname IN ('writer', 'commits', 'schema_steps'))
+	sqlInventory = `SELECT current_schema(), count(*), min(relname::text), count(*) FILTER (WHERE relname IN ('writer', 'commits', 'schema_steps')),
+	to_regclass(quote_ident(current_schema()) || '.move_progress') IS NOT NULL
 	FROM pg_class AS c WHERE relnamespace = (SELECT oid FROM pg_namespace WHERE nspname = current_schema()) AND relkind IN ('r', 'p')
-	AND NOT EXISTS (SELECT 1 FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype = 'e')`
-	sqlChecksum = `SELECT checksum FROM schema_steps WHERE version = $1`
-	sqlNoteStep = `INSERT INTO schema_steps (version, name, checksum, applied_at) VALUES ($1, $2, $3, now_ms())`
+	AND ` + ofNoExtension
+	ofNoExtension = `NOT EXISTS (SELECT 1 FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype = 'e')`
+	sqlChecksum   = `SELECT checksum FROM schema_steps WHERE version = $1`
+	sqlNoteStep   = `INSERT INTO schema_steps (version, name, checksum, applied_at) VALUES ($1, $2, $3, now_ms())`
 	// A step that older programs can work with sets oldest back.
 	sqlSetVersion = `UPDATE writer SET oldest = $1, version = $1`
 )
@@ -56,6 +59,8 @@ func (s *Server) applyMissing(ctx context.Context, c *Conn) error {
 	}
 	empty, todo, begin := found.number(1) == 0, s.config.Steps, `BEGIN`
 	switch {
+	case found.number(3) != 3 && found.number(4) == 1: // Relocate has left it
+		return s.refuseClosed(ctx, c)
 	case empty && !s.config.Serves:
 		return refuse("%s is empty: start `comanda serve` once or give --db another address", s)
 	case empty && found.text(0) == "" && s.address.schema != "":
@@ -114,8 +119,17 @@ func (s *Server) missing(ctx context.Context, c *Conn, query string) ([]schema.S
 	return steps, nil
 }
 
+// The first step's timeline() fails where the functions of the WAL are refused, and a released step can't be edited. So
+// its row is inserted without that default, and the step that replaces the function fills it in.
+const (
+	firstState                = `INSERT INTO server_state (id) VALUES (1);`
+	firstStateWithoutTimeline = `INSERT INTO server_state (id, timeline) VALUES (1, '');`
+)
+
 func apply(ctx context.Context, c *Conn, step schema.Step, first bool) (err error) {
-	if !first { // which makes the table
+	if first { // which makes the table of versions
+		step.SQL = strings.Replace(step.SQL, firstState, firstStateWithoutTimeline, 1)
+	} else {
 		_, err = c.one(ctx, sqlSetVersion, step.Version)
 	}
 	if err == nil {

@@ -1,0 +1,1 @@
+-- Only PostgreSQL changes in this step.
