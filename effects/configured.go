@@ -2,6 +2,9 @@ package effects
 
 import (
 	"cmp"
+	"encoding/json"
+	"strings"
+	"unicode/utf8"
 
 	"comanda/store"
 )
@@ -11,6 +14,8 @@ type Configured struct {
 	Name  string
 	About string // what it does, for the graph
 	Host  string // of its target
+
+	Verbatim bool // its payloads are sent byte for byte
 }
 
 // Kind implements relay.Effect.
@@ -19,8 +24,13 @@ func (c Configured) Kind() store.Kind {
 		Mark: "E", Does: cmp.Or(c.About, "sends a request"), Resource: c.Host, SharedWith: "its other users"}
 }
 
-// Check implements relay.Checker. Any JSON object will do.
-func (Configured) Check(payload string) error {
-	_, err := Body(payload, "", "", "")
-	return err
+// Check implements relay.Checker. Any JSON object will do, and with Verbatim any JSON value.
+func (c Configured) Check(payload string) error {
+	switch {
+	case !utf8.ValidString(payload) || !json.Valid([]byte(payload)):
+		return undecodable("it is not JSON in UTF-8")
+	case !c.Verbatim && strings.TrimSpace(payload)[0] != '{':
+		return undecodable("it is not a JSON object; other values need verbatim = true in the effect's table")
+	}
+	return nil
 }

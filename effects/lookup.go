@@ -73,6 +73,8 @@ func (t *Target) tell(a *answer, o store.Outgoing) store.Finding {
 	case miss != "", a.status == http.StatusUnauthorized, a.status == http.StatusForbidden:
 		f.Knowledge, f.Unreachable = store.CouldNotAsk, miss == store.NotSent
 	case a.ok() && a.tooLong: // it will be as long the next time
+	case t.conf.AcceptPlain && !a.json && !a.isPage() && (a.ok() || a.status == http.StatusNotFound):
+		return t.tellPlain(a, f)
 	case a.status >= 300 && a.status < 400, !a.json:
 		f.Knowledge, f.Unreachable = store.CouldNotAsk, true
 	default:
@@ -82,6 +84,9 @@ func (t *Target) tell(a *answer, o store.Outgoing) store.Finding {
 		if a.ok() && a.isJSON() {
 			return t.tellFound(a, f)
 		}
+		if a.ok() && t.conf.AcceptPlain {
+			return t.tellPlain(a, f)
+		}
 		if a.status == http.StatusNotFound {
 			f.Knowledge = store.Absent
 		}
@@ -89,17 +94,19 @@ func (t *Target) tell(a *answer, o store.Outgoing) store.Finding {
 	return f
 }
 
-// tellFound interprets a 2xx. It must name one effect by its id.
+// tellFound interprets a 2xx. It must name one effect by its id, or in the plain reading by a state of its own.
 func (t *Target) tellFound(a *answer, f store.Finding) store.Finding {
-	s := a.statement(t.conf.SuccessWords)
+	s := t.statement(a)
+	named := s.receipt != "" || s.taught ||
+		t.conf.AcceptPlain && (a.status == http.StatusAccepted || s.state != stateUnnamed && !isAmong(bare(a.text("status")), envelopeWords))
 	if f.Receipt = s.receipt; s.state > stateDone {
 		f.Detail += ", but " + s.because
 	}
 	switch {
-	case s.receipt == "", s.state == stateError, a.holdsNothing():
+	case !named, s.state == stateError, a.holdsNothing():
 	case s.state == stateFailed:
 		f.Knowledge = store.FoundFailed
-	case t.conf.AcceptAny:
+	case t.conf.AcceptAny, s.taught:
 		f.Knowledge = store.Found
 	case s.state == stateStrange:
 		f.Detail += t.strangeWord()

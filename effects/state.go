@@ -32,6 +32,9 @@ var (
 	failedWords = strings.Fields(`failed fail failure declined denied refused rejected canceled cancelled voided expired`)
 )
 
+// envelopeWords are states that may speak of the request alone.
+var envelopeWords = strings.Fields(`ok success 200`)
+
 // The names of members, as bare writes them.
 var (
 	stateNames  = strings.Fields(`status state resultcode refundstatus refundstate transactionstatus`)
@@ -64,6 +67,7 @@ type statement struct {
 	because string // the part of the body that says so
 	receipt string // the target's own id of the effect
 	amount  string // as written
+	taught  bool   // the target's own word of success has overruled all others
 }
 
 func (s *statement) note(is state, because string) {
@@ -134,7 +138,7 @@ func (s *statement) read(value []byte, more []string, depth int) {
 			s.note(inner.state, inner.because)
 		}
 	}
-	if s.state == stateUnnamed || slices.Contains([]string{"ok", "success", "200"}, bare(scalars["status"])) && s.receipt == "" { // a mere envelope
+	if s.state == stateUnnamed || slices.Contains(envelopeWords, bare(scalars["status"])) && s.receipt == "" { // a mere envelope
 		s.note(related.state, related.because)
 	}
 }
@@ -175,7 +179,7 @@ func stateOf(word string, more []string) state {
 	switch {
 	case word == "":
 		return stateUnnamed
-	case slices.Contains(doneWords, word), slices.ContainsFunc(more, func(w string) bool { return bare(w) == word }):
+	case slices.Contains(doneWords, word), isAmong(word, more):
 		return stateDone
 	case slices.Contains(receivedWords, word):
 		return stateReceived
@@ -187,6 +191,11 @@ func stateOf(word string, more []string) state {
 		return stateError
 	}
 	return stateStrange
+}
+
+// isAmong reports whether a bare word is one of some words of the settings.
+func isAmong(word string, words []string) bool {
+	return word != "" && slices.ContainsFunc(words, func(w string) bool { return bare(w) == word })
 }
 
 // scalar is a string's text, or a number as it stands; "" for any other JSON value.

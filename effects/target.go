@@ -25,6 +25,7 @@ type TargetConfig struct {
 	Token        string        // sent to the host of URL and to no other; "" sends none. It stands in no error and no detail
 	LookupURL    string        // {key} in it becomes the key; "" when the target can't be asked
 	AcceptAny    bool          // a 2xx is done unless it reports a failure
+	AcceptPlain  bool          // a 2xx is done unless it names another state, or is a web page
 	RejectCodes  []string      // the values of "code" that make a 404, 405 or 409 a rejection
 	SuccessWords []string      // states that mean done, beside the usual ones
 	Done202      bool          // a 202 is done, not pending
@@ -40,6 +41,8 @@ type TargetConfig struct {
 	Sign func(h http.Header, id string, at time.Time, body []byte)
 
 	Heard func(*http.Request, http.Header) // is shown each request with the headers of its answer; may be nil
+
+	Setting func(key string) string // how a person writes a setting of this target, such as success-words; may be nil
 }
 
 // Target sends to one target. It sends once: it repeats nothing by itself, follows no redirect, and takes
@@ -71,7 +74,11 @@ func newTarget(c TargetConfig, letters, lookups http.RoundTripper) *Target {
 	if c.Dialect == nil {
 		c.Dialect = ownFormat{}
 	}
-	return &Target{conf: c, letters: channel{letters, maxAnswer}, lookups: channel{lookups, maxAnswer}, lists: channel{lookups, maxPage},
+	most := maxAnswer
+	if c.AcceptPlain { // a service may repeat the whole payload
+		most = maxPage
+	}
+	return &Target{conf: c, letters: channel{letters, most}, lookups: channel{lookups, most}, lists: channel{lookups, maxPage},
 		now: time.Now, secrets: c.secrets()}
 }
 

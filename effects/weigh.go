@@ -64,7 +64,7 @@ func asStored(r store.Reply) store.Reply {
 }
 
 func (t *Target) weighSuccess(a *answer, l store.Letter, r store.Reply) store.Reply {
-	s := a.statement(t.conf.SuccessWords)
+	s := t.statement(a)
 	only202 := a.status == http.StatusAccepted && !t.conf.Done202
 	is := func(e store.Evidence, but string) store.Reply {
 		r.Evidence, r.Receipt, r.Unreachable = e, s.receipt, false
@@ -73,8 +73,11 @@ func (t *Target) weighSuccess(a *answer, l store.Letter, r store.Reply) store.Re
 		}
 		return r
 	}
+	if t.conf.AcceptPlain && !a.isJSON() && a.cut == nil {
+		r.Detail = a.statusLine()
+	}
 	switch {
-	case a.ambiguous:
+	case a.ambiguous && !t.conf.AcceptPlain:
 		return r
 	case s.state == stateFailed && s.receipt != "":
 		r.Final = true
@@ -84,9 +87,11 @@ func (t *Target) weighSuccess(a *answer, l store.Letter, r store.Reply) store.Re
 		return is(store.Unknown, s.because)
 	case a.replayed && otherAmount(s.amount, l):
 		r.Final = true
-		return is(store.Doubtful, "for the amount "+clean(s.amount, 30)+": look at the target whether that effect is this order's")
+		return is(store.Doubtful, "for the amount "+clean(s.amount, 30)+": look at the target whether that effect is this ticket's")
 	case t.conf.AcceptAny:
 		return is(store.Happened, "")
+	case t.conf.AcceptPlain && (a.cut == nil || a.tooLong):
+		return is(t.weighPlain(a, s))
 	case a.cut != nil:
 		return r
 	case only202 && len(bytes.TrimSpace(a.body)) == 0:
@@ -105,7 +110,19 @@ func (t *Target) weighSuccess(a *answer, l store.Letter, r store.Reply) store.Re
 }
 
 func (t *Target) strangeWord() string {
-	return ", an unknown word: ask the target and resolve it; if the word means success, add it to --" + t.conf.Name + "-success-words"
+	return ", an unknown word: ask the target and resolve it" + t.ifSuccess()
+}
+
+func (t *Target) ifSuccess() string {
+	return "; if the word means success, add it to " + t.setting("success-words")
+}
+
+// setting names one of the target's settings in a piece of advice.
+func (t *Target) setting(key string) string {
+	if t.conf.Setting == nil {
+		return key
+	}
+	return t.conf.Setting(key)
 }
 
 // otherAmount reports whether an answer names an amount that is not the letter's, in major or minor units.

@@ -24,7 +24,7 @@ import (
 // postTicket is POST /api/tickets: 201 with a new ticket, 200 with the same one as it stands now, and 409 if its key
 // belongs to another.
 func (s *Server) postTicket(c echo.Context) error {
-	asked, err := readTicket(c)
+	asked, err := s.readTicket(c)
 	if err != nil {
 		return err
 	}
@@ -74,8 +74,8 @@ func otherwiseDecided(tx *store.Tx, t store.NewTicket) (string, error) {
 // ticketFields are the columns of the outbox that a program fills.
 var ticketFields = []string{"aggregate_id", "effect_type", "idempotency_key", "payload"}
 
-// readTicket reads a new ticket. Its payload is an object, or the text of one as the API shows it.
-func readTicket(c echo.Context) (t store.NewTicket, err error) {
+// readTicket reads a new ticket. Its payload is JSON, or in a string the text of JSON, as the API shows it.
+func (s *Server) readTicket(c echo.Context) (t store.NewTicket, err error) {
 	body, err := readJSON(c.Request())
 	if err != nil {
 		return t, err
@@ -96,7 +96,9 @@ func readTicket(c echo.Context) (t store.NewTicket, err error) {
 		var compact bytes.Buffer
 		_ = json.Unmarshal(body, &raw) // a failure leaves the payload empty, which is refused
 		_ = json.Compact(&compact, raw.Payload)
-		fields["payload"] = compact.String()
+		if fields["payload"] = compact.String(); s.isVerbatim(fmt.Sprint(fields["effect_type"])) {
+			fields["payload"] = string(raw.Payload)
+		}
 	}
 	for i, into := range []*string{&t.OrderID, &t.EffectType, &t.Key, &t.Payload} {
 		if *into, _ = fields[ticketFields[i]].(string); *into == "" {
@@ -121,10 +123,17 @@ func readNotBefore(value any) (at time.Time, err error) {
 	return at, nil
 }
 
+func (s *Server) isVerbatim(effectType string) bool {
+	return s.opt.Verbatim != nil && s.opt.Verbatim(effectType)
+}
+
 // checkTicket refuses a ticket that could only go to review.
 func (s *Server) checkTicket(t store.NewTicket) error {
 	if t.EffectType == store.TicketPartRefund {
 		return badRequest("a part refund is weighed against its order: POST /api/orders/{id}/refunds")
+	}
+	if err := store.CheckEffectName(t.EffectType); err != nil {
+		return badRequest(err.Error())
 	}
 	if _, known := s.opt.LedgerTypes[t.EffectType]; !known {
 		return badRequest(fmt.Sprintf("there is no effect_type %.50q: take one of %s, or add an [effect.NAME] to the settings",
@@ -133,7 +142,13 @@ func (s *Server) checkTicket(t store.NewTicket) error {
 	if fault := order.CheckID("aggregate_id", t.OrderID); fault != "" {
 		return badRequest(fault)
 	}
-	if _, err := strictjson.Object([]byte(t.Payload)); err != nil {
+	switch _, err := strictjson.Object([]byte(t.Payload)); {
+	case s.isVerbatim(t.EffectType) && !json.Valid([]byte(t.Payload)):
+		return badRequest(`a payload in a string is read as the text of JSON, and this is none: to send a string, write "\"hello\""`)
+	case err == nil, s.isVerbatim(t.EffectType):
+	case store.IsOwnEffect(t.EffectType):
+		return badRequest("payload must be one JSON object in which no key stands twice, unless the effect's table has verbatim = true")
+	default:
 		return badRequest("payload must be one JSON object in which no key stands twice")
 	}
 	if s.opt.CheckPayload != nil {
@@ -172,7 +187,13 @@ func sameTime(asked store.NewTicket, t store.Ticket, now time.Time) bool {
 
 // sameTicket ignores white space and the order of a payload's members. Numbers must have the same digits.
 func sameTicket(asked store.NewTicket, t store.Ticket) bool {
-	a, _ := strictjson.Object([]byte(asked.Payload))
-	b, _ := strictjson.Object([]byte(t.Payload))
+	value := func(text string) (v any) {
+		d := json.NewDecoder(strings.NewReader(text))
+		if d.UseNumber(); !json.Valid([]byte(text)) || d.Decode(&v) != nil {
+			return []byte(text) // equal to no JSON value
+		}
+		return v
+	}
+	a, b := value(asked.Payload), value(t.Payload)
 	return asked.OrderID == t.AggregateID && asked.EffectType == t.EffectType && reflect.DeepEqual(a, b)
 }

@@ -39,6 +39,8 @@ type Options struct {
 	LedgerTypes map[string]string
 	// CheckPayload refuses the payload of a new ticket that its effect could not read; nil takes any object.
 	CheckPayload func(effectType, payload string) error
+	// Verbatim reports whether an effect takes any JSON value as its payload, to be kept byte for byte; nil means that none does.
+	Verbatim func(effectType string) bool
 	// Graph is answered by /api/graph as JSON; nil answers 404.
 	Graph any
 	// Console answers / and the pages below it; nil answers 404 there.

@@ -54,6 +54,8 @@ func (r Remote) judge(p store.Past, reply store.Reply, wait time.Duration, reach
 		v.hold = cmp.Or(reply.RetryAfter, wait)
 	case store.Denied, store.NoPlace:
 		switch {
+		case reply.OwnPlace && store.IsOwnEffect(r.Name):
+			v.do, v.detail = doPark, "the target does not know what the address names: check it there, and the target's url: "+reply.Detail
 		case reply.OwnPlace:
 			v.do, v.detail = doPark, "the target does not know the payment or article in the address: check the order there, and the target's url: "+reply.Detail
 		case p.RefusedAlone:
@@ -78,7 +80,7 @@ func inLightOf(p store.Past, reply store.Reply) store.Reply {
 	case reply.Replayed && !p.MayBeStored && !refusal:
 		// A look-up by this key would find the same effect, so only a person can tell whose it is.
 		reply.Evidence, reply.Final = store.Doubtful, true
-		reply.Detail = "the target knew this key before this file sent it, from another shop or a lost file: look there whether that effect is this order's. It answered " + reply.Detail
+		reply.Detail = "the target knew this key before this file sent it, from another shop or a lost file: look there whether that effect is this ticket's. It answered " + reply.Detail
 	case refusal && p.Unknown > 0:
 		reply.Evidence, reply.Detail = store.Unknown, "refused, but an earlier try may have been carried out: "+reply.Detail
 	case reply.Evidence == store.NoPlace && p.Proven && reply.Unreachable: // a proxy's page, not the target's answer

@@ -158,6 +158,15 @@ func Machine(name string) string { return outbox.Machine(name) }
 // IsRefund reports whether tickets of a type give money back.
 func IsRefund(ticketType string) bool { return outbox.IsRefund(ticketType) }
 
+// IsOwnEffect reports whether a target's name or a ticket's type is that of an effect that an application has added.
+func IsOwnEffect(effect string) bool { return outbox.IsOwnEffect(effect) }
+
+// MovesOrder reports whether a ticket's type or a name in the ledger is that of a refund or of stock.
+func MovesOrder(effect string) bool { return outbox.MovesOrder(effect) }
+
+// CheckEffectName refuses the name of an own effect that begins with a built-in one and a dot, such as refund.done.
+func CheckEffectName(name string) error { return outbox.CheckEffectName(name) }
+
 // TargetOf is the target of a built-in or configured effect, by its name in the ledger.
 func TargetOf(ledgerType string) string { return outbox.TargetOf(ledgerType) }
 

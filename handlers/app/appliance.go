@@ -111,6 +111,9 @@ func (a *Appliance) open(ctx context.Context, progress func(string)) error {
 func (a *Appliance) readSettings() (schedule cron.Schedule, remotes []relay.Remote, err error) {
 	remote := a.config.Remote
 	a.effects, a.targets = effectsOf(a.env.Effects, remote.Targets), settings.TargetNames(a.env.Effects.Targets(), remote.Targets)
+	if err := checkNames(a.env.Effects); err != nil {
+		return nil, nil, settings.Usage(err)
+	}
 	if err := remote.CheckAddresses(effects.CheckAddress); err != nil {
 		return nil, nil, err
 	}
@@ -163,7 +166,7 @@ func (a *Appliance) addFormerEffects(tx *store.Tx) error {
 	names, err := tx.MadeLocal()
 	for _, name := range names {
 		if a.effects[name] == nil && !slices.Contains(a.targets, name) {
-			a.effects[name] = effects.Configured{Name: name}
+			a.effects[name] = effects.Configured{Name: name, Verbatim: true} // it may have been
 		}
 	}
 	return err

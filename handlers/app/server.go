@@ -157,7 +157,7 @@ func (a *Appliance) handlerOptions(pages handlers.Pages) handlers.Options {
 		Watch: c.WarnOfExposure(a.watchdog.Details), RunRelay: a.runOnce, Hosts: c.Hosts, RequireLogin: c.RequireLogin, Setup: c.Setup(), Console: pages,
 		Senders: k.Senders, Sources: k.Sources, Marks: a.holder, SignatureWindow: c.Webhooks.Window, SenderRate: c.Webhooks.Rate, SenderConcurrency: c.Webhooks.Concurrency, AllowOrigins: c.Webhooks.AllowOrigins,
 		RefundsBy: c.Remote.RefundsBy(), RefundUnsigned: c.Webhooks.RefundUnsigned, NoUnsigned: c.Webhooks.Closed,
-		Zone: c.Zone, CheckPayload: a.effects.Check, ClockDoubt: store.NewClockDoubt(a.db, build.Time()).Reason,
+		Zone: c.Zone, CheckPayload: a.effects.Check, Verbatim: a.isVerbatim, ClockDoubt: store.NewClockDoubt(a.db, build.Time()).Reason,
 		Now: a.env.Now, Space: a.env.Disk.Space,
 	}
 	if k.Pair != nil {

@@ -1,6 +1,7 @@
 package app
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -21,10 +22,24 @@ func effectsOf(inCode relay.Effects, targets []settings.TargetConfig) relay.Effe
 	all := maps.Clone(inCode)
 	for _, t := range targets {
 		if t.Effect {
-			all[t.Name] = effects.Configured{Name: t.Name, About: t.Dialect.Config.About, Host: t.Host()}
+			all[t.Name] = effects.Configured{Name: t.Name, About: t.Dialect.Config.About, Host: t.Host(), Verbatim: t.Dialect.Config.Verbatim}
 		}
 	}
 	return all
+}
+
+// checkNames refuses effects in code that could be taken for a built-in target's.
+func checkNames(inCode relay.Effects) (err error) {
+	for ticketType, effect := range inCode {
+		err = cmp.Or(err, store.CheckEffectName(ticketType), store.CheckEffectName(effect.Kind().KeyPrefix), store.CheckEffectName(effect.Kind().LedgerType))
+	}
+	return err
+}
+
+// isVerbatim reports whether the payloads of a ticket type are sent byte for byte.
+func (a *Appliance) isVerbatim(ticketType string) bool {
+	c, _ := a.effects[ticketType].(effects.Configured)
+	return c.Verbatim
 }
 
 // graph is the dependency graph of the effects and the rules.
@@ -69,7 +84,7 @@ func remotesOf(targets []settings.TargetConfig, network *effects.Network, versio
 func clientOf(t settings.TargetConfig, network *effects.Network) (c effects.TargetConfig, err error) {
 	c = effects.TargetConfig{
 		Name: t.Name, URL: t.URL, Timeout: t.Timeout, Token: t.Token, LookupURL: t.LookupURL,
-		AcceptAny: t.AcceptAny, RejectCodes: t.RejectCodes, QuoteKey: t.QuoteKey, Keep: t.KeptConnections(),
+		AcceptAny: t.AcceptAny, AcceptPlain: t.AcceptPlain, Setting: t.Setting, RejectCodes: t.RejectCodes, QuoteKey: t.QuoteKey, Keep: t.KeptConnections(),
 		KeyHeader: t.KeyHeader, UUIDKey: t.UUIDKey, SuccessWords: t.SuccessWords, Done202: t.Done202,
 	}
 	if t.Dialect != nil {

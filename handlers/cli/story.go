@@ -41,7 +41,9 @@ func (c *orderShowCmd) Run(s *session) error {
 }
 
 func (s *session) story(id string, story store.Story) error {
-	if err := s.order(id, story.Order); err != nil {
+	if story.Noun() != "order" {
+		s.printf("%s %s\n", story.Noun(), s.show(id))
+	} else if err := s.order(id, story.Order); err != nil {
 		return err
 	}
 	if sale := story.AtTill(); sale != nil {

@@ -12,7 +12,7 @@ import (
 type ticketListCmd struct {
 	Status     string `placeholder:"STATUS" help:"List only tickets in this state: pending, processing, done, dead, review or discarded."`
 	EffectType string `placeholder:"TYPE" help:"List only tickets of this effect type, such as issue_refund."`
-	Order      string `placeholder:"ORDER_ID" help:"List only the tickets of this order."`
+	Order      string `placeholder:"ORDER_ID" help:"List only the tickets of this order, or of another aggregate."`
 	Limit      int    `default:"100" placeholder:"N" help:"The most tickets to list, 1 to 1000000."`
 	fileFlag
 	jsonFlag
@@ -80,8 +80,12 @@ func (c *ticketShowCmd) Run(s *session) error {
 		Attempts []store.Attempt    `json:"attempts"`
 		Retired  []store.RetiredKey `json:"retired_keys"`
 	}
+	var ofOrder map[int64]bool
 	err := s.view(c.DB, fmt.Sprintf("there is no ticket %d in %s: see `comanda tickets list`", c.ID, store.Redact(c.DB)), func(tx *store.Tx) (err error) {
 		if answer.Ticket, err = tx.Ticket(c.ID); err != nil {
+			return err
+		}
+		if ofOrder, err = tx.OfOrders(answer.Ticket); err != nil {
 			return err
 		}
 		if answer.Retired, err = tx.RetiredKeys(c.ID); err != nil {
@@ -96,13 +100,13 @@ func (c *ticketShowCmd) Run(s *session) error {
 	case c.JSON:
 		return s.json(answer)
 	}
-	return errors.Join(s.ticket(answer.Ticket, answer.Retired), s.attempts(answer.Attempts))
+	return errors.Join(s.ticket(answer.Ticket, ofOrder[c.ID], answer.Retired), s.attempts(answer.Attempts))
 }
 
-func (s *session) ticket(t store.Ticket, retired []store.RetiredKey) error {
+func (s *session) ticket(t store.Ticket, ofOrder bool, retired []store.RetiredKey) error {
 	s.printf("ticket %d: %s\n", t.ID, t.State())
 	return s.table(func(row func(...string)) {
-		row("  order", t.AggregateID)
+		row(map[bool]string{true: "  order", false: "  aggregate"}[ofOrder], t.AggregateID)
 		row("  effect", t.EffectType)
 		row("  key", t.Key)
 		row("  payload", t.Payload)

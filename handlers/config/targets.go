@@ -76,24 +76,6 @@ func (d *decoder) checkServes(t Target, taken map[string]int) {
 	}
 }
 
-// effects reads the tables [effect.NAME].
-func (d *decoder) effects(value any, flags []Flag, f *File) {
-	tables, ok := value.(map[string]any)
-	if !ok {
-		d.problems.add(d.keyLines.line("effect"), "write each effect as a table with its name, such as [effect.receipt]")
-	}
-	builtIn := []string{store.TicketIssueRefund, store.TicketInventorySync, store.TicketInventoryRelease, store.TicketPartRefund, "part-refund", store.Centre,
-		"issue-refund", "inventory-sync", "inventory-release", "order-triage", "check-credit", "outbox", "outbox-relay"} // the graph's names
-	for _, name := range slices.Sorted(maps.Keys(tables)) {
-		t := d.target(at("effect", name), "effect", Target{Name: name, Effect: true, Flags: map[string]Setting{}}, tables[name], flags, f)
-		if !targetName.MatchString(name) || isTarget(name, flags) || slices.Contains(builtIn, name) {
-			d.problems.add(t.Line, "an effect can't be called %.50q: take a name in lower case, of at most 40 letters, digits, - and _, that no built-in one has", name)
-			continue
-		}
-		f.Targets = append(f.Targets, t)
-	}
-}
-
 // target reads one table into t. Keys that are flags go to t.Flags, or to the file's settings if that is nil.
 func (d *decoder) target(path, kind string, t Target, value any, flags []Flag, f *File) Target {
 	t.Line = d.keyLines.line(path)
@@ -131,6 +113,9 @@ func (d *decoder) target(path, kind string, t Target, value any, flags []Flag, f
 	}
 	if kind != store.LedgerRefund && t.Config.ListURL+t.Config.List+t.Config.Listed != "" {
 		d.problems.add(t.Line, "%s: only [refund] has a list of refunds: leave list-url, list and listed out", cmp.Or(t.Name, kind))
+	}
+	if t.Config.Verbatim && !t.Effect {
+		d.problems.add(d.keyLines.line(at(path, "verbatim")), "%s: only an [effect.NAME] can be verbatim", cmp.Or(t.Name, kind))
 	}
 	for _, p := range t.Config.Check() {
 		d.problems.add(d.keyLines.line(at(path, p.Key)), "%s: %s", cmp.Or(t.Name, kind), p.Why)

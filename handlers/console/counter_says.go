@@ -44,7 +44,11 @@ func (v *visit) sentences(s *counterSheet, reasons, warnings []string) (all []se
 		}
 		all[0].Text = joined(" · ", all[0].Text, waiting)
 	} else if waiting != "" {
-		all = append(all, sentence{"good", l.say("say.under_way", "Text", waiting), "", "/orders"})
+		link := "/orders"
+		if !slices.ContainsFunc(s.Waiting, store.OpenTicket.OfOrder) {
+			link = "/rail"
+		}
+		all = append(all, sentence{"good", l.say("say.under_way", "Text", waiting), "", link})
 	}
 	if s.AtTarget > 0 {
 		all = append(all, sentence{"good", l.say("say.at_target", "N", s.AtTarget), "", "/orders?state=waits_gateway"})

@@ -95,7 +95,9 @@ func readMissing(tx *store.Tx, opt Options) (all []missingTarget, err error) {
 func (a *afterRestore) withoutTold(warnings []string) []string {
 	return slices.DeleteFunc(warnings, func(w string) bool {
 		return strings.HasPrefix(w, "this file was "+a.epoch.Cause) && a.epoch.Number > 0 ||
-			slices.ContainsFunc(a.Missing, func(m missingTarget) bool { return strings.HasSuffix(w, " --"+m.Name+"-url") })
+			slices.ContainsFunc(a.Missing, func(m missingTarget) bool {
+				return strings.Contains(w, "tickets wait for the target "+m.Name+", which")
+			})
 	})
 }
 

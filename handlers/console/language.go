@@ -19,6 +19,7 @@ import (
 
 	"comanda/handlers/graph"
 	"comanda/schema/translate"
+	"comanda/store"
 )
 
 //go:embed words/*.json templates/*.html
@@ -121,7 +122,7 @@ func (l *language) sayOr(id, text string, pairs ...any) string {
 
 // target returns a target's translated name: "reembolso (stripe)" for refund.stripe. An effect of the settings keeps its own.
 func (l *language) target(name string) string {
-	if family, gateway, several := strings.Cut(name, "."); several {
+	if family, gateway, several := strings.Cut(name, "."); several && !store.IsOwnEffect(name) {
 		return l.target(family) + " (" + gateway + ")"
 	}
 	return l.sayOr("ledger."+name, name)

@@ -51,7 +51,7 @@ func (c *Console) orderOf(v *visit, id string) error {
 	}
 	s.Begun = s.Story.Order != nil || len(s.Story.Events)+len(s.Story.Tickets)+len(s.Story.Ledger)+len(s.Story.Effects) > 0
 	s.Verdict, s.Hash = receipt.Judge(s.Story), receipt.Of(s.Story).SHA256
-	return v.show(http.StatusOK, "order", sheet{Live: true, Every: 30, Title: v.lang.say("order.heading", "ID", visible(cmp.Or(s.Number, s.ID))), Body: &s})
+	return v.show(http.StatusOK, "order", sheet{Live: true, Every: 30, Title: v.lang.say(s.Story.Noun()+".heading", "ID", visible(cmp.Or(s.Number, s.ID))), Body: &s})
 }
 
 // receiptSheet is the proof receipt of an order, to be printed.
@@ -59,6 +59,7 @@ type receiptSheet struct {
 	Receipt receipt.Receipt
 	Verdict receipt.Verdict
 	File    string
+	Words   string // begins the ids of the messages that name an order or another aggregate
 }
 
 func (c *Console) receipt(v *visit) error { return c.receiptOf(v, v.id()) }
@@ -72,8 +73,11 @@ func (c *Console) receiptOf(v *visit, id string) error {
 	if err != nil {
 		return err
 	}
-	s := receiptSheet{receipt.Of(story), receipt.Judge(story), c.opt.DB.Path()}
-	return v.show(http.StatusOK, "receipt", sheet{Title: v.lang.say("receipt.heading", "ID", visible(id)), Body: &s})
+	s := receiptSheet{receipt.Of(story), receipt.Judge(story), c.opt.DB.Path(), "receipt."}
+	if story.Noun() != "order" {
+		s.Words = "aggregate.receipt."
+	}
+	return v.show(http.StatusOK, "receipt", sheet{Title: v.lang.say(s.Words+"heading", "ID", visible(id)), Body: &s})
 }
 
 // orderPath returns an order's address. The ids "." and ".." need care: browsers resolve them in a path, even encoded.

@@ -3,6 +3,7 @@ package console
 import (
 	"cmp"
 	"html/template"
+	"slices"
 
 	"comanda/store"
 )
@@ -29,6 +30,24 @@ func nameOrders[T any](tx *store.Tx, rows []T, id func(T) string) (orderNames, e
 		ids[i] = id(row)
 	}
 	return tx.OrderNames(ids...)
+}
+
+// aggregates names what some tickets belong to.
+type aggregates struct {
+	orderNames
+	Word string // the message that heads them: they are called orders only if all are
+}
+
+func nameAggregates(tx *store.Tx, tickets ...store.Ticket) (a aggregates, err error) {
+	ofOrder, err := tx.OfOrders(tickets...)
+	if err != nil {
+		return a, err
+	}
+	if a.Word = "rail.order"; slices.ContainsFunc(tickets, func(t store.Ticket) bool { return !ofOrder[t.ID] }) {
+		a.Word = "aggregate.word"
+	}
+	a.orderNames, err = nameOrders(tx, tickets, func(t store.Ticket) string { return t.AggregateID })
+	return a, err
 }
 
 // articleNames has the names that an order gives its articles, by SKU.

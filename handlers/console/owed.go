@@ -21,7 +21,7 @@ type owed struct {
 	Unconfirmed []currency.Amount // the part of Sums that the gateway may have paid
 	Warehouse   int               // orders
 	Others      int               // orders with other tickets only, or with some that may not be owed any more
-	Orders      int               // in all
+	Tickets     int               // of an application, that belong to no order
 	Partial     bool              // there are more tickets than were read
 }
 
@@ -29,8 +29,11 @@ func sumOwed(tickets []store.OpenTicket) (o owed) {
 	customers, warehouse, named := map[string]bool{}, map[string]bool{}, map[string]bool{}
 	orders := map[string]bool{}
 	for _, t := range tickets {
-		orders[t.OrderID], o.Partial = true, o.Partial || t.Partial
-		if t.Happened || t.TakenBack || t.Stopped() || t.InDoubt && t.Outside {
+		if o.Partial = o.Partial || t.Partial; !t.OfOrder() {
+			o.Tickets++
+			continue
+		}
+		if orders[t.OrderID] = true; t.Happened || t.TakenBack || t.Stopped() || t.InDoubt && t.Outside {
 			continue
 		}
 		if number, code, ok := refundMoney(t.EffectType, t.Payload); ok {
@@ -42,7 +45,7 @@ func sumOwed(tickets []store.OpenTicket) (o owed) {
 			warehouse[t.OrderID], named[t.OrderID] = true, true
 		}
 	}
-	o.Customers, o.Warehouse, o.Orders, o.Others = len(customers), len(warehouse), len(orders), len(orders)-len(named)
+	o.Customers, o.Warehouse, o.Others = len(customers), len(warehouse), len(orders)-len(named)
 	return o
 }
 
@@ -69,6 +72,9 @@ func (l *language) owedClauses(prefix string, o owed) (all []string) {
 	}
 	if o.Others > 0 {
 		all = append(all, l.say(prefix+"other", "N", o.Others))
+	}
+	if o.Tickets > 0 {
+		all = append(all, l.say(prefix+"tickets", "N", o.Tickets))
 	}
 	for i := 0; o.Partial && i < len(all); i++ {
 		all[i] = l.say("say.at_least", "Text", all[i])

@@ -19,7 +19,7 @@ var statuses = []string{"pending", "processing", "review", "dead", "done", "disc
 
 // railSheet is a page of tickets.
 type railSheet struct {
-	Names   orderNames
+	Names   aggregates
 	Filter  store.TicketFilter
 	Tabs    []tab
 	Types   []string // effect types to choose from
@@ -62,7 +62,7 @@ func (c *Console) rail(v *visit) error {
 		if s.Tickets, err = tx.Tickets(f); err != nil {
 			return err
 		}
-		s.Names, err = nameOrders(tx, s.Tickets, func(t store.Ticket) string { return t.AggregateID })
+		s.Names, err = nameAggregates(tx, s.Tickets...)
 		return err
 	})
 	if err != nil {
@@ -100,7 +100,7 @@ func before(v *visit) (int64, error) {
 
 // ticketSheet is one ticket with its attempts.
 type ticketSheet struct {
-	Names     orderNames
+	Names     aggregates
 	Asks      []question // that park it
 	Simulated bool       // it is a refund for which no money moved
 	Ticket    store.Ticket
@@ -121,7 +121,7 @@ func (c *Console) ticket(v *visit) error {
 		if s.Ticket, err = tx.Ticket(id); err != nil {
 			return err
 		}
-		if s.Names, err = tx.OrderNames(s.Ticket.AggregateID); err != nil {
+		if s.Names, err = nameAggregates(tx, s.Ticket); err != nil {
 			return err
 		}
 		if s.Retired, err = tx.RetiredKeys(id); err != nil {

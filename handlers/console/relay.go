@@ -18,6 +18,7 @@ type relaySheet struct {
 	Paused     bool
 	Grounded   string         // why no resume would help, or ""
 	Processing []store.Ticket // the newest tickets first, pageRows at the most
+	Names      aggregates     // of Processing
 	Targets    []acts.Target
 	Settings   []Setting
 	Log        []store.OperatorAct
@@ -58,6 +59,9 @@ func (c *Console) relay(v *visit) error {
 			return err
 		}
 		if s.Processing, err = tx.Tickets(store.TicketFilter{Status: "processing", Limit: pageRows}); err != nil {
+			return err
+		}
+		if s.Names, err = nameAggregates(tx, s.Processing...); err != nil {
 			return err
 		}
 		if s.Targets, err = acts.Targets(tx, c.opt.TargetNames); err != nil {

@@ -24,7 +24,7 @@ type Receipt struct {
 // Of makes the receipt of a story that store.Tx.Story told.
 func Of(s store.Story) Receipt {
 	r := Receipt{OrderID: orderID(s), Verdict: Judge(s)}
-	r.Lines = append([]string{form, "order " + quote(r.OrderID)}, rowLines(s)...)
+	r.Lines = append([]string{form, s.Noun() + " " + quote(r.OrderID)}, rowLines(s)...)
 	r.Lines = append(r.Lines, prunedLines(s.Pruned)...)
 	if open := openLine(s); open != "" {
 		r.Lines = append(r.Lines, open)

@@ -13,9 +13,8 @@ type AddressCheck func(setting, address, insecureFlag string, plainHTTP bool) er
 // file, which outlasts the process.
 func (c RemoteConfig) CheckAddresses(check AddressCheck) error {
 	for _, t := range c.Targets {
-		flag := "--" + t.Name
-		if err := cmp.Or(check(flag+"-url", t.URL, flag+"-insecure-http", t.InsecureHTTP),
-			check(flag+"-lookup-url", t.LookupURL, flag+"-insecure-http", t.InsecureHTTP)); err != nil {
+		if err := cmp.Or(check(t.Setting("url"), t.URL, t.Setting("insecure-http"), t.InsecureHTTP),
+			check(t.Setting("lookup-url"), t.LookupURL, t.Setting("insecure-http"), t.InsecureHTTP)); err != nil {
 			return Usage(err)
 		}
 	}

@@ -46,10 +46,13 @@ func targetAddresses(targets []TargetConfig) (all []store.TargetAddress) {
 
 // refuseMissing is the error of a start that lacks the addresses of real targets.
 func refuseMissing(missing []string) error {
-	if len(missing) > 0 {
-		return Usage(translate.Errorf("this file sends its %[1]s effects out for real, and nothing may simulate them: give --%[1]s-url or its table in the settings, or make them local with `comanda targets local %[1]s --i-know`", missing[0]))
+	switch {
+	case len(missing) == 0:
+		return nil
+	case !store.MovesOrder(missing[0]):
+		return Usage(translate.Errorf("this file sends its %[1]s effects out for real, and nothing may simulate them: give their table with its url in the settings, or make them local with `comanda targets local %[1]s --i-know`", missing[0]))
 	}
-	return nil
+	return Usage(translate.Errorf("this file sends its %[1]s effects out for real, and nothing may simulate them: give --%[1]s-url or its table in the settings, or make them local with `comanda targets local %[1]s --i-know`", missing[0]))
 }
 
 // LogShop writes the shop's name into the log, where it outlives a lost file.

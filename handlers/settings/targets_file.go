@@ -87,6 +87,9 @@ func (f targetFlags) ofTable(family []config.Target, i int, lease time.Duration)
 	if f.URL == "" {
 		return c, translate.Errorf(`url is missing: write url = "https://…", the address of your shop or service`)
 	}
+	if table.Config.Verbatim && f.KeyHeader == "body" {
+		return c, errors.New(`key = "body" would change a verbatim payload: name a header for the key`)
+	}
 	var configs []target.Config
 	for _, t := range family {
 		configs = append(configs, t.Config)
@@ -123,7 +126,7 @@ func (f *targetFlags) set(table config.Target) error {
 	if table.Flags == nil {
 		return nil
 	}
-	k, err := kong.New(f, kong.Vars{"target": table.Name})
+	k, err := kong.New(f, kong.Vars{"target": table.Name, "accept": usualAccept(table.Name)})
 	if err == nil && table.Effect {
 		_, err = k.Parse(nil)
 	}

@@ -26,14 +26,14 @@ type targetFlags struct {
 	LookupGrace time.Duration `default:"60s" placeholder:"DURATION" help:"How long the target may need before a lookup shows a request, 0 to 24h."`
 	Rate        string        `default:"20/s" placeholder:"N/s" help:"The most requests to send, as N/s, N/m or N/h. 0 means no limit."`
 	Concurrency int           `default:"4" placeholder:"N" help:"How many requests are sent at the same time, 1 to 256."`
-	Accept      string        `enum:"json,any" default:"json" placeholder:"WHAT" help:"Which 2xx answers mean done: json takes a JSON object that reports no failure, and any takes every answer."`
+	Accept      string        `enum:"json,plain,any" default:"${accept}" placeholder:"WHAT" help:"Which 2xx answers mean done: json takes a JSON object that reports no failure, plain also takes text or no body, and any takes every answer."`
 	RejectCodes []string      `placeholder:"CODE" help:"The codes in a 404, 405 or 409 answer that mean a final refusal, separated by commas. For inventory the default is out_of_stock."`
 	QuoteKey    bool          `help:"Send the key in double quotes, as the IETF draft has it."`
 
 	KeyHeader    string        `default:"Idempotency-Key" placeholder:"NAME" help:"The header that carries the key."`
 	KeyForm      string        `enum:"plain,uuid" default:"plain" placeholder:"FORM" help:"The form of the key that is sent: plain, such as centro_refund_ORD-1, or uuid."`
 	SuccessWords []string      `placeholder:"WORD" help:"More states in an answer that mean done, separated by commas."`
-	On202        string        `name:"on-202" placeholder:"WHAT" help:"What a 202 answer means: done or pending. The default is pending for refunds, and done for others."`
+	On202        string        `name:"on-202" placeholder:"WHAT" help:"What a 202 answer means: done or pending. The default is pending for refunds and for an own effect with a lookup, and otherwise done."`
 	PendingFor   time.Duration `default:"72h" placeholder:"DURATION" help:"How long an effect may stay pending at the target before comanda asks you, 1s to 8760h."`
 
 	InsecureHTTP bool `name:"insecure-http" help:"Allow plain http to another machine, although others on the network can read and change it."`
@@ -55,12 +55,20 @@ type TargetSets struct {
 // is made here.
 func (f *TargetSets) AddTargets(names []string) {
 	for _, name := range names {
-		tag := fmt.Sprintf(`embed:"" prefix:"%s-" group:"%s target" set:"target=%[1]s"`, name, strings.ToUpper(name[:1])+name[1:])
+		tag := fmt.Sprintf(`embed:"" prefix:"%s-" group:"%s target" set:"target=%[1]s" set:"accept=%[3]s"`, name, strings.ToUpper(name[:1])+name[1:], usualAccept(name))
 		field := reflect.StructField{Name: "Flags", Type: reflect.TypeFor[targetFlags](), Tag: reflect.StructTag(tag)}
 		plugin := reflect.New(reflect.StructOf([]reflect.StructField{field}))
 		f.Targets = append(f.Targets, plugin.Interface())
 		f.targets = append(f.targets, namedTarget{name, plugin.Elem().Field(0).Addr().Interface().(*targetFlags)})
 	}
+}
+
+// usualAccept is the default of accept. Money and stock need an answer that says that they have moved.
+func usualAccept(target string) string {
+	if store.IsOwnEffect(target) {
+		return "plain"
+	}
+	return "json"
 }
 
 // TargetConfig is one target that has an address.
@@ -75,6 +83,7 @@ type TargetConfig struct {
 	Rate        float64 // a second; 0 is without limit
 	Concurrency int
 	AcceptAny   bool
+	AcceptPlain bool
 	RejectCodes []string
 	QuoteKey    bool
 
@@ -92,6 +101,19 @@ type TargetConfig struct {
 	InsecureHTTP bool // plain http will do for URL and LookupURL
 }
 
+// Setting names one of the target's settings as a person writes it. Only a target of the program's code has flags.
+func (t TargetConfig) Setting(key string) string {
+	switch {
+	case t.Name == store.Centre:
+		return key + " in [centre]"
+	case t.Effect:
+		return key + " in [effect." + t.Name + "]"
+	case store.Family(t.Name) != t.Name:
+		return key + " in the [[refund]] of " + strings.TrimPrefix(t.Name, "refund.")
+	}
+	return "--" + t.Name + "-" + key
+}
+
 // KeptConnections is how many idle connections are kept for the target. One that honours no keys gets none: a request
 // that fails on a reused connection may have arrived, and could not be repeated safely.
 func (t TargetConfig) KeptConnections() int {
@@ -103,10 +125,11 @@ func (t TargetConfig) KeptConnections() int {
 
 // config checks the flags. A value out of bounds is a typing error even for a target without an address.
 func (f targetFlags) config(name string, lease time.Duration, d *target.Dialect) (c TargetConfig, err error) {
-	c = TargetConfig{Name: name, Dialect: d, URL: f.URL, Timeout: f.Timeout, KeyTTL: f.KeyTTL, LookupURL: f.LookupURL, LookupGrace: f.LookupGrace,
+	followed := store.IsOwnEffect(name) && (f.LookupURL != "" || d != nil && d.At.Follow != "")
+	c = TargetConfig{Name: name, Dialect: d, AcceptPlain: f.Accept == "plain", URL: f.URL, Timeout: f.Timeout, KeyTTL: f.KeyTTL, LookupURL: f.LookupURL, LookupGrace: f.LookupGrace,
 		Concurrency: f.Concurrency, AcceptAny: f.Accept == "any", RejectCodes: f.RejectCodes, QuoteKey: f.QuoteKey, InsecureHTTP: f.InsecureHTTP,
 		KeyHeader: f.KeyHeader, UUIDKey: f.KeyForm == "uuid", SuccessWords: f.SuccessWords, PendingFor: f.PendingFor,
-		Done202: f.On202 == "done" || f.On202 == "" && store.Family(name) != store.LedgerRefund}
+		Done202: f.On202 == "done" || f.On202 == "" && store.Family(name) != store.LedgerRefund && !followed}
 	flag := func(s string) string { return "--" + name + "-" + s }
 	if c.Rate, err = parseRate(f.Rate); err != nil {
 		return c, translate.Errorf("%s %q %w", flag("rate"), f.Rate, err)

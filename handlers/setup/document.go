@@ -3,13 +3,13 @@ package setup
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/pelletier/go-toml/v2"
 
+	"comanda/handlers/config"
 	"comanda/store"
 )
 
@@ -55,9 +55,9 @@ func (d document) tables(kind string) (all []table) {
 	switch {
 	case kind == Effect:
 		named, _ := d[kind].(map[string]any)
-		for _, name := range slices.Sorted(maps.Keys(named)) {
-			t := d.table(kind, name)
-			t.name = name
+		for _, effect := range config.EffectTables(named) {
+			t := d.table(append([]string{kind}, effect.Path...)...)
+			t.name = effect.Name()
 			all = append(all, t)
 		}
 	case kind != Source && all == nil:
@@ -85,8 +85,8 @@ func item(n int) string { return "#" + strconv.Itoa(n) }
 func (d document) table(path ...string) table {
 	t := table{kind: path[0], name: path[0], path: path, values: map[string]string{}}
 	own := d[t.kind]
-	if len(path) > 1 {
-		own = child(own, path[1])
+	for _, key := range path[1:] {
+		own = child(own, key)
 	}
 	keys, _ := own.(map[string]any)
 	for key, value := range keys {
@@ -144,5 +144,11 @@ func (t table) header() string {
 	if len(t.path) > 1 && t.kind != Effect {
 		return "[[" + t.kind + "]]"
 	}
-	return "[" + strings.Join(t.path, ".") + "]"
+	keys := slices.Clone(t.path)
+	for i, key := range keys {
+		if strings.Contains(key, ".") {
+			keys[i] = strconv.Quote(key)
+		}
+	}
+	return "[" + strings.Join(keys, ".") + "]"
 }

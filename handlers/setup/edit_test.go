@@ -26,6 +26,8 @@ func TestEditKeepsTheRest(t *testing.T) {
 		"a second source":  {"[[source]]\nname = 'a'\n[[source]]\nname = 'b'\n[source.pull]\n", Source, "b", assignment{"trial", true}, "[[source]]\nname = 'a'\n[[source]]\nname = 'b'\ntrial = true\n[source.pull]\n"},
 		"an inline value":  {"[refund]\nwith = { a = '1', b = '2' }\n", "refund", "refund", assignment{"with.a", "3"}, "[refund]\nwith = { a = \"3\", b = '2' }\n"},
 		"a second gateway": {"[refund] # a\nurl = 'u'\n", "refund", "", assignment{"url", "v"}, "[[refund]] # a\nurl = 'u'\n\n[[refund]]\nurl = \"v\"\n"},
+		"a dotted effect":  {"[effect.a.b]\nurl = 'u'\n[effect.a.c]\nurl = 'v'\n", Effect, "a.b", assignment{"rate", "0"}, "[effect.a.b]\nurl = 'u'\nrate = \"0\"\n[effect.a.c]\nurl = 'v'\n"},
+		"a quoted effect":  {"[effect.'a.b']\nurl = 'u'\n", Effect, "a.b", assignment{"url", "v"}, "[effect.'a.b']\nurl = \"v\"\n"},
 		"an inline table":  {"refund = { url = 'u' }\n", "refund", "refund", assignment{"rate", "0"}, ""},
 	} {
 		d, _ := decode(c.before)

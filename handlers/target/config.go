@@ -25,8 +25,9 @@ import (
 // ticket: key, effect_key, order_id, sku, receipt, or a ref. A part in (/…) or (&…) is left out if it lacks a value.
 //
 // Ask, Refs, Send and Lookup see the ticket: its payload with key, effect_key, effect_type, order_id, at and refs, and
-// beside an amount and a currency amount_minor and amount_text. Answer and Found see {status, headers, body}, and give
-// one of store.Words, or {is, receipt, says}. All have $with, $key, $receipt, $asked, $also, $goods and $ticket, where these are known.
+// beside an amount and a currency amount_minor and amount_text. None of these replaces a member of an own effect's payload.
+// Answer and Found see {status, headers, body}, and give one of store.Words, or {is, receipt, says}.
+// All have $with, $key, $aggregate_id, $receipt, $asked, $also, $goods and $ticket, where these are known.
 type Config struct {
 	Name   string `toml:"name"`   // tells several [[refund]] apart; the preset's name unless given
 	Preset string `toml:"preset"` // with its version, once it is merged
@@ -45,6 +46,7 @@ type Config struct {
 	Encode     string            `toml:"encode"` // json unless given, or form
 	Headers    map[string]string `toml:"headers"`
 	MinorUnits string            `toml:"minor-units"`
+	Verbatim   bool              `toml:"verbatim"` // the body is the payload, byte for byte
 
 	WrittenFor string `toml:"written-for"` // the version of the vendor's API that addresses or headers name
 	APIVersion string `toml:"api-version"` // another version, which is sent in its place
@@ -104,6 +106,9 @@ func (c Config) Check() (all []Problem) {
 	oneOf("token-auth", c.TokenAuth, "form", "basic")
 	if c.Encode == "form" && c.Send == "" {
 		add("encode", "a form needs send, which gives its fields")
+	}
+	if c.Verbatim && c.Send != "" {
+		add("verbatim", "verbatim sends the payload as it is, and send makes another body: leave one of them out")
 	}
 	if c.ListURL+c.List != "" && c.Listed == "" {
 		add("list-url", "a list of refunds needs listed, which reads its answer")

@@ -49,7 +49,7 @@ func (c Config) compile() (map[string]*mapping.Formula, []Problem) {
 	for _, f := range [][2]string{{"ask", c.Ask}, {"refs", c.Refs}, {"send", c.Send}, {"amend", c.Amend}, {"restocks", c.Restocks}, {"answer", c.Answer}, {"lookup", c.Lookup}, {"found", c.Found}, {"test", c.Test},
 		{"list", c.List}, {"listed", c.Listed}, {"paths", c.Paths}} {
 		var err error
-		if formulas[f[0]], err = mapping.NewFormula(f[0], f[1], "$with", "$key", "$receipt", "$asked", "$ticket", "$also", "$goods"); err != nil {
+		if formulas[f[0]], err = mapping.NewFormula(f[0], f[1], "$with", "$key", "$receipt", "$asked", "$ticket", "$also", "$goods", "$aggregate_id"); err != nil {
 			faults = append(faults, problem(f[0], err))
 		}
 	}
@@ -61,7 +61,7 @@ func (d *Dialect) run(formula string, input any, t ticket) (any, error) {
 	if t.Receipt != "" {
 		receipt = t.Receipt
 	}
-	return d.formulas[formula].Run(input, d.with, t.Key, receipt, t.asked, t.fields, t.also, t.goods)
+	return d.formulas[formula].Run(input, d.with, t.Key, receipt, t.asked, t.fields, t.also, t.goods, t.OrderID)
 }
 
 // Cause explains an answer whose status misleads, or returns "".
@@ -192,7 +192,10 @@ func (d *Dialect) LetterAfter(o store.Outgoing, asked, also []byte) (l store.Let
 		return l, err
 	}
 	l = store.Letter{Method: strings.ToUpper(d.Config.Method), Header: d.headers(), Mapped: d.Config.Send != "", Own: placeholder.MatchString(d.At.Send)}
-	if l.URL, err = fill(d.version.Address(d.At.Send), t.values()); err != nil || !l.Mapped {
+	if l.URL, err = fill(d.version.Address(d.At.Send), t.values()); d.Config.Verbatim {
+		l.Body, l.Mapped = []byte(o.Payload), true
+	}
+	if err != nil || d.Config.Send == "" {
 		return l, err
 	}
 	body, err := d.body(t)

@@ -32,20 +32,32 @@ func (t ticket) movesGoods() bool {
 
 func (d *Dialect) ticket(o store.Outgoing) (ticket, error) {
 	payload, _ := mapping.Decode([]byte(o.Payload))
-	fields, isObject := payload.(map[string]any)
-	if !isObject {
+	given, isObject := payload.(map[string]any)
+	if !isObject && !d.Config.Verbatim {
 		return ticket{}, errors.New("its payload is no JSON object")
 	}
+	fields := map[string]any{}
+	maps.Copy(fields, given)
 	t := ticket{Outgoing: o, fields: fields, refs: o.Refs()}
 	goods, _ := mapping.Decode([]byte(o.Goods)) // other tickets have none
 	t.goods, _ = goods.(map[string]any)
 	fields["key"], fields["effect_key"], fields["effect_type"], fields["order_id"] = o.Key, o.EffectKey, o.LedgerType, o.OrderID
-	fields["at"], fields["refs"] = time.UnixMilli(o.CreatedAt).UTC().Format(time.RFC3339), object(t.refs)
+	fields["at"], fields["refs"] = t.at(), object(t.refs)
 	if err := d.addAmounts(fields); err != nil && d.Config.Send != "" && store.TargetOf(o.LedgerType) == store.LedgerRefund {
 		return t, err // a refund without an amount is a refund of everything at most gateways
 	}
+	if store.IsOwnEffect(o.LedgerType) {
+		maps.Copy(fields, given)
+		if own, isObject := given["refs"].(map[string]any); isObject { // the order's refs stay below them
+			refs := object(t.refs)
+			maps.Copy(refs, own)
+			fields["refs"] = refs
+		}
+	}
 	return t, nil
 }
+
+func (t ticket) at() string { return time.UnixMilli(t.CreatedAt).UTC().Format(time.RFC3339) }
 
 var decimal = regexp.MustCompile(`^([0-9]{1,30})(?:\.([0-9]+))?$`)
 
@@ -94,10 +106,7 @@ func (d *Dialect) addAsked(t *ticket, asked []byte) (err error) {
 // values are those of a ticket's placeholders.
 func (t ticket) values() map[string]string {
 	all := maps.Clone(t.refs)
-	all["receipt"] = t.Receipt
-	for _, name := range []string{"key", "effect_key", "order_id", "sku", "at"} {
-		all[name] = text(t.fields[name])
-	}
+	maps.Copy(all, map[string]string{"receipt": t.Receipt, "key": t.Key, "effect_key": t.EffectKey, "order_id": t.OrderID, "at": t.at(), "sku": text(t.fields["sku"])})
 	return all
 }
 

@@ -88,8 +88,12 @@ func (w *Watchdog) Troubles() (wrong, warnings []Trouble) {
 			warnings = append(warnings, Trouble{store.Condition{Cause: "relay panicked", Detail: again}, false})
 		}
 		for _, name := range w.Loop.Unaddressed() {
+			setting := "that target's table in its settings"
+			if store.MovesOrder(name) {
+				setting = fmt.Sprintf("--%s-url", name)
+			}
 			warnings = append(warnings, Trouble{store.Condition{Cause: "target " + name + " without address",
-				Detail: fmt.Sprintf("tickets wait for the target %s, which this file sends to for real, and this process has no address for it: start it with --%s-url", name, name)}, false})
+				Detail: fmt.Sprintf("tickets wait for the target %s, which this file sends to for real, and this process has no address for it: start it with %s", name, setting)}, false})
 		}
 	}
 	if w.Rail != nil {

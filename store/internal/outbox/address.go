@@ -30,13 +30,7 @@ var (
 	pathInText = regexp.MustCompile(`(https?://[^\s/?"<>]+|\B)(/[^\s?"<>()]*[^\s?"<>()'.,:;])`)
 	// Words, versions, dates and placeholders, as the paths of vendors' APIs have them.
 	plainSegment = regexp.MustCompile(`^(|[a-z]{1,15}([-_.][a-z]{1,15})*|v?\d{1,3}(\.\d)?|\d{4}(-\d\d){1,2}|(\{|%7B)[\w.]+(\}|%7D)(\.json)?)$`)
-
-	// The targets that may be a vendor's API, and the types of their tickets.
-	vendorsEffects = []string{LedgerRefund, LedgerInventory, LedgerRelease, Centre, TicketIssueRefund, TicketPartRefund, TicketInventorySync, TicketInventoryRelease}
 )
-
-// IsOwnEffect reports whether a target's name or a ticket's type is that of an effect that a shop has added.
-func IsOwnEffect(effect string) bool { return !slices.Contains(vendorsEffects, Family(effect)) }
 
 // shortestSecret is how long a segment of a path must be to be looked for on its own. Shorter ones would blank out numbers.
 const shortestSecret = 8

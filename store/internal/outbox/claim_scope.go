@@ -52,6 +52,8 @@ func (tx *Tx) typesInScope(r ClaimRequest, c *Claim) ([]string, error) {
 	var kinds []string
 	for _, kind := range pending {
 		switch target := targets[cmp.Or(r.TargetOf[kind], kind)]; { // an effect of the settings has its type's name
+		case r.TargetOf[kind] == "" && kind != Centre && !IsOwnEffect(kind): // it only has a target's name, and goes to review
+			kinds = append(kinds, kind)
 		case target.Real():
 			c.Elsewhere = append(c.Elsewhere, target.Name)
 		case target.Paused == nil:

@@ -12,8 +12,10 @@ import (
 
 // Family is the target whose tickets a target takes: refund for refund.stripe, and any other name itself.
 func Family(target string) string {
-	family, _, _ := strings.Cut(target, ".")
-	return family
+	if strings.HasPrefix(target, LedgerRefund+".") {
+		return LedgerRefund
+	}
+	return target
 }
 
 const targetRemoved = "target removed"

@@ -1,6 +1,10 @@
 package outbox
 
-import "strings"
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
 
 // The effect types of tickets, and the ledger's names for them.
 const (
@@ -17,6 +21,24 @@ const (
 	TicketPartRefund = "part_refund"
 	LedgerPartRefund = "part_refund"
 )
+
+// builtIn are the targets that come with comanda, and the types of their tickets.
+var builtIn = []string{LedgerRefund, LedgerInventory, LedgerRelease, Centre, TicketIssueRefund, TicketPartRefund, TicketInventorySync, TicketInventoryRelease}
+
+// IsOwnEffect reports whether a target's name or a ticket's type is that of an effect that an application has added.
+func IsOwnEffect(effect string) bool { return !slices.Contains(builtIn, Family(effect)) }
+
+// MovesOrder reports whether a ticket's type or a name in the ledger is that of a refund or of stock. Only then is the
+// aggregate sure to be an order.
+func MovesOrder(effect string) bool { return effect != Centre && slices.Contains(builtIn, effect) }
+
+// CheckEffectName refuses the name of an own effect that begins with a built-in one and a dot, as a gateway's name does.
+func CheckEffectName(name string) error {
+	if prefix, _, dotted := strings.Cut(name, "."); dotted && slices.Contains(builtIn, prefix) {
+		return fmt.Errorf("an effect can't be called %.50q: names that begin with %q are comanda's own, so put a word in front, such as app.%s", name, prefix+".", prefix)
+	}
+	return nil
+}
 
 // IsRefund reports whether tickets of a type give money back.
 func IsRefund(ticketType string) bool {

@@ -48,6 +48,9 @@ func (tx *Tx) forgetTicket(t outbox.Ticket) error {
 	var members map[string]json.RawMessage
 	_ = json.Unmarshal([]byte(t.Payload), &members) // sqlForgetTicket empties what is no JSON
 	had := len(members)
+	if members == nil && json.Valid([]byte(t.Payload)) { // an array or a text, of which nothing is known
+		members, had = map[string]json.RawMessage{}, 1
+	}
 	maps.DeleteFunc(members, func(name string, _ json.RawMessage) bool {
 		return personalMember.MatchString(name) || outbox.IsOwnEffect(t.EffectType) && !slices.Contains(knownMembers, name)
 	})

@@ -19,7 +19,7 @@ func (tx *Tx) AddTicket(n outbox.NewTicket, who string) (t outbox.Ticket, added 
 	if n.EffectType == outbox.Centre {
 		return t, false, ErrReport
 	}
-	if err := tx.refuseForwarded(n.OrderID); err != nil {
+	if err := cmp.Or(outbox.CheckEffectName(n.EffectType), tx.refuseForwarded(n.OrderID)); err != nil {
 		return t, false, err
 	}
 	if sold, err := tx.soldAtTill(n.OrderID); err != nil || sold && outbox.IsRefund(n.EffectType) {

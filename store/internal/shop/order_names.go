@@ -1,9 +1,11 @@
 package shop
 
 import (
+	"slices"
 	"strings"
 
 	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
 )
 
 // foldNumber is the form in which orders' numbers are compared: "#W-12" is "w-12".
@@ -45,6 +47,25 @@ func (tx *Tx) OrderNames(orderIDs ...string) (map[string]OrderName, error) {
 		return err
 	})
 	return names, err
+}
+
+// By the primary keys.
+const sqlKnownOrders = `SELECT k.value FROM json_each($1, '$') AS k
+	WHERE EXISTS (SELECT 1 FROM orders WHERE order_id = k.value) OR EXISTS (SELECT 1 FROM sales WHERE order_id = k.value)`
+
+// OfOrders tells by their ids which tickets belong to an order: a refund, a movement of stock, and any ticket whose
+// aggregate is an order of this shop. An application's tickets may belong to anything, such as a user.
+func (tx *Tx) OfOrders(tickets ...outbox.Ticket) (map[int64]bool, error) {
+	ids := make([]string, len(tickets))
+	for i, t := range tickets {
+		ids[i] = t.AggregateID
+	}
+	known, err := engine.Collect(tx.sql, sqlKnownOrders, []any{textList(ids)}, engine.ScanText)
+	of := make(map[int64]bool, len(tickets))
+	for _, t := range tickets {
+		of[t.ID] = outbox.MovesOrder(t.EffectType) || slices.Contains(known, t.AggregateID)
+	}
+	return of, err
 }
 
 // nameEach hands each row the name of its order.

@@ -28,7 +28,11 @@ type OpenTicket struct {
 	Outside bool // others than comanda have told of a refund of its order
 
 	stopped bool
+	decided bool // its aggregate is a decided order
 }
+
+// OfOrder reports whether the ticket belongs to an order, and not to another aggregate of an application.
+func (t OpenTicket) OfOrder() bool { return t.decided || !outbox.IsOwnEffect(t.EffectType) }
 
 // Stopped reports whether the order's book keeps the ticket from leaving, so that its effect may not be owed.
 func (t OpenTicket) Stopped() bool { return t.stopped }
@@ -37,7 +41,7 @@ func (t OpenTicket) Stopped() bool { return t.stopped }
 const MostOpen = 1000
 
 const (
-	openColumns = `id, status, effect_type, aggregate_id, coalesce(o.customer_id, ''), coalesce(payload, ''), created_at, coalesce(o.compensating, 0), ` + outbox.FrozenFor + `, `
+	openColumns = `id, status, effect_type, aggregate_id, coalesce(o.customer_id, ''), coalesce(payload, ''), created_at, coalesce(o.compensating, 0), o.order_id IS NOT NULL, ` + outbox.FrozenFor + `, `
 	openRows    = ` FROM outbox LEFT JOIN orders AS o ON o.order_id = aggregate_id WHERE `
 	isAsked     = `EXISTS (SELECT 1 FROM questions WHERE order_id = aggregate_id)`
 
@@ -121,7 +125,7 @@ func (tx *Tx) appendOpen(all []OpenTicket, text string, args ...any) ([]OpenTick
 	some, err := engine.Collect(tx.sql, text, append([]any{MostOpen + 1}, args...), func(scan func(...any) error, t *OpenTicket) error {
 		var compensating int64
 		var address string
-		err := scan(&t.ID, &t.Status, &t.EffectType, &t.OrderID, &t.Customer, &t.Payload, &t.CreatedAt, &compensating, &address, &t.Detail, &t.InDoubt, &t.Happened, &t.Asked, &t.Outside)
+		err := scan(&t.ID, &t.Status, &t.EffectType, &t.OrderID, &t.Customer, &t.Payload, &t.CreatedAt, &compensating, &t.decided, &address, &t.Detail, &t.InDoubt, &t.Happened, &t.Asked, &t.Outside)
 		t.Detail = outbox.Veil(t.EffectType, address, t.Detail)
 		t.TakenBack = compensating == 1 && t.EffectType == outbox.TicketInventorySync
 		return err

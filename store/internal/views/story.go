@@ -45,6 +45,17 @@ type Story struct {
 	OnServer bool `json:"-"` // the story was read from PostgreSQL
 }
 
+// Noun is "order", or "aggregate" for a story that has nothing but tickets of an application's own effects.
+func (s Story) Noun() string {
+	if s.Order != nil || s.Sale != nil || len(s.Events)+len(s.Told) > 0 ||
+		slices.ContainsFunc(s.Tickets, func(t outbox.Ticket) bool { return outbox.MovesOrder(t.EffectType) }) ||
+		slices.ContainsFunc(s.Ledger, func(l outbox.LedgerRow) bool { return outbox.MovesOrder(l.EffectType) }) ||
+		slices.ContainsFunc(s.Effects, func(e outbox.EffectRow) bool { return outbox.MovesOrder(e.EffectType) }) {
+		return "order"
+	}
+	return "aggregate"
+}
+
 // HexLiteral writes a text as its bytes, in the SQL of the story's database.
 func (s Story) HexLiteral(text string) string {
 	if s.OnServer {

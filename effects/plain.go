@@ -1,0 +1,100 @@
+package effects
+
+import (
+	"bytes"
+	"net/http"
+	"slices"
+	"strings"
+
+	"comanda/store"
+)
+
+// The plain reading is that of an application's own service, which says by its status that the work is done. A gateway or a
+// warehouse must say so in a JSON object.
+
+// plainWords are the further words of success in the plain reading.
+var plainWords = strings.Fields(`sent delivered 204`)
+
+// statement reads an answer with the target's words.
+func (t *Target) statement(a *answer) statement {
+	if !t.conf.AcceptPlain {
+		return a.statement(t.conf.SuccessWords)
+	}
+	s := a.statement(slices.Concat(t.conf.SuccessWords, plainWords))
+	if a.saysOneOf(t.conf.SuccessWords) {
+		s.state, s.taught = stateDone, true
+	}
+	return s
+}
+
+// saysOneOf reports whether an answer's own state, at its top, is one of some words, with no error beside it.
+func (a *answer) saysOneOf(words []string) bool {
+	says := isAmong(bare(a.loneWord()), words)
+	for name, value := range a.object {
+		var s statement
+		if s.readMember(member{name, fold(name), value}, words); s.state == stateError {
+			return false
+		}
+		says = says || (likeState.MatchString(bare(name)) || slices.Contains(stateNames, bare(name))) && isAmong(bare(scalar(value)), words)
+	}
+	return says
+}
+
+// loneWord is a body of one word, with or without quotes; "" for any other.
+func (a *answer) loneWord() string {
+	if word := bytes.Trim(a.body, "\" \t\r\n"); oneWord.Match(word) {
+		return string(word)
+	}
+	return ""
+}
+
+// isPage reports whether the body is HTML. Its Content-Type alone does not tell: Express, Flask and PHP call "ok" text/html.
+func (a *answer) isPage() bool {
+	body := bytes.TrimSpace(a.body)
+	return bytes.HasPrefix(body, []byte("<")) && strings.Contains(a.header.Get("Content-Type")+http.DetectContentType(body), "html")
+}
+
+// doubt says why a whole 2xx that names no state may not be a success, or returns "". Such an answer would come again, so the
+// request is not repeated.
+func (a *answer) doubt() string {
+	switch {
+	case a.tooLong:
+		return "it is too long to be read"
+	case a.isPage():
+		return "it is a web page, which may come from a login or a proxy"
+	case a.object == nil && bytes.HasPrefix(bytes.TrimSpace(a.body), []byte("{")):
+		return "its JSON can't be read for certain"
+	case stateOf(bare(a.loneWord()), nil) >= stateError:
+		return "it says " + clean(a.hide(a.loneWord()), 30)
+	}
+	return ""
+}
+
+// weighPlain classifies a 2xx that names no failure.
+func (t *Target) weighPlain(a *answer, s statement) (_ store.Evidence, but string) {
+	switch {
+	case s.taught:
+	case a.doubt() != "":
+		return store.Doubtful, a.doubt() + `: ask the target and resolve it; if it means success, give "any" to ` + t.setting("accept")
+	case s.state == stateStrange:
+		return store.Doubtful, s.because + t.strangeWord()
+	case s.state == statePending, s.state == stateReceived && !t.conf.Done202:
+		return store.Accepted, s.because + t.ifSuccess()
+	case a.status == http.StatusAccepted && !t.conf.Done202:
+		return store.Accepted, ""
+	}
+	return store.Happened, ""
+}
+
+// tellPlain interprets the answer to a lookup that is no JSON. A 2xx without a word may mean "found" or "nothing found".
+func (t *Target) tellPlain(a *answer, f store.Finding) store.Finding {
+	switch is := stateOf(bare(a.loneWord()), slices.Concat(t.conf.SuccessWords, plainWords)); {
+	case a.status == http.StatusNotFound:
+		f.Knowledge = store.Absent
+	case is == stateDone && !isAmong(bare(a.loneWord()), envelopeWords):
+		f.Knowledge = store.Found
+	case is == stateReceived, is == statePending, a.status == http.StatusAccepted:
+		f.Knowledge = store.FoundPending
+	}
+	return f
+}

@@ -1,0 +1,83 @@
+package config
+
+import (
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"comanda/store"
+)
+
+// EffectTable is one table below [effect].
+type EffectTable struct {
+	Path  []string // its keys below effect: one for [effect."user.created"], and two for [effect.user.created]
+	Value any
+}
+
+// Name is the effect's name, which both spellings share.
+func (t EffectTable) Name() string { return strings.Join(t.Path, ".") }
+
+// EffectTables lists the effects in the decoded table [effect]. A table that holds nothing but tables is a part of their names.
+func EffectTables(tables map[string]any, under ...string) (all []EffectTable) {
+	for _, key := range slices.Sorted(maps.Keys(tables)) {
+		path := append(slices.Clone(under), key)
+		inner, _ := tables[key].(map[string]any)
+		if len(inner) > 0 && !slices.ContainsFunc(slices.Collect(maps.Values(inner)), isValue) {
+			all = append(all, EffectTables(inner, path...)...)
+		} else {
+			all = append(all, EffectTable{path, tables[key]})
+		}
+	}
+	return all
+}
+
+func isValue(v any) bool {
+	_, isTable := v.(map[string]any)
+	return !isTable
+}
+
+var effectName = regexp.MustCompile(`^[a-z][a-z0-9_-]*(\.[a-z0-9_-]+)*$`)
+
+// longestEffectName is in bytes.
+const longestEffectName = 64
+
+// graphNames are the graph's names of the built-in nodes.
+var graphNames = strings.Fields(`part-refund issue-refund inventory-sync inventory-release order-triage check-credit outbox outbox-relay`)
+
+// effects reads the tables [effect.NAME].
+func (d *decoder) effects(value any, flags []Flag, f *File) {
+	tables, ok := value.(map[string]any)
+	if !ok {
+		d.problems.add(d.keyLines.line("effect"), "write each effect as a table with its name, such as [effect.receipt]")
+	}
+	seen := map[string]bool{}
+	for _, table := range EffectTables(tables) {
+		name, path := table.Name(), at("effect", table.Path...)
+		d.refuseInner(name, path, table.Value)
+		t := d.target(path, "effect", Target{Name: name, Effect: true, Flags: map[string]Setting{}}, table.Value, flags, f)
+		switch err := store.CheckEffectName(name); {
+		case err != nil:
+			d.problems.add(t.Line, "%s", err)
+		case !effectName.MatchString(name) || len(name) > longestEffectName || isTarget(name, flags) || !store.IsOwnEffect(name) || slices.Contains(graphNames, name):
+			d.problems.add(t.Line, "an effect can't be called %.50q: take a name in lower case, of at most 64 letters, digits, dots, - and _, that no built-in one has", name)
+		case seen[name]:
+			d.problems.add(t.Line, "the effect %s has two tables, with and without quotes: leave one of them out", name)
+		default:
+			seen[name], f.Targets = true, append(f.Targets, t)
+		}
+	}
+}
+
+// refuseInner takes out of an effect's table those that were meant as other effects, and says how to write them.
+func (d *decoder) refuseInner(name, path string, value any) {
+	table, _ := value.(map[string]any)
+	maps.DeleteFunc(table, func(key string, v any) bool {
+		inner, _ := v.(map[string]any)
+		meant := inner["url"] != nil && !slices.Contains([]string{"lookup", "with", "headers"}, key)
+		if meant {
+			d.problems.add(d.keyLines.line(at(path, key)), "beside the effect %s, this one needs quotes: write [effect.%q]", name, name+"."+key)
+		}
+		return meant
+	})
+}
