@@ -46,7 +46,7 @@ func (r *Runner) drain(ctx context.Context, beat func()) error {
 // passIfEmpty is the pass over an empty rail, in one transaction that seldom writes. A fault of single rows is left to
 // the whole pass.
 func (r *Runner) passIfEmpty(ctx context.Context) (empty bool, err error) {
-	err = r.opt.DB.Update(ctx, func(tx *store.Tx) (err error) {
+	err = r.opt.DB.UpdateDraft(ctx, nil, func(tx *store.Tx) (err error) {
 		empty, err = tx.PassIfEmpty(r.opt.Holder.ID)
 		return err
 	})
@@ -107,8 +107,9 @@ func (r *Runner) runLocal(ctx context.Context, goOnFor time.Duration) (Tally, er
 
 // mayGoOn reports whether the next claim may share the transaction that settles b: the batch was full, succeeded
 // within its lease, and no other pass waits. With batches of one, each step keeps a commit of its own to be watched.
+// So it does where both go as drafts, since a draft's claim would not see what its settling has made due.
 func (r *Runner) mayGoOn(ctx context.Context, b *batch) bool {
-	full := r.opt.Batch > 1 && len(b.results) == r.opt.Batch
+	full := r.opt.Batch > 1 && !r.opt.DB.Drafts() && len(b.results) == r.opt.Batch
 	failed := slices.ContainsFunc(b.results, func(res result) bool { return !res.succeeded() })
 	return full && !failed && b.claim.Left() > 0 && ctx.Err() == nil && r.waiters.Load() == 0
 }

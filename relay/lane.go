@@ -167,7 +167,7 @@ func (l *lane) start(ctx context.Context, claim store.Claim, sum *tallies, runni
 // poll reports whether a claim would find a ticket. It only reads.
 func (l *lane) poll(ctx context.Context, scope store.Scope) (due bool, err error) {
 	var outlook store.Outlook
-	err = l.r.opt.DB.View(ctx, func(tx *store.Tx) (err error) {
+	err = l.r.opt.DB.ViewDraft(ctx, func(tx *store.Tx) (err error) {
 		outlook, err = tx.Outlook(scope, l.r.targetOf)
 		return err
 	})

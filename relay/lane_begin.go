@@ -15,6 +15,7 @@ var errNothingSent = errors.New("nothing was sent")
 // writes the attempt's row, which is on disk when planAndBegin returns nil.
 func (l *lane) planAndBegin(ctx context.Context, j *job) (next step, past store.Past, begun store.Begun, err error) {
 	mayBegin := ctx.Err() == nil
+	var through int64
 	begun, err = l.commitBegin(j, func(tx *store.Tx) (none store.Begun, err error) {
 		if past, err = tx.Past(j.ticket, l.remote.Name, l.remote.Address); err != nil {
 			return none, err
@@ -25,13 +26,16 @@ func (l *lane) planAndBegin(ctx context.Context, j *job) (next step, past store.
 			next.do = stepRelease
 		}
 		if next.do == stepSend {
-			next, err = l.atTheGate(tx, j, past)
+			next, err = l.atTheGate(tx, j, past, &through)
 		}
 		if err != nil || next.do != stepSend {
 			return none, err
 		}
 		return tx.BeginAttempt(l.attempt(j, "send"))
 	})
+	if err == nil && next.do == stepWait {
+		j.wait.through = through
+	}
 	return next, past, begun, err
 }
 

@@ -3,7 +3,8 @@ package relay
 import "comanda/store"
 
 // atTheGate is the step for a ticket that is ready to be sent. It runs in the transaction that begins the send.
-func (l *lane) atTheGate(tx *store.Tx, j *job, past store.Past) (step, error) {
+// through is set to that of the refund's wait.
+func (l *lane) atTheGate(tx *store.Tx, j *job, past store.Past, through *int64) (step, error) {
 	switch why, err := shopOf(tx).Gate(j.ticket); {
 	case err != nil:
 		return step{}, err
@@ -16,17 +17,17 @@ func (l *lane) atTheGate(tx *store.Tx, j *job, past store.Past) (step, error) {
 	case !store.IsRefund(j.ticket.EffectType):
 		return step{stepSend, ""}, nil
 	}
-	return l.refundMayGo(tx, j, past)
+	return l.refundMayGo(tx, j, past, through)
 }
 
 // refundMayGo is the step for a refund that the gate lets through.
-func (l *lane) refundMayGo(tx *store.Tx, j *job, past store.Past) (step, error) {
+func (l *lane) refundMayGo(tx *store.Tx, j *job, past store.Past, through *int64) (step, error) {
 	send := step{stepSend, ""}
 	switch w, err := shopOf(tx).WantLists(l.waiter(j, past)); {
 	case err != nil:
 		return step{}, err
 	case w.Why != "":
-		j.wait.through = w.Through
+		*through = w.Through
 		return step{stepWait, w.Why}, nil
 	case w.HasOrder && l.remote.readsFirst(send, past) && !j.listed: // another step was planned a moment ago
 		return step{stepRelease, ""}, nil

@@ -111,7 +111,7 @@ func (l *lane) load(j *job) error {
 		}
 		return err
 	}
-	if err := l.r.opt.DB.View(context.Background(), read); err != nil {
+	if err := l.r.opt.DB.ViewDraft(context.Background(), read); err != nil {
 		return err
 	}
 	j.restored = epoch.Number > 0

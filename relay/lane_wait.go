@@ -76,7 +76,7 @@ func (l *lane) lookAhead(ctx context.Context, j *job) (reads bool, why string, e
 	giveUp := time.Now().Add(min(lingerFor, j.claim.Left()-2*l.remote.Timeout))
 	for {
 		var w store.Wait
-		err = l.r.opt.DB.View(context.Background(), func(tx *store.Tx) error {
+		err = l.r.opt.DB.ViewDraft(context.Background(), func(tx *store.Tx) error {
 			past, err := tx.Past(j.ticket, l.remote.Name, l.remote.Address)
 			if err != nil {
 				return err

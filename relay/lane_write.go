@@ -35,7 +35,7 @@ var errOutlived = errors.New("the database has failed over since the claim, so n
 // to another order's ticket. The job then only gives its claim back, and the epoch has the ticket looked up.
 func (l *lane) update(j *job, fn func(*store.Tx) error) error {
 	var outlived bool
-	err := l.r.opt.DB.Update(context.Background(), func(tx *store.Tx) error {
+	err := l.r.opt.DB.UpdateDraft(context.Background(), []string{j.ticket.AggregateID}, func(tx *store.Tx) error {
 		if outlived = tx.Outlived(j.claim); !outlived {
 			return fn(tx)
 		}

@@ -13,7 +13,7 @@ const ListenEvery = 75 * time.Millisecond
 
 // localDue says whether a claim of local effects would find a ticket.
 func (r *Runner) localDue(ctx context.Context) (due bool) {
-	err := r.opt.DB.View(ctx, func(tx *store.Tx) error {
+	err := r.opt.DB.ViewDraft(ctx, func(tx *store.Tx) error {
 		outlook, err := tx.Outlook(store.LocalEffects(), r.targetOf)
 		due = outlook.Due
 		return err

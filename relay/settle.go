@@ -59,7 +59,7 @@ func (r *Runner) settleSome(b *batch, results []result) error {
 	giveUp := time.Now().Add(settleFor)
 	for {
 		var settled []settlement
-		err := r.opt.DB.Update(context.Background(), func(tx *store.Tx) (err error) {
+		err := r.opt.DB.UpdateDraft(context.Background(), nil, func(tx *store.Tx) (err error) {
 			settled, err = r.write(tx, b, results)
 			return err
 		})

@@ -101,10 +101,27 @@ func (db *DB) Accept(ctx context.Context, fn func(*Tx) error) error {
 	return db.outboxDB.Accept(ctx, withLayers(fn))
 }
 
-// AcceptOrder is Accept for the decision on one event. On a server, fn's statements go out together with those of other
-// orders, so it calls Tx.Alone before it reads anything that another order may change, such as a balance.
+// AcceptOrder is Accept.
+//
+// Deprecated: use Accept, or AcceptDraft.
 func (db *DB) AcceptOrder(ctx context.Context, eventID, orderID string, fn func(*Tx) error) error {
-	return db.outboxDB.AcceptOrder(ctx, eventID, orderID, withLayers(fn))
+	return db.Accept(ctx, fn)
+}
+
+// UpdateDraft is Update for a frequent transaction, which then holds a server's write lock across no round trip. fn is
+// also run with guessed results: [engine.DB.UpdateDraft] says what it must bear.
+func (db *DB) UpdateDraft(ctx context.Context, keys []string, fn func(*Tx) error) error {
+	return db.outboxDB.UpdateDraft(ctx, keys, withLayers(fn))
+}
+
+// AcceptDraft is Accept as UpdateDraft is Update.
+func (db *DB) AcceptDraft(ctx context.Context, keys []string, fn func(*Tx) error) error {
+	return db.outboxDB.AcceptDraft(ctx, keys, withLayers(fn))
+}
+
+// ViewDraft is View as UpdateDraft is Update.
+func (db *DB) ViewDraft(ctx context.Context, fn func(*Tx) error) error {
+	return db.outboxDB.ViewDraft(ctx, withLayers(fn))
 }
 
 // View runs fn on one snapshot of the file, for 5 s at most. [engine.DB.View] lists the errors.

@@ -15,6 +15,7 @@ type (
 	WALFile     = engine.WALFile
 	WriterState = engine.WriterState
 	Doing       = engine.Doing
+	DraftCounts = engine.DraftCounts
 )
 
 // The constants of the engine that other packages need.

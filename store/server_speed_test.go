@@ -17,7 +17,7 @@ func inOneGroup(t *testing.T, db *DB, n int, id func(int) string, decide func(tx
 	db.BetweenWrites(func() {
 		for i := range n {
 			all.Go(func() {
-				errs[i] = db.AcceptOrder(t.Context(), "E"+id(i), id(i), func(tx *Tx) error { return decide(tx, id(i)) })
+				errs[i] = db.AcceptDraft(t.Context(), []string{id(i)}, func(tx *Tx) error { return decide(tx, id(i)) })
 			})
 		}
 		filetest.WaitFor(t, "the queue", func() bool { return db.Queued() == n })
@@ -40,23 +40,17 @@ func decideOnce(tx *Tx, id string) error {
 
 func TestOrdersInStep(t *testing.T) {
 	db, _ := openOnServer(t)
-	t.Run("copies wait for the next step of the same commit", func(t *testing.T) {
-		var open, most int
+	t.Run("copies wait for the next commit", func(t *testing.T) {
 		commits := db.Commits()
-		noError(t, errors.Join(inOneGroup(t, db, 40, func(i int) string { return strconv.Itoa(i % 20) }, func(tx *Tx, id string) error {
-			open++
-			defer func() { most, open = max(most, open), open-1 }()
-			return decideOnce(tx, id)
-		})...))
-		if commits = db.Commits() - commits; most != 20 || commits != 1 {
-			t.Errorf("%d in step, %d commits", most, commits)
+		noError(t, errors.Join(inOneGroup(t, db, 40, func(i int) string { return strconv.Itoa(i % 20) }, decideOnce)...))
+		if c := db.DraftCounts(); db.Commits() != commits+1 || c != (DraftCounts{Committed: 40}) {
+			t.Errorf("%d commits, %+v", db.Commits()-commits, c)
 		}
 		wantNumber(t, db, 60, `SELECT count(*) FROM (SELECT seq FROM events UNION SELECT seq FROM orders UNION SELECT seq FROM outbox) AS taken`)
 		wantNumber(t, db, 0, `SELECT count(*) FROM orders AS a, orders AS b WHERE a.rowid < b.rowid AND a.seq > b.seq`)
 	})
-	t.Run("alone no update is lost", func(t *testing.T) {
+	t.Run("no update is lost, even without a key", func(t *testing.T) {
 		noError(t, errors.Join(inOneGroup(t, db, 10, strconv.Itoa, func(tx *Tx, _ string) error {
-			tx.Alone()
 			var n int64
 			_, _ = tx.find(`SELECT touched FROM relay_state WHERE id = $1`, []any{1}, &n)
 			_, err := tx.exec(`UPDATE relay_state SET touched = $1`, n+1)

@@ -70,7 +70,7 @@ func (b *Inbox) Keep(ctx context.Context, s *Source, h http.Header, body []byte)
 		return false, err
 	}
 	d := store.Delivery{Source: s.Name, CameBy: store.ByWebhook, Headers: headers, Body: body, Digest: digestOf(headers, body)}
-	err = b.director.DB.Accept(ctx, func(tx *store.Tx) (err error) {
+	err = b.director.DB.AcceptDraft(ctx, []string{string(d.Digest)}, func(tx *store.Tx) (err error) {
 		fresh, err = tx.KeepDelivery(d)
 		return err
 	})

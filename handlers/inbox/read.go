@@ -135,7 +135,7 @@ func (b *Inbox) settleFirst(ctx context.Context, readings []reading) (paid []rea
 		}
 	}
 	err = each(others, func(r reading) error {
-		err := b.director.DB.Update(ctx, r.settle)
+		err := b.director.DB.UpdateDraft(ctx, []string{r.result.OrderID}, r.settle)
 		if err == nil && errors.Is(r.err, errDeadly) {
 			b.deaths.release(r.delivery)
 			b.log.Error("a message that has ended the server twice is set aside", "source", r.source.Name, "delivery", r.delivery.ID)

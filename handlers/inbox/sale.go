@@ -48,7 +48,7 @@ func (b *Inbox) decideOne(ctx context.Context, r reading) error {
 		return b.postpone(ctx, r, err)
 	}
 	crashed := false
-	err = b.director.DB.Accept(ctx, func(tx *store.Tx) error {
+	err = b.director.DB.AcceptDraft(ctx, nil, func(tx *store.Tx) error {
 		s := b.newSale(r) // anew, since the transaction may run more than once
 		s.verdict = verdict
 		err := s.decide(tx)

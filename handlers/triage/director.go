@@ -142,7 +142,7 @@ func (d *Director) readStanding(ctx context.Context, in incoming) (seen findings
 	if err := d.DB.Damage(); err != nil { // a duplicate is a promise too, and its tickets may be gone
 		return seen, err
 	}
-	err = d.DB.View(ctx, func(tx *store.Tx) (err error) {
+	err = d.DB.ViewDraft(ctx, func(tx *store.Tx) (err error) {
 		seen, err = in.lookUp(tx)
 		return err
 	})
@@ -212,7 +212,7 @@ func (in incoming) answer(status string, standing store.Order) Answer {
 func (d *Director) commitDecision(ctx context.Context, in incoming, verdict Verdict) (answer Answer, known bool, err error) {
 	var refusal error
 	crashed := false // the transaction may run more than once, the crash point counts orders
-	err = d.DB.AcceptOrder(ctx, in.order.EventID, in.order.OrderID, func(tx *store.Tx) error {
+	err = d.DB.AcceptDraft(ctx, []string{in.order.EventID, in.order.OrderID}, func(tx *store.Tx) error {
 		answer, refusal, known = Answer{}, nil, false
 		f, err := in.lookUp(tx)
 		if !f.isEvent && (f.isDecided || in.order.Unpaid || in.claim.any()) { // other orders may change its balance, or take its payment

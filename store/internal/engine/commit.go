@@ -15,7 +15,7 @@ import (
 // member is one caller's part of a group commit.
 type member struct {
 	fn    func(*Tx) error
-	keys  []string     // see AcceptInStep
+	keys  []string     // nil unless it may go as a draft; see UpdateDraft
 	state atomic.Int32 // waiting → started | withdrawn
 	done  chan error
 }
@@ -136,6 +136,7 @@ func (db *DB) gather(first *member) []*member {
 func (db *DB) commitGroup(group []*member) (err error) {
 	defer db.activity.enter(Idle)
 	commits, failure := db.health.groups.Load(), db.health.last.Load()
+	group = db.commitDrafts(group)
 	for try := 0; len(group) > 0 && try < lostTries && (try == 0 || isLost(err)); try++ {
 		group, err = db.tryGroup(group)
 	}
@@ -193,14 +194,8 @@ func (db *DB) tryGroup(group []*member) ([]*member, error) {
 
 // runMembers runs a group up to its first error, and returns it with the standby, if that has joined.
 func (db *DB) runMembers(tx *Tx, group []*member) (_ []*member, err error) {
-	for done := 0; done < len(group) && err == nil; {
-		n := gatherStep(group[done:])
-		if n == 1 {
-			err = runMember(tx, group[done])
-		} else {
-			err = runInStep(tx, group[done:done+n])
-		}
-		if done += n; err == nil {
+	for i := 0; i < len(group) && err == nil; i++ {
+		if err = runMember(tx, group[i]); err == nil {
 			group = db.withStandby(tx, group)
 		}
 	}

@@ -37,7 +37,9 @@ type DB struct {
 	reads   reads
 
 	queue    chan *member
-	standby  atomic.Pointer[member] // see Standby
+	standby  atomic.Pointer[member]       // see Standby
+	views    postgres.Together[*drafting] // see ViewDraft
+	drafts   draftCounts
 	errands  chan *errand
 	others   listening
 	jobs     *wake.Runner

@@ -47,7 +47,7 @@ func IDList(ids []int64) string {
 // ExecAll runs statements that share their arguments.
 func (tx *Tx) ExecAll(texts []string, args ...any) error {
 	for _, text := range texts {
-		if _, err := tx.Exec(text, args...); err != nil {
+		if err := tx.Do(text, args...); err != nil {
 			return err
 		}
 	}

@@ -106,7 +106,7 @@ func uptime() func() int64 {
 
 func (db *DB) adopt(session *postgres.Conn) *conn {
 	pool := session.Pool()
-	c := &conn{session: session, repeats: map[repeated]string{}, prepared: map[string]*sql.Stmt{}}
+	c := &conn{session: session, prepared: map[string]*sql.Stmt{}}
 	c.sql, _ = pool.Conn(context.Background()) // it connects nothing, so it can't fail
 	db.pools, db.conns = append(db.pools, pool), append(db.conns, c)
 	return c

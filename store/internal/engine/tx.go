@@ -14,9 +14,9 @@ import (
 // back beside a reader.
 type conn struct {
 	sql     *sql.Conn
-	handle  uintptr             // the sqlite3 pointer, on a file
-	session *postgres.Conn      // on a server
-	repeats map[repeated]string // likewise; see Insert
+	handle  uintptr          // the sqlite3 pointer, on a file
+	session *postgres.Conn   // on a server
+	guesses postgres.Guesses // of its drafts
 
 	mu       sync.Mutex
 	prepared map[string]*sql.Stmt // by text; the texts are constants, so the map is bounded
@@ -74,7 +74,7 @@ type Tx struct {
 	invited  bool  // see InviteStandby
 	onCommit []func()
 	counts   postgres.Counts // see Decided and Delivered
-	stepping *stepper        // the member that runs now, if it goes in step
+	draft    *drafting       // nil unless this is a run of a draft
 }
 
 // Now is the transaction's one moment in Unix milliseconds.
@@ -94,7 +94,11 @@ func (tx *Tx) Delivered() { tx.counts.Deliveries++ }
 
 // Exec runs a statement and returns the number of rows that it changed.
 func (tx *Tx) Exec(text string, args ...any) (int64, error) {
-	s, err := tx.prepare(text, args)
+	return tx.exec(postgres.Count, text, args)
+}
+
+func (tx *Tx) exec(use postgres.Use, text string, args []any) (int64, error) {
+	s, err := tx.prepare(use, text, args)
 	if err != nil {
 		return 0, err
 	}
@@ -112,7 +116,7 @@ func (tx *Tx) Exec(text string, args ...any) (int64, error) {
 
 // Find reads one row into dest and reports whether there was one.
 func (tx *Tx) Find(text string, args []any, dest ...any) (bool, error) {
-	s, err := tx.prepare(text, args)
+	s, err := tx.prepare(postgres.Rows, text, args)
 	if err != nil {
 		return false, err
 	}
@@ -130,7 +134,7 @@ var ErrEnough = errors.New("enough rows")
 
 // Each calls row for every row of the answer; row scans it.
 func (tx *Tx) Each(text string, args []any, row func(scan func(...any) error) error) error {
-	s, err := tx.prepare(text, args)
+	s, err := tx.prepare(postgres.Rows, text, args)
 	if err != nil {
 		return err
 	}
@@ -153,9 +157,9 @@ func (tx *Tx) Each(text string, args []any, row func(scan func(...any) error) er
 	return nil
 }
 
-func (tx *Tx) prepare(text string, args []any) (*sql.Stmt, error) {
-	if tx.stepping != nil && tx.err == nil {
-		tx.awaitStep(text, args)
+func (tx *Tx) prepare(use postgres.Use, text string, args []any) (*sql.Stmt, error) {
+	if tx.draft != nil && tx.err == nil {
+		tx.err = tx.draft.answer(tx.conn, use, text, args)
 	}
 	if tx.err != nil {
 		return nil, tx.err

@@ -2,6 +2,7 @@ package outbox
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"time"
 
@@ -30,7 +31,22 @@ type Begun struct {
 }
 
 const sqlBeginAttempt = `INSERT INTO attempts (ticket_id, claim_token, begun_at, seq, kind, target, address, boot, boot_ms, key_ttl_ms, timeout_ms,
-	clock_synchronised) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12) RETURNING id`
+	clock_synchronised, id) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, /*SQLite*/ nullif($13, 0) /*PostgreSQL coalesce(nullif($13, 0), nextval('attempts_id_seq'))*/)
+	RETURNING id`
+
+// The argument keeps the drafts of a batch from sharing one answer.
+const sqlDrawAttempt = `SELECT /*SQLite*/ 0 /*PostgreSQL nextval('attempts_id_seq')*/ WHERE $1 <> ''`
+
+// drawAttempt gives a draft the id of its attempt, which its caller needs. Elsewhere it returns 0, and the INSERT draws one.
+func (tx *Tx) drawAttempt(b Begin) (id int64, err error) {
+	if tx.sql.Drafted() {
+		err = tx.sql.Glance(func() (err error) {
+			_, err = tx.sql.Find(sqlDrawAttempt, []any{fmt.Sprint(b.Token, b.Ticket)}, &id)
+			return err
+		})
+	}
+	return id, err
+}
 
 // BeginAttempt writes the row without which no byte leaves. The caller has made sure that its lease
 // outlasts the timeout.
@@ -44,6 +60,9 @@ func (tx *Tx) BeginAttempt(b Begin) (Begun, error) {
 	if halt != NotHalted || probe && !b.Probe || FailedOver(tx.db) {
 		begun.Halted = true
 		return begun, nil
+	}
+	if begun.ID, err = tx.drawAttempt(b); err != nil {
+		return begun, err
 	}
 	letter, ours, err := tx.freeze(b)
 	begun.Letter = letter
@@ -62,7 +81,8 @@ func (tx *Tx) BeginAttempt(b Begin) (Begun, error) {
 		return begun, err
 	}
 	boot, ms := tx.boot()
-	written, err := tx.sql.Find(sqlBeginAttempt, []any{b.Ticket, b.Token, tx.now, seq, b.Kind, b.Target, b.Address, boot, ms, b.KeyTTL, b.Timeout, Synchronised(tx)}, &begun.ID)
+	tx.sql.Expect(1, []any{begun.ID})
+	written, err := tx.sql.Find(sqlBeginAttempt, []any{b.Ticket, b.Token, tx.now, seq, b.Kind, b.Target, b.Address, boot, ms, b.KeyTTL, b.Timeout, Synchronised(tx), begun.ID}, &begun.ID)
 	if err == nil && !written {
 		err = ErrIgnored
 	}
@@ -161,10 +181,10 @@ func (tx *Tx) CloseUnknown(ticket int64) error {
 	if err != nil {
 		return err
 	}
-	if _, err = tx.sql.Exec(sqlCloseUnknown, ticket, seq); err != nil {
+	if err = tx.sql.Do(sqlCloseUnknown, ticket, seq); err != nil {
 		return err
 	}
-	if _, err = tx.sql.Exec(sqlAcceptedNoMore, ticket); err != nil {
+	if err = tx.sql.Do(sqlAcceptedNoMore, ticket); err != nil {
 		return err
 	}
 	return tx.hooks.Changed(ticket)

@@ -55,6 +55,7 @@ type Claim struct {
 	boot  engine.BootClock
 
 	timeline postgres.Timeline // see Outlived
+	chosen   []int64           // by a draft, before it had the lock
 }
 
 // Left is how much of the lease is left, by Go's clock and by the time since boot, whichever is further.
@@ -99,18 +100,25 @@ func (db *DB) Claim(ctx context.Context, r ClaimRequest) (Claim, error) {
 
 func (db *DB) tryClaim(ctx context.Context, r ClaimRequest, began time.Time, oneByOne bool) (c Claim, err error) {
 	made := readClocks(db.opt.Boot) // it may have to wait for its turn to write
-	err = db.Update(ctx, func(tx *Tx) (err error) {
+	claim := func(tx *Tx) error {
 		tx.claimBegan, tx.oneByOne = began, oneByOne
-		c, err = tx.claimSince(r, made)
-		return err
-	})
+		return tx.claimSince(&c, r, made)
+	}
+	if oneByOne || len(r.Void) > 0 || !db.Drafts() {
+		err = db.Update(ctx, claim)
+	} else {
+		err = db.draftClaim(ctx, &c, claim)
+	}
 	return c, err
 }
 
 // Claim is DB.Claim as a part of a transaction, such as the one that settles the claim before: 'processing' is on
 // disk with its commit, and nothing of the claim may be begun before that.
-func (tx *Tx) Claim(r ClaimRequest) (Claim, error) {
-	return tx.claimSince(r, readClocks(tx.boot))
+func (tx *Tx) Claim(r ClaimRequest) (c Claim, err error) {
+	if err = tx.sql.NoDraft(); err == nil { // a draft learns its tickets only after the commit
+		err = tx.claimSince(&c, r, readClocks(tx.boot))
+	}
+	return c, err
 }
 
 // Standby has fn run at the end of this process's next transaction that inserts tickets, so that their claim needs no
@@ -122,59 +130,41 @@ func (db *DB) Standby(fn func(*Tx) error) (end func() (committed bool)) {
 	}))
 }
 
-func (tx *Tx) claimSince(r ClaimRequest, made reading) (Claim, error) {
+func (tx *Tx) claimSince(c *Claim, r ClaimRequest, made reading) error {
 	if r.Token == "" {
 		r.Token = NewToken()
 	}
-	c, err := tx.claim(r)
-	c.until, c.made, c.boot = made.at.Add(r.Lease), made, tx.boot
-	return c, err
-}
-
-func (tx *Tx) claim(r ClaimRequest) (Claim, error) {
-	c := Claim{Token: r.Token, timeline: tx.timeline()}
+	*c = Claim{Token: r.Token, timeline: tx.timeline(), until: made.at.Add(r.Lease), made: made, boot: tx.boot}
 	if err := NotePass(tx, r.Holder, BusyNoteAfter); err != nil {
-		return c, err
+		return err
 	}
 	if err := cmp.Or(FollowClock(tx), tx.checkFloors()); err != nil {
-		return c, err
+		return err
 	}
 	for _, v := range r.Void {
 		freed, parked, err := Free(tx, v)
 		if err != nil {
-			return c, err
+			return err
 		}
 		c.Freed += freed
 		c.Parked += parked
 	}
 	var err error
 	if c.Paused, err = tx.Paused(); err != nil || c.Paused {
-		return c, err
+		return err
 	}
-	kinds, err := tx.typesInScope(r, &c)
+	kinds, err := tx.typesInScope(r, c)
 	if err != nil || c.Halted != NotHalted {
-		return c, err
+		return err
 	}
-	limit := r.Limit
-	if c.Probe {
-		limit = probesAmong
+	var ids []int64
+	if err := tx.sql.Glance(func() (err error) { ids, err = tx.choose(c, r, kinds); return err }); err != nil || len(ids) == 0 {
+		return err
 	}
-	due, err := tx.dueIn(r.Scope, kinds, limit)
-	if err != nil || len(due) == 0 {
-		return c, err
+	if tx.sql.Drafted() {
+		return tx.claimAmong(c, ids, r)
 	}
-	ids, err := tx.together(due)
-	if err != nil {
-		return c, err
-	}
-	if c.Probe {
-		id, err := tx.chooseProbe(r.Scope.target, due)
-		if err != nil {
-			return c, err
-		}
-		ids = []int64{id}
-	}
-	err = tx.forTickets(ids, "", func(ids []int64) error {
+	return tx.forTickets(ids, "", func(ids []int64) error {
 		claimed, err := SetClaimed(tx, ids, r)
 		if err == nil && len(claimed) < len(ids) {
 			return ErrIgnored
@@ -182,7 +172,26 @@ func (tx *Tx) claim(r ClaimRequest) (Claim, error) {
 		c.Tickets = append(c.Tickets, claimed...)
 		return err
 	})
-	return c, err
+}
+
+// choose returns the tickets for a claim. A draft may get more than it takes.
+func (tx *Tx) choose(c *Claim, r ClaimRequest, kinds []string) ([]int64, error) {
+	limit := r.Limit
+	if c.Probe {
+		limit = probesAmong
+	} else if tx.sql.Drafted() && tx.db.contested.Load() {
+		limit *= spareTimes
+	}
+	due, err := tx.dueIn(r.Scope, kinds, limit)
+	if err != nil || len(due) == 0 {
+		return nil, err
+	}
+	ids, err := tx.together(due)
+	if err != nil || !c.Probe {
+		return ids, err
+	}
+	id, err := tx.chooseProbe(r.Scope.target, due)
+	return []int64{id}, err
 }
 
 // The columns that the relay needs. With all 22 a drain took 6 % more processor time.
@@ -194,9 +203,12 @@ func scanClaimed(scan func(...any) error, t *Ticket) error {
 
 // Claims the tickets that this transaction found due; the status is checked all the same. The concatenation keeps the
 // planner from the partial indexes, so that it finds the rows by id.
-const sqlSetClaimed = `UPDATE outbox SET status = 'processing', attempts = min(attempts, 9223372036854775806) + 1, claim_token = $2, lease_holder = $3, lease_ms = $4,
-	claimed_at = $5, claimed_seq = $6
-	WHERE id IN (SELECT value FROM json_each($1)) AND status || '' = 'pending' RETURNING ` + claimedColumns
+const (
+	setClaimed = `UPDATE outbox SET status = 'processing', attempts = min(attempts, 9223372036854775806) + 1, claim_token = $2, lease_holder = $3, lease_ms = $4,
+	claimed_at = $5, claimed_seq = $6 WHERE `
+	isChosen      = `id IN (SELECT value FROM json_each($1)) AND status || '' = 'pending'`
+	sqlSetClaimed = setClaimed + isChosen + ` RETURNING ` + claimedColumns
+)
 
 // SetClaimed marks pending tickets as claimed, and returns them.
 func SetClaimed(tx *Tx, ids []int64, r ClaimRequest) ([]Ticket, error) {
@@ -209,6 +221,11 @@ func SetClaimed(tx *Tx, ids []int64, r ClaimRequest) ([]Ticket, error) {
 	if err != nil {
 		return nil, err
 	}
-	slices.SortFunc(tickets, func(a, b Ticket) int { return cmp.Compare(a.ID, b.ID) }) // RETURNING promises no order
-	return tickets, tx.raiseFloors(ids)
+	return byID(tickets), tx.raiseFloors(ids)
+}
+
+// byID sorts the rows of a RETURNING, which promises no order.
+func byID(tickets []Ticket) []Ticket {
+	slices.SortFunc(tickets, func(a, b Ticket) int { return cmp.Compare(a.ID, b.ID) })
+	return tickets
 }

@@ -35,8 +35,8 @@ const (
 // typesInScope returns the ticket types that a claim may take, and sets c.Halted, c.Probe and c.Elsewhere. The targets
 // are read in the claim's own transaction, so no ticket is simulated whose target another process has made real.
 func (tx *Tx) typesInScope(r ClaimRequest, c *Claim) ([]string, error) {
-	pending, err := tx.pendingTypes()
-	if err != nil {
+	var pending []string
+	if err := tx.sql.Glance(func() (err error) { pending, err = tx.pendingTypes(); return err }); err != nil {
 		return nil, err
 	}
 	targets, err := tx.targetsByName()

@@ -24,6 +24,7 @@ type DB struct {
 	passes sync.Map // the last pass of each relay of this process, by holder, in Unix milliseconds
 
 	floorsChecked atomic.Int64 // see checkFloors
+	contested     atomic.Bool  // another relay took tickets of the last draft of a claim
 
 	skipped skipList
 	rebuilt atomic.Pointer[time.Time] // see RebuiltWithin
@@ -73,17 +74,31 @@ func (db *DB) Accept(ctx context.Context, fn func(*Tx) error) error {
 	return db.file.Accept(ctx, db.inTx(fn))
 }
 
-// AcceptOrder is [engine.DB.AcceptInStep] with the hooks, for the decision on one event.
-func (db *DB) AcceptOrder(ctx context.Context, eventID, orderID string, fn func(*Tx) error) error {
-	return db.file.AcceptInStep(ctx, []string{eventID, orderID}, db.inTx(fn))
+// UpdateDraft is [engine.DB.UpdateDraft] with the hooks.
+func (db *DB) UpdateDraft(ctx context.Context, keys []string, fn func(*Tx) error) error {
+	return db.file.UpdateDraft(ctx, keys, db.inTx(fn))
+}
+
+// AcceptDraft is [engine.DB.AcceptDraft] with the hooks.
+func (db *DB) AcceptDraft(ctx context.Context, keys []string, fn func(*Tx) error) error {
+	return db.file.AcceptDraft(ctx, keys, db.inTx(fn))
 }
 
 // View is [engine.DB.View] with the hooks.
 func (db *DB) View(ctx context.Context, fn func(*Tx) error) error {
-	return db.file.View(ctx, db.inTx(func(tx *Tx) error {
+	return db.file.View(ctx, db.inView(fn))
+}
+
+// ViewDraft is [engine.DB.ViewDraft] with the hooks.
+func (db *DB) ViewDraft(ctx context.Context, fn func(*Tx) error) error {
+	return db.file.ViewDraft(ctx, db.inView(fn))
+}
+
+func (db *DB) inView(fn func(*Tx) error) func(*engine.Tx) error {
+	return db.inTx(func(tx *Tx) error {
 		tx.readOnly = true
 		return fn(tx)
-	}))
+	})
 }
 
 func (db *DB) inTx(fn func(*Tx) error) func(*engine.Tx) error {
@@ -133,7 +148,8 @@ type Tx struct {
 // Now is the transaction's one moment in Unix milliseconds.
 func (tx *Tx) Now() int64 { return tx.now }
 
-// Alone returns once no other order is in the middle of its decision.
+// Alone has a draft decided after the orders before it, and not in step with them. A decision calls it if it reads what
+// another order may add, such as the order of a payment.
 func (tx *Tx) Alone() { tx.sql.Alone() }
 
 func (tx *Tx) boot() (boot string, ms int64) { return tx.db.AgeClock() }

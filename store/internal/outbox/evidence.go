@@ -21,6 +21,9 @@ func (tx *Tx) Remember(ticket int64, ledgerType, how string) (Settled, error) {
 	if err != nil {
 		return "", err
 	}
+	if err := tx.hooks.BeforeDone(); err != nil {
+		return "", err
+	}
 	done, err := tx.makeDone(sqlDoneByEvidence, ticket, tx.now, seq, how)
 	switch {
 	case err != nil:

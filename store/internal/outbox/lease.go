@@ -119,7 +119,7 @@ const (
 // ones for RailCheck to report.
 func (db *DB) readLeases(ctx context.Context) (leases []Lease, err error) {
 	var ids []int64
-	err = db.View(ctx, func(tx *Tx) (err error) {
+	err = db.ViewDraft(ctx, func(tx *Tx) (err error) {
 		if ids, err = engine.Collect(tx.sql, sqlClaimedIDs, nil, engine.ScanID); err == nil {
 			leases, err = Leases(tx)
 		}

@@ -58,7 +58,7 @@ const (
 
 func (tx *Tx) freezeApart(ticket int64, body []byte) error {
 	return Overwriting(tx, func() error {
-		_, err := tx.sql.Exec(sqlDropPrivateLetter, ticket)
+		err := tx.sql.Do(sqlDropPrivateLetter, ticket)
 		if err == nil && body != nil {
 			_, err = tx.sql.Exec(sqlKeepPrivateLetter, ticket, body)
 		}

@@ -47,8 +47,7 @@ func NotePass(tx *Tx, holder string, after time.Duration) error {
 	if tx.db.Tight() {
 		return nil
 	}
-	_, err := tx.sql.Exec(sqlNotePass, holder, os.Getpid(), tx.now, after.Milliseconds())
-	return err
+	return tx.sql.Do(sqlNotePass, holder, os.Getpid(), tx.now, after.Milliseconds())
 }
 
 // A few steps for each type in outbox_pending, and one each in outbox_backoff and outbox_processing.

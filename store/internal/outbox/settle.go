@@ -1,6 +1,11 @@
 package outbox
 
-import "comanda/store/internal/engine"
+import (
+	"maps"
+	"slices"
+
+	"comanda/store/internal/engine"
+)
 
 // Settled is how settling one ticket ended.
 type Settled string
@@ -38,16 +43,14 @@ const sqlInsertEffects = `INSERT INTO external_effects_log (effect_key, effect_t
 // the effects' name in the ledger. It returns how each ticket ended, by id.
 func (tx *Tx) SettleLocal(token string, tickets []Ticket, ledgerType string) (map[int64]Settled, error) {
 	settled := make(map[int64]Settled, len(tickets))
-	ids := make([]int64, 0, len(tickets))
 	for _, t := range tickets {
 		settled[t.ID] = Lost
-		ids = append(ids, t.ID)
 	}
 	seq, err := tx.sql.Seq()
 	if err != nil {
 		return nil, err
 	}
-	ours, err := tx.claimedDone(ids, token, seq)
+	ours, err := tx.claimedDone(tickets, token, seq)
 	if err != nil || len(ours) == 0 {
 		return settled, err
 	}
@@ -64,7 +67,7 @@ func (tx *Tx) SettleLocal(token string, tickets []Ticket, ledgerType string) (ma
 	if !engine.WithLedgerCheck {
 		out = ours
 	}
-	if _, err = tx.sql.Exec(sqlInsertEffects, engine.IDList(out), ledgerType, tx.now, seq); err != nil {
+	if err = tx.sql.Do(sqlInsertEffects, engine.IDList(out), ledgerType, tx.now, seq); err != nil {
 		return nil, err
 	}
 	return settled, tx.hooks.Done(ours, ledgerType)
@@ -73,6 +76,7 @@ func (tx *Tx) SettleLocal(token string, tickets []Ticket, ledgerType string) (ma
 // insertLedger writes the ledger rows of tickets and returns the tickets whose row is new. Nearly always that is all of
 // them, which the row count tells more cheaply than RETURNING.
 func (tx *Tx) insertLedger(ids []int64, ledgerType string, seq int64) ([]int64, error) {
+	tx.sql.Expect(len(ids))
 	n, err := tx.sql.Exec(sqlInsertLedger, engine.IDList(ids), ledgerType, tx.now, seq)
 	if err != nil || n == int64(len(ids)) {
 		return ids, err
@@ -80,7 +84,18 @@ func (tx *Tx) insertLedger(ids []int64, ledgerType string, seq int64) ([]int64, 
 	return engine.Collect(tx.sql, sqlNewInLedger, []any{engine.IDList(ids), seq}, engine.ScanID)
 }
 
-func (tx *Tx) claimedDone(ids []int64, token string, seq int64) ([]int64, error) {
+func (tx *Tx) claimedDone(tickets []Ticket, token string, seq int64) ([]int64, error) {
+	if err := tx.hooks.BeforeDone(); err != nil {
+		return nil, err
+	}
+	ids := make([]int64, len(tickets))
+	var rows [][]any
+	for i, t := range tickets {
+		if ids[i] = t.ID; tx.sql.Drafted() {
+			rows = append(rows, []any{t.ID, t.EffectType})
+		}
+	}
+	tx.sql.Expect(len(rows), rows...)
 	text := sqlDone
 	if !engine.WithFence {
 		text = sqlDoneUnfenced
@@ -92,11 +107,8 @@ func (tx *Tx) claimedDone(ids []int64, token string, seq int64) ([]int64, error)
 const sqlCountDone = `INSERT INTO ticket_counts (effect_type, status, n) VALUES ($1, 'done', $2)
 	ON CONFLICT (effect_type, status) DO UPDATE SET n = ticket_counts.n + excluded.n`
 
-// makeDone runs a statement that makes tickets done, counts them, and returns their ids.
+// makeDone runs a statement that makes tickets done, counts them, and returns their ids. The hook BeforeDone comes first.
 func (tx *Tx) makeDone(text string, args ...any) (ids []int64, err error) {
-	if err := tx.hooks.BeforeDone(); err != nil {
-		return nil, err
-	}
 	made := map[string]int64{}
 	err = tx.sql.Each(text, args, func(scan func(...any) error) error {
 		var id int64
@@ -109,8 +121,8 @@ func (tx *Tx) makeDone(text string, args ...any) (ids []int64, err error) {
 	if err != nil {
 		return nil, err
 	}
-	for kind, n := range made {
-		if _, err := tx.sql.Exec(sqlCountDone, kind, n); err != nil {
+	for _, kind := range slices.Sorted(maps.Keys(made)) {
+		if err := tx.sql.Do(sqlCountDone, kind, made[kind]); err != nil {
 			return nil, err
 		}
 	}
@@ -219,6 +231,7 @@ func (tx *Tx) Release(token string, ids []int64) (int, error) {
 	if _, err := tx.sql.Seq(); err != nil { // so that followers notice
 		return 0, err
 	}
+	tx.sql.Expect(len(ids))
 	n, err := tx.sql.Exec(sqlRelease, engine.IDList(ids), token)
 	return int(n), err
 }

@@ -25,20 +25,20 @@ func sqlNewOf(kind string) string {
 }
 
 const (
-	sqlAddTurn  = `INSERT INTO turns (ticket_id, after_id) VALUES ($1, $2) ON CONFLICT DO NOTHING`
-	sqlTellTurn = `UPDATE outbox SET detail = $2 WHERE id = $1`
+	sqlAddTurn  = `INSERT INTO turns (ticket_id, after_id) SELECT id, $2 FROM outbox WHERE idempotency_key = $1 ON CONFLICT DO NOTHING`
+	sqlTellTurn = `UPDATE outbox SET detail = $2 WHERE idempotency_key = $1`
 )
 
-// ComesAfter has a new ticket wait until some earlier ones are done or discarded.
-func ComesAfter(tx *Tx, ticket int64, earlier []int64) error {
+// ComesAfter has the new ticket with a key wait until some earlier ones are done or discarded.
+func ComesAfter(tx *Tx, key string, earlier []int64) error {
 	if len(earlier) == 0 {
 		return nil
 	}
 	for _, id := range earlier {
-		if _, err := tx.sql.Exec(sqlAddTurn, ticket, id); err != nil {
+		if _, err := tx.sql.Exec(sqlAddTurn, key, id); err != nil {
 			return err
 		}
 	}
-	_, err := tx.sql.Exec(sqlTellTurn, ticket, fmt.Sprintf("it goes out after ticket %d of its order", earlier[len(earlier)-1]))
+	_, err := tx.sql.Exec(sqlTellTurn, key, fmt.Sprintf("it goes out after ticket %d of its order", earlier[len(earlier)-1]))
 	return err
 }

@@ -1,5 +1,7 @@
 package shop
 
+import "cmp"
+
 // Bucket counts the work of one span of time.
 type Bucket struct {
 	From    int64 // Unix milliseconds; the span ends where the next one begins
@@ -31,11 +33,7 @@ func (tx *Tx) noteMinute() error {
 		return nil
 	}
 	tx.sql.OnCommit(func() { tx.db.minute.Store(minute) })
-	n, err := tx.sql.Exec(sqlNoteMinute, minute)
-	if n > 0 {
-		_, err = tx.sql.Exec(sqlTrimActivity)
-	}
-	return err
+	return cmp.Or(tx.sql.Do(sqlNoteMinute, minute), tx.sql.Do(sqlTrimActivity))
 }
 
 // Readings follow each other by id, so a clock that is set counts nothing twice.

@@ -134,7 +134,7 @@ func (tx *Tx) adoptMovements(payment string) error {
 	}
 	all, owner, err := tx.ordersPaidBy(payment)
 	if tx.touch(all...); err == nil && owner != "" {
-		_, err = tx.sql.Exec(sqlAdopt, payment, owner)
+		err = tx.sql.Do(sqlAdopt, payment, owner)
 	}
 	return err
 }

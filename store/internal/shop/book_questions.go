@@ -32,11 +32,9 @@ func (tx *Tx) indexQuestions(b *OrderBook) error {
 		return err
 	}
 	if now == "" {
-		_, err = tx.sql.Exec(sqlDropQuestions, b.OrderID)
-		return err
+		return tx.sql.Do(sqlDropQuestions, b.OrderID)
 	}
-	_, err = tx.sql.Exec(sqlPutQuestions, b.OrderID, string(b.Questions[0].Topic), b.Questions[0].Text, now, tx.Now(), seq)
-	return err
+	return tx.sql.Do(sqlPutQuestions, b.OrderID, string(b.Questions[0].Topic), b.Questions[0].Text, now, tx.Now(), seq)
 }
 
 // Questioned is an order with open questions, and the gravest of them.

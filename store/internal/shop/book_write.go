@@ -60,8 +60,7 @@ func (tx *Tx) insertJSON(text string, rows jsonRows) error {
 		return nil
 	}
 	list, _ := json.Marshal(rows) // texts always can be
-	_, err := tx.sql.Exec(text, string(list))
-	return err
+	return tx.sql.Do(text, string(list))
 }
 
 func bit(b bool) string {

@@ -96,6 +96,7 @@ const sqlBalance = `SELECT balance FROM credit_balances WHERE customer_id = $1 A
 
 // Balance is a customer's debt in a currency.
 func (tx *Tx) Balance(customerID, currency string) (string, error) {
+	tx.sql.Uses("account " + customerID)
 	balance := "0"
 	_, err := tx.sql.Find(sqlBalance, []any{customerID, currency}, &balance)
 	return balance, err
@@ -135,8 +136,7 @@ func (tx *Tx) addEntry(e *Entry) error {
 		return err
 	}
 	if SignOf(e.Balance) == 0 {
-		_, err = tx.sql.Exec(sqlClearBalance, e.CustomerID, e.Currency)
-		return err
+		return tx.sql.Do(sqlClearBalance, e.CustomerID, e.Currency)
 	}
 	if _, err = tx.sql.Exec(sqlSetBalance, e.CustomerID, e.Currency, e.Balance); err != nil || SignOf(before) != 0 {
 		return err

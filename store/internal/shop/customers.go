@@ -86,8 +86,7 @@ const sqlAddCustomer = `INSERT INTO customers (customer_id, name, id_fold, name_
 	ON CONFLICT (customer_id) DO NOTHING`
 
 func (tx *Tx) addCustomer(id, name string) error {
-	_, err := tx.sql.Exec(sqlAddCustomer, id, name, Fold(id), Fold(name))
-	return err
+	return tx.sql.Do(sqlAddCustomer, id, name, Fold(id), Fold(name))
 }
 
 // nameIn returns an id that reads as a name, and "" for a code: "CUS-7" and "cus-7" may be two customers.

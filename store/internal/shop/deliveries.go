@@ -128,7 +128,7 @@ func (tx *Tx) SettleDelivery(d Delivery) (bool, error) {
 	}
 	n, err := tx.sql.Exec(sqlSettleDelivery, d.ID, d.State, d.Reason, d.OrderID, d.News, tx.Now(), seq, d.PaymentID)
 	if err == nil && n > 0 && d.Asked != nil {
-		_, err = tx.sql.Exec(sqlKeepAnswer, d.ID, []byte(d.Asked))
+		err = tx.sql.Do(sqlKeepAnswer, d.ID, []byte(d.Asked))
 	}
 	if err == nil && n > 0 && d.Buyer != "" {
 		err = tx.keepBuyer(d)
@@ -190,7 +190,7 @@ const sqlSettleHeld = `UPDATE deliveries SET state = $2, reason = $3, seq = $4 W
 func (tx *Tx) SettleHeld(orderID, state, reason string) error {
 	seq, err := tx.sql.Seq()
 	if err == nil {
-		_, err = tx.sql.Exec(sqlSettleHeld, orderID, state, reason, seq)
+		err = tx.sql.Do(sqlSettleHeld, orderID, state, reason, seq)
 	}
 	return err
 }

@@ -65,6 +65,5 @@ func (tx *Tx) ReopenDifference(eventID, who string) (bool, error) {
 
 // settleDifferences settles an order's differing events, because the event at seq agrees with the decision again.
 func (tx *Tx) settleDifferences(orderID string, seq int64) error {
-	_, err := tx.sql.Exec(sqlSettleDifferences, orderID, seq)
-	return err
+	return tx.sql.Do(sqlSettleDifferences, orderID, seq)
 }

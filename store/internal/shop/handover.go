@@ -162,6 +162,8 @@ const (
 	IsHandover = `substr(idempotency_key, length(effect_type) + 1, 7) = ':order.'`
 	// By outbox_order_id.
 	sqlOpenHandovers = `SELECT ` + outbox.TicketColumns + ` FROM outbox WHERE aggregate_id = $1 AND ` + IsHandover + ` AND ` + outbox.IsUnfinished + ` ORDER BY id`
+	// Without ids, since a draft does not know those of its own tickets.
+	sqlWaitingHandovers = `SELECT effect_type, idempotency_key FROM outbox WHERE aggregate_id = $1 AND ` + IsHandover + ` AND +status = 'pending' ORDER BY id`
 )
 
 // momentOf is the moment of a ticket that hands an order on, or "".
@@ -204,11 +206,7 @@ func (tx *Tx) addInTurn(t outbox.NewTicket, earlier []int64) error {
 	if added, err := tx.InsertTickets(t); err != nil || added == 0 || len(earlier) == 0 {
 		return err
 	}
-	made, _, err := outbox.TicketByKey(tx.outboxTx, t.Key)
-	if err != nil {
-		return err
-	}
-	return outbox.ComesAfter(tx.outboxTx, made.ID, earlier)
+	return outbox.ComesAfter(tx.outboxTx, t.Key, earlier)
 }
 
 // gateHandover says why a ticket must not hand its order on, or returns "". An order that has ended still goes out where
@@ -233,11 +231,16 @@ func (tx *Tx) gateHandover(b *OrderBook, t outbox.Ticket) (string, error) {
 
 // stopHandovers ends the waiting tickets that the gate would refuse.
 func (tx *Tx) stopHandovers(b *OrderBook) error {
-	open, err := engine.Collect(tx.sql, sqlOpenHandovers, []any{b.OrderID}, outbox.ScanTicket)
-	for _, t := range open {
+	waiting, err := engine.Collect(tx.sql, sqlWaitingHandovers, []any{b.OrderID}, func(scan func(...any) error, t *outbox.Ticket) error {
+		return scan(&t.EffectType, &t.Key)
+	})
+	for _, t := range waiting {
 		var why string
-		if err == nil && t.Status == "pending" && momentOf(t) != "" {
+		if err == nil && momentOf(t) != "" {
 			why, err = tx.gateHandover(b, t)
+		}
+		if err == nil && why != "" {
+			t, _, err = outbox.TicketByKey(tx.outboxTx, t.Key)
 		}
 		if err == nil && why != "" {
 			_, err = tx.stopTicket(t, why+stoppedAdvice)

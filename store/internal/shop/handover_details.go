@@ -59,8 +59,7 @@ func (tx *Tx) NoteDetails(orderID string, d Details) error {
 		return err
 	}
 	if !isNew { // a change that was made and undone before this word may still arrive
-		_, err = tx.sql.Exec(sqlDateDetails, orderID, d.At)
-		return err
+		return tx.sql.Do(sqlDateDetails, orderID, d.At)
 	}
 	if d.Buyer != "" {
 		h.buyerDigest = digestOf(d.Buyer)
@@ -70,7 +69,7 @@ func (tx *Tx) NoteDetails(orderID string, d Details) error {
 	}
 	tx.touch(orderID)
 	return outbox.Overwriting(tx.outboxTx, func() error {
-		if _, err := tx.sql.Exec(sqlDropDetails, orderID); err != nil {
+		if err := tx.sql.Do(sqlDropDetails, orderID); err != nil {
 			return err
 		}
 		_, err := tx.sql.Exec(sqlKeepDetails, orderID, d.Source, tx.Now(), d.Sale, cmp.Or(d.Buyer, h.buyer))

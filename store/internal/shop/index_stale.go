@@ -11,12 +11,10 @@ const (
 
 // orderChanged must be told of a change to a decided order, unless an open ticket of it changes its status too.
 func (tx *Tx) orderChanged(orderID string) error {
-	_, err := tx.sql.Exec(sqlStaleOrder, orderID)
-	return err
+	return tx.sql.Do(sqlStaleOrder, orderID)
 }
 
 // endedTicketChanged is orderChanged for late news of a ticket.
 func (tx *Tx) endedTicketChanged(ticket int64) error {
-	_, err := tx.sql.Exec(sqlStaleTicket, ticket)
-	return err
+	return tx.sql.Do(sqlStaleTicket, ticket)
 }

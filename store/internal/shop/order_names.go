@@ -107,6 +107,5 @@ const sqlKeepBuyer = `INSERT INTO delivery_names (delivery_id, name, name_fold) 
 
 // keepBuyer stores the name that a message gives, unless the order's customer was forgotten.
 func (tx *Tx) keepBuyer(d Delivery) error {
-	_, err := tx.sql.Exec(sqlKeepBuyer, d.ID, d.Buyer, Fold(d.Buyer), d.OrderID)
-	return err
+	return tx.sql.Do(sqlKeepBuyer, d.ID, d.Buyer, Fold(d.Buyer), d.OrderID)
 }

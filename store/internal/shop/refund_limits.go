@@ -49,6 +49,7 @@ func (tx *Tx) OverLimit(t outbox.Ticket, limits []Limit) (exceeded string, err e
 	if len(limits) == 0 || !outbox.IsRefund(t.EffectType) {
 		return "", nil
 	}
+	tx.sql.Uses("refund limits")
 	released, err := tx.sql.Find(sqlReleased, []any{t.ID}, new(int64))
 	if err != nil {
 		return "", err

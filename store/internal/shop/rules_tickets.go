@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"comanda/schema/till"
+	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
 )
 
@@ -19,22 +20,33 @@ const (
 // ruled are the ticket types that have moments, with their name in the ledger. No rule's ticket has any, so rules can't loop.
 var ruled = map[string]string{outbox.TicketIssueRefund: outbox.LedgerRefund, outbox.TicketPartRefund: outbox.LedgerPartRefund, outbox.TicketInventorySync: outbox.LedgerInventory}
 
-// rulesOnDecided applies the rules to those of the tickets that are new: their sequence number is first or later.
+const sqlSeqOfKey = `SELECT seq FROM outbox WHERE idempotency_key = $1`
+
+// rulesOnDecided applies the rules to those of the tickets that are new: their sequence number is first or later. It does
+// without their ids, which a draft does not know.
 func (tx *Tx) rulesOnDecided(tickets []outbox.NewTicket, first int64) error {
 	rules, err := tx.rulesAt(stageDecided)
 	if err != nil || len(rules) == 0 {
 		return err
 	}
+	var causes []outbox.Ticket
 	for _, t := range tickets {
-		cause, _, err := outbox.TicketByKey(tx.outboxTx, t.Key)
-		if err == nil && cause.Seq >= first {
-			err = tx.applyRules(stageDecided, cause.ID)
+		cause := outbox.Ticket{AggregateID: t.OrderID, EffectType: t.EffectType, Payload: t.Payload, Key: t.Key}
+		if !slices.ContainsFunc(rules, func(r Rule) bool { return r.follows(cause, stageDecided) }) {
+			continue
 		}
-		if err != nil {
+		if _, err := tx.sql.Find(sqlSeqOfKey, []any{t.Key}, &cause.Seq); err != nil {
 			return err
 		}
+		if cause.Seq >= first {
+			causes = append(causes, cause)
+		}
 	}
-	return nil
+	return tx.addRuleTickets(rules, stageDecided, causes)
+}
+
+func (r Rule) follows(cause outbox.Ticket, stage string) bool {
+	return r.On == ruled[cause.EffectType]+"."+stage
 }
 
 // rulesOnFailed applies the rules to a ticket that was refused or has failed, unless a send of it may have had its effect.
@@ -46,58 +58,68 @@ func (tx *Tx) rulesOnFailed(id int64) error {
 	return tx.applyRules(stageFailed, id)
 }
 
+const sqlCauses = `SELECT ` + outbox.TicketColumns + ` FROM outbox WHERE id IN (SELECT value FROM json_each($1)) ORDER BY id`
+
 // applyRules puts the rules' tickets on the rail for tickets that have reached a stage.
 func (tx *Tx) applyRules(stage string, ids ...int64) error {
 	rules, err := tx.rulesAt(stage)
 	if err != nil || len(rules) == 0 {
 		return err
 	}
-	for _, id := range slices.Sorted(slices.Values(ids)) {
-		cause, err := tx.Ticket(id)
-		for _, r := range rules {
-			if err == nil && r.On == ruled[cause.EffectType]+"."+stage {
-				err = tx.applyRule(r, stage, cause)
-			}
-		}
-		if err != nil {
-			return err
-		}
+	causes, err := engine.Collect(tx.sql, sqlCauses, []any{engine.IDList(ids)}, outbox.ScanTicket)
+	if err != nil {
+		return err
 	}
-	return nil
+	return tx.addRuleTickets(rules, stage, causes)
 }
 
-// applyRule gives a cause the rule's ticket once, under a key such as receipt:done:refund:ORD-1. A ticket that was
-// withdrawn does not count: the next is receipt:done.2:refund:ORD-1.
-func (tx *Tx) applyRule(r Rule, stage string, cause outbox.Ticket) error {
+// addRuleTickets reads for all causes before it writes for any, so that a draft needs no round trip for each.
+func (tx *Tx) addRuleTickets(rules []Rule, stage string, causes []outbox.Ticket) error {
+	var tickets []outbox.NewTicket
+	for _, cause := range causes {
+		for _, r := range rules {
+			if !r.follows(cause, stage) {
+				continue
+			}
+			t := outbox.NewTicket{OrderID: cause.AggregateID, EffectType: r.Ticket}
+			var err error
+			if t.Key, err = tx.ruleKey(r, stage, cause); err == nil && t.Key != "" {
+				t.Payload, err = tx.rulePayload(r, cause)
+				tickets = append(tickets, t)
+			}
+			if err != nil {
+				return err
+			}
+		}
+	}
+	_, err := tx.InsertTickets(tickets...)
+	return err
+}
+
+// ruleKey is the key of a rule's ticket, such as receipt:done:refund:ORD-1, or "" if the cause has had that ticket. One that
+// was withdrawn does not count: the next is receipt:done.2:refund:ORD-1.
+func (tx *Tx) ruleKey(r Rule, stage string, cause outbox.Ticket) (string, error) {
 	key := r.Ticket + ":" + stage + ":" + cause.Key
 	for n := 2; ; n++ {
 		earlier, found, err := outbox.TicketByKey(tx.outboxTx, key)
 		if err != nil || found && !earlier.Withdrawn() {
-			return err
+			return "", err
 		}
 		if !found {
-			break
+			return key, nil
 		}
 		key = fmt.Sprintf("%s:%s.%d:%s", r.Ticket, stage, n, cause.Key)
 	}
-	payload, err := tx.rulePayload(r, cause)
-	if err == nil {
-		_, err = tx.InsertTickets(outbox.NewTicket{OrderID: cause.AggregateID, EffectType: r.Ticket, Payload: payload, Key: key})
-	}
-	return err
 }
 
-const sqlRuleFacts = `SELECT coalesce((SELECT nullif(customer_id, '` + till.WalkIn + `') FROM orders WHERE order_id = $1), ''),
-	coalesce((SELECT how FROM ledger WHERE effect_key = $2), '')`
+const sqlRuleFacts = `SELECT coalesce((SELECT nullif(customer_id, '` + till.WalkIn + `') FROM orders WHERE order_id = outbox.aggregate_id), ''),
+	coalesce((SELECT how FROM ledger WHERE effect_key = $2), ''), ` + SaleRefs + `, ` + outbox.LastReceipt + ` FROM outbox WHERE idempotency_key = $2`
 
 // rulePayload is the cause's payload, numbers to the last digit, with the facts of the moment that are known.
 func (tx *Tx) rulePayload(r Rule, cause outbox.Ticket) (string, error) {
 	var customer, how string
-	if _, err := tx.sql.Find(sqlRuleFacts, []any{cause.AggregateID, cause.Key}, &customer, &how); err != nil {
-		return "", err
-	}
-	o, err := tx.Outgoing(cause.ID, "")
-	if err != nil {
+	o := outbox.Outgoing{Work: outbox.Work{Payload: cause.Payload}}
+	if _, err := tx.sql.Find(sqlRuleFacts, []any{cause.ID, cause.Key}, &customer, &how, &o.SaleRefs, &o.Receipt); err != nil {
 		return "", err
 	}
 	if how == "by hand" {

@@ -20,6 +20,7 @@ func (tx *Tx) moveStock(ids []int64) error {
 	tickets, err := engine.Collect(tx.sql, sqlGoodsMoved, []any{engine.IDList(ids)}, func(scan func(...any) error, t *outbox.Ticket) error {
 		return scan(&t.EffectType, &t.AggregateID, &t.Payload, &t.Key, &t.Seq)
 	})
+	var moved []stock.Goods
 	for _, t := range tickets {
 		var l book.Line
 		if json.Unmarshal([]byte(t.Payload), &l) != nil || l.Quantity.Sign() <= 0 || !IsPlain(l.SKU, 1, 100) { // a person has resolved a ticket that no effect could read
@@ -30,11 +31,12 @@ func (tx *Tx) moveStock(ids []int64) error {
 			m.Kind = till.Returned
 			cause, err = tx.cameBackAt(t, l.SKU)
 		}
-		if err == nil {
-			err = stock.Carried(stock.In(tx.outboxTx), m, t.Key, cause)
-		}
+		moved = append(moved, stock.Goods{Move: m, Key: t.Key, Cause: cause})
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	return stock.Carried(stock.In(tx.outboxTx), moved)
 }
 
 // By the primary key.

@@ -40,21 +40,46 @@ func (tx *Tx) add(s *shelf, m *till.Move, key string, cause int64) (err error) {
 	return err
 }
 
-// Carried moves the stock of a ticket that was carried out, if its article is known. cause is the sequence number at which
-// the goods left the shelf or came back to it. A count that was made after that has included them, and is corrected.
-func Carried(tx *Tx, m till.Move, key string, cause int64) error {
-	s, known, err := engine.First(tx.sql, sqlArticle, []any{m.SKU}, scanShelf)
-	if err != nil || !known || !s.shown {
-		return err
+// Goods are the movement of a ticket that was carried out.
+type Goods struct {
+	till.Move
+	Key   string
+	Cause int64 // the sequence number at which they left the shelf or came back to it
+}
+
+// Carried moves the stock of the known articles. It reads all of them first, so that a draft needs no round trip for each.
+func Carried(tx *Tx, all []Goods) error {
+	shelves := map[string]*shelf{}
+	for _, g := range all {
+		if shelves[g.SKU] != nil {
+			continue
+		}
+		tx.sql.Uses("article " + g.SKU)
+		s, _, err := engine.First(tx.sql, sqlArticle, []any{g.SKU}, scanShelf)
+		if shelves[g.SKU] = &s; err != nil {
+			return err
+		}
 	}
+	for _, g := range all {
+		if s := shelves[g.SKU]; s.shown {
+			if err := tx.carry(s, g.Move, g.Key, g.Cause); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// carry moves the stock of one ticket. A count that was made after its cause has included the goods, and is corrected.
+func (tx *Tx) carry(s *shelf, m till.Move, key string, cause int64) error {
 	if m.Change = m.Quantity; m.Kind == till.Sold {
 		m.Change = m.Quantity.Neg()
 	}
-	if err := tx.add(&s, &m, key, cause); err != nil || cause > s.countedSeq {
+	if err := tx.add(s, &m, key, cause); err != nil || cause > s.countedSeq {
 		return err
 	}
 	m.Kind, m.Change = till.Counted, m.Change.Neg()
-	return tx.add(&s, &m, outbox.Key("in count", key), cause)
+	return tx.add(s, &m, outbox.Key("in count", key), cause)
 }
 
 // StockMark is the present place in the sequence of all changes. A count names the mark at which the shelf was counted.

@@ -1,6 +1,10 @@
 package postgres
 
-import "context"
+import (
+	"cmp"
+	"context"
+	"slices"
+)
 
 // These notes stand in for those of a relay's lock file. Without them a crash would be charged to its whole claim, and
 // five kills in a row would send a healthy ticket to review.
@@ -13,11 +17,30 @@ const (
 
 // NoteBegun notes that a holder runs the code of a ticket's effect, until end is called. It needs no write lock and no sync.
 func (s *Server) NoteBegun(holder string, ticket int64) (end func(), err error) {
-	note := func(text string) error {
-		_, err := s.aside.first(context.Background(), Statement{text, []any{ticket, holder}})
-		return err
+	write := func(text string) error {
+		n := &note{Statement: Statement{text, []any{ticket, holder}}}
+		s.notes.Do(n, s.writeNotes)
+		return n.err
 	}
-	return func() { _ = note(sqlNoteEnded) }, note(sqlNoteBegun) // a stale note costs the ticket one charge at most
+	return func() { _ = write(sqlNoteEnded) }, write(sqlNoteBegun) // a stale note costs the ticket one charge at most
+}
+
+type note struct {
+	Statement
+	err error
+}
+
+// writeNotes goes by ticket, so that two processes can't wait for each other's rows.
+func (s *Server) writeNotes(notes []*note) {
+	slices.SortStableFunc(notes, func(a, b *note) int { return cmp.Compare(a.Args[0].(int64), b.Args[0].(int64)) })
+	var all []Statement
+	for _, n := range notes {
+		all = append(all, n.Statement)
+	}
+	_, err := s.aside.first(context.Background(), all...)
+	for _, n := range notes {
+		n.err = err
+	}
 }
 
 // BegunBy returns the tickets that a holder has begun and not ended, or none if that can't be read.

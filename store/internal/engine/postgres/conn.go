@@ -26,6 +26,8 @@ type Conn struct {
 	changed  bool                 // a statement has changed a row
 	warned   bool                 // the server has sent a warning
 	answered *Result              // see Answer
+
+	keepLines bool // results get their lines
 }
 
 type signature struct{ text, types string }
@@ -40,7 +42,8 @@ type Statement struct {
 type Result struct {
 	columns []string
 	rows    [][]driver.Value
-	Changed int64 // rows
+	lines   []string // the rows as recordText has them, in a draft
+	Changed int64    // rows
 }
 
 // number returns a value of the first row, or 0.
@@ -165,6 +168,9 @@ func (c *Conn) readAll(answers *pgconn.MultiResultReader) (all []Result, err err
 		r := Result{columns: columnNames(reader)}
 		for reader.NextRow() {
 			r.rows = append(r.rows, decodeRow(reader))
+			if c.keepLines {
+				r.lines = append(r.lines, recordText(reader.Values()))
+			}
 		}
 		tag, err := reader.Close()
 		if err != nil {

@@ -1,6 +1,7 @@
 // Package postgres is the engine's side of a PostgreSQL server, and the only importer of its driver.
 //
 // It keeps SQLite's rule of one writer at a time: a write begins by locking the one row of the table writer, and ends by
-// appending a row to commits. Start reading at write.go. The other files stand in for things that a file gets from its
+// appending a row to commits. A draft (draft.go) does all that in one round trip. Start reading at write.go.
+// The other files stand in for things that a file gets from its
 // machine: clock.go for the boot clock, heartbeat.go for lock files, failover.go for the witness line.
 package postgres

@@ -30,8 +30,8 @@ func Client(url string) (*sql.DB, error) {
 	})), nil
 }
 
-// Answer makes r the result of the next prepared statement, which was sent already.
-func (c *Conn) Answer(r Result) { c.answered = &r }
+// Answer makes r the result of the next prepared statement, which is then not sent. nil takes that back.
+func (c *Conn) Answer(r *Result) { c.answered = r }
 
 type connector func(context.Context) (*Conn, error)
 

@@ -33,6 +33,7 @@ type Server struct {
 	config  Config
 	address address
 	aside   *Conn // for heartbeats, the clock and notes: one round trip each, outside the write lock
+	notes   Together[*note]
 	clock   clock
 	hearts  hearts
 	trouble atomic.Pointer[Trouble]

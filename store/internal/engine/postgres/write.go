@@ -14,7 +14,7 @@ import (
 type Writer struct {
 	*Conn
 	server *Server
-	newest int64 // the last id in commits when this transaction began
+	newest int64 // the last id in commits that was read, at the latest when this transaction began
 	own    int64 // how many rows of commits are this process's
 	away   bool  // see logOutage
 
@@ -24,6 +24,9 @@ type Writer struct {
 
 	acknowledged []commit
 	compared     *pgconn.PgConn // the session on which they were last looked for
+
+	standing string // all that Begin has last checked, as one text; "" if a draft has found it changed
+	wordings map[wording]string
 }
 
 // A role's synchronous_commit is overruled, unless it is stricter.
@@ -38,7 +41,7 @@ func (s *Server) newWriter() *Writer {
 	settings := fmt.Sprintf(`%s; %s; SET idle_in_transaction_session_timeout = '2s'; SET tcp_user_timeout = 4000;
 	SET tcp_keepalives_idle = 2; SET tcp_keepalives_interval = 1; SET statement_timeout = 0; SET lock_timeout = %d`,
 		byIndex, durableCommits, max(1, s.config.BusyTimeout.Milliseconds()))
-	return &Writer{Conn: s.newConn(settings, s.patience()), server: s}
+	return &Writer{Conn: s.newConn(settings, s.patience()), server: s, wordings: map[wording]string{}}
 }
 
 // patience is how long the answer to a write may take, its wait for the lock or for a standby included.
@@ -48,10 +51,11 @@ func (s *Server) patience() time.Duration { return s.config.BusyTimeout + 5*time
 // limit is for rows that another client's open transaction holds. It lies just above the second after which the server
 // looks for a deadlock.
 const (
-	sqlLock   = sqlVersions + ` FOR UPDATE`
-	sqlNewest = `SELECT max(id) FROM commits`
-	sqlLocked = `SELECT (` + sqlNewest + `), ` + sqlSyncs + `, set_config('lock_timeout', '1200ms', true),
-	current_setting('comanda.session', true), (SELECT clock FROM server_state WHERE id = 1),
+	sqlLock        = sqlVersions + ` FOR UPDATE`
+	sqlNewest      = `SELECT max(id) FROM commits`
+	sqlWaitForRows = `set_config('lock_timeout', '1200ms', true)`
+	sqlLocked      = `SELECT (` + sqlNewest + `), ` + sqlWaitForRows
+	sqlSettings    = `SELECT ` + sqlSyncs + `, current_setting('comanda.session', true), (SELECT clock FROM server_state WHERE id = 1),
 	(SELECT timeline FROM server_state WHERE id = 1), timeline()`
 	// The sequence is appended to, not updated: beside a long pg_dump every commit would walk all versions of one row.
 	sqlAppend = `INSERT INTO commits (id, seq, token) SELECT id + 1, coalesce($1, seq), $2 FROM commits ORDER BY id DESC LIMIT 1 RETURNING id`
@@ -61,32 +65,34 @@ const (
 
 // Begin takes the write lock. On a new session it first records the acknowledged commits that the database has lost.
 func (w *Writer) Begin(ctx context.Context) (Versions, error) {
-	all, err := w.first(ctx, Statement{Text: `BEGIN`}, Statement{Text: sqlLock}, Statement{Text: sqlLocked}, Statement{Text: sqlTrouble})
+	w.standing, w.keepLines = "", true
+	all, err := w.first(ctx, Statement{Text: `BEGIN`}, Statement{Text: sqlLock}, Statement{Text: sqlSettings}, Statement{Text: sqlTrouble}, Statement{Text: sqlLocked})
+	w.keepLines = false
 	w.logOutage(err)
 	switch {
 	case FaultOf(err) == Away:
 		time.Sleep(retryPause)
 	case err != nil:
-	case all[2].text(3) != w.name: // its settings are another client's
+	case all[2].text(1) != w.name: // its settings are another client's
 		_ = w.Close()
 		err = w.address.pooled(Away)
 	case len(all[1].rows) == 0:
 		err = failure{fmt.Errorf("the row of the table writer is gone from %s, so writes can't be ordered: restore the database", w.server), Sick}
-	case all[2].number(1) == 0 && w.server.config.Durable:
+	case all[2].number(0) == 0 && w.server.config.Durable:
 		err = failure{fmt.Errorf("%s %s", w.server, adviceSyncs), Sick}
 	case w.mustCompare():
 		if err = w.recordLoss(ctx); err == nil {
 			return w.Begin(ctx)
 		}
 	default:
-		err = w.server.followName(ctx, all[2].text(4))
+		err = w.server.followName(ctx, all[2].text(2))
 	}
 	if err != nil {
 		w.Rollback()
 		return Versions{}, err
 	}
-	w.compared, w.changed, w.newest = w.session, false, all[2].number(0)
-	w.recorded, w.Timeline = Timeline(all[2].text(5)), Timeline(all[2].text(6))
+	w.compared, w.changed, w.newest = w.session, false, all[4].number(0)
+	w.recorded, w.Timeline = Timeline(all[2].text(3)), Timeline(all[2].text(4))
 	if wait, err := w.judgeTimeline(ctx); err != nil {
 		w.Rollback()
 		return Versions{}, err
@@ -97,6 +103,7 @@ func (w *Writer) Begin(ctx context.Context) (Versions, error) {
 	}
 	w.server.trouble.Store(troubleIn(all[3]))
 	w.server.logLoss()
+	w.standing = all[1].lines[0] + all[2].lines[0] + all[3].lines[0]
 	return versionsIn(all[1]), nil
 }
 
@@ -127,7 +134,7 @@ func (w *Writer) Commit(ctx context.Context, seq *int64, counts Counts) error {
 	if err == nil {
 		c.id, w.recorded, w.witness = all[0].number(0), w.Timeline, witness{} // FollowTimeline has settled it
 	} else if FaultOf(err) == Lost {
-		c.id, err = w.findOut(ctx, c.token, err)
+		c.id, err = w.findOut(ctx, c.token, false, err)
 	}
 	if err == nil {
 		w.own++
@@ -153,14 +160,18 @@ func (w *Writer) commit(ctx context.Context, before ...Statement) ([]Result, err
 }
 
 // findOut returns the id of a commit whose answer was lost, or cause if it did not take effect. Once the lock is free
-// that transaction has ended, and its token is there or not.
-func (w *Writer) findOut(ctx context.Context, token int64, cause error) (int64, error) {
+// that transaction has ended, and its token is there or not. A draft may not have had the lock yet, and is given up.
+func (w *Writer) findOut(ctx context.Context, token int64, draft bool, cause error) (int64, error) {
 	after := w.newest
 	for giveUp := time.Now().Add(w.server.config.BusyTimeout); ; {
 		var all []Result
 		_, err := w.Begin(ctx)
+		ask := []Statement{{sqlFind, []any{after, token}}}
+		if draft && !w.promoted { // or else it was sent to another server
+			ask = append(ask, Statement{sqlGiveUp, []any{after, token, ^token}})
+		}
 		if err == nil {
-			all, err = w.commit(ctx, Statement{sqlFind, []any{after, token}})
+			all, err = w.commit(ctx, ask...)
 		}
 		switch {
 		case err == nil && len(all[0].rows) == 0:
@@ -187,6 +198,7 @@ func (w *Writer) Others(ctx context.Context) (int64, error) {
 	} else {
 		w.promoted = Timeline(all[0].text(3)).PromotedSince(Timeline(all[0].text(2)))
 		w.saw(all[0].number(0), all[0].number(1))
+		w.newest = all[0].number(0)
 	}
 	return all[0].number(0) - w.own, err
 }

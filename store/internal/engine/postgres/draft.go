@@ -1,0 +1,235 @@
+package postgres
+
+import (
+	"database/sql/driver"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+)
+
+// A draft is a transaction that has run without the server. Each of its statements was given a guessed result, or one
+// that a rehearsal had found. It is then sent whole, with the lock and COMMIT, and the server refuses it unless every
+// statement has the result that it was given. So a draft that commits is the transaction that would have run under the lock.
+
+// Use says what a caller does with the result of a statement.
+type Use int
+
+// The uses of a statement.
+const (
+	Rows   Use = iota // its rows are read
+	Count             // the number of changed rows is read
+	Insert            // Count, for rows that no other order reads; see inSteps
+	Blind             // nothing is read
+	Glance            // its rows are read, and may be outdated at the commit
+	Late              // its rows are read after the commit
+)
+
+// Draft is one caller's statements, as its last run has made them.
+type Draft struct {
+	Numbers
+	Alone bool // its statements are not mixed with those of other drafts
+
+	guesses *Guesses
+	known   map[stepKey]Result // from rehearsals
+	steps   []step
+	writes  []int // the places of the steps that write
+	settled int   // so many writes follow from no open guess
+	open    int   // steps whose result is a mere guess
+	hint    *Result
+}
+
+type step struct {
+	Statement
+	*form
+	use    Use
+	key    stepKey
+	result Result // that the caller was given
+	open   bool
+	asks   bool // it is open, and the next rehearsal can answer it
+}
+
+// stepKey names a statement across the runs of a draft. A write goes by its place, since its arguments may hold a time.
+type stepKey struct {
+	text, args string
+	after      int // so many writes must run for its result
+}
+
+// NewDraft begins a draft.
+func NewDraft(g *Guesses) *Draft {
+	return &Draft{Numbers: newNumbers(), guesses: g, known: map[stepKey]Result{}}
+}
+
+// Restart forgets the last run, and keeps the answers of the rehearsals.
+func (d *Draft) Restart() {
+	d.steps, d.writes, d.settled, d.open, d.hint, d.Alone = d.steps[:0], d.writes[:0], 0, 0, nil, false
+}
+
+// Outdate drops the answers too.
+func (d *Draft) Outdate() {
+	clear(d.known)
+	d.Restart()
+}
+
+// Distrust has later drafts rehearse the reads of the last run.
+func (d *Draft) Distrust() {
+	for _, s := range d.steps {
+		d.guesses.distrustRead(s.key)
+	}
+}
+
+// Writes reports whether the last run has a statement that writes.
+func (d *Draft) Writes() bool { return len(d.writes) > 0 }
+
+// Sure reports whether the last run needs no further rehearsal.
+func (d *Draft) Sure() bool { return d.open == 0 }
+
+// Size is about how many bytes the draft sends.
+func (d *Draft) Size() (bytes int) {
+	for _, s := range d.steps {
+		for _, arg := range s.Args {
+			switch v := arg.(type) {
+			case string:
+				bytes += len(v)
+			case []byte:
+				bytes += len(v)
+			}
+		}
+		for _, line := range s.result.lines {
+			bytes += len(line)
+		}
+		bytes += 16 * (len(s.Args) + 4)
+	}
+	return bytes
+}
+
+// Expect replaces the guess for the next write: it changes so many rows, and returns these if it has RETURNING.
+func (d *Draft) Expect(changed int, rows ...[]any) {
+	r := Result{Changed: int64(changed)}
+	for _, row := range rows {
+		values, texts := make([]driver.Value, len(row)), make([][]byte, len(row))
+		for i, v := range row {
+			values[i], texts[i] = v, fmt.Append([]byte{}, v)
+		}
+		r.columns, r.rows, r.lines = make([]string, len(row)), append(r.rows, values), append(r.lines, recordText(texts))
+	}
+	d.hint = &r
+}
+
+// Answer notes a statement, and returns the result with which the run goes on.
+func (d *Draft) Answer(use Use, text string, args []any) (_ Result, err error) {
+	s := step{Statement: Statement{text, make([]any, len(args))}, form: formOf(text), use: use}
+	for i, arg := range args {
+		if s.Args[i], err = driver.DefaultParameterConverter.ConvertValue(arg); err != nil {
+			return Result{}, err
+		}
+	}
+	if s.table == "" && use == Count { // the call of a function
+		s.use = Blind
+	}
+	var trusted bool
+	if s.writes() {
+		if d.writes = append(d.writes, len(d.steps)); d.open == 0 {
+			d.settled = len(d.writes)
+		}
+		s.key = stepKey{text: text, after: len(d.writes)}
+		s.result, trusted = d.guessWrite(s)
+	} else {
+		s.key = stepKey{text, fmt.Sprintf("%#v", s.Args), d.writesBefore(s)}
+		s.result, trusted = d.guesses.read(s.key)
+		trusted = trusted && use != Glance
+	}
+	if r, known := d.known[s.key]; known {
+		s.result = r
+	} else if !trusted {
+		s.open, s.asks = true, s.key.after <= d.settled
+		d.open++
+	}
+	if !d.repeats(s) {
+		d.steps = append(d.steps, s)
+	}
+	return s.result, nil
+}
+
+// repeats reports whether a read was made since the last write, and is checked there.
+func (d *Draft) repeats(s step) bool {
+	for i := len(d.steps) - 1; i >= 0 && !s.open && !s.writes() && !d.steps[i].writes(); i-- {
+		if d.steps[i].key == s.key && d.steps[i].use == s.use {
+			return true
+		}
+	}
+	return false
+}
+
+func (s step) writes() bool { return s.table != "" || s.use == Blind }
+
+func (d *Draft) guessWrite(s step) (r Result, trusted bool) {
+	hint := d.hint
+	switch d.hint = nil; {
+	case s.use == Blind || s.use == Late:
+		return Result{}, true
+	case hint != nil:
+		r = *hint
+	case s.use == Rows:
+		return Result{}, false
+	default:
+		r.Changed = int64(s.rows)
+	}
+	return r, d.guesses.doubted[s.Text] == 0
+}
+
+// writesBefore is how many of the draft's writes must run before a read, as far as the names of tables tell. If they
+// tell too little, the server refuses the draft.
+func (d *Draft) writesBefore(s step) int {
+	for n := len(d.writes); n > 0 && s.use != Glance; n-- {
+		if s.words[d.steps[d.writes[n-1]].table] {
+			return n
+		}
+	}
+	return 0
+}
+
+// LateResults are those of the Late statements, in their order, once the draft is committed.
+func (d *Draft) LateResults() (all []Result) {
+	for _, s := range d.steps {
+		if s.use == Late {
+			all = append(all, s.result)
+		}
+	}
+	return all
+}
+
+// form is what the text of a statement tells.
+type form struct {
+	table   string // that it writes, or ""
+	words   map[string]bool
+	rows    int // that a write is likely to change
+	returns bool
+}
+
+var (
+	forms        sync.Map // by text; the texts are constants
+	writtenTable = regexp.MustCompile(`(?:INSERT INTO|DELETE FROM|^\s*UPDATE|\)\s*UPDATE)\s+(\w+)`)
+	word         = regexp.MustCompile(`\w+`)
+)
+
+func formOf(statement string) *form {
+	if f, known := forms.Load(statement); known {
+		return f.(*form)
+	}
+	text := Text(statement)
+	words := word.FindAllString(text, -1)
+	f := &form{words: map[string]bool{}, rows: 1, returns: slices.Contains(words, "RETURNING")}
+	for _, w := range words {
+		f.words[w] = true
+	}
+	if m := writtenTable.FindStringSubmatch(text); m != nil {
+		f.table = m[1]
+	}
+	if _, rows, found := strings.Cut(text, " VALUES "); found {
+		f.rows += strings.Count(rows, "), ($")
+	}
+	forms.Store(statement, f)
+	return f
+}

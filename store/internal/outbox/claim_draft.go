@@ -1,0 +1,49 @@
+package outbox
+
+import (
+	"context"
+
+	"comanda/store/internal/engine"
+)
+
+// All relays want the oldest tickets, and new ones come all the time. So the draft of a claim only glances at the queue,
+// and under the lock takes those of its choice that are still due. The pause and the targets are checked like any read.
+
+const (
+	spareTimes   = 4 // a draft chooses so many times its limit while another relay is at work
+	claimsInVain = 2 // in a row, after which a claim chooses under the lock
+)
+
+const sqlClaimAmong = setClaimed + `id IN (SELECT id FROM outbox WHERE ` + isChosen + ` AND (due_at <= $5 OR due_at > $7) ORDER BY id LIMIT $8)
+	RETURNING ` + claimedColumns
+
+// draftClaim has claim fill c.
+func (db *DB) draftClaim(ctx context.Context, c *Claim, claim func(*Tx) error) error {
+	for range claimsInVain {
+		if err := db.UpdateDraft(ctx, nil, claim); err != nil || len(c.chosen) == 0 {
+			return err
+		}
+		won := len(byID(c.Tickets))
+		if db.contested.Store(won < len(c.chosen) || c.Tickets[won-1].ID != c.chosen[won-1]); won > 0 {
+			return nil
+		}
+	}
+	return db.Update(ctx, claim)
+}
+
+func (tx *Tx) claimAmong(c *Claim, ids []int64, r ClaimRequest) error {
+	seq, err := tx.sql.Seq()
+	if err != nil {
+		return err
+	}
+	c.chosen = ids[:min(len(ids), r.Limit)]
+	args := []any{engine.IDList(ids), r.Token, r.Holder, max(1, r.Lease.Milliseconds()), tx.now, seq, tx.now + LongestWait.Milliseconds(), r.Limit}
+	err = tx.sql.Later(sqlClaimAmong, args, func(scan func(...any) error) error {
+		c.Tickets = append(c.Tickets, Ticket{})
+		return scanClaimed(scan, &c.Tickets[len(c.Tickets)-1])
+	})
+	if err != nil {
+		return err
+	}
+	return tx.raiseFloors(c.chosen)
+}
