@@ -147,6 +147,15 @@ func TestPayloadIsTheApplications(t *testing.T) {
 		a.sent(" \"hello\"\n", `{"effect_type":"mail","effect_key":"m","order_id":424242}`,
 			`{"amount_text":"five","at":1,"effect_key":"p","key":"K","of":"user-7","order_id":2,"refs":{"deep":[4],"n":3}}`)
 
+		const frozen = `{"order_id":"user-7"}` // by an earlier release, which replaced the payload's
+		for _, effect := range []string{"mail", "raw"} {
+			a.exec(fmt.Sprintf(`INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, wire_key, wire_body, wire_head)
+				VALUES ('user-7', '%s', '{"order_id":1}', 'old:%[1]s', 'old_%[1]s', CAST('%s' AS BLOB), '{"method":"POST","for":"http://service.example/204"}')`,
+				effect, frozen))
+		}
+		time.Sleep(time.Minute)
+		a.sent(frozen, frozen)
+
 		a.add("raw", "personal", `["ana@example.com"]`)
 		a.command("forget", "user-7")
 		if left := a.command("sql", "SELECT payload FROM outbox"); strings.Contains(left, "ana@") {
