@@ -30,6 +30,7 @@ func TestConformance(t *testing.T) {
 	} else {
 		t.Cleanup(func() { pgtest.DropPool(t, pool) })
 	}
+	release := must(pglab.Ask(t.Context(), url, `SHOW server_version`))(t)
 	// The least counts lie a little under the real ones: a fixture that falls back to a file must not pass.
 	suites := []struct {
 		name, packages string
@@ -60,7 +61,7 @@ func TestConformance(t *testing.T) {
 	}
 	for i, suite := range suites {
 		n, faults := judgeSuite(lines[i])
-		t.Logf("%s: %d passed on PostgreSQL, %d without it; skipped: %d file only, %d long", suite.name, n.onServer, n.without, n.fileOnly, n.long)
+		t.Logf("%s: %d passed on PostgreSQL %s, %d without it; skipped: %d file only, %d long", suite.name, n.onServer, release, n.without, n.fileOnly, n.long)
 		if len(faults) > 0 || n.onServer < suite.least {
 			t.Errorf("%s: want no fault, and %d tests on PostgreSQL. Repeat one with %s=postgres %s=URL go test PACKAGE -run NAME\n%s",
 				suite.name, suite.least, pgtest.EngineVar, pgtest.Var, strings.Join(faults, "\n"))
