@@ -331,7 +331,7 @@ func TestPowerLoss(t *testing.T) {
 		if !testrun.Quick() {
 			from = 0
 		}
-		if lost := l.lostInADay(from, testrun.Size(25, 1500)); len(lost) > 0 {
+		if lost := l.lostInADay(from, testrun.Size(50, 1500)); len(lost) > 0 {
 			t.Errorf("lost %s", firstOf(lost))
 		}
 	})

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"runtime"
 	"runtime/debug"
 	"sync/atomic"
 	"time"
@@ -46,8 +45,12 @@ func (db *DB) update(ctx context.Context, keys []string, fn func(*Tx) error) err
 		return ErrClosed
 	default:
 	}
+	if db.commitOwn(m) {
+		return <-m.done
+	}
 	select {
 	case db.queue <- m:
+		db.ring()
 	case <-ctx.Done():
 		return ctx.Err()
 	case <-db.closing:
@@ -74,47 +77,8 @@ func (db *DB) update(ctx context.Context, keys []string, fn func(*Tx) error) err
 // Queued is how many calls of Update wait for the next group.
 func (db *DB) Queued() int { return len(db.queue) }
 
-// commitLoop is the one writer. It never waits for more members: the next group queues up while this one is synced.
-// Between groups it runs errands and keeps the -wal short.
-func (db *DB) commitLoop() {
-	defer close(db.stopped)
-	wal := walKeeper{db: db}
-	ticker := time.NewTicker(walTry)
-	defer ticker.Stop()
-	for {
-		queue, tick := db.queue, ticker.C
-		switch {
-		case !wal.due():
-			tick = nil
-		case wal.holdsUp():
-			queue = nil
-		}
-		select {
-		case m := <-queue:
-			db.commitGroup(db.gather(m))
-		case e := <-db.errands:
-			db.runErrand(e)
-		case <-tick:
-			wal.empty()
-		case <-db.others.poll:
-			db.pollOthers()
-		case <-db.closing:
-			for { // writes queued before Close are still committed
-				select {
-				case m := <-db.queue:
-					db.commitGroup(db.gather(m))
-				default:
-					return
-				}
-			}
-		}
-	}
-}
-
 func (db *DB) gather(first *member) []*member {
-	if runtime.GOMAXPROCS(0) == 1 { // let other goroutines queue their writes first
-		runtime.Gosched()
-	}
+	letOthersQueue()
 	group := make([]*member, 0, db.opt.GroupMax)
 	for m := first; ; {
 		if m.state.CompareAndSwap(waiting, started) {

@@ -2,7 +2,7 @@
 // keeps the -wal short and survives a full disk. It knows no orders or tickets. Of the tables it uses only schema_steps
 // and sequence. store/DESIGN.md has the reasons for the design.
 //
-// All writes of a process share one connection and one goroutine. Calls of [DB.Update] that arrive together are the
+// All writes of a process share one connection, which one goroutine at a time uses (turn.go). Calls of [DB.Update] that arrive together are the
 // members of a group: one BEGIN IMMEDIATE, one fsync, and an answer to each after the commit. [DB.View] reads one
 // snapshot for a limited time. Start reading at open.go, commit.go and tx.go.
 //

@@ -2,7 +2,6 @@ package engine
 
 import (
 	"context"
-	"database/sql"
 	"runtime"
 	"time"
 
@@ -23,8 +22,7 @@ const (
 
 // listening is the state of Listen.
 type listening struct {
-	poll    chan struct{} // asks the writer to poll
-	version int64         // of the last poll; only the writer uses it
+	version int64 // of the last poll; only the writer uses it
 	changed chan struct{}
 }
 
@@ -44,11 +42,7 @@ func (db *DB) Listen(ctx context.Context, every time.Duration) (changed <-chan s
 	default:
 		written = inotify(ctx, db.path+"-wal")
 	}
-	err = db.run(ctx, &errand{done: make(chan error, 1), fn: func(context.Context, *sql.Conn) error {
-		db.pollOthers()
-		return nil
-	}})
-	if err != nil {
+	if err := db.asWriter(ctx, db.pollOthers); err != nil {
 		stop()
 		return nil, err
 	}
@@ -93,7 +87,7 @@ func inotify(ctx context.Context, path string) <-chan struct{} {
 	return written
 }
 
-// keepPolling asks the writer to poll, until ctx ends or the file is closed: after each write that is reported, and
+// keepPolling polls until ctx ends or the file is closed: after each write that is reported, and
 // without reports at every interval.
 func (db *DB) keepPolling(ctx context.Context, written <-chan struct{}, every time.Duration) {
 	ctx, stop := context.WithCancel(ctx)
@@ -114,10 +108,7 @@ func (db *DB) keepPolling(ctx context.Context, written <-chan struct{}, every ti
 			wrote = time.Now()
 			_ = wake.Sleep(ctx, min(firstPoll, every))
 		}
-		select {
-		case <-ctx.Done():
-		case db.others.poll <- struct{}{}:
-		}
+		_ = db.asWriter(ctx, db.pollOthers) // fails only at the end
 		switch since := time.Since(wrote); {
 		case written == nil:
 			return wake.In(every)

@@ -40,7 +40,10 @@ type DB struct {
 	standby  atomic.Pointer[member]       // see Standby
 	views    postgres.Together[*drafting] // see ViewDraft
 	drafts   draftCounts
-	errands  chan *errand
+	turn     chan struct{} // full while a goroutine is the writer
+	bell     chan struct{} // wakes commitLoop
+	wal      walKeeper
+	joiner   *joiner // nil unless each COMMIT syncs a file
 	others   listening
 	jobs     *wake.Runner
 	once     sync.Once // closes closing
@@ -99,17 +102,21 @@ func admit(ctx context.Context, path string, opt Options) error {
 }
 
 func newDB(path string, opt Options) *DB {
-	return &DB{
+	db := &DB{
 		path: path, opt: opt,
 		jobs:    wake.New(wake.Options{Now: opt.Now, Boot: opt.Boot, Idle: opt.Idle, Inotify: opt.WatchWAL == nil}),
 		readers: make(chan *conn, opt.Readers),
 		queue:   make(chan *member, 1024),
-		errands: make(chan *errand),
-		others:  listening{poll: make(chan struct{}), changed: make(chan struct{}, 1)},
+		turn:    make(chan struct{}, 1),
+		bell:    make(chan struct{}, 1),
+		others:  listening{changed: make(chan struct{}, 1)},
 		closing: make(chan struct{}), stopped: make(chan struct{}),
 		activity: activity{born: time.Now()},
 		damage:   damage{suspected: make(chan struct{}, 1)},
 	}
+	db.wal.db = db
+	db.turn <- struct{}{} // until commitLoop runs
+	return db
 }
 
 func openOnce(ctx context.Context, full string, opt Options) (*DB, error) {
@@ -118,6 +125,9 @@ func openOnce(ctx context.Context, full string, opt Options) (*DB, error) {
 	db.hadWAL = db.WALBytes() > 0
 	if err := db.connect(ctx); err != nil {
 		return nil, errors.Join(unlessInterrupted(ctx, full, err), db.closeConns())
+	}
+	if opt.Synchronous == "FULL" {
+		db.joiner = newJoiner()
 	}
 	go db.commitLoop()
 	return db, nil
@@ -314,6 +324,7 @@ func (db *DB) Close() error {
 		return ErrClosed
 	}
 	<-db.stopped
+	db.joiner.free()
 	for range db.opt.Readers {
 		<-db.readers // a running View still has its connection
 	}

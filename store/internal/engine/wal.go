@@ -23,13 +23,21 @@ const (
 
 const walWhy = " while the -wal had to be emptied"
 
-// walKeeper is the writer's part in keeping the -wal short. Only the commit loop uses it.
+// walKeeper is the writer's part in keeping the -wal short. Only the writer uses it.
 type walKeeper struct {
 	db     *DB
+	long   bool          // it was due at the last look
+	held   bool          // and commits must wait
 	full   time.Time     // since when commits wait; zero if they don't
 	rest   time.Time     // no try before this time
 	waited time.Time     // when the last try began that waited for readers
 	pause  time.Duration // length of the last rest
+}
+
+// look decides what the next turn does about the -wal.
+func (k *walKeeper) look() {
+	k.long = k.due()
+	k.held = k.long && k.holdsUp()
 }
 
 // due reports whether the -wal should be emptied. It is false during a check or a copy of the whole file, which

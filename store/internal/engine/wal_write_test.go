@@ -1,0 +1,62 @@
+package engine
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"testing"
+
+	"comanda/store/crashdisk"
+)
+
+func TestCommitIsOneWrite(t *testing.T) {
+	disk, err := crashdisk.New()
+	if err != nil {
+		t.Fatal(err)
+	}
+	db := open(t, migratedPath(t), Options{VFS: disk.VFS()})
+	update(t, db, credit("begins the -wal"))
+	disk.Reset(0)
+	update(t, db, credit("a"))
+	var got []crashdisk.Kind
+	for _, op := range disk.Log() {
+		got = append(got, op.Kind)
+	}
+	if want := []crashdisk.Kind{crashdisk.Write, crashdisk.Sync}; !slices.Equal(got, want) {
+		t.Errorf("the disk got %v, want %v", got, want)
+	}
+}
+
+// Another connection finds a commit whole, and so does a start after a kill, which trusts only the -wal's checksums.
+func TestJoinedWritesArrive(t *testing.T) {
+	for name, c := range map[string]struct {
+		synchronous      string
+		cachePages, rows int
+	}{
+		"more than one write takes": {"FULL", 2000, 100},
+		"more than the cache takes": {"FULL", 10, 100},
+		"without a sync":            {"NORMAL", 2000, 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			db := open(t, migratedPath(t), Options{Synchronous: c.synchronous})
+			update(t, db, func(tx *Tx) error {
+				return tx.ExecAll([]string{fmt.Sprintf(`PRAGMA cache_size = %d`, c.cachePages), `CREATE TABLE t (letter, filler)`})
+			})
+			update(t, db, func(tx *Tx) error {
+				return tx.ExecAll([]string{fmt.Sprintf(`WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < %d)
+					INSERT INTO t SELECT 'a', randomblob(3000) FROM n`, c.rows), `UPDATE t SET letter = 'b'`, `INSERT INTO t VALUES ('b', randomblob(9000))`})
+			})
+			const count = `SELECT count(*) FROM t WHERE letter = 'b'`
+			wantNumber(t, db, int64(c.rows+1), count)
+			killed := newPath(t)
+			for _, suffix := range []string{"", "-wal"} {
+				content, err := os.ReadFile(db.Path() + suffix)
+				if err := errors.Join(err, os.WriteFile(killed+suffix, content, private)); err != nil {
+					t.Fatal(err)
+				}
+			}
+			wantNumber(t, open(t, killed, Options{}), int64(c.rows+1), count)
+		})
+	}
+}
