@@ -120,7 +120,7 @@ func TestScheduledTimeIsNoBackoff(t *testing.T) {
 func TestScheduledTicketIsMovedByAnUpdateAndKeepsItsTurn(t *testing.T) {
 	r := newScheduledRail(t)
 	first, second := r.add("mail", "a", time.Hour), r.add("mail", "b", time.Hour)
-	update(t, r.db, func(tx *Tx) error { return outbox.ComesAfter(tx.outboxTx, second, []int64{first}) })
+	update(t, r.db, func(tx *Tx) error { return outbox.ComesAfter(tx.outboxTx, "b", []int64{first}) })
 	mustExec(t, raw(t, r.db.Path()), fmt.Sprintf(`UPDATE outbox SET not_before = %d WHERE id = %d`, r.m.Wall.Add(aMonth).UnixMilli(), first))
 	r.m.Pass(2 * time.Hour)
 	r.claims("at the old time")
