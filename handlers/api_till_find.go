@@ -125,10 +125,8 @@ func (s *Server) findTillSales(c echo.Context) error {
 	answer := found[returnable]{[]returnable{}}
 	err = s.opt.DB.View(c.Request().Context(), func(tx *store.Tx) error {
 		ids, err := ordersFor(tx, text)
-		for i := 0; i < len(ids) && err == nil; i++ {
-			var r returnable
-			r, err = readReturnable(tx, ids[i])
-			answer.Items = append(answer.Items, r)
+		if err == nil {
+			answer.Items, err = store.Map(tx, ids, func(id string) (returnable, error) { return readReturnable(tx, id) })
 		}
 		return err
 	})
@@ -148,10 +146,15 @@ func ordersFor(tx *store.Tx, text string) (ids []string, err error) {
 		return []string{e.OrderID}, err
 	}
 	searches, err := searchesFor(tx, text)
+	if err != nil {
+		return nil, err
+	}
+	pages, err := store.Map(tx, searches, func(text string) (store.OrderList, error) {
+		return tx.ListOrders(store.OrderFilter{Text: text, Limit: mostFound})
+	})
 	var rows []store.OrderRow
-	for i := 0; i < len(searches) && err == nil; i++ {
-		var page store.OrderList
-		if page, err = tx.ListOrders(store.OrderFilter{Text: searches[i], Limit: mostFound}); len(page.Ignored) == 0 {
+	for _, page := range pages {
+		if len(page.Ignored) == 0 {
 			rows = append(rows, page.Rows...)
 		}
 	}

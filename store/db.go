@@ -8,6 +8,7 @@ import (
 	"comanda/store/internal/backup"
 	"comanda/store/internal/centre"
 	"comanda/store/internal/doctor"
+	"comanda/store/internal/engine"
 	"comanda/store/internal/journal"
 	"comanda/store/internal/login"
 	"comanda/store/internal/outbox"
@@ -128,6 +129,35 @@ func (db *DB) ViewDraft(ctx context.Context, fn func(*Tx) error) error {
 func (db *DB) View(ctx context.Context, fn func(*Tx) error) error {
 	return db.outboxDB.View(ctx, withLayers(fn))
 }
+
+// InTurns is Update for a long job of n steps, each of which is whole in itself. On a file they are one transaction. On a
+// server each is its own, so that orders come in between; an error after the first is then an ErrUnknownOutcome that says
+// how far the job has come. ctx does not end a job that has begun.
+func (db *DB) InTurns(ctx context.Context, n int, step func(tx *Tx, i int) error) error {
+	if !db.OnServer() {
+		return db.Update(ctx, func(tx *Tx) error {
+			return outbox.SQL(tx.outboxTx).ForAll(n, func(i int) error { return step(tx, i) })
+		})
+	}
+	for i := range n {
+		switch err := db.Update(ctx, func(tx *Tx) error { return step(tx, i) }); {
+		case err != nil && i > 0:
+			return fmt.Errorf("%w: %d of its %d parts are done, so look at the rest and repeat it for those: %v", ErrUnknownOutcome, i, n, err)
+		case err != nil:
+			return err
+		}
+		ctx = context.WithoutCancel(ctx)
+	}
+	return nil
+}
+
+// Map is Tx.Together for the items of a list, with a result for each.
+func Map[T, R any](tx *Tx, items []T, fn func(T) (R, error)) ([]R, error) {
+	return engine.Map(outbox.SQL(tx.outboxTx), items, fn)
+}
+
+// Into makes a function for Tx.Together that keeps the result of read.
+func Into[T any](result *T, read func() (T, error)) func() error { return engine.Into(result, read) }
 
 // Standby has fn run at the end of this process's next transaction that inserts tickets: see [outbox.DB.Standby].
 func (db *DB) Standby(fn func(*Tx) error) (end func() (committed bool)) {

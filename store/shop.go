@@ -16,6 +16,7 @@ type (
 	Conflict       = shop.Conflict
 	Copies         = shop.Copies
 	Credit         = shop.Credit
+	CreditChange   = shop.CreditChange
 	CreditLine     = shop.CreditLine
 	Customer       = shop.Customer
 	CustomerCredit = shop.CustomerCredit

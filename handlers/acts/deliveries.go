@@ -85,28 +85,26 @@ func (a DeliveryAct) check() error {
 }
 
 func (a DeliveryAct) each(tx *store.Tx, r *DeliveryReport, do func(*Delivery) error) error {
-	r.Deliveries, r.Refused = []Delivery{}, []Delivery{}
-	ids := slices.Clone(a.IDs)
-	slices.Sort(ids)
-	for _, id := range slices.Compact(ids) {
+	all, err := store.Map(tx, slices.Compact(slices.Sorted(slices.Values(a.IDs))), func(id int64) (Delivery, error) {
 		d, found, err := tx.DeliveryRow(id)
-		if err != nil {
-			return err
-		}
 		one := Delivery{ID: id, Source: d.Source, State: d.State, OrderID: d.OrderID, Why: a.against(d)}
 		if !found {
 			one.State, one.Why = "unknown", fmt.Sprintf("there is no message %d", id)
 		}
+		if err == nil && one.Why == "" {
+			err = do(&one)
+		}
+		return one, err
+	})
+	r.Deliveries, r.Refused = []Delivery{}, []Delivery{}
+	for _, one := range all {
 		if one.Why != "" {
 			r.Refused = append(r.Refused, one)
-			continue
+		} else {
+			r.Deliveries = append(r.Deliveries, one)
 		}
-		if err := do(&one); err != nil {
-			return err
-		}
-		r.Deliveries = append(r.Deliveries, one)
 	}
-	return nil
+	return err
 }
 
 // against is why a delivery is left alone and what to do instead, or "".

@@ -100,34 +100,87 @@ func (a Act) Preview(ctx context.Context, db *store.DB) (r Report, err error) {
 		return r, err
 	}
 	err = db.View(ctx, func(tx *store.Tx) error {
-		r = Report{Preview: true, Tickets: []One{}, Refused: []One{}}
-		return a.each(tx, func(id int64) (store.Ticket, error) { return tx.MayAct(id, a.on(id)) }, &r)
+		all, err := store.Map(tx, a.sorted(), func(id int64) (One, error) { return a.try(tx, id, tx.MayAct) })
+		if r = reportOf(all); err == nil {
+			r.Waits, err = a.waits(tx, r.Tickets)
+		}
+		return err
 	})
+	r.Preview = true
 	a.sumUp(&r)
 	return r, err
 }
 
-// Carry does the act, all of it in one transaction; a ticket whose state no longer allows it is left alone and
-// told.
+// Carry does the act; a ticket whose state no longer allows it is left alone and told. The tickets of one order share a
+// transaction, so that none goes out because another was ended first. On a file all do: see store.DB.InTurns.
 func (a Act) Carry(ctx context.Context, db *store.DB) (r Report, err error) {
 	if err := a.check(); err != nil {
 		return r, err
 	}
-	err = db.Update(ctx, func(tx *store.Tx) error {
-		r = Report{Tickets: []One{}, Refused: []One{}}
-		return a.each(tx, func(id int64) (store.Ticket, error) {
-			t, err := tx.Ticket(id)
-			if err != nil {
-				return t, err
+	ids := a.sorted()
+	all := make([]One, len(ids))
+	var waits []Wait
+	turns, err := byOrder(ctx, db, ids)
+	if err != nil {
+		return r, err
+	}
+	err = db.InTurns(ctx, len(turns), func(tx *store.Tx, turn int) (err error) {
+		for _, i := range turns[turn] {
+			if all[i], err = a.try(tx, ids[i], a.carryIn(tx)); err != nil {
+				return err
 			}
-			act := a.on(id)
-			act.LedgerType = a.ledgerType(t.EffectType)
-			return tx.Act(id, act)
-		}, &r)
+		}
+		if turn == len(turns)-1 {
+			waits, err = a.waits(tx, reportOf(all).Tickets)
+		}
+		return err
 	})
+	if err != nil {
+		return r, err
+	}
+	r = reportOf(all)
+	r.Waits = waits
 	a.sumUp(&r)
-	return r, err
+	return r, nil
 }
+
+func (a Act) carryIn(tx *store.Tx) func(int64, store.TicketAct) (store.Ticket, error) {
+	return func(id int64, act store.TicketAct) (store.Ticket, error) {
+		t, err := tx.Ticket(id)
+		if err != nil {
+			return t, err
+		}
+		act.LedgerType = a.ledgerType(t.EffectType)
+		return tx.Act(id, act)
+	}
+}
+
+// byOrder groups the positions of tickets by their orders.
+func byOrder(ctx context.Context, db *store.DB, ids []int64) (groups [][]int, err error) {
+	orders := make([]string, len(ids))
+	if len(ids) > 1 {
+		err = db.View(ctx, func(tx *store.Tx) (err error) {
+			orders, err = store.Map(tx, ids, func(id int64) (string, error) {
+				t, err := tx.Ticket(id)
+				if errors.Is(err, store.ErrNotFound) {
+					return "", nil
+				}
+				return t.AggregateID, err
+			})
+			return err
+		})
+	}
+	groupOf := map[string]int{}
+	for i, order := range orders {
+		if _, known := groupOf[order]; !known {
+			groupOf[order], groups = len(groups), append(groups, nil)
+		}
+		groups[groupOf[order]] = append(groups[groupOf[order]], i)
+	}
+	return groups, err
+}
+
+func (a Act) sorted() []int64 { return slices.Compact(slices.Sorted(slices.Values(a.IDs))) }
 
 // on is the act on one of the tickets.
 func (a Act) on(id int64) store.TicketAct {
@@ -144,30 +197,33 @@ func (a Act) sumUp(r *Report) {
 	r.Text = a.says(*r)
 }
 
-// each tries every ticket once and sorts it into the report.
-func (a Act) each(tx *store.Tx, try func(id int64) (store.Ticket, error), r *Report) (err error) {
-	ids := slices.Clone(a.IDs)
-	slices.Sort(ids)
-	for _, id := range slices.Compact(ids) {
-		plan, err := a.planRetry(tx, id) // first: the act retires the key
-		if err != nil && !errors.Is(err, store.ErrNotFound) {
-			return err
-		}
-		t, err := try(id)
-		var conflict *store.Conflict
-		switch {
-		case errors.Is(err, store.ErrNotFound):
-			r.Refused = append(r.Refused, One{ID: id, State: "unknown", Objection: NoTicket, Why: fmt.Sprintf("there is no ticket %d", id)})
-		case errors.As(err, &conflict):
-			r.Refused = append(r.Refused, One{ID: id, Key: t.Key, Effect: t.EffectType, State: conflict.State, Objection: conflict.Objection, Why: conflict.Why, OrderID: t.AggregateID})
-		case err != nil:
-			return err
-		default:
-			r.Tickets = append(r.Tickets, One{ID: id, Key: t.Key, Effect: t.EffectType, State: t.Status, Version: t.Version(), OrderID: t.AggregateID, retry: plan, Payload: t.Payload})
+// try does or previews the act on one ticket. A refusal is no error.
+func (a Act) try(tx *store.Tx, id int64, do func(int64, store.TicketAct) (store.Ticket, error)) (One, error) {
+	plan, err := a.planRetry(tx, id) // first: the act retires the key
+	if err != nil && !errors.Is(err, store.ErrNotFound) {
+		return One{}, err
+	}
+	t, err := do(id, a.on(id))
+	var conflict *store.Conflict
+	switch {
+	case errors.Is(err, store.ErrNotFound):
+		return One{ID: id, State: "unknown", Objection: NoTicket, Why: fmt.Sprintf("there is no ticket %d", id)}, nil
+	case errors.As(err, &conflict):
+		return One{ID: id, Key: t.Key, Effect: t.EffectType, State: conflict.State, Objection: conflict.Objection, Why: conflict.Why, OrderID: t.AggregateID}, nil
+	}
+	return One{ID: id, Key: t.Key, Effect: t.EffectType, State: t.Status, Version: t.Version(), OrderID: t.AggregateID, retry: plan, Payload: t.Payload}, err
+}
+
+func reportOf(all []One) Report {
+	r := Report{Tickets: []One{}, Refused: []One{}}
+	for _, one := range all {
+		if one.Why != "" {
+			r.Refused = append(r.Refused, one)
+		} else {
+			r.Tickets = append(r.Tickets, one)
 		}
 	}
-	r.Waits, err = a.waits(tx, r.Tickets)
-	return err
+	return r
 }
 
 // says tells the report in a sentence: "this sends 3 calls: 1 refund with the same key, 2 never sent".

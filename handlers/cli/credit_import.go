@@ -32,10 +32,8 @@ func (c *creditImportCmd) Run(s *session) error {
 	var plan creditlist.Plan
 	err = s.open(c.DB, store.Options{}, func(db *store.DB) error {
 		if c.Yes {
-			return db.Update(context.WithoutCancel(s.ctx), func(tx *store.Tx) (err error) {
-				plan, err = list.Apply(tx, "", who())
-				return err
-			})
+			plan, err = list.Import(context.WithoutCancel(s.ctx), db, "", who())
+			return err
 		}
 		return db.View(s.ctx, func(tx *store.Tx) (err error) {
 			plan, err = list.Plan(tx)

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"errors"
 	"net/http"
 	"net/url"
@@ -118,43 +119,43 @@ func (s *actSheet) preview(v *visit) error {
 
 // readLines reads each ticket's customer and amount. Among several, a line leads to the same act for itself alone.
 func (s *actSheet) readLines(v *visit, tx *store.Tx) error {
-	for _, t := range s.Report.Tickets {
+	lines, err := store.Map(tx, s.Report.Tickets, func(t acts.One) (orderLine, error) {
 		line, err := v.ticketLine(tx, t.OrderID, t.Effect, t.Payload)
-		if err != nil {
-			return err
-		}
 		if len(s.Report.Tickets) > 1 {
 			line.Link = "/rail/confirm?" + string(queryWith("do", s.Do, "id", t.ID, "back", s.Back))
 		}
-		s.Lines = append(s.Lines, line)
-		if err := s.readAsked(v, tx, t); err != nil {
-			return err
+		if err != nil || t.Effect != store.TicketInventorySync && t.Effect != store.TicketPartRefund {
+			return line, err
 		}
-		if t.Effect != store.TicketInventorySync && t.Effect != store.TicketPartRefund {
-			continue
-		}
-		if back, err := tx.Compensating(t.OrderID); err != nil {
-			return err
-		} else if back && t.Effect == store.TicketPartRefund {
+		back, err := tx.Compensating(t.OrderID)
+		if back && t.Effect == store.TicketPartRefund {
 			s.GivesUp = s.Do == store.ActDiscard || s.Do == store.ActSettle
 		} else if back {
 			s.TakenBack++
 		}
-	}
-	return nil
+		return line, err
+	})
+	s.Lines = lines
+	return cmp.Or(err, s.readAsked(v, tx))
 }
 
-// readAsked adds the questions that park a ticket which is to be retried.
-func (s *actSheet) readAsked(v *visit, tx *store.Tx, t acts.One) error {
-	if s.Do != store.ActRetry || t.State != "review" || !store.IsRefund(t.Effect) || len(s.Asked) >= shownItems {
-		return nil
-	}
-	m, err := tx.Statement(t.OrderID)
-	if errors.Is(err, store.ErrNotFound) { // a ticket needs no order
-		return nil
-	}
-	for _, q := range parking(m, t.ID, t.Effect).Questions {
-		s.Asked = append(s.Asked, visible(t.OrderID)+": "+v.lang.question(m, q).Text)
+// readAsked adds the first questions that park the tickets which are to be retried.
+func (s *actSheet) readAsked(v *visit, tx *store.Tx) error {
+	parked := slices.DeleteFunc(slices.Clone(s.Report.Tickets), func(t acts.One) bool {
+		return s.Do != store.ActRetry || t.State != "review" || !store.IsRefund(t.Effect)
+	})
+	each, err := store.Map(tx, parked, func(t acts.One) (asked []string, err error) {
+		m, err := tx.Statement(t.OrderID)
+		if errors.Is(err, store.ErrNotFound) { // a ticket needs no order
+			return nil, nil
+		}
+		for _, q := range parking(m, t.ID, t.Effect).Questions {
+			asked = append(asked, visible(t.OrderID)+": "+v.lang.question(m, q).Text)
+		}
+		return asked, err
+	})
+	for i := 0; i < len(each) && len(s.Asked) < shownItems; i++ {
+		s.Asked = append(s.Asked, each[i]...)
 	}
 	return err
 }

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"net/http"
 	"slices"
 
@@ -64,28 +65,14 @@ func (c *Console) attention(v *visit) error {
 	}
 	s.Reasons, s.Warnings = c.ready()
 	err = v.view(func(tx *store.Tx) (err error) {
-		if s.needs, err = readNeeds(tx); err != nil {
-			return err
-		}
-		if s.Paused, err = tx.Paused(); err != nil {
-			return err
-		}
-		s.Paused = s.Paused && c.opt.DB.Grounded() == "" // that is among the reasons
-		if s.Targets, err = acts.Targets(tx, c.opt.TargetNames); err != nil {
-			return err
-		}
-		s.Targets = slices.DeleteFunc(s.Targets, func(t acts.Target) bool { return t.State == "up" })
-		if err := s.readAsked(v, tx, below); err != nil {
-			return err
-		}
-		if err := s.readStuck(v, tx); err != nil {
-			return err
-		}
-		if err := s.readRestored(v, tx); err != nil {
-			return err
-		}
-		return s.readOrders(v, tx)
+		return tx.Together(store.Into(&s.Paused, tx.Paused),
+			func() (err error) { s.Targets, err = acts.Targets(tx, c.opt.TargetNames); return err },
+			func() error { return s.readAsked(v, tx, below) },
+			func() error { return cmp.Or(s.readStuck(v, tx), s.readRestored(v, tx)) },
+			func() error { return s.readOrders(v, tx) })
 	})
+	s.Paused = s.Paused && c.opt.DB.Grounded() == "" // that is among the reasons
+	s.Targets = slices.DeleteFunc(s.Targets, func(t acts.Target) bool { return t.State == "up" })
 	if err != nil {
 		return err
 	}
@@ -99,20 +86,19 @@ func (s *attentionSheet) readStuck(v *visit, tx *store.Tx) error {
 	slices.SortStableFunc(causes, func(a, b store.Cause) int {
 		return rank(!store.IsRefund(a.EffectType)) - rank(!store.IsRefund(b.EffectType))
 	})
-	for _, c := range causes {
+	if err != nil {
+		return err
+	}
+	s.Causes, err = store.Map(tx, causes, func(c store.Cause) (_ stuckCause, err error) {
 		one := stuckCause{Cause: c, Reason: v.lang.reason(c.EffectType, c.Detail, c.Stopped()), Since: c.Tickets[len(c.Tickets)-1].CreatedAt,
 			Owed: capitalized(v.lang.series(v.lang.owedClauses("say.stuck.", sumOwed(c.Tickets)))), More: max(0, len(c.Tickets)-shownLines)}
 		advice, offered := remedy(c)
 		one.Advice, one.Acts = v.lang.say("attention.do."+advice, "Party", v.lang.party(c.EffectType)), offered
-		for _, t := range c.Tickets[:len(c.Tickets)-one.More] {
-			line, err := v.ticketLine(tx, t.OrderID, t.EffectType, t.Payload)
-			if err != nil {
-				return err
-			}
-			one.Lines = append(one.Lines, line)
-		}
-		s.Causes = append(s.Causes, one)
-	}
+		one.Lines, err = store.Map(tx, c.Tickets[:len(c.Tickets)-one.More], func(t store.OpenTicket) (orderLine, error) {
+			return v.ticketLine(tx, t.OrderID, t.EffectType, t.Payload)
+		})
+		return one, err
+	})
 	return err
 }
 
@@ -138,27 +124,29 @@ func remedy(c store.Cause) (advice string, offered []string) {
 	return "other", []string{store.ActRetry, store.ActSettle}
 }
 
-// readOrders reads held orders, notices and the items of each kind.
-func (s *attentionSheet) readOrders(v *visit, tx *store.Tx) error {
-	causes, err := readCauses(tx)
-	if err != nil {
+// readOrders reads the counts, and then held orders, notices and the items of each kind.
+func (s *attentionSheet) readOrders(v *visit, tx *store.Tx) (err error) {
+	if s.needs, err = readNeeds(tx); err != nil {
 		return err
 	}
-	s.Held = urgent(causes)
-	for i := range s.Held {
-		if err := s.Held[i].readSums(tx); err != nil {
+	groups := slices.DeleteFunc([]itemGroup{{Kind: "refused", N: s.Refused}, {Kind: "differ", N: s.Differ}, {Kind: "aside", N: s.Aside}},
+		func(g itemGroup) bool { return g.N == 0 })
+	return tx.Together(
+		func() error { return s.readHeld(tx) },
+		func() (err error) { s.Notices, err = v.noticeItems(tx); return err },
+		func() (err error) {
+			s.Groups, err = store.Map(tx, groups, func(g itemGroup) (_ itemGroup, err error) {
+				g.Items, err = v.readItems(tx, itemKinds[g.Kind], "", shownItems)
+				return g, err
+			})
 			return err
-		}
+		})
+}
+
+func (s *attentionSheet) readHeld(tx *store.Tx) error {
+	causes, err := readCauses(tx)
+	if err == nil {
+		s.Held, err = store.Map(tx, urgent(causes), func(c causeSheet) (causeSheet, error) { err := c.readSums(tx); return c, err })
 	}
-	for _, g := range []itemGroup{{Kind: "refused", N: s.Refused}, {Kind: "differ", N: s.Differ}, {Kind: "aside", N: s.Aside}} {
-		if g.N == 0 {
-			continue
-		}
-		if g.Items, err = v.readItems(tx, itemKinds[g.Kind], "", shownItems); err != nil {
-			return err
-		}
-		s.Groups = append(s.Groups, g)
-	}
-	s.Notices, err = v.noticeItems(tx)
 	return err
 }

@@ -60,10 +60,13 @@ func rowID(id string) int64 {
 func (v *visit) readItems(tx *store.Tx, kind itemKind, id string, limit int) ([]item, error) {
 	all, err := kind.list(v.lang, tx, min(limit, acts.MostAtOnce))
 	all = slices.DeleteFunc(all, func(i item) bool { return id != "" && i.ID != id })
-	for i := 0; i < min(len(all), shownItems) && err == nil; i++ {
-		err = all[i].compare(v.lang, tx)
-	}
-	return all, err
+	return all, cmp.Or(err, v.compareAll(tx, all[:min(len(all), shownItems)]))
+}
+
+func (v *visit) compareAll(tx *store.Tx, items []item) error {
+	compared, err := store.Map(tx, items, func(i item) (item, error) { err := i.compare(v.lang, tx); return i, err })
+	copy(items, compared)
+	return err
 }
 
 func differingItems(l *language, tx *store.Tx, limit int) (all []item, err error) {
@@ -113,12 +116,9 @@ func (v *visit) noticeItems(tx *store.Tx) (all []item, err error) {
 		if read := newMappedSale(s).Read; read != nil {
 			one.sent = func() (*order.Order, error) { return triage.Sale{Sale: read}.Left(), nil }
 		}
-		if err := one.compare(v.lang, tx); err != nil {
-			return nil, err
-		}
 		all = append(all, one)
 	}
-	return all, err
+	return all, cmp.Or(err, v.compareAll(tx, all))
 }
 
 // orderIn reads the order of a webhook's body or of a mapped sale; nil if the body is invalid or was pruned.

@@ -21,14 +21,8 @@ func (s *attentionSheet) readAsked(v *visit, tx *store.Tx, below int64) error {
 	if len(rows) > shownItems {
 		rows, s.Older = rows[:shownItems], rows[shownItems-1].Seq
 	}
-	for _, row := range rows {
-		one, err := v.askedOrder(tx, row.OrderID)
-		if err != nil {
-			return err
-		}
-		s.Questions = append(s.Questions, one)
-	}
-	return nil
+	s.Questions, err = store.Map(tx, rows, func(row store.Questioned) (askedOrder, error) { return v.askedOrder(tx, row.OrderID) })
+	return err
 }
 
 func (v *visit) askedOrder(tx *store.Tx, orderID string) (one askedOrder, err error) {

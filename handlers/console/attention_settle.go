@@ -79,25 +79,22 @@ func (c *Console) reopenItems(v *visit) error {
 	return v.tellUndone("/attention", len(ids), len(f["id"]))
 }
 
-// changeItems applies change to a form's items in one transaction, and returns those that it changed.
+// changeItems applies change to a form's items, and returns those that it changed.
 func (v *visit) changeItems(f url.Values, change func(itemKind, *store.Tx, string) (bool, error)) (ids []string, err error) {
 	kind, known := itemKinds[f.Get("kind")]
 	if !known || len(f["id"]) > acts.MostAtOnce {
 		return nil, refusal{http.StatusBadRequest, "error.form", ""}
 	}
-	err = v.console.opt.DB.Update(v.Request().Context(), func(tx *store.Tx) error {
-		ids = nil
-		for _, id := range f["id"] {
-			changed, err := change(kind, tx, id)
-			if err != nil {
-				return err
-			}
-			if changed {
-				ids = append(ids, id)
-			}
-		}
-		return nil
+	changed := make([]bool, len(f["id"]))
+	err = v.console.opt.DB.InTurns(v.Request().Context(), len(changed), func(tx *store.Tx, i int) (err error) {
+		changed[i], err = change(kind, tx, f["id"][i])
+		return err
 	})
+	for i, id := range f["id"] {
+		if changed[i] {
+			ids = append(ids, id)
+		}
+	}
 	return ids, err
 }
 

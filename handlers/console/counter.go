@@ -60,10 +60,7 @@ func (c *Console) counter(v *visit) error {
 	reasons, warnings := c.ready() // outside the transaction, since it may wait for the disk
 	s := counterSheet{Host: v.Request().Host, File: c.opt.DB.Path(), Sample: c.opt.Sample != nil, Break: c.opt.Break != nil, Signed: c.opt.NoUnsigned}
 	err := v.view(func(tx *store.Tx) (err error) {
-		if s.Left, err = c.stepsLeft(tx); err != nil {
-			return err
-		}
-		return s.read(tx, c.opt)
+		return tx.Together(func() (err error) { s.Left, err = c.stepsLeft(tx); return err }, func() error { return s.read(tx, c.opt) })
 	})
 	if err != nil {
 		return err
@@ -77,80 +74,37 @@ func (c *Console) counter(v *visit) error {
 
 func (s *counterSheet) read(tx *store.Tx, opt Options) (err error) {
 	s.Now = tx.Now()
-	if s.empty, err = tx.IsEmptyShop(); err != nil {
-		return err
-	}
-	if s.Needs, err = readNeeds(tx); err != nil {
-		return err
-	}
-	if err := s.Restore.read(tx, opt); err != nil {
-		return err
-	}
-	if s.Stuck, err = tx.StuckTickets(); err != nil {
-		return err
-	}
-	if s.Waiting, err = tx.WaitingTickets(); err != nil {
-		return err
-	}
-	if err := s.readToday(tx, opt.Zone); err != nil {
-		return err
-	}
-	if s.Targets, err = acts.Targets(tx, opt.TargetNames); err != nil {
-		return err
-	}
+	var newest []store.Order
+	err = tx.Together(store.Into(&s.empty, tx.IsEmptyShop), store.Into(&s.Stuck, tx.StuckTickets), store.Into(&s.Waiting, tx.WaitingTickets),
+		store.Into(&s.AtTarget, tx.CountAtTarget), store.Into(&s.Boxes, tx.Boxes), store.Into(&s.Sources, tx.Sources), store.Into(&s.Shop, tx.Shop),
+		store.Into(&s.Oldest, tx.OldestPending), store.Into(&s.Paused, tx.Paused), store.Into(&s.Relays, tx.Relays),
+		func() (err error) { s.Needs, err = readNeeds(tx); return err },
+		func() (err error) { s.Targets, err = acts.Targets(tx, opt.TargetNames); return err },
+		func() (err error) { s.To, err = acts.ReadConnected(tx); return err },
+		func() (err error) { newest, err = tx.Orders(0, 1); return err },
+		func() error { return s.Restore.read(tx, opt) },
+		func() error { return s.readToday(tx, opt.Zone) },
+		func() error { return s.readChart(tx) })
+	usesTill := slices.ContainsFunc(s.Targets, func(t acts.Target) bool { return t.Till })
 	s.Real = slices.ContainsFunc(s.Targets, func(t acts.Target) bool { return t.Real() && t.Name != store.Centre })
-	if s.To, err = acts.ReadConnected(tx); err != nil {
-		return err
-	}
-	if opt.Break == nil && (s.To.Gateway || slices.ContainsFunc(s.Targets, func(t acts.Target) bool { return t.Till })) {
-		if s.Unbacked, err = opt.lacksBackup(tx); err != nil {
-			return err
-		}
-	}
-	if s.AtTarget, err = tx.CountAtTarget(); err != nil {
-		return err
-	}
-	if s.Boxes, err = tx.Boxes(); err != nil {
-		return err
-	}
-	if s.Sources, err = tx.Sources(); err != nil {
-		return err
-	}
-	if s.Shop, err = tx.Shop(); err != nil {
-		return err
-	}
-	if s.Oldest, err = tx.OldestPending(); err != nil {
-		return err
-	}
-	if s.Paused, err = tx.Paused(); err != nil {
-		return err
-	}
-	if s.Relays, err = tx.Relays(); err != nil {
-		return err
-	}
+	s.First = len(newest)+len(s.Sources)+len(s.Boxes) == 0 && !usesTill
 	for _, r := range s.Relays {
 		ago := max(0, s.Now-r.LastPassAt)
 		if r.LastPassAt > 0 && (s.LastPass == nil || ago < *s.LastPass) {
 			s.LastPass = &ago
 		}
 	}
-	return s.readOrders(tx)
+	if err == nil && opt.Break == nil && (s.To.Gateway || usesTill) {
+		s.Unbacked, err = opt.lacksBackup(tx)
+	}
+	return err
 }
 
-// readOrders reads the chart, and whether the first order is still to come.
-func (s *counterSheet) readOrders(tx *store.Tx) error {
+func (s *counterSheet) readChart(tx *store.Tx) error {
 	end := s.Now - s.Now%(chartSpan/chartColumns) + chartSpan/chartColumns // aligned, so that columns don't shift between refreshes
 	buckets, err := tx.Activity(end-chartSpan, end, chartColumns)
-	if err != nil {
-		return err
-	}
 	s.Chart = newChart(buckets, chartSpan/chartColumns)
-	newest, err := tx.Orders(0, 1)
-	if err != nil || len(newest) > 0 {
-		return err
-	}
-	s.First = len(s.Sources)+len(s.Boxes) == 0 && !slices.ContainsFunc(s.Targets, func(t acts.Target) bool { return t.Till })
-	return nil
+	return err
 }
 
 // readToday reads the totals since the shop's midnight.

@@ -34,11 +34,7 @@ func (c *Console) importCredit(v *visit, file *upload) (err error) {
 			return err
 		})
 	} else {
-		who := v.who()
-		err = c.opt.DB.Update(v.Request().Context(), func(tx *store.Tx) (err error) {
-			p, err = list.Apply(tx, shown, who)
-			return err
-		})
+		p, err = list.Import(v.Request().Context(), c.opt.DB, shown, v.who())
 	}
 	status := http.StatusOK
 	switch {

@@ -60,33 +60,26 @@ func (c *Console) customers(v *visit) error {
 }
 
 func (s *customersSheet) read(tx *store.Tx, l *language) (err error) {
-	if s.Rows, err = tx.CustomersWithCredit(s.CustomerQuery); err != nil {
-		return err
-	}
-	if err = s.nameBuyers(tx); err != nil {
-		return err
-	}
-	if s.BookMode, err = tx.BookMode(); err != nil {
-		return err
-	}
-	if err = s.Form.suggestCurrency(tx); err != nil {
-		return err
-	}
-	alike, err := tx.CustomersCalled(s.Text)
-	if err != nil {
-		return err
-	}
-	debtors, debts, err := tx.Debts()
+	var alike []store.Customer
+	var debts []store.CreditLine
+	err = tx.Together(store.Into(&s.BookMode, tx.BookMode),
+		func() error { return s.readRows(tx) },
+		func() error { return s.Form.suggestCurrency(tx) },
+		func() (err error) { alike, err = tx.CustomersCalled(s.Text); return err },
+		func() (err error) { s.Debtors, debts, err = tx.Debts(); return err })
 	sums := make([]string, len(debts))
 	for i, d := range debts {
 		sums[i] = l.amount(d.Balance, d.Currency)
 	}
-	s.Alike, s.Debtors, s.Debts = len(alike), debtors, strings.Join(sums, " + ")
+	s.Alike, s.Debts = len(alike), strings.Join(sums, " + ")
 	return err
 }
 
-// nameBuyers shows customers without a name as their orders name them.
-func (s *customersSheet) nameBuyers(tx *store.Tx) error {
+// readRows shows customers without a name as their orders name them.
+func (s *customersSheet) readRows(tx *store.Tx) (err error) {
+	if s.Rows, err = tx.CustomersWithCredit(s.CustomerQuery); err != nil {
+		return err
+	}
 	all := make([]*store.Customer, len(s.Rows))
 	for i := range s.Rows {
 		all[i] = &s.Rows[i].Customer
@@ -141,28 +134,34 @@ func (c *Console) customer(v *visit) error {
 }
 
 func (s *customerSheet) read(tx *store.Tx, id string, before int64) error {
+	return tx.Together(
+		func() (err error) {
+			s.Orders, err = tx.ListOrders(store.OrderFilter{Customer: id, Limit: lastOrders})
+			return err
+		},
+		func() error { return s.readCredit(tx, id) },
+		func() error { return s.Form.suggestCurrency(tx) },
+		func() error { return s.readEntries(tx, id, before) })
+}
+
+func (s *customerSheet) readCredit(tx *store.Tx, id string) error {
 	customer, _, err := tx.Customer(id)
 	if err != nil {
-		return err
-	}
-	if err = tx.NameBuyers(&customer); err != nil {
 		return err
 	}
 	if s.CustomerCredit, err = tx.CreditOf(customer); err != nil {
 		return err
 	}
-	if err = s.Form.suggestCurrency(tx); err != nil {
-		return err
-	}
-	if s.Namesakes, err = acts.Namesakes(tx, store.Customer{ID: customer.ID, Name: customer.Name}); err != nil {
-		return err
-	}
-	if s.Orders, err = tx.ListOrders(store.OrderFilter{Customer: id, Limit: lastOrders}); err != nil {
-		return err
-	}
-	if s.Open, err = tx.OpenOrders(s.CustomerCredit, ordersToPay); err != nil {
-		return err
-	}
+	return tx.Together(
+		func() error { return tx.NameBuyers(&s.Customer) },
+		func() (err error) {
+			s.Namesakes, err = acts.Namesakes(tx, store.Customer{ID: customer.ID, Name: customer.Name})
+			return err
+		},
+		func() (err error) { s.Open, err = tx.OpenOrders(s.CustomerCredit, ordersToPay); return err })
+}
+
+func (s *customerSheet) readEntries(tx *store.Tx, id string, before int64) (err error) {
 	s.Entries, err = tx.Entries(id, before, entriesAPage+1)
 	if rows, more := store.Page(s.Entries, entriesAPage); more {
 		s.Entries, s.Older = rows, rows[len(rows)-1].Seq

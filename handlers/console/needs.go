@@ -26,40 +26,25 @@ type needs struct {
 }
 
 func readNeeds(tx *store.Tx) (n needs, err error) {
-	if n.Stuck, n.Partial, err = tx.StuckOrders(); err != nil {
-		return n, err
-	}
-	for into, count := range map[*int64]func() (int64, error){
-		&n.Noticed: tx.NoticeCount, &n.Aside: tx.AsideCount, &n.Refused: tx.RefusedCount, &n.Differ: tx.DifferingCount,
-	} {
-		if *into, err = count(); err != nil {
-			return n, err
-		}
-	}
-	if n.Topics, err = tx.QuestionCounts(); err != nil {
-		return n, err
-	}
+	var causes []causeSheet
+	var targets []store.Target
+	var paused bool
+	err = tx.Together(store.Into(&n.Noticed, tx.NoticeCount), store.Into(&n.Aside, tx.AsideCount), store.Into(&n.Refused, tx.RefusedCount),
+		store.Into(&n.Differ, tx.DifferingCount), store.Into(&n.Topics, tx.QuestionCounts), store.Into(&targets, tx.Targets), store.Into(&paused, tx.Paused),
+		func() (err error) { n.Stuck, n.Partial, err = tx.StuckOrders(); return err },
+		func() (err error) { causes, err = readCauses(tx); return err })
 	for _, orders := range n.Topics {
 		n.Asked += orders
 	}
 	n.Noticed -= n.Asked
-	causes, err := readCauses(tx)
-	if err != nil {
-		return n, err
-	}
 	for _, c := range urgent(causes) {
 		n.Held += c.N
-	}
-	targets, err := tx.Targets()
-	if err != nil {
-		return n, err
 	}
 	for _, t := range targets {
 		if t.Paused != nil {
 			n.Pauses++
 		}
 	}
-	paused, err := tx.Paused()
 	if paused {
 		n.Pauses++
 	}

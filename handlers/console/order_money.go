@@ -56,17 +56,14 @@ func (v *visit) readMoney(tx *store.Tx, story store.Story, people *orderForPeopl
 	if err != nil {
 		return nil, err
 	}
-	for _, e := range entries[m.Earlier:] {
-		one := v.lang.entry(e, story, to)
-		if v.mayOperate() {
+	m.Entries, err = store.Map(tx, entries[m.Earlier:], func(e acts.Entry) (one entry, err error) {
+		if one = v.lang.entry(e, story, to); v.mayOperate() {
 			one.Offers = v.lang.offers(m.Statement, e, to)
 		}
-		if one.Undo, err = people.undoable(tx, e); err != nil {
-			return nil, err
-		}
-		m.Entries = append(m.Entries, one)
-	}
-	return m, nil
+		one.Undo, err = people.undoable(tx, e)
+		return one, err
+	})
+	return m, err
 }
 
 // plain reports whether the headline says all: nothing went back, or the gateway has refunded the whole order at once.

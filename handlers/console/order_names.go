@@ -74,10 +74,10 @@ type namedOrder struct {
 }
 
 func readNamed(tx *store.Tx, orderID string) (n namedOrder, decided bool, err error) {
-	if n.Order, decided, err = tx.Order(orderID); err != nil {
-		return n, false, err
-	}
-	names, err := tx.OrderNames(orderID)
+	var names map[string]store.OrderName
+	err = tx.Together(
+		func() (err error) { n.Order, decided, err = tx.Order(orderID); return err },
+		func() (err error) { names, err = tx.OrderNames(orderID); return err })
 	if n.OrderName, n.Articles = names[orderID], articleNamesOf(&n.Order); err != nil || !decided {
 		return n, false, err
 	}

@@ -43,13 +43,13 @@ const mostStuckSteps = 5
 
 func (v *visit) readForPeople(tx *store.Tx, story store.Story) (p *orderForPeople, err error) {
 	p = &orderForPeople{Order: *story.Order, Money: *story.Money, mayOperate: v.mayOperate()}
-	if p.Summary, _, err = tx.Summary(p.OrderID); err != nil {
-		return nil, err
-	}
-	if p.Customer, err = labelOf(tx, p.CustomerID, p.Buyer); err != nil {
-		return nil, err
-	}
-	if p.Back, err = tx.GivenBack(p.Order); err != nil {
+	err = tx.Together(
+		func() (err error) { p.Summary, _, err = tx.Summary(p.OrderID); return err },
+		func() (err error) { p.Customer, err = labelOf(tx, p.CustomerID, p.Buyer); return err },
+		func() (err error) { p.Back, err = tx.GivenBack(p.Order); return err },
+		func() (err error) { p.Twins, err = tx.Twins(p.OrderID); return err },
+		func() error { p.Stuck = v.stuckSteps(tx, story, orderPath(p.OrderID)); return nil })
+	if err != nil {
 		return nil, err
 	}
 	p.Sale = story.AtTill()
@@ -58,9 +58,7 @@ func (v *visit) readForPeople(tx *store.Tx, story store.Story) (p *orderForPeopl
 	for _, t := range story.Tickets {
 		p.undelivered = p.undelivered || t.EffectType == store.TicketInventorySync && t.Status != "done" && t.Status != "discarded"
 	}
-	p.Stuck = v.stuckSteps(tx, story, orderPath(p.OrderID))
-	p.Twins, err = tx.Twins(p.OrderID)
-	return p, err
+	return p, nil
 }
 
 // undoable returns the id of an entry's part if that can be undone, and otherwise "". p may be nil.

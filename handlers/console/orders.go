@@ -54,9 +54,7 @@ func (c *Console) orders(v *visit) error {
 		return err
 	}
 	err = v.view(func(tx *store.Tx) (err error) {
-		if err = s.readBeside(tx, f); err == nil {
-			s.OrderList, err = tx.ListOrders(f)
-		}
+		err = tx.Together(func() error { return s.readBeside(tx, f) }, func() (err error) { s.OrderList, err = tx.ListOrders(f); return err })
 		if f.Customer != "" && len(s.Rows) > 0 {
 			s.Chosen[len(s.Chosen)-1].Label = s.Rows[0].CustomerName
 		}

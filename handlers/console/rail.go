@@ -121,19 +121,16 @@ func (c *Console) ticket(v *visit) error {
 		if s.Ticket, err = tx.Ticket(id); err != nil {
 			return err
 		}
-		if s.Names, err = nameAggregates(tx, s.Ticket); err != nil {
-			return err
-		}
-		if s.Retired, err = tx.RetiredKeys(id); err != nil {
-			return err
-		}
-		_, objection := tx.MayAct(id, store.TicketAct{Do: store.ActFail})
-		s.MayFail = objection == nil
-		if err := s.readMoney(v, tx); err != nil {
-			return err
-		}
-		s.Attempts, err = tx.Attempts(id)
-		return err
+		return tx.Together(
+			func() (err error) { s.Names, err = nameAggregates(tx, s.Ticket); return err },
+			func() (err error) { s.Retired, err = tx.RetiredKeys(id); return err },
+			func() (err error) { s.Attempts, err = tx.Attempts(id); return err },
+			func() error { return s.readMoney(v, tx) },
+			func() error {
+				_, objection := tx.MayAct(id, store.TicketAct{Do: store.ActFail})
+				s.MayFail = objection == nil
+				return nil
+			})
 	})
 	if err != nil {
 		return err

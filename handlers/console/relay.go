@@ -49,26 +49,15 @@ func (c *Console) relay(v *visit) error {
 	}
 	err = v.view(func(tx *store.Tx) (err error) {
 		s.Now = tx.Now()
-		if s.Shop, err = tx.Shop(); err != nil {
-			return err
-		}
-		if s.Relays, err = tx.Relays(); err != nil {
-			return err
-		}
-		if s.Paused, err = tx.Paused(); err != nil {
-			return err
-		}
-		if s.Processing, err = tx.Tickets(store.TicketFilter{Status: "processing", Limit: pageRows}); err != nil {
-			return err
-		}
-		if s.Names, err = nameAggregates(tx, s.Processing...); err != nil {
-			return err
-		}
-		if s.Targets, err = acts.Targets(tx, c.opt.TargetNames); err != nil {
-			return err
-		}
-		s.Log, err = tx.OperatorLog(first, logRows+1)
-		return err
+		return tx.Together(store.Into(&s.Shop, tx.Shop), store.Into(&s.Relays, tx.Relays), store.Into(&s.Paused, tx.Paused),
+			func() (err error) {
+				if s.Processing, err = tx.Tickets(store.TicketFilter{Status: "processing", Limit: pageRows}); err == nil {
+					s.Names, err = nameAggregates(tx, s.Processing...)
+				}
+				return err
+			},
+			func() (err error) { s.Targets, err = acts.Targets(tx, c.opt.TargetNames); return err },
+			func() (err error) { s.Log, err = tx.OperatorLog(first, logRows+1); return err })
 	})
 	if err != nil {
 		return err

@@ -46,12 +46,12 @@ func (s *attentionSheet) readRestored(v *visit, tx *store.Tx) (err error) {
 	if r.Till, err = tx.UsesTill(); err != nil {
 		return err
 	}
-	for _, w := range waiting[:r.N-r.More] {
+	r.Lines, err = store.Map(tx, waiting[:r.N-r.More], func(w store.GapRefund) (restoredLine, error) {
 		line, err := v.ticketLine(tx, w.OrderID, store.TicketIssueRefund, store.RefundPayload(w.Amount, w.Currency))
-		if err != nil {
-			return err
-		}
-		r.Lines = append(r.Lines, restoredLine{line, w.TicketID})
+		return restoredLine{line, w.TicketID}, err
+	})
+	if err != nil {
+		return err
 	}
 	s.Restored = r
 	s.Causes = slices.DeleteFunc(s.Causes, func(c stuckCause) bool { return c.Detail == store.AwaitsCatchUp })

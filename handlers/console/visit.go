@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/url"
 	"sync"
+	"sync/atomic"
 
 	"github.com/labstack/echo/v4"
 
@@ -134,30 +135,27 @@ func (v *visit) id() string {
 
 // view runs fn in a read transaction. It also notes whether the file has sources, boxes or articles, for the navigation.
 func (v *visit) view(fn func(*store.Tx) error) error {
-	return v.console.opt.DB.View(v.Request().Context(), func(tx *store.Tx) error {
-		if !v.console.mapped.Load() {
-			known, err := tx.Sources()
-			if err != nil {
-				return err
-			}
-			v.console.mapped.Store(len(known) > 0)
-		}
-		if !v.console.isCentre.Load() {
-			boxes, err := tx.Boxes()
-			if err != nil {
-				return err
-			}
-			v.console.isCentre.Store(len(boxes) > 0)
-		}
-		if !v.console.sells.Load() {
-			currency, err := tx.ArticlesCurrency()
-			if err != nil {
-				return err
-			}
-			v.console.sells.Store(currency != "")
-		}
-		return fn(tx)
+	c := v.console
+	return c.opt.DB.View(v.Request().Context(), func(tx *store.Tx) error {
+		return tx.Together(
+			noteOnce(&c.mapped, func() (bool, error) { known, err := tx.Sources(); return len(known) > 0, err }),
+			noteOnce(&c.isCentre, func() (bool, error) { boxes, err := tx.Boxes(); return len(boxes) > 0, err }),
+			noteOnce(&c.sells, func() (bool, error) { currency, err := tx.ArticlesCurrency(); return currency != "", err }),
+			func() error { return fn(tx) })
 	})
+}
+
+// noteOnce returns a function that reads a fact until it has been true.
+func noteOnce(fact *atomic.Bool, read func() (bool, error)) func() error {
+	return func() (err error) {
+		var is bool
+		if !fact.Load() {
+			if is, err = read(); is {
+				fact.Store(true)
+			}
+		}
+		return err
+	}
 }
 
 // sheet is the data of a template.

@@ -116,19 +116,14 @@ func (s *waitingSheet) readOrders(tx *store.Tx, first int64) error {
 		sales = sales[:pageRows]
 		s.Older = sales[pageRows-1].Seq
 	}
-	for _, row := range sales {
-		one := heldOrder{mappedSale: newMappedSale(row)}
-		if one.SamePaid, err = samePaid(tx, row); err != nil {
-			return err
+	s.Orders, err = store.Map(tx, sales, func(row store.Sale) (one heldOrder, err error) {
+		one.mappedSale = newMappedSale(row)
+		if one.SamePaid, err = samePaid(tx, row); err == nil && one.Read != nil {
+			one.Customer, err = labelOf(tx, one.Read.Order.CustomerID, row.Buyer)
 		}
-		if one.Read != nil {
-			if one.Customer, err = labelOf(tx, one.Read.Order.CustomerID, row.Buyer); err != nil {
-				return err
-			}
-		}
-		s.Orders = append(s.Orders, one)
-	}
-	return nil
+		return one, err
+	})
+	return err
 }
 
 // samePaid lists the other orders that name an order's payment.

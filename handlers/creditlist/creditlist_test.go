@@ -3,6 +3,7 @@ package creditlist
 import (
 	"bytes"
 	"encoding/json"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -35,12 +36,12 @@ func (b book) update(fn func(*store.Tx) error) {
 // apply imports a file, and checks the whole book afterwards and the texts of the plan.
 func (b book) apply(file, want string, says ...string) {
 	b.Helper()
-	var p Plan
+	p, err := ReadAs([]byte(file), Choices{}).Import(b.Context(), b.db, "", "test")
+	if err != nil {
+		b.Fatal(err)
+	}
 	var got []string
 	b.update(func(tx *store.Tx) (err error) {
-		if p, err = ReadAs([]byte(file), Choices{}).Apply(tx, "", "test"); err != nil {
-			return err
-		}
 		all, err := tx.Credits("", "", "", 100)
 		for _, c := range all {
 			got = append(got, c.CustomerID+" "+c.Limit+" "+c.Currency)
@@ -113,4 +114,22 @@ func TestImportWarns(t *testing.T) {
 	b := newBook(t)
 	b.apply("Customer,Limit MXN\n#N/A,5\n#¡REF!,6", "", "“#N/A” is the error", "“#¡REF!” is the error")
 	b.apply("Customer,Limit MXN,Notes\nAna,9,000\n#7,500,x", "#7 500.00 MXN, Ana 9.00 MXN", "next cell is “000”", "leave no debt")
+}
+
+// An import plans before it has the write lock. A limit that is set meanwhile is not overwritten unseen.
+func TestImportNoticesALimitSetMeanwhile(t *testing.T) {
+	b, list := newBook(t), ReadAs([]byte("Customer ID,Limit,Currency\nC-1,100,MXN\n"), Choices{})
+	var shown Plan
+	b.update(func(tx *store.Tx) (err error) { shown, err = list.Plan(tx); return err })
+	imported := make(chan Plan)
+	b.update(func(tx *store.Tx) error {
+		go func() { p, _ := list.Import(t.Context(), b.db, shown.Digest(), "test"); imported <- p }()
+		for b.db.Queued() == 0 {
+			runtime.Gosched()
+		}
+		return tx.SetCredit(store.Credit{CustomerID: "C-1", Currency: "MXN", Limit: "7.00"}, "another")
+	})
+	if p := <-imported; p.Applied || len(p.Changes) != 1 || p.Changes[0].LimitBefore != "7.00" {
+		t.Errorf("the import has not noticed: %+v", p)
+	}
 }

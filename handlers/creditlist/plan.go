@@ -2,6 +2,7 @@ package creditlist
 
 import (
 	"cmp"
+	"context"
 	"crypto/sha256"
 	"fmt"
 	"slices"
@@ -44,7 +45,7 @@ func (p Plan) Digest() string {
 
 type planner struct {
 	Plan
-	tx        *store.Tx
+	wholeBook
 	currency  string               // of the whole book, or ""
 	similar   map[string]string    // customers' ids by the outlines of their ids and names
 	added     map[string]string    // new customers' ids by the folded text that named them
@@ -66,17 +67,17 @@ func (l List) Plan(tx *store.Tx) (Plan, error) {
 
 func (l List) plan(tx *store.Tx) (*planner, error) {
 	p := &planner{Plan: Plan{Faults: slices.Clone(l.faults), Doubts: slices.Clone(l.doubts), Notes: slices.Clone(l.notes)},
-		tx: tx, similar: map[string]string{}, added: map[string]string{}, listed: map[[2]string]Change{}}
-	if err := cmp.Or(p.readBook(), p.chooseSource(l)); err != nil {
+		similar: map[string]string{}, added: map[string]string{}, listed: map[[2]string]Change{}}
+	if err := p.read(tx); err != nil {
 		return p, err
 	}
+	p.outlineBook()
+	p.chooseSource(l)
 	if p.Source != "" {
 		p.Notes = append(p.Notes, AtSource.With(p.Source))
 	}
 	for _, e := range l.entries {
-		if err := p.add(e); err != nil {
-			return p, err
-		}
+		p.add(e)
 	}
 	if p.unnamed.Line > 0 && p.currency == "" {
 		p.Faults.Add(p.unnamed, NoCurrency.With())
@@ -86,55 +87,72 @@ func (l List) plan(tx *store.Tx) (*planner, error) {
 	if len(p.Faults) > 0 || p.Changes == nil {
 		p.Changes = []Change{}
 	}
-	mode, err := tx.BookMode()
-	if mode == store.ModeOrder && len(p.Changes) > 0 {
+	if p.mode == store.ModeOrder && len(p.Changes) > 0 {
 		p.Notes = append(p.Notes, noAccounts.With())
 	}
+	return p, nil
+}
+
+// Import plans anew and writes the changes, all or none. shown is the Digest of the plan that a person has confirmed, or ""
+// for any plan. Applied is false if the list has faults or the plan is another one now. Orders wait only for the writing,
+// unless the book is changed meanwhile.
+func (l List) Import(ctx context.Context, db *store.DB, shown, who string) (p Plan, err error) {
+	var planned *planner
+	if err := db.View(ctx, func(tx *store.Tx) (err error) { planned, err = l.plan(tx); return err }); err != nil {
+		return p, err
+	}
+	if !planned.confirmed(shown) {
+		return planned.Plan, nil
+	}
+	err = db.Update(ctx, func(tx *store.Tx) error {
+		stale, err := tx.CreditSetSince(planned.mark)
+		if stale {
+			p, err = l.Apply(tx, shown, who)
+		} else if err == nil {
+			p, err = planned.write(tx, who)
+		}
+		return err
+	})
 	return p, err
 }
 
-// Apply plans anew and writes the changes. shown is the Digest of the plan that a person has confirmed, or "" for any
-// plan. Applied is false if the list has faults or the plan is another one now.
+// Apply is Import within one transaction.
 func (l List) Apply(tx *store.Tx, shown, who string) (Plan, error) {
-	planned, err := l.plan(tx)
-	p := planned.Plan
-	if err != nil || len(p.Faults) > 0 || shown != "" && len(p.Changes) > 0 && shown != p.Digest() {
-		return p, err
+	p, err := l.plan(tx)
+	if err != nil || !p.confirmed(shown) {
+		return p.Plan, err
 	}
-	for _, c := range p.Changes {
-		if c.Limit != c.LimitBefore {
-			err = tx.SetCredit(store.Credit{CustomerID: c.CustomerID, Currency: c.Currency, Limit: c.Limit}, who)
-		}
-		if err == nil && c.Name != c.NameBefore {
-			err = tx.NameCustomer(c.CustomerID, c.Name, who)
-		}
-		if err != nil {
-			return p, err
-		}
-	}
+	return p.write(tx, who)
+}
+
+func (p Plan) confirmed(shown string) bool {
+	return len(p.Faults) == 0 && (shown == "" || len(p.Changes) == 0 || shown == p.Digest())
+}
+
+func (p Plan) write(tx *store.Tx, who string) (Plan, error) {
 	if p.Applied = true; len(p.Changes) == 0 {
 		return p, nil
+	}
+	changes := make([]store.CreditChange, len(p.Changes))
+	for i, c := range p.Changes {
+		changes[i] = store.CreditChange{CustomerID: c.CustomerID, Currency: c.Currency, Limit: c.Limit, LimitBefore: c.LimitBefore, Name: c.Name, NameBefore: c.NameBefore}
+	}
+	if err := tx.SetCredits(changes, who); err != nil {
+		return p, err
 	}
 	return p, tx.Log(who, "credit import", "", fmt.Sprintf("%d changed, %d unchanged", len(p.Changes), p.Unchanged))
 }
 
-// readBook reads at most maxLimits limits. A larger book gives no currency, and fewer doubts.
-func (p *planner) readBook() error {
-	limits, err := p.tx.Credits("", "", "", maxLimits+1)
-	if err != nil || len(limits) == 0 {
-		return err
-	}
-	if len(limits) <= maxLimits && !slices.ContainsFunc(limits, func(c store.Credit) bool { return c.Currency != limits[0].Currency }) {
+// outlineBook looks at maxLimits limits at most. A larger book gives no currency, and fewer doubts.
+func (p *planner) outlineBook() {
+	limits := p.limits[:min(len(p.limits), maxLimits+1)]
+	if 0 < len(limits) && len(limits) <= maxLimits && !slices.ContainsFunc(limits, func(c store.Credit) bool { return c.Currency != limits[0].Currency }) {
 		p.currency = limits[0].Currency
 	}
 	for _, limit := range limits {
-		c, _, err := p.tx.Customer(limit.CustomerID)
-		if err != nil {
-			return err
-		}
+		c := p.byID[limit.CustomerID]
 		p.similar[outline(c.ID)], p.similar[outline(c.Name)] = c.ID, c.ID
 	}
-	return nil
 }
 
 // outline is equal for names that differ in punctuation, the order of words, a title, a legal form or leading zeros.
@@ -149,23 +167,20 @@ func outline(name string) string {
 	return strings.TrimSpace(strings.Join(words, " "))
 }
 
-func (p *planner) add(e entry) error {
+func (p *planner) add(e entry) {
 	if p.Source != "" && e.id != "" && !p.isAtSource(e.id) {
 		if e.id = p.Source + "/" + e.id; len(e.faults) == 0 && order.CheckID("", e.id) != "" {
 			e.faults = append(e.faults, badCustomer.With(e.id))
 		}
 	}
 	called := cmp.Or(e.id, e.name)
-	found, err := p.tx.FindCustomer(called)
+	found := p.find(called)
 	if p.isAtSource(e.id) { // its orders name it byte for byte
 		found = slices.DeleteFunc(found, func(c store.Customer) bool { return c.ID != e.id })
 	}
-	if err != nil {
-		return err
-	}
 	if e.total && len(found) == 0 {
 		p.Notes.Add(e.at, spreadsheet.TotalSkipped.With())
-		return nil
+		return
 	}
 	p.Faults.Add(e.at, e.faults...)
 	if len(found) > 1 {
@@ -176,16 +191,14 @@ func (p *planner) add(e entry) error {
 		p.Faults.Add(e.at, severalCustomers.With(called, strings.Join(ids, ", ")))
 	}
 	if len(e.faults) > 0 {
-		return nil
+		return
 	}
 	c := p.customer(e, found)
 	if c.Limit, c.Currency = p.limit(e); c.Limit == "" || len(found) > 1 {
-		return nil
-	}
-	if c.LimitBefore, _, err = p.tx.CreditLimit(c.CustomerID, c.Currency); err != nil {
-		return err
+		return
 	}
 	key := [2]string{c.CustomerID, c.Currency}
+	c.LimitBefore = p.limitOf[key]
 	switch first, repeated := p.listed[key]; {
 	case repeated && (first.Limit != c.Limit || store.Fold(first.Name) != store.Fold(c.Name)):
 		p.Faults.Add(e.at, contradicts.With(called, first.Place))
@@ -198,7 +211,6 @@ func (p *planner) add(e entry) error {
 			p.strangers = append(p.strangers, c.CustomerID)
 		}
 	}
-	return nil
 }
 
 // customer says which customer a row changes. Only a row with an id renames one.

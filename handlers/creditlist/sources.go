@@ -53,20 +53,19 @@ func Presets(sources []source.Config) map[string]string {
 }
 
 // readSources adds the sources that have been in use to those of the settings.
-func (p *planner) readSources(l List) (presets map[string]string, err error) {
-	used, err := p.tx.Sources()
-	presets = map[string]string{}
-	for _, s := range used {
+func (p *planner) readSources(l List) map[string]string {
+	presets := map[string]string{}
+	for _, s := range p.used {
 		presets[s.Name] = ""
 	}
 	maps.Copy(presets, l.opt.Sources)
 	p.Sources = slices.Sorted(maps.Keys(presets))
-	return presets, err
+	return presets
 }
 
 // chooseSource sets Plan.Source.
-func (p *planner) chooseSource(l List) error {
-	presets, err := p.readSources(l)
+func (p *planner) chooseSource(l List) {
+	presets := p.readSources(l)
 	var ids []string
 	for _, e := range l.entries {
 		if e.id != "" && !e.total && !p.isAtSource(e.id) {
@@ -75,7 +74,7 @@ func (p *planner) chooseSource(l List) error {
 	}
 	named := slices.ContainsFunc(l.entries, func(e entry) bool { return e.id != "" })
 	switch chosen := l.opt.Source; {
-	case err != nil || chosen == spreadsheet.None || len(l.entries) == 0:
+	case chosen == spreadsheet.None || len(l.entries) == 0:
 	case chosen != "" && !slices.Contains(p.Sources, chosen):
 		p.Faults = append(p.Faults, noSuchSource.With(chosen, cmp.Or(strings.Join(p.Sources, ", "), "–")))
 	case !named && (chosen != "" || l.vendor.preset != "" && len(p.Sources) > 0):
@@ -83,9 +82,8 @@ func (p *planner) chooseSource(l List) error {
 	case chosen != "":
 		p.Source = chosen
 	case len(ids) > 0:
-		return p.recognise(l.vendor, ids, presets)
+		p.recognise(l.vendor, ids, presets)
 	}
-	return err
 }
 
 func (p *planner) isAtSource(id string) bool {
@@ -94,11 +92,11 @@ func (p *planner) isAtSource(id string) bool {
 }
 
 // recognise finds the source of a list for which none was chosen. If several may be meant, it asks.
-func (p *planner) recognise(v vendor, ids []string, presets map[string]string) error {
+func (p *planner) recognise(v vendor, ids []string, presets map[string]string) {
 	if v.preset == "" {
 		for _, id := range ids {
-			if _, own, err := p.tx.Customer(id); own || err != nil {
-				return err // the book has this list's ids as they stand
+			if _, own := p.byID[id]; own {
+				return // the book has this list's ids as they stand
 			}
 		}
 		if i := slices.IndexFunc(vendors, func(v vendor) bool { return v.gave(ids) }); i >= 0 {
@@ -120,5 +118,4 @@ func (p *planner) recognise(v vendor, ids []string, presets map[string]string) e
 	default:
 		p.Faults = append(p.Faults, WhichSource.With(strings.Join(p.Sources, ", ")))
 	}
-	return nil
 }

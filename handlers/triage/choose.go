@@ -78,25 +78,48 @@ func (c Choice) Preview(ctx context.Context, db *store.DB) (r Report, err error)
 	if err := c.check(); err != nil {
 		return r, err
 	}
-	err = db.View(ctx, func(tx *store.Tx) error {
-		r = Report{Preview: true}
-		return c.each(tx, &r, func(Sale, store.Sale) error { return nil })
+	var all []reading
+	err = db.View(ctx, func(tx *store.Tx) (err error) {
+		all, err = store.Map(tx, c.distinct(), func(id string) (reading, error) { return c.consider(tx, id) })
+		return err
 	})
-	c.sumUp(&r)
+	for i := range all {
+		c.payOnce(&all[i], all[:i])
+	}
+	r = c.reportOf(all)
+	r.Preview = true
 	return r, err
 }
 
-// Carry decides the orders in one transaction. One that is not to be decided so any more is left alone and told.
+// Carry decides the orders, on a file in one transaction: see store.DB.InTurns. One that is not to be decided so any more is
+// left alone and told.
 func (c Choice) Carry(ctx context.Context, db *store.DB) (r Report, err error) {
 	if err := c.check(); err != nil {
 		return r, err
 	}
-	err = db.Update(ctx, func(tx *store.Tx) error {
-		r = Report{}
-		return c.each(tx, &r, func(s Sale, row store.Sale) error { return c.carry(tx, s, row) })
+	ids := c.distinct()
+	all := make([]reading, len(ids))
+	err = db.InTurns(ctx, len(ids), func(tx *store.Tx, i int) (err error) {
+		one := &all[i]
+		*one, err = c.consider(tx, ids[i])
+		if c.payOnce(one, all[:i]); err != nil || one.Why != "" {
+			return err
+		}
+		return one.note(c.carry(tx, one.sale, one.row))
 	})
-	c.sumUp(&r)
-	return r, err
+	if err != nil {
+		return r, err
+	}
+	return c.reportOf(all), nil
+}
+
+func (c Choice) distinct() (ids []string) {
+	for _, id := range c.Orders {
+		if !slices.Contains(ids, id) {
+			ids = append(ids, id)
+		}
+	}
+	return ids
 }
 
 // The objections against a choice.
@@ -130,36 +153,48 @@ func givenWith(order string) refusal {
 	return refusal{ObjectSamePaid, "its payment is given back with the order " + order + ": choose nothing"}
 }
 
-func (c Choice) each(tx *store.Tx, r *Report, do func(Sale, store.Sale) error) error {
-	r.Orders, r.Refused = []Chosen{}, []Chosen{}
-	given := map[string]string{} // orders by the payment that goes back with them
-	for i, id := range c.Orders {
-		if slices.Contains(c.Orders[:i], id) {
-			continue
-		}
-		one, sale, row, err := c.read(tx, id)
-		if err == nil && c.Do == ChooseRefund && row.PaymentID != nil {
-			if first, twice := given[*row.PaymentID]; twice {
-				err = givenWith(first)
-			} else {
-				given[*row.PaymentID] = id
-			}
-		}
-		if err == nil {
-			err = do(sale, row)
-		}
-		var refused refusal
-		switch {
-		case errors.As(err, &refused):
-			one.Why, one.Objection = refused.text, refused.objection
-			r.Refused = append(r.Refused, one)
-		case err != nil:
-			return err
-		default:
-			r.Orders = append(r.Orders, one)
+// reading is an order as a choice has found it.
+type reading struct {
+	Chosen
+	sale Sale
+	row  store.Sale
+}
+
+// note keeps a refusal, and returns any other error.
+func (r *reading) note(err error) error {
+	if refused, is := errors.AsType[refusal](err); is {
+		r.Why, r.Objection = refused.text, refused.objection
+		return nil
+	}
+	return err
+}
+
+func (c Choice) consider(tx *store.Tx, id string) (r reading, err error) {
+	r.Chosen, r.sale, r.row, err = c.read(tx, id)
+	err = r.note(err)
+	return r, err
+}
+
+// payOnce refuses an order whose payment goes back with an earlier one of the same choice.
+func (c Choice) payOnce(r *reading, earlier []reading) {
+	for _, e := range earlier {
+		if c.Do == ChooseRefund && r.Why == "" && e.Why == "" && r.row.PaymentID != nil && e.row.PaymentID != nil && *e.row.PaymentID == *r.row.PaymentID {
+			_ = r.note(givenWith(e.OrderID))
 		}
 	}
-	return nil
+}
+
+func (c Choice) reportOf(all []reading) Report {
+	r := Report{Orders: []Chosen{}, Refused: []Chosen{}}
+	for _, one := range all {
+		if one.Why != "" {
+			r.Refused = append(r.Refused, one.Chosen)
+		} else {
+			r.Orders = append(r.Orders, one.Chosen)
+		}
+	}
+	c.sumUp(&r)
+	return r
 }
 
 // read loads an order. Its error is a refusal if the choice is not allowed.

@@ -44,13 +44,7 @@ func Waiting(tx *store.Tx, cause string, before int64, limit int) ([]Held, error
 	}
 	sales = append(sales, slices.DeleteFunc(notices, func(s store.Sale) bool { return cause == "" && s.State == store.SaleHeld })...)
 	slices.SortFunc(sales, func(a, b store.Sale) int { return cmp.Compare(b.Seq, a.Seq) })
-	all := make([]Held, min(len(sales), limit))
-	for i := range all {
-		if all[i], err = heldOf(tx, sales[i]); err != nil {
-			return nil, err
-		}
-	}
-	return all, nil
+	return store.Map(tx, sales[:min(len(sales), limit)], func(row store.Sale) (Held, error) { return heldOf(tx, row) })
 }
 
 func heldOf(tx *store.Tx, row store.Sale) (Held, error) {

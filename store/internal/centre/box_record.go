@@ -49,14 +49,23 @@ const (
 
 // recordOrders replaces orders, and their shares of the totals. A late report only adds orders that are unknown.
 func (tx *Tx) recordOrders(box string, r BoxReport, late bool) error {
+	kept := map[string]BoxOrder{}
+	err := tx.sql.ForAll(len(r.Orders), func(i int) error {
+		was, known, err := tx.BoxOrder(box + ":" + r.Orders[i].OrderID)
+		if known {
+			kept[r.Orders[i].OrderID] = was
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
 	totals := shop.TotalRows{}
+	var orders, sums [][]any
 	for _, reported := range r.Orders {
 		o := BoxOrder{box, reported, r.Restored}
 		o.OrderID = box + ":" + o.OrderID
-		was, known, err := tx.BoxOrder(o.OrderID)
-		if err != nil {
-			return err
-		}
+		was, known := kept[reported.OrderID]
 		if o.keepReturned(was); known && (late || reflect.DeepEqual(o, was)) {
 			continue
 		}
@@ -64,19 +73,15 @@ func (tx *Tx) recordOrders(box string, r BoxReport, late bool) error {
 			views.CountOrder(totals, was.summary(), -1)
 		}
 		facts, err := json.Marshal(o.ReportedOrder)
-		if err == nil {
-			_, err = tx.sql.Exec(sqlKeepBoxOrder, o.OrderID, box, o.DecidedAt, o.State, o.restored, string(facts))
-		}
 		if err != nil {
 			return err
 		}
+		kept[reported.OrderID], orders = o, append(orders, []any{o.OrderID, box, o.DecidedAt, o.State, o.restored, string(facts)})
 	}
 	for key, c := range totals {
-		if _, err := tx.sql.Exec(sqlAddBoxTotal, key.Quarter, box, key.Currency, key.Kind, c.N, c.Sum.High, c.Sum.Low); err != nil {
-			return err
-		}
+		sums = append(sums, []any{key.Quarter, box, key.Currency, key.Kind, c.N, c.Sum.High, c.Sum.Low})
 	}
-	return nil
+	return tx.Together(func() error { return tx.sql.ExecEach(sqlKeepBoxOrder, orders) }, func() error { return tx.sql.ExecEach(sqlAddBoxTotal, sums) })
 }
 
 // keepReturned keeps the refunds that a box had made and, after a restore, does not know as made: the money has still gone.

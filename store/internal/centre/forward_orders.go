@@ -1,6 +1,7 @@
 package centre
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
 	"strings"
@@ -36,16 +37,18 @@ func (tx *Tx) takeUnsent(s *ForwardStep) ([]ReportedOrder, error) {
 	if err != nil {
 		return nil, err
 	}
+	all, err := engine.Map(tx.sql, left, tx.reported)
+	if err != nil {
+		return nil, err
+	}
 	orders, taken := []ReportedOrder{}, 0
 	for bytes := 0; taken < len(numbers) && bytes < reportBytes; taken++ {
 		i := slices.IndexFunc(left, func(o views.OrderSummary) bool { return views.NumberOf(o) == numbers[taken] })
 		if i < 0 {
 			continue
 		}
-		o, err := tx.reported(left[i])
-		if left = slices.Delete(left, i, i+1); err != nil {
-			return nil, err
-		}
+		o := all[i]
+		left, all = slices.Delete(left, i, i+1), slices.Delete(all, i, i+1)
 		if size := o.fit(); size <= reportedOrderBytes && o.valid() {
 			orders, bytes = append(orders, o), bytes+size
 		} else {
@@ -87,10 +90,10 @@ func (tx *Tx) reported(s views.OrderSummary) (ReportedOrder, error) {
 		}
 		one := ReportedRefund{Key: r.Key, Amount: r.Amount, Currency: r.Currency, Outcome: r.Outcome, At: r.At,
 			ByHand: slices.Contains(byHand, r.Key), Outside: strings.HasPrefix(r.Key, views.OutsideKey)}
-		if err == nil {
-			_, err = tx.sql.Find(sqlFailedAt, []any{r.Key}, &one.FailedAt)
-		}
 		o.Refunds = append(o.Refunds, one)
 	}
-	return o, err
+	return o, cmp.Or(err, tx.sql.ForAll(len(o.Refunds), func(i int) error {
+		_, err := tx.sql.Find(sqlFailedAt, []any{o.Refunds[i].Key}, &o.Refunds[i].FailedAt)
+		return err
+	}))
 }

@@ -24,7 +24,7 @@ func (db *DB) Peek(ctx context.Context, text string, to RowWriter) error {
 	if !db.OnServer() && !oneStatement(text) { // a server refuses several by itself
 		return Refuse("more than one statement was given: ask them one at a time")
 	}
-	r, err := db.beginRead(ctx, ctx, 0)
+	r, err := db.beginRead(ctx, ctx, 0, false)
 	if err != nil {
 		return err
 	}

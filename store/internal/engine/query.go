@@ -72,7 +72,7 @@ func (db *DB) QueryWhole(ctx context.Context, text string) (Answer, error) {
 
 // query is Query with a limit of its own; 0 is none.
 func (db *DB) query(ctx context.Context, limit time.Duration, text string, args []any, to RowWriter) error {
-	r, err := db.beginRead(ctx, ctx, limit)
+	r, err := db.beginRead(ctx, ctx, limit, false)
 	if err != nil {
 		return err
 	}

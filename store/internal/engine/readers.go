@@ -37,12 +37,13 @@ type read struct {
 	cut     chan struct{} // closed when the transaction was ended before its reader was done
 	began   time.Time
 	endless bool
+	isView  bool
 }
 
 // beginRead takes a connection and begins a transaction. ctx bounds the wait for the connection. The transaction ends
 // with within or after limit; 0 is no limit, for checks of the whole file.
-func (db *DB) beginRead(ctx, within context.Context, limit time.Duration) (*read, error) {
-	r := &read{cut: make(chan struct{}), endless: limit == 0, release: func() {}}
+func (db *DB) beginRead(ctx, within context.Context, limit time.Duration, isView bool) (*read, error) {
+	r := &read{isView: isView, cut: make(chan struct{}), endless: limit == 0, release: func() {}}
 	select {
 	case r.conn = <-db.readers:
 	case <-ctx.Done():
@@ -81,15 +82,23 @@ func (db *DB) endRead(r *read, err error) error {
 	cut := !r.unhook()
 	if cut {
 		<-r.cut // the interrupt must not hit the next read
-	} else {
-		db.seam.rollback(r.conn)
 	}
 	if err != nil && (cut || errors.Is(err, r.ctx.Err())) { // the context may end before cutShort starts
 		err = context.Cause(r.ctx)
 	}
 	r.cancel(nil)
 	r.release()
-	db.readers <- r.conn
+	giveBack := func() {
+		if !cut {
+			db.seam.rollback(r.conn)
+		}
+		db.readers <- r.conn
+	}
+	if db.OnServer() { // the caller does not wait for that round trip
+		go giveBack()
+	} else {
+		giveBack()
+	}
 	return err
 }
 

@@ -68,7 +68,7 @@ func TestReadsEndForAReason(t *testing.T) {
 	testrun.Slow(t, "waits for real time")
 	t.Parallel()
 	db := open(t, migratedPath(t), Options{Readers: 1, ReadFor: time.Second})
-	r, err := db.beginRead(t.Context(), t.Context(), db.opt.ReadFor)
+	r, err := db.beginRead(t.Context(), t.Context(), db.opt.ReadFor, false)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,6 +1,11 @@
 package engine
 
-import "strconv"
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strconv"
+)
 
 // Collect returns the rows of the answer as scanned by row.
 func Collect[T any](tx *Tx, text string, args []any, row func(scan func(...any) error, into *T) error) ([]T, error) {
@@ -44,14 +49,58 @@ func IDList(ids []int64) string {
 	return string(append(b, ']'))
 }
 
-// ExecAll runs statements that share their arguments.
+// ExecAll runs statements that share their arguments, in their order and in one round trip.
 func (tx *Tx) ExecAll(texts []string, args ...any) error {
-	for _, text := range texts {
-		if err := tx.Do(text, args...); err != nil {
+	return tx.ForAll(len(texts), func(i int) error { return tx.Do(texts[i], args...) })
+}
+
+// ExecEach runs one statement with each list of arguments, likewise.
+func (tx *Tx) ExecEach(text string, args [][]any) error {
+	return tx.ForAll(len(args), func(i int) error { return tx.Do(text, args[i]...) })
+}
+
+// InRows reads the rows of the JSON array $1, each an array of texts. PostgreSQL's json_extract would parse a row once a column.
+const InRows = ` FROM /*SQLite*/ jsonb_each($1) /*PostgreSQL jsonb_array_elements($1::text::jsonb)*/ WHERE true`
+
+// RowsAtOnce keeps the pauses between statements short. A server ends a transaction that is idle for 2 s.
+const RowsAtOnce = 2000
+
+// ExecRows runs a statement that has InRows. more are its arguments from $2 on.
+func (tx *Tx) ExecRows(text string, rows [][]string, more ...any) error {
+	for some := range slices.Chunk(rows, RowsAtOnce) {
+		if err := tx.Do(text, append([]any{RowList(some)}, more...)...); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// RowList is rows as a JSON array. Texts keep their bytes, except for NUL, which PostgreSQL can't store.
+func RowList(rows [][]string) string {
+	b := []byte{'['}
+	for _, row := range rows {
+		b = append(b, '[')
+		for _, text := range row {
+			b = append(appendJSON(b, text), ',')
+		}
+		b = append(bytes.TrimSuffix(b, []byte{','}), ']', ',')
+	}
+	return string(append(bytes.TrimSuffix(b, []byte{','}), ']'))
+}
+
+func appendJSON(b []byte, text string) []byte {
+	b = append(b, '"')
+	for _, c := range []byte(text) {
+		switch {
+		case c == 0:
+			b = append(b, "\uFFFD"...)
+		case c < ' ' || c == '"' || c == '\\':
+			b = fmt.Appendf(b, `\u%04x`, c)
+		default:
+			b = append(b, c)
+		}
+	}
+	return append(b, '"')
 }
 
 // Seq hands out the next number of the one sequence over all tables.

@@ -127,15 +127,43 @@ func (db onServer) admitted(c *conn, v postgres.Versions, err error) error {
 func (db onServer) tryBegin(tx *Tx) error {
 	db.activity.enter(Locked)
 	v, err := db.server.Writer.Begin(tx.ctx)
+	tx.trips.shared = true
 	return db.admitted(tx.conn, v, err)
 }
 
 func (db onServer) beginRead(r *read) error {
-	v, err := r.conn.session.BeginRead(r.ctx)
-	if err != nil && r.ctx.Err() != nil {
-		return context.Cause(r.ctx)
+	if r.isView { // see checkRead
+		return nil
 	}
-	return db.admitted(r.conn, v, err)
+	_, err := db.readFirst(r.ctx, r.conn)
+	return err
+}
+
+// readFirst begins a read with its first statements.
+func (db onServer) readFirst(ctx context.Context, c *conn, first ...postgres.Statement) ([]postgres.Result, error) {
+	v, results, err := c.session.BeginRead(ctx, first...)
+	if err != nil && ctx.Err() != nil {
+		return nil, context.Cause(ctx)
+	}
+	return results, db.admitted(c, v, err)
+}
+
+// checkRead leaves BEGIN to a view's first statements. If they fail, a migration may be the cause, which BEGIN alone tells.
+func (db onServer) checkRead(tx *Tx) error {
+	tx.trips = trips{shared: true, answers: map[string]postgres.Result{}}
+	tx.trips.begin = func(first []postgres.Statement) ([]postgres.Result, error) {
+		results, err := db.readFirst(tx.ctx, tx.conn, first...)
+		if err != nil && len(first) > 0 && !errors.Is(err, ErrAway) {
+			if _, err = db.readFirst(tx.ctx, tx.conn); err == nil {
+				return tx.conn.session.Send(tx.ctx, first...)
+			}
+		}
+		if err != nil {
+			tx.trips.refused = fmt.Errorf("begin to read: %w", err)
+		}
+		return results, err
+	}
+	return nil
 }
 
 func (db onServer) commit(tx *Tx) error {
@@ -163,8 +191,7 @@ func (db onServer) checkWrite(tx *Tx) error {
 	return db.opt.AfterFailover(tx)
 }
 
-func (onServer) checkRead(*Tx) error { return nil }
-func (onServer) rollback(c *conn)    { c.session.Rollback() }
+func (onServer) rollback(c *conn) { c.session.Rollback() }
 
 // cutShort waits for a running statement, which its context cancels on the server.
 func (onServer) cutShort(c *conn) { c.session.Rollback() }

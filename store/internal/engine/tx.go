@@ -75,6 +75,7 @@ type Tx struct {
 	onCommit []func()
 	counts   postgres.Counts // see Decided and Delivered
 	draft    *drafting       // nil unless this is a run of a draft
+	trips    trips
 }
 
 // Now is the transaction's one moment in Unix milliseconds.
@@ -161,6 +162,7 @@ func (tx *Tx) prepare(use postgres.Use, text string, args []any) (*sql.Stmt, err
 	if tx.draft != nil && tx.err == nil {
 		tx.err = tx.draft.answer(tx.conn, use, text, args)
 	}
+	tx.sendAhead(text, args)
 	if tx.err != nil {
 		return nil, tx.err
 	}
@@ -221,7 +223,7 @@ func (db *DB) View(ctx context.Context, fn func(*Tx) error) error {
 }
 
 func (db *DB) view(ctx context.Context, limit time.Duration, fn func(*Tx) error) (err error) {
-	r, beginErr := db.beginRead(ctx, context.Background(), limit)
+	r, beginErr := db.beginRead(ctx, context.Background(), limit, true)
 	if beginErr != nil {
 		return beginErr
 	}
@@ -230,7 +232,7 @@ func (db *DB) view(ctx context.Context, limit time.Duration, fn func(*Tx) error)
 	if err := db.seam.checkRead(tx); err != nil {
 		return err
 	}
-	if err := fn(tx); err != nil {
+	if err := tx.viewed(fn(tx)); err != nil {
 		return err
 	}
 	return db.CheckPath()

@@ -152,6 +152,10 @@ func (tx *Tx) Now() int64 { return tx.now }
 // another order may add, such as the order of a payment.
 func (tx *Tx) Alone() { tx.sql.Alone() }
 
+// Together runs functions of which none relies on what another reads or writes. On a server their statements share round
+// trips: see [engine.Tx.ForAll].
+func (tx *Tx) Together(fns ...func() error) error { return tx.sql.Together(fns...) }
+
 func (tx *Tx) boot() (boot string, ms int64) { return tx.db.AgeClock() }
 
 // SQL is the engine's transaction, in which a higher layer runs its statements.

@@ -3,6 +3,7 @@ package outbox
 import (
 	"fmt"
 	"math"
+	"strconv"
 	"strings"
 
 	"comanda/store/internal/engine"
@@ -80,6 +81,22 @@ func (tx *Tx) Log(who, action, subject, detail string) error {
 	}
 	_, err = tx.sql.Exec(sqlLog, tx.now, who, action, subject, detail, seq)
 	return err
+}
+
+const sqlLogAll = `INSERT INTO operator_log (at, who, action, subject, detail, seq)
+	SELECT $2, $3, $4, value ->> 0, value ->> 1, CAST(value ->> 2 AS BIGINT)` + engine.InRows
+
+// LogAll is Log for many acts, each a subject and a detail.
+func LogAll(tx *Tx, who, action string, acts [][2]string) error {
+	first, err := tx.sql.Seqs(int64(len(acts)))
+	if err != nil {
+		return err
+	}
+	rows := make([][]string, len(acts))
+	for i, a := range acts {
+		rows[i] = []string{a[0], a[1], strconv.FormatInt(first+int64(i), 10)}
+	}
+	return tx.sql.ExecRows(sqlLogAll, rows, tx.now, who, action)
 }
 
 // TicketSubject is how the operator log names a ticket.

@@ -1,6 +1,7 @@
 package retain
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -147,10 +148,11 @@ func (db *DB) Erase(ctx context.Context, customer, who string, seal Seal) (e Era
 		e.Remnants, err = db.remnants(tx, f.traces)
 		return err
 	})
-	for _, checkOnly := range []bool{true, false} {
-		if err == nil {
-			err = db.inBatches(ctx, &courtesy{}, func(tx *Tx, i int) (bool, error) { return f.step(tx, i, checkOnly) })
-		}
+	if err == nil {
+		err = f.check(ctx, db)
+	}
+	if err == nil {
+		err = db.inBatches(ctx, &courtesy{}, func(tx *Tx, i int) (bool, error) { return f.step(tx, i, false) })
 	}
 	if err != nil {
 		return Erasure{}, err
@@ -194,6 +196,18 @@ func (f *forgetting) find(tx *Tx, typed string) error {
 	return tx.checkBalance(f.customer.ID)
 }
 
+// check refuses before anything is cleared. It needs no write lock, since each step checks again.
+func (f *forgetting) check(ctx context.Context, db *DB) (err error) {
+	const atOnce = 50
+	steps := len(f.tickets) + len(f.deliveries) + len(f.orders) + 1
+	for first := 0; first < steps && err == nil; first += atOnce {
+		err = db.View(ctx, func(tx *Tx) error {
+			return tx.sql.ForAll(min(atOnce, steps-first), func(i int) error { _, err := f.step(tx, first+i, true); return err })
+		})
+	}
+	return cmp.Or(err, db.Damage())
+}
+
 // step checks or clears the i-th trace. The orders come late, since a guest's other traces are found through them.
 func (f *forgetting) step(tx *Tx, i int, checkOnly bool) (more bool, err error) {
 	tickets, deliveries, orders := len(f.tickets), len(f.deliveries), len(f.orders)
@@ -218,13 +232,12 @@ func (f *forgetting) step(tx *Tx, i int, checkOnly bool) (more bool, err error) 
 
 // rest clears the refused bodies and the customer's account.
 func (f *forgetting) rest(tx *Tx) error {
-	for _, id := range f.refused {
-		if _, err := tx.sql.Exec(sqlForgetReason, "refused body "+id); err != nil {
-			return err
-		}
-		if _, err := tx.sql.Exec(sqlForgetRefused, id); err != nil {
-			return err
-		}
+	subjects := make([]string, len(f.refused))
+	for i, id := range f.refused {
+		subjects[i] = "refused body " + id
+	}
+	if err := tx.Together(forEach(tx, subjects, sqlForgetReason), forEach(tx, f.refused, sqlForgetRefused)); err != nil {
+		return err
 	}
 	if err := ForgetCredit(tx, f.customer.ID, &f.report); err != nil || f.report == (ForgetReport{}) {
 		return err

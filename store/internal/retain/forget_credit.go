@@ -61,8 +61,8 @@ const (
 // blankNotedEntries empties a customer's payments and charges. Their ids stay taken, so that none counts a second time.
 func (tx *Tx) blankNotedEntries(customer string) (int, error) {
 	keys, err := engine.Collect(tx.sql, sqlNotedKeys, []any{customer}, engine.ScanText)
-	for i := 0; i < len(keys) && err == nil; i++ {
-		_, err = tx.sql.Exec(sqlBlankEntry, keys[i], shop.ForgottenKey(keys[i]))
+	if err == nil {
+		err = tx.sql.ForAll(len(keys), func(i int) error { return tx.sql.Do(sqlBlankEntry, keys[i], shop.ForgottenKey(keys[i])) })
 	}
 	return len(keys), err
 }

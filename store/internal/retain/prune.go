@@ -129,13 +129,23 @@ func (db *DB) horizonOf(ctx context.Context, days int, trustClock bool) (Horizon
 // The chart shows differences of the number of done tickets, which a deleted one must not change.
 const sqlShiftActivity = `UPDATE activity SET effects = effects - $1 WHERE $1 <> 0`
 
+// prunedTogether is how many orders share their round trips on a server.
+const prunedTogether = 8
+
 func (db *DB) pruneOrders(ctx context.Context, p Pruning, orders []string, r *PruneReport) error {
 	each := make([]PruneReport, len(orders))
-	err := db.inBatches(ctx, p.courtesy, func(tx *Tx, i int) (more bool, err error) {
-		if each[i], err = tx.pruneIfOld(p, orders[i]); err != nil {
-			return false, fmt.Errorf("prune order %s: %w", orders[i], err)
-		}
-		return i+1 < len(orders), nil
+	atOnce := 1
+	if db.OnServer() {
+		atOnce = prunedTogether
+	}
+	err := db.inBatches(ctx, p.courtesy, func(tx *Tx, step int) (more bool, err error) {
+		first := step * atOnce
+		return first+atOnce < len(orders), tx.sql.ForAll(min(atOnce, len(orders)-first), func(i int) (err error) {
+			if each[first+i], err = tx.pruneIfOld(p, orders[first+i]); err != nil {
+				return fmt.Errorf("prune order %s: %w", orders[first+i], err)
+			}
+			return nil
+		})
 	})
 	if err != nil {
 		return err

@@ -3,6 +3,7 @@ package retain
 import (
 	"slices"
 
+	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
 	"comanda/store/internal/shop"
 	"comanda/store/internal/views"
@@ -39,12 +40,19 @@ func (tx *Tx) planCut(s views.Story, bodies Horizon, ticketsToo bool) (c Cut, er
 			c.events = append(c.events, e.EventID)
 		}
 	}
-	for _, t := range s.Tickets {
-		var letter, needed, counted bool
-		var attempts int
-		if _, err := tx.sql.Find(sqlTicketNeeds, []any{t.ID, bodies.youngSeq, tx.Now()}, &letter, &needed, &counted, &attempts); err != nil {
-			return c, err
-		}
+	type needs struct {
+		letter, needed, counted bool
+		attempts                int
+	}
+	all, err := engine.Map(tx.sql, s.Tickets, func(t outbox.Ticket) (n needs, err error) {
+		_, err = tx.sql.Find(sqlTicketNeeds, []any{t.ID, bodies.youngSeq, tx.Now()}, &n.letter, &n.needed, &n.counted, &n.attempts)
+		return n, err
+	})
+	if err != nil {
+		return c, err
+	}
+	for i, t := range s.Tickets {
+		letter, needed, counted, attempts := all[i].letter, all[i].needed, all[i].counted, all[i].attempts
 		if letter || slices.ContainsFunc(s.Retired, func(k outbox.RetiredKey) bool { return k.TicketID == t.ID && s.Pruned == nil }) {
 			c.letters = append(c.letters, t.ID)
 		}
@@ -97,23 +105,15 @@ func ApplyCut(tx *Tx, orderID string, receipt []byte, c Cut) error {
 	if err != nil {
 		return err
 	}
-	if _, err := tx.sql.Exec(sqlSealOrder, orderID, receipt, tx.Now(), seq); err != nil {
-		return err
+	return tx.Together( // of one round each, so they run in this order
+		func() error { return tx.sql.Do(sqlSealOrder, orderID, receipt, tx.Now(), seq) },
+		forEach(tx, c.AttemptsOf, sqlPruneAttempts...), forEach(tx, c.WholeTickets, shop.SQLPruneTicket...), forEach(tx, c.letters, sqlPruneLetter...),
+		forEach(tx, c.events, sqlPruneEvents))
+}
+
+// forEach returns a function that runs statements for each id, in one round trip.
+func forEach[T any](tx *Tx, ids []T, texts ...string) func() error {
+	return func() error {
+		return tx.sql.ForAll(len(ids), func(i int) error { return tx.sql.ExecAll(texts, ids[i]) })
 	}
-	for _, part := range []struct {
-		tickets []int64
-		texts   []string
-	}{{c.AttemptsOf, sqlPruneAttempts}, {c.WholeTickets, shop.SQLPruneTicket}, {c.letters, sqlPruneLetter}} {
-		for _, id := range part.tickets {
-			if err := tx.sql.ExecAll(part.texts, id); err != nil {
-				return err
-			}
-		}
-	}
-	for _, id := range c.events {
-		if _, err := tx.sql.Exec(sqlPruneEvents, id); err != nil {
-			return err
-		}
-	}
-	return nil
 }

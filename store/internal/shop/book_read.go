@@ -62,12 +62,16 @@ func ReadBook(tx *Tx, orderID string) (*OrderBook, error) {
 func (tx *Tx) Statements(orderIDs []string) (map[string]book.Statement, error) {
 	books, err := tx.readBooks(orderIDs)
 	all := make(map[string]book.Statement, len(books))
+	var overpaid []string
 	for id, b := range books {
 		if all[id] = book.State(b.Rows); err == nil && b.Rows.Order.Unpaid && !all[id].Overpaid.IsZero() {
-			all[id], err = tx.Statement(id)
+			overpaid = append(overpaid, id)
 		}
 	}
-	return all, err
+	return all, cmp.Or(err, tx.sql.ForAll(len(overpaid), func(i int) (err error) {
+		all[overpaid[i]], err = tx.Statement(overpaid[i])
+		return err
+	}))
 }
 
 // textList is texts as a JSON array, for inTexts.
@@ -107,19 +111,14 @@ func (tx *Tx) readBooks(orderIDs []string) (map[string]*OrderBook, error) {
 	if err != nil || len(all) == 0 {
 		return all, err
 	}
+	var reads []func() error // of one statement each, so they end in this order
 	if returns {
-		err = tx.readReturns(all, args)
+		reads = append(reads, func() error { return tx.readReturns(all, args) })
 	}
-	if err == nil && remarks {
-		err = tx.readRemarks(all, args)
+	if remarks {
+		reads = append(reads, func() error { return tx.readRemarks(all, args) })
 	}
-	if err == nil {
-		err = tx.readMovements(all, args)
-	}
-	if err == nil {
-		err = tx.readRefundTickets(all, args)
-	}
-	return all, err
+	return all, tx.Together(append(reads, func() error { return tx.readMovements(all, args) }, func() error { return tx.readRefundTickets(all, args) })...)
 }
 
 func scanBookOrder(scan func(...any) error) (*OrderBook, error) {

@@ -124,15 +124,19 @@ func (tx *Tx) OpenOrders(c CustomerCredit, limit int) (all []OpenOrder, err erro
 		if err != nil {
 			return nil, err
 		}
-		for _, id := range ids {
-			share, err := tx.openShare(id)
-			if err != nil {
-				return nil, err
+		open, paid := make([]OpenOrder, len(ids)), len(ids)
+		err = tx.sql.ForAll(len(ids), func(i int) error {
+			if i > paid {
+				return nil
 			}
-			if share.open.Sign() <= 0 { // payments go to the oldest debt, so the older orders are paid too
-				break
+			share, err := tx.openShare(ids[i])
+			if open[i] = (OpenOrder{ids[i], share.open.String(), line.Currency, ""}); share.open.Sign() <= 0 {
+				paid = min(paid, i) // payments go to the oldest debt, so the older orders are paid too
 			}
-			all = append(all, OpenOrder{id, share.open.String(), line.Currency, ""})
+			return err
+		})
+		if all = append(all, open[:paid]...); err != nil {
+			return nil, err
 		}
 	}
 	return all, nameEach(tx, all, func(o OpenOrder) string { return o.OrderID }, func(o *OpenOrder, n OrderName) { o.Number = n.Number })

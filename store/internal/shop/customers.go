@@ -162,13 +162,11 @@ func AdoptLimits(ctx context.Context, db *DB) error {
 		if err != nil || len(ids) == 0 {
 			return err
 		}
-		err = db.Update(ctx, func(tx *Tx) (err error) {
-			for _, id := range ids {
-				err = cmp.Or(err, tx.addCustomer(id, ""))
-			}
-			return err
-		})
-		if err != nil {
+		rows := make([][]string, len(ids))
+		for i, id := range ids {
+			rows[i] = customerRow(id, "")
+		}
+		if err = db.Update(ctx, func(tx *Tx) error { return tx.sql.ExecRows(sqlAddCustomers, rows) }); err != nil {
 			return err
 		}
 		after = ids[len(ids)-1]

@@ -6,6 +6,7 @@ const sqlAddTotal = `INSERT INTO index_totals (span, quarter, source, currency, 
 
 // AddTotals adds changes to the totals of every span.
 func AddTotals(tx *Tx, totals TotalRows) error {
+	var all [][]any
 	for _, span := range TotalSpans {
 		rows := TotalRows{}
 		for key, c := range totals {
@@ -13,12 +14,10 @@ func AddTotals(tx *Tx, totals TotalRows) error {
 			rows[key] = rows[key].Plus(c)
 		}
 		for key, c := range rows {
-			if _, err := tx.sql.Exec(sqlAddTotal, span, key.Quarter, key.Source, key.Currency, key.Kind, c.N, c.Sum.High, c.Sum.Low); err != nil {
-				return err
-			}
+			all = append(all, []any{span, key.Quarter, key.Source, key.Currency, key.Kind, c.N, c.Sum.High, c.Sum.Low})
 		}
 	}
-	return nil
+	return tx.sql.ExecEach(sqlAddTotal, all)
 }
 
 const (

@@ -49,24 +49,20 @@ func (tx *Tx) ticketFacts(id int64) (s ticketFacts, err error) {
 	if s.ticket, err = tx.Ticket(id); err != nil {
 		return s, err
 	}
-	if s.unknown, err = tx.HasUnknown(id); err != nil {
-		return s, err
-	}
-	if !s.unknown && s.ticket.Status == "pending" {
-		if s.unknown, err = outbox.DuePresumed(tx.outboxTx, id); err != nil {
-			return s, err
-		}
-	}
-	if s.effect, err = tx.EffectState(s.ticket); err != nil {
-		return s, err
-	}
-	if s.inLedger, err = tx.sql.Find(sqlInLedger, []any{s.ticket.Key}, &s.simulated); err != nil {
-		return s, err
-	}
-	if s.gate, err = tx.gate(s.ticket); err != nil {
-		return s, err
-	}
-	s.compensating, err = tx.Compensating(s.ticket.AggregateID)
+	err = tx.Together(
+		func() (err error) {
+			if s.unknown, err = tx.HasUnknown(id); err == nil && !s.unknown && s.ticket.Status == "pending" {
+				s.unknown, err = outbox.DuePresumed(tx.outboxTx, id)
+			}
+			return err
+		},
+		func() (err error) { s.effect, err = tx.EffectState(s.ticket); return err },
+		func() (err error) {
+			s.inLedger, err = tx.sql.Find(sqlInLedger, []any{s.ticket.Key}, &s.simulated)
+			return err
+		},
+		func() (err error) { s.gate, err = tx.gate(s.ticket); return err },
+		func() (err error) { s.compensating, err = tx.Compensating(s.ticket.AggregateID); return err })
 	return s, err
 }
 

@@ -90,12 +90,11 @@ func NameOrders(tx *Tx, orders []Order) error {
 }
 
 // CustomerOf returns an order's customer, with the buyer's name that the order has.
-func (tx *Tx) CustomerOf(o Order) (Customer, error) {
-	c, _, err := tx.Customer(o.CustomerID)
-	if err != nil {
-		return c, err
-	}
-	names, err := tx.OrderNames(o.OrderID)
+func (tx *Tx) CustomerOf(o Order) (c Customer, err error) {
+	var names map[string]OrderName
+	err = tx.Together(
+		func() (err error) { c, _, err = tx.Customer(o.CustomerID); return err },
+		func() (err error) { names, err = tx.OrderNames(o.OrderID); return err })
 	c.Buyer = names[o.OrderID].Buyer
 	return c, err
 }

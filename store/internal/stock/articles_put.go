@@ -88,28 +88,22 @@ func (tx *Tx) ImportArticles(changes []ArticleChange, mark int64, who string) (d
 }
 
 const (
-	// inRows reads the rows of the JSON array $1, each an array of texts. PostgreSQL's json_extract would parse a row once a column.
-	inRows = ` FROM /*SQLite*/ jsonb_each($1) /*PostgreSQL jsonb_array_elements($1::text::jsonb)*/ WHERE true`
-
 	sqlPutArticles = `INSERT INTO articles (sku, sku_key, name, name_fold, barcodes, unit, price, currency, tax_rate, minimum, archived, stock, low, counted_seq)
 	SELECT value ->> 0, value ->> 1, value ->> 2, value ->> 3, value ->> 4, value ->> 5, value ->> 6, value ->> 7, value ->> 8, value ->> 9,
-	CAST(value ->> 10 AS BIGINT), value ->> 11, CAST(value ->> 12 AS BIGINT), CAST(value ->> 13 AS BIGINT)` + inRows + `
+	CAST(value ->> 10 AS BIGINT), value ->> 11, CAST(value ->> 12 AS BIGINT), CAST(value ->> 13 AS BIGINT)` + engine.InRows + `
 	ON CONFLICT (sku) DO UPDATE SET name = excluded.name, name_fold = excluded.name_fold, barcodes = excluded.barcodes, unit = excluded.unit, price = excluded.price,
 	currency = excluded.currency, tax_rate = excluded.tax_rate, minimum = excluded.minimum, archived = excluded.archived, low = excluded.low`
-	sqlDropCodes   = `DELETE FROM article_codes WHERE code IN (SELECT value ->> 0` + inRows + `)`
-	sqlPutCodes    = `INSERT INTO article_codes (code, sku) SELECT value ->> 0, value ->> 1` + inRows
+	sqlDropCodes   = `DELETE FROM article_codes WHERE code IN (SELECT value ->> 0` + engine.InRows + `)`
+	sqlPutCodes    = `INSERT INTO article_codes (code, sku) SELECT value ->> 0, value ->> 1` + engine.InRows
 	sqlFirstCounts = `INSERT INTO stock_moves (` + moveColumns + `, move_key, cause_seq) SELECT CAST(value ->> 0 AS BIGINT), value ->> 1, 'counted',
-	value ->> 2, value ->> 2, '', '', $2, $3, value ->> 3, CAST(value ->> 0 AS BIGINT)` + inRows
-	sqlLevels = `SELECT sku, stock FROM articles WHERE sku IN (SELECT value ->> 0` + inRows + `)`
+	value ->> 2, value ->> 2, '', '', $2, $3, value ->> 3, CAST(value ->> 0 AS BIGINT)` + engine.InRows
+	sqlLevels = `SELECT sku, stock FROM articles WHERE sku IN (SELECT value ->> 0` + engine.InRows + `)`
 )
-
-// rowsAtOnce keeps the pauses between statements short. A server ends a transaction that is idle for 2 s.
-const rowsAtOnce = 2000
 
 // put is the only writer of articles and their codes. It changes the level of no article that exists.
 func (tx *Tx) put(changes []ArticleChange, who string) error {
 	var dropped, coded [][]string
-	for some := range slices.Chunk(changes, rowsAtOnce) {
+	for some := range slices.Chunk(changes, engine.RowsAtOnce) {
 		if err := tx.putRows(some, who); err != nil {
 			return err
 		}
@@ -120,10 +114,10 @@ func (tx *Tx) put(changes []ArticleChange, who string) error {
 		}
 	}
 	slices.SortFunc(coded, slices.Compare)
-	if err := tx.execRows(sqlDropCodes, dropped); err != nil { // first, since a barcode may pass to another article
+	if err := tx.sql.ExecRows(sqlDropCodes, dropped); err != nil { // first, since a barcode may pass to another article
 		return err
 	}
-	return tx.execRows(sqlPutCodes, coded)
+	return tx.sql.ExecRows(sqlPutCodes, coded)
 }
 
 // codeRows are an article's rows in article_codes. An archived one leaves its barcodes to others.
@@ -152,13 +146,14 @@ func (tx *Tx) putRows(changes []ArticleChange, who string) error {
 			level, counted = c.Stock.Short(), strconv.FormatInt(seq, 10)
 			counts = append(counts, []string{counted, c.SKU, level.String(), outbox.Key("first count", c.SKU)})
 		}
-		articles = append(articles, []string{c.SKU, till.CodeKey(c.SKU), c.Name, fold.Name(c.Name), jsonOf(c.Barcodes), string(c.Unit), textOf(c.Price), string(c.Currency),
+		barcodes, _ := json.Marshal(c.Barcodes) // texts always can be
+		articles = append(articles, []string{c.SKU, till.CodeKey(c.SKU), c.Name, fold.Name(c.Name), string(barcodes), string(c.Unit), textOf(c.Price), string(c.Currency),
 			c.TaxRate.String(), textOf(c.Minimum), strconv.FormatInt(bit(c.Archived), 10), level.String(), strconv.FormatInt(bit(c.IsLow(level)), 10), counted})
 	}
-	if err := tx.execRows(sqlPutArticles, articles); err != nil {
+	if err := tx.sql.ExecRows(sqlPutArticles, articles); err != nil {
 		return err
 	}
-	return tx.execRows(sqlFirstCounts, counts, who, tx.Now())
+	return tx.sql.ExecRows(sqlFirstCounts, counts, who, tx.Now())
 }
 
 // levels reads the levels of the articles that exist, since sales have gone on.
@@ -169,25 +164,10 @@ func (tx *Tx) levels(changes []ArticleChange) (map[string]money.Amount, error) {
 			known = append(known, []string{c.SKU})
 		}
 	}
-	return levels, tx.sql.Each(sqlLevels, []any{jsonOf(known)}, func(scan func(...any) error) (bad error) {
+	return levels, tx.sql.Each(sqlLevels, []any{engine.RowList(known)}, func(scan func(...any) error) (bad error) {
 		var sku, level string
 		err := scan(&sku, &level)
 		levels[sku], bad = money.Parse(level)
 		return cmp.Or(err, bad)
 	})
-}
-
-// execRows runs a statement that has inRows.
-func (tx *Tx) execRows(text string, rows [][]string, more ...any) error {
-	for some := range slices.Chunk(rows, rowsAtOnce) {
-		if _, err := tx.sql.Exec(text, append([]any{jsonOf(some)}, more...)...); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func jsonOf[T string | []string](texts []T) string {
-	text, _ := json.Marshal(texts) // texts always can be
-	return string(text)
 }

@@ -23,7 +23,7 @@ type Condition struct {
 func (tx *Tx) Conditions() ([]Condition, error) {
 	var all []Condition
 	var counts Counts
-	if err := tx.count(&counts, sqlCountsRest); err != nil {
+	if err := tx.count(&counts, []string{sqlCountsRest}); err != nil {
 		return nil, err
 	}
 	if counts.Dead > 0 {

@@ -32,16 +32,13 @@ func (tx *Tx) Causes(limit int) ([]Cause, error) {
 		return cmp.Or(cmp.Compare(len(b.Tickets), len(a.Tickets)), cmp.Compare(b.ID, a.ID))
 	})
 	all = all[:min(max(limit, 0), len(all))]
-	for i := range all {
+	return all, tx.sql.ForAll(len(all), func(i int) error {
 		t, err := tx.Ticket(all[i].ID)
 		if err == nil {
 			all[i].EffectState, err = tx.EffectState(t)
 		}
-		if err != nil {
-			return nil, err
-		}
-	}
-	return all, nil
+		return err
+	})
 }
 
 // Key names the cause in an address. It stays the same while tickets come and go.

@@ -28,10 +28,12 @@ const (
 )
 
 // Customers lists customers of the book.
-func (tx *Tx) Customers(q CustomerQuery) ([]shop.Customer, error) {
-	after, _, err := tx.Customer(q.After)
-	if err != nil {
-		return nil, err
+func (tx *Tx) Customers(q CustomerQuery) (_ []shop.Customer, err error) {
+	var after shop.Customer
+	if q.After != "" {
+		if after, _, err = tx.Customer(q.After); err != nil {
+			return nil, err
+		}
 	}
 	words, which := strings.Split(shop.Fold(q.Text), " "), "all"
 	if q.Open {
@@ -80,11 +82,10 @@ func (tx *Tx) CreditOf(c shop.Customer) (shop.CustomerCredit, error) {
 // CustomersWithCredit is Customers with CreditOf each.
 func (tx *Tx) CustomersWithCredit(q CustomerQuery) ([]shop.CustomerCredit, error) {
 	customers, err := tx.Customers(q)
-	all := make([]shop.CustomerCredit, len(customers))
-	for i := 0; i < len(all) && err == nil; i++ {
-		all[i], err = tx.CreditOf(customers[i])
+	if err != nil {
+		return nil, err
 	}
-	return all, err
+	return engine.Map(tx.sql, customers, tx.CreditOf)
 }
 
 const sqlDebts = `SELECT customer_id, currency, balance FROM credit_balances WHERE substr(balance, 1, 1) <> '-'`

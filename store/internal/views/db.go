@@ -42,7 +42,7 @@ type Tx struct {
 	*shopTx
 	sql *engine.Tx
 
-	backlog *unindexed // kept in a transaction that only reads
+	backlog func() (unindexed, error) // kept in a transaction that only reads
 }
 
 // In returns this layer's side of a transaction.

@@ -1,6 +1,8 @@
 package views
 
 import (
+	"cmp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -37,15 +39,18 @@ const sqlKeyOrder = `SELECT order_id FROM ledger WHERE effect_key = $1
 // an event's id, an idempotency key or the number of a sale or a return at the till, in this order, since a shop's orders may be called "12" too. False means that there is nothing of that name;
 // SearchOrders then finds orders that begin with it. Customers are not searched.
 func (tx *Tx) Find(q string) (Hit, bool, error) {
-	for _, search := range []func(string) (Hit, bool, error){tx.findOrder, tx.findNumber, tx.findTicket, tx.findEvent, tx.findKey, tx.findReceipt} {
-		for _, text := range []string{q, strings.TrimSpace(q)} {
-			f, found, err := search(text)
-			if err != nil || found {
-				return f, found, err
-			}
+	searches := []func(string) (Hit, bool, error){tx.findOrder, tx.findNumber, tx.findTicket, tx.findEvent, tx.findKey, tx.findReceipt}
+	texts := slices.Compact([]string{q, strings.TrimSpace(q)})
+	hits := make([]Hit, len(searches)*len(texts))
+	err := tx.sql.ForAll(len(hits), func(i int) error {
+		hit, found, err := searches[i/len(texts)](texts[i%len(texts)])
+		if found {
+			hits[i] = hit
 		}
-	}
-	return Hit{}, false, nil
+		return err
+	})
+	first := cmp.Or(hits...)
+	return first, first != Hit{}, err
 }
 
 func (tx *Tx) findOrder(id string) (Hit, bool, error) {

@@ -3,6 +3,7 @@ package views
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
@@ -43,10 +44,15 @@ const (
 
 // IndexBacklog reads the backlog. That costs a look-up for each open ticket.
 func (tx *Tx) IndexBacklog() (b IndexBacklog, err error) {
-	if _, err = tx.sql.Find(sqlIndexCursor, nil, &b.cursor, &b.Newest); err == nil {
-		b.stale, err = engine.Collect(tx.sql, sqlStaleOrders, []any{4 * mostUnindexed}, engine.ScanID)
-	}
+	err = tx.Together(b.readCursor(tx), engine.CollectInto(&b.stale, tx.sql, sqlStaleOrders, []any{4 * mostUnindexed}, engine.ScanID))
 	return b, err
+}
+
+func (b *IndexBacklog) readCursor(tx *Tx) func() error {
+	return func() error {
+		_, err := tx.sql.Find(sqlIndexCursor, nil, &b.cursor, &b.Newest)
+		return err
+	}
 }
 
 // Index works off the present backlog if it has at least so many orders, a set in each transaction. After each it calls
@@ -59,11 +65,12 @@ func (db *DB) Index(ctx context.Context, least int64, rest func(newest int64)) e
 		return err
 	})
 	for err == nil && b.Orders() >= max(1, least) {
+		var set []int64
 		var left IndexBacklog
-		err = db.Accept(ctx, func(tx *Tx) (err error) {
-			left, err = tx.indexSet(b.stale)
+		if err = db.View(ctx, func(tx *Tx) (err error) { set, err = tx.nextSet(b); return err }); err != nil {
 			return err
-		})
+		}
+		err = db.Accept(ctx, func(tx *Tx) (err error) { left, err = tx.indexSet(b, set); return err })
 		if b.cursor, b.stale = left.cursor, left.stale; err == nil && rest != nil {
 			rest(left.Newest)
 		}
@@ -80,35 +87,41 @@ const (
 	sqlMoveCursor   = `INSERT INTO index_cursor (id, last_order) VALUES (1, $1) ON CONFLICT (id) DO UPDATE SET last_order = excluded.last_order`
 )
 
-// indexSet indexes the first stale orders, or else the next new ones, and returns the backlog that is left.
-func (tx *Tx) indexSet(stale []int64) (b IndexBacklog, err error) {
-	if _, err = tx.sql.Find(sqlIndexCursor, nil, &b.cursor, &b.Newest); err != nil {
+// nextSet chooses the first stale orders, or else the next new ones.
+func (tx *Tx) nextSet(b IndexBacklog) (set []int64, err error) {
+	if set = b.stale[:min(len(b.stale), IndexSet)]; len(set) == 0 {
+		if set, err = engine.Collect(tx.sql, sqlOrdersAfter, []any{b.cursor, IndexSet}, engine.ScanID); err != nil {
+			return nil, err
+		}
+	}
+	return Fitting(tx, set, setBytes)
+}
+
+// indexSet indexes the next set of a backlog, and returns the backlog that is left. It reads the orders under the write
+// lock, since nothing would tell it of a change to one that the index does not have yet.
+func (tx *Tx) indexSet(from IndexBacklog, set []int64) (b IndexBacklog, err error) {
+	var orders []OrderSummary
+	var had indexed
+	again := len(from.stale) > 0
+	err = tx.Together(b.readCursor(tx),
+		func() (err error) { orders, err = Summaries(tx, set); return err },
+		func() error { return had.read(tx, set[:min(len(set), len(from.stale))]) })
+	switch {
+	case err != nil || len(set) == 0:
 		return b, err
+	case again && slices.Max(from.stale) > b.cursor, !again && b.cursor != from.cursor: // another process has dropped the index, or gone on
+		return b, nil
+	case again:
+		b.stale = from.stale[len(set):]
+	default:
+		b.cursor = slices.Max(set)
 	}
-	if len(stale) > 0 && slices.Max(stale) > b.cursor { // another process has dropped the index
-		stale = nil
-	}
-	set := stale[:min(len(stale), IndexSet)]
-	if len(stale) == 0 {
-		if set, err = engine.Collect(tx.sql, sqlOrdersAfter, []any{b.cursor, IndexSet}, engine.ScanID); err != nil || len(set) == 0 {
+	if !tx.sql.SharesTrips() { // the sequence links a -wal to its file
+		if _, err = tx.sql.Seq(); err != nil {
 			return b, err
 		}
 	}
-	if set, err = Fitting(tx, set, setBytes); err != nil {
-		return b, err
-	}
-	if _, err = tx.sql.Seq(); err != nil { // the sequence links a -wal to its file
-		return b, err
-	}
-	if len(stale) > 0 {
-		b.stale = stale[len(set):]
-		return b, tx.writeIndex(set, true)
-	}
-	b.cursor = slices.Max(set)
-	if _, err = tx.sql.Exec(sqlMoveCursor, b.cursor); err != nil {
-		return b, err
-	}
-	return b, tx.writeIndex(set, false)
+	return b, tx.writeIndex(b.cursor, set, orders, had)
 }
 
 const sqlLinesSize = `SELECT coalesce(sum(length(line_items)), 0) FROM orders WHERE rowid IN (SELECT value FROM json_each($1))`
@@ -135,22 +148,20 @@ type unindexed struct {
 
 // unindexed reads the backlog once for a snapshot, however many lists and totals a page has. Callers must not change it.
 func (tx *Tx) unindexed() (unindexed, error) {
-	if tx.backlog != nil {
-		return *tx.backlog, nil
+	if !outbox.InView(tx.outboxTx) {
+		return tx.readUnindexed()
 	}
-	u, err := tx.readUnindexed()
-	if err == nil && outbox.InView(tx.outboxTx) {
-		tx.backlog = &u
+	if tx.backlog == nil {
+		tx.backlog = engine.Once(tx.sql, tx.readUnindexed)
 	}
-	return u, err
+	return tx.backlog()
 }
 
+const sqlUnindexed = `SELECT rowid FROM orders WHERE rowid > ` + shop.LastIndexed + ` ORDER BY rowid DESC LIMIT $1`
+
 func (tx *Tx) readUnindexed() (u unindexed, err error) {
-	if u.IndexBacklog, err = tx.IndexBacklog(); err != nil {
-		return u, err
-	}
-	numbers, err := engine.Collect(tx.sql, sqlOrdersBefore, []any{u.Newest + 1, mostUnindexed, u.cursor}, engine.ScanID)
-	if err != nil {
+	var numbers []int64
+	if err = tx.Together(engine.Into(&u.IndexBacklog, tx.IndexBacklog), engine.CollectInto(&numbers, tx.sql, sqlUnindexed, []any{mostUnindexed}, engine.ScanID)); err != nil {
 		return u, err
 	}
 	all := int64(len(numbers) + len(u.stale))
@@ -161,34 +172,68 @@ func (tx *Tx) readUnindexed() (u unindexed, err error) {
 		return u, err
 	}
 	u.totals, u.behind = shop.TotalRows{}, all-int64(len(numbers))
-	u.orders, err = Summaries(tx, numbers)
+	var had indexed
+	err = tx.Together(
+		func() (err error) { u.orders, err = Summaries(tx, numbers); return err },
+		func() error {
+			return had.read(tx, slices.DeleteFunc(slices.Clone(numbers), func(n int64) bool { return n > u.cursor }))
+		})
 	for _, s := range u.orders {
-		if CountOrder(u.totals, s, 1); s.number <= u.cursor && err == nil {
-			s, err = tx.asIndexed(s)
-			CountOrder(u.totals, s, -1)
+		if CountOrder(u.totals, s, 1); s.number <= u.cursor {
+			CountOrder(u.totals, had.of(s), -1)
 		}
 	}
 	return u, err
 }
 
+// indexed is what the index has of some orders, as far as that can change. It is the zero value for no orders.
+type indexed struct {
+	states  map[termRow]int64
+	refunds map[int64][]RefundSummary
+}
+
 const (
-	sqlIndexedState   = `SELECT substr(term, 2) FROM index_terms WHERE segment = $1 AND term = $2 AND block = $3 AND (bits & $4) <> 0`
-	sqlIndexedRefunds = `SELECT standing, at, amount, currency FROM index_refunds WHERE number = $1 ORDER BY nth`
+	// $1 lists the blocks, counted over all segments.
+	sqlIndexedStates = `SELECT segment, term, block, bits FROM json_each($1) AS k CROSS JOIN json_each($2, '$') AS state CROSS JOIN index_terms
+	WHERE segment = k.value / 64 AND term = '` + statePrefix + `' || state.value AND block = k.value % 64`
+	sqlIndexedRefunds = `SELECT number, standing, at, amount, currency FROM index_refunds WHERE number IN (SELECT value FROM json_each($1)) ORDER BY number, nth`
 )
 
-// asIndexed returns an order with the state and the refunds that the index has of it.
-func (tx *Tx) asIndexed(s OrderSummary) (_ OrderSummary, err error) {
-	for _, state := range OrderStates {
-		found, err := tx.sql.Find(sqlIndexedState, termOf(s.number, statePrefix+state).args(bitOf(s.number)), &s.State)
-		if found || err != nil { // the next statement repeats the error
-			break
-		}
+func (x *indexed) read(tx *Tx, numbers []int64) error {
+	if len(numbers) == 0 {
+		return nil
 	}
-	s.credit = nil // the index has them among the refunds
-	s.Refunds, err = engine.Collect(tx.sql, sqlIndexedRefunds, []any{s.number}, func(scan func(...any) error, r *RefundSummary) error {
-		return scan(&r.Outcome, &r.At, &r.Amount, &r.Currency)
+	x.states, x.refunds = map[termRow]int64{}, map[int64][]RefundSummary{}
+	blocks := make([]int64, len(numbers))
+	for i, n := range numbers {
+		blocks[i] = n / blockOrders
+	}
+	return tx.Together(func() error {
+		return tx.sql.Each(sqlIndexedStates, []any{engine.IDList(slices.Compact(blocks)), `["` + strings.Join(OrderStates, `","`) + `"]`}, func(scan func(...any) error) error {
+			var row termRow
+			var bits int64
+			err := scan(&row.segment, &row.term, &row.block, &bits)
+			x.states[row] = bits
+			return err
+		})
+	}, func() error {
+		return tx.sql.Each(sqlIndexedRefunds, []any{engine.IDList(numbers)}, func(scan func(...any) error) error {
+			var n int64
+			var r RefundSummary
+			err := scan(&n, &r.Outcome, &r.At, &r.Amount, &r.Currency)
+			x.refunds[n] = append(x.refunds[n], r)
+			return err
+		})
 	})
-	return s, err
+}
+
+// of returns an order with the state and the refunds that the index has of it.
+func (x indexed) of(s OrderSummary) OrderSummary {
+	if i := slices.IndexFunc(OrderStates, func(state string) bool { return x.states[termOf(s.number, statePrefix+state)]&bitOf(s.number) != 0 }); i >= 0 {
+		s.State = OrderStates[i]
+	}
+	s.Refunds, s.credit = x.refunds[s.number], nil // the index has the credit among the refunds
+	return s
 }
 
 var sqlDropIndex = []string{`DELETE FROM index_cursor`, `DELETE FROM index_terms`, `DELETE FROM index_totals WHERE kind <> '` + shop.Collected + `'`,

@@ -106,25 +106,48 @@ func (c *condition) statements(segment int64) iter.Seq2[string, []any] {
 
 // bits returns the orders of a segment for which a condition holds.
 func (r *indexReader) bits(c *condition, segment int64) (*orderBits, error) {
-	if known := c.read[segment]; known.bits != nil {
-		r.effort += known.effort
-		return known.bits, nil
+	err := r.read(c, segment)
+	r.effort += c.read[segment].effort
+	return c.read[segment].bits, err
+}
+
+// readAhead reads a condition's next segments on a server. They double in number, so a long walk has few round trips.
+func (r *indexReader) readAhead(c *condition, segment, direction int64) error {
+	const most = 64
+	if !r.tx.sql.SharesTrips() || c.read[segment].bits != nil {
+		return nil
 	}
-	all, before := new(orderBits), r.effort
+	return r.tx.sql.ForAll(min(len(c.read)+1, most), func(i int) error {
+		if next := segment + int64(i)*direction; 0 <= next && next <= r.Newest/segmentOrders {
+			return r.read(c, next)
+		}
+		return nil
+	})
+}
+
+// read gives a condition its answer for a segment, unless it has one.
+func (r *indexReader) read(c *condition, segment int64) error {
+	if c.read[segment].bits != nil {
+		return nil
+	}
+	all, effort := new(orderBits), 0
+	var queries []func() error
 	for text, args := range c.statements(segment) {
-		var block, bits int64
-		if r.effort += seekEffort; text == sqlExactBits {
-			r.effort += (exactAtOnce - 1) * seekEffort
+		if effort += seekEffort; text == sqlExactBits {
+			effort += (exactAtOnce - 1) * seekEffort
 		}
-		err := r.tx.sql.Each(text, args, func(scan func(...any) error) error {
-			err := scan(&block, &bits)
-			all[block&(segmentBlocks-1)] |= bits
-			r.effort++
-			return err
+		queries = append(queries, func() error {
+			var block, bits int64
+			return r.tx.sql.Each(text, args, func(scan func(...any) error) error {
+				err := scan(&block, &bits)
+				all[block&(segmentBlocks-1)] |= bits
+				effort++
+				return err
+			})
 		})
-		if err != nil {
-			return nil, err
-		}
+	}
+	if err := r.tx.Together(queries...); err != nil {
+		return err
 	}
 	for number, terms := range r.backlogTerms(segment) {
 		block := &all[termOf(number, "").block]
@@ -137,8 +160,8 @@ func (r *indexReader) bits(c *condition, segment int64) (*orderBits, error) {
 			all[termOf(number, "").block] |= bitOf(number)
 		}
 	}
-	c.read[segment] = segmentRead{all, r.effort - before}
-	return all, nil
+	c.read[segment] = segmentRead{all, effort}
+	return nil
 }
 
 // common is bits for all conditions. One that leaves no order moves to the front, since it may spare the next
@@ -179,6 +202,9 @@ func (r *indexReader) walk(conditions []*condition, beyond, direction int64, lim
 			return numbers, n - direction, nil
 		}
 		segment := n / segmentOrders
+		if err := r.readAhead(conditions[0], segment, direction); err != nil {
+			return nil, 0, err
+		}
 		bits, err := r.common(conditions, segment)
 		if err != nil {
 			return nil, 0, err

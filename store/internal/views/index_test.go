@@ -1,7 +1,6 @@
 package views
 
 import (
-	"fmt"
 	"testing"
 )
 
@@ -12,11 +11,10 @@ func TestBacklogIsReadOnceASnapshot(t *testing.T) {
 	noError(t, db.Index(t.Context(), 1, nil))
 	update(t, db, func(tx *Tx) error { return accept(tx, "2") })
 	noError(t, db.View(t.Context(), func(tx *Tx) error {
-		before, _ := tx.Totals(0, 2*tx.Now())
-		kept := tx.backlog
-		again, err := tx.Totals(0, 2*tx.Now())
-		if kept == nil || kept != tx.backlog || fmt.Sprint(before) != fmt.Sprint(again) {
-			t.Errorf("backlog %p, then %p; totals %v, then %v", kept, tx.backlog, before, again)
+		kept, _ := tx.unindexed()
+		again, err := tx.unindexed()
+		if len(kept.orders) != 1 || &kept.orders[0] != &again.orders[0] {
+			t.Errorf("backlog %v, then another: %v", kept, again)
 		}
 		return err
 	}))

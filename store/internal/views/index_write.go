@@ -27,8 +27,11 @@ func bitOf(number int64) int64 { return 1 << (number % blockOrders) }
 func (r termRow) args(bits int64) []any { return []any{r.segment, r.term, r.block, bits} }
 
 const (
-	sqlIndexRefund = `INSERT INTO index_refunds (number, nth, standing, at, amount, currency) VALUES ($1, $2, $3, $4, $5, $6)`
-	sqlIndexOpen   = `INSERT INTO index_open (number, ticket_id, phase) VALUES ($1, $2, $3)`
+	sqlIndexRefunds = `INSERT INTO index_refunds (number, nth, standing, at, amount, currency)
+	SELECT CAST(value ->> 0 AS BIGINT), CAST(value ->> 1 AS BIGINT), value ->> 2, CAST(value ->> 3 AS BIGINT), value ->> 4, value ->> 5` + engine.InRows
+	sqlIndexOpen = `INSERT INTO index_open (number, ticket_id, phase) SELECT CAST(value ->> 0 AS BIGINT), CAST(value ->> 1 AS BIGINT), value ->> 2` + engine.InRows
+	sqlAddTerms  = `INSERT INTO index_terms (segment, block, term, bits) SELECT $2, $3, value ->> 0, CAST(value ->> 1 AS BIGINT)` + engine.InRows + `
+	ON CONFLICT (segment, term, block) DO UPDATE SET bits = index_terms.bits | excluded.bits`
 )
 
 var (
@@ -42,89 +45,66 @@ var (
 	}
 )
 
-// writeIndex indexes orders. again says that the index has them already.
-func (tx *Tx) writeIndex(numbers []int64, again bool) error {
-	orders, err := Summaries(tx, numbers)
-	totals, terms := shop.TotalRows{}, make(map[termRow]int64, 6*len(orders))
-	if err == nil && again {
-		err = tx.unindex(numbers, orders, totals)
-	}
-	if err != nil {
-		return err
-	}
-	known := phraseCache{}
+// writeIndex indexes orders and sets the cursor, in one round trip. had is what the index has of them already.
+func (tx *Tx) writeIndex(cursor int64, numbers []int64, orders []OrderSummary, had indexed) error {
+	totals, terms, known := shop.TotalRows{}, make(map[termRow]int64, 6*len(orders)), phraseCache{}
+	var refunds, open [][]string
 	for _, s := range orders {
 		CountOrder(totals, s, 1)
 		for _, term := range s.terms(known) {
 			terms[termOf(s.number, term)] |= bitOf(s.number)
 		}
 		for i, r := range slices.Concat(s.Refunds, s.credit) {
-			if _, err := tx.sql.Exec(sqlIndexRefund, s.number, i, r.Outcome, r.At, r.Amount, r.Currency); err != nil {
-				return err
-			}
+			refunds = append(refunds, []string{shop.Digits(s.number), shop.Digits(int64(i)), r.Outcome, shop.Digits(r.At), r.Amount, r.Currency})
 		}
 		for _, t := range s.open {
-			if _, err := tx.sql.Exec(sqlIndexOpen, s.number, t.id, t.phase); err != nil {
-				return err
-			}
+			open = append(open, []string{shop.Digits(s.number), shop.Digits(t.id), t.phase})
 		}
 	}
-	if err := tx.addTerms(terms); err != nil {
-		return err
+	list := engine.IDList(numbers)
+	first := func() error { return tx.sql.Do(sqlMoveCursor, cursor) }
+	if had.states != nil {
+		first = tx.unindex(list, orders, had, totals)
 	}
-	if _, err := tx.sql.Exec(sqlMarkDue, engine.IDList(numbers)); err != nil { // no row without a centre
-		return err
-	}
-	return shop.AddTotals(tx.shopTx, totals)
+	return tx.Together(first, // it has one round of statements, which so come before the others
+		func() error { return tx.sql.ExecRows(sqlIndexRefunds, refunds) },
+		func() error { return tx.sql.ExecRows(sqlIndexOpen, open) },
+		func() error { return tx.addTerms(terms) },
+		func() error { return tx.sql.Do(sqlMarkDue, list) }, // no row without a centre
+		func() error { return shop.AddTotals(tx.shopTx, totals) })
 }
 
-// unindex takes back the rows that can change. Of the terms that is the state alone.
-func (tx *Tx) unindex(numbers []int64, orders []OrderSummary, totals shop.TotalRows) error {
+// unindex takes orders out of the totals, and returns the removal of their rows that can change. Of the terms that is the
+// state alone.
+func (tx *Tx) unindex(list string, orders []OrderSummary, had indexed, totals shop.TotalRows) func() error {
 	states := map[termRow]int64{}
 	for _, s := range orders {
-		was, err := tx.asIndexed(s)
-		if err != nil {
-			return err
-		}
-		CountOrder(totals, was, -1)
-		states[termOf(s.number, statePrefix+was.State)] |= bitOf(s.number)
-	}
-	for row, bits := range states {
-		if err := tx.sql.ExecAll(sqlRemoveTerm, row.args(bits)...); err != nil {
-			return err
+		was := had.of(s)
+		if CountOrder(totals, was, -1); was.State != s.State {
+			states[termOf(s.number, statePrefix+was.State)] |= bitOf(s.number)
 		}
 	}
-	return tx.sql.ExecAll(sqlUnindex, engine.IDList(numbers))
+	return func() error {
+		return tx.Together(func() error { return tx.removeTerms(states) }, func() error { return tx.sql.ExecAll(sqlUnindex, list) })
+	}
 }
 
-// Six terms of one block, since a statement costs as much as a row. With more, the driver's search for the binds costs more.
-const (
-	termsAtOnce = 6
-	addTerm     = `INSERT INTO index_terms (segment, block, term, bits) VALUES ($1, $2, $3, $4)`
-	onSameTerm  = ` ON CONFLICT (segment, term, block) DO UPDATE SET bits = index_terms.bits | excluded.bits`
-	sqlAddTerm  = addTerm + onSameTerm
-	sqlAddTerms = addTerm + `, ($1, $2, $5, $6), ($1, $2, $7, $8), ($1, $2, $9, $10), ($1, $2, $11, $12), ($1, $2, $13, $14)` + onSameTerm
-)
+func (tx *Tx) removeTerms(terms map[termRow]int64) error {
+	rows := slices.Collect(maps.Keys(terms))
+	return tx.sql.ForAll(len(rows), func(i int) error { return tx.sql.ExecAll(sqlRemoveTerm, rows[i].args(terms[rows[i]])...) })
+}
 
+// addTerms writes the terms of each block in one statement.
 func (tx *Tx) addTerms(terms map[termRow]int64) error {
-	blocks := map[termRow][]any{} // pairs of term and bits
+	rows := map[termRow][][]string{}
 	for _, row := range slices.SortedFunc(maps.Keys(terms), func(a, b termRow) int { return cmp.Compare(a.term, b.term) }) {
 		block := termRow{segment: row.segment, block: row.block}
-		blocks[block] = append(blocks[block], row.term, terms[row])
+		rows[block] = append(rows[block], []string{row.term, shop.Digits(terms[row])})
 	}
-	for at, pairs := range blocks {
-		for len(pairs) > 0 {
-			text, n := sqlAddTerms, 2*termsAtOnce
-			if len(pairs) < n {
-				text, n = sqlAddTerm, 2
-			}
-			if _, err := tx.sql.Exec(text, append([]any{at.segment, at.block}, pairs[:n]...)...); err != nil {
-				return err
-			}
-			pairs = pairs[n:]
-		}
-	}
-	return nil
+	blocks := slices.Collect(maps.Keys(rows))
+	return tx.sql.ForAll(len(blocks), func(i int) error {
+		return tx.sql.ExecRows(sqlAddTerms, rows[blocks[i]], blocks[i].segment, blocks[i].block)
+	})
 }
 
 const sqlNumberOfCustomers = sqlOrderNumber + ` AND customer_id = $2`
@@ -136,12 +116,14 @@ func ForgetTerms(tx *Tx, orderID, customer string, names ...string) error {
 		terms = append(terms, nameTerms(name)...)
 	}
 	number, found, err := engine.First(tx.sql, sqlNumberOfCustomers, []any{orderID, customer}, engine.ScanID)
-	for _, term := range terms {
-		if found && err == nil {
-			err = tx.sql.ExecAll(sqlRemoveTerm, termOf(number, term).args(bitOf(number))...)
-		}
+	if !found {
+		return err
 	}
-	return err
+	rows := map[termRow]int64{}
+	for _, term := range terms {
+		rows[termOf(number, term)] = bitOf(number)
+	}
+	return tx.removeTerms(rows)
 }
 
 const sqlMarkDue = `INSERT INTO forward_due (number) SELECT value FROM forwarding CROSS JOIN json_each($1) WHERE TRUE ON CONFLICT DO NOTHING`

@@ -3,6 +3,7 @@ package views
 import (
 	"context"
 	"path/filepath"
+	"time"
 
 	"comanda/store/internal/engine"
 	"comanda/store/internal/engine/postgres"
@@ -84,28 +85,18 @@ func (db *DB) Metrics(ctx context.Context, targets ...string) (d Metrics, err er
 }
 
 func (tx *Tx) metrics(targets []string) (d Metrics, err error) {
-	d.At = tx.Now()
-	if d.Targets, err = tx.AllTargets(targets); err != nil {
-		return d, err
-	}
-	if err = tx.depths(&d); err != nil {
-		return d, err
-	}
-	if _, err = tx.sql.Find(sqlEver, nil, &d.TicketsEver, &d.EffectsEver, &d.AttemptsEver); err != nil {
-		return d, err
-	}
-	if _, err = tx.sql.Find(SQLSize, nil, &d.DatabaseBytes); err != nil {
-		return d, err
-	}
-	behind, err := tx.ClockBehind()
-	if err != nil {
-		return d, err
-	}
-	d.ClockBehindMS = behind.Milliseconds()
-	if d.Paused, err = tx.Paused(); err != nil {
-		return d, err
-	}
-	relays, err := tx.Relays()
+	var behind time.Duration
+	var relays []outbox.Relay
+	err = tx.Together(engine.Into(&behind, tx.ClockBehind), engine.Into(&d.Paused, tx.Paused), engine.Into(&relays, tx.Relays),
+		engine.Into(&d.OldestPending, tx.oldestOfTypes),
+		func() (err error) { d.Targets, err = tx.AllTargets(targets); return err },
+		func() error { return tx.depths(&d) },
+		func() error {
+			_, err := tx.sql.Find(sqlEver, nil, &d.TicketsEver, &d.EffectsEver, &d.AttemptsEver)
+			return err
+		},
+		func() error { _, err := tx.sql.Find(SQLSize, nil, &d.DatabaseBytes); return err })
+	d.At, d.ClockBehindMS = tx.Now(), behind.Milliseconds()
 	for _, r := range relays {
 		d.PassAges = append(d.PassAges, max(0, tx.Now()-r.LastPassAt))
 	}
@@ -113,9 +104,6 @@ func (tx *Tx) metrics(targets []string) (d Metrics, err error) {
 }
 
 func (tx *Tx) depths(d *Metrics) (err error) {
-	if d.OldestPending, err = tx.oldestOfTypes(); err != nil {
-		return err
-	}
 	err = tx.sql.Each(sqlDepthPending, []any{tx.Now()}, func(scan func(...any) error) error {
 		all, later := Depth{Status: "pending"}, Depth{Status: Scheduled}
 		err := scan(&all.EffectType, &all.N, &later.N)

@@ -58,9 +58,11 @@ const (
 // StuckTickets lists the tickets that are dead or in review: of each type and state the newest MostOpen, newest first.
 func (tx *Tx) StuckTickets() (all []OpenTicket, err error) {
 	kinds, err := engine.Collect(tx.sql, sqlStuckKinds, nil, func(scan func(...any) error, k *[2]string) error { return scan(&k[0], &k[1]) })
-	for i := 0; i < len(kinds) && err == nil; i++ {
-		all, err = tx.appendOpen(all, sqlStuckTickets, kinds[i][0], kinds[i][1])
+	if err != nil {
+		return nil, err
 	}
+	each, err := engine.Map(tx.sql, kinds, func(k [2]string) ([]OpenTicket, error) { return tx.readOpen(sqlStuckTickets, k[0], k[1]) })
+	all = slices.Concat(each...)
 	if err != nil {
 		return nil, err
 	}
@@ -110,18 +112,18 @@ func (tx *Tx) markStopped(all []OpenTicket) error {
 // WaitingTickets lists pending and claimed tickets, MostOpen of each type, without their details. It leaves out
 // those scheduled for later, and the report to a centre, for which no customer waits.
 func (tx *Tx) WaitingTickets() (all []OpenTicket, err error) {
-	types, err := engine.Collect(tx.sql, outbox.SQLPendingTypes, nil, engine.ScanText)
-	for i := 0; i < len(types) && err == nil; i++ {
-		all, err = tx.appendOpen(all, sqlQueuedTickets, types[i], tx.Now())
-	}
+	var types []string
+	err = tx.Together(engine.CollectInto(&types, tx.sql, outbox.SQLPendingTypes, nil, engine.ScanText),
+		func() (err error) { all, err = tx.readOpen(sqlCarriedTickets); return err })
 	if err != nil {
 		return nil, err
 	}
-	all, err = tx.appendOpen(all, sqlCarriedTickets)
+	each, err := engine.Map(tx.sql, types, func(kind string) ([]OpenTicket, error) { return tx.readOpen(sqlQueuedTickets, kind, tx.Now()) })
+	all = slices.Concat(append(each, all)...)
 	return slices.DeleteFunc(all, func(t OpenTicket) bool { return t.EffectType == outbox.Centre }), err
 }
 
-func (tx *Tx) appendOpen(all []OpenTicket, text string, args ...any) ([]OpenTicket, error) {
+func (tx *Tx) readOpen(text string, args ...any) ([]OpenTicket, error) {
 	some, err := engine.Collect(tx.sql, text, append([]any{MostOpen + 1}, args...), func(scan func(...any) error, t *OpenTicket) error {
 		var compensating int64
 		var address string
@@ -133,7 +135,7 @@ func (tx *Tx) appendOpen(all []OpenTicket, text string, args ...any) ([]OpenTick
 	for i := range some {
 		some[i].Partial = len(some) > MostOpen
 	}
-	return append(all, some[:min(len(some), MostOpen)]...), err
+	return some[:min(len(some), MostOpen)], err
 }
 
 // By outbox_dead and outbox_review.

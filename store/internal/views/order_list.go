@@ -74,66 +74,88 @@ type listing struct {
 
 // ListOrders returns a page of the orders that fit a filter, with the totals of all pages.
 func (tx *Tx) ListOrders(f OrderFilter) (OrderList, error) {
-	r, err := tx.readIndex()
 	f.Text, f.Limit = strings.TrimSpace(f.Text), cmp.Or(f.Limit, 50)
-	l := listing{OrderList: OrderList{Behind: r.behind}, indexReader: r, filter: f, conditions: f.conditions()}
-	for _, step := range []func() error{l.readSearch, l.readPage, l.readTotals} {
-		if err == nil {
-			err = step()
-		}
+	l := listing{indexReader: &indexReader{tx: tx}, filter: f, conditions: f.conditions()}
+	var held []OrderSummary
+	reads := []func() error{engine.Into(&l.unindexed, tx.unindexed)}
+	searches := f.Text+f.Buyer+f.Customer != "" || f.State == OrderNeedsYou
+	if searches {
+		reads = append(reads, engine.Into(&held, tx.heldSummaries))
+	}
+	err := tx.Together(reads...)
+	if l.Behind = l.behind; err == nil && searches {
+		held, err = l.readSearch(held)
+	}
+	if err != nil {
+		return l.OrderList, err
+	}
+	numbers, err := l.findPage() // before readTotals, whose walk then has these segments already
+	if err == nil {
+		err = tx.Together(func() error { return l.readPage(numbers) }, l.readTotals, func() (err error) { l.Held, err = l.rowsOf(held); return err })
 	}
 	return l.OrderList, err
 }
 
+// The terms of $1 that one of the segments $2 has.
+const sqlTermsInUse = `SELECT wanted.term FROM (SELECT value ->> 0 AS term` + engine.InRows + `) AS wanted
+	WHERE EXISTS (SELECT 1 FROM index_terms AS t WHERE t.segment IN (SELECT value FROM json_each($2)) AND t.term = wanted.term)`
+
 // CustomersWithOrders counts the customers that have an order, by their exact ids.
 func (tx *Tx) CustomersWithOrders(ids []string) (n int, err error) {
-	r, err := tx.readIndex()
-	for i := 0; i < len(ids) && err == nil; i++ {
-		var found []int64
-		found, _, err = r.walk(OrderFilter{Customer: ids[i]}.conditions(), r.Newest+1, toOlder, 1)
-		n += len(found)
+	u, err := tx.unindexed()
+	if err != nil {
+		return 0, err
 	}
-	return n, err
+	inBacklog := map[string]bool{}
+	for _, s := range u.orders {
+		inBacklog[s.CustomerID] = inBacklog[s.CustomerID] || s.CustomerID != shop.Forgotten && !s.WalkIn()
+	}
+	var terms [][]string
+	for _, id := range ids {
+		if inBacklog[id] {
+			n++
+		} else {
+			terms = append(terms, customerTerms(id)[:1])
+		}
+	}
+	var segments []int64
+	for segment := u.cursor / segmentOrders; segment >= 0; segment-- {
+		segments = append(segments, segment)
+	}
+	found, err := engine.Collect(tx.sql, sqlTermsInUse, []any{engine.RowList(terms), engine.IDList(segments)}, engine.ScanText)
+	return n + len(found), err
 }
 
-// readSearch adds the conditions of the text, and finds the held sales, which the index does not have.
-func (l *listing) readSearch() error {
+// readSearch adds the conditions of the text, and returns those of the held sales that fit. The index does not have them.
+func (l *listing) readSearch(held []OrderSummary) (fit []OrderSummary, err error) {
 	f := l.filter
-	if f.Text+f.Buyer+f.Customer == "" && f.State != OrderNeedsYou {
-		return nil
-	}
-	held, err := l.tx.heldSummaries()
-	if err != nil {
-		return err
-	}
 	terms, known := make([][]string, len(held)), phraseCache{}
 	for i, s := range held {
 		terms[i] = s.terms(known)
 	}
 	if l.search, err = l.understand(f.Text, slices.Concat(terms...)); err != nil {
-		return err
+		return nil, err
 	}
 	if f.Text != "" && len(l.search.conditions) == 0 {
 		l.conditions = []*condition{anyTerm()}
-		return nil
+		return nil, nil
 	}
 	buyer, err := l.tx.buyerCalled(f.Buyer)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	l.conditions = slices.Concat(l.conditions, l.search.conditions, buyer.conditions)
 	l.Ignored, l.Namesakes = l.search.ignored, l.search.namesakes || buyer.namesakes
-	var fit []OrderSummary
 	for i, s := range held {
 		if f.Before+f.After == 0 && len(fit) < f.Limit && !slices.ContainsFunc(l.conditions, func(c *condition) bool { return !c.holds(terms[i]) && !c.wasBought(s.OrderID) }) {
 			fit = append(fit, s)
 		}
 	}
-	l.Held, err = l.rowsOf(fit)
-	return err
+	return fit, nil
 }
 
-func (l *listing) readPage() error {
+// findPage returns the numbers of the page's orders, and sets the links to its neighbours.
+func (l *listing) findPage() ([]int64, error) {
 	f := l.filter
 	beyond, direction, onward := l.Newest+1, int64(toOlder), &l.Older
 	switch {
@@ -144,16 +166,17 @@ func (l *listing) readPage() error {
 	}
 	numbers, next, err := l.beyond(beyond, direction)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	shown, err := Fitting(l.tx, numbers[:min(len(numbers), f.Limit)], shop.PageBytes)
-	if err != nil {
-		return err
-	}
 	if *onward = next; len(shown) < len(numbers) {
 		*onward = shown[len(shown)-1]
 	}
-	orders, err := Summaries(l.tx, shown)
+	return shown, err
+}
+
+func (l *listing) readPage(numbers []int64) error {
+	orders, err := Summaries(l.tx, numbers)
 	if err == nil {
 		slices.Reverse(orders)
 		l.Rows, err = l.rowsOf(orders)
@@ -174,24 +197,40 @@ func (l *listing) beyond(number, direction int64) (numbers []int64, next int64, 
 	return numbers, 0, err
 }
 
-func (l *listing) rowsOf(orders []OrderSummary) (rows []OrderRow, err error) {
-	for _, s := range orders {
-		customer, err := l.tx.CustomerOf(s.Order)
-		if err != nil {
-			return nil, err
+func (l *listing) rowsOf(orders []OrderSummary) ([]OrderRow, error) {
+	if len(orders) == 0 {
+		return nil, nil
+	}
+	rows, ids := make([]OrderRow, len(orders)), make([]string, len(orders))
+	for i, s := range orders {
+		ids[i] = s.OrderID
+	}
+	var names map[string]shop.OrderName
+	var customers []shop.Customer
+	err := l.tx.Together(
+		func() (err error) { names, err = l.tx.OrderNames(ids...); return err },
+		func() (err error) {
+			customers, err = engine.Map(l.tx.sql, orders, func(s OrderSummary) (c shop.Customer, err error) {
+				c, _, err = l.tx.Customer(s.CustomerID)
+				return c, err
+			})
+			return err
+		},
+		func() error {
+			return l.tx.sql.ForAll(len(orders), func(i int) error {
+				twins, err := l.tx.twinsOf(orders[i], twinReachInLists, 1)
+				rows[i].Twin = len(twins) > 0
+				return err
+			})
+		})
+	if err != nil {
+		return nil, err
+	}
+	for i, s := range orders {
+		s.Buyer, customers[i].Buyer = names[s.OrderID].Buyer, names[s.OrderID].Buyer
+		if rows[i].OrderSummary, rows[i].CustomerName = s, customers[i].Label(); l.filter.Text != "" {
+			rows[i].Why = l.search.why(s)
 		}
-		s.Buyer = customer.Buyer
-		row := OrderRow{OrderSummary: s, CustomerName: customer.Label()}
-		if l.filter.Text != "" {
-			row.Why = l.search.why(s)
-		}
-		if s.number > 0 {
-			twins, err := l.tx.twinsOf(s, twinReachInLists, 1)
-			if row.Twin = len(twins) > 0; err != nil {
-				return nil, err
-			}
-		}
-		rows = append(rows, row)
 	}
 	return rows, nil
 }

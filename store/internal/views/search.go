@@ -9,6 +9,7 @@ import (
 
 	"github.com/bojanz/currency"
 
+	"comanda/store/internal/engine"
 	"comanda/store/internal/shop"
 )
 
@@ -32,29 +33,32 @@ func (r *indexReader) understand(text string, held []string) (s search, err erro
 		return s, err
 	}
 	words := searchWords(text)
+	if len(words) == 0 {
+		return s, nil
+	}
 	words, s.ignored = words[:min(len(words), mostSearchWords)], slices.Clone(words[min(len(words), mostSearchWords):])
 	named, more, err := r.tx.namedBy(words)
 	if err != nil {
 		return s, err
 	}
 	s.namesakes = more
-	for _, word := range words {
-		readings := readingsOf(word, named[word])
+	r.backlogTerms(0) // once for all words
+	known, err := engine.Map(r.tx.sql, words, func(word string) (*condition, error) {
+		readings, own := readingsOf(word, named[word]), *r // a walk has its own effort
 		more, err := r.tx.addBuyers(readings[0], word)
 		if s.namesakes = s.namesakes || more; err != nil {
-			return s, err
+			return nil, err
 		}
-		c, err := r.firstKnown(readings, held)
-		switch {
-		case err != nil:
-			return s, err
-		case c == nil:
-			s.ignored = append(s.ignored, word)
-		default:
+		return own.firstKnown(readings, held)
+	})
+	for i, c := range known {
+		if c == nil {
+			s.ignored = append(s.ignored, words[i])
+		} else {
 			s.conditions = append(s.conditions, c)
 		}
 	}
-	return s, nil
+	return s, err
 }
 
 var spacedAmount = regexp.MustCompile(`(?:^|[\s$])([1-9]\d{0,2}(?:\p{Zs}\d{3})+(?:[.,]\d\d?)?)(?:\s|$)`)

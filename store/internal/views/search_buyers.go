@@ -1,6 +1,7 @@
 package views
 
 import (
+	"slices"
 	"strings"
 	"unicode"
 
@@ -36,26 +37,25 @@ func (tx *Tx) addBuyers(c *condition, word string) (more bool, err error) {
 
 // NameBuyers gives each customer whom the book does not name the buyer's name of their newest order.
 func (tx *Tx) NameBuyers(customers ...*shop.Customer) error {
-	var r *indexReader
-	for _, c := range customers {
-		if c.Label() != c.ID || !strings.Contains(c.ID, "/") { // only a source's orders have buyers
-			continue
-		}
-		var err error
-		if r == nil {
-			if r, err = tx.readIndex(); err != nil {
-				return err
-			}
-		}
-		numbers, _, err := r.walk([]*condition{anyTerm(exactTerm(customerTerms(c.ID)[0]))}, r.Newest+1, toOlder, 1)
-		if err == nil && len(numbers) > 0 {
-			_, err = tx.sql.Find(sqlBuyerOfOrder, []any{numbers[0]}, &c.Buyer)
-		}
-		if err != nil {
-			return err
-		}
+	customers = slices.DeleteFunc(slices.Clone(customers), func(c *shop.Customer) bool {
+		return c.Label() != c.ID || !strings.Contains(c.ID, "/") // only a source's orders have buyers
+	})
+	if len(customers) == 0 {
+		return nil
 	}
-	return nil
+	shared, err := tx.readIndex()
+	if err != nil {
+		return err
+	}
+	shared.backlogTerms(0) // once for all
+	return tx.sql.ForAll(len(customers), func(i int) error {
+		r := *shared // a walk has its own effort
+		numbers, _, err := r.walk([]*condition{anyTerm(exactTerm(customerTerms(customers[i].ID)[0]))}, r.Newest+1, toOlder, 1)
+		if err == nil && len(numbers) > 0 {
+			_, err = tx.sql.Find(sqlBuyerOfOrder, []any{numbers[0]}, &customers[i].Buyer)
+		}
+		return err
+	})
 }
 
 const sqlBuyerOfOrder = `SELECT ` + shop.BuyerOfSale + ` FROM orders AS s WHERE s.rowid = $1`

@@ -3,6 +3,7 @@ package views
 import (
 	"context"
 
+	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
 )
 
@@ -61,15 +62,11 @@ func (tx *Tx) Counts() (Counts, error) { return tx.TicketCounts(outbox.TicketFil
 func (tx *Tx) TicketCounts(f outbox.TicketFilter) (c Counts, err error) {
 	switch {
 	case f.OrderID != "":
-		err = tx.count(&c, sqlOrderCounts, f.OrderID, f.EffectType)
+		err = tx.count(&c, []string{sqlOrderCounts}, f.OrderID, f.EffectType)
 	case f.EffectType != "":
-		if err = tx.count(&c, sqlTypeOpen, f.EffectType); err == nil {
-			err = tx.count(&c, sqlTypeRest, f.EffectType)
-		}
+		err = tx.count(&c, []string{sqlTypeOpen, sqlTypeRest}, f.EffectType)
 	default:
-		if err = tx.count(&c, sqlCountsOpen); err == nil {
-			err = tx.count(&c, sqlCountsRest)
-		}
+		err = tx.count(&c, []string{sqlCountsOpen, sqlCountsRest})
 	}
 	if err == nil && c.Pending > 0 {
 		_, err = tx.sql.Find(sqlCountScheduled, []any{tx.Now(), f.EffectType, f.OrderID}, &c.Scheduled)
@@ -77,11 +74,11 @@ func (tx *Tx) TicketCounts(f outbox.TicketFilter) (c Counts, err error) {
 	return c, err
 }
 
-// count reads the numbers of an answer's states.
-func (tx *Tx) count(c *Counts, text string, args ...any) error {
+// count reads the numbers of some answers' states.
+func (tx *Tx) count(c *Counts, texts []string, args ...any) error {
 	into := map[string]*int64{"pending": &c.Pending, "processing": &c.Processing, "done": &c.Done,
 		"dead": &c.Dead, "review": &c.Review, "discarded": &c.Discarded}
-	return tx.sql.Each(text, args, func(scan func(...any) error) error {
+	row := func(scan func(...any) error) error {
 		var status string
 		var n int64
 		if err := scan(&status, &n); err != nil {
@@ -91,7 +88,8 @@ func (tx *Tx) count(c *Counts, text string, args ...any) error {
 			*count = n
 		}
 		return nil
-	})
+	}
+	return tx.sql.ForAll(len(texts), func(i int) error { return tx.sql.Each(texts[i], args, row) })
 }
 
 // Since when the first new ticket of each type has waited, and the others that are not scheduled for later. Only the
@@ -141,25 +139,11 @@ func (db *DB) Stats(ctx context.Context, targets ...string) (Stats, error) {
 	var s Stats
 	err := db.View(ctx, func(tx *Tx) (err error) {
 		s.At = tx.Now()
-		if s.Targets, err = tx.AllTargets(targets); err != nil {
-			return err
-		}
-		if s.Outbox, err = tx.Counts(); err != nil {
-			return err
-		}
-		if s.AtTarget, err = tx.CountAtTarget(); err != nil {
-			return err
-		}
-		if s.OldestPendingMS, err = tx.OldestPending(); err != nil {
-			return err
-		}
-		if _, err := tx.sql.Find(sqlDuplicateEffects, nil, &s.DuplicateEffects); err != nil {
-			return err
-		}
-		if _, err := tx.sql.Find(SQLSize, nil, &s.DatabaseBytes); err != nil {
-			return err
-		}
-		return tx.relayStats(&s)
+		return tx.Together(engine.Into(&s.Outbox, tx.Counts), engine.Into(&s.AtTarget, tx.CountAtTarget), engine.Into(&s.OldestPendingMS, tx.OldestPending),
+			func() (err error) { s.Targets, err = tx.AllTargets(targets); return err },
+			func() error { _, err := tx.sql.Find(sqlDuplicateEffects, nil, &s.DuplicateEffects); return err },
+			func() error { _, err := tx.sql.Find(SQLSize, nil, &s.DatabaseBytes); return err },
+			func() error { return tx.relayStats(&s) })
 	})
 	s.WALBytes = db.WALBytes()
 	return s, err

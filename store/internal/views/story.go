@@ -7,6 +7,7 @@ import (
 	"comanda/schema/book"
 	"comanda/schema/till"
 	"comanda/store/internal/engine"
+	"comanda/store/internal/journal"
 	"comanda/store/internal/outbox"
 	"comanda/store/internal/shop"
 )
@@ -74,90 +75,76 @@ const (
 // Story returns the story of an order, or ErrNotFound.
 func (tx *Tx) Story(orderID string) (Story, error) {
 	s := Story{OnServer: outbox.DBOf(tx.outboxTx).OnServer()}
-	o, found, err := engine.First(tx.sql, shop.SQLOrder, []any{orderID}, shop.ScanOrder)
+	var b *shop.OrderBook
+	err := tx.Together(func() error { return tx.storyRows(&s, orderID) }, func() (err error) { b, err = tx.moneyStory(&s, orderID); return err })
 	if err != nil {
 		return s, err
 	}
-	if found {
-		s.Order, s.Decision = &o, &o.Decision
-	}
-	args := []any{orderID}
-	if s.Events, err = engine.Collect(tx.sql, sqlOrderEvents, args, shop.ScanEvent); err != nil {
-		return s, err
-	}
-	if s.Tickets, err = engine.Collect(tx.sql, outbox.SQLOrderTickets, args, outbox.ScanTicket); err != nil {
-		return s, err
-	}
-	if s.Ledger, err = engine.Collect(tx.sql, sqlOrderLedger, args, outbox.ScanLedger); err != nil {
-		return s, err
-	}
-	if s.Effects, err = engine.Collect(tx.sql, sqlOrderEffects, args, outbox.ScanEffect); err != nil {
-		return s, err
-	}
-	if err := tx.shopStory(&s, orderID); err != nil {
-		return s, err
-	}
-	if s.Copies, err = shop.CopiesOf(tx.shopTx, orderID); err != nil {
-		return s, err
-	}
-	if s.Refused, err = engine.Collect(tx.sql, shop.SQLOrderRefused, args, shop.ScanRefused); err != nil {
-		return s, err
-	}
-	if err := tx.ticketStories(&s, orderID); err != nil {
-		return s, err
-	}
-	if !found && s.Sale == nil && len(s.Events)+len(s.Tickets)+len(s.Ledger)+len(s.Effects)+len(s.Told) == 0 {
-		return s, outbox.ErrNotFound
-	}
-	if err := tx.tillStory(&s, orderID); err != nil {
-		return s, err
-	}
-	if err := tx.simulated(&s); err != nil {
-		return s, err
-	}
-	if s.Pruned, err = shop.PrunedOf(tx.shopTx, orderID); err != nil {
-		return s, err
-	}
-	if err := tx.moneyStory(&s, orderID); err != nil {
-		return s, err
+	if b != nil && s.Order != nil && (s.Order.Compensating || slices.ContainsFunc(b.Rows.Returns, shop.IsPart)) {
+		back, err := shop.GivenBackOf(tx.shopTx, b)
+		if s.Back = &back; err != nil {
+			return s, err
+		}
 	}
 	s.Timeline = s.timeline()
 	return s, nil
 }
 
-func (tx *Tx) moneyStory(s *Story, orderID string) error {
-	b, err := shop.ReadBook(tx.shopTx, orderID)
-	if shop.NoBook(err) { // the story of an unreadable order is the way to mend it
-		return nil
-	} else if err != nil {
+// storyRows reads the rows that name the order, and then those that follow from them.
+func (tx *Tx) storyRows(s *Story, orderID string) error {
+	args := []any{orderID}
+	var orders []shop.Order
+	var usesTill bool
+	err := tx.Together(
+		engine.CollectInto(&orders, tx.sql, shop.SQLOrder, args, shop.ScanOrder),
+		engine.CollectInto(&s.Events, tx.sql, sqlOrderEvents, args, shop.ScanEvent),
+		engine.CollectInto(&s.Tickets, tx.sql, outbox.SQLOrderTickets, args, outbox.ScanTicket),
+		engine.CollectInto(&s.Ledger, tx.sql, sqlOrderLedger, args, outbox.ScanLedger),
+		engine.CollectInto(&s.Effects, tx.sql, sqlOrderEffects, args, outbox.ScanEffect),
+		engine.CollectInto(&s.Refused, tx.sql, shop.SQLOrderRefused, args, shop.ScanRefused),
+		engine.Into(&usesTill, journal.In(tx.outboxTx).UsesTill),
+		func() (err error) { s.Told, err = tx.OrderDeliveries(orderID); return err },
+		func() (err error) { s.Copies, err = shop.CopiesOf(tx.shopTx, orderID); return err },
+		func() (err error) { s.Pruned, err = shop.PrunedOf(tx.shopTx, orderID); return err },
+		func() (err error) { s.Acts, err = outbox.OperatorActs(tx.outboxTx, "order ", orderID); return err },
+		func() error {
+			sale, found, err := tx.Sale(orderID)
+			if found {
+				s.Sale = &sale
+			}
+			return err
+		})
+	switch {
+	case err != nil:
+		return err
+	case len(orders) > 0:
+		if s.Order, s.Decision = &orders[0], &orders[0].Decision; s.Sale != nil {
+			s.Order.OrderName = s.Sale.OrderName
+		}
+	case s.Sale == nil && len(s.Events)+len(s.Tickets)+len(s.Ledger)+len(s.Effects)+len(s.Told) == 0:
+		return outbox.ErrNotFound
+	}
+	reads := []func() error{func() error { return tx.ticketStories(s) }}
+	if usesTill {
+		reads = append(reads, func() error { return tx.tillStory(s, orderID) })
+	}
+	if err := tx.Together(reads...); err != nil {
 		return err
 	}
-	s.Money = &b.Statement
-	if s.AwaitsRefund, err = shop.AwaitsRefund(tx.shopTx, b); err != nil {
-		return err
-	}
-	if s.Order == nil || !s.Order.Compensating && !slices.ContainsFunc(b.Rows.Returns, shop.IsPart) {
-		return nil
-	}
-	back, err := shop.GivenBackOf(tx.shopTx, b)
-	s.Back = &back
-	return err
+	return tx.simulated(s)
 }
 
-// shopStory adds the order's sale and deliveries.
-func (tx *Tx) shopStory(s *Story, orderID string) error {
-	sale, found, err := tx.Sale(orderID)
-	if err != nil {
-		return err
+// moneyStory adds the statement, and returns the order's book, or nil.
+func (tx *Tx) moneyStory(s *Story, orderID string) (*shop.OrderBook, error) {
+	b, err := shop.ReadBook(tx.shopTx, orderID)
+	if shop.NoBook(err) { // the story of an unreadable order is the way to mend it
+		return nil, nil
+	} else if err != nil {
+		return nil, err
 	}
-	if found {
-		s.Sale = &sale
-	}
-	if s.Order != nil {
-		s.Order.OrderName = sale.OrderName
-	}
-	s.Told, err = tx.OrderDeliveries(orderID)
-	return err
+	s.Money = &b.Statement
+	s.AwaitsRefund, err = shop.AwaitsRefund(tx.shopTx, b)
+	return b, err
 }
 
 // simulated asks the operator log how refunds went at the time of each stock movement: a receipt must not change when the
@@ -185,31 +172,24 @@ func (tx *Tx) simulated(s *Story) error {
 }
 
 // ticketStories adds the tickets' attempts and retired keys, and the operators' acts.
-func (tx *Tx) ticketStories(s *Story, orderID string) (err error) {
+func (tx *Tx) ticketStories(s *Story) error {
+	each, err := engine.Map(tx.sql, s.Tickets, func(t outbox.Ticket) (one Story, err error) {
+		err = tx.Together(
+			func() (err error) { one.Attempts, err = tx.Attempts(t.ID); return err },
+			func() (err error) {
+				one.Acts, err = outbox.OperatorActs(tx.outboxTx, "ticket ", outbox.TicketSubject(t.ID))
+				return err
+			})
+		if err == nil && len(one.Attempts) > 0 {
+			one.Retired, err = tx.RetiredKeys(t.ID)
+		}
+		return one, err
+	})
 	s.Attempts, s.Retired = []outbox.Attempt{}, []outbox.RetiredKey{}
-	if s.Acts, err = outbox.OperatorActs(tx.outboxTx, "order ", orderID); err != nil {
-		return err
+	for _, one := range each {
+		s.Attempts, s.Retired, s.Acts = append(s.Attempts, one.Attempts...), append(s.Retired, one.Retired...), append(s.Acts, one.Acts...)
 	}
-	for _, t := range s.Tickets {
-		attempts, err := tx.Attempts(t.ID)
-		if err != nil {
-			return err
-		}
-		acts, err := outbox.OperatorActs(tx.outboxTx, "ticket ", outbox.TicketSubject(t.ID))
-		if err != nil {
-			return err
-		}
-		s.Attempts, s.Acts = append(s.Attempts, attempts...), append(s.Acts, acts...)
-		if len(attempts) == 0 {
-			continue
-		}
-		retired, err := tx.RetiredKeys(t.ID)
-		if err != nil {
-			return err
-		}
-		s.Retired = append(s.Retired, retired...)
-	}
-	return nil
+	return err
 }
 
 // inLabWorld reports whether the lab's gateway and warehouse stand in for the target of a ledger type. The row of any

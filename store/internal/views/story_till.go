@@ -1,8 +1,8 @@
 package views
 
 import (
-	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"comanda/schema/till"
@@ -21,26 +21,27 @@ func (s Story) AtTill() *till.Entry {
 // tillStory adds the order's entries in the till's journal, and the stock that its tickets have moved.
 func (tx *Tx) tillStory(s *Story, orderID string) error {
 	tills, shelves := journal.In(tx.outboxTx), stock.In(tx.outboxTx)
-	if used, err := tills.UsesTill(); err != nil || !used {
-		return err
-	}
-	sale, found, err := tills.TillEntry(orderID)
-	if found && sale.OrderID == orderID {
-		s.Till = []till.Entry{sale}
-	}
-	returns, unread := tills.TillReturns(orderID)
-	s.Till, s.Moved, s.Stocked, err = append(s.Till, returns...), map[string]bool{}, map[string]bool{}, cmp.Or(err, unread)
-	for i := 0; i < len(s.Ledger) && err == nil; i++ {
-		_, s.Moved[s.Ledger[i].EffectKey], err = shelves.StockMoved(s.Ledger[i].EffectKey)
-	}
-	if err != nil || s.Order == nil {
-		return err
-	}
+	var sale till.Entry
+	var articles map[string]till.Article
 	var skus []string
-	for _, l := range s.Order.SoldLines() {
-		skus = append(skus, l.SKU)
+	if s.Moved, s.Stocked = (map[string]bool{}), (map[string]bool{}); s.Order != nil {
+		for _, l := range s.Order.SoldLines() {
+			skus = append(skus, l.SKU)
+		}
 	}
-	articles, err := shelves.ArticlesWith(skus)
+	err := tx.Together(
+		func() (err error) { sale, _, err = tills.TillEntry(orderID); return err },
+		func() (err error) { s.Till, err = tills.TillReturns(orderID); return err },
+		func() (err error) { articles, err = shelves.ArticlesWith(skus); return err },
+		func() error {
+			return tx.sql.ForAll(len(s.Ledger), func(i int) (err error) {
+				_, s.Moved[s.Ledger[i].EffectKey], err = shelves.StockMoved(s.Ledger[i].EffectKey)
+				return err
+			})
+		})
+	if sale.OrderID == orderID {
+		s.Till = slices.Insert(s.Till, 0, sale)
+	}
 	for sku, a := range articles {
 		s.Stocked[sku] = a.Stock != nil
 	}

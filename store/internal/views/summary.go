@@ -180,20 +180,19 @@ func Summaries(tx *Tx, numbers []int64) ([]OrderSummary, error) {
 		return nil, nil
 	}
 	args := []any{engine.IDList(numbers)}
-	all, err := engine.Collect(tx.sql, sqlSummaries, args, scanSummary)
+	var all []OrderSummary
+	var tickets []summaryTicket
+	err := tx.Together(engine.CollectInto(&all, tx.sql, sqlSummaries, args, scanSummary),
+		engine.CollectInto(&tickets, tx.sql, sqlSummaryTickets, args, func(scan func(...any) error, t *summaryTicket) error {
+			return scan(&t.order, &t.id, &t.phase, &t.effect, &t.happenedAt, &t.receipt)
+		}))
 	if err != nil {
 		return nil, err
 	}
-	err = tx.sql.Each(sqlSummaryTickets, args, func(scan func(...any) error) error {
-		var t summaryTicket
-		err := scan(&t.order, &t.id, &t.phase, &t.effect, &t.happenedAt, &t.receipt)
+	for _, t := range tickets {
 		if i, found := slices.BinarySearchFunc(all, t.order, func(s OrderSummary, n int64) int { return cmp.Compare(s.number, n) }); found {
 			all[i].addTicket(t)
 		}
-		return err
-	})
-	if err != nil {
-		return nil, err
 	}
 	return all, tx.addStatements(all)
 }

@@ -80,12 +80,15 @@ func (tx *Tx) TotalsBetween(times []int64) (whole Totals, steps []Totals, err er
 	if err != nil {
 		return whole, nil, err
 	}
-	all := shop.TotalRows{}
-	for i := range times[1:] {
-		rows, err := tx.sumQuarters(u, shop.QuarterOf(times[i]), shop.QuarterOf(times[i+1]))
-		if err != nil {
-			return whole, nil, err
-		}
+	all, each := shop.TotalRows{}, make([]shop.TotalRows, len(times)-1)
+	err = tx.sql.ForAll(len(each), func(i int) (err error) {
+		each[i], err = tx.sumQuarters(u, shop.QuarterOf(times[i]), shop.QuarterOf(times[i+1]))
+		return err
+	})
+	if err != nil {
+		return whole, nil, err
+	}
+	for _, rows := range each {
 		for key, c := range rows {
 			all[key] = all[key].Plus(c)
 		}
@@ -108,20 +111,18 @@ func (tx *Tx) sumQuarters(u unindexed, from, to int64) (shop.TotalRows, error) {
 			rows[key] = rows[key].Plus(c)
 		}
 	}
-	for _, piece := range cover(from, to, shop.TotalSpans) {
-		err := tx.sql.Each(sqlSumTotals, piece, func(scan func(...any) error) error {
+	pieces := cover(from, to, shop.TotalSpans)
+	err := tx.sql.ForAll(len(pieces), func(i int) error {
+		return tx.sql.Each(sqlSumTotals, pieces[i], func(scan func(...any) error) error {
 			var key shop.TotalKey
 			var c shop.CountedSum
 			err := scan(&key.Source, &key.Currency, &key.Kind, &c.N, &c.Sum.High, &c.Sum.Low)
 			rows[key] = rows[key].Plus(c)
 			return err
 		})
-		if err != nil {
-			return nil, err
-		}
-	}
+	})
 	maps.DeleteFunc(rows, func(_ shop.TotalKey, c shop.CountedSum) bool { return c.N == 0 })
-	return rows, nil
+	return rows, err
 }
 
 // cover cuts quarters into pieces of the longest spans that fit, as arguments of sqlSumTotals.

@@ -39,12 +39,15 @@ func (tx *Tx) Twins(orderID string) ([]shop.Order, error) {
 }
 
 func (tx *Tx) twinsOf(s OrderSummary, farthest int64, most int) (twins []shop.Order, err error) {
-	if s.CustomerID == shop.Forgotten || s.AtTill() { // equal sales are a till's daily work
+	if s.number == 0 || s.CustomerID == shop.Forgotten || s.AtTill() { // equal sales are a till's daily work
 		return nil, nil
 	}
 	var around []any
-	for reach, further := int64(64), true; further && reach <= farthest; reach *= 4 {
+	for reach, further := int64(64), true; further; reach *= 4 {
 		around = []any{s.number - reach, s.number + reach, s.DecidedAt - TwinWindowMS, s.DecidedAt + TwinWindowMS}
+		if reach == farthest {
+			break
+		}
 		if further, err = tx.sql.Find(sqlWithinWindow, around, new(int64)); err != nil {
 			return nil, err
 		}

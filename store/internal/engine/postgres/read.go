@@ -26,15 +26,19 @@ type Versions struct{ Oldest, Newest int }
 
 func versionsIn(r Result) Versions { return Versions{int(r.number(0)), int(r.number(1))} }
 
-// BeginRead takes a snapshot. From then on the transaction can't be made to write.
-func (c *Conn) BeginRead(ctx context.Context) (Versions, error) {
-	all, err := c.first(ctx, Statement{Text: sqlBeginRead}, Statement{Text: sqlVersions})
+// BeginRead takes a snapshot, and runs the first statements on it. From then on the transaction can't be made to write.
+func (c *Conn) BeginRead(ctx context.Context, first ...Statement) (Versions, []Result, error) {
+	c.answered = nil // of a read that was cut short
+	all, err := c.first(ctx, append([]Statement{{Text: sqlBeginRead}, {Text: sqlVersions}}, first...)...)
 	if err != nil {
 		c.Rollback()
-		return Versions{}, err
+		return Versions{}, nil, err
 	}
-	return versionsIn(all[1]), nil
+	return versionsIn(all[1]), all[2:], nil
 }
+
+// Len is the number of rows.
+func (r Result) Len() int { return len(r.rows) }
 
 // CheckQuery refuses a statement that gives no rows, without running it. A read-only transaction allows some that act,
 // such as ANALYZE, LOCK, DO and COPY.
