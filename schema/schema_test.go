@@ -180,6 +180,8 @@ var good = map[string][]string{
 		"currency", "''", "tax_rate", "''", "minimum", "''", "archived", "0", "stock", "''", "low", "0", "counted_seq", "0"},
 	"stock_moves":      {"seq", "1", "move_key", "'k'", "sku", "''", "kind", "'sold'", "quantity", "''", "change", "''", "cause_seq", "1", "order_id", "''", "note", "''", "who", "''", "at", "1"},
 	"turns":            {"ticket_id", "2", "after_id", "1"},
+	"lines":            {"aggregate_id", "'o'", "place", "1", "ticket_id", "1"},
+	"ordered_types":    {"effect_type", "'note'"},
 	"private_letters":  {"ticket_id", "1", "body", "X'7B7D'"},
 	"handovers":        {"order_id", "'o'"},
 	"handover_details": {"order_id", "'o'", "source", "'shop'", "noted_at", "1", "sale", "'{}'", "buyer", "''"},

@@ -72,11 +72,11 @@ func TestDoctorOnServer(t *testing.T) {
 	wantFindings(t, url, "warning epoch", outbox.ByLoss)
 
 	asClient(t, url, `DELETE FROM epochs; ALTER ROLE shop SET synchronous_commit = off;
-		DROP INDEX outbox_pending; ALTER TABLE outbox DISABLE TRIGGER outbox_by_hand; ALTER TABLE ledger DROP CONSTRAINT ledger_pkey;
+		DROP INDEX outbox_pending; ALTER TABLE outbox DISABLE TRIGGER outbox_arrives; ALTER TABLE ledger DROP CONSTRAINT ledger_pkey;
 		INSERT INTO heartbeats (holder, machine, pid, beats, beat_at) VALUES ('gone', '', 7, 1, 1);
 		INSERT INTO external_effects_log (effect_key, effect_type, order_id) VALUES ('k', 'refund', 'o'), ('k', 'refund', 'o')`)
 	noError(t, server.Set(t.Context(), "fsync", "off"))
-	wantFindings(t, url, "wrong schema", "index outbox_pending, key 1 of ledger, trigger outbox_by_hand;", "warning setting synchronous_commit", "off",
+	wantFindings(t, url, "wrong schema", "index outbox_pending, key 1 of ledger, trigger outbox_arrives;", "warning setting synchronous_commit", "off",
 		"wrong setting fsync", "off", "warning heartbeats", "gone (process 7", "wrong invariant: no effect twice", "k 2")
 }
 

@@ -19,9 +19,7 @@ func plans() []struct{ name, text, want string } {
 		{"pending types", outbox.SQLPendingTypes, "CO-ROUTINE kinds | SETUP | SEARCH outbox USING COVERING INDEX outbox_pending | RECURSIVE STEP | SCAN kinds | " +
 			"CORRELATED SCALAR SUBQUERY 2 | SEARCH outbox USING COVERING INDEX outbox_pending (effect_type>?) | SCAN kinds"},
 		{"new heads", sqlText("outbox.sqlNew"), "SEARCH outbox USING COVERING INDEX outbox_pending (effect_type=? AND due_at=?)"}, // in id order, without sorting
-		{"delayed heads", sqlText("outbox.sqlDelayed"), "COMPOUND QUERY | LEFT-MOST SUBQUERY | CO-ROUTINE passed | SEARCH outbox USING COVERING INDEX outbox_pending (effect_type=? AND due_at>? AND due_at<?) | " +
-			"CORRELATED SCALAR SUBQUERY 2 | SEARCH turns USING PRIMARY KEY (ticket_id=?) | SEARCH earlier EXISTS USING INTEGER PRIMARY KEY (rowid=?) | SCAN passed | " +
-			"UNION ALL | CO-ROUTINE far | SEARCH outbox USING INDEX outbox_backoff (effect_type=? AND due_at>?) | SCAN far"},
+		{"delayed heads", sqlText("outbox.sqlDelayed"), "COMPOUND QUERY | LEFT-MOST SUBQUERY | CO-ROUTINE passed | SEARCH outbox USING COVERING INDEX outbox_pending (effect_type=? AND due_at>? AND due_at<?) | SCAN passed | UNION ALL | CO-ROUTINE far | SEARCH outbox USING INDEX outbox_backoff (effect_type=? AND due_at>?) | SCAN far"},
 		{"mark", sqlText("outbox.sqlSetClaimed"), "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?) | LIST SUBQUERY 1 | SCAN json_each VIRTUAL TABLE INDEX 1:"},
 		{"leases", outbox.SQLLeases, "SCAN outbox USING INDEX outbox_processing | USE TEMP B-TREE FOR GROUP BY"},
 		{"in flight", sqlText("outbox.sqlInFlight"), "SCAN outbox USING INDEX outbox_processing | USE TEMP B-TREE FOR ORDER BY"},
@@ -36,7 +34,7 @@ func plans() []struct{ name, text, want string } {
 		{"requeue", sqlText("outbox.sqlRequeue"), "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?)"},
 		{"park a ticket", sqlText("outbox.sqlPark"), "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?)"},
 		{"bury", sqlText("outbox.sqlBury"), "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?)"},
-		{"soonest wait", sqlText("outbox.sqlSoonest"), "SEARCH outbox USING COVERING INDEX outbox_pending (effect_type=? AND due_at>?)"},
+		{"soonest wait", sqlText("outbox.sqlSoonest"), "SEARCH outbox USING COVERING INDEX outbox_pending (effect_type=? AND due_at>? AND due_at<?)"},
 		{"freeze", sqlText("outbox.sqlFreeze"), "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?)"},
 		{"end an attempt", sqlText("outbox.sqlEndAttempt"), "SEARCH attempts USING INTEGER PRIMARY KEY (rowid=?)"},
 		{"unknown sends", sqlText("outbox.sqlUnknown"), "SEARCH attempts USING INDEX attempts_unknown (ticket_id=?)"},
@@ -72,10 +70,7 @@ func plans() []struct{ name, text, want string } {
 		{"attempts", sqlText("outbox.sqlAttempts"), "SEARCH attempts USING INDEX attempts_ticket_id (ticket_id=?)"},
 		{"order's tickets", outbox.SQLOrderTickets, "SEARCH outbox USING INDEX outbox_order_id (aggregate_id=?)"},
 		{"duplicates", sqlText("views.sqlDuplicateEffects"), "SCAN d | CORRELATED SCALAR SUBQUERY 2 | CO-ROUTINE two | SEARCH external_effects_log USING COVERING INDEX external_effects_log_key (effect_key=?) | SCAN two"},
-		{"oldest pending", sqlText("views.sqlOldestPending"), "COMPOUND QUERY | LEFT-MOST SUBQUERY | SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?) | LIST SUBQUERY 4 | SCAN outbox USING COVERING INDEX outbox_pending | " +
-			"LIST SUBQUERY 1 | SCAN outbox USING INDEX outbox_accepted | CREATE BLOOM FILTER | LIST SUBQUERY 3 | SCAN turns USING COVERING INDEX turns_after | SEARCH earlier EXISTS USING INTEGER PRIMARY KEY (rowid=?) | CREATE BLOOM FILTER | " +
-			"UNION ALL | SCAN outbox USING INDEX outbox_pending | LIST SUBQUERY 6 | SCAN outbox USING INDEX outbox_backoff | CREATE BLOOM FILTER | " +
-			"LIST SUBQUERY 7 | SCAN outbox USING INDEX outbox_accepted | CREATE BLOOM FILTER | LIST SUBQUERY 9 | SCAN turns USING COVERING INDEX turns_after | SEARCH earlier EXISTS USING INTEGER PRIMARY KEY (rowid=?) | CREATE BLOOM FILTER"},
+		{"oldest pending", sqlText("views.sqlOldestPending"), "COMPOUND QUERY | LEFT-MOST SUBQUERY | SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?) | LIST SUBQUERY 2 | SCAN outbox USING COVERING INDEX outbox_pending | LIST SUBQUERY 1 | SCAN outbox USING INDEX outbox_accepted | CREATE BLOOM FILTER | UNION ALL | SCAN outbox USING INDEX outbox_pending | LIST SUBQUERY 4 | SCAN outbox USING INDEX outbox_backoff | CREATE BLOOM FILTER | LIST SUBQUERY 5 | SCAN outbox USING INDEX outbox_accepted | CREATE BLOOM FILTER"},
 		{"pending at the target", outbox.SQLAtTarget, "SCAN outbox USING INDEX outbox_accepted"},
 		{"depth at the target", outbox.SQLDepthAtTarget, "SCAN outbox USING INDEX outbox_accepted"},
 		{"tickets", outbox.TicketLists[""].All, "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?) | LIST SUBQUERY 1 | SEARCH outbox USING INTEGER PRIMARY KEY (rowid<?)"},

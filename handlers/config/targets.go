@@ -117,6 +117,9 @@ func (d *decoder) target(path, kind string, t Target, value any, flags []Flag, f
 	if t.Config.Verbatim && !t.Effect {
 		d.problems.add(d.keyLines.line(at(path, "verbatim")), "%s: only an [effect.NAME] can be verbatim", cmp.Or(t.Name, kind))
 	}
+	if t.Config.Ordered && (!t.Effect || t.Name == store.Centre) {
+		d.problems.add(d.keyLines.line(at(path, "ordered")), "%s: only an [effect.NAME] can be ordered", cmp.Or(t.Name, kind))
+	}
 	for _, p := range t.Config.Check() {
 		d.problems.add(d.keyLines.line(at(path, p.Key)), "%s: %s", cmp.Or(t.Name, kind), p.Why)
 	}

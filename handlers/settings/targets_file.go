@@ -102,7 +102,7 @@ func (f targetFlags) ofTable(family []config.Target, i int, lease time.Duration)
 	if c, err = f.config(table.Name, lease, d); err != nil {
 		return c, err
 	}
-	c.Effect = table.Effect
+	c.Effect, c.Ordered = table.Effect, table.Config.Ordered
 	if err = c.readCredential(); err == nil && table.Config.SecretFile != "" {
 		err = c.readSecrets()
 	}

@@ -38,6 +38,7 @@ type Config struct {
 	NeedsRefs  []string          `toml:"needs-refs"`  // a ticket without one of these goes to review
 	Needs      []string          `toml:"needs"`       // names that With must have
 	With       map[string]string `toml:"with"`        // $with, and placeholders
+	Ordered    bool              `toml:"ordered"`     // an own effect's tickets of one aggregate go out in the order of their commits
 	TakesStock *bool             `toml:"takes-stock"` // false: the vendor has not moved the stock of its own orders
 
 	Path       string            `toml:"path"`   // below url

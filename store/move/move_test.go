@@ -231,6 +231,64 @@ func TestClosedSourceTakesNoTicket(t *testing.T) {
 	}
 }
 
+const sqlByApplication = `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key) VALUES ('app', 'test', '', $1)`
+
+// whileOpen runs a move beside a transaction that has inserted a ticket, and commits that once the move waits for it.
+func whileOpen(t *testing.T, server string, r Request) error {
+	client, err := store.Client(server)
+	ok(t, err)
+	defer client.Close()
+	tx, err := client.Begin()
+	ok(t, err)
+	defer tx.Rollback()
+	_, err = tx.Exec(sqlByApplication, "open")
+	ok(t, err)
+	ended := make(chan error, 1)
+	go func() { _, err := Run(t.Context(), r); ended <- err }()
+	for waits := false; !waits && len(ended) == 0; {
+		ok(t, tx.QueryRow(`SELECT count(*) > 0 FROM pg_locks, pg_sleep(0.02) WHERE NOT granted AND relation = 'outbox'::regclass`).Scan(&waits))
+	}
+	ok(t, tx.Commit())
+	return <-ended
+}
+
+func TestMoveBesideAnApplication(t *testing.T) {
+	pgtest.Long(t)
+	t.Parallel()
+	r := Request{From: pgtest.URL(t), To: newFile(t)}
+	with(t, r.From, func(*store.DB) {})
+	client, err := store.Client(r.From)
+	ok(t, err)
+	defer client.Close()
+	old, err := client.Begin()
+	ok(t, err)
+	defer old.Rollback()
+	_, err = old.Exec(`SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; SELECT 1`)
+	ok(t, err)
+
+	ok(t, whileOpen(t, r.From, r))
+	with(t, r.To, func(db *store.DB) {
+		if got := ask(t, db, `SELECT idempotency_key FROM outbox WHERE seq > 0`); got != "[[open]]" {
+			t.Errorf("the numbered tickets in the file are %s", got)
+		}
+	})
+	if _, err := old.Exec(sqlByApplication, "late"); !strings.Contains(fmt.Sprint(err), "comanda move has closed") {
+		t.Errorf("a ticket under a snapshot from before the move: %v", err)
+	}
+
+	r = Request{From: r.To, To: pgtest.URL(t)}
+	with(t, r.To, func(*store.DB) {})
+	if err := whileOpen(t, r.To, r); !strings.Contains(fmt.Sprint(err), "not empty") {
+		t.Errorf("a move onto an application's ticket: %v", err)
+	}
+	byHand(t, r.To, `DELETE FROM outbox; DELETE FROM arrivals; DELETE FROM commits WHERE id > 1`)
+	moved(t, r.at("setting ids", func() {
+		if _, err := pglab.Ask(t.Context(), r.To, strings.Replace(sqlByApplication, "$1", "'early'", 1)); !strings.Contains(fmt.Sprint(err), "comanda move has closed") {
+			t.Errorf("a ticket for a target that is being filled: %v", err)
+		}
+	}))
+}
+
 func TestTargetMustBeEmpty(t *testing.T) {
 	r, other := there(t), newFile(t)
 	with(t, r.To, func(*store.DB) {})

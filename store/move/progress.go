@@ -56,6 +56,9 @@ func (s *side) step(ctx context.Context, next progress, fn func() error) error {
 		case now != s.progress:
 			return engine.Refuse("another `comanda move` works on %s: let it end", s.name)
 		}
+		if err := s.fence(ctx, next.state != open); err != nil {
+			return err
+		}
 		if err := fn(); err != nil {
 			return err
 		}
@@ -73,9 +76,6 @@ const (
 )
 
 func (s *side) writeProgress(ctx context.Context, p progress) error {
-	if err := s.fence(ctx, p.state != open); err != nil {
-		return err
-	}
 	if p.state == open {
 		return s.exec(ctx, `DROP TABLE move_progress`)
 	}

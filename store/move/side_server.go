@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"comanda/store"
+	"comanda/store/internal/engine"
 	"comanda/store/internal/engine/postgres"
 )
 
@@ -35,9 +36,29 @@ func (s server) lock(ctx context.Context) error {
 	return s.c.exec(ctx, `BEGIN; SELECT 1 FROM writer FOR UPDATE`)
 }
 
-// fence is read by postgres.Versions.ClosedByMove, and by next_seq.
+// The version is read by postgres.Versions.ClosedByMove, and by next_seq. An INSERT reads neither, and meets the trigger at
+// any isolation level. The lock waits for the open transactions that have inserted a ticket or hold one.
+const (
+	sqlTurnVersion = `UPDATE writer SET version = -version WHERE (version < 0) <> $1 RETURNING version`
+	sqlCloseOutbox = `LOCK outbox IN EXCLUSIVE MODE; CREATE TRIGGER outbox_closed BEFORE INSERT ON outbox FOR EACH STATEMENT
+	WHEN (current_setting('comanda.copying', true) IS DISTINCT FROM 'on') EXECUTE FUNCTION closed_by_move()`
+)
+
 func (s server) fence(ctx context.Context, closed bool) error {
-	return s.c.exec(ctx, `UPDATE writer SET version = -version WHERE (version < 0) <> $1`, closed)
+	turned, err := s.c.texts(ctx, sqlTurnVersion, closed)
+	switch {
+	case err != nil || len(turned) == 0:
+		return err
+	case !closed:
+		return s.c.exec(ctx, `DROP TRIGGER IF EXISTS outbox_closed ON outbox`)
+	}
+	if err = s.c.exec(ctx, sqlCloseOutbox); postgres.FaultOf(err) == postgres.Busy {
+		return engine.Refuse("another client has written to outbox in a transaction that stays open: end it, which pg_stat_activity shows, and run the same command again")
+	}
+	for waiting := true; err == nil && waiting; { // a file has no arrivals
+		err = s.c.scan(ctx, `SELECT admit_tickets() > 0`, &waiting)
+	}
+	return err
 }
 
 func (s server) tableNames(ctx context.Context) ([]string, error) {
@@ -71,10 +92,13 @@ func (s server) lastIDs(ctx context.Context) (map[string]int64, error) {
 
 // empty also switches the triggers off until finish. Done for each page, that would wait for autovacuum.
 func (s server) empty(ctx context.Context, all []table) error {
-	return s.c.exec(ctx, forEach(all, `ALTER TABLE %s DISABLE TRIGGER USER`, ";")+`; TRUNCATE `+forEach(all, `%s`, ",")+` RESTART IDENTITY CASCADE`)
+	return s.c.exec(ctx, forEach(all, `ALTER TABLE %s DISABLE TRIGGER USER`, ";")+`; ALTER TABLE outbox ENABLE TRIGGER outbox_closed; TRUNCATE arrivals, `+forEach(all, `%s`, ",")+` RESTART IDENTITY CASCADE`)
 }
 
 func (s server) insert(ctx context.Context, t table, rows [][]any) error {
+	if err := s.c.exec(ctx, `SET LOCAL comanda.copying = on`); err != nil {
+		return err
+	}
 	return s.c.Raw(func(c any) error { return c.(session).Copy(ctx, t.into(), rows) })
 }
 

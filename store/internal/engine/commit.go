@@ -17,6 +17,8 @@ type member struct {
 	keys  []string     // nil unless it may go as a draft; see UpdateDraft
 	state atomic.Int32 // waiting → started | withdrawn
 	done  chan error
+
+	patient bool // see afterWait
 }
 
 const (
@@ -114,7 +116,7 @@ func (db *DB) commitGroup(group []*member) (err error) {
 // tryGroup returns the members that are still to be answered, and their answer. If one of them fails the whole is rolled
 // back and each runs alone, so that only the failing one gets its error.
 func (db *DB) tryGroup(group []*member) ([]*member, error) {
-	tx := &Tx{conn: db.writer, ctx: context.Background()}
+	tx := &Tx{conn: db.writer, ctx: context.Background(), patient: len(group) > 0 && group[0].patient}
 	if err := db.begin(tx); err != nil {
 		if db.makeRoom(err) {
 			return db.tryGroup(group)
@@ -131,7 +133,8 @@ func (db *DB) tryGroup(group []*member) ([]*member, error) {
 			return group, tx.err
 		}
 		db.suspect(cmp.Or(tx.err, err))
-		if again := db.makeRoom(err); len(group) == 1 && !again {
+		err, again := afterWait(tx, group, err)
+		if again = db.makeRoom(err) || again; len(group) == 1 && !again {
 			db.health.member(err)
 			return group, err
 		}

@@ -3,6 +3,7 @@ package engine
 import (
 	"context"
 	"runtime"
+	"sync/atomic"
 	"time"
 
 	"comanda/store/wake"
@@ -24,6 +25,7 @@ const (
 type listening struct {
 	version int64 // of the last poll; only the writer uses it
 	changed chan struct{}
+	often   atomic.Int32 // listeners that poll oftenEnough
 }
 
 // Jobs returns the runner of the process's background work. It hears of this DB's commits, and during Listen of others'.
@@ -50,6 +52,10 @@ func (db *DB) Listen(ctx context.Context, every time.Duration) (changed <-chan s
 	go func() {
 		defer stop()
 		defer ended()
+		if every <= oftenEnough {
+			db.others.often.Add(1)
+			defer db.others.often.Add(-1)
+		}
 		db.keepPolling(ctx, written, every)
 	}()
 	return db.others.changed, nil

@@ -184,6 +184,11 @@ func (db onServer) others() (int64, error) {
 }
 
 func (db onServer) checkWrite(tx *Tx) error {
+	if tx.patient {
+		if _, err := tx.Exec(postgres.SQLWaitForTables); err != nil {
+			return err
+		}
+	}
 	mayLackCommits, err := db.server.Writer.FollowTimeline(tx.ctx)
 	if !mayLackCommits || db.opt.AfterFailover == nil {
 		return translate(err)

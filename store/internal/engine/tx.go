@@ -72,6 +72,7 @@ type Tx struct {
 
 	previous int64 // the sequence when this write began, for behindWAL
 	invited  bool  // see InviteStandby
+	patient  bool  // see afterWait
 	onCommit []func()
 	counts   postgres.Counts // see Decided and Delivered
 	draft    *drafting       // nil unless this is a run of a draft

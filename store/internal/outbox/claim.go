@@ -74,12 +74,17 @@ func (c Claim) Left() time.Duration {
 //
 // If a row makes the claim fail, it is repeated ticket by ticket. The faulty ones are set back, and the others claimed.
 func (db *DB) Claim(ctx context.Context, r ClaimRequest) (Claim, error) {
+	engine.AdmitArrivals(ctx, db.file)
 	began := time.Now()
 	c, err := db.tryClaim(ctx, r, began, false)
-	for tries := 0; IsRowFault(err) && tries <= mostSkipped; tries++ {
+	for tries := 0; (IsRowFault(err) || isHeld(err)) && tries <= mostSkipped; tries++ {
 		var s *Setback
-		if c, err = db.tryClaim(ctx, r, began, true); !IsRowFault(err) || !errors.As(err, &s) {
+		if c, err = db.tryClaim(ctx, r, began, true); !IsRowFault(err) && !isHeld(err) || !errors.As(err, &s) {
 			break
+		}
+		if isHeld(err) {
+			db.skipHeld(*s)
+			continue
 		}
 		fate, err := db.SetBack(ctx, *s, r.Patience)
 		if err != nil {

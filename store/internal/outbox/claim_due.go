@@ -8,7 +8,8 @@ import (
 )
 
 // The earliest future due time of a ticket type: one step in outbox_pending.
-const sqlSoonest = `SELECT due_at FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at > $2 ORDER BY due_at LIMIT 1`
+const sqlSoonest = `SELECT due_at FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at > $2 AND due_at < ` + heldDueText + `
+	ORDER BY due_at LIMIT 1`
 
 // Outlook is what a claim would find.
 type Outlook struct {
@@ -70,15 +71,12 @@ const SQLPendingTypes = `/*SQLite*/ WITH RECURSIVE kinds(kind) AS (
 	OR (SELECT due_at FROM outbox WHERE status = 'pending' AND effect_type = kind AND due_at > 0 ORDER BY due_at LIMIT 1) > 0 ORDER BY kind*/`
 
 // The oldest new tickets of a type: they lie in id order at due_at = 0 in outbox_pending.
-const (
-	selectNew = `SELECT id FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at = 0
-	/*SQLite*/ /*PostgreSQL AND id >= coalesce((SELECT floor FROM queue_floors WHERE effect_type = $1), -9223372036854775808)*/`
-	oldestFirst = ` ORDER BY id LIMIT $2`
-	sqlNew      = selectNew + oldestFirst
-)
+const sqlNew = `SELECT id FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at = 0
+	/*SQLite*/ /*PostgreSQL AND id >= coalesce((SELECT floor FROM queue_floors WHERE effect_type = $1), -9223372036854775808)*/` + andAdmitted + `
+	ORDER BY id LIMIT $2`
 
 // The tickets whose due time has passed longest ago, and backoffs that end more than LongestWait ahead.
-const sqlDelayed = `SELECT id FROM (SELECT id FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at > 0 AND due_at <= $2` + andInTurn + `
+const sqlDelayed = `SELECT id FROM (SELECT id FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at > 0 AND due_at <= $2` + andAdmitted + `
 		ORDER BY due_at, id LIMIT $4) AS passed
 	UNION ALL SELECT id FROM (SELECT id FROM ` + inBackoff + ` AND effect_type = $1 AND due_at > $3 LIMIT $4) AS far`
 
@@ -92,7 +90,7 @@ func (tx *Tx) due(kinds []string, limit int) ([]int64, error) {
 	var ids []int64
 	read := limit + tx.db.skipped.len()
 	for _, kind := range kinds {
-		fresh, err := engine.Collect(tx.sql, sqlNewOf(kind), []any{kind, read}, engine.ScanID)
+		fresh, err := engine.Collect(tx.sql, sqlNew, []any{kind, read}, engine.ScanID)
 		if err != nil {
 			return nil, err
 		}

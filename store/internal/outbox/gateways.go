@@ -54,9 +54,9 @@ func (s Scope) Serving(serves func(gateway string) bool) Scope {
 }
 
 // By outbox_pending, tickets that have waited first. It reads past the due tickets of other gateways.
-const sqlDueWithRefs = `SELECT id, payload, ` + orderRefs + ` FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at > 0 AND due_at <= $2
+const sqlDueWithRefs = `SELECT id, payload, ` + orderRefs + ` FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at > 0 AND due_at <= $2` + andAdmitted + `
 	UNION ALL SELECT id, payload, ` + orderRefs + ` FROM ` + inBackoff + ` AND effect_type = $1 AND due_at > $3
-	UNION ALL SELECT id, payload, ` + orderRefs + ` FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at = 0`
+	UNION ALL SELECT id, payload, ` + orderRefs + ` FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at = 0` + andAdmitted
 
 // dueIn is due within a scope.
 func (tx *Tx) dueIn(s Scope, kinds []string, limit int) (ids []int64, err error) {

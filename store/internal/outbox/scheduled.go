@@ -12,11 +12,11 @@ import (
 
 const (
 	// isBackoff is the condition of the index outbox_backoff.
-	isBackoff = `due_at > 0 AND due_at <> not_before AND status || '' = 'pending'`
+	isBackoff = `due_at > 0 AND due_at <> not_before AND ` + NotHeldBack + ` AND status || '' = 'pending'`
 	inBackoff = `outbox /*SQLite*/ INDEXED BY outbox_backoff /*PostgreSQL*/ WHERE ` + isBackoff
 
 	// ScheduledAfter, followed by a time, selects the pending tickets that wait until a later one. SQLite reads no row for it.
-	ScheduledAfter = `/*SQLite*/ id NOT IN (SELECT id FROM outbox INDEXED BY outbox_backoff WHERE ` + isBackoff + `)
+	ScheduledAfter = `/*SQLite*/ id NOT IN (SELECT id FROM outbox INDEXED BY outbox_backoff WHERE ` + isBackoff + `) AND ` + NotHeldBack + `
 	/*PostgreSQL due_at = not_before*/ AND due_at > `
 
 	isOwnType = `effect_type NOT IN ` + RefundTypeList + ` AND effect_type NOT IN ('` + TicketInventorySync + `', '` + TicketInventoryRelease + `')`

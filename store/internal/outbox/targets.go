@@ -129,6 +129,7 @@ type TargetAddress struct {
 	Name       string
 	URL        string // "" makes it real without an address: it is neither simulated nor sent
 	Credential string // compared with the one that was refused, never kept
+	Ordered    bool   // of an own effect: within an aggregate, the tickets of all such effects go out in the order of their commits
 }
 
 const sqlMakeReal = `INSERT INTO targets (name, mode, url) VALUES ($1, 'real', $2)
@@ -156,6 +157,9 @@ func (tx *Tx) MakeReal(addresses []TargetAddress, who string) (missing []string,
 		if err := MakeOneReal(tx, m, who); err != nil {
 			return nil, err
 		}
+	}
+	if err := tx.setOrdered(addresses, who); err != nil {
+		return nil, err
 	}
 	return nil, tx.forgetGateways(known, addresses, who)
 }

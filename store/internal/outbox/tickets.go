@@ -46,7 +46,7 @@ func ScanTicket(scan func(...any) error, t *Ticket) error {
 	err := scan(&t.ID, &t.AggregateID, &t.EffectType, &t.Payload, &t.Key, &t.Status, &t.Attempts, &t.CreatedAt, &t.ProcessedAt,
 		&t.DueAt, &t.ClaimToken, &t.LeaseHolder, &t.LeaseMS, &t.ClaimedAt, &t.Failures, &t.Crashes, &t.Detail,
 		&t.WireKey, &t.Lookups, &t.AcceptedAt, &t.Seq, &t.ClaimedSeq, &t.EndedSeq, &t.NotBefore, &address)
-	t.Detail = Veil(t.EffectType, address, t.Detail)
+	t.DueAt, t.Detail = t.ownDue(), Veil(t.EffectType, address, t.Detail)
 	return err
 }
 

@@ -1,44 +1,93 @@
 package outbox
 
-import "fmt"
+import "comanda/store/internal/engine"
 
-// A ticket may come after others. No state is kept of that: a claim looks at how they stand, so it does not matter by
-// which way, or by which program, one of them ends. The built-in types never wait so, and their claims do not look.
+// A ticket may come after others: a row of turns holds it back until that other one is done or discarded. The schema's
+// triggers keep those rows, so it does not matter by which way, or by which program, a ticket is added or ends. They give a
+// ticket that is held back a due time that never comes, so claims neither look at turns nor read past it.
 
 const (
+	heldDue     = 1 << 62
+	heldDueText = `4611686018427387904`
+
 	// IsUnfinished selects the tickets that hold their successors back.
 	IsUnfinished = `status <> 'done' AND status <> 'discarded'`
-	heldBack     = `FROM turns WHERE EXISTS (SELECT 1 FROM outbox AS earlier WHERE earlier.id = turns.after_id AND ` + IsUnfinished + `)`
-	// NotHeldBack selects the tickets whose turn it is, for a statement that reads many.
-	NotHeldBack = `id NOT IN (SELECT ticket_id ` + heldBack + `)`
+	// NotHeldBack selects the tickets whose turn it is.
+	NotHeldBack = `due_at <> ` + heldDueText
 
-	andInTurn    = ` AND NOT EXISTS (SELECT 1 ` + heldBack + ` AND turns.ticket_id = outbox.id)`
-	sqlNewInTurn = selectNew + andInTurn + oldestFirst
+	// andAdmitted leaves out the tickets that have arrived on a server and are not in their lines yet. A ticket without a
+	// number and without an arrival was inserted with the triggers off.
+	andAdmitted = ` /*SQLite*/ /*PostgreSQL AND (seq <> 0 OR NOT EXISTS (SELECT 1 FROM arrivals WHERE seq = 0))*/`
 )
 
-// sqlNewOf is the statement for the oldest new tickets of a type whose turn it is.
-func sqlNewOf(kind string) string {
-	if IsRefund(kind) || kind == TicketInventorySync || kind == TicketInventoryRelease {
-		return sqlNew
+// ownDue is the due time that the ticket has once its turn has come.
+func (t Ticket) ownDue() int64 {
+	switch {
+	case t.DueAt != heldDue:
+		return t.DueAt
+	case t.NotBefore > t.CreatedAt:
+		return t.NotBefore
 	}
-	return sqlNewInTurn
+	return 0
 }
 
-const (
-	sqlAddTurn  = `INSERT INTO turns (ticket_id, after_id) SELECT id, $2 FROM outbox WHERE idempotency_key = $1 ON CONFLICT DO NOTHING`
-	sqlTellTurn = `UPDATE outbox SET detail = $2 WHERE idempotency_key = $1`
-)
+const sqlAddTurn = `INSERT INTO turns (ticket_id, after_id) SELECT id, $2 FROM outbox WHERE idempotency_key = $1 ON CONFLICT DO NOTHING`
 
-// ComesAfter has the new ticket with a key wait until some earlier ones are done or discarded.
+// ComesAfter has the new ticket with a key wait until some unfinished ones are done or discarded.
 func ComesAfter(tx *Tx, key string, earlier []int64) error {
-	if len(earlier) == 0 {
-		return nil
-	}
 	for _, id := range earlier {
 		if _, err := tx.sql.Exec(sqlAddTurn, key, id); err != nil {
 			return err
 		}
 	}
-	_, err := tx.sql.Exec(sqlTellTurn, key, fmt.Sprintf("it goes out after ticket %d of its order", earlier[len(earlier)-1]))
+	return nil
+}
+
+const (
+	sqlOrderType   = `INSERT INTO ordered_types (effect_type) VALUES ($1) ON CONFLICT DO NOTHING`
+	sqlUnorderType = `DELETE FROM ordered_types WHERE effect_type = $1`
+)
+
+// setOrdered records which of the effects are Ordered. Tickets that stand in a line stay there.
+func (tx *Tx) setOrdered(effects []TargetAddress, who string) error {
+	more := false
+	for _, e := range effects {
+		text, action := sqlUnorderType, "target is no longer ordered"
+		if e.Ordered {
+			text, action = sqlOrderType, "target is ordered"
+		}
+		n, err := tx.sql.Exec(text, e.Name)
+		if n > 0 {
+			more, err = more || e.Ordered, tx.Log(who, action, e.Name, "")
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if !more {
+		return nil
+	}
+	return tx.lineUpBacklog()
+}
+
+// A ticket that others come after already is left out, since it could come to wait for one of them.
+const (
+	sqlOutOfLine = `SELECT id FROM outbox WHERE id IN (SELECT id FROM outbox WHERE status = 'pending' UNION ALL SELECT id FROM outbox WHERE status = 'processing'
+		UNION ALL SELECT id FROM outbox WHERE status = 'dead' UNION ALL SELECT id FROM outbox WHERE status = 'review')
+	AND seq <> 0 AND +effect_type IN (SELECT effect_type FROM ordered_types) AND NOT EXISTS (SELECT 1 FROM lines WHERE ticket_id = outbox.id)
+	AND NOT EXISTS (SELECT 1 FROM turns WHERE after_id = outbox.id) ORDER BY seq, id`
+	sqlJoinLine = `/*SQLite*/ INSERT INTO lines (aggregate_id, place, ticket_id)
+	SELECT aggregate_id, (SELECT coalesce(max(place), 0) + 1 FROM lines WHERE aggregate_id = outbox.aggregate_id), id FROM outbox WHERE id = $1
+	/*PostgreSQL SELECT join_line($1)*/`
+)
+
+// lineUpBacklog puts the tickets in line that were added before their effect was ordered.
+func (tx *Tx) lineUpBacklog() error {
+	ids, err := engine.Collect(tx.sql, sqlOutOfLine, nil, engine.ScanID)
+	for _, id := range ids {
+		if err == nil {
+			_, err = tx.sql.Exec(sqlJoinLine, id)
+		}
+	}
 	return err
 }

@@ -77,12 +77,10 @@ func (tx *Tx) NoteDetails(orderID string, d Details) error {
 	})
 }
 
-const sqlDropTurns = `DELETE FROM turns WHERE ticket_id IN (SELECT id FROM outbox WHERE aggregate_id = $1 AND +status = 'done')`
-
 // DropDetails deletes the personal data that an order's finished tickets needed.
 func DropDetails(tx *Tx, orderID string) error {
 	return outbox.Overwriting(tx.outboxTx, func() error {
-		if err := tx.sql.ExecAll([]string{sqlDropDetails, sqlDropTurns}, orderID); err != nil {
+		if _, err := tx.sql.Exec(sqlDropDetails, orderID); err != nil {
 			return err
 		}
 		return outbox.DropPrivateLetters(tx.outboxTx, orderID)

@@ -20,7 +20,7 @@ const SaleRefs = `coalesce((SELECT CASE WHEN json_valid(CAST(sale AS TEXT)) THEN
 
 // Expressions for a row of outbox.
 const (
-	orderCame = `coalesce((SELECT seq FROM orders WHERE order_id = outbox.aggregate_id), (SELECT min(+t.seq) FROM outbox AS t WHERE t.aggregate_id = outbox.aggregate_id))`
+	orderCame = `coalesce((SELECT seq FROM orders WHERE order_id = outbox.aggregate_id), (SELECT min(nullif(t.seq, 0)) FROM outbox AS t WHERE t.aggregate_id = outbox.aggregate_id))`
 	orderTime = `(SELECT coalesce(paid_at, CASE WHEN json_valid(sale) THEN 1000 * unixepoch(json_extract(sale, '$.created_at')) END) FROM sales WHERE order_id = outbox.aggregate_id)`
 	// The original may have known the order: it is older than epoch e by the file or by its own time, or it has no
 	// time to compare and came before the senders had caught up. No sender repeats an act of the till: a sale or

@@ -1,6 +1,7 @@
 package views
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"math"
@@ -42,7 +43,29 @@ func (f *Follower) addedRows(ctx context.Context, to int64) (all []found, err er
 			return nil, err
 		}
 	}
-	return all, nil
+	return all, f.watchArrivals(ctx)
+}
+
+// A server keeps its arrivals for so many sequence numbers.
+const (
+	arrivalsKept = 100_000
+	sqlArrivals  = `SELECT /*SQLite*/ 0 WHERE $1 < 0 /*PostgreSQL ticket_id FROM arrivals WHERE seq = 0 UNION ALL SELECT ticket_id FROM arrivals WHERE seq > $1*/`
+)
+
+// watchArrivals watches the tickets of a server's other clients. One that commits late lies below those that are told.
+func (f *Follower) watchArrivals(ctx context.Context) error {
+	if !f.db.OnServer() {
+		return nil
+	}
+	var now int64
+	err := f.db.View(ctx, func(tx *Tx) (err error) {
+		now, err = tx.sql.CommittedSeq()
+		return cmp.Or(err, tx.ids(sqlArrivals, f.open, f.seq))
+	})
+	if err != nil || now-f.seq < arrivalsKept {
+		return err
+	}
+	return f.loadWatched(ctx, sqlTicketsFrom, f.open)
 }
 
 // scanBack walks from the newest row to the first that is told already. A row without a sequence number was inserted by

@@ -43,6 +43,8 @@ INSERT INTO tokens VALUES ('till', 'send', randomblob(32), 1, NULL, 1);
 INSERT INTO epochs VALUES (1, 'found to lack acknowledged changes', 1, 2, '', 0, 1, '{}', 1, 3, 2);
 INSERT INTO nights VALUES (1, 1);
 INSERT INTO turns SELECT 500, min(id) FROM outbox;
+INSERT INTO ordered_types VALUES ('note');
+INSERT INTO lines VALUES ('o', 1, 500);
 INSERT INTO private_letters VALUES (500, X'00C3');
 INSERT INTO handovers (order_id, accepted, version, told) VALUES ('shop/2', 1, 2, '{"buyer": "0a"}');
 INSERT INTO handover_details VALUES ('shop/2', 'shop', 1, '{}', '{"customer_name":"Doña Lupe"}');

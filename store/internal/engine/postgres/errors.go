@@ -4,6 +4,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -64,6 +65,15 @@ func sqlState(err error) string {
 func isSeveral(err error) bool {
 	e, is := errors.AsType[*pgconn.PgError](err)
 	return is && e.Code == "42601" && e.Routine == "exec_parse_message"
+}
+
+// The server names a row by its page and line, in every language.
+var namesRow = regexp.MustCompile(`^.*\(\d+,\d+\)`)
+
+// WaitedForRow reports whether a statement has given up its wait for a row or a key, and not for a table.
+func WaitedForRow(err error) bool {
+	e, is := errors.AsType[*pgconn.PgError](err)
+	return is && e.Code == "55P03" && namesRow.MatchString(e.Where)
 }
 
 // FaultOf tells the kind of an error. It is Other for nil, and for an error from elsewhere.

@@ -23,7 +23,7 @@ const SQLObjects = `WITH t AS (SELECT oid, relname, relkind FROM pg_class WHERE 
 // counted. It reads the steps' text, since a role may have no right to apply them a second time.
 func Objects(steps []schema.Step) (all []string) {
 	const skipped = `--.*|CREATE UNLOGGED (?s:.*?)\);\n`
-	clause := regexp.MustCompile(skipped + `|\b(CREATE|ALTER|DROP) (?:OR REPLACE |UNIQUE )?(TABLE|VIEW|INDEX|TRIGGER|FUNCTION|CONSTRAINT) (\w+)|\bCONSTRAINT (\w+)|\b(PRIMARY KEY|UNIQUE)\b`)
+	clause := regexp.MustCompile(skipped + `|\b(CREATE|ALTER|DROP) (?:OR REPLACE |UNIQUE |CONSTRAINT )?(TABLE|VIEW|INDEX|TRIGGER|FUNCTION|CONSTRAINT) (\w+)|\bCONSTRAINT (\w+)|\b(PRIMARY KEY|UNIQUE)\b`)
 	table, keys := "", map[string]int{}
 	for _, step := range steps {
 		for _, m := range clause.FindAllStringSubmatch(step.SQL, -1) {

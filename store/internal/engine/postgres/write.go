@@ -22,6 +22,7 @@ type Writer struct {
 	recorded Timeline // of the commit before it
 	witness
 
+	admitFails   bool // and the log says so
 	acknowledged []commit
 	compared     *pgconn.PgConn // the session on which they were last looked for
 
@@ -48,20 +49,24 @@ func (s *Server) newWriter() *Writer {
 func (s *Server) patience() time.Duration { return s.config.BusyTimeout + 5*time.Second }
 
 // The lock has a statement of its own, since one that waits reads other rows as they were before it waited. The shorter
-// limit is for rows that another client's open transaction holds. It lies just above the second after which the server
-// looks for a deadlock.
+// limit is for rows and keys that another client's open transaction holds: all writers wait meanwhile.
 const (
 	sqlLock        = sqlVersions + ` FOR UPDATE`
 	sqlNewest      = `SELECT max(id) FROM commits`
-	sqlWaitForRows = `set_config('lock_timeout', '1200ms', true)`
+	sqlWaitForRows = `set_config('lock_timeout', '20ms', true)`
 	sqlLocked      = `SELECT (` + sqlNewest + `), ` + sqlWaitForRows
 	sqlSettings    = `SELECT ` + sqlSyncs + `, current_setting('comanda.session', true), (SELECT clock FROM server_state WHERE id = 1),
 	(SELECT timeline FROM server_state WHERE id = 1), timeline()`
 	// The sequence is appended to, not updated: beside a long pg_dump every commit would walk all versions of one row.
 	sqlAppend = `INSERT INTO commits (id, seq, token) SELECT id + 1, coalesce($1, seq), $2 FROM commits ORDER BY id DESC LIMIT 1 RETURNING id`
 	sqlFind   = `SELECT id FROM commits WHERE id > $1 AND token = $2 ORDER BY id LIMIT 1`
-	sqlWatch  = `SELECT id, ` + commitMark + `, (SELECT timeline FROM server_state WHERE id = 1), timeline() FROM commits WHERE id = (` + sqlNewest + `)`
+	sqlWatch  = `SELECT id, ` + commitMark + `, (SELECT timeline FROM server_state WHERE id = 1), timeline(), ` + hasArrivals + `
+	FROM commits WHERE id = (` + sqlNewest + `)`
 )
+
+// SQLWaitForTables lengthens the open transaction's wait to just above the second after which the server looks for a
+// deadlock, and has autovacuum give way.
+const SQLWaitForTables = `SELECT set_config('lock_timeout', '1200ms', true)`
 
 // Begin takes the write lock. On a new session it first records the acknowledged commits that the database has lost.
 func (w *Writer) Begin(ctx context.Context) (Versions, error) {
@@ -186,7 +191,7 @@ func (w *Writer) findOut(ctx context.Context, token int64, draft bool, cause err
 }
 
 // Others returns a number that changes when another process or client has committed. It runs between transactions, and
-// on a new session records lost commits as Begin does.
+// on a new session records lost commits as Begin does. It admits other clients' tickets.
 func (w *Writer) Others(ctx context.Context) (int64, error) {
 	all, err := w.first(ctx, Statement{Text: sqlWatch})
 	if w.logOutage(err); err != nil {
@@ -199,6 +204,10 @@ func (w *Writer) Others(ctx context.Context) (int64, error) {
 		w.promoted = Timeline(all[0].text(3)).PromotedSince(Timeline(all[0].text(2)))
 		w.saw(all[0].number(0), all[0].number(1))
 		w.newest = all[0].number(0)
+		if all[0].number(4) == 1 && !w.Unsettled() {
+			w.admit(ctx)
+			return w.newest - w.own, nil
+		}
 	}
 	return all[0].number(0) - w.own, err
 }

@@ -1,0 +1,75 @@
+package e2e
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"comanda/store/pgtest"
+)
+
+// The recipe of effects.md, by a role that has no other right, for an ordered effect whose service refuses the first try.
+func TestInsertRecipeOnPostgres(t *testing.T) {
+	pgtest.Long(t)
+	t.Parallel()
+	page, address := readText(t, "../handlers/manual/effects.md"), pgtest.URL(t)
+	u := must(url.Parse(address))(t)
+	name := u.Query().Get("search_path") // of the schema, and of the role
+	var recipe []string
+	for _, m := range regexp.MustCompile("```sql\n([^`]+)```").FindAllStringSubmatch(page, -1) {
+		recipe = append(recipe, strings.NewReplacer("comanda", name, "TO app", "TO "+name).Replace(m[1]))
+	}
+
+	keys, refused := make(chan string, 10), new(atomic.Bool)
+	service := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if keys <- strings.Trim(r.Header.Get("Idempotency-Key"), `"`); !refused.Swap(true) {
+			w.WriteHeader(http.StatusServiceUnavailable)
+		}
+		_, _ = io.WriteString(w, `{"id":"m_1"}`)
+	}))
+	defer service.Close()
+	p := onURL(t, builtProgram(t), address)
+	settings := filepath.Join(t.TempDir(), "comanda.toml")
+	writeText(t, settings, "[effect.receipt]\nordered = true\nurl = \""+service.URL+"\"\n")
+	server := must(p.serve("", "--config", settings, "--shop", "none"))(t)
+
+	session := func(text string) *outside {
+		s := must(openOutside(address))(t)
+		t.Cleanup(func() { _ = s.close() })
+		must(s.exec(t.Context(), text))(t)
+		return s
+	}
+	owner := session(`SELECT 1`)
+	if _, err := owner.exec(t.Context(), `CREATE ROLE `+name); err != nil {
+		t.Skipf("the tests' role can't make another: %v", err)
+	}
+	defer owner.exec(t.Context(), `DROP OWNED BY `+name+`; DROP ROLE `+name)
+	must(owner.exec(t.Context(), recipe[0]))(t)
+	// A table of the application's that has the name of one of comanda's must not stand in for it.
+	asApp := `SET search_path = public; SET ROLE ` + name + `; CREATE TEMP TABLE my_returns (id text PRIMARY KEY); CREATE TEMP TABLE arrivals (n int)`
+	late, first := session(asApp), session(asApp)
+
+	open := strings.NewReplacer("BEGIN", "BEGIN ISOLATION LEVEL SERIALIZABLE", "receipt:ORD-1", "receipt:late", "COMMIT;", "").Replace(recipe[1])
+	must(late.exec(t.Context(), open))(t)
+	if a := must(p.client.order(t.Context(), server.url, orderBody("EVT-2", "ORD-2", "CUS-7", "1.00", line{"SKU", 1})))(t); a.code >= 300 {
+		t.Errorf("an order beside the open transaction: %+v", a)
+	}
+	must(first.exec(t.Context(), recipe[1]+recipe[1]))(t)
+	must(late.exec(t.Context(), `COMMIT`))(t)
+
+	await(t, address, sqlWaiting, "0")
+	var sent []string
+	for len(keys) > 0 {
+		sent = append(sent, <-keys)
+	}
+	if want := []string{"receipt:ORD-1", "receipt:ORD-1", "receipt:late"}; !slices.Equal(sent, want) {
+		t.Errorf("the service got %v, want %v", sent, want)
+	}
+}

@@ -1,0 +1,23 @@
+package postgres
+
+import "context"
+
+// Another client's ticket arrives without a sequence number, and no claim takes it so. The poll for other commits has the
+// schema's function admit_tickets number it. That takes the write lock and commits within one round trip.
+
+const (
+	hasArrivals = `EXISTS (SELECT 1 FROM arrivals WHERE seq = 0) AND has_table_privilege('arrivals', 'UPDATE')`
+	sqlAdmit    = `SELECT admit_tickets()`
+)
+
+// admit admits the first arrivals. After an error the next poll tries again.
+func (w *Writer) admit(ctx context.Context) {
+	all, err := w.Send(ctx, Statement{Text: sqlAdmit}, Statement{Text: sqlNewest})
+	switch fault := FaultOf(err); {
+	case err == nil:
+		w.newest, w.admitFails = all[1].number(0), false
+	case fault != Busy && fault != Lost && !w.admitFails:
+		w.admitFails = true
+		w.server.config.Log.Error("tickets that other programs have inserted can't be taken up, and wait: run `comanda doctor`", "error", err)
+	}
+}

@@ -1,0 +1,133 @@
+package outbox_test
+
+import (
+	"database/sql"
+	"errors"
+	"fmt"
+	"testing"
+	"time"
+
+	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
+)
+
+// application is another client of a server, in a transaction that has run text.
+func application(t *testing.T, url, text string) *sql.DB {
+	t.Helper()
+	client := raw(t, url)
+	mustExec(t, client, `BEGIN; `+text)
+	return client
+}
+
+func TestInsertTakesNoLock(t *testing.T) {
+	db, url := openOnServer(t)
+	for _, level := range []string{"READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"} {
+		begin := `SET TRANSACTION ISOLATION LEVEL ` + level + `; SELECT 1`
+		one, two := application(t, url, begin), application(t, url, begin)
+		add(t, db, newTicket("ours/mail/before "+level))
+		mustExec(t, one, byHand("a/mail/1 "+level)+` ON CONFLICT (idempotency_key) DO NOTHING`)
+		mustExec(t, two, byHand("a/mail/2 "+level)+` ON CONFLICT (idempotency_key) DO NOTHING`)
+		add(t, db, newTicket("ours/mail/beside "+level))
+		update(t, db, func(*outbox.Tx) error { // which holds the write lock
+			_, err := one.Exec(`COMMIT`)
+			return err
+		})
+		mustExec(t, two, `COMMIT`)
+	}
+	claim(t, db, outbox.ClaimRequest{})
+	wantNumber(t, db, 12, `SELECT count(DISTINCT seq) FROM outbox WHERE status = 'processing' AND seq BETWEEN 1 AND claimed_seq - 1`)
+}
+
+func TestOrderOfCommits(t *testing.T) {
+	db, url := openOnServer(t)
+	order(t, db, true)
+	last := application(t, url, byHand("a/mail/4", "a/push/5"))
+	second := application(t, url, byHand("a/push/2"))
+	mustExec(t, raw(t, url), byHand("a/mail/1"))
+	mustExec(t, second, `COMMIT`)
+	add(t, db, newTicket("a/mail/3"))
+	mustExec(t, last, `COMMIT`)
+	update(t, db, func(tx *outbox.Tx) error {
+		c, err := tx.Claim(outbox.ClaimRequest{Limit: 9, Lease: time.Minute, Holder: "tester"})
+		wantIDs(t, "before they are admitted", c.Tickets)
+		return err
+	})
+	wantRounds(t, db, "a/mail/1", "a/push/2", "a/mail/3", "a/mail/4", "a/push/5")
+}
+
+func TestLateCommitBelowTheFloor(t *testing.T) {
+	db, url := openOnServer(t)
+	late := application(t, url, byHand("a/mail/late"))
+	mustExec(t, raw(t, url), `SELECT setval('outbox_id_seq', 1999)`)
+	add(t, db, newTicket("b/mail/2000"))
+	wantRounds(t, db, "b/mail/2000")
+	wantNumber(t, db, 2000, `SELECT floor FROM queue_floors`)
+	mustExec(t, late, `COMMIT`)
+	wantRounds(t, db, "a/mail/late")
+}
+
+func TestListenerAdmits(t *testing.T) {
+	db, url := openOnServer(t)
+	update(t, db, func(tx *outbox.Tx) error { return tx.Pause(true, "test") })
+	changed, err := db.Listen(t.Context(), 10*time.Millisecond)
+	noError(t, err)
+	<-changed // the first poll's
+	mustExec(t, raw(t, url), byHand("a/mail/1"))
+	waitFor(t, "the signal", func() bool { return len(changed) > 0 })
+	wantNumber(t, db, 1, `SELECT count(*) FROM outbox WHERE seq = (SELECT value FROM sequence)`)
+}
+
+func TestTicketWithoutTriggersIsClaimed(t *testing.T) {
+	db, url := openOnServer(t)
+	mustExec(t, raw(t, url), `ALTER TABLE outbox DISABLE TRIGGER USER; `+byHand("a/mail/1")+`; ALTER TABLE outbox ENABLE TRIGGER USER`)
+	wantRounds(t, db, "a/mail/1")
+}
+
+func TestUncommittedKeyFailsOneCaller(t *testing.T) {
+	db, url := openOnServer(t)
+	app := application(t, url, byHand("a/mail/2"))
+	answers := make([]chan error, 5)
+	db.BetweenWrites(func() {
+		for i := range answers {
+			answers[i] = make(chan error, 1)
+			go func() {
+				answers[i] <- db.Update(t.Context(), func(tx *outbox.Tx) error {
+					_, err := tx.InsertTickets(newTicket(fmt.Sprint("a/mail/", i)))
+					return err
+				})
+			}()
+		}
+		for db.Queued() < len(answers) {
+			time.Sleep(time.Millisecond)
+		}
+	})
+	began := time.Now()
+	for i, answer := range answers {
+		if err := <-answer; i == 2 && !errors.Is(err, engine.ErrBusy) || i != 2 && err != nil {
+			t.Errorf("caller %d: %v", i, err)
+		}
+	}
+	if took := time.Since(began); took > time.Second {
+		t.Errorf("the group took %s", took)
+	}
+	mustExec(t, app, `COMMIT`)
+	add(t, db, newTicket("a/mail/2"))
+	wantNumber(t, db, 5, `SELECT count(*) FROM outbox`)
+}
+
+// The lesson's relay picks its tickets FOR UPDATE.
+func TestHeldRowsHoldUpNoOthers(t *testing.T) {
+	db, url := openOnServer(t)
+	order(t, db, true)
+	add(t, db, newTicket("ours/free/held"), newTicket("ours/free/2"))
+	mustExec(t, raw(t, url), byHand("a/mail/held", "a/mail/2", "b/mail/1"))
+	holder := application(t, url, `SELECT FROM outbox WHERE idempotency_key LIKE '%held' FOR UPDATE`)
+	wantRounds(t, db, "ours/free/2 b/mail/1")
+	mustExec(t, holder, `COMMIT`)
+	waitFor(t, "the end of both", func() bool {
+		c := claim(t, db, outbox.ClaimRequest{})
+		settleAll(t, db, c, c.Tickets...)
+		return number(t, db, `SELECT count(*) FROM outbox WHERE status <> 'done' OR failures > 0`) == 0
+	})
+	wantNumber(t, db, 2, `SELECT count(DISTINCT claimed_seq) FROM outbox WHERE aggregate_id = 'a'`)
+}

@@ -1,0 +1,35 @@
+package views
+
+import (
+	"testing"
+
+	"comanda/store/internal/outbox"
+	"comanda/store/internal/outbox/outboxtest"
+)
+
+const sqlLateTicket = `BEGIN; INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key) VALUES ('ORD-1', 'mail', '{}', 'late')`
+
+// The ticket has the lowest id, and is claimed and done between two looks.
+func TestLateCommitIsFollowed(t *testing.T) {
+	for _, meanwhile := range []string{`SELECT 1`, `DELETE FROM arrivals; INSERT INTO commits (id, seq) SELECT max(id) + 1, 100100 FROM commits`} {
+		db, url := layer.OnServer(t)
+		late := raw(t, url)
+		mustExec(t, late, sqlLateTicket)
+		update(t, db, func(tx *Tx) error { return accept(tx, "1") })
+		drain := func() { c := claim(t, db, outbox.ClaimRequest{}); settleAll(t, db, c, c.Tickets...) }
+		drain()
+		noError(t, db.Index(t.Context(), 1, nil))
+		f := follow(t, db, -1)
+		since := f.Seq()
+
+		mustExec(t, late, `COMMIT`)
+		drain()
+		mustExec(t, late, meanwhile)
+		for _, f := range []*Follower{f, follow(t, db, since)} {
+			if got := kinds(look(t, f)); got != "claimed ORD-1, done ORD-1" {
+				t.Errorf("after %s: told %q", meanwhile, got)
+			}
+		}
+		outboxtest.WantNumber(t, db, 1, `SELECT count(*) FROM index_open WHERE ticket_id = 0`)
+	}
+}
