@@ -5,6 +5,7 @@ go 1.26.0
 require (
 	filippo.io/age v1.3.2
 	github.com/alecthomas/kong v1.17.0
+	github.com/anishathalye/porcupine v1.3.1
 	github.com/bojanz/currency v1.5.1
 	github.com/boombuler/barcode v1.2.0
 	github.com/chromedp/cdproto v0.0.0-20250724212937-08a3db8b4327

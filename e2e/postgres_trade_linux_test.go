@@ -26,7 +26,8 @@ hash        = "sha256"
 encoding    = "hex"
 secret-file = "webhook-secret"
 unknown     = "refund"
-map         = '{ order_id: .id, customer_id: .customer, amount: .total, currency: "MXN", refs: { payment: "P\(.id)" }, line_items: .lines }'
+map         = '''if .gone then gone({ order_id: .id, is: .gone, why: "at the till", payment: "P\(.id)" })
+else { order_id: .id, customer_id: .customer, amount: .total, currency: "MXN", unpaid: (.unpaid == true), refs: { payment: "P\(.id)" }, line_items: .lines } end'''
 `
 
 // trade sends orders (even numbers) and a mapped source's deliveries (odd ones), each twice, and remembers every 200.
