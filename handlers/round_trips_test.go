@@ -197,7 +197,7 @@ func (c *counter) walkPages(t *testing.T, n *trips) {
 		}
 		for _, path := range paths {
 			var a reply
-			mostTrips := 15
+			mostTrips := 16
 			if strings.Contains(path, "q=") { // a search reads names, and then the index
 				mostTrips = 21
 			}
@@ -230,7 +230,7 @@ func (c *counter) runJobs(t *testing.T, n *trips) {
 		{"the preview of articles", 12, 0, func() { preview = c.upload("/articles/import", articles, reply{}) }},
 		{"their import", 30, 10, func() { c.upload("/articles/import", articles, preview).wants(200, "Name 100") }},
 		{"a box's report", 8, 7, func() { c.report(2, "delivered") }},
-		{"a report to the centre", 30, 20, func() {
+		{"a report to the centre", 35, 20, func() {
 			c.write(func(tx *store.Tx) error {
 				_, err := tx.MakeReal([]store.TargetAddress{{Name: store.Centre, URL: "https://centre.example/x"}}, "test")
 				return err

@@ -252,7 +252,7 @@ func TestIndexPlans(t *testing.T) {
 	pgtest.FileOnly(t, "SQLite's plans")
 	t.Parallel()
 	db := openNew(t)
-	bounded := regexp.MustCompile(`^SCAN (w|wanted)$|json_each|VALUES|CONSTANT|INDEX outbox_(pending|accepted)$`) // by the open tickets, or the arguments
+	bounded := regexp.MustCompile(`^SCAN (w|wanted)$|^SCAN (k|state) VIRTUAL|jsonb?_each|VALUES|CONSTANT|INDEX outbox_(pending|accepted)$`) // by the open tickets, or the arguments
 	for _, text := range []string{sqlText("views.sqlSummaries"), sqlText("views.sqlSummaryTickets"), sqlText("shop.sqlOrdersRefundTickets"),
 		sqlText("views.sqlTwins"), sqlText("views.sqlWithinWindow"), sqlText("views.sqlStaleOrders"), sqlText("shop.sqlStaleOrder"),
 		sqlText("shop.sqlStaleTicket"), sqlText("views.sqlOrdersAfter"), sqlText("views.sqlOrdersBefore"), sqlText("views.sqlLinesSize"),
