@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"testing"
 
@@ -23,21 +22,17 @@ func needTool(t *testing.T, check string) {
 
 // Each program of the manual, run twice as it is written, has one mail sent.
 func TestInsertExamples(t *testing.T) {
-	testrun.Long(t, "programs in three languages")
+	testrun.Long(t, "programs in two languages")
 	const node = `NODE_PATH="$HOME/.cache/comanda-tools/node_modules" node`
 	for _, c := range []struct{ language, needs, run string }{
 		{"python", "python3 -c 'import sqlite3'", "python3 example.python"},
 		{"js", node + ` -e 'require("better-sqlite3")(":memory:")'`, node + " example.js"},
-		{"go", "go version", "./example"},
 	} {
 		t.Run(c.language, func(t *testing.T) {
 			needTool(t, c.needs)
 			t.Parallel()
 			s := newMailShop(t, "")
-			source := s.write("example."+c.language, lastBlock(s.page, c.language))
-			if c.language == "go" {
-				goTool(t, "..", "build", "-o", filepath.Join(s.term.dir, "example"), source)
-			}
+			s.write("example."+c.language, lastBlock(s.page, c.language))
 			for range 2 {
 				s.types(c.run)
 				s.wantMails("5.00 MXN of order ORD-1")

@@ -8,16 +8,13 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
-	"reflect"
 	"slices"
 	"strings"
 	"time"
-	"unicode"
 
 	"github.com/labstack/echo/v4"
 
-	"comanda/handlers/order"
-	"comanda/handlers/strictjson"
+	"comanda/handlers/internal/ticketform"
 	"comanda/store"
 )
 
@@ -52,7 +49,7 @@ func (s *Server) postTicket(c echo.Context) error {
 		return refusalProblem("done", "this order was decided as "+decided+", and an order is refunded or delivered, never both: see to it by hand")
 	case added:
 		return writeJSON(c, http.StatusCreated, t)
-	case !sameTicket(asked, t.Ticket) || !sameTime(asked, t.Ticket, s.opt.DB.Now()):
+	case !ticketform.Same(asked, t.Ticket, s.opt.DB.Now()):
 		return refusalProblem(t.Status, fmt.Sprintf("ticket %d has this key and other content: a new ticket needs a key of its own", t.ID))
 	}
 	return ok(c, t, nil)
@@ -139,61 +136,8 @@ func (s *Server) checkTicket(t store.NewTicket) error {
 		return badRequest(fmt.Sprintf("there is no effect_type %.50q: take one of %s, or add an [effect.NAME] to the settings",
 			t.EffectType, strings.Join(slices.Sorted(maps.Keys(s.opt.LedgerTypes)), ", ")))
 	}
-	if fault := order.CheckID("aggregate_id", t.OrderID); fault != "" {
-		return badRequest(fault)
-	}
-	switch _, err := strictjson.Object([]byte(t.Payload)); {
-	case s.isVerbatim(t.EffectType) && !json.Valid([]byte(t.Payload)):
-		return badRequest(`a payload in a string is read as the text of JSON, and this is none: to send a string, write "\"hello\""`)
-	case err == nil, s.isVerbatim(t.EffectType):
-	case store.IsOwnEffect(t.EffectType):
-		return badRequest("payload must be one JSON object in which no key stands twice, unless the effect's table has verbatim = true")
-	default:
-		return badRequest("payload must be one JSON object in which no key stands twice")
-	}
-	if s.opt.CheckPayload != nil {
-		if err := s.opt.CheckPayload(t.EffectType, t.Payload); err != nil {
-			return badRequest(fmt.Sprintf("this is no payload for %s: %.200s", t.EffectType, err))
-		}
-	}
-	return s.checkKey(t)
-}
-
-// longestKey is in bytes. It leaves room for the longest order id and SKU.
-const longestKey = 1000
-
-// checkKey refuses a key by which an effect would be lost or doubled: that of a later ticket of another effect, which would
-// count as on the rail already, and a second key for an order's refund.
-func (s *Server) checkKey(t store.NewTicket) error {
-	prefix, _, _ := strings.Cut(t.Key, ":")
-	switch refundKey := store.Key(store.LedgerRefund, t.OrderID); {
-	case len(t.Key) > longestKey || strings.TrimSpace(t.Key) == "" || strings.ContainsFunc(t.Key, unicode.IsControl):
-		return badRequest(fmt.Sprintf("idempotency_key must be visible text of at most %d bytes", longestKey))
-	case strings.ContainsRune(t.Key+t.OrderID, unicode.ReplacementChar): // every half of a surrogate pair is read as this
-		return badRequest("aggregate_id and idempotency_key must be valid Unicode, without half of a surrogate pair")
-	case t.EffectType == store.TicketIssueRefund && t.Key != refundKey:
-		return badRequest(fmt.Sprintf("an order is refunded once: the idempotency_key of this refund must be %q", refundKey))
-	case prefix != s.opt.LedgerTypes[t.EffectType] && slices.Contains([]string{store.LedgerRefund, store.LedgerPartRefund, store.LedgerInventory, store.LedgerRelease}, prefix):
-		return badRequest(fmt.Sprintf("keys that begin with %q are another effect's: begin this one with %q", prefix+":", s.opt.LedgerTypes[t.EffectType]+":"))
+	if err := ticketform.Check(t, ticketform.Effect{LedgerType: s.opt.LedgerTypes[t.EffectType], Verbatim: s.isVerbatim(t.EffectType), CheckPayload: s.opt.CheckPayload}); err != nil {
+		return badRequest(err.Error())
 	}
 	return nil
-}
-
-// sameTime takes any time for that of a ticket whose own has come, since a person may have sent it early.
-func sameTime(asked store.NewTicket, t store.Ticket, now time.Time) bool {
-	at, _ := asked.NotBeforeMS() // readNotBefore has checked it
-	return at == t.NotBefore || t.NotBefore > 0 && t.NotBefore <= now.UnixMilli()
-}
-
-// sameTicket ignores white space and the order of a payload's members. Numbers must have the same digits.
-func sameTicket(asked store.NewTicket, t store.Ticket) bool {
-	value := func(text string) (v any) {
-		d := json.NewDecoder(strings.NewReader(text))
-		if d.UseNumber(); !json.Valid([]byte(text)) || d.Decode(&v) != nil {
-			return []byte(text) // equal to no JSON value
-		}
-		return v
-	}
-	a, b := value(asked.Payload), value(t.Payload)
-	return asked.OrderID == t.AggregateID && asked.EffectType == t.EffectType && reflect.DeepEqual(a, b)
 }

@@ -37,7 +37,7 @@ func TestPostTicket(t *testing.T) {
 		{`"receipt"`, `"issue_refund"`, 400, "refunded once"},
 		{"receipt:O", "refund:O", 400, "another effect's"},
 		{"receipt:O", `\ud800`, 400, "valid Unicode"},
-		{"receipt:O", strings.Repeat("k", longestKey+1), 400, "at most"},
+		{"receipt:O", strings.Repeat("k", 1001), 400, "at most"},
 		{`"O"`, `7`, 400, "must be a string"},
 		{`"O"`, `"O","status":"done"`, 400, "exactly these fields"},
 		{receiptPayload, `null`, 400, "one JSON object"},

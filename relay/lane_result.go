@@ -147,6 +147,9 @@ func (l *lane) apply(tx *store.Tx, j *job, v verdict, past store.Past, offline b
 			bury = tx.Park
 		}
 		ok, err := bury(token, id, v.detail)
+		if ok && err == nil && past.Unknown > 0 { // only a function's refusal stands after unknown sends
+			err = tx.CloseUnknown(id)
+		}
 		return end{orLost(ok, buried(j)), v.detail}, err
 	}
 	if offline {

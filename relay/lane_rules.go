@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"strings"
 	"time"
 
 	"comanda/store"
@@ -51,6 +52,10 @@ func (r Remote) withDefaults() Remote {
 // repeatable reports whether the target takes a request again without harm, at any time and under any key.
 func (r Remote) repeatable() bool { return r.Name == store.Centre }
 
+// inCode reports whether the target is a function. It is called again under the same key however old that is, and its
+// refusal is final whatever came before.
+func (r Remote) inCode() bool { return r.Address == store.InCode }
+
 // step is the next action for a ticket, with its reason.
 type step struct {
 	do  stepKind
@@ -89,6 +94,10 @@ func (r Remote) plan(t store.Ticket, p store.Past, budget int64) step {
 		return step{stepAwait, ""}
 	case p.Presumed:
 		return step{stepPark, store.PerhapsSent}
+	case r.inCode() && int64(p.Unknown) >= budget: // calls that ended the process count too
+		return step{stepPark, strings.TrimSuffix(fmt.Sprintf("gave up after %d calls that failed or did not end; last: %s", p.Unknown, p.LastAnswer), "; last: ")}
+	case r.inCode():
+		return step{stepSend, ""}
 	case p.MadeBefore:
 		return step{stepPark, madeBefore + t.Detail}
 	case p.LastReplayed:

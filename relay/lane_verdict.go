@@ -33,7 +33,9 @@ const (
 // judge derives the verdict from a reply and the ticket's earlier sends; wait is the backoff. An offline target's tickets
 // get no wait, since probes have their own pace.
 func (r Remote) judge(p store.Past, reply store.Reply, wait time.Duration, reach store.Reach) verdict {
-	reply = inLightOf(p, reply)
+	if !r.inCode() {
+		reply = inLightOf(p, reply)
+	}
 	v := verdict{outcome: reply.Evidence, final: reply.Final, do: doRequeue, detail: reply.Detail, requeue: store.Requeue{Detail: reply.Detail}}
 	switch reply.Evidence {
 	case store.Happened:
@@ -93,7 +95,7 @@ func inLightOf(p store.Past, reply store.Reply) store.Reply {
 func (r Remote) unknown(v verdict, p store.Past, reply store.Reply, wait time.Duration, reach store.Reach) verdict {
 	switch canList, _ := r.lists(); {
 	case reply.MadeBefore: // due at once, for its lookup
-	case r.KeyTTL == 0 && !r.CanLookup && !canList:
+	case r.KeyTTL == 0 && !r.CanLookup && !canList && !r.inCode():
 		v.do, v.detail = doPark, "it is not known whether it happened, and the target honours no keys: ask it before it is sent again. "+reply.Detail
 	case reach.Offline:
 		v.hold = reply.RetryAfter

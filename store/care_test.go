@@ -172,7 +172,11 @@ func TestCareLeavesLargeTablesUnread(t *testing.T) {
 	put(t, db, TicketIssueRefund, 3)
 	analysed(0) // statistics of three rows would have every settlement scan the table
 	fillDone(t, db, 4997)
+	if _, err := raw(t, db.Path()).Exec(`CREATE TABLE my_own (a); INSERT INTO my_own VALUES (1); ANALYZE my_own`); err != nil {
+		t.Fatal(err)
+	}
 	analysed(1)
+	wantNumber(t, db, 1, `SELECT count(*) FROM sqlite_stat1 WHERE tbl = 'my_own'`) // an application's statistics stay
 	put(t, db, TicketInventorySync, 1)
 	analysed(0)
 	again := open(t, db.Path(), Options{})

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"comanda/store/internal/outbox"
+	"comanda/store/internal/outbox/guest"
 )
 
 // The types of package outbox. They are documented there.
@@ -82,6 +83,7 @@ const (
 	HaltOtherAddress       = outbox.HaltOtherAddress
 	EarlyCatchUp           = outbox.EarlyCatchUp
 	SeveralGateways        = outbox.SeveralGateways
+	InCode                 = outbox.InCode
 	OldBoxOff              = outbox.OldBoxOff
 	OnHold                 = outbox.OnHold
 	NotAdopted             = outbox.NotAdopted
@@ -166,6 +168,17 @@ func MovesOrder(effect string) bool { return outbox.MovesOrder(effect) }
 
 // CheckEffectName refuses the name of an own effect that begins with a built-in one and a dot, such as refund.done.
 func CheckEffectName(name string) error { return outbox.CheckEffectName(name) }
+
+// Host is what an application's transaction in the process of an open database must fit.
+type Host = guest.Host
+
+// HostOf reads that.
+func HostOf(ctx context.Context, db *DB) (Host, error) { return guest.HostOf(ctx, db.outboxDB) }
+
+// InsertWithin is the SQL of package handlers/ticket, which applications call instead.
+func InsertWithin(ctx context.Context, tx any, schema string, n NewTicket) (has Ticket, added bool, err error) {
+	return guest.Insert(ctx, tx, schema, n)
+}
 
 // TargetOf is the target of a built-in or configured effect, by its name in the ledger.
 func TargetOf(ledgerType string) string { return outbox.TargetOf(ledgerType) }

@@ -35,6 +35,7 @@ type Appliance struct {
 	standIn string // why config.DB is a held file in the database's place, or ""
 
 	db       *store.DB
+	host     store.Host
 	holder   *store.Holder
 	runner   *relay.Runner
 	loop     *relay.Loop // nil with --no-relay
@@ -110,10 +111,16 @@ func (a *Appliance) open(ctx context.Context, progress func(string)) error {
 
 func (a *Appliance) readSettings() (schedule cron.Schedule, remotes []relay.Remote, err error) {
 	remote := a.config.Remote
-	a.effects, a.targets = effectsOf(a.env.Effects, remote.Targets), settings.TargetNames(a.env.Effects.Targets(), remote.Targets)
 	if err := checkNames(a.env.Effects); err != nil {
 		return nil, nil, settings.Usage(err)
 	}
+	funcs, err := a.env.funcRemotes(a.config)
+	if err != nil {
+		return nil, nil, settings.Usage(err)
+	}
+	all := a.env.withFuncs(remote.Targets)
+	a.config.Remote.Targets = all
+	a.effects, a.targets = effectsOf(a.env.Effects, all), settings.TargetNames(a.env.Effects.Targets(), all)
 	if err := remote.CheckAddresses(effects.CheckAddress); err != nil {
 		return nil, nil, err
 	}
@@ -126,7 +133,7 @@ func (a *Appliance) readSettings() (schedule cron.Schedule, remotes []relay.Remo
 	if points := a.env.Lab.CrashPoints; points != nil {
 		a.crash, err = points(a.env, func(fn func()) { a.db.BetweenWrites(fn) })
 	}
-	return schedule, remotes, settings.Usage(err)
+	return schedule, append(remotes, funcs...), settings.Usage(err)
 }
 
 func (a *Appliance) openDatabase(ctx context.Context, progress func(string)) (err error) {
@@ -144,6 +151,9 @@ func (a *Appliance) openDatabase(ctx context.Context, progress func(string)) (er
 	a.opened(a.db.Close)
 	a.metrics.Watch(a.db)
 	if err := upkeep.WarnOfClock(ctx, a.db, a.log); err != nil {
+		return err
+	}
+	if a.host, err = store.HostOf(ctx, a.db); err != nil {
 		return err
 	}
 	return a.db.View(ctx, a.addFormerEffects)

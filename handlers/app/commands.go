@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/signal"
 	"runtime/debug"
+	"strings"
 	"time"
 
 	"github.com/mattn/go-isatty"
@@ -59,14 +60,38 @@ func Process(env Env) int {
 // Main runs a command line, without the program's own name, and returns its exit code. A server or a relay runs until ctx
 // ends.
 func Main(ctx context.Context, args []string, env Env) int {
-	env = env.withDefaults()
-	return cli.Run(ctx, args, cli.Program{
+	return cli.Run(ctx, args, env.withDefaults().program())
+}
+
+// Open starts an appliance inside a program that keeps its own flags, signals and servers. args are a command line of
+// serve or relay, such as "relay", "--db", "app.db"; COMANDA_… variables and comanda.toml count as for those commands. It
+// returns as New does, with the tables made. The console can't restart such an appliance, nor restore its database.
+func Open(ctx context.Context, env Env, args ...string) (a *Appliance, err error) {
+	if len(args) == 0 || args[0] != "serve" && args[0] != "relay" {
+		return nil, settings.Usage(errors.New(`the first argument of Open must be "serve" or "relay"`))
+	}
+	var said strings.Builder
+	p := env.withDefaults().program()
+	p.Stdout, p.Stderr = &said, &said
+	p.Serve = func(ctx context.Context, c settings.ServeConfig) error { a, err = New(ctx, c, env); return nil }
+	p.Relay = func(ctx context.Context, c settings.RelayConfig) error { a, err = NewRelay(ctx, c, env); return nil }
+	if cli.Run(ctx, args, p); a == nil && err == nil {
+		err = cmp.Or(ctx.Err(), settings.Usage(errors.New(strings.TrimSpace(said.String()))))
+	}
+	return a, err
+}
+
+func (env Env) program() cli.Program {
+	if len(env.Funcs) > 0 { // a drill starts this program on a copy, where they would be called for real
+		env.Lab.Drill = nil
+	}
+	return cli.Program{
 		Stdin: env.Stdin, Stdout: env.Stdout, Stderr: env.Stderr, Environ: env.Environ, Terminal: env.process != nil && env.process.stdoutShown,
 		Disk: env.Disk, Dial: env.Dial, Machine: env.Machine,
 		Version: cli.ReadVersion(), Graph: env.graph, TargetNames: env.Effects.Targets(), LedgerTypes: env.Effects.LedgerTypes(),
 		Preview: env.preview, Try: env.try, TrySource: env.trySource, Serve: env.serve, Relay: env.relay,
 		Demo: under(env, env.Lab.Demo), Prove: under(env, env.Lab.Prove), Drill: under(env, env.Lab.Drill), World: under(env, env.Lab.World),
-	})
+	}
 }
 
 // under binds a command of the lab to env. nil stays nil.

@@ -5,6 +5,9 @@
 // line of the program. All three reach the disk, the network and the clocks through an Env, so one process can hold several
 // appliances, and can stop one and start it with other settings. Process is Main for a whole process, with its signals.
 //
+// A program of one's own gives its effects as Env.Funcs, starts with Process or Open, and calls Appliance.Add inside its
+// transactions. The examples show it.
+//
 // Invariants, and the tests that hold them:
 //
 //   - a start that fails returns its cause, records nothing and sends nothing: TestFailedStartChangesNothing

@@ -20,6 +20,8 @@ import (
 type Env struct {
 	// Effects says which effect carries out which tickets; nil means StandardEffects.
 	Effects relay.Effects
+	// Funcs are further effects, each a Go function.
+	Funcs []Func
 
 	Stdin          io.Reader
 	Stdout, Stderr io.Writer // a running appliance writes to Stderr from several goroutines

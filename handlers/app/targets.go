@@ -21,7 +21,9 @@ import (
 func effectsOf(inCode relay.Effects, targets []settings.TargetConfig) relay.Effects {
 	all := maps.Clone(inCode)
 	for _, t := range targets {
-		if t.Effect {
+		if t.URL == store.InCode {
+			all[t.Name] = effects.Configured{Name: t.Name, About: "calls a Go function", Host: "this program", Verbatim: true}
+		} else if t.Effect {
 			all[t.Name] = effects.Configured{Name: t.Name, About: t.Dialect.Config.About, Host: t.Host(), Verbatim: t.Dialect.Config.Verbatim}
 		}
 	}
@@ -45,7 +47,7 @@ func (a *Appliance) isVerbatim(ticketType string) bool {
 // graph is the dependency graph of the effects and the rules.
 func (e Env) graph(c settings.RemoteConfig) graph.Graph {
 	var kinds []graph.Effect
-	for _, effect := range effectsOf(e.Effects, c.Targets) {
+	for _, effect := range effectsOf(e.Effects, e.withFuncs(c.Targets)) {
 		k := effect.Kind()
 		kinds = append(kinds, graph.Effect{
 			Name: k.Name, TicketType: k.TicketType, LedgerType: k.LedgerType, KeyPrefix: k.KeyPrefix,

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"fmt"
 	"maps"
 	"regexp"
 	"slices"
@@ -45,6 +46,17 @@ const longestEffectName = 64
 // graphNames are the graph's names of the built-in nodes.
 var graphNames = strings.Fields(`part-refund issue-refund inventory-sync inventory-release order-triage check-credit outbox outbox-relay`)
 
+const unfitName = "an effect can't be called %.50q: take a name in lower case, of at most 64 letters, digits, dots, - and _, that no built-in one has"
+
+// CheckEffectName refuses a name that neither a table [effect.NAME] nor a Go function may have.
+func CheckEffectName(name string) error {
+	err := store.CheckEffectName(name)
+	if err == nil && (!effectName.MatchString(name) || len(name) > longestEffectName || !store.IsOwnEffect(name) || slices.Contains(graphNames, name)) {
+		err = fmt.Errorf(unfitName, name)
+	}
+	return err
+}
+
 // effects reads the tables [effect.NAME].
 func (d *decoder) effects(value any, flags []Flag, f *File) {
 	tables, ok := value.(map[string]any)
@@ -56,11 +68,11 @@ func (d *decoder) effects(value any, flags []Flag, f *File) {
 		name, path := table.Name(), at("effect", table.Path...)
 		d.refuseInner(name, path, table.Value)
 		t := d.target(path, "effect", Target{Name: name, Effect: true, Flags: map[string]Setting{}}, table.Value, flags, f)
-		switch err := store.CheckEffectName(name); {
+		switch err := CheckEffectName(name); {
 		case err != nil:
 			d.problems.add(t.Line, "%s", err)
-		case !effectName.MatchString(name) || len(name) > longestEffectName || isTarget(name, flags) || !store.IsOwnEffect(name) || slices.Contains(graphNames, name):
-			d.problems.add(t.Line, "an effect can't be called %.50q: take a name in lower case, of at most 64 letters, digits, dots, - and _, that no built-in one has", name)
+		case isTarget(name, flags):
+			d.problems.add(t.Line, unfitName, name)
 		case seen[name]:
 			d.problems.add(t.Line, "the effect %s has two tables, with and without quotes: leave one of them out", name)
 		default:

@@ -88,7 +88,7 @@ func (w *Watchdog) Troubles() (wrong, warnings []Trouble) {
 			warnings = append(warnings, Trouble{store.Condition{Cause: "relay panicked", Detail: again}, false})
 		}
 		for _, name := range w.Loop.Unaddressed() {
-			setting := "that target's table in its settings"
+			setting := "that target's table in its settings, or with its Go function"
 			if store.MovesOrder(name) {
 				setting = fmt.Sprintf("--%s-url", name)
 			}

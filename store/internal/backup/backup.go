@@ -108,7 +108,10 @@ func unlessOlder(err error) error {
 	return err
 }
 
-const sqlOrphans = `SELECT count(*) FROM pragma_foreign_key_check`
+const sqlOrphans = `SELECT c.* FROM sqlite_schema AS s, pragma_foreign_key_check(s.name) AS c WHERE s.type = 'table'`
+
+// SQLOrphans lists the rows of comanda's tables that point to a row which is not there. An application's are its own care.
+func SQLOrphans() string { return sqlOrphans + engine.AndOwnTable("s.name") }
 
 // check describes the copy and adds its broken invariants to the findings. Broken pages or indexes are ErrDamaged.
 func (m *Manifest) check(ctx context.Context, c *sql.Conn) error {
@@ -123,7 +126,7 @@ func (m *Manifest) check(ctx context.Context, c *sql.Conn) error {
 	var v Verified
 	var orphans, missing, accepted int64
 	_ = c.QueryRowContext(ctx, outbox.SQLLosses).Scan(&missing, &accepted) // most files have no such row
-	if err := errors.Join(described, c.QueryRowContext(ctx, sqlOrphans).Scan(&orphans), unlessOlder(compareTables(ctx, c, &v))); err != nil {
+	if err := errors.Join(described, c.QueryRowContext(ctx, strings.Replace(SQLOrphans(), "c.*", "count(*)", 1)).Scan(&orphans), unlessOlder(compareTables(ctx, c, &v))); err != nil {
 		return err
 	}
 	if missing > 0 {

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"comanda/schema"
+	"comanda/store/internal/backup"
 	"comanda/store/internal/engine"
 	"comanda/store/internal/engine/postgres"
 	"comanda/store/internal/outbox"
@@ -165,7 +166,7 @@ func checkIntegrity(ctx context.Context, db *DB) []Check {
 				c.Level, c.Detail = LevelWrong, integrityAdvice(a)
 			}
 		}),
-		db.ask(ctx, "foreign keys", "PRAGMA foreign_key_check", noRow("a row points to one that is not there")),
+		db.ask(ctx, "foreign keys", backup.SQLOrphans(), noRow("a row points to one that is not there")),
 	}
 }
 

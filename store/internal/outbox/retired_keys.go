@@ -9,8 +9,9 @@ import "comanda/store/internal/engine"
 // UnderKey selects the attempts of ticket $1 under its present key.
 const UnderKey = `ticket_id = $1 AND seq > coalesce((SELECT max(seq) FROM retired_keys WHERE ticket_id = $1), -1)`
 
-// The last word on a key: its newest send that the target may have read, or a later finding that it has failed.
-const sqlSpent = `SELECT final = 1 OR outcome IS NOT DISTINCT FROM 'rejected' FROM attempts WHERE ` + UnderKey + ` AND NOT ` + IsPresumed + `
+// The last word on a key: its newest send that the target may have read, or a later finding that it has failed. A
+// function keeps the ticket's own key.
+const sqlSpent = `SELECT final = 1 OR outcome IS NOT DISTINCT FROM 'rejected' AND address <> '` + InCode + `' FROM attempts WHERE ` + UnderKey + ` AND NOT ` + IsPresumed + `
 	AND (final = 1 OR kind = 'send' AND coalesce(outcome, '') NOT IN ('not sent', 'not yet', 'denied', 'no place')) ORDER BY id DESC LIMIT 1`
 
 // Spent reports whether the target has answered a ticket's present key for good.

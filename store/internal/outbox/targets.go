@@ -164,11 +164,15 @@ func (tx *Tx) MakeReal(addresses []TargetAddress, who string) (missing []string,
 	return nil, tx.forgetGateways(known, addresses, who)
 }
 
-// MissingAddresses lists the known targets that have an address in the file and none among addresses.
+// InCode is the address of a target that is a function of the running program.
+const InCode = "a Go function"
+
+// MissingAddresses lists the known targets that have an address in the file and none among addresses. A function is never
+// missed, since an older and a newer program run side by side while one replaces the other.
 func MissingAddresses(known []Target, addresses []TargetAddress) (missing []string) {
 	for _, t := range known {
 		here := slices.ContainsFunc(addresses, func(m TargetAddress) bool { return m.Name == t.Name && m.URL != "" })
-		if t.Real() && t.Address != "" && !here && Family(t.Name) == t.Name {
+		if t.Real() && t.Address != "" && t.Address != InCode && !here && Family(t.Name) == t.Name {
 			missing = append(missing, t.Name)
 		}
 	}

@@ -1,0 +1,116 @@
+package app
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"comanda/handlers/config"
+	"comanda/handlers/settings"
+	"comanda/handlers/ticket"
+	"comanda/relay"
+	"comanda/store"
+)
+
+// Func is an effect that is a Go function. Like an effect of the settings it is a real target with workers of its own, so
+// a slow one holds up no other. A process that lacks it leaves its tickets waiting.
+type Func struct {
+	// Type is the type of its tickets, and the name of its target, such as "user.created".
+	Type string
+	// Do carries out one ticket, with no transaction open. After an error or a crash it is called again with the same
+	// ticket, so it hands t.Key to the outside as an idempotency key. An error that wraps ticket.ErrPermanent makes the
+	// ticket dead. A panic, or as many failures as --retry-budget, sends it to review.
+	// ctx ends after Timeout, or 8 s after the appliance is told to stop.
+	Do func(ctx context.Context, t ticket.Ticket) error
+
+	// Ordered has the tickets of one aggregate carried out one by one, in the order of their commits. All ordered effects
+	// share that order.
+	Ordered bool
+
+	Concurrency int           // calls at once in this process; 0 means --workers
+	Rate        float64       // calls a second in this process; 0 means no limit
+	Timeout     time.Duration // of one call, at most half of --lease; 0 means that half
+}
+
+// withFuncs adds a target for each function to those of the settings.
+func (e Env) withFuncs(targets []settings.TargetConfig) []settings.TargetConfig {
+	targets = slices.Clone(targets)
+	for _, f := range e.Funcs {
+		targets = append(targets, settings.TargetConfig{Name: f.Type, URL: store.InCode, Effect: true, Ordered: f.Ordered})
+	}
+	return targets
+}
+
+// funcRemotes checks the functions against each other and the settings, and gives each its client.
+func (e Env) funcRemotes(c settings.RelayConfig) (all []relay.Remote, err error) {
+	taken := settings.TargetNames(slices.Concat(slices.Collect(maps.Keys(e.Effects)), e.Effects.Targets()), c.Remote.Targets)
+	longest := cmp.Or(c.Lease, 2*time.Minute) / 2
+	for _, f := range e.Funcs {
+		switch err := config.CheckEffectName(f.Type); {
+		case err != nil:
+			return nil, err
+		case slices.Contains(taken, f.Type):
+			return nil, fmt.Errorf("there are two effects called %s: remove its function or its table in the settings", f.Type)
+		case f.Do == nil:
+			return nil, fmt.Errorf("the effect %s has no function Do", f.Type)
+		case f.Concurrency < 0 || f.Timeout < 0 || !(f.Rate >= 0):
+			return nil, fmt.Errorf("the effect %s has a negative Concurrency, Rate or Timeout", f.Type)
+		case f.Timeout > longest:
+			return nil, fmt.Errorf("the effect %s may take %s, so --lease must be at least %s", f.Type, f.Timeout, 2*f.Timeout)
+		}
+		taken = append(taken, f.Type)
+		all = append(all, relay.Remote{Name: f.Type, Address: store.InCode, Client: caller{f},
+			Timeout: cmp.Or(f.Timeout, longest), Concurrency: cmp.Or(f.Concurrency, c.Workers), Rate: f.Rate})
+	}
+	return all, nil
+}
+
+// caller is the relay.Client of a Func. Its letter is the ticket itself.
+type caller struct{ f Func }
+
+func (caller) Key(o store.Outgoing) string { return o.EffectKey }
+
+func (caller) Letter(_ context.Context, o store.Outgoing) (store.Letter, error) {
+	return store.Letter{Key: o.EffectKey, Body: []byte(o.Payload), Header: map[string]string{"aggregate": o.OrderID}}, nil
+}
+
+func (caller) Lookup(context.Context, store.Outgoing) store.Finding {
+	return store.Finding{Knowledge: store.Unclear, Detail: "a function can't be asked"}
+}
+
+func (c caller) Send(ctx context.Context, l store.Letter) store.Reply {
+	err := c.f.Do(ctx, ticket.Ticket{Type: c.f.Type, Key: l.Key, AggregateID: l.Header["aggregate"], Payload: l.Body})
+	if err == nil {
+		return store.Reply{Evidence: store.Happened}
+	}
+	reply := store.Reply{Evidence: store.Unknown, Detail: storable(fmt.Sprintf("%.500s", err))}
+	if errors.Is(err, ticket.ErrPermanent) {
+		reply.Evidence = store.Rejected
+	}
+	return reply
+}
+
+// storable makes one line of valid UTF-8, which both databases take.
+func storable(text string) string {
+	return strings.Map(func(r rune) rune { return max(r, ' ') }, text)
+}
+
+// Add adds t inside tx, a *sql.Tx or a pgx.Tx on the appliance's database. It is ticket.Outbox.Add, and also refuses a
+// type that no effect of this appliance carries out. It may be called before, during and after Run.
+func (a *Appliance) Add(ctx context.Context, tx any, t ticket.Ticket) (added bool, err error) {
+	if a.effects[t.Type] == nil {
+		return false, fmt.Errorf("%w: there is no effect %.50q: add an app.Func, or an [effect.NAME] to the settings", ticket.ErrInvalid, t.Type)
+	}
+	if err := a.effects.Check(t.Type, cmp.Or(string(t.Payload), "{}")); err != nil {
+		return false, fmt.Errorf("%w: this is no payload for %s: %.200s", ticket.ErrInvalid, t.Type, err)
+	}
+	if err := a.host.Admit(ctx, tx); err != nil {
+		return false, err
+	}
+	return ticket.Outbox{Schema: a.host.Schema}.Add(ctx, tx, t)
+}

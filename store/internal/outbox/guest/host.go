@@ -1,0 +1,53 @@
+package guest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"comanda/store/internal/outbox"
+)
+
+// Host is what a guest in the process of an open database must fit.
+type Host struct {
+	Schema       string // of the tables on PostgreSQL
+	sqlite, file string
+}
+
+const (
+	sqlSchema = `SELECT current_schema(), '', ''`
+	sqlFile   = `SELECT '', sqlite_source_id() || (SELECT group_concat(compile_options) FROM pragma_compile_options), file
+	FROM pragma_database_list WHERE name = 'main'`
+)
+
+// HostOf reads what the guests of db must fit.
+func HostOf(ctx context.Context, db *outbox.DB) (Host, error) {
+	text := sqlFile
+	if db.OnServer() {
+		text = sqlSchema
+	}
+	a, err := db.Query(ctx, text)
+	if err != nil {
+		return Host{}, fmt.Errorf("ask where the tables are: %w", err)
+	}
+	return Host{fmt.Sprint(a.Rows[0][0]), fmt.Sprint(a.Rows[0][1]), fmt.Sprint(a.Rows[0][2])}, nil
+}
+
+// Admit refuses a transaction on another file, or of another copy of SQLite. Two copies in one process do not see each
+// other's locks (https://sqlite.org/howtocorrupt.html).
+func (h Host) Admit(ctx context.Context, tx any) error {
+	g, err := guestOf(ctx, tx)
+	if err != nil || h.file == "" {
+		return err
+	}
+	var its Host
+	switch err := g.row(sqlFile).Scan(&its.Schema, &its.sqlite, &its.file); {
+	case err != nil:
+		return fmt.Errorf("ask whether the transaction is on %s: %w", h.file, err)
+	case its.file != h.file:
+		return fmt.Errorf("the transaction is on %q, and comanda runs on %q: open that file", its.file, h.file)
+	case its.sqlite != h.sqlite:
+		return errors.New(`the transaction is of another SQLite than comanda's, and two in one process damage the file: open it with the driver "sqlite" of modernc.org/sqlite`)
+	}
+	return nil
+}
