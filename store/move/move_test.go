@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -167,6 +168,8 @@ func TestThereAndBack(t *testing.T) {
 		}
 		byHand(t, r.To, fmt.Sprintf(`INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key) VALUES ('new', 'test', '', 'new %d')`, i))
 		with(t, r.To, func(db *store.DB) {
+			_, err := db.Listen(t.Context(), time.Hour) // whose first poll admits the ticket on a server
+			ok(t, err)
 			if got, want := ask(t, db, `SELECT id, seq, (SELECT count(*) FROM sessions) FROM outbox ORDER BY id DESC LIMIT 1`), fmt.Sprintf("[[%d %d 0]]", 901+i, report.Seq+2); got != want {
 				t.Errorf("the next id, the trigger's sequence number and the sessions are %s, want %s", got, want)
 			}
