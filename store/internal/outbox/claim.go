@@ -74,7 +74,6 @@ func (c Claim) Left() time.Duration {
 //
 // If a row makes the claim fail, it is repeated ticket by ticket. The faulty ones are set back, and the others claimed.
 func (db *DB) Claim(ctx context.Context, r ClaimRequest) (Claim, error) {
-	engine.AdmitArrivals(ctx, db.file)
 	began := time.Now()
 	c, err := db.tryClaim(ctx, r, began, false)
 	for tries := 0; (IsRowFault(err) || isHeld(err)) && tries <= mostSkipped; tries++ {
@@ -105,6 +104,7 @@ func (db *DB) Claim(ctx context.Context, r ClaimRequest) (Claim, error) {
 
 func (db *DB) tryClaim(ctx context.Context, r ClaimRequest, began time.Time, oneByOne bool) (c Claim, err error) {
 	made := readClocks(db.opt.Boot) // it may have to wait for its turn to write
+	engine.AdmitArrivals(ctx, db.file)
 	claim := func(tx *Tx) error {
 		tx.claimBegan, tx.oneByOne = began, oneByOne
 		return tx.claimSince(&c, r, made)

@@ -3,6 +3,7 @@ package views
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"comanda/store/internal/outbox"
 )
@@ -25,7 +26,11 @@ func TestChanged(t *testing.T) {
 	}{
 		{"nothing", func() {}, "", false},
 		{"an order", func() { update(t, db, func(tx *Tx) error { return accept(tx, "1") }) }, "ORD-1", true},
-		{"a ticket by hand", func() { mustExec(t, other, insertByHand) }, "", true},
+		{"a ticket by hand", func() {
+			mustExec(t, other, insertByHand)
+			_, err := db.Listen(t.Context(), time.Hour) // whose first poll admits it on a server
+			noError(t, err)
+		}, "", true},
 		{"a claim", func() { c = claim(t, db, outbox.ClaimRequest{Limit: 1}) }, "ORD-1", true},
 		{"an end", func() { settleAll(t, db, c, c.Tickets...) }, "ORD-1", true},
 		{"a claim that ended already", func() { c = claim(t, db, outbox.ClaimRequest{Limit: 1}); settleAll(t, db, c, c.Tickets...) }, "HAND", true},
