@@ -247,7 +247,7 @@ func TestEachConstraintIsShown(t *testing.T) {
 		t.Fatal(err)
 	}
 	shown := map[string]bool{"outbox_key_once": true, "task_runs_once": true, "sessions_secret_once": true, "tokens_secret_once": true, "boxes_secret_once": true} // SQLite names a UNIQUE by its columns
-	for _, dropped := range []string{"part_refunds_id", "part_refunds_amount", "part_refunds_state"} {                                                             // a later step has made the table a view
+	for _, dropped := range []string{"part_refunds_id", "part_refunds_amount", "part_refunds_state", "turns_follow_the_ids"} {                                     // by a later step
 		shown[dropped] = true
 	}
 	for _, unique := range []string{"stock_moves_once", "till_series_once", "till_journal_once", "till_journal_number"} {
