@@ -217,3 +217,17 @@ func TestManyScheduledTicketsSlowNoClaim(t *testing.T) {
 		t.Error("a claim reads the scheduled tickets")
 	}
 }
+
+func TestAddTicketRefusesABuiltInPrefix(t *testing.T) {
+	db := open(t, newPath(t), Options{})
+	for kind, fits := range map[string]bool{"refund.done": false, "inventory.low": false, "issue_refund.x": false, "app.refund": true, "refunds.done": true} {
+		err := db.Update(t.Context(), func(tx *Tx) error {
+			_, _, err := tx.AddTicket(NewTicket{OrderID: "U", EffectType: kind, Payload: "{}", Key: kind}, "test")
+			return err
+		})
+		if (err == nil) != fits {
+			t.Errorf("%s: %v", kind, err)
+		}
+	}
+	wantNumber(t, db, 2, `SELECT count(*) FROM outbox`)
+}

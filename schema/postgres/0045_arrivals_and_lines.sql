@@ -16,12 +16,9 @@ CREATE TABLE arrivals (
 CREATE FUNCTION note_arrival() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER AS $$
 BEGIN INSERT INTO arrivals (ticket_id) VALUES (NEW.id); RETURN NULL; END $$;
 CREATE CONSTRAINT TRIGGER outbox_arrives AFTER INSERT ON outbox INITIALLY DEFERRED FOR EACH ROW WHEN (NEW.seq = 0) EXECUTE FUNCTION note_arrival();
-
--- These run with the owner's rights, so a client's temporary table must not stand in for one of the schema.
-DO $$ BEGIN
-  EXECUTE format('ALTER FUNCTION note_arrival SET search_path = %1$I, pg_temp; ALTER FUNCTION no_till_refund SET search_path = %1$I, pg_temp', current_schema());
-END $$;
-REVOKE ALL ON FUNCTION note_arrival, no_till_refund FROM PUBLIC;
+-- A ticket that is brought forward arrives again and keeps its number, so that a commit wakes the relays.
+CREATE CONSTRAINT TRIGGER outbox_comes_sooner AFTER UPDATE OF not_before ON outbox INITIALLY DEFERRED FOR EACH ROW
+  WHEN (NEW.not_before < OLD.not_before) EXECUTE FUNCTION note_arrival();
 
 -- Numbers the first arrivals, puts them in line, and has the order index read their orders again. The trigger outbox_back
 -- lowers the floors. A row that another client holds is left for the next call, with the later ones of its aggregate.
@@ -42,8 +39,9 @@ BEGIN
   IF admitted = 0 THEN
     RETURN;
   END IF;
-  UPDATE outbox SET seq = a.seq FROM (SELECT seq, ticket_id FROM arrivals WHERE seq > taken LIMIT 500) AS a WHERE id = ticket_id;
-  PERFORM join_line(ticket_id) FROM (SELECT ticket_id FROM arrivals WHERE seq > taken ORDER BY seq, place) AS a WHERE EXISTS (SELECT FROM ordered_types);
+  UPDATE outbox SET seq = a.seq FROM (SELECT seq, ticket_id FROM arrivals WHERE seq > taken LIMIT 500) AS a WHERE id = ticket_id AND outbox.seq = 0;
+  PERFORM join_line(ticket_id) FROM (SELECT ticket_id FROM arrivals WHERE seq > taken AND (SELECT seq FROM outbox WHERE id = ticket_id) > taken ORDER BY seq, place) AS a
+    WHERE EXISTS (SELECT FROM ordered_types);
   INSERT INTO index_open (number, ticket_id, phase) SELECT rowid, 0, '' FROM arrivals AS a,
     LATERAL (SELECT rowid FROM orders WHERE order_id = (SELECT aggregate_id FROM outbox WHERE id = a.ticket_id) LIMIT 1) AS its
     WHERE a.seq > taken AND rowid <= (SELECT last_order FROM index_cursor WHERE id = 1) ON CONFLICT DO NOTHING;
@@ -71,7 +69,6 @@ ALTER TABLE turns DROP CONSTRAINT turns_ticket_id_fkey, DROP CONSTRAINT turns_af
 DELETE FROM turns WHERE EXISTS (SELECT FROM outbox WHERE id IN (ticket_id, after_id) AND status IN ('done', 'discarded'));
 UPDATE outbox SET due_at = 4611686018427387904 WHERE id IN (SELECT ticket_id FROM turns);
 
-DROP INDEX outbox_backoff;
 CREATE INDEX outbox_backoff ON outbox (effect_type, due_at)
   WHERE due_at > 0 AND due_at <> not_before AND due_at <> 4611686018427387904 AND status || '' = 'pending';
 
@@ -88,7 +85,7 @@ BEGIN
 END $$;
 CREATE TRIGGER turns_followed AFTER INSERT OR DELETE ON turns FOR EACH ROW EXECUTE FUNCTION follow_turns();
 
-CREATE FUNCTION stay_held() RETURNS trigger LANGUAGE plpgsql SET search_path FROM CURRENT AS $$
+CREATE FUNCTION stay_held() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER AS $$
 BEGIN
   IF EXISTS (SELECT FROM turns WHERE ticket_id = OLD.id) THEN
     NEW.due_at := OLD.due_at;
@@ -116,7 +113,7 @@ CREATE FUNCTION line_up() RETURNS trigger LANGUAGE plpgsql SET search_path FROM 
 BEGIN
   IF EXISTS (SELECT FROM ordered_types WHERE effect_type = NEW.effect_type) THEN
     PERFORM join_line(ticket_id) FROM (SELECT ticket_id FROM arrivals
-      WHERE seq = 0 AND (SELECT aggregate_id FROM outbox WHERE id = ticket_id) = NEW.aggregate_id ORDER BY place) AS earlier;
+      WHERE seq = 0 AND (SELECT aggregate_id FROM outbox WHERE id = ticket_id AND seq = 0) = NEW.aggregate_id ORDER BY place) AS earlier;
     PERFORM join_line(NEW.id);
   END IF;
   RETURN NULL;
@@ -137,3 +134,10 @@ END $$;
 CREATE TRIGGER outbox_gives_way AFTER UPDATE OF status ON outbox FOR EACH ROW
   WHEN (NEW.effect_type <> 'inventory_sync' AND NEW.effect_type <> 'issue_refund' AND NEW.status IN ('done', 'discarded')) EXECUTE FUNCTION give_way();
 CREATE TRIGGER outbox_gone_gives_way AFTER DELETE ON outbox FOR EACH ROW WHEN (OLD.status <> 'done') EXECUTE FUNCTION give_way();
+
+-- These run with the owner's rights, so a client's temporary table must not stand in for one of the schema.
+DO $$ BEGIN
+  EXECUTE format('ALTER FUNCTION note_arrival SET search_path = %1$I, pg_temp; ALTER FUNCTION stay_held SET search_path = %1$I, pg_temp;
+    ALTER FUNCTION no_till_refund SET search_path = %1$I, pg_temp', current_schema());
+END $$;
+REVOKE ALL ON FUNCTION note_arrival, stay_held, no_till_refund FROM PUBLIC;

@@ -43,7 +43,7 @@ INSERT INTO turns SELECT * FROM turns_before
 DROP TABLE turns_before;
 CREATE INDEX turns_after ON turns (after_id);
 
-DROP INDEX outbox_backoff;
+-- The waits that follow the clock and last a day at most. The concatenation keeps their statements from outbox_pending.
 CREATE INDEX outbox_backoff ON outbox (effect_type, due_at)
   WHERE due_at > 0 AND due_at <> not_before AND due_at <> 4611686018427387904 AND status || '' = 'pending';
 
@@ -64,7 +64,18 @@ BEGIN
   DELETE FROM turns WHERE after_id = OLD.id OR ticket_id = OLD.id;
 END;
 
--- A further trigger would cost every ticket its question, so these two get the work. Their last statements are new.
+-- A REPLACE runs no trigger for the row that it deletes, so an unfinished ticket with a turn is noted too.
+DROP TRIGGER outbox_meets;
+CREATE TRIGGER outbox_meets BEFORE INSERT ON outbox
+WHEN EXISTS (SELECT 1 FROM outbox WHERE idempotency_key = NEW.idempotency_key) OR EXISTS (SELECT 1 FROM outbox WHERE id = NEW.id)
+BEGIN
+  DELETE FROM ticket_replaced;
+  INSERT INTO ticket_replaced (id, effect_type, status) SELECT id, effect_type, status FROM outbox
+    WHERE (idempotency_key = NEW.idempotency_key OR id = NEW.id) AND (status NOT IN ('pending', 'processing')
+      OR EXISTS (SELECT 1 FROM lines WHERE ticket_id = outbox.id) OR EXISTS (SELECT 1 FROM turns WHERE after_id = outbox.id));
+END;
+
+-- A further trigger would cost every ticket its question, so these two get the work of not_before, lines and turns.
 DROP TRIGGER outbox_new;
 CREATE TRIGGER outbox_new AFTER INSERT ON outbox
 WHEN NEW.seq = 0 OR NEW.status NOT IN ('pending', 'processing') OR EXISTS (SELECT 1 FROM ticket_replaced)
@@ -75,8 +86,11 @@ BEGIN
   UPDATE sequence SET value = value + 1 WHERE NEW.seq = 0;
   UPDATE outbox SET seq = (SELECT value FROM sequence), due_at = CASE WHEN not_before > created_at THEN not_before ELSE due_at END
     WHERE id = NEW.id AND seq = 0;
-  UPDATE ticket_counts SET n = n - (SELECT count(*) FROM ticket_replaced AS r WHERE r.effect_type = ticket_counts.effect_type
-    AND r.status = ticket_counts.status AND (r.id = NEW.id OR NOT EXISTS (SELECT 1 FROM outbox WHERE id = r.id)));
+  DELETE FROM ticket_replaced WHERE id <> NEW.id AND EXISTS (SELECT 1 FROM outbox WHERE id = ticket_replaced.id);
+  UPDATE ticket_counts SET n = n - (SELECT count(*) FROM ticket_replaced AS r WHERE r.effect_type = ticket_counts.effect_type AND r.status = ticket_counts.status);
+  DELETE FROM lines WHERE ticket_id IN (SELECT id FROM ticket_replaced);
+  DELETE FROM turns WHERE after_id IN (SELECT id FROM ticket_replaced);
+  DELETE FROM turns WHERE ticket_id IN (SELECT id FROM ticket_replaced);
   DELETE FROM ticket_replaced;
   INSERT INTO ticket_counts (effect_type, status, n) SELECT NEW.effect_type, NEW.status, 1 WHERE NEW.status NOT IN ('pending', 'processing')
     ON CONFLICT (effect_type, status) DO UPDATE SET n = n + 1;

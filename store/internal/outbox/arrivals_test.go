@@ -131,3 +131,48 @@ func TestHeldRowsHoldUpNoOthers(t *testing.T) {
 	})
 	wantNumber(t, db, 2, `SELECT count(DISTINCT claimed_seq) FROM outbox WHERE aggregate_id = 'a'`)
 }
+
+func TestApplicationMovesItsTickets(t *testing.T) {
+	db, url := openOnServer(t)
+	order(t, db, true)
+	first, second := newTicket("a/mail/1"), newTicket("a/mail/2")
+	first.NotBefore, second.NotBefore = time.Now().Add(time.Hour), time.Now().Add(time.Hour)
+	add(t, db, first, second)
+	wantClaim(t, db, "")
+	seqs := number(t, db, `SELECT CAST(sum(seq) AS BIGINT) FROM outbox`)
+	changed, err := db.Listen(t.Context(), 10*time.Millisecond)
+	noError(t, err)
+	<-changed // the first poll's
+
+	owner, role := raw(t, url), ""
+	noError(t, owner.QueryRow(`SELECT current_schema()`).Scan(&role))
+	if _, err := owner.Exec(fmt.Sprintf(`CREATE ROLE %[1]s; GRANT USAGE ON SCHEMA %[1]s TO %[1]s; GRANT SELECT, UPDATE (not_before) ON outbox TO %[1]s`, role)); err != nil {
+		t.Skipf("the tests' role can't make another: %v", err)
+	}
+	t.Cleanup(func() { mustExec(t, owner, fmt.Sprintf(`DROP OWNED BY %[1]s; DROP ROLE %[1]s`, role)) })
+	app := application(t, url, `SET LOCAL ROLE `+role+`; UPDATE outbox SET not_before = 0`)
+	update(t, db, func(*outbox.Tx) error { return nil }) // which needs the write lock
+	mustExec(t, app, `COMMIT`)
+
+	waitFor(t, "the signal that wakes the relays", func() bool { return len(changed) > 0 })
+	wantNumber(t, db, seqs, `SELECT CAST(sum(seq) AS BIGINT) FROM outbox`)
+	wantRounds(t, db, "a/mail/1", "a/mail/2")
+}
+
+// A claim chooses its tickets before it has the write lock.
+func TestTicketPutOffDuringAClaimStays(t *testing.T) {
+	db, url := openOnServer(t)
+	add(t, db, newTicket("a/mail/1"))
+	app := application(t, url, `SELECT FROM writer FOR UPDATE; UPDATE outbox SET not_before = 4102444800000`)
+	committed := make(chan error)
+	go func() {
+		var err error
+		for waits := false; err == nil && !waits && t.Context().Err() == nil; {
+			err = app.QueryRow(`SELECT EXISTS (SELECT FROM pg_locks WHERE NOT granted AND pg_backend_pid() = ANY (pg_blocking_pids(pid)))`).Scan(&waits)
+		}
+		_, notCommitted := app.Exec(`COMMIT`)
+		committed <- errors.Join(err, notCommitted)
+	}()
+	wantClaim(t, db, "")
+	noError(t, <-committed)
+}

@@ -209,10 +209,10 @@ func scanClaimed(scan func(...any) error, t *Ticket) error {
 // Claims the tickets that this transaction found due; the status is checked all the same. The concatenation keeps the
 // planner from the partial indexes, so that it finds the rows by id.
 const (
-	setClaimed = `UPDATE outbox SET status = 'processing', attempts = min(attempts, 9223372036854775806) + 1, claim_token = $2, lease_holder = $3, lease_ms = $4,
+	setClaimed = `SET status = 'processing', attempts = min(attempts, 9223372036854775806) + 1, claim_token = $2, lease_holder = $3, lease_ms = $4,
 	claimed_at = $5, claimed_seq = $6 WHERE `
 	isChosen      = `id IN (SELECT value FROM json_each($1)) AND status || '' = 'pending'`
-	sqlSetClaimed = setClaimed + isChosen + ` RETURNING ` + claimedColumns
+	sqlSetClaimed = `UPDATE outbox ` + setClaimed + isChosen + ` RETURNING ` + claimedColumns
 )
 
 // SetClaimed marks pending tickets as claimed, and returns them.

@@ -136,3 +136,18 @@ func TestLongLineIsOutOfTheClaimsWay(t *testing.T) {
 	}
 	t.Logf("in line after %s; a claim and its end take %s", lined.Sub(began), time.Since(lined)/99)
 }
+
+// SQLite runs no trigger for the row that a REPLACE deletes.
+func TestReplacedTicketHoldsNoneBack(t *testing.T) {
+	db := openNew(t)
+	if db.OnServer() {
+		t.Skip("a server has no REPLACE")
+	}
+	other := raw(t, db.Path())
+	order(t, db, true)
+	mustExec(t, other, byHand("a/mail/1", "a/mail/2", "a/mail/3"))
+	mustExec(t, other, byHand("a/mail/1")+` ON CONFLICT DO NOTHING`)
+	mustExec(t, other, strings.Replace(byHand("a/mail/2"), "INSERT", "INSERT OR REPLACE", 1))
+	wantRounds(t, db, "a/mail/1", "a/mail/3", "a/mail/2")
+	wantNumber(t, db, 0, `SELECT (SELECT count(*) FROM turns) + (SELECT count(*) FROM lines)`)
+}
