@@ -149,7 +149,7 @@ func (l *lane) start(ctx context.Context, claim store.Claim, sum *tallies, runni
 		left.Add(1)
 		running.Go(func() {
 			defer left.Done()
-			defer offer(l.poke) // a worker is free, and its ticket may be pending again
+			defer l.pokeAfterTicket()
 			defer l.workers.free(1)
 			if claim.Probe {
 				defer l.probing.Store(false)
@@ -162,6 +162,16 @@ func (l *lane) start(ctx context.Context, claim store.Claim, sum *tallies, runni
 		cancel()
 		l.r.watch.Drop(claim.Token)
 	})
+}
+
+// pokeAfterTicket wakes this lane, since a worker is free and its ticket may be pending again, and those in which the
+// next ticket of its line may wait.
+func (l *lane) pokeAfterTicket() {
+	for _, other := range l.r.lanes {
+		if other == l || other.remote.Ordered && l.remote.Ordered {
+			offer(other.poke)
+		}
+	}
 }
 
 // poll reports whether a claim would find a ticket. It only reads.

@@ -37,6 +37,7 @@ type Remote struct {
 	Concurrency int                       // sends at once; 0 means 4
 	Credential  string                    // after a refusal, a start with another credential resumes the target
 	PendingFor  time.Duration             // how long an effect may be pending there before a person is asked; 0 means 72 h
+	Ordered     bool                      // see store.TargetAddress
 }
 
 func (r Remote) withDefaults() Remote {

@@ -64,7 +64,7 @@ func (e Env) funcRemotes(c settings.RelayConfig) (all []relay.Remote, err error)
 			return nil, fmt.Errorf("the effect %s may take %s, so --lease must be at least %s", f.Type, f.Timeout, 2*f.Timeout)
 		}
 		taken = append(taken, f.Type)
-		all = append(all, relay.Remote{Name: f.Type, Address: store.InCode, Client: caller{f},
+		all = append(all, relay.Remote{Name: f.Type, Address: store.InCode, Client: caller{f}, Ordered: f.Ordered,
 			Timeout: cmp.Or(f.Timeout, longest), Concurrency: cmp.Or(f.Concurrency, c.Workers), Rate: f.Rate})
 	}
 	return all, nil

@@ -236,6 +236,28 @@ func TestOrderedFuncs(t *testing.T) {
 	})
 }
 
+func TestLineMovesOnAtOnce(t *testing.T) {
+	testrun.Slow(t, "a relay")
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t)
+		start, ended := make(chan struct{}), make(chan time.Time, 6)
+		do := func(context.Context, ticket.Ticket) error { <-start; ended <- time.Now(); return nil }
+		r.env.Funcs = []app.Func{{Type: "mail", Do: do, Ordered: true}, {Type: "push", Do: do, Ordered: true}}
+		e := r.embed("relay")
+		for i, kind := range strings.Fields("mail mail push mail push push") {
+			storetest.Exec(t, r.db, `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key) VALUES ('ana', $1, '{}', $2)`, kind, fmt.Sprint(kind, ":", i))
+		}
+		time.Sleep(5 * time.Second)
+		close(start)
+		for i, began := 0, time.Now(); i < cap(ended); i++ {
+			if took := (<-ended).Sub(began); took > 0 {
+				t.Errorf("ticket %d went out after %s", i+1, took)
+			}
+		}
+		e.stop()
+	})
+}
+
 func TestOpenRefuses(t *testing.T) {
 	mail := app.Func{Type: "mail", Do: succeed}
 	for _, c := range []struct {
