@@ -137,7 +137,7 @@ func TestBoundsHoldWithoutAnAddress(t *testing.T) {
 	b := newBench()
 	for _, name := range []string{"refund", "inventory", "release"} {
 		for _, setting := range []string{"timeout 99ms", "timeout 10m1s", "key-ttl 8760h1s", "lookup-grace 24h1s", "rate fast", "rate 1/d", "rate -1/s", "concurrency 0", "concurrency 257", "reject-codes a,,b", "reject-codes ,",
-			"key-header a:b", "key-header Authorization", "key-form hex", "on-202 maybe", "pending-for 999ms", "pending-for 8761h"} {
+			"key-header a:b", "key-header Authorization", "key-form hex", "on-202 maybe", "accept plain", "pending-for 999ms", "pending-for 8761h"} {
 			flag, value, _ := strings.Cut(setting, " ")
 			b.failed(t, exitUsage, "--"+name+"-"+flag, "relay", "--"+name+"-"+flag, value)
 		}

@@ -26,7 +26,7 @@ type targetFlags struct {
 	LookupGrace time.Duration `default:"60s" placeholder:"DURATION" help:"How long the target may need before a lookup shows a request, 0 to 24h."`
 	Rate        string        `default:"20/s" placeholder:"N/s" help:"The most requests to send, as N/s, N/m or N/h. 0 means no limit."`
 	Concurrency int           `default:"4" placeholder:"N" help:"How many requests are sent at the same time, 1 to 256."`
-	Accept      string        `enum:"json,plain,any" default:"${accept}" placeholder:"WHAT" help:"Which 2xx answers mean done: json takes a JSON object that reports no failure, plain also takes text or no body, and any takes every answer."`
+	Accept      string        `enum:"json,plain,any" default:"${accept}" placeholder:"WHAT" help:"Which 2xx answers mean done: json takes a JSON object that reports no failure, and any takes every answer. Own effects also have plain."`
 	RejectCodes []string      `placeholder:"CODE" help:"The codes in a 404, 405 or 409 answer that mean a final refusal, separated by commas. For inventory the default is out_of_stock."`
 	QuoteKey    bool          `help:"Send the key in double quotes, as the IETF draft has it."`
 
@@ -137,6 +137,9 @@ func (f targetFlags) config(name string, lease time.Duration, d *target.Dialect)
 	}
 	if err := f.check(flag); err != nil {
 		return c, err
+	}
+	if c.AcceptPlain && !store.IsOwnEffect(name) {
+		return c, fmt.Errorf("%s must be json or any: plain is for an effect of your own", flag("accept"))
 	}
 	if f.URL == "" {
 		if f.LookupURL != "" || f.TokenFile != "" {
