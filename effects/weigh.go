@@ -40,7 +40,7 @@ func (t *Target) weighStatus(a *answer) store.Reply {
 	case t.rejects(a) && keyReused.Match(a.body):
 		r.Evidence, r.Detail = store.Doubtful, "the target knows this key with another request: look there whose it is. It answered "+r.Detail
 	case t.rejects(a):
-		r.Evidence, r.Final = store.Rejected, true
+		r.Evidence, r.Final, r.Unreachable = store.Rejected, true, false
 	case a.status == http.StatusNotFound, a.status == http.StatusMethodNotAllowed:
 		r.Evidence = store.NoPlace
 	case a.status >= 500, a.status < 400:
@@ -146,5 +146,7 @@ func (t *Target) rejects(a *answer) bool {
 	if slices.Contains(rejectingByCode, a.status) {
 		return slices.Contains(t.conf.RejectCodes, a.text("code")) || slices.Contains(t.conf.RejectCodes, scalar(object(a.object["error"])["code"]))
 	}
-	return a.isJSON() && slices.Contains(rejecting, a.status)
+	// An application's own service refuses by its status, as it succeeds by it. A web page may be a proxy's.
+	plainly := (t.conf.AcceptPlain || t.conf.AcceptAny) && store.IsOwnEffect(t.conf.Name) && a.cut == nil && !a.isPage()
+	return (a.isJSON() || plainly) && slices.Contains(rejecting, a.status)
 }

@@ -107,6 +107,9 @@ func TestOwnEffectsAnswers(t *testing.T) {
 		{ownTable("e5", "200/parked"), "add it to success-words in [effect.e5]"},
 		{ownTable("e6", "202/queued", "success-words = ['queued']", "on-202 = 'pending'"), "6: done"},
 		{ownTable("e7", "200/sent", "accept = 'json'"), "7: review"},
+		{ownTable("e8", "422"), "8: dead"},
+		{ownTable("e9", "422", "accept = 'json'", "key-ttl = '0s'"), "9: review"},
+		{ownTable("e10", "400", "accept = 'any'"), "10: dead"},
 	}
 	var settings string
 	for _, c := range cases {
