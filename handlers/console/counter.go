@@ -86,7 +86,7 @@ func (s *counterSheet) read(tx *store.Tx, opt Options) (err error) {
 		func() error { return s.readToday(tx, opt.Zone) },
 		func() error { return s.readChart(tx) })
 	usesTill := slices.ContainsFunc(s.Targets, func(t acts.Target) bool { return t.Till })
-	s.Real = slices.ContainsFunc(s.Targets, func(t acts.Target) bool { return t.Real() && t.Name != store.Centre })
+	s.Real = slices.ContainsFunc(s.Targets, func(t acts.Target) bool { return t.Real() && t.Name != store.Centre && !store.IsOwnEffect(t.Name) })
 	s.First = len(newest)+len(s.Sources)+len(s.Boxes) == 0 && !usesTill
 	for _, r := range s.Relays {
 		ago := max(0, s.Now-r.LastPassAt)

@@ -64,10 +64,17 @@ func TestLanguageFromAForm(t *testing.T) {
 func TestCounterWarns(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
-	s.update(func(tx *store.Tx) error {
-		_, err := tx.MakeReal([]store.TargetAddress{{Name: "refund", URL: "https://pay.example/x"}}, "test")
-		return err
-	})
+	var targets []store.TargetAddress
+	connect := func(target string) {
+		targets = append(targets, store.TargetAddress{Name: target, URL: "https://pay.example/x"})
+		s.update(func(tx *store.Tx) error {
+			_, err := tx.MakeReal(targets, "test")
+			return err
+		})
+	}
+	connect("user.created")
+	s.get("/").wants(200, "Ready for the first order").lacks("this order moves real money or goods")
+	connect("refund")
 	s.get("/").wants(200, "Ready for the first order", "this order moves real money or goods")
 	v := &visit{console: s.console, lang: s.console.shown()["en"]}
 	long := int64(2 * time.Minute / time.Millisecond)
