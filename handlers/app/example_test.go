@@ -66,7 +66,7 @@ func welcome(ctx context.Context, t ticket.Ticket) error {
 	}
 	defer res.Body.Close()
 	switch res.StatusCode {
-	case http.StatusOK:
+	case http.StatusOK, http.StatusNoContent:
 		return nil
 	case http.StatusUnprocessableEntity:
 		return fmt.Errorf("%w: no such mailbox", ticket.ErrPermanent)
