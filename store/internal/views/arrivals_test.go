@@ -3,6 +3,7 @@ package views
 import (
 	"testing"
 
+	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
 	"comanda/store/internal/outbox/outboxtest"
 )
@@ -31,5 +32,28 @@ func TestLateCommitIsFollowed(t *testing.T) {
 			}
 		}
 		outboxtest.WantNumber(t, db, 1, `SELECT count(*) FROM index_open WHERE ticket_id = 0`)
+	}
+}
+
+// A draft draws the id of its attempt before it has the lock, so another process may commit a higher one first.
+func TestLateAttemptIsFollowed(t *testing.T) {
+	db, url := layer.OnServer(t)
+	other := layer.Open(t, url, engine.Options{})
+	_, late := outboxtest.Sending[*Tx](t, db)
+	_, early := outboxtest.Sending[*Tx](t, other)
+	f, overtaken := follow(t, db, -1), false
+	noError(t, db.outboxDB.UpdateDraft(t.Context(), nil, func(tx *outbox.Tx) error {
+		begun, err := tx.BeginAttempt(late)
+		if begun.ID != 0 && !overtaken {
+			overtaken = true
+			outboxtest.Begin[*Tx](t, other, early)
+			look(t, f)
+		}
+		return err
+	}))
+	outboxtest.WantNumber(t, db, late.Ticket, `SELECT ticket_id FROM attempts ORDER BY id LIMIT 1`)
+	outboxtest.Begin[*Tx](t, other, early)
+	if got := look(t, f); len(got) != 2 || got[0].Seq >= got[1].Seq {
+		t.Errorf("told %q, want two attempts", kinds(got))
 	}
 }

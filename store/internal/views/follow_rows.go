@@ -29,7 +29,7 @@ func (f *Follower) addedRows(ctx context.Context, to int64) (all []found, err er
 		note map[int64]struct{} // rows that may still change
 	}{
 		{sqlEventsBack, tellEvent, nil}, {sqlOrdersBack, tellOrder, nil}, {sqlActsBack, tellAct, nil},
-		{sqlAttemptsBack, tellBegun, f.tries}, {sqlTicketsBack, nil, f.open},
+		{sqlTicketsBack, nil, f.open},
 	} {
 		err := f.scanBack(ctx, of.text, func(id, seq int64, told bool) {
 			if of.note != nil {
@@ -43,7 +43,42 @@ func (f *Follower) addedRows(ctx context.Context, to int64) (all []found, err er
 			return nil, err
 		}
 	}
-	return all, f.watchArrivals(ctx)
+	if err := f.watchArrivals(ctx); err != nil {
+		return nil, err
+	}
+	attempts, err := f.addedAttempts(ctx)
+	for _, id := range slices.Sorted(maps.Keys(attempts)) {
+		if f.tries[id] = struct{}{}; attempts[id] <= to {
+			all = append(all, found{attempts[id], id, tellBegun})
+		}
+	}
+	return all, err
+}
+
+const sqlAttemptsSince = `SELECT id, seq FROM attempts WHERE ticket_id IN (SELECT value FROM json_each($1)) AND +seq > $2`
+
+// addedAttempts returns the sequence numbers of the new attempts, by id. A draft draws its id before it has the lock, so
+// that may lie below those that are told. Its ticket is watched.
+func (f *Follower) addedAttempts(ctx context.Context) (map[int64]int64, error) {
+	seqs := map[int64]int64{}
+	err := f.scanBack(ctx, sqlAttemptsBack, func(id, seq int64, _ bool) { seqs[id] = seq })
+	if err != nil || !f.db.Drafts() {
+		return seqs, err
+	}
+	for page := range slices.Chunk(slices.Collect(maps.Keys(f.open)), followRows) {
+		err := f.db.View(ctx, func(tx *Tx) error {
+			return tx.sql.Each(sqlAttemptsSince, []any{engine.IDList(page), f.seq}, func(scan func(...any) error) error {
+				var id, seq int64
+				err := scan(&id, &seq)
+				seqs[id] = seq
+				return err
+			})
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return seqs, nil
 }
 
 // A server keeps its arrivals for so many sequence numbers.
