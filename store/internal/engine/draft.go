@@ -39,8 +39,9 @@ func (db *DB) draftKeys(keys []string) []string {
 // The bounds of drafting. Beyond them a member runs under the lock, statement by statement.
 const (
 	mostRuns     = 16        // of one draft
+	mostAsked    = 2048      // statements of one run: by guessed results a loop may never end
 	mostRefusals = 3         // of one member, or failures in a row that are no member's
-	mostBytes    = 128 << 10 // of a batch, which the kernel then takes whole: a process that is stopped midway would keep the lock
+	mostBytes    = 128 << 10 // of a batch, since the lock is held while it arrives
 )
 
 // commitDrafts commits and answers the members that can go as drafts, and returns the others.
@@ -99,6 +100,10 @@ func (r *round) advance() (mayGoOn bool, err error) {
 	default:
 		err = w.Rehearse(context.Background(), draftsOf(next))
 	}
+	if postgres.FaultOf(err) == postgres.Busy && !postgres.WaitedForRow(err) { // every draft would wait for that table
+		r.lockAll()
+		return true, nil
+	}
 	if refusal, is := errors.AsType[postgres.Refusal](err); is {
 		if r.refuse(refusal); postgres.FaultOf(err) != postgres.Busy { // or each member might wait in its turn
 			return true, nil
@@ -128,7 +133,7 @@ func (r *round) next() (next []*drafting, sure bool) {
 		switch {
 		case !free(d): // the earlier one will change its results
 			d.outdate()
-		case d.runs > mostRuns, d.Sure() && d.err != nil, d.Size() > mostBytes, d.Taken > postgres.MostNumbers:
+		case d.runs > mostRuns, d.asked > mostAsked, d.Sure() && d.err != nil, d.Size() > mostBytes, d.Taken > postgres.MostNumbers:
 			r.lock(d)
 		default:
 			next, bytes = append(next, d), bytes+d.Size()

@@ -20,6 +20,7 @@ type drafting struct {
 
 	tx       *Tx
 	err      error
+	asked    int
 	glancing bool
 	late     []func() error
 	canned   *postgres.Result // the result of the Late statement that is being read
@@ -41,7 +42,7 @@ func (d *drafting) run(c *conn, db *DB) {
 		d.now = db.readClocks()
 	}
 	d.Restart()
-	d.late, d.glancing = nil, false
+	d.late, d.asked, d.glancing = nil, 0, false
 	d.tx = &Tx{conn: c, ctx: context.Background(), now: d.now, draft: d, next: d.Before, read: true}
 	d.err = runMember(d.tx, d.member)
 	d.Taken = d.tx.next - d.Before
@@ -58,6 +59,9 @@ func (d *drafting) answer(c *conn, use postgres.Use, text string, args []any) er
 	if d.canned != nil {
 		c.session.Answer(d.canned)
 		return nil
+	}
+	if d.asked++; d.asked > mostAsked {
+		return errNoDraft
 	}
 	if d.glancing && use == postgres.Rows {
 		use = postgres.Glance

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -198,8 +199,92 @@ func TestDraftMeetsAnotherStanding(t *testing.T) {
 	askServer(t, url, `UPDATE server_state SET damage = 'torn'`)
 	wantSentence(t, db.AcceptDraft(t.Context(), nil, addNote), ErrDamaged, "torn")
 	askServer(t, url, `UPDATE writer SET oldest = 1000, version = 1000`)
-	wantSentence(t, db.UpdateDraft(t.Context(), nil, addNote), ErrOtherSchema, "1000")
+	for range 2 {
+		wantSentence(t, db.UpdateDraft(t.Context(), nil, addNote), ErrOtherSchema, "1000")
+	}
 	if n := askServer(t, url, sqlNotes); n != "1" {
 		t.Errorf("%s notes", n)
+	}
+}
+
+// A view of drafts connects, keeps to one snapshot and heeds the schema's version, as any view does.
+func TestViewDraftIsAView(t *testing.T) {
+	url := serverURL(t)
+	p := pgtest.Proxy(t, url)
+	db := open(t, p.URL(), Options{Readers: 1})
+	askServer(t, url, cellsTables+`; UPDATE cells SET n = 1`)
+	var first, second int64
+	read := func(tx *Tx) error {
+		found, err := tx.Find(`SELECT n FROM cells WHERE id = 0`, nil, &first)
+		if found {
+			askServer(t, url, `UPDATE cells SET n = n + 1`)
+			_, err = tx.Find(`SELECT n FROM cells WHERE id = $1`, []any{1}, &second)
+		}
+		return err
+	}
+	for _, before := range []func(){func() {}, func() { number(t, db, `SELECT 1`) }, p.Cut} {
+		before()
+		if err := db.ViewDraft(t.Context(), read); err != nil || first != second {
+			t.Errorf("it saw %d and %d: %v", first, second, err)
+		}
+	}
+	askServer(t, url, `UPDATE writer SET oldest = 1000, version = 1000`)
+	wantSentence(t, db.ViewDraft(t.Context(), read), ErrOtherSchema, "1000")
+}
+
+// By its guesses alone, this loop would never end.
+func TestDraftThatLoops(t *testing.T) {
+	db := openWithNotes(t, serverURL(t), Options{})
+	draft(t, db, addNote)
+	draft(t, db, func(tx *Tx) error {
+		for i := range 100_000 {
+			if n, err := tx.Exec(`DELETE FROM notes WHERE n >= $1`, i); err != nil || n == 0 {
+				return err
+			}
+		}
+		t.Error("nothing has ended the loop")
+		return nil
+	})
+	wantNumber(t, db, 0, sqlNotes)
+}
+
+// A draft waits for a locked table once, and then as long as any write.
+func TestDraftsMeetALockedTable(t *testing.T) {
+	url := serverURL(t)
+	const wait = time.Second
+	db := openWithNotes(t, url, Options{BusyTimeout: wait})
+	holdOpen(t, url, `LOCK TABLE notes`)
+	began := time.Now()
+	err := db.UpdateDraft(t.Context(), nil, addNote)
+	if took := time.Since(began); !errors.Is(err, ErrBusy) || took > 4*wait {
+		t.Errorf("after %v: %v", took, err)
+	}
+}
+
+// The server has the first half of a batch, and with it the lock. No timeout of its own ends that session.
+func TestHalfSentDraftLosesTheLock(t *testing.T) {
+	pgtest.Long(t)
+	t.Parallel()
+	url := pgtest.Server(t).URL()
+	p := pgtest.Proxy(t, url)
+	stalled, other := openWithNotes(t, p.URL(), Options{}), open(t, url, Options{})
+	draft(t, other, addNote)
+	p.SwallowWhen(func(toServer bool, data []byte) bool { return toServer && bytes.Contains(data, []byte("the end")) })
+	done := make(chan error, 1)
+	go func() {
+		done <- stalled.UpdateDraft(t.Context(), nil, func(tx *Tx) error {
+			return tx.Do(`INSERT INTO notes VALUES (length($1))`, strings.Repeat(".", 100_000)+"the end, the end")
+		})
+	}()
+	waitFor(t, "the lock to be taken", func() bool {
+		return askServer(t, url, `SELECT count(*) FROM pg_stat_activity WHERE backend_xid IS NOT NULL AND state = 'active' AND wait_event = 'ClientRead'
+			AND query_start < now() - interval '50ms'`) == "1"
+	})
+	if err := other.UpdateDraft(t.Context(), nil, addNote); err != nil {
+		t.Errorf("the other process: %v", err)
+	}
+	p.Cut()
+	if err, n := <-done, askServer(t, url, sqlNotes); err != nil || n != "3" {
+		t.Errorf("%s notes, want 3: %v", n, err)
 	}
 }

@@ -46,10 +46,12 @@ func (db *DB) viewDrafts(ctx context.Context, all []*drafting) {
 			if len(open) == 0 {
 				return nil
 			}
-			if err := tx.conn.session.Rehearse(tx.ctx, draftsOf(open)); errors.As(err, new(postgres.Refusal)) && tx.ctx.Err() == nil {
+			err := tx.conn.session.Rehearse(draftsOf(open), func(all []postgres.Statement) ([]postgres.Result, error) {
+				results := tx.send(all) // with BEGIN, the first time
+				return results, tx.err
+			})
+			if err != nil { // only a view of its own tells whose error it is
 				return errNoDraft
-			} else if err != nil {
-				return translate(err)
 			}
 		}
 	})

@@ -189,6 +189,7 @@ func (db onServer) checkWrite(tx *Tx) error {
 			return err
 		}
 	}
+	db.server.Writer.AllowDrafts()
 	mayLackCommits, err := db.server.Writer.FollowTimeline(tx.ctx)
 	if !mayLackCommits || db.opt.AfterFailover == nil {
 		return translate(err)

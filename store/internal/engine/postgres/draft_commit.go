@@ -24,7 +24,10 @@ const (
 	sqlGiveUp = `INSERT INTO commits (id, seq, token) SELECT id + 1, seq, $3 FROM commits WHERE id = (` + sqlNewest + `) AND NOT EXISTS (` + sqlFind + `)`
 )
 
-// MayDraft reports whether Begin has passed on this session, and nothing is known to have changed since.
+// AllowDrafts follows a Begin whose versions the caller has accepted.
+func (w *Writer) AllowDrafts() { w.standing = w.found }
+
+// MayDraft reports whether drafts were allowed on this session, and nothing is known to have changed since.
 func (w *Writer) MayDraft() bool {
 	return w.connected() && w.compared == w.session && w.standing != "" && w.recorded == w.Timeline && !w.Unsettled()
 }
@@ -40,9 +43,10 @@ func (w *Writer) addLock(b *batch, token int64) int {
 }
 
 // afterDraft has Begin look into any failure that is not a draft's own.
-func (w *Writer) afterDraft(err error) error {
+func (w *Writer) afterDraft(ctx context.Context, err error) error {
 	if err != nil && !errors.As(err, new(Refusal)) {
 		w.standing = ""
+		w.endStalled(ctx, err)
 	}
 	if errors.Is(err, errSilent) { // another try would wait as long
 		return failure{err, Away}
@@ -85,7 +89,7 @@ func (w *Writer) CommitDrafts(ctx context.Context, drafts []*Draft, counts Count
 		w.own++
 		w.remember(own)
 	}
-	return done, w.afterDraft(err)
+	return done, w.afterDraft(ctx, err)
 }
 
 // deliver gives the Late steps their results.

@@ -49,11 +49,11 @@ func (b *batch) blame(results int, err error) error {
 	return r
 }
 
-// Rehearse answers the open guesses of drafts that only read, in one round trip of the open transaction.
-func (c *Conn) Rehearse(ctx context.Context, drafts []*Draft) error {
+// Rehearse answers the open guesses of drafts that only read, in one call of send, which uses c.
+func (c *Conn) Rehearse(drafts []*Draft, send func([]Statement) ([]Result, error)) error {
 	var b batch
 	b.addReads(drafts)
-	return c.rehearse(ctx, &b)
+	return c.rehearse(&b, send)
 }
 
 // Rehearse answers open guesses in one round trip, and commits nothing. Where a draft reads what it has written, its writes
@@ -79,11 +79,11 @@ func (w *Writer) Rehearse(ctx context.Context, drafts []*Draft) error {
 	if len(b.statements) > reads {
 		b.add(Statement{Text: `ROLLBACK`})
 	}
-	err := w.rehearse(ctx, &b)
+	err := w.rehearse(&b, func(all []Statement) ([]Result, error) { return w.Send(ctx, all...) })
 	if err != nil {
 		w.Rollback()
 	}
-	return w.afterDraft(err)
+	return w.afterDraft(ctx, err)
 }
 
 // addReads adds the open reads that need no write before them. Equal ones are asked once.
@@ -105,9 +105,9 @@ func (b *batch) addReads(drafts []*Draft) {
 	}
 }
 
-func (c *Conn) rehearse(ctx context.Context, b *batch) error {
+func (c *Conn) rehearse(b *batch, send func([]Statement) ([]Result, error)) error {
 	c.keepLines = true
-	results, err := c.Send(ctx, b.statements...)
+	results, err := send(b.statements)
 	if c.keepLines = false; err != nil {
 		return b.blame(len(results), err)
 	}

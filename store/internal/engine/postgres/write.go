@@ -26,7 +26,8 @@ type Writer struct {
 	acknowledged []commit
 	compared     *pgconn.PgConn // the session on which they were last looked for
 
-	standing string // all that Begin has last checked, as one text; "" if a draft has found it changed
+	found    string // all that Begin has last read, as one text
+	standing string // the same after AllowDrafts; "" again after the next Begin, or if a draft has found it changed
 	wordings map[wording]string
 }
 
@@ -94,6 +95,7 @@ func (w *Writer) Begin(ctx context.Context) (Versions, error) {
 	}
 	if err != nil {
 		w.Rollback()
+		w.endStalled(ctx, err)
 		return Versions{}, err
 	}
 	w.compared, w.changed, w.newest = w.session, false, all[4].number(0)
@@ -108,8 +110,25 @@ func (w *Writer) Begin(ctx context.Context) (Versions, error) {
 	}
 	w.server.trouble.Store(troubleIn(all[3]))
 	w.server.logLoss()
-	w.standing = all[1].lines[0] + all[2].lines[0] + all[3].lines[0]
+	w.found = all[1].lines[0] + all[2].lines[0] + all[3].lines[0]
 	return versionsIn(all[1]), nil
+}
+
+// A session that waits for the rest of a batch is not idle, so none of the server's timeouts ends it. A move's COPY waits
+// in the same way.
+const sqlEndStalled = `SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE backend_xid = (SELECT xmax FROM writer WHERE id = 1)
+	AND usename = session_user AND application_name IN ('comanda', current_setting('application_name'))
+	AND state = 'active' AND wait_event = 'ClientRead' AND query_start < now() - interval '500ms' AND query NOT LIKE 'COPY %'`
+
+// endStalled follows a wait for the lock in vain. It ends the session of another comanda that has the lock and only a part
+// of its batch. That process finds out by its token that nothing was written.
+func (w *Writer) endStalled(ctx context.Context, err error) {
+	if !WaitedForRow(err) {
+		return
+	}
+	if ended, _ := w.one(ctx, sqlEndStalled); ended.number(0) == 1 { // the next wait tries again
+		w.server.config.Log.Warn("another comanda had stalled while it held the write lock, so its session was ended")
+	}
 }
 
 // logOutage logs the beginning and the end of a time without a connection.
