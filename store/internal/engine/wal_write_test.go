@@ -60,3 +60,30 @@ func TestJoinedWritesArrive(t *testing.T) {
 		})
 	}
 }
+
+// A commit of 300 kB is three writes. None of its bytes may reach the -wal with the next commit.
+func TestJoinedWriteThatFails(t *testing.T) {
+	for failing := range 3 {
+		disk, err := crashdisk.New()
+		if err != nil {
+			t.Fatal(err)
+		}
+		db, writes := open(t, migratedPath(t), Options{VFS: disk.VFS()}), 0
+		update(t, db, func(tx *Tx) error { return tx.Do(`CREATE TABLE t (filler)`) })
+		disk.Break(func(op crashdisk.Op) (v crashdisk.Verdict) {
+			if op.Kind == crashdisk.Write {
+				if writes++; writes == failing+1 {
+					v = crashdisk.Verdict{Code: crashdisk.WriteError, Short: true}
+				}
+			}
+			return v
+		})
+		err = db.Update(t.Context(), func(tx *Tx) error { return tx.Do(`INSERT INTO t VALUES (randomblob(300000))`) })
+		if disk.Break(nil); !errors.Is(err, ErrUnknownOutcome) {
+			t.Fatalf("write %d failed, and the commit says: %v", failing+1, err)
+		}
+		update(t, db, func(tx *Tx) error { return tx.Do(`INSERT INTO t VALUES ('next')`) })
+		wantNumber(t, db, 4, `SELECT sum(length(filler)) FROM t`)
+		wantNumber(t, db, 1, `SELECT integrity_check = 'ok' FROM pragma_integrity_check`)
+	}
+}
