@@ -104,7 +104,9 @@ func (l *lane) lookup(ctx context.Context, o store.Outgoing) lookupResult {
 // settleLookup records the result of a lookup and acts on it.
 func (l *lane) settleLookup(j *job, past store.Past, attempt int64, a lookupResult) (e end, never bool, err error) {
 	var reach store.Reach
+	finding := a.Finding
 	err = l.writeEvidence(j, func(tx *store.Tx) (err error) {
+		a.Finding, never = finding, false
 		if reach, err = l.noteContact(tx, store.Contact{Missed: a.Unreachable}, a.interrupted); err != nil {
 			return err
 		}
