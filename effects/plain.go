@@ -2,7 +2,9 @@ package effects
 
 import (
 	"bytes"
+	"encoding/json"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -48,6 +50,19 @@ func (a *answer) loneWord() string {
 	return ""
 }
 
+var (
+	listOfObjects = regexp.MustCompile(`^\s*\[\s*\{`)
+	wordApart     = regexp.MustCompile(`^[\s"]*(\pL+)[:.!]`)
+)
+
+// firstWord is the lone word, or the one that stands apart at the start of a text, as in "Error: no such user".
+func (a *answer) firstWord() string {
+	if m := wordApart.FindSubmatch(a.body); m != nil {
+		return string(m[1])
+	}
+	return a.loneWord()
+}
+
 // isPage reports whether the body is HTML. Its Content-Type alone does not tell: Express, Flask and PHP call "ok" text/html.
 func (a *answer) isPage() bool {
 	body := bytes.TrimSpace(a.body)
@@ -62,10 +77,10 @@ func (a *answer) doubt() string {
 		return "it is too long to be read"
 	case a.isPage():
 		return "it is a web page, which may come from a login or a proxy"
-	case a.object == nil && bytes.HasPrefix(bytes.TrimSpace(a.body), []byte("{")):
+	case a.object == nil && bytes.HasPrefix(bytes.TrimSpace(a.body), []byte("{")), listOfObjects.Match(a.body) && !json.Valid(a.body):
 		return "its JSON can't be read for certain"
-	case stateOf(bare(a.loneWord()), nil) >= stateError:
-		return "it says " + clean(a.hide(a.loneWord()), 30)
+	case stateOf(bare(a.firstWord()), nil) >= stateError:
+		return "it says " + clean(a.hide(a.firstWord()), 30)
 	}
 	return ""
 }

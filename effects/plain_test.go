@@ -22,12 +22,12 @@ func TestPlainSuccess(t *testing.T) {
 		want    store.Evidence
 		answers []string
 	}{
-		{plainService, store.Happened, []string{`200`, `201`, `204`, `205`, "200  \r\n", `200 OK`, `200 Thanks, no error here`, `200 [OK] sent`, `200 []`, `200 [1,2]`,
+		{plainService, store.Happened, []string{`200`, `201`, `204`, `205`, "200  \r\n", `200 OK`, `200 Thanks, no error here`, `200 Queued. Thank you.`, `200 Error report saved`, `200 [OK] sent`, `200 []`, `200 [1,2]`,
 			`200 true`, `200 null`, `200 42`, `200 "thanks"`, `200 {}`, `200 {"status":"sent"}`, `200 [{"state":"Delivered"}]`, `200 <?xml version="1.0"?><Response/>`,
 			`202`, `202 Accepted`, `202 {"status":"queued"}`, `200 {"status":"received"}`, `201 {"id":1,"status":"created"}`, "200 \xff\x00"}},
 		{plainService, store.Accepted, []string{`200 {"status":"pending"}`, `202 {"status":"processing"}`}},
 		{plainService, store.Doubtful, []string{`200 <!DOCTYPE html><title>Log in</title>`, "200 \n<html>", `202 <br /><b>Warning</b>`, `200 {"status":"parked"}`,
-			`200 {"status":"failed"`, `200 {"id":1,"id":2}`, `200 ERROR`, `200 "failed"`, `200 false`, "200 " + strings.Repeat("a", maxAnswer+1)}},
+			`200 {"status":"failed"`, `200 {"id":1,"id":2}`, `200 [{"id":1`, `200 Error: no such user`, `200 Failed.`, `200 ERROR`, `200 "failed"`, `200 false`, "200 " + strings.Repeat("a", maxAnswer+1)}},
 		{plainService, store.Unknown, []string{`200 {"ok":false}`, `200 [{"error":"full"}]`, `500`, `302`}},
 		{plainService, store.Failed, []string{`200 {"id":1,"status":"failed"}`}},
 		{followed, store.Accepted, []string{`202`, `202 Accepted`, `202 {"id":1}`, `200 {"status":"queued"}`}},
