@@ -49,8 +49,8 @@ func TestDrainClaimsWithTheSettlement(t *testing.T) {
 	if err := r.drain(t.Context(), func() {}); err != nil {
 		t.Fatal(err)
 	}
-	if commits := db.Commits() - before; commits != batches+1 {
-		t.Errorf("%d commits for %d batches, want %d", commits, batches, batches+1)
+	if commits, want := db.Commits()-before, pgtest.Either[int64](batches+1, 2*batches); commits != want {
+		t.Errorf("%d commits for %d batches, want %d", commits, batches, want)
 	}
 	if c := counts(t, db); c.Done != batch*batches || claims != batches || unclaimed != 0 {
 		t.Errorf("%+v, %d claims, %d carried out unclaimed", c, claims, unclaimed)
@@ -180,8 +180,8 @@ func TestStopGivesBackTheNextClaim(t *testing.T) {
 	if c := counts(t, db); c.Done != 2 || c.Pending != 4 || !slices.Equal(carried, []string{"O-1", "O-2"}) {
 		t.Errorf("%+v after %v, want 2 done and 4 pending", c, carried)
 	}
-	if got := ticket(t, db, 3); got.Failures != 0 || got.Crashes != 0 || got.Attempts != 1 {
-		t.Errorf("%+v, want it claimed once and charged nothing", got)
+	if got := ticket(t, db, 3); got.Failures != 0 || got.Crashes != 0 || got.Attempts != pgtest.Either[int64](1, 0) {
+		t.Errorf("%+v, want it charged nothing, and claimed once if the claim came with the settlement", got)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 
 	"comanda/schema/till"
 	"comanda/store/internal/journal"
@@ -32,9 +33,29 @@ const tillTries = 6
 // write, so it is returned without undoing the other functions of the commit. A repeat is answered on a full disk too, or
 // a cashier would take the act for lost.
 func (db *DB) AtTill(ctx context.Context, act func(*Tx) error) error {
+	return db.atTill(ctx, db.Accept, act)
+}
+
+// SellAtTill is AtTill for a sale, which a server gets as a draft.
+func (db *DB) SellAtTill(ctx context.Context, sell func(*Tx) (TillOutcome, error)) (out TillOutcome, err error) {
+	accept := func(ctx context.Context, fn func(*Tx) error) error {
+		return db.AcceptDraft(ctx, []string{"the next sale"}, fn)
+	}
+	err = db.atTill(ctx, accept, func(tx *Tx) (err error) { out, err = sell(tx); return err })
+	if err != nil || out.Repeat || !db.Drafts() {
+		return out, err
+	}
+	kind, id := out.Kind, out.ID // a draft does not know its sequence numbers
+	if err := db.ViewDraft(ctx, func(tx *Tx) (err error) { out.Entry, _, err = tx.TillEntryByID(kind, id); return err }); err != nil {
+		return out, fmt.Errorf("%w: the sale is booked, and could not be read back: %w", ErrUnknownOutcome, err)
+	}
+	return out, nil
+}
+
+func (db *DB) atTill(ctx context.Context, accept func(context.Context, func(*Tx) error) error, act func(*Tx) error) error {
 	var refused, err error
 	for range tillTries {
-		err = db.Accept(ctx, func(tx *Tx) error {
+		err = accept(ctx, func(tx *Tx) error {
 			if refused = act(tx); errors.As(refused, new(*till.Refusal)) {
 				return nil
 			}

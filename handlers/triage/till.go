@@ -23,8 +23,8 @@ func (d *Director) Sell(ctx context.Context, cart till.Cart, clockUntrusted stri
 		return out, err
 	}
 	crashed := false // the transaction may run more than once, the crash point counts sales
-	err = d.DB.AtTill(ctx, func(tx *store.Tx) (err error) {
-		out, err = tx.BookSale(cart, func(sale till.Entry) (func(till.Entry) error, error) {
+	out, err = d.DB.SellAtTill(ctx, func(tx *store.Tx) (store.TillOutcome, error) {
+		out, err := tx.BookSale(cart, func(sale till.Entry) (func(till.Entry) error, error) {
 			credit, err := saleCredit(tx, sale, outside)
 			return func(sale till.Entry) error { return d.recordSale(tx, sale, credit, clockUntrusted) }, err
 		})
@@ -32,7 +32,7 @@ func (d *Director) Sell(ctx context.Context, cart till.Cart, clockUntrusted stri
 			crashed = true
 			d.CrashAt("triage.before_commit")
 		}
-		return err
+		return out, err
 	})
 	if err == nil && !out.Repeat {
 		d.CrashAt("triage.after_commit")

@@ -187,6 +187,7 @@ func (r *round) refuse(refusal postgres.Refusal) {
 		}
 		d.Distrust()
 		d.outdate()
+		d.Thorough = d.refusals == mostRefusals-1
 		r.remove(d)
 		r.open = append(r.open, d)
 	}

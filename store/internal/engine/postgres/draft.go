@@ -29,7 +29,8 @@ const (
 // Draft is one caller's statements, as its last run has made them.
 type Draft struct {
 	Numbers
-	Alone bool // its statements are not mixed with those of other drafts
+	Alone    bool // its statements are not mixed with those of other drafts
+	Thorough bool // every result is rehearsed, after all the writes before it: a trigger may change any table
 
 	guesses *Guesses
 	known   map[stepKey]Result // from rehearsals
@@ -142,7 +143,7 @@ func (d *Draft) Answer(use Use, text string, args []any) (_ Result, err error) {
 	}
 	if r, known := d.known[s.key]; known {
 		s.result = r
-	} else if !trusted {
+	} else if !trusted || d.Thorough && s.use != Blind && s.use != Late {
 		s.open, s.asks = true, s.key.after <= d.settled
 		d.open++
 	}
@@ -183,7 +184,7 @@ func (d *Draft) guessWrite(s step) (r Result, trusted bool) {
 // tell too little, the server refuses the draft.
 func (d *Draft) writesBefore(s step) int {
 	for n := len(d.writes); n > 0 && s.use != Glance; n-- {
-		if s.words[d.steps[d.writes[n-1]].table] {
+		if d.Thorough || s.words[d.steps[d.writes[n-1]].table] {
 			return n
 		}
 	}
