@@ -31,11 +31,12 @@ func (s *Server) postTicket(c echo.Context) error {
 	var t ticketStory
 	var added bool
 	var decided string
-	err = s.opt.DB.Accept(c.Request().Context(), func(tx *store.Tx) (err error) {
+	err = s.opt.DB.AcceptDraft(c.Request().Context(), []string{asked.Key, asked.OrderID}, func(tx *store.Tx) (err error) {
 		if decided, err = otherwiseDecided(tx, asked); err != nil || decided != "" {
 			return err
 		}
-		if t.Ticket, added, err = tx.AddTicket(asked, who(c)); err == nil {
+		t = ticketStory{History: []store.Attempt{}, Retired: []store.RetiredKey{}}
+		if added, err = tx.PutTicket(&t.Ticket, asked, who(c)); err == nil && !added {
 			err = t.read(tx, t.ID)
 		}
 		return err

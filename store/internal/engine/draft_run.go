@@ -138,7 +138,7 @@ func (tx *Tx) Glance(read func() error) error {
 	return read()
 }
 
-// Later is Each for a write whose rows only the caller of UpdateDraft needs. A draft calls row after its commit, so the
+// Later is Each for a statement whose rows only the caller of UpdateDraft needs. A draft calls row after its commit, so the
 // statement may have any result. If the rows are lost on their way, the caller gets ErrUnknownOutcome.
 func (tx *Tx) Later(text string, args []any, row func(scan func(...any) error) error) error {
 	d := tx.draft

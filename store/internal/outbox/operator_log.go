@@ -83,6 +83,17 @@ func (tx *Tx) Log(who, action, subject, detail string) error {
 	return err
 }
 
+const sqlLogOnKey = `INSERT INTO operator_log (at, who, action, subject, detail, seq) SELECT $1, $2, $3, 'ticket ' || id, $4, $5 FROM outbox WHERE idempotency_key = $4`
+
+// LogOnKey is Log for the ticket with a key, which is the detail.
+func LogOnKey(tx *Tx, who, action, key string) error {
+	seq, err := tx.sql.Seq()
+	if err != nil {
+		return err
+	}
+	return tx.sql.Do(sqlLogOnKey, tx.now, who, action, key, seq)
+}
+
 const sqlLogAll = `INSERT INTO operator_log (at, who, action, subject, detail, seq)
 	SELECT $2, $3, $4, value ->> 0, value ->> 1, CAST(value ->> 2 AS BIGINT)` + engine.InRows
 

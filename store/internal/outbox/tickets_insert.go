@@ -97,3 +97,8 @@ const sqlTicketByKey = `SELECT ` + TicketColumns + ` FROM outbox WHERE idempoten
 func TicketByKey(tx *Tx, key string) (Ticket, bool, error) {
 	return engine.First(tx.sql, sqlTicketByKey, []any{key}, ScanTicket)
 }
+
+// TicketLater is TicketByKey for a ticket that a draft has added: see [engine.Tx.Later].
+func TicketLater(tx *Tx, t *Ticket, key string) error {
+	return tx.sql.Later(sqlTicketByKey, []any{key}, func(scan func(...any) error) error { return ScanTicket(scan, t) })
+}

@@ -13,7 +13,10 @@ func (db *DB) newHooks(tx *outbox.Tx) outbox.Hooks {
 }
 
 func (h hooks) BeforeInsert(tickets []outbox.NewTicket) error {
-	for _, t := range tickets {
+	for i, t := range tickets {
+		if i > 0 && t.OrderID == tickets[i-1].OrderID {
+			continue
+		}
 		if err := h.tx.orderChanged(t.OrderID); err != nil {
 			return err
 		}

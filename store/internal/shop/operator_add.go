@@ -12,31 +12,42 @@ var ErrUnpaid = errors.New("this order was never paid, so no money is refunded f
 
 // AddTicket puts an operator's ticket on the rail unless its key is taken, and returns the ticket that has the key.
 func (tx *Tx) AddTicket(n outbox.NewTicket, who string) (t outbox.Ticket, added bool, err error) {
-	t, found, err := outbox.TicketByKey(tx.outboxTx, n.Key)
-	if err != nil || found {
-		return t, false, err
+	if err = tx.sql.NoDraft(); err == nil {
+		added, err = tx.PutTicket(&t, n, who)
+	}
+	return t, added, err
+}
+
+// PutTicket is AddTicket for a draft, which fills a new ticket in only after its commit.
+func (tx *Tx) PutTicket(t *outbox.Ticket, n outbox.NewTicket, who string) (added bool, err error) {
+	if outbox.IsRefund(n.EffectType) && tx.sql.Drafted() { // the book reads its id
+		return false, tx.sql.NoDraft()
+	}
+	var found bool
+	if *t, found, err = outbox.TicketByKey(tx.outboxTx, n.Key); err != nil || found {
+		return false, err
 	}
 	if n.EffectType == outbox.Centre {
-		return t, false, ErrReport
+		return false, ErrReport
 	}
 	if err := cmp.Or(outbox.CheckEffectName(n.EffectType), tx.refuseForwarded(n.OrderID)); err != nil {
-		return t, false, err
+		return false, err
 	}
 	if sold, err := tx.soldAtTill(n.OrderID); err != nil || sold && outbox.IsRefund(n.EffectType) {
-		return t, false, cmp.Or(err, ErrAtTill)
+		return false, cmp.Or(err, ErrAtTill)
 	}
 	if o, _, err := tx.Order(n.OrderID); err != nil || o.Unpaid && o.Deposit == "" && outbox.IsRefund(n.EffectType) {
-		return t, false, cmp.Or(err, ErrUnpaid)
+		return false, cmp.Or(err, ErrUnpaid)
 	}
 	if _, err = tx.InsertTickets(n); err != nil {
-		return t, false, err
+		return false, err
 	}
 	tx.touch(n.OrderID)
 	if err := tx.followTouched(); err != nil {
-		return t, false, err
+		return false, err
 	}
-	if t, _, err = outbox.TicketByKey(tx.outboxTx, n.Key); err != nil {
-		return t, false, err
+	if err := outbox.LogOnKey(tx.outboxTx, who, "ticket added", n.Key); err != nil {
+		return false, err
 	}
-	return t, true, tx.Log(who, "ticket added", outbox.TicketSubject(t.ID), n.Key)
+	return true, outbox.TicketLater(tx.outboxTx, t, n.Key)
 }

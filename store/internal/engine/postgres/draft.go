@@ -163,7 +163,7 @@ func (d *Draft) repeats(s step) bool {
 	return false
 }
 
-func (s step) writes() bool { return s.table != "" || s.use == Blind }
+func (s step) writes() bool { return s.table != "" || s.use == Blind || s.use == Late }
 
 func (d *Draft) guessWrite(s step) (r Result, trusted bool) {
 	hint := d.hint
