@@ -1,0 +1,88 @@
+package e2e
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+
+	"comanda/store/pglab"
+	"comanda/store/pgtest"
+)
+
+// A shop that uses rules, articles, accounts and limits holds the lock across no round trip of its daily work, and
+// once its targets have answered, PostgreSQL refuses none of its drafts.
+func TestPostgresDailyWorkGoesAsDrafts(t *testing.T) {
+	pgtest.Long(t)
+	t.Parallel()
+	url := pgtest.URL(t)
+	service := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		_, _ = io.WriteString(w, `{"id":"1","status":"succeeded"}`)
+	}))
+	t.Cleanup(service.Close)
+	tr := newTrade(t, url)
+	settings := tradeSettings + fmt.Sprintf("[effect.mail]\nurl = %q\n[effect.courier]\nurl = %q\n", service.URL+"/mail", service.URL+"/courier")
+	for moment, ticket := range map[string]string{"refund.decided": "mail", "refund.done": "mail", "inventory.done": "mail", "order.accepted": "courier", "order.cancelled": "courier"} {
+		settings += fmt.Sprintf("[[rule]]\non = %q\nticket = %q\n", moment, ticket)
+	}
+	tr.do(os.WriteFile(tr.beside(".toml"), []byte(settings), 0o600))
+	server := must(tr.serve("", "--refund-url", service.URL, "--refund-limit", "100000 MXN/day"))(t)
+	call := func(method, path, body string) {
+		if a := must(tr.client.do(t.Context(), method, server.url+path, body))(t); a.code/100 != 2 {
+			t.Fatalf("%s: %d %s", path, a.code, a.text)
+		}
+	}
+	call(http.MethodPut, "/api/credit", `{"mode":"account"}`)
+	call(http.MethodPut, "/api/articles/CF-ARA-500", `{"name":"Coffee","price":"99.90","currency":"MXN"}`)
+	for _, customer := range []string{"CUS-7", "till/CUS-7"} {
+		tr.do(tr.client.credit(t.Context(), server.url, customer, "10000.00"))
+	}
+	hook := func(h hook) {
+		res := must(tr.client.http.Do(must(h.request(t.Context(), server.url))(t)))(t)
+		if res.Body.Close(); res.StatusCode != http.StatusOK {
+			t.Fatalf("%s: %s", h.body, res.Status)
+		}
+	}
+	counts := func() string {
+		return fmt.Sprintf("%s", regexp.MustCompile(`drafts_total\{outcome="(locked|refused)"\} \d+`).FindAll(fetched(t, server, "/metrics"), -1))
+	}
+	before := counts()
+	for n := range 3 {
+		order := func(id, customer, more string) {
+			id = fmt.Sprint(id, n)
+			call(http.MethodPost, "/webhooks/orders", "{"+more+orderBody(id, id, customer, "10.00", line{"CF-ARA-500", 1}, line{"OTHER", 2})[1:])
+		}
+		for _, act := range []struct {
+			name string
+			do   func()
+		}{
+			{"an order", func() { order("paid", "CUS-7", "") }},
+			{"its repeat", func() { order("paid", "CUS-7", "") }},
+			{"an order on account", func() { order("owed", "CUS-7", `"unpaid":true,`) }},
+			{"a refund", func() { order("poor", "NOBODY", "") }},
+			{"a shop's order", func() { hook(tillOrder(n)) }},
+			{"its cancellation", func() { hook(tillHook(n, `"gone":"cancelled"`)) }},
+			{"a sale", func() {
+				call(http.MethodPost, "/api/till/sales", fmt.Sprintf(`{"id":"s%d","line_items":[{"sku":"CF-ARA-500","quantity":"1"}],"payments":[{"way":"cash"}]}`, n))
+			}},
+			{"a ticket", func() {
+				call(http.MethodPost, "/api/tickets", fmt.Sprintf(`{"aggregate_id":"user","effect_type":"mail","idempotency_key":"k%d","payload":{}}`, n))
+			}},
+		} {
+			act.do()
+			tr.await("the end of "+act.name, func() bool {
+				return must(pglab.Ask(t.Context(), url, `SELECT EXISTS (SELECT FROM deliveries WHERE state = 'waiting')
+					OR EXISTS (SELECT FROM outbox WHERE status <> 'done')`))(t) == "f"
+			})
+			now := counts()
+			if n > 0 && now != before || !strings.Contains(now, `"locked"} 0`) {
+				t.Errorf("%s has changed %s into %s", act.name, before, now)
+			}
+			before = now
+		}
+	}
+}
