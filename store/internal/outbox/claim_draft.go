@@ -11,14 +11,15 @@ import (
 
 const (
 	spareTimes   = 4 // a draft chooses so many times its limit while another relay is at work
-	claimsInVain = 2 // in a row, after which a claim chooses under the lock
+	claimsInVain = 3 // in a row, after which a claim gives up
 )
 
 const sqlClaimAmong = `UPDATE outbox ` + setClaimed + `id IN (SELECT id FROM outbox WHERE ` + isChosen + ` AND (due_at <= $5 OR due_at > $7 AND due_at <> not_before AND ` + NotHeldBack + `) ORDER BY id LIMIT $8)
 	RETURNING ` + claimedColumns
 
-// draftClaim has claim fill c.
+// draftClaim has claim fill c. A claim that other relays keep overtaking comes back empty, since they do the work.
 func (db *DB) draftClaim(ctx context.Context, c *Claim, claim func(*Tx) error) error {
+	var missed int64
 	for range claimsInVain {
 		if err := db.UpdateDraft(ctx, nil, claim); err != nil || len(c.chosen) == 0 {
 			return err
@@ -27,8 +28,13 @@ func (db *DB) draftClaim(ctx context.Context, c *Claim, claim func(*Tx) error) e
 		if db.contested.Store(won < len(c.chosen) || c.Tickets[won-1].ID != c.chosen[won-1]); won > 0 {
 			return nil
 		}
+		if c.chosen[0] == missed { // no other relay has taken it, so its row is at fault
+			return db.Update(ctx, claim)
+		}
+		missed = c.chosen[0]
 	}
-	return db.Update(ctx, claim)
+	db.signal()
+	return nil
 }
 
 func (tx *Tx) claimAmong(c *Claim, ids []int64, r ClaimRequest) error {
