@@ -22,13 +22,13 @@ type bug struct {
 }
 
 var bugs = []bug{
-	{"an error of COMMIT is taken for success", "store/internal/engine/seam_file.go", "if err := translate(tx.conn.exec(tx.ctx, sqlCommit)); err != nil {", "if err := translate(tx.conn.exec(tx.ctx, sqlCommit)); err != nil && tx == nil {", "./store/internal/engine TestCommitThatFails"},
+	{"an error of COMMIT is taken for success", "store/internal/engine/seam_file.go", "if err := translate(db.joiner.commit(tx)); err != nil {", "if err := translate(db.joiner.commit(tx)); err != nil && tx == nil {", "./store/internal/engine TestCommitThatFails"},
 	{"a write transaction begins deferred", "store/internal/engine/sqlite.go", "sqlBeginWrite = `BEGIN IMMEDIATE`", "sqlBeginWrite = `BEGIN TRANSACTION`", "./store/internal/engine TestWriteTakesTheLockFirst"},
 	{"a claim is taken back by its ticket's age", "store/internal/outbox/lease.go", "case w.age(first, now) >= time.Duration(l.ms)*time.Millisecond:", "case time.Hour >= time.Duration(l.ms)*time.Millisecond:", "./store/internal/outbox TestLeaseIsWatchedForItsWholeLength"},
 	{"what a killed process left is trusted to be on the disk", "store/internal/engine/open.go", "if !db.opt.MustExist {", "if false {", "./store TestFailedSyncThenKillThenPowerLoss"},
 	{"a file that was taken away is written to", "store/internal/engine/moved.go", "if was != nil && !isAt(names[i], was) {", "if was != nil && len(names) == 0 {", "./store TestMovedFileTakesNothing"},
 	{"a schema that another program changed is not noticed", "store/internal/engine/migrate.go", "if version != db.version {", "if version < 0 {", "./store/internal/outbox TestNewerSchemaUnderAnOpenFile"},
-	{"an error of COMMIT is answered 200", "store/internal/engine/seam_file.go", "if err := translate(tx.conn.exec(tx.ctx, sqlCommit)); err != nil {", "if err := translate(tx.conn.exec(tx.ctx, sqlCommit)); err != nil && tx == nil {", "./handlers TestCommitThatErrsIsFoundOut"},
+	{"an error of COMMIT is answered 200", "store/internal/engine/seam_file.go", "if err := translate(db.joiner.commit(tx)); err != nil {", "if err := translate(db.joiner.commit(tx)); err != nil && tx == nil {", "./handlers TestCommitThatErrsIsFoundOut"},
 	{"evidence is given up at an I/O error", "relay/settle.go", " || store.IsDiskFault(err)\n", "\n", "./relay TestEvidenceOutlastsASickDisk"},
 	{"a full disk keeps its ballast", "store/internal/engine/ballast.go", "return b.size > 0 && ballastHeld(b.path) > 0 && emptyBallast(b.path) == nil", "return b.size < 0 && ballastHeld(b.path) > 0", "./e2e TestDiskFull"},
 	{"duplicates are looked up before the transaction only", "handlers/triage/director.go", "f, err := in.lookUp(tx)\n\t\tif !f.isEvent", "f, err := findings{}, error(nil)\n\t\tif !f.isEvent", "./handlers TestEventIDReusedInFlight"},

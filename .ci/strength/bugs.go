@@ -57,7 +57,7 @@ var bugs = []bug{
 	change("the till sells beyond an account's limit", "handlers/triage/till.go", "c.OK && !sale.By(till.Account).Above(left)", "OLD || BUG"),
 
 	// The bugs of e2e/bugs_test.go.
-	change("an error of COMMIT is taken for success", "store/internal/engine/seam_file.go", "tx.conn.exec(tx.ctx, sqlCommit)); err != nil", "OLD && !BUG"),
+	change("an error of COMMIT is taken for success", "store/internal/engine/seam_file.go", "db.joiner.commit(tx)); err != nil", "OLD && !BUG"),
 	change("a write transaction begins deferred", "store/internal/engine/seam_file.go", "err := translate(tx.conn.exec(tx.ctx, sqlBeginWrite))",
 		`if BUG { return translate(tx.conn.exec(tx.ctx, "BEGIN TRANSACTION")) }; OLD`),
 	change("a claim is taken back by its ticket's age", "store/internal/outbox/lease.go", "case w.age(first, now) >= time.Duration(l.ms)*time.Millisecond", "OLD || BUG"),
