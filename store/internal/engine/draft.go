@@ -26,6 +26,13 @@ func (db *DB) AcceptDraft(ctx context.Context, keys []string, fn func(*Tx) error
 	return db.accept(ctx, db.draftKeys(keys), fn)
 }
 
+// AcceptInStep is Accept.
+//
+// Deprecated: use Accept, or AcceptDraft.
+func (db *DB) AcceptInStep(ctx context.Context, _ []string, fn func(*Tx) error) error {
+	return db.Accept(ctx, fn)
+}
+
 // Drafts reports whether UpdateDraft differs from Update.
 func (db *DB) Drafts() bool { return db.OnServer() }
 

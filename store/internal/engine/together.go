@@ -50,7 +50,8 @@ func (tx *Tx) ForAll(n int, fn func(i int) error) (err error) {
 	errs, parts, outer := make([]error, n), make([]*part, n), tx.trips.running
 	defer func() { tx.trips.running = outer }()
 	for i := range parts {
-		p, stop := &part{}, func() {}
+		var stop func()
+		p := &part{}
 		p.resume, stop = iter.Pull(func(yield func([]postgres.Statement) bool) { p.yield = yield; errs[i] = fn(i) })
 		defer stop() // after a panic
 		parts[i] = p
