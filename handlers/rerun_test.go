@@ -8,11 +8,13 @@ import (
 	"comanda/handlers/order"
 	"comanda/handlers/triage"
 	"comanda/store"
+	"comanda/store/pgtest"
 )
 
 // A group commit may run the deciding transaction again and find another world: only its last run
 // counts. Here the first run meets an event that its group then takes back.
 func TestLastRunOfTheTransactionCounts(t *testing.T) {
+	pgtest.FileOnly(t, "an order in the transaction of other writes")
 	synctest.Test(t, func(t *testing.T) {
 		r := newClosedRig(t)
 		points := 0

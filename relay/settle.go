@@ -107,8 +107,7 @@ func (r *Runner) write(tx *store.Tx, b *batch, results []result) ([]settlement, 
 		}
 		settled = append(settled, settlement{res, outcome})
 		if isDone(outcome) && !b.pastCrashPoint[res.ticket.ID] {
-			b.pastCrashPoint[res.ticket.ID] = true
-			r.opt.Crash("effect.before_commit")
+			tx.WhenSure(func() { b.pastCrashPoint[res.ticket.ID] = true; r.opt.Crash("effect.before_commit") })
 		}
 	}
 	if len(release) == 0 {

@@ -53,8 +53,7 @@ func (b *Inbox) decideOne(ctx context.Context, r reading) error {
 		s.verdict = verdict
 		err := s.decide(tx)
 		if err == nil && !crashed {
-			crashed = true
-			b.director.CrashAt("triage.before_commit")
+			tx.WhenSure(func() { b.director.CrashAt("triage.before_commit"); crashed = true })
 		}
 		return err
 	})

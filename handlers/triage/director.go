@@ -230,8 +230,7 @@ func (d *Director) commitDecision(ctx context.Context, in incoming, verdict Verd
 			return err
 		}
 		if answer, err = in.record(tx, verdict); err == nil && !crashed {
-			crashed = true
-			d.CrashAt("triage.before_commit")
+			tx.WhenSure(func() { d.CrashAt("triage.before_commit"); crashed = true })
 		}
 		return err
 	})

@@ -29,8 +29,7 @@ func (d *Director) Sell(ctx context.Context, cart till.Cart, clockUntrusted stri
 			return func(sale till.Entry) error { return d.recordSale(tx, sale, credit, clockUntrusted) }, err
 		})
 		if err == nil && !out.Repeat && !crashed {
-			crashed = true
-			d.CrashAt("triage.before_commit")
+			tx.WhenSure(func() { d.CrashAt("triage.before_commit"); crashed = true })
 		}
 		return out, err
 	})

@@ -137,6 +137,9 @@ func (r *round) next() (next []*drafting, sure bool) {
 		if free(d) && (d.tx == nil || !d.Sure()) {
 			d.run(r.writer, r.DB)
 		}
+		if free(d) {
+			d.confirm()
+		}
 		switch {
 		case !free(d): // the earlier one will change its results
 			d.outdate()

@@ -23,6 +23,7 @@ type drafting struct {
 	asked    int
 	glancing bool
 	late     []func() error
+	whenSure []func()
 	canned   *postgres.Result // the result of the Late statement that is being read
 }
 
@@ -42,11 +43,18 @@ func (d *drafting) run(c *conn, db *DB) {
 		d.now = db.readClocks()
 	}
 	d.Restart()
-	d.late, d.asked, d.glancing = nil, 0, false
+	d.late, d.whenSure, d.asked, d.glancing = nil, nil, 0, false
 	d.tx = &Tx{conn: c, ctx: context.Background(), now: d.now, draft: d, next: d.Before, read: true}
 	d.err = runMember(d.tx, d.member)
 	d.Taken = d.tx.next - d.Before
 	c.session.Answer(nil)
+}
+
+// confirm calls the functions of WhenSure, if their time has come.
+func (d *drafting) confirm() {
+	for ; d.Sure() && d.err == nil && len(d.whenSure) > 0; d.whenSure = d.whenSure[1:] {
+		d.err = runMember(d.tx, &member{fn: func(*Tx) error { d.whenSure[0](); return nil }})
+	}
 }
 
 // outdate has the draft begin anew.
@@ -81,6 +89,15 @@ func (d *drafting) readLate(missing error) (err error) {
 		err = cmp.Or(missing, err)
 	}
 	return err
+}
+
+// WhenSure calls fn before the commit: at once, or in a draft as soon as this run rests on no mere guess.
+func (tx *Tx) WhenSure(fn func()) {
+	if tx.draft == nil {
+		fn()
+		return
+	}
+	tx.draft.whenSure = append(tx.draft.whenSure, fn)
 }
 
 // Drafted reports whether this is a run of a draft.

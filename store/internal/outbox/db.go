@@ -156,6 +156,9 @@ func (tx *Tx) Alone() { tx.sql.Alone() }
 // trips: see [engine.Tx.ForAll].
 func (tx *Tx) Together(fns ...func() error) error { return tx.sql.Together(fns...) }
 
+// WhenSure is [engine.Tx.WhenSure].
+func (tx *Tx) WhenSure(fn func()) { tx.sql.WhenSure(fn) }
+
 func (tx *Tx) boot() (boot string, ms int64) { return tx.db.AgeClock() }
 
 // SQL is the engine's transaction, in which a higher layer runs its statements.
