@@ -47,6 +47,9 @@ func (s *gapShop) sale(order, sale string, paidAt *int64) {
 func (s *gapShop) insert(order string) int64 {
 	s.tickets++
 	s.exec(`INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, created_at) VALUES ($1, 'issue_refund', '{}', $2, $3)`, order, fmt.Sprint("k", s.tickets), s.now.UnixMilli())
+	if pgtest.On() {
+		s.exec(`SELECT admit_tickets()`)
+	}
 	return int64(s.tickets)
 }
 

@@ -78,7 +78,8 @@ func TestOwnRefundKeepsItsReceipt(t *testing.T) {
 		r.exec(`INSERT INTO rules VALUES ('refund.done', 'receipt'), ('refund.decided', 'receipt')`)
 		r.exec(`INSERT INTO targets (name, mode) VALUES ('receipt', 'real')`)
 		r.deliver(`{"id":1}`)
-		r.update(func(tx *store.Tx) error { _, err := tx.Remember(1, store.LedgerRefund, "remote"); return err })
+		refund := r.value(`SELECT min(id) FROM outbox`).(int64)
+		r.update(func(tx *store.Tx) error { _, err := tx.Remember(refund, store.LedgerRefund, "remote"); return err })
 		r.deliver(later)
 		if n, notice := r.count(`SELECT count(*) FROM outbox WHERE status = 'pending'`), r.value(`SELECT notice FROM sales_v`); n != 2 || notice != "" {
 			t.Errorf("after %s, %d of 2 receipts are pending, with the notice %q", later, n, notice)

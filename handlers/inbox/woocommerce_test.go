@@ -134,8 +134,9 @@ func TestALateMessageLeavesThePaymentsID(t *testing.T) {
 func TestARefusedOrderThatIsNeverCollected(t *testing.T) {
 	w := newWooShop(t, "woocommerce", func(c *source.Config) { c.Credit, c.Unknown = nil, UnknownRefund })
 	w.change(onDelivery)
+	refund := w.value(`SELECT min(id) FROM outbox`).(int64)
 	w.update(func(tx *store.Tx) error {
-		ticket, err := tx.Ticket(1)
+		ticket, err := tx.Ticket(refund)
 		if why, _ := tx.Gate(ticket); why == "" {
 			t.Error("the gate lets its refund go")
 		}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"comanda/store/internal/outbox"
+	"comanda/store/pgtest"
 	"comanda/store/testrun"
 )
 
@@ -139,10 +140,8 @@ func TestLongLineIsOutOfTheClaimsWay(t *testing.T) {
 
 // SQLite runs no trigger for the row that a REPLACE deletes.
 func TestReplacedTicketHoldsNoneBack(t *testing.T) {
+	pgtest.FileOnly(t, "REPLACE")
 	db := openNew(t)
-	if db.OnServer() {
-		t.Skip("a server has no REPLACE")
-	}
 	other := raw(t, db.Path())
 	order(t, db, true)
 	mustExec(t, other, byHand("a/mail/1", "a/mail/2", "a/mail/3"))
