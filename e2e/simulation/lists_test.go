@@ -42,7 +42,7 @@ func (w *walk) judgeHaste() {
 // judgeList holds that a list which is relied on brings all news soon, once nothing is wrong.
 func (w *walk) judgeList() {
 	for _, l := range w.post {
-		if w.settings.byList && l.source == "woo" && !l.known && time.Since(later(l.at, w.troubledAt)) > listedIn {
+		if w.settings.byList && l.source == "woo" && !l.known && !l.perhaps && time.Since(later(l.at, w.troubledAt)) > listedIn {
 			w.fault(l.payment.order, neverEnds, "the list has not brought: %s", l.about)
 		}
 	}

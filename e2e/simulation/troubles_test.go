@@ -143,7 +143,7 @@ func (w *walk) died(how string) {
 	w.counts.add(how)
 	w.rough = true
 	for _, l := range w.post {
-		l.listed = false
+		l.listed, l.perhaps = false, l.perhaps || l.listed
 	}
 	w.tellRecent(how)
 }
