@@ -19,6 +19,11 @@ const sqlClaimAmong = `UPDATE outbox ` + setClaimed + `id IN (SELECT id FROM out
 
 // draftClaim has claim fill c. A claim that other relays keep overtaking comes back empty, since they do the work.
 func (db *DB) draftClaim(ctx context.Context, c *Claim, claim func(*Tx) error) error {
+	if db.floorsInDoubt(db.Now().UnixMilli()) { // first, since a glance does not see the claim's own writes
+		if err := db.UpdateDraft(ctx, nil, (*Tx).checkFloors); err != nil {
+			return err
+		}
+	}
 	var missed int64
 	for range claimsInVain {
 		if err := db.UpdateDraft(ctx, nil, claim); err != nil || len(c.chosen) == 0 {

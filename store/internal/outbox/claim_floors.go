@@ -8,9 +8,14 @@ const (
 	floorsTrustedMS    = 10_000
 )
 
+func (db *DB) floorsInDoubt(now int64) bool {
+	last := db.floorsChecked.Load()
+	return db.OnServer() && max(now-last, last-now) >= floorsTrustedMS
+}
+
 // checkFloors looks below a server's floors at a process's first claim, and then from time to time.
 func (tx *Tx) checkFloors() (err error) {
-	if last := tx.db.floorsChecked.Load(); tx.db.OnServer() && max(tx.now-last, last-tx.now) >= floorsTrustedMS {
+	if tx.db.floorsInDoubt(tx.now) {
 		tx.sql.OnCommit(func() { tx.db.floorsChecked.Store(tx.now) })
 		_, err = tx.sql.Exec(sqlDropWrongFloors)
 	}
