@@ -114,8 +114,9 @@ func (tx *Tx) WaitingDeliveries(source string, after int64, limit int) ([]Delive
 }
 
 const (
+	// After a failover the id of a delivery that was lost may be another's, so the digest counts too.
 	sqlSettleDelivery = `UPDATE deliveries SET state = $2, reason = $3, order_id = $4, news = $5, settled_at = $6, seq = $7, payment_id = $8
-	WHERE id = $1 AND state = 'waiting'`
+	WHERE id = $1 AND state = 'waiting' AND (coalesce(length($9), 0) = 0 OR digest = $9)`
 	sqlKeepAnswer = `INSERT INTO delivery_answers (delivery_id, answer) VALUES ($1, $2) ON CONFLICT (delivery_id) DO NOTHING`
 )
 
@@ -126,7 +127,7 @@ func (tx *Tx) SettleDelivery(d Delivery) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	n, err := tx.sql.Exec(sqlSettleDelivery, d.ID, d.State, d.Reason, d.OrderID, d.News, tx.Now(), seq, d.PaymentID)
+	n, err := tx.sql.Exec(sqlSettleDelivery, d.ID, d.State, d.Reason, d.OrderID, d.News, tx.Now(), seq, d.PaymentID, d.Digest)
 	if err == nil && n > 0 && d.Asked != nil {
 		err = tx.sql.Do(sqlKeepAnswer, d.ID, []byte(d.Asked))
 	}
