@@ -116,7 +116,7 @@ func (tx *Tx) WaitingDeliveries(source string, after int64, limit int) ([]Delive
 const (
 	// After a failover the id of a delivery that was lost may be another's, so the digest counts too.
 	sqlSettleDelivery = `UPDATE deliveries SET state = $2, reason = $3, order_id = $4, news = $5, settled_at = $6, seq = $7, payment_id = $8
-	WHERE id = $1 AND state = 'waiting' AND (coalesce(length($9), 0) = 0 OR digest = $9)`
+	WHERE id = $1 AND state = 'waiting' AND (digest = $9 OR coalesce(length($9), 0) = 0)`
 	sqlKeepAnswer = `INSERT INTO delivery_answers (delivery_id, answer) VALUES ($1, $2) ON CONFLICT (delivery_id) DO NOTHING`
 )
 
