@@ -2,6 +2,7 @@ package views
 
 import (
 	"testing"
+	"time"
 
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
@@ -27,11 +28,32 @@ func TestLateCommitIsFollowed(t *testing.T) {
 		drain()
 		mustExec(t, late, meanwhile)
 		for _, f := range []*Follower{f, follow(t, db, since)} {
-			if got := kinds(look(t, f)); got != "claimed ORD-1, done ORD-1" {
+			if got := kinds(look(t, f)); got != "ticket ORD-1, claimed ORD-1, done ORD-1" {
 				t.Errorf("after %s: told %q", meanwhile, got)
 			}
 		}
 		outboxtest.WantNumber(t, db, 1, `SELECT count(*) FROM index_open WHERE ticket_id = 0`)
+	}
+}
+
+// No relay runs. Each ticket is told once, to a follower that waits and to one that begins later.
+func TestUnclaimedTicketsAreFollowed(t *testing.T) {
+	db := openNew(t)
+	f := follow(t, db, -1)
+	since, other := f.Seq(), raw(t, db.Path())
+	mustExec(t, other, `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, not_before, status, processed_at) VALUES
+		('now', 'mail', '{}', '1', 0, 'pending', NULL), ('later', 'mail', '{}', '2', 4102444800000, 'pending', NULL), ('over', 'mail', '{}', '3', 0, 'done', 1)`)
+	admit := func() { _, err := db.Listen(t.Context(), time.Hour); noError(t, err) }
+	admit()
+	for _, f := range []*Follower{f, follow(t, db, since)} {
+		if got := kinds(look(t, f)); got != "ticket now, ticket later, ticket over" {
+			t.Errorf("told %q", got)
+		}
+	}
+	mustExec(t, other, `UPDATE outbox SET not_before = 0 WHERE aggregate_id = 'later'`)
+	admit()
+	if got := kinds(look(t, f)); got != "" {
+		t.Errorf("a ticket that was brought forward: told %q", got)
 	}
 }
 

@@ -9,7 +9,7 @@ import (
 	"comanda/store/internal/outbox"
 )
 
-// Follower reports the changes to a file by any process: decisions, claims and ends of tickets, attempts and operators'
+// Follower reports the changes to a file by any process: decisions, new tickets, their claims and ends, attempts and operators'
 // acts, each once and in sequence order. It holds no transaction between two calls. Of two claims of a ticket between two
 // calls it reports the second, since the file keeps no other. It is for one goroutine.
 type Follower struct {
@@ -66,7 +66,7 @@ const (
 // A page of rows, each with whether it has changed since a sequence number or still may: $1 is the id before the page, $2
 // that number.
 const (
-	sqlTicketsFrom = `SELECT id, status IN ('pending', 'processing', 'dead', 'review') OR claimed_seq > $2 OR ended_seq > $2
+	sqlTicketsFrom = `SELECT id, status IN ('pending', 'processing', 'dead', 'review') OR seq > $2 OR claimed_seq > $2 OR ended_seq > $2
 	FROM outbox WHERE id > $1 ORDER BY id LIMIT $3`
 	sqlAttemptsFrom = `SELECT id, ended_at IS NULL OR ended_seq > $2 FROM attempts WHERE id > $1 ORDER BY id LIMIT $3`
 )

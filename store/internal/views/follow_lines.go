@@ -102,16 +102,12 @@ func tellEnded(tx *Tx, id int64, add func(Change, ...Moment)) error {
 	})
 }
 
-func tellClaim(tx *Tx, id int64, add func(Change, ...Moment)) error {
+func tellBeginning(tx *Tx, id int64, add func(Change, ...Moment)) error {
 	t, err := tx.Ticket(id)
 	if err != nil {
 		return ignoreGone(err)
 	}
-	for _, m := range moments(func(add telling) { beginMoments(t, add) }) {
-		if m.Kind == "claimed" {
-			add(Change{OrderID: t.AggregateID, TicketID: id}, m)
-		}
-	}
+	add(Change{OrderID: t.AggregateID, TicketID: id}, moments(func(add telling) { beginMoments(t, add) })...)
 	return nil
 }
 

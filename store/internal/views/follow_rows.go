@@ -145,18 +145,18 @@ func (f *Follower) watchReopened(ctx context.Context) error {
 	return nil
 }
 
-// The state of rows that are updated: id, two sequence numbers, and whether the row is final. $1 is a JSON array of ids.
+// The state of rows that are updated: id, three sequence numbers, and whether the row is final. $1 is a JSON array of ids.
 const (
-	sqlTicketSeqs = `SELECT id, claimed_seq, CASE WHEN status IN ('pending', 'processing') THEN 0 ELSE ended_seq END, status IN ('done', 'discarded')
+	sqlTicketSeqs = `SELECT id, seq, claimed_seq, CASE WHEN status IN ('pending', 'processing') THEN 0 ELSE ended_seq END, status IN ('done', 'discarded')
 	FROM outbox WHERE id IN (SELECT value FROM json_each($1))`
-	sqlAttemptSeqs = `SELECT id, 0, CASE kind WHEN 'claim' THEN 0 ELSE ended_seq END, ended_at IS NOT NULL
+	sqlAttemptSeqs = `SELECT id, 0, 0, CASE kind WHEN 'claim' THEN 0 ELSE ended_seq END, ended_at IS NOT NULL
 	FROM attempts WHERE id IN (SELECT value FROM json_each($1))`
 )
 
-var ticketTellers, attemptTellers = [2]teller{tellClaim, tellEnd}, [2]teller{nil, tellEnded}
+var ticketTellers, attemptTellers = [3]teller{tellBeginning, tellBeginning, tellEnd}, [3]teller{2: tellEnded}
 
 // changedAmong returns the watched rows that changed, and the ids of those that are final.
-func (f *Follower) changedAmong(ctx context.Context, to int64, text string, among map[int64]struct{}, tell [2]teller) (all []found, ended []int64, err error) {
+func (f *Follower) changedAmong(ctx context.Context, to int64, text string, among map[int64]struct{}, tell [3]teller) (all []found, ended []int64, err error) {
 	ids := make([]int64, 0, len(among))
 	for id := range among {
 		ids = append(ids, id)
@@ -167,9 +167,9 @@ func (f *Follower) changedAmong(ctx context.Context, to int64, text string, amon
 		err := f.db.View(ctx, func(tx *Tx) error {
 			return tx.sql.Each(text, []any{engine.IDList(page)}, func(scan func(...any) error) error {
 				var id int64
-				var at [2]int64
+				var at [3]int64
 				var over bool
-				if err := scan(&id, &at[0], &at[1], &over); err != nil {
+				if err := scan(&id, &at[0], &at[1], &at[2], &over); err != nil {
 					return err
 				}
 				there[id] = true
@@ -178,7 +178,7 @@ func (f *Follower) changedAmong(ctx context.Context, to int64, text string, amon
 						all = append(all, found{seq, id, tell[i]})
 					}
 				}
-				if over && max(at[0], at[1]) <= to {
+				if over && slices.Max(at[:]) <= to {
 					ended = append(ended, id)
 				}
 				return nil

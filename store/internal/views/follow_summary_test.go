@@ -8,7 +8,7 @@ import (
 	"comanda/store/internal/outbox"
 )
 
-// A summary notices every change by this process or another, and names the orders of decisions, claims and ends.
+// A summary notices every change by this process or another, and names the orders of decisions, tickets, claims and ends.
 func TestChanged(t *testing.T) {
 	db := openNew(t)
 	other := raw(t, db.Path())
@@ -30,7 +30,7 @@ func TestChanged(t *testing.T) {
 			mustExec(t, other, insertByHand)
 			_, err := db.Listen(t.Context(), time.Hour) // whose first poll admits it on a server
 			noError(t, err)
-		}, "", true},
+		}, "HAND", true},
 		{"a claim", func() { c = claim(t, db, outbox.ClaimRequest{Limit: 1}) }, "ORD-1", true},
 		{"an end", func() { settleAll(t, db, c, c.Tickets...) }, "ORD-1", true},
 		{"a claim that ended already", func() { c = claim(t, db, outbox.ClaimRequest{Limit: 1}); settleAll(t, db, c, c.Tickets...) }, "HAND", true},

@@ -54,7 +54,7 @@ func TestFollow(t *testing.T) {
 		told string
 	}{
 		{"nothing", func() {}, ""},
-		{"an order", func() { update(t, db, func(tx *Tx) error { return accept(tx, "1") }) }, "decided ORD-1"},
+		{"an order", func() { update(t, db, func(tx *Tx) error { return accept(tx, "1") }) }, "decided ORD-1, ticket ORD-1"},
 		{"a claim of what was there before", func() { c = claim(t, db, outbox.ClaimRequest{Limit: 1}) }, "claimed ORD-old-1"},
 		{"its end", func() { settleAll(t, db, c, c.Tickets...) }, "done ORD-old-1"},
 		{"nothing more", func() {}, ""},
@@ -93,7 +93,7 @@ func TestFollow(t *testing.T) {
 			update(t, db, func(tx *Tx) error { return accept(tx, "2") })
 			mustExec(t, other, `INSERT INTO orders (order_id, event_id, customer_id, amount, currency, category, priority, credit_ok, decision, decided_at)
 				VALUES ('HAND-2', 'E', 'C', '1.00', 'MXN', 'c', 'p', 0, 'refund', 1)`)
-		}, "decided ORD-2"}, // what has no place has none among the lines
+		}, "decided ORD-2, ticket ORD-2"}, // what has no place has none among the lines
 	} {
 		step.do()
 		if got := kinds(look(t, f)); got != step.told {
@@ -113,15 +113,15 @@ func TestFollow(t *testing.T) {
 func TestFollowAgain(t *testing.T) {
 	db := openNew(t)
 	f := follow(t, db, 0)
-	const orders = followLines * 3 / 5 // a page ends amid the places of a claim
+	const orders = followLines * 2 / 5 // a page ends amid the places of a claim
 	for i := range orders {
 		update(t, db, func(tx *Tx) error { return accept(tx, fmt.Sprint(i)) })
 	}
 	c := claim(t, db, outbox.ClaimRequest{Limit: 10_000})
 	settleAll(t, db, c, c.Tickets...)
 	all := look(t, f)
-	if len(all) != 3*orders || !slices.IsSortedFunc(all, func(a, b Change) int { return int(a.Seq - b.Seq) }) {
-		t.Fatalf("%d lines, in order: want %d", len(all), 3*orders)
+	if len(all) != 4*orders || !slices.IsSortedFunc(all, func(a, b Change) int { return int(a.Seq - b.Seq) }) {
+		t.Fatalf("%d lines, in order: want %d", len(all), 4*orders)
 	}
 	for _, at := range []int{0, followLines / 2, len(all) - 1} {
 		rest := slices.DeleteFunc(slices.Clone(all), func(c Change) bool { return c.Seq <= all[at].Seq })
