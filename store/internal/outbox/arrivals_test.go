@@ -4,11 +4,13 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
+	"comanda/store/internal/outbox/outboxtest"
 )
 
 // application is another client of a server, in a transaction that has run text.
@@ -17,6 +19,18 @@ func application(t *testing.T, url, text string) *sql.DB {
 	client := raw(t, url)
 	mustExec(t, client, `BEGIN; `+text)
 	return client
+}
+
+// asRole makes a role with rights on outbox alone, and returns the statement that has a transaction run as it.
+func asRole(t *testing.T, url, rights string) string {
+	t.Helper()
+	owner, role := raw(t, url), ""
+	noError(t, owner.QueryRow(`SELECT current_schema()`).Scan(&role))
+	if _, err := owner.Exec(fmt.Sprintf(`CREATE ROLE %[1]s; GRANT USAGE ON SCHEMA %[1]s TO %[1]s; GRANT %s ON outbox TO %[1]s`, role, rights)); err != nil {
+		t.Skipf("the tests' role can't make another: %v", err)
+	}
+	t.Cleanup(func() { mustExec(t, owner, fmt.Sprintf(`DROP OWNED BY %[1]s; DROP ROLE %[1]s`, role)) })
+	return `SET LOCAL ROLE ` + role + `; `
 }
 
 func TestInsertTakesNoLock(t *testing.T) {
@@ -144,19 +158,59 @@ func TestApplicationMovesItsTickets(t *testing.T) {
 	noError(t, err)
 	<-changed // the first poll's
 
-	owner, role := raw(t, url), ""
-	noError(t, owner.QueryRow(`SELECT current_schema()`).Scan(&role))
-	if _, err := owner.Exec(fmt.Sprintf(`CREATE ROLE %[1]s; GRANT USAGE ON SCHEMA %[1]s TO %[1]s; GRANT SELECT, UPDATE (not_before) ON outbox TO %[1]s`, role)); err != nil {
-		t.Skipf("the tests' role can't make another: %v", err)
-	}
-	t.Cleanup(func() { mustExec(t, owner, fmt.Sprintf(`DROP OWNED BY %[1]s; DROP ROLE %[1]s`, role)) })
-	app := application(t, url, `SET LOCAL ROLE `+role+`; UPDATE outbox SET not_before = 0`)
+	app := application(t, url, asRole(t, url, `SELECT, UPDATE (not_before)`)+`UPDATE outbox SET not_before = 0`)
 	update(t, db, func(*outbox.Tx) error { return nil }) // which needs the write lock
 	mustExec(t, app, `COMMIT`)
 
 	waitFor(t, "the signal that wakes the relays", func() bool { return len(changed) > 0 })
 	wantNumber(t, db, seqs, `SELECT CAST(sum(seq) AS BIGINT) FROM outbox`)
 	wantRounds(t, db, "a/mail/1", "a/mail/2")
+}
+
+// Each statement works without the write lock, or its refusal names the cause.
+func TestRoleWithRightsOnOutboxAlone(t *testing.T) {
+	db, url := openOnServer(t)
+	_, send := outboxtest.Sending[*outbox.Tx](t, db)
+	begin(t, db, send)
+	add(t, db, newTicket("a/mail/due"))
+	const (
+		due, sent = ` WHERE effect_type = 'mail'`, ` WHERE wire_key IS NOT NULL`
+		changes   = "only comanda's own role may change a ticket's"
+	)
+	app, as := raw(t, url), asRole(t, url, `ALL`)
+	for text, want := range map[string]string{
+		`UPDATE outbox SET not_before = 0` + due:                              "",
+		`UPDATE outbox SET not_before = 1000000000000` + due:                  "",
+		`UPDATE outbox SET not_before = 4102444800000, status = status` + due: "",
+		`UPDATE outbox SET payload = '{"to":"ana"}'` + due:                    "",
+		`UPDATE outbox SET idempotency_key = idempotency_key` + sent:          "",
+		`UPDATE outbox SET idempotency_key = 'other'` + sent:                  "what was sent once can not be changed",
+		`DELETE FROM outbox` + due:                                            "only comanda's own role may delete a ticket",
+		`UPDATE outbox SET status = 'discarded'` + due:                        changes,
+		`UPDATE outbox SET status = 'processing', attempts = 1` + due:         changes,
+		`UPDATE outbox SET effect_type = 'push'` + due:                        changes,
+		`UPDATE outbox SET id = 99` + due:                                     changes,
+		`UPDATE outbox SET seq = 0` + due:                                     changes,
+		`UPDATE outbox SET due_at = 5` + due:                                  changes,
+	} {
+		_, err := app.Exec(`BEGIN; ` + as + text)
+		if (err == nil) != (want == "") || !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%s: %v, want %q", text, err, want)
+		}
+		update(t, db, func(*outbox.Tx) error { return nil }) // which needs the write lock
+		mustExec(t, app, `ROLLBACK`)
+	}
+}
+
+// Each of these changes leaves a ticket due at once, and below the floor of its type.
+func TestChangedTicketLowersTheFloor(t *testing.T) {
+	db, url := openOnServer(t)
+	add(t, db, newTicket("a/mail/1"))
+	owner := raw(t, url)
+	for _, change := range [][2]string{{`due_at = 5`, `due_at = 0`}, {`effect_type = 'push'`, `effect_type = 'mail'`}, {`id = 2000`, `id = 1`}} {
+		mustExec(t, owner, `UPDATE outbox SET `+change[0]+`; DELETE FROM queue_floors; INSERT INTO queue_floors VALUES ('mail', 1500); UPDATE outbox SET `+change[1])
+		wantNumber(t, db, 1, `SELECT floor FROM queue_floors`)
+	}
 }
 
 // A claim chooses its tickets before it has the write lock.
