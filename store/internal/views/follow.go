@@ -66,7 +66,7 @@ const (
 // A page of rows, each with whether it has changed since a sequence number or still may: $1 is the id before the page, $2
 // that number.
 const (
-	sqlTicketsFrom = `SELECT id, status IN ('pending', 'processing', 'dead', 'review') OR seq > $2 OR claimed_seq > $2 OR ended_seq > $2
+	sqlTicketsFrom = `SELECT id, status IN ('pending', 'processing', 'dead', 'review') OR claimed_seq > $2 OR ended_seq > $2
 	FROM outbox WHERE id > $1 ORDER BY id LIMIT $3`
 	sqlAttemptsFrom = `SELECT id, ended_at IS NULL OR ended_seq > $2 FROM attempts WHERE id > $1 ORDER BY id LIMIT $3`
 )
