@@ -184,7 +184,7 @@ func TestRoleWithRightsOnOutboxAlone(t *testing.T) {
 		`UPDATE outbox SET not_before = 4102444800000, status = status` + due: "",
 		`UPDATE outbox SET payload = '{"to":"ana"}'` + due:                    "",
 		`UPDATE outbox SET idempotency_key = idempotency_key` + sent:          "",
-		`UPDATE outbox SET idempotency_key = 'other'` + sent:                  "what was sent once can not be changed",
+		`UPDATE outbox SET wire_body = 'other'` + sent:                        "what was sent once can not be changed",
 		`DELETE FROM outbox` + due:                                            "only comanda's own role may delete a ticket",
 		`UPDATE outbox SET status = 'discarded'` + due:                        changes,
 		`UPDATE outbox SET status = 'processing', attempts = 1` + due:         changes,
