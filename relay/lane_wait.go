@@ -66,6 +66,9 @@ func (l *lane) waiter(j *job, past store.Past) store.Waiter {
 	if l.looping.Load() {
 		w.Running = time.Since(l.r.made)
 	}
+	if !j.wait.since.IsZero() {
+		w.Waited = time.Since(j.wait.since)
+	}
 	return w
 }
 

@@ -24,6 +24,7 @@ type Waiter struct {
 	Outgoing outbox.Outgoing
 	Through  int64         // Wait.Through of its last look, or 0. Later webhooks are not waited for, so no stream of them starves it.
 	Running  time.Duration // since the relay's start
+	Waited   time.Duration // since it was first put back to wait, or 0
 	Keyless  bool          // this send will be without its id until it is answered, and its gateway echoes no key
 }
 
@@ -56,13 +57,13 @@ func (tx *Tx) RefundWait(r Waiter) (w Wait, err error) {
 		return w, nil
 	}
 	sources, err := engine.Collect(tx.sql, sqlListeners, []any{silentFrom, r.Ticket.ID}, func(scan func(...any) error, s *listener) error {
-		return scan(&s.name, &s.seenAt, (*string)(&s.list), &s.listAt, &s.unheard)
+		return scan(&s.name, &s.seenAt, (*string)(&s.list), &s.listAt, &s.failed, &s.unheard)
 	})
 	if err != nil {
 		return w, err
 	}
 	sources = slices.DeleteFunc(sources, func(s listener) bool { return s.name != own && !anySource })
-	if tx.awaitLists(&w, sources, r.Running); w.Why != "" || len(sources) == 0 {
+	if tx.awaitLists(&w, sources, r); w.Why != "" || len(sources) == 0 {
 		return w, nil
 	}
 	return w, tx.awaitDeliveries(&w, sources, r)
@@ -84,10 +85,11 @@ type listener struct {
 	name           string
 	list           ListState
 	seenAt, listAt int64
+	failed         bool // its last read
 	unheard        bool // no webhook tells of its refunds, and the ticket is younger than listAt
 }
 
-const sqlListeners = `SELECT name, seen_at, list_state, list_at,
+const sqlListeners = `SELECT name, seen_at, list_state, list_at, pull_error <> '',
 	(by_list = 1 OR missed_webhooks >= $1) AND EXISTS (SELECT 1 FROM outbox WHERE id = $2 AND created_at > list_at) FROM sources ORDER BY name`
 
 // within reports whether a time is that near. One far ahead was written under a wrong clock.
@@ -99,10 +101,12 @@ func awaitsList(source string) string {
 	return "waits until the list of the source " + source + " has been read, which may tell of another refund"
 }
 
-func (tx *Tx) awaitLists(w *Wait, sources []listener, running time.Duration) {
+// awaitLists takes a failed read as an answer only for the refunds that have waited for it, and those just behind them.
+func (tx *Tx) awaitLists(w *Wait, sources []listener, r Waiter) {
 	for _, s := range sources {
 		switch {
-		case s.list == ListBehind, s.list == ListRead && tx.Now()-s.listAt > running.Milliseconds(),
+		case s.list == ListBehind, s.list == ListRead && tx.Now()-s.listAt > r.Running.Milliseconds(),
+			s.list == ListRead && s.failed && !tx.within(s.listAt, freshWithin+r.Waited),
 			s.list == ListRead && s.unheard && !tx.within(s.listAt, freshWithin):
 			w.behind = append(w.behind, s.name)
 		case s.list == ListWanted && tx.within(s.listAt, takenWithin), s.list == ListReading && tx.within(s.listAt, listWithin):

@@ -10,7 +10,7 @@ type ListState string
 // The states of a source's list.
 const (
 	NoList      ListState = ""
-	ListRead    ListState = "read"    // or it has failed while a refund waited for it
+	ListRead    ListState = "read"    // or it has failed while it was wanted
 	ListBehind  ListState = "behind"  // there was an outage, and the next refund will want it read
 	ListWanted  ListState = "wanted"  // it is due at once
 	ListReading ListState = "reading" // it was behind or wanted, and a server has begun
