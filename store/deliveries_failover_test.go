@@ -15,7 +15,14 @@ func TestLostDeliverySettlesNoOther(t *testing.T) {
 	for _, digest := range []byte{2, 1} {
 		var settled bool
 		update(t, db, func(tx *Tx) (err error) {
-			settled, err = tx.SettleDelivery(Delivery{ID: 1, State: DeliverySkipped, Digest: bytes.Repeat([]byte{digest}, 32)})
+			d := Delivery{ID: 1, State: DeliverySkipped, Digest: bytes.Repeat([]byte{digest}, 32), DueAt: 1}
+			if err := tx.KeepWaiting(d); err != nil {
+				return err
+			}
+			if kept, err := tx.Delivery(1); err != nil || (kept.Tries == 1) != (digest == 1) {
+				t.Errorf("postponed by the digest %d: %+v, %v", digest, kept, err)
+			}
+			settled, err = tx.SettleDelivery(d)
 			return err
 		})
 		if settled != (digest == 1) {

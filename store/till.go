@@ -46,8 +46,12 @@ func (db *DB) SellAtTill(ctx context.Context, sell func(*Tx) (TillOutcome, error
 		return out, err
 	}
 	kind, id := out.Kind, out.ID // a draft does not know its sequence numbers
-	if err := db.ViewDraft(ctx, func(tx *Tx) (err error) { out.Entry, _, err = tx.TillEntryByID(kind, id); return err }); err != nil {
+	var found bool
+	if err := db.ViewDraft(ctx, func(tx *Tx) (err error) { out.Entry, found, err = tx.TillEntryByID(kind, id); return err }); err != nil {
 		return out, fmt.Errorf("%w: the sale is booked, and could not be read back: %w", ErrUnknownOutcome, err)
+	}
+	if !found {
+		return out, fmt.Errorf("%w: the sale was booked, and the database no longer has it", ErrUnknownOutcome)
 	}
 	return out, nil
 }

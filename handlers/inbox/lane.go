@@ -44,6 +44,9 @@ func (l *lane) round(ctx context.Context, _ wake.Cause) wake.Next {
 	if err == nil {
 		more, err = l.pass(ctx)
 	}
+	if !more || err != nil { // a failover may give ids out again
+		l.ahead = 0
+	}
 	switch {
 	case ctx.Err() != nil:
 		return wake.End()

@@ -160,7 +160,8 @@ func (r reading) settle(tx *store.Tx) error {
 		} else if r.result.Kind == mapping.Gone {
 			d.OrderID = r.result.OrderID
 		}
-		return tx.PostponeDelivery(d.ID, tx.Now()+pauseAfter(d.Tries).Milliseconds(), notYet.Error(), d.OrderID)
+		d.DueAt, d.Reason = tx.Now()+pauseAfter(d.Tries).Milliseconds(), notYet.Error()
+		return tx.KeepWaiting(d)
 	case r.err != nil:
 		d.State, d.Reason = store.DeliveryAside, r.err.Error()
 	case r.result.Kind == "":

@@ -206,10 +206,13 @@ func (s *sale) holdAgain(tx *store.Tx, row store.Sale) error {
 	if row.State != store.SaleGone {
 		return s.hold(tx, row.Cause)
 	}
+	if first, err := s.settled(tx, store.DeliveryHeld, CauseCameBack); err != nil || !first {
+		return err
+	}
 	if err := tx.Remark(row.OrderID, book.Remark{Says: book.Reinstated}); err != nil {
 		return err
 	}
-	return s.hold(tx, CauseCameBack)
+	return s.put(tx, store.SaleHeld, CauseCameBack)
 }
 
 // decideNew decides or holds an order that the file does not know yet.

@@ -115,9 +115,9 @@ func (tx *Tx) WaitingDeliveries(source string, after int64, limit int) ([]Delive
 
 const (
 	// After a failover the id of a delivery that was lost may be another's, so the digest counts too.
-	sqlSettleDelivery = `UPDATE deliveries SET state = $2, reason = $3, order_id = $4, news = $5, settled_at = $6, seq = $7, payment_id = $8
-	WHERE id = $1 AND state = 'waiting' AND (digest = $9 OR coalesce(length($9), 0) = 0)`
-	sqlKeepAnswer = `INSERT INTO delivery_answers (delivery_id, answer) VALUES ($1, $2) ON CONFLICT (delivery_id) DO NOTHING`
+	stillWaiting      = ` WHERE id = $1 AND state = 'waiting' AND (digest = $2 OR coalesce(length($2), 0) = 0)`
+	sqlSettleDelivery = `UPDATE deliveries SET state = $3, reason = $4, order_id = $5, news = $6, settled_at = $7, seq = $8, payment_id = $9` + stillWaiting
+	sqlKeepAnswer     = `INSERT INTO delivery_answers (delivery_id, answer) VALUES ($1, $2) ON CONFLICT (delivery_id) DO NOTHING`
 )
 
 // SettleDelivery ends the waiting of a delivery with d's State, Reason, OrderID, PaymentID, News, Asked and Buyer. It reports false, and
@@ -127,7 +127,7 @@ func (tx *Tx) SettleDelivery(d Delivery) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	n, err := tx.sql.Exec(sqlSettleDelivery, d.ID, d.State, d.Reason, d.OrderID, d.News, tx.Now(), seq, d.PaymentID, d.Digest)
+	n, err := tx.sql.Exec(sqlSettleDelivery, d.ID, d.Digest, d.State, d.Reason, d.OrderID, d.News, tx.Now(), seq, d.PaymentID)
 	if err == nil && n > 0 && d.Asked != nil {
 		err = tx.sql.Do(sqlKeepAnswer, d.ID, []byte(d.Asked))
 	}
@@ -137,13 +137,16 @@ func (tx *Tx) SettleDelivery(d Delivery) (bool, error) {
 	return n > 0, err
 }
 
-const sqlPostponeDelivery = `UPDATE deliveries SET tries = tries + 1, due_at = $2, reason = $3, order_id = $4 WHERE id = $1 AND state = 'waiting'`
+const sqlPostponeDelivery = `UPDATE deliveries SET tries = tries + 1, due_at = $3, reason = $4, order_id = $5` + stillWaiting
 
-// PostponeDelivery lets a delivery wait until a time in Unix milliseconds, and says why. orderID is "" if it
-// could not be mapped.
+// KeepWaiting lets a delivery wait until d's DueAt, with its Reason and OrderID, which is "" if it could not be mapped.
+func (tx *Tx) KeepWaiting(d Delivery) error {
+	return tx.sql.Do(sqlPostponeDelivery, d.ID, d.Digest, d.DueAt, d.Reason, d.OrderID)
+}
+
+// PostponeDelivery is KeepWaiting for whichever delivery has the id.
 func (tx *Tx) PostponeDelivery(id, until int64, why, orderID string) error {
-	_, err := tx.sql.Exec(sqlPostponeDelivery, id, until, why, orderID)
-	return err
+	return tx.KeepWaiting(Delivery{ID: id, DueAt: until, Reason: why, OrderID: orderID})
 }
 
 const (
