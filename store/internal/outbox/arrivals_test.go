@@ -77,6 +77,13 @@ func TestLateCommitBelowTheFloor(t *testing.T) {
 	wantRounds(t, db, "b/mail/2000")
 	wantNumber(t, db, 2000, `SELECT floor FROM queue_floors`)
 	mustExec(t, late, `COMMIT`)
+	update(t, db, func(tx *outbox.Tx) error {
+		empty, err := tx.PassIfEmpty("tester")
+		if empty {
+			t.Error("a relay that does not listen would claim nothing")
+		}
+		return err
+	})
 	wantRounds(t, db, "a/mail/late")
 }
 

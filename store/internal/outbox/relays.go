@@ -54,7 +54,8 @@ func NotePass(tx *Tx, holder string, after time.Duration) error {
 const sqlRailIsEmpty = `SELECT NOT EXISTS (SELECT 1 FROM (` + SQLPendingTypes + `) AS types
 		WHERE (SELECT min(due_at) FROM outbox WHERE status = 'pending' AND effect_type = kind) <= $1)
 	AND (SELECT min(effect_type) FROM ` + inBackoff + `) IS NULL
-	AND (SELECT min(claim_token) FROM outbox WHERE status = 'processing') IS NULL`
+	AND (SELECT min(claim_token) FROM outbox WHERE status = 'processing') IS NULL
+	/*SQLite*/ /*PostgreSQL AND NOT EXISTS (SELECT 1 FROM arrivals WHERE seq = 0)*/`
 
 // PassIfEmpty reports whether no ticket is pending or claimed, but those scheduled for later. If so,
 // it stands for a relay's whole pass.
