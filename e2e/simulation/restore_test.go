@@ -78,7 +78,7 @@ func (w *walk) restoreInVain(backup string, till counter) {
 // catchUp repeats the gap. The vendors repeat nothing that their lists have.
 func (w *walk) catchUp(g *gap) {
 	for _, l := range g.letters {
-		if l.known, l.listed, l.fate = false, false, lost; l.source == byMouth {
+		if l.known, l.listed, l.perhaps, l.fate = false, false, false, lost; l.source == byMouth {
 			l.fate = late
 		}
 	}
