@@ -3,6 +3,7 @@ package relay
 import (
 	"context"
 	"fmt"
+	"math/big"
 	"os"
 	"path/filepath"
 	"slices"
@@ -29,7 +30,8 @@ func (builtIn) Check(string) error { return nil }
 // restoredShop sells orders of 1,000.00 with two of the article A. Its real targets can be asked, and share one record.
 type restoredShop struct {
 	*shop
-	real []string
+	real   []string
+	limits []store.Limit
 }
 
 func newRestoredShop(t *testing.T, real ...string) *restoredShop {
@@ -37,7 +39,7 @@ func newRestoredShop(t *testing.T, real ...string) *restoredShop {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &restoredShop{&shop{T: t, db: db, g: newGateway()}, real}
+	s := &restoredShop{shop: &shop{T: t, db: db, g: newGateway()}, real: real}
 	t.Cleanup(func() { _ = s.db.Close() })
 	markReal(t, db, real...)
 	s.refuse("first") // finished tickets prove the lookups
@@ -83,7 +85,7 @@ func (s *restoredShop) money(a store.MoneyAct) {
 func (s *restoredShop) drain() {
 	s.Helper()
 	r := newRunner(s.T, s.db, nil, func(o *Options) {
-		o.Effects, o.RetryMax = Effects{}, time.Millisecond
+		o.Effects, o.RetryMax, o.RefundLimits = Effects{}, time.Millisecond, s.limits
 		for _, e := range []builtIn{{store.TicketIssueRefund, store.LedgerRefund}, {store.TicketPartRefund, store.LedgerPartRefund},
 			{store.TicketInventorySync, store.LedgerInventory}, {store.TicketInventoryRelease, store.LedgerRelease}} {
 			o.Effects[e.ticketType] = e
@@ -210,6 +212,32 @@ func TestRefundThatIsLookedUpAfterTheCatchUpIsSent(t *testing.T) {
 	if s.sent("refund:late"); !slices.Contains(s.g.asked, "refund:late") {
 		t.Errorf("it was not looked up: %q", s.g.asked)
 	}
+}
+
+// A retry lets a refund pass the limit only while that is why it waits.
+func TestRefundThatWasNotMadeMeetsTheLimitAgain(t *testing.T) {
+	testrun.Slow(t, "restores a backup")
+	s := newRestoredShop(t, "refund")
+	s.limits = []store.Limit{{Text: "500 MXN/hour", Most: big.NewRat(500, 1), Currency: "MXN", Within: time.Hour}}
+	act := func(a store.TicketAct) {
+		s.do(func(tx *store.Tx) error {
+			m, err := tx.Statement("big")
+			if err == nil {
+				_, err = tx.Act(m.Returns[0].TicketID, a)
+			}
+			return err
+		})
+		s.drain()
+	}
+	s.refuse("big")
+	s.drain()
+	s.restore()
+	s.catchUp()
+	act(store.TicketAct{Do: store.ActResolve, Reason: "not made"})
+	act(store.TicketAct{Do: store.ActRetry})
+	s.sent()
+	act(store.TicketAct{Do: store.ActRetry, SendAgain: true})
+	s.sent("refund:big")
 }
 
 func TestSecondRestoreLooksWaitingRefundsUpAgain(t *testing.T) {

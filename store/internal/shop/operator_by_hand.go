@@ -57,6 +57,9 @@ func (tx *Tx) itDidNot(t outbox.Ticket, a TicketAct) error {
 	if err := tx.CloseUnknown(t.ID); err != nil {
 		return err
 	}
+	if err := tx.sql.Do(sqlHeldNoMore, t.ID); err != nil {
+		return err
+	}
 	if err := tx.endByOperator(t, "dead", "it did not happen: "+a.Reason); err != nil {
 		return err
 	}

@@ -41,6 +41,8 @@ const (
 	sqlWeighed = `INSERT INTO limited_refunds (ticket_id, counted_at) VALUES ($1, $2) ON CONFLICT (ticket_id) DO UPDATE SET counted_at = excluded.counted_at`
 	// A person's retry of a held refund lets it out.
 	sqlReleaseHeld = `UPDATE limited_refunds SET released = 1 WHERE ticket_id = $1 AND counted_at IS NULL`
+	// One that is said not to have happened no longer waits for that reason, so it is weighed again.
+	sqlHeldNoMore = `DELETE FROM limited_refunds WHERE ticket_id = $1 AND counted_at IS NULL`
 )
 
 // OverLimit counts a refund that is about to be sent, or returns the text of a limit that it would exceed. Called in the
