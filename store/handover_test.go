@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"strings"
 	"testing"
 	"time"
@@ -65,4 +66,26 @@ func TestHandoverInTheStore(t *testing.T) {
 		t.Errorf("%d addresses were dropped", n)
 	}
 	outboxtest.WantNumber(t, db, 0, kept+` + (SELECT count(*) FROM turns)`)
+}
+
+func TestUndoneDiscardOfAHandoverKeepsItsTurn(t *testing.T) {
+	db := newShop(t).db
+	for at, street := range []string{"Tinoco", "Porfirio", "Juárez"} {
+		update(t, db, func(tx *Tx) (err error) {
+			if at == 0 {
+				_, _ = tx.SetRules([]Rule{{On: "order.accepted", Ticket: "note"}, {On: "order.changed", Ticket: "note"}}, "test")
+				_, err = tx.Record(shoptest.DecisionOf(shoptest.Pesos("H", "C", "5.00"), "A"))
+			}
+			return cmp.Or(err, tx.NoteDetails("H", Details{Source: "shop", At: int64(at + 1), Sale: `{"line_items":[]}`, Buyer: `{"street":"` + street + `"}`}))
+		})
+	}
+	second := number(t, db, `SELECT min(id) + 1 FROM outbox WHERE effect_type = 'note'`)
+	update(t, db, func(tx *Tx) error {
+		was, err := tx.Act(second, TicketAct{Do: ActDiscard})
+		if err == nil {
+			_, err = tx.Act(second, TicketAct{Do: ActUndo, Seen: was.Version()})
+		}
+		return err
+	})
+	outboxtest.WantNumber(t, db, 2, `SELECT count(*) FROM turns WHERE ticket_id = after_id + 1 AND $1 IN (ticket_id, after_id)`, second)
 }

@@ -24,6 +24,7 @@ type walk struct {
 	scheduledRail
 	rnd     *rand.Rand
 	tickets []*walked
+	ended   []*walked // by an act that can be undone until its aggregate gets a new ticket
 }
 
 // Whatever programs, people and the clock do, a claim takes exactly the due tickets that are first in their aggregate.
@@ -40,13 +41,15 @@ func TestWalkOfOrderedAndScheduledTickets(t *testing.T) {
 			other := raw(t, w.db.Path())
 			byHand := func(format string, args ...any) { mustExec(t, other, fmt.Sprintf(format, args...)) }
 			for step := range 300 {
-				switch n := w.rnd.IntN(10); {
+				switch n := w.rnd.IntN(12); {
 				case n < 4 || len(w.tickets) == 0:
 					w.addOne(fmt.Sprint("key", step), byHand)
 				case n < 6:
 					w.meddle(w.tickets[w.rnd.IntN(len(w.tickets))], byHand)
 				case n < 7:
 					w.moveClock()
+				case n < 9 && len(w.ended) > 0:
+					w.undo(w.ended[w.rnd.IntN(len(w.ended))])
 				default:
 					w.claimAll(fmt.Sprint("step ", step))
 				}
@@ -70,6 +73,7 @@ func (w *walk) addOne(key string, byHand func(string, ...any)) {
 		update(w, w.db, func(tx *Tx) error { _, _, err := tx.AddTicket(n, "test"); return err })
 	}
 	id := number(w, w.db, `SELECT id FROM outbox WHERE idempotency_key = $1`, key)
+	w.ended = slices.DeleteFunc(w.ended, func(t *walked) bool { return t.aggregate == n.OrderID })
 	w.tickets = append(w.tickets, &walked{id: id, aggregate: n.OrderID, ordered: n.EffectType != "free", notBefore: n.NotBefore})
 }
 
@@ -81,10 +85,14 @@ func (w *walk) meddle(t *walked, byHand func(string, ...any)) {
 	act := func(do string) {
 		update(w, w.db, func(tx *Tx) error { _, err := tx.Act(t.id, TicketAct{Do: do, Reason: "test"}); return err })
 	}
-	switch n := w.rnd.IntN(6); {
-	case n == 0:
+	switch n := w.rnd.IntN(8); {
+	case n == 0 || n > 5:
+		if w.db.OnServer() { // as it has by the time that a person sees the ticket
+			byHand(`SELECT admit_tickets()`)
+		}
 		act(ActDiscard)
 		w.end(t)
+		w.ended = append(w.ended, t)
 	case n == 1:
 		byHand(`DELETE FROM attempts WHERE ticket_id = %[1]d; DELETE FROM outbox WHERE id = %[1]d`, t.id)
 		w.end(t)
@@ -97,8 +105,28 @@ func (w *walk) meddle(t *walked, byHand func(string, ...any)) {
 	}
 }
 
+// undo brings a ticket back as a dead one, in its old place: here ids follow the commits.
+func (w *walk) undo(t *walked) {
+	update(w, w.db, func(tx *Tx) error {
+		was, err := tx.Ticket(t.id)
+		if err == nil {
+			_, err = tx.Act(t.id, TicketAct{Do: ActUndo, Reason: "test", Seen: was.Version()})
+		}
+		return err
+	})
+	w.ended = slices.DeleteFunc(w.ended, func(u *walked) bool { return u == t })
+	t.dead, w.tickets = true, append(w.tickets, t)
+	slices.SortFunc(w.tickets, func(a, b *walked) int { return int(a.id - b.id) })
+	for _, u := range w.tickets {
+		if t.ordered && u.ordered && u.aggregate == t.aggregate && u.id > t.id {
+			u.until = time.Time{} // a wait for its turn replaces a backoff
+		}
+	}
+}
+
 // moveClock lets an hour pass, or sets the clock an hour forward, which shortens no backoff.
 func (w *walk) moveClock() {
+	w.ended = nil
 	if w.rnd.IntN(2) == 0 {
 		w.m.Pass(time.Hour)
 		return
@@ -135,5 +163,37 @@ func (w *walk) claimAll(what string) {
 			settleAll(w.T, w.db, c, c.Tickets[i])
 			w.end(t)
 		}
+	}
+}
+
+// An undo that comes while the next ticket is being sent says so, and the two never go out side by side.
+func TestUndoWhileTheNextTicketIsSent(t *testing.T) {
+	for _, a := range []TicketAct{{Do: ActDiscard}, {Do: ActSettle, Happened: true, LedgerType: "mail"}} {
+		r := newScheduledRail(t)
+		act := func(a TicketAct) (after Ticket) {
+			update(t, r.db, func(tx *Tx) (err error) { after, err = tx.Act(1, a); return err })
+			return after
+		}
+		update(t, r.db, func(tx *Tx) error {
+			_, err := tx.MakeReal([]TargetAddress{{Name: "mail", Ordered: true}}, "test")
+			_, _ = outbox.SQL(tx.outboxTx).Exec(`DELETE FROM targets`)
+			for _, key := range []string{"1", "2", "3"} {
+				_, _ = tx.InsertTickets(NewTicket{OrderID: "a", EffectType: "mail", Payload: "{}", Key: key}) // the transaction repeats an error
+			}
+			return err
+		})
+		c := claim(t, r.db, ClaimRequest{})
+		update(t, r.db, func(tx *Tx) error { _, err := tx.Bury(c.Token, 1, "no"); return err })
+		seen := act(a).Version()
+		c = claim(t, r.db, ClaimRequest{})
+		wantIDs(t, "after the act", c.Tickets, 2)
+		if got := act(TicketAct{Do: ActUndo, Seen: seen}).Detail; got != "a later ticket may have gone out before this one; no" {
+			t.Errorf("after %s it says %q", a.Do, got)
+		}
+		act(TicketAct{Do: ActRetry})
+		wantIDs(t, "beside the second", claim(t, r.db, ClaimRequest{}).Tickets)
+		settleAll(t, r.db, c, c.Tickets...)
+		r.m.Pass(time.Hour)
+		wantIDs(t, "before the third", claim(t, r.db, ClaimRequest{}).Tickets, 1)
 	}
 }

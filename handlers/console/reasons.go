@@ -36,6 +36,7 @@ var knownReasons = []struct {
 }{
 	{"twice", []string{"went out twice"}},
 	{"after_all", []string{"it happened after all"}},
+	{"overtaken", []string{"gone out before this one"}},
 	{"not_happened", []string{"it did not happen:"}},
 	{"undone", []string{"and undid that"}},
 	{"limit", []string{"exceed the refund limit"}},

@@ -1,6 +1,10 @@
 package outbox
 
-import "comanda/store/internal/engine"
+import (
+	"cmp"
+
+	"comanda/store/internal/engine"
+)
 
 // A ticket may come after others: a row of turns holds it back until that other one is done or discarded. The schema's
 // triggers keep those rows, so it does not matter by which way, or by which program, a ticket is added or ends. They give a
@@ -42,6 +46,45 @@ func ComesAfter(tx *Tx, key string, earlier []int64) error {
 	}
 	return nil
 }
+
+const (
+	sqlKeepPlace = `UPDATE outbox SET left_place = (SELECT place FROM lines WHERE ticket_id = $1) WHERE id = $1 AND EXISTS (SELECT 1 FROM lines WHERE ticket_id = $1)`
+	sqlTakePlace = `INSERT INTO lines (aggregate_id, place, ticket_id) SELECT aggregate_id, left_place, id FROM outbox WHERE id = $1 AND left_place > 0 ON CONFLICT DO NOTHING`
+	// The tickets before and behind one in its line.
+	sqlNeighbours = `SELECT coalesce((SELECT ticket_id FROM lines WHERE aggregate_id = l.aggregate_id AND place < l.place ORDER BY place DESC LIMIT 1), 0),
+	coalesce((SELECT ticket_id FROM lines WHERE aggregate_id = l.aggregate_id AND place > l.place ORDER BY place LIMIT 1), 0) FROM lines AS l WHERE ticket_id = $1`
+	sqlPutTurn  = `INSERT INTO turns (ticket_id, after_id) VALUES ($1, $2) ON CONFLICT DO NOTHING`
+	sqlDropTurn = `DELETE FROM turns WHERE ticket_id = $1 AND after_id = $2`
+)
+
+// KeepPlace notes where a ticket stands in its line, before an act ends it that can be undone.
+func KeepPlace(tx *Tx, id int64) error { return tx.sql.Do(sqlKeepPlace, id) }
+
+// Rejoin puts a ticket that is unfinished again back in its place. No other has taken that, since a new ticket of the
+// aggregate rules an undo out.
+func Rejoin(tx *Tx, id int64) error {
+	var before, behind int64
+	if err := tx.sql.Do(sqlTakePlace, id); err != nil {
+		return err
+	}
+	if _, err := tx.sql.Find(sqlNeighbours, []any{id}, &before, &behind); err != nil {
+		return err
+	}
+	return cmp.Or(PutTurn(tx, id, before), PutTurn(tx, behind, id), tx.sql.Do(sqlDropTurn, behind, before))
+}
+
+// PutTurn has one unfinished ticket wait for another; 0 stands for none. If it is being sent, it waits before its next try.
+func PutTurn(tx *Tx, id, after int64) error {
+	if id == 0 || after == 0 {
+		return nil
+	}
+	return tx.sql.Do(sqlPutTurn, id, after)
+}
+
+// EndOfOvertaker is a due time for a row of outbox: 0, or the end of a lease from $3 on, if a ticket of its aggregate was
+// being sent when a Rejoin held it back.
+const EndOfOvertaker = `coalesce((SELECT $3 + max(lease_ms) FROM outbox AS later WHERE status = 'processing'
+	AND +aggregate_id = outbox.aggregate_id AND NOT ` + NotHeldBack + `), 0)`
 
 const (
 	sqlOrderType   = `INSERT INTO ordered_types (effect_type) VALUES ($1) ON CONFLICT DO NOTHING`

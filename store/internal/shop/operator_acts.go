@@ -223,6 +223,11 @@ func (tx *Tx) Act(id int64, a TicketAct) (outbox.Ticket, error) {
 	if err := tx.Log(a.Who, action, outbox.TicketSubject(id), a.detail(t)); err != nil { // the cause before its effect
 		return t, err
 	}
+	if undoable[action] != "" && !outbox.MovesOrder(t.EffectType) {
+		if err := outbox.KeepPlace(tx.outboxTx, id); err != nil {
+			return t, err
+		}
+	}
 	if err := do(); err != nil {
 		return t, err
 	}
@@ -274,7 +279,8 @@ func (a TicketAct) remarks() (s string) {
 }
 
 // A ticket that is sent early waits from now on, unless the clock shows a time that not_before does not take.
-const sqlRetryByOperator = `UPDATE outbox SET status = 'pending', due_at = 0, failures = 0, lookups = 0, crashes = 0, processed_at = NULL, detail = '',
+const sqlRetryByOperator = `UPDATE outbox SET status = 'pending', due_at = ` + outbox.EndOfOvertaker + `,
+	failures = 0, lookups = 0, crashes = 0, processed_at = NULL, detail = '',
 	not_before = CASE WHEN not_before > $3 THEN CASE WHEN $3 >= 100000000000 THEN $3 ELSE 0 END ELSE not_before END WHERE id = $1 AND status = $2`
 
 // A presumed send does not count: the original file would not have used a spent key either.

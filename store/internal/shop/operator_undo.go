@@ -1,10 +1,12 @@
 package shop
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
 	"comanda/schema/book"
+	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
 )
 
@@ -103,7 +105,37 @@ func (tx *Tx) undo(t outbox.Ticket, a TicketAct) error {
 	if status == "dead" {
 		ended = tx.Now()
 	}
-	_, err = tx.sql.Exec(sqlEndByOperator, t.ID, t.Status, status, ended, detail, seq)
+	if _, err = tx.sql.Exec(sqlEndByOperator, t.ID, t.Status, status, ended, detail, seq); err != nil || outbox.MovesOrder(t.EffectType) {
+		return err
+	}
+	return tx.backInTurn(t)
+}
+
+const overtaken = "a later ticket may have gone out before this one; "
+
+// Tells ticket $1 that another has been claimed since seq $2, when it ended, which would have waited for it. On PostgreSQL
+// neither ids nor numbers alone follow the commits.
+const sqlOvertaken = `UPDATE outbox SET detail = '` + overtaken + `' || replace(detail, '` + overtaken + `', '') WHERE id = $1 AND EXISTS (
+	SELECT 1 FROM outbox AS later WHERE aggregate_id = outbox.aggregate_id AND (id > $1 OR seq > outbox.seq) AND claimed_seq > $2
+	AND (status || '' IN ('done', 'processing') OR EXISTS (SELECT 1 FROM attempts WHERE ticket_id = later.id AND ` + outbox.IsUnknown + `))
+	AND (outbox.left_place > 0 AND +effect_type IN (SELECT effect_type FROM ordered_types) OR $3 AND ` + IsHandover + `))`
+
+// backInTurn has the unfinished tickets before and behind an ended one wait as they did before it ended.
+func (tx *Tx) backInTurn(t outbox.Ticket) error {
+	handsOn := momentOf(t) != ""
+	if err := cmp.Or(outbox.Rejoin(tx.outboxTx, t.ID), tx.sql.Do(sqlOvertaken, t.ID, t.EndedSeq, handsOn)); err != nil || !handsOn {
+		return err
+	}
+	rules, err := tx.orderRules()
+	if err != nil {
+		return err
+	}
+	open, err := engine.Collect(tx.sql, sqlOpenHandovers, []any{t.AggregateID}, outbox.ScanTicket)
+	for _, o := range open {
+		if err == nil && o.ID != t.ID && rules.related(o.EffectType, t.EffectType) {
+			err = outbox.PutTurn(tx.outboxTx, max(o.ID, t.ID), min(o.ID, t.ID))
+		}
+	}
 	return err
 }
 
