@@ -92,7 +92,8 @@ func (t *Target) weighSuccess(a *answer, l store.Letter, r store.Reply) store.Re
 		return is(store.Happened, "")
 	case t.conf.AcceptPlain && (a.cut == nil || a.tooLong):
 		return is(t.weighPlain(a, s))
-	case a.cut != nil:
+	case a.cut != nil: // the rest may have named an error. An application's service has shown by its status that it is up
+		r.Unreachable = r.Unreachable && !t.conf.AcceptPlain
 		return r
 	case only202 && len(bytes.TrimSpace(a.body)) == 0:
 		return is(store.Accepted, "")

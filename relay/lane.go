@@ -99,7 +99,7 @@ func (l *lane) limit() time.Duration {
 // voidEvery is enough.
 func (l *lane) pass(ctx context.Context, limit int, polled *time.Time, sum *tallies, running *sync.WaitGroup) (claimed int, err error) {
 	mustPoll := time.Since(*polled) > voidEvery
-	scope, due := store.RealTarget(l.remote.Name, l.remote.Address).Serving(l.remote.Serves), !l.probing.Load()
+	scope, due := l.remote.scope(), !l.probing.Load()
 	if due && mustPoll {
 		due, err = l.poll(ctx, scope)
 	}

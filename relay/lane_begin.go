@@ -66,7 +66,7 @@ func (l *lane) commitBegin(j *job, begin func(*store.Tx) (store.Begun, error)) (
 // attempt describes the row of a request; kind is the value of attempts.kind.
 func (l *lane) attempt(j *job, kind string) store.Begin {
 	return store.Begin{
-		Ticket: j.ticket.ID, Token: j.claim.Token, Letter: j.letter, Probe: j.claim.Probe,
+		Ticket: j.ticket.ID, Token: j.claim.Token, Letter: j.letter, Probe: j.claim.Probe, Early: j.claim.Early(),
 		Kind: kind, Target: l.remote.Name, Address: l.remote.Address,
 		KeyTTL: l.remote.KeyTTL.Milliseconds(), Timeout: l.remote.Timeout.Milliseconds(),
 	}

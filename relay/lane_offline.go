@@ -23,6 +23,15 @@ func (l *lane) refusedPace(status int) store.Pace {
 	return store.Pace{Least: max(time.Second, l.r.opt.RetryBase), Most: refusedProbing}
 }
 
+// contactOf is what a reply shows of its target. A 500 comes from a service itself, and not from its proxy. So at an
+// application's service it takes five different tickets to show an outage, and one that fails alone spends its attempts.
+func (l *lane) contactOf(j *job, past store.Past, reply store.Reply) store.Contact {
+	unsent := reply.Evidence == store.NotSent
+	return store.Contact{Missed: reply.Unreachable, NotYet: reply.Evidence == store.NotYet, Unsent: unsent,
+		Again:  l.remote.Own && !j.claim.Probe && past.Unknown > 0 && reply.Unreachable && reply.Status == http.StatusInternalServerError,
+		Risked: j.claim.Probe && past.Unknown == 0 && !unsent && !l.remote.repeatable()}
+}
+
 // noteContact records whether a request has reached the target. An interrupted one shows nothing.
 func (l *lane) noteContact(tx *store.Tx, c store.Contact, interrupted bool) (store.Reach, error) {
 	if interrupted {

@@ -12,8 +12,7 @@ import (
 // ticket needs the claim to be still ours. interrupted means that the process was stopped or paused during the send.
 func (l *lane) settle(j *job, past store.Past, attempt int64, reply store.Reply, interrupted bool) (e end, err error) {
 	interrupted = interrupted && (reply.Evidence == store.Unknown || reply.Evidence == store.NotSent)
-	contact := store.Contact{Missed: reply.Unreachable, NotYet: reply.Evidence == store.NotYet,
-		Risked: j.claim.Probe && past.Unknown == 0 && reply.Evidence != store.NotSent && !l.remote.repeatable()}
+	contact := l.contactOf(j, past, reply)
 	var v verdict
 	var ended store.Ended
 	var reach store.Reach
@@ -64,7 +63,7 @@ func applyNews(tx *store.Tx, j *job) error {
 func (l *lane) settleUnprepared(j *job, reply store.Reply, interrupted, mayCharge bool) (e end, err error) {
 	var reach store.Reach
 	err = l.write(j, func(tx *store.Tx) (err error) {
-		if reach, err = l.noteContact(tx, store.Contact{Missed: reply.Unreachable, NotYet: reply.Evidence == store.NotYet}, interrupted); err != nil {
+		if reach, err = l.noteContact(tx, l.contactOf(j, store.Past{}, reply), interrupted); err != nil {
 			return err
 		}
 		v := l.remote.judge(store.Past{}, reply, l.r.opt.Backoff(max(j.ticket.Failures, reach.Missed)), reach)

@@ -38,6 +38,7 @@ type Remote struct {
 	Credential  string                    // after a refusal, a start with another credential resumes the target
 	PendingFor  time.Duration             // how long an effect may be pending there before a person is asked; 0 means 72 h
 	Ordered     bool                      // see store.TargetAddress
+	Own         bool                      // it is an application's own service, which single tickets may crash
 }
 
 func (r Remote) withDefaults() Remote {
@@ -56,6 +57,11 @@ func (r Remote) repeatable() bool { return r.Name == store.Centre }
 // inCode reports whether the target is a function. It is called again under the same key however old that is, and its
 // refusal is final whatever came before.
 func (r Remote) inCode() bool { return r.Address == store.InCode }
+
+// scope is whose tickets the lane claims. Without keys, each probe that fails would need a person, so none goes early.
+func (r Remote) scope() store.Scope {
+	return store.RealTarget(r.Name, r.Address).Serving(r.Serves).ProbingEarly(r.Own && r.KeyTTL > 0)
+}
 
 // step is the next action for a ticket, with its reason.
 type step struct {

@@ -35,6 +35,8 @@ func plans() []struct{ name, text, want string } {
 		{"park a ticket", sqlText("outbox.sqlPark"), "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?)"},
 		{"bury", sqlText("outbox.sqlBury"), "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?)"},
 		{"soonest wait", sqlText("outbox.sqlSoonest"), "SEARCH outbox USING COVERING INDEX outbox_pending (effect_type=? AND due_at>? AND due_at<?)"},
+		{"an early probe", sqlText("outbox.sqlNewest"), "SEARCH outbox USING INDEX outbox_pending (effect_type=? AND due_at<?) | LIST SUBQUERY 2 | SCAN attempts USING INDEX attempts_unknown" +
+			" | CORRELATED SCALAR SUBQUERY 1 | SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?) | CREATE BLOOM FILTER"},
 		{"freeze", sqlText("outbox.sqlFreeze"), "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?)"},
 		{"end an attempt", sqlText("outbox.sqlEndAttempt"), "SEARCH attempts USING INTEGER PRIMARY KEY (rowid=?)"},
 		{"unknown sends", sqlText("outbox.sqlUnknown"), "SEARCH attempts USING INDEX attempts_unknown (ticket_id=?)"},

@@ -20,6 +20,7 @@ type Begin struct {
 	KeyTTL  int64  // how long the target is said to honour a key, in milliseconds
 	Timeout int64  // how long after its row bytes of it can leave at the most, in milliseconds
 	Probe   bool   // goes out although the target is offline, or an answer has paused it
+	Early   bool   // as Claim.Early
 }
 
 // Begun is an attempt whose row is on disk when the transaction has committed.
@@ -57,7 +58,7 @@ func (tx *Tx) BeginAttempt(b Begin) (Begun, error) {
 		return begun, err
 	}
 	halt, probe := RealTarget(b.Target, b.Address).halt(targets, tx.now)
-	if halt != NotHalted || probe && !b.Probe || FailedOver(tx.db) {
+	if halt != NotHalted && !(halt == HaltOffline && b.Early) || probe && !b.Probe || FailedOver(tx.db) {
 		begun.Halted = true
 		return begun, nil
 	}

@@ -56,7 +56,11 @@ type Claim struct {
 
 	timeline postgres.Timeline // see Outlived
 	chosen   []int64           // by a draft, before it had the lock
+	early    int64             // the ticket of an early probe
 }
+
+// Early reports whether the claim is a probe that goes before its time.
+func (c Claim) Early() bool { return c.early != 0 }
 
 // Left is how much of the lease is left, by Go's clock and by the time since boot, whichever is further.
 func (c Claim) Left() time.Duration {
@@ -181,6 +185,9 @@ func (tx *Tx) claimSince(c *Claim, r ClaimRequest, made reading) error {
 
 // choose returns the tickets for a claim. A draft may get more than it takes.
 func (tx *Tx) choose(c *Claim, r ClaimRequest, kinds []string) ([]int64, error) {
+	if c.Early() {
+		return tx.together([]int64{c.early})
+	}
 	limit := r.Limit
 	if c.Probe {
 		limit = probesAmong

@@ -10,6 +10,7 @@ type Scope struct {
 	real            bool
 	target, address string
 	serves          func(gateway string) bool // see Serving
+	early           bool                      // see ProbingEarly
 }
 
 // LocalEffects is the scope of all targets that are not real in this file.
@@ -18,6 +19,12 @@ func LocalEffects() Scope { return Scope{} }
 // RealTarget is the scope of one real target. address is where this process sends; tickets are claimed only while it
 // is the address in the file, which is that of the process that was started last.
 func RealTarget(name, address string) Scope { return Scope{real: true, target: name, address: address} }
+
+// ProbingEarly lets new tickets try an offline target before its next probe is due.
+func (s Scope) ProbingEarly(early bool) Scope {
+	s.early = early
+	return s
+}
 
 // Halt is the reason why no ticket of a real target may be claimed.
 type Halt string
@@ -44,10 +51,14 @@ func (tx *Tx) typesInScope(r ClaimRequest, c *Claim) ([]string, error) {
 		return nil, err
 	}
 	if r.Scope.real {
-		if c.Halted, c.Probe = r.Scope.halt(targets, tx.now); c.Halted != NotHalted {
-			return nil, nil
+		kinds := slices.DeleteFunc(pending, func(kind string) bool { return r.TargetOf[kind] != Family(r.Scope.target) })
+		if c.Halted, c.Probe = r.Scope.halt(targets, tx.now); c.Halted == HaltOffline && r.Scope.early {
+			err = tx.sql.Glance(func() (err error) { c.early, err = tx.earlyProbe(targets[r.Scope.target], kinds); return err })
 		}
-		return slices.DeleteFunc(pending, func(kind string) bool { return r.TargetOf[kind] != Family(r.Scope.target) }), nil
+		if c.early != 0 {
+			c.Halted, c.Probe = NotHalted, true
+		}
+		return kinds, err
 	}
 	var kinds []string
 	for _, kind := range pending {

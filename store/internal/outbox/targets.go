@@ -25,6 +25,7 @@ type Target struct {
 	url, provenURL          string // as they are kept
 	credential              []byte
 	missed, risked          int64
+	unsent                  bool // the last miss was a request that never left
 	reachedSeq, admittedSeq int64
 	heldSince               int64
 	familyPaused            bool // set by AllTargets
@@ -55,11 +56,11 @@ func (t Target) held(now int64) bool {
 }
 
 const targetColumns = `name, mode, url, paused, paused_at, paused_why, probe_at, hold_until, offline_since, proven_url, paused_credential,
-	missed, risked, reached_seq, admitted_seq, held_since`
+	missed, risked, reached_seq, admitted_seq, held_since, unsent <> 0`
 
 func scanTarget(scan func(...any) error, t *Target) error {
 	err := scan(&t.Name, &t.Mode, &t.url, &t.Paused, &t.PausedAt, &t.PausedWhy, &t.ProbeAt, &t.HoldUntil, &t.OfflineSince, &t.provenURL, &t.credential,
-		&t.missed, &t.risked, &t.reachedSeq, &t.admittedSeq, &t.heldSince)
+		&t.missed, &t.risked, &t.reachedSeq, &t.admittedSeq, &t.heldSince, &t.unsent)
 	t.Address, t.Proven, t.PausedWhy = Veil(t.Name, t.url, t.url), Veil(t.Name, t.provenURL, t.provenURL), Veil(t.Name, t.url, t.PausedWhy)
 	// An impossible row is read the safe way: nothing is simulated, and a pause stands.
 	if t.Mode != "lab" {

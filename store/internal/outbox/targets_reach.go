@@ -1,6 +1,7 @@
 package outbox
 
 import (
+	"cmp"
 	"math"
 	"time"
 
@@ -27,6 +28,8 @@ func (p Pace) After(ms int64) time.Duration {
 // Contact is the part of a request's outcome that concerns its target.
 type Contact struct {
 	Missed bool // it did not reach the target
+	Unsent bool // none of it has left
+	Again  bool // its ticket has failed before, so it is no further sign of an outage
 	Risked bool // it has put a ticket in doubt that was not before
 	NotYet bool // the target asked for a wait
 	Pace   Pace // of the probes, if the target is offline
@@ -40,7 +43,7 @@ type Reach struct {
 }
 
 const (
-	sqlMissed  = `UPDATE targets SET missed = missed + 1, risked = risked + $2 WHERE name = $1`
+	sqlMissed  = `UPDATE targets SET missed = missed + 1, risked = risked + $2, unsent = $3 WHERE name = $1`
 	sqlReached = `UPDATE targets SET missed = 0, risked = 0, reached_seq = $2,
 	probe_at = CASE WHEN paused IS NULL THEN 0 ELSE probe_at END WHERE name = $1`
 	sqlHoldOver = `UPDATE targets SET held_since = 0 WHERE name = $1`
@@ -50,7 +53,7 @@ const (
 func (tx *Tx) NoteContact(name string, c Contact) (Reach, error) {
 	t, err := tx.Target(name)
 	switch {
-	case err != nil || !t.Real():
+	case err != nil || !t.Real(), c.Again && t.OfflineSince == nil:
 		return Reach{}, err
 	case c.Missed:
 		return tx.noteMiss(t, c)
@@ -73,7 +76,7 @@ func (tx *Tx) NoteContact(name string, c Contact) (Reach, error) {
 func (tx *Tx) noteMiss(t Target, c Contact) (Reach, error) {
 	r := Reach{Missed: t.missed + 1, Offline: t.OfflineSince != nil || t.missed+1 >= offlineAfter}
 	r.Changed = r.Offline && t.OfflineSince == nil
-	if _, err := tx.sql.Exec(sqlMissed, t.Name, c.Risked); err != nil || !r.Offline {
+	if _, err := tx.sql.Exec(sqlMissed, t.Name, c.Risked, c.Unsent); err != nil || !r.Offline {
 		return r, err
 	}
 	if err := tx.Offline(t.Name, true); err != nil {
@@ -127,8 +130,8 @@ func (t Target) probeDue(now int64) bool {
 // mayRisk reports whether the next probe should be a ticket that was never sent. The others may get a stored failure, or
 // be the cause themselves. But a probe that is swallowed is in doubt from then on, so each new ticket waits a quarter
 // longer than the one before: the first dozen probes are all new ones, and three days risk some forty.
-func (t Target) mayRisk() bool {
-	return float64(t.missed+1) >= math.Pow(1.25, float64(t.risked))
+func (t Target) mayRisk(spare int64) bool {
+	return float64(t.missed+1) >= math.Pow(1.25, float64(t.risked-spare))
 }
 
 // probesAmong is how many of the oldest due tickets a probe is chosen from.
@@ -144,9 +147,40 @@ const sqlProbe = `SELECT id FROM (SELECT id, claimed_seq, wire_key, EXISTS (SELE
 func (tx *Tx) chooseProbe(name string, due []int64) (id int64, err error) {
 	t, err := tx.Target(name)
 	if err == nil {
-		_, err = tx.sql.Find(sqlProbe, []any{engine.IDList(due), t.mayRisk(), t.OfflineSince == nil}, &id)
+		_, err = tx.sql.Find(sqlProbe, []any{engine.IDList(due), t.mayRisk(0), t.OfflineSince == nil}, &id)
 	}
 	return id, err
+}
+
+// The newest due tickets of a type, by outbox_pending: whether each was tried, and whether its aggregate has a send in doubt,
+// by attempts_unknown.
+const sqlNewest = `SELECT id, attempts > 0, aggregate_id IN (SELECT (SELECT aggregate_id FROM outbox WHERE id = ticket_id) FROM attempts WHERE ` + IsUnknown + ` AND +target = $3)
+	FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at <= $2` + andAdmitted + ` ORDER BY due_at DESC, id DESC LIMIT 512`
+
+// spareRisks are kept for tickets that arrive during an outage, so that a heap of bad ones can't use up all.
+const spareRisks = 5
+
+// earlyProbe finds a ticket that need not wait for the next probe, or returns 0. A target that gets requests and fails
+// them may only be crashing on some aggregates, so the newest untried ticket of another one goes, as far as mayRisk allows.
+func (tx *Tx) earlyProbe(t Target, kinds []string) (found int64, err error) {
+	for _, kind := range kinds {
+		if t.unsent || !t.mayRisk(spareRisks) || found != 0 || err != nil {
+			break
+		}
+		err = tx.sql.Each(sqlNewest, []any{kind, tx.now, t.Name}, func(scan func(...any) error) error {
+			var id int64
+			var tried, suspect bool
+			switch err := scan(&id, &tried, &suspect); {
+			case err != nil, tried && !t.mayRisk(0):
+				return cmp.Or(err, engine.ErrEnough)
+			case tried, suspect, len(tx.unskipped([]int64{id})) == 0:
+				return nil
+			}
+			found = id
+			return engine.ErrEnough
+		})
+	}
+	return found, err
 }
 
 const sqlProven = `UPDATE targets SET proven_url = $2 WHERE name = $1 AND proven_url <> $2`
