@@ -97,13 +97,24 @@ func (d *Draft) Size() (bytes int) {
 				bytes += len(v)
 			}
 		}
-		for _, line := range s.result.lines {
-			bytes += len(line)
+		if !s.byDigest() {
+			bytes += s.result.size()
 		}
 		bytes += 16 * (len(s.Args) + 4)
 	}
 	return bytes
 }
+
+func (r Result) size() (bytes int) {
+	for _, line := range r.lines {
+		bytes += len(line)
+	}
+	return bytes
+}
+
+// byDigest reports whether the server compares a read's rows by their digest, since they are long. Those that follow a
+// write may hold stand-ins, which it could not replace there.
+func (s step) byDigest() bool { return s.key.after == 0 && s.result.size() > 4<<10 }
 
 // Expect replaces the guess for the next write: it changes so many rows, and returns these if it has RETURNING.
 func (d *Draft) Expect(changed int, rows ...[]any) {

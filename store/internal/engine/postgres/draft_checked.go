@@ -1,7 +1,9 @@
 package postgres
 
 import (
+	"crypto/sha256"
 	"errors"
+	"fmt"
 	"regexp"
 	"slices"
 	"strconv"
@@ -13,11 +15,12 @@ const stateOvertaken = "CM001"
 
 // wording names one text for the server: a statement with its check, for so many drafts at once.
 type wording struct {
-	text  string
-	use   Use
-	hows  string // of the arguments of all the drafts
-	times int
-	notes bool // it notes that it has changed a row
+	text   string
+	use    Use
+	hows   string // of the arguments of all the drafts
+	times  int
+	notes  bool // it notes that it has changed a row
+	digest bool // see byDigest
 }
 
 // composer makes the batch that commits drafts.
@@ -122,16 +125,18 @@ func (c *composer) addChecked(parts []part) error {
 			put(p.draft, arg)
 		}
 	}
-	switch first.use {
-	case Rows:
+	switch {
+	case first.byDigest():
+		put(first.draft, fmt.Sprintf("%x", sha256.Sum256([]byte(first.inOneText(first.result)))))
+	case first.use == Rows:
 		put(first.draft, first.inOneText(first.result))
-	case Count, Insert:
+	case first.use == Count, first.use == Insert:
 		put(first.draft, first.result.Changed*int64(len(own)))
 	}
 	if slices.Contains(hows, asNothing) {
 		return errInBlob
 	}
-	w := wording{first.Text, first.use, string(hows), len(own), c.notes && first.use == Blind && first.table != ""}
+	w := wording{first.Text, first.use, string(hows), len(own), c.notes && first.use == Blind && first.table != "", first.byDigest()}
 	if c.texts[w] == "" {
 		c.texts[w] = w.write(first.form, len(first.Args))
 	}
@@ -166,6 +171,9 @@ func (w wording) write(f *form, binds int) string {
 		text = changed + `SELECT overtaken() FROM answer_ HAVING count(*) <> ` + expected
 	case w.use == Rows && f.table != "":
 		text = changed + `SELECT overtaken() FROM answer_ HAVING coalesce(string_agg(answer_::text, '' ORDER BY answer_::text COLLATE "C"), '') <> ` + expected
+	case w.digest:
+		text = `SELECT overtaken() FROM (` + text + `) AS answer_
+		HAVING encode(sha256(convert_to(coalesce(string_agg(answer_::text, ''), ''), 'UTF8')), 'hex') <> ` + expected
 	case w.use == Rows:
 		text = `SELECT overtaken() FROM (` + text + `) AS answer_ HAVING coalesce(string_agg(answer_::text, ''), '') <> ` + expected
 	}

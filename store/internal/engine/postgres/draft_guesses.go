@@ -21,6 +21,7 @@ type memory struct {
 const (
 	trustAfter    = 8 // equal answers in a row
 	memoriesAText = 4
+	memoryBytes   = 16 << 10 // a longer answer is not kept
 )
 
 func (g *Guesses) find(key stepKey) *memory {
@@ -47,6 +48,8 @@ func (g *Guesses) learn(s *step, r Result) {
 		g.doubted[s.Text]--
 	case s.writes() && g.doubted[s.Text] > 0:
 		g.distrustWrite(s.Text)
+	case r.size() > memoryBytes:
+		g.distrustRead(s.key)
 	case s.key.after == 0:
 		m := g.find(s.key)
 		if m == nil || !slices.Equal(m.result.lines, r.lines) {
