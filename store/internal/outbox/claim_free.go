@@ -17,25 +17,30 @@ func Free(tx *Tx, v VoidLease) (freed, parked int, err error) {
 	if err != nil {
 		return 0, 0, err
 	}
-	for _, id := range tx.unskipped(ids) {
-		inReview, err := tx.parkImpossible(id)
-		if err == nil && !inReview && slices.Contains(v.Begun, id) {
-			inReview, err = tx.chargeCrash(id, v.Token)
-		}
-		if err == nil && !inReview {
-			err = tx.freeTicket(id, v)
-		}
-		if err != nil {
-			return 0, 0, &Setback{id, v.Token, err}
-		}
-		if freed++; inReview {
-			parked++
-		}
-	}
-	if v.Dead {
+	err = tx.forTickets(tx.unskipped(ids), v.Token, func(some []int64) error {
+		return tx.sql.ForAll(len(some), func(i int) error {
+			inReview, err := tx.freeOrPark(some[i], v)
+			if freed++; inReview {
+				parked++
+			}
+			return err
+		})
+	})
+	if err == nil && v.Dead {
 		err = tx.forgetRelay(v.Holder)
 	}
 	return freed, parked, err
+}
+
+func (tx *Tx) freeOrPark(id int64, v VoidLease) (parked bool, err error) {
+	parked, err = tx.parkImpossible(id)
+	if err == nil && !parked && slices.Contains(v.Begun, id) {
+		parked, err = tx.chargeCrash(id, v.Token)
+	}
+	if err == nil && !parked {
+		err = tx.freeTicket(id, v)
+	}
+	return parked, err
 }
 
 // Charges a crash to a ticket that a dead holder had begun, while its void claim still stands.
