@@ -257,7 +257,7 @@ func TestIndexPlans(t *testing.T) {
 		sqlText("views.sqlTwins"), sqlText("views.sqlWithinWindow"), sqlText("views.sqlStaleOrders"), sqlText("shop.sqlStaleOrder"),
 		sqlText("shop.sqlStaleTicket"), sqlText("views.sqlOrdersAfter"), sqlText("views.sqlOrdersBefore"), sqlText("views.sqlLinesSize"),
 		sqlText("views.sqlIndexedStates"), sqlText("views.sqlTermsInUse"), sqlText("views.sqlUnindexed"),
-		sqlText("views.sqlIndexedRefunds"), sqlText("views.sqlSumTotals"), sqlText("views.sqlTermBits"),
+		sqlText("views.sqlStepTaken"), sqlText("views.sqlIndexedRefunds"), sqlText("views.sqlSumTotals"), sqlText("views.sqlTermBits"),
 		sqlText("views.sqlExactBits"), sqlText("views.sqlOrderAmounts")} {
 		for step := range strings.SplitSeq(plan(t, db, text), " | ") {
 			if strings.HasPrefix(step, "SCAN") && !bounded.MatchString(step) || strings.Contains(step, "AUTOMATIC") ||

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"comanda/schema/book"
@@ -258,13 +259,13 @@ func scanMovement(scan func(...any) error, m *book.Movement) error {
 
 // readMovements gives each order its own movements, and those of other orders with its payment.
 func (tx *Tx) readMovements(all map[string]*OrderBook, args []any) error {
-	byPayment, payments := map[string][]*OrderBook{}, []string{}
+	byPayment := map[string][]*OrderBook{}
 	for _, b := range all {
 		if b.payment != "" {
-			byPayment[b.payment], payments = append(byPayment[b.payment], b), append(payments, b.payment)
+			byPayment[b.payment] = append(byPayment[b.payment], b)
 		}
 	}
-	return tx.eachOfBook(sqlBookMovements, []any{args[0], textList(payments)}, func(scan func(...any) error) error {
+	return tx.eachOfBook(sqlBookMovements, []any{args[0], textList(slices.Sorted(maps.Keys(byPayment)))}, func(scan func(...any) error) error {
 		var m book.Movement
 		err := scanMovement(scan, &m)
 		own := all[m.OrderID]

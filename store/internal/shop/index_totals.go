@@ -1,12 +1,16 @@
 package shop
 
-const sqlAddTotal = `INSERT INTO index_totals (span, quarter, source, currency, kind, n, high, low) VALUES ($1, $2, $3, $4, $5, $6, $7, $8)
+import "comanda/store/internal/engine"
+
+const sqlAddTotals = `INSERT INTO index_totals (span, quarter, source, currency, kind, n, high, low)
+	SELECT CAST(value ->> 0 AS BIGINT), CAST(value ->> 1 AS BIGINT), value ->> 2, value ->> 3, value ->> 4,
+	CAST(value ->> 5 AS BIGINT), CAST(value ->> 6 AS BIGINT), CAST(value ->> 7 AS BIGINT)` + engine.InRows + `
 	ON CONFLICT (span, quarter, source, currency, kind) DO UPDATE
 	SET n = index_totals.n + excluded.n, high = index_totals.high + excluded.high, low = index_totals.low + excluded.low`
 
 // AddTotals adds changes to the totals of every span.
 func AddTotals(tx *Tx, totals TotalRows) error {
-	var all [][]any
+	var all [][]string
 	for _, span := range TotalSpans {
 		rows := TotalRows{}
 		for key, c := range totals {
@@ -14,10 +18,10 @@ func AddTotals(tx *Tx, totals TotalRows) error {
 			rows[key] = rows[key].Plus(c)
 		}
 		for key, c := range rows {
-			all = append(all, []any{span, key.Quarter, key.Source, key.Currency, key.Kind, c.N, c.Sum.High, c.Sum.Low})
+			all = append(all, []string{Digits(span), Digits(key.Quarter), key.Source, key.Currency, key.Kind, Digits(c.N), Digits(c.Sum.High), Digits(c.Sum.Low)})
 		}
 	}
-	return tx.sql.ExecEach(sqlAddTotal, all)
+	return tx.sql.ExecRows(sqlAddTotals, all)
 }
 
 const (

@@ -26,9 +26,9 @@ func (db *DB) Update(ctx context.Context, fn func(*Tx) error) error {
 	return db.outboxDB.Update(ctx, func(tx *outbox.Tx) error { return fn(In(tx)) })
 }
 
-// Accept is the outbox's, with this layer's Tx.
-func (db *DB) Accept(ctx context.Context, fn func(*Tx) error) error {
-	return db.outboxDB.Accept(ctx, func(tx *outbox.Tx) error { return fn(In(tx)) })
+// AcceptDraft is the outbox's, with this layer's Tx.
+func (db *DB) AcceptDraft(ctx context.Context, keys []string, fn func(*Tx) error) error {
+	return db.outboxDB.AcceptDraft(ctx, keys, func(tx *outbox.Tx) error { return fn(In(tx)) })
 }
 
 // View is the outbox's, with this layer's Tx.

@@ -33,9 +33,12 @@ type IndexBacklog struct {
 func (b IndexBacklog) Orders() int64 { return max(0, b.Newest-b.cursor) + int64(len(b.stale)) }
 
 const (
-	sqlIndexCursor = `SELECT ` + shop.LastIndexed + `, coalesce((SELECT max(rowid) FROM orders), 0)`
-	sqlStaleOrders = `SELECT DISTINCT w.number FROM index_open AS w LEFT JOIN outbox AS t ON t.id = w.ticket_id
-	WHERE ` + unlessPending + `(t.id IS NULL OR w.phase <> ` + ticketPhase + `) ORDER BY w.number LIMIT $1`
+	newestOrder = `coalesce((SELECT max(rowid) FROM orders), 0)`
+	fromOpen    = ` FROM index_open AS w LEFT JOIN outbox AS t ON t.id = w.ticket_id WHERE `
+	hasMoved    = `(t.id IS NULL OR w.phase <> ` + ticketPhase + `)`
+
+	sqlIndexCursor = `SELECT ` + shop.LastIndexed + `, ` + newestOrder
+	sqlStaleOrders = `SELECT DISTINCT w.number` + fromOpen + unlessPending + hasMoved + ` ORDER BY w.number LIMIT $1`
 	// Tickets that still wait are told by outbox_pending and outbox_accepted, which spares a page of the outbox for each.
 	// Beyond work_mem, PostgreSQL would scan the list of NOT IN for each row.
 	unlessPending = `/*SQLite*/ (w.phase <> 'pending' OR w.ticket_id NOT IN (SELECT id FROM outbox WHERE status = 'pending' AND due_at = 0)
@@ -44,20 +47,22 @@ const (
 
 // IndexBacklog reads the backlog. That costs a look-up for each open ticket.
 func (tx *Tx) IndexBacklog() (b IndexBacklog, err error) {
-	err = tx.Together(b.readCursor(tx), engine.CollectInto(&b.stale, tx.sql, sqlStaleOrders, []any{4 * mostUnindexed}, engine.ScanID))
+	err = tx.Together(tx.find(sqlIndexCursor, nil, &b.cursor, &b.Newest), engine.CollectInto(&b.stale, tx.sql, sqlStaleOrders, []any{4 * mostUnindexed}, engine.ScanID))
 	return b, err
 }
 
-func (b *IndexBacklog) readCursor(tx *Tx) func() error {
+// find makes a function for Together that reads one row.
+func (tx *Tx) find(text string, args []any, dest ...any) func() error {
 	return func() error {
-		_, err := tx.sql.Find(sqlIndexCursor, nil, &b.cursor, &b.Newest)
+		_, err := tx.sql.Find(text, args, dest...)
 		return err
 	}
 }
 
 // Index works off the present backlog if it has at least so many orders, a set in each transaction. After each it calls
-// rest, unless nil, with the number of the newest order. Several processes may do so at once. Like a new order, it is
-// refused on a full disk and in a damaged file.
+// rest, unless nil, with the number of the newest order. Several processes may do so at once, but one that waits for
+// whole sets leaves the rest to another that it finds at work. Like a new order, it is refused on a full disk and in a
+// damaged file.
 func (db *DB) Index(ctx context.Context, least int64, rest func(newest int64)) error {
 	var b IndexBacklog
 	err := db.View(ctx, func(tx *Tx) (err error) {
@@ -65,16 +70,16 @@ func (db *DB) Index(ctx context.Context, least int64, rest func(newest int64)) e
 		return err
 	})
 	for err == nil && b.Orders() >= max(1, least) {
-		var set []int64
+		var next indexStep
 		var left IndexBacklog
-		if err = db.View(ctx, func(tx *Tx) (err error) { set, err = tx.nextSet(b); return err }); err != nil {
+		if err = db.View(ctx, func(tx *Tx) error { return next.read(tx, b) }); err != nil || next.taken && least >= IndexSet {
 			return err
 		}
-		err = db.Accept(ctx, func(tx *Tx) (err error) { left, err = tx.indexSet(b, set); return err })
+		err = db.AcceptDraft(ctx, []string{"the order index"}, func(tx *Tx) (err error) { left, err = tx.indexSet(b, next.set); return err })
 		if b.cursor, b.stale = left.cursor, left.stale; err == nil && rest != nil {
-			rest(left.Newest)
+			rest(next.newest)
 		}
-		if b.Newest = min(b.Newest, left.Newest); err == nil {
+		if b.Newest = min(b.Newest, next.newest); err == nil {
 			err = ctx.Err()
 		}
 	}
@@ -85,7 +90,26 @@ const (
 	sqlOrdersAfter  = `SELECT rowid FROM orders WHERE rowid > $1 ORDER BY rowid LIMIT $2`
 	sqlOrdersBefore = `SELECT rowid FROM orders WHERE rowid < $1 AND rowid > $3 ORDER BY rowid DESC LIMIT $2`
 	sqlMoveCursor   = `INSERT INTO index_cursor (id, last_order) VALUES (1, $1) ON CONFLICT (id) DO UPDATE SET last_order = excluded.last_order`
+	sqlLastIndexed  = `SELECT ` + shop.LastIndexed
+	// $2 is the first stale order, or 0.
+	sqlStepTaken = `SELECT ` + newestOrder + `, ` + shop.LastIndexed + ` > $1 OR $2 > 0 AND NOT EXISTS (SELECT 1` + fromOpen + `w.number = $2 AND ` + hasMoved + `)`
 )
+
+// indexStep is the next transaction of the index.
+type indexStep struct {
+	set    []int64
+	newest int64 // the number of the newest order
+	taken  bool  // another process has gone on since the backlog was read
+}
+
+func (s *indexStep) read(tx *Tx, b IndexBacklog) error {
+	var stale int64
+	if len(b.stale) > 0 {
+		stale = b.stale[0]
+	}
+	return tx.Together(tx.find(sqlStepTaken, []any{b.cursor, stale}, &s.newest, &s.taken),
+		engine.Into(&s.set, func() ([]int64, error) { return tx.nextSet(b) }))
+}
 
 // nextSet chooses the first stale orders, or else the next new ones.
 func (tx *Tx) nextSet(b IndexBacklog) (set []int64, err error) {
@@ -97,13 +121,13 @@ func (tx *Tx) nextSet(b IndexBacklog) (set []int64, err error) {
 	return Fitting(tx, set, setBytes)
 }
 
-// indexSet indexes the next set of a backlog, and returns the backlog that is left. It reads the orders under the write
-// lock, since nothing would tell it of a change to one that the index does not have yet.
+// indexSet indexes the next set of a backlog, and returns the cursor and the stale orders that are left. It reads the orders
+// in the transaction that writes, since nothing would tell it of a change to one that the index does not have yet.
 func (tx *Tx) indexSet(from IndexBacklog, set []int64) (b IndexBacklog, err error) {
 	var orders []OrderSummary
 	var had indexed
 	again := len(from.stale) > 0
-	err = tx.Together(b.readCursor(tx),
+	err = tx.Together(tx.find(sqlLastIndexed, nil, &b.cursor),
 		func() (err error) { orders, err = Summaries(tx, set); return err },
 		func() error { return had.read(tx, set[:min(len(set), len(from.stale))]) })
 	switch {
@@ -116,7 +140,7 @@ func (tx *Tx) indexSet(from IndexBacklog, set []int64) (b IndexBacklog, err erro
 	default:
 		b.cursor = slices.Max(set)
 	}
-	if !tx.sql.SharesTrips() { // the sequence links a -wal to its file
+	if !tx.sql.SharesTrips() && !tx.sql.Drafted() { // the sequence links a -wal to its file
 		if _, err = tx.sql.Seq(); err != nil {
 			return b, err
 		}
@@ -195,7 +219,7 @@ type indexed struct {
 const (
 	// $1 lists the blocks, counted over all segments.
 	sqlIndexedStates = `SELECT segment, term, block, bits FROM json_each($1) AS k CROSS JOIN json_each($2, '$') AS state CROSS JOIN index_terms
-	WHERE segment = k.value / 64 AND term = '` + statePrefix + `' || state.value AND block = k.value % 64`
+	WHERE segment = k.value / 64 AND term = '` + statePrefix + `' || state.value AND block = k.value % 64 /*SQLite*/ /*PostgreSQL ORDER BY 1, 2, 3*/`
 	sqlIndexedRefunds = `SELECT number, standing, at, amount, currency FROM index_refunds WHERE number IN (SELECT value FROM json_each($1)) ORDER BY number, nth`
 )
 

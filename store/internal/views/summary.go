@@ -202,11 +202,13 @@ const (
 	ticketPhase  = `CASE WHEN t.status NOT IN ('pending', 'processing') THEN t.status WHEN t.accepted_at IS NULL THEN 'pending' ELSE 'accepted' END`
 	returnsMoney = `t.effect_type IN ` + outbox.RefundTypeList
 
-	// Refunds, once for each receipt, and other tickets that are not done. By outbox_order_id.
+	// Refunds, once for each receipt, and other tickets that are not done. By outbox_order_id, which on a server has them in
+	// another order after a claim.
 	sqlSummaryTickets = `SELECT o.rowid, t.id, ` + ticketPhase + `, t.effect_type, l.created_at, coalesce(a.receipt, '')
 	FROM orders AS o CROSS JOIN outbox AS t LEFT JOIN ledger AS l ON l.effect_key = t.idempotency_key
 	LEFT JOIN attempts AS a ON a.ticket_id = t.id AND length(a.receipt) > 0 AND ` + returnsMoney + `
-	WHERE o.rowid IN (SELECT value FROM json_each($1)) AND t.aggregate_id = o.order_id AND (t.status <> 'done' OR ` + returnsMoney + `)`
+	WHERE o.rowid IN (SELECT value FROM json_each($1)) AND t.aggregate_id = o.order_id AND (t.status <> 'done' OR ` + returnsMoney + `)
+	/*SQLite*/ /*PostgreSQL ORDER BY o.rowid, t.id, a.id*/`
 )
 
 type summaryTicket struct {
