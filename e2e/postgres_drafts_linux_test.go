@@ -14,13 +14,24 @@ import (
 	"comanda/store/pgtest"
 )
 
+// standInNumber matches a number that stands for one of a draft's first hundred sequence numbers.
+var standInNumber = regexp.MustCompile(`(^|\D)[4-7]\d{12}0000\d\d(\D|$)`)
+
+func wantNoStandIn(t *testing.T, where, text string) {
+	if at := standInNumber.FindStringIndex(text); at != nil {
+		t.Errorf("a draft's stand-in has got into %s: %s", where, text[max(0, at[0]-200):at[1]])
+	}
+}
+
 // A shop that uses rules, articles, accounts and limits holds the lock across no round trip of its daily work, and
-// once its targets have answered, PostgreSQL refuses none of its drafts.
+// once its targets have answered, PostgreSQL refuses none of its drafts. No stand-in is answered, sent or stored.
 func TestPostgresDailyWorkGoesAsDrafts(t *testing.T) {
 	pgtest.Long(t)
 	t.Parallel()
 	url := pgtest.URL(t)
-	service := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	service := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		wantNoStandIn(t, "a request", fmt.Sprint(r.Header, string(body)))
 		_, _ = io.WriteString(w, `{"id":"1","status":"succeeded"}`)
 	}))
 	t.Cleanup(service.Close)
@@ -32,7 +43,8 @@ func TestPostgresDailyWorkGoesAsDrafts(t *testing.T) {
 	tr.do(os.WriteFile(tr.beside(".toml"), []byte(settings), 0o600))
 	server := must(tr.serve("", "--refund-url", service.URL, "--refund-limit", "100000 MXN/day"))(t)
 	call := func(method, path, body string) {
-		if a := must(tr.client.do(t.Context(), method, server.url+path, body))(t); a.code/100 != 2 {
+		a := must(tr.client.do(t.Context(), method, server.url+path, body))(t)
+		if wantNoStandIn(t, path, a.text); a.code/100 != 2 {
 			t.Fatalf("%s: %d %s", path, a.code, a.text)
 		}
 	}
@@ -72,6 +84,9 @@ func TestPostgresDailyWorkGoesAsDrafts(t *testing.T) {
 			{"a ticket", func() {
 				call(http.MethodPost, "/api/tickets", fmt.Sprintf(`{"aggregate_id":"user","effect_type":"mail","idempotency_key":"k%d","payload":{}}`, n))
 			}},
+			{"a refund of an application's order", func() {
+				call(http.MethodPost, "/api/tickets", fmt.Sprintf(`{"aggregate_id":"app%d","effect_type":"issue_refund","idempotency_key":"refund:app%[1]d","payload":{"amount":5,"currency":"MXN"}}`, n))
+			}},
 		} {
 			act.do()
 			tr.await("the end of "+act.name, func() bool {
@@ -85,4 +100,7 @@ func TestPostgresDailyWorkGoesAsDrafts(t *testing.T) {
 			before = now
 		}
 	}
+	rows := must(pglab.Ask(t.Context(), url, `SELECT string_agg(format('SELECT %1$L || t::text FROM %1$I AS t', tablename), ' UNION ALL ')
+		FROM pg_tables WHERE schemaname = current_schema() AND tablename <> 'commits'`))(t) // whose tokens are random
+	wantNoStandIn(t, "a row", must(pglab.Ask(t.Context(), url, `SELECT string_agg(line, ' ') FROM (`+rows+`) AS every (line)`))(t))
 }

@@ -20,9 +20,6 @@ func (tx *Tx) AddTicket(n outbox.NewTicket, who string) (t outbox.Ticket, added 
 
 // PutTicket is AddTicket for a draft, which fills a new ticket in only after its commit.
 func (tx *Tx) PutTicket(t *outbox.Ticket, n outbox.NewTicket, who string) (added bool, err error) {
-	if outbox.IsRefund(n.EffectType) && tx.sql.Drafted() { // the book reads its id
-		return false, tx.sql.NoDraft()
-	}
 	var found bool
 	if *t, found, err = outbox.TicketByKey(tx.outboxTx, n.Key); err != nil || found {
 		return false, err
@@ -36,8 +33,12 @@ func (tx *Tx) PutTicket(t *outbox.Ticket, n outbox.NewTicket, who string) (added
 	if sold, err := tx.soldAtTill(n.OrderID); err != nil || sold && outbox.IsRefund(n.EffectType) {
 		return false, cmp.Or(err, ErrAtTill)
 	}
-	if o, _, err := tx.Order(n.OrderID); err != nil || o.Unpaid && o.Deposit == "" && outbox.IsRefund(n.EffectType) {
+	o, decided, err := tx.Order(n.OrderID)
+	if err != nil || o.Unpaid && o.Deposit == "" && outbox.IsRefund(n.EffectType) {
 		return false, cmp.Or(err, ErrUnpaid)
+	}
+	if decided && outbox.IsRefund(n.EffectType) && tx.sql.Drafted() { // the order's book reads the ticket's id
+		return false, tx.sql.NoDraft()
 	}
 	if _, err = tx.InsertTickets(n); err != nil {
 		return false, err
