@@ -95,3 +95,19 @@ func TestInsertsInStep(t *testing.T) {
 	wantNumber(t, db, 118, `SELECT count(*) FROM outbox WHERE rtrim(idempotency_key, '+') = aggregate_id`)
 	wantNumber(t, db, 2, `SELECT count(DISTINCT xmin::text || ' ' || cmin::text) FROM outbox WHERE payload = 'new'`) // statements
 }
+
+// An order that shares its batch with a relay's look at the empty rail does not have that batch refused.
+func TestPassIsNotOvertaken(t *testing.T) {
+	db, _ := openOnServer(t)
+	pass := func(tx *Tx) error { _, err := tx.PassIfEmpty("relay"); return err }
+	update(t, db, pass) // the first one notes the clock
+	noError(t, errors.Join(inOneGroup(t, db, 20, strconv.Itoa, func(tx *Tx, id string) error {
+		if id[len(id)-1]%2 == 0 {
+			return decideOnce(tx, id)
+		}
+		return pass(tx)
+	})...))
+	if c := db.DraftCounts(); c != (DraftCounts{Committed: 20}) {
+		t.Errorf("%+v", c)
+	}
+}

@@ -60,7 +60,11 @@ const sqlRailIsEmpty = `SELECT NOT EXISTS (SELECT 1 FROM (` + SQLPendingTypes + 
 // PassIfEmpty reports whether no ticket is pending or claimed, but those scheduled for later. If so,
 // it stands for a relay's whole pass.
 func (tx *Tx) PassIfEmpty(holder string) (empty bool, err error) {
-	if _, err = tx.sql.Find(sqlRailIsEmpty, []any{tx.now}, &empty); err != nil || !empty {
+	err = tx.sql.Glance(func() error { // a ticket that comes meanwhile wakes the relay
+		_, err := tx.sql.Find(sqlRailIsEmpty, []any{tx.now}, &empty)
+		return err
+	})
+	if err != nil || !empty {
 		return false, err
 	}
 	after := idleNoteAfter
