@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/json"
 	"flag"
 	"fmt"
@@ -126,11 +127,9 @@ var (
 	calmDay    = scenario{seed: 1, days: 0.5, orders: 30, idle: 6 * time.Hour, faultless: true}
 )
 
+// traceFile opens a file also if no trace is wanted, since one more open file has changed a history.
 func traceFile(t *testing.T) io.Writer {
-	if *traceFlag == "" {
-		return nil
-	}
-	file, err := os.Create(*traceFlag)
+	file, err := os.Create(cmp.Or(*traceFlag, os.DevNull))
 	if err != nil {
 		t.Fatal(err)
 	}
