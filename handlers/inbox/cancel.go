@@ -3,6 +3,7 @@ package inbox
 import (
 	"slices"
 
+	"comanda/handlers/mapping"
 	"comanda/schema/book"
 	"comanda/store"
 )
@@ -37,6 +38,9 @@ func (r reading) cancel(tx *store.Tx) (err error) {
 		}
 	}
 	for _, row := range sales {
+		if err := r.noteCollected(tx, &row); err != nil {
+			return err
+		}
 		if err := tx.Book(row.OrderID, d.Source, report); err != nil {
 			return err
 		}
@@ -45,6 +49,24 @@ func (r reading) cancel(tx *store.Tx) (err error) {
 		}
 	}
 	return nil
+}
+
+// noteCollected books the money of an order that was collected and ended between two of its messages.
+func (r reading) noteCollected(tx *store.Tx, row *store.Sale) error {
+	sale, unreadable := mapping.Read(row.Sale)
+	if r.result.Collected == nil || unreadable != nil || !sale.Collect {
+		return nil
+	}
+	amount := *r.result.Collected
+	if amount.IsZero() {
+		amount = sale.Order.Amount
+	}
+	sale.Collect = false
+	row.Sale = sale.JSON()
+	if err := tx.PutSale(*row); err != nil {
+		return err
+	}
+	return tx.Remark(row.OrderID, book.Remark{Says: book.Collected, Amount: amount})
 }
 
 // endedOrder is the id of the order that has ended. A vendor may cancel under a reference of its own, so a sale of this

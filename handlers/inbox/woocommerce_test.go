@@ -120,6 +120,29 @@ func TestNoMoneyGoesBackBeforeItIsCollected(t *testing.T) {
 	w.stands("paid 80.00, left 50.00, refund pending")
 }
 
+// No message has told of the order while it was collected and had not ended.
+func TestAnOrderThatEndsJustAfterItIsCollected(t *testing.T) {
+	for _, end := range []string{`"status": "cancelled"`, `"status": "refunded", "refunds": [{"id": 5, "total": "-80.00"}]`} {
+		for _, trial := range []bool{false, true} {
+			var told [2]string
+			for i := range told {
+				w := newWooShop(t, "woocommerce", func(c *source.Config) { c.Trial = trial })
+				w.change(onDelivery)
+				paid := `"total": "80.00", "date_paid_gmt": "` + w.now() + `", `
+				if i == 0 {
+					w.change(paid + `"status": "completed"`)
+				}
+				w.change(paid + end)
+				s := w.statement()
+				told[i] = fmt.Sprint("paid ", s.Paid, ", to collect ", s.ToCollect, ", in doubt ", s.InDoubt, ", back ", s.GivenBack, ", reported ", s.Reported)
+			}
+			if told[0] != told[1] {
+				t.Errorf("%s, on trial %t:\ngot  %s\nwant %s", end, trial, told[1], told[0])
+			}
+		}
+	}
+}
+
 func TestALateMessageLeavesThePaymentsID(t *testing.T) {
 	for _, trial := range []bool{true, false} {
 		w := newWooShop(t, "woocommerce", func(c *source.Config) { c.Trial = trial })

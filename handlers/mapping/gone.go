@@ -7,7 +7,7 @@ import (
 	"comanda/schema/book"
 )
 
-const goneFields = "order_id why is payment currency " + reportFields
+const goneFields = "order_id why is payment currency collected " + reportFields
 
 // gone takes an object, or the short form of an id, a reason and perhaps the payment that was refunded.
 func gone(_ any, args []any) any {
@@ -39,6 +39,11 @@ func goneResult(v any, from order.Sender, u units) (Result, error) {
 		code = r.currency()
 	}
 	result.Report, _ = r.report(result.Payment, code, order.Amount{})
+	if v := fields["collected"]; v != nil {
+		lenient := reader{units: u} // an odd amount must not cost the cancellation
+		amount := lenient.money("collected", v, code)
+		result.Collected = &amount
+	}
 	switch is, _ := fields["is"].(string); is {
 	case "cancelled":
 		result.Report.Ends = book.Cancelled

@@ -30,6 +30,8 @@ type Result struct {
 	News    *NewsItem
 	Sale    *Sale
 	Report  *book.Report // all that the delivery says of money; nil for Skip alone. Its movements have no Source yet.
+
+	Collected *order.Amount // for Gone, if the shop had got the order's money: how much, or 0 if that can't be read
 }
 
 // maxWhy is how many bytes a reason may have.

@@ -78,3 +78,15 @@ func TestShopifyAuthorizationThatExpires(t *testing.T) {
 		t.Errorf("it is %s", got)
 	}
 }
+
+func TestShopifyOrderThatEndsWasCapturedOrNot(t *testing.T) {
+	config, _ := source.Config{Name: "s", Preset: "shopify"}.Merged()
+	m, _ := mapping.Compile(config.Rules())
+	for status, captured := range map[string]bool{"paid": true, "partially_refunded": true, "refunded": true, "authorized": false, "voided": false} {
+		patch := `shopify {"cancelled_at": "2026-01-02T03:04:05Z", "financial_status": "` + status + `"}`
+		r, err := m.Map(t.Context(), mapping.Delivery{Body: body(t, patch)}, order.Sender{Prefix: "s/"})
+		if err != nil || r.Kind != mapping.Gone || (r.Collected != nil && !r.Collected.IsZero()) != captured {
+			t.Errorf("%s: %+v, %v", status, r, err)
+		}
+	}
+}
