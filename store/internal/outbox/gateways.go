@@ -56,7 +56,7 @@ func (s Scope) Serving(serves func(gateway string) bool) Scope {
 // By outbox_pending, tickets that have waited first. It reads past the due tickets of other gateways.
 const sqlDueWithRefs = `SELECT id, payload, ` + orderRefs + ` FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at > 0 AND due_at <= $2` + andAdmitted + `
 	UNION ALL SELECT id, payload, ` + orderRefs + ` FROM ` + inBackoff + ` AND effect_type = $1 AND due_at > $3
-	UNION ALL SELECT id, payload, ` + orderRefs + ` FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at = 0` + andAdmitted
+	UNION ALL SELECT id, payload, ` + orderRefs + ` FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at = 0` + andAdmitted + ` LIMIT $4`
 
 // dueIn is due within a scope.
 func (tx *Tx) dueIn(s Scope, kinds []string, limit int) (ids []int64, err error) {
@@ -64,24 +64,33 @@ func (tx *Tx) dueIn(s Scope, kinds []string, limit int) (ids []int64, err error)
 		return tx.due(kinds, limit)
 	}
 	for _, kind := range kinds {
-		err := tx.sql.Each(tx.db.orders.Fill(sqlDueWithRefs), []any{kind, tx.now, tx.now + LongestWait.Milliseconds()}, func(scan func(...any) error) error {
-			var id int64
-			var o Outgoing
-			if len(ids) == limit {
-				return engine.ErrEnough
+		var served []int64
+		for read, more := 4*limit, true; more && len(ids)+len(served) < limit; read *= 16 { // a server sends all that is asked for
+			if served, more, err = tx.servedAmong(s, kind, read, limit-len(ids)); err != nil {
+				return nil, err
 			}
-			err := scan(&id, &o.Payload, &o.SaleRefs)
-			if s.serves(o.Refs()["gateway"]) {
-				ids = append(ids, tx.unskipped([]int64{id})...)
-			}
-			return err
-		})
-		if err != nil {
-			return nil, err
 		}
+		ids = append(ids, served...)
 	}
 	slices.Sort(ids)
 	return ids, nil
+}
+
+// servedAmong returns up to limit tickets of the scope among so many due ones, and whether there may be more of those.
+func (tx *Tx) servedAmong(s Scope, kind string, read, limit int) (ids []int64, more bool, err error) {
+	err = tx.sql.Each(tx.db.orders.Fill(sqlDueWithRefs), []any{kind, tx.now, tx.now + LongestWait.Milliseconds(), read}, func(scan func(...any) error) error {
+		var id int64
+		var o Outgoing
+		if len(ids) == limit {
+			return engine.ErrEnough
+		}
+		err := scan(&id, &o.Payload, &o.SaleRefs)
+		if read--; s.serves(o.Refs()["gateway"]) {
+			ids = append(ids, tx.unskipped([]int64{id})...)
+		}
+		return err
+	})
+	return ids, read == 0, err
 }
 
 const sqlForgetTarget = `DELETE FROM targets WHERE name = $1`

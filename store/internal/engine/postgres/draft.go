@@ -97,7 +97,7 @@ func (d *Draft) Size() (bytes int) {
 				bytes += len(v)
 			}
 		}
-		if !s.byDigest() {
+		if s.use != Glance && !s.byDigest() {
 			bytes += s.result.size()
 		}
 		bytes += 16 * (len(s.Args) + 4)
