@@ -70,7 +70,7 @@ func farShop(t *testing.T) (*counter, *trips) {
 	t.Cleanup(func() { _ = pages.Close() })
 	watched := metrics.New(metrics.Options{})
 	c := newCounter(t, func(o *Options) {
-		o.Metrics = watched.Handler()
+		o.Metrics, o.LedgerTypes = watched.Handler(), map[string]string{store.TicketIssueRefund: store.LedgerRefund}
 		o.DB, o.Console, o.TargetNames, o.Sources = db, pages, targets, []*inbox.Source{shopSource(t)}
 	})
 	c.db = db
@@ -251,6 +251,11 @@ func (c *counter) runJobs(t *testing.T, n *trips) {
 			}
 		}},
 		{"forgetting", 0, 20, func() { _, err := c.db.Erase(ctx, "C-gone", "test", seal); must(t, err) }},
+		{"an order", 0, 1, func() { c.post(body("K", "K", "10", oneLine)).wants(200) }},
+		{"a sale", 0, 1, func() { c.sell("cash", "S1 1") }},
+		{"a ticket", 0, 1, func() {
+			c.send("tickets", `{"aggregate_id":"app","effect_type":"issue_refund","idempotency_key":"refund:app","payload":{"amount":5,"currency":"MXN"}}`).wants(201)
+		}},
 	} {
 		all, locked, statements := n.of(job.do)
 		if t.Logf("%4d round trips, %4d in one transaction, %5d statements: %s", all, locked, statements, job.name); job.all > 0 && all > job.all || locked > job.locked {

@@ -60,7 +60,7 @@ var metrics = []struct {
 	{"postgres_synchronous", "1 if commits wait for a standby.", nil},
 	{"postgres_oldest_snapshot_transactions", "Age of the oldest snapshot, behind which dead rows stay.", nil},
 	{"postgres_lost_orders", "Acknowledged orders that a failover has lost, until the loss is accepted.", nil},
-	{"postgres_drafts_total", "Transactions of this process that needed the write lock for one batch (committed), for several (locked), or were overtaken and repeated (refused).", []string{"outcome"}},
+	{"postgres_drafts_total", "Frequent writes of this process that needed the write lock for one batch (committed) or for several (locked), and batches that were overtaken and repeated (refused).", []string{"outcome"}},
 	{"clock_behind_seconds", "How far the clock stands before the file's newest row.", nil},
 	{"clock_synchronised", "1 if the kernel says that something keeps the clock right; missing where that can't be told.", nil},
 	{"writer_busy_seconds", "How long this process's writer has been about one thing.", nil},
