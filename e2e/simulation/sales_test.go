@@ -176,8 +176,11 @@ func (w *walk) cancelAtShop() bool {
 }
 
 // lowerTotal edits a paid order, which gives nothing back.
+// Until the program has heard of a collection, it could not tell the edit from one before it.
 func (w *walk) lowerTotal() bool {
-	o := w.order(func(o *order) bool { return o.door == "woo" && o.standing != held && o.payment.sale.lowered == 0 })
+	o := w.order(func(o *order) bool {
+		return o.door == "woo" && o.standing != held && o.payment.sale.lowered == 0 && (!o.onDelivery || w.told(o))
+	})
 	if o != nil {
 		o.eventful, o.payment.sale.lowered = true, 150
 		w.tell(o, "the shop lowers the total by 150")
