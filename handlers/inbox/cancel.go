@@ -1,6 +1,7 @@
 package inbox
 
 import (
+	"maps"
 	"slices"
 
 	"comanda/handlers/mapping"
@@ -60,6 +61,16 @@ func (r reading) noteCollected(tx *store.Tx, row *store.Sale) error {
 	amount := *r.result.Collected
 	if amount.IsZero() {
 		amount = sale.Order.Amount
+	}
+	payment := r.result.Payment
+	paidBy, err := tx.OrdersPaidBy(payment)
+	if err != nil {
+		return err
+	}
+	if payment != "" && row.PaymentID == nil && len(paidBy) == 0 { // the gateway's news find the order by it
+		refs := map[string]string{"payment": payment}
+		maps.Copy(refs, sale.Refs)
+		row.PaymentID, sale.Refs = &payment, refs
 	}
 	sale.Collect = false
 	row.Sale = sale.JSON()

@@ -128,13 +128,16 @@ func TestAnOrderThatEndsJustAfterItIsCollected(t *testing.T) {
 			for i := range told {
 				w := newWooShop(t, "woocommerce", func(c *source.Config) { c.Trial = trial })
 				w.change(onDelivery)
-				paid := `"total": "80.00", "date_paid_gmt": "` + w.now() + `", `
+				paid := `"total": "80.00", "transaction_id": "ch_2", "date_paid_gmt": "` + w.now() + `", `
 				if i == 0 {
 					w.change(paid + `"status": "completed"`)
 				}
 				w.change(paid + end)
 				s := w.statement()
 				told[i] = fmt.Sprint("paid ", s.Paid, ", to collect ", s.ToCollect, ", in doubt ", s.InDoubt, ", back ", s.GivenBack, ", reported ", s.Reported)
+				if strings.Contains(end, "refunded") && w.count(`SELECT count(*) FROM sales WHERE payment_id = 'ch_2' AND sale LIKE '%"payment":"ch_2"%'`) != 1 {
+					t.Errorf("on trial %t, the sale lacks its payment", trial)
+				}
 			}
 			if told[0] != told[1] {
 				t.Errorf("%s, on trial %t:\ngot  %s\nwant %s", end, trial, told[1], told[0])
