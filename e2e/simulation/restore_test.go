@@ -35,8 +35,11 @@ func (w *walk) restore() bool {
 	if w.chance(40) {
 		w.restoreInVain(backup, till)
 		fileLost = true
+		w.box.restore(backup, fileLost) // which starts that copy once more
+		w.offline, w.warehouse.closed = false, false
+	} else {
+		w.box.restore(backup, fileLost)
 	}
-	w.box.restore(backup, fileLost)
 	w.box.remove(backup + "*")
 	w.loseDeeds(till)
 	g := w.gap
@@ -71,7 +74,6 @@ func (w *walk) restoreInVain(backup string, till counter) {
 	}
 	w.box.heal()
 	w.box.stop()
-	w.offline, w.warehouse.closed = false, false
 	w.counts.add("one backup is restored twice")
 }
 
