@@ -1,6 +1,7 @@
 package relay
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"math"
@@ -59,15 +60,12 @@ func (all *waits) put(ticket int64, w wait) {
 	all.of[ticket] = w
 }
 
-// waiter describes a job's refund. A single pass has no start of its own: each one would want the lists anew.
+// waiter describes a job's refund. A single pass has no start and no memory of its own: each one would want the lists anew.
 func (l *lane) waiter(j *job, past store.Past) store.Waiter {
 	_, keyless := l.remote.lists()
-	w := store.Waiter{Ticket: j.ticket, Outgoing: j.outgoing, Through: j.wait.through, Running: math.MaxInt64, Keyless: keyless && past.Unknown == 0}
+	w := store.Waiter{Ticket: j.ticket, Outgoing: j.outgoing, Through: j.wait.through, Running: math.MaxInt64, Waited: math.MaxInt64, Keyless: keyless && past.Unknown == 0}
 	if l.looping.Load() {
-		w.Running = time.Since(l.r.made)
-	}
-	if !j.wait.since.IsZero() {
-		w.Waited = time.Since(j.wait.since)
+		w.Running, w.Waited = time.Since(l.r.made), time.Since(cmp.Or(j.wait.since, time.Now()))
 	}
 	return w
 }

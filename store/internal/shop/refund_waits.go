@@ -106,7 +106,7 @@ func (tx *Tx) awaitLists(w *Wait, sources []listener, r Waiter) {
 	for _, s := range sources {
 		switch {
 		case s.list == ListBehind, s.list == ListRead && tx.Now()-s.listAt > r.Running.Milliseconds(),
-			s.list == ListRead && s.failed && !tx.within(s.listAt, freshWithin+r.Waited),
+			s.list == ListRead && s.failed && !tx.within(s.listAt, freshWithin) && !tx.within(s.listAt, r.Waited),
 			s.list == ListRead && s.unheard && !tx.within(s.listAt, freshWithin):
 			w.behind = append(w.behind, s.name)
 		case s.list == ListWanted && tx.within(s.listAt, takenWithin), s.list == ListReading && tx.within(s.listAt, listWithin):
