@@ -83,9 +83,10 @@ func TestShopifyOrderThatEndsWasCapturedOrNot(t *testing.T) {
 	config, _ := source.Config{Name: "s", Preset: "shopify"}.Merged()
 	m, _ := mapping.Compile(config.Rules())
 	for status, captured := range map[string]bool{"paid": true, "partially_refunded": true, "refunded": true, "authorized": false, "voided": false} {
-		patch := `shopify {"cancelled_at": "2026-01-02T03:04:05Z", "financial_status": "` + status + `"}`
+		patch := `shopify {"cancelled_at": "2026-01-02T03:04:05Z", "financial_status": "` + status + `",
+			"current_total_price_set": {"presentment_money": {"amount": "1.00"}}}`
 		r, err := m.Map(t.Context(), mapping.Delivery{Body: body(t, patch)}, order.Sender{Prefix: "s/"})
-		if err != nil || r.Kind != mapping.Gone || (r.Collected != nil && !r.Collected.IsZero()) != captured {
+		if err != nil || r.Kind != mapping.Gone || (r.Collected != nil) != captured || captured && r.Collected.String() != "1.00" {
 			t.Errorf("%s: %+v, %v", status, r, err)
 		}
 	}
