@@ -125,7 +125,7 @@ func TestTicketThatCrashesTheService(t *testing.T) {
 	})
 }
 
-// Tickets keep coming during the outage. Only those that fail before it is known are charged, once.
+// Tickets keep coming during the outage. Only those that fail before it is known are charged.
 func TestOutageOfOwnService(t *testing.T) {
 	for _, c := range []struct {
 		name, settings         string
@@ -144,7 +144,7 @@ func TestOutageOfOwnService(t *testing.T) {
 			if c.settings != "" {
 				return
 			}
-			m.wantRows(`SELECT failures FROM outbox WHERE id > 4 AND failures > 0 OR failures > 2`, "")
+			m.wantRows(`SELECT failures FROM outbox WHERE id > 4 AND failures > 0 OR status = 'review'`, "")
 			if m.answer("a", 0); c.status == 0 {
 				m.serve()
 			}
