@@ -41,6 +41,7 @@ const (
 	overLimit       excuse = "asked: a refund is beyond the limit"
 	heldAfterStop   excuse = "asked: an order was paid during a long stop, or refunded before it came"
 	longOutage      excuse = "asked: a vendor could not be asked about a delivery for three days"
+	sumLags         excuse = "asked: a shop's sum of refunds has later ones, and lacks an earlier one"
 	goneInGap       excuse = "no longer judged: an order that a restore has lost was refunded before it came again"
 	takenBackInGap  excuse = "no longer judged: a restore has lost that an order was taken back, and a person is told"
 	goneAtOnce      excuse = "no longer judged: an order was refunded at its shop before the program heard of it"
@@ -51,7 +52,7 @@ const (
 	failedUnheard   excuse = "no longer judged: a refund from before a restore has failed at a gateway without webhooks"
 )
 
-var allExcuses = []excuse{untold, moment, inTheMail, lookalike, unlisted, ignoredKey, pendingIsOurs, inDoubt, spentBudget, overLimit, heldAfterStop, longOutage, goneInGap, goneAtOnce, takenBackInGap, shopRestocks, misdatedSum, sumInDoubt, notEnteredAgain, failedUnheard}
+var allExcuses = []excuse{untold, moment, inTheMail, lookalike, unlisted, ignoredKey, pendingIsOurs, inDoubt, spentBudget, overLimit, heldAfterStop, longOutage, sumLags, goneInGap, goneAtOnce, takenBackInGap, shopRestocks, misdatedSum, sumInDoubt, notEnteredAgain, failedUnheard}
 
 // breaks notes a broken rule. The run ends when the program is next at rest. It may be called while the world answers.
 func (w *walk) breaks(r rule, format string, args ...any) {
@@ -323,6 +324,10 @@ func (w *walk) judgeQuestions(o *order) {
 		}
 	}
 	if o.eventful || o.standing == held || o.uncollected() || o.onDelivery && !w.told(o) {
+		return
+	}
+	if len(questions) > 0 && w.awaitsCopies(o) {
+		w.counts.add(string(sumLags))
 		return
 	}
 	// While a send's answer is missing, its echo can't be told from a refund by hand. Other refunds then wait, unasked.
