@@ -260,12 +260,8 @@ func (b *box) keepRunning(u *unit, command string) {
 	if !u.wanted || u.process != nil || time.Now().Before(u.startAt) {
 		return
 	}
-	level := "error"
-	if b.w.history.trace != nil {
-		level = "info"
-	}
 	u.log = &tail{}
-	u.process = b.launch([]string{command, "--log-format", "text", "--log-level", level}, io.Discard, b.w.history.beside(u.log), &u.code)
+	u.process = b.launch([]string{command, "--log-format", "text", "--log-level", "info"}, io.Discard, b.w.history.beside(u.log), &u.code)
 	if u == &b.server {
 		b.started()
 	}

@@ -15,7 +15,7 @@ type history struct {
 	sync.Mutex
 	sum   hash.Hash
 	dir   []byte    // differs from run to run, and is left out
-	trace io.Writer // gets every line, the stories and the program's log; may be nil
+	trace io.Writer // gets every line, the stories and the program's log
 }
 
 func newHistory(dir string, trace io.Writer) *history {
@@ -32,9 +32,6 @@ func (h *history) exchange(with, request string, body []byte, outcome string, an
 
 // Write adds to the trace alone.
 func (h *history) Write(p []byte) (int, error) {
-	if h.trace == nil {
-		return len(p), nil
-	}
 	h.Lock()
 	defer h.Unlock()
 	return h.trace.Write(p)

@@ -43,7 +43,7 @@ type result struct {
 // firstDay is far from the real date, which the files' metadata keep.
 var firstDay = time.Date(2040, 1, 2, 8, 0, 0, 0, time.UTC)
 
-// simulate runs a scenario in a bubble of its own. trace may be nil.
+// simulate runs a scenario in a bubble of its own.
 func simulate(t *testing.T, s scenario, trace io.Writer) (r result) {
 	dir, began := seeded.Folder(t), cpuTime()
 	r.counts = counts{Seeds: 1, Of: map[string]int{}}
@@ -127,7 +127,7 @@ var (
 	calmDay    = scenario{seed: 1, days: 0.5, orders: 30, idle: 6 * time.Hour, faultless: true}
 )
 
-// traceFile opens a file also if no trace is wanted, since one more open file has changed a history.
+// traceFile opens a file even if no trace is wanted, because a history can depend on how many files are open.
 func traceFile(t *testing.T) io.Writer {
 	file, err := os.Create(cmp.Or(*traceFlag, os.DevNull))
 	if err != nil {

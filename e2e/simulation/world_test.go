@@ -208,7 +208,7 @@ type letter struct {
 	first   bool      // it brings its order
 	fate    fate
 	listed  bool // the program was given a list with its content
-	perhaps bool // so it was before it died; if it had committed that, it rightly does not ask again
+	perhaps bool // it was listed before the program died, which may have stored it and need not ask again
 	known   bool // the program has its content
 }
 
