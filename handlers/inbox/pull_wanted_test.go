@@ -60,7 +60,7 @@ func TestCaughtUpListEndsPauses(t *testing.T) {
 	r, s, _ := pullingShop(t)
 	r.keep(`{"id":"1",` + line + `}`)
 	r.update(func(tx *store.Tx) error {
-		return tx.PostponeDelivery(1, tx.Now()+time.Hour.Milliseconds(), "no route", "")
+		return tx.KeepWaiting(store.Delivery{ID: 1, DueAt: tx.Now() + time.Hour.Milliseconds(), Reason: "no route"})
 	})
 	r.pull(s)
 	r.wants("decided shop/1 | inventory:shop/1:A")

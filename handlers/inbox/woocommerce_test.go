@@ -120,7 +120,7 @@ func TestNoMoneyGoesBackBeforeItIsCollected(t *testing.T) {
 	w.stands("paid 80.00, left 50.00, refund pending")
 }
 
-// No message has told of the order while it was collected and had not ended.
+// The statement is the same whether or not a message came between the collection and the end.
 func TestAnOrderThatEndsJustAfterItIsCollected(t *testing.T) {
 	for _, end := range []string{`"status": "cancelled"`, `"status": "refunded", "refunds": [{"id": 5, "total": "-80.00"}]`} {
 		for _, trial := range []bool{false, true} {

@@ -130,6 +130,7 @@ func (t Target) probeDue(now int64) bool {
 // mayRisk reports whether the next probe should be a ticket that was never sent. The others may get a stored failure, or
 // be the cause themselves. But a probe that is swallowed is in doubt from then on, so each new ticket waits a quarter
 // longer than the one before: the first dozen probes are all new ones, and three days risk some forty.
+// spare allows so many more.
 func (t Target) mayRisk(spare int64) bool {
 	return float64(t.missed+1) >= math.Pow(1.25, float64(t.risked-spare))
 }

@@ -145,6 +145,8 @@ func (tx *Tx) KeepWaiting(d Delivery) error {
 }
 
 // PostponeDelivery is KeepWaiting for whichever delivery has the id.
+//
+// Deprecated: use KeepWaiting, since a failover can give an id to another delivery.
 func (tx *Tx) PostponeDelivery(id, until int64, why, orderID string) error {
 	return tx.KeepWaiting(Delivery{ID: id, DueAt: until, Reason: why, OrderID: orderID})
 }

@@ -113,8 +113,8 @@ func (tx *Tx) undo(t outbox.Ticket, a TicketAct) error {
 
 const overtaken = "a later ticket may have gone out before this one; "
 
-// Tells ticket $1 that another has been claimed since seq $2, when it ended, which would have waited for it. On PostgreSQL
-// neither ids nor numbers alone follow the commits.
+// Warns in the detail of ticket $1, which ended at seq $2, if a ticket that would have waited for it was claimed since.
+// A later ticket has a higher id or a higher seq: on PostgreSQL neither alone follows the commits.
 const sqlOvertaken = `UPDATE outbox SET detail = '` + overtaken + `' || replace(detail, '` + overtaken + `', '') WHERE id = $1 AND EXISTS (
 	SELECT 1 FROM outbox AS later WHERE aggregate_id = outbox.aggregate_id AND (id > $1 OR seq > outbox.seq) AND claimed_seq > $2
 	AND (status || '' IN ('done', 'processing') OR EXISTS (SELECT 1 FROM attempts WHERE ticket_id = later.id AND ` + outbox.IsUnknown + `))

@@ -41,7 +41,7 @@ const (
 	sqlWeighed = `INSERT INTO limited_refunds (ticket_id, counted_at) VALUES ($1, $2) ON CONFLICT (ticket_id) DO UPDATE SET counted_at = excluded.counted_at`
 	// A person's retry of a held refund lets it out.
 	sqlReleaseHeld = `UPDATE limited_refunds SET released = 1 WHERE ticket_id = $1 AND counted_at IS NULL`
-	// One that is said not to have happened no longer waits for that reason, so it is weighed again.
+	// After a person has called a held refund "not made", their retry is no consent to pass the limit, so it is weighed again.
 	sqlHeldNoMore = `DELETE FROM limited_refunds WHERE ticket_id = $1 AND counted_at IS NULL`
 )
 

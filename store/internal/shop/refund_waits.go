@@ -85,7 +85,7 @@ type listener struct {
 	name           string
 	list           ListState
 	seenAt, listAt int64
-	failed         bool // its last read
+	failed         bool // the last read of its list has failed
 	unheard        bool // no webhook tells of its refunds, and the ticket is younger than listAt
 }
 
