@@ -18,6 +18,12 @@ func (s *till) connect(list store.ListState) {
 	s.listIs(list)
 }
 
+// connectUnreadable gives the till a source whose list has just failed.
+func (s *till) connectUnreadable() {
+	s.connect(store.ListRead)
+	write(s.T, s.db, func(tx *store.Tx) error { return tx.PutSource(store.Source{Name: "shop", PullError: "no route"}) })
+}
+
 func (s *till) listIs(list store.ListState) {
 	write(s.T, s.db, func(tx *store.Tx) error { return tx.SetListState("shop", list) })
 }
@@ -156,8 +162,7 @@ func TestRefundWaitsForLists(t *testing.T) {
 		s.want(2, "done", "", 2)
 	})
 	atTill(t, "after a read that failed before it waited, and for one more read only", func(s *till) {
-		s.connect(store.ListRead)
-		write(s.T, s.db, func(tx *store.Tx) error { return tx.PutSource(store.Source{Name: "shop", PullError: "no route"}) })
+		s.connectUnreadable()
 		s.part("P", "a")
 		s.passes(0, 0)
 		s.runner.lanes[0].looping.Store(true)
@@ -173,8 +178,7 @@ func TestRefundWaitsForLists(t *testing.T) {
 		s.want(1, "done", "", 1)
 	})
 	atTill(t, "not for a failed one in a single pass, which can't tell that it has waited", func(s *till) {
-		s.connect(store.ListRead)
-		write(s.T, s.db, func(tx *store.Tx) error { return tx.PutSource(store.Source{Name: "shop", PullError: "no route"}) })
+		s.connectUnreadable()
 		s.part("P", "a")
 		time.Sleep(18 * time.Minute)
 		s.passes(1, 0)

@@ -17,7 +17,6 @@ import (
 type mailer struct {
 	*rig
 	fails map[string]int // a status by the first letter of the aggregate; 200 is cut off
-	sends int
 	added int
 }
 
@@ -51,7 +50,6 @@ func (m *mailer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_ = json.NewDecoder(r.Body).Decode(&body)
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.sends++
 	if status := m.fails[body["order_id"][:1]]; status != 0 {
 		w.Header().Set("Content-Length", "99")
 		w.WriteHeader(status)
