@@ -55,12 +55,8 @@ func (r reading) cancel(tx *store.Tx) (err error) {
 // noteCollected books the money of an order that was collected and ended between two of its messages.
 func (r reading) noteCollected(tx *store.Tx, row *store.Sale) error {
 	sale, unreadable := mapping.Read(row.Sale)
-	if r.result.Collected == nil || unreadable != nil || !sale.Collect {
+	if r.result.Collected == nil || unreadable != nil || !sale.Collect || r.result.Currency != sale.Order.Currency {
 		return nil
-	}
-	amount := *r.result.Collected
-	if amount.IsZero() {
-		amount = sale.Order.Amount
 	}
 	payment := r.result.Payment
 	paidBy, err := tx.OrdersPaidBy(payment)
@@ -77,7 +73,7 @@ func (r reading) noteCollected(tx *store.Tx, row *store.Sale) error {
 	if err := tx.PutSale(*row); err != nil {
 		return err
 	}
-	return tx.Remark(row.OrderID, book.Remark{Says: book.Collected, Amount: amount})
+	return tx.Remark(row.OrderID, book.Remark{Says: book.Collected, Amount: *r.result.Collected})
 }
 
 // endedOrder is the id of the order that has ended. A vendor may cancel under a reference of its own, so a sale of this

@@ -146,6 +146,17 @@ func TestAnOrderThatEndsJustAfterItIsCollected(t *testing.T) {
 	}
 }
 
+func TestAnOddCollectedAmountIsNoMoney(t *testing.T) {
+	for _, odd := range []string{`"total": "0.00"`, `"total": "-40.00"`, `"total": "abc"`, `"total": ["30.00", "x"]`, `"currency": "USD"`, `"currency": null`} {
+		w := newWooShop(t, "woocommerce")
+		w.change(onDelivery)
+		w.change(odd + `, "status": "cancelled", "date_paid_gmt": "` + w.now() + `"`)
+		if s := w.statement(); !s.Cancelled || !s.Paid.IsZero() || !s.Room("").IsZero() {
+			t.Errorf("%s: cancelled %t, paid %s, and room for %s", odd, s.Cancelled, s.Paid, s.Room(""))
+		}
+	}
+}
+
 func TestALateMessageLeavesThePaymentsID(t *testing.T) {
 	for _, trial := range []bool{true, false} {
 		w := newWooShop(t, "woocommerce", func(c *source.Config) { c.Trial = trial })

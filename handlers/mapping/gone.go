@@ -41,8 +41,9 @@ func goneResult(v any, from order.Sender, u units) (Result, error) {
 	result.Report, _ = r.report(result.Payment, code, order.Amount{})
 	if v := fields["collected"]; v != nil {
 		lenient := reader{units: u} // an odd amount must not cost the cancellation
-		amount := lenient.money("collected", v, code)
-		result.Collected = &amount
+		if amount := lenient.money("collected", v, code); lenient.err() == nil && !amount.IsZero() {
+			result.Collected, result.Currency = &amount, code
+		}
 	}
 	switch is, _ := fields["is"].(string); is {
 	case "cancelled":
