@@ -31,11 +31,11 @@ import (
 
 const (
 	outbox    = "store/internal/outbox/"
-	coreFiles = outbox + "claim.go " + outbox + "claim_due.go " + outbox + "claim_free.go " + outbox + "claim_scope.go " + outbox + "lease.go " +
-		outbox + "settle.go " + outbox + "setback.go " + outbox + "attempts.go " + outbox + "past.go " + outbox + "evidence.go " +
+	coreFiles = outbox + "claim.go " + outbox + "claim_due.go " + outbox + "claim_free.go " + outbox + "claim_outlook.go " + outbox + "claim_scope.go " +
+		outbox + "lease.go " + outbox + "settle.go " + outbox + "setback.go " + outbox + "attempts.go " + outbox + "past.go " + outbox + "evidence.go " +
 		"relay/settle.go relay/lane_rules.go relay/lane_verdict.go"
 	testFiles = outbox + `* store/takeback* store/clock* store/compensate* store/impossible* store/operator*
-		relay/relay* relay/drain* relay/lane* relay/setback* relay/guards* relay/repeated* relay/jump*`
+		relay/relay* relay/drain* relay/lane* relay/lookout* relay/setback* relay/guards* relay/repeated* relay/jump*`
 )
 
 var (

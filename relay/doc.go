@@ -19,6 +19,7 @@
 //   - Offline is a state and no ticket's failure: TestThreeDaysOffline.
 //   - Probes that did not get through leave few rows: TestOutageKeepsFewAttempts.
 //   - An idle lane does not poll, and is not late for that: TestIdleLaneSleeps.
+//   - A commit costs an idle relay one look, however many lanes it has: TestLanesShareOneLook.
 //   - A real target is never simulated: TestRealTargetIsNotSimulated.
 //   - A wall clock that is set neither stalls the schedule nor causes a storm of ticks: TestScheduleOutlivesSteps.
 //   - A send ends with its time even if the machine sleeps through it: TestSleepInTheMiddleOfASend.

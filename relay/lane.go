@@ -26,8 +26,11 @@ type lane struct {
 	halted       atomic.Value  // the store.Halt of the last poll
 	pulse        pulse         // a beat for each pass that ended well
 	failedPasses failedPasses
-	soon         atomic.Int64 // time until the next ticket is due, by the last poll; 0 if unknown
-	looping      atomic.Bool  // run has begun
+	soon         atomic.Int64        // time until the next ticket is due, by the last poll; 0 if unknown
+	looping      atomic.Bool         // run has begun
+	nap          atomic.Pointer[nap] // nil unless the lane sleeps
+	foundDue     atomic.Bool         // the lookout has made the poll of this pass
+	failing      atomic.Bool         // the last pass failed, and the next waits for its backoff
 	waits        waits
 	listWarnings sync.Map // the HTTP statuses of unusable lists
 }
@@ -48,7 +51,7 @@ func newLane(r *Runner, remote Remote) *lane {
 	return l
 }
 
-// pollAfter is how soon a lane polls after a commit of this process that did not poke it, such as a pause.
+// pollAfter is how soon a ticket is looked for again that a poll has found and the claim has not.
 const pollAfter = time.Second
 
 // run makes passes until ctx ends, then waits for its workers. fell is told of a panic.
@@ -58,19 +61,28 @@ func (l *lane) run(ctx context.Context, fell func(error)) {
 	var polled time.Time
 	var running sync.WaitGroup
 	defer running.Wait()
-	l.r.opt.DB.Jobs().Run(ctx, wake.Job{Own: pollAfter, Others: wake.AtOnce, Bell: l.poke, Recover: fell,
-		Do: func(ctx context.Context, _ wake.Cause) wake.Next { return l.round(ctx, &polled, &running) }})
+	l.r.opt.DB.Jobs().Run(ctx, wake.Job{Bell: l.poke, Recover: fell, Do: func(ctx context.Context, why wake.Cause) wake.Next {
+		if l.nap.Load() != nil && !why.Has(wake.Rung) { // a due time or the clock, which may concern other lanes too
+			offer(l.r.lookout.bell)
+			return wake.Asleep()
+		}
+		return l.round(ctx, &polled, &running)
+	}})
 }
 
 // round makes one pass, and says when the next ticket or probe is due.
 func (l *lane) round(ctx context.Context, polled *time.Time, running *sync.WaitGroup) wake.Next {
 	l.pulse.rouse()
+	slept := l.nap.Swap(nil)
+	l.foundDue.Store(slept != nil && slept.due.Load())
+	l.failing.Store(false)
 	claimed, err := l.pass(ctx, l.r.opt.Batch, polled, &tallies{}, running)
 	switch {
 	case ctx.Err() != nil:
 		return wake.End()
 	case err != nil:
 		l.failedPasses.failed(err)
+		l.failing.Store(true)
 		return wake.Pause(l.failedPasses.wait())
 	}
 	l.failedPasses.passed()
@@ -78,10 +90,11 @@ func (l *lane) round(ctx context.Context, polled *time.Time, running *sync.WaitG
 		return wake.In(0)
 	}
 	l.pulse.asleep.Store(true)
-	if in := time.Duration(l.soon.Load()); in > 0 && !l.probing.Load() { // the end of a probe pokes the lane
-		return wake.In(in + time.Millisecond)
+	l.nap.Store(&nap{})
+	if l.probing.Load() { // the end of a probe pokes the lane
+		return wake.Asleep()
 	}
-	return wake.Asleep()
+	return whenDue(time.Duration(l.soon.Load()))
 }
 
 // limit is the longest healthy time of a pass, which waits for the target's pace and for a free worker, which
@@ -176,11 +189,7 @@ func (l *lane) pokeAfterTicket() {
 
 // poll reports whether a claim would find a ticket. It only reads.
 func (l *lane) poll(ctx context.Context, scope store.Scope) (due bool, err error) {
-	var outlook store.Outlook
-	err = l.r.opt.DB.ViewDraft(ctx, func(tx *store.Tx) (err error) {
-		outlook, err = tx.Outlook(scope, l.r.targetOf)
-		return err
-	})
+	outlook, err := l.outlook(ctx, scope)
 	if err != nil {
 		return false, err
 	}
@@ -190,6 +199,18 @@ func (l *lane) poll(ctx context.Context, scope store.Scope) (due bool, err error
 	l.soon.Store(int64(outlook.NextIn))
 	l.logHalt(outlook.Halted)
 	return outlook.Due, nil
+}
+
+// outlook reads what a claim would find, unless the lookout has just found a ticket.
+func (l *lane) outlook(ctx context.Context, scope store.Scope) (outlook store.Outlook, err error) {
+	if l.foundDue.Swap(false) {
+		return store.Outlook{Due: true}, nil
+	}
+	err = l.r.opt.DB.ViewDraft(ctx, func(tx *store.Tx) (err error) {
+		outlook, err = tx.Outlook(scope, l.r.targetOf)
+		return err
+	})
+	return outlook, err
 }
 
 // logHalt logs once why this process has stopped sending to the target.

@@ -44,6 +44,9 @@ func (l *Loop) Run(ctx context.Context) error {
 	for _, lane := range l.runner.lanes {
 		lanes.Go(func() { lane.run(ctx, l.fell(lane.log, "lane begins again")) })
 	}
+	if len(l.runner.lanes) > 0 {
+		lanes.Go(func() { l.runner.lookout.run(ctx, l.fell(l.log, "relay begins again")) })
+	}
 	now := db.Now()
 	l.alarm.set(now, now, db.Jobs().Uptime())
 	db.Jobs().Run(ctx, job)
@@ -74,13 +77,6 @@ func (l *Loop) Start(ctx context.Context, stopWithin time.Duration) (ended func(
 		case <-overdue:
 			return false
 		}
-	}
-}
-
-// pokeLanes wakes every lane.
-func (l *Loop) pokeLanes() {
-	for _, lane := range l.runner.lanes {
-		offer(lane.poke)
 	}
 }
 
@@ -122,7 +118,7 @@ func (l *Loop) round(ctx context.Context, mayBeEmpty bool) {
 		empty, err = l.runner.passIfEmpty(ctx)
 	}
 	if err == nil && !empty {
-		l.pokeLanes()
+		l.runner.lookout.ticketsMayBeDue()
 		if err = l.runner.runClaimed(ctx, claim); err == nil {
 			err = l.runner.drain(ctx, l.pulse.beat)
 		}

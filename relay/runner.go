@@ -18,9 +18,10 @@ var ErrPaused = errors.New("the relay is paused")
 type Runner struct {
 	opt       Options
 	watch     *store.Watch
-	local     chan struct{}            // the lock of local passes
-	waiters   atomic.Int32             // passes that wait for that lock
-	lanes     []*lane                  // one for each target with an address
+	local     chan struct{} // the lock of local passes
+	waiters   atomic.Int32  // passes that wait for that lock
+	lanes     []*lane       // one for each target with an address
+	lookout   lookout
 	targetOf  map[string]string        // the target of each effect type
 	elsewhere atomic.Pointer[[]string] // see Loop.Unaddressed
 	made      time.Time
@@ -32,6 +33,7 @@ type Runner struct {
 func NewRunner(opt Options) *Runner {
 	opt = opt.withDefaults()
 	r := &Runner{opt: opt, watch: opt.DB.NewWatch(opt.Holder.ID), local: make(chan struct{}, 1), targetOf: opt.Effects.TargetOf(), made: time.Now()}
+	r.lookout = lookout{r: r, bell: make(chan struct{}, 1)}
 	for _, remote := range opt.Remotes {
 		r.lanes = append(r.lanes, newLane(r, remote))
 	}

@@ -162,7 +162,11 @@ func (tx *Tx) claimSince(c *Claim, r ClaimRequest, made reading) error {
 	if c.Paused, err = tx.Paused(); err != nil || c.Paused {
 		return err
 	}
-	kinds, err := tx.typesInScope(r, c)
+	all, err := tx.overview()
+	if err != nil {
+		return err
+	}
+	kinds, err := tx.typesInScope(all, r, c)
 	if err != nil || c.Halted != NotHalted {
 		return err
 	}

@@ -2,63 +2,9 @@ package outbox
 
 import (
 	"slices"
-	"time"
 
 	"comanda/store/internal/engine"
 )
-
-// The earliest future due time of a ticket type: one step in outbox_pending.
-const sqlSoonest = `SELECT due_at FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at > $2 AND due_at < ` + heldDueText + `
-	ORDER BY due_at LIMIT 1`
-
-// Outlook is what a claim would find.
-type Outlook struct {
-	Due    bool          // a ticket can be claimed now
-	NextIn time.Duration // otherwise the time until the first one is due, LongestWait at most; 0 if none is pending
-	Halted Halt
-}
-
-// Outlook tells what a claim of a scope would find, without writing. targetOf is as in ClaimRequest.
-func (tx *Tx) Outlook(scope Scope, targetOf map[string]string) (o Outlook, err error) {
-	r := ClaimRequest{Scope: scope, TargetOf: targetOf}
-	paused, err := tx.Paused()
-	if err != nil || paused {
-		return o, err
-	}
-	_, _, step, err := tx.step()
-	if err != nil {
-		return o, err
-	}
-	tx.now -= step // due times were written before the clock's step; only a claim shifts them
-	var c Claim
-	kinds, err := tx.typesInScope(r, &c)
-	if err != nil {
-		return o, err
-	}
-	if c.Halted != NotHalted {
-		t, err := tx.Target(scope.target)
-		until := t.ProbeAt
-		if t.held(tx.now) {
-			until = t.HoldUntil
-		}
-		return Outlook{Halted: c.Halted, NextIn: time.Duration(max(until-tx.now, 0)) * time.Millisecond}, err
-	}
-	ids, err := tx.dueIn(scope, kinds, 1)
-	if err != nil || len(ids) > 0 {
-		return Outlook{Due: len(ids) > 0}, err
-	}
-	for _, kind := range kinds {
-		var due int64
-		found, err := tx.sql.Find(sqlSoonest, []any{kind, tx.now}, &due)
-		if err != nil {
-			return o, err
-		}
-		if in := time.Duration(min(due-tx.now, LongestWait.Milliseconds())) * time.Millisecond; found && (o.NextIn == 0 || in < o.NextIn) {
-			o.NextIn = in
-		}
-	}
-	return o, nil
-}
 
 // SQLPendingTypes lists the effect types that have pending tickets, by stepping from one to the next in outbox_pending.
 // PostgreSQL's view queue_heads begins at each type's row in queue_floors. For an EXISTS it would hash all waiting tickets.

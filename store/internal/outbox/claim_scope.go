@@ -39,19 +39,26 @@ const (
 	HaltOtherAddress Halt = "other address" // another process has given the target another address
 )
 
-// typesInScope returns the ticket types that a claim may take, and sets c.Halted, c.Probe and c.Elsewhere. The targets
-// are read in the claim's own transaction, so no ticket is simulated whose target another process has made real.
-func (tx *Tx) typesInScope(r ClaimRequest, c *Claim) ([]string, error) {
-	var pending []string
-	if err := tx.sql.Glance(func() (err error) { pending, err = tx.pendingTypes(); return err }); err != nil {
-		return nil, err
+// overview is what every scope reads first. A claim reads it in its own transaction, so no ticket is simulated whose
+// target another process has made real.
+type overview struct {
+	pending []string // the types that have pending tickets
+	targets map[string]Target
+}
+
+func (tx *Tx) overview() (all overview, err error) {
+	if err := tx.sql.Glance(func() (err error) { all.pending, err = tx.pendingTypes(); return err }); err != nil {
+		return all, err
 	}
-	targets, err := tx.targetsByName()
-	if err != nil {
-		return nil, err
-	}
+	all.targets, err = tx.targetsByName()
+	return all, err
+}
+
+// typesInScope returns the ticket types that a claim may take, and sets c.Halted, c.Probe and c.Elsewhere.
+func (tx *Tx) typesInScope(all overview, r ClaimRequest, c *Claim) (kinds []string, err error) {
+	pending, targets := all.pending, all.targets
 	if r.Scope.real {
-		kinds := slices.DeleteFunc(pending, func(kind string) bool { return r.TargetOf[kind] != Family(r.Scope.target) })
+		kinds = slices.DeleteFunc(slices.Clone(pending), func(kind string) bool { return r.TargetOf[kind] != Family(r.Scope.target) })
 		if c.Halted, c.Probe = r.Scope.halt(targets, tx.now); c.Halted == HaltOffline && r.Scope.early {
 			err = tx.sql.Glance(func() (err error) { c.early, err = tx.earlyProbe(targets[r.Scope.target], kinds); return err })
 		}
@@ -60,7 +67,6 @@ func (tx *Tx) typesInScope(r ClaimRequest, c *Claim) ([]string, error) {
 		}
 		return kinds, err
 	}
-	var kinds []string
 	for _, kind := range pending {
 		switch target := targets[cmp.Or(r.TargetOf[kind], kind)]; { // an effect of the settings has its type's name
 		case r.TargetOf[kind] == "" && kind != Centre && !IsOwnEffect(kind): // it only has a target's name, and goes to review

@@ -78,19 +78,29 @@ func (tx *Tx) dueIn(s Scope, kinds []string, limit int) (ids []int64, err error)
 
 // servedAmong returns up to limit tickets of the scope among so many due ones, and whether there may be more of those.
 func (tx *Tx) servedAmong(s Scope, kind string, read, limit int) (ids []int64, more bool, err error) {
-	err = tx.sql.Each(tx.db.orders.Fill(sqlDueWithRefs), []any{kind, tx.now, tx.now + LongestWait.Milliseconds(), read}, func(scan func(...any) error) error {
-		var id int64
-		var o Outgoing
+	err = tx.eachDue(kind, read, func(id int64, gateway string) error {
 		if len(ids) == limit {
 			return engine.ErrEnough
 		}
-		err := scan(&id, &o.Payload, &o.SaleRefs)
-		if read--; s.serves(o.Refs()["gateway"]) {
+		read--
+		if s.serves(gateway) {
 			ids = append(ids, tx.unskipped([]int64{id})...)
 		}
-		return err
+		return nil
 	})
 	return ids, read == 0, err
+}
+
+// eachDue calls ticket for up to limit due tickets of a type, with their refs.gateway.
+func (tx *Tx) eachDue(kind string, limit int, ticket func(id int64, gateway string) error) error {
+	return tx.sql.Each(tx.db.orders.Fill(sqlDueWithRefs), []any{kind, tx.now, tx.now + LongestWait.Milliseconds(), limit}, func(scan func(...any) error) error {
+		var id int64
+		var o Outgoing
+		if err := scan(&id, &o.Payload, &o.SaleRefs); err != nil {
+			return err
+		}
+		return ticket(id, o.Refs()["gateway"])
+	})
 }
 
 const sqlForgetTarget = `DELETE FROM targets WHERE name = $1`

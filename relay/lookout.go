@@ -1,0 +1,112 @@
+package relay
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	"comanda/store"
+	"comanda/store/wake"
+)
+
+// lookout reads the targets for all sleeping lanes in one transaction, and wakes only those that have work.
+//
+// No wake-up is lost. A look begins after the commit that asked for it, and each lane is then asleep, so that the look
+// covers it, or awake, so that it is poked and polls by itself.
+type lookout struct {
+	r    *Runner
+	bell chan struct{} // asks for a look at once
+}
+
+// nap is one sleep of a lane. A look that ends after the lane has woken marks a nap that is over, and so misleads no pass.
+type nap struct {
+	due atomic.Bool // a look has found a ticket, so the lane need not poll
+}
+
+// lookAfter is how soon a look follows a commit of this process that did not ask for one, such as a pause.
+const lookAfter = time.Second
+
+// run looks after every commit, and when the next ticket or probe is due, until ctx ends. fell is told of a panic.
+func (o lookout) run(ctx context.Context, fell func(error)) {
+	o.r.opt.DB.Jobs().Run(ctx, wake.Job{Own: lookAfter, Others: wake.AtOnce, Bell: o.bell, Recover: fell, Do: o.look})
+}
+
+// ticketsMayBeDue asks for a look, and ends the backoff of the lanes whose passes fail.
+func (o lookout) ticketsMayBeDue() {
+	for _, l := range o.r.lanes {
+		if l.failing.Load() {
+			offer(l.poke)
+		}
+	}
+	offer(o.bell)
+}
+
+// sleeper is a lane that was asleep when a look began.
+type sleeper struct {
+	lane *lane
+	nap  *nap
+}
+
+func (o lookout) look(ctx context.Context, _ wake.Cause) wake.Next {
+	var sleepers []sleeper
+	for _, l := range o.r.lanes {
+		nap := l.nap.Load()
+		switch {
+		case l.failing.Load(): // it keeps to its backoff
+		case l.probing.Load(): // the end of the probe pokes it
+		case nap == nil:
+			offer(l.poke)
+		default:
+			sleepers = append(sleepers, sleeper{l, nap})
+		}
+	}
+	if len(sleepers) == 0 {
+		return wake.Asleep()
+	}
+	outlooks, err := o.read(ctx, sleepers)
+	if err != nil { // the fault may be one lane's alone, so each polls by itself and reports what it meets
+		for _, s := range sleepers {
+			offer(s.lane.poke)
+		}
+		return wake.Asleep()
+	}
+	var soonest time.Duration
+	for i, outlook := range outlooks {
+		sleepers[i].wakeFor(outlook)
+		if outlook.NextIn > 0 && (soonest == 0 || outlook.NextIn < soonest) {
+			soonest = outlook.NextIn
+		}
+	}
+	return whenDue(soonest)
+}
+
+func (o lookout) read(ctx context.Context, sleepers []sleeper) (outlooks []store.Outlook, err error) {
+	var scopes []store.Scope
+	for _, s := range sleepers {
+		scopes = append(scopes, s.lane.remote.scope())
+	}
+	err = o.r.opt.DB.ViewDraft(ctx, func(tx *store.Tx) (err error) {
+		outlooks, err = tx.Outlooks(scopes, o.r.targetOf)
+		return err
+	})
+	return outlooks, err
+}
+
+// wakeFor pokes the lane if it has a ticket, must search for one, or has a new halt to log.
+func (s sleeper) wakeFor(outlook store.Outlook) {
+	halted, _ := s.lane.halted.Load().(store.Halt)
+	if outlook.Due {
+		s.nap.due.Store(true)
+	}
+	if outlook.Due || outlook.Crowded || outlook.Halted != halted {
+		offer(s.lane.poke)
+	}
+}
+
+// whenDue is the sleep that an Outlook.NextIn asks for.
+func whenDue(in time.Duration) wake.Next {
+	if in == 0 {
+		return wake.Asleep()
+	}
+	return wake.In(in + time.Millisecond)
+}

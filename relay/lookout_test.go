@@ -1,0 +1,176 @@
+package relay
+
+import (
+	"context"
+	"fmt"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"comanda/store"
+	"comanda/store/pgtest"
+)
+
+// manyGateways is a running relay with a lane for each of some gateways of the target refund. Its schedule is hourly.
+type manyGateways struct {
+	t            *testing.T
+	db           *store.DB
+	gateways     map[string]*gateway
+	transactions atomic.Int64
+	written      chan struct{}
+	tickets      int
+}
+
+func startGateways(t *testing.T, names ...string) *manyGateways {
+	m := &manyGateways{t: t, gateways: map[string]*gateway{}, written: make(chan struct{}, 1)}
+	m.db = openStill(t, store.Options{Boot: fakeBoot,
+		Now:      func() time.Time { m.transactions.Add(1); return time.Now() }, // also read at each glance
+		WatchWAL: func(context.Context, string) <-chan struct{} { return m.written },
+	})
+	targets, remotes := []string{"refund"}, []Remote{}
+	for _, name := range names {
+		m.gateways[name] = newGateway()
+		remote := remoteOf(m.gateways[name])
+		remote.Name, remote.Serves = "refund."+name, func(gateway string) bool { return gateway == name }
+		targets, remotes = append(targets, remote.Name), append(remotes, remote)
+	}
+	markReal(t, m.db, targets...)
+	startLoop(t, remoteRunner(t, m.db, Remote{}, func(o *Options) {
+		o.Remotes, o.Listen = remotes, ListenEvery
+		o.Effects["refund"] = effect{"refund", nil}
+	}))
+	time.Sleep(time.Minute)
+	return m
+}
+
+// add commits n tickets of a gateway in this process.
+func (m *manyGateways) add(gateway string, n int) {
+	m.update(func(tx *store.Tx) error {
+		for range n {
+			m.tickets++
+			order := fmt.Sprint("O-", m.tickets)
+			payload := fmt.Sprintf(`{"refs":{"gateway":%q}}`, gateway)
+			if _, err := tx.InsertTickets(store.NewTicket{OrderID: order, EffectType: "refund", Payload: payload, Key: store.Key("refund", order)}); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+func (m *manyGateways) update(fn func(*store.Tx) error) {
+	m.t.Helper()
+	if err := m.db.Update(m.t.Context(), fn); err != nil {
+		m.t.Fatal(err)
+	}
+}
+
+// outside commits in another program.
+func (m *manyGateways) outside(text string) {
+	outside(m.t, m.db, text)
+	offer(m.written)
+}
+
+func (m *manyGateways) wantSent(when, gateway string, want int) {
+	m.t.Helper()
+	synctest.Wait()
+	if sent, _, _ := m.gateways[gateway].seen(); sent != want {
+		m.t.Errorf("%s: %s got %d sends, want %d", when, gateway, sent, want)
+	}
+}
+
+// What a commit costs an idle relay does not grow with its lanes, whoever commits, and also beside a ticket that waits.
+func TestLanesShareOneLook(t *testing.T) {
+	pgtest.FileOnly(t, "its polls read the clock too")
+	commits := map[string]func(*manyGateways){
+		"its own": func(m *manyGateways) {
+			m.update(func(tx *store.Tx) error { return tx.Log("test", "noted", "", "") })
+		},
+		"another program's": func(m *manyGateways) { m.outside(`UPDATE relay_state SET touched = touched + 1`) },
+		"a ticket":          func(m *manyGateways) { m.add("a", 1) },
+		"a ticket that is tried twice": func(m *manyGateways) {
+			m.gateways["a"].set(always(notSent))
+			m.add("a", 1)
+			time.Sleep(time.Second)
+			m.gateways["a"].set(nil)
+			time.Sleep(time.Minute)
+			m.wantSent("after its backoff", "a", 2)
+		},
+	}
+	for name, commit := range commits {
+		t.Run(name, func(t *testing.T) {
+			cost := func(gateways ...string) (transactions int64) {
+				synctest.Test(t, func(t *testing.T) {
+					m := startGateways(t, gateways...)
+					before := m.transactions.Load()
+					commit(m)
+					time.Sleep(5 * time.Second)
+					transactions = m.transactions.Load() - before
+				})
+				return transactions
+			}
+			one, eight := cost("a"), cost("a", "b", "c", "d", "e", "f", "g", "h")
+			t.Logf("%d transactions with one lane, %d with eight", one, eight)
+			if eight > one+2 { // two wake-ups at one moment may get one look or two
+				t.Error("the lanes do not share their look")
+			}
+		})
+	}
+}
+
+// A sleeping lane gets its ticket when that becomes due, though the lane has never seen it.
+func TestLookoutKeepsTheDueTimes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := startGateways(t, "a", "b")
+		for gateway, in := range map[string]time.Duration{"a": 3 * time.Second, "b": 7 * time.Second} {
+			m.outside(fmt.Sprintf(`INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, due_at)
+				VALUES ('%s', 'refund', '{"refs":{"gateway":"%[1]s"}}', 'refund:%[1]s', %d)`, gateway, time.Now().Add(in).UnixMilli()))
+		}
+		time.Sleep(3*time.Second - time.Millisecond)
+		m.wantSent("early", "a", 0)
+		time.Sleep(3 * time.Millisecond)
+		m.wantSent("when due", "a", 1)
+		time.Sleep(4 * time.Second)
+		m.wantSent("when due", "b", 1)
+	})
+}
+
+// The shared look reads only the first due tickets. A ticket behind them goes at once all the same.
+func TestTicketBehindAnotherGatewaysBacklog(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := startGateways(t, "a", "b")
+		m.update(func(tx *store.Tx) error { return tx.PauseTarget("refund.a", "test", "") })
+		m.add("a", 100)
+		time.Sleep(5 * time.Second)
+		m.add("b", 1)
+		m.wantSent("behind the backlog", "b", 1)
+	})
+}
+
+// A lane that is awake may have polled just before the commit, and no look covers it.
+func TestCommitWhileALaneIsAwake(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		db := openRemote(t, "test")
+		r := remoteRunner(t, db, remoteOf(newGateway()))
+		r.lookout.look(t.Context(), 0)
+		if len(r.lanes[0].poke) == 0 {
+			t.Error("the lane was not poked")
+		}
+	})
+}
+
+// When the shared look fails, each lane polls by itself, so a ticket goes as soon as the file can be read again.
+func TestLanesPollWhenTheLookFails(t *testing.T) {
+	pgtest.FileOnly(t, "its table is renamed")
+	synctest.Test(t, func(t *testing.T) {
+		m := startGateways(t, "a", "b")
+		m.outside(`ALTER TABLE clock RENAME TO away;
+			INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key) VALUES ('b', 'refund', '{"refs":{"gateway":"b"}}', 'refund:b')`)
+		time.Sleep(30 * time.Second)
+		m.wantSent("while no look succeeds", "b", 0)
+		outside(t, m.db, `ALTER TABLE away RENAME TO clock`) // no write is reported, so only a lane's own retry finds it
+		time.Sleep(longestPassBackoff)
+		m.wantSent("afterwards", "b", 1)
+	})
+}
