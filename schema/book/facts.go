@@ -90,7 +90,8 @@ type Ticket struct {
 	Key     string
 	Status  string
 	Unknown bool  // a send of it may have made the refund
-	SentSeq int64 // of its first send; 0 if there was none
+	SentSeq int64 // of its first send that may have had an effect; 0 if there was none
+	SentAt  int64 // when that send began; 0 if it is only presumed, after a restore
 }
 
 // Open reports whether the ticket may yet be sent.
@@ -174,9 +175,13 @@ type Movement struct {
 	Pays    string `json:"pays,omitempty"` // the key of a return
 	Says    string `json:"-"`              // the vendor's own words, for the story of our ticket; they are not kept in the book
 	SentSeq int64  `json:"-"`              // ours: of the first send under its key
+	SentAt  int64  `json:"-"`              // ours: when that send began; 0 if that is not known
 	Keyless bool   `json:"-"`              // its gateway echoes no key, so it may be ours without saying so
 	Carried bool   `json:"-"`              // an upgrade made it from older rows, and past days do not count it anew
 	OrderID string `json:"-"`              // another order with the same payment, or the stated one
+
+	Original     bool `json:"-"` // its source is set to copy nothing, so it is no copy of another refund
+	ClockDoubted bool `json:"-"` // our clock was not trusted when it gave KnownAt or SentAt
 }
 
 // Says is the kind of a remark.
@@ -216,6 +221,7 @@ const (
 	Closed   Says = "closed"   // the file that a restore has replaced had closed the ticket Return, in the manner Word
 	Compared Says = "compared" // after a restore, the keys of the order's other decision were looked up
 	Netted   Says = "netted"   // an older release took refunds of Amount off the order's amount before it was decided
+	Kept     Says = "kept"     // an older release counted Amount of the record Refund, and took the rest for a copy of the refund With, if any
 )
 
 // Remark is something that a shop or a person said about an order, and that moves no money.

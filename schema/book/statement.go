@@ -157,6 +157,22 @@ type Question struct {
 	Hold     Hold         `json:"hold,omitempty"`
 	Answers  []Act        `json:"answers"` // the acts that end it, two at most
 	Waits    bool         `json:"-"`       // the gate only waits for the outcome of another send, and asks nothing
+
+	// News are the reports that AskInstead or AskTwice is about. Yes names one of them, and No answers them all.
+	News []News `json:"news,omitempty"`
+	// Maybe says of AskTwice that the second payment may have been for something else.
+	Maybe bool `json:"maybe,omitempty"`
+}
+
+// News is a report of money that neither a name nor a person ties to a return.
+type News struct {
+	Refund    int64        `json:"refund"` // the Seq of its first movement; acts name it so
+	Teller    Teller       `json:"told_by"`
+	Amount    money.Amount `json:"amount"`
+	At        int64        `json:"at"` // its own time, or else when it became known
+	Reference string       `json:"reference"`
+	CopyOf    int64        `json:"copy_of,omitempty"`    // the id of the refund that the sums take it for
+	CopyOfAt  int64        `json:"copy_of_at,omitempty"` // the time of that refund
 }
 
 // Act is something that a person does about an order's money.

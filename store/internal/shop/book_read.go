@@ -241,7 +241,9 @@ func (tx *Tx) readRemarks(all map[string]*OrderBook, args []any) error {
 }
 
 const (
-	movementColumns = `seq, order_id, payment, kind, teller, source, way, state, amount, currency, wire_key, gateway_id, own_id, pays, line_items, sent_seq, keyless, carried, at, known_at`
+	// firstMovementColumns are those that every file with a book has.
+	firstMovementColumns = `seq, order_id, payment, kind, teller, source, way, state, amount, currency, wire_key, gateway_id, own_id, pays, line_items, sent_seq, keyless, carried, at, known_at`
+	movementColumns      = firstMovementColumns + `, sent_at, clock_doubted, original`
 	// By movements_order and movements_payment.
 	sqlBookMovements = `SELECT ` + movementColumns + ` FROM movements WHERE seq IN (SELECT seq FROM movements WHERE order_id` + inTexts + `
 	UNION ALL SELECT seq FROM movements WHERE payment <> '' AND payment IN (SELECT value FROM json_each($2, '$'))) ORDER BY seq`
@@ -250,7 +252,7 @@ const (
 func scanMovement(scan func(...any) error, m *book.Movement) error {
 	var lines string
 	err := scan(&m.Seq, &m.OrderID, &m.Payment, (*string)(&m.Kind), (*string)(&m.Teller), &m.Source, (*string)(&m.Way), (*string)(&m.State), &m.Amount, &m.Currency,
-		&m.Key, &m.GatewayID, &m.OwnID, &m.Pays, &lines, &m.SentSeq, &m.Keyless, &m.Carried, &m.At, &m.KnownAt)
+		&m.Key, &m.GatewayID, &m.OwnID, &m.Pays, &lines, &m.SentSeq, &m.Keyless, &m.Carried, &m.At, &m.KnownAt, &m.SentAt, &m.ClockDoubted, &m.Original)
 	if err == nil && lines != "" {
 		err = unreadable(json.Unmarshal([]byte(lines), &m.Lines), "a movement of the order", m.OrderID)
 	}

@@ -22,6 +22,7 @@ type refundTicket struct {
 	doneAt, ledgerSeq                  int64
 	decision, currency, payment        string // of its order
 	takenBack                          bool
+	sentSynchronised                   bool // the clock was, at its first send
 	hasReturn, hasMovement, asked      bool
 }
 
@@ -32,8 +33,14 @@ const (
 	// One that was cleared up was never made, if a later send was new to the gateway.
 	disproved = outbox.IsPresumed + ` AND a.closed_seq > 0 AND EXISTS (SELECT 1 FROM attempts AS l WHERE l.ticket_id = t.id AND l.kind = 'send' AND l.seq > a.closed_seq
 		AND l.replayed = 0 AND NOT l.` + outbox.IsPresumed + `)`
+	// The sends that may have made the refund. One that never left, or that the target turned away unread, is none of them.
+	sendsOfTicket = `attempts AS a WHERE ` + ofTicket + ` AND a.kind = 'send' AND NOT (` + disproved + `)
+		AND coalesce(a.outcome, '') NOT IN ('` + string(outbox.NotSent) + `', '` + string(outbox.NotYet) + `', '` + string(outbox.Denied) + `', '` + string(outbox.NoPlace) + `')`
+	// When the first of them began, which nobody knows of a presumed one, and whether the clock was synchronised then.
+	firstSend      = ` FROM ` + sendsOfTicket + ` ORDER BY a.id LIMIT 1)`
+	firstSendAt    = `coalesce((SELECT CASE WHEN ` + outbox.IsPresumed + ` THEN 0 ELSE a.begun_at END` + firstSend + `, 0), coalesce((SELECT a.clock_synchronised` + firstSend + `, 1)`
 	refundTicketIn = `SELECT t.id, t.idempotency_key, t.status, EXISTS (SELECT 1 FROM attempts WHERE ticket_id = t.id AND ` + outbox.IsUnknown + `),
-	coalesce((SELECT min(CASE WHEN ` + outbox.IsPresumed + ` THEN ` + presumedSince + ` ELSE a.seq END) FROM attempts AS a WHERE ` + ofTicket + ` AND a.kind = 'send' AND NOT (` + disproved + `)), 0),
+	coalesce((SELECT min(CASE WHEN ` + outbox.IsPresumed + ` THEN ` + presumedSince + ` ELSE a.seq END) FROM ` + sendsOfTicket + `), 0), ` + firstSendAt + `,
 	t.aggregate_id, coalesce(t.payload, ''), coalesce(t.wire_key, ''), coalesce((SELECT a.receipt FROM attempts AS a WHERE ` + ofTicket + ` AND +a.receipt <> '' ORDER BY a.id DESC LIMIT 1), ''),
 	t.created_at, t.seq, coalesce(l.how, ''), coalesce(l.created_at, 0), coalesce(l.seq, 0), o.decision, o.currency, o.compensating = 1,
 	coalesce((SELECT thing FROM names WHERE name = s.payment_id), s.payment_id, (SELECT payment FROM movements WHERE order_id = o.order_id AND kind = 'payment' AND +payment <> '' LIMIT 1), ''),
@@ -49,7 +56,7 @@ const (
 )
 
 func scanRefundTicket(scan func(...any) error, t *refundTicket) error {
-	return scan(&t.ID, &t.Key, &t.Status, &t.Unknown, &t.SentSeq, &t.orderID, &t.payload, &t.wireKey, &t.receipt, &t.createdAt, &t.seq,
+	return scan(&t.ID, &t.Key, &t.Status, &t.Unknown, &t.SentSeq, &t.SentAt, &t.sentSynchronised, &t.orderID, &t.payload, &t.wireKey, &t.receipt, &t.createdAt, &t.seq,
 		&t.how, &t.doneAt, &t.ledgerSeq, &t.decision, &t.currency, &t.takenBack, &t.payment, &t.hasReturn, &t.hasMovement, &t.asked)
 }
 
@@ -100,6 +107,7 @@ func (t refundTicket) movement(state book.Progress) book.Movement {
 		m.Teller, m.Way, m.OwnID, m.At = book.Person, "", "ticket "+Digits(t.ID), t.doneAt
 	default:
 		m.Key, m.GatewayID, m.SentSeq, m.At = t.wireKey, t.receipt, t.SentSeq, t.doneAt
+		m.SentAt, m.ClockDoubted = t.SentAt, !t.sentSynchronised
 		if m.Key == "" { // its ledger row is another program's
 			m.Key = t.Key + " " + Digits(t.ledgerSeq)
 		}

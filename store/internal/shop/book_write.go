@@ -84,7 +84,8 @@ var (
 	SQLInsertReturns = insertOfJSON("returns", `order_id, effect_key, return_id, cause, completes, amount, to_account, line_items, restock, state, created_at, seq`,
 		"restock", "created_at", "seq") + ` ON CONFLICT DO NOTHING`
 	// SQLInsertMovements adds the movements of a JSON array.
-	SQLInsertMovements = insertOfJSON("movements", movementColumns, "seq", "sent_seq", "keyless", "carried", "at", "known_at")
+	SQLInsertMovements = insertOfJSON("movements", movementColumns, "seq", "sent_seq", "keyless", "carried", "at", "known_at",
+		"sent_at", "clock_doubted", "original")
 )
 
 func (tx *Tx) insertReturns(all ...ofOrder[book.Return]) error {
@@ -109,8 +110,21 @@ func (tx *Tx) insertMovements(all ...book.Movement) error {
 	all = slices.Clone(all)
 	for i := range all {
 		all[i].Seq = first + int64(i)
+		if all[i].Kind != book.Payment && all[i].Way != book.Simulated {
+			all[i].ClockDoubted = tx.doubtsClock(all[i])
+		}
 	}
 	return tx.storeMovements(all)
+}
+
+// doubtsClock reports whether nothing keeps the clock right now, or did at a movement's send. A clock of which that can't
+// be asked, such as a database server's, is trusted, as ClockDoubt trusts it.
+func (tx *Tx) doubtsClock(m book.Movement) bool {
+	synchronised, err := tx.db.ClockSynchronised()
+	if err != nil {
+		return false
+	}
+	return m.ClockDoubted || !synchronised
 }
 
 // storeMovements writes movements that have their sequence numbers.
@@ -118,7 +132,8 @@ func (tx *Tx) storeMovements(all []book.Movement) error {
 	var rows jsonRows
 	for _, m := range all {
 		rows.add(Digits(m.Seq), m.OrderID, m.Payment, string(m.Kind), string(m.Teller), m.Source, string(m.Way), string(m.State), m.Amount, m.Currency,
-			m.Key, m.GatewayID, m.OwnID, m.Pays, jsonOr(m.Lines, ""), Digits(m.SentSeq), bit(m.Keyless), bit(m.Carried), Digits(m.At), Digits(cmp.Or(m.KnownAt, tx.Now())))
+			m.Key, m.GatewayID, m.OwnID, m.Pays, jsonOr(m.Lines, ""), Digits(m.SentSeq), bit(m.Keyless), bit(m.Carried), Digits(m.At), Digits(cmp.Or(m.KnownAt, tx.Now())),
+			Digits(m.SentAt), bit(m.ClockDoubted), bit(m.Original))
 	}
 	return tx.insertJSON(SQLInsertMovements, rows)
 }

@@ -167,7 +167,8 @@ func (f replacedFile) addBook(all []closedRefund) ([]closedRefund, error) {
 }
 
 const (
-	sqlReplacedMovements = `SELECT ` + movementColumns + ` FROM movements WHERE order_id = $1 ORDER BY seq`
+	// The replaced file may be of an older release.
+	sqlReplacedMovements = `SELECT ` + firstMovementColumns + `, 0, 0, 0 FROM movements WHERE order_id = $1 ORDER BY seq`
 	sqlReplacedRemarks   = `SELECT seq, says, effect_key, refund, other FROM remarks WHERE order_id = $1 AND refund <> 0 ORDER BY seq`
 )
 
