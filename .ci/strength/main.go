@@ -1,11 +1,14 @@
 // Strength builds bugs into comanda, one at a time, and lists those that the simulation finds.
 //
 //	go run ./.ci/strength [-seeds N] [-cpu TIME] [-only REGEXP] [-first SEED]
+//	go run ./.ci/strength -model [-only REGEXP] [-first SEED]
 //
 // All bugs are laid over the tree and built into one test binary, and COMANDA_BUG chooses one. Each seed runs first without
 // a bug, and notes the bugs that it reaches. If that run is green, it is repeated with each of them that is not found yet.
 //
 // A missed bug is a result. The exit code is 1 if a bug no longer fits its file, or if no seed is green.
+//
+// With -model, the bugs of schema/book are tried against the pure model of the world. There a missed bug is an error.
 package main
 
 import (
@@ -30,6 +33,7 @@ var (
 	seeds  = flag.Int("seeds", 100, "how many seeds are tried at most")
 	budget = flag.Duration("cpu", 2*time.Hour, "processor time of all runs, after which no further one begins")
 	only   = flag.String("only", "", "try only the bugs whose name matches")
+	model  = flag.Bool("model", false, "try the book's bugs against the pure model, in place of the simulation")
 )
 
 // The limits end a run that spins or hangs. Such a run is not green, and has found nothing. The first counts processor
@@ -76,6 +80,9 @@ func measure(ctx context.Context) error {
 		return err
 	}
 	defer os.RemoveAll(dir)
+	if *model {
+		return measureModel(ctx, dir, open)
+	}
 	p := pass{program: filepath.Join(dir, "simulation.test"), tried: map[string]int{}, changed: map[string]int{}}
 	if err := build(ctx, dir, p.program); err != nil {
 		return err
@@ -122,10 +129,6 @@ func withBugs() (map[string]string, error) {
 
 // build adds the bugs to the overlay of .ci/simulate. Without that overlay a seed's verdict would vary.
 func build(ctx context.Context, dir, program string) error {
-	files, err := withBugs()
-	if err != nil {
-		return err
-	}
 	root, err := goTool(ctx, "env", "GOROOT")
 	if err != nil {
 		return err
@@ -133,24 +136,37 @@ func build(ctx context.Context, dir, program string) error {
 	if _, err := goTool(ctx, "run", "./e2e/simulation/internal/overlay", root, dir); err != nil {
 		return err
 	}
-	list := filepath.Join(dir, "overlay.json")
 	var overlay struct{ Replace map[string]string }
-	text, err := os.ReadFile(list)
+	text, err := os.ReadFile(filepath.Join(dir, "overlay.json"))
 	if err := errors.Join(err, json.Unmarshal(text, &overlay)); err != nil {
 		return err
 	}
-	for name, text := range files {
-		overlay.Replace[name] = filepath.Join(dir, "bug-"+strings.ReplaceAll(name, "/", "-"))
-		if err := os.WriteFile(overlay.Replace[name], []byte(text), 0o600); err != nil {
-			return err
-		}
-	}
-	text, err = json.Marshal(overlay)
-	if err := errors.Join(err, os.WriteFile(list, text, 0o600)); err != nil {
+	list, err := writeOverlay(dir, overlay.Replace)
+	if err != nil {
 		return err
 	}
 	_, err = goTool(ctx, "test", "-c", "-vet=off", "-overlay", list, "-tags", "seeded,comanda_mutants", "-o", program, "./e2e/simulation")
 	return err
+}
+
+// writeOverlay adds the files with bugs to those that are replaced already, and returns the name of their list.
+func writeOverlay(dir string, replace map[string]string) (string, error) {
+	files, err := withBugs()
+	if err != nil {
+		return "", err
+	}
+	for name, text := range files {
+		replace[name] = filepath.Join(dir, "bug-"+strings.ReplaceAll(name, "/", "-"))
+		if err := os.WriteFile(replace[name], []byte(text), 0o600); err != nil {
+			return "", err
+		}
+	}
+	text, err := json.Marshal(map[string]any{"Replace": replace})
+	if err != nil {
+		return "", err
+	}
+	list := filepath.Join(dir, "overlay.json")
+	return list, os.WriteFile(list, text, 0o600)
 }
 
 func goTool(ctx context.Context, args ...string) (string, error) {

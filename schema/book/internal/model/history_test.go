@@ -84,6 +84,7 @@ var actions = []action{
 	{"delete a record", 0, 3, (*world).deleteRecord},
 	{"dispute", 0, 1, (*world).dispute},
 	{"cancel", 0, 1, (*world).cancel},
+	{"hold", 0, 1, (*world).hold},
 	{"set the clock", 0, 2, (*world).setClock},
 }
 
@@ -193,6 +194,7 @@ func (w *world) end() {
 		return
 	}
 	w.judgeGoods(w.statement())
+	w.judgeRetries(w.statement())
 	w.countOutcome(w.statement())
 	w.judgeAnotherOrder()
 }

@@ -25,6 +25,19 @@ func (w *world) judgeSend(r *promise) {
 	if w.cancelled && !w.saidNoAbout(r, book.AskDoubt) {
 		w.breaks(cancelledWaits, "The order is cancelled, and %v is sent without a question.", r)
 	}
+	if w.held && !w.saidNoAbout(r, book.AskHeld) {
+		w.breaks(decidedOnce, "The order has the payment of another, and %v is sent without a question.", r)
+	}
+}
+
+// judgeRetries asks the gate about the returns that are paid or given up, as a person's retry of their tickets would.
+func (w *world) judgeRetries(s *book.Statement) {
+	for _, r := range w.promises {
+		isPaid := r.made != nil && r.made.booked == book.Done && r.made.stands() && !w.failureMayBeMistaken()
+		if (isPaid || r.givenUp) && s.Gate(r.key) == nil {
+			w.breaks(onlyIfOwed, "The gate would let %v go, which is paid or given up.", r)
+		}
+	}
 }
 
 func (w *world) saidNoAbout(r *promise, topic book.Topic) bool {

@@ -21,6 +21,7 @@ const (
 // The others.
 const (
 	newsParks          rule = "money that became known after a return parks its ticket"
+	onlyIfOwed         rule = "no refund is sent that is not owed any more"
 	neverBeyondPaid    rule = "never more is sent than was paid"
 	sumsAreRight       rule = "the sums are right where nothing can be mistaken"
 	sureMoneyCounts    rule = "money that has a name or a person's word counts"
@@ -28,14 +29,15 @@ const (
 	missingIsTold      rule = "a record that the shop no longer lists needs a person"
 	disputeIsTold      rule = "a dispute parks refunds and needs a person"
 	cancelledWaits     rule = "after a cancellation a refund waits for a person"
+	decidedOnce        rule = "an order with the payment of another has no effect by itself"
 	noAnswerInDoubt    rule = "no answer is offered while ours may have been made"
 	knownIsNotProposed rule = "a refund whose id is known is never proposed as ours"
 	wordIsKept         rule = "a person's answer is carried out"
 	noLineLeaves       rule = "no line leaves once the order is cancelled or all its money is back"
 )
 
-var rules = []rule{noSendOnceTold, twiceIsTold, anyOrder, noQuestion, newsParks, neverBeyondPaid, sumsAreRight, sureMoneyCounts,
-	failureIsTold, missingIsTold, disputeIsTold, cancelledWaits, noAnswerInDoubt, knownIsNotProposed, wordIsKept, noLineLeaves}
+var rules = []rule{noSendOnceTold, twiceIsTold, anyOrder, noQuestion, newsParks, onlyIfOwed, neverBeyondPaid, sumsAreRight, sureMoneyCounts,
+	failureIsTold, missingIsTold, disputeIsTold, cancelledWaits, decidedOnce, noAnswerInDoubt, knownIsNotProposed, wordIsKept, noLineLeaves}
 
 // breach is the first rule that a history has broken.
 type breach struct {
@@ -172,6 +174,9 @@ func (w *world) judgeGoods(s *book.Statement) {
 	allIsBack := back >= w.total && byOthers > 0 && !hidden
 	if stopped == "" && w.cancelled {
 		w.breaks(noLineLeaves, "The order is cancelled, and a line leaves.")
+	}
+	if stopped == "" && w.held {
+		w.breaks(decidedOnce, "The order has the payment of another, and a line leaves.")
 	}
 	if stopped == "" && allIsBack {
 		w.breaks(noLineLeaves, "comanda has been told of %d that went back, %d of it by others, and a line leaves.", back, byOthers)

@@ -142,8 +142,8 @@ func (w *world) lowerTotal(step) bool {
 	return true
 }
 
-func (w *world) cancel(step) bool {
-	if w.cancelled {
+func (w *world) cancel(s step) bool {
+	if w.cancelled || s.how%2 != 0 {
 		return false
 	}
 	w.cancelled, w.ordinary = true, false

@@ -151,7 +151,7 @@ func (w *world) promiseWithKey(key string) *promise { return w.promises[key[0]-'
 
 // answer has the staff answer one open question.
 func (w *world) answer(s step) bool {
-	if len(w.told) == 0 && !w.cancelled {
+	if len(w.told) == 0 && !w.cancelled && !w.held {
 		return false
 	}
 	open := w.statement().Questions
@@ -165,12 +165,12 @@ func (w *world) answer(s step) bool {
 		w.answerInstead(q)
 	case q.Topic == book.AskOurs:
 		w.answerOurs(q)
+	case q.MayBeSeen():
+		w.see(q)
 	case slices.Contains(q.Answers, book.ActNo):
 		w.answerNo(q)
-	case slices.Contains(q.Answers, book.ActGiveUp):
-		w.answerRest(q)
 	default:
-		w.see(q)
+		w.answerRest(q)
 	}
 	return true
 }

@@ -18,6 +18,8 @@ type store struct {
 	clockOff     int64 // comanda's clock, less the true time
 	clockDoubted bool
 
+	held bool // the order has another order's payment
+
 	stated book.Statement
 	fresh  bool // stated is of the present facts
 
@@ -191,6 +193,17 @@ func (w *world) bookListed(r *report, at moment) {
 
 // endRun ends the stretch within which reports may change places.
 func (w *world) endRun() { w.run = w.run[:0] }
+
+// hold has the order's payment turn out to be that of another order.
+func (w *world) hold(s step) bool {
+	if w.held || s.how%3 != 0 {
+		return false
+	}
+	w.held, w.ordinary = true, false
+	w.tell("The order's payment turns out to be that of another order.")
+	w.remark(book.Remark{Says: book.Held, Word: string(book.SamePayment), Names: []string{"another"}})
+	return true
+}
 
 // setClock makes comanda's clock wrong, or right again. comanda does not notice every wrong clock.
 func (w *world) setClock(s step) bool {
