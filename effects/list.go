@@ -1,8 +1,12 @@
 package effects
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
+	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"slices"
 
@@ -38,12 +42,18 @@ func (t *Target) List(ctx context.Context, o store.Outgoing) (l store.Listing) {
 		return l
 	}
 	pages := []string{""}
+	begun := false // a page of the list itself has been read
 	for i := 0; i < len(pages) && l.Outage == nil && l.Unusable == ""; i++ {
 		if i == mostPages {
 			l.Unusable = fmt.Sprintf("it has more than %d pages", mostPages)
 			break
 		}
-		for _, next := range t.readPage(ctx, d, o, i+1, pages[i], &l) {
+		page := t.readPage(ctx, d, o, i+1, pages[i], &l)
+		if begun { // the list exists and the token may read it, so a refusal now is a bad page like any other
+			l.Refused = ""
+		}
+		begun = begun || !page.Leads
+		for _, next := range page.Next {
 			if slices.Contains(pages, next) {
 				l.Unusable = "listed gave the same next twice"
 			} else if len(pages) <= mostPages {
@@ -54,38 +64,71 @@ func (t *Target) List(ctx context.Context, o store.Outgoing) (l store.Listing) {
 	return l
 }
 
-// readPage adds one page to l, and returns the pages that it names.
-func (t *Target) readPage(ctx context.Context, d ListingDialect, o store.Outgoing, number int, at string, l *store.Listing) (next []string) {
+// readPage adds one page to l. It returns the zero value if there was none to understand.
+func (t *Target) readPage(ctx context.Context, d ListingDialect, o store.Outgoing, number int, at string, l *store.Listing) (none store.ListPage) {
 	q, err := d.List(o, at)
 	if err != nil {
 		l.Unusable = clean(err.Error(), 300)
+		return none
 	}
-	if err != nil || q.URL == "" {
-		return nil
+	if q.URL == "" {
+		return none
 	}
 	x := t.request(ctx, t.lists, q)
 	a := x.answer
 	if a == nil {
 		if r := x.unanswered(q.URL); r.Evidence == store.Denied { // the send will be refused too, and pauses the target
-			l.Status, l.Unusable = r.Status, r.Detail
+			l.Status, l.Unusable, l.Refused = r.Status, r.Detail, store.ReadDenied
 		} else {
 			l.Outage = &store.Reply{Evidence: store.NotSent, Unreachable: true, Detail: "asked " + host(q.URL) + ": " + plain(x.err)}
 		}
-		return nil
+		return none
 	}
-	page := store.ListPage{Miss: a.miss()}
-	if page.Miss == "" && a.ok() && a.json && !a.ambiguous {
-		page, err = d.Listed(o, number, a.status, a.header, a.body)
-	} else if page.Miss == "" {
-		err = fmt.Errorf("it was answered %s", a.says())
+	l.Status = a.status
+	halfDocument := a.ok() && errors.Is(a.cut, io.ErrUnexpectedEOF)
+	if miss := a.miss(); miss != "" && !halfDocument {
+		l.Outage = new(a.outage(miss))
+		return none
 	}
+	if !a.ok() || !a.json || a.ambiguous {
+		l.Unusable, l.Refused = "it was answered "+a.says(), a.refusesList()
+		return none
+	}
+	page, err := d.Listed(o, number, a.status, a.header, a.body)
 	l.Rows = append(l.Rows, page.Rows...)
-	switch l.Status = a.status; {
+	switch {
 	case err != nil:
 		l.Unusable = clean(a.hide(err.Error()), 300)
+		return none
 	case page.Miss != "":
-		outage := a.outage(page.Miss)
-		l.Outage = &outage
+		l.Outage = new(a.outage(page.Miss))
+	case page.Refused != "":
+		l.Unusable, l.Refused = "it was answered "+a.says(), page.Refused
 	}
-	return page.Next
+	return page
+}
+
+// refusesList tells whether an answer says clearly that there is no list to be had, and why; "" if it does not. A page of
+// HTML comes from a proxy or a firewall, whose word on the gateway's refunds counts for nothing.
+func (a *answer) refusesList() store.ReadCause {
+	switch a.status {
+	case http.StatusUnauthorized: // whoever has said it, the send will be refused too
+		return store.ReadDenied
+	case http.StatusForbidden:
+		empty := a.cut == nil && len(bytes.TrimSpace(a.body)) == 0
+		if a.json || empty {
+			return store.ReadDenied
+		}
+	case http.StatusNotFound, http.StatusMethodNotAllowed, http.StatusGone:
+		if a.json {
+			return store.ReadNoList
+		}
+	case http.StatusBadRequest: // Stripe's, when a parameter names a payment that it does not know
+		var inner struct{ Code string }
+		_ = json.Unmarshal(a.object["error"], &inner) // an error of another shape has no code
+		if inner.Code == "resource_missing" {
+			return store.ReadNoList
+		}
+	}
+	return ""
 }

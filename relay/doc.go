@@ -24,6 +24,8 @@
 //   - A wall clock that is set neither stalls the schedule nor causes a storm of ticks: TestScheduleOutlivesSteps.
 //   - A send ends with its time even if the machine sleeps through it: TestSleepInTheMiddleOfASend.
 //   - A refund made by hand is seen before ours is sent or repeated: TestListIsReadBeforeEverySend, TestGateRefusesARepeat.
+//   - A list that can't be understood lets no refund go without a person's word: TestGarbledListIsNoRead.
+//   - Each send of a refund has a read of its own at the order's shop: TestRecordsAreReadBeforeEverySend.
 //   - A refund waits for news, and never for ever: TestRefundWaitsForDeliveries, TestRefundWaitsForLists.
 //   - One target's backlog holds up no other target: TestTargetsAreApart.
 package relay

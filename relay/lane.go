@@ -32,7 +32,6 @@ type lane struct {
 	foundDue     atomic.Bool         // the lookout has made the poll of this pass
 	failing      atomic.Bool         // the last pass failed, and the next waits for its backoff
 	waits        waits
-	listWarnings sync.Map // the HTTP statuses of unusable lists
 }
 
 func newLane(r *Runner, remote Remote) *lane {
@@ -167,7 +166,7 @@ func (l *lane) start(ctx context.Context, claim store.Claim, sum *tallies, runni
 			if claim.Probe {
 				defer l.probing.Store(false)
 			}
-			sum.add(l.carry(sends, job{claim: claim, ticket: t}))
+			sum.add(l.carry(sends, job{claim: claim, ticket: t, stopping: ctx.Done()}))
 		})
 	}
 	running.Go(func() {

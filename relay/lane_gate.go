@@ -29,8 +29,10 @@ func (l *lane) refundMayGo(tx *store.Tx, j *job, past store.Past, through *int64
 	case w.Why != "":
 		*through = w.Through
 		return step{stepWait, w.Why}, nil
-	case w.HasOrder && l.remote.readsFirst(send, past) && !j.listed: // another step was planned a moment ago
+	case l.lacksRead(j, w):
 		return step{stepRelease, ""}, nil
+	case j.reads.unusable != "":
+		return l.withoutList(j, past), nil
 	case past.Unknown > 0: // a repeat counts against no limit again
 		return send, nil
 	}

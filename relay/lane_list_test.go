@@ -2,8 +2,7 @@ package relay
 
 import (
 	"context"
-	"log/slog"
-	"strings"
+	"slices"
 	"testing"
 	"time"
 
@@ -99,18 +98,99 @@ func TestListInAnOutage(t *testing.T) {
 	})
 }
 
-func TestUnusableListIsWarnedOfOnce(t *testing.T) {
-	atTill(t, "403", func(s *till) {
-		var log strings.Builder
-		s.change = append(s.change, func(o *Options) { o.Log = slog.New(slog.NewTextHandler(&log, nil)) })
-		s.part("P", "a")
-		s.part("P", "b")
-		s.g.trouble = &store.Listing{Status: 403, Unusable: "it was answered 403"}
-		s.passes(2, time.Minute)
-		if s.want(2, "done", "", 2); strings.Count(log.String(), "it was answered 403") != 1 {
-			s.Error(&log)
-		}
+var garbage = &store.Listing{Status: 200, Unusable: "it was answered 200 OK, and not a JSON object"}
+
+func (s *till) retry(id int64, confirmed bool) {
+	write(s.T, s.db, func(tx *store.Tx) error {
+		_, err := tx.Act(id, store.TicketAct{Do: store.ActRetry, SendAgain: confirmed, Who: "ana"})
+		return err
 	})
+}
+
+// troubles checks the causes of the standing troubles.
+func (s *till) troubles(want ...store.ReadCause) {
+	s.Helper()
+	var got []store.ReadCause
+	write(s.T, s.db, func(tx *store.Tx) error {
+		all, err := tx.ReadTroubles()
+		got = nil
+		for _, t := range all {
+			got = append(got, t.Cause)
+		}
+		return err
+	})
+	if !slices.Equal(got, want) {
+		s.Errorf("the troubles are %v, want %v", got, want)
+	}
+}
+
+func TestGarbledListIsNoRead(t *testing.T) {
+	atTill(t, "it holds its ticket without a charge, until the list can be read", func(s *till) {
+		s.part("P", "a")
+		s.g.trouble = garbage
+		s.passes(8, 6*time.Minute)
+		s.want(1, "pending", "can't be understood", 0)
+		if failures := ticket(s.T, s.db, 1).Failures; failures != 0 || s.offline() {
+			s.Errorf("%d failures, offline %t", failures, s.offline())
+		}
+		s.g.trouble, s.g.byHand = nil, []book.Report{listedRefund("re_9", "pi_1")}
+		s.passes(1, 0)
+		s.want(1, "review", "re_9", 0)
+	})
+	atTill(t, "after an hour a person is asked, across a restart, and obeyed", func(s *till) {
+		s.part("P", "a")
+		s.g.trouble = garbage
+		s.passes(1, 59*time.Minute)
+		s.retry(1, true) // nobody has asked yet
+		s.passes(1, 6*time.Minute)
+		s.want(1, "pending", "can't be understood", 0)
+		s.runner = nil
+		s.passes(1, 0)
+		s.want(1, "review", "without looking", 0)
+		s.retry(1, true)
+		s.passes(1, 0)
+		s.want(1, "done", "", 1)
+		s.part("P", "b")
+		s.passes(1, 0)
+		s.want(2, "pending", "can't be understood", 1)
+	})
+	atTill(t, "the confirmation holds if the list is away by then", func(s *till) {
+		s.part("P", "a")
+		s.g.trouble = garbage
+		s.passes(2, time.Hour)
+		s.retry(1, true)
+		s.g.trouble = &store.Listing{Outage: &notSent}
+		s.passes(1, 0)
+		s.want(1, "done", "", 1)
+	})
+	atTill(t, "a lost answer is not repeated", func(s *till) {
+		s.part("P", "a")
+		s.losesAnswers()
+		s.passes(1, 2*time.Minute)
+		s.g.trouble = garbage
+		s.passes(2, time.Hour)
+		s.want(1, "review", "may have gone out", 1)
+	})
+}
+
+func TestRefusedListIsAStandingTrouble(t *testing.T) {
+	for _, cause := range []store.ReadCause{store.ReadDenied, store.ReadNoList} {
+		atTill(t, string(cause), func(s *till) {
+			s.part("P", "a")
+			s.g.trouble = &store.Listing{Status: 403, Unusable: "it was refused", Refused: cause}
+			s.passes(1, time.Minute)
+			s.want(1, "done", "", 1)
+			s.troubles(cause)
+			s.part("P", "b")
+			s.g.trouble, s.runner = garbage, nil
+			s.passes(1, 10*time.Minute)
+			s.troubles(cause)
+			s.g.trouble = &store.Listing{Status: 200}
+			s.passes(1, 0)
+			s.want(2, "done", "", 2)
+			s.troubles()
+		})
+	}
 }
 
 func TestKeylessGateway(t *testing.T) {

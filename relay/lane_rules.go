@@ -39,6 +39,7 @@ type Remote struct {
 	PendingFor  time.Duration             // how long an effect may be pending there before a person is asked; 0 means 72 h
 	Ordered     bool                      // see store.TargetAddress
 	Own         bool                      // it is an application's own service, which single tickets may crash
+	Shops       []string                  // the sources that are this very target, so that its list of refunds shows their records
 }
 
 func (r Remote) withDefaults() Remote {
@@ -72,15 +73,16 @@ type step struct {
 type stepKind string
 
 const (
-	stepSend     stepKind = "send"
-	stepLookup   stepKind = "lookup"
-	stepRemember stepKind = "remember"
-	stepPark     stepKind = "park"
-	stepStop     stepKind = "stop"    // the gate has refused it
-	stepWait     stepKind = "wait"    // for news that may change the gate's answer
-	stepAwait    stepKind = "await"   // the effect is pending at a target that can't be asked
-	stepClock    stepKind = "clock"   // the age of a send can be proven once the clock is synchronised
-	stepRelease  stepKind = "release" // there is no time left for a send or a lookup
+	stepSend      stepKind = "send"
+	stepLookup    stepKind = "lookup"
+	stepRemember  stepKind = "remember"
+	stepPark      stepKind = "park"
+	stepStop      stepKind = "stop"        // the gate has refused it
+	stepWait      stepKind = "wait"        // for news that may change the gate's answer
+	stepAskOfList stepKind = "ask of list" // whether to send without looking
+	stepAwait     stepKind = "await"       // the effect is pending at a target that can't be asked
+	stepClock     stepKind = "clock"       // the age of a send can be proven once the clock is synchronised
+	stepRelease   stepKind = "release"     // there is no time left for a send or a lookup
 )
 
 // plan chooses the next step from a ticket's earlier sends. An unknown send is repeated only while the target surely

@@ -19,7 +19,8 @@ type job struct {
 	outgoing store.Outgoing
 	letter   store.Letter // empty if an earlier try has frozen one
 	wait     wait
-	listed   bool // the payment's refunds were read for the present step
+	stopping <-chan struct{} // closed when the process is told to stop
+	reads    reads
 	shops    bool // it is a line that the target has taken by itself
 	restored bool // the file has had an epoch
 }
@@ -67,19 +68,16 @@ func (l *lane) advance(ctx context.Context, j *job) (end, error) {
 	}
 }
 
-// getReady does what precedes a step: a refund waits for news, the letter is made, and the payment's refunds are read.
-// The list comes last, to be as fresh as can be. over means that the job has ended with e.
+// getReady does what precedes a step. over means that the job has ended with e.
 func (l *lane) getReady(ctx context.Context, j *job) (e end, over bool, err error) {
-	var reads bool
 	if store.IsRefund(j.ticket.EffectType) {
-		var why string
-		if reads, why, err = l.lookAhead(ctx, j); err == nil && why != "" {
-			e, err = l.keepWaiting(j, why)
-		}
-		if err != nil || why != "" {
-			return e, true, err
-		}
+		return l.readFirst(ctx, j)
 	}
+	return l.makeLetter(ctx, j)
+}
+
+// makeLetter is prepare, and ends a job whose letter can't be made.
+func (l *lane) makeLetter(ctx context.Context, j *job) (e end, over bool, err error) {
 	var unprepared *store.Unprepared
 	interrupted := l.timeRequest(ctx)
 	switch err := l.prepare(ctx, j); {
@@ -89,8 +87,6 @@ func (l *lane) getReady(ctx context.Context, j *job) (e end, over bool, err erro
 		return e, true, err
 	case err != nil:
 		return l.parkAs(*j, "undecodable", j.outgoing.Hide(err.Error())), true, nil
-	case reads:
-		return l.readList(ctx, j)
 	}
 	return end{}, false, nil
 }
@@ -155,6 +151,9 @@ func (l *lane) step(ctx context.Context, j *job) (e end, more bool, err error) {
 		l.noteListed(j)
 		e, err = l.stop(j, next.why)
 		return e, false, err
+	case stepAskOfList:
+		l.noteListed(j)
+		return l.askOfList(*j, next.why), false, nil
 	case stepWait:
 		e, err = l.keepWaiting(j, next.why)
 		return e, false, err

@@ -5,6 +5,7 @@ import (
 	"context"
 	"maps"
 	"math"
+	"strings"
 	"sync"
 	"time"
 
@@ -33,6 +34,7 @@ type waits struct {
 type wait struct {
 	through       int64 // as in store.Wait
 	since, looked time.Time
+	recordsFailed bool // the read of its order's records, in this wait
 }
 
 // take removes and returns a ticket's wait; the zero value if it has none.
@@ -60,41 +62,67 @@ func (all *waits) put(ticket int64, w wait) {
 	all.of[ticket] = w
 }
 
-// waiter describes a job's refund. A single pass has no start and no memory of its own: each one would want the lists anew.
+// running is the time since the relay's start. A single pass has none: each one would want the lists anew.
+func (l *lane) running() time.Duration {
+	if !l.looping.Load() {
+		return math.MaxInt64
+	}
+	return time.Since(l.r.made)
+}
+
+// waiter describes a job's refund. A single pass has no memory of having waited.
 func (l *lane) waiter(j *job, past store.Past) store.Waiter {
 	_, keyless := l.remote.lists()
-	w := store.Waiter{Ticket: j.ticket, Outgoing: j.outgoing, Through: j.wait.through, Running: math.MaxInt64, Waited: math.MaxInt64, Keyless: keyless && past.Unknown == 0}
+	source, _, _ := strings.Cut(j.ticket.AggregateID, "/") // the ids of a source's orders begin with its name
+	w := store.Waiter{Ticket: j.ticket, Outgoing: j.outgoing, Through: j.wait.through, Running: l.running(), Waited: math.MaxInt64,
+		Keyless: keyless && past.Unknown == 0, Records: !j.wait.recordsFailed && !l.listsRecords(source)}
 	if l.looping.Load() {
-		w.Running, w.Waited = time.Since(l.r.made), time.Since(cmp.Or(j.wait.since, time.Now()))
+		w.Waited = time.Since(cmp.Or(j.wait.since, time.Now()))
 	}
 	return w
 }
 
-// lookAhead finds out, before any request, whether a refund's next step needs the payment's list, and why it must wait
-// if it does. It only reads; planAndBegin decides.
-func (l *lane) lookAhead(ctx context.Context, j *job) (reads bool, why string, err error) {
-	j.wait, j.listed = l.waits.take(j.ticket.ID), false
-	giveUp := time.Now().Add(min(lingerFor, j.claim.Left()-2*l.remote.Timeout))
+// awaitNews puts a refund back that must still wait after it has lingered for so long. over means that the job has ended with e.
+func (l *lane) awaitNews(ctx context.Context, j *job, linger time.Duration) (e end, over bool, err error) {
+	giveUp := time.Now().Add(min(linger, l.spareTime(j)))
 	for {
-		var w store.Wait
-		err = l.r.opt.DB.ViewDraft(context.Background(), func(tx *store.Tx) error {
-			past, err := tx.Past(j.ticket, l.remote.Name, l.remote.Address)
-			if err != nil {
-				return err
-			}
-			next := l.remote.plan(j.ticket, past, int64(l.r.opt.RetryBudget))
-			if w, err = shopOf(tx).RefundWait(l.waiter(j, past)); next.do != stepSend {
-				w.Why = ""
-			}
-			reads = w.HasOrder && l.remote.readsFirst(next, past)
-			return err
-		})
-		j.wait.through = w.Through
-		if err != nil || w.Why == "" || !j.wait.since.IsZero() || ctx.Err() != nil || !time.Now().Before(giveUp) {
-			return reads, w.Why, err
+		why, err := l.lookAhead(j)
+		if err != nil {
+			return end{}, true, err
+		}
+		if why == "" {
+			return end{}, false, nil
+		}
+		if ctx.Err() != nil || !time.Now().Before(giveUp) {
+			e, err = l.keepWaiting(j, why)
+			return e, true, err
 		}
 		time.Sleep(lingerEvery)
 	}
+}
+
+// lookAhead finds out, before any request, what a refund's next step needs to have read, and why it must wait if it does.
+// It only reads; planAndBegin decides.
+func (l *lane) lookAhead(j *job) (why string, err error) {
+	var w store.Wait
+	err = l.r.opt.DB.ViewDraft(context.Background(), func(tx *store.Tx) error {
+		past, err := tx.Past(j.ticket, l.remote.Name, l.remote.Address)
+		if err != nil {
+			return err
+		}
+		err = tx.Together(
+			func() (err error) { w, err = shopOf(tx).RefundWait(l.waiter(j, past)); return err },
+			func() (err error) { j.reads.garbled, err = shopOf(tx).Garbled(j.ticket.ID); return err },
+			func() (err error) { j.reads.trouble, err = shopOf(tx).ListTrouble(l.remote.Name); return err })
+		next := l.remote.plan(j.ticket, past, int64(l.r.opt.RetryBudget))
+		if next.do != stepSend {
+			w.Why, w.Shop = "", ""
+		}
+		j.reads.list, j.reads.shop = w.HasOrder && l.remote.readsFirst(next, past), w.Shop
+		return err
+	})
+	j.wait.through = w.Through
+	return w.Why, err
 }
 
 // keepWaiting puts a refund back, with no charge, until its next look.

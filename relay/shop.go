@@ -1,6 +1,8 @@
 package relay
 
 import (
+	"time"
+
 	"comanda/schema/book"
 	"comanda/store"
 )
@@ -14,11 +16,19 @@ type shopSide interface {
 	Gate(t store.Ticket) (why string, err error)
 	RefundWait(w store.Waiter) (store.Wait, error)
 	WantLists(w store.Waiter) (store.Wait, error)
+	WishRecords(w store.RecordWish, running time.Duration) (store.RecordsWait, error)
+	RecordState(w store.RecordWish) (store.RecordState, error)
+	EndWish(w store.RecordWish, cause store.ReadCause, detail string) error
+	Garbled(ticket int64) (store.Garbled, error)
+	ListTrouble(target string) (store.ReadCause, error)
 	OverLimit(t store.Ticket, limits []store.Limit) (string, error)
 	OtherDecision(t store.Ticket) ([]store.Outgoing, error)
 
 	// After a target's answer, or the lack of one.
 	BookListing(o store.Outgoing, target string, rows []book.Report) error
+	NoteGarbled(ticket int64) error
+	EndGarbled(ticket int64) error
+	SetListTrouble(target string, cause store.ReadCause, detail string) error
 	OfAnotherRefund(t store.Ticket, receipt string) (bool, error)
 	ApplyNews(ticket int64) error
 	ListsAreBehind() error
@@ -26,6 +36,7 @@ type shopSide interface {
 
 	// To end a claim.
 	Stop(token string, t store.Ticket, why string) (bool, error)
+	AskOfList(token string, ticket int64, detail string) (bool, error)
 	BuryLine(token string, ticket int64, detail string) (bool, error)
 }
 

@@ -26,6 +26,7 @@ type (
 	Details        = shop.Details
 	Entry          = shop.Entry
 	Event          = shop.Event
+	Garbled        = shop.Garbled
 	GivenBack      = shop.GivenBack
 	HeldCause      = shop.HeldCause
 	JSON           = shop.JSON
@@ -52,6 +53,12 @@ type (
 	Pruned         = shop.Pruned
 	PrunedTicket   = shop.PrunedTicket
 	Questioned     = shop.Questioned
+	RecordsWait    = shop.RecordsWait
+	ReadCause      = shop.ReadCause
+	ReadTrouble    = shop.ReadTrouble
+	Records        = shop.Records
+	RecordState    = shop.RecordState
+	RecordWish     = shop.RecordWish
 	Refused        = shop.Refused
 	RefusedBody    = shop.RefusedBody
 	Rule           = shop.Rule
@@ -118,6 +125,18 @@ const (
 	ListBehind          = shop.ListBehind
 	ListWanted          = shop.ListWanted
 	ListReading         = shop.ListReading
+	ReadDenied          = shop.ReadDenied
+	ReadNoList          = shop.ReadNoList
+	ReadFailed          = shop.ReadFailed
+	ReadLate            = shop.ReadLate
+	NoRecords           = shop.NoRecords
+	RefundRecords       = shop.RefundRecords
+	WholeRecords        = shop.WholeRecords
+	RecordsWanted       = shop.RecordsWanted
+	RecordsReading      = shop.RecordsReading
+	RecordsRead         = shop.RecordsRead
+	RecordsFailed       = shop.RecordsFailed
+	SlowRecords         = shop.SlowRecords
 )
 
 // The errors of package shop. They are documented there.

@@ -34,6 +34,8 @@ func rowsOf(l store.Listing, key string) string {
 	switch {
 	case l.Outage != nil:
 		all = append(all, string(l.Outage.Evidence))
+	case l.Refused != "":
+		all = append(all, string(l.Refused))
 	case l.Unusable != "":
 		all = append(all, "unusable")
 	}
@@ -111,7 +113,7 @@ func TestListsOfTheStandIns(t *testing.T) {
 			s.ask("POST", "/by-hand", `{"payment":"99","amount":"4.00"}`)
 			s.ask("POST", "/settle", "")
 			s.wants(c.want)
-			for fault, want := range map[string]string{"500": "not sent", "429": "not yet", "403": "unusable", "404": "unusable", "captive": "unusable"} {
+			for fault, want := range map[string]string{"500": "not sent", "429": "not yet", "403": "denied", "404": "no list", "captive": "unusable"} {
 				s.ask("PUT", "/faults", `{"faults":["lookup:`+fault+`"]}`)
 				s.wants(want)
 			}
@@ -145,7 +147,20 @@ func TestListedRows(t *testing.T) {
 		{"stripe", `{"data":[{"amount":100,"currency":"usd"}]}`, "unusable"},
 		{"stripe", `{"data":[]}` + strings.Repeat(" ", 100<<10), ""},
 		{"stripe", `{"data":[]}` + strings.Repeat(" ", 2<<20), "unusable"},
-		{"paypal", `{"id":"P1","status":"COMPLETED"}`, "unusable"},
+		{"stripe", `{"data":["re_1"]}`, "unusable"},
+		{"stripe", `{"data":[],"has_more":0}`, "unusable"},
+		{"square", `{"payment":{"id":"P1"}}`, ""},
+		{"square", `{"payment":{"id":"P1","refund_ids":"R1"}}`, "unusable"},
+		{"square", `{"payment":{"id":"P1","refunded_money":{"amount":100}}}`, "unusable"},
+		{"square", `{"payment":{"id":"P1","refund_ids":["R1"]}}`, "unusable"}, // the payment again, in place of its refund
+		{"mercadopago", `{"transactions":{}}`, "unusable"},
+		{"shopify", `{"data":{"order":null}}`, "no list"},
+		{"shopify", `{"data":{"order":{"refunds":[{"id":"gid://shopify/Refund/4"}]}}}`, "unusable"},
+		{"shopify", `{"data":{"order":{"refunds":[{"id":"gid://shopify/Refund/4","transactions":{"nodes":[{}]}}]}}}`, "unusable"},
+		{"woocommerce", `[null]`, "unusable"},
+		{"paypal", `{"supplementary_data":{"related_ids":{"order_id":"O1"}},"purchase_units":[]}`, "unusable"},
+		{"paypal", `{"supplementary_data":{"related_ids":{"order_id":"O1"}},"purchase_units":[{"payments":{"refunds":"none"}}]}`, "unusable"},
+		{"paypal", `{"id":"another","status":"COMPLETED"}`, "unusable"},
 		{"paypal", `{"supplementary_data":{"related_ids":{"order_id":"O1"}},"purchase_units":[{"payments":{"refunds":[
 			{"id":"R1","status":"PENDING","custom_id":"812","amount":{"value":"1.00","currency_code":"USD"},"links":[{"rel":"up","href":"https://paypal.example/v2/payments/captures/P2"}]}]}}]}`,
 			"gateway pending 1.00 USD R1 P2"},
@@ -153,7 +168,7 @@ func TestListedRows(t *testing.T) {
 			{"id":"gid://shopify/OrderTransaction/5","kind":"REFUND","status":"FAILURE",` + money + `},
 			{"id":"gid://shopify/OrderTransaction/6","kind":"REFUND","status":"SUCCESS","gateway":"cash",` + money + `}]}},{"id":"gid://shopify/Refund/7","transactions":{"nodes":[]}}]}}}`,
 			"shop failed 2.00 USD gid://shopify/Refund/4 ours; shop reported 2.00 USD gid://shopify/Refund/4#6"},
-		{"shopify", `{"errors":[{"message":"Access denied","extensions":{"code":"ACCESS_DENIED"}}]}`, "unusable"},
+		{"shopify", `{"errors":[{"message":"Access denied","extensions":{"code":"ACCESS_DENIED"}}]}`, "denied"},
 		{"woocommerce", `[{"id":51,"amount":"3.00","reason":"chipped","refunded_payment":true,"meta_data":[{"key":"_stripe_refund_id","value":"re_9"}],
 			"line_items":[{"sku":"","product_id":6,"variation_id":0,"quantity":-2}]},{"id":52,"amount":"0.00"}]`, "shop done 3.00 USD 51 re_9 product-6×2"},
 	} {
@@ -177,6 +192,44 @@ func TestStrangeLists(t *testing.T) {
 			}
 		}
 	}
+}
+
+// Only the gateway's own refusal of the list as a whole lets a refund go without it.
+func TestRefusedLists(t *testing.T) {
+	const more = `200 {"data":[{"id":"re_1","amount":100,"currency":"usd","status":"succeeded"}],"has_more":true}`
+	const capture = `200 {"supplementary_data":{"related_ids":{"order_id":"O1"}}}`
+	for _, c := range []struct {
+		preset  string
+		answers []string
+		want    string
+	}{
+		{"stripe", []string{`403 {"error":{}}`}, "denied"},
+		{"stripe", []string{`403 <html>Checking your browser</html>`}, "unusable"},
+		{"stripe", []string{`404 <html>nginx</html>`}, "unusable"},
+		{"stripe", []string{`400 {"error":{"code":"resource_missing"}}`}, "no list"},
+		{"stripe", []string{`400 {"error":{}}`}, "unusable"},
+		{"stripe", []string{more, `404 {"error":{}}`}, "gateway done 1.00 USD re_1; unusable"},
+		{"stripe", []string{more, `200 {"data":[{"id":"re_`}, "gateway done 1.00 USD re_1; unusable"},
+		{"square", []string{`200 {"payment":{"id":"P1","refund_ids":["R1"]}}`, `404 {"errors":[]}`}, "unusable"},
+		{"paypal", []string{capture, `404 {"name":"RESOURCE_NOT_FOUND"}`}, "no list"},
+	} {
+		r := newRig(t, "refund/"+c.preset)
+		target := effects.NewTarget(effects.TargetConfig{URL: r.config.URL, Timeout: time.Minute, Dialect: r.config.Dialect}, &inTurn{c.answers})
+		if got := rowsOf(target.List(t.Context(), r.ticket), "none"); got != c.want {
+			t.Errorf("%s: %v is %q, want %q", c.preset, c.answers, got, c.want)
+		}
+	}
+}
+
+// inTurn gives its answers, each a status and a body, one after the other.
+type inTurn struct{ answers []string }
+
+func (a *inTurn) RoundTrip(*http.Request) (*http.Response, error) {
+	var status int
+	_, err := fmt.Sscan(a.answers[0], &status)
+	body := io.NopCloser(strings.NewReader(a.answers[0][4:]))
+	a.answers = a.answers[1:]
+	return &http.Response{StatusCode: status, Header: http.Header{}, Body: body}, err
 }
 
 // A shop's list and its webhook give one refund the same id, so the book counts it once.

@@ -78,6 +78,7 @@ func remotesOf(targets []settings.TargetConfig, network *effects.Network, versio
 			Name: t.Name, Address: store.Address(t.URL), Timeout: t.Timeout, KeyTTL: t.KeyTTL, CanLookup: t.LookupURL != "", LookupGrace: t.LookupGrace,
 			Rate: t.Rate, Concurrency: t.Concurrency, Credential: t.Credential, PendingFor: t.PendingFor, Client: network.Target(client),
 			CanFollow: t.Dialect != nil && t.Dialect.At.Follow != "", Serves: t.Serves(), Ordered: t.Ordered, Own: store.IsOwnEffect(t.Name),
+			Shops: t.Shops,
 		})
 	}
 	return all, nil

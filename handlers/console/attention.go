@@ -116,7 +116,7 @@ func remedy(c store.Cause) (advice string, offered []string) {
 		return "sale", []string{store.ActSettle, store.ActRetry}
 	case slices.Contains([]string{"stopped", "already", "twice", "disputed"}, word):
 		return "check", []string{store.ActSettle, store.ActRetry}
-	case word == "stock" || word == "limit":
+	case word == "stock" || word == "limit" || word == "garbled":
 		return word, []string{store.ActRetry, store.ActSettle}
 	case store.IsRefund(c.EffectType):
 		return "refund", []string{store.ActRetry, store.ActSettle}

@@ -25,6 +25,7 @@ type counterSheet struct {
 	To        acts.Connected
 	Boxes     []store.Box
 	Sources   []store.Source
+	Unread    []store.ReadTrouble
 	Needs     needs
 	Stuck     []store.OpenTicket
 	Waiting   []store.OpenTicket
@@ -77,7 +78,7 @@ func (s *counterSheet) read(tx *store.Tx, opt Options) (err error) {
 	var newest []store.Order
 	err = tx.Together(store.Into(&s.empty, tx.IsEmptyShop), store.Into(&s.Stuck, tx.StuckTickets), store.Into(&s.Waiting, tx.WaitingTickets),
 		store.Into(&s.AtTarget, tx.CountAtTarget), store.Into(&s.Boxes, tx.Boxes), store.Into(&s.Sources, tx.Sources), store.Into(&s.Shop, tx.Shop),
-		store.Into(&s.Oldest, tx.OldestPending), store.Into(&s.Paused, tx.Paused), store.Into(&s.Relays, tx.Relays),
+		store.Into(&s.Oldest, tx.OldestPending), store.Into(&s.Paused, tx.Paused), store.Into(&s.Relays, tx.Relays), store.Into(&s.Unread, tx.ReadTroubles),
 		func() (err error) { s.Needs, err = readNeeds(tx); return err },
 		func() (err error) { s.Targets, err = acts.Targets(tx, opt.TargetNames); return err },
 		func() (err error) { s.To, err = acts.ReadConnected(tx); return err },

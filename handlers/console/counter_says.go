@@ -37,7 +37,7 @@ func (v *visit) sentences(s *counterSheet, reasons, warnings []string) (all []se
 		all = append(all, sentence{"bad", "", r, "/truth"})
 	}
 	ofSources, warnings := v.sourceSentences(s, warnings)
-	all = slices.Concat(all, v.targetSentences(s), ofSources)
+	all = slices.Concat(all, v.targetSentences(s), ofSources, v.unreadSentences(s))
 	if calm {
 		if len(all) == 0 {
 			all = append(all, v.calmSentence(s, warnings))
@@ -145,6 +145,23 @@ func (v *visit) targetSentences(s *counterSheet) (all []sentence) {
 		return append([]sentence{line("warn", "say.internet_down", acts.Target{}, since)}, all...)
 	}
 	return slices.Compact(append(all, offline...)) // the warehouse has two targets
+}
+
+// unreadWords are the messages for refunds that go out without looking, by their cause.
+var unreadWords = map[store.ReadCause]string{store.ReadDenied: "say.unread_denied", store.ReadNoList: "say.unread_no_list",
+	store.ReadFailed: "say.unread_failed", store.ReadLate: "say.unread_late"}
+
+// unreadSentences reports the gateways and shops whose refunds can't be read before a send.
+func (v *visit) unreadSentences(s *counterSheet) (all []sentence) {
+	l := v.lang
+	for _, t := range s.Unread {
+		name := t.Name
+		if !t.OfSource() {
+			name = l.party(t.Name)
+		}
+		all = append(all, sentence{"warn", l.say(unreadWords[t.Cause], "Name", name, "Time", l.near(t.Since, s.Now)), "", "/truth"})
+	}
+	return all
 }
 
 // near is a time of day, with its date unless that is today's.

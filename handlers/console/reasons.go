@@ -46,6 +46,7 @@ var knownReasons = []struct {
 	{"slow", []string{"still pending at the target"}},
 	{"declined", []string{"has declined the refund"}},
 	{"unknown", []string{"whether it happened", "may have been carried out", "look there"}},
+	{"garbled", []string{"has not been understood for an hour"}},
 	{"stock", []string{"out of stock", "sold out", "insufficient stock", "not enough stock", "agotado", "sin existencia"}},
 	{"funds", []string{"insufficient funds", "balance insufficient", "insufficient balance", "saldo insuficiente", "fondos insuficientes"}},
 	{"card", []string{"card closed", "account closed", "expired card", "card expired", "canceled card", "stolen card", "tarjeta cancelada"}},

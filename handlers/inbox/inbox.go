@@ -115,5 +115,6 @@ func (b *Inbox) Run(ctx context.Context) {
 		all.Go(func() { (&lane{Inbox: b, source: s}).run(ctx) })
 		all.Go(func() { b.keepPulling(ctx, s) })
 	}
+	all.Go(func() { b.serveRecords(ctx) })
 	b.watchTroubles(ctx)
 }

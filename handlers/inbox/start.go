@@ -72,10 +72,13 @@ func (s *Source) start(tx *store.Tx) error {
 			row.PullError, row.PullFailures = "", 0
 		}
 	})
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
-	case s.hasList():
+	}
+	if err := tx.ServeRecords(s.Name, s.records()); err != nil {
+		return err
+	}
+	if s.hasList() {
 		return tx.SetListState(s.Name, store.ListWanted)
 	}
 	return tx.SetListState(s.Name, store.NoList)

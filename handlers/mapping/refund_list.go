@@ -16,6 +16,12 @@ func RefundPage(result any, minorUnits, currency string) (rows []book.Report, ne
 		return nil, nil, err
 	}
 	r.within("listed", result, "refunds next", func(page *reader) {
+		// A member that the answer lacks is null in jq. Only a page that leads to others may do without refunds.
+		refunds, named := page.fields["refunds"]
+		leads := !named && page.fields["next"] != nil
+		if refunds == nil && !leads {
+			page.note(errors.New("refunds is missing: give an array, which is empty if there are none"))
+		}
 		for i, v := range page.list("refunds", maxRefunds) {
 			page.within(fmt.Sprintf("refunds[%d]", i), v, refundFields+" payment_names", func(entry *reader) {
 				m := entry.refund(currency)

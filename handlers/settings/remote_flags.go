@@ -61,6 +61,9 @@ func (f remoteFlags) config(file *config.File, lease time.Duration) (c RemoteCon
 		return c, Usage(err)
 	}
 	if file != nil {
+		for i, t := range c.Targets {
+			c.Targets[i].Shops = t.sourcesAt(file.Sources)
+		}
 		if c.ShopStocks, err = shopStocks(file.Sources, c.Targets); err != nil {
 			return c, Usage(err)
 		}

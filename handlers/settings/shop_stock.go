@@ -63,6 +63,17 @@ func (t TargetConfig) ownSources(sources []source.Config) (names []string) {
 	return unplaced
 }
 
+// sourcesAt names the sources of the target's vendor at its address.
+func (t TargetConfig) sourcesAt(sources []source.Config) (names []string) {
+	vendor := t.Table().Vendor
+	for _, s := range sources {
+		if vendor != "" && vendor == vendorOf(s) && sameShop(s.URL, t.Dialect.At.Base()) {
+			names = append(names, s.Name)
+		}
+	}
+	return names
+}
+
 // sameShop compares two addresses as people write them: with or without www, https and a last slash.
 func sameShop(a, b string) bool {
 	plain := func(address string) string {

@@ -85,6 +85,7 @@ type TargetConfig struct {
 	AcceptAny   bool
 	AcceptPlain bool
 	RejectCodes []string
+	Shops       []string // see relay.Remote
 	QuoteKey    bool
 
 	KeyHeader    string

@@ -202,6 +202,9 @@ func (c Config) checkAPI(all *problems, pull bool) {
 	if pull && (c.Pull.List == "" || c.Pull.Items == "") {
 		all.add("pull", "give list and items, the address of the vendor's list of orders and where they stand in its answer")
 	}
+	if c.Records != nil && (c.Records.List == "" || c.Records.Items == "") {
+		all.add("records", "give list and items, the address of one order's refunds and where they stand in its answer")
+	}
 	if c.Pull != nil && c.Pull.Limit < 0 {
 		all.add("pull", "limit is the number of orders a page: give 1 or more")
 	}

@@ -47,6 +47,7 @@ type Config struct {
 	APIHeaders map[string]string `toml:"api-headers"` // sent with each request, such as Square-Version
 	Causes     map[string]string `toml:"causes"`      // see Causes
 	Pull       *Pull             `toml:"pull"`
+	Records    *Records          `toml:"records"`
 
 	WrittenFor string `toml:"written-for"` // the version of the vendor's API that addresses or headers name
 	APIVersion string `toml:"api-version"` // another version, which is sent in its place
@@ -75,4 +76,12 @@ type RefundList struct {
 	Next  string `toml:"next"`
 
 	Optional bool `toml:"optional"` // a shop may lack this list, so its 403 and 404 are no fault
+}
+
+// Records says how the vendor is asked for one order's refunds, before each send of a refund of that order.
+type Records struct {
+	List  string `toml:"list"`  // jq: the address, from the order's refs; null if this order can't be asked for
+	Items string `toml:"items"` // as in Pull
+	Next  string `toml:"next"`  // as in Pull; without it there is one page
+	Whole bool   `toml:"whole"` // it tells all that the lists of Pull would, so a refund need not wait for those
 }

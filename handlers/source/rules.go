@@ -18,6 +18,9 @@ func (c Config) Version() apiversion.Version {
 	if c.Pull != nil {
 		addresses = append(addresses, c.Pull.List)
 	}
+	if c.Records != nil {
+		addresses = append(addresses, c.Records.List)
+	}
 	return apiversion.Version{Of: "source " + c.Name, WrittenFor: c.WrittenFor, Chosen: c.APIVersion, Ends: c.APIEnds}.NamedIn(c.APIHeaders, addresses...)
 }
 

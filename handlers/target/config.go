@@ -75,7 +75,7 @@ type Config struct {
 
 	ListURL string `toml:"list-url"` // a GET of the payment's refunds before each send; with List a POST, by default to url
 	List    string `toml:"list"`     // jq: its JSON body, from the ticket and next
-	Listed  string `toml:"listed"`   // jq: {refunds, next} from {status, headers, body, page}, or "not yet" or "offline"
+	Listed  string `toml:"listed"`   // jq: {refunds, next} from {status, headers, body, page}, or "not yet", "offline", "denied" or "no list"
 	Keyless bool   `toml:"keyless"`  // the list's rows never have our key
 }
 

@@ -60,6 +60,9 @@ func (d *Dialect) page(address, formula string, o store.Outgoing, next string) (
 // misses are the words of listed for a 2xx that tells of an outage.
 var misses = map[string]store.Evidence{"not yet": store.NotYet, "offline": store.NotSent}
 
+// refusals are its words for a 2xx which says clearly that there is no list to be had.
+var refusals = map[string]store.ReadCause{"denied": store.ReadDenied, "no list": store.ReadNoList}
+
 // Listed implements effects.ListingDialect.
 func (d *Dialect) Listed(o store.Outgoing, page, status int, h http.Header, body []byte) (p store.ListPage, err error) {
 	t, err := d.ticket(o)
@@ -72,9 +75,15 @@ func (d *Dialect) Listed(o store.Outgoing, page, status int, h http.Header, body
 	}
 	answer["page"] = page
 	result, err := d.run("listed", answer, t)
-	if p.Miss = misses[text(result)]; err != nil || p.Miss != "" {
+	if err != nil {
 		return p, err
 	}
+	p.Miss, p.Refused = misses[text(result)], refusals[text(result)]
+	if p.Miss != "" || p.Refused != "" {
+		return p, nil
+	}
+	fields, _ := result.(map[string]any)
+	p.Leads = fields["refunds"] == nil
 	p.Rows, p.Next, err = mapping.RefundPage(result, d.Config.MinorUnits, strings.ToUpper(text(t.fields["currency"])))
 	for _, row := range p.Rows {
 		row.Movements[0].Keyless = row.Movements[0].Keyless || d.Config.Keyless

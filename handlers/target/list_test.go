@@ -47,7 +47,9 @@ func TestFaultsOfAList(t *testing.T) {
 		`{rows: []}`:               `a field "rows"`,
 		`{refunds: [{amount: 1}]}`: "gateway_id is missing",
 		`{refunds: [{gateway_id: "a", is: "paid"}]}`: "is must be",
-		`{next: 2}`: "next must be a text",
+		`{next: null}`:                     "refunds is missing",
+		`{refunds: null, next: "&page=2"}`: "refunds is missing",
+		`{next: 2}`:                        "next must be a text",
 	} {
 		d, err := New([]Config{{ListURL: "/r", Listed: listed}}, 0, "http://127.0.0.1/refunds", "")
 		if err == nil {

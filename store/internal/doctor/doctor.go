@@ -59,7 +59,7 @@ func (db *DB) Doctor(ctx context.Context) ([]Check, error) {
 	if db.OnServer() {
 		return db.doctorOnServer(ctx)
 	}
-	return db.run(ctx, checkPragmas, checkSchema, checkIntegrity, CheckTruth, CheckTickets, checkTargets, checkSources, checkCashiers, checkCentre,
+	return db.run(ctx, checkPragmas, checkSchema, checkIntegrity, CheckTruth, CheckTickets, checkTargets, checkSources, checkReads, checkCashiers, checkCentre,
 		CheckImpossible, twice(checkLeases), twice(checkStops), checkEpoch, checkTasks, checkDisk, checkClock)
 }
 

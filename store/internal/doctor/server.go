@@ -21,7 +21,7 @@ func (db *DB) doctorOnServer(ctx context.Context) ([]Check, error) {
 	if held.Level != LevelOK {
 		return []Check{held}, ctx.Err()
 	}
-	return db.run(ctx, checkSettings, checkReplication, checkSessions, checkObjects, checkNeighbours, CheckTruth, CheckTickets, checkTargets, checkSources, checkCashiers, checkCentre,
+	return db.run(ctx, checkSettings, checkReplication, checkSessions, checkObjects, checkNeighbours, CheckTruth, CheckTickets, checkTargets, checkSources, checkReads, checkCashiers, checkCentre,
 		CheckImpossible, twice(checkHeartbeats), twice(checkLeases), twice(checkStops), checkLosses, checkEpoch, checkTasks, checkClock)
 }
 

@@ -21,11 +21,12 @@ type DB struct {
 	began  time.Time    // the origin of the monotonic clock, see ClockDoubt
 	minute atomic.Int64 // of the last reading that noteMinute took
 	rules  atomic.Pointer[rulesRead]
+	wishes chan struct{} // see RecordWishes
 }
 
 // Open opens the outbox with the shop's hooks. FillBook must follow before the book is used.
 func Open(ctx context.Context, path string, opt engine.Options) (db *DB, err error) {
-	db = &DB{began: time.Now()}
+	db = &DB{began: time.Now(), wishes: make(chan struct{}, 1)}
 	if db.outboxDB, err = outbox.Open(ctx, path, opt, outbox.Above{Hooks: db.newHooks, Orders: OrderSQL}); err != nil {
 		return nil, err
 	}

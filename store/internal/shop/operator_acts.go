@@ -320,6 +320,9 @@ func (tx *Tx) retryByOperator(t outbox.Ticket, a TicketAct) error {
 	if err != nil {
 		return err
 	}
+	if err := tx.retryGarbled(t, a.SendAgain, renew); err != nil {
+		return err
+	}
 	_, err = tx.sql.Exec(sqlRetryByOperator, t.ID, t.Status, tx.Now())
 	outbox.MadeDue(tx.outboxTx)
 	return err

@@ -87,5 +87,7 @@ func (tx *Tx) revive(query string, args ...any) error {
 // SQLPruneTicket deletes ticket $1.
 var SQLPruneTicket = []string{
 	`DELETE FROM limited_refunds WHERE ticket_id = $1`,
+	`DELETE FROM record_reads WHERE ticket_id = $1`,
+	sqlEndGarbled,
 	`DELETE FROM outbox WHERE id = $1`,
 }

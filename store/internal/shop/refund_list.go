@@ -1,21 +1,96 @@
 package shop
 
 import (
+	"time"
+
 	"comanda/schema/book"
 	"comanda/store/internal/outbox"
 )
 
 // ListPage is one page of a target's list of refunds, as its settings read it.
 type ListPage struct {
-	Rows []book.Report   // one refund each, with the names of its payment if it has any
-	Next []string        // further pages
-	Miss outbox.Evidence // NotYet or NotSent if the page says that the target can't answer now
+	Rows    []book.Report   // one refund each, with the names of its payment if it has any
+	Next    []string        // further pages
+	Leads   bool            // it is no part of the list, and only says where that is
+	Miss    outbox.Evidence // NotYet or NotSent if the page says that the target can't answer now
+	Refused ReadCause       // ReadDenied or ReadNoList if the page says so
 }
 
-// Listing is the outcome of reading a target's list of a payment's refunds.
+// Listing is the outcome of reading a target's list of a payment's refunds. It was read whole unless one of Outage,
+// Unusable and Refused is set.
 type Listing struct {
 	Rows     []book.Report // as in ListPage
 	Outage   *outbox.Reply // the target did not answer; its evidence is NotSent or NotYet
 	Unusable string        // why rows may be missing although it did; without secrets
-	Status   int           // of the last answer
+	Refused  ReadCause     // ReadDenied or ReadNoList if that answer was clear, so that another try would not help
+	Status   int           // of the last answer; 0 if nothing was asked
+}
+
+// garbledFor is how long a list that can't be understood is tried before a person is asked.
+const garbledFor = time.Hour
+
+// Garbled is what is known of a refund whose list could not be understood. The zero value says that it has no such list.
+type Garbled struct {
+	Known  bool
+	For    time.Duration // since the first such answer
+	Waived bool          // a person has confirmed that it goes without looking
+}
+
+// Overdue reports whether it is time to ask a person.
+func (g Garbled) Overdue() bool { return g.For >= garbledFor }
+
+const (
+	sqlGarbled     = `SELECT since, state = 'waived' FROM garbled_lists WHERE ticket_id = $1`
+	sqlNoteGarbled = `INSERT INTO garbled_lists (ticket_id, since, state) VALUES ($1, $2, 'tried') ON CONFLICT (ticket_id) DO NOTHING`
+	sqlEndGarbled  = `DELETE FROM garbled_lists WHERE ticket_id = $1`
+	sqlAskOfList   = `UPDATE garbled_lists SET state = 'asked' WHERE ticket_id = $1`
+	sqlWaiveList   = `UPDATE garbled_lists SET state = 'waived' WHERE ticket_id = $1 AND state = 'asked'`
+)
+
+// Garbled reads how a refund's list stands. A clock that was set may bring the question early, and never sends a refund.
+func (tx *Tx) Garbled(ticket int64) (g Garbled, err error) {
+	var since int64
+	g.Known, err = tx.sql.Find(sqlGarbled, []any{ticket}, &since, &g.Waived)
+	if g.Known {
+		g.For = time.Duration(outbox.Since(tx.outboxTx, since)) * time.Millisecond
+	}
+	return g, err
+}
+
+// NoteGarbled notes that a refund's list could not be understood. The hour counts from the first such note.
+func (tx *Tx) NoteGarbled(ticket int64) error {
+	return tx.sql.Do(sqlNoteGarbled, ticket, tx.Now())
+}
+
+// EndGarbled forgets that, and a person's word on it, since the gateway has given a clear answer.
+func (tx *Tx) EndGarbled(ticket int64) error { return tx.sql.Do(sqlEndGarbled, ticket) }
+
+// AskOfList parks a claimed refund with the question whether to send it without looking. false means that the claim was lost.
+func (tx *Tx) AskOfList(token string, ticket int64, detail string) (bool, error) {
+	ours, err := tx.Park(token, ticket, detail)
+	if err != nil {
+		return false, err
+	}
+	if !ours {
+		return false, nil
+	}
+	return true, tx.sql.Do(sqlAskOfList, ticket)
+}
+
+// retryGarbled applies a person's retry. Only the confirmation of a ticket that was parked with the question waives the
+// list. That holds for the repeats of its send, and not for a new refund after this one was rejected or has failed.
+func (tx *Tx) retryGarbled(t outbox.Ticket, confirmed, newKey bool) error {
+	if t.Status == "review" && confirmed {
+		waived, err := tx.sql.Exec(sqlWaiveList, t.ID)
+		if err != nil {
+			return err
+		}
+		if waived > 0 {
+			return nil
+		}
+	}
+	if newKey || t.Status == "dead" {
+		return tx.EndGarbled(t.ID)
+	}
+	return nil
 }

@@ -26,6 +26,7 @@ type Waiter struct {
 	Running  time.Duration // since the relay's start
 	Waited   time.Duration // since it was first put back to wait, or 0
 	Keyless  bool          // this send will be without its id until it is answered, and its gateway echoes no key
+	Records  bool          // its order's own records are read for this send, if its source can be asked for them
 }
 
 // Wait is what a refund waits for.
@@ -33,6 +34,7 @@ type Wait struct {
 	HasOrder bool   // without one it has no statement, and waits for nothing
 	Why      string // "" if it need not wait
 	Through  int64  // the newest delivery that counts; 0 while a list is awaited
+	Shop     string // the order's source, if that can be asked for the order's records
 	behind   []string
 }
 
@@ -57,12 +59,21 @@ func (tx *Tx) RefundWait(r Waiter) (w Wait, err error) {
 		return w, nil
 	}
 	sources, err := engine.Collect(tx.sql, sqlListeners, []any{silentFrom, r.Ticket.ID}, func(scan func(...any) error, s *listener) error {
-		return scan(&s.name, &s.seenAt, (*string)(&s.list), &s.listAt, &s.failed, &s.unheard)
+		return scan(&s.name, &s.seenAt, (*string)(&s.list), &s.listAt, (*string)(&s.records), &s.failed, &s.unheard)
 	})
 	if err != nil {
 		return w, err
 	}
 	sources = slices.DeleteFunc(sources, func(s listener) bool { return s.name != own && !anySource })
+	for i, s := range sources {
+		if s.name != own || s.records == NoRecords {
+			continue
+		}
+		w.Shop = own
+		if r.Records && s.records == WholeRecords { // its list would tell no more
+			sources[i].list = NoList
+		}
+	}
 	if tx.awaitLists(&w, sources, r); w.Why != "" || len(sources) == 0 {
 		return w, nil
 	}
@@ -84,12 +95,13 @@ func (tx *Tx) WantLists(r Waiter) (Wait, error) {
 type listener struct {
 	name           string
 	list           ListState
+	records        Records
 	seenAt, listAt int64
 	failed         bool // the last read of its list has failed
 	unheard        bool // no webhook tells of its refunds, and the ticket is younger than listAt
 }
 
-const sqlListeners = `SELECT name, seen_at, list_state, list_at, pull_error <> '',
+const sqlListeners = `SELECT name, seen_at, list_state, list_at, records, pull_error <> '',
 	(by_list = 1 OR missed_webhooks >= $1) AND EXISTS (SELECT 1 FROM outbox WHERE id = $2 AND created_at > list_at) FROM sources ORDER BY name`
 
 // within reports whether a time is that near. One far ahead was written under a wrong clock.

@@ -1,0 +1,213 @@
+package inbox
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"comanda/handlers/mapping"
+	"comanda/handlers/vendor"
+	"comanda/store"
+	"comanda/store/wake"
+)
+
+// Before each send of a refund, a relay wishes that the order's own records be read at its shop. This file reads them,
+// and keeps what is new as deliveries.
+
+// wishAfter is how soon after a commit of another process the inbox looks for that relay's wishes.
+const wishAfter = 200 * time.Millisecond
+
+// recordsAPI is an API that can be asked for one order, as vendor.Client.Records says.
+type recordsAPI interface {
+	Records(ctx context.Context, refs map[string]string, take func(item []byte, headers map[string]string) error) error
+}
+
+// records is what this server can learn of one order.
+func (s *Source) records() store.Records {
+	_, can := s.API.(recordsAPI)
+	switch {
+	case !can || s.Records == nil:
+		return store.NoRecords
+	case s.Records.Whole:
+		return store.WholeRecords
+	}
+	return store.RefundRecords
+}
+
+// mostWishes are taken of one source at a time. Each keeps a relay's worker waiting, so there are rarely more than a few.
+const mostWishes = 64
+
+// serveRecords grants the relays' wishes until ctx ends. No commit of this process wakes it, so orders cost it nothing.
+func (b *Inbox) serveRecords(ctx context.Context) {
+	sources := slices.DeleteFunc(b.Names(), func(name string) bool { return b.sources[name].records() == store.NoRecords })
+	if len(sources) == 0 {
+		return
+	}
+	var reads sync.WaitGroup
+	defer reads.Wait()
+	db := b.director.DB
+	db.Jobs().Run(ctx, wake.Job{Others: wishAfter, Bell: db.RecordWishes(), Do: func(ctx context.Context, _ wake.Cause) wake.Next {
+		next := wake.Asleep()
+		for _, name := range sources {
+			taken, err := b.takeWishes(ctx, name)
+			if err != nil { // the lanes warn of a file that can't be used
+				next = wake.Pause(passAfter)
+				continue
+			}
+			for _, w := range taken {
+				reads.Go(func() { b.grant(ctx, w) })
+			}
+			if len(taken) == mostWishes {
+				next = wake.In(wishAfter)
+			}
+		}
+		return next
+	}})
+}
+
+// takeWishes returns the wishes for a source that this server is to grant. It writes only if there are some.
+func (b *Inbox) takeWishes(ctx context.Context, source string) (taken []store.RecordWish, err error) {
+	var wanted []store.RecordWish
+	err = b.director.DB.View(ctx, func(tx *store.Tx) (err error) {
+		wanted, err = tx.WantedRecords(source, mostWishes)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	if len(wanted) == 0 {
+		return nil, nil
+	}
+	err = b.director.DB.Update(ctx, func(tx *store.Tx) error {
+		taken = nil
+		for _, w := range wanted {
+			ours, err := tx.TakeWish(w)
+			if err != nil {
+				return err
+			}
+			if ours {
+				taken = append(taken, w)
+			}
+		}
+		return nil
+	})
+	return taken, err
+}
+
+// grant reads an order's records. Its deliveries are kept in the transaction that ends the wish, so the refund finds
+// them unread. Those of a read that has failed halfway count too.
+func (b *Inbox) grant(ctx context.Context, w store.RecordWish) {
+	began := time.Now()
+	news, failure := b.readRecords(ctx, b.sources[w.Source], w.OrderID)
+	if ctx.Err() != nil { // the next start takes the wish over
+		return
+	}
+	cause := store.ReadFailed
+	if time.Since(began) > store.SlowRecords {
+		cause = store.ReadLate
+	}
+	err := b.director.DB.Update(ctx, func(tx *store.Tx) error {
+		for _, d := range news {
+			if err := tx.KeepAnswered(d); err != nil {
+				return err
+			}
+		}
+		switch {
+		case failure == nil:
+			return tx.EndWish(w, "", "")
+		case errors.Is(failure, vendor.ErrNoRecords):
+			return tx.DropWish(w)
+		}
+		return tx.EndWish(w, cause, failure.Error())
+	})
+	if err != nil { // the relay's wait has an end of its own
+		b.log.Warn("an order's records were read, and can't be written down", "source", w.Source, "order_id", w.OrderID, "error", err)
+		return
+	}
+	if len(news) > 0 {
+		b.Wake()
+	}
+}
+
+// readRecords asks the shop, and returns the deliveries that say something new.
+func (b *Inbox) readRecords(ctx context.Context, s *Source, orderID string) (news []store.Delivery, err error) {
+	var row store.Sale
+	err = b.director.DB.View(ctx, func(tx *store.Tx) (err error) {
+		row, _, err = tx.Sale(orderID)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	sold, err := mapping.Read(row.Sale)
+	if err != nil {
+		return nil, vendor.ErrNoRecords
+	}
+	var unusable error
+	err = s.API.(recordsAPI).Records(ctx, sold.Refs, func(item []byte, headers map[string]string) error {
+		kept, _ := json.Marshal(headers) // texts always marshal
+		r := reading{source: s, delivery: store.Delivery{Source: s.Name, CameBy: store.ByPull, Headers: kept, Body: item, Digest: digestOf(kept, item)}}
+		fault := b.mapRecords(ctx, &r)
+		unusable = cmp.Or(unusable, fault)
+		if r.err != nil {
+			return nil // one odd item must not hide the others
+		}
+		known, err := b.knowsRecords(ctx, r)
+		if !known {
+			news = append(news, r.delivery)
+		}
+		return err
+	})
+	return news, cmp.Or(err, unusable)
+}
+
+// noAnswer stands for a look-up that has failed. The mapping sees what it sees without one, and the delivery waits for none.
+var noAnswer = []byte("null")
+
+// mapRecords maps an item with a look-up of its own, which may bring a gateway's ids although the order has not changed.
+// It returns why the item was not read whole. Unless r.err is set too, the item counts without the look-up.
+func (b *Inbox) mapRecords(ctx context.Context, r *reading) error {
+	if !b.single(ctx, r) {
+		return r.err // the lane reads the parts of a batch
+	}
+	lookup, _, err := b.lookup(ctx, *r)
+	if err != nil {
+		r.err = err
+		return err
+	}
+	var failure error
+	if lookup.Address != "" {
+		r.asked, failure = r.source.API.Ask(ctx, lookup.Address)
+	}
+	if failure == nil {
+		r.result, failure = b.mapOne(ctx, *r)
+	}
+	r.err = failure
+	if failure != nil && lookup.Address != "" && lookup.Optional {
+		r.asked = noAnswer
+		r.result, r.err = b.mapOne(ctx, *r)
+	}
+	if r.asked != nil {
+		r.delivery.Asked, r.delivery.Digest = r.asked, digestOf(r.delivery.Digest, r.asked)
+	}
+	return failure
+}
+
+// knowsRecords reports whether a mapped item would change nothing.
+func (b *Inbox) knowsRecords(ctx context.Context, r reading) (known bool, err error) {
+	if r.result.Kind == mapping.Skip {
+		return true, nil
+	}
+	if r.result.Kind != mapping.Order { // KeepAnswered knows it if it has come before
+		return false, nil
+	}
+	err = b.director.DB.View(ctx, func(tx *store.Tx) (err error) {
+		known, err = b.newSale(r).isKnown(tx)
+		return err
+	})
+	return known, err
+}

@@ -1,0 +1,78 @@
+package inbox
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"comanda/handlers/source"
+	"comanda/store"
+)
+
+// answersByPath is a vendor's API. It answers 503 where it has nothing.
+type answersByPath map[string]string
+
+func (all answersByPath) RoundTrip(r *http.Request) (*http.Response, error) {
+	body, has := all[r.URL.Path]
+	status := http.StatusOK
+	if !has {
+		status = http.StatusServiceUnavailable
+	}
+	return &http.Response{StatusCode: status, Header: http.Header{}, Body: io.NopCloser(strings.NewReader(body))}, nil
+}
+
+func TestRecordsOfAnOrderAreBooked(t *testing.T) {
+	const at, cash = "/wp-json/wc/v3/orders/7", `{"id":51,"total":"-3.00"}`
+	paid := time.Now().Add(time.Minute).UTC().Format("2006-01-02T15:04:05")
+	order := func(refunds string) string {
+		return fmt.Sprintf(`{"id":7,"status":"processing","customer_id":1,"total":"10.00","currency":"USD","date_created_gmt":%q,"date_paid_gmt":%[1]q,
+			"payment_method":"stripe","transaction_id":"pi_7","line_items":[{"id":1,"sku":"A","quantity":1,"product_id":1}],"refunds":[%s]}`, paid, refunds)
+	}
+	key := filepath.Join(t.TempDir(), "key")
+	if err := os.WriteFile(key, []byte("ck_made:cs_up"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	config, _ := source.Config{Name: "shop", Preset: "woocommerce", URL: "https://shop.example", TokenFile: key, Credit: new(false)}.Merged()
+	api := answersByPath{}
+	s, err := OpenSource(config, api)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := newShop(t, s)
+	r.deliver(order(""))
+	for i, c := range []struct{ name, order, refunds, want string }{
+		{"nothing new is no delivery", order(""), "", "read, 0 troubles, 1 deliveries, ids "},
+		{"an outage", "", "", "failed, 1 troubles, 1 deliveries, ids "},
+		{"JSON of another shape", `{"ok":true}`, "", "failed, 1 troubles, 1 deliveries, ids "},
+		{"a record counts although its list is away", order(cash), "", "failed, 1 troubles, 2 deliveries, ids 51/"},
+		{"the list brings the gateway's id of an unchanged order", order(cash), `[{"id":51,"meta_data":[{"key":"_stripe_refund_id","value":"re_9"}]}]`,
+			"read, 0 troubles, 3 deliveries, ids 51/re_9"},
+	} {
+		clear(api)
+		for path, body := range map[string]string{at: c.order, at + "/refunds": c.refunds} {
+			if body != "" {
+				api[path] = body
+			}
+		}
+		r.update(func(tx *store.Tx) error {
+			_, err := tx.WishRecords(store.RecordWish{Ticket: 1, Token: fmt.Sprint(i), Source: "shop", OrderID: "shop/7"}, 0)
+			return err
+		})
+		taken, err := r.inbox.takeWishes(t.Context(), "shop")
+		if err != nil || len(taken) != 1 {
+			t.Fatal(taken, err)
+		}
+		r.inbox.grant(t.Context(), taken[0])
+		r.settle()
+		got := fmt.Sprintf("%s, %d troubles, %d deliveries, ids %s", r.value(`SELECT state FROM record_reads`), r.count(`SELECT count(*) FROM read_troubles`),
+			r.count(`SELECT count(*) FROM deliveries`), r.value(`SELECT coalesce(max(own_id || '/' || gateway_id), '') FROM movements WHERE kind = 'refund'`))
+		if got != c.want {
+			t.Errorf("%s:\ngot  %s\nwant %s", c.name, got, c.want)
+		}
+	}
+}

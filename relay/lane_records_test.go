@@ -1,0 +1,123 @@
+package relay
+
+import (
+	"context"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"comanda/schema/book"
+	"comanda/store"
+)
+
+// sellAtShop gives the till the order shop/1 of a source that can be asked for an order, with a part that waits.
+func (s *till) sellAtShop(list store.ListState) {
+	s.connect(list)
+	s.sell("shop/1", "pi_2")
+	write(s.T, s.db, func(tx *store.Tx) error {
+		if err := tx.PutSale(store.Sale{OrderID: "shop/1", Source: "shop", CameBy: store.ByWebhook, State: store.SaleDecided, Sale: store.JSON("{}")}); err != nil {
+			return err
+		}
+		return tx.ServeRecords("shop", store.WholeRecords)
+	})
+	s.part("shop/1", "a")
+}
+
+// grants takes each wish as a server does, and ends it with end after a while. It counts them.
+func (s *till) grants(after time.Duration, end func(*store.Tx, store.RecordWish) error) *atomic.Int64 {
+	reads, ctx := new(atomic.Int64), s.Context()
+	go func() {
+		for {
+			select {
+			case <-ctx.Done():
+				return
+			case <-s.db.RecordWishes():
+			}
+			var wishes []store.RecordWish
+			_ = s.db.Update(ctx, func(tx *store.Tx) (err error) { // the story sees a wish that is not ended
+				wishes, err = tx.WantedRecords("shop", 1)
+				for _, w := range wishes {
+					_, err = tx.TakeWish(w)
+				}
+				return err
+			})
+			for _, w := range wishes {
+				reads.Add(1)
+				time.AfterFunc(after, func() { _ = s.db.Update(context.Background(), func(tx *store.Tx) error { return end(tx, w) }) })
+			}
+		}
+	}()
+	return reads
+}
+
+func findsNothing(tx *store.Tx, w store.RecordWish) error { return tx.EndWish(w, "", "") }
+
+func (s *till) wantReads(reads *atomic.Int64, want int64) {
+	s.Helper()
+	if got := reads.Load(); got != want {
+		s.Errorf("the shop was asked %d times, want %d", got, want)
+	}
+}
+
+func TestRecordsAreReadBeforeEverySend(t *testing.T) {
+	atTill(t, "cash at a slow shop parks the refund, within a single pass", func(s *till) {
+		s.sellAtShop(store.NoList)
+		s.grants(8*time.Second, func(tx *store.Tx, w store.RecordWish) error {
+			cash := book.Movement{Teller: book.Shop, OwnID: "51", Amount: "300.00", Currency: "MXN"}
+			if err := tx.Book(w.OrderID, w.Source, book.Report{Movements: []book.Movement{cash}}); err != nil {
+				return err
+			}
+			return findsNothing(tx, w)
+		})
+		s.passes(1, 0)
+		s.want(1, "review", "", 0)
+	})
+	atTill(t, "a repeat has a read of its own, and none waits for the whole list", func(s *till) {
+		s.sellAtShop(store.ListRead)
+		reads := s.grants(time.Millisecond, findsNothing)
+		s.g.set(always(notSent))
+		s.passes(1, 2*time.Minute)
+		s.g.set(nil)
+		s.passes(1, 0)
+		s.want(1, "done", "", 2)
+		s.wantReads(reads, 2)
+		s.wantList(store.ListBehind)
+	})
+	atTill(t, "one failed read ends the wait, and is shown until one works", func(s *till) {
+		s.sellAtShop(store.NoList)
+		var mended atomic.Bool
+		reads := s.grants(time.Millisecond, func(tx *store.Tx, w store.RecordWish) error {
+			if mended.Load() {
+				return findsNothing(tx, w)
+			}
+			return tx.EndWish(w, store.ReadFailed, "503")
+		})
+		s.passes(1, 0)
+		s.want(1, "done", "", 1)
+		s.wantReads(reads, 1)
+		s.troubles(store.ReadFailed)
+		mended.Store(true)
+		s.part("shop/1", "b")
+		s.passes(1, 0)
+		s.troubles()
+	})
+	atTill(t, "not for ever without a server", func(s *till) {
+		s.sellAtShop(store.NoList)
+		s.passes(1, 0)
+		s.want(1, "done", "", 1)
+		s.troubles(store.ReadLate)
+	})
+	atTill(t, "not twice where the target is the shop, unless it refuses its list", func(s *till) {
+		s.sellAtShop(store.NoList)
+		s.g.can, s.remote.Shops = true, []string{"shop"}
+		reads := s.grants(time.Millisecond, findsNothing)
+		s.passes(1, 0)
+		s.want(1, "done", "", 1)
+		s.wantReads(reads, 0)
+		s.g.trouble = &store.Listing{Status: 403, Unusable: "403", Refused: store.ReadDenied}
+		s.part("shop/1", "b")
+		s.passes(1, 0)
+		s.want(2, "done", "", 2)
+		s.wantReads(reads, 1)
+	})
+}
