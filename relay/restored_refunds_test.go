@@ -30,8 +30,9 @@ func (builtIn) Check(string) error { return nil }
 // restoredShop sells orders of 1,000.00 with two of the article A. Its real targets can be asked, and share one record.
 type restoredShop struct {
 	*shop
-	real   []string
-	limits []store.Limit
+	real       []string
+	limits     []store.Limit
+	compensate bool
 }
 
 func newRestoredShop(t *testing.T, real ...string) *restoredShop {
@@ -86,6 +87,7 @@ func (s *restoredShop) drain() {
 	s.Helper()
 	r := newRunner(s.T, s.db, nil, func(o *Options) {
 		o.Effects, o.RetryMax, o.RefundLimits = Effects{}, time.Millisecond, s.limits
+		o.Compensate = s.compensate
 		for _, e := range []builtIn{{store.TicketIssueRefund, store.LedgerRefund}, {store.TicketPartRefund, store.LedgerPartRefund},
 			{store.TicketInventorySync, store.LedgerInventory}, {store.TicketInventoryRelease, store.LedgerRelease}} {
 			o.Effects[e.ticketType] = e
@@ -155,7 +157,25 @@ func (s *restoredShop) awaiting(want string) {
 	})
 }
 
+func (s *restoredShop) ticketOf(order string) (id int64) {
+	s.do(func(tx *store.Tx) error {
+		m, err := tx.Statement(order)
+		if err == nil {
+			id = m.Returns[0].TicketID
+		}
+		return err
+	})
+	return id
+}
+
 func (s *restoredShop) catchUp() {
+	s.Helper()
+	s.start()
+	s.do(func(tx *store.Tx) error { _, err := tx.CatchUp("ana"); return err })
+}
+
+// start is the first start of the restored file.
+func (s *restoredShop) start() {
 	s.Helper()
 	h, err := s.db.NewHolder(s.Context(), 1)
 	if err != nil {
@@ -165,7 +185,6 @@ func (s *restoredShop) catchUp() {
 	if _, err := s.db.MoveIn(s.Context(), h, "", false); err != nil {
 		s.Fatal(err)
 	}
-	s.do(func(tx *store.Tx) error { _, err := tx.CatchUp("ana"); return err })
 }
 
 func TestRefundsOfTheGapWaitForTheCatchUp(t *testing.T) {
@@ -200,6 +219,68 @@ func TestRefundsOfTheGapWaitForTheCatchUp(t *testing.T) {
 	s.sent("refund:new", "refund:repeated", "refund:urgent", "refund:wanted")
 	s.has("outside", "review, back 1000.00, instead?") // catching up answers no question
 	s.awaiting("0 refunds")
+}
+
+func TestListOfARestoreIsWholeBeforeAnyLookUp(t *testing.T) {
+	s := newRestoredShop(t, "refund")
+	s.accept("sold")
+	s.part("sold", "before", "")
+	s.refuse("made")
+	s.refuse("shown")
+	s.restore()
+	s.g.did["refund:made"] = 1
+	s.refuse("repeated")
+	s.do(func(tx *store.Tx) error { // it needs a confirmation of its own
+		_, err := tx.GiveBack(store.NewPart{OrderID: "sold", ID: "after", Amount: "5"})
+		return err
+	})
+	s.awaiting("4 refunds, 3300.00 MXN in all")
+
+	shown := s.ticketOf("shown")
+	s.start()
+	s.do(func(tx *store.Tx) error { _, err := tx.CatchUpOnly("ana", []int64{shown}); return err })
+	s.refuse("new")
+	s.drain()
+	s.sent("refund:new", "refund:shown")
+	s.has("made", "done, back 1000.00")
+	s.awaiting("2 refunds, 1300.00 MXN in all")
+	s.catchUp()
+	s.drain()
+	s.sent("part_refund:sold:before", "refund:new", "refund:repeated", "refund:shown")
+}
+
+// In the gap the warehouse had refused the line too, and the refund may have been paid in cash.
+func TestRefundOfAnOldOrderThatIsTakenBackAfterTheCatchUpIsHeld(t *testing.T) {
+	s := newRestoredShop(t, "refund", "inventory")
+	s.accept("sold out")
+	s.restore()
+	s.catchUp()
+	s.g.set(func(_ context.Context, l store.Letter) store.Reply {
+		if strings.HasPrefix(l.Key, "inventory:") {
+			return rejected
+		}
+		return s.g.perform(l)
+	})
+	s.compensate = true
+	s.drain()
+	s.sent("inventory:sold out:A")
+	s.awaiting("1 refund, 1000.00 MXN in all")
+	s.catchUp()
+	s.drain()
+	s.sent("inventory:sold out:A", "refund:sold out")
+}
+
+func TestSecondRestoreHoldsAReleasedRefundAgain(t *testing.T) {
+	testrun.Slow(t, "restores a backup")
+	s := newRestoredShop(t, "refund")
+	s.refuse("O")
+	s.restore()
+	s.catchUp()
+	s.awaiting("0 refunds")
+	s.restore()
+	s.awaiting("1 refund, 1000.00 MXN in all")
+	s.drain()
+	s.sent()
 }
 
 func TestRefundThatIsLookedUpAfterTheCatchUpIsSent(t *testing.T) {

@@ -114,11 +114,15 @@ func (v *visit) sentencesAfterRestore(s *counterSheet, reasons, warnings []strin
 	for _, m := range a.Missing {
 		all = append(all, sentence{"bad", l.say("missing.say", "Party", l.party(m.Name)), "", "#missing"})
 	}
-	if a.epoch.Open() && hold == "" {
+	unfinished := a.epoch.Open() || len(a.waiting) > 0
+	if unfinished && hold == "" {
 		text := l.say("restored.say")
+		if !a.epoch.Open() {
+			text = l.say("restored.say_left")
+		}
 		if len(a.waiting) > 0 {
 			text += " " + l.say("restored.waiting", "N", len(a.waiting), "Sums", l.sums(a.waiting))
-			s.Stuck = slices.DeleteFunc(s.Stuck, func(t store.OpenTicket) bool { return t.Detail == store.AwaitsCatchUp })
+			s.Stuck = a.withoutListed(s.Stuck)
 		}
 		all = append(all, sentence{"warn", text, "", "/attention#restored"})
 	}

@@ -2,9 +2,12 @@ package console
 
 import (
 	"errors"
+	"fmt"
 	"net/http"
+	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 
 	"comanda/store"
 )
@@ -20,11 +23,13 @@ type restoredSheet struct {
 	Sums  string
 	Lines []restoredLine
 	More  int // refunds without a line
+	Shown shownList
 }
 
 type restoredLine struct {
 	orderLine
 	TicketID int64
+	NotMade  bool // only then can it be settled
 }
 
 // readRestored reads that notice. It takes the place of the warning, and of the cause of those refunds.
@@ -48,14 +53,27 @@ func (s *attentionSheet) readRestored(v *visit, tx *store.Tx) (err error) {
 	}
 	r.Lines, err = store.Map(tx, waiting[:r.N-r.More], func(w store.GapRefund) (restoredLine, error) {
 		line, err := v.ticketLine(tx, w.OrderID, store.TicketIssueRefund, store.RefundPayload(w.Amount, w.Currency))
-		return restoredLine{line, w.TicketID}, err
+		return restoredLine{line, w.TicketID, w.NotMade}, err
 	})
 	if err != nil {
 		return err
 	}
+	r.Shown.gap = gapName(a.epoch)
+	for _, line := range r.Lines {
+		r.Shown.tickets = append(r.Shown.tickets, line.TicketID)
+	}
 	s.Restored = r
-	s.Causes = slices.DeleteFunc(s.Causes, func(c stuckCause) bool { return c.Detail == store.AwaitsCatchUp })
+	s.Causes = slices.DeleteFunc(s.Causes, func(c stuckCause) bool { return len(a.withoutListed(c.Tickets)) == 0 })
 	return nil
+}
+
+// withoutListed returns the tickets that are not among the waiting refunds.
+func (a *afterRestore) withoutListed(tickets []store.OpenTicket) []store.OpenTicket {
+	listed := map[int64]bool{}
+	for _, r := range a.waiting {
+		listed[r.TicketID] = true
+	}
+	return slices.DeleteFunc(slices.Clone(tickets), func(t store.OpenTicket) bool { return listed[t.ID] })
 }
 
 // sums adds refunds up, one sum a currency.
@@ -67,30 +85,75 @@ func (l *language) sums(refunds store.GapRefunds) string {
 	return l.series(sums)
 }
 
-// catchUp is POST /restore/caught-up. The form says how many refunds its page showed, so that none goes out unseen.
+// shownList is the part of a restore's list that one page has shown. Its form carries it in the field seen.
+type shownList struct {
+	gap     string // see gapName; "" in a form of an earlier release, which only counted its refunds
+	tickets []int64
+}
+
+// gapName tells the gaps of two restores apart. One backup that is restored twice has the same numbers of epochs and of tickets.
+func gapName(e store.Epoch) string { return fmt.Sprintf("%d.%d", e.Number, e.BeganAt) }
+
+func (l shownList) String() string {
+	words := []string{l.gap}
+	for _, id := range l.tickets {
+		words = append(words, strconv.FormatInt(id, 10))
+	}
+	return strings.Join(words, "_")
+}
+
+// readShown reads the form's list, less the refunds that the person keeps waiting.
+func readShown(f url.Values) (l shownList, ok bool) {
+	if _, err := strconv.Atoi(f.Get("seen")); err == nil {
+		return shownList{}, true
+	}
+	words := strings.Split(f.Get("seen"), "_")
+	l.gap = words[0]
+	for _, word := range words[1:] {
+		id, err := strconv.ParseInt(word, 10, 64)
+		if err != nil {
+			return shownList{}, false
+		}
+		if !slices.Contains(f["keep"], word) {
+			l.tickets = append(l.tickets, id)
+		}
+	}
+	return l, strings.Contains(l.gap, ".")
+}
+
+var errOtherGap = errors.New("the page was of another restore")
+
+// catchUp is POST /restore/caught-up. It releases only the refunds that the form's page has shown.
 func (c *Console) catchUp(v *visit) error {
 	f, err := v.form()
 	if err != nil {
 		return err
 	}
-	seen, err := strconv.Atoi(f.Get("seen"))
-	if err != nil {
+	shown, ok := readShown(f)
+	if !ok {
 		return refusal{http.StatusBadRequest, "error.form", ""}
 	}
-	var waiting store.GapRefunds
-	err = c.opt.DB.Update(v.Request().Context(), func(tx *store.Tx) (err error) {
-		if waiting, err = tx.AwaitingCatchUp(); err == nil && len(waiting) <= seen {
-			_, err = tx.CatchUp(v.who())
+	var left store.GapRefunds
+	err = c.opt.DB.Update(v.Request().Context(), func(tx *store.Tx) error {
+		epoch, err := tx.Epoch()
+		if err != nil {
+			return err
 		}
+		if shown.gap != "" && shown.gap != gapName(epoch) {
+			return errOtherGap
+		}
+		left, err = tx.CatchUpOnly(v.who(), shown.tickets)
 		return err
 	})
 	switch {
 	case errors.Is(err, store.ErrRefused):
 		return refusal{http.StatusConflict, "restored.early", ""}
+	case errors.Is(err, errOtherGap):
+		return v.tell("/attention", &flash{Text: v.lang.say("restored.stale"), Warn: true})
 	case err != nil:
 		return err
-	case len(waiting) > seen:
-		return v.done("/attention", v.lang.say("restored.longer"))
+	case len(left) > 0:
+		return v.done("/attention", v.lang.say("restored.left", "N", len(left), "Sums", v.lang.sums(left)))
 	}
 	return v.done("/attention", v.lang.say("restored.done"))
 }

@@ -1,47 +1,139 @@
 package console
 
 import (
+	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"comanda/store"
 )
 
-func TestRestoreNoticeListsRefundsAndCatchesUp(t *testing.T) {
+// restoredShop has a real gateway that no relay asks, and an epoch that awaits its first start.
+type restoredShop struct {
+	*shop
+	start func()
+}
+
+func newRestoredShop(t *testing.T) restoredShop {
 	s := newShop(t)
 	h, err := s.db.NewHolder(t.Context(), 1)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer h.Close()
+	t.Cleanup(func() { h.Close() })
 	start := func() {
 		if _, err := s.db.MoveIn(t.Context(), h, "old", false); err != nil {
 			t.Fatal(err)
 		}
 	}
 	start()
-	s.update(func(tx *store.Tx) error { return tx.Adopt("", "ana") })
-	waits := func(order string) {
-		id := s.decide(order)
-		s.claim(id, func(tx *store.Tx, token string) (bool, error) { return tx.Park(token, id, store.AwaitsCatchUp) })
+	s.update(func(tx *store.Tx) error {
+		if _, err := tx.MakeReal([]store.TargetAddress{{Name: store.LedgerRefund, URL: "https://gateway.example"}}, "ana"); err != nil {
+			return err
+		}
+		return tx.Adopt("", "ana")
+	})
+	return restoredShop{s, start}
+}
+
+func (s restoredShop) wantWaiting(t *testing.T, want ...string) {
+	t.Helper()
+	var got []string
+	s.update(func(tx *store.Tx) error {
+		all, err := tx.AwaitingCatchUp()
+		got = nil
+		for _, r := range all {
+			got = append(got, r.OrderID)
+		}
+		return err
+	})
+	if !slices.Equal(got, want) {
+		t.Errorf("the refunds of %q wait, want %q", got, want)
 	}
-	waits("<i>ORD-1")
-	first := s.get("/attention").wants(http.StatusOK, "A backup was restored", "<i>ORD-1", "Refunds that wait: 1")
-	if strings.Contains(first.body, "<i>ORD-1") {
+}
+
+// seenOn is the form of a page, as a browser would send it.
+func seenOn(body string) url.Values {
+	_, rest, _ := strings.Cut(body, `action="/restore/caught-up"`)
+	_, rest, _ = strings.Cut(rest, `name="seen" value="`)
+	seen, _, _ := strings.Cut(rest, `"`)
+	return url.Values{"seen": {seen}}
+}
+
+func TestRestoreButtonReleasesOnlyWhatItsPageShowed(t *testing.T) {
+	s := newRestoredShop(t)
+	lookedUp := s.decide("<i>ORD-1")
+	s.claim(lookedUp, func(tx *store.Tx, token string) (bool, error) {
+		ticket, err := tx.Ticket(lookedUp)
+		if err != nil {
+			return false, err
+		}
+		return tx.Stop(token, ticket, store.AwaitsCatchUp)
+	})
+	s.get("/attention").press("/restore/caught-up").wants(http.StatusConflict, "has not been started")
+	s.start()
+	for _, bad := range []string{"", "many", "1.2_x"} {
+		s.submit("/restore/caught-up", url.Values{"seen": {bad}}).wants(http.StatusBadRequest)
+	}
+	s.decide("ORD-2")
+	kept := s.decide("ORD-3")
+	page := s.get("/attention").wants(http.StatusOK, "A backup was restored", "<i>ORD-1", "Refunds that wait: 3", "6,462.00", "has not been asked yet")
+	if strings.Contains(page.body, "<i>ORD-1") {
 		t.Error("an order's id has become markup")
 	}
-	first.press("/restore/caught-up").wants(http.StatusConflict, "has not been started")
-	start()
-	s.submit("/restore/caught-up", url.Values{"seen": {"many"}}).wants(http.StatusBadRequest)
+	if lists, settles := strings.Count(page.body, `class="card cause"`), strings.Count(page.body, "do=settle"); lists != 1 || settles != 1 {
+		t.Errorf("the refunds stand in %d lists, and %d can be settled", lists, settles)
+	}
 
-	waits("ORD-2")
-	both := first.press("/restore/caught-up").wants(http.StatusOK, "more refunds have joined", "Refunds that wait: 2", "4,308.00")
-	if n := strings.Count(both.body, `class="card cause"`); n != 1 {
-		t.Errorf("the refunds stand in %d lists", n)
+	s.decide("ORD-4") // joins between the page and the press
+	form := seenOn(page.body)
+	form.Set("keep", fmt.Sprint(kept))
+	for range 2 { // the second is another tab
+		s.submit("/restore/caught-up", form)
+		s.wantWaiting(t, "ORD-3", "ORD-4")
 	}
-	if after := both.press("/restore/caught-up").wants(http.StatusOK, "has caught up"); strings.Contains(after.body, "ORD-2") {
-		t.Error("a refund still waits")
-	}
+	s.submit("/restore/caught-up", url.Values{"seen": {"9"}}) // an earlier release's page names no refund
+	s.decide("ORD-5")
+	s.wantWaiting(t, "ORD-3", "ORD-4")
+	s.get("/").wants(http.StatusOK, "Refunds that wait: 2")
+	s.get("/attention").wants(http.StatusOK, "Send these refunds").press("/restore/caught-up").wants(http.StatusOK, "go out as usual")
+	s.wantWaiting(t)
+}
+
+func TestRestoreButtonOfAnEarlierRestoreDoesNothing(t *testing.T) {
+	s := newRestoredShop(t)
+	s.start()
+	s.decide("ORD-1")
+	page := s.get("/attention")
+	// The same backup, restored again, has the same epoch and tickets. Only its beginning differs.
+	again := newRestoredShop(t)
+	time.Sleep(2 * time.Millisecond)
+	again.start()
+	again.decide("ORD-1")
+	again.submit("/restore/caught-up", seenOn(page.body))
+	again.wantWaiting(t, "ORD-1")
+	again.get("/attention").wants(http.StatusOK, "The old orders are in")
+}
+
+func TestRestoreListLongerThanItsPage(t *testing.T) {
+	s := newRestoredShop(t)
+	s.start()
+	s.update(func(tx *store.Tx) error {
+		var tickets []store.NewTicket
+		for i := range mostRestored + 1 {
+			order := fmt.Sprint("ORD-", i)
+			tickets = append(tickets, store.NewTicket{OrderID: order, EffectType: store.TicketIssueRefund, Key: "refund:" + order, Payload: store.RefundPayload("1.00", "MXN")})
+		}
+		_, err := tx.InsertTickets(tickets...)
+		return err
+	})
+	first := s.get("/attention").wants(http.StatusOK, "Refunds that wait: 201", "201.00", "Not shown here: 1")
+	second := first.press("/restore/caught-up").wants(http.StatusOK, "Refunds that still wait: 1", "ORD-200")
+	s.wantWaiting(t, "ORD-200")
+	second.press("/restore/caught-up")
+	s.wantWaiting(t)
 }

@@ -16,6 +16,7 @@ type GapRefund struct {
 	Key      string `json:"key"`
 	Amount   string `json:"amount"` // "" if it can't be read
 	Currency string `json:"currency"`
+	NotMade  bool   `json:"-"` // in the list of waiting refunds: the gateway was asked, and does not know it
 }
 
 // GapRefunds is such a list, the oldest first.

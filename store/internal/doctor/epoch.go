@@ -42,5 +42,5 @@ func (tx *Tx) checkAwaiting() []Check {
 		lines = append(lines, fmt.Sprint("and ", len(all)-shown, " more"))
 	}
 	return []Check{{Name: "refunds of the gap", SQL: shop.SQLAwaitingTicket, Level: LevelWarning, Answer: all.Total(),
-		Detail: "the gateway does not know these: " + strings.Join(lines, "; ") + ". Settle any that were paid another way or given up; the others go out with `comanda restore --caught-up`"}}
+		Detail: "these wait since the restore: " + strings.Join(lines, "; ") + ". Settle any that were paid another way or given up; the others go out with `comanda restore --caught-up`"}}
 }

@@ -79,6 +79,6 @@ func (h hooks) Buried(ticket int64, orderID string) error {
 func (h hooks) ClockSet(step int64, boot string) error { return h.tx.stepSources(step, boot) }
 
 // EpochBegins has the refunds that awaited the end of an earlier epoch looked up anew.
-func (h hooks) EpochBegins() error { return h.tx.endAwaiting() }
+func (h hooks) EpochBegins() error { return h.tx.lookUpAnew() }
 
 func (h hooks) BeforeCommit() error { return h.tx.followTouched() }

@@ -301,6 +301,13 @@ func (tx *Tx) retryByOperator(t outbox.Ticket, a TicketAct) error {
 	if err := tx.confirm(t, a); err != nil {
 		return err
 	}
+	// Without a confirmation, a ticket that is on its way or pending at its target is only made due.
+	onlyDue := t.Status == "pending" || t.AcceptedAt != nil
+	if a.SendAgain || !onlyDue {
+		if err := tx.releaseFromGap(t.ID); err != nil {
+			return err
+		}
+	}
 	renew, err := tx.RetryRenewsKey(t)
 	switch {
 	case err != nil:
