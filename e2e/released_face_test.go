@@ -18,7 +18,8 @@ import (
 //	(cd /tmp/released && go build -o comanda .)
 //	go test ./e2e -run 'TestReleasedFace/e952c3b|TestReleasedMoney$' -released /tmp/released/comanda
 //
-// Those of 6c96126 are TestReleasedFace/6c96126 and TestReleasedFile.
+// Those of 6c96126 are TestReleasedFace/6c96126 and TestReleasedFile. Those of 93c415e8 are TestReleasedFace/93c415e8 and
+// TestReleasedBook, with the oldest PostgreSQL that is supported, since a newer one reads its dump.
 var released = flag.String("released", "", "write testdata/released with this program, built from a released commit")
 
 // releases are the released programs, oldest first. The file of each holds what it has added to the face.
@@ -28,6 +29,7 @@ var releases = []struct {
 }{
 	{"6c96126", "testdata/released/face.txt", func(*testing.T, *proof, *child) []string { return nil }},
 	{"e952c3b", "testdata/released/e952c3b/face.txt", shopFace},
+	{"93c415e8", "testdata/released/93c415e8/face.txt", bookFace},
 }
 
 // widened turns the lines of a released face into today's, where something that was required has become optional.

@@ -12,9 +12,11 @@ import (
 // shopFace is what a program has for connected shops, parts, accounts, reports and the care of its file.
 func shopFace(t *testing.T, p *proof, server *child) []string {
 	t.Helper()
-	return slices.Concat(settingFace(t, p.exe), presetFace(t, p.exe), jsonFace(t, p, shopJSON), exitFace(t, p, server, shopExitCodes),
+	return slices.Concat(settingFace(t, p.exe, shopTables), presetFace(t, p.exe), jsonFace(t, p, shopJSON), exitFace(t, p, server, shopExitCodes),
 		pageFace(t, server, shopBookmarks), columnFace(t, p, `'task_runs'`))
 }
+
+var shopTables = []string{"[refund]", "[inventory]", "[release]", "[[rule]]", "[[source]]", "[[source]]\n[source.pull]", "[classify]", "[centre]"}
 
 var shopJSON = []string{
 	"order refund ORD-2 10.00 --id R-1 --article A=1 --yes --db FILE", "credit mode account CUS-8 --db FILE",
@@ -37,13 +39,41 @@ var shopBookmarks = []string{
 	"/settings", "/manual", "/manual/returns",
 }
 
+// bookFace is shopFace, and what a program has for the book of money, the till and whole backups.
+func bookFace(t *testing.T, p *proof, server *child) []string {
+	t.Helper()
+	return slices.Concat(shopFace(t, p, server), settingFace(t, p.exe, []string{"[webhook]"}), effectFace(t, p.exe), jsonFace(t, p, bookJSON),
+		exitFace(t, p, server, bookExitCodes), pageFace(t, server, bookBookmarks), columnFace(t, p, bookTables))
+}
+
+const bookTables = `'returns', 'returns_v', 'movements', 'movements_v', 'part_refunds', 'articles_v', 'stock_moves_v', 'till_journal_v'`
+
+var bookJSON = []string{
+	"order note-refund ORD-2 5.00 --id N-1 --way cash --yes --db FILE", "order money ORD-2 --db FILE", "order cancel ORD-2 --id X-1 --db FILE",
+	"order find ORD-2 --db FILE", "credit undo CUS-8 --id P-1 --db FILE", "articles list --db FILE",
+}
+
+var bookExitCodes = []string{
+	"order money ORD-9 --db FILE", "order answer ORD-2 odd yes --id A-1 --yes --db FILE", "order paid-back ORD-2 R-9 --id A-2 --way cash --yes --db FILE",
+	"order note-refund ORD-2 5.00 --db FILE", "order note-refund ORD-2 5.00 --id N-1 --way cash --yes --db FILE",
+	"order note-refund ORD-2 6.00 --id N-1 --way cash --yes --db FILE", "order send-rest ORD-2 R-9 --id A-3 --yes --db FILE",
+	"order give-up ORD-2 R-9 --id A-4 --yes --db FILE", "order cancel ORD-9 --id A-5 --yes --db FILE", "order strike ORD-2 9999 --id A-6 --yes --db FILE",
+	"order separate ORD-2 9999 --id A-7 --yes --db FILE", "order join ORD-2 9998 9999 --id A-8 --yes --db FILE",
+	"order pay-for-real ORD-2 R-9 --id A-9 --yes --db FILE", "articles import missing.csv --db FILE", "articles export --db FILE",
+	"till export day --db FILE", "till export odd --db FILE", "backup --whole keyless.tar.age --db FILE", "move --from FILE",
+}
+
+var bookBookmarks = []string{
+	"/till", "/till/drawer", "/till/return", "/articles", "/articles/import", "/articles/export", "/restore", "/manual/sell",
+}
+
 var keysOfTable = regexp.MustCompile(`(?:the keys are|it takes) (.*)`)
 
 // settingFace are the keys of each table of the settings, as the program lists them when it meets a wrong one.
-func settingFace(t *testing.T, exe string) (face []string) {
+func settingFace(t *testing.T, exe string, tables []string) (face []string) {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "comanda.toml")
-	for _, table := range []string{"[refund]", "[inventory]", "[release]", "[[rule]]", "[[source]]", "[[source]]\n[source.pull]", "[classify]", "[centre]"} {
+	for _, table := range tables {
 		if err := os.WriteFile(file, []byte(table+"\nnothing-like-it = 1\n"), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -55,6 +85,26 @@ func settingFace(t *testing.T, exe string) (face []string) {
 		}
 		for key := range strings.SplitSeq(keys[1], ", ") {
 			face = append(face, "settings\t"+table[strings.LastIndex(table, "\n")+1:]+"\t"+key)
+		}
+	}
+	return face
+}
+
+// effectFace are the keys of [refund] that an effect of the shop's own takes too. The program lists no keys of such a table.
+func effectFace(t *testing.T, exe string) (face []string) {
+	t.Helper()
+	var keys []string
+	for _, line := range settingFace(t, exe, []string{"[refund]"}) {
+		keys = append(keys, strings.TrimPrefix(line, "settings\t[refund]\t"))
+	}
+	file := filepath.Join(t.TempDir(), "comanda.toml")
+	if err := os.WriteFile(file, []byte("[effect.receipt]\n"+strings.Join(keys, " = ''\n")+" = ''\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	out, _, _ := run(t, nil, exe, "config", "check", file)
+	for _, key := range keys {
+		if !strings.Contains(out, "there is no key "+key+" here") {
+			face = append(face, "settings\t[effect.receipt]\t"+key)
 		}
 	}
 	return face

@@ -19,6 +19,7 @@ type oldShop struct {
 	t       *testing.T
 	vendors *oldVendors
 	server  *child
+	more    string // further settings
 }
 
 // oldMachine lets every machine open the shop's file.
@@ -80,7 +81,7 @@ with = { unpaid = 'Fiado', payment-attribute = 'payment' }
 // open starts the server. Without a gateway its refunds are simulated.
 func (s *oldShop) open(gateway string) {
 	s.t.Helper()
-	s.write(s.beside(".toml"), strings.ReplaceAll(gateway+oldSettings, "URL", s.vendors.url))
+	s.write(s.beside(".toml"), strings.ReplaceAll(gateway+oldSettings+s.more, "URL", s.vendors.url))
 	s.server = must(s.serve("", "--machine", oldMachine, "--zone", "UTC", "--on-line-failure", "compensate"))(s.t)
 }
 
@@ -118,9 +119,14 @@ func (s *oldShop) calm() {
 
 func (s *oldShop) post(path string, body fields) {
 	s.t.Helper()
-	a := must(s.client.do(s.t.Context(), http.MethodPost, s.server.url+path, string(must(json.Marshal(body))(s.t))))(s.t)
+	s.send(http.MethodPost, path, body)
+}
+
+func (s *oldShop) send(method, path string, body fields) {
+	s.t.Helper()
+	a := must(s.client.do(s.t.Context(), method, s.server.url+path, string(must(json.Marshal(body))(s.t))))(s.t)
 	if a.code/100 != 2 {
-		s.t.Fatalf("POST %s %v: %s", path, body, a)
+		s.t.Fatalf("%s %s %v: %s", method, path, body, a)
 	}
 	s.calm()
 }

@@ -1,0 +1,220 @@
+package e2e
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"comanda/store/pglab"
+	"comanda/store/pgtest"
+	"comanda/store/testrun"
+)
+
+// What 93c415e8, the first release with a book of money, has left. It kept the same books in a file and on PostgreSQL.
+const (
+	bookFile          = "testdata/released/93c415e8/shop.db.gz"
+	bookBackup        = "testdata/released/93c415e8/shop.tar.age" // of that file
+	bookBackupKey     = "testdata/released/93c415e8/recovery-key.txt"
+	bookFileAnswers   = "testdata/released/93c415e8/answers.json.gz"
+	bookDump          = "testdata/released/93c415e8/postgres.dump.gz"
+	bookServerAnswers = "testdata/released/93c415e8/postgres-answers.json.gz"
+)
+
+// bookAnswers are what a program says of the money of that release's shop.
+type bookAnswers struct {
+	oldAnswers
+	Statements map[string]fields // by order
+	DayBefore  fields            // its report
+	Till       fields            // its sales
+}
+
+// Today's program says of the money in the released file what the released one said.
+func TestReleasedBook(t *testing.T) {
+	if *released == "" {
+		testrun.Long(t, "asks about every order of a released shop")
+	} else {
+		makeBookFile(t)
+	}
+	s, was := bookShop(t, bookFileAnswers)
+	s.write(s.file, string(unpacked(t, bookFile)))
+	s.open(oldGateway)
+	s.sameBook(was)
+	s.onlyOverpaidIsWrong()
+}
+
+// The same holds for the dump of a PostgreSQL database, which is loaded as the manual says.
+func TestReleasedBookOnPostgreSQL(t *testing.T) {
+	pgtest.Long(t)
+	if *released != "" {
+		makeBookDump(t)
+	}
+	s, was := bookShop(t, bookServerAnswers)
+	dump := filepath.Join(s.dir, "shop.dump")
+	s.write(dump, string(unpacked(t, bookDump)))
+	s.file = pgtest.Server(t).URL()
+	runPostgres(t, "pg_restore", "--single-transaction", "--no-owner", "--dbname", s.file, dump)
+	s.run("upgrade", "--no-backup") // restore takes no older database
+	s.run("restore", "--adopt")
+	s.open(oldGateway)
+	s.sameMoney(was.restored())
+	s.onlyOverpaidIsWrong()
+}
+
+// The released program's whole backup brings the shop back, with its settings and secrets.
+func TestReleasedBookIsRestored(t *testing.T) {
+	testrun.Slow(t, "starts the program")
+	s, was := bookShop(t, bookFileAnswers)
+	s.file = filepath.Join(t.TempDir(), "restored.db")
+	s.run("restore", must(filepath.Abs(bookBackup))(t), "--key-file", must(filepath.Abs(bookBackupKey))(t), "--adopt")
+	if settings := s.run("config", "check"); !strings.Contains(settings, "kiosk") {
+		t.Errorf("the restored settings lack a source:\n%s", settings)
+	}
+	for _, name := range []string{"secret", "token"} { // for the settings with the address of today's vendors
+		s.write(filepath.Join(filepath.Dir(s.file), name), string(must(os.ReadFile(filepath.Join(s.dir, name)))(t)))
+	}
+	s.open(oldGateway)
+	s.sameMoney(was.restored())
+	s.onlyOverpaidIsWrong()
+}
+
+// restored leaves out the order whose record counts only while its waiting refund is known to be unsent. After a restore
+// that is not known.
+func (a bookAnswers) restored() bookAnswers {
+	delete(a.Statements, "kiosk/waiting-then-late-copy")
+	return a
+}
+
+// onlyOverpaidIsWrong wants the doctor to find the order of which too much has gone back, and no other fault.
+func (s *oldShop) onlyOverpaidIsWrong() {
+	s.t.Helper()
+	out, errs, _ := run(s.t, []string{"COMANDA_DB=" + s.file, "COMANDA_MACHINE=" + oldMachine}, s.exe, "doctor")
+	if !strings.Contains(out, "1 row: woo/overpaid by 100.00 MXN") || !strings.Contains(out, " checks: 1 wrong") {
+		s.t.Errorf("the doctor says: %s%s", errs, out)
+	}
+}
+
+// bookShop is a shop of today's program without a database, and the answers of the released one.
+func bookShop(t *testing.T, answers string) (s *oldShop, was bookAnswers) {
+	t.Helper()
+	if err := json.Unmarshal(unpacked(t, answers), &was); err != nil {
+		t.Fatal(err)
+	}
+	s = newOldShop(t, onFile(t, builtProgram(t)), was.Vendors)
+	s.more = kioskSettings
+	return s, was
+}
+
+// keptBy has the released program keep the shop's books, and saves its answers.
+func keptBy(t *testing.T, p *proof, answers string) *oldShop {
+	t.Helper()
+	s := newOldShop(t, p, &oldVendors{Orders: map[string]fields{}})
+	s.more = kioskSettings
+	day := time.Now().UTC().Format(time.DateOnly)
+	s.keepBooks()
+	pack(t, must(json.MarshalIndent(s.bookAnswers(day), "", " "))(t), answers)
+	s.close()
+	return s
+}
+
+func makeBookFile(t *testing.T) {
+	t.Helper()
+	s := keptBy(t, onFile(t, *released), bookFileAnswers)
+	pack(t, must(os.ReadFile(s.file))(t), bookFile)
+	backup, key := filepath.Join(s.dir, "shop.tar.age"), filepath.Join(s.dir, "key")
+	s.run("backup", "--whole", backup, "--new-key", key)
+	s.write(bookBackup, string(must(os.ReadFile(backup))(t)))
+	s.write(bookBackupKey, string(must(os.ReadFile(key))(t)))
+}
+
+func makeBookDump(t *testing.T) {
+	t.Helper()
+	s := keptBy(t, onURL(t, *released, pgtest.Server(t).URL()), bookServerAnswers)
+	dump := filepath.Join(s.dir, "shop.dump")
+	runPostgres(t, "pg_dump", "--format=custom", "--compress=0", "--file", dump, s.file)
+	pack(t, must(os.ReadFile(dump))(t), bookDump)
+}
+
+// runPostgres runs one of PostgreSQL's own programs.
+func runPostgres(t *testing.T, program string, args ...string) {
+	t.Helper()
+	out, err := exec.CommandContext(t.Context(), filepath.Join(must(pglab.Programs())(t), program), args...).CombinedOutput()
+	if err != nil {
+		t.Fatalf("%s: %v: %s", program, err, out)
+	}
+}
+
+func (s *oldShop) bookAnswers(day string) bookAnswers {
+	s.t.Helper()
+	a := bookAnswers{oldAnswers: s.standing(day), Statements: map[string]fields{}}
+	for order := range a.Refunds {
+		a.Statements[order] = s.statement(order)
+		if receipt := s.run("receipt", order); !unfinished.MatchString(receipt) {
+			a.Receipts[order] = receipt
+		}
+	}
+	a.History["ANA"] = s.run("credit", "history", "ANA")
+	dayBefore := must(time.Parse(time.DateOnly, day))(s.t).AddDate(0, 0, -1).Format(time.DateOnly)
+	a.DayBefore = s.object([]byte(s.run("report", "day", dayBefore, "--json")))
+	a.Till = s.object(fetched(s.t, s.server, "/api/till/journal?kind=sale"))
+	return a
+}
+
+// sumsIn are the amounts of a statement, and whether its order is stopped.
+func sumsIn(statement fields) fields {
+	sums := maps.Clone(statement)
+	maps.DeleteFunc(sums, func(_ string, value any) bool {
+		_, isList := value.([]any)
+		return isList
+	})
+	return sums
+}
+
+// sameMoney compares what a restore must not change either, and returns today's answers.
+func (s *oldShop) sameMoney(was bookAnswers) bookAnswers {
+	s.t.Helper()
+	is := s.bookAnswers(was.Day)
+	for _, order := range slices.Sorted(maps.Keys(was.Statements)) {
+		before, now := was.Statements[order], is.Statements[order]
+		s.noChanges("the sums of "+order, changes("", sumsIn(before), now))
+		s.noChanges("the articles of "+order, changes("", before["line_items"], now["line_items"]))
+		given := maps.Clone(was.Refunds[order])
+		delete(given, "parts") // they have the state of their tickets
+		s.noChanges("the refunds of "+order, changes("", given, is.Refunds[order]))
+		if receipt, finished := was.Receipts[order]; finished {
+			s.noChanges("the receipt of "+order, changedLines(receipt, is.Receipts[order]))
+		}
+	}
+	s.noChanges("the history of ANA", changedLines(was.History["ANA"], is.History["ANA"]))
+	s.noChanges("the day's report", changes("", was.Report, is.Report))
+	s.noChanges("the report of the day before", changes("", was.DayBefore, is.DayBefore))
+	s.noChanges("the till's sales", changes("", was.Till, is.Till))
+	return is
+}
+
+// sameBook is sameMoney, and compares the tickets and the questions too.
+func (s *oldShop) sameBook(was bookAnswers) {
+	s.t.Helper()
+	is := s.sameMoney(was)
+	s.noChanges("the tickets", changedLines(was.Tickets, is.Tickets))
+	s.noChanges("the questions", changedLines(was.questions(), is.questions()))
+	s.noChanges("the orders that wait for a person", changedLines(strings.Join(was.Notices, "\n"), strings.Join(is.Notices, "\n")))
+}
+
+// questions has a line for each open question, with its order and its topic.
+func (a bookAnswers) questions() string {
+	var lines []string
+	for order, statement := range a.Statements {
+		for _, q := range statement["questions"].([]any) {
+			lines = append(lines, fmt.Sprint(order, " ", q.(fields)["topic"]))
+		}
+	}
+	slices.Sort(lines)
+	return strings.Join(lines, "\n")
+}
