@@ -127,6 +127,9 @@ func (d *dice) setup() setup {
 	if s.throughShop { // we have no key of the gateway, and the shop answers once the refund is done
 		s.lists, s.pends, s.readable = false, false, true
 	}
+	if s.throughShop && s.sums && s.plugIn == copiesNothing { // the setting would be untrue: such a sum has our refunds
+		s.plugIn = copiesNameless
+	}
 	return s
 }
 

@@ -75,7 +75,8 @@ func (w *world) isPlainRow(t *told) bool {
 	case t.teller == book.Person && !p.notedByID:
 		return p.way == inCash || (!w.hasTwin(p) && p.stands())
 	case w.throughShop && t.record == nil: // the gateway's word of what the shop has made has no name in common with that
-		return t.wireKey != "" || (!w.hasTwin(p) && p.stands() && (p.knownAsOurs() || !p.isOurs()))
+		fitsItsSend := p.knownAsOurs() && !w.clockHasLied
+		return t.wireKey != "" || (!w.hasTwin(p) && p.stands() && (fitsItsSend || !p.isOurs()))
 	case w.goesByName(t):
 		return true
 	}

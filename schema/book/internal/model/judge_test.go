@@ -62,6 +62,7 @@ type remembered struct {
 	ordinary bool
 
 	clockWasWrong bool
+	clockHasLied  bool // it was wrong, and comanda could not know
 	anyDeleted    bool
 	falseStatus   bool  // the status "Refunded" has made a record that misleads
 	lastSum       row   // the one that has arrived last
@@ -151,6 +152,9 @@ func (w *world) failureIsShown(s *book.Statement, p *payout) bool {
 	if p.booked == book.Failed { // its ticket is with a person
 		return true
 	}
+	if p.isOurs() && w.ticket(p.ticket).Unknown { // its ticket is still being looked up
+		return true
+	}
 	if p.pays != nil && (p.credited || p.isOurs()) && w.wasTakenUpAfter(p.pays, p.failureRow) {
 		return true
 	}
@@ -171,7 +175,7 @@ func (w *world) judgeGoods(s *book.Statement) {
 	hidden := w.sums && w.anyDeleted // a sum that has lost one record and gained another rises by less than that
 	back := w.sum(func(p *payout) bool { return p.standsAsHeard() && p.stands() })
 	byOthers := w.sum(func(p *payout) bool { return p.standsAsHeard() && p.stands() && !p.isOurs() })
-	allIsBack := back >= w.total && byOthers > 0 && !hidden
+	allIsBack := back >= w.total && back-byOthers < w.total && !hidden
 	if stopped == "" && w.cancelled {
 		w.breaks(noLineLeaves, "The order is cancelled, and a line leaves.")
 	}

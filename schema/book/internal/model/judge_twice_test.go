@@ -17,6 +17,7 @@ const (
 	looksLikeCopy   fate = "its record came after our send, with a later date or none"
 	datedAfter      fate = "trusted dates put the gateway's refund after our answer"
 	takenForShops   fate = "it looks like the refund that we had the shop make"
+	awaitsAnswer    fate = "the answer to a send in doubt may yet name the gateway's refund as ours"
 	paidAfterAnswer fate = "it was paid after our send was answered"
 )
 
@@ -95,6 +96,9 @@ func (w *world) fateByRow(ours, byHand *payout, t *told) fate {
 		if datesCount && t.date > ours.answered.at {
 			return datedAfter
 		}
+		if w.mayBeSendInDoubt(byHand) { // to tell now would be to tell of an echo that has a name
+			return awaitsAnswer
+		}
 		if w.mayPassForShops(byHand) {
 			return takenForShops
 		}
@@ -115,5 +119,11 @@ func (w *world) mayPassForShops(byHand *payout) bool {
 	return slices.ContainsFunc(w.payouts, func(ours *payout) bool {
 		hasID := slices.ContainsFunc(w.told, func(t told) bool { return t.of == ours && t.gatewayID != "" })
 		return ours.isOurs() && ours.amount == byHand.amount && ours.began.seq < byHand.named && !hasID
+	})
+}
+
+func (w *world) mayBeSendInDoubt(byHand *payout) bool {
+	return slices.ContainsFunc(w.promises, func(r *promise) bool {
+		return w.ticket(r).Unknown && !r.accepted && r.amount == byHand.amount && r.firstTried.seq < byHand.named
 	})
 }

@@ -107,6 +107,8 @@ func (w *world) markRefunded(step) bool {
 	if back != w.total || w.plugIn == copiesNothing {
 		w.ordinary, w.falseStatus = false, true
 	}
+	// A deleted record still counts, by the design, so the records then come to more than the total.
+	w.falseStatus = w.falseStatus || w.anyDeleted
 	w.tell("The staff set the order to Refunded, which makes %v.", r)
 	w.postShopNews()
 	return true

@@ -251,6 +251,7 @@ func (w *world) answerRest(q book.Question) {
 	if q.Return == "" {
 		return
 	}
+	w.seen = append(w.seen, seenQuestion{q, w.moment().seq})
 	r := w.promiseWithKey(q.Return)
 	stated, _ := w.statement().Return(r.key)
 	amount := min(whole(stated.Lacks), whole(w.statement().Room(r.key)))

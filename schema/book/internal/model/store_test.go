@@ -213,6 +213,7 @@ func (w *world) setClock(s step) bool {
 	}
 	w.clockOff, w.clockDoubted = off, off != 0 && s.which%3 != 2
 	w.ordinary, w.clockWasWrong = false, true
+	w.clockHasLied = w.clockHasLied || (off != 0 && !w.clockDoubted)
 	w.endRun()
 	if w.clockDoubted {
 		w.tell("comanda's clock is now off by %d hours, and comanda does not trust it.", off/hour)
