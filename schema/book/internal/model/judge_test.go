@@ -173,9 +173,10 @@ func (w *world) judgeGoods(s *book.Statement) {
 	}
 	stopped := s.GateGoods(book.LineOut, "line", "MUG", 1)
 	hidden := w.sums && w.anyDeleted // a sum that has lost one record and gained another rises by less than that
-	back := w.sum(func(p *payout) bool { return p.standsAsHeard() && p.stands() })
+	ours := w.sum(func(p *payout) bool { return p.standsAsHeard() && p.isOurs() })
 	byOthers := w.sum(func(p *payout) bool { return p.standsAsHeard() && p.stands() && !p.isOurs() })
-	allIsBack := back >= w.total && back-byOthers < w.total && !hidden
+	back := ours + byOthers
+	allIsBack := back >= w.total && ours < w.total && !hidden
 	if stopped == "" && w.cancelled {
 		w.breaks(noLineLeaves, "The order is cancelled, and a line leaves.")
 	}

@@ -99,8 +99,10 @@ func (w *world) markRefunded(step) bool {
 	}
 	r := w.addRecord(rest)
 	for _, p := range w.payouts {
-		if p.record == nil && p.stands() && p.way != byDispute {
+		isUnrecorded := p.record == nil && p.stands() && p.way != byDispute
+		if isUnrecorded && p.amount <= rest {
 			p.record, r.covers = r, append(r.covers, p)
+			rest -= p.amount
 		}
 	}
 	// The record claims money that has not gone back, or it is a copy at a source that is said to make none.
