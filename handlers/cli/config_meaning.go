@@ -41,6 +41,8 @@ type sourceMeaning struct {
 	ByList    bool   `json:"by_list"`         // orders come from the list alone
 	Every     string `json:"every,omitempty"` // between two pulls
 	Trial     bool   `json:"trial"`
+
+	CopiesNothing bool `json:"copies_nothing"`
 }
 
 type targetMeaning struct {
@@ -126,7 +128,7 @@ func notesOn(t TargetConfig) (all []string) {
 
 func meaningOf(c source.Config) sourceMeaning {
 	m := sourceMeaning{Name: c.Name, Address: "/webhooks/" + c.Name + "/orders", Preset: c.Preset, AtVendor: c.About, Signature: c.Signature,
-		LooksUp: c.NeedsLookup(), Pulls: c.Pulls(), HasList: c.HasList(), ByList: c.ByList(), Trial: c.Trial}
+		LooksUp: c.NeedsLookup(), Pulls: c.Pulls(), HasList: c.HasList(), ByList: c.ByList(), Trial: c.Trial, CopiesNothing: c.CopiesNothing}
 	if m.Pulls {
 		m.Every = c.Pace(m.ByList).String()
 	}
@@ -226,6 +228,9 @@ func (s *session) explainSource(one sourceMeaning) {
 		line("", "orders whose webhook never came are not looked for: that needs url, and token-file or client-file")
 	default:
 		line("", "orders whose webhook never came are not looked for: there is no list to ask")
+	}
+	if one.CopiesNothing {
+		line("", "it copies nothing: each refund that it records without a known id counts by itself")
 	}
 	if one.Trial {
 		line("", "on trial: orders are kept and mapped, and nothing is decided")

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"comanda/handlers/internal/cmdline"
 	"comanda/handlers/settings"
 	"comanda/handlers/target"
+	"comanda/store"
 	"comanda/store/testrun"
 )
 
@@ -99,6 +101,32 @@ func TestRefundedAndStillPackedIsSaid(t *testing.T) {
 			}
 		}
 	}
+}
+
+// A shop that is also the gateway may list a record before its webhook brings it.
+func TestATargetsListKnowsWhichSourceCopiesNothing(t *testing.T) {
+	const shop = `preset="woocommerce"|url="https://a.example"|token-file="token"|`
+	file := withTables(t, `[[source]]|name="shop"|credit=false|copies-nothing=true|`+shop+`[[source]]|name="shop-2"|credit=false|`+shop+`[refund]|`+shop)
+	b := newBench()
+	if b.run("config", "check", "--config", file); strings.Count(b.out.String(), "it copies nothing") != 1 {
+		t.Errorf("%s%s", &b.out, &b.err)
+	}
+	if b.run("serve", "--config", file) != 0 {
+		t.Fatal(b.err.String())
+	}
+	dialect := b.asked.(ServeConfig).Remote.Targets[0].Dialect
+	for order, want := range map[string]bool{"shop/1": true, "shop-2/1": false, "1": false} {
+		ticket := store.Outgoing{LedgerType: store.LedgerRefund, Work: store.Work{OrderID: order, Payload: `{"amount":5,"currency":"MXN"}`}}
+		page, err := dialect.Listed(ticket, 1, http.StatusOK, nil, []byte(`[{"id": 7, "amount": "5.00"}]`))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := page.Rows[0].Movements[0].Original; got != want {
+			t.Errorf("the record of %s is original: %t", order, got)
+		}
+	}
+	own := withTables(t, `[[source]]|name="till"|preset="comanda"|secret-file="token"|copies-nothing=true`)
+	newBench().failed(t, exitUsage, "tell of no refunds", "serve", "--config", own)
 }
 
 // The output of `comanda preset KIND/NAME` is a table that means the same as the preset.

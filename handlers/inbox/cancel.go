@@ -34,7 +34,7 @@ func (r reading) cancel(tx *store.Tx) (err error) {
 		}
 	}
 	if sales[0].State == "" && d.PaymentID != "" && report.Ends == book.Released { // its order may yet come, under another id
-		if err := tx.Book("", d.Source, book.Report{Payments: report.Payments, AllBack: true}); err != nil {
+		if err := tx.Book("", d.Source, book.Report{Payments: report.Payments, AllBack: true, Original: report.Original}); err != nil {
 			return err
 		}
 	}

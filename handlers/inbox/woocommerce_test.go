@@ -347,3 +347,37 @@ func TestADisputeThatShopAndGatewayTellOfCountsOnce(t *testing.T) {
 	})
 	w.stands("paid 100.00, left 60.00 dispute")
 }
+
+func TestRecordsAreOriginalOnceTheirSourceCopiesNothing(t *testing.T) {
+	w := newWooShop(t, "woocommerce")
+	w.change(`"refunds": [{"id": 5, "total": "-10.00"}]`)
+	w.restart(w.source(t, "woocommerce", func(c *source.Config) { c.CopiesNothing = true }))
+	w.change(`"refunds": [{"id": 5, "total": "-10.00"}, {"id": 6, "total": "-20.00"}]`)
+	w.change(`"status": "refunded", "refunds": [{"id": 5, "total": "-10.00"}, {"id": 6, "total": "-20.00"}, {"id": 7, "total": "-70.00"}]`)
+	w.wantsOriginals("10.00 false, 20.00 true, 70.00 true")
+}
+
+func TestSumsAreOriginalIfTheirSourceCopiesNothing(t *testing.T) {
+	w := newWooShop(t, "", func(c *source.Config) {
+		c.CopiesNothing = true
+		c.Map = `if .status == "gone" then gone({order_id: "1", payment: "ch_1", is: "refunded"})
+			else {order_id: "1", customer_id: "c", amount: .total, currency, line_items, given_back: .back, refs: {payment: "ch_1"}} end`
+	})
+	w.change(`"back": "10.00"`)
+	w.change(`"status": "gone"`)
+	w.wantsOriginals("10.00 true,  true")
+}
+
+// wantsOriginals compares the amount of each of the shop's records and sums, and whether it is Original.
+func (w *wooShop) wantsOriginals(want string) {
+	w.t.Helper()
+	var all []string
+	for _, m := range w.statement().Facts().Movements {
+		if m.Kind != book.Payment {
+			all = append(all, fmt.Sprintf("%s %t", m.Amount, m.Original))
+		}
+	}
+	if got := strings.Join(all, ", "); got != want {
+		w.t.Errorf("got  %s\nwant %s\n%s", got, want, w.outcome())
+	}
+}

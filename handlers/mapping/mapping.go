@@ -21,6 +21,8 @@ type Rules struct {
 	MinorUnits  string            // whose table moves the decimal point of amount_minor: iso (also ""), stripe or adyen
 	With        map[string]string // $with
 	URL         string            // $url: the address of the vendor's API
+
+	CopiesNothing bool // the shop never records a refund that was made elsewhere, so its reports are Original
 }
 
 // Mapping is a source's compiled expressions. It may be used by several goroutines at once.
@@ -30,6 +32,7 @@ type Mapping struct {
 	with              map[string]any
 	url               string // without a / at its end
 	askOptional       bool
+	copiesNothing     bool
 	seesEvent         bool // an expression reads $event
 }
 
@@ -44,6 +47,7 @@ type Delivery struct {
 // Compile reads the expressions. The error names each that is wrong, its line, and what to do.
 func Compile(r Rules) (*Mapping, error) {
 	m := &Mapping{with: object(r.With), url: strings.TrimRight(r.URL, "/"), askOptional: r.AskOptional, seesEvent: strings.Contains(r.Ask+r.Map, "$event")}
+	m.copiesNothing = r.CopiesNothing
 	var faults [4]error
 	m.units, faults[0] = unitsOf(r.MinorUnits)
 	m.each, faults[1] = compile("each", r.Each)
@@ -166,6 +170,9 @@ func (m *Mapping) mapUnless(ctx context.Context, d Delivery, from order.Sender, 
 		r, err = v.result(from, m.units)
 	default:
 		r, err = m.sale(sale, from)
+	}
+	if r.Report != nil {
+		r.Report.Original = m.copiesNothing
 	}
 	return r, none, err
 }

@@ -67,6 +67,7 @@ func (f remoteFlags) config(file *config.File, lease time.Duration) (c RemoteCon
 		if c.ShopStocks, err = shopStocks(file.Sources, c.Targets); err != nil {
 			return c, Usage(err)
 		}
+		tellOfOriginals(file.Sources, c.Targets)
 	}
 	if c.Shop = strings.ToLower(f.Shop); c.Shop != "" && (len(c.Shop) > 40 || !shopName.MatchString(c.Shop)) {
 		return c, Usage(fmt.Errorf("--shop %q can't be part of a key: take at most 40 letters a to z, digits and single hyphens, such as centro-2", f.Shop))

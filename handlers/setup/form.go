@@ -117,6 +117,9 @@ func (f Field) fileKey() string {
 // firstSource is the name of a first source that is given none.
 const firstSource = "shop"
 
+// CopiesNothing is the key by which a source says that none of its records is a copy of another refund.
+const CopiesNothing = "copies-nothing"
+
 // paidAtOnce is the choice for the key unknown that stands for credit = false.
 const paidAtOnce = "paid"
 
@@ -146,6 +149,7 @@ func (f *Form) sourceFields(first bool) {
 	f.add(true, Field{Key: "unknown", Type: typeChoice, Choices: choices, Required: !f.Exists})
 	f.add(mapped, Field{Key: "trial", Type: typeSwitch})
 	f.add(p.PaymentIDs == nil || !*p.PaymentIDs, Field{Key: "own-sales", Type: typeSwitch, Rare: first})
+	f.add(mapped, Field{Key: CopiesNothing, Type: typeSwitch, Rare: true})
 }
 
 // hasList reports whether a source's preset or table names a list of orders.

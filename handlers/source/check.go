@@ -143,6 +143,9 @@ func (c Config) checkAtOnce(all *problems) {
 	if c.Trial {
 		all.add("trial", "leave it out: orders in comanda's own format are decided as they come. `comanda source test` tries one")
 	}
+	if c.CopiesNothing {
+		all.add("copies-nothing", "leave it out: orders in comanda's own format tell of no refunds")
+	}
 	if c.Unknown == "review" {
 		all.add("unknown", "write refund or accept: orders in comanda's own format are decided as they come, and none can wait for a person")
 	}

@@ -37,6 +37,9 @@ type Config struct {
 	CatchUp    Duration `toml:"catch-up"`    // after a stop longer than this a person decides the orders paid meanwhile; 24h unless given
 	KeepBodies Duration `toml:"keep-bodies"` // how long a body is kept after its decision; 720h unless given
 
+	// The shop never records a refund that was made elsewhere, so no record of it is taken for a copy of one.
+	CopiesNothing bool `toml:"copies-nothing"`
+
 	// The vendor's own API, for ask and pull.
 	URL        string            `toml:"url"`         // its base address, such as https://shop.example
 	TokenFile  string            `toml:"token-file"`  // a token, or for basic NAME:PASSWORD

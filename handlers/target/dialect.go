@@ -20,6 +20,9 @@ type Dialect struct {
 	Config Config
 	At     Addresses
 
+	// CopyNothing names the sources that are set to copy nothing. A shop's records in the list of one of their orders are Original.
+	CopyNothing []string
+
 	family   []Config
 	index    int
 	formulas map[string]*mapping.Formula // by key

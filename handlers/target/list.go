@@ -3,9 +3,11 @@ package target
 import (
 	"errors"
 	"net/http"
+	"slices"
 	"strings"
 
 	"comanda/handlers/mapping"
+	"comanda/schema/book"
 	"comanda/store"
 )
 
@@ -85,8 +87,16 @@ func (d *Dialect) Listed(o store.Outgoing, page, status int, h http.Header, body
 	fields, _ := result.(map[string]any)
 	p.Leads = fields["refunds"] == nil
 	p.Rows, p.Next, err = mapping.RefundPage(result, d.Config.MinorUnits, strings.ToUpper(text(t.fields["currency"])))
+	original := d.copiesNothing(o.OrderID)
 	for _, row := range p.Rows {
-		row.Movements[0].Keyless = row.Movements[0].Keyless || d.Config.Keyless
+		m := &row.Movements[0]
+		m.Keyless = m.Keyless || d.Config.Keyless
+		m.Original = original && m.Teller == book.Shop && m.Kind == book.Refunded
 	}
 	return p, err
+}
+
+// copiesNothing reports whether an order is of a source that is set to copy nothing. The ids of a source begin with its name.
+func (d *Dialect) copiesNothing(orderID string) bool {
+	return slices.ContainsFunc(d.CopyNothing, func(source string) bool { return strings.HasPrefix(orderID, source+"/") })
 }

@@ -16,4 +16,5 @@ type Report struct {
 	AllBack   bool          // all money of the payment has gone back, whatever Movements say
 	Dispute   *Movement     // a chargeback without a name, of a shop that only says how a dispute stands; Failed if there is none
 	Corrects  bool          // the shop has replaced the first of Payments by the others
+	Original  bool          // its source is set to copy nothing, so each of its records and sums is Original
 }

@@ -149,12 +149,15 @@ func reportedMovements(r book.Report) (all []book.Movement) {
 		if m.Teller == book.Gateway {
 			m.Way = cmp.Or(m.Way, book.ByGateway)
 		}
+		if r.Original && m.Teller == book.Shop {
+			m.Original = m.Kind == book.Refunded || m.Kind == book.Sum
+		}
 		if m.Kind != book.Sum || m.Amount == "" || SignOf(m.Amount) != 0 {
 			all = append(all, m)
 		}
 	}
 	if r.AllBack {
-		all = append(all, book.Movement{Kind: book.Sum, Teller: book.Shop, State: book.Reported, OwnID: book.AllBack})
+		all = append(all, book.Movement{Kind: book.Sum, Teller: book.Shop, State: book.Reported, OwnID: book.AllBack, Original: r.Original})
 	}
 	return all
 }
