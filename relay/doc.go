@@ -27,5 +27,6 @@
 //   - A list that can't be understood lets no refund go without a person's word: TestGarbledListIsNoRead.
 //   - Each send of a refund has a read of its own at the order's shop: TestRecordsAreReadBeforeEverySend.
 //   - A refund waits for news, and never for ever: TestRefundWaitsForDeliveries, TestRefundWaitsForLists.
+//   - A refund that fails later is found, and no send waits for that: TestRefundIsCheckedWhileItCanFail, TestCheckGivesWay.
 //   - One target's backlog holds up no other target: TestTargetsAreApart.
 package relay

@@ -40,6 +40,10 @@ type Remote struct {
 	Ordered     bool                      // see store.TargetAddress
 	Own         bool                      // it is an application's own service, which single tickets may crash
 	Shops       []string                  // the sources that are this very target, so that its list of refunds shows their records
+
+	// For the checks of refunds that count.
+	FailsWithin time.Duration                     // how long a refund that is done there can still fail; 0 makes no check
+	Knows       func(refs map[string]string) bool // whether it can be asked about the payment with these ids; nil says yes
 }
 
 func (r Remote) withDefaults() Remote {

@@ -47,6 +47,7 @@ func (l *Loop) Run(ctx context.Context) error {
 	if len(l.runner.lanes) > 0 {
 		lanes.Go(func() { l.runner.lookout.run(ctx, l.fell(l.log, "relay begins again")) })
 	}
+	lanes.Go(func() { l.runner.rechecker.run(ctx, l.fell(l.log, "checks of refunds begin again")) })
 	now := db.Now()
 	l.alarm.set(now, now, db.Jobs().Uptime())
 	db.Jobs().Run(ctx, job)

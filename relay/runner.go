@@ -24,6 +24,7 @@ type Runner struct {
 	lookout   lookout
 	targetOf  map[string]string        // the target of each effect type
 	elsewhere atomic.Pointer[[]string] // see Loop.Unaddressed
+	rechecker *rechecker
 	made      time.Time
 	stopping  sync.Once
 	stopped   chan struct{}
@@ -37,11 +38,12 @@ func NewRunner(opt Options) *Runner {
 	for _, remote := range opt.Remotes {
 		r.lanes = append(r.lanes, newLane(r, remote))
 	}
+	r.rechecker = newRechecker(r)
 	return r
 }
 
 // RunOnce claims at most one batch, local effects first, carries it out and settles it before it returns. When ctx ends
-// it begins no further ticket and releases the rest.
+// it begins no further ticket and releases the rest. If no ticket is due, it makes one check of refunds that is.
 func (r *Runner) RunOnce(ctx context.Context) (Tally, error) {
 	sum := &tallies{}
 	local, err := r.runLocal(ctx, oneBatch)
@@ -59,6 +61,9 @@ func (r *Runner) RunOnce(ctx context.Context) (Tally, error) {
 		}
 	}
 	under.Wait()
+	if err == nil && sum.total().Claimed == 0 {
+		_, err = r.rechecker.pass(ctx, false)
+	}
 	return sum.total(), err
 }
 

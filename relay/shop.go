@@ -34,6 +34,12 @@ type shopSide interface {
 	ListsAreBehind() error
 	Compared(orderID string, found bool) error
 
+	// To ask again about refunds that count.
+	NextRecheckIn() (wait time.Duration, planned bool, err error)
+	DueRecheck() (c store.Recheck, due bool, err error)
+	MoveRecheck(c store.Recheck, wait time.Duration) error
+	EndRechecks(c store.Recheck) error
+
 	// To end a claim.
 	Stop(token string, t store.Ticket, why string) (bool, error)
 	AskOfList(token string, ticket int64, detail string) (bool, error)

@@ -137,6 +137,7 @@ var good = map[string][]string{
 		"wire_key", "''", "gateway_id", "''", "own_id", "''", "pays", "''", "line_items", "''", "sent_seq", "0", "keyless", "0", "carried", "0", "at", "0", "known_at", "1"},
 	"remarks":         {"seq", "1", "order_id", "'o'", "says", "'seen'", "effect_key", "''", "refund", "0", "other", "0", "word", "''", "names", "''", "amount", "'0'", "carried", "0", "at", "1"},
 	"names":           {"name", "'n'", "thing", "'n'"},
+	"rechecks":        {"order_id", "'o'", "movement", "1", "age_ms", "1", "misses", "0"},
 	"questions":       {"order_id", "'o'", "topic", "'t'", "text", "''", "ids", "''", "asked_at", "1", "seq", "1"},
 	"credit_limits":   {"customer_id", "'c'", "currency", "'MXN'", "limit_amount", "'1.00'", "updated_at", "1"},
 	"attempts":        {"ticket_id", "1", "claim_token", "'t'", "begun_at", "1", "ended_at", "2", "outcome", "'failed'"},

@@ -59,6 +59,8 @@ type (
 	Records        = shop.Records
 	RecordState    = shop.RecordState
 	RecordWish     = shop.RecordWish
+	Recheck        = shop.Recheck
+	StandingRefund = shop.StandingRefund
 	Refused        = shop.Refused
 	RefusedBody    = shop.RefusedBody
 	Rule           = shop.Rule
@@ -102,6 +104,7 @@ const (
 	DeliveryClosed      = shop.DeliveryClosed
 	ByWebhook           = shop.ByWebhook
 	ByPull              = shop.ByPull
+	LongestRecheckWait  = shop.LongestRecheckWait
 	FailedLater         = shop.FailedLater
 	AdviceAfterFailure  = shop.AdviceAfterFailure
 	Forgotten           = shop.Forgotten

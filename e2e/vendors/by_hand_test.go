@@ -22,7 +22,8 @@ type shop struct {
 }
 
 func newShop(t *testing.T, name, payment string, client relay.Client) *shop {
-	db, err := storetest.Open(t, storetest.Path(t), store.Options{Synchronous: "OFF"})
+	boot := func() (string, int64) { return "this boot", time.Now().UnixMilli() } // or simulated time would be a clock that was set
+	db, err := storetest.Open(t, storetest.Path(t), store.Options{Synchronous: "OFF", Boot: boot})
 	check(t, err)
 	t.Cleanup(func() { _ = db.Close() })
 	holder, err := db.NewHolder(t.Context(), 1)
@@ -38,9 +39,12 @@ func newShop(t *testing.T, name, payment string, client relay.Client) *shop {
 		}
 		return err
 	}))
+	failsWithin, err := c.Dialect.Config.CanFailFor()
+	check(t, err)
 	return &shop{t, db, relay.NewRunner(relay.Options{DB: db, Holder: holder, Effects: relay.Effects{store.TicketPartRefund: effects.PartRefund{}},
 		RetryBase: time.Millisecond, RetryMax: time.Millisecond, Remotes: []relay.Remote{{Name: store.LedgerRefund, Address: store.Address(c.URL), Client: client,
-			Timeout: c.Timeout, KeyTTL: c.KeyTTL, CanLookup: c.LookupURL != "", CanFollow: c.Dialect.At.Follow != "", Concurrency: 1}}})}
+			Timeout: c.Timeout, KeyTTL: c.KeyTTL, CanLookup: c.LookupURL != "", CanFollow: c.Dialect.At.Follow != "", Concurrency: 1,
+			FailsWithin: failsWithin, Knows: c.Dialect.Knows}}})}
 }
 
 func (s *shop) part(id string) {

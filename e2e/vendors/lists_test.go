@@ -44,6 +44,7 @@ func rowsOf(l store.Listing, key string) string {
 
 // standIn is a gateway's stand-in behind a transport, with a preset's client.
 type standIn struct {
+	requests int
 	*effects.Target
 	t       *testing.T
 	handler http.Handler
@@ -67,6 +68,7 @@ func newStandIn(t *testing.T, name, payment string) *standIn {
 }
 
 func (s *standIn) RoundTrip(r *http.Request) (*http.Response, error) {
+	s.requests++
 	out := httptest.NewRecorder()
 	if r.Body == nil {
 		r.Body = http.NoBody

@@ -74,11 +74,20 @@ func remotesOf(targets []settings.TargetConfig, network *effects.Network, versio
 			return nil, err
 		}
 		client.Heard = versions.Add(t.Table().Version(t.Name))
+		failsWithin, err := t.Table().CanFailFor()
+		if err != nil {
+			return nil, err
+		}
+		var knows func(refs map[string]string) bool
+		if t.Dialect != nil {
+			knows = t.Dialect.Knows
+		}
 		all = append(all, relay.Remote{
 			Name: t.Name, Address: store.Address(t.URL), Timeout: t.Timeout, KeyTTL: t.KeyTTL, CanLookup: t.LookupURL != "", LookupGrace: t.LookupGrace,
 			Rate: t.Rate, Concurrency: t.Concurrency, Credential: t.Credential, PendingFor: t.PendingFor, Client: network.Target(client),
 			CanFollow: t.Dialect != nil && t.Dialect.At.Follow != "", Serves: t.Serves(), Ordered: t.Ordered, Own: store.IsOwnEffect(t.Name),
-			Shops: t.Shops,
+			Shops:       t.Shops,
+			FailsWithin: failsWithin, Knows: knows,
 		})
 	}
 	return all, nil

@@ -48,8 +48,21 @@ func (r reading) cancel(tx *store.Tx) (err error) {
 		if err := r.endWaiting(tx, row); err != nil {
 			return err
 		}
+		if err := r.outline(tx, row); err != nil {
+			return err
+		}
 	}
 	return nil
+}
+
+// outline gives a book to a sale of which only the end is known.
+func (r reading) outline(tx *store.Tx, row store.Sale) error {
+	if len(row.Sale) > 0 {
+		return nil
+	}
+	refs := map[string]string{"payment": r.result.Payment}
+	maps.Copy(refs, r.result.Refs)
+	return tx.OutlineSale(row.OrderID, r.result.Collected, r.result.Currency, refs)
 }
 
 // noteCollected books the money of an order that was collected and ended between two of its messages.

@@ -7,7 +7,7 @@ import (
 	"comanda/schema/book"
 )
 
-const goneFields = "order_id why is payment currency collected " + reportFields
+const goneFields = "order_id why is payment currency collected refs " + reportFields
 
 // gone takes an object, or the short form of an id, a reason and perhaps the payment that was refunded.
 func gone(_ any, args []any) any {
@@ -44,6 +44,10 @@ func goneResult(v any, from order.Sender, u units) (Result, error) {
 		if amount := lenient.money("collected", v, code); lenient.err() == nil && !amount.IsZero() {
 			result.Collected, result.Currency = &amount, code
 		}
+	}
+	lenient := reader{} // nor must odd refs
+	if refs := lenient.refs(fields["refs"], "refs"); lenient.err() == nil {
+		result.Refs = refs
 	}
 	switch is, _ := fields["is"].(string); is {
 	case "cancelled":

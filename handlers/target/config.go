@@ -77,6 +77,8 @@ type Config struct {
 	List    string `toml:"list"`     // jq: its JSON body, from the ticket and next
 	Listed  string `toml:"listed"`   // jq: {refunds, next} from {status, headers, body, page}, or "not yet", "offline", "denied" or "no list"
 	Keyless bool   `toml:"keyless"`  // the list's rows never have our key
+
+	FailsWithin string `toml:"fails-within"` // how long a refund that is done can still fail, such as "720h"
 }
 
 // Version is that of the vendor's API, for the target of this name.
@@ -113,6 +115,9 @@ func (c Config) Check() (all []Problem) {
 	}
 	if c.ListURL+c.List != "" && c.Listed == "" {
 		add("list-url", "a list of refunds needs listed, which reads its answer")
+	}
+	if _, err := c.CanFailFor(); err != nil {
+		all = append(all, problem("fails-within", err))
 	}
 	if c.Serves != nil && len(c.Serves) == 0 {
 		add("serves", `serves is empty: name some gateways, or write ["*"] for all`)

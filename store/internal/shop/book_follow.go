@@ -45,6 +45,9 @@ func (tx *Tx) follow(orderID string) error {
 	if err != nil {
 		return err
 	}
+	if err := tx.planRechecks(b); err != nil {
+		return err
+	}
 	if b.Rows.Order.Standing == book.Undecided {
 		if err := tx.followSale(b); err != nil {
 			return err
@@ -82,6 +85,9 @@ const sqlSaleWaitsAgain = `UPDATE deliveries SET state = 'held', reason = $2 WHE
 
 // followSale ends the waiting of a sale that is cancelled or whose money is back, and has it wait again if that refund fails.
 func (tx *Tx) followSale(b *OrderBook) error {
+	if b.outlined { // it has no articles to decide, so a person is only told
+		return nil
+	}
 	closes := b.saleState == SaleHeld && b.Stopped
 	reopens := b.saleState == SaleGone && !b.Stopped && slices.ContainsFunc(b.Refunds, func(r book.Refund) bool { return !r.Counts && !r.Carried })
 	if !closes && !reopens {

@@ -32,6 +32,7 @@ type OrderBook struct {
 	customer   string
 	lineItems  string // as the order's row has them
 	saleState  string // "" without a sale
+	outlined   bool   // only the end of its sale is known
 	askedIDs   string // as the index of questions has them
 	parked     map[string]bool
 	awaiting   map[string]bool
@@ -89,7 +90,8 @@ const (
 	(SELECT payment FROM movements WHERE order_id = k.value AND kind = 'payment' AND +payment <> '' LIMIT 1), '')`
 
 	sqlBookOrders = `SELECT k.value, coalesce(o.amount, ''), coalesce(o.currency, ''), coalesce(o.decision, ''), coalesce(o.compensating, 0), coalesce(o.unpaid, 0),
-	coalesce(o.line_items, ''), coalesce(o.customer_id, ''), coalesce(s.state, ''), CASE WHEN o.order_id IS NULL THEN coalesce(s.sale, '') ELSE '' END, ` + paymentOfOrder + `,
+	coalesce(o.line_items, ''), coalesce(o.customer_id, ''), coalesce(s.state, ''), CASE WHEN o.order_id IS NULL THEN coalesce(nullif(s.sale, ''), s.outline, '') ELSE '' END,
+	o.order_id IS NULL AND coalesce(s.sale, '') = '', ` + paymentOfOrder + `,
 	coalesce((SELECT ids FROM questions WHERE order_id = k.value), ''), EXISTS (SELECT 1 FROM remarks WHERE order_id = k.value), EXISTS (SELECT 1 FROM returns WHERE order_id = k.value)
 	FROM json_each($1, '$') AS k LEFT JOIN orders AS o ON o.order_id = k.value LEFT JOIN sales AS s ON s.order_id = k.value`
 )
@@ -119,7 +121,9 @@ func (tx *Tx) readBooks(orderIDs []string) (map[string]*OrderBook, error) {
 	if remarks {
 		reads = append(reads, func() error { return tx.readRemarks(all, args) })
 	}
-	return all, tx.Together(append(reads, func() error { return tx.readMovements(all, args) }, func() error { return tx.readRefundTickets(all, args) })...)
+	err = tx.Together(append(reads, func() error { return tx.readMovements(all, args) }, func() error { return tx.readRefundTickets(all, args) })...)
+	completeOutlines(all)
+	return all, err
 }
 
 func scanBookOrder(scan func(...any) error) (*OrderBook, error) {
@@ -127,7 +131,7 @@ func scanBookOrder(scan func(...any) error) (*OrderBook, error) {
 	o := &b.Rows.Order
 	var amount, decision, lines, sale string
 	var compensating, unpaid int64
-	err := scan(&o.ID, &amount, &o.Currency, &decision, &compensating, &unpaid, &lines, &b.customer, &b.saleState, &sale, &b.payment, &b.askedIDs, &b.hasRemarks, &b.hasReturns)
+	err := scan(&o.ID, &amount, &o.Currency, &decision, &compensating, &unpaid, &lines, &b.customer, &b.saleState, &sale, &b.outlined, &b.payment, &b.askedIDs, &b.hasRemarks, &b.hasReturns)
 	b.lineItems = lines
 	switch o.Unpaid = unpaid == 1; {
 	case err != nil || decision == "" && sale == "":

@@ -240,6 +240,7 @@ func (tx *Tx) hearOf(m book.Movement) error {
 		return nil
 	}
 	n := News{Key: m.Key, Receipt: m.GatewayID, Payment: m.Payment, Outcome: outbox.Evidence(m.State), Says: cmp.Or(m.Says, string(m.State))}
+	n.Asked = outbox.Family(m.Source) == outbox.LedgerRefund
 	if m.Teller == book.Shop {
 		n.Receipt = ""
 	}

@@ -76,7 +76,12 @@ func (h hooks) Buried(ticket int64, orderID string) error {
 	return h.tx.lineEnded(orderID)
 }
 
-func (h hooks) ClockSet(step int64, boot string) error { return h.tx.stepSources(step, boot) }
+func (h hooks) ClockSet(step int64, boot string) error {
+	if err := h.tx.stepRechecks(step); err != nil {
+		return err
+	}
+	return h.tx.stepSources(step, boot)
+}
 
 // EpochBegins has the refunds that awaited the end of an earlier epoch looked up anew.
 func (h hooks) EpochBegins() error { return h.tx.lookUpAnew() }

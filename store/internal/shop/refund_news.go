@@ -5,7 +5,7 @@ import (
 	"comanda/store/internal/outbox"
 )
 
-// News is a gateway's own word on a refund, by webhook. It belongs to a ticket by our key or by the gateway's id of the
+// News is a gateway's own word on a refund. It belongs to a ticket by our key or by the gateway's id of the
 // refund, never by the payment alone: a person may have refunded the same payment by hand.
 type News struct {
 	Key     string          // as it went over the wire; ""
@@ -13,10 +13,20 @@ type News struct {
 	Payment string          // "", or without our key it must be the ticket's: two gateways may give one id
 	Outcome outbox.Evidence // Happened, Accepted or Failed
 	Says    string
+	Asked   bool // it came in a list or a lookup, and not by webhook
+}
+
+// sentence is the news in a ticket's story.
+func (n News) sentence() string {
+	if n.Asked {
+		return "the gateway was asked and says " + n.Says
+	}
+	return "the gateway's webhook says " + n.Says
 }
 
 const (
-	sqlKeepNews = `INSERT INTO refund_news (wire_key, receipt, outcome, payment_id, says, received_at) VALUES ($1, $2, $3, $4, $5, $6) ON CONFLICT DO NOTHING`
+	sqlKeepNews = `INSERT INTO refund_news (wire_key, receipt, outcome, payment_id, says, received_at, asked)
+	VALUES ($1, $2, $3, $4, $5, $6, CASE WHEN $7 THEN 1 ELSE 0 END) ON CONFLICT DO NOTHING`
 	// By outbox_refund_key, outbox_part_refund_key and attempts_receipt.
 	sqlNewsTickets = `SELECT id FROM outbox WHERE wire_key = $1 AND effect_type = '` + outbox.TicketIssueRefund + `'
 	UNION SELECT id FROM outbox WHERE wire_key = $1 AND effect_type = '` + outbox.TicketPartRefund + `'
@@ -29,7 +39,7 @@ func (tx *Tx) Hear(n News) (ours bool, err error) {
 	if n.Key == "" && n.Receipt == "" {
 		return false, nil
 	}
-	fresh, err := tx.sql.Exec(sqlKeepNews, n.Key, n.Receipt, string(n.Outcome), n.Payment, n.Says, tx.Now())
+	fresh, err := tx.sql.Exec(sqlKeepNews, n.Key, n.Receipt, string(n.Outcome), n.Payment, n.Says, tx.Now(), n.Asked)
 	if err != nil {
 		return false, err
 	}
@@ -71,7 +81,7 @@ func (tx *Tx) fits(n News, o outbox.Outgoing) (bool, error) {
 }
 
 // The news under a ticket's present key and receipt. Webhooks come in any order, and a failure is the last word.
-const sqlTicketNews = `SELECT wire_key, receipt, payment_id, outcome, says FROM refund_news
+const sqlTicketNews = `SELECT wire_key, receipt, payment_id, outcome, says, asked = 1 FROM refund_news
 	WHERE wire_key = (SELECT wire_key FROM outbox WHERE id = $1) OR receipt = nullif(` + outbox.LastReceipt + `, '')
 	ORDER BY outcome = 'failed' DESC, outcome = 'done' DESC`
 
@@ -81,7 +91,7 @@ func (tx *Tx) ApplyNews(ticket int64) error {
 		return err
 	}
 	all, err := engine.Collect(tx.sql, sqlTicketNews, []any{ticket}, func(scan func(...any) error, n *News) error {
-		return scan(&n.Key, &n.Receipt, &n.Payment, (*string)(&n.Outcome), &n.Says)
+		return scan(&n.Key, &n.Receipt, &n.Payment, (*string)(&n.Outcome), &n.Says, &n.Asked)
 	})
 	if err != nil || len(all) == 0 {
 		return err
@@ -119,7 +129,7 @@ func (tx *Tx) applyNews(ticket int64, n News) error {
 	case (last.Action == actionByHand || last.Action == actionPaidOtherwise) && !failed && !foreign:
 		return tx.hearOfSettled(ticket, n)
 	case n.Outcome == outbox.Failed && (how == "remote" || !failed && !givenUp):
-		return tx.failLater(ticket, "the gateway's webhook says "+n.Says)
+		return tx.failLater(ticket, n.sentence())
 	case n.Outcome == outbox.Failed, failed, foreign, how != "":
 		return nil
 	case n.Outcome == outbox.Accepted:
@@ -141,7 +151,7 @@ const sqlNoteNews = `INSERT INTO attempts (ticket_id, claim_token, begun_at, end
 // NoteNews adds a gateway's news to a ticket's story.
 func NoteNews(tx *Tx, ticket int64, outcome string, n News) (seq int64, err error) {
 	if seq, err = tx.sql.Seq(); err == nil {
-		_, err = tx.sql.Exec(sqlNoteNews, ticket, tx.Now(), outcome, n.Receipt, "the gateway's webhook says "+n.Says, seq)
+		_, err = tx.sql.Exec(sqlNoteNews, ticket, tx.Now(), outcome, n.Receipt, n.sentence(), seq)
 	}
 	return seq, err
 }
@@ -159,7 +169,7 @@ func (tx *Tx) hearOfRetired(n News) error {
 	if err := tx.endedTicketChanged(ticket); err != nil {
 		return err
 	}
-	seq, err := NoteNews(tx, ticket, string(outbox.Doubtful), News{Says: n.Says + " of " + n.Receipt + ", under the retired key " + n.Key})
+	seq, err := NoteNews(tx, ticket, string(outbox.Doubtful), News{Says: n.Says + " of " + n.Receipt + ", under the retired key " + n.Key, Asked: n.Asked})
 	if err == nil {
 		_, err = tx.sql.Exec(sqlReopen, ticket, outbox.PerhapsTwice, seq)
 	}

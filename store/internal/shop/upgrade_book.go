@@ -27,7 +27,7 @@ type fillPass struct {
 // questions follow from all rows.
 func fillPasses() []fillPass {
 	return []fillPass{{"orders", (*Tx).carryOrders}, {"sales that wait", (*Tx).carryHeldSales}, {"vendors' news", (*Tx).carryDeliveries},
-		{"open questions", (*Tx).carryQuestions}}
+		{"open questions", (*Tx).carryQuestions}, {"refunds that can still fail", (*Tx).carryRechecks}}
 }
 
 const (

@@ -13,7 +13,7 @@ INSERT INTO garbled_lists VALUES (500, 1, 'waived');
 INSERT INTO record_reads VALUES (500, 't', 'shop', 'hand', 'read');
 INSERT INTO read_troubles VALUES ('target', 'refund', 'denied', 'ñ', 1, 2);
 INSERT INTO event_copies VALUES ('a', 1, 1, 1, 1), ('B', 1, 1, 1, 1), ('ñ', 1, 1, 1, 1), ('😀', 1, 1, 1, 1), ('', 9223372036854775807, 1, 1, 1);
-INSERT INTO refund_news VALUES ('key-1', 're_1', 'failed', '', 'no', 1);
+INSERT INTO refund_news VALUES ('key-1', 're_1', 'failed', '', 'no', 1, 1);
 INSERT INTO returns (order_id, effect_key, return_id, cause, completes, amount, to_account, line_items, restock, state, created_at, seq)
   VALUES ('ORD-3000', 'part:1', 'R1', 'part', '', '1.00', '0.00', '[]', 0, 'given_up', 1, 1);
 INSERT INTO movements (seq, order_id, payment, kind, teller, source, way, state, amount, currency, wire_key, gateway_id, own_id, pays, line_items, sent_seq, keyless, carried, at, known_at)
@@ -21,6 +21,7 @@ INSERT INTO movements (seq, order_id, payment, kind, teller, source, way, state,
 INSERT INTO remarks (seq, order_id, says, effect_key, refund, other, word, names, amount, carried, at) VALUES (-2, 'ORD-3000', 'listed', '', 0, 0, 'shop', '["ñ"]', '0', 1, 1);
 INSERT INTO names VALUES ('ch_1', 'pi_1'), ('pi_1', 'pi_1');
 INSERT INTO questions (order_id, topic, text, ids, asked_at, seq) VALUES ('shop/2', 'dispute', 'disputed', 'dispute:-1=1.10', 1, 1);
+INSERT INTO rechecks (order_id, movement, age_ms, misses, due_at) VALUES ('shop/2', -1, 300000, 1, NULL);
 INSERT INTO pruned_orders VALUES ('pruned', randomblob(32), NULL, 1, 1);
 INSERT INTO pruned_tickets VALUES ('pruned', 'pruned', 900, 'k', 'r', NULL);
 INSERT INTO targets (name, paused, paused_at, paused_credential) VALUES ('mail', 'answer', 1, X'00');

@@ -1,0 +1,80 @@
+package relay
+
+import (
+	"context"
+	"maps"
+	"time"
+
+	"comanda/schema/book"
+	"comanda/store"
+)
+
+// ask is one question of a check: for the list of a refund's payment, or else for the refund itself.
+type ask struct {
+	gateway *recheckedGateway
+	refund  store.StandingRefund
+}
+
+// sharesList reports whether one list answers both questions.
+func (a ask) sharesList(other ask) bool {
+	lists, _ := a.gateway.remote.lists()
+	return lists && a.gateway == other.gateway && maps.Equal(a.refund.Outgoing.Refs(), other.refund.Outgoing.Refs())
+}
+
+// answer is what a question has brought.
+type answer struct {
+	rows       []book.Report
+	trouble    string // why it is not the whole answer, or ""
+	away       bool   // the trouble is not this payment's alone
+	retryAfter time.Duration
+}
+
+func (a ask) request(ctx context.Context) answer {
+	if lists, _ := a.gateway.remote.lists(); lists {
+		return a.readList(ctx)
+	}
+	return a.lookUp(ctx)
+}
+
+func (a ask) readList(ctx context.Context) answer {
+	remote := a.gateway.remote
+	ctx, cancel := context.WithTimeout(ctx, remote.Timeout)
+	defer cancel()
+	list := remote.Client.(Lister).List(ctx, a.refund.Outgoing)
+	if list.Outage != nil {
+		return answer{rows: list.Rows, trouble: "no list came: " + list.Outage.Detail, away: true, retryAfter: list.Outage.RetryAfter}
+	}
+	if list.Refused == store.ReadNoList { // a clear answer, which another try would not change
+		return answer{rows: list.Rows}
+	}
+	return answer{rows: list.Rows, trouble: list.Unusable, away: list.Refused == store.ReadDenied}
+}
+
+// lookUp asks for a refund of ours. A gateway that no longer knows its key has forgotten it, which is no failure.
+func (a ask) lookUp(ctx context.Context) answer {
+	o := a.refund.Outgoing
+	found := a.gateway.lookup(ctx, o)
+	another := found.Receipt != "" && o.Receipt != "" && found.Receipt != o.Receipt
+	switch {
+	case found.Knowledge == store.CouldNotAsk:
+		return answer{trouble: "the lookup failed: " + found.Detail, away: true, retryAfter: found.RetryAfter}
+	case found.Knowledge == store.Unclear:
+		return answer{trouble: "the lookup does not say: " + found.Detail}
+	case another:
+		return answer{trouble: "the lookup finds " + found.Receipt + ", which is another refund"}
+	case found.Knowledge != store.FoundFailed:
+		return answer{}
+	}
+	failure := book.Movement{Kind: book.Refunded, Teller: book.Gateway, State: book.Failed, Amount: a.refund.Amount, Key: o.Key, GatewayID: o.Receipt,
+		Says: "failed: " + found.Detail}
+	return answer{rows: []book.Report{{Movements: []book.Movement{failure}}}}
+}
+
+// warn logs a check's first miss.
+func (a ask) warn(ctx context.Context, misses int64, got answer) {
+	if misses > 1 || ctx.Err() != nil {
+		return
+	}
+	a.gateway.log.Warn("the gateway did not say whether this order's refunds still stand, and is asked again later",
+		"order_id", a.refund.Outgoing.OrderID, "why", a.gateway.veil(got.trouble))
+}

@@ -1,0 +1,173 @@
+package relay
+
+import (
+	"context"
+	"slices"
+	"testing"
+	"time"
+
+	"comanda/schema/book"
+	"comanda/store"
+	"comanda/store/testrun"
+)
+
+// refunded has the part a of P go out, at a gateway whose refunds can fail for 35 days. It returns the refund's id there.
+func (s *till) refunded() string {
+	s.remote.FailsWithin = 35 * day
+	s.part("P", "a")
+	s.passes(1, 0)
+	s.g.reads = 0
+	return s.value(`SELECT gateway_id FROM movements WHERE teller = 'comanda'`)
+}
+
+// failsThere has the gateway's list show one refund, which has failed.
+func (s *till) failsThere(id string) {
+	row := listedRefund(id, "pi_1")
+	row.Movements[0].State = book.Failed
+	s.g.trouble = &store.Listing{Status: 200, Rows: []book.Report{row}}
+}
+
+// readsWithin makes a pass every six hours, and returns the days on which the list was read.
+func (s *till) readsWithin(days int) (on []int) {
+	time.Sleep(5 * time.Minute)
+	for quarter := range 4 * days {
+		before := s.g.reads
+		s.passes(1, 6*time.Hour)
+		if s.g.reads > before {
+			on = append(on, quarter/4)
+		}
+	}
+	return on
+}
+
+func (s *till) passAfter(wait time.Duration) {
+	time.Sleep(wait)
+	s.passes(1, 0)
+}
+
+func (s *till) wantListed(n int) {
+	s.Helper()
+	if s.g.reads != n {
+		s.Fatalf("%d reads of the list, want %d", s.g.reads, n)
+	}
+}
+
+func TestRefundIsCheckedWhileItCanFail(t *testing.T) {
+	testrun.Slow(t, "a long simulated time")
+	atTill(t, "at growing intervals, and no longer", func(s *till) {
+		s.refunded()
+		if got := s.readsWithin(50); !slices.Equal(got, []int{0, 0, 2, 7, 14, 24, 35}) {
+			s.Errorf("read on the days %v", got)
+		}
+		s.want(1, "done", "", 1)
+		s.asks()
+	})
+	atTill(t, "a running relay finds that ours has failed", func(s *till) {
+		id := s.refunded()
+		_, stop := startLoop(s.T, s.runner)
+		time.Sleep(10 * time.Minute)
+		s.g.mu.Lock()
+		s.failsThere(id)
+		s.g.mu.Unlock()
+		time.Sleep(6 * time.Hour)
+		stop()
+		s.want(1, "review", "the gateway was asked and says failed", 1)
+		s.wantListed(2)
+	})
+	atTill(t, "a refund that raced with ours is told, and so is its failure", func(s *till) {
+		s.refunded()
+		raced := listedRefund("re_9", "pi_1")
+		raced.Movements[0].Amount = "800.00"
+		s.g.byHand = []book.Report{raced}
+		s.passAfter(5 * time.Minute)
+		if s.value(`SELECT count(*) FROM questions`) != "1" {
+			s.Error("nobody is told")
+		}
+		s.failsThere("re_9")
+		s.passAfter(5 * time.Minute)
+		s.asks(book.AskFailed)
+	})
+	atTill(t, "an outside refund is checked without any ticket", func(s *till) {
+		s.remote.FailsWithin = day
+		write(s.T, s.db, func(tx *store.Tx) error { return tx.Book("", "stripe", listedRefund("re_9", "pi_1")) })
+		s.failsThere("re_9")
+		s.passAfter(5 * time.Minute)
+		s.asks(book.AskFailed)
+	})
+	atTill(t, "a gateway without a list is asked by its lookup", func(s *till) {
+		s.g.can, s.remote.CanLookup = false, true
+		s.refunded()
+		s.passAfter(5 * time.Minute)
+		s.want(1, "done", "", 1)
+		s.g.lookup = func(context.Context, string) store.Finding { return store.Finding{Knowledge: store.FoundFailed} }
+		s.passAfter(6 * time.Hour)
+		s.want(1, "review", "it has failed after all", 1)
+	})
+	for name, c := range map[string]struct {
+		missed int64
+		reads  []int
+	}{"a working webhook leaves only the last check": {0, []int{35}}, "a silent one does not": {2, []int{0, 0, 2, 7, 14, 24, 35}}} {
+		atTill(t, name, func(s *till) {
+			id := s.refunded()
+			write(s.T, s.db, func(tx *store.Tx) error {
+				if err := tx.PutSource(store.Source{Name: "stripe", SeenAt: tx.Now() + 40*day.Milliseconds(), MissedWebhooks: c.missed}); err != nil {
+					return err
+				}
+				return tx.Book("", "stripe", listedRefund(id, "pi_1"))
+			})
+			if got := s.readsWithin(36); !slices.Equal(got, c.reads) {
+				s.Errorf("read on the days %v, want %v", got, c.reads)
+			}
+		})
+	}
+}
+
+func TestCheckGivesWay(t *testing.T) {
+	for name, trouble := range map[string]store.Listing{"garbage": {Status: 200, Unusable: "HTML"}, "no answer": {Outage: &notSent}} {
+		atTill(t, name+" is no check", func(s *till) {
+			id := s.refunded()
+			s.g.trouble = &trouble
+			s.passes(9, day)
+			if age := s.value(`SELECT age_ms FROM rechecks`); age != "300000" || s.offline() {
+				s.Errorf("the round is %s ms old, offline %t", age, s.offline())
+			}
+			s.failsThere(id)
+			s.passes(1, 0)
+			s.want(1, "review", "it has failed after all", 1)
+		})
+	}
+	atTill(t, "a 429 is heeded", func(s *till) {
+		s.refunded()
+		s.g.trouble = &store.Listing{Outage: &store.Reply{Evidence: store.NotYet, Status: 429, RetryAfter: time.Hour}}
+		s.passes(12, 5*time.Minute)
+		s.wantListed(1)
+	})
+	atTill(t, "a paused target is not asked", func(s *till) {
+		s.refunded()
+		write(s.T, s.db, func(tx *store.Tx) error { return tx.PauseTarget(store.LedgerRefund, "test", "") })
+		s.passAfter(day)
+		s.wantListed(0)
+		write(s.T, s.db, func(tx *store.Tx) error { return tx.ResumeTarget(store.LedgerRefund, "test") })
+		s.passes(1, 0)
+		s.wantListed(1)
+	})
+	atTill(t, "a ticket that is due comes first", func(s *till) {
+		s.refunded()
+		time.Sleep(5 * time.Minute)
+		s.part("P", "b")
+		if _, err := s.runner.rechecker.pass(s.Context(), false); err != nil {
+			s.Fatal(err)
+		}
+		s.wantListed(0)
+	})
+	atTill(t, "another relay does not take the same check", func(s *till) {
+		s.refunded()
+		time.Sleep(5 * time.Minute)
+		write(s.T, s.db, func(tx *store.Tx) error { _, err := s.runner.rechecker.take(tx); return err })
+		s.runner = nil
+		s.passes(1, 5*time.Minute)
+		s.wantListed(0)
+		s.passes(1, 0) // the first one has died
+		s.wantListed(1)
+	})
+}
