@@ -40,6 +40,8 @@ func (r *reader) report(payment, code string, givenBack order.Amount) (report *b
 	}
 	if counted.Above(named) { // a sum is the total of all refunds, and those with an id take its place up to their amount
 		report.Movements = append(report.Movements, sumOf(counted.String(), code))
+	} else if r.fields["given_back"] != nil || r.fields["given_back_minor"] != nil {
+		report.NamedSum = &named
 	}
 	report.Movements = append(report.Movements, unclear...)
 	return report, counted

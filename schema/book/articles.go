@@ -16,7 +16,8 @@ func AddedBeyond(decided, now []Line) Remark {
 	}
 	r := Remark{Says: Added}
 	for _, l := range now {
-		if more := l.Quantity.Less(had[l.SKU]); !more.IsZero() {
+		more := l.Quantity.Less(had[l.SKU])
+		if !more.IsZero() {
 			r.Names = append(r.Names, more.String()+" "+l.SKU)
 		}
 	}
@@ -34,15 +35,16 @@ func (w *work) articles() []Article {
 		more, _ := money.Parse(number) // an unreadable quantity adds nothing
 		i := slices.IndexFunc(all, func(a Article) bool { return a.SKU == sku })
 		if i < 0 {
-			i, all = len(all), append(all, Article{SKU: sku})
+			i = len(all)
+			all = append(all, Article{SKU: sku})
 		}
 		all[i].Quantity, all[i].Added = all[i].Quantity.Add(more), more
 	}
 	return all
 }
 
-// countArticles counts the articles that returns and outside refunds name. Those of a return stay back when its money is
-// given up.
+// countArticles counts the articles that returns and outside refunds name. Of five mugs, two come back: three are left.
+// They stay back when their money is given up, since they stand on the shelf all the same.
 func (w *work) countArticles() {
 	s := w.statement
 	s.Articles = w.articles()
@@ -52,9 +54,12 @@ func (w *work) countArticles() {
 	}
 	add := func(lines []Line) {
 		for _, l := range lines {
-			if a := cmp.Or(bySKU[l.Alias], bySKU[l.SKU]); a != nil {
-				a.Back, a.PutBack = money.Min(a.Back.Add(l.Quantity), a.Quantity).Short(), a.PutBack.Add(l.PutBack).Short()
+			a := cmp.Or(bySKU[l.Alias], bySKU[l.SKU])
+			if a == nil {
+				continue
 			}
+			a.Back = money.Min(a.Back.Add(l.Quantity), a.Quantity).Short()
+			a.PutBack = a.PutBack.Add(l.PutBack).Short()
 		}
 	}
 	for _, r := range w.Returns {
@@ -63,12 +68,23 @@ func (w *work) countArticles() {
 		}
 	}
 	for _, e := range w.live() {
-		named := slices.ContainsFunc(e.Pays, func(key string) bool { return w.byKey[key] != nil && len(w.byKey[key].Lines) > 0 })
-		if i := slices.IndexFunc(e.Movements, func(m Movement) bool { return len(m.Lines) > 0 }); i >= 0 && e.Counts && !named && !e.echoedLines {
-			add(e.Movements[i].Lines)
-		}
+		add(w.ownLines(e))
 	}
 	for i, a := range s.Articles {
 		s.Articles[i].Left = a.Quantity.Less(a.Back).Short()
 	}
+}
+
+// ownLines are the articles that a refund names, unless a return that it pays has counted them.
+func (w *work) ownLines(e *entry) []Line {
+	namedByReturn := slices.ContainsFunc(e.Pays, func(key string) bool { return w.byKey[key] != nil && len(w.byKey[key].Lines) > 0 })
+	if !e.Counts || namedByReturn || e.echoedLines {
+		return nil
+	}
+	for _, m := range e.Movements {
+		if len(m.Lines) > 0 {
+			return m.Lines
+		}
+	}
+	return nil
 }

@@ -16,42 +16,49 @@ type change struct {
 	do  func()
 }
 
-// followDebt works out how much of the order is still on credit, and so how much money the shop holds for it.
+// followDebt works out how much of the order is still on credit, and so how much money the shop holds for it. An order of
+// 1,000 has a deposit of 100, and the shop lowers its total to 800: the debt is 700, and the shop holds 100.
 func (w *work) followDebt() {
 	s := w.statement
-	paidUp := w.newest(PaidUp).Seq
-	if w.held = w.Order.Amount; !w.Order.Unpaid && paidUp == 0 {
-		if taken := w.captured(); !taken.IsZero() {
-			w.held = taken
+	wasOnCredit := w.Order.Unpaid || w.newest(PaidUp).Seq != 0
+	if !wasOnCredit {
+		w.held = w.captured()
+		if w.held.IsZero() {
+			w.held = w.Order.Amount
 		}
 		return
 	}
-	named, changes := w.readPayments()
+	named, instalments := w.readPayments()
 	if w.Order.Standing == Refused {
 		w.held = s.Deposit
 		return
 	}
+	w.onCredit = true
 	w.debt = w.Order.Amount.Less(s.Deposit)
-	changes = slices.Concat(changes, w.loweredByReturns(), w.loweredAtShop(paidUp))
+	changes := slices.Concat(instalments, w.loweredByReturns(), w.loweredByRemarks(), w.loweredByRefunds())
 	slices.SortStableFunc(changes, func(a, b change) int { return cmp.Compare(a.seq, b.seq) })
 	for _, c := range changes {
 		c.do()
 	}
-	w.held = w.Order.Amount.Less(s.OffDebt).Less(w.debt)
+	w.held = w.paidIn()
 	if w.Order.Unpaid {
 		w.paidOff = named.Add(w.Order.PaidOff).Less(w.paidOut)
 	}
 }
 
+// paidIn is the share of an order on credit that is neither owed nor taken off.
+func (w *work) paidIn() money.Amount { return w.Order.Amount.Less(w.statement.OffDebt).Less(w.debt) }
+
 // followCollecting works out the money of an order that is paid on delivery. It may be edited until then, so the shop holds
-// what it has collected, whatever the order cost when it was decided.
+// what it has collected: 800, although the order cost 1,000 when it was decided.
 func (w *work) followCollecting() {
-	said := w.newest(ToCollect, Collected)
+	said, total := w.newest(ToCollect, Collected), w.newest(NewTotal)
 	w.uncollected = said.Says == ToCollect
-	if total := w.newest(NewTotal); w.uncollected && total.Seq != 0 {
-		w.held = total.Amount
-	} else if said.Says == Collected {
+	switch {
+	case said.Says == Collected:
 		w.held = said.Amount
+	case w.uncollected && total.Seq != 0:
+		w.held = total.Amount
 	}
 }
 
@@ -60,9 +67,11 @@ func (w *work) followCollecting() {
 func (w *work) captured() (taken money.Amount) {
 	var counted []string
 	for _, m := range w.Movements {
-		if m.Kind == Payment && m.Teller == Gateway && m.State == Done && !slices.Contains(counted, m.GatewayID) {
-			amount, _ := w.amountOf(m)
-			taken, counted = taken.Add(amount), append(counted, m.GatewayID)
+		isCapture := m.Kind == Payment && m.Teller == Gateway && m.State == Done
+		if isCapture && !slices.Contains(counted, m.GatewayID) {
+			amount, _ := w.amountOf(m) // one that can't be read is no money to give back
+			taken = taken.Add(amount)
+			counted = append(counted, m.GatewayID)
 		}
 	}
 	return taken
@@ -77,7 +86,9 @@ func (w *work) readPayments() (named money.Amount, instalments []change) {
 		}
 	}
 	for _, m := range w.Movements {
-		if m.Kind != Payment || m.OwnID == "" || m.OrderID != w.Order.ID || takenBack[m.OwnID] || len(w.about[m.Seq]) > 0 {
+		paysThisOrder := m.Kind == Payment && m.OwnID != "" && m.OrderID == w.Order.ID
+		corrected := takenBack[m.OwnID] || len(w.about[m.Seq]) > 0
+		if !paysThisOrder || corrected {
 			continue
 		}
 		amount, flaw := w.amountOf(m)
@@ -95,17 +106,24 @@ func (w *work) readPayments() (named money.Amount, instalments []change) {
 	return named, instalments
 }
 
-// takeOff lowers the debt without a payment, and returns by how much.
+// takeOff lowers the debt without a payment, and returns by how much. key is that of the return which does so, or "".
 func (w *work) takeOff(amount money.Amount, at int64, key string) money.Amount {
-	if amount = money.Min(amount, w.debt); !amount.IsZero() {
-		s := w.statement
-		w.debt, s.OffDebt, s.Reduced = w.debt.Sub(amount), s.OffDebt.Add(amount), append(s.Reduced, Reduced{amount.Like(s.Amount), at, key})
+	amount = money.Min(amount, w.debt)
+	if amount.IsZero() {
+		return amount
 	}
+	s := w.statement
+	w.debt = w.debt.Sub(amount)
+	s.OffDebt = s.OffDebt.Add(amount)
+	s.Reduced = append(s.Reduced, Reduced{amount.Like(s.Amount), at, key})
 	return amount
 }
 
-// loweredByReturns lists the returns' reductions. A part that pays out more than the shop holds pays back money that the
-// customer had paid off, so that much of the order is on credit no more.
+// loweredByReturns holds the rule that a return lowers what is open on its order first. Of 1,000 on credit, an article of
+// 300 comes back: 700 are owed, and no money moves.
+//
+// A part that pays out more than the shop holds pays back money that the customer had paid off, so that much of the order
+// is on credit no more.
 func (w *work) loweredByReturns() (all []change) {
 	var promised money.Amount
 	for _, r := range w.Returns {
@@ -113,24 +131,29 @@ func (w *work) loweredByReturns() (all []change) {
 			continue
 		}
 		all = append(all, change{r.Seq, func() {
-			if w.takeOff(r.ToAccount, r.At, r.Key); r.Cause == ForPart && r.Promise == Stands {
-				promised = promised.Add(r.Money())
-				out := money.Min(w.debt, promised.Less(w.Order.Amount.Less(w.statement.OffDebt).Less(w.debt)))
-				w.debt, w.paidOut = w.debt.Sub(out), w.paidOut.Add(out)
+			w.takeOff(r.ToAccount, r.At, r.Key)
+			if r.Cause != ForPart || r.Promise != Stands {
+				return
 			}
+			promised = promised.Add(r.Money())
+			out := money.Min(w.debt, promised.Less(w.paidIn()))
+			w.debt = w.debt.Sub(out)
+			w.paidOut = w.paidOut.Add(out)
 		}})
 	}
 	return all
 }
 
-// loweredAtShop lists the shop's reductions. While it holds no money of the order, a refund that it reports is one too.
-func (w *work) loweredAtShop(paidUp int64) (all []change) {
+// loweredByRemarks lists what the shop has said of the debt. A total of 800 in place of 1,000 takes 200 off, a cancellation
+// takes all off, and a payment ends it.
+func (w *work) loweredByRemarks() (all []change) {
 	total, reinstated := w.Order.Amount, w.newest(Reinstated).Seq
 	for _, r := range w.Remarks {
 		switch r.Says {
 		case NewTotal:
 			less := total.Less(r.Amount)
-			all, total = append(all, change{r.Seq, func() { w.takeOff(less, r.At, "") }}), total.Sub(less)
+			total = total.Sub(less)
+			all = append(all, change{r.Seq, func() { w.takeOff(less, r.At, "") }})
 		case Cancelled, Released:
 			if r.Seq > reinstated {
 				all = append(all, change{r.Seq, func() { w.takeOff(w.debt, r.At, "") }})
@@ -139,25 +162,49 @@ func (w *work) loweredAtShop(paidUp int64) (all []change) {
 			all = append(all, change{r.Seq, func() { w.debt = money.Amount{} }})
 		}
 	}
-	holdsMoney := func(seq int64) bool {
-		return paidUp != 0 && paidUp < seq || slices.ContainsFunc(w.Movements, func(m Movement) bool {
-			return m.Kind == Payment && m.Teller != Person && m.OwnID != "" && (m.Seq < seq || m.OwnID == DepositID)
-		})
-	}
+	return all
+}
+
+// loweredByRefunds lists the reported refunds that lower the debt, and marks them so.
+func (w *work) loweredByRefunds() (all []change) {
 	for _, e := range w.live() {
-		if e.Origin == Ours || e.noted || e.Kind != Refunded || holdsMoney(e.known) {
+		if !w.lowersDebt(e) {
 			continue
 		}
-		if e.Way = ByDebt; !e.Struck && e.State != Failed {
+		e.Way = ByDebt
+		if e.stands() {
 			all = append(all, change{e.known, func() { e.Amount = w.takeOff(e.Amount, e.At, "") }})
 		}
 	}
 	for _, m := range w.Movements {
-		if m.Kind == Sum && m.OwnID == AllBack && !holdsMoney(m.Seq) {
-			all = append(all, change{m.Seq, func() { w.takeOff(w.debt, m.KnownAt, ""); w.stop(m.Seq) }})
+		if m.Kind != Sum || m.OwnID != AllBack || w.heldMoneyAt(m.Seq) {
+			continue
 		}
+		all = append(all, change{m.Seq, func() {
+			w.takeOff(w.debt, m.KnownAt, "")
+			w.stop(m.Seq)
+		}})
 	}
 	return all
+}
+
+// lowersDebt holds the rule that a shop which holds no money of an order can give none back. Its refund of 300 of an order
+// of 1,000 on credit means that 700 are owed.
+func (w *work) lowersDebt(e *entry) bool {
+	byVendor := e.Kind == Refunded && e.Origin != Ours && !e.noted
+	return w.onCredit && byVendor && !w.heldMoneyAt(e.known)
+}
+
+// heldMoneyAt reports whether the shop had been paid a deposit, an instalment or all of an order at a sequence number.
+func (w *work) heldMoneyAt(seq int64) bool {
+	paidUp := w.newest(PaidUp).Seq
+	if paidUp != 0 && paidUp < seq {
+		return true
+	}
+	return slices.ContainsFunc(w.Movements, func(m Movement) bool {
+		paidToShop := m.Kind == Payment && m.Teller != Person && m.OwnID != ""
+		return paidToShop && (m.Seq < seq || m.OwnID == DepositID)
+	})
 }
 
 // OnCredit is the part of the order that is still on credit, whatever the customer has paid into the account since.

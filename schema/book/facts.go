@@ -204,7 +204,7 @@ const (
 const (
 	Pays       Says = "pays"        // the refund Refund was made in place of the return Return
 	NotPays    Says = "not_pays"    // it was not, after all
-	NotInstead Says = "not_instead" // the ticket Return is to go out in spite of the question Word about Refund; without Word, of all that is known so far
+	NotInstead Says = "not_instead" // the ticket Return is to go out in spite of the question Word about Refund and the refunds Names; without Word, of all that is known so far
 	Struck     Says = "struck"      // the refund Refund did not happen
 	Parted     Says = "parted"      // the record Refund is a refund of its own
 	Joined     Says = "joined"      // the record Refund is the same money as the refund With

@@ -39,12 +39,13 @@ func (s Statement) keepsMoney() bool {
 // Ended says why no goods of an accepted order are to be sent any more: "cancelled", "taken back", "charged back" or
 // "refunded". It is "" while the order stands.
 func (s Statement) Ended() string {
+	goesOn := !s.Stopped && (s.keepsMoney() || s.Back().IsZero())
 	switch {
 	case s.Cancelled:
 		return "cancelled"
 	case s.OwedAll():
 		return "taken back"
-	case !s.Disputed().IsZero(), !s.Stopped && (s.keepsMoney() || s.Back().IsZero()):
+	case !s.Disputed().IsZero(), goesOn:
 		return ""
 	case slices.ContainsFunc(s.Refunds, func(r Refund) bool { return r.Kind == Chargeback && r.Counts }):
 		return "charged back"
@@ -55,7 +56,8 @@ func (s Statement) Ended() string {
 // GateHandover says why a ticket that hands the order on must not leave, or returns "": the order is held, or the caller
 // has an objection that no person has overruled.
 func (s Statement) GateHandover(key, objection string) string {
-	if h := s.work.hold(key, nil); h.Seq != 0 {
+	h := s.work.hold(key, nil)
+	if h.Seq != 0 {
 		return holdText(h)
 	}
 	if s.work.confirmed(key, AskStopped) != 0 {

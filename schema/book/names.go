@@ -3,217 +3,178 @@ package book
 import (
 	"cmp"
 	"slices"
-
-	"comanda/schema/money"
+	"strings"
 )
 
-// entry is a refund while it is worked out.
-type entry struct {
-	Refund
-	key, gatewayID string
-	known          int64 // the sequence number from which it was known
-	madeAt         int64 // its own time, or else when it was first known
-	timed          bool  // madeAt is its own
-	sentSeq        int64
-	tellers        []Teller
-	recorded       bool         // a shop's record of it is known
-	noted          bool         // a person's note of it is known
-	guessed        bool         // that note may as well tell of another refund
-	host           *entry       // the refund that it was joined with
-	free           money.Amount // the share that pays no return
-	inSums         money.Amount // the share that has taken the place of a shop's sum
-	perhapsOurs    bool         // it may be the echo of a send whose outcome is unknown
-	echoed         money.Amount // the amount of that send; a shop's sum may have more
-	echoedLines    bool         // it is no more than that send, whose return names its articles
+// nameKind is who gave a name.
+type nameKind int
+
+const (
+	ourKey nameKind = iota
+	gatewaysID
+	shopsID
+	actsID
+	simulatedReturn
+)
+
+// name is an id by which movements are one refund.
+type name struct {
+	kind nameKind
+	text string
 }
 
-func (e *entry) toldBy(t Teller) bool { return slices.Contains(e.tellers, t) }
-
-// onlyBy reports whether no other source has reported it.
-func (e *entry) onlyBy(t Teller) bool { return len(e.tellers) == 1 && e.tellers[0] == t }
-
-// firstIn returns the first of its movements in a state.
-func (e *entry) firstIn(p Progress) (Movement, bool) {
-	i := slices.IndexFunc(e.Movements, func(m Movement) bool { return m.State == p })
-	if i < 0 {
-		return Movement{}, false
-	}
-	return e.Movements[i], true
-}
-
-func (p Progress) rank() int { return slices.Index([]Progress{Reported, Pending, Done, Failed}, p) }
-
-// names are those by which movements are one refund. A person's reference is weighed later, since it may be any text.
-func (m Movement) names() (all []string) {
+// names are those of a movement. A person's reference is none, since it may be any text: see nameNotes.
+func (m Movement) names() (all []name) {
 	if m.Teller == Person {
-		return []string{"act " + m.OwnID}
-	}
-	for _, n := range [][2]string{{"key ", m.Key}, {"gateway ", m.GatewayID}, {"shop ", m.OwnID}} {
-		if n[1] != "" {
-			all = append(all, n[0]+n[1])
-		}
+		return []name{{actsID, m.OwnID}}
 	}
 	if m.Way == Simulated {
-		return []string{"simulated " + m.Pays}
+		return []name{{simulatedReturn, m.Pays}}
+	}
+	for _, n := range []name{{ourKey, m.Key}, {gatewaysID, m.GatewayID}, {shopsID, m.OwnID}} {
+		if n.text != "" {
+			all = append(all, n)
+		}
 	}
 	if m.Teller == Comanda && m.GatewayID != "" { // a refund through a shop is answered with the shop's id
-		all = append(all, "shop "+m.GatewayID)
+		all = append(all, name{shopsID, m.GatewayID})
 	}
 	return all
 }
 
-// apart reports whether a movement can't be of a refund with which it shares a name. Each key of ours is a refund of its
-// own, and so is each id of a gateway.
-func (e *entry) apart(m Movement) bool {
-	if e.key != "" && m.Key != "" && e.key != m.Key {
-		return true
-	}
-	return m.Teller == Gateway && m.GatewayID != "" && slices.ContainsFunc(e.Movements, func(o Movement) bool {
-		return o.Teller == Gateway && o.GatewayID != "" && o.GatewayID != m.GatewayID
-	})
-}
-
-// groupByName makes one entry of the movements that share a name. Ours come first, so that an id belongs to the first key
-// that was answered with it.
+// groupByName holds the rule that reports which share a name are one refund. Our send of 300 is answered with re_1, the
+// gateway's webhook tells of re_1, and so does the shop's record 51: 300 have gone back, not 900.
+//
+// Ours come first, so that an id belongs to the first key that was answered with it.
 func (w *work) groupByName() {
-	var ours, others []Movement
-	for _, m := range w.Movements {
-		switch {
-		case m.Kind != Refunded && m.Kind != Chargeback:
-		case m.Teller == Comanda:
-			ours = append(ours, m)
-		default:
-			others = append(others, m)
-		}
-	}
-	named := map[string]*entry{}
-	for _, m := range append(ours, others...) {
-		var e *entry
-		for _, name := range m.names() {
-			switch other := named[name].last(); {
-			case other == nil || other == e || other.apart(m):
-			case e == nil:
-				e = other
-			case !slices.ContainsFunc(other.Movements, e.apart):
-				e.key, e.Movements, other.host = cmp.Or(e.key, other.key), append(e.Movements, other.Movements...), e
-			}
-		}
-		if e == nil {
-			e = &entry{}
-			w.entries = append(w.entries, e)
-		}
-		if e.Movements = append(e.Movements, m); m.Teller != Person {
-			e.key = cmp.Or(e.key, m.Key)
-		}
-		for _, name := range m.names() {
-			if named[name] == nil {
-				named[name] = e
+	named := map[name]*entry{}
+	for _, ours := range []bool{true, false} {
+		for _, m := range w.Movements {
+			goesBack := m.Kind == Refunded || m.Kind == Chargeback
+			if goesBack && (m.Teller == Comanda) == ours {
+				w.file(m, named)
 			}
 		}
 	}
-	w.entries = slices.DeleteFunc(w.entries, func(e *entry) bool { return e.host != nil })
+	w.entries = w.live()
 	for _, e := range w.entries {
 		w.describe(e)
 	}
-	slices.SortFunc(w.entries, func(a, b *entry) int { return cmp.Compare(a.ID, b.ID) })
+	slices.SortFunc(w.entries, byID)
 }
 
-// last follows the joins to the refund that stands for all of them. It is nil for nil.
-func (e *entry) last() *entry {
-	for e != nil && e.host != nil {
-		e = e.host
+// file adds a movement to the entry that has one of its names, or to a new one. If it has the names of two entries, they
+// become one.
+func (w *work) file(m Movement, named map[name]*entry) {
+	var e *entry
+	names := m.names()
+	for _, n := range names {
+		other := named[n].last()
+		if other == nil || other == e || other.excludes(m) {
+			continue
+		}
+		if e == nil {
+			e = other
+		} else if !slices.ContainsFunc(other.Movements, e.excludes) {
+			e.key = cmp.Or(e.key, other.key)
+			e.Movements = append(e.Movements, other.Movements...)
+			other.host = e
+		}
 	}
-	return e
-}
-
-// describe fills in an entry from its movements.
-func (w *work) describe(e *entry) {
-	slices.SortFunc(e.Movements, func(a, b Movement) int { return cmp.Compare(a.Seq, b.Seq) })
-	first := e.Movements[0]
-	e.ID, e.known, e.Kind, e.Origin, e.OrderID, e.Carried = first.Seq, first.Seq, first.Kind, ShopsWord, first.OrderID, first.Carried
-	e.madeAt, e.Pays = first.KnownAt, []string{}
-	var ownID string
-	for _, m := range e.Movements {
-		if w.byMovement[m.Seq] = e; !e.toldBy(m.Teller) {
-			e.tellers = append(e.tellers, m.Teller)
-		}
-		if m.State.rank() > e.State.rank() {
-			e.State = m.State
-		}
-		if m.At != 0 && m.Teller != Person && (!e.timed || m.At < e.madeAt) {
-			e.madeAt, e.timed = m.At, true
-		}
-		if m.Pays != "" && !slices.Contains(e.Pays, m.Pays) {
-			e.Pays, e.OrderID = append(e.Pays, m.Pays), m.OrderID
-		}
-		if m.Teller == Shop {
-			ownID = cmp.Or(ownID, m.OwnID)
-		}
-		if m.Teller != Person {
-			e.gatewayID = cmp.Or(e.gatewayID, m.GatewayID)
-		}
-		e.Way, e.sentSeq, e.Reference = cmp.Or(e.Way, m.Way), cmp.Or(e.sentSeq, m.SentSeq), cmp.Or(e.Reference, m.GatewayID)
+	if e == nil {
+		e = &entry{}
+		w.entries = append(w.entries, e)
 	}
-	switch {
-	case e.toldBy(Comanda) || e.key != "" && slices.ContainsFunc(e.Movements, Movement.hasOurKey):
-		e.Origin = Ours
-	case e.State != Reported || e.gatewayID != "":
-		e.Origin = Elsewhere
+	e.Movements = append(e.Movements, m)
+	if m.Teller != Person {
+		e.key = cmp.Or(e.key, m.Key)
 	}
-	e.OrderID, e.Reference = cmp.Or(e.OrderID, w.Order.ID), cmp.Or(e.gatewayID, e.Reference, ownID)
-	e.recorded, e.noted = e.recorded || e.toldBy(Shop), e.noted || e.toldBy(Person)
-	w.readAmount(e)
-	w.readTime(e)
-}
-
-func (m Movement) hasOurKey() bool { return m.Teller != Person && m.Key != "" && m.Pays != "" }
-
-// readAmount takes the first amount of the teller who knows it best.
-func (w *work) readAmount(e *entry) {
-	e.Amount, e.Flaw = money.Amount{}, ""
-	var by Teller
-	var first Movement
-	for _, teller := range []Teller{Comanda, Gateway, Shop, Person} {
-		for _, m := range e.Movements {
-			if m.Teller != teller {
-				continue
-			}
-			amount, flaw := w.amountOf(m)
-			switch {
-			case by == "" && flaw == "":
-				e.Amount, e.Flaw, by, first = amount, "", teller, m
-			case by == "" && (e.Flaw == "" || e.Flaw == Zero):
-				e.Flaw = flaw
-			case by != "" && flaw == "" && !amount.Equal(e.Amount) && (teller == Gateway || teller == Shop && by == Shop && m.OwnID == first.OwnID):
-				e.Flaw = TwoAmounts
-			}
+	for _, n := range names {
+		if named[n] == nil {
+			named[n] = e
 		}
 	}
 }
 
-func (w *work) amountOf(m Movement) (money.Amount, Flaw) {
-	amount, err := money.Parse(m.Amount)
-	switch {
-	case err != nil || amount.Sign() < 0:
-		return money.Amount{}, Unreadable
-	case amount.IsZero():
-		return money.Amount{}, Zero
-	case m.Currency != "" && m.Currency != w.Order.Currency:
-		return money.Amount{}, OtherCurrency
+// excludes holds the rule that each key of ours, and each id of a gateway, is a refund of its own. If two keys for 200 are
+// answered with one id, as mock servers do, 400 have gone back. So they have if a gateway forgets a key and makes re_1 and
+// re_2 under it.
+func (e *entry) excludes(m Movement) bool {
+	if e.key != "" && m.Key != "" && e.key != m.Key {
+		return true
 	}
-	return amount, ""
+	if m.Teller != Gateway || m.GatewayID == "" {
+		return false
+	}
+	return slices.ContainsFunc(e.Movements, func(known Movement) bool {
+		return known.Teller == Gateway && known.GatewayID != "" && known.GatewayID != m.GatewayID
+	})
 }
 
-// readTime sets the time by which a day counts the refund. Ours has that of its ledger row.
-func (w *work) readTime(e *entry) {
-	e.At = e.madeAt
-	for _, m := range e.Movements {
-		if m.State == Done && (m.Teller == Comanda || m.Teller == Person && m.Carried) {
-			e.At = cmp.Or(m.At, m.KnownAt)
-			return
+// nameNotes holds the rule that a person's note with an id is that refund. A note of 600 with the reference re_7 and the
+// gateway's re_7 are 600. A note without such a reference may have the key of the send in doubt that it settles.
+func (w *work) nameNotes() {
+	for _, note := range w.entries {
+		if !note.onlyBy(Person) || note.Struck {
+			continue
 		}
-	}
-	if done, is := e.firstIn(Done); is {
-		e.At = cmp.Or(done.At, done.KnownAt)
+		named := w.namedBy(note)
+		if named == nil {
+			continue
+		}
+		note.host = named
+		named.Movements = append(named.Movements, note.Movements...)
+		w.describe(named)
 	}
 }
+
+// namedBy returns the refund that a note names, or nil. One that had failed before the note is not what the person means.
+func (w *work) namedBy(note *entry) *entry {
+	said := note.Movements[0]
+	hasReference := func(m Movement) bool {
+		return m.Teller != Person && (m.GatewayID == said.GatewayID || m.OwnID == said.GatewayID)
+	}
+	candidates := where(w.entries, func(e *entry) bool { return e.host == nil && e.stoodAt(note) })
+	for _, e := range candidates {
+		if said.GatewayID != "" && slices.ContainsFunc(e.Movements, hasReference) {
+			return e
+		}
+	}
+	for _, e := range candidates {
+		if said.Key != "" && e.key == said.Key {
+			return e
+		}
+	}
+	return nil
+}
+
+// dropEchoedDisputes leaves out a shop's word that an order is disputed, if the gateway tells of the dispute itself. The
+// shop puts the whole order of 1,000 on hold, and only the gateway knows that 400 are disputed.
+func (w *work) dropEchoedDisputes() {
+	atGateway := where(w.entries, func(e *entry) bool { return e.Kind == Chargeback && e.toldBy(Gateway) })
+	w.entries = slices.DeleteFunc(w.entries, func(e *entry) bool {
+		if e.Kind != Chargeback || !e.onlyBy(Shop) {
+			return false
+		}
+		return slices.ContainsFunc(atGateway, func(dispute *entry) bool { return dispute.stoodAt(e) })
+	})
+}
+
+// longID is the length from which a text is no voucher's number. The ids of PayPal have 17 characters, and Adyen's 16.
+const longID = 12
+
+// twoIDs reports whether a person's reference looks like another of the gateway's ids. It does if it has the same prefix,
+// such as "re_". Without a prefix it must have the same length, and be all digits or at least longID long. Any other
+// reference may be a voucher's number, and tells no refunds apart.
+func twoIDs(reference, id string) bool {
+	if strings.EqualFold(reference, id) {
+		return false
+	}
+	prefix, _, hasPrefix := strings.Cut(id, "_")
+	if hasPrefix {
+		return strings.HasPrefix(reference, prefix+"_")
+	}
+	return len(reference) == len(id) && (len(id) >= longID || isNumber(reference+id))
+}
+
+func isNumber(text string) bool { return text != "" && strings.Trim(text, "0123456789") == "" }

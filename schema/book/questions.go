@@ -16,92 +16,71 @@ func Topics() []Topic {
 
 // questions lists the open questions, the gravest first.
 func (w *work) questions() []Question {
-	all := slices.Concat(w.askOfReturns(), w.askOfRefunds(), w.askOfOrder())
-	all = slices.DeleteFunc(all, func(q Question) bool { return w.seen(q.ID) })
-	for i := range all {
-		all[i].Amount = all[i].Amount.Like(w.Order.Amount)
+	var asked []Question
+	for _, p := range w.returns {
+		asked = append(asked, w.askOfReturn(p)...)
+		asked = append(asked, w.askPaidTwice(p)...)
 	}
-	topics := Topics()
-	slices.SortStableFunc(all, func(a, b Question) int {
+	asked = append(asked, w.askMaybeTwice()...)
+	for _, e := range w.live() {
+		asked = append(asked, w.askOfRefund(e)...)
+	}
+	asked = append(asked, w.askOfOrder()...)
+
+	open := []Question{}
+	for _, q := range asked {
+		if !w.seen(q.ID) {
+			q.Amount = q.Amount.Like(w.Order.Amount)
+			open = append(open, q)
+		}
+	}
+	slices.SortStableFunc(open, func(a, b Question) int {
+		topics := Topics()
 		return cmp.Compare(slices.Index(topics, a.Topic), slices.Index(topics, b.Topic))
 	})
-	return append([]Question{}, all...)
+	return open
 }
 
-func (w *work) seen(id string) bool {
-	return slices.ContainsFunc(w.Remarks, func(r Remark) bool { return r.Says == Seen && r.Word == id })
-}
+// questionID names a question by the sequence number of what it is about.
+func questionID(t Topic, seq int64) string { return fmt.Sprintf("%s:%d", t, seq) }
 
-func (w *work) askOfReturns() (all []Question) {
-	for _, p := range w.returns {
-		q := Question{Return: p.Key, TicketID: p.TicketID}
-		switch open := p.ticket.Open(); {
-		case open && p.ticket.Unknown: // Yes and No would be guesses
-			all = append(all, w.askOurs(p)...)
-		case open:
-			if parks := w.statement.Gate(p.Key); parks != nil && parks.Topic != "" {
-				all = append(all, *parks)
-			}
-		case !p.Lacks.IsZero():
-			q.ID, q.Topic, q.Amount, q.Answers = fmt.Sprintf("%s:%d", AskRest, p.Seq), AskRest, p.Lacks, []Act{ActRest, ActGiveUp}
-			q.Text = fmt.Sprintf("%s of a refund of %s have not gone back, and nothing is on its way", w.say(p.Lacks), w.say(p.Money()))
-			all = append(all, q)
+// askOfReturn holds the rule that Yes and No are offered only once ours is known not to have been made. While our send of
+// 300 is in doubt, an outside refund of 300 may be that very send, and a No would pay the customer again.
+func (w *work) askOfReturn(p *Promised) []Question {
+	open := p.ticket.Open()
+	switch {
+	case open && p.ticket.Unknown:
+		return w.askOurs(p)
+	case open:
+		parks := w.statement.Gate(p.Key)
+		if parks == nil || parks.Topic == "" {
+			return nil
 		}
-		if twice, e := w.paidTwice(p); !twice.IsZero() {
-			q.ID, q.Topic, q.Amount, q.Refund, q.Answers = fmt.Sprintf("%s:%d:%s", AskTwice, p.Seq, twice.Short()), AskTwice, twice, e, []Act{ActSeen}
-			q.Text = fmt.Sprintf("the customer was paid twice: %s went back by comanda and in another way too", w.say(twice))
-			all = append(all, q)
-		}
-	}
-	return all
-}
-
-// askOurs proposes a new refund as ours, where the gateway can't say so and the answer to our send was lost.
-func (w *work) askOurs(p *Promised) []Question {
-	for _, e := range w.counted {
-		keyless := slices.ContainsFunc(e.Movements, func(m Movement) bool { return m.Keyless })
-		if p.Status == "review" && e.perhapsOurs && keyless && e.free.Equal(p.Money()) && e.known > p.ticket.SentSeq {
-			return []Question{{ID: fmt.Sprintf("%s:%d:%d", AskOurs, p.Seq, e.ID), Topic: AskOurs, Return: p.Key, TicketID: p.TicketID, Refund: e.ID, Amount: e.Amount,
-				Answers: []Act{ActYes, ActSeen}, Text: fmt.Sprintf("the answer to a refund of %s was lost, and the gateway has a new one of that amount%s: is it ours?", w.say(e.Amount), e.called())}}
-		}
+		return []Question{*parks}
+	case !p.Lacks.IsZero():
+		return []Question{{ID: questionID(AskRest, p.Seq), Topic: AskRest, Return: p.Key, TicketID: p.TicketID, Amount: p.Lacks, Answers: []Act{ActRest, ActGiveUp},
+			Text: fmt.Sprintf("%s of a refund of %s have not gone back, and nothing is on its way", w.say(p.Lacks), w.say(p.Money()))}}
 	}
 	return nil
 }
 
-// wholeSeconds is how much a vendor rounds its times down, in milliseconds.
-const wholeSeconds = 1000
-
-// paidTwice is the amount by which a return was paid too much. An equal outside refund counts if it was made while ours
-// was on its way, and no person has said that it was another; its id is then returned too.
-func (w *work) paidTwice(p *Promised) (money.Amount, int64) {
-	paid := p.Paid
-	for _, child := range w.returns {
-		if child.Completes == p.Key {
-			paid = paid.Add(money.Min(child.Paid, child.Money()))
-		}
+// askOurs holds the rule for a gateway that echoes no key. The answer to our 300 was lost, and its list has a new refund
+// of 300. Only a person can say that it is ours.
+func (w *work) askOurs(p *Promised) []Question {
+	if p.Status != "review" {
+		return nil
 	}
-	if paid.Above(p.Money()) || p.Paid.IsZero() || p.Simulated {
-		return paid.Less(p.Money()), 0
-	}
-	i := slices.IndexFunc(w.counted, func(e *entry) bool { return e.Origin == Ours && slices.Contains(e.Pays, p.Key) })
-	if i < 0 {
-		return money.Amount{}, 0
-	}
-	ours := w.counted[i].Movements[0]
 	for _, e := range w.counted {
-		if e.Origin != Elsewhere || e.Kind != Refunded || e.Carried || e.perhapsOurs || !e.free.Equal(p.Money()) || !w.cameAfter(e, p) || w.answered(p, e) {
-			continue
-		}
-		if e.known < ours.Seq || e.timed && p.At < e.madeAt && e.madeAt < ours.KnownAt-wholeSeconds {
-			return e.free, e.ID
+		keyless := slices.ContainsFunc(e.Movements, func(m Movement) bool { return m.Keyless })
+		fits := !e.echoed.IsZero() && e.Free.Equal(p.Money()) && e.known > p.ticket.SentSeq
+		if keyless && fits {
+			return []Question{{ID: fmt.Sprintf("%s:%d:%d", AskOurs, p.Seq, e.ID), Topic: AskOurs, Return: p.Key, TicketID: p.TicketID, Refund: e.ID,
+				Amount: e.Amount, Answers: []Act{ActYes, ActSeen},
+				Text: fmt.Sprintf("the answer to a refund of %s was lost, and the gateway has a new one of that amount%s: is it ours?", w.say(e.Amount), e.called())}}
 		}
 	}
-	return money.Amount{}, 0
+	return nil
 }
-
-func (w *work) aboutRefund(t Topic, e *entry) string { return fmt.Sprintf("%s:%d", t, e.ID) }
-
-func (w *work) isFlawed(e *entry) bool { return e.Flaw != "" && e.Flaw != Zero }
 
 var flawTexts = map[Flaw]string{
 	Unreadable:    "a refund%s was reported without an amount that can be read, and is not counted: look at the gateway, and note it",
@@ -109,88 +88,124 @@ var flawTexts = map[Flaw]string{
 	TwoAmounts:    "a refund%s was reported with two amounts, and the first is counted: look at the gateway",
 }
 
-func (w *work) askOfRefunds() (all []Question) {
-	for _, e := range w.live() {
-		ask := func(t Topic, text string, answers ...Act) {
-			all = append(all, Question{ID: w.aboutRefund(t, e), Topic: t, Text: text, Amount: e.Amount, Refund: e.ID, Answers: answers})
-		}
-		switch failure, failed := e.firstIn(Failed); {
-		case e.Struck || e.OrderID != w.Order.ID:
-		case e.Kind == Chargeback && !failed:
-			ask(AskDispute, fmt.Sprintf("the customer has disputed %s of this payment at the bank", w.say(e.Amount)), ActSeen)
-			if e.State == Done {
-				all[len(all)-1].ID += ":lost"
-				all[len(all)-1].Text = fmt.Sprintf("the bank has taken %s of this payment back after a dispute", w.say(e.Amount))
-			}
-		case failed && e.Kind == Refunded && !failure.Carried && !w.paysStanding(e): // a return asks for its money by itself
-			ask(AskFailed, fmt.Sprintf("a refund of %s that was made outside comanda%s has failed, so the customer has not got it", w.say(e.Amount), e.called()), ActSeen)
-		case !failed && w.isFlawed(e) && !e.Movements[len(e.Movements)-1].Carried:
-			ask(AskFlawed, fmt.Sprintf(flawTexts[e.Flaw], e.called()), ActSeen)
-		case e.Counts && !e.Amount.IsZero() && w.isMissing(e):
-			ask(AskMissing, fmt.Sprintf("the shop no longer lists its refund of %s%s, which still counts: did that money go back?", w.say(e.Amount), e.called()), ActSeen, ActStrike)
-		}
+// askOfRefund holds the rule that a refund which fails always needs a person, whoever made it. The owner has refunded 300
+// in the dashboard, and believes that the customer has them. It also tells of disputes, and of records that are odd.
+func (w *work) askOfRefund(e *entry) []Question {
+	if e.Struck || e.OrderID != w.Order.ID {
+		return nil
 	}
-	return all
+	ask := func(t Topic, text string, answers ...Act) []Question {
+		return []Question{{ID: questionID(t, e.ID), Topic: t, Text: text, Amount: e.Amount, Refund: e.ID, Answers: answers}}
+	}
+	failure, failed := e.firstIn(Failed)
+	lastReport := e.Movements[len(e.Movements)-1]
+	switch {
+	case failed && (e.Kind == Chargeback || failure.Carried || w.returnAsksForIt(e)):
+		return nil
+	case failed && e.Origin == Ours:
+		return ask(AskFailed, fmt.Sprintf("a refund of %s%s has failed, so the customer has not got it", w.say(e.Amount), e.called()), ActSeen)
+	case failed:
+		return ask(AskFailed, fmt.Sprintf("a refund of %s that was made outside comanda%s has failed, so the customer has not got it", w.say(e.Amount), e.called()), ActSeen)
+	case e.Kind == Chargeback && e.State == Done:
+		lost := ask(AskDispute, fmt.Sprintf("the bank has taken %s of this payment back after a dispute", w.say(e.Amount)), ActSeen)
+		lost[0].ID += ":lost" // to have seen the dispute is not to have seen its end
+		return lost
+	case e.Kind == Chargeback:
+		return ask(AskDispute, w.disputeText(e), ActSeen)
+	case e.isFlawed() && !lastReport.Carried:
+		return ask(AskFlawed, fmt.Sprintf(flawTexts[e.Flaw], e.called()), ActSeen)
+	case w.isMissing(e):
+		return ask(AskMissing, fmt.Sprintf("the shop no longer lists its refund of %s%s, which still counts: did that money go back?", w.say(e.Amount), e.called()), ActSeen, ActStrike)
+	}
+	return nil
 }
 
-func (w *work) paysStanding(e *entry) bool {
-	return e.Origin == Ours || slices.ContainsFunc(e.Pays, func(key string) bool {
+// returnAsksForIt reports whether all of a failed refund is money that a return lacks again. That return asks by itself,
+// unless nothing is left to pay it with: the 300 that paid it fail, while a dispute holds all 1,000.
+func (w *work) returnAsksForIt(e *entry) bool {
+	for _, key := range e.Pays {
+		p := w.byKey[key]
+		if p != nil && p.uncovered {
+			return false
+		}
+	}
+	if e.Origin == Ours {
+		return true
+	}
+	return slices.ContainsFunc(e.Pays, func(key string) bool {
 		p := w.byKey[key]
 		return p != nil && p.Promise == Stands && !e.Amount.Above(p.Money())
 	})
 }
 
-// isMissing reports whether only a shop has told of a refund, and its newest complete report lacks it.
+// isMissing holds the rule that a record which its shop no longer lists still counts, and a person is asked. Staff delete
+// the record of 300 that were really paid, and plug-ins delete that of 300 that have failed.
 func (w *work) isMissing(e *entry) bool {
-	if !e.onlyBy(Shop) || e.noted {
+	onlyRecorded := e.onlyBy(Shop) && !e.noted
+	if !onlyRecorded || !e.Counts || e.Amount.IsZero() {
 		return false
 	}
-	var newest Remark
-	var lastListed int64
 	first := e.Movements[0]
+	var newestList, lastListed int64
 	for _, r := range w.Remarks {
 		if r.Says != Listed {
 			continue
 		}
-		if r.At > newest.At {
-			newest = r
-		}
+		newestList = max(newestList, r.At)
 		if slices.Contains(r.Names, first.OwnID) {
 			lastListed = max(lastListed, r.At)
 		}
 	}
-	return newest.At > cmp.Or(lastListed, first.KnownAt)
+	return newestList > cmp.Or(lastListed, first.KnownAt)
 }
 
+// askOfOrder lists the questions that are about no single return or refund.
 func (w *work) askOfOrder() (all []Question) {
 	s := w.statement
-	ask := func(t Topic, version any, amount money.Amount, text string, answers ...Act) {
-		all = append(all, Question{ID: fmt.Sprintf("%s:%v", t, version), Topic: t, Text: text, Amount: amount, Answers: answers})
+	ask := func(t Topic, seq int64, amount money.Amount, text string, answers ...Act) Question {
+		return Question{ID: questionID(t, seq), Topic: t, Text: text, Amount: amount, Answers: answers}
 	}
-	if !s.Overpaid.IsZero() && slices.ContainsFunc(w.counted, func(e *entry) bool { return e.OrderID == w.Order.ID }) {
-		ask(AskOverpaid, s.Overpaid.Short(), s.Overpaid, fmt.Sprintf("%s more have gone back than the %s that were paid", w.say(s.Overpaid), w.say(s.Paid)), ActSeen)
+	hasOwnRefund := slices.ContainsFunc(w.counted, func(e *entry) bool { return e.OrderID == w.Order.ID })
+	if !s.Overpaid.IsZero() && hasOwnRefund {
+		all = append(all, Question{ID: fmt.Sprintf("%s:%s", AskOverpaid, s.Overpaid.Short()), Topic: AskOverpaid, Amount: s.Overpaid, Answers: []Act{ActSeen},
+			Text: fmt.Sprintf("%s more have gone back than the %s that were paid", w.say(s.Overpaid), w.say(s.Paid))})
 	}
-	if rest := s.Left.Less(w.debt); w.owedAll() && !rest.IsZero() {
-		ask(AskRest, 0, rest, fmt.Sprintf("the customer has no goods, and %s have not gone back", w.say(rest)), ActRest, ActGiveUp)
+	rest := s.Left.Less(w.debt)
+	if w.owedAll() && !rest.IsZero() {
+		all = append(all, ask(AskRest, 0, rest, fmt.Sprintf("the customer has no goods, and %s have not gone back", w.say(rest)), ActRest, ActGiveUp))
 	}
-	if h := w.hold("", nil); h.Seq != 0 && w.Order.Standing == Accepted && !s.Cancelled {
-		ask(AskHeld, h.Seq, s.Amount, holdText(h), ActNo, ActGiveUp)
-		all[len(all)-1].Hold = Hold(h.Word)
+	h := w.hold("", nil)
+	if h.Seq != 0 && w.Order.Standing == Accepted && !s.Cancelled {
+		q := ask(AskHeld, h.Seq, s.Amount, holdText(h), ActNo, ActGiveUp)
+		q.Hold = Hold(h.Word)
+		all = append(all, q)
 	}
 	if w.unreadable {
-		ask(AskFlawed, 0, money.Amount{}, "a payment of this order has an amount that can't be read, and is not counted", ActSeen)
+		all = append(all, ask(AskFlawed, 0, money.Amount{}, "a payment of this order has an amount that can't be read, and is not counted", ActSeen))
 	}
-	said := w.cancellation()
-	echo := s.Left.IsZero() && s.Outside.IsZero() && s.Voided.IsZero() && !slices.ContainsFunc(s.Reduced, func(r Reduced) bool { return r.Return == "" })
-	if said.Seq != 0 && !said.Carried && w.Order.Standing == Accepted && !echo {
-		ask(AskStopped, said.Seq, s.Left, "the shop has cancelled this order after it was decided: its articles that had not gone out are stopped", ActSeen)
+	if w.cancellationIsNews() {
+		text := "the shop has cancelled this order after it was decided: its articles that had not gone out are stopped"
+		all = append(all, ask(AskStopped, w.cancellation().Seq, s.Left, text, ActSeen))
 	}
 	for _, r := range w.Remarks {
-		if text, known := askTexts[Topic(r.Word)]; r.Says == Ask && known {
-			ask(Topic(r.Word), r.Seq, r.Amount, text, ActSeen)
+		text, known := askTexts[Topic(r.Word)]
+		if r.Says == Ask && known {
+			all = append(all, ask(Topic(r.Word), r.Seq, r.Amount, text, ActSeen))
 		}
 	}
 	return all
+}
+
+// cancellationIsNews reports whether the shop has cancelled an accepted order, other than in answer to our own refund of
+// all its money.
+func (w *work) cancellationIsNews() bool {
+	s, said := w.statement, w.cancellation()
+	if said.Seq == 0 || said.Carried || w.Order.Standing != Accepted {
+		return false
+	}
+	allBackByUs := s.Left.IsZero() && s.Outside.IsZero() && s.Voided.IsZero()
+	shopLoweredDebt := slices.ContainsFunc(s.Reduced, func(r Reduced) bool { return r.Return == "" })
+	return !allBackByUs || shopLoweredDebt
 }
 
 // askTexts are the sentences of the topics that a remark raises.
@@ -205,10 +220,14 @@ var askTexts = map[Topic]string{
 func (s Statement) OwedAll() bool { return s.work.owedAll() }
 
 func (w *work) owedAll() bool {
-	return w.newest(Withdrawn).Seq != 0 || slices.ContainsFunc(w.Returns, func(r Return) bool { return r.Cause == ForRefusal || r.Cause == ForTakingBack })
+	if w.newest(Withdrawn).Seq != 0 {
+		return true
+	}
+	return slices.ContainsFunc(w.Returns, func(r Return) bool { return r.Cause == ForRefusal || r.Cause == ForTakingBack })
 }
 
 // MayBeSeen reports whether a question ends when a person has seen to it. That of held goods does too: they stay held.
 func (q Question) MayBeSeen() bool {
-	return slices.Contains(q.Answers, ActSeen) || q.Topic == AskHeld && q.Return == ""
+	heldGoods := q.Topic == AskHeld && q.Return == ""
+	return heldGoods || slices.Contains(q.Answers, ActSeen)
 }

@@ -12,6 +12,7 @@ type Report struct {
 	Complete  bool          // a shop lists every refund that it has of the order
 	At        int64         // when the order last changed at the vendor; 0 if it does not say
 	Total     *money.Amount // the order's total now, if that may differ from the amount that was paid
+	NamedSum  *money.Amount // the vendor's sum of refunds, if it gives one and all of that has names; it shows a fall
 	Ends      Says          // Cancelled, Released or ""
 	AllBack   bool          // all money of the payment has gone back, whatever Movements say
 	Dispute   *Movement     // a chargeback without a name, of a shop that only says how a dispute stands; Failed if there is none

@@ -1,7 +1,6 @@
 package book
 
 import (
-	"cmp"
 	"slices"
 
 	"comanda/schema/money"
@@ -12,23 +11,26 @@ type work struct {
 	Facts
 	statement *Statement
 
-	entries    []*entry
-	counted    []*entry           // the entries whose money has gone back or is under way
-	byMovement map[int64]*entry   // by the Seq of each movement
-	about      map[int64][]Remark // by Remark.Refund
-	returns    []*Promised
-	byKey      map[string]*Promised
-	unsent     []int64 // the Seq of each return whose ticket is open and surely not made
+	returns []*Promised
+	byKey   map[string]*Promised
+	about   map[int64][]Remark // by the Seq of the movement that they are about
+	shared  bool               // the order says that other orders have its payment too
+
+	certain    []*entry         // the refunds by the certain reading
+	entries    []*entry         // the same by the likely reading, in which some are joined with others
+	counted    []*entry         // of entries: their money has gone back or is under way
+	byMovement map[int64]*entry // entries, by the Seq of each movement
 
 	held        money.Amount // money that the shop took for the order, and can refund
+	gone        money.Amount // of held
 	debt        money.Amount
 	paidOff     money.Amount // of debt: covered by payments into the account
 	paidOut     money.Amount // was paid off, and then paid back
-	gone        money.Amount // of held
+	onCredit    bool         // the order was accepted on credit, and may have been paid since
+	unreadable  bool         // a payment's amount is
+	uncollected bool         // held is still to be collected
 	doubts      []doubt
 	stopSeq     int64 // since when no line leaves
-	unreadable  bool  // a payment's amount is
-	uncollected bool  // held is still to be collected
 }
 
 // doubt is money that may have gone back without a report.
@@ -39,66 +41,45 @@ type doubt struct {
 
 // State works out an order's statement.
 func State(f Facts) Statement {
-	s := &Statement{OrderID: f.Order.ID, Currency: f.Order.Currency, Amount: f.Order.Amount}
-	w := &work{Facts: f, statement: s, byMovement: map[int64]*entry{}, about: map[int64][]Remark{}, byKey: map[string]*Promised{}}
-	s.work, s.AtTill = w, slices.ContainsFunc(f.Movements, func(m Movement) bool { return m.Kind == Payment && m.Source == Till })
-	w.readReturns()
-	w.findRefunds()
+	w := newWork(f)
+	w.readCertain()
+	w.readLikely()
+
 	w.followDebt()
 	w.followCollecting()
 	w.readCancellation()
-	w.recordAllBack(w.held)
-	w.count()
-	w.allot()
-	w.markPerhapsOurs()
+	w.recordAllBack()
+
+	w.findUntied()
 	w.addUp()
 	w.countArticles()
-	w.finish()
-	s.Questions = w.questions()
-	return *s
+	w.makeLists()
+	w.statement.Questions = w.questions()
+	return *w.statement
 }
 
-func (w *work) readReturns() {
-	tickets := make(map[string]Ticket, len(w.Tickets))
-	for _, t := range w.Tickets {
+func newWork(f Facts) *work {
+	w := &work{Facts: f, byKey: map[string]*Promised{}, about: map[int64][]Remark{}, byMovement: map[int64]*entry{}}
+	w.statement = &Statement{OrderID: f.Order.ID, Currency: f.Order.Currency, Amount: f.Order.Amount, work: w}
+	w.statement.AtTill = slices.ContainsFunc(f.Movements, func(m Movement) bool { return m.Kind == Payment && m.Source == Till })
+	w.shared = w.newest(Shared).Seq != 0
+
+	tickets := make(map[string]Ticket, len(f.Tickets))
+	for _, t := range f.Tickets {
 		tickets[t.Key] = t
 	}
-	for _, r := range w.Returns {
+	for _, r := range f.Returns {
 		t := tickets[r.Key]
 		p := &Promised{Return: r, TicketID: t.ID, Status: t.Status, ticket: t}
-		w.returns, w.byKey[r.Key] = append(w.returns, p), p
-		if t.Open() && !t.Unknown {
-			w.unsent = append(w.unsent, r.Seq)
-		}
+		w.returns = append(w.returns, p)
+		w.byKey[r.Key] = p
 	}
-	for _, r := range w.Remarks {
+	for _, r := range f.Remarks {
 		if r.Refund != 0 {
 			w.about[r.Refund] = append(w.about[r.Refund], r)
 		}
 	}
-}
-
-// findRefunds decides which reports are one refund.
-func (w *work) findRefunds() {
-	w.groupByName()
-	w.dropEchoedDisputes()
-	for _, e := range w.entries {
-		w.strike(e)
-	}
-	w.nameNotes()
-	w.joinAsSaid()
-	w.joinGatewayEchoes()
-	w.joinNotes()
-	w.joinDisputes()
-	w.backdateRecords()
-	w.joinRecords()
-	w.joinSums()
-	netted := w.newest(Netted).Amount
-	for _, e := range w.live() {
-		if share := money.Min(netted, e.Amount); len(e.Pays) == 0 && !share.IsZero() {
-			e.Amount, netted = e.Amount.Sub(share), netted.Sub(share)
-		}
-	}
+	return w
 }
 
 // newest returns the last remark of some kinds, or an empty one.
@@ -111,11 +92,21 @@ func (w *work) newest(kinds ...Says) Remark {
 	return Remark{}
 }
 
+// first is the return that a rest or a real payment completes in the end, or else the return itself. They are one promise
+// to the customer.
+func (w *work) first(p *Promised) *Promised {
+	for w.byKey[p.Completes] != nil {
+		p = w.byKey[p.Completes]
+	}
+	return p
+}
+
 // cancellation is the shop's first word that the order has ended, unless it was reinstated since.
 func (w *work) cancellation() Remark {
 	since := w.newest(Reinstated).Seq
 	for _, r := range w.Remarks {
-		if r.Seq > since && (r.Says == Cancelled || r.Says == Released) {
+		ends := r.Says == Cancelled || r.Says == Released
+		if ends && r.Seq > since {
 			return r
 		}
 	}
@@ -124,181 +115,51 @@ func (w *work) cancellation() Remark {
 
 func (w *work) stop(seq int64) { w.stopSeq = max(w.stopSeq, seq) }
 
+// readCancellation holds the rule that a cancellation is no refund. If the shop cancels a paid order of 1,000 and says
+// nothing of money, all 1,000 are in doubt: some shops refund as they cancel, and some don't. If the 1,000 were only
+// authorised, or were still to be collected, the shop holds no more than the gateway has taken.
 func (w *work) readCancellation() {
-	s, said := w.statement, w.cancellation()
-	if w.newest(Released, Reinstated).Says == Released || said.Seq != 0 && w.uncollected {
+	said := w.cancellation()
+	atShop := said.Seq != 0
+	released := w.newest(Released, Reinstated).Says == Released
+	switch {
+	case released, atShop && w.uncollected:
 		w.held = w.captured()
-	} else if said.Seq != 0 {
+	case atShop:
 		w.doubts = append(w.doubts, doubt{said.Seq, w.held})
 	}
-	if said.Seq == 0 {
+	if !atShop {
 		said = w.newest(Withdrawn)
 	}
-	s.Cancelled, s.CancelledAt = said.Seq != 0, said.At
+	w.statement.Cancelled = said.Seq != 0
+	w.statement.CancelledAt = said.At
 	w.stop(said.Seq)
 }
 
-// count finds the refunds whose money has gone back or is under way.
-func (w *work) count() {
-	shared := w.newest(Shared).Seq != 0
-	for _, e := range w.live() {
-		e.Counts = !e.Struck && e.State != Failed && !(e.Origin == Ours && e.State == Reported)
-		if e.OrderID != w.Order.ID {
-			e.Counts = e.Counts && e.Way != Simulated && !shared
-		}
-		if e.Way == Simulated && slices.ContainsFunc(w.returns, func(p *Promised) bool {
-			return p.Cause == ForReal && p.Promise == Stands && slices.Contains(e.Pays, p.Completes)
-		}) {
-			e.Counts = false
-		}
-		if e.Counts && e.Way != ByDebt {
-			w.counted, e.free = append(w.counted, e), e.Amount
-		}
-	}
-}
-
-// allot shares the refunds out among the returns that they pay. Ours pays its return in full, also one that was paid
-// otherwise; any other pays no more than is owed.
-func (w *work) allot() {
-	for _, e := range w.live() {
-		var said []Remark
-		for _, m := range e.Movements {
-			said = append(said, w.about[m.Seq]...)
-		}
-		slices.SortFunc(said, func(a, b Remark) int { return cmp.Compare(a.Seq, b.Seq) })
-		for _, r := range said {
-			if r.Says == Pays && e.Origin != Ours && !slices.Contains(e.Pays, r.Return) {
-				e.Pays = append(e.Pays, r.Return)
-			} else if r.Says == NotPays && e.Origin != Ours {
-				e.Pays = slices.DeleteFunc(e.Pays, func(key string) bool { return key == r.Return })
-			}
-		}
-	}
-	for _, ours := range []bool{false, true} {
-		for _, e := range w.counted {
-			for _, key := range e.Pays {
-				p := w.byKey[key]
-				if p == nil || ours != (e.Origin == Ours) {
-					continue
-				}
-				share := e.free
-				if !ours {
-					share = money.Min(share, p.Money().Less(p.Paid))
-				}
-				e.free, p.Paid, p.Simulated = e.free.Sub(share), p.Paid.Add(share), p.Simulated || e.Way == Simulated
-				if ours && e.State == Pending {
-					p.pending = p.pending.Add(share)
-				}
-			}
-		}
-	}
-}
-
-// addUp fills in the sums.
-func (w *work) addUp() {
-	s := w.statement
-	var sure, others money.Amount
-	var lastOther int64
-	for _, e := range w.counted {
-		sum := &s.GivenBack
-		if e.State == Pending {
-			sum = &s.UnderWay
-		}
-		*sum, w.gone, s.Outside = sum.Add(e.Amount), w.gone.Add(e.Amount), s.Outside.Add(e.free)
-		if e.Origin == ShopsWord {
-			s.Reported = s.Reported.Add(e.Amount)
-		}
-		if e.Way == Simulated {
-			s.Simulated = s.Simulated.Add(e.Amount)
-		} else if e.Kind == Refunded || e.State == Done {
-			sure = sure.Add(e.Amount.Less(e.echoed))
-		}
-		if e.free.Above(e.echoed) {
-			others, lastOther = others.Add(e.free.Sub(e.echoed)), max(lastOther, e.known)
-		}
-		if w.isFlawed(e) && e.Flaw != TwoAmounts && !w.seen(w.aboutRefund(AskFlawed, e)) {
-			w.doubts = append(w.doubts, doubt{e.known, w.held})
-		}
-	}
-	if !others.IsZero() && w.room(nil).IsZero() && w.debt.IsZero() {
-		w.stop(lastOther)
-	}
-	if w.Order.Unpaid && w.Order.Standing != Refused && w.debt.IsZero() && w.held.IsZero() {
-		for _, e := range w.live() {
-			if e.Counts && e.Way == ByDebt {
-				w.stop(e.known)
-			}
-		}
-	}
-	w.findLacks()
-	s.Paid, s.Owes, s.Stopped = w.held.Add(w.paidOff), w.debt.Less(w.paidOff), w.stopSeq != 0
-	s.Left, s.Overpaid = w.held.Add(w.debt).Less(w.gone).Less(s.Owed).Less(s.Waived), sure.Less(s.Paid)
-	if w.uncollected { // a refund that the shop records only lowers what it collects
-		s.ToCollect, s.Paid, s.Overpaid = w.held.Less(w.gone), money.Amount{}, sure.Less(money.Max(s.Paid, s.Amount))
-	}
-	for _, d := range w.doubts {
-		s.InDoubt = money.Min(s.InDoubt.Add(d.amount), w.held.Less(w.gone))
-	}
-	if total := w.newest(NewTotal); total.Seq != 0 {
-		s.Beyond = money.Min(s.Left, w.held.Less(w.gone).Less(s.Owed).Less(total.Amount.Less(w.debt)))
-	}
-	if s.Cancelled && !w.cancellation().Carried && !(w.Order.Standing == Refused && w.Order.Unpaid) {
-		s.Voided = s.Amount.Less(s.OffDebt).Less(w.gone).Less(money.Min(s.Owed, w.held))
-	}
-}
-
-// findLacks works out what each return still lacks. One without an open ticket lacks no more than the payment can cover.
-func (w *work) findLacks() {
-	s := w.statement
-	for _, p := range w.returns {
-		p.Lacks = p.Money().Less(p.Paid)
-	}
-	for _, p := range w.returns {
-		if parent := w.byKey[p.Completes]; parent != nil && p.Promise == Stands {
-			parent.Lacks = parent.Lacks.Less(p.Money())
-		} else if parent != nil {
-			parent.Lacks = parent.Lacks.Less(p.Paid)
-		}
-	}
-	for _, open := range []bool{true, false} {
-		for _, p := range w.returns {
-			if p.ticket.Open() != open {
-				continue
-			}
-			if !open {
-				p.Lacks = money.Min(p.Lacks, w.held.Less(w.gone).Less(s.Owed).Less(s.Waived))
-			}
-			switch p.Promise {
-			case Stands:
-				s.Owed = s.Owed.Add(p.Lacks)
-				continue
-			case Waived:
-				s.Waived, p.Waived = s.Waived.Add(p.Lacks), p.Lacks
-			}
-			p.Lacks = money.Amount{}
-		}
-	}
-}
-
-// finish gives every amount the order's decimals, and makes the lists.
-func (w *work) finish() {
+// makeLists fills in the returns and the refunds, and gives every amount the order's decimals.
+func (w *work) makeLists() {
 	s := w.statement
 	like := func(all ...*money.Amount) {
 		for _, a := range all {
 			*a = a.Like(s.Amount)
 		}
 	}
-	like(&s.Deposit, &s.Paid, &s.ToCollect, &s.GivenBack, &s.Reported, &s.Simulated, &s.UnderWay, &s.Outside, &s.OffDebt, &s.Owed, &s.Owes, &s.Waived, &s.Left,
-		&s.InDoubt, &s.Beyond, &s.Overpaid, &s.Voided)
-	s.Returns, s.Refunds, s.Reduced = make([]Promised, len(w.returns)), []Refund{}, append([]Reduced{}, s.Reduced...)
+	like(&s.Deposit, &s.Paid, &s.ToCollect, &s.GivenBack, &s.Reported, &s.Simulated, &s.UnderWay, &s.Outside, &s.OffDebt, &s.Owed, &s.Owes,
+		&s.Waived, &s.Left, &s.InDoubt, &s.Beyond, &s.Overpaid, &s.Voided)
+
+	// JSON shows an empty list as [], and a nil one as null.
+	s.Reduced = append([]Reduced{}, s.Reduced...)
+	s.Returns = make([]Promised, len(w.returns))
 	for i, p := range w.returns {
 		like(&p.Amount, &p.ToAccount, &p.Paid, &p.Lacks, &p.Waived)
 		p.Lines = append([]Line{}, p.Lines...)
 		s.Returns[i] = *p
 	}
+	s.Refunds = []Refund{}
 	for _, e := range w.live() {
-		like(&e.Amount, &e.free)
-		if e.Joined, e.Free = append([]int64{}, e.Joined...), e.free; !e.Amount.IsZero() || e.Flaw != "" {
+		like(&e.Amount, &e.Free)
+		e.Joined = append([]int64{}, e.Joined...)
+		if !e.Amount.IsZero() || e.Flaw != "" {
 			s.Refunds = append(s.Refunds, e.Refund)
 		}
 	}
@@ -306,8 +167,9 @@ func (w *work) finish() {
 
 // Return finds a return by its key, or by its id.
 func (s Statement) Return(name string) (Promised, bool) {
-	if p := s.work.byKey[name]; p != nil {
-		return *p, true
+	byKey := s.work.byKey[name]
+	if byKey != nil {
+		return *byKey, true
 	}
 	i := slices.IndexFunc(s.Returns, func(p Promised) bool { return p.ID == name && name != "" })
 	if i < 0 {
@@ -316,7 +178,7 @@ func (s Statement) Return(name string) (Promised, bool) {
 	return s.Returns[i], true
 }
 
-// Refund finds the refund that a movement is a report of.
+// Refund finds the refund that a movement is a report of, by the likely reading.
 func (s Statement) Refund(seq int64) (Refund, bool) {
 	e := s.work.byMovement[seq].last()
 	if e == nil {

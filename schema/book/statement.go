@@ -54,8 +54,9 @@ type Promised struct {
 	// Simulated says that no money moved for it, and that it was not paid for real since.
 	Simulated bool `json:"simulated"`
 
-	ticket  Ticket
-	pending money.Amount // of Paid: ours, and not finished
+	uncovered bool // it lacks money of which the payment has none left, so it asks for nothing
+	ticket    Ticket
+	pending   money.Amount // of Paid: ours, and not finished
 }
 
 // Origin is who made a refund.
@@ -122,7 +123,7 @@ type Topic string
 
 // The topics that park the ticket of Question.Return.
 const (
-	AskInstead     Topic = "instead"     // Was the refund Refund, of Amount, made in place of ours?
+	AskInstead     Topic = "instead"     // Was the refund Refund, of Amount, or another of News made in place of ours?
 	AskDoubt       Topic = "doubt"       // Amount may have gone back without a report. Is ours to go out?
 	AskUncovered   Topic = "uncovered"   // The payment covers only Amount of the return.
 	AskHeld        Topic = "held"        // It waits for the reason Hold. Return is "" if only goods wait.
@@ -136,7 +137,7 @@ const (
 	AskFailed    Topic = "failed"    // The refund Refund, made elsewhere, has failed.
 	AskMissing   Topic = "missing"   // The shop no longer lists its record Refund.
 	AskDispute   Topic = "dispute"   // The customer disputes Amount; it parks the tickets of waiting returns.
-	AskTwice     Topic = "twice"     // The return Return was paid twice, by Amount.
+	AskTwice     Topic = "twice"     // The return Return was paid twice, by Amount, or may have been.
 	AskOverpaid  Topic = "overpaid"  // Amount more has gone back than was paid.
 	AskStopped   Topic = "stopped"   // The shop cancelled an accepted order.
 	AskFlawed    Topic = "flawed"    // The refund Refund has a Flaw.

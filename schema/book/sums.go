@@ -1,7 +1,6 @@
 package book
 
 import (
-	"cmp"
 	"slices"
 
 	"comanda/schema/money"
@@ -10,190 +9,210 @@ import (
 // AllBack is the OwnID of a Sum which says that all money has gone back, and has no amount.
 const AllBack = "all"
 
-// clocksDiffer is how far a vendor's clock may be ahead of ours, in milliseconds.
-const clocksDiffer = 60 * 1000
-
-// record makes a shop's record of a sum's rise.
-func (w *work) record(sum Movement, amount money.Amount) *entry {
-	e := &entry{Refund: Refund{Movements: []Movement{sum}}}
-	w.describe(e)
-	if e.Kind, e.Reference = Refunded, ""; !amount.IsZero() {
-		e.Amount, e.Flaw = amount, ""
-	}
-	w.strike(e)
-	return e
-}
-
-// madeBefore reports whether a refund may be older than a sum.
-func (e *entry) madeBefore(sum Movement) bool {
-	return !e.timed || e.madeAt <= sum.KnownAt+clocksDiffer
-}
-
-// backdateRecords has the shop's records that an earlier sum has told of be known since that sum. Otherwise one would pass
-// for the echo of a refund of ours that was sent in between, or be too young for the echo of an older one.
-func (w *work) backdateRecords() {
-	records := slices.DeleteFunc(w.live(), func(e *entry) bool { return e.Kind != Refunded || !e.toldBy(Shop) })
-	var highest money.Amount
-	for _, sum := range w.Movements {
-		if sum.Kind != Sum || len(records) == 0 {
+// coverBySums holds the rule that a shop's sum covers the known refunds that it can be a copy of, and that what is above
+// them is reported. We have sent 100 and the shop's sum is 250: 150 are reported, and 250 have gone back.
+//
+// Of several sums the one that is furthest above counts, so their order does not matter. Each rise keeps what it adds.
+func (w *work) coverBySums() {
+	rises := where(w.entries, func(e *entry) bool { return e.sum != nil })
+	// A closing record comes first. It is the shop's own record, so a sum that holds it adds nothing, whichever arrived first.
+	closing := where(rises, func(e *entry) bool { return e.sum.whole })
+	others := where(rises, func(e *entry) bool { return !e.sum.whole })
+	var reported money.Amount
+	for _, rise := range append(closing, others...) {
+		if rise.guessed { // subtract has found its refund
 			continue
 		}
-		amount, _ := w.amountOf(sum)
-		rise := amount.Less(highest)
-		highest = money.Max(highest, amount)
-		for _, suits := range []func(*entry) bool{
-			func(e *entry) bool { return e.known < sum.Seq }, func(e *entry) bool { return e.Amount.Equal(rise) }, func(*entry) bool { return true },
-		} {
-			records = slices.DeleteFunc(records, func(e *entry) bool {
-				if rise.IsZero() || e.Amount.Above(rise) || !e.madeBefore(sum) || !suits(e) {
-					return false
-				}
-				if sum.Carried && e.known > sum.Seq { // a past day may have counted it
-					e.At = sum.KnownAt
-				}
-				rise, e.known, e.madeAt = rise.Sub(e.Amount), min(e.known, sum.Seq), min(e.madeAt, sum.KnownAt)
-				return true
-			})
+		covered := w.coveredBy(rise, rises)
+		above := rise.sum.total.Less(amountOfAll(covered)).Less(reported)
+		if rise.sum.whole {
+			above = money.Min(above, rise.sum.rise)
 		}
+		rise.Amount = w.asSaid(rise, above)
+		reported = reported.Add(money.Max(above, rise.Amount))
+		w.takePlaceOf(rise, covered)
 	}
+	w.entries = slices.DeleteFunc(w.entries, func(e *entry) bool { return e.sum != nil && e.Amount.IsZero() })
 }
 
-// joinSums makes a record of each rise of a shop's sum of refunds, as far as no refund with an id explains it.
-func (w *work) joinSums() {
-	var highest money.Amount
-	var last *entry
-	var left []*entry
-	for _, sum := range w.Movements {
-		if sum.Kind != Sum || sum.OwnID == AllBack {
-			continue
-		}
-		amount, flaw := w.amountOf(sum)
-		if flaw == Zero || flaw == "" && !amount.Above(highest) {
-			continue
-		}
-		rise := w.record(sum, amount.Less(highest))
-		highest = money.Max(highest, amount)
-		if flaw != "" {
-			w.entries = append(w.entries, rise)
-		} else if last = rise; !w.explain(rise) {
-			w.entries, left = append(w.entries, rise), append(left, rise)
-		}
+func amountOfAll(entries []*entry) (all money.Amount) {
+	for _, e := range entries {
+		all = all.Add(e.Amount)
 	}
-	for _, rise := range w.explainTogether(left, last) {
-		w.entries = slices.DeleteFunc(w.entries, func(e *entry) bool { return e == rise })
-		w.doubts = append(w.doubts, doubt{rise.known, rise.Amount}) // it may have been cash all the same
-	}
-	slices.SortFunc(w.entries, func(a, b *entry) int { return cmp.Compare(a.ID, b.ID) })
+	return all
 }
 
-// explainTogether returns the rises that equal, together, the refunds that the last sum may tell of and that no rise has
-// taken. A shop copies refunds in any order, so an earlier rise may have been given the wrong ones. A rise that is older
-// than all those refunds stands for other money.
-func (w *work) explainTogether(left []*entry, last *entry) (explained []*entry) {
-	var untold []*entry
-	var rest money.Amount
-	for _, e := range w.entries {
-		ours, outside := e.Origin == Ours && last != nil && w.mayEcho(last, e), last != nil && e.mayTakePlace(last) && e.isOutside()
-		if ours || outside && e.Amount.Above(e.inSums) {
-			untold, rest = append(untold, e), rest.Add(e.Amount.Less(e.inSums))
+// coveredBy lists the refunds that a sum can hold. That of a source which copies nothing holds only those that it names.
+func (w *work) coveredBy(rise *entry, rises []*entry) []*entry {
+	return where(w.entries, func(e *entry) bool {
+		switch {
+		case e.host != nil, e.sum != nil, e.Amount.IsZero():
+			return false
+		case isJoinedWithRise(e, rise, rises):
+			return true
+		case rise.sum.whole && e.recorded: // a closing record sums up the others, also the copy of 300 that have failed
+			return true
+		case rise.Movements[0].Original && !e.isNamedBy(rise):
+			return false
 		}
-	}
-	for _, rise := range left {
-		sum, _ := w.amountOf(rise.Movements[0])
-		older := func(e *entry) bool {
-			return e.sentSeq < rise.known && e.madeBefore(rise.Movements[0]) && !e.Amount.Above(sum)
-		}
-		if !slices.ContainsFunc(untold, older) {
-			continue
-		}
-		if rise.Carried || w.lastWord(rise, Pays, Parted, Struck).Seq != 0 {
-			return nil
-		}
-		rest, explained = rest.Sub(rise.Amount), append(explained, rise)
-	}
-	if !rest.IsZero() {
-		return nil
-	}
-	return explained
+		return w.mayCopy(rise, e) || w.staysInSum(e, rise, rises)
+	})
 }
 
-// isOutside reports whether a gateway's refund is not ours, and has no record of its own at the shop.
-func (e *entry) isOutside() bool {
-	return e.host == nil && (!e.recorded || !e.inSums.IsZero()) && e.Origin == Elsewhere && e.toldBy(Gateway)
+// isJoinedWithRise reports whether a refund is one with this rise or an earlier one. Then the sum holds it, whatever the dates say.
+func isJoinedWithRise(e, rise *entry, rises []*entry) bool {
+	return len(e.Joined) > 0 && slices.ContainsFunc(rises, func(r *entry) bool { return r.host == e && r.ID <= rise.ID && !r.sum.whole })
 }
 
-func (e *entry) mayTakePlace(rise *entry) bool {
-	return e.Kind == Refunded && e.madeBefore(rise.Movements[0]) && e.stoodAt(rise)
-}
-
-// explain takes the refunds off a rise that it tells of, and reports whether nothing of it is left.
-func (w *work) explain(rise *entry) bool {
-	w.takePlace(rise, func(e *entry) bool { return e.toldBy(Shop) && e.Movements[0].Kind != Sum })
-	if rise.Amount.IsZero() || !w.mayJoin(rise) {
-		return rise.Amount.IsZero()
-	}
-	if said := w.lastWord(rise, Joined); said.Seq > 0 && w.byMovement[said.With] != nil {
-		join(rise, w.byMovement[said.With].last())
-		return true
-	}
-	if w.joinEqual(rise) || w.joinSeveral(rise) {
-		return true
-	}
-	w.takePlace(rise, (*entry).isOutside)
-	if rise.Amount.IsZero() || w.joinEqual(rise) || w.joinSeveral(rise) {
-		return true
-	}
-	var ours money.Amount
-	echoed := slices.DeleteFunc(slices.Clone(w.entries), func(e *entry) bool { return len(e.Pays) == 0 || !w.mayEcho(rise, e) })
-	for _, e := range echoed {
-		ours = ours.Add(e.Amount)
-	}
-	if ours.IsZero() || ours.Above(rise.Amount) {
+// staysInSum holds the rule that a sum does not count in place of a refund that has failed. Our 300 are copied, fail and
+// are sent again: the sum 600 is 300 that have gone back. If the sum falls after the failure, the shop has taken them out.
+func (w *work) staysInSum(e, rise *entry, rises []*entry) bool {
+	failure, failed := e.firstIn(Failed)
+	if !failed {
 		return false
 	}
-	for _, e := range echoed {
-		e.recorded = true
-	}
-	if rise.Amount = rise.Amount.Sub(ours); rise.Amount.IsZero() {
-		return true
-	}
-	w.doubts = append(w.doubts, doubt{rise.known, ours})
-	return false
-}
-
-// takePlace has refunds with ids, which were made before a sum was known, take its place up to its amount.
-func (w *work) takePlace(rise *entry, fits func(*entry) bool) {
-	for _, e := range w.entries {
-		share := money.Min(e.Amount.Less(e.inSums), rise.Amount)
-		if share.IsZero() || !fits(e) || !e.mayTakePlace(rise) {
-			continue
-		}
-		rise.Amount, e.inSums = rise.Amount.Sub(share), e.inSums.Add(share)
-		host := e.last()
-		host.recorded = true
-		if e.inSums.Equal(e.Amount) && host.Origin != Ours { // nothing of it is news
-			host.known, host.Carried = min(host.known, rise.known), host.Carried || rise.Carried && !host.noted
-			w.about[e.ID] = append(w.about[e.ID], w.about[rise.ID]...)
-			w.strike(e)
+	var highest money.Amount // of the sums that may have held it
+	for _, r := range rises {
+		if r.known < failure.Seq && w.mayCopy(r, e) {
+			highest = money.Max(highest, r.sum.total)
 		}
 	}
+	fell := slices.ContainsFunc(rises, func(r *entry) bool { return r.known > failure.Seq && highest.Above(r.sum.total) })
+	return rise.known > failure.Seq && !e.Amount.Above(highest) && !fell
 }
 
-// recordAllBack makes a record of all that no other refund explains, if a vendor has said that all money is back.
-func (w *work) recordAllBack(held money.Amount) {
+// asSaid is how much of a rise is money of its own, once people have had their say. All of it is if a person has parted
+// it. If it was paid in place of a return of 300, at least 300 of it are.
+func (w *work) asSaid(rise *entry, above money.Amount) money.Amount {
+	said := w.lastWord(rise, Kept, Parted, Joined)
+	switch said.Says {
+	case Parted:
+		return money.Max(above, rise.sum.rise)
+	case Kept:
+		above = said.Amount
+	}
+	var paid money.Amount
+	for _, key := range rise.Pays {
+		p := w.byKey[key]
+		if p != nil {
+			paid = paid.Add(p.Money())
+		}
+	}
+	return money.Max(above, money.Min(paid, rise.sum.rise))
+}
+
+// takePlaceOf finds the refunds that the covered share of a rise is taken for. That changes no amount. It tells a person
+// what there is to part, and has a refund be known since the sum that first told of it.
+func (w *work) takePlaceOf(rise *entry, covered []*entry) {
+	if rise.host != nil || rise.Struck || len(covered) == 0 {
+		return
+	}
+	copied := rise.sum.rise.Less(rise.Amount)
+	if !copied.IsZero() {
+		rise.sum.copyOf = covered[len(covered)-1]
+	}
+	rest := rise.sum.total.Less(rise.Amount)
+	for _, e := range covered {
+		if e.inSum {
+			rest = rest.Less(e.Amount)
+		}
+	}
+	for _, exactly := range []bool{true, false} {
+		for _, e := range covered {
+			fits := e.Amount.Equal(rest) || (!exactly && rest.Above(e.Amount))
+			if e.inSum || !fits {
+				continue
+			}
+			rest = rest.Sub(e.Amount)
+			e.standFor(rise)
+			if !copied.IsZero() {
+				rise.sum.copyOf = e
+			}
+		}
+	}
+	if rise.Amount.IsZero() && !copied.IsZero() {
+		guess(rise, rise.sum.copyOf)
+	}
+}
+
+// standFor has a refund take the place of a rise. If an upgrade brought that rise, past days have not counted the money,
+// and must not begin to.
+func (e *entry) standFor(rise *entry) {
+	e.inSum = true
+	if e.Origin == Ours {
+		return
+	}
+	e.known = min(e.known, rise.known)
+	if rise.Carried && !e.noted {
+		e.Carried = true
+	}
+}
+
+// readClosingRecord holds the rule that a nameless record which brings the shop's records up to the order's total is a sum
+// of that total. We have sent 300 and 700, and the owner marks the order as refunded. WooCommerce then makes one record of
+// 1,000, without moving any money: 1,000 have gone back, not 2,000.
+func (w *work) readClosingRecord() {
+	records := where(w.entries, func(e *entry) bool {
+		return e.Kind == Refunded && e.toldBy(Shop) && e.sum == nil && e.State != Failed
+	})
+	if len(records) == 0 || !amountOfAll(records).Equal(w.Order.Amount) {
+		return
+	}
+	closing := slices.MaxFunc(records, byShopsOrder)
+	nameless := closing.onlyBy(Shop) && closing.Origin == ShopsWord
+	if nameless && closing.mayBeJoined() && !closing.Movements[0].Original {
+		closing.sum = &sum{total: w.Order.Amount, rise: closing.Amount, whole: true}
+	}
+}
+
+// byShopsOrder puts records in the order in which their shop made them, as far as their dates and ids tell.
+func byShopsOrder(a, b *entry) int {
+	atShop := func(e *entry) *entry {
+		i := slices.IndexFunc(e.Movements, func(m Movement) bool { return m.Teller == Shop })
+		return &entry{Refund: Refund{ID: e.ID, Reference: e.Movements[i].OwnID}, date: e.Movements[i].At}
+	}
+	return byFacts(atShop(a), atShop(b))
+}
+
+// recordAllBack holds the rule that a vendor's word that all money is back is a record of all that is left. Of 1,000 we
+// have sent 300, so it reports 700.
+func (w *work) recordAllBack() {
 	i := slices.IndexFunc(w.Movements, func(m Movement) bool { return m.Kind == Sum && m.OwnID == AllBack })
 	if i < 0 {
 		return
 	}
-	sum := w.Movements[i]
+	said := w.Movements[i]
+	left := w.held
 	for _, e := range w.live() {
-		failure, failed := e.firstIn(Failed)
-		stood := !e.Struck && (!failed || failure.Seq > sum.Seq) && !(e.Origin == Ours && e.State == Reported)
-		if stood && e.Way != Simulated && e.Way != ByDebt && e.sentSeq < sum.Seq {
-			held, e.Carried = held.Less(e.Amount), e.Carried || sum.Carried && len(e.Pays) == 0 && !e.noted && e.madeBefore(sum)
+		if !e.hadGoneBack(said.Seq) {
+			continue
+		}
+		left = left.Less(e.Amount)
+		isOutside := len(e.Pays) == 0 && !e.noted
+		if said.Carried && isOutside && !clearlyBefore(said.KnownAt, e.date) {
+			e.Carried = true // as in standFor
 		}
 	}
-	if !held.IsZero() {
-		w.entries = append(w.entries, w.record(sum, held))
+	if left.IsZero() {
+		return
 	}
+	rest := w.recordOf(said)
+	rest.Amount, rest.Flaw = left, ""
+	rest.sum = &sum{total: w.held, rise: left, whole: true}
+	w.strike(rest)
+	w.readPays(rest)
+	w.entries = append(w.entries, rest)
+	w.setAside(rest)
+}
+
+// hadGoneBack reports whether an entry's money may have been gone at a sequence number.
+func (e *entry) hadGoneBack(seq int64) bool {
+	failure, failed := e.firstIn(Failed)
+	switch {
+	case e.Struck, e.isUnconfirmed(), e.Way == Simulated, e.Way == ByDebt:
+		return false
+	case failed && failure.Seq < seq:
+		return false
+	}
+	return e.sentSeq < seq
 }

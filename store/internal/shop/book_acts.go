@@ -281,14 +281,27 @@ func (tx *Tx) planParting(b *OrderBook, a MoneyAct, _ book.Question) (plannedAct
 	case err != nil:
 		return plannedAct{}, err
 	case a.Return != "" && r.Origin != book.Ours && slices.Contains(r.Pays, a.Return):
-		return tx.remarking(b, r.Amount, book.Remark{Says: book.NotPays, Refund: r.ID, Return: a.Return})
+		return plannedAct{r.Amount, func() error { return tx.unpay(b.OrderID, r, a.Return) }}, nil
 	case slices.Contains(r.Joined, m.Seq):
+	case slices.ContainsFunc(b.Copies(), func(n book.News) bool { return n.Refund == m.Seq }): // a rise of which a share is a copy
 	case m.Seq == r.ID && len(r.Joined) > 0:
 		m.Seq = r.Joined[len(r.Joined)-1]
 	default:
 		return plannedAct{}, &PartRefusal{Code: "nothing", Why: "no record was joined with this refund by its amount or by a person, so there is nothing to part"}
 	}
 	return tx.remarking(b, r.Amount, book.Remark{Says: book.Parted, Refund: m.Seq})
+}
+
+// unpay notes that a refund has not paid a return. That is said of each of its reports, since the certain reading keeps
+// them apart, and any of them may be the one that a person has tied to the return.
+func (tx *Tx) unpay(orderID string, r book.Refund, key string) error {
+	for _, report := range append([]int64{r.ID}, r.Joined...) {
+		err := tx.Remark(orderID, book.Remark{Says: book.NotPays, Refund: report, Return: key})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (tx *Tx) planJoin(b *OrderBook, a MoneyAct, _ book.Question) (plannedAct, error) {

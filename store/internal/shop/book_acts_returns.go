@@ -113,23 +113,26 @@ func (tx *Tx) planYes(b *OrderBook, a MoneyAct, q book.Question) (p plannedAct, 
 		r, err = tx.unpaidReturn(b, a.Return)
 	}
 	refund, _, missing := b.record(a.Refund)
+	shown := slices.IndexFunc(q.News, func(n book.News) bool { return n.Refund == a.Refund })
 	if err = cmp.Or(err, missing); err != nil {
 		return p, err
 	}
-	if p.amount = money.Min(refund.Free, r.Lacks); refund.OrderID != b.OrderID && !refund.Counts { // of a shared payment
+	payer, free := refund.ID, refund.Free
+	if shown >= 0 { // the sums may have taken it for a copy, which the Yes overrules
+		payer, free = a.Refund, q.News[shown].Amount
+	}
+	if refund.OrderID != b.OrderID && !refund.Counts { // of a shared payment
 		p.amount = money.Min(refund.Amount, r.Lacks)
 		a.Way, a.Reference = book.ByGateway, ""
 		p.do = func() error { return tx.payAnotherWay(b.OrderID, r.Key, p.amount, a) }
 		return p, nil
 	}
-	if p.amount.IsZero() && q.Topic == book.AskInstead && q.Refund == refund.ID { // the Yes takes it from a note that was joined by a guess
-		p.amount = money.Min(refund.Amount, r.Lacks)
-	}
+	p.amount = money.Min(free, r.Lacks)
 	if p.amount.IsZero() {
 		return p, &PartRefusal{Code: "nothing", Why: "this refund does not count, or pays other returns already"}
 	}
 	p.do = func() error {
-		if err := tx.Remark(b.OrderID, book.Remark{Says: book.Pays, Return: r.Key, Refund: refund.ID}); err != nil {
+		if err := tx.Remark(b.OrderID, book.Remark{Says: book.Pays, Return: r.Key, Refund: payer}); err != nil {
 			return err
 		}
 		return tx.endTicketOf(b.OrderID, r.Key, a.Who)

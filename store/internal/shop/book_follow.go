@@ -182,7 +182,10 @@ const (
 // stopGoods ends the waiting tickets of goods that the gate would refuse. They are dead: a person discards them, or sends
 // them after all.
 func (tx *Tx) stopGoods(b *OrderBook) error {
-	if !b.Stopped && !b.hasRemarks && !slices.ContainsFunc(b.Articles, func(a book.Article) bool { return a.Back.Above(a.PutBack) }) {
+	articleIsBack := slices.ContainsFunc(b.Articles, func(a book.Article) bool { return a.Back.Above(a.PutBack) })
+	othersTell := slices.ContainsFunc(b.Rows.Movements, func(m book.Movement) bool { return m.Teller != book.Comanda && m.Kind != book.Payment })
+	mayStop := b.Stopped || b.hasRemarks || articleIsBack || othersTell
+	if !mayStop {
 		return nil
 	}
 	waiting, err := engine.Collect(tx.sql, sqlWaitingGoods, []any{b.OrderID}, outbox.ScanTicket)

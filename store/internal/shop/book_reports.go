@@ -81,7 +81,11 @@ func (tx *Tx) planBooking(orderID, source string, r book.Report) (b booking, err
 	if err != nil {
 		return b, err
 	}
-	reported := append(reportedMovements(r), dispute...)
+	fall, err := tx.fallOfSum(orderID, source, r)
+	if err != nil {
+		return b, err
+	}
+	reported := slices.Concat(reportedMovements(r), dispute, fall)
 	if len(names) == 0 && len(reported) == 1 && orderID == "" && reported[0].Payment != "" {
 		names = []string{reported[0].Payment}
 	}
@@ -105,7 +109,7 @@ func (tx *Tx) planBooking(orderID, source string, r book.Report) (b booking, err
 	}
 	for _, m := range reported {
 		m.OrderID, m.Payment, m.Source, m.KnownAt = b.orderID, b.payment, source, 0
-		if !slices.ContainsFunc(known, func(k book.Movement) bool { return sameReport(k, m) }) {
+		if isNews(known, m) {
 			b.movements, known = append(b.movements, m), append(known, m)
 		}
 	}
@@ -152,14 +156,21 @@ func reportedMovements(r book.Report) (all []book.Movement) {
 		if r.Original && m.Teller == book.Shop {
 			m.Original = m.Kind == book.Refunded || m.Kind == book.Sum
 		}
-		if m.Kind != book.Sum || m.Amount == "" || SignOf(m.Amount) != 0 {
-			all = append(all, m)
-		}
+		all = append(all, m)
 	}
 	if r.AllBack {
 		all = append(all, book.Movement{Kind: book.Sum, Teller: book.Shop, State: book.Reported, OwnID: book.AllBack, Original: r.Original})
 	}
 	return all
+}
+
+// isNews reports whether a movement says something beyond the known ones.
+func isNews(known []book.Movement, m book.Movement) bool {
+	total, isSum := totalOf(m)
+	if isSum {
+		return !total.Equal(lastSum(known, m))
+	}
+	return !slices.ContainsFunc(known, func(k book.Movement) bool { return sameReport(k, m) })
 }
 
 // sameReport reports whether a new movement says nothing beyond a known one.

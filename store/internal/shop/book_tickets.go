@@ -30,15 +30,16 @@ const (
 	ofTicket = `a.ticket_id = t.id AND a.seq > coalesce((SELECT max(seq) FROM retired_keys WHERE ticket_id = t.id), -1)`
 	// A presumed send was made after all that the restored file knew, and perhaps before all that it has learnt since.
 	presumedSince = `coalesce((SELECT min(e.seq) FROM outbox, epochs AS e WHERE outbox.id = t.id AND ` + inGap + `), 1)`
-	// One that was cleared up was never made, if a later send was new to the gateway.
-	disproved = outbox.IsPresumed + ` AND a.closed_seq > 0 AND EXISTS (SELECT 1 FROM attempts AS l WHERE l.ticket_id = t.id AND l.kind = 'send' AND l.seq > a.closed_seq
+	// A send that was cleared up was never made, if a later one was new to the gateway.
+	neverMade = `a.closed_seq > 0 AND EXISTS (SELECT 1 FROM attempts AS l WHERE l.ticket_id = t.id AND l.kind = 'send' AND l.seq > a.closed_seq
 		AND l.replayed = 0 AND NOT l.` + outbox.IsPresumed + `)`
 	// The sends that may have made the refund. One that never left, or that the target turned away unread, is none of them.
-	sendsOfTicket = `attempts AS a WHERE ` + ofTicket + ` AND a.kind = 'send' AND NOT (` + disproved + `)
-		AND coalesce(a.outcome, '') NOT IN ('` + string(outbox.NotSent) + `', '` + string(outbox.NotYet) + `', '` + string(outbox.Denied) + `', '` + string(outbox.NoPlace) + `')`
+	sendsOfTicket = `attempts AS a WHERE ` + ofTicket + ` AND a.kind = 'send' AND NOT (` + neverMade + `)
+		AND coalesce(a.outcome, '') NOT IN ('not sent', 'not yet', 'denied', 'no place')`
 	// When the first of them began, which nobody knows of a presumed one, and whether the clock was synchronised then.
-	firstSend      = ` FROM ` + sendsOfTicket + ` ORDER BY a.id LIMIT 1)`
-	firstSendAt    = `coalesce((SELECT CASE WHEN ` + outbox.IsPresumed + ` THEN 0 ELSE a.begun_at END` + firstSend + `, 0), coalesce((SELECT a.clock_synchronised` + firstSend + `, 1)`
+	firstSend   = ` FROM ` + sendsOfTicket + ` ORDER BY a.id LIMIT 1)`
+	firstSendAt = `coalesce((SELECT CASE WHEN ` + outbox.IsPresumed + ` THEN 0 ELSE a.begun_at END` + firstSend + `, 0), coalesce((SELECT a.clock_synchronised` + firstSend + `, 1)`
+
 	refundTicketIn = `SELECT t.id, t.idempotency_key, t.status, EXISTS (SELECT 1 FROM attempts WHERE ticket_id = t.id AND ` + outbox.IsUnknown + `),
 	coalesce((SELECT min(CASE WHEN ` + outbox.IsPresumed + ` THEN ` + presumedSince + ` ELSE a.seq END) FROM ` + sendsOfTicket + `), 0), ` + firstSendAt + `,
 	t.aggregate_id, coalesce(t.payload, ''), coalesce(t.wire_key, ''), coalesce((SELECT a.receipt FROM attempts AS a WHERE ` + ofTicket + ` AND +a.receipt <> '' ORDER BY a.id DESC LIMIT 1), ''),

@@ -76,10 +76,10 @@ func (w *world) carry(r *promise, fate outcome, s step) {
 		r.wireKey, r.made, t.SentSeq = "key-"+r.key+strconv.Itoa(r.keys), nil, 0
 	}
 	if t.SentSeq == 0 {
-		t.SentSeq, t.SentAt, r.firstTried = began.seq, began.at, began
+		r.firstTried = began
 	}
-	if !t.Unknown {
-		r.began = began
+	if !t.Unknown { // the store forgets the earlier sends, which are known to have made nothing
+		t.SentSeq, t.SentAt, r.began = began.seq, began.at, began
 	}
 	w.setTicket(r, "pending", true)
 	w.now += 100

@@ -1,0 +1,77 @@
+package book
+
+import (
+	"cmp"
+	"slices"
+)
+
+// readCertain makes the certain reading, from names and people's words alone. No amount and no date joins two reports here.
+// It is set aside before the likely reading begins, so no guess can reach it.
+func (w *work) readCertain() {
+	w.groupByName()
+	w.dropEchoedDisputes()
+	w.addRises()
+	for _, e := range w.entries {
+		w.strike(e)
+	}
+	w.nameNotes()
+	w.joinAsSaid()
+	for _, e := range w.live() {
+		w.readPays(e)
+		w.setAside(e)
+	}
+}
+
+// setAside adds an entry to the certain reading, as it stands now.
+func (w *work) setAside(e *entry) {
+	certain := *e
+	certain.Movements = slices.Clip(e.Movements) // a join only appends
+	certain.Pays = slices.Clone(e.Pays)
+	certain.likely = e
+	w.certain = append(w.certain, &certain)
+}
+
+// findUntied works out how much of each report is tied to no return, by the certain reading. That is its Free. Of an
+// outside refund of 500 that a person has said to pay a return of 300, 200 are untied.
+func (w *work) findUntied() {
+	for _, e := range w.certain {
+		e.Counts = w.counts(e) && !w.lowersDebt(e)
+	}
+	w.shareOut(where(w.certain, func(e *entry) bool { return e.Counts }))
+
+	// The gateway can't say for which of several orders with one payment a refund was made. It counts for none of the
+	// others, but may have been made in place of any one's return.
+	for _, e := range w.certain {
+		ofOtherOrder := e.OrderID != w.Order.ID && e.Origin != Ours
+		if ofOtherOrder && e.stands() && len(e.Pays) == 0 {
+			e.Free = e.Amount
+		}
+	}
+}
+
+// stands reports whether an entry has neither failed nor been struck.
+func (e *entry) stands() bool { return !e.Struck && e.State != Failed }
+
+// untiedSince lists the reports that may have been paid in place of a return: money that became known after the return
+// was made, that is tied to no return, and that no person has explained.
+func (w *work) untiedSince(p *Promised) []*entry {
+	made := w.first(p).Seq
+	return where(w.certain, func(e *entry) bool {
+		if e.Kind != Refunded || e.Free.IsZero() || e.known <= made {
+			return false
+		}
+		ourOwn := e.Origin == Ours && e.OrderID == w.Order.ID
+		return !ourOwn && !w.explained(p, e)
+	})
+}
+
+// news shows a report of the certain reading, with what the likely one makes of it.
+func (w *work) news(e *entry) News {
+	n := News{Refund: e.ID, Teller: e.Movements[0].Teller, Amount: e.Free.Like(w.Order.Amount), Reference: e.Reference}
+	n.At = cmp.Or(e.date, e.Movements[0].KnownAt)
+	original := e.likely.original()
+	if original != nil {
+		n.CopyOf, n.CopyOfAt = original.ID, original.At
+	}
+	return n
+}

@@ -1,0 +1,182 @@
+package book
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"comanda/schema/money"
+)
+
+// The gate can't know of money that is reported only after the send. These rules tell a person then.
+
+// askPaidTwice holds the rule for a double payment that is certain. We have sent 300 for a return of 300, and a name or a
+// person says that another 300 paid it too.
+func (w *work) askPaidTwice(p *Promised) []Question {
+	paid := p.Paid
+	for _, rest := range w.returns {
+		if rest.Completes == p.Key {
+			paid = paid.Add(money.Min(rest.Paid, rest.Money()))
+		}
+	}
+	twice := paid.Less(p.Money())
+	if twice.IsZero() {
+		return nil
+	}
+	return []Question{{ID: fmt.Sprintf("%s:%d:%s", AskTwice, p.Seq, twice.Short()), Topic: AskTwice, Return: p.Key, TicketID: p.TicketID,
+		Amount: twice, Answers: []Act{ActSeen},
+		Text: fmt.Sprintf("the customer was paid twice: %s went back by comanda and in another way too", w.say(twice))}}
+}
+
+// askMaybeTwice holds the rule that a person is told of all money that may have paid a return before our own send of it
+// was answered. The owner refunds 300 in the dashboard in the very second in which we send 300. Nothing says that both
+// were for one return, and nothing says that they were not.
+//
+// Each report is told once: beside the return of its amount, or else beside the newest one that it may have paid.
+func (w *work) askMaybeTwice() (all []Question) {
+	if !slices.ContainsFunc(w.certain, func(e *entry) bool { return !e.Free.IsZero() }) {
+		return nil
+	}
+	doubled := map[*entry]*Promised{} // by the report in the likely reading
+	for _, s := range w.sends() {
+		for _, e := range w.untiedSince(s.of) {
+			known := doubled[e.likely]
+			hasBetter := known != nil && known.Money().Equal(e.Free)
+			if !hasBetter && s.mayBeDoubledBy(e) {
+				doubled[e.likely] = s.of
+			}
+		}
+	}
+	for _, e := range w.certain {
+		p := doubled[e.likely]
+		originalIsTold := doubled[e.likely.original()] != nil
+		if p != nil && !originalIsTold {
+			all = append(all, w.maybeTwice(p, e))
+		}
+	}
+	return all
+}
+
+func (w *work) maybeTwice(p *Promised, e *entry) Question {
+	return Question{ID: fmt.Sprintf("%s:maybe:%d", AskTwice, e.ID), Topic: AskTwice, Maybe: true, Return: p.Key, TicketID: p.TicketID,
+		Refund: e.ID, News: []News{w.news(e)}, Amount: money.Min(e.Free, p.Money()), Answers: []Act{ActSeen},
+		Text: fmt.Sprintf("the customer may have been paid twice: comanda sent %s, and a refund of %s was reported outside comanda%s",
+			w.say(p.Money()), w.say(e.Free), e.called())}
+}
+
+// mayBeDoubledBy reports whether a report that nothing explains may be money that was paid before a send was answered.
+func (s sending) mayBeDoubledBy(e *entry) bool {
+	switch {
+	case e.Carried: // the release before has judged it
+		return false
+	case !e.echoed.IsZero(): // the answer to another send may yet name it, but none names a mere record
+		return e.Origin == ShopsWord && s.rulesOutCopy(e)
+	case e.onlyBy(Person):
+		return s.mayBeDoubledByNote(e)
+	case e.Origin == ShopsWord:
+		return s.mayBeDoubledByRecord(e)
+	}
+	return s.mayBeDoubledAtGateway(e)
+}
+
+// mayBeDoubledAtGateway holds the rule that a gateway's refund without our name is told, unless trusted dates put it after
+// our answer. The gateway's own report of a refund that a shop made for us is not.
+func (s sending) mayBeDoubledAtGateway(e *entry) bool {
+	original := e.likely.original()
+	if original != nil && (original.Origin == Ours || original == s.refund) {
+		return false
+	}
+	return !s.cameBefore(e, e.date)
+}
+
+// mayBeDoubledByRecord holds the rule that a nameless record is told if its date is before our send: a copy can't be older
+// than its original. One of a source that copies nothing is told whatever its date, since cash of 10:10 may be recorded at
+// 10:20. Any other that is no copy of anything is told like a gateway's refund.
+//
+// What remains is cash whose record looks just like the copy of our refund, with a later date or none. To tell of that
+// would be to tell of every refund.
+func (s sending) mayBeDoubledByRecord(e *entry) bool {
+	if s.rulesOutCopy(e) {
+		return true
+	}
+	sum := e.likely.sum
+	switch {
+	case e.likely.guessed, e.likely.Amount.IsZero():
+		return false
+	case sum == nil:
+		return !s.cameBefore(e, e.date)
+	case sum.whole: // it is the rest beside our refund
+		return false
+	}
+	return !s.cameBefore(e, sum.after)
+}
+
+// rulesOutCopy reports whether a record can't be the copy of a send's refund.
+func (s sending) rulesOutCopy(record *entry) bool {
+	return before(record.date, s.began()) || record.Movements[0].Original
+}
+
+// mayBeDoubledByNote holds the rule for a person's note, which has no date. Its writer sees our refund on the order's page,
+// so it is told only if it came while the send was in doubt, or is of the same amount.
+func (s sending) mayBeDoubledByNote(e *entry) bool {
+	return e.known < s.answerSeq || e.Free.Equal(s.of.Money())
+}
+
+// cameBefore reports whether a send was surely answered before a report's money moved, which was at a date or later.
+// Without a trusted clock nothing shows that a shop's date is a year ahead, so only the gateway's own date counts then.
+func (s sending) cameBefore(e *entry, date int64) bool {
+	doubted := s.doubted || e.Movements[0].ClockDoubted
+	if doubted && !e.toldBy(Gateway) {
+		return false
+	}
+	return e.known > s.answerSeq && !e.isFromTheFuture() && s.endedBefore(date)
+}
+
+// sends lists the sends that have paid a return, oldest first.
+func (w *work) sends() (all []sending) {
+	for _, e := range w.counted {
+		if len(e.Pays) == 0 || e.Way == Simulated {
+			continue
+		}
+		p := w.byKey[e.Pays[0]]
+		if p != nil && (e.Origin == Ours || w.settlesSend(e, p)) {
+			all = append(all, sendOf(e, p))
+		}
+	}
+	return all
+}
+
+// settlesSend reports whether a person has taken a refund for our own send, whose answer was lost.
+func (w *work) settlesSend(e *entry, p *Promised) bool {
+	sent := p.ticket.SentSeq
+	if sent == 0 || e.known < sent || e.Way.ByHand() {
+		return false
+	}
+	wasAnswered := func(o *entry) bool { return o.Origin == Ours && slices.Contains(o.Pays, p.Key) }
+	return !slices.ContainsFunc(w.entries, wasAnswered)
+}
+
+// sendOf gathers the times of the send that made a refund. Its answer is the first report that ties it to its return. A
+// shop's mere record with our key is none: the ticket stays in doubt, and the staff may pay its 300 by hand meanwhile.
+func sendOf(e *entry, p *Promised) sending {
+	s := sending{of: p, refund: e}
+	var answer Movement
+	for _, m := range e.Movements {
+		if m.Pays == p.Key && m.State != Reported && answer.Seq == 0 {
+			answer = m
+		}
+		if m.SentAt != 0 && s.sentAt == 0 {
+			s.sentAt, s.doubted = m.SentAt, m.ClockDoubted
+		}
+		if m.Teller == Gateway {
+			s.atGateway = earlier(s.atGateway, m.At)
+		}
+	}
+	if answer.Seq == 0 {
+		answer = e.Movements[0]
+	}
+	s.sentAt = cmp.Or(s.sentAt, p.ticket.SentAt)
+	s.answerSeq, s.answeredAt = answer.Seq, answer.KnownAt
+	s.doubted = s.doubted || answer.ClockDoubted
+	return s
+}
