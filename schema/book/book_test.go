@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"comanda/schema/money"
 )
@@ -68,7 +69,7 @@ func move(m Movement) step {
 
 // send begins a ticket's send, whose outcome is unknown until it is answered.
 func send(key string) step {
-	return func(s *scene) { t := s.ticket(key); t.Unknown, t.SentSeq = true, s.seq }
+	return func(s *scene) { t := s.ticket(key); t.Unknown, t.SentSeq, t.SentAt = true, s.seq, s.now() }
 }
 
 func answer(key, id string, state Progress) step {
@@ -76,10 +77,10 @@ func answer(key, id string, state Progress) step {
 		t := s.ticket(key)
 		t.Unknown, t.Status = state == Pending, map[Progress]string{Pending: "pending", Done: "done", Failed: "review"}[state]
 		if t.SentSeq == 0 {
-			t.SentSeq = s.seq - 1
+			t.SentSeq, t.SentAt = s.seq-1, s.now()-100
 		}
 		r := s.Returns[slices.IndexFunc(s.Returns, func(r Return) bool { return r.Key == key })]
-		move(Movement{Teller: Comanda, Way: ByGateway, State: state, Amount: r.Amount.String(), Key: "k" + key, GatewayID: id, Pays: key, SentSeq: t.SentSeq})(s)
+		move(Movement{Teller: Comanda, Way: ByGateway, State: state, Amount: r.Amount.String(), Key: "k" + key, GatewayID: id, Pays: key, SentSeq: t.SentSeq, SentAt: t.SentAt})(s)
 	}
 }
 
@@ -97,6 +98,44 @@ func record(id, sum string) step {
 
 func total(sum string) step {
 	return move(Movement{Kind: Sum, Teller: Shop, State: Reported, Amount: sum})
+}
+
+// changed changes the movement that a step books.
+func changed(do step, change func(*Movement)) step {
+	return func(s *scene) {
+		do(s)
+		change(&s.Movements[len(s.Movements)-1])
+	}
+}
+
+// aged dates a report so long before its arrival.
+func aged(age time.Duration, do step) step {
+	return changed(do, func(m *Movement) { m.At = m.KnownAt - age.Milliseconds() })
+}
+
+// fresh dates a report with its arrival.
+func fresh(do step) step { return aged(0, do) }
+
+func doubted(do step) step { return changed(do, func(m *Movement) { m.ClockDoubted = true }) }
+
+// original has a report come from a source that copies nothing.
+func original(do step) step { return changed(do, func(m *Movement) { m.Original = true }) }
+
+// copyOf has a shop's record name a gateway's refund.
+func copyOf(id string, do step) step { return changed(do, func(m *Movement) { m.GatewayID = id }) }
+
+func note(sum string, way Way, reference string) step {
+	return func(s *scene) {
+		move(Movement{Teller: Person, Way: way, State: Done, Amount: sum, OwnID: fmt.Sprint(s.seq), GatewayID: reference})(s)
+	}
+}
+
+// yes says that the report which was booked last has paid a return.
+func yes(key string) step {
+	return func(s *scene) {
+		say(Remark{Says: Pays, Return: key, Refund: s.Movements[len(s.Movements)-1].Seq})(s)
+		s.ticket(key).Status = "done"
+	}
 }
 
 func byHand(key, sum string, way Way, reference string) step {
@@ -168,16 +207,16 @@ func TestStatements(t *testing.T) {
 		{"ours with both its echoes", []step{sent("a", "300"), echo, record("51", "300")}, "back 300, left 700"},
 		{"ours through a shop, and the gateway's word without our key", []step{part("a", "500"), answer("a", "51", Done), outside("re_1", "500", Done)}, "back 500, left 500"},
 		{"that word before the shop's answer", []step{part("a", "500"), send("a"), outside("re_1", "500", Done), answer("a", "51", Done), record("51", "500")}, "back 500, left 500"},
-		{"that word and an equal refund by hand", []step{part("a", "300"), answer("a", "51", Done), outside("re_1", "300", Done), outside("re_2", "300", Done)}, "back 600, left 400"},
+		{"that word and an equal refund by hand", []step{part("a", "300"), answer("a", "51", Done), fresh(outside("re_1", "300", Done)), hours(1), fresh(outside("re_2", "300", Done))}, "back 600, left 400"},
 		{"that word of a later failure", []step{part("a", "300"), answer("a", "51", Done), outside("re_1", "300", Done), outside("re_1", "300", Failed)}, "owed 300, left 700, rest?"},
 		{"ours through a shop after an equal refund", []step{outside("re_1", "300", Done), part("a", "300"), answer("a", "51", Done)}, "back 600, left 400"},
-		{"ours through a shop, and an equal one hours later", []step{part("a", "300"), answer("a", "51", Done), hours(2), outside("re_1", "300", Done)}, "back 600, left 400"},
-		{"ours at a gateway with numbers, and an equal one", []step{part("a", "300"), answer("a", "51", Done), outside("52", "300", Done)}, "back 600, left 400"},
+		{"that word may come hours later", []step{part("a", "300"), answer("a", "51", Done), hours(2), outside("re_1", "300", Done)}, "back 300, left 700"},
+		{"ours at a gateway with numbers, and an equal one", []step{part("a", "300"), answer("a", "51", Done), fresh(outside("52", "300", Done))}, "back 600, left 400"},
 		{"two equal parts with their echoes", []step{sent("a", "200"), record("51", "200"), sent("b", "200"), record("52", "200")}, "back 400, left 600"},
-		{"an echo while a second equal part waits", []step{sent("a", "200"), part("b", "200"), record("51", "200")}, "back 200, owed 200, left 600"},
+		{"a nameless echo parks a second equal part", []step{sent("a", "200"), part("b", "200"), record("51", "200")}, "back 200, owed 200, left 600, instead?"},
 		{"a mock answers two keys alike", []step{part("a", "200"), answer("a", "re", Done), part("b", "200"), answer("b", "re", Done)}, "back 400, left 600"},
 		{"a gateway makes one key twice", []step{sent("a", "300"), echo, move(Movement{Teller: Gateway, State: Done, Amount: "300", GatewayID: "re_2", Key: "ka", Pays: "a"})}, "back 600, left 400, twice?"},
-		{"an equal outside refund is not ours", []step{sent("a", "300"), hours(1), outside("x", "300", Done)}, "back 600, left 400"},
+		{"an equal outside refund is not ours", []step{sent("a", "300"), hours(1), fresh(outside("x", "300", Done))}, "back 600, left 400"},
 		{"an outside refund parks a waiting one", []step{part("a", "300"), outside("x", "300", Done)}, "back 300, owed 300, left 400, instead?"},
 		{"an older record does not hide one that has no time", []step{record("51", "300"), part("a", "300"), outside("x", "300", Done)}, "back 300, owed 300, left 400, instead?"},
 		{"one from before the return does not", []step{outside("x", "300", Done), part("a", "300")}, "back 300, owed 300, left 400"},
@@ -202,8 +241,8 @@ func TestStatements(t *testing.T) {
 			"back 300, owed 300, left 400, instead?"},
 		{"a yes joins no record with a much older refund", []step{outside("x", "300", Done), hours(2), part("b", "300"), record("51", "300"),
 			say(Remark{Says: Pays, Return: "b", Refund: 72040}), status("b", "done")}, "back 600, reported 300, left 400"},
-		{"the late report of a refund made before it", []step{record("51", "300"), part("a", "300"), move(Movement{Teller: Gateway, State: Done, Amount: "300", GatewayID: "x", At: 900})},
-			"back 300, owed 300, left 400"},
+		{"no date lets a refund go past a late report", []step{record("51", "300"), part("a", "300"), move(Movement{Teller: Gateway, State: Done, Amount: "300", GatewayID: "x", At: 900})},
+			"back 300, owed 300, left 400, instead?"},
 		{"yes, for two returns", []step{part("a", "100"), part("b", "200"), outside("x", "300", Done), say(Remark{Says: Pays, Return: "a", Refund: 30}), status("a", "done"),
 			say(Remark{Says: Pays, Return: "b", Refund: 30}), status("b", "done")}, "back 300, left 700"},
 		{"yes, and then it fails", []step{part("a", "300"), outside("x", "300", Done), say(Remark{Says: Pays, Return: "a", Refund: 20}), status("a", "done"), outside("x", "300", Failed)}, "owed 300, left 700, rest?"},
@@ -218,43 +257,43 @@ func TestStatements(t *testing.T) {
 		{"by hand with another id of the gateway", []step{part("a", "300"), part("b", "300"), byHand("a", "300", "", "re_1"), outside("re_2", "300", Done)}, "back 600, owed 300, left 100, instead?"},
 		{"a note that fits two refunds hides neither", []step{part("a", "100"), part("b", "100"), byHand("b", "100", "", ""), outside("x", "100", Done), outside("y", "100", Done),
 			say(Remark{Says: NotInstead, Return: "a", Word: "instead", Refund: 50})}, "back 200, owed 100, left 700, instead?"},
-		{"the rest of a return is not asked about its own note", []step{part("a", "300"), byHand("a", "150", "", ""), outside("x", "150", Done), outside("y", "150", Done), rest("r", "a", "150"),
-			say(Remark{Says: NotInstead, Return: "r", Word: "instead", Refund: 40})}, "back 300, owed 150, left 550"},
-		{"two notes explain two refunds", []step{part("a", "100"), part("b", "100"), part("c", "100"), byHand("b", "100", "", ""), byHand("c", "100", "", ""),
-			outside("x", "100", Done), outside("y", "100", Done)}, "back 200, owed 100, left 700"},
+		{"a rest is asked about a refund that only looks like its own note", []step{part("a", "300"), byHand("a", "150", "", ""), outside("x", "150", Done), outside("y", "150", Done), rest("r", "a", "150"),
+			say(Remark{Says: NotInstead, Return: "r", Word: "instead", Refund: 40})}, "back 300, owed 150, left 550, instead?"},
+		{"notes without ids are joined in the sums, and explain nothing to the gate", []step{part("a", "100"), part("b", "100"), part("c", "100"), byHand("b", "100", "", ""), byHand("c", "100", "", ""),
+			outside("x", "100", Done), outside("y", "100", Done)}, "back 200, owed 100, left 700, instead?"},
 		{"by hand with another of a gateway's long ids", []step{outside("1JU08902781691411", "300", Done), part("a", "300"), byHand("a", "300", "", "7TK53561YB803214S")}, "back 600, left 400"},
 		{"by hand with such an id in small letters", []step{part("a", "300"), outside("1JU08902781691411", "300", Done), byHand("a", "300", "", "1ju08902781691411")}, "back 300, left 700"},
 		{"a lost send explains only its own share of a sum", []step{part("a", "100"), send("a"), total("500"), part("b", "600")}, "back 500, reported 500, owed 700, uncovered?"},
 		{"by hand with the payment's id", []step{outside("1JU08902781691411", "300", Done),
 			move(Movement{Teller: Person, State: Done, Amount: "300", OwnID: "n", GatewayID: "2GG279541U471931P", Payment: "2GG279541U471931P"})}, "back 300, left 700"},
 		{"by hand with a voucher's number", []step{part("a", "300"), byHand("a", "300", "", "V-17"), outside("re_2", "300", Done)}, "back 300, left 700"},
-		{"cash long after a record", []step{record("51", "300"), hours(48), part("a", "300"), byHand("a", "300", ByCash, "")}, "back 600, reported 300, left 400"},
+		{"a note of cash has no date, so an old record may be its own", []step{record("51", "300"), hours(48), part("a", "300"), byHand("a", "300", ByCash, "")}, "back 300, left 700"},
 		{"cash is no gateway's refund", []step{part("a", "300"), byHand("a", "300", ByCash, ""), outside("x", "300", Done)}, "back 600, left 400"},
 		{"cash with the shop's record", []step{part("a", "300"), byHand("a", "300", ByCash, ""), record("51", "300")}, "back 300, left 700"},
 		{"a record alone", []step{record("51", "300")}, "back 300, reported 300, left 700"},
 		{"a record from before our send", []step{record("51", "300"), sent("a", "300")}, "back 600, reported 300, left 400"},
-		{"the shop had the gateway pay", []step{sent("a", "300"), hours(1), shopPaid}, "back 600, left 400"},
+		{"the shop had the gateway pay", []step{sent("a", "300"), hours(1), fresh(shopPaid)}, "back 600, left 400"},
 		{"the shop and the gateway tell of one refund", []step{shopPaid, outside("x", "300", Done)}, "back 300, left 700"},
 		{"two ids of one gateway", []step{outside("x", "300", Done), move(Movement{Teller: Shop, State: Reported, Amount: "300", OwnID: "51", GatewayID: "y"})}, "back 600, left 400"},
-		{"a much younger record while a return waits", []step{sent("a", "300"), hours(2), part("b", "300"), record("51", "300")}, "back 600, reported 300, owed 300, left 100, instead?"},
-		{"a record does not stand in for a failed refund", []step{sent("a", "300"), record("51", "300"), answer("a", "re_a", Failed)}, "owed 300, left 700"},
-		{"parted", []step{sent("a", "300"), record("51", "300"), say(Remark{Says: Parted, Refund: 22})}, "back 600, reported 300, left 400"},
+		{"a much younger record is a copy in the sums, and still parks a return", []step{sent("a", "300"), hours(2), part("b", "300"), record("51", "300")}, "back 300, owed 300, left 400, instead?"},
+		{"a record does not stand in for a failed refund", []step{sent("a", "300"), record("51", "300"), answer("a", "re_a", Failed)}, "owed 300, left 700, instead?"},
+		{"parted", []step{sent("a", "300"), fresh(record("51", "300")), say(Remark{Says: Parted, Refund: 22})}, "back 600, reported 300, left 400"},
 		{"joined by a person", []step{sent("a", "300"), record("51", "290"), say(Remark{Says: Joined, Refund: 22, With: 12})}, "back 300, left 700"},
 		{"struck", []step{record("51", "300"), say(Remark{Says: Struck, Refund: 10})}, "left 1000"},
 		{"one record for all our parts", []step{sent("a", "300"), sent("b", "700"), record("51", "1000")}, "back 1000"},
-		{"a record that only happens to equal two parts", []step{sent("a", "100"), sent("b", "100"), record("51", "200")}, "back 400, reported 200, left 600"},
+		{"a record that only happens to equal two parts", []step{sent("a", "100"), sent("b", "100"), fresh(record("51", "200"))}, "back 400, reported 200, left 600"},
 		{"a sum that is our parts", []step{sent("a", "100"), sent("b", "200"), total("300")}, "back 300, left 700"},
-		{"a refund just after a sum that is our parts", []step{sent("a", "300"), sent("b", "300"), total("600"), outside("x", "100", Done), total("700")}, "back 700, left 300"},
-		{"a sum of an outside refund and the second of ours", []step{sent("a", "200"), outside("x", "200", Done), sent("b", "300"), total("500")}, "back 700, left 300"},
-		{"sums in the end equal all refunds", []step{outside("x", "200", Done), sent("a", "300"), outside("y", "150", Done), outside("z", "150", Done), total("500"), total("650"), total("800")},
-			"back 800, left 200, doubt 200"},
+		{"a refund just after a sum that is our parts", []step{sent("a", "300"), sent("b", "300"), total("600"), fresh(outside("x", "100", Done)), total("700")}, "back 700, left 300"},
+		{"a sum of an outside refund and the second of ours", []step{sent("a", "200"), fresh(outside("x", "200", Done)), sent("b", "300"), total("500")}, "back 700, left 300"},
+		{"sums in the end equal all refunds", []step{outside("x", "200", Done), sent("a", "300"), fresh(outside("y", "150", Done)), fresh(outside("z", "150", Done)), total("500"), total("650"), total("800")},
+			"back 800, left 200"},
 		{"cash, and then our refunds in another order", []step{total("200"), sent("a", "300"), sent("b", "300"), sent("c", "100"), total("600"), total("900")},
-			"back 900, reported 200, left 100, doubt 100"},
-		{"a sum that no refund can have made", []step{sent("a", "300"), total("100"), total("300")}, "back 600, reported 300, left 400"},
+			"back 900, reported 200, left 100"},
+		{"a sum covers our refund, by whatever steps it has risen", []step{sent("a", "300"), total("100"), total("300")}, "back 300, left 700"},
 		{"an older rise is not explained by younger refunds", []step{total("300"), sent("a", "300"), sent("b", "100"), total("400")}, "back 700, reported 300, left 300"},
-		{"a larger sum", []step{sent("a", "100"), total("250")}, "back 250, reported 150, left 750, doubt 100"},
+		{"a larger sum has money of an unknown time", []step{sent("a", "100"), total("250")}, "back 250, reported 150, left 750, twice?"},
 		{"a sum that falls and rises", []step{total("300"), total("100"), total("400")}, "back 400, reported 400, left 600"},
-		{"ids take a sum's place", []step{total("300"), part("a", "50"), record("51", "100"), record("52", "200")}, "back 300, reported 300, owed 50, left 650"},
+		{"ids take a sum's place in the sums, and are news to the gate", []step{total("300"), part("a", "50"), record("51", "100"), record("52", "200")}, "back 300, reported 300, owed 50, left 650, instead?"},
 		{"sums that tell of a gateway's refunds in another order", []step{outside("x", "100", Done), outside("y", "500", Done), outside("z", "200", Done), total("700"), total("800")}, "back 800, left 200"},
 		{"ids beyond a sum", []step{total("300"), record("51", "300"), record("52", "200")}, "back 500, reported 500, left 500"},
 		{"a state only advances", []step{outside("x", "300", Failed), outside("x", "300", Done)}, "left 1000, failed?"},
@@ -355,7 +394,11 @@ func TestOrderOfArrivalDoesNotMatter(t *testing.T) {
 				if one[0] != "" && r.IntN(2) == 0 {
 					m.Key, m.Pays = "k"+one[0], one[0]
 				}
-				reports = append(reports, move(m))
+				report := move(m)
+				if one[0] == "" {
+					report = fresh(report)
+				}
+				reports = append(reports, report)
 			}
 			for range r.IntN(3) {
 				reports = append(reports, record(fmt.Sprint(50+i), one[1]))

@@ -63,12 +63,13 @@ func (e *entry) namesAnother(other *entry) bool {
 func isShopsPayout(e *entry) bool { return e.isOnlyAtShop() && e.State != Reported }
 
 // isRecord reports whether a shop's mere record is to be set against a refund of its amount. The rise of a sum is set
-// against all refunds together instead, unless a person or an upgrade has given it an amount: see coverBySums.
+// against all refunds together instead, unless a person or an upgrade has given it an amount: see coverBySums. A closing record is
+// tried here first, since it may just be the copy of the last refund.
 func (w *work) isRecord(e *entry) bool {
 	if !e.isOnlyAtShop() || e.State != Reported {
 		return false
 	}
-	return e.sum == nil || len(e.Pays) > 0 || !w.lastWord(e, Kept).Amount.IsZero()
+	return e.sum == nil || e.sum.whole || len(e.Pays) > 0 || !w.lastWord(e, Kept).Amount.IsZero()
 }
 
 func (e *entry) isOnlyAtShop() bool {

@@ -58,10 +58,40 @@ func (w *work) askOfReturn(p *Promised) []Question {
 		}
 		return []Question{*parks}
 	case !p.Lacks.IsZero():
-		return []Question{{ID: questionID(AskRest, p.Seq), Topic: AskRest, Return: p.Key, TicketID: p.TicketID, Amount: p.Lacks, Answers: []Act{ActRest, ActGiveUp},
-			Text: fmt.Sprintf("%s of a refund of %s have not gone back, and nothing is on its way", w.say(p.Lacks), w.say(p.Money()))}}
+		return []Question{w.askRest(p)}
 	}
 	return nil
+}
+
+// askRest asks about what a return lacks, when no ticket will pay it.
+func (w *work) askRest(p *Promised) Question {
+	q := Question{ID: questionID(AskRest, p.Seq), Topic: AskRest, Return: p.Key, TicketID: p.TicketID, Amount: p.Lacks, Answers: []Act{ActRest, ActGiveUp},
+		Text: fmt.Sprintf("%s of a refund of %s have not gone back, and nothing is on its way", w.say(p.Lacks), w.say(p.Money()))}
+	for _, e := range w.certain {
+		if slices.Contains(e.Pays, p.Key) {
+			w.doubtFailure(&q, e)
+		}
+	}
+	return q
+}
+
+// doubtFailure holds the rule that a failure which is only guessed is told as a guess. We had the shop refund 300, and the
+// gateway says that re_1 of 300 has failed. If re_1 was the owner's own refund, ours has gone through, and to send the
+// rest would pay the customer twice. paid is the refund by the certain reading.
+func (w *work) doubtFailure(q *Question, paid *entry) {
+	if !paid.stands() {
+		return
+	}
+	for _, e := range w.certain {
+		if e.State != Failed || e.likely.original() != paid.likely {
+			continue
+		}
+		failed := w.news(e)
+		failed.Amount = e.Amount.Like(w.Order.Amount)
+		q.Maybe, q.News = true, []News{failed}
+		q.Text = fmt.Sprintf("a refund of %s%s has failed at the gateway, and it only may be the one that the shop made for comanda: "+
+			"look at the gateway before you pay again, and part the two if they are different refunds", w.say(e.Amount), e.called())
+	}
 }
 
 // askOurs holds the rule for a gateway that echoes no key. The answer to our 300 was lost, and its list has a new refund
@@ -103,7 +133,13 @@ func (w *work) askOfRefund(e *entry) []Question {
 	case failed && (e.Kind == Chargeback || failure.Carried || w.returnAsksForIt(e)):
 		return nil
 	case failed && e.Origin == Ours:
-		return ask(AskFailed, fmt.Sprintf("a refund of %s%s has failed, so the customer has not got it", w.say(e.Amount), e.called()), ActSeen)
+		ours := ask(AskFailed, fmt.Sprintf("a refund of %s%s has failed, so the customer has not got it", w.say(e.Amount), e.called()), ActSeen)
+		for _, certain := range w.certain {
+			if certain.likely == e {
+				w.doubtFailure(&ours[0], certain)
+			}
+		}
+		return ours
 	case failed:
 		return ask(AskFailed, fmt.Sprintf("a refund of %s that was made outside comanda%s has failed, so the customer has not got it", w.say(e.Amount), e.called()), ActSeen)
 	case e.Kind == Chargeback && e.State == Done:

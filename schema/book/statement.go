@@ -161,7 +161,8 @@ type Question struct {
 
 	// News are the reports that AskInstead or AskTwice is about. Yes names one of them, and No answers them all.
 	News []News `json:"news,omitempty"`
-	// Maybe says of AskTwice that the second payment may have been for something else.
+	// Maybe says of AskTwice that the second payment may have been for something else. Of AskRest and AskFailed it says that
+	// the failed refund in News only may be ours.
 	Maybe bool `json:"maybe,omitempty"`
 }
 

@@ -1,0 +1,131 @@
+package book
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+type story struct {
+	name  string
+	steps []step
+	want  string
+}
+
+func tell(t *testing.T, stories []story) {
+	t.Helper()
+	for _, s := range stories {
+		got := brief(play(s.steps...))
+		if got != s.want {
+			t.Errorf("%s:\n got %s\nwant %s", s.name, got, s.want)
+		}
+	}
+}
+
+func TestNoGuessPassesTheGate(t *testing.T) {
+	const parked = "back 300, owed 300, left 400, instead?"
+	noToFirst := say(Remark{Says: NotInstead, Return: "a", Word: string(AskInstead), Refund: 20})
+	noToBoth := say(Remark{Says: NotInstead, Return: "a", Word: string(AskInstead), Refund: 20, Names: []string{"30"}})
+	tell(t, []story{
+		{"cash that is taken for an echo", []step{sent("a", "300"), part("b", "300"), fresh(record("51", "300"))}, parked},
+		{"an echo with a name", []step{sent("a", "300"), part("b", "300"), copyOf("re_a", record("51", "300"))}, "back 300, owed 300, left 400"},
+		{"an echo before the second part", []step{sent("a", "300"), record("51", "300"), part("b", "300")}, "back 300, owed 300, left 400"},
+		{"cash that is joined with other cash", []step{part("a", "300"), part("b", "300"), byHand("a", "300", ByCash, ""), record("51", "300")}, parked},
+		{"a sum that falls and rises", []step{total("300"), part("a", "300"), total("0"), total("300")}, "back 300, reported 300, owed 300, left 400, instead?"},
+		{"a sum that only falls", []step{total("300"), part("a", "300"), total("0")}, "back 300, reported 300, owed 300, left 400"},
+		{"a no answers only what was shown", []step{part("a", "300"), record("51", "100"), record("52", "200"), noToFirst}, "back 300, reported 300, owed 300, left 400, instead?"},
+		{"a no to all that was shown", []step{part("a", "300"), record("51", "100"), record("52", "200"), noToBoth}, "back 300, reported 300, owed 300, left 400"},
+		{"a yes on a copy makes it money of its own", []step{sent("a", "300"), part("b", "300"), record("51", "300"), yes("b")}, "back 600, reported 300, left 400"},
+		{"a yes is not about a refund that had failed", []step{part("a", "300"), outside("x", "300", Done), record("51", "300"), outside("x", "300", Failed),
+			say(Remark{Says: Pays, Return: "a", Refund: 30}), status("a", "done")}, "back 300, reported 300, left 700, failed?"},
+	})
+}
+
+func TestASecondPaymentIsTold(t *testing.T) {
+	const year = 365 * 24 * time.Hour
+	ours := func(then ...step) []step { return append([]step{hours(1), sent("a", "300"), hours(1)}, then...) }
+	underDoubt := func(then step) []step { return []step{hours(1), doubted(sent("a", "300")), hours(1), doubted(then)} }
+	cash, dashboard := record("51", "300"), outside("x", "300", Done)
+	withOurKey := move(Movement{Teller: Shop, State: Reported, Amount: "300", OwnID: "50", Key: "ka", Pays: "a"})
+	tell(t, []story{
+		{"the race in one second", []step{sent("a", "300"), aged(1200*time.Millisecond, dashboard)}, "back 600, left 400, twice?"},
+		{"a gateway's refund after our answer", ours(fresh(dashboard)), "back 600, left 400"},
+		{"one without a date", ours(dashboard), "back 600, left 400, twice?"},
+		{"one from the future", ours(aged(-year, dashboard)), "back 600, left 400, twice?"},
+		{"one under a doubted clock", underDoubt(fresh(dashboard)), "back 600, left 400, twice?"},
+		{"a record from just before the send", ours(aged(time.Hour+20*time.Second, cash)), "back 300, left 700, twice?"},
+		{"one from clearly before it", ours(aged(90*time.Minute, cash)), "back 600, reported 300, left 400, twice?"},
+		{"one from after it", ours(fresh(cash)), "back 300, left 700"},
+		{"one from the future", ours(aged(-year, cash)), "back 300, left 700"},
+		{"one without a date", ours(cash), "back 300, left 700"},
+		{"a doubted clock keeps no record apart", underDoubt(aged(90*time.Minute, cash)), "back 300, left 700, twice?"},
+		{"nor does a shop's date clear one then", underDoubt(aged(-year, record("51", "200"))), "back 500, reported 200, left 500, twice?"},
+		{"a source that copies nothing, whatever its date", ours(original(fresh(cash))), "back 600, reported 300, left 400, twice?"},
+		{"a record that may be the echo of another send in doubt", []step{hours(1), sent("a", "300"), part("b", "300"), send("b"), hours(1), aged(90*time.Minute, cash)},
+			"back 600, reported 300, owed 300, left 100, twice?"},
+		{"a record with our key is no answer", []step{part("a", "300"), send("a"), withOurKey, fresh(dashboard), answer("a", "re_a", Done)}, "back 600, left 400, twice?"},
+	})
+}
+
+func TestWhichReportsAreOne(t *testing.T) {
+	payout := move(Movement{Teller: Shop, Way: ByGateway, State: Done, Amount: "300", OwnID: "52"})
+	dispute := move(Movement{Kind: Chargeback, Teller: Gateway, State: Pending, Amount: "1000", GatewayID: "du"})
+	tell(t, []story{
+		{"a closing record", []step{sent("a", "300"), record("51", "300"), sent("b", "200"), record("52", "700")}, "back 1000, reported 500, stopped"},
+		{"a closing record after a sum that holds it", []step{sent("a", "300"), total("1000"), record("51", "1000")}, "back 1000, reported 700, stopped"},
+		{"a closing record holds the copy of a failed refund", []step{outside("x", "300", Done), fresh(record("51", "300")), outside("x", "300", Failed),
+			hours(1), fresh(outside("y", "300", Done)), outside("z", "400", Done), record("52", "700")}, "back 700, left 300, failed?"},
+		{"a closing record that is the copy of the last refund", []step{sent("a", "500"), record("51", "500"), answer("a", "re_a", Failed),
+			outside("x", "500", Done), record("52", "500")}, "back 500, owed 500, instead?"},
+		{"a record with a gateway's id is no cash", []step{note("300", ByCash, ""), copyOf("re_1", record("51", "300"))}, "back 600, left 400"},
+		{"nor the note of another id", []step{note("300", ByGateway, "re_2"), copyOf("re_1", record("51", "300"))}, "back 600, left 400"},
+		{"a note is one refund at most", []step{note("300", ByGateway, ""), copyOf("re_1", changed(payout, func(m *Movement) { m.OwnID = "51" })), outside("re_2", "300", Done)},
+			"back 600, left 400"},
+		{"a shop's payout leaves the older refund to the older record", []step{hours(1), fresh(outside("x", "300", Done)), fresh(record("51", "300")),
+			hours(1), fresh(outside("y", "300", Done)), fresh(payout)}, "back 600, left 400"},
+		{"a failure is told though nothing is left to pay with", []step{part("a", "300"), outside("x", "300", Done), yes("a"), outside("x", "300", Failed), dispute},
+			"under way 1000, stopped, dispute?, failed?"},
+	})
+}
+
+func TestLinesStopByTheCertainReading(t *testing.T) {
+	for name, c := range map[string]struct {
+		steps  []step
+		leaves bool
+	}{
+		"the copy of half may be the other half": {[]step{sent("a", "500"), record("51", "500")}, false},
+		"a copy with a name is not":              {[]step{sent("a", "500"), copyOf("re_a", record("51", "500"))}, true},
+		"the copy of less than half":             {[]step{sent("a", "300"), record("51", "300")}, true},
+		"cash for a return is not ours":          {[]step{part("a", "1000"), byHand("a", "1000", ByCash, "")}, false},
+		"nor is the echo of a send in doubt":     {[]step{part("a", "1000"), send("a"), record("51", "1000")}, false},
+		"a person lets it go":                    {[]step{sent("a", "500"), record("51", "500"), say(Remark{Says: NotInstead, Return: "line"})}, true},
+	} {
+		why := play(c.steps...).GateGoods(LineOut, "line", "MUG", 1)
+		if (why == "") != c.leaves {
+			t.Errorf("%s: %q", name, why)
+		}
+	}
+}
+
+func TestAGuessedFailureIsToldAsAGuess(t *testing.T) {
+	throughShop := func(then ...step) Question {
+		steps := []step{part("a", "300"), answer("a", "51", Done), outside("re_1", "300", Done), outside("re_1", "300", Failed)}
+		asked := play(append(steps, then...)...).Questions
+		return asked[len(asked)-1]
+	}
+	dispute := move(Movement{Kind: Chargeback, Teller: Gateway, State: Pending, Amount: "1000", GatewayID: "du"})
+	for topic, q := range map[Topic]Question{AskRest: throughShop(), AskFailed: throughShop(dispute)} {
+		namesIt := len(q.News) == 1 && q.News[0].Refund == 30
+		if q.Topic != topic || !q.Maybe || !namesIt || !strings.Contains(q.Text, "only may be") {
+			t.Errorf("%s: %+v", topic, q)
+		}
+	}
+	parted := throughShop(say(Remark{Says: Parted, Refund: 30}))
+	if parted.Topic != AskFailed || parted.Maybe {
+		t.Errorf("once the two are parted, ours stands: %+v", parted)
+	}
+	named := play(sent("a", "300"), answer("a", "re_a", Failed), status("a", "discarded")).Questions
+	if len(named) != 1 || named[0].Maybe {
+		t.Errorf("a failure under our own name is no guess: %+v", named)
+	}
+}
