@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"net"
 	"net/http"
 	"os"
@@ -38,6 +39,7 @@ type box struct {
 	address string
 	machine *machine.Machine
 	client  *http.Client
+	dice    *rand.Rand // for how long it stays off
 	server  unit
 	relay   unit
 
@@ -97,7 +99,8 @@ func check(err error) {
 func (s *site) neighbour(name string) *box {
 	dir := filepath.Join(s.dir, name)
 	check(os.Mkdir(dir, 0o700))
-	b := &box{site: s, name: name, address: fmt.Sprint("127.0.0.1:", 8080+len(s.boxes)), machine: machine.New(s.network, dir, s.w.dice.Uint64()),
+	b := &box{site: s, name: name, address: fmt.Sprint("127.0.0.1:", 8080+len(s.boxes)), machine: machine.New(s.network, dir, s.w.stream("disk", name).Uint64()),
+		dice:   s.w.stream("box", name),
 		client: &http.Client{Timeout: 2 * time.Minute, Transport: &http.Transport{DialContext: s.network.Dial, DisableCompression: true, IdleConnTimeout: time.Minute}}}
 	s.boxes = append(s.boxes, b)
 	return b
@@ -209,7 +212,7 @@ func (b *box) tend() []time.Time {
 	if !b.machine.On() && !b.cut {
 		b.cut = true
 		b.w.died("the power is cut")
-		if dark := now.Add(oneOf(b.w, time.Second, time.Second, 20*time.Second, 20*time.Second, time.Minute, time.Minute, time.Hour)); dark.After(b.darkTill) {
+		if dark := now.Add(pick(b.dice, time.Second, time.Second, 20*time.Second, 20*time.Second, time.Minute, time.Minute, time.Hour)); dark.After(b.darkTill) {
 			b.darkTill = dark
 		}
 	}
@@ -224,7 +227,7 @@ func (b *box) tend() []time.Time {
 		b.w.meanwhile(func() { b.machine.PowerUp() })
 		b.reap(&b.server)
 		b.reap(&b.relay)
-		b.cut, b.adriftTill = false, now.Add(oneOf(b.w, 0, 0, time.Minute, 20*time.Minute))
+		b.cut, b.adriftTill = false, now.Add(pick(b.dice, 0, 0, time.Minute, 20*time.Minute))
 	}
 	b.machine.SetSynchronised(b.skew == 0 && !now.Before(b.adriftTill))
 	if !b.cut {
@@ -245,7 +248,7 @@ func (b *box) reap(u *unit) {
 		return
 	}
 	killed := u.process.Killed()
-	u.process, u.startAt = nil, time.Now().Add(oneOf(b.w, 100*time.Millisecond, 2*time.Second, 20*time.Second))
+	u.process, u.startAt = nil, time.Now().Add(pick(b.dice, 100*time.Millisecond, 2*time.Second, 20*time.Second))
 	switch {
 	case killed && !b.cut:
 		b.w.died("a process is killed")

@@ -19,6 +19,7 @@ func (w *walk) setLimit(customer string, amount int) {
 }
 
 func (w *walk) openShop() {
+	defer w.turn("opening")()
 	w.restart()
 	for _, source := range []string{"woo%2F", "stripe%2F", "till"} {
 		w.setLimit(fmt.Sprint(source, goodCustomer), 5*price)
@@ -42,6 +43,7 @@ func (w *walk) openAccounts() {
 // calmDown stops all faults. Everything must then end, or wait for a person who was told. Once the staff have seen to
 // that, all customers must have their money, and every view must agree.
 func (w *walk) calmDown(last bool) {
+	defer w.turn("calm")()
 	w.stopFaults()
 	w.readLists()
 	w.settle()
@@ -122,6 +124,7 @@ func (w *walk) judgeWaits() {
 
 // finishOrder has the staff do all that an order needs.
 func (w *walk) finishOrder(o *order) {
+	defer w.turn("order ", o.payment.lot)()
 	for tries := 0; o.judged() && w.seeTo(o); tries++ {
 		if w.settle(); tries == 60 {
 			w.fault(o, neverEnds, "the staff can't finish it: %+v", o.statement.Questions)
@@ -182,7 +185,7 @@ func (w *walk) judgeEnd() {
 		case !o.eventful:
 			w.counts.add("an order ends as an ordinary one")
 		}
-		if w.judgeHandover(o); w.chance(20) {
+		if w.judgeHandover(o); o.payment.n%5 == 0 {
 			w.judgeReceipt(o)
 		}
 	}

@@ -55,7 +55,7 @@ func (c *courier) open(w *world) {
 			return reply{mishap: errs}
 		case r.Method == http.MethodGet:
 			key = r.URL.Query().Get("key")
-		case m == "" || !slices.Contains(refusals, m) && w.dice.IntN(2) == 0:
+		case m == "" || !slices.Contains(refusals, m) && c.dice.IntN(2) == 0:
 			w.stirred = true
 			c.take(key, body)
 		}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"math/rand/v2"
 	"net/http"
 	"path"
 	"slices"
@@ -60,6 +61,10 @@ type payment struct {
 	payouts []*payout
 	plan    plan   // for the next send
 	onRead  func() // happens once, just after the next list of its refunds was made
+
+	lot     uint64         // names its streams. Its number would not do: one order more or less changes all later ones.
+	dice    *rand.Rand     // for the mishaps of its sends
+	written map[string]int // how many letters about it each source has written
 
 	readAt   time.Time // of that list, until the next send
 	readUpTo int       // how many payouts there were then
@@ -154,8 +159,9 @@ func newGateway(w *world, v *vendor) *gateway {
 	return g
 }
 
-func (g *gateway) take(n, amount int) *payment {
-	p := &payment{gateway: g, n: n, id: fmt.Sprintf(g.vendor.payment, n), charged: amount, plan: succeeds}
+func (g *gateway) take(n int, lot uint64, amount int) *payment {
+	p := &payment{gateway: g, n: n, id: fmt.Sprintf(g.vendor.payment, n), charged: amount, plan: succeeds,
+		lot: lot, dice: g.world.stream("payment", lot), written: map[string]int{}}
 	g.payments[p.id], g.payments[otherName(p.id)] = p, p
 	return p
 }
@@ -230,7 +236,7 @@ func (g *gateway) Make(key string, e standin.Effect) standin.Made {
 		g.world.down = true
 	}
 	if plan == drops || plan == breaks {
-		g.call.mishap = pick(g.world.dice, slices.Concat(plainMishaps, lies)...)
+		g.call.mishap = pick(p.dice, slices.Concat(plainMishaps, lies)...)
 		return standin.Made{Refused: standin.Broken}
 	}
 	r := &payout{amount: g.pesosOf(e), state: succeeded, key: key, effect: e}
@@ -244,7 +250,7 @@ func (g *gateway) Make(key string, e standin.Effect) standin.Made {
 		g.strike(plan)
 		g.call.mishap = resets
 	case loses, cuts, forgets:
-		g.call.mishap = pick(g.world.dice, slices.Concat(plainMishaps, lies)...)
+		g.call.mishap = pick(p.dice, slices.Concat(plainMishaps, lies)...)
 	case dawdles:
 		g.call.mishap, r.shownAt = hangs, time.Now().Add(dawdlesFor)
 	}

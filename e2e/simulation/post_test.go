@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"cmp"
 	"net/http"
 	"slices"
 	"time"
@@ -9,13 +10,17 @@ import (
 // mail gives each new letter its fate, in any order, and reports whether it has delivered one.
 func (w *walk) mail() (delivered bool) {
 	fresh := those(w.post, func(l *letter) bool { return l.fate == written })
-	w.dice.Shuffle(len(fresh), func(i, j int) { fresh[i], fresh[j] = fresh[j], fresh[i] })
+	rank := map[*letter]int{}
 	for _, l := range fresh {
-		l.fate = oneOf(w, arrived, arrived, arrived, arrived, late, late, lost)
+		rank[l] = l.dice.Int()
+	}
+	slices.SortFunc(fresh, func(a, b *letter) int { return cmp.Compare(rank[a], rank[b]) })
+	for _, l := range fresh {
+		l.fate = pick(l.dice, arrived, arrived, arrived, arrived, late, late, lost)
 		switch {
 		case l.source == byMouth:
 			l.fate = late
-		case l.fate == arrived || w.calm || l.source == fromTill || l.first && w.chance(70):
+		case l.fate == arrived || w.calm || l.source == fromTill || l.first && chance(l.dice, 70):
 			delivered = w.deliver(l) || delivered
 		case !l.inAList() && (l.source != toPlugIn || l.payment.summed()):
 			l.fate = late

@@ -172,7 +172,7 @@ func (w *walk) look(o *order) {
 		w.readTickets(o)
 		w.meet(o)
 	}
-	if len(o.statement.Questions) > 0 || o.standing == held || !o.eventful && w.chance(10) {
+	if len(o.statement.Questions) > 0 || o.standing == held || !o.eventful && len(o.story)%10 == 0 {
 		for _, s := range items[listedSale](w.box, "/api/sales?") {
 			if s.OrderID == o.id {
 				o.listed = s

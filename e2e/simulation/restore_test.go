@@ -23,16 +23,18 @@ func (w *walk) restore() bool {
 	pausedThen, known := slices.Sorted(maps.Keys(w.paused)), those(w.orders, func(o *order) bool { return o.arrived })
 	w.gap = &gap{}
 	w.tellRecent("a backup is made")
-	for range w.dice.IntN(8) {
+	for round := range w.dice.IntN(8) {
+		end := w.turn("round ", round)
 		w.pass(w.upTo(time.Hour))
 		w.live(inGap)
+		end()
 	}
-	fileLost := w.chance(40)
+	fileLost, twice := w.chance(40), w.chance(40)
 	for w.mend(); !w.rest(); {
 		w.pass(time.Hour)
 	}
 	w.settle()
-	if w.chance(40) {
+	if twice {
 		w.restoreInVain(backup, till)
 		fileLost = true
 		w.box.restore(backup, fileLost) // which starts that copy once more

@@ -15,7 +15,7 @@ func (w *walk) newOrder(door string, standing standing) *order {
 		g = oneOf(w, w.settings.gateways...)
 	}
 	w.counts.add("order")
-	o := &order{door: door, standing: standing, payment: g.take(len(w.byID)+1, price), soldAt: time.Now(), simulatedOnce: w.settings.simulated,
+	o := &order{door: door, standing: standing, payment: g.take(len(w.byID)+1, w.dice.Uint64(), price), soldAt: time.Now(), simulatedOnce: w.settings.simulated,
 		byID: map[string]*promise{}, faults: map[rule]bool{}}
 	o.id = fmt.Sprint(map[string]string{"woo": "woo/", "stripe": "stripe/cs_", "kiosk": "kiosk/", "till": "T-"}[door], o.payment.n)
 	o.payment.order, w.byID[o.id], w.orders = o, o, append(w.orders, o)

@@ -37,6 +37,7 @@ type settings struct {
 
 // drawSettings gives a run of a year all that its steps need.
 func (w *walk) drawSettings() {
+	defer w.turn("settings")()
 	long := w.days >= 365
 	s := &w.settings
 	*s = settings{gateways: w.gateways[:1:1], compensate: w.chance(70), findsMoves: w.chance(75), movesKept: oneOf(w, day, day, time.Hour, 0),

@@ -7,7 +7,6 @@ import (
 	"flag"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"strings"
@@ -22,6 +21,7 @@ import (
 // The flags of .ci/simulate.
 var (
 	seedFlag    = flag.Uint64("seed", 0, "the seed of TestSimulate")
+	stirFlag    = flag.Uint64("stir", 0, "gives the goroutines other turns in the same scenario, as a change of the code does")
 	daysFlag    = flag.Float64("days", 2, "how many days the shop lives")
 	ordersFlag  = flag.Int("orders", 10, "orders a day")
 	stormFlag   = flag.Int("storm", 3, "other steps for each order")
@@ -47,11 +47,12 @@ var firstDay = time.Date(2040, 1, 2, 8, 0, 0, 0, time.UTC)
 func simulate(t *testing.T, s scenario, trace io.Writer) (r result) {
 	dir, began := seeded.Folder(t), cpuTime()
 	r.counts = counts{Seeds: 1, Of: map[string]int{}}
-	seeded.Reseed(t, s.seed)
+	seeded.Reseed(t, s.seed+s.stir<<32)
 	synctest.Test(t, func(*testing.T) {
 		time.Sleep(time.Until(firstDay))
-		w := &walk{world: newWorld(rand.New(rand.NewPCG(s.seed, 0)), &r.counts, newHistory(dir, trace)), scenario: s, byID: map[string]*order{}, paused: map[string]bool{},
+		w := &walk{world: newWorld(s.seed, &r.counts, newHistory(dir, trace)), scenario: s, byID: map[string]*order{}, paused: map[string]bool{},
 			listReadAt: map[string]time.Time{}, traces: traces{printed: map[string]int{}, asked: map[string]grams{}, got: map[string]grams{}}}
+		w.jitter = w.stream("jitter")
 		w.watch()
 		w.drawSettings()
 		w.box = openSite(w, dir)
@@ -72,6 +73,9 @@ func cpuTime() time.Duration {
 // again is the command that repeats a scenario.
 func (s scenario) again() string {
 	command := fmt.Sprintf(".ci/simulate --seed %d --days %v --orders %d --storm %d --idle %v", s.seed, s.days, s.orders, s.storm, s.idle)
+	if s.stir != 0 {
+		command += fmt.Sprint(" --stir ", s.stir)
+	}
 	if s.control != "" {
 		command += " --control " + string(s.control)
 	}
@@ -91,7 +95,7 @@ func (r result) report(s scenario) string {
 // TestSimulate is the command .ci/simulate. Without flags it is two stormy days. A plain `go test` can't repeat a history,
 // so a fault that it found by chance could not be looked into: there it is a calm day.
 func TestSimulate(t *testing.T) {
-	s := scenario{seed: *seedFlag, days: *daysFlag, orders: *ordersFlag, storm: *stormFlag, idle: *idleFlag, control: control(*controlFlag), goOn: *goOnFlag, often: *oftenFlag}
+	s := scenario{seed: *seedFlag, stir: *stirFlag, days: *daysFlag, orders: *ordersFlag, storm: *stormFlag, idle: *idleFlag, control: control(*controlFlag), goOn: *goOnFlag, often: *oftenFlag}
 	byCommand := false
 	flag.Visit(func(f *flag.Flag) { byCommand = byCommand || !strings.HasPrefix(f.Name, "test.") })
 	if !byCommand {

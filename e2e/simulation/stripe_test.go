@@ -35,7 +35,7 @@ func (s *stripe) open(g *gateway) {
 		case g.world.down:
 			return reply{mishap: errs}
 		case m != "":
-			return reply{mishap: pick(g.world.dice, plainMishaps...)}
+			return reply{mishap: pick(g.dice, plainMishaps...)}
 		case isSession:
 			g.world.stirred = true
 			return ok(object{"has_more": false, "data": g.payments["pi_"+strings.TrimSuffix(session, "/line_items")].lines})

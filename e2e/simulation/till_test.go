@@ -37,10 +37,12 @@ func (w *walk) openTills() {
 
 // serve is a queue at the tills, while the program is still busy with a step.
 func (w *walk) serve(when occasion) {
+	defer w.turn("queue")()
 	for left := 1 + w.dice.IntN(10); left > 0 && !w.box.dark(); left-- {
-		if s := w.draw(tillSteps, func(i int) int { return tillSteps[i].weight }); s.fits&when&inGap == when&inGap && s.take(w) {
-			w.counts.add(s.name)
-			w.pass(oneOf(w, 0, 0, w.upTo(time.Second)))
+		s := w.draw(tillSteps, func(i int) int { return tillSteps[i].weight })
+		pause := oneOf(w, 0, 0, w.upTo(time.Second))
+		if s.fits&when&inGap == when&inGap && w.take(s, left) {
+			w.pass(pause)
 		}
 	}
 }

@@ -61,7 +61,7 @@ func (w *walk) mend() bool {
 // misbehave spoils the next requests to a service.
 func (w *walk) misbehave() bool {
 	s := oneOf(w, append(slices.Clone(w.services), w.stripe.service, w.stripe.service, w.warehouse.service, w.warehouse.service, w.shop.service, w.courier.service)...)
-	s.flaky = oneOf(w, 1, 1, 2, 3, 8)
+	s.flaky, s.dice = oneOf(w, 1, 1, 2, 3, 8), w.stream("mishaps", w.turnName)
 	if s == w.warehouse.service && w.chance(10) {
 		w.warehouse.deaf = true
 	}

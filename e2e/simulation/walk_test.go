@@ -15,6 +15,7 @@ const day = 24 * time.Hour
 // scenario is what a run is given. The seed draws everything else.
 type scenario struct {
 	seed      uint64
+	stir      uint64 // gives the goroutines other turns, as a change of the code does
 	days      float64
 	orders    int           // a day
 	storm     int           // other steps for each order
@@ -41,6 +42,10 @@ type walk struct {
 	box      *box
 	centre   *centre
 	weights  []int // of the steps, this week
+
+	dice     *rand.Rand // of this turn
+	turnName string
+	jitter   *rand.Rand // keeps the walk's timers from being due together with the program's
 
 	n        int      // of the step
 	ids      int      // that were given out
@@ -83,7 +88,8 @@ func (w *walk) watch() {
 // halt ends a run that can't go on.
 type halt struct{}
 
-// run lives through the scenario's days. Every few days the faults stop, and the staff see to everything.
+// run lives through the scenario's days, in rounds. Every few days the faults stop, and the staff see to everything.
+// The calendar alone says when a round is due, so a seed has the same rounds however long the program takes over each.
 func (w *walk) run() {
 	defer func() {
 		if cause := recover(); cause != nil && cause != (halt{}) {
@@ -94,73 +100,97 @@ func (w *walk) run() {
 	w.openShop()
 	w.began = time.Now()
 	defer func() { w.counts.Days = time.Since(w.began).Hours() / 24 }()
-	end := w.began.Add(time.Duration(w.days * float64(day)))
-	var nextWeek, nextCalm time.Time
-	nextStep := w.began
-	for now := time.Now(); now.Before(end); now = time.Now() {
-		if now.After(nextWeek) {
+	calendar := w.stream("calendar")
+	meanPause := float64(day) / float64(w.scenario.orders*(1+w.storm))
+	last := time.Duration(w.days * float64(day))
+	var due, nextWeek time.Duration // since the shop has opened
+	nextCalm := day + upTo(calendar, 4*day)
+	for round := 0; due < last; round++ {
+		end := w.turn("round ", round)
+		if due >= nextWeek {
 			w.drawWeights()
-			nextWeek = now.Add(7 * day)
+			nextWeek += 7 * day
 		}
-		if nextCalm.IsZero() {
-			nextCalm = now.Add(day + w.upTo(4*day))
-		}
-		if now.After(nextCalm) && now.After(w.noMendTill) && !w.box.impaired() {
+		if due > nextCalm && time.Now().After(w.noMendTill) && !w.box.impaired() {
 			w.calmDown(false)
-			nextCalm = time.Time{}
+			nextCalm = due + day + w.upTo(4*day)
 		}
-		nextStep = nextStep.Add(time.Duration(w.dice.ExpFloat64() * float64(day) / float64(w.scenario.orders*(1+w.storm))))
-		pause := max(time.Until(nextStep), w.upTo(time.Minute))
-		short := now.After(w.noMendTill) && time.Until(w.box.darkTill) < 2*time.Hour // none ends while the power is off
-		if (w.down || w.warehouse.closed) && short {                                 // much happens in a short outage, and less afterwards
-			pause = min(pause, w.upTo(5*time.Minute))
-		}
-		w.pass(pause)
+		due += time.Duration(calendar.ExpFloat64() * meanPause)
+		w.awaitRound(w.began.Add(due))
 		w.live(ordinary)
+		end()
 	}
+	w.pass(max(0, time.Until(w.began.Add(last))))
 	w.calmDown(true)
+}
+
+// awaitRound lets time pass until a round is due. Much happens in a short outage, and less afterwards.
+func (w *walk) awaitRound(due time.Time) {
+	defer w.turn("pause")()
+	least, inOutage := w.upTo(time.Minute), w.upTo(5*time.Minute)
+	pause := max(time.Until(due), least)
+	short := time.Now().After(w.noMendTill) && time.Until(w.box.darkTill) < 2*time.Hour // none ends while the power is off
+	if (w.down || w.warehouse.closed) && short {
+		pause = min(pause, inOutage)
+	}
+	w.pass(pause)
 }
 
 // live takes a step, and perhaps more while the program is still busy with it. Then it judges what has followed.
 func (w *walk) live(when occasion) {
+	defer w.turn("live")()
+	staffAway, queue := w.chance(80), w.chance(15)
 	if w.stirred || w.rough {
 		w.settle()
 	}
-	if w.box.dark() || w.box.impaired() && w.chance(80) {
+	switch {
+	case w.box.dark(), w.box.impaired() && staffAway:
 		when |= outside
-	} else if w.box.impaired() {
+	case w.box.impaired():
 		when |= hurried
 		w.glance()
 	}
-	w.step(when)
-	for !w.box.impaired() && w.chance(25) {
+	w.step(0, when)
+	for n := 1; w.chance(25) && !w.box.impaired(); n++ {
 		w.mail()
 		if w.pass(w.upTo(oneOf(w, 300*time.Millisecond, time.Second, 20*time.Second))); !w.box.impaired() {
 			w.glance()
 			w.counts.add("a step in a hurry")
-			w.step(when | hurried)
+			w.step(n, when|hurried)
 		}
 	}
-	if when&outside == 0 && (w.chance(15) || when&inGap != 0) {
+	if when&outside == 0 && (queue || when&inGap != 0) {
 		w.mail()
 		w.serve(when)
 	}
 	w.settle()
 }
 
-// step takes one of the steps that fit an occasion and are possible now.
-func (w *walk) step(when occasion) {
-	for tries := 0; tries < 20; tries++ {
+// step is the nth of its round. It takes one of the steps that fit an occasion and are possible now.
+func (w *walk) step(n int, when occasion) {
+	defer w.turn("step ", n)()
+	name := w.turnName
+	for try := 0; try < 20; try++ {
 		s := selling
-		if tries > 0 || w.dice.IntN(1+w.storm) > 0 {
+		if try > 0 || w.dice.IntN(1+w.storm) > 0 {
 			s = w.draw(steps, func(i int) int { return w.weights[i] })
 		}
-		if s.fits&when == when && s.take(w) {
-			w.counts.add(s.name)
+		if s.fits&when == when && w.take(s, try) {
+			fmt.Fprintln(w.history, "step", name, s.name)
 			w.n++
 			return
 		}
 	}
+}
+
+// take tries a step with dice of its own, and reports whether it was possible.
+func (w *walk) take(s step, try int) bool {
+	defer w.turn("try ", try)()
+	taken := s.take(w)
+	if taken {
+		w.counts.add(s.name)
+	}
+	return taken
 }
 
 // draw chooses a step by weight.
@@ -183,6 +213,7 @@ func (w *walk) overdue(name string) bool {
 
 // drawWeights leaves some steps out for a week and makes others frequent, so that rare steps meet.
 func (w *walk) drawWeights() {
+	defer w.turn("week")()
 	w.weights = make([]int, len(steps))
 	for i, s := range steps {
 		if w.weights[i] = s.weight * oneOf(w, 0, 1, 1, 1, 1, 3); w.often != "" && regexp.MustCompile(w.often).MatchString(s.name) {
@@ -196,7 +227,7 @@ func (w *walk) drawWeights() {
 }
 
 // pass lets time go by. A box that has gone off is started when it can be.
-func (w *walk) pass(d time.Duration) { w.box.wait(d + w.upTo(time.Millisecond)) }
+func (w *walk) pass(d time.Duration) { w.box.wait(d + upTo(w.jitter, time.Millisecond)) }
 
 // settle lets the program and the post come to rest, and judges the orders that have changed.
 func (w *walk) settle() {
@@ -256,20 +287,6 @@ func (w *walk) tellRecent(what string) {
 func (w *walk) newID(prefix string) string {
 	w.ids++
 	return fmt.Sprint(prefix, w.ids)
-}
-
-func (w *walk) chance(percent int) bool { return w.dice.IntN(100) < percent }
-
-func (w *walk) upTo(d time.Duration) time.Duration { return time.Duration(w.dice.Int64N(int64(d))) }
-
-func oneOf[T any](w *walk, choices ...T) T { return pick(w.dice, choices...) }
-
-// pick is the zero value if there is no choice.
-func pick[T any](dice *rand.Rand, choices ...T) (chosen T) {
-	if len(choices) > 0 {
-		chosen = choices[dice.IntN(len(choices))]
-	}
-	return chosen
 }
 
 func those[T any](all []T, fits func(T) bool) (some []T) {

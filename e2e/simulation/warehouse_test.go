@@ -54,7 +54,7 @@ func (h *warehouse) respond(r *http.Request, body []byte, m mishap) reply {
 		return reply{status: http.StatusBadRequest, body: object{"code": err.Error()}}
 	}
 	h.world.stirred = true
-	if m != "" && (h.closed || slices.Contains(refusals, m) || h.world.dice.IntN(2) == 0) {
+	if m != "" && (h.closed || slices.Contains(refusals, m) || h.dice.IntN(2) == 0) {
 		return reply{mishap: m, body: object{"id": "cut short"}}
 	}
 	if line.SKU == "GONE" {

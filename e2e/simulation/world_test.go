@@ -13,7 +13,7 @@ import (
 // world is everything outside the box. The walk holds its lock, except while it waits.
 type world struct {
 	sync.Mutex
-	dice    *rand.Rand
+	root    uint64 // the seed of all streams
 	counts  *counts
 	history *history
 
@@ -43,9 +43,11 @@ type object = map[string]any
 type service struct {
 	name    string
 	address string
-	inHouse bool     // it is reached without the internet
-	mishaps []mishap // that it is prone to
-	flaky   int      // so many of its next requests meet one
+	inHouse bool       // it is reached without the internet
+	mishaps []mishap   // that it is prone to
+	flaky   int        // so many of its next requests meet one
+	dice    *rand.Rand // for its mishaps
+	pace    *rand.Rand // for the time that each answer takes
 	answer  func(r *http.Request, body []byte, m mishap) reply
 }
 
@@ -86,8 +88,8 @@ var nowhere = reply{status: http.StatusNotFound, body: object{"code": "none"}}
 func ok(body any) reply { return reply{status: http.StatusOK, body: body} }
 
 // newWorld returns a world that is locked, and does not listen yet.
-func newWorld(dice *rand.Rand, all *counts, h *history) *world {
-	w := &world{dice: dice, counts: all, history: h, ended: make(chan struct{})}
+func newWorld(seed uint64, all *counts, h *history) *world {
+	w := &world{root: seed, counts: all, history: h, ended: make(chan struct{})}
 	w.Lock()
 	for _, v := range vendors {
 		w.gateways = append(w.gateways, newGateway(w, v))
@@ -103,6 +105,7 @@ func newWorld(dice *rand.Rand, all *counts, h *history) *world {
 // add gives a service the next port.
 func (w *world) add(s *service) *service {
 	s.address = fmt.Sprint("127.0.0.1:", 9000+len(w.services))
+	s.dice, s.pace = w.stream("mishaps", s.name), w.stream("pace", s.name)
 	w.services = append(w.services, s)
 	return s
 }
@@ -127,7 +130,7 @@ func (w *world) handler(s *service) http.HandlerFunc {
 		a := w.answer(s, r, body)
 		text, _ := json.Marshal(a.body)
 		w.history.exchange(s.name, r.Method+" "+r.URL.RequestURI()+" "+r.Header.Get("Idempotency-Key"), body, fmt.Sprint(a.status, " ", a.mishap), text)
-		delay := time.Duration(5+w.dice.IntN(300)) * time.Millisecond
+		delay := time.Duration(5+s.pace.IntN(300)) * time.Millisecond
 		w.Unlock()
 		if a.mishap == hangs {
 			delay = time.Hour
@@ -154,7 +157,7 @@ func (w *world) answer(s *service, r *http.Request, body []byte) reply {
 	var m mishap
 	if s.flaky > 0 {
 		s.flaky--
-		m = pick(w.dice, s.mishaps...)
+		m = pick(s.dice, s.mishaps...)
 	}
 	a := s.answer(r, body, m)
 	if a.mishap != "" {
@@ -207,9 +210,10 @@ type letter struct {
 	state   state     // of that refund
 	first   bool      // it brings its order
 	fate    fate
-	listed  bool // the program was given a list with its content
-	perhaps bool // it was listed before the program died, which may have stored it and need not ask again
-	known   bool // the program has its content
+	dice    *rand.Rand // for its fate
+	listed  bool       // the program was given a list with its content
+	perhaps bool       // it was listed before the program died, which may have stored it and need not ask again
+	known   bool       // the program has its content
 }
 
 const (
@@ -233,7 +237,8 @@ func (l *letter) inAList() bool { return l.source == "woo" || l.source == "strip
 
 func (w *world) write(p *payment, source, about string, body any) *letter {
 	text, _ := json.Marshal(body)
-	l := &letter{payment: p, source: source, about: about, at: time.Now(), body: text}
+	p.written[source]++
+	l := &letter{payment: p, source: source, about: about, at: time.Now(), body: text, dice: w.stream("letter", p.lot, source, p.written[source])}
 	w.post, w.stirred = append(w.post, l), true
 	return l
 }
