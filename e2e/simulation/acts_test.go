@@ -101,7 +101,7 @@ func (w *walk) givePart(o *order) {
 		amount = o.promises[0].amount
 	}
 	body := object{"id": w.newID("R"), "amount": decimal(amount)}
-	if o.door == "woo" && back > 0 && w.told(o) && !o.unjudged && !o.misleading() && o.free() >= back*mugPrice && w.chance(60) {
+	if o.door == "woo" && back > 0 && w.told(o) && !o.unjudged && o.misread == 0 && o.free() >= back*mugPrice && w.chance(60) {
 		amount = back * mugPrice
 		delete(body, "amount")
 		w.counts.add("an amount is proposed")
@@ -221,7 +221,24 @@ func (w *walk) retryTicket(o *order, t ticket) bool {
 		bytes.Contains(plain.body, []byte("outside comanda")): // to confirm would be to say No
 		return w.onTicket(o, t, "resolve", object{"happened": false})
 	}
+	if o.payment.gateway.garbledLong() {
+		return w.waiveRead(o, t)
+	}
 	return w.onTicket(o, t, "retry", object{"confirm": "send again"})
+}
+
+// waiveRead answers whether a refund is to go although the gateway's list makes no sense. The staff look at the dashboard
+// first, and note what the order's page lacks.
+func (w *walk) waiveRead(o *order, t ticket) bool {
+	for _, r := range o.payment.payouts {
+		outside := r.id != "" && r.key == "" && !r.dispute
+		if outside && r.stands() && r.act == "" && !o.counts(r) {
+			w.sayOf(r, o, "note", object{"amount": decimal(r.amount), "way": "gateway", "reference": r.id})
+			return true
+		}
+	}
+	o.payment.waived = w.onTicket(o, t, "retry", object{"confirm": "send again"})
+	return o.payment.waived
 }
 
 func (w *walk) seeToOneLine() bool {

@@ -6,15 +6,13 @@ import (
 	"time"
 )
 
-// The staff answer from the outside world's books, and never lie.
+// The staff do nothing about an order's sums unless the program asks them something. They then look at the shop, the gateway
+// and the drawer, and never lie.
 
 // behind is the money that one report in a statement tells of. It is nil for a record or a note without money.
 func (o *order) behind(m movement) *payout {
-	sum := 0
-	for _, rec := range o.records() {
-		if sum += rec.amount; m.ToldBy == "shop" && (m.OwnID == fmt.Sprint(rec.id) || m.Kind == "sum" && m.Amount == decimal(sum)) {
-			return rec.money
-		}
+	if rec := o.recordBehind(m); rec != nil {
+		return rec.money
 	}
 	for _, r := range o.payment.payouts { // a key that has expired may have made two
 		if m.GatewayID != "" && m.GatewayID == r.id {
@@ -29,6 +27,46 @@ func (o *order) behind(m movement) *payout {
 	return nil
 }
 
+// recordBehind is the shop's record that a report tells of, or nil. For a sum it is the cash that has raised it, or else the
+// last record in it.
+func (o *order) recordBehind(m movement) *record {
+	if m.ToldBy != "shop" {
+		return nil
+	}
+	for _, rec := range o.records() {
+		if m.OwnID == fmt.Sprint(rec.id) {
+			return rec
+		}
+	}
+	if !o.payment.summed() {
+		return nil
+	}
+	var found *record
+	for _, l := range o.payment.sale.letters {
+		if l.known && len(l.records) > 0 && m.Amount == decimal(l.sum) {
+			found = l.records[len(l.records)-1]
+			for _, rec := range l.records {
+				if rec.money.id == "" && rec.heardIn == l {
+					return rec
+				}
+			}
+		}
+	}
+	return found
+}
+
+// report finds a report of the statement by its number.
+func (o *order) report(seq int) movement {
+	for _, r := range o.statement.Refunds {
+		for _, m := range r.Movements {
+			if m.Seq == seq {
+				return m
+			}
+		}
+	}
+	return movement{}
+}
+
 // money is the payout that a refund in the statement stands for: that of its most trusted report.
 func (o *order) money(r statedRefund) *payout {
 	for _, m := range r.Movements {
@@ -39,62 +77,52 @@ func (o *order) money(r statedRefund) *payout {
 	return o.behind(r.Movements[0])
 }
 
-func (o *order) moneyOf(id int) *payout {
-	for _, r := range o.statement.Refunds {
-		if slices.ContainsFunc(r.Movements, func(m movement) bool { return m.Seq == id }) {
-			return o.money(r)
-		}
-	}
-	return nil
-}
+func (o *order) moneyOf(seq int) *payout { return o.behind(o.report(seq)) }
 
-// correction finds a shop's record that the statement has misread, and returns the act that sets it right, or nil.
-func (w *walk) correction(o *order) func() {
+// correct sets one of the shop's records right on the page of an order that has a question about its sums, and reports
+// whether it has. It leaves alone what the program must get right by itself.
+func (w *walk) correct(o *order) bool {
+	low, high := w.leeway(o)
+	if low == 0 && high == 0 || !slices.ContainsFunc(o.statement.Questions, question.aboutSums) {
+		return false
+	}
 	for _, r := range those(o.statement.Refunds, func(r statedRefund) bool { return !r.Struck }) {
 		money := o.money(r)
-		for _, m := range r.Movements {
-			if m.ToldBy == "shop" && o.behind(m) != money && slices.Contains(r.Joined, m.Seq) {
-				return func() { w.mustAct(o, "part", object{"refund": m.Seq}) }
+		for _, seq := range r.Joined {
+			if rec := o.recordBehind(o.report(seq)); rec != nil && o.isOwnRefund(rec) && rec.money != money {
+				rec.explained = rec.money != nil
+				return w.mustAct(o, "part", object{"refund": seq}) != ""
 			}
 		}
-		if !r.Counts || slices.ContainsFunc(r.Movements, func(m movement) bool { return m.ToldBy != "shop" }) {
+		shopsWord := !slices.ContainsFunc(r.Movements, func(m movement) bool { return m.ToldBy != "shop" })
+		if !r.Counts || !shopsWord {
 			continue
 		}
 		if money == nil || !money.stands() {
-			return func() { w.mustAct(o, "strike", object{"refund": r.ID}) }
+			return w.mustAct(o, "strike", object{"refund": r.ID}) != ""
 		}
 		for _, other := range o.statement.Refunds {
 			if other.ID != r.ID && o.money(other) == money {
-				return func() { w.mustAct(o, "join", object{"refund": r.ID, "with": other.ID}) }
+				return w.mustAct(o, "join", object{"refund": r.ID, "with": other.ID}) != ""
 			}
 		}
 	}
-	return nil
+	return false
 }
 
-// correct leaves alone each order that the program must get right by itself.
-func (w *walk) correct(o *order) bool {
-	fix := w.correction(o)
-	if fix == nil || !o.misleading() {
-		return false
-	}
-	o.eventful = true
-	fix()
-	return true
-}
-
-func (w *walk) correctOne() bool {
-	o := w.order(func(o *order) bool { return o.misleading() && w.correction(o) != nil })
-	return o != nil && w.correct(o)
-}
+// isOwnRefund reports whether a record is the copy of no refund at the gateway.
+func (o *order) isOwnRefund(rec *record) bool { return rec.money == nil || rec.money.id == "" }
 
 func (w *walk) answerOne() bool {
 	o := w.order(func(o *order) bool { return len(o.statement.Questions) > 0 })
-	return o != nil && (w.correct(o) || w.answer(o))
+	return o != nil && w.answer(o)
 }
 
 // answer answers one of an order's questions. A refund in place of the program's is mentioned first.
 func (w *walk) answer(o *order) bool {
+	if !slices.ContainsFunc(o.statement.Questions, o.isYes) && w.correct(o) {
+		return true
+	}
 	questions := slices.Clone(o.statement.Questions)
 	w.dice.Shuffle(len(questions), func(i, j int) { questions[i], questions[j] = questions[j], questions[i] })
 	for _, q := range append(those(questions, o.isYes), questions...) {
@@ -102,13 +130,15 @@ func (w *walk) answer(o *order) bool {
 		if do == "" {
 			continue
 		}
-		w.tell(o, "the program asks (%s): %s", q.Topic, q.Text)
-		w.counts.add("question: " + q.Topic)
 		p := o.promiseOf(q.Return)
 		if q.Return == "" {
 			p = o.whole
 		}
-		id := w.act(o, do, object{"question": q.ID})
+		details := object{"question": q.ID}
+		if seq := o.inItsPlace(q); seq != 0 {
+			details["refund"] = seq
+		}
+		id := w.act(o, do, details)
 		switch {
 		case id == "":
 			if w.look(o); slices.ContainsFunc(o.statement.Questions, func(still question) bool { return still.ID == q.ID }) {
@@ -125,10 +155,19 @@ func (w *walk) answer(o *order) bool {
 	return false
 }
 
-func (o *order) isYes(q question) bool {
-	r := o.moneyOf(q.Refund)
-	return q.Topic == "instead" && r != nil && r.stands() && r.key == "" && r.pays != nil && r.pays == o.promiseOf(q.Return)
+// inItsPlace is the report among a question's whose money was paid in place of the program's refund, or 0.
+func (o *order) inItsPlace(q question) int {
+	for _, seq := range q.reports() {
+		r := o.moneyOf(seq)
+		byHand := r != nil && r.stands() && r.key == ""
+		if q.Topic == "instead" && byHand && r.pays != nil && r.pays == o.promiseOf(q.Return) {
+			return seq
+		}
+	}
+	return 0
 }
+
+func (o *order) isYes(q question) bool { return o.inItsPlace(q) != 0 }
 
 // choose is the true answer among those offered, or "" if the staff must wait for news.
 func (w *walk) choose(o *order, q question) string {
@@ -140,7 +179,7 @@ func (w *walk) choose(o *order, q question) string {
 	case "instead":
 		if wanted = []string{"no", "rest"}; o.isYes(q) {
 			wanted = []string{"yes"}
-		} else if r := o.moneyOf(q.Refund); r == nil || !r.stands() {
+		} else if !w.told(o) && slices.ContainsFunc(o.payment.payouts, func(r *payout) bool { return !r.stands() && !r.buried }) {
 			return ""
 		}
 	case "ours":
@@ -184,7 +223,7 @@ func (w *walk) seeTo(o *order) bool {
 		w.pass(20 * time.Minute) // the program looks a pending refund up at least hourly
 		return true
 	}
-	if w.awaitList(o) || w.correct(o) || w.answer(o) || w.seeToHandovers(o) {
+	if w.awaitList(o) || w.awaitLook(o) || w.answer(o) || w.seeToHandovers(o) {
 		return true
 	}
 	if w.makeReal(o) {
@@ -222,7 +261,8 @@ func (w *walk) partByMistake() bool {
 		return those(o.statement.Refunds, func(r statedRefund) bool { return r.Counts && len(r.Joined) > 0 && r.Joined[0] != r.ID })
 	}
 	o := w.order(func(o *order) bool {
-		return w.quiet(o) && len(joined(o)) > 0 && !o.misleading() && int(joined(o)[0].Amount) < o.free()
+		low, high := w.leeway(o)
+		return w.quiet(o) && len(joined(o)) > 0 && low+high == 0 && int(joined(o)[0].Amount) < o.free()
 	})
 	if o == nil {
 		return false

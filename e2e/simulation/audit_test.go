@@ -14,17 +14,17 @@ import (
 // sums are those of a shop's whole life.
 type sums struct{ sold, returned, collected cents }
 
-// trueSums takes the program's word for an order that is no longer judged.
+// trueSums takes the program's word for an order that has broken a rule.
 func (w *walk) trueSums() sums {
 	var right struct{ sold, returned, collected int }
 	for _, o := range slices.Concat(w.past, w.orders) {
 		if o.standing == held && !o.twin {
 			continue
 		}
-		if right.sold += price; o.excused != "" {
+		if right.sold += price; o.faulty {
 			right.returned += int(o.statement.GivenBack + o.statement.OffDebt)
 		} else if !o.twin {
-			right.returned += o.inState(succeeded) + int(o.statement.Simulated) + o.offDebt()
+			right.returned += o.asShown().inState(succeeded) + int(o.statement.Simulated) + o.offDebt()
 		}
 		if o.account != nil && o.account.orders[0] == o {
 			for _, i := range o.account.instalments {
@@ -66,7 +66,7 @@ func (w *walk) audit(last bool) {
 	}
 	said, _ := w.box.run("doctor", "--json")
 	w.box.decode([]byte(said), &doctor)
-	overpaid := slices.ContainsFunc(slices.Concat(w.past, w.orders), func(o *order) bool { return o.got() > o.payment.charged || o.excused != "" })
+	overpaid := slices.ContainsFunc(slices.Concat(w.past, w.orders), func(o *order) bool { return o.asShown().got() > o.payment.charged || o.faulty })
 	for _, c := range doctor.Checks {
 		if c.Level == "wrong" && !(overpaid && strings.Contains(c.Name, "no more is given back than was paid")) {
 			f = append(f, fmt.Sprintf("the doctor says %+v", c))
@@ -113,10 +113,10 @@ func (w *walk) judgeReceipt(o *order) {
 	var said pesos
 	if m := backSoFar.FindStringSubmatch(text); m != nil {
 		w.box.decode([]byte(strings.ReplaceAll(m[1], ",", "")), &said)
-	} else if len(those(o.payment.payouts, (*payout).stands)) <= 1 {
+	} else if len(those(o.payment.payouts, (*payout).stands)) <= 1 || o.misread < 0 {
 		return // a single refund has no sum
 	}
-	right := o.inState(succeeded) + o.offDebt()
+	right := o.asShown().inState(succeeded) + o.offDebt()
 	if o.whole != nil && !o.cancelled { // the receipt of an order that was not completed says that its rest was never charged
 		right -= o.whole.offDebt
 	}

@@ -46,11 +46,15 @@ type box struct {
 	starts     int
 	startedAt  time.Time
 	skew       time.Duration // of its clock
-	cut        bool          // the walk knows that the power is off
+	steppedAt  time.Time
+	cut        bool // the walk knows that the power is off
 	darkTill   time.Time
 	fullTill   time.Time // zero unless the disk is full
 	adriftTill time.Time // the clock is not synchronised yet
 	backups    int
+
+	documents   map[string]answer // by path
+	documentsOf uint64            // the machine's count of changes when they were read
 }
 
 // unit is a process that is kept running.
@@ -275,7 +279,6 @@ func (b *box) started() {
 	b.starts, b.startedAt = b.starts+1, time.Now()
 	if b == b.w.box {
 		b.w.shop.leftAloneTill = time.Time{}
-		b.w.revealShop()
 	}
 }
 
@@ -344,7 +347,12 @@ func (b *box) fill(lasts time.Duration) {
 func (b *box) setSkew(skew time.Duration) {
 	b.machine.StepClock(skew - b.skew)
 	b.machine.SetSynchronised(false)
-	b.skew = skew
+	b.skew, b.steppedAt = skew, time.Now()
+}
+
+// trustedSince reports whether the box has known its clock to be right from a time on.
+func (b *box) trustedSince(at time.Time) bool {
+	return b.skew == 0 && !b.steppedAt.After(at) && !b.adriftTill.After(at)
 }
 
 // heal calls off the faults that are still to strike, and waits for those that have struck to end.

@@ -42,6 +42,9 @@ func (w *walk) payByHand() bool {
 		amount /= 2
 	}
 	r := w.byHand(o, amount, p)
+	if w.chance(10) {
+		w.garbleAt(o.payment.gateway)
+	}
 	if r.id != "" && w.chance(30) && !w.box.impaired() {
 		details := object{"return": t.Key, "amount": decimal(amount), "way": "gateway"}
 		if w.chance(50) || o.hasEqual(r) {
@@ -54,9 +57,7 @@ func (w *walk) payByHand() bool {
 
 // sayOf tells the program of a refund at the dashboard.
 func (w *walk) sayOf(r *payout, o *order, do string, details object) {
-	if r.act = w.act(o, do, details); r.act != "" {
-		r.unknown = ""
-	}
+	r.act = w.act(o, do, details)
 }
 
 // payCashAtOnce is for a customer who will not wait. The program must refuse if its own refund may have left.
@@ -112,18 +113,14 @@ func (w *walk) byHand(o *order, amount int, p *promise) (r *payout) {
 	switch way {
 	case "dashboard", "admin":
 		r = o.payment.gateway.refund(o.payment, &payout{amount: amount, state: begins, pays: p})
-		if !o.payment.gateway.lists {
-			r.unknown = inTheMail
-		}
 		if way == "admin" {
 			w.shop.record(sale, &record{amount: amount, money: r, named: sale.names, sent: true})
 		}
 	case "cash":
 		r = o.payCash(amount, p)
-		r.unknown = untold
+		r.secret = true
 	default:
 		r = o.payCash(amount, p)
-		r.unknown = inTheMail
 		w.shop.record(sale, &record{amount: amount, money: r})
 	}
 	w.counts.add("by hand: " + way)
@@ -217,7 +214,8 @@ func (w *walk) impatient() bool {
 		return true
 	}
 	r := o.payment.gateway.refund(o.payment, &payout{amount: amount, state: succeeded, pays: p})
-	o.eventful, o.mustAsk = true, "the customer was paid twice"
+	ours := o.payment.payouts[len(o.payment.payouts)-2]
+	o.eventful, o.doubles = true, append(o.doubles, double{send{order: o, refund: ours, beganAt: ours.at}, r})
 	w.tell(o, "%d go back at the dashboard as %s, for %s", r.amount, r.id, r.pays)
 	for _, l := range those(w.post, func(l *letter) bool { return l.fate == written && l.payment == o.payment }) {
 		if l.fate = late; l.payout == r && l.source == "stripe" {
@@ -230,7 +228,7 @@ func (w *walk) impatient() bool {
 // confess tells the program of cash that no system knew.
 func (w *walk) confess() bool {
 	secrets := func(o *order) []*payout {
-		return those(o.payment.payouts, func(r *payout) bool { return r.unknown == untold && !r.counted })
+		return those(o.payment.payouts, func(r *payout) bool { return r.secret && !r.counted })
 	}
 	o := w.order(func(o *order) bool { return len(secrets(o)) > 0 })
 	if o == nil {
@@ -246,14 +244,12 @@ func (w *walk) confess() bool {
 	if r.act == "" {
 		r.act, r.pays = w.act(o, "note", details), nil
 	}
-	if r.counted = true; r.act != "" {
-		r.unknown = ""
-	}
+	r.counted, r.secret = true, r.act == ""
 	return true
 }
 
-// emptyRecord is a refund that is written down at the shop, and never made.
-func (w *walk) emptyRecord() bool {
+// recordWithoutMoney is a refund that is written down at the shop, and never made.
+func (w *walk) recordWithoutMoney() bool {
 	o := w.order(func(o *order) bool { return o.door == "woo" && o.standing != held && o.payment.sale.unrecorded() > 300 })
 	if o == nil {
 		return false

@@ -75,6 +75,12 @@ func (w *walk) stopFaults() {
 	for _, s := range w.services {
 		s.flaky = 0
 	}
+	for _, g := range w.gateways {
+		g.garblesFor = 0
+		if g.garbles() {
+			g.garbledTill = time.Now()
+		}
+	}
 	w.shop.failures = 0
 	for _, o := range w.orders {
 		o.payment.plan, o.payment.onRead = succeeds, nil
@@ -130,7 +136,7 @@ func (w *walk) finishOrder(o *order) {
 			w.fault(o, neverEnds, "the staff can't finish it: %+v", o.statement.Questions)
 		}
 	}
-	if o.judged() && o.owed() > 0 {
+	if o.judged() && o.lacksMoney() {
 		w.fault(o, neverPaid, "the staff have done all that is offered, and the customer lacks %d: %+v", o.owed(), o.tickets)
 	}
 	w.clear(o)
@@ -151,11 +157,11 @@ func (w *walk) clear(o *order) {
 		case i >= 0 && (!o.tickets[i].refund() || !o.judged()):
 			t := o.tickets[i]
 			o.goodsDropped = o.goodsDropped || t.target() == "inventory" && o.goodsWait()
-			if t.target() == "release" && o.payment.sale != nil && o.payment.sale.cancelled {
-				o.restockedAtShop = true
-				w.counts.add(string(shopRestocks))
+			if !w.onTicket(o, t, "discard", object{}) {
+				w.onTicket(o, t, "resolve", object{"happened": o.made(t) != nil || w.warehouse.done[t.Key]})
+			} else if t.target() == "release" && o.taken && o.payment.sale != nil && o.payment.sale.cancelled {
+				o.mugsAtShop += t.mugsMoved()
 			}
-			_ = w.onTicket(o, t, "discard", object{}) || w.onTicket(o, t, "resolve", object{"happened": o.made(t) != nil || w.warehouse.done[t.Key]})
 		case w.seeToHandovers(o):
 		case o.listed.State == "held" && !o.judged():
 			w.box.post("/api/orders/decide", object{"orders": []string{o.id}, "choice": "nothing"})
@@ -176,10 +182,8 @@ func (w *walk) judgeEnd() {
 			w.fault(o, neverEnds, "the program never finds out that %s", letters[0].about)
 		}
 		switch {
-		case !o.arrived && (o.standing != held || o.got() < price && len(o.records()) == 0):
-			w.fault(o, lostAcknowledged, "the program never finds the order")
 		case !o.arrived:
-			w.counts.add(string(goneAtOnce))
+			w.fault(o, lostAcknowledged, "the program never finds the order")
 		case o.unjudged:
 			w.fault(o, neverEnds, "its money can't be judged even now: %+v", o.statement)
 		case !o.eventful:

@@ -96,7 +96,7 @@ func (w *walk) compareCentre() (_ *order, f figures) {
 	for _, o := range those(w.orders, func(o *order) bool { return o.judged() && o.standing != held }) {
 		times, returned := w.atCentre(o.id)
 		f.compare("its count at the centre", pesos(times), 1)
-		if f.same("returned at the centre", returned, peso*cents(o.inState(succeeded)+int(o.statement.Simulated)+o.offDebt())); len(f) > 0 {
+		if f.same("returned at the centre", returned, peso*cents(o.asShown().inState(succeeded)+int(o.statement.Simulated)+o.offDebt())); len(f) > 0 {
 			return o, f
 		}
 	}
@@ -111,7 +111,7 @@ func (w *walk) compareCentre() (_ *order, f figures) {
 		}
 	}
 	right := w.trueSums()
-	for _, o := range those(slices.Concat(w.past, w.orders), func(o *order) bool { return o.excused == goneInGap }) {
+	for _, o := range those(slices.Concat(w.past, w.orders), func(o *order) bool { return o.pardoned[lostDecision] }) {
 		if times, returned := w.atCentre(o.id); times > 0 { // it was reported before the box lost it
 			right.sold, right.returned = right.sold+price*peso, right.returned+returned
 		}

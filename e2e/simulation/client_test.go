@@ -75,11 +75,26 @@ func (b *box) post(path string, body object) answer { return b.send(http.MethodP
 
 // get reads a document, and reports whether there is one.
 func (b *box) get(path string, into any) bool {
-	a := b.request(http.MethodGet, path, nil, nil)
+	a := b.read(path)
 	if a.taken() {
 		b.decode(a.body, into)
 	}
 	return a.taken()
+}
+
+// read asks for a document, unless nothing on the box has changed since it was last given.
+func (b *box) read(path string) answer {
+	b.wait(0)
+	changes := b.machine.Changes()
+	if b.documents == nil || changes != b.documentsOf {
+		b.documents, b.documentsOf = map[string]answer{}, changes
+	}
+	a, given := b.documents[path]
+	if !given {
+		a = b.request(http.MethodGet, path, nil, nil)
+		b.documents[path] = a
+	}
+	return a
 }
 
 func (b *box) decode(text []byte, into any) {
@@ -113,6 +128,7 @@ func (b *box) hookFrom(site, source string, body []byte) answer {
 	if source == fromTill {
 		return b.try(http.MethodPost, "/webhooks/orders", body, nil)
 	}
+	b.w.broughtAt = time.Now()
 	sign := func(text string) []byte {
 		mac := hmac.New(sha256.New, []byte(secret))
 		mac.Write([]byte(text))

@@ -45,7 +45,7 @@ func toReach() []group {
 	}
 	return []group{
 		{"steps", taken},
-		{"faults", slices.Concat(named("send: ", allPlans...), named("mishap: ", allMishaps...), []string{"the vendors are down", "the internet is gone",
+		{"faults", slices.Concat(named("send: ", allPlans...), named("mishap: ", allMishaps...), []string{"mishap: " + string(strays), "the vendors are down", "the internet is gone",
 			"the warehouse is closed", "an outage of days", "webhook lost", "webhook refused", "a process is killed", "the power is cut"})},
 		{"acts", named("act: ", "give back", "undo", "yes", "no", "seen", "paid", "note", "rest", "give_up", "cancel", "strike", "part", "join", "real",
 			"retry", "resolve", "settle", "discard", "fail")},
@@ -61,10 +61,15 @@ func (c *counts) unreached() (names []string) {
 	return names
 }
 
+func (c *counts) withPrefix(title, prefix string) group {
+	return group{title, those(slices.Sorted(maps.Keys(c.Of)), func(name string) bool { return strings.HasPrefix(name, prefix) })}
+}
+
 func (c *counts) String() string {
 	var text strings.Builder
 	rest := maps.Clone(c.Of)
-	groups := append(toReach(), group{"documented limits that were met", named("", allExcuses...)}, group{"broken rules", named("", allRules...)})
+	groups := append(toReach(), c.withPrefix("questions that were needed", neededPrefix), c.withPrefix("questions that were not", needlessPrefix),
+		group{"pardons", named("", allPardons...)}, group{"broken rules", named("", allRules...)})
 	for _, g := range groups {
 		for _, name := range g.names {
 			delete(rest, name)

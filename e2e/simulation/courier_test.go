@@ -131,9 +131,6 @@ func (w *walk) seeToHandovers(o *order) bool {
 		return false
 	}
 	t := o.handovers[i]
-	if o.judged() && !o.shaken && !o.compared && !(o.pruned && strings.Contains(t.Detail, "no longer kept")) {
-		w.fault(o, needlessQuestion, "%s is in %s: %s", t.Key, t.Status, t.Detail)
-	}
 	if w.courier.done[t.Key] {
 		return w.onTicket(o, t, "resolve", object{"happened": true})
 	}
@@ -149,7 +146,7 @@ func (w *walk) judgeHandover(o *order) {
 	if !w.settings.handsOn || o.standing != accepted || o.forgotten {
 		return
 	}
-	p, f, sale, back := o.parcel, figures{}, o.payment.sale, o.got()+o.offDebt()
+	p, f, sale, back := o.parcel, figures{}, o.payment.sale, o.asShown().got()+o.offDebt()
 	ended := o.whole != nil || sale != nil && sale.cancelled || back >= price-o.edited
 	f.same("accepted", p.Version > 0, true)
 	if f.same("cancelled", p.Cancelled, ended); !ended {

@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -26,7 +27,11 @@ type gateway struct {
 	refunds  []*payout
 	byID     map[string]*payout
 	keys     map[string]keyed
-	blindAt  time.Time // a read last got an answer that could not be used
+	triedAt  map[string]time.Time // first, by the key in a request's header
+
+	deniedAt               time.Time     // a read was last refused its token
+	garblesFor             time.Duration // from its next read on, its lists make no sense for so long
+	garbledAt, garbledTill time.Time
 
 	asked  func(p *payment, refund *payout) // for each new key, before the gateway decides
 	strike func(plan)                       // carries out the plans that hit the box
@@ -68,6 +73,8 @@ type payment struct {
 
 	readAt   time.Time // of that list, until the next send
 	readUpTo int       // how many payouts there were then
+	waived   bool      // the staff have let a refund go although that list was garbled
+	refused  []*payout // the sends that the gateway has turned down at once
 }
 
 // summed reports whether the payment's shop tells of refunds only by their sum.
@@ -119,9 +126,10 @@ type payout struct {
 
 	pays    *promise  // nil for goodwill
 	act     string    // the id of the act in which the staff told the program of it
-	unknown excuse    // why the program can't know of it; "" once it can
-	toldAt  time.Time // when a webhook ended that excuse
+	secret  bool      // it is cash that no system knows of
+	toldAt  time.Time // when a webhook or a list first brought it, or its record
 	counted bool      // the program was told of it while it stood
+	noticed bool      // the staff have seen in the dashboard that it has failed
 	buried  bool      // the program was told that it has failed
 }
 
@@ -149,7 +157,7 @@ func (p *payment) holds() int {
 
 func newGateway(w *world, v *vendor) *gateway {
 	g := &gateway{vendor: v, world: w, speech: v.standIn(), routes: http.NewServeMux(),
-		payments: map[string]*payment{}, byID: map[string]*payout{}, keys: map[string]keyed{}}
+		payments: map[string]*payment{}, byID: map[string]*payout{}, keys: map[string]keyed{}, triedAt: map[string]time.Time{}}
 	g.service = w.add(&service{name: v.name, mishaps: allMishaps, answer: g.respond})
 	for pattern, route := range g.speech.Routes() {
 		g.routes.HandleFunc(pattern, func(_ http.ResponseWriter, r *http.Request) {
@@ -174,13 +182,18 @@ func (unheard) WriteHeader(int)             {}
 func (unheard) Write(p []byte) (int, error) { return len(p), nil }
 
 func (g *gateway) respond(r *http.Request, body []byte, m mishap) reply {
+	if key := r.Header.Get("Idempotency-Key"); key != "" {
+		g.triedAt[key] = g.firstTry(key)
+	}
 	if g.world.down {
-		g.world.missed = g.world.missed || r.URL.Path == "/v1/refunds"
 		return reply{mishap: errs}
 	}
+	if r.Method == http.MethodGet && g.garbles() {
+		m = pick(g.dice, garbles, portal, strays)
+	}
 	if m != "" {
-		if m == denies || slices.Contains(lies, m) {
-			g.blindAt = time.Now()
+		if m == denies {
+			g.deniedAt = time.Now()
 		}
 		return reply{mishap: m, body: object{"id": "cut short"}}
 	}
@@ -188,6 +201,28 @@ func (g *gateway) respond(r *http.Request, body []byte, m mishap) reply {
 	g.routes.ServeHTTP(unheard{}, r)
 	c := g.call
 	return reply{status: c.answer.Status, header: c.answer.Header, body: c.answer.Body, mishap: c.mishap}
+}
+
+// firstTry is when a key was first sent. It is now for one that is not known.
+func (g *gateway) firstTry(key string) time.Time { return cmp.Or(g.triedAt[key], time.Now()) }
+
+// garbles reports whether a read gets an answer that makes no sense.
+func (g *gateway) garbles() bool {
+	if g.garblesFor > 0 {
+		g.garbledAt, g.garbledTill, g.garblesFor = time.Now(), time.Now().Add(g.garblesFor), 0
+	}
+	return time.Now().Before(g.garbledTill)
+}
+
+// garbledLong reports whether its lists have lately made no sense for an hour.
+func (g *gateway) garbledLong() bool {
+	return g.garbledTill.Sub(g.garbledAt) >= time.Hour && time.Since(g.garbledTill) < patience
+}
+
+// turnedDown reports whether the gateway has rejected a ticket's refund, or has let it fail.
+func (p *payment) turnedDown(t ticket) bool {
+	ofTicket := func(r *payout) bool { return r.ticket == t.Key }
+	return slices.ContainsFunc(p.refused, ofTicket) || slices.ContainsFunc(p.payouts, func(r *payout) bool { return ofTicket(r) && !r.stands() })
 }
 
 // Grant is part of standin.Books.
@@ -271,6 +306,7 @@ func (g *gateway) decide(p *payment, r *payout, plan plan) standin.Made {
 		refusal = standin.Declined
 	}
 	if refusal != 0 && !rules.RefusesLater {
+		p.refused = append(p.refused, r)
 		return standin.Made{Refused: refusal}
 	}
 	if plan == pends || rules.StartsPending {

@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"slices"
@@ -16,6 +17,8 @@ const (
 	doubled          rule = "an effect is doubled"
 	falselyDone      rule = "an effect is falsely done"
 	paidTwice        rule = "paid twice without a person's word"
+	silence          rule = "paid twice, and no person is told"
+	wrongSum         rule = "a wrong sum"
 	neverPaid        rule = "never paid without a notice"
 	viewDiffers      rule = "a view that differs"
 	neverEnds        rule = "work that neither ends nor is told to a person"
@@ -23,36 +26,7 @@ const (
 	refusesWork      rule = "ordinary work is refused"
 )
 
-var allRules = []rule{lostAcknowledged, doubled, falselyDone, paidTwice, neverPaid, viewDiffers, neverEnds, needlessQuestion, refusesWork}
-
-// excuse is a limit that the manual states. The judge counts each time that one is met.
-type excuse string
-
-const (
-	untold          excuse = "paid twice: cash that was told to no system"
-	moment          excuse = "paid twice: a refund between the read and the send"
-	inTheMail       excuse = "paid twice: a refund that only a webhook tells of, before that came"
-	lookalike       excuse = "paid twice: cash that the shop recorded like the copy of an equal refund"
-	unlisted        excuse = "paid twice: the gateway's list gave an answer that could not be used"
-	ignoredKey      excuse = "doubled: a target ignores a key, although the settings say otherwise"
-	pendingIsOurs   excuse = "done early: a person has called a pending refund ours, at a gateway that echoes no key"
-	inDoubt         excuse = "asked: an outcome is unknown, and the target can't say"
-	spentBudget     excuse = "asked: a ticket has failed as often as the settings allow"
-	overLimit       excuse = "asked: a refund is beyond the limit"
-	heldAfterStop   excuse = "asked: an order was paid during a long stop, or refunded before it came"
-	longOutage      excuse = "asked: a vendor could not be asked about a delivery for three days"
-	sumLags         excuse = "asked: a shop's sum of refunds has later ones, and lacks an earlier one"
-	goneInGap       excuse = "no longer judged: an order that a restore has lost was refunded before it came again"
-	takenBackInGap  excuse = "no longer judged: a restore has lost that an order was taken back, and a person is told"
-	goneAtOnce      excuse = "no longer judged: an order was refunded at its shop before the program heard of it"
-	shopRestocks    excuse = "stock no longer judged: the shop has cancelled an order, and puts its goods back itself"
-	misdatedSum     excuse = "no longer judged: a shop's sum of refunds came under a wrong clock"
-	sumInDoubt      excuse = "no longer judged: a shop's sum has cash, and may have other refunds too"
-	notEnteredAgain excuse = "no longer judged: an act that a restore has lost can't be entered again"
-	failedUnheard   excuse = "no longer judged: a refund from before a restore has failed at a gateway without webhooks"
-)
-
-var allExcuses = []excuse{untold, moment, inTheMail, lookalike, unlisted, ignoredKey, pendingIsOurs, inDoubt, spentBudget, overLimit, heldAfterStop, longOutage, sumLags, goneInGap, goneAtOnce, takenBackInGap, shopRestocks, misdatedSum, sumInDoubt, notEnteredAgain, failedUnheard}
+var allRules = []rule{lostAcknowledged, doubled, falselyDone, paidTwice, silence, wrongSum, neverPaid, viewDiffers, neverEnds, needlessQuestion, refusesWork}
 
 // breaks notes a broken rule. The run ends when the program is next at rest. It may be called while the world answers.
 func (w *walk) breaks(r rule, format string, args ...any) {
@@ -60,107 +34,11 @@ func (w *walk) breaks(r rule, format string, args ...any) {
 	w.broken = append(w.broken, fmt.Sprintf("%s, at %s: %s", r, stamp(), fmt.Sprintf(format, args...)))
 }
 
-// fault is breaks for an order, with its story.
+// fault is breaks for an order, with its story. Only the first counts, since all else may follow from it.
 func (w *walk) fault(o *order, r rule, format string, args ...any) {
-	if len(o.faults) == 0 && (o.excused == "" || r == doubled) {
-		o.faults[r] = true
+	if !o.faulty {
+		o.faulty = true
 		w.breaks(r, "%s: %s\n%s", o.id, fmt.Sprintf(format, args...), strings.Join(o.story, "\n"))
-		if w.goOn {
-			o.excused = excuse(r) // the sums take the program's word for it
-		}
-	}
-}
-
-// excuse ends the judging of an order, but for doubled effects.
-func (w *walk) excuse(o *order, why excuse) {
-	w.tell(o, "%s", why)
-	w.counts.add(string(why))
-	o.excused = why
-}
-
-// send is a refund that the program has asked the gateway for.
-type send struct {
-	order  *order
-	refund *payout
-	before []payout // that stood at that moment
-}
-
-func (w *walk) noteSend(p *payment, r *payout) {
-	s := send{order: p.order, refund: r}
-	read := time.Since(p.readAt) < 2*time.Minute
-	for i, other := range p.payouts {
-		then := *other
-		switch {
-		case !other.stands() || other.dispute && !other.counted: // a gateway lists no disputes beside its refunds, and refuses what they have taken
-			continue
-		case other.unknown != "" || other.act != "" || other.counted:
-		case other.id != "" && other.key == "" && read && i >= p.readUpTo, read && time.Since(other.toldAt) < 10*time.Millisecond:
-			then.unknown = moment
-		case other.id != "" && time.Since(p.gateway.blindAt) < 2*time.Minute:
-			then.unknown = unlisted
-		}
-		if then.unknown == "" && other.id == "" && other.act == "" && s.order.misleading() && !s.order.standsOut(other) {
-			then.unknown = lookalike
-		}
-		s.before = append(s.before, then)
-	}
-	p.readAt = time.Time{}
-	for _, rec := range those(s.order.records(), func(rec *record) bool { return rec.told }) {
-		rec.apart = append(rec.apart, r)
-	}
-	w.sends, w.sentAt = append(w.sends, s), append(w.sentAt[max(0, len(w.sentAt)-refundLimit):], time.Now())
-	w.tell(s.order, "  the program sends %d", r.amount)
-	if s.order.uncollected() {
-		w.fault(s.order, paidTwice, "money goes back that the shop has not collected")
-	}
-	if w.restored {
-		w.fault(s.order, paidTwice, "a refund that the gateway does not know is sent after a restore, before a person has caught up")
-	}
-}
-
-// standsOut reports whether the shop's record of some cash is hours younger than every other refund of its order.
-func (o *order) standsOut(cash *payout) bool {
-	return !o.misdated && !o.shaken && !slices.ContainsFunc(o.payment.payouts, func(r *payout) bool { return r != cash && cash.at.Sub(r.at) < 2*time.Hour }) &&
-		!slices.ContainsFunc(o.records(), func(rec *record) bool { return rec.money != cash && cash.at.Sub(rec.at) < 2*time.Hour })
-}
-
-// judgeSends weighs each send against what the customer had got by then. It counts even if the gateway has refused it.
-func (w *walk) judgeSends() {
-	for _, s := range w.sends {
-		if i := slices.IndexFunc(s.order.tickets, func(t ticket) bool { return t.WireKey == s.refund.key }); i >= 0 {
-			s.refund.ticket = s.order.tickets[i].Key
-			s.refund.pays = s.order.promiseOf(s.refund.ticket)
-		}
-	}
-	for _, s := range w.sends {
-		w.judgeSend(s)
-	}
-	w.sends = nil
-}
-
-func (w *walk) judgeSend(s send) {
-	o, p := s.order, s.refund.pays
-	if p == nil && (s.refund.id != "" || o.twin) { // a key that was refused may have been replaced since
-		w.fault(o, paidTwice, "%d are sent that were never promised", s.refund.amount)
-		return
-	}
-	tooMuch := func(before []payout) bool {
-		all, own := s.refund.amount, s.refund.amount
-		for _, r := range before {
-			if all += r.amount; r.pays == p {
-				own += r.amount
-			}
-		}
-		return all > o.payment.charged || p != nil && p != o.whole && own > p.amount-p.dropped
-	}
-	switch {
-	case !tooMuch(s.before):
-	case tooMuch(those(s.before, func(r payout) bool { return r.unknown == "" })):
-		w.fault(o, paidTwice, "%d are sent although the customer has them", s.refund.amount)
-	case s.refund.id != "":
-		why := those(s.before, func(r payout) bool { return r.unknown != "" })[0].unknown
-		w.tell(o, "%s", why)
-		w.counts.add(string(why))
 	}
 }
 
@@ -208,14 +86,11 @@ func (w *walk) judge(o *order) {
 	if !o.judged() || !o.arrived {
 		return
 	}
-	if o.takenBack && slices.ContainsFunc(o.statement.Questions, o.tellsOfLostTakingBack) {
-		w.excuse(o, takenBackInGap)
-		return
-	}
 	w.judgeKept(o)
 	w.judgeDone(o)
 	w.judgeQuestions(o)
-	if o.unjudged = !w.told(o) || o.awaitsLookups() || w.awaitsCopies(o); o.unjudged {
+	o.unjudged = !w.told(o) || o.awaitsLookups()
+	if o.unjudged {
 		return
 	}
 	for _, r := range o.payment.payouts {
@@ -223,53 +98,33 @@ func (w *walk) judge(o *order) {
 	}
 	for _, rec := range o.records() {
 		rec.vouched = rec.vouched || rec.money != nil && rec.money.stands()
+		rec.restedAt = cmp.Or(rec.restedAt, time.Now())
 	}
-	if o.unjudged = o.misleading() && w.correction(o) != nil; o.unjudged {
-		if o.stopped && !o.cancelled && !o.payment.sale.cancelled { // the program takes the cash for a failed refund's copy
-			o.stopped = false
-			w.counts.add(string(lookalike))
-		}
-		return
-	}
-	if o.payment.summed() && o.misdated && o.statement.Reported > 0 {
-		w.excuse(o, misdatedSum)
-		return
-	}
-	if o.blurredBySum() {
-		w.excuse(o, sumInDoubt)
-		return
-	}
+	w.judgeSums(o)
+	w.judgeNotices(o)
 	if o.mustAsk != "" {
 		w.fault(o, neverPaid, "no person is told that %s", o.mustAsk)
 	}
-	if o.owed() > 0 && !o.asks() && !o.waits() && o.statement.Simulated == 0 {
+	shown := o.asShown()
+	if o.lacksMoney() && !o.asks() && !o.waits() && o.statement.Simulated == 0 {
 		w.fault(o, neverPaid, "the customer lacks %d, and nothing is open", o.owed())
 	}
-	if o.payment.sale != nil && o.payment.sale.cancelled || o.payment.back(func(r *payout) bool { return r.key == "" && r.pays == nil && r.state == succeeded }) >= price-o.edited {
-		o.stopped = true
-	} else if !o.cancelled {
-		o.stopped = false
-	}
+	goodwill := o.payment.back(func(r *payout) bool { return r.key == "" && r.pays == nil && r.state == succeeded }) + min(0, o.misread)
+	o.stopped = o.cancelled || o.payment.sale != nil && o.payment.sale.cancelled || goodwill >= price-o.edited
 	if o.stopped && o.standing == held && o.listed.State == "held" {
 		w.fault(o, viewDiffers, "it waits to be accepted, although all its money has gone back")
 	}
-	w.judgeStatement(o)
+	if f := w.compareStatement(shown); len(f) > 0 {
+		w.fault(o, viewDiffers, "%s\n%s", strings.Join(f, "; "), w.statementText(o))
+	}
 	w.judgeStock(o)
 }
 
-// tellsOfLostTakingBack reports whether a question is about the money of an order that a restored file takes for delivered.
-func (o *order) tellsOfLostTakingBack(q question) bool {
-	lost := o.compared && !slices.ContainsFunc(o.statement.Returns, func(r stated) bool { return r.Key == "refund:"+o.id })
-	return q.Hold == "other_decision" || lost && (q.Topic == "failed" || q.Topic == "stopped")
-}
+// lacksMoney reports whether a customer is owed money, also by a sum that was pardoned.
+func (o *order) lacksMoney() bool { return o.owed() > 0 && o.asShown().owed() > 0 }
 
-// awaitsCopies reports whether amounts can't tell which refunds a shop's sum has: some are not copied yet, or a copy came
-// so late that it is a question while a refund is open.
-func (w *walk) awaitsCopies(o *order) bool {
-	return o.payment.summed() && o.statement.Reported > 0 &&
-		(slices.ContainsFunc(w.post, func(l *letter) bool { return l.payment == o.payment && l.source == toPlugIn && l.fate != arrived }) ||
-			(o.misdated || slices.ContainsFunc(o.records(), (*record).longAfterItsMoney)) &&
-				slices.ContainsFunc(o.tickets, func(t ticket) bool { return t.refund() && (t.onRail() || t.stopped()) }))
+func (w *walk) statementText(o *order) answer {
+	return w.box.request(http.MethodGet, o.path("/statement"), nil, nil)
 }
 
 // awaitsLookups reports whether the program does not know yet what became of a ticket: after a restore, or before it
@@ -302,9 +157,7 @@ func (w *walk) judgeDone(o *order) {
 				return r.wasMade && r.ticket == t.Key || p != nil && r.pays == p && (r.key == "" || r.wasMade)
 			})
 		}
-		if r := o.made(t); !happened && r != nil && !o.payment.gateway.echoes {
-			w.counts.add(string(pendingIsOurs))
-		} else if !happened {
+		if !happened {
 			w.fault(o, falselyDone, "%+v has had no effect", t)
 		}
 	}
@@ -323,54 +176,9 @@ func (w *walk) judgeQuestions(o *order) {
 			w.fault(o, viewDiffers, "Yes and No are offered for %s, which the gateway has made", t.Key)
 		}
 	}
-	if o.eventful || o.standing == held || o.uncollected() || o.onDelivery && !w.told(o) {
-		return
-	}
-	if len(questions) > 0 && w.awaitsCopies(o) {
-		w.counts.add(string(sumLags))
-		return
-	}
-	// While a send's answer is missing, its echo can't be told from a refund by hand. Other refunds then wait, unasked.
-	unanswered := slices.ContainsFunc(o.tickets, func(t ticket) bool { return t.Status != "done" && t.AcceptedAt == 0 && o.made(t) != nil })
-	for _, t := range those(o.tickets, ticket.stopped) {
-		switch why := w.mayAsk(o, t); {
-		case why != "":
-			w.counts.add(string(why))
-			o.eventful = true
-			return
-		case !((o.soldOut || o.cancelled) && t.target() == "inventory") && !(unanswered && t.refund()):
-			w.fault(o, needlessQuestion, "%s is in %s: %s", t.Key, t.Status, t.Detail)
-		}
-	}
-	if len(questions) > 0 || o.listed.Notice != "" {
+	if o.ordinary() && len(questions) == 0 && o.listed.Notice != "" {
 		w.fault(o, needlessQuestion, "%s", o.listed.Notice)
 	}
-}
-
-// mayAsk is the documented cause for which a ticket of an ordinary order needs a person, or "".
-func (w *walk) mayAsk(o *order, t ticket) excuse {
-	finds := w.settings.findsMoves
-	if t.refund() {
-		finds = o.payment.gateway.finds
-	}
-	switch {
-	case t.refund() && t.inReview() && w.settings.limited && strings.Contains(t.Detail, "refund limit") && (w.refundsOfADay() >= refundLimit || o.misdated):
-		return overLimit
-	case t.Status != "review":
-	case o.shaken && (t.Failures+1 >= w.settings.budget || strings.HasPrefix(t.Detail, "could not ask the target 5 times")):
-		return spentBudget
-	case o.shaken && (!finds || strings.Contains(t.Detail, "no finished one to test the lookup with")), t.AcceptedAt != 0 && o.made(t) != nil && time.Since(o.made(t).at) > 3*day:
-		return inDoubt
-	}
-	return ""
-}
-
-// refundsOfADay counts the refunds that the program has sent lately, or still may.
-func (w *walk) refundsOfADay() (n int) {
-	for _, o := range w.orders {
-		n += len(those(o.tickets, func(t ticket) bool { return t.refund() && t.Status != "done" }))
-	}
-	return n + len(those(w.sentAt, func(at time.Time) bool { return time.Since(at) < 26*time.Hour || w.misdatedTill.After(at) }))
 }
 
 // figures compares what a view says with what is true.
@@ -385,7 +193,7 @@ func (f *figures) same(name string, said, truth any) {
 }
 
 func (o *order) inState(s state) int {
-	return o.payment.back(func(r *payout) bool { return r.state == s && r.unknown != untold })
+	return o.payment.back(func(r *payout) bool { return r.state == s && !r.secret })
 }
 
 // saidToBeMade reports whether a person or the shop has called a pending refund made. A refund's state never goes back.
@@ -393,13 +201,12 @@ func (o *order) saidToBeMade(r *payout) bool {
 	return r.state == pending && (r.act != "" || slices.ContainsFunc(o.records(), func(rec *record) bool { return rec.money == r && rec.sent }))
 }
 
-// judgeStatement holds for an order of which the program has heard everything.
-func (w *walk) judgeStatement(o *order) {
-	s, f := o.statement, figures{}
+// compareStatement is for an order of which the program has heard everything.
+func (w *walk) compareStatement(o *order) (f figures) {
 	if !o.stated {
-		return
+		return nil
 	}
-	f.compare("given_back with under_way", s.GivenBack-s.Simulated+s.UnderWay, o.got())
+	s := o.statement
 	if !slices.ContainsFunc(o.payment.payouts, o.saidToBeMade) {
 		f.compare("under_way", s.UnderWay, o.inState(pending))
 	}
@@ -425,7 +232,8 @@ func (w *walk) judgeStatement(o *order) {
 		}
 	}
 	var released struct{ Total, Left pesos }
-	if o.standing != held && w.box.get(o.path("/refunds"), &released) {
+	changed := o.firstSight("/refunds", s.Left, "/", s.GivenBack, "/", s.UnderWay, "/", s.Owed, "/", plain)
+	if o.standing != held && changed && w.box.get(o.path("/refunds"), &released) {
 		if o.whole == nil {
 			f.compare("left of /refunds", released.Left, int(s.Left))
 		}
@@ -433,18 +241,16 @@ func (w *walk) judgeStatement(o *order) {
 			f.compare("total of /refunds", released.Total, o.got()+o.owed()+o.offDebt())
 		}
 	}
-	if len(f) > 0 {
-		w.fault(o, viewDiffers, "%s\n%s", strings.Join(f, "; "), w.box.request(http.MethodGet, o.path("/statement"), nil, nil))
-	}
+	return f
 }
 
 // goodsWait reports whether the program has had a reason to stop the order's lines, and has left them to a person.
 func (o *order) goodsWait() bool {
-	return o.goodsDropped || o.eventful && slices.ContainsFunc(o.tickets, func(t ticket) bool { return t.mugs() && t.stopped() })
+	return o.goodsDropped || slices.ContainsFunc(o.tickets, func(t ticket) bool { return t.mugs() && t.stopped() })
 }
 
 func (w *walk) judgeStock(o *order) {
-	if o.restockedAtShop || slices.ContainsFunc(o.tickets, func(t ticket) bool {
+	if o.pardoned[lostDecision] || slices.ContainsFunc(o.tickets, func(t ticket) bool {
 		return t.target() == "inventory" && (t.onRail() || t.Status == "review" && (o.shaken || o.compared)) || t.target() == "release" && (t.onRail() || t.stopped())
 	}) {
 		return
@@ -453,6 +259,7 @@ func (w *walk) judgeStock(o *order) {
 	if o.standing != accepted || o.takenBack || !o.taken && o.goodsWait() {
 		right = 0
 	}
+	right += o.mugsAtShop
 	if o.out != right {
 		w.fault(o, viewDiffers, "%d mugs are out, not %d", o.out, right)
 	}

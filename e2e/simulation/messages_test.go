@@ -33,7 +33,7 @@ func (w *walk) seeToMessages() {
 		path := fmt.Sprintf("/api/tickets?order_id=%s&", m.id)
 		tickets := items[ticket](w.box, path)
 		for tries := 0; tries < 3 && slices.ContainsFunc(tickets, ticket.stopped); tries++ {
-			w.counts.add(string(inDoubt))
+			w.countQuestion(unknownOutcome, true)
 			w.box.post(fmt.Sprintf("/api/tickets/%d/resolve", tickets[0].ID), object{"happened": m.sent, "reason": "asked"})
 			w.box.post(fmt.Sprintf("/api/tickets/%d/retry", tickets[0].ID), object{})
 			w.rest()

@@ -43,24 +43,29 @@ type order struct {
 	deposit int
 	paidUp  bool
 
-	acknowledged    bool   // its webhook was answered, or a list that has it was read
-	eventful        bool   // more has happened than ordinary refunds
-	shaken          bool   // a fault has struck while its tickets were on their way
-	misdated        bool   // something has happened to it while the box's clock was wrong
-	simulatedOnce   bool   // it is older than the gateway
-	compared        bool   // it is older than a restore
-	pruned          bool   // its done tickets may be gone
-	forgotten       bool   // its customer is
-	stopped         bool   // the program knows that no goods may leave
-	taken           bool   // mugs have left
-	out             int    // mugs that are not in the warehouse
-	goodsDropped    bool   // the staff have discarded a line that the program had stopped
-	restockedAtShop bool   // its cancellation there has put the goods back
-	mustAsk         string // what a person has yet to be told
-	excused         excuse // a documented limit has spoilt it, so it is no longer judged
-	faults          map[rule]bool
-	story           []string
-	touched         int // the step of the story's last line
+	acknowledged  bool      // its webhook was answered, or a list that has it was read
+	eventful      bool      // more has happened than ordinary refunds
+	shaken        bool      // a fault has struck while its tickets were on their way
+	misdated      bool      // something has happened to it while the box's clock was wrong
+	adrift        bool      // or while the box could not know that its clock was right
+	simulatedOnce bool      // it is older than the gateway
+	compared      bool      // it is older than a restore
+	pruned        bool      // its done tickets may be gone
+	forgotten     bool      // its customer is
+	stopped       bool      // the program knows that no goods may leave
+	taken         bool      // mugs have left
+	out           int       // mugs that are not in the warehouse
+	goodsDropped  bool      // the staff have discarded a line that the program had stopped
+	mugsAtShop    int       // the staff have discarded their way back, since the shop's cancellation has restocked them
+	mustAsk       string    // what a person has yet to be told
+	doubles       []double  // of which that is still to be judged
+	warnedAt      time.Time // the program last said that too much has gone back
+	misread       int       // the program's sum of its refunds less the true one, as far as that is pardoned
+	pardoned      map[pardon]bool
+	sighted       map[string]bool // its questions that are counted, and its figures that are compared
+	faulty        bool            // it has broken a rule
+	story         []string
+	touched       int // the step of the story's last line
 
 	// The program's side, when it was last at rest.
 	arrived   bool
@@ -87,8 +92,9 @@ type promise struct {
 	amount  int // to be paid out; unused for the whole
 	offDebt int
 	mugs    int
-	kept    int // of its mugs
-	dropped int // given up or undone
+	kept    int       // of its mugs
+	dropped int       // given up or undone
+	at      time.Time // zero for the whole
 }
 
 // account is a customer who buys on credit.
@@ -108,7 +114,7 @@ type instalment struct {
 func (o *order) path(rest string) string { return "/api/orders/" + url.PathEscape(o.id) + rest }
 
 // judged reports whether the order is one of the shop's own, and has not gone wrong.
-func (o *order) judged() bool { return !o.twin && o.excused == "" && len(o.faults) == 0 }
+func (o *order) judged() bool { return !o.twin && !o.faulty }
 
 func every(*payout) bool { return true }
 
@@ -116,7 +122,7 @@ func every(*payout) bool { return true }
 func (o *order) got() int { return o.payment.back(every) }
 
 func (o *order) promise(id string, amount int) *promise {
-	p := &promise{id: id, amount: amount}
+	p := &promise{id: id, amount: amount, at: time.Now()}
 	if o.onCredit() {
 		p.offDebt = min(amount, price-o.deposit-o.offDebt())
 		p.amount -= p.offDebt
@@ -132,6 +138,14 @@ func (o *order) oweAll() {
 		if o.onCredit() {
 			o.whole.offDebt = price - o.deposit - o.offDebt()
 		}
+	}
+}
+
+// forgetDecision makes an order one that was never decided. Its refunds pay no promise any more.
+func (o *order) forgetDecision() {
+	o.standing, o.whole, o.promises, o.takenBack = held, nil, nil, false
+	for _, r := range o.payment.payouts {
+		r.pays = nil
 	}
 }
 
@@ -258,47 +272,3 @@ func (a *account) inFavour() bool {
 		return open < 0
 	})
 }
-
-// misleads reports whether amounts alone can't tell what a record of the shop stands for. Only a person can set the
-// statement of such an order right.
-func (o *order) misleads(rec *record) bool {
-	if rec.named && rec.shown || o.payment.summed() {
-		return false
-	}
-	if rec.money == nil || o.misdated || rec.longAfterItsMoney() || !rec.money.stands() && !rec.vouched {
-		return true
-	}
-	return slices.ContainsFunc(o.payment.payouts, func(r *payout) bool {
-		twoCopies := r.id != "" && r.stands() && rec.money.id != "" && rec.money.stands() // either join gives the same sums
-		return r != rec.money && r.amount == rec.amount && !r.dispute && !twoCopies && !slices.Contains(rec.apart, r)
-	})
-}
-
-// longAfterItsMoney reports whether a copy is too young to pass for an echo without a question. Unless the program has
-// read the copy's own time, it counts from its webhook.
-func (rec *record) longAfterItsMoney() bool {
-	at := rec.at
-	if !rec.shown && rec.told {
-		at = rec.toldAt
-	}
-	return rec.money != nil && at.Sub(rec.money.at) > 55*time.Minute
-}
-
-// blurredBySum reports whether cash in a shop's sum can pass for other money: for equal cash, or for a refund that was made
-// before the sum told of it.
-func (o *order) blurredBySum() bool {
-	return o.payment.summed() && slices.ContainsFunc(o.records(), func(rec *record) bool {
-		return rec.money.id == "" && (o.statement.InDoubt > 0 || slices.ContainsFunc(o.payment.payouts, func(r *payout) bool {
-			return r != rec.money && (!r.at.Before(rec.at) && !r.at.After(rec.toldAt) || r.id == "" && r.amount == rec.amount)
-		}))
-	})
-}
-
-func (o *order) records() []*record {
-	if o.payment.sale == nil {
-		return nil
-	}
-	return o.payment.sale.records
-}
-
-func (o *order) misleading() bool { return slices.ContainsFunc(o.records(), o.misleads) }

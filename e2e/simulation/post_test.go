@@ -62,6 +62,7 @@ func (w *walk) deliver(l *letter) bool {
 		w.counts.add("webhook delivered")
 		w.tell(o, "  a webhook comes: %s", l.about)
 		w.learn(l)
+		l.noteSum()
 		return true
 	case a.status/100 == 4 && !misdated:
 		w.fault(o, refusesWork, "the webhook %s gets %v", l.about, a)
@@ -81,6 +82,18 @@ func (w *walk) deliver(l *letter) bool {
 	return false
 }
 
+// noteSum follows the sums that the program gets from the kiosk. A letter that comes late looks like a fall.
+func (l *letter) noteSum() {
+	if l.source != "kiosk" {
+		return
+	}
+	sale := l.payment.sale
+	if l.sum < sale.toldSum {
+		sale.fellAt = time.Now()
+	}
+	sale.toldSum = l.sum
+}
+
 // copyToShop lets the shop's plug-in follow a refund.
 func (w *walk) copyToShop(o *order, r *payout) {
 	before := len(o.payment.sale.listed())
@@ -89,7 +102,7 @@ func (w *walk) copyToShop(o *order, r *payout) {
 	}
 }
 
-// passOn has the staff tell the program what a gateway without webhooks shows, unless the program can find that itself.
+// passOn has the staff tell the program what a gateway without webhooks shows. They leave most failures for it to find.
 func (w *walk) passOn(l *letter) bool {
 	o, r := l.payment.order, l.payout
 	if w.box.impaired() || w.gap != nil || !o.arrived {
@@ -98,24 +111,39 @@ func (w *walk) passOn(l *letter) bool {
 	if w.look(o); l.known {
 		return false
 	}
-	if r.key == "" {
+	if r.key == "" && r.stands() {
 		r.act = w.act(o, "note", object{"amount": decimal(r.amount), "way": "gateway", "reference": r.id})
 		return true
 	}
 	i := slices.IndexFunc(o.tickets, func(t ticket) bool { return t.Key == r.ticket && t.Status == "done" })
-	counted := slices.ContainsFunc(o.statement.Refunds, func(said statedRefund) bool { return said.Counts && o.money(said) == r })
-	switch {
-	case r.stands():
-	case i >= 0 && !counted && !o.untouched(r.pays) && o.lacks(r.pays) == 0: // other money has finished its ticket
-		l.fate = arrived
-		w.learn(l)
-		return true
-	case i >= 0:
-		return w.onTicket(o, o.tickets[i], "fail", object{})
-	case o.compared && counted && o.judged() && !slices.ContainsFunc(o.tickets, func(t ticket) bool { return t.Key == r.ticket && (t.onRail() || t.stopped()) }):
-		w.excuse(o, failedUnheard)
+	if r.stands() || i < 0 || !r.noticed || !o.counts(r) {
+		return false
 	}
-	return false
+	return w.onTicket(o, o.tickets[i], "fail", object{})
+}
+
+// followsWithin is the longest time between two looks at a refund that can still fail, with a day for a late one.
+const followsWithin = 12 * day
+
+// awaitLook lets the program find a failure that no webhook tells of, and reports whether it has.
+func (w *walk) awaitLook(o *order) bool {
+	unfound := func() bool {
+		return slices.ContainsFunc(w.unknown(o), func(l *letter) bool { return l.source == byMouth && l.state == failed })
+	}
+	if !unfound() {
+		return false
+	}
+	for began, pause := time.Now(), 10*time.Minute; unfound(); pause = min(3*pause, 12*time.Hour) {
+		if time.Since(began) > followsWithin {
+			w.fault(o, neverPaid, "a refund has failed at its gateway, and the program goes on counting it")
+			return false
+		}
+		w.pass(pause)
+		w.readTickets(o)
+		w.look(o)
+	}
+	o.changed = true
+	return true
 }
 
 // learn notes that the program has a letter's content.
@@ -126,34 +154,20 @@ func (w *walk) learn(l *letter) {
 	o := l.payment.order
 	l.known, o.changed, o.acknowledged = true, true, o.acknowledged || l.first
 	l.reveal()
-	for _, rec := range l.records {
-		if !rec.told {
-			rec.told, rec.toldAt = true, time.Now()
-		}
-		o.eventful = o.eventful || rec.longAfterItsMoney()
-	}
 	if w.gap != nil {
 		w.gap.letters = append(w.gap.letters, l)
 	}
 }
 
-// reveal takes away the excuse for the money in a letter.
+// reveal notes that the program has heard of the money in a letter.
 func (l *letter) reveal() {
-	if l.payout != nil && l.payout.unknown == inTheMail {
-		l.payout.unknown, l.payout.toldAt = "", time.Now()
+	if l.payout != nil && l.source != byMouth {
+		l.payout.toldAt = cmp.Or(l.payout.toldAt, time.Now())
 	}
 	for _, rec := range l.records {
-		if rec.money != nil && rec.money.unknown == inTheMail {
-			rec.money.unknown, rec.money.toldAt = "", time.Now()
-		}
-	}
-}
-
-// revealShop is for the moments after which the program must read the shop's list before it sends a refund.
-func (w *walk) revealShop() {
-	if !w.down && w.shop.flaky == 0 && time.Now().After(w.shop.leftAloneTill) && !w.box.hasRelay() && w.box.skew == 0 {
-		for _, l := range those(w.post, func(l *letter) bool { return l.source == "woo" }) {
-			l.reveal()
+		rec.heardAt, rec.heardIn = cmp.Or(rec.heardAt, time.Now()), cmp.Or(rec.heardIn, l)
+		if rec.money != nil && rec.money.id == "" {
+			rec.money.toldAt = rec.heardAt
 		}
 	}
 }
@@ -165,7 +179,7 @@ func (w *walk) unknown(o *order) []*letter {
 
 // told reports whether the program has heard all that there is to hear of an order.
 func (w *walk) told(o *order) bool {
-	return !w.down && !w.unread && len(w.unknown(o)) == 0 && o.payment.back(func(r *payout) bool { return r.unknown == untold }) == 0
+	return !w.down && !w.unread && len(w.unknown(o)) == 0 && o.payment.back(func(r *payout) bool { return r.secret }) == 0
 }
 
 func (w *walk) lateLetter() bool {

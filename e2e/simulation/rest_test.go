@@ -48,15 +48,9 @@ func (w *walk) learnListed() bool {
 
 // glance reads the tickets that may have changed, and judges the sends so far. It names work that is left, or is "".
 func (w *walk) glance() (busy string) {
-	w.stirred, w.unread = false, false
-	for _, d := range items[delivery](w.box, "/api/deliveries?state=waiting&") {
-		if w.unread = true; d.Tries == 0 || !w.down {
-			busy = fmt.Sprintf("the delivery %+v waits", d)
-		}
-	}
-	if w.readAside() {
-		busy = "deliveries are read again"
-	}
+	w.stirred = false
+	busy = w.readInbox()
+	reread := false
 	open := map[string][]ticket{}
 	onRail := append(items[ticket](w.box, "/api/tickets?status=pending&"), items[ticket](w.box, "/api/tickets?status=processing&")...)
 	for _, t := range onRail {
@@ -71,14 +65,35 @@ func (w *walk) glance() (busy string) {
 		same := slices.EqualFunc(was, open[o.id], func(a, b ticket) bool { return a.ID == b.ID && a.Status == b.Status && a.AcceptedAt == b.AcceptedAt })
 		if o.changed || !same {
 			w.readTickets(o)
+			reread = true
 		}
 	}
-	w.readMugs()
+	if reread || w.rough { // the mugs of an order move only with its tickets
+		w.readMugs()
+	}
 	w.judgeSends()
 	if i := slices.IndexFunc(onRail, w.moves); i >= 0 {
 		if busy = fmt.Sprintf("the ticket %+v is open", onRail[i]); w.byID[onRail[i].OrderID] != nil {
 			busy += "\n" + strings.Join(w.byID[onRail[i].OrderID].story, "\n")
 		}
+	}
+	return busy
+}
+
+// readInbox names a delivery that keeps the program busy, or is "". It does not ask while none can have come.
+func (w *walk) readInbox() (busy string) {
+	mayHaveCome := w.broughtAt.Add(time.Second).After(w.inboxReadAt)
+	if !mayHaveCome && !w.unread && !w.rough {
+		return ""
+	}
+	w.unread, w.inboxReadAt = false, time.Now()
+	for _, d := range items[delivery](w.box, "/api/deliveries?state=waiting&") {
+		if w.unread = true; d.Tries == 0 || !w.down {
+			busy = fmt.Sprintf("the delivery %+v waits", d)
+		}
+	}
+	if w.readAside() {
+		busy = "deliveries are read again"
 	}
 	return busy
 }
@@ -123,7 +138,7 @@ func (w *walk) readAside() bool {
 	for _, d := range aside {
 		if strings.Contains(d.Reason, stagingSite) {
 			w.must(w.box.post("/api/deliveries/close", object{"ids": []int{d.ID}}))
-			w.counts.add("a copy's message is set aside")
+			w.countQuestion("a message comes from a copy of the shop", true)
 			return true
 		}
 		tried := time.UnixMilli(d.SettledAt).Sub(time.UnixMilli(d.ReceivedAt))
@@ -134,7 +149,7 @@ func (w *walk) readAside() bool {
 			w.giveUpRun(needlessQuestion, "the delivery %+v is set aside", d)
 		}
 		if !w.down {
-			w.counts.add(string(longOutage))
+			w.countQuestion("a vendor could not be asked about a message for three days", true)
 			w.box.post(fmt.Sprintf("/api/deliveries/%d/retry", d.ID), object{})
 		}
 	}
@@ -185,14 +200,26 @@ func (w *walk) look(o *order) {
 			w.learn(l)
 		}
 	}
+	w.countQuestions(o)
 	o.changed = false
 }
 
-// shows reports whether the statement has a refund as it stands at the gateway.
+// shows reports whether the statement has a refund as it stands at the gateway. A failed one that it never had needs no row.
 func (o *order) shows(r *payout) bool {
-	return r.act != "" && r.stands() || slices.ContainsFunc(o.statement.Refunds, func(said statedRefund) bool {
-		return said.State == string(r.state) && slices.ContainsFunc(said.Movements, func(m movement) bool { return o.behind(m) == r })
-	})
+	if !r.stands() {
+		open := slices.ContainsFunc(o.tickets, func(t ticket) bool { return t.Key == r.ticket && t.onRail() && t.WireKey == r.key })
+		return !o.counts(r) && !open
+	}
+	return r.act != "" || slices.ContainsFunc(o.statement.Refunds, func(said statedRefund) bool { return said.State == string(r.state) && o.tellsOf(said, r) })
+}
+
+// counts reports whether a refund is in the statement's sums.
+func (o *order) counts(r *payout) bool {
+	return slices.ContainsFunc(o.statement.Refunds, func(said statedRefund) bool { return said.Counts && o.tellsOf(said, r) })
+}
+
+func (o *order) tellsOf(said statedRefund, r *payout) bool {
+	return slices.ContainsFunc(said.Movements, func(m movement) bool { return o.behind(m) == r })
 }
 
 // meet looks for an order that the program has not shown yet, and judges its decision.
@@ -209,15 +236,17 @@ func (w *walk) meet(o *order) {
 	}
 	decision := map[string]standing{"inventory": accepted, "refund": refused, "": held}[story.Decision]
 	switch {
+	case decision == held && o.standing == held && story.Sale.State == "held" && o.firstSight("held"):
+		w.countQuestion("an order is held: "+story.Sale.Cause, true)
 	case o.twin || decision == o.standing:
 	case decision != held:
 		w.fault(o, viewDiffers, "it is %s, and should be %s", decision, o.standing)
 	case story.Sale.State == "gone" && o.compared:
-		o.standing = held
-		w.excuse(o, goneInGap)
+		w.pardon(o, lostDecision)
+		o.forgetDecision()
 	case story.Sale.Cause == "after a stop" && w.afterLongStop(o), story.Sale.Cause == "given back" && len(o.payment.payouts) > 0:
 		w.tell(o, "it is held: %s", story.Sale.Cause)
-		w.counts.add(string(heldAfterStop))
+		w.countQuestion("an order is held: "+story.Sale.Cause, true)
 		if o.wanted = o.standing; !o.compared {
 			o.standing, o.whole = held, nil
 		}

@@ -9,8 +9,9 @@ import (
 
 // gap is what has happened since a backup, which the restored file will not know.
 type gap struct {
-	letters  []*letter
-	requests []request
+	firstStep int
+	letters   []*letter
+	requests  []request
 }
 
 // restore makes a backup, lets the shop go on for a while, and goes back to the backup. The file that it replaces may be
@@ -21,8 +22,10 @@ func (w *walk) restore() bool {
 	}
 	backup, till := w.box.backUp(), w.till
 	pausedThen, known := slices.Sorted(maps.Keys(w.paused)), those(w.orders, func(o *order) bool { return o.arrived })
-	w.gap = &gap{}
+	busy := those(w.orders, func(o *order) bool { return slices.ContainsFunc(o.tickets, ticket.onRail) })
 	w.tellRecent("a backup is made")
+	w.n++
+	w.gap = &gap{firstStep: w.n}
 	for round := range w.dice.IntN(8) {
 		end := w.turn("round ", round)
 		w.pass(w.upTo(time.Hour))
@@ -47,12 +50,13 @@ func (w *walk) restore() bool {
 	g := w.gap
 	w.gap, w.restored, w.rough, w.requests = nil, true, true, nil
 	for _, o := range w.orders {
-		o.eventful, o.compared, o.arrived = true, true, slices.Contains(known, o)
+		inGap := o.touched >= g.firstStep || slices.Contains(busy, o)
+		o.eventful, o.compared, o.arrived = o.eventful || inGap, true, slices.Contains(known, o)
 		o.acknowledged = o.arrived
 		w.tell(o, "the backup is restored; the replaced file is lost: %v", fileLost)
 	}
 	for _, o := range w.past {
-		o.eventful, o.compared = true, true
+		o.compared = true
 	}
 	w.changeAddress() // while the box is off
 	w.box.start()
@@ -121,7 +125,7 @@ func (w *walk) enterAgain(r request) {
 		w.tell(o, "the staff try once more: %.200v", a)
 	}
 	if !a.taken() && !strings.Contains(string(a.body), "lacks nothing") {
-		w.excuse(o, notEnteredAgain)
+		w.fault(o, refusesWork, "an act that the restore has lost can't be entered again: %v", a)
 	}
 }
 

@@ -16,7 +16,7 @@ func (w *walk) newOrder(door string, standing standing) *order {
 	}
 	w.counts.add("order")
 	o := &order{door: door, standing: standing, payment: g.take(len(w.byID)+1, w.dice.Uint64(), price), soldAt: time.Now(), simulatedOnce: w.settings.simulated,
-		byID: map[string]*promise{}, faults: map[rule]bool{}}
+		byID: map[string]*promise{}, pardoned: map[pardon]bool{}, sighted: map[string]bool{}}
 	o.id = fmt.Sprint(map[string]string{"woo": "woo/", "stripe": "stripe/cs_", "kiosk": "kiosk/", "till": "T-"}[door], o.payment.n)
 	o.payment.order, w.byID[o.id], w.orders = o, o, append(w.orders, o)
 	return o
@@ -75,7 +75,7 @@ func (w *walk) sell() bool {
 		if o.onDelivery = w.chance(20); o.onDelivery {
 			w.tell(o, "it is to be paid on delivery")
 		}
-		w.shop.sell(&sale{payment: o.payment, collect: o.onDelivery, customer: customer, lines: o.lines(), kiosk: door == "kiosk", copies: w.chance(70), names: door == "woo" && w.chance(30)}).first = true
+		w.shop.sell(&sale{payment: o.payment, collect: o.onDelivery, customer: customer, lines: o.lines(), kiosk: door == "kiosk", copies: w.chance(70) && !w.copiesNothing(o), names: door == "woo" && w.chance(30)}).first = true
 	}
 	return true
 }

@@ -17,16 +17,17 @@ const refundLimit = 6
 // settings are those that a seed draws.
 type settings struct {
 	// These stay for the shop's life.
-	gateways   []*gateway // Stripe first
-	compensate bool       // a line that is sold out takes its order back
-	ownStock   bool       // the program keeps the stock, and the warehouse gets only messages
-	findsMoves bool       // the warehouse can be asked for a key
-	movesKept  time.Duration
-	budget     int  // of a ticket's failed tries
-	limited    bool // to refundLimit
-	handsOn    bool // rules give the orders to a courier
-	byList     bool // the web shop has no webhook
-	zone, shop string
+	gateways      []*gateway // Stripe first
+	compensate    bool       // a line that is sold out takes its order back
+	ownStock      bool       // the program keeps the stock, and the warehouse gets only messages
+	findsMoves    bool       // the warehouse can be asked for a key
+	movesKept     time.Duration
+	budget        int  // of a ticket's failed tries
+	limited       bool // to refundLimit
+	handsOn       bool // rules give the orders to a courier
+	byList        bool // the web shop has no webhook
+	zone, shop    string
+	copiesNothing map[string]bool // by source: its records are never copies of a gateway's refunds
 
 	simulated bool   // there is no gateway yet
 	reports   bool   // to a centre
@@ -51,6 +52,7 @@ func (w *walk) drawSettings() {
 	s.budget, s.limited = oneOf(w, 2, 5, 12), w.chance(15)
 	s.ownStock = w.chance(35) && !long && w.control != shortKeys
 	s.handsOn, s.byList = w.chance(60) || long, w.chance(25) && w.days < 30 // a list that is relied on makes idle days dear
+	s.copiesNothing = map[string]bool{"woo": w.chance(20), "kiosk": w.chance(20)}
 	s.tune(w)
 }
 
@@ -99,13 +101,18 @@ func (s settings) text(w *walk) string {
 	}
 	for _, source := range [][3]string{{"stripe", "stripe", w.stripe.url()}, {"woo", "woocommerce", w.shop.url()}} {
 		add("[[source]]\nname = %q\npreset = %q\nurl = %q\ntoken-file = \"token\"\nunknown = \"review\"", source[0], source[1], source[2])
+		if s.copiesNothing[source[0]] {
+			add("copies-nothing = true")
+		}
 		if source[0] != "woo" || !s.byList {
 			add("secret-file = \"secret\"\npull = { every = %q }", s.pullEvery)
 		} else if w.idle > 0 {
 			add("pull = { every = %q }", listEvery)
 		}
 	}
-	return b.String() + otherSources
+	b.WriteString(otherSources)
+	add("copies-nothing = %v", s.copiesNothing["kiosk"]) // the last of them
+	return b.String()
 }
 
 const otherSources = `

@@ -14,7 +14,7 @@ import (
 type shop struct {
 	*service
 	world   *world
-	sales   map[string]*sale // by the path of their refunds
+	sales   map[string]*sale // by their paths
 	changed []*sale          // the last change last
 	records int
 
@@ -39,6 +39,10 @@ type sale struct {
 	records   []*record
 	paidAt    time.Time
 	changedAt time.Time
+	readAt    time.Time // the program was last given it by itself
+	unreadAt  time.Time // or has last asked in vain
+	toldSum   int       // in the kiosk's letter that came last
+	fellAt    time.Time // that was lower than in the one before
 	letters   []*letter
 }
 
@@ -52,11 +56,13 @@ type record struct {
 	deleted bool
 	at      time.Time
 
-	shown   bool // the program has read it in the list, which alone has the gateway's id
-	toldAt  time.Time
-	told    bool      // the program has heard of it
-	vouched bool      // and of its money, while that stood
-	apart   []*payout // had failed for all to see before it was made, or were sent by the program after it was told
+	shown     bool      // the program has read it in the list, which alone has the gateway's id
+	heardAt   time.Time // the program was first told of it
+	heardIn   *letter
+	restedAt  time.Time // and was first at rest with all news of its order
+	vouched   bool      // its money stood then
+	explained bool      // a person has told the program what it is
+	apart     []*payout // had failed for all to see before it was made, or were sent by the program after it was told
 }
 
 type line struct {
@@ -73,7 +79,7 @@ func (s *shop) open(w *world) {
 
 func (s *shop) sell(o *sale) *letter {
 	o.payment.sale, o.paidAt = o, time.Now().UTC()
-	s.sales[fmt.Sprintf("/%d/refunds", o.payment.n)] = o
+	s.sales[fmt.Sprint("/", o.payment.n)] = o
 	return s.change(o)
 }
 
@@ -82,14 +88,15 @@ func (s *shop) change(o *sale) (l *letter) {
 	o.changedAt = slices.MaxFunc([]time.Time{o.changedAt.Add(time.Second), time.Now().UTC()}, time.Time.Compare)
 	if o.kiosk {
 		back := o.payment.charged - o.unrecorded()
-		body := object{"id": o.payment.n, "total": decimal(o.payment.charged), "payment": o.payment.id, "lines": o.lines, "back": decimal(back), "collect": o.collect}
+		body := object{"id": o.payment.n, "total": decimal(o.payment.charged), "payment": o.payment.id, "lines": o.lines, "back": decimal(back), "collect": o.collect,
+			"changed": o.changedAt.Format(shopTime)}
 		l = s.world.write(o.payment, "kiosk", fmt.Sprintf("the kiosk's order, with %d given back", back), body)
 	} else {
 		body := o.object()
 		l = s.world.write(o.payment, "woo", fmt.Sprint("the shop's order, ", body["status"], " ", body["refunds"]), body)
 		s.changed = append(slices.DeleteFunc(s.changed, func(other *sale) bool { return other == o }), o)
 	}
-	l.records, o.letters = o.listed(), append(o.letters, l)
+	l.records, l.sum, o.letters = o.listed(), o.payment.charged-o.unrecorded(), append(o.letters, l)
 	return l
 }
 
@@ -130,7 +137,11 @@ func (s *shop) respond(r *http.Request, _ []byte, m mishap) reply {
 	if s.world.down {
 		m = s.outage
 	}
-	o := s.sales[strings.TrimPrefix(r.URL.Path, "/wp-json/wc/v3/orders")]
+	path, ofRefunds := strings.CutSuffix(r.URL.Path, "/refunds")
+	o := s.sales[strings.TrimPrefix(path, "/wp-json/wc/v3/orders")]
+	if o != nil && !ofRefunds && m != "" {
+		o.unreadAt = time.Now()
+	}
 	if o == nil && time.Now().Before(s.leftAloneTill) {
 		s.hurried()
 	}
@@ -141,6 +152,8 @@ func (s *shop) respond(r *http.Request, _ []byte, m mishap) reply {
 		return reply{mishap: m}
 	case o == nil:
 		return s.page(r)
+	case !ofRefunds:
+		return s.order(o)
 	}
 	rows := []object{}
 	for _, rec := range slices.Backward(o.listed()) {
@@ -148,6 +161,16 @@ func (s *shop) respond(r *http.Request, _ []byte, m mishap) reply {
 	}
 	s.world.stirred = true
 	return ok(rows)
+}
+
+// order answers the read before a send.
+func (s *shop) order(o *sale) reply {
+	a, at := ok(o.object()), time.Now()
+	a.given = func() {
+		o.readAt, s.world.stirred, s.world.broughtAt = at, true, time.Now()
+		o.payment.order.changed = true
+	}
+	return a
 }
 
 // page lists the orders that have changed since a time, by their numbers.

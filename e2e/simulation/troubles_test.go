@@ -44,10 +44,6 @@ func (w *walk) mend() bool {
 	targets := slices.Sorted(maps.Keys(w.paused))
 	w.rough = w.rough || w.down
 	w.down, w.offline, w.warehouse.closed, w.paused = false, false, false, map[string]bool{}
-	if w.missed {
-		w.revealShop()
-	}
-	w.missed = false
 	w.tellRecent("outages and pauses end")
 	for _, o := range w.orders {
 		o.changed = o.changed || o.unjudged
@@ -66,6 +62,16 @@ func (w *walk) misbehave() bool {
 		w.warehouse.deaf = true
 	}
 	return true
+}
+
+func (w *walk) garble() bool {
+	w.garbleAt(oneOf(w, w.settings.gateways...))
+	return true
+}
+
+// garbleAt spoils a gateway's reads for a while, sometimes for so long that the program must ask a person.
+func (w *walk) garbleAt(g *gateway) {
+	g.garblesFor = oneOf(w, time.Second, time.Minute, 10*time.Minute, 2*time.Hour)
 }
 
 // kill is SIGKILL for the server or for the second relay.

@@ -28,17 +28,19 @@ func (w *walk) finish() bool {
 	return o != nil
 }
 
-// fail leaves alone the refunds whose failure could reach the program in no way.
+// failsWithin is how long after it was made a refund can fail at a gateway without webhooks.
+const failsWithin = 13 * day
+
 func (w *walk) fail() bool {
 	o, r := w.payout(func(r *payout) bool {
-		return !r.dispute && r.stands() && !r.payment.summed() && (r.payment.gateway.source != byMouth || r.key != "" && r.counted && !r.payment.order.pruned)
+		tooOld := r.payment.gateway.source == byMouth && time.Since(r.at) > failsWithin
+		return !r.dispute && r.stands() && !tooOld
 	})
 	if o == nil {
 		return false
 	}
-	if o.eventful = true; r.counted && o.standing == held && !o.stated { // the program has no book of it
-		w.counts.add(string(goneAtOnce))
-	} else if r.counted {
+	o.eventful, r.noticed = true, w.chance(40)
+	if r.counted {
 		o.mustAsk = r.id + " has failed"
 	}
 	if sale := o.payment.sale; !o.cancelled && (sale == nil || !sale.cancelled) {

@@ -3,6 +3,7 @@ package simulation
 import (
 	"encoding/json"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -48,6 +49,19 @@ func (t ticket) amount() int {
 	var payload struct{ Amount pesos }
 	_ = json.Unmarshal([]byte(t.Payload), &payload)
 	return int(payload.Amount)
+}
+
+// mugsMoved is how many mugs a line of the stock has.
+func (t ticket) mugsMoved() int {
+	var payload struct {
+		SKU      string
+		Quantity grams
+	}
+	_ = json.Unmarshal([]byte(t.Payload), &payload)
+	if payload.SKU != "MUG" {
+		return 0
+	}
+	return int(payload.Quantity / piece)
 }
 
 func (t ticket) target() string {
@@ -115,6 +129,23 @@ type question struct {
 	Refund                        int
 	TicketID                      int `json:"ticket_id"`
 	Answers                       []string
+	News                          []struct{ Refund int }
+}
+
+// reports are the numbers of the reports that a question shows.
+func (q question) reports() (all []int) {
+	for _, n := range q.News {
+		all = append(all, n.Refund)
+	}
+	if len(all) == 0 && q.Refund != 0 {
+		return []int{q.Refund}
+	}
+	return all
+}
+
+// aboutSums reports whether a question brings a person to hold the order's page against the shop and the gateway.
+func (q question) aboutSums() bool {
+	return slices.Contains([]string{"instead", "twice", "overpaid", "uncovered", "rest", "missing", "failed"}, q.Topic)
 }
 
 // listedSale is an order that is held, or has a notice.

@@ -63,6 +63,7 @@ type walk struct {
 
 	calm         bool // every webhook arrives, and every refund succeeds
 	unread       bool // a delivery waited when the walk last looked
+	inboxReadAt  time.Time
 	paused       map[string]bool
 	gap          *gap                 // since the backup that is about to be restored
 	restored     bool                 // and not caught up
@@ -270,6 +271,7 @@ func (w *walk) tell(o *order, format string, args ...any) {
 		line += fmt.Sprintf(" (the clock is off by %v)", w.box.skew)
 		o.misdated, o.eventful = true, true
 	}
+	o.adrift = o.adrift || !w.box.trustedSince(time.Now())
 	o.story, o.changed, o.touched = append(o.story, line), true, w.n
 	fmt.Fprintln(w.history, "story", o.id, line)
 }

@@ -28,10 +28,11 @@ type world struct {
 
 	down    bool // the gateways and the shop answer 503
 	offline bool // no connection crosses the internet, in either direction; down is set too
-	missed  bool // the program has met the outage at the gateway of the shop's payments
 	rough   bool // a fault has struck since the program was last at rest
 	stirred bool // the program has sent or learnt something since the walk last looked
 	ended   chan struct{}
+
+	broughtAt time.Time // the program was last given a webhook, or a list with news
 
 	listRead func(source string) // is called with the last page of a list
 }
@@ -60,6 +61,7 @@ const (
 	resets    mishap = "a reset"
 	portal    mishap = "a login page"
 	garbles   mishap = "broken JSON"
+	strays    mishap = "JSON of another shape" // only a list of refunds is spoilt so
 	redirects mishap = "a redirect"
 	throttles mishap = "a request to slow down"
 	denies    mishap = "a refused token"
@@ -181,6 +183,8 @@ func (a reply) write(out http.ResponseWriter, text []byte) {
 		a.status, text = http.StatusOK, []byte("<html><h1>Log in to use this network</h1></html>")
 	case garbles:
 		a.status, text = http.StatusOK, text[:len(text)/2]
+	case strays:
+		a.status, text = http.StatusOK, []byte(`{"result":"fine"}`)
 	case redirects:
 		out.Header().Set("Location", "/login")
 		a.status, text = http.StatusFound, nil
@@ -206,6 +210,7 @@ type letter struct {
 	at      time.Time
 	body    []byte
 	records []*record // in a shop's letter
+	sum     int       // of those
 	payout  *payout   // in a letter about a refund
 	state   state     // of that refund
 	first   bool      // it brings its order
@@ -246,6 +251,9 @@ func (w *world) write(p *payment, source, about string, body any) *letter {
 // listing is the given of a list's page that has the content of letters.
 func (w *world) listing(source string, letters []*letter, last bool) func() {
 	return func() {
+		if len(letters) > 0 {
+			w.broughtAt = time.Now()
+		}
 		for _, l := range letters {
 			if !l.known {
 				l.listed, w.stirred = true, true

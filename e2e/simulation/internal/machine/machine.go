@@ -28,6 +28,7 @@ type Machine struct {
 	on        bool
 	off       chan struct{}
 	lastCut   string
+	changes   uint64
 }
 
 // New returns a box that is powered up, with its clock right and synchronised. Its files are those in the existing folder
@@ -44,6 +45,14 @@ func New(n *Network, dir string, seed uint64) *Machine {
 func (m *Machine) boot() {
 	m.on, m.off = true, make(chan struct{})
 	m.clocks.boot(fmt.Sprintf("%016x", m.random.Uint64()))
+}
+
+// Changes counts what may have changed the answers of a program on the box: each operation that changes the disk, and
+// each start, kill and end of a process.
+func (m *Machine) Changes() uint64 {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.changes
 }
 
 // On reports whether the box has power.

@@ -50,6 +50,7 @@ func (m *Machine) Start(main func(*Process)) *Process {
 		other.alone = false
 	}
 	m.processes = append(m.processes, p)
+	m.changes++
 	go func() {
 		defer p.end()
 		main(p)
@@ -131,6 +132,7 @@ func (p *Process) isolate() {
 	if !p.returned {
 		p.killed.Store(true)
 	}
+	p.machine.changes++
 	p.mount.Kill()
 	p.machine.network.disconnect(&p.sockets)
 }
@@ -140,6 +142,7 @@ func (p *Process) gate(op crashdisk.Op, growth int64) int32 {
 	m := p.machine
 	m.mu.Lock()
 	cut, kill := m.fuse.blows(), p.fuse.blows()
+	m.changes++
 	m.mu.Unlock()
 	switch {
 	case cut:
@@ -179,5 +182,6 @@ func (p *Process) end() {
 		p.files.restoreUnlocked()
 	}
 	m.processes = slices.DeleteFunc(m.processes, func(o *Process) bool { return o == p })
+	m.changes++
 	close(p.done)
 }
