@@ -94,6 +94,16 @@ func TestRefundIsCheckedWhileItCanFail(t *testing.T) {
 		s.passAfter(5 * time.Minute)
 		s.asks(book.AskFailed)
 	})
+	atTill(t, "ours is checked after its ticket was pruned", func(s *till) {
+		id := s.refunded()
+		outside(s.T, s.db, `INSERT INTO pruned_tickets SELECT aggregate_id, idempotency_key, id, wire_key, '`+id+`', payload FROM outbox`)
+		outside(s.T, s.db, `DELETE FROM attempts`)
+		outside(s.T, s.db, `DELETE FROM outbox`)
+		s.failsThere(id)
+		s.passAfter(5 * time.Minute)
+		s.passes(2, time.Hour)
+		s.want(1, "review", "it has failed after all", 1)
+	})
 	atTill(t, "a gateway without a list is asked by its lookup", func(s *till) {
 		s.g.can, s.remote.CanLookup = false, true
 		s.refunded()

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"testing"
 
+	"comanda/handlers/triage"
 	"comanda/schema/book"
 	"comanda/store"
 )
@@ -49,5 +50,11 @@ func TestBareEndGetsItsBookFromNews(t *testing.T) {
 	r.deliver(refundOfP("re_1", "failed", "5.00"))
 	if n := r.count(`SELECT count(*) FROM questions WHERE topic = 'failed'`); n != 1 {
 		t.Errorf("the failure is not told\n%s", r.outcome())
+	}
+	if _, err := (triage.Choice{Orders: []string{"shop/1"}, Do: triage.ChooseNothing}).Carry(t.Context(), r.db); err != nil {
+		t.Fatal(err)
+	}
+	if n := r.count(`SELECT count(*) FROM questions`); n != 0 {
+		t.Errorf("a person can't close the notice: %v", r.value(`SELECT text FROM questions`))
 	}
 }

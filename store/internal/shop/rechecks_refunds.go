@@ -39,8 +39,12 @@ func (b *OrderBook) newestStanding() (newest book.Movement, some bool) {
 	return newest, some
 }
 
-const sqlOrderRefs = `SELECT coalesce(nullif(` + SaleRefs + `, ''), (SELECT json_extract(outline, '$.refs') FROM sales WHERE order_id = $1 AND json_valid(outline)), '')
-	FROM (SELECT CAST($1 AS TEXT) AS aggregate_id) AS outbox`
+// sqlOrderRefs is SaleRefs for an order, which need have no ticket and may have only an outline.
+const sqlOrderRefs = `SELECT coalesce((SELECT CASE WHEN json_valid(sale) THEN json_extract(sale, '$.refs') END FROM sales WHERE order_id = $1),
+	(SELECT CASE WHEN json_valid(outline) THEN json_extract(outline, '$.refs') END FROM sales WHERE order_id = $1),
+	(SELECT CASE WHEN json_valid(` + BodyText + `) THEN json_extract(` + BodyText + `, '$.refs') END
+	FROM events WHERE event_id = (SELECT event_id FROM orders WHERE order_id = $1)),
+	(SELECT refs FROM pruned_orders WHERE order_id = $1), '')`
 
 // standingRefunds lists the refunds of an order that can fail. An order whose book can't be read has none.
 func (tx *Tx) standingRefunds(orderID string) (all []StandingRefund, err error) {
