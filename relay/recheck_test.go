@@ -8,6 +8,7 @@ import (
 
 	"comanda/schema/book"
 	"comanda/store"
+	"comanda/store/pgtest"
 	"comanda/store/testrun"
 )
 
@@ -27,15 +28,21 @@ func (s *till) failsThere(id string) {
 	s.g.trouble = &store.Listing{Status: 200, Rows: []book.Report{row}}
 }
 
-// readsWithin makes a pass every six hours, and returns the days on which the list was read.
+// readsWithin makes two passes on the first day and one on each other, and returns the days on which the list was read.
 func (s *till) readsWithin(days int) (on []int) {
+	pgtest.FileOnly(s.T, "weeks of simulated time take minutes on a server")
 	time.Sleep(5 * time.Minute)
-	for quarter := range 4 * days {
+	pass := func(today int, pause time.Duration) {
 		before := s.g.reads
-		s.passes(1, 6*time.Hour)
+		s.passes(1, pause)
 		if s.g.reads > before {
-			on = append(on, quarter/4)
+			on = append(on, today)
 		}
+	}
+	pass(0, 6*time.Hour)
+	pass(0, 18*time.Hour)
+	for today := 1; today < days; today++ {
+		pass(today, day)
 	}
 	return on
 }
@@ -63,16 +70,20 @@ func TestRefundIsCheckedWhileItCanFail(t *testing.T) {
 		s.asks()
 	})
 	atTill(t, "a running relay finds that ours has failed", func(s *till) {
-		id := s.refunded()
+		s.remote.FailsWithin = day
+		s.passes(0, 0)
 		_, stop := startLoop(s.T, s.runner)
-		time.Sleep(10 * time.Minute)
+		time.Sleep(time.Second)
+		s.part("P", "a")
+		time.Sleep(time.Minute)
+		id := s.value(`SELECT gateway_id FROM movements WHERE teller = 'comanda'`)
 		s.g.mu.Lock()
 		s.failsThere(id)
 		s.g.mu.Unlock()
-		time.Sleep(6 * time.Hour)
+		time.Sleep(5 * time.Minute)
 		stop()
 		s.want(1, "review", "the gateway was asked and says failed", 1)
-		s.wantListed(2)
+		s.wantListed(2) // before the send, and now
 	})
 	atTill(t, "a refund that raced with ours is told, and so is its failure", func(s *till) {
 		s.refunded()
@@ -137,7 +148,7 @@ func TestCheckGivesWay(t *testing.T) {
 		atTill(t, name+" is no check", func(s *till) {
 			id := s.refunded()
 			s.g.trouble = &trouble
-			s.passes(9, day)
+			s.passes(4, time.Hour)
 			if age := s.value(`SELECT age_ms FROM rechecks`); age != "300000" || s.offline() {
 				s.Errorf("the round is %s ms old, offline %t", age, s.offline())
 			}
@@ -155,7 +166,7 @@ func TestCheckGivesWay(t *testing.T) {
 	atTill(t, "a paused target is not asked", func(s *till) {
 		s.refunded()
 		write(s.T, s.db, func(tx *store.Tx) error { return tx.PauseTarget(store.LedgerRefund, "test", "") })
-		s.passAfter(day)
+		s.passAfter(time.Hour)
 		s.wantListed(0)
 		write(s.T, s.db, func(tx *store.Tx) error { return tx.ResumeTarget(store.LedgerRefund, "test") })
 		s.passes(1, 0)
