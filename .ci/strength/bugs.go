@@ -17,7 +17,7 @@ func without(guard string) bug { return bug{name: "the guard " + guard + " is ou
 
 var bugs = []bug{
 	// The rules of the book.
-	change("records that share a name stay apart", "schema/book/names.go", "func (m Movement) names() (all []name) {",
+	change("records that share a name stay apart", "schema/book/names.go", "func (m Movement) names(all []name) []name {",
 		`OLD; if m.Teller == Gateway && m.Key != "" && BUG { return []name{{actsID, m.GatewayID}} }`),
 	change("an outside refund does not count", "schema/book/totals.go", "func (w *work) counts(e *entry) bool {",
 		"OLD; if e.onlyBy(Gateway) && e.Origin != Ours && e.Kind == Refunded && BUG { return false }"),

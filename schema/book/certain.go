@@ -16,6 +16,7 @@ func (w *work) readCertain() {
 	}
 	w.nameNotes()
 	w.joinAsSaid()
+	w.certain = make([]*entry, 0, len(w.entries))
 	for _, e := range w.live() {
 		w.readPays(e)
 		w.setAside(e)

@@ -47,7 +47,8 @@ func (w *work) mayBeNoteOf(note, e *entry) bool {
 		return false
 	}
 	ofOtherOrder := w.shared && e.OrderID != note.OrderID
-	if e.Origin != Elsewhere || ofOtherOrder || len(e.Pays) > 0 {
+	eachPaysAReturn := len(e.Pays) > 0 && len(note.Pays) > 0
+	if e.Origin != Elsewhere || ofOtherOrder || eachPaysAReturn {
 		return false
 	}
 	return !note.namesAnother(e) && e.stoodAt(note)

@@ -11,7 +11,7 @@ import (
 type entry struct {
 	Refund
 	key, gatewayID string
-	tellers        []Teller
+	tellers        tellerSet
 	known          int64 // the sequence number from which it was known
 	date           int64 // the earliest time that a vendor gives it, or 0
 	sentSeq        int64 // ours: of the first send under its key
@@ -32,16 +32,33 @@ type entry struct {
 	echoedLines bool         // it is no more than that send, whose return names its articles
 }
 
-func (e *entry) toldBy(t Teller) bool { return slices.Contains(e.tellers, t) }
+// tellerSet has one bit for each teller.
+type tellerSet uint8
+
+func (t Teller) bit() tellerSet {
+	switch t {
+	case Comanda:
+		return 1
+	case Gateway:
+		return 2
+	case Shop:
+		return 4
+	case Person:
+		return 8
+	}
+	return 16
+}
+
+func (e *entry) toldBy(t Teller) bool { return e.tellers&t.bit() != 0 }
 
 // onlyBy reports whether no other teller has reported it.
-func (e *entry) onlyBy(t Teller) bool { return len(e.tellers) == 1 && e.tellers[0] == t }
+func (e *entry) onlyBy(t Teller) bool { return e.tellers == t.bit() }
 
 // firstIn returns the first of its movements in a state.
 func (e *entry) firstIn(p Progress) (Movement, bool) {
-	for _, m := range e.Movements {
-		if m.State == p {
-			return m, true
+	for i := range e.Movements {
+		if e.Movements[i].State == p {
+			return e.Movements[i], true
 		}
 	}
 	return Movement{}, false
@@ -55,16 +72,24 @@ func (e *entry) last() *entry {
 	return e
 }
 
-// live lists the entries that were not joined with another, oldest first.
+// live lists the entries that were not joined with another, oldest first. Callers must not change the list.
 func (w *work) live() []*entry {
+	anyJoined := slices.ContainsFunc(w.entries, func(e *entry) bool { return e.host != nil })
+	if !anyJoined {
+		return slices.Clip(w.entries)
+	}
 	return where(w.entries, func(e *entry) bool { return e.host == nil })
 }
 
 func where(all []*entry, fits func(*entry) bool) (some []*entry) {
-	for _, e := range all {
-		if fits(e) {
-			some = append(some, e)
+	for i, e := range all {
+		if !fits(e) {
+			continue
 		}
+		if some == nil {
+			some = make([]*entry, 0, len(all)-i)
+		}
+		some = append(some, e)
 	}
 	return some
 }
@@ -111,9 +136,7 @@ func (w *work) describe(e *entry) {
 	e.Pays = []string{}
 	for _, m := range e.Movements {
 		w.byMovement[m.Seq] = e
-		if !e.toldBy(m.Teller) {
-			e.tellers = append(e.tellers, m.Teller)
-		}
+		e.tellers |= m.Teller.bit()
 		if m.State.rank() > e.State.rank() {
 			e.State = m.State
 		}
@@ -180,6 +203,9 @@ func (w *work) bestAmount(e *entry) (best money.Amount, flaw Flaw) {
 	var first Movement
 	found := false
 	for _, teller := range []Teller{Comanda, Gateway, Shop, Person} {
+		if !e.toldBy(teller) {
+			continue
+		}
 		for _, m := range e.Movements {
 			if m.Teller != teller {
 				continue

@@ -2,6 +2,7 @@ package book
 
 import (
 	"fmt"
+	"slices"
 
 	"comanda/schema/money"
 )
@@ -69,7 +70,10 @@ func (w *work) mayBeAllBackSince() int64 {
 		if e.Origin == Ours {
 			share = e.Amount.Less(e.Free)
 		}
-		all, ours = all.Add(e.Amount), ours.Add(share)
+		all = all.Add(e.Amount)
+		if !w.mayHaveFailed(e) {
+			ours = ours.Add(share)
+		}
 		if e.Amount.Above(share) {
 			since = max(since, e.known)
 		}
@@ -81,6 +85,17 @@ func (w *work) mayBeAllBackSince() int64 {
 		return 0
 	}
 	return since
+}
+
+// mayHaveFailed reports whether a refund that we had a shop make may be one that has failed at the gateway. Then our 1,000
+// are not known to be all that has gone back: the owner's 1,000 may have gone in their place.
+func (w *work) mayHaveFailed(ours *entry) bool {
+	if !ours.isKnownByNumber() {
+		return false
+	}
+	return slices.ContainsFunc(w.certain, func(e *entry) bool {
+		return e.State == Failed && e.onlyBy(Gateway) && e.Amount.Equal(ours.Amount) && e.known > ours.sentSeq
+	})
 }
 
 // gateLineBack holds the rule that stock goes back once. A shop restocks when it cancels an order, so a release that was

@@ -13,32 +13,40 @@ import (
 func (w *work) readLikely() {
 	w.joinAsKept()
 	w.readClosingRecord()
-	w.subtract(isGatewaysWord, w.mayBeOursThroughShop, byFacts)
-	w.subtract(isShopsPayout, w.mayBeRecordOf, newestFirst)
-	w.subtract(isNote, w.mayBeNoteOf, byFacts)
-	w.subtract(w.isRecord, w.mayBeRecordOf, byFacts)
+	w.subtract(isGatewaysWord, w.mayBeOursThroughShop, nil)
+	w.subtract(isShopsPayout, w.mayBeRecordOf, w.reportsOf(w.isRecord))
+	w.subtract(isNote, w.mayBeNoteOf, nil)
+	w.subtract(w.isRecord, w.mayBeRecordOf, nil)
 	w.coverBySums()
 	w.takeOffNetted()
 }
 
-// subtract joins as many reports of one kind as it can with refunds of their amounts, one with one. The refunds are
-// tried in an order.
-func (w *work) subtract(isOfKind func(*entry) bool, mayBe func(report, refund *entry) bool, order func(a, b *entry) int) {
+// reportsOf lists the reports of one kind that may still be joined, in the order of their facts.
+func (w *work) reportsOf(isOfKind func(*entry) bool) []*entry {
 	reports := where(w.entries, func(e *entry) bool { return e.mayBeJoined() && isOfKind(e) && !w.isParted(e) })
+	slices.SortFunc(reports, byFacts)
+	return reports
+}
+
+// subtract joins as many reports of one kind as it can with refunds of their amounts, one with one.
+//
+// It leaves room for rivals, which are reports that get their turn later. A shop's payout of 300 fits the refunds of 10:10
+// and 10:15, and its record of 10:10 only the first: the payout takes the second.
+func (w *work) subtract(isOfKind func(*entry) bool, mayBe func(report, refund *entry) bool, rivals []*entry) {
+	reports := w.reportsOf(isOfKind)
 	if len(reports) == 0 {
 		return
 	}
 	refunds := where(w.entries, func(e *entry) bool { return e.mayBeJoined() && e.sum == nil && !isOfKind(e) })
-	slices.SortFunc(reports, byFacts)
-	slices.SortFunc(refunds, order)
+	slices.SortFunc(refunds, byFacts)
 	fits := func(report, refund *entry) bool {
 		if report.Kind != refund.Kind || !report.Amount.Equal(refund.Amount) {
 			return false
 		}
 		return mayBe(report, refund) && !w.keptApart(report, refund)
 	}
-	for i, report := range pair(reports, refunds, fits) {
-		if report != nil {
+	for i, report := range pair(append(reports, rivals...), refunds, fits) {
+		if report != nil && isOfKind(report) {
 			guess(report, refunds[i])
 		}
 	}
@@ -62,16 +70,6 @@ func byFacts(a, b *entry) int {
 		cmp.Compare(a.Reference, b.Reference),
 		cmp.Compare(a.ID, b.ID),
 	)
-}
-
-// newestFirst is byFacts with the dated refunds the other way round. A shop's payout of 300 at 10:15 takes the refund of
-// 10:15, and so leaves that of 10:10 to a record of 10:10, which can be no copy of the later one.
-func newestFirst(a, b *entry) int {
-	bothDated := a.date != 0 && b.date != 0
-	if bothDated && (a.State == Failed) == (b.State == Failed) {
-		return byFacts(b, a)
-	}
-	return byFacts(a, b)
 }
 
 // guess joins a report with the refund that it is likely to tell of. A refund that a shop made for us has failed if the

@@ -23,13 +23,16 @@ type name struct {
 	text string
 }
 
-// names are those of a movement. A person's reference is none, since it may be any text: see nameNotes.
-func (m Movement) names() (all []name) {
+// mostNames is how many names a movement can have.
+const mostNames = 4
+
+// names adds those of a movement to a list. A person's reference is none, since it may be any text: see nameNotes.
+func (m Movement) names(all []name) []name {
 	if m.Teller == Person {
-		return []name{{actsID, m.OwnID}}
+		return append(all, name{actsID, m.OwnID})
 	}
 	if m.Way == Simulated {
-		return []name{{simulatedReturn, m.Pays}}
+		return append(all, name{simulatedReturn, m.Pays})
 	}
 	for _, n := range []name{{ourKey, m.Key}, {gatewaysID, m.GatewayID}, {shopsID, m.OwnID}} {
 		if n.text != "" {
@@ -48,11 +51,12 @@ func (m Movement) names() (all []name) {
 // Ours come first, so that an id belongs to the first key that was answered with it.
 func (w *work) groupByName() {
 	named := map[name]*entry{}
+	w.entries = make([]*entry, 0, len(w.Movements))
 	for _, ours := range []bool{true, false} {
-		for _, m := range w.Movements {
+		for i, m := range w.Movements {
 			goesBack := m.Kind == Refunded || m.Kind == Chargeback
 			if goesBack && (m.Teller == Comanda) == ours {
-				w.file(m, named)
+				w.file(i, named)
 			}
 		}
 	}
@@ -63,11 +67,12 @@ func (w *work) groupByName() {
 	slices.SortFunc(w.entries, byID)
 }
 
-// file adds a movement to the entry that has one of its names, or to a new one. If it has the names of two entries, they
+// file adds the movement at an index to the entry that has one of its names, or to a new one. If it has the names of two entries, they
 // become one.
-func (w *work) file(m Movement, named map[name]*entry) {
+func (w *work) file(i int, named map[name]*entry) {
+	m := w.Movements[i]
 	var e *entry
-	names := m.names()
+	names := m.names(make([]name, 0, mostNames))
 	for _, n := range names {
 		other := named[n].last()
 		if other == nil || other == e || other.excludes(m) {
@@ -83,9 +88,11 @@ func (w *work) file(m Movement, named map[name]*entry) {
 	}
 	if e == nil {
 		e = &entry{}
+		e.Movements = slices.Clip(w.Movements[i : i+1]) // most refunds have one report, which needs no copy
 		w.entries = append(w.entries, e)
+	} else {
+		e.Movements = append(e.Movements, m)
 	}
-	e.Movements = append(e.Movements, m)
 	if m.Teller != Person {
 		e.key = cmp.Or(e.key, m.Key)
 	}

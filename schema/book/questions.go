@@ -16,7 +16,7 @@ func Topics() []Topic {
 
 // questions lists the open questions, the gravest first.
 func (w *work) questions() []Question {
-	var asked []Question
+	asked := []Question{} // JSON shows a nil list as null
 	for _, p := range w.returns {
 		asked = append(asked, w.askOfReturn(p)...)
 		asked = append(asked, w.askPaidTwice(p)...)
@@ -27,12 +27,9 @@ func (w *work) questions() []Question {
 	}
 	asked = append(asked, w.askOfOrder()...)
 
-	open := []Question{}
-	for _, q := range asked {
-		if !w.seen(q.ID) {
-			q.Amount = q.Amount.Like(w.Order.Amount)
-			open = append(open, q)
-		}
+	open := slices.DeleteFunc(asked, func(q Question) bool { return w.seen(q.ID) })
+	for i := range open {
+		open[i].Amount = open[i].Amount.Like(w.Order.Amount)
 	}
 	slices.SortStableFunc(open, func(a, b Question) int {
 		topics := Topics()
@@ -182,17 +179,19 @@ func (w *work) isMissing(e *entry) bool {
 		return false
 	}
 	first := e.Movements[0]
-	var newestList, lastListed int64
+	var firstListed, lastListed, lastLacked int64
 	for _, r := range w.Remarks {
 		if r.Says != Listed {
 			continue
 		}
-		newestList = max(newestList, r.At)
 		if slices.Contains(r.Names, first.OwnID) {
-			lastListed = max(lastListed, r.At)
+			firstListed, lastListed = earlier(firstListed, r.At), max(lastListed, r.At)
+		} else {
+			lastLacked = max(lastLacked, r.At)
 		}
 	}
-	return newestList > cmp.Or(lastListed, first.KnownAt)
+	// Of two lists of one second, the one without an older record is the newer.
+	return lastLacked > cmp.Or(firstListed, first.KnownAt) && lastLacked >= lastListed
 }
 
 // askOfOrder lists the questions that are about no single return or refund.

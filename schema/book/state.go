@@ -68,9 +68,12 @@ func newWork(f Facts) *work {
 	for _, t := range f.Tickets {
 		tickets[t.Key] = t
 	}
-	for _, r := range f.Returns {
+	promised := make([]Promised, len(f.Returns))
+	w.returns = make([]*Promised, 0, len(f.Returns))
+	for i, r := range f.Returns {
 		t := tickets[r.Key]
-		p := &Promised{Return: r, TicketID: t.ID, Status: t.Status, ticket: t}
+		p := &promised[i]
+		*p = Promised{Return: r, TicketID: t.ID, Status: t.Status, ticket: t}
 		w.returns = append(w.returns, p)
 		w.byKey[r.Key] = p
 	}
@@ -84,9 +87,9 @@ func newWork(f Facts) *work {
 
 // newest returns the last remark of some kinds, or an empty one.
 func (w *work) newest(kinds ...Says) Remark {
-	for _, r := range slices.Backward(w.Remarks) {
-		if slices.Contains(kinds, r.Says) {
-			return r
+	for i := range slices.Backward(w.Remarks) {
+		if slices.Contains(kinds, w.Remarks[i].Says) {
+			return w.Remarks[i]
 		}
 	}
 	return Remark{}
@@ -155,8 +158,9 @@ func (w *work) makeLists() {
 		p.Lines = append([]Line{}, p.Lines...)
 		s.Returns[i] = *p
 	}
-	s.Refunds = []Refund{}
-	for _, e := range w.live() {
+	live := w.live()
+	s.Refunds = make([]Refund, 0, len(live))
+	for _, e := range live {
 		like(&e.Amount, &e.Free)
 		e.Joined = append([]int64{}, e.Joined...)
 		if !e.Amount.IsZero() || e.Flaw != "" {

@@ -48,8 +48,10 @@ func (w *work) coveredBy(rise *entry, rises []*entry) []*entry {
 		switch {
 		case e.host != nil, e.sum != nil, e.Amount.IsZero():
 			return false
-		case isJoinedWithRise(e, rise, rises):
+		case isJoinedWithRise(e, rise, rises) && (e.stoodAt(rise) || rise.host == e):
 			return true
+		case cameWithLaterRise(e, rise, rises):
+			return false
 		case rise.sum.whole && e.recorded: // a closing record sums up the others, also the copy of 300 that have failed
 			return true
 		case rise.Movements[0].Original && !e.isNamedBy(rise):
@@ -64,21 +66,59 @@ func isJoinedWithRise(e, rise *entry, rises []*entry) bool {
 	return len(e.Joined) > 0 && slices.ContainsFunc(rises, func(r *entry) bool { return r.host == e && r.ID <= rise.ID && !r.sum.whole })
 }
 
+// cameWithLaterRise reports whether a refund is one with a later rise, and so is not in this sum. Of the sums 300 and 600,
+// a person's Yes has the second rise be the dashboard's 300. Then the first 300 are other money.
+func cameWithLaterRise(e, rise *entry, rises []*entry) bool {
+	return len(e.Joined) > 0 && slices.ContainsFunc(rises, func(r *entry) bool {
+		hasRoomForBoth := !rise.sum.total.Add(e.Amount).Above(r.sum.total)
+		return r.host == e && !r.sum.whole && hasRoomForBoth
+	})
+}
+
 // staysInSum holds the rule that a sum does not count in place of a refund that has failed. Our 300 are copied, fail and
 // are sent again: the sum 600 is 300 that have gone back. If the sum falls after the failure, the shop has taken them out.
+//
+// A sum that was known before the failure says nothing new, since a webhook may come twice and late. So 300, 0 and 300 add
+// up like 300, 300 and 0. The gate still asks about the second 300.
 func (w *work) staysInSum(e, rise *entry, rises []*entry) bool {
 	failure, failed := e.firstIn(Failed)
-	if !failed {
+	if !failed || rise.known < failure.Seq {
 		return false
 	}
-	var highest money.Amount // of the sums that may have held it
-	for _, r := range rises {
-		if r.known < failure.Seq && w.mayCopy(r, e) {
-			highest = money.Max(highest, r.sum.total)
-		}
+	var highest money.Amount                                       // of the sums that may have held it
+	if failure.Teller != Shop && w.mayHaveRecordAt(e, rise) { // a shop that tells of the failure leaves it out
+		highest = e.Amount
 	}
-	fell := slices.ContainsFunc(rises, func(r *entry) bool { return r.known > failure.Seq && highest.Above(r.sum.total) })
-	return rise.known > failure.Seq && !e.Amount.Above(highest) && !fell
+	var last *entry // before the failure
+	for _, r := range rises {
+		if r.known > failure.Seq {
+			continue
+		}
+		last = r
+		if !w.mayCopy(r, e) {
+			continue
+		}
+		if r.sum.total.Equal(rise.sum.total) {
+			return true
+		}
+		highest = money.Max(highest, r.sum.total)
+	}
+	fell := slices.ContainsFunc(rises, func(r *entry) bool {
+		isRepeat := last != nil && r.sum.total.Equal(last.sum.total)
+		return r.known > failure.Seq && !isRepeat && highest.Above(r.sum.total)
+	})
+	return !e.Amount.Above(highest) && !fell
+}
+
+// mayHaveRecordAt reports whether the source of a sum has told of a record that is a refund's, or may be its copy.
+func (w *work) mayHaveRecordAt(e, rise *entry) bool {
+	if e.recorded && e.isNamedBy(rise) {
+		return true
+	}
+	return slices.ContainsFunc(w.entries, func(record *entry) bool {
+		isCopy := record.guessed && record.isOnlyAtShop() && record.isNamedBy(rise)
+		return isCopy && record.Amount.Equal(e.Amount) && w.mayCopy(record, e)
+	})
 }
 
 // asSaid is how much of a rise is money of its own, once people have had their say. All of it is if a person has parted

@@ -113,21 +113,28 @@ func (e *entry) mayBeSendOf(p *Promised) bool {
 	return fits && e.known > cmp.Or(p.ticket.SentSeq, p.Seq)
 }
 
-// markEchoesOfDoubts finds, in each reading, one report for each send in doubt that may be its echo. We send 600 of 1,000,
-// and the shop reports 600 before the answer has come. That must not look like 1,200 that have gone back.
+// markEchoesOfDoubts finds the reports that may be the echo of a send in doubt. We send 600 of 1,000, and the shop reports
+// 600 before the answer has come. That must not look like 1,200 that have gone back.
+//
+// A send has one echo in the likely reading. The certain one does not join the shop's and the gateway's, so it has both.
 func (w *work) markEchoesOfDoubts() {
 	for _, p := range w.returns {
 		if !p.isInDoubt() {
 			continue
 		}
-		for _, reading := range [][]*entry{w.counted, w.certain} {
-			i := slices.IndexFunc(reading, func(e *entry) bool { return e.echoed.IsZero() && e.mayBeSendOf(p) })
-			if i < 0 {
-				continue
-			}
-			echo := reading[i]
-			echo.echoed = p.Money()
-			echo.echoedLines = len(p.Lines) > 0 && echo.Free.Equal(p.Money())
+		markEcho(p, w.counted)
+		markEcho(p, where(w.certain, func(e *entry) bool { return e.onlyBy(Shop) }))
+		markEcho(p, where(w.certain, func(e *entry) bool { return !e.onlyBy(Shop) }))
+	}
+}
+
+// markEcho marks the first of some reports that may tell of a return's send in doubt.
+func markEcho(p *Promised, reports []*entry) {
+	for _, e := range reports {
+		if e.echoed.IsZero() && e.mayBeSendOf(p) {
+			e.echoed = p.Money()
+			e.echoedLines = len(p.Lines) > 0 && e.Free.Equal(p.Money())
+			return
 		}
 	}
 }

@@ -49,7 +49,8 @@ func (w *work) askMaybeTwice() (all []Question) {
 	}
 	for _, e := range w.certain {
 		p := doubled[e.likely]
-		originalIsTold := doubled[e.likely.original()] != nil
+		original := e.likely.original()
+		originalIsTold := doubled[original] != nil && !w.wasSeenBefore(original, e)
 		if p != nil && !originalIsTold {
 			all = append(all, w.maybeTwice(p, e))
 		}
@@ -57,8 +58,17 @@ func (w *work) askMaybeTwice() (all []Question) {
 	return all
 }
 
+// wasSeenBefore holds the rule that a notice which a person has closed covers no later report. They have looked into the
+// dashboard's 150, and then a record of 150 from before our send arrives. It may be a copy, or 150 more in cash.
+func (w *work) wasSeenBefore(original, report *entry) bool {
+	id := maybeTwiceID(original)
+	return slices.ContainsFunc(w.Remarks, func(r Remark) bool { return r.Says == Seen && r.Word == id && r.Seq < report.ID })
+}
+
+func maybeTwiceID(e *entry) string { return fmt.Sprintf("%s:maybe:%d", AskTwice, e.ID) }
+
 func (w *work) maybeTwice(p *Promised, e *entry) Question {
-	return Question{ID: fmt.Sprintf("%s:maybe:%d", AskTwice, e.ID), Topic: AskTwice, Maybe: true, Return: p.Key, TicketID: p.TicketID,
+	return Question{ID: maybeTwiceID(e), Topic: AskTwice, Maybe: true, Return: p.Key, TicketID: p.TicketID,
 		Refund: e.ID, News: []News{w.news(e)}, Amount: money.Min(e.Free, p.Money()), Answers: []Act{ActSeen},
 		Text: fmt.Sprintf("the customer may have been paid twice: comanda sent %s, and a refund of %s was reported outside comanda%s",
 			w.say(p.Money()), w.say(e.Free), e.called())}

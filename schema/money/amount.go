@@ -65,6 +65,9 @@ func (a Amount) String() string {
 
 // Short is the amount without decimals that are 0.
 func (a Amount) Short() Amount {
+	if a.nanos == 0 {
+		return Amount{whole: a.whole}
+	}
 	a.places = mostPlaces
 	for n := a.nanos; a.places > 0 && n%10 == 0; n /= 10 {
 		a.places--

@@ -164,7 +164,8 @@ func (tx *Tx) planPart(p *plan, b till.Back, o shop.Order) (err error) {
 // asksOwner refuses cash for an order whose money may have gone back elsewhere, or is held. A cashier can't look into that.
 func asksOwner(s book.Statement) error {
 	for _, q := range s.Questions {
-		if q.Topic != book.AskRest && q.Topic != book.AskFailed && q.Topic != book.AskStopped {
+		harmless := q.Topic == book.AskRest || q.Topic == book.AskFailed || q.Topic == book.AskStopped
+		if !harmless || q.Maybe {
 			return till.Refuse(till.NotAtTill, "", "", "the owner must look at this order first: %s", q.Text)
 		}
 	}

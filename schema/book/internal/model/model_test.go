@@ -12,10 +12,11 @@ import (
 )
 
 var (
-	histories  = flag.Uint64("histories", 0, "how many histories are played")
+	histories  = flag.Uint64("histories", 20_000, "how many histories are played")
 	firstSeed  = flag.Uint64("first", 1, "the seed of the first history")
 	onlyRules  = flag.String("rules", "", "judge only by the rules that match this pattern")
 	showCounts = flag.Bool("counts", false, "print the broken rules, the questions and the wrong sums, by kind")
+	showEach   = flag.Bool("each", false, "print the shortest story of each history that breaks a rule, as it is found")
 	showStory  = flag.Bool("tell", false, "print the story of each history")
 )
 
@@ -33,9 +34,6 @@ type failure struct {
 
 // In no history does the book break a rule.
 func TestBookKeepsItsRules(t *testing.T) {
-	if *histories == 0 {
-		t.Skip("-histories is 0")
-	}
 	defer debug.SetGCPercent(debug.SetGCPercent(800)) // the heap is tiny, and would be collected all the time
 	only, err := regexp.Compile(*onlyRules)
 	if err != nil {
@@ -53,6 +51,9 @@ func TestBookKeepsItsRules(t *testing.T) {
 			continue
 		}
 		r := played.broken.rule
+		if *showEach {
+			fmt.Printf("seed %d: %s\n%s\n", seed, r, replayed.storyOf(replayed.shrink(h, r)))
+		}
 		if failures[r] == nil {
 			failures[r] = &failure{}
 		}
@@ -71,7 +72,7 @@ func TestBookKeepsItsRules(t *testing.T) {
 
 func (f *failure) add(w *world, r rule, seed uint64, h history) {
 	f.times++
-	if f.times > triesToShrink {
+	if f.times > triesToShrink || (*showEach && f.times > 1) {
 		return
 	}
 	short := w.shrink(h, r)

@@ -105,8 +105,9 @@ func (w *world) markRefunded(step) bool {
 			rest -= p.amount
 		}
 	}
-	// The record claims money that has not gone back, or it is a copy at a source that is said to make none.
-	if back != w.total || w.plugIn == copiesNothing {
+	// The record claims money that has not gone back, or is no sum of whole payouts, or is a copy at a source that is said
+	// to make none.
+	if back != w.total || rest != 0 || w.plugIn == copiesNothing {
 		w.ordinary, w.falseStatus = false, true
 	}
 	// A deleted record still counts, by the design, so the records then come to more than the total.
