@@ -157,8 +157,8 @@ func TestNoteThatFitsTwoRefunds(t *testing.T) {
 	c.wants("back 200, owed 0, left 800 | inventory:A pending; part_refund:a done 100; part_refund:b done 100;")
 }
 
-// The second refund was made in place of ours, and the person was shown only the first.
-func TestNoIsAboutOneRefund(t *testing.T) {
+// The question shows the first two refunds. The third comes after the answer, and was made in place of ours.
+func TestNoIsAboutWhatWasShown(t *testing.T) {
 	for name, no := range map[string]func(*counter){
 		"an answer": func(c *counter) { c.act(MoneyAct{Do: book.ActNo}) },
 		"a confirmed retry": func(c *counter) {
@@ -171,9 +171,11 @@ func TestNoIsAboutOneRefund(t *testing.T) {
 			c.gateway("re_1", "100", book.Done)
 			c.gateway("re_2", "300", book.Done)
 			no(c)
-			c.wants("back 400, owed 300, left 300 | inventory:A pending; part_refund:a review 300; instead?")
+			c.wants("back 400, owed 300, left 300 | inventory:A pending; part_refund:a pending 300;")
+			c.gateway("re_3", "300", book.Done)
+			c.wants("back 700, owed 300, left 0 | inventory:A pending; part_refund:a review 300; instead?")
 			c.act(MoneyAct{Do: book.ActYes})
-			c.wants("back 400, owed 0, left 600 | inventory:A pending; part_refund:a done 300;")
+			c.wants("back 700, owed 0, left 300 | inventory:A pending; part_refund:a done 300;")
 		})
 	}
 }
@@ -369,11 +371,11 @@ func TestBadActsChangeNothing(t *testing.T) {
 func TestGoodsGivenBackBeforeTheyLeft(t *testing.T) {
 	c := newCounter(t, "A")
 	c.do(func(tx *Tx) error {
-		_, err := tx.GiveBack(NewPart{OrderID: "O", ID: "a", Amount: "1000", Lines: []PartLine{{SKU: "A", Quantity: "1"}}, Way: book.ByCash})
+		_, err := tx.GiveBack(NewPart{OrderID: "O", ID: "a", Amount: "900", Lines: []PartLine{{SKU: "A", Quantity: "1"}}, Way: book.ByCash})
 		return err
 	})
 	c.settle("inventory:O:A", "remote")
-	c.wants("back 1000, owed 0, left 0 | inventory:A done; part_refund:a done 1000; release:A:a pending;")
+	c.wants("back 900, owed 0, left 100 | inventory:A done; part_refund:a done 900; release:A:a pending;")
 }
 
 func TestDepositAndDebt(t *testing.T) {

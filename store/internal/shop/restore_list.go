@@ -23,14 +23,14 @@ const (
 )
 
 const (
-	gapColumns = `SELECT id, aggregate_id, idempotency_key, coalesce(payload, ''), status = 'review' FROM outbox WHERE `
+	gapColumns = `id, aggregate_id, idempotency_key, coalesce(payload, ''), status = 'review' FROM outbox WHERE `
 	// By outbox_review.
-	sqlParkedRefunds = gapColumns + isParkedForGap
+	sqlParkedRefunds = `SELECT ` + gapColumns + isParkedForGap
 	// By outbox_pending and outbox_processing.
 	queuedRefunds = `SELECT id FROM outbox WHERE status = 'pending' AND effect_type IN ` + outbox.RefundTypeList + `
 		UNION ALL SELECT id FROM outbox WHERE status = 'processing' AND ` + outbox.IsRefundType
 	// SQLAwaitingTicket is the query of Tx.AwaitingCatchUp.
-	SQLAwaitingTicket = sqlParkedRefunds + ` UNION ALL ` + gapColumns + `id IN (` + queuedRefunds + `)
+	SQLAwaitingTicket = sqlParkedRefunds + ` UNION ALL SELECT ` + gapColumns + `id IN (` + queuedRefunds + `)
 		AND ` + isHeld + ` AND ` + mayBeOwed + ` AND NOT ` + isPartAfterGap + ` ORDER BY 1`
 )
 

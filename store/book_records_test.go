@@ -1,0 +1,66 @@
+package store
+
+import (
+	"testing"
+
+	"comanda/schema/book"
+	"comanda/schema/money"
+)
+
+// shopSays books a report of the order's shop.
+func (c *counter) shopSays(r book.Report) {
+	c.Helper()
+	c.do(func(tx *Tx) error { return tx.Book("O", "shop", r) })
+}
+
+func shopsRecord(id, amount string) book.Report {
+	return book.Report{Movements: []book.Movement{{Teller: book.Shop, OwnID: id, Amount: amount, Currency: "MXN"}}}
+}
+
+func shopsSum(amount string) book.Report {
+	return book.Report{Movements: []book.Movement{{Kind: book.Sum, Teller: book.Shop, Amount: amount, Currency: "MXN"}}}
+}
+
+// The sums take the shop's 300 for a copy of the first refund, but they were cash for the second.
+func TestYesOverrulesACopy(t *testing.T) {
+	for name, report := range map[string]book.Report{"a record": shopsRecord("51", "300"), "a sum": shopsSum("300")} {
+		t.Run(name, func(t *testing.T) {
+			c := newCounter(t, "A")
+			c.part("a", "300")
+			c.settle("part_refund:O:a", "remote")
+			c.part("b", "300")
+			c.shopSays(report)
+			c.wants("back 300, owed 300, left 400 | inventory:A pending; part_refund:a done 300; part_refund:b review 300; instead?")
+			c.act(MoneyAct{Do: book.ActYes})
+			c.wants("back 600, owed 0, left 400 | inventory:A pending; part_refund:a done 300; part_refund:b done 300;")
+		})
+	}
+}
+
+// The shop's refund of 300 is deleted, and a waiting refund of 300 is then paid in cash.
+func TestSumThatFallsAndRisesIsNews(t *testing.T) {
+	c := newCounter(t, "A")
+	c.shopSays(shopsSum("300"))
+	c.part("a", "300")
+	c.shopSays(shopsSum("300"))
+	c.shopSays(book.Report{NamedSum: new(money.Amount)})
+	c.wants("back 300, owed 300, left 400 | inventory:A pending; part_refund:a pending 300;")
+	c.shopSays(shopsSum("300"))
+	c.wants("back 300, owed 300, left 400 | inventory:A pending; part_refund:a review 300; instead?")
+}
+
+// Of the shop's sum of 500, 300 are taken for the copy of our refund. A person knows that all 500 were cash.
+func TestShareOfASumCanBeParted(t *testing.T) {
+	c := newCounter(t, "A")
+	c.part("a", "300")
+	c.settle("part_refund:O:a", "remote")
+	c.shopSays(shopsSum("500"))
+	copies := c.statement().Copies()
+	if len(copies) != 1 || copies[0].Amount.Short().String() != "300" {
+		t.Fatalf("the copies are %+v", copies)
+	}
+	c.act(MoneyAct{Do: book.ActPart, Refund: copies[0].Refund})
+	if back := c.statement().GivenBack; back.Short().String() != "800" {
+		t.Errorf("%s have gone back, want 800", back)
+	}
+}
