@@ -8,7 +8,8 @@ import (
 
 // laterKeys continues the lookup of a presumed send whose present key has had no effect. The original file may have
 // retired that key, and a refused key leaves no trace, so the next keyBudget keys are all asked for. keys ends with the
-// first one that the target knows, and is nil if it knows none.
+// first one that the target knows, and is nil if it knows none. If the present key has failed and the target does not say
+// what became of the later ones, the failure stands, and keys has the next one, to which the doubt passes.
 func (l *lane) laterKeys(ctx context.Context, j *job, present lookupResult) (a lookupResult, keys []string) {
 	o := j.outgoing
 	o.Receipt = ""
@@ -22,6 +23,8 @@ func (l *lane) laterKeys(ctx context.Context, j *job, present lookupResult) (a l
 		switch a = l.lookup(ctx, o); {
 		case a.Knowledge == store.Absent:
 		case a.Knowledge == present.Knowledge && a.Receipt == present.Receipt: // this lookup does not go by the key
+		case a.Knowledge == store.Unclear && present.Knowledge == store.FoundFailed:
+			return present, keys[:1]
 		case a.Knowledge == store.CouldNotAsk, a.Knowledge == store.Unclear:
 			return a, nil
 		default:
@@ -34,12 +37,44 @@ func (l *lane) laterKeys(ctx context.Context, j *job, present lookupResult) (a l
 // skipKeys moves a ticket on to the last of keys, under which its next step looks it up.
 func (l *lane) skipKeys(j *job, attempt int64, a lookupResult, keys []string) (e end, more bool, err error) {
 	last := len(keys) - 1
-	detail := a.Detail + "; the target knows the later key " + keys[last]
+	detail := a.Detail + "; the original may have gone on with the later key " + keys[last]
 	err = l.write(j, func(tx *store.Tx) (err error) {
-		if err = tx.EndAttempt(store.Ended{ID: attempt, Outcome: string(a.Knowledge), Status: a.Status, Receipt: a.Receipt, Detail: detail}); err == nil {
-			more, err = tx.SkipKeys(j.claim.Token, j.ticket.ID, keys[:last])
+		failed := a.Knowledge == store.FoundFailed
+		ended := store.Ended{ID: attempt, Outcome: string(a.Knowledge), Status: a.Status, Receipt: a.Receipt, Detail: detail}
+		if err := tx.EndAttempt(ended); err != nil {
+			return err
 		}
+		if failed {
+			if err := noteFailedKey(tx, j, a.Receipt); err != nil {
+				return err
+			}
+		}
+		more, err = tx.SkipKeys(j.claim.Token, j.ticket.ID, keys[:last])
 		return err
 	})
 	return end{orLost(more, retried), detail}, more, err
+}
+
+// noteFailedKey books a failure that a lookup has found, unless it is of another key or refund. Otherwise a refund that
+// the backup had as pending would count as under way for ever.
+func noteFailedKey(tx *store.Tx, j *job, receipt string) error {
+	now, err := tx.Outgoing(j.ticket.ID, j.outgoing.LedgerType)
+	if err != nil {
+		return err
+	}
+	if now.Key != j.outgoing.Key { // another worker has moved on
+		return nil
+	}
+	old, err := tx.OfRetiredKey(j.ticket.ID, receipt)
+	if err != nil {
+		return err
+	}
+	other, err := shopOf(tx).OfAnotherRefund(j.ticket, receipt)
+	if err != nil {
+		return err
+	}
+	if old || other {
+		return nil
+	}
+	return shopOf(tx).KeyHasFailed(j.ticket.ID)
 }

@@ -48,7 +48,8 @@ func (l *lane) findOut(ctx context.Context, j *job, past store.Past) (e end, nev
 			return l.skipKeys(j, begun.ID, a, keys)
 		}
 	}
-	if a.Knowledge == store.Absent && tooEarly <= 0 && !past.Accepted && !past.MadeBefore {
+	// A person's confirmation needs no proof from the lookup, which only gets the chance to contradict it.
+	if a.Knowledge == store.Absent && tooEarly <= 0 && !past.Accepted && !past.MadeBefore && !past.Confirmed {
 		a = l.control(ctx, j, a)
 	}
 	a.tooEarly = tooEarly
@@ -124,8 +125,7 @@ func (l *lane) settleLookup(j *job, past store.Past, attempt int64, a lookupResu
 		if err = tx.EndAttempt(ended); err != nil {
 			return err
 		}
-		withinBudget := j.outgoing.Retired < keyBudget && past.Restarts < restartBudget
-		if a.Knowledge == store.Absent && a.tooEarly <= 0 && !past.Accepted && !past.MadeBefore && withinBudget {
+		if l.maySendAnew(j, past, a) {
 			never, err = tx.ResetUnknownSends(j.claim.Token, j.ticket.ID)
 			e = end{orLost(never, retried), a.Detail}
 			return err
@@ -147,6 +147,22 @@ func (l *lane) settleLookup(j *job, past store.Past, attempt int64, a lookupResu
 		j.ticket.Failures, j.ticket.Lookups = 0, 0
 	}
 	return e, never, err
+}
+
+// maySendAnew reports whether a lookup ends the doubt about a ticket's sends, so that it goes out as if for the first time.
+func (l *lane) maySendAnew(j *job, past store.Past, a lookupResult) bool {
+	if past.Accepted || past.MadeBefore || a.tooEarly > 0 {
+		return false
+	}
+	if !past.Confirmed {
+		withinBudget := j.outgoing.Retired < keyBudget && past.Restarts < restartBudget
+		return a.Knowledge == store.Absent && withinBudget
+	}
+	// The budgets bound only what the relay does by itself. An answer that names no refund is no news for the person who
+	// has confirmed, if the payment's list is read before the send: the gate asks about each refund in it.
+	canList, _ := l.remote.lists()
+	listWillTell := canList && j.reads.hasOrder && a.Receipt == ""
+	return a.Knowledge == store.Absent || (a.Knowledge == store.Unclear && listWillTell)
 }
 
 // applyLookup settles a ticket that is not to be sent now.

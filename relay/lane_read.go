@@ -10,10 +10,11 @@ import (
 // reads is what a refund's present step needs to have read, and how far that has got.
 type reads struct {
 	// By lookAhead.
-	list    bool            // the payment's refunds at the gateway
-	shop    string          // the source at which the order's own records are to be read, or ""
-	garbled store.Garbled   // of earlier tries
-	trouble store.ReadCause // of the target, as it stood
+	hasOrder bool            // without one, no list is read
+	list     bool            // the payment's refunds at the gateway
+	shop     string          // the source at which the order's own records are to be read, or ""
+	garbled  store.Garbled   // of earlier tries
+	trouble  store.ReadCause // of the target, as it stood
 
 	listed   bool   // the gateway has answered the request for its list
 	whole    bool   // and the list was understood

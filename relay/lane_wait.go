@@ -118,6 +118,7 @@ func (l *lane) lookAhead(j *job) (why string, err error) {
 		if next.do != stepSend {
 			w.Why, w.Shop = "", ""
 		}
+		j.reads.hasOrder = w.HasOrder
 		j.reads.list, j.reads.shop = w.HasOrder && l.remote.readsFirst(next, past), w.Shop
 		return err
 	})

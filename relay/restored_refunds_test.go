@@ -36,7 +36,7 @@ type restoredShop struct {
 }
 
 func newRestoredShop(t *testing.T, real ...string) *restoredShop {
-	db, err := storetest.Open(t, storetest.Path(t), store.Options{Readers: 2, Synchronous: "OFF"})
+	db, err := storetest.Open(t, storetest.Path(t), store.Options{Readers: 2, Synchronous: "OFF", Boot: fakeBoot})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -31,6 +31,7 @@ type shopSide interface {
 	SetListTrouble(target string, cause store.ReadCause, detail string) error
 	OfAnotherRefund(t store.Ticket, receipt string) (bool, error)
 	ApplyNews(ticket int64) error
+	KeyHasFailed(ticket int64) error
 	ListsAreBehind() error
 	Compared(orderID string, found bool) error
 

@@ -38,7 +38,10 @@ type retry struct {
 
 // NeedsSendAgain reports whether the previewed retry of a ticket is only carried out with SendAgain.
 func (o One) NeedsSendAgain() bool {
-	return o.State == "review" || o.State == "dead" && (o.retry.inDoubt || o.retry.way == lookedUp)
+	if o.retry.way == lookedUp {
+		return false
+	}
+	return o.State == "review" || (o.State == "dead" && o.retry.inDoubt)
 }
 
 // planRetry reads how a ticket would go out, if the act is a retry.

@@ -102,6 +102,16 @@ func (s *actSheet) preview(v *visit) error {
 	if s.Report, err = trial.Preview(ctx, db); err != nil {
 		return actRefusal(err)
 	}
+	if s.Do == store.ActRetry && len(s.Report.Tickets) == 0 { // nothing can be sent again, but a pending one can be looked up
+		trial.SendAgain = false
+		lookUps, err := trial.Preview(ctx, db)
+		if err != nil {
+			return actRefusal(err)
+		}
+		if lookUps.LookedUp > 0 {
+			s.Report = lookUps
+		}
+	}
 	if s.Do == store.ActRetry {
 		s.Unsure = slices.ContainsFunc(s.Report.Tickets, acts.One.NeedsSendAgain)
 		if err := s.readTargets(v); err != nil {

@@ -8,6 +8,7 @@ type Past struct {
 	// Of the sends whose outcome is unknown.
 	Unknown      int    // their number
 	Presumed     bool   // one of them is a presumed send
+	Confirmed    bool   // that is the only one, and a person has said to send in spite of it: the target is just asked once before
 	KeyTTL       int64  // the shortest time for which the target was said to honour a key when one went out
 	LastStatus   int    // the HTTP status that the newest was answered with; 0 when it was not
 	LastAnswer   string // that answer, or why there was none

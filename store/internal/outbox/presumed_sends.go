@@ -96,6 +96,10 @@ const sqlGap = `SELECT boot, boot_ms, began_at, coalesce((SELECT value FROM json
 	EXISTS (SELECT 1 FROM attempts WHERE ticket_id = $1 AND ` + IsPresumed + ` AND closed_seq > epochs.seq) FROM epochs
 	WHERE EXISTS (SELECT 1 FROM attempts WHERE ticket_id = $1 AND ` + IsUnknown + ` AND ` + IsPresumed + `) ORDER BY id DESC LIMIT 1`
 
+// The attempt before the open presumed send is a closed one. No request lies between them, so a person has closed it.
+const sqlConfirmed = `SELECT ` + IsPresumed + ` AND closed_seq > (SELECT max(seq) FROM epochs) FROM attempts WHERE ticket_id = $1 AND kind <> 'claim'
+	AND id < (SELECT min(id) FROM attempts WHERE ticket_id = $1 AND ` + IsUnknown + `) ORDER BY id DESC LIMIT 1`
+
 // addPresumed adds an open presumed send to p. It has no age, and its last byte left before the epoch began.
 func (tx *Tx) addPresumed(p *Past, ticket int64, target, address string) (err error) {
 	u := unknownSend{ended: true}
@@ -110,8 +114,10 @@ func (tx *Tx) addPresumed(p *Past, ticket int64, target, address string) (err er
 	if p.Unknown++; p.Unknown == 1 || last < p.LastMS {
 		p.LastMS = last
 	}
-	if p.Age = AgeUnproven; answered { // or a person's "send again" would come back to them for ever
-		return nil
+	p.Age = AgeUnproven
+	if answered { // or a person's "send again" would come back to them for ever
+		_, err = tx.sql.Find(sqlConfirmed, []any{ticket}, &p.Confirmed)
+		return err
 	}
 	if renamed {
 		p.Doubtful = RenamedSince
@@ -124,7 +130,7 @@ func (tx *Tx) addPresumed(p *Past, ticket int64, target, address string) (err er
 
 const sqlTakeKey = `UPDATE outbox SET wire_key = $2 WHERE id = $1`
 
-// SkipKeys retires a claimed ticket's present key and those between, because the target knows the one that follows them.
+// SkipKeys retires a claimed ticket's present key and those between, because the target knows the one that follows them, or may.
 // The ticket stays in doubt under that key. False means that the claim was lost.
 func (tx *Tx) SkipKeys(token string, ticket int64, between []string) (bool, error) {
 	if n, err := tx.sql.Exec(sqlResetCharges, ticket, token); err != nil || n == 0 {

@@ -147,12 +147,15 @@ func (tx *Tx) planNo(b *OrderBook, a MoneyAct, q book.Question) (p plannedAct, e
 		p.amount = q.Amount
 	}
 	p.do = func() error {
+		if err := tx.releaseAnswered(b, q); err != nil {
+			return err
+		}
 		if err := cmp.Or(tx.Remark(b.OrderID, q.No()), tx.followTouched()); err != nil {
 			return err
 		}
 		tickets, err := engine.Collect(tx.sql, outbox.SQLOrderTickets, []any{b.OrderID}, outbox.ScanTicket)
 		for _, t := range tickets {
-			if err == nil && (t.Key == q.Return && !b.parked[t.Key] && t.Status != "pending" || q.Return == "" && t.Status == "dead" && b.wasStopped(t)) {
+			if err == nil && (t.Key == q.Return && (t.Status == "review" || t.Status == "dead") || q.Return == "" && t.Status == "dead" && b.wasStopped(t)) {
 				err = tx.retryIfLetGo(t, a)
 			}
 		}

@@ -158,6 +158,9 @@ func (tx *Tx) touchTicket(id int64) error {
 	return err
 }
 
+// KeyHasFailed books the failure of a refund's present key, before its ticket moves on to a later one.
+func (tx *Tx) KeyHasFailed(ticket int64) error { return tx.bookFailure(ticket) }
+
 // bookFailure books that a ticket's refund has failed. If it was paid by hand, that payment is the one that failed.
 func (tx *Tx) bookFailure(id int64) error {
 	t, found, err := engine.First(tx.sql, sqlRefundTickets, []any{engine.IDList([]int64{id})}, scanRefundTicket)

@@ -39,6 +39,7 @@ type ticketFacts struct {
 	inLedger     bool
 	simulated    bool // its ledger row is of an effect in this file
 	compensating bool
+	keySpent     bool // a send of its own is in doubt, and the target has answered its key for good
 	gate         verdict
 	undoneTo     string // the state after an undo; "" if it is too late
 }
@@ -61,6 +62,7 @@ func (tx *Tx) ticketFacts(id int64) (s ticketFacts, err error) {
 			s.inLedger, err = tx.sql.Find(sqlInLedger, []any{s.ticket.Key}, &s.simulated)
 			return err
 		},
+		func() (err error) { s.keySpent, err = tx.spentInDoubt(id); return err },
 		func() (err error) { s.gate, err = tx.gate(s.ticket); return err },
 		func() (err error) { s.compensating, err = tx.Compensating(s.ticket.AggregateID); return err })
 	return s, err
@@ -79,7 +81,7 @@ func (tx *Tx) MayAct(id int64, a TicketAct) (outbox.Ticket, error) {
 	}
 	if o, state := s.against(a); o != "" {
 		why := fmt.Sprintf("ticket %d %s", id, sentences[o])
-		if o == hasQuestion || o == moreThanPaid {
+		if o == hasQuestion || o == moreThanPaid || o == orderUnreadable {
 			why += ". The cause: " + s.gate.why
 		}
 		return s.ticket, &Conflict{State: state, Objection: o, Why: why}
@@ -139,14 +141,27 @@ func (s ticketFacts) happened() Objection {
 	return willBeDone
 }
 
+// againstRetry refuses a confirmation that could not be carried out, and a retry that lacks one.
 func (s ticketFacts) againstRetry(a TicketAct) Objection {
+	if s.ticket.AcceptedAt != nil { // it is never sent again, and needs no confirmation to be looked up
+		if a.SendAgain {
+			return notSentAgain
+		}
+		return ""
+	}
 	switch {
-	case s.gate.beyond && s.ticket.AcceptedAt == nil && s.unknown && s.mayResolve(): // only then can its rest be sent
+	case s.gate.beyond && s.unknown && s.mayResolve(): // only then can its rest be sent
 		return resolveFirst
-	case s.gate.beyond && s.ticket.AcceptedAt == nil && s.gate.asked.Waits:
+	case s.gate.beyond && s.gate.asked.Waits:
 		return awaitsOther
-	case s.gate.beyond && s.ticket.AcceptedAt == nil:
+	case s.gate.beyond:
 		return moreThanPaid
+	case s.gate.why != "" && s.gate.book == nil: // the gate could not read the confirmation either
+		return orderUnreadable
+	case s.keySpent && s.mayResolve():
+		return keyIsSpent
+	case s.keySpent && a.SendAgain:
+		return findingOut
 	case s.gate.why != "" && s.ticket.Status != "pending" && !a.SendAgain:
 		return hasQuestion
 	case s.failed() && !a.SendAgain:
@@ -286,6 +301,19 @@ const sqlRetryByOperator = `UPDATE outbox SET status = 'pending', due_at = ` + o
 // A presumed send does not count: the original file would not have used a spent key either.
 const sqlOwnUnknown = `SELECT 1 FROM attempts WHERE ticket_id = $1 AND ` + outbox.IsUnknown + ` AND NOT ` + outbox.IsPresumed + ` LIMIT 1`
 
+// spentInDoubt reports whether a retry could only fetch the target's stored answer again: it keeps the key of a send in
+// doubt, and that key is spent. Only a person's word that nothing has happened makes a new key safe.
+func (tx *Tx) spentInDoubt(ticket int64) (bool, error) {
+	unknown, err := tx.sql.Find(sqlOwnUnknown, []any{ticket}, new(int64))
+	if err != nil {
+		return false, err
+	}
+	if !unknown {
+		return false, nil
+	}
+	return tx.Spent(ticket)
+}
+
 // RetryRenewsKey reports whether a retry would send a ticket under a new key: its key is spent, and no send of it is in
 // doubt. Otherwise the same key and bytes go out.
 func (tx *Tx) RetryRenewsKey(t outbox.Ticket) (bool, error) {
@@ -315,7 +343,7 @@ func (tx *Tx) retryByOperator(t outbox.Ticket, a TicketAct) error {
 		if err = outbox.RetireKey(tx.outboxTx, t.ID); err == nil && a.SendAgain {
 			err = tx.CloseUnknown(t.ID)
 		}
-	case a.SendAgain && t.AcceptedAt == nil:
+	case a.SendAgain:
 		err = tx.CloseUnknown(t.ID)
 	}
 	if err == nil {

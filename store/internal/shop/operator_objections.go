@@ -33,9 +33,12 @@ const (
 	nothingOpen      Objection = "nothing_open"
 	notConfirmed     Objection = "not_confirmed" // against a later failure
 	moreThanPaid     Objection = "more_than_paid"
-	awaitsOther      Objection = "awaits_other" // against a retry
-	hasQuestion      Objection = "question"     // against a retry
-	onItsWay         Objection = "on_its_way"   // against settling
+	awaitsOther      Objection = "awaits_other"   // against a retry
+	hasQuestion      Objection = "question"       // against a retry
+	notSentAgain     Objection = "not_sent_again" // against a confirmation
+	keyIsSpent       Objection = "key_spent"      // against a retry
+	orderUnreadable  Objection = "unreadable"     // against a retry
+	onItsWay         Objection = "on_its_way"     // against settling
 	pastUndoing      Objection = "past_undoing"
 	changedSince     Objection = "changed" // since the operator saw it
 )
@@ -58,15 +61,21 @@ var sentences = map[Objection]string{
 	moreThanPaid:     "would give back more than is left of its order: send only the rest from the order's page, or discard it",
 	awaitsOther:      "waits until it is known whether another refund of its order was made: see to that one first",
 	hasQuestion:      `waits for a person's answer: to have it go out all the same, confirm with "send again" (--confirm)`,
-	onItsWay:         "is on its way: wait for its end, or discard it",
-	pastUndoing:      "or its order has moved on, so the act can't be undone",
-	changedSince:     "is not as it was when you looked: look again",
-	notConfirmed:     "is no refund that a gateway has accepted or confirmed, so it can't have failed there",
-	nothingOpen:      "has nothing to resolve: its outcome is known",
+	notSentAgain: `is pending at the target, so it is not sent again: retry it without "send again" to have it looked up. ` +
+		"If the target shows it as failed, say so and retry it then: with `comanda tickets fail` for a refund, or else by resolving it",
+	keyIsSpent:      "would only get the target's stored answer again: ask the target whether it happened, and resolve it. If it did not, a retry then gets a new key",
+	orderUnreadable: "is of an order whose money can't be read, so nothing lets it go: do it by hand and settle it",
+	onItsWay:        "is on its way: wait for its end, or discard it",
+	pastUndoing:     "or its order has moved on, so the act can't be undone",
+	changedSince:    "is not as it was when you looked: look again",
+	notConfirmed:    "is no refund that a gateway has accepted or confirmed, so it can't have failed there",
+	nothingOpen:     "has nothing to resolve: its outcome is known",
 }
 
 // AsksToResolve reports whether the ticket has to be resolved instead.
-func (o Objection) AsksToResolve() bool { return o == resolveFirst || o == resolveIt || o == didHappen }
+func (o Objection) AsksToResolve() bool {
+	return slices.Contains([]Objection{resolveFirst, resolveIt, didHappen, notSentAgain, keyIsSpent}, o)
+}
 
 // Objections are all that there are, by their word.
 func Objections() []Objection { return slices.Sorted(maps.Keys(sentences)) }

@@ -1,6 +1,7 @@
 package shop
 
 import (
+	"comanda/schema/book"
 	"comanda/store/internal/outbox"
 )
 
@@ -96,4 +97,18 @@ func (tx *Tx) releaseFromGap(ticket int64) error {
 	}
 	_, err = tx.sql.Exec(sqlReleaseFromGap, ticket, seq)
 	return err
+}
+
+// releaseAnswered releases the refunds that a No lets go: that of the question, or those that its order's hold has parked.
+func (tx *Tx) releaseAnswered(b *OrderBook, q book.Question) error {
+	for _, r := range b.Returns {
+		meant := r.Key == q.Return || (q.Return == "" && b.parked[r.Key])
+		if !meant {
+			continue
+		}
+		if err := tx.releaseFromGap(r.TicketID); err != nil {
+			return err
+		}
+	}
+	return nil
 }
