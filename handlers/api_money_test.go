@@ -41,8 +41,29 @@ func (a answered) money() {
 	}
 	a.do("GET", order+"/statement", "", 200).wants(200, `"given_back":"40.00"`, `"owed_to_customer":"0.00"`)
 	a.do("GET", order, "", 200)
+	a.news()
 	a.do("GET", "/api/orders/none/statement", "", 404)
 	a.do("POST", "/api/orders/none/acts", paid, 404)
+}
+
+// news answers a question about two reports.
+func (a answered) news() {
+	const order = "/api/orders/ORD-1"
+	told := func(m book.Movement) book.Question {
+		err := a.r.db.Update(a.r.t.Context(), func(tx *store.Tx) error { return tx.Book("ORD-1", "shop", book.Report{Movements: []book.Movement{m}}) })
+		if err != nil {
+			a.r.t.Fatal(err)
+		}
+		var asked struct{ Questions []book.Question }
+		a.do("GET", order+"/statement", "", 200).wants(200, `"news":[{`).into(&asked)
+		return asked.Questions[0]
+	}
+	a.do("POST", order+"/refunds", `{"id":"c","amount":9}`, 201)
+	old := told(book.Movement{Teller: book.Gateway, State: book.Done, Amount: "9", GatewayID: "re_1"})
+	q := told(book.Movement{Teller: book.Shop, Amount: "9", OwnID: "7"})
+	a.do("POST", order+"/acts", fmt.Sprintf(`{"id":"n","do":"no","question":%q}`, old.ID), 409)
+	yes := fmt.Sprintf(`{"id":"n","do":"yes","question":%q,"refund":%d}`, q.ID, q.News[1].Refund)
+	a.do("POST", order+"/acts", yes, 201).wants(201, `"given_back":"58.00"`)
 }
 
 // Of several people who answer a question at once, one is heard.

@@ -80,6 +80,7 @@ type (
 
 // The constants of package shop. They are documented there.
 const (
+	MaybeTwice          = shop.MaybeTwice
 	MoneyAction         = shop.MoneyAction
 	CauseGivenBack      = shop.CauseGivenBack
 	ClockUnsynchronised = shop.ClockUnsynchronised

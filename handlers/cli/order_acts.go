@@ -39,12 +39,13 @@ type orderAnswerCmd struct {
 	moneyFlags
 	Question string   `arg:"" help:"The question's id."`
 	Answer   book.Act `arg:"" help:"One of its answers, such as yes, no or seen."`
+	Refund   int64    `env:"-" placeholder:"N" help:"With yes: the report that was paid in place of ours, as 'comanda order money' numbers it."`
 	wayFlags
 }
 
 // Run answers a question of the statement.
 func (c *orderAnswerCmd) Run(s *session) error {
-	return c.carry(s, store.MoneyAct{Do: c.Answer, Question: c.Question, Way: c.Way, Reference: c.Reference})
+	return c.carry(s, store.MoneyAct{Do: c.Answer, Question: c.Question, Refund: c.Refund, Way: c.Way, Reference: c.Reference})
 }
 
 type orderPaidBackCmd struct {

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -92,4 +93,46 @@ func TestThePrintedCommandAnswersTheQuestion(t *testing.T) {
 		t.Errorf("it says %s", said)
 	}
 	run(0, "200.00 MXN is sent", "order", "send-rest", "O", "R-1", "--id", "rest", "--yes")
+}
+
+// printed returns the arguments of each printed command that has a word, ready to be run on a file.
+func printed(output, word, path string) (all [][]string) {
+	for line := range strings.Lines(output) {
+		words := strings.Fields(strings.ReplaceAll(line, "'", ""))
+		if !strings.HasPrefix(line, "  comanda ") || !slices.Contains(words, word) {
+			continue
+		}
+		if store.IsURL(path) {
+			words = append(words, "--db", path)
+		}
+		all = append(all, append(words[1:], "--yes"))
+	}
+	return all
+}
+
+func TestCopiesAndReportsHaveTheirOwnCommands(t *testing.T) {
+	testrun.Slow(t, "runs many commands")
+	path, update := soldOrder(t)
+	run, b := commandsOn(t, path), newBench()
+	run(0, "noted", "order", "refund", "O", "300", "--id", "R-1", "--yes")
+	update(func(tx *store.Tx) error {
+		return tx.Book("O", "shop", book.Report{Movements: []book.Movement{
+			{Teller: book.Gateway, State: book.Done, Amount: "100", GatewayID: "re_1"},
+			{Teller: book.Shop, Amount: "100", OwnID: "7"},
+			{Teller: book.Shop, Amount: "40", OwnID: "8"}}})
+	})
+	run(0, "(7). Is that refund", "order", "show", "O")
+	run(1, "copy: The shop recorded 100.00 MXN", "order", "refund", "O", "5", "--id", "R-2")
+	money := b.must(t, "order", "money", "O", "--db", path)
+	yes, no, separate := printed(money, "yes", path), printed(money, "no", path), printed(money, "separate", path)
+	if len(yes) != 3 || len(no) != 1 || len(separate) != 1 {
+		t.Fatal(money)
+	}
+	if said := b.must(t, yes[1]...); !strings.Contains(said, "40.00 MXN counts as ours") {
+		t.Errorf("the second yes says %s", said)
+	}
+	b.must(t, separate[0]...)
+	if m := decode[book.Statement](t, b.must(t, "order", "money", "O", "--json", "--db", path)); m.GivenBack.String() != "240.00" {
+		t.Errorf("%s are given back", m.GivenBack)
+	}
 }

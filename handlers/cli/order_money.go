@@ -2,7 +2,6 @@ package cli
 
 import (
 	"cmp"
-	"crypto/rand"
 	"fmt"
 	"strings"
 
@@ -46,6 +45,7 @@ func (c *orderMoneyCmd) Run(s *session) error {
 	if err := s.entries(story, to); err != nil {
 		return err
 	}
+	s.copies(*story.Money, c.DB)
 	s.questions(*story.Money, c.DB)
 	return nil
 }
@@ -125,27 +125,4 @@ func entryNotes(e acts.Entry, story store.Story, to acts.Connected) (notes []str
 		}
 	}
 	return notes
-}
-
-// questions prints each open question with the commands that answer it. All answers to one question share an id, so only
-// one of them can count.
-func (s *session) questions(statement book.Statement, db string) {
-	for _, q := range statement.Questions {
-		s.printf("\nquestion: %s\n", s.show(q.Text))
-		id := rand.Text()[:10]
-		for _, do := range q.Answers {
-			s.printf("  %s\n", s.show(answerCommand(statement.OrderID, q.ID, do, id, db)))
-		}
-	}
-}
-
-func answerCommand(orderID, question string, do book.Act, id, db string) string {
-	words := []string{"comanda order answer --id", id}
-	if !store.IsURL(db) { // a URL may hold a password
-		words = append(words, "--db", shellQuote(db))
-	}
-	if strings.HasPrefix(orderID, "-") {
-		words = append(words, "--")
-	}
-	return strings.Join(append(words, shellQuote(orderID), shellQuote(question), string(do)), " ")
 }

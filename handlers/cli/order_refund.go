@@ -65,8 +65,14 @@ func (s *session) tellPart(file string, order *string, asJSON bool, act func(*st
 			row("refund "+p.ID, p.Amount+" "+r.GivenBack.Currency, p.Status, textOrDash(p.Receipt))
 		}
 	})
-	if err == nil && r.Preview && !r.Repeat {
+	if err != nil {
+		return err
+	}
+	if !asJSON { // if a copy is a refund of its own, less is left than was said
+		s.copies(r.GivenBack.Statement, file)
+	}
+	if r.Preview && !r.Repeat {
 		return errPreview
 	}
-	return err
+	return nil
 }

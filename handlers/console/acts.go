@@ -160,7 +160,11 @@ func (s *actSheet) readAsked(v *visit, tx *store.Tx) error {
 			return nil, nil
 		}
 		for _, q := range parking(m, t.ID, t.Effect).Questions {
-			asked = append(asked, visible(t.OrderID)+": "+v.lang.question(m, q).Text)
+			one := v.lang.question(m, q)
+			for _, n := range one.News {
+				one.Text += " " + n.Text
+			}
+			asked = append(asked, visible(t.OrderID)+": "+one.Text)
 		}
 		return asked, err
 	})

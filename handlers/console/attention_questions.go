@@ -40,11 +40,11 @@ func (v *visit) askedOrder(tx *store.Tx, orderID string) (one askedOrder, err er
 
 // askedClauses says how many orders wait for an answer. Those of which too much has gone back come first, by themselves.
 func (l *language) askedClauses(n needs) (all []string) {
-	twice, overpaid := n.Topics[book.AskTwice], n.Topics[book.AskOverpaid]
+	twice, maybe, overpaid := n.Topics[book.AskTwice], n.Topics[store.MaybeTwice], n.Topics[book.AskOverpaid]
 	for _, c := range []struct {
 		word string
 		n    int64
-	}{{"say.twice", twice}, {"say.overpaid", overpaid}, {"say.asked", n.Asked - twice - overpaid}} {
+	}{{"say.twice", twice}, {"say.overpaid", overpaid}, {"say.maybe_twice", maybe}, {"say.asked", n.Asked - twice - overpaid - maybe}} {
 		if c.n > 0 {
 			all = append(all, l.say(c.word, "N", c.n))
 		}

@@ -21,6 +21,8 @@ type moneySheet struct {
 	Do       book.Act
 	Fields   url.Values // as typed
 	Asked    *question  // that the act answers, or nil
+	Copy     string     // says which copy the act parts, or ""
+	Setting  *copySetting
 	Title    string
 	Partners []book.Refund
 	Plan     *acts.MoneyReport // of a confirmation
@@ -92,11 +94,18 @@ func (v *visit) readMoneyAct(sent url.Values) (*moneySheet, error) {
 	s.Title = v.lang.say("money.offer." + s.word())
 	if i := slices.IndexFunc(s.Questions, func(q book.Question) bool { return q.ID == sent.Get("question") }); i >= 0 {
 		s.Asked, s.topic = new(v.lang.question(s.Statement, s.Questions[i])), s.Questions[i].Topic
+		s.Asked.only(rowID(sent.Get("refund")))
 		s.goods = s.topic == book.AskHeld && s.Questions[i].Return == ""
 		s.Title = v.lang.answer(s.topic, s.Do)
 	}
 	if s.Do == book.ActJoin {
 		s.Partners = partners(s.Statement, rowID(sent.Get("refund")), shownEntries)
+	}
+	if err != nil {
+		return s, err
+	}
+	if s.word() == string(book.ActPart) {
+		err = s.readCopy(v)
 	}
 	return s, err
 }

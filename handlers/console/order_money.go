@@ -18,6 +18,7 @@ type orderMoney struct {
 	Asks     []question
 	Figures  []acts.Figure // none for a plain order
 	Entries  []entry
+	Copies   []news
 	Earlier  int    // entries that are not shown
 	AllPath  string // the page that shows them
 	NotePath string // leads to noting a refund that was made elsewhere; may be ""
@@ -45,13 +46,15 @@ func (v *visit) readMoney(tx *store.Tx, story store.Story, people *orderForPeopl
 	if v.mayOperate() && !m.Paid.IsZero() && !m.AtTill {
 		m.NotePath = moneyPath(m.OrderID, book.ActNote)
 	}
-	if people != nil && m.plain(entries) {
+	copies := m.Statement.Copies()
+	if people != nil && len(copies) == 0 && m.plain(entries) {
 		return m, nil
 	}
 	m.Figures = acts.Figures(m.Statement)
 	if len(entries) > shownEntries && !v.QueryParams().Has("all") {
 		m.Earlier, m.AllPath = len(entries)-shownEntries, "/orders?"+string(queryWith("id", m.OrderID, "all", "1"))
 	}
+	m.Copies = v.copies(m.Statement, copies, orderPath(m.OrderID))
 	to, err := acts.ReadConnected(tx)
 	if err != nil {
 		return nil, err
@@ -157,7 +160,9 @@ func (l *language) offers(s book.Statement, e acts.Entry, to acts.Connected) (al
 			all = append(all, offer{l.say("money.offer.unpay"), moneyPath(s.OrderID, book.ActPart, "refund", e.Refund.ID, "return", e.Refund.Pays[0])})
 		}
 		for _, record := range e.Refund.Joined {
-			add(book.ActPart, "refund", record)
+			if acts.JoinedByHand(s, record) { // a copy has its button in the list of copies
+				add(book.ActPart, "refund", record)
+			}
 		}
 	}
 	return all

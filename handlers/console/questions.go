@@ -13,6 +13,7 @@ type question struct {
 	Text    string
 	Hint    string       // what to look at before answering, or ""
 	Refund  *book.Refund // that it is about, or nil
+	News    []news       // the reports that it is about; they stand in place of Refund
 	Grave   bool         // too much money has left
 	Answers []offer
 }
@@ -38,14 +39,44 @@ func (v *visit) mayOperate() bool { return access.VisitorOf(v.Context).MayOperat
 func (v *visit) questions(s book.Statement, back string) (all []question) {
 	for _, q := range s.Questions {
 		one := v.lang.question(s, q)
-		for _, do := range q.Answers {
-			if v.mayOperate() {
-				one.Answers = append(one.Answers, offer{v.lang.answer(q.Topic, do), moneyPath(s.OrderID, do, "question", q.ID, "back", back)})
-			}
+		if v.mayOperate() {
+			one.offerAnswers(v.lang, s.OrderID, q, back)
 		}
 		all = append(all, one)
 	}
 	return all
+}
+
+// offerAnswers adds the buttons. Each report has its own Yes, and one No answers them all. The question's id changes when
+// a report is added, so the button of an older page is refused.
+func (one *question) offerAnswers(l *language, orderID string, q book.Question, back string) {
+	button := func(do book.Act, refund int64) offer {
+		return offer{l.answer(q.Topic, do), moneyPath(orderID, do, "question", q.ID, "refund", refund, "back", back)}
+	}
+	for _, do := range q.Answers {
+		switch {
+		case do == book.ActYes && len(q.News) > 1:
+			for i, n := range q.News {
+				one.News[i].Offers = []offer{button(do, n.Refund)}
+			}
+		case do == book.ActYes && len(q.News) == 1:
+			one.Answers = append(one.Answers, button(do, q.News[0].Refund))
+		case do == book.ActNo && len(q.News) > 1:
+			no := button(do, 0)
+			no.Label = l.say("answer.instead.none")
+			one.Answers = append(one.Answers, no)
+		default:
+			one.Answers = append(one.Answers, button(do, 0))
+		}
+	}
+}
+
+// only leaves a question with the one report that an answer is about.
+func (one *question) only(refund int64) {
+	i := slices.IndexFunc(one.News, func(n news) bool { return n.Refund == refund })
+	if i >= 0 {
+		one.News = one.News[i : i+1]
+	}
 }
 
 func (l *language) question(s book.Statement, q book.Question) question {
@@ -63,13 +94,30 @@ func (l *language) question(s book.Statement, q book.Question) question {
 		word, hint = "ask.dispute_parks", ""
 	case q.Topic == book.AskDispute && r.State == book.Done:
 		word, hint = "ask.dispute_lost", ""
+	case q.Topic == book.AskTwice && q.Maybe:
+		word, hint = "ask.maybe_twice", l.say("hint.maybe_twice")
+	case q.Topic == book.AskInstead && len(q.News) > 1:
+		word = "ask.instead_of_several"
 	}
+	oursText := l.amount(ours.String(), s.Currency)
 	one := question{Grave: q.Topic == book.AskTwice || q.Topic == book.AskOverpaid, Hint: hint,
-		Text: l.sayOr(word, q.Text, "Sum", l.amount(q.Amount.String(), s.Currency), "Ours", l.amount(ours.String(), s.Currency))}
-	if about {
+		Text: l.sayOr(word, q.Text, "Sum", l.amount(q.Amount.String(), s.Currency), "Ours", oursText)}
+	one.News = l.askedNews(q, s.Currency, oursText)
+	if about && len(one.News) == 0 {
 		one.Refund = &r
 	}
+	if q.Topic == book.AskInstead && len(q.News) == 1 {
+		one.askAlone(q.News[0])
+	}
 	return one
+}
+
+// askAlone makes the only report the question itself. Of a gateway's refund that is no copy, the topic's sentence says all.
+func (one *question) askAlone(n book.News) {
+	if n.CopyOf != 0 || n.Teller != book.Gateway {
+		one.Text = one.News[0].Text
+	}
+	one.Refund, one.News = &book.Refund{At: n.At, Reference: n.Reference}, nil
 }
 
 func (l *language) answer(topic book.Topic, do book.Act) string {

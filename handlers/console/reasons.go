@@ -61,8 +61,15 @@ var knownReasons = []struct {
 
 // reason says in the shop's words why a ticket is stuck: "The warehouse says that it is out of stock".
 func (l *language) reason(effectType, detail string, stopped bool) string {
-	return capitalized(l.say("reason."+reasonWord(detail, stopped), "Party", l.party(effectType)))
+	word := reasonWord(detail, stopped)
+	if stopped && strings.Contains(detail, perhapsAllBack) {
+		word = "perhaps_all_back"
+	}
+	return capitalized(l.say("reason."+word, "Party", l.party(effectType)))
 }
+
+// perhapsAllBack is the gate's reason for a line that is stopped on a doubt, of which "refunded" would say too much.
+const perhapsAllBack = "all the money of this order may have gone back, and not all of it by comanda"
 
 func reasonWord(detail string, stopped bool) string {
 	if stopped {

@@ -33,6 +33,7 @@ type refundSheet struct {
 	Will       string
 	Details    []string
 	Waits      []string
+	Copies     []news // of a confirmation: if one is a refund of its own, less is left
 	Wrong      string
 }
 
@@ -180,6 +181,7 @@ func (c *Console) refundForm(v *visit) error {
 			return v.refuseRefund(s, err)
 		}
 		s.describe(v.lang, plan)
+		s.Copies = v.copies(s.Back.Statement, s.Back.Statement.Copies(), s.ChangePath()+"&step=check")
 	}
 	return v.show(http.StatusOK, "refund", sheet{Body: s})
 }

@@ -81,6 +81,7 @@ type settingSheet struct {
 	Refusal *setup.Refusal
 	Paste   *setup.Paste
 	Step    string // the owner's step that the form does, or ""
+	Wanted  string // the key of a rare field that a link has asked for, or ""
 }
 
 // settingField is a field as its template needs it.
@@ -114,6 +115,9 @@ func (s settingSheet) Group(rare bool) (all []settingField) {
 			one.Hint, one.About = "setting.webhook_hint", s.About
 		}
 		ownStep := s.Step != "" && f.Key == "limit"
+		if f.Key == s.Wanted {
+			f.Rare = false
+		}
 		if rare == ((f.Rare || ownStep) && f.Value == "" && !f.Stored && f.Override.By == "" && !wrong) {
 			all = append(all, one)
 		}
@@ -138,6 +142,7 @@ func (c *Console) showSetting(v *visit, status int, s settingSheet, inputs url.V
 	if s.Form, err = c.opt.Setup.Form(settingRef(v.QueryParams())); err != nil {
 		return v.warnOfSettings(err)
 	}
+	s.Wanted = v.QueryParam("show")
 	if s.Step = v.inStep(); inputs != nil {
 		s.Refill(inputs)
 	} else if s.Step == "alerts" { // the step suggests ntfy

@@ -84,12 +84,29 @@ func (p purse) cancellation() (said book.Remark) {
 // paidTooMuch: the customer has got more than was owed, and no person has seen to that.
 func (f facts) paidTooMuch() (Verdict, bool) {
 	if q, open := f.money.question(book.AskTwice); open && f.money.recent {
-		return Verdict{Code: PaidTwice, N: 1, Text: "paid twice: " + f.money.say(q.Amount) + " went back by comanda and in another way too"}, true
+		return f.money.paidTwice(q), true
 	}
 	if q, open := f.money.question(book.AskOverpaid); open && (f.money.recent || len(partsOf(f.Story)) > 0) {
 		return Verdict{Code: Overpaid, N: 1, Text: "overpaid: " + f.money.say(q.Amount) + " more went back than was paid"}, true
 	}
 	return Verdict{}, false
+}
+
+var tellers = map[book.Teller]string{book.Shop: "the shop recorded", book.Gateway: "the gateway refunded", book.Person: "a person noted",
+	book.Comanda: "another order with this payment got"}
+
+func (p purse) paidTwice(q book.Question) Verdict {
+	if !q.Maybe {
+		return Verdict{Code: PaidTwice, N: 1, Text: "paid twice: " + p.say(q.Amount) + " went back by comanda and in another way too"}
+	}
+	text := "may have been paid twice: comanda sent " + p.say(p.returns[q.Return].Money())
+	for _, n := range q.News {
+		text += ", and " + tellers[n.Teller] + " " + p.say(n.Amount)
+		if n.Reference != "" {
+			text += " (" + n.Reference + ")"
+		}
+	}
+	return Verdict{Code: MaybePaidTwice, N: 1, Text: text}
 }
 
 // owing: money is still owed, and no ticket will pay it.
@@ -153,10 +170,20 @@ func (f facts) moneyText() (text string) {
 	if slices.ContainsFunc(p.facts.Remarks, sawTooMuch) {
 		text += "; more went back than was owed, and a person has seen to it"
 	}
+	if slices.ContainsFunc(p.facts.Remarks, sawMaybeTwice) {
+		text += "; the customer may have been paid twice, and a person has seen to it"
+	}
 	return text
 }
 
+func sawMaybeTwice(r book.Remark) bool {
+	return r.Says == book.Seen && !r.Carried && strings.HasPrefix(r.Word, string(book.AskTwice)+":maybe:") // a question's id
+}
+
 func sawTooMuch(r book.Remark) bool {
+	if sawMaybeTwice(r) {
+		return false
+	}
 	topic, _, _ := strings.Cut(r.Word, ":") // of a question's id
 	return r.Says == book.Seen && !r.Carried && (topic == string(book.AskTwice) || topic == string(book.AskOverpaid))
 }

@@ -134,7 +134,8 @@ var moneyPlays = []struct {
 			store.NewTicket{OrderID: theOrder, EffectType: store.TicketIssueRefund, Payload: store.RefundPayload("500.00", "MXN"), Key: ownRefund})
 		s.local(store.LedgerRefund)
 	}},
-	{"paid twice", PaidTwice, "paid twice: 300.00 MXN went back by comanda and in another way too; 300.00 of 2154.00 MXN in 1 part refund, 1 done: paid out " + confirmed +
+	{"perhaps paid twice", MaybePaidTwice, "may have been paid twice: comanda sent 300.00 MXN, and the gateway refunded 300.00 MXN (re_2); " +
+		"300.00 of 2154.00 MXN in 1 part refund, 1 done: paid out " + confirmed +
 		"; 300.00 MXN went back outside comanda", "part 300.00 confirmed re_1, whole 300.00 confirmed re_2", func(s *shop) {
 		s.delivered()
 		s.real()
@@ -142,6 +143,19 @@ var moneyPlays = []struct {
 		made := s.now.UnixMilli() + 1
 		s.pay("re_1")
 		s.report(book.Report{Movements: []book.Movement{{Kind: book.Refunded, Teller: book.Gateway, State: book.Done, Amount: "300", GatewayID: "re_2", At: made}}})
+	}},
+	{"paid twice", PaidTwice, "paid twice: 300.00 MXN went back by comanda and in another way too; 600.00 of 2154.00 MXN in 1 part refund, 1 done: paid out " + confirmed,
+		"part 300.00 confirmed re_1, part 300.00 confirmed re_2", func(s *shop) {
+		s.delivered()
+		s.real()
+		s.part("300")
+		s.pay("re_1")
+		key := s.story(theOrder).Money.Returns[0].Key
+		s.report(book.Report{Movements: []book.Movement{{Teller: book.Gateway, State: book.Done, Amount: "300", GatewayID: "re_2"}}})
+		second := s.story(theOrder).Money.Refunds[1].ID
+		s.do(func(tx *store.Tx) error {
+			return tx.Remark(theOrder, book.Remark{Says: book.Pays, Return: key, Refund: second})
+		})
 	}},
 	{"overpaid", Overpaid, "overpaid: 100.00 MXN more went back than was paid; 100.00 MXN went back outside comanda", "whole 2154.00 confirmed re_1, whole 100.00 noted cash", overpay},
 	{"overpaid, and seen to", RefundedConfirmed, "refunded " + confirmed + ` (receipt "re_1"); 100.00 MXN went back outside comanda; more went back than was owed, and a person has seen to it`,
@@ -176,7 +190,7 @@ func TestReceiptsReadTheStatement(t *testing.T) {
 				if r := Of(story); r.Verdict.Code != p.code || r.Verdict.Text != p.verdict || listOf(story) != p.list {
 					t.Fatalf("%s: %s, for the customer %q:\n%s", when, r.Verdict.Code, listOf(story), r.Text)
 				}
-				if _, open := Seal(story); (open != "") != (p.code == Owing || p.code == PaidTwice || p.code == Overpaid) {
+				if _, open := Seal(story); (open != "") != (p.code == Owing || p.code == PaidTwice || p.code == MaybePaidTwice || p.code == Overpaid) {
 					t.Errorf("open: %q", open)
 				}
 				s.now = s.now.AddDate(2, 0, 0)

@@ -41,6 +41,7 @@ const (
 	Cancelled       = "cancelled"         // after it was accepted; N lines had gone out
 	Owing           = "owing"             // money has not gone back, and no ticket will pay it
 	PaidTwice       = "paid_twice"        // by comanda and in another way
+	MaybePaidTwice  = "maybe_paid_twice"  // other money went back too, perhaps for the same return
 	Overpaid        = "overpaid"          // more went back than was paid
 	Doubled         = "doubled"           // one effect N times
 	Contradiction   = "contradiction"     // the rows can't all be true

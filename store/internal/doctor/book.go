@@ -34,7 +34,7 @@ const statementsPerRead = 25
 
 // bookFindings are the orders whose statements are wrong, each with a few words.
 type bookFindings struct {
-	seenTo                      int
+	seenTo, twice, maybeTwice   int
 	overpaid, named, unreadable []string
 }
 
@@ -56,6 +56,13 @@ func (db *DB) CheckBook(ctx context.Context) []Check {
 		"more has gone back than was paid: compare `comanda order show` with the gateway, and answer each order's question")
 	if f.seenTo > 0 {
 		overpaid.Answer += ", apart from " + rowCount(f.seenTo) + " that a person has seen to"
+	}
+	// A return can be paid twice within the order's total. That breaks no invariant, and its order's question tells more.
+	if f.twice > 0 {
+		overpaid.Answer += fmt.Sprintf("; orders whose customer was paid twice: %d", f.twice)
+	}
+	if f.maybeTwice > 0 {
+		overpaid.Answer += fmt.Sprintf("; orders whose customer may have been paid twice: %d", f.maybeTwice)
 	}
 	return append([]Check{
 		overpaid,
@@ -113,6 +120,12 @@ func (tx *Tx) examineBook(s book.Statement, f *bookFindings) error {
 		f.overpaid = append(f.overpaid, fmt.Sprintf("%s by %s %s", s.OrderID, s.Overpaid, s.Currency))
 	} else if !s.Overpaid.IsZero() {
 		f.seenTo++
+	}
+	twice := slices.IndexFunc(s.Questions, func(q book.Question) bool { return q.Topic == book.AskTwice })
+	if twice >= 0 && s.Questions[twice].Maybe {
+		f.maybeTwice++
+	} else if twice >= 0 {
+		f.twice++
 	}
 	named := refundsByName(s)
 	for _, r := range s.Refunds {

@@ -277,13 +277,16 @@ func (tx *Tx) planStrike(b *OrderBook, a MoneyAct, _ book.Question) (plannedAct,
 // planParting parts a record from the refund that it was joined with, or a refund from the return that it was said to pay.
 func (tx *Tx) planParting(b *OrderBook, a MoneyAct, _ book.Question) (plannedAct, error) {
 	r, m, err := b.record(a.Refund)
+	copies := b.Copies()
+	copied := slices.IndexFunc(copies, func(n book.News) bool { return n.Refund == m.Seq })
 	switch {
 	case err != nil:
 		return plannedAct{}, err
 	case a.Return != "" && r.Origin != book.Ours && slices.Contains(r.Pays, a.Return):
 		return plannedAct{r.Amount, func() error { return tx.unpay(b.OrderID, r, a.Return) }}, nil
+	case copied >= 0: // of a rise, only a share may be the copy, and the act is about that share
+		return tx.remarking(b, copies[copied].Amount, book.Remark{Says: book.Parted, Refund: m.Seq})
 	case slices.Contains(r.Joined, m.Seq):
-	case slices.ContainsFunc(b.Copies(), func(n book.News) bool { return n.Refund == m.Seq }): // a rise of which a share is a copy
 	case m.Seq == r.ID && len(r.Joined) > 0:
 		m.Seq = r.Joined[len(r.Joined)-1]
 	default:

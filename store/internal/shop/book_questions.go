@@ -34,7 +34,17 @@ func (tx *Tx) indexQuestions(b *OrderBook) error {
 	if now == "" {
 		return tx.sql.Do(sqlDropQuestions, b.OrderID)
 	}
-	return tx.sql.Do(sqlPutQuestions, b.OrderID, string(b.Questions[0].Topic), b.Questions[0].Text, now, tx.Now(), seq)
+	return tx.sql.Do(sqlPutQuestions, b.OrderID, string(indexedTopic(b.Questions[0])), b.Questions[0].Text, now, tx.Now(), seq)
+}
+
+// MaybeTwice stands in the index for a book.AskTwice that is not certain, so that a count need not claim more than is known.
+const MaybeTwice book.Topic = "maybe_twice"
+
+func indexedTopic(q book.Question) book.Topic {
+	if q.Topic == book.AskTwice && q.Maybe {
+		return MaybeTwice
+	}
+	return q.Topic
 }
 
 // Questioned is an order with open questions, and the gravest of them.

@@ -9,6 +9,7 @@ import (
 	"comanda/schema/book"
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
+	"comanda/store/internal/shop"
 )
 
 // Condition is something that a person should hear of, while it lasts. Its detail holds counts and names of
@@ -117,7 +118,14 @@ func (tx *Tx) sourceConditions(all []Condition) ([]Condition, error) {
 		all = append(all, Condition{"cancelled after a decision", fmt.Sprintf("%d orders were taken back at the shop after they were decided", notices-asked)})
 	}
 	if asked > 0 {
-		all = append(all, Condition{"questions about money", fmt.Sprintf("%d orders have a question that only a person can answer", asked)})
+		says := fmt.Sprintf("%d orders have a question that only a person can answer", asked)
+		if topics[book.AskTwice] > 0 {
+			says += fmt.Sprintf("; in %d the customer was paid twice", topics[book.AskTwice])
+		}
+		if topics[shop.MaybeTwice] > 0 {
+			says += fmt.Sprintf("; in %d the customer may have been paid twice", topics[shop.MaybeTwice])
+		}
+		all = append(all, Condition{"questions about money", says})
 	}
 	held, err := tx.HeldCauses()
 	n := int64(0)
