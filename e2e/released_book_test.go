@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"comanda/store"
 	"comanda/store/pglab"
 	"comanda/store/pgtest"
 	"comanda/store/testrun"
@@ -35,7 +36,7 @@ type bookAnswers struct {
 	Till       fields            // its sales
 }
 
-// Today's program says of the money in the released file what the released one said.
+// Today's program says of the money in the released file what the released one said, but for the corrections.
 func TestReleasedBook(t *testing.T) {
 	if *released == "" {
 		testrun.Long(t, "asks about every order of a released shop")
@@ -44,8 +45,10 @@ func TestReleasedBook(t *testing.T) {
 	}
 	s, was := bookShop(t, bookFileAnswers)
 	s.write(s.file, string(unpacked(t, bookFile)))
+	s.checkReading(was)
 	s.open(oldGateway)
-	s.sameBook(was)
+	s.sameBook(was.corrected())
+	s.noChanges("the day's report, counted anew", changes("", was.Report, s.object([]byte(s.run("report", "day", was.Day, "--json", "--recount")))))
 	s.onlyOverpaidIsWrong()
 }
 
@@ -60,10 +63,11 @@ func TestReleasedBookOnPostgreSQL(t *testing.T) {
 	s.write(dump, string(unpacked(t, bookDump)))
 	s.file = pgtest.Server(t).URL()
 	runPostgres(t, "pg_restore", "--single-transaction", "--no-owner", "--dbname", s.file, dump)
+	s.checkReading(was)
 	s.run("upgrade", "--no-backup") // restore takes no older database
 	s.run("restore", "--adopt")
 	s.open(oldGateway)
-	s.sameMoney(was.restored())
+	s.sameMoney(was.corrected())
 	s.onlyOverpaidIsWrong()
 }
 
@@ -80,15 +84,51 @@ func TestReleasedBookIsRestored(t *testing.T) {
 		s.write(filepath.Join(filepath.Dir(s.file), name), string(must(os.ReadFile(filepath.Join(s.dir, name)))(t)))
 	}
 	s.open(oldGateway)
-	s.sameMoney(was.restored())
+	s.sameMoney(was.corrected())
 	s.onlyOverpaidIsWrong()
 }
 
-// restored leaves out the order whose record counts only while its waiting refund is known to be unsent. After a restore
-// that is not known.
-func (a bookAnswers) restored() bookAnswers {
-	delete(a.Statements, "kiosk/waiting-then-late-copy")
+// undoubted are the orders of which the released program had money in doubt because of a shop's sum.
+var undoubted = []string{"kiosk/sum-above-ours"}
+
+// corrected takes that doubt away, and has the tickets wait beside which a nameless copy has arrived.
+func (a bookAnswers) corrected() bookAnswers {
+	for _, order := range undoubted {
+		a.Statements[order]["in_doubt"] = "0.00"
+		a.Refunds[order]["in_doubt"] = "0.00"
+	}
+	for _, order := range []string{"kiosk/waiting-then-sum", "woo/waiting-then-copy"} {
+		key := "part_refund:" + order + ":R-2"
+		a.Tickets = strings.Replace(a.Tickets, key+" | pending", key+" | review", 1)
+		a.Statements[order]["questions"] = []any{fields{"topic": "instead"}}
+		a.Notices = append(a.Notices, order)
+	}
+	slices.Sort(a.Notices)
+	line := "inventory:woo/line-waits:MUG"
+	a.Tickets = strings.Replace(a.Tickets, line+" | pending", line+" | dead", 1)
 	return a
+}
+
+// checkReading wants `upgrade --check` to list exactly the orders whose sums are corrected.
+func (s *oldShop) checkReading(was bookAnswers) {
+	s.t.Helper()
+	var u store.Upgrade
+	if err := json.Unmarshal([]byte(s.run("upgrade", "--check", "--json")), &u); err != nil {
+		s.t.Fatal(err)
+	}
+	var listed []string
+	for _, c := range u.Changed {
+		listed = append(listed, c.OrderID)
+		old := was.Refunds[c.OrderID]
+		before := store.OrderSums{Total: old["total"].(string), Left: old["left"].(string), InDoubt: old["in_doubt"].(string)}
+		after := store.OrderSums{Total: before.Total, Left: before.Left, InDoubt: "0.00"}
+		if c.Before != before || c.After != after || !strings.Contains(c.Cause, "in doubt") {
+			s.t.Errorf("the check says %+v; the sums were %+v", c, before)
+		}
+	}
+	if !slices.Equal(listed, undoubted) {
+		s.t.Errorf("the check lists %q, want %q", listed, undoubted)
+	}
 }
 
 // onlyOverpaidIsWrong wants the doctor to find the order of which too much has gone back, and no other fault.

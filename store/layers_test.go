@@ -24,10 +24,11 @@ var layers = map[string][]string{
 	"centre":  {"views", "shop", "outbox"},
 	"views":   {"journal", "shop", "stock", "backup", "outbox"},
 	"journal": {"shop", "stock", "backup", "outbox"},
-	"shop":    {"stock", "backup", "outbox"},
+	"shop":    {"oldbook", "stock", "backup", "outbox"},
 	"stock":   {"outbox"},
 	"backup":  {"outbox"},
 	"login":   {"outbox"},
+	"oldbook": {},
 	"outbox":  {},
 	"engine":  {},
 }

@@ -24,7 +24,7 @@ type Upgrade struct {
 	Backup   string   `json:"backup"`   // "" without steps
 	Findings []string `json:"findings"` // of TryUpgrade: broken invariants, which stop no upgrade
 
-	// Of TryUpgrade, for a database from before the book of money.
+	// Of TryUpgrade, for a database from before the book of money, or before its present reading.
 	Changed  []ChangedSums  `json:"changed_sums"`
 	Unbooked []UnbookedDebt `json:"unbooked_debts"`
 }
@@ -95,13 +95,19 @@ func planOnServer(ctx context.Context, url string, opt Options, compare bool) (U
 	if err != nil {
 		return u, err
 	}
-	if compare && unread == nil && u.bringsBook() {
+	hasReleasedBook := u.bringsReading() && u.From >= shop.OldReadingSchema
+	if compare && unread == nil && (u.bringsBook() || hasReleasedBook) {
 		unread = u.compareSums(ctx, db)
 	}
 	return u, errors.Join(unread, db.Close())
 }
 
 func (u Upgrade) bringsBook() bool { return u.From < shop.BookSchema && u.To >= shop.BookSchema }
+
+// bringsReading reports whether the database has a book, and that was read by the rules of an older release.
+func (u Upgrade) bringsReading() bool {
+	return u.From >= shop.BookSchema && u.From < shop.ReadingSchema && u.To >= shop.ReadingSchema
+}
 
 // TryUpgrade is PlanUpgrade with a rehearsal: it upgrades and checks a private copy, which needs the backup's room. On a
 // server it tries no step, and only compares the sums.
@@ -139,13 +145,21 @@ func TryUpgrade(ctx context.Context, path string, opt Options) (Upgrade, error) 
 	return u, errors.Join(closed, err)
 }
 
-// compareInCopy brings a private copy up to the last schema before the book, and compares the sums there.
+// compareInCopy brings a private copy up to the schema of the release whose sums it has, and compares the sums there.
 func (u *Upgrade) compareInCopy(ctx context.Context, path string, opt Options) error {
 	steps, err := opt.Steps()
-	if err != nil || !u.bringsBook() {
+	if err != nil {
 		return err
 	}
-	opt.ReadFor, opt.Steps = time.Minute, func() ([]schema.Step, error) { return steps[:shop.BookSchema-1], nil }
+	switch {
+	case u.bringsBook():
+		steps = steps[:shop.BookSchema-1]
+	case u.bringsReading():
+		steps = steps[:shop.ReadingSchema-1]
+	default:
+		return nil
+	}
+	opt.ReadFor, opt.Steps = time.Minute, func() ([]schema.Step, error) { return steps, nil }
 	db, err := Open(ctx, path, opt)
 	if u.From == shop.BookSchema-1 && errors.Is(err, ErrRefused) { // the step was begun, and has taken the older tables
 		return nil
@@ -158,6 +172,9 @@ func (u *Upgrade) compareInCopy(ctx context.Context, path string, opt Options) e
 
 // compareSums fills in Changed and Unbooked.
 func (u *Upgrade) compareSums(ctx context.Context, db *DB) error {
+	if u.bringsReading() {
+		return shop.CompareReadings(ctx, db.shopDB, func(changed []ChangedSums) { u.Changed = append(u.Changed, changed...) })
+	}
 	return shop.CompareSums(ctx, db.shopDB, func(changed []ChangedSums, unbooked []UnbookedDebt) {
 		u.Changed, u.Unbooked = append(u.Changed, changed...), append(u.Unbooked, unbooked...)
 	})

@@ -63,8 +63,8 @@ func (p purse) paidForReal(key string) bool {
 
 // carried reports whether an upgrade has found money that went back, or a shop's word about it.
 func (p purse) carried() bool {
-	return slices.ContainsFunc(p.facts.Movements, func(m book.Movement) bool { return m.Carried }) ||
-		slices.ContainsFunc(p.facts.Remarks, func(r book.Remark) bool { return r.Carried })
+	isFound := func(r book.Remark) bool { return r.Carried && r.Says != book.Kept && r.Says != book.Seen } // those two are its own words
+	return slices.ContainsFunc(p.facts.Movements, func(m book.Movement) bool { return m.Carried }) || slices.ContainsFunc(p.facts.Remarks, isFound)
 }
 
 // cancellation is the word that has ended an accepted order. Of any other order a shop's word is only an echo.

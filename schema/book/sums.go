@@ -19,6 +19,7 @@ func (w *work) coverBySums() {
 	closing := where(rises, func(e *entry) bool { return e.sum.whole })
 	others := where(rises, func(e *entry) bool { return !e.sum.whole })
 	var reported money.Amount
+	spent := map[*entry]money.Amount{}
 	for _, rise := range append(closing, others...) {
 		if rise.guessed { // subtract has found its refund
 			continue
@@ -28,7 +29,7 @@ func (w *work) coverBySums() {
 		if rise.sum.whole {
 			above = money.Min(above, rise.sum.rise)
 		}
-		rise.Amount = w.asSaid(rise, above)
+		rise.Amount = w.asSaid(rise, w.asKept(rise, above, covered, spent))
 		reported = reported.Add(money.Max(above, rise.Amount))
 		w.takePlaceOf(rise, covered)
 	}
@@ -121,15 +122,30 @@ func (w *work) mayHaveRecordAt(e, rise *entry) bool {
 	})
 }
 
+// asKept is how much of a rise counts by the word of an upgrade, or else above. A sum of 250 was kept, and the gateway then
+// names 200 of them: 50 are left. spent has how much of each refund has taken the place of an earlier rise.
+func (w *work) asKept(rise *entry, above money.Amount, covered []*entry, spent map[*entry]money.Amount) money.Amount {
+	kept := w.lastWord(rise, Kept, Parted, Joined)
+	if kept.Says != Kept {
+		return above
+	}
+	rest := kept.Amount
+	for _, e := range covered {
+		if e.ID < kept.Seq || e.Origin == Ours {
+			continue
+		}
+		share := money.Min(rest, e.Amount.Less(spent[e]))
+		rest = rest.Sub(share)
+		spent[e] = spent[e].Add(share)
+	}
+	return rest
+}
+
 // asSaid is how much of a rise is money of its own, once people have had their say. All of it is if a person has parted
 // it. If it was paid in place of a return of 300, at least 300 of it are.
 func (w *work) asSaid(rise *entry, above money.Amount) money.Amount {
-	said := w.lastWord(rise, Kept, Parted, Joined)
-	switch said.Says {
-	case Parted:
+	if w.isParted(rise) {
 		return money.Max(above, rise.sum.rise)
-	case Kept:
-		above = said.Amount
 	}
 	var paid money.Amount
 	for _, key := range rise.Pays {

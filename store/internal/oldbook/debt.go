@@ -99,7 +99,7 @@ func (w *work) readPayments() (named money.Amount, instalments []change) {
 func (w *work) takeOff(amount money.Amount, at int64, key string) money.Amount {
 	if amount = money.Min(amount, w.debt); !amount.IsZero() {
 		s := w.statement
-		w.debt, s.OffDebt, s.Reduced = w.debt.Sub(amount), s.OffDebt.Add(amount), append(s.Reduced, Reduced{amount.Like(s.Amount), at, key})
+		w.debt, s.OffDebt, s.Reduced = w.debt.Sub(amount), s.OffDebt.Add(amount), append(s.Reduced, Reduced{Amount: amount.Like(s.Amount), At: at, Return: key})
 	}
 	return amount
 }

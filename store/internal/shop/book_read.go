@@ -43,7 +43,16 @@ type OrderBook struct {
 
 // ReadBook loads an order's book and makes its statement.
 func ReadBook(tx *Tx, orderID string) (*OrderBook, error) {
-	all, err := tx.readBooks([]string{orderID})
+	return readBookBy(tx, todaysBook, orderID)
+}
+
+// bookQueries are the statements of readBooks whose columns depend on the schema.
+type bookQueries struct{ orders, movements string }
+
+var todaysBook = bookQueries{sqlBookOrders, sqlBookMovements}
+
+func readBookBy(tx *Tx, q bookQueries, orderID string) (*OrderBook, error) {
+	all, err := tx.readBooks(q, []string{orderID})
 	b := all[orderID]
 	if err != nil || b == nil {
 		return nil, cmp.Or(err, outbox.ErrNotFound)
@@ -62,7 +71,7 @@ func ReadBook(tx *Tx, orderID string) (*OrderBook, error) {
 // Statements is Statement for many orders in a few queries. It leaves out the orders that have none, and takes account of
 // payments that name no order only where an order would be overpaid without them.
 func (tx *Tx) Statements(orderIDs []string) (map[string]book.Statement, error) {
-	books, err := tx.readBooks(orderIDs)
+	books, err := tx.readBooks(todaysBook, orderIDs)
 	all := make(map[string]book.Statement, len(books))
 	var overpaid []string
 	for id, b := range books {
@@ -97,14 +106,14 @@ const (
 )
 
 // readBooks reads the facts of those orders that are decided, or whose sale is known.
-func (tx *Tx) readBooks(orderIDs []string) (map[string]*OrderBook, error) {
+func (tx *Tx) readBooks(q bookQueries, orderIDs []string) (map[string]*OrderBook, error) {
 	all := make(map[string]*OrderBook, len(orderIDs))
 	if len(orderIDs) == 0 {
 		return all, nil
 	}
 	var remarks, returns bool
 	args := []any{textList(orderIDs)}
-	err := tx.eachOfBook(sqlBookOrders, args, func(scan func(...any) error) error {
+	err := tx.eachOfBook(q.orders, args, func(scan func(...any) error) error {
 		b, err := scanBookOrder(scan)
 		if b != nil {
 			all[b.Rows.Order.ID], remarks, returns = b, remarks || b.hasRemarks, returns || b.hasReturns
@@ -121,7 +130,7 @@ func (tx *Tx) readBooks(orderIDs []string) (map[string]*OrderBook, error) {
 	if remarks {
 		reads = append(reads, func() error { return tx.readRemarks(all, args) })
 	}
-	err = tx.Together(append(reads, func() error { return tx.readMovements(all, args) }, func() error { return tx.readRefundTickets(all, args) })...)
+	err = tx.Together(append(reads, func() error { return tx.readMovements(q.movements, all, args) }, func() error { return tx.readRefundTickets(all, args) })...)
 	completeOutlines(all)
 	return all, err
 }
@@ -264,14 +273,14 @@ func scanMovement(scan func(...any) error, m *book.Movement) error {
 }
 
 // readMovements gives each order its own movements, and those of other orders with its payment.
-func (tx *Tx) readMovements(all map[string]*OrderBook, args []any) error {
+func (tx *Tx) readMovements(sqlMovements string, all map[string]*OrderBook, args []any) error {
 	byPayment := map[string][]*OrderBook{}
 	for _, b := range all {
 		if b.payment != "" {
 			byPayment[b.payment] = append(byPayment[b.payment], b)
 		}
 	}
-	return tx.eachOfBook(sqlBookMovements, []any{args[0], textList(slices.Sorted(maps.Keys(byPayment)))}, func(scan func(...any) error) error {
+	return tx.eachOfBook(sqlMovements, []any{args[0], textList(slices.Sorted(maps.Keys(byPayment)))}, func(scan func(...any) error) error {
 		var m book.Movement
 		err := scanMovement(scan, &m)
 		own := all[m.OrderID]

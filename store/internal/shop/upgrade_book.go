@@ -14,8 +14,12 @@ import (
 // JSON. The step leaves a cursor, each batch moves it in the batch's own transaction, and the last one removes it. So a kill
 // repeats one batch at most, several processes share the work, and Open returns no database that has a cursor.
 
-// BookSchema is the version of the schema from which there is a book.
-const BookSchema = 33
+// Versions of the schema.
+const (
+	BookSchema       = 33 // from it on there is a book
+	OldReadingSchema = 47 // of the release that read the book as package oldbook does
+	ReadingSchema    = 52 // its step has the sums of that release kept
+)
 
 // fillPass is one walk over the older rows. step carries the next few after a cursor, and returns "" at the end.
 type fillPass struct {
@@ -27,7 +31,8 @@ type fillPass struct {
 // questions follow from all rows.
 func fillPasses() []fillPass {
 	return []fillPass{{"orders", (*Tx).carryOrders}, {"sales that wait", (*Tx).carryHeldSales}, {"vendors' news", (*Tx).carryDeliveries},
-		{"open questions", (*Tx).carryQuestions}, {"refunds that can still fail", (*Tx).carryRechecks}}
+		{"open questions", (*Tx).carryQuestions}, {"refunds that can still fail", (*Tx).carryRechecks},
+		{"the sums of orders", (*Tx).carryReadings}}
 }
 
 const (
@@ -39,7 +44,7 @@ const (
 
 // FillBook ends an upgrade to the book, if one is unfinished.
 func FillBook(ctx context.Context, db *DB) error {
-	if outbox.SchemaVersion(db.outboxDB) < BookSchema {
+	if outbox.SchemaVersion(db.outboxDB) < ReadingSchema { // only a comparison of sums opens it so
 		return nil
 	}
 	var open bool

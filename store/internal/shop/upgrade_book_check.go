@@ -103,7 +103,7 @@ func (tx *Tx) sumsOf(orderID string) (c ChangedSums, err error) {
 		knownAtShop = money.Max(knownAtShop, amount)
 	}
 	facts := o.facts()
-	g, err := GivenBackOf(tx, &OrderBook{Statement: book.State(facts), Rows: facts})
+	g, err := GivenBackOf(tx, &OrderBook{Statement: keptStatement(facts), Rows: facts})
 	return ChangedSums{orderID, o.Currency, o.sumsBefore(knownAtShop), OrderSums{g.Total, g.Left, g.InDoubt}, o.whyChanged(g.Statement)}, err
 }
 

@@ -9,8 +9,7 @@ import (
 	"comanda/store/internal/outbox"
 )
 
-// The upgrade changes no ticket. It notes what people had decided already, and lists the questions that stay open. The gate
-// asks those before the next send.
+// This pass changes no ticket. It notes what people had decided already, and lists the questions that stay open.
 
 const sqlWithBook = `SELECT order_id FROM returns WHERE order_id > $1 AND order_id <= $2
 	UNION SELECT order_id FROM remarks WHERE order_id > $1 AND order_id <= $2
@@ -48,7 +47,7 @@ const sqlOldAnswers = `SELECT l.seq, l.at, l.action, t.idempotency_key, t.status
 // carryAnswers takes a person's retry of a ticket that still waits for the wish that it goes out in spite of all that was
 // known then. A later act on the order's notice or refunds has seen to whatever only needs to be seen.
 func (tx *Tx) carryAnswers(orderID string) error {
-	b, err := ReadBook(tx, orderID)
+	b, err := tx.readKeepingSums(orderID) // since questions follow from sums
 	if err != nil {
 		return err
 	}
