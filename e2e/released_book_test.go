@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"comanda/schema/money"
 	"comanda/store"
 	"comanda/store/pglab"
 	"comanda/store/pgtest"
@@ -48,7 +49,8 @@ func TestReleasedBook(t *testing.T) {
 	s.checkReading(was)
 	s.open(oldGateway)
 	s.sameBook(was.corrected())
-	s.noChanges("the day's report, counted anew", changes("", was.Report, s.object([]byte(s.run("report", "day", was.Day, "--json", "--recount")))))
+	recounted := s.object([]byte(s.run("report", "day", was.Day, "--json", "--recount")))
+	s.noChanges("the day's report, counted anew", changes("", s.openAsOne(was.Report), s.openAsOne(recounted)))
 	s.onlyOverpaidIsWrong()
 }
 
@@ -100,13 +102,53 @@ func (a bookAnswers) corrected() bookAnswers {
 	for _, order := range []string{"kiosk/waiting-then-sum", "woo/waiting-then-copy"} {
 		key := "part_refund:" + order + ":R-2"
 		a.Tickets = strings.Replace(a.Tickets, key+" | pending", key+" | review", 1)
-		a.Statements[order]["questions"] = []any{fields{"topic": "instead"}}
+	}
+	for _, order := range []string{"kiosk/waiting-then-sum", "woo/waiting-then-copy", "woo/copy-of-failed"} {
+		a.ask(order, "instead")
 		a.Notices = append(a.Notices, order)
 	}
+	a.ask("kiosk/waiting-then-late-copy", "twice") // its record stays money of its own
 	slices.Sort(a.Notices)
 	line := "inventory:woo/line-waits:MUG"
 	a.Tickets = strings.Replace(a.Tickets, line+" | pending", line+" | dead", 1)
 	return a
+}
+
+func (a bookAnswers) ask(order, topic string) {
+	asked := a.Statements[order]["questions"].([]any)
+	a.Statements[order]["questions"] = append(asked, fields{"topic": topic})
+}
+
+// openAsOne adds up a report's figures of what is not finished. A ticket that is parked moves from one of them to another.
+func (s *oldShop) openAsOne(report any) any {
+	switch report := report.(type) {
+	case []any:
+		all := make([]any, len(report))
+		for i, item := range report {
+			all[i] = s.openAsOne(item)
+		}
+		return all
+	case fields:
+		merged := fields{}
+		var open money.Amount
+		var count float64
+		for name, value := range report {
+			refunds, isSum := value.(fields)
+			orders, isCount := value.(float64)
+			switch {
+			case isSum && (name == "waiting" || name == "failed"):
+				open = open.Add(must(money.Parse(refunds["amount"].(string)))(s.t))
+				count += refunds["count"].(float64)
+			case isCount && (name == "needs_you" || strings.HasPrefix(name, "waits_")):
+				count += orders
+			default:
+				merged[name] = s.openAsOne(value)
+			}
+		}
+		merged["open"] = fmt.Sprint(count, " of ", open.Short())
+		return merged
+	}
+	return report
 }
 
 // checkReading wants `upgrade --check` to list exactly the orders whose sums are corrected.
@@ -232,7 +274,7 @@ func (s *oldShop) sameMoney(was bookAnswers) bookAnswers {
 		}
 	}
 	s.noChanges("the history of ANA", changedLines(was.History["ANA"], is.History["ANA"]))
-	s.noChanges("the day's report", changes("", was.Report, is.Report))
+	s.noChanges("the day's report", changes("", s.openAsOne(was.Report), s.openAsOne(is.Report)))
 	s.noChanges("the report of the day before", changes("", was.DayBefore, is.DayBefore))
 	s.noChanges("the till's sales", changes("", was.Till, is.Till))
 	return is

@@ -27,6 +27,7 @@ var corrections = map[string]struct {
 	"stripe/part-and-outside":  {"told apart", fields{"in_doubt": "0.00"}},
 	"stripe/part-at-dashboard": {"paid by hand", fields{"at_shop": "0.00", "total": "300.00", "left": "700.00"}},
 	"woo/by-hand-echo":         {"paid by hand", fields{"in_doubt": "0.00"}},
+	"woo/echo-and-more":        {"told apart", fields{"in_doubt": "0.00"}},
 	"woo/lowered":              {"lower total", fields{"at_shop": "0.00", "total": "0.00", "left": "1000.00"}},
 }
 
@@ -96,9 +97,6 @@ func (s *oldShop) goOn(was oldAnswers) {
 	is := s.standing(was.Day)
 	for order, before := range was.Refunds {
 		delete(before, "parts")
-		if order == "woo/echo-and-more" { // its ids end the doubt
-			before["in_doubt"] = "0.00"
-		}
 		s.noChanges("after the next webhook, "+order, changes("", before, is.Refunds[order]))
 	}
 	for customer, history := range was.History {
