@@ -10,6 +10,7 @@ import (
 func (w *work) readCertain() {
 	w.groupByName()
 	w.dropEchoedDisputes()
+	w.nameCarriedSums()
 	w.addRises()
 	for _, e := range w.entries {
 		w.strike(e)
