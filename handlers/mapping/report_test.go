@@ -60,7 +60,7 @@ func TestSumsAndLists(t *testing.T) {
 		`refunds: []`:                          {Complete: true},
 		`refunds: [], refunds_complete: false`: {},
 		`given_back: ["1.00", "0.50"]`:         {Movements: []book.Movement{sumOf("1.50", "USD")}},
-		`given_back: "1.00", refunds: [` + one + `]`:                                   {Complete: true, Movements: []book.Movement{record("1", "1.00", "USD")}},
+		`given_back: "1.00", refunds: [` + one + `]`:                                   {Complete: true, NamedSum: new(amountOf("1.00")), Movements: []book.Movement{record("1", "1.00", "USD")}},
 		`given_back: "3.00", refunds: [` + one + `]`:                                   {Complete: true, Movements: []book.Movement{record("1", "1.00", "USD"), sumOf("3.00", "USD")}},
 		`refunds: [{ amount: "0.25" }, ` + one + `, { amount: "2.00", is: "failed" }]`: {Complete: true, Movements: []book.Movement{record("1", "1.00", "USD"), sumOf("1.25", "USD")}},
 	} {

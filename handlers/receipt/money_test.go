@@ -146,17 +146,17 @@ var moneyPlays = []struct {
 	}},
 	{"paid twice", PaidTwice, "paid twice: 300.00 MXN went back by comanda and in another way too; 600.00 of 2154.00 MXN in 1 part refund, 1 done: paid out " + confirmed,
 		"part 300.00 confirmed re_1, part 300.00 confirmed re_2", func(s *shop) {
-		s.delivered()
-		s.real()
-		s.part("300")
-		s.pay("re_1")
-		key := s.story(theOrder).Money.Returns[0].Key
-		s.report(book.Report{Movements: []book.Movement{{Teller: book.Gateway, State: book.Done, Amount: "300", GatewayID: "re_2"}}})
-		second := s.story(theOrder).Money.Refunds[1].ID
-		s.do(func(tx *store.Tx) error {
-			return tx.Remark(theOrder, book.Remark{Says: book.Pays, Return: key, Refund: second})
-		})
-	}},
+			s.delivered()
+			s.real()
+			s.part("300")
+			s.pay("re_1")
+			key := s.story(theOrder).Money.Returns[0].Key
+			s.report(book.Report{Movements: []book.Movement{{Teller: book.Gateway, State: book.Done, Amount: "300", GatewayID: "re_2"}}})
+			second := s.story(theOrder).Money.Refunds[1].ID
+			s.do(func(tx *store.Tx) error {
+				return tx.Remark(theOrder, book.Remark{Says: book.Pays, Return: key, Refund: second})
+			})
+		}},
 	{"overpaid", Overpaid, "overpaid: 100.00 MXN more went back than was paid; 100.00 MXN went back outside comanda", "whole 2154.00 confirmed re_1, whole 100.00 noted cash", overpay},
 	{"overpaid, and seen to", RefundedConfirmed, "refunded " + confirmed + ` (receipt "re_1"); 100.00 MXN went back outside comanda; more went back than was owed, and a person has seen to it`,
 		"whole 2154.00 confirmed re_1, whole 100.00 noted cash", func(s *shop) { overpay(s); s.act(store.MoneyAct{Do: book.ActSeen}) }},

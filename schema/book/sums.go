@@ -86,7 +86,7 @@ func (w *work) staysInSum(e, rise *entry, rises []*entry) bool {
 	if !failed || rise.known < failure.Seq {
 		return false
 	}
-	var highest money.Amount                                       // of the sums that may have held it
+	var highest money.Amount                                  // of the sums that may have held it
 	if failure.Teller != Shop && w.mayHaveRecordAt(e, rise) { // a shop that tells of the failure leaves it out
 		highest = e.Amount
 	}

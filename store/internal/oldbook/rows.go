@@ -12,7 +12,7 @@ type (
 	Progress  = book.Progress
 	Movement  = book.Movement
 	Remark    = book.Remark
-	Says = book.Says
+	Says      = book.Says
 	Statement = book.Statement
 	Promised  = book.Promised
 	Flaw      = book.Flaw
