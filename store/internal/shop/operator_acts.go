@@ -39,7 +39,7 @@ type ticketFacts struct {
 	inLedger     bool
 	simulated    bool // its ledger row is of an effect in this file
 	compensating bool
-	keySpent     bool // a send of its own is in doubt, and the target has answered its key for good
+	keySpent     bool // a send of its own is in doubt, and the target only repeats its answer to that key
 	gate         verdict
 	undoneTo     string // the state after an undo; "" if it is too late
 }
@@ -301,17 +301,16 @@ const sqlRetryByOperator = `UPDATE outbox SET status = 'pending', due_at = ` + o
 // A presumed send does not count: the original file would not have used a spent key either.
 const sqlOwnUnknown = `SELECT 1 FROM attempts WHERE ticket_id = $1 AND ` + outbox.IsUnknown + ` AND NOT ` + outbox.IsPresumed + ` LIMIT 1`
 
-// spentInDoubt reports whether a retry could only fetch the target's stored answer again: it keeps the key of a send in
-// doubt, and that key is spent. Only a person's word that nothing has happened makes a new key safe.
-func (tx *Tx) spentInDoubt(ticket int64) (bool, error) {
-	unknown, err := tx.sql.Find(sqlOwnUnknown, []any{ticket}, new(int64))
-	if err != nil {
-		return false, err
-	}
-	if !unknown {
-		return false, nil
-	}
-	return tx.Spent(ticket)
+// The newest send in doubt got a final answer that was a stored one, or that says that the key is taken. A first error
+// does not count: not every target stores it.
+const sqlSpentInDoubt = `SELECT final = 1 AND (replayed <> 0 OR outcome IS NOT DISTINCT FROM 'unclear') FROM attempts
+	WHERE ticket_id = $1 AND ` + outbox.IsUnknown + ` AND NOT ` + outbox.IsPresumed + ` ORDER BY id DESC LIMIT 1`
+
+// spentInDoubt reports whether a retry could only fetch the target's stored answer again, since it keeps the key of a send
+// in doubt. Only a person's word that nothing has happened makes a new key safe.
+func (tx *Tx) spentInDoubt(ticket int64) (spent bool, err error) {
+	_, err = tx.sql.Find(sqlSpentInDoubt, []any{ticket}, &spent)
+	return spent, err
 }
 
 // RetryRenewsKey reports whether a retry would send a ticket under a new key: its key is spent, and no send of it is in
