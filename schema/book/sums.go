@@ -86,11 +86,12 @@ func (w *work) staysInSum(e, rise *entry, rises []*entry) bool {
 	if !failed || rise.known < failure.Seq {
 		return false
 	}
-	var highest money.Amount                                  // of the sums that may have held it
-	if failure.Teller != Shop && w.mayHaveRecordAt(e, rise) { // a shop that tells of the failure leaves it out
-		highest = e.Amount
+	// A shop with a record of it counts it, unless the shop itself tells of the failure. Other money gets a record there too.
+	if failure.Teller != Shop && w.mayHaveRecordAt(e, rise) {
+		return !e.Amount.Above(rise.sum.total)
 	}
-	var last *entry // before the failure
+	var highest money.Amount // of the sums that may have held it
+	var last *entry          // before the failure
 	for _, r := range rises {
 		if r.known > failure.Seq {
 			continue

@@ -96,7 +96,17 @@ func (s sending) mayBeDoubledAtGateway(e *entry) bool {
 	if original != nil && (original.Origin == Ours || original == s.refund) {
 		return false
 	}
-	return !s.cameBefore(e, e.date)
+	return !s.cameBefore(e, e.madeAt())
+}
+
+// madeAt is the date of a gateway's refund. If the gateway gives none, that of a shop's copy is no help: a refund of 10:15
+// may be copied at 10:30.
+func (e *entry) madeAt() int64 {
+	isDatedByGateway := func(m Movement) bool { return m.Teller == Gateway && m.At != 0 }
+	if e.toldBy(Gateway) && !slices.ContainsFunc(e.Movements, isDatedByGateway) {
+		return 0
+	}
+	return e.date
 }
 
 // mayBeDoubledByRecord holds the rule that a nameless record is told if its date is before our send: a copy can't be older
@@ -150,7 +160,7 @@ func (w *work) sends() (all []sending) {
 		}
 		p := w.byKey[e.Pays[0]]
 		if p != nil && (e.Origin == Ours || w.settlesSend(e, p)) {
-			all = append(all, sendOf(e, p))
+			all = append(all, w.sendOf(e, p))
 		}
 	}
 	return all
@@ -168,7 +178,8 @@ func (w *work) settlesSend(e *entry, p *Promised) bool {
 
 // sendOf gathers the times of the send that made a refund. Its answer is the first report that ties it to its return. A
 // shop's mere record with our key is none: the ticket stays in doubt, and the staff may pay its 300 by hand meanwhile.
-func sendOf(e *entry, p *Promised) sending {
+// A gateway's report that is only taken for the refund does not date it, since that may be the owner's earlier one.
+func (w *work) sendOf(e *entry, p *Promised) sending {
 	s := sending{of: p, refund: e}
 	var answer Movement
 	for _, m := range e.Movements {
@@ -178,7 +189,7 @@ func sendOf(e *entry, p *Promised) sending {
 		if m.SentAt != 0 && s.sentAt == 0 {
 			s.sentAt, s.doubted = m.SentAt, m.ClockDoubted
 		}
-		if m.Teller == Gateway {
+		if m.Teller == Gateway && !w.byMovement[m.Seq].guessed {
 			s.atGateway = earlier(s.atGateway, m.At)
 		}
 	}

@@ -107,7 +107,8 @@ func (w *world) tiesToTicket(r row) bool {
 	return r.wireKey != "" || (r.gatewayID != "" && !w.throughShop)
 }
 
-// learnOfSum finds the news in a sum. A sum tells of a record only if it rises with it.
+// learnOfSum finds the news in a sum. A sum tells of a record only if it rises with it. If a deletion leaves a rise
+// of 300 for two new records of 300, no reader can find both in it, so it tells of the newer.
 func (w *world) learnOfSum(t *told) {
 	before := w.lastSum
 	w.lastSum = t.row
@@ -115,12 +116,15 @@ func (w *world) learnOfSum(t *told) {
 	if t.rise == 0 {
 		return
 	}
-	for _, r := range t.inSum {
-		switch {
-		case slices.Contains(before.inSum, r):
-		case r.of != nil:
+	rest := t.rise
+	for _, r := range slices.Backward(t.inSum) {
+		if rest <= 0 || slices.Contains(before.inSum, r) {
+			continue
+		}
+		rest -= r.amount
+		if r.of != nil {
 			t.tellsOf = append(t.tellsOf, r.of)
-		default:
+		} else {
 			t.tellsOf = append(t.tellsOf, r.covers...)
 		}
 	}

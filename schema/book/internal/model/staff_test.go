@@ -109,11 +109,16 @@ func (w *world) note(s step) bool {
 	if p == nil {
 		return false
 	}
+	w.noteMoney(p, s.how%2 == 0)
+	return true
+}
+
+func (w *world) noteMoney(p *payout, withID bool) {
 	m := book.Movement{Kind: book.Refunded, Teller: book.Person, Way: book.ByCash, State: book.Done, Amount: strconv.Itoa(p.amount), OwnID: "act-" + strconv.Itoa(len(w.told))}
 	how := "as cash"
 	if p.atGateway() {
 		m.Way, how = book.ByGateway, "without its id"
-		if s.how%2 == 0 {
+		if withID {
 			m.GatewayID, p.notedByID, how = p.gatewayID, true, "with its id"
 		}
 	}
@@ -131,7 +136,6 @@ func (w *world) note(s step) bool {
 	if p.credited {
 		w.endTicket(r)
 	}
-	return true
 }
 
 // endTicket ends the ticket of a return that others pay: as done if they pay all of it.
@@ -203,19 +207,38 @@ func (p *payout) paidInPlaceOf(r *promise) bool {
 func (w *world) answerInstead(q book.Question) {
 	r := w.promiseWithKey(q.Return)
 	for _, seq := range shownBy(q) {
-		yes := false
-		for _, p := range w.moneyOf(seq) {
-			if p.paidInPlaceOf(r) {
-				p.credited, yes = true, true
+		paid := slices.DeleteFunc(slices.Clone(w.moneyOf(seq)), func(p *payout) bool { return !p.paidInPlaceOf(r) })
+		if len(paid) == 0 {
+			continue
+		}
+		if yesSaysTooMuch(w.toldAt(seq), paid, r) {
+			if paid[0].noted == 0 {
+				w.noteMoney(paid[0], true)
+				return
 			}
+			seq, paid = paid[0].noted, paid[:1]
 		}
-		if yes {
-			w.tell("The staff answer: yes, %v was paid in place of %v.", w.toldAt(seq).row, r)
-			w.sayPays(r, seq)
-			return
+		for _, p := range paid {
+			p.credited = true
 		}
+		w.tell("The staff answer: yes, %v was paid in place of %v.", w.toldAt(seq).row, r)
+		w.sayPays(r, seq)
+		return
 	}
 	w.answerNo(q)
+}
+
+// yesSaysTooMuch reports whether a Yes would be untrue. If only 150 of a rise of 300 were paid for a return of 300, the
+// staff enter those 150 as paid another way.
+func yesSaysTooMuch(t *told, paid []*payout, r *promise) bool {
+	claimed := min(t.amount, r.amount)
+	if t.isSum {
+		claimed = min(t.rise, r.amount)
+	}
+	for _, p := range paid {
+		claimed -= p.amount
+	}
+	return claimed > 0
 }
 
 func (w *world) sayPays(r *promise, seq int64) {
