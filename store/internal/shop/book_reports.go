@@ -206,6 +206,7 @@ func (tx *Tx) newRemarks(orderID, source string, r book.Report) (fresh []book.Re
 	slices.Sort(listed.Names)
 	var newestAt int64
 	var newestNames string
+	var tied bool // the two newest lists are of one second, so only a later one tells which holds
 	knownList := !r.Complete || r.At == 0
 	err = tx.sql.Each(sqlShopsRemarks, []any{orderID}, func(scan func(...any) error) error {
 		var says book.Says
@@ -217,6 +218,7 @@ func (tx *Tx) newRemarks(orderID, source string, r book.Report) (fresh []book.Re
 			total = amount
 		case book.Listed:
 			if lists, knownList = true, knownList || at >= r.At && names == jsonOr(listed.Names, ""); at >= newestAt {
+				tied = at == newestAt
 				newestAt, newestNames = at, names
 			}
 		default:
@@ -227,7 +229,8 @@ func (tx *Tx) newRemarks(orderID, source string, r book.Report) (fresh []book.Re
 	if err == nil && !knownList && !lists && len(listed.Names) == 0 {
 		lists, err = tx.sql.Find(sqlHasRecord, []any{orderID}, new(int64))
 	}
-	if !knownList && (lists || len(listed.Names) > 0) && (newestAt == 0 || newestNames != jsonOr(listed.Names, "")) {
+	saysMore := newestAt == 0 || tied || newestNames != jsonOr(listed.Names, "")
+	if !knownList && (lists || len(listed.Names) > 0) && saysMore {
 		fresh = append(fresh, listed)
 	}
 	if r.Ends != "" && r.Ends != ends && ends != book.Released && !outdated {

@@ -175,6 +175,7 @@ func (w *world) bookListed(r *report, at moment) {
 		listed.Names = append(listed.Names, one.record.id)
 	}
 	var newest book.Remark
+	var tied bool // the two newest are of one second
 	for _, known := range w.facts.Remarks {
 		if known.Says != book.Listed {
 			continue
@@ -183,10 +184,10 @@ func (w *world) bookListed(r *report, at moment) {
 			return
 		}
 		if known.At >= newest.At {
-			newest = known
+			newest, tied = known, known.At == newest.At
 		}
 	}
-	if !slices.Equal(newest.Names, listed.Names) {
+	if tied || !slices.Equal(newest.Names, listed.Names) {
 		w.facts.Remarks, w.fresh = append(w.facts.Remarks, listed), false
 	}
 }
