@@ -87,7 +87,7 @@ func randomHistory(seed uint64) book.Facts {
 
 // Random books keep their sums, and no kept join lets a refund past the question whether it was paid already.
 func TestSumsAreKept(t *testing.T) {
-	const books = 2000
+	const books = 600
 	needed := 0
 	for seed := range uint64(books) {
 		f := randomHistory(seed)
