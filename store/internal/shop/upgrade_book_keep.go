@@ -27,8 +27,11 @@ const (
 // readOtherwiseAfter lists the next orders in which the two readings may differ. upTo is "" after the last row of the book.
 func (tx *Tx) readOtherwiseAfter(after string) (ids []string, upTo string, err error) {
 	_, err = tx.sql.Find(sqlEndOfBookSlice, []any{after, fillSlice}, &upTo)
-	if err != nil || upTo == "" {
+	if err != nil {
 		return nil, "", err
+	}
+	if upTo == "" {
+		return nil, "", nil
 	}
 	ids, err = engine.Collect(tx.sql, sqlReadOtherwise, []any{after, upTo}, engine.ScanText)
 	return ids, upTo, err
@@ -75,8 +78,11 @@ func (tx *Tx) carryReading(orderID string) error {
 // readKeepingSums is ReadBook, after it has stored the old joins that the order needs to keep its sums.
 func (tx *Tx) readKeepingSums(orderID string) (*OrderBook, error) {
 	b, err := ReadBook(tx, orderID)
-	if err != nil || len(oldbook.Keep(b.Rows)) == 0 {
-		return b, err
+	if err != nil {
+		return nil, err
+	}
+	if len(oldbook.Keep(b.Rows)) == 0 {
+		return b, nil
 	}
 	b, err = OpenBook(tx, orderID) // a remark can name only a stored row
 	if err != nil {

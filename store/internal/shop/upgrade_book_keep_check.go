@@ -23,8 +23,11 @@ func CompareReadings(ctx context.Context, db *DB, take func([]ChangedSums)) erro
 			changed, err = tx.changedReadings(ids)
 			return err
 		})
-		if err != nil || upTo == "" {
+		if err != nil {
 			return err
+		}
+		if upTo == "" {
+			return nil
 		}
 		take(changed)
 		after = upTo
