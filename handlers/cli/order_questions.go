@@ -36,8 +36,10 @@ func (s *session) questions(statement book.Statement, db string) {
 func askedNews(statement book.Statement, q book.Question, n book.News) string {
 	text := reported(n, statement.Currency)
 	switch {
-	case q.Topic != book.AskInstead:
+	case q.Topic == book.AskTwice:
 		return text
+	case q.Topic != book.AskInstead:
+		return text + " That refund has failed."
 	case n.CopyOf != 0:
 		return text + fmt.Sprintf(" Is that refund %d of %s, or was it paid in place of this one?", n.CopyOf, instant(n.CopyOfAt))
 	}

@@ -33,6 +33,8 @@ func (l *language) askedNews(q book.Question, currency, ours string) (all []news
 			text += " " + l.say("news.copy_or_instead", "Original", l.original(n), "Ours", ours)
 		} else if q.Topic == book.AskInstead {
 			text += " " + l.say("news.instead", "Ours", ours)
+		} else if q.Topic != book.AskTwice {
+			text += " " + l.say("news.failed")
 		}
 		all = append(all, news{Refund: n.Refund, Text: text, Reference: n.Reference})
 	}

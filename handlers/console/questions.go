@@ -96,6 +96,8 @@ func (l *language) question(s book.Statement, q book.Question) question {
 		word, hint = "ask.dispute_lost", ""
 	case q.Topic == book.AskTwice && q.Maybe:
 		word, hint = "ask.maybe_twice", l.say("hint.maybe_twice")
+	case q.Maybe: // the failed refund in News was joined with ours by its amount alone
+		word, hint = "ask.maybe_failed", l.say("hint.maybe_failed")
 	case q.Topic == book.AskInstead && len(q.News) > 1:
 		word = "ask.instead_of_several"
 	}
