@@ -209,6 +209,10 @@ func (w *walk) retryTicket(o *order, t ticket) bool {
 		return r.state == succeeded && w.onTicket(o, t, "resolve", object{"happened": true, "reference": r.id})
 	}
 	w.tell(o, "the next refund will be %q", w.plan(o))
+	if t.awaitsCatchUp() && !w.restored && w.chance(50) {
+		w.releaseList()
+		return true
+	}
 	plain := w.tryTicket(o, t, "retry", object{})
 	switch {
 	case plain.taken() || t.Status == "dead" && o.questioned(t):
@@ -259,6 +263,12 @@ func (w *walk) seeToLines(o *order) bool {
 			if o.delivers() && w.cancel(o) {
 				return true
 			}
+		case t.mugs() && !t.inReview() && strings.Contains(t.Detail, "may have gone back") && w.stillWanted(o):
+			if !w.onTicket(o, t, "retry", object{"confirm": "send again"}) {
+				w.fault(o, refusesWork, "its mugs can't be sent after all")
+			}
+			w.counts.add("a stopped line is sent after all")
+			return true
 		case t.Status == "review" && (o.shaken || o.compared) && w.onTicket(o, t, "resolve", object{"happened": false}):
 			o.eventful = true
 			_ = wanted && w.onTicket(o, t, "retry", object{})
@@ -266,6 +276,12 @@ func (w *walk) seeToLines(o *order) bool {
 		}
 	}
 	return false
+}
+
+// stillWanted reports whether the staff find, at the shop and the gateway, that the customer has paid for all the mugs.
+func (w *walk) stillWanted(o *order) bool {
+	keepsAll := o.delivers() && o.mugsBack+o.mugsKept == 0
+	return keepsAll && w.told(o) && !o.stopped && !o.goneAtShop()
 }
 
 // unpaid reports whether a ticket's refund is not made, and will not be while the staff act.

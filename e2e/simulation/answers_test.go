@@ -160,11 +160,21 @@ func (o *order) inItsPlace(q question) int {
 	for _, seq := range q.reports() {
 		r := o.moneyOf(seq)
 		byHand := r != nil && r.stands() && r.key == ""
-		if q.Topic == "instead" && byHand && r.pays != nil && r.pays == o.promiseOf(q.Return) {
+		if q.Topic == "instead" && byHand && r.pays != nil && r.pays == o.promiseOf(q.Return) && !o.placedAlready(r, seq) {
 			return seq
 		}
 	}
 	return 0
+}
+
+// placedAlready reports whether money pays its promise by another report than one. The half of a return that was paid by
+// hand, and noted, was not paid in place of the other half too.
+func (o *order) placedAlready(r *payout, seq int) bool {
+	ofItsPromise := func(key string) bool { return o.promiseOf(key) == r.pays }
+	tellsOfIt := func(m movement) bool { return m.Seq != seq && o.behind(m) == r }
+	return slices.ContainsFunc(o.statement.Refunds, func(said statedRefund) bool {
+		return said.Counts && slices.ContainsFunc(said.Pays, ofItsPromise) && slices.ContainsFunc(said.Movements, tellsOfIt)
+	})
 }
 
 func (o *order) isYes(q question) bool { return o.inItsPlace(q) != 0 }

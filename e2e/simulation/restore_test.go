@@ -69,6 +69,17 @@ func (w *walk) restore() bool {
 	return true
 }
 
+// releaseList lets the refunds go that have joined the list of a restore after the catch-up.
+func (w *walk) releaseList() {
+	for _, o := range w.orders {
+		if slices.ContainsFunc(o.tickets, ticket.awaitsCatchUp) {
+			w.tell(o, "the staff release the list of the restore again")
+		}
+	}
+	w.box.mustRun("restore", "--caught-up")
+	w.counts.add("the list of a restore is released again")
+}
+
 // restoreInVain sells on a copy of the backup that is lost too. That copy reaches nothing outside, but it prints numbers.
 func (w *walk) restoreInVain(backup string, till counter) {
 	w.box.restore(backup, true)

@@ -42,6 +42,11 @@ func (t ticket) stopped() bool  { return t.Status == "dead" || t.Status == "revi
 func (t ticket) inReview() bool { return t.Status == "review" }
 func (t ticket) onRail() bool   { return t.Status == "pending" || t.Status == "processing" }
 
+// awaitsCatchUp reports whether it is in the list of a restore.
+func (t ticket) awaitsCatchUp() bool {
+	return t.inReview() && strings.Contains(t.Detail, "restore --caught-up")
+}
+
 // mugs reports whether it takes the mugs out of the stock.
 func (t ticket) mugs() bool { return t.target() == "inventory" && strings.HasSuffix(t.Key, ":MUG") }
 
@@ -110,6 +115,7 @@ type statedRefund struct {
 	State     string
 	Counts    bool
 	Struck    bool
+	Pays      []string
 	Joined    []int
 	Movements []movement
 }
