@@ -465,6 +465,9 @@ func (w *modelWorld) act(t *mTicket, act store.TicketAct) error {
 	if err != nil {
 		return err
 	}
+	if w.refusedForSpentKey(t, act, rep) {
+		may = false
+	}
 	if did := len(rep.Tickets) == 1; did != may {
 		return fmt.Errorf("%s of %s (%s): allowed %v, want %v: %s", act.Do, t.key, t.status, did, may, said)
 	}
@@ -478,11 +481,26 @@ func (w *modelWorld) act(t *mTicket, act store.TicketAct) error {
 	return w.m.look(w.ctx, nil)
 }
 
+// refusedForSpentKey reports whether a retry was refused because the gateway has answered its key for good, as it has.
+// The model does not know whether that answer arrived.
+func (w *modelWorld) refusedForSpentKey(t *mTicket, act store.TicketAct, rep hands.Report) bool {
+	g := w.gates[t.target]
+	if g == nil || act.Do != store.ActRetry || len(rep.Refused) != 1 {
+		return false
+	}
+	key := g.newest[t.key]
+	spent := key != nil && key.spent
+	return t.unknown && spent && rep.Refused[0].Objection.AsksToResolve()
+}
+
 // mayAct is what the contract says of an operator's act, and what the ticket is then.
 func (m *model) mayAct(t *mTicket, a store.TicketAct) (status string, may bool) {
 	known := t.ledger != ""
 	switch a.Do {
 	case store.ActRetry:
+		if t.accepted { // it is only looked up, which takes no confirmation
+			return "pending", !known && !a.SendAgain && t.status != "processing"
+		}
 		return "pending", !known && (t.status == "pending" || t.status == "dead" && (!t.unknown || a.SendAgain) || t.status == "review" && a.SendAgain)
 	case store.ActDiscard:
 		return "discarded", !known && !t.unknown && (t.status == "pending" || t.status == "dead")
