@@ -445,3 +445,12 @@ func TestRecordInTheSecondOfAFailure(t *testing.T) {
 		}
 	}
 }
+
+// Half of a return was refunded in the dashboard and noted without an id. The gateway tells of it only before the rest is sent.
+func TestQuestionNamesTheNoteThatARefundMayBe(t *testing.T) {
+	s := play(part("a", "100"), byHand("a", "50", ByGateway, ""), rest("r", "a", "50"), outside("x", "50", Done))
+	q := s.Gate("r")
+	if q == nil || len(q.News) != 1 || q.News[0].CopyOf != 20 {
+		t.Errorf("the question is %+v, and should name the note 20", q)
+	}
+}

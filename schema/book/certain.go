@@ -71,9 +71,24 @@ func (w *work) untiedSince(p *Promised) []*entry {
 func (w *work) news(e *entry) News {
 	n := News{Refund: e.ID, Teller: e.Movements[0].Teller, Amount: e.Free.Like(w.Order.Amount), Reference: e.Reference}
 	n.At = cmp.Or(e.date, e.Movements[0].KnownAt)
-	original := e.likely.original()
-	if original != nil {
-		n.CopyOf, n.CopyOfAt = original.ID, original.At
+	known := w.takenFor(e)
+	if known != nil {
+		n.CopyOf, n.CopyOfAt = known.ID, known.At
 	}
 	return n
+}
+
+// takenFor is the refund that the likely reading takes a report for, or nil. That may be a person's note: 50 were noted
+// without an id, and the gateway now tells of 50. A question that hid the note would have the person count them again.
+func (w *work) takenFor(e *entry) *entry {
+	original := e.likely.original()
+	if original != nil {
+		return original
+	}
+	for _, note := range w.entries {
+		if note.guessed && note.host == e.likely && note.onlyBy(Person) {
+			return note
+		}
+	}
+	return nil
 }

@@ -57,7 +57,7 @@ func (w *work) awaitsAnswer(e *entry, p *Promised) bool {
 // askAbout shows all news at once. A Yes that names no report is about the first, so copies come last.
 func (w *work) askAbout(news []*entry, p *Promised) *Question {
 	weight := func(e *entry) int {
-		if e.likely.original() != nil {
+		if w.takenFor(e) != nil {
 			return 1
 		}
 		return 0
@@ -86,7 +86,7 @@ func (w *work) insteadText(news []*entry, p *Promised) string {
 		return fmt.Sprintf("refunds of %s were reported outside comanda: was one of them made in place of this one of %s?", strings.Join(each, ", "), w.say(p.Money()))
 	}
 	e := news[0]
-	original := e.likely.original()
+	original := w.takenFor(e)
 	if original != nil {
 		return fmt.Sprintf("a refund of %s was reported outside comanda%s: is that the known refund of %s%s, or was it made in place of this one of %s?",
 			w.say(e.Amount), e.called(), w.say(original.Amount), original.called(), w.say(p.Money()))
