@@ -49,7 +49,8 @@ func (l *lane) findOut(ctx context.Context, j *job, past store.Past) (e end, nev
 		}
 	}
 	// A person's confirmation needs no proof from the lookup, which only gets the chance to contradict it.
-	if a.Knowledge == store.Absent && tooEarly <= 0 && !past.Accepted && !past.MadeBefore && !past.Confirmed {
+	needsProof := !past.Accepted && !past.MadeBefore && !past.Confirmed
+	if a.Knowledge == store.Absent && tooEarly <= 0 && needsProof {
 		a = l.control(ctx, j, a)
 	}
 	a.tooEarly = tooEarly

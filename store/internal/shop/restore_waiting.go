@@ -86,11 +86,21 @@ func (tx *Tx) parkForGap(token string, ticket int64) (bool, error) {
 	return true, err
 }
 
-const sqlReleaseFromGap = `UPDATE outbox SET gap_released_seq = $2, gap_parked_seq = 0 WHERE id = $1 AND ` + outbox.IsRefundType + ` AND EXISTS (SELECT 1 FROM epochs)`
+const (
+	sqlWasRestored    = `SELECT 1 FROM epochs LIMIT 1`
+	sqlReleaseFromGap = `UPDATE outbox SET gap_released_seq = $2, gap_parked_seq = 0 WHERE id = $1 AND ` + outbox.IsRefundType
+)
 
 // releaseFromGap notes that a person wants a refund to go out, whatever the file has forgotten so far. It leaves other
 // tickets alone.
 func (tx *Tx) releaseFromGap(ticket int64) error {
+	restored, err := tx.sql.Find(sqlWasRestored, nil, new(int64))
+	if err != nil {
+		return err
+	}
+	if !restored {
+		return nil
+	}
 	seq, err := tx.sql.Seq()
 	if err != nil {
 		return err
