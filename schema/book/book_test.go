@@ -310,6 +310,8 @@ func TestStatements(t *testing.T) {
 		{"a dispute that is won", []step{dispute(Pending), dispute(Failed), part("a", "100")}, "owed 100, left 900"},
 		{"a dispute that is lost", []step{dispute(Pending), say(Remark{Says: Seen, Word: "dispute:10"}), dispute(Done)}, "back 400, left 600, dispute?"},
 		{"above the payment", []step{outside("x", "1200", Done)}, "back 1200, stopped, overpaid?"},
+		{"above the payment by what may be ours", []step{part("a", "300"), send("a"), outside("x", "300", Done), outside("y", "800", Done)},
+			"back 1100, owed 300, overpaid?"},
 		{"another currency", []step{move(Movement{Teller: Gateway, State: Done, Amount: "5", Currency: "USD", GatewayID: "x"})}, "left 1000, doubt 1000, flawed?"},
 		{"an unreadable amount", []step{outside("x", "", Done)}, "left 1000, doubt 1000, flawed?"},
 		{"an amount of 0", []step{outside("x", "0", Done)}, "left 1000"},

@@ -237,11 +237,12 @@ func newestByOthers(refunds []*entry) (seq int64) {
 }
 
 // surelyGone is the money that the customer has got. A simulated refund has moved none, and an open dispute may yet be won.
+// What may be the echo of a send in doubt counts: whether it is ours or another's, the customer has it.
 func (w *work) surelyGone() (sure money.Amount) {
 	for _, e := range w.counted {
 		openDispute := e.Kind == Chargeback && e.State != Done
 		if e.Way != Simulated && !openDispute {
-			sure = sure.Add(e.Amount.Less(e.echoed))
+			sure = sure.Add(e.Amount)
 		}
 	}
 	return sure
