@@ -63,7 +63,7 @@ func (a answered) news() {
 	q := told(book.Movement{Teller: book.Shop, Amount: "9", OwnID: "7"})
 	a.do("POST", order+"/acts", fmt.Sprintf(`{"id":"n","do":"no","question":%q}`, old.ID), 409)
 	yes := fmt.Sprintf(`{"id":"n","do":"yes","question":%q,"refund":%d}`, q.ID, q.News[1].Refund)
-	a.do("POST", order+"/acts", yes, 201).wants(201, `"given_back":"58.00"`)
+	a.do("POST", order+"/acts", yes, 201).wants(201, `"given_back":"49.00"`, `"owed_to_customer":"0.00"`) // the record is still the copy of re_1
 }
 
 // Of several people who answer a question at once, one is heard.
