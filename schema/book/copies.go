@@ -37,11 +37,12 @@ func isNote(e *entry) bool { return e.onlyBy(Person) && !e.Way.ByHand() && e.Sta
 // mayBeNoteOf holds the rule that a note without an id is an outside refund of its amount, whichever came first. The owner
 // refunds 600 in the dashboard and notes it, and the gateway reports 600: 600 have gone back.
 func (w *work) mayBeNoteOf(note, e *entry) bool {
+	// A person takes from a statement only a dispute that comanda does not show yet. A later note of its end is no second one.
+	if note.Kind == Chargeback {
+		return e.known > note.known && !e.onlyBy(Person) && len(e.Joined) == 0
+	}
 	if e.noted {
 		return false
-	}
-	if note.Kind == Chargeback { // a person takes from a statement only a dispute that comanda does not show yet
-		return e.known > note.known
 	}
 	if note.gatewayID != "" && e.gatewayID != "" { // it was taken for the shop's record of re_1, so it is not re_2 too
 		return false
