@@ -9,6 +9,7 @@ import (
 
 	"comanda/effects"
 	"comanda/relay"
+	"comanda/schema/book"
 	"comanda/store"
 	"comanda/store/storetest"
 	"comanda/store/testrun"
@@ -72,7 +73,11 @@ func (s *shop) ends(want string) {
 				got += " " + r.Status
 			}
 			for _, q := range statement.Questions {
-				got += fmt.Sprintf(" %s?", q.Topic)
+				// A refund by hand comes here within a second of our earlier ones. Whether it may have doubled one of those
+				// depends on that second, and on this machine's clock.
+				if q.Topic != book.AskTwice || !q.Maybe {
+					got += fmt.Sprintf(" %s?", q.Topic)
+				}
 			}
 			return err
 		}))
