@@ -28,11 +28,8 @@ func (s *shop) wantReceipt(code, pattern string) {
 func TestPendingIsNotRefunded(t *testing.T) {
 	s := refundAnswered(t, store.Accepted)
 	s.wantReceipt(AtTarget, "open: .*verdict: not finished: 1 pending at the target")
-
-	s = refundAnswered(t, store.Unknown) // a pending refund is never sent again
-	s.byOperator(1, sendAgain)
+	s.byOperator(1, store.TicketAct{Do: store.ActRetry}) // a pending refund is only looked up, and never sent again
 	s.send("refund", store.Happened, "rf_1")
-	s.wantReceipt(RefundedSentAgain, "")
 	s.by(`UPDATE attempts SET kind = 'lookup', outcome = 'found' WHERE id = 2`)
 	s.wantReceipt(RefundedConfirmed, "")
 }
