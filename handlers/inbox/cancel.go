@@ -61,7 +61,9 @@ func (r reading) outline(tx *store.Tx, row store.Sale) error {
 		return nil
 	}
 	refs := map[string]string{"payment": r.result.Payment}
-	maps.Copy(refs, r.result.Refs)
+	if r.result.Refs != nil {
+		maps.Copy(refs, *r.result.Refs)
+	}
 	return tx.OutlineSale(row.OrderID, r.result.Collected, r.result.Currency, refs)
 }
 

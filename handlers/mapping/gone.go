@@ -46,8 +46,9 @@ func goneResult(v any, from order.Sender, u units) (Result, error) {
 		}
 	}
 	lenient := reader{} // nor must odd refs
-	if refs := lenient.refs(fields["refs"], "refs"); lenient.err() == nil {
-		result.Refs = refs
+	refs := lenient.refs(fields["refs"], "refs")
+	if lenient.err() == nil && len(refs) > 0 {
+		result.Refs = &refs
 	}
 	switch is, _ := fields["is"].(string); is {
 	case "cancelled":

@@ -31,9 +31,9 @@ type Result struct {
 	Sale    *Sale
 	Report  *book.Report // all that the delivery says of money; nil for Skip alone. Its movements have no Source yet.
 
-	Refs      map[string]string // for Gone: the vendor's ids, as those of an order
-	Collected *order.Amount     // for Gone: what the shop had got for the order; nil if nothing, or if that can't be read
-	Currency  string            // of Collected
+	Refs      *map[string]string // for Gone: the vendor's ids, as those of an order, or nil. A map itself would keep Results from being compared.
+	Collected *order.Amount      // for Gone: what the shop had got for the order; nil if nothing, or if that can't be read
+	Currency  string             // of Collected
 }
 
 // maxWhy is how many bytes a reason may have.
