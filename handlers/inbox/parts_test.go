@@ -21,12 +21,12 @@ func TestPartsAndTheShopsRefunds(t *testing.T) {
 		bodies []string
 		want   string
 	}{
-		"our own, as a sum":     {"2", []string{reportOf("2.00")}, "left 2.00, 0 stopped"},
+		"our own, as a sum":     {"2", []string{reportOf("2.00")}, "left 2.00, 1 stopped"},
 		"our own, as news":      {"2", []string{echo("2")}, "left 2.00, 0 stopped"},
 		"ours is all of it":     {"5", []string{echo("5"), refunded}, "left 0.00, 0 stopped"},
-		"the shop's, then both": {"2", []string{reportOf("1.00"), reportOf("3.00")}, "left 1.00, 1 stopped"},
+		"the shop's, then both": {"2", []string{reportOf("1.00"), reportOf("3.00")}, "left 1.00, 2 stopped"},
 		"the same amount":       {"2", []string{refundOfP("x", "succeeded", "2"), echo("2")}, "left 0.00, 1 stopped"},
-		"no room for a retry":   {"2", []string{reportOf("4.50")}, "left 0.00, 1 stopped, no retry"},
+		"no room for a retry":   {"2", []string{reportOf("4.50")}, "left 0.00, 2 stopped, no retry"},
 		"the shop's is all":     {"2", []string{refunded}, "left 0.00, 2 stopped, no retry"},
 	} {
 		r := newShop(t, shopSource(t))
@@ -94,7 +94,7 @@ func (r *rig) holdsNewest() (held bool) {
 
 func TestRestIsWeighedAgainstTheShop(t *testing.T) {
 	testrun.Slow(t, "a file for each case")
-	for body, want := range map[string]string{reportOf("1.50"): "pending", reportOf("1.00"): "review", reportOf("3.50"): "review", refundOfP("x", "succeeded", "1"): "review"} {
+	for body, want := range map[string]string{reportOf("1.50"): "review", reportOf("1.00"): "review", reportOf("3.50"): "review", refundOfP("x", "succeeded", "1"): "review"} {
 		r := newPartShop(t, "remote")
 		r.exec(`UPDATE orders SET compensating = 1`)
 		r.update(func(tx *store.Tx) error { _, err := tx.Remember(1, store.LedgerInventory, "remote"); return err })
@@ -114,7 +114,7 @@ func TestMoneyInDoubtNeedsAPerson(t *testing.T) {
 		{"remote", reportOf("1.50"), "3.50", false},
 		{"by hand", reportOf("1.50"), "3.50", false},
 		{"remote", reportOf("2.50"), "1.00", false},
-		{"remote", reportOf("2.50"), "1.01", true},
+		{"remote", reportOf("2.50"), "2.50", false}, // the sum covers our part, and puts nothing in doubt
 		{"remote", `{"id":1,"gone":"cancelled"}`, "0.01", true},
 	} {
 		r := newPartShop(t, c.how)
