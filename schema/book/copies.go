@@ -52,7 +52,10 @@ func (w *work) mayBeNoteOf(note, e *entry) bool {
 	if e.Origin != Elsewhere || ofOtherOrder || eachPaysAReturn {
 		return false
 	}
-	return !note.namesAnother(e) && e.stoodAt(note)
+	// The person does not mean a refund that had failed by then. That goes by the note, and not by an older record that is taken for it.
+	failure, failed := e.firstIn(Failed)
+	failedBefore := failed && failure.Seq < note.ID
+	return !note.namesAnother(e) && !failedBefore
 }
 
 // namesAnother reports whether a person's note has the id of a refund that is not the other one.

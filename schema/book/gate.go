@@ -133,8 +133,12 @@ func (w *work) askDoubt(p *Promised) *Question {
 	if !needsThatMoney || !unanswered {
 		return nil
 	}
+	cause := "a refund was reported whose amount can't be used"
+	if w.cancellation().Seq != 0 {
+		cause = "the shop has cancelled or refunded this order"
+	}
 	return &Question{Topic: AskDoubt, Amount: inDoubt, Answers: []Act{ActPaid, ActNo},
-		Text: fmt.Sprintf("the shop has cancelled or refunded this order, so %s may have gone back outside comanda: check the payment's refunds at the gateway", w.say(inDoubt))}
+		Text: fmt.Sprintf("%s, so %s may have gone back outside comanda: check the payment's refunds at the gateway", cause, w.say(inDoubt))}
 }
 
 func (w *work) say(a money.Amount) string {

@@ -43,6 +43,9 @@ func (w *work) subtract(isOfKind func(*entry) bool, mayBe func(report, refund *e
 		if report.Kind != refund.Kind || !report.Amount.Equal(refund.Amount) {
 			return false
 		}
+		if refund.Flaw == TwoAmounts { // its amount is itself in doubt
+			return false
+		}
 		return mayBe(report, refund) && !w.keptApart(report, refund)
 	}
 	for i, report := range pair(append(reports, rivals...), refunds, fits) {

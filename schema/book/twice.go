@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"comanda/schema/money"
 )
@@ -42,18 +43,28 @@ func (w *work) askMaybeTwice() (all []Question) {
 		for _, e := range w.untiedSince(s.of) {
 			known := doubled[e.likely]
 			hasBetter := known != nil && known.Money().Equal(e.Free)
-			if !hasBetter && s.mayBeDoubledBy(e) {
+			if !hasBetter && (s.mayBeDoubledBy(e) || w.mayHideFailure(s, e)) {
 				doubled[e.likely] = s.of
 			}
 		}
 	}
-	for _, e := range w.certain {
-		p := doubled[e.likely]
+	told := where(w.certain, func(e *entry) bool { return doubled[e.likely] != nil })
+	// A copy is shown in the notice of its original, and not left out, since it may be money of its own.
+	isShownWithOriginal := func(e *entry) bool {
 		original := e.likely.original()
-		originalIsTold := doubled[original] != nil && !w.wasSeenBefore(original, e)
-		if p != nil && !originalIsTold {
-			all = append(all, w.maybeTwice(p, e))
+		return doubled[original] != nil && !w.wasSeenBefore(original, e)
+	}
+	for _, e := range told {
+		if isShownWithOriginal(e) {
+			continue
 		}
+		q := w.maybeTwice(doubled[e.likely], e)
+		for _, report := range told {
+			if report.likely.original() == e.likely && isShownWithOriginal(report) {
+				q.News = append(q.News, w.news(report))
+			}
+		}
+		all = append(all, q)
 	}
 	return all
 }
@@ -68,10 +79,32 @@ func (w *work) wasSeenBefore(original, report *entry) bool {
 func maybeTwiceID(e *entry) string { return fmt.Sprintf("%s:maybe:%d", AskTwice, e.ID) }
 
 func (w *work) maybeTwice(p *Promised, e *entry) Question {
-	return Question{ID: maybeTwiceID(e), Topic: AskTwice, Maybe: true, Return: p.Key, TicketID: p.TicketID,
+	q := Question{ID: maybeTwiceID(e), Topic: AskTwice, Maybe: true, Return: p.Key, TicketID: p.TicketID,
 		Refund: e.ID, News: []News{w.news(e)}, Amount: money.Min(e.Free, p.Money()), Answers: []Act{ActSeen},
 		Text: fmt.Sprintf("the customer may have been paid twice: comanda sent %s, and a refund of %s was reported outside comanda%s",
 			w.say(p.Money()), w.say(e.Free), e.called())}
+	var others []string
+	for _, other := range w.lookalikes(e) {
+		q.News = append(q.News, w.news(other))
+		others = append(others, other.Reference)
+	}
+	if len(others) > 0 {
+		q.Text += "; if that one is comanda's, look at " + strings.Join(others[:min(len(others), mostNamed)], ", ")
+	}
+	return q
+}
+
+// lookalikes holds the rule that a notice shows each refund that it may be about. We had the shop refund 300 twice, and the
+// gateway tells of three refunds of 300 without our key. One of them is not ours, and which one is left over is a guess.
+func (w *work) lookalikes(e *entry) []*entry {
+	if !isGatewaysWord(e) {
+		return nil
+	}
+	return where(w.certain, func(other *entry) bool {
+		ours := other.likely.original()
+		isTakenForOurs := ours != nil && ours.Origin == Ours
+		return other != e && isTakenForOurs && isGatewaysWord(other) && other.stands() && other.Amount.Equal(e.Amount)
+	})
 }
 
 // mayBeDoubledBy reports whether a report that nothing explains may be money that was paid before a send was answered.
@@ -97,6 +130,21 @@ func (s sending) mayBeDoubledAtGateway(e *entry) bool {
 		return false
 	}
 	return !s.cameBefore(e, e.madeAt())
+}
+
+// mayHideFailure holds the rule that a failure puts the guess in doubt which refunds a shop has made for us. It has made two
+// of 300, and the gateway tells of two that stand and one that has failed. The sums take the failed one for an outside
+// refund. But it may be our first, and then our second and an outside refund stand for one return.
+func (w *work) mayHideFailure(s sending, e *entry) bool {
+	ours := e.likely.original()
+	if !isGatewaysWord(e) || ours == nil || ours.Origin != Ours || ours == s.refund {
+		return false
+	}
+	return slices.ContainsFunc(w.live(), func(other *entry) bool {
+		isFailedTwin := other.State == Failed && other.Amount.Equal(e.Amount)
+		isKeyless := other.onlyBy(Gateway) && other.key == ""
+		return isFailedTwin && isKeyless && other.ID > ours.sentSeq
+	})
 }
 
 // madeAt is the date of a gateway's refund. If the gateway gives none, that of a shop's copy is no help: a refund of 10:15
@@ -145,17 +193,20 @@ func (s sending) mayBeDoubledByNote(e *entry) bool {
 // cameBefore reports whether a send was surely answered before a report's money moved, which was at a date or later.
 // Without a trusted clock nothing shows that a shop's date is a year ahead, so only the gateway's own date counts then.
 func (s sending) cameBefore(e *entry, date int64) bool {
-	doubted := s.doubted || e.Movements[0].ClockDoubted
+	doubted := s.doubted || slices.ContainsFunc(e.Movements, func(m Movement) bool { return m.ClockDoubted })
 	if doubted && !e.toldBy(Gateway) {
 		return false
 	}
 	return e.known > s.answerSeq && !e.isFromTheFuture() && s.endedBefore(date)
 }
 
-// sends lists the sends that have paid a return, oldest first.
+// sends lists the sends that have paid a return, oldest first. One whose failure is only guessed may have.
 func (w *work) sends() (all []sending) {
-	for _, e := range w.counted {
-		if len(e.Pays) == 0 || e.Way == Simulated {
+	for _, certain := range w.certain {
+		e := certain.likely
+		oursStands := e.Origin == Ours && certain.Counts
+		hasPaid := e.host == nil && (oursStands || slices.Contains(w.counted, e))
+		if !hasPaid || len(e.Pays) == 0 || e.Way == Simulated {
 			continue
 		}
 		p := w.byKey[e.Pays[0]]

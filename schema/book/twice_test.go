@@ -36,8 +36,12 @@ func TestNoGuessPassesTheGate(t *testing.T) {
 		{"a no answers only what was shown", []step{part("a", "300"), record("51", "100"), record("52", "200"), noToFirst}, "back 300, reported 300, owed 300, left 400, instead?"},
 		{"a no to all that was shown", []step{part("a", "300"), record("51", "100"), record("52", "200"), noToBoth}, "back 300, reported 300, owed 300, left 400"},
 		{"a yes on a copy makes it money of its own", []step{sent("a", "300"), part("b", "300"), record("51", "300"), yes("b")}, "back 600, reported 300, left 400"},
+		{"cash is no copy of a refund whose amount is in doubt", []step{part("a", "300"), answer("a", "re_a", Done), outside("re_a", "900", Done), record("51", "300")},
+			"back 600, reported 300, left 400, twice?, flawed?"},
 		{"a yes is not about a refund that had failed", []step{part("a", "300"), outside("x", "300", Done), record("51", "300"), outside("x", "300", Failed),
 			say(Remark{Says: Pays, Return: "a", Refund: 30}), status("a", "done")}, "back 300, reported 300, left 700, failed?"},
+		{"nor is a note, although the copy of that refund is taken for it", []step{part("a", "300"), outside("x", "300", Done), record("51", "300"), outside("x", "300", Failed),
+			changed(record("51", "300"), func(m *Movement) { m.State = Done }), byHand("a", "300", ByGateway, "")}, "back 300, left 700, failed?"},
 	})
 }
 
@@ -67,6 +71,10 @@ func TestASecondPaymentIsTold(t *testing.T) {
 		{"a copy's date does not clear a refund that has none", ours(dashboard, copyOf("x", fresh(cash))), "back 600, left 400, twice?"},
 		{"nor does the date of a refund that is only taken for ours", []step{hours(1), part("a", "300"), doubted(answer("a", "51", Done)),
 			doubted(aged(5*time.Minute, dashboard)), doubted(aged(time.Second, outside("y", "300", Done)))}, "back 600, left 400, twice?"},
+		{"a failure that is only guessed hides no second payment", []step{hours(1), part("a", "300"), answer("a", "71", Done), dashboard, aged(time.Hour, record("52", "200")),
+			outside("x", "300", Failed)}, "back 200, reported 200, owed 300, left 500, twice?, rest?"},
+		{"a failed refund may be the one that the shop made for us", []step{part("a", "300"), answer("a", "71", Done), dashboard, outside("x", "300", Failed),
+			part("b", "300"), answer("b", "72", Done), outside("y", "300", Done), outside("z", "300", Done)}, "back 600, left 400, twice?, failed?"},
 		{"a closed notice covers no later record", ours(outside("x", "150", Done), say(Remark{Says: Seen, Word: "twice:maybe:72042"}), aged(90*time.Minute, record("51", "150"))),
 			"back 450, left 550, twice?"},
 		{"but its own refund", ours(outside("x", "150", Done), say(Remark{Says: Seen, Word: "twice:maybe:72042"})), "back 450, left 550"},
@@ -151,5 +159,24 @@ func TestAGuessedFailureIsToldAsAGuess(t *testing.T) {
 	named := play(sent("a", "300"), answer("a", "re_a", Failed), status("a", "discarded")).Questions
 	if len(named) != 1 || named[0].Maybe {
 		t.Errorf("a failure under our own name is no guess: %+v", named)
+	}
+}
+
+func TestNoticeShowsEachRefundThatItMayBeAbout(t *testing.T) {
+	for want, steps := range map[string][]step{
+		"re_3 re_1 re_2": {part("a", "300"), answer("a", "71", Done), outside("re_1", "300", Done),
+			part("b", "300"), answer("b", "72", Done), outside("re_3", "300", Done), outside("re_2", "300", Done)},
+		"re_1 51": {hours(1), sent("a", "300"), aged(time.Minute, record("51", "150")), outside("re_1", "150", Done)},
+	} {
+		s := play(steps...)
+		var shown []string
+		for _, q := range s.Questions {
+			for _, news := range q.News {
+				shown = append(shown, news.Reference)
+			}
+		}
+		if got := strings.Join(shown, " "); got != want || len(s.Questions) != 1 {
+			t.Errorf("%s shows %q, not %q", brief(s), got, want)
+		}
 	}
 }

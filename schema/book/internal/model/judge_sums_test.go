@@ -94,8 +94,8 @@ func (w *world) isKnownCopy(r *record) bool {
 	if !clocksAreRight || w.plugIn == copiesNothing || w.staffHaveSpoken() {
 		return false
 	}
-	if r.of == nil {
-		return !slices.ContainsFunc(w.payouts, func(p *payout) bool { return !p.stands() || !w.isKnownByName(p) })
+	if r.of == nil { // without the deleted record that it completes, nothing shows that it only closes the order
+		return !w.anyDeleted && !slices.ContainsFunc(w.payouts, func(p *payout) bool { return !p.stands() || !w.isKnownByName(p) })
 	}
 	if r.of.heardState == book.Failed { // the record does not count in the place of the refund that it was taken for
 		return r.of.stoodFirst && r.heard != 0 && r.heard < r.of.failureRow
