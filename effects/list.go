@@ -120,7 +120,7 @@ func (a *answer) refusesList() store.ReadCause {
 			return store.ReadDenied
 		}
 	case http.StatusNotFound, http.StatusMethodNotAllowed, http.StatusGone:
-		if a.json {
+		if a.json && len(a.object) > 0 { // an empty object is no word of the gateway's
 			return store.ReadNoList
 		}
 	case http.StatusBadRequest: // Stripe's, when a parameter names a payment that it does not know

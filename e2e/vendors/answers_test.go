@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"comanda/store"
 	"comanda/store/testrun"
 )
 
@@ -61,6 +62,27 @@ func TestStrangeAnswers(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+// JSON of another shape, as a proxy sends it, is no word of the vendor's. So the lookup is tried again, and a pending refund
+// does not go to a person for it.
+func TestLookupOfAnotherShapeIsTriedAgain(t *testing.T) {
+	testrun.Slow(t, "a stand-in for each vendor")
+	asked := 0
+	for _, preset := range vendorPresets() {
+		r := newRig(t, preset)
+		if r.config.Dialect.Config.Found == "" {
+			continue
+		}
+		asked++
+		got, detail := r.outcome(t, "follow", 200, `{"result":"fine"}`)
+		if got != string(store.CouldNotAsk) {
+			t.Errorf("%s: %s: %s", preset, got, detail)
+		}
+	}
+	if asked < 9 {
+		t.Errorf("only %d presets were asked", asked)
 	}
 }
 

@@ -151,10 +151,10 @@ func TestListedRows(t *testing.T) {
 		{"stripe", `{"data":[]}` + strings.Repeat(" ", 2<<20), "unusable"},
 		{"stripe", `{"data":["re_1"]}`, "unusable"},
 		{"stripe", `{"data":[],"has_more":0}`, "unusable"},
-		{"square", `{"payment":{"id":"P1"}}`, ""},
-		{"square", `{"payment":{"id":"P1","refund_ids":"R1"}}`, "unusable"},
-		{"square", `{"payment":{"id":"P1","refunded_money":{"amount":100}}}`, "unusable"},
-		{"square", `{"payment":{"id":"P1","refund_ids":["R1"]}}`, "unusable"}, // the payment again, in place of its refund
+		{"square", `{"payment":{"id":"$PAYMENT"}}`, ""},
+		{"square", `{"payment":{"id":"$PAYMENT","refund_ids":"R1"}}`, "unusable"},
+		{"square", `{"payment":{"id":"$PAYMENT","refunded_money":{"amount":100}}}`, "unusable"},
+		{"square", `{"payment":{"id":"$PAYMENT","refund_ids":["R1"]}}`, "unusable"}, // the payment again, in place of its refund
 		{"mercadopago", `{"transactions":{}}`, "unusable"},
 		{"shopify", `{"data":{"order":null}}`, "no list"},
 		{"shopify", `{"data":{"order":{"refunds":[{"id":"gid://shopify/Refund/4"}]}}}`, "unusable"},
@@ -175,7 +175,7 @@ func TestListedRows(t *testing.T) {
 			"line_items":[{"sku":"","product_id":6,"variation_id":0,"quantity":-2}]},{"id":52,"amount":"0.00"}]`, "shop done 3.00 USD 51 re_9 product-6×2"},
 	} {
 		r := newRig(t, "refund/"+c.preset)
-		r.status, r.answer = http.StatusOK, c.answer
+		r.status, r.answer = http.StatusOK, strings.ReplaceAll(c.answer, "$PAYMENT", r.ticket.Refs()["payment"])
 		l := r.List(t.Context(), r.ticket)
 		if got := rowsOf(l, r.ticket.Key); got != c.want {
 			t.Errorf("%s: %.200s\ngot  %s\nwant %s\n%s", c.preset, c.answer, got, c.want, l.Unusable)
@@ -210,12 +210,18 @@ func TestRefusedLists(t *testing.T) {
 		{"stripe", []string{`404 <html>nginx</html>`}, "unusable"},
 		{"stripe", []string{`400 {"error":{"code":"resource_missing"}}`}, "no list"},
 		{"stripe", []string{`400 {"error":{}}`}, "unusable"},
+		{"stripe", []string{`404 {}`}, "unusable"},
+		{"stripe", []string{`200 {"data":[],"error":{}}`}, "unusable"},
+		{"square", []string{`200 {"payment":{"id":"another"}}`}, "unusable"},
+		{"square", []string{`200 {"payment":{"id":"$PAYMENT","refund_ids":[]}}`}, ""},
+		{"square", []string{`200 {"payment":{"id":"$PAYMENT","refund_ids":[],"refunded_money":{"amount":100}}}`}, "unusable"},
 		{"stripe", []string{more, `404 {"error":{}}`}, "gateway done 1.00 USD re_1; unusable"},
 		{"stripe", []string{more, `200 {"data":[{"id":"re_`}, "gateway done 1.00 USD re_1; unusable"},
-		{"square", []string{`200 {"payment":{"id":"P1","refund_ids":["R1"]}}`, `404 {"errors":[]}`}, "unusable"},
+		{"square", []string{`200 {"payment":{"id":"$PAYMENT","refund_ids":["R1"]}}`, `404 {"errors":[]}`}, "unusable"},
 		{"paypal", []string{capture, `404 {"name":"RESOURCE_NOT_FOUND"}`}, "no list"},
 	} {
 		r := newRig(t, "refund/"+c.preset)
+		c.answers[0] = strings.ReplaceAll(c.answers[0], "$PAYMENT", r.ticket.Refs()["payment"])
 		target := effects.NewTarget(effects.TargetConfig{URL: r.config.URL, Timeout: time.Minute, Dialect: r.config.Dialect}, &inTurn{c.answers})
 		if got := rowsOf(target.List(t.Context(), r.ticket), "none"); got != c.want {
 			t.Errorf("%s: %v is %q, want %q", c.preset, c.answers, got, c.want)
