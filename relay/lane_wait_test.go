@@ -69,6 +69,26 @@ func TestRefundWaitsForDeliveries(t *testing.T) {
 			s.Error("waiting was charged")
 		}
 	})
+	atTill(t, "for one about its order that was set aside, until a person closes it", func(s *till) {
+		s.connect(store.NoList)
+		outside(s.T, s.db, `INSERT INTO sales (order_id, source, state, first_at, settled_at) VALUES ('P', 'shop', 'decided', 1, 1)`)
+		setAside := func(id int64) {
+			s.webhook(id, 0)
+			write(s.T, s.db, func(tx *store.Tx) error {
+				_, err := tx.SettleDelivery(store.Delivery{ID: id, State: store.DeliveryAside, Reason: "unreadable", OrderID: "P"})
+				return err
+			})
+		}
+		setAside(1) // it is older than the return
+		time.Sleep(time.Second)
+		s.part("P", "a")
+		setAside(2)
+		s.passes(3, time.Hour)
+		s.want(1, "pending", "message 2 of the source shop, which was set aside", 0)
+		outside(s.T, s.db, `UPDATE deliveries SET state = 'closed' WHERE id = 2`)
+		s.passes(1, 0)
+		s.want(1, "done", "", 1)
+	})
 	atTill(t, "a short wait keeps the claim", func(s *till) {
 		s.connect(store.NoList)
 		s.part("P", "a")

@@ -62,7 +62,7 @@ func TestAgainstRules(t *testing.T) {
 	r.deliver(`[{"id":"o1"},{"id":"o2","gone":"cancelled"},{"id":3}]`)
 	says := " comanda could not write down what follows from it, which is a fault of comanda: report it, and see to the order by hand (" +
 		pgtest.Either("constraint failed: oranges (1811)", "ERROR: oranges (SQLSTATE P0001)") + ")"
-	r.wants("split 3 in it; aside" + says + "; aside" + says + "; decided shop/3 | ")
+	r.wants("split 3 in it; aside shop/o1" + says + "; aside shop/o2" + says + "; decided shop/3 | ")
 }
 
 // A machine that slept while an expression ran is no reason to bother a person; an expression without an end is.

@@ -1,6 +1,7 @@
 package inbox
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
@@ -148,6 +149,14 @@ func (b *Inbox) settleFirst(ctx context.Context, readings []reading) (paid []rea
 	return paid, b.decide(ctx, partly)
 }
 
+// orderID names the order that a delivery is about, as far as that is known. Its refunds wait for the delivery.
+func (r reading) orderID() string {
+	if r.result.Sale != nil {
+		return r.result.Sale.Order.OrderID
+	}
+	return cmp.Or(r.result.OrderID, r.delivery.OrderID)
+}
+
 // settle writes the new state of a delivery that is no paid order.
 func (r reading) settle(tx *store.Tx) error {
 	d := r.delivery
@@ -155,15 +164,12 @@ func (r reading) settle(tx *store.Tx) error {
 	var notYet errNotYet
 	switch {
 	case errors.As(r.err, &notYet):
-		if r.result.Sale != nil {
-			d.OrderID = r.result.Sale.Order.OrderID
-		} else if r.result.Kind == mapping.Gone {
-			d.OrderID = r.result.OrderID
-		}
+		d.OrderID = r.orderID()
 		d.DueAt, d.Reason = tx.Now()+pauseAfter(d.Tries).Milliseconds(), notYet.Error()
 		return tx.KeepWaiting(d)
 	case r.err != nil:
 		d.State, d.Reason = store.DeliveryAside, r.err.Error()
+		d.OrderID = r.orderID()
 	case r.result.Kind == "":
 		return r.split(tx)
 	case r.result.Kind == mapping.Gone:

@@ -156,14 +156,24 @@ func (b *Inbox) readRecords(ctx context.Context, s *Source, orderID string) (new
 		if r.err != nil {
 			return nil // one odd item must not hide the others
 		}
+		named := r.orderID()
+		if named != "" && named != orderID { // as a cache may answer
+			unusable = cmp.Or(unusable, errAnotherOrder)
+			return nil
+		}
 		known, err := b.knowsRecords(ctx, r)
+		if err != nil {
+			return err
+		}
 		if !known {
 			news = append(news, r.delivery)
 		}
-		return err
+		return nil
 	})
 	return news, cmp.Or(err, unusable)
 }
+
+var errAnotherOrder = errors.New("the shop has answered with another order")
 
 // noAnswer stands for a look-up that has failed. The mapping sees what it sees without one, and the delivery waits for none.
 var noAnswer = []byte("null")

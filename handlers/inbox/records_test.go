@@ -49,6 +49,7 @@ func TestRecordsOfAnOrderAreBooked(t *testing.T) {
 		{"nothing new is no delivery", order(""), "", "read, 0 troubles, 1 deliveries, ids "},
 		{"an outage", "", "", "failed, 1 troubles, 1 deliveries, ids "},
 		{"JSON of another shape", `{"ok":true}`, "", "failed, 1 troubles, 1 deliveries, ids "},
+		{"another order", strings.Replace(order(""), `"id":7`, `"id":8`, 1), "", "failed, 1 troubles, 1 deliveries, ids "},
 		{"a record counts although its list is away", order(cash), "", "failed, 1 troubles, 2 deliveries, ids 51/"},
 		{"the list brings the gateway's id of an unchanged order", order(cash), `[{"id":51,"meta_data":[{"key":"_stripe_refund_id","value":"re_9"}]}]`,
 			"read, 0 troubles, 3 deliveries, ids 51/re_9"},
@@ -74,5 +75,14 @@ func TestRecordsOfAnOrderAreBooked(t *testing.T) {
 		if got != c.want {
 			t.Errorf("%s:\ngot  %s\nwant %s", c.name, got, c.want)
 		}
+	}
+}
+
+func TestMessageThatIsSetAsideKeepsItsOrder(t *testing.T) {
+	w := newWooShop(t, "woocommerce")
+	w.change(``)
+	w.change(`"refunds": [{"id": "5\u001b", "total": "-10.00"}]`)
+	if got := w.value(`SELECT coalesce(max(order_id), 'none') FROM deliveries WHERE state = 'aside'`); got != "shop/1" {
+		t.Errorf("the message that was set aside is of the order %q", got)
 	}
 }

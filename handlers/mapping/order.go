@@ -49,7 +49,7 @@ func (m *Mapping) sale(v any, from order.Sender) (Result, error) {
 		}
 	}
 	if err := r.err(); err != nil {
-		return Result{}, err
+		return Result{OrderID: s.Order.OrderID}, err
 	}
 	return result, nil
 }

@@ -25,7 +25,7 @@ const (
 type Result struct {
 	Kind    Kind
 	Why     string
-	OrderID string // for Gone, as comanda keeps it: with the sender's prefix
+	OrderID string // for Gone, and beside an error if the id could be read; as comanda keeps it, with the sender's prefix
 	Payment string // for Gone and News: the id of the payment that it is about, or ""
 	News    *NewsItem
 	Sale    *Sale

@@ -53,6 +53,15 @@ func (tx *Tx) RefundWait(r Waiter) (w Wait, err error) {
 			return w, err
 		}
 	}
+	if own != "" {
+		w.Why, err = tx.awaitSetAside(r.Ticket)
+		if err != nil {
+			return w, err
+		}
+		if w.Why != "" {
+			return w, nil
+		}
+	}
 	refs := r.Outgoing.Refs()
 	anySource := refs["payment"] != "" || own == "" && refs["order"] != ""
 	if own == "" && !anySource {
@@ -155,6 +164,25 @@ func (tx *Tx) awaitDeliveries(w *Wait, sources []listener, r Waiter) error {
 		}
 	}
 	return nil
+}
+
+// By deliveries_order.
+const sqlSetAsideSince = `SELECT id, source FROM deliveries WHERE order_id = $1 AND order_id <> '' AND state || '' = 'aside'
+	AND received_at >= (SELECT created_at FROM outbox WHERE id = $2) LIMIT 1`
+
+// awaitSetAside holds a refund for a later message about its order that could not be used. That may be the shop's word of
+// cash, with a sum such as "300,00". Only a person ends this wait, who is told of the message.
+func (tx *Tx) awaitSetAside(t outbox.Ticket) (why string, err error) {
+	var id int64
+	var source string
+	found, err := tx.sql.Find(sqlSetAsideSince, []any{t.AggregateID, t.ID}, &id, &source)
+	if err != nil {
+		return "", err
+	}
+	if !found {
+		return "", nil
+	}
+	return fmt.Sprintf("waits for message %d of the source %s, which was set aside and may tell of another refund: have it read again, or close it", id, source), nil
 }
 
 // By outbox_order_id and attempts_unknown. A send that is under way is unknown too.
