@@ -42,7 +42,7 @@ func (l *lane) readList(ctx context.Context, j *job) (e end, over bool, err erro
 		e, err = l.release(j)
 		return e, true, err
 	}
-	interrupted := l.timeRequest(ctx)
+	began, interrupted := time.Now(), l.timeRequest(ctx)
 	reading, cancel := context.WithTimeout(ctx, l.remote.Timeout)
 	defer cancel()
 	list := l.remote.Client.(Lister).List(reading, j.outgoing)
@@ -67,7 +67,7 @@ func (l *lane) readList(ctx context.Context, j *job) (e end, over bool, err erro
 		j.reads.unusable = list.Unusable
 		return end{}, false, nil
 	}
-	e, err = l.tryListAgain(j, list.Unusable)
+	e, err = l.tryListAgain(j, list.Unusable, time.Since(began))
 	return e, true, err
 }
 
@@ -129,11 +129,13 @@ func (l *lane) endOldTrouble(j *job) error {
 }
 
 // tryListAgain puts a refund back whose list could not be understood. The gateway has answered, so this is no outage, and
-// the ticket is charged nothing. Its pauses grow with the time for which that has lasted.
-func (l *lane) tryListAgain(j *job, why string) (e end, err error) {
+// the ticket is charged nothing. Its pauses grow with the time for which that has lasted. Its next try goes before
+// new tickets, so a slow read is followed by a long pause, which leaves the workers to those.
+func (l *lane) tryListAgain(j *job, why string, took time.Duration) (e end, err error) {
 	l.noteListed(j)
 	pace := store.Pace{Least: max(soonestLook, l.r.opt.RetryBase), Most: max(soonestLook, min(latestList, l.r.opt.RetryMax))}
-	again := store.Requeue{WaitMS: pace.After(j.reads.garbled.For.Milliseconds() / 4).Milliseconds(), Detail: waitsForList + "it can't be understood: " + why}
+	pause := max(pace.After(j.reads.garbled.For.Milliseconds()/4), min(pauseForSlowRead*took, latestList))
+	again := store.Requeue{WaitMS: pause.Milliseconds(), Detail: waitsForList + "it can't be understood: " + why}
 	err = l.write(j, func(tx *store.Tx) (err error) {
 		e, err = requeueIn(tx, j, waiting, again)
 		return err
@@ -141,8 +143,12 @@ func (l *lane) tryListAgain(j *job, why string) (e end, err error) {
 	return e, err
 }
 
-// latestList is the longest pause between two reads of a list that can't be understood.
-const latestList = 5 * time.Minute
+const (
+	// latestList is the longest pause between two reads of a list that can't be understood.
+	latestList = 5 * time.Minute
+	// pauseForSlowRead is how many times as long as such a read the pause after it is at least.
+	pauseForSlowRead = 30
+)
 
 // withoutList is the step, in place of a send, for a refund whose list has been garbled for too long. A person is asked
 // whether to send only once the gateway has said, if it can, that no earlier send has made the refund.

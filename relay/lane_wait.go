@@ -114,13 +114,16 @@ func (l *lane) lookAhead(j *job) (why string, err error) {
 			func() (err error) { w, err = shopOf(tx).RefundWait(l.waiter(j, past)); return err },
 			func() (err error) { j.reads.garbled, err = shopOf(tx).Garbled(j.ticket.ID); return err },
 			func() (err error) { j.reads.trouble, err = shopOf(tx).ListTrouble(l.remote.Name); return err })
+		if err != nil {
+			return err
+		}
 		next := l.remote.plan(j.ticket, past, int64(l.r.opt.RetryBudget))
 		if next.do != stepSend {
 			w.Why, w.Shop = "", ""
 		}
 		j.reads.hasOrder = w.HasOrder
 		j.reads.list, j.reads.shop = w.HasOrder && l.remote.readsFirst(next, past), w.Shop
-		return err
+		return nil
 	})
 	j.wait.through = w.Through
 	return w.Why, err

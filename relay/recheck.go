@@ -42,7 +42,9 @@ const (
 	noticeRoundsWithin = time.Minute
 	// busyGatewayWait is how soon a gateway is tried again whose lane was sending.
 	busyGatewayWait = 2 * time.Second
-	// closedGatewayWait puts a check aside whose gateway takes none, so that the checks of other gateways go on.
+	// A check whose gateway takes none is put aside, so that the checks of other gateways go on. That costs a write, so it
+	// is for shortestAside at least, and for closedGatewayWait at most.
+	shortestAside     = time.Minute
 	closedGatewayWait = 15 * time.Minute
 )
 
@@ -98,7 +100,7 @@ func (k *rechecker) pass(ctx context.Context, clockWasSet bool) (wake.Next, erro
 		k.r.opt.Log.Warn("the gateway does not say whether this order's refunds still stand, and is not asked again", "order_id", c.OrderID)
 	}
 	if len(c.asks) == 0 {
-		return wake.In(0), nil
+		return wake.In(c.startsIn), nil
 	}
 	return wake.In(0), k.carryOut(ctx, c)
 }
@@ -162,6 +164,7 @@ type recheck struct {
 	store.Recheck
 	asks       []ask         // none if it needs no request
 	canFailFor time.Duration // the age at which its round ends
+	startsIn   time.Duration // it is not taken yet, since its gateway rests for so long
 	givenUp    bool
 }
 
@@ -187,8 +190,11 @@ func (k *rechecker) take(tx *store.Tx) (c recheck, err error) {
 		if err != nil {
 			return c, err
 		}
+		if closed >= busyGatewayWait {
+			return recheck{}, shopOf(tx).MoveRecheck(stored, min(max(closed, shortestAside), closedGatewayWait))
+		}
 		if closed > 0 {
-			return recheck{}, shopOf(tx).MoveRecheck(stored, min(closed, closedGatewayWait))
+			return recheck{startsIn: closed}, nil
 		}
 	}
 	c.Misses++
@@ -261,8 +267,7 @@ func (k *rechecker) carryOut(ctx context.Context, c recheck) error {
 	}
 	return k.r.opt.DB.Update(ctx, func(tx *store.Tx) error {
 		for i, got := range answers {
-			a := c.asks[i]
-			if err := shopOf(tx).BookListing(a.refund.Outgoing, a.gateway.remote.Name, got.rows); err != nil {
+			if err := c.asks[i].book(tx, got); err != nil {
 				return err
 			}
 		}

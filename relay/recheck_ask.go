@@ -27,6 +27,8 @@ type answer struct {
 	trouble    string // why it is not the whole answer, or ""
 	away       bool   // the trouble is not this payment's alone
 	retryAfter time.Duration
+	denied     bool // the token may not read refunds
+	listed     bool // the gateway's list was read whole
 }
 
 func (a ask) request(ctx context.Context) answer {
@@ -47,7 +49,25 @@ func (a ask) readList(ctx context.Context) answer {
 	if list.Refused == store.ReadNoList { // a clear answer, which another try would not change
 		return answer{rows: list.Rows}
 	}
-	return answer{rows: list.Rows, trouble: list.Unusable, away: list.Refused == store.ReadDenied}
+	denied := list.Refused == store.ReadDenied
+	return answer{rows: list.Rows, trouble: list.Unusable, away: denied, denied: denied, listed: list.Unusable == "" && list.Status != 0}
+}
+
+// book stores what an answer has brought. A token that may not read refunds is a standing trouble, as before a send: a
+// shop that refunds only at the dashboard would otherwise never learn that its checks fail.
+func (a ask) book(tx *store.Tx, got answer) error {
+	target := a.gateway.remote.Name
+	var err error
+	switch {
+	case got.denied:
+		err = shopOf(tx).SetListTrouble(target, store.ReadDenied, a.gateway.veil(got.trouble))
+	case got.listed:
+		err = shopOf(tx).SetListTrouble(target, "", "")
+	}
+	if err != nil {
+		return err
+	}
+	return shopOf(tx).BookListing(a.refund.Outgoing, target, got.rows)
 }
 
 // lookUp asks for a refund of ours. A gateway that no longer knows its key has forgotten it, which is no failure.

@@ -3,6 +3,7 @@ package relay
 import (
 	"context"
 	"slices"
+	"strconv"
 	"testing"
 	"time"
 
@@ -10,6 +11,7 @@ import (
 	"comanda/store"
 	"comanda/store/pgtest"
 	"comanda/store/testrun"
+	"comanda/store/wake"
 )
 
 // refunded has the part a of P go out, at a gateway whose refunds can fail for 35 days. It returns the refund's id there.
@@ -157,6 +159,19 @@ func TestCheckGivesWay(t *testing.T) {
 			s.want(1, "review", "it has failed after all", 1)
 		})
 	}
+	atTill(t, "a token that may not read is a trouble until a check works", func(s *till) {
+		s.refunded()
+		s.g.trouble = &store.Listing{Status: 403, Unusable: "403", Refused: store.ReadDenied}
+		s.passAfter(5 * time.Minute)
+		if got := s.value(`SELECT coalesce(max(cause), '') FROM read_troubles`); got != string(store.ReadDenied) {
+			s.Errorf("the trouble is %q", got)
+		}
+		s.g.trouble = &store.Listing{Status: 200}
+		s.passAfter(time.Hour)
+		if s.value(`SELECT count(*) FROM read_troubles`) != "0" {
+			s.Error("the trouble still stands")
+		}
+	})
 	atTill(t, "a 429 is heeded", func(s *till) {
 		s.refunded()
 		s.g.trouble = &store.Listing{Outage: &store.Reply{Evidence: store.NotYet, Status: 429, RetryAfter: time.Hour}}
@@ -181,6 +196,27 @@ func TestCheckGivesWay(t *testing.T) {
 		}
 		s.wantListed(0)
 	})
+	for rest, want := range map[time.Duration]struct{ sleep, aside time.Duration }{
+		300 * time.Microsecond: {sleep: 300 * time.Microsecond},
+		5 * time.Second:        {aside: time.Minute},
+	} {
+		atTill(t, "its gateway rests for "+rest.String()+" beside an idle one", func(s *till) {
+			s.refunded()
+			time.Sleep(5 * time.Minute)
+			k := s.runner.rechecker
+			k.gateways = append(k.gateways, &recheckedGateway{lane: k.gateways[0].lane})
+			k.gateways[0].restsUntil = time.Now().Add(rest)
+			next, err := k.pass(s.Context(), false)
+			if err != nil {
+				s.Fatal(err)
+			}
+			dueAt := strconv.FormatInt(time.Now().Add(want.aside).UnixMilli(), 10)
+			if got := s.value(`SELECT due_at FROM rechecks`); next != wake.In(want.sleep) || got != dueAt {
+				s.Errorf("the next pass is %v, and the check is due at %s, not at %s", next, got, dueAt)
+			}
+			s.wantListed(0)
+		})
+	}
 	atTill(t, "another relay does not take the same check", func(s *till) {
 		s.refunded()
 		time.Sleep(5 * time.Minute)

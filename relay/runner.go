@@ -61,7 +61,10 @@ func (r *Runner) RunOnce(ctx context.Context) (Tally, error) {
 		}
 	}
 	under.Wait()
-	if err == nil && sum.total().Claimed == 0 {
+	if err != nil {
+		return sum.total(), err
+	}
+	if sum.total().Claimed == 0 {
 		_, err = r.rechecker.pass(ctx, false)
 	}
 	return sum.total(), err

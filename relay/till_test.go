@@ -20,12 +20,14 @@ type listingGateway struct {
 	can, keyless bool
 	byHand       []book.Report
 	trouble      *store.Listing // in place of the list
+	readTakes    time.Duration
 	reads        int
 }
 
 func (g *listingGateway) Lists() (can, keyless bool) { return g.can, g.keyless }
 
 func (g *listingGateway) List(_ context.Context, o store.Outgoing) store.Listing {
+	time.Sleep(g.readTakes)
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.reads++; g.trouble != nil {
