@@ -33,7 +33,7 @@ type DB struct {
 	pools   []*sql.DB
 	conns   []*conn // a pool does not close connections that were taken from it
 	writer  *conn
-	readers chan *conn
+	readers readerPool
 	reads   reads
 
 	queue    chan *member
@@ -105,7 +105,7 @@ func newDB(path string, opt Options) *DB {
 	db := &DB{
 		path: path, opt: opt,
 		jobs:    wake.New(wake.Options{Now: opt.Now, Boot: opt.Boot, Idle: opt.Idle, Inotify: opt.WatchWAL == nil}),
-		readers: make(chan *conn, opt.Readers),
+		readers: readerPool{free: make(chan struct{}, opt.Readers)},
 		queue:   make(chan *member, 1024),
 		turn:    make(chan struct{}, 1),
 		bell:    make(chan struct{}, 1),
@@ -258,7 +258,7 @@ func (db *DB) connect(ctx context.Context) error {
 		if _, err := sqlite.Limit(r.sql, sqlitelib.SQLITE_LIMIT_ATTACHED, 0); err != nil { // ATTACH and VACUUM INTO reach other files
 			return fmt.Errorf("forbid attached files: %w", err)
 		}
-		db.readers <- r
+		db.readers.put(r)
 	}
 	return db.noteIdentity()
 }
@@ -326,7 +326,7 @@ func (db *DB) Close() error {
 	<-db.stopped
 	db.joiner.free()
 	for range db.opt.Readers {
-		<-db.readers // a running View still has its connection
+		<-db.readers.free // a running View still has its connection
 	}
 	return db.closeConns()
 }

@@ -45,7 +45,8 @@ type read struct {
 func (db *DB) beginRead(ctx, within context.Context, limit time.Duration, isView bool) (*read, error) {
 	r := &read{isView: isView, cut: make(chan struct{}), endless: limit == 0, release: func() {}}
 	select {
-	case r.conn = <-db.readers:
+	case <-db.readers.free:
+		r.conn = db.readers.take()
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	case <-db.closing:
@@ -63,7 +64,7 @@ func (db *DB) beginRead(ctx, within context.Context, limit time.Duration, isView
 	if err := db.seam.beginRead(r); err != nil {
 		r.cancel(nil)
 		r.release()
-		db.readers <- r.conn
+		db.readers.put(r.conn)
 		return nil, fmt.Errorf("begin to read: %w", err)
 	}
 	r.unhook = context.AfterFunc(r.ctx, func() {
@@ -92,7 +93,7 @@ func (db *DB) endRead(r *read, err error) error {
 		if !cut {
 			db.seam.rollback(r.conn)
 		}
-		db.readers <- r.conn
+		db.readers.put(r.conn)
 	}
 	if db.OnServer() { // the caller does not wait for that round trip
 		go giveBack()

@@ -145,7 +145,7 @@ func TestQueryIsInterrupted(t *testing.T) {
 		_, err := db.Query(ctx, `WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n) SELECT count(*) FROM n`)
 		ended <- err
 	}()
-	for len(db.readers) > 0 { // until the query has the only reader
+	for len(db.readers.free) > 0 { // until the query has the only reader
 		select {
 		case err := <-ended:
 			t.Fatalf("an endless query ended: %v", err)
@@ -159,12 +159,36 @@ func TestQueryIsInterrupted(t *testing.T) {
 	wantNumber(t, db, 0, `SELECT 0`)
 }
 
+// A statement is prepared once, and not once on each connection.
+func TestReadsThatFollowEachOtherShareAConnection(t *testing.T) {
+	db := open(t, migratedPath(t), Options{Readers: 3})
+	const text = `SELECT 7`
+	for range 6 {
+		err := db.View(t.Context(), func(tx *Tx) error {
+			_, err := tx.Find(text, nil, new(int64))
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	prepared := 0
+	for _, c := range db.readers.idle {
+		if c.prepared[text] != nil {
+			prepared++
+		}
+	}
+	if prepared != 1 {
+		t.Errorf("it was prepared on %d connections", prepared)
+	}
+}
+
 // A free query leaves the connection's statements prepared, and can't switch query_only off for later ones.
 func TestQueryKeepsStatementsPrepared(t *testing.T) {
 	db := open(t, migratedPath(t), Options{Readers: 1})
 	preparedAgain := func() (n int32) {
-		c, tls := <-db.readers, libc.NewTLS()
-		defer func() { tls.Close(); db.readers <- c }()
+		c, tls := db.readers.idle[0], libc.NewTLS()
+		defer tls.Close()
 		for s := sqlitelib.Xsqlite3_next_stmt(tls, c.handle, 0); s != 0; s = sqlitelib.Xsqlite3_next_stmt(tls, c.handle, s) {
 			n += sqlitelib.Xsqlite3_stmt_status(tls, s, sqlitelib.SQLITE_STMTSTATUS_REPREPARE, 1)
 		}

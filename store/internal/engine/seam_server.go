@@ -64,8 +64,9 @@ func openServer(ctx context.Context, url string, given Options) (*DB, error) {
 	db := newDB(server.String(), opt)
 	db.server, db.seam, db.version = server, onServer{db}, steps[len(steps)-1].Version
 	db.writer = db.adopt(server.Writer.Conn)
+	db.readers.inTurns = true
 	for range opt.Readers {
-		db.readers <- db.adopt(server.Reader())
+		db.readers.put(db.adopt(server.Reader()))
 	}
 	go db.commitLoop()
 	if !opt.MustExist { // so that an idle process without a relay also finds the commits that a failover has lost

@@ -47,14 +47,12 @@ func TestPragmasReadBack(t *testing.T) {
 				t.Errorf("the writer's %s is %q (%v), want %s", name, got, err, value)
 			}
 		}
-		for range 3 {
-			r := <-db.readers
+		for _, r := range db.readers.idle {
 			for name, value := range map[string]string{"query_only": "1", "busy_timeout": "5000", "journal_mode": "wal"} {
 				if got, err := readPragma(t.Context(), r.sql, name); err != nil || got != value {
 					t.Errorf("a reader's %s is %q (%v), want %s", name, got, err, value)
 				}
 			}
-			db.readers <- r
 		}
 	}
 }
