@@ -281,7 +281,8 @@ func TestFailureInTheGapIsNotHiddenByLaterKeys(t *testing.T) {
 	})
 }
 
-func TestNoReleasesARefundOfTheGap(t *testing.T) {
+// The question did not say that the refund may have been paid in the gap, so a No to it leaves the refund in the list.
+func TestNoReleasesNoRefundOfTheGap(t *testing.T) {
 	s := newRestoredShop(t, "refund")
 	s.refuse("O")
 	s.refuse("unanswered")
@@ -289,8 +290,19 @@ func TestNoReleasesARefundOfTheGap(t *testing.T) {
 	s.do(func(tx *store.Tx) error { return tx.HoldSamePayment("O", "other") })
 	s.drain()
 	s.sent()
+	ticket := s.ticketOf("O")
+	s.do(func(tx *store.Tx) error {
+		_, refusal := tx.MayAct(ticket, retry)
+		if refusal == nil || !strings.Contains(refusal.Error(), "this file was restored") {
+			t.Errorf("a retry is not warned of the restore: %v", refusal)
+		}
+		return nil
+	})
 	s.money(store.MoneyAct{OrderID: "O", Do: book.ActNo})
 	s.drain()
-	s.sent("refund:O")
-	s.awaiting("1 refund, 1000.00 MXN in all")
+	s.sent()
+	s.awaiting("2 refunds, 2000.00 MXN in all")
+	s.catchUp()
+	s.drain()
+	s.sent("refund:O", "refund:unanswered")
 }

@@ -154,6 +154,24 @@ func TestGarbledListIsNoRead(t *testing.T) {
 		s.passes(1, 0)
 		s.want(2, "pending", "can't be understood", 1)
 	})
+	atTill(t, "a slow one is followed by a long pause", func(s *till) {
+		s.part("P", "a")
+		s.g.trouble, s.g.readTakes = garbage, 2*time.Second
+		s.passes(5, 10*time.Second)
+		s.wantListed(1)
+	})
+	atTill(t, "a No to another question does not waive the list", func(s *till) {
+		s.part("P", "a")
+		s.g.trouble = garbage
+		s.passes(2, time.Hour)
+		write(s.T, s.db, func(tx *store.Tx) error { return tx.Book("", "stripe", listedRefund("re_9", "pi_1")) })
+		write(s.T, s.db, func(tx *store.Tx) error {
+			_, err := tx.DoMoney(store.MoneyAct{OrderID: "P", ID: "1", Do: book.ActNo, Who: "ana"})
+			return err
+		})
+		s.passes(1, 0)
+		s.want(1, "review", "without looking", 0)
+	})
 	atTill(t, "the confirmation holds if the list is away by then", func(s *till) {
 		s.part("P", "a")
 		s.g.trouble = garbage
@@ -170,6 +188,22 @@ func TestGarbledListIsNoRead(t *testing.T) {
 		s.g.trouble = garbage
 		s.passes(2, time.Hour)
 		s.want(1, "review", "may have gone out", 1)
+	})
+}
+
+func TestNoWithoutAQuestionAnswersOneReport(t *testing.T) {
+	atTill(t, "two refunds by hand", func(s *till) {
+		s.part("P", "a")
+		s.g.byHand = []book.Report{listedRefund("re_8", "pi_1"), listedRefund("re_9", "pi_1")}
+		s.passes(1, 0)
+		for i, status := range []string{"review", "done"} {
+			write(s.T, s.db, func(tx *store.Tx) error {
+				_, err := tx.DoMoney(store.MoneyAct{OrderID: "P", ID: status, Do: book.ActNo, Who: "ana"})
+				return err
+			})
+			s.passes(1, 0)
+			s.want(1, status, "", i)
+		}
 	})
 }
 

@@ -2,6 +2,7 @@ package relay
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/big"
 	"os"
@@ -219,6 +220,66 @@ func TestRefundsOfTheGapWaitForTheCatchUp(t *testing.T) {
 	s.sent("refund:new", "refund:repeated", "refund:urgent", "refund:wanted")
 	s.has("outside", "review, back 1000.00, instead?") // catching up answers no question
 	s.awaiting("0 refunds")
+}
+
+// The gateway tells of a part of 600 that the restored file has forgotten, so only 400 seem left when it is entered again.
+func TestPartThatARestoreHasLostIsEnteredAgain(t *testing.T) {
+	s := newRestoredShop(t, "refund")
+	report := func(order, key string) {
+		s.do(func(tx *store.Tx) error {
+			refund := book.Movement{GatewayID: "re_" + order, Key: key, Amount: "600", State: book.Done}
+			return tx.Book(order, "gateway", book.Report{Movements: []book.Movement{refund}})
+		})
+	}
+	giveBack := func(order, id string) error {
+		return s.db.Update(s.Context(), func(tx *store.Tx) error {
+			_, err := tx.GiveBack(store.NewPart{OrderID: order, ID: id, Amount: "600"})
+			return err
+		})
+	}
+	for _, order := range []string{"lost", "goodwill", "known"} {
+		s.accept(order)
+	}
+	s.drain()
+	report("known", "")
+	s.restore()
+	s.g.did["part_refund:lost:R"] = 1
+	report("lost", "part_refund:lost:R")
+	report("goodwill", "")
+
+	for _, order := range []string{"lost", "goodwill"} {
+		if err := giveBack(order, "R"); err != nil {
+			t.Fatalf("%s: %v", order, err)
+		}
+	}
+	var refusal *store.PartRefusal
+	if err := giveBack("known", "R"); !errors.As(err, &refusal) {
+		t.Errorf("a refund that the backup knew was not held against a new part: %v", err)
+	}
+	if err := giveBack("goodwill", "second"); !errors.As(err, &refusal) {
+		t.Errorf("one outside refund has made room for two parts: %v", err)
+	}
+	s.catchUp()
+	s.drain()
+	s.sent()
+	s.has("lost", "done, done, back 600.00")
+	s.has("goodwill", "done, review, back 600.00, uncovered?")
+}
+
+func TestRefundWithAQuestionIsLookedUpAfterARestore(t *testing.T) {
+	s := newRestoredShop(t, "refund")
+	for _, order := range []string{"made", "open"} {
+		s.refuse(order)
+		s.money(store.MoneyAct{OrderID: order, Do: book.ActNote, Amount: "100", Way: book.ByTransfer})
+	}
+	s.has("open", "review, back 100.00, instead?")
+	s.restore()
+	s.awaiting("2 refunds, 2000.00 MXN in all")
+	s.g.did["refund:made"] = 1
+	s.drain()
+	s.sent()
+	s.has("open", "review, back 100.00, instead?")
+	s.has("made", "done, back 1100.00, twice?, overpaid?")
 }
 
 func TestListOfARestoreIsWholeBeforeAnyLookUp(t *testing.T) {

@@ -160,7 +160,7 @@ func TestNoteThatFitsTwoRefunds(t *testing.T) {
 // The question shows the first two refunds. The third comes after the answer, and was made in place of ours.
 func TestNoIsAboutWhatWasShown(t *testing.T) {
 	for name, no := range map[string]func(*counter){
-		"an answer": func(c *counter) { c.act(MoneyAct{Do: book.ActNo}) },
+		"an answer": func(c *counter) { c.act(MoneyAct{Do: book.ActNo, Question: c.statement().Questions[0].ID}) },
 		"a confirmed retry": func(c *counter) {
 			c.do(func(tx *Tx) error { _, err := tx.Act(2, TicketAct{Do: ActRetry, SendAgain: true}); return err })
 		},

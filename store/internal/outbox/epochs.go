@@ -40,10 +40,10 @@ func (e Epoch) Words() string {
 }
 
 // SQLEpoch is the query of Tx.Epoch.
-const SQLEpoch = `SELECT id, cause, coalesce((SELECT min(known_at) FROM epochs WHERE caught_up_seq IS NULL), known_at),
+const SQLEpoch = `SELECT id, cause, (SELECT min(known_at) FROM epochs AS together WHERE together.caught_up_seq IS NOT DISTINCT FROM epochs.caught_up_seq),
 	began_at, caught_up_seq IS NOT NULL FROM epochs ORDER BY id DESC LIMIT 1`
 
-// Epoch returns the latest epoch. Its gap includes those of earlier epochs that are still open.
+// Epoch returns the latest epoch. Its gap includes those of earlier epochs that are still open, or were closed with it.
 func (tx *Tx) Epoch() (e Epoch, err error) {
 	_, err = tx.sql.Find(SQLEpoch, nil, &e.Number, &e.Cause, &e.KnownAt, &e.BeganAt, &e.CaughtUp)
 	return e, err

@@ -146,20 +146,29 @@ func (tx *Tx) planNo(b *OrderBook, a MoneyAct, q book.Question) (p plannedAct, e
 	if p.amount = r.Money(); q.Return == "" {
 		p.amount = q.Amount
 	}
+	if a.Question == "" && len(q.News) > 1 { // the caller may have seen the question before the other reports came
+		oldest := slices.MinFunc(q.News, func(a, b book.News) int { return cmp.Compare(a.Refund, b.Refund) })
+		q.Refund, q.News = oldest.Refund, nil
+	}
 	p.do = func() error {
-		if err := tx.releaseAnswered(b, q); err != nil {
-			return err
-		}
 		if err := cmp.Or(tx.Remark(b.OrderID, q.No()), tx.followTouched()); err != nil {
 			return err
 		}
 		tickets, err := engine.Collect(tx.sql, outbox.SQLOrderTickets, []any{b.OrderID}, outbox.ScanTicket)
+		if err != nil {
+			return err
+		}
 		for _, t := range tickets {
-			if err == nil && (t.Key == q.Return && (t.Status == "review" || t.Status == "dead") || q.Return == "" && t.Status == "dead" && b.wasStopped(t)) {
-				err = tx.retryIfLetGo(t, a)
+			isAsked := t.Key == q.Return && (t.Status == "review" || t.Status == "dead")
+			isHeldLine := q.Return == "" && t.Status == "dead" && b.wasStopped(t)
+			if !isAsked && !isHeldLine {
+				continue
+			}
+			if err := tx.retryIfLetGo(t, a); err != nil {
+				return err
 			}
 		}
-		return err
+		return nil
 	}
 	return p, nil
 }
@@ -174,7 +183,7 @@ func (tx *Tx) retryIfLetGo(t outbox.Ticket, a MoneyAct) error {
 	if v, err := tx.gate(t); err != nil || v.why != "" {
 		return err
 	}
-	_, err := tx.Act(t.ID, TicketAct{Do: ActRetry, SendAgain: outbox.IsRefund(t.EffectType), Who: a.Who, Reason: a.Reason})
+	_, err := tx.Act(t.ID, TicketAct{Do: ActRetry, SendAgain: outbox.IsRefund(t.EffectType), Who: a.Who, Reason: a.Reason, followsNo: true})
 	if conflict, refused := err.(*Conflict); refused {
 		return &PartRefusal{Code: "in_doubt", Why: conflict.Why}
 	}

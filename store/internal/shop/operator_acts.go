@@ -29,6 +29,10 @@ type TicketAct struct {
 	Who        string
 	LedgerType string // of the ticket's effect type
 	Seen       string // the ticket's Version as the operator saw it; "" accepts any
+
+	// followsNo marks the retry after a No, which answers only its own question. The person has not been shown that a restore
+	// holds the refund, or that its gateway's list is garbled, so either still stops it.
+	followsNo bool
 }
 
 // ticketFacts holds the facts that an act is checked against.
@@ -83,6 +87,13 @@ func (tx *Tx) MayAct(id int64, a TicketAct) (outbox.Ticket, error) {
 		why := fmt.Sprintf("ticket %d %s", id, sentences[o])
 		if o == hasQuestion || o == moreThanPaid || o == orderUnreadable {
 			why += ". The cause: " + s.gate.why
+		}
+		if o == hasQuestion {
+			warning, err := tx.warningOfGap(s.ticket)
+			if err != nil {
+				return s.ticket, err
+			}
+			why += warning
 		}
 		return s.ticket, &Conflict{State: state, Objection: o, Why: why}
 	}
@@ -330,7 +341,7 @@ func (tx *Tx) retryByOperator(t outbox.Ticket, a TicketAct) error {
 	}
 	// Without a confirmation, a ticket that is on its way or pending at its target is only made due.
 	onlyDue := t.Status == "pending" || t.AcceptedAt != nil
-	if a.SendAgain || !onlyDue {
+	if (a.SendAgain || !onlyDue) && !a.followsNo {
 		if err := tx.releaseFromGap(t.ID); err != nil {
 			return err
 		}
@@ -354,7 +365,7 @@ func (tx *Tx) retryByOperator(t outbox.Ticket, a TicketAct) error {
 	if err != nil {
 		return err
 	}
-	if err := tx.retryGarbled(t, a.SendAgain, renew); err != nil {
+	if err := tx.retryGarbled(t, a.SendAgain && !a.followsNo, renew); err != nil {
 		return err
 	}
 	_, err = tx.sql.Exec(sqlRetryByOperator, t.ID, t.Status, tx.Now())

@@ -125,7 +125,15 @@ func (tx *Tx) planReturn(b *OrderBook, n NewPart) (r book.Return, err error) {
 	if err := tx.checkProof(b, n.Way, n.Reference, r.Amount); err != nil {
 		return r, err
 	}
-	if err := b.mayPromise(r.Amount.Less(b.alreadyCounted(n, r.Amount))); err != nil {
+	counted := b.alreadyCounted(n, r.Amount)
+	forgotten, err := tx.mayBeForgottenPart(b, n, r.Amount)
+	if err != nil {
+		return r, err
+	}
+	if forgotten {
+		counted = r.Amount
+	}
+	if err := b.mayPromise(r.Amount.Less(counted)); err != nil {
 		return r, err
 	}
 	if r.ToAccount = money.Min(r.Amount, b.OnCredit()); n.Way == book.ByCash || n.Way == book.ByTransfer { // it pays out what was paid off

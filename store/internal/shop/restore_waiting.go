@@ -1,9 +1,6 @@
 package shop
 
-import (
-	"comanda/schema/book"
-	"comanda/store/internal/outbox"
-)
+import "comanda/store/internal/outbox"
 
 // A look-up says whether a refund was sent, not whether it is still wanted: in the gap it may have been paid in cash, or
 // given up. So a refund of the gap is held until a person releases that very refund, from the list (restore_list.go) or
@@ -42,19 +39,51 @@ const (
 
 // gateOfGap says why a refund that its order's book lets go must wait all the same, or returns "".
 func (tx *Tx) gateOfGap(t outbox.Ticket) (string, error) {
-	if e, err := tx.Epoch(); err != nil || e.Number == 0 {
+	epoch, err := tx.Epoch()
+	if err != nil {
 		return "", err
 	}
-	if closed, err := tx.closedBefore(t.AggregateID); err != nil || len(closed[t.Key]) > 0 {
-		return closedBeforeDetail, err
+	if epoch.Number == 0 {
+		return "", nil
 	}
-	if unsure, err := tx.sql.Find(sqlPartAfterGap, []any{t.ID}, new(int64)); err != nil || unsure {
-		return partAfterGap, err
+	closed, err := tx.closedBefore(t.AggregateID)
+	if err != nil {
+		return "", err
 	}
-	if waits, err := tx.sql.Find(sqlHeld, []any{t.ID}, new(int64)); err != nil || waits {
-		return AwaitsCatchUp, err
+	if len(closed[t.Key]) > 0 {
+		return closedBeforeDetail, nil
+	}
+	mayRepeatPart, err := tx.sql.Find(sqlPartAfterGap, []any{t.ID}, new(int64))
+	if err != nil {
+		return "", err
+	}
+	if mayRepeatPart {
+		return partAfterGap, nil
+	}
+	held, err := tx.sql.Find(sqlHeld, []any{t.ID}, new(int64))
+	if err != nil {
+		return "", err
+	}
+	if held {
+		return AwaitsCatchUp, nil
 	}
 	return "", nil
+}
+
+// warningOfGap is a sentence for a person who is asked to confirm a refund for another reason, or "". That confirmation
+// releases it from the gap too.
+func (tx *Tx) warningOfGap(t outbox.Ticket) (string, error) {
+	if !outbox.IsRefund(t.EffectType) {
+		return "", nil
+	}
+	why, err := tx.gateOfGap(t)
+	if err != nil {
+		return "", err
+	}
+	if why == "" {
+		return "", nil
+	}
+	return " (this file was restored: check too that the refund was not paid another way or given up since the backup)", nil
 }
 
 // stopForGap ends the claim of a refund that gateOfGap has refused. A person may have released it since.
@@ -66,8 +95,12 @@ func (tx *Tx) stopForGap(token string, t outbox.Ticket) (bool, error) {
 	if why == AwaitsCatchUp {
 		return tx.parkForGap(token, t.ID)
 	}
-	if n, err := tx.Release(token, []int64{t.ID}); err != nil || n == 0 {
+	released, err := tx.Release(token, []int64{t.ID})
+	if err != nil {
 		return false, err
+	}
+	if released == 0 {
+		return false, nil
 	}
 	return true, tx.closeAgain(t.AggregateID)
 }
@@ -107,18 +140,4 @@ func (tx *Tx) releaseFromGap(ticket int64) error {
 	}
 	_, err = tx.sql.Exec(sqlReleaseFromGap, ticket, seq)
 	return err
-}
-
-// releaseAnswered releases the refunds that a No lets go: that of the question, or those that its order's hold has parked.
-func (tx *Tx) releaseAnswered(b *OrderBook, q book.Question) error {
-	for _, r := range b.Returns {
-		meant := r.Key == q.Return || (q.Return == "" && b.parked[r.Key])
-		if !meant {
-			continue
-		}
-		if err := tx.releaseFromGap(r.TicketID); err != nil {
-			return err
-		}
-	}
-	return nil
 }

@@ -44,7 +44,10 @@ func (tx *Tx) carryReadings(after string) (string, error) {
 	}
 	for _, id := range ids {
 		err := tx.carryReading(id)
-		if err != nil && !NoBook(err) {
+		if NoBook(err) {
+			continue
+		}
+		if err != nil {
 			return "", fmt.Errorf("order %q: %w", id, err)
 		}
 	}
