@@ -159,7 +159,7 @@ func (v *visit) unreadSentences(s *counterSheet) (all []sentence) {
 		if !t.OfSource() {
 			name = l.party(t.Name)
 		}
-		all = append(all, sentence{"warn", l.say(unreadWords[t.Cause], "Name", name, "Time", l.near(t.Since, s.Now)), "", "/truth"})
+		all = append(all, sentence{"warn", l.say(unreadWords[t.Cause], "Name", name, "Time", l.near(t.Since, s.Now)) + ". " + l.say("say.unread_ends"), "", "/settings"})
 	}
 	return all
 }

@@ -33,7 +33,7 @@ func TestARecordIsAskedAboutWithItsLikelyReading(t *testing.T) {
 	report := s.statement("A").Questions[0].News[0]
 	at := time.UnixMilli(report.At).In(zone).Format("15:04")
 	for _, path := range []string{"/attention", "/orders/A"} {
-		p := s.get(path).wants(200, "The shop recorded MXN 300.00 on", at, "Is that the refund of", "or was it paid in place of ours of MXN 300.00?")
+		p := s.get(path).wants(200, "The shop recorded MXN 300.00 on", at, "That may be only a copy of the refund of", "Was it paid in place of ours of MXN 300.00, which still waits?")
 		if strings.Contains(p.body, "<b>7") {
 			t.Error("a record's id is markup")
 		}

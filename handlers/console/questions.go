@@ -94,6 +94,8 @@ func (l *language) question(s book.Statement, q book.Question) question {
 		word, hint = "ask.dispute_parks", ""
 	case q.Topic == book.AskDispute && r.State == book.Done:
 		word, hint = "ask.dispute_lost", ""
+	case q.Topic == book.AskDoubt && !s.Cancelled:
+		word = "ask.doubt_amount"
 	case q.Topic == book.AskTwice && q.Maybe:
 		word, hint = "ask.maybe_twice", l.say("hint.maybe_twice")
 	case q.Maybe: // the failed refund in News was joined with ours by its amount alone

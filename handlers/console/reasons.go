@@ -42,6 +42,7 @@ var knownReasons = []struct {
 	{"limit", []string{"exceed the refund limit"}},
 	{"outside", []string{"returned outside comanda", "more than is left of its order"}},
 	{"restored", []string{"restored or copied"}},
+	{"restore_list", []string{"this file was restored, and the gateway does not know"}},
 	{"already", []string{"already refunded", "already been refunded", "done before", "fully refunded"}},
 	{"slow", []string{"still pending at the target"}},
 	{"declined", []string{"has declined the refund"}},
