@@ -101,7 +101,9 @@ func (w *walk) givePart(o *order) {
 		amount = o.promises[0].amount
 	}
 	body := object{"id": w.newID("R"), "amount": decimal(amount)}
-	if o.door == "woo" && back > 0 && w.told(o) && !o.unjudged && o.misread == 0 && o.free() >= back*mugPrice && w.chance(60) {
+	sumsAreRight := w.told(o) && !o.unjudged && o.misread == 0
+	coversMugs := min(o.free(), int(o.statement.Left)) >= back*mugPrice // the program proposes no more than its page has left
+	if o.door == "woo" && back > 0 && sumsAreRight && coversMugs && w.chance(60) {
 		amount = back * mugPrice
 		delete(body, "amount")
 		w.counts.add("an amount is proposed")
@@ -143,6 +145,9 @@ func (w *walk) undo() bool {
 
 func (w *walk) undoPart(o *order, p *promise) {
 	if w.ask(o, "undo", o.path("/refunds/undo"), object{"id": p.id}) != "" {
+		if w.gap != nil {
+			w.gap.undone[p.id] = *p
+		}
 		o.mugsBack, o.mugsKept = o.mugsBack-p.mugs, o.mugsKept-p.kept
 		*p = promise{id: p.id, amount: p.amount, dropped: p.amount}
 		if o.account != nil {
@@ -222,6 +227,7 @@ func (w *walk) retryTicket(o *order, t ticket) bool {
 	case bytes.Contains(plain.body, []byte("waits until it is known")):
 		return false
 	case t.inReview() && strings.Contains(t.Detail, "look there, and resolve it"), bytes.Contains(plain.body, []byte("resolve it first")),
+		bytes.Contains(plain.body, []byte("stored answer again")),
 		bytes.Contains(plain.body, []byte("outside comanda")): // to confirm would be to say No
 		return w.onTicket(o, t, "resolve", object{"happened": false})
 	}

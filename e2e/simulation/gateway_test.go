@@ -190,10 +190,6 @@ func (g *gateway) respond(r *http.Request, body []byte, m mishap) reply {
 	}
 	if r.Method == http.MethodGet && g.garbles() {
 		m = pick(g.dice, garbles, portal, strays)
-		asksForOne := g.byID[path.Base(r.URL.Path)] != nil
-		if m == strays && asksForOne {
-			m = garbles
-		}
 	}
 	if m != "" {
 		if m == denies {

@@ -39,6 +39,9 @@ func (w *walk) countQuestions(o *order) {
 		if !o.firstSight(q.ID, q.reports()) {
 			continue
 		}
+		if q.Topic == "failed" { // the staff may see to it before the order is judged again
+			o.mustAsk = ""
+		}
 		needed := o.needs(q)
 		w.tell(o, "  the program asks (%s): %s", q.Topic, q.Text)
 		w.countQuestion(q.Topic, needed)

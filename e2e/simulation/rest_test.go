@@ -198,6 +198,7 @@ func (w *walk) look(o *order) {
 		if l.source == byMouth && (l.state != l.payout.state || o.shows(l.payout)) {
 			l.fate = arrived
 			w.learn(l)
+			w.readTickets(o) // a check that finds a failure opens a ticket that was done
 		}
 	}
 	w.countQuestions(o)

@@ -12,6 +12,7 @@ type gap struct {
 	firstStep int
 	letters   []*letter
 	requests  []request
+	undone    map[string]promise // the parts that were undone, by their ids, as they were before
 }
 
 // restore makes a backup, lets the shop go on for a while, and goes back to the backup. The file that it replaces may be
@@ -25,7 +26,7 @@ func (w *walk) restore() bool {
 	busy := those(w.orders, func(o *order) bool { return slices.ContainsFunc(o.tickets, ticket.onRail) })
 	w.tellRecent("a backup is made")
 	w.n++
-	w.gap = &gap{firstStep: w.n}
+	w.gap = &gap{firstStep: w.n, undone: map[string]promise{}}
 	for round := range w.dice.IntN(8) {
 		end := w.turn("round ", round)
 		w.pass(w.upTo(time.Hour))
@@ -113,19 +114,47 @@ func (w *walk) catchUp(g *gap) {
 			o.wanted = ""
 		}
 	}
-	for _, r := range g.requests {
+	for _, r := range g.lasting() {
 		w.pass(time.Minute)
-		w.enterAgain(r)
+		w.enterAgain(g, r)
 	}
 	w.pass(time.Minute)
 	w.glance()
 }
 
+// lasting lists the acts of the gap, but for a part that was entered and undone in it.
+func (g *gap) lasting() []request {
+	slips := map[any]bool{}
+	for _, r := range g.requests {
+		id, _ := r.body["id"].(string)
+		_, undone := g.undone[id]
+		if undone && strings.HasSuffix(r.path, "/refunds") {
+			slips[id] = true
+		}
+	}
+	return those(g.requests, func(r request) bool { return !slips[r.body["id"]] })
+}
+
+// giveUpInstead is for a part from before the backup that was undone in the gap. The restored file can't know that nothing
+// of it has left, and refuses to undo it. So its articles stay back, and the staff give its money up.
+func (w *walk) giveUpInstead(o *order, was promise) request {
+	p := o.byID[was.id]
+	*p = was
+	p.dropped = p.amount
+	o.mugsBack, o.mugsKept = o.mugsBack+p.mugs, o.mugsKept+p.kept
+	return request{o, o.path("/acts"), object{"id": w.newID("A"), "do": "give_up", "return": was.id, "reason": "asked"}}
+}
+
 // enterAgain repeats an act of the gap under its id. The staff first settle a refund that the program can't look up.
-func (w *walk) enterAgain(r request) {
+func (w *walk) enterAgain(g *gap, r request) {
 	o := r.order
 	a := w.box.post(r.path, r.body)
 	w.tell(o, "the staff enter %v again: %.200v", r.body, a)
+	if !a.taken() && strings.HasSuffix(r.path, "/undo") {
+		r = w.giveUpInstead(o, g.undone[r.body["id"].(string)])
+		a = w.box.post(r.path, r.body)
+		w.tell(o, "the staff give it up instead: %.200v", a)
+	}
 	for tries := 0; !a.taken() && tries < 3 && (strings.Contains(string(a.body), "may have been") || strings.Contains(string(a.body), "unknown")); tries++ {
 		w.pass(10 * time.Minute)
 		w.readTickets(o)

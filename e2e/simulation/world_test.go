@@ -61,7 +61,7 @@ const (
 	resets    mishap = "a reset"
 	portal    mishap = "a login page"
 	garbles   mishap = "broken JSON"
-	strays    mishap = "JSON of another shape" // only a list of refunds is spoilt so
+	strays    mishap = "JSON of another shape" // only reads at a gateway are spoilt so
 	redirects mishap = "a redirect"
 	throttles mishap = "a request to slow down"
 	denies    mishap = "a refused token"
