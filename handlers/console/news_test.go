@@ -39,7 +39,7 @@ func TestARecordIsAskedAboutWithItsLikelyReading(t *testing.T) {
 		}
 	}
 	s.lang = "es"
-	s.get("/attention").wants(200, "La tienda registró MXN 300.00", "¿Es el reembolso de")
+	s.get("/attention").wants(200, "La tienda registró MXN 300.00", "Puede que solo repita el reembolso de")
 	s.lang = "en"
 	s.get("/attention").open("Yes, in place of ours").confirm()
 	s.get("/orders/A").wants(200, "Given backMXN 600.00").lacks("Owed", "Taken for copies")
@@ -164,4 +164,22 @@ func TestALineThatIsStoppedOnADoubtSaysSo(t *testing.T) {
 		t.Fatalf("the gate says %q", line)
 	}
 	s.get("/orders/A").wants(200, "Stopped, because all the money of this order may have gone back")
+}
+
+func TestFirstPageSaysThatRefundsGoUnread(t *testing.T) {
+	testrun.Slow(t, "many pages")
+	t.Parallel()
+	s := waitingBesideASentOne(t)
+	s.update(func(tx *store.Tx) error { return tx.SetListTrouble("refund", store.ReadDenied, "403") })
+	s.get("/").wants(200, "refunds go out without looking", "may not read refunds", "This warning ends with the next refund")
+	s.update(func(tx *store.Tx) error { return tx.SetListTrouble("refund", "", "") })
+	s.get("/").lacks("without looking")
+}
+
+func TestADoubtNamesItsCause(t *testing.T) {
+	testrun.Slow(t, "many pages")
+	t.Parallel()
+	s := waitingBesideASentOne(t)
+	s.told("A", atGateway("re_9", ""))
+	s.get("/orders/A").wants(200, "A refund was reported whose amount can").lacks("The shop has cancelled")
 }

@@ -26,6 +26,52 @@ func (all answersByPath) RoundTrip(r *http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: status, Header: http.Header{}, Body: io.NopCloser(strings.NewReader(body))}, nil
 }
 
+// shopWithKey has a source of a preset that can ask its vendor.
+func shopWithKey(t *testing.T, preset string, api answersByPath) *rig {
+	key := filepath.Join(t.TempDir(), "key")
+	if err := os.WriteFile(key, []byte("ck_made:cs_up"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	config, err := source.Config{Name: "shop", Preset: preset, Signature: "none", URL: "https://shop.example", TokenFile: key, Credit: new(false)}.Merged()
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, err := OpenSource(config, api)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return newShop(t, s)
+}
+
+// readRecordsOf grants a relay's wish for an order's records, and reads what that brings.
+func (r *rig) readRecordsOf(order, claim string) {
+	r.update(func(tx *store.Tx) error {
+		_, err := tx.WishRecords(store.RecordWish{Ticket: 1, Token: claim, Source: "shop", OrderID: order}, 0)
+		return err
+	})
+	taken, err := r.inbox.takeWishes(r.t.Context(), "shop")
+	if err != nil || len(taken) != 1 {
+		r.t.Fatal(taken, err)
+	}
+	r.inbox.grant(r.t.Context(), taken[0])
+	r.settle()
+}
+
+func TestCashAtShopifyIsFoundByTheRead(t *testing.T) {
+	order := func(refunds string) string {
+		return fmt.Sprintf(`{"id":7,"financial_status":"paid","processed_at":%q,"line_items":[{"sku":"A","quantity":1}],"refunds":[%s],
+			"total_price_set":{"presentment_money":{"amount":"10.00","currency_code":"USD"}}}`, time.Now().Add(time.Minute).Format(time.RFC3339), refunds)
+	}
+	cash := `{"id":51,"transactions":[{"kind":"refund","gateway":"cash","status":"success","amount":"3.00","currency":"USD"}]}`
+	r := shopWithKey(t, "shopify", answersByPath{"/admin/api/2026-10/orders/7.json": `{"order":` + order(cash) + `}`})
+	r.deliver(order(""))
+	r.readRecordsOf("shop/7", "claim")
+	got := fmt.Sprintf("%s, %s", r.value(`SELECT state FROM record_reads`), r.value(`SELECT coalesce(max(own_id || ' ' || amount), '') FROM movements WHERE kind = 'refund'`))
+	if want := "read, gid://shopify/Refund/51 3.00"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
 func TestRecordsOfAnOrderAreBooked(t *testing.T) {
 	const at, cash = "/wp-json/wc/v3/orders/7", `{"id":51,"total":"-3.00"}`
 	paid := time.Now().Add(time.Minute).UTC().Format("2006-01-02T15:04:05")
@@ -33,17 +79,8 @@ func TestRecordsOfAnOrderAreBooked(t *testing.T) {
 		return fmt.Sprintf(`{"id":7,"status":"processing","customer_id":1,"total":"10.00","currency":"USD","date_created_gmt":%q,"date_paid_gmt":%[1]q,
 			"payment_method":"stripe","transaction_id":"pi_7","line_items":[{"id":1,"sku":"A","quantity":1,"product_id":1}],"refunds":[%s]}`, paid, refunds)
 	}
-	key := filepath.Join(t.TempDir(), "key")
-	if err := os.WriteFile(key, []byte("ck_made:cs_up"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	config, _ := source.Config{Name: "shop", Preset: "woocommerce", URL: "https://shop.example", TokenFile: key, Credit: new(false)}.Merged()
 	api := answersByPath{}
-	s, err := OpenSource(config, api)
-	if err != nil {
-		t.Fatal(err)
-	}
-	r := newShop(t, s)
+	r := shopWithKey(t, "woocommerce", api)
 	r.deliver(order(""))
 	for i, c := range []struct{ name, order, refunds, want string }{
 		{"nothing new is no delivery", order(""), "", "read, 0 troubles, 1 deliveries, ids "},
@@ -60,16 +97,7 @@ func TestRecordsOfAnOrderAreBooked(t *testing.T) {
 				api[path] = body
 			}
 		}
-		r.update(func(tx *store.Tx) error {
-			_, err := tx.WishRecords(store.RecordWish{Ticket: 1, Token: fmt.Sprint(i), Source: "shop", OrderID: "shop/7"}, 0)
-			return err
-		})
-		taken, err := r.inbox.takeWishes(t.Context(), "shop")
-		if err != nil || len(taken) != 1 {
-			t.Fatal(taken, err)
-		}
-		r.inbox.grant(t.Context(), taken[0])
-		r.settle()
+		r.readRecordsOf("shop/7", fmt.Sprint(i))
 		got := fmt.Sprintf("%s, %d troubles, %d deliveries, ids %s", r.value(`SELECT state FROM record_reads`), r.count(`SELECT count(*) FROM read_troubles`),
 			r.count(`SELECT count(*) FROM deliveries`), r.value(`SELECT coalesce(max(own_id || '/' || gateway_id), '') FROM movements WHERE kind = 'refund'`))
 		if got != c.want {
