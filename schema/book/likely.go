@@ -12,6 +12,7 @@ import (
 // records 300, 200 and 200: one record of 200 is left over, so 700 have gone back.
 func (w *work) readLikely() {
 	w.joinAsKept()
+	w.handOnAnswers()
 	w.readClosingRecord()
 	w.subtract(isGatewaysWord, w.mayBeOursThroughShop, nil)
 	w.subtract(isShopsPayout, w.mayBeRecordOf, w.reportsOf(w.isRecord))

@@ -74,19 +74,21 @@ func (w *work) askRest(p *Promised) Question {
 
 // doubtFailure holds the rule that a failure which is only guessed is told as a guess. We had the shop refund 300, and the
 // gateway says that re_1 of 300 has failed. If re_1 was the owner's own refund, ours has gone through, and to send the
-// rest would pay the customer twice. paid is the refund by the certain reading.
+// rest would pay the customer twice. So it would if cash that paid the return is taken for the copy of a failed refund. paid
+// is the refund by the certain reading.
 func (w *work) doubtFailure(q *Question, paid *entry) {
 	if !paid.stands() {
 		return
 	}
 	for _, e := range w.certain {
-		if e.State != Failed || e.likely.original() != paid.likely {
+		isTakenForOne := e.likely.last() == paid.likely.last()
+		if e.State != Failed || !isTakenForOne {
 			continue
 		}
 		failed := w.news(e)
 		failed.Amount = e.Amount.Like(w.Order.Amount)
 		q.Maybe, q.News = true, []News{failed}
-		q.Text = fmt.Sprintf("a refund of %s%s has failed at the gateway, and it only may be the one that the shop made for comanda: "+
+		q.Text = fmt.Sprintf("a refund of %s%s has failed at the gateway, and it only may be the one that paid this return: "+
 			"look at the gateway before you pay again, and part the two if they are different refunds", w.say(e.Amount), e.called())
 	}
 }

@@ -10,6 +10,7 @@ import (
 type sum struct {
 	total  money.Amount
 	rise   money.Amount // the new money in it that has no name
+	named  money.Amount // the new money in it that its source has named
 	after  int64        // the date of the sum before it, or 0; the new money is younger
 	copyOf *entry       // a refund that some of the rise is taken for
 	whole  bool         // it only says that the whole order has gone back
@@ -42,6 +43,7 @@ func (w *work) addRises() {
 			e.sum.after = before.date
 		}
 		e.sum.rise = money.Min(rise, nameless)
+		e.sum.named = rise.Less(e.sum.rise)
 		e.Amount, e.Flaw = e.sum.rise, ""
 		rises = append(rises, e)
 	}

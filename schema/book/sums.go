@@ -36,6 +36,29 @@ func (w *work) coverBySums() {
 	w.entries = slices.DeleteFunc(w.entries, func(e *entry) bool { return e.sum != nil && e.Amount.IsZero() })
 }
 
+// handOnAnswers holds the rule that a return stays paid when the shop names the rise that paid it. A person has said that a
+// rise of 150 paid a return, and the shop then lists its record 71 of 150: the record pays that return in the rise's place.
+// That goes by amounts, so the gate still asks about the record.
+func (w *work) handOnAnswers() {
+	for _, rise := range w.entries {
+		if rise.sum == nil || len(rise.Pays) == 0 {
+			continue
+		}
+		yes := w.lastWord(rise, Pays)
+		later := where(w.entries, func(e *entry) bool { return e.ID > yes.Seq && e.sum == nil && e.isNamedBy(rise) })
+		rest := rise.sum.named
+		for _, exactly := range []bool{true, false} {
+			for _, e := range later {
+				fits := e.Amount.Equal(rest) || (!exactly && rest.Above(e.Amount))
+				if fits && len(e.Pays) == 0 {
+					rest = rest.Sub(e.Amount)
+					e.Pays = slices.Clone(rise.Pays)
+				}
+			}
+		}
+	}
+}
+
 func amountOfAll(entries []*entry) (all money.Amount) {
 	for _, e := range entries {
 		all = all.Add(e.Amount)
@@ -72,7 +95,8 @@ func isJoinedWithRise(e, rise *entry, rises []*entry) bool {
 func cameWithLaterRise(e, rise *entry, rises []*entry) bool {
 	return len(e.Joined) > 0 && slices.ContainsFunc(rises, func(r *entry) bool {
 		hasRoomForBoth := !rise.sum.total.Add(e.Amount).Above(r.sum.total)
-		return r.host == e && !r.sum.whole && hasRoomForBoth
+		isOneWithIt := r.host == e && !r.Amount.IsZero() // a rise that is merely covered has no amount left
+		return isOneWithIt && !r.sum.whole && hasRoomForBoth
 	})
 }
 

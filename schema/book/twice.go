@@ -112,8 +112,9 @@ func (s sending) mayBeDoubledBy(e *entry) bool {
 	switch {
 	case e.Carried: // the release before has judged it
 		return false
-	case !e.echoed.IsZero(): // the answer to another send may yet name it, but none names a mere record
-		return e.Origin == ShopsWord && s.rulesOutCopy(e)
+	case !e.echoed.IsZero(): // the answer to another send may yet name it, but none names a shop's nameless record
+		isNameless := e.onlyBy(Shop) && e.gatewayID == ""
+		return isNameless && s.rulesOutCopy(e)
 	case e.onlyBy(Person):
 		return s.mayBeDoubledByNote(e)
 	case e.Origin == ShopsWord:

@@ -35,6 +35,7 @@ func TestNoGuessPassesTheGate(t *testing.T) {
 		{"a sum that only falls", []step{total("300"), part("a", "300"), total("0")}, "back 300, reported 300, owed 300, left 400"},
 		{"a no answers only what was shown", []step{part("a", "300"), record("51", "100"), record("52", "200"), noToFirst}, "back 300, reported 300, owed 300, left 400, instead?"},
 		{"a no to all that was shown", []step{part("a", "300"), record("51", "100"), record("52", "200"), noToBoth}, "back 300, reported 300, owed 300, left 400"},
+		{"a yes on a rise stays when the shop names its record", []step{part("a", "300"), total("300"), yes("a"), record("51", "300")}, "back 300, reported 300, left 700"},
 		{"a yes on a copy makes it money of its own", []step{sent("a", "300"), part("b", "300"), record("51", "300"), yes("b")}, "back 600, reported 300, left 400"},
 		{"cash is no copy of a refund whose amount is in doubt", []step{part("a", "300"), answer("a", "re_a", Done), outside("re_a", "900", Done), record("51", "300")},
 			"back 600, reported 300, left 400, twice?, flawed?"},
@@ -67,6 +68,8 @@ func TestASecondPaymentIsTold(t *testing.T) {
 		{"a source that copies nothing, whatever its date", ours(original(fresh(cash))), "back 600, reported 300, left 400, twice?"},
 		{"a record that may be the echo of another send in doubt", []step{hours(1), sent("a", "300"), part("b", "300"), send("b"), hours(1), aged(90*time.Minute, cash)},
 			"back 600, reported 300, owed 300, left 100, twice?"},
+		{"nor is a shop's payout without an id", []step{hours(1), sent("a", "300"), part("b", "300"), send("b"), hours(1),
+			changed(aged(90*time.Minute, cash), func(m *Movement) { m.State = Done })}, "back 600, owed 300, left 100, twice?"},
 		{"both echoes of another send in doubt", []step{part("b", "300"), sent("a", "300"), send("b"), record("51", "300"), dashboard}, "back 600, owed 300, left 100"},
 		{"a copy's date does not clear a refund that has none", ours(dashboard, copyOf("x", fresh(cash))), "back 600, left 400, twice?"},
 		{"nor does the date of a refund that is only taken for ours", []step{hours(1), part("a", "300"), doubted(answer("a", "51", Done)),
@@ -179,4 +182,9 @@ func TestNoticeShowsEachRefundThatItMayBeAbout(t *testing.T) {
 			t.Errorf("%s shows %q, not %q", brief(s), got, want)
 		}
 	}
+}
+
+func TestSumsThatComeAgainAddNothing(t *testing.T) {
+	tell(t, []story{{"after two failures", []step{sent("a", "600"), total("600"), outside("x", "300", Done), total("900"), answer("a", "re_a", Failed),
+		total("300"), outside("x", "300", Failed), total("900"), total("300")}, "owed 600, left 400, instead?, failed?"}})
 }

@@ -282,6 +282,11 @@ func (w *world) answerRest(q book.Question) {
 	if w.ticket(r).Open() {
 		w.setTicket(r, "discarded", false)
 	}
+	for _, other := range w.promises {
+		if other.first == r.first && w.ticket(other).Open() && other.made == nil { // the page shows that it waits
+			accounted += other.amount
+		}
+	}
 	if amount > 0 && accounted+amount <= r.first.amount {
 		w.tell("The staff send the rest of %v: %[3]d as %[2]v.", r, w.addReturn(amount, book.ForRest, r), amount)
 		return
