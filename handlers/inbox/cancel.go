@@ -74,6 +74,9 @@ func (r reading) noteCollected(tx *store.Tx, row *store.Sale) error {
 		return nil
 	}
 	payment := r.result.Payment
+	if payment == "" && r.result.Refs != nil { // a cancellation names it only among the order's ids
+		payment = (*r.result.Refs)["payment"]
+	}
 	paidBy, err := tx.OrdersPaidBy(payment)
 	if err != nil {
 		return err

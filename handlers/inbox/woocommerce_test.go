@@ -168,6 +168,19 @@ func TestALateMessageLeavesThePaymentsID(t *testing.T) {
 	}
 }
 
+// The gateway's news find the order by that id.
+func TestOrderThatIsCollectedAndCancelledHasItsPaymentsID(t *testing.T) {
+	w := newWooShop(t, "woocommerce")
+	w.change(onDelivery)
+	w.change(`"status": "cancelled", "transaction_id": "ch_1", "date_paid_gmt": "` + w.now() + `"`)
+	w.update(func(tx *store.Tx) error {
+		return tx.Book("", "stripe", book.Report{Payments: []string{"ch_1"}, Movements: []book.Movement{{State: book.Done, GatewayID: "re_1", Amount: "40"}}})
+	})
+	if back := w.statement().GivenBack.String(); back != "40.00" {
+		t.Errorf("%s have gone back", back)
+	}
+}
+
 func TestARefusedOrderThatIsNeverCollected(t *testing.T) {
 	w := newWooShop(t, "woocommerce", func(c *source.Config) { c.Credit, c.Unknown = nil, UnknownRefund })
 	w.change(onDelivery)
