@@ -141,15 +141,31 @@ func (tx *Tx) unpark(refunds backup.GapRefunds) error {
 }
 
 // By outbox_review and the key of returns.
-const sqlWaitingForPerson = sqlParkedRefunds + ` UNION SELECT ` + gapColumns + `status = 'review'
+const sqlParkedByQuestion = `SELECT ` + gapColumns + `status = 'review'
 	AND EXISTS (SELECT 1 FROM returns WHERE order_id = outbox.aggregate_id AND effect_key = outbox.idempotency_key AND parked = 1)`
 
 // lookUpAnew has the refunds looked up that an earlier epoch or a question holds, since the original file may have sent
 // them. They stay held, and a question comes back once the gateway has said that it does not know the refund.
 func (tx *Tx) lookUpAnew() error {
-	parked, err := engine.Collect(tx.sql, sqlWaitingForPerson, nil, scanGapRefund)
+	parked, err := engine.Collect(tx.sql, sqlParkedRefunds, nil, scanGapRefund)
 	if err != nil {
 		return err
+	}
+	asked, err := engine.Collect(tx.sql, sqlParkedByQuestion, nil, scanGapRefund)
+	if err != nil {
+		return err
+	}
+	for _, r := range asked {
+		b, err := ReadBook(tx, r.OrderID)
+		if NoBook(err) {
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		if b.ToCollect.IsZero() { // else it has no payment yet under which to look
+			parked = append(parked, r)
+		}
 	}
 	return tx.unpark(parked)
 }

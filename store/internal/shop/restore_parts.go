@@ -5,8 +5,8 @@ import (
 	"comanda/schema/money"
 )
 
-// The newest restore that the order of a ticket is older than. It is 0 if there is none.
-const sqlRestoreAfterOrder = `SELECT coalesce(max(e.seq), 0) FROM outbox, epochs AS e WHERE outbox.aggregate_id = $1 AND ` + refundsAreReal + ` AND ` + inGap
+// The first restore that the order of a ticket is older than. It is 0 if there is none.
+const sqlRestoreAfterOrder = `SELECT coalesce(min(e.seq), 0) FROM outbox, epochs AS e WHERE outbox.aggregate_id = $1 AND ` + refundsAreReal + ` AND ` + inGap
 
 // mayBeForgottenPart reports whether a new part may repeat one that a restore has lost, and that the order has room for.
 //
