@@ -173,7 +173,7 @@ func (o *order) placedAlready(r *payout, seq int) bool {
 	ofItsPromise := func(key string) bool { return o.promiseOf(key) == r.pays }
 	tellsOfIt := func(m movement) bool { return m.Seq != seq && o.behind(m) == r }
 	return slices.ContainsFunc(o.statement.Refunds, func(said statedRefund) bool {
-		return said.Counts && slices.ContainsFunc(said.Pays, ofItsPromise) && slices.ContainsFunc(said.Movements, tellsOfIt)
+		return said.Counts && said.Free == 0 && slices.ContainsFunc(said.Pays, ofItsPromise) && slices.ContainsFunc(said.Movements, tellsOfIt)
 	})
 }
 

@@ -89,13 +89,14 @@ func (w *walk) judgeParcel(p parcel) {
 	w.tell(o, "  the courier takes %+v", p)
 	w.counts.add("the courier takes " + p.Moment)
 	last := o.parcel
+	beforeRestore := o.compared || (o.misdated && w.box.backups > 0) // a slow clock may have dated it so
 	switch o.parcel = p; {
 	case o.twin && p.Cancelled: // the staff have discarded all before it
 	case o.twin || o.standing != accepted:
 		w.fault(o, paidTwice, "an order that is not accepted is handed on")
 	case (p.Moment == "order.accepted") != (last.Version == 0):
 		w.fault(o, doubled, "the courier does not get it once as accepted, before all else")
-	case p.Version <= last.Version || p.Version > last.Version+1 && !o.compared:
+	case p.Version <= last.Version, p.Version > last.Version+1 && !beforeRestore:
 		w.fault(o, viewDiffers, "the courier gets version %d after version %d", p.Version, last.Version)
 	}
 }

@@ -112,6 +112,7 @@ type stated struct {
 type statedRefund struct {
 	ID        int
 	Amount    pesos
+	Free      pesos
 	State     string
 	Counts    bool
 	Struck    bool
