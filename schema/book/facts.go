@@ -230,7 +230,7 @@ type Remark struct {
 	Says    Says         `json:"says"`
 	Return  string       `json:"return,omitempty"`
 	Refund  int64        `json:"refund,omitempty"` // the Seq of any of its movements
-	With    int64        `json:"with,omitempty"`   // of a cancellation and its end: the time at the shop, or 0
+	With    int64        `json:"with,omitempty"`   // of a cancellation, its end and a new total: the time at the shop, or 0
 	Word    string       `json:"word,omitempty"`
 	Names   []string     `json:"names,omitempty"`
 	Amount  money.Amount `json:"amount,omitzero"`

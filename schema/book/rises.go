@@ -14,6 +14,8 @@ type sum struct {
 	after  int64        // the date of the sum before it, or 0; the new money is younger
 	copyOf *entry       // a refund that some of the rise is taken for
 	whole  bool         // it only says that the whole order has gone back
+
+	records []*entry // of a closing record: all that add up to the total
 }
 
 // addRises holds the rule that each rise of a shop's sum is one nameless record. The sums 200 and 500 are the records 200

@@ -45,8 +45,11 @@ func (w *work) handOnAnswers() {
 			continue
 		}
 		yes := w.lastWord(rise, Pays)
-		later := where(w.entries, func(e *entry) bool { return e.ID > yes.Seq && e.sum == nil && e.isNamedBy(rise) })
-		rest := rise.sum.named
+		later := where(w.entries, func(e *entry) bool {
+			return e.ID > yes.Seq && e.sum == nil && e.toldBy(Shop) && e.isNamedBy(rise)
+		})
+		slices.SortFunc(later, byShopsOrder)
+		rest := money.Min(rise.sum.named, w.promisedBy(rise.Pays).Less(rise.sum.rise))
 		for _, exactly := range []bool{true, false} {
 			for _, e := range later {
 				fits := e.Amount.Equal(rest) || (!exactly && rest.Above(e.Amount))
@@ -76,8 +79,10 @@ func (w *work) coveredBy(rise *entry, rises []*entry) []*entry {
 			return true
 		case cameWithLaterRise(e, rise, rises):
 			return false
-		case rise.sum.whole && e.recorded: // a closing record sums up the others, also the copy of 300 that have failed
+		case rise.sum.closes(e): // a closing record sums up the others, also the copy of 300 that have failed
 			return true
+		case rise.sum.whole && e.recorded: // its record is not in that total, since it is known to have failed
+			return false
 		case rise.Movements[0].Original && !e.isNamedBy(rise):
 			return false
 		}
@@ -172,14 +177,18 @@ func (w *work) asSaid(rise *entry, above money.Amount) money.Amount {
 	if w.isParted(rise) {
 		return money.Max(above, rise.sum.rise)
 	}
-	var paid money.Amount
-	for _, key := range rise.Pays {
+	return money.Max(above, money.Min(w.promisedBy(rise.Pays), rise.sum.rise))
+}
+
+// promisedBy is the money of the returns with some keys.
+func (w *work) promisedBy(keys []string) (all money.Amount) {
+	for _, key := range keys {
 		p := w.byKey[key]
 		if p != nil {
-			paid = paid.Add(p.Money())
+			all = all.Add(p.Money())
 		}
 	}
-	return money.Max(above, money.Min(paid, rise.sum.rise))
+	return all
 }
 
 // takePlaceOf finds the refunds that the covered share of a rise is taken for. That changes no amount. It tells a person
@@ -242,8 +251,13 @@ func (w *work) readClosingRecord() {
 	closing := slices.MaxFunc(records, byShopsOrder)
 	nameless := closing.onlyBy(Shop) && closing.Origin == ShopsWord
 	if nameless && closing.mayBeJoined() && !closing.Movements[0].Original {
-		closing.sum = &sum{total: w.Order.Amount, rise: closing.Amount, whole: true}
+		closing.sum = &sum{total: w.Order.Amount, rise: closing.Amount, whole: true, records: records}
 	}
+}
+
+// closes reports whether the record of a refund is among those that add up to a closing record's total.
+func (s *sum) closes(e *entry) bool {
+	return slices.ContainsFunc(s.records, func(record *entry) bool { return record.last() == e })
 }
 
 // byShopsOrder puts records in the order in which their shop made them, as far as their dates and ids tell.

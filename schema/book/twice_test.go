@@ -37,6 +37,8 @@ func TestNoGuessPassesTheGate(t *testing.T) {
 		{"a no to all that was shown", []step{part("a", "300"), record("51", "100"), record("52", "200"), noToBoth}, "back 300, reported 300, owed 300, left 400"},
 		{"a yes on a rise stays when the shop names its record", []step{part("a", "300"), total("300"), yes("a"), record("51", "300")}, "back 300, reported 300, left 700"},
 		{"a yes on a copy makes it money of its own", []step{sent("a", "300"), part("b", "300"), record("51", "300"), yes("b")}, "back 600, reported 300, left 400"},
+		{"cash for the whole order is no copy of a refund that had failed", []step{sent("a", "1000"), copyOf("re_a", record("51", "1000")), answer("a", "re_a", Failed),
+			fresh(record("52", "1000"))}, "back 1000, reported 1000, owed 1000, stopped, instead?"},
 		{"cash is no copy of a refund whose amount is in doubt", []step{part("a", "300"), answer("a", "re_a", Done), outside("re_a", "900", Done), record("51", "300")},
 			"back 600, reported 300, left 400, twice?, flawed?"},
 		{"a yes is not about a refund that had failed", []step{part("a", "300"), outside("x", "300", Done), record("51", "300"), outside("x", "300", Failed),
