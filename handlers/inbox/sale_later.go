@@ -231,7 +231,7 @@ func (s *sale) bookChange(tx *store.Tx, standing store.Order, c change) error {
 			return err
 		}
 	}
-	err := tx.Book(standing.OrderID, s.source.Name, book.Report{Total: s.report(standing.Currency).Total})
+	err := tx.Book(standing.OrderID, s.source.Name, book.Report{Total: s.report(standing.Currency).Total, At: s.result.Report.At})
 	if err == nil && c.collected {
 		err = tx.Remark(standing.OrderID, book.Remark{Says: book.Collected, Amount: s.Order.Amount})
 	}

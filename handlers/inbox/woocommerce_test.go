@@ -168,6 +168,16 @@ func TestALateMessageLeavesThePaymentsID(t *testing.T) {
 	}
 }
 
+func TestALateMessageLeavesTheNewTotal(t *testing.T) {
+	w := newWooShop(t, "woocommerce")
+	w.change(onDelivery)
+	w.change(`"total": "85.00"`)
+	w.change(`"total": "100.00", "date_modified_gmt": "2020-01-01T00:00:00"`)
+	if due := w.statement().ToCollect.String(); due != "85.00" {
+		t.Errorf("%s are to be collected", due)
+	}
+}
+
 // The gateway's news find the order by that id.
 func TestOrderThatIsCollectedAndCancelledHasItsPaymentsID(t *testing.T) {
 	w := newWooShop(t, "woocommerce")

@@ -196,6 +196,7 @@ const (
 func (tx *Tx) newRemarks(orderID, source string, r book.Report) (fresh []book.Remark, err error) {
 	var ends book.Says
 	var total string
+	var totalAt int64 // when the shop gave it
 	var outdated bool // the shop has reinstated the order since this report
 	listed, lists := book.Remark{Says: book.Listed, Word: source, At: r.At}, false
 	for _, m := range r.Movements {
@@ -215,7 +216,7 @@ func (tx *Tx) newRemarks(orderID, source string, r book.Report) (fresh []book.Re
 		err := scan((*string)(&says), &word, &names, &amount, &at, &atShop)
 		switch says {
 		case book.NewTotal:
-			total = amount
+			total, totalAt = amount, atShop
 		case book.Listed:
 			if lists, knownList = true, knownList || at >= r.At && names == jsonOr(listed.Names, ""); at >= newestAt {
 				tied = at == newestAt
@@ -236,14 +237,18 @@ func (tx *Tx) newRemarks(orderID, source string, r book.Report) (fresh []book.Re
 	if r.Ends != "" && r.Ends != ends && ends != book.Released && !outdated {
 		fresh = append(fresh, book.Remark{Says: r.Ends, With: r.At})
 	}
-	if r.Total == nil || err != nil {
+	if err != nil {
 		return fresh, err
+	}
+	isOlderThanTotal := r.At != 0 && r.At < totalAt // a webhook may come twice and late
+	if r.Total == nil || isOlderThanTotal {
+		return fresh, nil
 	}
 	if total == "" {
 		_, err = tx.sql.Find(sqlOrderAmount, []any{orderID}, &total)
 	}
 	if was, unknown := money.Parse(total); unknown != nil || !was.Equal(*r.Total) {
-		fresh = append(fresh, book.Remark{Says: book.NewTotal, Amount: *r.Total})
+		fresh = append(fresh, book.Remark{Says: book.NewTotal, Amount: *r.Total, With: r.At})
 	}
 	return fresh, err
 }
