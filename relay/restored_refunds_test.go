@@ -58,7 +58,7 @@ func (s *restoredShop) decide(id, decision string, t store.NewTicket) {
 	s.do(func(tx *store.Tx) error {
 		_, err := tx.Record(store.Decision{Event: store.Event{EventID: id, OrderID: id, Body: store.Text(`{}`), Digest: make([]byte, 32), Outcome: "decided"}, Tickets: []store.NewTicket{t},
 			Order: &store.Order{OrderID: id, EventID: id, CustomerID: "C", Amount: "1000.00", Currency: "MXN", CreditOK: decision == store.LedgerInventory, Decision: decision,
-				LineItems: store.JSON(`[{"sku":"A","quantity":2}]`)}})
+				LineItems: store.JSON(`[{"sku":"A","quantity":2,"total":"1000.00"}]`)}})
 		return err
 	})
 }
@@ -247,6 +247,13 @@ func TestPartThatARestoreHasLostIsEnteredAgain(t *testing.T) {
 	report("lost", "part_refund:lost:R")
 	report("goodwill", "")
 
+	s.do(func(tx *store.Tx) error {
+		planned, err := tx.PlanPart(store.NewPart{OrderID: "lost", ID: "R", Lines: []store.PartLine{{SKU: "A", Quantity: "2"}}})
+		if planned.Part.Amount != "1000.00" {
+			t.Errorf("%s are proposed for all articles", planned.Part.Amount)
+		}
+		return err
+	})
 	for _, order := range []string{"lost", "goodwill"} {
 		if err := giveBack(order, "R"); err != nil {
 			t.Fatalf("%s: %v", order, err)

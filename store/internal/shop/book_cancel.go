@@ -15,7 +15,7 @@ func (tx *Tx) planCancel(b *OrderBook, a MoneyAct, _ book.Question) (p plannedAc
 	whole := len(a.Lines) == 0
 	if p.amount = b.Left; !whole && a.Amount == "" {
 		var proposed *Proposal
-		if proposed, err = tx.propose(b, b.cancelledLines(a.Lines), false); err == nil {
+		if proposed, err = tx.propose(b, b.cancelledLines(a.Lines), false, b.Left); err == nil {
 			p.amount = proposed.Amount()
 		}
 	} else if !whole {

@@ -125,14 +125,11 @@ func (tx *Tx) planReturn(b *OrderBook, n NewPart) (r book.Return, err error) {
 	if err := tx.checkProof(b, n.Way, n.Reference, r.Amount); err != nil {
 		return r, err
 	}
-	counted := b.alreadyCounted(n, r.Amount)
-	forgotten, err := tx.mayBeForgottenPart(b, n, r.Amount)
+	left, err := tx.leftForPart(b, n)
 	if err != nil {
 		return r, err
 	}
-	if forgotten {
-		counted = r.Amount
-	}
+	counted := b.alreadyCounted(n, r.Amount).Add(left.Less(b.Left))
 	if err := b.mayPromise(r.Amount.Less(counted)); err != nil {
 		return r, err
 	}

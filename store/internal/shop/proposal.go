@@ -63,9 +63,9 @@ func (p prices) worth(b *OrderBook, further map[string]money.Amount) money.Amoun
 	return part
 }
 
-// propose reckons the amount of a return that names none. It is never more than the order has left. Of the shipping only
+// propose reckons the amount of a return that names none. It is never more than most, which the order has left. Of the shipping only
 // so much is left as remains beside the articles that have not come back.
-func (tx *Tx) propose(b *OrderBook, typed []PartLine, shipping bool) (*Proposal, error) {
+func (tx *Tx) propose(b *OrderBook, typed []PartLine, shipping bool, most money.Amount) (*Proposal, error) {
 	lines, err := tx.planLines(b, typed, false)
 	if err != nil {
 		return nil, err
@@ -85,8 +85,8 @@ func (tx *Tx) propose(b *OrderBook, typed []PartLine, shipping bool) (*Proposal,
 		left[a.SKU] = a.Left
 	}
 	zero := money.Amount{}.Like(b.Amount)
-	r := &Proposal{money.Min(p.worth(b, chosen), b.Left).Like(b.Amount), zero, zero}
-	if rest := money.Min(p.shipping, b.Left.Less(p.worth(b, left))).Like(b.Amount); shipping {
+	r := &Proposal{money.Min(p.worth(b, chosen), most).Like(b.Amount), zero, zero}
+	if rest := money.Min(p.shipping, most.Less(p.worth(b, left))).Like(b.Amount); shipping {
 		r.Shipping = rest
 	} else if !slices.ContainsFunc(b.Articles, func(a book.Article) bool { return a.Left.Above(chosen[a.SKU]) }) {
 		r.ShippingLeft = rest
@@ -111,7 +111,11 @@ func (tx *Tx) price(b *OrderBook, n *NewPart) (*Proposal, error) {
 	if err := b.mayPromise(money.Amount{}); err != nil {
 		return nil, err
 	}
-	p, err := tx.propose(b, n.Lines, n.Shipping)
+	most, err := tx.leftForPart(b, *n)
+	if err != nil {
+		return nil, err
+	}
+	p, err := tx.propose(b, n.Lines, n.Shipping, most)
 	if err == nil {
 		n.Amount = p.Amount().String()
 	}
