@@ -50,9 +50,18 @@ func (o *order) recordBehind(m movement) *record {
 					return rec
 				}
 			}
+			if o.isToldAgain(m) { // the cash is behind the later report
+				break
+			}
 		}
 	}
 	return found
+}
+
+// isToldAgain reports whether the statement has a later report of the same sum.
+func (o *order) isToldAgain(sum movement) bool {
+	isLater := func(m movement) bool { return m.ToldBy == "shop" && m.Amount == sum.Amount && m.Seq > sum.Seq }
+	return slices.ContainsFunc(o.statement.Refunds, func(r statedRefund) bool { return slices.ContainsFunc(r.Movements, isLater) })
 }
 
 // report finds a report of the statement by its number.
@@ -84,6 +93,9 @@ func (o *order) moneyOf(seq int) *payout { return o.behind(o.report(seq)) }
 func (w *walk) correct(o *order) bool {
 	low, high := w.leeway(o)
 	if low == 0 && high == 0 || !slices.ContainsFunc(o.statement.Questions, question.aboutSums) {
+		return false
+	}
+	if o.payment.summed() && !o.payment.sale.fellAt.IsZero() { // a rise after a fall is no single record that could be parted
 		return false
 	}
 	for _, r := range those(o.statement.Refunds, func(r statedRefund) bool { return !r.Struck }) {

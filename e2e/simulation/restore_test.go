@@ -148,6 +148,9 @@ func (w *walk) giveUpInstead(o *order, was promise) request {
 // enterAgain repeats an act of the gap under its id. The staff first settle a refund that the program can't look up.
 func (w *walk) enterAgain(g *gap, r request) {
 	o := r.order
+	if o.pardoned[lostDecision] && o.standing == held { // an order without a decision takes no act
+		return
+	}
 	a := w.box.post(r.path, r.body)
 	w.tell(o, "the staff enter %v again: %.200v", r.body, a)
 	if !a.taken() && strings.HasSuffix(r.path, "/undo") {

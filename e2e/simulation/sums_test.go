@@ -42,8 +42,11 @@ func (o *order) readAsSum() bool {
 
 // mayBeCopied reports whether the program may take a record for the copy of a refund that it is not about.
 func (o *order) mayBeCopied(r *payout, rec *record) bool {
-	if r == rec.money || r.dispute || slices.Contains(rec.apart, r) {
+	if r == rec.money || r.dispute {
 		return false
+	}
+	if slices.Contains(rec.apart, r) {
+		return !r.stands() && o.repeatsASum(rec)
 	}
 	sentAfterItsDate := r.key != "" && r.payment.gateway.firstTry(r.key).After(rec.at.Add(clearlyLater))
 	if sentAfterItsDate && rec.shown && !o.misdated && !o.adrift {
@@ -52,6 +55,15 @@ func (o *order) mayBeCopied(r *payout, rec *record) bool {
 	own := o.recordOf(r)
 	hasItsOwn := own != nil && own.heard() && !own.deleted
 	return !hasItsOwn && (r.amount == rec.amount || o.readAsSum())
+}
+
+// repeatsASum reports whether a record has brought the shop's sum back to an earlier one. Its message then looks just like
+// the earlier one, which may come twice and late.
+func (o *order) repeatsASum(rec *record) bool {
+	if !o.payment.summed() || rec.heardIn == nil {
+		return false
+	}
+	return slices.ContainsFunc(o.payment.sale.letters, func(l *letter) bool { return l.at.Before(rec.at) && l.sum == rec.heardIn.sum })
 }
 
 // clearlyLater is more than the clocks of a shop and a box differ while both are right.
