@@ -103,7 +103,8 @@ func (w *work) lookalikes(e *entry) []*entry {
 	return where(w.certain, func(other *entry) bool {
 		ours := other.likely.original()
 		isTakenForOurs := ours != nil && ours.Origin == Ours
-		return other != e && isTakenForOurs && isGatewaysWord(other) && other.stands() && other.Amount.Equal(e.Amount)
+		looksAlike := isGatewaysWord(other) && other.stands() && other.Amount.Equal(e.Amount)
+		return other != e && isTakenForOurs && looksAlike
 	})
 }
 
