@@ -45,6 +45,7 @@ type ticketFacts struct {
 	compensating bool
 	keySpent     bool // a send of its own is in doubt, and the target only repeats its answer to that key
 	gate         verdict
+	epoch        outbox.Epoch
 	undoneTo     string // the state after an undo; "" if it is too late
 }
 
@@ -68,6 +69,7 @@ func (tx *Tx) ticketFacts(id int64) (s ticketFacts, err error) {
 		},
 		func() (err error) { s.keySpent, err = tx.spentInDoubt(id); return err },
 		func() (err error) { s.gate, err = tx.gate(s.ticket); return err },
+		func() (err error) { s.epoch, err = tx.Epoch(); return err },
 		func() (err error) { s.compensating, err = tx.Compensating(s.ticket.AggregateID); return err })
 	return s, err
 }
@@ -88,7 +90,7 @@ func (tx *Tx) MayAct(id int64, a TicketAct) (outbox.Ticket, error) {
 		if o == hasQuestion || o == moreThanPaid || o == orderUnreadable {
 			why += ". The cause: " + s.gate.why
 		}
-		if o == hasQuestion {
+		if o == hasQuestion && s.epoch.Number != 0 {
 			warning, err := tx.warningOfGap(s.ticket)
 			if err != nil {
 				return s.ticket, err
