@@ -37,7 +37,7 @@ var bugs = []bug{
 		"if p != nil && p.Lacks.IsZero() && BUG { return nil }; OLD"),
 	change("the gate does not ask whether the payment covers a refund", "schema/book/gate.go", "if !p.Money().Above(most)", "OLD || BUG"),
 	change("the gate trusts a guess", "schema/book/gate_news.go", "case e.isCopyOfOwnSend(p)", "OLD || e.likely.original() != nil && BUG"),
-	change("a second payment that is heard of late is not told", "schema/book/twice.go", "if p != nil && !originalIsTold", "OLD && !BUG"),
+	change("a second payment that is heard of late is not told", "schema/book/twice.go", "if !hasBetter && (s.mayBeDoubledBy(e) || w.mayHideFailure(s, e))", "OLD && !BUG"),
 	change("a refund's send does not ask the gate", "relay/lane_gate.go", `case why != "" && past.Unknown > 0 && l.remote.CanLookup:`,
 		`case why != "" && store.IsRefund(j.ticket.EffectType) && BUG: ; OLD`),
 	change("lines leave although the order is stopped", "schema/book/gate_goods.go", "if w.stopSeq > confirmed {",
