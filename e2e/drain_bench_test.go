@@ -44,7 +44,9 @@ func BenchmarkRemote(b *testing.B) {
 				must(0, p.makeFile(b.Context()))(b)
 				must(0, p.execOutside(b.Context(), strings.Replace(manyRefunds(l.refunds), `"MXN"`, `"MXN","refs":{"payment":"pi_1"}`, 1), int64(l.refunds)))(b)
 				drainAll(b, p, l.refunds, "--config", settings, "--refund-rate", "0", "--refund-concurrency", strconv.Itoa(l.connections))
-				spent := must(p.query(b.Context(), `SELECT (max(ended_at) - min(begun_at)) / 1000.0 FROM attempts;`))(b)
+				client := must(openOutside(p.file))(b) // the store would not open an older build's file
+				spent := must(client.answer(b.Context(), `SELECT (max(ended_at) - min(begun_at)) / 1000.0 FROM attempts;`))(b)
+				must(0, client.close())(b)
 				return []figure{{fmt.Sprintf("refunds a second to a gateway, %d connections", l.connections), float64(l.refunds) / must(strconv.ParseFloat(spent, 64))(b)}}
 			}
 		})
