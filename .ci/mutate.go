@@ -240,7 +240,8 @@ func main() {
 			continue
 		}
 		result := l.try(i+1, tests)
-		if counts[result]++; result != "killed" {
+		counts[result]++
+		if result != "killed" {
 			fmt.Printf("%s: %s\n", description, result)
 		}
 	}

@@ -152,7 +152,8 @@ func TestLoginInABrowser(t *testing.T) {
 				t.Errorf("%s, %s: %s", what, l.name, strings.Join(found, "\n  "))
 			}
 			var wide bool
-			if b.eval(t, fmt.Sprintf("document.documentElement.scrollWidth > %d", l.width), &wide); wide {
+			b.eval(t, fmt.Sprintf("document.documentElement.scrollWidth > %d", l.width), &wide)
+			if wide {
 				t.Errorf("%s, %s: scrolls sideways", what, l.name)
 			}
 		}

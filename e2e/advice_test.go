@@ -83,7 +83,7 @@ func TestAdviceNamesRealSettings(t *testing.T) {
 			if !slices.Contains(commands, command) {
 				command = m[1]
 			}
-			if !slices.ContainsFunc(commands, func(c string) bool { return c == command || m[2] == "" && strings.HasPrefix(c, command+" ") }) {
+			if !slices.ContainsFunc(commands, func(c string) bool { return c == command || (m[2] == "" && strings.HasPrefix(c, command+" ")) }) {
 				t.Errorf("%s names the command %q, which does not exist", path, m[1]+m[2])
 			}
 			for _, flag := range named.FindAllStringSubmatch(m[3], -1) {

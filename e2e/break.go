@@ -133,7 +133,8 @@ func (g *BreakIt) actOf(p breakit.Press) func() error {
 		return func() error { return g.answerYes(p.Order) }
 	case b == breakit.Away, b == breakit.Back:
 		return func() error {
-			if g.away = b == breakit.Away; len(g.orders) > 0 {
+			g.away = b == breakit.Away
+			if len(g.orders) > 0 {
 				g.subject = g.orders[len(g.orders)-1]
 			}
 			return nil

@@ -48,7 +48,8 @@ func startDemo(t *testing.T) *runningDemo {
 func visitPage(t *testing.T, url, form string, status int, headers ...string) string {
 	t.Helper()
 	r := must(http.NewRequestWithContext(t.Context(), http.MethodGet, url, strings.NewReader(form)))(t)
-	if r.Close = true; form != "" {
+	r.Close = true
+	if form != "" {
 		r.Method = http.MethodPost
 		r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	}
@@ -201,7 +202,8 @@ func TestBreakItByKeyboard(t *testing.T) {
 		t.Helper()
 		for range 40 {
 			var there bool
-			if p.eval(t, fmt.Sprintf(`document.activeElement.matches(%q)`, selector), &there); there {
+			p.eval(t, fmt.Sprintf(`document.activeElement.matches(%q)`, selector), &there)
+			if there {
 				return
 			}
 			p.press(kb.Tab)

@@ -213,7 +213,8 @@ func (b *browser) open(t *testing.T, url string) {
 	t.Helper()
 	b.must(t, chromedp.Navigate(url))
 	var fine bool
-	if b.eval(t, `!!document.querySelector("main:not(.p-error)")`, &fine); !fine {
+	b.eval(t, `!!document.querySelector("main:not(.p-error)")`, &fine)
+	if !fine {
 		t.Errorf("%s is an error page", url)
 	}
 }

@@ -124,7 +124,8 @@ func judgeSuite(out []byte) (n suiteCounts, faults []string) {
 			}
 			continue
 		}
-		if delete(said, name); top != "" && !sub {
+		delete(said, name)
+		if top != "" && !sub {
 			*count++
 		}
 	}

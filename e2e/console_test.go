@@ -202,7 +202,8 @@ func TestConsoleIsLive(t *testing.T) {
 	}
 	last.until(t, "the new order in the tenth tab", `document.hidden || document.body.innerText.includes("ORD-NEW")`)
 	var shown bool
-	if b.eval(t, `document.body.innerText.includes("ORD-NEW")`, &shown); shown {
+	b.eval(t, `document.body.innerText.includes("ORD-NEW")`, &shown)
+	if shown {
 		t.Error("a paused page went on")
 	}
 	b.must(t, page.BringToFront(), chromedp.Click("#livepause"))

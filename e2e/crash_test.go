@@ -53,13 +53,15 @@ func TestCrashPointsAreLoud(t *testing.T) {
 func TestCrashPointWaitsForItsTrigger(t *testing.T) {
 	trigger, stops := filepath.Join(t.TempDir(), "armed"), 0
 	pass := must(CrashPoints("relay.claimed:stop@"+trigger, &bytes.Buffer{}, func(func()) { stops++ }))(t)
-	if pass("relay.claimed"); stops != 0 {
+	pass("relay.claimed")
+	if stops != 0 {
 		t.Fatal("stopped before the file was there")
 	}
 	if err := os.WriteFile(trigger, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if pass("relay.claimed"); stops != 1 {
+	pass("relay.claimed")
+	if stops != 1 {
 		t.Errorf("%d stops with the file there, want 1", stops)
 	}
 }

@@ -36,7 +36,8 @@ func (f diskFault) strike(nth int, forGood bool) (fault crashdisk.Fault, struck 
 		if op.Kind != f.op {
 			return crashdisk.Verdict{}
 		}
-		if n++; n == nth || forGood && n > nth {
+		n++
+		if n == nth || (forGood && n > nth) {
 			return f.says
 		}
 		return crashdisk.Verdict{}

@@ -103,7 +103,8 @@ func TestDrillBesideAShop(t *testing.T) {
 	for running := true; running; orders++ {
 		select {
 		case err := <-done:
-			if running = false; err != nil {
+			running = false
+			if err != nil {
 				t.Fatal(err)
 			}
 		case <-time.After(10 * time.Millisecond):

@@ -72,7 +72,8 @@ func (n *newcomer) begins(way string) {
 
 func (n *newcomer) tookAtMost(most int, to string) {
 	n.t.Helper()
-	if n.t.Logf("%d fields and taps to %s", n.moves, to); n.moves > most {
+	n.t.Logf("%d fields and taps to %s", n.moves, to)
+	if n.moves > most {
 		n.t.Errorf("that is more than %d", most)
 	}
 }

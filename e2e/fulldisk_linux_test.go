@@ -42,7 +42,8 @@ func smallDisk(t *testing.T, mib int) string {
 	if strings.Contains(string(out), "--- SKIP") {
 		t.Skipf("%s", out)
 	}
-	if t.Logf("%s", out); err != nil {
+	t.Logf("%s", out)
+	if err != nil {
 		t.Error(err)
 	}
 	return ""

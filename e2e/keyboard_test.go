@@ -132,7 +132,8 @@ func TestFocusStays(t *testing.T) {
 		t.Errorf("the focus went to %s", s.Name)
 	}
 	var open bool
-	if b.eval(t, `document.activeElement.parentElement.open === true`, &open); !open {
+	b.eval(t, `document.activeElement.parentElement.open === true`, &open)
+	if !open {
 		t.Error("what was open is closed")
 	}
 }

@@ -87,7 +87,8 @@ func (v seller) body(t *testing.T) (body fields) {
 		path = found[0]
 	}
 	d := json.NewDecoder(bytes.NewReader(must(os.ReadFile(path))(t)))
-	if d.UseNumber(); d.Decode(&body) != nil {
+	d.UseNumber()
+	if d.Decode(&body) != nil {
 		t.Fatalf("%s is no JSON object", path)
 	}
 	if inner, is := body["body"].(fields); is { // a till's sample has its look-up beside it
@@ -193,7 +194,8 @@ func openMainJob(t *testing.T, v seller) *mainJob {
 	key := fmt.Sprintf("url = %q\ntoken-file = 'token'\n", j.api.url)
 	settings := fmt.Sprintf("[refund]\npreset = %q\n%s", v.preset, key)
 	for name, credit := range map[string]string{"strict": "unknown = 'refund'", "shop": "credit = false"} {
-		if settings += fmt.Sprintf("[[source]]\nname = %q\npreset = %q\nsecret-file = 'secret'\nown-sales = true\n%s\n", name, v.preset, credit); v.asks {
+		settings += fmt.Sprintf("[[source]]\nname = %q\npreset = %q\nsecret-file = 'secret'\nown-sales = true\n%s\n", name, v.preset, credit)
+		if v.asks {
 			settings += key
 		}
 		if v.preset == "square" {

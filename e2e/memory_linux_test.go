@@ -64,7 +64,7 @@ func TestCommandsUnderACap(t *testing.T) {
 	} {
 		most, printed := ownMemory(t, p.exe, append(args, "--db", p.file)...)
 		t.Logf("%q: %d MiB", args, most)
-		if most > capMiB || printed < listed && args[0] != "doctor" {
+		if most > capMiB || (printed < listed && args[0] != "doctor") {
 			t.Errorf("%q held %d MiB and printed %d bytes", args, most, printed)
 		}
 	}

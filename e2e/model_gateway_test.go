@@ -299,7 +299,7 @@ func (w weather) send(luck *rand.Rand) fault {
 }
 
 func (w weather) lookup(luck *rand.Rand) (f fault, bad bool) {
-	if w == calm && luck.IntN(10) > 0 || w == stormy && luck.IntN(10) < 6 {
+	if (w == calm && luck.IntN(10) > 0) || (w == stormy && luck.IntN(10) < 6) {
 		return f, false
 	}
 	return lookupFaults[luck.IntN(len(lookupFaults))], true

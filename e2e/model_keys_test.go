@@ -60,7 +60,7 @@ func (g *modelGateway) takes(l *letter) fault {
 	if f.kept && !f.replayed {
 		k.kept, k.since = &f, time.Now()
 	}
-	k.spent = k.spent || f.heard == "rejected" || f.replayed && f.heard != "pending"
+	k.spent = k.spent || f.heard == "rejected" || (f.replayed && f.heard != "pending")
 	return f
 }
 
@@ -70,7 +70,8 @@ func (g *modelGateway) perform(k *wireKey) {
 		g.w.saw("gateway knew the key")
 		return
 	}
-	if g.did[k.effect]++; g.did[k.effect] > 1 {
+	g.did[k.effect]++
+	if g.did[k.effect] > 1 {
 		g.w.breaks("%s happened %d times at the gateway", k.effect, g.did[k.effect])
 	}
 	if k.state != "pending" {
@@ -85,7 +86,8 @@ func (g *modelGateway) catchUp() {
 		if k.endsAt.IsZero() || time.Now().Before(k.endsAt) {
 			continue
 		}
-		if k.endsAt = (time.Time{}); k.fails {
+		k.endsAt = (time.Time{})
+		if k.fails {
 			k.state = "failed"
 		} else {
 			g.perform(k)

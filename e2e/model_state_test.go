@@ -84,7 +84,7 @@ func (m *model) take(e mEvent, keep bool) (want triage.Answer, problem string) {
 		return want, ""
 	}
 	limit, known := m.limits[e.customer]
-	o := mOrder{e, e.pesos == 0 || known && e.pesos <= limit}
+	o := mOrder{e, e.pesos == 0 || (known && e.pesos <= limit)}
 	if keep {
 		m.events[e.id], m.orders[e.order] = e, o
 		m.print(o)
@@ -176,7 +176,7 @@ func (m *model) refused(t *mTicket) bool {
 // void reports whether a relay may take over a claim: its holder is dead, or was watched for the whole lease.
 func (m *model) void(t *mTicket, by *modelRelay) bool {
 	seen, ok := by.maybe[t.token]
-	return t.holder == nil || t.holder.dead || ok && time.Since(seen) >= modelLease
+	return t.holder == nil || t.holder.dead || (ok && time.Since(seen) >= modelLease)
 }
 
 // watches notes which claims a relay sees at the begin of a move.

@@ -435,7 +435,7 @@ func (w *modelWorld) noteByHand(s step) error {
 func (w *modelWorld) byHand(s step) error {
 	t := pick(w.m.tickets, s.a)
 	for _, one := range w.m.tickets { // those that wait for a person are likelier
-		if s.c%3 == 1 && one.status == "review" || s.c%3 == 2 && one.status == "dead" {
+		if (s.c%3 == 1 && one.status == "review") || (s.c%3 == 2 && one.status == "dead") {
 			t = one
 		}
 	}
@@ -501,11 +501,11 @@ func (m *model) mayAct(t *mTicket, a store.TicketAct) (status string, may bool) 
 		if t.accepted { // it is only looked up, which takes no confirmation
 			return "pending", !known && !a.SendAgain && t.status != "processing"
 		}
-		return "pending", !known && (t.status == "pending" || t.status == "dead" && (!t.unknown || a.SendAgain) || t.status == "review" && a.SendAgain)
+		return "pending", !known && (t.status == "pending" || (t.status == "dead" && (!t.unknown || a.SendAgain)) || (t.status == "review" && a.SendAgain))
 	case store.ActDiscard:
 		return "discarded", !known && !t.unknown && (t.status == "pending" || t.status == "dead")
 	}
-	may = t.status == "review" || t.status == "pending" && t.accepted || t.status == "dead" && (t.unknown || known)
+	may = t.status == "review" || (t.status == "pending" && t.accepted) || (t.status == "dead" && (t.unknown || known))
 	if a.Happened {
 		return "done", may
 	}

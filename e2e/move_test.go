@@ -54,7 +54,8 @@ func (p patient) printed(commands ...string) (all []string) {
 	p.t.Helper()
 	for _, command := range commands {
 		out, errs, code := run(p.t, []string{"COMANDA_DB=" + p.file}, p.exe, strings.Fields(command)...)
-		if all = append(all, out); code != 0 {
+		all = append(all, out)
+		if code != 0 {
 			p.t.Fatalf("%s exits with %d: %s%s", command, code, out, errs)
 		}
 	}
@@ -72,7 +73,8 @@ func TestMoveSampleWeek(t *testing.T) {
 			"receipt ORD-3000", "receipt ORD-3034", "receipt ORD-3035", "receipt ORD-3037", "receipt ORD-new0")
 		for _, words := range []string{"pena", "CF-DEC-250", "720.00", "ORD-new"} {
 			found := regexp.MustCompile(`/orders/ORD-\w+`).FindAllString(p.bodyOf(http.Get(s.url+"/orders?q="+words)), -1)
-			if all = append(all, fmt.Sprint(found)); len(found) == 0 {
+			all = append(all, fmt.Sprint(found))
+			if len(found) == 0 {
 				t.Errorf("%q finds no order", words)
 			}
 		}

@@ -51,7 +51,8 @@ func TestMutations(t *testing.T) {
 		for i, m := range mutations() {
 			t.Run(m.guard, func(t *testing.T) {
 				t.Parallel()
-				if rows[i] = m.run(t, exe); t.Failed() {
+				rows[i] = m.run(t, exe)
+				if t.Failed() {
 					rows[i] = m.guard + ": not as it was thought, see above"
 				}
 			})

@@ -29,7 +29,8 @@ func TestInsertRecipeOnPostgres(t *testing.T) {
 
 	keys, refused := make(chan string, 10), new(atomic.Bool)
 	service := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if keys <- strings.Trim(r.Header.Get("Idempotency-Key"), `"`); !refused.Swap(true) {
+		keys <- strings.Trim(r.Header.Get("Idempotency-Key"), `"`)
+		if !refused.Swap(true) {
 			w.WriteHeader(http.StatusServiceUnavailable)
 		}
 		_, _ = io.WriteString(w, `{"id":"m_1"}`)

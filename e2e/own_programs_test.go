@@ -72,7 +72,8 @@ func TestOldClientBesideAServer(t *testing.T) {
 	tell, hear, _ := s.python()
 	tell(`sqlite3.sqlite_version, sqlite3.sqlite_version_info < (3, 51, 3)`)
 	t.Log("the client's version, and whether it has the fault:", hear())
-	if tell(`db.execute("PRAGMA wal_autocheckpoint").fetchone()[0]`); hear() != "0" {
+	tell(`db.execute("PRAGMA wal_autocheckpoint").fetchone()[0]`)
+	if hear() != "0" {
 		t.Error("the example makes checkpoints of its own")
 	}
 	ours := must(openOutside(s.file))(t)

@@ -87,7 +87,7 @@ func (pg *postgres) endSessions() (bool, error) {
 
 // dropSchemas removes the schemas of a proof whose children have ended.
 func (pg *postgres) dropSchemas(ctx context.Context) (err error) {
-	if pg == nil || pg.own != nil && ctx.Err() != nil { // that server may be down, and is removed next
+	if pg == nil || (pg.own != nil && ctx.Err() != nil) { // that server may be down, and is removed next
 		return nil
 	}
 	for _, name := range pg.schemas {

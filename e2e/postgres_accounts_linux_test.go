@@ -24,13 +24,15 @@ func (s accountState) step(d deed) (bool, accountState) {
 	case "read":
 		right = d.balance == s.balance && d.limit == s.limit
 	case "pay":
-		if right = d.repeat; s.paid&bit == 0 {
+		right = d.repeat
+		if s.paid&bit == 0 {
 			s.paid, s.balance = s.paid|bit, s.balance-d.amount
 			right = !d.repeat && d.balance == s.balance
 		}
 	case "order", "webhook":
 		repeat := s.decided&bit != 0
-		if s.decided |= bit; !repeat && s.balance+d.amount <= s.limit {
+		s.decided |= bit
+		if !repeat && s.balance+d.amount <= s.limit {
 			s.accepted, s.balance = s.accepted|bit, s.balance+d.amount
 		}
 		right = d.repeat == repeat && d.yes == (s.accepted&bit != 0)
@@ -60,7 +62,8 @@ func (a *accounts) scene(n int, dice *rand.Rand) {
 	for client := range scripts {
 		for range 4 {
 			d := deed{key: key, do: "order", id: dice.IntN(accountOrders)}
-			switch d.amount = 31 + 7*d.id; dice.IntN(10) {
+			d.amount = 31 + 7*d.id
+			switch dice.IntN(10) {
 			case 0:
 				d.do, d.amount = "limit", 60+dice.IntN(100)
 			case 1:
@@ -100,7 +103,7 @@ func (a *accounts) act(server int, d deed) (answered bool) {
 		Credit          []struct{ Limit, Balance string }
 	}
 	_ = json.Unmarshal(body, &said) // an empty answer fits no history
-	d.yes, d.repeat, d.balance = said.CreditOK, said.Duplicate || d.do == "order" && said.Status != "accepted", units(said.Balance)
+	d.yes, d.repeat, d.balance = said.CreditOK, said.Duplicate || (d.do == "order" && said.Status != "accepted"), units(said.Balance)
 	for _, line := range said.Credit {
 		d.balance, d.limit = units(line.Balance), units(line.Limit)
 	}

@@ -44,7 +44,8 @@ func TestPostgresDailyWorkGoesAsDrafts(t *testing.T) {
 	server := must(tr.serve("", "--refund-url", service.URL, "--refund-limit", "100000 MXN/day"))(t)
 	call := func(method, path, body string) {
 		a := must(tr.client.do(t.Context(), method, server.url+path, body))(t)
-		if wantNoStandIn(t, path, a.text); a.code/100 != 2 {
+		wantNoStandIn(t, path, a.text)
+		if a.code/100 != 2 {
 			t.Fatalf("%s: %d %s", path, a.code, a.text)
 		}
 	}
@@ -55,7 +56,8 @@ func TestPostgresDailyWorkGoesAsDrafts(t *testing.T) {
 	}
 	hook := func(h hook) {
 		res := must(tr.client.http.Do(must(h.request(t.Context(), server.url))(t)))(t)
-		if res.Body.Close(); res.StatusCode != http.StatusOK {
+		res.Body.Close()
+		if res.StatusCode != http.StatusOK {
 			t.Fatalf("%s: %s", h.body, res.Status)
 		}
 	}
@@ -94,7 +96,7 @@ func TestPostgresDailyWorkGoesAsDrafts(t *testing.T) {
 					OR EXISTS (SELECT FROM outbox WHERE status <> 'done')`))(t) == "f"
 			})
 			now := counts()
-			if n > 0 && now != before || !strings.Contains(now, `"locked"} 0`) {
+			if (n > 0 && now != before) || !strings.Contains(now, `"locked"} 0`) {
 				t.Errorf("%s has changed %s into %s", act.name, before, now)
 			}
 			before = now

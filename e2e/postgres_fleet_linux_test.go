@@ -96,7 +96,7 @@ func (c *commitTrap) see(toServer bool, data []byte) (cut bool) {
 			return false
 		}
 	}
-	if c.spring == nil || toServer != c.toServer || !commit && !slices.ContainsFunc(c.names, func(name []byte) bool { return bytes.Contains(data, name) }) {
+	if c.spring == nil || toServer != c.toServer || (!commit && !slices.ContainsFunc(c.names, func(name []byte) bool { return bytes.Contains(data, name) })) {
 		return false
 	}
 	cut, c.spring = c.spring(), nil
@@ -108,7 +108,8 @@ func (f *fleet) atCommit(m *member, toServer bool, do func()) {
 	var sprung atomic.Bool
 	m.trap.mu.Lock()
 	m.trap.toServer, m.trap.spring = toServer, func() bool {
-		if sprung.Store(true); do != nil {
+		sprung.Store(true)
+		if do != nil {
 			do()
 		}
 		return do == nil

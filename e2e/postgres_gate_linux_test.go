@@ -57,7 +57,8 @@ func (s gateState) step(d deed) (bool, gateState) {
 		s.left, s.room = s.left+d.amount, d.limit
 	case d.do == "part", d.do == "cancel", d.do == "ticket":
 		right = r.stand == unowed && d.amount <= max(s.left, 0) && (d.do != "cancel" || s.told || d.amount == max(s.left, 0))
-		if s.left, r.amount, r.stand = s.left-d.amount, d.amount, mayGo; s.told || d.amount == 0 {
+		s.left, r.amount, r.stand = s.left-d.amount, d.amount, mayGo
+		if s.told || d.amount == 0 {
 			r.stand = needsPerson
 		}
 	case d.do == "paid":
@@ -125,7 +126,8 @@ func (g *refundScenes) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	d.do, d.yes, d.amount, d.call = "gateway", true, units(asked.Amount.String()), g.now()
 	d.back = d.call
 	g.add(d, true)
-	if time.Sleep(30 * time.Millisecond); g.requests.Add(1)%8 == 0 {
+	time.Sleep(30 * time.Millisecond)
+	if g.requests.Add(1)%8 == 0 {
 		panic(http.ErrAbortHandler)
 	}
 	w.Header().Set("Content-Type", "application/json")
@@ -245,7 +247,8 @@ func (g *refundScenes) close() {
 	for i := range g.deeds {
 		d := &g.deeds[i]
 		row, found := rows[deed{key: d.key, do: d.do, id: d.id}]
-		switch keys[d.key] = true; {
+		keys[d.key] = true
+		switch {
 		case slices.Contains([]string{"sell", "begin", "try", "look", "gateway"}, d.do):
 		case d.back != never && d.yes != found:
 			g.t.Errorf("%s: the database has a row (%t) against the answer: %s", d.key, found, d)

@@ -122,7 +122,8 @@ func (r *ordeal) begin() (stop func() map[string][]string) {
 		r.accounts.close()
 		r.refunds.close()
 		numbers := r.numbers()
-		if r.t.Logf("%d numbers up to %d, %d glimpses", len(numbers), slices.Max(numbers), len(glimpses)); len(glimpses) == 0 {
+		r.t.Logf("%d numbers up to %d, %d glimpses", len(numbers), slices.Max(numbers), len(glimpses))
+		if len(glimpses) == 0 {
 			r.t.Error("the follower saw nothing")
 		}
 		return map[string][]string{"accounts": unexplained(r.accounts.deeds, accountState.step),

@@ -69,7 +69,8 @@ func (o operated) run(code int, says string, args ...string) {
 	cmd := exec.Command(o.p.exe, args...)
 	cmd.Dir, cmd.Env, cmd.Stdin = o.dir, append(scrubbed(), "COMANDA_DB="+o.database.URL()), strings.NewReader("a long enough password\n")
 	out, _ := cmd.CombinedOutput()
-	if o.check(strings.Join(args, " "), string(out), says); cmd.ProcessState.ExitCode() != code {
+	o.check(strings.Join(args, " "), string(out), says)
+	if cmd.ProcessState.ExitCode() != code {
 		o.t.Errorf("%q: %s, want %d: %s", args, cmd.ProcessState, code, out)
 	}
 }

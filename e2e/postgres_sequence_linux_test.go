@@ -63,7 +63,7 @@ func (f *fleet) withTooHigh() (faults []string) {
 func misnumbered(numbers []int64, glimpses []glimpse) (faults []string) {
 	slices.Sort(numbers)
 	for i, n := range numbers {
-		if n <= 0 || n >= 1<<53 || i > 0 && n == numbers[i-1] {
+		if n <= 0 || n >= 1<<53 || (i > 0 && n == numbers[i-1]) {
 			faults = append(faults, fmt.Sprintf("the number %d is out of range, or taken twice", n))
 		}
 	}

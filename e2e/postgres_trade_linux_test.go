@@ -108,7 +108,8 @@ func (tr *trade) load(servers ...*child) (stop func()) {
 		senders.Go(func() {
 			for !stopped.Load() && !tr.t.Failed() {
 				n := int(tr.next.Add(1))
-				if tr.sell(servers[i%len(servers)], n); !tr.sell(servers[(i+1)%len(servers)], n) {
+				tr.sell(servers[i%len(servers)], n)
+				if !tr.sell(servers[(i+1)%len(servers)], n) {
 					time.Sleep(retryPause)
 				}
 			}

@@ -218,7 +218,8 @@ func TestFlood(t *testing.T) {
 					continue // the flood is over
 				}
 				mu.Lock()
-				if large++; got.code == 503 {
+				large++
+				if got.code == 503 {
 					refused++
 				} else if got.code != 400 {
 					a.wrong = append(a.wrong, got.String())

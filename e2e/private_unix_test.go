@@ -73,7 +73,7 @@ func (s sightings) judge(t *testing.T, kinds ...string) {
 		found := false
 		for name := range s {
 			match, err := filepath.Match(kind, name)
-			found = found || match && err == nil
+			found = found || (match && err == nil)
 		}
 		if !found {
 			t.Errorf("no %s was seen among %d names", kind, len(s))

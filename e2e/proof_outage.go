@@ -53,7 +53,8 @@ func outageAt(ctx context.Context, p *proof, c crashCase) (string, error) {
 		return "", err
 	}
 	server.resume()
-	if sender.Wait(); len(s.wrong) > 0 {
+	sender.Wait()
+	if len(s.wrong) > 0 {
 		return "", fmt.Errorf("expected 200 or 503 for the order, found %s", s.wrong[0])
 	}
 	running := []*child{server}
@@ -214,7 +215,8 @@ func (o *outageStorm) countAtGateway(ctx context.Context) error {
 	}
 	made := map[string]int{}
 	for key := range strings.SplitSeq(log, "\n") {
-		if made[key]++; made[key] == 2 {
+		made[key]++
+		if made[key] == 2 {
 			o.doubled++
 		}
 	}

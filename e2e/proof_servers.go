@@ -91,12 +91,14 @@ func (p *proof) judgeTwins(answers [][2]answer, took time.Duration) {
 	for n, pair := range answers {
 		var said []string
 		for i, a := range pair {
-			if said = append(said, fmt.Sprint(a.code, " ", a.body.Status)); a.body.Status == "accepted" {
+			said = append(said, fmt.Sprint(a.code, " ", a.body.Status))
+			if a.body.Status == "accepted" {
 				accepted[i]++
 			}
 		}
 		slices.Sort(said)
-		if lines[n] = strings.Join(said, " + "); !slices.Equal(pair[0].body.Tickets, pair[1].body.Tickets) {
+		lines[n] = strings.Join(said, " + ")
+		if !slices.Equal(pair[0].body.Tickets, pair[1].body.Tickets) {
 			lines[n] += ", tickets ≠"
 		}
 	}

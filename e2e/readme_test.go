@@ -128,7 +128,7 @@ func goTool(t *testing.T, dir string, args ...string) {
 	t.Helper()
 	cmd := exec.Command("go", args...)
 	cmd.Dir = dir
-	if out, err := cmd.CombinedOutput(); err != nil || args[0] == "test" && !strings.Contains(string(out), "--- PASS") {
+	if out, err := cmd.CombinedOutput(); err != nil || (args[0] == "test" && !strings.Contains(string(out), "--- PASS")) {
 		t.Fatalf("%s: %v\n%s", cmd, err, out)
 	}
 }
@@ -180,7 +180,7 @@ func TestNamedTestsExist(t *testing.T) {
 			}
 			return err
 		}
-		if strings.HasSuffix(path, ".md") && !strings.Contains(path, "/testdata/") || strings.HasSuffix(path, ".go") {
+		if (strings.HasSuffix(path, ".md") && !strings.Contains(path, "/testdata/")) || strings.HasSuffix(path, ".go") {
 			sources = append(sources, path)
 		}
 		return nil

@@ -110,11 +110,12 @@ func TestReleasedUpgradeSurvivesKills(t *testing.T) {
 		}
 		_, errs, code := run(t, nil, builtProgram(t), "receipt", "refused", "--db", file)
 		stepsLeft := kills == 0 && strings.Contains(errs, "made by an older comanda") // the cursor comes with the book's step, and others follow it
-		if code == 0 || !stepsLeft && !strings.Contains(errs, "is not finished") {
+		if code == 0 || (!stepsLeft && !strings.Contains(errs, "is not finished")) {
 			t.Fatalf("a command on the half-filled book exits with %d: %s", code, errs)
 		}
 	}
-	if t.Logf("%d kills", kills); kills < 2 {
+	t.Logf("%d kills", kills)
+	if kills < 2 {
 		t.Errorf("only %d kills came in time", kills)
 	}
 	if want, got := bookOf(t, calm), bookOf(t, file); got != want {

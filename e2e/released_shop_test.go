@@ -134,7 +134,8 @@ func (s *oldShop) send(method, path string, body fields) {
 func (s *oldShop) hook(source string, doc fields) {
 	s.t.Helper()
 	res := must(s.client.http.Do(signedHook(s.t, s.server.url+"/webhooks/"+source+"/orders", doc)))(s.t)
-	if res.Body.Close(); res.StatusCode != http.StatusOK {
+	res.Body.Close()
+	if res.StatusCode != http.StatusOK {
 		s.t.Fatalf("a webhook of %s is answered %d", source, res.StatusCode)
 	}
 	s.calm()

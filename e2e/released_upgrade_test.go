@@ -222,7 +222,8 @@ func onReleasedServer(t *testing.T, file string) string {
 		for _, row := range must(from.query(t.Context(), `SELECT `+columns+` FROM `+table))(t) {
 			marks := make([]string, len(row))
 			for i, v := range row {
-				if marks[i] = fmt.Sprint("$", i+1); fmt.Sprintf("%T%[1]v", v) == "[]uint8[]" {
+				marks[i] = fmt.Sprint("$", i+1)
+				if fmt.Sprintf("%T%[1]v", v) == "[]uint8[]" {
 					row[i] = []byte{} // nil would be NULL
 				}
 			}

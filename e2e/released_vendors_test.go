@@ -73,7 +73,8 @@ func (v *oldVendors) postRefund(r *http.Request) (int, any) {
 	key, payment := r.Header.Get("Idempotency-Key"), intentOf(r)
 	if v.keys[key] == nil {
 		status := v.next[payment]
-		if delete(v.next, payment); status == "rejected" {
+		delete(v.next, payment)
+		if status == "rejected" {
 			return http.StatusBadRequest, fields{"error": fields{"type": "invalid_request_error", "message": "the account lacks funds"}}
 		}
 		cents, _ := strconv.Atoi(r.FormValue("amount")) // 0 shows in every sum

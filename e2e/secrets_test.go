@@ -141,7 +141,7 @@ func TestLogOfHostileRequests(t *testing.T) {
 			if strings.HasPrefix(line, "comanda: tickets that wait") {
 				continue
 			}
-			if format == "json" && !json.Valid([]byte(line)) || format == "text" && !strings.HasPrefix(line, "time=20") || len(line) > 2000 {
+			if (format == "json" && !json.Valid([]byte(line))) || (format == "text" && !strings.HasPrefix(line, "time=20")) || len(line) > 2000 {
 				t.Errorf("%s: not a line of the log: %.300q", format, line)
 			}
 			if outside := regexp.MustCompile(`"(\\.|[^"\\])*"`).ReplaceAllString(line, ""); format == "text" && strings.Contains(outside, "level=ERROR") {

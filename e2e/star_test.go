@@ -27,7 +27,7 @@ func sources(t *testing.T) (all []source) {
 		if err != nil {
 			return err
 		}
-		if d.IsDir() && (d.Name() == "testdata" || strings.HasPrefix(d.Name(), ".") && d.Name() != ".." || isOtherModule(path)) {
+		if d.IsDir() && (d.Name() == "testdata" || (strings.HasPrefix(d.Name(), ".") && d.Name() != "..") || isOtherModule(path)) {
 			return filepath.SkipDir
 		}
 		if d.IsDir() || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
@@ -91,7 +91,7 @@ func mayImport(f source, imported string) bool {
 	case from == "store":
 		return to == "store" || to == "schema"
 	}
-	return to == from || to == "store" && from != "schema"
+	return to == from || (to == "store" && from != "schema")
 }
 
 // Every package says what it is for.

@@ -90,7 +90,8 @@ func (s *tabled) got(prefix string, want ...string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	got := slices.DeleteFunc(slices.Sorted(slices.Values(s.seen)), func(r string) bool { return !strings.HasPrefix(r, prefix) })
-	if slices.Sort(want); !slices.Equal(got, want) {
+	slices.Sort(want)
+	if !slices.Equal(got, want) {
 		s.t.Errorf("the gateway got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 	}
 }
@@ -148,7 +149,8 @@ func TestAskAndAlreadyRefunded(t *testing.T) {
 	t.Parallel()
 	failures := 3
 	s := withGateway(t, func(r *http.Request, text string) (int, string) {
-		switch failures--; {
+		failures--
+		switch {
 		case failures >= 0:
 			return 503, ``
 		case text == "GET /ask/gone":

@@ -190,7 +190,8 @@ func (d *tillDay) threeScans() {
 	d.sees("#lines li", "Pan de caja", "Las existencias quedan en -1")
 	d.payExactly()
 	d.sees("#last", "Venta", "-1", "Cambio 0.00")
-	if d.booked("sale", 1); d.keys != 2 {
+	d.booked("sale", 1)
+	if d.keys != 2 {
 		d.t.Errorf("the sale took %d keys", d.keys)
 	}
 	d.eval(d.t, `window.papers = [], window.print = () => papers.push(document.querySelector("#printed").textContent), 0`, nil)

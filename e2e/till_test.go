@@ -55,7 +55,8 @@ func TestTillInABrowser(t *testing.T) {
 	must(p.serve("", append(settings, "--addr", strings.TrimPrefix(s.url, "http://"))...))(t)
 	b.until(t, "the answer", `says.textContent == 'TILL-1 duplicate true'`)
 	var left int
-	if b.eval(t, `localStorage.length`, &left); left != 0 {
+	b.eval(t, `localStorage.length`, &left)
+	if left != 0 {
 		t.Errorf("%d orders are left in the browser", left)
 	}
 	for _, table := range []string{"events", "orders", "outbox"} {

@@ -35,7 +35,8 @@ func TestWholeBackupUnderACap(t *testing.T) {
 		cmd := exec.CommandContext(t.Context(), p.exe, args...)
 		cmd.Stderr = &said
 		kB, err := runForPeak(cmd)
-		if t.Logf("%s: %d MiB", args[0], kB>>10); err != nil || kB<<10 > 128e6 {
+		t.Logf("%s: %d MiB", args[0], kB>>10)
+		if err != nil || kB<<10 > 128e6 {
 			t.Fatalf("%v: %s", err, &said)
 		}
 	}

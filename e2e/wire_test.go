@@ -68,7 +68,8 @@ func TestServeOverTLS(t *testing.T) {
 		t.Errorf("%d %s", status, body)
 	}
 	res := must(http.Get(strings.Replace(s.url, "https:", "http:", 1) + "/healthz"))(t)
-	if res.Body.Close(); res.StatusCode != 400 {
+	res.Body.Close()
+	if res.StatusCode != 400 {
 		t.Errorf("without TLS: %d", res.StatusCode)
 	}
 	insecure := http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}} //nolint:gosec // the names are what is looked at
@@ -76,7 +77,8 @@ func TestServeOverTLS(t *testing.T) {
 		req := must(http.NewRequestWithContext(t.Context(), http.MethodGet, s.url+"/api/stats", nil))(t)
 		req.Host = host
 		res := must(insecure.Do(req))(t)
-		if res.Body.Close(); res.StatusCode != want || res.Header.Get("Strict-Transport-Security") != "" {
+		res.Body.Close()
+		if res.StatusCode != want || res.Header.Get("Strict-Transport-Security") != "" {
 			t.Errorf("as %s: %d %v, want %d", host, res.StatusCode, res.Header, want)
 		}
 	}

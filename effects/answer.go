@@ -70,7 +70,7 @@ func (t *Target) read(ctx context.Context, res *http.Response, most int) *answer
 	default:
 		body = inUTF8(body, res.Header.Get("Content-Type"))
 		a.body, a.object = body, object(body)
-		a.json = a.object != nil || json.Valid(body) && utf8.Valid(body)
+		a.json = a.object != nil || (json.Valid(body) && utf8.Valid(body))
 		if d, explains := t.conf.Dialect.(interface{ Cause(int, []byte) string }); explains && !a.ok() {
 			a.cause = d.Cause(a.status, body)
 		}

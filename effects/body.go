@@ -34,7 +34,7 @@ func Body(payload, orderID, effectType, effectKey string) ([]byte, error) {
 		}
 		ours = append(ours, member{name: name, value: value})
 		// Many receivers ignore case, and take the last.
-		members = slices.DeleteFunc(members, func(m member) bool { return m.name == name || !own && m.folded == name })
+		members = slices.DeleteFunc(members, func(m member) bool { return m.name == name || (!own && m.folded == name) })
 	}
 	var body []byte
 	for _, m := range append(ours, members...) {

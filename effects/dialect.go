@@ -56,7 +56,8 @@ func (a *answer) told(w store.Word, err error) (is, detail, receipt string) {
 	if err != nil {
 		w = store.Word{Is: "unknown", Says: err.Error()}
 	}
-	if detail = a.says(); w.Says != "" && a.cause == "" {
+	detail = a.says()
+	if w.Says != "" && a.cause == "" {
 		detail = a.statusLine() + ": " + clean(a.hide(w.Says), 300)
 	}
 	return w.Is, detail, clean(a.hide(w.Receipt), 200)
@@ -74,7 +75,7 @@ func (t *Target) weighWord(a *answer, key string, r store.Reply) (store.Reply, b
 	}
 	r.Detail = detail
 	decisive := a.ok() || r.Evidence == store.Rejected
-	heard := decisive || a.status == http.StatusConflict || a.status == http.StatusNotFound && a.json
+	heard := decisive || a.status == http.StatusConflict || (a.status == http.StatusNotFound && a.json)
 	as := func(e store.Evidence) (store.Reply, bool) {
 		r.Evidence, r.Receipt, r.Unreachable, r.Final = e, receipt, false, e == store.Rejected || e == store.Failed
 		return r, true
@@ -86,7 +87,7 @@ func (t *Target) weighWord(a *answer, key string, r store.Reply) (store.Reply, b
 		as(store.NotSent)
 		r.Unreachable = true
 		return r, true
-	case is == "refused" && (decisive || heard && a.status == http.StatusNotFound):
+	case is == "refused" && (decisive || (heard && a.status == http.StatusNotFound)):
 		return as(store.Rejected)
 	case is == "ask" && heard:
 		refused := r.Evidence == store.Rejected // the target keeps that answer, also if the other refund fails later
@@ -113,7 +114,7 @@ func (t *Target) tellWord(a *answer, o store.Outgoing, f store.Finding) (store.F
 		return f, false
 	}
 	f.Detail = "the lookup answered " + detail
-	if a.ok() || a.status == http.StatusNotFound && is == "absent" {
+	if a.ok() || (a.status == http.StatusNotFound && is == "absent") {
 		f.Knowledge, f.Receipt, f.Unreachable = cmp.Or(findings[is], store.Unclear), receipt, is == "offline"
 	}
 	return f, true

@@ -34,9 +34,9 @@ func TestWordsWithinTheStatus(t *testing.T) {
 		for status := 200; status < 600; status++ {
 			text, ok := strconv.Itoa(status)+" {}", status < 300
 			got, plain := weighed(t, conf, text, nil), weighed(t, TargetConfig{}, text, nil)
-			mayReject := ok || slices.Contains([]int{400, 402, 410, 413, 415, 422}, status) || word == "refused" && status == 404
+			mayReject := ok || slices.Contains([]int{400, 402, 410, 413, 415, 422}, status) || (word == "refused" && status == 404)
 			if (got.Evidence == store.Happened) != (ok && word == "done") || (got.Evidence == store.Rejected) != (mayReject && (word == "rejected" || word == "refused")) ||
-				!mayReject && got.Final || !mayReject && status != 404 && status != 409 && (status != 423 || word != "offline") && got.Evidence != plain.Evidence {
+				(!mayReject && got.Final) || (!mayReject && status != 404 && status != 409 && (status != 423 || word != "offline") && got.Evidence != plain.Evidence) {
 				t.Errorf("%q makes %+v of %d", word, got, status)
 			}
 			f := NewTarget(conf, failing{}).tell(&answer{status: status, json: true}, store.Outgoing{})

@@ -100,7 +100,7 @@ func TestLateLetterStays(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if x := target.roundTrip(ctx, target.letters, req); (x.err == nil) != (i == 0) || x.kept != (i > 0) && x.err == nil {
+		if x := target.roundTrip(ctx, target.letters, req); (x.err == nil) != (i == 0) || (x.kept != (i > 0) && x.err == nil) {
 			t.Errorf("letter %d: %+v", i, x)
 		}
 	}

@@ -98,8 +98,9 @@ func (t *Target) tell(a *answer, o store.Outgoing) store.Finding {
 func (t *Target) tellFound(a *answer, f store.Finding) store.Finding {
 	s := t.statement(a)
 	named := s.receipt != "" || s.taught ||
-		t.conf.AcceptPlain && (a.status == http.StatusAccepted || s.state != stateUnnamed && !isAmong(bare(a.text("status")), envelopeWords))
-	if f.Receipt = s.receipt; s.state > stateDone {
+		(t.conf.AcceptPlain && (a.status == http.StatusAccepted || (s.state != stateUnnamed && !isAmong(bare(a.text("status")), envelopeWords))))
+	f.Receipt = s.receipt
+	if s.state > stateDone {
 		f.Detail += ", but " + s.because
 	}
 	switch {

@@ -39,7 +39,8 @@ func (a *answer) outageWithin() (miss store.Evidence, says string) {
 	}
 	_ = json.Unmarshal(a.object["errors"], &all) // errors of another shape are no outage
 	for _, e := range all {
-		if miss = graphQLOutages[e.Extensions.Code]; e.Extensions.Code == "" && strings.HasPrefix(e.Message, "Internal error") {
+		miss = graphQLOutages[e.Extensions.Code]
+		if e.Extensions.Code == "" && strings.HasPrefix(e.Message, "Internal error") {
 			miss = store.NotSent
 		}
 		if miss != "" {

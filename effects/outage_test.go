@@ -45,10 +45,10 @@ func TestEveryReadWaitsThroughAnOutage(t *testing.T) {
 		target := NewTarget(TargetConfig{URL: e.url, Timeout: time.Minute, Dialect: reading{stubborn{word: "absent"}, e.url}}, nil)
 		ticket, offline := store.Outgoing{Work: store.Work{Payload: "{}"}}, c.want == store.NotSent
 		asked := &store.Unprepared{}
-		if _, err := target.Letter(t.Context(), ticket); err != nil && !errors.As(err, &asked) || asked.Evidence != c.want || asked.Unreachable != offline {
+		if _, err := target.Letter(t.Context(), ticket); (err != nil && !errors.As(err, &asked)) || asked.Evidence != c.want || asked.Unreachable != offline {
 			t.Errorf("%d %s to a question: %v, %+v", c.status, c.body, err, asked.Reply)
 		}
-		if l := target.List(t.Context(), ticket); (l.Outage != nil) != (c.want != "") || l.Outage != nil && l.Outage.Evidence != c.want {
+		if l := target.List(t.Context(), ticket); (l.Outage != nil) != (c.want != "") || (l.Outage != nil && l.Outage.Evidence != c.want) {
 			t.Errorf("%d %s to a list: %+v", c.status, c.body, l)
 		}
 		if f := target.Lookup(t.Context(), ticket); (f.Knowledge == store.CouldNotAsk) != (c.want != "") || f.Unreachable != offline {

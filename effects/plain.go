@@ -34,10 +34,11 @@ func (a *answer) saysOneOf(words []string) bool {
 	says := isAmong(bare(a.loneWord()), words)
 	for name, value := range a.object {
 		var s statement
-		if s.readMember(member{name, fold(name), value}, words); s.state == stateError {
+		s.readMember(member{name, fold(name), value}, words)
+		if s.state == stateError {
 			return false
 		}
-		says = says || (likeState.MatchString(bare(name)) || slices.Contains(stateNames, bare(name))) && isAmong(bare(scalar(value)), words)
+		says = says || ((likeState.MatchString(bare(name)) || slices.Contains(stateNames, bare(name))) && isAmong(bare(scalar(value)), words))
 	}
 	return says
 }

@@ -39,7 +39,7 @@ func TestPlainSuccess(t *testing.T) {
 		{TargetConfig{}, store.Doubtful, []string{`200 {"status":"sent"}`, `200 {"status":"delivered"}`}},
 	} {
 		for _, text := range c.answers {
-			if r := weighed(t, c.conf, text, nil); r.Evidence != c.want || r.Unreachable && c.want != store.Unknown {
+			if r := weighed(t, c.conf, text, nil); r.Evidence != c.want || (r.Unreachable && c.want != store.Unknown) {
 				t.Errorf("%.80q is %+v, want %s", text, r, c.want)
 			}
 		}

@@ -138,7 +138,7 @@ func (s *statement) read(value []byte, more []string, depth int) {
 			s.note(inner.state, inner.because)
 		}
 	}
-	if s.state == stateUnnamed || slices.Contains(envelopeWords, bare(scalars["status"])) && s.receipt == "" { // a mere envelope
+	if s.state == stateUnnamed || (slices.Contains(envelopeWords, bare(scalars["status"])) && s.receipt == "") { // a mere envelope
 		s.note(related.state, related.because)
 	}
 }
@@ -205,7 +205,7 @@ func scalar(raw []byte) string {
 		return ""
 	case raw[0] == '"':
 		return strings.TrimSpace(unquoted(raw))
-	case raw[0] == '-' || raw[0] >= '0' && raw[0] <= '9':
+	case raw[0] == '-' || (raw[0] >= '0' && raw[0] <= '9'):
 		return string(raw)
 	}
 	return ""

@@ -123,7 +123,7 @@ func TestKeysOnTheWire(t *testing.T) {
 			o.EffectKey += []string{"b", "-", "_", ":", "/", "ñ", strings.Repeat("x", 130)}[random.IntN(7)]
 		}
 		for _, key := range []string{plainKey(o), uuidKey(o)} {
-			if other, twice := of[key]; twice && other != o || !taken.MatchString(key) {
+			if other, twice := of[key]; (twice && other != o) || !taken.MatchString(key) {
 				t.Fatalf("%q is the key of %+v and of %+v", key, o, other)
 			}
 			of[key] = o

@@ -130,7 +130,7 @@ func (t *Target) roundTrip(ctx context.Context, by channel, req *http.Request) e
 	res, err := by.RoundTrip(req)
 	if err != nil {
 		_, traced := by.RoundTripper.(*http.Transport)
-		return exchange{err: err, sent: connected.Load() || !traced && !beforeFirstByte(err)}
+		return exchange{err: err, sent: connected.Load() || (!traced && !beforeFirstByte(err))}
 	}
 	if t.conf.Heard != nil {
 		defer t.conf.Heard(req, res.Header) // last, so that it takes no time from reading the answer

@@ -59,7 +59,7 @@ func asStored(r store.Reply) store.Reply {
 	if r.Evidence == store.NotYet || r.Evidence == store.NotSent || r.Evidence == store.Denied || r.Evidence == store.NoPlace {
 		r.Evidence = store.Unknown
 	}
-	r.Final = r.Final || r.Evidence == store.Unknown && r.Status >= 400 && r.Status != http.StatusConflict
+	r.Final = r.Final || (r.Evidence == store.Unknown && r.Status >= 400 && r.Status != http.StatusConflict)
 	return r
 }
 

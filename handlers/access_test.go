@@ -78,7 +78,7 @@ func (a asking) send(s *Server, method, path string) *httptest.ResponseRecorder 
 
 // keptOut reports whether an answer refuses access or leads to the login.
 func keptOut(w *httptest.ResponseRecorder) bool {
-	return w.Code == 401 || w.Code == 403 || w.Code == 421 || w.Code == 303 && strings.HasPrefix(w.Header().Get("Location"), "/login?next=")
+	return w.Code == 401 || w.Code == 403 || w.Code == 421 || (w.Code == 303 && strings.HasPrefix(w.Header().Get("Location"), "/login?next="))
 }
 
 // accessRig has every route, and keys of each kind and role.
@@ -149,14 +149,14 @@ func TestEveryRouteAtItsDoor(t *testing.T) {
 			if name == "POST /logout" && strings.HasSuffix(who, "session") {
 				continue // it would be the last that is done with it
 			}
-			wrong := strings.HasPrefix(who, "view") && (route.Level == access.Operate || route.Level == access.Till || name == "POST /sessions" && !strings.HasSuffix(who, "session"))
-			wrong = wrong || slices.Contains([]string{"POST /welcome/account", "POST /restore", "POST /restore/act"}, name) && strings.HasSuffix(who, "token")
+			wrong := strings.HasPrefix(who, "view") && (route.Level == access.Operate || route.Level == access.Till || (name == "POST /sessions" && !strings.HasSuffix(who, "session")))
+			wrong = wrong || (slices.Contains([]string{"POST /welcome/account", "POST /restore", "POST /restore/act"}, name) && strings.HasSuffix(who, "token"))
 			w := a.send(r.srv, route.Method, path)
 			if h := w.Header(); route.Level >= access.View && (h.Get("Cache-Control") != "no-store" || h.Get("Referrer-Policy") == "" || h.Get("X-Content-Type-Options") != "nosniff") {
 				t.Errorf("%s %s: %v", who, name, h)
 			}
 			switch {
-			case wrong && w.Code == 403 || route.Path == "/login" || strings.HasPrefix(route.Path, "/static") && w.Code == 404:
+			case (wrong && w.Code == 403) || route.Path == "/login" || (strings.HasPrefix(route.Path, "/static") && w.Code == 404):
 			case wrong || keptOut(w):
 				t.Errorf("%s %s: %d by the door %s", who, name, w.Code, route.Level)
 			}

@@ -75,7 +75,7 @@ func TestActs(t *testing.T) {
 					t.Errorf("%s %s in %s: %d ledger rows", c.act, c.body, name, n)
 				}
 				open := r.count(`SELECT count(*) FROM attempts WHERE kind = 'send' AND closed_seq = 0`)
-				if closes := c.act == "resolve" || c.body == again; closes && open != 0 || !closes && unknown && open != 1 {
+				if closes := c.act == "resolve" || c.body == again; (closes && open != 0) || (!closes && unknown && open != 1) {
 					t.Errorf("%s %s in %s: %d unknown sends", c.act, c.body, name, open)
 				}
 				if after == "pending" && r.count(`SELECT due_at FROM outbox WHERE id = 1`) != 0 {

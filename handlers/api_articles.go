@@ -28,7 +28,8 @@ func (s *Server) listArticles(c echo.Context) error {
 	}
 	p, err := readPage(c.Request().Context(), s.opt.DB, l, "articles", func(a till.Article) string { return a.SKU },
 		func(tx *store.Tx, limit int) ([]till.Article, error) {
-			if f.Limit = limit; l.values.Has("code") {
+			f.Limit = limit
+			if l.values.Has("code") {
 				return tx.ArticlesCoded(l.values.Get("code"))
 			}
 			return tx.Articles(f)
@@ -67,7 +68,7 @@ func (s *Server) putArticle(c echo.Context) error {
 	if err := readRequest(c, &form); err != nil {
 		return err
 	}
-	if fault := order.CheckID("an article's code", pathID(c)); fault != "" || form.SKU != "" && form.SKU != pathID(c) {
+	if fault := order.CheckID("an article's code", pathID(c)); fault != "" || (form.SKU != "" && form.SKU != pathID(c)) {
 		return till.Refuse(till.BadID, pathID(c), "", "%s", cmp.Or(fault, "the body names another sku than the address"))
 	}
 	form.SKU = pathID(c)

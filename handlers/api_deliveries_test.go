@@ -69,7 +69,8 @@ func TestDecideOrders(t *testing.T) {
 			ID string `json:"order_id"`
 		}]
 		r.get("/api/sales?limit=1" + next).into(&p)
-		if ids = append(ids, p.Items[0].ID); p.Next == nil {
+		ids = append(ids, p.Items[0].ID)
+		if p.Next == nil {
 			break
 		}
 		next = "&cursor=" + *p.Next

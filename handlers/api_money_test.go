@@ -90,7 +90,8 @@ func TestAQuestionIsAnsweredOnce(t *testing.T) {
 		})
 	}
 	all.Wait()
-	if slices.Sort(statuses); !slices.Equal(statuses, []int{201, 409, 409, 409, 409, 409}) {
+	slices.Sort(statuses)
+	if !slices.Equal(statuses, []int{201, 409, 409, 409, 409, 409}) {
 		t.Errorf("the answers got %v", statuses)
 	}
 }

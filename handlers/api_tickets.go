@@ -63,7 +63,7 @@ func otherwiseDecided(tx *store.Tx, t store.NewTicket) (string, error) {
 	if against[o.Decision] != t.EffectType {
 		return "", err
 	}
-	if sale, atTill, err := tx.TillEntry(t.OrderID); err != nil || atTill && sale.OrderID == t.OrderID {
+	if sale, atTill, err := tx.TillEntry(t.OrderID); err != nil || (atTill && sale.OrderID == t.OrderID) {
 		return "", cmp.Or(err, store.ErrAtTill)
 	}
 	return o.Decision, err
@@ -94,7 +94,8 @@ func (s *Server) readTicket(c echo.Context) (t store.NewTicket, err error) {
 		var compact bytes.Buffer
 		_ = json.Unmarshal(body, &raw) // a failure leaves the payload empty, which is refused
 		_ = json.Compact(&compact, raw.Payload)
-		if fields["payload"] = compact.String(); s.isVerbatim(fmt.Sprint(fields["effect_type"])) {
+		fields["payload"] = compact.String()
+		if s.isVerbatim(fmt.Sprint(fields["effect_type"])) {
 			fields["payload"] = string(raw.Payload)
 		}
 	}

@@ -20,7 +20,8 @@ func TestPostTicket(t *testing.T) {
 	for range 8 {
 		copies.Go(func() { created.Add(int64(r.act("/api/tickets", receiptTicket).status - 200)) })
 	}
-	if copies.Wait(); created.Load() != 1 {
+	copies.Wait()
+	if created.Load() != 1 {
 		t.Error("of 8 copies not one got 201 and the others 200")
 	}
 	for _, c := range []struct {

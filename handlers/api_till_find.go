@@ -222,7 +222,8 @@ func (r *returnable) readSale(tx *store.Tx, sale till.Entry) error {
 
 func (r *returnable) readOrder(tx *store.Tx, o store.Order) error {
 	names, err := tx.OrderNames(o.OrderID)
-	if r.Number = names[o.OrderID].Number; err != nil {
+	r.Number = names[o.OrderID].Number
+	if err != nil {
 		return err
 	}
 	its, err := tx.Statement(r.Sale)

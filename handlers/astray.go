@@ -22,7 +22,7 @@ var guesses = []string{"", "/order", "/orders", "/webhook", "/webhooks", "/api",
 
 // whereOrdersGo adds the right path to the answer for an order that was sent to a wrong one.
 func (s *Server) whereOrdersGo(r *http.Request, p *Problem) *Problem {
-	if r.Method != http.MethodPost || p.Name != "not-found" && p.Name != "method-not-allowed" {
+	if r.Method != http.MethodPost || (p.Name != "not-found" && p.Name != "method-not-allowed") {
 		return p
 	}
 	path, address := strings.TrimRight(r.URL.Path, "/"), ""
@@ -30,7 +30,7 @@ func (s *Server) whereOrdersGo(r *http.Request, p *Problem) *Problem {
 		address = "/webhooks/orders"
 	}
 	for _, g := range s.intakes {
-		if path == g.path() || path+"/orders" == g.path() && path != "/webhooks" {
+		if path == g.path() || (path+"/orders" == g.path() && path != "/webhooks") {
 			address = g.path()
 		}
 	}

@@ -14,7 +14,7 @@ func TestOrdersGoneAstray(t *testing.T) {
 		"/": "POST /webhooks/orders", "/orders": "POST /webhooks/orders", "/webhooks/orders/": "POST /webhooks/orders", "/webhook": "POST /webhooks/orders",
 		"/webhooks/shop": "POST /webhooks/shop/orders", "/webhooks/shop/orders/": "POST /webhooks/shop/orders", "/nothing": "nothing at this address",
 	} {
-		if a := r.do("POST", path, contractBody, "Content-Type", "application/json"); a.status != 404 && a.status != 405 || !strings.Contains(a.body, want) {
+		if a := r.do("POST", path, contractBody, "Content-Type", "application/json"); (a.status != 404 && a.status != 405) || !strings.Contains(a.body, want) {
 			t.Errorf("%s: %d %s", path, a.status, a.body)
 		}
 	}

@@ -56,7 +56,7 @@ func TestCashierAtEveryRoute(t *testing.T) {
 				continue // it would end the session
 			}
 			w := asking{"127.0.0.1:4000", "localhost:8080", key}.send(r.srv, route.Method, path)
-			refused := w.Code == 403 || path == "/" && w.Header().Get("Location") == "/till"
+			refused := w.Code == 403 || (path == "/" && w.Header().Get("Location") == "/till")
 			if refused == slices.Contains(cashiersRoutes, name) || w.Code == 401 {
 				t.Errorf("%s with %s: %d", name, key[0], w.Code)
 			}

@@ -35,7 +35,7 @@ func (c *copies) note(eventID string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	known, found := c.seen[eventID]
-	if c.closed || !found && len(c.seen) >= copiesMost {
+	if c.closed || (!found && len(c.seen) >= copiesMost) {
 		return
 	}
 	if !found {

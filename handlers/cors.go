@@ -63,7 +63,7 @@ func (s *Server) byToken(g *intake, r *http.Request) bool {
 	if len(s.opt.AllowOrigins) == 0 || !g.forTills() {
 		return false
 	}
-	return access.ShowsToken(r) || s.fromTill(r) && (g.sender.Secrets != nil || len(r.Header[echo.HeaderAuthorization]) > 0)
+	return access.ShowsToken(r) || (s.fromTill(r) && (g.sender.Secrets != nil || len(r.Header[echo.HeaderAuthorization]) > 0))
 }
 
 // verifyToken refuses all but a token of the role send, always in the same words.

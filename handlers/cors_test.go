@@ -121,7 +121,8 @@ func TestOtherPagesStayOut(t *testing.T) {
 	r := tillRig(t)
 	for _, origin := range []string{"https://evil.example", "https://till.example:8443", "http://till.example", "https://till.example.evil.example", "https://a.till.example", "HTTPS://TILL.EXAMPLE", "null", "*", "http://127.0.0.1:5174"} {
 		a := r.fromPage(origin, "/webhooks/orders", contractBody, bearer(sendToken)...).readable("")
-		if a.problem(403, "cross-origin"); a.header.Get("Vary") != "Origin" {
+		a.problem(403, "cross-origin")
+		if a.header.Get("Vary") != "Origin" {
 			t.Errorf("%s: Vary %q", origin, a.header.Get("Vary"))
 		}
 		if pre := r.preflight(origin, "/webhooks/orders"); pre.header.Get("Access-Control-Allow-Origin") != "" || pre.header.Get("Access-Control-Allow-Methods") != "" {

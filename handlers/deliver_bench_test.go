@@ -42,7 +42,8 @@ func postMany(b *testing.B, r *rig, path, answer string, bodies []string) {
 		w, req := httptest.NewRecorder(), httptest.NewRequest(http.MethodPost, path, strings.NewReader(body))
 		req.Host, req.RemoteAddr = "127.0.0.1", "127.0.0.1:1" // nobody else may leave signatures out
 		req.Header.Set("Content-Type", "application/json")
-		if r.srv.ServeHTTP(w, req); w.Code != http.StatusOK || !strings.Contains(w.Body.String(), answer) {
+		r.srv.ServeHTTP(w, req)
+		if w.Code != http.StatusOK || !strings.Contains(w.Body.String(), answer) {
 			return fmt.Errorf("answered %d %s", w.Code, w.Body)
 		}
 		return nil

@@ -62,7 +62,8 @@ func TestSignedDeliveryWithAByteOrderMark(t *testing.T) {
 	signature := base64.StdEncoding.EncodeToString(mac.Sum(nil))
 	r.do("POST", "/webhooks/shop/orders", `{"id":1}`, "X-WC-Webhook-Signature", signature).wants(401)
 	r.do("POST", "/webhooks/shop/orders", body, "X-WC-Webhook-Signature", signature).wants(200)
-	if r.settle(); r.outcome() != "decided shop/1 | " {
+	r.settle()
+	if r.outcome() != "decided shop/1 | " {
 		t.Error(r.outcome())
 	}
 }

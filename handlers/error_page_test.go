@@ -24,7 +24,8 @@ func TestBrowsersGetErrorsAsPages(t *testing.T) {
 	} {
 		r, w := httptest.NewRequest("GET", c.path, nil), httptest.NewRecorder()
 		r.Header.Set("Accept", c.accept)
-		if s.echoError(c.err, s.echo.NewContext(r, w)); !strings.Contains(w.Body.String(), c.says) {
+		s.echoError(c.err, s.echo.NewContext(r, w))
+		if !strings.Contains(w.Body.String(), c.says) {
 			t.Errorf("%s as %s: %s", c.path, c.accept, w.Body)
 		}
 	}

@@ -61,7 +61,7 @@ func (s *Server) knownHost(next echo.HandlerFunc) echo.HandlerFunc {
 	return func(c echo.Context) error {
 		r := c.Request()
 		path := echo.GetPath(r)
-		if path == "/healthz" || strings.HasPrefix(path, "/webhooks/") && !fromBrowser(r) || s.hosts.know(r) {
+		if path == "/healthz" || (strings.HasPrefix(path, "/webhooks/") && !fromBrowser(r)) || s.hosts.know(r) {
 			return next(c)
 		}
 		return foreignHost(r)

@@ -52,11 +52,11 @@ func TestForeignHost(t *testing.T) {
 		path := strings.NewReplacer(":id", "1").Replace(route.Path)
 		for name, headers := range map[string][]string{"a browser": origin, "a program": nil} {
 			want := 421
-			if path == "/healthz" || name == "a program" && strings.HasPrefix(path, "/webhooks/") {
+			if path == "/healthz" || (name == "a program" && strings.HasPrefix(path, "/webhooks/")) {
 				want = 0
 			}
 			a := r.asking(evil, route.Method, path, "{}", headers...)
-			if (a.status == 421) != (want == 421) || a.status == 421 && route.Method != http.MethodHead && !strings.Contains(a.body, "/problems/foreign-host") {
+			if (a.status == 421) != (want == 421) || (a.status == 421 && route.Method != http.MethodHead && !strings.Contains(a.body, "/problems/foreign-host")) {
 				t.Errorf("%s from %s: %d %.100s", route.Method+" "+path, name, a.status, a.body)
 			}
 			tried++

@@ -38,7 +38,7 @@ type Sender struct {
 
 // asksForSignature reports whether this sender's requests must be signed.
 func (s Sender) asksForSignature() bool {
-	return s.Secrets != nil || s.Signed != nil && !s.Signed.Open()
+	return s.Secrets != nil || (s.Signed != nil && !s.Signed.Open())
 }
 
 // errFromElsewhere: signature = "none" is for programs on this machine.

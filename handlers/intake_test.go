@@ -170,7 +170,8 @@ func TestParallelSignedCopies(t *testing.T) {
 	all.Wait()
 	accepted := 0
 	for _, a := range replies {
-		if a.wants(200); strings.Contains(a.body, `"accepted"`) {
+		a.wants(200)
+		if strings.Contains(a.body, `"accepted"`) {
 			accepted++
 		}
 	}
@@ -316,7 +317,8 @@ func TestWebhookServerServesWebhooksAlone(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if res.Body.Close(); res.StatusCode != 404 {
+		res.Body.Close()
+		if res.StatusCode != 404 {
 			t.Errorf("GET %s: %d", path, res.StatusCode)
 		}
 	}

@@ -414,7 +414,7 @@ func misfitRequest(req *http.Request, route *routers.Route) error {
 		return err
 	}
 	b, err := io.ReadAll(sent)
-	if err != nil || len(b) == 0 && !route.Operation.RequestBody.Value.Required {
+	if err != nil || (len(b) == 0 && !route.Operation.RequestBody.Value.Required) {
 		return err
 	}
 	d := json.NewDecoder(bytes.NewReader(b))

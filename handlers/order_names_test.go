@@ -114,7 +114,8 @@ func TestPagesShowNumbersAndNames(t *testing.T) {
 // holdsNo closes the file, and looks for texts in all its bytes.
 func (r *rig) holdsNo(texts ...string) {
 	r.t.Helper()
-	if r.db.Close(); r.db.Folder() == "" {
+	r.db.Close()
+	if r.db.Folder() == "" {
 		return
 	}
 	file, err := os.ReadFile(r.db.Path())

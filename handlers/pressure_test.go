@@ -238,7 +238,8 @@ func TestSlowClients(t *testing.T) {
 		if err != nil {
 			t.Fatalf("an order beside the slow ones: %v", err)
 		}
-		if res.Body.Close(); res.StatusCode == 200 {
+		res.Body.Close()
+		if res.StatusCode == 200 {
 			took = append(took, time.Since(began))
 		}
 	}

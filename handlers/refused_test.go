@@ -43,7 +43,7 @@ func TestRefusedBodiesAreKept(t *testing.T) {
 		t.Fatalf("kept %v", a.Rows)
 	}
 	for i, w := range want {
-		if row := a.Rows[i]; row[0] != w.problem || w.size > 0 && (row[1] != w.kept || row[2] != w.size) {
+		if row := a.Rows[i]; row[0] != w.problem || (w.size > 0 && (row[1] != w.kept || row[2] != w.size)) {
 			t.Errorf("row %v, want %v", row, w)
 		}
 	}

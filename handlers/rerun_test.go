@@ -32,7 +32,8 @@ func TestLastRunOfTheTransactionCounts(t *testing.T) {
 		digest := other.Digest()
 		run, firstErr := 0, error(nil)
 		update(func(tx *store.Tx) error {
-			if run++; run > 1 {
+			run++
+			if run > 1 {
 				return nil
 			}
 			_, firstErr = tx.Record(store.Decision{Event: store.Event{EventID: "E", OrderID: "O1", Body: []byte("{}"), Digest: digest[:], Outcome: "decided"}})

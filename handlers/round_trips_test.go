@@ -36,7 +36,8 @@ func (n *trips) see(toServer bool, data []byte) (cut bool) {
 	if toServer || prepared || !bytes.Contains(data, []byte("Z\x00\x00\x00\x05")) || bytes.HasPrefix(data, []byte("C\x00\x00\x00\x0dROLLBACK")) {
 		return false // the end of a read is not waited for
 	}
-	if n.all, n.open = n.all+1, n.open+1; bytes.Contains(data, []byte("BEGIN\x00")) {
+	n.all, n.open = n.all+1, n.open+1
+	if bytes.Contains(data, []byte("BEGIN\x00")) {
 		n.open = 1
 	}
 	if bytes.Contains(data, []byte("COMMIT\x00")) {
@@ -202,7 +203,8 @@ func (c *counter) walkPages(t *testing.T, n *trips) {
 				mostTrips = 21
 			}
 			all, _, statements := n.of(func() { a = c.get(path) })
-			if t.Logf("%3d round trips, %4d statements: %d %s", all, statements, a.status, path); all > mostTrips || a.status >= 500 {
+			t.Logf("%3d round trips, %4d statements: %d %s", all, statements, a.status, path)
+			if all > mostTrips || a.status >= 500 {
 				t.Errorf("%s is answered with %d after %d round trips", path, a.status, all)
 			}
 		}
@@ -246,7 +248,8 @@ func (c *counter) runJobs(t *testing.T, n *trips) {
 		{"a choice for held orders", 0, 40, func() { c.send("orders/decide", `{"choice":"accept","orders":[`+held+`]}`).wants(200) }},
 		{"pruning", 0, 20, func() {
 			r, err := c.db.Prune(ctx, store.Pruning{Seal: seal})
-			if must(t, err); r.Orders < each {
+			must(t, err)
+			if r.Orders < each {
 				t.Errorf("pruned: %v", r)
 			}
 		}},
@@ -258,7 +261,8 @@ func (c *counter) runJobs(t *testing.T, n *trips) {
 		}},
 	} {
 		all, locked, statements := n.of(job.do)
-		if t.Logf("%4d round trips, %4d in one transaction, %5d statements: %s", all, locked, statements, job.name); job.all > 0 && all > job.all || locked > job.locked {
+		t.Logf("%4d round trips, %4d in one transaction, %5d statements: %s", all, locked, statements, job.name)
+		if (job.all > 0 && all > job.all) || locked > job.locked {
 			t.Errorf("%s takes %d round trips, and %d in one transaction", job.name, all, locked)
 		}
 	}

@@ -236,7 +236,7 @@ func (s *Server) Close() error {
 func (s *Server) echoError(err error, c echo.Context) {
 	p, r := problemOf(err), c.Request()
 	browser := c.Echo() == s.echo && strings.HasPrefix(r.Header.Get("Accept"), "text/html") && !strings.HasPrefix(r.URL.Path, "/api/") && !strings.HasPrefix(r.URL.Path, "/webhook")
-	hasPage := p.Status == http.StatusNotFound && r.Method == http.MethodGet || p.Status == http.StatusInternalServerError || p.Reason == reasonRestore
+	hasPage := (p.Status == http.StatusNotFound && r.Method == http.MethodGet) || p.Status == http.StatusInternalServerError || p.Reason == reasonRestore
 	if browser && hasPage && s.opt.Console != nil && !c.Response().Committed && s.opt.Console.ShowError(c, p.Status) == nil {
 		return
 	}

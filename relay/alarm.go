@@ -23,7 +23,7 @@ func (a *alarm) set(from, wall time.Time, up time.Duration) {
 // due reports whether the tick has come, and if so sets the alarm for the next.
 func (a *alarm) due(wall time.Time, up time.Duration) bool {
 	wall = wall.Round(0) // without Go's monotonic reading
-	if a.next.IsZero() || wall.Before(a.next) && up < a.up {
+	if a.next.IsZero() || (wall.Before(a.next) && up < a.up) {
 		return false
 	}
 	from := wall

@@ -188,7 +188,8 @@ func TestLoopTicksAfterSleep(t *testing.T) {
 // openStill opens a file on the clocks of a bubble.
 func openStill(t *testing.T, opt store.Options) *store.DB {
 	t.Helper()
-	if opt.Synchronous = "OFF"; opt.Boot == nil {
+	opt.Synchronous = "OFF"
+	if opt.Boot == nil {
 		opt.Now, opt.Boot = time.Now, fakeBoot
 	}
 	db, err := storetest.Open(t, storetest.Path(t), opt)

@@ -84,7 +84,8 @@ func setUnderTwoRelays(t *testing.T, step time.Duration) {
 	first := map[string]time.Time{}
 	times := map[string]int{}
 	for i, key := range g.sent {
-		if times[key]++; times[key] == 1 {
+		times[key]++
+		if times[key] == 1 {
 			first[key] = g.at[i]
 		} else if wait := g.at[i].Sub(first[key]); wait <= time.Minute-time.Millisecond || wait > 70*time.Second { // the file keeps whole milliseconds
 			t.Errorf("%s was sent again after %v, its wait was a minute", key, wait)

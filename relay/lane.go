@@ -85,7 +85,8 @@ func (l *lane) round(ctx context.Context, polled *time.Time, running *sync.WaitG
 		return wake.Pause(l.failedPasses.wait())
 	}
 	l.failedPasses.passed()
-	if l.pulse.beat(); claimed > 0 {
+	l.pulse.beat()
+	if claimed > 0 {
 		return wake.In(0)
 	}
 	l.pulse.asleep.Store(true)
@@ -180,7 +181,7 @@ func (l *lane) start(ctx context.Context, claim store.Claim, sum *tallies, runni
 // next ticket of its line may wait.
 func (l *lane) pokeAfterTicket() {
 	for _, other := range l.r.lanes {
-		if other == l || other.remote.Ordered && l.remote.Ordered {
+		if other == l || (other.remote.Ordered && l.remote.Ordered) {
 			offer(other.poke)
 		}
 	}

@@ -28,7 +28,7 @@ func (r Remote) lists() (can, keyless bool) {
 func (r Remote) readsFirst(next step, p store.Past) bool {
 	can, _ := r.lists()
 	lost := p.Unknown > 0 && !p.Accepted && !p.Presumed && p.Elsewhere == ""
-	return can && (next.do == stepSend || lost && (next.do == stepLookup || next.do == stepPark))
+	return can && (next.do == stepSend || (lost && (next.do == stepLookup || next.do == stepPark)))
 }
 
 // readList reads the refunds of a ticket's payment, if its step needs them, and books them. over means that the job has

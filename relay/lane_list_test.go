@@ -17,7 +17,8 @@ func TestListIsReadBeforeEverySend(t *testing.T) {
 		s.part("P", "b")
 		s.passes(2, time.Minute)
 		s.want(2, "done", "", 2)
-		if s.asks(); s.g.reads != 2 {
+		s.asks()
+		if s.g.reads != 2 {
 			s.Errorf("%d reads", s.g.reads)
 		}
 	})
@@ -34,7 +35,8 @@ func TestListIsReadBeforeEverySend(t *testing.T) {
 		s.g.byHand = []book.Report{listedRefund("re_9", "pi_2", "ch_2")}
 		s.passes(1, time.Minute)
 		s.want(1, "done", "", 1)
-		if s.asks(); s.value(`SELECT count(*) FROM names`) != "0" {
+		s.asks()
+		if s.value(`SELECT count(*) FROM names`) != "0" {
 			s.Error("the payment got another name")
 		}
 	})
@@ -84,7 +86,8 @@ func TestListInAnOutage(t *testing.T) {
 			}
 			s.g.trouble, s.g.byHand = nil, []book.Report{listedRefund("re_9", "pi_1")}
 			s.passes(1, time.Minute)
-			if s.want(1, "review", "re_9", 0); s.offline() {
+			s.want(1, "review", "re_9", 0)
+			if s.offline() {
 				s.Error("the target has answered, and is still offline")
 			}
 		})
@@ -92,7 +95,8 @@ func TestListInAnOutage(t *testing.T) {
 	atTill(t, "a target that lists and takes nothing goes offline", func(s *till) {
 		s.part("P", "a")
 		s.g.set(always(notSent))
-		if s.passes(6, 2*time.Minute); !s.offline() {
+		s.passes(6, 2*time.Minute)
+		if !s.offline() {
 			s.Error("it is not offline")
 		}
 	})
@@ -278,7 +282,8 @@ func TestKeylessGateway(t *testing.T) {
 		})
 		s.passes(2, time.Minute)
 		s.want(1, "done", "", 2)
-		if s.want(2, "done", "", 2); s.g.at[1].Sub(s.g.at[0]) < 5*time.Second {
+		s.want(2, "done", "", 2)
+		if s.g.at[1].Sub(s.g.at[0]) < 5*time.Second {
 			s.Errorf("sent at %v", s.g.at)
 		}
 	})

@@ -42,7 +42,7 @@ func (l *lane) findOut(ctx context.Context, j *job, past store.Past) (e end, nev
 	j.outgoing.Key = begun.Letter.Key
 	tooEarly := l.remote.LookupGrace - time.Duration(past.LastMS)*time.Millisecond - time.Since(planned)
 	a := l.lookup(ctx, j.outgoing)
-	if past.Presumed && l.remote.CanLookup && (a.Knowledge == store.Absent && tooEarly <= 0 || a.Knowledge == store.FoundFailed) {
+	if past.Presumed && l.remote.CanLookup && ((a.Knowledge == store.Absent && tooEarly <= 0) || a.Knowledge == store.FoundFailed) {
 		var keys []string
 		if a, keys = l.laterKeys(ctx, j, a); keys != nil {
 			return l.skipKeys(j, begun.ID, a, keys)
@@ -182,7 +182,7 @@ func (l *lane) applyLookup(tx *store.Tx, j *job, past store.Past, a lookupResult
 		return parkIn(tx, j, "the target was asked whether it happened and did not say: "+a.Detail)
 	case a.interrupted || reach.Offline:
 		return requeueIn(tx, j, offlineOutcome, store.Requeue{Detail: a.Detail})
-	case a.Knowledge == store.FoundPending || past.Accepted && a.Status != http.StatusUnauthorized && a.Status != http.StatusForbidden:
+	case a.Knowledge == store.FoundPending || (past.Accepted && a.Status != http.StatusUnauthorized && a.Status != http.StatusForbidden):
 		return l.await(tx, j, past, a.Detail)
 	case a.Knowledge == store.Absent && a.tooEarly > 0:
 		return requeueIn(tx, j, retried, store.Requeue{WaitMS: a.tooEarly.Milliseconds() + 1, Detail: "the target does not know it yet; asked again after the grace"})

@@ -60,7 +60,7 @@ func (l *lane) timeRequest(ctx context.Context) (interrupted func() bool) {
 
 // charged reports whether a request that told nothing counts against its ticket: only if the target was reached since the
 // ticket's last one. So an outage uses up no budget, however many processes and restarts share it.
-func charged(p store.Past, r store.Reach) bool { return r.Missed == 0 || !r.Offline && !p.Unreached }
+func charged(p store.Past, r store.Reach) bool { return r.Missed == 0 || (!r.Offline && !p.Unreached) }
 
 func (l *lane) logReach(r store.Reach, why string) {
 	switch {

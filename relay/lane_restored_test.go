@@ -31,7 +31,8 @@ func (s *shop) restore() {
 	if err == nil {
 		_, err = store.Restore(s.Context(), r, opt)
 	}
-	if _ = s.db.Close(); err == nil {
+	_ = s.db.Close()
+	if err == nil {
 		s.db, err = store.Open(s.Context(), r.To, opt)
 	}
 	if err != nil {

@@ -67,7 +67,7 @@ func (l *lane) settleUnprepared(j *job, reply store.Reply, interrupted, mayCharg
 			return err
 		}
 		v := l.remote.judge(store.Past{}, reply, l.r.opt.Backoff(max(j.ticket.Failures, reach.Missed)), reach)
-		if mayCharge && reach.Missed == 1 || v.pause != "" && !j.claim.Probe {
+		if (mayCharge && reach.Missed == 1) || (v.pause != "" && !j.claim.Probe) {
 			v.requeue.Failures = 1
 		}
 		if j.ticket.Failures+v.requeue.Failures >= int64(l.r.opt.RetryBudget) {

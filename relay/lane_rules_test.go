@@ -53,7 +53,7 @@ func TestPlan(t *testing.T) {
 			c.past.KeyTTL = day
 		}
 		got := r.plan(store.Ticket{Failures: c.failed}, c.past, 12)
-		if got.do != c.want || got.do == stepPark && got.why == "" {
+		if got.do != c.want || (got.do == stepPark && got.why == "") {
 			t.Errorf("%s: %+v, want %s", c.name, got, c.want)
 		}
 	}

@@ -52,7 +52,8 @@ func (all *waits) take(ticket int64) wait {
 func (all *waits) put(ticket int64, w wait) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	if w.looked = time.Now(); all.of == nil {
+	w.looked = time.Now()
+	if all.of == nil {
 		all.of = map[int64]wait{}
 	}
 	if time.Since(all.swept) > forgetWait {

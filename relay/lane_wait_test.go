@@ -65,7 +65,8 @@ func TestRefundWaitsForDeliveries(t *testing.T) {
 		s.want(1, "pending", "message 3", 0)
 		s.read(3)
 		s.passes(5, time.Second)
-		if s.want(1, "done", "", 1); ticket(s.T, s.db, 1).Failures != 0 {
+		s.want(1, "done", "", 1)
+		if ticket(s.T, s.db, 1).Failures != 0 {
 			s.Error("waiting was charged")
 		}
 	})

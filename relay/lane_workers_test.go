@@ -95,7 +95,7 @@ func TestLooksOnceClaimsAreNotFull(t *testing.T) {
 			}
 			var running sync.WaitGroup
 			claimed, err := l.pass(t.Context(), 10, &polled, &tallies{}, &running)
-			if err != nil || claimed != want.claimed || polled.IsZero() != want.looks || want.looks && len(l.poke) == 0 {
+			if err != nil || claimed != want.claimed || polled.IsZero() != want.looks || (want.looks && len(l.poke) == 0) {
 				t.Errorf("pass %d: %d claimed (%v), last looked %v, %d pokes", i, claimed, err, polled, len(l.poke))
 			}
 			running.Wait()

@@ -18,7 +18,8 @@ const longestPassBackoff = 10 * time.Second
 
 // failed records a failed pass.
 func (t *failedPasses) failed(err error) {
-	if t.failures++; t.failures == 1 {
+	t.failures++
+	if t.failures == 1 {
 		t.since = time.Now()
 	}
 	if text := err.Error(); text != t.said && t.failures <= 3 { // errors that alternate must not fill the log

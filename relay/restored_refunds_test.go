@@ -119,7 +119,8 @@ func (s *restoredShop) has(order, want string) {
 			got = append(got, t.Status)
 		}
 		m, err := tx.Statement(order)
-		if got = append(got, "back "+m.GivenBack.String()); err != nil {
+		got = append(got, "back "+m.GivenBack.String())
+		if err != nil {
 			return err
 		}
 		for _, r := range m.Refunds {
@@ -358,7 +359,8 @@ func TestRefundThatIsLookedUpAfterTheCatchUpIsSent(t *testing.T) {
 	s.restore()
 	s.catchUp()
 	s.drain()
-	if s.sent("refund:late"); !slices.Contains(s.g.asked, "refund:late") {
+	s.sent("refund:late")
+	if !slices.Contains(s.g.asked, "refund:late") {
 		t.Errorf("it was not looked up: %q", s.g.asked)
 	}
 }

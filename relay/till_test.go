@@ -30,7 +30,8 @@ func (g *listingGateway) List(_ context.Context, o store.Outgoing) store.Listing
 	time.Sleep(g.readTakes)
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.reads++; g.trouble != nil {
+	g.reads++
+	if g.trouble != nil {
 		return *g.trouble
 	}
 	rows := slices.Clone(g.byHand)
@@ -39,7 +40,8 @@ func (g *listingGateway) List(_ context.Context, o store.Outgoing) store.Listing
 			continue
 		}
 		row := listedRefund("rf_"+key, o.Refs()["payment"])
-		if row.Movements[0].Keyless = g.keyless; !g.keyless {
+		row.Movements[0].Keyless = g.keyless
+		if !g.keyless {
 			row.Movements[0].Key = key
 		}
 		rows = append(rows, row)

@@ -57,7 +57,8 @@ func TestBackupSeries(t *testing.T) {
 	s := Series{DB: db, Dir: filepath.Join(t.TempDir(), "backups"), Keep: 2}
 	var want []string
 	for i := range 5 {
-		if now = now.Add(-time.Hour); i == 2 {
+		now = now.Add(-time.Hour)
+		if i == 2 {
 			filetest.Exec(t, filetest.Client(t, db.Path()), `UPDATE outbox SET status = 'done', processed_at = 1`)
 		}
 		m, err := s.Add(t.Context(), nil)
@@ -87,7 +88,8 @@ func TestRotationKeepsOtherBackups(t *testing.T) {
 	}
 	add := func(s Series, asOlderComanda bool) []string {
 		m, err := s.Add(t.Context(), nil)
-		if noError(t, err); asOlderComanda {
+		noError(t, err)
+		if asOlderComanda {
 			noError(t, os.WriteFile(m.File+ManifestSuffix, []byte(`{"verified":true}`), 0o600))
 		}
 		return []string{m.File, m.File + ManifestSuffix}

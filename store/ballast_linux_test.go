@@ -82,7 +82,7 @@ func TestBallastIsGivenUp(t *testing.T) {
 	fault, struck := wrong.fault() // COMMIT is what writes: its outcome is unknown, the next one has room
 	disk.Break(fault)
 	err := db.Update(t.Context(), credit("full"))
-	if !*struck || err != nil && !errors.Is(err, ErrUnknownOutcome) {
+	if !*struck || (err != nil && !errors.Is(err, ErrUnknownOutcome)) {
 		t.Errorf("a write on a full disk: %v", err)
 	}
 	if db.Ballast().Held != 0 {

@@ -53,7 +53,8 @@ func (c *counter) statement() book.Statement {
 // try does an act, and returns the code of its refusal.
 func (c *counter) try(a MoneyAct) string {
 	c.Helper()
-	if c.acts++; a.ID == "" {
+	c.acts++
+	if a.ID == "" {
 		a.ID = fmt.Sprint("act", c.acts)
 	}
 	a.OrderID = "O"

@@ -35,7 +35,8 @@ func TestTargetsTroubleKeepsItsAgeWhenTheClockIsSet(t *testing.T) {
 			markRefund(t, db)
 			claim(t, db, ClaimRequest{})
 			for i, step := range []time.Duration{-480 * time.Hour, 900 * time.Hour, -100 * time.Hour} {
-				if m.Wall = m.Wall.Add(step); i > 0 {
+				m.Wall = m.Wall.Add(step)
+				if i > 0 {
 					claim(t, db, ClaimRequest{})
 				}
 				update(t, db, trouble)

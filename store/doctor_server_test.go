@@ -31,7 +31,8 @@ func wantFindings(t *testing.T, url string, pairs ...string) {
 	found := map[string]string{}
 	for _, c := range checks {
 		name := string(c.Level) + " " + c.Name
-		if found[name] = c.Answer + "; " + c.Detail; c.Level != LevelOK && !slices.Contains(pairs, name) && c.Name != "clock" {
+		found[name] = c.Answer + "; " + c.Detail
+		if c.Level != LevelOK && !slices.Contains(pairs, name) && c.Name != "clock" {
 			t.Errorf("%s: %s", name, found[name])
 		}
 	}

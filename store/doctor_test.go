@@ -51,7 +51,7 @@ const insertTicket = `INSERT INTO outbox (aggregate_id, effect_type, payload, id
 
 func TestDoctorFindsAHealthyFileHealthy(t *testing.T) {
 	for name, c := range doctored(t, patient(t)) {
-		if c.Level == LevelWrong || c.Level == LevelWarning && name != "clock" && name != "sync" && name != "filesystem" && name != "disk space" {
+		if c.Level == LevelWrong || (c.Level == LevelWarning && name != "clock" && name != "sync" && name != "filesystem" && name != "disk space") {
 			t.Errorf("%s is %s: %s", name, c.Level, c.Answer)
 		}
 		if strings.HasPrefix(name, "invariant") && (c.SQL == "" || c.Answer != "no row") {
@@ -204,7 +204,7 @@ func TestDoctorSeesAClockBehindTheNewestRow(t *testing.T) {
 		t.Errorf("a clock that is right: %+v", c)
 	}
 	behind = time.Hour
-	if c := doctored(t, db)["clock against the newest row"]; c.Level != LevelWarning || !strings.Contains(c.Detail, "stands 59m") && !strings.Contains(c.Detail, "stands 1h0m") {
+	if c := doctored(t, db)["clock against the newest row"]; c.Level != LevelWarning || (!strings.Contains(c.Detail, "stands 59m") && !strings.Contains(c.Detail, "stands 1h0m")) {
 		t.Errorf("a clock an hour behind: %+v", c)
 	}
 }

@@ -21,7 +21,8 @@ func sendRefund(t *testing.T, db *DB, key string, outcome Evidence) (sent string
 		if err = errors.Join(err, tx.EndAttempt(Ended{ID: b.ID, Outcome: string(outcome)})); err != nil {
 			return err
 		}
-		if sent = b.Letter.Key; outcome == Happened {
+		sent = b.Letter.Key
+		if outcome == Happened {
 			_, err = tx.Remember(id, LedgerRefund, "remote")
 			return err
 		}
@@ -36,7 +37,7 @@ func wantAct(t *testing.T, db *DB, a TicketAct, want Objection) {
 	t.Helper()
 	_, err := byHand1(t, db, 1, a)
 	conflict := &Conflict{}
-	if err != nil && !errors.As(err, &conflict) || conflict.Objection != want {
+	if (err != nil && !errors.As(err, &conflict)) || conflict.Objection != want {
 		t.Fatalf("%+v: %v, want the objection %q", a, err, want)
 	}
 }

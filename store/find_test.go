@@ -28,7 +28,7 @@ func TestFind(t *testing.T) {
 		}
 		var found bool
 		got := view(t, db, func(tx *Tx) (h Hit, err error) { h, found, err = tx.Find(q); return h, err })
-		if found != (want != Hit{}) || found && got != want {
+		if found != (want != Hit{}) || (found && got != want) {
 			t.Errorf("%q: got %v %t, want %v", q, got, found, want)
 		}
 	}

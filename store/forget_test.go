@@ -59,7 +59,8 @@ func TestForgetRemovesAnAbandonedCopy(t *testing.T) {
 	copied := filepath.Join(filepath.Dir(db.Path()), ".comanda-partial-1", "copy")
 	noError(t, errors.Join(os.Mkdir(filepath.Dir(copied), 0o700), os.WriteFile(copied, []byte("CUS-7"), 0o600)))
 	_, err := db.Forget(t.Context(), "CUS-7", "ana", nil)
-	if noError(t, err); fileSize(copied) > 0 {
+	noError(t, err)
+	if fileSize(copied) > 0 {
 		t.Error("the copy of a killed process is still there")
 	}
 }

@@ -118,7 +118,8 @@ func childForget(args []string, in *bufio.Scanner, out io.Writer) error {
 	}
 	seals := 0
 	_, err = db.Forget(context.Background(), "C-GONE", "ana", func(s Story) ([]byte, string) {
-		if seals++; len(args) > 1 && seals > 3 {
+		seals++
+		if len(args) > 1 && seals > 3 {
 			time.Sleep(5 * time.Millisecond) // longer than a batch, so that each order has its own
 			if seals == 6 {
 				fmt.Fprintln(out, "stopped")

@@ -57,7 +57,8 @@ const quietMS = centre.QuietReportMS
 func (s *testShop) reportTo(centre *testShop) (sent []BoxReport) {
 	for s.index(); len(sent) < 20; {
 		step, err := s.db.Forward(s.Context())
-		if s.check(err); !step.UnderWay {
+		s.check(err)
+		if !step.UnderWay {
 			return sent
 		}
 		row := s.rows(`SELECT id, payload, (SELECT open_key FROM forwarding) FROM outbox WHERE effect_type = 'centre' AND status = 'pending'`)[0]

@@ -213,7 +213,8 @@ func TestTotalsOfUnpaidOrders(t *testing.T) {
 	want := func(state, sold, net string) {
 		t.Helper()
 		got, row := s.totals(0, 2*tillOpens).ByCurrency[0], s.list(OrderFilter{}).Rows[0]
-		if s.index(); got.Sold.Amount != sold || got.Net != net || row.State != state {
+		s.index()
+		if got.Sold.Amount != sold || got.Net != net || row.State != state {
 			t.Errorf("%s with %+v, want %s, %s sold and %s net", row.State, got, state, sold, net)
 		}
 	}
@@ -260,7 +261,7 @@ func TestIndexPlans(t *testing.T) {
 		sqlText("views.sqlStepTaken"), sqlText("views.sqlIndexedRefunds"), sqlText("views.sqlSumTotals"), sqlText("views.sqlTermBits"),
 		sqlText("views.sqlExactBits"), sqlText("views.sqlOrderAmounts")} {
 		for step := range strings.SplitSeq(plan(t, db, text), " | ") {
-			if strings.HasPrefix(step, "SCAN") && !bounded.MatchString(step) || strings.Contains(step, "AUTOMATIC") ||
+			if (strings.HasPrefix(step, "SCAN") && !bounded.MatchString(step)) || strings.Contains(step, "AUTOMATIC") ||
 				strings.HasSuffix(step, "(rowid<?)") || strings.HasSuffix(step, "(segment=?)") || strings.HasSuffix(step, "(span=?)") {
 				t.Errorf("%s:\n%s", step, text)
 			}

@@ -48,7 +48,8 @@ func (a ailment) fault() (f crashdisk.Fault, struck *bool) {
 		if op.Kind != a.kind {
 			return crashdisk.Verdict{}
 		}
-		if n++; n == a.nth || a.forGood && n > a.nth {
+		n++
+		if n == a.nth || (a.forGood && n > a.nth) {
 			*struck = true
 			return a.verdict
 		}
@@ -96,7 +97,8 @@ func (l *lab) sickDay() (owed []string, faults []error) {
 	}
 	reopen := func() {
 		db, err := Open(l.t.Context(), l.path, l.opt)
-		if note(err); err == nil {
+		note(err)
+		if err == nil {
 			l.db = db
 		}
 	}
@@ -110,7 +112,8 @@ func (l *lab) sickDay() (owed []string, faults []error) {
 	order("A1")
 	if l.db != nil {
 		for id, err := range l.takeTogether("B0", "B1", "B2") {
-			if note(err); err != nil {
+			note(err)
+			if err != nil {
 				owed = append(owed, id)
 			}
 		}
@@ -255,7 +258,7 @@ func (l *lab) suffer(a ailment) (complaints []string, struck bool) {
 
 // stillPromises makes sure that nothing is promised while no write or no sync succeeds.
 func (l *lab) stillPromises(a ailment, struck bool) string {
-	if l.db == nil || !struck || !a.forGood || a.kind != crashdisk.Sync && a.kind != crashdisk.Write {
+	if l.db == nil || !struck || !a.forGood || (a.kind != crashdisk.Sync && a.kind != crashdisk.Write) {
 		return ""
 	}
 	if status, err := l.take("MEANWHILE"); err == nil {
@@ -296,7 +299,8 @@ func TestEveryOperationFails(t *testing.T) {
 		}
 		for _, c := range complaints {
 			kind, _, _ := strings.Cut(c, ":")
-			if wrong[kind]++; wrong[kind] <= 10 {
+			wrong[kind]++
+			if wrong[kind] <= 10 {
 				t.Errorf("%s: %s", a, c)
 			}
 		}
@@ -340,7 +344,8 @@ func nthSync(nth int, suffix string) (f crashdisk.Fault, struck *bool) {
 	struck = new(bool)
 	return func(op crashdisk.Op) crashdisk.Verdict {
 		if op.Kind == crashdisk.Sync && strings.HasSuffix(op.File, suffix) {
-			if n++; n == nth {
+			n++
+			if n == nth {
 				*struck = true
 				return crashdisk.Verdict{Code: crashdisk.SyncError}
 			}
@@ -429,7 +434,7 @@ func TestFailedSyncThenKillThenPowerLoss(t *testing.T) {
 		l.disk.Note(crashdisk.Op{Kind: crashdisk.Write, File: "elsewhere"}) // time goes by
 		images, lost, corrupt, half := l.cutEverywhere(killed, 1, testrun.Size(500, 1<<30))
 		t.Logf("trusting the page cache %t: %d images: lost %d, corrupt %d, half %d", trusting, images, len(lost), len(corrupt), len(half))
-		if len(corrupt)+len(half) > 0 || !trusting && len(lost) > 0 {
+		if len(corrupt)+len(half) > 0 || (!trusting && len(lost) > 0) {
 			t.Errorf("lost %s; corrupt %s; half %s", firstOf(lost), firstOf(corrupt), firstOf(half))
 		}
 		if trusting && len(lost) == 0 {
@@ -493,7 +498,8 @@ func TestFullDiskWhileMigrating(t *testing.T) {
 	l.disk.Break(func(op crashdisk.Op) crashdisk.Verdict {
 		switch all := os.Getenv("COMANDA_SWEEP") == "all"; {
 		case op.Kind == crashdisk.Write:
-			if writes++; all {
+			writes++
+			if all {
 				chosen = append(chosen, writes)
 			}
 		case op.Kind == crashdisk.Sync && writes > synced && !all:

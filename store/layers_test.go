@@ -78,7 +78,7 @@ func testImports(t *testing.T) {
 		for _, path := range pkg.Imports {
 			inner, isInner := strings.CutPrefix(path, "comanda/store/internal/")
 			to, _, _ := strings.Cut(inner, "/")
-			if isInner && to != "engine" && !slices.Contains(below, to) || from == "outbox" && strings.HasPrefix(path, "comanda/schema/") {
+			if (isInner && to != "engine" && !slices.Contains(below, to)) || (from == "outbox" && strings.HasPrefix(path, "comanda/schema/")) {
 				t.Errorf("%s may not import %s", from, path)
 			}
 		}

@@ -95,7 +95,8 @@ func TestMachinesShareOneClock(t *testing.T) {
 			}
 			return err
 		})
-		if update(t, db, charge); len(sessions) != i+1 || (wait > 50*time.Minute) != (i == 3) {
+		update(t, db, charge)
+		if len(sessions) != i+1 || (wait > 50*time.Minute) != (i == 3) {
 			t.Errorf("login %d: %d sessions, wait %s", i+1, len(sessions), wait)
 		}
 	}

@@ -140,7 +140,8 @@ func TestRemovedWALIsSavedAtTheEnd(t *testing.T) {
 		"nobody looked": func(*testing.T, string) {},
 		"another process looked": func(t *testing.T, path string) {
 			c := spawn(t, "put", path)
-			if c.Out.Scan(); c.Out.Text() == "ready" {
+			c.Out.Scan()
+			if c.Out.Text() == "ready" {
 				c.Say("ANOTHER")
 				if got := c.Hear(); got[0] == "put" {
 					t.Errorf("it takes orders beside a -wal that it can't see")

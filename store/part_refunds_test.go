@@ -185,7 +185,7 @@ func TestPartPlans(t *testing.T) {
 			err := rows.Scan(new(int), new(int), new(int), &step)
 			small := strings.HasPrefix(step, "SCAN json_each") || strings.HasPrefix(step+" ", "SCAN e ") ||
 				strings.HasPrefix(step, "SCAN k VIRTUAL") || step == "SCAN CONSTANT ROW" || step == "SCAN p"
-			if err != nil || strings.HasPrefix(step, "SCAN") && !small || strings.Contains(step, "effect_type=") {
+			if err != nil || (strings.HasPrefix(step, "SCAN") && !small) || strings.Contains(step, "effect_type=") {
 				t.Errorf("%s: %s, %v", query, step, err)
 			}
 		}

@@ -95,7 +95,8 @@ func (l *lab) order(id string) {
 func (l *lab) take(id string) (status string, err error) {
 	err = l.db.Update(l.t.Context(), func(tx *Tx) error {
 		_, there, err := tx.Event("E-" + id)
-		if status = "duplicate"; err != nil || there {
+		status = "duplicate"
+		if err != nil || there {
 			return err
 		}
 		status = "accepted"

@@ -15,7 +15,8 @@ func TestRestoreNamesForgottenOrders(t *testing.T) {
 			SELECT value, value, 'c', '1', 'MXN', '', '', 0, 'refund', 1 FROM json_each('`+ids+`')`)
 	}
 	r, err := Restore(t.Context(), RestoreRequest{From: with(`["a", "b"]`), To: with(`["z", "a", "c"]`)}, Options{})
-	if noError(t, err); r.Forgotten != 2 || !slices.Equal(r.ForgottenIDs, []string{"z", "c"}) {
+	noError(t, err)
+	if r.Forgotten != 2 || !slices.Equal(r.ForgottenIDs, []string{"z", "c"}) {
 		t.Errorf("want z and c: %+v", r)
 	}
 }

@@ -70,7 +70,8 @@ func TestScheduledTicketWaitsForItsTime(t *testing.T) {
 	}
 	r.m.Pass(time.Hour - time.Millisecond)
 	r.claims("a moment early")
-	if r.m.Pass(time.Millisecond); !r.outlook().Due || r.idle() {
+	r.m.Pass(time.Millisecond)
+	if !r.outlook().Due || r.idle() {
 		t.Error("its time has come, and nothing is due")
 	}
 	r.claims("after an hour", soon)

@@ -148,7 +148,8 @@ func (w *walk) claimAll(what string) {
 		held[t.aggregate] = held[t.aggregate] || t.ordered
 	}
 	c := claim(w, w.db, ClaimRequest{})
-	if wantIDs(w, what, c.Tickets, ids...); w.Failed() {
+	wantIDs(w, what, c.Tickets, ids...)
+	if w.Failed() {
 		w.FailNow()
 	}
 	for i, t := range due {

@@ -79,7 +79,8 @@ func TestOrdersWhileTheIndexCatchesUp(t *testing.T) {
 		t.Errorf("too many: %t and %t; found %v", all.Namesakes, ten.Namesakes, ten.Totals)
 	}
 	commits := s.db.Commits()
-	if s.check(s.db.Index(t.Context(), IndexSet, nil)); s.db.Commits() != commits {
+	s.check(s.db.Index(t.Context(), IndexSet, nil))
+	if s.db.Commits() != commits {
 		t.Error("less than a set was written")
 	}
 	for f, want := range map[OrderFilter]Tally{{Limit: 7}: {N: 1700, Amount: "1870.00"}, {Limit: 7, Customer: "C95"}: {N: 17, Amount: "18.70"}} {
@@ -87,7 +88,7 @@ func TestOrdersWhileTheIndexCatchesUp(t *testing.T) {
 		one := page(0, 0)
 		two := page(one.Older, 0)
 		three := page(two.Older, 0)
-		if three.Totals[0].Sold != want || three.Behind != 0 || f.Customer != "" && (three.Older != 0 || fmt.Sprint(orderIDs(three.Rows)) != "[3295 3195 3095]") {
+		if three.Totals[0].Sold != want || three.Behind != 0 || (f.Customer != "" && (three.Older != 0 || fmt.Sprint(orderIDs(three.Rows)) != "[3295 3195 3095]")) {
 			t.Errorf("the third page is %+v", three)
 		}
 		if back := page(0, page(0, three.Newer).Newer); !slices.Equal(orderIDs(back.Rows), orderIDs(one.Rows)) || back.Newer != 0 {

@@ -62,7 +62,8 @@ func TestFailoverBeginsAnEpoch(t *testing.T) {
 				_, err := tx.find(`SELECT count(*) FROM attempts WHERE `+outbox.IsPresumed, nil, &doubted)
 				return err
 			})
-			if wantNumber(t, heir, epochs, `SELECT count(*) FROM epochs`); doubted != epochs {
+			wantNumber(t, heir, epochs, `SELECT count(*) FROM epochs`)
+			if doubted != epochs {
 				t.Errorf("the first write finds %d presumed sends, want %d", doubted, epochs)
 			}
 		}

@@ -26,7 +26,8 @@ func (r *lessonRelay) rows(text string, args ...any) (n int) {
 }
 
 func (r *lessonRelay) claim(lock string) (id int64) {
-	if r.rows(lock); r.err == nil {
+	r.rows(lock)
+	if r.err == nil {
 		r.err = r.QueryRow(`SELECT id FROM outbox WHERE status = 'pending' ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED`).Scan(&id)
 	}
 	r.rows(sqlText("outbox.sqlSetClaimed"), engine.IDList([]int64{id}), "token", "holder", 1000, 1, 1)

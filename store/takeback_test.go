@@ -358,7 +358,8 @@ func wellTakenBack(tx *Tx, order string) error {
 			open++
 		case t.Status == "discarded" && t.Detail == discardedByRule:
 			unknown, uerr := tx.HasUnknown(t.ID)
-			if err = errors.Join(err, uerr); unknown {
+			err = errors.Join(err, uerr)
+			if unknown {
 				err = errors.Join(err, fmt.Errorf("%s was discarded and may have happened", t.Key))
 			}
 		}
@@ -369,7 +370,7 @@ func wellTakenBack(tx *Tx, order string) error {
 	if compensating && fmt.Sprint(releases) != fmt.Sprint(done) {
 		err = errors.Join(err, fmt.Errorf("went out and must be released: %v, released: %v", done, releases))
 	}
-	if compensating && (refunds == 1) != (open == 0) || refunds > 1 {
+	if (compensating && (refunds == 1) != (open == 0)) || refunds > 1 {
 		err = errors.Join(err, fmt.Errorf("%d refunds with %d lines open", refunds, open))
 	}
 	return err

@@ -23,7 +23,7 @@ func chosen(all []Ticket, f TicketFilter) (ids []int64, c Counts) {
 	of := map[string]*int64{"pending": &c.Pending, "processing": &c.Processing, "done": &c.Done, "dead": &c.Dead, "review": &c.Review, "discarded": &c.Discarded}
 	ids = []int64{}
 	for _, t := range slices.SortedFunc(slices.Values(all), func(a, b Ticket) int { return cmp.Compare(b.ID, a.ID) }) {
-		if f.EffectType != "" && t.EffectType != f.EffectType || f.OrderID != "" && t.AggregateID != f.OrderID {
+		if (f.EffectType != "" && t.EffectType != f.EffectType) || (f.OrderID != "" && t.AggregateID != f.OrderID) {
 			continue
 		}
 		*of[t.Status]++

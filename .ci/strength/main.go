@@ -60,7 +60,8 @@ func main() {
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	err := measure(ctx)
-	if stop(); err != nil {
+	stop()
+	if err != nil {
 		fmt.Fprintln(os.Stderr, "strength:", err)
 		os.Exit(1)
 	}
@@ -200,11 +201,12 @@ func (p *pass) try(ctx context.Context, seed int, open []bug) []bug {
 	}
 	p.green = append(p.green, seed)
 	return slices.DeleteFunc(open, func(b bug) bool {
-		if p.over(ctx) || b.file != "" && !strings.Contains(clean, fmt.Sprintf("reached %q", b.name)) {
+		if p.over(ctx) || (b.file != "" && !strings.Contains(clean, fmt.Sprintf("reached %q", b.name))) {
 			return false
 		}
 		said, broken := p.run(ctx, seed, b)
-		if p.tried[b.name]++; history.FindString(said) != history.FindString(clean) {
+		p.tried[b.name]++
+		if history.FindString(said) != history.FindString(clean) {
 			p.changed[b.name]++
 		}
 		if broken != "" {
@@ -227,7 +229,8 @@ func (p *pass) run(ctx context.Context, seed int, b bug) (said, broken string) {
 	if cmd.ProcessState != nil {
 		p.spent += cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
 	}
-	if said = string(out); err == nil {
+	said = string(out)
+	if err == nil {
 		return said, ""
 	}
 	if broken = verdict.FindString(said); broken == "" {

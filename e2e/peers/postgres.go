@@ -70,7 +70,8 @@ func (l *lab) take(ctx context.Context, t trial, exe string) (figure float64, er
 		return 0, err
 	}
 	defer b.line.Close()
-	switch b.path = b.line.URL(); t.at {
+	b.path = b.line.URL()
+	switch t.at {
 	case near:
 		b.path = b.direct
 	case far:
@@ -166,7 +167,8 @@ func pings(ctx context.Context, url string, sessions int) ([]float64, error) {
 	var all sync.WaitGroup
 	for s := range sessions {
 		c, err := pgconn.Connect(ctx, url)
-		if errs[s] = err; err != nil {
+		errs[s] = err
+		if err != nil {
 			break
 		}
 		defer c.Close(ctx)

@@ -52,7 +52,8 @@ func (w *walk) tryTicket(o *order, t ticket, do string, body object) answer {
 	a := w.box.post(fmt.Sprintf("/api/tickets/%d/%s", t.ID, do), body)
 	if wanted := map[any]string{true: "done", false: "discarded"}[body["happened"]]; do == "settle" && a.repeated {
 		var now ticket // the first try may have been committed, and its answer lost
-		if w.box.get(fmt.Sprint("/api/tickets/", t.ID), &now); now.Status == wanted {
+		w.box.get(fmt.Sprint("/api/tickets/", t.ID), &now)
+		if now.Status == wanted {
 			a.status = http.StatusOK
 		}
 	}
@@ -70,7 +71,8 @@ func (w *walk) repeatAct() bool {
 		return false
 	}
 	a := w.box.post(r.path, r.body)
-	if w.tell(r.order, "the act %v is repeated: %d", r.body["id"], a.status); a.status == http.StatusCreated {
+	w.tell(r.order, "the act %v is repeated: %d", r.body["id"], a.status)
+	if a.status == http.StatusCreated {
 		w.fault(r.order, lostAcknowledged, "the repeat of the act %v counts as new", r.body["id"])
 	} else if strings.HasSuffix(r.path, "/refunds") && r.body["amount"] == nil && !a.taken() && r.order.byID[r.body["id"].(string)].dropped == 0 {
 		w.fault(r.order, refusesWork, "the repeat of a return without an amount gets %v", a)
@@ -108,7 +110,7 @@ func (w *walk) givePart(o *order) {
 		delete(body, "amount")
 		w.counts.add("an amount is proposed")
 	}
-	restock := o.soldOut || w.gap != nil || w.settings.ownStock && !o.taken || slices.ContainsFunc(o.tickets, func(t ticket) bool { return t.mugs() && t.Status != "done" && (o.shaken || o.taken) }) || w.chance(70)
+	restock := o.soldOut || w.gap != nil || (w.settings.ownStock && !o.taken) || slices.ContainsFunc(o.tickets, func(t ticket) bool { return t.mugs() && t.Status != "done" && (o.shaken || o.taken) }) || w.chance(70)
 	if back > 0 {
 		body["line_items"], body["restock"] = []line{{"MUG", back}}, restock
 	}
@@ -220,7 +222,7 @@ func (w *walk) retryTicket(o *order, t ticket) bool {
 	}
 	plain := w.tryTicket(o, t, "retry", object{})
 	switch {
-	case plain.taken() || t.Status == "dead" && o.questioned(t):
+	case plain.taken() || (t.Status == "dead" && o.questioned(t)):
 		return plain.taken()
 	case bytes.Contains(plain.body, []byte("in the ledger")) && !o.untouched(o.promiseOf(t.Key)):
 		return w.onTicket(o, t, "resolve", object{"happened": true})
@@ -261,7 +263,7 @@ func (w *walk) seeToOneLine() bool {
 // seeToLines has the staff ask the warehouse about a ticket in doubt, or cancel an order with a line that is sold out.
 func (w *walk) seeToLines(o *order) bool {
 	for _, t := range those(o.tickets, func(t ticket) bool { return !t.refund() && t.stopped() }) {
-		wanted := !t.mugs() && (t.target() == "release" || !o.cancelled) || !o.stopped && !o.takenBack
+		wanted := (!t.mugs() && (t.target() == "release" || !o.cancelled)) || (!o.stopped && !o.takenBack)
 		switch {
 		case w.warehouse.done[t.Key]:
 			return w.onTicket(o, t, "resolve", object{"happened": true})
@@ -293,7 +295,7 @@ func (w *walk) stillWanted(o *order) bool {
 // unpaid reports whether a ticket's refund is not made, and will not be while the staff act.
 func (w *walk) unpaid(o *order, t ticket) bool {
 	p := o.promiseOf(t.Key)
-	blocked := t.onRail() && t.AcceptedAt == 0 && (!w.moves(t) && !o.compared || w.box.dark())
+	blocked := t.onRail() && t.AcceptedAt == 0 && ((!w.moves(t) && !o.compared) || w.box.dark())
 	return t.refund() && (t.stopped() || blocked) && o.made(t) == nil && p != nil && o.lacks(p) > 0 && o.covered() > 0
 }
 
@@ -309,7 +311,7 @@ func (w *walk) giveUp() bool {
 	if o == nil {
 		return false
 	}
-	if w.chance(50) && w.onTicket(o, t, "settle", object{"happened": false}) || w.act(o, "give_up", object{"return": t.Key}) != "" {
+	if (w.chance(50) && w.onTicket(o, t, "settle", object{"happened": false})) || w.act(o, "give_up", object{"return": t.Key}) != "" {
 		o.giveUp(t.Key)
 	}
 	return true

@@ -20,7 +20,7 @@ func (o *order) behind(m movement) *payout {
 		}
 	}
 	for _, r := range o.payment.payouts {
-		if m.WireKey != "" && m.WireKey == r.key || r.act != "" && (m.OwnID == r.act || m.ToldBy == "person" && m.Pays == r.act) {
+		if (m.WireKey != "" && m.WireKey == r.key) || (r.act != "" && (m.OwnID == r.act || (m.ToldBy == "person" && m.Pays == r.act))) {
 			return r
 		}
 	}
@@ -92,7 +92,7 @@ func (o *order) moneyOf(seq int) *payout { return o.behind(o.report(seq)) }
 // whether it has. It leaves alone what the program must get right by itself.
 func (w *walk) correct(o *order) bool {
 	low, high := w.leeway(o)
-	if low == 0 && high == 0 || !slices.ContainsFunc(o.statement.Questions, question.aboutSums) {
+	if (low == 0 && high == 0) || !slices.ContainsFunc(o.statement.Questions, question.aboutSums) {
 		return false
 	}
 	if o.payment.summed() && !o.payment.sale.fellAt.IsZero() { // a rise after a fall is no single record that could be parted
@@ -153,7 +153,8 @@ func (w *walk) answer(o *order) bool {
 		id := w.act(o, do, details)
 		switch {
 		case id == "":
-			if w.look(o); slices.ContainsFunc(o.statement.Questions, func(still question) bool { return still.ID == q.ID }) {
+			w.look(o)
+			if slices.ContainsFunc(o.statement.Questions, func(still question) bool { return still.ID == q.ID }) {
 				w.fault(o, viewDiffers, "the answer %s is offered, and refused", do)
 				return false
 			}
@@ -199,22 +200,26 @@ func (w *walk) choose(o *order, q question) string {
 	var wanted []string
 	switch q.Topic {
 	case "instead":
-		if wanted = []string{"no", "rest"}; o.isYes(q) {
+		wanted = []string{"no", "rest"}
+		if o.isYes(q) {
 			wanted = []string{"yes"}
 		} else if !w.told(o) && slices.ContainsFunc(o.payment.payouts, func(r *payout) bool { return !r.stands() && !r.buried }) {
 			return ""
 		}
 	case "ours":
 		r := o.moneyOf(q.Refund)
-		if wanted = []string{"seen"}; r != nil && slices.ContainsFunc(o.tickets, func(t ticket) bool { return t.ID == q.TicketID && t.Key == r.ticket }) {
+		wanted = []string{"seen"}
+		if r != nil && slices.ContainsFunc(o.tickets, func(t ticket) bool { return t.ID == q.TicketID && t.Key == r.ticket }) {
 			wanted = []string{"yes"}
 		}
 	case "missing":
-		if wanted = []string{"seen"}; o.moneyOf(q.Refund) == nil || !o.moneyOf(q.Refund).stands() {
+		wanted = []string{"seen"}
+		if o.moneyOf(q.Refund) == nil || !o.moneyOf(q.Refund).stands() {
 			wanted = []string{"strike"}
 		}
 	case "rest", "uncovered":
-		if wanted = []string{"rest", "give_up"}; !w.told(o) {
+		wanted = []string{"rest", "give_up"}
+		if !w.told(o) {
 			return ""
 		}
 	default:

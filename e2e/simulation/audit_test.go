@@ -21,7 +21,8 @@ func (w *walk) trueSums() sums {
 		if o.standing == held && !o.twin {
 			continue
 		}
-		if right.sold += price; o.faulty {
+		right.sold += price
+		if o.faulty {
 			right.returned += int(o.statement.GivenBack + o.statement.OffDebt)
 		} else if !o.twin {
 			right.returned += o.asShown().inState(succeeded) + int(o.statement.Simulated) + o.offDebt()

@@ -305,14 +305,16 @@ func (b *box) stop() {
 }
 
 func (b *box) setRelay(wanted bool) {
-	if b.relay.wanted = wanted; !wanted {
+	b.relay.wanted = wanted
+	if !wanted {
 		b.end(&b.relay)
 	}
 }
 
 func (b *box) end(u *unit) {
 	for began := time.Now(); u.process != nil; b.wait(100 * time.Millisecond) {
-		if u.process.Stop(); time.Since(began) > time.Minute {
+		u.process.Stop()
+		if time.Since(began) > time.Minute {
 			b.w.giveUpRun(neverEnds, "the %s's process does not stop", b.name)
 		}
 	}
@@ -322,7 +324,7 @@ func (b *box) end(u *unit) {
 func (b *box) kill(server, relay bool, after int) {
 	for _, u := range []*unit{&b.server, &b.relay} {
 		switch {
-		case u.process == nil || u == &b.server && !server || u == &b.relay && !relay:
+		case u.process == nil || (u == &b.server && !server) || (u == &b.relay && !relay):
 		case after == 0:
 			u.process.Kill()
 		default:
@@ -392,7 +394,7 @@ func (b *box) run(words ...string) (said string, succeeded bool) {
 			b.w.counts.add("a command is cut off")
 			continue
 		}
-		if out.Len() == 0 || code != 0 && !slices.Contains(words, "--json") {
+		if out.Len() == 0 || (code != 0 && !slices.Contains(words, "--json")) {
 			out.Write(problems.Bytes())
 		}
 		b.w.history.exchange(b.name, "comanda "+strings.Join(words, " "), nil, fmt.Sprint(code), out.Bytes())
@@ -429,7 +431,8 @@ func (b *box) restore(backup string, fileLost bool) {
 		b.cutPowerAfter(0)
 	}
 	b.stop()
-	if b.heal(); fileLost {
+	b.heal()
+	if fileLost {
 		b.remove("comanda.db*")
 	}
 	b.mustRun("restore", b.path(backup))

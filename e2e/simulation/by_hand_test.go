@@ -100,7 +100,8 @@ func (w *walk) ways(o *order, amount int) []string {
 
 // byHand gives money back without the program: at the dashboard, in the shop's admin, or in cash.
 func (w *walk) byHand(o *order, amount int, p *promise) (r *payout) {
-	if o.eventful = true; p != nil && strings.HasSuffix(o.mustAsk, "has failed") { // the staff make up for it
+	o.eventful = true
+	if p != nil && strings.HasSuffix(o.mustAsk, "has failed") { // the staff make up for it
 		o.mustAsk = ""
 	}
 	way, sale, begins := oneOf(w, w.ways(o, amount)...), o.payment.sale, oneOf(w, succeeded, succeeded, pending)
@@ -218,7 +219,8 @@ func (w *walk) impatient() bool {
 	o.eventful, o.doubles = true, append(o.doubles, double{send{order: o, refund: ours, beganAt: ours.at}, r})
 	w.tell(o, "%d go back at the dashboard as %s, for %s", r.amount, r.id, r.pays)
 	for _, l := range those(w.post, func(l *letter) bool { return l.fate == written && l.payment == o.payment }) {
-		if l.fate = late; l.payout == r && l.source == "stripe" {
+		l.fate = late
+		if l.payout == r && l.source == "stripe" {
 			w.deliver(l)
 		}
 	}

@@ -85,7 +85,8 @@ func (w *walk) stopFaults() {
 	for _, o := range w.orders {
 		o.payment.plan, o.payment.onRead = succeeds, nil
 	}
-	if w.calm, w.warehouse.deaf = true, false; w.settings.simulated {
+	w.calm, w.warehouse.deaf = true, false
+	if w.settings.simulated {
 		w.counts.add(connection)
 	}
 	for _, take := range []func(*walk) bool{(*walk).setClock, (*walk).mend, (*walk).connect, (*walk).confess, (*walk).collect} {
@@ -132,7 +133,8 @@ func (w *walk) judgeWaits() {
 func (w *walk) finishOrder(o *order) {
 	defer w.turn("order ", o.payment.lot)()
 	for tries := 0; o.judged() && w.seeTo(o); tries++ {
-		if w.settle(); tries == 60 {
+		w.settle()
+		if tries == 60 {
 			w.fault(o, neverEnds, "the staff can't finish it: %+v", o.statement.Questions)
 		}
 	}
@@ -156,7 +158,7 @@ func (w *walk) clear(o *order) {
 			}
 		case i >= 0 && (!o.tickets[i].refund() || !o.judged()):
 			t := o.tickets[i]
-			o.goodsDropped = o.goodsDropped || t.target() == "inventory" && o.goodsWait()
+			o.goodsDropped = o.goodsDropped || (t.target() == "inventory" && o.goodsWait())
 			if !w.onTicket(o, t, "discard", object{}) {
 				w.onTicket(o, t, "resolve", object{"happened": o.made(t) != nil || w.warehouse.done[t.Key]})
 			} else if t.target() == "release" && o.taken && o.payment.sale != nil && o.payment.sale.cancelled {
@@ -189,7 +191,8 @@ func (w *walk) judgeEnd() {
 		case !o.eventful:
 			w.counts.add("an order ends as an ordinary one")
 		}
-		if w.judgeHandover(o); o.payment.n%5 == 0 {
+		w.judgeHandover(o)
+		if o.payment.n%5 == 0 {
 			w.judgeReceipt(o)
 		}
 	}

@@ -96,7 +96,8 @@ func (w *walk) compareCentre() (_ *order, f figures) {
 	for _, o := range those(w.orders, func(o *order) bool { return o.judged() && o.standing != held }) {
 		times, returned := w.atCentre(o.id)
 		f.compare("its count at the centre", pesos(times), 1)
-		if f.same("returned at the centre", returned, peso*cents(o.asShown().inState(succeeded)+int(o.statement.Simulated)+o.offDebt())); len(f) > 0 {
+		f.same("returned at the centre", returned, peso*cents(o.asShown().inState(succeeded)+int(o.statement.Simulated)+o.offDebt()))
+		if len(f) > 0 {
 			return o, f
 		}
 	}
@@ -119,7 +120,8 @@ func (w *walk) compareCentre() (_ *order, f figures) {
 	for _, sale := range w.traces.lost { // the centre keeps what it has heard of them
 		times, returned := w.atCentre(sale.order)
 		money, offDebt := w.till.givenBack(sale)
-		if right.returned += max(0, returned-money-offDebt); !slices.Contains(w.till.deeds, sale) {
+		right.returned += max(0, returned-money-offDebt)
+		if !slices.Contains(w.till.deeds, sale) {
 			right.sold += cents(times) * sale.total
 		}
 	}

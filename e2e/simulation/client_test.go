@@ -53,13 +53,14 @@ func (b *box) request(method, path string, body []byte, headers map[string]strin
 	sound := time.Now()
 	for pause, repeated := 50*time.Millisecond, false; ; pause, repeated = min(2*pause, 10*time.Minute), true {
 		a := b.try(method, path, body, headers)
-		if a.repeated = repeated; a.status != 0 && a.status < http.StatusInternalServerError {
+		a.repeated = repeated
+		if a.status != 0 && a.status < http.StatusInternalServerError {
 			return a
 		}
 		if b.impaired() || b.cut {
 			sound = time.Now()
 		}
-		if a.status == http.StatusInternalServerError && b.fullTill.IsZero() || time.Since(sound) > time.Hour {
+		if (a.status == http.StatusInternalServerError && b.fullTill.IsZero()) || time.Since(sound) > time.Hour {
 			b.w.giveUpRun(refusesWork, "%s %s %s gets %v", method, path, body, a)
 		}
 		b.wait(pause)
@@ -113,7 +114,8 @@ func items[T any](b *box, path string) (all []T) {
 		if !b.get(path+"limit=100"+cursor, &page) {
 			b.w.giveUpRun(refusesWork, "%s is no list", path)
 		}
-		if all, cursor = append(all, page.Items...), "&cursor="+page.Next; page.Next == "" {
+		all, cursor = append(all, page.Items...), "&cursor="+page.Next
+		if page.Next == "" {
 			return all
 		}
 	}

@@ -55,7 +55,7 @@ func (c *courier) open(w *world) {
 			return reply{mishap: errs}
 		case r.Method == http.MethodGet:
 			key = r.URL.Query().Get("key")
-		case m == "" || !slices.Contains(refusals, m) && c.dice.IntN(2) == 0:
+		case m == "" || (!slices.Contains(refusals, m) && c.dice.IntN(2) == 0):
 			w.stirred = true
 			c.take(key, body)
 		}
@@ -90,7 +90,8 @@ func (w *walk) judgeParcel(p parcel) {
 	w.counts.add("the courier takes " + p.Moment)
 	last := o.parcel
 	beforeRestore := o.compared || (o.misdated && w.box.backups > 0) // a slow clock may have dated it so
-	switch o.parcel = p; {
+	o.parcel = p
+	switch {
 	case o.twin && p.Cancelled: // the staff have discarded all before it
 	case o.twin || o.standing != accepted:
 		w.fault(o, paidTwice, "an order that is not accepted is handed on")
@@ -148,20 +149,23 @@ func (w *walk) judgeHandover(o *order) {
 		return
 	}
 	p, f, sale, back := o.parcel, figures{}, o.payment.sale, o.asShown().got()+o.offDebt()
-	ended := o.whole != nil || sale != nil && sale.cancelled || back >= price-o.edited
+	ended := o.whole != nil || (sale != nil && sale.cancelled) || back >= price-o.edited
 	f.same("accepted", p.Version > 0, true)
-	if f.same("cancelled", p.Cancelled, ended); !ended {
+	f.same("cancelled", p.Cancelled, ended)
+	if !ended {
 		f.compare("given_back", p.GivenBack, back)
 		f.same("collect", p.Collect, false)
 		left := 0
 		for _, l := range those(p.Lines, func(l line) bool { return l.SKU == "MUG" }) {
 			left += l.Quantity
 		}
-		if f.same("the mugs", left, mugs-o.mugsBack-o.mugsKept); o.door == "woo" && (p.Address.Line1 != "" || !o.pruned) {
+		f.same("the mugs", left, mugs-o.mugsBack-o.mugsKept)
+		if o.door == "woo" && (p.Address.Line1 != "" || !o.pruned) {
 			f.same("the address", p.Address.Line1, sale.street())
 		}
 	}
-	if w.counts.add("the courier agrees"); len(f) > 0 {
+	w.counts.add("the courier agrees")
+	if len(f) > 0 {
 		w.fault(o, viewDiffers, "at the courier %s", strings.Join(f, "; "))
 	}
 }

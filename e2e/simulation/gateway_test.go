@@ -267,7 +267,8 @@ func (g *gateway) Make(key string, e standin.Effect) standin.Made {
 	}
 	plan := p.plan
 	g.world.counts.add("send: " + string(plan))
-	if p.plan, p.onRead = succeeds, nil; plan == cuts || plan == breaks {
+	p.plan, p.onRead = succeeds, nil
+	if plan == cuts || plan == breaks {
 		g.world.down = true
 	}
 	if plan == drops || plan == breaks {
@@ -277,7 +278,8 @@ func (g *gateway) Make(key string, e standin.Effect) standin.Made {
 	r := &payout{amount: g.pesosOf(e), state: succeeded, key: key, effect: e}
 	g.asked(p, r)
 	made := g.decide(p, r, plan)
-	if g.keys[key] = (keyed{made, r, g.call.body, time.Now()}); plan == forgets {
+	g.keys[key] = (keyed{made, r, g.call.body, time.Now()})
+	if plan == forgets {
 		delete(g.keys, key)
 	}
 	switch plan {
@@ -376,7 +378,8 @@ func (g *gateway) tell(r *payout, before state) {
 		}
 	}
 	l := g.world.write(r.payment, g.source, fmt.Sprint(r.id, " is ", r.state), json.RawMessage(body))
-	if l.payout, l.state = r, r.state; g.source == "stripe" {
+	l.payout, l.state = r, r.state
+	if g.source == "stripe" {
 		g.world.stripe.list(l)
 	}
 	if s := r.payment.sale; s != nil && s.copies {

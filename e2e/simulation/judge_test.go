@@ -97,7 +97,7 @@ func (w *walk) judge(o *order) {
 		r.counted, r.buried = r.counted || r.stands(), !r.stands()
 	}
 	for _, rec := range o.records() {
-		rec.vouched = rec.vouched || rec.money != nil && rec.money.stands()
+		rec.vouched = rec.vouched || (rec.money != nil && rec.money.stands())
 		rec.restedAt = cmp.Or(rec.restedAt, time.Now())
 	}
 	w.judgeSums(o)
@@ -110,7 +110,7 @@ func (w *walk) judge(o *order) {
 		w.fault(o, neverPaid, "the customer lacks %d, and nothing is open", o.owed())
 	}
 	goodwill := o.payment.back(func(r *payout) bool { return r.key == "" && r.pays == nil && r.state == succeeded }) + min(0, o.misread)
-	o.stopped = o.cancelled || o.payment.sale != nil && o.payment.sale.cancelled || goodwill >= price-o.edited
+	o.stopped = o.cancelled || (o.payment.sale != nil && o.payment.sale.cancelled) || goodwill >= price-o.edited
 	if o.stopped && o.standing == held && o.listed.State == "held" {
 		w.fault(o, viewDiffers, "it waits to be accepted, although all its money has gone back")
 	}
@@ -130,9 +130,9 @@ func (w *walk) statementText(o *order) answer {
 // awaitsLookups reports whether the program does not know yet what became of a ticket: after a restore, or before it
 // takes an order back.
 func (o *order) awaitsLookups() bool {
-	return o.takenBack && slices.ContainsFunc(o.tickets, func(t ticket) bool { return t.mugs() && (t.inReview() || t.onRail()) }) || o.compared && slices.ContainsFunc(o.tickets, func(t ticket) bool {
-		return t.inReview() && strings.Contains(t.Detail, "restored") || t.onRail() && t.AcceptedAt == 0
-	})
+	return (o.takenBack && slices.ContainsFunc(o.tickets, func(t ticket) bool { return t.mugs() && (t.inReview() || t.onRail()) })) || (o.compared && slices.ContainsFunc(o.tickets, func(t ticket) bool {
+		return (t.inReview() && strings.Contains(t.Detail, "restored")) || (t.onRail() && t.AcceptedAt == 0)
+	}))
 }
 
 // judgeKept looks for the order and for each part that the program has acknowledged.
@@ -150,11 +150,11 @@ func (w *walk) judgeKept(o *order) {
 // judgeDone looks for the effect of each ticket that is done.
 func (w *walk) judgeDone(o *order) {
 	for _, t := range those(o.tickets, func(t ticket) bool { return t.Status == "done" }) {
-		happened := w.warehouse.done[t.Key] || w.settings.ownStock && o.taken
+		happened := w.warehouse.done[t.Key] || (w.settings.ownStock && o.taken)
 		if t.refund() {
 			p := o.promiseOf(t.Key)
-			happened = o.simulatedOnce && t.WireKey == "" || slices.ContainsFunc(o.payment.payouts, func(r *payout) bool {
-				return r.wasMade && r.ticket == t.Key || p != nil && r.pays == p && (r.key == "" || r.wasMade)
+			happened = (o.simulatedOnce && t.WireKey == "") || slices.ContainsFunc(o.payment.payouts, func(r *payout) bool {
+				return (r.wasMade && r.ticket == t.Key) || (p != nil && r.pays == p && (r.key == "" || r.wasMade))
 			})
 		}
 		if !happened {
@@ -224,7 +224,7 @@ func (w *walk) compareStatement(o *order) (f figures) {
 	}
 	// While a ticket is open, only a person can tell goodwill from a refund in its place.
 	plain := len(s.Questions) == 0 && (o.payment.back(func(r *payout) bool { return r.key == "" }) == 0 ||
-		!slices.ContainsFunc(o.tickets, func(t ticket) bool { return t.refund() && (t.stopped() || t.onRail() && t.AcceptedAt == 0) }) && s.Simulated == 0)
+		(!slices.ContainsFunc(o.tickets, func(t ticket) bool { return t.refund() && (t.stopped() || (t.onRail() && t.AcceptedAt == 0)) }) && s.Simulated == 0))
 	if plain {
 		f.compare("owed_to_customer", s.Owed+s.Simulated, o.owed())
 		if o.account == nil && o.whole == nil {
@@ -251,12 +251,12 @@ func (o *order) goodsWait() bool {
 
 func (w *walk) judgeStock(o *order) {
 	if o.pardoned[lostDecision] || slices.ContainsFunc(o.tickets, func(t ticket) bool {
-		return t.target() == "inventory" && (t.onRail() || t.Status == "review" && (o.shaken || o.compared)) || t.target() == "release" && (t.onRail() || t.stopped())
+		return (t.target() == "inventory" && (t.onRail() || (t.Status == "review" && (o.shaken || o.compared)))) || (t.target() == "release" && (t.onRail() || t.stopped()))
 	}) {
 		return
 	}
 	right := mugs - o.mugsBack
-	if o.standing != accepted || o.takenBack || !o.taken && o.goodsWait() {
+	if o.standing != accepted || o.takenBack || (!o.taken && o.goodsWait()) {
 		right = 0
 	}
 	right += o.mugsAtShop

@@ -22,7 +22,8 @@ func (w *walk) silent() bool { return w.settings.byList || w.shop.failures >= 7 
 
 // switchWebhook has WooCommerce give its webhook up, as it does at the seventh failure, or the owner activate it again.
 func (w *walk) switchWebhook() bool {
-	if w.shop.failures = 0; w.chance(50) {
+	w.shop.failures = 0
+	if w.chance(50) {
 		w.shop.failures = 7
 	}
 	return !w.settings.byList
@@ -58,7 +59,8 @@ func (w *walk) stagingCopy() bool {
 	copied["status"], copied["refunds"], copied["date_modified_gmt"] = "cancelled", []object{}, time.Now().UTC().Add(time.Minute).Format(shopTime)
 	body, _ := json.Marshal(copied)
 	a := w.box.hookFrom(stagingSite, "woo", body)
-	if w.tell(o, "a staging copy cancels it: %d", a.status); w.settings.byList && a.taken() {
+	w.tell(o, "a staging copy cancels it: %d", a.status)
+	if w.settings.byList && a.taken() {
 		w.fault(o, viewDiffers, "a source without a secret takes a webhook")
 	}
 	return true

@@ -204,7 +204,8 @@ func (o *order) giveUp(key string) {
 			p, lacks = o.promiseOf(key), int(r.Lacks)
 		}
 	}
-	if p.dropped += lacks; o.whole != nil && p != o.whole {
+	p.dropped += lacks
+	if o.whole != nil && p != o.whole {
 		o.whole.dropped += lacks
 	}
 }

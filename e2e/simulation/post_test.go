@@ -20,7 +20,7 @@ func (w *walk) mail() (delivered bool) {
 		switch {
 		case l.source == byMouth:
 			l.fate = late
-		case l.fate == arrived || w.calm || l.source == fromTill || l.first && chance(l.dice, 70):
+		case l.fate == arrived || w.calm || l.source == fromTill || (l.first && chance(l.dice, 70)):
 			delivered = w.deliver(l) || delivered
 		case !l.inAList() && (l.source != toPlugIn || l.payment.summed()):
 			l.fate = late
@@ -52,7 +52,8 @@ func (w *walk) deliver(l *letter) bool {
 		a = w.box.hook(l.source, l.body)
 	}
 	if l.source == "woo" {
-		if w.shop.failures++; a.taken() {
+		w.shop.failures++
+		if a.taken() {
 			w.shop.failures = 0
 		}
 	}
@@ -70,7 +71,8 @@ func (w *walk) deliver(l *letter) bool {
 		w.fault(o, refusesWork, "the webhook %s gets %v, although nothing is wrong", l.about, a)
 	}
 	w.counts.add("webhook refused")
-	switch o.changed = true; {
+	o.changed = true
+	switch {
 	case l.known:
 	case l.source == fromTill:
 		l.fate = written
@@ -97,7 +99,8 @@ func (l *letter) noteSum() {
 // copyToShop lets the shop's plug-in follow a refund.
 func (w *walk) copyToShop(o *order, r *payout) {
 	before := len(o.payment.sale.listed())
-	if w.shop.hear(r); len(o.payment.sale.listed()) != before {
+	w.shop.hear(r)
+	if len(o.payment.sale.listed()) != before {
 		w.tell(o, "the shop's plug-in follows %s, which is %s", r.id, r.state)
 	}
 }
@@ -108,7 +111,8 @@ func (w *walk) passOn(l *letter) bool {
 	if w.box.impaired() || w.gap != nil || !o.arrived {
 		return false
 	}
-	if w.look(o); l.known {
+	w.look(o)
+	if l.known {
 		return false
 	}
 	if r.key == "" && r.stands() {

@@ -50,7 +50,7 @@ func (w *walk) countQuestions(o *order) {
 		}
 	}
 	for _, t := range slices.Concat(o.tickets, o.handovers) {
-		if !t.stopped() || o.questioned(t) && t.inReview() || !o.firstSight(t.Key, t.Status, t.Failures) {
+		if !t.stopped() || (o.questioned(t) && t.inReview()) || !o.firstSight(t.Key, t.Status, t.Failures) {
 			continue
 		}
 		cause := w.causeOfStop(o, t)
@@ -100,7 +100,7 @@ func (o *order) needs(q question) bool {
 	case "uncollected":
 		return o.onDelivery
 	case "held":
-		return o.twin || o.compared && o.takenBack
+		return o.twin || (o.compared && o.takenBack)
 	case "account":
 		return o.paidUp && o.eventful
 	}
@@ -121,13 +121,13 @@ func (o *order) paidTwice(p *promise) bool {
 // goneAtShop reports whether the shop has cancelled an order, or others than the program have given all its money back.
 func (o *order) goneAtShop() bool {
 	byOthers := o.payment.back(func(r *payout) bool { return r.key == "" })
-	return o.payment.sale != nil && o.payment.sale.cancelled || byOthers > 0 && o.covered() == 0
+	return (o.payment.sale != nil && o.payment.sale.cancelled) || (byOthers > 0 && o.covered() == 0)
 }
 
 // paysForNotGuessing reports whether a question follows from the nameless echo of one refund that came while another waited.
 func (o *order) paysForNotGuessing(q question) bool {
 	p := o.promiseOf(q.Return)
-	if p == nil || q.Topic != "instead" && q.Topic != "twice" {
+	if p == nil || (q.Topic != "instead" && q.Topic != "twice") {
 		return false
 	}
 	return slices.ContainsFunc(o.records(), func(rec *record) bool {

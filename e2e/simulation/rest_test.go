@@ -15,7 +15,8 @@ const patience = 30 * time.Hour
 func (w *walk) rest() bool {
 	began := time.Now()
 	for pause := 1500 * time.Millisecond; ; pause = min(2*pause, time.Hour) {
-		if w.pass(pause); w.box.impaired() {
+		w.pass(pause)
+		if w.box.impaired() {
 			return false
 		}
 		starts := w.box.starts
@@ -61,7 +62,7 @@ func (w *walk) glance() (busy string) {
 		was := those(slices.Concat(o.tickets, o.handovers), ticket.onRail)
 		slices.SortFunc(was, byID)
 		slices.SortFunc(open[o.id], byID)
-		o.shaken = o.shaken || (w.rough || w.down) && (o.changed || len(was) > 0)
+		o.shaken = o.shaken || ((w.rough || w.down) && (o.changed || len(was) > 0))
 		same := slices.EqualFunc(was, open[o.id], func(a, b ticket) bool { return a.ID == b.ID && a.Status == b.Status && a.AcceptedAt == b.AcceptedAt })
 		if o.changed || !same {
 			w.readTickets(o)
@@ -73,7 +74,8 @@ func (w *walk) glance() (busy string) {
 	}
 	w.judgeSends()
 	if i := slices.IndexFunc(onRail, w.moves); i >= 0 {
-		if busy = fmt.Sprintf("the ticket %+v is open", onRail[i]); w.byID[onRail[i].OrderID] != nil {
+		busy = fmt.Sprintf("the ticket %+v is open", onRail[i])
+		if w.byID[onRail[i].OrderID] != nil {
 			busy += "\n" + strings.Join(w.byID[onRail[i].OrderID].story, "\n")
 		}
 	}
@@ -88,7 +90,8 @@ func (w *walk) readInbox() (busy string) {
 	}
 	w.unread, w.inboxReadAt = false, time.Now()
 	for _, d := range items[delivery](w.box, "/api/deliveries?state=waiting&") {
-		if w.unread = true; d.Tries == 0 || !w.down {
+		w.unread = true
+		if d.Tries == 0 || !w.down {
 			busy = fmt.Sprintf("the delivery %+v waits", d)
 		}
 	}
@@ -118,7 +121,7 @@ func (w *walk) readTickets(o *order) {
 				w.tell(o, "  %s is %s: %s", t.Key, t.Status, t.Detail)
 			}
 		}
-		if o.soldOut && o.whole == nil && t.Key == "refund:"+o.id && o.standing == accepted || o.takenBackBy(t, w.settings) {
+		if (o.soldOut && o.whole == nil && t.Key == "refund:"+o.id && o.standing == accepted) || o.takenBackBy(t, w.settings) {
 			w.tell(o, "a line is sold out, so the order is taken back")
 			o.takenBack = true
 			o.oweAll()
@@ -167,16 +170,16 @@ func (w *walk) moves(t ticket) bool {
 		return !w.down && !slices.ContainsFunc(w.byID[t.OrderID].handovers, func(earlier ticket) bool { return earlier.ID < t.ID && earlier.stopped() })
 	case strings.Contains(t.Detail, "can't be told apart") && w.byID[t.OrderID] != nil && slices.ContainsFunc(w.byID[t.OrderID].tickets, ticket.inReview):
 		return false
-	case w.paused[target] || target == "release" && w.paused["inventory"]: // a release follows its line
+	case w.paused[target] || (target == "release" && w.paused["inventory"]): // a release follows its line
 		return false
 	case w.settings.ownStock && (target == "inventory" || target == "release") && soldAtTill(t.OrderID):
 		return true
-	case w.restored || w.byID[t.OrderID] != nil && w.byID[t.OrderID].compared: // it may wait for a look-up at the other target
+	case w.restored || (w.byID[t.OrderID] != nil && w.byID[t.OrderID].compared): // it may wait for a look-up at the other target
 		return !w.restored && !w.down && !w.warehouse.closed && len(w.paused) == 0
 	case t.refund():
 		return !w.down || w.settings.simulated
 	}
-	return !w.warehouse.closed || w.settings.ownStock && t.Effect != "message"
+	return !w.warehouse.closed || (w.settings.ownStock && t.Effect != "message")
 }
 
 // look reads the program's side of an order.
@@ -187,7 +190,7 @@ func (w *walk) look(o *order) {
 		w.readTickets(o)
 		w.meet(o)
 	}
-	if len(o.statement.Questions) > 0 || o.standing == held || !o.eventful && len(o.story)%10 == 0 {
+	if len(o.statement.Questions) > 0 || o.standing == held || (!o.eventful && len(o.story)%10 == 0) {
 		for _, s := range items[listedSale](w.box, "/api/sales?") {
 			if s.OrderID == o.id {
 				o.listed = s
@@ -230,7 +233,7 @@ func (w *walk) meet(o *order) {
 		Sale     listedSale
 	}
 	if o.arrived = w.box.get(o.path(""), &story) && (story.Decision != "" || story.Sale.State != ""); !o.arrived {
-		if o.acknowledged && !w.unread && len(o.payment.payouts) == 0 || o.acknowledged && !w.unread && o.standing != held {
+		if (o.acknowledged && !w.unread && len(o.payment.payouts) == 0) || (o.acknowledged && !w.unread && o.standing != held) {
 			w.fault(o, lostAcknowledged, "the program has acknowledged the order, and does not know it")
 		}
 		return
@@ -248,7 +251,8 @@ func (w *walk) meet(o *order) {
 	case story.Sale.Cause == "after a stop" && w.afterLongStop(o), story.Sale.Cause == "given back" && len(o.payment.payouts) > 0:
 		w.tell(o, "it is held: %s", story.Sale.Cause)
 		w.countQuestion("an order is held: "+story.Sale.Cause, true)
-		if o.wanted = o.standing; !o.compared {
+		o.wanted = o.standing
+		if !o.compared {
 			o.standing, o.whole = held, nil
 		}
 	default:

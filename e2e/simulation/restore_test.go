@@ -98,7 +98,8 @@ func (w *walk) restoreInVain(backup string, till counter) {
 // catchUp repeats the gap. The vendors repeat nothing that their lists have.
 func (w *walk) catchUp(g *gap) {
 	for _, l := range g.letters {
-		if l.known, l.listed, l.perhaps, l.fate = false, false, false, lost; l.source == byMouth {
+		l.known, l.listed, l.perhaps, l.fate = false, false, false, lost
+		if l.source == byMouth {
 			l.fate = late
 		}
 	}
@@ -109,7 +110,8 @@ func (w *walk) catchUp(g *gap) {
 	}
 	w.readLists()
 	for _, o := range w.orders {
-		if w.look(o); o.wanted != "" && o.standing != held {
+		w.look(o)
+		if o.wanted != "" && o.standing != held {
 			w.must(w.box.post("/api/orders/decide", object{"orders": []string{o.id}, "choice": map[standing]string{accepted: "accept", refused: "refund"}[o.wanted]}))
 			o.wanted = ""
 		}
@@ -182,7 +184,8 @@ func (w *walk) readLists() {
 		return (s.Name == "woo" || s.Name == "stripe") && (s.PulledAt < since.UnixMilli()-1000 || s.PulledAt > time.Now().UnixMilli())
 	}); pause = min(4*pause, time.Hour) {
 		w.mend() // a send may have taken the line down
-		if w.pass(pause); time.Since(since) > patience {
+		w.pass(pause)
+		if time.Since(since) > patience {
 			w.giveUpRun(neverEnds, "the vendors' lists are not read: %+v", items[source](w.box, "/api/sources?"))
 		}
 	}

@@ -36,17 +36,17 @@ func (w *walk) plan(o *order) plan {
 		p = oneOf(w, cuts, cuts, breaks, breaks, kills, blacksOut, forgets, dawdles, keepsErr, hidesErr)
 	}
 	keepsErrors := g == w.stripe.gateway
-	if w.calm || p == forgets && !g.echoes || (p == keepsErr || p == hidesErr) && !keepsErrors {
+	if w.calm || (p == forgets && !g.echoes) || ((p == keepsErr || p == hidesErr) && !keepsErrors) {
 		p = succeeds
 	}
-	o.payment.plan, o.eventful, o.shaken = p, o.eventful || p == rejects, o.shaken || p != succeeds && p != pends
+	o.payment.plan, o.eventful, o.shaken = p, o.eventful || p == rejects, o.shaken || (p != succeeds && p != pends)
 	return p
 }
 
 // sell is a paid order. Its letter meets the same fates as any other.
 func (w *walk) sell() bool {
 	door, customer := oneOf(w, "woo", "woo", "woo", "woo", "stripe", "till", "till", "till", "kiosk"), oneOf(w, goodCustomer, goodCustomer, goodCustomer, poorCustomer, newCustomer)
-	if door == "till" && customer == newCustomer || door == "kiosk" {
+	if (door == "till" && customer == newCustomer) || door == "kiosk" {
 		customer = goodCustomer
 	}
 	if w.days >= 365 && len(w.byID) == 0 { // a year must have a simulated refund
@@ -59,7 +59,8 @@ func (w *walk) sell() bool {
 		w.setLimit(name, 5*price)
 	}
 	o := w.newOrder(door, map[int]standing{goodCustomer: accepted, poorCustomer: refused, newCustomer: held}[customer])
-	if o.soldOut = w.chance(7) && !w.settings.ownStock; o.standing == refused {
+	o.soldOut = w.chance(7) && !w.settings.ownStock
+	if o.standing == refused {
 		o.oweAll()
 	}
 	if known {
@@ -95,13 +96,15 @@ func (w *walk) decide() bool {
 
 func (w *walk) decideOn(o *order, choice string) {
 	w.tell(o, "the staff choose %s; its refund will be %q", choice, w.plan(o))
-	if o.standing = accepted; choice == "refund" {
+	o.standing = accepted
+	if choice == "refund" {
 		o.standing = refused
 		o.oweAll()
 	}
 	w.must(w.box.post("/api/orders/decide", object{"orders": []string{o.id}, "choice": choice}))
 	var story struct{ Order *struct{ Decision string } }
-	if w.box.get(o.path(""), &story); story.Order == nil {
+	w.box.get(o.path(""), &story)
+	if story.Order == nil {
 		w.tell(o, "the program refuses that")
 		o.standing, o.whole = held, nil
 	}
@@ -166,7 +169,8 @@ func (w *walk) cancelAtShop() bool {
 	if o == nil {
 		return false
 	}
-	if o.eventful = true; o.standing == accepted && o.whole == nil && o.free() > 0 {
+	o.eventful = true
+	if o.standing == accepted && o.whole == nil && o.free() > 0 {
 		o.mustAsk = "the shop has cancelled the order"
 	}
 	w.tell(o, "the shop cancels it, and says nothing of the money")
@@ -195,7 +199,8 @@ func (w *walk) sellOnCredit() bool {
 	o.account.orders, o.payment.charged = append(o.account.orders, o), o.deposit
 	w.tell(o, "sold %v on credit to %s, with a deposit of %d; its refund will be %q", o.lines(), o.account.id, o.deposit, w.plan(o))
 	body := o.atTill(w.newID("E"), o.account.id)
-	if body["unpaid"] = true; o.deposit > 0 {
+	body["unpaid"] = true
+	if o.deposit > 0 {
 		body["deposit"] = decimal(o.deposit)
 	}
 	w.must(w.box.post("/webhooks/orders", body))

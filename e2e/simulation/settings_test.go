@@ -46,7 +46,8 @@ func (w *walk) drawSettings() {
 	if several := w.chance(70); several || long {
 		s.gateways = append(s.gateways, those(w.gateways[1:], func(*gateway) bool { return long || w.chance(45) })...)
 	}
-	if w.warehouse.keysFor = s.movesKept; w.control == shortKeys {
+	w.warehouse.keysFor = s.movesKept
+	if w.control == shortKeys {
 		s.movesKept, w.warehouse.keysFor = day, time.Millisecond
 	}
 	s.budget, s.limited = oneOf(w, 2, 5, 12), w.chance(15)
@@ -59,7 +60,8 @@ func (w *walk) drawSettings() {
 // tune draws the settings that change no result.
 func (s *settings) tune(w *walk) {
 	schedule := 10 * time.Second
-	if s.pullEvery = 15 * time.Minute; w.idle > 0 {
+	s.pullEvery = 15 * time.Minute
+	if w.idle > 0 {
 		schedule, s.pullEvery = min(w.idle, time.Hour), oneOf(w, 3*time.Hour, 8*time.Hour)
 	}
 	s.general = fmt.Sprintf("schedule = \"@every %v\"\nbatch = %d\nlease = %q\nretry-base = %q\nretry-max = %q\nretry-budget = %d\n", schedule,

@@ -193,7 +193,8 @@ func (s *shop) page(r *http.Request) reply {
 		rows, letters = append(rows, o.object()), append(letters, o.letters...)
 	}
 	a := ok(rows)
-	if a.given = s.world.listing("woo", letters, len(fit) <= listPage); len(fit) > listPage {
+	a.given = s.world.listing("woo", letters, len(fit) <= listPage)
+	if len(fit) > listPage {
 		query.Set("page", strconv.Itoa(number+1))
 		a.header = map[string]string{"Link": fmt.Sprintf(`<%s%s?%s>; rel="next"`, s.url(), r.URL.Path, query.Encode())}
 	}

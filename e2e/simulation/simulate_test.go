@@ -99,11 +99,12 @@ func TestSimulate(t *testing.T) {
 	byCommand := false
 	flag.Visit(func(f *flag.Flag) { byCommand = byCommand || !strings.HasPrefix(f.Name, "test.") })
 	if !byCommand {
-		if s = calmDay; seeded.Exact {
+		s = calmDay
+		if seeded.Exact {
 			s = stormyDays
 		}
 	}
-	if !(s.days > 0 && s.days <= 36500) || s.orders < 1 || s.orders > 1000 || s.storm < 0 || s.storm > 1000 || s.idle < 0 || s.idle > 6*time.Hour || s.control != "" && s.control != shortKeys && s.control != noSync {
+	if !(s.days > 0 && s.days <= 36500) || s.orders < 1 || s.orders > 1000 || s.storm < 0 || s.storm > 1000 || s.idle < 0 || s.idle > 6*time.Hour || (s.control != "" && s.control != shortKeys && s.control != noSync) {
 		t.Fatal("give --days above 0 and up to 36500, --orders from 1 and --storm from 0, both up to 1000, --idle up to 6h, and --control as keys or sync")
 	}
 	r := simulate(t, s, traceFile(t))
@@ -146,7 +147,8 @@ func traceFile(t *testing.T) io.Writer {
 func TestSum(t *testing.T) {
 	all := counts{Of: map[string]int{}}
 	if *countsFlag == "" {
-		if all.Days = 365; len(all.unreached()) < len(steps) {
+		all.Days = 365
+		if len(all.unreached()) < len(steps) {
 			t.Error("a year without a step is not red")
 		}
 		return

@@ -37,7 +37,7 @@ func (o *order) readAsSum() bool {
 	for _, rec := range o.records() {
 		recorded += rec.amount
 	}
-	return o.payment.summed() || o.payment.sale != nil && recorded >= o.payment.charged-o.payment.sale.lowered
+	return o.payment.summed() || (o.payment.sale != nil && recorded >= o.payment.charged-o.payment.sale.lowered)
 }
 
 // mayBeCopied reports whether the program may take a record for the copy of a refund that it is not about.

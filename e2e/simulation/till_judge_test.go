@@ -55,7 +55,8 @@ const mayBeRefused = "by the order's book"
 // enter asks for a deed until it is answered, and reports whether it was booked. refusal is the code that it must get, or "".
 // Sometimes the first answer is lost, and a kill or a power cut may strike in the middle.
 func (w *walk) enter(d *deed, refusal string) bool {
-	if d.body["id"] = w.newID("C"); d.kind != "stock" {
+	d.body["id"] = w.newID("C")
+	if d.kind != "stock" {
 		d.till = cmp.Or(d.till, oneOf(w, tills...))
 		d.body["till"] = d.till
 	}
@@ -76,7 +77,7 @@ func (w *walk) enter(d *deed, refusal string) bool {
 	switch {
 	case first.taken() && a.status != http.StatusOK:
 		w.tillFault(doubled, "the repeat of %v gets %v", d.body["id"], a)
-	case !a.taken() && (refusal == mayBeRefused && a.status == http.StatusConflict || bytes.Contains(a.body, []byte(`"code":"`+refusal+`"`))):
+	case !a.taken() && ((refusal == mayBeRefused && a.status == http.StatusConflict) || bytes.Contains(a.body, []byte(`"code":"`+refusal+`"`))):
 		w.counts.add("refused at the till: " + refusal)
 		return false
 	case !a.taken():
@@ -148,7 +149,8 @@ func (w *walk) readMugs() {
 		news, cursor, more = append(news, unread...), "&cursor="+page.Next, len(unread) == len(page.Items) && page.Next != ""
 	}
 	for _, m := range slices.Backward(news) {
-		if w.till.mugsRead = m.Seq; w.byID[m.OrderID] != nil {
+		w.till.mugsRead = m.Seq
+		if w.byID[m.OrderID] != nil {
 			o := w.byID[m.OrderID]
 			w.tell(o, "  the level of mugs changes by %v", m.Change)
 			o.taken, o.out = true, o.out-int(m.Change/piece)
@@ -194,7 +196,8 @@ func (w *walk) loseDeeds(then counter) {
 // sales since the last calm must agree.
 func (w *walk) seeToSales() {
 	for tries := 0; w.seeToSaleLines(); tries++ {
-		if w.rest(); tries == 5 {
+		w.rest()
+		if tries == 5 {
 			w.tillFault(neverEnds, "the staff can't finish the sales' tickets")
 		}
 	}

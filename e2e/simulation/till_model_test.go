@@ -167,7 +167,8 @@ func (c *counter) payBack(r *deed, inCash bool) {
 	for _, earlier := range c.after(r.of) {
 		onCard, exact, paid = onCard-earlier.card, exact+earlier.exactCash(), paid+earlier.cash
 	}
-	if r.debt = min(r.total, open[r.of]); !inCash {
+	r.debt = min(r.total, open[r.of])
+	if !inCash {
 		r.card = min(r.total-r.debt, onCard)
 	}
 	exact += r.exactCash()

@@ -90,7 +90,8 @@ func (w *walk) cartLine() (it item, asked object) {
 	}
 	it.quantity = w.quantity(it.ware)
 	each := peso + cents(w.dice.IntN(5000))
-	switch asked = (object{"quantity": it.quantity, "price": each}); {
+	asked = (object{"quantity": it.quantity, "price": each})
+	switch {
 	case it.ware == freeLine:
 		asked["name"] = "a repair"
 	case it.ware >= firstByKilo && w.chance(20):
@@ -104,7 +105,8 @@ func (w *walk) cartLine() (it item, asked object) {
 	default:
 		asked["sku"] = skus[it.ware]
 	}
-	switch it.total = share(each, it.quantity, piece); {
+	it.total = share(each, it.quantity, piece)
+	switch {
 	case w.chance(20):
 		off := oneOf[grams](w, 10, 25, 33, 50, 100)
 		asked["discount"], it.total = (off*piece).String()+"%", share(each, it.quantity*(100-off), piece*100)
@@ -182,7 +184,8 @@ func (w *walk) takeBack() bool {
 	wanted, refusal := sale.items, "nothing_left"
 	if w.chance(75) {
 		it := oneOf(w, sale.items...)
-		if it.quantity = oneOf(w, it.quantity, it.quantity/2+1, it.quantity/3+1); it.ware < firstByKilo {
+		it.quantity = oneOf(w, it.quantity, it.quantity/2+1, it.quantity/3+1)
+		if it.ware < firstByKilo {
 			it.quantity = oneOf(w, piece, piece, 2*piece)
 		}
 		wanted, refusal, r.body["all"], r.body["line_items"] = []item{it}, "too_many", false, []object{{"line": it.line, "quantity": it.quantity}}
@@ -200,7 +203,8 @@ func (w *walk) takeBack() bool {
 	if w.chance(20) {
 		r.body["way"] = "cash"
 	}
-	if w.till.payBack(r, r.body["way"] != nil); w.enter(r, refusal) && r.restock {
+	w.till.payBack(r, r.body["way"] != nil)
+	if w.enter(r, refusal) && r.restock {
 		w.shelve(r.items, +1)
 	}
 	return true
@@ -231,7 +235,8 @@ func (w *walk) payDebt() bool {
 	d := &deed{kind: "payment", path: "/api/till/payments", customer: oneOf(w, w.till.customers[:]...)}
 	owes, _ := w.till.debts(d.customer)
 	way, paid, refusal := oneOf(w, "cash", "cash", "card"), oneOf(w, owes, w.till.round(owes), owes/2, 50*peso), ""
-	switch d.total = paid; {
+	d.total = paid
+	switch {
 	case paid == 0:
 		return false
 	case way == "cash" && paid == w.till.round(owes):
@@ -239,7 +244,8 @@ func (w *walk) payDebt() bool {
 	case paid > owes:
 		refusal = "not_owed"
 	}
-	if d.cash = paid; way == "card" {
+	d.cash = paid
+	if way == "card" {
 		d.cash, d.card = 0, paid
 	}
 	d.body = object{"customer_id": d.customer, "way": way, "amount": paid}
@@ -254,7 +260,8 @@ func (w *walk) unpayDebt() bool {
 		return false
 	}
 	w.tellTill("the payment %s was a mistake", p.number)
-	if w.must(w.box.post("/api/customers/"+p.customer+"/payments/undo", object{"id": p.number})); len(w.till.after(p)) > 0 {
+	w.must(w.box.post("/api/customers/"+p.customer+"/payments/undo", object{"id": p.number}))
+	if len(w.till.after(p)) > 0 {
 		return true
 	}
 	d := &deed{kind: "unpayment", of: p, customer: p.customer, body: object{"id": p.number}, total: p.total, card: p.card, cash: p.cash}
@@ -291,10 +298,11 @@ func (w *walk) repeatDeed() bool {
 	}
 	a := w.box.post(d.path, body)
 	var e struct{ Number string }
-	if w.tellTill("again %v: %d", body, a.status); a.taken() {
+	w.tellTill("again %v: %d", body, a.status)
+	if a.taken() {
 		w.box.decode(a.body, &e)
 	}
-	if a.status != status || a.taken() && e.Number != d.number {
+	if a.status != status || (a.taken() && e.Number != d.number) {
 		w.tillFault(doubled, "the repeat of %v %s gets %v", d.body["id"], d.number, a)
 	}
 	return true
@@ -322,13 +330,15 @@ func (w *walk) moveGoods() bool {
 func (w *walk) countShelf() bool {
 	ware := oneOf(w, 2, 3, 4)
 	c, body := w.till.counting[ware], object{"kind": "counted"}
-	if w.till.counting[ware] = nil; c != nil {
+	w.till.counting[ware] = nil
+	if c != nil {
 		body["mark"] = c.mark
 	} else if !w.settings.ownStock && w.chance(80) {
 		return false
 	} else {
 		c = &shelfCount{found: max(0, w.till.shelves[ware]+oneOf(w, 0, -piece, 20*piece))}
-		if c.missing = w.till.shelves[ware] - c.found; w.chance(60) {
+		c.missing = w.till.shelves[ware] - c.found
+		if w.chance(60) {
 			var article struct{ Mark int }
 			w.box.get("/api/articles/"+skus[ware], &article)
 			c.mark, w.till.counting[ware] = article.Mark, c
@@ -377,7 +387,8 @@ func (w *walk) forgetRegular() bool {
 	customer := &w.till.customers[w.dice.IntN(2)]
 	owes, _ := w.till.debts(*customer)
 	said, done := w.box.run("forget", *customer)
-	if w.tellTill("the owner forgets %s: %.200q", *customer, said); done && owes > 0 {
+	w.tellTill("the owner forgets %s: %.200q", *customer, said)
+	if done && owes > 0 {
 		w.tillFault(lostAcknowledged, "%s is forgotten with a debt of %v", *customer, owes)
 	}
 	if owes == 0 {

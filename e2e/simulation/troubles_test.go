@@ -35,7 +35,7 @@ func (w *walk) pause() bool {
 
 // mend leaves it to the program to notice the end of an outage, unless the staff press its button.
 func (w *walk) mend() bool {
-	if !w.down && !w.warehouse.closed && len(w.paused) == 0 || time.Now().Before(w.noMendTill) {
+	if (!w.down && !w.warehouse.closed && len(w.paused) == 0) || time.Now().Before(w.noMendTill) {
 		return false
 	}
 	if w.chance(25) {

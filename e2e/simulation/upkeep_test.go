@@ -45,7 +45,8 @@ func (w *walk) applySettings() bool {
 	w.tellRecent("the settings are applied")
 	w.rough, w.shop.leftAloneTill = true, time.Time{}
 	a := w.box.request(http.MethodPost, "/settings/apply", nil, map[string]string{"Content-Type": "application/x-www-form-urlencoded"})
-	if w.must(a); bytes.Contains(a.body, []byte("did not start")) {
+	w.must(a)
+	if bytes.Contains(a.body, []byte("did not start")) {
 		w.giveUpRun(refusesWork, "the settings do not start: %s", tags.ReplaceAll(a.body, []byte(" ")))
 	}
 	w.box.started()
@@ -61,7 +62,7 @@ func (w *walk) restart() {
 }
 
 func (w *walk) connect() bool {
-	if !w.settings.simulated || !w.calm && w.n < 20 {
+	if !w.settings.simulated || (!w.calm && w.n < 20) {
 		return false
 	}
 	w.box.stop()
@@ -93,7 +94,7 @@ func (w *walk) forget() bool {
 	}
 	said, done := w.box.run("forget", o.customer)
 	w.tell(o, "the staff forget its customer: %.200q", said)
-	open := slices.ContainsFunc(slices.Concat(o.tickets, o.handovers), func(t ticket) bool { return t.onRail() || t.stopped() && !(o.takenBack && t.target() == "inventory") })
+	open := slices.ContainsFunc(slices.Concat(o.tickets, o.handovers), func(t ticket) bool { return t.onRail() || (t.stopped() && !(o.takenBack && t.target() == "inventory")) })
 	doubted := o.compared && slices.ContainsFunc(o.tickets, ticket.stopped) // a restore puts a dead line in doubt
 	switch {
 	case done && open:

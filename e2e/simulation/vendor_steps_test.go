@@ -86,7 +86,8 @@ func (w *walk) bookDispute() bool {
 	if o.door == "woo" {
 		name = otherName(name)
 	}
-	if w.look(o); o.statement.ToCollect > 0 || o.onDelivery && !w.told(o) { // the program does not know its payment yet
+	w.look(o)
+	if o.statement.ToCollect > 0 || (o.onDelivery && !w.told(o)) { // the program does not know its payment yet
 		return opened
 	}
 	w.box.save("statement.csv", fmt.Sprintf("type,payment id,amount,date\nchargeback,%s,-%d,%s\n", name, r.amount, r.at.Format(time.DateOnly)))

@@ -16,7 +16,8 @@ type pesos int
 func (p *pesos) UnmarshalJSON(text []byte) error {
 	whole, cents, _ := strings.Cut(strings.Trim(string(text), `"`), ".")
 	n, err := strconv.Atoi(whole)
-	if *p = pesos(n); strings.Trim(cents, "0") != "" {
+	*p = pesos(n)
+	if strings.Trim(cents, "0") != "" {
 		*p = math.MinInt32
 	}
 	return err

@@ -154,7 +154,8 @@ func (w *walk) live(when occasion) {
 	w.step(0, when)
 	for n := 1; w.chance(25) && !w.box.impaired(); n++ {
 		w.mail()
-		if w.pass(w.upTo(oneOf(w, 300*time.Millisecond, time.Second, 20*time.Second))); !w.box.impaired() {
+		w.pass(w.upTo(oneOf(w, 300*time.Millisecond, time.Second, 20*time.Second)))
+		if !w.box.impaired() {
 			w.glance()
 			w.counts.add("a step in a hurry")
 			w.step(n, when|hurried)
@@ -217,7 +218,8 @@ func (w *walk) drawWeights() {
 	defer w.turn("week")()
 	w.weights = make([]int, len(steps))
 	for i, s := range steps {
-		if w.weights[i] = s.weight * oneOf(w, 0, 1, 1, 1, 1, 3); w.often != "" && regexp.MustCompile(w.often).MatchString(s.name) {
+		w.weights[i] = s.weight * oneOf(w, 0, 1, 1, 1, 1, 3)
+		if w.often != "" && regexp.MustCompile(w.often).MatchString(s.name) {
 			w.weights[i] = max(s.weight, 200)
 		} else if s.weight >= 100 {
 			w.weights[i] = s.weight
@@ -235,7 +237,7 @@ func (w *walk) settle() {
 	for w.mail(); w.rest() && w.mail(); {
 	}
 	for _, o := range w.orders {
-		if (o.changed || !o.arrived && o.acknowledged && o.judged()) && !w.box.impaired() && !w.rough {
+		if (o.changed || (!o.arrived && o.acknowledged && o.judged())) && !w.box.impaired() && !w.rough {
 			w.look(o)
 			w.judge(o)
 		}

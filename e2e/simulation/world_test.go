@@ -144,7 +144,8 @@ func (w *world) handler(s *service) http.HandlerFunc {
 		case <-w.ended:
 			return
 		}
-		if a.write(out, text); a.given != nil && a.mishap == "" {
+		a.write(out, text)
+		if a.given != nil && a.mishap == "" {
 			w.Lock()
 			defer w.Unlock()
 			a.given()

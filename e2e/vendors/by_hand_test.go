@@ -64,7 +64,7 @@ func (s *shop) pass() {
 func (s *shop) ends(want string) {
 	s.Helper()
 	var got string
-	for deadline := time.Now().Add(20 * time.Second); got == "" || strings.Contains(got, "pending") && time.Now().Before(deadline); {
+	for deadline := time.Now().Add(20 * time.Second); got == "" || (strings.Contains(got, "pending") && time.Now().Before(deadline)); {
 		s.pass()
 		check(s.T, s.db.View(s.Context(), func(tx *store.Tx) error {
 			statement, err := tx.Statement("P")

@@ -131,7 +131,8 @@ func TestEveryPageIsRead(t *testing.T) {
 		}
 		l := s.List(t.Context(), s.ticket)
 		rows := strings.Split(rowsOf(l, "none"), "; ")
-		if slices.Sort(rows); len(slices.Compact(rows)) != 101 || len(l.Rows) != 101 {
+		slices.Sort(rows)
+		if len(slices.Compact(rows)) != 101 || len(l.Rows) != 101 {
 			t.Errorf("%s: %d rows; %s", name, len(l.Rows), l.Unusable)
 		}
 	}

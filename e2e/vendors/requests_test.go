@@ -87,7 +87,7 @@ func TestAmountsOnTheWire(t *testing.T) {
 			r.ticket.Payload = fmt.Sprintf(`{"currency":%q,"amount":%s}`, cells[0], cells[1])
 			r.asked = strings.Replace(usual, "USD", cells[0], 1)
 			l, err := r.letter(t)
-			if want := cells[2+i]; (want == "-") != (err != nil) || err == nil && !strings.Contains(string(l.Body), fmt.Sprintf(vendor[1], want)) {
+			if want := cells[2+i]; (want == "-") != (err != nil) || (err == nil && !strings.Contains(string(l.Body), fmt.Sprintf(vendor[1], want))) {
 				t.Errorf("%s, %s: got %s (%v), want %s", vendor[0], r.ticket.Payload, l.Body, err, want)
 			}
 		}
@@ -108,7 +108,7 @@ func TestServes(t *testing.T) {
 			shop: {"shopify_payments", "woocommerce_payments", "klarna"}, "": {"cash", "manual", "cod", "bacs", "cheque"},
 		} {
 			for _, gateway := range gateways {
-				if i := target.Route(all, gateway); (i < 0) != (want == "") || i >= 0 && all[i].Vendor != want {
+				if i := target.Route(all, gateway); (i < 0) != (want == "") || (i >= 0 && all[i].Vendor != want) {
 					t.Errorf("beside %s, %q goes to table %d, want %q", shop, gateway, i, want)
 				}
 			}

@@ -115,7 +115,8 @@ func TestSDKs(t *testing.T) {
 			continue
 		}
 		for _, q := range newRig(t, preset).requests(t) {
-			if q.Name = preset + " " + q.Name; q.Path != "/v1/notifications/webhooks" { // PayPal's SDK lacks the Webhooks API
+			q.Name = preset + " " + q.Name
+			if q.Path != "/v1/notifications/webhooks" { // PayPal's SDK lacks the Webhooks API
 				right = append(right, q)
 			}
 			for _, c := range controls[strings.TrimSuffix(q.Name, " send")] {

@@ -35,7 +35,8 @@ func (w *World) chooseGateway() error {
 	var names []string
 	for _, g := range standin.All() {
 		rules := g.Rules()
-		if names = append(names, rules.Name); rules.Name != as.Name {
+		names = append(names, rules.Name)
+		if rules.Name != as.Name {
 			continue
 		}
 		w.gateway, w.plan.standsIn, as.TokenTTL = g, true, cmp.Or(as.TokenTTL, rules.TokenTTL)

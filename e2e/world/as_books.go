@@ -47,7 +47,8 @@ func (b *books) update(do func()) error {
 		return b.err
 	}
 	defer func() { _ = b.tx.Rollback() }() // after a commit it does nothing
-	if do(); b.err != nil {
+	do()
+	if b.err != nil {
 		return b.err
 	}
 	return b.tx.Commit()
@@ -91,7 +92,7 @@ func (b *books) entries(where string, args ...any) (all []entry) {
 func (b *books) answer(r *http.Request, route standin.Route) (a standin.Answer) {
 	err := b.update(func() {
 		a = route(&standin.Call{Request: r, Books: b, Raw: b.body, Now: b.now, Currency: b.w.opt.As.Currency, PaidBy: b.w.opt.As.PaidBy})
-		if b.kind != "" || r.Pattern == b.w.gateway.Rules().TokenRoute || r.Method != http.MethodGet && a.Status != http.StatusOK {
+		if b.kind != "" || r.Pattern == b.w.gateway.Rules().TokenRoute || (r.Method != http.MethodGet && a.Status != http.StatusOK) {
 			return
 		}
 		if b.fault = b.w.plan.strike("lookup"); b.fault != "" {
@@ -160,7 +161,8 @@ func (b *books) replay() (made standin.Made, known bool) {
 	if errors.Is(err, sql.ErrNoRows) {
 		return made, false
 	}
-	if b.err = cmp.Or(b.err, err); hash != b.hash && !rules.IgnoresBody {
+	b.err = cmp.Or(b.err, err)
+	if hash != b.hash && !rules.IgnoresBody {
 		return standin.Made{Refused: standin.KeyReused}, true
 	}
 	for _, e := range b.entries(`id = $2`, made.ID) {

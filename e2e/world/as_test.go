@@ -133,7 +133,8 @@ func TestEveryFaultAtGateways(t *testing.T) {
 					continue
 				}
 				s.want("PUT", "/faults", "", `{"faults":["refund:`+fault+`"]}`, 200, fault)
-				if s.send(q, "", "KEY", fault); performs[fault] || fault == "pending-then-done" {
+				s.send(q, "", "KEY", fault)
+				if performs[fault] || fault == "pending-then-done" {
 					made++
 				}
 				s.wantMade(made)
@@ -202,7 +203,8 @@ func TestWebhookIsRepeated(t *testing.T) {
 	came := make(chan string, 8)
 	shop := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
-		if came <- r.URL.Path + string(body); calls.Add(1) == 1 {
+		came <- r.URL.Path + string(body)
+		if calls.Add(1) == 1 {
 			http.Redirect(out, r, "/elsewhere", http.StatusTemporaryRedirect)
 		}
 	}))
@@ -242,7 +244,8 @@ func TestWooCommerceRecordsARefundBeforeItsBankAnswers(t *testing.T) {
 	for i, paid := range []bool{false, false, false, true} {
 		r, out := httptest.NewRequest(http.MethodGet, samples["woocommerce"].path, nil), httptest.NewRecorder()
 		r.SetBasicAuth("ck", "cs")
-		if s.w.Handler().ServeHTTP(out, r); !strings.Contains(out.Body.String(), fmt.Sprint(`"refunded_payment":`, paid)) {
+		s.w.Handler().ServeHTTP(out, r)
+		if !strings.Contains(out.Body.String(), fmt.Sprint(`"refunded_payment":`, paid)) {
 			t.Errorf("read %d: %s", i+1, out.Body)
 		}
 	}

@@ -129,7 +129,7 @@ func (p *plan) strike(target string) string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for i, f := range p.faults {
-		if f.Left == 0 || f.Target != target && f.Target != "all" {
+		if f.Left == 0 || (f.Target != target && f.Target != "all") {
 			continue
 		}
 		if behindKey(f.Kind) && (target == "lookup" || target == "credit") { // these have no key to handle

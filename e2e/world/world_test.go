@@ -128,7 +128,7 @@ func TestFiftyAtOnceAreOne(t *testing.T) {
 	var all sync.WaitGroup
 	for range 50 {
 		all.Go(func() {
-			if status, text, _, err := s.do("POST", "/refunds", "k", refundBody); err != nil || status != 200 && status != 409 {
+			if status, text, _, err := s.do("POST", "/refunds", "k", refundBody); err != nil || (status != 200 && status != 409) {
 				t.Errorf("%d %s %v", status, text, err)
 			}
 		})

@@ -45,7 +45,8 @@ func (g *gateway) Send(_ context.Context, l store.Letter) store.Reply {
 		g.keys[l.Key] = time.Now()
 		g.refunds[string(l.Body)]++
 	}
-	if g.sends++; g.sends%7 == 0 {
+	g.sends++
+	if g.sends%7 == 0 {
 		return store.Reply{Evidence: store.Unknown, Status: 409}
 	}
 	return store.Reply{Evidence: store.Happened, Status: 200, Receipt: "re-" + string(l.Body)}
@@ -137,7 +138,8 @@ func (b *box) cutPower(r *rand.Rand, operations int, work func() error) (interru
 	b.start(disk.VFS())
 	disk.Break(func(op crashdisk.Op) (v crashdisk.Verdict) {
 		if op.Kind != crashdisk.Read {
-			if operations--; operations < 0 {
+			operations--
+			if operations < 0 {
 				v.Code = crashdisk.WriteError
 			}
 		}

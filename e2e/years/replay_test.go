@@ -62,7 +62,8 @@ func TestReplayOfAnOrderThatWasPartlyGivenBack(t *testing.T) {
 		storetest.Exec(t, s.db.Path(), `UPDATE orders SET amount = '`+stored+`'`)
 		today, heard := replay.Today{Sources: []source.Config{shop}}, 0
 		s.must(today.Since(t.Context(), s.db, 0, func(r replay.Result) error {
-			if heard++; len(r.Differences) > 0 {
+			heard++
+			if len(r.Differences) > 0 {
 				t.Errorf("stored as %s: %q", stored, r.Differences)
 			}
 			return nil

@@ -89,7 +89,8 @@ func (y *year) live(day int) {
 	}
 	for i, job := range []func() error{func() error { return y.sell(day * ordersADay) }, y.drain, y.care} {
 		if day%33 == 11*i {
-			if y.cuts++; y.cutPower(y.random, y.random.IntN(150), job) {
+			y.cuts++
+			if y.cutPower(y.random, y.random.IntN(150), job) {
 				y.inJob++
 			}
 			if i == 1 { // the gateway forgets its keys meanwhile

@@ -20,7 +20,7 @@ func Check(address string, plain bool) error {
 		return translate.Errorf("is not an address that can be read")
 	}
 	name := strings.TrimSuffix(u.Hostname(), ".")
-	if name == "" || endsInNumber(name) && !isAddr(name) {
+	if name == "" || (endsInNumber(name) && !isAddr(name)) {
 		return translate.Errorf("must name its host by a name or by an address as it is usually written, such as 192.168.1.5")
 	}
 	here := namesThisMachine(name)

@@ -64,7 +64,7 @@ func TestSpellings(t *testing.T) {
 		"https://2130706433/": "usually written", "https://127.1/": "usually written", "https://0177.0.0.1/": "usually written", "https://127.0.0.1.1/": "usually written", "https://0x/": "usually written", "http://127.1./": "usually written", "https:///": "usually written",
 	} {
 		err := Check(address, false)
-		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+		if (err == nil) != (want == "") || (err != nil && !strings.Contains(err.Error(), want)) {
 			t.Errorf("%s: %v, want %q", address, err, want)
 		}
 		if plain := Check(address, true); (plain == nil) != (want == "" || want == "plain http") {

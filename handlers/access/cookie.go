@@ -15,7 +15,7 @@ const (
 
 // OverTLS reports whether the browser speaks TLS: to us, or to a proxy on this machine that says so.
 func OverTLS(r *http.Request) bool {
-	return r.TLS != nil || IsLoopback(peerOf(r)) && r.Header.Get("X-Forwarded-Proto") == "https"
+	return r.TLS != nil || (IsLoopback(peerOf(r)) && r.Header.Get("X-Forwarded-Proto") == "https")
 }
 
 func cookieFor(r *http.Request, key string, life time.Duration) *http.Cookie {

@@ -195,7 +195,8 @@ func TestTriesAtTheSameTime(t *testing.T) {
 	for range 15 {
 		all.Go(func() { _ = h.try("10.0.0.1", "ana", "wrong password") })
 	}
-	if all.Wait(); looked.Load() != addressTries {
+	all.Wait()
+	if looked.Load() != addressTries {
 		t.Errorf("%d passwords were looked at", looked.Load())
 	}
 }
@@ -226,7 +227,8 @@ func TestTwoHashesAtOnce(t *testing.T) {
 		time.Sleep(time.Millisecond)
 	}
 	close(go_)
-	if all.Wait(); most.Load() != mostHashes || away.Load() > many-mostWaiting {
+	all.Wait()
+	if most.Load() != mostHashes || away.Load() > many-mostWaiting {
 		t.Errorf("%d at the same time, %d sent away", most.Load(), away.Load())
 	}
 }

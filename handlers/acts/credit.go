@@ -24,7 +24,8 @@ func (d Doubt) Error() string { return "several customers fit: give one of the i
 func (d Doubt) IDs() string {
 	all := make([]string, len(d))
 	for i, c := range d {
-		if all[i] = fmt.Sprintf("%q", c.ID); c.Label() != c.ID {
+		all[i] = fmt.Sprintf("%q", c.ID)
+		if c.Label() != c.ID {
 			all[i] += fmt.Sprintf(" (%q)", c.Name)
 		}
 	}

@@ -37,7 +37,8 @@ func GiveBack(ctx context.Context, db *store.DB, n store.NewPart, preview bool) 
 	}
 	r.Way = n.Way
 	within, do := db.Accept, (*store.Tx).GiveBack
-	if r.Preview = preview; preview {
+	r.Preview = preview
+	if preview {
 		within, do = db.View, (*store.Tx).PlanPart
 	}
 	err = within(ctx, func(tx *store.Tx) (err error) {

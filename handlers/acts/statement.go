@@ -32,7 +32,7 @@ func Figures(s book.Statement) []Figure {
 		{owed, s.Owed, false}, {"owed_by_customer", s.Owes, false}, {"given_up", s.Waived, false},
 		{"left", s.Left, false}, {"beyond", s.Beyond, true}, {"in_doubt", s.InDoubt, false},
 	}, func(f Figure) bool {
-		return f.Amount.IsZero() && f.Name != "paid" && f.Name != "left" || s.AtTill && f.Name == "deposit"
+		return (f.Amount.IsZero() && f.Name != "paid" && f.Name != "left") || (s.AtTill && f.Name == "deposit")
 	})
 }
 
@@ -117,11 +117,13 @@ func refundEntry(r *book.Refund, returns map[string]*book.Promised) Entry {
 	case r.Way == book.Simulated && !r.Counts:
 		e.State = "replaced"
 	case r.Way == book.Simulated:
-		if e.State = "simulated"; e.Return != nil && e.Return.Simulated {
+		e.State = "simulated"
+		if e.Return != nil && e.Return.Simulated {
 			e.Acts = []book.Act{book.ActReal}
 		}
 	case r.Kind == book.Chargeback:
-		if e.State = "dispute_" + e.State; r.Counts && r.Movements[0].Teller == book.Person {
+		e.State = "dispute_" + e.State
+		if r.Counts && r.Movements[0].Teller == book.Person {
 			e.Acts = []book.Act{book.ActStrike}
 		}
 	case r.Counts && onlyNoted(r):
@@ -142,7 +144,7 @@ func onlyNoted(r *book.Refund) bool {
 
 // Parks reports whether a question stands for a ticket that needs a person, so that its answer is the way to end it.
 func Parks(q book.Question, ticketID int64, effectType string) bool {
-	if q.Topic == book.AskStopped || q.Topic == book.AskHeld && q.Return == "" {
+	if q.Topic == book.AskStopped || (q.Topic == book.AskHeld && q.Return == "") {
 		return effectType == store.TicketInventorySync
 	}
 	return q.TicketID == ticketID && q.Topic != book.AskTwice
@@ -151,7 +153,7 @@ func Parks(q book.Question, ticketID int64, effectType string) bool {
 // PaidAtTill reports whether a till has paid an entry out.
 func PaidAtTill(story store.Story, e Entry) bool {
 	return e.Refund != nil && slices.ContainsFunc(story.Till, func(paid till.Entry) bool {
-		return e.Return != nil && e.Return.ID == paid.Number.String() ||
+		return (e.Return != nil && e.Return.ID == paid.Number.String()) ||
 			slices.ContainsFunc(e.Refund.Movements, func(m book.Movement) bool { return m.Teller == book.Person && m.OwnID == paid.Number.String() })
 	})
 }

@@ -101,7 +101,8 @@ func (a Act) Preview(ctx context.Context, db *store.DB) (r Report, err error) {
 	}
 	err = db.View(ctx, func(tx *store.Tx) error {
 		all, err := store.Map(tx, a.sorted(), func(id int64) (One, error) { return a.try(tx, id, tx.MayAct) })
-		if r = reportOf(all); err == nil {
+		r = reportOf(all)
+		if err == nil {
 			r.Waits, err = a.waits(tx, r.Tickets)
 		}
 		return err

@@ -237,7 +237,8 @@ func (a *Appliance) record(ctx context.Context) (err error) {
 func (a *Appliance) arrive(ctx context.Context, progress func(string)) {
 	home := a.config.Home
 	a.boot = upkeep.Arrive(ctx, a.db, a.holder, cmp.Or(home.Machine, a.env.Machine), home.Adopt, a.log)
-	if a.watchdog.Also = a.boot.Troubles; a.standIn != "" {
+	a.watchdog.Also = a.boot.Troubles
+	if a.standIn != "" {
 		a.watchdog.Also = func() (wrong, _ []upkeep.Trouble) {
 			return []upkeep.Trouble{{Condition: store.Condition{Cause: "file not served", Detail: a.standIn}}}, nil
 		}

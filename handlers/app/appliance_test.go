@@ -57,7 +57,8 @@ func TestApplianceIsAValue(t *testing.T) {
 
 		starting, started := context.WithCancel(t.Context())
 		a, err := app.New(starting, c, r.env)
-		if started(); err != nil {
+		started()
+		if err != nil {
 			t.Fatal(err)
 		}
 		ended := make(chan error)

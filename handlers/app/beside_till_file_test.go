@@ -73,7 +73,7 @@ func TestDoctorExaminesTheTill(t *testing.T) {
 			t.Fatal(err)
 		}
 		storetest.Exec(t, file, c.change)
-		if wrong, lost := tillFaults(t, file); !strings.Contains(wrong, c.finds) || c.finds == "" && wrong != "" || lost != c.lost {
+		if wrong, lost := tillFaults(t, file); !strings.Contains(wrong, c.finds) || (c.finds == "" && wrong != "") || lost != c.lost {
 			t.Errorf("%s: %d rows are lost, and the doctor finds:\n%s", c.change, lost, wrong)
 		}
 	}

@@ -124,7 +124,8 @@ const tillsToken = "0123456789abcdefghijklmnopqrstuvwxyz"
 func (s *tillShop) send(method, path, body string) shown {
 	s.Helper()
 	req, _ := http.NewRequest(method, here+s.fill(path), strings.NewReader(s.fill(body)))
-	if req.Header.Set("Content-Type", "application/json"); !strings.HasPrefix(body, "{") {
+	req.Header.Set("Content-Type", "application/json")
+	if !strings.HasPrefix(body, "{") {
 		req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	}
 	if strings.HasPrefix(path, "/webhooks/till/") {

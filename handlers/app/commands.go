@@ -67,7 +67,7 @@ func Main(ctx context.Context, args []string, env Env) int {
 // serve or relay, such as "relay", "--db", "app.db"; COMANDA_… variables and comanda.toml count as for those commands. It
 // returns as New does, with the tables made. The console can't restart such an appliance, nor restore its database.
 func Open(ctx context.Context, env Env, args ...string) (a *Appliance, err error) {
-	if len(args) == 0 || args[0] != "serve" && args[0] != "relay" {
+	if len(args) == 0 || (args[0] != "serve" && args[0] != "relay") {
 		return nil, settings.Usage(errors.New(`the first argument of Open must be "serve" or "relay"`))
 	}
 	var said strings.Builder
@@ -75,7 +75,8 @@ func Open(ctx context.Context, env Env, args ...string) (a *Appliance, err error
 	p.Stdout, p.Stderr = &said, &said
 	p.Serve = func(ctx context.Context, c settings.ServeConfig) error { a, err = New(ctx, c, env); return nil }
 	p.Relay = func(ctx context.Context, c settings.RelayConfig) error { a, err = NewRelay(ctx, c, env); return nil }
-	if cli.Run(ctx, args, p); a == nil && err == nil {
+	cli.Run(ctx, args, p)
+	if a == nil && err == nil {
 		err = cmp.Or(ctx.Err(), settings.Usage(errors.New(strings.TrimSpace(said.String()))))
 	}
 	return a, err
@@ -154,7 +155,8 @@ func (a *Appliance) runAloud(ctx context.Context, words cli.Words, first bool, o
 				return err
 			}
 		}
-		if <-ctx.Done(); shown && !errors.Is(context.Cause(ctx), errRestart) {
+		<-ctx.Done()
+		if shown && !errors.Is(context.Cause(ctx), errRestart) {
 			fmt.Fprintln(stderr, words.Text("stopping"))
 		}
 		return nil

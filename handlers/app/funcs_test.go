@@ -301,7 +301,8 @@ func TestAddRefusesAnotherFileOrSQLite(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err = e.Add(t.Context(), otherSQLite{tx}, ticket.Ticket{Type: "mail", Key: "2", AggregateID: "2"})
-	if _ = tx.Rollback(); err == nil || !strings.Contains(err.Error(), "another SQLite") {
+	_ = tx.Rollback()
+	if err == nil || !strings.Contains(err.Error(), "another SQLite") {
 		t.Errorf("another SQLite: %v", err)
 	}
 	e.pool = storetest.Client(t, storetest.File(t, "other.db"))

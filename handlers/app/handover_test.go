@@ -100,7 +100,8 @@ func (s *handingShop) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	} else if !repeated && status <= 0 {
 		s.keys[key], s.taken = h.body, append(s.taken, h)
 	}
-	if w.Header().Set("Content-Type", "application/json"); status == 0 {
+	w.Header().Set("Content-Type", "application/json")
+	if status == 0 {
 		fmt.Fprintf(w, `{"id":%q}`, key)
 		return
 	}
@@ -185,7 +186,8 @@ func TestWhichOrdersAreHandedOn(t *testing.T) {
 	testrun.Slow(t, "starts a shop twice")
 	inHandingShop(t, "", func(s *handingShop) {
 		s.tell("old", 1, street)
-		if s.stop(); !strings.Contains(s.command("sql", "SELECT 'kept ' || count(*) FROM handover_details"), "kept 0") {
+		s.stop()
+		if !strings.Contains(s.command("sql", "SELECT 'kept ' || count(*) FROM handover_details"), "kept 0") {
 			s.Error("an address is kept without a rule")
 		}
 		s.write("shop.toml", "shop = 'centro'\n"+webShop+rulesFor(courier))

@@ -63,7 +63,8 @@ func TestOpenToTheNetwork(t *testing.T) {
 		s.send("POST", "/settings/accounts", "do=add&name=ana&role=operate&password="+phrase+"&again="+phrase)
 		s.page("/network").has("Password of ana")
 		s.send("POST", "/network", "yours=wrong")
-		if time.Sleep(time.Second); s.listensOn(everywhere) {
+		time.Sleep(time.Second)
+		if s.listensOn(everywhere) {
 			s.Fatal("it was opened without a password")
 		}
 		s.betweenStarts(func() {

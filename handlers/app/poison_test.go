@@ -26,7 +26,8 @@ func withMailer(t *testing.T, name, settings string, test func(*mailer)) {
 		path := storetest.Path(t)
 		synctest.Test(t, func(t *testing.T) {
 			m := &mailer{rig: newRig(t), fails: map[string]int{}}
-			if m.db = pgtest.Address(t, path); pgtest.On() {
+			m.db = pgtest.Address(t, path)
+			if pgtest.On() {
 				m.env.Disk.Heartbeat = 365 * 24 * time.Hour
 			}
 			m.serve()
@@ -130,7 +131,8 @@ func TestOutageOfOwnService(t *testing.T) {
 		status, tickets, tried int
 	}{{"500", "", 500, 60, 30}, {"503", "", 503, 60, 30}, {"503 for one ticket", "", 503, 1, 1}, {"refused", "", 0, 60, 6}, {"no keys", "key-ttl = '0s'", 503, 60, 18}} {
 		withMailer(t, c.name, c.settings, func(m *mailer) {
-			if m.answer("a", c.status); c.status == 0 {
+			m.answer("a", c.status)
+			if c.status == 0 {
 				_ = m.listeners["service.example:80"].Close()
 			}
 			for range c.tickets {
@@ -143,7 +145,8 @@ func TestOutageOfOwnService(t *testing.T) {
 				return
 			}
 			m.wantRows(`SELECT failures FROM outbox WHERE id > 4 AND failures > 0 OR status = 'review'`, "")
-			if m.answer("a", 0); c.status == 0 {
+			m.answer("a", 0)
+			if c.status == 0 {
 				m.serve()
 			}
 			time.Sleep(70 * time.Second)

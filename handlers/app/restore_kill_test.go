@@ -53,7 +53,8 @@ func TestKillAtEachStepOfARestore(t *testing.T) {
 		}
 		synctest.Test(t, func(t *testing.T) { ends[afterKill(boxIn(t, dir))]++ })
 	}
-	if t.Log(ends); ends["old"] == 0 || ends["held"] == 0 || ends["restored"] != 1 {
+	t.Log(ends)
+	if ends["old"] == 0 || ends["held"] == 0 || ends["restored"] != 1 {
 		t.Errorf("the kills ended in %v", ends)
 	}
 }

@@ -62,7 +62,8 @@ func boxIn(t *testing.T, dir string) *box {
 	t.Cleanup(func() { _ = l.Close() })
 	go http.Serve(l, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body)
-		if w.Header().Set("Content-Type", "application/json"); r.Method == http.MethodGet && !strings.HasSuffix(r.URL.RawQuery, "ORD-1") {
+		w.Header().Set("Content-Type", "application/json")
+		if r.Method == http.MethodGet && !strings.HasSuffix(r.URL.RawQuery, "ORD-1") {
 			w.WriteHeader(http.StatusNotFound)
 		} else if r.Method == http.MethodPost && r.URL.Path == "/refunds" && r.Header.Get("Authorization") == "Bearer sk_old" {
 			b.refunds.Add(1)
@@ -189,7 +190,8 @@ func (o *owner) giveCode() shown {
 func backupForm(file, picked, key string) (kind string, body *bytes.Buffer) {
 	body = new(bytes.Buffer)
 	form := multipart.NewWriter(body)
-	if _ = form.WriteField("backup", picked); file != "" {
+	_ = form.WriteField("backup", picked)
+	if file != "" {
 		part, _ := form.CreateFormFile("file", "<b>monday")
 		_, _ = io.WriteString(part, file)
 	}

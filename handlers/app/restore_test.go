@@ -34,7 +34,8 @@ func TestRestoreThroughToCaughtUp(t *testing.T) {
 			o.Errorf("%d refunds went out unasked", n)
 		}
 		o.post("/restore/caught-up", "seen="+o.get("/attention").value("seen")).has("has caught up").lacks("may have forgotten")
-		if time.Sleep(time.Minute); o.refunds.Load() != 2 {
+		time.Sleep(time.Minute)
+		if o.refunds.Load() != 2 {
 			o.Errorf("%d refunds went out with the old token, want 2", o.refunds.Load())
 		}
 		o.isTidy()
@@ -73,7 +74,8 @@ func TestBadBackupsSayWhatToDo(t *testing.T) {
 		o.stop()
 		o.serve("--shop", "norte") // the start after the restore refuses this name
 		o.act(o.upload(saved.whole, saved.key), "restore").has("was not restored", "leave --shop out")
-		if o.get("/orders").has("TRIAL"); o.settingsFile() != "" {
+		o.get("/orders").has("TRIAL")
+		if o.settingsFile() != "" {
 			o.Errorf("the backup's settings stay: %s", o.settingsFile())
 		}
 
@@ -101,7 +103,8 @@ func TestSlowUploadIsNotCut(t *testing.T) {
 		go func() { first <- b.atTheBox().do("POST", "/restore", kind, iotest.DataErrReader(trickle{body})) }()
 		time.Sleep(3 * time.Minute)
 		b.atTheBox().upload(saved.plain, "").has("Another person")
-		if (<-first).has("What this backup holds"); time.Since(began) < 5*time.Minute {
+		(<-first).has("What this backup holds")
+		if time.Since(began) < 5*time.Minute {
 			b.Errorf("the upload took only %s", time.Since(began))
 		}
 	})
@@ -243,7 +246,8 @@ func TestOnlyLook(t *testing.T) {
 		o.post("/webhooks/orders", "").has("503")
 		o.post("/restore/adopt", "").has("only looking")
 		o.box.withAPhone().post("/login", "name=ana&password="+url.QueryEscape(theirPhrase)).has("at /code")
-		if time.Sleep(2 * time.Minute); o.dials.Load() > 0 || o.settingsFile() != "" {
+		time.Sleep(2 * time.Minute)
+		if o.dials.Load() > 0 || o.settingsFile() != "" {
 			o.Errorf("%d connections, with the settings %q", o.dials.Load(), o.settingsFile())
 		}
 		o.post("/restore/act", "do=leave").has("nothing was replaced", "What this backup holds")
@@ -303,7 +307,8 @@ func TestRestoredWithoutSettings(t *testing.T) {
 		shown{o.tillShop, "ledger", o.command("sql", "SELECT 'n=' || count(*) FROM ledger")}.has("n=1")
 
 		o.save(editGateway, "url=http://127.0.0.1:9000/refunds&token=sk_old").has("303")
-		if time.Sleep(time.Minute); o.refunds.Load() == 0 {
+		time.Sleep(time.Minute)
+		if o.refunds.Load() == 0 {
 			o.Errorf("no refund goes out:\n%s", o.log.String())
 		}
 		o.get("/").lacks("no settings for")

@@ -193,7 +193,8 @@ func (a *Appliance) consoleOptions() console.Options {
 		opt.Setup = c.Editor(a.db, effects.CheckAddress, a.env.tryAlert)
 	}
 	if h := a.server.host; h != nil && restarts(c) {
-		if opt.Restart, opt.Memory = h.restart, &h.memory; restores(c) {
+		opt.Restart, opt.Memory = h.restart, &h.memory
+		if restores(c) {
 			opt.Recovery = h.desk
 		}
 	}

@@ -124,7 +124,8 @@ func (a *Appliance) report(ctx context.Context) {
 		wrong, _ := a.watchdog.Details()
 		return systemd.ServiceLine(ctx, a.db, wrong)
 	})
-	if <-ctx.Done(); !errors.Is(context.Cause(ctx), errRestart) {
+	<-ctx.Done()
+	if !errors.Is(context.Cause(ctx), errRestart) {
 		manager.Tell(systemd.ServiceStopping)
 	}
 }

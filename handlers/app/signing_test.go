@@ -158,7 +158,8 @@ func TestScheduledTicketGoesOutAtItsTime(t *testing.T) {
 		time.Sleep(time.Minute)
 		const noted = "SELECT max(last_pass_at) FROM relays"
 		before := r.command("sql", noted)
-		if time.Sleep(5 * time.Minute); r.command("sql", noted) != before {
+		time.Sleep(5 * time.Minute)
+		if r.command("sql", noted) != before {
 			t.Error("the relay makes passes for tickets that are not due")
 		}
 		time.Sleep(2 * time.Minute)
@@ -177,7 +178,8 @@ func TestScheduledTicketGoesOutAtItsTime(t *testing.T) {
 				t.Fatal(err)
 			}
 			text, _ := io.ReadAll(res.Body)
-			if res.Body.Close(); bytes.Contains(text, []byte(`name="id" value="2"`)) != chosen {
+			res.Body.Close()
+			if bytes.Contains(text, []byte(`name="id" value="2"`)) != chosen {
 				t.Errorf("%s of all tickets:\n%s", do, text)
 			}
 		}
@@ -185,7 +187,8 @@ func TestScheduledTicketGoesOutAtItsTime(t *testing.T) {
 			t.Errorf("the list does not say when it goes:\n%s", list)
 		}
 		r.command("tickets", "retry", "2")
-		if time.Sleep(time.Minute); len(got()) != 2 {
+		time.Sleep(time.Minute)
+		if len(got()) != 2 {
 			t.Errorf("it was not sent early: %+v", got())
 		}
 	})

@@ -47,7 +47,8 @@ func (w *wooShop) Make(_ string, e standin.Effect) standin.Made {
 		w.effects[e.ID-100] = e
 		return standin.Made{Effect: e}
 	}
-	if w.effects = append(w.effects, e); fault == "lose" {
+	w.effects = append(w.effects, e)
+	if fault == "lose" {
 		return standin.Made{Refused: http.StatusBadGateway}
 	}
 	return standin.Made{Effect: e}
@@ -114,7 +115,8 @@ func (w *wooShop) mug() (id, stock int) {
 func (w *wooShop) failNext(fault string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.fault = fault; fault == "frozen" {
+	w.fault = fault
+	if fault == "frozen" {
 		w.thaws = time.Now().Add(time.Minute)
 	}
 }

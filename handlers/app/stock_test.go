@@ -168,7 +168,7 @@ func (s *stockShop) returnThrice(setting stockSetting, number int, fates []strin
 		if paid += count(sent || fate == "button", 1); s.shop.paidOut(number) != paid {
 			s.Fatalf("%d refunds are paid out, want %d", s.shop.paidOut(number), paid)
 		}
-		asked := restock && setting.shopGets && (fate == "button" || setting.byHand && !atOnce)
+		asked := restock && setting.shopGets && (fate == "button" || (setting.byHand && !atOnce))
 		if asked != (status == "review") {
 			s.Fatalf("the release is %q", status)
 		}
@@ -179,10 +179,11 @@ func (s *stockShop) returnThrice(setting stockSetting, number int, fates []strin
 			}
 			s.do("tickets", "settle", release, "--reason", "it is on the shelf")
 		}
-		if back += count(restock, 1); dice.IntN(2) == 0 {
+		back += count(restock, 1)
+		if dice.IntN(2) == 0 {
 			s.tell(s.shop, "shop", number)
 		}
-		byShop := fate == "button" || setting.otherTakes && sent
+		byShop := fate == "button" || (setting.otherTakes && sent)
 		shop += count(restock && (setting.shopGets || byShop), 1)
 		s.hasStock(s.shop, shop-5)
 		s.hasStock(s.other, other-count(setting.otherTakes, 5)+count(setting.otherGets, back))

@@ -146,7 +146,8 @@ func TestSettingsAreTestedBeforeTheyAreSaved(t *testing.T) {
 		s.standIn("127.0.0.1:9001", "{}")
 		s.save(alerts, "url=http://127.0.0.1:9001/hook").has("303")
 		s.save(alerts, "format=text").has("303")
-		if time.Sleep(time.Second); s.requests() != "127.0.0.1:9001 /hook" {
+		time.Sleep(time.Second)
+		if s.requests() != "127.0.0.1:9001 /hook" {
 			s.Errorf("sent: %s", s.requests())
 		}
 		s.save(addGateway, shopAddress+"&token=wrong&untested=1").has("303")

@@ -97,7 +97,7 @@ func TestOpen(t *testing.T) {
 		f.write(f.cert, try.cert)
 		f.write(f.key, try.key)
 		_, err := Open(f.cert, f.key)
-		if (err == nil) != (try.want == "") || err != nil && (!strings.Contains(err.Error(), try.want) || !strings.HasPrefix(err.Error(), "--tls-") || strings.Contains(err.Error(), "tls:") || strings.Contains(err.Error(), "BEGIN")) {
+		if (err == nil) != (try.want == "") || (err != nil && (!strings.Contains(err.Error(), try.want) || !strings.HasPrefix(err.Error(), "--tls-") || strings.Contains(err.Error(), "tls:") || strings.Contains(err.Error(), "BEGIN"))) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -90,7 +90,7 @@ func (c Config) checkModel(all *problems) {
 func (c Config) badURL() string {
 	u, err := url.Parse(c.URL)
 	switch {
-	case err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "":
+	case err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Hostname() == "":
 		return "must be a complete base address such as http://127.0.0.1:11434/v1"
 	case u.User != nil:
 		return "must not hold a name or password: put a token into a file and name that in token-file"

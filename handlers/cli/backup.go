@@ -86,7 +86,7 @@ func (c *restoreCmd) Run(s *session) error {
 	switch {
 	case c.CaughtUp && (c.File != "" || c.Adopt):
 		return Usage(errors.New("--caught-up stands alone: give it later, when the senders have repeated their old orders"))
-	case store.IsURL(c.DB) && (c.File != "" || !c.CaughtUp && !c.Adopt):
+	case store.IsURL(c.DB) && (c.File != "" || (!c.CaughtUp && !c.Adopt)):
 		return settings.NeedsFile(c.DB, "restore FILE", usePgRestore)
 	case c.File == "" && !c.CaughtUp && !c.Adopt:
 		return Usage(errors.New("name the backup: `comanda restore FILE`"))
@@ -178,7 +178,8 @@ func (c *restoreCmd) afterwards(s *session) error {
 			return err
 		}
 		changed, err := tx.CatchUp(who())
-		if says = "there was nothing to catch up with"; changed {
+		says = "there was nothing to catch up with"
+		if changed {
 			says = "orders without a time that come from now on are carried out as usual; " + store.EarlyCatchUp
 		}
 		return err
@@ -189,7 +190,8 @@ func (c *restoreCmd) afterwards(s *session) error {
 	if c.JSON {
 		return s.json(map[string]any{"ok": true, "detail": says, "refunds": sent, "sums": sent.Sums()})
 	}
-	if s.printf("%s\n", says); len(sent) == 0 {
+	s.printf("%s\n", says)
+	if len(sent) == 0 {
 		return nil
 	}
 	s.printf("these had waited, and go out now: %s\n", s.show(sent.Total()))

@@ -54,7 +54,8 @@ func (c *backupCmd) whole(s *session, opt store.Options) error {
 	if flaws := backup.Flaws(); len(flaws) > 0 {
 		return fmt.Errorf("%w: %s", whole.ErrFlawed, strings.Join(flaws, "; "))
 	}
-	if backup.File = file; c.JSON {
+	backup.File = file
+	if c.JSON {
 		return s.json(backup.Facts)
 	}
 	s.printf("backup %s: %s of the shop %q with its settings, verified; it opens with the recovery key %s\n",

@@ -76,7 +76,7 @@ func (b BannerInfo) mode(name string) string {
 
 // practice reports whether neither a sample order nor the removal of the file can do harm.
 func (b BannerInfo) practice() bool {
-	return b.Throwaway || !b.InUse && !b.Till && !slices.Contains(slices.Collect(maps.Values(b.Targets)), "real")
+	return b.Throwaway || (!b.InUse && !b.Till && !slices.Contains(slices.Collect(maps.Values(b.Targets)), "real"))
 }
 
 // fromHere is the address under which this machine reaches the server, and is recognised as local.
@@ -138,7 +138,7 @@ func (b BannerInfo) try() string {
 // does not.
 func (b BannerInfo) accessLine() string {
 	if u, err := url.Parse(b.named(b.URL)); err == nil && !b.RequireLogin {
-		if ip, err := netip.ParseAddr(u.Hostname()); err == nil && ip.IsLoopback() || u.Hostname() == "localhost" {
+		if ip, err := netip.ParseAddr(u.Hostname()); (err == nil && ip.IsLoopback()) || u.Hostname() == "localhost" {
 			return b.curl() + " " + b.named(b.URL) + "/api/orders/ORD-2041"
 		}
 	}

@@ -49,7 +49,8 @@ func TestSettingsFile(t *testing.T) {
 		}
 	}
 	b := newBench("COMANDA_CONFIG="+named, "COMANDA_BATCH=7")
-	if b.run("relay"); b.asked == nil || b.asked.(RelayConfig).Batch != 7 || len(b.asked.(RelayConfig).Remote.Targets) != 1 {
+	b.run("relay")
+	if b.asked == nil || b.asked.(RelayConfig).Batch != 7 || len(b.asked.(RelayConfig).Remote.Targets) != 1 {
 		t.Errorf("%+v %s", b.asked, b.err.String())
 	}
 }
@@ -70,7 +71,8 @@ func TestFilesOfSettingsWithFaults(t *testing.T) {
 	db, named := filepath.Join(dir, "shop.db"), filepath.Join(dir, "shop.toml")
 	newBench().failed(t, exitUsage, "line 1: db can't stand here", "serve", "--db", db)
 	b := newBench()
-	if b.run("serve", "--config", named); b.asked == nil || b.asked.(ServeConfig).DB != filepath.Join(dir, "x.db") {
+	b.run("serve", "--config", named)
+	if b.asked == nil || b.asked.(ServeConfig).DB != filepath.Join(dir, "x.db") {
 		t.Errorf("%+v %s", b.asked, b.err.String())
 	}
 	wrong := filepath.Join(folder(t, "w.toml", "batch = 0\nbach = 1\n"), "w.toml")

@@ -91,7 +91,7 @@ func (c *healthCmd) Run(s *session) error {
 func (c *healthCmd) base() (string, error) {
 	if c.URL != "" {
 		u, err := url.Parse(c.URL)
-		if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil || u.RawQuery != "" || u.Fragment != "" {
+		if err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Host == "" || u.User != nil || u.RawQuery != "" || u.Fragment != "" {
 			return "", Usage(errors.New("--url must be the server's base address such as https://shop.example:8443"))
 		}
 		return strings.TrimRight(u.String(), "/"), nil
@@ -102,7 +102,7 @@ func (c *healthCmd) base() (string, error) {
 		return "", err
 	}
 	_, port, _ := net.SplitHostPort(c.Addr) // checked
-	if ip, err := netip.ParseAddr(host); host == "" || err == nil && ip.IsUnspecified() {
+	if ip, err := netip.ParseAddr(host); host == "" || (err == nil && ip.IsUnspecified()) {
 		host = "127.0.0.1"
 		if ip.Is6() {
 			host = "::1"
@@ -213,7 +213,7 @@ func readiness(status int, body []byte) (readinessAnswer, bool) {
 	if json.Unmarshal(body, &said) != nil || said.Ready == nil {
 		return readinessAnswer{}, false
 	}
-	ok := *said.Ready && status == http.StatusOK && said.Reason == "" || !*said.Ready && status == http.StatusServiceUnavailable && said.Reason != ""
+	ok := (*said.Ready && status == http.StatusOK && said.Reason == "") || (!*said.Ready && status == http.StatusServiceUnavailable && said.Reason != "")
 	return readinessAnswer{Ready: *said.Ready, Reason: said.Reason, Warnings: said.Warnings}, ok
 }
 

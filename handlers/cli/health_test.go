@@ -145,7 +145,8 @@ func TestHealthAddresses(t *testing.T) {
 	for _, args := range []string{"--addr 8080", "--url shop.example:80", "--url http://", "--url ftp://a", "--url http://user:secret@a", "--url http://a/?b=c", "--wait -1s", "--wait 2h", "--wait soon"} {
 		b.failed(t, exitUsage, "--", append([]string{"health"}, strings.Fields(args)...)...)
 	}
-	if b.run("health", "--url", "http://user:secret@a"); strings.Contains(b.err.String(), "secret") {
+	b.run("health", "--url", "http://user:secret@a")
+	if strings.Contains(b.err.String(), "secret") {
 		t.Errorf("a password is repeated: %s", b.err.String())
 	}
 }

@@ -32,7 +32,7 @@ func TestManTellsEverything(t *testing.T) {
 	}
 	for _, f := range flags {
 		text := section(f.Command)
-		if !strings.Contains(text, "\n.B "+roff(f.Name)) || f.Twin != "" && !strings.Contains(text, roff(f.Twin)) || !strings.Contains(text, roff(f.Default)) || !strings.Contains(text, roff(f.Help)) {
+		if !strings.Contains(text, "\n.B "+roff(f.Name)) || (f.Twin != "" && !strings.Contains(text, roff(f.Twin))) || !strings.Contains(text, roff(f.Default)) || !strings.Contains(text, roff(f.Help)) {
 			t.Errorf("the page does not tell all of %+v", f)
 		}
 	}
@@ -42,7 +42,8 @@ func TestManTellsEverything(t *testing.T) {
 		}
 	}
 	again := newBench()
-	if again.run("man"); again.out.String() != page {
+	again.run("man")
+	if again.out.String() != page {
 		t.Error("the page is another one at another time or in another environment")
 	}
 }

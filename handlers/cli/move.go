@@ -79,7 +79,8 @@ func (c *moveCmd) print(s *session, r move.Report) error {
 	err := s.table(func(row func(...string)) {
 		row("TABLE", "ROWS", "SHA-256")
 		for _, t := range r.Tables {
-			if rows += int(t.Rows); t.Rows > 0 {
+			rows += int(t.Rows)
+			if t.Rows > 0 {
 				row(t.Table, fmt.Sprint(t.Rows), t.SHA256[:16])
 			}
 		}

@@ -116,7 +116,8 @@ func ServeEndpoints(ctx context.Context, all []Endpoint, opened func(base string
 	if opened != nil {
 		g.Go(func() error { return opened(all[0].Base) })
 	}
-	if <-serving.Done(); ctx.Err() != nil {
+	<-serving.Done()
+	if ctx.Err() != nil {
 		stopping()
 	}
 	return g.Wait()

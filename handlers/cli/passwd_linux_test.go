@@ -95,7 +95,8 @@ func TestPasswdAtATerminal(t *testing.T) {
 					return
 				}
 				keys := c.keys[0]
-				if c.keys = c.keys[1:]; keys == signal {
+				c.keys = c.keys[1:]
+				if keys == signal {
 					interrupt()
 				} else if _, err := io.WriteString(ours, keys); err != nil {
 					t.Error(err)

@@ -36,7 +36,8 @@ func TestRefusalsOfAnAddress(t *testing.T) {
 			t.Errorf("%s shows the password: %s", line, &b.err)
 		}
 	}
-	if b.failed(t, exitFailed, "takes no connection", "doctor", "--db", url); strings.Contains(b.err.String(), "another process") {
+	b.failed(t, exitFailed, "takes no connection", "doctor", "--db", url)
+	if strings.Contains(b.err.String(), "another process") {
 		t.Errorf("a server that is away is called busy: %s", &b.err)
 	}
 	if left, _ := os.ReadDir("."); len(left) > 0 {

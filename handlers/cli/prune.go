@@ -23,7 +23,7 @@ type pruneCmd struct {
 
 // Run prunes the file, or changes its setting.
 func (c *pruneCmd) Run(s *session) error {
-	if c.Nightly != "" && (c.Nightly != "on" && c.Nightly != "off" || c.DryRun || c.TrustClock) {
+	if c.Nightly != "" && ((c.Nightly != "on" && c.Nightly != "off") || c.DryRun || c.TrustClock) {
 		return Usage(errors.New("--nightly takes on or off, and goes with neither --dry-run nor --trust-clock"))
 	}
 	return s.withFile(c.DB, func(db *store.DB) error {
@@ -61,7 +61,7 @@ func (c *pruneCmd) retention(ctx context.Context, db *store.DB) (keep store.Rete
 }
 
 func (c *pruneCmd) prune(s *session, db *store.DB, keep store.Retention) error {
-	p := store.Pruning{Retention: keep, Seal: receipt.Seal, TrustClock: c.TrustClock, DryRun: c.DryRun || !keep.Nightly && !c.Yes}
+	p := store.Pruning{Retention: keep, Seal: receipt.Seal, TrustClock: c.TrustClock, DryRun: c.DryRun || (!keep.Nightly && !c.Yes)}
 	if !c.Hurry && !p.DryRun {
 		p.GiveWay = store.PruneGivesWay
 	}

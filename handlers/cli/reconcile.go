@@ -34,7 +34,8 @@ func (c *reconcileCmd) options() (reconcile.Options, error) {
 	opt := reconcile.Options{From: c.From, To: c.To, Anew: c.Anew, Zone: cmp.Or(zone, time.Local), Who: who(),
 		Layout: reconcile.Layout{RefundType: c.RefundType, Decimal: c.Decimal, Dates: c.Dates, Gateway: c.Gateway}}
 	columns, badColumn := chosenColumns(c.Column, reconcile.Fields)
-	if opt.Layout.Columns, err = columns, cmp.Or(badColumn, err); c.BookDisputes {
+	opt.Layout.Columns, err = columns, cmp.Or(badColumn, err)
+	if c.BookDisputes {
 		opt.Book = reconcile.All
 	}
 	if c.Dates != "" && c.Dates != spreadsheet.DayFirst && c.Dates != spreadsheet.MonthFirst {

@@ -26,7 +26,7 @@ type replayCmd struct {
 
 // Run compares past decisions with those of today's settings.
 func (c *replayCmd) Run(s *session) error {
-	if c.All == (c.Event != "") || c.Since != "" && !c.All {
+	if c.All == (c.Event != "") || (c.Since != "" && !c.All) {
 		return Usage(errors.New("name one event or order, or give --all, perhaps with --since"))
 	}
 	settings, _, err := s.asServer(c.fileFlag, "")
@@ -94,7 +94,8 @@ func (c *replayCmd) all(s *session, today *replay.Today, db *store.DB, since int
 		if len(r.Differences) == 0 {
 			return nil
 		}
-		if sum.Otherwise++; c.JSON {
+		sum.Otherwise++
+		if c.JSON {
 			sum.Orders = append(sum.Orders, r)
 		} else {
 			s.printf("%s\n", s.show(fmt.Sprintf("order %s, event %s: %s", r.OrderID, r.EventID, strings.Join(r.Differences, "; "))))

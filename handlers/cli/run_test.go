@@ -98,7 +98,8 @@ func TestAloneMeansServe(t *testing.T) {
 			t.Errorf("%q: %s", args, diff)
 		}
 	}
-	if b.run("--db", "x.db", "--no-relay"); b.asked == nil || b.asked.(ServeConfig).DB != "x.db" || !b.asked.(ServeConfig).NoRelay {
+	b.run("--db", "x.db", "--no-relay")
+	if b.asked == nil || b.asked.(ServeConfig).DB != "x.db" || !b.asked.(ServeConfig).NoRelay {
 		t.Errorf("flags without a command: %+v", b.asked)
 	}
 }
@@ -186,7 +187,7 @@ func TestExitCodesOfWhatMainHandsIn(t *testing.T) {
 			if code := b.run(command); code != want.code {
 				t.Errorf("%s with %v exits %d instead of %d", command, want.answer, code, want.code)
 			}
-			if text := b.err.String(); want.code != 0 && (!strings.HasPrefix(text, "comanda: ") || strings.Count(text, "\n") != 1 || strings.Contains(text, `\n`)) || want.code == 0 && text != "" {
+			if text := b.err.String(); (want.code != 0 && (!strings.HasPrefix(text, "comanda: ") || strings.Count(text, "\n") != 1 || strings.Contains(text, `\n`))) || (want.code == 0 && text != "") {
 				t.Errorf("%s with %v says %q", command, want.answer, text)
 			}
 		}
@@ -216,10 +217,10 @@ func TestEveryFlagHasATwin(t *testing.T) {
 		} else if (f.Command == "reconcile" || f.Command == "credit import" || strings.HasPrefix(f.Command, "articles ")) && !strings.Contains("--db --config --json --zone", f.Name) { // they describe one file
 			want = ""
 		} else if f.Command == "prove" || f.Command == "demo" || f.Command == "drill" || f.Command == "world" || typedOnly[f.Name] || f.Name == "--way" ||
-			strings.HasPrefix(f.Command, "credit ") && (f.Name == "--id" || f.Name == "--note" || f.Name == "--owing" || f.Name == "--order") || f.Name == "--hold-refunds" || f.Name == "--xlsx" && f.Command == "till export" ||
-			(f.Command == "source retry" || f.Command == "source close") && (f.Name == "--source" || f.Name == "--state") { // over what it acts
+			(strings.HasPrefix(f.Command, "credit ") && (f.Name == "--id" || f.Name == "--note" || f.Name == "--owing" || f.Name == "--order")) || f.Name == "--hold-refunds" || (f.Name == "--xlsx" && f.Command == "till export") ||
+			((f.Command == "source retry" || f.Command == "source close") && (f.Name == "--source" || f.Name == "--state")) { // over what it acts
 			want = ""
-		} else if (f.Command == "prune" || f.Command == "replay" || strings.HasPrefix(f.Command, "order ") && f.Command != "order held" && f.Command != "order find" || f.Command == "centre orders" || f.Command == "move" && f.Name != "--machine") && f.Name != "--db" && f.Name != "--config" && f.Name != "--json" {
+		} else if (f.Command == "prune" || f.Command == "replay" || (strings.HasPrefix(f.Command, "order ") && f.Command != "order held" && f.Command != "order find") || f.Command == "centre orders" || (f.Command == "move" && f.Name != "--machine")) && f.Name != "--db" && f.Name != "--config" && f.Name != "--json" {
 			want = ""
 		}
 		if f.Twin != want {
@@ -241,15 +242,18 @@ func TestTwins(t *testing.T) {
 		"COMANDA_HOST=shop.lan,fd12::1", "COMANDA_TLS_CERT=c.pem", "COMANDA_TLS_KEY=k.pem")
 	want := ServeConfig{DB: "t.db", Addr: "127.0.0.1:9", Hosts: []string{"shop.lan", "fd12::1"}, TLS: TLSConfig{Cert: "c.pem", Key: "k.pem"}, Schedule: "@every 1m", Batch: 7, Lease: 3 * time.Second, Workers: 2, NoRelay: true, Insecure: true,
 		Remote: RemoteConfig{Retry: retryDefaults}, Webhooks: webhookDefaults, Backup: backupDefaults, Log: LogConfig{Format: "json", Level: "error"}}
-	if b.run(); !cmp.Equal(any(want), b.asked) {
+	b.run()
+	if !cmp.Equal(any(want), b.asked) {
 		t.Errorf("from the environment: %s", cmp.Diff(any(want), b.asked))
 	}
 	want.Batch, want.DB = 8, "f.db"
-	if b.run("--batch", "8", "--db=f.db"); !cmp.Equal(any(want), b.asked) {
+	b.run("--batch", "8", "--db=f.db")
+	if !cmp.Equal(any(want), b.asked) {
 		t.Errorf("the flag must win: %s", cmp.Diff(any(want), b.asked))
 	}
 	empty := newBench("COMANDA_DB=", "COMANDA_BATCH=", "COMANDA_NO_RELAY=")
-	if empty.run(); !cmp.Equal(any(serveDefaults), empty.asked) {
+	empty.run()
+	if !cmp.Equal(any(serveDefaults), empty.asked) {
 		t.Errorf("an empty variable must be none: %s", cmp.Diff(any(serveDefaults), empty.asked))
 	}
 	newBench("COMANDA_BATCH=0").failed(t, exitUsage, "COMANDA_BATCH", "serve")
@@ -266,11 +270,13 @@ func TestMisspeltAddress(t *testing.T) {
 		newBench(variable + "=https://gateway.example").run("version")
 	}
 	b := newBench("COMANDA_WAIT=1s", "COMANDA_TEST=all", "COMANDA_CREDIT_URL=https://credit.example") // of other commands, and of none
-	if b.run("relay"); b.asked == nil {
+	b.run("relay")
+	if b.asked == nil {
 		t.Errorf("relay did not start: %s", b.err.String())
 	}
 	b = newBench("COMANDA_REFUND_URL=https://gateway.example")
-	if b.run("health", "--addr", "127.0.0.1:1"); strings.Contains(b.err.String(), "COMANDA_REFUND_URL") {
+	b.run("health", "--addr", "127.0.0.1:1")
+	if strings.Contains(b.err.String(), "COMANDA_REFUND_URL") {
 		t.Errorf("health is not for settings of serve: %s", b.err.String())
 	}
 }
@@ -279,7 +285,8 @@ func TestMisspeltAddress(t *testing.T) {
 func TestOnlyTheHandedEnvironmentCounts(t *testing.T) {
 	t.Setenv("COMANDA_BATCH", "9")
 	b := newBench()
-	if b.run(); !cmp.Equal(any(serveDefaults), b.asked) {
+	b.run()
+	if !cmp.Equal(any(serveDefaults), b.asked) {
 		t.Error(cmp.Diff(any(serveDefaults), b.asked))
 	}
 }
@@ -443,7 +450,8 @@ func TestSettingsNameTheirOrigin(t *testing.T) {
 			t.Errorf("%s is shown as %+v, want %+v", want.Name, got[want.Name], want)
 		}
 	}
-	if b.run("serve", "--zone", "Nowhere/Land"); b.asked != nil || !strings.Contains(b.err.String(), "--zone must be") {
+	b.run("serve", "--zone", "Nowhere/Land")
+	if b.asked != nil || !strings.Contains(b.err.String(), "--zone must be") {
 		t.Errorf("an unknown zone: %s", b.err.String())
 	}
 }

@@ -67,7 +67,8 @@ func withoutSecret(flag, value string) string {
 	if effect == "credit" || effect == "classify" || !strings.HasSuffix(flag, "-url") { // an API, as a gateway has one
 		effect = store.LedgerRefund
 	}
-	if short = store.Veil(effect, short, short); u.RawQuery != "" {
+	short = store.Veil(effect, short, short)
+	if u.RawQuery != "" {
 		short += "?…"
 	}
 	return short
@@ -92,7 +93,8 @@ func (s *session) readAgain(ctx context.Context) (c ServeConfig, err error) {
 	p := s.program
 	p.Stdout, p.Stderr = &said, &said
 	p.Serve = func(_ context.Context, config ServeConfig) error { c = config; return nil }
-	if Run(ctx, s.args, p); c.Start == nil {
+	Run(ctx, s.args, p)
+	if c.Start == nil {
 		return c, errors.New(strings.TrimPrefix(strings.TrimSpace(said.String()), "comanda: "))
 	}
 	return c, nil

@@ -32,7 +32,8 @@ func NewSink(w io.Writer) *Sink {
 			if len(gathered) > 0 && len(gathered)+len(line) > pipeBuf {
 				gathered = s.flush(w, gathered)
 			}
-			if gathered = append(gathered, line...); len(s.lines) == 0 {
+			gathered = append(gathered, line...)
+			if len(s.lines) == 0 {
 				gathered = s.flush(w, gathered)
 			}
 		}

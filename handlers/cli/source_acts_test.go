@@ -53,7 +53,8 @@ func tell(ctx context.Context, tx *store.Tx, id int64, source string) error {
 	if _, err := tx.KeepDelivery(d); err != nil {
 		return err
 	}
-	if d.State, d.Reason = store.DeliveryAside, "no id"; id <= 3 {
+	d.State, d.Reason = store.DeliveryAside, "no id"
+	if id <= 3 {
 		d.State, d.Reason, d.OrderID = store.DeliveryHeld, "trial", fmt.Sprintf("shop/%d", id)
 	}
 	if id == 5 {

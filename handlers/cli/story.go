@@ -74,7 +74,7 @@ func (s *session) story(id string, story store.Story) error {
 
 // storyMoney prints the sums of an order whose money needs a second look.
 func (s *session) storyMoney(m *book.Statement) error {
-	if m == nil || len(m.Questions) == 0 && m.Simulated.IsZero() && m.Outside.IsZero() && m.Deposit.IsZero() {
+	if m == nil || (len(m.Questions) == 0 && m.Simulated.IsZero() && m.Outside.IsZero() && m.Deposit.IsZero()) {
 		return nil
 	}
 	s.printf("\nmoney (`comanda order money` tells more)\n")
@@ -192,7 +192,8 @@ func effectCount(story store.Story) string {
 	seen := map[string]bool{}
 	count := func(kind, key string) {
 		seen[key] = true
-		if counts[kind]++; !slices.Contains(kinds, kind) {
+		counts[kind]++
+		if !slices.Contains(kinds, kind) {
 			kinds = append(kinds, kind)
 		}
 	}

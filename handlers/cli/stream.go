@@ -44,7 +44,8 @@ func (l *stream[T]) add(one T) error {
 		}
 		l.line(l.cells(one))
 	}
-	if l.rows++; l.held < blockBytes {
+	l.rows++
+	if l.held < blockBytes {
 		return nil
 	}
 	return l.flush()

@@ -108,7 +108,8 @@ func TestATargetsListKnowsWhichSourceCopiesNothing(t *testing.T) {
 	const shop = `preset="woocommerce"|url="https://a.example"|token-file="token"|`
 	file := withTables(t, `[[source]]|name="shop"|credit=false|copies-nothing=true|`+shop+`[[source]]|name="shop-2"|credit=false|`+shop+`[refund]|`+shop)
 	b := newBench()
-	if b.run("config", "check", "--config", file); strings.Count(b.out.String(), "it copies nothing") != 1 {
+	b.run("config", "check", "--config", file)
+	if strings.Count(b.out.String(), "it copies nothing") != 1 {
 		t.Errorf("%s%s", &b.out, &b.err)
 	}
 	if b.run("serve", "--config", file) != 0 {
@@ -143,7 +144,7 @@ func TestPresetsOfTargetsCanBeCopied(t *testing.T) {
 			want, _ := target.Merged(kind, map[string]any{"preset": name})
 			send, _ := want["send"].(string)
 			f, err := config.Read(filepath.Join(folder(t, "c.toml", b.out.String()), "c.toml"), cmdline.FileSettings(k.Model.Node))
-			if len(f.Targets) != 1 || f.Targets[0].Config.Send != send || err != nil && want["needs"] == nil {
+			if len(f.Targets) != 1 || f.Targets[0].Config.Send != send || (err != nil && want["needs"] == nil) {
 				t.Errorf("%s/%s can't be copied: %v", kind, name, err)
 			}
 		}

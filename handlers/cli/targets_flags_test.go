@@ -177,7 +177,7 @@ func TestAddresses(t *testing.T) {
 		for _, flag := range []string{"--refund-url", "--alert-url", "--credit-url"} {
 			b := newBench()
 			code := b.run("serve", flag+"="+address)
-			if text := b.err.String(); ok != (code == 0) || !ok && (code != exitUsage || !strings.HasPrefix(text, "comanda: "+flag) || strings.Contains(text, "s3cret")) {
+			if text := b.err.String(); ok != (code == 0) || (!ok && (code != exitUsage || !strings.HasPrefix(text, "comanda: "+flag) || strings.Contains(text, "s3cret"))) {
 				t.Errorf("%s=%q exits %d: %s", flag, address, code, text)
 			}
 		}

@@ -105,7 +105,7 @@ func TestTokenFiles(t *testing.T) {
 		write(t, path, text)
 		b := newBench()
 		code := b.run("relay", "--refund-url", "http://g/", "--refund-token-file", path)
-		if (code == 0) != ok || strings.Contains(b.err.String(), strings.TrimSpace(text)+":") && text != "" && !ok && strings.TrimSpace(text) != "" {
+		if (code == 0) != ok || (strings.Contains(b.err.String(), strings.TrimSpace(text)+":") && text != "" && !ok && strings.TrimSpace(text) != "") {
 			t.Errorf("%q: exit code %d, %s", text, code, b.err.String())
 		}
 		if ok && b.asked.(RelayConfig).Remote.Targets[0].Token != "t0k3n" {

@@ -23,7 +23,7 @@ func asMeant(args []string, commands []string) []string {
 	case "--version", "-v":
 		return append([]string{"version"}, args[1:]...)
 	case "help":
-		if len(args) > 1 && slices.Contains(commands, args[1]) && (!isTopic(args[1]) || len(args) > 2 && !strings.HasPrefix(args[2], "-")) {
+		if len(args) > 1 && slices.Contains(commands, args[1]) && (!isTopic(args[1]) || (len(args) > 2 && !strings.HasPrefix(args[2], "-"))) {
 			return append(slices.Clone(args[1:]), "--help")
 		}
 	}

@@ -134,7 +134,7 @@ func (s *actSheet) readLines(v *visit, tx *store.Tx) error {
 		if len(s.Report.Tickets) > 1 {
 			line.Link = "/rail/confirm?" + string(queryWith("do", s.Do, "id", t.ID, "back", s.Back))
 		}
-		if err != nil || t.Effect != store.TicketInventorySync && t.Effect != store.TicketPartRefund {
+		if err != nil || (t.Effect != store.TicketInventorySync && t.Effect != store.TicketPartRefund) {
 			return line, err
 		}
 		back, err := tx.Compensating(t.OrderID)

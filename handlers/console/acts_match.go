@@ -40,7 +40,7 @@ func (s *actSheet) takeMatching(v *visit, f url.Values) error {
 		}
 		return err
 	})
-	if len(s.IDs) > acts.MostAtOnce || more && len(s.IDs) > 0 {
+	if len(s.IDs) > acts.MostAtOnce || (more && len(s.IDs) > 0) {
 		s.IDs = s.IDs[:min(len(s.IDs), acts.MostAtOnce)]
 		s.Next = v.continued(s.IDs[len(s.IDs)-1])
 	}

@@ -138,7 +138,7 @@ func (c *Console) saveArticle(v *visit) error {
 func readArticleForm(f url.Values) till.ArticleForm {
 	typed := func(name string) till.Typed { return till.Typed(strings.TrimSpace(f.Get(name))) }
 	a := till.ArticleForm{SKU: f.Get("sku"), Name: f.Get("name"), Unit: till.Unit(f.Get("unit")), Price: till.Typed(strings.Trim(f.Get("price"), moneySigns)), Currency: till.Currency(typed("currency")),
-		TaxRate: typed("tax"), Minimum: typed("minimum"), Archived: f.Get("do") == "archive" || f.Get("archived") != "" && f.Get("do") != "restore"}
+		TaxRate: typed("tax"), Minimum: typed("minimum"), Archived: f.Get("do") == "archive" || (f.Get("archived") != "" && f.Get("do") != "restore")}
 	for line := range strings.Lines(f.Get("barcodes")) {
 		if line = strings.TrimSpace(line); line != "" {
 			a.Barcodes = append(a.Barcodes, line)

@@ -62,7 +62,7 @@ func (c *Console) importArticles(v *visit, file *upload) (err error) {
 		status = http.StatusConflict
 	}
 	asks := slices.ContainsFunc([]spreadsheet.Phrase{articlelist.NoCurrency, articlelist.FirstShop, articlelist.NoTax, spreadsheet.AmbiguousNumber}, slices.Concat(p.Faults, p.Notes).Has)
-	s := articlesImportView{File: file, Options: opt, Shops: list.Shops, Plan: p, Changes: clip(p.Changes), Stale: shown != "", Asks: asks || len(p.Faults) > 0 && opt != articlelist.Options{},
+	s := articlesImportView{File: file, Options: opt, Shops: list.Shops, Plan: p, Changes: clip(p.Changes), Stale: shown != "", Asks: asks || (len(p.Faults) > 0 && opt != articlelist.Options{}),
 		Faults: v.lang.remarks(p.Faults), Skipped: v.lang.remarks(p.Skipped), Notes: v.lang.remarks(p.Notes)}
 	return v.show(status, "articles_import", sheet{Path: "/articles/import", Body: s})
 }

@@ -101,7 +101,8 @@ func (c *Console) showStock(v *visit, sku string, s stockView) error {
 func (s *stockView) choose(tx *store.Tx, sku string) (err error) {
 	if sku != "" {
 		a, known, err := tx.Article(sku)
-		if s.Article = &a; !known {
+		s.Article = &a
+		if !known {
 			return cmp.Or(err, store.ErrNotFound)
 		}
 	} else if s.Text != "" {

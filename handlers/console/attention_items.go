@@ -136,7 +136,8 @@ func orderIn(body []byte) *order.Order {
 func (i *item) compare(l *language, tx *store.Tx) error {
 	named, decided, err := readNamed(tx, i.OrderID)
 	row := named.Order
-	if i.Number = row.Number; err != nil || !decided || i.sent == nil {
+	i.Number = row.Number
+	if err != nil || !decided || i.sent == nil {
 		return err
 	}
 	i.Link = orderPath(i.OrderID)

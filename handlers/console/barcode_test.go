@@ -47,8 +47,9 @@ func scan(t *testing.T, b barcode) (text string) {
 	}
 	sum, pairs := values[0], values[0] == 105
 	for i, value := range values[1 : len(values)-1] {
-		switch sum += (i + 1) * value; {
-		case value == 100 || value == 99 && !pairs:
+		sum += (i + 1) * value
+		switch {
+		case value == 100 || (value == 99 && !pairs):
 			pairs = !pairs
 		case pairs:
 			text += fmt.Sprintf("%02d", value)

@@ -27,7 +27,8 @@ func (c *Console) centre(v *visit) error {
 	if err := v.view(func(tx *store.Tx) (err error) { s.Chain, err = report.ReadChain(tx, period); return err }); err != nil {
 		return err
 	}
-	if s.Previous = period.From.Add(-time.Second).Format(time.DateOnly); period.To.Before(now) {
+	s.Previous = period.From.Add(-time.Second).Format(time.DateOnly)
+	if period.To.Before(now) {
 		s.Next = period.To.Format(time.DateOnly)
 	}
 	return v.show(http.StatusOK, "centre", sheet{Live: true, Every: 60, Body: &s})

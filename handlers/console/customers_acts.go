@@ -79,7 +79,7 @@ func (c *Console) saveCustomer(v *visit) error {
 func (c *Console) setBookMode(v *visit) error {
 	form, err := v.form()
 	mode := form.Get("mode")
-	if err != nil || mode != store.ModeAccount && mode != store.ModeOrder {
+	if err != nil || (mode != store.ModeAccount && mode != store.ModeOrder) {
 		return refusal{http.StatusBadRequest, "error.form", ""}
 	}
 	if err := c.opt.DB.Update(v.Request().Context(), func(tx *store.Tx) error { return tx.SetBookMode(mode, v.who()) }); err != nil {

@@ -38,7 +38,8 @@ func (c *Console) day(v *visit) error {
 	if format := v.QueryParam("format"); format != "" {
 		return v.downloadReport(s.Report, format)
 	}
-	if s.Previous = period.From.Add(-time.Second).Format(time.DateOnly); period.To.Before(now) {
+	s.Previous = period.From.Add(-time.Second).Format(time.DateOnly)
+	if period.To.Before(now) {
 		s.Next = period.To.Format(time.DateOnly)
 	}
 	for _, t := range s.ByCurrency {

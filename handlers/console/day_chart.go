@@ -46,11 +46,15 @@ func newMoneyChart(r report.Report, code string, where region) moneyChart {
 			}
 		}
 		if r.Span == report.Day {
-			if b.When = step.From.Format(where.hours); step.From.Hour()%6 == 0 {
+			b.When = step.From.Format(where.hours)
+			if step.From.Hour()%6 == 0 {
 				b.Tick = b.When
 			}
-		} else if b.When = step.From.Format(where.day); r.Span == report.Week || i%4 == 0 {
-			b.Tick = strconv.Itoa(step.From.Day())
+		} else {
+			b.When = step.From.Format(where.day)
+			if r.Span == report.Week || i%4 == 0 {
+				b.Tick = strconv.Itoa(step.From.Day())
+			}
 		}
 	}
 	bar := func(place float64, amount string) moneyBar {

@@ -73,6 +73,6 @@ func (c *Console) delivery(v *visit) error {
 	}
 	_ = json.Unmarshal(s.Delivery.Headers, &s.Headers) // comanda wrote them
 	s.Body, s.Asked = newExcerpt(s.Delivery.Body), newExcerpt(s.Delivery.Asked)
-	s.Retry = !s.Dropped && (s.State == store.DeliveryAside || s.State == store.DeliverySkipped || s.State == store.DeliveryWaiting && s.Tries > 0)
+	s.Retry = !s.Dropped && (s.State == store.DeliveryAside || s.State == store.DeliverySkipped || (s.State == store.DeliveryWaiting && s.Tries > 0))
 	return v.show(http.StatusOK, "delivery", sheet{Live: true, Every: 30, Title: v.lang.say("delivery.heading", "ID", strconv.FormatInt(id, 10)), Body: &s})
 }

@@ -86,7 +86,8 @@ func (h *hub) ring() {
 func (h *hub) leave(l *listener) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if delete(h.listeners, l); len(h.listeners) == 0 {
+	delete(h.listeners, l)
+	if len(h.listeners) == 0 {
 		h.ring()
 	}
 }

@@ -171,12 +171,12 @@ func idList(ids []int64) string {
 // out, so the command does what it appears to do.
 func shellQuoted(s string) string {
 	plain := func(r rune) bool {
-		return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("-_./:=@%+,", r)
+		return (r >= 'a' && r <= 'z') || (r >= 'A' && r <= 'Z') || (r >= '0' && r <= '9') || strings.ContainsRune("-_./:=@%+,", r)
 	}
 	if s != "" && s[0] != '-' && !strings.ContainsFunc(s, func(r rune) bool { return !plain(r) }) {
 		return s
 	}
-	if utf8.ValidString(s) && !strings.ContainsFunc(s, func(r rune) bool { return !unicode.IsPrint(r) }) || strings.HasSuffix(s, "\n") {
+	if (utf8.ValidString(s) && !strings.ContainsFunc(s, func(r rune) bool { return !unicode.IsPrint(r) })) || strings.HasSuffix(s, "\n") {
 		return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
 	}
 	return `"$(printf '` + spelledOut(s) + `')"`
@@ -190,7 +190,7 @@ func spelledOut(s string) string {
 		if r == utf8.RuneError && !strings.HasPrefix(s[i:], "\uFFFD") {
 			size = 1 // an invalid byte
 		}
-		if strings.ContainsRune(`-%'\`, r) || !unicode.IsPrint(r) || size == 1 && r == utf8.RuneError {
+		if strings.ContainsRune(`-%'\`, r) || !unicode.IsPrint(r) || (size == 1 && r == utf8.RuneError) {
 			for _, c := range []byte(s[i : i+size]) {
 				fmt.Fprintf(&b, `\%03o`, c)
 			}

@@ -36,7 +36,7 @@ func (c *Console) adopt(v *visit) error {
 	if err != nil {
 		return err
 	}
-	if hold := c.hold(); hold != "held" && hold != "foreign" || c.opt.Restart == nil {
+	if hold := c.hold(); (hold != "held" && hold != "foreign") || c.opt.Restart == nil {
 		return v.back("/")
 	}
 	if _, err := v.confirmPerson(f); err != nil {
@@ -94,7 +94,7 @@ func readMissing(tx *store.Tx, opt Options) (all []missingTarget, err error) {
 // withoutTold leaves out the warnings that the pages tell in the reader's language.
 func (a *afterRestore) withoutTold(warnings []string) []string {
 	return slices.DeleteFunc(warnings, func(w string) bool {
-		return strings.HasPrefix(w, "this file was "+a.epoch.Cause) && a.epoch.Number > 0 ||
+		return (strings.HasPrefix(w, "this file was "+a.epoch.Cause) && a.epoch.Number > 0) ||
 			slices.ContainsFunc(a.Missing, func(m missingTarget) bool {
 				return strings.Contains(w, "tickets wait for the target "+m.Name+", which")
 			})

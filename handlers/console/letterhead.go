@@ -57,7 +57,7 @@ func (c *Console) setLetterhead(v *visit) error {
 		return visible(strings.TrimSpace(strings.NewReplacer("\r", "", "\u00a0", " ").Replace(r.PostForm.Get(name))))
 	}
 	l := store.Letterhead{Name: text("name"), Note: text("note"), TaxID: text("tax_id"), Language: text("language"), Paper: text("paper")}
-	if !isPaper(l.Paper) || l.Language != "" && c.shown()[l.Language] == nil {
+	if !isPaper(l.Paper) || (l.Language != "" && c.shown()[l.Language] == nil) {
 		return refusal{http.StatusBadRequest, "error.form", ""}
 	}
 	if utf8.RuneCountInString(l.Name) > mostShopName || utf8.RuneCountInString(l.Note) > mostShopNote || strings.Count(l.Note, "\n") >= mostNoteLines {
@@ -83,7 +83,7 @@ func (c *Console) setLetterhead(v *visit) error {
 // isLogo reports whether a file is a whole picture within the limits. Its size is checked before it is unpacked.
 func isLogo(file []byte) bool {
 	size, format, err := image.DecodeConfig(bytes.NewReader(file))
-	if err != nil || format != "png" && format != "jpeg" || len(file) > mostLogoBytes || max(size.Width, size.Height) > mostLogoPixels {
+	if err != nil || (format != "png" && format != "jpeg") || len(file) > mostLogoBytes || max(size.Width, size.Height) > mostLogoPixels {
 		return false
 	}
 	_, _, err = image.Decode(bytes.NewReader(file))

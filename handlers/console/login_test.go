@@ -176,7 +176,8 @@ func TestSessionsPage(t *testing.T) {
 		}
 		for _, one := range all {
 			if one.Account == account {
-				if nth--; nth < 0 {
+				nth--
+				if nth < 0 {
 					return url.Values{"id": {strconv.FormatInt(one.ID, 10)}}
 				}
 			}

@@ -47,7 +47,7 @@ var moneyField = regexp.MustCompile(`^(order|do|id|question|return|refund|with|a
 
 // HasForm reports whether the act needs more than a confirmation.
 func (s *moneySheet) HasForm() bool {
-	return slices.Contains([]book.Act{book.ActPaid, book.ActNote, book.ActJoin}, s.Do) || s.Do == book.ActCancel && s.topic == ""
+	return slices.Contains([]book.Act{book.ActPaid, book.ActNote, book.ActJoin}, s.Do) || (s.Do == book.ActCancel && s.topic == "")
 }
 
 // ChangePath leads from the confirmation back to the filled form.

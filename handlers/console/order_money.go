@@ -60,7 +60,8 @@ func (v *visit) readMoney(tx *store.Tx, story store.Story, people *orderForPeopl
 		return nil, err
 	}
 	m.Entries, err = store.Map(tx, entries[m.Earlier:], func(e acts.Entry) (one entry, err error) {
-		if one = v.lang.entry(e, story, to); v.mayOperate() {
+		one = v.lang.entry(e, story, to)
+		if v.mayOperate() {
 			one.Offers = v.lang.offers(m.Statement, e, to)
 		}
 		one.Undo, err = people.undoable(tx, e)
@@ -71,7 +72,7 @@ func (v *visit) readMoney(tx *store.Tx, story store.Story, people *orderForPeopl
 
 // plain reports whether the headline says all: nothing went back, or the gateway has refunded the whole order at once.
 func (m *orderMoney) plain(entries []acts.Entry) bool {
-	if len(m.Questions) > 0 || !m.Deposit.IsZero() && !m.AtTill || !m.Beyond.IsZero() || !m.InDoubt.IsZero() || !m.ToCollect.IsZero() || len(entries) > 1 {
+	if len(m.Questions) > 0 || (!m.Deposit.IsZero() && !m.AtTill) || !m.Beyond.IsZero() || !m.InDoubt.IsZero() || !m.ToCollect.IsZero() || len(entries) > 1 {
 		return false
 	}
 	return !slices.ContainsFunc(entries, func(e acts.Entry) bool {

@@ -43,7 +43,8 @@ func nameAggregates(tx *store.Tx, tickets ...store.Ticket) (a aggregates, err er
 	if err != nil {
 		return a, err
 	}
-	if a.Word = "rail.order"; slices.ContainsFunc(tickets, func(t store.Ticket) bool { return !ofOrder[t.ID] }) {
+	a.Word = "rail.order"
+	if slices.ContainsFunc(tickets, func(t store.Ticket) bool { return !ofOrder[t.ID] }) {
 		a.Word = "aggregate.word"
 	}
 	a.orderNames, err = nameOrders(tx, tickets, func(t store.Ticket) string { return t.AggregateID })
@@ -78,7 +79,8 @@ func readNamed(tx *store.Tx, orderID string) (n namedOrder, decided bool, err er
 	err = tx.Together(
 		func() (err error) { n.Order, decided, err = tx.Order(orderID); return err },
 		func() (err error) { names, err = tx.OrderNames(orderID); return err })
-	if n.OrderName, n.Articles = names[orderID], articleNamesOf(&n.Order); err != nil || !decided {
+	n.OrderName, n.Articles = names[orderID], articleNamesOf(&n.Order)
+	if err != nil || !decided {
 		return n, false, err
 	}
 	n.Customer, err = labelOf(tx, n.CustomerID, n.Buyer)

@@ -34,7 +34,8 @@ type chosenFilter struct{ Label, Without string }
 // With returns the address of the list with one field changed; "" removes it.
 func (s *ordersSheet) With(name, value string) string {
 	asked := maps.Clone(s.Asked)
-	if asked.Set(name, value); value == "" {
+	asked.Set(name, value)
+	if value == "" {
 		asked.Del(name)
 	}
 	return strings.TrimSuffix("/orders?"+asked.Encode(), "?")
@@ -84,7 +85,7 @@ func (s *ordersSheet) readFilter(v *visit, now time.Time) (f store.OrderFilter, 
 	f = store.OrderFilter{Text: get("q"), Buyer: get("name"), Customer: get("customer"), State: get("state"), Limit: pageRows}
 	from, badFrom := report.PeriodOf(report.Day, get("from"), now)
 	to, badTo := report.PeriodOf(report.Day, get("to"), now)
-	if badFrom != nil || badTo != nil || f.State != "" && !slices.Contains(s.States, f.State) {
+	if badFrom != nil || badTo != nil || (f.State != "" && !slices.Contains(s.States, f.State)) {
 		return f, bad
 	}
 	for _, name := range fields[1:] {

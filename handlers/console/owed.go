@@ -29,16 +29,19 @@ func sumOwed(tickets []store.OpenTicket) (o owed) {
 	customers, warehouse, named := map[string]bool{}, map[string]bool{}, map[string]bool{}
 	orders := map[string]bool{}
 	for _, t := range tickets {
-		if o.Partial = o.Partial || t.Partial; !t.OfOrder() {
+		o.Partial = o.Partial || t.Partial
+		if !t.OfOrder() {
 			o.Tickets++
 			continue
 		}
-		if orders[t.OrderID] = true; t.Happened || t.TakenBack || t.Stopped() || t.InDoubt && t.Outside {
+		orders[t.OrderID] = true
+		if t.Happened || t.TakenBack || t.Stopped() || (t.InDoubt && t.Outside) {
 			continue
 		}
 		if number, code, ok := refundMoney(t.EffectType, t.Payload); ok {
 			customers[cmp.Or(t.Customer, t.OrderID)], named[t.OrderID] = true, true
-			if o.Sums = triage.AddTo(o.Sums, number, code); t.InDoubt {
+			o.Sums = triage.AddTo(o.Sums, number, code)
+			if t.InDoubt {
 				o.Unconfirmed = triage.AddTo(o.Unconfirmed, number, code)
 			}
 		} else if partyOf(t.EffectType) == "warehouse" {

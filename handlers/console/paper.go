@@ -64,7 +64,8 @@ func (s *paperSheet) read(tx *store.Tx, number string) (err error) {
 		return err
 	}
 	customer, _, err := tx.Customer(s.CustomerID)
-	if s.Customer = customer.Label(); err != nil {
+	s.Customer = customer.Label()
+	if err != nil {
 		return err
 	}
 	if s.Kind == till.Payment {

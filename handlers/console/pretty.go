@@ -46,7 +46,8 @@ func indent(b *strings.Builder, compact []byte, most int) (whole bool) {
 		empty := i > 0 && (compact[i-1] == '{' || compact[i-1] == '[')
 		switch c {
 		case '}', ']':
-			if depth--; !empty {
+			depth--
+			if !empty {
 				line()
 			}
 			b.WriteByte(c)

@@ -27,7 +27,7 @@ func sumPrices(lines []store.SoldLine, sale *store.Sale, amount string) (p price
 		if known {
 			l.Total = total.String()
 		}
-		listed, taxes, priced, taxed = listed.Add(total), taxes.Add(tax), priced && known, taxed && (unread == nil || known && total.IsZero())
+		listed, taxes, priced, taxed = listed.Add(total), taxes.Add(tax), priced && known, taxed && (unread == nil || (known && total.IsZero()))
 	}
 	for i := range lines {
 		add(&lines[i])

@@ -138,7 +138,8 @@ func (s *refundSheet) describe(l *language, plan acts.PartReport) {
 	case !s.To.Gateway:
 		word = "refund.will_simulate"
 	}
-	if s.Plan, s.Waits = &plan, l.waitTexts(plan.Waits); p.ToAccount != p.Amount {
+	s.Plan, s.Waits = &plan, l.waitTexts(plan.Waits)
+	if p.ToAccount != p.Amount {
 		s.Details = l.details(plan.Way, s.Fields.Get("reference"))
 	}
 	s.Will = l.say(word, "Sum", l.amount(p.Amount, s.Back.Currency), "Debt", l.amount(p.ToAccount, s.Back.Currency),

@@ -143,7 +143,8 @@ func (c *Console) showSetting(v *visit, status int, s settingSheet, inputs url.V
 		return v.warnOfSettings(err)
 	}
 	s.Wanted = v.QueryParam("show")
-	if s.Step = v.inStep(); inputs != nil {
+	s.Step = v.inStep()
+	if inputs != nil {
 		s.Refill(inputs)
 	} else if s.Step == "alerts" { // the step suggests ntfy
 		s.Refill(url.Values{"format": {"text"}})

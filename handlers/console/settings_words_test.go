@@ -31,9 +31,10 @@ func TestPresetsSpeakSpanish(t *testing.T) {
 				}
 			}
 			for _, field := range f.Fields {
-				given := field.Type == "secret" || strings.HasPrefix(field.Key, "with.") || field.Key == "webhook-url" || field.Key == "url" && field.Default == ""
+				given := field.Type == "secret" || strings.HasPrefix(field.Key, "with.") || field.Key == "webhook-url" || (field.Key == "url" && field.Default == "")
 				ids := whereWords(kind, preset, field.Key)
-				if maps.DeleteFunc(unused, func(id, _ string) bool { return slices.Contains(ids, id) }); given && console.shown()["es"].where(ids) == "" {
+				maps.DeleteFunc(unused, func(id, _ string) bool { return slices.Contains(ids, id) })
+				if given && console.shown()["es"].where(ids) == "" {
 					t.Errorf("%s %s lacks the word %s", kind, preset, ids[1])
 				}
 			}

@@ -71,7 +71,7 @@ func (c *Console) slip(v *visit) error {
 }
 
 func (s *slipSheet) read(tx *store.Tx) error {
-	if sale, _, err := tx.TillEntry(s.OrderID); err != nil || sale.Kind == till.Sale && sale.OrderID == s.OrderID {
+	if sale, _, err := tx.TillEntry(s.OrderID); err != nil || (sale.Kind == till.Sale && sale.OrderID == s.OrderID) {
 		s.sale = sale.Number
 		return err
 	}

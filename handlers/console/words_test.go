@@ -111,7 +111,7 @@ func madeOf(id, said string, literals map[string]bool) bool {
 		}
 		rest := id[i+1:]
 		first, second, two := strings.Cut(rest, "_")
-		if literals[rest] && rest != "title" || two && literals[first+"_"] && literals[second] {
+		if (literals[rest] && rest != "title") || (two && literals[first+"_"] && literals[second]) {
 			return true
 		}
 	}
@@ -128,7 +128,7 @@ func literalsOf(t *testing.T, root string) map[string]bool {
 		switch {
 		case err != nil:
 			return err
-		case d.IsDir() && (d.Name() == "testdata" || d.Name() == "e2e" || strings.HasPrefix(d.Name(), ".") && d.Name() != ".."):
+		case d.IsDir() && (d.Name() == "testdata" || d.Name() == "e2e" || (strings.HasPrefix(d.Name(), ".") && d.Name() != "..")):
 			return filepath.SkipDir
 		case strings.HasSuffix(path, ".html"):
 			for _, m := range regexp.MustCompile(`"(\w+)"`).FindAllStringSubmatch(readFile(t, path), -1) {

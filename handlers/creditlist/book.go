@@ -31,7 +31,8 @@ func (b *wholeBook) read(tx *store.Tx) error {
 	slices.SortFunc(customers, func(a, b store.Customer) int { return strings.Compare(a.ID, b.ID) })
 	for _, c := range customers {
 		id, name := store.Fold(c.ID), store.Fold(c.Name)
-		if b.byID[c.ID], b.called[id] = c, append(b.called[id], c); name != "" && name != id {
+		b.byID[c.ID], b.called[id] = c, append(b.called[id], c)
+		if name != "" && name != id {
 			b.called[name] = append(b.called[name], c)
 		}
 	}

@@ -71,7 +71,8 @@ func findColumns(s spreadsheet.Sheet, chosen spreadsheet.Choice) (spreadsheet.Co
 	c["first"], c["id"] = first, c["id"][:min(len(c["id"]), 1)]
 	faults := s.Choose(c, chosen)
 	if chosen["name"] != "" {
-		if c["company"] = nil; len(c["name"]) > 0 && slices.Contains(first, c["name"][0]) && chosen["surname"] == "" {
+		c["company"] = nil
+		if len(c["name"]) > 0 && slices.Contains(first, c["name"][0]) && chosen["surname"] == "" {
 			c["surname"] = later
 		}
 		if chosen["id"] == "" && slices.Equal(c["id"], c["name"]) {
@@ -94,7 +95,7 @@ func holdsCodes(s spreadsheet.Sheet, column []int, words bool) bool {
 		oneCase := text == strings.ToLower(text) || text == strings.ToUpper(text)
 		switch {
 		case text == "" || row.IsTotal():
-		case !strings.Contains(text, " ") && (strings.ContainsAny(text, "0123456789_") || words && oneCase):
+		case !strings.Contains(text, " ") && (strings.ContainsAny(text, "0123456789_") || (words && oneCase)):
 			lead++
 		default:
 			lead--

@@ -130,7 +130,8 @@ func (p Plan) confirmed(shown string) bool {
 }
 
 func (p Plan) write(tx *store.Tx, who string) (Plan, error) {
-	if p.Applied = true; len(p.Changes) == 0 {
+	p.Applied = true
+	if len(p.Changes) == 0 {
 		return p, nil
 	}
 	changes := make([]store.CreditChange, len(p.Changes))
@@ -159,7 +160,8 @@ func (p *planner) outlineBook() {
 func outline(name string) string {
 	words := strings.Fields(spreadsheet.Words(strings.ReplaceAll(name, ".", "")))
 	for i, w := range words {
-		if words[i] = strings.TrimLeft(w, "0"); strings.Contains(" don dona sr sra mr mrs sa de cv rl inc llc ltd ", " "+w+" ") {
+		words[i] = strings.TrimLeft(w, "0")
+		if strings.Contains(" don dona sr sra mr mrs sa de cv rl inc llc ltd ", " "+w+" ") {
 			words[i] = ""
 		}
 	}
@@ -207,7 +209,8 @@ func (p *planner) add(e entry) {
 	case c.Limit == c.LimitBefore && c.Name == c.NameBefore:
 		p.listed[key], p.Unchanged = c, p.Unchanged+1
 	default:
-		if p.listed[key], p.Changes = c, append(p.Changes, c); len(found) == 0 {
+		p.listed[key], p.Changes = c, append(p.Changes, c)
+		if len(found) == 0 {
 			p.strangers = append(p.strangers, c.CustomerID)
 		}
 	}
@@ -225,7 +228,8 @@ func (p *planner) customer(e entry, found []store.Customer) Change {
 		p.Doubts.Add(e.at, takenAs.With(called, known.Label()))
 	}
 	if e.id != "" && e.name != "" && store.Fold(e.name) != store.Fold(known.Name) {
-		if c.Name = e.name; known.Name != "" {
+		c.Name = e.name
+		if known.Name != "" {
 			p.Doubts.Add(e.at, renamed.With(known.ID, known.Name, e.name))
 		}
 	}

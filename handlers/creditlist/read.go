@@ -79,7 +79,8 @@ func ReadAs(data []byte, opt Choices) (l List) {
 	case len(l.entries) > maxLimits:
 		return List{opt: opt, faults: spreadsheet.Remarks{tooManyLimits.With(maxLimits)}}
 	case len(l.entries) > 0:
-		if l.notes = append(l.notes, unread...); l.unlimited > 0 {
+		l.notes = append(l.notes, unread...)
+		if l.unlimited > 0 {
 			l.notes = append(l.notes, withoutLimit.With(l.unlimited))
 		}
 	case l.unlimited > 0:

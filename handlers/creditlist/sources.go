@@ -77,7 +77,7 @@ func (p *planner) chooseSource(l List) {
 	case chosen == spreadsheet.None || len(l.entries) == 0:
 	case chosen != "" && !slices.Contains(p.Sources, chosen):
 		p.Faults = append(p.Faults, noSuchSource.With(chosen, cmp.Or(strings.Join(p.Sources, ", "), "–")))
-	case !named && (chosen != "" || l.vendor.preset != "" && len(p.Sources) > 0):
+	case !named && (chosen != "" || (l.vendor.preset != "" && len(p.Sources) > 0)):
 		p.Doubts = append(p.Doubts, NoIDs.With())
 	case chosen != "":
 		p.Source = chosen

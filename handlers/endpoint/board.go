@@ -101,7 +101,8 @@ func (b *Board) Connect(servers []*http.Server, speak *tls.Config) {
 	}
 	for i, l := range b.lines {
 		l.index.Store(int32(i))
-		if l.speak.Store(speak); l.Server == nil {
+		l.speak.Store(speak)
+		if l.Server == nil {
 			b.serve(l, servers[i])
 		}
 	}

@@ -38,7 +38,8 @@ func (listen Listen) Open(addresses []string) (all []Endpoint, err error) {
 func Use(all []Endpoint, servers []*http.Server, speak *tls.Config) {
 	for i := range all {
 		e := &all[i]
-		if e.Server = servers[i]; speak != nil {
+		e.Server = servers[i]
+		if speak != nil {
 			e.Base, e.Server.TLSConfig = "https://"+e.Addr().String(), speak
 		}
 	}

@@ -136,7 +136,7 @@ func TestJSONDecodesAndItsEdgesLeadToNodes(t *testing.T) {
 func TestMermaidLabelsStayLabels(t *testing.T) {
 	evil := Effect{Name: `a"] --> n0; click`, Does: "<script>#quot;", Resource: `b"}}`, SharedWith: "c\nd"}
 	for line := range strings.Lines(New([]Effect{evil}).Mermaid()) {
-		if quotes := strings.Count(line, `"`); quotes != 0 && quotes != 2 || strings.Contains(line, "<script") {
+		if quotes := strings.Count(line, `"`); (quotes != 0 && quotes != 2) || strings.Contains(line, "<script") {
 			t.Errorf("a label got out: %s", line)
 		}
 	}

@@ -87,7 +87,8 @@ func TestUnknownWordsStay(t *testing.T) {
 	if g.In(english).Text() != g.Text() || g.In(english).Mermaid() != g.Mermaid() || g.SVG(SVGOptions{Words: english}) != g.SVG(SVGOptions{}) {
 		t.Error("English is not the graph as it is")
 	}
-	if g.In(spanish(t)); asJSON(t, g) != before {
+	g.In(spanish(t))
+	if asJSON(t, g) != before {
 		t.Error("translating changed the graph itself")
 	}
 	if _, err := Words("../en"); err == nil || !strings.Contains(err.Error(), "does not speak") {

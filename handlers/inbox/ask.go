@@ -45,7 +45,7 @@ func (b *Inbox) askIfPossible(ctx context.Context, r *reading, address string) (
 		}
 	}
 	r.asked = nil
-	if ctx.Err() != nil || vendor.IsOutage(err) && r.delivery.Tries < mostTries || errors.As(err, new(errNotYet)) {
+	if ctx.Err() != nil || (vendor.IsOutage(err) && r.delivery.Tries < mostTries) || errors.As(err, new(errNotYet)) {
 		result, _ = b.mapOne(ctx, *r) // only to learn the order's id, so that its refunds can wait for this delivery
 		return result, errNotYet{err}
 	}

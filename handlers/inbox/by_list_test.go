@@ -42,7 +42,8 @@ func (l *timedList) Pull(_ context.Context, since time.Time, take func([]byte, m
 	}
 	failed, takes := l.failed, l.takes
 	l.mu.Unlock()
-	if time.Sleep(takes); failed != nil {
+	time.Sleep(takes)
+	if failed != nil {
 		return 0, failed
 	}
 	for _, item := range items {
@@ -256,7 +257,8 @@ func TestOrderTooLargeIsSetAside(t *testing.T) {
 	if _, err := r.inbox.keepPulled(t.Context(), s, turn{}, []byte(`{"id":1}`), map[string]string{vendor.TooLarge: "9.5 MiB"}); err != nil {
 		t.Fatal(err)
 	}
-	if r.settle(); !strings.HasPrefix(r.outcome(), "aside this order of the shop's list has 9.5 MiB") {
+	r.settle()
+	if !strings.HasPrefix(r.outcome(), "aside this order of the shop's list has 9.5 MiB") {
 		t.Error(r.outcome())
 	}
 }
@@ -308,7 +310,8 @@ func TestIdleDayByList(t *testing.T) {
 			run(t, r.inbox)
 			pass(24*time.Hour - time.Second)
 			n := api.requests.Load()
-			if t.Logf("%-14s %d requests a day", preset, n); n < 1440 || n > 3000 || s.refundListFails.Load() || r.value(`SELECT pull_error FROM sources`) != "" {
+			t.Logf("%-14s %d requests a day", preset, n)
+			if n < 1440 || n > 3000 || s.refundListFails.Load() || r.value(`SELECT pull_error FROM sources`) != "" {
 				t.Errorf("the list ended with %q", r.value(`SELECT pull_error FROM sources`))
 			}
 		}

@@ -102,7 +102,7 @@ func (r reading) endedOrder(tx *store.Tx) (string, error) {
 		return r.result.OrderID, err
 	}
 	for _, id := range paidBy {
-		if row, known, err := tx.Sale(id); err != nil || known && row.Source == r.delivery.Source {
+		if row, known, err := tx.Sale(id); err != nil || (known && row.Source == r.delivery.Source) {
 			return id, err
 		}
 	}
@@ -146,7 +146,7 @@ func hasRecords(r book.Report) bool {
 }
 
 func (r reading) endWaiting(tx *store.Tx, row store.Sale) error {
-	if _, decided, err := tx.Order(row.OrderID); err != nil || decided || row.State != "" && row.State != store.SaleHeld {
+	if _, decided, err := tx.Order(row.OrderID); err != nil || decided || (row.State != "" && row.State != store.SaleHeld) {
 		return err
 	}
 	row.State, row.Cause, row.DeliveryID = store.SaleGone, r.result.Why, max(row.DeliveryID, r.delivery.ID)

@@ -168,7 +168,7 @@ func TestASaleByListAndByWebhookIsOne(t *testing.T) {
 			for _, name := range []string{"offset", "lastPurchaseHash", "grant_type", "client_id", "assertion"} {
 				asked += r.FormValue(name)
 			}
-			if c.answers[asked] == "" || r.Method == http.MethodGet && r.Header.Get("Authorization") != "Bearer token" {
+			if c.answers[asked] == "" || (r.Method == http.MethodGet && r.Header.Get("Authorization") != "Bearer token") {
 				t.Errorf("%s was asked for %s", preset, asked)
 			}
 			fmt.Fprint(w, now.Replace(c.answers[asked]))

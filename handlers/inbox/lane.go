@@ -123,7 +123,8 @@ func (l *lane) readAhead(ctx context.Context, after int64) error {
 			if !l.single(ctx, &r) {
 				continue
 			}
-			if r.result, r.err = l.mapOne(ctx, r); r.takesBack() {
+			r.result, r.err = l.mapOne(ctx, r)
+			if r.takesBack() {
 				back = append(back, r)
 			}
 		}

@@ -33,7 +33,8 @@ func (r reading) newsReport() book.Report {
 	report.Movements = slices.Clone(report.Movements)
 	for i := range report.Movements {
 		m := &report.Movements[i]
-		if m.Says = strings.TrimSuffix(news.State+": "+news.Says, ": "); m.Key+m.GatewayID+m.OwnID == "" {
+		m.Says = strings.TrimSuffix(news.State+": "+news.Says, ": ")
+		if m.Key+m.GatewayID+m.OwnID == "" {
 			m.OwnID = fmt.Sprint("delivery ", r.delivery.ID)
 		}
 	}

@@ -41,7 +41,7 @@ func TestRestAfterTheShopsRefunds(t *testing.T) {
 			r.deliver(body)
 		}
 		choice := triage.Choice{Orders: []string{"shop/1"}, Do: triage.ChooseRefund}
-		if shown, err := choice.Preview(t.Context(), r.db); err != nil || c.rest != "" && (len(shown.Orders) != 1 || shown.Orders[0].Amount != c.rest) {
+		if shown, err := choice.Preview(t.Context(), r.db); err != nil || (c.rest != "" && (len(shown.Orders) != 1 || shown.Orders[0].Amount != c.rest)) {
 			t.Errorf("%s: the rest is shown as %+v, want %s; %v", name, shown, c.rest, err)
 		}
 		_, err := choice.Carry(t.Context(), r.db)
@@ -113,7 +113,8 @@ func TestLowerTotalIsNoRefund(t *testing.T) {
 func TestFailedRefundReopensTheSale(t *testing.T) {
 	r := newShop(t, shopSource(t, withUnknown(UnknownReview)))
 	for _, step := range [][2]string{{paidByP, "held"}, {refundOfP("a", "pending", "5"), "gone"}, {refundOfP("a", "failed", "5"), "held"}, {refundOfP("a", "succeeded", "5"), "held"}} {
-		if r.deliver(step[0]); r.value(`SELECT state FROM sales`) != step[1] {
+		r.deliver(step[0])
+		if r.value(`SELECT state FROM sales`) != step[1] {
 			t.Errorf("after %s the sale is not %s: %s", step[0], step[1], r.outcome())
 		}
 	}

@@ -164,11 +164,12 @@ func (b *Inbox) saysNothingNew(ctx context.Context, s *Source, d store.Delivery)
 	if !b.single(ctx, &r) {
 		return false, nil
 	}
-	if l, skipped, err := b.lookup(ctx, r); err != nil || skipped != nil || l.Address != "" && !l.Optional {
+	if l, skipped, err := b.lookup(ctx, r); err != nil || skipped != nil || (l.Address != "" && !l.Optional) {
 		return skipped != nil, nil //nolint:nilerr // the same error sets the delivery aside, where a person sees it
 	}
 	result, err := b.mapOne(ctx, r)
-	if r.result = result; err != nil || result.Kind != mapping.Order {
+	r.result = result
+	if err != nil || result.Kind != mapping.Order {
 		return err == nil && result.Kind == mapping.Skip, nil
 	}
 	err = b.director.DB.View(ctx, func(tx *store.Tx) (err error) {

@@ -37,11 +37,13 @@ func TestWantedListIsReadAtOnce(t *testing.T) {
 
 		l.items = []string{`{"id":"1",` + line + `}`}
 		r.update((*store.Tx).ListsAreBehind)
-		if pass(5 * time.Second); r.count(`SELECT count(*) FROM deliveries`) != 0 {
+		pass(5 * time.Second)
+		if r.count(`SELECT count(*) FROM deliveries`) != 0 {
 			t.Fatal("a list that no refund wants was read before its time")
 		}
 		r.listIs(store.ListWanted)
-		if pass(2 * time.Second); r.count(`SELECT count(*) FROM deliveries`) != 1 {
+		pass(2 * time.Second)
+		if r.count(`SELECT count(*) FROM deliveries`) != 1 {
 			t.Fatal("the wanted list was not read")
 		}
 		r.wantsList(store.ListRead)

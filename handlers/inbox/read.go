@@ -112,7 +112,7 @@ func (r reading) takesBack() bool {
 		return false
 	}
 	kind := r.result.Kind
-	return kind == mapping.Gone || kind == mapping.News || kind == mapping.Order && (len(r.result.Report.Movements) > 0 || r.disputed())
+	return kind == mapping.Gone || kind == mapping.News || (kind == mapping.Order && (len(r.result.Report.Movements) > 0 || r.disputed()))
 }
 
 // disputed reports whether the shop says that a dispute of the order is open or lost.

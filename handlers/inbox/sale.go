@@ -124,7 +124,7 @@ func (b *Inbox) newSale(r reading) *sale {
 
 // noCredit reports whether the order needs no credit: it is paid at a shop that asks for none, or nothing is to pay.
 func (s *sale) noCredit() bool {
-	return s.source.Credit != nil && !*s.source.Credit && !s.Order.Unpaid || s.Left().Amount.IsZero()
+	return (s.source.Credit != nil && !*s.source.Credit && !s.Order.Unpaid) || s.Left().Amount.IsZero()
 }
 
 // payment is the id of the payment, or nil.
@@ -153,7 +153,7 @@ func (s *sale) decide(tx *store.Tx) error {
 		return err
 	}
 	standing, decided, err := tx.Order(s.Order.OrderID)
-	if standing.CustomerID == store.Forgotten || known && !decided && isForgotten(row) {
+	if standing.CustomerID == store.Forgotten || (known && !decided && isForgotten(row)) {
 		s.forgetCustomer()
 	}
 	switch {

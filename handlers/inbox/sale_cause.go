@@ -56,7 +56,8 @@ func (s *sale) cause(tx *store.Tx) (string, error) {
 			return CauseSamePayment, err
 		}
 		known, err := tx.HasRefunds(s.Order.OrderID, payment)
-		if refunded = refunded || known; err != nil {
+		refunded = refunded || known
+		if err != nil {
 			return "", err
 		}
 	}

@@ -28,7 +28,7 @@ func (s *sale) findByPayment(tx *store.Tx) (row store.Sale, known bool, err erro
 	id := s.Order.OrderID
 	var first store.Sale
 	for n := 2; ; n++ {
-		if row, known, err = tx.Sale(s.Order.OrderID); err != nil || known && !otherPayment(row.PaymentID, s.payment()) {
+		if row, known, err = tx.Sale(s.Order.OrderID); err != nil || (known && !otherPayment(row.PaymentID, s.payment())) {
 			return row, known, err
 		}
 		if !known {

@@ -82,7 +82,7 @@ func (s *sale) forgetCustomer() {
 
 // corrects reports whether the delivery calls a sale otherwise. A name that is no longer kept is not asked for again.
 func (s *sale) corrects(row store.Sale) bool {
-	return row.OrderID != "" && s.Number != "" && s.Number != row.Number || s.Buyer.Name != "" && row.Buyer != "" && s.Buyer.Name != row.Buyer
+	return (row.OrderID != "" && s.Number != "" && s.Number != row.Number) || (s.Buyer.Name != "" && row.Buyer != "" && s.Buyer.Name != row.Buyer)
 }
 
 // followCollecting reports whether the shop has collected an order's money since. Until it has, the order stays to be collected
@@ -153,7 +153,8 @@ func (c change) reason() string {
 // report is the delivery's word on the money of an order that is decided in a currency.
 func (s *sale) report(currency string) book.Report {
 	r := s.refunds()
-	if r.Total = s.result.Report.Total; s.Order.Currency != currency {
+	r.Total = s.result.Report.Total
+	if s.Order.Currency != currency {
 		r.Total = nil
 	} else if r.Total == nil {
 		r.Total = &s.Order.Amount
@@ -165,7 +166,8 @@ func (s *sale) report(currency string) book.Report {
 // one is a further name.
 func (s *sale) refunds() book.Report {
 	r := *s.result.Report
-	if r.Total = nil; s.renamed {
+	r.Total = nil
+	if s.renamed {
 		r.Payments = nil
 	} else if s.corrected != "" {
 		r.Payments, r.Corrects = append([]string{s.Refs["payment"]}, r.Payments...), true
@@ -282,7 +284,7 @@ func (s *sale) isKnown(tx *store.Tx) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	if news, err := s.hasNewDetails(tx); err != nil || news && (decided || row.State == store.SaleHeld) {
+	if news, err := s.hasNewDetails(tx); err != nil || (news && (decided || row.State == store.SaleHeld)) {
 		return false, err
 	}
 	if decided {
@@ -290,7 +292,7 @@ func (s *sale) isKnown(tx *store.Tx) (bool, error) {
 		return !c.any(), err
 	}
 	before, unreadable := mapping.Read(row.Sale)
-	if unreadable != nil || s.corrects(row) || len(order.Differs(before.Order, s.Order)) > 0 || before.Order.Unpaid && !s.Order.Unpaid || before.Collect && !s.Collect || before.Refs["payment"] != s.Refs["payment"] {
+	if unreadable != nil || s.corrects(row) || len(order.Differs(before.Order, s.Order)) > 0 || (before.Order.Unpaid && !s.Order.Unpaid) || (before.Collect && !s.Collect) || before.Refs["payment"] != s.Refs["payment"] {
 		return false, nil
 	}
 	books, err := tx.WouldBook(row.OrderID, s.source.Name, s.refunds())

@@ -62,7 +62,8 @@ func (s *Source) start(tx *store.Tx) error {
 		} else if row.LiveAt == nil {
 			row.LiveAt = &now
 		}
-		if row.PullAt = 0; row.Mapping != s.fingerprint() {
+		row.PullAt = 0
+		if row.Mapping != s.fingerprint() {
 			row.Mapping, row.MappedAt = s.fingerprint(), now
 		}
 		if row.ByList = s.ByList(); row.ByList || !s.hasList() {
@@ -115,7 +116,7 @@ func (b *Inbox) checkReal(tx *store.Tx) error {
 	refunds, anything := false, false
 	targets, err := tx.Targets()
 	for _, t := range targets {
-		refunds = refunds || t.Real() && t.Name == store.LedgerRefund
+		refunds = refunds || (t.Real() && t.Name == store.LedgerRefund)
 		anything = anything || t.Real()
 	}
 	if err != nil || !anything {

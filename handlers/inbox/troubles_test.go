@@ -49,7 +49,8 @@ func TestRealRefundsWantToKnow(t *testing.T) {
 	r.update(func(tx *store.Tx) error {
 		return tx.SetCredit(store.Credit{CustomerID: "CUS-7", Currency: "MXN", Limit: "5.00"}, "test")
 	})
-	if plain.findTroubles(t.Context()); len(*plain.found.Load()) != 0 {
+	plain.findTroubles(t.Context())
+	if len(*plain.found.Load()) != 0 {
 		t.Error("a limit changes nothing")
 	}
 }

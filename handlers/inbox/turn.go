@@ -171,7 +171,8 @@ func (b *Inbox) endTurn(ctx context.Context, s *Source, t turn, failed error) (t
 		if err != nil {
 			return err
 		}
-		if r.note(&row); failed != nil {
+		r.note(&row)
+		if failed != nil {
 			row.PullError, row.PullFailures = failed.Error(), row.PullFailures+1
 		} else {
 			row.PulledAt, row.ByShop, row.PullError, row.PullFailures = r.from, r.byShop, "", 0

@@ -295,7 +295,8 @@ func TestOurReleaseIsNoSecondReturn(t *testing.T) {
 	const one = `"line_items": [{"sku": "A", "quantity": -1}]`
 	w.answer = `[{"id": 8, ` + one + `}, {"id": 9, ` + one + `, "meta_data": [{"key": "comanda_release", "value": "1"}]}]`
 	for _, c := range [][2]string{{`{"id": 9, "total": "-0.00"}`, "A 1"}, {`{"id": 9, "total": "-0.00"}, {"id": 8, "total": "-0.00"}`, "A 0"}} {
-		if w.change(`"refunds": [` + c[0] + `]`); w.articles() != c[1] {
+		w.change(`"refunds": [` + c[0] + `]`)
+		if w.articles() != c[1] {
 			t.Errorf("after %s: %s left, want %s", c[0], w.articles(), c[1])
 		}
 	}
@@ -349,7 +350,8 @@ func TestDisputesAtWooCommerce(t *testing.T) {
 		w.change(`"line_items": []`)
 		w.answer = disputeNote
 		for i, step := range story {
-			if w.change(step[0]); w.moneyOf("shop/1") != step[1] {
+			w.change(step[0])
+			if w.moneyOf("shop/1") != step[1] {
 				t.Errorf("%s, step %d: %s, want %s", name, i+1, w.moneyOf("shop/1"), step[1])
 			}
 		}

@@ -147,7 +147,7 @@ func TestLinks(t *testing.T) {
 					t.Errorf("%s in %s leads to %s, which is not there", p.Topic, p.Lang, m[1])
 				}
 			}
-			if heading, err := url.PathUnescape(m[2]); err != nil || m[2] != "" && !strings.Contains(string(target), `id="`+heading+`"`) {
+			if heading, err := url.PathUnescape(m[2]); err != nil || (m[2] != "" && !strings.Contains(string(target), `id="`+heading+`"`)) {
 				t.Errorf("%s in %s leads to the heading %q, which is not there", p.Topic, p.Lang, m[2])
 			}
 		}
@@ -221,7 +221,7 @@ func TestReleasedAddresses(t *testing.T) {
 		for address := range strings.FieldsSeq(topics + sections) {
 			topic, anchor, within := strings.Cut(address, "#")
 			p, found := manual.Find(topic, lang)
-			if html, err := p.HTML(); !found || err != nil || within && !strings.Contains(string(html), ` id="`+anchor+`"`) {
+			if html, err := p.HTML(); !found || err != nil || (within && !strings.Contains(string(html), ` id="`+anchor+`"`)) {
 				t.Errorf("/manual/%s leads nowhere in %s", address, lang)
 			}
 		}

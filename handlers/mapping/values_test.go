@@ -64,7 +64,7 @@ func TestValues(t *testing.T) {
 		{`line_items: [range(9) | {}]`, `line_items[0].sku is missing or null: the expression found no such field in the body; line_items[0].quantity`},
 	} {
 		got := mapped(t, with(c.fields), `{"n":5.00,"e":5e0,"ms":1798156800000,"zero":0,"half":"a\ud800"}`)
-		if good := strings.HasPrefix(got, `{"order_id"`); good != (c.want == "") || !good && !strings.HasPrefix(got, c.want) {
+		if good := strings.HasPrefix(got, `{"order_id"`); good != (c.want == "") || (!good && !strings.HasPrefix(got, c.want)) {
 			t.Errorf("%s: %s", c.fields, got)
 		}
 	}

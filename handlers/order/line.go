@@ -45,7 +45,7 @@ func ParseQuantity(text string) (quantity int64, part string, err error) {
 	}
 	whole, part, _ := strings.Cut(d.fixed(int(max(d.decimals(), sentDecimals(text, d)))), ".")
 	quantity, err = strconv.ParseInt(whole, 10, 64)
-	if err != nil || quantity > maxQuantity || quantity == maxQuantity && part != "" {
+	if err != nil || quantity > maxQuantity || (quantity == maxQuantity && part != "") {
 		return 0, "", errQuantity
 	}
 	return quantity, part, nil

@@ -155,7 +155,7 @@ func TestIllTypedFieldsAreFaults(t *testing.T) {
 	}
 	for _, name := range orderNames {
 		for k, text := range values {
-			if k == kindString && strings.HasSuffix(name, "_id") || k == kindNumber && name == "amount" {
+			if (k == kindString && strings.HasSuffix(name, "_id")) || (k == kindNumber && name == "amount") {
 				continue // that is what the field must be
 			}
 			t.Run(fmt.Sprintf("%s %s", name, text), func(t *testing.T) {

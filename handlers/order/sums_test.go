@@ -61,7 +61,7 @@ func TestAmountsAddAndLeaveExactly(t *testing.T) {
 			left = new(big.Rat)
 		}
 		for got, want := range map[Amount]*big.Rat{a.Add(b): new(big.Rat).Add(x, y), a.Less(b): left} {
-			if got.String() != want.FloatString(got.Places()) || got.Places() != digits && !(a.Places() == 0 && b.Places() == 0) {
+			if got.String() != want.FloatString(got.Places()) || (got.Places() != digits && !(a.Places() == 0 && b.Places() == 0)) {
 				t.Fatalf("%s and %s give %s, want %s", a, b, got, want)
 			}
 		}

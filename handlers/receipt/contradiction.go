@@ -74,7 +74,7 @@ func (f facts) outside(key string) (did, doubt bool) {
 			continue
 		}
 		did = did || f.stands(a)
-		doubt = doubt || unclear(a) && a.ClosedSeq == 0
+		doubt = doubt || (unclear(a) && a.ClosedSeq == 0)
 	}
 	return did, doubt
 }

@@ -30,7 +30,7 @@ func (f facts) partKeys() map[string]bool {
 		}
 	}
 	for _, r := range f.money.Returns {
-		if completes(r) || r.Cause == book.ForTicket && f.ledger[r.Key].EffectType == store.LedgerPartRefund {
+		if completes(r) || (r.Cause == book.ForTicket && f.ledger[r.Key].EffectType == store.LedgerPartRefund) {
 			keys[r.Key] = true
 		}
 	}

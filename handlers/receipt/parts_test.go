@@ -71,7 +71,7 @@ func (o *partedOrder) act(tx *store.Tx, do string) error {
 			continue
 		}
 		if _, err := tx.Act(t.ID, store.TicketAct{Do: do, Seen: t.Version()}); err == nil {
-			o.givenUp = o.givenUp || do == store.ActDiscard && s.Order.Compensating
+			o.givenUp = o.givenUp || (do == store.ActDiscard && s.Order.Compensating)
 		} else if !errors.As(err, new(*store.Conflict)) {
 			return err
 		}
@@ -122,8 +122,8 @@ func (o *partedOrder) check(tx *store.Tx) error {
 	summary, _, err := tx.Summary(o.id)
 	_, open := Seal(s)
 	paidOut := fmt.Sprintf("%d.%02d", o.cents/100, o.cents%100)
-	wrong := open != "" || s.Order.Compensating && o.out["A"]+o.out["B"] != 0
-	if wrong || !o.givenUp && (s.Back.Total != paidOut || summary.Returned() != paidOut || s.Order.Compensating && o.cents != 10000) {
+	wrong := open != "" || (s.Order.Compensating && o.out["A"]+o.out["B"] != 0)
+	if wrong || (!o.givenUp && (s.Back.Total != paidOut || summary.Returned() != paidOut || (s.Order.Compensating && o.cents != 10000))) {
 		o.t.Errorf("%s: %s paid out, %s counted, %s shown, %v out: %s", o.id, paidOut, s.Back.Total, summary.Returned(), o.out, Judge(s).Text)
 	}
 	return err

@@ -71,7 +71,7 @@ func (l lister) of(p book.Promised) Refund {
 		p = parent
 	}
 	r := Refund{Kind: "part", At: p.At, seq: p.Seq}
-	if isWhole(p) || p.Cause != book.ForPart && p.Amount.Equal(l.Amount) {
+	if isWhole(p) || (p.Cause != book.ForPart && p.Amount.Equal(l.Amount)) {
 		r.Kind = "whole"
 	}
 	if !l.listed[p.Key] {
@@ -102,7 +102,8 @@ func (l lister) reductions(onAccount bool) (all []Refund) {
 		if p, promised := l.Return(less.Return); promised && isWhole(p) {
 			continue
 		} else if promised {
-			if r = l.of(p); onAccount {
+			r = l.of(p)
+			if onAccount {
 				r.State = RefundCredited
 			}
 		}

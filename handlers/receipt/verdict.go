@@ -78,7 +78,7 @@ func Judge(s store.Story) Verdict {
 
 // undecided: the shop's own system told of the order, and that was all.
 func (f facts) undecided() (Verdict, bool) {
-	if f.Order != nil || len(f.Events)+len(f.Tickets)+len(f.Ledger)+len(f.Effects) > 0 || f.Sale == nil && len(f.Told) == 0 {
+	if f.Order != nil || len(f.Events)+len(f.Tickets)+len(f.Ledger)+len(f.Effects) > 0 || (f.Sale == nil && len(f.Told) == 0) {
 		return Verdict{}, false
 	}
 	switch {
@@ -149,7 +149,7 @@ func unclear(a store.Attempt) bool {
 // stands reports whether an attempt is a success that has not failed since. ClosedSeq can't tell: a send that was closed
 // while it ran, and then succeeded, has one too.
 func (f facts) stands(a store.Attempt) bool {
-	success := a.Kind == "send" && is(a, store.Happened) || a.Kind == "lookup" && is(a, store.Evidence(store.Found)) || is(a, store.Confirmed)
+	success := (a.Kind == "send" && is(a, store.Happened)) || (a.Kind == "lookup" && is(a, store.Evidence(store.Found))) || is(a, store.Confirmed)
 	return success && a.EndedSeq >= f.failedAt[a.TicketID]
 }
 
@@ -239,7 +239,7 @@ func (f facts) takenBack() (Verdict, bool) {
 	if f.unpaid() && out == back && refunded.none() {
 		return Verdict{Code: TakenBackUnpaid, N: back, Text: "taken back: " + plural(back, "line") + " released; it was not paid"}, true
 	}
-	if out != back || refunded.none() && !f.noRest() {
+	if out != back || (refunded.none() && !f.noRest()) {
 		return Verdict{Code: Contradiction, N: 1, Text: fmt.Sprintf("contradiction: taken back with %s out, %d released, and %s",
 			plural(out, "line"), back, plural(f.kinds[store.LedgerRefund], "refund"))}, true
 	}

@@ -130,7 +130,7 @@ func TestNeverOnceWithoutProof(t *testing.T) {
 	} {
 		t.Run(c.what, func(t *testing.T) {
 			v := Judge(after(t, c.play, c.spoil))
-			if v.Code != c.code || c.code != InventoryMixed && strings.Contains(v.Text, "exactly once") {
+			if v.Code != c.code || (c.code != InventoryMixed && strings.Contains(v.Text, "exactly once")) {
 				t.Errorf("%+v, want %s", v, c.code)
 			}
 		})

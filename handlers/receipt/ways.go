@@ -14,7 +14,7 @@ type ways struct{ once, confirmed, again, byOperator, unmoved, byShop int }
 func (f facts) ways(kinds ...string) (w ways) {
 	for _, l := range f.Ledger {
 		switch {
-		case kinds[0] != "" && !slices.Contains(kinds, f.kindOf(l)) || f.money.paidForReal(l.EffectKey):
+		case (kinds[0] != "" && !slices.Contains(kinds, f.kindOf(l))) || f.money.paidForReal(l.EffectKey):
 		case f.Simulated[l.EffectKey]:
 			w.unmoved++
 		case l.How == store.ByShop:
@@ -65,7 +65,7 @@ func (f facts) risked(ticket, retry int64) bool {
 		case a.TicketID != ticket:
 		case a.Seq >= retry:
 			sent = sent || a.Kind == "send"
-		case is(a, store.FailedLater) || a.Kind == "lookup" && is(a, store.Evidence(store.FoundFailed)):
+		case is(a, store.FailedLater) || (a.Kind == "lookup" && is(a, store.Evidence(store.FoundFailed))):
 			doubt, accepted = false, false
 		default:
 			doubt, accepted = doubt || unclear(a), accepted || is(a, store.Accepted)

@@ -41,7 +41,8 @@ func (r sheetReader) readChargeback(row spreadsheet.Row, line *Line, negative, r
 	default:
 		return false
 	}
-	if l.failed = l.undoes; !readable && reversalType.MatchString(key) { // Adyen books it in the column of credits
+	l.failed = l.undoes
+	if !readable && reversalType.MatchString(key) { // Adyen books it in the column of credits
 		l.Amount = ""
 	} else if !readable || spreadsheet.Shortest(l.Amount) == "0" {
 		return false
@@ -68,7 +69,7 @@ func (r *Report) compareChargebacks(st *statement, known []*store.Refund, p peri
 	followReferences(st.chargebacks)
 	for i, l := range slices.Concat(st.chargebacks, st.lines) {
 		isRefund := i >= len(st.chargebacks)
-		if len(l.orders) == 0 || l.at != 0 && !p.has(l.at) {
+		if len(l.orders) == 0 || (l.at != 0 && !p.has(l.at)) {
 			if !isRefund {
 				left++
 			}
@@ -169,7 +170,10 @@ func (r *Report) judgeDispute(d *dispute) (left int) {
 		}
 		if f.Ours != nil {
 			lost = lost.Add(standing(f.Ours))
-		} else if f.Kind = Disputed; l.Currency == "" || l.Currency == d.order.Currency {
+		} else {
+			f.Kind = Disputed
+		}
+		if f.Ours == nil && (l.Currency == "" || l.Currency == d.order.Currency) {
 			amount, _ := money.Parse(l.Amount) // the book refuses the 0 of one that is too long
 			f.booking = &store.DisputeNote{Known: known, Amount: amount, State: map[bool]book.Progress{true: book.Pending, false: book.Done}[l.hold]}
 			lost, known = lost.Add(amount), known+1

@@ -77,7 +77,7 @@ func absence(refund *store.Refund, p period) Kind {
 func (r *Report) expected(refunds []*store.Refund, m *matcher, p period, vendor string) (all []*store.Refund) {
 	name, own := spreadsheet.Key(cmp.Or(r.Layout.Gateway, vendor)), map[string]bool{}
 	for _, refund := range refunds {
-		if refund.Gateway != "" && (m.lineOf[refund] != nil || name != "" && strings.Contains(spreadsheet.Key(refund.Gateway), name)) {
+		if refund.Gateway != "" && (m.lineOf[refund] != nil || (name != "" && strings.Contains(spreadsheet.Key(refund.Gateway), name))) {
 			own[refund.Gateway] = true
 		}
 	}
@@ -86,7 +86,7 @@ func (r *Report) expected(refunds []*store.Refund, m *matcher, p period, vendor 
 		switch {
 		case !p.has(refund.DoneAt) || refund.PastGateway():
 		case refund.How == store.HowReported && len(refund.Payments) == 0: // a till's sale, paid at no gateway
-		case refund.Gateway == "" || own[refund.Gateway] || len(own) == 0 && r.Layout.Gateway == "":
+		case refund.Gateway == "" || own[refund.Gateway] || (len(own) == 0 && r.Layout.Gateway == ""):
 			all = append(all, refund)
 		default:
 			others[refund.Gateway]++

@@ -97,7 +97,7 @@ func (m *matcher) mayBe(l *Line, r *store.Refund) bool {
 	if s := shapeOf(r.Receipt); (s.prefix != "" || m.receipts[s]) && slices.ContainsFunc(l.ids[ofRefund], func(id string) bool { return shapeOf(id) == s }) {
 		return false
 	}
-	return l.at == 0 || l.at >= r.CreatedAt-lead.Milliseconds() && (r.DoneAt == 0 || l.undoes || l.at <= r.DoneAt+lag.Milliseconds())
+	return l.at == 0 || (l.at >= r.CreatedAt-lead.Milliseconds() && (r.DoneAt == 0 || l.undoes || l.at <= r.DoneAt+lag.Milliseconds()))
 }
 
 // pair goes from the surest evidence to the weakest, so that a weak match never takes a refund from a sure one.
@@ -107,11 +107,11 @@ func (m *matcher) pair(lines []*Line) {
 		same  bool
 	}{{ofRefund, true}, {ofRefund, false}, {ofPayment, true}, {ofOrder, true}, {ofPayment, false}, {ofOrder, false}} {
 		for _, l := range lines {
-			if m.refundOf[l] != nil || l.failed && pass.level != ofRefund && !pass.same {
+			if m.refundOf[l] != nil || (l.failed && pass.level != ofRefund && !pass.same) {
 				continue
 			}
 			free := slices.DeleteFunc(m.named(l, pass.level), func(r *store.Refund) bool {
-				return m.lineOf[r] != nil || pass.same && !sameMoney(l, r) || pass.level != ofRefund && !m.mayBe(l, r)
+				return m.lineOf[r] != nil || (pass.same && !sameMoney(l, r)) || (pass.level != ofRefund && !m.mayBe(l, r))
 			})
 			if len(free) == 0 {
 				continue
@@ -121,7 +121,8 @@ func (m *matcher) pair(lines []*Line) {
 				return max(cmp.Or(l.at, r.CreatedAt)-r.DoneAt, r.DoneAt-cmp.Or(l.at, r.CreatedAt))
 			}
 			r := slices.MinFunc(free, func(a, b *store.Refund) int { return cmp.Compare(away(a), away(b)) })
-			if m.refundOf[l], m.lineOf[r] = r, l; slices.Contains(l.ids[ofRefund], r.Receipt) {
+			m.refundOf[l], m.lineOf[r] = r, l
+			if slices.Contains(l.ids[ofRefund], r.Receipt) {
 				m.receipts[shapeOf(r.Receipt)] = true
 			}
 		}
@@ -166,7 +167,7 @@ func (m *matcher) guessByTime(lines []*Line, free []*store.Refund) {
 			continue
 		}
 		i, _ := slices.BinarySearchFunc(free, l.at, func(r *store.Refund, at int64) int { return cmp.Compare(r.DoneAt, at) })
-		if i == len(free) || i > 0 && (l.at-free[i-1].DoneAt <= free[i].DoneAt-l.at || !m.mayBe(l, free[i])) {
+		if i == len(free) || (i > 0 && (l.at-free[i-1].DoneAt <= free[i].DoneAt-l.at || !m.mayBe(l, free[i]))) {
 			i--
 		}
 		if r := free[i]; sameMoney(l, r) && m.mayBe(l, r) {

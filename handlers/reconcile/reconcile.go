@@ -53,7 +53,8 @@ func run(ctx context.Context, db *store.DB, data []byte, opt Options) (*Report, 
 	opt.Zone = cmp.Or(opt.Zone, time.Local)
 	r := &Report{Findings: []Finding{}, Totals: []Total{}}
 	sheets, notes, faults := spreadsheet.Read(data, append(allNames(), spreadsheet.Choice(opt.Layout.Columns).Names()...))
-	if r.Notes, r.Faults = notes, faults; faults != nil {
+	r.Notes, r.Faults = notes, faults
+	if faults != nil {
 		return r, nil
 	}
 	main := mainSheet(sheets)
@@ -107,13 +108,14 @@ func (r *Report) read(sheets []spreadsheet.Sheet, main spreadsheet.Sheet, zone *
 	st := &statement{others: map[string]int{}}
 	c, faults := findColumns(main, r.Layout)
 	r.Header, r.Columns = main.Header, main.Named(c)
-	if r.Faults.Add(spreadsheet.Place{Sheet: main.Name}, faults...); faults != nil {
+	r.Faults.Add(spreadsheet.Place{Sheet: main.Name}, faults...)
+	if faults != nil {
 		return st
 	}
 	// Where sheets have no types, one may be called "Refunds" and another "Payments".
 	byName := slices.ContainsFunc(sheets, func(s spreadsheet.Sheet) bool { return hasStem(s.Name, refundStems) })
 	for _, s := range sheets {
-		if c, faults := findColumns(s, r.Layout); faults != nil || byName && len(c["type"]) == 0 && !hasStem(s.Name, refundStems) {
+		if c, faults := findColumns(s, r.Layout); faults != nil || (byName && len(c["type"]) == 0 && !hasStem(s.Name, refundStems)) {
 			st.notes.Add(spreadsheet.Place{Sheet: s.Name}, sheetSkipped.With())
 		} else {
 			st.read(s, c, r.Layout, zone)

@@ -63,7 +63,7 @@ func (st *statement) read(s spreadsheet.Sheet, c columns, l Layout, shop *time.L
 	if l.Columns["amount"] == "" { // a chosen column may be one of debits
 		r.buys = vendorOf(s) == "paypal" || s.Find("settlementnetamount") != nil || s.Find(balanceNames...) != nil
 	}
-	r.hasSigns = r.buys || slices.Contains([]string{"stripe", "shopify"}, vendorOf(s)) && len(c["type"]) > 0 ||
+	r.hasSigns = r.buys || (slices.Contains([]string{"stripe", "shopify"}, vendorOf(s)) && len(c["type"]) > 0) ||
 		slices.ContainsFunc(s.Rows, func(row spreadsheet.Row) bool { return r.isNegative(row) && !row.IsTotal() })
 	if len(c["type"]) == 0 {
 		st.notes.Add(spreadsheet.Place{Sheet: s.Name}, map[bool]spreadsheet.Phrase{true: negativeRows, false: allRows}[r.hasSigns].With())
@@ -124,7 +124,7 @@ func (r sheetReader) readRow(row spreadsheet.Row) {
 	}
 	if line.undoes && cell("amount").Text == "" { // Adyen books it in the column of credits
 		line.Amount, faults = "", nil
-	} else if !refund || faults == nil && money.Amount == "0" {
+	} else if !refund || (faults == nil && money.Amount == "0") {
 		r.others[cmp.Or(strings.Join(strings.Fields(strings.ToLower(kind)), " "), "–")]++
 		return
 	}

@@ -112,7 +112,7 @@ func (h *hearing) mapAgain(ctx context.Context, then *mapping.Sale) (sale *mappi
 	if err != nil {
 		return nil, "", err
 	}
-	if len(d.Body) == 0 || d.Batch != 0 && len(batch.Body) == 0 {
+	if len(d.Body) == 0 || (d.Batch != 0 && len(batch.Body) == 0) {
 		h.notes = append(h.notes, "its message's body is gone: the order is taken as it was mapped then")
 		return then, "", nil
 	}
@@ -165,7 +165,7 @@ func (t *Today) mappingOf(c source.Config) (_ *mapping.Mapping, err error) {
 // credit decides o, and gives it the book's id of its customer.
 func (h *hearing) credit(o *order.Order, guest bool) (decision, why string, err error) {
 	switch {
-	case h.source.Credit != nil && !*h.source.Credit && !o.Unpaid || o.Amount.IsZero():
+	case (h.source.Credit != nil && !*h.source.Credit && !o.Unpaid) || o.Amount.IsZero():
 		return triage.Inventory, "no credit is asked for", nil
 	case guest:
 		return h.weigh(triage.Credit{Unknown: true}, o), "the customer is a guest", nil
@@ -203,7 +203,7 @@ func (h *hearing) credit(o *order.Order, guest bool) (decision, why string, err 
 func (h *hearing) weigh(c triage.Credit, o *order.Order) (decision string) {
 	ok, cause := inbox.Weigh(c, h.source.Unknown, o.Unpaid)
 	if h.source.Map == "" {
-		ok, cause = c.OK || h.source.Unknown == inbox.UnknownAccept && c.MayBeTaken(o), ""
+		ok, cause = c.OK || (h.source.Unknown == inbox.UnknownAccept && c.MayBeTaken(o)), ""
 	}
 	switch {
 	case cause != "":

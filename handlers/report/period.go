@@ -71,7 +71,8 @@ func (p Period) LastDay() string { return p.Last().Format(time.DateOnly) }
 // bounds cuts a day into hours, and a longer period into days, in Unix milliseconds.
 func (p Period) bounds() (all []int64) {
 	for t := p.From; t.Before(p.To); {
-		if all = append(all, t.UnixMilli()); p.Span == Day {
+		all = append(all, t.UnixMilli())
+		if p.Span == Day {
 			t = t.Add(time.Hour)
 		} else {
 			t = beginning(calendarDay(t).AddDate(0, 0, 1), t.Location())

@@ -67,7 +67,8 @@ func tillMoney(c till.Currency, s till.Sums) TillMoney {
 		if w == till.Account {
 			t.Collected = sum(till.Unpayment, "").Sub(sum(till.Payment, ""))
 		}
-		if t.Net = t.Sold.Sub(t.Returned).Add(t.Collected); !t.Sold.IsZero() || !t.Returned.IsZero() || !t.Collected.IsZero() {
+		t.Net = t.Sold.Sub(t.Returned).Add(t.Collected)
+		if !t.Sold.IsZero() || !t.Returned.IsZero() || !t.Collected.IsZero() {
 			m.Ways = append(m.Ways, t)
 		}
 	}

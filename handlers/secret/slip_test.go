@@ -12,7 +12,7 @@ func TestCheckLine(t *testing.T) {
 		`"hush"`: "quotes", "“hush”": "quotes", "secret = hush": "a name", "WEBHOOK_SECRET=hush": "a name", "export API_KEY='hush'": "a name", "Token: hush": "a name",
 		"hush": "", "whsec_aGFzaA==": "", "ck_1:cs_2": "", `hu"sh`: "", "bG9uZ2VyIHNlY3JldA==": "", "correct horse": "",
 	} {
-		if err := CheckLine(line); (err == nil) != (want == "") || err != nil && (!strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hush")) {
+		if err := CheckLine(line); (err == nil) != (want == "") || (err != nil && (!strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hush"))) {
 			t.Errorf("%s: %v", line, err)
 		}
 	}

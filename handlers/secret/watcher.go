@@ -38,7 +38,8 @@ type Messages struct {
 func (w *Watcher) Watch(ctx context.Context, log *slog.Logger) {
 	w.WarnIfOpen(log)
 	wake.From(ctx).Run(ctx, wake.Job{Files: w.Paths, Glance: true, Do: func(context.Context, wake.Cause) wake.Next {
-		if w.Reread(log); w.failure != "" || len(w.Paths) == 0 {
+		w.Reread(log)
+		if w.failure != "" || len(w.Paths) == 0 {
 			return wake.Poll(time.Second).NotBefore(time.Second)
 		}
 		return wake.Asleep()
@@ -68,7 +69,8 @@ func (w *Watcher) Reread(log *slog.Logger) {
 
 func (w *Watcher) complain(log *slog.Logger, why string) {
 	halfReplaced := len(w.InForce) > 1 && w.failure != why // one file may be new and the other not yet
-	if w.failure = why; !halfReplaced && w.Why() != why {
+	w.failure = why
+	if !halfReplaced && w.Why() != why {
 		w.trouble.Store(&why)
 		log.Warn(w.Says.Refused, "setting", w.Setting, "error", why)
 	}

@@ -62,7 +62,7 @@ func (c ServeConfig) LogListening(log *slog.Logger, all []endpoint.Endpoint, fil
 	}
 	for i, e := range all {
 		forTunnels := i > 0 // an address for webhooks alone is there for others to reach
-		if at, ok := e.Addr().(*net.TCPAddr); ok && c.Webhooks.Unsigned() && (forTunnels || !at.IP.IsLoopback() && !signedOnly) {
+		if at, ok := e.Addr().(*net.TCPAddr); ok && c.Webhooks.Unsigned() && (forTunnels || (!at.IP.IsLoopback() && !signedOnly)) {
 			log.Warn("any caller that reaches this address may send orders: /webhooks/orders asks for no signature; give --webhook-secret-file", "url", e.Base)
 		}
 	}

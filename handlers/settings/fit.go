@@ -30,7 +30,7 @@ func (t TargetConfig) Table() target.Config {
 
 func (t TargetConfig) needsPayment() bool {
 	c := t.Table()
-	return slices.Contains(c.NeedsRefs, "payment") || c.Refs == "" && (strings.Contains(t.URL, "{payment}") || strings.Contains(c.Send, ".refs.payment"))
+	return slices.Contains(c.NeedsRefs, "payment") || (c.Refs == "" && (strings.Contains(t.URL, "{payment}") || strings.Contains(c.Send, ".refs.payment")))
 }
 
 // Gateways are the targets that take refunds.
@@ -65,7 +65,7 @@ func StillPacked(sources []source.Config, c RemoteConfig) (warnings []string) {
 		own := slices.ContainsFunc(Gateways(c.Targets), func(t TargetConfig) bool { return t.Table().Vendor == vendor })
 		told := slices.ContainsFunc(c.Targets, func(t TargetConfig) bool { return t.Effect && t.Table().Vendor == vendor && c.followsRefunds(t.Name) })
 		presets := slices.DeleteFunc(target.Presets("effect"), func(p string) bool { return !strings.HasPrefix(p, vendor+"-") })
-		if !elsewhere || told || s.Map == "" || own && len(presets) == 0 { // a gateway's own payments go back through it
+		if !elsewhere || told || s.Map == "" || (own && len(presets) == 0) { // a gateway's own payments go back through it
 			continue
 		}
 		advice := "cancel each refunded order there by hand, or by an [effect.NAME]"

@@ -22,7 +22,7 @@ import (
 func checkURL(flag, raw string) error {
 	u, err := url.Parse(raw)
 	switch {
-	case err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "":
+	case err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Hostname() == "":
 		return translate.Errorf("%s must be a complete address such as https://gateway.example/refunds", flag)
 	case !isPort(u):
 		return translate.Errorf("%s must have a port between 1 and 65535, or none", flag)

@@ -39,7 +39,7 @@ func (l CommandLine) Given() (Given, error) {
 	given := Given{Values: map[string]any{}, Flags: cmdline.FileSettings(k.Model.Node)}
 	origins := env.Origins(parsed)
 	for _, f := range parsed.Flags() {
-		if origin := origins[f.Name]; cmdline.Twin(f) == "" || f.Name == "config" || origin != "--"+f.Name && !strings.HasPrefix(origin, "COMANDA_") {
+		if origin := origins[f.Name]; cmdline.Twin(f) == "" || f.Name == "config" || (origin != "--"+f.Name && !strings.HasPrefix(origin, "COMANDA_")) {
 			continue
 		}
 		switch list, isList := f.Target.Interface().([]string); {

@@ -40,7 +40,7 @@ func originIn(given string) (string, error) {
 		return "", errors.New("is what every file and every sandboxed page calls itself: serve the till's page from an address and name that")
 	}
 	u, err := url.Parse(given)
-	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
+	if err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Host == "" {
 		return "", errors.New("is no page's address: write its scheme and host, such as https://till.example or http://127.0.0.1:5173")
 	}
 	if strings.TrimSuffix(u.Path, "/") != "" || u.User != nil || strings.ContainsAny(given, "?#") {
@@ -81,7 +81,7 @@ func originPort(u *url.URL) (string, error) {
 	if err != nil || port == 0 {
 		return "", errors.New("has a port that is none: write 1 to 65535")
 	}
-	if u.Scheme == "http" && port == 80 || u.Scheme == "https" && port == 443 {
+	if (u.Scheme == "http" && port == 80) || (u.Scheme == "https" && port == 443) {
 		return "", nil
 	}
 	return strconv.FormatUint(port, 10), nil

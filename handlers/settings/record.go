@@ -94,7 +94,7 @@ func (c RemoteConfig) MakeReal(tx *store.Tx) error {
 	if len(missing) > 0 {
 		return refuseMissing(missing)
 	}
-	if lacks, err := tx.LacksSettings(); err != nil || lacks && len(c.ShopStocks) == 0 {
+	if lacks, err := tx.LacksSettings(); err != nil || (lacks && len(c.ShopStocks) == 0) {
 		return err
 	}
 	return tx.SetShopStocks(c.ShopStocks)
@@ -103,7 +103,7 @@ func (c RemoteConfig) MakeReal(tx *store.Tx) error {
 // SetRules makes the settings' rules those of the file. It follows MakeReal, which refuses a start that lacks their
 // effects, so a forgotten --config removes none. After the commit, call warn to log the rules that were removed.
 func (c RemoteConfig) SetRules(tx *store.Tx) (warn func(log *slog.Logger), err error) {
-	if lacks, err := tx.LacksSettings(); err != nil || lacks && len(c.Rules) == 0 { // a restored file keeps its own meanwhile
+	if lacks, err := tx.LacksSettings(); err != nil || (lacks && len(c.Rules) == 0) { // a restored file keeps its own meanwhile
 		return func(*slog.Logger) {}, err
 	}
 	removed, err := tx.SetRules(c.Rules, "start")

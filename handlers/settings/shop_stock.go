@@ -16,7 +16,7 @@ func shopStocks(sources []source.Config, targets []TargetConfig) (all []store.Sh
 		stock := store.ShopStock{Source: s.Name}
 		for _, t := range targets {
 			at := map[string]*string{store.LedgerInventory: &stock.Inventory, store.LedgerRelease: &stock.Release, store.LedgerRefund: &stock.Refund}[store.Family(t.Name)]
-			if at == nil || at == &stock.Refund && t.Table().Restocks == "" || slices.ContainsFunc(targets, t.deniesStock) {
+			if at == nil || (at == &stock.Refund && t.Table().Restocks == "") || slices.ContainsFunc(targets, t.deniesStock) {
 				continue
 			}
 			own := t.ownSources(sources)
@@ -49,7 +49,8 @@ func (t TargetConfig) ownSources(sources []source.Config) (names []string) {
 			continue
 		}
 		here := s.URL != "" && sameShop(s.URL, t.Dialect.At.Base())
-		switch placed = placed || here; {
+		placed = placed || here
+		switch {
 		case isFalse(s.TakesStock):
 		case here:
 			names = append(names, s.Name)

@@ -30,7 +30,8 @@ func (f TargetSets) AllTargets(file *config.File, lease time.Duration) (all []Ta
 		tables = file.Targets
 	}
 	add := func(t TargetConfig, fault error) {
-		if err = errors.Join(err, fault); fault == nil && t.URL != "" {
+		err = errors.Join(err, fault)
+		if fault == nil && t.URL != "" {
 			all = append(all, t)
 		}
 	}

@@ -127,11 +127,11 @@ func (t TargetConfig) KeptConnections() int {
 
 // config checks the flags. A value out of bounds is a typing error even for a target without an address.
 func (f targetFlags) config(name string, lease time.Duration, d *target.Dialect) (c TargetConfig, err error) {
-	followed := store.IsOwnEffect(name) && (f.LookupURL != "" || d != nil && d.At.Follow != "")
+	followed := store.IsOwnEffect(name) && (f.LookupURL != "" || (d != nil && d.At.Follow != ""))
 	c = TargetConfig{Name: name, Dialect: d, AcceptPlain: f.Accept == "plain", URL: f.URL, Timeout: f.Timeout, KeyTTL: f.KeyTTL, LookupURL: f.LookupURL, LookupGrace: f.LookupGrace,
 		Concurrency: f.Concurrency, AcceptAny: f.Accept == "any", RejectCodes: f.RejectCodes, QuoteKey: f.QuoteKey, InsecureHTTP: f.InsecureHTTP,
 		KeyHeader: f.KeyHeader, UUIDKey: f.KeyForm == "uuid", SuccessWords: f.SuccessWords, PendingFor: f.PendingFor,
-		Done202: f.On202 == "done" || f.On202 == "" && store.Family(name) != store.LedgerRefund && !followed}
+		Done202: f.On202 == "done" || (f.On202 == "" && store.Family(name) != store.LedgerRefund && !followed)}
 	flag := func(s string) string { return "--" + name + "-" + s }
 	if c.Rate, err = parseRate(f.Rate); err != nil {
 		return c, translate.Errorf("%s %q %w", flag("rate"), f.Rate, err)

@@ -69,7 +69,7 @@ func (d document) tables(kind string) (all []table) {
 // find returns a table by name. Without a name it is a further source or gateway.
 func (d document) find(kind, name string) (table, error) {
 	all := d.tables(kind)
-	if name == "" && (kind == Source || kind == store.LedgerRefund && len(all[0].values) > 0) {
+	if name == "" && (kind == Source || (kind == store.LedgerRefund && len(all[0].values) > 0)) {
 		t := d.table(kind, item(len(all)))
 		t.name = ""
 		return t, nil

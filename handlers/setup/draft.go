@@ -73,7 +73,8 @@ func (e *Editor) draft(f *Form, c Change) (d *draft, err error) {
 	if err := d.keepSecretsHome(e.opt.Overrides); err != nil {
 		return nil, err
 	}
-	if d.after = d.before; d.assignments != nil {
+	d.after = d.before
+	if d.assignments != nil {
 		d.after, err = f.table.edit(f.text, d.assignments)
 	}
 	return d, err
@@ -94,7 +95,7 @@ func (e *Editor) fault(f *Form, field Field, value string) *Refusal {
 		if _, err := time.ParseDuration(value); err != nil {
 			return &Refusal{Code: "duration"}
 		}
-	case field.Type != typeAddress || field.Key == "lookup-url" && value[0] == '/':
+	case field.Type != typeAddress || (field.Key == "lookup-url" && value[0] == '/'):
 	case !httpAddress.MatchString(value):
 		return &Refusal{Code: "address"}
 	default:

@@ -122,7 +122,8 @@ func (t table) edit(text string, all []assignment) (string, error) {
 	}
 	for _, a := range all {
 		text = t.assign(text, a)
-		if want[flat(a.key)] = plain(a.value); a.value == nil {
+		want[flat(a.key)] = plain(a.value)
+		if a.value == nil {
 			delete(want, flat(a.key))
 		}
 	}
@@ -170,7 +171,7 @@ func (t table) remove(text string) (string, error) {
 			text = cut(text, s)
 		}
 	}
-	if d, err := decode(text); err != nil || len(t.values) > 0 && maps.Equal(d.table(t.path...).values, t.values) {
+	if d, err := decode(text); err != nil || (len(t.values) > 0 && maps.Equal(d.table(t.path...).values, t.values)) {
 		return "", ErrByHand
 	}
 	return text, nil

@@ -76,7 +76,7 @@ func (e *Editor) Form(r Ref) (*Form, error) {
 	if err != nil {
 		return nil, err
 	}
-	if r.Kind == Alert || r.Kind == Source && r.Name != "" || r.Preset == source.Versioned(t.values["preset"]) {
+	if r.Kind == Alert || (r.Kind == Source && r.Name != "") || r.Preset == source.Versioned(t.values["preset"]) {
 		r.Preset = ""
 	}
 	if (r.Preset != "" || r.Name == "") && !slices.Contains(Presets(r.Kind), r.Preset) {
@@ -213,7 +213,7 @@ func (f *Form) Refill(inputs url.Values) {
 
 // holdsSecret reports whether a value is an address with a password or a query, or one whose path is its secret.
 func holdsSecret(kind, key, value string) bool {
-	return strings.HasSuffix(key, "url") && (kind == Alert || kind != Source && store.Veil(kind, value, value) != value ||
+	return strings.HasSuffix(key, "url") && (kind == Alert || (kind != Source && store.Veil(kind, value, value) != value) ||
 		strings.ContainsAny(keyQuery.ReplaceAllString(value, ""), "?@#"))
 }
 

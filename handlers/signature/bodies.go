@@ -39,7 +39,7 @@ func signedBody(b bodySignature) check {
 
 // openSquare checks the address and the body, as square/square-nodejs-sdk src/wrapper/WebhooksHelper.ts does.
 func openSquare(o SchemeOptions) (check, error) {
-	if u, err := url.Parse(o.WebhookURL); err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" {
+	if u, err := url.Parse(o.WebhookURL); err != nil || u.Host == "" || (u.Scheme != "https" && u.Scheme != "http") {
 		return nil, translate.Errorf("webhook-url must be the address that Square calls, letter for letter as in Square's Developer Console: Square signs it")
 	}
 	verify := signedBody(bodySignature{header: "X-Square-HmacSha256-Signature", hash: sha256.New, read: fromBase64, before: o.WebhookURL})

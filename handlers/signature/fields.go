@@ -42,7 +42,8 @@ var adyenFields = [][]string{
 func verifyAdyen(secrets [][]byte, r Request) error {
 	items, wrong := 0, 0
 	for _, item := range valueOf(r.Body).at("notificationItems").parts {
-		if items++; items > mostItems {
+		items++
+		if items > mostItems {
 			break
 		}
 		item = item.at("NotificationRequestItem")

@@ -41,7 +41,7 @@ func TestReread(t *testing.T) {
 		if goodUnder(t, r, oldSecret) != old || goodUnder(t, r, newSecret) != fresh {
 			t.Errorf("%s: the old secret is good: %t, the new one: %t", what, !old, !fresh)
 		}
-		if n := strings.Count(said.String(), "msg="); !strings.Contains(said.String(), says) || says == "" && n > 0 || says != "" && n != 1 {
+		if n := strings.Count(said.String(), "msg="); !strings.Contains(said.String(), says) || (says == "" && n > 0) || (says != "" && n != 1) {
 			t.Errorf("%s: said %q, want %q once", what, said.String(), says)
 		}
 	}

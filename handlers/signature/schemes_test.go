@@ -106,7 +106,8 @@ func TestWindow(t *testing.T) {
 			if err := v.Verify(r); (err != nil) != (c.at != 0 && late.Abs() > r.Window) {
 				t.Errorf("%s, %s late: %v", c.name, late, err)
 			}
-			if r.Window = 0; v.Verify(r) != nil {
+			r.Window = 0
+			if v.Verify(r) != nil {
 				t.Errorf("%s, %s late, without a window: %v", c.name, late, v.Verify(r))
 			}
 		}

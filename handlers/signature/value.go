@@ -51,7 +51,7 @@ func (v value) text() string {
 		var text string
 		_ = json.Unmarshal(v, &text) // it is valid
 		return text
-	case v[0] == '-' || '0' <= v[0] && v[0] <= '9':
+	case v[0] == '-' || ('0' <= v[0] && v[0] <= '9'):
 		return string(v)
 	}
 	return ""
@@ -59,7 +59,7 @@ func (v value) text() string {
 
 // parts yields the values of an object with their names, and those of an array without.
 func (v value) parts(yield func(name, part value) bool) {
-	if len(v) == 0 || v[0] != '{' && v[0] != '[' {
+	if len(v) == 0 || (v[0] != '{' && v[0] != '[') {
 		return
 	}
 	var name, part value
@@ -103,7 +103,8 @@ func (v value) cut() (first, rest value) {
 		case depth == 0 && (c == ',' || c == '}' || c == ']' || isSpace(c)): // a number, true, false or null ended
 			return v[:i], v[i:]
 		case c == '}' || c == ']':
-			if depth--; depth == 0 {
+			depth--
+			if depth == 0 {
 				return v[:i+1], v[i+1:]
 			}
 		}

@@ -171,7 +171,7 @@ func (c Config) Pulls() bool {
 	if !c.hasKey() || !c.HasList() {
 		return false
 	}
-	return c.Pull.Every.Duration > 0 || !c.Pull.Every.Given && !(c.Pull.Wider && c.hasWebhook())
+	return c.Pull.Every.Duration > 0 || (!c.Pull.Every.Given && !(c.Pull.Wider && c.hasWebhook()))
 }
 
 func (c Config) hasWebhook() bool {

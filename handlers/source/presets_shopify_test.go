@@ -86,7 +86,7 @@ func TestShopifyOrderThatEndsWasCapturedOrNot(t *testing.T) {
 		patch := `shopify {"cancelled_at": "2026-01-02T03:04:05Z", "financial_status": "` + status + `",
 			"current_total_price_set": {"presentment_money": {"amount": "1.00"}}}`
 		r, err := m.Map(t.Context(), mapping.Delivery{Body: body(t, patch)}, order.Sender{Prefix: "s/"})
-		if err != nil || r.Kind != mapping.Gone || (r.Collected != nil) != captured || captured && r.Collected.String() != "1.00" {
+		if err != nil || r.Kind != mapping.Gone || (r.Collected != nil) != captured || (captured && r.Collected.String() != "1.00") {
 			t.Errorf("%s: %+v, %v", status, r, err)
 		}
 	}

@@ -62,7 +62,7 @@ func TestWooCommerceTellsTheShopFromItsCopy(t *testing.T) {
 		for sites, isCopy := range map[string]bool{c.shop: false, c.copies: true} {
 			for site := range strings.FieldsSeq(sites) {
 				d := mapping.Delivery{Body: body(t, "woocommerce {}"), Headers: map[string]string{"x-wc-webhook-source": site}}
-				if _, err := m.Map(t.Context(), d, order.Sender{Prefix: "s/"}); (err != nil) != isCopy || isCopy && !strings.Contains(err.Error(), "staging copy") {
+				if _, err := m.Map(t.Context(), d, order.Sender{Prefix: "s/"}); (err != nil) != isCopy || (isCopy && !strings.Contains(err.Error(), "staging copy")) {
 					t.Errorf("%s beside %s: %v", site, url, err)
 				}
 			}

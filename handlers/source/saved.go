@@ -35,7 +35,8 @@ func ReadSaved(text []byte) (http.Header, []byte, error) {
 	}
 	for number := 1; ; number++ {
 		line, rest, ended := bytes.Cut(text, []byte("\n"))
-		if text = rest; len(bytes.TrimSuffix(line, []byte("\r"))) == 0 && ended {
+		text = rest
+		if len(bytes.TrimSuffix(line, []byte("\r"))) == 0 && ended {
 			return h, text, nil
 		}
 		name, value, ok := strings.Cut(string(line), ":")

@@ -86,7 +86,7 @@ func TestCheck(t *testing.T) {
 func TestPresets(t *testing.T) {
 	for _, name := range Presets() {
 		c, err := Preset(name)
-		if err != nil || c.Map == "" && name != "comanda@1" || c.Signature == "" || c.About == "" {
+		if err != nil || (c.Map == "" && name != "comanda@1") || c.Signature == "" || c.About == "" {
 			t.Errorf("%s: %v %+v", name, err, c)
 		}
 	}
@@ -111,7 +111,7 @@ func TestCheckReal(t *testing.T) {
 		{[]Config{{Name: "shop", OwnSales: true}, till}, false, nil},
 	} {
 		got := CheckReal(c.all, c.refunds)
-		if len(got) != len(c.says) || len(got) > 0 && !strings.HasPrefix(got[0], c.says[0]) {
+		if len(got) != len(c.says) || (len(got) > 0 && !strings.HasPrefix(got[0], c.says[0])) {
 			t.Errorf("%+v: %q, want %q", c.all, got, c.says)
 		}
 	}
@@ -164,7 +164,7 @@ func TestAWiderListIsNotReadUnaskedBesideAWebhook(t *testing.T) {
 		c.own.Preset, c.own.TokenFile = "mercadopago", "t"
 		for range 2 {
 			c.own, _ = c.own.Merged()
-			if c.own.Pulls() != c.pulls || name == "its own list" && c.own.Pull.Next != "" {
+			if c.own.Pulls() != c.pulls || (name == "its own list" && c.own.Pull.Next != "") {
 				t.Errorf("with %s: pulls is %t, next is %q", name, c.own.Pulls(), c.own.Pull.Next)
 			}
 		}

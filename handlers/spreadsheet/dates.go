@@ -33,7 +33,7 @@ func (s Sheet) Dates(chosen string, columns ...int) Dates {
 	for _, row := range s.Rows {
 		day, _ := splitClock(row.Cell(columns...).Text)
 		dmy, mdy := dayReadings(day)
-		dayFirst, monthFirst = dayFirst || mdy.IsZero() && !dmy.IsZero(), monthFirst || dmy.IsZero() && !mdy.IsZero()
+		dayFirst, monthFirst = dayFirst || (mdy.IsZero() && !dmy.IsZero()), monthFirst || (dmy.IsZero() && !mdy.IsZero())
 	}
 	if dayFirst && !monthFirst {
 		chosen = DayFirst

@@ -128,10 +128,10 @@ func splitMoney(s string) (digits string, m Money) {
 	if after == ".-" || after == ",-" { // no cents
 		after = ""
 	}
-	m.Negative = strings.Contains(before+after, "-") || strings.Contains(before, "(") && strings.Contains(after, ")")
+	m.Negative = strings.Contains(before+after, "-") || (strings.Contains(before, "(") && strings.Contains(after, ")"))
 	for _, unit := range []string{dropSigns.Replace(before), dropSigns.Replace(after)} {
 		code := currencyCode(unit)
-		if code == "" && !isVagueUnit(unit) || code != "" && m.Currency != "" && code != m.Currency {
+		if (code == "" && !isVagueUnit(unit)) || (code != "" && m.Currency != "" && code != m.Currency) {
 			return "", Money{}
 		}
 		m.Currency = cmp.Or(code, m.Currency)

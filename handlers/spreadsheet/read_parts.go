@@ -102,7 +102,8 @@ func (a *archive) walk(name string, visit func(element) error) error {
 	for d.CharsetReader = charset.NewReaderLabel; err == nil; {
 		var t xml.Token
 		token.N = maxToken
-		if t, err = d.Token(); token.N == 0 {
+		t, err = d.Token()
+		if token.N == 0 {
 			return over(cellTooLong, maxToken>>20)
 		} else if errors.Is(err, io.EOF) {
 			return nil
@@ -136,7 +137,8 @@ func (w *walker) step(token xml.Token) error {
 		}
 	case xml.EndElement:
 		e := element{StartElement: w.open[len(w.open)-1]}
-		if w.open = w.open[:len(w.open)-1]; hasText(t.Name) {
+		w.open = w.open[:len(w.open)-1]
+		if hasText(t.Name) {
 			e.text = string(w.text)
 		}
 		return w.visit(e)
@@ -160,7 +162,8 @@ func (a *archive) related(name string) (byID, byType map[string]string, err erro
 			to = dir + to
 		}
 		byID[e.attr("Id")], byType[path.Base(e.attr("Type"))] = partName(to), partName(to)
-		if count++; count > maxParts {
+		count++
+		if count > maxParts {
 			return over(tooManyParts, maxParts)
 		}
 		return nil

@@ -128,7 +128,8 @@ func (s *sheetReader) visit(e element) error {
 }
 
 func (s *sheetReader) cell(e element) (err error) {
-	if s.column++; e.attr("r") != "" {
+	s.column++
+	if e.attr("r") != "" {
 		s.column, _, err = excelize.CellNameToCoordinates(e.attr("r"))
 	}
 	if err != nil || s.column <= len(s.values) || s.column > excelize.MaxColumns { // cells stand in their order

@@ -28,7 +28,8 @@ func limits(file string) string {
 		limit := s.Find("limite")
 		for _, row := range s.Rows {
 			m, bad := s.Numbers("", limit...).Read(row.Cell(limit...), "")
-			if faults.Add(row.Place, append(row.Faults, bad...)...); !row.IsTotal() {
+			faults.Add(row.Place, append(row.Faults, bad...)...)
+			if !row.IsTotal() {
 				all = append(all, row.Cell(s.Find("cliente")...).Text+"="+m.Amount)
 			}
 		}

@@ -113,7 +113,8 @@ func StreamCSV(w io.Writer, s Stream) error {
 func csvFields(row []Cell) []string {
 	fields := make([]string, len(row))
 	for i, c := range row {
-		if fields[i] = c.Text; c.kind == text {
+		fields[i] = c.Text
+		if c.kind == text {
 			fields[i] = withoutFormulas(c.Text)
 		}
 	}
@@ -130,7 +131,7 @@ func withoutFormulas(s string) string {
 			out.WriteByte('\'')
 		}
 		out.WriteRune(r)
-		begins = strings.ContainsRune(";\t\r\n", r) || begins && (r == '"' || unicode.IsSpace(r))
+		begins = strings.ContainsRune(";\t\r\n", r) || (begins && (r == '"' || unicode.IsSpace(r)))
 	}
 	return out.String()
 }

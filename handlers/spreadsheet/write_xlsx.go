@@ -96,7 +96,8 @@ func (s *sheet) end() error {
 }
 
 func (s *sheet) begin() (err error) {
-	if s.book.sheets++; s.book.sheets == 1 {
+	s.book.sheets++
+	if s.book.sheets == 1 {
 		err = s.book.SetSheetName("Sheet1", s.name)
 	} else {
 		_, err = s.book.NewSheet(s.name)

@@ -29,7 +29,8 @@ var (
 func (c Config) addresses(given, lookup string) (a Addresses, err error) {
 	given, query, hasQuery := strings.Cut(c.withValues(given), "?")
 	base, below := originPart.FindString(given), c.withValues(c.Path)
-	switch a.Send = given; {
+	a.Send = given
+	switch {
 	case below == "":
 	case strings.HasSuffix(given, below):
 		base = strings.TrimSuffix(given, below)

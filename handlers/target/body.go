@@ -60,12 +60,14 @@ func leaves(formula string, body any, visit func(name string, value any) error) 
 		case float64:
 			err = fmt.Errorf("%s calculated %s, and a float may be a cent off: take .amount, .amount_minor or .amount_text", formula, name)
 		default:
-			if given = given || name != "" && v != nil; err == nil && name != "" {
+			given = given || (name != "" && v != nil)
+			if err == nil && name != "" {
 				err = visit(name, v)
 			}
 		}
 	}
-	if walk("", body); err == nil && !given {
+	walk("", body)
+	if err == nil && !given {
 		return errors.New(formula + " gave no body: let it give an object with at least one value")
 	}
 	return err

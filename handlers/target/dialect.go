@@ -195,7 +195,8 @@ func (d *Dialect) LetterAfter(o store.Outgoing, asked, also []byte) (l store.Let
 		return l, err
 	}
 	l = store.Letter{Method: strings.ToUpper(d.Config.Method), Header: d.headers(), Mapped: d.Config.Send != "", Own: placeholder.MatchString(d.At.Send)}
-	if l.URL, err = fill(d.version.Address(d.At.Send), t.values()); d.Config.Verbatim {
+	l.URL, err = fill(d.version.Address(d.At.Send), t.values())
+	if d.Config.Verbatim {
 		l.Body, l.Mapped = []byte(o.Payload), true
 	}
 	if err != nil || d.Config.Send == "" {

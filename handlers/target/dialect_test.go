@@ -39,7 +39,7 @@ func TestLettersAndTheirFaults(t *testing.T) {
 		}
 		payload := strings.TrimSuffix(`{"amount":5,"currency":"MXN",`+c.payload, ",") + "}"
 		l, err := d.Letter(store.Outgoing{Work: store.Work{OrderID: "A&B", Payload: payload}, Key: "k", LedgerType: "refund", SaleRefs: `{"payment":"of-sale"}`}, nil)
-		if got := strings.TrimPrefix(l.URL, "http://127.0.0.1") + " " + string(l.Body); err == nil && got != c.want || err != nil && !strings.Contains(err.Error(), c.want) {
+		if got := strings.TrimPrefix(l.URL, "http://127.0.0.1") + " " + string(l.Body); (err == nil && got != c.want) || (err != nil && !strings.Contains(err.Error(), c.want)) {
 			t.Errorf("%s%s of %s: %q, %v; want %q", c.Path, c.Send, payload, got, err, c.want)
 		}
 	}

@@ -42,7 +42,8 @@ func (d *Dialect) page(address, formula string, o store.Outgoing, next string) (
 	if err != nil {
 		return l, err
 	}
-	if t.fields["next"] = nil; next != "" {
+	t.fields["next"] = nil
+	if next != "" {
 		t.fields["next"] = next
 	}
 	switch l, err = d.request(address, formula, t); {

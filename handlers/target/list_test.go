@@ -29,7 +29,7 @@ func TestPagesOfAList(t *testing.T) {
 			t.Fatal(err)
 		}
 		l, err := d.List(refundTicket, c.next)
-		if got := fmt.Sprintf("%s %s %s", l.Method, l.URL, l.Body); err == nil && got != c.want || err != nil && !strings.Contains(err.Error(), c.want) {
+		if got := fmt.Sprintf("%s %s %s", l.Method, l.URL, l.Body); (err == nil && got != c.want) || (err != nil && !strings.Contains(err.Error(), c.want)) {
 			t.Errorf("%+v: %s, %v", c, got, err)
 		}
 	}

@@ -40,7 +40,7 @@ func TestPresetsCarryAPart(t *testing.T) {
 		if err != nil || unfit != nil {
 			t.Fatal(name, err, unfit)
 		}
-		if l, err := d.Letter(o, []byte(asked)); err != nil || l.Mapped && !strings.Contains(string(l.Body), "75") || !d.looksUpByKey() {
+		if l, err := d.Letter(o, []byte(asked)); err != nil || (l.Mapped && !strings.Contains(string(l.Body), "75")) || !d.looksUpByKey() {
 			t.Errorf("%s: %s, %v; by key: %t", name, l.Body, err, d.looksUpByKey())
 		}
 	}

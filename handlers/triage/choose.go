@@ -102,7 +102,8 @@ func (c Choice) Carry(ctx context.Context, db *store.DB) (r Report, err error) {
 	err = db.InTurns(ctx, len(ids), func(tx *store.Tx, i int) (err error) {
 		one := &all[i]
 		*one, err = c.consider(tx, ids[i])
-		if c.payOnce(one, all[:i]); err != nil || one.Why != "" {
+		c.payOnce(one, all[:i])
+		if err != nil || one.Why != "" {
 			return err
 		}
 		return one.note(c.carry(tx, one.sale, one.row))
@@ -239,7 +240,7 @@ func (c Choice) read(tx *store.Tx, id string) (one Chosen, s Sale, row store.Sal
 	if left.Unpaid && s.Order.Deposit.IsZero() {
 		return one, s, row, nil
 	}
-	if unclear || left.Amount.IsZero() && !s.GivenBack.IsZero() {
+	if unclear || (left.Amount.IsZero() && !s.GivenBack.IsZero()) {
 		err = refusal{ObjectGiven, "the shop has told of a refund of its own: give any rest back there, and choose nothing"}
 	}
 	return one, s, row, err

@@ -96,7 +96,7 @@ func TestChooseRefundBesideTheShops(t *testing.T) {
 	}
 	for do, objection := range map[string]string{ChooseRefund: ObjectGiven, ChooseAccept: "", ChooseNothing: ""} {
 		r, err := Choice{Orders: []string{"shop/1"}, Do: do, Who: "ana"}.Preview(t.Context(), db)
-		if err != nil || len(r.Refused) != 0 != (objection != "") || objection != "" && r.Refused[0].Objection != objection {
+		if err != nil || len(r.Refused) != 0 != (objection != "") || (objection != "" && r.Refused[0].Objection != objection) {
 			t.Errorf("%s: %+v, %v", do, r, err)
 		}
 	}
@@ -139,7 +139,7 @@ func TestChooseWhatWasSeen(t *testing.T) {
 	for _, seen := range []map[string]int64{{}, {"shop/1": shown.Orders[0].Seq - 1}, {"shop/1": shown.Orders[0].Seq}} {
 		c.Seen = seen
 		done, err := c.Carry(t.Context(), db)
-		if right := seen["shop/1"] == shown.Orders[0].Seq; err != nil || len(done.Orders) == 1 != right || !right && done.Refused[0].Objection != ObjectChanged {
+		if right := seen["shop/1"] == shown.Orders[0].Seq; err != nil || len(done.Orders) == 1 != right || (!right && done.Refused[0].Objection != ObjectChanged) {
 			t.Errorf("seen %v: %+v, %v", seen, done, err)
 		}
 	}

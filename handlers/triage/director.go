@@ -120,7 +120,7 @@ func (d *Director) decideByBook(ctx context.Context, in incoming) (Answer, error
 	}
 	answer, known, err := d.commitDecision(ctx, in, verdict)
 	refused := errors.As(err, new(EventReusedError)) || errors.Is(err, ErrNoCreditAnswer)
-	if err == nil || refused || !d.DB.ReadsAreDurable() || errors.Is(err, store.ErrUnknownOutcome) && !known {
+	if err == nil || refused || !d.DB.ReadsAreDurable() || (errors.Is(err, store.ErrUnknownOutcome) && !known) {
 		return answer, err
 	}
 	if seen, readErr := d.readStanding(ctx, in); readErr == nil && seen.isEvent {
@@ -183,7 +183,7 @@ func (in incoming) again(f findings) (Answer, error) {
 // sameOrder compares by digest. The body tells for a row without one, which another client put in, and for an order with a
 // deposit, which older releases left out of the digest.
 func (in incoming) sameOrder(e store.Event) bool {
-	if same := bytes.Equal(e.Digest, in.digest); same || len(e.Digest) > 0 && in.order.Deposit.IsZero() {
+	if same := bytes.Equal(e.Digest, in.digest); same || (len(e.Digest) > 0 && in.order.Deposit.IsZero()) {
 		return same
 	}
 	first, err := order.DecodeFrom(e.Body, order.Sender{Prefix: IDPrefix(e.Source)})

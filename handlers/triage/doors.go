@@ -25,13 +25,13 @@ type claim struct {
 
 // claimOf reads an order's refs as a target does.
 func (d Doors) claimOf(o *order.Order) (c claim) {
-	if o.Refs == "" || len(d.Sources) == 0 && d.RefundsBy == nil {
+	if o.Refs == "" || (len(d.Sources) == 0 && d.RefundsBy == nil) {
 		return c
 	}
 	refs := store.Outgoing{SaleRefs: o.Refs}.Refs()
 	name := func(ref string) string {
 		id := idIn(refs[ref])
-		if len(d.Sources) > 0 && looksGenerated(id) || d.RefundsBy != nil && d.RefundsBy(ref, refs["gateway"]) {
+		if (len(d.Sources) > 0 && looksGenerated(id)) || (d.RefundsBy != nil && d.RefundsBy(ref, refs["gateway"])) {
 			return id
 		}
 		return ""

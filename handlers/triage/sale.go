@@ -21,7 +21,8 @@ type Sale struct {
 // Left is the order less the money that has gone back outside comanda.
 func (s Sale) Left() *order.Order {
 	o := *s.Order
-	if o.Amount = o.Amount.Less(s.GivenBack); !o.Deposit.IsZero() {
+	o.Amount = o.Amount.Less(s.GivenBack)
+	if !o.Deposit.IsZero() {
 		o.Deposit = o.Deposit.Less(s.GivenBack)
 	}
 	return &o

@@ -13,7 +13,8 @@ func (s Sale) CountShopRefunds(tx *store.Tx) (unclear bool, err error) {
 	if errors.Is(err, store.ErrNotFound) {
 		return false, nil
 	}
-	if s.GivenBack = st.GivenBack.Add(st.UnderWay); s.Order.Deposit.IsZero() { // a lower debt gives nothing of a deposit back
+	s.GivenBack = st.GivenBack.Add(st.UnderWay)
+	if s.Order.Deposit.IsZero() { // a lower debt gives nothing of a deposit back
 		s.GivenBack = s.GivenBack.Add(st.OffDebt)
 	}
 	return !st.InDoubt.IsZero(), err

@@ -112,7 +112,7 @@ func withinAccount(tx *store.Tx, sale till.Entry, c Credit) error {
 	limit, err := money.Parse(c.Terms.Limit)
 	owes, unread := money.Parse(balance)
 	left := limit.Less(owes).Like(sale.Total)
-	if err = cmp.Or(err, unread); err != nil || c.OK && !sale.By(till.Account).Above(left) {
+	if err = cmp.Or(err, unread); err != nil || (c.OK && !sale.By(till.Account).Above(left)) {
 		return err
 	}
 	return till.Refuse(till.OverLimit, name, left.String(), "%s has only %s %s of credit left: take the rest in another way", name, left, sale.Currency)

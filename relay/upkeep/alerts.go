@@ -222,7 +222,8 @@ type memo struct {
 // tell sends the alerts that are due for the current causes, and the end of each cause that is gone. It returns the time
 // until the next message; 0 or less after a failure.
 func (m *inMemory) tell(ctx context.Context, a *Alerts, now map[string]string) (in time.Duration) {
-	if in = nothingDue; m.known == nil {
+	in = nothingDue
+	if m.known == nil {
 		m.known = map[string]*memo{}
 	}
 	for cause, detail := range now {

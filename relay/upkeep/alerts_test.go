@@ -30,7 +30,8 @@ type pager struct {
 func (p *pager) tell(_ context.Context, n Notice) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.tries = append(p.tries, time.Now()); p.err != nil {
+	p.tries = append(p.tries, time.Now())
+	if p.err != nil {
 		return p.err
 	}
 	p.got = append(p.got, n.State+" "+n.Cause)

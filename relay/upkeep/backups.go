@@ -99,7 +99,8 @@ func (b *Backups) loop(ctx context.Context) {
 		age := b.now().Sub(last.MadeAt).Abs()
 		due := b.every > 0 && b.series.DB.Grounded() == "" && (failures > 0 || age >= b.every)
 		if why.Has(wake.Rung) || due {
-			if failures++; b.make(ctx, !due && b.every > 0) {
+			failures++
+			if b.make(ctx, !due && b.every > 0) {
 				failures, age = 0, 0
 			}
 		}
@@ -138,7 +139,8 @@ func (b *Backups) make(ctx context.Context, extra bool) bool {
 		b.found(m)
 	}
 	b.change(func(s *store.BackupState) {
-		if s.Doing, s.Failure = "", ""; err != nil && ctx.Err() == nil {
+		s.Doing, s.Failure = "", ""
+		if err != nil && ctx.Err() == nil {
 			s.Failure = err.Error() // the watchdog logs it
 		}
 	})

@@ -28,7 +28,7 @@ type BootReport struct {
 // Before verifies the file ahead of the first order, if it was damaged or restored, or if that is quick. A large file
 // after a mere kill is left to Run, and takes orders meanwhile.
 func (b *BootReport) Before(ctx context.Context, progress func(doing string)) {
-	if b.DB.Damage() != nil || b.DB.Restored() || b.Stop.ID != 0 && b.DB.Small() {
+	if b.DB.Damage() != nil || b.DB.Restored() || (b.Stop.ID != 0 && b.DB.Small()) {
 		progress("verifying the file")
 		b.verify(ctx)
 	}

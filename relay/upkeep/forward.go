@@ -30,10 +30,12 @@ func Forward(ctx context.Context, db *store.DB, log *slog.Logger) {
 			return wake.End()
 		}
 		logStep(log, s)
-		if wait = min(2*wait, forwardAfter); s.Unsent > 0 && s.MadeAt != before.MadeAt {
+		wait = min(2*wait, forwardAfter)
+		if s.Unsent > 0 && s.MadeAt != before.MadeAt {
 			wait = forwardSoon
 		}
-		switch before = s; {
+		before = s
+		switch {
 		case wait < forwardAfter:
 			return wake.In(wait)
 		case s.UnderWay:

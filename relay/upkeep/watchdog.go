@@ -79,7 +79,7 @@ func (w *Watchdog) Troubles() (wrong, warnings []Trouble) {
 		warnings = append(warnings, Trouble{store.Condition{Cause: "no ballast", Detail: "no room is kept for a full disk: " + err.Error()}, false})
 	}
 	// A loop that is late because the file can't be written recovers by itself; a restart would not help.
-	waits := w.DB.LastCommit() != nil || writer.Doing == store.Locked || stall != "" && !wedged
+	waits := w.DB.LastCommit() != nil || writer.Doing == store.Locked || (stall != "" && !wedged)
 	if w.Loop != nil {
 		for _, late := range w.Loop.Late() {
 			wrong = append(wrong, Trouble{store.Condition{Cause: "relay stalled", Detail: late}, !waits})
@@ -189,7 +189,8 @@ func (w *Watchdog) logChanges(told map[string]bool, wrong, warnings []Trouble) (
 	now := map[string]bool{}
 	say := func(level slog.Level, all []Trouble) {
 		for _, t := range all {
-			if now[t.Cause] = true; !told[t.Cause] {
+			now[t.Cause] = true
+			if !told[t.Cause] {
 				w.Log.Log(context.Background(), level, "watchdog", "cause", t.Cause, "detail", t.Detail)
 			}
 		}

@@ -60,7 +60,8 @@ func rest(key, of, sum string) step {
 func move(m Movement) step {
 	return func(s *scene) {
 		m := m
-		if m.Seq, m.KnownAt, m.OrderID = s.seq, s.now(), "O"; m.Kind == "" {
+		m.Seq, m.KnownAt, m.OrderID = s.seq, s.now(), "O"
+		if m.Kind == "" {
 			m.Kind = Refunded
 		}
 		s.Movements = append(s.Movements, m)
@@ -148,7 +149,8 @@ func byHand(key, sum string, way Way, reference string) step {
 func say(r Remark) step {
 	return func(s *scene) {
 		r := r
-		if r.Seq = s.seq; r.At == 0 {
+		r.Seq = s.seq
+		if r.At == 0 {
 			r.At = s.now()
 		}
 		s.Remarks = append(s.Remarks, r)
@@ -161,7 +163,8 @@ func hours(n int64) step { return func(s *scene) { s.seq += n * 36000 } }
 
 func onCredit(deposit string) step {
 	return func(s *scene) {
-		if s.Order.Unpaid = true; deposit != "" {
+		s.Order.Unpaid = true
+		if deposit != "" {
 			move(Movement{Kind: Payment, Teller: Shop, State: Done, Amount: deposit, OwnID: DepositID})(s)
 		}
 	}

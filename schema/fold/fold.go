@@ -14,7 +14,7 @@ import (
 func Name(text string) string {
 	if strings.ContainsFunc(text, func(r rune) bool { return r > unicode.MaxASCII }) {
 		text = strings.Map(func(r rune) rune {
-			if r >= 0x300 && r <= 0x36F || unicode.Is(unicode.Cf, r) { // the marks of other scripts are letters, not accents
+			if (r >= 0x300 && r <= 0x36F) || unicode.Is(unicode.Cf, r) { // the marks of other scripts are letters, not accents
 				return -1
 			}
 			return r

@@ -52,7 +52,8 @@ func newWatch(ctx context.Context, b Bounds) *watch {
 
 // Done is closed once a bound is passed, or soon after the caller's context has ended. Until then it is nil.
 func (w *watch) Done() <-chan struct{} {
-	if w.steps++; w.steps%8 == 0 && w.why == nil {
+	w.steps++
+	if w.steps%8 == 0 && w.why == nil {
 		if w.why = w.check(); w.why != nil {
 			w.over = make(chan struct{})
 			close(w.over)

@@ -28,13 +28,14 @@ type Amount struct {
 func Parse(text string) (Amount, error) {
 	unsigned, negative := strings.CutPrefix(text, "-")
 	whole, part, hasPoint := strings.Cut(unsigned, ".")
-	if !isDigits(whole) || hasPoint && !isDigits(part) || len(whole) > mostWhole || len(strings.TrimRight(part, "0")) > mostPlaces {
+	if !isDigits(whole) || (hasPoint && !isDigits(part)) || len(whole) > mostWhole || len(strings.TrimRight(part, "0")) > mostPlaces {
 		return Amount{}, fmt.Errorf("%.40q is no amount", text)
 	}
 	a := Amount{places: uint8(min(len(part), mostPlaces))}
 	a.whole, _ = strconv.ParseInt(whole, 10, 64) // its digits were counted
 	for i := range mostPlaces {
-		if a.nanos *= 10; i < len(part) {
+		a.nanos *= 10
+		if i < len(part) {
 			a.nanos += int32(part[i] - '0')
 		}
 	}

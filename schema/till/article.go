@@ -34,7 +34,7 @@ type Article struct {
 
 // IsLow reports whether a level is below 0, or not above the article's minimum.
 func (a Article) IsLow(level money.Amount) bool {
-	return !a.Archived && (level.Sign() < 0 || a.Minimum != nil && !level.Above(*a.Minimum))
+	return !a.Archived && (level.Sign() < 0 || (a.Minimum != nil && !level.Above(*a.Minimum)))
 }
 
 // fits refuses a part of a piece.
@@ -78,7 +78,7 @@ func (f ArticleForm) Article(shop Currency) (a Article, err error) {
 	if err := cmp.Or(checkCode("an article's code", a.SKU), a.Currency.Check(), cmp.Or(faults[:]...)); err != nil {
 		return a, err
 	}
-	if a.Unit != Piece && a.Unit != Kilo || len(f.Barcodes) > MostBarcodes {
+	if (a.Unit != Piece && a.Unit != Kilo) || len(f.Barcodes) > MostBarcodes {
 		return a, Refuse(BadRequest, "", "", "an article is sold by the piece or by the kilo, and has %d barcodes at most", MostBarcodes)
 	}
 	for _, code := range f.Barcodes {

@@ -69,7 +69,8 @@ func (c Cart) Price(articles map[string]Article, shop Shop) (Entry, error) {
 	currency := c.Currency
 	for i, l := range c.Lines {
 		a, known := articles[l.SKU]
-		if currency = cmp.Or(currency, a.Currency); l.SKU != "" && !known {
+		currency = cmp.Or(currency, a.Currency)
+		if l.SKU != "" && !known {
 			return Entry{}, inLine(i, Refuse(NoArticle, l.SKU, "", "no article has the code %.100q: search for it by name, or sell it as a free line", l.SKU))
 		} else if known && a.Currency != currency {
 			return Entry{}, inLine(i, Refuse(TwoCurrencies, a.Name, "", "%q is priced in %s, and this sale is in %s: sell it apart", a.Name, a.Currency, currency))

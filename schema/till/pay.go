@@ -63,7 +63,7 @@ func (e *Entry) readOffers(offers []Offer) (offered map[Way]money.Amount, open W
 		if err := o.Way.Check(Ways()...); err != nil {
 			return nil, "", err
 		}
-		if o.Amount == "" && open != "" || len(offers) > mostOffers {
+		if (o.Amount == "" && open != "") || len(offers) > mostOffers {
 			return nil, "", Refuse(BadRequest, "", "", "a sale has %d payments at most, and only one of them may lack its amount", mostOffers)
 		}
 		if o.Amount == "" {

@@ -110,7 +110,7 @@ func (b Back) take(sale Entry, left []money.Amount) ([]money.Amount, error) {
 		var name string
 		wanted := quantity
 		for i, l := range sale.Lines {
-			if asked.Line == i+1 || asked.Line == 0 && asked.SKU == l.SKU && l.SKU != "" {
+			if asked.Line == i+1 || (asked.Line == 0 && asked.SKU == l.SKU && l.SKU != "") {
 				share := money.Min(wanted, left[i].Sub(taken[i]))
 				name, taken[i], wanted, err = l.Name, taken[i].Add(share).Short(), wanted.Sub(share), cmp.Or(err, l.Unit.fits(l.Name, quantity))
 			}
@@ -169,7 +169,7 @@ func (e *Entry) PayOutCash(amount money.Amount, sale Entry, earlier []Entry, sho
 		exact, paid = exact.Add(r.Exactly(Cash)), paid.Add(r.By(Cash))
 	}
 	rounded := shop.round(exact)
-	if came := sale.Exactly(Cash); exact.Equal(came) || came.Above(exact) && rounded.Above(sale.By(Cash)) {
+	if came := sale.Exactly(Cash); exact.Equal(came) || (came.Above(exact) && rounded.Above(sale.By(Cash))) {
 		rounded = sale.By(Cash)
 	}
 	cash := rounded.Less(paid)

@@ -21,7 +21,7 @@ type Typed string
 
 // UnmarshalJSON reads a text, a number or null.
 func (t *Typed) UnmarshalJSON(text []byte) error {
-	if text[0] == '-' || '0' <= text[0] && text[0] <= '9' {
+	if text[0] == '-' || ('0' <= text[0] && text[0] <= '9') {
 		*t = Typed(text)
 		return nil
 	}
@@ -72,7 +72,7 @@ func (t Typed) Money(c Currency) (money.Amount, error) {
 	switch {
 	case t.isBarcode():
 		return n, t.AsScan()
-	case !ok || n.Places() > c.places() || n.Above(mostAmount) || c.places() < 3 && perhapsGroup.MatchString(string(t)):
+	case !ok || n.Places() > c.places() || n.Above(mostAmount) || (c.places() < 3 && perhapsGroup.MatchString(string(t))):
 		return n, Refuse(BadAmount, string(t), "", "%.40q is no amount in %s: write it like %s, without a sign for the thousands", t, c, money.Whole(1250).Like(c.Zero()))
 	}
 	return n.Like(c.Zero()), nil

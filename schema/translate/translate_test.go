@@ -75,7 +75,8 @@ func forms(t *testing.T, dir, lang string) map[string]string {
 		if _, twice := texts[m.ID]; twice {
 			t.Errorf("%s: %s stands twice in %s", dir, m.ID, lang)
 		}
-		if texts[m.ID], texts[m.ID+" one"] = m.Other, m.One; m.One == "" {
+		texts[m.ID], texts[m.ID+" one"] = m.Other, m.One
+		if m.One == "" {
 			texts[m.ID+" one"] = m.Other
 		}
 	}

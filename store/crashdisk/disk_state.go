@@ -133,7 +133,7 @@ func (p *State) Image(c Cut, r *rand.Rand) map[string]Content {
 	keeps := c.keeps(r)
 	for _, name := range p.order {
 		safe, there := p.safe[name]
-		if !there || p.fresh[name] && !c.names(r) || p.gone[name] && c.names(r) {
+		if !there || (p.fresh[name] && !c.names(r)) || (p.gone[name] && c.names(r)) {
 			continue
 		}
 		body := append(Content{}, safe...)

@@ -61,7 +61,7 @@ func (m *Mount) ask(op Op, growth int64) (code int32) {
 func (m *Mount) now() time.Time { return m.volume.clock() }
 
 func (m *Mount) open(path string, fresh, syncsDir bool, system func() int32) (handle, int32) {
-	if m.killed.Load() || fresh && m.ask(Op{Kind: Create, File: path}, 0) != 0 {
+	if m.killed.Load() || (fresh && m.ask(Op{Kind: Create, File: path}, 0) != 0) {
 		return nil, CantOpen
 	}
 	m.volume.mu.Lock()
@@ -99,7 +99,8 @@ func (m *Mount) remove(path string, syncsDir bool, system func() int32) int32 {
 	if rc := system(); rc != sqlitelib.SQLITE_OK {
 		return rc
 	}
-	if c.removed = last; syncsDir {
+	c.removed = last
+	if syncsDir {
 		v.syncDir(path)
 	}
 	return sqlitelib.SQLITE_OK

@@ -94,7 +94,8 @@ func (c *cached) isAtPath() bool {
 // release closes the file after its last user. An earlier close would drop SQLite's locks on it.
 func (v *Volume) release(c *cached) {
 	v.setTimes()
-	if c.users--; c.users == 0 {
+	c.users--
+	if c.users == 0 {
 		_ = c.file.Close()
 		c.file = nil
 	}
@@ -137,7 +138,8 @@ func (v *Volume) note(c *cached, op Op) error {
 		return err
 	}
 	end := size
-	if c.size = op.Offset; op.Kind == Write {
+	c.size = op.Offset
+	if op.Kind == Write {
 		end = min(size, op.Offset+int64(len(op.Data)))
 		c.size = max(size, op.Offset+int64(len(op.Data)))
 	}
@@ -173,7 +175,8 @@ func (v *Volume) syncDir(path string) {
 		if filepath.Dir(name) != filepath.Dir(path) {
 			continue
 		}
-		if c.fresh = false; c.removed != nil {
+		c.fresh = false
+		if c.removed != nil {
 			delete(v.files, name)
 		}
 	}
@@ -194,7 +197,7 @@ func (v *Volume) Cut(cut Cut, r *rand.Rand) error {
 	for _, path := range slices.Sorted(maps.Keys(v.files)) {
 		c := v.files[path]
 		_ = os.Remove(path + "-shm") // most files have none
-		if c.fresh && !cut.names(r) || c.removed != nil && cut.names(r) {
+		if (c.fresh && !cut.names(r)) || (c.removed != nil && cut.names(r)) {
 			_ = os.Remove(path) // it may be removed already
 		} else if c.removed != nil || len(c.changes) > 0 {
 			errs = append(errs, c.lose(cut, func() bool { return keeps(path) }), os.Chtimes(path, time.Time{}, c.seen.ModTime()))

@@ -80,7 +80,8 @@ func (m *move) checkRows(ctx context.Context) error {
 	}
 	found := 0
 	note := func(format string, args ...any) {
-		if found++; found <= listed {
+		found++
+		if found <= listed {
 			m.report.Obstacles = append(m.report.Obstacles, fmt.Sprintf(format, args...))
 		}
 	}

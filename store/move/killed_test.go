@@ -23,7 +23,8 @@ func TestChild(t *testing.T) {
 		return
 	}
 	r = r.at(work, func() {
-		if times--; times == 0 {
+		times--
+		if times == 0 {
 			self, _ := os.FindProcess(os.Getpid())
 			ok(t, self.Kill())
 			select {}

@@ -143,7 +143,8 @@ func (m *move) plan(ctx context.Context) (err error) {
 		}
 	}
 	names, err := m.from.tableNames(ctx)
-	if m.report.To = m.to.name; err == nil {
+	m.report.To = m.to.name
+	if err == nil {
 		m.report.LeftBehind, err = othersTables(names)
 	}
 	return err
@@ -207,7 +208,7 @@ func (m *move) resume(ctx context.Context) (err error) {
 	if m.to, err = openSide(ctx, m.To); err != nil {
 		return errors.Join(m.from.closed(), err)
 	}
-	if m.report.Already, err = m.arrived(ctx); err != nil || m.report.Already && m.to.progress.state == open {
+	if m.report.Already, err = m.arrived(ctx); err != nil || (m.report.Already && m.to.progress.state == open) {
 		m.report.To = m.to.name
 		return err
 	}

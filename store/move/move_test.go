@@ -183,7 +183,8 @@ func TestThereAndBack(t *testing.T) {
 func TestPagesAreBoundedInBytes(t *testing.T) {
 	r, pages := there(t), 0
 	byHand(t, r.From, `UPDATE events SET body = randomblob(1 << 20) WHERE rowid <= 6`)
-	if moved(t, r.at("copying events", func() { pages++ })); pages != 4 {
+	moved(t, r.at("copying events", func() { pages++ }))
+	if pages != 4 {
 		t.Errorf("%d pages", pages)
 	}
 }
@@ -228,7 +229,8 @@ func TestClosedSourceTakesNoTicket(t *testing.T) {
 		s, err := openSide(t.Context(), r.From)
 		ok(t, err)
 		err = s.exec(t.Context(), `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key) VALUES ('late', 'test', '', 'late')`)
-		if ok(t, s.close()); !strings.Contains(fmt.Sprint(err), "comanda move has closed") {
+		ok(t, s.close())
+		if !strings.Contains(fmt.Sprint(err), "comanda move has closed") {
 			t.Errorf("a ticket for %s: %v", s.name, err)
 		}
 	}

@@ -47,7 +47,8 @@ func TestMoveOutOfPublic(t *testing.T) {
 	refused(t, Request{From: r.From, To: r.From}, "name the new schema")
 	refused(t, Request{From: r.From, To: r.From + "?search_path=public"}, "not empty")
 	for _, r.Check = range []bool{true, false} {
-		if moved(t, r); serves(t, r.From) != r.Check {
+		moved(t, r)
+		if serves(t, r.From) != r.Check {
 			t.Fatalf("with Check %v, the old address is in the wrong state", r.Check)
 		}
 	}

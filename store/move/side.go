@@ -55,7 +55,8 @@ func (s *side) locked(ctx context.Context, fn func() error) error {
 	if err == nil {
 		err = fn()
 	}
-	if ctx = context.WithoutCancel(ctx); err == nil {
+	ctx = context.WithoutCancel(ctx)
+	if err == nil {
 		err = s.exec(ctx, `COMMIT`)
 	}
 	if err != nil {

@@ -38,7 +38,8 @@ func (r *Runner) glance() {
 	}
 	now, every := r.readClocks(), r.Stretch(GlanceEvery)
 	jumped, due := now.jumped(r.clocks), now.timers.Sub(r.glanced) > every/2
-	if r.clocks = now; due {
+	r.clocks = now
+	if due {
 		r.glanced = now.timers
 		r.glancer.Reset(every)
 	}

@@ -81,7 +81,8 @@ const restartAfter = time.Second
 func (r *Runner) join(s *sleeper) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.sleepers = append(r.sleepers, s); r.glancer == nil {
+	r.sleepers = append(r.sleepers, s)
+	if r.glancer == nil {
 		r.glanced, r.clocks = time.Now(), r.readClocks()
 		r.glancer = time.AfterFunc(r.Stretch(GlanceEvery), r.glance)
 	}

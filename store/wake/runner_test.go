@@ -71,7 +71,8 @@ func TestCommitDuringARun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, n := New(Options{}), 0
 		r.Run(t.Context(), Job{Own: sec, Do: func(_ context.Context, why Cause) Next {
-			if n++; n == 1 {
+			n++
+			if n == 1 {
 				r.Changed()
 				return Asleep()
 			}

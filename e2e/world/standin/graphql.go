@@ -49,7 +49,8 @@ func parseGraphQL(query string, variables Object) (mutation bool, _ []field, _ e
 }
 
 func (p *parser) fail(token string) {
-	if p.tokens = nil; p.err == nil {
+	p.tokens = nil
+	if p.err == nil {
 		p.err = fmt.Errorf("syntax error, unexpected %s", token)
 	}
 }
@@ -77,7 +78,8 @@ func (p *parser) selections() (all []field) {
 			continue
 		}
 		f := field{alias: p.next(), args: Object{}}
-		if f.name = f.alias; p.skip(":") {
+		f.name = f.alias
+		if p.skip(":") {
 			f.name = p.next()
 		}
 		if p.skip("(") {

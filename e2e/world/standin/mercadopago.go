@@ -89,7 +89,8 @@ func (m mercadoPago) refundOrder(c *Call) Answer {
 	}
 	amount, key := orderTotal, c.Header.Get("X-Idempotency-Key")
 	if parts := typed[[]any](c.object(), "transactions"); len(parts) > 0 {
-		if amount = typed[string](parts[0], "amount"); text(parts[0], "id") != paymentOfOrder(c) {
+		amount = typed[string](parts[0], "amount")
+		if text(parts[0], "id") != paymentOfOrder(c) {
 			return refusal(404, "transaction_not_found")
 		} else if !positive(amount) || amount == orderTotal {
 			return refusal(400, "property_value")

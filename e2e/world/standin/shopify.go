@@ -111,7 +111,8 @@ func (s shopify) queryRoot(c *Call) Object {
 	search := func(show func(id any, sku string) Object) resolver {
 		return func(f field) any {
 			by, value, _ := strings.Cut(text(f.args, "query"), ":")
-			if value = strings.Trim(value, `"'`); by == "id" {
+			value = strings.Trim(value, `"'`)
+			if by == "id" {
 				return connection(show(value, ""))
 			}
 			return connection(show(articleID(value), value))

@@ -38,7 +38,8 @@ func withPiecesOut(c *Call, order Object) Object {
 	for _, l := range typed[[]any](order, "line_items") {
 		lines = append(lines, merged(typed[Object](l), Object{"meta_data": []any{Object{"key": "_reduced_stock", "value": text(piecesOut(c, l))}}}))
 	}
-	if delete(order, lineMoves); lines != nil {
+	delete(order, lineMoves)
+	if lines != nil {
 		order["line_items"] = lines
 	}
 	return order

@@ -72,7 +72,8 @@ func (v Version) heard(tx *store.Tx, now time.Time) (all []string, err error) {
 func (v Version) judge(now time.Time, causes []string) Report {
 	r := Report{Of: v.Of, Version: v.Name()}
 	if end, err := v.end(); err == nil && !end.IsZero() {
-		switch r.Ends = end.Format(time.DateOnly); {
+		r.Ends = end.Format(time.DateOnly)
+		switch {
 		case !now.Before(end):
 			causes = append(causes, "its support ended on "+r.Ends)
 		case end.Sub(now) <= warnBefore:

@@ -29,7 +29,7 @@ func TestWrongSettings(t *testing.T) {
 		{WrittenFor: "2025-01", Ends: "12 months"}:                   "",
 		{WrittenFor: "v71", Chosen: "v72"}:                           "",
 	} {
-		if key, err := v.NamedIn(map[string]string{"Version": "v71"}, "/api/2026-10/x").Check(); (err != nil) != (want != "") || err != nil && key != want {
+		if key, err := v.NamedIn(map[string]string{"Version": "v71"}, "/api/2026-10/x").Check(); (err != nil) != (want != "") || (err != nil && key != want) {
 			t.Errorf("%+v: %s, %v", v, key, err)
 		}
 	}

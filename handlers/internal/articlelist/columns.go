@@ -131,13 +131,13 @@ func findColumns(header []string, shop string) (c columns) {
 		if !slices.Contains(c.shops, of) {
 			c.shops = append(c.shops, of)
 		}
-		if c.shop == "" && (shop == "" || spreadsheet.Words(shop) == spreadsheet.Words(of)) || c.shop == of {
+		if (c.shop == "" && (shop == "" || spreadsheet.Words(shop) == spreadsheet.Words(of))) || c.shop == of {
 			c.shop, own.Header[i] = of, rest
 		}
 	}
 	for f, names := range headers {
 		found := slices.DeleteFunc(common.Find(strings.Fields(names)...), func(i int) bool {
-			return field(f) == price && notThePrice.MatchString(spreadsheet.Words(header[i])) || field(f) == stock && strings.Contains(header[i], "?")
+			return (field(f) == price && notThePrice.MatchString(spreadsheet.Words(header[i]))) || (field(f) == stock && strings.Contains(header[i], "?"))
 		})
 		if field(f) != barcode && field(f) != saleDates {
 			found = found[:min(len(found), 1)]

@@ -50,7 +50,7 @@ func (p Plan) Digest() string {
 func (l List) Apply(ctx context.Context, db *store.DB, shown, who string) (Plan, error) {
 	for range 5 {
 		p, err := l.Plan(ctx, db)
-		if err != nil || len(p.Faults) > 0 || shown != "" && len(p.Changes) > 0 && shown != p.Digest() {
+		if err != nil || len(p.Faults) > 0 || (shown != "" && len(p.Changes) > 0 && shown != p.Digest()) {
 			return p, err
 		}
 		if err := p.write(ctx, db, who); err != nil || p.Applied {
@@ -215,7 +215,8 @@ func (p *planner) add(e entry) {
 		p.Faults.Add(e.at, listedTwice.With(cmp.Or(e.SKU, e.Name, form.SKU), first))
 		return
 	}
-	if p.listed[form.SKU] = e.at; !form.Archived {
+	p.listed[form.SKU] = e.at
+	if !form.Archived {
 		p.results = append(p.results, result{e.at, form.Name, codesOf(form.SKU, form.Barcodes)})
 	}
 	a, ok := p.check(e.at, form)

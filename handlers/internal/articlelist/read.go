@@ -67,7 +67,7 @@ func Read(data []byte, opt Options) (l List) {
 			l.faults.Add(at, noShop.With(opt.Shop, strings.Join(c.shops, ", ")))
 		case !c.has(code, name, barcode):
 			unread.Add(at, noArticleColumn.With(strings.Join(s.Header, ", ")))
-		case !c.has(price) && (len(sheets) > 1 || !c.has(stock, minimum, unit, byWeight, tax, archived) && len(slices.Concat(c.of[code], c.of[name], c.of[barcode])) < 2):
+		case !c.has(price) && (len(sheets) > 1 || (!c.has(stock, minimum, unit, byWeight, tax, archived) && len(slices.Concat(c.of[code], c.of[name], c.of[barcode])) < 2)):
 			unread.Add(at, noPriceColumn.With(strings.Join(s.Header, ", ")))
 		default:
 			l.readSheet(s, c)

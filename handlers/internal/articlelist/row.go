@@ -75,7 +75,7 @@ func (r *reader) skip(row spreadsheet.Row) (why spreadsheet.Remark, skip bool) {
 		return onlyVariants.With(called), true
 	case (r.text(row, code) == "" || r.text(row, name) == "") && row.IsTotal():
 		return spreadsheet.TotalSkipped.With(), true
-	case filled == 0 || filled == 1 && r.text(row, price) == "" && r.text(row, option1) == "":
+	case filled == 0 || (filled == 1 && r.text(row, price) == "" && r.text(row, option1) == ""):
 		return noArticle.With(), true
 	case slices.Contains(no, r.word(row, forSale)):
 		return notForSale.With(called), true
@@ -186,7 +186,8 @@ func (r *reader) readPrice(row spreadsheet.Row, e *entry) {
 	if m.Negative {
 		faults = append(faults, negative.With(cell.Text))
 	}
-	if e.faults = append(e.faults, faults...); faults == nil {
+	e.faults = append(e.faults, faults...)
+	if faults == nil {
 		e.Price, e.Currency = till.Typed(m.Amount), till.Currency(m.Currency)
 	}
 }
@@ -218,7 +219,7 @@ func (r *reader) readTax(row spreadsheet.Row, e *entry) {
 			rate = rate.Of(money.Whole(100), money.Whole(1), 2)
 		}
 		e.TaxRate = till.Typed(rate.Short().String())
-	case class == "parent" || !slices.Contains(noValue, class) && class != "standard":
+	case class == "parent" || (!slices.Contains(noValue, class) && class != "standard"):
 		r.noteOnce(row.Place, otherTaxClass, class)
 	}
 }
@@ -247,7 +248,7 @@ func (r *reader) quantity(row spreadsheet.Row, f field) (*money.Amount, spreadsh
 	}
 	whole, part, _ := strings.Cut(m.Amount, ".")
 	n, err := money.Parse(whole + "." + (part + "0000")[:till.Grams+1])
-	if err != nil || faults != nil || n.Above(mostStock) || m.Negative && f == minimum {
+	if err != nil || faults != nil || n.Above(mostStock) || (m.Negative && f == minimum) {
 		return nil, spreadsheet.Remarks{badQuantity.With(cell.Text, r.header[r.of[f][0]])}
 	}
 	if n.Short().Places() > till.Grams {
@@ -267,7 +268,8 @@ func (r *reader) readStock(row spreadsheet.Row, e *entry) {
 	e.stock, e.ifNew = level, append(e.ifNew, faults...)
 	least, faults := r.quantity(row, minimum)
 	uncounted := level == nil && r.text(row, stock) != "" // Eleventa gives those the minimum 0 too
-	if e.faults = append(e.faults, faults...); least != nil && !(uncounted && least.IsZero()) {
+	e.faults = append(e.faults, faults...)
+	if least != nil && !(uncounted && least.IsZero()) {
 		e.Minimum = till.Typed(least.String())
 	}
 }

@@ -78,7 +78,7 @@ func (e *Environment) readFile(k *kong.Context) error {
 	}
 	file, err := e.load(path, FileSettings(k.Model.Node))
 	var problems *config.Problems
-	if errors.As(err, &problems) && (e.Lenient || command.Name != "serve" && command.Name != "relay" && command.Path() != "targets test") {
+	if errors.As(err, &problems) && (e.Lenient || (command.Name != "serve" && command.Name != "relay" && command.Path() != "targets test")) {
 		e.Problems, err = problems.List, nil
 	}
 	if file != nil && !named {

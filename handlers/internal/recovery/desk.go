@@ -57,7 +57,8 @@ func (d *Desk) Serve(ctx context.Context, c settings.ServeConfig) (standIn strin
 	if d.loss != nil && at.Kept != "" && c.Setup().File == "" { // only the loss had a code
 		_ = os.Remove(settings.CodeFile(c.DB))
 	}
-	if d.config, d.loss = c, nil; at.Kept == "" && !c.Remote.BeginsAnew() {
+	d.config, d.loss = c, nil
+	if at.Kept == "" && !c.Remote.BeginsAnew() {
 		d.loss = cmp.Or(FindLoss(ctx, c.DB, c.Backup.Dir), d.lastLoss)
 		d.lastLoss = d.loss
 	}
@@ -155,7 +156,8 @@ func (d *Desk) choose(b *Backup) {
 		d.chosen.remove()
 		d.expiry.Stop()
 	}
-	if d.chosen = b; b != nil {
+	d.chosen = b
+	if b != nil {
 		d.expiry = time.AfterFunc(keepFor, func() { d.expire(b.ID) })
 	}
 }

@@ -18,7 +18,8 @@ func TestABackupThatWasInUseExpiresAfterwards(t *testing.T) {
 		if err := turn.Upload("monday.db", 6, strings.NewReader("orders")); err != nil {
 			t.Fatal(err)
 		}
-		if time.Sleep(2 * keepFor); d.Chosen() == nil {
+		time.Sleep(2 * keepFor)
+		if d.Chosen() == nil {
 			t.Fatal("it was removed during its visitor's turn")
 		}
 		turn.End()

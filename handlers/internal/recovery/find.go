@@ -43,12 +43,12 @@ func backupsIn(db string, folders ...string) (all []Found) {
 		for _, e := range entries {
 			path := filepath.Join(folder, e.Name())
 			st, err := e.Info()
-			if err != nil || !st.Mode().IsRegular() || strings.HasPrefix(e.Name(), ".") || live != nil && os.SameFile(st, live) {
+			if err != nil || !st.Mode().IsRegular() || strings.HasPrefix(e.Name(), ".") || (live != nil && os.SameFile(st, live)) {
 				continue
 			}
 			_, unlisted := os.Stat(path + store.ManifestSuffix)
 			kept := keptByRestore.ReplaceAllString(path, "") == db
-			if kept || unlisted == nil || strings.HasSuffix(path, whole.Suffix) || strings.HasSuffix(path, ".db") && folder != filepath.Dir(db) {
+			if kept || unlisted == nil || strings.HasSuffix(path, whole.Suffix) || (strings.HasSuffix(path, ".db") && folder != filepath.Dir(db)) {
 				all = append(all, Found{path, st.ModTime(), st.Size()})
 			}
 		}
@@ -88,7 +88,7 @@ func FindLoss(ctx context.Context, db, backups string) *Loss {
 		return nil
 	}
 	at, err := store.SwapAt(db)
-	if wal, missing := os.Stat(at.File + "-wal"); err != nil || missing == nil && wal.Size() > 0 {
+	if wal, missing := os.Stat(at.File + "-wal"); err != nil || (missing == nil && wal.Size() > 0) {
 		return nil // opening refuses both, and says more
 	}
 	if shop, marked := store.ShopOfBallast(at.File); marked {

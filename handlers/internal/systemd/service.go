@@ -151,7 +151,7 @@ func railLine(tx *store.Tx) ([]string, error) {
 	}
 	targets, err := tx.Targets()
 	for _, t := range targets {
-		if state := t.State(tx.Now()); state == "paused" || state == "offline" || state == "held" && t.HeldLong(tx.Now()) {
+		if state := t.State(tx.Now()); state == "paused" || state == "offline" || (state == "held" && t.HeldLong(tx.Now())) {
 			words = append(words, t.Name+" is "+state)
 		}
 	}

@@ -70,13 +70,14 @@ func checkKey(t store.NewTicket, ledgerType string) error {
 // it early.
 func Same(asked store.NewTicket, t store.Ticket, now time.Time) bool {
 	at, _ := asked.NotBeforeMS() // the caller has checked it
-	sameTime := at == t.NotBefore || t.NotBefore > 0 && t.NotBefore <= now.UnixMilli()
+	sameTime := at == t.NotBefore || (t.NotBefore > 0 && t.NotBefore <= now.UnixMilli())
 	return sameTime && asked.OrderID == t.AggregateID && asked.EffectType == t.EffectType && reflect.DeepEqual(valueOf(asked.Payload), valueOf(t.Payload))
 }
 
 func valueOf(text string) (v any) {
 	d := json.NewDecoder(strings.NewReader(text))
-	if d.UseNumber(); !json.Valid([]byte(text)) || d.Decode(&v) != nil {
+	d.UseNumber()
+	if !json.Valid([]byte(text)) || d.Decode(&v) != nil {
 		return []byte(text) // equal to no JSON value
 	}
 	return v

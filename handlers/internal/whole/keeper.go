@@ -141,7 +141,8 @@ func (k *Keeper) daily(ctx context.Context, _ wake.Cause) wake.Next {
 	}
 	defer k.writing.Unlock()
 	facts, err := k.write(ctx, r.Stick.Detail, ofDaily, "upkeep", nil)
-	if k.note(ctx, err); facts == nil {
+	k.note(ctx, err)
+	if facts == nil {
 		return wake.Pause(tryAgain)
 	}
 	return wake.Pause(day) // also if the file could not record it

@@ -80,17 +80,20 @@ func TestStick(t *testing.T) {
 	holds(publicKey, "daily-2 daily-3 extra-2 extra-3")
 
 	full = true
-	if after(day); !errors.Is(k.Failure(), ErrStickFull) {
+	after(day)
+	if !errors.Is(k.Failure(), ErrStickFull) {
 		t.Errorf("a full stick: %v", k.Failure())
 	}
 	full = false
 	check(os.Rename(folder, folder+"-pulled"))
-	if after(tryAgain); !errors.Is(k.Failure(), ErrStickGone) || exists(folder) {
+	after(tryAgain)
+	if !errors.Is(k.Failure(), ErrStickGone) || exists(folder) {
 		t.Errorf("a pulled stick: %v", k.Failure())
 	}
 	check(os.Rename(folder+"-pulled", folder))
 	holds(publicKey, "daily-2 daily-3 extra-2 extra-3")
-	if after(tryAgain); k.Failure() != nil {
+	after(tryAgain)
+	if k.Failure() != nil {
 		t.Error(k.Failure())
 	}
 

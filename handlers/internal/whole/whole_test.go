@@ -170,9 +170,12 @@ func TestSettingsThatAreNotTaken(t *testing.T) {
 	old := oldBox(t)
 	backup := old.backUp()
 	b := newBox(t, "", "comanda.toml", "batch = 5\n")
-	if done := must(b.restore(backup, store.Options{})); done.Without != Unmanaged || b.text("comanda.toml") != "batch = 5\n" || b.shop() != "centro" {
-		t.Errorf("a person's file: %+v", done)
-	} else if b.args = []string{"--config", done.Settings}; b.config().Remote.Targets[0].Token != "sk_refund" {
+	beside := must(b.restore(backup, store.Options{}))
+	if beside.Without != Unmanaged || b.text("comanda.toml") != "batch = 5\n" || b.shop() != "centro" {
+		t.Fatalf("a person's file: %+v", beside)
+	}
+	b.args = []string{"--config", beside.Settings}
+	if b.config().Remote.Targets[0].Token != "sk_refund" {
 		t.Error("the settings beside it don't work")
 	}
 	check(os.Remove(old.path("refund.token")))
@@ -311,7 +314,8 @@ func TestKillAtEachStep(t *testing.T) {
 					}
 				}()
 				done := must(b.restore(backup, store.Options{Space: func(dir string) (store.Space, error) {
-					if left--; left == 0 {
+					left--
+					if left == 0 {
 						panic("kill")
 					}
 					return store.Space{}, nil
@@ -321,7 +325,8 @@ func TestKillAtEachStep(t *testing.T) {
 			}()
 			must(Finish(t.Context(), b.db, store.Options{}))
 			names, now := b.names(), b.shop()
-			if outcomes[now] = true; (now == "centro") != (len(b.config().Remote.Targets) == 1) || now != "centro" && !slices.Equal(names, before) {
+			outcomes[now] = true
+			if (now == "centro") != (len(b.config().Remote.Targets) == 1) || (now != "centro" && !slices.Equal(names, before)) {
 				t.Errorf("step %d over %q: the shop %q with %v and\n%s", step, shop, now, names, b.text("comanda.toml"))
 			}
 		}

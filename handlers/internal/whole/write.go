@@ -110,7 +110,8 @@ func (c *Copy) Encrypt(ctx context.Context, w io.Writer, public string) error {
 	for _, name := range slices.Sorted(maps.Keys(c.files)) {
 		add(name, int64(len(c.files[name])), bytes.NewReader(c.files[name]))
 	}
-	if add(databaseName, c.Bytes, db); err == nil {
+	add(databaseName, c.Bytes, db)
+	if err == nil {
 		err = archive.Close()
 	}
 	if err != nil { // without its last chunk, nothing takes the file for whole

@@ -23,7 +23,8 @@ func TestBackupIsWholeOrAbsent(t *testing.T) {
 	try := func(ctx context.Context, opt engine.Options, want string) {
 		t.Helper()
 		_, err := Backup(ctx, db.Path(), filepath.Join(dir, "b"), opt)
-		if wantError(t, err, want); len(outbox.PathsWithPrefix(dir+"/")) > 0 {
+		wantError(t, err, want)
+		if len(outbox.PathsWithPrefix(dir+"/")) > 0 {
 			t.Fatalf("%s: left %v", want, outbox.PathsWithPrefix(dir+"/"))
 		}
 	}

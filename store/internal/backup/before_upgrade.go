@@ -22,7 +22,7 @@ func BeforeUpgradeName(path string, to int) string { return fmt.Sprint(path, bef
 // is saved as it is, since only the upgraded one can be examined and mended.
 func BeforeUpgrade(ctx context.Context, path string, from, to int, opt engine.Options) error {
 	name := BeforeUpgradeName(path, to)
-	if m, err := readManifest(name); err == nil && sizeOf(name) == m.Bytes && (m.Schema < from || m.Verified && sameState(ctx, name, path)) {
+	if m, err := readManifest(name); err == nil && sizeOf(name) == m.Bytes && (m.Schema < from || (m.Verified && sameState(ctx, name, path))) {
 		return nil // an interrupted upgrade goes on
 	}
 	opt.Report("making a backup before the upgrade: " + name)

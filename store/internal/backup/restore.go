@@ -148,7 +148,8 @@ func served(path string) bool {
 	for _, name := range outbox.LocksBeside(path) {
 		lock := flock.New(name, flock.SetFlag(os.O_RDONLY))
 		free, err := lock.TryRLock()
-		if _ = lock.Close(); err == nil && !free {
+		_ = lock.Close()
+		if err == nil && !free {
 			return true
 		}
 	}

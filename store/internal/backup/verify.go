@@ -135,7 +135,8 @@ func compareTables(ctx context.Context, c *sql.Conn, v *Verified) error {
 		{"outbox", outbox.SQLTicketSlice, sqlUnledgered, &v.Contradicts}, {"external_effects_log", sqlEffectSlice, sqlTwice, &v.Contradicts},
 	}
 	var sells bool
-	if _ = c.QueryRowContext(ctx, sqlHasSeries).Scan(&sells); sells { // the backup before an upgrade may lack the table
+	_ = c.QueryRowContext(ctx, sqlHasSeries).Scan(&sells)
+	if sells { // the backup before an upgrade may lack the table
 		checks = append(checks, comparison{"events", SQLEventSlice, sqlUnjournaled, &v.Lost}, comparison{"till_journal", sqlJournalSlice, sqlUnordered, &v.Lost})
 	}
 	for _, check := range checks {

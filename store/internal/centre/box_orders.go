@@ -73,7 +73,7 @@ func (tx *Tx) BoxOrders(f BoxFilter) ([]BoxOrder, error) {
 	after, found, err := tx.BoxOrder(f.After)
 	text := sqlBoxOrders
 	switch {
-	case err != nil || !shop.IsPlain(f.Box+f.State, 0, 100) || f.After != "" && !found:
+	case err != nil || !shop.IsPlain(f.Box+f.State, 0, 100) || (f.After != "" && !found):
 		return []BoxOrder{}, err
 	case f.ID != "":
 		return tx.boxOrdersByID(f)
@@ -97,7 +97,8 @@ func (tx *Tx) boxOrdersByID(f BoxFilter) ([]BoxOrder, error) {
 	}
 	for i := slices.Index(ids, f.After) + 1; i < len(ids) && len(all) < f.Limit && err == nil; i++ {
 		o, found, readErr := tx.BoxOrder(ids[i])
-		if err = readErr; found && cmp.Or(f.Box, o.Box) == o.Box && cmp.Or(f.State, o.State) == o.State {
+		err = readErr
+		if found && cmp.Or(f.Box, o.Box) == o.Box && cmp.Or(f.State, o.State) == o.State {
 			all = append(all, o)
 		}
 	}

@@ -66,10 +66,12 @@ func (tx *Tx) recordOrders(box string, r BoxReport, late bool) error {
 		o := BoxOrder{box, reported, r.Restored}
 		o.OrderID = box + ":" + o.OrderID
 		was, known := kept[reported.OrderID]
-		if o.keepReturned(was); known && (late || reflect.DeepEqual(o, was)) {
+		o.keepReturned(was)
+		if known && (late || reflect.DeepEqual(o, was)) {
 			continue
 		}
-		if views.CountOrder(totals, o.summary(), 1); known {
+		views.CountOrder(totals, o.summary(), 1)
+		if known {
 			views.CountOrder(totals, was.summary(), -1)
 		}
 		facts, err := json.Marshal(o.ReportedOrder)
@@ -90,7 +92,7 @@ func (o *BoxOrder) keepReturned(was BoxOrder) {
 	o.Refunds = slices.Clone(o.Refunds)
 	heardAgain := o.newlyReturned(was)
 	for _, old := range was.Refunds {
-		if old.Outcome != views.MoneyReturned || old.Key == "" || was.restored == o.restored && !old.LostAtBox {
+		if old.Outcome != views.MoneyReturned || old.Key == "" || (was.restored == o.restored && !old.LostAtBox) {
 			continue
 		}
 		old.LostAtBox = true
@@ -103,7 +105,8 @@ func (o *BoxOrder) keepReturned(was BoxOrder) {
 			o.Refunds[i] = old
 		}
 		if o.State == views.OrderDelivered || o.State == views.OrderPartRefunded {
-			if o.State = views.OrderPartRefunded; shop.ExactSumOf(o.Returned()) == shop.ExactSumOf(o.Amount) {
+			o.State = views.OrderPartRefunded
+			if shop.ExactSumOf(o.Returned()) == shop.ExactSumOf(o.Amount) {
 				o.State = views.OrderRefunded
 			}
 		}

@@ -92,9 +92,9 @@ func (a ReportAnswer) Receipt() string {
 // Check returns the first fault of a report.
 func (r BoxReport) Check() error {
 	switch {
-	case min(r.Number, r.Restored, r.Unsent) < 0 || r.Number > mostExact || r.Number == 0 && len(r.Orders) > 0:
+	case min(r.Number, r.Restored, r.Unsent) < 0 || r.Number > mostExact || (r.Number == 0 && len(r.Orders) > 0):
 		return errors.New("number must count the reports from 1, and restored and unsent can't be negative")
-	case r.Number > 0 && !shop.IsPlain(r.Key, 1, 100) || !shop.IsPlain(r.Shop, 0, 100):
+	case (r.Number > 0 && !shop.IsPlain(r.Key, 1, 100)) || !shop.IsPlain(r.Shop, 0, 100):
 		return errors.New("effect_key and shop must be plain texts of at most 100 characters")
 	case len(r.Orders) > reportOrders:
 		return fmt.Errorf("a report holds at most %d orders", reportOrders)

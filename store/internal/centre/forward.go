@@ -64,12 +64,13 @@ func (db *DB) Forward(ctx context.Context) (s ForwardStep, err error) {
 	var hasCentre, work bool
 	read := func(tx *Tx) error {
 		target, err := tx.Target(outbox.Centre)
-		if s = (ForwardStep{}); err == nil {
+		s = (ForwardStep{})
+		if err == nil {
 			s.Forwarding, err = tx.Forwarding()
 		}
 		hasCentre = target.Real()
 		s.QuietIn = time.Duration(min(s.MadeAt-tx.Now(), 0)+QuietReportMS) * time.Millisecond
-		work = hasCentre != s.On || s.On && !s.UnderWay && (s.openKey != "" || s.reportDue(tx.Now()))
+		work = hasCentre != s.On || (s.On && !s.UnderWay && (s.openKey != "" || s.reportDue(tx.Now())))
 		return err
 	}
 	if err := db.View(ctx, read); err != nil || !work {
@@ -107,7 +108,8 @@ func (tx *Tx) forward(s *ForwardStep) (err error) {
 	if whole && err == nil {
 		_, err = tx.sql.Find(shop.SQLLastOrder, nil, &s.past)
 	}
-	if s.On = true; err == nil && (whole || s.reportDue(tx.Now())) {
+	s.On = true
+	if err == nil && (whole || s.reportDue(tx.Now())) {
 		err = tx.addReport(s)
 	}
 	if err == nil {
@@ -129,7 +131,8 @@ func (tx *Tx) readReportAnswer(s *ForwardStep) error {
 	}
 	var a ReportAnswer
 	_, _ = fmt.Sscan(sent.Receipt, &a.Outcome, &a.Last) // a ticket that was ended by hand has none
-	switch s.openKey = ""; a.Outcome {
+	s.openKey = ""
+	switch a.Outcome {
 	case reportRecorded:
 	case reportAfterGap:
 		s.Anew = "the centre lacks earlier reports"

@@ -63,7 +63,7 @@ func TestSpaceInWords(t *testing.T) {
 		{engine.Space{Free: LeastFree - 1, Total: 1 << 40, Used: 99}, "there is no room to take orders", LevelWrong},
 	} {
 		got := judgeSpace(c.s)
-		if got.Level != c.level || !strings.HasPrefix(got.Detail, c.want) || c.want == "" && got.Detail != "" {
+		if got.Level != c.level || !strings.HasPrefix(got.Detail, c.want) || (c.want == "" && got.Detail != "") {
 			t.Errorf("%+v: %+v", c.s, got)
 		}
 	}

@@ -66,7 +66,8 @@ func numberAt(a engine.Answer, column int) int64 {
 func checkReplication(ctx context.Context, db *DB) []Check {
 	return []Check{db.ask(ctx, "replication", postgres.SQLReplication, func(a engine.Answer, c *Check) {
 		waits, connected, synchronous, hidden, absent := firstValue(a) != "", numberAt(a, 1), numberAt(a, 2), numberAt(a, 3), numberAt(a, 4)
-		switch c.Answer = "synchronous"; {
+		c.Answer = "synchronous"
+		switch {
 		case !waits && connected+absent == 0:
 			c.Answer, c.Detail = "no standby", "with this server's disk all orders since the last backup would be lost"
 		case !waits && connected > 0:
@@ -84,7 +85,8 @@ func checkReplication(ctx context.Context, db *DB) []Check {
 func checkSessions(ctx context.Context, db *DB) []Check {
 	warn := func(detail string) func(engine.Answer, *Check) {
 		return func(a engine.Answer, c *Check) {
-			if noRow(detail)(a, c); c.Level == LevelWrong {
+			noRow(detail)(a, c)
+			if c.Level == LevelWrong {
 				c.Level = LevelWarning
 			}
 		}
@@ -96,7 +98,8 @@ func checkSessions(ctx context.Context, db *DB) []Check {
 		db.ask(ctx, "connections", postgres.SQLConnections, func(a engine.Answer, c *Check) {
 			const perProcess = 12
 			used, most := numberAt(a, 0), numberAt(a, 1)
-			if c.Answer = fmt.Sprintf("%d of %d", used, most); most-used < perProcess {
+			c.Answer = fmt.Sprintf("%d of %d", used, most)
+			if most-used < perProcess {
 				c.Level, c.Detail = LevelWarning, "too few are left for another comanda: raise max_connections"
 			}
 		}),
@@ -110,7 +113,8 @@ func checkObjects(ctx context.Context, db *DB) []Check {
 		missing := slices.DeleteFunc(slices.Clone(want), func(name string) bool {
 			return slices.ContainsFunc(a.Rows, func(row []any) bool { return row[0] == name })
 		})
-		if c.Answer = fmt.Sprintf("%d of %d objects are there", len(want)-len(missing), len(want)); len(missing) > 0 {
+		c.Answer = fmt.Sprintf("%d of %d objects are there", len(want)-len(missing), len(want))
+		if len(missing) > 0 {
 			c.Level, c.Detail = LevelWrong, "missing, invalid, switched off or unlogged: "+strings.Join(missing, ", ")+"; make them again as a dump of a new database shows"
 		}
 	})}
@@ -139,7 +143,8 @@ func checkHeartbeats(ctx context.Context, db *DB) []Check {
 				silent = append(silent, fmt.Sprintf("%v (process %v, for %v ms)", row...))
 			}
 		}
-		if c.Answer = fmt.Sprintf("%d alive, %d silent", len(a.Rows)-len(silent), len(silent)); len(silent) > 0 {
+		c.Answer = fmt.Sprintf("%d alive, %d silent", len(a.Rows)-len(silent), len(silent))
+		if len(silent) > 0 {
 			c.Level, c.Detail = LevelWarning, "dead or cut off: "+strings.Join(silent, ", ")+"; a running relay takes their tickets over"
 		}
 	})}
@@ -148,13 +153,15 @@ func checkHeartbeats(ctx context.Context, db *DB) []Check {
 func checkLosses(ctx context.Context, db *DB) []Check {
 	return []Check{
 		db.ask(ctx, "lost commits", postgres.SQLLostCommits, func(a engine.Answer, c *Check) {
-			if c.Answer = "none is known"; numberAt(a, 0) > 0 {
+			c.Answer = "none is known"
+			if numberAt(a, 0) > 0 {
 				c.Level, c.Answer = LevelWrong, fmt.Sprintf("%d, with %d acknowledged orders", numberAt(a, 0), numberAt(a, 1))
 				c.Detail = "keep the old primary's disk, which has them, and see `comanda help postgres`"
 			}
 		}),
 		db.ask(ctx, "loaded from a dump", postgres.SQLRestored, func(a engine.Answer, c *Check) {
-			if c.Answer = "not since the last start"; len(a.Rows) > 0 {
+			c.Answer = "not since the last start"
+			if len(a.Rows) > 0 {
 				c.Level, c.Answer, c.Detail = LevelWarning, "yes", "it knows no later orders and refunds, so the next start begins an epoch: see `comanda help postgres`"
 			}
 		}),

@@ -26,7 +26,8 @@ func (db *DB) checkHolders(ctx context.Context, name, text string, level Level, 
 				}
 			}
 		}
-		if noRow(detail)(held, c); c.Level != LevelOK {
+		noRow(detail)(held, c)
+		if c.Level != LevelOK {
 			c.Level = level
 		}
 	})

@@ -11,7 +11,7 @@ func checkSources(ctx context.Context, db *DB) (all []Check) {
 		sources, err := tx.Sources()
 		all = nil
 		for _, s := range sources {
-			if !s.Served(tx.Now()) || s.PulledAt == 0 && s.PullError == "" {
+			if !s.Served(tx.Now()) || (s.PulledAt == 0 && s.PullError == "") {
 				continue
 			}
 			c := Check{Name: "list of the source " + s.Name, Level: LevelOK, Answer: "read at " + time.UnixMilli(s.PulledAt).UTC().Format(time.RFC3339)}

@@ -24,7 +24,8 @@ func checkStops(ctx context.Context, db *DB) []Check {
 				return
 			}
 			open, report, damage, lost, contradicts := a.Rows[0][0] != int64(0), fmt.Sprint(a.Rows[0][1]), fmt.Sprint(a.Rows[0][2]), a.Rows[0][3] != int64(0), a.Rows[0][4] != int64(0)
-			switch c.Answer = report; {
+			c.Answer = report
+			switch {
 			case damage != "":
 				c.Level, c.Detail = LevelWrong, "the file was found damaged: "+damage+": "+engine.WayOut
 			case open:
@@ -61,7 +62,8 @@ func (db *DB) checkTheDead(ctx context.Context, rows map[string]string, c *Check
 		}
 	}
 	slices.Sort(gone)
-	if c.Answer = strconv.Itoa(len(gone)); len(gone) == 0 {
+	c.Answer = strconv.Itoa(len(gone))
+	if len(gone) == 0 {
 		return
 	}
 	c.Level, c.Detail = LevelWarning, "killed, or without power ("+strings.Join(gone, ", ")+"); the next start looks into it"

@@ -244,7 +244,8 @@ const sqlImpossibleTickets = `SELECT id, status, coalesce(` + outbox.BrokenRule 
 func CheckImpossible(ctx context.Context, db *DB) []Check {
 	return []Check{db.ask(ctx, "impossible tickets", sqlImpossibleTickets, func(a engine.Answer, c *Check) {
 		noRow("the disk or another client changed these rows. A running comanda sends them to review and goes on: see `comanda tickets show ID`")(a, c)
-		if c.SQL = ""; c.Level == LevelWrong { // the query is too long to be shown
+		c.SQL = ""
+		if c.Level == LevelWrong { // the query is too long to be shown
 			c.Level = LevelWarning
 		}
 	})}

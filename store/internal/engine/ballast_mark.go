@@ -17,10 +17,11 @@ func (db *DB) MarkBallast(matters bool, shop string) error {
 	b := &db.ballast
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.mark = ""; matters {
+	b.mark = ""
+	if matters {
 		b.mark = markPrefix + shop + "\n"
 	}
-	if was, marked := ShopOfBallast(db.path); b.size == 0 || ballastHeld(b.path) == 0 || marked == matters && (was == shop || !marked) {
+	if was, marked := ShopOfBallast(db.path); b.size == 0 || ballastHeld(b.path) == 0 || (marked == matters && (was == shop || !marked)) {
 		return nil // a refill writes it
 	}
 	f, err := os.OpenFile(b.path, os.O_RDWR|noFollow, 0)

@@ -81,7 +81,7 @@ func stillnessOf(path string) (stillness, bool) {
 	}
 	_, shmErr := os.Stat(path + "-shm")
 	wal, walErr := os.Stat(path + "-wal")
-	quiet := errors.Is(shmErr, os.ErrNotExist) && (errors.Is(walErr, os.ErrNotExist) || walErr == nil && wal.Size() == 0)
+	quiet := errors.Is(shmErr, os.ErrNotExist) && (errors.Is(walErr, os.ErrNotExist) || (walErr == nil && wal.Size() == 0))
 	return stillness{st.Size(), st.ModTime()}, quiet
 }
 

@@ -29,7 +29,7 @@ func TestOrdersDoNotWaitForACopy(t *testing.T) {
 		if k.due() {
 			t.Error("the writer tries to empty the -wal during a copy")
 		}
-		if err := os.Chtimes(db.path+copyingNote, stale, stale); err != nil || !k.due() && db.WALBytes() >= walLong {
+		if err := os.Chtimes(db.path+copyingNote, stale, stale); err != nil || (!k.due() && db.WALBytes() >= walLong) {
 			t.Error("a copy that hangs lets the -wal grow", err)
 		}
 	})

@@ -112,7 +112,8 @@ func (r *round) advance() (mayGoOn bool, err error) {
 		return true, nil
 	}
 	if refusal, is := errors.AsType[postgres.Refusal](err); is {
-		if r.refuse(refusal); postgres.FaultOf(err) != postgres.Busy { // or each member might wait in its turn
+		r.refuse(refusal)
+		if postgres.FaultOf(err) != postgres.Busy { // or each member might wait in its turn
 			return true, nil
 		}
 	}
@@ -174,7 +175,8 @@ func (r *round) commit(all []*drafting) error {
 	r.health.commit(err, done.Wrote)
 	r.drafts.committed.Add(int64(len(all)))
 	for _, d := range all {
-		if r.remove(d); err != nil {
+		r.remove(d)
+		if err != nil {
 			d.done <- err
 			continue
 		}
@@ -191,7 +193,8 @@ func (r *round) refuse(refusal postgres.Refusal) {
 		if !slices.Contains(refusal.Drafts, d.Draft) {
 			continue
 		}
-		if d.refusals++; d.refusals >= mostRefusals || !refusal.Overtaken() && len(refusal.Drafts) == 1 {
+		d.refusals++
+		if d.refusals >= mostRefusals || (!refusal.Overtaken() && len(refusal.Drafts) == 1) {
 			r.lock(d)
 			continue
 		}

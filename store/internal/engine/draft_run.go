@@ -39,7 +39,8 @@ func draftsOf(all []*drafting) []*postgres.Draft {
 
 // run calls the member. No statement reaches the server.
 func (d *drafting) run(c *conn, db *DB) {
-	if d.runs++; d.runs == 1 {
+	d.runs++
+	if d.runs == 1 {
 		d.now = db.readClocks()
 	}
 	d.Restart()
@@ -68,7 +69,8 @@ func (d *drafting) answer(c *conn, use postgres.Use, text string, args []any) er
 		c.session.Answer(d.canned)
 		return nil
 	}
-	if d.asked++; d.asked > mostAsked {
+	d.asked++
+	if d.asked > mostAsked {
 		return errNoDraft
 	}
 	if d.glancing && use == postgres.Rows {
@@ -83,7 +85,8 @@ func (d *drafting) answer(c *conn, use postgres.Use, text string, args []any) er
 func (d *drafting) readLate(missing error) (err error) {
 	defer d.tx.conn.session.Answer(nil)
 	for i, r := range d.LateResults() {
-		if d.canned = &r; err == nil && missing == nil {
+		d.canned = &r
+		if err == nil && missing == nil {
 			err = d.late[i]()
 		}
 		err = cmp.Or(missing, err)

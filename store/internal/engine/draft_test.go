@@ -96,10 +96,12 @@ func TestDraftHoldsNoLockAcrossARoundTrip(t *testing.T) {
 		}
 		return false
 	})
-	if draft(t, db, move(1, 2, true)); sent.Load() != 3 || held.Load() != 0 {
+	draft(t, db, move(1, 2, true))
+	if sent.Load() != 3 || held.Load() != 0 {
 		t.Errorf("a draft made %d round trips, %d of them under the lock", sent.Load(), held.Load())
 	}
-	if update(t, db, move(2, 3, true)); held.Load() == 0 {
+	update(t, db, move(2, 3, true))
+	if held.Load() == 0 {
 		t.Error("the lock of an ordinary write was not seen")
 	}
 }
@@ -151,7 +153,8 @@ func TestDraftCountsRowsTruly(t *testing.T) {
 	for want := range int64(4) {
 		var n int64
 		draft(t, db, func(tx *Tx) (err error) { n, err = tx.Exec(`UPDATE notes SET n = 2`); return err })
-		if draft(t, db, addNote); n != want {
+		draft(t, db, addNote)
+		if n != want {
 			t.Errorf("%d rows were said to be changed, want %d", n, want)
 		}
 	}

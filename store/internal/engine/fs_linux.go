@@ -70,7 +70,7 @@ func networkMount(table []mount, major, minor uint32) string {
 			continue
 		}
 		program, _ := strings.CutPrefix(m.kind, "fuse.")
-		if networkMounts[program] || m.kind == "fuse" && strings.Contains(m.source, "://") {
+		if networkMounts[program] || (m.kind == "fuse" && strings.Contains(m.source, "://")) {
 			return program
 		}
 	}

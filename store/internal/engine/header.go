@@ -16,7 +16,7 @@ import (
 // probe checks a file's header before the file is opened for writing. A missing or empty file passes.
 func probe(ctx context.Context, path string) (h header, err error) {
 	st, err := os.Stat(path)
-	if errors.Is(err, os.ErrNotExist) || err == nil && st.Size() == 0 {
+	if errors.Is(err, os.ErrNotExist) || (err == nil && st.Size() == 0) {
 		return h, nil
 	}
 	if err != nil {
@@ -90,14 +90,15 @@ const (
 func scanHeader(ctx context.Context, c Querier) (h header, err error) {
 	err = c.QueryRowContext(ctx, sqlHeader).Scan(&h.app, &h.version, &h.tables, &h.vacuum, &h.wal)
 	ours := h.app == schema.ApplicationID
-	if err != nil || h.tables == 0 || ours && h.version > 0 || !ours && h.app != 0 {
+	if err != nil || h.tables == 0 || (ours && h.version > 0) || (!ours && h.app != 0) {
 		return h, err
 	}
 	var hasSteps bool
 	if err := c.QueryRowContext(ctx, sqlOurTables).Scan(&h.dumped, &hasSteps); err != nil || !h.dumped {
 		return h, err
 	}
-	if h.app, h.version = schema.ApplicationID, 0; hasSteps {
+	h.app, h.version = schema.ApplicationID, 0
+	if hasSteps {
 		err = c.QueryRowContext(ctx, sqlLastStep).Scan(&h.version)
 	}
 	return h, err
@@ -155,7 +156,7 @@ func ReadAsItIs(ctx context.Context, path string, fn func(*sql.DB) error) error 
 	if err != nil {
 		return err
 	}
-	if st, err := os.Stat(full); errors.Is(err, os.ErrNotExist) || err == nil && empty(st, full) {
+	if st, err := os.Stat(full); errors.Is(err, os.ErrNotExist) || (err == nil && empty(st, full)) {
 		return nil
 	}
 	if _, err := probe(ctx, full); err != nil {

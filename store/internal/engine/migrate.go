@@ -192,7 +192,8 @@ func (m migration) advance(ctx context.Context, step schema.Step) (whole bool, e
 		if _, err := m.conn.ExecContext(ctx, parts[done]); err != nil {
 			return false, err
 		}
-		if done++; done < len(parts) && time.Since(began) >= m.slow {
+		done++
+		if done < len(parts) && time.Since(began) >= m.slow {
 			sum += partsDone + strconv.Itoa(done)
 		}
 	}

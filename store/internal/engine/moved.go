@@ -84,7 +84,7 @@ func (db *DB) checkOverwritten(tx *Tx) error {
 			_, err = tx.Find(`PRAGMA page_count`, nil, &pages)
 			// A file that another process has shrunk may have grown again, in the -wal alone.
 			size := pages * schema.PageSize
-			older = older || IsDamage(err) || size >= db.reached.size && size > st.Size()+db.WALBytes()
+			older = older || IsDamage(err) || (size >= db.reached.size && size > st.Size()+db.WALBytes())
 		}
 		if !older && !st.ModTime().Equal(db.reached.written) && behindWAL(tx.ctx, db.path) {
 			older = behindWAL(tx.ctx, db.path) // again, since another process's checkpoint can tear a read
@@ -118,7 +118,7 @@ func (db *DB) mayClose() error {
 	if db.reached.overwritten.Load() || db.identity.shm == nil || !isAt(db.path, db.identity.file) || !isAt(db.path+"-shm", db.identity.shm) {
 		return err
 	}
-	if st, statErr := os.Stat(db.path + "-wal"); errors.Is(statErr, os.ErrNotExist) || statErr == nil && st.Size() == 0 {
+	if st, statErr := os.Stat(db.path + "-wal"); errors.Is(statErr, os.ErrNotExist) || (statErr == nil && st.Size() == 0) {
 		return nil
 	}
 	return err

@@ -27,7 +27,7 @@ func (db *DB) RestoreChecked() error {
 // noteRestored runs before the writer opens, since the switch to WAL removes the only sign of a .recover.
 func noteRestored(path string, h header, opt Options) error {
 	switch lacks := h.dumped || h.vacuum != incremental; {
-	case h.version == 0 || !lacks && h.wal:
+	case h.version == 0 || (!lacks && h.wal):
 		return nil
 	case lacks && opt.MustExist:
 		return Refuse("%s was rebuilt from a dump: start `comanda serve` once, which takes it back with all its rows", path)

@@ -31,7 +31,8 @@ func TestServerCommitWithoutAnswer(t *testing.T) {
 		runs := 0
 		update(t, db, func(tx *Tx) error {
 			tx.used, tx.next = true, 424242 // goes out with the COMMIT
-			if runs++; runs == 1 {
+			runs++
+			if runs == 1 {
 				defer way.lose()
 			}
 			return addNote(tx)

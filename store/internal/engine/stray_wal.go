@@ -23,10 +23,10 @@ func checkPair(ctx context.Context, path string, opt Options) error {
 		return nil
 	}
 	file, err := os.Stat(path)
-	if errors.Is(err, os.ErrNotExist) || err == nil && file.Size() == 0 { // SQLite would delete the -wal
+	if errors.Is(err, os.ErrNotExist) || (err == nil && file.Size() == 0) { // SQLite would delete the -wal
 		return Refuse("%[1]s is missing or empty, and %[1]s-wal holds its latest commits: put the file back, or move the -wal away to begin anew; nothing was touched", path)
 	}
-	if err != nil || !changedAfter(file, wal) && !behindWAL(ctx, path) {
+	if err != nil || (!changedAfter(file, wal) && !behindWAL(ctx, path)) {
 		return nil
 	}
 	opt.Report("checking that the file and its -wal belong together")
@@ -45,7 +45,7 @@ func checkPair(ctx context.Context, path string, opt Options) error {
 // same, and must not delay the start on a large file.
 func changedAfter(file, wal os.FileInfo) bool {
 	after := changedAt(file).Sub(wal.ModTime())
-	return after > checkpointLag || after > 0 && file.Size() <= SmallFile
+	return after > checkpointLag || (after > 0 && file.Size() <= SmallFile)
 }
 
 func isWhole(ctx context.Context, dsn string) (bool, error) {

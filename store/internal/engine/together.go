@@ -71,7 +71,8 @@ func (tx *Tx) round(parts []*part, outer *part) []*part {
 		all, p.asked = append(all, asks...), len(asks)
 		return !goesOn
 	})
-	if tx.trips.running = outer; len(parts) == 0 || len(all) == 0 && outer == nil { // see Once
+	tx.trips.running = outer
+	if len(parts) == 0 || (len(all) == 0 && outer == nil) { // see Once
 		return parts
 	}
 	results := tx.send(all)
@@ -157,7 +158,7 @@ const mostAnswers, answerRows = 2000, 100
 // the sequence at once, so that the first part reads for the rest.
 func (tx *Tx) sendAhead(text string, args []any) {
 	t := &tx.trips
-	if tx.err != nil || t.answers == nil && (t.running == nil || text == sqlSequence) {
+	if tx.err != nil || (t.answers == nil && (t.running == nil || text == sqlSequence)) {
 		return
 	}
 	var key string

@@ -24,11 +24,13 @@ func (db *DB) commitLoop() {
 		}
 		select {
 		case <-db.bell:
-			if db.turn <- (struct{}{}); !db.wal.held {
+			db.turn <- (struct{}{})
+			if !db.wal.held {
 				db.commitQueued()
 			}
 		case <-tick:
-			if db.turn <- (struct{}{}); db.wal.long {
+			db.turn <- (struct{}{})
+			if db.wal.long {
 				db.wal.empty()
 			}
 		case <-db.closing:
@@ -58,7 +60,8 @@ func (db *DB) commitOwn(m *member) bool {
 	default:
 		return false
 	}
-	if letOthersQueue(); len(db.queue) > 0 || db.wal.held {
+	letOthersQueue()
+	if len(db.queue) > 0 || db.wal.held {
 		<-db.turn
 		return false
 	}
@@ -119,7 +122,8 @@ func (db *DB) useTurn(fn func()) {
 func (db *DB) endTurn() (long bool) {
 	defer func() { <-db.turn }()
 	was := db.wal.long
-	if db.wal.look(); db.wal.long && !was || len(db.queue) > 0 && !db.wal.held {
+	db.wal.look()
+	if (db.wal.long && !was) || (len(db.queue) > 0 && !db.wal.held) {
 		db.ring()
 	}
 	return db.wal.long

@@ -72,14 +72,16 @@ func TestJoinedWriteThatFails(t *testing.T) {
 		update(t, db, func(tx *Tx) error { return tx.Do(`CREATE TABLE t (filler)`) })
 		disk.Break(func(op crashdisk.Op) (v crashdisk.Verdict) {
 			if op.Kind == crashdisk.Write {
-				if writes++; writes == failing+1 {
+				writes++
+				if writes == failing+1 {
 					v = crashdisk.Verdict{Code: crashdisk.WriteError, Short: true}
 				}
 			}
 			return v
 		})
 		err = db.Update(t.Context(), func(tx *Tx) error { return tx.Do(`INSERT INTO t VALUES (randomblob(300000))`) })
-		if disk.Break(nil); !errors.Is(err, ErrUnknownOutcome) {
+		disk.Break(nil)
+		if !errors.Is(err, ErrUnknownOutcome) {
 			t.Fatalf("write %d failed, and the commit says: %v", failing+1, err)
 		}
 		update(t, db, func(tx *Tx) error { return tx.Do(`INSERT INTO t VALUES ('next')`) })

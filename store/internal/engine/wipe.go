@@ -36,7 +36,7 @@ func (tx *Tx) WipePage(n int64) (exists bool, err error) {
 	if err != nil || page == nil {
 		return false, err
 	}
-	if use, _, err := tx.useOf(n); err != nil || use != useRoot && use != useTree {
+	if use, _, err := tx.useOf(n); err != nil || (use != useRoot && use != useTree) {
 		return true, err
 	}
 	clean, spills, ok := withoutUnused(page)
@@ -103,7 +103,7 @@ func (tx *Tx) wipeOverflow(from int64, s spill) error {
 			return err
 		}
 		last := s.bytes < overflowRoom
-		if page == nil || parent != from || use != useFirstOverflow && use != useNextOverflow || last != (pageNumber(page) == 0) {
+		if page == nil || parent != from || (use != useFirstOverflow && use != useNextOverflow) || last != (pageNumber(page) == 0) {
 			return brokenPage(s.page)
 		}
 		if last {
@@ -171,7 +171,8 @@ func cellSize(kind byte, cell []byte) (size int, spilled int64) {
 		size = 4
 	}
 	payload, n := varint(cell[size:])
-	if size += n; kind == tableInterior { // that was its rowid
+	size += n
+	if kind == tableInterior { // that was its rowid
 		return size, 0
 	}
 	const least = (pageSize-12)*32/255 - 23

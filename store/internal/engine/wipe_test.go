@@ -50,7 +50,7 @@ func TestBrokenPageIsNotWiped(t *testing.T) {
 		for value := range 256 {
 			broken := bytes.Clone(page)
 			broken[at] = byte(value)
-			if clean, _, ok := withoutUnused(broken); ok && !bytes.Equal(clean, broken) || !ok && broken[at] == page[at] {
+			if clean, _, ok := withoutUnused(broken); (ok && !bytes.Equal(clean, broken)) || (!ok && broken[at] == page[at]) {
 				t.Errorf("byte %d = %d: ok %t", at, value, ok)
 			}
 		}

@@ -39,7 +39,7 @@ func (tx *Tx) drawer(name string, c till.Currency) (d till.Drawer, err error) {
 		c, err = tx.ArticlesCurrency()
 	}
 	for _, d := range open {
-		if d.Currency == c || c == "" && len(open) == 1 {
+		if d.Currency == c || (c == "" && len(open) == 1) {
 			return d, err
 		}
 	}
@@ -49,7 +49,8 @@ func (tx *Tx) drawer(name string, c till.Currency) (d till.Drawer, err error) {
 // moveDrawer adds an entry to its drawer, which it opens if need be. A closing ends the drawer.
 func (tx *Tx) moveDrawer(e *till.Entry) error {
 	d, err := tx.drawer(e.Till, e.Currency)
-	if e.Drawer = cmp.Or(d.ID, e.Seq); err != nil {
+	e.Drawer = cmp.Or(d.ID, e.Seq)
+	if err != nil {
 		return err
 	}
 	if e.Kind == till.Closing {

@@ -55,7 +55,8 @@ func (tx *Tx) book(p *plan) (err error) {
 	if e.Number, err = tx.nextNumber(e.Kind); err != nil {
 		return err
 	}
-	if e.At = tx.Now(); p.write != nil {
+	e.At = tx.Now()
+	if p.write != nil {
 		if err := p.write(e); err != nil {
 			return err
 		}

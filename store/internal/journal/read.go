@@ -25,7 +25,8 @@ func scanEntry(scan func(...any) error, e *till.Entry) error {
 		&total, &rounding, &change, &lines, &payments, &closing, &e.Note, &e.Who, &e.At, &e.CustomerID); err != nil {
 		return err
 	}
-	if e.Number.Kind = e.Kind; e.CustomerID == till.WalkIn {
+	e.Number.Kind = e.Kind
+	if e.CustomerID == till.WalkIn {
 		e.CustomerID = ""
 	}
 	var faults [6]error

@@ -92,12 +92,14 @@ func (tx *Tx) planPaying(p *plan, b till.Back) (err error) {
 	}
 	if b.Total != "" {
 		amount, err := b.Total.Money(p.Currency)
-		if act.Amount = amount.String(); err != nil {
+		act.Amount = amount.String()
+		if err != nil {
 			return err
 		}
 	}
 	r, err := tx.PlanMoney(act)
-	if p.Total = r.Amount; err == nil && !r.Overpays.IsZero() {
+	p.Total = r.Amount
+	if err == nil && !r.Overpays.IsZero() {
 		left := r.Amount.Less(r.Overpays)
 		err = till.Refuse(till.TooMuch, "", left.String(), "only %s %s of this order can still go back: the rest has gone back already", left, p.Currency)
 	}

@@ -57,7 +57,7 @@ func (tx *Tx) price(c till.Cart) (e till.Entry, err error) {
 			return e, err
 		}
 	}
-	if err := e.Pay(c.Payments, s); err != nil || c.CustomerID == "" && e.By(till.Account).IsZero() {
+	if err := e.Pay(c.Payments, s); err != nil || (c.CustomerID == "" && e.By(till.Account).IsZero()) {
 		return e, err
 	}
 	customer, err := tx.customer(c.CustomerID)

@@ -147,7 +147,8 @@ func TestSessionsAndClocks(t *testing.T) {
 	}
 	f.boot = "" // a machine that can't tell
 	f.login("ana", "k3")
-	if f.reopen(); !f.lives("k3") {
+	f.reopen()
+	if !f.lives("k3") {
 		t.Error("in one process a session needs no boot")
 	}
 }
@@ -207,7 +208,8 @@ func TestLoginDebts(t *testing.T) {
 		func() { f.boot, f.up = "b2", 0 },
 		func() { f.boot, f.up = "b3", 1000*time.Hour },
 	} {
-		if then(); f.try(ana) != time.Minute {
+		then()
+		if f.try(ana) != time.Minute {
 			t.Error("a debt was forgiven, or grew")
 		}
 	}

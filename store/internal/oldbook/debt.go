@@ -20,7 +20,8 @@ type change struct {
 func (w *work) followDebt() {
 	s := w.statement
 	paidUp := w.newest(PaidUp).Seq
-	if w.held = w.Order.Amount; !w.Order.Unpaid && paidUp == 0 {
+	w.held = w.Order.Amount
+	if !w.Order.Unpaid && paidUp == 0 {
 		if taken := w.captured(); !taken.IsZero() {
 			w.held = taken
 		}
@@ -113,7 +114,8 @@ func (w *work) loweredByReturns() (all []change) {
 			continue
 		}
 		all = append(all, change{r.Seq, func() {
-			if w.takeOff(r.ToAccount, r.At, r.Key); r.Cause == ForPart && r.Promise == Stands {
+			w.takeOff(r.ToAccount, r.At, r.Key)
+			if r.Cause == ForPart && r.Promise == Stands {
 				promised = promised.Add(r.Money())
 				out := money.Min(w.debt, promised.Less(w.Order.Amount.Less(w.statement.OffDebt).Less(w.debt)))
 				w.debt, w.paidOut = w.debt.Sub(out), w.paidOut.Add(out)
@@ -140,7 +142,7 @@ func (w *work) loweredAtShop(paidUp int64) (all []change) {
 		}
 	}
 	holdsMoney := func(seq int64) bool {
-		return paidUp != 0 && paidUp < seq || slices.ContainsFunc(w.Movements, func(m Movement) bool {
+		return (paidUp != 0 && paidUp < seq) || slices.ContainsFunc(w.Movements, func(m Movement) bool {
 			return m.Kind == Payment && m.Teller != Person && m.OwnID != "" && (m.Seq < seq || m.OwnID == DepositID)
 		})
 	}
@@ -148,7 +150,8 @@ func (w *work) loweredAtShop(paidUp int64) (all []change) {
 		if e.Origin == Ours || e.noted || e.Kind != Refunded || holdsMoney(e.known) {
 			continue
 		}
-		if e.Way = ByDebt; !e.Struck && e.State != Failed {
+		e.Way = ByDebt
+		if !e.Struck && e.State != Failed {
 			all = append(all, change{e.known, func() { e.Amount = w.takeOff(e.Amount, e.At, "") }})
 		}
 	}

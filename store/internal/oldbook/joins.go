@@ -26,7 +26,7 @@ func (w *work) merge(note, host *entry) {
 // join makes a record the same money as another refund. That keeps its own state and amount.
 func join(record, host *entry) {
 	record.host, host.Joined = host, append(host.Joined, record.ID)
-	host.known, host.Carried = min(host.known, record.known), host.Carried || record.Carried && record.Origin != ShopsWord
+	host.known, host.Carried = min(host.known, record.known), host.Carried || (record.Carried && record.Origin != ShopsWord)
 	host.recorded, host.noted = host.recorded || record.recorded, host.noted || record.noted
 	host.Movements = append(host.Movements, record.Movements...)
 	for _, key := range record.Pays {
@@ -110,7 +110,7 @@ func (w *work) nameNotes() {
 // the failure may be younger than that, so it is not taken for an echo.
 func (e *entry) stoodAt(record *entry) bool {
 	failure, failed := e.firstIn(Failed)
-	return !failed || record.known < failure.Seq || record.timed && record.madeAt+wholeSeconds <= failure.KnownAt && e.known < failure.Seq
+	return !failed || record.known < failure.Seq || (record.timed && record.madeAt+wholeSeconds <= failure.KnownAt && e.known < failure.Seq)
 }
 
 // joinGatewayEchoes joins each refund that we had a shop make with the gateway's word of it, which may lack our key. If
@@ -258,7 +258,7 @@ func (w *work) mayEcho(record, e *entry) bool {
 	case e.Origin == Ours && len(e.Pays) > 0 && w.saidNo(e.Pays[0], record) && w.confirmed(e.Pays[0], AskInstead) < e.ID: // a person has said that they are two
 		return false
 	}
-	return record.madeAt-e.madeAt <= echoWithin || !w.unsentSince(record.known) && w.lastWord(record, Pays).Seq == 0
+	return record.madeAt-e.madeAt <= echoWithin || (!w.unsentSince(record.known) && w.lastWord(record, Pays).Seq == 0)
 }
 
 // unsentSince reports whether a return that was made before a sequence number is still to be sent.
@@ -280,7 +280,7 @@ func (w *work) markPerhapsOurs() {
 
 func (w *work) echoOf(p *promised) *entry {
 	for _, e := range w.counted {
-		fits := e.free.Equal(p.Money()) || e.Movements[0].Kind == Sum && e.free.Above(p.Money())
+		fits := e.free.Equal(p.Money()) || (e.Movements[0].Kind == Sum && e.free.Above(p.Money()))
 		if fits && e.Origin != Ours && e.Kind == Refunded && !e.perhapsOurs && !e.noted && e.known > cmp.Or(p.ticket.SentSeq, p.Seq) {
 			return e
 		}

@@ -102,7 +102,8 @@ func (w *work) groupByName() {
 			e = &entry{}
 			w.entries = append(w.entries, e)
 		}
-		if e.Movements = append(e.Movements, m); m.Teller != Person {
+		e.Movements = append(e.Movements, m)
+		if m.Teller != Person {
 			e.key = cmp.Or(e.key, m.Key)
 		}
 		for _, name := range names(m) {
@@ -134,7 +135,8 @@ func (w *work) describe(e *entry) {
 	e.madeAt, e.Pays = first.KnownAt, []string{}
 	var ownID string
 	for _, m := range e.Movements {
-		if w.byMovement[m.Seq] = e; !e.toldBy(m.Teller) {
+		w.byMovement[m.Seq] = e
+		if !e.toldBy(m.Teller) {
 			e.tellers = append(e.tellers, m.Teller)
 		}
 		if rank(m.State) > rank(e.State) {
@@ -155,7 +157,7 @@ func (w *work) describe(e *entry) {
 		e.Way, e.sentSeq, e.Reference = cmp.Or(e.Way, m.Way), cmp.Or(e.sentSeq, m.SentSeq), cmp.Or(e.Reference, m.GatewayID)
 	}
 	switch {
-	case e.toldBy(Comanda) || e.key != "" && slices.ContainsFunc(e.Movements, hasOurKey):
+	case e.toldBy(Comanda) || (e.key != "" && slices.ContainsFunc(e.Movements, hasOurKey)):
 		e.Origin = Ours
 	case e.State != Reported || e.gatewayID != "":
 		e.Origin = Elsewhere
@@ -184,7 +186,7 @@ func (w *work) readAmount(e *entry) {
 				e.Amount, e.Flaw, by, first = amount, "", teller, m
 			case by == "" && (e.Flaw == "" || e.Flaw == Zero):
 				e.Flaw = flaw
-			case by != "" && flaw == "" && !amount.Equal(e.Amount) && (teller == Gateway || teller == Shop && by == Shop && m.OwnID == first.OwnID):
+			case by != "" && flaw == "" && !amount.Equal(e.Amount) && (teller == Gateway || (teller == Shop && by == Shop && m.OwnID == first.OwnID)):
 				e.Flaw = TwoAmounts
 			}
 		}
@@ -208,7 +210,7 @@ func (w *work) amountOf(m Movement) (money.Amount, Flaw) {
 func (w *work) readTime(e *entry) {
 	e.At = e.madeAt
 	for _, m := range e.Movements {
-		if m.State == Done && (m.Teller == Comanda || m.Teller == Person && m.Carried) {
+		if m.State == Done && (m.Teller == Comanda || (m.Teller == Person && m.Carried)) {
 			e.At = cmp.Or(m.At, m.KnownAt)
 			return
 		}

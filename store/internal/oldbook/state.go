@@ -127,7 +127,7 @@ func (w *work) stop(seq int64) { w.stopSeq = max(w.stopSeq, seq) }
 
 func (w *work) readCancellation() {
 	s, said := w.statement, w.cancellation()
-	if w.newest(Released, Reinstated).Says == Released || said.Seq != 0 && w.uncollected {
+	if w.newest(Released, Reinstated).Says == Released || (said.Seq != 0 && w.uncollected) {
 		w.held = w.captured()
 	} else if said.Seq != 0 {
 		w.doubts = append(w.doubts, doubt{said.Seq, w.held})
@@ -299,7 +299,8 @@ func (w *work) finish() {
 	}
 	for _, e := range w.live() {
 		like(&e.Amount, &e.free)
-		if e.Joined, e.Free = append([]int64{}, e.Joined...), e.free; !e.Amount.IsZero() || e.Flaw != "" {
+		e.Joined, e.Free = append([]int64{}, e.Joined...), e.free
+		if !e.Amount.IsZero() || e.Flaw != "" {
 			s.Refunds = append(s.Refunds, e.Refund)
 		}
 	}

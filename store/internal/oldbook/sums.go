@@ -17,7 +17,8 @@ const clocksDiffer = 60 * 1000
 func (w *work) record(sum Movement, amount money.Amount) *entry {
 	e := &entry{Refund: Refund{Movements: []Movement{sum}}}
 	w.describe(e)
-	if e.Kind, e.Reference = Refunded, ""; !amount.IsZero() {
+	e.Kind, e.Reference = Refunded, ""
+	if !amount.IsZero() {
 		e.Amount, e.Flaw = amount, ""
 	}
 	w.strike(e)
@@ -68,14 +69,17 @@ func (w *work) joinSums() {
 			continue
 		}
 		amount, flaw := w.amountOf(sum)
-		if flaw == Zero || flaw == "" && !amount.Above(highest) {
+		if flaw == Zero || (flaw == "" && !amount.Above(highest)) {
 			continue
 		}
 		rise := w.record(sum, amount.Less(highest))
 		highest = money.Max(highest, amount)
 		if flaw != "" {
 			w.entries = append(w.entries, rise)
-		} else if last = rise; !w.explain(rise) {
+			continue
+		}
+		last = rise
+		if !w.explain(rise) {
 			w.entries, left = append(w.entries, rise), append(left, rise)
 		}
 	}
@@ -94,7 +98,7 @@ func (w *work) explainTogether(left []*entry, last *entry) (explained []*entry) 
 	var rest money.Amount
 	for _, e := range w.entries {
 		ours, outside := e.Origin == Ours && last != nil && w.mayEcho(last, e), last != nil && e.mayTakePlace(last) && e.isOutside()
-		if ours || outside && e.Amount.Above(e.inSums) {
+		if ours || (outside && e.Amount.Above(e.inSums)) {
 			untold, rest = append(untold, e), rest.Add(e.Amount.Less(e.inSums))
 		}
 	}
@@ -172,7 +176,7 @@ func (w *work) takePlace(rise *entry, fits func(*entry) bool) {
 		host := e.last()
 		host.recorded = true
 		if e.inSums.Equal(e.Amount) && host.Origin != Ours { // nothing of it is news
-			host.known, host.Carried = min(host.known, rise.known), host.Carried || rise.Carried && !host.noted
+			host.known, host.Carried = min(host.known, rise.known), host.Carried || (rise.Carried && !host.noted)
 			w.about[e.ID] = append(w.about[e.ID], w.about[rise.ID]...)
 			w.strike(e)
 		}
@@ -190,7 +194,7 @@ func (w *work) recordAllBack(held money.Amount) {
 		failure, failed := e.firstIn(Failed)
 		stood := !e.Struck && (!failed || failure.Seq > sum.Seq) && !(e.Origin == Ours && e.State == Reported)
 		if stood && e.Way != Simulated && e.Way != ByDebt && e.sentSeq < sum.Seq {
-			held, e.Carried = held.Less(e.Amount), e.Carried || sum.Carried && len(e.Pays) == 0 && !e.noted && e.madeBefore(sum)
+			held, e.Carried = held.Less(e.Amount), e.Carried || (sum.Carried && len(e.Pays) == 0 && !e.noted && e.madeBefore(sum))
 		}
 	}
 	if !held.IsZero() {

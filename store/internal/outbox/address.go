@@ -53,7 +53,7 @@ func Veil(effect, address, text string) string {
 	text = pathInText.ReplaceAllStringFunc(text, func(found string) string {
 		at, p := splitAddress(found)
 		repeats := secret && (strings.HasPrefix(p, path) || strings.HasPrefix(path, strings.TrimSuffix(p, "…")))
-		if repeats || at != "" && (own || origin == "" || at == origin) && isSecret(own, p) {
+		if repeats || (at != "" && (own || origin == "" || at == origin) && isSecret(own, p)) {
 			return at + "/…"
 		}
 		return found

@@ -124,7 +124,7 @@ func TestUncommittedKeyFailsOneCaller(t *testing.T) {
 	})
 	began := time.Now()
 	for i, answer := range answers {
-		if err := <-answer; i == 2 && !errors.Is(err, engine.ErrBusy) || i != 2 && err != nil {
+		if err := <-answer; (i == 2 && !errors.Is(err, engine.ErrBusy)) || (i != 2 && err != nil) {
 			t.Errorf("caller %d: %v", i, err)
 		}
 	}

@@ -58,7 +58,7 @@ func (tx *Tx) BeginAttempt(b Begin) (Begun, error) {
 		return begun, err
 	}
 	halt, probe := RealTarget(b.Target, b.Address).halt(targets, tx.now)
-	if halt != NotHalted && !(halt == HaltOffline && b.Early) || probe && !b.Probe || FailedOver(tx.db) {
+	if (halt != NotHalted && !(halt == HaltOffline && b.Early)) || (probe && !b.Probe) || FailedOver(tx.db) {
 		begun.Halted = true
 		return begun, nil
 	}

@@ -82,7 +82,7 @@ func (db *DB) Claim(ctx context.Context, r ClaimRequest) (Claim, error) {
 	c, err := db.tryClaim(ctx, r, began, false)
 	for tries := 0; (IsRowFault(err) || isHeld(err)) && tries <= mostSkipped; tries++ {
 		var s *Setback
-		if c, err = db.tryClaim(ctx, r, began, true); !IsRowFault(err) && !isHeld(err) || !errors.As(err, &s) {
+		if c, err = db.tryClaim(ctx, r, began, true); (!IsRowFault(err) && !isHeld(err)) || !errors.As(err, &s) {
 			break
 		}
 		if isHeld(err) {

@@ -30,7 +30,8 @@ func (db *DB) draftClaim(ctx context.Context, c *Claim, claim func(*Tx) error) e
 			return err
 		}
 		won := len(byID(c.Tickets))
-		if db.contested.Store(won < len(c.chosen) || c.Tickets[won-1].ID != c.chosen[won-1]); won > 0 {
+		db.contested.Store(won < len(c.chosen) || c.Tickets[won-1].ID != c.chosen[won-1])
+		if won > 0 {
 			return nil
 		}
 		if c.chosen[0] == missed { // no other relay has taken it, so its row is at fault

@@ -20,7 +20,8 @@ func Free(tx *Tx, v VoidLease) (freed, parked int, err error) {
 	err = tx.forTickets(tx.unskipped(ids), v.Token, func(some []int64) error {
 		return tx.sql.ForAll(len(some), func(i int) error {
 			inReview, err := tx.freeOrPark(some[i], v)
-			if freed++; inReview {
+			freed++
+			if inReview {
 				parked++
 			}
 			return err

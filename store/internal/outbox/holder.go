@@ -235,7 +235,7 @@ func (db *DB) holderOf(lockFile string) string {
 // a lock that is taken is asked for again.
 func HolderLives(db *DB, holder string) bool {
 	for range 3 {
-		if alive, err := HasLock(db, holder); err == nil && !alive || db.OnServer() {
+		if alive, err := HasLock(db, holder); (err == nil && !alive) || db.OnServer() {
 			return alive || err != nil
 		}
 		time.Sleep(2 * time.Millisecond)

@@ -69,7 +69,8 @@ func (db *DB) MoveIn(ctx context.Context, h *Holder, machine string, adopt bool)
 		}
 		record := machine
 		if a.Foreign && adopt {
-			if cause = ByAdoption; a.Held {
+			cause = ByAdoption
+			if a.Held {
 				cause = ByRestore
 			}
 			if _, err := tx.sql.Exec(sqlSetMachine, machine); err != nil { // a machine without a name ends a hold too
@@ -87,7 +88,7 @@ func (db *DB) MoveIn(ctx context.Context, h *Holder, machine string, adopt bool)
 			return err
 		}
 		tx.sql.OnCommit(func() { db.overwritten.Store(false) })
-		if _, err = tx.sql.Exec(sqlMoveIn, record, inode, h.ID); err != nil || a.Foreign && !adopt {
+		if _, err = tx.sql.Exec(sqlMoveIn, record, inode, h.ID); err != nil || (a.Foreign && !adopt) {
 			return err
 		}
 		return TakeOver(tx)
@@ -104,7 +105,7 @@ func (db *DB) MoveIn(ctx context.Context, h *Holder, machine string, adopt bool)
 	case a.Foreign && !adopt:
 		db.grounded.Store(new(NotAdopted))
 	}
-	db.movedIn.Store(err == nil || unread == nil && !a.Copied) // otherwise a clean stop would hide the copy
+	db.movedIn.Store(err == nil || (unread == nil && !a.Copied)) // otherwise a clean stop would hide the copy
 	if err == nil && db.Damage() == nil {
 		err = db.WriteBack(ctx) // a copy without the -wal must show that the file was in use
 	}
@@ -132,7 +133,7 @@ func ArrivalOf(tx *Tx, machine string, inode int64) (a Arrival, cause string, er
 		cause = ByHandCopy
 	}
 	held := was == noMachine
-	return Arrival{Copied: cause != "", Foreign: held || was != "" && machine != "" && was != machine, Held: held}, cause, nil
+	return Arrival{Copied: cause != "", Foreign: held || (was != "" && machine != "" && was != machine), Held: held}, cause, nil
 }
 
 // moveOut notes the clean stop of the last process.

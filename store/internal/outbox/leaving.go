@@ -25,7 +25,8 @@ func Leave(tx *Tx, machine, who string, onlyCheck bool) (l Leaving, err error) {
 	if err == nil && tx.db.OnServer() {
 		a.Copied, err = tx.fromDump()
 	}
-	switch l.Copy = a.Copied; {
+	l.Copy = a.Copied
+	switch {
 	case !a.Copied || onlyCheck:
 	case tx.db.OnServer():
 		err = tx.adoptRestored(who)

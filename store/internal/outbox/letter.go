@@ -71,7 +71,8 @@ const sqlOutgoing = `SELECT aggregate_id, payload, idempotency_key, created_at, 
 func (tx *Tx) Outgoing(ticket int64, ledgerType string) (Outgoing, error) {
 	o := Outgoing{LedgerType: ledgerType}
 	found, err := tx.sql.Find(tx.db.orders.Fill(sqlOutgoing), []any{ticket}, &o.OrderID, &o.Payload, &o.EffectKey, &o.CreatedAt, &o.SaleRefs, &o.Key, &o.FrozenFor, &o.Shop, &o.Retired, &o.Receipt, &o.WentOut, &o.Private)
-	if o.Payload = withPrivate(o.Payload, o.Private); err == nil && !found {
+	o.Payload = withPrivate(o.Payload, o.Private)
+	if err == nil && !found {
 		err = ErrNotFound
 	}
 	return o, err
@@ -110,7 +111,7 @@ func (tx *Tx) freeze(b Begin) (l Letter, ours bool, err error) {
 		if err != nil {
 			return l, true, err
 		}
-		if doubt || l.Key == "" || !was.Mapped && !l.Mapped {
+		if doubt || l.Key == "" || (!was.Mapped && !l.Mapped) {
 			l.Key, l.Body, l.Restocks = was.Key, was.Body, was.Restocks
 		}
 	}

@@ -66,7 +66,8 @@ func AcceptLost(ctx context.Context, db *DB, lost int64, who string) error {
 		}
 		return tx.Log(who, "loss accepted", "", fmt.Sprintf("%d acknowledged changes are missing, %d orders are incomplete", max(missing, unheard), lost))
 	})
-	if db.dismiss(heard, err == nil); err != nil {
+	db.dismiss(heard, err == nil)
+	if err != nil {
 		return fmt.Errorf("accept the loss: %w", err)
 	}
 	return db.MarkWhole()

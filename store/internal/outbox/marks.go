@@ -21,7 +21,8 @@ func (h *Holder) Mark(n int64) (end func(sync bool)) {
 		if err != nil {
 			return
 		}
-		if ended(); sync {
+		ended()
+		if sync {
 			_ = h.file.Sync() // as if the mark's work had been interrupted
 		}
 	}

@@ -88,7 +88,8 @@ func (tx *Tx) sumUnknown(p *Past, ticket int64, target, address string) error {
 			&p.LastStatus, &p.LastReplayed, &p.MadeBefore, &p.LastAnswer, &u.doubtful, &u.pending)
 		p.Accepted = p.Accepted || u.pending // also if the ticket's own row has refused the note
 		last := tx.sinceLastByte(u)
-		if p.Unknown++; p.Unknown == 1 {
+		p.Unknown++
+		if p.Unknown == 1 {
 			p.FirstMS, p.Age = tx.ageOf(u.stamp)
 			p.KeyTTL, p.LastMS = u.keyTTL, last
 		}

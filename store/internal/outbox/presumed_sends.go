@@ -111,7 +111,8 @@ func (tx *Tx) addPresumed(p *Past, ticket int64, target, address string) (err er
 	if u.boot == "" {
 		last = max(0, tx.now-u.wall)
 	}
-	if p.Unknown++; p.Unknown == 1 || last < p.LastMS {
+	p.Unknown++
+	if p.Unknown == 1 || last < p.LastMS {
 		p.LastMS = last
 	}
 	p.Age = AgeUnproven

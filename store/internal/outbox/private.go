@@ -106,7 +106,8 @@ func Overwriting(tx *Tx, do func() error) error {
 	}
 	tx.overwriting = true
 	err := do()
-	if tx.overwriting = false; err != nil {
+	tx.overwriting = false
+	if err != nil {
 		return err
 	}
 	return tx.sql.Each(sqlLeaveFreed, nil, nothing)

@@ -190,7 +190,7 @@ const sqlStillOpen = `SELECT 1 FROM outbox WHERE id = $1 AND (status = 'pending'
 // ForgetEnded takes tickets off the list of skipped ones that have ended, or have not failed again since their pause.
 func (c *RailCheck) ForgetEnded(ctx context.Context) {
 	for _, s := range c.DB.SkippedTickets() {
-		if a, err := c.DB.Query(ctx, sqlStillOpen, s.Ticket); err == nil && len(a.Rows) == 0 || time.Since(s.until) > time.Minute {
+		if a, err := c.DB.Query(ctx, sqlStillOpen, s.Ticket); (err == nil && len(a.Rows) == 0) || time.Since(s.until) > time.Minute {
 			c.DB.skipped.forget(s.Ticket)
 		}
 	}

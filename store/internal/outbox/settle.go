@@ -91,7 +91,8 @@ func (tx *Tx) claimedDone(tickets []Ticket, token string, seq int64) ([]int64, e
 	ids := make([]int64, len(tickets))
 	var rows [][]any
 	for i, t := range tickets {
-		if ids[i] = t.ID; tx.sql.Drafted() {
+		ids[i] = t.ID
+		if tx.sql.Drafted() {
 			rows = append(rows, []any{t.ID, t.EffectType})
 		}
 	}

@@ -165,7 +165,7 @@ func TestEndsOfATicket(t *testing.T) {
 			t.Errorf("%s: failures %d, detail %q", name, got.Failures, got.Detail)
 		}
 		attempts := int64(0)
-		if failed && name != "bury" || name == "free" { // what is buried was sent; free was told that the ticket had been begun
+		if (failed && name != "bury") || name == "free" { // what is buried was sent; free was told that the ticket had been begun
 			attempts = 1
 		}
 		wantNumber(t, db, attempts, `SELECT count(*) FROM attempts WHERE ended_at IS NOT NULL AND claim_token = $1`, c.Token)

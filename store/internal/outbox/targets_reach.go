@@ -60,7 +60,7 @@ func (tx *Tx) NoteContact(name string, c Contact) (Reach, error) {
 	case t.heldSince != 0 && !c.NotYet && !t.held(tx.now):
 		_, err = tx.sql.Exec(sqlHoldOver, name)
 	}
-	if err != nil || t.missed == 0 && t.OfflineSince == nil {
+	if err != nil || (t.missed == 0 && t.OfflineSince == nil) {
 		return Reach{}, err
 	}
 	seq, err := tx.sql.Seq()
@@ -123,7 +123,7 @@ func (tx *Tx) ProbeIn(name string, wait time.Duration) error {
 
 // probeDue says whether one ticket may try a target that is offline or paused. An operator's pause is never tried.
 func (t Target) probeDue(now int64) bool {
-	probed := t.Paused == nil && t.OfflineSince != nil || t.Paused != nil && *t.Paused == "answer"
+	probed := (t.Paused == nil && t.OfflineSince != nil) || (t.Paused != nil && *t.Paused == "answer")
 	return probed && (now >= t.ProbeAt || t.ProbeAt > now+LongestProbeWait.Milliseconds())
 }
 

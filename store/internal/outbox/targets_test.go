@@ -45,7 +45,7 @@ func wantTarget(t *testing.T, db *outbox.DB, name, mode, address string) {
 func wantPaused(t *testing.T, db *outbox.DB, what, name, by string) {
 	t.Helper()
 	got := targetNow(t, db, name)
-	if (got.Paused == nil) != (by == "") || got.Paused != nil && *got.Paused != by {
+	if (got.Paused == nil) != (by == "") || (got.Paused != nil && *got.Paused != by) {
 		t.Errorf("%s: target %s is %+v, want it paused by %q", what, name, got, by)
 	}
 }

@@ -205,7 +205,8 @@ func (tx *Tx) Attempts(ticketID int64) ([]Attempt, error) {
 	all, err := engine.Collect(tx.sql, sqlAttempts, []any{ticketID}, ScanAttempt)
 	claims := map[string]bool{}
 	for i, a := range all {
-		if claims[a.ClaimToken] = true; a.Number == 0 { // written before attempts had numbers
+		claims[a.ClaimToken] = true
+		if a.Number == 0 { // written before attempts had numbers
 			all[i].Number = int64(len(claims))
 		}
 	}

@@ -58,7 +58,8 @@ func (db *DB) inBatches(ctx context.Context, p *courtesy, step func(tx *Tx, i in
 			began = time.Now()
 			for next = done; ; {
 				more, err = step(tx, next)
-				if next++; err != nil || !more || next-done == batchSteps || time.Since(began) > batchTime {
+				next++
+				if err != nil || !more || next-done == batchSteps || time.Since(began) > batchTime {
 					return err
 				}
 			}

@@ -52,7 +52,7 @@ func (tx *Tx) forgetTicket(t outbox.Ticket) error {
 		members, had = map[string]json.RawMessage{}, 1
 	}
 	maps.DeleteFunc(members, func(name string, _ json.RawMessage) bool {
-		return personalMember.MatchString(name) || outbox.IsOwnEffect(t.EffectType) && !slices.Contains(knownMembers, name)
+		return personalMember.MatchString(name) || (outbox.IsOwnEffect(t.EffectType) && !slices.Contains(knownMembers, name))
 	})
 	if len(members) < had {
 		text, _ := json.Marshal(members) // they were read from JSON

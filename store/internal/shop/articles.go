@@ -46,7 +46,7 @@ func plainArticles(text string) (all []Article) {
 // Same reports whether two lines have the same article and quantity.
 func (a Article) Same(b Article) bool {
 	quantity := ExactSumOf(a.Quantity.String()) // 1.25 is 1.250
-	return a == b || a.SKU == b.SKU && quantity != ExactSum{} && quantity == ExactSumOf(b.Quantity.String())
+	return a == b || (a.SKU == b.SKU && quantity != ExactSum{} && quantity == ExactSumOf(b.Quantity.String()))
 }
 
 // SoldLine is an Article with what it was sold as. Each further field is "" if the order did not say.

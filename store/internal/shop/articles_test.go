@@ -16,7 +16,8 @@ func TestPlainArticlesAgreeWithJSON(t *testing.T) {
 		text := lines[:at] + signs[sign:sign+random.IntN(2)] + lines[at+random.IntN(2):]
 		if got := plainArticles(text); got != nil {
 			var want []Article
-			if plain++; json.Unmarshal([]byte(text), &want) != nil || !slices.Equal(got, want) {
+			plain++
+			if json.Unmarshal([]byte(text), &want) != nil || !slices.Equal(got, want) {
 				t.Fatalf("%q: %v, want %v", text, got, want)
 			}
 		}

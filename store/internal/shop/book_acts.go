@@ -149,7 +149,7 @@ func (b *OrderBook) questionOf(a *MoneyAct) (book.Question, error) {
 		if a.Question != "" {
 			return q.ID != a.Question
 		}
-		return !slices.Contains(q.Answers, a.Do) || a.Return != "" && a.Return != q.Return || a.Refund != 0 && a.Do == book.ActSeen && a.Refund != q.Refund
+		return !slices.Contains(q.Answers, a.Do) || (a.Return != "" && a.Return != q.Return) || (a.Refund != 0 && a.Do == book.ActSeen && a.Refund != q.Refund)
 	})
 	switch {
 	case len(fits) == 0:
@@ -255,8 +255,8 @@ func (b *OrderBook) record(id int64) (book.Refund, book.Movement, error) {
 
 // isWord reports whether a movement of a refund is only somebody's word, which a person may correct.
 func isWord(r book.Refund, m book.Movement) bool {
-	return m.Teller == book.Person || m.Teller == book.Shop && (slices.Contains(r.Joined, m.Seq) || r.Origin != book.Ours &&
-		!slices.ContainsFunc(r.Movements, func(o book.Movement) bool { return o.Teller == book.Gateway }))
+	return m.Teller == book.Person || (m.Teller == book.Shop && (slices.Contains(r.Joined, m.Seq) || (r.Origin != book.Ours &&
+		!slices.ContainsFunc(r.Movements, func(o book.Movement) bool { return o.Teller == book.Gateway }))))
 }
 
 var errProven = &PartRefusal{Code: "proven", Why: "a gateway has reported this refund, so only the gateway can take it back: correct a shop's record or a person's note"}

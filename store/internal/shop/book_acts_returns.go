@@ -19,7 +19,7 @@ func (tx *Tx) unpaidReturn(b *OrderBook, name string) (r book.Promised, err erro
 	if !found {
 		return r, &PartRefusal{Code: "no_return", Invalid: true, Why: fmt.Sprintf("this order has no return %.100q: its statement lists them", name)}
 	}
-	if r.Promise != book.Stands || r.Lacks.IsZero() && !IsOpen(r) {
+	if r.Promise != book.Stands || (r.Lacks.IsZero() && !IsOpen(r)) {
 		return r, &PartRefusal{Code: "nothing", Why: "this return is paid, given up or undone, so it lacks nothing"}
 	}
 	if !IsOpen(r) {
@@ -30,7 +30,7 @@ func (tx *Tx) unpaidReturn(b *OrderBook, name string) (r book.Promised, err erro
 		return r, err
 	}
 	gateway, err := tx.Target(outbox.LedgerRefund) // no byte goes there before an attempt's row, so its mere claim is no doubt
-	if err == nil && (s.unknown || s.inLedger || s.ticket.AcceptedAt != nil || r.Status == "processing" && !gateway.Real()) {
+	if err == nil && (s.unknown || s.inLedger || s.ticket.AcceptedAt != nil || (r.Status == "processing" && !gateway.Real())) {
 		err = &PartRefusal{Code: "in_doubt", Why: "comanda's own refund may have been made: wait until it is looked up, or ask the gateway and resolve its ticket. " +
 			"If the customer has got the money otherwise, note that refund now, and ours is not repeated"}
 	}
@@ -94,7 +94,8 @@ func (tx *Tx) planPaid(b *OrderBook, a MoneyAct, _ book.Question) (p plannedAct,
 	if err = cmp.Or(checkWay(a.Way, a.Reference), err); err != nil {
 		return p, err
 	}
-	if p.amount = r.Lacks; a.Amount != "" {
+	p.amount = r.Lacks
+	if a.Amount != "" {
 		if p.amount, err = b.typedAmount(a.Amount); err != nil {
 			return p, err
 		}
@@ -143,7 +144,8 @@ func (tx *Tx) planYes(b *OrderBook, a MoneyAct, q book.Question) (p plannedAct, 
 // planNo lets a ticket go in spite of its question, or all tickets of an order that is held.
 func (tx *Tx) planNo(b *OrderBook, a MoneyAct, q book.Question) (p plannedAct, err error) {
 	r, _ := b.Return(q.Return)
-	if p.amount = r.Money(); q.Return == "" {
+	p.amount = r.Money()
+	if q.Return == "" {
 		p.amount = q.Amount
 	}
 	if a.Question == "" && len(q.News) > 1 { // the caller may have seen the question before the other reports came

@@ -13,7 +13,8 @@ import (
 // is put back, where the warehouse takes stock back.
 func (tx *Tx) planCancel(b *OrderBook, a MoneyAct, _ book.Question) (p plannedAct, err error) {
 	whole := len(a.Lines) == 0
-	if p.amount = b.Left; !whole && a.Amount == "" {
+	p.amount = b.Left
+	if !whole && a.Amount == "" {
 		var proposed *Proposal
 		if proposed, err = tx.propose(b, b.cancelledLines(a.Lines), false, b.Left); err == nil {
 			p.amount = proposed.Amount()

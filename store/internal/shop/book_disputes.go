@@ -16,7 +16,8 @@ func (tx *Tx) nextDispute(orderID string, r book.Report) ([]book.Movement, error
 	}
 	m, last := *r.Dispute, book.Movement{State: book.Failed}
 	_, err := tx.sql.Find(sqlShopsDispute, []any{orderID}, &last.OwnID, (*string)(&last.State), &last.Amount, &last.At)
-	switch m.At = r.At; {
+	m.At = r.At
+	switch {
 	case err != nil, m.State == last.State, last.State == book.Done:
 		return nil, err
 	case r.At == 0:
@@ -24,7 +25,8 @@ func (tx *Tx) nextDispute(orderID string, r book.Report) ([]book.Movement, error
 	case r.At < last.At, r.At == last.At && m.State == book.Failed: // an older report; within one second the dispute stands
 		return nil, nil
 	}
-	if m.OwnID = book.DisputeID + Digits(m.At); last.State == book.Pending {
+	m.OwnID = book.DisputeID + Digits(m.At)
+	if last.State == book.Pending {
 		m.OwnID, m.Amount = last.OwnID, last.Amount
 	}
 	return []book.Movement{m}, nil

@@ -98,7 +98,8 @@ func (tx *Tx) followSale(b *OrderBook) error {
 		return err
 	}
 	if closes {
-		if s.State, s.Cause = SaleGone, "refunded"; b.Cancelled {
+		s.State, s.Cause = SaleGone, "refunded"
+		if b.Cancelled {
 			s.Cause = "cancelled"
 		}
 		err = tx.SettleHeld(s.OrderID, DeliveryGone, "cancelled before it was decided")
@@ -144,7 +145,8 @@ func (tx *Tx) parkRefunds(b *OrderBook) error {
 				return err
 			}
 			n, err := tx.sql.Exec(statement, r.TicketID, detail, seq)
-			if parked = parked || statement == sqlParkRefund && n > 0; err != nil {
+			parked = parked || (statement == sqlParkRefund && n > 0)
+			if err != nil {
 				return err
 			}
 		}

@@ -63,7 +63,7 @@ func (tx *Tx) gate(t outbox.Ticket) (v verdict, err error) {
 	switch {
 	case errors.Is(err, ErrUnreadable):
 		return verdict{why: err.Error(), beyond: refund}, nil
-	case errors.Is(err, outbox.ErrNotFound) || err == nil && v.book.Rows.Order.Standing == book.Undecided:
+	case errors.Is(err, outbox.ErrNotFound) || (err == nil && v.book.Rows.Order.Standing == book.Undecided):
 		if t.EffectType == outbox.TicketPartRefund {
 			return verdict{why: "it is a part of no known order", beyond: true}, nil
 		}
@@ -152,7 +152,7 @@ func (tx *Tx) Stop(token string, t outbox.Ticket, why string) (bool, error) {
 // HoldSamePayment has a decided order wait for a person, since its payment has turned out to be that of another.
 func (tx *Tx) HoldSamePayment(orderID, other string) error {
 	b, err := ReadBook(tx, orderID)
-	if NoBook(err) || err == nil && b.Rows.Order.Standing == book.Undecided {
+	if NoBook(err) || (err == nil && b.Rows.Order.Standing == book.Undecided) {
 		return nil
 	}
 	if err != nil || slices.ContainsFunc(b.Rows.Remarks, func(r book.Remark) bool { return r.Says == book.Shared || r.Word == string(book.SamePayment) }) {

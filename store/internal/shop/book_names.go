@@ -133,7 +133,8 @@ func (tx *Tx) adoptMovements(payment string) error {
 		return err
 	}
 	all, owner, err := tx.ordersPaidBy(payment)
-	if tx.touch(all...); err == nil && owner != "" {
+	tx.touch(all...)
+	if err == nil && owner != "" {
 		err = tx.sql.Do(sqlAdopt, payment, owner)
 	}
 	return err

@@ -142,8 +142,9 @@ func scanBookOrder(scan func(...any) error) (*OrderBook, error) {
 	var compensating, unpaid int64
 	err := scan(&o.ID, &amount, &o.Currency, &decision, &compensating, &unpaid, &lines, &b.customer, &b.saleState, &sale, &b.outlined, &b.payment, &b.askedIDs, &b.hasRemarks, &b.hasReturns)
 	b.lineItems = lines
-	switch o.Unpaid = unpaid == 1; {
-	case err != nil || decision == "" && sale == "":
+	o.Unpaid = unpaid == 1
+	switch {
+	case err != nil || (decision == "" && sale == ""):
 		return nil, err
 	case decision == "":
 		return b, b.readSale(sale)

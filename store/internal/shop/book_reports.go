@@ -91,11 +91,13 @@ func (tx *Tx) planBooking(orderID, source string, r book.Report) (b booking, err
 	}
 	things, err := tx.thingsOf(names)
 	if len(things) > 1 {
-		if b.things = things; r.Corrects {
+		b.things = things
+		if r.Corrects {
 			b.remarks = []book.Remark{{Says: book.Ask, Word: string(book.AskCorrected), Names: names}}
 		}
 	}
-	if b.orderID = orderID; err != nil || len(reported) == 0 && r.Total == nil && r.Ends == "" && !r.Complete {
+	b.orderID = orderID
+	if err != nil || (len(reported) == 0 && r.Total == nil && r.Ends == "" && !r.Complete) {
 		return b, err
 	}
 	if err := tx.place(&b, things, reported); err != nil {
@@ -178,9 +180,9 @@ func sameReport(known, m book.Movement) bool {
 	same := func(known, fresh string) bool { return fresh == "" || fresh == known }
 	a, unread := money.Parse(known.Amount)
 	b, err := money.Parse(m.Amount)
-	named := m.Kind == book.Sum && known.OwnID == m.OwnID || m.Key+m.GatewayID+m.OwnID != ""
-	sameAmount := err == nil && unread == nil && a.Equal(b) || err != nil && (unread != nil || m.Kind != book.Sum) // an unreadable sum may be a rise
-	placed := known.OrderID != "" || m.OrderID == ""                                                               // else the new one says whose it is
+	named := (m.Kind == book.Sum && known.OwnID == m.OwnID) || m.Key+m.GatewayID+m.OwnID != ""
+	sameAmount := (err == nil && unread == nil && a.Equal(b)) || (err != nil && (unread != nil || m.Kind != book.Sum)) // an unreadable sum may be a rise
+	placed := known.OrderID != "" || m.OrderID == ""                                                                   // else the new one says whose it is
 	return named && placed && known.Kind == m.Kind && known.Teller == m.Teller && (known.State == m.State || m.State == book.Reported) &&
 		same(known.Key, m.Key) && same(known.GatewayID, m.GatewayID) && same(known.OwnID, m.OwnID) && same(known.Currency, m.Currency) &&
 		sameAmount && (len(m.Lines) == 0 || len(known.Lines) > 0)
@@ -218,7 +220,8 @@ func (tx *Tx) newRemarks(orderID, source string, r book.Report) (fresh []book.Re
 		case book.NewTotal:
 			total, totalAt = amount, atShop
 		case book.Listed:
-			if lists, knownList = true, knownList || at >= r.At && names == jsonOr(listed.Names, ""); at >= newestAt {
+			lists, knownList = true, knownList || (at >= r.At && names == jsonOr(listed.Names, ""))
+			if at >= newestAt {
 				tied = at == newestAt
 				newestAt, newestNames = at, names
 			}

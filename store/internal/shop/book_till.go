@@ -54,7 +54,7 @@ func tillMovements(e till.Entry, kind book.Kind) (all []book.Movement) {
 		if w == till.Account {
 			m.Way = book.ByDebt
 		}
-		if !e.Exactly(w).IsZero() || w == till.Cash && kind == book.Payment && e.Total.IsZero() { // a gift is a sale at the till too
+		if !e.Exactly(w).IsZero() || (w == till.Cash && kind == book.Payment && e.Total.IsZero()) { // a gift is a sale at the till too
 			all = append(all, m)
 		}
 	}

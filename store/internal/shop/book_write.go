@@ -37,7 +37,8 @@ const insertForm = `INSERT INTO %s (%s) SELECT %s FROM json_each($1, '$') WHERE 
 func insertOfJSON(table, columns string, numbers ...string) string {
 	fields := strings.Split(columns, ", ")
 	for i, name := range fields {
-		if fields[i] = `json_extract(value, '$.c` + strconv.Itoa(i) + `')`; slices.Contains(numbers, name) {
+		fields[i] = `json_extract(value, '$.c` + strconv.Itoa(i) + `')`
+		if slices.Contains(numbers, name) {
 			fields[i] = `CAST(` + fields[i] + ` AS BIGINT)`
 		}
 	}

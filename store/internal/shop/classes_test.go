@@ -36,7 +36,8 @@ func TestUnclassified(t *testing.T) {
 			o, _, err = tx.Unclassified(from, begun+2000, 2)
 			return err
 		})
-		if from = o.RowID; o.OrderID != want || o.Tries != tries {
+		from = o.RowID
+		if o.OrderID != want || o.Tries != tries {
 			t.Fatalf("next is %+v, want %q after %d tries", o, want, tries)
 		}
 	}

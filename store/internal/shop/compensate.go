@@ -163,7 +163,8 @@ func (tx *Tx) lineEnded(orderID string) error {
 	if err == nil {
 		r.Seq, err = tx.sql.Seq()
 	}
-	if tx.touch(orderID); err != nil {
+	tx.touch(orderID)
+	if err != nil {
 		return err
 	}
 	return tx.insertReturns(ofOrder[book.Return]{orderID, r})

@@ -110,7 +110,10 @@ func (tx *Tx) termsAs(customer, name, currency string) (terms Terms, known bool,
 		t.Account = mode == ModeAccount
 		if t.CustomerID != customer {
 			named = append(named, t)
-		} else if terms = t; inBook || t.Limit != "" {
+			return nil
+		}
+		terms = t
+		if inBook || t.Limit != "" {
 			named, known = nil, true
 			return engine.ErrEnough
 		}

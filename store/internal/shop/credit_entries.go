@@ -160,7 +160,8 @@ func (tx *Tx) entryByKey(key string) (Entry, bool, error) {
 // and has the currency's decimals. A payment may name its order in e.OrderID, see CheckOwed.
 func (tx *Tx) NoteEntry(id string, e Entry) (_ Entry, added bool, err error) {
 	sum := e.Amount + " " + e.Currency
-	if e.Key = e.Kind + ":" + id; e.Kind == EntryPayment {
+	e.Key = e.Kind + ":" + id
+	if e.Kind == EntryPayment {
 		e.Amount = Negated(e.Amount)
 	}
 	old, found, err := tx.NotedEntry(e.Kind, id)

@@ -130,12 +130,14 @@ func (tx *Tx) OpenOrders(c CustomerCredit, limit int) (all []OpenOrder, err erro
 				return nil
 			}
 			share, err := tx.openShare(ids[i])
-			if open[i] = (OpenOrder{ids[i], share.open.String(), line.Currency, ""}); share.open.Sign() <= 0 {
+			open[i] = (OpenOrder{ids[i], share.open.String(), line.Currency, ""})
+			if share.open.Sign() <= 0 {
 				paid = min(paid, i) // payments go to the oldest debt, so the older orders are paid too
 			}
 			return err
 		})
-		if all = append(all, open[:paid]...); err != nil {
+		all = append(all, open[:paid]...)
+		if err != nil {
 			return nil, err
 		}
 	}

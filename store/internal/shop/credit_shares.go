@@ -103,7 +103,7 @@ func (tx *Tx) openShare(orderID string) (s openShare, err error) {
 	var newerDebts, paid, balance, before money.Amount
 	var faults [5]error
 	s.all, faults[0] = sumOfEntries(own, func(Entry) bool { return true })
-	newerDebts, faults[1] = sumOfEntries(later, func(e Entry) bool { return e.OrderID == "" && !unnamed(e) || e.OrderID != "" && newer[e.OrderID] })
+	newerDebts, faults[1] = sumOfEntries(later, func(e Entry) bool { return (e.OrderID == "" && !unnamed(e)) || (e.OrderID != "" && newer[e.OrderID]) })
 	paid, faults[2] = sumOfEntries(later, unnamed)
 	before, faults[3] = money.Parse(first.Balance)
 	balance, faults[4] = sumOfEntries(later, func(Entry) bool { return true })

@@ -39,7 +39,8 @@ func quantityOf(a money.Amount) json.Number { return json.Number(a.Short().Strin
 func partLines(lines []book.Line) []PartLine {
 	all := make([]PartLine, len(lines))
 	for i, l := range lines {
-		if all[i] = (PartLine{SKU: l.SKU, Quantity: quantityOf(l.Quantity)}); !l.PutBack.IsZero() {
+		all[i] = (PartLine{SKU: l.SKU, Quantity: quantityOf(l.Quantity)})
+		if !l.PutBack.IsZero() {
 			all[i].PutBack = quantityOf(l.PutBack)
 		}
 	}
@@ -171,14 +172,16 @@ func GivenBackOf(tx *Tx, b *OrderBook) (g GivenBack, err error) {
 			whole = whole.Add(r.Paid).Add(r.Lacks)
 			continue
 		}
-		if inParts, givenUp = inParts.Add(r.Paid).Add(r.Lacks), givenUp.Add(r.Waived); r.Completes == "" {
+		inParts, givenUp = inParts.Add(r.Paid).Add(r.Lacks), givenUp.Add(r.Waived)
+		if r.Completes == "" {
 			g.Parts = append(g.Parts, partOf(r, receipts[r.Key]))
 		}
 	}
 	text := func(a money.Amount) string { return a.Like(s.Amount).String() }
 	total := inParts.Add(whole).Add(atShop)
 	g.InParts, g.Whole, g.AtShop, g.Total, g.GivenUp = text(inParts), text(whole), text(atShop), text(total), text(givenUp)
-	if g.Left = text(s.Amount.Less(total).Less(givenUp)); !s.OwedAll() && b.Rows.Order.Standing != book.Refused {
+	g.Left = text(s.Amount.Less(total).Less(givenUp))
+	if !s.OwedAll() && b.Rows.Order.Standing != book.Refused {
 		g.Left = s.Left.String()
 	}
 	sold := map[string]SoldLine{}
@@ -215,7 +218,7 @@ func partOf(r book.Promised, receipt string) Part {
 	switch {
 	case r.Promise == book.Undone && r.Paid.IsZero():
 		p.Status = "undone"
-	case r.Status == "" || !r.Paid.IsZero() && !r.Money().Above(r.Paid) && r.Status == "discarded":
+	case r.Status == "" || (!r.Paid.IsZero() && !r.Money().Above(r.Paid) && r.Status == "discarded"):
 		p.Status = "done"
 	}
 	return p

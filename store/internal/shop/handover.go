@@ -129,7 +129,7 @@ func (tx *Tx) handOn(b *OrderBook) error {
 func (h *handover) next(whole wholeOrder, now map[string]string) (moment, name string) {
 	var changed []string
 	for _, field := range handedFields {
-		if now[field] != h.told[field] || h.unsure() && h.sale != "" && field != "cancelled" {
+		if now[field] != h.told[field] || (h.unsure() && h.sale != "" && field != "cancelled") {
 			changed = append(changed, field)
 		}
 	}
@@ -143,7 +143,8 @@ func (h *handover) next(whole wholeOrder, now map[string]string) (moment, name s
 		return "", ""
 	case cancelled:
 		moment, name = OrderCancelled, OrderCancelled
-		if h.cancellations++; h.floor > 0 && !h.unsure() {
+		h.cancellations++
+		if h.floor > 0 && !h.unsure() {
 			name = fmt.Sprint(endedAgain, version)
 		} else if h.cancellations > 1 {
 			name = fmt.Sprintf("%s.%d", name, h.cancellations)

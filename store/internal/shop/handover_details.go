@@ -40,7 +40,7 @@ func (tx *Tx) compareDetails(orderID string, d Details) (h handover, isNew bool,
 		_, decided, err := tx.Order(orderID)
 		return h, !decided, err
 	}
-	differs := digestOf(d.Sale) != h.saleDigest || d.Buyer != "" && digestOf(d.Buyer) != h.buyerDigest || h.unsure() && d.At > h.asOf
+	differs := digestOf(d.Sale) != h.saleDigest || (d.Buyer != "" && digestOf(d.Buyer) != h.buyerDigest) || (h.unsure() && d.At > h.asOf)
 	return h, differs && (d.At == 0 || d.At >= h.asOf), nil
 }
 

@@ -37,7 +37,7 @@ func (tx *Tx) SetLetterhead(l Letterhead, who string) error {
 	if l.Logo == nil {
 		l.Logo = was.Logo
 	}
-	if err != nil || l.Name == was.Name && l.Note == was.Note && l.TaxID == was.TaxID && l.Language == was.Language && l.Paper == was.Paper && bytes.Equal(l.Logo, was.Logo) {
+	if err != nil || (l.Name == was.Name && l.Note == was.Note && l.TaxID == was.TaxID && l.Language == was.Language && l.Paper == was.Paper && bytes.Equal(l.Logo, was.Logo)) {
 		return err
 	}
 	if _, err := tx.sql.Exec(sqlSetLetterhead, l.Name, l.Note, l.Language, l.Paper, l.Logo, l.TaxID); err != nil {

@@ -195,7 +195,7 @@ func (s ticketFacts) againstFail() Objection {
 	if s.failed() {
 		return hasFailed
 	}
-	taken := s.ticket.Status == "done" && !s.simulated || s.ticket.AcceptedAt != nil
+	taken := (s.ticket.Status == "done" && !s.simulated) || s.ticket.AcceptedAt != nil
 	if !taken || !outbox.IsRefund(s.ticket.EffectType) {
 		return notConfirmed
 	}
@@ -228,7 +228,7 @@ func (s ticketFacts) againstResolve() Objection {
 
 // mayResolve reports whether a person may state the ticket's outcome.
 func (s ticketFacts) mayResolve() bool {
-	return s.ticket.Status == "review" || s.ticket.AcceptedAt != nil || s.ticket.Status == "dead" && (s.unknown || s.inLedger)
+	return s.ticket.Status == "review" || s.ticket.AcceptedAt != nil || (s.ticket.Status == "dead" && (s.unknown || s.inLedger))
 }
 
 // Act carries out an operator's act on one ticket and returns the ticket as it stands then. It returns a

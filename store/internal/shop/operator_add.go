@@ -30,11 +30,11 @@ func (tx *Tx) PutTicket(t *outbox.Ticket, n outbox.NewTicket, who string) (added
 	if err := cmp.Or(outbox.CheckEffectName(n.EffectType), tx.refuseForwarded(n.OrderID)); err != nil {
 		return false, err
 	}
-	if sold, err := tx.soldAtTill(n.OrderID); err != nil || sold && outbox.IsRefund(n.EffectType) {
+	if sold, err := tx.soldAtTill(n.OrderID); err != nil || (sold && outbox.IsRefund(n.EffectType)) {
 		return false, cmp.Or(err, ErrAtTill)
 	}
 	o, decided, err := tx.Order(n.OrderID)
-	if err != nil || o.Unpaid && o.Deposit == "" && outbox.IsRefund(n.EffectType) {
+	if err != nil || (o.Unpaid && o.Deposit == "" && outbox.IsRefund(n.EffectType)) {
 		return false, cmp.Or(err, ErrUnpaid)
 	}
 	if decided && outbox.IsRefund(n.EffectType) && tx.sql.Drafted() { // the order's book reads the ticket's id

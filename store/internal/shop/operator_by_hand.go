@@ -32,7 +32,8 @@ func (tx *Tx) noteByHand(b *OrderBook, t outbox.Ticket, a TicketAct) error {
 		return err
 	}
 	note := b.noteOf(MoneyAct{ID: "ticket " + Digits(seq), Way: a.Way, Reference: a.Reference}, r.Money())
-	if note.Pays = t.Key; b.inDoubt(t.Key) && t.WireKey != nil && a.Way != book.ByCash && a.Way != book.ByTransfer {
+	note.Pays = t.Key
+	if b.inDoubt(t.Key) && t.WireKey != nil && a.Way != book.ByCash && a.Way != book.ByTransfer {
 		note.Key = *t.WireKey
 	}
 	return cmp.Or(tx.insertMovements(note), tx.touchPaidBy(b.payment))

@@ -50,7 +50,7 @@ func (tx *Tx) beforeAct(s ticketFacts, a TicketAct) (status, detail string, err 
 	was, same := strings.CutSuffix(last.Detail, TicketAct{Reason: a.Reason, Reference: a.Reference}.remarks())
 	status, detail, _ = strings.Cut(strings.TrimPrefix(was, "was "), ": ")
 	switch {
-	case !same || last.Action == actionRetried && status != "dead": // "send again" has closed doubts for good
+	case !same || (last.Action == actionRetried && status != "dead"): // "send again" has closed doubts for good
 		return "", "", nil
 	case status == "pending":
 		return "dead", "a person discarded it and undid that: retry it to have it go out", nil
@@ -70,7 +70,8 @@ func (tx *Tx) undoInBook(t outbox.Ticket) error {
 	if !outbox.IsRefund(t.EffectType) {
 		return nil
 	}
-	if tx.touch(t.AggregateID); t.Status == "discarded" {
+	tx.touch(t.AggregateID)
+	if t.Status == "discarded" {
 		return tx.setPromise(t.AggregateID, t.Key, book.Stands)
 	}
 	return tx.strikePayers(t, book.Person)

@@ -81,7 +81,7 @@ func (tx *Tx) planPart(n NewPart) (r PartResult, b *OrderBook, promised book.Ret
 func (b *OrderBook) paidAlike(n NewPart, p Part) bool {
 	i := slices.IndexFunc(b.Rows.Movements, func(m book.Movement) bool { return m.Teller == book.Person && m.OwnID == n.ID && m.Pays == p.Key })
 	if i < 0 {
-		return p.money.IsZero() || n.Way == "" && n.Reference == ""
+		return p.money.IsZero() || (n.Way == "" && n.Reference == "")
 	}
 	return b.Rows.Movements[i].Way == n.Way && (n.Way != "" || n.Reference != "")
 }
@@ -133,7 +133,8 @@ func (tx *Tx) planReturn(b *OrderBook, n NewPart) (r book.Return, err error) {
 	if err := b.mayPromise(r.Amount.Less(counted)); err != nil {
 		return r, err
 	}
-	if r.ToAccount = money.Min(r.Amount, b.OnCredit()); n.Way == book.ByCash || n.Way == book.ByTransfer { // it pays out what was paid off
+	r.ToAccount = money.Min(r.Amount, b.OnCredit())
+	if n.Way == book.ByCash || n.Way == book.ByTransfer { // it pays out what was paid off
 		r.ToAccount = money.Min(r.Amount, b.Owes)
 	}
 	r.Lines, err = tx.planLines(b, n.Lines, n.Restock)

@@ -58,7 +58,7 @@ func (tx *Tx) planLines(b *OrderBook, typed []PartLine, restock bool) ([]book.Li
 			return nil, &PartRefusal{Code: "too_many", SKU: l.SKU, Left: left, Why: fmt.Sprintf("only %s of %q are left to give back", left, l.SKU)}
 		}
 		line, out := book.Line{SKU: l.SKU, Quantity: quantity}, false
-		if out, err = tx.inLedger(outbox.Key(outbox.LedgerInventory, b.OrderID, l.SKU)); restock || can && !out && !b.AtTill {
+		if out, err = tx.inLedger(outbox.Key(outbox.LedgerInventory, b.OrderID, l.SKU)); restock || (can && !out && !b.AtTill) {
 			line.PutBack = money.Min(quantity, b.Articles[i].Quantity.Less(b.Articles[i].Added).Less(b.Articles[i].PutBack))
 		}
 		all = append(all, line)

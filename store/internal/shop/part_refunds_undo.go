@@ -12,7 +12,7 @@ import (
 // owns reports whether a ticket is a part's refund, one of its releases, or a rule's announcement of it.
 func (p Part) owns(t outbox.Ticket) bool {
 	return t.Key == p.Key || strings.HasSuffix(t.Key, ":"+stageDecided+":"+p.Key) ||
-		t.EffectType == outbox.TicketInventoryRelease && slices.Contains(p.ReleaseKeys(t.AggregateID), t.Key)
+		(t.EffectType == outbox.TicketInventoryRelease && slices.Contains(p.ReleaseKeys(t.AggregateID), t.Key))
 }
 
 // MayUndo reports whether a part stands and none of its tickets can have left. The parts of an order that is
@@ -21,7 +21,7 @@ func (tx *Tx) MayUndo(orderID string, p Part) (bool, error) {
 	if compensating, err := tx.Compensating(orderID); err != nil || compensating || p.promise != book.Stands {
 		return false, err
 	}
-	if o, _, err := tx.Order(orderID); err != nil || p.OnAccount() && (!o.Unpaid || o.CustomerID == Forgotten) { // its customer has paid without this part
+	if o, _, err := tx.Order(orderID); err != nil || (p.OnAccount() && (!o.Unpaid || o.CustomerID == Forgotten)) { // its customer has paid without this part
 		return false, err
 	}
 	b, err := ReadBook(tx, orderID)

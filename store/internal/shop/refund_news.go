@@ -56,7 +56,8 @@ func (tx *Tx) Hear(n News) (ours bool, err error) {
 			return false, err
 		}
 		fits, err := tx.fits(n, o)
-		if ours = ours || fits; err != nil {
+		ours = ours || fits
+		if err != nil {
 			return false, err
 		}
 		if err := tx.ApplyNews(id); err != nil {
@@ -73,7 +74,7 @@ func (tx *Tx) Hear(n News) (ours bool, err error) {
 // names the intent of a payment that a ticket may know by its charge.
 func (tx *Tx) fits(n News, o outbox.Outgoing) (bool, error) {
 	payment := o.Refs()["payment"]
-	if n.Key != "" && n.Key == o.Key || n.Payment == "" || payment == "" || n.Payment == payment {
+	if (n.Key != "" && n.Key == o.Key) || n.Payment == "" || payment == "" || n.Payment == payment {
 		return true, nil
 	}
 	things, err := tx.thingsOf([]string{payment, n.Payment})
@@ -128,7 +129,7 @@ func (tx *Tx) applyNews(ticket int64, n News) error {
 	switch {
 	case (last.Action == actionByHand || last.Action == actionPaidOtherwise) && !failed && !foreign:
 		return tx.hearOfSettled(ticket, n)
-	case n.Outcome == outbox.Failed && (how == "remote" || !failed && !givenUp):
+	case n.Outcome == outbox.Failed && (how == "remote" || (!failed && !givenUp)):
 		return tx.failLater(ticket, n.sentence())
 	case n.Outcome == outbox.Failed, failed, foreign, how != "":
 		return nil

@@ -63,7 +63,7 @@ func (tx *Tx) RefundWait(r Waiter) (w Wait, err error) {
 		}
 	}
 	refs := r.Outgoing.Refs()
-	anySource := refs["payment"] != "" || own == "" && refs["order"] != ""
+	anySource := refs["payment"] != "" || (own == "" && refs["order"] != "")
 	if own == "" && !anySource {
 		return w, nil
 	}
@@ -83,7 +83,8 @@ func (tx *Tx) RefundWait(r Waiter) (w Wait, err error) {
 			sources[i].list = NoList
 		}
 	}
-	if tx.awaitLists(&w, sources, r); w.Why != "" || len(sources) == 0 {
+	tx.awaitLists(&w, sources, r)
+	if w.Why != "" || len(sources) == 0 {
 		return w, nil
 	}
 	return w, tx.awaitDeliveries(&w, sources, r)

@@ -46,7 +46,8 @@ func closedIn(ctx context.Context, path string) (all []closedRefund, err error) 
 	err = engine.Inspect(ctx, path, func(conn *sql.Conn) error {
 		f := replacedFile{ctx, conn}
 		var faults [3]error
-		if all, faults[0] = f.closedTickets(); f.has("part_refunds") {
+		all, faults[0] = f.closedTickets()
+		if f.has("part_refunds") {
 			all, faults[1] = f.addParts(all)
 		}
 		if f.has("remarks") {

@@ -102,7 +102,7 @@ func (tx *Tx) ruleKey(r Rule, stage string, cause outbox.Ticket) (string, error)
 	key := r.Ticket + ":" + stage + ":" + cause.Key
 	for n := 2; ; n++ {
 		earlier, found, err := outbox.TicketByKey(tx.outboxTx, key)
-		if err != nil || found && !earlier.Withdrawn() {
+		if err != nil || (found && !earlier.Withdrawn()) {
 			return "", err
 		}
 		if !found {

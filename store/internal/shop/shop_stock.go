@@ -89,7 +89,7 @@ func isOwnLine(t outbox.Ticket) bool {
 // touchShopLines has the new lines of a shop that keeps the stock settled before their transaction ends.
 func (tx *Tx) touchShopLines(tickets []outbox.NewTicket) error {
 	for i, t := range tickets {
-		if t.EffectType != outbox.TicketInventorySync || i > 0 && t.OrderID == tickets[i-1].OrderID && t.EffectType == tickets[i-1].EffectType {
+		if t.EffectType != outbox.TicketInventorySync || (i > 0 && t.OrderID == tickets[i-1].OrderID && t.EffectType == tickets[i-1].EffectType) {
 			continue
 		}
 		s, _, err := tx.shopStockOf(t.OrderID)

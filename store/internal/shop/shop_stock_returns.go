@@ -37,7 +37,7 @@ func (tx *Tx) ledgerHow(key string) (how string, err error) {
 func (tx *Tx) takenTwice(orderID string, r book.Return, at stockPlaces) (bool, error) {
 	for _, l := range r.Lines {
 		how, err := tx.ledgerHow(outbox.Key(outbox.LedgerInventory, orderID, l.SKU))
-		if twice := how == "remote" || how == "by hand" || how == "" && at.otherLines; err != nil || twice {
+		if twice := how == "remote" || how == "by hand" || (how == "" && at.otherLines); err != nil || twice {
 			return twice, err
 		}
 	}
@@ -85,8 +85,8 @@ func (tx *Tx) wayBackOf(orderID string, r book.Return) (w wayBack, err error) {
 		return w, err
 	}
 	sent, err := tx.refundSent(t.ID)
-	mayRestock := sent.letter.Restocks || at.refunds && !at.otherRelease
-	if err != nil || !mayRestock && !at.releases {
+	mayRestock := sent.letter.Restocks || (at.refunds && !at.otherRelease)
+	if err != nil || (!mayRestock && !at.releases) {
 		return w, err
 	}
 	var s ticketFacts
@@ -101,7 +101,7 @@ func (tx *Tx) wayBackOf(orderID string, r book.Return) (w wayBack, err error) {
 		return w, err
 	case sent.letter.Restocks && how == "remote":
 		return wayBack{byRefund: true}, nil
-	case mayRestock && (t.Status == "pending" || t.Status == "processing" || t.Status == "review" && !s.failed() || t.Status == "dead" && s.unknown):
+	case mayRestock && (t.Status == "pending" || t.Status == "processing" || (t.Status == "review" && !s.failed()) || (t.Status == "dead" && s.unknown)):
 		return wayBack{waits: true}, nil
 	case sent.letter.Restocks && !s.unknown:
 		w.unfreeze = t.ID
@@ -111,7 +111,7 @@ func (tx *Tx) wayBackOf(orderID string, r book.Return) (w wayBack, err error) {
 	case err != nil:
 	case b.GateGoods(book.LineBack, "", "", 0) != "":
 		w.ask = "the shop has cancelled this order, and may have put its stock back" + lookFirst
-	case mayRestock && (sent.presumed || sent.letter.Restocks && (sent.recorded || s.unknown) || b.paidAtShop(r.Key)):
+	case mayRestock && (sent.presumed || (sent.letter.Restocks && (sent.recorded || s.unknown)) || b.paidAtShop(r.Key)):
 		w.ask = "a refund at the shop may have put these articles back" + lookFirst
 	}
 	return w, err
@@ -177,7 +177,7 @@ func (tx *Tx) Goods(t outbox.Ticket) (string, error) {
 	if err == nil && refund {
 		err = tx.goodsOfRefund(&g, t, at)
 	}
-	g.Restock = g.Restock || !refund && at.releases
+	g.Restock = g.Restock || (!refund && at.releases)
 	if err != nil && !NoBook(err) {
 		return "", err
 	}
@@ -207,7 +207,8 @@ func (tx *Tx) goodsOfRefund(g *goods, t outbox.Ticket, at stockPlaces) error {
 		g.Lines = append(g.Lines, goodsLine{PartLine{SKU: l.SKU, Quantity: quantityOf(l.Quantity)}, sale.ofLine(l.SKU)})
 	}
 	sent, err := tx.refundSent(t.ID)
-	if g.Recorded = sent.recorded; err != nil {
+	g.Recorded = sent.recorded
+	if err != nil {
 		return err
 	}
 	twice, err := tx.takenTwice(b.OrderID, r.Return, at)

@@ -52,7 +52,8 @@ func (tx *Tx) OpenSource(name string) (Source, bool, error) {
 	}
 	s, found, err := tx.Source(name)
 	if outbox.Synchronised(tx.outboxTx) {
-		if s.BackAt, s.SeenAt, s.MappedAt = min(s.BackAt, tx.Now()), min(s.SeenAt, tx.Now()), min(s.MappedAt, tx.Now()); s.LiveAt != nil {
+		s.BackAt, s.SeenAt, s.MappedAt = min(s.BackAt, tx.Now()), min(s.SeenAt, tx.Now()), min(s.MappedAt, tx.Now())
+		if s.LiveAt != nil {
 			*s.LiveAt = min(*s.LiveAt, tx.Now())
 		}
 	}

@@ -33,8 +33,11 @@ func (o *oldOrder) sumsBefore(knownAtShop money.Amount) OrderSums {
 	var whole, atShop, inDoubt money.Amount
 	if !o.Unpaid {
 		whole, atShop, inDoubt = o.moneyBefore(knownAtShop, rest)
-	} else if atShop = o.Amount.Less(toAccount).Less(o.stillAsked().Less(toAccount)); o.Standing == book.TakenBack {
-		whole = rest.Less(atShop)
+	} else {
+		atShop = o.Amount.Less(toAccount).Less(o.stillAsked().Less(toAccount))
+		if o.Standing == book.TakenBack {
+			whole = rest.Less(atShop)
+		}
 	}
 	total := inParts.Add(whole).Add(atShop)
 	for _, p := range o.parts {
@@ -55,8 +58,9 @@ func (o *oldOrder) moneyBefore(knownAtShop, rest money.Amount) (whole, atShop, i
 			whole = o.wholeBefore(r, rest.Less(knownAtShop))
 			amount = whole
 		}
-		if sent := r.mayBeMade() || r.how != "" && (own || r.how != "local"); sent && (own || isPart) {
-			if ours = append(ours, amount); own || r.how != "by hand" {
+		if sent := r.mayBeMade() || (r.how != "" && (own || r.how != "local")); sent && (own || isPart) {
+			ours = append(ours, amount)
+			if own || r.how != "by hand" {
 				byGateway = append(byGateway, amount)
 			}
 		}

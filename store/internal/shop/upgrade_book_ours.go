@@ -36,7 +36,8 @@ func (o *oldOrder) carryDebtTakenBack(c *carried) {
 // whole fills in what pruning has taken from a refund. A simulated one has left no payload.
 func (o *oldOrder) whole(r oldRefund) oldRefund {
 	r.orderID, r.currency, r.payment, r.takenBack = o.ID, o.Currency, o.payment, o.Standing == book.TakenBack
-	if r.decision = outbox.LedgerInventory; o.Standing == book.Refused {
+	r.decision = outbox.LedgerInventory
+	if o.Standing == book.Refused {
 		r.decision = outbox.LedgerRefund
 	}
 	part, isPart := o.part(r.Key)
@@ -80,7 +81,8 @@ func (o *oldOrder) carryRefund(c *carried, r oldRefund) {
 		return
 	}
 	m := now.movement(book.Done)
-	if m.Seq, m.KnownAt = r.ledgerSeq, r.doneAt; r.how == "by hand" && r.ID == 0 { // another program's row
+	m.Seq, m.KnownAt = r.ledgerSeq, r.doneAt
+	if r.how == "by hand" && r.ID == 0 { // another program's row
 		m.OwnID = r.Key
 	}
 	if now.vouchedFor() {
@@ -96,12 +98,14 @@ type oldKey struct {
 }
 
 func (r oldRefund) under(wireKey string, after, before int64) oldKey {
-	if r.wireKey = wireKey; before != math.MaxInt64 {
+	r.wireKey = wireKey
+	if before != math.MaxInt64 {
 		r.receipt = ""
 	}
 	r.attempts = slices.DeleteFunc(slices.Clone(r.attempts), func(a outbox.Attempt) bool { return a.Seq <= after || a.Seq >= before })
 	for _, a := range r.attempts {
-		if r.receipt = cmp.Or(a.Receipt, r.receipt); a.Kind == "send" {
+		r.receipt = cmp.Or(a.Receipt, r.receipt)
+		if a.Kind == "send" {
 			r.SentSeq = cmp.Or(r.SentSeq, a.Seq)
 		}
 		if a.ClaimToken == outbox.PresumedToken { // another copy of the file may have sent it at any time

@@ -35,9 +35,9 @@ func oldNews(d Delivery) book.Movement {
 	m := book.Movement{Seq: d.Seq, OrderID: d.OrderID, Payment: d.PaymentID, Kind: book.Refunded, Teller: book.Gateway, Source: d.Source, Way: book.ByGateway,
 		State: book.Pending, Amount: n.Amount, Currency: n.Currency, Key: n.Key, GatewayID: n.Refund, KnownAt: knownAt(d)}
 	switch {
-	case n.Is == "failed" || n.Is == "" && oldNewsFailed.MatchString(n.State):
+	case n.Is == "failed" || (n.Is == "" && oldNewsFailed.MatchString(n.State)):
 		m.State = book.Failed
-	case n.Is == "done" || n.Is == "" && oldNewsDone.MatchString(n.State):
+	case n.Is == "done" || (n.Is == "" && oldNewsDone.MatchString(n.State)):
 		m.State = book.Done
 	}
 	if n.Refund+n.Key == "" {
@@ -63,7 +63,8 @@ func (c *carried) carryGone(d Delivery, payment string, cameBack bool) {
 	case d.Reason == oldVoided:
 		said.Says = book.Released
 	}
-	if c.remark(d.OrderID, said); cameBack {
+	c.remark(d.OrderID, said)
+	if cameBack {
 		c.remark(d.OrderID, book.Remark{Says: book.Reinstated, Seq: d.Seq + 1, At: said.At})
 	}
 }
@@ -178,7 +179,8 @@ func (o *oldOrder) carrySums(c *carried) []backAt {
 			back = append(back, backAt{seq, amount})
 		}
 	}
-	if rise(o.netted, o.seq, o.decidedAt); !o.netted.IsZero() {
+	rise(o.netted, o.seq, o.decidedAt)
+	if !o.netted.IsZero() {
 		c.remark(o.ID, book.Remark{Says: book.Netted, Amount: o.netted, Seq: o.seq, At: o.decidedAt})
 	}
 	var unsaid *Delivery // a delivery that changed more than the sum has no rise in its reason

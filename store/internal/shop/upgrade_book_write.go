@@ -41,7 +41,8 @@ func (tx *Tx) writeCarried(c carried) error {
 	}
 	for i := range c.remarks {
 		r := &c.remarks[i]
-		if ofRemarks = append(ofRemarks, &r.row.Seq); r.row.Refund != 0 {
+		ofRemarks = append(ofRemarks, &r.row.Seq)
+		if r.row.Refund != 0 {
 			j := slices.IndexFunc(c.movements, func(m book.Movement) bool { return m.OrderID == r.orderID && m.Seq == r.row.Refund })
 			about[&r.row.Refund] = &c.movements[j].Seq
 		}

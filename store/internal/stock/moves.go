@@ -56,7 +56,8 @@ func Carried(tx *Tx, all []Goods) error {
 		}
 		tx.sql.Uses("article " + g.SKU)
 		s, _, err := engine.First(tx.sql, sqlArticle, []any{g.SKU}, scanShelf)
-		if shelves[g.SKU] = &s; err != nil {
+		shelves[g.SKU] = &s
+		if err != nil {
 			return err
 		}
 	}
@@ -72,7 +73,8 @@ func Carried(tx *Tx, all []Goods) error {
 
 // carry moves the stock of one ticket. A count that was made after its cause has included the goods, and is corrected.
 func (tx *Tx) carry(s *shelf, m till.Move, key string, cause int64) error {
-	if m.Change = m.Quantity; m.Kind == till.Sold {
+	m.Change = m.Quantity
+	if m.Kind == till.Sold {
 		m.Change = m.Quantity.Neg()
 	}
 	if err := tx.add(s, &m, key, cause); err != nil || cause > s.countedSeq {

@@ -71,7 +71,8 @@ func (tx *Tx) CreditOf(c shop.Customer) (shop.CustomerCredit, error) {
 		if l.Balance == "" {
 			l.Balance, _ = shop.AddSigned(l.Limit, shop.Negated(l.Limit)) // 0 with the limit's decimals
 		}
-		if l.Available = l.Limit; c.Account {
+		l.Available = l.Limit
+		if c.Account {
 			l.Available, _ = shop.AddSigned(l.Limit, shop.Negated(l.Balance)) // "" for a missing or unreadable limit
 		}
 		return err

@@ -39,7 +39,8 @@ func (db *DB) Follow(ctx context.Context, since int64) (*Follower, error) {
 	if err != nil {
 		return nil, err
 	}
-	if f.seq = f.last.seq; since < 0 {
+	f.seq = f.last.seq
+	if since < 0 {
 		return f, nil
 	}
 	if since > f.seq {

@@ -48,7 +48,8 @@ func (f *Follower) addedRows(ctx context.Context, to int64) (all []found, err er
 	}
 	attempts, err := f.addedAttempts(ctx)
 	for _, id := range slices.Sorted(maps.Keys(attempts)) {
-		if f.tries[id] = struct{}{}; attempts[id] <= to {
+		f.tries[id] = struct{}{}
+		if attempts[id] <= to {
 			all = append(all, found{attempts[id], id, tellBegun})
 		}
 	}

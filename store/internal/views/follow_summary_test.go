@@ -61,7 +61,7 @@ func TestChanged(t *testing.T) {
 	} {
 		step.do()
 		got, err := f.Summarize(t.Context())
-		if orders := strings.Join(got.Orders, " "); err != nil || !strings.Contains(orders, step.orders) || got.Changed != step.changed || !got.Changed && orders != "" {
+		if orders := strings.Join(got.Orders, " "); err != nil || !strings.Contains(orders, step.orders) || got.Changed != step.changed || (!got.Changed && orders != "") {
 			t.Errorf("%s: %+v, %v; want changed %t, with %q", step.what, got, err, step.changed, step.orders)
 		}
 	}

@@ -134,7 +134,8 @@ func TestFollowAgain(t *testing.T) {
 	broken, pages := errors.New("broken"), 0
 	for {
 		err := again.Next(t.Context(), func(c []Change) error {
-			if pages++; pages%2 == 1 {
+			pages++
+			if pages%2 == 1 {
 				return broken
 			}
 			told = append(told, c...)

@@ -72,14 +72,16 @@ func (db *DB) Index(ctx context.Context, least int64, rest func(newest int64)) e
 	for err == nil && b.Orders() >= max(1, least) {
 		var next indexStep
 		var left IndexBacklog
-		if err = db.View(ctx, func(tx *Tx) error { return next.read(tx, b) }); err != nil || next.taken && least >= IndexSet {
+		if err = db.View(ctx, func(tx *Tx) error { return next.read(tx, b) }); err != nil || (next.taken && least >= IndexSet) {
 			return err
 		}
 		err = db.AcceptDraft(ctx, []string{"the order index"}, func(tx *Tx) (err error) { left, err = tx.indexSet(b, next.set); return err })
-		if b.cursor, b.stale = left.cursor, left.stale; err == nil && rest != nil {
+		b.cursor, b.stale = left.cursor, left.stale
+		if err == nil && rest != nil {
 			rest(next.newest)
 		}
-		if b.Newest = min(b.Newest, next.newest); err == nil {
+		b.Newest = min(b.Newest, next.newest)
+		if err == nil {
 			err = ctx.Err()
 		}
 	}
@@ -203,7 +205,8 @@ func (tx *Tx) readUnindexed() (u unindexed, err error) {
 			return had.read(tx, slices.DeleteFunc(slices.Clone(numbers), func(n int64) bool { return n > u.cursor }))
 		})
 	for _, s := range u.orders {
-		if CountOrder(u.totals, s, 1); s.number <= u.cursor {
+		CountOrder(u.totals, s, 1)
+		if s.number <= u.cursor {
 			CountOrder(u.totals, had.of(s), -1)
 		}
 	}

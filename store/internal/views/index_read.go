@@ -133,7 +133,8 @@ func (r *indexReader) read(c *condition, segment int64) error {
 	all, effort := new(orderBits), 0
 	var queries []func() error
 	for text, args := range c.statements(segment) {
-		if effort += seekEffort; text == sqlExactBits {
+		effort += seekEffort
+		if text == sqlExactBits {
 			effort += (exactAtOnce - 1) * seekEffort
 		}
 		queries = append(queries, func() error {
@@ -151,7 +152,8 @@ func (r *indexReader) read(c *condition, segment int64) error {
 	}
 	for number, terms := range r.backlogTerms(segment) {
 		block := &all[termOf(number, "").block]
-		if *block &^= bitOf(number); c.holds(terms) {
+		*block &^= bitOf(number)
+		if c.holds(terms) {
 			*block |= bitOf(number)
 		}
 	}

@@ -80,7 +80,8 @@ func (tx *Tx) unindex(list string, orders []OrderSummary, had indexed, totals sh
 	states := map[termRow]int64{}
 	for _, s := range orders {
 		was := had.of(s)
-		if CountOrder(totals, was, -1); was.State != s.State {
+		CountOrder(totals, was, -1)
+		if was.State != s.State {
 			states[termOf(s.number, statePrefix+was.State)] |= bitOf(s.number)
 		}
 	}

@@ -107,7 +107,8 @@ func (tx *Tx) depths(d *Metrics) (err error) {
 	err = tx.sql.Each(sqlDepthPending, []any{tx.Now()}, func(scan func(...any) error) error {
 		all, later := Depth{Status: "pending"}, Depth{Status: Scheduled}
 		err := scan(&all.EffectType, &all.N, &later.N)
-		if d.Depths, later.EffectType = append(d.Depths, all), all.EffectType; later.N > 0 {
+		d.Depths, later.EffectType = append(d.Depths, all), all.EffectType
+		if later.N > 0 {
 			d.Depths = append(d.Depths, later)
 		}
 		return err

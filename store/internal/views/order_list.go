@@ -83,7 +83,8 @@ func (tx *Tx) ListOrders(f OrderFilter) (OrderList, error) {
 		reads = append(reads, engine.Into(&held, tx.heldSummaries))
 	}
 	err := tx.Together(reads...)
-	if l.Behind = l.behind; err == nil && searches {
+	l.Behind = l.behind
+	if err == nil && searches {
 		held, err = l.readSearch(held)
 	}
 	if err != nil {
@@ -108,7 +109,7 @@ func (tx *Tx) CustomersWithOrders(ids []string) (n int, err error) {
 	}
 	inBacklog := map[string]bool{}
 	for _, s := range u.orders {
-		inBacklog[s.CustomerID] = inBacklog[s.CustomerID] || s.CustomerID != shop.Forgotten && !s.WalkIn()
+		inBacklog[s.CustomerID] = inBacklog[s.CustomerID] || (s.CustomerID != shop.Forgotten && !s.WalkIn())
 	}
 	var terms [][]string
 	for _, id := range ids {
@@ -169,7 +170,8 @@ func (l *listing) findPage() ([]int64, error) {
 		return nil, err
 	}
 	shown, err := Fitting(l.tx, numbers[:min(len(numbers), f.Limit)], shop.PageBytes)
-	if *onward = next; len(shown) < len(numbers) {
+	*onward = next
+	if len(shown) < len(numbers) {
 		*onward = shown[len(shown)-1]
 	}
 	return shown, err
@@ -228,7 +230,8 @@ func (l *listing) rowsOf(orders []OrderSummary) ([]OrderRow, error) {
 	}
 	for i, s := range orders {
 		s.Buyer, customers[i].Buyer = names[s.OrderID].Buyer, names[s.OrderID].Buyer
-		if rows[i].OrderSummary, rows[i].CustomerName = s, customers[i].Label(); l.filter.Text != "" {
+		rows[i].OrderSummary, rows[i].CustomerName = s, customers[i].Label()
+		if l.filter.Text != "" {
 			rows[i].Why = l.search.why(s)
 		}
 	}

@@ -66,11 +66,12 @@ func statedRefunds(s book.Statement, tickets []Refund) (all []Refund) {
 		var ticket Refund
 		for _, key := range r.Pays {
 			done := byKey[key].DoneAt != 0
-			if ended[key] = ended[key] || done || r.Counts && r.Origin == book.Ours; ticket.Key == "" {
+			ended[key] = ended[key] || done || (r.Counts && r.Origin == book.Ours)
+			if ticket.Key == "" {
 				ticket = byKey[key]
 			}
 		}
-		if listed := r.Counts || r.Kind == book.Chargeback && !r.Struck; listed && r.OrderID == s.OrderID && r.Way != book.ByDebt {
+		if listed := r.Counts || (r.Kind == book.Chargeback && !r.Struck); listed && r.OrderID == s.OrderID && r.Way != book.ByDebt {
 			all = append(all, statedRefund(s, r, ticket))
 		}
 	}
@@ -94,11 +95,13 @@ func statedRefund(s book.Statement, r book.Refund, ticket Refund) Refund {
 	}
 	one.Amount, one.Currency, one.Receipt, one.Way = r.Amount.String(), s.Currency, r.Reference, string(r.Way)
 	one.Chargeback, one.Pending = r.Kind == book.Chargeback, r.State == book.Pending && r.Origin != book.Ours
-	if one.DoneAt, one.How = 0, ""; r.State == book.Done || r.State == book.Reported {
+	one.DoneAt, one.How = 0, ""
+	if r.State == book.Done || r.State == book.Reported {
 		one.DoneAt, one.How = r.At, howMade(r)
 	}
 	for _, m := range r.Movements {
-		if one.BookID = r.ID; one.Chargeback && m.State == book.Failed {
+		one.BookID = r.ID
+		if one.Chargeback && m.State == book.Failed {
 			one.WonAt = cmp.Or(m.At, m.KnownAt)
 			if m.Teller != book.Person { // a vendor may give the time at which the dispute began
 				one.WonAt = m.KnownAt
@@ -146,7 +149,8 @@ func (tx *Tx) readRefundIDs(r *Refund) error {
 	}
 	_, gateway, _ := strings.Cut(target, ".")
 	r.Refs = out.Refs()
-	if r.Gateway = cmp.Or(r.Refs["gateway"], gateway); !r.elsewhere {
+	r.Gateway = cmp.Or(r.Refs["gateway"], gateway)
+	if !r.elsewhere {
 		r.Receipt = cmp.Or(r.Receipt, receipt)
 	}
 	payments := distinct(append(r.Payments, r.Refs["payment"], r.Refs["charge"], r.Refs["intent"]))

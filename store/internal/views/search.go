@@ -46,7 +46,8 @@ func (r *indexReader) understand(text string, held []string) (s search, err erro
 	known, err := engine.Map(r.tx.sql, words, func(word string) (*condition, error) {
 		readings, own := readingsOf(word, named[word]), *r // a walk has its own effort
 		more, err := r.tx.addBuyers(readings[0], word)
-		if s.namesakes = s.namesakes || more; err != nil {
+		s.namesakes = s.namesakes || more
+		if err != nil {
 			return nil, err
 		}
 		return own.firstKnown(readings, held)

@@ -27,7 +27,8 @@ func (tx *Tx) addBuyers(c *condition, word string) (more bool, err error) {
 		var id, name string
 		var number int64
 		err := scan(&id, &number, &name)
-		if rows++; reading.holds(nameTerms(name)) {
+		rows++
+		if reading.holds(nameTerms(name)) {
 			c.bought[id] = number
 		}
 		return err

@@ -82,7 +82,8 @@ func (tx *Tx) Story(orderID string) (Story, error) {
 	}
 	if b != nil && s.Order != nil && (s.Order.Compensating || slices.ContainsFunc(b.Rows.Returns, shop.IsPart)) {
 		back, err := shop.GivenBackOf(tx.shopTx, b)
-		if s.Back = &back; err != nil {
+		s.Back = &back
+		if err != nil {
 			return s, err
 		}
 	}
@@ -118,7 +119,8 @@ func (tx *Tx) storyRows(s *Story, orderID string) error {
 	case err != nil:
 		return err
 	case len(orders) > 0:
-		if s.Order, s.Decision = &orders[0], &orders[0].Decision; s.Sale != nil {
+		s.Order, s.Decision = &orders[0], &orders[0].Decision
+		if s.Sale != nil {
 			s.Order.OrderName = s.Sale.OrderName
 		}
 	case s.Sale == nil && len(s.Events)+len(s.Tickets)+len(s.Ledger)+len(s.Effects)+len(s.Told) == 0:
@@ -153,7 +155,7 @@ func (tx *Tx) simulated(s *Story) error {
 	s.Simulated = map[string]bool{}
 	var modes []outbox.OperatorAct
 	for _, l := range s.Ledger {
-		if l.How != "local" || s.Moved[l.EffectKey] || l.EffectType != outbox.LedgerInventory && l.EffectType != outbox.LedgerRelease {
+		if l.How != "local" || s.Moved[l.EffectKey] || (l.EffectType != outbox.LedgerInventory && l.EffectType != outbox.LedgerRelease) {
 			continue
 		}
 		if modes == nil {

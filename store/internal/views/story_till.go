@@ -24,7 +24,8 @@ func (tx *Tx) tillStory(s *Story, orderID string) error {
 	var sale till.Entry
 	var articles map[string]till.Article
 	var skus []string
-	if s.Moved, s.Stocked = (map[string]bool{}), (map[string]bool{}); s.Order != nil {
+	s.Moved, s.Stocked = (map[string]bool{}), (map[string]bool{})
+	if s.Order != nil {
 		for _, l := range s.Order.SoldLines() {
 			skus = append(skus, l.SKU)
 		}

@@ -149,7 +149,8 @@ func scanSummary(scan func(...any) error, s *OrderSummary) error {
 	s.addReference(s.Payment)
 	s.Compensating, s.CreditOK, s.State = compensating == 1, s.Decision == "inventory", OrderDelivered
 	s.Unpaid = unpaid == 1
-	if s.hasBook = s.hasBook || s.Unpaid; s.Unpaid && !s.CreditOK && !deposit {
+	s.hasBook = s.hasBook || s.Unpaid
+	if s.Unpaid && !s.CreditOK && !deposit {
 		s.State = OrderDeclined
 	} else if s.Compensating || !s.CreditOK {
 		s.State = OrderClosed // until its refund is read
@@ -225,7 +226,8 @@ func (s *OrderSummary) addTicket(t summaryTicket) {
 		return
 	}
 	refund, line := outbox.IsRefund(t.effect), t.effect == outbox.TicketInventorySync
-	switch s.hasBook = s.hasBook || refund; t.phase {
+	s.hasBook = s.hasBook || refund
+	switch t.phase {
 	case "pending", "accepted":
 		s.open = append(s.open, t.openTicket)
 		if refund {

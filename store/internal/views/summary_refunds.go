@@ -105,7 +105,7 @@ func (s *OrderSummary) addRefunds(st book.Statement) (returned money.Amount) {
 			key = r.Pays[0]
 		}
 		switch {
-		case !r.Counts || r.Carried && len(r.Pays) == 0:
+		case !r.Counts || (r.Carried && len(r.Pays) == 0):
 		case st.AtTill && share >= 0: // one return in several ways
 			returned = returned.Add(r.Amount)
 			s.Refunds[share].add(r.Amount)

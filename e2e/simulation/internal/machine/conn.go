@@ -128,7 +128,8 @@ func (c *conn) close() {
 }
 
 func (c *conn) shutDown() {
-	if c.shut = true; c.peer.ended == nil {
+	c.shut = true
+	if c.peer.ended == nil {
 		c.peer.ended = io.EOF
 	}
 	c.peer.changed.Broadcast()

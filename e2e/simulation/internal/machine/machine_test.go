@@ -156,7 +156,8 @@ func storm(t *testing.T, m *Machine, synchronous string, rounds int) (lost int) 
 			lost += n
 			return errors.Join(err, b.adding(6)(p, db))
 		})
-		if <-p.Done(); !kill {
+		<-p.Done()
+		if !kill {
 			m.CutPower()
 			cuts[m.PowerUp()]++
 		} else if p.Killed() {
@@ -204,7 +205,8 @@ func TestOtherProcessesOutliveAKill(t *testing.T) {
 			}).Done()
 		}
 		survivor.Stop()
-		if <-survivor.Done(); survivor.Killed() || b.audit() > 0 {
+		<-survivor.Done()
+		if survivor.Killed() || b.audit() > 0 {
 			t.Error("the other process was killed, or commits were lost")
 		}
 	})
@@ -342,7 +344,8 @@ func TestWritesOfAnyProcessAreSignalled(t *testing.T) {
 	onBox(t, func(t *testing.T, m *Machine) {
 		b := newBook(t, m, "shop.db")
 		wal, other := m.watch(t.Context(), b.path+"-wal"), m.watch(t.Context(), b.path+"2-wal")
-		if b.run(b.adding(1)); len(wal) != 1 || len(other) != 0 {
+		b.run(b.adding(1))
+		if len(wal) != 1 || len(other) != 0 {
 			t.Errorf("%d signals for the file and %d for another", len(wal), len(other))
 		}
 	})

@@ -61,7 +61,8 @@ func TestPortsAreRefusedTakenAndForgotten(t *testing.T) {
 		}
 		check(t, errors.Join(client.Close(), server.Close()))
 	}
-	if check(t, l.Close()); len(n.outside.sockets)+len(n.listeners) > 0 {
+	check(t, l.Close())
+	if len(n.outside.sockets)+len(n.listeners) > 0 {
 		t.Errorf("%d sockets and %d listeners are kept", len(n.outside.sockets), len(n.listeners))
 	}
 }

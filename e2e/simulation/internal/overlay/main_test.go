@@ -12,7 +12,8 @@ func TestOverlayIsWholeOrRefused(t *testing.T) {
 	lay := func(without int) {
 		texts := map[string]string{}
 		for i, e := range edits {
-			if texts[e.file] += "\n"; i != without {
+			texts[e.file] += "\n"
+			if i != without {
 				texts[e.file] += e.old
 			}
 		}

@@ -142,7 +142,8 @@ func (d *Draft) Answer(use Use, text string, args []any) (_ Result, err error) {
 	}
 	var trusted bool
 	if s.writes() {
-		if d.writes = append(d.writes, len(d.steps)); d.open == 0 {
+		d.writes = append(d.writes, len(d.steps))
+		if d.open == 0 {
 			d.settled = len(d.writes)
 		}
 		s.key = stepKey{text: text, after: len(d.writes)}
@@ -154,7 +155,7 @@ func (d *Draft) Answer(use Use, text string, args []any) (_ Result, err error) {
 	}
 	if r, known := d.known[s.key]; known {
 		s.result = r
-	} else if !trusted || d.Thorough && s.use != Blind && s.use != Late {
+	} else if !trusted || (d.Thorough && s.use != Blind && s.use != Late) {
 		s.open, s.asks = true, s.key.after <= d.settled
 		d.open++
 	}
@@ -178,7 +179,8 @@ func (s step) writes() bool { return s.table != "" || s.use == Blind || s.use ==
 
 func (d *Draft) guessWrite(s step) (r Result, trusted bool) {
 	hint := d.hint
-	switch d.hint = nil; {
+	d.hint = nil
+	switch {
 	case s.use == Blind || s.use == Late:
 		return Result{}, true
 	case hint != nil:

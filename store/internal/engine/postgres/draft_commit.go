@@ -76,7 +76,8 @@ func (w *Writer) CommitDrafts(ctx context.Context, drafts []*Draft, counts Count
 	case err == nil:
 		appended := all[len(c.statements)-1]
 		w.newest, own.id = all[head].number(0), appended.number(0)
-		if c.deliver(all); c.taken > 0 {
+		c.deliver(all)
+		if c.taken > 0 {
 			done.Seq = appended.number(1)
 		}
 	case FaultOf(err) == Lost:

@@ -42,7 +42,8 @@ func (b *batch) blame(results int, err error) error {
 	}
 	r := Refusal{error: err}
 	for _, p := range b.parts[results] {
-		if r.Drafts = append(r.Drafts, p.draft); r.Overtaken() && p.writes() {
+		r.Drafts = append(r.Drafts, p.draft)
+		if r.Overtaken() && p.writes() {
 			p.draft.guesses.distrustWrite(p.Text)
 		}
 	}
@@ -108,7 +109,8 @@ func (b *batch) addReads(drafts []*Draft) {
 func (c *Conn) rehearse(b *batch, send func([]Statement) ([]Result, error)) error {
 	c.keepLines = true
 	results, err := send(b.statements)
-	if c.keepLines = false; err != nil {
+	c.keepLines = false
+	if err != nil {
 		return b.blame(len(results), err)
 	}
 	for i, parts := range b.parts {
@@ -119,7 +121,8 @@ func (c *Conn) rehearse(b *batch, send func([]Statement) ([]Result, error)) erro
 			if n == 0 {
 				p.draft.guesses.learn(p.step, results[i])
 			}
-			if p.draft.known[p.key] = results[i]; p.agrees(results[i]) { // if all do, the run stands
+			p.draft.known[p.key] = results[i]
+			if p.agrees(results[i]) { // if all do, the run stands
 				p.open, p.asks = false, false
 				p.draft.open--
 			}
@@ -151,7 +154,7 @@ func recordText(values [][]byte) string {
 		if i > 0 {
 			text = append(text, ',')
 		}
-		if v == nil || len(v) > 0 && !bytes.ContainsAny(v, "\"\\(), \t\n\r\v\f") {
+		if v == nil || (len(v) > 0 && !bytes.ContainsAny(v, "\"\\(), \t\n\r\v\f")) {
 			text = append(text, v...)
 			continue
 		}

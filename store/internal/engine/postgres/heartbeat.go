@@ -139,7 +139,8 @@ func (s *Server) refresh(ctx context.Context) error {
 		if was, seen := before[holder]; seen && was.beats == now.beats {
 			now.missed = was.missed + 1
 		}
-		if h.seen[holder] = now; now.missed >= missedBeats && s.config.Serves {
+		h.seen[holder] = now
+		if now.missed >= missedBeats && s.config.Serves {
 			if _, err := s.aside.one(ctx, sqlDepart+` AND beats = $2`, holder, now.beats); err != nil {
 				return err
 			}

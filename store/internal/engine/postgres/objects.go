@@ -34,7 +34,7 @@ func Objects(steps []schema.Step) (all []string) {
 			case verb == "CREATE":
 				all = append(all, object)
 			case verb == "DROP":
-				all = slices.DeleteFunc(all, func(o string) bool { return o == object || m[2] == "TABLE" && partOf(table, o) })
+				all = slices.DeleteFunc(all, func(o string) bool { return o == object || (m[2] == "TABLE" && partOf(table, o)) })
 			case constraint != "":
 				all = append(all, "constraint "+constraint)
 			case key != "":
@@ -50,5 +50,5 @@ func Objects(steps []schema.Step) (all []string) {
 // partOf reports whether an object goes with a table. The steps begin its name with the table's.
 func partOf(table, object string) bool {
 	kind, name, _ := strings.Cut(object, " ")
-	return strings.HasSuffix(name, " of "+table) || strings.HasPrefix(name, table+"_") && slices.Contains([]string{"index", "trigger", "constraint"}, kind)
+	return strings.HasSuffix(name, " of "+table) || (strings.HasPrefix(name, table+"_") && slices.Contains([]string{"index", "trigger", "constraint"}, kind))
 }

@@ -73,7 +73,8 @@ func (w *Writer) judgeTimeline(ctx context.Context) (wait bool, err error) {
 	}
 	r, err := w.one(ctx, sqlLastWrite)
 	loaded := r.number(0) == 0 // a dump gets its own epoch
-	if w.trusted = loaded; err != nil || loaded || w.missed || w.recorded.Alone() {
+	w.trusted = loaded
+	if err != nil || loaded || w.missed || w.recorded.Alone() {
 		return false, err
 	}
 	config := w.server.config
@@ -92,7 +93,7 @@ func (w *Writer) FollowTimeline(ctx context.Context) (mayLackCommits bool, err e
 		return false, nil
 	}
 	_, err = w.one(ctx, `UPDATE server_state SET timeline = $1 WHERE id = 1`, w.Timeline)
-	if mayLackCommits = w.missed || w.promoted && !w.trusted; w.promoted && !mayLackCommits {
+	if mayLackCommits = w.missed || (w.promoted && !w.trusted); w.promoted && !mayLackCommits {
 		w.server.config.Log.Warn("another PostgreSQL server has taken over, and lacks no commit that this process has seen")
 	}
 	return mayLackCommits, err

@@ -46,7 +46,8 @@ func encode(args []any) (parameters, error) {
 		case float64:
 			p.values[i], p.types[i] = strconv.AppendFloat(nil, v, 'g', -1, 64), typeFloat8
 		case bool: // both a bigint and a boolean read these digits
-			if p.values[i], p.types[i] = []byte("0"), typeAny; v {
+			p.values[i], p.types[i] = []byte("0"), typeAny
+			if v {
 				p.values[i] = []byte("1")
 			}
 		case string:

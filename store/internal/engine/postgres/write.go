@@ -213,7 +213,8 @@ func (w *Writer) findOut(ctx context.Context, token int64, draft bool, cause err
 // on a new session records lost commits as Begin does. It admits other clients' tickets.
 func (w *Writer) Others(ctx context.Context) (int64, error) {
 	all, err := w.first(ctx, Statement{Text: sqlWatch})
-	if w.logOutage(err); err != nil {
+	w.logOutage(err)
+	if err != nil {
 		return 0, err
 	}
 	if w.mustCompare() {

@@ -32,7 +32,8 @@ func DecisionOf(o shop.Order, skus ...string) shop.Decision {
 	}
 	o.EventID, o.LineItems, o.Decision, o.CreditOK = d.Event.EventID, shop.JSON("["+strings.Join(lines, ",")+"]"), "inventory", true
 	if len(skus) == 0 {
-		if o.Decision, o.CreditOK = "refund", false; !o.Unpaid {
+		o.Decision, o.CreditOK = "refund", false
+		if !o.Unpaid {
 			add(outbox.TicketIssueRefund, shop.RefundPayload(o.Amount, o.Currency), outbox.Key(outbox.LedgerRefund, o.OrderID))
 		}
 	}
