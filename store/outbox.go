@@ -87,6 +87,12 @@ const (
 	OldBoxOff              = outbox.OldBoxOff
 	OnHold                 = outbox.OnHold
 	NotAdopted             = outbox.NotAdopted
+	StatusPending          = outbox.StatusPending
+	StatusProcessing       = outbox.StatusProcessing
+	StatusDone             = outbox.StatusDone
+	StatusReview           = outbox.StatusReview
+	StatusDead             = outbox.StatusDead
+	StatusDiscarded        = outbox.StatusDiscarded
 	TicketIssueRefund      = outbox.TicketIssueRefund
 	TicketInventorySync    = outbox.TicketInventorySync
 	LedgerRefund           = outbox.LedgerRefund

@@ -48,7 +48,7 @@ func GiveBack(ctx context.Context, db *store.DB, n store.NewPart, preview bool) 
 		if r.Restocks, err = Restocks(tx, r.GivenBack.Statement.OrderID, r.Part.Lines); err != nil {
 			return err
 		}
-		if r.Connected, err = ReadConnected(tx); err == nil && r.Part.Status == "pending" && r.Sent() {
+		if r.Connected, err = ReadConnected(tx); err == nil && r.Part.Status == store.StatusPending && r.Sent() {
 			r.Waits, err = refundWaits(tx)
 		}
 		return err
@@ -106,7 +106,7 @@ func (r PartReport) says() string {
 // how says which way the part's money takes.
 func (r PartReport) how() string {
 	simulated := !r.Connected.Gateway
-	if g := r.GivenBack.Statement; r.Repeat && r.Part.Status == "done" {
+	if g := r.GivenBack.Statement; r.Repeat && r.Part.Status == store.StatusDone {
 		simulated = slices.ContainsFunc(g.Returns, func(p book.Promised) bool { return p.Key == r.Part.Key && p.Simulated })
 	}
 	s := " back by the gateway"

@@ -93,9 +93,9 @@ func unpaidEntries(p *book.Promised) []Entry {
 		e.Amount, e.State = p.Amount, "undone"
 	case p.Promise != book.Stands:
 		e.Amount, e.State = p.Money().Less(p.Paid), "given_up"
-	case p.Status == "pending" || p.Status == "processing":
+	case p.Status == store.StatusPending || p.Status == store.StatusProcessing:
 		e.State, e.Acts = "waiting", []book.Act{book.ActPaid}
-	case p.Status == "dead" || p.Status == "review":
+	case p.Status == store.StatusDead || p.Status == store.StatusReview:
 		e.State, e.Acts = "stuck", []book.Act{book.ActPaid}
 	default:
 		e.State, e.Acts = "owed", []book.Act{book.ActRest, book.ActPaid}

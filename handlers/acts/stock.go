@@ -53,9 +53,9 @@ func releaseState(story store.Story, key string, willMove bool) Stock {
 		return stockBack
 	case done >= 0:
 		return stockNoted
-	case slices.ContainsFunc(story.Tickets, func(t store.Ticket) bool { return t.Key == key && t.Status == "discarded" }):
+	case slices.ContainsFunc(story.Tickets, func(t store.Ticket) bool { return t.Key == key && t.Status == store.StatusDiscarded }):
 		return stockKept
-	case !willMove && !slices.ContainsFunc(story.Tickets, func(t store.Ticket) bool { return t.Key == key && t.Status == "review" }):
+	case !willMove && !slices.ContainsFunc(story.Tickets, func(t store.Ticket) bool { return t.Key == key && t.Status == store.StatusReview }):
 		return stockNoted
 	}
 	return stockDue

@@ -124,7 +124,7 @@ func (s *session) ticket(t store.Ticket, ofOrder bool, retired []store.RetiredKe
 		if t.NotBefore > 0 {
 			row("  not before", instant(t.NotBefore))
 		}
-		if t.Status == "pending" && t.DueAt > 0 && !t.Scheduled() {
+		if t.Status == store.StatusPending && t.DueAt > 0 && !t.Scheduled() {
 			row("  due at", instant(t.DueAt))
 		}
 		if t.ProcessedAt != nil {

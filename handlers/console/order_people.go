@@ -56,7 +56,7 @@ func (v *visit) readForPeople(tx *store.Tx, story store.Story) (p *orderForPeopl
 	p.readLines(story)
 	p.TillReturns = slices.DeleteFunc(slices.Clone(story.Till), func(e till.Entry) bool { return e.Kind != till.Return })
 	for _, t := range story.Tickets {
-		p.undelivered = p.undelivered || (t.EffectType == store.TicketInventorySync && t.Status != "done" && t.Status != "discarded")
+		p.undelivered = p.undelivered || (t.EffectType == store.TicketInventorySync && t.Status != store.StatusDone && t.Status != store.StatusDiscarded)
 	}
 	return p, nil
 }

@@ -148,7 +148,7 @@ func (s *ticketSheet) readMoney(v *visit, tx *store.Tx) error {
 	} else if err != nil {
 		return err
 	}
-	if t.Status == "dead" || t.Status == "review" {
+	if t.Status == store.StatusDead || t.Status == store.StatusReview {
 		s.Asks = v.questions(parking(m, t.ID, t.EffectType), fmt.Sprint("/tickets/", t.ID))
 	}
 	s.Simulated = slices.ContainsFunc(m.Returns, func(p book.Promised) bool { return p.Key == t.Key && p.Simulated })

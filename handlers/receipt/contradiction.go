@@ -92,11 +92,11 @@ func (f facts) ticketsAgainst() string {
 	for _, t := range f.Tickets {
 		_, happened := f.ledger[t.Key]
 		switch {
-		case t.Status == "done" && !happened:
+		case t.Status == store.StatusDone && !happened:
 			return quote(t.Key) + " is done, and the ledger does not know of it"
-		case t.Status == "discarded" && happened:
+		case t.Status == store.StatusDiscarded && happened:
 			return quote(t.Key) + " was discarded, and it happened"
-		case t.Status == "dead" && happened && !WantsPerson(f.Story, t):
+		case t.Status == store.StatusDead && happened && !WantsPerson(f.Story, t):
 			return quote(t.Key) + " was rejected, and it happened"
 		}
 	}

@@ -123,7 +123,9 @@ func endDetail(t store.Ticket) string {
 	return quote(t.Detail)
 }
 
-func waits(t store.Ticket) bool { return t.Status == "pending" || t.Status == "processing" }
+func waits(t store.Ticket) bool {
+	return t.Status == store.StatusPending || t.Status == store.StatusProcessing
+}
 
 // openLine names the unfinished work, which may still change; "" without any.
 func openLine(s store.Story) string {

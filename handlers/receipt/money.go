@@ -123,7 +123,7 @@ func (f facts) owes(amount money.Amount) Verdict {
 func (f facts) givenUp(t store.Ticket) bool {
 	r := f.money.returns[t.Key]
 	switch {
-	case t.Status != "discarded" || t.Withdrawn() || t.Cancelled() || r.Completes != "": // the return that it completes tells
+	case t.Status != store.StatusDiscarded || t.Withdrawn() || t.Cancelled() || r.Completes != "": // the return that it completes tells
 		return false
 	case t.Replaced():
 		return r.Promise != book.Stands

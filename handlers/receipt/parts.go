@@ -83,10 +83,10 @@ func (f facts) noRest() bool {
 func (f facts) partsText() string {
 	n, done := 0, 0
 	for _, p := range partsOf(f.Story) {
-		if p.Counts() && p.Status != "discarded" {
+		if p.Counts() && p.Status != store.StatusDiscarded {
 			n++
 		}
-		if p.Status == "done" {
+		if p.Status == store.StatusDone {
 			done++
 		}
 	}

@@ -165,9 +165,9 @@ func (l lister) lacking() (all []Refund) {
 			amount, state = p.Waived, RefundDropped
 		case amount.IsZero():
 			continue
-		case p.Status == "pending" || p.Status == "processing":
+		case p.Status == store.StatusPending || p.Status == store.StatusProcessing:
 			state = RefundWaiting
-		case p.Status == "dead" && !slices.ContainsFunc(l.Facts().Tickets, inDoubt):
+		case p.Status == store.StatusDead && !slices.ContainsFunc(l.Facts().Tickets, inDoubt):
 			state = RefundFailed
 		}
 		r := l.of(p)

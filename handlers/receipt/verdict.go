@@ -160,8 +160,8 @@ func is(a store.Attempt, outcome store.Evidence) bool {
 // WantsPerson reports whether only a person can bring a ticket further: it is in review, or dead. A rejected line of
 // an order that was taken back for its sake is at its end, unless a send of it is unclear.
 func WantsPerson(s store.Story, t store.Ticket) bool {
-	if t.Status != "dead" {
-		return t.Status == "review"
+	if t.Status != store.StatusDead {
+		return t.Status == store.StatusReview
 	}
 	if s.Order == nil || !s.Order.Compensating || t.EffectType != store.TicketInventorySync {
 		return true
@@ -182,11 +182,11 @@ func (f facts) open() (Verdict, bool) {
 			accepted++
 		case t.Scheduled():
 			scheduled++
-		case t.Status == "pending":
+		case t.Status == store.StatusPending:
 			waiting++
-		case t.Status == "processing":
+		case t.Status == store.StatusProcessing:
 			working++
-		case t.Status == "review":
+		case t.Status == store.StatusReview:
 			review++
 		case WantsPerson(f.Story, t):
 			dead++

@@ -6,13 +6,13 @@ package outbox
 const ReplacedDetail = "it was not sent: its return is paid in another way, or under another key"
 
 // Replaced reports whether a refund was discarded while its return stands, since that is paid otherwise.
-func (t Ticket) Replaced() bool { return t.Status == "discarded" && t.Detail == ReplacedDetail }
+func (t Ticket) Replaced() bool { return t.Status == StatusDiscarded && t.Detail == ReplacedDetail }
 
 // CancelledDetail is the detail of a line that a person cancelled before it went out.
 const CancelledDetail = "cancelled before it went out"
 
 // Cancelled reports whether a line was discarded because a person cancelled it or its order.
-func (t Ticket) Cancelled() bool { return t.Status == "discarded" && t.Detail == CancelledDetail }
+func (t Ticket) Cancelled() bool { return t.Status == StatusDiscarded && t.Detail == CancelledDetail }
 
 // UndoneDetail is the detail of the tickets of a part that was undone.
 const UndoneDetail = "undone before anything was sent"
@@ -26,5 +26,5 @@ const WithdrawnDetail = "withdrawn before it was sent: the refund that it tells 
 // Withdrawn reports whether a rule's ticket was discarded because its cause failed after it had been done, or any
 // ticket because its part refund was undone.
 func (t Ticket) Withdrawn() bool {
-	return t.Status == "discarded" && (t.Detail == WithdrawnDetail || t.Detail == UndoneDetail)
+	return t.Status == StatusDiscarded && (t.Detail == WithdrawnDetail || t.Detail == UndoneDetail)
 }

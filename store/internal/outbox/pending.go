@@ -6,7 +6,7 @@ const PendingAtTarget = "pending at target"
 
 // AtTarget reports whether the ticket is PendingAtTarget.
 func (t Ticket) AtTarget() bool {
-	return t.AcceptedAt != nil && (t.Status == "pending" || t.Status == "processing")
+	return t.AcceptedAt != nil && (t.Status == StatusPending || t.Status == StatusProcessing)
 }
 
 // State is the ticket's status, or PendingAtTarget.

@@ -28,7 +28,7 @@ const (
 
 // Scheduled reports whether the ticket is pending with NotBefore as its due time, which may have come.
 func (t Ticket) Scheduled() bool {
-	return t.Status == "pending" && t.NotBefore > 0 && t.DueAt == t.NotBefore
+	return t.Status == StatusPending && t.NotBefore > 0 && t.DueAt == t.NotBefore
 }
 
 // The bounds of the constraint outbox_not_before.

@@ -129,13 +129,13 @@ func (tx *Tx) Tickets(f TicketFilter) ([]Ticket, error) {
 	if before == 0 {
 		before = math.MaxInt64
 	}
-	if f.Unscheduled && f.Status == "pending" {
+	if f.Unscheduled && f.Status == StatusPending {
 		return engine.Collect(tx.sql, sqlUnscheduled, []any{before, f.EffectType, f.Limit, f.OrderID, tx.now}, ScanTicket)
 	}
 	if f.OrderID != "" {
 		return engine.Collect(tx.sql, sqlTicketsOrder, []any{before, f.EffectType, f.Limit, f.OrderID, f.Status}, ScanTicket)
 	}
-	if f.Status == "done" { // the one state that is walked to: not past two million for nothing
+	if f.Status == StatusDone { // the one state that is walked to: not past two million for nothing
 		if n, err := tx.doneOf(f.EffectType); err != nil || n == 0 {
 			return []Ticket{}, err
 		}

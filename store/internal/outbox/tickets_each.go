@@ -14,7 +14,7 @@ const ticketsAtOnce = 500
 // outside any transaction, so the list may be long and do slow.
 func (db *DB) EachTicket(ctx context.Context, f TicketFilter, do func(Ticket) error) error {
 	next := pagesByID(f)
-	if f.Status == "pending" && f.OrderID == "" && !f.Unscheduled && f.Limit > ticketsAtOnce {
+	if f.Status == StatusPending && f.OrderID == "" && !f.Unscheduled && f.Limit > ticketsAtOnce {
 		next = pendingPages(f)
 	}
 	for more := true; more; {

@@ -59,7 +59,7 @@ func (tx *Tx) planCut(s views.Story, bodies Horizon, ticketsToo bool) (c Cut, er
 		if !needed && attempts > 0 {
 			c.AttemptsOf, c.Attempts = append(c.AttemptsOf, t.ID), c.Attempts+attempts
 		}
-		if !needed && !counted && ticketsToo && t.Status == "done" { // any other has no ledger row to guard its key
+		if !needed && !counted && ticketsToo && t.Status == outbox.StatusDone { // any other has no ledger row to guard its key
 			c.WholeTickets = append(c.WholeTickets, t.ID)
 		}
 	}

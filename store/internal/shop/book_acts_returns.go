@@ -30,7 +30,7 @@ func (tx *Tx) unpaidReturn(b *OrderBook, name string) (r book.Promised, err erro
 		return r, err
 	}
 	gateway, err := tx.Target(outbox.LedgerRefund) // no byte goes there before an attempt's row, so its mere claim is no doubt
-	if err == nil && (s.unknown || s.inLedger || s.ticket.AcceptedAt != nil || (r.Status == "processing" && !gateway.Real())) {
+	if err == nil && (s.unknown || s.inLedger || s.ticket.AcceptedAt != nil || (r.Status == outbox.StatusProcessing && !gateway.Real())) {
 		err = &PartRefusal{Code: "in_doubt", Why: "comanda's own refund may have been made: wait until it is looked up, or ask the gateway and resolve its ticket. " +
 			"If the customer has got the money otherwise, note that refund now, and ours is not repeated"}
 	}
@@ -161,8 +161,8 @@ func (tx *Tx) planNo(b *OrderBook, a MoneyAct, q book.Question) (p plannedAct, e
 			return err
 		}
 		for _, t := range tickets {
-			isAsked := t.Key == q.Return && (t.Status == "review" || t.Status == "dead")
-			isHeldLine := q.Return == "" && t.Status == "dead" && b.wasStopped(t)
+			isAsked := t.Key == q.Return && (t.Status == outbox.StatusReview || t.Status == outbox.StatusDead)
+			isHeldLine := q.Return == "" && t.Status == outbox.StatusDead && b.wasStopped(t)
 			if !isAsked && !isHeldLine {
 				continue
 			}
@@ -294,7 +294,7 @@ func (tx *Tx) discardWithLog(id int64, a MoneyAct) error {
 func (tx *Tx) discardHeld(b *OrderBook, a MoneyAct, q book.Question) error {
 	tickets, err := engine.Collect(tx.sql, outbox.SQLOrderTickets, []any{b.OrderID}, outbox.ScanTicket)
 	for _, t := range tickets {
-		if err == nil && t.Status == "dead" && b.wasStopped(t) {
+		if err == nil && t.Status == outbox.StatusDead && b.wasStopped(t) {
 			err = tx.discardWithLog(t.ID, a)
 		}
 	}

@@ -89,7 +89,7 @@ func (tx *Tx) cancel(b *OrderBook, a MoneyAct, r book.Return, unsent []outbox.Ti
 		}
 	}
 	for _, t := range unsent {
-		if t.Status == "discarded" {
+		if t.Status == outbox.StatusDiscarded {
 			continue
 		}
 		if err := tx.endByOperator(t, "discarded", outbox.CancelledDetail); err != nil {

@@ -62,7 +62,7 @@ func (tx *Tx) follow(orderID string) error {
 			return err
 		}
 	}
-	if slices.ContainsFunc(b.Returns, func(r book.Promised) bool { return r.Status == "pending" && b.Gate(r.Key) != nil }) {
+	if slices.ContainsFunc(b.Returns, func(r book.Promised) bool { return r.Status == outbox.StatusPending && b.Gate(r.Key) != nil }) {
 		if err := outbox.MindGapOf(tx.outboxTx, orderID); err != nil { // before any ticket is taken for unsent
 			return err
 		}
@@ -124,15 +124,15 @@ const (
 func (tx *Tx) parkRefunds(b *OrderBook) error {
 	for _, r := range b.Returns {
 		was := b.parked[r.Key]
-		if !was && r.Status != "pending" {
+		if !was && r.Status != outbox.StatusPending {
 			continue
 		}
 		var statement, detail string
 		q, parked := b.Gate(r.Key), false
 		switch {
-		case r.Status == "pending" && q != nil && engine.WithGate:
+		case r.Status == outbox.StatusPending && q != nil && engine.WithGate:
 			statement, detail = sqlParkRefund, nothingSent+q.Text
-		case r.Status != "review" || b.inDoubt(r.Key):
+		case r.Status != outbox.StatusReview || b.inDoubt(r.Key):
 		case q != nil:
 			statement, detail, parked = sqlRewordParked, nothingSent+q.Text, true
 		default:

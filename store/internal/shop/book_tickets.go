@@ -83,7 +83,7 @@ func (t refundTicket) asReturn() (book.Return, bool) {
 	} else if t.Key == outbox.Key(outbox.LedgerRefund, t.orderID) && t.takenBack {
 		r.Cause = book.ForTakingBack
 	}
-	if t.Status == "discarded" {
+	if t.Status == outbox.StatusDiscarded {
 		r.Promise = promiseAfterDiscard(r.Cause != book.ForTicket)
 	}
 	places, known := currency.GetDigits(code)

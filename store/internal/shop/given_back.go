@@ -50,7 +50,7 @@ func partLines(lines []book.Line) []PartLine {
 // Counts reports whether a part is taken off the order's money. A rejected one is, until a person discards it, so that
 // its retry always finds the money there.
 func (p Part) Counts() bool {
-	return p.promise == book.Stands || p.promise == book.Waived || p.Status == "done"
+	return p.promise == book.Stands || p.promise == book.Waived || p.Status == outbox.StatusDone
 }
 
 // Money is the share of a part that is paid out.
@@ -218,7 +218,7 @@ func partOf(r book.Promised, receipt string) Part {
 	switch {
 	case r.Promise == book.Undone && r.Paid.IsZero():
 		p.Status = "undone"
-	case r.Status == "" || (!r.Paid.IsZero() && !r.Money().Above(r.Paid) && r.Status == "discarded"):
+	case r.Status == "" || (!r.Paid.IsZero() && !r.Money().Above(r.Paid) && r.Status == outbox.StatusDiscarded):
 		p.Status = "done"
 	}
 	return p

@@ -57,7 +57,7 @@ func (tx *Tx) ticketFacts(id int64) (s ticketFacts, err error) {
 	}
 	err = tx.Together(
 		func() (err error) {
-			if s.unknown, err = tx.HasUnknown(id); err == nil && !s.unknown && s.ticket.Status == "pending" {
+			if s.unknown, err = tx.HasUnknown(id); err == nil && !s.unknown && s.ticket.Status == outbox.StatusPending {
 				s.unknown, err = outbox.DuePresumed(tx.outboxTx, id)
 			}
 			return err
@@ -175,27 +175,27 @@ func (s ticketFacts) againstRetry(a TicketAct) Objection {
 		return keyIsSpent
 	case s.keySpent && a.SendAgain:
 		return findingOut
-	case s.gate.why != "" && s.ticket.Status != "pending" && !a.SendAgain:
+	case s.gate.why != "" && s.ticket.Status != outbox.StatusPending && !a.SendAgain:
 		return hasQuestion
 	case s.failed() && !a.SendAgain:
 		return hasFailed
-	case s.ticket.Status == "review" && !a.SendAgain:
+	case s.ticket.Status == outbox.StatusReview && !a.SendAgain:
 		return underReview
-	case s.ticket.Status == "dead" && s.unknown && !a.SendAgain:
+	case s.ticket.Status == outbox.StatusDead && s.unknown && !a.SendAgain:
 		return unclearSend
 	}
 	return ""
 }
 
 func (s ticketFacts) failed() bool {
-	return s.ticket.Status == "review" && s.effect == outbox.EffectFailed
+	return s.ticket.Status == outbox.StatusReview && s.effect == outbox.EffectFailed
 }
 
 func (s ticketFacts) againstFail() Objection {
 	if s.failed() {
 		return hasFailed
 	}
-	taken := (s.ticket.Status == "done" && !s.simulated) || s.ticket.AcceptedAt != nil
+	taken := (s.ticket.Status == outbox.StatusDone && !s.simulated) || s.ticket.AcceptedAt != nil
 	if !taken || !outbox.IsRefund(s.ticket.EffectType) {
 		return notConfirmed
 	}
@@ -206,11 +206,11 @@ func (s ticketFacts) againstDiscard() Objection {
 	switch {
 	case s.ticket.AtTarget():
 		return stillPending
-	case s.unknown && s.ticket.Status == "pending":
+	case s.unknown && s.ticket.Status == outbox.StatusPending:
 		return findingOut
 	case s.unknown:
 		return resolveFirst
-	case s.ticket.Status == "review":
+	case s.ticket.Status == outbox.StatusReview:
 		return resolveIt
 	}
 	return ""
@@ -228,7 +228,7 @@ func (s ticketFacts) againstResolve() Objection {
 
 // mayResolve reports whether a person may state the ticket's outcome.
 func (s ticketFacts) mayResolve() bool {
-	return s.ticket.Status == "review" || s.ticket.AcceptedAt != nil || (s.ticket.Status == "dead" && (s.unknown || s.inLedger))
+	return s.ticket.Status == outbox.StatusReview || s.ticket.AcceptedAt != nil || (s.ticket.Status == outbox.StatusDead && (s.unknown || s.inLedger))
 }
 
 // Act carries out an operator's act on one ticket and returns the ticket as it stands then. It returns a
@@ -330,7 +330,7 @@ func (tx *Tx) spentInDoubt(ticket int64) (spent bool, err error) {
 // doubt. Otherwise the same key and bytes go out.
 func (tx *Tx) RetryRenewsKey(t outbox.Ticket) (bool, error) {
 	unknown, err := tx.sql.Find(sqlOwnUnknown, []any{t.ID}, new(int64))
-	if err != nil || unknown || t.Status == "pending" {
+	if err != nil || unknown || t.Status == outbox.StatusPending {
 		return false, err
 	}
 	return tx.Spent(t.ID)
@@ -342,7 +342,7 @@ func (tx *Tx) retryByOperator(t outbox.Ticket, a TicketAct) error {
 		return err
 	}
 	// Without a confirmation, a ticket that is on its way or pending at its target is only made due.
-	onlyDue := t.Status == "pending" || t.AcceptedAt != nil
+	onlyDue := t.Status == outbox.StatusPending || t.AcceptedAt != nil
 	if (a.SendAgain || !onlyDue) && !a.followsNo {
 		if err := tx.releaseFromGap(t.ID); err != nil {
 			return err

@@ -19,7 +19,7 @@ func (s ticketFacts) againstSettle(a TicketAct) Objection {
 	switch {
 	case s.inLedger:
 		return s.happened()
-	case s.ticket.Status == "pending":
+	case s.ticket.Status == outbox.StatusPending:
 		return onItsWay
 	case s.unknown || s.ticket.AcceptedAt != nil:
 		return resolveFirst

@@ -41,7 +41,7 @@ func (tx *Tx) beforeAct(s ticketFacts, a TicketAct) (status, detail string, err 
 	if err != nil || a.Seen != t.Version() || t.ClaimedSeq > last.Seq || undoable[last.Action] != t.Status {
 		return "", "", err
 	}
-	if s.unknown || t.AcceptedAt != nil || s.inLedger != (t.Status == "done") || s.takenBack() {
+	if s.unknown || t.AcceptedAt != nil || s.inLedger != (t.Status == outbox.StatusDone) || s.takenBack() {
 		return "", "", nil
 	}
 	if moved, err := tx.movedOn(t.AggregateID, last.Seq, last.At); err != nil || moved {
@@ -71,7 +71,7 @@ func (tx *Tx) undoInBook(t outbox.Ticket) error {
 		return nil
 	}
 	tx.touch(t.AggregateID)
-	if t.Status == "discarded" {
+	if t.Status == outbox.StatusDiscarded {
 		return tx.setPromise(t.AggregateID, t.Key, book.Stands)
 	}
 	return tx.strikePayers(t, book.Person)

@@ -72,7 +72,7 @@ func (tx *Tx) planPart(n NewPart) (r PartResult, b *OrderBook, promised book.Ret
 		return r, b, promised, err
 	}
 	if promised, err = tx.planReturn(b, n); err == nil {
-		r.Part = partOf(book.Promised{Return: promised, Status: "pending"}, "")
+		r.Part = partOf(book.Promised{Return: promised, Status: outbox.StatusPending}, "")
 	}
 	return r, b, promised, err
 }

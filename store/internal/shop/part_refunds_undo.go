@@ -60,7 +60,7 @@ func (tx *Tx) mayHaveLeft(key string) (bool, error) {
 		return tx.inLedger(key)
 	}
 	s, err := tx.ticketFacts(t.ID)
-	return s.unknown || s.inLedger || t.Status == "processing" || t.Detail == outbox.PerhapsTwice, err
+	return s.unknown || s.inLedger || t.Status == outbox.StatusProcessing || t.Detail == outbox.PerhapsTwice, err
 }
 
 // UndoPart takes a part refund back with all its tickets. Its id stays used. It returns a *PartRefusal or ErrNotFound.

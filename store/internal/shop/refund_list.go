@@ -80,7 +80,7 @@ func (tx *Tx) AskOfList(token string, ticket int64, detail string) (bool, error)
 // retryGarbled applies a person's retry. Only the confirmation of a ticket that was parked with the question waives the
 // list. That holds for the repeats of its send, and not for a new refund after this one was rejected or has failed.
 func (tx *Tx) retryGarbled(t outbox.Ticket, confirmed, newKey bool) error {
-	if t.Status == "review" && confirmed {
+	if t.Status == outbox.StatusReview && confirmed {
 		waived, err := tx.sql.Exec(sqlWaiveList, t.ID)
 		if err != nil {
 			return err
@@ -89,7 +89,7 @@ func (tx *Tx) retryGarbled(t outbox.Ticket, confirmed, newKey bool) error {
 			return nil
 		}
 	}
-	if newKey || t.Status == "dead" {
+	if newKey || t.Status == outbox.StatusDead {
 		return tx.EndGarbled(t.ID)
 	}
 	return nil

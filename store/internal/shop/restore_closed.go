@@ -204,7 +204,7 @@ func (tx *Tx) undoAgain(orderID, key string) error {
 		return err
 	}
 	r, found := b.Return(key)
-	if !found || r.Promise != book.Stands || !r.Paid.IsZero() || r.Status == "processing" {
+	if !found || r.Promise != book.Stands || !r.Paid.IsZero() || r.Status == outbox.StatusProcessing {
 		return nil
 	}
 	if err := cmp.Or(tx.Log(byRestoring, "order part undone", orderID, r.ID), tx.setPromise(orderID, key, book.Undone)); err != nil {

@@ -101,7 +101,7 @@ func (tx *Tx) wayBackOf(orderID string, r book.Return) (w wayBack, err error) {
 		return w, err
 	case sent.letter.Restocks && how == "remote":
 		return wayBack{byRefund: true}, nil
-	case mayRestock && (t.Status == "pending" || t.Status == "processing" || (t.Status == "review" && !s.failed()) || (t.Status == "dead" && s.unknown)):
+	case mayRestock && (t.Status == outbox.StatusPending || t.Status == outbox.StatusProcessing || (t.Status == outbox.StatusReview && !s.failed()) || (t.Status == outbox.StatusDead && s.unknown)):
 		return wayBack{waits: true}, nil
 	case sent.letter.Restocks && !s.unknown:
 		w.unfreeze = t.ID

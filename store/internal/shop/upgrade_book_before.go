@@ -54,7 +54,7 @@ func (o *oldOrder) moneyBefore(knownAtShop, rest money.Amount) (whole, atShop, i
 	for _, r := range o.refunds {
 		part, isPart := o.part(r.Key)
 		amount, own := part.Amount, r.Key == outbox.Key(outbox.LedgerRefund, o.ID)
-		if own && (r.how != "" || r.Status != "discarded") {
+		if own && (r.how != "" || r.Status != outbox.StatusDiscarded) {
 			whole = o.wholeBefore(r, rest.Less(knownAtShop))
 			amount = whole
 		}

@@ -146,7 +146,7 @@ func (tx *Tx) gateWaiting(orderID string) (*OrderBook, error) {
 	if err != nil {
 		return nil, err
 	}
-	parks := slices.ContainsFunc(b.Returns, func(r book.Promised) bool { return r.Status == "pending" && b.Gate(r.Key) != nil })
+	parks := slices.ContainsFunc(b.Returns, func(r book.Promised) bool { return r.Status == outbox.StatusPending && b.Gate(r.Key) != nil })
 	if parks {
 		if err := outbox.MindGapOf(tx.outboxTx, orderID); err != nil { // before any ticket is taken for unsent
 			return nil, err

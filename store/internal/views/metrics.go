@@ -105,7 +105,7 @@ func (tx *Tx) metrics(targets []string) (d Metrics, err error) {
 
 func (tx *Tx) depths(d *Metrics) (err error) {
 	err = tx.sql.Each(sqlDepthPending, []any{tx.Now()}, func(scan func(...any) error) error {
-		all, later := Depth{Status: "pending"}, Depth{Status: Scheduled}
+		all, later := Depth{Status: outbox.StatusPending}, Depth{Status: Scheduled}
 		err := scan(&all.EffectType, &all.N, &later.N)
 		d.Depths, later.EffectType = append(d.Depths, all), all.EffectType
 		if later.N > 0 {

@@ -150,7 +150,7 @@ func beginMoments(t outbox.Ticket, add telling) {
 
 // endMoments adds the end of a ticket that is not on the rail any more.
 func endMoments(t outbox.Ticket, add telling, at int64) {
-	if t.EndedSeq > 0 && t.Status != "pending" && t.Status != "processing" {
+	if t.EndedSeq > 0 && t.Status != outbox.StatusPending && t.Status != outbox.StatusProcessing {
 		add(t.EndedSeq, at, t.Status, fmt.Sprintf("ticket %d is %s%s", t.ID, inState[t.Status], shop.Because(t.Detail)), "is_"+t.Status, t.Detail, "Ticket", shop.Digits(t.ID))
 	}
 }
