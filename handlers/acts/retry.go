@@ -41,7 +41,7 @@ func (o One) NeedsSendAgain() bool {
 	if o.retry.way == lookedUp {
 		return false
 	}
-	return o.State == "review" || (o.State == "dead" && o.retry.inDoubt)
+	return o.State == store.StatusReview || (o.State == store.StatusDead && o.retry.inDoubt)
 }
 
 // planRetry reads how a ticket would go out, if the act is a retry.

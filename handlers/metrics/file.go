@@ -69,7 +69,7 @@ var metrics = []struct {
 
 // states are those of a ticket and of a target; each has a series, also at 0.
 var (
-	ticketStates = []string{"pending", "processing", "done", "dead", "review", "discarded"}
+	ticketStates = []string{store.StatusPending, store.StatusProcessing, store.StatusDone, store.StatusDead, store.StatusReview, store.StatusDiscarded}
 	targetStates = []string{"up", "paused", "offline", "held"}
 )
 

@@ -205,7 +205,7 @@ const (
 // RaiseAlert notes a condition that lasts, and reports whether it is this process's turn to tell it: at its onset, then
 // after RemindAfter. A change begins the reminders anew. Of several processes on one file one gets the turn.
 func (tx *Tx) RaiseAlert(c Condition) (Alert, bool, error) {
-	if status := map[string]string{"review": "review", "dead letters": "dead"}[c.Cause]; status != "" {
+	if status := map[string]string{"review": outbox.StatusReview, "dead letters": outbox.StatusDead}[c.Cause]; status != "" {
 		var seq int64 // a ticket that takes the place of another leaves the count as it is
 		if _, err := tx.sql.Find(sqlLastParked, []any{status}, &seq); err != nil {
 			return Alert{}, false, err

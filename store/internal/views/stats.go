@@ -76,8 +76,8 @@ func (tx *Tx) TicketCounts(f outbox.TicketFilter) (c Counts, err error) {
 
 // count reads the numbers of some answers' states.
 func (tx *Tx) count(c *Counts, texts []string, args ...any) error {
-	into := map[string]*int64{"pending": &c.Pending, "processing": &c.Processing, "done": &c.Done,
-		"dead": &c.Dead, "review": &c.Review, "discarded": &c.Discarded}
+	into := map[string]*int64{outbox.StatusPending: &c.Pending, outbox.StatusProcessing: &c.Processing, outbox.StatusDone: &c.Done,
+		outbox.StatusDead: &c.Dead, outbox.StatusReview: &c.Review, outbox.StatusDiscarded: &c.Discarded}
 	row := func(scan func(...any) error) error {
 		var status string
 		var n int64

@@ -228,19 +228,19 @@ func (s *OrderSummary) addTicket(t summaryTicket) {
 	refund, line := outbox.IsRefund(t.effect), t.effect == outbox.TicketInventorySync
 	s.hasBook = s.hasBook || refund
 	switch t.phase {
-	case "pending", "accepted":
+	case outbox.StatusPending, "accepted":
 		s.open = append(s.open, t.openTicket)
 		if refund {
 			s.raise(OrderWaitsGateway)
 		} else if line || t.effect == outbox.TicketInventoryRelease {
 			s.raise(OrderWaitsWarehouse)
 		}
-	case "dead", "review":
+	case outbox.StatusDead, outbox.StatusReview:
 		s.open = append(s.open, t.openTicket)
-		if takenBack := line && s.Compensating && t.phase == "dead" && t.happenedAt == nil; !takenBack {
+		if takenBack := line && s.Compensating && t.phase == outbox.StatusDead && t.happenedAt == nil; !takenBack {
 			s.raise(OrderNeedsYou)
 		}
-	case "discarded":
+	case outbox.StatusDiscarded:
 		if line && !s.AtTill() { // a sale's goods have left all the same
 			s.raise(OrderClosed)
 		}

@@ -6,6 +6,7 @@ import (
 
 	"comanda/schema/book"
 	"comanda/schema/money"
+	"comanda/store/internal/outbox"
 	"comanda/store/internal/shop"
 )
 
@@ -60,7 +61,7 @@ func (s *OrderSummary) addStatement(st book.Statement) {
 	for _, r := range st.Returns {
 		open := r.Money().Less(st.Settled(r.Key))
 		switch {
-		case r.Status == "pending" || r.Status == "processing":
+		case r.Status == outbox.StatusPending || r.Status == outbox.StatusProcessing:
 			s.addMoney(r.Key, open, MoneyWaiting, r.At)
 		case shop.IsOpen(r):
 			s.addMoney(r.Key, open, MoneyFailed, r.At)

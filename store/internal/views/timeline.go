@@ -195,7 +195,7 @@ func (s *Story) lastAt(t outbox.Ticket) int64 {
 }
 
 // inState is how a state is said of a ticket.
-var inState = map[string]string{"done": "done", "dead": "dead", "discarded": "discarded", "review": "in review"}
+var inState = map[string]string{outbox.StatusDone: "done", outbox.StatusDead: "dead", outbox.StatusDiscarded: "discarded", outbox.StatusReview: "in review"}
 
 // saysOtherwise names the fields in which an event contradicts the standing decision.
 func saysOtherwise(e shop.Event) string {
