@@ -15,6 +15,7 @@ import (
 	"comanda/store/internal/retain"
 	"comanda/store/internal/shop"
 	"comanda/store/internal/stock"
+	"comanda/store/internal/upgrade"
 	"comanda/store/internal/views"
 )
 
@@ -82,7 +83,7 @@ func Open(ctx context.Context, path string, opt Options) (*DB, error) {
 			return nil, errors.Join(fmt.Errorf("take %s back: %w", db.Path(), err), db.Close())
 		}
 	}
-	if err := shop.FillBook(ctx, s); err != nil {
+	if err := upgrade.FillBook(ctx, s); err != nil {
 		return nil, errors.Join(err, db.Close())
 	}
 	if !opt.MustExist {

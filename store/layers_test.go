@@ -24,13 +24,15 @@ var layers = map[string][]string{
 	"centre":  {"views", "shop", "outbox"},
 	"views":   {"journal", "shop", "stock", "backup", "outbox"},
 	"journal": {"shop", "stock", "backup", "outbox"},
-	"shop":    {"oldbook", "stock", "backup", "outbox"},
+	"upgrade": {"upgrade/oldbook", "shop", "outbox"},
+	"shop":    {"stock", "backup", "outbox"},
 	"stock":   {"outbox"},
 	"backup":  {"outbox"},
 	"login":   {"outbox"},
-	"oldbook": {},
 	"outbox":  {},
 	"engine":  {},
+
+	"upgrade/oldbook": {},
 }
 
 // outboxTables are the only tables that the outbox's SQL may name. The table shop has the file's name, a part of its keys.
@@ -65,19 +67,18 @@ func testImports(t *testing.T) {
 	dirs, err := os.ReadDir("internal")
 	noError(t, err)
 	for _, dir := range dirs {
-		from := dir.Name()
-		below, listed := layers[from]
-		if !listed {
-			if from != "filetest" {
-				t.Errorf("internal/%s has no place among the layers", from)
-			}
-			continue
+		if _, listed := layers[dir.Name()]; !listed && dir.Name() != "filetest" {
+			t.Errorf("internal/%s has no place among the layers", dir.Name())
 		}
+	}
+	for from, below := range layers {
 		pkg, err := build.ImportDir("internal/"+from, 0)
 		noError(t, err)
 		for _, path := range pkg.Imports {
-			inner, isInner := strings.CutPrefix(path, "comanda/store/internal/")
-			to, _, _ := strings.Cut(inner, "/")
+			to, isInner := strings.CutPrefix(path, "comanda/store/internal/")
+			if _, listed := layers[to]; !listed { // it counts as the layer in whose folder it lies
+				to, _, _ = strings.Cut(to, "/")
+			}
 			if (isInner && to != "engine" && !slices.Contains(below, to)) || (from == "outbox" && strings.HasPrefix(path, "comanda/schema/")) {
 				t.Errorf("%s may not import %s", from, path)
 			}

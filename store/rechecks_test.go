@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"comanda/schema/book"
-	"comanda/store/internal/shop"
+	"comanda/store/internal/upgrade"
 )
 
 func (c *counter) dueRecheck() (r Recheck, due bool) {
@@ -44,7 +44,7 @@ func TestUpgradePlansRechecks(t *testing.T) {
 			mustExec(t, other, `DELETE FROM rechecks`)
 			mustExec(t, other, `INSERT INTO book_cursor (id, pass, last) VALUES (1, 4, '')`)
 			c.now.Add(age.Milliseconds())
-			c.check(shop.FillBook(t.Context(), c.db.shopDB))
+			c.check(upgrade.FillBook(t.Context(), c.db.shopDB))
 			c.now.Add(time.Hour.Milliseconds())
 			if r, due := c.dueRecheck(); due != wantDue || (due && r.Age < age) {
 				t.Errorf("due %t, %+v", due, r)

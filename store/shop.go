@@ -10,7 +10,6 @@ import (
 // The types of package shop. They are documented there.
 type (
 	Bucket         = shop.Bucket
-	ChangedSums    = shop.ChangedSums
 	Class          = shop.Class
 	ClockDoubt     = shop.ClockDoubt
 	Conflict       = shop.Conflict
@@ -45,7 +44,6 @@ type (
 	Objection      = shop.Objection
 	OpenOrder      = shop.OpenOrder
 	Order          = shop.Order
-	OrderSums      = shop.OrderSums
 	Part           = shop.Part
 	PartLine       = shop.PartLine
 	PartRefusal    = shop.PartRefusal
@@ -72,7 +70,6 @@ type (
 	Terms          = shop.Terms
 	Text           = shop.Text
 	TicketAct      = shop.TicketAct
-	UnbookedDebt   = shop.UnbookedDebt
 	Unclassified   = shop.Unclassified
 	Wait           = shop.Wait
 	Waiter         = shop.Waiter

@@ -148,7 +148,7 @@ func TestEveryStatementPrepares(t *testing.T) {
 	}
 	client := raw(t, openNew(t).Path())
 	texts = slices.DeleteFunc(texts, func(text string) bool { // two forms that variants has whole, and one for an older schema
-		return text == sqlText("outbox.sqlInsertTickets") || text == sqlText("shop.insertForm") || text == sqlText("shop.sqlOldAtShop")
+		return text == sqlText("outbox.sqlInsertTickets") || text == sqlText("shop.insertForm") || text == sqlText("upgrade.sqlOldAtShop")
 	})
 	for _, text := range append(texts, variants()...) {
 		s, err := client.PrepareContext(t.Context(), text)

@@ -13,7 +13,14 @@ import (
 	"comanda/schema"
 	"comanda/store/internal/backup"
 	"comanda/store/internal/engine"
-	"comanda/store/internal/shop"
+	"comanda/store/internal/upgrade"
+)
+
+// The types of package upgrade. They are documented there.
+type (
+	ChangedSums  = upgrade.ChangedSums
+	OrderSums    = upgrade.OrderSums
+	UnbookedDebt = upgrade.UnbookedDebt
 )
 
 // Upgrade is what opening a file with this program does to it.
@@ -60,7 +67,7 @@ func PlanUpgrade(ctx context.Context, path string, opt Options) (u Upgrade, err 
 		return u, err
 	}
 	return u, engine.Inspect(ctx, path, func(c *sql.Conn) error {
-		if bookUnfinished(c.QueryRowContext(ctx, shop.SQLBookCursor)) {
+		if bookUnfinished(c.QueryRowContext(ctx, upgrade.SQLBookCursor)) {
 			u.Steps = []string{restOfBook}
 		}
 		return nil
@@ -80,7 +87,7 @@ func planOnServer(ctx context.Context, url string, opt Options, compare bool) (U
 	}
 	u, unfinished := newUpgrade(0, steps[len(steps)-1].Version), false
 	unread := engine.ReadServerAsItIs(url, func(c *sql.DB) error {
-		unfinished = bookUnfinished(c.QueryRowContext(ctx, shop.SQLBookCursor))
+		unfinished = bookUnfinished(c.QueryRowContext(ctx, upgrade.SQLBookCursor))
 		return c.QueryRowContext(ctx, sqlLastStep).Scan(&u.From)
 	})
 	if unfinished && u.From == u.To {
@@ -95,18 +102,18 @@ func planOnServer(ctx context.Context, url string, opt Options, compare bool) (U
 	if err != nil {
 		return u, err
 	}
-	hasReleasedBook := u.bringsReading() && u.From >= shop.OldReadingSchema
+	hasReleasedBook := u.bringsReading() && u.From >= upgrade.OldReadingSchema
 	if compare && unread == nil && (u.bringsBook() || hasReleasedBook) {
 		unread = u.compareSums(ctx, db)
 	}
 	return u, errors.Join(unread, db.Close())
 }
 
-func (u Upgrade) bringsBook() bool { return u.From < shop.BookSchema && u.To >= shop.BookSchema }
+func (u Upgrade) bringsBook() bool { return u.From < upgrade.BookSchema && u.To >= upgrade.BookSchema }
 
 // bringsReading reports whether the database has a book, and that was read by the rules of an older release.
 func (u Upgrade) bringsReading() bool {
-	return u.From >= shop.BookSchema && u.From < shop.ReadingSchema && u.To >= shop.ReadingSchema
+	return u.From >= upgrade.BookSchema && u.From < upgrade.ReadingSchema && u.To >= upgrade.ReadingSchema
 }
 
 // TryUpgrade is PlanUpgrade with a rehearsal: it upgrades and checks a private copy, which needs the backup's room. On a
@@ -153,15 +160,15 @@ func (u *Upgrade) compareInCopy(ctx context.Context, path string, opt Options) e
 	}
 	switch {
 	case u.bringsBook():
-		steps = steps[:shop.BookSchema-1]
+		steps = steps[:upgrade.BookSchema-1]
 	case u.bringsReading():
-		steps = steps[:shop.ReadingSchema-1]
+		steps = steps[:upgrade.ReadingSchema-1]
 	default:
 		return nil
 	}
 	opt.ReadFor, opt.Steps = time.Minute, func() ([]schema.Step, error) { return steps, nil }
 	db, err := Open(ctx, path, opt)
-	if u.From == shop.BookSchema-1 && errors.Is(err, ErrRefused) { // the step was begun, and has taken the older tables
+	if u.From == upgrade.BookSchema-1 && errors.Is(err, ErrRefused) { // the step was begun, and has taken the older tables
 		return nil
 	}
 	if err != nil {
@@ -173,9 +180,9 @@ func (u *Upgrade) compareInCopy(ctx context.Context, path string, opt Options) e
 // compareSums fills in Changed and Unbooked.
 func (u *Upgrade) compareSums(ctx context.Context, db *DB) error {
 	if u.bringsReading() {
-		return shop.CompareReadings(ctx, db.shopDB, func(changed []ChangedSums) { u.Changed = append(u.Changed, changed...) })
+		return upgrade.CompareReadings(ctx, db.shopDB, func(changed []ChangedSums) { u.Changed = append(u.Changed, changed...) })
 	}
-	return shop.CompareSums(ctx, db.shopDB, func(changed []ChangedSums, unbooked []UnbookedDebt) {
+	return upgrade.CompareSums(ctx, db.shopDB, func(changed []ChangedSums, unbooked []UnbookedDebt) {
 		u.Changed, u.Unbooked = append(u.Changed, changed...), append(u.Unbooked, unbooked...)
 	})
 }

@@ -6,6 +6,7 @@ import (
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox/outboxtest"
 	"comanda/store/internal/shop"
+	"comanda/store/internal/upgrade"
 )
 
 var layer = &outboxtest.Layer[*DB]{Opener: openLayer}
@@ -16,7 +17,7 @@ func openLayer(ctx context.Context, path string, opt engine.Options) (*DB, error
 	if err != nil {
 		return nil, err
 	}
-	return On(shop.OutboxOf(db)), shop.FillBook(ctx, db)
+	return On(shop.OutboxOf(db)), upgrade.FillBook(ctx, db)
 }
 
 // The shared fixtures, for this package's Tx.

@@ -85,14 +85,15 @@ func (tx *Tx) Statements(orderIDs []string) (map[string]book.Statement, error) {
 	}))
 }
 
-// textList is texts as a JSON array, for inTexts.
-func textList(texts []string) string {
+// TextList is texts as a JSON array, for InTexts.
+func TextList(texts []string) string {
 	list, _ := json.Marshal(append([]string{}, texts...)) // texts always can be
 	return string(list)
 }
 
 const (
-	inTexts = ` IN (SELECT value FROM json_each($1, '$'))`
+	// InTexts ends a condition: the value is among those of the TextList $1.
+	InTexts = ` IN (SELECT value FROM json_each($1, '$'))`
 
 	// The payment of the order k.value, by the name that stands for all of its names.
 	paymentOfOrder = `coalesce((SELECT thing FROM names WHERE name = s.payment_id), s.payment_id,
@@ -112,7 +113,7 @@ func (tx *Tx) readBooks(q bookQueries, orderIDs []string) (map[string]*OrderBook
 		return all, nil
 	}
 	var remarks, returns bool
-	args := []any{textList(orderIDs)}
+	args := []any{TextList(orderIDs)}
 	err := tx.eachOfBook(q.orders, args, func(scan func(...any) error) error {
 		b, err := scanBookOrder(scan)
 		if b != nil {
@@ -207,7 +208,7 @@ func (b *OrderBook) readSale(text string) error {
 }
 
 const sqlBookReturns = `SELECT order_id, effect_key, return_id, cause, completes, amount, to_account, line_items, restock, awaits_stock, parked, state, created_at, seq
-	FROM returns WHERE order_id` + inTexts + ` ORDER BY seq`
+	FROM returns WHERE order_id` + InTexts + ` ORDER BY seq`
 
 func (tx *Tx) readReturns(all map[string]*OrderBook, args []any) error {
 	return tx.eachOfBook(sqlBookReturns, args, func(scan func(...any) error) error {
@@ -234,7 +235,7 @@ func (tx *Tx) readReturns(all map[string]*OrderBook, args []any) error {
 const (
 	remarkColumns  = `seq, order_id, says, effect_key, refund, other, word, names, amount, carried, at`
 	sqlBookRemarks = `SELECT ` + remarkColumns + `, says = 'held' AND EXISTS (SELECT 1 FROM targets WHERE name = '` + outbox.LedgerRefund + `' AND mode = 'real')
-	FROM remarks WHERE order_id` + inTexts + ` ORDER BY seq`
+	FROM remarks WHERE order_id` + InTexts + ` ORDER BY seq`
 )
 
 func (tx *Tx) readRemarks(all map[string]*OrderBook, args []any) error {
@@ -259,7 +260,7 @@ const (
 	firstMovementColumns = `seq, order_id, payment, kind, teller, source, way, state, amount, currency, wire_key, gateway_id, own_id, pays, line_items, sent_seq, keyless, carried, at, known_at`
 	movementColumns      = firstMovementColumns + `, sent_at, clock_doubted, original`
 	// By movements_order and movements_payment.
-	sqlBookMovements = `SELECT ` + movementColumns + ` FROM movements WHERE seq IN (SELECT seq FROM movements WHERE order_id` + inTexts + `
+	sqlBookMovements = `SELECT ` + movementColumns + ` FROM movements WHERE seq IN (SELECT seq FROM movements WHERE order_id` + InTexts + `
 	UNION ALL SELECT seq FROM movements WHERE payment <> '' AND payment IN (SELECT value FROM json_each($2, '$'))) ORDER BY seq`
 )
 
@@ -281,7 +282,7 @@ func (tx *Tx) readMovements(sqlMovements string, all map[string]*OrderBook, args
 			byPayment[b.payment] = append(byPayment[b.payment], b)
 		}
 	}
-	return tx.eachOfBook(sqlMovements, []any{args[0], textList(slices.Sorted(maps.Keys(byPayment)))}, func(scan func(...any) error) error {
+	return tx.eachOfBook(sqlMovements, []any{args[0], TextList(slices.Sorted(maps.Keys(byPayment)))}, func(scan func(...any) error) error {
 		var m book.Movement
 		err := scanMovement(scan, &m)
 		own := all[m.OrderID]
@@ -302,24 +303,24 @@ func (tx *Tx) readMovements(sqlMovements string, all map[string]*OrderBook, args
 func (tx *Tx) readRefundTickets(all map[string]*OrderBook, args []any) error {
 	tickets, err := engine.Collect(tx.sql, sqlOrdersRefundTickets, args, scanRefundTicket)
 	for _, t := range tickets {
-		b := all[t.orderID]
+		b := all[t.OrderID]
 		if b == nil {
 			continue
 		}
 		f := &b.Rows
 		f.Tickets = append(f.Tickets, t.Ticket)
-		if r, is := t.asReturn(); is && !t.hasReturn {
+		if r, is := t.AsReturn(); is && !t.hasReturn {
 			for _, m := range f.Movements {
-				if t.seq == 0 && m.KnownAt <= r.At { // an INSERT has no sequence number
+				if t.Seq == 0 && m.KnownAt <= r.At { // an INSERT has no sequence number
 					r.Seq = m.Seq
 				}
 			}
-			f.Returns, b.unwritten.returns = append(f.Returns, r), append(b.unwritten.returns, ofOrder[book.Return]{t.orderID, r})
+			f.Returns, b.unwritten.returns = append(f.Returns, r), append(b.unwritten.returns, OfOrder[book.Return]{t.OrderID, r})
 			slices.SortStableFunc(f.Returns, func(a, b book.Return) int { return cmp.Compare(a.Seq, b.Seq) })
 		}
-		if t.how != "" && !t.hasMovement {
-			m := t.movement(book.Done)
-			m.Seq, m.KnownAt = t.ledgerSeq, t.doneAt
+		if t.How != "" && !t.hasMovement {
+			m := t.Movement(book.Done)
+			m.Seq, m.KnownAt = t.LedgerSeq, t.DoneAt
 			f.Movements, b.unwritten.movements = append(f.Movements, m), append(b.unwritten.movements, m)
 		}
 	}

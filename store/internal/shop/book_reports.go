@@ -105,7 +105,7 @@ func (tx *Tx) planBooking(orderID, source string, r book.Report) (b booking, err
 	}
 	var known []book.Movement
 	if len(reported) > 0 {
-		if known, err = engine.Collect(tx.sql, sqlBookMovements, []any{textList(nonEmpty(b.orderID)), textList(append(things, b.payment))}, scanMovement); err != nil {
+		if known, err = engine.Collect(tx.sql, sqlBookMovements, []any{TextList(nonEmpty(b.orderID)), TextList(append(things, b.payment))}, scanMovement); err != nil {
 			return b, err
 		}
 	}
@@ -314,6 +314,6 @@ func (tx *Tx) HasRefunds(orderID, payment string) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	all, err := engine.Collect(tx.sql, sqlBookMovements, []any{textList([]string{orderID}), textList(nonEmpty(payment))}, scanMovement)
+	all, err := engine.Collect(tx.sql, sqlBookMovements, []any{TextList([]string{orderID}), TextList(nonEmpty(payment))}, scanMovement)
 	return slices.ContainsFunc(all, func(m book.Movement) bool { return m.Kind != book.Payment && (m.Amount == "" || SignOf(m.Amount) != 0) }), err
 }

@@ -13,15 +13,15 @@ import (
 	"comanda/store/internal/outbox"
 )
 
-// refundTicket is a refund's ticket with the facts from which its rows in the book follow.
-type refundTicket struct {
+// RefundTicket is a refund's ticket with the facts from which its rows in the book follow.
+type RefundTicket struct {
 	book.Ticket
-	orderID, payload, wireKey, receipt string
-	createdAt, seq                     int64
-	how                                string // of its ledger row; "" without one
-	doneAt, ledgerSeq                  int64
-	decision, currency, payment        string // of its order
-	takenBack                          bool
+	OrderID, Payload, WireKey, Receipt string
+	CreatedAt, Seq                     int64
+	How                                string // of its ledger row; "" without one
+	DoneAt, LedgerSeq                  int64
+	Decision, Currency, Payment        string // of its order
+	TakenBack                          bool
 	sentSynchronised                   bool // the clock was, at its first send
 	hasReturn, hasMovement, asked      bool
 }
@@ -42,8 +42,8 @@ const (
 
 	refundTicketIn = `SELECT t.id, t.idempotency_key, t.status, EXISTS (SELECT 1 FROM attempts WHERE ticket_id = t.id AND ` + outbox.IsUnknown + `),
 	coalesce((SELECT min(CASE WHEN ` + outbox.IsPresumed + ` THEN ` + presumedSince + ` ELSE a.seq END) FROM ` + sendsOfTicket + `), 0), ` + firstSendAt + `,
-	t.aggregate_id, coalesce(t.payload, ''), coalesce(t.wire_key, ''), coalesce((SELECT a.receipt FROM attempts AS a WHERE ` + ofTicket + ` AND +a.receipt <> '' ORDER BY a.id DESC LIMIT 1), ''),
-	t.created_at, t.seq, coalesce(l.how, ''), coalesce(l.created_at, 0), coalesce(l.seq, 0), o.decision, o.currency, o.compensating = 1,
+	t.aggregate_id, coalesce(t.Payload, ''), coalesce(t.wire_key, ''), coalesce((SELECT a.receipt FROM attempts AS a WHERE ` + ofTicket + ` AND +a.receipt <> '' ORDER BY a.id DESC LIMIT 1), ''),
+	t.created_at, t.Seq, coalesce(l.how, ''), coalesce(l.created_at, 0), coalesce(l.seq, 0), o.decision, o.currency, o.compensating = 1,
 	coalesce((SELECT thing FROM names WHERE name = s.payment_id), s.payment_id, (SELECT payment FROM movements WHERE order_id = o.order_id AND kind = 'payment' AND +payment <> '' LIMIT 1), ''),
 	EXISTS (SELECT 1 FROM returns WHERE order_id = o.order_id AND effect_key = t.idempotency_key),
 	EXISTS (SELECT 1 FROM movements WHERE order_id = o.order_id AND pays = t.idempotency_key) OR EXISTS (SELECT 1 FROM remarks WHERE order_id = o.order_id AND says = 'pays' AND effect_key = t.idempotency_key),
@@ -52,13 +52,13 @@ const (
 	WHERE o.order_id = t.aggregate_id AND t.effect_type || '' IN ` + outbox.RefundTypeList
 
 	// By outbox_order_id, and by the primary key.
-	sqlOrdersRefundTickets = refundTicketIn + ` AND t.aggregate_id` + inTexts + ` ORDER BY t.id`
+	sqlOrdersRefundTickets = refundTicketIn + ` AND t.aggregate_id` + InTexts + ` ORDER BY t.id`
 	sqlRefundTickets       = refundTicketIn + ` AND t.id IN (SELECT value FROM json_each($1)) ORDER BY t.id`
 )
 
-func scanRefundTicket(scan func(...any) error, t *refundTicket) error {
-	return scan(&t.ID, &t.Key, &t.Status, &t.Unknown, &t.SentSeq, &t.SentAt, &t.sentSynchronised, &t.orderID, &t.payload, &t.wireKey, &t.receipt, &t.createdAt, &t.seq,
-		&t.how, &t.doneAt, &t.ledgerSeq, &t.decision, &t.currency, &t.takenBack, &t.payment, &t.hasReturn, &t.hasMovement, &t.asked)
+func scanRefundTicket(scan func(...any) error, t *RefundTicket) error {
+	return scan(&t.ID, &t.Key, &t.Status, &t.Unknown, &t.SentSeq, &t.SentAt, &t.sentSynchronised, &t.OrderID, &t.Payload, &t.WireKey, &t.Receipt, &t.CreatedAt, &t.Seq,
+		&t.How, &t.DoneAt, &t.LedgerSeq, &t.Decision, &t.Currency, &t.TakenBack, &t.Payment, &t.hasReturn, &t.hasMovement, &t.asked)
 }
 
 // RefundMoney reads a refund's payload. amount is "" if it has none.
@@ -73,21 +73,21 @@ func RefundMoney(payload string) (amount, code string) {
 	return p.Amount.String(), strings.ToUpper(p.Currency)
 }
 
-// asReturn is the return that a ticket stands for. One without an amount in its order's currency stands for none.
-func (t refundTicket) asReturn() (book.Return, bool) {
-	text, code := RefundMoney(t.payload)
+// AsReturn is the return that a ticket stands for. One without an amount in its order's currency stands for none.
+func (t RefundTicket) AsReturn() (book.Return, bool) {
+	text, code := RefundMoney(t.Payload)
 	amount, err := money.Parse(text)
-	r := book.Return{Key: t.Key, Cause: book.ForTicket, Amount: amount, Promise: book.Stands, At: t.createdAt, Seq: t.seq}
-	if t.Key == outbox.Key(outbox.LedgerRefund, t.orderID) && t.decision != outbox.LedgerInventory {
+	r := book.Return{Key: t.Key, Cause: book.ForTicket, Amount: amount, Promise: book.Stands, At: t.CreatedAt, Seq: t.Seq}
+	if t.Key == outbox.Key(outbox.LedgerRefund, t.OrderID) && t.Decision != outbox.LedgerInventory {
 		r.Cause = book.ForRefusal
-	} else if t.Key == outbox.Key(outbox.LedgerRefund, t.orderID) && t.takenBack {
+	} else if t.Key == outbox.Key(outbox.LedgerRefund, t.OrderID) && t.TakenBack {
 		r.Cause = book.ForTakingBack
 	}
 	if t.Status == outbox.StatusDiscarded {
 		r.Promise = promiseAfterDiscard(r.Cause != book.ForTicket)
 	}
 	places, known := currency.GetDigits(code)
-	return r, err == nil && amount.Sign() > 0 && code == t.currency && (!known || amount.Short().Places() <= int(places))
+	return r, err == nil && amount.Sign() > 0 && code == t.Currency && (!known || amount.Short().Places() <= int(places))
 }
 
 func promiseAfterDiscard(owedAll bool) book.Promise {
@@ -97,20 +97,20 @@ func promiseAfterDiscard(owedAll bool) book.Promise {
 	return book.GivenUp
 }
 
-// movement is the row for a ticket's present key in a state.
-func (t refundTicket) movement(state book.Progress) book.Movement {
-	m := book.Movement{OrderID: t.orderID, Payment: t.payment, Kind: book.Refunded, Teller: book.Comanda, Way: book.ByGateway, State: state, Pays: t.Key}
-	m.Amount, m.Currency = RefundMoney(t.payload)
-	switch t.how {
+// Movement is the row for a ticket's present key in a state.
+func (t RefundTicket) Movement(state book.Progress) book.Movement {
+	m := book.Movement{OrderID: t.OrderID, Payment: t.Payment, Kind: book.Refunded, Teller: book.Comanda, Way: book.ByGateway, State: state, Pays: t.Key}
+	m.Amount, m.Currency = RefundMoney(t.Payload)
+	switch t.How {
 	case "local":
-		m.Way, m.At = book.Simulated, t.doneAt
+		m.Way, m.At = book.Simulated, t.DoneAt
 	case "by hand":
-		m.Teller, m.Way, m.OwnID, m.At = book.Person, "", "ticket "+Digits(t.ID), t.doneAt
+		m.Teller, m.Way, m.OwnID, m.At = book.Person, "", "ticket "+Digits(t.ID), t.DoneAt
 	default:
-		m.Key, m.GatewayID, m.SentSeq, m.At = t.wireKey, t.receipt, t.SentSeq, t.doneAt
+		m.Key, m.GatewayID, m.SentSeq, m.At = t.WireKey, t.Receipt, t.SentSeq, t.DoneAt
 		m.SentAt, m.ClockDoubted = t.SentAt, !t.sentSynchronised
 		if m.Key == "" { // its ledger row is another program's
-			m.Key = t.Key + " " + Digits(t.ledgerSeq)
+			m.Key = t.Key + " " + Digits(t.LedgerSeq)
 		}
 	}
 	return m
@@ -126,12 +126,12 @@ func (tx *Tx) bookTickets(state book.Progress, ids ...int64) error {
 	}
 	var u unwritten
 	for _, t := range tickets {
-		m, known := t.movement(state), t.hasMovement && t.how == "by hand" // a person's act books its own
-		if r, is := t.asReturn(); is && !t.hasReturn {
-			u.returns = append(u.returns, ofOrder[book.Return]{t.orderID, r})
+		m, known := t.Movement(state), t.hasMovement && t.How == "by hand" // a person's act books its own
+		if r, is := t.AsReturn(); is && !t.hasReturn {
+			u.returns = append(u.returns, OfOrder[book.Return]{t.OrderID, r})
 		}
 		if t.hasMovement && !known {
-			if known, err = tx.sql.Find(sqlKnowsOurMovement, []any{t.orderID, m.Key, string(state), m.GatewayID, t.Key}, new(int64)); err != nil {
+			if known, err = tx.sql.Find(sqlKnowsOurMovement, []any{t.OrderID, m.Key, string(state), m.GatewayID, t.Key}, new(int64)); err != nil {
 				return err
 			}
 		}
@@ -141,8 +141,8 @@ func (tx *Tx) bookTickets(state book.Progress, ids ...int64) error {
 		if m.Way == book.Simulated && !t.asked { // nothing follows from it
 			continue
 		}
-		tx.touch(t.orderID)
-		if err := tx.touchPaidBy(t.payment); err != nil {
+		tx.touch(t.OrderID)
+		if err := tx.touchPaidBy(t.Payment); err != nil {
 			return err
 		}
 	}
@@ -167,10 +167,10 @@ func (tx *Tx) bookFailure(id int64) error {
 	if err != nil || !found {
 		return err
 	}
-	if t.how != "by hand" {
+	if t.How != "by hand" {
 		return tx.bookTickets(book.Failed, id)
 	}
-	b, err := OpenBook(tx, t.orderID)
+	b, err := OpenBook(tx, t.OrderID)
 	if err != nil {
 		return err
 	}
@@ -182,7 +182,7 @@ func (tx *Tx) bookFailure(id int64) error {
 			rows = append(rows, m)
 		}
 	}
-	tx.touch(t.orderID)
+	tx.touch(t.OrderID)
 	return tx.insertMovements(rows...)
 }
 

@@ -88,7 +88,7 @@ func PlanTillReturn(tx *Tx, b *OrderBook, e till.Entry, restock bool) (func(numb
 			paid[i].OwnID, paid[i].Pays = r.ID+" "+string(m.Way), r.Key
 		}
 		tx.touch(e.OrderID)
-		if err := tx.write(unwritten{[]ofOrder[book.Return]{{e.OrderID, r}}, paid}); err != nil {
+		if err := tx.write(unwritten{[]OfOrder[book.Return]{{e.OrderID, r}}, paid}); err != nil {
 			return err
 		}
 		if err := tx.restock(e.OrderID, r); err != nil {

@@ -11,15 +11,15 @@ import (
 	"comanda/schema/book"
 )
 
-// ofOrder is a row with the id of its order.
-type ofOrder[T any] struct {
-	orderID string
-	row     T
+// OfOrder is a row with the id of its order.
+type OfOrder[T any] struct {
+	OrderID string
+	Row     T
 }
 
 // unwritten are rows of the book that are still to be stored.
 type unwritten struct {
-	returns   []ofOrder[book.Return]
+	returns   []OfOrder[book.Return]
 	movements []book.Movement
 }
 
@@ -89,11 +89,11 @@ var (
 		"sent_at", "clock_doubted", "original")
 )
 
-func (tx *Tx) insertReturns(all ...ofOrder[book.Return]) error {
+func (tx *Tx) insertReturns(all ...OfOrder[book.Return]) error {
 	var rows jsonRows
 	for _, one := range all {
-		r := one.row
-		rows.add(one.orderID, r.Key, r.ID, string(r.Cause), r.Completes, r.Amount.String(), r.ToAccount.Like(r.Amount).String(), jsonOr(partLines(r.Lines), "[]"),
+		r := one.Row
+		rows.add(one.OrderID, r.Key, r.ID, string(r.Cause), r.Completes, r.Amount.String(), r.ToAccount.Like(r.Amount).String(), jsonOr(partLines(r.Lines), "[]"),
 			bit(r.Restock), string(r.Promise), Digits(r.At), Digits(r.Seq))
 	}
 	return tx.insertJSON(SQLInsertReturns, rows)

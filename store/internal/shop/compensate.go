@@ -167,7 +167,7 @@ func (tx *Tx) lineEnded(orderID string) error {
 	if err != nil {
 		return err
 	}
-	return tx.insertReturns(ofOrder[book.Return]{orderID, r})
+	return tx.insertReturns(OfOrder[book.Return]{orderID, r})
 }
 
 // RefundPayload is the payload of a refund; amount is exact decimal text with the currency's decimals.

@@ -24,7 +24,7 @@ type DB struct {
 	wishes chan struct{} // see RecordWishes
 }
 
-// Open opens the outbox with the shop's hooks. FillBook must follow before the book is used.
+// Open opens the outbox with the shop's hooks. upgrade.FillBook must follow before the book is used.
 func Open(ctx context.Context, path string, opt engine.Options) (db *DB, err error) {
 	db = &DB{began: time.Now(), wishes: make(chan struct{}, 1)}
 	if db.outboxDB, err = outbox.Open(ctx, path, opt, outbox.Above{Hooks: db.newHooks, Orders: OrderSQL}); err != nil {

@@ -61,7 +61,8 @@ type Delivery struct {
 
 const deliveryColumns = `id, source, came_by, received_at, coalesce(headers, '{}'), body, answer, has_body = 0, digest, coalesce(batch, 0), state, reason, order_id, payment_id, news, tries, due_at, settled_at, copies, seq`
 
-func scanDelivery(scan func(...any) error, d *Delivery) error {
+// ScanDelivery reads a row of ListedColumns, or a whole delivery.
+func ScanDelivery(scan func(...any) error, d *Delivery) error {
 	return scan(&d.ID, &d.Source, &d.CameBy, &d.ReceivedAt, (*[]byte)(&d.Headers), (*[]byte)(&d.Body), (*[]byte)(&d.Asked), &d.Dropped, &d.Digest, &d.Batch, &d.State, &d.Reason,
 		&d.OrderID, &d.PaymentID, &d.News, &d.Tries, &d.DueAt, &d.SettledAt, &d.Copies, &d.Seq)
 }
@@ -110,7 +111,7 @@ const sqlWaitingDeliveries = `SELECT ` + deliveryColumns + WholeDeliveries + `WH
 // WaitingDeliveries lists the deliveries of a source that wait to be decided, oldest first, after the given id.
 // Large ones end the list before its limit.
 func (tx *Tx) WaitingDeliveries(source string, after int64, limit int) ([]Delivery, error) {
-	return collectPage(tx, sqlWaitingDeliveries, []any{source, after, limit}, scanDelivery)
+	return collectPage(tx, sqlWaitingDeliveries, []any{source, after, limit}, ScanDelivery)
 }
 
 const (
@@ -205,7 +206,7 @@ const sqlDelivery = `SELECT ` + deliveryColumns + WholeDeliveries + `WHERE id = 
 
 // Delivery returns one delivery, or ErrNotFound.
 func (tx *Tx) Delivery(id int64) (Delivery, error) {
-	d, found, err := engine.First(tx.sql, sqlDelivery, []any{id}, scanDelivery)
+	d, found, err := engine.First(tx.sql, sqlDelivery, []any{id}, ScanDelivery)
 	if err == nil && !found {
 		err = outbox.ErrNotFound
 	}
@@ -213,23 +214,23 @@ func (tx *Tx) Delivery(id int64) (Delivery, error) {
 }
 
 // By its primary key.
-const sqlDeliveryRow = `SELECT ` + listedColumns + ` FROM deliveries WHERE id = $1`
+const sqlDeliveryRow = `SELECT ` + ListedColumns + ` FROM deliveries WHERE id = $1`
 
 // DeliveryRow returns one delivery without headers, body and look-up, as a list has it; false if there is none.
 func (tx *Tx) DeliveryRow(id int64) (Delivery, bool, error) {
-	return engine.First(tx.sql, sqlDeliveryRow, []any{id}, scanDelivery)
+	return engine.First(tx.sql, sqlDeliveryRow, []any{id}, ScanDelivery)
 }
 
-// listedColumns are those of a list: bodies may have a megabyte each.
-const listedColumns = `id, source, came_by, received_at, NULL, NULL, NULL, has_body = 0, '', coalesce(batch, 0), state, reason, order_id, payment_id, news, tries, due_at, settled_at, copies, seq`
+// ListedColumns are those of a list: bodies may have a megabyte each.
+const ListedColumns = `id, source, came_by, received_at, NULL, NULL, NULL, has_body = 0, '', coalesce(batch, 0), state, reason, order_id, payment_id, news, tries, due_at, settled_at, copies, seq`
 
 // The lists of deliveries, newest first: of all, of a source, and of a source in a state.
 const (
-	sqlDeliveriesPage  = `SELECT ` + listedColumns + ` FROM deliveries WHERE id < $1 ORDER BY id DESC LIMIT $2`
-	sqlDeliveriesOf    = `SELECT ` + listedColumns + ` FROM deliveries WHERE source = $3 AND state = $4 AND id < $1 ORDER BY id DESC LIMIT $2`
-	sqlDeliveriesIn    = `SELECT ` + listedColumns + ` FROM deliveries WHERE state = $3 AND id < $1 ORDER BY id DESC LIMIT $2`
-	sqlDeliveriesFrom  = `SELECT ` + listedColumns + ` FROM deliveries WHERE +source = $3 AND id < $1 ORDER BY id DESC LIMIT $2` // the + has it read by id
-	sqlDeliveriesAside = `SELECT ` + listedColumns + ` FROM deliveries WHERE state = 'aside' AND id < $1 ORDER BY id DESC LIMIT $2`
+	sqlDeliveriesPage  = `SELECT ` + ListedColumns + ` FROM deliveries WHERE id < $1 ORDER BY id DESC LIMIT $2`
+	sqlDeliveriesOf    = `SELECT ` + ListedColumns + ` FROM deliveries WHERE source = $3 AND state = $4 AND id < $1 ORDER BY id DESC LIMIT $2`
+	sqlDeliveriesIn    = `SELECT ` + ListedColumns + ` FROM deliveries WHERE state = $3 AND id < $1 ORDER BY id DESC LIMIT $2`
+	sqlDeliveriesFrom  = `SELECT ` + ListedColumns + ` FROM deliveries WHERE +source = $3 AND id < $1 ORDER BY id DESC LIMIT $2` // the + has it read by id
+	sqlDeliveriesAside = `SELECT ` + ListedColumns + ` FROM deliveries WHERE state = 'aside' AND id < $1 ORDER BY id DESC LIMIT $2`
 )
 
 // Deliveries lists deliveries without their bodies, newest first, below the given id; 0 means all. An empty source or
@@ -249,15 +250,15 @@ func (tx *Tx) Deliveries(source, state string, before int64, limit int) ([]Deliv
 	case source != "":
 		text, args = sqlDeliveriesFrom, append(args, source)
 	}
-	all, err := engine.Collect(tx.sql, text, args, scanDelivery)
+	all, err := engine.Collect(tx.sql, text, args, ScanDelivery)
 	return all, cmp.Or(err, nameEach(tx, all, func(d Delivery) string { return d.OrderID }, func(d *Delivery, n OrderName) { d.Number = n.Number }))
 }
 
-const sqlOrderDeliveries = `SELECT ` + listedColumns + ` FROM deliveries WHERE order_id = $1 AND order_id <> '' ORDER BY id`
+const sqlOrderDeliveries = `SELECT ` + ListedColumns + ` FROM deliveries WHERE order_id = $1 AND order_id <> '' ORDER BY id`
 
 // OrderDeliveries lists the deliveries that told of an order, oldest first, without their bodies.
 func (tx *Tx) OrderDeliveries(orderID string) ([]Delivery, error) {
-	return engine.Collect(tx.sql, sqlOrderDeliveries, []any{orderID}, scanDelivery)
+	return engine.Collect(tx.sql, sqlOrderDeliveries, []any{orderID}, ScanDelivery)
 }
 
 const sqlUnreadAfter = `SELECT id FROM deliveries /*SQLite*/ INDEXED BY deliveries_unread /*PostgreSQL*/ WHERE source = $1 AND id > $2 AND state = 'waiting' AND tries > 0 AND order_id = '' LIMIT 1`

@@ -108,12 +108,12 @@ func (tx *Tx) Unfinished(orderID string) (n int64, err error) {
 }
 
 // By deliveries_order and deliveries_payment.
-const sqlTakenBack = `SELECT ` + listedColumns + ` FROM deliveries WHERE id IN (SELECT id FROM deliveries WHERE order_id = $1 AND order_id <> ''
+const sqlTakenBack = `SELECT ` + ListedColumns + ` FROM deliveries WHERE id IN (SELECT id FROM deliveries WHERE order_id = $1 AND order_id <> ''
 	UNION ALL SELECT id FROM deliveries WHERE payment_id = $2 AND payment_id <> '') AND +state IN ('news', 'gone')`
 
 // TakenBack lists the cancellations and the news of refunds that name an order or a payment, from any source.
 //
 // Deprecated: use Statement.
 func (tx *Tx) TakenBack(orderID, paymentID string) ([]Delivery, error) {
-	return engine.Collect(tx.sql, sqlTakenBack, []any{orderID, paymentID}, scanDelivery)
+	return engine.Collect(tx.sql, sqlTakenBack, []any{orderID, paymentID}, ScanDelivery)
 }

@@ -1,22 +1,8 @@
 package shop
 
-import (
-	"context"
+import "comanda/store/internal/outbox/outboxtest"
 
-	"comanda/store/internal/engine"
-	"comanda/store/internal/outbox/outboxtest"
-)
-
-var layer = &outboxtest.Layer[*DB]{Opener: openLayer}
-
-// openLayer opens a shop, and ends the upgrade of its new book.
-func openLayer(ctx context.Context, path string, opt engine.Options) (*DB, error) {
-	db, err := Open(ctx, path, opt)
-	if err != nil {
-		return nil, err
-	}
-	return db, FillBook(ctx, db)
-}
+var layer = &outboxtest.Layer[*DB]{Opener: Open} // a new database has no older orders, so its book needs no filling
 
 // The shared fixtures, for this package's Tx.
 var (

@@ -39,7 +39,7 @@ const (
 // OrderNames returns the numbers and buyers of orders by their ids. An order in comanda's own format has no entry.
 func (tx *Tx) OrderNames(orderIDs ...string) (map[string]OrderName, error) {
 	names := make(map[string]OrderName, len(orderIDs))
-	err := tx.sql.Each(sqlOrderNames, []any{textList(orderIDs)}, func(scan func(...any) error) error {
+	err := tx.sql.Each(sqlOrderNames, []any{TextList(orderIDs)}, func(scan func(...any) error) error {
 		var id string
 		var n OrderName
 		err := scan(&id, &n.Number, &n.Buyer)
@@ -60,7 +60,7 @@ func (tx *Tx) OfOrders(tickets ...outbox.Ticket) (map[int64]bool, error) {
 	for i, t := range tickets {
 		ids[i] = t.AggregateID
 	}
-	known, err := engine.Collect(tx.sql, sqlKnownOrders, []any{textList(ids)}, engine.ScanText)
+	known, err := engine.Collect(tx.sql, sqlKnownOrders, []any{TextList(ids)}, engine.ScanText)
 	of := make(map[int64]bool, len(tickets))
 	for _, t := range tickets {
 		of[t.ID] = outbox.MovesOrder(t.EffectType) || slices.Contains(known, t.AggregateID)

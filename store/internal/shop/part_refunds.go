@@ -207,7 +207,7 @@ func (tx *Tx) promise(b *OrderBook, r *book.Return, wait time.Duration) (err err
 	}
 	r.At = tx.Now()
 	tx.touch(b.OrderID)
-	if err := tx.insertReturns(ofOrder[book.Return]{b.OrderID, *r}); err != nil {
+	if err := tx.insertReturns(OfOrder[book.Return]{b.OrderID, *r}); err != nil {
 		return err
 	}
 	if r.Promise == book.Stands && !r.Money().IsZero() {

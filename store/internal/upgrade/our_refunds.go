@@ -1,4 +1,4 @@
-package shop
+package upgrade
 
 import (
 	"cmp"
@@ -7,6 +7,7 @@ import (
 
 	"comanda/schema/book"
 	"comanda/store/internal/outbox"
+	"comanda/store/internal/shop"
 )
 
 // carry adds the rows of an order, except for its parts, which the schema step has taken over, and for the vendors' news and
@@ -28,43 +29,43 @@ func (o *oldOrder) carryDebtTakenBack(c *carried) {
 	_, inParts := o.inParts()
 	act, _ := o.act(oldTakenBack)
 	if rest := o.stillAsked().Less(inParts); !rest.IsZero() {
-		c.returns = append(c.returns, ofOrder[book.Return]{o.ID, book.Return{Key: outbox.Key(outbox.LedgerRefund, o.ID), Cause: book.ForTakingBack, Amount: rest, ToAccount: rest,
+		c.returns = append(c.returns, shop.OfOrder[book.Return]{OrderID: o.ID, Row: book.Return{Key: outbox.Key(outbox.LedgerRefund, o.ID), Cause: book.ForTakingBack, Amount: rest, ToAccount: rest,
 			Promise: book.Stands, At: cmp.Or(act.At, o.decidedAt), Seq: max(act.Seq, o.seq)}})
 	}
 }
 
 // whole fills in what pruning has taken from a refund. A simulated one has left no payload.
 func (o *oldOrder) whole(r oldRefund) oldRefund {
-	r.orderID, r.currency, r.payment, r.takenBack = o.ID, o.Currency, o.payment, o.Standing == book.TakenBack
-	r.decision = outbox.LedgerInventory
+	r.OrderID, r.Currency, r.Payment, r.TakenBack = o.ID, o.Currency, o.payment, o.Standing == book.TakenBack
+	r.Decision = outbox.LedgerInventory
 	if o.Standing == book.Refused {
-		r.decision = outbox.LedgerRefund
+		r.Decision = outbox.LedgerRefund
 	}
 	part, isPart := o.part(r.Key)
 	switch inParts, _ := o.inParts(); {
-	case r.payload != "":
+	case r.Payload != "":
 	case isPart:
-		r.payload = RefundPayload(part.Amount.String(), o.Currency)
+		r.Payload = shop.RefundPayload(part.Amount.String(), o.Currency)
 	case r.Key == outbox.Key(outbox.LedgerRefund, o.ID):
-		r.payload = RefundPayload(o.Amount.Less(inParts).String(), o.Currency)
+		r.Payload = shop.RefundPayload(o.Amount.Less(inParts).String(), o.Currency)
 	}
 	if r.ID == 0 {
 		act, _ := o.act(oldTakenBack)
-		r.seq = max(part.Seq, o.seq)
+		r.Seq = max(part.Seq, o.seq)
 		if !isPart {
-			r.seq = max(r.seq, act.Seq)
+			r.Seq = max(r.Seq, act.Seq)
 		}
 	}
 	return r
 }
 
 func (o *oldOrder) carryRefund(c *carried, r oldRefund) {
-	if r = o.whole(r); r.payload == "" || o.Standing == book.Undecided {
+	if r = o.whole(r); r.Payload == "" || o.Standing == book.Undecided {
 		return
 	}
 	if _, isPart := o.part(r.Key); !isPart {
-		if promised, is := r.asReturn(); is {
-			c.returns = append(c.returns, ofOrder[book.Return]{o.ID, promised})
+		if promised, is := r.AsReturn(); is {
+			c.returns = append(c.returns, shop.OfOrder[book.Return]{OrderID: o.ID, Row: promised})
 		}
 	}
 	from := int64(-1)
@@ -72,21 +73,21 @@ func (o *oldOrder) carryRefund(c *carried, r oldRefund) {
 		r.under(k.WireKey, from, k.Seq).carryUnledgered(c)
 		from = k.Seq
 	}
-	now := r.under(r.wireKey, from, math.MaxInt64)
+	now := r.under(r.WireKey, from, math.MaxInt64)
 	now.present = true
-	if r.how == "" || r.how == "by hand" {
+	if r.How == "" || r.How == "by hand" {
 		now.carryUnledgered(c)
 	}
-	if r.how == "" {
+	if r.How == "" {
 		return
 	}
-	m := now.movement(book.Done)
-	m.Seq, m.KnownAt = r.ledgerSeq, r.doneAt
-	if r.how == "by hand" && r.ID == 0 { // another program's row
+	m := now.Movement(book.Done)
+	m.Seq, m.KnownAt = r.LedgerSeq, r.DoneAt
+	if r.How == "by hand" && r.ID == 0 { // another program's row
 		m.OwnID = r.Key
 	}
 	if now.vouchedFor() {
-		m.Key = r.wireKey
+		m.Key = r.WireKey
 	}
 	c.move(m)
 }
@@ -98,13 +99,13 @@ type oldKey struct {
 }
 
 func (r oldRefund) under(wireKey string, after, before int64) oldKey {
-	r.wireKey = wireKey
+	r.WireKey = wireKey
 	if before != math.MaxInt64 {
-		r.receipt = ""
+		r.Receipt = ""
 	}
 	r.attempts = slices.DeleteFunc(slices.Clone(r.attempts), func(a outbox.Attempt) bool { return a.Seq <= after || a.Seq >= before })
 	for _, a := range r.attempts {
-		r.receipt = cmp.Or(a.Receipt, r.receipt)
+		r.Receipt = cmp.Or(a.Receipt, r.Receipt)
 		if a.Kind == "send" {
 			r.SentSeq = cmp.Or(r.SentSeq, a.Seq)
 		}
@@ -112,7 +113,7 @@ func (r oldRefund) under(wireKey string, after, before int64) oldKey {
 			r.SentSeq = 1
 		}
 	}
-	r.SentSeq = cmp.Or(r.SentSeq, r.seq)
+	r.SentSeq = cmp.Or(r.SentSeq, r.Seq)
 	return oldKey{oldRefund: r}
 }
 
@@ -127,17 +128,17 @@ func (k oldKey) firstWith(outcomes ...string) (outbox.Attempt, bool) {
 
 // vouchedFor reports whether a person has said that the send under this key made the refund.
 func (k oldKey) vouchedFor() bool {
-	_, failed := k.firstWith("failed", FailedLater)
-	return k.present && k.how == "by hand" && k.lastAct == oldHappened && !failed
+	_, failed := k.firstWith("failed", shop.FailedLater)
+	return k.present && k.How == "by hand" && k.lastAct == oldHappened && !failed
 }
 
 // carryUnledgered adds what a gateway has said of a key that is not in the ledger: its refund is pending, has failed, or was
 // found not to have happened.
 func (k oldKey) carryUnledgered(c *carried) {
-	t := k.refundTicket
-	t.how, t.doneAt = "", 0
+	t := k.RefundTicket
+	t.How, t.DoneAt = "", 0
 	add := func(state book.Progress, seq, at int64) int64 {
-		m := t.movement(state)
+		m := t.Movement(state)
 		m.Seq, m.KnownAt = seq, at
 		c.move(m)
 		return seq
@@ -145,7 +146,7 @@ func (k oldKey) carryUnledgered(c *carried) {
 	ofAttempt := func(state book.Progress, a outbox.Attempt) int64 {
 		return add(state, cmp.Or(a.EndedSeq, a.Seq), *cmp.Or(a.EndedAt, &a.BegunAt))
 	}
-	failure, failed := k.firstWith("failed", FailedLater)
+	failure, failed := k.firstWith("failed", shop.FailedLater)
 	success, succeeded := k.firstWith("done", "found", outbox.Confirmed)
 	taken, accepted := k.firstWith("pending")
 	stillPending := k.present && k.acceptedAt != nil && !failed
@@ -154,7 +155,7 @@ func (k oldKey) carryUnledgered(c *carried) {
 		ofAttempt(book.Done, success)
 	case accepted:
 		if seq := ofAttempt(book.Pending, taken); seq != 0 && !failed && !stillPending && !k.vouchedFor() {
-			c.remark(k.orderID, book.Remark{Says: book.Struck, Refund: seq, Seq: max(taken.ClosedSeq, seq), At: taken.BegunAt})
+			c.remark(k.OrderID, book.Remark{Says: book.Struck, Refund: seq, Seq: max(taken.ClosedSeq, seq), At: taken.BegunAt})
 		}
 	case stillPending: // a webhook has said so
 		add(book.Pending, k.SentSeq, *k.acceptedAt)

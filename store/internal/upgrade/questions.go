@@ -1,4 +1,4 @@
-package shop
+package upgrade
 
 import (
 	"maps"
@@ -7,6 +7,7 @@ import (
 	"comanda/schema/book"
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
+	"comanda/store/internal/shop"
 )
 
 // This pass changes no ticket. It notes what people had decided already, and lists the questions that stay open.
@@ -15,7 +16,7 @@ const sqlWithBook = `SELECT order_id FROM returns WHERE order_id > $1 AND order_
 	UNION SELECT order_id FROM remarks WHERE order_id > $1 AND order_id <= $2
 	UNION SELECT order_id FROM movements WHERE order_id > $1 AND order_id <= $2 AND kind <> 'payment'`
 
-func (tx *Tx) carryQuestions(after string) (string, error) {
+func (tx *transaction) carryQuestions(after string) (string, error) {
 	s, err := tx.sliceAfter(after)
 	if err != nil || s.upTo == "" {
 		return "", err
@@ -28,11 +29,11 @@ func (tx *Tx) carryQuestions(after string) (string, error) {
 	if err == nil {
 		ids = slices.Sorted(maps.Keys(all))
 		ids = slices.DeleteFunc(ids, func(id string) bool { return len(all[id].Questions) == 0 && !all[id].Stopped })
-	} else if !NoBook(err) { // else one order is unreadable, and each is tried alone
+	} else if !shop.NoBook(err) { // else one order is unreadable, and each is tried alone
 		return "", err
 	}
 	for _, id := range ids {
-		if err := tx.carryAnswers(id); err != nil && !NoBook(err) {
+		if err := tx.carryAnswers(id); err != nil && !shop.NoBook(err) {
 			return "", err
 		}
 	}
@@ -41,12 +42,12 @@ func (tx *Tx) carryQuestions(after string) (string, error) {
 
 // By operator_log_subject: the acts on an order's tickets, and the closing of its notice.
 const sqlOldAnswers = `SELECT l.seq, l.at, l.action, t.idempotency_key, t.status FROM outbox AS t CROSS JOIN operator_log AS l
-	WHERE t.aggregate_id = $1 AND l.subject = 'ticket ' || t.id AND (l.action = '` + actionRetried + `' OR t.effect_type || '' IN ` + outbox.RefundTypeList + `)
+	WHERE t.aggregate_id = $1 AND l.subject = 'ticket ' || t.id AND (l.action = '` + oldRetried + `' OR t.effect_type || '' IN ` + outbox.RefundTypeList + `)
 	UNION ALL SELECT seq, at, action, '', '' FROM operator_log WHERE subject = $1 AND action = '` + oldClosed + `' ORDER BY 1`
 
 // carryAnswers takes a person's retry of a ticket that still waits for the wish that it goes out in spite of all that was
 // known then. A later act on the order's notice or refunds has seen to whatever only needs to be seen.
-func (tx *Tx) carryAnswers(orderID string) error {
+func (tx *transaction) carryAnswers(orderID string) error {
 	b, err := tx.readKeepingSums(orderID) // since questions follow from sums
 	if err != nil {
 		return err
@@ -56,7 +57,7 @@ func (tx *Tx) carryAnswers(orderID string) error {
 	err = tx.sql.Each(sqlOldAnswers, []any{orderID}, func(scan func(...any) error) error {
 		var key, status string
 		err := scan(&last.Seq, &last.At, &last.Action, &key, &status)
-		if last.Action == actionRetried && status != "discarded" {
+		if last.Action == oldRetried && status != "discarded" {
 			rows.remark(orderID, book.Remark{Says: book.NotInstead, Return: key, Seq: last.Seq, At: last.At})
 		}
 		return err
@@ -75,11 +76,8 @@ func (tx *Tx) carryAnswers(orderID string) error {
 	if err := tx.writeCarried(rows); err != nil {
 		return err
 	}
-	if b, err = ReadBook(tx, orderID); err != nil || len(b.Questions) == 0 {
+	if b, err = shop.ReadBook(tx.shopTx, orderID); err != nil || len(b.Questions) == 0 {
 		return err
 	}
-	if err := tx.indexQuestions(b); err != nil {
-		return err
-	}
-	return tx.orderChanged(orderID)
+	return shop.IndexBook(tx.shopTx, b)
 }

@@ -1,18 +1,19 @@
-package shop
+package upgrade
 
 import (
 	"slices"
 
 	"comanda/schema/book"
 	"comanda/store/internal/engine"
+	"comanda/store/internal/shop"
 )
 
 // carried are rows of the book that were made from older ones. Each has the sequence number of the row that it was made
 // from, since the statement asks what was known before what.
 type carried struct {
-	returns   []ofOrder[book.Return]
+	returns   []shop.OfOrder[book.Return]
 	movements []book.Movement
-	remarks   []ofOrder[book.Remark]
+	remarks   []shop.OfOrder[book.Remark]
 }
 
 func (c *carried) move(m book.Movement) {
@@ -22,7 +23,7 @@ func (c *carried) move(m book.Movement) {
 
 func (c *carried) remark(orderID string, r book.Remark) {
 	r.Carried = true
-	c.remarks = append(c.remarks, ofOrder[book.Remark]{orderID, r})
+	c.remarks = append(c.remarks, shop.OfOrder[book.Remark]{OrderID: orderID, Row: r})
 }
 
 const (
@@ -30,8 +31,8 @@ const (
 	sqlTakenRemarks   = `SELECT seq FROM remarks WHERE seq IN (SELECT value FROM json_each($1))`
 )
 
-func (tx *Tx) writeCarried(c carried) error {
-	if err := tx.insertReturns(c.returns...); err != nil {
+func (tx *transaction) writeCarried(c carried) error {
+	if err := shop.StoreReturns(tx.shopTx, c.returns); err != nil {
 		return err
 	}
 	var ofMovements, ofRemarks []*int64
@@ -41,10 +42,10 @@ func (tx *Tx) writeCarried(c carried) error {
 	}
 	for i := range c.remarks {
 		r := &c.remarks[i]
-		ofRemarks = append(ofRemarks, &r.row.Seq)
-		if r.row.Refund != 0 {
-			j := slices.IndexFunc(c.movements, func(m book.Movement) bool { return m.OrderID == r.orderID && m.Seq == r.row.Refund })
-			about[&r.row.Refund] = &c.movements[j].Seq
+		ofRemarks = append(ofRemarks, &r.Row.Seq)
+		if r.Row.Refund != 0 {
+			j := slices.IndexFunc(c.movements, func(m book.Movement) bool { return m.OrderID == r.OrderID && m.Seq == r.Row.Refund })
+			about[&r.Row.Refund] = &c.movements[j].Seq
 		}
 	}
 	if err := tx.makeUnique(sqlTakenMovements, ofMovements); err != nil {
@@ -57,11 +58,11 @@ func (tx *Tx) writeCarried(c carried) error {
 		*refund = *seq
 	}
 	for _, r := range c.remarks {
-		if err := tx.storeRemark(r.orderID, r.row); err != nil {
+		if err := shop.StoreRemark(tx.shopTx, r.OrderID, r.Row); err != nil {
 			return err
 		}
 	}
-	return tx.storeMovements(c.movements)
+	return shop.StoreMovements(tx.shopTx, c.movements)
 }
 
 // nearSeqs is how many neighbours of a taken sequence number are tried.
@@ -69,7 +70,7 @@ const nearSeqs = 8
 
 // makeUnique moves each sequence number that a table has, or that is listed twice, to the next free one. Rows of other
 // programs have none, and get a new one.
-func (tx *Tx) makeUnique(takenOf string, seqs []*int64) error {
+func (tx *transaction) makeUnique(takenOf string, seqs []*int64) error {
 	if len(seqs) == 0 {
 		return nil
 	}

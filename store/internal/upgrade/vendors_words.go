@@ -1,4 +1,4 @@
-package shop
+package upgrade
 
 import (
 	"cmp"
@@ -11,6 +11,7 @@ import (
 	"comanda/schema/book"
 	"comanda/schema/money"
 	"comanda/store/internal/engine"
+	"comanda/store/internal/shop"
 )
 
 // The words in which the schemas before the book kept what a vendor had said. They are those of the released programs.
@@ -26,10 +27,10 @@ const (
 	oldNeverDecided = "cancelled before it was decided" // of a sale's own deliveries
 )
 
-func knownAt(d Delivery) int64 { return *cmp.Or(d.SettledAt, &d.ReceivedAt) }
+func knownAt(d shop.Delivery) int64 { return *cmp.Or(d.SettledAt, &d.ReceivedAt) }
 
 // oldNews is the movement that a delivery of news tells of.
-func oldNews(d Delivery) book.Movement {
+func oldNews(d shop.Delivery) book.Movement {
 	var n struct{ Refund, Key, State, Is, Amount, Currency string }
 	_ = json.Unmarshal([]byte(d.News), &n) // the movement then has no amount, and the statement says so
 	m := book.Movement{Seq: d.Seq, OrderID: d.OrderID, Payment: d.PaymentID, Kind: book.Refunded, Teller: book.Gateway, Source: d.Source, Way: book.ByGateway,
@@ -41,17 +42,17 @@ func oldNews(d Delivery) book.Movement {
 		m.State = book.Done
 	}
 	if n.Refund+n.Key == "" {
-		m.OwnID = "delivery " + Digits(d.ID)
+		m.OwnID = "delivery " + shop.Digits(d.ID)
 	}
 	return m
 }
 
-func saysAllBack(d Delivery) bool {
-	return d.State == DeliveryGone && (d.PaymentID != "" || oldAllBack.MatchString(d.Reason))
+func saysAllBack(d shop.Delivery) bool {
+	return d.State == shop.DeliveryGone && (d.PaymentID != "" || oldAllBack.MatchString(d.Reason))
 }
 
 // carryGone adds a shop's word that an order has ended. cameBack says that the order was accepted, or waits, in spite of it.
-func (c *carried) carryGone(d Delivery, payment string, cameBack bool) {
+func (c *carried) carryGone(d shop.Delivery, payment string, cameBack bool) {
 	said := book.Remark{Says: book.Cancelled, Seq: d.Seq, At: knownAt(d)}
 	switch {
 	case d.Reason == oldNeverDecided:
@@ -71,11 +72,11 @@ func (c *carried) carryGone(d Delivery, payment string, cameBack bool) {
 
 const (
 	sqlEndOfDeliveries = `SELECT coalesce(max(id), 0) FROM (SELECT id FROM deliveries WHERE id > $1 ORDER BY id LIMIT $2) AS slice`
-	sqlOldDeliveries   = `SELECT ` + listedColumns + ` FROM deliveries WHERE id > $1 AND id <= $2 AND +state IN ('news', 'gone') ORDER BY id`
+	sqlOldDeliveries   = `SELECT ` + shop.ListedColumns + ` FROM deliveries WHERE id > $1 AND id <= $2 AND +state IN ('news', 'gone') ORDER BY id`
 	sqlCameBack        = `SELECT 1 FROM orders WHERE order_id = $1 AND seq > $2 UNION ALL SELECT 1 FROM sales WHERE order_id = $1 AND +state = 'held'`
 )
 
-func (tx *Tx) carryDeliveries(after string) (string, error) {
+func (tx *transaction) carryDeliveries(after string) (string, error) {
 	from, err := strconv.ParseInt(cmp.Or(after, "0"), 10, 64)
 	if err != nil {
 		return "", err
@@ -84,10 +85,10 @@ func (tx *Tx) carryDeliveries(after string) (string, error) {
 	if _, err := tx.sql.Find(sqlEndOfDeliveries, []any{from, fillSlice}, &upTo); err != nil || upTo == 0 {
 		return "", err
 	}
-	all, err := engine.Collect(tx.sql, sqlOldDeliveries, []any{from, upTo}, scanDelivery)
+	all, err := engine.Collect(tx.sql, sqlOldDeliveries, []any{from, upTo}, shop.ScanDelivery)
 	var rows carried
 	for _, d := range all {
-		if err == nil && d.State == DeliveryNews {
+		if err == nil && d.State == shop.DeliveryNews {
 			err = tx.carryNews(&rows, oldNews(d))
 		} else if err == nil {
 			err = tx.carryGone(&rows, d)
@@ -96,32 +97,30 @@ func (tx *Tx) carryDeliveries(after string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return Digits(upTo), tx.writeCarried(rows)
+	return shop.Digits(upTo), tx.writeCarried(rows)
 }
 
-func (tx *Tx) carryNews(c *carried, m book.Movement) (err error) {
-	if m.OrderID == "" {
-		_, m.OrderID, err = tx.ordersPaidBy(m.Payment)
-	} else if m.Payment == "" {
-		_, err = tx.sql.Find(sqlPaymentOf, []any{m.OrderID}, &m.Payment)
-	}
-	if err == nil {
-		err = tx.findTicketOf(&m)
+func (tx *transaction) carryNews(c *carried, m book.Movement) error {
+	if err := shop.PlaceMovement(tx.shopTx, &m); err != nil {
+		return err
 	}
 	if m.OrderID != "" || m.Payment != "" { // any other stays news, for a ticket that may yet get its id
 		c.move(m)
 	}
-	return err
+	return nil
 }
 
-func (tx *Tx) carryGone(c *carried, d Delivery) error {
-	var payment string
-	if _, err := tx.sql.Find(sqlPaymentOf, []any{d.OrderID}, &payment); err != nil {
+func (tx *transaction) carryGone(c *carried, d shop.Delivery) error {
+	payment, err := shop.PaymentOf(tx.shopTx, d.OrderID)
+	if err != nil {
 		return err
 	}
 	cameBack, err := tx.sql.Find(sqlCameBack, []any{d.OrderID, d.Seq}, new(int64))
+	if err != nil {
+		return err
+	}
 	c.carryGone(d, payment, cameBack)
-	return err
+	return nil
 }
 
 // backAt is how much had been reported as refunded at a sequence number.
@@ -135,9 +134,9 @@ func (o *oldOrder) newsSums() (all []backAt) {
 	amounts, failed := map[string]money.Amount{}, map[string]bool{}
 	for _, d := range o.told {
 		var sum money.Amount
-		if d.State == DeliveryNews {
+		if d.State == shop.DeliveryNews {
 			m := oldNews(d)
-			id := cmp.Or(m.GatewayID, "delivery "+Digits(d.ID))
+			id := cmp.Or(m.GatewayID, "delivery "+shop.Digits(d.ID))
 			if amount, err := money.Parse(m.Amount); err == nil && m.Currency == o.Currency {
 				amounts[id] = amount
 			}
@@ -183,9 +182,9 @@ func (o *oldOrder) carrySums(c *carried) []backAt {
 	if !o.netted.IsZero() {
 		c.remark(o.ID, book.Remark{Says: book.Netted, Amount: o.netted, Seq: o.seq, At: o.decidedAt})
 	}
-	var unsaid *Delivery // a delivery that changed more than the sum has no rise in its reason
+	var unsaid *shop.Delivery // a delivery that changed more than the sum has no rise in its reason
 	for _, d := range o.told {
-		if d.State != DeliveryKnown || d.OrderID != o.ID {
+		if d.State != shop.DeliveryKnown || d.OrderID != o.ID {
 			continue
 		}
 		if said := oldRise.FindStringSubmatch(d.Reason); said != nil {
@@ -198,7 +197,7 @@ func (o *oldOrder) carrySums(c *carried) []backAt {
 		}
 	}
 	if !slices.ContainsFunc(back, func(b backAt) bool { return !o.sale.GivenBack.Above(b.amount) }) {
-		last := cmp.Or(unsaid, &Delivery{Seq: o.seq, ReceivedAt: o.decidedAt})
+		last := cmp.Or(unsaid, &shop.Delivery{Seq: o.seq, ReceivedAt: o.decidedAt})
 		rise(o.sale.GivenBack, last.Seq, knownAt(*last))
 	}
 	return back
@@ -210,7 +209,7 @@ func (o *oldOrder) carryTotals(c *carried, back []backAt) {
 	total := o.Amount
 	for _, a := range o.acts {
 		asked, err := money.Parse(a.Detail)
-		ended := slices.ContainsFunc(o.told, func(d Delivery) bool { return d.State == DeliveryGone && o.seq < d.Seq && d.Seq < a.Seq })
+		ended := slices.ContainsFunc(o.told, func(d shop.Delivery) bool { return d.State == shop.DeliveryGone && o.seq < d.Seq && d.Seq < a.Seq })
 		if now := asked.Add(highestBy(back, a.Seq).Less(o.netted)); a.Action == oldDebtLowered && err == nil && !ended && total.Above(now) {
 			total = now
 			c.remark(o.ID, book.Remark{Says: book.NewTotal, Amount: total, Seq: a.Seq, At: a.At})
@@ -221,7 +220,7 @@ func (o *oldOrder) carryTotals(c *carried, back []backAt) {
 	}
 	said := book.Remark{Says: book.NewTotal, Amount: o.sale.Amount, Seq: o.seq, At: o.decidedAt}
 	for _, d := range o.told {
-		if d.State == DeliveryKnown && strings.Contains(d.Reason, "amount") {
+		if d.State == shop.DeliveryKnown && strings.Contains(d.Reason, "amount") {
 			said.Seq, said.At = d.Seq, knownAt(d)
 		}
 	}

@@ -1,20 +1,20 @@
-package shop
+package upgrade
 
 import (
 	"context"
-	"strings"
 
 	"comanda/schema/book"
-	"comanda/store/internal/oldbook"
+	"comanda/store/internal/shop"
+	"comanda/store/internal/upgrade/oldbook"
 )
 
 // CompareReadings hands take the orders whose sums today's reading changes in spite of the joins that the upgrade keeps, a
 // slice at a time. It only reads, in a database whose schema is from OldReadingSchema on and before ReadingSchema.
-func CompareReadings(ctx context.Context, db *DB, take func([]ChangedSums)) error {
+func CompareReadings(ctx context.Context, db *shop.DB, take func([]ChangedSums)) error {
 	for after := ""; ; {
 		var changed []ChangedSums
 		var upTo string
-		err := db.View(ctx, func(tx *Tx) (err error) {
+		err := view(ctx, db, func(tx *transaction) (err error) {
 			var ids []string
 			ids, upTo, err = tx.readOtherwiseAfter(after)
 			if err != nil {
@@ -35,16 +35,10 @@ func CompareReadings(ctx context.Context, db *DB, take func([]ChangedSums)) erro
 	}
 }
 
-// oldBook reads a book without the columns that have come since OldReadingSchema. A check changes no schema on a server.
-var oldBook = bookQueries{
-	orders:    strings.Replace(sqlBookOrders, "s.outline", "''", 1),
-	movements: strings.Replace(sqlBookMovements, movementColumns, firstMovementColumns+", 0, 0, 0", 1),
-}
-
-func (tx *Tx) changedReadings(orderIDs []string) (all []ChangedSums, err error) {
+func (tx *transaction) changedReadings(orderIDs []string) (all []ChangedSums, err error) {
 	for _, id := range orderIDs {
-		b, err := readBookBy(tx, oldBook, id)
-		if NoBook(err) {
+		b, err := shop.ReadOlderBook(tx.shopTx, id) // a check changes no schema on a server
+		if shop.NoBook(err) {
 			continue
 		}
 		if err != nil {
@@ -67,14 +61,14 @@ func (tx *Tx) changedReadings(orderIDs []string) (all []ChangedSums, err error) 
 // keptStatement is the statement that an order will have after the upgrade.
 func keptStatement(f book.Facts) book.Statement { return book.State(oldbook.With(f, oldbook.Keep(f))) }
 
-func (tx *Tx) changeOf(b *OrderBook, old book.Statement) (ChangedSums, error) {
-	after, err := GivenBackOf(tx, b)
+func (tx *transaction) changeOf(b *shop.OrderBook, old book.Statement) (ChangedSums, error) {
+	after, err := shop.GivenBackOf(tx.shopTx, b)
 	if err != nil {
 		return ChangedSums{}, err
 	}
 	was := *b // GivenBackOf needs a statement's methods, and asks them nothing that a reading decides
 	was.Outside, was.Reduced, was.Returns, was.Left, was.InDoubt = old.Outside, old.Reduced, old.Returns, old.Left, old.InDoubt
-	before, err := GivenBackOf(tx, &was)
+	before, err := shop.GivenBackOf(tx.shopTx, &was)
 	if err != nil {
 		return ChangedSums{}, err
 	}

@@ -1,9 +1,10 @@
-package shop
+package upgrade
 
 import (
 	"time"
 
 	"comanda/store/internal/engine"
+	"comanda/store/internal/shop"
 )
 
 // canFailFor is the longest time for which a refund can fail at a gateway with a preset. At Stripe it may be pending for 45
@@ -18,7 +19,7 @@ const (
 )
 
 // carryRechecks plans the checks of the refunds that were made before the upgrade and can still fail.
-func (tx *Tx) carryRechecks(after string) (upTo string, err error) {
+func (tx *transaction) carryRechecks(after string) (upTo string, err error) {
 	if _, err := tx.sql.Find(sqlEndOfMovements, []any{after, fillSlice}, &upTo); err != nil {
 		return "", err
 	}
@@ -38,7 +39,7 @@ func (tx *Tx) carryRechecks(after string) (upTo string, err error) {
 }
 
 // carryOutline gives a book to an order that had ended when it first arrived. Of its ids only the payment's was kept.
-func (tx *Tx) carryOutline(orderID string) error {
+func (tx *transaction) carryOutline(orderID string) error {
 	sale, known, err := tx.Sale(orderID)
 	if err != nil {
 		return err
@@ -54,18 +55,13 @@ func (tx *Tx) carryOutline(orderID string) error {
 }
 
 // carryRound begins an order's round at the age that its newest refund has.
-func (tx *Tx) carryRound(orderID string) error {
-	b, err := ReadBook(tx, orderID)
-	if NoBook(err) {
+func (tx *transaction) carryRound(orderID string) error {
+	b, err := shop.ReadBook(tx.shopTx, orderID)
+	if shop.NoBook(err) {
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	newest, some := b.newestStanding()
-	if !some {
-		return nil
-	}
-	ageMS := min(max(0, tx.Now()-newest.KnownAt), canFailFor.Milliseconds())
-	return tx.beginRechecks(orderID, newest.Seq, time.Duration(ageMS)*time.Millisecond+firstRecheck)
+	return shop.BeginRechecksLate(tx.shopTx, b, canFailFor)
 }

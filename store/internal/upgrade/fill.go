@@ -1,4 +1,4 @@
-package shop
+package upgrade
 
 import (
 	"context"
@@ -8,6 +8,7 @@ import (
 
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
+	"comanda/store/internal/shop"
 )
 
 // A schema step makes the tables of the book. Their rows for older orders are made here, since that takes arithmetic and
@@ -24,15 +25,15 @@ const (
 // fillPass is one walk over the older rows. step carries the next few after a cursor, and returns "" at the end.
 type fillPass struct {
 	of   string
-	step func(tx *Tx, after string) (next string, err error)
+	step func(tx *transaction, after string) (next string, err error)
 }
 
 // fillPasses are in an order that a cursor on disk relies on. Deliveries find their order by the names of its payment, and
 // questions follow from all rows.
 func fillPasses() []fillPass {
-	return []fillPass{{"orders", (*Tx).carryOrders}, {"sales that wait", (*Tx).carryHeldSales}, {"vendors' news", (*Tx).carryDeliveries},
-		{"open questions", (*Tx).carryQuestions}, {"refunds that can still fail", (*Tx).carryRechecks},
-		{"the sums of orders", (*Tx).carryReadings}}
+	return []fillPass{{"orders", (*transaction).carryOrders}, {"sales that wait", (*transaction).carryHeldSales}, {"vendors' news", (*transaction).carryDeliveries},
+		{"open questions", (*transaction).carryQuestions}, {"refunds that can still fail", (*transaction).carryRechecks},
+		{"the sums of orders", (*transaction).carryReadings}}
 }
 
 const (
@@ -43,12 +44,12 @@ const (
 )
 
 // FillBook ends an upgrade to the book, if one is unfinished.
-func FillBook(ctx context.Context, db *DB) error {
-	if outbox.SchemaVersion(db.outboxDB) < ReadingSchema { // only a comparison of sums opens it so
+func FillBook(ctx context.Context, db *shop.DB) error {
+	if outbox.SchemaVersion(shop.OutboxOf(db)) < ReadingSchema { // only a comparison of sums opens it so
 		return nil
 	}
 	var open bool
-	err := db.View(ctx, func(tx *Tx) (err error) {
+	err := view(ctx, db, func(tx *transaction) (err error) {
 		open, err = tx.sql.Find(SQLBookCursor, nil, new(int64), new(string))
 		return err
 	})
@@ -57,7 +58,7 @@ func FillBook(ctx context.Context, db *DB) error {
 	}
 	for err == nil && open {
 		var at string
-		err = db.Update(ctx, func(tx *Tx) (err error) {
+		err = update(ctx, db, func(tx *transaction) (err error) {
 			at, err = tx.fillBatch()
 			return err
 		})
@@ -78,7 +79,7 @@ func FillBook(ctx context.Context, db *DB) error {
 const fillBatchTime = 200 * time.Millisecond
 
 // fillBatch says how far it has come, or returns "" if the book is filled.
-func (tx *Tx) fillBatch() (at string, err error) {
+func (tx *transaction) fillBatch() (at string, err error) {
 	var pass int
 	var last string
 	if open, err := tx.sql.Find(SQLBookCursor, nil, &pass, &last); err != nil || !open {
@@ -115,13 +116,13 @@ type orderSlice struct{ after, upTo string }
 
 func (s orderSlice) args() []any { return []any{s.after, s.upTo} }
 
-func (tx *Tx) sliceAfter(after string) (s orderSlice, err error) {
+func (tx *transaction) sliceAfter(after string) (s orderSlice, err error) {
 	s.after = after
 	_, err = tx.sql.Find(sqlEndOfSlice, []any{after, fillSlice}, &s.upTo)
 	return s, err
 }
 
-func (tx *Tx) carryOrders(after string) (string, error) {
+func (tx *transaction) carryOrders(after string) (string, error) {
 	s, err := tx.sliceAfter(after)
 	if err != nil || s.upTo == "" {
 		return "", err
@@ -143,7 +144,7 @@ func (tx *Tx) carryOrders(after string) (string, error) {
 const sqlHeldAfter = `SELECT order_id FROM sales WHERE state = 'held' AND +order_id > $1 AND instr(sale, '"given_back"') > 0
 	AND NOT EXISTS (SELECT 1 FROM orders WHERE order_id = sales.order_id) ORDER BY +order_id LIMIT $2`
 
-func (tx *Tx) carryHeldSales(after string) (string, error) {
+func (tx *transaction) carryHeldSales(after string) (string, error) {
 	ids, err := engine.Collect(tx.sql, sqlHeldAfter, []any{after, fillSlice}, engine.ScanText)
 	if err != nil || len(ids) == 0 {
 		return "", err
@@ -151,7 +152,7 @@ func (tx *Tx) carryHeldSales(after string) (string, error) {
 	return ids[len(ids)-1], tx.carryEach(ids)
 }
 
-func (tx *Tx) carryEach(orderIDs []string) error {
+func (tx *transaction) carryEach(orderIDs []string) error {
 	var rows carried
 	for _, id := range orderIDs {
 		o, err := tx.readOldOrder(id)
@@ -166,7 +167,7 @@ func (tx *Tx) carryEach(orderIDs []string) error {
 }
 
 // warnOfUnbooked names each such order once, since its slice is carried once.
-func (tx *Tx) warnOfUnbooked(s orderSlice) error {
+func (tx *transaction) warnOfUnbooked(s orderSlice) error {
 	all, err := tx.unbookedDebts(s)
 	tx.sql.OnCommit(func() {
 		for _, d := range all {

@@ -1,4 +1,4 @@
-package shop
+package upgrade
 
 import (
 	"regexp"
@@ -7,6 +7,7 @@ import (
 	"comanda/schema/book"
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
+	"comanda/store/internal/shop"
 )
 
 // An order in comanda's own format named its payment in its event alone. A sale has a column for it, and needs no row.
@@ -19,12 +20,12 @@ type oldNamed struct {
 }
 
 const sqlOldRefs = `SELECT o.order_id, o.amount, o.currency, o.seq, o.decided_at,
-	coalesce(p.refs, CASE WHEN json_valid(` + BodyText + `) THEN json_extract(` + BodyText + `, '$.refs') END, '')
+	coalesce(p.refs, CASE WHEN json_valid(` + shop.BodyText + `) THEN json_extract(` + shop.BodyText + `, '$.refs') END, '')
 	FROM orders AS o LEFT JOIN events AS e ON e.event_id = o.event_id LEFT JOIN pruned_orders AS p ON p.order_id = o.order_id
 	WHERE o.order_id > $1 AND o.order_id <= $2 AND NOT EXISTS (SELECT 1 FROM sales WHERE order_id = o.order_id)
-	AND (p.refs IS NOT NULL OR instr(` + BodyText + `, '"refs"') > 0) ORDER BY o.order_id`
+	AND (p.refs IS NOT NULL OR instr(` + shop.BodyText + `, '"refs"') > 0) ORDER BY o.order_id`
 
-func (tx *Tx) oldRefs(s orderSlice) ([]oldNamed, error) {
+func (tx *transaction) oldRefs(s orderSlice) ([]oldNamed, error) {
 	return engine.Collect(tx.sql, sqlOldRefs, s.args(), func(scan func(...any) error, n *oldNamed) error {
 		var out outbox.Outgoing
 		err := scan(&n.orderID, &n.amount, &n.currency, &n.seq, &n.at, &out.SaleRefs)
@@ -49,11 +50,11 @@ func oldName(ref string) string {
 const mostSharers = 10
 
 // By movements_payment and sales_payments. A sale has no sequence number here.
-const sqlPaymentHolders = `SELECT payment, order_id, seq FROM movements WHERE payment <> '' AND payment` + inTexts + ` AND kind = 'payment'
-	UNION ALL SELECT payment_id, order_id, 0 FROM sales WHERE payment_id IS NOT NULL AND payment_id` + inTexts
+const sqlPaymentHolders = `SELECT payment, order_id, seq FROM movements WHERE payment <> '' AND payment` + shop.InTexts + ` AND kind = 'payment'
+	UNION ALL SELECT payment_id, order_id, 0 FROM sales WHERE payment_id IS NOT NULL AND payment_id` + shop.InTexts
 
 // carryPayments gives orders the names in their refs. Those that had one payment were reckoned apart, and stay so.
-func (tx *Tx) carryPayments(s orderSlice) error {
+func (tx *transaction) carryPayments(s orderSlice) error {
 	all, err := tx.oldRefs(s)
 	if err != nil || len(all) == 0 {
 		return err
@@ -86,7 +87,7 @@ func paymentsOf(all []oldNamed) string {
 	for i, n := range all {
 		payments[i] = n.payment
 	}
-	return textList(payments)
+	return shop.TextList(payments)
 }
 
 func (c *carried) carryPayment(n oldNamed, others []oldNamed) {

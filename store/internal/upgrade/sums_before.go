@@ -1,4 +1,4 @@
-package shop
+package upgrade
 
 import (
 	"maps"
@@ -8,6 +8,7 @@ import (
 	"comanda/schema/book"
 	"comanda/schema/money"
 	"comanda/store/internal/outbox"
+	"comanda/store/internal/shop"
 )
 
 // This file reckons an order's sums as the programs before the book did, faults included. Only the comparison of
@@ -22,8 +23,8 @@ type OrderSums struct {
 
 var oldMoneyWords = regexp.MustCompile(`(?i)refund|charged.back|payment failed`)
 
-func oldMoneyIsBack(d Delivery) bool {
-	return d.State == DeliveryGone && (d.PaymentID != "" || oldMoneyWords.MatchString(d.Reason))
+func oldMoneyIsBack(d shop.Delivery) bool {
+	return d.State == shop.DeliveryGone && (d.PaymentID != "" || oldMoneyWords.MatchString(d.Reason))
 }
 
 // sumsBefore are an order's sums. knownAtShop is the most that was noted with its parts as refunded by the shop.
@@ -41,7 +42,7 @@ func (o *oldOrder) sumsBefore(knownAtShop money.Amount) OrderSums {
 	}
 	total := inParts.Add(whole).Add(atShop)
 	for _, p := range o.parts {
-		if p.Promise == book.Waived && !slices.ContainsFunc(o.refunds, func(r oldRefund) bool { return r.Key == p.Key && r.how != "" }) {
+		if p.Promise == book.Waived && !slices.ContainsFunc(o.refunds, func(r oldRefund) bool { return r.Key == p.Key && r.How != "" }) {
 			total = total.Sub(p.Amount)
 		}
 	}
@@ -54,13 +55,13 @@ func (o *oldOrder) moneyBefore(knownAtShop, rest money.Amount) (whole, atShop, i
 	for _, r := range o.refunds {
 		part, isPart := o.part(r.Key)
 		amount, own := part.Amount, r.Key == outbox.Key(outbox.LedgerRefund, o.ID)
-		if own && (r.how != "" || r.Status != outbox.StatusDiscarded) {
+		if own && (r.How != "" || r.Status != outbox.StatusDiscarded) {
 			whole = o.wholeBefore(r, rest.Less(knownAtShop))
 			amount = whole
 		}
-		if sent := r.mayBeMade() || (r.how != "" && (own || r.how != "local")); sent && (own || isPart) {
+		if sent := r.mayBeMade() || (r.How != "" && (own || r.How != "local")); sent && (own || isPart) {
 			ours = append(ours, amount)
-			if own || r.how != "by hand" {
+			if own || r.How != "by hand" {
 				byGateway = append(byGateway, amount)
 			}
 		}
@@ -77,10 +78,10 @@ func (o *oldOrder) moneyBefore(knownAtShop, rest money.Amount) (whole, atShop, i
 }
 
 func (o *oldOrder) wholeBefore(r oldRefund, rest money.Amount) money.Amount {
-	if r.payload == "" {
+	if r.Payload == "" {
 		return rest
 	}
-	text, currency := RefundMoney(r.payload)
+	text, currency := shop.RefundMoney(r.Payload)
 	if amount, err := money.Parse(text); err == nil && currency == o.Currency {
 		return amount
 	}
@@ -95,7 +96,7 @@ func (r oldRefund) inDoubt() bool {
 }
 
 func (r oldRefund) mayBeMade() bool {
-	_, taken := oldKey{oldRefund: r}.firstWith("pending", FailedLater)
+	_, taken := oldKey{oldRefund: r}.firstWith("pending", shop.FailedLater)
 	return taken || r.inDoubt()
 }
 
@@ -107,7 +108,7 @@ func (o *oldOrder) reportedBefore() (reported money.Amount, cancelled bool) {
 	case slices.ContainsFunc(o.told, oldMoneyIsBack):
 		return o.Amount, false
 	}
-	return o.Amount.Less(o.sale.Amount.Less(o.sale.GivenBack)), slices.ContainsFunc(o.told, func(d Delivery) bool { return d.State == DeliveryGone })
+	return o.Amount.Less(o.sale.Amount.Less(o.sale.GivenBack)), slices.ContainsFunc(o.told, func(d shop.Delivery) bool { return d.State == shop.DeliveryGone })
 }
 
 // mostEchoes bounds the search of unexplained.

@@ -1,4 +1,4 @@
-package shop
+package upgrade
 
 import (
 	"cmp"
@@ -9,6 +9,7 @@ import (
 	"comanda/schema/money"
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
+	"comanda/store/internal/shop"
 )
 
 // The statements of this file read a database before the book as well as one with it.
@@ -19,6 +20,7 @@ const (
 	oldPaid        = "order paid"
 	oldTakenBack   = "order compensating"
 	oldClosed      = "order closed"
+	oldRetried     = "ticket retried"
 	oldHappened    = "ticket resolved: it happened"
 )
 
@@ -42,7 +44,7 @@ type oldOrder struct {
 	lineOpen       bool
 	parts          []book.Return
 	refunds        []oldRefund
-	told           []Delivery // of its id or its payment, oldest first
+	told           []shop.Delivery // of its id or its payment, oldest first
 	acts           []outbox.OperatorAct
 }
 
@@ -55,7 +57,7 @@ type oldSale struct {
 
 // oldRefund is a refund of ours. After pruning it may have neither ticket nor attempts.
 type oldRefund struct {
-	refundTicket
+	shop.RefundTicket
 	acceptedAt *int64
 	endedSeq   int64
 	attempts   []outbox.Attempt
@@ -65,11 +67,11 @@ type oldRefund struct {
 
 const sqlOldOrder = `SELECT coalesce(o.amount, ''), coalesce(o.currency, ''), coalesce(o.decision, ''), coalesce(o.compensating, 0) = 1, coalesce(o.unpaid, 0) = 1,
 	coalesce(o.seq, s.seq, 0), coalesce(o.decided_at, s.first_at, 0), coalesce(s.source, ''), coalesce(s.sale, ''), coalesce(s.payment_id, ''),
-	coalesce((SELECT ` + BodyText + ` FROM events WHERE event_id = o.event_id), ''), coalesce((SELECT refs FROM pruned_orders WHERE order_id = k.id), '')
+	coalesce((SELECT ` + shop.BodyText + ` FROM events WHERE event_id = o.event_id), ''), coalesce((SELECT refs FROM pruned_orders WHERE order_id = k.id), '')
 	FROM (SELECT CAST($1 AS TEXT) AS id) AS k LEFT JOIN orders AS o ON o.order_id = k.id LEFT JOIN sales AS s ON s.order_id = k.id`
 
 // readOldOrder returns nil for an unknown order, and for one whose amount another client has made unreadable.
-func (tx *Tx) readOldOrder(id string) (*oldOrder, error) {
+func (tx *transaction) readOldOrder(id string) (*oldOrder, error) {
 	o := &oldOrder{Order: book.Order{ID: id, Standing: book.Accepted}}
 	var amount, decision, sale, event, prunedRefs string
 	var takenBack bool
@@ -123,7 +125,7 @@ const sqlOldParts = `SELECT p.effect_key, p.refund_id, p.amount, p.to_account, p
 	CASE WHEN p.state = 'standing' AND EXISTS (SELECT 1 FROM outbox WHERE idempotency_key = p.effect_key AND status = 'discarded') THEN 'waived' ELSE p.state END
 	FROM part_refunds AS p WHERE p.order_id = $1 ORDER BY p.seq`
 
-func (tx *Tx) readOldParts(o *oldOrder) error {
+func (tx *transaction) readOldParts(o *oldOrder) error {
 	return tx.sql.Each(sqlOldParts, []any{o.ID}, func(scan func(...any) error) error {
 		p := book.Return{Cause: book.ForPart}
 		var amount, toAccount string
@@ -139,46 +141,51 @@ func (tx *Tx) readOldParts(o *oldOrder) error {
 }
 
 // The refunds of an order that have a ticket, and those that have only their row in the ledger.
-const sqlOldRefunds = `SELECT coalesce(t.id, 0), k.key, coalesce(t.status, ''), coalesce(t.payload, p.refund, ''), coalesce(t.wire_key, p.wire_key, ''), coalesce(p.receipt, ''),
-	coalesce(t.created_at, l.created_at), coalesce(t.seq, 0), coalesce(t.ended_seq, 0), t.accepted_at, coalesce(l.how, ''), coalesce(l.created_at, 0), coalesce(l.seq, 0)
+const sqlOldRefunds = `SELECT coalesce(t.id, 0), k.key, coalesce(t.status, ''), coalesce(t.Payload, p.refund, ''), coalesce(t.wire_key, p.wire_key, ''), coalesce(p.receipt, ''),
+	coalesce(t.created_at, l.created_at), coalesce(t.Seq, 0), coalesce(t.ended_seq, 0), t.accepted_at, coalesce(l.how, ''), coalesce(l.created_at, 0), coalesce(l.seq, 0)
 	FROM (SELECT idempotency_key AS key FROM outbox WHERE aggregate_id = $1 AND effect_type || '' IN ` + outbox.RefundTypeList + `
-	UNION SELECT effect_key FROM ledger WHERE ` + EffectOfOrder + ` AND effect_type || '' IN ('` + outbox.LedgerRefund + `', '` + outbox.LedgerPartRefund + `')) AS k
+	UNION SELECT effect_key FROM ledger WHERE ` + shop.EffectOfOrder + ` AND effect_type || '' IN ('` + outbox.LedgerRefund + `', '` + outbox.LedgerPartRefund + `')) AS k
 	LEFT JOIN outbox AS t ON t.idempotency_key = k.key LEFT JOIN ledger AS l ON l.effect_key = k.key
 	LEFT JOIN pruned_tickets AS p ON p.order_id = $1 AND p.effect_key = k.key ORDER BY k.key`
 
-func (tx *Tx) readOldRefunds(o *oldOrder) (err error) {
+func (tx *transaction) readOldRefunds(o *oldOrder) (err error) {
 	o.refunds, err = engine.Collect(tx.sql, sqlOldRefunds, []any{o.ID}, func(scan func(...any) error, r *oldRefund) error {
-		return scan(&r.ID, &r.Key, &r.Status, &r.payload, &r.wireKey, &r.receipt, &r.createdAt, &r.seq, &r.endedSeq, &r.acceptedAt, &r.how, &r.doneAt, &r.ledgerSeq)
+		return scan(&r.ID, &r.Key, &r.Status, &r.Payload, &r.WireKey, &r.Receipt, &r.CreatedAt, &r.Seq, &r.endedSeq, &r.acceptedAt, &r.How, &r.DoneAt, &r.LedgerSeq)
 	})
 	for i := 0; i < len(o.refunds) && err == nil; i++ {
-		if r := &o.refunds[i]; r.ID != 0 && r.how != "local" {
+		if r := &o.refunds[i]; r.ID != 0 && r.How != "local" {
 			err = tx.readOldTries(r)
 		}
 	}
 	return err
 }
 
-func (tx *Tx) readOldTries(r *oldRefund) (err error) {
+func (tx *transaction) readOldTries(r *oldRefund) (err error) {
 	if r.attempts, err = tx.Attempts(r.ID); err != nil {
 		return err
 	}
-	if r.retired, err = tx.RetiredKeys(r.ID); err != nil || r.how != "by hand" {
+	if r.retired, err = tx.RetiredKeys(r.ID); err != nil || r.How != "by hand" {
 		return err
 	}
-	last, err := tx.lastAct(r.ID)
-	r.lastAct = last.Action
-	return err
+	acts, err := outbox.OperatorActs(tx.outboxTx, "ticket ", outbox.TicketSubject(r.ID))
+	if err != nil {
+		return err
+	}
+	if len(acts) > 0 {
+		r.lastAct = acts[len(acts)-1].Action
+	}
+	return nil
 }
 
 const (
 	// By deliveries_order and deliveries_payment.
-	sqlOldTold = `SELECT ` + listedColumns + ` FROM deliveries WHERE id IN (SELECT id FROM deliveries WHERE order_id = $1 AND order_id <> ''
+	sqlOldTold = `SELECT ` + shop.ListedColumns + ` FROM deliveries WHERE id IN (SELECT id FROM deliveries WHERE order_id = $1 AND order_id <> ''
 	UNION ALL SELECT id FROM deliveries WHERE payment_id = $2 AND payment_id <> '') ORDER BY id`
 	sqlOldLineOpen = `SELECT 1 FROM outbox WHERE aggregate_id = $1 AND effect_type || '' = '` + outbox.TicketInventorySync + `' AND +status IN ('pending', 'processing', 'review') LIMIT 1`
 )
 
-func (tx *Tx) readOldWords(o *oldOrder) (err error) {
-	if o.told, err = engine.Collect(tx.sql, sqlOldTold, []any{o.ID, o.payment}, scanDelivery); err != nil {
+func (tx *transaction) readOldWords(o *oldOrder) (err error) {
+	if o.told, err = engine.Collect(tx.sql, sqlOldTold, []any{o.ID, o.payment}, shop.ScanDelivery); err != nil {
 		return err
 	}
 	if o.acts, err = outbox.OperatorActs(tx.outboxTx, "order ", o.ID); err != nil || o.Standing != book.TakenBack {
@@ -209,7 +216,7 @@ func (o *oldOrder) part(key string) (book.Return, bool) {
 // inParts adds up the parts that were taken off the order's money, and their shares that lowered a debt.
 func (o *oldOrder) inParts() (all, toAccount money.Amount) {
 	for _, p := range o.parts {
-		if p.Promise == book.Stands || p.Promise == book.Waived || slices.ContainsFunc(o.refunds, func(r oldRefund) bool { return r.Key == p.Key && r.how != "" }) {
+		if p.Promise == book.Stands || p.Promise == book.Waived || slices.ContainsFunc(o.refunds, func(r oldRefund) bool { return r.Key == p.Key && r.How != "" }) {
 			all, toAccount = all.Add(p.Amount), toAccount.Add(p.ToAccount)
 		}
 	}

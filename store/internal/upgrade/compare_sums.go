@@ -1,4 +1,4 @@
-package shop
+package upgrade
 
 import (
 	"cmp"
@@ -8,6 +8,7 @@ import (
 	"comanda/schema/book"
 	"comanda/schema/money"
 	"comanda/store/internal/engine"
+	"comanda/store/internal/shop"
 )
 
 // ChangedSums is an order whose sums the book corrects.
@@ -29,12 +30,12 @@ type UnbookedDebt struct {
 
 // CompareSums hands take the orders that the book changes or leaves out, a slice at a time. It only reads, in a database
 // whose schema is the last before the book.
-func CompareSums(ctx context.Context, db *DB, take func([]ChangedSums, []UnbookedDebt)) error {
+func CompareSums(ctx context.Context, db *shop.DB, take func([]ChangedSums, []UnbookedDebt)) error {
 	for after := ""; ; {
 		var s orderSlice
 		var changed []ChangedSums
 		var unbooked []UnbookedDebt
-		err := db.View(ctx, func(tx *Tx) (err error) {
+		err := view(ctx, db, func(tx *transaction) (err error) {
 			if s, err = tx.sliceAfter(after); err != nil || s.upTo == "" {
 				return err
 			}
@@ -54,12 +55,12 @@ func CompareSums(ctx context.Context, db *DB, take func([]ChangedSums, []Unbooke
 
 const (
 	// By deliveries_payment.
-	sqlToldPayments = `SELECT payment_id FROM deliveries WHERE payment_id <> '' AND payment_id` + inTexts
+	sqlToldPayments = `SELECT payment_id FROM deliveries WHERE payment_id <> '' AND payment_id` + shop.InTexts
 	// The book has no such column.
 	sqlOldAtShop = `SELECT at_shop FROM part_refunds WHERE order_id = $1`
 )
 
-func (tx *Tx) changedSums(s orderSlice) (all []ChangedSums, err error) {
+func (tx *transaction) changedSums(s orderSlice) (all []ChangedSums, err error) {
 	ids, err := engine.Collect(tx.sql, sqlNotPlain, s.args(), engine.ScanText)
 	if err != nil {
 		return nil, err
@@ -88,7 +89,7 @@ func (tx *Tx) changedSums(s orderSlice) (all []ChangedSums, err error) {
 }
 
 // sumsOf reckons an order in both ways. For an unknown one both are empty.
-func (tx *Tx) sumsOf(orderID string) (c ChangedSums, err error) {
+func (tx *transaction) sumsOf(orderID string) (c ChangedSums, err error) {
 	o, err := tx.readOldOrder(orderID)
 	if err != nil || o == nil || o.Standing == book.Undecided {
 		return c, err
@@ -103,7 +104,7 @@ func (tx *Tx) sumsOf(orderID string) (c ChangedSums, err error) {
 		knownAtShop = money.Max(knownAtShop, amount)
 	}
 	facts := o.facts()
-	g, err := GivenBackOf(tx, &OrderBook{Statement: keptStatement(facts), Rows: facts})
+	g, err := shop.GivenBackOf(tx.shopTx, &shop.OrderBook{Statement: keptStatement(facts), Rows: facts})
 	return ChangedSums{orderID, o.Currency, o.sumsBefore(knownAtShop), OrderSums{g.Total, g.Left, g.InDoubt}, o.whyChanged(g.Statement)}, err
 }
 
@@ -112,9 +113,9 @@ func (o *oldOrder) facts() book.Facts {
 	var c carried
 	o.carry(&c)
 	for _, d := range o.told {
-		if d.State == DeliveryGone {
+		if d.State == shop.DeliveryGone {
 			c.carryGone(d, o.payment, o.seq > d.Seq)
-		} else if d.State == DeliveryNews && (o.source != "" || d.OrderID == "" || d.OrderID == o.ID) {
+		} else if d.State == shop.DeliveryNews && (o.source != "" || d.OrderID == "" || d.OrderID == o.ID) {
 			c.move(oldNews(d))
 		}
 	}
@@ -123,10 +124,10 @@ func (o *oldOrder) facts() book.Facts {
 		f.Movements[i].OrderID = o.ID
 	}
 	for _, r := range c.returns {
-		f.Returns = append(f.Returns, r.row)
+		f.Returns = append(f.Returns, r.Row)
 	}
 	for _, r := range c.remarks {
-		f.Remarks = append(f.Remarks, r.row)
+		f.Remarks = append(f.Remarks, r.Row)
 	}
 	for _, r := range o.refunds {
 		if r.ID != 0 {
@@ -153,7 +154,7 @@ func (o *oldOrder) whyChanged(s book.Statement) string {
 		return "its payment was only authorised and then released, so nothing of it can be given back"
 	case said(book.Reinstated):
 		return "it was accepted after its cancellation"
-	case slices.ContainsFunc(o.told, func(d Delivery) bool { return oldMoneyIsBack(d) && !saysAllBack(d) }):
+	case slices.ContainsFunc(o.told, func(d shop.Delivery) bool { return oldMoneyIsBack(d) && !saysAllBack(d) }):
 		return "a word in the reason of its cancellation was taken for a refund"
 	case said(book.NewTotal) && !o.Unpaid:
 		return "its total was changed at the shop, and a lower total is no refund"
@@ -171,9 +172,9 @@ func (o *oldOrder) whyChanged(s book.Statement) string {
 
 // By credit_entries_order. Forgetting a customer has erased the entries.
 const sqlUnbooked = `SELECT order_id, customer_id FROM orders AS o WHERE order_id > $1 AND order_id <= $2 AND unpaid = 1 AND decision = 'inventory' AND compensating = 0
-	AND customer_id <> '` + Forgotten + `' AND NOT EXISTS (SELECT 1 FROM credit_entries WHERE order_id = o.order_id AND order_id <> '') ORDER BY order_id`
+	AND customer_id <> '` + shop.Forgotten + `' AND NOT EXISTS (SELECT 1 FROM credit_entries WHERE order_id = o.order_id AND order_id <> '') ORDER BY order_id`
 
-func (tx *Tx) unbookedDebts(s orderSlice) (owed []UnbookedDebt, err error) {
+func (tx *transaction) unbookedDebts(s orderSlice) (owed []UnbookedDebt, err error) {
 	all, err := engine.Collect(tx.sql, sqlUnbooked, s.args(), func(scan func(...any) error, d *UnbookedDebt) error { return scan(&d.OrderID, &d.CustomerID) })
 	for _, d := range all {
 		o, err := tx.readOldOrder(d.OrderID)

@@ -1,0 +1,36 @@
+package upgrade
+
+import (
+	"context"
+
+	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
+	"comanda/store/internal/shop"
+)
+
+type (
+	outboxTx = outbox.Tx
+	shopTx   = shop.Tx
+)
+
+// transaction is this layer's side of one transaction.
+type transaction struct {
+	*outboxTx
+	*shopTx
+	sql *engine.Tx
+	db  *shop.DB
+}
+
+func update(ctx context.Context, db *shop.DB, fn func(*transaction) error) error {
+	return shop.OutboxOf(db).Update(ctx, inLayer(db, fn))
+}
+
+func view(ctx context.Context, db *shop.DB, fn func(*transaction) error) error {
+	return shop.OutboxOf(db).View(ctx, inLayer(db, fn))
+}
+
+func inLayer(db *shop.DB, fn func(*transaction) error) func(*outbox.Tx) error {
+	return func(tx *outbox.Tx) error {
+		return fn(&transaction{outboxTx: tx, shopTx: shop.In(tx), sql: outbox.SQL(tx), db: db})
+	}
+}
