@@ -42,8 +42,8 @@ const (
 
 	refundTicketIn = `SELECT t.id, t.idempotency_key, t.status, EXISTS (SELECT 1 FROM attempts WHERE ticket_id = t.id AND ` + outbox.IsUnknown + `),
 	coalesce((SELECT min(CASE WHEN ` + outbox.IsPresumed + ` THEN ` + presumedSince + ` ELSE a.seq END) FROM ` + sendsOfTicket + `), 0), ` + firstSendAt + `,
-	t.aggregate_id, coalesce(t.Payload, ''), coalesce(t.wire_key, ''), coalesce((SELECT a.receipt FROM attempts AS a WHERE ` + ofTicket + ` AND +a.receipt <> '' ORDER BY a.id DESC LIMIT 1), ''),
-	t.created_at, t.Seq, coalesce(l.how, ''), coalesce(l.created_at, 0), coalesce(l.seq, 0), o.decision, o.currency, o.compensating = 1,
+	t.aggregate_id, coalesce(t.payload, ''), coalesce(t.wire_key, ''), coalesce((SELECT a.receipt FROM attempts AS a WHERE ` + ofTicket + ` AND +a.receipt <> '' ORDER BY a.id DESC LIMIT 1), ''),
+	t.created_at, t.seq, coalesce(l.how, ''), coalesce(l.created_at, 0), coalesce(l.seq, 0), o.decision, o.currency, o.compensating = 1,
 	coalesce((SELECT thing FROM names WHERE name = s.payment_id), s.payment_id, (SELECT payment FROM movements WHERE order_id = o.order_id AND kind = 'payment' AND +payment <> '' LIMIT 1), ''),
 	EXISTS (SELECT 1 FROM returns WHERE order_id = o.order_id AND effect_key = t.idempotency_key),
 	EXISTS (SELECT 1 FROM movements WHERE order_id = o.order_id AND pays = t.idempotency_key) OR EXISTS (SELECT 1 FROM remarks WHERE order_id = o.order_id AND says = 'pays' AND effect_key = t.idempotency_key),

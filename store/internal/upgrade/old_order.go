@@ -141,8 +141,8 @@ func (tx *transaction) readOldParts(o *oldOrder) error {
 }
 
 // The refunds of an order that have a ticket, and those that have only their row in the ledger.
-const sqlOldRefunds = `SELECT coalesce(t.id, 0), k.key, coalesce(t.status, ''), coalesce(t.Payload, p.refund, ''), coalesce(t.wire_key, p.wire_key, ''), coalesce(p.receipt, ''),
-	coalesce(t.created_at, l.created_at), coalesce(t.Seq, 0), coalesce(t.ended_seq, 0), t.accepted_at, coalesce(l.how, ''), coalesce(l.created_at, 0), coalesce(l.seq, 0)
+const sqlOldRefunds = `SELECT coalesce(t.id, 0), k.key, coalesce(t.status, ''), coalesce(t.payload, p.refund, ''), coalesce(t.wire_key, p.wire_key, ''), coalesce(p.receipt, ''),
+	coalesce(t.created_at, l.created_at), coalesce(t.seq, 0), coalesce(t.ended_seq, 0), t.accepted_at, coalesce(l.how, ''), coalesce(l.created_at, 0), coalesce(l.seq, 0)
 	FROM (SELECT idempotency_key AS key FROM outbox WHERE aggregate_id = $1 AND effect_type || '' IN ` + outbox.RefundTypeList + `
 	UNION SELECT effect_key FROM ledger WHERE ` + shop.EffectOfOrder + ` AND effect_type || '' IN ('` + outbox.LedgerRefund + `', '` + outbox.LedgerPartRefund + `')) AS k
 	LEFT JOIN outbox AS t ON t.idempotency_key = k.key LEFT JOIN ledger AS l ON l.effect_key = k.key
