@@ -61,7 +61,7 @@ func TestAdviceNamesRealSettings(t *testing.T) {
 	for _, f := range must(cli.Flags())(t) {
 		known[f.Name], known[f.Twin], known[f.Command+" "+f.Name] = true, true, true
 	}
-	for name := range strings.FieldsSeq(`--help --help-all --version COMANDA_SYSEXITS COMANDA_LANG COMANDA_WITHOUT ` + othersFlags) {
+	for name := range strings.FieldsSeq(`--help --help-all --version COMANDA_SYSEXITS COMANDA_LANG ` + othersFlags) {
 		known[name] = true
 	}
 	named := regexp.MustCompile(`(?:^|[^\w-])(--[a-z][a-z0-9-]*[a-z0-9]|COMANDA_[A-Z0-9_]*[A-Z0-9])\b`)

@@ -45,10 +45,13 @@ type command struct {
 	args []string
 }
 
+// bugVar is bugs.Var, which only the build with the seeded bugs reads. Their list is no part of the program.
+const bugVar = "COMANDA_BUG"
+
 // scrubbed is the base environment of every child. It holds nothing that could point the child at a shop's file or targets.
 func scrubbed() []string {
 	var env []string
-	for _, name := range []string{"PATH", "HOME", "TMPDIR", "SYSTEMROOT"} {
+	for _, name := range []string{"PATH", "HOME", "TMPDIR", "SYSTEMROOT", bugVar} {
 		if v, ok := os.LookupEnv(name); ok {
 			env = append(env, name+"="+v)
 		}

@@ -151,7 +151,7 @@ func TestDrillFindsALoss(t *testing.T) {
 	if err := p.endAll(t.Context(), s); err != nil {
 		t.Fatal(err)
 	}
-	out, err := drillOn(t, p.exe, p.file, []string{"COMANDA_WITHOUT=full-sync"}, "--time", "4s", "--json")
+	out, err := drillOn(t, p.exe, p.file, []string{bugVar + "=full-sync"}, "--time", "4s", "--json")
 	var report DrillReport
 	if e := json.NewDecoder(strings.NewReader(out)).Decode(&report); e != nil {
 		t.Fatalf("%v: %s", e, out)

@@ -8,15 +8,19 @@ import (
 	"sync"
 	"testing"
 
+	"comanda/e2e/internal/bugs"
 	"comanda/store/storetest"
 )
 
 // builds is where the programs under test lie; TestMain makes and removes it.
 var builds string
 
+// buildsVar hands that directory to a process of these tests that one of them starts.
+const buildsVar = "E2E_BUILDS"
+
 func TestMain(m *testing.M) {
 	os.Exit(func() int {
-		if builds = os.Getenv(ownNetworkVar); builds != "" {
+		if builds = os.Getenv(buildsVar); builds != "" {
 			return m.Run()
 		}
 		dir, err := os.MkdirTemp("", "comanda-e2e-")
@@ -30,28 +34,43 @@ func TestMain(m *testing.M) {
 	}())
 }
 
-// built builds the program once, when it is first asked for. It leaves out the debugger's tables, which are half of linking.
-func built(name string, flags ...string) func() (string, error) {
-	return sync.OnceValues(func() (string, error) {
-		exe := filepath.Join(builds, name)
-		if _, err := os.Stat(exe); err == nil { // built by the process that started this one
-			return exe, nil
-		}
-		cmd := exec.Command("go", append(append([]string{"build", "-ldflags=-w", "-o", exe}, flags...), "comanda")...)
-		if out, err := cmd.CombinedOutput(); err != nil {
-			return "", fmt.Errorf("%s: %w\n%s", cmd, err, out)
-		}
-		return exe, nil
-	})
-}
-
 var (
-	program = built("comanda")
-	mutant  = built("comanda-mutants", "-tags", "comanda_mutants")
+	program     = sync.OnceValues(func() (string, error) { return buildProgram("comanda", false) })
+	mutant      = sync.OnceValues(func() (string, error) { return buildProgram("comanda-mutants", true) })
+	bugsOverlay = sync.OnceValues(func() (string, error) { return bugs.Overlay(builds, "..") })
 )
 
-func builtProgram(t testing.TB) string { return must(program())(t) }
-func builtMutant(t testing.TB) string  { return must(mutant())(t) }
+// buildProgram leaves out the debugger's tables, which are half of linking.
+func buildProgram(name string, withBugs bool) (string, error) {
+	exe := filepath.Join(builds, name)
+	if _, err := os.Stat(exe); err == nil { // built by the process that started this one
+		return exe, nil
+	}
+	cmd := exec.Command("go", "build", "-ldflags=-w", "-o", exe)
+	if withBugs {
+		list, err := bugsOverlay()
+		if err != nil {
+			return "", err
+		}
+		cmd.Args = append(cmd.Args, "-overlay", list)
+	}
+	cmd.Args = append(cmd.Args, "comanda")
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return "", fmt.Errorf("%s: %w\n%s", cmd, err, out)
+	}
+	return exe, nil
+}
+
+// builtProgram is the program under test, which is built when it is first asked for.
+func builtProgram(t testing.TB) string {
+	if os.Getenv(bugs.Var) != "" {
+		return builtMutant(t)
+	}
+	return must(program())(t)
+}
+
+// builtMutant is the program with all seeded bugs.
+func builtMutant(t testing.TB) string { return must(mutant())(t) }
 
 // must returns what a call returned, and fails the test if that was an error.
 func must[T any](v T, err error) func(testing.TB) T {

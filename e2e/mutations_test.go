@@ -4,56 +4,50 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
+	"comanda/e2e/internal/bugs"
 	"comanda/store/testrun"
 )
 
-// mutation is one guard that is taken out, and what must be seen then.
-type mutation struct {
-	guard  string
-	proof  entry
-	fails  seen   // the step that fails with the guard out
-	second string // the second line, or ""
-	held   seen   // the step that passes all the same, because the second line holds
-	both   seen   // the step that fails with both out
-}
-
-// seen is a step, by a part of its query or text, and what it shows in a few words.
-type seen struct{ step, words string }
-
-func mutations() []mutation {
-	c := entry{name: "C", claim: claimC, run: proveC}
-	b := entry{name: "B", claim: claimB, run: proveB}
-	twice := "SELECT count(*) FROM external_effects_log WHERE effect_key='refund:ORD-2060';"
-	bothWays := "SELECT effect_key, count(*) FROM external_effects_log WHERE order_id='ORD-2041'"
-	return []mutation{
-		{guard: "unique-key", proof: b, fails: seen{sqlTicketAgain, "the lesson's INSERT … ON CONFLICT finds no key"},
-			second: "dedupe", held: seen{sqlTickets2041, "one ticket"}, both: seen{sqlTickets2041, "two tickets with one key"}},
-		{guard: "fence", proof: fenceProof(), fails: seen{sqlFingerprint, "the late relay changes a done ticket"},
-			second: "ledger-check", held: seen{sqlEffects2041, "one refund"}, both: seen{sqlEffects2041, "two refunds"}},
-		{guard: "ledger-check", proof: c, fails: seen{twice, "a refund that the ledger knows goes out again"}},
-		{guard: "dedupe", proof: b, fails: seen{bothWays, "an order is decided both ways"},
-			second: "unique-key", held: seen{sqlTickets2041, "one ticket"}, both: seen{sqlTickets2041, "two tickets with one key"}},
-		{guard: "one-decision", proof: c, fails: seen{sqlKept("EVT-ORD-2051", "ORD-2051"), "an event is kept without its ticket"}},
-		{guard: "gate", proof: entry{name: "money", claim: claimMoney, run: proveMoney}, fails: seen{"after the outage", "a refund by hand is paid again"}},
+// guardedProofs are the proofs that the seeded bugs name.
+func guardedProofs() map[string]entry {
+	return map[string]entry{
+		"B":     {name: "B", claim: claimB, run: proveB},
+		"C":     {name: "C", claim: claimC, run: proveC},
+		"fence": fenceProof(),
+		"money": {name: "money", claim: claimMoney, run: proveMoney},
 	}
 }
 
-// Each guard is really taken out of a build made for that: a proof fails, or it is named which second
+// guardedSteps are the steps that they name, each by a part of its query or text.
+var guardedSteps = map[string]string{
+	"the ticket again":   sqlTicketAgain,
+	"the tickets":        sqlTickets2041,
+	"the fingerprint":    sqlFingerprint,
+	"the effects":        sqlEffects2041,
+	"the effects by key": "SELECT effect_key, count(*) FROM external_effects_log WHERE order_id='ORD-2041'",
+	"the known refund":   "SELECT count(*) FROM external_effects_log WHERE effect_key='refund:ORD-2060';",
+	"what is kept":       sqlKept("EVT-ORD-2051", "ORD-2051"),
+	"after the outage":   "after the outage",
+}
+
+// Each guard is really taken out of the build with the seeded bugs: a proof fails, or it is named which second
 // line held, and a proof fails with both out. A proof that could not fail would prove nothing.
 func TestMutations(t *testing.T) {
 	testrun.Long(t, "seeded bugs")
 	exe := builtMutant(t)
-	rows := make([]string, len(mutations()))
+	guards := slices.DeleteFunc(slices.Clone(bugs.All), func(b bugs.Bug) bool { return b.Proof == nil })
+	rows := make([]string, len(guards))
 	t.Run("out", func(t *testing.T) {
-		for i, m := range mutations() {
-			t.Run(m.guard, func(t *testing.T) {
+		for i, guard := range guards {
+			t.Run(guard.Name, func(t *testing.T) {
 				t.Parallel()
-				rows[i] = m.run(t, exe)
+				rows[i] = takeOut(t, exe, guard.Name, guard.Proof)
 				if t.Failed() {
-					rows[i] = m.guard + ": not as it was thought, see above"
+					rows[i] = guard.Name + ": not as it was thought, see above"
 				}
 			})
 		}
@@ -69,23 +63,36 @@ func TestMutations(t *testing.T) {
 
 const tableRow = "%-12s | %-61s | %-25s | %s"
 
-func (m mutation) run(t *testing.T, exe string) (row string) {
-	alone := proveMutant(t, exe, m.guard, m.proof)
-	if !hasStep(alone, m.fails.step, false) {
-		t.Errorf("without %s no step of proof %s fails at %s; these do: %s", m.guard, m.proof.name, m.fails.step, failed(alone))
+func takeOut(t *testing.T, exe, guard string, want *bugs.Proof) (row string) {
+	proof, known := guardedProofs()[want.Name]
+	if !known {
+		t.Fatalf("guardedProofs has no proof %q", want.Name)
 	}
-	fails := fmt.Sprintf("%s fails: %s", m.proof.name, m.fails.words)
-	if m.second == "" {
-		return fmt.Sprintf(tableRow, m.guard, fails, "–", "–")
+	alone := proveMutant(t, exe, guard, proof)
+	if !hasStep(alone, partOf(t, want.Fails), false) {
+		t.Errorf("without %s no step of proof %s fails at %s; these do: %s", guard, want.Name, want.Fails.Name, failed(alone))
 	}
-	if !hasStep(alone, m.held.step, true) {
-		t.Errorf("without %s the second line %s did not hold at %s: %s", m.guard, m.second, m.held.step, failed(alone))
+	fails := fmt.Sprintf("%s fails: %s", want.Name, want.Fails.Shows)
+	if want.Second == "" {
+		return fmt.Sprintf(tableRow, guard, fails, "–", "–")
 	}
-	both := proveMutant(t, exe, m.guard+","+m.second, m.proof)
-	if !hasStep(both, m.both.step, false) {
-		t.Errorf("without %s and %s no step of proof %s fails at %s; these do: %s", m.guard, m.second, m.proof.name, m.both.step, failed(both))
+	if !hasStep(alone, partOf(t, want.Held), true) {
+		t.Errorf("without %s the second line %s did not hold at %s: %s", guard, want.Second, want.Held.Name, failed(alone))
 	}
-	return fmt.Sprintf(tableRow, m.guard, fails, m.second+": "+m.held.words, m.proof.name+" fails: "+m.both.words)
+	both := proveMutant(t, exe, guard+","+want.Second, proof)
+	if !hasStep(both, partOf(t, want.Both), false) {
+		t.Errorf("without %s and %s no step of proof %s fails at %s; these do: %s", guard, want.Second, want.Name, want.Both.Name, failed(both))
+	}
+	return fmt.Sprintf(tableRow, guard, fails, want.Second+": "+want.Held.Shows, want.Name+" fails: "+want.Both.Shows)
+}
+
+func partOf(t *testing.T, step bugs.Step) string {
+	t.Helper()
+	part, known := guardedSteps[step.Name]
+	if !known { // every step would hold the empty text
+		t.Fatalf("guardedSteps has no step %q", step.Name)
+	}
+	return part
 }
 
 func proveMutant(t *testing.T, exe, without string, e entry) Result {

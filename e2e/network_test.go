@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// ownNetworkVar is set for a test that runs in a network namespace of its own. It names the directory of the built programs.
+// ownNetworkVar is set for a test that runs in a network namespace of its own.
 const ownNetworkVar = "E2E_OWN_NETWORK"
 
 // ownNetwork gives a test an address that comanda does not take for loopback. It runs the test again in a new network
@@ -27,7 +27,7 @@ func ownNetwork(t *testing.T) (addr string, inside bool) {
 	}
 	builtProgram(t)
 	again := within(os.Args[0], "-test.v", "-test.run=^"+t.Name()+"$")
-	again.Env = append(os.Environ(), ownNetworkVar+"="+builds)
+	again.Env = append(os.Environ(), ownNetworkVar+"=1", buildsVar+"="+builds)
 	switch out, err := again.CombinedOutput(); {
 	case bytes.Contains(out, []byte("--- SKIP")):
 		t.Skipf("%s", out)

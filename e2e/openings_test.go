@@ -290,6 +290,9 @@ func TestNothingButSQLiteOpensTheFile(t *testing.T) {
 		if f.pkg == "store/internal/filetest" || f.pkg == "store/storetest" { // only tests import them
 			continue
 		}
+		if strings.HasPrefix(f.pkg, "e2e/internal/") { // they change and build the source, and are no part of the program
+			continue
+		}
 		if strings.HasPrefix(f.pkg, "e2e/simulation") || f.path == "store/crashdisk/volume.go" || f.path == "store/crashdisk/mount.go" {
 			continue // all processes of a simulation are one, in which SQLite keeps its locks in memory
 		}

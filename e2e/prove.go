@@ -25,7 +25,7 @@ type Config struct {
 	JSON   bool      // one machine-readable document instead of text
 	Stdout io.Writer // nil discards
 	Lang   string    // one of Languages; empty is English, as JSON always is
-	Mutant string    // a build with the tag comanda_mutants, for tests; empty otherwise
+	Mutant string    // the build with the seeded bugs, for tests; empty otherwise
 
 	DB          string // the URL of a PostgreSQL, whose temporary schemas take the place of files
 	OwnPostgres bool   // the same on a throw-away server, which is killed too

@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"encoding/json"
 	"flag"
 	"fmt"
 	"net"
@@ -13,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"comanda/e2e/internal/overlay"
 	"comanda/handlers/cli"
 	"comanda/store/testrun"
 )
@@ -99,22 +99,11 @@ func TestReadmeEffectCanBeAdded(t *testing.T) {
 		t.Fatal("main's map of effects looks otherwise")
 	}
 	dir := t.TempDir()
-	changed := filepath.Join(dir, "main.go")
-	if err := os.WriteFile(changed, []byte(strings.Replace(string(main), at, at+line, 1)), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	overlay, err := json.Marshal(map[string]map[string]string{"Replace": {
-		filepath.Join(root, "main.go"):                         changed,
-		filepath.Join(root, "effects", "send_receipt.go"):      filepath.Join(root, "effects", "testdata", "send_receipt.go"),
-		filepath.Join(root, "effects", "send_receipt_test.go"): filepath.Join(root, "effects", "testdata", "send_receipt_test.go"),
-	}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	file := filepath.Join(dir, "overlay.json")
-	if err := os.WriteFile(file, overlay, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	file := must(overlay.Add(dir, root, map[string]string{
+		"main.go":                      strings.Replace(string(main), at, at+line, 1),
+		"effects/send_receipt.go":      readText(t, "../effects/testdata/send_receipt.go"),
+		"effects/send_receipt_test.go": readText(t, "../effects/testdata/send_receipt_test.go"),
+	}))(t)
 	goTool(t, root, "test", "-overlay", file, "-run", "TestSendReceipt", "-v", "./effects")
 	exe := filepath.Join(dir, "comanda")
 	goTool(t, root, "build", "-ldflags=-w", "-overlay", file, "-o", exe, ".")
@@ -122,6 +111,15 @@ func TestReadmeEffectCanBeAdded(t *testing.T) {
 	if err != nil || !strings.Contains(string(out), "send-receipt [E]") {
 		t.Errorf("the added effect does not stand in the graph: %v\n%s", err, out)
 	}
+}
+
+// builtWith builds the program with these texts in place of its files, which are named from the top.
+func builtWith(t *testing.T, texts map[string]string) (exe string) {
+	t.Helper()
+	dir := t.TempDir()
+	exe = filepath.Join(dir, "comanda")
+	goTool(t, "..", "build", "-ldflags=-w", "-overlay", must(overlay.Add(dir, "..", texts))(t), "-o", exe, ".")
+	return exe
 }
 
 func goTool(t *testing.T, dir string, args ...string) {

@@ -1,10 +1,8 @@
 package e2e
 
 import (
-	"encoding/json"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -48,26 +46,12 @@ func TestReleasedEffect(t *testing.T) {
 // withEffect builds the program with one effect more: its file, and its line in main's map.
 func withEffect(t *testing.T, effect, line string) string {
 	t.Helper()
-	root, dir := must(filepath.Abs(".."))(t), t.TempDir()
-	main := string(must(os.ReadFile(filepath.Join(root, "main.go")))(t))
+	main := readText(t, "../main.go")
 	at := effectsMap.FindStringIndex(main)
 	if at == nil {
 		t.Fatal("main.go has no map of effects in effectsByTicket")
 	}
-	replaced := map[string]string{}
-	for name, text := range map[string]string{"main.go": main[:at[1]] + line + main[at[1]:], "effects/send_receipt.go": effect} {
-		file := filepath.Join(dir, filepath.Base(name))
-		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		replaced[filepath.Join(root, name)] = file
-	}
-	overlay, exe := filepath.Join(dir, "overlay.json"), filepath.Join(dir, "comanda")
-	if err := os.WriteFile(overlay, must(json.Marshal(map[string]any{"Replace": replaced}))(t), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	goTool(t, root, "build", "-overlay", overlay, "-o", exe, ".")
-	return exe
+	return builtWith(t, map[string]string{"main.go": main[:at[1]] + line + main[at[1]:], "effects/send_receipt.go": effect})
 }
 
 // .ci/api lets a type move behind an alias, and nothing else that apidiff reports.

@@ -44,7 +44,7 @@ func (p *proof) start(name, crash string, args []string) (*child, error) {
 		c.env = append(c.env, CrashVar+"="+crash)
 	}
 	if p.without != "" {
-		c.env = append(c.env, "COMANDA_WITHOUT="+p.without)
+		c.env = append(c.env, bugVar+"="+p.without)
 	}
 	ch, err := c.start()
 	if ch != nil {

@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
@@ -185,21 +184,9 @@ func TestFileTakenAwayUnderAServer(t *testing.T) {
 // newerProgram builds a program whose schema has one step more.
 func newerProgram(t *testing.T) string {
 	t.Helper()
-	root, dir := must(filepath.Abs(".."))(t), t.TempDir()
-	step := filepath.Join(dir, "next.sql")
-	if err := os.WriteFile(step, []byte("ALTER TABLE outbox ADD COLUMN colour TEXT NOT NULL DEFAULT 'blue';\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	steps := must(os.ReadDir(filepath.Join(root, "schema", "steps")))(t)
-	name := fmt.Sprintf("%04d_colour.sql", len(steps)+1)
-	overlay := must(json.Marshal(map[string]map[string]string{"Replace": {filepath.Join(root, "schema", "steps", name): step}}))(t)
-	file := filepath.Join(dir, "overlay.json")
-	if err := os.WriteFile(file, overlay, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	exe := filepath.Join(dir, "comanda")
-	goTool(t, root, "build", "-overlay", file, "-o", exe, ".")
-	return exe
+	steps := must(os.ReadDir("../schema/steps"))(t)
+	name := fmt.Sprintf("schema/steps/%04d_colour.sql", len(steps)+1)
+	return builtWith(t, map[string]string{name: "ALTER TABLE outbox ADD COLUMN colour TEXT NOT NULL DEFAULT 'blue';\n"})
 }
 
 // postTo sends a refund's order to a server and returns its answer's status and body.

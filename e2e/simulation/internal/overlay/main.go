@@ -8,12 +8,13 @@
 package main
 
 import (
-	"encoding/json"
 	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
 	"strings"
+
+	"comanda/e2e/internal/overlay"
 )
 
 func main() {
@@ -32,19 +33,8 @@ func write(src, dir string) error {
 	if err != nil {
 		return err
 	}
-	replace := map[string]string{}
-	for name, text := range files {
-		to := filepath.Join(dir, strings.ReplaceAll(name, "/", "-"))
-		if err := os.WriteFile(to, []byte(text), 0o600); err != nil {
-			return err
-		}
-		replace[filepath.Join(src, name)] = to
-	}
-	list, err := json.Marshal(map[string]any{"Replace": replace})
-	if err != nil {
-		return err
-	}
-	return os.WriteFile(filepath.Join(dir, "overlay.json"), list, 0o600)
+	_, err = overlay.Add(dir, src, files)
+	return err
 }
 
 // edited returns the texts of the changed and the added files, by their names below src.

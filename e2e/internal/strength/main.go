@@ -1,19 +1,18 @@
-// Strength builds bugs into comanda, one at a time, and lists those that the simulation finds.
+// Strength tries the seeded bugs of package bugs, one at a time, and lists those that the simulation finds.
 //
-//	go run ./.ci/strength [-seeds N] [-cpu TIME] [-only REGEXP] [-first SEED]
-//	go run ./.ci/strength -model [-only REGEXP] [-first SEED]
+//	go run ./e2e/internal/strength [-seeds N] [-cpu TIME] [-only REGEXP] [-first SEED]
+//	go run ./e2e/internal/strength -model [-only REGEXP] [-first SEED]
 //
 // All bugs are laid over the tree and built into one test binary, and COMANDA_BUG chooses one. Each seed runs first without
 // a bug, and notes the bugs that it reaches. If that run is green, it is repeated with each of them that is not found yet.
 //
-// A missed bug is a result. The exit code is 1 if a bug no longer fits its file, or if no seed is green.
+// The exit code is 1 if a bug is missed that the simulation must see, if a bug no longer fits its file, or if no seed is green.
 //
-// With -model, the bugs of schema/book are tried against the pure model of the world. There a missed bug is an error.
+// With -model, the bugs that the pure model of the book must see are tried against that.
 package main
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
@@ -26,6 +25,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"comanda/e2e/internal/bugs"
 )
 
 var (
@@ -43,19 +44,6 @@ const (
 	runLimit = 10 * time.Minute
 )
 
-// switches is added to each package that has a bug.
-const switches = `package %s
-import ("os"; "strconv"; "sync/atomic")
-var seededBugChosen = os.Getenv("COMANDA_BUG")
-var seededBugReached [%d]atomic.Bool
-func seededBug(n int, name string) bool {
-	if !seededBugReached[n].Swap(true) {
-		os.Stderr.WriteString("reached " + strconv.Quote(name) + "\n")
-	}
-	return name == seededBugChosen
-}
-`
-
 func main() {
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -72,7 +60,7 @@ func measure(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("-only: %w", err)
 	}
-	open := slices.DeleteFunc(slices.Clone(bugs), func(b bug) bool { return !wanted.MatchString(b.name) })
+	open := slices.DeleteFunc(slices.Clone(bugs.All), func(b bugs.Bug) bool { return !wanted.MatchString(b.Name) })
 	if len(open) == 0 {
 		return fmt.Errorf("no bug's name matches %q", *only)
 	}
@@ -95,37 +83,15 @@ func measure(ctx context.Context) error {
 	if len(p.green) == 0 {
 		return errors.New("no seed is green without a bug")
 	}
+	var missed error
 	for _, b := range open {
-		fmt.Printf("%-66s missed: %d seeds were tried, and it changed the history of %d\n", b.name, p.tried[b.name], p.changed[b.name])
+		fmt.Printf("%-66s missed: %d seeds were tried, and it changed the history of %d\n", b.Name, p.tried[b.Name], p.changed[b.Name])
+		if b.Simulation {
+			missed = errors.Join(missed, fmt.Errorf("the simulation must see: %s", b.Name))
+		}
 	}
 	fmt.Printf("found %d of %d in %v of processor time, with the seeds %v\n", all-len(open), all, p.spent.Round(time.Second), p.green)
-	return nil
-}
-
-// withBugs returns the texts of the changed and the added files, by their names from the top.
-func withBugs() (map[string]string, error) {
-	files := map[string]string{}
-	var misfits error
-	for n, b := range bugs {
-		if b.file == "" {
-			continue
-		}
-		text, err := os.ReadFile(b.file)
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", b.name, err)
-		}
-		if files[b.file] == "" {
-			files[b.file] = string(text)
-		}
-		if times := strings.Count(files[b.file], b.old); times != 1 {
-			misfits = errors.Join(misfits, fmt.Errorf("%s: %s holds this %d times, not once: %s", b.name, b.file, times, b.old))
-		}
-		changed := strings.NewReplacer("OLD", b.old, "BUG", fmt.Sprintf("seededBug(%d, %q)", n, b.name)).Replace(b.new)
-		files[b.file] = strings.Replace(files[b.file], b.old, changed, 1)
-		folder := filepath.Dir(b.file)
-		files[filepath.Join(folder, "seeded_bug.go")] = fmt.Sprintf(switches, filepath.Base(folder), len(bugs))
-	}
-	return files, misfits
+	return missed
 }
 
 // build adds the bugs to the overlay of .ci/simulate. Without that overlay a seed's verdict would vary.
@@ -137,37 +103,12 @@ func build(ctx context.Context, dir, program string) error {
 	if _, err := goTool(ctx, "run", "./e2e/simulation/internal/overlay", root, dir); err != nil {
 		return err
 	}
-	var overlay struct{ Replace map[string]string }
-	text, err := os.ReadFile(filepath.Join(dir, "overlay.json"))
-	if err := errors.Join(err, json.Unmarshal(text, &overlay)); err != nil {
-		return err
-	}
-	list, err := writeOverlay(dir, overlay.Replace)
+	list, err := bugs.Overlay(dir, ".")
 	if err != nil {
 		return err
 	}
-	_, err = goTool(ctx, "test", "-c", "-vet=off", "-overlay", list, "-tags", "seeded,comanda_mutants", "-o", program, "./e2e/simulation")
+	_, err = goTool(ctx, "test", "-c", "-vet=off", "-overlay", list, "-tags", "seeded", "-o", program, "./e2e/simulation")
 	return err
-}
-
-// writeOverlay adds the files with bugs to those that are replaced already, and returns the name of their list.
-func writeOverlay(dir string, replace map[string]string) (string, error) {
-	files, err := withBugs()
-	if err != nil {
-		return "", err
-	}
-	for name, text := range files {
-		replace[name] = filepath.Join(dir, "bug-"+strings.ReplaceAll(name, "/", "-"))
-		if err := os.WriteFile(replace[name], []byte(text), 0o600); err != nil {
-			return "", err
-		}
-	}
-	text, err := json.Marshal(map[string]any{"Replace": replace})
-	if err != nil {
-		return "", err
-	}
-	list := filepath.Join(dir, "overlay.json")
-	return list, os.WriteFile(list, text, 0o600)
 }
 
 func goTool(ctx context.Context, args ...string) (string, error) {
@@ -193,24 +134,24 @@ func (p *pass) over(ctx context.Context) bool { return p.spent >= *budget || ctx
 var history = regexp.MustCompile(`(?m)^history \S+`)
 
 // try runs a seed with each open bug that it reaches, and returns those that stay open.
-func (p *pass) try(ctx context.Context, seed int, open []bug) []bug {
-	clean, broken := p.run(ctx, seed, bug{})
+func (p *pass) try(ctx context.Context, seed int, open []bugs.Bug) []bugs.Bug {
+	clean, broken := p.run(ctx, seed, bugs.Bug{Name: bugs.None})
 	if broken != "" || !history.MatchString(clean) {
 		fmt.Printf("seed %d is not green without a bug, and is left out\n", seed)
 		return open
 	}
 	p.green = append(p.green, seed)
-	return slices.DeleteFunc(open, func(b bug) bool {
-		if p.over(ctx) || (b.file != "" && !strings.Contains(clean, fmt.Sprintf("reached %q", b.name))) {
+	return slices.DeleteFunc(open, func(b bugs.Bug) bool {
+		if p.over(ctx) || !strings.Contains(clean, b.Reached()) {
 			return false
 		}
 		said, broken := p.run(ctx, seed, b)
-		p.tried[b.name]++
+		p.tried[b.Name]++
 		if history.FindString(said) != history.FindString(clean) {
-			p.changed[b.name]++
+			p.changed[b.Name]++
 		}
 		if broken != "" {
-			fmt.Printf("%-66s %.200s\n", b.name, broken)
+			fmt.Printf("%-66s %.200s\n", b.Name, broken)
 		}
 		return broken != ""
 	})
@@ -219,12 +160,12 @@ func (p *pass) try(ctx context.Context, seed int, open []bug) []bug {
 var verdict = regexp.MustCompile(`(?m)^(seed \d+|panic|fatal error): .*`)
 
 // run lives through a stormy day. broken is the first broken rule, or the cause of a crash.
-func (p *pass) run(ctx context.Context, seed int, b bug) (said, broken string) {
+func (p *pass) run(ctx context.Context, seed int, b bugs.Bug) (said, broken string) {
 	ctx, cancel := context.WithTimeout(ctx, runLimit)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "sh", "-c", limited, p.program, "-test.run", "^TestSimulate$", "-seed", fmt.Sprint(seed), "-days", "0.7", "-orders", "30", "-storm", "8")
 	// A run that is killed leaves its files behind.
-	cmd.Env = append(os.Environ(), "GOMAXPROCS=1", "TMPDIR="+filepath.Dir(p.program), "COMANDA_BUG="+b.name, "COMANDA_WITHOUT="+b.guard)
+	cmd.Env = append(os.Environ(), "GOMAXPROCS=1", "TMPDIR="+filepath.Dir(p.program), bugs.Var+"="+b.Name, bugs.TellVar+"=1")
 	out, err := cmd.CombinedOutput()
 	if cmd.ProcessState != nil {
 		p.spent += cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
@@ -234,7 +175,7 @@ func (p *pass) run(ctx context.Context, seed int, b bug) (said, broken string) {
 		return said, ""
 	}
 	if broken = verdict.FindString(said); broken == "" {
-		fmt.Printf("%-66s seed %d has no verdict: %v\n", b.name, seed, err)
+		fmt.Printf("%-66s seed %d has no verdict: %v\n", b.Name, seed, err)
 	} else if !strings.HasPrefix(broken, "seed") {
 		broken = fmt.Sprintf("seed %d: %s", seed, broken)
 	}

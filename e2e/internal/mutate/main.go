@@ -1,18 +1,19 @@
-//go:build ignore
+//go:build unix
 
 // Mutate alters each condition of the relay's core in turn and lists the alterations that no test notices.
 //
-//	nice go run .ci/mutate.go [-only REGEXP] [FILE...]
+//	nice go run ./e2e/internal/mutate [-only REGEXP] [FILE...]
 //
 // A condition in Go is forced to true and to false, and a comparison after AND in SQL to true. Comparisons of err with
 // nil are left alone. All mutants are built into one test binary a package, and COMANDA_MUTANT chooses one. A first run
 // notes which tests would see each mutant act; only those are run for it, the quickest first.
+//
+// The mutants are not among the seeded bugs of package bugs: nobody has chosen them, and no test is bound to see them.
 package main
 
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"flag"
 	"fmt"
 	"go/ast"
@@ -27,6 +28,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"comanda/e2e/internal/overlay"
 )
 
 const (
@@ -133,21 +136,16 @@ func isLogic(e ast.Expr) bool {
 
 // build makes the test binaries. The tree is left as it is.
 func (l *lab) build(files []string) {
-	overlay := map[string]string{}
-	replace := func(name, source string) {
-		overlay[name] = filepath.Join(l.dir, strings.ReplaceAll(name, "/", "-"))
-		check(os.WriteFile(overlay[name], []byte(source), 0o600))
-	}
+	texts := map[string]string{}
 	for _, name := range files {
-		replace(name, l.rewrite(name))
+		texts[name] = l.rewrite(name)
 	}
 	const statements = "store/internal/engine/tx.go"
-	replace(statements, strings.ReplaceAll(string(must(os.ReadFile(statements))), "tx.prepare(text, args", "tx.prepare(mutantSQL(text), args"))
+	texts[statements] = strings.ReplaceAll(string(must(os.ReadFile(statements))), "tx.prepare(text, args", "tx.prepare(mutantSQL(text), args")
 	for _, dir := range []string{"store/internal/engine", outbox, "relay"} {
-		replace(filepath.Join(dir, "mutant.go"), fmt.Sprintf("package %s%s%#v", filepath.Base(dir), switches, l.texts))
+		texts[filepath.Join(dir, "mutant.go")] = fmt.Sprintf("package %s%s%#v", filepath.Base(dir), switches, l.texts)
 	}
-	path := filepath.Join(l.dir, "overlay.json")
-	check(os.WriteFile(path, must(json.Marshal(map[string]any{"Replace": overlay})), 0o600))
+	path := must(overlay.Add(l.dir, ".", texts))
 	cmd := exec.Command("go", "test", "-c", "-vet=off", "-overlay", path, "-o", l.dir, "./store", "./"+outbox, "./relay")
 	cmd.Stderr = os.Stderr
 	check(cmd.Run())

@@ -1,0 +1,161 @@
+package bugs
+
+const guardsFile = "store/internal/engine/guards.go"
+
+var (
+	byModel      = SeenBy{Model: true}
+	bySimulation = SeenBy{Simulation: true}
+)
+
+func byTests(tests ...Test) SeenBy { return SeenBy{Tests: tests} }
+
+func change(name, file, old, new string, by SeenBy) Bug {
+	return Bug{Name: name, File: file, Old: old, New: new, SeenBy: by}
+}
+
+// guard takes out a guard by its constant. The bug has the guard's name.
+func guard(name, constant string, by SeenBy) Bug {
+	return change(name, guardsFile, "const "+constant+" = true", "var "+constant+" = !BUG", by)
+}
+
+// All is the list.
+var All = []Bug{
+	// The rules of the book.
+	change("records that share a name stay apart", "schema/book/names.go", "func (m Movement) names(all []name) []name {",
+		`OLD; if m.Teller == Gateway && m.Key != "" && BUG { return []name{{actsID, m.GatewayID}} }`, byModel),
+	change("an outside refund does not count", "schema/book/totals.go", "func (w *work) counts(e *entry) bool {",
+		"OLD; if e.onlyBy(Gateway) && e.Origin != Ours && e.Kind == Refunded && BUG { return false }", byModel),
+	change("an outside refund pays a return by its amount", "schema/book/words.go", "func (w *work) readPays(e *entry) {",
+		`OLD; for _, p := range w.returns {
+			if e.Origin == Elsewhere && e.Kind == Refunded && len(e.Pays) == 0 && e.Amount.Equal(p.Money()) && BUG { e.pays(p.Key) } }`, byModel),
+	change("a shop's record is taken for money", "schema/book/copies.go", "func (w *work) isRecord(e *entry) bool {", "OLD; if e.isOnlyAtShop() && BUG { return false }", byModel),
+	change("the sums depend on which report came first", "schema/book/likely.go", "return mayBe(report, refund) && !w.keptApart(report, refund)",
+		"if report.ID < refund.ID && BUG { return false }; OLD", byModel),
+	change("a refund's state goes back", "schema/book/entry.go", "if m.State.rank() > e.State.rank() {",
+		"if m.State.rank() > e.State.rank() || m.Teller == Gateway && m.State != e.State && BUG {", byModel),
+	change("a refund that fails later needs no person", "schema/book/questions.go", "failure.Carried || w.returnAsksForIt(e)", "OLD || BUG", byModel),
+	change("a lower total is a refund", "schema/book/state.go", "\tw.readCertain()\n",
+		`for _, r := range f.Remarks { if r.Says == NewTotal && BUG { w.Movements = append(slices.Clone(w.Movements),
+			Movement{Seq: r.Seq, Kind: Refunded, Teller: Shop, State: Reported, OwnID: "total", OrderID: f.Order.ID, Amount: f.Order.Amount.Less(r.Amount).String()}) } }; OLD`, byModel),
+	change("the gate does not ask whether a refund is still owed", "schema/book/gate.go", "if p == nil || p.Promise != Stands {",
+		"if p != nil && p.Lacks.IsZero() && BUG { return nil }; OLD", byModel),
+	change("the gate does not ask whether the payment covers a refund", "schema/book/gate.go", "if !p.Money().Above(most)", "OLD || BUG", byModel),
+	change("the gate trusts a guess", "schema/book/gate_news.go", "case e.isCopyOfOwnSend(p)", "OLD || e.likely.original() != nil && BUG", byModel),
+	change("a second payment that is heard of late is not told", "schema/book/twice.go", "if !hasBetter && (s.mayBeDoubledBy(e) || w.mayHideFailure(s, e))", "OLD && !BUG", byModel),
+	change("a refund's send does not ask the gate", "relay/lane_gate.go", `case why != "" && past.Unknown > 0 && l.remote.CanLookup:`,
+		`case why != "" && store.IsRefund(j.ticket.EffectType) && BUG: ; OLD`, bySimulation),
+	change("lines leave although the order is stopped", "schema/book/gate_goods.go", "if w.stopSeq > confirmed {",
+		`if max(w.stopSeq, w.mayBeAllBackSince()) > confirmed && BUG { return "" }; OLD`, byModel),
+	change("an order waits to be accepted although it is stopped", "store/internal/shop/book_follow.go", "closes := b.saleState == SaleHeld && b.Stopped", "OLD && !BUG", bySimulation),
+	change("the gateway's list is not read first", "relay/lane_list.go", "(next.do == stepLookup || next.do == stepPark))", "OLD && !BUG", bySimulation),
+	change("an outside refund parks no ticket", "schema/book/gate_news.go", "if len(news) > 0", "OLD && !BUG", byModel),
+	change("Yes and No are offered while ours is unknown", "schema/book/questions.go", "case open && p.ticket.Unknown", "OLD && !BUG", byModel),
+	change("an ordinary refund's echo raises a question", "schema/book/twice.go", "func (s sending) mayBeDoubledByRecord(e *entry) bool {",
+		"OLD; if e.likely.guessed && BUG { return true }", byModel),
+	change("goods that were given back before they left stay out", "store/internal/shop/part_refunds_stock.go", "} else {\n\t\t\tawaits = 1", "} else if !BUG { awaits = 1", bySimulation),
+	change("a payment is decided twice", "schema/book/holds.go", "case SamePayment, OtherDecision:", "OLD if BUG { continue }", byModel),
+	change("an unsigned order causes a real refund", "handlers/doors.go", "(c.Echo() == s.webhooks || access.ByProxy(c.Request()))", "OLD && !BUG", bySimulation),
+	change("a view adds up refunds in its own way", "store/internal/shop/given_back.go", "atShop := s.Outside", "OLD; if !atShop.IsZero() && BUG { atShop = money.Amount{} }", bySimulation),
+
+	// The till.
+	change("the till books a repeat again", "store/internal/journal/journal.go", "first, repeat, err := tx.TillEntryByID(r.kind, r.ID)",
+		`OLD; if once := planAct; repeat && BUG { repeat, planAct = false, func() (plan, error) { p, err := once(); p.ID += "+"; return p, err } }`, bySimulation),
+	change("the till's count ignores tickets that wait", "store/internal/stock/moves.go", "err != nil || cause > s.countedSeq", "OLD || BUG", bySimulation),
+	change("the till's series follows from the file", "store/internal/journal/numbers.go", "rand.Read(letters)",
+		`OLD; var n int64; if tx.sql.Find("SELECT count(*) FROM till_series", nil, &n); n > 0 && BUG { letters = []byte{byte(n), 0, 0, 0, 0} }`, bySimulation),
+	change("the till's return forgets earlier ones", "store/internal/journal/returns.go", "earlier, err := tx.TillReturns(sale.OrderID)",
+		"OLD; if len(earlier) > 0 && BUG { earlier = nil }", bySimulation),
+	change("the till sells beyond an account's limit", "handlers/triage/till.go", "c.OK && !sale.By(till.Account).Above(left)", "OLD || BUG", bySimulation),
+
+	// The file, the relay and the HTTP client.
+	change("an error of COMMIT is taken for success", "store/internal/engine/seam_file.go", "db.joiner.commit(tx)); err != nil", "OLD && !BUG",
+		byTests(Test{"store/internal/engine", "TestCommitThatFails"}, Test{"handlers", "TestCommitThatErrsIsFoundOut"})),
+	change("a write transaction begins deferred", "store/internal/engine/seam_file.go", "err := translate(tx.conn.exec(tx.ctx, sqlBeginWrite))",
+		`if BUG { return translate(tx.conn.exec(tx.ctx, "BEGIN TRANSACTION")) }; OLD`,
+		byTests(Test{"store/internal/engine", "TestWriteTakesTheLockFirst"})),
+	change("a claim is taken back by its ticket's age", "store/internal/outbox/lease.go", "case w.age(first, now) >= time.Duration(l.ms)*time.Millisecond", "OLD || BUG",
+		byTests(Test{"store/internal/outbox", "TestLeaseIsWatchedForItsWholeLength"})),
+	change("what a killed process left is trusted to be on the disk", "store/internal/engine/open.go", "if !db.opt.MustExist {", "if !db.opt.MustExist && !BUG {",
+		byTests(Test{"store", "TestFailedSyncThenKillThenPowerLoss"})),
+	change("a file that was taken away is written to", "store/internal/engine/moved.go", "if was != nil && !isAt(names[i], was)", "OLD && !BUG",
+		byTests(Test{"store", "TestMovedFileTakesNothing"})),
+	change("a schema that another program changed is not noticed", "store/internal/engine/migrate.go", "if version != db.version", "OLD && !BUG",
+		byTests(Test{"store/internal/outbox", "TestNewerSchemaUnderAnOpenFile"})),
+	change("evidence is given up at an I/O error", "relay/settle.go", " || store.IsDiskFault(err)", "OLD && !BUG",
+		byTests(Test{"relay", "TestEvidenceOutlastsASickDisk"})),
+	change("a full disk keeps its ballast", "store/internal/engine/ballast.go", "return b.size > 0 && ballastHeld(b.path) > 0", "OLD && !BUG",
+		byTests(Test{"e2e", "TestDiskFull"})),
+	change("duplicates are looked up before the transaction only", "handlers/triage/director.go", "f, err := in.lookUp(tx)\n\t\tif !f.isEvent",
+		"f, err := in.lookUp(tx); if (f.isEvent || f.isDecided) && BUG { f = findings{} }; if !f.isEvent",
+		byTests(Test{"handlers", "TestEventIDReusedInFlight"})),
+	change("a panic ends the relay", "store/wake/routine.go", "if p := recover(); p != nil {\n\t\t\t\terr =", "if p := recover(); p != nil { if BUG { panic(p) }; err =",
+		byTests(Test{"relay", "TestLoopOutlivesAPanic"})),
+	change("the ledger is not asked before a send", "relay/lane_rules.go", "case p.InLedger", "OLD && !BUG",
+		byTests(Test{"relay", "TestLedgerIsReadBeforeASend"})),
+	change("something unknown is sent again when the key may be forgotten", "relay/lane_rules.go", "case r.remembers(p) && t.Failures < budget:",
+		"case t.Failures < budget && (r.remembers(p) || BUG):",
+		byTests(Test{"relay", "TestKeyExpires"})),
+	change("redirects are followed", "effects/target.go", "res, err := by.RoundTrip(req)",
+		`OLD; if err == nil && res.StatusCode == http.StatusFound && BUG {
+			res.Body.Close(); to, _ := res.Location(); next, _ := http.NewRequestWithContext(ctx, http.MethodGet, to.String(), nil); res, err = by.RoundTrip(next) }`,
+		byTests(Test{"effects", "TestEvilGateway"})),
+	change("the HTTP client repeats a request by itself", "effects/target.go", "req.GetBody = nil", "if !BUG { OLD }",
+		byTests(Test{"effects", "TestNothingIsSentTwice"})),
+	change("a captive portal's 200 is a success", "effects/weigh.go", "case !a.isJSON()", "OLD && !BUG",
+		byTests(Test{"effects", "TestEvilGateway"})),
+
+	// The guards.
+	guard("unique-key", "WithUniqueKey", SeenBy{Proof: &Proof{
+		Name:   "B",
+		Fails:  Step{"the ticket again", "the lesson's INSERT … ON CONFLICT finds no key"},
+		Second: "dedupe",
+		Held:   Step{"the tickets", "one ticket"},
+		Both:   Step{"the tickets", "two tickets with one key"},
+	}}),
+	guard("fence", "WithFence", SeenBy{Proof: &Proof{
+		Name:   "fence",
+		Fails:  Step{"the fingerprint", "the late relay changes a done ticket"},
+		Second: "ledger-check",
+		Held:   Step{"the effects", "one refund"},
+		Both:   Step{"the effects", "two refunds"},
+	}}),
+	guard("ledger-check", "WithLedgerCheck", SeenBy{Proof: &Proof{
+		Name:  "C",
+		Fails: Step{"the known refund", "a refund that the ledger knows goes out again"},
+	}}),
+	guard("dedupe", "WithDedupe", SeenBy{Proof: &Proof{
+		Name:   "B",
+		Fails:  Step{"the effects by key", "an order is decided both ways"},
+		Second: "unique-key",
+		Held:   Step{"the tickets", "one ticket"},
+		Both:   Step{"the tickets", "two tickets with one key"},
+	}}),
+	guard("gate", "WithGate", SeenBy{
+		Proof:    &Proof{Name: "money", Fails: Step{"after the outage", "a refund by hand is paid again"}},
+		Controls: []Test{{"e2e", "TestPostgresHistoriesShowAnOpenGate"}},
+	}),
+	guard("full-sync", "withFullSync", SeenBy{Controls: []Test{{"e2e", "TestDrillFindsALoss"}}}),
+	change("one-decision", guardsFile, "func (tx *Tx) SplitDecision() error {", splitDecision, SeenBy{
+		Proof:    &Proof{Name: "C", Fails: Step{"what is kept", "an event is kept without its ticket"}},
+		Controls: []Test{{"e2e", "TestProveFails"}},
+	}),
+}
+
+// splitDecision commits the writes so far and begins a new transaction, as two workflow nodes would.
+const splitDecision = `OLD
+	if BUG {
+		if tx.conn.session != nil {
+			_, _ = tx.Exec("COMMIT AND CHAIN") // its error ends the next statement too
+			_, err := tx.Exec("SELECT 1 FROM writer FOR UPDATE")
+			return err
+		}
+		if err := tx.writeSeq(); err != nil {
+			return err
+		}
+		if _, err := tx.Exec(sqlCommit); err != nil {
+			return err
+		}
+		_, err := tx.Exec(sqlBeginWrite)
+		return err
+	}
+`
