@@ -93,14 +93,10 @@ func TestDoorOnTheNetwork(t *testing.T) {
 	if err := os.WriteFile(password, []byte("another password\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for deadline := time.Now().Add(20 * time.Second); ; time.Sleep(50 * time.Millisecond) {
-		if res, _ := ask(t, "GET", s.url+"/api/stats", "", "Cookie", cookie); res.StatusCode == 401 {
-			break
-		}
-		if time.Now().After(deadline) {
-			t.Fatal("the password was changed and its session goes on")
-		}
-	}
+	testrun.Wait{Every: 50 * time.Millisecond}.Await(t, "the session to end with the changed password", func() bool {
+		res, _ := ask(t, "GET", s.url+"/api/stats", "", "Cookie", cookie)
+		return res.StatusCode == 401
+	})
 	if _, status := login("another password"); status != 303 {
 		t.Errorf("the new password: %d", status)
 	}

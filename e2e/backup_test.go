@@ -28,13 +28,11 @@ func (p patient) says(want string, args ...string) {
 // shows waits until a page has the text.
 func (p patient) shows(s *child, path, want string) {
 	p.t.Helper()
-	for began := time.Now(); ; time.Sleep(20 * time.Millisecond) {
-		if got := p.bodyOf(http.Get(s.url + path)); strings.Contains(got, want) {
-			return
-		} else if time.Since(began) > time.Minute {
-			p.t.Fatalf("%s: %s, want %q", path, got, want)
-		}
-	}
+	var got string
+	patiently(func() string { return got }).Await(p.t, want+" at "+path, func() bool {
+		got = p.bodyOf(http.Get(s.url + path))
+		return strings.Contains(got, want)
+	})
 }
 
 func (p patient) down(s *child) {

@@ -67,11 +67,7 @@ func visitPage(t *testing.T, url, form string, status int, headers ...string) st
 
 func awaitPage(t *testing.T, url, text string) {
 	t.Helper()
-	for deadline := time.Now().Add(patience); !strings.Contains(visitPage(t, url, "", 200), text); time.Sleep(50 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("%s never says %q", url, text)
-		}
-	}
+	patiently(nil).Await(t, text+" at "+url, func() bool { return strings.Contains(visitPage(t, url, "", 200), text) })
 }
 
 // A shop has neither the page nor its switch.

@@ -35,15 +35,15 @@ func newPlayer(t *testing.T, pace breakPace) player {
 
 func (p player) until(what string, is func(breakit.Board) bool) breakit.Board {
 	p.t.Helper()
-	for deadline := time.Now().Add(patience); ; time.Sleep(10 * time.Millisecond) {
-		b := must(p.Look(p.t.Context()))(p.t)
-		if is(b) {
-			return b
-		}
-		if b.News.What == breakit.Failed || time.Now().After(deadline) {
-			p.t.Fatalf("waited in vain for %s: %+v", what, b)
-		}
+	var b breakit.Board
+	patiently(func() string { return fmt.Sprintf("%+v", b) }).Await(p.t, what, func() bool {
+		b = must(p.Look(p.t.Context()))(p.t)
+		return is(b) || b.News.What == breakit.Failed
+	})
+	if !is(b) {
+		p.t.Fatalf("the game has failed before %s: %+v", what, b)
 	}
+	return b
 }
 
 // sees waits for news, and wants the counts with it.

@@ -136,18 +136,14 @@ func (b *browser) eval(t *testing.T, expression string, into any) {
 // until waits for an expression to be true.
 func (b *browser) until(t *testing.T, what, expression string) {
 	t.Helper()
-	for deadline := time.Now().Add(20 * time.Second); ; time.Sleep(50 * time.Millisecond) {
-		var yes bool
-		b.eval(t, expression, &yes)
-		if yes {
-			return
-		}
-		if time.Now().After(deadline) {
-			var body string
-			b.eval(t, "document.body.innerText", &body)
-			t.Fatalf("waited in vain for %s; the page says:\n%s", what, body)
-		}
+	page := func() (text string) {
+		b.eval(t, "document.body.innerText", &text)
+		return "the page says:\n" + text
 	}
+	testrun.Wait{Every: 50 * time.Millisecond, Seen: page}.Await(t, what, func() (yes bool) {
+		b.eval(t, expression, &yes)
+		return yes
+	})
 }
 
 // screen is how a page is looked at.

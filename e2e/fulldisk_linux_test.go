@@ -218,15 +218,12 @@ func TestStartOnAFullDisk(t *testing.T) {
 	if err := os.Remove(filler); err != nil {
 		t.Fatal(err)
 	}
-	for began := time.Now(); ; time.Sleep(50 * time.Millisecond) {
+	var last string
+	patiently(func() string { return last }).Await(t, "an order to be taken now that there is room again", func() bool {
 		a := must(p.client.order(ctx, s.url, order))(t)
-		if a.code == http.StatusOK {
-			break
-		}
-		if time.Since(began) > patience {
-			t.Fatalf("there is room again and an order is answered %s", a)
-		}
-	}
+		last = a.String()
+		return a.code == http.StatusOK
+	})
 	if err := p.untilDrained(ctx); err != nil {
 		t.Fatal(err)
 	}

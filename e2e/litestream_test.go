@@ -17,6 +17,7 @@ import (
 
 	"comanda/relay/upkeep"
 	"comanda/store"
+	"comanda/store/testrun"
 )
 
 // replicated is a shop with the real Litestream beside it, set up as the manual says.
@@ -176,11 +177,7 @@ func (r *replicated) comanda(args ...string) string {
 
 func (r *replicated) until(what string, done func() bool) {
 	r.t.Helper()
-	for deadline := time.Now().Add(2 * time.Minute); !done(); time.Sleep(200 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			r.t.Fatalf("waited in vain for %s", what)
-		}
-	}
+	testrun.Wait{Within: 2 * time.Minute, Every: 200 * time.Millisecond}.Await(r.t, what, done)
 }
 
 func (r *replicated) ok(err error) {

@@ -7,9 +7,11 @@ import (
 	"path/filepath"
 	"sync"
 	"testing"
+	"time"
 
 	"comanda/e2e/internal/bugs"
 	"comanda/store/storetest"
+	"comanda/store/testrun"
 )
 
 // builds is where the programs under test lie; TestMain makes and removes it.
@@ -71,6 +73,11 @@ func builtProgram(t testing.TB) string {
 
 // builtMutant is the program with all seeded bugs.
 func builtMutant(t testing.TB) string { return must(mutant())(t) }
+
+// patiently is a wait for another process, which a busy machine may hold up. seen, if any, tells what there was instead.
+func patiently(seen func() string) testrun.Wait {
+	return testrun.Wait{Within: patience, Every: 20 * time.Millisecond, Seen: seen}
+}
 
 // must returns what a call returned, and fails the test if that was an error.
 func must[T any](v T, err error) func(testing.TB) T {

@@ -5,7 +5,6 @@ import (
 	"io"
 	"strings"
 	"testing"
-	"time"
 
 	"comanda/store/testrun"
 )
@@ -61,16 +60,13 @@ func (p *proof) wantMetrics(t *testing.T, s *child, lines ...string) {
 
 func (p *proof) await(t *testing.T, s *child, what string, right func(text string) bool) {
 	t.Helper()
-	var text []byte
-	for until := time.Now().Add(patience); time.Now().Before(until); time.Sleep(50 * time.Millisecond) {
+	var text string
+	patiently(func() string { return text }).Await(t, what, func() bool {
 		answer := must(p.client.http.Get(s.url + "/metrics"))(t)
-		text = must(io.ReadAll(answer.Body))(t)
-		answer.Body.Close()
-		if right(string(text)) {
-			return
-		}
-	}
-	t.Fatalf("no %s in\n%s", what, text)
+		defer answer.Body.Close()
+		text = string(must(io.ReadAll(answer.Body))(t))
+		return right(text)
+	})
 }
 
 // metric is the value of a series, or -1.

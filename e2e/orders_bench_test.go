@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/testrun"
 )
 
 // benchServer is a server on a new file, with a sender of orders and another client of the file.
@@ -56,11 +57,9 @@ func (s *benchServer) sender() func() time.Time {
 
 // awaitRow waits until the query gives a row.
 func awaitRow(b *testing.B, client *outside, pause time.Duration, query string, args ...any) {
-	for began := time.Now(); len(must(client.query(b.Context(), query, args...))(b)) == 0; time.Sleep(pause) {
-		if time.Since(began) > time.Minute {
-			b.Fatalf("no row within a minute: %s", query)
-		}
-	}
+	testrun.Wait{Within: time.Minute, Every: pause}.Await(b, query, func() bool {
+		return len(must(client.query(b.Context(), query, args...))(b)) > 0
+	})
 }
 
 // awaitDone waits until so many tickets are done.

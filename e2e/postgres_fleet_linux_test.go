@@ -3,6 +3,7 @@ package e2e
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"io"
 	"math"
 	"math/rand/v2"
@@ -115,11 +116,9 @@ func (f *fleet) atCommit(m *member, toServer bool, do func()) {
 		return do == nil
 	}
 	m.trap.mu.Unlock()
-	for giveUp := time.Now().Add(patience); !sprung.Load(); time.Sleep(time.Millisecond) { // soon, to see the next session begin
-		if time.Now().After(giveUp) {
-			f.t.Fatal(m.child.Load().complain("sent no COMMIT"))
-		}
-	}
+	wait := patiently(func() string { return fmt.Sprint(m.child.Load().complain("sent none")) })
+	wait.Every = time.Millisecond // soon, to see the next session begin
+	wait.Await(f.t, "a COMMIT", sprung.Load)
 	m.lines[f.side].CutWhen(m.trap.see)
 }
 

@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"comanda/store"
 	"comanda/store/pglab"
@@ -55,11 +54,12 @@ func (o operated) order(n string, says ...string) {
 
 func (o operated) awaitPage(path, says string) (text string) {
 	o.t.Helper()
-	for end := time.Now().Add(patience); !strings.Contains(text, says) && time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
+	patiently(func() string { return text }).Await(o.t, says+" at "+path, func() bool {
 		answer := must(o.p.client.http.Get(o.server.url + path))(o.t)
+		defer answer.Body.Close()
 		text = string(must(io.ReadAll(answer.Body))(o.t))
-		answer.Body.Close()
-	}
+		return strings.Contains(text, says)
+	})
 	o.check(path, text, says)
 	return text
 }

@@ -64,11 +64,7 @@ func (tr *trade) do(err error) {
 
 func (tr *trade) await(what string, ok func() bool) {
 	tr.t.Helper()
-	for giveUp := time.Now().Add(patience); !ok(); time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(giveUp) {
-			tr.t.Fatal(tr.children[0].complain("did not come to " + what))
-		}
-	}
+	patiently(func() string { return fmt.Sprint(tr.children[0].complain("did not come to it")) }).Await(tr.t, what, ok)
 }
 
 // sell sends one number once and reports whether it was answered 200. Any answer but that and 503 fails the test.

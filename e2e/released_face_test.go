@@ -1,13 +1,11 @@
 package e2e
 
 import (
-	"context"
 	"flag"
 	"os"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"comanda/store/testrun"
 )
@@ -105,18 +103,11 @@ func await(t *testing.T, file, query, want string) {
 	t.Helper()
 	o := must(openOutside(file))(t)
 	defer o.close()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
-	defer cancel()
-	ticker := time.NewTicker(20 * time.Millisecond)
-	defer ticker.Stop()
-	for last := ""; last != want; {
-		last = rowsText(must(o.query(ctx, query))(t))
-		select {
-		case <-ctx.Done():
-			t.Fatalf("waited in vain for %s to answer %s; last it was %s", query, want, last)
-		case <-ticker.C:
-		}
-	}
+	var last string
+	patiently(func() string { return "last it was " + last }).Await(t, query+" to answer "+want, func() bool {
+		last = rowsText(must(o.query(t.Context(), query))(t))
+		return last == want
+	})
 }
 
 // indented writes sorted paths as a tree: each word once, below the one before it.

@@ -128,13 +128,13 @@ func nextCursor(t *testing.T, file, before string) string {
 	t.Helper()
 	o := must(openOutside(file))(t)
 	defer o.close()
-	for began := time.Now(); time.Since(began) < patience; time.Sleep(10 * time.Millisecond) {
-		if at, err := o.answer(t.Context(), `SELECT pass, last FROM book_cursor`); err == nil && at != before {
-			return at
-		}
-	}
-	t.Fatalf("the upgrade stays at %q", before)
-	return ""
+	var at string
+	testrun.Wait{Within: patience, Every: 10 * time.Millisecond}.Await(t, "the upgrade to go on from "+before, func() bool {
+		var err error
+		at, err = o.answer(t.Context(), `SELECT pass, last FROM book_cursor`)
+		return err == nil && at != before
+	})
+	return at
 }
 
 // What the upgrade of a released program's file with 100,000 orders costs, without its backup.

@@ -64,11 +64,7 @@ func (s *logged) log() string { return string(must(os.ReadFile(s.file))(s.t)) }
 
 func (s *logged) await(what string, ok func() bool) {
 	s.t.Helper()
-	for deadline := time.Now().Add(patience); !ok(); <-time.After(10 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			s.t.Fatalf("waited in vain for %s:\n%s", what, s.log())
-		}
-	}
+	patiently(s.log).Await(s.t, what, ok)
 }
 
 // raw sends bytes as they are and returns all of the answer.

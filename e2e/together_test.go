@@ -10,7 +10,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"comanda/store"
 	"comanda/store/testrun"
@@ -258,11 +257,7 @@ func TestNewerProgramUnderAnOlderOne(t *testing.T) {
 		}
 	}
 	relay := must(p.relay("relay", ""))(t)
-	for deadline := time.Now().Add(patience); strings.Contains(waiting(), "pending"); {
-		if time.Now().After(deadline) {
-			t.Fatal("the newer program does not carry out what waits")
-		}
-	}
+	patiently(waiting).Await(t, "the newer program to carry out what waits", func() bool { return !strings.Contains(waiting(), "pending") })
 	if err := p.endAll(t.Context(), relay, newer); err != nil {
 		t.Error(err)
 	}

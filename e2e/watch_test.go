@@ -74,11 +74,7 @@ func (w *watcher) count(kind string) (n int) {
 
 func (w *watcher) await(t *testing.T, what string, ok func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(patience); !ok(); time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("waited in vain for %s after %d lines", what, len(w.told()))
-		}
-	}
+	patiently(func() string { return fmt.Sprint(len(w.told()), " lines were told") }).Await(t, what, ok)
 }
 
 // end interrupts the watcher, which exits with 0, and returns how much CPU it used.

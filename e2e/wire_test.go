@@ -7,6 +7,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
+	"fmt"
 	"io"
 	"math/big"
 	"net/http"
@@ -94,15 +95,13 @@ func TestServeOverTLS(t *testing.T) {
 	}
 
 	writePair(t, dir, "two.example", 100*24*time.Hour)
-	for giveUp := time.Now().Add(30 * time.Second); ; time.Sleep(50 * time.Millisecond) {
+	var last string
+	renewal := testrun.Wait{Within: 30 * time.Second, Every: 50 * time.Millisecond, Seen: func() string { return last }}
+	renewal.Await(t, "the new certificate to be in force", func() bool {
 		status, body := askAs(t, s.url+"/readyz", "two.example", cert)
-		if status == 200 && !strings.Contains(body, "certificate") {
-			break
-		}
-		if time.Now().After(giveUp) {
-			t.Fatalf("the new certificate is not in force: %d %s", status, body)
-		}
-	}
+		last = fmt.Sprint(status, " ", body)
+		return status == 200 && !strings.Contains(body, "certificate")
+	})
 	if status, _ := askAs(t, s.url+"/readyz", "one.example", cert); status != 0 {
 		t.Errorf("under the name of the old certificate: %d", status)
 	}

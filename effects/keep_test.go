@@ -92,11 +92,7 @@ func TestIdleConnectionsAreClosedFirst(t *testing.T) {
 	if r := k.target(1).Send(t.Context(), letter("a")); r.Evidence != store.Happened {
 		t.Errorf("%+v", r)
 	}
-	for deadline := time.Now().Add(30 * time.Second); k.closed.Load() == 0; time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatal("a connection that nobody uses stays open")
-		}
-	}
+	testrun.Wait{Within: 30 * time.Second}.Await(t, "the end of a connection that nobody uses", func() bool { return k.closed.Load() > 0 })
 	if took := time.Since(began); took < idleLetters {
 		t.Errorf("closed after %s", took)
 	}

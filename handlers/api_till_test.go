@@ -168,16 +168,12 @@ func TestRepeatOnAFullDisk(t *testing.T) {
 	t.Parallel()
 	pgtest.FileOnly(t, "the ballast")
 	var full atomic.Bool
-	db, err := storetest.Open(t, storetest.Path(t), store.Options{Ballast: true, Space: func(dir string) (store.Space, error) {
+	db := storetest.New(t, store.Options{Ballast: true, Space: func(dir string) (store.Space, error) {
 		if full.Load() {
 			return store.Space{Total: 1 << 40}, nil
 		}
 		return store.SpaceUnder(dir)
 	}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = db.Close() })
 	c := newCounter(t, func(o *Options) { o.DB = db })
 	acts := [][2]string{{"till/sales", cartOf("account", "A 1")}, {"till/payments", `"customer_id":"lupe","amount":"1"`}}
 	for _, a := range acts {

@@ -44,11 +44,7 @@ func newRig(t testing.TB, change ...func(*Options)) *rig {
 // newClosedRig has no listener: requests go straight to the handler.
 func newClosedRig(t testing.TB, change ...func(*Options)) *rig {
 	t.Helper()
-	db, err := storetest.Open(t, storetest.Path(t), store.Options{BusyTimeout: 50 * time.Millisecond})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = db.Close() })
+	db := storetest.New(t, store.Options{BusyTimeout: 50 * time.Millisecond})
 	r := &rig{t: t, db: db, log: &testrun.Log{}}
 	opt := Options{DB: db, Log: slog.New(slog.NewJSONHandler(r.log, &slog.HandlerOptions{Level: slog.LevelDebug}))}
 	for _, c := range change {

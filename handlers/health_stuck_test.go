@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/testrun"
 )
 
 // The writer is stuck in a transaction and the last commit has failed: readiness asks for a commit that can't
@@ -34,11 +35,8 @@ func TestReadinessAnswersThoughTheWriterIsStuck(t *testing.T) {
 	r.get("/healthz").wants(200)
 	close(release)
 	<-ended
-	for deadline := time.Now().Add(10 * time.Second); r.get("/readyz").status != 200; { // a look from before may still be under way
-		if time.Now().After(deadline) {
-			t.Fatal("it stays red")
-		}
-	}
+	// A look from before may still be under way.
+	testrun.Wait{Within: 10 * time.Second}.Await(t, "/readyz to turn green", func() bool { return r.get("/readyz").status == 200 })
 }
 
 // A check of the file that hangs holds up no caller, and only one runs.

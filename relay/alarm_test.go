@@ -192,12 +192,7 @@ func openStill(t *testing.T, opt store.Options) *store.DB {
 	if opt.Boot == nil {
 		opt.Now, opt.Boot = time.Now, fakeBoot
 	}
-	db, err := storetest.Open(t, storetest.Path(t), opt)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = db.Close() })
-	return db
+	return storetest.New(t, opt)
 }
 
 func until(t *testing.T, d time.Duration) context.Context {

@@ -131,11 +131,7 @@ func openRemote(t *testing.T, targets ...string) *store.DB {
 // openRemoteBy is openRemote with another clock since boot.
 func openRemoteBy(t *testing.T, boot store.BootClock, targets ...string) *store.DB {
 	t.Helper()
-	db, err := storetest.Open(t, storetest.Path(t), store.Options{Boot: boot, Synchronous: "OFF"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = db.Close() })
+	db := storetest.New(t, store.Options{Boot: boot, Synchronous: "OFF"})
 	markReal(t, db, targets...)
 	return db
 }

@@ -42,12 +42,7 @@ func (e effect) Carry(ctx context.Context, w store.Work) (store.Act, error) {
 
 func openFile(t *testing.T) *store.DB {
 	t.Helper()
-	db, err := storetest.Open(t, storetest.Path(t), store.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = db.Close() })
-	return db
+	return storetest.New(t, store.Options{})
 }
 
 func newRunner(t *testing.T, db *store.DB, carry func(context.Context, store.Work) error, change ...func(*Options)) *Runner {

@@ -27,11 +27,7 @@ func sickFile(t *testing.T) (*store.DB, *crashdisk.Disk) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	db, err := storetest.Open(t, storetest.Path(t), store.Options{Boot: fakeBoot, Readers: 4, VFS: disk.VFS()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = db.Close() })
+	db := storetest.New(t, store.Options{Boot: fakeBoot, Readers: 4, VFS: disk.VFS()})
 	return db, disk
 }
 

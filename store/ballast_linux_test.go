@@ -74,7 +74,7 @@ func TestBallastIsGivenUp(t *testing.T) {
 	if err := other.Accept(t.Context(), credit("new")); err != nil && !errors.Is(err, ErrFull) {
 		t.Error(err) // it may have looked a moment ago
 	}
-	waitFor(t, "the ballast to be filled", func() bool { return other.Room() == nil })
+	testrun.Await(t, "the ballast to be filled", func() bool { return other.Room() == nil })
 	if err := db.Accept(t.Context(), credit("new")); err != nil {
 		t.Errorf("filled again by another process: %v", err)
 	}
@@ -135,7 +135,7 @@ func TestBallastThatCanNotBeFilled(t *testing.T) {
 		t.Errorf("another's doctor: %+v", c)
 	}
 	refuses.Store(false)
-	waitFor(t, "the ballast to be filled", func() bool { return first.Room() == nil && first.Ballast().Held >= ballastBytes })
+	testrun.Await(t, "the ballast to be filled", func() bool { return first.Room() == nil && first.Ballast().Held >= ballastBytes })
 	if err := first.NoBallast(); err != nil {
 		t.Error(err)
 	}

@@ -8,6 +8,7 @@ import (
 	"comanda/store/internal/outbox"
 	"comanda/store/pglab"
 	"comanda/store/pgtest"
+	"comanda/store/testrun"
 )
 
 // These tests have two DBs on one PostgreSQL play two machines.
@@ -36,7 +37,7 @@ func TestMachinesNoneDiesWhileTheDatabaseIsSilent(t *testing.T) {
 	release()
 	const sqlBeats = `SELECT coalesce(max(beats), 0) FROM heartbeats`
 	beats := number(t, watcher, sqlBeats)
-	waitFor(t, "more beats", func() bool {
+	testrun.Await(t, "more beats", func() bool {
 		if len(lookForVoid(t, watch))+len(watcher.Wake()) > 0 {
 			t.Fatal("a living holder was found dead")
 		}
@@ -44,10 +45,10 @@ func TestMachinesNoneDiesWhileTheDatabaseIsSilent(t *testing.T) {
 	})
 
 	release = own.Hold()
-	waitFor(t, "the watcher to be woken", func() bool { return len(watcher.Wake()) > 0 })
+	testrun.Await(t, "the watcher to be woken", func() bool { return len(watcher.Wake()) > 0 })
 	wantIDs(t, "taken over", takeOver(t, watcher, watch, lookForVoid(t, watch)).Tickets, ids...)
 	release()
-	waitFor(t, "the heartbeat to come back", func() bool { return outbox.HolderLives(watcher.outboxDB, h.ID) })
+	testrun.Await(t, "the heartbeat to come back", func() bool { return outbox.HolderLives(watcher.outboxDB, h.ID) })
 }
 
 // setServerClock puts the database's clock ahead of the true time.
@@ -101,7 +102,7 @@ func TestMachinesShareOneClock(t *testing.T) {
 		}
 	}
 	owed, turn := wait, 0
-	waitFor(t, "the debt to shrink", func() bool {
+	testrun.Await(t, "the debt to shrink", func() bool {
 		turn++
 		update(t, turns[turn%2], charge)
 		return wait < owed-1500*time.Millisecond
@@ -126,7 +127,7 @@ func TestMachinesClockJumps(t *testing.T) {
 		}
 		watcher := open(t, url, Options{Heartbeat: 50 * time.Millisecond})
 		setServerClock(t, url, c.by)
-		waitFor(t, "a new name", func() bool { now, _ := watcher.AgeClock(); return now != name })
+		testrun.Await(t, "a new name", func() bool { now, _ := watcher.AgeClock(); return now != name })
 		for _, db := range []*DB{watcher, late} {
 			if p := past(db); p.Age != AgeUnproven || p.LastMS != 0 {
 				t.Errorf("%+v: %+v", c, p)

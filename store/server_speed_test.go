@@ -8,6 +8,7 @@ import (
 
 	"comanda/store/internal/filetest"
 	"comanda/store/internal/outbox"
+	"comanda/store/testrun"
 )
 
 // inOneGroup has n orders share a commit, and returns their errors.
@@ -20,7 +21,7 @@ func inOneGroup(t *testing.T, db *DB, n int, id func(int) string, decide func(tx
 				errs[i] = db.AcceptDraft(t.Context(), []string{id(i)}, func(tx *Tx) error { return decide(tx, id(i)) })
 			})
 		}
-		filetest.WaitFor(t, "the queue", func() bool { return db.Queued() == n })
+		testrun.Await(t, "the queue", func() bool { return db.Queued() == n })
 	})
 	all.Wait()
 	return errs

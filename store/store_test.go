@@ -72,7 +72,6 @@ var (
 	update           = outboxtest.Update[*Tx]
 	void             = outboxtest.Void
 	waitAll          = outboxtest.WaitAll[*Tx]
-	waitFor          = filetest.WaitFor
 	wantEnds         = outboxtest.WantEnds
 	wantError        = outboxtest.WantError
 	wantIDs          = outboxtest.WantIDs

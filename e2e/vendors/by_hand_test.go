@@ -24,9 +24,7 @@ type shop struct {
 
 func newShop(t *testing.T, name, payment string, client relay.Client) *shop {
 	boot := func() (string, int64) { return "this boot", time.Now().UnixMilli() } // or simulated time would be a clock that was set
-	db, err := storetest.Open(t, storetest.Path(t), store.Options{Synchronous: "OFF", Boot: boot})
-	check(t, err)
-	t.Cleanup(func() { _ = db.Close() })
+	db := storetest.New(t, store.Options{Synchronous: "OFF", Boot: boot})
 	holder, err := db.NewHolder(t.Context(), 1)
 	check(t, err)
 	t.Cleanup(func() { _ = holder.Close() })

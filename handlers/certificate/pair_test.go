@@ -21,6 +21,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"comanda/store/testrun"
 )
 
 // files are where a pair lies, in a directory of the test.
@@ -263,11 +265,9 @@ func TestWatch(t *testing.T) {
 	if err := os.Chmod(f.key, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	for giveUp := time.Now().Add(20 * time.Second); !p.Certifies("two.example") || said.count("chmod 600") == 0; time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(giveUp) {
-			t.Fatal("the new certificate is not in force, or the open key not complained of")
-		}
-	}
+	testrun.Await(t, "the new certificate, and a complaint of the open key", func() bool {
+		return p.Certifies("two.example") && said.count("chmod 600") > 0
+	})
 	cancel()
 	<-ended
 }

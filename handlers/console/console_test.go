@@ -42,10 +42,7 @@ func newShop(t *testing.T, change ...func(*Options)) *shop {
 // newShopWithin is newShop with a server that gives a request, and its answer, so much time; 0 is without a limit.
 func newShopWithin(t *testing.T, within time.Duration, change ...func(*Options)) *shop {
 	t.Helper()
-	db, err := store.Open(t.Context(), storetest.Path(t), store.Options{Readers: 2, Synchronous: "OFF"})
-	if err != nil {
-		t.Fatal(err)
-	}
+	db := storetest.New(t, store.Options{Synchronous: "OFF"})
 	zone, err := time.LoadLocation("America/Mexico_City")
 	if err != nil {
 		t.Fatal(err)
@@ -68,7 +65,6 @@ func newShopWithin(t *testing.T, within time.Duration, change ...func(*Options))
 		s.console.EndStreams()
 		s.http.Close()
 		_ = s.console.Close()
-		_ = db.Close()
 	})
 	return s
 }

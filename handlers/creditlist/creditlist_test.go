@@ -18,11 +18,7 @@ type book struct {
 }
 
 func newBook(t *testing.T) book {
-	db, err := store.Open(t.Context(), storetest.Path(t), store.Options{Synchronous: "OFF", Readers: 1})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = db.Close() })
+	db := storetest.New(t, store.Options{Synchronous: "OFF", Readers: 1})
 	return book{t, db}
 }
 

@@ -24,11 +24,7 @@ func newShop(t testing.TB, sources ...*Source) *rig {
 
 func newShopOn(t testing.TB, opt store.Options, sources ...*Source) *rig {
 	t.Helper()
-	db, err := storetest.Open(t, storetest.Path(t), opt)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = db.Close() })
+	db := storetest.New(t, opt)
 	r := &rig{t: t, db: db}
 	r.inbox = r.another(sources...)
 	if err := r.inbox.Start(t.Context()); err != nil {

@@ -20,10 +20,7 @@ type shop struct {
 func newShop(t testing.TB) *shop {
 	s := &shop{TB: t}
 	s.on(14)
-	var err error
-	s.db, err = store.Open(t.Context(), storetest.Path(t), store.Options{Synchronous: "OFF", Readers: 1, Now: func() time.Time { return time.UnixMilli(s.now.Load()) }})
-	s.check(err)
-	t.Cleanup(func() { _ = s.db.Close() })
+	s.db = storetest.New(t, store.Options{Synchronous: "OFF", Readers: 1, Now: func() time.Time { return time.UnixMilli(s.now.Load()) }})
 	s.update(func(tx *store.Tx) error {
 		_, err := tx.MakeReal([]store.TargetAddress{{Name: "refund", URL: address}}, "test")
 		return err

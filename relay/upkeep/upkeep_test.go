@@ -19,12 +19,7 @@ func TestMain(m *testing.M) {
 
 func openFile(t *testing.T) *store.DB {
 	t.Helper()
-	db, err := storetest.Open(t, storetest.Path(t), store.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = db.Close() })
-	return db
+	return storetest.New(t, store.Options{})
 }
 
 // put puts n tickets of type test on the rail: orders O-1 … O-n.
@@ -63,11 +58,7 @@ func zone(t *testing.T, name string) *time.Location {
 func openRemote(t *testing.T, target string) *store.DB {
 	t.Helper()
 	boot := func() (string, int64) { return "this boot", time.Now().UnixMilli() }
-	db, err := storetest.Open(t, storetest.Path(t), store.Options{Boot: boot, Readers: 4, Synchronous: "OFF"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = db.Close() })
+	db := storetest.New(t, store.Options{Boot: boot, Readers: 4, Synchronous: "OFF"})
 	markReal(t, db, target)
 	return db
 }

@@ -74,6 +74,17 @@ func Open(t testing.TB, path string, opt store.Options) (*store.DB, error) {
 	return store.Open(t.Context(), pgtest.Address(t, path), opt)
 }
 
+// New opens a database at a new Path until the test ends.
+func New(t testing.TB, opt store.Options) *store.DB {
+	t.Helper()
+	db, err := Open(t, Path(t), opt)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = db.Close() })
+	return db
+}
+
 // Contents returns the bytes of a file and its -wal, which drops this process's locks on it. Of a server it returns the
 // rows of all tables as text.
 func Contents(t testing.TB, path string) (all string) {

@@ -23,11 +23,7 @@ type shop struct {
 }
 
 func newShop(t testing.TB) *shop {
-	db, err := store.Open(t.Context(), storetest.Path(t), store.Options{Synchronous: "OFF", Readers: 1})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = db.Close() })
+	db := storetest.New(t, store.Options{Synchronous: "OFF", Readers: 1})
 	return &shop{t, db, Options{Currency: "MXN"}}
 }
 

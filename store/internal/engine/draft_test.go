@@ -15,6 +15,7 @@ import (
 
 	"comanda/store/pglab"
 	"comanda/store/pgtest"
+	"comanda/store/testrun"
 )
 
 func draft(t *testing.T, db *DB, fn func(*Tx) error) {
@@ -279,7 +280,7 @@ func TestHalfSentDraftLosesTheLock(t *testing.T) {
 			return tx.Do(`INSERT INTO notes VALUES (length($1))`, strings.Repeat(".", 100_000)+"the end, the end")
 		})
 	}()
-	waitFor(t, "the lock to be taken", func() bool {
+	testrun.Await(t, "the lock to be taken", func() bool {
 		return askServer(t, url, `SELECT count(*) FROM pg_stat_activity WHERE backend_xid IS NOT NULL AND state = 'active' AND wait_event = 'ClientRead'
 			AND query_start < now() - interval '50ms'`) == "1"
 	})

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"comanda/store/pgtest"
+	"comanda/store/testrun"
 )
 
 // The server has a whole draft, and runs it only after its sender has lost the connection and sent it again.
@@ -26,14 +27,14 @@ func TestLateDraftIsStopped(t *testing.T) {
 	}
 	flights, done := p.Flights(), make(chan error, 1)
 	go func() { done <- db.UpdateDraft(t.Context(), nil, addNote) }()
-	waitFor(t, "the draft", func() bool { return p.Flights() > flights })
+	testrun.Await(t, "the draft", func() bool { return p.Flights() > flights })
 	time.Sleep(100 * time.Millisecond) // the proxy does not tell when it has passed the bytes on
 	p.Cut()
 	err := <-done
 	if err := syscall.Kill(backend, syscall.SIGCONT); err != nil {
 		t.Fatal(err)
 	}
-	waitFor(t, "the session's end", func() bool {
+	testrun.Await(t, "the session's end", func() bool {
 		return askServer(t, url, `SELECT count(*) FROM pg_stat_activity WHERE pid = `+strconv.Itoa(backend)) == "0"
 	})
 	if n := askServer(t, url, sqlNotes); n != "2" || err != nil {

@@ -9,7 +9,6 @@ import (
 )
 
 var (
-	waitFor  = filetest.WaitFor
 	newPath  = filetest.NewPath
 	raw      = filetest.Client
 	mustExec = filetest.Exec

@@ -40,7 +40,7 @@ func TestPagerHoldsNoShopUp(t *testing.T) {
 			_, err := tx.Exec(`CREATE TABLE filler AS SELECT zeroblob($1)`, walLong)
 			return err
 		})
-		waitFor(t, "the -wal to be emptied", func() bool { return shop.WALBytes() < walLong })
+		testrun.Await(t, "the -wal to be emptied", func() bool { return shop.WALBytes() < walLong })
 	}))
 	if !errors.Is(err, ErrTooLong) || !strings.Contains(err.Error(), walWhy) {
 		t.Errorf("beside a busy shop: %v", err)

@@ -95,7 +95,7 @@ func TestSnapshotEnds(t *testing.T) {
 		if db.emptyWAL(walTry) {
 			t.Error("the -wal was emptied under a reader: this test proves nothing")
 		}
-		waitFor(t, "the snapshot's end", func() bool { return db.emptyWAL(walTry) })
+		testrun.Await(t, "the snapshot's end", func() bool { return db.emptyWAL(walTry) })
 		return nil
 	})
 	if err != nil {

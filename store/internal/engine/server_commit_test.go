@@ -9,6 +9,7 @@ import (
 
 	"comanda/store/pglab"
 	"comanda/store/pgtest"
+	"comanda/store/testrun"
 )
 
 // A write whose COMMIT has no answer takes effect once, and its caller is told so.
@@ -61,7 +62,7 @@ func TestServerWaitForStandbyCancelled(t *testing.T) {
 	release := standby.Link.Hold()
 	cancelled := func(fn func(*Tx) error) error {
 		done := updateAside(db, fn)
-		waitFor(t, "an answer", func() bool {
+		testrun.Await(t, "an answer", func() bool {
 			askServer(t, primary.URL(), `SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE wait_event = 'SyncRep'`)
 			return len(done) > 0
 		})
@@ -175,7 +176,7 @@ func TestServerReadIsCancelledThere(t *testing.T) {
 	} {
 		pid := number(t, db, `SELECT pg_backend_pid()`)
 		wantSentence(t, read(), ErrTooLong, "ask for less")
-		waitFor(t, "the query's end", func() bool {
+		testrun.Await(t, "the query's end", func() bool {
 			return number(t, db, `SELECT count(*) FROM pg_stat_activity WHERE pid = $1 AND wait_event = 'PgSleep'`, pid) == 0
 		})
 	}
@@ -191,7 +192,7 @@ func TestServerIdleProcessFindsLoss(t *testing.T) {
 	}
 	askServer(t, url, `DELETE FROM commits WHERE id > (SELECT max(id) - 2 FROM commits)`)
 	p.Cut()
-	waitFor(t, "the loss to be found", func() bool { return db.Damage() != nil })
+	testrun.Await(t, "the loss to be found", func() bool { return db.Damage() != nil })
 	wantSentence(t, db.Damage(), ErrDamaged, "2 acknowledged orders are missing")
 }
 

@@ -10,11 +10,12 @@ import (
 	"time"
 
 	"comanda/store/crashdisk"
+	"comanda/store/testrun"
 )
 
 func awaitWriter(t *testing.T, db *DB, want Doing) {
 	t.Helper()
-	waitFor(t, "the writer to be seen", func() bool { return db.Writer().Doing == want })
+	testrun.Await(t, "the writer to be seen", func() bool { return db.Writer().Doing == want })
 }
 
 // The writer's state tells a long transaction from a lock of another process, and returns to Idle after each.
@@ -25,7 +26,7 @@ func TestWriterIsSeen(t *testing.T) {
 	release, ended := make(chan struct{}), make(chan error, 1)
 	go func() { ended <- db.Update(context.Background(), func(*Tx) error { <-release; return nil }) }()
 	awaitWriter(t, db, Working)
-	waitFor(t, "its time to pass", func() bool { return db.Writer().For > 20*time.Millisecond })
+	testrun.Await(t, "its time to pass", func() bool { return db.Writer().For > 20*time.Millisecond })
 	if words := db.Writer().String(); !strings.Contains(words, "a transaction has not come to its end") {
 		t.Error(words)
 	}

@@ -10,22 +10,10 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"comanda/schema"
 	"comanda/store/pgtest"
 )
-
-// WaitFor polls for a condition that another process brings about.
-func WaitFor(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(20 * time.Second); !ok(); {
-		if time.Now().After(deadline) {
-			t.Fatalf("waited in vain for %s", what)
-		}
-		<-time.After(5 * time.Millisecond)
-	}
-}
 
 // NewPath is a path for a file that goes with the test.
 func NewPath(t testing.TB) string { return filepath.Join(t.TempDir(), "comanda.db") }

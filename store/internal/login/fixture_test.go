@@ -3,19 +3,12 @@ package login
 import (
 	"context"
 
-	"comanda/store/internal/engine"
 	"comanda/store/internal/filetest"
 	"comanda/store/internal/outbox"
 	"comanda/store/internal/outbox/outboxtest"
 )
 
-var layer = &outboxtest.Layer[*DB]{Opener: openLayer, Template: filetest.Template{Kind: "no shop"}}
-
-// openLayer opens this layer on an outbox without a shop.
-func openLayer(ctx context.Context, path string, opt engine.Options) (*DB, error) {
-	db, err := outbox.Open(ctx, path, opt, outbox.Above{})
-	return &DB{db}, err
-}
+var layer = outboxtest.OnOutbox(func(db *outbox.DB) *DB { return &DB{db} })
 
 // DB hands this layer's Tx to the tests.
 type DB struct{ *outbox.DB }

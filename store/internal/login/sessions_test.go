@@ -31,7 +31,7 @@ func newDoorFile(t *testing.T) *doorFile {
 func (f *doorFile) open() {
 	f.Helper()
 	var err error
-	f.db, err = openLayer(f.Context(), f.path, engine.Options{Now: func() time.Time { return f.wall }, Boot: func() (string, int64) { return f.boot, f.up.Milliseconds() }})
+	f.db, err = layer.Opener(f.Context(), f.path, engine.Options{Now: func() time.Time { return f.wall }, Boot: func() (string, int64) { return f.boot, f.up.Milliseconds() }})
 	if err != nil {
 		f.Fatal(err)
 	}

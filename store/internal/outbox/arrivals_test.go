@@ -11,6 +11,7 @@ import (
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
 	"comanda/store/internal/outbox/outboxtest"
+	"comanda/store/testrun"
 )
 
 // application is another client of a server, in a transaction that has run text.
@@ -94,7 +95,7 @@ func TestListenerAdmits(t *testing.T) {
 	noError(t, err)
 	<-changed // the first poll's
 	mustExec(t, raw(t, url), byHand("a/mail/1"))
-	waitFor(t, "the signal", func() bool { return len(changed) > 0 })
+	testrun.Await(t, "the signal", func() bool { return len(changed) > 0 })
 	wantNumber(t, db, 1, `SELECT count(*) FROM outbox WHERE seq = (SELECT value FROM sequence)`)
 }
 
@@ -145,7 +146,7 @@ func TestHeldRowsHoldUpNoOthers(t *testing.T) {
 	holder := application(t, url, `SELECT FROM outbox WHERE idempotency_key LIKE '%held' FOR UPDATE`)
 	wantRounds(t, db, "ours/free/2 b/mail/1")
 	mustExec(t, holder, `COMMIT`)
-	waitFor(t, "the end of both", func() bool {
+	testrun.Await(t, "the end of both", func() bool {
 		c := claim(t, db, outbox.ClaimRequest{})
 		settleAll(t, db, c, c.Tickets...)
 		return number(t, db, `SELECT count(*) FROM outbox WHERE status <> 'done' OR failures > 0`) == 0
@@ -169,7 +170,7 @@ func TestApplicationMovesItsTickets(t *testing.T) {
 	update(t, db, func(*outbox.Tx) error { return nil }) // which needs the write lock
 	mustExec(t, app, `COMMIT`)
 
-	waitFor(t, "the signal that wakes the relays", func() bool { return len(changed) > 0 })
+	testrun.Await(t, "the signal that wakes the relays", func() bool { return len(changed) > 0 })
 	wantNumber(t, db, seqs, `SELECT CAST(sum(seq) AS BIGINT) FROM outbox`)
 	wantRounds(t, db, "a/mail/1", "a/mail/2")
 }

@@ -22,7 +22,7 @@ func childHold(args []string, in *bufio.Scanner, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	db, err := openLayer(ctx, args[0], engine.Options{Readers: 1})
+	db, err := layer.Opener(ctx, args[0], engine.Options{Readers: 1})
 	if err != nil {
 		return err
 	}
@@ -71,7 +71,7 @@ func childDrain(args []string, in *bufio.Scanner, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	db, err := openLayer(ctx, args[0], engine.Options{Readers: 1})
+	db, err := layer.Opener(ctx, args[0], engine.Options{Readers: 1})
 	if err != nil {
 		return err
 	}

@@ -180,7 +180,7 @@ func TestReleaseChargesNothing(t *testing.T) {
 // another claim may take the tickets. Then there is nothing to free.
 func TestReclaimChangesOnlyWhatItLookedAt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		db, err := openLayer(t.Context(), migratedPath(t), engine.Options{Readers: 1})
+		db, err := layer.Opener(t.Context(), migratedPath(t), engine.Options{Readers: 1})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"comanda/store/internal/engine"
-	"comanda/store/internal/filetest"
 	"comanda/store/internal/outbox"
 	"comanda/store/pgtest"
+	"comanda/store/testrun"
 )
 
 // Time that passes before or inside a transaction is no step of the clock: nothing is logged and no wait is shifted.
@@ -36,7 +36,7 @@ func TestDelayIsNoClockStep(t *testing.T) {
 		go func() {
 			done <- db.Update(t.Context(), func(tx *outbox.Tx) error { now = tx.Now(); return outbox.FollowClock(tx) })
 		}()
-		filetest.WaitFor(t, "the writer to meet the lock", func() bool { return db.Writer().Doing == engine.Locked })
+		testrun.Await(t, "the writer to meet the lock", func() bool { return db.Writer().Doing == engine.Locked })
 		want := start + passed.Add(delay)
 		release()
 		if err := <-done; err != nil || now != want {

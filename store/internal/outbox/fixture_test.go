@@ -1,22 +1,15 @@
 package outbox_test
 
 import (
-	"context"
 	"os"
 	"testing"
 
-	"comanda/store/internal/engine"
 	"comanda/store/internal/filetest"
 	"comanda/store/internal/outbox"
 	"comanda/store/internal/outbox/outboxtest"
 )
 
-var layer = &outboxtest.Layer[*outbox.DB]{Opener: openLayer, Template: filetest.Template{Kind: "no shop"}}
-
-// openLayer opens an outbox by itself, without hooks.
-func openLayer(ctx context.Context, path string, opt engine.Options) (*outbox.DB, error) {
-	return outbox.Open(ctx, path, opt, outbox.Above{})
-}
+var layer = outboxtest.OnOutbox(func(db *outbox.DB) *outbox.DB { return db })
 
 func TestMain(m *testing.M) { os.Exit(outboxtest.Parts{"hold": childHold, "drain": childDrain}.Run(m)) }
 
@@ -57,7 +50,6 @@ var (
 	update           = outboxtest.Update[*outbox.Tx]
 	void             = outboxtest.Void
 	waitAll          = outboxtest.WaitAll[*outbox.Tx]
-	waitFor          = filetest.WaitFor
 	wantEnds         = outboxtest.WantEnds
 	wantIDs          = outboxtest.WantIDs
 	wantNumber       = outboxtest.WantNumber

@@ -77,7 +77,7 @@ func TestStoppedHolderFreedAfterItsLease(t *testing.T) {
 	watch := db.NewWatch("another")
 	began := time.Now()
 	var v []outbox.VoidLease
-	waitFor(t, "the lease to end", func() bool { v = lookForVoid(t, watch); return len(v) > 0 })
+	testrun.Await(t, "the lease to end", func() bool { v = lookForVoid(t, watch); return len(v) > 0 })
 	if took := time.Since(began); took < lease {
 		t.Errorf("the lease was void after %v, it lasts %v", took, lease)
 	}
@@ -134,7 +134,7 @@ func TestClaimsShareNothing(t *testing.T) {
 		c.Say("go")
 	}
 	for number(t, db, `SELECT count(*) FROM outbox WHERE status <> 'done'`) > 0 { // as `comanda tickets list` does
-		beside, err := openLayer(t.Context(), path, engine.Options{Readers: 1, MustExist: true})
+		beside, err := layer.Opener(t.Context(), path, engine.Options{Readers: 1, MustExist: true})
 		if err != nil {
 			t.Fatalf("open beside two writers: %v", err)
 		}
@@ -167,7 +167,7 @@ func TestLeaseIsWatchedForItsWholeLength(t *testing.T) {
 	path := migratedPath(t)
 	synctest.Test(t, func(t *testing.T) {
 		wall := time.Now()
-		db, err := openLayer(context.Background(), path, engine.Options{Readers: 1, Now: func() time.Time { return wall }})
+		db, err := layer.Opener(context.Background(), path, engine.Options{Readers: 1, Now: func() time.Time { return wall }})
 		if err != nil {
 			t.Fatal(err)
 		}

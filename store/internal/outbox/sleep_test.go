@@ -14,7 +14,7 @@ import (
 func sleeper(t *testing.T, path string, slept *time.Duration) (*outbox.DB, *outbox.Holder) {
 	t.Helper()
 	began := time.Now()
-	db, err := openLayer(context.Background(), path, engine.Options{Readers: 1, Boot: func() (string, int64) {
+	db, err := layer.Opener(context.Background(), path, engine.Options{Readers: 1, Boot: func() (string, int64) {
 		return "boot 1", (time.Since(began) + *slept).Milliseconds()
 	}})
 	if err != nil {

@@ -74,7 +74,7 @@ func TestOlderProgramIsRefused(t *testing.T) {
 	noError(t, newerProgram(t, path).Close())
 	before := beside(t, path)
 	for _, opt := range []engine.Options{{}, {MustExist: true}} {
-		if _, err := openLayer(t.Context(), path, opt); !errors.Is(err, engine.ErrRefused) {
+		if _, err := layer.Opener(t.Context(), path, opt); !errors.Is(err, engine.ErrRefused) {
 			t.Errorf("%+v: %v", opt, err)
 		}
 	}

@@ -1,25 +1,11 @@
 package retain
 
 import (
-	"context"
-
-	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox/outboxtest"
-	"comanda/store/internal/shop"
 	"comanda/store/internal/shop/shoptest"
-	"comanda/store/internal/upgrade"
 )
 
-var layer = &outboxtest.Layer[*DB]{Opener: openLayer}
-
-// openLayer opens this layer on a shop.
-func openLayer(ctx context.Context, path string, opt engine.Options) (*DB, error) {
-	db, err := shop.Open(ctx, path, opt)
-	if err != nil {
-		return nil, err
-	}
-	return On(shop.OutboxOf(db)), upgrade.FillBook(ctx, db)
-}
+var layer = shoptest.OnShop(On)
 
 // The shared fixtures, for this package's Tx.
 var (

@@ -18,6 +18,7 @@ import (
 	"comanda/store/internal/engine"
 	"comanda/store/internal/engine/postgres"
 	"comanda/store/internal/filetest"
+	"comanda/store/internal/outbox"
 	"comanda/store/pgtest"
 )
 
@@ -32,6 +33,18 @@ type File interface {
 type Layer[D File] struct {
 	Opener   func(ctx context.Context, path string, opt engine.Options) (D, error)
 	Template filetest.Template
+}
+
+// OnOutbox is the Layer of a package that needs no shop. on sets the package's DB on an outbox without hooks.
+func OnOutbox[D File](on func(*outbox.DB) D) *Layer[D] {
+	open := func(ctx context.Context, path string, opt engine.Options) (none D, err error) {
+		db, err := outbox.Open(ctx, path, opt, outbox.Above{})
+		if err != nil {
+			return none, err
+		}
+		return on(db), nil
+	}
+	return &Layer[D]{Opener: open, Template: filetest.Template{Kind: "no shop"}}
 }
 
 // Open opens a database for the length of the test, with few readers so that it is quick.
