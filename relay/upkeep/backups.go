@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"comanda/schema/trouble"
 	"comanda/store"
 	"comanda/store/wake"
 )
@@ -64,15 +65,23 @@ func (b *Backups) change(fn func(*store.BackupState)) {
 	fn(&b.state)
 }
 
-// Troubles is for Watchdog.WarnOf.
-func (b *Backups) Troubles() (causes, details []string) {
+// TroubleList has a backup that failed or hangs. It does not block.
+func (b *Backups) TroubleList() trouble.List {
 	switch s := b.State(); {
 	case s.Failure != "":
-		return []string{"backup failed"}, []string{"the last backup failed: " + s.Failure}
+		return trouble.List{trouble.New(trouble.BackupFailed, "", "Error", s.Failure)}
 	case s.Doing != "" && b.now().Sub(s.Since) > backupStuck:
-		return []string{"backup failed"}, []string{"a backup has not ended for hours: check the disk of " + s.Dir}
+		return trouble.List{trouble.New(trouble.BackupStuck, "", "Dir", s.Dir)}
 	}
-	return nil, nil
+	return nil
+}
+
+// Troubles returns the cause and the sentence of each trouble.
+//
+// Deprecated: use TroubleList.
+func (b *Backups) Troubles() (causes, details []string) {
+	all := b.TroubleList()
+	return all.Causes(), all.Sentences()
 }
 
 // Run works until ctx ends. It does not wait for a disk that hangs: an unfinished backup harms nothing.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"comanda/handlers/settings"
+	"comanda/schema/trouble"
 	"comanda/store"
 	"comanda/store/wake"
 )
@@ -98,12 +99,24 @@ func (k *Keeper) Failure() error {
 
 var errStuck = errors.New("a backup has not ended for hours: pull the stick, and take another")
 
-// Troubles is for the watchdog.
-func (k *Keeper) Troubles() (causes, details []string) {
-	if err := k.Failure(); err != nil {
-		return []string{"backup failed"}, []string{"the last backup to the stick failed: " + err.Error()}
+// TroubleList has a backup to the stick that failed or hangs. It does not block.
+func (k *Keeper) TroubleList() trouble.List {
+	err := k.Failure()
+	if err == nil {
+		return nil
 	}
-	return nil, nil
+	if errors.Is(err, errStuck) {
+		return trouble.List{trouble.New(trouble.StickStuck, "")}
+	}
+	return trouble.List{trouble.New(trouble.StickFailed, "", "Error", err)}
+}
+
+// Troubles returns the cause and the sentence of each trouble.
+//
+// Deprecated: use TroubleList.
+func (k *Keeper) Troubles() (causes, details []string) {
+	all := k.TroubleList()
+	return all.Causes(), all.Sentences()
 }
 
 const (

@@ -1,0 +1,116 @@
+// Package trouble is the list of what is wrong now. Alerts, /readyz, systemd's status, the doctor and the console read it.
+// Code decides by a trouble's code, subject, level and arguments; its cause and its sentences are views of those.
+//
+// To add a trouble, give it a line in codes.go and a text in words/en.json and words/es.json. TestEveryCodeHasBothTexts and
+// TestEveryCallFillsItsText hold the three together. The English texts and the causes are released, and keep their words.
+package trouble
+
+import (
+	"embed"
+	"fmt"
+	"strings"
+	"sync"
+
+	"comanda/schema/translate"
+)
+
+// Level says how grave a trouble is. A graver one is greater.
+type Level int
+
+// The levels.
+const (
+	Notice  Level = iota // shown to those who look; it is neither logged nor alerted
+	Warning              // a person should hear of it; orders are taken and carried out
+	Fault                // an order sent now would likely not be taken, or not be carried out
+	Wedged               // a fault that will not end by itself, and that a restart may mend
+)
+
+// Code is a kind of trouble. codes.go lists them.
+type Code struct {
+	id    string // of its texts
+	level Level  // unless the finder knows better
+	cause string // with * for the subject; several codes may share one
+}
+
+// Trouble is one thing that is wrong now. Since /readyz is open to all, it holds nothing of an order and no secret.
+type Trouble struct {
+	Code    Code
+	Subject string // the target, source or setting; "" where there is only one of its kind
+	Level   Level
+	Args    map[string]any // by the names that its texts use
+}
+
+// New returns a trouble at its code's level. pairs are the names and values of its arguments. An error, another trouble or
+// a List among them is said in the reader's language too.
+func New(code Code, subject string, pairs ...any) Trouble {
+	args := map[string]any{}
+	for i := 0; i+1 < len(pairs); i += 2 {
+		args[fmt.Sprint(pairs[i])] = pairs[i+1]
+	}
+	return Trouble{Code: code, Subject: subject, Level: code.level, Args: args}
+}
+
+// Quote returns a trouble that is known by its English sentence alone, such as one of another Go program.
+func Quote(level Level, cause, sentence string) Trouble {
+	t := New(Quoted, cause+": "+sentence, "Said", sentence)
+	t.Level, t.Args["Cause"] = level, cause
+	return t
+}
+
+// At returns the trouble at another level.
+func (t Trouble) At(level Level) Trouble {
+	t.Level = level
+	return t
+}
+
+// Number is an argument of the type int64, or 0 without one.
+func (t Trouble) Number(name string) int64 {
+	n, _ := t.Args[name].(int64)
+	return n
+}
+
+// Cause is the name under which the log and the alerts follow the trouble from its onset to its end.
+func (t Trouble) Cause() string {
+	if t.Code == Quoted {
+		return fmt.Sprint(t.Args["Cause"])
+	}
+	return strings.Replace(t.Code.cause, "*", t.Subject, 1)
+}
+
+// String is the English sentence.
+func (t Trouble) String() string { return t.In("en") }
+
+// In is the sentence in one of translate.Languages.
+func (t Trouble) In(lang string) string {
+	pairs := []any{"Subject", t.Subject}
+	for name, value := range t.Args {
+		pairs = append(pairs, name, argumentIn(lang, value))
+	}
+	return catalogues()[lang].Say(t.Code.id, nil, pairs...)
+}
+
+func argumentIn(lang string, value any) any {
+	switch value := value.(type) {
+	case error:
+		return translate.In(value, lang)
+	case interface{ In(lang string) string }:
+		return value.In(lang)
+	}
+	return value
+}
+
+//go:embed words
+var words embed.FS
+
+// catalogues are read at the first sentence, so a healthy process never pays for them.
+var catalogues = sync.OnceValue(func() map[string]*translate.Catalogue {
+	all := map[string]*translate.Catalogue{}
+	for _, lang := range translate.Languages {
+		catalogue, err := translate.Load(words, lang)
+		if err != nil {
+			panic(err) // of the build: the package's tests meet it
+		}
+		all[lang] = catalogue
+	}
+	return all
+})
