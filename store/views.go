@@ -1,6 +1,7 @@
 package store
 
 import (
+	"io/fs"
 	"time"
 
 	"comanda/store/internal/views"
@@ -66,3 +67,6 @@ var OrderStates = views.OrderStates
 
 // RemindAfter is the pause after a condition was told so many times unchanged. See [views.RemindAfter].
 func RemindAfter(times int64) time.Duration { return views.RemindAfter(times) }
+
+// TimelineWords is the catalogue of a Moment's Phrase. See [views.TimelineWords].
+func TimelineWords() fs.FS { return views.TimelineWords() }

@@ -47,22 +47,20 @@ func (l *language) funcs() template.FuncMap {
 	}
 }
 
-// translated maps a moment's fields whose values are translated to the prefix of their message ids.
-var translated = map[string]string{"Outcome": "outcome.", "Action": "action.",
-	"Teller": "story.teller.", "Movement": "story.movement.", "Progress": "story.progress.", "Way": "story.way."}
-
 // moment renders one step of an order's story. Quoted text is not translated.
 func (l *language) moment(m store.Moment) template.HTML {
 	names := slices.Clone(m.Names)
 	for i := 1; i < len(names); i += 2 {
-		if do, is := strings.CutPrefix(fmt.Sprint(names[i]), store.MoneyAction); is && names[i-1] == "Action" {
-			names[i] = l.say("money.action", "Act", l.sayOr("money.offer."+do, do))
-		} else if of := translated[fmt.Sprint(names[i-1])]; of != "" {
-			names[i] = l.sayOr(of+fmt.Sprint(names[i]), fmt.Sprint(names[i]))
+		if value, isText := names[i].(string); isText {
+			names[i] = l.momentValue(fmt.Sprint(names[i-1]), value)
 		}
 	}
-	text := l.said("moment."+m.Phrase, m.Text, names...)
-	if m.Detail == "" || text == inWords("en", m.Text) {
+	sentence := l.sayFrom(l.timeline, m.Phrase, names...)
+	if sentence == m.Phrase { // the catalogue lacks it
+		return inWords("en", m.Text)
+	}
+	text := template.HTML(template.HTMLEscapeString(visible(sentence)))
+	if m.Detail == "" {
 		return text
 	}
 	lang := "en"
@@ -70,6 +68,25 @@ func (l *language) moment(m store.Moment) template.HTML {
 		lang = "" // a person's own words
 	}
 	return text + ": " + inWords(lang, m.Detail)
+}
+
+// momentValue translates a value of a moment if there are words for it. Other pages show outcomes and acts too, so those
+// have their words in the console's catalogue.
+func (l *language) momentValue(name, value string) string {
+	switch name {
+	case "Outcome":
+		return l.sayOr("outcome."+value, value)
+	case "Action":
+		if do, ofMoney := strings.CutPrefix(value, store.MoneyAction); ofMoney {
+			return l.say("money.action", "Act", l.sayOr("money.offer."+do, do))
+		}
+		return l.sayOr("action."+value, value)
+	}
+	id := name + "." + value
+	if words := l.timeline.Say(id, nil); words != id {
+		return words
+	}
+	return value
 }
 
 // said returns the message if the catalogue has it, and otherwise the program's English text.

@@ -32,15 +32,16 @@ const languageCookie = "comanda_lang"
 
 // language is one that the console speaks, as one region writes it, with its pages.
 type language struct {
-	code    string
-	name    string // as it calls itself
-	region  region
-	local   *translate.Catalogue
-	numbers *message.Printer
-	money   *currency.Formatter
-	zone    *time.Location
-	graph   func(string) string                  // translates the graph's labels
-	pages   map[string]func() *template.Template // parsed on first use; TestEveryPageCanBeRead
+	code     string
+	name     string // as it calls itself
+	region   region
+	local    *translate.Catalogue
+	timeline *translate.Catalogue // the sentences of an order's story, which commands tell too
+	numbers  *message.Printer
+	money    *currency.Formatter
+	zone     *time.Location
+	graph    func(string) string                  // translates the graph's labels
+	pages    map[string]func() *template.Template // parsed on first use; TestEveryPageCanBeRead
 }
 
 // pageNames lists the templates that are pages. The layout and the files *parts.html are shared by all of them.
@@ -62,12 +63,16 @@ func readLanguages(zone *time.Location, static map[string]asset) map[string]*lan
 		if err != nil {
 			panic(fmt.Errorf("the words of the console: %w", err))
 		}
+		timeline, err := translate.Load(store.TimelineWords(), code)
+		if err != nil {
+			panic(fmt.Errorf("the words of timelines: %w", err))
+		}
 		labels, err := graph.Words(code)
 		if err != nil {
 			panic(err)
 		}
 		for _, r := range regionsOf(code) {
-			l := &language{code: code, region: r, zone: zone, local: local, graph: labels, pages: map[string]func() *template.Template{}}
+			l := &language{code: code, region: r, zone: zone, local: local, timeline: timeline, graph: labels, pages: map[string]func() *template.Template{}}
 			l.numbers = message.NewPrinter(textlanguage.MustParse(r.Tag))
 			l.money = currency.NewFormatter(currency.NewLocale(r.Tag))
 			l.money.CurrencyDisplay = currency.DisplayCode
@@ -96,6 +101,10 @@ func (l *language) readPages(static map[string]asset) {
 
 // say returns a message of the catalogue. pairs are names and values of its placeholders; N selects singular or plural.
 func (l *language) say(id string, pairs ...any) string {
+	return l.sayFrom(l.local, id, pairs...)
+}
+
+func (l *language) sayFrom(words *translate.Catalogue, id string, pairs ...any) string {
 	var count any
 	pairs = slices.Clone(pairs)
 	for i := 1; i < len(pairs); i += 2 {
@@ -109,7 +118,7 @@ func (l *language) say(id string, pairs ...any) string {
 			pairs[i] = l.number(value)
 		}
 	}
-	return l.local.Say(id, count, pairs...)
+	return words.Say(id, count, pairs...)
 }
 
 // sayOr says a message if there is one, and the given text if not.

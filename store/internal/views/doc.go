@@ -3,4 +3,6 @@
 //
 // It may read the tables of the outbox and the shop, and call both. It writes the order index (index.go), other rows that
 // can be made anew (derived_rows.go), and the record of the alerts that were told. No decision depends on it.
+//
+// The sentences of an order's timeline stand in the folder words, for commands, the API and the console alike (words.go).
 package views

@@ -22,14 +22,6 @@ type Change struct {
 // teller adds the changes of the row with an id.
 type teller func(tx *Tx, id int64, add func(Change, ...Moment)) error
 
-// moments collects the moments of a row.
-func moments(tell func(telling)) (all []Moment) {
-	tell(func(seq, at int64, kind, text, _, _ string, _ ...any) {
-		all = append(all, Moment{Seq: seq, At: at, Kind: kind, Text: text})
-	})
-	return all
-}
-
 const (
 	sqlOrderRow   = `SELECT ` + shop.OrderColumns + ` FROM orders WHERE rowid = $1`
 	sqlEventRow   = `SELECT ` + shop.EventColumns + ` FROM events WHERE rowid = $1`
@@ -40,7 +32,7 @@ const (
 func tellOrder(tx *Tx, id int64, add func(Change, ...Moment)) error {
 	o, ok, err := engine.First(tx.sql, sqlOrderRow, []any{id}, shop.ScanOrder)
 	if ok {
-		add(Change{OrderID: o.OrderID}, moments(func(add telling) { orderMoments(o, add) })...)
+		add(Change{OrderID: o.OrderID}, orderMoment(o))
 	}
 	return err
 }
@@ -50,7 +42,7 @@ func tellEvent(tx *Tx, id int64, add func(Change, ...Moment)) error {
 	if !ok {
 		return err
 	}
-	for _, m := range moments(func(add telling) { eventMoments(e, add) }) {
+	for _, m := range eventMoments(e) {
 		if m.Kind != "event" { // its order's decision says that
 			add(Change{OrderID: e.OrderID}, m)
 		}
@@ -63,17 +55,18 @@ func tellAct(tx *Tx, id int64, add func(Change, ...Moment)) error {
 	if !ok {
 		return err
 	}
-	about, subject := Change{}, ""
+	about := Change{}
 	if _, scanErr := fmt.Sscanf(a.Subject, "ticket %d", &about.TicketID); scanErr == nil {
 		t, err := tx.Ticket(about.TicketID)
 		if err == nil {
 			about.OrderID = t.AggregateID
 		}
 	}
+	m := actMoment(a)
 	if a.Subject != "" {
-		subject = a.Subject + ": "
+		m.Text = a.Subject + ": " + m.Text
 	}
-	add(about, Moment{Seq: a.Seq, At: a.At, Kind: "operator", Text: fmt.Sprintf("%s%s by %s%s", subject, a.Action, a.Who, shop.Because(a.Detail))})
+	add(about, m)
 	return nil
 }
 
@@ -92,13 +85,13 @@ func tellAttempt(tx *Tx, id int64, say func(outbox.Attempt, Change)) error {
 
 func tellBegun(tx *Tx, id int64, add func(Change, ...Moment)) error {
 	return tellAttempt(tx, id, func(a outbox.Attempt, about Change) {
-		add(about, moments(func(add telling) { attemptMoments(a, add) })[0])
+		add(about, attemptMoments(a)[0])
 	})
 }
 
 func tellEnded(tx *Tx, id int64, add func(Change, ...Moment)) error {
 	return tellAttempt(tx, id, func(a outbox.Attempt, about Change) {
-		add(about, moments(func(add telling) { attemptMoments(a, add) })[1:]...)
+		add(about, attemptMoments(a)[1:]...)
 	})
 }
 
@@ -107,7 +100,7 @@ func tellBeginning(tx *Tx, id int64, add func(Change, ...Moment)) error {
 	if err != nil {
 		return ignoreGone(err)
 	}
-	add(Change{OrderID: t.AggregateID, TicketID: id}, moments(func(add telling) { beginMoments(t, add) })...)
+	add(Change{OrderID: t.AggregateID, TicketID: id}, beginMoments(t)...)
 	return nil
 }
 
@@ -122,7 +115,7 @@ func tellEnd(tx *Tx, id int64, add func(Change, ...Moment)) error {
 			return err
 		}
 	}
-	add(Change{OrderID: t.AggregateID, TicketID: id}, moments(func(add telling) { endMoments(t, add, s.lastAt(t)) })...)
+	add(Change{OrderID: t.AggregateID, TicketID: id}, endMoments(t, s.lastAt(t))...)
 	return nil
 }
 

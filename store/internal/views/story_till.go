@@ -49,9 +49,11 @@ func (tx *Tx) tillStory(s *Story, orderID string) error {
 	return err
 }
 
-func tillMoment(e till.Entry, add telling) {
+func tillMoment(e till.Entry) Moment {
+	number := e.Number.String()
+	sum := fmt.Sprint(e.Total, " ", e.Currency)
 	where := strings.TrimSuffix(e.Till+" by "+e.Who, " by ") // the box itself needs no login
-	text := fmt.Sprintf("%s %s at till %s: %s %s", e.Kind, e.Number, where, e.Total, e.Currency)
+	text := english("text.till", "Kind", e.Kind, "Number", number, "Where", where, "Sum", sum)
 	var paid []string
 	for _, p := range e.Payments {
 		paid = append(paid, fmt.Sprint(p.Way, " ", p.Amount))
@@ -59,5 +61,6 @@ func tillMoment(e till.Entry, add telling) {
 	if len(paid) > 0 {
 		text += " (" + strings.Join(paid, ", ") + ")"
 	}
-	add(e.Seq, e.At, "till", text, "till_"+string(e.Kind), "", "Number", e.Number.String(), "Till", e.Till, "Who", e.Who, "Sum", fmt.Sprint(e.Total, " ", e.Currency))
+	names := []any{"Number", number, "Till", e.Till, "Who", e.Who, "Sum", sum}
+	return Moment{Seq: e.Seq, At: e.At, Kind: "till", Text: text, Phrase: "till_" + string(e.Kind), Names: names}
 }

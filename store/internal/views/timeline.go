@@ -3,7 +3,6 @@ package views
 import (
 	"cmp"
 	"encoding/json"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -19,85 +18,69 @@ type Moment struct {
 	Kind string `json:"kind"`
 	Text string `json:"text"`
 
-	// The same for translations: the sentence's key, its names and values, and the words of a target or an operator.
+	// The same for translations: the sentence's id in TimelineWords, its names and values, and the words of a target or an operator.
 	Phrase string `json:"-"`
 	Names  []any  `json:"-"`
 	Detail string `json:"-"`
 }
 
-// telling adds a moment: its text in English, and its key and values for translations.
-type telling func(seq, at int64, kind, text, phrase, detail string, names ...any)
+// saying returns the moment with a phrase of the catalogue. Its text is that phrase in English, and then its detail.
+func (m Moment) saying(phrase string, names ...any) Moment {
+	m.Phrase = phrase
+	m.Names = names
+	m.Text = english(phrase, names...) + shop.Because(m.Detail)
+	return m
+}
 
 // timeline tells the rows in the order in which they came to be. Rows with the same sequence number stand in the order of
 // cause and effect.
 func (s *Story) timeline() []Moment {
-	m := []Moment{}
-	add := func(seq, at int64, kind, text, phrase, detail string, names ...any) {
-		m = append(m, Moment{Seq: seq, At: at, Kind: kind, Text: text, Phrase: phrase, Detail: detail, Names: names})
-	}
+	all := []Moment{}
 	for _, e := range s.Events {
-		eventMoments(e, add)
+		all = append(all, eventMoments(e)...)
 	}
 	for _, c := range s.Copies {
-		times := "once"
-		if c.Copies > 1 {
-			times = fmt.Sprintf("%d times", c.Copies)
-		}
-		add(c.Seq, c.LastAt, "copies", fmt.Sprintf("event %s came again: %s by then", c.EventID, times), "copies", "", "Event", c.EventID, "N", c.Copies)
+		all = append(all, copiesMoment(c))
 	}
 	for _, r := range s.Refused {
-		add(r.Seq, r.ReceivedAt, "refused", fmt.Sprintf("a body under event %s was refused: %s", r.EventID, r.Problem), "refused", r.Problem, "Event", r.EventID)
+		m := Moment{Seq: r.Seq, At: r.ReceivedAt, Kind: "refused", Detail: r.Problem}
+		all = append(all, m.saying("refused", "Event", r.EventID))
 	}
 	if s.Order != nil {
-		orderMoments(*s.Order, add)
+		all = append(all, orderMoment(*s.Order))
 	}
 	for _, t := range s.Tickets {
-		beginMoments(t, add)
+		all = append(all, beginMoments(t)...)
 	}
 	for _, a := range s.Attempts {
-		attemptMoments(a, add)
+		all = append(all, attemptMoments(a)...)
 	}
 	for _, k := range s.Retired {
-		id := shop.Digits(k.TicketID)
-		add(k.Seq, k.RetiredAt, "key_retired", "ticket "+id+": key "+k.WireKey+" retired; the next send has a new one", "key_retired", "", "Ticket", id, "Key", k.WireKey)
+		m := Moment{Seq: k.Seq, At: k.RetiredAt, Kind: "key_retired"}
+		all = append(all, m.saying("key_retired", "Ticket", shop.Digits(k.TicketID), "Key", k.WireKey))
 	}
 	for _, e := range s.Till {
-		tillMoment(e, add)
+		all = append(all, tillMoment(e))
 	}
 	for _, e := range s.Effects {
-		if s.Moved[e.EffectKey] {
-			add(e.Seq, e.OccurredAt, "effect", e.EffectType+" "+e.EffectKey+" changed the stock", "stock_moved", "", "Key", e.EffectKey)
-			continue
-		}
-		if s.Simulated[e.EffectKey] {
-			add(e.Seq, e.OccurredAt, "effect", e.EffectType+" "+e.EffectKey+" simulated: stock not moved by comanda", "simulated", "", "Key", e.EffectKey)
-			continue
-		}
-		if !inLabWorld(e.EffectType) {
-			add(e.Seq, e.OccurredAt, "effect", e.EffectType+" "+e.EffectKey+" recorded in this file: no request was sent to a target", "recorded", "", "Key", e.EffectKey)
-			continue
-		}
-		add(e.Seq, e.OccurredAt, "effect", e.EffectType+" "+e.EffectKey+" went out", "effect", "", "Key", e.EffectKey)
+		all = append(all, s.effectMoment(e))
 	}
 	for _, l := range s.Ledger {
-		if l.How == shop.ByShop {
-			add(l.Seq, l.CreatedAt, "ledger", l.EffectKey+" left to the shop, which has moved this stock itself", "ledger_shop", "", "Key", l.EffectKey)
-			continue
-		}
-		add(l.Seq, l.CreatedAt, "ledger", fmt.Sprintf("%s noted as done (%s)", l.EffectKey, l.How), "ledger_"+s.How(l), "", "Key", l.EffectKey)
+		all = append(all, s.ledgerMoment(l))
 	}
-	s.tellMoney(add)
+	all = append(all, s.moneyMoments()...)
 	for _, a := range s.Acts {
-		add(a.Seq, a.At, "operator", fmt.Sprintf("%s by %s%s", a.Action, a.Who, shop.Because(a.Detail)), "operator", a.Detail, "Action", a.Action, "Who", a.Who)
+		all = append(all, actMoment(a))
 	}
 	for _, t := range s.Tickets {
-		endMoments(t, add, s.lastAt(t))
+		all = append(all, endMoments(t, s.lastAt(t))...)
 	}
-	if p := s.Pruned; p != nil {
-		add(p.Seq, p.At, "pruned", "pruned; the whole audit trail had the SHA-256 "+p.ReceiptSHA256, "pruned", "", "Key", p.ReceiptSHA256)
+	if s.Pruned != nil {
+		m := Moment{Seq: s.Pruned.Seq, At: s.Pruned.At, Kind: "pruned"}
+		all = append(all, m.saying("pruned", "Key", s.Pruned.ReceiptSHA256))
 	}
-	slices.SortStableFunc(m, func(a, b Moment) int { return cmp.Compare(a.Seq, b.Seq) })
-	return m
+	slices.SortStableFunc(all, func(a, b Moment) int { return cmp.Compare(a.Seq, b.Seq) })
+	return all
 }
 
 // How is a ledger row's How, or "stock" for a row whose ticket has changed a level here.
@@ -108,22 +91,39 @@ func (s Story) How(l outbox.LedgerRow) string {
 	return l.How
 }
 
-func eventMoments(e shop.Event, add telling) {
-	if e.Outcome == "already_decided" {
-		add(e.Seq, e.ReceivedAt, "already_decided", fmt.Sprintf("event %s came for an order that was decided%s", e.EventID, saysOtherwise(e)),
-			"late", strings.Join(differingFields(e), ", "), "Event", e.EventID)
-	} else {
-		add(e.Seq, e.ReceivedAt, "event", "event "+e.EventID+" accepted", "event", "", "Event", e.EventID)
-	}
+func eventMoments(e shop.Event) []Moment {
+	all := []Moment{arrivalMoment(e)}
 	if e.ClockUntrusted != "" {
-		add(e.Seq, e.ReceivedAt, "clock", "the clock was not to be trusted when event "+e.EventID+" came: "+e.ClockUntrusted,
-			"clock", e.ClockUntrusted, "Event", e.EventID)
+		m := Moment{Seq: e.Seq, At: e.ReceivedAt, Kind: "clock", Detail: e.ClockUntrusted}
+		all = append(all, m.saying("clock", "Event", e.EventID))
 	}
+	return all
 }
 
-func orderMoments(o shop.Order, add telling) {
-	add(o.Seq, o.DecidedAt, "decided", fmt.Sprintf("%s %s for customer %s: credit_ok=%t, decision %s", o.Amount, o.Currency, o.CustomerID, o.CreditOK, o.Decision),
-		decidedBy(o)+o.Decision, "", "Amount", o.Amount, "Currency", o.Currency, "Customer", o.CustomerID)
+func arrivalMoment(e shop.Event) Moment {
+	if e.Outcome != "already_decided" {
+		return Moment{Seq: e.Seq, At: e.ReceivedAt, Kind: "event"}.saying("event", "Event", e.EventID)
+	}
+	fields := differingFields(e)
+	m := Moment{Seq: e.Seq, At: e.ReceivedAt, Kind: "already_decided", Detail: strings.Join(fields, ", ")}.saying("late", "Event", e.EventID)
+	if len(fields) > 0 {
+		m.Text = english("text.differs", "Event", e.EventID, "Fields", m.Detail)
+	}
+	return m
+}
+
+func copiesMoment(c shop.Copies) Moment {
+	m := Moment{Seq: c.Seq, At: c.LastAt, Kind: "copies"}.saying("copies", "Event", c.EventID, "N", c.Copies)
+	if c.Copies <= 1 {
+		m.Text = english("text.copy", m.Names...)
+	}
+	return m
+}
+
+func orderMoment(o shop.Order) Moment {
+	names := []any{"Amount", o.Amount, "Currency", o.Currency, "Customer", o.CustomerID}
+	text := english("text.decided", append(names, "CreditOK", o.CreditOK, "Decision", o.Decision)...)
+	return Moment{Seq: o.Seq, At: o.DecidedAt, Kind: "decided", Text: text, Phrase: decidedBy(o) + o.Decision, Names: names}
 }
 
 // decidedBy begins the phrase for a decision: it hung on credit, on a person, or on nothing because all was paid.
@@ -139,44 +139,88 @@ func decidedBy(o shop.Order) string {
 	return "decided_"
 }
 
-// beginMoments adds that a ticket was put on the rail, and its last claim.
-func beginMoments(t outbox.Ticket, add telling) {
+// beginMoments tells that a ticket was put on the rail, and its last claim.
+func beginMoments(t outbox.Ticket) []Moment {
 	id := shop.Digits(t.ID)
-	add(t.Seq, t.CreatedAt, "ticket", "ticket "+id+" "+t.Key+" put on the rail", "ticket", "", "Ticket", id, "Key", t.Key)
-	if t.ClaimedSeq > 0 && t.ClaimedAt != nil {
-		add(t.ClaimedSeq, *t.ClaimedAt, "claimed", fmt.Sprintf("ticket %s claimed (claim %d)", id, t.Attempts), "claimed", "", "Ticket", id, "Claim", shop.Digits(t.Attempts))
+	added := Moment{Seq: t.Seq, At: t.CreatedAt, Kind: "ticket"}.saying("ticket", "Ticket", id, "Key", t.Key)
+	if t.ClaimedSeq <= 0 || t.ClaimedAt == nil {
+		return []Moment{added}
 	}
+	claimed := Moment{Seq: t.ClaimedSeq, At: *t.ClaimedAt, Kind: "claimed"}.saying("claimed", "Ticket", id, "Claim", shop.Digits(t.Attempts))
+	return []Moment{added, claimed}
 }
 
-// endMoments adds the end of a ticket that is not on the rail any more.
-func endMoments(t outbox.Ticket, add telling, at int64) {
-	if t.EndedSeq > 0 && t.Status != outbox.StatusPending && t.Status != outbox.StatusProcessing {
-		add(t.EndedSeq, at, t.Status, fmt.Sprintf("ticket %d is %s%s", t.ID, inState[t.Status], shop.Because(t.Detail)), "is_"+t.Status, t.Detail, "Ticket", shop.Digits(t.ID))
+// endMoments tells the end of a ticket, and nothing of one that is on the rail.
+func endMoments(t outbox.Ticket, at int64) []Moment {
+	onRail := t.Status == outbox.StatusPending || t.Status == outbox.StatusProcessing
+	if onRail || t.EndedSeq <= 0 {
+		return nil
 	}
+	m := Moment{Seq: t.EndedSeq, At: at, Kind: t.Status, Detail: t.Detail}
+	return []Moment{m.saying("is_"+t.Status, "Ticket", shop.Digits(t.ID))}
 }
 
-// attemptMoments adds an attempt's beginning and its result.
-func attemptMoments(a outbox.Attempt, add telling) {
+// attemptMoments tells an attempt's beginning and its result. A claim that has ended has only a result.
+func attemptMoments(a outbox.Attempt) []Moment {
 	id := shop.Digits(a.TicketID)
-	if a.Kind == "claim" && a.Outcome != nil && a.EndedAt != nil {
-		add(max(a.Seq, a.EndedSeq), *a.EndedAt, "attempt", fmt.Sprintf("ticket %s: %s: %s", id, *a.Outcome, a.Detail), "outcome", a.Detail, "Ticket", id, "Outcome", *a.Outcome)
-		return
+	ended := a.Outcome != nil && a.EndedAt != nil
+	if a.Kind == "claim" && ended {
+		m := Moment{Seq: max(a.Seq, a.EndedSeq), At: *a.EndedAt, Kind: "attempt", Detail: a.Detail}
+		return []Moment{withOutcome(m, a, a.Detail)}
 	}
-	what := map[string]string{"send": "sent to", "lookup": "asked whether it happened at"}[a.Kind]
+	start := Moment{Seq: a.Seq, At: a.BegunAt, Kind: a.Kind}
+	begun := start.saying(a.Kind, "Ticket", id, "Address", a.Address)
 	if a.Presumed() {
-		add(a.Seq, a.BegunAt, a.Kind, "ticket "+id+": perhaps sent by the original file", "presumed", "", "Ticket", id)
-	} else {
-		add(a.Seq, a.BegunAt, a.Kind, fmt.Sprintf("ticket %s: %s %s", id, what, a.Address), a.Kind, "", "Ticket", id, "Address", a.Address)
+		begun = start.saying("presumed", "Ticket", id)
+	} else if a.Kind == "claim" {
+		begun.Text = english("text.claim", begun.Names...)
 	}
-	if a.Outcome == nil || a.EndedAt == nil {
-		add(a.Seq, a.BegunAt, a.Kind, "ticket "+id+": the outcome of that is unknown", "open", "", "Ticket", id)
-		return
+	if !ended {
+		open := start.saying("open", "Ticket", id)
+		open.Text = english("text.open", open.Names...)
+		return []Moment{begun, open}
 	}
-	receipt := ""
+	answer := a.Detail
 	if a.Receipt != "" {
-		receipt = ", reference " + a.Receipt
+		answer += ", reference " + a.Receipt
 	}
-	add(a.EndedSeq, *a.EndedAt, a.Kind, fmt.Sprintf("ticket %s: %s: %s%s", id, *a.Outcome, a.Detail, receipt), "outcome", strings.TrimPrefix(a.Detail+receipt, ", "), "Ticket", id, "Outcome", *a.Outcome)
+	result := Moment{Seq: a.EndedSeq, At: *a.EndedAt, Kind: a.Kind, Detail: strings.TrimPrefix(answer, ", ")}
+	return []Moment{begun, withOutcome(result, a, answer)}
+}
+
+// withOutcome has a moment say how an attempt ended.
+func withOutcome(m Moment, a outbox.Attempt, answer string) Moment {
+	m.Phrase = "outcome"
+	m.Names = []any{"Ticket", shop.Digits(a.TicketID), "Outcome", *a.Outcome}
+	m.Text = english("text.outcome", append(m.Names, "Detail", answer)...)
+	return m
+}
+
+func (s *Story) effectMoment(e outbox.EffectRow) Moment {
+	phrase := "effect"
+	switch {
+	case s.Moved[e.EffectKey]:
+		phrase = "stock_moved"
+	case s.Simulated[e.EffectKey]:
+		phrase = "simulated"
+	case !inLabWorld(e.EffectType):
+		phrase = "recorded"
+	}
+	m := Moment{Seq: e.Seq, At: e.OccurredAt, Kind: "effect"}.saying(phrase, "Key", e.EffectKey)
+	m.Text = e.EffectType + " " + m.Text
+	return m
+}
+
+func (s *Story) ledgerMoment(l outbox.LedgerRow) Moment {
+	m := Moment{Seq: l.Seq, At: l.CreatedAt, Kind: "ledger"}.saying("ledger_"+s.How(l), "Key", l.EffectKey)
+	if l.How != shop.ByShop {
+		m.Text = english("text.ledger", "Key", l.EffectKey, "How", l.How)
+	}
+	return m
+}
+
+func actMoment(a outbox.OperatorAct) Moment {
+	return Moment{Seq: a.Seq, At: a.At, Kind: "operator", Detail: a.Detail}.saying("operator", "Action", a.Action, "Who", a.Who)
 }
 
 // lastAt is when a ticket came to its present state; review has no time of its own, so its last
@@ -194,17 +238,7 @@ func (s *Story) lastAt(t outbox.Ticket) int64 {
 	return at
 }
 
-// inState is how a state is said of a ticket.
-var inState = map[string]string{outbox.StatusDone: "done", outbox.StatusDead: "dead", outbox.StatusDiscarded: "discarded", outbox.StatusReview: "in review"}
-
-// saysOtherwise names the fields in which an event contradicts the standing decision.
-func saysOtherwise(e shop.Event) string {
-	if names := differingFields(e); len(names) > 0 {
-		return "; it says otherwise: " + strings.Join(names, ", ")
-	}
-	return ""
-}
-
+// differingFields names the fields in which an event contradicts the standing decision.
 func differingFields(e shop.Event) (names []string) {
 	_ = json.Unmarshal(e.Differs, &names) // an unreadable list names nothing
 	return names
