@@ -12,8 +12,7 @@ import (
 )
 
 type articlesImportCmd struct {
-	spreadsheetFlags
-	Yes      bool   `env:"-" help:"Make the changes. Without it they are only shown."`
+	importFlags
 	Currency string `env:"-" placeholder:"CODE" help:"The currency of the prices, if the list names none. The first import needs it."`
 	Tax      string `env:"-" placeholder:"RATE" help:"The tax rate in per cent of new articles for which the list has none."`
 	AddTax   bool   `env:"-" help:"Add the tax to the list's prices, which lack it."`
@@ -28,19 +27,8 @@ func (c *articlesImportCmd) Run(s *session) error {
 		return err
 	}
 	list := articlelist.Read(data, articlelist.Options{Currency: c.Currency, Decimal: c.Decimal, Shop: c.Shop, Tax: c.Tax, AddTax: c.AddTax})
-	var plan articlelist.Plan
-	err = s.open(c.DB, store.Options{}, func(db *store.DB) (err error) {
-		if c.Yes {
-			plan, err = list.Apply(s.ctx, db, "", who())
-		} else {
-			plan, err = list.Plan(s.ctx, db)
-		}
-		return err
-	})
-	if err != nil {
-		return err
-	}
-	return c.endImport(s, c.JSON, plan, plan.Faults, func() error { return s.articlesPlan(plan) })
+	job := listImport[articlelist.Plan]{importFlags: c.importFlags, db: c.DB, asJSON: c.JSON, list: list, show: s.articlesPlan}
+	return job.run(s.ctx, s)
 }
 
 func (s *session) articlesPlan(plan articlelist.Plan) error {

@@ -5,12 +5,10 @@ import (
 	"context"
 
 	"comanda/handlers/creditlist"
-	"comanda/store"
 )
 
 type creditImportCmd struct {
-	spreadsheetFlags
-	Yes      bool     `env:"-" help:"Make the changes. Without it they are only shown."`
+	importFlags
 	Currency string   `env:"-" placeholder:"CODE" help:"The currency of rows that name none; the book's if it has only one."`
 	Column   []string `env:"-" sep:"none" placeholder:"FIELD=NAME" help:"The column of id, name, surname, limit or currency; - for none. May be repeated."`
 	Source   string   `env:"-" placeholder:"NAME" help:"The source whose customers the list's ids are; - for your own. A vendor's export is recognised."`
@@ -29,21 +27,12 @@ func (c *creditImportCmd) Run(s *session) error {
 	}
 	server, _, _ := s.asServer(c.fileFlag, "") // `comanda config check` tells of faults in the settings
 	list := creditlist.ReadAs(data, creditlist.Choices{Currency: c.Currency, Decimal: c.Decimal, Columns: columns, Source: c.Source, Sources: creditlist.Presets(server.Sources)})
-	var plan creditlist.Plan
-	err = s.open(c.DB, store.Options{}, func(db *store.DB) error {
-		if c.Yes {
-			plan, err = list.Import(context.WithoutCancel(s.ctx), db, "", who())
-			return err
-		}
-		return db.View(s.ctx, func(tx *store.Tx) (err error) {
-			plan, err = list.Plan(tx)
-			return err
-		})
-	})
-	if err != nil {
-		return err
+	ctx := s.ctx
+	if c.Yes {
+		ctx = context.WithoutCancel(ctx) // an interrupted write would leave its outcome unknown
 	}
-	return c.endImport(s, c.JSON, plan, plan.Faults, func() error { return s.importPlan(plan) })
+	job := listImport[creditlist.Plan]{importFlags: c.importFlags, db: c.DB, asJSON: c.JSON, list: list, show: s.importPlan}
+	return job.run(ctx, s)
 }
 
 func (s *session) importPlan(plan creditlist.Plan) error {

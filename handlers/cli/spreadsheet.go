@@ -45,22 +45,6 @@ func chosenColumns(flags, fields []string) (spreadsheet.Choice, error) {
 	return chosen, nil
 }
 
-// endImport prints an import's plan as JSON, its faults, or else what show prints. A list with faults fails.
-func (f spreadsheetFlags) endImport(s *session, asJSON bool, plan any, faults spreadsheet.Remarks, show func() error) (err error) {
-	switch {
-	case asJSON:
-		err = s.json(plan)
-	case len(faults) > 0:
-		s.remarks("", faults)
-	default:
-		err = show()
-	}
-	if len(faults) > 0 {
-		return fmt.Errorf("%s has %s, so nothing was changed: mend the list and import it again", f.File, plural(len(faults), "fault"))
-	}
-	return err
-}
-
 // choiceFlags has the flags for each remark that asks for a choice.
 var choiceFlags = map[spreadsheet.Phrase]string{
 	spreadsheet.AmbiguousNumber: " (--decimal point, or comma)",

@@ -10,6 +10,7 @@ import (
 
 	"github.com/bojanz/currency"
 
+	"comanda/handlers/internal/listimport"
 	"comanda/handlers/order"
 	"comanda/handlers/spreadsheet"
 	"comanda/store"
@@ -43,6 +44,11 @@ func (p Plan) Digest() string {
 	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%#v", p.Changes)))
 }
 
+// Summary is for the pages and commands that all imports share.
+func (p Plan) Summary() listimport.Summary {
+	return listimport.Summary{Changes: len(p.Changes), Faults: p.Faults, Notes: p.Notes, Applied: p.Applied}
+}
+
 type planner struct {
 	Plan
 	wholeBook
@@ -54,11 +60,23 @@ type planner struct {
 	unnamed   spreadsheet.Place    // the first row without a currency
 }
 
+// Preview is Plan in a transaction of its own.
+func (l List) Preview(ctx context.Context, db *store.DB) (p Plan, err error) {
+	err = db.View(ctx, func(tx *store.Tx) (err error) {
+		p, err = l.Plan(tx)
+		return err
+	})
+	return p, err
+}
+
 // Plan compares the list with the book, and notes how many of its customers are known.
 func (l List) Plan(tx *store.Tx) (Plan, error) {
 	p, err := l.plan(tx)
-	if err != nil || len(p.Faults) > 0 {
+	if err != nil {
 		return p.Plan, err
+	}
+	if len(p.Faults) > 0 {
+		return p.Plan, nil
 	}
 	ordered, err := tx.CustomersWithOrders(p.strangers)
 	p.Notes = append(p.Notes, knownCustomers.With(len(p.listed)-len(p.strangers)+ordered, len(p.listed)))
@@ -66,7 +84,7 @@ func (l List) Plan(tx *store.Tx) (Plan, error) {
 }
 
 func (l List) plan(tx *store.Tx) (*planner, error) {
-	p := &planner{Plan: Plan{Faults: slices.Clone(l.faults), Doubts: slices.Clone(l.doubts), Notes: slices.Clone(l.notes)},
+	p := &planner{Plan: Plan{Faults: slices.Clone(l.report.Faults), Doubts: slices.Clone(l.doubts), Notes: slices.Clone(l.report.Notes)},
 		similar: map[string]string{}, added: map[string]string{}, listed: map[[2]string]Change{}}
 	if err := p.read(tx); err != nil {
 		return p, err
@@ -98,17 +116,24 @@ func (l List) plan(tx *store.Tx) (*planner, error) {
 // unless the book is changed meanwhile.
 func (l List) Import(ctx context.Context, db *store.DB, shown, who string) (p Plan, err error) {
 	var planned *planner
-	if err := db.View(ctx, func(tx *store.Tx) (err error) { planned, err = l.plan(tx); return err }); err != nil {
-		return p, err
+	err = db.View(ctx, func(tx *store.Tx) (err error) {
+		planned, err = l.plan(tx)
+		return err
+	})
+	if err != nil {
+		return Plan{}, err
 	}
-	if !planned.confirmed(shown) {
+	if !listimport.Confirmed(planned.Plan, shown) {
 		return planned.Plan, nil
 	}
 	err = db.Update(ctx, func(tx *store.Tx) error {
 		stale, err := tx.CreditSetSince(planned.mark)
+		if err != nil {
+			return err
+		}
 		if stale {
 			p, err = l.Apply(tx, shown, who)
-		} else if err == nil {
+		} else {
 			p, err = planned.write(tx, who)
 		}
 		return err
@@ -119,14 +144,13 @@ func (l List) Import(ctx context.Context, db *store.DB, shown, who string) (p Pl
 // Apply is Import within one transaction.
 func (l List) Apply(tx *store.Tx, shown, who string) (Plan, error) {
 	p, err := l.plan(tx)
-	if err != nil || !p.confirmed(shown) {
+	if err != nil {
 		return p.Plan, err
 	}
+	if !listimport.Confirmed(p.Plan, shown) {
+		return p.Plan, nil
+	}
 	return p.write(tx, who)
-}
-
-func (p Plan) confirmed(shown string) bool {
-	return len(p.Faults) == 0 && (shown == "" || len(p.Changes) == 0 || shown == p.Digest())
 }
 
 func (p Plan) write(tx *store.Tx, who string) (Plan, error) {

@@ -1,7 +1,8 @@
 // Package creditlist imports a shop's list of credit limits from a spreadsheet.
 //
-// Read needs only the file, Plan compares it with the book, and Apply writes the plan in one transaction. A list with
-// a fault changes nothing (TestAllFaultsAndNothingHalf), and no import touches a balance.
+// ReadAs needs only the file, Preview compares it with the book, and Import writes the plan in one transaction, in the
+// frame of package listimport. A list with a fault changes nothing (TestAllFaultsAndNothingHalf), and no import touches
+// a balance.
 package creditlist
 
 import (
@@ -12,6 +13,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
+	"comanda/handlers/internal/listimport"
 	"comanda/handlers/order"
 	"comanda/handlers/spreadsheet"
 )
@@ -33,11 +35,12 @@ type List struct {
 	Header  []string          // of the sheet that was read first, or else of the widest
 	Columns map[string]string // the first that was read for each field of it
 
-	opt                   Choices
-	vendor                vendor
-	unlimited             int // rows without a limit
-	entries               []entry
-	notes, doubts, faults spreadsheet.Remarks
+	opt       Choices
+	vendor    vendor
+	unlimited int // rows without a limit
+	entries   []entry
+	report    listimport.Report
+	doubts    spreadsheet.Remarks
 }
 
 type entry struct {
@@ -49,11 +52,9 @@ type entry struct {
 }
 
 // ReadAs reads every sheet that has a column of customers and one of limits.
-func ReadAs(data []byte, opt Choices) (l List) {
-	var sheets []spreadsheet.Sheet
-	sheets, l.notes, l.faults = spreadsheet.Read(data, append(allNames(), opt.Columns.Names()...))
-	l.opt = opt
-	var unread spreadsheet.Remarks
+func ReadAs(data []byte, opt Choices) List {
+	sheets, report := listimport.Read(data, append(allNames(), opt.Columns.Names()...))
+	l := List{opt: opt, report: report}
 	for _, s := range sheets {
 		at, header := spreadsheet.Place{Sheet: s.Name}, strings.Join(s.Header, ", ")
 		c, faults := findColumns(s, opt.Columns)
@@ -62,33 +63,29 @@ func ReadAs(data []byte, opt Choices) (l List) {
 		}
 		switch limits := c["limit"]; {
 		case s.Header == nil:
-			unread.Add(at, noHeader.With())
+			l.report.LeaveOut(at, noHeader.With())
 		case faults != nil:
-			unread.Add(at, faults...)
+			l.report.LeaveOut(at, faults...)
 		case len(limits) == 0:
-			unread.Add(at, NoLimitColumn.With(header))
+			l.report.LeaveOut(at, NoLimitColumn.With(header))
 		case len(c["id"])+len(c["name"]) == 0:
-			unread.Add(at, NoCustomerColumn.With(header))
+			l.report.LeaveOut(at, NoCustomerColumn.With(header))
 		case !oneForEachCurrency(s, limits):
-			l.faults.Add(at, TwoLimitColumns.With(s.Header[limits[0]], s.Header[limits[1]]))
+			l.report.Faults.Add(at, TwoLimitColumns.With(s.Header[limits[0]], s.Header[limits[1]]))
 		default:
 			l.readSheet(s, c)
 		}
 	}
-	switch {
-	case len(l.entries) > maxLimits:
-		return List{opt: opt, faults: spreadsheet.Remarks{tooManyLimits.With(maxLimits)}}
-	case len(l.entries) > 0:
-		l.notes = append(l.notes, unread...)
-		if l.unlimited > 0 {
-			l.notes = append(l.notes, withoutLimit.With(l.unlimited))
-		}
-	case l.unlimited > 0:
-		l.faults = append(l.faults, noLimits.With())
-	default:
-		if l.faults = append(l.faults, unread...); len(l.faults) == 0 {
-			l.faults = append(l.faults, noRows.With())
-		}
+	if len(l.entries) > maxLimits {
+		return List{opt: opt, report: listimport.Refusal(tooManyLimits.With(maxLimits))}
+	}
+	if len(l.entries) == 0 && l.unlimited > 0 {
+		l.report.Faults = append(l.report.Faults, noLimits.With())
+		return l
+	}
+	l.report.End(len(l.entries), noRows)
+	if l.unlimited > 0 {
+		l.report.Notes = append(l.report.Notes, withoutLimit.With(l.unlimited))
 	}
 	return l
 }
@@ -115,18 +112,18 @@ func (l *List) readSheet(s spreadsheet.Sheet, c spreadsheet.Columns) {
 		}
 	}
 	if len(read) < len(s.Header) {
-		l.notes.Add(at, columnsRead.With(strings.Join(read, ", ")))
+		l.report.Notes.Add(at, columnsRead.With(strings.Join(read, ", ")))
 	}
 	for _, i := range s.Find(balanceNames...) {
 		if !slices.Contains(limits, i) {
-			l.notes.Add(at, balanceIgnored.With(s.Header[i]))
+			l.report.Notes.Add(at, balanceIgnored.With(s.Header[i]))
 		}
 	}
 	l.vendor = cmp.Or(l.vendor, vendorByColumns(s))
 	s.Rows = l.withLimits(s.Rows, c)
 	for _, column := range limits {
 		if scaled.MatchString(spreadsheet.Words(s.Header[column])) {
-			l.faults.Add(at, scaledColumn.With(s.Header[column]))
+			l.report.Faults.Add(at, scaledColumn.With(s.Header[column]))
 		}
 		l.readLimits(s, c, column)
 	}
@@ -143,7 +140,7 @@ func (l *List) withLimits(rows []spreadsheet.Row, c spreadsheet.Columns) []sprea
 		return empty
 	})
 	for len(rows) > 1 && nameless(rows[len(rows)-1]) {
-		l.notes.Add(rows[len(rows)-1].Place, footer.With())
+		l.report.Notes.Add(rows[len(rows)-1].Place, footer.With())
 		rows = rows[:len(rows)-1]
 	}
 	return rows

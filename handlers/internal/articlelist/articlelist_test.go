@@ -42,7 +42,7 @@ func (s *shop) put(f till.ArticleForm) {
 // apply imports a file, and checks the texts of the plan.
 func (s *shop) apply(file string, says ...string) Plan {
 	s.Helper()
-	p, err := Read([]byte(file), s.opt).Apply(s.Context(), s.db, "", "test")
+	p, err := Read([]byte(file), s.opt).Import(s.Context(), s.db, "", "test")
 	if err != nil {
 		s.Fatal(err)
 	}
@@ -187,7 +187,7 @@ func TestSecondImport(t *testing.T) {
 func TestPlanThatHasGoneStale(t *testing.T) {
 	s := newShop(t)
 	list := Read([]byte("sku,name,price,stock\nA,Agua,5,9"), s.opt)
-	p, err := list.Plan(t.Context(), s.db)
+	p, err := list.Preview(t.Context(), s.db)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -196,7 +196,7 @@ func TestPlanThatHasGoneStale(t *testing.T) {
 	if err := p.write(t.Context(), s.db, "test"); err != nil || p.Applied {
 		t.Errorf("a plan from before the article was set is written: %v", err)
 	}
-	if now, err := list.Apply(t.Context(), s.db, p.Digest(), "test"); err != nil || now.Applied {
+	if now, err := list.Import(t.Context(), s.db, p.Digest(), "test"); err != nil || now.Applied {
 		t.Errorf("other changes than the shown ones are written: %v", err)
 	}
 	s.has("A,Ajo,7.00,0,,piece,0%,")
@@ -255,7 +255,7 @@ func BenchmarkLargestList(b *testing.B) {
 			for i := range MostArticles {
 				file = fmt.Appendf(file, "S%d,Artículo %x de prueba,%d.50,%d,75%011d\n", i, uint32(i)*2654435761, len(step), i%90, i*7919)
 			}
-			p, err := Read(file, s.opt).Plan(b.Context(), s.db)
+			p, err := Read(file, s.opt).Preview(b.Context(), s.db)
 			began := time.Now()
 			if err != nil || len(p.Changes) != MostArticles {
 				b.Fatal(err, p.Faults)

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"comanda/handlers/internal/listimport"
 	"comanda/handlers/spreadsheet"
 	"comanda/schema/money"
 	"comanda/schema/till"
@@ -45,16 +46,28 @@ func (p Plan) Digest() string {
 	return fmt.Sprintf("%x", sum.Sum(nil))
 }
 
-// Apply plans anew and writes the changes. shown is the Digest of the plan that a person has confirmed, or "" for any
-// plan. Applied is false if the list has faults or the plan is another one now.
-func (l List) Apply(ctx context.Context, db *store.DB, shown, who string) (Plan, error) {
+// Summary is for the pages and commands that all imports share.
+func (p Plan) Summary() listimport.Summary {
+	return listimport.Summary{Changes: len(p.Changes), Faults: p.Faults, Notes: p.Notes, Applied: p.Applied}
+}
+
+// Import plans anew and writes the changes. shown is the Digest of the plan that a person has confirmed, or "" for any
+// plan. Applied is false if the list has faults or the plan is another one now. Sales would wait for a plan that is made
+// within the write, so it begins again if an article was set meanwhile.
+func (l List) Import(ctx context.Context, db *store.DB, shown, who string) (Plan, error) {
 	for range 5 {
-		p, err := l.Plan(ctx, db)
-		if err != nil || len(p.Faults) > 0 || (shown != "" && len(p.Changes) > 0 && shown != p.Digest()) {
+		p, err := l.Preview(ctx, db)
+		if err != nil {
 			return p, err
 		}
-		if err := p.write(ctx, db, who); err != nil || p.Applied {
+		if !listimport.Confirmed(p, shown) {
+			return p, nil
+		}
+		if err := p.write(ctx, db, who); err != nil {
 			return p, err
+		}
+		if p.Applied {
+			return p, nil
 		}
 	}
 	return Plan{}, fmt.Errorf("articles are being changed all the time, so import the list again later: %w", store.ErrBusy)
@@ -99,9 +112,9 @@ type result struct {
 	codes []string // none if it is archived
 }
 
-// Plan compares the list with the shop's articles.
-func (l List) Plan(ctx context.Context, db *store.DB) (Plan, error) {
-	p := planner{Plan: Plan{Faults: slices.Clone(l.faults), Notes: slices.Clone(l.notes), Skipped: l.skipped}, opt: l.opt,
+// Preview compares the list with the shop's articles.
+func (l List) Preview(ctx context.Context, db *store.DB) (Plan, error) {
+	p := planner{Plan: Plan{Faults: slices.Clone(l.report.Faults), Notes: slices.Clone(l.report.Notes), Skipped: l.skipped}, opt: l.opt,
 		bySKU: map[string]*till.Article{}, byKey: map[string]*till.Article{}, listed: map[string]spreadsheet.Place{}, counts: map[spreadsheet.Phrase]int{}}
 	if len(l.entries) > 0 {
 		if err := p.readShop(ctx, db); err != nil {

@@ -1,8 +1,9 @@
 // Package articlelist imports a shop's articles from a spreadsheet, and exports them.
 //
-// Read needs only the file. Plan compares it with the shop's articles, and Apply writes the plan in one transaction. A
-// list with a fault changes nothing (TestAllFaultsAndNothingHalf). Only a new article takes its stock from a list, and
-// an empty or missing cell leaves a known article as it is (TestSecondImport).
+// Read needs only the file. Preview compares it with the shop's articles, and Import writes the plan in one transaction,
+// in the frame of package listimport. A list with a fault changes nothing (TestAllFaultsAndNothingHalf). Only a new
+// article takes its stock from a list, and an empty or missing cell leaves a known article as it is
+// (TestSecondImport).
 //
 // No vendor is recognised. Each of their habits follows from the columns that a sheet has.
 package articlelist
@@ -12,6 +13,7 @@ import (
 	"slices"
 	"strings"
 
+	"comanda/handlers/internal/listimport"
 	"comanda/handlers/spreadsheet"
 	"comanda/schema/till"
 )
@@ -32,52 +34,47 @@ type Options struct {
 type List struct {
 	Shops []string // that have columns of their own
 
-	opt                    Options
-	entries                []entry
-	skipped, notes, faults spreadsheet.Remarks
+	opt     Options
+	entries []entry
+	report  listimport.Report
+	skipped spreadsheet.Remarks
 }
 
 // Read reads every sheet that has articles.
-func Read(data []byte, opt Options) (l List) {
+func Read(data []byte, opt Options) List {
 	opt.Currency = strings.ToUpper(strings.TrimSpace(opt.Currency))
 	if opt.Currency != "" && till.Currency(opt.Currency).Check() != nil {
-		return List{faults: spreadsheet.Remarks{badCurrency.With(opt.Currency)}}
+		return List{report: listimport.Refusal(badCurrency.With(opt.Currency))}
 	}
 	if _, err := till.Typed(opt.Tax).Rate(); err != nil {
-		return List{faults: spreadsheet.Remarks{badTax.With(opt.Tax)}}
+		return List{report: listimport.Refusal(badTax.With(opt.Tax))}
 	}
-	var sheets []spreadsheet.Sheet
-	sheets, l.notes, l.faults = spreadsheet.Read(data, strings.Fields(strings.Join(headers[:vendorID], " ")))
+	sheets, report := listimport.Read(data, strings.Fields(strings.Join(headers[:vendorID], " ")))
 	rows := 0
 	for _, s := range sheets {
 		rows += len(s.Rows)
 	}
-	if rows > MostArticles || l.faults.Has(spreadsheet.TooManyRows) || l.faults.Has(spreadsheet.TooLarge) {
-		return List{faults: spreadsheet.Remarks{tooLong.With(MostArticles, spreadsheet.MaxBytes>>20)}}
+	if rows > MostArticles || report.Faults.Has(spreadsheet.TooManyRows) || report.Faults.Has(spreadsheet.TooLarge) {
+		return List{report: listimport.Refusal(tooLong.With(MostArticles, spreadsheet.MaxBytes>>20))}
 	}
-	l.opt, l.entries = opt, make([]entry, 0, rows)
-	var unread spreadsheet.Remarks
+	l := List{opt: opt, report: report, entries: make([]entry, 0, rows)}
 	for _, s := range sheets {
 		at, c := spreadsheet.Place{Sheet: s.Name}, findColumns(s.Header, opt.Shop)
 		l.Shops = append(l.Shops, c.shops...)
 		switch {
 		case s.Header == nil:
-			unread.Add(at, noHeader.With())
+			l.report.LeaveOut(at, noHeader.With())
 		case len(c.shops) > 0 && c.shop == "":
-			l.faults.Add(at, noShop.With(opt.Shop, strings.Join(c.shops, ", ")))
+			l.report.Faults.Add(at, noShop.With(opt.Shop, strings.Join(c.shops, ", ")))
 		case !c.has(code, name, barcode):
-			unread.Add(at, noArticleColumn.With(strings.Join(s.Header, ", ")))
+			l.report.LeaveOut(at, noArticleColumn.With(strings.Join(s.Header, ", ")))
 		case !c.has(price) && (len(sheets) > 1 || (!c.has(stock, minimum, unit, byWeight, tax, archived) && len(slices.Concat(c.of[code], c.of[name], c.of[barcode])) < 2)):
-			unread.Add(at, noPriceColumn.With(strings.Join(s.Header, ", ")))
+			l.report.LeaveOut(at, noPriceColumn.With(strings.Join(s.Header, ", ")))
 		default:
 			l.readSheet(s, c)
 		}
 	}
-	if len(l.entries) > 0 {
-		l.notes = append(l.notes, unread...)
-	} else if l.faults = append(l.faults, unread...); len(l.faults) == 0 {
-		l.faults = append(l.faults, noRows.With())
-	}
+	l.report.End(len(l.entries), noRows)
 	return l
 }
 
@@ -95,12 +92,12 @@ type reader struct {
 func (l *List) readSheet(s spreadsheet.Sheet, c columns) {
 	at := spreadsheet.Place{Sheet: s.Name}
 	if l.opt.AddTax {
-		l.notes.Add(at, columnsReadNet.With(c.read(s.Header)))
+		l.report.Notes.Add(at, columnsReadNet.With(c.read(s.Header)))
 	} else {
-		l.notes.Add(at, columnsRead.With(c.read(s.Header)))
+		l.report.Notes.Add(at, columnsRead.With(c.read(s.Header)))
 	}
 	if len(c.shops) > 1 && l.opt.Shop == "" {
-		l.notes.Add(at, FirstShop.With(strings.Join(c.shops, ", "), c.shop))
+		l.report.Notes.Add(at, FirstShop.With(strings.Join(c.shops, ", "), c.shop))
 	}
 	r := reader{List: l, columns: c, header: s.Header, firsts: map[string]spreadsheet.Row{}, parents: map[string]spreadsheet.Row{}, noted: map[string]bool{}}
 	r.numbers[price] = s.Numbers(l.opt.Decimal, slices.Concat(c.of[price], c.of[salePrice])...)
@@ -140,6 +137,6 @@ func (r *reader) quantityMark() string {
 func (r *reader) noteOnce(at spreadsheet.Place, p spreadsheet.Phrase, value string) {
 	if !r.noted[p.EN+value] {
 		r.noted[p.EN+value] = true
-		r.notes.Add(at, p.With(value))
+		r.report.Notes.Add(at, p.With(value))
 	}
 }

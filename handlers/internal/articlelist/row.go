@@ -129,7 +129,7 @@ func (r *reader) readNames(row spreadsheet.Row, e *entry) {
 		case spreadsheet.IsFailedFormula(text):
 			e.faults = append(e.faults, formulaError.With(text))
 		case spreadsheet.IsGarbled(text):
-			r.notes.Add(row.Place, garbled.With(text))
+			r.report.Notes.Add(row.Place, garbled.With(text))
 		}
 	}
 	if e.faults != nil {
@@ -172,7 +172,7 @@ func (r *reader) readPrice(row spreadsheet.Row, e *entry) {
 	}
 	cell := row.Cell(r.of[price]...)
 	if offer := row.Cell(r.of[salePrice]...); offer.Text != "" && r.text(row, saleDates) != "" {
-		r.notes.Add(row.Place, datedOffer.With(offer.Text))
+		r.report.Notes.Add(row.Place, datedOffer.With(offer.Text))
 	} else if offer.Text != "" {
 		cell = offer
 	}
