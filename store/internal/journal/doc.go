@@ -1,7 +1,8 @@
 // Package journal knows what happens at the shop's own tills: sales, returns, payments of debt, cash that goes in and out,
 // and closings. Each act is one numbered row that is never changed, and moves the sums of its till's drawer.
 //
-// Start at act in journal.go. The reckoning is in schema/till, and a sale is decided by the director in handlers/triage.
+// Start at act in journal.go. The reckoning is in schema/till. A sale is decided by the director in handlers/triage, which
+// calls the steps of sales.go in turn.
 //
 // It writes its own tables, and through package shop the book and the customers' accounts. It reads articles from package
 // stock, and moves none: tickets do that.

@@ -32,27 +32,35 @@ func (tx *Tx) Drawers() ([]till.Drawer, error) {
 
 // drawer returns a till's drawer in a currency. Its ID is 0 if it is not open. The currency "" stands for that of the till's
 // one open drawer, or else for the shop's.
-func (tx *Tx) drawer(name string, c till.Currency) (d till.Drawer, err error) {
+func (tx *Tx) drawer(name string, c till.Currency) (till.Drawer, error) {
 	name, _ = till.TillName(name) // act has checked it
 	open, err := engine.Collect(tx.sql, sqlDrawersOf, []any{name}, scanDrawer)
-	if err == nil && c == "" && len(open) != 1 {
-		c, err = tx.ArticlesCurrency()
+	if err != nil {
+		return till.Drawer{}, err
 	}
-	for _, d := range open {
-		if d.Currency == c || (c == "" && len(open) == 1) {
-			return d, err
+	if c == "" && len(open) == 1 {
+		return open[0], nil
+	}
+	if c == "" {
+		if c, err = tx.ArticlesCurrency(); err != nil {
+			return till.Drawer{}, err
 		}
 	}
-	return till.Drawer{Till: name, Currency: c}, err
+	for _, d := range open {
+		if d.Currency == c {
+			return d, nil
+		}
+	}
+	return till.Drawer{Till: name, Currency: c}, nil
 }
 
 // moveDrawer adds an entry to its drawer, which it opens if need be. A closing ends the drawer.
 func (tx *Tx) moveDrawer(e *till.Entry) error {
 	d, err := tx.drawer(e.Till, e.Currency)
-	e.Drawer = cmp.Or(d.ID, e.Seq)
 	if err != nil {
 		return err
 	}
+	e.Drawer = cmp.Or(d.ID, e.Seq) // a drawer is known by the entry that opened it
 	if e.Kind == till.Closing {
 		_, err = tx.sql.Exec(sqlEndDrawer, e.Till, string(e.Currency))
 	} else {
@@ -66,9 +74,13 @@ func (tx *Tx) moveDrawer(e *till.Entry) error {
 func (tx *Tx) MoveCash(c till.CashAct, preview bool) (Outcome, error) {
 	return tx.act(request{c.Kind, c.Request, c.Digest(), preview}, func() (p plan, err error) {
 		d, err := tx.drawer(c.Till, c.Currency)
-		if err = cmp.Or(err, stock.RefuseCode(tx.stockTx, c.Amount)); err == nil {
-			p.Entry, err = c.Reckon(d)
+		if err != nil {
+			return p, err
 		}
+		if err := stock.RefuseCode(tx.stockTx, c.Amount); err != nil {
+			return p, err
+		}
+		p.Entry, err = c.Reckon(d)
 		if preview {
 			p.Closing = nil
 		}

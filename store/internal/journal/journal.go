@@ -32,35 +32,55 @@ func (tx *Tx) act(r request, planAct func() (plan, error)) (Outcome, error) {
 		return Outcome{}, err
 	}
 	first, repeat, err := tx.TillEntryByID(r.kind, r.ID)
-	if err == nil && repeat && first.Digest != r.digest {
-		err = till.Refuse(till.IDReused, first.Number.String(), "", "the id %q is that of %s, which has other content: a new %s needs an id of its own", r.ID, first.Number, r.kind)
+	if err != nil {
+		return Outcome{}, err
 	}
-	if err != nil || repeat {
-		return Outcome{first, true}, err
+	if repeat && first.Digest != r.digest {
+		return Outcome{first, true}, till.Refuse(till.IDReused, first.Number.String(), "",
+			"the id %q is that of %s, which has other content: a new %s needs an id of its own", r.ID, first.Number, r.kind)
+	}
+	if repeat {
+		return Outcome{first, true}, nil
 	}
 	p, err := planAct()
-	if err != nil || r.preview {
+	if err != nil {
 		return Outcome{Entry: p.Entry}, err
+	}
+	if r.preview {
+		return Outcome{Entry: p.Entry}, nil
 	}
 	p.Digest = r.digest
 	err = tx.book(&p)
 	return Outcome{Entry: p.Entry}, err
 }
 
-const sqlInsertEntry = `INSERT INTO till_journal (` + entryTable + `) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19)`
+// book gives an act its number, and writes it.
+func (tx *Tx) book(p *plan) error {
+	if err := tx.number(&p.Entry); err != nil {
+		return err
+	}
+	if p.write != nil {
+		if err := p.write(&p.Entry); err != nil {
+			return err
+		}
+	}
+	return tx.enter(&p.Entry)
+}
 
-// book gives an act its number, and writes it with its drawer.
-func (tx *Tx) book(p *plan) (err error) {
-	e := &p.Entry
+// number gives an entry its number and its time. The entry must be written in this transaction, or the next one gets the
+// same number.
+func (tx *Tx) number(e *till.Entry) (err error) {
 	if e.Number, err = tx.nextNumber(e.Kind); err != nil {
 		return err
 	}
 	e.At = tx.Now()
-	if p.write != nil {
-		if err := p.write(e); err != nil {
-			return err
-		}
-	}
+	return nil
+}
+
+const sqlInsertEntry = `INSERT INTO till_journal (` + entryTable + `) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19)`
+
+// enter writes a numbered entry into the journal, its drawer and the totals.
+func (tx *Tx) enter(e *till.Entry) (err error) {
 	if e.Seq, err = tx.sql.Seq(); err != nil {
 		return err
 	}

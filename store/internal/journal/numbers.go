@@ -14,11 +14,16 @@ const sqlLastNumber = `SELECT s.series, coalesce((SELECT max(n) FROM till_journa
 func (tx *Tx) nextNumber(kind till.Kind) (till.Number, error) {
 	n := till.Number{Kind: kind}
 	found, err := tx.sql.Find(sqlLastNumber, []any{string(kind)}, &n.Series, &n.N)
-	if err == nil && !found {
-		n.Series, err = tx.drawSeries()
+	if err != nil {
+		return n, err
+	}
+	if !found {
+		if n.Series, err = tx.drawSeries(); err != nil {
+			return n, err
+		}
 	}
 	n.N++
-	return n, err
+	return n, nil
 }
 
 // A series is free if no id of an event, an order or a waiting sale begins with it; each by its primary key.
@@ -36,8 +41,13 @@ func (tx *Tx) drawSeries() (string, error) {
 			letters[i] = till.SeriesLetters[int(b)%len(till.SeriesLetters)]
 		}
 		ids := till.OrderPrefix + string(letters)
-		if n, err := tx.sql.Exec(sqlTakeSeries, string(letters), ids+"-", ids+"."); err != nil || n > 0 {
-			return string(letters), err
+		// "." follows "-", so the two bounds enclose every id of the series.
+		taken, err := tx.sql.Exec(sqlTakeSeries, string(letters), ids+"-", ids+".")
+		if err != nil {
+			return "", err
+		}
+		if taken > 0 {
+			return string(letters), nil
 		}
 	}
 }

@@ -25,38 +25,64 @@ func (tx *Tx) BookPayment(asked till.DebtPayment, preview bool) (Outcome, error)
 			return p, err
 		}
 		balance, err := tx.Balance(customer.ID, string(currency))
-		owes, unread := money.Parse(balance)
-		if err = cmp.Or(err, unread); err != nil {
+		if err != nil {
+			return p, err
+		}
+		owes, err := money.Parse(balance)
+		if err != nil {
 			return p, err
 		}
 		p.Entry, err = asked.Reckon(currency, customer.Label(), owes, s)
-		p.CustomerID, p.write = customer.ID, tx.notePayment
+		p.CustomerID = customer.ID
+		p.write = tx.notePayment
 		return p, err
 	})
 }
 
 func (tx *Tx) notePayment(e *till.Entry) error {
-	_, added, err := tx.NoteEntry(e.Number.String(), shop.Entry{Kind: shop.EntryPayment, CustomerID: e.CustomerID, Currency: string(e.Currency), Amount: e.Total.String(), Who: whoAt(*e)})
-	if err == nil && !added {
-		err = fmt.Errorf("%w: another payment is called %s", shop.ErrEntryReused, e.Number)
+	payment := shop.Entry{Kind: shop.EntryPayment, CustomerID: e.CustomerID, Currency: string(e.Currency), Amount: e.Total.String(), Who: whoAt(*e)}
+	_, added, err := tx.NoteEntry(e.Number.String(), payment)
+	if err != nil {
+		return err
 	}
-	return err
+	if !added {
+		return fmt.Errorf("%w: another payment is called %s", shop.ErrEntryReused, e.Number)
+	}
+	return nil
 }
 
-// TakeBackPayment is that of package shop. A payment that a till has taken leaves that till's open drawer too. If the
-// drawer was closed meanwhile, the closing has shown the difference, and no later one gets it again.
+// TakeBackPayment is that of package shop. A payment that a till has taken leaves that till's open drawer too.
 func TakeBackPayment(tx *Tx, customerID, id, note, who string) (shop.Entry, bool, error) {
 	back, added, err := tx.shopTx.TakeBackPayment(customerID, id, note, who)
-	if err != nil || !added {
+	if err != nil {
 		return back, added, err
 	}
-	e, atTill, err := tx.TillEntry(id)
-	if err != nil || !atTill || e.Kind != till.Payment || e.Number.String() != id {
-		return back, true, err
+	if !added {
+		return back, false, nil
 	}
-	if d, err := tx.drawer(e.Till, e.Currency); err != nil || d.ID != e.Drawer {
-		return back, true, err
+	return back, true, tx.takeOutOfDrawer(id, who)
+}
+
+// takeOutOfDrawer books the reverse of the payment with an id, if a till has taken it.
+func (tx *Tx) takeOutOfDrawer(id, who string) error {
+	e, found, err := tx.TillEntry(id)
+	if err != nil {
+		return err
 	}
-	e.Kind, e.ID, e.Who = till.Unpayment, id, who
-	return back, true, tx.book(&plan{Entry: e})
+	// TillEntry also finds a number as it is typed, but on the account a till's payment has exactly the printed one.
+	takenAtTill := found && e.Kind == till.Payment && e.Number.String() == id
+	if !takenAtTill {
+		return nil
+	}
+	open, err := tx.drawer(e.Till, e.Currency)
+	if err != nil {
+		return err
+	}
+	if open.ID != e.Drawer { // its closing has shown the difference, and no later drawer gets it again
+		return nil
+	}
+	e.Kind = till.Unpayment
+	e.ID = id
+	e.Who = who
+	return tx.book(&plan{Entry: e})
 }

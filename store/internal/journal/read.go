@@ -20,25 +20,44 @@ const (
 )
 
 func scanEntry(scan func(...any) error, e *till.Entry) error {
-	var total, rounding, change, lines, payments, closing string
+	var t entryTexts
 	if err := scan(&e.Seq, (*string)(&e.Kind), &e.ID, &e.Digest, &e.Number.Series, &e.Number.N, &e.Till, &e.Drawer, &e.OrderID, (*string)(&e.Currency),
-		&total, &rounding, &change, &lines, &payments, &closing, &e.Note, &e.Who, &e.At, &e.CustomerID); err != nil {
+		&t.total, &t.rounding, &t.change, &t.lines, &t.payments, &t.closing, &e.Note, &e.Who, &e.At, &e.CustomerID); err != nil {
 		return err
 	}
 	e.Number.Kind = e.Kind
 	if e.CustomerID == till.WalkIn {
 		e.CustomerID = ""
 	}
-	var faults [6]error
-	e.Total, faults[0] = money.Parse(total)
-	e.Rounding, faults[1] = money.Parse(rounding)
-	e.Change, faults[2] = money.Parse(change)
-	faults[3], faults[4] = json.Unmarshal([]byte(lines), &e.Lines), json.Unmarshal([]byte(payments), &e.Payments)
-	faults[5] = json.Unmarshal([]byte(cmp.Or(closing, "null")), &e.Closing)
-	if err := cmp.Or(faults[:]...); err != nil {
+	if err := t.parseInto(e); err != nil {
 		return fmt.Errorf("the till's entry %s: %v: %w", e.Number, err, shop.ErrUnreadable)
 	}
 	return nil
+}
+
+// entryTexts are the columns of an entry that hold an amount or JSON.
+type entryTexts struct{ total, rounding, change, lines, payments, closing string }
+
+func (t entryTexts) parseInto(e *till.Entry) (err error) {
+	if e.Total, err = money.Parse(t.total); err != nil {
+		return err
+	}
+	if e.Rounding, err = money.Parse(t.rounding); err != nil {
+		return err
+	}
+	if e.Change, err = money.Parse(t.change); err != nil {
+		return err
+	}
+	if err := json.Unmarshal([]byte(t.lines), &e.Lines); err != nil {
+		return err
+	}
+	if err := json.Unmarshal([]byte(t.payments), &e.Payments); err != nil {
+		return err
+	}
+	if t.closing == "" {
+		return nil
+	}
+	return json.Unmarshal([]byte(t.closing), &e.Closing)
 }
 
 // By till_journal_once.
@@ -56,9 +75,10 @@ const sqlEntryByNumber = selectEntries + ` WHERE kind = $1 AND series = $2 AND n
 func (tx *Tx) TillEntry(name string) (till.Entry, bool, error) {
 	n, is := till.NumberOf(name)
 	if !is {
-		if n, is = till.ParseNumber(name); !is {
-			return till.Entry{}, false, nil
-		}
+		n, is = till.ParseNumber(name)
+	}
+	if !is {
+		return till.Entry{}, false, nil
 	}
 	return engine.First(tx.sql, sqlEntryByNumber, []any{string(n.Kind), n.Series, n.N}, scanEntry)
 }

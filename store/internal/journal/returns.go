@@ -17,8 +17,11 @@ import (
 func (tx *Tx) BookReturn(b till.Back, preview bool) (Outcome, error) {
 	return tx.act(request{till.Return, b.Request, b.Digest(), preview}, func() (p plan, err error) {
 		sale, atTill, err := tx.TillEntry(b.Sale)
-		s, unread := tx.TillShop()
-		if err = cmp.Or(err, unread); err != nil {
+		if err != nil {
+			return p, err
+		}
+		s, err := tx.TillShop()
+		if err != nil {
 			return p, err
 		}
 		if atTill && sale.Kind == till.Sale {
@@ -30,6 +33,7 @@ func (tx *Tx) BookReturn(b till.Back, preview bool) (Outcome, error) {
 	})
 }
 
+// planReturn gives back a part of a sale of the till, or all of it.
 func (tx *Tx) planReturn(b till.Back, sale till.Entry, s till.Shop) (p plan, err error) {
 	earlier, err := tx.TillReturns(sale.OrderID)
 	if err != nil {
@@ -46,20 +50,22 @@ func (tx *Tx) planReturn(b till.Back, sale till.Entry, s till.Shop) (p plan, err
 		return p, err
 	}
 	write, err := shop.PlanTillReturn(tx.shopTx, its, p.Entry, b.Restock)
+	if err != nil {
+		return p, err
+	}
 	p.write = func(e *till.Entry) error { return write(*e) }
-	return p, err
+	return p, nil
 }
 
 // planOrdersReturn pays cash for an order that was not sold at the till. Its book has that as paid another way, so no refund
 // leaves for it.
 func (tx *Tx) planOrdersReturn(b till.Back, s till.Shop) (p plan, err error) {
-	var o shop.Order
-	var found bool
-	if shop.IsPlain(b.Sale, 1, 100) {
-		o, found, err = tx.Order(b.Sale)
+	o, found, err := tx.typedOrder(b.Sale)
+	if err != nil {
+		return p, err
 	}
-	if err != nil || !found {
-		return p, cmp.Or[error](err, till.Refuse(till.NoSale, b.Sale, "", "no sale has the number %.100q: search for it by an article, its customer or its total", b.Sale))
+	if !found {
+		return p, till.Refuse(till.NoSale, b.Sale, "", "no sale has the number %.100q: search for it by an article, its customer or its total", b.Sale)
 	}
 	if p.Entry, err = b.Begin(o.OrderID, till.Currency(o.Currency)); err != nil {
 		return p, err
@@ -77,41 +83,56 @@ func (tx *Tx) planOrdersReturn(b till.Back, s till.Shop) (p plan, err error) {
 	} else {
 		err = tx.planPart(&p, b, o)
 	}
-	p.PayOutCash(p.Total.Sub(p.By(till.Account)), till.Entry{}, earlier, s)
-	return p, err
+	if err != nil {
+		return p, err
+	}
+	inCash := p.Total.Sub(p.By(till.Account))
+	p.PayOutCash(inCash, till.Entry{}, earlier, s)
+	return p, nil
+}
+
+// typedOrder finds an order by what a cashier has typed. A text that can be no order's id is not sent to the database.
+func (tx *Tx) typedOrder(id string) (shop.Order, bool, error) {
+	if !shop.IsPlain(id, 1, 100) {
+		return shop.Order{}, false, nil
+	}
+	return tx.Order(id)
 }
 
 // plannedID stands for the number of a return until it has one.
 const plannedID = "the next return at the till"
 
 // planPaying pays a return of the order that waits, was rejected or has failed.
-func (tx *Tx) planPaying(p *plan, b till.Back) (err error) {
-	act := shop.MoneyAct{OrderID: p.OrderID, ID: plannedID, Do: book.ActPaid, Return: b.Pays, Way: book.ByCash, Who: whoAt(p.Entry), Reason: p.Note}
+func (tx *Tx) planPaying(p *plan, b till.Back) error {
 	if len(b.Lines) > 0 || b.All {
 		return till.Refuse(till.BadRequest, "", "", "a return that exists has its lines already: name none")
 	}
+	act := shop.MoneyAct{OrderID: p.OrderID, ID: plannedID, Do: book.ActPaid, Return: b.Pays, Way: book.ByCash, Who: whoAt(p.Entry), Reason: p.Note}
 	if b.Total != "" {
 		amount, err := b.Total.Money(p.Currency)
-		act.Amount = amount.String()
 		if err != nil {
 			return err
 		}
+		act.Amount = amount.String()
 	}
 	r, err := tx.PlanMoney(act)
-	p.Total = r.Amount
-	if err == nil && !r.Overpays.IsZero() {
-		left := r.Amount.Less(r.Overpays)
-		err = till.Refuse(till.TooMuch, "", left.String(), "only %s %s of this order can still go back: the rest has gone back already", left, p.Currency)
+	if err != nil {
+		return err
 	}
-	if err == nil {
-		err = asksOwner(r.Statement)
+	p.Total = r.Amount
+	if !r.Overpays.IsZero() {
+		left := r.Amount.Less(r.Overpays)
+		return till.Refuse(till.TooMuch, "", left.String(), "only %s %s of this order can still go back: the rest has gone back already", left, p.Currency)
+	}
+	if err := asksOwner(r.Statement); err != nil {
+		return err
 	}
 	p.write = func(e *till.Entry) error {
 		act.ID = e.Number.String()
 		_, err := tx.DoMoney(act)
 		return err
 	}
-	return err
+	return nil
 }
 
 // planPart makes a new return of the order.
@@ -135,24 +156,27 @@ func (tx *Tx) planPart(p *plan, b till.Back, o shop.Order) (err error) {
 		part.Lines = append(part.Lines, shop.PartLine{SKU: l.SKU, Quantity: json.Number(quantity.String())})
 		goods = append(goods, quantity.String()+" × "+l.SKU)
 	}
-	p.Note = strings.TrimSuffix(strings.Join(goods, ", ")+". "+p.Note, ". ") // the entry has no lines, since a web order may lack their prices and tax
+	// The note names the goods. The entry has no lines, since a web order may lack their prices and tax.
+	p.Note = strings.TrimSuffix(strings.Join(goods, ", ")+". "+p.Note, ". ")
 	r, err := tx.PlanPart(part)
-	if refused := new(shop.PartRefusal); b.Total == "" && errors.As(err, &refused) && refused.Code == "amount" {
+	if b.Total == "" && refusesAmount(err) {
 		return till.Refuse(till.BadLines, "", strconv.Itoa(till.MostLines), "this order's prices don't say what goes back for these articles: give the total")
-	} else if err != nil {
+	}
+	if err != nil {
 		return err
 	}
 	if r.Proposal != nil {
 		p.Total = r.Proposal.Amount()
 	}
 	its, err := tx.Statement(o.OrderID)
-	if err == nil {
-		err = asksOwner(its)
-	}
 	if err != nil {
 		return err
 	}
-	if offDebt, err := money.Parse(r.Part.ToAccount); err == nil && !offDebt.IsZero() {
+	if err := asksOwner(its); err != nil {
+		return err
+	}
+	offDebt, _ := money.Parse(r.Part.ToAccount) // an empty text gives 0
+	if !offDebt.IsZero() {
 		p.Payments = append(p.Payments, till.Paid{Way: till.Account, Amount: offDebt})
 	}
 	p.write = func(e *till.Entry) error {
@@ -161,6 +185,12 @@ func (tx *Tx) planPart(p *plan, b till.Back, o shop.Order) (err error) {
 		return err
 	}
 	return nil
+}
+
+// refusesAmount reports whether the book has refused a part for its amount.
+func refusesAmount(err error) bool {
+	refused, is := errors.AsType[*shop.PartRefusal](err)
+	return is && refused.Code == "amount"
 }
 
 // asksOwner refuses cash for an order whose money may have gone back elsewhere, or is held. A cashier can't look into that.
@@ -180,12 +210,22 @@ func asksOwner(s book.Statement) error {
 // whoAt is the name of an entry's cashier in the operator log and on accounts.
 func whoAt(e till.Entry) string { return strings.TrimSpace(e.Who + " at till " + e.Till) }
 
+// tillCodes are the till's codes for the book's refusals of a part.
+var tillCodes = map[string]till.Code{
+	"too_many":     till.TooMany,
+	"too_much":     till.TooMuch,
+	"article":      till.NotInSale,
+	"no_warehouse": till.NoRestocking,
+	"amount":       till.BadAmount,
+	"no_price":     till.BadAmount,
+}
+
 // atTheTill words a refusal of the book for a cashier.
 func atTheTill(err error) error {
-	var refused *shop.PartRefusal
-	if !errors.As(err, &refused) {
+	refused, is := errors.AsType[*shop.PartRefusal](err)
+	if !is {
 		return err
 	}
-	code := map[string]till.Code{"too_many": till.TooMany, "too_much": till.TooMuch, "article": till.NotInSale, "no_warehouse": till.NoRestocking, "amount": till.BadAmount, "no_price": till.BadAmount}[refused.Code]
-	return till.Refuse(cmp.Or(code, till.NotAtTill), refused.SKU, refused.Left, "%s", refused.Why)
+	code := cmp.Or(tillCodes[refused.Code], till.NotAtTill)
+	return till.Refuse(code, refused.SKU, refused.Left, "%s", refused.Why)
 }

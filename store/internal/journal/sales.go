@@ -1,7 +1,6 @@
 package journal
 
 import (
-	"cmp"
 	"errors"
 
 	"comanda/schema/till"
@@ -9,73 +8,115 @@ import (
 	"comanda/store/internal/stock"
 )
 
-// Decider is the director's part in a sale. It checks the credit of the priced sale, and may refuse it with a *till.Refusal.
-// Otherwise it returns the write of the order, which is called once the sale has its number and its order's id.
-type Decider func(priced till.Entry) (record func(numbered till.Entry) error, err error)
+// PricedSale is a cart on its way into the journal, within the transaction that priced it. The director checks its credit,
+// calls TakeNumber, records its order, and calls Book. A repeat and a preview go no further than their Outcome.
+type PricedSale struct {
+	Outcome
+	tx         *Tx
+	cartDigest string
+}
 
-// BookSale books a cart: number, order, money, debt, tickets and drawer. Without a decider it is a preview, in which a
-// cart without payments is paid in cash.
-func (tx *Tx) BookSale(c till.Cart, decide Decider) (Outcome, error) {
-	out, err := tx.act(request{till.Sale, c.Request, c.Digest(), decide == nil}, func() (p plan, err error) {
-		if decide == nil && len(c.Payments) == 0 {
-			c.Payments = []till.Offer{{Way: till.Cash}}
-		}
-		if p.Entry, err = tx.price(c); err != nil || decide == nil {
-			return p, err
-		}
-		record, err := decide(p.Entry)
-		p.write = func(e *till.Entry) error {
-			e.OrderID = e.Number.OrderID()
-			if err := record(*e); err != nil {
-				return err
-			}
-			return shop.BookTillSale(tx.shopTx, *e)
-		}
-		return p, err
-	})
-	if err == nil && out.Repeat && out.Expect(c.Total) != nil {
-		err = till.Refuse(till.IDReused, out.Number.String(), "", "the id %q is that of %s, whose total is %s: a new sale needs an id of its own", c.ID, out.Number, out.Total)
+// PriceSale answers a repeat with its first entry, and otherwise prices the cart. It writes nothing. In a preview, a cart
+// without payments is paid in cash.
+func (tx *Tx) PriceSale(c till.Cart, preview bool) (PricedSale, error) {
+	// To act every sale is a preview, since the director has to decide it before it is booked.
+	r := request{kind: till.Sale, Request: c.Request, digest: c.Digest(), preview: true}
+	if preview && len(c.Payments) == 0 {
+		c.Payments = []till.Offer{{Way: till.Cash}}
 	}
-	return out, err
+	out, err := tx.act(r, func() (plan, error) {
+		e, err := tx.price(c)
+		return plan{Entry: e}, err
+	})
+	sale := PricedSale{Outcome: out, tx: tx, cartDigest: r.digest}
+	if err != nil {
+		return sale, err
+	}
+	// The digest leaves out the total that the cashier saw, so a repeat is held against that here.
+	if sale.Repeat && sale.Expect(c.Total) != nil {
+		return sale, till.Refuse(till.IDReused, sale.Number.String(), "",
+			"the id %q is that of %s, whose total is %s: a new sale needs an id of its own", c.ID, sale.Number, sale.Total)
+	}
+	return sale, nil
+}
+
+// TakeNumber gives the sale its number, and with that the id of its order. The sale can't be refused afterwards.
+func (s *PricedSale) TakeNumber() error {
+	s.Digest = s.cartDigest
+	if err := s.tx.number(&s.Entry); err != nil {
+		return err
+	}
+	s.OrderID = s.Number.OrderID()
+	return nil
+}
+
+// Book puts the payments into the book of the sale's order, which must be recorded by now, and the sale into the journal
+// and its drawer.
+func (s *PricedSale) Book() error {
+	if err := shop.BookTillSale(s.tx.shopTx, s.Entry); err != nil {
+		return err
+	}
+	return s.tx.enter(&s.Entry)
 }
 
 // price reckons a cart with its payments and its customer.
 func (tx *Tx) price(c till.Cart) (e till.Entry, err error) {
 	articles, err := tx.ArticlesWith(c.SKUs())
-	s, unread := tx.TillShop()
-	if err = cmp.Or(err, unread); err != nil {
+	if err != nil {
+		return e, err
+	}
+	s, err := tx.TillShop()
+	if err != nil {
 		return e, err
 	}
 	if e, err = c.Price(articles, s); err != nil {
 		return e, err
 	}
-	for i, l := range c.Lines {
-		if err := stock.RefuseCode(tx.stockTx, l.Quantity); err != nil {
-			if r, is := errors.AsType[*till.Refusal](err); is {
-				r.Line = i + 1
-			}
-			return e, err
-		}
-	}
-	if err := e.Pay(c.Payments, s); err != nil || (c.CustomerID == "" && e.By(till.Account).IsZero()) {
+	if err := tx.refuseScannedQuantities(c.Lines); err != nil {
 		return e, err
 	}
+	if err := e.Pay(c.Payments, s); err != nil {
+		return e, err
+	}
+	walkIn := c.CustomerID == "" && e.By(till.Account).IsZero()
+	if walkIn {
+		return e, nil
+	}
 	customer, err := tx.customer(c.CustomerID)
+	if err != nil {
+		return e, err
+	}
 	e.CustomerID = customer.ID
-	return e, err
+	return e, nil
+}
+
+// refuseScannedQuantities refuses the first line whose quantity is an article's code: a scanner has typed into that field.
+func (tx *Tx) refuseScannedQuantities(lines []till.CartLine) error {
+	for i, l := range lines {
+		err := stock.RefuseCode(tx.stockTx, l.Quantity)
+		if refusal, is := errors.AsType[*till.Refusal](err); is {
+			refusal.Line = i + 1
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // customer finds the one customer of the book with an id or a name.
 func (tx *Tx) customer(name string) (c shop.Customer, err error) {
+	if name == "" {
+		return c, till.Refuse(till.NoCustomer, "", "", "choose the customer whose account this is")
+	}
 	var all []shop.Customer
-	if shop.IsPlain(name, 1, 200) && name != shop.Forgotten && name != till.WalkIn {
-		all, err = tx.FindCustomer(name)
+	standsForMany := name == shop.Forgotten || name == till.WalkIn
+	if shop.IsPlain(name, 1, 200) && !standsForMany {
+		if all, err = tx.FindCustomer(name); err != nil {
+			return c, err
+		}
 	}
 	switch {
-	case err != nil:
-		return c, err
-	case name == "":
-		return c, till.Refuse(till.NoCustomer, "", "", "choose the customer whose account this is")
 	case len(all) == 0:
 		return c, till.Refuse(till.NoCustomer, name, "", "no customer is called %.100q: the owner adds customers, and sets their limits", name)
 	case len(all) > 1:

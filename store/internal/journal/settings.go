@@ -13,9 +13,10 @@ func (tx *Tx) TillShop() (s till.Shop, err error) {
 	if _, err := tx.sql.Find(sqlCashStep, nil, &step); err != nil {
 		return s, err
 	}
-	if s.CashStep, err = money.Parse(step); err == nil {
-		s.Currency, err = tx.ArticlesCurrency()
+	if s.CashStep, err = money.Parse(step); err != nil {
+		return s, err
 	}
+	s.Currency, err = tx.ArticlesCurrency()
 	return s, err
 }
 
@@ -27,18 +28,21 @@ var mostCashStep = money.Whole(1000)
 // SetCashStep has cash rounded to a step such as 0.50; 0 ends that. It returns a *till.Refusal for any other text.
 func (tx *Tx) SetCashStep(typed till.Typed, who string) error {
 	s, err := tx.TillShop()
-	if err == nil {
-		err = s.Currency.Check()
-	}
 	if err != nil {
 		return err
 	}
-	step, err := typed.Money(s.Currency)
-	if err == nil && step.Above(mostCashStep) {
-		err = till.Refuse(till.BadAmount, string(typed), "", "cash is rounded to the smallest coin, such as 0.50, and to %s at most", mostCashStep)
-	}
-	if err != nil || step.Equal(s.CashStep) {
+	if err := s.Currency.Check(); err != nil {
 		return err
+	}
+	step, err := typed.Money(s.Currency)
+	if err != nil {
+		return err
+	}
+	if step.Above(mostCashStep) {
+		return till.Refuse(till.BadAmount, string(typed), "", "cash is rounded to the smallest coin, such as 0.50, and to %s at most", mostCashStep)
+	}
+	if step.Equal(s.CashStep) {
+		return nil
 	}
 	if _, err := tx.sql.Exec(sqlSetCashStep, step.String()); err != nil {
 		return err

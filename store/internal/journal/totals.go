@@ -23,9 +23,10 @@ func (tx *Tx) countEntry(e till.Entry) error {
 	}
 	quarter := shop.QuarterOf(e.At)
 	before, err := tx.sumQuarters(quarter, quarter+1)
-	if err == nil {
-		_, err = tx.sql.Exec(sqlPutTotals, quarter, string(e.Currency), jsonOf(before[e.Currency].Plus(e)))
+	if err != nil {
+		return err
 	}
+	_, err = tx.sql.Exec(sqlPutTotals, quarter, string(e.Currency), jsonOf(before[e.Currency].Plus(e)))
 	return err
 }
 
@@ -38,15 +39,18 @@ const sqlTotals = `SELECT currency, sums FROM till_totals WHERE quarter >= $1 AN
 
 func (tx *Tx) sumQuarters(from, to int64) (map[till.Currency]till.Sums, error) {
 	all := map[till.Currency]till.Sums{}
-	return all, tx.sql.Each(sqlTotals, []any{from, to}, func(scan func(...any) error) error {
+	err := tx.sql.Each(sqlTotals, []any{from, to}, func(scan func(...any) error) error {
 		var c till.Currency
 		var text []byte
+		if err := scan((*string)(&c), &text); err != nil {
+			return err
+		}
 		var sums till.Sums
-		err := scan((*string)(&c), &text)
-		if err == nil {
-			err = json.Unmarshal(text, &sums)
+		if err := json.Unmarshal(text, &sums); err != nil {
+			return err
 		}
 		all[c] = all[c].Add(sums)
-		return err
+		return nil
 	})
+	return all, err
 }

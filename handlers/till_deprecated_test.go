@@ -1,0 +1,54 @@
+package handlers
+
+import (
+	"encoding/json"
+	"errors"
+	"testing"
+
+	"comanda/handlers/order"
+	"comanda/handlers/triage"
+	"comanda/schema/book"
+	"comanda/schema/till"
+	"comanda/store"
+)
+
+// Tx.BookSale was released, and a program's own decider still books a sale through it.
+func TestBookSaleWithADecider(t *testing.T) {
+	t.Parallel()
+	c := newCounter(t)
+	var cart till.Cart
+	if err := json.Unmarshal([]byte(`{"id":"cart-1",`+cartOf("cash 200", "A 1")+`}`), &cart); err != nil {
+		t.Fatal(err)
+	}
+	recorded := 0
+	sell := func(refusal error) (store.TillOutcome, error) {
+		return c.srv.opt.DB.SellAtTill(t.Context(), func(tx *store.Tx) (store.TillOutcome, error) {
+			record := func(sale till.Entry) error {
+				recorded++
+				o := &order.Order{EventID: sale.OrderID, OrderID: sale.OrderID, CustomerID: till.WalkIn, Amount: sale.Total, Currency: string(sale.Currency)}
+				digest := o.Digest()
+				event := store.Event{EventID: o.EventID, OrderID: o.OrderID, Body: []byte("{}"), Digest: digest[:], Outcome: "decided", Source: book.Till}
+				_, err := tx.Record(store.Decision{Event: event, Order: triage.Row(o, triage.Decide(o, true), triage.SourceNobody, nil)})
+				return err
+			}
+			//lint:ignore SA1019 the released call is what is tested
+			return tx.BookSale(cart, func(till.Entry) (func(till.Entry) error, error) { return record, refusal })
+		})
+	}
+
+	refusal := till.Refuse(till.NoCredit, "", "", "no credit")
+	if _, err := sell(refusal); !errors.Is(err, refusal) || recorded > 0 {
+		t.Fatalf("a refused sale gave %v, and was recorded %d times", err, recorded)
+	}
+	first, err := sell(nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	reads(t, []any{first.Total, first.Number.N, first.Repeat, recorded > 0}, "[120.00 1 false true]")
+	recorded = 0
+	again, err := sell(nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	reads(t, []any{again.Number == first.Number, again.Repeat, recorded}, "[true true 0]")
+}
