@@ -67,20 +67,34 @@ func (b localBook) Check(_ context.Context, q CreditQuestion) (Verdict, error) {
 	return func(tx *store.Tx) (Credit, error) { return askBook(tx, q, b.source) }, nil
 }
 
-// creditOf is the verdict on an order in comanda's own format, by the settings of its sender.
-func (d *Director) creditOf(ctx context.Context, in incoming) (Verdict, error) {
+// checkCredit is the verdict on an order in comanda's own format, by the settings of its sender.
+func (d *Director) checkCredit(ctx context.Context, in incoming, first firstLook) (Verdict, error) {
+	if first.isDecided { // no question is needed, and the verdict is run only if that decision is gone by then
+		return func(*store.Tx) (Credit, error) { return Credit{}, ErrDecisionGone }, nil
+	}
 	if in.from.PaidAtOnce && !in.order.Unpaid {
 		return Known(Credit{OK: true, Source: SourceNobody}), nil
 	}
 	verdict, err := d.AskCredit(ctx, in.order)
-	if err != nil || !in.from.TakeUnknown {
-		return verdict, err
+	if err != nil {
+		return nil, err
 	}
+	if in.from.TakeUnknown {
+		return takingUnknown(verdict, in.order), nil
+	}
+	return verdict, nil
+}
+
+// takingUnknown gives credit to a customer whom a verdict does not know.
+func takingUnknown(verdict Verdict, o *order.Order) Verdict {
 	return func(tx *store.Tx) (Credit, error) {
 		c, err := verdict(tx)
-		c.OK = c.OK || c.MayBeTaken(in.order)
-		return c, err
-	}, nil
+		if err != nil {
+			return c, err
+		}
+		c.OK = c.OK || c.MayBeTaken(o)
+		return c, nil
+	}
 }
 
 // AskCredit asks the source, once and outside every transaction. An amount of 0 always has credit.
@@ -99,11 +113,11 @@ func (d *Director) AskCredit(ctx context.Context, o *order.Order) (Verdict, erro
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	verdict, err := d.Credit.Check(ctx, q)
-	if err == nil && verdict == nil {
-		err = errors.New("the credit source gave no verdict")
-	}
 	if err != nil {
 		return nil, noCreditAnswer(err)
+	}
+	if verdict == nil {
+		return nil, noCreditAnswer(errors.New("the credit source gave no verdict"))
 	}
 	if o.Unpaid {
 		verdict = heldToAccount(verdict, q)

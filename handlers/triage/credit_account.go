@@ -26,12 +26,15 @@ func WithinLimit(terms store.Terms, balance string, amount order.Amount, currenc
 // askBook is the book's answer. Only an unpaid order on an account counts the balance, and costs a second statement.
 func askBook(tx *store.Tx, q CreditQuestion, source string) (Credit, error) {
 	terms, err := tx.Terms(q.CustomerID, q.Currency)
+	if err != nil {
+		return Credit{}, err
+	}
 	c := Credit{Source: source, Unknown: terms.Limit == "", Terms: terms}
 	if terms.Doubt {
 		c.Source = SourceDoubt
 	}
-	if err != nil || c.Unknown {
-		return c, err
+	if c.Unknown {
+		return c, nil
 	}
 	balance := "0"
 	if q.Unpaid && terms.Account {
@@ -48,15 +51,22 @@ func askBook(tx *store.Tx, q CreditQuestion, source string) (Credit, error) {
 func heldToAccount(outside Verdict, q CreditQuestion) Verdict {
 	return func(tx *store.Tx) (Credit, error) {
 		c, err := outside(tx)
-		if err != nil || c.Terms.CustomerID != "" { // the book has stood in
+		if err != nil {
 			return c, err
 		}
+		if c.Terms.CustomerID != "" { // the book has stood in for a silent source
+			return c, nil
+		}
 		book, err := askBook(tx, q, SourceBook)
-		if book.Terms.Account && !book.Unknown && !book.OK {
+		if err != nil {
 			return book, err
 		}
+		accountIsFull := book.Terms.Account && !book.Unknown && !book.OK
+		if accountIsFull {
+			return book, nil
+		}
 		c.Terms = book.Terms
-		return c, err
+		return c, nil
 	}
 }
 
@@ -75,33 +85,4 @@ func (c Credit) record(tx *store.Tx, d store.Decision) (err error) {
 	d.Draws = o.CreditOK && o.Unpaid && store.SignOf(o.Amount) > 0
 	_, err = tx.Record(d)
 	return err
-}
-
-// Differs is order.Differs, except that two spellings of one customer of the book are no difference.
-func Differs(tx *store.Tx, first, late order.Order) ([]string, error) {
-	for _, o := range []*order.Order{&late, &first} {
-		if late.CustomerID != first.CustomerID {
-			terms, err := tx.Terms(o.CustomerID, o.Currency)
-			if err != nil {
-				return nil, err
-			}
-			o.CustomerID = terms.CustomerID
-		}
-	}
-	return append([]string{}, order.Differs(&first, &late)...), nil
-}
-
-// followLate returns the differences of a later event. One that only says that the order is paid now makes it so. If that
-// can't be done, "unpaid" is a difference, which a person sees.
-func followLate(tx *store.Tx, standing store.Order, late order.Order) ([]string, error) {
-	differs, err := Differs(tx, *Standing(standing), late)
-	if err != nil || !standing.Unpaid || late.Unpaid {
-		return differs, err
-	}
-	if len(differs) == 0 {
-		if paid, err := tx.OrderPaid(standing, "shop"); err != nil || paid {
-			return differs, err
-		}
-	}
-	return append(differs, "unpaid"), nil
 }

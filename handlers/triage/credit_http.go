@@ -67,20 +67,23 @@ var errTooMany = errors.New("too many credit questions at once")
 // Check implements CreditSource. An unclear answer is an error, never a yes or a no.
 func (r *remoteCredit) Check(ctx context.Context, q CreditQuestion) (Verdict, error) {
 	credit, err := r.shared(ctx, q)
-	switch {
-	case err == nil:
-		return Known(credit), nil
-	case r.conf.FallbackToBook && !errors.Is(err, errTooMany):
-		return localBook{SourceSilent}.Check(ctx, q)
+	if errors.Is(err, errTooMany) { // the source was not asked, so it was not silent
+		return nil, err
 	}
-	return nil, err
+	if err != nil {
+		if r.conf.FallbackToBook {
+			return localBook{SourceSilent}.Check(ctx, q)
+		}
+		return nil, err
+	}
+	return Known(credit), nil
 }
 
 // shared asks, or waits for the answer to the same question.
 func (r *remoteCredit) shared(ctx context.Context, q CreditQuestion) (Credit, error) {
 	r.mu.Lock()
-	a, under := r.asked[q]
-	if !under {
+	a, underWay := r.asked[q]
+	if !underWay {
 		select {
 		case <-r.slots:
 		default:
@@ -127,10 +130,10 @@ func (r *remoteCredit) ask(ctx context.Context, q CreditQuestion) (none Credit, 
 		return none, fmt.Errorf("the credit source answered %d", res.StatusCode)
 	}
 	answer, err := io.ReadAll(io.LimitReader(res.Body, maxCreditAnswer+1))
-	switch {
-	case err != nil:
+	if err != nil {
 		return none, fmt.Errorf("read the credit answer: %w", plain(err))
-	case len(answer) > maxCreditAnswer:
+	}
+	if len(answer) > maxCreditAnswer {
 		return none, errors.New("the credit answer is too long")
 	}
 	return readCredit(answer)

@@ -37,7 +37,8 @@ func Decide(o *order.Order, creditOK bool) Decision {
 	if !creditOK {
 		paid := o.Amount
 		if o.Unpaid {
-			if paid = o.Deposit; paid.IsZero() { // declined: there is nothing to give back
+			paid = o.Deposit
+			if paid.IsZero() { // declined: there is nothing to give back
 				return Decision{Name: Refund}
 			}
 		}
@@ -60,10 +61,21 @@ func Decide(o *order.Order, creditOK bool) Decision {
 	return d
 }
 
+// class is the category and the priority of an order. They are recorded, and no ticket follows from them.
+type class struct{ category, priority string }
+
+func classOf(o *order.Order, rules *classify.Rules) class {
+	category, priority := rules.Classify(o.Lines)
+	return class{category, priority}
+}
+
 // Row is an order with its decision as the file keeps it. creditSource is one of the Source constants. rules give its
 // category and priority; nil means the built-in ones.
 func Row(o *order.Order, d Decision, creditSource string, rules *classify.Rules) *store.Order {
-	category, priority := rules.Classify(o.Lines)
+	return classifiedRow(o, d, creditSource, classOf(o, rules))
+}
+
+func classifiedRow(o *order.Order, d Decision, creditSource string, class class) *store.Order {
 	lines := make([]string, len(o.Lines))
 	for i, l := range o.Lines {
 		lines[i] = l.Kept()
@@ -78,8 +90,8 @@ func Row(o *order.Order, d Decision, creditSource string, rules *classify.Rules)
 		CustomerID: o.CustomerID,
 		Amount:     o.Amount.String(),
 		Currency:   o.Currency,
-		Category:   category,
-		Priority:   priority,
+		Category:   class.category,
+		Priority:   class.priority,
 		CreditOK:   d.Name == Inventory,
 		Decision:   d.Name,
 		Unpaid:     o.Unpaid,

@@ -31,12 +31,14 @@ func (d Doors) claimOf(o *order.Order) (c claim) {
 	refs := store.Outgoing{SaleRefs: o.Refs}.Refs()
 	name := func(ref string) string {
 		id := idIn(refs[ref])
-		if (len(d.Sources) > 0 && looksGenerated(id)) || (d.RefundsBy != nil && d.RefundsBy(ref, refs["gateway"])) {
+		sourceMayUseIt := len(d.Sources) > 0 && looksGenerated(id)
+		refundUsesIt := d.RefundsBy != nil && d.RefundsBy(ref, refs["gateway"])
+		if sourceMayUseIt || refundUsesIt {
 			return id
 		}
 		return ""
 	}
-	return claim{name("payment"), name("order"), d.Sources}
+	return claim{payment: name("payment"), vendorOrder: name("order"), sources: d.Sources}
 }
 
 // longestWord is the length up to which a run of letters is taken for a word. The shortest vendors' ids that may lack a
@@ -46,8 +48,9 @@ const longestWord = 15
 // idIn returns the id in a ref, or "" if it holds plain words such as "cash" or "credit card", or a text that no vendor gives.
 func idIn(ref string) string {
 	id := strings.TrimSpace(ref)
-	words := !strings.ContainsFunc(id, func(r rune) bool { return r != ' ' && !unicode.IsLetter(r) }) && !looksGenerated(id)
-	if words || order.CheckID("ref", id) != "" {
+	onlyLetters := !strings.ContainsFunc(id, func(r rune) bool { return r != ' ' && !unicode.IsLetter(r) })
+	plainWords := onlyLetters && !looksGenerated(id)
+	if plainWords || order.CheckID("ref", id) != "" {
 		return ""
 	}
 	return id
@@ -55,33 +58,47 @@ func idIn(ref string) string {
 
 // looksGenerated tells a vendor's id from a way to pay such as "bank_transfer" or "visa 4242".
 func looksGenerated(id string) bool {
+	if strings.Contains(id, " ") {
+		return false
+	}
+	if strings.ContainsFunc(id, unicode.IsDigit) {
+		return true
+	}
 	runs := strings.FieldsFunc(id, func(r rune) bool { return !unicode.IsLetter(r) })
-	return !strings.Contains(id, " ") &&
-		(strings.ContainsFunc(id, unicode.IsDigit) || slices.ContainsFunc(runs, func(run string) bool { return len(run) > longestWord }))
+	return slices.ContainsFunc(runs, func(run string) bool { return len(run) > longestWord })
 }
 
 func (c claim) any() bool { return c.payment != "" || c.vendorOrder != "" }
 
 // owners lists the orders that the money belongs to already.
-func (c claim) owners(tx *store.Tx) (all []string, err error) {
-	if all, err = tx.OrdersPaidBy(c.payment); err != nil || c.vendorOrder == "" {
-		return all, err
+func (c claim) owners(tx *store.Tx) ([]string, error) {
+	all, err := tx.OrdersPaidBy(c.payment)
+	if err != nil {
+		return nil, err
 	}
-	add := func(id string) {
-		if id != "" && !slices.Contains(all, id) {
-			all = append(all, id)
-		}
+	if c.vendorOrder == "" {
+		return all, nil
 	}
 	for _, source := range c.sources {
 		sale, _, err := tx.Sale(IDPrefix(source) + c.vendorOrder)
 		if err != nil {
 			return nil, err
 		}
-		add(sale.OrderID)
+		all = withOrder(all, sale.OrderID)
 	}
 	first, err := tx.OrderThatNames(c.vendorOrder)
-	add(first)
-	return all, err
+	if err != nil {
+		return nil, err
+	}
+	return withOrder(all, first), nil
+}
+
+// withOrder adds an order to a list that lacks it. "" is no order.
+func withOrder(orders []string, id string) []string {
+	if id == "" || slices.Contains(orders, id) {
+		return orders
+	}
+	return append(orders, id)
 }
 
 // remarks are the holds of a new order: that of its door, and one if its money belongs to another order.
@@ -93,14 +110,19 @@ func (in incoming) remarks(tx *store.Tx) (all []book.Remark, err error) {
 		return all, nil
 	}
 	owners, err := in.claim.owners(tx)
-	if err == nil && in.order.SharedPayment {
+	if err != nil {
+		return nil, err
+	}
+	if in.order.SharedPayment { // orders that all say so may have one payment without a hold
 		all = append(all, book.Remark{Says: book.Shared})
-		owners, err = unsharing(tx, owners)
+		if owners, err = unsharing(tx, owners); err != nil {
+			return nil, err
+		}
 	}
 	if len(owners) > 0 {
 		all = append(all, holdFor(book.SamePayment, owners[:min(len(owners), mostOwners)]...))
 	}
-	return all, err
+	return all, nil
 }
 
 // mostOwners bounds the orders that one remark names.

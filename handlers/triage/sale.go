@@ -37,7 +37,7 @@ func (s Sale) Decide(creditOK bool) Decision {
 
 // Record writes the decision with its event and tickets.
 func (s Sale) Record(tx *store.Tx, credit Credit, rules *classify.Rules) error {
-	event, err := s.Event(tx, "decided", nil)
+	event, err := s.Event(tx, outcomeDecided, nil)
 	if err != nil {
 		return err
 	}
@@ -59,28 +59,31 @@ func (s Sale) Event(tx *store.Tx, outcome string, differs []string) (store.Event
 	if differs != nil {
 		e.Differs = []byte(strictjson.Text(differs))
 	}
-	used := e.EventID == ""
-	if !used {
-		var err error
-		if _, used, err = tx.Event(e.EventID); err != nil {
+	if e.EventID != "" {
+		_, used, err := tx.Event(e.EventID)
+		if err != nil {
 			return e, err
 		}
+		if !used {
+			return e, nil
+		}
 	}
-	if used {
-		e.EventID = fmt.Sprintf("%s/delivery-%d", s.Source, s.Delivery)
-	}
+	e.EventID = fmt.Sprintf("%s/delivery-%d", s.Source, s.Delivery)
 	return e, nil
 }
 
-// addRefs copies the vendor's ids into the tickets: a gateway's refund needs the payment's.
+// addRefs copies the vendor's ids into the tickets: a gateway's refund needs the payment's, and a stock movement those of
+// its line, if that has any.
 func (s Sale) addRefs(tickets []store.NewTicket) {
-	for i := range tickets {
+	for i, t := range tickets {
 		refs := s.Refs
-		if tickets[i].EffectType == store.TicketInventorySync && i < len(s.LineRefs) && len(s.LineRefs[i]) > 0 {
+		lineHasRefs := i < len(s.LineRefs) && len(s.LineRefs[i]) > 0
+		if t.EffectType == store.TicketInventorySync && lineHasRefs {
 			refs = s.LineRefs[i]
 		}
 		if len(refs) > 0 {
-			tickets[i].Payload = tickets[i].Payload[:len(tickets[i].Payload)-1] + `,"refs":` + strictjson.Text(refs) + `}`
+			withoutBrace := t.Payload[:len(t.Payload)-1] // a payload is one JSON object
+			tickets[i].Payload = withoutBrace + `,"refs":` + strictjson.Text(refs) + `}`
 		}
 	}
 }

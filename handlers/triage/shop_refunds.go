@@ -3,6 +3,7 @@ package triage
 import (
 	"errors"
 
+	"comanda/handlers/order"
 	"comanda/store"
 )
 
@@ -13,9 +14,13 @@ func (s Sale) CountShopRefunds(tx *store.Tx) (unclear bool, err error) {
 	if errors.Is(err, store.ErrNotFound) {
 		return false, nil
 	}
+	if err != nil {
+		s.GivenBack = order.Amount{} // Waiting shows a sale whose book is unreadable with its whole amount
+		return false, err
+	}
 	s.GivenBack = st.GivenBack.Add(st.UnderWay)
 	if s.Order.Deposit.IsZero() { // a lower debt gives nothing of a deposit back
 		s.GivenBack = s.GivenBack.Add(st.OffDebt)
 	}
-	return !st.InDoubt.IsZero(), err
+	return !st.InDoubt.IsZero(), nil
 }

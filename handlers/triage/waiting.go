@@ -42,32 +42,57 @@ func Waiting(tx *store.Tx, cause string, before int64, limit int) ([]Held, error
 			return nil, err
 		}
 	}
-	sales = append(sales, slices.DeleteFunc(notices, func(s store.Sale) bool { return cause == "" && s.State == store.SaleHeld })...)
+	if cause == "" { // a held order with a notice is among the held ones already
+		notices = slices.DeleteFunc(notices, func(s store.Sale) bool { return s.State == store.SaleHeld })
+	}
+	sales = append(sales, notices...)
 	slices.SortFunc(sales, func(a, b store.Sale) int { return cmp.Compare(b.Seq, a.Seq) })
 	return store.Map(tx, sales[:min(len(sales), limit)], func(row store.Sale) (Held, error) { return heldOf(tx, row) })
 }
 
 func heldOf(tx *store.Tx, row store.Sale) (Held, error) {
 	h := Held{Sale: row, SamePayment: []SamePaid{}}
-	if read, err := mapping.Read(row.Sale); err == nil { // one that another client wrote wrong does not hide the others
-		s := Sale{Sale: read}
-		s.Order.OrderID = row.OrderID
-		if _, err := s.CountShopRefunds(tx); err != nil && !errors.Is(err, store.ErrUnreadable) {
-			return h, err
-		}
-		h.Sale.Sale = s.JSON()
-		h.Amount, h.Currency = s.Left().Amount.String(), s.Order.Currency
-	} else if st, err := tx.Statement(row.OrderID); err == nil { // an order in comanda's own format
-		h.Amount, h.Currency = st.Left.String(), st.Currency
+	if err := h.readAmount(tx); err != nil {
+		return h, err
 	}
 	if row.PaymentID == nil {
 		return h, nil
 	}
 	paid, err := tx.SalesPaidBy(*row.PaymentID)
+	if err != nil {
+		return h, err
+	}
 	for _, other := range paid {
 		if other.OrderID != row.OrderID {
 			h.SamePayment = append(h.SamePayment, SamePaid{other.OrderID, other.Source, other.State})
 		}
 	}
-	return h, err
+	return h, nil
+}
+
+// readAmount finds what a refund would give back. Rows that another client wrote wrong are no error, since one such order
+// must not hide the others.
+func (h *Held) readAmount(tx *store.Tx) error {
+	told, err := mapping.Read(h.Sale.Sale)
+	if err != nil { // no mapping has made it, as with an order in comanda's own format
+		h.readAmountFromBook(tx)
+		return nil
+	}
+	s := Sale{Sale: told}
+	s.Order.OrderID = h.OrderID
+	if _, err := s.CountShopRefunds(tx); err != nil && !errors.Is(err, store.ErrUnreadable) {
+		return err
+	}
+	h.Sale.Sale = s.JSON()
+	h.Amount, h.Currency = s.Left().Amount.String(), s.Order.Currency
+	return nil
+}
+
+// readAmountFromBook leaves the amount empty if the book can't tell it.
+func (h *Held) readAmountFromBook(tx *store.Tx) {
+	st, err := tx.Statement(h.OrderID)
+	if err != nil {
+		return
+	}
+	h.Amount, h.Currency = st.Left.String(), st.Currency
 }
