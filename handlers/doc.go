@@ -1,6 +1,10 @@
-// Package handlers is comanda's HTTP server: the webhooks that take orders, and the API. Orders become tickets in
-// handlers/triage; those of shops' own systems pass through handlers/inbox first. No package under handlers carries a
-// ticket out: package app passes the relay in as a function.
+// Package handlers is the head of comanda's deciding half. The packages under it take in all that comes from outside:
+// orders (triage, and inbox for shops' own systems), a person's acts (acts, console, cli) and the settings (config,
+// settings). Package app wires them to the relay. It is the only one of them that imports the acting half, so no other can
+// carry a ticket out.
+//
+// This package itself is the HTTP server: the webhooks that take orders, the API and the health checks. An order becomes
+// tickets in Director.Triage of package triage.
 //
 // A request's walk: observe (request id, log line) → guard (panics) → limit → host check → cross-origin check →
 // echo's router → a handler, which is a thin shell over a plain function → the store. A handler

@@ -1,6 +1,9 @@
-// Package schema holds the tables of a comanda file and the order in which they came to be.
-// It is DDL and nothing else: store applies the steps, each in one transaction, and keeps
-// their checksums in the file so that a changed step is noticed (TestMigrateRefusesAChangedStep).
+// Package schema holds comanda's tables, for SQLite and for PostgreSQL, as steps in the order in which they came to be. It
+// runs none of them: store applies the steps, each in one transaction, and keeps their checksums in the database so that a
+// changed step is noticed (TestMigrateRefusesAChangedStep).
+//
+// The packages under it hold no tables. They are rules and types that know no database, such as an order's book and the
+// till's reckoning.
 package schema
 
 import (

@@ -1,4 +1,4 @@
-// Package store keeps a comanda database. Only it and the packages below it speak SQL.
+// Package store keeps a comanda database. In a running shop, only it and the packages below it run SQL.
 //
 // Writes go through DB.Update and reads through DB.View; no commit or rollback can be reached from inside either.
 //

@@ -1,4 +1,5 @@
-// Package config reads comanda.toml: the sources of orders, the classification, and settings that could be flags.
+// Package config reads comanda.toml: the sources of orders, the targets and effects, the classification, the centre, and
+// settings that could be flags.
 //
 // Invariants, and the tests that hold them:
 //

@@ -1,4 +1,5 @@
-// Package setup changes comanda.toml for the console: its sources, targets and alerts, one table at a time.
+// Package setup changes comanda.toml for the console: its sources, targets and alerts, one table at a time, and single
+// settings such as the time zone and the address to listen on.
 //
 // Invariants, and the tests that hold them, here and in package console:
 //

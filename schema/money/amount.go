@@ -1,5 +1,5 @@
-// Package money is the one type that does arithmetic on amounts. It knows no currency: an amount keeps the number of
-// decimals with which it was written.
+// Package money has the exact amount in which orders, the book and the till reckon. It knows no currency: an amount keeps
+// the number of decimals with which it was written.
 package money
 
 import (

@@ -6,7 +6,7 @@
 // A Volume is the same disk for runs of any length. It keeps no log, only what is not synced yet, and a power cut changes
 // the real files. Several processes share it, each through a Mount that can be killed.
 //
-// Only tests and the drill use it, never a shop's file.
+// Only tests, proofs and the drill use it, never a shop's file.
 package crashdisk
 
 import (

@@ -1,4 +1,5 @@
-// Package storetest gives tests new files. They are copies of one, since applying the schema costs more than most tests do.
+// Package storetest gives tests new databases, and reads and writes them as another client would. New files are copies of
+// one, since applying the schema costs more than most tests do.
 package storetest
 
 import (

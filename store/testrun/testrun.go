@@ -1,6 +1,6 @@
-// Package testrun tells a test whether it is part of the quick run, `go test ./...`, or of the whole one,
-// `COMANDA_TEST=all go test ./...`. It also holds what tests of several packages need to watch other goroutines.
-// It stands under store because every package may import from there.
+// Package testrun tells a test whether it is part of the quick run, `go test ./...`, of the one with COMANDA_TEST=slow, or
+// of the whole one with COMANDA_TEST=all. It also holds what tests of several packages need to watch other goroutines. It
+// stands under store because every package may import from there.
 package testrun
 
 import (

@@ -1,6 +1,7 @@
 // Package engine keeps one SQLite file: it opens and migrates it, commits writes in groups, serves reads from a pool,
-// keeps the -wal short and survives a full disk. It knows no orders or tickets. Of the tables it uses only schema_steps
-// and sequence. store/DESIGN.md has the reasons for the design.
+// keeps the -wal short and survives a full disk. Behind seam.go it does the same work on a PostgreSQL server, through
+// package postgres. It knows no orders or tickets. Of a file's tables it uses only schema_steps and sequence.
+// store/DESIGN.md has the reasons for the design.
 //
 // All writes of a process share one connection, which one goroutine at a time uses (turn.go). Calls of [DB.Update] that arrive together are the
 // members of a group: one BEGIN IMMEDIATE, one fsync, and an answer to each after the commit. [DB.View] reads one
