@@ -21,10 +21,15 @@ import (
 	"os/signal"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"comanda/e2e/internal/bugs"
 )
@@ -90,7 +95,7 @@ func measure(ctx context.Context) error {
 			missed = errors.Join(missed, fmt.Errorf("the simulation must see: %s", b.Name))
 		}
 	}
-	fmt.Printf("found %d of %d in %v of processor time, with the seeds %v\n", all-len(open), all, p.spent.Round(time.Second), p.green)
+	fmt.Printf("found %d of %d in %v of processor time, with the seeds %v\n", all-len(open), all, p.processorTime().Round(time.Second), p.green)
 	return missed
 }
 
@@ -123,13 +128,19 @@ func goTool(ctx context.Context, args ...string) (string, error) {
 
 // pass is the runs so far.
 type pass struct {
-	program        string
-	spent          time.Duration
-	green          []int
+	program string
+	green   []int
+	spent   atomic.Int64 // processor time, in nanoseconds
+
+	mu             sync.Mutex
 	tried, changed map[string]int // seeds, by a bug's name
 }
 
-func (p *pass) over(ctx context.Context) bool { return p.spent >= *budget || ctx.Err() != nil }
+func (p *pass) processorTime() time.Duration { return time.Duration(p.spent.Load()) }
+
+func (p *pass) over(ctx context.Context) bool {
+	return p.processorTime() >= *budget || ctx.Err() != nil
+}
 
 var history = regexp.MustCompile(`(?m)^history \S+`)
 
@@ -141,20 +152,43 @@ func (p *pass) try(ctx context.Context, seed int, open []bugs.Bug) []bugs.Bug {
 		return open
 	}
 	p.green = append(p.green, seed)
-	return slices.DeleteFunc(open, func(b bugs.Bug) bool {
-		if p.over(ctx) || !strings.Contains(clean, b.Reached()) {
-			return false
+	found := make([]bool, len(open))
+	var runs errgroup.Group
+	runs.SetLimit(runtime.GOMAXPROCS(0)) // a run uses one processor
+	for i, b := range open {
+		if strings.Contains(clean, b.Reached()) {
+			runs.Go(func() error {
+				found[i] = p.finds(ctx, seed, b, history.FindString(clean))
+				return nil
+			})
 		}
-		said, broken := p.run(ctx, seed, b)
-		p.tried[b.Name]++
-		if history.FindString(said) != history.FindString(clean) {
-			p.changed[b.Name]++
+	}
+	_ = runs.Wait() // no run returns an error
+	var left []bugs.Bug
+	for i, b := range open {
+		if !found[i] {
+			left = append(left, b)
 		}
-		if broken != "" {
-			fmt.Printf("%-66s %.200s\n", b.Name, broken)
-		}
-		return broken != ""
-	})
+	}
+	return left
+}
+
+// finds reports whether a seed turns red with a bug.
+func (p *pass) finds(ctx context.Context, seed int, b bugs.Bug, cleanHistory string) bool {
+	if p.over(ctx) {
+		return false
+	}
+	said, broken := p.run(ctx, seed, b)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.tried[b.Name]++
+	if history.FindString(said) != cleanHistory {
+		p.changed[b.Name]++
+	}
+	if broken != "" {
+		fmt.Printf("%-66s %.200s\n", b.Name, broken)
+	}
+	return broken != ""
 }
 
 var verdict = regexp.MustCompile(`(?m)^(seed \d+|panic|fatal error): .*`)
@@ -168,7 +202,7 @@ func (p *pass) run(ctx context.Context, seed int, b bugs.Bug) (said, broken stri
 	cmd.Env = append(os.Environ(), "GOMAXPROCS=1", "TMPDIR="+filepath.Dir(p.program), bugs.Var+"="+b.Name, bugs.TellVar+"=1")
 	out, err := cmd.CombinedOutput()
 	if cmd.ProcessState != nil {
-		p.spent += cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
+		p.spent.Add(int64(cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()))
 	}
 	said = string(out)
 	if err == nil {
