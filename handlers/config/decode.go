@@ -14,7 +14,7 @@ import (
 // decoder brings tables of one file into structs and notes the values that do not fit.
 type decoder struct {
 	dir      string // the file's, from which relative paths count
-	keyLines *keyLines
+	keyLines keyLines
 	problems *Problems
 	named    []string // see File.Named
 }

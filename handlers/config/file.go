@@ -14,10 +14,9 @@ import (
 	"unicode/utf8"
 
 	"comanda/handlers/classify"
+	"comanda/handlers/internal/tomldoc"
 	"comanda/handlers/source"
 	"comanda/store"
-
-	"github.com/pelletier/go-toml/v2"
 )
 
 // MostBytes is how large a file may be.
@@ -63,8 +62,7 @@ var hasPassword = regexp.MustCompile(`://[^/]*:.*@|password=`)
 func Parse(path string, text []byte, flags []Flag) (*File, error) {
 	f := &File{Path: path, Text: text, Settings: map[string]Setting{}}
 	problems := &Problems{Path: path}
-	text = bytes.ReplaceAll(bytes.TrimPrefix(text, []byte("\ufeff")), []byte("\r\n"), []byte("\n"))
-	f.take(bytes.ReplaceAll(text, []byte("\r"), []byte("\n")), flags, problems)
+	f.take(flags, problems)
 	return f, problems.sorted()
 }
 
@@ -108,14 +106,11 @@ func unread(path string, err error) error {
 }
 
 // take goes through the file's top level.
-func (f *File) take(text []byte, flags []Flag, problems *Problems) {
-	var top map[string]any
-	if err := toml.Unmarshal(text, &top); err != nil {
-		var wrong *toml.DecodeError
-		line := 0
-		if errors.As(err, &wrong) {
-			line, _ = wrong.Position()
-		}
+func (f *File) take(flags []Flag, problems *Problems) {
+	text := tomldoc.Tidy(f.Text)
+	top, err := tomldoc.Decode(f.Text)
+	if err != nil {
+		line := tomldoc.LineOf(err)
 		problems.add(line, "this is no TOML: %s%s", strings.TrimPrefix(err.Error(), "toml: "), slip(text, line))
 		return
 	}

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"comanda/handlers/internal/tomldoc"
 )
 
 // Flag is a setting of the command line that may stand in the file too: refund-url as [refund] url.
@@ -38,12 +40,14 @@ func (s Setting) Text() string {
 
 // settings flattens a key outside of the tables that have a meaning of their own.
 func (d *decoder) settings(path, name string, value any, flags []Flag, into map[string]Setting) {
-	if table, ok := value.(map[string]any); ok {
-		for key, inner := range table {
-			d.settings(at(path, key), name+"-"+key, inner, flags, into)
-		}
-		return
+	for _, leaf := range tomldoc.Leaves(value) {
+		flag := tomldoc.Name(append([]string{name}, leaf.Keys...)...)
+		d.setting(at(path, leaf.Keys...), flag, leaf.Value, flags, into)
 	}
+}
+
+// setting takes one value that is no table for the flag of a name.
+func (d *decoder) setting(path, name string, value any, flags []Flag, into map[string]Setting) {
 	line := d.keyLines.line(path)
 	i := slices.IndexFunc(flags, func(f Flag) bool { return f.Name == name })
 	list, _ := value.([]any)

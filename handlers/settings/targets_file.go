@@ -14,6 +14,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"comanda/handlers/config"
+	"comanda/handlers/internal/cmdline"
 	"comanda/handlers/signature"
 	"comanda/handlers/source"
 	"comanda/handlers/target"
@@ -128,20 +129,20 @@ func (f *targetFlags) set(table config.Target) error {
 		return nil
 	}
 	k, err := kong.New(f, kong.Vars{"target": table.Name, "accept": usualAccept(table.Name)})
-	if err == nil && table.Effect {
-		_, err = k.Parse(nil)
-	}
 	if err != nil {
 		return err
+	}
+	if table.Effect {
+		if _, err := k.Parse(nil); err != nil {
+			return err
+		}
 	}
 	for _, flag := range k.Model.Flags {
 		s, given := table.Flags[flag.Name]
 		if !given {
 			continue
 		}
-		flag.Target.SetZero()
-		scan := kong.Scan().PushTyped(s.Value, kong.FlagValueToken)
-		if err := flag.Mapper.Decode(&kong.DecodeContext{Value: flag.Value, Scan: scan}, flag.Target); err != nil {
+		if err := cmdline.Decode(flag, s, flag.Target); err != nil {
 			return fmt.Errorf("%s: %w", flag.Name, err)
 		}
 		if flag.Enum != "" && !flag.EnumMap()[s.Text()] {

@@ -7,9 +7,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/pelletier/go-toml/v2"
-
 	"comanda/handlers/config"
+	"comanda/handlers/internal/tomldoc"
 	"comanda/store"
 )
 
@@ -20,30 +19,27 @@ const (
 	Effect = "effect"
 )
 
-const byteOrderMark = "\ufeff"
-
 // table is one source, target or the alerts, as the file has it.
 type table struct {
 	kind, name string
 	path       []string // "source", "#0" for the first [[source]]
-	// values are its keys in one spelling, as package config joins them: token-file may be written token.file, or
-	// refund-token-file above all tables. A table without values is not in the file.
+	// values are its keys in one spelling, see tomldoc.Name. A table without values is not in the file.
 	values map[string]string
 }
 
-// document is the decoded file.
-type document map[string]any
+// document is the decoded file, seen as the tables that have a form.
+type document tomldoc.Document
 
-func decode(text string) (d document, err error) {
-	err = toml.Unmarshal([]byte(strings.TrimPrefix(text, byteOrderMark)), &d)
-	return d, err
+func decode(text string) (document, error) {
+	d, err := tomldoc.DecodeForEdit([]byte(text))
+	return document(d), err
 }
 
 // tables lists the tables of a kind. The alerts and each built-in target have one at least.
 func (d document) tables(kind string) (all []table) {
 	list, _ := d[kind].([]any)
 	for i := range list {
-		t := d.table(kind, item(i))
+		t := d.table(kind, tomldoc.Item(i))
 		if kind == Source {
 			t.name = t.values["name"]
 		} else if len(list) > 1 {
@@ -70,7 +66,7 @@ func (d document) tables(kind string) (all []table) {
 func (d document) find(kind, name string) (table, error) {
 	all := d.tables(kind)
 	if name == "" && (kind == Source || (kind == store.LedgerRefund && len(all[0].values) > 0)) {
-		t := d.table(kind, item(len(all)))
+		t := d.table(kind, tomldoc.Item(len(all)))
 		t.name = ""
 		return t, nil
 	}
@@ -80,49 +76,16 @@ func (d document) find(kind, name string) (table, error) {
 	return table{}, store.ErrNotFound
 }
 
-func item(n int) string { return "#" + strconv.Itoa(n) }
-
 func (d document) table(path ...string) table {
 	t := table{kind: path[0], name: path[0], path: path, values: map[string]string{}}
-	own := d[t.kind]
-	for _, key := range path[1:] {
-		own = child(own, key)
-	}
-	keys, _ := own.(map[string]any)
-	for key, value := range keys {
-		t.flatten(key, value)
-	}
-	for key, value := range d {
-		if rest, ok := strings.CutPrefix(key, t.kind+"-"); ok {
-			t.flatten(rest, value)
-		}
+	for key, value := range tomldoc.Document(d).Values(path...) {
+		t.values[key] = plain(value)
 	}
 	return t
 }
 
-func child(parent any, key string) any {
-	list, _ := parent.([]any)
-	for i, one := range list {
-		if item(i) == key {
-			return one
-		}
-	}
-	named, _ := parent.(map[string]any)
-	return named[key]
-}
-
-func (t table) flatten(key string, value any) {
-	inner, isTable := value.(map[string]any)
-	if !isTable {
-		t.values[key] = plain(value)
-	}
-	for name, value := range inner {
-		t.flatten(key+"-"+name, value)
-	}
-}
-
 // flat is a dotted key as it stands in a table's values.
-func flat(key string) string { return strings.ReplaceAll(key, ".", "-") }
+func flat(key string) string { return tomldoc.Name(strings.Split(key, ".")...) }
 
 // plain is a value as a form shows it.
 func plain(value any) string {

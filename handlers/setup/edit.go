@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/pelletier/go-toml/v2/unstable"
+	"comanda/handlers/internal/tomldoc"
 )
 
 // assignment gives a key a string, a bool or a list. nil removes the key.
@@ -32,81 +32,22 @@ func literal(value any) string {
 	return plain(value)
 }
 
-// span is where a header or a key stands in the text, in bytes.
-type span struct {
-	path              []string
-	header, inline    bool
-	start, value, end int
-}
-
-// spans lists the headers and keys of a text, up to its first fault.
-func spans(text string) (all []span) {
-	text = strings.Replace(text, byteOrderMark, "   ", 1)
-	var parser unstable.Parser
-	parser.Reset([]byte(text))
-	var under []string
-	items := map[string]int{}
-	for parser.NextExpression() {
-		e := parser.Expression()
-		if e.Kind == unstable.KeyValue {
-			all = append(all, pairSpans(text, under, e, false)...)
-			continue
-		}
-		s := keySpan(nil, e)
-		if e.Kind == unstable.ArrayTable && len(s.path) == 1 {
-			items[s.path[0]]++
-		}
-		if n := items[s.path[0]]; n > 0 {
-			s.path = slices.Insert(s.path, 1, item(n-1))
-		}
-		s.header, under = true, s.path
-		all = append(all, s)
-	}
-	return all
-}
-
-func keySpan(under []string, e *unstable.Node) span {
-	s := span{path: slices.Clone(under)}
-	for key := e.Key(); key.Next(); {
-		raw := key.Node().Raw
-		if s.end == 0 {
-			s.start = int(raw.Offset)
-		}
-		s.path, s.end = append(s.path, string(key.Node().Data)), int(raw.Offset+raw.Length)
-	}
-	return s
-}
-
-// pairSpans are the spans of a key and of its inline table.
-func pairSpans(text string, under []string, e *unstable.Node, inline bool) []span {
-	s := keySpan(under, e)
-	s.value = len(text) - len(strings.TrimLeft(text[s.end:], " \t="))
-	s.end, s.inline = int(e.Raw.Offset+e.Raw.Length), inline
-	all := []span{s}
-	for inner := e.Value().Children(); inner.Next(); {
-		if inner.Node().Kind == unstable.KeyValue {
-			all = append(all, pairSpans(text, s.path, inner.Node(), true)...)
-		}
-	}
-	return all
-}
-
 // keyOf returns a span's key among the table's values; false if it belongs to another table.
-func (t table) keyOf(s span) (string, bool) {
-	if n := len(t.path); len(s.path) >= n && slices.Equal(s.path[:n], t.path) {
-		return strings.Join(s.path[n:], "-"), true
+func (t table) keyOf(s tomldoc.Span) (string, bool) {
+	if n := len(t.path); len(s.Path) >= n && slices.Equal(s.Path[:n], t.path) {
+		return tomldoc.Name(s.Path[n:]...), true
 	}
-	if !strings.HasPrefix(s.path[0], t.kind+"-") {
+	if !strings.HasPrefix(s.Path[0], t.kind+"-") {
 		return "", false
 	}
-	return strings.Join(s.path, "-")[len(t.kind)+1:], true
+	return tomldoc.Name(s.Path...)[len(t.kind)+1:], true
 }
 
 // locate finds a key of the table, or for "" its header.
-func (t table) locate(all []span, key string) int {
-	return slices.IndexFunc(all, func(s span) bool {
+func (t table) locate(all []tomldoc.Span, key string) int {
+	return slices.IndexFunc(all, func(s tomldoc.Span) bool {
 		k, ours := t.keyOf(s)
-		return ours && k == flat(key) && s.header == (key == "")
+		return ours && k == flat(key) && s.Header == (key == "")
 	})
 }
 
@@ -117,7 +58,7 @@ func (t table) edit(text string, all []assignment) (string, error) {
 		text += newline(text)
 	}
 	if s, found := t.single(text); found {
-		open, end := strings.LastIndex(text[:s.start], "["), s.end+strings.Index(text[s.end:], "]")+1
+		open, end := strings.LastIndex(text[:s.Start], "["), s.End+strings.Index(text[s.End:], "]")+1
 		text = text[:open] + t.header() + text[end:]
 	}
 	for _, a := range all {
@@ -134,31 +75,31 @@ func (t table) edit(text string, all []assignment) (string, error) {
 }
 
 // single finds the header [refund], which must become [[refund]] if t is a second gateway.
-func (t table) single(text string) (span, bool) {
-	for _, s := range spans(text) {
-		if t.name == "" && s.header && slices.Equal(s.path, []string{t.kind}) {
+func (t table) single(text string) (tomldoc.Span, bool) {
+	for _, s := range tomldoc.Spans(text) {
+		if t.name == "" && s.Header && slices.Equal(s.Path, []string{t.kind}) {
 			return s, true
 		}
 	}
-	return span{}, false
+	return tomldoc.Span{}, false
 }
 
 func (t table) assign(text string, a assignment) string {
-	all, nl := spans(text), newline(text)
+	all, nl := tomldoc.Spans(text), newline(text)
 	i, header := t.locate(all, a.key), t.locate(all, "")
 	switch {
 	case i >= 0 && a.value != nil:
-		return text[:all[i].value] + literal(a.value) + text[all[i].end:]
-	case i >= 0 && !all[i].inline:
+		return text[:all[i].Value] + literal(a.value) + text[all[i].End:]
+	case i >= 0 && !all[i].Inline:
 		return cut(text, all[i])
 	case a.value == nil:
 		return text
 	case header < 0:
 		return text + nl + t.header() + nl + a.line() + nl
 	}
-	end := all[header].end
-	for i := header + 1; i < len(all) && !all[i].header; i++ {
-		end = max(end, all[i].end)
+	end := all[header].End
+	for i := header + 1; i < len(all) && !all[i].Header; i++ {
+		end = max(end, all[i].End)
 	}
 	end = lineEnd(text, end)
 	return text[:end] + a.line() + nl + text[end:]
@@ -166,8 +107,8 @@ func (t table) assign(text string, a assignment) string {
 
 // remove takes the table's headers and keys out of a text.
 func (t table) remove(text string) (string, error) {
-	for _, s := range slices.Backward(spans(text)) {
-		if _, ours := t.keyOf(s); ours && !s.inline {
+	for _, s := range slices.Backward(tomldoc.Spans(text)) {
+		if _, ours := t.keyOf(s); ours && !s.Inline {
 			text = cut(text, s)
 		}
 	}
@@ -178,12 +119,12 @@ func (t table) remove(text string) (string, error) {
 }
 
 // cut removes a span's lines. A comment behind it stays.
-func cut(text string, s span) string {
-	end := lineEnd(text, s.end)
-	if comment := strings.IndexByte(text[s.end:end], '#'); comment >= 0 {
-		end = s.end + comment
+func cut(text string, s tomldoc.Span) string {
+	end := lineEnd(text, s.End)
+	if comment := strings.IndexByte(text[s.End:end], '#'); comment >= 0 {
+		end = s.End + comment
 	}
-	return text[:strings.LastIndexByte(text[:s.start], '\n')+1] + text[end:]
+	return text[:strings.LastIndexByte(text[:s.Start], '\n')+1] + text[end:]
 }
 
 func lineEnd(text string, from int) int {

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/gofrs/flock"
-	"github.com/pelletier/go-toml/v2"
 
 	"comanda/handlers/config"
+	"comanda/handlers/internal/tomldoc"
 )
 
 // The states of the file. Only a Managed one is written.
@@ -43,8 +43,7 @@ func (e *Editor) read() (File, document, error) {
 	d, wrong := decode(f.text)
 	if wrong != nil {
 		err = errors.New("the file is no TOML")
-		if at, ok := errors.AsType[*toml.DecodeError](wrong); ok {
-			line, _ := at.Position()
+		if line := tomldoc.LineOf(wrong); line > 0 {
 			err = fmt.Errorf("line %d is no TOML", line)
 		}
 	}
@@ -65,7 +64,7 @@ func (e *Editor) read() (File, document, error) {
 }
 
 // newFile is the text of a file that the editor is yet to make.
-const newFile = "managed = true\n"
+const newFile = tomldoc.ManagedLine
 
 // mayCreate is false beside a link that leads nowhere.
 func (e *Editor) mayCreate() bool {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 	"strings"
+
+	"comanda/handlers/internal/tomldoc"
 )
 
 // addressKeys are the settings that say where the server listens.
@@ -34,8 +36,8 @@ func (e *Editor) OpenAt(ctx context.Context, address string) (Result, error) {
 		return Result{}, err
 	}
 	text, a := file.text, assignment{"setup-addr", address}
-	for _, s := range slices.Backward(spans(text)) {
-		if !s.header && !s.inline && slices.Contains(addressKeys, strings.Join(s.path, "-")) {
+	for _, s := range slices.Backward(tomldoc.Spans(text)) {
+		if !s.Header && !s.Inline && slices.Contains(addressKeys, tomldoc.Name(s.Path...)) {
 			text = cut(text, s)
 		}
 	}

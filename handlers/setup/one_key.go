@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"comanda/handlers/internal/tomldoc"
 	"comanda/store"
 )
 
@@ -64,10 +65,10 @@ func (e *Editor) SetZone(ctx context.Context, zone string) (Result, error) {
 		if doc["zone"] == zone {
 			return nil, nil
 		}
-		a, all := assignment{"zone", zone}, spans(text)
+		a, all := assignment{"zone", zone}, tomldoc.Spans(text)
 		d := &draft{assignments: []assignment{a}, table: table{kind: a.key, path: []string{a.key}}}
-		if i := slices.IndexFunc(all, func(s span) bool { return slices.Equal(s.path, d.table.path) }); i >= 0 {
-			d.after = text[:all[i].value] + literal(zone) + text[all[i].end:]
+		if i := slices.IndexFunc(all, func(s tomldoc.Span) bool { return slices.Equal(s.Path, d.table.path) }); i >= 0 {
+			d.after = text[:all[i].Value] + literal(zone) + text[all[i].End:]
 		} else {
 			first, rest, _ := strings.Cut(text, "\n") // managed = true
 			d.after = first + "\n" + a.line() + newline(text) + rest

@@ -5,6 +5,8 @@ import (
 	"math"
 	"slices"
 	"strings"
+
+	"comanda/handlers/internal/tomldoc"
 )
 
 // Placeholder stands in lines to paste for an address that holds a secret.
@@ -24,13 +26,13 @@ type Step struct {
 	Text     string
 }
 
-func stepAt(text string, s span, do, lines string) Step {
-	return Step{do, 1 + strings.Count(text[:s.start], "\n"), 1 + strings.Count(text[:s.end], "\n"), lines}
+func stepAt(text string, s tomldoc.Span, do, lines string) Step {
+	return Step{do, s.Line, 1 + strings.Count(text[:s.End], "\n"), lines}
 }
 
 // paste describes a draft as steps.
 func (d *draft) paste() *Paste {
-	p, all, t := &Paste{Files: d.files}, spans(d.before), d.table
+	p, all, t := &Paste{Files: d.files}, tomldoc.Spans(d.before), d.table
 	var added []string
 	for _, a := range d.assignments {
 		if a.value != nil && holdsSecret(t.kind, a.key, plain(a.value)) {
@@ -42,7 +44,7 @@ func (d *draft) paste() *Paste {
 		case a.value == nil:
 			p.Steps = append(p.Steps, stepAt(d.before, all[i], "delete", ""))
 		default:
-			p.Steps = append(p.Steps, stepAt(d.before, all[i], "replace", d.before[all[i].start:all[i].value]+literal(a.value)))
+			p.Steps = append(p.Steps, stepAt(d.before, all[i], "replace", d.before[all[i].Start:all[i].Value]+literal(a.value)))
 		}
 	}
 	if s, found := t.single(d.before); found && added != nil {
@@ -63,7 +65,7 @@ func (d *draft) paste() *Paste {
 // deletions has one step for each run of the table's lines.
 func (t table) deletions(text string) (steps []Step) {
 	within := false
-	for _, s := range spans(text) {
+	for _, s := range tomldoc.Spans(text) {
 		_, ours := t.keyOf(s)
 		if step, last := stepAt(text, s, "delete", ""), len(steps)-1; ours && within {
 			steps[last].To = max(steps[last].To, step.To)

@@ -12,6 +12,7 @@ import (
 
 	"comanda/handlers/certificate"
 	"comanda/handlers/config"
+	"comanda/handlers/internal/tomldoc"
 	"comanda/handlers/settings"
 )
 
@@ -29,7 +30,7 @@ func (c *Copy) collect(line settings.CommandLine) error {
 		return err
 	}
 	file := cmp.Or(line.File, &config.File{})
-	t, err := decode(file.Text)
+	t, err := tomldoc.Decode(file.Text)
 	if err != nil {
 		return err
 	}
@@ -39,11 +40,11 @@ func (c *Copy) collect(line settings.CommandLine) error {
 	named := slices.Clone(file.Named)
 	for name, value := range given.Values {
 		if s, twice := file.Settings[name]; name != "source" && (!twice || s.OfPreset) {
-			set(t, append([]string{"alert"}, line.TargetNames...), name, value)
+			t.Set(append([]string{"alert"}, line.TargetNames...), name, value)
 			named = append(named, fmt.Sprint(value))
 		}
 	}
-	rewrite(t, "", func(name string, value any) any {
+	t.Rewrite(func(name string, value any) any {
 		path, _ := value.(string)
 		if !filepath.IsAbs(path) {
 			path = filepath.Join(filepath.Dir(given.Path), path)
@@ -61,13 +62,13 @@ func (c *Copy) collect(line settings.CommandLine) error {
 		name, path, _ := strings.Cut(sender, "=")
 		c.Senders = append(c.Senders, name+"="+c.addSecret("source-"+name, path))
 	}
-	c.files[settingsName], err = encode(t)
+	c.files[settingsName], err = t.EncodeManaged()
 	return err
 }
 
 // Zone is the time zone that the backup's settings name, or nil.
 func (c *Copy) Zone() *time.Location {
-	t, _ := decode(c.files[settingsName]) // a restore tells what is wrong with them
+	t, _ := tomldoc.Decode(c.files[settingsName]) // a restore tells what is wrong with them
 	name, _ := t["zone"].(string)
 	zone, _ := settings.ReadZone(name)
 	return zone
@@ -90,11 +91,11 @@ func (c *Copy) addSecret(setting, path string) string {
 // settingsFor is the backup's settings as they will stand at given.Path, with the secrets in folder. leftOut names the
 // settings that keep the box's value instead of the backup's.
 func (c *Copy) settingsFor(given settings.Given, box *config.File, folder string) (text []byte, leftOut []string, err error) {
-	t, err := decode(c.files[settingsName])
+	t, err := tomldoc.Decode(c.files[settingsName])
 	if err != nil {
 		return nil, nil, fmt.Errorf("the backup's settings are no TOML: %w", err)
 	}
-	own := tree{}
+	own := map[string]any{}
 	for _, name := range ofTheBox {
 		if s, ok := box.Settings[name]; ok {
 			own[name] = s.Value
@@ -102,7 +103,7 @@ func (c *Copy) settingsFor(given settings.Given, box *config.File, folder string
 	}
 	inForce := maps.Clone(own)
 	maps.Copy(inForce, given.Values)
-	rewrite(t, "", func(name string, value any) any {
+	t.Rewrite(func(name string, value any) any {
 		if now, ok := inForce[name]; ok || slices.Contains(ofTheBox, name) {
 			if fmt.Sprint(now) != fmt.Sprint(value) {
 				leftOut = append(leftOut, name)
@@ -114,7 +115,7 @@ func (c *Copy) settingsFor(given settings.Given, box *config.File, folder string
 		}
 		return value
 	})
-	if text, err = encode(t); err != nil {
+	if text, err = t.EncodeManaged(); err != nil {
 		return nil, nil, err
 	}
 	parsed, _ := config.Parse(given.Path, text, given.Flags) // its problems are told by the check of a start
@@ -122,7 +123,7 @@ func (c *Copy) settingsFor(given settings.Given, box *config.File, folder string
 		return nil, nil, ErrOutside
 	}
 	maps.Copy(t, own)
-	text, err = encode(t)
+	text, err = t.EncodeManaged()
 	return text, slices.Compact(leftOut), err
 }
 
