@@ -16,6 +16,10 @@ type carried struct {
 	remarks   []shop.OfOrder[book.Remark]
 }
 
+func (c *carried) promise(orderID string, r book.Return) {
+	c.returns = append(c.returns, shop.OfOrder[book.Return]{OrderID: orderID, Row: r})
+}
+
 func (c *carried) move(m book.Movement) {
 	m.Carried = true
 	c.movements = append(c.movements, m)
@@ -31,6 +35,7 @@ const (
 	sqlTakenRemarks   = `SELECT seq FROM remarks WHERE seq IN (SELECT value FROM json_each($1))`
 )
 
+// writeCarried stores the rows. A movement may get another sequence number, and a remark that names it follows it.
 func (tx *transaction) writeCarried(c carried) error {
 	if err := shop.StoreReturns(tx.shopTx, c.returns); err != nil {
 		return err
@@ -75,27 +80,40 @@ func (tx *transaction) makeUnique(takenOf string, seqs []*int64) error {
 		return nil
 	}
 	newest, err := tx.sql.CommittedSeq()
+	if err != nil {
+		return err
+	}
 	given := map[int64]bool{}
-	for try := 0; err == nil && len(seqs) > 0; try++ {
+	for try := 0; len(seqs) > 0; try++ {
 		wanted := make([]int64, len(seqs))
 		for i, seq := range seqs {
 			wanted[i] = *seq
 		}
-		var taken []int64
-		taken, err = engine.Collect(tx.sql, takenOf, []any{engine.IDList(wanted)}, engine.ScanID)
+		taken, err := engine.Collect(tx.sql, takenOf, []any{engine.IDList(wanted)}, engine.ScanID)
+		if err != nil {
+			return err
+		}
 		for _, seq := range taken {
 			given[seq] = true
 		}
-		seqs = slices.DeleteFunc(seqs, func(seq *int64) bool {
-			if (*seq <= 0 || *seq > newest || try == nearSeqs) && err == nil {
+		var moved []*int64 // to a number that the next try looks up
+		for _, seq := range seqs {
+			unusable := *seq <= 0 || *seq > newest // a later row would be given one above newest
+			switch {
+			case unusable || try == nearSeqs:
 				*seq, err = tx.sql.Seq()
-			} else if given[*seq] {
+				if err != nil {
+					return err
+				}
+				given[*seq] = true
+			case given[*seq]:
 				*seq++
-				return false
+				moved = append(moved, seq)
+			default:
+				given[*seq] = true
 			}
-			given[*seq] = true
-			return true
-		})
+		}
+		seqs = moved
 	}
-	return err
+	return nil
 }

@@ -36,16 +36,25 @@ func CompareSums(ctx context.Context, db *shop.DB, take func([]ChangedSums, []Un
 		var changed []ChangedSums
 		var unbooked []UnbookedDebt
 		err := view(ctx, db, func(tx *transaction) (err error) {
-			if s, err = tx.sliceAfter(after); err != nil || s.upTo == "" {
+			s, err = tx.sliceAfter(after)
+			if err != nil {
 				return err
 			}
-			if changed, err = tx.changedSums(s); err == nil {
-				unbooked, err = tx.unbookedDebts(s)
+			if s.upTo == "" {
+				return nil
 			}
+			changed, err = tx.changedSums(s)
+			if err != nil {
+				return err
+			}
+			unbooked, err = tx.unbookedDebts(s)
 			return err
 		})
-		if err != nil || s.upTo == "" {
+		if err != nil {
 			return err
+		}
+		if s.upTo == "" {
+			return nil
 		}
 		take(changed, unbooked)
 		after = s.upTo
@@ -70,29 +79,35 @@ func (tx *transaction) changedSums(s orderSlice) (all []ChangedSums, err error) 
 		return nil, err
 	}
 	told, err := engine.Collect(tx.sql, sqlToldPayments, []any{paymentsOf(named)}, engine.ScanText)
+	if err != nil {
+		return nil, err
+	}
 	for _, n := range named {
-		if slices.Contains(told, n.payment) {
+		if slices.Contains(told, n.payment) { // news that names only its payment did not reach such an order before
 			ids = append(ids, n.orderID)
 		}
 	}
 	slices.Sort(ids)
 	for _, id := range slices.Compact(ids) {
-		var c ChangedSums
-		if err == nil {
-			c, err = tx.sumsOf(id)
+		c, err := tx.sumsOf(id)
+		if err != nil {
+			return nil, err
 		}
 		if c.Before != c.After {
 			all = append(all, c)
 		}
 	}
-	return all, err
+	return all, nil
 }
 
 // sumsOf reckons an order in both ways. For an unknown one both are empty.
 func (tx *transaction) sumsOf(orderID string) (c ChangedSums, err error) {
 	o, err := tx.readOldOrder(orderID)
-	if err != nil || o == nil || o.Standing == book.Undecided {
+	if err != nil {
 		return c, err
+	}
+	if o == nil || o.Standing == book.Undecided {
+		return c, nil
 	}
 	noted, err := engine.Collect(tx.sql, sqlOldAtShop, []any{orderID}, engine.ScanText)
 	if err != nil {
@@ -105,7 +120,11 @@ func (tx *transaction) sumsOf(orderID string) (c ChangedSums, err error) {
 	}
 	facts := o.facts()
 	g, err := shop.GivenBackOf(tx.shopTx, &shop.OrderBook{Statement: keptStatement(facts), Rows: facts})
-	return ChangedSums{orderID, o.Currency, o.sumsBefore(knownAtShop), OrderSums{g.Total, g.Left, g.InDoubt}, o.whyChanged(g.Statement)}, err
+	if err != nil {
+		return c, err
+	}
+	return ChangedSums{OrderID: orderID, Currency: o.Currency, Cause: o.whyChanged(g.Statement),
+		Before: o.sumsBefore(knownAtShop), After: OrderSums{g.Total, g.Left, g.InDoubt}}, nil
 }
 
 // facts are the rows that the upgrade would give an order.
@@ -113,9 +132,11 @@ func (o *oldOrder) facts() book.Facts {
 	var c carried
 	o.carry(&c)
 	for _, d := range o.told {
-		if d.State == shop.DeliveryGone {
+		namesAnother := d.OrderID != "" && d.OrderID != o.ID
+		switch {
+		case d.State == shop.DeliveryGone:
 			c.carryGone(d, o.payment, o.seq > d.Seq)
-		} else if d.State == shop.DeliveryNews && (o.source != "" || d.OrderID == "" || d.OrderID == o.ID) {
+		case d.State == shop.DeliveryNews && (o.source != "" || !namesAnother):
 			c.move(oldNews(d))
 		}
 	}
@@ -176,6 +197,9 @@ const sqlUnbooked = `SELECT order_id, customer_id FROM orders AS o WHERE order_i
 
 func (tx *transaction) unbookedDebts(s orderSlice) (owed []UnbookedDebt, err error) {
 	all, err := engine.Collect(tx.sql, sqlUnbooked, s.args(), func(scan func(...any) error, d *UnbookedDebt) error { return scan(&d.OrderID, &d.CustomerID) })
+	if err != nil {
+		return nil, err
+	}
 	for _, d := range all {
 		o, err := tx.readOldOrder(d.OrderID)
 		if err != nil {
@@ -190,5 +214,5 @@ func (tx *transaction) unbookedDebts(s orderSlice) (owed []UnbookedDebt, err err
 			owed = append(owed, d)
 		}
 	}
-	return owed, err
+	return owed, nil
 }

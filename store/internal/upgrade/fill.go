@@ -48,31 +48,50 @@ func FillBook(ctx context.Context, db *shop.DB) error {
 	if outbox.SchemaVersion(shop.OutboxOf(db)) < ReadingSchema { // only a comparison of sums opens it so
 		return nil
 	}
-	var open bool
+	failed := func(err error) error { return fmt.Errorf("fill the book of money in %s: %w", db.Path(), err) }
+	var unfinished bool
 	err := view(ctx, db, func(tx *transaction) (err error) {
-		open, err = tx.sql.Find(SQLBookCursor, nil, new(int64), new(string))
+		unfinished, err = tx.sql.Find(SQLBookCursor, nil, new(int64), new(string))
 		return err
 	})
-	if err == nil && open && db.Options().MustExist {
+	if err != nil {
+		return failed(err)
+	}
+	if !unfinished {
+		return nil
+	}
+	if db.Options().MustExist {
 		return engine.Refuse("the upgrade of %s is not finished: run `comanda upgrade` or start `comanda serve`, which goes on with it", db.Path())
 	}
-	for err == nil && open {
+	if err := fillInBatches(ctx, db); err != nil {
+		return failed(err)
+	}
+	return nil
+}
+
+// fillInBatches commits batches until the cursor is gone, and reports how far each has come.
+func fillInBatches(ctx context.Context, db *shop.DB) error {
+	for {
 		var at string
-		err = update(ctx, db, func(tx *transaction) (err error) {
+		err := update(ctx, db, func(tx *transaction) (err error) {
 			at, err = tx.fillBatch()
 			return err
 		})
-		if errors.Is(err, engine.ErrBusy) { // another process is at it
-			at, err = "waiting for another process", nil
+		if errors.Is(err, engine.ErrBusy) {
+			at = "waiting for another process"
+			err = nil
 		}
-		if open, err = at != "", errors.Join(err, ctx.Err()); open {
+		err = errors.Join(err, ctx.Err())
+		if at != "" {
 			db.Options().Report("filling the book of money: " + at)
 		}
+		if err != nil {
+			return err
+		}
+		if at == "" {
+			return nil
+		}
 	}
-	if err != nil {
-		return fmt.Errorf("fill the book of money in %s: %w", db.Path(), err)
-	}
-	return nil
 }
 
 // fillBatchTime is how long a batch goes on taking further steps.
@@ -82,15 +101,21 @@ const fillBatchTime = 200 * time.Millisecond
 func (tx *transaction) fillBatch() (at string, err error) {
 	var pass int
 	var last string
-	if open, err := tx.sql.Find(SQLBookCursor, nil, &pass, &last); err != nil || !open {
+	unfinished, err := tx.sql.Find(SQLBookCursor, nil, &pass, &last)
+	if err != nil {
 		return "", err
+	}
+	if !unfinished { // another process has run the last batch
+		return "", nil
 	}
 	if _, err := tx.sql.Seq(); err != nil { // the sequence links a -wal to its file
 		return "", err
 	}
 	passes := fillPasses()
-	for began := time.Now(); pass < len(passes); {
-		if last, err = passes[pass].step(tx, last); err != nil {
+	began := time.Now()
+	for pass < len(passes) {
+		last, err = passes[pass].step(tx, last)
+		if err != nil {
 			return "", fmt.Errorf("%s: %w", passes[pass].of, err)
 		}
 		if last == "" {
@@ -124,8 +149,11 @@ func (tx *transaction) sliceAfter(after string) (s orderSlice, err error) {
 
 func (tx *transaction) carryOrders(after string) (string, error) {
 	s, err := tx.sliceAfter(after)
-	if err != nil || s.upTo == "" {
+	if err != nil {
 		return "", err
+	}
+	if s.upTo == "" {
+		return "", nil
 	}
 	if err := tx.carryPayments(s); err != nil {
 		return "", err
@@ -146,8 +174,11 @@ const sqlHeldAfter = `SELECT order_id FROM sales WHERE state = 'held' AND +order
 
 func (tx *transaction) carryHeldSales(after string) (string, error) {
 	ids, err := engine.Collect(tx.sql, sqlHeldAfter, []any{after, fillSlice}, engine.ScanText)
-	if err != nil || len(ids) == 0 {
+	if err != nil {
 		return "", err
+	}
+	if len(ids) == 0 {
+		return "", nil
 	}
 	return ids[len(ids)-1], tx.carryEach(ids)
 }
@@ -169,10 +200,13 @@ func (tx *transaction) carryEach(orderIDs []string) error {
 // warnOfUnbooked names each such order once, since its slice is carried once.
 func (tx *transaction) warnOfUnbooked(s orderSlice) error {
 	all, err := tx.unbookedDebts(s)
+	if err != nil {
+		return err
+	}
 	tx.sql.OnCommit(func() {
 		for _, d := range all {
 			tx.db.Options().Log.Warn("an order was delivered unpaid, and is on no account: if it is still owed, note a charge", "order", d.OrderID, "amount", d.Amount, "currency", d.Currency)
 		}
 	})
-	return err
+	return nil
 }

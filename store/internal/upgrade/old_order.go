@@ -41,7 +41,7 @@ type oldOrder struct {
 	source         string // "" without a sale
 	sale           oldSale
 	netted         money.Amount // the shop's refunds that were taken off its amount before the decision
-	lineOpen       bool
+	lineOpen       bool         // it is being taken back, and the ticket of a line has not ended yet
 	parts          []book.Return
 	refunds        []oldRefund
 	told           []shop.Delivery // of its id or its payment, oldest first
@@ -75,8 +75,9 @@ func (tx *transaction) readOldOrder(id string) (*oldOrder, error) {
 	o := &oldOrder{Order: book.Order{ID: id, Standing: book.Accepted}}
 	var amount, decision, sale, event, prunedRefs string
 	var takenBack bool
-	if _, err := tx.sql.Find(sqlOldOrder, []any{id}, &amount, &o.Currency, &decision, &takenBack, &o.Unpaid, &o.seq, &o.decidedAt, &o.source, &sale, &o.payment,
-		&event, &prunedRefs); err != nil {
+	_, err := tx.sql.Find(sqlOldOrder, []any{id}, &amount, &o.Currency, &decision, &takenBack, &o.Unpaid, &o.seq, &o.decidedAt, &o.source, &sale, &o.payment,
+		&event, &prunedRefs)
+	if err != nil {
 		return nil, err
 	}
 	if json.Unmarshal([]byte(sale), &o.sale) != nil {
@@ -84,21 +85,29 @@ func (tx *transaction) readOldOrder(id string) (*oldOrder, error) {
 	}
 	switch {
 	case decision == "":
-		o.Standing, o.Currency, amount = book.Undecided, o.sale.Currency, o.sale.Amount.String()
+		o.Standing = book.Undecided
+		amount, o.Currency = o.sale.Amount.String(), o.sale.Currency
 	case decision != outbox.LedgerInventory:
 		o.Standing = book.Refused
 	case takenBack:
 		o.Standing = book.TakenBack
 	}
-	var unread error
-	if o.Amount, unread = money.Parse(amount); unread != nil || o.Currency == "" {
+	if o.Currency == "" {
+		return nil, nil
+	}
+	o.Amount, err = money.Parse(amount)
+	if err != nil {
 		return nil, nil
 	}
 	o.readEvent(event, prunedRefs)
-	for _, read := range []func(*oldOrder) error{tx.readOldParts, tx.readOldRefunds, tx.readOldWords} {
-		if err := read(o); err != nil {
-			return nil, err
-		}
+	if err := tx.readOldParts(o); err != nil {
+		return nil, err
+	}
+	if err := tx.readOldRefunds(o); err != nil {
+		return nil, err
+	}
+	if err := tx.readOldWords(o); err != nil {
+		return nil, err
 	}
 	return o, nil
 }
@@ -110,33 +119,43 @@ func (o *oldOrder) readEvent(body, prunedRefs string) {
 		Refs      json.RawMessage
 	}
 	err := json.Unmarshal([]byte(body), &decided)
-	switch {
-	case o.source == "":
+	if o.source == "" { // without a sale, only the refs name its payment
 		o.payment = oldName(outbox.Outgoing{SaleRefs: cmp.Or(prunedRefs, string(decided.Refs))}.Refs()["payment"])
-	case o.Standing == book.Undecided:
-	case err == nil:
-		o.netted = decided.GivenBack
-	default:
-		o.netted = money.Min(o.sale.GivenBack, o.sale.Amount.Less(o.Amount))
+		return
 	}
+	if o.Standing == book.Undecided {
+		return
+	}
+	if err != nil { // the body is pruned, and the difference of the two amounts must tell
+		o.netted = money.Min(o.sale.GivenBack, o.sale.Amount.Less(o.Amount))
+		return
+	}
+	o.netted = decided.GivenBack
 }
 
 const sqlOldParts = `SELECT p.effect_key, p.refund_id, p.amount, p.to_account, p.created_at, p.seq,
 	CASE WHEN p.state = 'standing' AND EXISTS (SELECT 1 FROM outbox WHERE idempotency_key = p.effect_key AND status = 'discarded') THEN 'waived' ELSE p.state END
 	FROM part_refunds AS p WHERE p.order_id = $1 ORDER BY p.seq`
 
+// readOldParts leaves out a part with an unreadable amount. Its return is there all the same, and the statement tells of it.
 func (tx *transaction) readOldParts(o *oldOrder) error {
 	return tx.sql.Each(sqlOldParts, []any{o.ID}, func(scan func(...any) error) error {
 		p := book.Return{Cause: book.ForPart}
 		var amount, toAccount string
 		err := scan(&p.Key, &p.ID, &amount, &toAccount, &p.At, &p.Seq, (*string)(&p.Promise))
-		var faults [2]error
-		p.Amount, faults[0] = money.Parse(amount)
-		p.ToAccount, faults[1] = money.Parse(toAccount)
-		if cmp.Or(faults[:]...) == nil { // its return is there all the same, and the statement tells of it
-			o.parts = append(o.parts, p)
+		if err != nil {
+			return err
 		}
-		return err
+		p.Amount, err = money.Parse(amount)
+		if err != nil {
+			return nil
+		}
+		p.ToAccount, err = money.Parse(toAccount)
+		if err != nil {
+			return nil
+		}
+		o.parts = append(o.parts, p)
+		return nil
 	})
 }
 
@@ -152,20 +171,32 @@ func (tx *transaction) readOldRefunds(o *oldOrder) (err error) {
 	o.refunds, err = engine.Collect(tx.sql, sqlOldRefunds, []any{o.ID}, func(scan func(...any) error, r *oldRefund) error {
 		return scan(&r.ID, &r.Key, &r.Status, &r.Payload, &r.WireKey, &r.Receipt, &r.CreatedAt, &r.Seq, &r.endedSeq, &r.acceptedAt, &r.How, &r.DoneAt, &r.LedgerSeq)
 	})
-	for i := 0; i < len(o.refunds) && err == nil; i++ {
-		if r := &o.refunds[i]; r.ID != 0 && r.How != "local" {
-			err = tx.readOldTries(r)
+	if err != nil {
+		return err
+	}
+	for i := range o.refunds {
+		r := &o.refunds[i]
+		if r.ID == 0 || r.How == "local" { // a pruned or a simulated one has no attempts
+			continue
+		}
+		if err := tx.readOldTries(r); err != nil {
+			return err
 		}
 	}
-	return err
+	return nil
 }
 
 func (tx *transaction) readOldTries(r *oldRefund) (err error) {
-	if r.attempts, err = tx.Attempts(r.ID); err != nil {
+	r.attempts, err = tx.Attempts(r.ID)
+	if err != nil {
 		return err
 	}
-	if r.retired, err = tx.RetiredKeys(r.ID); err != nil || r.How != "by hand" {
+	r.retired, err = tx.RetiredKeys(r.ID)
+	if err != nil {
 		return err
+	}
+	if r.How != "by hand" {
+		return nil
 	}
 	acts, err := outbox.OperatorActs(tx.outboxTx, "ticket ", outbox.TicketSubject(r.ID))
 	if err != nil {
@@ -184,12 +215,18 @@ const (
 	sqlOldLineOpen = `SELECT 1 FROM outbox WHERE aggregate_id = $1 AND effect_type || '' = '` + outbox.TicketInventorySync + `' AND +status IN ('pending', 'processing', 'review') LIMIT 1`
 )
 
+// readOldWords reads what vendors and the operator log have said of an order.
 func (tx *transaction) readOldWords(o *oldOrder) (err error) {
-	if o.told, err = engine.Collect(tx.sql, sqlOldTold, []any{o.ID, o.payment}, shop.ScanDelivery); err != nil {
+	o.told, err = engine.Collect(tx.sql, sqlOldTold, []any{o.ID, o.payment}, shop.ScanDelivery)
+	if err != nil {
 		return err
 	}
-	if o.acts, err = outbox.OperatorActs(tx.outboxTx, "order ", o.ID); err != nil || o.Standing != book.TakenBack {
+	o.acts, err = outbox.OperatorActs(tx.outboxTx, "order ", o.ID)
+	if err != nil {
 		return err
+	}
+	if o.Standing != book.TakenBack {
+		return nil
 	}
 	o.lineOpen, err = tx.sql.Find(sqlOldLineOpen, []any{o.ID}, new(int64))
 	return err
@@ -213,10 +250,15 @@ func (o *oldOrder) part(key string) (book.Return, bool) {
 	return o.parts[i], true
 }
 
+// inLedger reports whether the refund with a key is done.
+func (o *oldOrder) inLedger(key string) bool {
+	return slices.ContainsFunc(o.refunds, func(r oldRefund) bool { return r.Key == key && r.How != "" })
+}
+
 // inParts adds up the parts that were taken off the order's money, and their shares that lowered a debt.
 func (o *oldOrder) inParts() (all, toAccount money.Amount) {
 	for _, p := range o.parts {
-		if p.Promise == book.Stands || p.Promise == book.Waived || slices.ContainsFunc(o.refunds, func(r oldRefund) bool { return r.Key == p.Key && r.How != "" }) {
+		if p.Promise == book.Stands || p.Promise == book.Waived || o.inLedger(p.Key) {
 			all, toAccount = all.Add(p.Amount), toAccount.Add(p.ToAccount)
 		}
 	}
@@ -227,9 +269,18 @@ func (o *oldOrder) inParts() (all, toAccount money.Amount) {
 func (o *oldOrder) stillAsked() money.Amount {
 	asked := o.Amount
 	for _, a := range o.acts {
-		if less, err := money.Parse(a.Detail); a.Action == oldDebtLowered && err == nil {
+		if less, is := loweredDebt(a); is {
 			asked = money.Min(asked, less)
 		}
 	}
 	return asked
+}
+
+// loweredDebt reads the amount that the shop still asked, if a line of the log says that.
+func loweredDebt(a outbox.OperatorAct) (asked money.Amount, is bool) {
+	if a.Action != oldDebtLowered {
+		return asked, false
+	}
+	asked, err := money.Parse(a.Detail)
+	return asked, err == nil
 }

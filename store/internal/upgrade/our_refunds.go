@@ -25,47 +25,54 @@ func (o *oldOrder) carry(c *carried) {
 	}
 }
 
+// carryDebtTakenBack adds the return of an unpaid order that was taken back. It has no ticket, since all of it came off the debt.
 func (o *oldOrder) carryDebtTakenBack(c *carried) {
 	_, inParts := o.inParts()
-	act, _ := o.act(oldTakenBack)
-	if rest := o.stillAsked().Less(inParts); !rest.IsZero() {
-		c.returns = append(c.returns, shop.OfOrder[book.Return]{OrderID: o.ID, Row: book.Return{Key: outbox.Key(outbox.LedgerRefund, o.ID), Cause: book.ForTakingBack, Amount: rest, ToAccount: rest,
-			Promise: book.Stands, At: cmp.Or(act.At, o.decidedAt), Seq: max(act.Seq, o.seq)}})
+	rest := o.stillAsked().Less(inParts)
+	if rest.IsZero() {
+		return
 	}
+	act, _ := o.act(oldTakenBack)
+	c.promise(o.ID, book.Return{Key: outbox.Key(outbox.LedgerRefund, o.ID), Cause: book.ForTakingBack, Amount: rest, ToAccount: rest,
+		Promise: book.Stands, At: cmp.Or(act.At, o.decidedAt), Seq: max(act.Seq, o.seq)})
 }
 
-// whole fills in what pruning has taken from a refund. A simulated one has left no payload.
-func (o *oldOrder) whole(r oldRefund) oldRefund {
-	r.OrderID, r.Currency, r.Payment, r.TakenBack = o.ID, o.Currency, o.payment, o.Standing == book.TakenBack
+// completed gives a refund the facts of its order, and what pruning has taken from it. A simulated one has left no payload.
+func (o *oldOrder) completed(r oldRefund) oldRefund {
+	r.OrderID, r.Currency, r.Payment = o.ID, o.Currency, o.payment
+	r.TakenBack = o.Standing == book.TakenBack
 	r.Decision = outbox.LedgerInventory
 	if o.Standing == book.Refused {
 		r.Decision = outbox.LedgerRefund
 	}
 	part, isPart := o.part(r.Key)
-	switch inParts, _ := o.inParts(); {
-	case r.Payload != "":
-	case isPart:
-		r.Payload = shop.RefundPayload(part.Amount.String(), o.Currency)
-	case r.Key == outbox.Key(outbox.LedgerRefund, o.ID):
-		r.Payload = shop.RefundPayload(o.Amount.Less(inParts).String(), o.Currency)
+	if r.Payload == "" {
+		if isPart {
+			r.Payload = shop.RefundPayload(part.Amount.String(), o.Currency)
+		} else if r.Key == outbox.Key(outbox.LedgerRefund, o.ID) {
+			inParts, _ := o.inParts()
+			r.Payload = shop.RefundPayload(o.Amount.Less(inParts).String(), o.Currency)
+		}
 	}
-	if r.ID == 0 {
-		act, _ := o.act(oldTakenBack)
+	if r.ID == 0 { // its ticket is pruned, so it takes the place of the act that made it
 		r.Seq = max(part.Seq, o.seq)
 		if !isPart {
+			act, _ := o.act(oldTakenBack)
 			r.Seq = max(r.Seq, act.Seq)
 		}
 	}
 	return r
 }
 
+// carryRefund adds a refund's return, what became of each key that it was sent under, and its row in the ledger.
 func (o *oldOrder) carryRefund(c *carried, r oldRefund) {
-	if r = o.whole(r); r.Payload == "" || o.Standing == book.Undecided {
+	r = o.completed(r)
+	if r.Payload == "" || o.Standing == book.Undecided {
 		return
 	}
 	if _, isPart := o.part(r.Key); !isPart {
 		if promised, is := r.AsReturn(); is {
-			c.returns = append(c.returns, shop.OfOrder[book.Return]{OrderID: o.ID, Row: promised})
+			c.promise(o.ID, promised)
 		}
 	}
 	from := int64(-1)
@@ -95,9 +102,10 @@ func (o *oldOrder) carryRefund(c *carried, r oldRefund) {
 // oldKey is a refund with only the attempts under one of its keys.
 type oldKey struct {
 	oldRefund
-	present bool
+	present bool // the key is not retired
 }
 
+// under keeps the attempts between two sequence numbers, which were made under one key.
 func (r oldRefund) under(wireKey string, after, before int64) oldKey {
 	r.WireKey = wireKey
 	if before != math.MaxInt64 {
@@ -137,14 +145,15 @@ func (k oldKey) vouchedFor() bool {
 func (k oldKey) carryUnledgered(c *carried) {
 	t := k.RefundTicket
 	t.How, t.DoneAt = "", 0
-	add := func(state book.Progress, seq, at int64) int64 {
+	add := func(state book.Progress, seq, at int64) {
 		m := t.Movement(state)
 		m.Seq, m.KnownAt = seq, at
 		c.move(m)
-		return seq
 	}
-	ofAttempt := func(state book.Progress, a outbox.Attempt) int64 {
-		return add(state, cmp.Or(a.EndedSeq, a.Seq), *cmp.Or(a.EndedAt, &a.BegunAt))
+	addAttempt := func(state book.Progress, a outbox.Attempt) (seq int64) {
+		seq = cmp.Or(a.EndedSeq, a.Seq)
+		add(state, seq, *cmp.Or(a.EndedAt, &a.BegunAt))
+		return seq
 	}
 	failure, failed := k.firstWith("failed", shop.FailedLater)
 	success, succeeded := k.firstWith("done", "found", outbox.Confirmed)
@@ -152,15 +161,17 @@ func (k oldKey) carryUnledgered(c *carried) {
 	stillPending := k.present && k.acceptedAt != nil && !failed
 	switch {
 	case succeeded && failed:
-		ofAttempt(book.Done, success)
+		addAttempt(book.Done, success)
 	case accepted:
-		if seq := ofAttempt(book.Pending, taken); seq != 0 && !failed && !stillPending && !k.vouchedFor() {
+		seq := addAttempt(book.Pending, taken)
+		neverHappened := !failed && !stillPending && !k.vouchedFor()
+		if neverHappened && seq != 0 { // a remark names a movement by its sequence number
 			c.remark(k.OrderID, book.Remark{Says: book.Struck, Refund: seq, Seq: max(taken.ClosedSeq, seq), At: taken.BegunAt})
 		}
 	case stillPending: // a webhook has said so
 		add(book.Pending, k.SentSeq, *k.acceptedAt)
 	}
 	if failed {
-		ofAttempt(book.Failed, failure)
+		addAttempt(book.Failed, failure)
 	}
 }

@@ -40,7 +40,8 @@ var plainWords = regexp.MustCompile(`^\pL{0,15}$|[\s\pC]|.{101}`)
 
 // oldName is a ref if it may be a vendor's id, or "". An upgrade does not know the settings that would tell.
 func oldName(ref string) string {
-	if ref = strings.TrimSpace(ref); plainWords.MatchString(ref) {
+	ref = strings.TrimSpace(ref)
+	if plainWords.MatchString(ref) {
 		return ""
 	}
 	return ref
@@ -56,8 +57,11 @@ const sqlPaymentHolders = `SELECT payment, order_id, seq FROM movements WHERE pa
 // carryPayments gives orders the names in their refs. Those that had one payment were reckoned apart, and stay so.
 func (tx *transaction) carryPayments(s orderSlice) error {
 	all, err := tx.oldRefs(s)
-	if err != nil || len(all) == 0 {
+	if err != nil {
 		return err
+	}
+	if len(all) == 0 {
+		return nil
 	}
 	holders := map[string][]oldNamed{}
 	err = tx.sql.Each(sqlPaymentHolders, []any{paymentsOf(all)}, func(scan func(...any) error) error {
@@ -66,18 +70,20 @@ func (tx *transaction) carryPayments(s orderSlice) error {
 		holders[n.payment] = append(holders[n.payment], n)
 		return err
 	})
+	if err != nil {
+		return err
+	}
 	var rows carried
 	for _, n := range all {
-		if err == nil && n.vendorOrder != "" {
-			err = tx.NameVendorOrder(n.orderID, n.vendorOrder)
+		if n.vendorOrder != "" {
+			if err := tx.NameVendorOrder(n.orderID, n.vendorOrder); err != nil {
+				return err
+			}
 		}
 		if n.payment != "" && len(holders[n.payment]) < mostSharers {
 			rows.carryPayment(n, holders[n.payment])
 			holders[n.payment] = append(holders[n.payment], n)
 		}
-	}
-	if err != nil {
-		return err
 	}
 	return tx.writeCarried(rows)
 }
@@ -90,6 +96,8 @@ func paymentsOf(all []oldNamed) string {
 	return shop.TextList(payments)
 }
 
+// carryPayment adds an order's payment, and says of each order that has it too that it is shared. The first of them learns
+// that with the second, unless it is a sale.
 func (c *carried) carryPayment(n oldNamed, others []oldNamed) {
 	c.move(book.Movement{Seq: n.seq, OrderID: n.orderID, Payment: n.payment, Kind: book.Payment, Teller: book.Shop, State: book.Done,
 		Amount: n.amount, Currency: n.currency, KnownAt: n.at})

@@ -18,26 +18,43 @@ const sqlWithBook = `SELECT order_id FROM returns WHERE order_id > $1 AND order_
 
 func (tx *transaction) carryQuestions(after string) (string, error) {
 	s, err := tx.sliceAfter(after)
-	if err != nil || s.upTo == "" {
-		return "", err
-	}
-	ids, err := engine.Collect(tx.sql, sqlWithBook, s.args(), engine.ScanText)
 	if err != nil {
 		return "", err
 	}
-	all, err := tx.Statements(ids)
-	if err == nil {
-		ids = slices.Sorted(maps.Keys(all))
-		ids = slices.DeleteFunc(ids, func(id string) bool { return len(all[id].Questions) == 0 && !all[id].Stopped })
-	} else if !shop.NoBook(err) { // else one order is unreadable, and each is tried alone
+	if s.upTo == "" {
+		return "", nil
+	}
+	ids, err := tx.mayHaveAnswers(s)
+	if err != nil {
 		return "", err
 	}
 	for _, id := range ids {
-		if err := tx.carryAnswers(id); err != nil && !shop.NoBook(err) {
+		err := tx.carryAnswers(id)
+		if shop.NoBook(err) {
+			continue
+		}
+		if err != nil {
 			return "", err
 		}
 	}
 	return s.upTo, nil
+}
+
+// mayHaveAnswers lists the orders of a slice that have a question or are stopped.
+func (tx *transaction) mayHaveAnswers(s orderSlice) ([]string, error) {
+	ids, err := engine.Collect(tx.sql, sqlWithBook, s.args(), engine.ScanText)
+	if err != nil {
+		return nil, err
+	}
+	all, err := tx.Statements(ids)
+	if shop.NoBook(err) { // one order is unreadable, so each is tried alone
+		return ids, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	ids = slices.Sorted(maps.Keys(all))
+	return slices.DeleteFunc(ids, func(id string) bool { return len(all[id].Questions) == 0 && !all[id].Stopped }), nil
 }
 
 // By operator_log_subject: the acts on an order's tickets, and the closing of its notice.
@@ -57,7 +74,7 @@ func (tx *transaction) carryAnswers(orderID string) error {
 	err = tx.sql.Each(sqlOldAnswers, []any{orderID}, func(scan func(...any) error) error {
 		var key, status string
 		err := scan(&last.Seq, &last.At, &last.Action, &key, &status)
-		if last.Action == oldRetried && status != "discarded" {
+		if last.Action == oldRetried && status != outbox.StatusDiscarded {
 			rows.remark(orderID, book.Remark{Says: book.NotInstead, Return: key, Seq: last.Seq, At: last.At})
 		}
 		return err
@@ -65,19 +82,23 @@ func (tx *transaction) carryAnswers(orderID string) error {
 	if err != nil {
 		return err
 	}
-	news := slices.ContainsFunc(b.Rows.Movements, func(m book.Movement) bool {
+	newsSinceAct := slices.ContainsFunc(b.Rows.Movements, func(m book.Movement) bool {
 		return m.Seq > last.Seq && m.Kind != book.Payment && m.Teller != book.Person
 	})
 	for _, q := range b.Questions {
-		if q.MayBeSeen() && !news {
+		if q.MayBeSeen() && !newsSinceAct {
 			rows.remark(orderID, book.Remark{Says: book.Seen, Word: q.ID, Seq: last.Seq, At: last.At})
 		}
 	}
 	if err := tx.writeCarried(rows); err != nil {
 		return err
 	}
-	if b, err = shop.ReadBook(tx.shopTx, orderID); err != nil || len(b.Questions) == 0 {
+	b, err = shop.ReadBook(tx.shopTx, orderID)
+	if err != nil {
 		return err
+	}
+	if len(b.Questions) == 0 {
+		return nil
 	}
 	return shop.IndexBook(tx.shopTx, b)
 }

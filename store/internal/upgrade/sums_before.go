@@ -42,28 +42,38 @@ func (o *oldOrder) sumsBefore(knownAtShop money.Amount) OrderSums {
 	}
 	total := inParts.Add(whole).Add(atShop)
 	for _, p := range o.parts {
-		if p.Promise == book.Waived && !slices.ContainsFunc(o.refunds, func(r oldRefund) bool { return r.Key == p.Key && r.How != "" }) {
+		if p.Promise == book.Waived && !o.inLedger(p.Key) {
 			total = total.Sub(p.Amount)
 		}
 	}
 	like := func(a money.Amount) string { return a.Like(o.Amount).String() }
-	return OrderSums{like(total), like(rest.Less(whole).Less(atShop)), like(inDoubt)}
+	return OrderSums{Total: like(total), Left: like(rest.Less(whole).Less(atShop)), InDoubt: like(inDoubt)}
 }
 
+// moneyBefore reckons a paid order. The shop reported only a sum, which might hold any of our own refunds. What those could
+// not explain was taken for refunded at the shop.
 func (o *oldOrder) moneyBefore(knownAtShop, rest money.Amount) (whole, atShop, inDoubt money.Amount) {
 	var ours, byGateway []money.Amount
 	for _, r := range o.refunds {
 		part, isPart := o.part(r.Key)
-		amount, own := part.Amount, r.Key == outbox.Key(outbox.LedgerRefund, o.ID)
-		if own && (r.How != "" || r.Status != outbox.StatusDiscarded) {
+		isWhole := r.Key == outbox.Key(outbox.LedgerRefund, o.ID)
+		if !isPart && !isWhole { // another program's ticket did not count
+			continue
+		}
+		done := r.How != ""
+		amount := part.Amount
+		if isWhole && (done || r.Status != outbox.StatusDiscarded) {
 			whole = o.wholeBefore(r, rest.Less(knownAtShop))
 			amount = whole
 		}
-		if sent := r.mayBeMade() || (r.How != "" && (own || r.How != "local")); sent && (own || isPart) {
-			ours = append(ours, amount)
-			if own || r.How != "by hand" {
-				byGateway = append(byGateway, amount)
-			}
+		simulatedPart := !isWhole && r.How == "local"
+		mayBeReported := r.mayBeMade() || (done && !simulatedPart)
+		if !mayBeReported {
+			continue
+		}
+		ours = append(ours, amount)
+		if isWhole || r.How != "by hand" {
+			byGateway = append(byGateway, amount)
 		}
 	}
 	reported, cancelled := o.reportedBefore()
@@ -77,21 +87,27 @@ func (o *oldOrder) moneyBefore(knownAtShop, rest money.Amount) (whole, atShop, i
 	return whole, atShop, inDoubt
 }
 
+// wholeBefore is the amount of the one refund of a whole order. Without its payload it was taken to be the rest.
 func (o *oldOrder) wholeBefore(r oldRefund, rest money.Amount) money.Amount {
 	if r.Payload == "" {
 		return rest
 	}
 	text, currency := shop.RefundMoney(r.Payload)
-	if amount, err := money.Parse(text); err == nil && currency == o.Currency {
-		return amount
+	amount, err := money.Parse(text)
+	if err != nil {
+		return money.Amount{}
 	}
-	return money.Amount{}
+	if currency != o.Currency {
+		return money.Amount{}
+	}
+	return amount
 }
 
 // inDoubt reports whether a send has an outcome that is not cleared up.
 func (r oldRefund) inDoubt() bool {
 	return slices.ContainsFunc(r.attempts, func(a outbox.Attempt) bool {
-		return a.Kind == "send" && a.ClosedSeq == 0 && (a.Outcome == nil || slices.Contains([]string{"unknown", "pending", "unclear"}, *a.Outcome))
+		undecided := a.Outcome == nil || slices.Contains([]string{"unknown", "pending", "unclear"}, *a.Outcome)
+		return a.Kind == "send" && a.ClosedSeq == 0 && undecided
 	})
 }
 
@@ -108,7 +124,9 @@ func (o *oldOrder) reportedBefore() (reported money.Amount, cancelled bool) {
 	case slices.ContainsFunc(o.told, oldMoneyIsBack):
 		return o.Amount, false
 	}
-	return o.Amount.Less(o.sale.Amount.Less(o.sale.GivenBack)), slices.ContainsFunc(o.told, func(d shop.Delivery) bool { return d.State == shop.DeliveryGone })
+	held := o.sale.Amount.Less(o.sale.GivenBack)
+	cancelled = slices.ContainsFunc(o.told, func(d shop.Delivery) bool { return d.State == shop.DeliveryGone })
+	return o.Amount.Less(held), cancelled
 }
 
 // mostEchoes bounds the search of unexplained.

@@ -82,20 +82,26 @@ func (tx *transaction) carryDeliveries(after string) (string, error) {
 		return "", err
 	}
 	var upTo int64
-	if _, err := tx.sql.Find(sqlEndOfDeliveries, []any{from, fillSlice}, &upTo); err != nil || upTo == 0 {
+	if _, err := tx.sql.Find(sqlEndOfDeliveries, []any{from, fillSlice}, &upTo); err != nil {
 		return "", err
+	}
+	if upTo == 0 {
+		return "", nil
 	}
 	all, err := engine.Collect(tx.sql, sqlOldDeliveries, []any{from, upTo}, shop.ScanDelivery)
-	var rows carried
-	for _, d := range all {
-		if err == nil && d.State == shop.DeliveryNews {
-			err = tx.carryNews(&rows, oldNews(d))
-		} else if err == nil {
-			err = tx.carryGone(&rows, d)
-		}
-	}
 	if err != nil {
 		return "", err
+	}
+	var rows carried
+	for _, d := range all {
+		if d.State == shop.DeliveryNews {
+			err = tx.carryNews(&rows, oldNews(d))
+		} else {
+			err = tx.carryGone(&rows, d)
+		}
+		if err != nil {
+			return "", err
+		}
 	}
 	return shop.Digits(upTo), tx.writeCarried(rows)
 }
@@ -137,7 +143,7 @@ func (o *oldOrder) newsSums() (all []backAt) {
 		if d.State == shop.DeliveryNews {
 			m := oldNews(d)
 			id := cmp.Or(m.GatewayID, "delivery "+shop.Digits(d.ID))
-			if amount, err := money.Parse(m.Amount); err == nil && m.Currency == o.Currency {
+			if amount, readable := o.amountOf(m); readable {
 				amounts[id] = amount
 			}
 			failed[id] = failed[id] || m.State == book.Failed
@@ -155,6 +161,16 @@ func (o *oldOrder) newsSums() (all []backAt) {
 	return all
 }
 
+// amountOf reads the amount of a movement in the order's currency.
+func (o *oldOrder) amountOf(m book.Movement) (amount money.Amount, readable bool) {
+	if m.Currency != o.Currency {
+		return amount, false
+	}
+	amount, err := money.Parse(m.Amount)
+	return amount, err == nil
+}
+
+// highestBy is the most that had been reported up to a sequence number.
 func highestBy(all []backAt, seq int64) (highest money.Amount) {
 	for _, b := range all {
 		if b.seq <= seq {
@@ -196,7 +212,8 @@ func (o *oldOrder) carrySums(c *carried) []backAt {
 			unsaid = cmp.Or(unsaid, &d)
 		}
 	}
-	if !slices.ContainsFunc(back, func(b backAt) bool { return !o.sale.GivenBack.Above(b.amount) }) {
+	explained := slices.ContainsFunc(back, func(b backAt) bool { return !o.sale.GivenBack.Above(b.amount) })
+	if !explained { // no report has reached the stored sum, so it rose with such a delivery, or with the order itself
 		last := cmp.Or(unsaid, &shop.Delivery{Seq: o.seq, ReceivedAt: o.decidedAt})
 		rise(o.sale.GivenBack, last.Seq, knownAt(*last))
 	}
@@ -208,9 +225,16 @@ func (o *oldOrder) carrySums(c *carried) []backAt {
 func (o *oldOrder) carryTotals(c *carried, back []backAt) {
 	total := o.Amount
 	for _, a := range o.acts {
-		asked, err := money.Parse(a.Detail)
+		asked, is := loweredDebt(a)
+		if !is {
+			continue
+		}
 		ended := slices.ContainsFunc(o.told, func(d shop.Delivery) bool { return d.State == shop.DeliveryGone && o.seq < d.Seq && d.Seq < a.Seq })
-		if now := asked.Add(highestBy(back, a.Seq).Less(o.netted)); a.Action == oldDebtLowered && err == nil && !ended && total.Above(now) {
+		if ended { // the debt fell by the cancellation, and the total stayed
+			continue
+		}
+		now := asked.Add(highestBy(back, a.Seq).Less(o.netted))
+		if total.Above(now) {
 			total = now
 			c.remark(o.ID, book.Remark{Says: book.NewTotal, Amount: total, Seq: a.Seq, At: a.At})
 		}
