@@ -168,8 +168,11 @@ func (tx *Tx) setPromise(orderID, key string, p book.Promise) error {
 // OpenBook is ReadBook for a change: every row of the statement is stored, so that remarks can name it.
 func OpenBook(tx *Tx, orderID string) (*OrderBook, error) {
 	b, err := ReadBook(tx, orderID)
-	if err != nil || len(b.unwritten.returns)+len(b.unwritten.movements) == 0 {
-		return b, err
+	if err != nil {
+		return nil, err
+	}
+	if len(b.unwritten.returns)+len(b.unwritten.movements) == 0 {
+		return b, nil
 	}
 	if err := tx.write(b.unwritten); err != nil {
 		return nil, err
@@ -188,11 +191,11 @@ func (tx *Tx) bookDecision(d Decision) error {
 	if o.Unpaid && SignOf(o.Deposit) > 0 {
 		rows = append(rows, depositOf(o.OrderID, o.Deposit))
 	}
+	payment, err := tx.paymentCalled(d.Payment)
+	if err != nil {
+		return err
+	}
 	if d.Payment != "" {
-		payment, err := tx.paymentCalled(d.Payment)
-		if err != nil {
-			return err
-		}
 		rows = append(rows, book.Movement{OrderID: o.OrderID, Payment: payment, Kind: book.Payment, Teller: book.Shop, State: book.Done, Amount: cmp.Or(o.Deposit, o.Amount), Currency: o.Currency})
 	}
 	if err := tx.insertMovements(rows...); err != nil {
@@ -206,5 +209,5 @@ func (tx *Tx) bookDecision(d Decision) error {
 	if d.Payment == "" {
 		return nil
 	}
-	return tx.adoptMovements(rows[len(rows)-1].Payment)
+	return tx.adoptMovements(payment)
 }

@@ -128,37 +128,29 @@ func (tx *Tx) Known(eventID, orderID string) (bool, error) {
 	return tx.sql.Find(sqlKnown, []any{eventID, orderID}, &one)
 }
 
-// Record writes an event with its decision and tickets: all of it or, by the transaction, nothing.
-// The caller has looked up the event and the order in this same transaction. Rows that are there
-// already stay as they are; the outbox's unique key is the second line behind the look-ups.
-// It returns how many tickets were new.
+// Record writes an event, its order and its tickets: all of it or, by the transaction, nothing. It returns how many tickets
+// were new. The caller has looked up the event and the order in this same transaction. Rows that are there already stay as
+// they are; the outbox's unique key is the second line behind the look-ups.
 func (tx *Tx) Record(d Decision) (int, error) {
+	// The event, so that a copy of it is known.
 	if err := tx.insertEvent(d.Event); err != nil {
 		return 0, err
 	}
+
+	// The order with its decision, unless an earlier event has brought that.
 	if d.Order != nil {
 		if err := tx.insertOrder(*d.Order); err != nil {
 			return 0, err
 		}
-		if err := tx.bookDecision(d); err != nil {
+		if err := tx.recordExtras(d); err != nil { // a plain order has none
 			return 0, err
 		}
-		if err := tx.beginHandover(d); err != nil {
-			return 0, err
+		if !d.Delivered {
+			tx.sql.Decided()
 		}
 	}
-	if d.Order != nil && !d.Delivered {
-		tx.sql.Decided()
-	}
-	if d.Draws {
-		rest, err := AddSigned(d.Order.Amount, Negated(cmp.Or(d.Order.Deposit, "0")))
-		if err == nil {
-			err = ChangeShare(tx, *d.Order, EntryOrder, outbox.Key(EntryOrder, d.Order.OrderID), rest)
-		}
-		if err != nil {
-			return 0, err
-		}
-	}
+
+	// The tickets, which the relay will carry out.
 	if err := tx.sql.SplitDecision(); err != nil { // does nothing, except in the test build without guards
 		return 0, err
 	}
@@ -169,7 +161,7 @@ const sqlInsertEvent = `INSERT INTO events (` + EventColumns + `) VALUES ($1, $2
 	ON CONFLICT (event_id) DO NOTHING`
 
 func (tx *Tx) insertEvent(e Event) error {
-	if err := tx.refuseTillsID(e); err != nil {
+	if err := tx.refuseTillsID(e); err != nil { // only an id such as KDRTV-12 is looked up
 		return err
 	}
 	seq, err := tx.sql.Seq()
@@ -180,37 +172,66 @@ func (tx *Tx) insertEvent(e Event) error {
 	if len(differs) == 0 {
 		differs = JSON("[]")
 	}
-	n, err := tx.sql.Insert(sqlInsertEvent, e.EventID, e.OrderID, []byte(e.Body), tx.Now(), e.Digest, e.Outcome, string(differs), seq,
+	added, err := tx.sql.Insert(sqlInsertEvent, e.EventID, e.OrderID, []byte(e.Body), tx.Now(), e.Digest, e.Outcome, string(differs), seq,
 		e.Source, e.WebhookID, e.ClockUntrusted)
-	if err == nil && e.Outcome != "decided" && string(differs) == "[]" {
-		err = tx.settleDifferences(e.OrderID, seq)
+	if err != nil {
+		return err
 	}
-	return oneRow(n, err, "event", e.EventID)
+	agreesAgain := e.Outcome != "decided" && string(differs) == "[]"
+	if agreesAgain {
+		if err := tx.settleDifferences(e.OrderID, seq); err != nil {
+			return err
+		}
+	}
+	return checkAdded(added, "event", e.EventID)
 }
 
 const sqlInsertOrder = `INSERT INTO orders (` + orderTable + `) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, 0, $13, $14)
 	ON CONFLICT (order_id) DO NOTHING`
 
 func (tx *Tx) insertOrder(o Order) error {
-	if err := tx.refuseForwarded(o.OrderID); err != nil {
+	if err := tx.refuseForwarded(o.OrderID); err != nil { // only an id with a colon is looked up
 		return err
 	}
-	if err := tx.noteMinute(); err != nil {
+	if err := tx.noteMinute(); err != nil { // for Activity, once a minute
 		return err
 	}
 	seq, err := tx.sql.Seq()
 	if err != nil {
 		return err
 	}
-	n, err := tx.sql.Insert(sqlInsertOrder, o.OrderID, o.EventID, o.CustomerID, o.Amount, o.Currency, o.Category, o.Priority,
+	added, err := tx.sql.Insert(sqlInsertOrder, o.OrderID, o.EventID, o.CustomerID, o.Amount, o.Currency, o.Category, o.Priority,
 		o.CreditOK, o.Decision, tx.Now(), string(o.LineItems), o.CreditSource, seq, o.Unpaid)
-	return oneRow(n, err, "order", o.OrderID)
+	if err != nil {
+		return err
+	}
+	return checkAdded(added, "order", o.OrderID)
 }
 
-// oneRow turns an insert that met an existing row into an error: the look-ups before it said otherwise.
-func oneRow(n int64, err error, what, id string) error {
-	if err == nil && n == 0 && engine.WithDedupe {
+// checkAdded turns an insert that met an existing row into an error: the look-ups before it said otherwise.
+func checkAdded(rows int64, what, id string) error {
+	if rows == 0 && engine.WithDedupe {
 		return fmt.Errorf("%s %q is there already though it was looked up in the same transaction", what, id)
 	}
-	return err
+	return nil
+}
+
+// recordExtras writes what only some orders need: a payment or a deposit in the book, the handover to other systems that a
+// rule asks for, and the debt of an order on account.
+func (tx *Tx) recordExtras(d Decision) error {
+	if err := tx.bookDecision(d); err != nil {
+		return err
+	}
+	if err := tx.beginHandover(d); err != nil {
+		return err
+	}
+	if !d.Draws {
+		return nil
+	}
+	o := *d.Order
+	debt, err := AddSigned(o.Amount, Negated(cmp.Or(o.Deposit, "0")))
+	if err != nil {
+		return err
+	}
+	return ChangeShare(tx, o, EntryOrder, outbox.Key(EntryOrder, o.OrderID), debt)
 }
