@@ -1,7 +1,5 @@
 package shop
 
-import "cmp"
-
 // Bucket counts the work of one span of time.
 type Bucket struct {
 	From    int64 // Unix milliseconds; the span ends where the next one begins
@@ -33,7 +31,10 @@ func (tx *Tx) noteMinute() error {
 		return nil
 	}
 	tx.sql.OnCommit(func() { tx.db.minute.Store(minute) })
-	return cmp.Or(tx.sql.Do(sqlNoteMinute, minute), tx.sql.Do(sqlTrimActivity))
+	if err := tx.sql.Do(sqlNoteMinute, minute); err != nil {
+		return err
+	}
+	return tx.sql.Do(sqlTrimActivity)
 }
 
 // Readings follow each other by id, so a clock that is set counts nothing twice.

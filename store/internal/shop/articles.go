@@ -35,7 +35,9 @@ func plainArticles(text string) (all []Article) {
 	}
 	for line := range strings.SplitSeq(text, `},{"sku":"`) {
 		sku, quantity, _ := strings.Cut(line, `","quantity":`)
-		if strings.ContainsAny(sku, `"\`) || !IsPlain(sku, 0, len(sku)) || quantity == "" || quantity[0] == '0' || !OnlyDigits(quantity) {
+		unescaped := !strings.ContainsAny(sku, `"\`) && IsPlain(sku, 0, len(sku))
+		wholeNumber := OnlyDigits(quantity) && quantity[0] != '0'
+		if !unescaped || !wholeNumber {
 			return nil
 		}
 		all = append(all, Article{sku, json.Number(quantity)})
@@ -45,8 +47,12 @@ func plainArticles(text string) (all []Article) {
 
 // Same reports whether two lines have the same article and quantity.
 func (a Article) Same(b Article) bool {
+	if a == b {
+		return true
+	}
 	quantity := ExactSumOf(a.Quantity.String()) // 1.25 is 1.250
-	return a == b || (a.SKU == b.SKU && quantity != ExactSum{} && quantity == ExactSumOf(b.Quantity.String()))
+	readable := quantity != ExactSum{}
+	return a.SKU == b.SKU && readable && quantity == ExactSumOf(b.Quantity.String())
 }
 
 // SoldLine is an Article with what it was sold as. Each further field is "" if the order did not say.
@@ -61,12 +67,20 @@ type SoldLine struct {
 // Worth is the line's total, or else its price times its quantity, with so many decimals.
 func (l SoldLine) Worth(places int) (total money.Amount, known bool) {
 	const mostDigits = 15 // so that the sum of an order's lines fits an amount
-	if total, err := money.Parse(l.Total); err == nil && wholeDigits(l.Total) <= mostDigits {
-		return total, true
+	if wholeDigits(l.Total) <= mostDigits {
+		if total, err := money.Parse(l.Total); err == nil {
+			return total, true
+		}
+	}
+	if wholeDigits(l.Price)+wholeDigits(string(l.Quantity)) > mostDigits {
+		return total, false
 	}
 	price, err := money.Parse(l.Price)
-	quantity, unread := money.Parse(string(l.Quantity))
-	if err != nil || unread != nil || wholeDigits(l.Price)+wholeDigits(string(l.Quantity)) > mostDigits {
+	if err != nil {
+		return total, false
+	}
+	quantity, err := money.Parse(string(l.Quantity))
+	if err != nil {
 		return total, false
 	}
 	return price.Of(quantity, money.Whole(1), places), true

@@ -77,8 +77,11 @@ func (tx *Tx) DoMoney(a MoneyAct) (MoneyResult, error) {
 		return MoneyResult{}, err
 	}
 	r, do, err := tx.planMoney(b, a)
-	if err != nil || r.Repeat {
+	if err != nil {
 		return r, err
+	}
+	if r.Repeat {
+		return r, nil
 	}
 	detail := r.Amount.String() + " " + b.Currency + " as " + a.ID + TicketAct{Reason: a.Reason, Reference: a.Reference}.remarks()
 	if err := tx.Log(a.Who, MoneyAction+string(a.Do), a.OrderID, detail); err != nil {
@@ -100,12 +103,15 @@ func (tx *Tx) DoMoney(a MoneyAct) (MoneyResult, error) {
 func (tx *Tx) planMoney(b *OrderBook, a MoneyAct) (r MoneyResult, do func() error, err error) {
 	r.Statement = b.Statement
 	for _, said := range b.Rows.Remarks {
-		if said.Says == book.Acted && said.Word == a.ID {
-			if r.Repeat, r.Amount = slices.Contains(said.Names, a.digest()), said.Amount; r.Repeat {
-				return r, nil, nil
-			}
+		if said.Says != book.Acted || said.Word != a.ID {
+			continue
+		}
+		r.Amount = said.Amount
+		r.Repeat = slices.Contains(said.Names, a.digest())
+		if !r.Repeat {
 			return r, nil, idTaken(a.ID)
 		}
+		return r, nil, nil
 	}
 	plan := map[book.Act]func(*OrderBook, MoneyAct, book.Question) (plannedAct, error){
 		book.ActYes: tx.planYes, book.ActNo: tx.planNo, book.ActSeen: tx.planSeen, book.ActPaid: tx.planPaid, book.ActNote: tx.planNote,
@@ -124,15 +130,18 @@ func (tx *Tx) planMoney(b *OrderBook, a MoneyAct) (r MoneyResult, do func() erro
 	if err != nil {
 		return r, nil, err
 	}
-	planned, err := plan(b, a, q)
+	planned, err := plan(b, a, q) // a refusal comes with its amounts too
 	r.Amount = planned.amount.Like(b.Amount)
-	if byHand := a.Way == book.ByCash || a.Way == book.ByTransfer; byHand { // a refund at the gateway may be one that counts already
+	if besideGateway(a.Way) { // a refund at the gateway may be one that counts already
 		r.Overpays = b.GivenBack.Add(b.UnderWay).Less(b.Simulated).Add(r.Amount).Less(b.Paid)
 	} else if a.Do == book.ActCancel {
 		r.ToAccount = money.Min(r.Amount, b.OnCredit())
 	}
 	return r, planned.do, err
 }
+
+// besideGateway reports whether a way of paying back is one of which no gateway knows.
+func besideGateway(way book.Way) bool { return way == book.ByCash || way == book.ByTransfer }
 
 var errLapsed = &PartRefusal{Code: "lapsed", Why: "this question is not open: it was answered, or has lapsed. Look at the order again"}
 
@@ -142,15 +151,11 @@ func (b *OrderBook) questionOf(a *MoneyAct) (book.Question, error) {
 	if r, found := b.Return(a.Return); found {
 		a.Return = r.Key
 	}
-	if a.Question == "" && a.Do != book.ActYes && a.Do != book.ActNo && a.Do != book.ActSeen {
+	onlyAnswers := a.Do == book.ActYes || a.Do == book.ActNo || a.Do == book.ActSeen
+	if a.Question == "" && !onlyAnswers {
 		return book.Question{}, nil
 	}
-	fits := slices.DeleteFunc(slices.Clone(b.Questions), func(q book.Question) bool {
-		if a.Question != "" {
-			return q.ID != a.Question
-		}
-		return !slices.Contains(q.Answers, a.Do) || (a.Return != "" && a.Return != q.Return) || (a.Refund != 0 && a.Do == book.ActSeen && a.Refund != q.Refund)
-	})
+	fits := slices.DeleteFunc(slices.Clone(b.Questions), func(q book.Question) bool { return !a.mayMean(q) })
 	switch {
 	case len(fits) == 0:
 		return book.Question{}, errLapsed
@@ -158,13 +163,26 @@ func (b *OrderBook) questionOf(a *MoneyAct) (book.Question, error) {
 		return book.Question{}, &PartRefusal{Code: "which", Invalid: true, Why: "this order has several questions with that answer: name one"}
 	}
 	q := fits[0]
-	if paysIt := a.Do == book.ActPaid && q.Return != ""; !slices.Contains(q.Answers, a.Do) && !paysIt {
+	paysItsReturn := a.Do == book.ActPaid && q.Return != ""
+	if !slices.Contains(q.Answers, a.Do) && !paysItsReturn {
 		return q, &PartRefusal{Code: "answer", Invalid: true, Why: fmt.Sprintf("this question is answered with %v", q.Answers)}
 	}
-	a.Return, a.Refund = q.Return, cmp.Or(a.Refund, q.Refund)
+	a.Return = q.Return
+	a.Refund = cmp.Or(a.Refund, q.Refund)
 	return q, nil
 }
 
+// mayMean reports whether an act names a question, by its id or else by all that it says.
+func (a MoneyAct) mayMean(q book.Question) bool {
+	if a.Question != "" {
+		return q.ID == a.Question
+	}
+	otherReturn := a.Return != "" && a.Return != q.Return
+	otherRefund := a.Do == book.ActSeen && a.Refund != 0 && a.Refund != q.Refund
+	return slices.Contains(q.Answers, a.Do) && !otherReturn && !otherRefund
+}
+
+// remarking plans an act that only adds a remark.
 func (tx *Tx) remarking(b *OrderBook, amount money.Amount, r book.Remark) (plannedAct, error) {
 	return plannedAct{amount, func() error { return tx.Remark(b.OrderID, r) }}, nil
 }
@@ -185,26 +203,34 @@ func checkWay(way book.Way, reference string) error {
 
 // checkProof is checkWay, and refuses the id of a refund that can't have paid an amount of this order.
 func (tx *Tx) checkProof(b *OrderBook, way book.Way, reference string, amount money.Amount) error {
-	if err := checkWay(way, reference); err != nil || reference == "" || way == book.ByCash || way == book.ByTransfer {
+	if err := checkWay(way, reference); err != nil {
 		return err
+	}
+	if reference == "" || besideGateway(way) {
+		return nil
 	}
 	refuse := func(why string) error {
 		return &PartRefusal{Code: "reference", Why: "the refund " + reference + " " + why}
 	}
 	for _, r := range b.Refunds {
-		switch {
-		case r.Reference != reference || !slices.ContainsFunc(r.Movements, func(m book.Movement) bool { return m.Teller != book.Person }):
-		case r.State == book.Failed:
-			return refuse("has failed, so it has paid nothing: give the id of the refund that went through")
-		case r.Flaw == "" && amount.Above(r.Amount):
-			return refuse(fmt.Sprintf("is of only %s %s: give that amount", r.Amount, b.Currency))
-		default:
-			return nil
+		reported := slices.ContainsFunc(r.Movements, func(m book.Movement) bool { return m.Teller != book.Person })
+		if r.Reference != reference || !reported { // one person's note does not refute another's
+			continue
 		}
+		if r.State == book.Failed {
+			return refuse("has failed, so it has paid nothing: give the id of the refund that went through")
+		}
+		if r.Flaw == "" && amount.Above(r.Amount) {
+			return refuse(fmt.Sprintf("is of only %s %s: give that amount", r.Amount, b.Currency))
+		}
+		return nil
 	}
 	var other, payment string
-	if found, err := tx.sql.Find(sqlPlaceOfRefund, []any{reference}, &other, &payment); err != nil || !found || other == "" || other == b.OrderID {
+	if _, err := tx.sql.Find(sqlPlaceOfRefund, []any{reference}, &other, &payment); err != nil {
 		return err
+	}
+	if other == "" || other == b.OrderID {
+		return nil
 	}
 	return refuse("is one of the order " + other)
 }
@@ -216,7 +242,8 @@ var likeAnID = regexp.MustCompile(`^[A-Za-z0-9_.:/#-]*[0-9_][A-Za-z0-9_.:/#-]*$`
 func (b *OrderBook) noteOf(a MoneyAct, amount money.Amount) book.Movement {
 	m := book.Movement{OrderID: b.OrderID, Payment: b.payment, Kind: book.Refunded, Teller: book.Person, Way: a.Way, State: book.Done,
 		Amount: amount.Like(b.Amount).String(), Currency: b.Currency, OwnID: a.ID}
-	if a.Way != book.ByCash && a.Way != book.ByTransfer && (likeAnID.MatchString(a.Reference) || !b.knownRefund(a.Reference).IsZero()) {
+	namesRefund := likeAnID.MatchString(a.Reference) || !b.knownRefund(a.Reference).IsZero()
+	if namesRefund && !besideGateway(a.Way) {
 		m.GatewayID = a.Reference
 	}
 	return m
@@ -239,7 +266,12 @@ func (tx *Tx) planNote(b *OrderBook, a MoneyAct, _ book.Question) (p plannedAct,
 	for i := range note.Lines {
 		note.Lines[i].PutBack = money.Amount{} // an outside refund moves no stock
 	}
-	p.do = func() error { return cmp.Or(tx.insertMovements(note), tx.touchPaidBy(b.payment)) }
+	p.do = func() error {
+		if err := tx.insertMovements(note); err != nil {
+			return err
+		}
+		return tx.touchPaidBy(b.payment)
+	}
 	return p, nil
 }
 
@@ -255,17 +287,24 @@ func (b *OrderBook) record(id int64) (book.Refund, book.Movement, error) {
 
 // isWord reports whether a movement of a refund is only somebody's word, which a person may correct.
 func isWord(r book.Refund, m book.Movement) bool {
-	return m.Teller == book.Person || (m.Teller == book.Shop && (slices.Contains(r.Joined, m.Seq) || (r.Origin != book.Ours &&
-		!slices.ContainsFunc(r.Movements, func(o book.Movement) bool { return o.Teller == book.Gateway }))))
+	if m.Teller != book.Shop {
+		return m.Teller == book.Person
+	}
+	if slices.Contains(r.Joined, m.Seq) { // whatever proves the refund does not prove that this record is of it
+		return true
+	}
+	gatewayTells := slices.ContainsFunc(r.Movements, func(o book.Movement) bool { return o.Teller == book.Gateway })
+	return r.Origin != book.Ours && !gatewayTells
 }
 
 var errProven = &PartRefusal{Code: "proven", Why: "a gateway has reported this refund, so only the gateway can take it back: correct a shop's record or a person's note"}
 
 func (tx *Tx) planStrike(b *OrderBook, a MoneyAct, _ book.Question) (plannedAct, error) {
 	r, m, err := b.record(a.Refund)
-	switch {
-	case err != nil:
+	if err != nil {
 		return plannedAct{}, err
+	}
+	switch {
 	case !isWord(r, m):
 		return plannedAct{}, errProven
 	case r.Struck:
@@ -277,22 +316,26 @@ func (tx *Tx) planStrike(b *OrderBook, a MoneyAct, _ book.Question) (plannedAct,
 // planParting parts a record from the refund that it was joined with, or a refund from the return that it was said to pay.
 func (tx *Tx) planParting(b *OrderBook, a MoneyAct, _ book.Question) (plannedAct, error) {
 	r, m, err := b.record(a.Refund)
+	if err != nil {
+		return plannedAct{}, err
+	}
+	if a.Return != "" && r.Origin != book.Ours && slices.Contains(r.Pays, a.Return) {
+		return plannedAct{r.Amount, func() error { return tx.unpay(b.OrderID, r, a.Return) }}, nil
+	}
+	part := func(record int64, amount money.Amount) (plannedAct, error) {
+		return tx.remarking(b, amount, book.Remark{Says: book.Parted, Refund: record})
+	}
 	copies := b.Copies()
 	copied := slices.IndexFunc(copies, func(n book.News) bool { return n.Refund == m.Seq })
 	switch {
-	case err != nil:
-		return plannedAct{}, err
-	case a.Return != "" && r.Origin != book.Ours && slices.Contains(r.Pays, a.Return):
-		return plannedAct{r.Amount, func() error { return tx.unpay(b.OrderID, r, a.Return) }}, nil
 	case copied >= 0: // of a rise, only a share may be the copy, and the act is about that share
-		return tx.remarking(b, copies[copied].Amount, book.Remark{Says: book.Parted, Refund: m.Seq})
+		return part(m.Seq, copies[copied].Amount)
 	case slices.Contains(r.Joined, m.Seq):
-	case m.Seq == r.ID && len(r.Joined) > 0:
-		m.Seq = r.Joined[len(r.Joined)-1]
-	default:
-		return plannedAct{}, &PartRefusal{Code: "nothing", Why: "no record was joined with this refund by its amount or by a person, so there is nothing to part"}
+		return part(m.Seq, r.Amount)
+	case m.Seq == r.ID && len(r.Joined) > 0: // the act names the refund itself, which loses its last record
+		return part(r.Joined[len(r.Joined)-1], r.Amount)
 	}
-	return tx.remarking(b, r.Amount, book.Remark{Says: book.Parted, Refund: m.Seq})
+	return plannedAct{}, &PartRefusal{Code: "nothing", Why: "no record was joined with this refund by its amount or by a person, so there is nothing to part"}
 }
 
 // unpay notes that a refund has not paid a return. That is said of each of its reports, since the certain reading keeps
@@ -309,13 +352,20 @@ func (tx *Tx) unpay(orderID string, r book.Refund, key string) error {
 
 func (tx *Tx) planJoin(b *OrderBook, a MoneyAct, _ book.Question) (plannedAct, error) {
 	r, m, err := b.record(a.Refund)
-	host, _, missing := b.record(a.With)
-	switch {
-	case err != nil || missing != nil:
-		return plannedAct{}, cmp.Or(err, missing)
-	case r.ID == host.ID || !r.Counts || !host.Counts || host.Way == book.Simulated:
+	if err != nil {
+		return plannedAct{}, err
+	}
+	host, _, err := b.record(a.With)
+	if err != nil {
+		return plannedAct{}, err
+	}
+	bothCount := r.Counts && host.Counts
+	if r.ID == host.ID || !bothCount || host.Way == book.Simulated {
 		return plannedAct{}, &PartRefusal{Code: "nothing", Why: "only two refunds that count, and by which money has moved, can be joined"}
-	case !isWord(r, m) && (host.Origin != book.Ours || r.Origin == book.Ours || !r.Amount.Equal(host.Amount)): // ours through a shop has no name at the gateway
+	}
+	// A refund that we made through a shop has no name at the gateway, so the gateway's report of it looks like another.
+	mayBeOurs := host.Origin == book.Ours && r.Origin != book.Ours && r.Amount.Equal(host.Amount)
+	if !isWord(r, m) && !mayBeOurs {
 		return plannedAct{}, errProven
 	}
 	return tx.remarking(b, r.Amount, book.Remark{Says: book.Joined, Refund: m.Seq, With: host.ID})

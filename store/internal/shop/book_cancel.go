@@ -1,7 +1,6 @@
 package shop
 
 import (
-	"cmp"
 	"slices"
 
 	"comanda/schema/book"
@@ -12,41 +11,59 @@ import (
 // planCancel cancels an order, or some of its lines for an amount or their prices. A line that has not gone out is discarded; one that has
 // is put back, where the warehouse takes stock back.
 func (tx *Tx) planCancel(b *OrderBook, a MoneyAct, _ book.Question) (p plannedAct, err error) {
-	whole := len(a.Lines) == 0
-	p.amount = b.Left
-	if !whole && a.Amount == "" {
-		var proposed *Proposal
-		if proposed, err = tx.propose(b, b.cancelledLines(a.Lines), false, b.Left); err == nil {
-			p.amount = proposed.Amount()
-		}
-	} else if !whole {
-		p.amount, err = b.typedAmount(a.Amount)
-	} else if a.Amount != "" && !sameNumber(a.Amount, b.Left.String()) {
-		err = &PartRefusal{Code: "amount", Invalid: true, Why: "cancelling a whole order gives back all that is left, " + b.Left.String() + ": leave the amount out, or name the articles"}
+	p.amount, err = tx.cancelledAmount(b, a)
+	if err != nil {
+		return p, err
 	}
-	if err = cmp.Or(err, b.mayPromise(p.amount)); err != nil {
+	if err := b.mayPromise(p.amount); err != nil {
 		return p, err
 	}
 	if b.OwedAll() {
 		return p, &PartRefusal{Code: "nothing", Why: "this order is cancelled already"}
 	}
-	can, err := tx.CanRestockOrder(b.OrderID)
+	canRestock, err := tx.CanRestockOrder(b.OrderID)
 	if err != nil {
 		return p, err
 	}
 	r := book.Return{Key: outbox.Key(outbox.LedgerPartRefund, b.OrderID, a.ID), ID: a.ID, Cause: book.ForCancellation, Amount: p.amount, ToAccount: money.Min(p.amount, b.OnCredit()), Promise: book.Stands}
-	if r.Lines, err = tx.planLines(b, b.cancelledLines(a.Lines), can); err != nil {
+	r.Lines, err = tx.planLines(b, b.cancelledLines(a.Lines), canRestock)
+	if err != nil {
 		return p, err
 	}
+	whole := len(a.Lines) == 0
 	unsent, err := tx.unsentLines(b, r.Lines, whole)
+	if err != nil {
+		return p, err
+	}
 	for i, l := range r.Lines {
-		if slices.ContainsFunc(unsent, func(t outbox.Ticket) bool { return t.Key == outbox.Key(outbox.LedgerInventory, b.OrderID, l.SKU) }) {
-			r.Lines[i].PutBack = money.Amount{}
+		key := outbox.Key(outbox.LedgerInventory, b.OrderID, l.SKU)
+		if slices.ContainsFunc(unsent, func(t outbox.Ticket) bool { return t.Key == key }) {
+			r.Lines[i].PutBack = money.Amount{} // it has never left the stock
 		}
-		r.Restock = r.Restock || !r.Lines[i].PutBack.IsZero()
+		if !r.Lines[i].PutBack.IsZero() {
+			r.Restock = true
+		}
 	}
 	p.do = func() error { return tx.cancel(b, a, r, unsent) }
-	return p, err
+	return p, nil
+}
+
+// cancelledAmount is the money that a cancellation gives back. A refusal comes with the amount to show beside it.
+func (tx *Tx) cancelledAmount(b *OrderBook, a MoneyAct) (money.Amount, error) {
+	if len(a.Lines) == 0 {
+		if a.Amount != "" && !sameNumber(a.Amount, b.Left.String()) {
+			return b.Left, &PartRefusal{Code: "amount", Invalid: true, Why: "cancelling a whole order gives back all that is left, " + b.Left.String() + ": leave the amount out, or name the articles"}
+		}
+		return b.Left, nil
+	}
+	if a.Amount != "" {
+		return b.typedAmount(a.Amount)
+	}
+	proposed, err := tx.propose(b, b.cancelledLines(a.Lines), false, b.Left)
+	if err != nil {
+		return b.Left, err
+	}
+	return proposed.Amount(), nil
 }
 
 // cancelledLines are the named lines, or all of them. One without a quantity has all that is left of it.
@@ -65,7 +82,8 @@ func (b *OrderBook) cancelledLines(named []PartLine) (all []PartLine) {
 // unsentLines are the tickets of the lines of which nothing is wanted any more, and that surely have not gone out.
 func (tx *Tx) unsentLines(b *OrderBook, cancelled []book.Line, whole bool) (all []outbox.Ticket, err error) {
 	for _, a := range b.Articles {
-		if !whole && !slices.ContainsFunc(cancelled, func(l book.Line) bool { return l.SKU == a.SKU && l.Quantity.Equal(a.Left) }) {
+		allOfIt := slices.ContainsFunc(cancelled, func(l book.Line) bool { return l.SKU == a.SKU && l.Quantity.Equal(a.Left) })
+		if !whole && !allOfIt {
 			continue
 		}
 		key := outbox.Key(outbox.LedgerInventory, b.OrderID, a.SKU)
@@ -73,9 +91,11 @@ func (tx *Tx) unsentLines(b *OrderBook, cancelled []book.Line, whole bool) (all 
 		if err != nil {
 			return nil, err
 		}
-		if left, err := tx.mayHaveLeft(key); err != nil {
+		left, err := tx.mayHaveLeft(key)
+		if err != nil {
 			return nil, err
-		} else if found && !left {
+		}
+		if found && !left {
 			all = append(all, t)
 		}
 	}
@@ -92,7 +112,7 @@ func (tx *Tx) cancel(b *OrderBook, a MoneyAct, r book.Return, unsent []outbox.Ti
 		if t.Status == outbox.StatusDiscarded {
 			continue
 		}
-		if err := tx.endByOperator(t, "discarded", outbox.CancelledDetail); err != nil {
+		if err := tx.endByOperator(t, outbox.StatusDiscarded, outbox.CancelledDetail); err != nil {
 			return err
 		}
 	}

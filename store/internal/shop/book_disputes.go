@@ -1,6 +1,8 @@
 package shop
 
 import (
+	"cmp"
+
 	"comanda/schema/book"
 )
 
@@ -14,19 +16,23 @@ func (tx *Tx) nextDispute(orderID string, r book.Report) ([]book.Movement, error
 	if r.Dispute == nil || orderID == "" {
 		return nil, nil
 	}
-	m, last := *r.Dispute, book.Movement{State: book.Failed}
+	last := book.Movement{State: book.Failed} // an order without a dispute stands as after one that was won
 	_, err := tx.sql.Find(sqlShopsDispute, []any{orderID}, &last.OwnID, (*string)(&last.State), &last.Amount, &last.At)
-	m.At = r.At
-	switch {
-	case err != nil, m.State == last.State, last.State == book.Done:
+	if err != nil {
 		return nil, err
-	case r.At == 0:
-		m.At = tx.Now()
-	case r.At < last.At, r.At == last.At && m.State == book.Failed: // an older report; within one second the dispute stands
+	}
+	m := *r.Dispute
+	if m.State == last.State || last.State == book.Done { // a dispute that was lost stays so
 		return nil, nil
 	}
+	// Shops date their reports to the second. Of a dispute and its end within one second, the dispute stands.
+	outdated := r.At < last.At || (r.At == last.At && m.State == book.Failed)
+	if r.At != 0 && outdated {
+		return nil, nil
+	}
+	m.At = cmp.Or(r.At, tx.Now())
 	m.OwnID = book.DisputeID + Digits(m.At)
-	if last.State == book.Pending {
+	if last.State == book.Pending { // this is the outcome of the open dispute
 		m.OwnID, m.Amount = last.OwnID, last.Amount
 	}
 	return []book.Movement{m}, nil

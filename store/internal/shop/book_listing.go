@@ -19,7 +19,8 @@ func (tx *Tx) BookListing(o outbox.Outgoing, target string, rows []book.Report) 
 		}
 	}
 	// The ticket's own row comes last, so that the book sees which refunds were made while it was in doubt.
-	others, own := ofPayment(rows, known), book.Report{}
+	others := ofPayment(rows, known)
+	var own book.Report
 	if i := slices.IndexFunc(others.Movements, func(m book.Movement) bool { return m.Key != "" && m.Key == o.Key }); i >= 0 {
 		own = book.Report{Movements: []book.Movement{others.Movements[i]}, Payments: others.Payments}
 		others.Movements = slices.Delete(others.Movements, i, i+1)
@@ -38,12 +39,15 @@ func (tx *Tx) BookListing(o outbox.Outgoing, target string, rows []book.Report) 
 // ofPayment makes one report of the rows that belong to the payment with these names.
 func ofPayment(rows []book.Report, known []string) (r book.Report) {
 	for _, row := range rows {
-		if len(row.Payments) > 0 && !slices.ContainsFunc(row.Payments, func(name string) bool { return slices.Contains(known, name) }) {
+		namesPayment := len(row.Payments) > 0
+		namesOurs := slices.ContainsFunc(row.Payments, func(name string) bool { return slices.Contains(known, name) })
+		if namesPayment && !namesOurs {
 			continue
 		}
 		for _, m := range row.Movements {
-			if len(known) > 0 && (m.Teller == book.Gateway || len(row.Payments) > 0) {
-				r.Payments = append(append(r.Payments, known[0]), row.Payments...)
+			if len(known) > 0 && (m.Teller == book.Gateway || namesPayment) {
+				r.Payments = append(r.Payments, known[0])
+				r.Payments = append(r.Payments, row.Payments...)
 			}
 			r.Movements = append(r.Movements, m)
 		}

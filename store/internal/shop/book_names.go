@@ -7,11 +7,12 @@ import (
 	"comanda/store/internal/engine"
 )
 
-// A payment may have several names, such as Stripe's charge and intent. One of them stands for all in movements.payment.
+// A payment may have several names, such as Stripe's charge and intent. One of them is its main name, which stands for all
+// in movements.payment. The table names has it in the column thing.
 
 const sqlThing = `SELECT thing FROM names WHERE name = $1`
 
-// paymentCalled returns the name that stands for all of a payment's.
+// paymentCalled returns a payment's main name.
 func (tx *Tx) paymentCalled(name string) (string, error) {
 	if name == "" {
 		return "", nil
@@ -64,17 +65,18 @@ func (tx *Tx) ordersPaidBy(payment string) (all []string, owner string, err erro
 	return all, owner, err
 }
 
-// thingsOf lists the names that stand for some names, without repeats.
-func (tx *Tx) thingsOf(names []string) (things []string, err error) {
+// mainNamesOf lists the main names of the payments with these names, without repeats.
+func (tx *Tx) mainNamesOf(names []string) (mainNames []string, err error) {
 	for _, name := range names {
-		if name, err = tx.paymentCalled(name); err != nil {
+		main, err := tx.paymentCalled(name)
+		if err != nil {
 			return nil, err
 		}
-		if !slices.Contains(things, name) {
-			things = append(things, name)
+		if !slices.Contains(mainNames, main) {
+			mainNames = append(mainNames, main)
 		}
 	}
-	return things, nil
+	return mainNames, nil
 }
 
 var sqlRenameThing = []string{
@@ -83,43 +85,50 @@ var sqlRenameThing = []string{
 	`UPDATE movements SET payment = $2 WHERE payment = $1 AND payment <> '' AND payment <> $2`,
 }
 
-// joinNames notes that several things are one payment, for which the first stands from now on.
-func (tx *Tx) joinNames(things []string) error {
-	before := 0
-	for _, thing := range things {
-		_, owner, err := tx.ordersPaidBy(thing)
+// joinNames notes that several main names are of one payment. The first stays its main name.
+func (tx *Tx) joinNames(mainNames []string) error {
+	owners := 0
+	for _, name := range mainNames {
+		_, owner, err := tx.ordersPaidBy(name)
 		if err != nil {
 			return err
 		}
 		if owner != "" {
-			before++
+			owners++
 		}
 	}
-	for _, thing := range things {
-		if err := tx.sql.ExecAll(sqlRenameThing, thing, things[0]); err != nil {
+	payment := mainNames[0]
+	for _, name := range mainNames {
+		if err := tx.sql.ExecAll(sqlRenameThing, name, payment); err != nil {
 			return err
 		}
 	}
-	if before > 1 {
-		if err := tx.holdLaterOrders(things[0]); err != nil {
+	if owners > 1 {
+		if err := tx.holdLaterOrders(payment); err != nil {
 			return err
 		}
 	}
-	if err := tx.touchPaidBy(things[0]); err != nil {
+	if err := tx.touchPaidBy(payment); err != nil {
 		return err
 	}
-	return tx.adoptMovements(things[0])
+	return tx.adoptMovements(payment)
 }
 
 // holdLaterOrders holds the decided orders that turn out to have the payment of an earlier one: it is one sale, told twice.
 func (tx *Tx) holdLaterOrders(payment string) error {
 	all, owner, err := tx.ordersPaidBy(payment)
+	if err != nil {
+		return err
+	}
 	for _, id := range all {
-		if err == nil && id != owner {
-			err = tx.HoldSamePayment(id, owner)
+		if id == owner {
+			continue
+		}
+		if err := tx.HoldSamePayment(id, owner); err != nil {
+			return err
 		}
 	}
-	return err
+	return nil
 }
 
 const (
@@ -129,15 +138,22 @@ const (
 
 // adoptMovements gives the refunds that were reported of a payment before it had an order to its owner.
 func (tx *Tx) adoptMovements(payment string) error {
-	if some, err := tx.sql.Find(sqlAnyMovementOf, []any{payment}, new(int64)); err != nil || !some {
+	reported, err := tx.sql.Find(sqlAnyMovementOf, []any{payment}, new(int64))
+	if err != nil {
 		return err
 	}
-	all, owner, err := tx.ordersPaidBy(payment)
-	tx.touch(all...)
-	if err == nil && owner != "" {
-		err = tx.sql.Do(sqlAdopt, payment, owner)
+	if !reported {
+		return nil
 	}
-	return err
+	all, owner, err := tx.ordersPaidBy(payment)
+	if err != nil {
+		return err
+	}
+	tx.touch(all...)
+	if owner == "" {
+		return nil
+	}
+	return tx.sql.Do(sqlAdopt, payment, owner)
 }
 
 func (tx *Tx) touchPaidBy(payment string) error {

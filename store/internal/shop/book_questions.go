@@ -110,6 +110,9 @@ func (tx *Tx) Notices(before int64, limit int) ([]Sale, error) {
 		return nil, err
 	}
 	asked, err := tx.OpenQuestions(before, limit)
+	if err != nil {
+		return nil, err
+	}
 	for _, a := range asked {
 		s, _, err := tx.Sale(a.OrderID)
 		if err != nil {
@@ -118,7 +121,7 @@ func (tx *Tx) Notices(before int64, limit int) ([]Sale, error) {
 		all = append(all, a.on(s))
 	}
 	slices.SortFunc(all, func(a, b Sale) int { return cmp.Compare(b.Seq, a.Seq) })
-	return all[:min(len(all), limit)], err
+	return all[:min(len(all), limit)], nil
 }
 
 // Notice is Sale for showing: an open question is its Notice and gives its Seq. An order in comanda's own format has such a
@@ -129,12 +132,16 @@ func (tx *Tx) Notice(orderID string) (Sale, bool, error) {
 		return s, false, err
 	}
 	a, asked, err := engine.First(tx.sql, sqlAskedOf, []any{orderID}, scanQuestioned)
-	if !asked {
+	if err != nil {
 		return s, found, err
+	}
+	if !asked {
+		return s, found, nil
 	}
 	return a.on(s), true, nil
 }
 
+// on shows the question as a sale's notice. It makes up the sale of an order that has none.
 func (a Questioned) on(s Sale) Sale {
 	if s.OrderID == "" {
 		s = Sale{OrderID: a.OrderID, CameBy: ByWebhook, State: SaleDecided, FirstAt: a.At, SettledAt: &a.At}
@@ -156,7 +163,8 @@ func (tx *Tx) SeeNotices(orderID string) error {
 	b, err := OpenBook(tx, orderID)
 	if NoBook(err) {
 		return nil
-	} else if err != nil {
+	}
+	if err != nil {
 		return err
 	}
 	for _, q := range b.Questions {
@@ -177,16 +185,22 @@ const sqlMayBeAsked = `SELECT order_id FROM questions UNION SELECT order_id FROM
 // DeriveQuestions mends the index of open questions.
 func DeriveQuestions(tx *Tx) error {
 	orders, err := engine.Collect(tx.sql, sqlMayBeAsked, nil, engine.ScanText)
+	if err != nil {
+		return err
+	}
 	for _, id := range orders {
 		b, err := ReadBook(tx, id)
-		if err == nil {
-			err = tx.indexQuestions(b)
+		if NoBook(err) {
+			continue
 		}
-		if err != nil && !NoBook(err) {
+		if err != nil {
+			return err
+		}
+		if err := tx.indexQuestions(b); err != nil {
 			return err
 		}
 	}
-	return err
+	return nil
 }
 
 // IsOutside selects the refunds that others have reported. It is the predicate of movements_outside.

@@ -28,7 +28,7 @@ func (tx *Tx) Statement(orderID string) (book.Statement, error) {
 type OrderBook struct {
 	book.Statement
 	Rows       book.Facts
-	payment    string // the name that stands for all of its payment's, or ""
+	payment    string // its payment's main name, or ""
 	customer   string
 	lineItems  string // as the order's row has them
 	saleState  string // "" without a sale
@@ -53,9 +53,12 @@ var todaysBook = bookQueries{sqlBookOrders, sqlBookMovements}
 
 func readBookBy(tx *Tx, q bookQueries, orderID string) (*OrderBook, error) {
 	all, err := tx.readBooks(q, []string{orderID})
+	if err != nil {
+		return nil, err
+	}
 	b := all[orderID]
-	if err != nil || b == nil {
-		return nil, cmp.Or(err, outbox.ErrNotFound)
+	if b == nil {
+		return nil, outbox.ErrNotFound
 	}
 	if b.Rows.Order.Unpaid && b.Rows.Order.Standing != book.Undecided {
 		share, err := tx.openShare(orderID)
@@ -75,14 +78,19 @@ func (tx *Tx) Statements(orderIDs []string) (map[string]book.Statement, error) {
 	all := make(map[string]book.Statement, len(books))
 	var overpaid []string
 	for id, b := range books {
-		if all[id] = book.State(b.Rows); err == nil && b.Rows.Order.Unpaid && !all[id].Overpaid.IsZero() {
+		all[id] = book.State(b.Rows)
+		if b.Rows.Order.Unpaid && !all[id].Overpaid.IsZero() {
 			overpaid = append(overpaid, id)
 		}
 	}
-	return all, cmp.Or(err, tx.sql.ForAll(len(overpaid), func(i int) (err error) {
+	if err != nil { // with the statements of what was read before it
+		return all, err
+	}
+	err = tx.sql.ForAll(len(overpaid), func(i int) (err error) {
 		all[overpaid[i]], err = tx.Statement(overpaid[i])
 		return err
-	}))
+	})
+	return all, err
 }
 
 // TextList is texts as a JSON array, for InTexts.
@@ -95,7 +103,7 @@ const (
 	// InTexts ends a condition: the value is among those of the TextList $1.
 	InTexts = ` IN (SELECT value FROM json_each($1, '$'))`
 
-	// The payment of the order k.value, by the name that stands for all of its names.
+	// The payment of the order k.value, by its main name.
 	paymentOfOrder = `coalesce((SELECT thing FROM names WHERE name = s.payment_id), s.payment_id,
 	(SELECT payment FROM movements WHERE order_id = k.value AND kind = 'payment' AND +payment <> '' LIMIT 1), '')`
 
@@ -112,41 +120,52 @@ func (tx *Tx) readBooks(q bookQueries, orderIDs []string) (map[string]*OrderBook
 	if len(orderIDs) == 0 {
 		return all, nil
 	}
-	var remarks, returns bool
+	var anyRemarks, anyReturns bool
 	args := []any{TextList(orderIDs)}
 	err := tx.eachOfBook(q.orders, args, func(scan func(...any) error) error {
 		b, err := scanBookOrder(scan)
 		if b != nil {
-			all[b.Rows.Order.ID], remarks, returns = b, remarks || b.hasRemarks, returns || b.hasReturns
+			all[b.Rows.Order.ID] = b
+			anyRemarks = anyRemarks || b.hasRemarks
+			anyReturns = anyReturns || b.hasReturns
 		}
 		return err
 	})
-	if err != nil || len(all) == 0 {
+	if err != nil {
 		return all, err
 	}
+	if len(all) == 0 {
+		return all, nil
+	}
 	var reads []func() error // of one statement each, so they end in this order
-	if returns {
+	if anyReturns {
 		reads = append(reads, func() error { return tx.readReturns(all, args) })
 	}
-	if remarks {
+	if anyRemarks {
 		reads = append(reads, func() error { return tx.readRemarks(all, args) })
 	}
-	err = tx.Together(append(reads, func() error { return tx.readMovements(q.movements, all, args) }, func() error { return tx.readRefundTickets(all, args) })...)
+	reads = append(reads, func() error { return tx.readMovements(q.movements, all, args) })
+	reads = append(reads, func() error { return tx.readRefundTickets(all, args) })
+	err = tx.Together(reads...)
 	completeOutlines(all)
 	return all, err
 }
 
+// scanBookOrder returns nil for an id that has neither an order nor a sale.
 func scanBookOrder(scan func(...any) error) (*OrderBook, error) {
 	b := &OrderBook{}
 	o := &b.Rows.Order
 	var amount, decision, lines, sale string
 	var compensating, unpaid int64
 	err := scan(&o.ID, &amount, &o.Currency, &decision, &compensating, &unpaid, &lines, &b.customer, &b.saleState, &sale, &b.outlined, &b.payment, &b.askedIDs, &b.hasRemarks, &b.hasReturns)
+	if err != nil {
+		return nil, err
+	}
 	b.lineItems = lines
 	o.Unpaid = unpaid == 1
 	switch {
-	case err != nil || (decision == "" && sale == ""):
-		return nil, err
+	case decision == "" && sale == "":
+		return nil, nil
 	case decision == "":
 		return b, b.readSale(sale)
 	case decision != outbox.LedgerInventory:
@@ -173,16 +192,22 @@ func unreadable(err error, what, name string) error {
 	return fmt.Errorf("%s %q: %v: %w", what, name, err, ErrUnreadable)
 }
 
-// eachOfBook is each, except that an unreadable amount does not end the transaction: it concerns one order.
+// eachOfBook is Each, except that an unreadable amount does not end the transaction: it concerns one order. An error that
+// Each gets from its function would end it, so this one is kept aside.
 func (tx *Tx) eachOfBook(text string, args []any, row func(scan func(...any) error) error) error {
-	var fault error
+	var unreadableRow error
 	err := tx.sql.Each(text, args, func(scan func(...any) error) error {
-		if fault = row(scan); errors.Is(fault, ErrUnreadable) {
+		err := row(scan)
+		if errors.Is(err, ErrUnreadable) {
+			unreadableRow = err
 			return engine.ErrEnough
 		}
-		return fault
+		return err
 	})
-	return cmp.Or(err, fault)
+	if err != nil {
+		return err
+	}
+	return unreadableRow
 }
 
 // readSale takes the order from a sale that is not decided.
@@ -197,7 +222,8 @@ func (b *OrderBook) readSale(text string) error {
 	if err := json.Unmarshal([]byte(text), &s); err != nil {
 		return unreadable(err, "the sale", o.ID)
 	}
-	o.Standing, o.Amount, o.Currency, o.Unpaid, o.Lines = book.Undecided, s.Amount, s.Currency, s.Unpaid, s.Lines
+	o.Standing = book.Undecided
+	o.Amount, o.Currency, o.Unpaid, o.Lines = s.Amount, s.Currency, s.Unpaid, s.Lines
 	if s.Collect {
 		b.Rows.Remarks = []book.Remark{{Says: book.ToCollect}}
 	}
@@ -215,20 +241,26 @@ func (tx *Tx) readReturns(all map[string]*OrderBook, args []any) error {
 		var r book.Return
 		var orderID, amount, toAccount, lines string
 		var awaits, parked bool
-		if err := scan(&orderID, &r.Key, &r.ID, (*string)(&r.Cause), &r.Completes, &amount, &toAccount, &lines, &r.Restock, &awaits, &parked,
-			(*string)(&r.Promise), &r.At, &r.Seq); err != nil || all[orderID] == nil {
+		err := scan(&orderID, &r.Key, &r.ID, (*string)(&r.Cause), &r.Completes, &amount, &toAccount, &lines, &r.Restock, &awaits, &parked,
+			(*string)(&r.Promise), &r.At, &r.Seq)
+		if err != nil {
 			return err
 		}
-		var faults [3]error
-		r.Amount, faults[0] = money.Parse(amount)
-		r.ToAccount, faults[1] = money.Parse(toAccount)
-		faults[2] = json.Unmarshal([]byte(lines), &r.Lines)
 		b := all[orderID]
+		if b == nil {
+			return nil
+		}
+		var badAmount, badShare error
+		r.Amount, badAmount = money.Parse(amount)
+		r.ToAccount, badShare = money.Parse(toAccount)
+		badLines := json.Unmarshal([]byte(lines), &r.Lines)
 		if b.parked == nil {
 			b.parked, b.awaiting = map[string]bool{}, map[string]bool{}
 		}
-		b.Rows.Returns, b.parked[r.Key], b.awaiting[r.Key] = append(b.Rows.Returns, r), parked, awaits
-		return unreadable(cmp.Or(faults[:]...), "the return", r.Key)
+		b.Rows.Returns = append(b.Rows.Returns, r)
+		b.parked[r.Key] = parked
+		b.awaiting[r.Key] = awaits
+		return unreadable(cmp.Or(badAmount, badShare, badLines), "the return", r.Key)
 	})
 }
 
@@ -239,20 +271,36 @@ const (
 )
 
 func (tx *Tx) readRemarks(all map[string]*OrderBook, args []any) error {
-	return tx.eachOfBook(sqlBookRemarks, args, func(scan func(...any) error) (err error) {
+	return tx.eachOfBook(sqlBookRemarks, args, func(scan func(...any) error) error {
 		var r book.Remark
 		var orderID, names, amount string
 		var real bool
-		if err := scan(&r.Seq, &orderID, (*string)(&r.Says), &r.Return, &r.Refund, &r.With, &r.Word, &names, &amount, &r.Carried, &r.At, &real); err != nil || all[orderID] == nil {
+		err := scan(&r.Seq, &orderID, (*string)(&r.Says), &r.Return, &r.Refund, &r.With, &r.Word, &names, &amount, &r.Carried, &r.At, &real)
+		if err != nil {
 			return err
 		}
-		if r.Amount, err = money.Parse(amount); err == nil && names != "" {
-			err = json.Unmarshal([]byte(names), &r.Names)
+		b := all[orderID]
+		if b == nil {
+			return nil
 		}
-		f := &all[orderID].Rows
-		f.Remarks, f.Order.RealRefunds = append(f.Remarks, r), f.Order.RealRefunds || real
+		err = parseRemark(&r, amount, names)
+		b.Rows.Remarks = append(b.Rows.Remarks, r)
+		if real {
+			b.Rows.Order.RealRefunds = true
+		}
 		return unreadable(err, "a remark on the order", orderID)
 	})
+}
+
+func parseRemark(r *book.Remark, amount, names string) (err error) {
+	r.Amount, err = money.Parse(amount)
+	if err != nil {
+		return err
+	}
+	if names == "" {
+		return nil
+	}
+	return json.Unmarshal([]byte(names), &r.Names)
 }
 
 const (
@@ -268,10 +316,13 @@ func scanMovement(scan func(...any) error, m *book.Movement) error {
 	var lines string
 	err := scan(&m.Seq, &m.OrderID, &m.Payment, (*string)(&m.Kind), (*string)(&m.Teller), &m.Source, (*string)(&m.Way), (*string)(&m.State), &m.Amount, &m.Currency,
 		&m.Key, &m.GatewayID, &m.OwnID, &m.Pays, &lines, &m.SentSeq, &m.Keyless, &m.Carried, &m.At, &m.KnownAt, &m.SentAt, &m.ClockDoubted, &m.Original)
-	if err == nil && lines != "" {
-		err = unreadable(json.Unmarshal([]byte(lines), &m.Lines), "a movement of the order", m.OrderID)
+	if err != nil {
+		return err
 	}
-	return err
+	if lines == "" {
+		return nil
+	}
+	return unreadable(json.Unmarshal([]byte(lines), &m.Lines), "a movement of the order", m.OrderID)
 }
 
 // readMovements gives each order its own movements, and those of other orders with its payment.
@@ -302,27 +353,34 @@ func (tx *Tx) readMovements(sqlMovements string, all map[string]*OrderBook, args
 // director writes no row for a refused order's return, and another program's INSERT is a return too.
 func (tx *Tx) readRefundTickets(all map[string]*OrderBook, args []any) error {
 	tickets, err := engine.Collect(tx.sql, sqlOrdersRefundTickets, args, scanRefundTicket)
+	if err != nil {
+		return err
+	}
 	for _, t := range tickets {
-		b := all[t.OrderID]
-		if b == nil {
-			continue
-		}
-		f := &b.Rows
-		f.Tickets = append(f.Tickets, t.Ticket)
-		if r, is := t.AsReturn(); is && !t.hasReturn {
-			for _, m := range f.Movements {
-				if t.Seq == 0 && m.KnownAt <= r.At { // an INSERT has no sequence number
-					r.Seq = m.Seq
-				}
-			}
-			f.Returns, b.unwritten.returns = append(f.Returns, r), append(b.unwritten.returns, OfOrder[book.Return]{t.OrderID, r})
-			slices.SortStableFunc(f.Returns, func(a, b book.Return) int { return cmp.Compare(a.Seq, b.Seq) })
-		}
-		if t.How != "" && !t.hasMovement {
-			m := t.Movement(book.Done)
-			m.Seq, m.KnownAt = t.LedgerSeq, t.DoneAt
-			f.Movements, b.unwritten.movements = append(f.Movements, m), append(b.unwritten.movements, m)
+		if b := all[t.OrderID]; b != nil {
+			b.addTicket(t)
 		}
 	}
-	return err
+	return nil
+}
+
+func (b *OrderBook) addTicket(t RefundTicket) {
+	f := &b.Rows
+	f.Tickets = append(f.Tickets, t.Ticket)
+	if r, is := t.AsReturn(); is && !t.hasReturn {
+		for _, m := range f.Movements {
+			if t.Seq == 0 && m.KnownAt <= r.At { // an INSERT has no sequence number, so its time places it among the movements
+				r.Seq = m.Seq
+			}
+		}
+		f.Returns = append(f.Returns, r)
+		slices.SortStableFunc(f.Returns, func(a, b book.Return) int { return cmp.Compare(a.Seq, b.Seq) })
+		b.unwritten.returns = append(b.unwritten.returns, OfOrder[book.Return]{t.OrderID, r})
+	}
+	if t.How != "" && !t.hasMovement {
+		m := t.Movement(book.Done)
+		m.Seq, m.KnownAt = t.LedgerSeq, t.DoneAt
+		f.Movements = append(f.Movements, m)
+		b.unwritten.movements = append(b.unwritten.movements, m)
+	}
 }

@@ -12,7 +12,7 @@ import (
 
 // booking is what a vendor's report adds to the book.
 type booking struct {
-	things    []string // the payment's names, if some of them are not known to be one yet
+	toJoin    []string // main names that turn out to be of one payment; none, or several
 	payment   string
 	orderID   string // "" if only the payment is known
 	movements []book.Movement
@@ -26,8 +26,8 @@ func (tx *Tx) Book(orderID, source string, r book.Report) error {
 	if err != nil {
 		return err
 	}
-	if len(b.things) > 0 {
-		if err := tx.joinNames(b.things); err != nil {
+	if len(b.toJoin) > 0 {
+		if err := tx.joinNames(b.toJoin); err != nil {
 			return err
 		}
 	}
@@ -66,7 +66,7 @@ func (tx *Tx) Book(orderID, source string, r book.Report) error {
 // WouldBook reports whether Book would change anything. It only reads.
 func (tx *Tx) WouldBook(orderID, source string, r book.Report) (bool, error) {
 	b, err := tx.planBooking(orderID, source, r)
-	return len(b.things)+len(b.movements)+len(b.remarks) > 0, err
+	return len(b.toJoin)+len(b.movements)+len(b.remarks) > 0, err
 }
 
 const (
@@ -75,8 +75,8 @@ const (
 	sqlPlaceOfRefund = `SELECT order_id, payment FROM movements WHERE gateway_id = $1 AND gateway_id <> '' AND teller <> 'person' ORDER BY seq LIMIT 1`
 )
 
+// planBooking only reads. It finds what a report is about, and keeps of it what the book does not have.
 func (tx *Tx) planBooking(orderID, source string, r book.Report) (b booking, err error) {
-	names := slices.DeleteFunc(slices.Clone(r.Payments), func(name string) bool { return name == "" })
 	dispute, err := tx.nextDispute(orderID, r)
 	if err != nil {
 		return b, err
@@ -86,41 +86,63 @@ func (tx *Tx) planBooking(orderID, source string, r book.Report) (b booking, err
 		return b, err
 	}
 	reported := slices.Concat(reportedMovements(r), dispute, fall)
-	if len(names) == 0 && len(reported) == 1 && orderID == "" && reported[0].Payment != "" {
+	names := slices.DeleteFunc(slices.Clone(r.Payments), func(name string) bool { return name == "" })
+	namesNothing := len(names) == 0 && orderID == ""
+	if namesNothing && len(reported) == 1 && reported[0].Payment != "" {
 		names = []string{reported[0].Payment}
 	}
-	things, err := tx.thingsOf(names)
-	if len(things) > 1 {
-		b.things = things
+	mainNames, err := tx.mainNamesOf(names)
+	if err != nil {
+		return b, err
+	}
+	b.orderID = orderID
+	if len(mainNames) > 1 {
+		b.toJoin = mainNames
 		if r.Corrects {
 			b.remarks = []book.Remark{{Says: book.Ask, Word: string(book.AskCorrected), Names: names}}
 		}
 	}
-	b.orderID = orderID
-	if err != nil || (len(reported) == 0 && r.Total == nil && r.Ends == "" && !r.Complete) {
+	tellsOfOrder := r.Total != nil || r.Ends != "" || r.Complete
+	if len(reported) == 0 && !tellsOfOrder {
+		return b, nil
+	}
+	if err := tx.place(&b, mainNames, reported); err != nil {
 		return b, err
 	}
-	if err := tx.place(&b, things, reported); err != nil {
+	b.movements, err = tx.newMovements(b, mainNames, source, reported)
+	if err != nil {
 		return b, err
 	}
-	var known []book.Movement
-	if len(reported) > 0 {
-		if known, err = engine.Collect(tx.sql, sqlBookMovements, []any{TextList(nonEmpty(b.orderID)), TextList(append(things, b.payment))}, scanMovement); err != nil {
-			return b, err
-		}
-	}
-	for _, m := range reported {
-		m.OrderID, m.Payment, m.Source, m.KnownAt = b.orderID, b.payment, source, 0
-		if isNews(known, m) {
-			b.movements, known = append(b.movements, m), append(known, m)
-		}
-	}
-	if b.orderID == "" {
+	if b.orderID == "" { // a remark needs an order
 		return b, nil
 	}
 	fresh, err := tx.newRemarks(b.orderID, source, r)
+	if err != nil {
+		return b, err
+	}
 	b.remarks = append(b.remarks, fresh...)
-	return b, err
+	return b, nil
+}
+
+// newMovements are the reported movements that the book does not have, with the booking's order and payment.
+func (tx *Tx) newMovements(b booking, mainNames []string, source string, reported []book.Movement) (fresh []book.Movement, err error) {
+	if len(reported) == 0 {
+		return nil, nil
+	}
+	known, err := engine.Collect(tx.sql, sqlBookMovements, []any{TextList(nonEmpty(b.orderID)), TextList(append(mainNames, b.payment))}, scanMovement)
+	if err != nil {
+		return nil, err
+	}
+	for _, m := range reported {
+		m.OrderID, m.Payment = b.orderID, b.payment
+		m.Source = source
+		m.KnownAt = 0
+		if isNews(known, m) {
+			fresh = append(fresh, m)
+			known = append(known, m) // a report may tell the same twice
+		}
+	}
+	return fresh, nil
 }
 
 func nonEmpty(text string) []string {
@@ -131,27 +153,43 @@ func nonEmpty(text string) []string {
 }
 
 // place finds the order and the payment that a report is about.
-func (tx *Tx) place(b *booking, things []string, reported []book.Movement) (err error) {
+func (tx *Tx) place(b *booking, mainNames []string, reported []book.Movement) (err error) {
 	switch {
-	case len(things) > 0:
-		b.payment = things[0]
+	case len(mainNames) > 0:
+		b.payment = mainNames[0]
 	case b.orderID != "" && len(reported) > 0:
-		_, err = tx.sql.Find(sqlPaymentOf, []any{b.orderID}, &b.payment)
-	case b.orderID == "" && len(reported) == 1:
+		b.payment, err = PaymentOf(tx, b.orderID)
+	case b.orderID == "" && len(reported) == 1: // it names neither, but an earlier report of its refund may have
 		_, err = tx.sql.Find(sqlPlaceOfRefund, []any{reported[0].GatewayID}, &b.orderID, &b.payment)
 	}
-	for _, thing := range things {
-		if err == nil && b.orderID == "" {
-			_, b.orderID, err = tx.ordersPaidBy(thing)
+	if err != nil {
+		return err
+	}
+	for _, name := range mainNames {
+		if b.orderID != "" {
+			break
+		}
+		_, b.orderID, err = tx.ordersPaidBy(name)
+		if err != nil {
+			return err
 		}
 	}
-	return err
+	return nil
+}
+
+// PaymentOf returns the main name of an order's payment, or "".
+func PaymentOf(tx *Tx, orderID string) (payment string, err error) {
+	_, err = tx.sql.Find(sqlPaymentOf, []any{orderID}, &payment)
+	return payment, err
 }
 
 // reportedMovements are a report's movements, and its word that all money is back as one more.
 func reportedMovements(r book.Report) (all []book.Movement) {
 	for _, m := range r.Movements {
-		m.Kind, m.Teller, m.State, m.Pays = cmp.Or(m.Kind, book.Refunded), cmp.Or(m.Teller, book.Gateway), cmp.Or(m.State, book.Reported), ""
+		m.Kind = cmp.Or(m.Kind, book.Refunded)
+		m.Teller = cmp.Or(m.Teller, book.Gateway)
+		m.State = cmp.Or(m.State, book.Reported)
+		m.Pays = "" // only a key of ours tells that, see findTicketOf
 		if m.Teller == book.Gateway {
 			m.Way = cmp.Or(m.Way, book.ByGateway)
 		}
@@ -177,83 +215,37 @@ func isNews(known []book.Movement, m book.Movement) bool {
 
 // sameReport reports whether a new movement says nothing beyond a known one.
 func sameReport(known, m book.Movement) bool {
-	same := func(known, fresh string) bool { return fresh == "" || fresh == known }
-	a, unread := money.Parse(known.Amount)
-	b, err := money.Parse(m.Amount)
-	named := (m.Kind == book.Sum && known.OwnID == m.OwnID) || m.Key+m.GatewayID+m.OwnID != ""
-	sameAmount := (err == nil && unread == nil && a.Equal(b)) || (err != nil && (unread != nil || m.Kind != book.Sum)) // an unreadable sum may be a rise
-	placed := known.OrderID != "" || m.OrderID == ""                                                                   // else the new one says whose it is
-	return named && placed && known.Kind == m.Kind && known.Teller == m.Teller && (known.State == m.State || m.State == book.Reported) &&
-		same(known.Key, m.Key) && same(known.GatewayID, m.GatewayID) && same(known.OwnID, m.OwnID) && same(known.Currency, m.Currency) &&
-		sameAmount && (len(m.Lines) == 0 || len(known.Lines) > 0)
+	if known.Kind != m.Kind || known.Teller != m.Teller {
+		return false
+	}
+	sameSum := m.Kind == book.Sum && known.OwnID == m.OwnID
+	hasName := m.Key+m.GatewayID+m.OwnID != ""
+	if !sameSum && !hasName { // nothing tells a repeat from a second refund of that amount
+		return false
+	}
+	adds := func(known, fresh string) bool { return fresh != "" && fresh != known }
+	newName := adds(known.Key, m.Key) || adds(known.GatewayID, m.GatewayID) || adds(known.OwnID, m.OwnID)
+	newState := m.State != known.State && m.State != book.Reported
+	if newName || newState {
+		return false
+	}
+	newOrder := known.OrderID == "" && m.OrderID != ""
+	newLines := len(known.Lines) == 0 && len(m.Lines) > 0
+	if newOrder || newLines {
+		return false
+	}
+	return !adds(known.Currency, m.Currency) && !newAmount(known, m)
 }
 
-const (
-	sqlShopsRemarks = `SELECT says, word, names, amount, at, other FROM remarks WHERE order_id = $1 AND says IN ('total', 'cancelled', 'released', 'reinstated', 'listed') ORDER BY seq`
-	sqlHasRecord    = `SELECT 1 FROM movements WHERE order_id = $1 AND teller = 'shop' AND kind <> 'payment' LIMIT 1`
-	sqlOrderAmount  = `SELECT amount FROM orders WHERE order_id = $1`
-)
-
-// newRemarks are the remarks of a report that the book does not have.
-func (tx *Tx) newRemarks(orderID, source string, r book.Report) (fresh []book.Remark, err error) {
-	var ends book.Says
-	var total string
-	var totalAt int64 // when the shop gave it
-	var outdated bool // the shop has reinstated the order since this report
-	listed, lists := book.Remark{Says: book.Listed, Word: source, At: r.At}, false
-	for _, m := range r.Movements {
-		if m.OwnID != "" {
-			listed.Names = append(listed.Names, m.OwnID)
-		}
-	}
-	slices.Sort(listed.Names)
-	var newestAt int64
-	var newestNames string
-	var tied bool // the two newest lists are of one second, so only a later one tells which holds
-	knownList := !r.Complete || r.At == 0
-	err = tx.sql.Each(sqlShopsRemarks, []any{orderID}, func(scan func(...any) error) error {
-		var says book.Says
-		var word, names, amount string
-		var at, atShop int64
-		err := scan((*string)(&says), &word, &names, &amount, &at, &atShop)
-		switch says {
-		case book.NewTotal:
-			total, totalAt = amount, atShop
-		case book.Listed:
-			lists, knownList = true, knownList || (at >= r.At && names == jsonOr(listed.Names, ""))
-			if at >= newestAt {
-				tied = at == newestAt
-				newestAt, newestNames = at, names
-			}
-		default:
-			ends, outdated = says, says == book.Reinstated && r.At != 0 && r.At < atShop
-		}
-		return err
-	})
-	if err == nil && !knownList && !lists && len(listed.Names) == 0 {
-		lists, err = tx.sql.Find(sqlHasRecord, []any{orderID}, new(int64))
-	}
-	saysMore := newestAt == 0 || tied || newestNames != jsonOr(listed.Names, "")
-	if !knownList && (lists || len(listed.Names) > 0) && saysMore {
-		fresh = append(fresh, listed)
-	}
-	if r.Ends != "" && r.Ends != ends && ends != book.Released && !outdated {
-		fresh = append(fresh, book.Remark{Says: r.Ends, With: r.At})
-	}
+// newAmount reports whether a movement's amount says more than that of a known one.
+func newAmount(known, m book.Movement) bool {
+	was, err := money.Parse(known.Amount)
+	wasReadable := err == nil
+	is, err := money.Parse(m.Amount)
 	if err != nil {
-		return fresh, err
+		return wasReadable && m.Kind == book.Sum // an unreadable sum may be a rise
 	}
-	isOlderThanTotal := r.At != 0 && r.At < totalAt // a webhook may come twice and late
-	if r.Total == nil || isOlderThanTotal {
-		return fresh, nil
-	}
-	if total == "" {
-		_, err = tx.sql.Find(sqlOrderAmount, []any{orderID}, &total)
-	}
-	if was, unknown := money.Parse(total); unknown != nil || !was.Equal(*r.Total) {
-		fresh = append(fresh, book.Remark{Says: book.NewTotal, Amount: *r.Total, With: r.At})
-	}
-	return fresh, err
+	return !wasReadable || !was.Equal(is)
 }
 
 // hearOf applies a movement to the ticket that it may be about. A shop's own id is no receipt, and its mere record no news.
@@ -281,17 +273,23 @@ const sqlTicketOfKey = `SELECT aggregate_id, idempotency_key FROM outbox WHERE i
 // findTicketOf gives a movement with a key of ours the order and the return of that key. Another shop may use the same key
 // for another payment.
 func (tx *Tx) findTicketOf(m *book.Movement) error {
-	var orderID, key, payment string
 	if m.Key == "" {
 		return nil
 	}
-	if found, err := tx.sql.Find(sqlTicketOfKey, []any{m.Key}, &orderID, &key); err != nil || !found {
+	var orderID, key string
+	found, err := tx.sql.Find(sqlTicketOfKey, []any{m.Key}, &orderID, &key)
+	if err != nil {
 		return err
 	}
-	if _, err := tx.sql.Find(sqlPaymentOf, []any{orderID}, &payment); err != nil {
+	if !found {
+		return nil
+	}
+	payment, err := PaymentOf(tx, orderID)
+	if err != nil {
 		return err
 	}
-	if m.Payment == "" || payment == "" || payment == m.Payment || orderID == m.OrderID {
+	otherPayment := m.Payment != "" && payment != "" && payment != m.Payment
+	if !otherPayment || orderID == m.OrderID {
 		m.OrderID, m.Pays = orderID, key
 	}
 	return nil
@@ -315,5 +313,11 @@ func (tx *Tx) HasRefunds(orderID, payment string) (bool, error) {
 		return false, err
 	}
 	all, err := engine.Collect(tx.sql, sqlBookMovements, []any{TextList([]string{orderID}), TextList(nonEmpty(payment))}, scanMovement)
-	return slices.ContainsFunc(all, func(m book.Movement) bool { return m.Kind != book.Payment && (m.Amount == "" || SignOf(m.Amount) != 0) }), err
+	if err != nil {
+		return false, err
+	}
+	return slices.ContainsFunc(all, func(m book.Movement) bool {
+		ofNothing := m.Amount != "" && SignOf(m.Amount) == 0 // one without an amount may be of all
+		return m.Kind != book.Payment && !ofNothing
+	}), nil
 }

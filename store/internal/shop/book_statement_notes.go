@@ -30,26 +30,39 @@ func (tx *Tx) NoteDispute(n DisputeNote) (bool, error) {
 	}
 	m := book.Movement{OrderID: b.OrderID, Payment: b.payment, Kind: book.Chargeback, Teller: book.Person, Way: book.ByGateway, State: n.State,
 		Amount: n.Amount.Like(b.Amount).String(), Currency: b.Currency, At: n.At, OwnID: fmt.Sprint("statement-", len(b.Rows.Movements))}
-	action, fresh := "chargeback booked", n.Amount.Sign() > 0 && b.chargebacks() == n.Known
-	if n.Won != 0 {
-		r, _ := b.Refund(n.Won)
-		if action, fresh = "dispute won", r.Kind == book.Chargeback && r.Counts; fresh {
-			m.State, m.Amount = book.Failed, r.Amount.String()
-			if first := r.Movements[0]; first.Teller == book.Person { // a note joins it by one of its names
-				m.OwnID = first.OwnID
-			} else {
-				m.GatewayID = cmp.Or(first.GatewayID, first.OwnID)
-			}
-		}
-	}
-	if !fresh || b.AtTill { // a till's money goes back only there
+	if b.AtTill || !b.lacks(n) { // a till's money goes back only there
 		return false, nil
+	}
+	action := "chargeback booked"
+	if n.Won != 0 {
+		action = "dispute won"
+		r, _ := b.Refund(n.Won)
+		m.State = book.Failed
+		m.Amount = r.Amount.String()
+		first := r.Movements[0] // a note joins the chargeback by one of its names
+		if first.Teller == book.Person {
+			m.OwnID = first.OwnID
+		} else {
+			m.GatewayID = cmp.Or(first.GatewayID, first.OwnID)
+		}
 	}
 	if err := tx.Log(n.Who, action, b.OrderID, fmt.Sprintf("%s %s %.100s", m.Amount, b.Currency, n.Reference)); err != nil {
 		return false, err
 	}
 	tx.touch(b.OrderID)
-	return true, cmp.Or(tx.insertMovements(m), tx.touchPaidBy(b.payment))
+	if err := tx.insertMovements(m); err != nil {
+		return true, err
+	}
+	return true, tx.touchPaidBy(b.payment)
+}
+
+// lacks reports whether the book still stands as the writer of a note has seen it.
+func (b *OrderBook) lacks(n DisputeNote) bool {
+	if n.Won != 0 {
+		r, _ := b.Refund(n.Won)
+		return r.Kind == book.Chargeback && r.Counts
+	}
+	return n.Amount.Sign() > 0 && b.chargebacks() == n.Known
 }
 
 func (b *OrderBook) chargebacks() (n int) {

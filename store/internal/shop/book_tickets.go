@@ -77,17 +77,26 @@ func RefundMoney(payload string) (amount, code string) {
 func (t RefundTicket) AsReturn() (book.Return, bool) {
 	text, code := RefundMoney(t.Payload)
 	amount, err := money.Parse(text)
+	if err != nil {
+		return book.Return{}, false
+	}
+	places, known := currency.GetDigits(code)
+	tooFine := known && amount.Short().Places() > int(places)
+	if amount.Sign() <= 0 || code != t.Currency || tooFine {
+		return book.Return{}, false
+	}
 	r := book.Return{Key: t.Key, Cause: book.ForTicket, Amount: amount, Promise: book.Stands, At: t.CreatedAt, Seq: t.Seq}
-	if t.Key == outbox.Key(outbox.LedgerRefund, t.OrderID) && t.Decision != outbox.LedgerInventory {
+	ofWholeOrder := t.Key == outbox.Key(outbox.LedgerRefund, t.OrderID)
+	switch {
+	case ofWholeOrder && t.Decision != outbox.LedgerInventory:
 		r.Cause = book.ForRefusal
-	} else if t.Key == outbox.Key(outbox.LedgerRefund, t.OrderID) && t.TakenBack {
+	case ofWholeOrder && t.TakenBack:
 		r.Cause = book.ForTakingBack
 	}
 	if t.Status == outbox.StatusDiscarded {
 		r.Promise = promiseAfterDiscard(r.Cause != book.ForTicket)
 	}
-	places, known := currency.GetDigits(code)
-	return r, err == nil && amount.Sign() > 0 && code == t.Currency && (!known || amount.Short().Places() <= int(places))
+	return r, true
 }
 
 func promiseAfterDiscard(owedAll bool) book.Promise {
@@ -99,16 +108,19 @@ func promiseAfterDiscard(owedAll bool) book.Promise {
 
 // Movement is the row for a ticket's present key in a state.
 func (t RefundTicket) Movement(state book.Progress) book.Movement {
-	m := book.Movement{OrderID: t.OrderID, Payment: t.Payment, Kind: book.Refunded, Teller: book.Comanda, Way: book.ByGateway, State: state, Pays: t.Key}
+	m := book.Movement{OrderID: t.OrderID, Payment: t.Payment, Kind: book.Refunded, Teller: book.Comanda, Way: book.ByGateway, State: state, Pays: t.Key, At: t.DoneAt}
 	m.Amount, m.Currency = RefundMoney(t.Payload)
 	switch t.How {
 	case "local":
-		m.Way, m.At = book.Simulated, t.DoneAt
+		m.Way = book.Simulated
 	case "by hand":
-		m.Teller, m.Way, m.OwnID, m.At = book.Person, "", "ticket "+Digits(t.ID), t.DoneAt
+		m.Teller = book.Person
+		m.Way = "" // the ledger does not say
+		m.OwnID = "ticket " + Digits(t.ID)
 	default:
-		m.Key, m.GatewayID, m.SentSeq, m.At = t.WireKey, t.Receipt, t.SentSeq, t.DoneAt
-		m.SentAt, m.ClockDoubted = t.SentAt, !t.sentSynchronised
+		m.Key, m.GatewayID = t.WireKey, t.Receipt
+		m.SentSeq, m.SentAt = t.SentSeq, t.SentAt
+		m.ClockDoubted = !t.sentSynchronised
 		if m.Key == "" { // its ledger row is another program's
 			m.Key = t.Key + " " + Digits(t.LedgerSeq)
 		}
@@ -126,16 +138,15 @@ func (tx *Tx) bookTickets(state book.Progress, ids ...int64) error {
 	}
 	var u unwritten
 	for _, t := range tickets {
-		m, known := t.Movement(state), t.hasMovement && t.How == "by hand" // a person's act books its own
+		m := t.Movement(state)
 		if r, is := t.AsReturn(); is && !t.hasReturn {
 			u.returns = append(u.returns, OfOrder[book.Return]{t.OrderID, r})
 		}
-		if t.hasMovement && !known {
-			if known, err = tx.sql.Find(sqlKnowsOurMovement, []any{t.OrderID, m.Key, string(state), m.GatewayID, t.Key}, new(int64)); err != nil {
-				return err
-			}
+		booked, err := tx.isBooked(t, m)
+		if err != nil {
+			return err
 		}
-		if !known {
+		if !booked {
 			u.movements = append(u.movements, m)
 		}
 		if m.Way == book.Simulated && !t.asked { // nothing follows from it
@@ -147,6 +158,17 @@ func (tx *Tx) bookTickets(state book.Progress, ids ...int64) error {
 		}
 	}
 	return tx.write(u)
+}
+
+// isBooked reports whether the book has a ticket's movement already.
+func (tx *Tx) isBooked(t RefundTicket, m book.Movement) (bool, error) {
+	if !t.hasMovement {
+		return false, nil
+	}
+	if t.How == "by hand" { // a person's act books its own
+		return true, nil
+	}
+	return tx.sql.Find(sqlKnowsOurMovement, []any{t.OrderID, m.Key, string(m.State), m.GatewayID, t.Key}, new(int64))
 }
 
 const sqlRefundOrder = `SELECT aggregate_id FROM outbox WHERE id = $1 AND ` + outbox.IsRefundType
@@ -164,8 +186,11 @@ func (tx *Tx) KeyHasFailed(ticket int64) error { return tx.bookFailure(ticket) }
 // bookFailure books that a ticket's refund has failed. If it was paid by hand, that payment is the one that failed.
 func (tx *Tx) bookFailure(id int64) error {
 	t, found, err := engine.First(tx.sql, sqlRefundTickets, []any{engine.IDList([]int64{id})}, scanRefundTicket)
-	if err != nil || !found {
+	if err != nil {
 		return err
+	}
+	if !found {
+		return nil
 	}
 	if t.How != "by hand" {
 		return tx.bookTickets(book.Failed, id)
@@ -178,7 +203,9 @@ func (tx *Tx) bookFailure(id int64) error {
 	for _, r := range b.Refunds {
 		if r.Counts && slices.Contains(r.Pays, t.Key) {
 			m := r.Movements[0]
-			m.State, m.At, m.KnownAt, m.Carried = book.Failed, 0, 0, false
+			m.State = book.Failed
+			m.At, m.KnownAt = 0, 0 // the failure is news of today
+			m.Carried = false
 			rows = append(rows, m)
 		}
 	}
@@ -189,12 +216,16 @@ func (tx *Tx) bookFailure(id int64) error {
 // strikePayers strikes the movements of a teller that pay a ticket's return and count.
 func (tx *Tx) strikePayers(t outbox.Ticket, teller book.Teller) error {
 	b, err := tx.bookOfRefund(t)
-	if err != nil || b == nil {
+	if err != nil {
 		return err
+	}
+	if b == nil {
+		return nil
 	}
 	for _, r := range b.Refunds {
 		i := slices.IndexFunc(r.Movements, func(m book.Movement) bool { return m.Teller == teller && m.Pays == t.Key })
-		if r.Counts && i >= 0 && (teller == book.Person || r.State == book.Pending) {
+		mayBeStruck := teller == book.Person || r.State == book.Pending // a gateway's word that it is done stands
+		if r.Counts && i >= 0 && mayBeStruck {
 			if err := tx.Remark(t.AggregateID, book.Remark{Says: book.Struck, Refund: r.Movements[i].Seq}); err != nil {
 				return err
 			}

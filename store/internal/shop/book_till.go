@@ -1,7 +1,6 @@
 package shop
 
 import (
-	"cmp"
 	"errors"
 	"slices"
 
@@ -35,12 +34,16 @@ func (tx *Tx) soldAtTill(id string) (bool, error) {
 // refuseTillsID returns ErrTillsID for a sender's event with an id of the till. A series is drawn at random among those
 // that no order has, so a sender meets it only by copying it.
 func (tx *Tx) refuseTillsID(e Event) error {
+	if e.Source == book.Till {
+		return nil
+	}
 	for _, id := range []string{e.OrderID, e.EventID} {
-		if e.Source == book.Till {
-			return nil
+		taken, err := tx.soldAtTill(id)
+		if err != nil {
+			return err
 		}
-		if taken, err := tx.soldAtTill(id); err != nil || taken {
-			return cmp.Or(err, ErrTillsID)
+		if taken {
+			return ErrTillsID
 		}
 	}
 	return nil
@@ -54,7 +57,9 @@ func tillMovements(e till.Entry, kind book.Kind) (all []book.Movement) {
 		if w == till.Account {
 			m.Way = book.ByDebt
 		}
-		if !e.Exactly(w).IsZero() || (w == till.Cash && kind == book.Payment && e.Total.IsZero()) { // a gift is a sale at the till too
+		// A payment of the till is what marks an order as sold there, so a gift gets one of 0 in cash.
+		marksGift := kind == book.Payment && e.Total.IsZero() && w == till.Cash
+		if !e.Exactly(w).IsZero() || marksGift {
 			all = append(all, m)
 		}
 	}

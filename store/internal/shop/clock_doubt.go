@@ -56,11 +56,13 @@ func (c *ClockDoubt) Reason(ctx context.Context) string {
 	now := c.db.Options().Now()
 	offset := now.Sub(c.db.began.Round(0)) - time.Since(c.db.began)
 	last := c.last.Load()
-	if last != nil && time.Since(c.askedAt) < doubtFor && (offset-c.offset).Abs() < outbox.ClockStep {
+	wasSet := (offset - c.offset).Abs() >= outbox.ClockStep
+	if last != nil && time.Since(c.askedAt) < doubtFor && !wasSet {
 		return *last
 	}
 	reason := c.check(ctx, now)
-	c.askedAt, c.offset = time.Now(), offset
+	c.askedAt = time.Now()
+	c.offset = offset
 	c.last.Store(&reason)
 	return reason
 }
@@ -82,7 +84,11 @@ func (c *ClockDoubt) check(ctx context.Context, now time.Time) string {
 	if now.Before(c.until) {
 		return ClockBehindFile
 	}
-	if ok, err := c.synchronised(); err == nil && !ok {
+	synchronised, err := c.synchronised()
+	if err != nil {
+		return ""
+	}
+	if !synchronised {
 		return ClockUnsynchronised
 	}
 	return ""

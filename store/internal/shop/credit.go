@@ -77,12 +77,14 @@ const sqlTerms = `SELECT k.id, c.customer_id IS NOT NULL, coalesce(l.limit_amoun
 // Terms finds an order's customer by id, byte for byte, or else by folded name, with its source in front or without.
 func (tx *Tx) Terms(customer, currency string) (Terms, error) {
 	terms, known, err := tx.termsAs(customer, customer, currency)
-	if known || err != nil {
+	if err != nil {
 		return terms, err
 	}
-	if name := nameAtSource(customer); name != "" {
-		terms, _, err = tx.termsAs(customer, name, currency)
+	name := nameAtSource(customer)
+	if known || name == "" {
+		return terms, nil
 	}
+	terms, _, err = tx.termsAs(customer, name, currency)
 	return terms, err
 }
 
@@ -98,6 +100,7 @@ func nameAtSource(id string) string {
 	return name
 }
 
+// termsAs looks for the id first, and then for the name. known says that either has found a customer, or several.
 func (tx *Tx) termsAs(customer, name, currency string) (terms Terms, known bool, err error) {
 	var named []Terms
 	err = tx.sql.Each(sqlTerms, []any{customer, currency, Fold(name)}, func(scan func(...any) error) error {
@@ -114,14 +117,20 @@ func (tx *Tx) termsAs(customer, name, currency string) (terms Terms, known bool,
 		}
 		terms = t
 		if inBook || t.Limit != "" {
-			named, known = nil, true
+			known = true
 			return engine.ErrEnough
 		}
 		return nil
 	})
+	if err != nil {
+		return terms, false, err
+	}
+	if known {
+		return terms, true, nil
+	}
 	if len(named) == 1 {
-		return named[0], true, err
+		return named[0], true, nil
 	}
 	terms.Doubt = len(named) > 1
-	return terms, known || terms.Doubt, err
+	return terms, terms.Doubt, nil
 }

@@ -138,8 +138,11 @@ func (tx *Tx) addEntry(e *Entry) error {
 	if SignOf(e.Balance) == 0 {
 		return tx.sql.Do(sqlClearBalance, e.CustomerID, e.Currency)
 	}
-	if _, err = tx.sql.Exec(sqlSetBalance, e.CustomerID, e.Currency, e.Balance); err != nil || SignOf(before) != 0 {
+	if _, err := tx.sql.Exec(sqlSetBalance, e.CustomerID, e.Currency, e.Balance); err != nil {
 		return err
+	}
+	if SignOf(before) != 0 {
+		return nil
 	}
 	return tx.addCustomer(e.CustomerID, "") // a debtor without a limit is listed too
 }
@@ -165,18 +168,16 @@ func (tx *Tx) NoteEntry(id string, e Entry) (_ Entry, added bool, err error) {
 		e.Amount = Negated(e.Amount)
 	}
 	old, found, err := tx.NotedEntry(e.Kind, id)
-	if found && old.CustomerID == Forgotten {
-		err = fmt.Errorf("%w, for a customer who was forgotten since: if this %s is a new one, give it an id of its own", ErrEntryReused, e.Kind)
-	} else if found && (old.CustomerID != e.CustomerID || old.Amount != e.Amount || old.Currency != e.Currency) {
-		err = fmt.Errorf("%w, for %s %s of %q: give this %s an id of its own", ErrEntryReused, strings.TrimPrefix(old.Amount, "-"), old.Currency, old.CustomerID, e.Kind)
-	} else if found && old.OrderID != e.OrderID {
-		err = fmt.Errorf("%w, for a payment that names %s: take that one back, and give this one an id of its own", ErrEntryReused, orderOrNone(old.OrderID))
+	if err != nil {
+		return Entry{}, false, err
 	}
-	if err == nil && !found && e.OrderID != "" {
-		err = tx.CheckOwed(e.CustomerID, e.OrderID, Negated(e.Amount), e.Currency)
+	if found {
+		return old, false, checkRepeat(old, e)
 	}
-	if err != nil || found {
-		return old, false, err
+	if e.OrderID != "" {
+		if err := tx.CheckOwed(e.CustomerID, e.OrderID, Negated(e.Amount), e.Currency); err != nil {
+			return Entry{}, false, err
+		}
 	}
 	if err := tx.addEntry(&e); err != nil {
 		return e, false, err
@@ -190,6 +191,19 @@ func (tx *Tx) NoteEntry(id string, e Entry) (_ Entry, added bool, err error) {
 		}
 	}
 	return e, true, tx.Log(e.Who, "credit "+e.Kind, "entry "+Digits(e.Seq), sum) // nothing personal: the log is kept for ever
+}
+
+// checkRepeat refuses an entry that has the id of an older one, and says something else.
+func checkRepeat(old, e Entry) error {
+	switch {
+	case old.CustomerID == Forgotten:
+		return fmt.Errorf("%w, for a customer who was forgotten since: if this %s is a new one, give it an id of its own", ErrEntryReused, e.Kind)
+	case old.CustomerID != e.CustomerID || old.Amount != e.Amount || old.Currency != e.Currency:
+		return fmt.Errorf("%w, for %s %s of %q: give this %s an id of its own", ErrEntryReused, strings.TrimPrefix(old.Amount, "-"), old.Currency, old.CustomerID, e.Kind)
+	case old.OrderID != e.OrderID:
+		return fmt.Errorf("%w, for a payment that names %s: take that one back, and give this one an id of its own", ErrEntryReused, orderOrNone(old.OrderID))
+	}
+	return nil
 }
 
 func orderOrNone(id string) string {

@@ -34,20 +34,26 @@ func (tx *Tx) SetCredits(changes []CreditChange, who string) error {
 	name := "" // the last that the list gives this customer
 	for i, c := range changes {
 		if c.Limit != c.LimitBefore {
-			limits, acts = append(limits, []string{c.CustomerID, c.Currency, c.Limit}), append(acts, [2]string{c.CustomerID, c.Limit + " " + c.Currency})
+			limits = append(limits, []string{c.CustomerID, c.Currency, c.Limit})
+			acts = append(acts, [2]string{c.CustomerID, c.Limit + " " + c.Currency})
 		}
 		if c.Name != c.NameBefore && c.Name != name {
-			if name = c.Name; c.LimitBefore+c.NameBefore != "" || name != nameIn(c.CustomerID) {
+			name = c.Name
+			isNew := c.LimitBefore == "" && c.NameBefore == ""
+			if !isNew || name != nameIn(c.CustomerID) { // SetCredit names a new customer by its id too, and logs nothing of that
 				acts = append(acts, [2]string{c.CustomerID, "name: " + name})
 			}
 		}
-		switch {
-		case i+1 < len(changes) && changes[i+1].CustomerID == c.CustomerID:
-		case name != "":
-			named, name = append(named, customerRow(c.CustomerID, name)), ""
-		default:
+		lastOfCustomer := i+1 == len(changes) || changes[i+1].CustomerID != c.CustomerID
+		if !lastOfCustomer {
+			continue
+		}
+		if name != "" {
+			named = append(named, customerRow(c.CustomerID, name))
+		} else {
 			added = append(added, customerRow(c.CustomerID, nameIn(c.CustomerID)))
 		}
+		name = ""
 	}
 	return tx.Together(
 		func() error { return tx.sql.ExecRows(sqlPutLimits, limits, tx.Now()) },

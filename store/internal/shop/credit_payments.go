@@ -1,7 +1,6 @@
 package shop
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 
@@ -33,12 +32,16 @@ func (tx *Tx) CheckOwed(customerID, orderID, amount, currency string) error {
 	if err != nil {
 		return err
 	}
-	open, openErr := money.Parse(share)
-	paid, paidErr := money.Parse(amount)
+	open, err := money.Parse(share)
+	if err != nil {
+		return err
+	}
+	paid, err := money.Parse(amount)
+	if err != nil {
+		return err
+	}
 	var why string
 	switch {
-	case openErr != nil || paidErr != nil:
-		return cmp.Or(openErr, paidErr)
 	case len(entries) == 0 || entries[0].CustomerID != customerID:
 		why = fmt.Sprintf("it is not on the account of %q", customerID)
 	case entries[0].Currency != currency:
@@ -66,22 +69,37 @@ func (tx *Tx) bookPayment(payment Entry, state book.Progress) error {
 
 // PaymentTakenBack returns the entry that has taken a noted payment back.
 func (tx *Tx) PaymentTakenBack(payment Entry) (Entry, bool, error) {
-	if back, found, err := tx.entryByKey(takenBack + payment.NotedID()); err != nil || found {
-		return back, found, err
+	back, found, err := tx.entryByKey(takenBack + payment.NotedID())
+	if err != nil {
+		return Entry{}, false, err
 	}
-	back, found, err := tx.NotedEntry(EntryCharge, payment.NotedID()+"-undo") // the console of older releases undid it so
-	return back, found && back.CustomerID == payment.CustomerID && back.Amount == Negated(payment.Amount), err
+	if found {
+		return back, true, nil
+	}
+	back, found, err = tx.NotedEntry(EntryCharge, payment.NotedID()+"-undo") // the console of older releases undid it so
+	if err != nil {
+		return Entry{}, false, err
+	}
+	undoesIt := back.CustomerID == payment.CustomerID && back.Amount == Negated(payment.Amount)
+	return back, found && undoesIt, nil
 }
 
 // TakeBackPayment takes back, once, the payment that was noted for a customer under an id. The customer owes its amount
 // again, and it leaves the takings of its day. It returns the entry that stands.
 func (tx *Tx) TakeBackPayment(customerID, id, note, who string) (_ Entry, added bool, err error) {
 	payment, found, err := tx.NotedEntry(EntryPayment, id)
-	if err != nil || !found || payment.CustomerID != customerID {
-		return Entry{}, false, cmp.Or(err, fmt.Errorf("%w for %q as %q: `comanda credit history` lists the payments with their ids", ErrNoPayment, customerID, id))
+	if err != nil {
+		return Entry{}, false, err
 	}
-	if back, found, err := tx.PaymentTakenBack(payment); err != nil || found {
-		return back, false, err
+	if !found || payment.CustomerID != customerID {
+		return Entry{}, false, fmt.Errorf("%w for %q as %q: `comanda credit history` lists the payments with their ids", ErrNoPayment, customerID, id)
+	}
+	back, repeat, err := tx.PaymentTakenBack(payment)
+	if err != nil {
+		return Entry{}, false, err
+	}
+	if repeat {
+		return back, false, nil
 	}
 	e := Entry{Key: takenBack + id, Kind: EntryCharge, CustomerID: customerID, Currency: payment.Currency, Amount: Negated(payment.Amount),
 		Note: note, Who: who, TakesBack: id}
@@ -120,28 +138,38 @@ func (tx *Tx) OpenOrders(c CustomerCredit, limit int) (all []OpenOrder, err erro
 		if SignOf(line.Balance) <= 0 {
 			continue
 		}
-		ids, err := engine.Collect(tx.sql, sqlOpenOrders, []any{c.ID, line.Currency, limit}, engine.ScanText)
+		open, err := tx.openOrdersIn(c.ID, line.Currency, limit)
 		if err != nil {
 			return nil, err
 		}
-		open, paid := make([]OpenOrder, len(ids)), len(ids)
-		err = tx.sql.ForAll(len(ids), func(i int) error {
-			if i > paid {
-				return nil
-			}
-			share, err := tx.openShare(ids[i])
-			open[i] = (OpenOrder{ids[i], share.open.String(), line.Currency, ""})
-			if share.open.Sign() <= 0 {
-				paid = min(paid, i) // payments go to the oldest debt, so the older orders are paid too
-			}
-			return err
-		})
-		all = append(all, open[:paid]...)
-		if err != nil {
-			return nil, err
-		}
+		all = append(all, open...)
 	}
 	return all, nameEach(tx, all, func(o OpenOrder) string { return o.OrderID }, func(o *OpenOrder, n OrderName) { o.Number = n.Number })
+}
+
+// openOrdersIn ends before the newest order that is paid. Payments go to the oldest debt, so the older orders are paid too.
+func (tx *Tx) openOrdersIn(customerID, currency string, limit int) ([]OpenOrder, error) {
+	ids, err := engine.Collect(tx.sql, sqlOpenOrders, []any{customerID, currency, limit}, engine.ScanText)
+	if err != nil {
+		return nil, err
+	}
+	open := make([]OpenOrder, len(ids))
+	firstPaid := len(ids)
+	err = tx.sql.ForAll(len(ids), func(i int) error {
+		if i > firstPaid {
+			return nil
+		}
+		share, err := tx.openShare(ids[i])
+		if err != nil {
+			return err
+		}
+		open[i] = OpenOrder{OrderID: ids[i], Amount: share.open.String(), Currency: currency}
+		if share.open.Sign() <= 0 {
+			firstPaid = min(firstPaid, i)
+		}
+		return nil
+	})
+	return open[:firstPaid], err
 }
 
 // EntryUnits is the amount of a row of credit_entries in the currency's smallest unit.

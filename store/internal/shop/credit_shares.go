@@ -1,7 +1,6 @@
 package shop
 
 import (
-	"cmp"
 	"strings"
 
 	"comanda/schema/book"
@@ -23,9 +22,11 @@ func (tx *Tx) Share(orderID string) (share string, entries []Entry, err error) {
 	if entries, err = engine.Collect(tx.sql, sqlOrderEntries, []any{orderID}, scanEntry); err != nil {
 		return "", nil, err
 	}
-	sum, err := sumOfEntries(entries, func(Entry) bool { return true })
+	sum, err := sumOfEntries(entries, anyEntry)
 	return sum.String(), entries, err
 }
+
+func anyEntry(Entry) bool { return true }
 
 func sumOfEntries(entries []Entry, counts func(Entry) bool) (sum money.Amount, err error) {
 	for _, e := range entries {
@@ -48,8 +49,11 @@ func ChangeShare(tx *Tx, o Order, kind, key, amount string) error {
 // addToShare adds an entry to an order's share. An order that drew no account down gets none, nor does a forgotten customer.
 func (tx *Tx) addToShare(b *OrderBook, kind string, change money.Amount) error {
 	_, entries, err := tx.Share(b.OrderID)
-	if err != nil || len(entries) == 0 || b.customer == Forgotten || change.IsZero() {
+	if err != nil {
 		return err
+	}
+	if len(entries) == 0 || b.customer == Forgotten || change.IsZero() {
+		return nil
 	}
 	o := Order{OrderID: b.OrderID, CustomerID: b.customer, Currency: b.Currency}
 	return ChangeShare(tx, o, kind, outbox.Key("share", b.OrderID, Digits(int64(len(entries)))), change.Like(b.Amount).String())
@@ -85,36 +89,71 @@ const sqlEntriesSince = `SELECT ` + entryColumns + ` FROM credit_entries WHERE c
 
 func (tx *Tx) openShare(orderID string) (s openShare, err error) {
 	_, own, err := tx.Share(orderID)
-	if err != nil || len(own) == 0 {
-		return s, err
-	}
-	first := own[0]
-	later, err := engine.Collect(tx.sql, sqlEntriesSince, []any{first.CustomerID, first.Currency, first.Seq}, scanEntry)
 	if err != nil {
 		return s, err
 	}
-	newer := map[string]bool{}
-	for _, e := range later {
-		newer[e.OrderID] = newer[e.OrderID] || e.Key == outbox.Key(EntryOrder, e.OrderID)
+	if len(own) == 0 {
+		return s, nil
 	}
-	unnamed := func(e Entry) bool {
-		return e.OrderID == "" && (e.Kind == EntryPayment || strings.HasPrefix(e.Key, "undo:"))
+	s.all, err = sumOfEntries(own, anyEntry)
+	if err != nil {
+		return s, err
 	}
-	var newerDebts, paid, balance, before money.Amount
-	var faults [5]error
-	s.all, faults[0] = sumOfEntries(own, func(Entry) bool { return true })
-	newerDebts, faults[1] = sumOfEntries(later, func(e Entry) bool { return (e.OrderID == "" && !unnamed(e)) || (e.OrderID != "" && newer[e.OrderID]) })
-	paid, faults[2] = sumOfEntries(later, unnamed)
-	before, faults[3] = money.Parse(first.Balance)
-	balance, faults[4] = sumOfEntries(later, func(Entry) bool { return true })
-	balance = balance.Add(before)
-	if s.all.Sign() < 0 || first.CustomerID == Forgotten {
+	first := own[0]
+	account, err := tx.accountSince(first)
+	if err != nil {
+		return s, err
+	}
+	if s.all.Sign() < 0 || first.CustomerID == Forgotten { // it is no debt, or its account can't be told from others'
 		s.open = s.all
-		return s, cmp.Or(faults[:]...)
+		return s, nil
 	}
-	s.open = money.Min(s.all, balance.Less(newerDebts))
-	s.unsure = paid.Sign() < 0 && money.Min(s.all, balance).Above(money.Min(s.open, s.all.Less(paid.Neg())))
-	return s, cmp.Or(faults[:]...)
+	// The balance is owed for the newest debts, so this order has of it what those leave.
+	s.open = money.Min(s.all, account.balance.Less(account.newerDebts))
+	mostOpen := money.Min(s.all, account.balance)
+	leastOpen := money.Min(s.open, s.all.Less(account.paid))
+	s.unsure = account.paid.Sign() > 0 && mostOpen.Above(leastOpen)
+	return s, nil
+}
+
+// laterEntries sums up what has happened on an account since one of its entries.
+type laterEntries struct {
+	balance    money.Amount // of the whole account, now
+	newerDebts money.Amount // the shares of later orders, and charges
+	paid       money.Amount // by payments that name no order, less those that were taken back
+}
+
+func (tx *Tx) accountSince(first Entry) (a laterEntries, err error) {
+	later, err := engine.Collect(tx.sql, sqlEntriesSince, []any{first.CustomerID, first.Currency, first.Seq}, scanEntry)
+	if err != nil {
+		return a, err
+	}
+	newerOrders := map[string]bool{}
+	for _, e := range later {
+		if e.Key == outbox.Key(EntryOrder, e.OrderID) {
+			newerOrders[e.OrderID] = true
+		}
+	}
+	for _, e := range later {
+		amount, err := money.Parse(e.Amount)
+		if err != nil {
+			return a, unreadable(err, "the entry", e.Key)
+		}
+		a.balance = a.balance.Add(amount)
+		ofPayment := e.Kind == EntryPayment || strings.HasPrefix(e.Key, "undo:")
+		switch {
+		case e.OrderID == "" && ofPayment:
+			a.paid = a.paid.Sub(amount)
+		case e.OrderID == "" || newerOrders[e.OrderID]:
+			a.newerDebts = a.newerDebts.Add(amount)
+		}
+	}
+	before, err := money.Parse(first.Balance)
+	if err != nil {
+		return a, err
+	}
+	a.balance = a.balance.Add(before)
+	return a, nil
 }
 
 const actionPaid = "order paid"
@@ -128,15 +167,22 @@ func (tx *Tx) OrderPaid(o Order, who string) (bool, error) {
 		return false, err
 	}
 	b, err := tx.readDecided(o.OrderID)
-	if err != nil || b.Stopped {
+	if err != nil {
 		return false, err
+	}
+	if b.Stopped {
+		return false, nil
 	}
 	share, err := tx.openShare(o.OrderID)
 	if err != nil {
 		return false, err
 	}
-	if n, err := tx.sql.Exec(sqlOrderPaid, o.OrderID); err != nil || n == 0 {
+	n, err := tx.sql.Exec(sqlOrderPaid, o.OrderID)
+	if err != nil {
 		return false, err
+	}
+	if n == 0 {
+		return false, nil
 	}
 	if err := tx.Log(who, actionPaid, o.OrderID, ""); err != nil {
 		return false, err

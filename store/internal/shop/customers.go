@@ -76,8 +76,11 @@ func (tx *Tx) CustomersCalled(text string) ([]Customer, error) {
 // caller shows and never resolves.
 func (tx *Tx) FindCustomer(text string) ([]Customer, error) {
 	c, found, err := tx.Customer(text)
-	if err != nil || !found {
-		return tx.CustomersCalled(text) // a transaction repeats its error
+	if err != nil {
+		return nil, err
+	}
+	if !found {
+		return tx.CustomersCalled(text)
 	}
 	return []Customer{c}, nil
 }
@@ -119,8 +122,12 @@ func (tx *Tx) changeCustomer(id, who, detail, text string, args ...any) error {
 	if err := tx.addCustomer(id, ""); err != nil {
 		return err
 	}
-	if n, err := tx.sql.Exec(text, args...); err != nil || n == 0 {
+	n, err := tx.sql.Exec(text, args...)
+	if err != nil {
 		return err
+	}
+	if n == 0 {
+		return nil
 	}
 	return tx.Log(who, ActCreditSet, id, detail)
 }
@@ -138,8 +145,12 @@ func (tx *Tx) BookMode() (mode string, err error) {
 
 // SetBookMode sets the mode of all customers that have none of their own.
 func (tx *Tx) SetBookMode(mode, who string) error {
-	if before, err := tx.BookMode(); err != nil || before == mode {
+	before, err := tx.BookMode()
+	if err != nil {
 		return err
+	}
+	if before == mode {
+		return nil
 	}
 	if _, err := tx.sql.Exec(sqlSetBookMode, mode); err != nil {
 		return err
@@ -159,8 +170,11 @@ func AdoptLimits(ctx context.Context, db *DB) error {
 			ids, err = engine.Collect(tx.sql, sqlLimitsWithoutCustomer, []any{after}, engine.ScanText)
 			return err
 		})
-		if err != nil || len(ids) == 0 {
+		if err != nil {
 			return err
+		}
+		if len(ids) == 0 {
+			return nil
 		}
 		rows := make([][]string, len(ids))
 		for i, id := range ids {

@@ -1,7 +1,6 @@
 package shop
 
 import (
-	"cmp"
 	"math"
 
 	"comanda/store/internal/engine"
@@ -85,17 +84,20 @@ func (tx *Tx) KeepDelivery(d Delivery) (fresh bool, err error) {
 		return false, err
 	}
 	n, err := tx.sql.Exec(sqlKeepDelivery, d.Source, d.CameBy, tx.Now(), d.Digest, d.Batch, seq)
-	switch {
-	case err != nil:
-	case n > 0:
-		if d.CameBy == ByWebhook && d.Batch == 0 {
-			tx.sql.Delivered()
-		}
-		_, err = tx.sql.Exec(sqlKeepBody, string(d.Headers), []byte(d.Body))
-	case d.CameBy == ByWebhook:
-		_, err = tx.sql.Exec(sqlCountCopy, d.Source, d.Digest)
+	if err != nil {
+		return false, err
 	}
-	return n > 0, err
+	if n == 0 {
+		if d.CameBy == ByWebhook {
+			_, err = tx.sql.Exec(sqlCountCopy, d.Source, d.Digest)
+		}
+		return false, err
+	}
+	if d.CameBy == ByWebhook && d.Batch == 0 { // only then does this commit answer a sender
+		tx.sql.Delivered()
+	}
+	_, err = tx.sql.Exec(sqlKeepBody, string(d.Headers), []byte(d.Body))
+	return true, err
 }
 
 const sqlHasDelivery = `SELECT 1 FROM deliveries WHERE source = $1 AND digest = $2`
@@ -129,13 +131,21 @@ func (tx *Tx) SettleDelivery(d Delivery) (bool, error) {
 		return false, err
 	}
 	n, err := tx.sql.Exec(sqlSettleDelivery, d.ID, d.Digest, d.State, d.Reason, d.OrderID, d.News, tx.Now(), seq, d.PaymentID)
-	if err == nil && n > 0 && d.Asked != nil {
-		err = tx.sql.Do(sqlKeepAnswer, d.ID, []byte(d.Asked))
+	if err != nil {
+		return false, err
 	}
-	if err == nil && n > 0 && d.Buyer != "" {
-		err = tx.keepBuyer(d)
+	if n == 0 {
+		return false, nil
 	}
-	return n > 0, err
+	if d.Asked != nil {
+		if err := tx.sql.Do(sqlKeepAnswer, d.ID, []byte(d.Asked)); err != nil {
+			return true, err
+		}
+	}
+	if d.Buyer == "" {
+		return true, nil
+	}
+	return true, tx.keepBuyer(d)
 }
 
 const sqlPostponeDelivery = `UPDATE deliveries SET tries = tries + 1, due_at = $3, reason = $4, order_id = $5` + stillWaiting
@@ -167,8 +177,11 @@ func (tx *Tx) RetryDelivery(id int64) (bool, error) {
 		return false, err
 	}
 	n, err := tx.sql.Exec(sqlRetryDelivery, id, seq)
-	if err != nil || n == 0 {
+	if err != nil {
 		return false, err
+	}
+	if n == 0 {
+		return false, nil
 	}
 	return true, outbox.Overwriting(tx.outboxTx, func() error {
 		_, err := tx.sql.Exec(SQLForgetAnswer, id)
@@ -196,10 +209,10 @@ const sqlSettleHeld = `UPDATE deliveries SET state = $2, reason = $3, seq = $4 W
 // begin anew.
 func (tx *Tx) SettleHeld(orderID, state, reason string) error {
 	seq, err := tx.sql.Seq()
-	if err == nil {
-		err = tx.sql.Do(sqlSettleHeld, orderID, state, reason, seq)
+	if err != nil {
+		return err
 	}
-	return err
+	return tx.sql.Do(sqlSettleHeld, orderID, state, reason, seq)
 }
 
 const sqlDelivery = `SELECT ` + deliveryColumns + WholeDeliveries + `WHERE id = $1`
@@ -207,10 +220,13 @@ const sqlDelivery = `SELECT ` + deliveryColumns + WholeDeliveries + `WHERE id = 
 // Delivery returns one delivery, or ErrNotFound.
 func (tx *Tx) Delivery(id int64) (Delivery, error) {
 	d, found, err := engine.First(tx.sql, sqlDelivery, []any{id}, ScanDelivery)
-	if err == nil && !found {
-		err = outbox.ErrNotFound
+	if err != nil {
+		return d, err
 	}
-	return d, err
+	if !found {
+		return d, outbox.ErrNotFound
+	}
+	return d, nil
 }
 
 // By its primary key.
@@ -251,7 +267,10 @@ func (tx *Tx) Deliveries(source, state string, before int64, limit int) ([]Deliv
 		text, args = sqlDeliveriesFrom, append(args, source)
 	}
 	all, err := engine.Collect(tx.sql, text, args, ScanDelivery)
-	return all, cmp.Or(err, nameEach(tx, all, func(d Delivery) string { return d.OrderID }, func(d *Delivery, n OrderName) { d.Number = n.Number }))
+	if err != nil {
+		return all, err
+	}
+	return all, nameEach(tx, all, func(d Delivery) string { return d.OrderID }, func(d *Delivery, n OrderName) { d.Number = n.Number })
 }
 
 const sqlOrderDeliveries = `SELECT ` + ListedColumns + ` FROM deliveries WHERE order_id = $1 AND order_id <> '' ORDER BY id`

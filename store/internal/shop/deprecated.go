@@ -19,7 +19,10 @@ func (tx *Tx) HoldRefund(t outbox.Ticket) (why string, err error) { return tx.Ga
 // Deprecated: use Book and Statement.
 func (tx *Tx) WeighShopRefunds(orderID string) (echo bool, err error) {
 	s, err := tx.followNow(orderID)
-	return err == nil && s.Outside.IsZero(), err
+	if err != nil {
+		return false, err
+	}
+	return s.Outside.IsZero(), nil
 }
 
 // StopRest follows an order's book. late means that more has gone back than was paid.
@@ -45,7 +48,7 @@ func (tx *Tx) followNow(orderID string) (book.Statement, error) {
 	}
 	s, err := tx.Statement(orderID)
 	if NoBook(err) {
-		err = nil
+		return s, nil
 	}
 	return s, err
 }
@@ -57,14 +60,19 @@ const sqlWaitingInCode = `SELECT ` + outbox.TicketColumns + ` FROM outbox WHERE 
 // Deprecated: Book a report that ends the order.
 func (tx *Tx) StopUnbegun(orderID, why string) (n int64, err error) {
 	waiting, err := engine.Collect(tx.sql, sqlWaitingInCode, []any{orderID}, outbox.ScanTicket)
+	if err != nil {
+		return 0, err
+	}
 	for _, t := range waiting {
-		if stopped, err := tx.stopTicket(t, why); err != nil {
+		stopped, err := tx.stopTicket(t, why)
+		if err != nil {
 			return n, err
-		} else if stopped {
+		}
+		if stopped {
 			n++
 		}
 	}
-	return n, err
+	return n, nil
 }
 
 // LowerDebt notes the amount that the shop still asks for an unpaid order.
@@ -72,8 +80,11 @@ func (tx *Tx) StopUnbegun(orderID, why string) (n int64, err error) {
 // Deprecated: Book a report with that total.
 func (tx *Tx) LowerDebt(o Order, asked string) error {
 	total, err := money.Parse(asked)
-	if err != nil || !o.Unpaid {
+	if err != nil {
 		return err
+	}
+	if !o.Unpaid {
+		return nil
 	}
 	if err := tx.Book(o.OrderID, "", book.Report{Total: &total}); err != nil {
 		return err

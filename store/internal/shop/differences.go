@@ -48,8 +48,12 @@ func (tx *Tx) SettleDifference(eventID, who, reason string) (bool, error) {
 		return false, err
 	}
 	var order string
-	if found, err := tx.sql.Find(sqlSettleDifference, []any{eventID, seq}, &order); err != nil || !found {
+	found, err := tx.sql.Find(sqlSettleDifference, []any{eventID, seq}, &order)
+	if err != nil {
 		return false, err
+	}
+	if !found {
+		return false, nil
 	}
 	return true, tx.Log(who, "order difference settled", order, reason)
 }
@@ -57,8 +61,12 @@ func (tx *Tx) SettleDifference(eventID, who, reason string) (bool, error) {
 // ReopenDifference undoes SettleDifference.
 func (tx *Tx) ReopenDifference(eventID, who string) (bool, error) {
 	var order string
-	if found, err := tx.sql.Find(sqlReopenDifference, []any{eventID}, &order); err != nil || !found {
+	found, err := tx.sql.Find(sqlReopenDifference, []any{eventID}, &order)
+	if err != nil {
 		return false, err
+	}
+	if !found {
+		return false, nil
 	}
 	return true, tx.Log(who, "order reopened", order, "")
 }

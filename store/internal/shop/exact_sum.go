@@ -18,7 +18,8 @@ const SumDecimals, lowDigits, lowBase = 4, 9, 1_000_000_000
 // ExactSumOf reads decimal text. Any other text, which only another client can have stored, counts as 0.
 func ExactSumOf(decimal string) ExactSum {
 	whole, part, _ := strings.Cut(decimal, ".")
-	if part = strings.TrimRight(part, "0"); len(part) > SumDecimals || len(whole) > 18 || !OnlyDigits(whole+part) {
+	part = strings.TrimRight(part, "0")
+	if len(part) > SumDecimals || len(whole) > 18 || !OnlyDigits(whole+part) {
 		return ExactSum{}
 	}
 	digits := "000000" + whole + (part + "0000")[:SumDecimals]

@@ -20,12 +20,6 @@ func StoreMovements(tx *Tx, all []book.Movement) error { return tx.storeMovement
 // StoreRemark writes a remark that has its sequence number.
 func StoreRemark(tx *Tx, orderID string, r book.Remark) error { return tx.storeRemark(orderID, r) }
 
-// PaymentOf returns the name of an order's payment, or "".
-func PaymentOf(tx *Tx, orderID string) (payment string, err error) {
-	_, err = tx.sql.Find(sqlPaymentOf, []any{orderID}, &payment)
-	return payment, err
-}
-
 // PlaceMovement fills in the order or the payment that a movement lacks, and the return that its key pays.
 func PlaceMovement(tx *Tx, m *book.Movement) (err error) {
 	if m.OrderID == "" {

@@ -19,8 +19,12 @@ func (tx *Tx) refuseForwarded(orderID string) error {
 	if !has {
 		return nil
 	}
-	if found, err := tx.sql.Find(sqlIsBox, []any{name}, new(int64)); !found {
+	isBox, err := tx.sql.Find(sqlIsBox, []any{name}, new(int64))
+	if err != nil {
 		return err
 	}
-	return ErrForwarded
+	if isBox {
+		return ErrForwarded
+	}
+	return nil
 }

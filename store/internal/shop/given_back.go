@@ -101,14 +101,23 @@ func (g GivenBack) All() bool { return !g.AnyLeft() && SignOf(g.Paid) > 0 }
 
 // Doubtful reports whether a further amount would be too much if the shop has given back InDoubt too.
 func (g GivenBack) Doubtful(amount string) bool {
+	if SignOf(g.InDoubt) <= 0 {
+		return false
+	}
 	over, err := AddSigned(g.Total, g.InDoubt, amount, Negated(g.Paid))
-	return SignOf(g.InDoubt) > 0 && (err != nil || SignOf(over) > 0)
+	if err != nil { // an amount that can't be read may be too much
+		return true
+	}
+	return SignOf(over) > 0
 }
 
 // TooMuch reports whether Total is above Paid.
 func (g GivenBack) TooMuch() bool {
 	over, err := AddSigned(g.Total, Negated(g.Paid))
-	return err == nil && SignOf(over) > 0
+	if err != nil {
+		return false
+	}
+	return SignOf(over) > 0
 }
 
 // Part returns the part with a caller's id.
@@ -123,7 +132,8 @@ func (g GivenBack) Part(id string) (Part, bool) {
 // AllPutBack reports whether the parts return the whole of an article to the stock.
 func (g GivenBack) AllPutBack(l LeftLine) bool {
 	return slices.ContainsFunc(g.Statement.Articles, func(a book.Article) bool {
-		return a.SKU == l.SKU && !a.PutBack.IsZero() && !a.Quantity.Less(a.Added).Above(a.PutBack)
+		taken := a.Quantity.Less(a.Added) // pieces that the shop added later were never taken from the stock
+		return a.SKU == l.SKU && !a.PutBack.IsZero() && !taken.Above(a.PutBack)
 	})
 }
 
@@ -141,10 +151,13 @@ func (tx *Tx) GivenBackOf(orderID string) (GivenBack, error) {
 
 func (tx *Tx) readDecided(orderID string) (*OrderBook, error) {
 	b, err := ReadBook(tx, orderID)
-	if err == nil && b.Rows.Order.Standing == book.Undecided {
-		err = outbox.ErrNotFound
+	if err != nil {
+		return nil, err
 	}
-	return b, err
+	if b.Rows.Order.Standing == book.Undecided {
+		return b, outbox.ErrNotFound
+	}
+	return b, nil
 }
 
 // GivenBackOf sums up what an order's book has given back.
@@ -156,7 +169,10 @@ func GivenBackOf(tx *Tx, b *OrderBook) (g GivenBack, err error) {
 	for _, r := range s.Reduced {
 		if r.Return == "" {
 			atShop = atShop.Add(r.Amount)
-		} else if of, _ := s.Return(r.Return); IsPart(of.Return) {
+			continue
+		}
+		of, _ := s.Return(r.Return)
+		if IsPart(of.Return) {
 			inParts = inParts.Add(r.Amount)
 		} else {
 			whole = whole.Add(r.Amount)
@@ -164,7 +180,7 @@ func GivenBackOf(tx *Tx, b *OrderBook) (g GivenBack, err error) {
 	}
 	receipts := receiptsOf(s)
 	for _, r := range s.Returns {
-		root := r
+		root := r // a return that completes another counts where that one does
 		if r.Completes != "" {
 			root, _ = s.Return(r.Completes)
 		}
@@ -172,7 +188,8 @@ func GivenBackOf(tx *Tx, b *OrderBook) (g GivenBack, err error) {
 			whole = whole.Add(r.Paid).Add(r.Lacks)
 			continue
 		}
-		inParts, givenUp = inParts.Add(r.Paid).Add(r.Lacks), givenUp.Add(r.Waived)
+		inParts = inParts.Add(r.Paid).Add(r.Lacks)
+		givenUp = givenUp.Add(r.Waived)
 		if r.Completes == "" {
 			g.Parts = append(g.Parts, partOf(r, receipts[r.Key]))
 		}
@@ -215,11 +232,14 @@ func receiptsOf(s book.Statement) map[string]string {
 func partOf(r book.Promised, receipt string) Part {
 	p := Part{ID: r.ID, Key: r.Key, Amount: r.Amount.String(), ToAccount: r.ToAccount.String(), Lines: partLines(r.Lines), Restock: r.Restock,
 		Status: r.Status, TicketID: r.TicketID, Receipt: receipt, CreatedAt: r.At, Seq: r.Seq, promise: r.Promise, money: r.Money()}
+	paidInFull := !r.Paid.IsZero() && !r.Money().Above(r.Paid)
 	switch {
 	case r.Promise == book.Undone && r.Paid.IsZero():
 		p.Status = "undone"
-	case r.Status == "" || (!r.Paid.IsZero() && !r.Money().Above(r.Paid) && r.Status == outbox.StatusDiscarded):
-		p.Status = "done"
+	case r.Status == "": // it needed no ticket, or that is pruned
+		p.Status = outbox.StatusDone
+	case r.Status == outbox.StatusDiscarded && paidInFull: // another refund has paid it
+		p.Status = outbox.StatusDone
 	}
 	return p
 }

@@ -27,12 +27,15 @@ type orderRules []Rule
 
 func (tx *Tx) orderRules() (mine orderRules, err error) {
 	all, err := tx.rules()
+	if err != nil {
+		return nil, err
+	}
 	for _, r := range all {
 		if strings.HasPrefix(r.On, "order.") {
 			mine = append(mine, r)
 		}
 	}
-	return mine, err
+	return mine, nil
 }
 
 // related reports whether two effects may speak to the same system. Two that each get every accepted order do not, while
@@ -45,8 +48,8 @@ func (all orderRules) related(a, b string) bool {
 type handover struct {
 	accepted               bool
 	version, cancellations int
-	told                   map[string]string
-	asOf                   int64
+	told                   map[string]string // the digests of the last version's fields
+	asOf                   int64             // the shop's time of its newest word
 	saleDigest             string
 	buyerDigest            string
 	sale, buyer            string // "" once they are no longer kept
@@ -59,11 +62,15 @@ const sqlHandover = `SELECT accepted = 1, version, cancellations, told, as_of, s
 func (tx *Tx) handover(orderID string) (h handover, found bool, err error) {
 	var told []byte
 	found, err = tx.sql.Find(sqlHandover, []any{orderID}, &h.accepted, &h.version, &h.cancellations, &told, &h.asOf, &h.saleDigest, &h.buyerDigest, &h.sale, &h.buyer)
-	_ = json.Unmarshal(told, &h.told) // without them every field counts as changed
-	if found && err == nil {
-		_, err = tx.sql.Find(sqlVersionFloor, []any{orderID}, &h.floor)
+	if err != nil {
+		return h, false, err
 	}
-	return h, found, err
+	if !found {
+		return h, false, nil
+	}
+	_ = json.Unmarshal(told, &h.told) // without them every field counts as changed
+	_, err = tx.sql.Find(sqlVersionFloor, []any{orderID}, &h.floor)
+	return h, true, err
 }
 
 // A restored file does not know what its original has told of an order. So the versions go on from the second of the restore,
@@ -88,8 +95,11 @@ func (tx *Tx) beginHandover(d Decision) error {
 		return nil
 	}
 	rules, err := tx.orderRules()
-	if err != nil || len(rules) == 0 {
+	if err != nil {
 		return err
+	}
+	if len(rules) == 0 {
+		return nil
 	}
 	tx.touch(d.Order.OrderID)
 	_, err = tx.sql.Exec(sqlAcceptHandover, d.Order.OrderID)
@@ -101,15 +111,19 @@ const sqlNoteHandover = `UPDATE handovers SET version = $2, cancellations = $3, 
 // handOn gives the rules' tickets for an order that is new, or that differs from its last version.
 func (tx *Tx) handOn(b *OrderBook) error {
 	h, _, err := tx.handover(b.OrderID)
-	if err != nil || !h.accepted {
+	if err != nil {
 		return err
+	}
+	if !h.accepted {
+		return nil
 	}
 	whole, err := tx.wholeOrder(b, h)
 	if err != nil {
 		return err
 	}
 	now := whole.digests(h.buyerDigest)
-	if moment, name := h.next(whole, now); moment != "" {
+	moment, name := h.next(whole, now)
+	if moment != "" {
 		told, _ := json.Marshal(now) // texts always can be
 		if _, err := tx.sql.Exec(sqlNoteHandover, b.OrderID, h.version, h.cancellations, string(told)); err != nil {
 			return err
@@ -127,28 +141,23 @@ func (tx *Tx) handOn(b *OrderBook) error {
 // next finds the moment that an order has reached, counts it, and writes it into the order; "" if nothing is new. name
 // stands for it in keys. A cancellation has the name that the original gave it, unless a change was told since the restore.
 func (h *handover) next(whole wholeOrder, now map[string]string) (moment, name string) {
-	var changed []string
-	for _, field := range handedFields {
-		if now[field] != h.told[field] || (h.unsure() && h.sale != "" && field != "cancelled") {
-			changed = append(changed, field)
-		}
-	}
+	changed := h.changedFields(now)
+	cancelled := whole["cancelled"] == true
 	version := max(h.version, h.floor) + 1
-	switch cancelled := whole["cancelled"] == true; {
-	case h.version == 0:
-		moment, name, version = OrderAccepted, OrderAccepted, 1
-		whole["cancelled"], now["cancelled"] = false, digestOf(false)
+	switch {
+	case h.version == 0: // an order is told as accepted first, even if it has ended since
+		moment, name = OrderAccepted, OrderAccepted
+		version = 1
+		whole["cancelled"] = false
+		now["cancelled"] = digestOf(false)
 		delete(whole, "reason")
-	case cancelled && !slices.Contains(changed, "cancelled"), len(changed) == 0:
+	case len(changed) == 0:
+		return "", ""
+	case cancelled && !slices.Contains(changed, "cancelled"): // its end was told, and no change matters after that
 		return "", ""
 	case cancelled:
-		moment, name = OrderCancelled, OrderCancelled
 		h.cancellations++
-		if h.floor > 0 && !h.unsure() {
-			name = fmt.Sprint(endedAgain, version)
-		} else if h.cancellations > 1 {
-			name = fmt.Sprintf("%s.%d", name, h.cancellations)
-		}
+		moment, name = OrderCancelled, h.cancellationName(version)
 	default:
 		moment, name = OrderChanged, fmt.Sprintf("%s.%d-%s", OrderChanged, version, digestOf(now))
 		whole["changed"] = changed
@@ -156,6 +165,29 @@ func (h *handover) next(whole wholeOrder, now map[string]string) (moment, name s
 	h.version = version
 	whole["moment"], whole["version"] = moment, h.version
 	return moment, name
+}
+
+// changedFields lists the fields that differ from the last version. After a restore that may be any of which the shop tells.
+func (h handover) changedFields(now map[string]string) (changed []string) {
+	tellAnew := h.unsure() && h.sale != ""
+	for _, field := range handedFields {
+		if now[field] != h.told[field] || (tellAnew && field != "cancelled") {
+			changed = append(changed, field)
+		}
+	}
+	return changed
+}
+
+// cancellationName stands in keys for the order's newest cancellation.
+func (h handover) cancellationName(version int) string {
+	toldSinceRestore := h.floor > 0 && !h.unsure()
+	switch {
+	case toldSinceRestore:
+		return fmt.Sprint(endedAgain, version)
+	case h.cancellations > 1:
+		return fmt.Sprintf("%s.%d", OrderCancelled, h.cancellations)
+	}
+	return OrderCancelled
 }
 
 const (
@@ -177,7 +209,7 @@ func momentOf(t outbox.Ticket) string {
 	return ""
 }
 
-// addHandovers puts a moment's tickets on the rail, each behind the unfinished ones of its system.
+// addHandovers adds a moment's tickets to the outbox, each behind the unfinished ones of its system.
 func (tx *Tx) addHandovers(orderID, moment, name string, whole wholeOrder) error {
 	rules, err := tx.orderRules()
 	if err != nil {
@@ -188,8 +220,11 @@ func (tx *Tx) addHandovers(orderID, moment, name string, whole wholeOrder) error
 		return err
 	}
 	payload, err := json.Marshal(whole)
+	if err != nil {
+		return err
+	}
 	for _, r := range rules {
-		if err != nil || r.On != moment {
+		if r.On != moment {
 			continue
 		}
 		var earlier []int64
@@ -198,14 +233,21 @@ func (tx *Tx) addHandovers(orderID, moment, name string, whole wholeOrder) error
 				earlier = append(earlier, t.ID)
 			}
 		}
-		err = tx.addInTurn(outbox.NewTicket{OrderID: orderID, EffectType: r.Ticket, Payload: string(payload), Key: r.Ticket + ":" + name + ":" + orderID}, earlier)
+		t := outbox.NewTicket{OrderID: orderID, EffectType: r.Ticket, Payload: string(payload), Key: r.Ticket + ":" + name + ":" + orderID}
+		if err := tx.addInTurn(t, earlier); err != nil {
+			return err
+		}
 	}
-	return err
+	return nil
 }
 
 func (tx *Tx) addInTurn(t outbox.NewTicket, earlier []int64) error {
-	if added, err := tx.InsertTickets(t); err != nil || added == 0 || len(earlier) == 0 {
+	added, err := tx.InsertTickets(t)
+	if err != nil {
 		return err
+	}
+	if added == 0 || len(earlier) == 0 {
+		return nil
 	}
 	return outbox.ComesAfter(tx.outboxTx, t.Key, earlier)
 }
@@ -214,20 +256,30 @@ func (tx *Tx) addInTurn(t outbox.NewTicket, earlier []int64) error {
 // a rule will tell of its end.
 func (tx *Tx) gateHandover(b *OrderBook, t outbox.Ticket) (string, error) {
 	h, found, err := tx.handover(b.OrderID)
-	if err != nil || !found || momentOf(t) == OrderCancelled {
+	if err != nil {
 		return "", err
 	}
+	moment := momentOf(t)
+	if !found || moment == OrderCancelled {
+		return "", nil
+	}
 	rules, err := tx.orderRules()
+	if err != nil {
+		return "", err
+	}
+	ended := b.Ended() != ""
+	endWillBeTold := slices.ContainsFunc(rules, func(r Rule) bool { return r.On == OrderCancelled && rules.related(r.Ticket, t.EffectType) })
+	buyerDropped := h.buyerDigest != "" && h.buyer == ""
 	var objection string
 	switch {
-	case b.Ended() != "" && !slices.ContainsFunc(rules, func(r Rule) bool { return r.On == OrderCancelled && rules.related(r.Ticket, t.EffectType) }):
+	case ended && !endWillBeTold:
 		objection = "this order was " + b.Ended() + ", and no rule on " + OrderCancelled + " would tell of that"
-	case momentOf(t) == OrderAccepted && b.Stopped && b.Ended() == "":
+	case moment == OrderAccepted && b.Stopped && !ended:
 		objection = "the customer disputes the payment of this order"
-	case momentOf(t) == OrderAccepted && h.buyerDigest != "" && h.buyer == "":
+	case moment == OrderAccepted && buyerDropped:
 		objection = "the address of this order is no longer kept"
 	}
-	return b.GateHandover(t.Key, objection), err
+	return b.GateHandover(t.Key, objection), nil
 }
 
 // stopHandovers ends the waiting tickets that the gate would refuse.
@@ -235,17 +287,27 @@ func (tx *Tx) stopHandovers(b *OrderBook) error {
 	waiting, err := engine.Collect(tx.sql, sqlWaitingHandovers, []any{b.OrderID}, func(scan func(...any) error, t *outbox.Ticket) error {
 		return scan(&t.EffectType, &t.Key)
 	})
+	if err != nil {
+		return err
+	}
 	for _, t := range waiting {
-		var why string
-		if err == nil && momentOf(t) != "" {
-			why, err = tx.gateHandover(b, t)
+		if momentOf(t) == "" {
+			continue
 		}
-		if err == nil && why != "" {
-			t, _, err = outbox.TicketByKey(tx.outboxTx, t.Key)
+		why, err := tx.gateHandover(b, t)
+		if err != nil {
+			return err
 		}
-		if err == nil && why != "" {
-			_, err = tx.stopTicket(t, why+stoppedAdvice)
+		if why == "" {
+			continue
+		}
+		t, _, err = outbox.TicketByKey(tx.outboxTx, t.Key) // for its id
+		if err != nil {
+			return err
+		}
+		if _, err := tx.stopTicket(t, why+stoppedAdvice); err != nil {
+			return err
 		}
 	}
-	return err
+	return nil
 }

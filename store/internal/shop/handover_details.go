@@ -40,8 +40,14 @@ func (tx *Tx) compareDetails(orderID string, d Details) (h handover, isNew bool,
 		_, decided, err := tx.Order(orderID)
 		return h, !decided, err
 	}
-	differs := digestOf(d.Sale) != h.saleDigest || (d.Buyer != "" && digestOf(d.Buyer) != h.buyerDigest) || (h.unsure() && d.At > h.asOf)
-	return h, differs && (d.At == 0 || d.At >= h.asOf), nil
+	if d.At != 0 && d.At < h.asOf {
+		return h, false, nil
+	}
+	otherSale := digestOf(d.Sale) != h.saleDigest
+	otherBuyer := d.Buyer != "" && digestOf(d.Buyer) != h.buyerDigest
+	// The original of a restored file may have handed on a change that this later word undoes.
+	mayUndoChange := h.unsure() && d.At > h.asOf
+	return h, otherSale || otherBuyer || mayUndoChange, nil
 }
 
 const (

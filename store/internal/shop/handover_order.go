@@ -38,14 +38,16 @@ func (tx *Tx) wholeOrder(b *OrderBook, h handover) (wholeOrder, error) {
 	}
 	whole["line_items"] = wantedLines(whole["line_items"], b.Articles, whole["line_items_net"] == true)
 	whole["order_id"], whole["customer_id"], whole["currency"] = o.OrderID, o.CustomerID, o.Currency
-	whole["given_back"], whole["cancelled"] = b.Back().String(), b.Ended() != ""
+	whole["given_back"] = b.Back().String()
+	whole["cancelled"] = b.Ended() != ""
 	if !b.Disputed().IsZero() {
 		whole["disputed"] = true
 	}
-	for name, value := range map[string]string{"source": sale.Source, "reason": b.Ended()} {
-		if value != "" {
-			whole[name] = value
-		}
+	if sale.Source != "" {
+		whole["source"] = sale.Source
+	}
+	if b.Ended() != "" {
+		whole["reason"] = b.Ended()
 	}
 	delete(whole, "event_id")
 	delete(whole, "line_items_net")
@@ -76,7 +78,8 @@ func wantedLines(lines any, articles []book.Article, net bool) []map[string]any 
 		if err != nil {
 			continue
 		}
-		a, quantity := bySKU[fmt.Sprint(line["sku"])], sold
+		a := bySKU[fmt.Sprint(line["sku"])]
+		quantity := sold
 		if !net {
 			quantity = sold.Less(a.Back)
 		} else if !sold.Above(a.Quantity) {

@@ -34,11 +34,16 @@ const sqlSetLetterhead = `INSERT INTO letterhead (id, name, note, language, pape
 // SetLetterhead replaces the letterhead. A nil Logo keeps the present one. The same values again log nothing.
 func (tx *Tx) SetLetterhead(l Letterhead, who string) error {
 	was, err := tx.Letterhead()
+	if err != nil {
+		return err
+	}
 	if l.Logo == nil {
 		l.Logo = was.Logo
 	}
-	if err != nil || (l.Name == was.Name && l.Note == was.Note && l.TaxID == was.TaxID && l.Language == was.Language && l.Paper == was.Paper && bytes.Equal(l.Logo, was.Logo)) {
-		return err
+	sameText := l.Name == was.Name && l.Note == was.Note && l.TaxID == was.TaxID
+	sameForm := l.Language == was.Language && l.Paper == was.Paper && bytes.Equal(l.Logo, was.Logo)
+	if sameText && sameForm {
+		return nil
 	}
 	if _, err := tx.sql.Exec(sqlSetLetterhead, l.Name, l.Note, l.Language, l.Paper, l.Logo, l.TaxID); err != nil {
 		return err

@@ -1,7 +1,6 @@
 package shop
 
 import (
-	"cmp"
 	"context"
 
 	"comanda/store/internal/backup"
@@ -18,13 +17,19 @@ const sqlOrdersSearch = `SELECT ` + OrderColumns + ` FROM orders WHERE order_id 
 // Orders lists orders newest first, those with a seq below the given one; 0 means all. Large orders end the list early: see Page.
 func (tx *Tx) Orders(before int64, limit int) ([]Order, error) {
 	all, err := collectPage(tx, sqlOrdersPage, []any{before, limit}, ScanOrder)
-	return all, cmp.Or(err, NameOrders(tx, all))
+	if err != nil {
+		return all, err
+	}
+	return all, NameOrders(tx, all)
 }
 
 // SearchOrders lists orders whose id begins with prefix, by id, after the given one.
 func (tx *Tx) SearchOrders(prefix, after string, limit int) ([]Order, error) {
 	all, err := collectPage(tx, sqlOrdersSearch, []any{prefix, after, limit}, ScanOrder)
-	return all, cmp.Or(err, NameOrders(tx, all))
+	if err != nil {
+		return all, err
+	}
+	return all, NameOrders(tx, all)
 }
 
 const sqlOrdersSince = `SELECT order_id FROM orders WHERE rowid > $1 AND rowid <= $2 AND decided_at >= $3`

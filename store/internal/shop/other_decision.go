@@ -25,12 +25,19 @@ func (tx *Tx) OtherDecision(t outbox.Ticket) (others []outbox.Outgoing, err erro
 		return nil, nil
 	}
 	var since int64
-	if due, err := tx.sql.Find(sqlAwaitsComparing, []any{t.ID}, &since); err != nil || !due {
+	due, err := tx.sql.Find(sqlAwaitsComparing, []any{t.ID}, &since)
+	if err != nil {
 		return nil, err
 	}
+	if !due {
+		return nil, nil
+	}
 	o, _, err := tx.Order(t.AggregateID)
-	if err != nil || o.Compensating {
+	if err != nil {
 		return nil, err
+	}
+	if o.Compensating { // it has both its lines and its refund by right
+		return nil, nil
 	}
 	own, err := tx.Outgoing(t.ID, "")
 	if err != nil {
@@ -58,11 +65,17 @@ func (tx *Tx) OtherDecision(t outbox.Ticket) (others []outbox.Outgoing, err erro
 // Compared notes that the keys of an order's other decision were looked up. If one was found, the order waits for a person.
 func (tx *Tx) Compared(orderID string, found bool) error {
 	b, err := ReadBook(tx, orderID)
-	if err != nil || slices.ContainsFunc(b.Rows.Remarks, func(r book.Remark) bool { return r.Says == book.Compared }) {
+	if err != nil {
 		return err
 	}
-	if err := tx.Remark(orderID, book.Remark{Says: book.Compared}); err != nil || !found {
+	if slices.ContainsFunc(b.Rows.Remarks, func(r book.Remark) bool { return r.Says == book.Compared }) {
+		return nil
+	}
+	if err := tx.Remark(orderID, book.Remark{Says: book.Compared}); err != nil {
 		return err
+	}
+	if !found {
+		return nil
 	}
 	return tx.Remark(orderID, book.Remark{Says: book.Held, Word: string(book.OtherDecision)})
 }

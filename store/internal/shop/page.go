@@ -23,7 +23,9 @@ func collectPage[T sized](tx *Tx, text string, args []any, row func(scan func(..
 		if err := row(scan, &one); err != nil {
 			return err
 		}
-		if all, bytes = append(all, one), bytes+one.size(); pageFull(len(all), bytes) {
+		all = append(all, one)
+		bytes += one.size()
+		if pageFull(len(all), bytes) {
 			return engine.ErrEnough
 		}
 		return nil

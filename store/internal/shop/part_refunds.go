@@ -53,9 +53,11 @@ func (tx *Tx) PlanPart(n NewPart) (PartResult, error) {
 }
 
 func (tx *Tx) planPart(n NewPart) (r PartResult, b *OrderBook, promised book.Return, err error) {
-	if b, err = tx.readDecided(n.OrderID); err == nil {
-		r.GivenBack, err = GivenBackOf(tx, b)
+	b, err = tx.readDecided(n.OrderID)
+	if err != nil {
+		return r, b, promised, err
 	}
+	r.GivenBack, err = GivenBackOf(tx, b)
 	if err != nil {
 		return r, b, promised, err
 	}
@@ -63,27 +65,35 @@ func (tx *Tx) planPart(n NewPart) (r PartResult, b *OrderBook, promised book.Ret
 		return r, b, promised, errAtTill
 	}
 	n.Restock = n.Restock && len(n.Lines) > 0
-	if r.Part, r.Repeat = r.GivenBack.Part(n.ID); r.Repeat && n.sameAs(r.Part) && b.paidAlike(n, r.Part) {
+	r.Part, r.Repeat = r.GivenBack.Part(n.ID)
+	if r.Repeat && n.sameAs(r.Part) && b.paidAlike(n, r.Part) {
 		return r, b, promised, nil
-	} else if b.usesID(n.ID) {
+	}
+	if b.usesID(n.ID) {
 		return r, b, promised, idTaken(n.ID)
 	}
-	if r.Proposal, err = tx.price(b, &n); err != nil {
+	r.Proposal, err = tx.price(b, &n)
+	if err != nil {
 		return r, b, promised, err
 	}
-	if promised, err = tx.planReturn(b, n); err == nil {
-		r.Part = partOf(book.Promised{Return: promised, Status: outbox.StatusPending}, "")
+	promised, err = tx.planReturn(b, n)
+	if err != nil {
+		return r, b, promised, err
 	}
-	return r, b, promised, err
+	r.Part = partOf(book.Promised{Return: promised, Status: outbox.StatusPending}, "")
+	return r, b, promised, nil
 }
+
+// paidAlready reports whether a person says that the part's money has gone back, so that no gateway is to pay it.
+func (n NewPart) paidAlready() bool { return n.Way != "" || n.Reference != "" }
 
 // paidAlike reports whether the repeat of a part says the same of who pays it.
 func (b *OrderBook) paidAlike(n NewPart, p Part) bool {
 	i := slices.IndexFunc(b.Rows.Movements, func(m book.Movement) bool { return m.Teller == book.Person && m.OwnID == n.ID && m.Pays == p.Key })
 	if i < 0 {
-		return p.money.IsZero() || (n.Way == "" && n.Reference == "")
+		return p.money.IsZero() || !n.paidAlready() // a part without money gets no note, whatever was said
 	}
-	return b.Rows.Movements[i].Way == n.Way && (n.Way != "" || n.Reference != "")
+	return b.Rows.Movements[i].Way == n.Way && n.paidAlready()
 }
 
 func (b *OrderBook) usesID(id string) bool {
@@ -95,23 +105,36 @@ func idTaken(id string) error {
 }
 
 func sameNumber[T ~string](a, b T) bool {
-	x, unread := money.Parse(string(a))
+	x, err := money.Parse(string(a))
+	if err != nil {
+		return false
+	}
 	y, err := money.Parse(string(b))
-	return unread == nil && err == nil && x.Equal(y)
+	if err != nil {
+		return false
+	}
+	return x.Equal(y)
 }
 
+// sameAs reports whether a request asks for what a part has given back.
 func (n NewPart) sameAs(p Part) bool {
-	same := (n.proposes() || sameNumber(n.Amount, p.Amount)) && n.Restock == p.Restock && len(n.Lines) == len(p.Lines)
-	for _, a := range p.Lines {
-		same = same && slices.ContainsFunc(n.Lines, func(b PartLine) bool { return a.SKU == b.SKU && sameNumber(a.Quantity, b.Quantity) })
+	sameAmount := n.proposes() || sameNumber(n.Amount, p.Amount)
+	if !sameAmount || n.Restock != p.Restock || len(n.Lines) != len(p.Lines) {
+		return false
 	}
-	return same
+	for _, a := range p.Lines {
+		if !slices.ContainsFunc(n.Lines, func(b PartLine) bool { return a.SKU == b.SKU && sameNumber(a.Quantity, b.Quantity) }) {
+			return false
+		}
+	}
+	return true
 }
 
 // typedAmount reads an amount that a person gave for an order.
 func (b *OrderBook) typedAmount(text string) (money.Amount, error) {
-	amount, err := money.Parse(text)
-	if amount = amount.Like(b.Amount); err != nil || amount.Sign() <= 0 || amount.Places() > b.Amount.Places() {
+	amount, _ := money.Parse(text) // an unreadable one is 0, and is refused as such
+	amount = amount.Like(b.Amount)
+	if amount.Sign() <= 0 || amount.Places() > b.Amount.Places() {
 		return amount, &PartRefusal{Code: "amount", Invalid: true, Why: "the amount must be a plain number above 0, with no more decimals than " + b.Amount.String()}
 	}
 	return amount, nil
@@ -129,12 +152,13 @@ func (tx *Tx) planReturn(b *OrderBook, n NewPart) (r book.Return, err error) {
 	if err != nil {
 		return r, err
 	}
+	// So much of the part has come off what is left already, and must not come off twice.
 	counted := b.alreadyCounted(n, r.Amount).Add(left.Less(b.Left))
 	if err := b.mayPromise(r.Amount.Less(counted)); err != nil {
 		return r, err
 	}
 	r.ToAccount = money.Min(r.Amount, b.OnCredit())
-	if n.Way == book.ByCash || n.Way == book.ByTransfer { // it pays out what was paid off
+	if besideGateway(n.Way) { // it pays out what was paid off
 		r.ToAccount = money.Min(r.Amount, b.Owes)
 	}
 	r.Lines, err = tx.planLines(b, n.Lines, n.Restock)
@@ -143,7 +167,8 @@ func (tx *Tx) planReturn(b *OrderBook, n NewPart) (r book.Return, err error) {
 
 // mayPromise refuses a new return of an amount that the order does not have left.
 func (b *OrderBook) mayPromise(amount money.Amount) error {
-	switch o := b.Rows.Order; {
+	o := b.Rows.Order
+	switch {
 	case o.Standing != book.Accepted:
 		return &PartRefusal{Code: "whole", Why: "this order was refused or taken back, and its own refund gives back all that is left"}
 	case o.Unpaid && b.customer == Forgotten:
@@ -156,7 +181,7 @@ func (b *OrderBook) mayPromise(amount money.Amount) error {
 
 // alreadyCounted is the outside refund that a part which was paid by hand will be joined with.
 func (b *OrderBook) alreadyCounted(n NewPart, amount money.Amount) money.Amount {
-	if n.Way == book.ByCash || n.Way == book.ByTransfer {
+	if besideGateway(n.Way) {
 		return money.Amount{}
 	}
 	if n.Way == book.ByGateway && slices.ContainsFunc(b.Refunds, func(r book.Refund) bool { return r.Kind == book.Refunded && r.Free.Equal(amount) }) {
@@ -178,8 +203,11 @@ func (b *OrderBook) knownRefund(reference string) money.Amount {
 // GiveBack records a part refund with its tickets and its share of the customer's account. It fails as PlanPart does.
 func (tx *Tx) GiveBack(n NewPart) (PartResult, error) {
 	r, b, promised, err := tx.planPart(n)
-	if err != nil || r.Repeat {
+	if err != nil {
 		return r, err
+	}
+	if r.Repeat {
+		return r, nil
 	}
 	if err := tx.Log(n.Who, "order part given back", n.OrderID, r.Part.Amount+" "+b.Currency+" as "+n.ID+Because(n.Reason)+TicketAct{Reference: n.Reference}.remarks()); err != nil {
 		return r, err
@@ -187,7 +215,7 @@ func (tx *Tx) GiveBack(n NewPart) (PartResult, error) {
 	if err := tx.promise(b, &promised, n.Wait); err != nil {
 		return r, err
 	}
-	if (n.Way != "" || n.Reference != "") && !promised.Money().IsZero() {
+	if n.paidAlready() && !promised.Money().IsZero() {
 		if err := tx.payAnotherWay(n.OrderID, promised.Key, promised.Money(), MoneyAct{ID: n.ID, Way: n.Way, Reference: n.Reference, Who: n.Who}); err != nil {
 			return r, err
 		}
@@ -215,13 +243,17 @@ func (tx *Tx) promise(b *OrderBook, r *book.Return, wait time.Duration) (err err
 			return err
 		}
 	}
-	if err := tx.restock(b.OrderID, *r); err != nil || wait <= 0 {
+	if err := tx.restock(b.OrderID, *r); err != nil {
 		return err
 	}
-	due, err := outbox.EndOfWait(tx.outboxTx, wait.Milliseconds())
-	if err == nil {
-		_, err = tx.sql.Exec(sqlDelayPart, b.OrderID, r.Seq, due)
+	if wait <= 0 {
+		return nil
 	}
+	due, err := outbox.EndOfWait(tx.outboxTx, wait.Milliseconds())
+	if err != nil {
+		return err
+	}
+	_, err = tx.sql.Exec(sqlDelayPart, b.OrderID, r.Seq, due)
 	return err
 }
 
@@ -230,11 +262,15 @@ func (tx *Tx) partResult(orderID, id string) (r PartResult, err error) {
 		return r, err
 	}
 	r.GivenBack, err = tx.GivenBackOf(orderID)
-	var found bool
-	if r.Part, found = r.GivenBack.Part(id); err == nil && !found {
-		err = outbox.ErrNotFound
+	if err != nil {
+		return r, err
 	}
-	return r, err
+	part, found := r.GivenBack.Part(id)
+	if !found {
+		return r, outbox.ErrNotFound
+	}
+	r.Part = part
+	return r, nil
 }
 
 func (tx *Tx) payByGateway(b *OrderBook, r book.Return) error {
@@ -248,8 +284,11 @@ func (tx *Tx) payByGateway(b *OrderBook, r book.Return) error {
 		Refs     map[string]string `json:"refs,omitempty"`
 	}{json.Number(r.Money().Like(b.Amount).String()), b.Currency, sale.Refs})
 	added, err := tx.InsertTickets(outbox.NewTicket{OrderID: b.OrderID, EffectType: outbox.TicketPartRefund, Payload: string(payload), Key: r.Key})
-	if err == nil && added == 0 {
+	if err != nil {
+		return err
+	}
+	if added == 0 {
 		return &PartRefusal{Code: "id_taken", Why: fmt.Sprintf("another ticket has the key %q: take another id", r.Key)}
 	}
-	return err
+	return nil
 }

@@ -19,8 +19,12 @@ func (tx *Tx) CanRestock() (bool, error) {
 
 // CanRestockOrder is CanRestock for an order, whose refund may do without a release.
 func (tx *Tx) CanRestockOrder(orderID string) (bool, error) {
-	if can, err := tx.CanRestock(); err != nil || can {
+	can, err := tx.CanRestock()
+	if err != nil {
 		return can, err
+	}
+	if can {
+		return true, nil
 	}
 	return tx.RefundRestocks(orderID)
 }
@@ -41,32 +45,51 @@ const quantityPlaces = 5
 // planLines checks the articles of a new return, and adds how much of each returns to the stock. Goods that have not gone
 // out yet always do, and no more than went out. At the till they are out before their ticket is done.
 func (tx *Tx) planLines(b *OrderBook, typed []PartLine, restock bool) ([]book.Line, error) {
-	can, err := tx.CanRestockOrder(b.OrderID)
+	canRestock, err := tx.CanRestockOrder(b.OrderID)
+	if err != nil {
+		return nil, err
+	}
 	var all []book.Line
 	for _, l := range typed {
 		i := slices.IndexFunc(b.Articles, func(a book.Article) bool { return a.SKU == l.SKU })
-		quantity, unread := money.Parse(string(l.Quantity))
-		switch quantity = quantity.Short(); {
-		case err != nil:
-			return nil, err
-		case i < 0 || slices.ContainsFunc(all, func(named book.Line) bool { return named.SKU == l.SKU }):
+		namedTwice := slices.ContainsFunc(all, func(named book.Line) bool { return named.SKU == l.SKU })
+		if i < 0 || namedTwice {
 			return nil, &PartRefusal{Code: "article", SKU: l.SKU, Invalid: true, Why: fmt.Sprintf("%.100q is no article of this order, or is named twice", l.SKU)}
-		case unread != nil || quantity.Sign() <= 0 || quantity.Places() > quantityPlaces:
-			return nil, &PartRefusal{Code: "quantity", SKU: l.SKU, Invalid: true, Why: fmt.Sprintf("the quantity of %q must be a plain number above 0, with five decimals at most", l.SKU)}
-		case quantity.Above(b.Articles[i].Left):
-			left := b.Articles[i].Left.String()
-			return nil, &PartRefusal{Code: "too_many", SKU: l.SKU, Left: left, Why: fmt.Sprintf("only %s of %q are left to give back", left, l.SKU)}
 		}
-		line, out := book.Line{SKU: l.SKU, Quantity: quantity}, false
-		if out, err = tx.inLedger(outbox.Key(outbox.LedgerInventory, b.OrderID, l.SKU)); restock || (can && !out && !b.AtTill) {
-			line.PutBack = money.Min(quantity, b.Articles[i].Quantity.Less(b.Articles[i].Added).Less(b.Articles[i].PutBack))
+		article := b.Articles[i]
+		quantity, err := typedQuantity(l, article)
+		if err != nil {
+			return nil, err
+		}
+		wentOut, err := tx.inLedger(outbox.Key(outbox.LedgerInventory, b.OrderID, l.SKU))
+		if err != nil {
+			return nil, err
+		}
+		line := book.Line{SKU: l.SKU, Quantity: quantity}
+		stillHere := !wentOut && !b.AtTill
+		if restock || (canRestock && stillHere) {
+			line.PutBack = money.Min(quantity, article.Quantity.Less(article.Added).Less(article.PutBack))
 		}
 		all = append(all, line)
 	}
-	if err == nil && restock && !can {
-		err = &PartRefusal{Code: "no_warehouse", Why: "the warehouse has no address for putting stock back: start comanda with --release-url, or leave restock out and put it back by hand"}
+	if restock && !canRestock {
+		return all, &PartRefusal{Code: "no_warehouse", Why: "the warehouse has no address for putting stock back: start comanda with --release-url, or leave restock out and put it back by hand"}
 	}
-	return all, err
+	return all, nil
+}
+
+// typedQuantity reads how much of an article a person gives back.
+func typedQuantity(l PartLine, article book.Article) (money.Amount, error) {
+	quantity, _ := money.Parse(string(l.Quantity)) // an unreadable one is 0, and is refused as such
+	quantity = quantity.Short()
+	if quantity.Sign() <= 0 || quantity.Places() > quantityPlaces {
+		return quantity, &PartRefusal{Code: "quantity", SKU: l.SKU, Invalid: true, Why: fmt.Sprintf("the quantity of %q must be a plain number above 0, with five decimals at most", l.SKU)}
+	}
+	if quantity.Above(article.Left) {
+		left := article.Left.String()
+		return quantity, &PartRefusal{Code: "too_many", SKU: l.SKU, Left: left, Why: fmt.Sprintf("only %s of %q are left to give back", left, l.SKU)}
+	}
+	return quantity, nil
 }
 
 func (tx *Tx) inLedger(key string) (bool, error) {
@@ -75,7 +98,7 @@ func (tx *Tx) inLedger(key string) (bool, error) {
 
 const sqlAwaitStock = `UPDATE returns SET awaits_stock = $3 WHERE order_id = $1 AND effect_key = $2 AND awaits_stock <> $3`
 
-// restock puts a return's releases on the rail. That of a line which has not gone out waits for it: the line may be rejected.
+// restock adds a return's releases to the outbox. That of a line which has not gone out waits for it: the line may be rejected.
 // All wait for a refund that may restock by itself.
 func (tx *Tx) restock(orderID string, r book.Return) error {
 	back := slices.DeleteFunc(slices.Clone(r.Lines), func(l book.Line) bool { return l.PutBack.IsZero() })
@@ -92,22 +115,33 @@ func (tx *Tx) restock(orderID string, r book.Return) error {
 	}
 	awaits := 0
 	for _, l := range back {
-		key, added := outbox.Key(outbox.LedgerRelease, orderID, l.SKU, r.ID), 0
-		out, err := tx.inLedger(outbox.Key(outbox.LedgerInventory, orderID, l.SKU))
-		if out && !way.waits {
-			added, err = tx.InsertTickets(outbox.NewTicket{OrderID: orderID, EffectType: outbox.TicketInventoryRelease, Payload: sale.releasePayload(l), Key: key})
-		} else {
-			awaits = 1
-		}
-		if err == nil && added > 0 {
-			err = tx.sendBack(key, way)
-		}
+		wentOut, err := tx.inLedger(outbox.Key(outbox.LedgerInventory, orderID, l.SKU))
 		if err != nil {
 			return err
+		}
+		if wentOut && !way.waits {
+			key := outbox.Key(outbox.LedgerRelease, orderID, l.SKU, r.ID)
+			release := outbox.NewTicket{OrderID: orderID, EffectType: outbox.TicketInventoryRelease, Payload: sale.releasePayload(l), Key: key}
+			if err := tx.addRelease(release, way); err != nil {
+				return err
+			}
+		} else {
+			awaits = 1
 		}
 	}
 	_, err = tx.sql.Exec(sqlAwaitStock, orderID, r.Key, awaits)
 	return err
+}
+
+func (tx *Tx) addRelease(release outbox.NewTicket, way wayBack) error {
+	added, err := tx.InsertTickets(release)
+	if err != nil {
+		return err
+	}
+	if added == 0 { // it was made while another line of its return had to wait
+		return nil
+	}
+	return tx.sendBack(release.Key, way)
 }
 
 // vendorIDs are the members of sales.sale that tickets need.
@@ -151,35 +185,45 @@ const sqlAwaitingStock = `SELECT DISTINCT aggregate_id || '' FROM outbox WHERE i
 // restockAwaiting is told of tickets that have become done.
 func (tx *Tx) restockAwaiting(ids []int64) error {
 	orders, err := engine.Collect(tx.sql, sqlAwaitingStock, []any{engine.IDList(ids)}, engine.ScanText)
+	if err != nil {
+		return err
+	}
 	for _, orderID := range orders {
 		b, err := ReadBook(tx, orderID)
-		if err == nil {
-			err = tx.restockAwaited(b)
-		}
 		if err != nil {
 			return err
 		}
+		if err := tx.restockAwaited(b); err != nil {
+			return err
+		}
 	}
-	return err
+	return nil
 }
 
 // restockAwaited makes the releases that have waited for their line or their refund.
-func (tx *Tx) restockAwaited(b *OrderBook) (err error) {
+func (tx *Tx) restockAwaited(b *OrderBook) error {
 	for _, r := range b.Rows.Returns {
-		if err == nil && b.awaiting[r.Key] {
-			err = tx.restock(b.OrderID, r)
+		if !b.awaiting[r.Key] {
+			continue
+		}
+		if err := tx.restock(b.OrderID, r); err != nil {
+			return err
 		}
 	}
-	return err
+	return nil
 }
 
 // stockStillOut is a line's payload less the stock that returns put back, or "" if they put back all of it.
 func (tx *Tx) stockStillOut(line outbox.Ticket) (string, error) {
 	b, err := ReadBook(tx, line.AggregateID)
 	var l book.Line
-	if NoBook(err) || json.Unmarshal([]byte(line.Payload), &l) != nil { // no return names a line that can't be read
+	if json.Unmarshal([]byte(line.Payload), &l) != nil { // no return names a line that can't be read
 		return line.Payload, nil
-	} else if err != nil {
+	}
+	if NoBook(err) {
+		return line.Payload, nil
+	}
+	if err != nil {
 		return "", err
 	}
 	i := slices.IndexFunc(b.Articles, func(a book.Article) bool { return a.SKU == l.SKU && !a.PutBack.IsZero() })
@@ -188,8 +232,11 @@ func (tx *Tx) stockStillOut(line outbox.Ticket) (string, error) {
 	}
 	rest := l.Quantity.Less(b.Articles[i].PutBack)
 	var fields map[string]json.RawMessage
-	if err := json.Unmarshal([]byte(line.Payload), &fields); err != nil || rest.IsZero() {
+	if err := json.Unmarshal([]byte(line.Payload), &fields); err != nil {
 		return "", err
+	}
+	if rest.IsZero() {
+		return "", nil
 	}
 	fields["quantity"] = json.RawMessage(quantityOf(rest))
 	text, err := json.Marshal(fields)

@@ -39,13 +39,17 @@ func (tx *Tx) pricesOf(b *OrderBook) (prices, error) {
 	p := prices{lines: map[string]money.Amount{}}
 	for _, l := range b.soldLines() {
 		if total, known := l.Worth(b.Amount.Places()); known {
-			p.lines[l.SKU], p.listed = total, p.listed.Add(total)
+			p.lines[l.SKU] = total
+			p.listed = p.listed.Add(total)
 		}
 	}
 	sale, _, err := tx.Sale(b.OrderID)
+	if err != nil {
+		return p, err
+	}
 	shipping, _ := sale.Shipping().Worth(b.Amount.Places())
 	p.shipping = money.Min(shipping, b.Amount)
-	return p, err
+	return p, nil
 }
 
 // worth is the price of some further articles, beyond those that have come back. A discount on the whole order is spread
@@ -71,25 +75,28 @@ func (tx *Tx) propose(b *OrderBook, typed []PartLine, shipping bool, most money.
 		return nil, err
 	}
 	p, err := tx.pricesOf(b)
-	chosen, left := map[string]money.Amount{}, map[string]money.Amount{}
-	for _, l := range lines {
-		if _, priced := p.lines[l.SKU]; !priced && err == nil {
-			err = &PartRefusal{Code: "amount", SKU: l.SKU, Invalid: true, Why: fmt.Sprintf("the order does not say what %q cost: give the amount that goes back", l.SKU)}
-		}
-		chosen[l.SKU] = l.Quantity
-	}
 	if err != nil {
 		return nil, err
 	}
+	chosen := map[string]money.Amount{}
+	for _, l := range lines {
+		if _, priced := p.lines[l.SKU]; !priced {
+			return nil, &PartRefusal{Code: "amount", SKU: l.SKU, Invalid: true, Why: fmt.Sprintf("the order does not say what %q cost: give the amount that goes back", l.SKU)}
+		}
+		chosen[l.SKU] = l.Quantity
+	}
+	left := map[string]money.Amount{}
 	for _, a := range b.Articles {
 		left[a.SKU] = a.Left
 	}
 	zero := money.Amount{}.Like(b.Amount)
-	r := &Proposal{money.Min(p.worth(b, chosen), most).Like(b.Amount), zero, zero}
-	if rest := money.Min(p.shipping, most.Less(p.worth(b, left))).Like(b.Amount); shipping {
-		r.Shipping = rest
-	} else if !slices.ContainsFunc(b.Articles, func(a book.Article) bool { return a.Left.Above(chosen[a.SKU]) }) {
-		r.ShippingLeft = rest
+	r := &Proposal{Goods: money.Min(p.worth(b, chosen), most).Like(b.Amount), Shipping: zero, ShippingLeft: zero}
+	shippingLeft := money.Min(p.shipping, most.Less(p.worth(b, left))).Like(b.Amount)
+	keepsSome := slices.ContainsFunc(b.Articles, func(a book.Article) bool { return a.Left.Above(chosen[a.SKU]) })
+	if shipping {
+		r.Shipping = shippingLeft
+	} else if !keepsSome {
+		r.ShippingLeft = shippingLeft
 	}
 	if r.Amount().IsZero() {
 		return nil, &PartRefusal{Code: "no_price", Why: "by the order's prices nothing is left to give back for this: give an amount if money is to go back"}
@@ -116,8 +123,9 @@ func (tx *Tx) price(b *OrderBook, n *NewPart) (*Proposal, error) {
 		return nil, err
 	}
 	p, err := tx.propose(b, n.Lines, n.Shipping, most)
-	if err == nil {
-		n.Amount = p.Amount().String()
+	if err != nil {
+		return nil, err
 	}
-	return p, err
+	n.Amount = p.Amount().String()
+	return p, nil
 }

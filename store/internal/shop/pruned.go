@@ -38,8 +38,11 @@ func scanPrunedTicket(scan func(...any) error, t *PrunedTicket) error {
 func PrunedOf(tx *Tx, orderID string) (*Pruned, error) {
 	var p Pruned
 	found, err := tx.sql.Find(sqlPrunedOrder, []any{orderID}, &p.ReceiptSHA256, &p.At, &p.Seq)
-	if err != nil || !found {
+	if err != nil {
 		return nil, err
+	}
+	if !found {
+		return nil, nil
 	}
 	p.Tickets, err = engine.Collect(tx.sql, sqlPrunedTickets, []any{orderID}, scanPrunedTicket)
 	return &p, err
@@ -72,16 +75,19 @@ var sqlRevive = []string{
 // to them as to any other.
 func (tx *Tx) revive(query string, args ...any) error {
 	all, err := engine.Collect(tx.sql, query, args, scanPrunedTicket)
+	if err != nil {
+		return err
+	}
 	for _, t := range all {
 		seq, err := tx.sql.Seq()
-		if err == nil {
-			err = tx.sql.ExecAll(sqlRevive, t.orderID, t.Key, t.ID, t.Refund, t.WireKey, t.Receipt, tx.Now(), seq)
-		}
 		if err != nil {
 			return err
 		}
+		if err := tx.sql.ExecAll(sqlRevive, t.orderID, t.Key, t.ID, t.Refund, t.WireKey, t.Receipt, tx.Now(), seq); err != nil {
+			return err
+		}
 	}
-	return err
+	return nil
 }
 
 // SQLPruneTicket deletes ticket $1.

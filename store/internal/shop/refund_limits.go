@@ -56,7 +56,7 @@ func (tx *Tx) OverLimit(t outbox.Ticket, limits []Limit) (exceeded string, err e
 	if err != nil {
 		return "", err
 	}
-	counted := new(tx.Now())
+	countedAt := new(tx.Now())
 	for _, l := range limits {
 		sum := l.share(t.Payload)
 		if released || sum.Sign() == 0 {
@@ -72,9 +72,10 @@ func (tx *Tx) OverLimit(t outbox.Ticket, limits []Limit) (exceeded string, err e
 			return "", err
 		}
 		if sum.Cmp(l.Most) > 0 {
-			exceeded, counted = l.Text, nil
+			exceeded = l.Text
+			countedAt = nil // a refund that is held takes nothing of any limit
 		}
 	}
-	_, err = tx.sql.Exec(sqlWeighed, t.ID, counted)
+	_, err = tx.sql.Exec(sqlWeighed, t.ID, countedAt)
 	return exceeded, err
 }

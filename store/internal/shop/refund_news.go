@@ -77,7 +77,7 @@ func (tx *Tx) fits(n News, o outbox.Outgoing) (bool, error) {
 	if (n.Key != "" && n.Key == o.Key) || n.Payment == "" || payment == "" || n.Payment == payment {
 		return true, nil
 	}
-	things, err := tx.thingsOf([]string{payment, n.Payment})
+	things, err := tx.mainNamesOf([]string{payment, n.Payment})
 	return len(things) == 1, err
 }
 

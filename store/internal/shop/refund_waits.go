@@ -44,13 +44,20 @@ const sqlRefundsOrder = `SELECT coalesce((SELECT source FROM sales WHERE order_i
 
 // RefundWait only reads. So it does not yet wait for a list that is behind: see WantLists.
 func (tx *Tx) RefundWait(r Waiter) (w Wait, err error) {
-	var own string
-	if _, err := tx.sql.Find(sqlRefundsOrder, []any{r.Ticket.AggregateID}, &own, &w.HasOrder); err != nil || !w.HasOrder {
+	var own string // the order's source; "" for an order in comanda's own format
+	if _, err := tx.sql.Find(sqlRefundsOrder, []any{r.Ticket.AggregateID}, &own, &w.HasOrder); err != nil {
 		return w, err
 	}
+	if !w.HasOrder {
+		return w, nil
+	}
 	if r.Keyless {
-		if w.Why, err = tx.otherWithoutID(r); err != nil || w.Why != "" {
+		w.Why, err = tx.otherWithoutID(r)
+		if err != nil {
 			return w, err
+		}
+		if w.Why != "" {
+			return w, nil
 		}
 	}
 	if own != "" {
@@ -62,18 +69,10 @@ func (tx *Tx) RefundWait(r Waiter) (w Wait, err error) {
 			return w, nil
 		}
 	}
-	refs := r.Outgoing.Refs()
-	anySource := refs["payment"] != "" || (own == "" && refs["order"] != "")
-	if own == "" && !anySource {
-		return w, nil
-	}
-	sources, err := engine.Collect(tx.sql, sqlListeners, []any{silentFrom, r.Ticket.ID}, func(scan func(...any) error, s *listener) error {
-		return scan(&s.name, &s.seenAt, (*string)(&s.list), &s.listAt, (*string)(&s.records), &s.failed, &s.unheard)
-	})
+	sources, err := tx.listenersOf(r, own)
 	if err != nil {
 		return w, err
 	}
-	sources = slices.DeleteFunc(sources, func(s listener) bool { return s.name != own && !anySource })
 	for i, s := range sources {
 		if s.name != own || s.records == NoRecords {
 			continue
@@ -87,18 +86,41 @@ func (tx *Tx) RefundWait(r Waiter) (w Wait, err error) {
 	if w.Why != "" || len(sources) == 0 {
 		return w, nil
 	}
-	return w, tx.awaitDeliveries(&w, sources, r)
+	err = tx.awaitDeliveries(&w, sources, r)
+	return w, err
+}
+
+// listenersOf lists the sources that may tell of another refund of an order. Any may, if the order has a name that a vendor
+// knows. Otherwise only its own does.
+func (tx *Tx) listenersOf(r Waiter, own string) ([]listener, error) {
+	refs := r.Outgoing.Refs()
+	anySource := refs["payment"] != "" || (own == "" && refs["order"] != "")
+	if own == "" && !anySource {
+		return nil, nil
+	}
+	sources, err := engine.Collect(tx.sql, sqlListeners, []any{silentFrom, r.Ticket.ID}, func(scan func(...any) error, s *listener) error {
+		return scan(&s.name, &s.seenAt, (*string)(&s.list), &s.listAt, (*string)(&s.records), &s.failed, &s.unheard)
+	})
+	if err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(sources, func(s listener) bool { return s.name != own && !anySource }), nil
 }
 
 // WantLists is RefundWait in the transaction that would begin the send. It also asks for the lists that are behind.
 func (tx *Tx) WantLists(r Waiter) (Wait, error) {
 	w, err := tx.RefundWait(r)
+	if err != nil {
+		return w, err
+	}
 	for _, name := range w.behind {
-		if err == nil {
-			w.Why, w.Through, err = awaitsList(name), 0, tx.SetListState(name, ListWanted)
+		w.Why = awaitsList(name)
+		w.Through = 0
+		if err := tx.SetListState(name, ListWanted); err != nil {
+			return w, err
 		}
 	}
-	return w, err
+	return w, nil
 }
 
 // listener is a source that may know of an order.
@@ -123,18 +145,35 @@ func awaitsList(source string) string {
 	return "waits until the list of the source " + source + " has been read, which may tell of another refund"
 }
 
-// awaitLists takes a failed read as an answer only for the refunds that have waited for it, and those just behind them.
+// awaitLists has a refund wait for a list that is about to be read, and notes the lists that should be.
 func (tx *Tx) awaitLists(w *Wait, sources []listener, r Waiter) {
 	for _, s := range sources {
+		aboutToBegin := s.list == ListWanted && tx.within(s.listAt, takenWithin)
+		underWay := s.list == ListReading && tx.within(s.listAt, listWithin)
 		switch {
-		case s.list == ListBehind, s.list == ListRead && tx.Now()-s.listAt > r.Running.Milliseconds(),
-			s.list == ListRead && s.failed && !tx.within(s.listAt, freshWithin) && !tx.within(s.listAt, r.Waited),
-			s.list == ListRead && s.unheard && !tx.within(s.listAt, freshWithin):
+		case tx.listIsBehind(s, r):
 			w.behind = append(w.behind, s.name)
-		case s.list == ListWanted && tx.within(s.listAt, takenWithin), s.list == ListReading && tx.within(s.listAt, listWithin):
+		case aboutToBegin || underWay:
 			w.Why = awaitsList(s.name)
 		}
 	}
+}
+
+// listIsBehind reports whether a source's list may have news that a refund has to hear first.
+func (tx *Tx) listIsBehind(s listener, r Waiter) bool {
+	if s.list != ListRead {
+		return s.list == ListBehind
+	}
+	readBeforeStart := tx.Now()-s.listAt > r.Running.Milliseconds()
+	if readBeforeStart { // webhooks were lost while comanda was stopped
+		return true
+	}
+	if tx.within(s.listAt, freshWithin) {
+		return false
+	}
+	// A failed read is an answer only for the refunds that have waited for it.
+	failedEarlier := s.failed && !tx.within(s.listAt, r.Waited)
+	return failedEarlier || s.unheard
 }
 
 const (
@@ -147,7 +186,8 @@ const (
 )
 
 func (tx *Tx) awaitDeliveries(w *Wait, sources []listener, r Waiter) error {
-	if w.Through = r.Through; w.Through == 0 {
+	w.Through = r.Through
+	if w.Through == 0 {
 		if _, err := tx.sql.Find(sqlNewestDelivery, nil, &w.Through); err != nil {
 			return err
 		}
@@ -157,11 +197,12 @@ func (tx *Tx) awaitDeliveries(w *Wait, sources []listener, r Waiter) error {
 		var id int64
 		started := tx.within(s.seenAt, unreadWithin) || r.Running < takenWithin
 		unread, err := tx.sql.Find(sqlUnreadDelivery, []any{s.name, r.Ticket.AggregateID, w.Through, tx.Now() - near, tx.Now() + near, tx.Now(), started}, &id)
+		if err != nil {
+			return err
+		}
 		if unread {
 			w.Why = fmt.Sprintf("waits until message %d of the source %s has been read, which may tell of another refund", id, s.name)
-		}
-		if err != nil || unread {
-			return err
+			return nil
 		}
 	}
 	return nil
@@ -204,8 +245,12 @@ func (tx *Tx) otherWithoutID(r Waiter) (why string, err error) {
 	}
 	for _, order := range orders {
 		var other int64
-		if found, err := tx.sql.Find(sqlWithoutID, []any{order, r.Ticket.ID}, &other); err != nil || found {
-			return fmt.Sprintf("waits until it is known how ticket %d has ended: this gateway's refunds of one payment can't be told apart", other), err
+		found, err := tx.sql.Find(sqlWithoutID, []any{order, r.Ticket.ID}, &other)
+		if err != nil {
+			return "", err
+		}
+		if found {
+			return fmt.Sprintf("waits until it is known how ticket %d has ended: this gateway's refunds of one payment can't be told apart", other), nil
 		}
 	}
 	return "", nil

@@ -125,8 +125,11 @@ const sqlDismissRefused = `UPDATE refused_bodies AS r SET dismissed = 1 FROM (SE
 // False means that it was not open.
 func (tx *Tx) DismissRefused(id int64, who, reason string) (bool, error) {
 	n, err := tx.sql.Exec(sqlDismissRefused, id)
-	if err != nil || n == 0 {
+	if err != nil {
 		return false, err
+	}
+	if n == 0 {
+		return false, nil
 	}
 	return true, tx.Log(who, "refusal dismissed", fmt.Sprintf("refused body %d", id), reason)
 }

@@ -7,7 +7,7 @@ import (
 	"comanda/store/internal/engine"
 )
 
-// Rule puts a ticket on the rail in the transaction that brings a moment about.
+// Rule adds a ticket to the outbox in the transaction that brings a moment about.
 type Rule struct {
 	On     string `toml:"on" json:"on"`         // one of Moments
 	Ticket string `toml:"ticket" json:"ticket"` // the name of an [effect.NAME]
@@ -37,10 +37,11 @@ func (tx *Tx) rules() ([]Rule, error) {
 		return read.rules, nil
 	}
 	rules, err := engine.Collect(tx.sql, sqlRules, nil, func(scan func(...any) error, r *Rule) error { return scan(&r.On, &r.Ticket) })
-	if err == nil {
-		tx.db.rules.Store(&rulesRead{tx.sql, rules})
+	if err != nil {
+		return nil, err
 	}
-	return rules, err
+	tx.db.rules.Store(&rulesRead{tx.sql, rules})
+	return rules, nil
 }
 
 func (tx *Tx) rulesAt(stage string) ([]Rule, error) {
@@ -66,10 +67,13 @@ func (tx *Tx) SetRules(rules []Rule, who string) (removed []Rule, err error) {
 func (tx *Tx) changeRules(text string, rules []Rule, who, action string) error {
 	for _, r := range rules {
 		n, err := tx.sql.Exec(text, r.On, r.Ticket)
-		if err == nil && n > 0 {
-			err = tx.Log(who, action, r.Ticket, r.On)
-		}
 		if err != nil {
+			return err
+		}
+		if n == 0 {
+			continue
+		}
+		if err := tx.Log(who, action, r.Ticket, r.On); err != nil {
 			return err
 		}
 	}

@@ -81,11 +81,14 @@ func (tx *Tx) PutSale(s Sale) error {
 	}
 	_, err = tx.sql.Exec(sqlPutSale, s.OrderID, s.Source, s.PaymentID, s.DeliveryID, s.CameBy, string(s.Sale), s.PaidAt, s.State, s.Cause, s.Notice, tx.Now(), settled, seq,
 		s.Number, foldNumber(s.Number))
-	if err != nil || (s.State == SaleDecided && s.PaymentID == nil) {
+	if err != nil {
 		return err
 	}
 	if s.State != SaleDecided {
 		tx.touch(s.OrderID)
+		return nil
+	}
+	if s.PaymentID == nil {
 		return nil
 	}
 	payment, err := tx.paymentCalled(*s.PaymentID)

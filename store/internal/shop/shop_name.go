@@ -19,8 +19,11 @@ const (
 // ErrShopNamed for any other.
 func (tx *Tx) NameShop(name, who string) error {
 	was, err := tx.Shop()
-	if err != nil || was == name {
+	if err != nil {
 		return err
+	}
+	if was == name {
+		return nil
 	}
 	sent, err := tx.sql.Find(sqlAnySend, nil, new(int64))
 	if err != nil {
@@ -30,11 +33,13 @@ func (tx *Tx) NameShop(name, who string) error {
 		return fmt.Errorf("%w, %s", ErrShopNamed, was)
 	}
 	_, cause, err := outbox.ArrivalOf(tx.outboxTx, "", tx.db.Inode())
-	if err == nil && cause != "" { // a copy that MoveIn has yet to see: its gap lies under the old name
-		_, err = outbox.BeginEpoch(tx.outboxTx, cause, 0, who)
-	}
 	if err != nil {
 		return err
+	}
+	if cause != "" { // a copy that MoveIn has yet to see: its gap lies under the old name
+		if _, err := outbox.BeginEpoch(tx.outboxTx, cause, 0, who); err != nil {
+			return err
+		}
 	}
 	if _, err := tx.sql.Exec(sqlNameShop, name); err != nil {
 		return err

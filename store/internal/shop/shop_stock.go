@@ -30,8 +30,11 @@ func (tx *Tx) SetShopStocks(all []ShopStock) error {
 
 // stockPlaces says where an order's stock moves, by the present targets.
 type stockPlaces struct {
-	lines, releases, refunds bool // that target is the order's own shop, which has taken the stock; its refunds restock
-	otherLines, otherRelease bool // that target is another warehouse
+	lines        bool // the inventory target is the order's own shop, which has taken the stock at its checkout
+	releases     bool // the release target is that shop
+	refunds      bool // a refund target is that shop, and its refunds put stock back
+	otherLines   bool // the inventory target is another warehouse
+	otherRelease bool // the release target is another warehouse
 }
 
 // sqlShopStockOf finds the source by the order's id, since a decision adds its tickets before its sale.
@@ -41,34 +44,51 @@ const (
 )
 
 func (tx *Tx) shopStockOf(orderID string) (s ShopStock, found bool, err error) {
-	if s.Source, _, found = strings.Cut(orderID, "/"); found {
-		found, err = tx.sql.Find(sqlShopStockOf, []any{s.Source}, &s.Inventory, &s.Release, &s.Refund)
+	source, _, hasSource := strings.Cut(orderID, "/")
+	if !hasSource {
+		return s, false, nil
 	}
+	s.Source = source
+	found, err = tx.sql.Find(sqlShopStockOf, []any{source}, &s.Inventory, &s.Release, &s.Refund)
 	return s, found, err
 }
 
 // placesOf is the zero value for an order whose shop is no target.
 func (tx *Tx) placesOf(orderID string) (at stockPlaces, err error) {
 	s, found, err := tx.shopStockOf(orderID)
-	if found {
-		found, err = tx.sql.Find(sqlSoldBy, []any{orderID, s.Source}, new(int64))
-	}
-	if err != nil || !found {
+	if err != nil {
 		return at, err
 	}
+	if !found {
+		return at, nil
+	}
+	sold, err := tx.sql.Find(sqlSoldBy, []any{orderID, s.Source}, new(int64))
+	if err != nil {
+		return at, err
+	}
+	if !sold { // its id only looks like one of that source
+		return at, nil
+	}
 	targets, err := tx.Targets()
+	if err != nil {
+		return at, err
+	}
 	for _, t := range targets {
+		if !t.Real() || t.Address == "" {
+			continue
+		}
 		switch {
-		case !t.Real() || t.Address == "":
 		case t.Name == outbox.LedgerInventory:
-			at.lines, at.otherLines = t.IsAt(s.Inventory), !t.IsAt(s.Inventory)
+			at.lines = t.IsAt(s.Inventory)
+			at.otherLines = !at.lines
 		case t.Name == outbox.LedgerRelease:
-			at.releases, at.otherRelease = t.IsAt(s.Release), !t.IsAt(s.Release)
+			at.releases = t.IsAt(s.Release)
+			at.otherRelease = !at.releases
 		case outbox.Family(t.Name) == outbox.LedgerRefund && t.IsAt(s.Refund):
 			at.refunds = true
 		}
 	}
-	return at, err
+	return at, nil
 }
 
 // LeftToShop reports whether a ticket is a line whose stock the inventory target has taken by itself, at its checkout.
@@ -82,14 +102,21 @@ func (tx *Tx) LeftToShop(t outbox.Ticket) (bool, error) {
 
 // isOwnLine tells the lines of a decision from the movements that other programs add.
 func isOwnLine(t outbox.Ticket) bool {
+	if t.EffectType != outbox.TicketInventorySync {
+		return false
+	}
 	var line struct{ SKU string }
-	return t.EffectType == outbox.TicketInventorySync && json.Unmarshal([]byte(t.Payload), &line) == nil && t.Key == outbox.Key(outbox.LedgerInventory, t.AggregateID, line.SKU)
+	if json.Unmarshal([]byte(t.Payload), &line) != nil {
+		return false
+	}
+	return t.Key == outbox.Key(outbox.LedgerInventory, t.AggregateID, line.SKU)
 }
 
 // touchShopLines has the new lines of a shop that keeps the stock settled before their transaction ends.
 func (tx *Tx) touchShopLines(tickets []outbox.NewTicket) error {
 	for i, t := range tickets {
-		if t.EffectType != outbox.TicketInventorySync || (i > 0 && t.OrderID == tickets[i-1].OrderID && t.EffectType == tickets[i-1].EffectType) {
+		likeTheLast := i > 0 && t.OrderID == tickets[i-1].OrderID && t.EffectType == tickets[i-1].EffectType
+		if t.EffectType != outbox.TicketInventorySync || likeTheLast {
 			continue
 		}
 		s, _, err := tx.shopStockOf(t.OrderID)
@@ -109,14 +136,23 @@ const sqlUnbegunLines = `SELECT ` + outbox.TicketColumns + ` FROM outbox WHERE a
 // leaveLines settles the waiting lines that are left to the shop.
 func (tx *Tx) leaveLines(b *OrderBook) error {
 	at, err := tx.placesOf(b.OrderID)
-	if err != nil || !at.lines {
+	if err != nil {
 		return err
 	}
+	if !at.lines {
+		return nil
+	}
 	waiting, err := engine.Collect(tx.sql, sqlUnbegunLines, []any{b.OrderID}, outbox.ScanTicket)
+	if err != nil {
+		return err
+	}
 	for _, t := range waiting {
-		if err == nil && isOwnLine(t) {
-			_, err = tx.Remember(t.ID, outbox.LedgerInventory, ByShop)
+		if !isOwnLine(t) {
+			continue
+		}
+		if _, err := tx.Remember(t.ID, outbox.LedgerInventory, ByShop); err != nil {
+			return err
 		}
 	}
-	return err
+	return nil
 }

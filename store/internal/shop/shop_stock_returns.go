@@ -37,8 +37,13 @@ func (tx *Tx) ledgerHow(key string) (how string, err error) {
 func (tx *Tx) takenTwice(orderID string, r book.Return, at stockPlaces) (bool, error) {
 	for _, l := range r.Lines {
 		how, err := tx.ledgerHow(outbox.Key(outbox.LedgerInventory, orderID, l.SKU))
-		if twice := how == "remote" || how == "by hand" || (how == "" && at.otherLines); err != nil || twice {
-			return twice, err
+		if err != nil {
+			return false, err
+		}
+		hasTaken := how == "remote" || how == "by hand"
+		willTake := how == "" && at.otherLines
+		if hasTaken || willTake {
+			return true, nil
 		}
 	}
 	return false, nil
@@ -72,83 +77,125 @@ type wayBack struct {
 
 const lookFirst = ": look at the shop's stock, then settle this ticket as done, or retry it"
 
-func (tx *Tx) wayBackOf(orderID string, r book.Return) (w wayBack, err error) {
+// wayBackOf chooses between a return's refund and its releases, so that only one of them puts the goods back.
+func (tx *Tx) wayBackOf(orderID string, r book.Return) (wayBack, error) {
+	var byReleases wayBack
 	at, err := tx.placesOf(orderID)
 	if err != nil {
-		return w, err
+		return wayBack{}, err
 	}
-	if twice, err := tx.takenTwice(orderID, r, at); err != nil || twice {
-		return w, err
-	}
-	t, _, err := outbox.TicketByKey(tx.outboxTx, r.Key)
+	twice, err := tx.takenTwice(orderID, r, at)
 	if err != nil {
-		return w, err
+		return wayBack{}, err
 	}
-	sent, err := tx.refundSent(t.ID)
+	if twice { // the other warehouse has a count of its own, which no refund changes
+		return byReleases, nil
+	}
+	refund, _, err := outbox.TicketByKey(tx.outboxTx, r.Key)
+	if err != nil {
+		return wayBack{}, err
+	}
+	sent, err := tx.refundSent(refund.ID)
+	if err != nil {
+		return wayBack{}, err
+	}
+	// A frozen letter goes out as it is, whatever the targets are by now.
 	mayRestock := sent.letter.Restocks || (at.refunds && !at.otherRelease)
-	if err != nil || (!mayRestock && !at.releases) {
-		return w, err
+	if !mayRestock && !at.releases { // neither way leads to the shop, so nothing can come twice
+		return byReleases, nil
 	}
-	var s ticketFacts
-	if t.ID != 0 {
-		if s, err = tx.ticketFacts(t.ID); err != nil {
-			return w, err
+
+	var facts ticketFacts
+	if refund.ID != 0 {
+		facts, err = tx.ticketFacts(refund.ID)
+		if err != nil {
+			return wayBack{}, err
 		}
 	}
 	how, err := tx.ledgerHow(r.Key)
-	switch {
-	case err != nil:
-		return w, err
-	case sent.letter.Restocks && how == "remote":
+	if err != nil {
+		return wayBack{}, err
+	}
+	if sent.letter.Restocks && how == "remote" {
 		return wayBack{byRefund: true}, nil
-	case mayRestock && (t.Status == outbox.StatusPending || t.Status == outbox.StatusProcessing || (t.Status == outbox.StatusReview && !s.failed()) || (t.Status == outbox.StatusDead && s.unknown)):
+	}
+	if mayRestock && mayYetBeMade(refund, facts) {
 		return wayBack{waits: true}, nil
-	case sent.letter.Restocks && !s.unknown:
-		w.unfreeze = t.ID
+	}
+
+	// The releases go out. A person looks first if the shop may have put the goods back all the same.
+	w := byReleases
+	if sent.letter.Restocks && !facts.unknown { // a key in doubt must stay, or the refund might be made twice
+		w.unfreeze = refund.ID
 	}
 	b, err := ReadBook(tx, orderID)
+	if err != nil {
+		return wayBack{}, err
+	}
+	letterMayHaveArrived := sent.letter.Restocks && (sent.recorded || facts.unknown)
+	mayBeRefundedAtShop := sent.presumed || letterMayHaveArrived || b.paidAtShop(r.Key)
 	switch {
-	case err != nil:
 	case b.GateGoods(book.LineBack, "", "", 0) != "":
 		w.ask = "the shop has cancelled this order, and may have put its stock back" + lookFirst
-	case mayRestock && (sent.presumed || (sent.letter.Restocks && (sent.recorded || s.unknown)) || b.paidAtShop(r.Key)):
+	case mayRestock && mayBeRefundedAtShop:
 		w.ask = "a refund at the shop may have put these articles back" + lookFirst
 	}
-	return w, err
+	return w, nil
+}
+
+// mayYetBeMade reports whether a refund is still on its way, or may turn out to have been made.
+func mayYetBeMade(refund outbox.Ticket, facts ticketFacts) bool {
+	switch refund.Status {
+	case outbox.StatusPending, outbox.StatusProcessing:
+		return true
+	case outbox.StatusReview:
+		return !facts.failed()
+	case outbox.StatusDead:
+		return facts.unknown
+	}
+	return false
 }
 
 // paidAtShop reports whether a return was paid in a way that may have been the shop's own button.
 func (b *OrderBook) paidAtShop(key string) bool {
 	return slices.ContainsFunc(b.Refunds, func(r book.Refund) bool {
 		vouched := slices.ContainsFunc(r.Movements, func(m book.Movement) bool { return m.Teller == book.Person })
-		return r.Counts && slices.Contains(r.Pays, key) && !r.Way.ByHand() && (r.Origin != book.Ours || vouched)
+		paysIt := r.Counts && slices.Contains(r.Pays, key)
+		mayBeAnothers := r.Origin != book.Ours || vouched // a person who vouches for ours may have seen the button's
+		return paysIt && !r.Way.ByHand() && mayBeAnothers
 	})
 }
 
 // sendBack takes a new release on its way.
 func (tx *Tx) sendBack(key string, w wayBack) error {
 	t, _, err := outbox.TicketByKey(tx.outboxTx, key)
-	if err == nil && w.unfreeze != 0 {
-		err = outbox.RetireKey(tx.outboxTx, w.unfreeze)
-	}
 	if err != nil {
 		return err
+	}
+	if w.unfreeze != 0 {
+		if err := outbox.RetireKey(tx.outboxTx, w.unfreeze); err != nil {
+			return err
+		}
 	}
 	if w.byRefund {
 		_, err = tx.Remember(t.ID, outbox.LedgerRelease, ByShop)
 		return err
 	}
 	can, err := tx.CanRestock()
+	if err != nil {
+		return err
+	}
 	if w.ask == "" && !can {
 		w.ask = "no refund has put these articles back, and the settings have no [release]: put them back by hand, then settle this ticket as done"
 	}
-	if err != nil || w.ask == "" {
-		return err
+	if w.ask == "" {
+		return nil
 	}
 	seq, err := tx.sql.Seq()
-	if err == nil {
-		_, err = tx.sql.Exec(sqlParkRefund, t.ID, nothingSent+w.ask, seq)
+	if err != nil {
+		return err
 	}
+	_, err = tx.sql.Exec(sqlParkRefund, t.ID, nothingSent+w.ask, seq)
 	return err
 }
 
@@ -173,41 +220,48 @@ func (tx *Tx) Goods(t outbox.Ticket) (string, error) {
 		return "", nil
 	}
 	at, err := tx.placesOf(t.AggregateID)
-	g := goods{Lines: []goodsLine{}}
-	if err == nil && refund {
-		err = tx.goodsOfRefund(&g, t, at)
-	}
-	g.Restock = g.Restock || (!refund && at.releases)
-	if err != nil && !NoBook(err) {
+	if err != nil {
 		return "", err
+	}
+	g := goods{Lines: []goodsLine{}}
+	if refund {
+		if err := tx.goodsOfRefund(&g, t, at); err != nil {
+			return "", err
+		}
+	} else {
+		g.Restock = at.releases
 	}
 	text, err := json.Marshal(g)
 	return string(text), err
 }
 
+// goodsOfRefund fills in the goods of a refund's return. A refund of an order without a book has none.
 func (tx *Tx) goodsOfRefund(g *goods, t outbox.Ticket, at stockPlaces) error {
 	b, err := ReadBook(tx, t.AggregateID)
+	if NoBook(err) {
+		return nil
+	}
 	if err != nil {
 		return err
 	}
 	r, _ := b.Return(t.Key)
-	again := r.Cause == book.ForReal
-	if again {
+	afterSimulation := r.Cause == book.ForReal
+	if afterSimulation { // its goods are those of the return whose refund was only simulated
 		r, _ = b.Return(r.Completes)
 	}
 	sale, err := tx.saleRefs(b.OrderID)
 	if err != nil {
 		return err
 	}
+	g.All = r.Cause == book.ForRefusal || r.Cause == book.ForTakingBack
 	lines := r.Lines
-	if g.All = r.Cause == book.ForRefusal || r.Cause == book.ForTakingBack; g.All {
+	if g.All {
 		lines = b.linesLeft()
 	}
 	for _, l := range lines {
 		g.Lines = append(g.Lines, goodsLine{PartLine{SKU: l.SKU, Quantity: quantityOf(l.Quantity)}, sale.ofLine(l.SKU)})
 	}
 	sent, err := tx.refundSent(t.ID)
-	g.Recorded = sent.recorded
 	if err != nil {
 		return err
 	}
@@ -216,18 +270,33 @@ func (tx *Tx) goodsOfRefund(g *goods, t outbox.Ticket, at stockPlaces) error {
 		return err
 	}
 	released, err := tx.hasRelease(b.OrderID, r.Return)
-	g.Released = released && at.releases
-	switch {
-	case !at.refunds || len(lines) == 0:
-	case g.All:
-		g.Restock = !at.releases || r.Cause == book.ForRefusal
-	case r.Cause == book.ForPart && slices.ContainsFunc(lines, func(l book.Line) bool { return !l.PutBack.Equal(l.Quantity) }):
-	case twice:
-		g.Restock = !at.releases
-	default:
-		g.Restock = !at.otherRelease && !released && !sent.presumed && !again
+	if err != nil {
+		return err
 	}
-	return err
+	g.Recorded = sent.recorded
+	g.Released = released && at.releases
+	if !at.refunds || len(lines) == 0 {
+		return nil
+	}
+
+	someStayOut := slices.ContainsFunc(lines, func(l book.Line) bool { return !l.PutBack.Equal(l.Quantity) })
+	// The goods may be back already: by a release, by the original of a restored file, or with the simulated refund.
+	mayBeBack := released || sent.presumed || afterSimulation
+	switch {
+	case r.Cause == book.ForRefusal: // a refused order has no lines that a release would take back
+		g.Restock = true
+	case r.Cause == book.ForTakingBack: // its lines get releases, which may reach the shop
+		g.Restock = !at.releases
+	case r.Cause == book.ForPart && someStayOut: // a refund puts back all of its lines, or none
+		g.Restock = false
+	case twice: // its releases went out at once, and may have reached the shop
+		g.Restock = !at.releases
+	case at.otherRelease: // returned goods go to the other warehouse
+		g.Restock = false
+	default:
+		g.Restock = !mayBeBack
+	}
+	return nil
 }
 
 func (b *OrderBook) linesLeft() (all []book.Line) {
@@ -241,8 +310,12 @@ func (b *OrderBook) linesLeft() (all []book.Line) {
 
 func (tx *Tx) hasRelease(orderID string, r book.Return) (bool, error) {
 	for _, l := range r.Lines {
-		if _, found, err := outbox.TicketByKey(tx.outboxTx, outbox.Key(outbox.LedgerRelease, orderID, l.SKU, r.ID)); err != nil || found {
-			return found, err
+		_, found, err := outbox.TicketByKey(tx.outboxTx, outbox.Key(outbox.LedgerRelease, orderID, l.SKU, r.ID))
+		if err != nil {
+			return false, err
+		}
+		if found {
+			return true, nil
 		}
 	}
 	return false, nil

@@ -77,17 +77,18 @@ const sqlPutSource = `INSERT INTO sources (name, live_at, back_at, seen_at, pull
 // PutSource writes the state of a source. The caller has read it in the same transaction.
 func (tx *Tx) PutSource(s Source) error {
 	boot, _ := tx.db.AgeClock()
-	unless := func(right bool) string {
-		if right {
-			return ""
-		}
-		return boot
+	liveBoot, pulledBoot := boot, boot
+	if outbox.Synchronised(tx.outboxTx) {
+		liveBoot, pulledBoot = "", ""
 	}
-	right, byList := outbox.Synchronised(tx.outboxTx), 0
+	if s.ByShop {
+		pulledBoot = ""
+	}
+	byList := 0
 	if s.ByList {
 		byList = 1
 	}
-	_, err := tx.sql.Exec(sqlPutSource, s.Name, s.LiveAt, s.BackAt, s.SeenAt, s.PulledAt, s.PullAt, s.PullError, s.Mapping, unless(right), boot, unless(right || s.ByShop), s.MappedAt,
+	_, err := tx.sql.Exec(sqlPutSource, s.Name, s.LiveAt, s.BackAt, s.SeenAt, s.PulledAt, s.PullAt, s.PullError, s.Mapping, liveBoot, boot, pulledBoot, s.MappedAt,
 		byList, s.PullFailures, s.MissedWebhooks, s.CountFrom)
 	return err
 }

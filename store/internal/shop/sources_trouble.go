@@ -66,10 +66,14 @@ func (tx *Tx) CountMissedWebhooks(s *Source, pace time.Duration) error {
 	if heard > 0 {
 		s.MissedWebhooks, s.CountFrom = 0, heard+1
 	}
-	if _, err := tx.sql.Find(sqlNewestBefore, []any{s.CountFrom, tx.Now() - webhookWithin.Milliseconds()}, &to); err != nil || to == 0 {
+	if _, err := tx.sql.Find(sqlNewestBefore, []any{s.CountFrom, tx.Now() - webhookWithin.Milliseconds()}, &to); err != nil {
 		return err
 	}
+	if to == 0 { // the webhooks of the newer orders may still come
+		return nil
+	}
 	_, err := tx.sql.Find(sqlMissedWebhooks, []any{s.Name, s.CountFrom, to, 2 * max(pace, webhookWithin).Milliseconds()}, &missed)
-	s.MissedWebhooks, s.CountFrom = s.MissedWebhooks+missed, to+1
+	s.MissedWebhooks += missed
+	s.CountFrom = to + 1
 	return err
 }

@@ -20,23 +20,35 @@ func (tx *Tx) moveStock(ids []int64) error {
 	tickets, err := engine.Collect(tx.sql, sqlGoodsMoved, []any{engine.IDList(ids)}, func(scan func(...any) error, t *outbox.Ticket) error {
 		return scan(&t.EffectType, &t.AggregateID, &t.Payload, &t.Key, &t.Seq)
 	})
-	var moved []stock.Goods
-	for _, t := range tickets {
-		var l book.Line
-		if json.Unmarshal([]byte(t.Payload), &l) != nil || l.Quantity.Sign() <= 0 || !IsPlain(l.SKU, 1, 100) { // a person has resolved a ticket that no effect could read
-			continue
-		}
-		m, cause := till.Move{SKU: l.SKU, Kind: till.Sold, Quantity: l.Quantity.Short(), OrderID: t.AggregateID}, t.Seq
-		if err == nil && t.EffectType == outbox.TicketInventoryRelease {
-			m.Kind = till.Returned
-			cause, err = tx.cameBackAt(t, l.SKU)
-		}
-		moved = append(moved, stock.Goods{Move: m, Key: t.Key, Cause: cause})
-	}
 	if err != nil {
 		return err
 	}
+	var moved []stock.Goods
+	for _, t := range tickets {
+		l, readable := lineOf(t)
+		if !readable { // a person has resolved a ticket that no effect could read
+			continue
+		}
+		m := till.Move{SKU: l.SKU, Kind: till.Sold, Quantity: l.Quantity.Short(), OrderID: t.AggregateID}
+		cause := t.Seq
+		if t.EffectType == outbox.TicketInventoryRelease {
+			m.Kind = till.Returned
+			cause, err = tx.cameBackAt(t, l.SKU)
+			if err != nil {
+				return err
+			}
+		}
+		moved = append(moved, stock.Goods{Move: m, Key: t.Key, Cause: cause})
+	}
 	return stock.Carried(stock.In(tx.outboxTx), moved)
+}
+
+// lineOf reads the article and the quantity in a ticket's payload.
+func lineOf(t outbox.Ticket) (l book.Line, readable bool) {
+	if json.Unmarshal([]byte(t.Payload), &l) != nil {
+		return l, false
+	}
+	return l, l.Quantity.Sign() > 0 && IsPlain(l.SKU, 1, 100)
 }
 
 // By the primary key.

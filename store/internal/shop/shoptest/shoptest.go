@@ -62,15 +62,23 @@ type Tx interface {
 // Accept takes the event of Refunded as the director does.
 func Accept[T Tx](tx T, id string) error {
 	d := Refunded(id)
-	if _, ok, err := tx.Event(d.Event.EventID); ok || err != nil {
+	_, repeat, err := tx.Event(d.Event.EventID)
+	if err != nil {
 		return err
 	}
-	if _, ok, err := tx.Order(d.Event.OrderID); ok || err != nil {
+	if repeat {
+		return nil
+	}
+	_, decided, err := tx.Order(d.Event.OrderID)
+	if err != nil {
 		return err
+	}
+	if decided {
+		return nil
 	}
 	if _, _, err := tx.CreditLimit(d.Order.CustomerID, d.Order.Currency); err != nil {
 		return err
 	}
-	_, err := tx.Record(d)
+	_, err = tx.Record(d)
 	return err
 }

@@ -1,0 +1,139 @@
+package shop
+
+import (
+	"slices"
+
+	"comanda/schema/book"
+	"comanda/schema/money"
+)
+
+const (
+	sqlShopsRemarks = `SELECT says, word, names, amount, at, other FROM remarks WHERE order_id = $1 AND says IN ('total', 'cancelled', 'released', 'reinstated', 'listed') ORDER BY seq`
+	sqlHasRecord    = `SELECT 1 FROM movements WHERE order_id = $1 AND teller = 'shop' AND kind <> 'payment' LIMIT 1`
+	sqlOrderAmount  = `SELECT amount FROM orders WHERE order_id = $1`
+)
+
+// shopsWords is what the book has of a shop's reports on an order, beside their movements. Times are the shop's.
+type shopsWords struct {
+	ends    book.Says // the last of Cancelled, Released and Reinstated, or ""
+	endsAt  int64
+	total   string // the last that it gave, or ""
+	totalAt int64
+	lists   []recordList
+}
+
+// recordList is a shop's complete list of an order's refunds.
+type recordList struct {
+	at    int64
+	names string // the ids of its records, as remarks.names has them
+}
+
+func (tx *Tx) readShopsWords(orderID string) (w shopsWords, err error) {
+	err = tx.sql.Each(sqlShopsRemarks, []any{orderID}, func(scan func(...any) error) error {
+		var says book.Says
+		var word, names, amount string
+		var at, atShop int64
+		if err := scan((*string)(&says), &word, &names, &amount, &at, &atShop); err != nil {
+			return err
+		}
+		switch says {
+		case book.NewTotal:
+			w.total, w.totalAt = amount, atShop
+		case book.Listed:
+			w.lists = append(w.lists, recordList{at, names})
+		default:
+			w.ends, w.endsAt = says, atShop
+		}
+		return nil
+	})
+	return w, err
+}
+
+// newRemarks are the remarks of a report that the book does not have: its list of refunds, the order's end, and its total.
+func (tx *Tx) newRemarks(orderID, source string, r book.Report) (fresh []book.Remark, err error) {
+	known, err := tx.readShopsWords(orderID)
+	if err != nil {
+		return nil, err
+	}
+	if r.Complete && r.At != 0 {
+		listed := listOf(source, r)
+		isNew, err := tx.isNewList(orderID, known.lists, listed)
+		if err != nil {
+			return nil, err
+		}
+		if isNew {
+			fresh = append(fresh, listed)
+		}
+	}
+	if known.isNewEnd(r) {
+		fresh = append(fresh, book.Remark{Says: r.Ends, With: r.At})
+	}
+	isNew, err := tx.isNewTotal(orderID, known, r)
+	if err != nil {
+		return nil, err
+	}
+	if isNew {
+		fresh = append(fresh, book.Remark{Says: book.NewTotal, Amount: *r.Total, With: r.At})
+	}
+	return fresh, nil
+}
+
+// listOf is the remark that a shop has these records of an order, and no others.
+func listOf(source string, r book.Report) book.Remark {
+	listed := book.Remark{Says: book.Listed, Word: source, At: r.At}
+	for _, m := range r.Movements {
+		if m.OwnID != "" {
+			listed.Names = append(listed.Names, m.OwnID)
+		}
+	}
+	slices.Sort(listed.Names)
+	return listed
+}
+
+// isNewList reports whether a list says more than the known ones.
+func (tx *Tx) isNewList(orderID string, known []recordList, listed book.Remark) (bool, error) {
+	if len(known) == 0 && len(listed.Names) == 0 { // most orders have no refund, and get no remark to say so
+		return tx.sql.Find(sqlHasRecord, []any{orderID}, new(int64))
+	}
+	names := jsonOr(listed.Names, "")
+	var newest recordList
+	var tied bool // the two newest lists are of one second, so only a later one tells which holds
+	for _, l := range known {
+		if l.at >= listed.At && l.names == names {
+			return false, nil
+		}
+		if l.at >= newest.at {
+			tied = l.at == newest.at
+			newest = l
+		}
+	}
+	return newest.at == 0 || tied || newest.names != names, nil
+}
+
+// isNewEnd reports whether a report changes how the order has ended. A payment that was released does not come back.
+func (known shopsWords) isNewEnd(r book.Report) bool {
+	if r.Ends == "" || r.Ends == known.ends || known.ends == book.Released {
+		return false
+	}
+	reinstatedSince := known.ends == book.Reinstated && r.At != 0 && r.At < known.endsAt
+	return !reinstatedSince
+}
+
+// isNewTotal reports whether a report changes the order's total.
+func (tx *Tx) isNewTotal(orderID string, known shopsWords, r book.Report) (bool, error) {
+	outdated := r.At != 0 && r.At < known.totalAt // a webhook may come twice and late
+	if r.Total == nil || outdated {
+		return false, nil
+	}
+	total := known.total
+	if total == "" {
+		if _, err := tx.sql.Find(sqlOrderAmount, []any{orderID}, &total); err != nil {
+			return false, err
+		}
+	}
+	was, err := money.Parse(total)
+	if err != nil { // an undecided sale has none to compare
+		return true, nil
+	}
+	return !was.Equal(*r.Total), nil
+}
