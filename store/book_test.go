@@ -186,7 +186,8 @@ func TestResumeEndsTheWaitForAList(t *testing.T) {
 	c.part("listed", "100")
 	c.part("fresh", "100")
 	c.do(func(tx *Tx) error {
-		_, err := tx.exec(`UPDATE outbox SET due_at = $1, detail = CASE id WHEN 2 THEN 'waits for the list' ELSE '' END`, tx.Now()+60_000)
+		_, err := tx.exec(`UPDATE outbox SET due_at = $1, detail = CASE id WHEN 2 THEN 'waits for the list' ELSE '' END,
+			cause = CASE id WHEN 2 THEN 'other' ELSE '' END`, tx.Now()+60_000)
 		return cmp.Or(err, tx.ResumeTarget(LedgerRefund, "ana"))
 	})
 	if due := fmt.Sprint(c.rows(`SELECT id FROM outbox WHERE due_at = 0`)); due != "[[2]]" {

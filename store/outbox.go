@@ -18,6 +18,9 @@ type (
 	Begun         = outbox.Begun
 	Claim         = outbox.Claim
 	ClaimRequest  = outbox.ClaimRequest
+	Conflict      = outbox.Conflict
+	Objection     = outbox.Objection
+	ActCode       = outbox.ActCode
 	Contact       = outbox.Contact
 	EffectRow     = outbox.EffectRow
 	EffectState   = outbox.EffectState
@@ -65,6 +68,14 @@ type (
 
 // The constants of package outbox. They are documented there.
 const (
+	ActRetry               = outbox.ActRetry
+	ActDiscard             = outbox.ActDiscard
+	ActResolve             = outbox.ActResolve
+	ActSettle              = outbox.ActSettle
+	ActUndo                = outbox.ActUndo
+	ActFail                = outbox.ActFail
+	AdviceAfterFailure     = outbox.AdviceAfterFailure
+	LogRetried             = outbox.LogRetried
 	AgeProven              = outbox.AgeProven
 	AgeLikely              = outbox.AgeLikely
 	AgeAwaitsClock         = outbox.AgeAwaitsClock
@@ -191,6 +202,9 @@ func TargetOf(ledgerType string) string { return outbox.TargetOf(ledgerType) }
 
 // Key builds an idempotency key: the prefix and its parts joined by colons, "inventory:ORD-1:SKU-9". See [outbox.Key].
 func Key(prefix string, parts ...string) string { return outbox.Key(prefix, parts...) }
+
+// Objections are all that there are, by their word.
+func Objections() []Objection { return outbox.Objections() }
 
 // TicketSubject is how the operator log names a ticket.
 func TicketSubject(id int64) string { return outbox.TicketSubject(id) }

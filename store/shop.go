@@ -12,7 +12,6 @@ type (
 	Bucket         = shop.Bucket
 	Class          = shop.Class
 	ClockDoubt     = shop.ClockDoubt
-	Conflict       = shop.Conflict
 	Copies         = shop.Copies
 	Credit         = shop.Credit
 	CreditChange   = shop.CreditChange
@@ -41,7 +40,6 @@ type (
 	MoneyResult    = shop.MoneyResult
 	NewPart        = shop.NewPart
 	News           = shop.News
-	Objection      = shop.Objection
 	OpenOrder      = shop.OpenOrder
 	Order          = shop.Order
 	Part           = shop.Part
@@ -104,17 +102,10 @@ const (
 	ByPull              = shop.ByPull
 	LongestRecheckWait  = shop.LongestRecheckWait
 	FailedLater         = shop.FailedLater
-	AdviceAfterFailure  = shop.AdviceAfterFailure
 	Forgotten           = shop.Forgotten
 	PaperPage           = shop.PaperPage
 	PaperRoll           = shop.PaperRoll
 	PaperNarrowRoll     = shop.PaperNarrowRoll
-	ActRetry            = shop.ActRetry
-	ActDiscard          = shop.ActDiscard
-	ActResolve          = shop.ActResolve
-	ActSettle           = shop.ActSettle
-	ActUndo             = shop.ActUndo
-	ActFail             = shop.ActFail
 	RefusedBytes        = shop.RefusedBytes
 	AwaitsCatchUp       = shop.AwaitsCatchUp
 	SaleHeld            = shop.SaleHeld
@@ -181,9 +172,6 @@ func Fold(text string) string { return shop.Fold(text) }
 
 // StoppedBy reports whether its order's statement keeps a ticket from leaving.
 func StoppedBy(t Ticket, s book.Statement) bool { return shop.StoppedBy(t, s) }
-
-// Objections are all that there are, by their word.
-func Objections() []Objection { return shop.Objections() }
 
 // Page takes the rows of a list that was asked for limit+1, and returns those to show and whether more follow. See
 // [shop.Page].

@@ -93,6 +93,10 @@ func (s source) text(pkg string, e ast.Expr) (string, bool) {
 		if other, ok := e.X.(*ast.Ident); ok {
 			return s.text(other.Name, e.Sel)
 		}
+	case *ast.CallExpr:
+		if name, ok := e.Fun.(*ast.Ident); ok && name.Name == "string" {
+			return s.text(pkg, e.Args[0])
+		}
 	case *ast.BinaryExpr:
 		a, okA := s.text(pkg, e.X)
 		b, okB := s.text(pkg, e.Y)

@@ -3,7 +3,6 @@ package receipt
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"comanda/schema/book"
 	"comanda/schema/money"
@@ -177,15 +176,13 @@ func (f facts) moneyText() (text string) {
 }
 
 func sawMaybeTwice(r book.Remark) bool {
-	return r.Says == book.Seen && !r.Carried && strings.HasPrefix(r.Word, string(book.AskTwice)+":maybe:") // a question's id
+	_, maybe := r.SeenQuestion()
+	return maybe && !r.Carried
 }
 
 func sawTooMuch(r book.Remark) bool {
-	if sawMaybeTwice(r) {
-		return false
-	}
-	topic, _, _ := strings.Cut(r.Word, ":") // of a question's id
-	return r.Says == book.Seen && !r.Carried && (topic == string(book.AskTwice) || topic == string(book.AskOverpaid))
+	topic, maybe := r.SeenQuestion()
+	return !maybe && !r.Carried && (topic == book.AskTwice || topic == book.AskOverpaid)
 }
 
 const (

@@ -2,7 +2,6 @@ package receipt
 
 import (
 	"slices"
-	"strings"
 
 	"comanda/store"
 )
@@ -49,7 +48,8 @@ func (w ways) none() bool { return w == ways{} }
 func (f facts) sentAgain(key string) bool {
 	t := f.tickets[key]
 	for _, act := range f.Acts {
-		if act.Subject == store.TicketSubject(t.ID) && act.Action == "ticket retried" && strings.HasSuffix(act.Detail, " (send again)") && f.risked(t.ID, act.Seq) {
+		confirmedRetry := act.Code == store.LogRetried && act.Confirmed
+		if act.Subject == store.TicketSubject(t.ID) && confirmedRetry && f.risked(t.ID, act.Seq) {
 			return true
 		}
 	}

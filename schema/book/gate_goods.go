@@ -17,10 +17,42 @@ const (
 	OtherTicket              // any other effect in code
 )
 
-// GateGoods says why a ticket that moves no money must not leave, or returns "". made is its sequence number.
+// Stop says why a ticket that moves no money must not leave. The zero value lets it go.
+type Stop struct {
+	Ground   Ground
+	Text     string // one English sentence
+	Hold     Hold   // of ForHold
+	Order    string // of the Hold SamePayment: the other order, or ""
+	Quantity string // of ForArticleBack
+}
+
+// Ground is the kind of a Stop.
+type Ground string
+
+// The grounds.
+const (
+	ForHold           Ground = "held"
+	ForShopsCancel    Ground = "shop_cancelled"
+	ForCancel         Ground = "cancelled"
+	ForAllBack        Ground = "all_back" // the money, outside comanda
+	ForPerhapsAllBack Ground = "perhaps_all_back"
+	ForArticleBack    Ground = "article_back"
+
+	// The caller of StopOfHandover finds these.
+	ForUntoldEnd Ground = "untold_end" // the order has ended, and no rule would tell of that
+	ForDispute   Ground = "disputed"
+	ForNoAddress Ground = "no_address"
+)
+
+// GateGoods is the Text of StopOfGoods.
 func (s Statement) GateGoods(kind Goods, key, sku string, made int64) string {
+	return s.StopOfGoods(kind, key, sku, made).Text
+}
+
+// StopOfGoods says why a ticket that moves no money must not leave. made is its sequence number.
+func (s Statement) StopOfGoods(kind Goods, key, sku string, made int64) Stop {
 	if s.AtTill { // the customer has carried the goods out
-		return ""
+		return Stop{}
 	}
 	switch kind {
 	case LineOut:
@@ -33,24 +65,24 @@ func (s Statement) GateGoods(kind Goods, key, sku string, made int64) string {
 
 // gateLineOut holds the rule that no line leaves once the order is cancelled, or others have given back all its money.
 // Nor does a line of five mugs leave of which one was given back: a person knows better what is to be sent.
-func (w *work) gateLineOut(key, sku string) string {
+func (w *work) gateLineOut(key, sku string) Stop {
 	h := w.hold(key, nil)
 	if h.Seq != 0 {
-		return holdText(h)
+		return stopForHold(h)
 	}
 	confirmed := w.confirmed(key, AskStopped)
 	if w.stopSeq > confirmed {
-		return w.stopText()
+		return w.stopOfOrder()
 	}
 	if w.mayBeAllBackSince() > confirmed {
-		return "all the money of this order may have gone back, and not all of it by comanda"
+		return Stop{Ground: ForPerhapsAllBack, Text: "all the money of this order may have gone back, and not all of it by comanda"}
 	}
 	for _, a := range w.statement.Articles {
 		if a.SKU == sku && a.Back.Above(a.PutBack) && confirmed == 0 {
-			return fmt.Sprintf("%s of this article were given back before it went out", a.Back)
+			return Stop{Ground: ForArticleBack, Quantity: a.Back.String(), Text: fmt.Sprintf("%s of this article were given back before it went out", a.Back)}
 		}
 	}
-	return ""
+	return Stop{}
 }
 
 // mayBeAllBackSince asks the certain reading whether all the money may have gone back, and not all of it by comanda. It
@@ -100,32 +132,40 @@ func (w *work) mayHaveFailed(ours *entry) bool {
 
 // gateLineBack holds the rule that stock goes back once. A shop restocks when it cancels an order, so a release that was
 // waiting then would be the second. No refund restocks, so no echo stops a release.
-func (w *work) gateLineBack(key string, made int64) string {
+func (w *work) gateLineBack(key string, made int64) Stop {
 	cancelled := w.cancellation().Seq
 	if cancelled >= made && cancelled > w.confirmed(key, AskStopped) {
-		return w.stopText()
+		return w.stopOfOrder()
 	}
-	return ""
+	return Stop{}
 }
 
 // gateOther stops the other tickets that were waiting when the order was held or stopped. Later ones may tell of just that.
-func (w *work) gateOther(key string, made int64) string {
+func (w *work) gateOther(key string, made int64) Stop {
 	h := w.hold(key, nil)
 	if h.Seq != 0 && made < h.Seq {
-		return holdText(h)
+		return stopForHold(h)
 	}
 	if w.stopSeq >= made && w.stopSeq > w.confirmed(key, AskStopped) {
-		return w.stopText()
+		return w.stopOfOrder()
 	}
-	return ""
+	return Stop{}
 }
 
-func (w *work) stopText() string {
+func (w *work) stopOfOrder() Stop {
 	switch {
 	case w.cancellation().Seq != 0:
-		return "the shop has cancelled this order"
+		return Stop{Ground: ForShopsCancel, Text: "the shop has cancelled this order"}
 	case w.statement.Cancelled:
-		return "this order was cancelled"
+		return Stop{Ground: ForCancel, Text: "this order was cancelled"}
 	}
-	return "all the money of this order has gone back outside comanda"
+	return Stop{Ground: ForAllBack, Text: "all the money of this order has gone back outside comanda"}
+}
+
+func stopForHold(h Remark) Stop {
+	stop := Stop{Ground: ForHold, Hold: Hold(h.Word), Text: holdText(h)}
+	if stop.Hold == SamePayment && len(h.Names) > 0 {
+		stop.Order = h.Names[0]
+	}
+	return stop
 }

@@ -56,12 +56,17 @@ func (s Statement) Ended() string {
 // GateHandover says why a ticket that hands the order on must not leave, or returns "": the order is held, or the caller
 // has an objection that no person has overruled.
 func (s Statement) GateHandover(key, objection string) string {
+	return s.StopOfHandover(key, Stop{Text: objection}).Text
+}
+
+// StopOfHandover is GateHandover with the ground.
+func (s Statement) StopOfHandover(key string, objection Stop) Stop {
 	h := s.work.hold(key, nil)
 	if h.Seq != 0 {
-		return holdText(h)
+		return stopForHold(h)
 	}
 	if s.work.confirmed(key, AskStopped) != 0 {
-		return ""
+		return Stop{}
 	}
 	return objection
 }

@@ -76,7 +76,19 @@ func (w *work) wasSeenBefore(original, report *entry) bool {
 	return slices.ContainsFunc(w.Remarks, func(r Remark) bool { return r.Says == Seen && r.Word == id && r.Seq < report.ID })
 }
 
-func maybeTwiceID(e *entry) string { return fmt.Sprintf("%s:maybe:%d", AskTwice, e.ID) }
+// maybeTwicePrefix begins the id of a question AskTwice with Maybe. Remarks keep such ids, so it never changes.
+const maybeTwicePrefix = string(AskTwice) + ":maybe:"
+
+func maybeTwiceID(e *entry) string { return fmt.Sprint(maybeTwicePrefix, e.ID) }
+
+// SeenQuestion returns the Topic and the Maybe of the question that a remark Seen has closed. The topic is "" for any other remark.
+func (r Remark) SeenQuestion() (topic Topic, maybe bool) {
+	if r.Says != Seen {
+		return "", false
+	}
+	first, _, _ := strings.Cut(r.Word, ":")
+	return Topic(first), strings.HasPrefix(r.Word, maybeTwicePrefix)
+}
 
 func (w *work) maybeTwice(p *Promised, e *entry) Question {
 	q := Question{ID: maybeTwiceID(e), Topic: AskTwice, Maybe: true, Return: p.Key, TicketID: p.TicketID,

@@ -62,6 +62,9 @@ func (v Version) action(kind string) string {
 	return strings.Join(strings.Fields("api version "+v.Name()+" "+kind), " ")
 }
 
+// codeOf is the code of a kind of notice in the operator log. Its argument is the version.
+func codeOf(kind string) store.ActCode { return store.ActCode("api." + kind) }
+
 // Watch keeps the vendors' notices in the operator log, where the doctor finds them. DB must be set before the first request.
 type Watch struct {
 	DB  *store.DB
@@ -119,7 +122,8 @@ func (w *Watch) isNew(one watched, kind, says string) bool {
 
 func (w *Watch) keep(ctx context.Context, v Version, kind, says string) {
 	w.Log.Warn("a vendor gives notice about its API", "of", v.Of, "version", v.Name(), "says", says)
-	if err := w.DB.Update(ctx, func(tx *store.Tx) error { return tx.Log("comanda", v.action(kind), v.Of, says) }); err != nil {
+	line := store.OperatorAct{Who: "comanda", Code: codeOf(kind), Action: v.action(kind), Subject: v.Of, Detail: says, Args: store.NewArgs("version", v.Name())}
+	if err := w.DB.Update(ctx, func(tx *store.Tx) error { return tx.LogAct(line) }); err != nil {
 		w.Log.Warn("the notice could not be kept for the doctor", "error", err)
 	}
 }

@@ -2,6 +2,7 @@ package apiversion
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 	"time"
 
@@ -58,10 +59,11 @@ func Reports(tx *store.Tx, versions []Version, now time.Time) (all []Report, err
 // heard is the newest notice of each kind that still counts.
 func (v Version) heard(tx *store.Tx, now time.Time) (all []string, err error) {
 	for _, kind := range []string{replaced, sunset, deprecated} {
-		acts, err := tx.ActsOn(v.Of, v.action(kind))
+		acts, err := tx.ActsOf(v.Of, codeOf(kind))
 		if err != nil {
 			return nil, err
 		}
+		acts = slices.DeleteFunc(acts, func(a store.OperatorAct) bool { return a.Args.Get("version") != v.Name() })
 		if n := len(acts); n > 0 && now.Sub(time.UnixMilli(acts[n-1].At)) < noteLasts {
 			all = append(all, acts[n-1].Detail)
 		}

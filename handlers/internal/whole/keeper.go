@@ -83,7 +83,8 @@ func (k *Keeper) Download(ctx context.Context, who string, begin func(name strin
 	if err != nil {
 		return err
 	}
-	return k.db.Update(context.WithoutCancel(ctx), func(tx *store.Tx) error { return tx.Log(who, downloaded, ofSaved, c.Name()+Suffix) })
+	line := store.OperatorAct{Who: who, Code: downloaded, Action: "downloaded", Subject: ofSaved, Detail: c.Name() + Suffix}
+	return k.db.Update(context.WithoutCancel(ctx), func(tx *store.Tx) error { return tx.LogAct(line) })
 }
 
 // Failure is why the latest backup did not reach the stick whole, or nil. It does not block, whatever the stick does.

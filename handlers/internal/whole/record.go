@@ -1,7 +1,6 @@
 package whole
 
 import (
-	"cmp"
 	"errors"
 	"path/filepath"
 	"slices"
@@ -20,14 +19,31 @@ const (
 	ofSaved = "whole backup"
 )
 
-// The actions of those lines. The detail is a public key, a folder or a file.
+// The codes of those lines. The detail is a public key, a folder or a file.
 const (
-	made       = "made"
-	chose      = "chose"
-	wrote      = "wrote"
-	downloaded = "downloaded"
-	onThisDisk = " on this disk" // ends chose and wrote
+	keyMade     store.ActCode = "backup.key_made"
+	stickChosen store.ActCode = "backup.stick_chosen"
+	written     store.ActCode = "backup.written"
+	downloaded  store.ActCode = "backup.downloaded"
 )
+
+// argHere marks a folder or a file that is on the disk of the database.
+const argHere = "on_this_disk"
+
+func isHere(act store.OperatorAct) bool { return act.Args.Get(argHere) != "" }
+
+// placed returns a line with a note if the path is on the disk of the database at db.
+func placed(act store.OperatorAct, db, path string) store.OperatorAct {
+	if store.SameDisk(db, path) {
+		act.Action += " on this disk"
+		act.Args = store.NewArgs(argHere, "yes")
+	}
+	return act
+}
+
+func wrote(who, subject, file string) store.OperatorAct {
+	return store.OperatorAct{Who: who, Code: written, Action: "wrote", Subject: subject, Detail: file}
+}
 
 // Recent is how long a backup counts.
 const Recent = 7 * 24 * time.Hour
@@ -47,26 +63,37 @@ var ErrKeyless = errors.New("the shop has no recovery key yet: make one on the c
 
 // ReadRecord reads what the file remembers of its whole backups.
 func ReadRecord(tx *store.Tx) (r Record, err error) {
-	last := func(subject, action string) store.OperatorAct {
-		act, unread := tx.LastActOn(subject, action)
-		err = cmp.Or(err, unread)
-		return act
+	lines := []struct {
+		into    *store.OperatorAct
+		subject string
+		code    store.ActCode
+	}{
+		{&r.Key, ofKey, keyMade},
+		{&r.Stick, ofStick, stickChosen},
+		{&r.Daily, ofDaily, written},
+		{&r.Written, ofExtra, written},
+		{&r.Download, ofSaved, downloaded},
+		{&r.Command, ofSaved, written},
 	}
-	r = Record{Key: last(ofKey, made), Stick: last(ofStick, chose), Daily: last(ofDaily, wrote), Written: last(ofExtra, wrote),
-		Download: last(ofSaved, downloaded), Command: last(ofSaved, wrote)}
+	for _, line := range lines {
+		*line.into, err = tx.LastActOf(line.subject, line.code)
+		if err != nil {
+			return r, err
+		}
+	}
 	if r.Daily.ID > r.Written.ID {
 		r.Written = r.Daily
 	}
-	return r, err
+	return r, nil
 }
 
 // StickIsHere reports whether the stick's folder is on the disk of the database.
-func (r Record) StickIsHere() bool { return r.Stick.Action == chose+onThisDisk }
+func (r Record) StickIsHere() bool { return isHere(r.Stick) }
 
 // Elsewhere reports whether a Recent backup has left the database's disk, and opens with today's key.
 func (r Record) Elsewhere(now time.Time) bool {
 	for _, act := range []store.OperatorAct{r.Written, r.Download, r.Command} {
-		if act.ID > r.Key.ID && act.Action != wrote+onThisDisk && now.Sub(time.UnixMilli(act.At)).Abs() < Recent {
+		if act.ID > r.Key.ID && !isHere(act) && now.Sub(time.UnixMilli(act.At)).Abs() < Recent {
 			return true
 		}
 	}
@@ -74,29 +101,24 @@ func (r Record) Elsewhere(now time.Time) bool {
 }
 
 // SetKey makes a public key that of all further backups.
-func SetKey(tx *store.Tx, public, who string) error { return tx.Log(who, made, ofKey, public) }
+func SetKey(tx *store.Tx, public, who string) error {
+	return tx.LogAct(store.OperatorAct{Who: who, Code: keyMade, Action: "made", Subject: ofKey, Detail: public})
+}
 
 // NoteFile records a backup that a command has written from the database at db.
 func NoteFile(tx *store.Tx, db, file, who string) error {
-	return tx.Log(who, wrote+where(db, file), ofSaved, file)
-}
-
-func where(db, path string) string {
-	if store.SameDisk(db, path) {
-		return onThisDisk
-	}
-	return ""
+	return tx.LogAct(placed(wrote(who, ofSaved, file), db, file))
 }
 
 // Copies returns the folders to which whole backups were written, and the names of the downloaded ones, oldest first.
 func Copies(tx *store.Tx) (folders, downloads []string, err error) {
 	for _, subject := range []string{ofSaved, ofDaily, ofExtra} {
-		acts, err := tx.ActsOn(subject, "")
+		acts, err := tx.ActsOf(subject, written, downloaded)
 		if err != nil {
 			return nil, nil, err
 		}
 		for _, act := range acts {
-			if folder := filepath.Dir(act.Detail); act.Action == downloaded {
+			if folder := filepath.Dir(act.Detail); act.Code == downloaded {
 				downloads = append(downloads, act.Detail)
 			} else if !slices.Contains(folders, folder) {
 				folders = append(folders, folder)

@@ -52,8 +52,8 @@ func (k *Keeper) Choose(ctx context.Context, dir, who string) error {
 	if r, _ := k.record(ctx); r.Stick.Detail == dir { // write reports a file that can't be read
 		subject = ofExtra
 	}
-	here := where(k.db.Path(), dir)
-	facts, err := k.write(ctx, dir, subject, who, func(tx *store.Tx) error { return tx.Log(who, chose+here, ofStick, dir) })
+	chose := placed(store.OperatorAct{Who: who, Code: stickChosen, Action: "chose", Subject: ofStick, Detail: dir}, k.db.Path(), dir)
+	facts, err := k.write(ctx, dir, subject, who, func(tx *store.Tx) error { return tx.LogAct(chose) })
 	if facts != nil {
 		k.note(ctx, err)
 	}
@@ -79,7 +79,8 @@ func (k *Keeper) WriteNow(ctx context.Context, who string) error {
 
 // GiveUp ends the daily backups. Those on the stick stay.
 func (k *Keeper) GiveUp(ctx context.Context, who string) error {
-	err := k.db.Update(ctx, func(tx *store.Tx) error { return tx.Log(who, chose+" no", ofStick, "") })
+	none := store.OperatorAct{Who: who, Code: stickChosen, Action: "chose no", Subject: ofStick}
+	err := k.db.Update(ctx, func(tx *store.Tx) error { return tx.LogAct(none) })
 	if err == nil {
 		k.note(ctx, nil)
 	}
@@ -104,14 +105,14 @@ func (k *Keeper) write(ctx context.Context, dir, subject, who string, first func
 	if err := c.Save(ctx, path, public, k.disk); err != nil {
 		return nil, stickFault(dir, err)
 	}
-	action := wrote + where(k.db.Path(), dir)
+	line := placed(wrote(who, subject, path), k.db.Path(), dir)
 	err = k.db.Update(context.WithoutCancel(ctx), func(tx *store.Tx) error {
 		if first != nil {
 			if err := first(tx); err != nil {
 				return err
 			}
 		}
-		return tx.Log(who, action, subject, path)
+		return tx.LogAct(line)
 	})
 	if flaws := c.Flaws(); len(flaws) > 0 { // it takes the place of no sound one
 		return &c.Facts, errors.Join(err, fmt.Errorf("%w: %s", ErrFlawed, strings.Join(flaws, "; ")))
@@ -132,7 +133,7 @@ type series struct {
 // series tells this file's backups by its first recovery key, which no other file has, whatever its shop is called.
 func (k *Keeper) series(ctx context.Context, dir, subject string) (s series, err error) {
 	var keys []store.OperatorAct
-	if err := k.db.View(ctx, func(tx *store.Tx) (err error) { keys, err = tx.ActsOn(ofKey, made); return err }); err != nil {
+	if err := k.db.View(ctx, func(tx *store.Tx) (err error) { keys, err = tx.ActsOf(ofKey, keyMade); return err }); err != nil {
 		return s, err
 	} else if len(keys) == 0 {
 		return s, ErrKeyless

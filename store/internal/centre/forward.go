@@ -149,7 +149,7 @@ func (tx *Tx) readReportAnswer(s *ForwardStep) error {
 const sqlEndedReports = `SELECT id FROM outbox WHERE aggregate_id = '` + reportSubject + `' AND +effect_type = '` + outbox.Centre + `'
 	AND (+status IN ('dead', 'review', 'discarded') OR +status = 'done' AND id <> $1)`
 
-var sqlDropReport = []string{shop.SQLUnledger, `DELETE FROM attempts WHERE ticket_id = $1`, `DELETE FROM retired_keys WHERE ticket_id = $1`}
+var sqlDropReport = []string{outbox.SQLUnledger, `DELETE FROM attempts WHERE ticket_id = $1`, `DELETE FROM retired_keys WHERE ticket_id = $1`}
 
 // dropReports deletes the ended reports, but for the last if it is done. Their keys never come again, so need no ledger.
 func (tx *Tx) dropReports(last int64) error {

@@ -238,7 +238,7 @@ func (db *DB) checkLease(l outbox.Lease, pid int) Check {
 }
 
 const sqlImpossibleTickets = `SELECT id, status, coalesce(` + outbox.BrokenRule + `, detail) FROM outbox
-	WHERE ` + outbox.IsImpossible + ` OR status = 'review' AND detail LIKE 'impossible row:%' LIMIT 1000`
+	WHERE ` + outbox.IsImpossible + ` OR status = 'review' AND cause = '` + string(outbox.CauseImpossible) + `' LIMIT 1000`
 
 // CheckImpossible is the doctor's report of impossible tickets, parked or not.
 func CheckImpossible(ctx context.Context, db *DB) []Check {

@@ -15,7 +15,10 @@ import (
 // Address is how an address is kept: without its query, which may hold a secret, but telling two queries apart.
 func Address(raw string) string {
 	u, err := url.Parse(raw)
-	if err != nil || u.RawQuery == "" {
+	if err != nil {
+		return raw
+	}
+	if u.RawQuery == "" {
 		return raw
 	}
 	sum := sha256.Sum256([]byte(u.RawQuery))
@@ -53,7 +56,9 @@ func Veil(effect, address, text string) string {
 	text = pathInText.ReplaceAllStringFunc(text, func(found string) string {
 		at, p := splitAddress(found)
 		repeats := secret && (strings.HasPrefix(p, path) || strings.HasPrefix(path, strings.TrimSuffix(p, "…")))
-		if repeats || (at != "" && (own || origin == "" || at == origin) && isSecret(own, p)) {
+		mayBeItsHost := own || origin == "" || at == origin
+		anotherSecret := at != "" && mayBeItsHost && isSecret(own, p)
+		if repeats || anotherSecret {
 			return at + "/…"
 		}
 		return found

@@ -80,10 +80,24 @@ func (c Claim) Left() time.Duration {
 func (db *DB) Claim(ctx context.Context, r ClaimRequest) (Claim, error) {
 	began := time.Now()
 	c, err := db.tryClaim(ctx, r, began, false)
-	for tries := 0; (IsRowFault(err) || isHeld(err)) && tries <= mostSkipped; tries++ {
+	if mayBeOneRow(err) {
+		c, err = db.claimOneByOne(ctx, r, began)
+	}
+	if err != nil {
+		return Claim{}, fmt.Errorf("claim tickets: %w", err)
+	}
+	return c, nil
+}
+
+func mayBeOneRow(err error) bool { return IsRowFault(err) || isHeld(err) }
+
+// claimOneByOne repeats a claim until no single ticket makes it fail.
+func (db *DB) claimOneByOne(ctx context.Context, r ClaimRequest, began time.Time) (c Claim, err error) {
+	for range mostSkipped + 1 {
+		c, err = db.tryClaim(ctx, r, began, true)
 		var s *Setback
-		if c, err = db.tryClaim(ctx, r, began, true); (!IsRowFault(err) && !isHeld(err)) || !errors.As(err, &s) {
-			break
+		if !mayBeOneRow(err) || !errors.As(err, &s) {
+			return c, err
 		}
 		if isHeld(err) {
 			db.skipHeld(*s)
@@ -91,7 +105,7 @@ func (db *DB) Claim(ctx context.Context, r ClaimRequest) (Claim, error) {
 		}
 		fate, err := db.SetBack(ctx, *s, r.Patience)
 		if err != nil {
-			return Claim{}, fmt.Errorf("claim tickets: %w", err)
+			return Claim{}, err
 		}
 		if fate == FateLost { // only an index shows the ticket in that state, and would offer it again
 			db.skipped.add(*s, r.Patience)
@@ -100,10 +114,7 @@ func (db *DB) Claim(ctx context.Context, r ClaimRequest) (Claim, error) {
 			r.OnSetback(*s, fate)
 		}
 	}
-	if err != nil {
-		return Claim{}, fmt.Errorf("claim tickets: %w", err)
-	}
-	return c, nil
+	return c, err
 }
 
 func (db *DB) tryClaim(ctx context.Context, r ClaimRequest, began time.Time, oneByOne bool) (c Claim, err error) {
@@ -124,9 +135,10 @@ func (db *DB) tryClaim(ctx context.Context, r ClaimRequest, began time.Time, one
 // Claim is DB.Claim as a part of a transaction, such as the one that settles the claim before: 'processing' is on
 // disk with its commit, and nothing of the claim may be begun before that.
 func (tx *Tx) Claim(r ClaimRequest) (c Claim, err error) {
-	if err = tx.sql.NoDraft(); err == nil { // a draft learns its tickets only after the commit
-		err = tx.claimSince(&c, r, readClocks(tx.boot))
+	if err := tx.sql.NoDraft(); err != nil { // a draft learns its tickets only after the commit
+		return c, err
 	}
+	err = tx.claimSince(&c, r, readClocks(tx.boot))
 	return c, err
 }
 
@@ -147,7 +159,10 @@ func (tx *Tx) claimSince(c *Claim, r ClaimRequest, made reading) error {
 	if err := NotePass(tx, r.Holder, BusyNoteAfter); err != nil {
 		return err
 	}
-	if err := cmp.Or(FollowClock(tx), tx.checkFloors()); err != nil {
+	if err := FollowClock(tx); err != nil {
+		return err
+	}
+	if err := tx.checkFloors(); err != nil {
 		return err
 	}
 	for _, v := range r.Void {
@@ -159,31 +174,48 @@ func (tx *Tx) claimSince(c *Claim, r ClaimRequest, made reading) error {
 		c.Parked += parked
 	}
 	var err error
-	if c.Paused, err = tx.Paused(); err != nil || c.Paused {
+	c.Paused, err = tx.Paused()
+	if err != nil {
 		return err
+	}
+	if c.Paused {
+		return nil
 	}
 	all, err := tx.overview()
 	if err != nil {
 		return err
 	}
 	kinds, err := tx.typesInScope(all, r, c)
-	if err != nil || c.Halted != NotHalted {
+	if err != nil {
 		return err
 	}
+	if c.Halted != NotHalted {
+		return nil
+	}
 	var ids []int64
-	if err := tx.sql.Glance(func() (err error) { ids, err = tx.choose(c, r, kinds); return err }); err != nil || len(ids) == 0 {
+	err = tx.sql.Glance(func() (err error) {
+		ids, err = tx.choose(c, r, kinds)
 		return err
+	})
+	if err != nil {
+		return err
+	}
+	if len(ids) == 0 {
+		return nil
 	}
 	if tx.sql.Drafted() {
 		return tx.claimAmong(c, ids, r)
 	}
 	return tx.forTickets(ids, "", func(ids []int64) error {
 		claimed, err := SetClaimed(tx, ids, r)
-		if err == nil && len(claimed) < len(ids) {
+		if err != nil {
+			return err
+		}
+		if len(claimed) < len(ids) {
 			return ErrIgnored
 		}
 		c.Tickets = append(c.Tickets, claimed...)
-		return err
+		return nil
 	})
 }
 
@@ -199,12 +231,18 @@ func (tx *Tx) choose(c *Claim, r ClaimRequest, kinds []string) ([]int64, error) 
 		limit *= spareTimes
 	}
 	due, err := tx.dueIn(r.Scope, kinds, limit)
-	if err != nil || len(due) == 0 {
+	if err != nil {
 		return nil, err
 	}
+	if len(due) == 0 {
+		return nil, nil
+	}
 	ids, err := tx.together(due)
-	if err != nil || !c.Probe {
+	if err != nil {
 		return ids, err
+	}
+	if !c.Probe {
+		return ids, nil
 	}
 	id, err := tx.chooseProbe(r.Scope.target, due)
 	return []int64{id}, err

@@ -26,8 +26,11 @@ func (db *DB) draftClaim(ctx context.Context, c *Claim, claim func(*Tx) error) e
 	}
 	var missed int64
 	for range claimsInVain {
-		if err := db.UpdateDraft(ctx, nil, claim); err != nil || len(c.chosen) == 0 {
+		if err := db.UpdateDraft(ctx, nil, claim); err != nil {
 			return err
+		}
+		if len(c.chosen) == 0 {
+			return nil
 		}
 		won := len(byID(c.Tickets))
 		db.contested.Store(won < len(c.chosen) || c.Tickets[won-1].ID != c.chosen[won-1])

@@ -3,6 +3,7 @@ package outbox
 import (
 	"fmt"
 	"slices"
+	"strconv"
 
 	"comanda/store/internal/engine"
 )
@@ -27,33 +28,46 @@ func Free(tx *Tx, v VoidLease) (freed, parked int, err error) {
 			return err
 		})
 	})
-	if err == nil && v.Dead {
-		err = tx.forgetRelay(v.Holder)
+	if err != nil {
+		return freed, parked, err
 	}
-	return freed, parked, err
+	if v.Dead {
+		return freed, parked, tx.forgetRelay(v.Holder)
+	}
+	return freed, parked, nil
 }
 
 func (tx *Tx) freeOrPark(id int64, v VoidLease) (parked bool, err error) {
 	parked, err = tx.parkImpossible(id)
-	if err == nil && !parked && slices.Contains(v.Begun, id) {
+	if err != nil {
+		return parked, err
+	}
+	if !parked && slices.Contains(v.Begun, id) {
 		parked, err = tx.chargeCrash(id, v.Token)
+		if err != nil {
+			return parked, err
+		}
 	}
-	if err == nil && !parked {
-		err = tx.freeTicket(id, v)
+	if parked {
+		return true, nil
 	}
-	return parked, err
+	return false, tx.freeTicket(id, v)
 }
 
 // Charges a crash to a ticket that a dead holder had begun, while its void claim still stands.
 const sqlCharge = `UPDATE outbox SET crashes = min(crashes, 9223372036854775000) + 1 WHERE id = $1 AND status = 'processing' AND claim_token = $2`
 
 // Sends a ticket that has crashed the process too often to review.
-const sqlParkCrashing = `UPDATE outbox SET status = 'review', claim_token = NULL, lease_holder = NULL, lease_ms = NULL, detail = $4, ended_seq = $5
+const sqlParkCrashing = `UPDATE outbox SET status = 'review', claim_token = NULL, lease_holder = NULL, lease_ms = NULL, ended_seq = $4, detail = $5, cause = $6, cause_args = $7
 	WHERE id = $1 AND status = 'processing' AND claim_token = $2 AND crashes >= $3`
 
 func (tx *Tx) chargeCrash(id int64, token string) (parked bool, err error) {
-	if n, err := tx.sql.Exec(sqlCharge, id, token); err != nil || n == 0 {
+	charged, err := tx.sql.Exec(sqlCharge, id, token)
+	if err != nil {
 		return false, err
+	}
+	if charged == 0 {
+		return false, nil
 	}
 	if err := tx.noteAttempt(id, token, "crashed", "the process died while it carried this ticket out"); err != nil {
 		return false, err
@@ -62,7 +76,9 @@ func (tx *Tx) chargeCrash(id int64, token string) (parked bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	n, err := tx.sql.Exec(sqlParkCrashing, id, token, reviewAfter, fmt.Sprintf("crashes the process: it died %d times while carrying this ticket out", reviewAfter), seq)
+	detail := fmt.Sprintf("crashes the process: it died %d times while carrying this ticket out", reviewAfter)
+	why := NewWhy(detail, CauseCrashes, "times", strconv.Itoa(reviewAfter))
+	n, err := tx.sql.Exec(sqlParkCrashing, why.after(id, token, reviewAfter, seq)...)
 	return n > 0, err
 }
 

@@ -1,11 +1,12 @@
 // Package outbox is the transactional outbox. A ticket is written in the transaction that promises an effect. A relay
 // claims it, carries it out and settles it, and the ledger keeps the effect from happening twice.
 //
-// Read in this order: tickets_insert.go, claim.go, settle.go and lease.go; for real targets attempts.go, past.go and
-// evidence.go; for restored files epochs.go and presumed_sends.go.
+// Read in this order: states.go, which lists every move of a ticket, tickets_insert.go,
+// claim.go, settle.go and lease.go; for real targets attempts.go, past.go and evidence.go; for a person's acts acts.go;
+// for restored files epochs.go and presumed_sends.go.
 //
 // It knows tickets, claims, leases, attempts, the ledger, targets, epochs and the operator log. Of a shop it knows only
-// words: an order's id, the built-in ticket types (keys.go), and a few details of tickets (details.go). Its SQL names no
+// words: an order's id, the built-in ticket types (keys.go), and the causes of tickets (causes.go). Its SQL names no
 // table of a shop but "shop", which holds only the name used in keys, and it imports only the engine. The layers above
 // hear of tickets through [Hooks], which run in the same transaction, and answer two questions about an order through
 // [OrderSQL]. TestLayers in package store holds this.

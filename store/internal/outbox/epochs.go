@@ -127,10 +127,9 @@ func (tx *Tx) dateEpochs() (err error) {
 }
 
 const (
-	tookOver    = "copy took over"
 	sqlTakeOver = `UPDATE epochs SET began_at = CASE WHEN $4 = 1 THEN $1 ELSE max($1, began_at) END, boot = $2, boot_ms = $3, synchronised = $4 WHERE ` + awaitsStart
 	awaitsStart = `cause NOT IN ('` + ByLoss + `', '` + ByFailover + `', '` + ByRecovery + `')
-	AND NOT EXISTS (SELECT 1 FROM operator_log AS l WHERE subject = '' AND action = '` + tookOver + `' AND l.seq > epochs.seq)`
+	AND NOT EXISTS (SELECT 1 FROM operator_log AS l WHERE subject = '' AND act = '` + string(LogTookOver) + `' AND l.seq > epochs.seq)`
 )
 
 // TakeOver moves an epoch's beginning to the first start after it. The original may have sold on since the restore.
@@ -139,5 +138,5 @@ func TakeOver(tx *Tx) error {
 	if n, err := tx.sql.Exec(sqlTakeOver, tx.now, boot, ms, Synchronised(tx)); err != nil || n == 0 {
 		return err
 	}
-	return tx.Log("start", tookOver, "", "")
+	return LogAs(tx, "start", LogTookOver, "", "")
 }

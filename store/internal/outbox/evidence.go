@@ -1,8 +1,8 @@
 package outbox
 
 // Makes an open ticket done, also one of another claim, whose token goes with it.
-const sqlDoneByEvidence = `UPDATE outbox SET status = 'done', processed_at = $2, claim_token = NULL, lease_holder = NULL, lease_ms = NULL, detail = '', ended_seq = $3,
-	accepted_at = NULL WHERE id = $1 AND status || '' IN ('pending', 'processing', 'review') AND ($4 = 'by hand' OR detail <> '` + PerhapsTwice + `')
+const sqlDoneByEvidence = `UPDATE outbox SET status = 'done', processed_at = $2, claim_token = NULL, lease_holder = NULL, lease_ms = NULL, ended_seq = $3, ` + noWhy + `,
+	accepted_at = NULL WHERE id = $1 AND status || '' IN ('pending', 'processing', 'review') AND ($4 = 'by hand' OR cause <> '` + string(CausePerhapsTwice) + `')
 	RETURNING id, effect_type`
 
 const sqlLedgerByEvidence = `INSERT INTO ledger (effect_key, order_id, effect_type, status, created_at, how, seq)
@@ -25,9 +25,10 @@ func (tx *Tx) Remember(ticket int64, ledgerType, how string) (Settled, error) {
 		return "", err
 	}
 	done, err := tx.makeDone(sqlDoneByEvidence, ticket, tx.now, seq, how)
-	switch {
-	case err != nil:
+	if err != nil {
 		return "", err
+	}
+	switch {
 	case len(done) > 0 && fresh > 0:
 		return Done, tx.hooks.Done(done, ledgerType)
 	case len(done) > 0:
@@ -38,7 +39,7 @@ func (tx *Tx) Remember(ticket int64, ledgerType, how string) (Settled, error) {
 	return Lost, nil
 }
 
-const sqlTooLate = `UPDATE outbox SET detail = 'it happened after all, and this ticket had ended otherwise: ' || detail
+const sqlTooLate = `UPDATE outbox SET detail = 'it happened after all, and this ticket had ended otherwise: ' || detail, ` + addWarning + ArgTooLate + endWarning + `
 	WHERE id = $1 AND status IN ('dead', 'discarded')`
 
 func (tx *Tx) noteTooLate(ticket int64) error {
@@ -56,15 +57,21 @@ const sqlResetCharges = `UPDATE outbox SET failures = 0, lookups = 0 WHERE id = 
 // target was asked, so nothing is closed.
 func (tx *Tx) ResetUnknownSends(token string, ticket int64) (bool, error) {
 	n, err := tx.sql.Exec(sqlResetCharges, ticket, token)
-	if err != nil || n == 0 {
+	if err != nil {
 		return false, err
+	}
+	if n == 0 {
+		return false, nil
 	}
 	if err := tx.CloseUnknown(ticket); err != nil {
 		return false, err
 	}
 	spent, err := tx.Spent(ticket)
-	if err != nil || !spent {
+	if err != nil {
 		return true, err
+	}
+	if !spent {
+		return true, nil
 	}
 	return true, RetireKey(tx, ticket)
 }
@@ -74,8 +81,12 @@ const sqlAccepted = `UPDATE outbox SET accepted_at = $2 WHERE id = $1 AND accept
 
 // Accepted records that the target has taken a ticket's effect and has not finished it. Like a success, that needs no token.
 func (tx *Tx) Accepted(ticket int64) error {
-	if n, err := tx.sql.Exec(sqlAccepted, ticket, tx.now); err != nil || n == 0 {
+	n, err := tx.sql.Exec(sqlAccepted, ticket, tx.now)
+	if err != nil {
 		return err
+	}
+	if n == 0 {
+		return nil
 	}
 	return tx.hooks.Accepted(ticket)
 }

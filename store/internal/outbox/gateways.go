@@ -18,8 +18,6 @@ func Family(target string) string {
 	return target
 }
 
-const targetRemoved = "target removed"
-
 // SeveralGateways is the address of a family that has no lane of its own.
 const SeveralGateways = "several gateways"
 
@@ -121,7 +119,7 @@ func (tx *Tx) forgetGateways(known []Target, given []TargetAddress, who string) 
 				return err
 			}
 		}
-		if err := tx.Log(who, targetRemoved, t.Name, t.Address); err != nil {
+		if err := LogAs(tx, who, LogTargetRemoved, t.Name, t.Address); err != nil {
 			return err
 		}
 	}

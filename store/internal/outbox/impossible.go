@@ -37,15 +37,20 @@ var errImpossible = errors.New("its row is impossible")
 const sqlParkImpossible = `UPDATE outbox SET status = 'review', claim_token = NULL, lease_holder = NULL, lease_ms = NULL, processed_at = NULL, due_at = 0, not_before = 0,
 	attempts = max(0, CAST(attempts AS BIGINT)), failures = max(0, CAST(failures AS BIGINT)), crashes = max(0, CAST(crashes AS BIGINT)),
 	lookups = max(0, CAST(lookups AS BIGINT)), ended_seq = $2,
-	detail = 'impossible row: it said ' || quote(status) || ' and broke the rule ' || (` + BrokenRule + `) || '; find out whether it happened, then resolve or retry it'
+	detail = 'impossible row: it said ' || quote(status) || ' and broke the rule ' || (` + BrokenRule + `) || '; find out whether it happened, then resolve or retry it',
+	cause = '` + string(CauseImpossible) + `', cause_args = json_set(json_set('{}', '$.rule', ` + BrokenRule + `), '$.status', quote(status))
 	WHERE id = $1`
 
 const sqlIsImpossible = `SELECT 1 FROM outbox WHERE id = $1 AND ` + IsImpossible
 
 // parkImpossible sends a ticket to review if its row is impossible: no guess at its true state is safe.
 func (tx *Tx) parkImpossible(id int64) (bool, error) {
-	if found, err := tx.sql.Find(sqlIsImpossible, []any{id}, new(int64)); err != nil || !found {
+	impossible, err := tx.sql.Find(sqlIsImpossible, []any{id}, new(int64))
+	if err != nil {
 		return false, err
+	}
+	if !impossible {
+		return false, nil
 	}
 	seq, err := tx.sql.Seq()
 	if err != nil {

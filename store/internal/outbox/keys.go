@@ -86,6 +86,3 @@ func (tx *Tx) Shop() (name string, err error) {
 	_, err = tx.sql.Find(SQLShop, nil, &name)
 	return name, err
 }
-
-// ShopNamed is the operator log's line for a new name of the shop.
-const ShopNamed = "shop named"

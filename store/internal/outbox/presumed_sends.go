@@ -43,8 +43,12 @@ func (tx *Tx) MindGap(ticket int64, canLookup bool) error {
 	if err := tx.dateEpochs(); err != nil {
 		return err
 	}
-	if due, err := tx.sql.Find(tx.db.orders.Fill(sqlNeedsPresumed), []any{ticket, canLookup}, new(int64)); err != nil || !due {
+	due, err := tx.sql.Find(tx.db.orders.Fill(sqlNeedsPresumed), []any{ticket, canLookup}, new(int64))
+	if err != nil {
 		return err
+	}
+	if !due {
+		return nil
 	}
 	return PresumeSend(tx, ticket)
 }
@@ -59,31 +63,37 @@ const sqlOrderAwaitsPresumed = `SELECT id FROM outbox WHERE aggregate_id = $1 AN
 // MindGapOf is MindGap for an order's pending tickets, before any of them is ended as never sent.
 func MindGapOf(tx *Tx, order string) error {
 	tickets, err := engine.Collect(tx.sql, tx.db.orders.Fill(sqlOrderAwaitsPresumed), []any{order}, engine.ScanID)
+	if err != nil {
+		return err
+	}
 	for _, id := range tickets {
-		if err == nil {
-			err = PresumeSend(tx, id)
+		if err := PresumeSend(tx, id); err != nil {
+			return err
 		}
 	}
-	return err
+	return nil
 }
 
 // PresumeSend gives a ticket a presumed send.
 func PresumeSend(tx *Tx, ticket int64) error {
 	seq, err := tx.sql.Seq()
-	if err == nil {
-		_, err = tx.sql.Exec(sqlPresumeSend, ticket, tx.now, seq)
+	if err != nil {
+		return err
 	}
+	_, err = tx.sql.Exec(sqlPresumeSend, ticket, tx.now, seq)
 	return err
 }
 
-// OR IGNORE passes over an impossible row, which no client can put into PostgreSQL.
-const sqlWarnOfGap = `UPDATE /*SQLite*/ OR IGNORE /*PostgreSQL*/ outbox SET detail = $2 || '; last: ' || detail WHERE id = $1 AND status IN ('dead', 'review') AND instr(detail, $2) = 0 AND detail <> $3
+// OR IGNORE passes over an impossible row, which no client can put into PostgreSQL. A sentence that has the warning does not
+// repeat it.
+const sqlWarnOfGap = `UPDATE /*SQLite*/ OR IGNORE /*PostgreSQL*/ outbox SET detail = CASE WHEN instr(detail, $2) = 0 THEN $2 || '; last: ' || detail ELSE detail END,
+	` + addWarning + ArgPerhapsSent + endWarning + ` WHERE id = $1 AND status IN ('dead', 'review') AND cause <> '` + string(CausePerhapsTwice) + `'
 	AND EXISTS (SELECT 1 FROM attempts WHERE ticket_id = $1 AND ` + IsPresumed + `)`
 
 // WarnOfGap puts PerhapsSent before the detail of a ticket that waits for a person and has a presumed send. The detail
 // alone may advise to send it again.
 func (tx *Tx) WarnOfGap(ticket int64) error {
-	_, err := tx.sql.Exec(sqlWarnOfGap, ticket, PerhapsSent, PerhapsTwice)
+	_, err := tx.sql.Exec(sqlWarnOfGap, ticket, PerhapsSent)
 	return err
 }
 
@@ -92,7 +102,7 @@ const RenamedSince = PerhapsSent + ". The shop's name has changed since, so a lo
 
 const sqlGap = `SELECT boot, boot_ms, began_at, coalesce((SELECT value FROM json_each(addresses, '$') WHERE key = $2), ''),
 	EXISTS (SELECT 1 FROM outbox, epochs AS e WHERE outbox.id = $1 AND ` + orderInGap + `
-		AND EXISTS (SELECT 1 FROM operator_log AS l WHERE subject = '' AND action = '` + ShopNamed + `' AND l.seq > e.seq)),
+		AND EXISTS (SELECT 1 FROM operator_log AS l WHERE subject = '' AND act = '` + string(LogShopNamed) + `' AND l.seq > e.seq)),
 	EXISTS (SELECT 1 FROM attempts WHERE ticket_id = $1 AND ` + IsPresumed + ` AND closed_seq > epochs.seq) FROM epochs
 	WHERE EXISTS (SELECT 1 FROM attempts WHERE ticket_id = $1 AND ` + IsUnknown + ` AND ` + IsPresumed + `) ORDER BY id DESC LIMIT 1`
 
@@ -104,8 +114,12 @@ const sqlConfirmed = `SELECT ` + IsPresumed + ` AND closed_seq > (SELECT max(seq
 func (tx *Tx) addPresumed(p *Past, ticket int64, target, address string) (err error) {
 	u := unknownSend{ended: true}
 	var renamed, answered bool
-	if p.Presumed, err = tx.sql.Find(tx.db.orders.Fill(sqlGap), []any{ticket, target}, &u.boot, &u.endMS, &u.wall, &u.address, &renamed, &answered); err != nil || !p.Presumed {
+	p.Presumed, err = tx.sql.Find(tx.db.orders.Fill(sqlGap), []any{ticket, target}, &u.boot, &u.endMS, &u.wall, &u.address, &renamed, &answered)
+	if err != nil {
 		return err
+	}
+	if !p.Presumed {
+		return nil
 	}
 	last := tx.sinceLastByte(u)
 	if u.boot == "" {
@@ -134,8 +148,12 @@ const sqlTakeKey = `UPDATE outbox SET wire_key = $2 WHERE id = $1`
 // SkipKeys retires a claimed ticket's present key and those between, because the target knows the one that follows them, or may.
 // The ticket stays in doubt under that key. False means that the claim was lost.
 func (tx *Tx) SkipKeys(token string, ticket int64, between []string) (bool, error) {
-	if n, err := tx.sql.Exec(sqlResetCharges, ticket, token); err != nil || n == 0 {
+	n, err := tx.sql.Exec(sqlResetCharges, ticket, token)
+	if err != nil {
 		return false, err
+	}
+	if n == 0 {
+		return false, nil
 	}
 	if err := tx.CloseUnknown(ticket); err != nil {
 		return false, err

@@ -50,16 +50,10 @@ func IsHeld(tx *Tx) (bool, error) {
 	return a.Held, err
 }
 
-// The operator log's lines between which a restored file lacks the addresses of real targets.
-const (
-	settingsMissing  = "settings missing"
-	settingsComplete = "settings complete"
-)
-
 // LacksSettings reports whether the file was restored, and no start since has had an address for each real target.
 func (tx *Tx) LacksSettings() (bool, error) {
-	lines, err := OperatorActs(tx, "settings ", "restore")
-	return len(lines) > 0 && lines[len(lines)-1].Action == settingsMissing, err
+	lines, err := tx.ActsOf("restore", LogSettingsMissing, LogSettingsComplete)
+	return len(lines) > 0 && lines[len(lines)-1].Code == LogSettingsMissing, err
 }
 
 const sqlJustRestored = `SELECT 1 FROM epochs WHERE cause <> '` + ByAdoption + `' AND ` + awaitsStart + ` UNION ALL SELECT 1 FROM home WHERE used_by = 'backup'`
@@ -67,21 +61,30 @@ const sqlJustRestored = `SELECT 1 FROM epochs WHERE cause <> '` + ByAdoption + `
 // MayLackSettings reports whether a start goes on without the address of a real target. That holds from a restore until the
 // first start with all addresses: the settings may have been lost with the box, and the console is where they are typed again.
 func (tx *Tx) MayLackSettings() (bool, error) {
-	if lacks, err := tx.LacksSettings(); lacks || err != nil {
-		return lacks, err
+	lacks, err := tx.LacksSettings()
+	if err != nil {
+		return false, err
+	}
+	if lacks {
+		return true, nil
 	}
 	return tx.sql.Find(sqlJustRestored, nil, new(int64))
 }
 
 // noteSettings logs a change of LacksSettings.
 func (tx *Tx) noteSettings(missing []string, who string) error {
-	switch lacked, err := tx.LacksSettings(); {
-	case err != nil || lacked == (len(missing) > 0):
+	lacked, err := tx.LacksSettings()
+	if err != nil {
 		return err
-	case lacked:
-		return tx.Log(who, settingsComplete, "restore", "")
 	}
-	return tx.Log(who, settingsMissing, "restore", strings.Join(missing, ", "))
+	lacks := len(missing) > 0
+	switch {
+	case lacks && !lacked:
+		return LogAs(tx, who, LogSettingsMissing, "restore", strings.Join(missing, ", "))
+	case lacked && !lacks:
+		return LogAs(tx, who, LogSettingsComplete, "restore", "")
+	}
+	return nil
 }
 
 // CountInDoubt is how many unfinished tickets go to real targets. A new epoch gives each a presumed send.

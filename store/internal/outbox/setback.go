@@ -19,7 +19,10 @@ func IsRowFault(err error) bool {
 		return true
 	}
 	ofAllRows := []error{engine.ErrBusy, engine.ErrFull, engine.ErrUnknownOutcome, engine.ErrMoved, engine.ErrOtherSchema, engine.ErrClosed, engine.ErrRefused, engine.ErrTooLong, context.Canceled, context.DeadlineExceeded}
-	return err != nil && !engine.IsDiskFault(err) && !slices.ContainsFunc(ofAllRows, func(e error) bool { return errors.Is(err, e) })
+	if err == nil {
+		return false
+	}
+	return !engine.IsDiskFault(err) && !slices.ContainsFunc(ofAllRows, func(e error) bool { return errors.Is(err, e) })
 }
 
 // Setback is a write for one ticket that the file has refused.
@@ -107,45 +110,60 @@ func (db *DB) wakeAfter(pause time.Duration) { time.AfterFunc(pause+time.Millise
 // The failures of a ticket that stands as the failed write found it.
 const sqlSetbackFailures = `SELECT failures FROM outbox WHERE id = $1 AND CASE $2 WHEN '' THEN status = 'pending' ELSE claim_token = $2 END`
 
-const sqlSetBack = `UPDATE outbox SET status = $2, claim_token = NULL, lease_holder = NULL, lease_ms = NULL,
-	failures = min(failures, 9223372036854775000) + 1, due_at = $3, detail = $4, ended_seq = CASE $2 WHEN 'review' THEN $5 ELSE ended_seq END WHERE id = $1`
+const (
+	setBack = `claim_token = NULL, lease_holder = NULL, lease_ms = NULL, failures = min(failures, 9223372036854775000) + 1,
+	detail = $3, cause = $4, cause_args = $5 WHERE id = $1 AND status || '' IN ('pending', 'processing')`
+	sqlSetBack  = `UPDATE outbox SET status = 'pending', due_at = $2, ` + setBack
+	sqlSetAside = `UPDATE outbox SET status = 'review', due_at = 0, ended_seq = $2, ` + setBack
+)
 
 func (tx *Tx) setBack(s Setback, p Patience, form setbackForm) (Fate, error) {
-	if parked, err := tx.parkImpossible(s.Ticket); err != nil || parked {
+	impossible, err := tx.parkImpossible(s.Ticket)
+	if err != nil {
 		return FateReview, err
 	}
+	if impossible {
+		return FateReview, nil
+	}
 	var failures int64
-	switch found, err := tx.sql.Find(sqlSetbackFailures, []any{s.Ticket, s.Token}, &failures); {
-	case err != nil:
-		return "", err
-	case !found:
-		return FateLost, nil
-	}
-	fate, status, due := FateReview, "review", int64(0)
-	detail := "the file refuses a write for this ticket; mend the cause, then retry it: " + s.Cause.Error()
-	if !form.park && failures < p.Tries-1 {
-		pause := p.pause(failures)
-		fate, status, due = FateRetried, "pending", tx.now+pause.Milliseconds()
-		detail = "the file refuses a write for this ticket: " + s.Cause.Error()
-		tx.sql.OnCommit(func() { tx.db.wakeAfter(pause) })
-	}
-	if form.inStory && s.Token != "" {
-		if err := tx.noteAttempt(s.Ticket, s.Token, "failed", detail); err != nil {
-			return "", err
-		}
-	}
-	seq, err := tx.sql.Seq()
+	found, err := tx.sql.Find(sqlSetbackFailures, []any{s.Ticket, s.Token}, &failures)
 	if err != nil {
 		return "", err
 	}
-	return fate, tx.change(1, sqlSetBack, s.Ticket, status, due, detail, seq)
+	if !found {
+		return FateLost, nil
+	}
+	tryAgain := !form.park && failures < p.Tries-1
+	sentence := "the file refuses a write for this ticket; mend the cause, then retry it: "
+	if tryAgain {
+		sentence = "the file refuses a write for this ticket: "
+	}
+	why := NewWhy(sentence+s.Cause.Error(), CauseWriteRefused, "error", s.Cause.Error())
+	if form.inStory && s.Token != "" {
+		if err := tx.noteAttempt(s.Ticket, s.Token, "failed", why.Detail); err != nil {
+			return "", err
+		}
+	}
+	seq, err := tx.sql.Seq() // also for a pause, so that followers notice
+	if err != nil {
+		return "", err
+	}
+	if !tryAgain {
+		return FateReview, tx.change(1, sqlSetAside, why.after(s.Ticket, seq)...)
+	}
+	pause := p.pause(failures)
+	tx.sql.OnCommit(func() { tx.db.wakeAfter(pause) })
+	return FateRetried, tx.change(1, sqlSetBack, why.after(s.Ticket, tx.now+pause.Milliseconds())...)
 }
 
 // change runs a statement that must change so many rows.
 func (tx *Tx) change(rows int, text string, args ...any) error {
 	n, err := tx.sql.Exec(text, args...)
-	if err == nil && n < int64(rows) {
+	if err != nil {
+		return err
+	}
+	if n < int64(rows) {
 		return ErrIgnored
 	}
-	return err
+	return nil
 }

@@ -19,11 +19,11 @@ const (
 
 // Settling names the token: a worker that lost its lease changes nothing. $1 is a JSON array of ids, so
 // that a whole claim costs one statement.
-const sqlDone = `UPDATE outbox SET status = 'done', processed_at = $3, claim_token = NULL, lease_holder = NULL, lease_ms = NULL, detail = '', ended_seq = $4
+const sqlDone = `UPDATE outbox SET status = 'done', processed_at = $3, claim_token = NULL, lease_holder = NULL, lease_ms = NULL, ended_seq = $4, ` + noWhy + `
 	WHERE id IN (SELECT value FROM json_each($1)) AND status || '' = 'processing' AND claim_token = $2 RETURNING id, effect_type`
 
 // The same without the fence, for the build that shows why it is needed.
-const sqlDoneUnfenced = `UPDATE outbox SET status = 'done', processed_at = $3, claim_token = NULL, lease_holder = NULL, lease_ms = NULL, detail = '', ended_seq = $4
+const sqlDoneUnfenced = `UPDATE outbox SET status = 'done', processed_at = $3, claim_token = NULL, lease_holder = NULL, lease_ms = NULL, ended_seq = $4, ` + noWhy + `
 	WHERE id IN (SELECT value FROM json_each($1)) AND $2 <> '' RETURNING id, effect_type`
 
 // The ledger is the lock of the effect: a row that is there already is not new, and nothing goes out.
@@ -51,8 +51,11 @@ func (tx *Tx) SettleLocal(token string, tickets []Ticket, ledgerType string) (ma
 		return nil, err
 	}
 	ours, err := tx.claimedDone(tickets, token, seq)
-	if err != nil || len(ours) == 0 {
+	if err != nil {
 		return settled, err
+	}
+	if len(ours) == 0 {
+		return settled, nil
 	}
 	out, err := tx.insertLedger(ours, ledgerType, seq)
 	if err != nil {
@@ -78,8 +81,11 @@ func (tx *Tx) SettleLocal(token string, tickets []Ticket, ledgerType string) (ma
 func (tx *Tx) insertLedger(ids []int64, ledgerType string, seq int64) ([]int64, error) {
 	tx.sql.Expect(len(ids))
 	n, err := tx.sql.Exec(sqlInsertLedger, engine.IDList(ids), ledgerType, tx.now, seq)
-	if err != nil || n == int64(len(ids)) {
+	if err != nil {
 		return ids, err
+	}
+	if n == int64(len(ids)) {
+		return ids, nil
 	}
 	return engine.Collect(tx.sql, sqlNewInLedger, []any{engine.IDList(ids), seq}, engine.ScanID)
 }
@@ -131,7 +137,7 @@ func (tx *Tx) makeDone(text string, args ...any) (ids []int64, err error) {
 }
 
 const sqlRequeue = `UPDATE outbox SET status = 'pending', claim_token = NULL, lease_holder = NULL, lease_ms = NULL,
-	failures = min(failures, 9223372036854775000) + $3, lookups = min(lookups, 9223372036854775000) + $4, due_at = $5, detail = $6
+	failures = min(failures, 9223372036854775000) + $3, lookups = min(lookups, 9223372036854775000) + $4, due_at = $5, detail = $6, cause = $7, cause_args = $8
 	WHERE id = $1 AND status = 'processing' AND claim_token = $2`
 
 // Requeue is the wait and the charges with which a ticket goes back on the rail.
@@ -140,6 +146,7 @@ type Requeue struct {
 	Failures int64 // to be charged
 	Lookups  int64 // to be charged
 	Detail   string
+	Cause    Cause // of the detail; CauseOther if there is none
 }
 
 // Requeue puts a claimed ticket back on the rail; false means that the claim was lost.
@@ -150,38 +157,64 @@ func (tx *Tx) Requeue(token string, id int64, r Requeue) (ours bool, err error) 
 			return false, err
 		}
 	}
-	n, err := tx.sql.Exec(sqlRequeue, id, token, r.Failures, r.Lookups, due, r.Detail)
+	n, err := tx.sql.Exec(sqlRequeue, Why{r.Detail, r.Cause}.after(id, token, r.Failures, r.Lookups, due)...)
 	return n > 0, err
 }
 
-// Retry puts a ticket back with a wait (milliseconds) after a try that failed; false means the claim was lost.
+// Retry is RetryFor with CauseOther.
 func (tx *Tx) Retry(token string, id, waitMS int64, detail string) (bool, error) {
-	ok, err := tx.Requeue(token, id, Requeue{WaitMS: waitMS, Failures: 1, Detail: detail})
-	if err != nil || !ok {
-		return false, err
-	}
-	return true, tx.noteAttempt(id, token, "failed", detail)
+	return tx.RetryFor(token, id, waitMS, Plainly(detail))
 }
 
-const sqlPark = `UPDATE outbox SET status = 'review', claim_token = NULL, lease_holder = NULL, lease_ms = NULL, failures = min(failures, 9223372036854775000) + 1, detail = $3, ended_seq = $4
-	WHERE id = $1 AND status = 'processing' AND claim_token = $2`
+// RetryFor puts a ticket back with a wait (milliseconds) after a try that failed; false means the claim was lost.
+func (tx *Tx) RetryFor(token string, id, waitMS int64, why Why) (bool, error) {
+	ours, err := tx.Requeue(token, id, Requeue{WaitMS: waitMS, Failures: 1, Detail: why.Detail, Cause: why.Cause})
+	if err != nil {
+		return false, err
+	}
+	if !ours {
+		return false, nil
+	}
+	return true, tx.noteAttempt(id, token, "failed", why.Detail)
+}
 
-// Park leaves a claimed ticket to a person; false means that the claim was lost.
+const sqlPark = `UPDATE outbox SET status = 'review', claim_token = NULL, lease_holder = NULL, lease_ms = NULL, failures = min(failures, 9223372036854775000) + 1,
+	ended_seq = $3, detail = $4, cause = $5, cause_args = $6 WHERE id = $1 AND status = 'processing' AND claim_token = $2`
+
+// Park is ParkFor with CauseOther.
 func (tx *Tx) Park(token string, id int64, detail string) (bool, error) {
+	return tx.ParkFor(token, id, Plainly(detail))
+}
+
+// ParkFor leaves a claimed ticket to a person; false means that the claim was lost.
+func (tx *Tx) ParkFor(token string, id int64, why Why) (bool, error) {
 	seq, err := tx.sql.Seq()
 	if err != nil {
 		return false, err
 	}
-	if n, err := tx.sql.Exec(sqlPark, id, token, detail, seq); err != nil || n == 0 {
+	n, err := tx.sql.Exec(sqlPark, why.after(id, token, seq)...)
+	if err != nil {
 		return false, err
+	}
+	if n == 0 {
+		return false, nil
 	}
 	return true, tx.hooks.Changed(id)
 }
 
-// ParkFailed is Park for an effect of which the target says that it has failed. That clears up its unknown sends.
+// ParkFailed is ParkFailedFor with CauseOther.
 func (tx *Tx) ParkFailed(token string, id int64, detail string) (bool, error) {
-	if ok, err := tx.Park(token, id, detail); err != nil || !ok {
+	return tx.ParkFailedFor(token, id, Plainly(detail))
+}
+
+// ParkFailedFor is ParkFor for an effect of which the target says that it has failed. That clears up its unknown sends.
+func (tx *Tx) ParkFailedFor(token string, id int64, why Why) (bool, error) {
+	ours, err := tx.ParkFor(token, id, why)
+	if err != nil {
 		return false, err
+	}
+	if !ours {
+		return false, nil
 	}
 	if err := tx.CloseUnknown(id); err != nil {
 		return false, err
@@ -189,35 +222,51 @@ func (tx *Tx) ParkFailed(token string, id int64, detail string) (bool, error) {
 	return true, tx.hooks.Failed(id)
 }
 
-// Review parks a ticket that a claim came to nothing with, and notes the outcome of that claim; false
-// means that the claim was lost.
+// Review is ReviewFor with CauseOther.
 func (tx *Tx) Review(token string, id int64, outcome, detail string) (bool, error) {
+	return tx.ReviewFor(token, id, outcome, Plainly(detail))
+}
+
+// ReviewFor parks a ticket that a claim came to nothing with, and notes the outcome of that claim; false
+// means that the claim was lost.
+func (tx *Tx) ReviewFor(token string, id int64, outcome string, why Why) (bool, error) {
 	tried, err := tx.sql.Seq() // the cause before its effect
 	if err != nil {
 		return false, err
 	}
-	ok, err := tx.Park(token, id, detail)
-	if err != nil || !ok {
+	ours, err := tx.ParkFor(token, id, why)
+	if err != nil {
 		return false, err
 	}
-	_, err = tx.sql.Exec(sqlInsertAttempt, id, token, tx.now, outcome, detail, tried)
+	if !ours {
+		return false, nil
+	}
+	_, err = tx.sql.Exec(sqlInsertAttempt, id, token, tx.now, outcome, why.Detail, tried)
 	return true, err
 }
 
-const sqlBury = `UPDATE outbox SET status = 'dead', processed_at = $4, claim_token = NULL, lease_holder = NULL, lease_ms = NULL, failures = min(failures, 9223372036854775000) + 1, detail = $3, ended_seq = $5
-	WHERE id = $1 AND status = 'processing' AND claim_token = $2 RETURNING aggregate_id`
+const sqlBury = `UPDATE outbox SET status = 'dead', processed_at = $3, claim_token = NULL, lease_holder = NULL, lease_ms = NULL, failures = min(failures, 9223372036854775000) + 1,
+	ended_seq = $4, detail = $5, cause = $6, cause_args = $7 WHERE id = $1 AND status = 'processing' AND claim_token = $2 RETURNING aggregate_id`
 
-// Bury makes a ticket a dead letter: its effect was rejected for good, as the attempt's own row says. False
-// means the claim was lost.
+// Bury is BuryFor with CauseOther.
 func (tx *Tx) Bury(token string, id int64, detail string) (bool, error) {
+	return tx.BuryFor(token, id, Plainly(detail))
+}
+
+// BuryFor makes a ticket a dead letter: its effect was rejected for good, as the attempt's own row says. False
+// means the claim was lost.
+func (tx *Tx) BuryFor(token string, id int64, why Why) (bool, error) {
 	seq, err := tx.sql.Seq()
 	if err != nil {
 		return false, err
 	}
 	var orderID string
-	ok, err := tx.sql.Find(sqlBury, []any{id, token, detail, tx.now, seq}, &orderID)
-	if err != nil || !ok {
+	ours, err := tx.sql.Find(sqlBury, why.after(id, token, tx.now, seq), &orderID)
+	if err != nil {
 		return false, err
+	}
+	if !ours {
+		return false, nil
 	}
 	tx.sql.Wrote()
 	return true, tx.hooks.Buried(id, orderID)

@@ -9,3 +9,64 @@ const (
 	StatusDead       = "dead"       // it is known not to have happened, and is not tried again by itself
 	StatusDiscarded  = "discarded"  // it is no longer wanted
 )
+
+// Move is one way in which a ticket gets a state.
+type Move struct {
+	From      []string // nil for a new row
+	To        string
+	By        string
+	Statement string
+}
+
+func from(states ...string) []string { return states }
+
+var anyState = from(StatusPending, StatusProcessing, StatusDone, StatusReview, StatusDead, StatusDiscarded)
+
+// Moves are all that there are. Each statement names its old states in its WHERE and its new one as a literal, and
+// TestMoves in package store compares these with the table. It also fails for a statement, in any layer, that sets a
+// status and is not listed here.
+var Moves = []Move{
+	// A new row.
+	{nil, StatusPending, "a promise", TicketInserts[0].Text},
+	{nil, StatusDone, "late news of a pruned refund", SQLRevive},
+
+	// A relay.
+	{from(StatusPending), StatusProcessing, "a claim", sqlSetClaimed},
+	{from(StatusPending), StatusProcessing, "a claim as a draft", sqlClaimAmong},
+	{from(StatusProcessing), StatusDone, "a local effect", sqlDone},
+	{from(StatusProcessing), StatusPending, "a try that is to be repeated", sqlRequeue},
+	{from(StatusProcessing), StatusPending, "a relay that stops", sqlRelease},
+	{from(StatusProcessing), StatusReview, "a try that needs a person", sqlPark},
+	{from(StatusProcessing), StatusDead, "a rejection for good", sqlBury},
+	{from(StatusProcessing), StatusPending, "a void lease", sqlFree},
+	{from(StatusProcessing), StatusReview, "too many crashes", sqlParkCrashing},
+
+	// Evidence, which needs no claim.
+	{from(StatusPending, StatusProcessing, StatusReview), StatusDone, "a success, or a person's word for it", sqlDoneByEvidence},
+	{anyState, StatusReview, "a late failure, or a second payment", sqlReopen},
+
+	// A person.
+	{from(StatusPending, StatusReview, StatusDead), StatusPending, "a retry", sqlRetryByPerson},
+	{from(StatusPending, StatusReview, StatusDead, StatusDiscarded), StatusDiscarded, "a discard", sqlDiscard},
+	{from(StatusPending, StatusReview, StatusDead), StatusDead, "the word that it did not happen", sqlDidNotHappen},
+	{from(StatusDead), StatusReview, "the word that it happened, on its way to done", sqlDeadToReview},
+	{from(StatusPending, StatusDone, StatusDiscarded), StatusDead, "an undo", sqlUndoToDead},
+	{from(StatusDone, StatusDiscarded), StatusReview, "an undo", sqlUndoToReview},
+
+	// A layer above, with tickets that are not under way.
+	{from(StatusPending), StatusReview, "a question", sqlParkUnbegun},
+	{from(StatusReview), StatusPending, "a question that has lapsed", sqlUnpark},
+	{from(StatusReview), StatusPending, "a release after a restore", sqlUnparkFromGap},
+	{from(StatusPending), StatusDead, "a stop", sqlStopTicket},
+	{from(StatusPending), StatusDead, "a stop of the ticket that it announces", sqlStopAnnounced},
+	{from(StatusPending), StatusDiscarded, "an order that is taken back", sqlDiscardLines},
+	{from(StatusPending), StatusDiscarded, "news that is no longer true", sqlWithdraw},
+
+	// A bad row.
+	{from(StatusPending, StatusProcessing), StatusPending, "a refused write", sqlSetBack},
+	{from(StatusPending, StatusProcessing), StatusReview, "too many refused writes", sqlSetAside},
+	{anyState, StatusReview, "an impossible row", sqlParkImpossible},
+
+	// Only in the build that shows why the fence is needed.
+	{anyState, StatusDone, "a local effect of a lost claim", sqlDoneUnfenced},
+}

@@ -180,9 +180,6 @@ func MissingAddresses(known []Target, addresses []TargetAddress) (missing []stri
 	return missing
 }
 
-// TargetIsReal is the operator log's line from which on a target's effects really go out.
-const TargetIsReal = "target is real"
-
 // A start tries an offline target at once.
 const sqlProbeAtStart = `UPDATE targets SET probe_at = 0 WHERE name = $1 AND paused IS NULL AND probe_at <> 0`
 
@@ -193,7 +190,7 @@ func MakeOneReal(tx *Tx, m TargetAddress, who string) error {
 		return err
 	}
 	if n > 0 {
-		if err := tx.Log(who, TargetIsReal, m.Name, Address(m.URL)); err != nil {
+		if err := LogAs(tx, who, LogTargetReal, m.Name, Address(m.URL)); err != nil {
 			return err
 		}
 	}
@@ -232,13 +229,11 @@ func (tx *Tx) TargetLocal(name, who string) (bool, error) {
 		return false, err
 	}
 	tx.wake = true
-	return true, tx.Log(who, targetIsLocal, name, "from now on its effects are simulated in this file")
+	return true, LogAs(tx, who, LogTargetLocal, name, "from now on its effects are simulated in this file")
 }
 
-const targetIsLocal = "target is local"
-
 // By operator_log_subject.
-const sqlMadeLocal = `SELECT name FROM targets WHERE mode = 'lab' AND EXISTS (SELECT 1 FROM operator_log WHERE subject = name AND action = '` + targetIsLocal + `')`
+const sqlMadeLocal = `SELECT name FROM targets WHERE mode = 'lab' AND EXISTS (SELECT 1 FROM operator_log WHERE subject = name AND act = '` + string(LogTargetLocal) + `')`
 
 // MadeLocal names the targets that are simulated because an operator said so.
 func (tx *Tx) MadeLocal() ([]string, error) {

@@ -18,8 +18,11 @@ func (tx *Tx) pause(name, by, why string, credential any) (int64, error) {
 // PauseTarget keeps everything from being sent to a target, until an operator resumes it.
 func (tx *Tx) PauseTarget(name, who, why string) error {
 	n, err := tx.pause(name, "operator", why, nil)
-	if err != nil || n == 0 {
+	if err != nil {
 		return err
+	}
+	if n == 0 {
+		return nil
 	}
 	return tx.Log(who, "target paused", name, why)
 }
@@ -29,8 +32,11 @@ const sqlResumeTarget = `UPDATE targets SET paused = NULL, paused_at = NULL, pau
 
 func (tx *Tx) resume(name, who, why string) error {
 	n, err := tx.sql.Exec(sqlResumeTarget, name)
-	if err != nil || n == 0 {
+	if err != nil {
 		return err
+	}
+	if n == 0 {
+		return nil
 	}
 	tx.wake = true
 	return tx.Log(who, "target resumed", name, why)
@@ -44,11 +50,17 @@ func (tx *Tx) PauseByAnswer(name, why, credential string, pace Pace) error {
 		return err
 	}
 	t, err := tx.Target(name)
-	if err != nil || *t.Paused != "answer" {
+	if err != nil {
 		return err
 	}
-	if err := tx.ProbeIn(name, pace.After(Since(tx, *t.PausedAt))); err != nil || n == 0 {
+	if *t.Paused != "answer" {
+		return nil
+	}
+	if err := tx.ProbeIn(name, pace.After(Since(tx, *t.PausedAt))); err != nil {
 		return err
+	}
+	if n == 0 { // it was paused already
+		return nil
 	}
 	return tx.Log("relay", "target paused", name, why)
 }
@@ -59,16 +71,23 @@ const sqlAdmitted = `UPDATE targets SET admitted_seq = $2 WHERE name = $1`
 // which shows that its refusals may be about single tickets.
 func (tx *Tx) Answered(name string, took bool) error {
 	t, err := tx.Target(name)
-	if err != nil || t.Paused == nil || *t.Paused != "answer" {
+	if err != nil {
 		return err
 	}
-	if err := tx.resume(name, "relay", "it answered"); err != nil || !took {
+	if t.Paused == nil || *t.Paused != "answer" {
+		return nil
+	}
+	if err := tx.resume(name, "relay", "it answered"); err != nil {
 		return err
+	}
+	if !took {
+		return nil
 	}
 	seq, err := tx.sql.Seq()
-	if err == nil {
-		_, err = tx.sql.Exec(sqlAdmitted, name, seq)
+	if err != nil {
+		return err
 	}
+	_, err = tx.sql.Exec(sqlAdmitted, name, seq)
 	return err
 }
 
@@ -106,9 +125,9 @@ func (t Target) HeldLong(now int64) bool {
 const (
 	sqlEndWaits = `UPDATE targets SET hold_until = 0, held_since = 0, probe_at = 0 WHERE name = $1 AND (hold_until > $2 OR probe_at > $2)`
 	// By outbox_backoff and attempts_ticket_id. The Retry-After of a 503 is in its ticket's due time. A refund that waits to read
-	// its payment's list has no attempt yet; its detail tells it from one that waits so that it can be undone.
+	// its payment's list has no attempt yet; its cause tells it from one that waits so that it can be undone.
 	sqlDueAtOnce = `UPDATE outbox SET due_at = 0 WHERE ` + isBackoff + ` AND due_at > $2
-	AND (EXISTS (SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND +target = $1) OR $3 AND ` + IsRefundType + ` AND detail <> '')`
+	AND (EXISTS (SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND +target = $1) OR $3 AND ` + IsRefundType + ` AND cause <> '')`
 )
 
 // ResumeTarget ends every wait for a target: a pause, a hold, the time until the next probe, and its tickets' backoffs.
@@ -134,9 +153,13 @@ func (tx *Tx) EndWaits(name, who string) (bool, error) {
 	if err != nil {
 		return false, err
 	}
+	resumed := was.Paused != nil || gateways
 	due, err := tx.sql.Exec(sqlDueAtOnce, name, tx.now, Family(name) == LedgerRefund)
-	if err != nil || held+due == 0 {
-		return was.Paused != nil || gateways, err
+	if err != nil {
+		return resumed, err
+	}
+	if held+due == 0 {
+		return resumed, nil
 	}
 	tx.wake = true
 	return true, tx.Log(who, "target resumed", name, "its wait was ended")

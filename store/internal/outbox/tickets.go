@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"slices"
 
 	"comanda/store/internal/engine"
 )
@@ -34,19 +35,25 @@ type Ticket struct {
 	ClaimedSeq  int64   `json:"claimed_seq"`
 	EndedSeq    int64   `json:"ended_seq"`
 	NotBefore   int64   `json:"not_before"` // the time that it was told to wait for; 0 without one
+	Cause       Cause   `json:"-"`          // of Detail
 }
 
 // TicketColumns are those that ScanTicket reads.
 const TicketColumns = `id, aggregate_id, effect_type, coalesce(payload, ''), idempotency_key, status, attempts, created_at, processed_at,
-	due_at, claim_token, lease_holder, lease_ms, claimed_at, failures, crashes, detail, wire_key, lookups, accepted_at, seq, claimed_seq, ended_seq, not_before, ` + FrozenFor
+	due_at, claim_token, lease_holder, lease_ms, claimed_at, failures, crashes, detail, wire_key, lookups, accepted_at, seq, claimed_seq, ended_seq, not_before,
+	cause, cause_args, ` + FrozenFor
 
 // ScanTicket reads a row of TicketColumns.
 func ScanTicket(scan func(...any) error, t *Ticket) error {
 	var address string
 	err := scan(&t.ID, &t.AggregateID, &t.EffectType, &t.Payload, &t.Key, &t.Status, &t.Attempts, &t.CreatedAt, &t.ProcessedAt,
 		&t.DueAt, &t.ClaimToken, &t.LeaseHolder, &t.LeaseMS, &t.ClaimedAt, &t.Failures, &t.Crashes, &t.Detail,
-		&t.WireKey, &t.Lookups, &t.AcceptedAt, &t.Seq, &t.ClaimedSeq, &t.EndedSeq, &t.NotBefore, &address)
-	t.DueAt, t.Detail = t.ownDue(), Veil(t.EffectType, address, t.Detail)
+		&t.WireKey, &t.Lookups, &t.AcceptedAt, &t.Seq, &t.ClaimedSeq, &t.EndedSeq, &t.NotBefore,
+		(*string)(&t.Cause.Code), (*string)(&t.Cause.Args), &address)
+	t.DueAt = t.ownDue()
+	t.Detail = Veil(t.EffectType, address, t.Detail)
+	t.Cause.Args = t.Cause.Args.veiled(t.EffectType, address)
+	t.Cause = Why{t.Detail, t.Cause}.orOther().Cause // another program may have written the detail
 	return err
 }
 
@@ -83,27 +90,27 @@ var TicketLists = map[string]struct{ All, OfType string }{
 		`SELECT ` + ticketsWhere + `id < $1 AND $2 = ''` + newest,
 		`SELECT ` + ticketsWhere + ofType + ` AND id < $1` + newest,
 	},
-	"done": {
+	StatusDone: {
 		`SELECT ` + ticketsWhere + `status = 'done' AND id < $1 AND $2 = ''` + newest,
 		`SELECT ` + ticketsWhere + `status = 'done' AND ` + ofType + ` AND id < $1` + newest,
 	},
-	"pending": {
+	StatusPending: {
 		`SELECT ` + ticketsWhere + `status = 'pending' AND $2 = ''` + newestOpen,
 		`SELECT ` + ticketsWhere + `status = 'pending' AND effect_type = $2` + newestOpen,
 	},
-	"processing": {
+	StatusProcessing: {
 		`SELECT ` + ticketsWhere + `status = 'processing' AND $2 = ''` + newestOpen,
 		`SELECT ` + ticketsWhere + `status = 'processing' AND +effect_type = $2` + newestOpen,
 	},
-	"dead": {
+	StatusDead: {
 		`SELECT ` + ticketsWhere + `status = 'dead' AND id < $1 AND $2 = ''` + newest,
 		`SELECT ` + ticketsWhere + `status = 'dead' AND effect_type = $2 AND id < $1` + AndAside + newest,
 	},
-	"review": {
+	StatusReview: {
 		`SELECT ` + ticketsWhere + `status = 'review' AND id < $1 AND $2 = ''` + newest,
 		`SELECT ` + ticketsWhere + `status = 'review' AND effect_type = $2 AND id < $1` + AndAside + newest,
 	},
-	"discarded": {
+	StatusDiscarded: {
 		`SELECT ` + ticketsWhere + `status = 'discarded' AND id < $1 AND $2 = ''` + newest,
 		`SELECT ` + ticketsWhere + `status = 'discarded' AND effect_type = $2 AND id < $1` + AndAside + newest,
 	},
@@ -117,7 +124,7 @@ const sqlUnscheduled = `SELECT ` + ticketsWhere + `status = 'pending' AND ($2 = 
 	AND NOT (` + ScheduledAfter + `$5)` + newestOpen
 
 // IsStatus reports whether s is one of the six states of a ticket.
-func IsStatus(s string) bool { return s != "" && TicketLists[s].All != "" }
+func IsStatus(s string) bool { return slices.Contains(anyState, s) }
 
 // Tickets lists tickets newest first; of a state that does not exist there are none.
 func (tx *Tx) Tickets(f TicketFilter) ([]Ticket, error) {
@@ -136,8 +143,12 @@ func (tx *Tx) Tickets(f TicketFilter) ([]Ticket, error) {
 		return engine.Collect(tx.sql, sqlTicketsOrder, []any{before, f.EffectType, f.Limit, f.OrderID, f.Status}, ScanTicket)
 	}
 	if f.Status == StatusDone { // the one state that is walked to: not past two million for nothing
-		if n, err := tx.doneOf(f.EffectType); err != nil || n == 0 {
+		n, err := tx.doneOf(f.EffectType)
+		if err != nil {
 			return []Ticket{}, err
+		}
+		if n == 0 {
+			return []Ticket{}, nil
 		}
 	}
 	text := lists.All
@@ -160,10 +171,13 @@ const sqlTicket = `SELECT ` + TicketColumns + ` FROM outbox WHERE id = $1`
 // Ticket returns one ticket.
 func (tx *Tx) Ticket(id int64) (Ticket, error) {
 	t, found, err := engine.First(tx.sql, sqlTicket, []any{id}, ScanTicket)
-	if err == nil && !found {
-		err = ErrNotFound
+	if err != nil {
+		return t, err
 	}
-	return t, err
+	if !found {
+		return t, ErrNotFound
+	}
+	return t, nil
 }
 
 // Attempt is one send, one lookup, or one claim that came to something without either.

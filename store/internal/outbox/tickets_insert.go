@@ -82,10 +82,10 @@ func (tx *Tx) insertRows(text string, tickets []NewTicket) (int64, error) {
 		args = append(args, t.OrderID, t.EffectType, t.Payload, t.Key)
 	}
 	n, err := tx.sql.Insert(text, args...)
-	if err == nil {
-		err = tx.schedule(tickets, first)
-	}
 	if err != nil {
+		return 0, err
+	}
+	if err := tx.schedule(tickets, first); err != nil {
 		return 0, err
 	}
 	return n, tx.hooks.Inserted(tickets, first)

@@ -81,9 +81,9 @@ func PutTurn(tx *Tx, id, after int64) error {
 	return tx.sql.Do(sqlPutTurn, id, after)
 }
 
-// EndOfOvertaker is a due time for a row of outbox: 0, or the end of a lease from $3 on, if a ticket of its aggregate was
+// endOfOvertaker is a due time for a row of outbox: 0, or the end of a lease from $3 on, if a ticket of its aggregate was
 // being sent when a Rejoin held it back.
-const EndOfOvertaker = `coalesce((SELECT $3 + max(lease_ms) FROM outbox AS later WHERE status = 'processing'
+const endOfOvertaker = `coalesce((SELECT $3 + max(lease_ms) FROM outbox AS later WHERE status = 'processing'
 	AND +aggregate_id = outbox.aggregate_id AND NOT ` + NotHeldBack + `), 0)`
 
 const (

@@ -245,5 +245,5 @@ func (f *forgetting) rest(tx *Tx) error {
 	if _, err := tx.sql.Exec(sqlBeginForgetting, f.digest); err != nil {
 		return err
 	}
-	return tx.Log(f.who, "customer forgotten", "", fmt.Sprintf("orders: %d", f.report.Orders))
+	return outbox.LogAs(tx.outboxTx, f.who, outbox.LogCustomerForgotten, "", fmt.Sprintf("orders: %d", f.report.Orders))
 }

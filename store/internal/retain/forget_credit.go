@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
 	"comanda/store/internal/shop"
 )
 
@@ -23,7 +24,7 @@ const (
 	sqlForgetLimits   = `DELETE FROM credit_limits WHERE customer_id = $1`
 	sqlForgetCustomer = `DELETE FROM customers WHERE customer_id = $1`
 	sqlForgetEntries  = `DELETE FROM credit_entries WHERE customer_id = $1`
-	sqlForgetActs     = `UPDATE operator_log SET subject = '` + shop.Forgotten + `', detail = '` + shop.Forgotten + `' WHERE subject = $1 AND action = '` + shop.ActCreditSet + `'`
+	sqlForgetActs     = `UPDATE operator_log SET subject = '` + shop.Forgotten + `', detail = '` + shop.Forgotten + `' WHERE subject = $1 AND act = '` + string(outbox.LogCreditSet) + `'`
 )
 
 // ForgetCredit takes a customer out of the credit book, with name and history.

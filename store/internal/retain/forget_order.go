@@ -9,6 +9,7 @@ import (
 	"strconv"
 
 	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
 	"comanda/store/internal/shop"
 	"comanda/store/internal/views"
 )
@@ -19,7 +20,8 @@ const (
 	// The JSON text doc without its customer, free words and other refs. SQLite copies numbers digit by digit here.
 	impersonal = `CASE WHEN json_valid(doc) THEN json_replace(json_remove(doc, '$.reason'), '$.customer_id', '` + shop.Forgotten + `',
 	'$.refs', json((SELECT json_group_object(key, value) FROM json_each(doc, '$.refs') WHERE key IN ` + keptRefs + `))) ELSE '' END`
-	saysSendAgain  = `substr(detail, length(detail) - 12) = ' (send again)'` // SQLite's LIKE would ignore the case
+	// The one change that operator_log_no_update allows.
+	blotOut        = `detail = '` + shop.Forgotten + `' || CASE confirmed WHEN 1 THEN ' (send again)' ELSE '' END, was_detail = '', was_cause_args = ''`
 	ticketsOfOrder = `FROM outbox WHERE aggregate_id = $1`
 )
 
@@ -39,8 +41,8 @@ var sqlForgetOrder = []string{
 		AND NOT EXISTS (SELECT 1 FROM movements AS told WHERE told.order_id = $1 AND told.teller <> 'person' AND +movements.gateway_id IN (told.gateway_id, told.own_id))`,
 	`UPDATE refused_bodies SET body = ` + noBytes + `, detail = '' WHERE order_id = $1`,
 	forgetReasons + `IN (SELECT 'refused body ' || id FROM refused_bodies WHERE order_id = $1)`,
-	`UPDATE operator_log SET detail = '` + shop.Forgotten + `' || CASE WHEN ` + saysSendAgain + ` THEN ' (send again)' ELSE '' END
-		WHERE subject = $1 AND action LIKE 'order %' OR action LIKE 'ticket %'
+	`UPDATE operator_log SET ` + blotOut + `
+		WHERE subject = $1 AND ` + outbox.IsOnOrder + ` OR ` + outbox.IsOnTicket + `
 		AND subject IN (SELECT 'ticket ' || ticket_id FROM pruned_tickets WHERE order_id = $1)`,
 }
 
@@ -169,8 +171,8 @@ func (tx *Tx) forgetDelivery(id int64, checkOnly bool) error {
 }
 
 const (
-	// The reasons that people gave when they settled refusals and deliveries. operator_log_no_update demands the ending.
-	forgetReasons = `UPDATE operator_log SET detail = '` + shop.Forgotten + `' || CASE WHEN ` + saysSendAgain + ` THEN ' (send again)' ELSE '' END
+	// The reasons that people gave when they settled refusals and deliveries.
+	forgetReasons = `UPDATE operator_log SET ` + blotOut + `
 	WHERE detail <> '' AND subject `
 	sqlForgetReason = forgetReasons + `= $1`
 

@@ -8,7 +8,6 @@ import (
 	"strconv"
 
 	"comanda/store/internal/outbox"
-	"comanda/store/internal/shop"
 )
 
 const (
@@ -22,14 +21,19 @@ const (
 		AND NOT EXISTS (SELECT 1 FROM pruned_orders WHERE order_id = aggregate_id AND seq > (SELECT seq FROM outbox WHERE id = t.id))`
 )
 
+// keepsItsCause selects the tickets whose cause the audit trail reads. Their sentences have no free words, unless a warning
+// was added.
+const keepsItsCause = `cause_args = '' AND cause IN ('` + string(outbox.CauseWithdrawn) + `', '` + string(outbox.CauseUndone) + `', '` +
+	string(outbox.CauseReplaced) + `', '` + string(outbox.CauseCancelled) + `')`
+
 // The statements for ticket $1.
 var sqlForgetTicket = []string{
 	`UPDATE outbox SET payload = (SELECT ` + impersonal + ` FROM (SELECT payload AS doc) AS one),
-		detail = CASE WHEN detail IN ('` + outbox.WithdrawnDetail + `', '` + outbox.UndoneDetail + `', '` + outbox.ReplacedDetail + `', '` + outbox.CancelledDetail + `') THEN detail ELSE '' END WHERE id = $1`,
+		detail = CASE WHEN ` + keepsItsCause + ` THEN detail ELSE '' END, cause = CASE WHEN ` + keepsItsCause + ` THEN cause ELSE '' END, cause_args = '' WHERE id = $1`,
 	`UPDATE attempts SET detail = '' WHERE ticket_id = $1`,
 	`UPDATE retired_keys SET wire_body = NULL WHERE ticket_id = $1`,
-	`UPDATE operator_log SET detail = '` + shop.Forgotten + `' || CASE WHEN ` + saysSendAgain + ` THEN ' (send again)' ELSE '' END
-		WHERE action LIKE 'ticket %' AND subject = (SELECT 'ticket ' || id FROM outbox WHERE id = $1)`,
+	`UPDATE operator_log SET ` + blotOut + `
+		WHERE ` + outbox.IsOnTicket + ` AND subject = (SELECT 'ticket ' || id FROM outbox WHERE id = $1)`,
 	`UPDATE pruned_tickets SET refund = (SELECT payload FROM outbox WHERE id = $1)
 		WHERE order_id = (SELECT aggregate_id FROM outbox WHERE id = $1) AND ticket_id = $1 AND refund IS NOT NULL`,
 }

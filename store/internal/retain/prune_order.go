@@ -22,7 +22,7 @@ const (
 	// its attempts.
 	isDisputed = `EXISTS (SELECT 1 FROM retired_keys WHERE ticket_id = $1)
 	OR EXISTS (SELECT 1 FROM attempts WHERE ticket_id = $1 AND outcome IN ('failed', 'unclear', '` + shop.FailedLater + `'))
-	OR EXISTS (SELECT 1 FROM operator_log WHERE subject = 'ticket ' || $1 AND (action LIKE 'ticket resolved%' OR ` + saysSendAgain + `))`
+	OR EXISTS (SELECT 1 FROM operator_log WHERE subject = 'ticket ' || $1 AND ` + outbox.IsJudgement + `)`
 	// The last success at an address is the ControlTicket of its look-ups, until a later one is beyond their grace. By attempts_done.
 	isControl = `EXISTS (SELECT 1 FROM attempts AS a WHERE a.ticket_id = $1 AND +a.outcome IN ('done', 'found') AND a.closed_seq = 0
 	AND NOT EXISTS (SELECT 1 FROM attempts AS b WHERE b.target = a.target AND b.id > a.id AND (b.outcome = 'done' OR b.outcome = 'found')

@@ -11,6 +11,7 @@ import (
 
 	"comanda/schema/book"
 	"comanda/schema/money"
+	"comanda/store/internal/outbox"
 )
 
 // MoneyAct is a person's act on an order's money.
@@ -83,7 +84,7 @@ func (tx *Tx) DoMoney(a MoneyAct) (MoneyResult, error) {
 	if r.Repeat {
 		return r, nil
 	}
-	detail := r.Amount.String() + " " + b.Currency + " as " + a.ID + TicketAct{Reason: a.Reason, Reference: a.Reference}.remarks()
+	detail := r.Amount.String() + " " + b.Currency + " as " + a.ID + outbox.Remarks{Reason: a.Reason, Reference: a.Reference}.String()
 	if err := tx.Log(a.Who, MoneyAction+string(a.Do), a.OrderID, detail); err != nil {
 		return r, err
 	}

@@ -29,19 +29,28 @@ func (tx *Tx) unpaidReturn(b *OrderBook, name string) (r book.Promised, err erro
 	if err != nil {
 		return r, err
 	}
-	gateway, err := tx.Target(outbox.LedgerRefund) // no byte goes there before an attempt's row, so its mere claim is no doubt
-	if err == nil && (s.unknown || s.inLedger || s.ticket.AcceptedAt != nil || (r.Status == outbox.StatusProcessing && !gateway.Real())) {
-		err = &PartRefusal{Code: "in_doubt", Why: "comanda's own refund may have been made: wait until it is looked up, or ask the gateway and resolve its ticket. " +
+	gateway, err := tx.Target(outbox.LedgerRefund)
+	if err != nil {
+		return r, err
+	}
+	mayBeMade := s.Unknown || s.InLedger || s.Ticket.AcceptedAt != nil
+	// No byte goes to a real gateway before an attempt's row, so there a mere claim is no doubt.
+	beingSimulated := r.Status == outbox.StatusProcessing && !gateway.Real()
+	if mayBeMade || beingSimulated {
+		return r, &PartRefusal{Code: "in_doubt", Why: "comanda's own refund may have been made: wait until it is looked up, or ask the gateway and resolve its ticket. " +
 			"If the customer has got the money otherwise, note that refund now, and ours is not repeated"}
 	}
-	return r, err
+	return r, nil
 }
 
 // unclaimed reads a ticket, and takes it from a worker that has not begun to send it.
 func (tx *Tx) unclaimed(id int64) (outbox.Ticket, error) {
 	t, err := tx.Ticket(id)
-	if err != nil || t.ClaimToken == nil {
+	if err != nil {
 		return t, err
+	}
+	if t.ClaimToken == nil {
+		return t, nil
 	}
 	if _, err := tx.Release(*t.ClaimToken, []int64{id}); err != nil {
 		return t, err
@@ -66,13 +75,21 @@ func (tx *Tx) endTicketOf(orderID, key, who string) error {
 	if err != nil {
 		return err
 	}
-	if err := tx.Log(who, actionPaidOtherwise, outbox.TicketSubject(t.ID), TicketAct{}.detail(t)); err != nil {
+	if err := outbox.LogOnTicket(tx.outboxTx, who, outbox.LogPaidOtherwise, t, outbox.Remarks{}); err != nil {
 		return err
 	}
 	if r.Money().Above(r.Paid) {
-		return cmp.Or(tx.CloseUnknown(t.ID), tx.endByOperator(t, "discarded", outbox.ReplacedDetail))
+		return tx.clearUpAndDiscard(t, whyReplaced)
 	}
-	return tx.doneByHand(t, ruled[t.EffectType])
+	return outbox.DoneByHand(tx.outboxTx, t.ID, ruled[t.EffectType])
+}
+
+// clearUpAndDiscard discards a ticket of which it is known by now that no send has had its effect.
+func (tx *Tx) clearUpAndDiscard(t outbox.Ticket, why outbox.Why) error {
+	if err := tx.CloseUnknown(t.ID); err != nil {
+		return err
+	}
+	return tx.discard(t, why)
 }
 
 func (tx *Tx) payAnotherWay(orderID, key string, amount money.Amount, a MoneyAct) error {
@@ -83,15 +100,18 @@ func (tx *Tx) payAnotherWay(orderID, key string, amount money.Amount, a MoneyAct
 	note := b.noteOf(a, amount)
 	note.Pays = key
 	tx.touch(orderID)
-	if err := cmp.Or(tx.insertMovements(note), tx.touchPaidBy(b.payment)); err != nil {
+	if err := tx.addNotes(b, note); err != nil {
 		return err
 	}
 	return tx.endTicketOf(orderID, key, a.Who)
 }
 
 func (tx *Tx) planPaid(b *OrderBook, a MoneyAct, _ book.Question) (p plannedAct, err error) {
+	if err := checkWay(a.Way, a.Reference); err != nil {
+		return p, err
+	}
 	r, err := tx.unpaidReturn(b, a.Return)
-	if err = cmp.Or(checkWay(a.Way, a.Reference), err); err != nil {
+	if err != nil {
 		return p, err
 	}
 	p.amount = r.Lacks
@@ -112,12 +132,15 @@ func (tx *Tx) planYes(b *OrderBook, a MoneyAct, q book.Question) (p plannedAct, 
 	r, _ := b.Return(a.Return)
 	if q.Topic != book.AskOurs {
 		r, err = tx.unpaidReturn(b, a.Return)
+		if err != nil {
+			return p, err
+		}
 	}
-	refund, _, missing := b.record(a.Refund)
-	shown := slices.IndexFunc(q.News, func(n book.News) bool { return n.Refund == a.Refund })
-	if err = cmp.Or(err, missing); err != nil {
+	refund, _, err := b.record(a.Refund)
+	if err != nil {
 		return p, err
 	}
+	shown := slices.IndexFunc(q.News, func(n book.News) bool { return n.Refund == a.Refund })
 	payer, free := refund.ID, refund.Free
 	if shown >= 0 { // the sums may have taken it for a copy, which the Yes overrules
 		payer, free = a.Refund, q.News[shown].Amount
@@ -153,7 +176,10 @@ func (tx *Tx) planNo(b *OrderBook, a MoneyAct, q book.Question) (p plannedAct, e
 		q.Refund, q.News = oldest.Refund, nil
 	}
 	p.do = func() error {
-		if err := cmp.Or(tx.Remark(b.OrderID, q.No()), tx.followTouched()); err != nil {
+		if err := tx.Remark(b.OrderID, q.No()); err != nil {
+			return err
+		}
+		if err := tx.followTouched(); err != nil {
 			return err
 		}
 		tickets, err := engine.Collect(tx.sql, outbox.SQLOrderTickets, []any{b.OrderID}, outbox.ScanTicket)
@@ -177,16 +203,20 @@ func (tx *Tx) planNo(b *OrderBook, a MoneyAct, q book.Question) (p plannedAct, e
 
 // wasStopped reports whether a ticket of goods, or its announcement, was never tried and is kept from leaving.
 func (b *OrderBook) wasStopped(t outbox.Ticket) bool {
-	return t.Failures == 0 && !outbox.IsRefund(t.EffectType) && b.gateGoods(t) != ""
+	return t.Failures == 0 && !outbox.IsRefund(t.EffectType) && b.gateGoods(t).Ground != ""
 }
 
 // retryIfLetGo retries a ticket unless the gate still refuses it.
 func (tx *Tx) retryIfLetGo(t outbox.Ticket, a MoneyAct) error {
-	if v, err := tx.gate(t); err != nil || v.why != "" {
+	v, err := tx.gate(t)
+	if err != nil {
 		return err
 	}
-	_, err := tx.Act(t.ID, TicketAct{Do: ActRetry, SendAgain: outbox.IsRefund(t.EffectType), Who: a.Who, Reason: a.Reason, followsNo: true})
-	if conflict, refused := err.(*Conflict); refused {
+	if v.refuses() {
+		return nil
+	}
+	_, err = tx.Act(t.ID, TicketAct{Do: outbox.ActRetry, SendAgain: outbox.IsRefund(t.EffectType), Who: a.Who, Reason: a.Reason, followsNo: true})
+	if conflict, refused := err.(*outbox.Conflict); refused {
 		return &PartRefusal{Code: "in_doubt", Why: conflict.Why}
 	}
 	return err
@@ -209,12 +239,17 @@ func (tx *Tx) planRest(b *OrderBook, a MoneyAct, _ book.Question) (p plannedAct,
 	var r book.Promised
 	if a.Return == "" {
 		p.amount, err = b.orderLacks()
-	} else if r, err = tx.unpaidReturn(b, a.Return); err == nil {
+		if err != nil {
+			return p, err
+		}
+	} else {
+		r, err = tx.unpaidReturn(b, a.Return)
+		if err != nil {
+			return p, err
+		}
 		p.amount = money.Min(r.Lacks, b.Room(r.Key))
 	}
 	switch {
-	case err != nil:
-		return p, err
 	case IsOpen(r) && (b.Gate(r.Key) == nil || b.Gate(r.Key).Topic != book.AskUncovered):
 		return p, &PartRefusal{Code: "has_ticket", Why: "this return has a ticket that pays all of it: answer its question, or retry it"}
 	case p.amount.IsZero():
@@ -238,9 +273,10 @@ func (tx *Tx) planReal(b *OrderBook, a MoneyAct, _ book.Question) (p plannedAct,
 		r = b.Returns[i]
 	}
 	gateway, err := tx.Target(outbox.LedgerRefund)
-	switch {
-	case err != nil:
+	if err != nil {
 		return p, err
+	}
+	switch {
 	case !r.Simulated:
 		return p, &PartRefusal{Code: "not_simulated", Why: "name a return that was only simulated, and has not been paid for real since"}
 	case !gateway.Real():
@@ -266,7 +302,8 @@ func (tx *Tx) planGiveUp(b *OrderBook, a MoneyAct, q book.Question) (p plannedAc
 		return p, err
 	}
 	r, err := tx.unpaidReturn(b, a.Return)
-	p.amount, p.do = r.Lacks, func() error {
+	p.amount = r.Lacks
+	p.do = func() error {
 		if !IsOpen(r) {
 			return tx.setPromise(b.OrderID, r.Key, b.afterDiscard(r.Return))
 		}
@@ -278,7 +315,9 @@ func (tx *Tx) planGiveUp(b *OrderBook, a MoneyAct, q book.Question) (p plannedAc
 // afterDiscard is the state of a return that a person gives up. In an order that is owed all its money it keeps its amount;
 // otherwise giving it up would bring a refund of that money about.
 func (b *OrderBook) afterDiscard(r book.Return) book.Promise {
-	return promiseAfterDiscard(r.Completes == "" && r.Cause != book.ForTicket && (b.OwedAll() || b.Rows.Order.Standing != book.Accepted))
+	ordersOwn := r.Completes == "" && r.Cause != book.ForTicket
+	owedAll := b.OwedAll() || b.Rows.Order.Standing != book.Accepted
+	return promiseAfterDiscard(ordersOwn && owedAll)
 }
 
 func (tx *Tx) discardWithLog(id int64, a MoneyAct) error {
@@ -286,17 +325,26 @@ func (tx *Tx) discardWithLog(id int64, a MoneyAct) error {
 	if err != nil {
 		return err
 	}
-	act := TicketAct{Reason: cmp.Or(a.Reason, "given up")}
-	return cmp.Or(tx.Log(a.Who, actionDiscarded, outbox.TicketSubject(id), act.detail(t)), tx.discardByOperator(t, act.Reason))
+	reason := cmp.Or(a.Reason, "given up")
+	if err := outbox.LogOnTicket(tx.outboxTx, a.Who, outbox.LogDiscarded, t, outbox.Remarks{Reason: reason}); err != nil {
+		return err
+	}
+	return tx.giveUp(t, whyDiscarded(reason))
 }
 
 // discardHeld gives up the tickets that a hold has stopped.
 func (tx *Tx) discardHeld(b *OrderBook, a MoneyAct, q book.Question) error {
 	tickets, err := engine.Collect(tx.sql, outbox.SQLOrderTickets, []any{b.OrderID}, outbox.ScanTicket)
+	if err != nil {
+		return err
+	}
 	for _, t := range tickets {
-		if err == nil && t.Status == outbox.StatusDead && b.wasStopped(t) {
-			err = tx.discardWithLog(t.ID, a)
+		if t.Status != outbox.StatusDead || !b.wasStopped(t) {
+			continue
+		}
+		if err := tx.discardWithLog(t.ID, a); err != nil {
+			return err
 		}
 	}
-	return cmp.Or(err, tx.Remark(b.OrderID, book.Remark{Says: book.Seen, Word: q.ID}))
+	return tx.Remark(b.OrderID, book.Remark{Says: book.Seen, Word: q.ID})
 }

@@ -112,7 +112,7 @@ func (tx *Tx) cancel(b *OrderBook, a MoneyAct, r book.Return, unsent []outbox.Ti
 		if t.Status == outbox.StatusDiscarded {
 			continue
 		}
-		if err := tx.endByOperator(t, outbox.StatusDiscarded, outbox.CancelledDetail); err != nil {
+		if err := tx.discard(t, whyCancelled); err != nil {
 			return err
 		}
 	}

@@ -33,7 +33,11 @@ func (tx *Tx) followTouched() error {
 	for tx.touched != nil && len(*tx.touched) > 0 {
 		id := (*tx.touched)[0]
 		*tx.touched = (*tx.touched)[1:]
-		if err := tx.follow(id); err != nil && !NoBook(err) {
+		err := tx.follow(id)
+		if NoBook(err) {
+			continue
+		}
+		if err != nil {
 			return err
 		}
 	}
@@ -113,12 +117,7 @@ func (tx *Tx) followSale(b *OrderBook) error {
 	return tx.PutSale(s)
 }
 
-const (
-	sqlParkRefund   = `UPDATE outbox SET status = 'review', detail = $2, ended_seq = $3 WHERE id = $1 AND ` + isUnbegun
-	sqlRewordParked = `UPDATE outbox SET detail = $2, ended_seq = $3 WHERE id = $1 AND status = 'review' AND detail <> $2`
-	sqlUnparkRefund = `UPDATE outbox SET status = 'pending', detail = $2, ended_seq = $3 WHERE id = $1 AND status = 'review'`
-	sqlSetParked    = `UPDATE returns SET parked = CASE WHEN $3 THEN 1 ELSE 0 END WHERE order_id = $1 AND effect_key = $2`
-)
+const sqlSetParked = `UPDATE returns SET parked = CASE WHEN $3 THEN 1 ELSE 0 END WHERE order_id = $1 AND effect_key = $2`
 
 // parkRefunds sends the waiting refunds to review that the gate would refuse, and brings them back once it would not.
 func (tx *Tx) parkRefunds(b *OrderBook) error {
@@ -127,36 +126,32 @@ func (tx *Tx) parkRefunds(b *OrderBook) error {
 		if !was && r.Status != outbox.StatusPending {
 			continue
 		}
-		var statement, detail string
-		q, parked := b.Gate(r.Key), false
-		switch {
-		case r.Status == outbox.StatusPending && q != nil && engine.WithGate:
-			statement, detail = sqlParkRefund, nothingSent+q.Text
-		case r.Status != outbox.StatusReview || b.inDoubt(r.Key):
-		case q != nil:
-			statement, detail, parked = sqlRewordParked, nothingSent+q.Text, true
-		default:
-			statement = sqlUnparkRefund
-			outbox.MadeDue(tx.outboxTx)
+		parked, err := tx.followGate(b, r)
+		if err != nil {
+			return err
 		}
-		if statement != "" {
-			seq, err := tx.sql.Seq()
-			if err != nil {
-				return err
-			}
-			n, err := tx.sql.Exec(statement, r.TicketID, detail, seq)
-			parked = parked || (statement == sqlParkRefund && n > 0)
-			if err != nil {
-				return err
-			}
+		if parked == was {
+			continue
 		}
-		if parked != was {
-			if _, err := tx.sql.Exec(sqlSetParked, b.OrderID, r.Key, parked); err != nil {
-				return err
-			}
+		if _, err := tx.sql.Exec(sqlSetParked, b.OrderID, r.Key, parked); err != nil {
+			return err
 		}
 	}
 	return nil
+}
+
+// followGate moves a refund that is pending, or that a question has parked. It reports whether a question holds it now.
+func (tx *Tx) followGate(b *OrderBook, r book.Promised) (parked bool, err error) {
+	q := b.Gate(r.Key)
+	switch {
+	case r.Status == outbox.StatusPending && q != nil && engine.WithGate:
+		return outbox.ParkUnbegun(tx.outboxTx, r.TicketID, asParked(b.whyAsked(r, *q)))
+	case r.Status != outbox.StatusReview || b.inDoubt(r.Key): // a send in doubt keeps it in review, whatever the gate says
+		return false, nil
+	case q != nil:
+		return true, outbox.Reword(tx.outboxTx, r.TicketID, asParked(b.whyAsked(r, *q)))
+	}
+	return false, outbox.Unpark(tx.outboxTx, r.TicketID)
 }
 
 // inDoubt reports whether a send of a return's ticket may have made the refund.
@@ -164,22 +159,12 @@ func (b *OrderBook) inDoubt(key string) bool {
 	return slices.ContainsFunc(b.Rows.Tickets, func(t book.Ticket) bool { return t.Key == key && t.Unknown })
 }
 
-// isUnbegun selects pending tickets that can't have had an effect, by attempts_unknown. A try that surely did nothing, as at
-// a target that was offline, is no beginning.
-const isUnbegun = `status = 'pending' AND NOT EXISTS (SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND ` + outbox.IsUnknown + `)
-	AND NOT EXISTS (SELECT 1 FROM ledger WHERE effect_key = outbox.idempotency_key)`
-
 // isInCode leaves out the tickets of the settings' effects, whose type is their target's name. A shop's "refunded" is no
 // reason to hold back the receipt of that very refund.
 const isInCode = `+effect_type NOT IN (SELECT name FROM targets)`
 
-// By outbox_order_id. The last stops the tickets that rules gave for the decision of a stopped one.
-const (
-	sqlWaitingGoods  = `SELECT ` + outbox.TicketColumns + ` FROM outbox WHERE aggregate_id = $1 AND +status = 'pending' AND NOT ` + outbox.IsRefundType + ` AND ` + isInCode
-	stopUnbegun      = `UPDATE outbox SET status = 'dead', processed_at = $2, detail = $3, ended_seq = $4 WHERE aggregate_id = $1 AND ` + isUnbegun
-	sqlStopTicket    = stopUnbegun + ` AND id = $5`
-	sqlStopAnnounced = stopUnbegun + ` AND substr(idempotency_key, length(effect_type) + 1) = ':` + stageDecided + `:' || $5`
-)
+// By outbox_order_id.
+const sqlWaitingGoods = `SELECT ` + outbox.TicketColumns + ` FROM outbox WHERE aggregate_id = $1 AND +status = 'pending' AND NOT ` + outbox.IsRefundType + ` AND ` + isInCode
 
 // stopGoods ends the waiting tickets of goods that the gate would refuse. They are dead: a person discards them, or sends
 // them after all.
@@ -191,16 +176,23 @@ func (tx *Tx) stopGoods(b *OrderBook) error {
 		return nil
 	}
 	waiting, err := engine.Collect(tx.sql, sqlWaitingGoods, []any{b.OrderID}, outbox.ScanTicket)
-	stopped := false
-	for _, t := range waiting {
-		if why := b.gateGoods(t); err == nil && why != "" {
-			var one bool
-			one, err = tx.stopTicket(t, why+stoppedAdvice)
-			stopped = stopped || one
-		}
-	}
-	if err != nil || !stopped {
+	if err != nil {
 		return err
+	}
+	someStopped := false
+	for _, t := range waiting {
+		stop := b.gateGoods(t)
+		if stop.Ground == "" {
+			continue
+		}
+		stopped, err := tx.stopTicket(t, asStopped(whyStopped(stop)))
+		if err != nil {
+			return err
+		}
+		someStopped = someStopped || stopped
+	}
+	if !someStopped {
+		return nil
 	}
 	return tx.goodsStopped(b)
 }
@@ -216,17 +208,6 @@ func (tx *Tx) goodsStopped(b *OrderBook) error {
 }
 
 // stopTicket makes a ticket dead if it can't have had an effect, and its announcements with it.
-func (tx *Tx) stopTicket(t outbox.Ticket, why string) (bool, error) {
-	if err := outbox.MindGapOf(tx.outboxTx, t.AggregateID); err != nil {
-		return false, err
-	}
-	seq, err := tx.sql.Seq()
-	if err != nil {
-		return false, err
-	}
-	if n, err := tx.sql.Exec(sqlStopTicket, t.AggregateID, tx.Now(), why, seq, t.ID); err != nil || n == 0 {
-		return false, err
-	}
-	_, err = tx.sql.Exec(sqlStopAnnounced, t.AggregateID, tx.Now(), why, seq, t.Key)
-	return true, err
+func (tx *Tx) stopTicket(t outbox.Ticket, why outbox.Why) (bool, error) {
+	return outbox.StopUnbegun(tx.outboxTx, t, stageDecided, why)
 }

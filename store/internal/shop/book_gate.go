@@ -10,93 +10,130 @@ import (
 	"comanda/store/internal/outbox"
 )
 
-const (
-	nothingSent   = "nothing was sent: "
-	stoppedAdvice = "; nothing was sent: discard it, or send it after all"
-)
-
-// verdict is the gate's answer for a ticket.
+// verdict is the gate's answer for a ticket. The zero value lets it go.
 type verdict struct {
-	why    string        // "" lets it go
+	why    outbox.Why
 	beyond bool          // no confirmation lets it go
 	asked  book.Question // the zero value unless a refund has a question
 	book   *OrderBook
 }
 
-// Gate is asked in the transaction that begins a send, of money or of goods. It says why the ticket needs a person first,
-// or returns "".
+func (v verdict) refuses() bool { return v.why.Cause.Code != "" }
+
+// Gate is the detail of AskGate.
 func (tx *Tx) Gate(t outbox.Ticket) (why string, err error) {
+	refusal, err := tx.AskGate(t)
+	return refusal.Detail, err
+}
+
+// AskGate is called in the transaction that begins a send, of money or of goods. It says why the ticket needs a person
+// first, or returns the zero value.
+func (tx *Tx) AskGate(t outbox.Ticket) (outbox.Why, error) {
 	v, err := tx.gate(t)
-	if err == nil && v.why != "" {
-		if unknown, err := tx.HasUnknown(t.ID); err != nil || unknown { // something may have been sent
-			return v.why, err
+	if err != nil {
+		return outbox.Why{}, err
+	}
+	refund := outbox.IsRefund(t.EffectType)
+	if !v.refuses() {
+		if refund {
+			return tx.gateOfGap(t)
 		}
+		return outbox.Why{}, nil
+	}
+	unknown, err := tx.HasUnknown(t.ID)
+	if err != nil {
+		return v.why, err
 	}
 	switch {
-	case err != nil:
-		return "", err
-	case v.why != "" && outbox.IsRefund(t.EffectType):
-		return nothingSent + v.why, nil
-	case v.why != "":
-		return v.why + stoppedAdvice, nil
-	case !outbox.IsRefund(t.EffectType):
-		return "", nil
+	case unknown: // something may have been sent
+		return v.why, nil
+	case refund:
+		return asParked(v.why), nil
 	}
-	return tx.gateOfGap(t)
+	return asStopped(v.why), nil
 }
 
 // sqlHasBook is all that the gate costs a plain order's line.
 const sqlHasBook = `SELECT 1 FROM remarks WHERE order_id = $1 UNION ALL SELECT 1 FROM returns WHERE order_id = $1
 	UNION ALL SELECT 1 FROM movements WHERE order_id = $1 AND kind <> 'payment' LIMIT 1`
 
-func (tx *Tx) gate(t outbox.Ticket) (v verdict, err error) {
-	refund, handsOn := outbox.IsRefund(t.EffectType), momentOf(t) != ""
-	if !refund && !handsOn {
-		if t.EffectType != outbox.TicketInventorySync && t.EffectType != outbox.TicketInventoryRelease {
-			return v, nil
-		}
-		if some, err := tx.sql.Find(sqlHasBook, []any{t.AggregateID}, new(int64)); err != nil || !some {
-			return v, err
-		}
-	}
-	v.book, err = ReadBook(tx, t.AggregateID)
+// meetsGate reports whether its order's book may have something against a ticket.
+func (tx *Tx) meetsGate(t outbox.Ticket) (bool, error) {
 	switch {
-	case errors.Is(err, ErrUnreadable):
-		return verdict{why: err.Error(), beyond: refund}, nil
-	case errors.Is(err, outbox.ErrNotFound) || (err == nil && v.book.Rows.Order.Standing == book.Undecided):
-		if t.EffectType == outbox.TicketPartRefund {
-			return verdict{why: "it is a part of no known order", beyond: true}, nil
-		}
+	case outbox.IsRefund(t.EffectType), momentOf(t) != "":
+		return true, nil
+	case t.EffectType == outbox.TicketInventorySync, t.EffectType == outbox.TicketInventoryRelease:
+		return tx.sql.Find(sqlHasBook, []any{t.AggregateID}, new(int64))
+	}
+	return false, nil
+}
+
+func (tx *Tx) gate(t outbox.Ticket) (verdict, error) {
+	meets, err := tx.meetsGate(t)
+	if err != nil {
+		return verdict{}, err
+	}
+	if !meets {
 		return verdict{}, nil
-	case err != nil:
-		return v, err
-	case handsOn && !refund:
-		v.why, err = tx.gateHandover(v.book, t)
-		return v, err
-	case !refund:
-		if t, err = tx.Ticket(t.ID); err != nil { // a claim does not read when it was made
-			return v, err
-		}
-		v.why = v.book.gateGoods(t)
-		return v, nil
-	case v.book.AtTill:
-		return verdict{why: ErrAtTill.Error(), beyond: true}, nil
 	}
-	r, is := v.book.Return(t.Key)
-	var other string
+	refund := outbox.IsRefund(t.EffectType)
+	b, err := ReadBook(tx, t.AggregateID)
+	if errors.Is(err, ErrUnreadable) {
+		return verdict{why: outbox.NewWhy(err.Error(), outbox.CauseUnreadable, "error", err.Error()), beyond: refund}, nil
+	}
+	if errors.Is(err, outbox.ErrNotFound) {
+		return withoutOrder(t), nil
+	}
+	if err != nil {
+		return verdict{}, err
+	}
+	switch {
+	case b.Rows.Order.Standing == book.Undecided:
+		return withoutOrder(t), nil
+	case refund:
+		return tx.gateRefund(b, t)
+	case momentOf(t) != "":
+		stop, err := tx.gateHandover(b, t)
+		return verdict{why: whyStopped(stop), book: b}, err
+	}
+	t, err = tx.Ticket(t.ID) // a claim does not read when it was made
+	if err != nil {
+		return verdict{}, err
+	}
+	return verdict{why: whyStopped(b.gateGoods(t)), book: b}, nil
+}
+
+// withoutOrder lets another program's ticket go, but for a part, which has nothing to be a part of.
+func withoutOrder(t outbox.Ticket) verdict {
+	if t.EffectType == outbox.TicketPartRefund {
+		return verdict{why: outbox.NewWhy("it is a part of no known order", outbox.CauseNoOrder), beyond: true}
+	}
+	return verdict{}
+}
+
+func (tx *Tx) gateRefund(b *OrderBook, t outbox.Ticket) (verdict, error) {
+	if b.AtTill {
+		return verdict{why: outbox.NewWhy(ErrAtTill.Error(), outbox.CauseAtTill), beyond: true}, nil
+	}
+	r, isReturn := b.Return(t.Key)
+	if !isReturn {
+		why := outbox.NewWhy("its amount is not a number above 0 in the currency of its order, "+b.Currency, outbox.CauseBadAmount, "currency", b.Currency)
+		return verdict{why: why, beyond: true, book: b}, nil
+	}
 	if r.Cause == book.ForTicket {
-		if other, err = tx.otherOwner(t); err != nil {
-			return v, err
+		other, err := tx.otherOwner(t)
+		if err != nil {
+			return verdict{}, err
+		}
+		if other != "" {
+			return verdict{why: outbox.NewWhy("its payment is that of the order "+other, outbox.CauseOtherPayment, "order", other), beyond: true}, nil
 		}
 	}
-	if !is {
-		v.why, v.beyond = "its amount is not a number above 0 in the currency of its order, "+v.book.Currency, true
-	} else if other != "" {
-		v.why, v.beyond, v.book = "its payment is that of the order "+other, true, nil
-	} else if q := v.book.Gate(t.Key); q != nil && engine.WithGate {
-		v.why, v.beyond, v.asked = q.Text, !v.book.Covers(t.Key), *q
+	q := b.Gate(t.Key)
+	if q == nil || !engine.WithGate {
+		return verdict{book: b}, nil
 	}
-	return v, nil
+	return verdict{why: b.whyAsked(r, *q), beyond: !b.Covers(t.Key), asked: *q, book: b}, nil
 }
 
 // otherOwner is the order whose payment another program's ticket names in place of its own order's, or "".
@@ -108,7 +145,7 @@ func (tx *Tx) otherOwner(t outbox.Ticket) (string, error) {
 	return owner, err
 }
 
-func (b *OrderBook) gateGoods(t outbox.Ticket) string {
+func (b *OrderBook) gateGoods(t outbox.Ticket) book.Stop {
 	var line struct{ SKU string }
 	_ = json.Unmarshal([]byte(t.Payload), &line) // no return names a line that can't be read
 	kind := book.OtherTicket
@@ -118,32 +155,47 @@ func (b *OrderBook) gateGoods(t outbox.Ticket) string {
 	case outbox.TicketInventoryRelease:
 		kind = book.LineBack
 	}
-	return b.GateGoods(kind, t.Key, line.SKU, t.Seq)
+	return b.StopOfGoods(kind, t.Key, line.SKU, t.Seq)
 }
 
-// Stop ends the claim of a ticket that Gate has refused; false means that the claim was lost. A refund goes to review, and
-// comes back by itself if its question lapses. Goods become dead. A ticket that may have gone out stays with a person.
+// Stop is StopFor for a caller that has only the sentence of Gate. The gate is asked again for the cause.
 func (tx *Tx) Stop(token string, t outbox.Ticket, why string) (bool, error) {
+	refusal, err := tx.AskGate(t)
+	if err != nil {
+		return false, err
+	}
+	return tx.StopFor(token, t, outbox.Why{Detail: why, Cause: refusal.Cause})
+}
+
+// StopFor ends the claim of a ticket that AskGate has refused; false means that the claim was lost. A refund goes to review,
+// and comes back by itself if its question lapses. Goods become dead. A ticket that may have gone out stays with a person.
+func (tx *Tx) StopFor(token string, t outbox.Ticket, why outbox.Why) (bool, error) {
 	unknown, err := tx.HasUnknown(t.ID)
 	if err != nil {
 		return false, err
 	}
-	if !unknown && (why == AwaitsCatchUp || why == closedBeforeDetail) {
+	forGap := why.Cause.Code == outbox.CauseAwaitsCatchUp || why.Cause.Code == outbox.CauseClosedBefore
+	if forGap && !unknown {
 		return tx.stopForGap(token, t)
 	}
 	v, err := tx.gate(t)
 	if err != nil {
 		return false, err
 	}
-	if unknown || v.why == "" || v.book == nil {
-		return tx.Park(token, t.ID, why)
+	if unknown || !v.refuses() || v.book == nil {
+		return tx.ParkFor(token, t.ID, why)
 	}
-	if _, is := v.book.Return(t.Key); outbox.IsRefund(t.EffectType) && !is {
-		return tx.Park(token, t.ID, why)
+	_, isReturn := v.book.Return(t.Key)
+	if outbox.IsRefund(t.EffectType) && !isReturn {
+		return tx.ParkFor(token, t.ID, why)
 	}
-	n, err := tx.Release(token, []int64{t.ID})
-	if err != nil || n == 0 {
+	// Following the book stops it like any pending ticket, and knows when to let it go again.
+	released, err := tx.Release(token, []int64{t.ID})
+	if err != nil {
 		return false, err
+	}
+	if released == 0 {
+		return false, nil
 	}
 	tx.touch(t.AggregateID)
 	return true, tx.followTouched()
@@ -152,11 +204,15 @@ func (tx *Tx) Stop(token string, t outbox.Ticket, why string) (bool, error) {
 // HoldSamePayment has a decided order wait for a person, since its payment has turned out to be that of another.
 func (tx *Tx) HoldSamePayment(orderID, other string) error {
 	b, err := ReadBook(tx, orderID)
-	if NoBook(err) || (err == nil && b.Rows.Order.Standing == book.Undecided) {
+	if NoBook(err) {
 		return nil
 	}
-	if err != nil || slices.ContainsFunc(b.Rows.Remarks, func(r book.Remark) bool { return r.Says == book.Shared || r.Word == string(book.SamePayment) }) {
+	if err != nil {
 		return err
+	}
+	known := slices.ContainsFunc(b.Rows.Remarks, func(r book.Remark) bool { return r.Says == book.Shared || r.Word == string(book.SamePayment) })
+	if known || b.Rows.Order.Standing == book.Undecided {
+		return nil
 	}
 	return tx.Remark(orderID, book.Remark{Says: book.Held, Word: string(book.SamePayment), Names: []string{other}})
 }
@@ -181,5 +237,5 @@ func StoppedBy(t outbox.Ticket, s book.Statement) bool {
 		return isReturn && s.Gate(t.Key) != nil
 	}
 	b := OrderBook{Statement: s}
-	return (t.EffectType == outbox.TicketInventorySync || t.Failures == 0) && b.gateGoods(t) != ""
+	return (t.EffectType == outbox.TicketInventorySync || t.Failures == 0) && b.gateGoods(t).Ground != ""
 }

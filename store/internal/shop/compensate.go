@@ -16,57 +16,67 @@ import (
 
 const sqlStartCompensating = `UPDATE orders SET compensating = 1 WHERE order_id = $1 AND decision = 'inventory' AND compensating = 0`
 
-// A line with an unknown outcome stays on the rail until that is cleared up. So does one that is in the ledger: it went
-// out, and is released when its worker finds that.
-const sqlDiscardLines = `UPDATE outbox SET status = 'discarded', processed_at = $2, detail = 'another line of its order was rejected', ended_seq = $3
-	WHERE aggregate_id = $1 AND effect_type = '` + outbox.TicketInventorySync + `' AND status = 'pending'
-	AND NOT EXISTS (SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND ` + outbox.IsUnknown + `)
-	AND NOT EXISTS (SELECT 1 FROM ledger WHERE effect_key = outbox.idempotency_key)`
-
 // Lines that went out already.
 const sqlDoneLines = `SELECT ` + outbox.TicketColumns + ` FROM outbox WHERE aggregate_id = $1 AND effect_type = '` + outbox.TicketInventorySync + `' AND status = 'done' ORDER BY id`
 
-// BuryLine is Bury for a line of an order that is to be taken back for its sake. An order that this file
-// does not know, that was refunded or that was sold at the till is left as it is.
+// BuryLine is BuryLineFor with CauseOther.
 func (tx *Tx) BuryLine(token string, id int64, detail string) (bool, error) {
+	return tx.BuryLineFor(token, id, outbox.Plainly(detail))
+}
+
+// BuryLineFor is BuryFor for a line of an order that is to be taken back for its sake. An order that this file
+// does not know, that was refunded or that was sold at the till is left as it is.
+func (tx *Tx) BuryLineFor(token string, id int64, why outbox.Why) (bool, error) {
 	t, err := tx.Ticket(id)
 	if err != nil {
 		return false, err
 	}
-	ok, err := tx.Bury(token, id, detail)
-	if err != nil || !ok || t.EffectType != outbox.TicketInventorySync {
-		return ok, err
-	}
-	if sold, err := tx.soldAtTill(t.AggregateID); err != nil || sold {
-		return true, err
-	}
-	n, err := tx.sql.Exec(sqlStartCompensating, t.AggregateID)
-	if err != nil || n == 0 {
-		return true, err
-	}
-	if err := outbox.MindGapOf(tx.outboxTx, t.AggregateID); err != nil {
-		return true, err
-	}
-	if err := tx.Log("relay", "order compensating", t.AggregateID, t.Key+" was rejected: "+detail); err != nil {
-		return true, err
-	}
-	seq, err := tx.sql.Seq()
+	ours, err := tx.BuryFor(token, id, why)
 	if err != nil {
-		return true, err
+		return ours, err
 	}
-	if _, err := tx.sql.Exec(sqlDiscardLines, t.AggregateID, tx.Now(), seq); err != nil {
-		return true, err
+	if !ours || t.EffectType != outbox.TicketInventorySync {
+		return ours, nil
 	}
-	done, err := engine.Collect(tx.sql, sqlDoneLines, []any{t.AggregateID}, outbox.ScanTicket)
+	return true, tx.takeBack(t, why.Detail)
+}
+
+// takeBack begins the compensation of a rejected line's order.
+func (tx *Tx) takeBack(rejected outbox.Ticket, detail string) error {
+	orderID := rejected.AggregateID
+	sold, err := tx.soldAtTill(orderID)
 	if err != nil {
-		return true, err
+		return err
+	}
+	if sold {
+		return nil
+	}
+	begun, err := tx.sql.Exec(sqlStartCompensating, orderID)
+	if err != nil {
+		return err
+	}
+	if begun == 0 {
+		return nil
+	}
+	if err := outbox.MindGapOf(tx.outboxTx, orderID); err != nil {
+		return err
+	}
+	if err := tx.Log("relay", "order compensating", orderID, rejected.Key+" was rejected: "+detail); err != nil {
+		return err
+	}
+	if err := outbox.DiscardLines(tx.outboxTx, orderID); err != nil {
+		return err
+	}
+	done, err := engine.Collect(tx.sql, sqlDoneLines, []any{orderID}, outbox.ScanTicket)
+	if err != nil {
+		return err
 	}
 	for _, line := range done {
 		if err := tx.release(line); err != nil {
-			return true, err
+			return err
 		}
 	}
-	return true, tx.lineEnded(t.AggregateID)
+	return tx.lineEnded(orderID)
 }
 
 const sqlCompensating = `SELECT 1 FROM orders WHERE order_id = $1 AND compensating = 1`
@@ -79,8 +89,11 @@ func (tx *Tx) Compensating(orderID string) (bool, error) {
 // release puts the opposite of a line that went out on the rail.
 func (tx *Tx) release(line outbox.Ticket) error {
 	payload, err := tx.stockStillOut(line)
-	if err != nil || payload == "" {
+	if err != nil {
 		return err
+	}
+	if payload == "" {
+		return nil
 	}
 	_, err = tx.InsertTickets(outbox.NewTicket{
 		OrderID: line.AggregateID, EffectType: outbox.TicketInventoryRelease, Payload: payload, Key: ReleaseKey(line.Key),
@@ -110,12 +123,16 @@ const sqlFollowsLines = `SELECT EXISTS (SELECT 1 FROM orders WHERE compensating 
 // refund puts back.
 func (tx *Tx) linesDone(ids []int64) error {
 	var releases, articles bool
-	_, err := tx.sql.Find(sqlFollowsLines, nil, &releases, &articles)
-	if err == nil && articles {
-		err = tx.moveStock(ids)
-	}
-	if err != nil || !releases {
+	if _, err := tx.sql.Find(sqlFollowsLines, nil, &releases, &articles); err != nil {
 		return err
+	}
+	if articles {
+		if err := tx.moveStock(ids); err != nil {
+			return err
+		}
+	}
+	if !releases {
+		return nil
 	}
 	if err := tx.restockAwaiting(ids); err != nil {
 		return err
@@ -142,12 +159,18 @@ const sqlOpenLine = `SELECT 1 FROM outbox WHERE aggregate_id = $1 AND effect_typ
 // rest of the deposit refunded, or the share of an unpaid order returned.
 func (tx *Tx) lineEnded(orderID string) error {
 	compensating, err := tx.Compensating(orderID)
-	if err != nil || !compensating {
+	if err != nil {
 		return err
 	}
+	if !compensating {
+		return nil
+	}
 	open, err := tx.sql.Find(sqlOpenLine, []any{orderID}, new(int64))
-	if err != nil || open {
+	if err != nil {
 		return err
+	}
+	if open {
+		return nil
 	}
 	b, err := ReadBook(tx, orderID)
 	if err != nil {
@@ -159,14 +182,15 @@ func (tx *Tx) lineEnded(orderID string) error {
 	}
 	if !r.Money().IsZero() {
 		_, err = tx.InsertTickets(outbox.NewTicket{OrderID: orderID, EffectType: outbox.TicketIssueRefund, Payload: RefundPayload(r.Money().String(), b.Currency), Key: r.Key})
+		if err != nil {
+			return err
+		}
 	}
-	if err == nil {
-		r.Seq, err = tx.sql.Seq()
-	}
-	tx.touch(orderID)
+	r.Seq, err = tx.sql.Seq()
 	if err != nil {
 		return err
 	}
+	tx.touch(orderID)
 	return tx.insertReturns(OfOrder[book.Return]{orderID, r})
 }
 

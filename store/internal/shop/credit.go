@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
 )
 
 // Credit is one limit in the local credit book.
@@ -26,7 +27,7 @@ func (tx *Tx) SetCredit(c Credit, who string) error {
 	if err := tx.addCustomer(c.CustomerID, nameIn(c.CustomerID)); err != nil {
 		return err
 	}
-	return tx.Log(who, ActCreditSet, c.CustomerID, c.Limit+" "+c.Currency)
+	return outbox.LogAs(tx.outboxTx, who, outbox.LogCreditSet, c.CustomerID, c.Limit+" "+c.Currency)
 }
 
 // For `credit list`, in the order of the primary key. $1, $2 is the pair after which the page begins.

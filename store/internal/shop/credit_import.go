@@ -59,12 +59,12 @@ func (tx *Tx) SetCredits(changes []CreditChange, who string) error {
 		func() error { return tx.sql.ExecRows(sqlPutLimits, limits, tx.Now()) },
 		func() error { return tx.sql.ExecRows(sqlAddCustomers, added) },
 		func() error { return tx.sql.ExecRows(sqlPutCustomers, named) },
-		func() error { return outbox.LogAll(tx.outboxTx, who, ActCreditSet, acts) })
+		func() error { return outbox.LogAll(tx.outboxTx, who, outbox.LogCreditSet, acts) })
 }
 
 const (
 	sqlLastLogged  = `SELECT coalesce(max(id), 0) FROM operator_log`
-	sqlCreditSince = `SELECT 1 FROM operator_log WHERE id > $1 AND action IN ('` + ActCreditSet + `', 'customer forgotten') LIMIT 1`
+	sqlCreditSince = `SELECT 1 FROM operator_log WHERE id > $1 AND act IN ('` + string(outbox.LogCreditSet) + `', '` + string(outbox.LogCustomerForgotten) + `') LIMIT 1`
 )
 
 // CreditMark is the present place in the operator log, for CreditSetSince.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
 )
 
 // The modes of a limit.
@@ -100,9 +101,6 @@ func nameIn(id string) string {
 	return id
 }
 
-// ActCreditSet is the one action of the operator log whose subject Forget may blot out.
-const ActCreditSet = "credit set"
-
 const (
 	sqlNameCustomer = `UPDATE customers SET name = $2, name_fold = $3 WHERE customer_id = $1 AND name <> $2`
 	sqlCustomerMode = `UPDATE customers SET mode = $2 WHERE customer_id = $1 AND mode <> $2`
@@ -129,7 +127,7 @@ func (tx *Tx) changeCustomer(id, who, detail, text string, args ...any) error {
 	if n == 0 {
 		return nil
 	}
-	return tx.Log(who, ActCreditSet, id, detail)
+	return outbox.LogAs(tx.outboxTx, who, outbox.LogCreditSet, id, detail)
 }
 
 const (

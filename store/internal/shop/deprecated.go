@@ -64,7 +64,7 @@ func (tx *Tx) StopUnbegun(orderID, why string) (n int64, err error) {
 		return 0, err
 	}
 	for _, t := range waiting {
-		stopped, err := tx.stopTicket(t, why)
+		stopped, err := tx.stopTicket(t, outbox.Plainly(why))
 		if err != nil {
 			return n, err
 		}

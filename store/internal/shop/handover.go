@@ -252,34 +252,34 @@ func (tx *Tx) addInTurn(t outbox.NewTicket, earlier []int64) error {
 	return outbox.ComesAfter(tx.outboxTx, t.Key, earlier)
 }
 
-// gateHandover says why a ticket must not hand its order on, or returns "". An order that has ended still goes out where
-// a rule will tell of its end.
-func (tx *Tx) gateHandover(b *OrderBook, t outbox.Ticket) (string, error) {
+// gateHandover says why a ticket must not hand its order on, or returns the zero value. An order that has ended still
+// goes out where a rule will tell of its end.
+func (tx *Tx) gateHandover(b *OrderBook, t outbox.Ticket) (book.Stop, error) {
 	h, found, err := tx.handover(b.OrderID)
 	if err != nil {
-		return "", err
+		return book.Stop{}, err
 	}
 	moment := momentOf(t)
 	if !found || moment == OrderCancelled {
-		return "", nil
+		return book.Stop{}, nil
 	}
 	rules, err := tx.orderRules()
 	if err != nil {
-		return "", err
+		return book.Stop{}, err
 	}
 	ended := b.Ended() != ""
 	endWillBeTold := slices.ContainsFunc(rules, func(r Rule) bool { return r.On == OrderCancelled && rules.related(r.Ticket, t.EffectType) })
 	buyerDropped := h.buyerDigest != "" && h.buyer == ""
-	var objection string
+	var objection book.Stop
 	switch {
 	case ended && !endWillBeTold:
-		objection = "this order was " + b.Ended() + ", and no rule on " + OrderCancelled + " would tell of that"
+		objection = book.Stop{Ground: book.ForUntoldEnd, Text: "this order was " + b.Ended() + ", and no rule on " + OrderCancelled + " would tell of that"}
 	case moment == OrderAccepted && b.Stopped && !ended:
-		objection = "the customer disputes the payment of this order"
+		objection = book.Stop{Ground: book.ForDispute, Text: "the customer disputes the payment of this order"}
 	case moment == OrderAccepted && buyerDropped:
-		objection = "the address of this order is no longer kept"
+		objection = book.Stop{Ground: book.ForNoAddress, Text: "the address of this order is no longer kept"}
 	}
-	return b.GateHandover(t.Key, objection), nil
+	return b.StopOfHandover(t.Key, objection), nil
 }
 
 // stopHandovers ends the waiting tickets that the gate would refuse.
@@ -294,18 +294,18 @@ func (tx *Tx) stopHandovers(b *OrderBook) error {
 		if momentOf(t) == "" {
 			continue
 		}
-		why, err := tx.gateHandover(b, t)
+		stop, err := tx.gateHandover(b, t)
 		if err != nil {
 			return err
 		}
-		if why == "" {
+		if stop.Ground == "" {
 			continue
 		}
 		t, _, err = outbox.TicketByKey(tx.outboxTx, t.Key) // for its id
 		if err != nil {
 			return err
 		}
-		if _, err := tx.stopTicket(t, why+stoppedAdvice); err != nil {
+		if _, err := tx.stopTicket(t, asStopped(whyStopped(stop))); err != nil {
 			return err
 		}
 	}

@@ -1,26 +1,18 @@
 package shop
 
 import (
-	"cmp"
 	"fmt"
 
 	"comanda/schema/book"
 	"comanda/store/internal/outbox"
 )
 
-// The acts of an operator.
-const (
-	ActRetry   = "retry"
-	ActDiscard = "discard"
-	ActResolve = "resolve"
-	ActSettle  = "settle" // it was done by hand, or is given up
-	ActUndo    = "undo"
-	ActFail    = "fail" // a refund that was done or pending has failed at the gateway
-)
+// The outbox checks a person's act on a ticket, logs it and moves the ticket. The shop adds its gate to the checks, and
+// draws the consequences for the order.
 
 // TicketAct is an operator's act on one ticket.
 type TicketAct struct {
-	Do         string   // one of the acts above
+	Do         string   // ActRetry or one of its fellows
 	SendAgain  bool     // retry: the operator has confirmed that it may go out a second time
 	Happened   bool     // resolve, settle
 	Reference  string   // resolve: the target's own id, or whom was asked
@@ -35,308 +27,125 @@ type TicketAct struct {
 	followsNo bool
 }
 
-// ticketFacts holds the facts that an act is checked against.
+// ticketFacts are the facts that an act is checked against.
 type ticketFacts struct {
-	ticket       outbox.Ticket
-	unknown      bool
-	effect       outbox.EffectState
-	inLedger     bool
-	simulated    bool // its ledger row is of an effect in this file
-	compensating bool
-	keySpent     bool // a send of its own is in doubt, and the target only repeats its answer to that key
-	gate         verdict
-	epoch        outbox.Epoch
-	undoneTo     string // the state after an undo; "" if it is too late
+	outbox.ActFacts
+	epoch outbox.Epoch
 }
 
-const sqlInLedger = `SELECT how = 'local' FROM ledger WHERE effect_key = $1`
-
 func (tx *Tx) ticketFacts(id int64) (s ticketFacts, err error) {
-	if s.ticket, err = tx.Ticket(id); err != nil {
+	t, err := tx.Ticket(id)
+	if err != nil {
 		return s, err
 	}
-	err = tx.Together(
-		func() (err error) {
-			if s.unknown, err = tx.HasUnknown(id); err == nil && !s.unknown && s.ticket.Status == outbox.StatusPending {
-				s.unknown, err = outbox.DuePresumed(tx.outboxTx, id)
-			}
-			return err
-		},
-		func() (err error) { s.effect, err = tx.EffectState(s.ticket); return err },
-		func() (err error) {
-			s.inLedger, err = tx.sql.Find(sqlInLedger, []any{s.ticket.Key}, &s.simulated)
-			return err
-		},
-		func() (err error) { s.keySpent, err = tx.spentInDoubt(id); return err },
-		func() (err error) { s.gate, err = tx.gate(s.ticket); return err },
+	var gate verdict
+	var compensating bool
+	s.ActFacts, err = outbox.ReadActFacts(tx.outboxTx, t,
+		func() (err error) { gate, err = tx.gate(t); return err },
 		func() (err error) { s.epoch, err = tx.Epoch(); return err },
-		func() (err error) { s.compensating, err = tx.Compensating(s.ticket.AggregateID); return err })
+		func() (err error) { compensating, err = tx.Compensating(t.AggregateID); return err })
+	// In an order that is taken back only the lines are not sent again; its releases and its refund may be.
+	s.TakenBack = compensating && t.EffectType == outbox.TicketInventorySync
+	s.Gate = outbox.GateFacts{Refuses: gate.refuses(), Says: gate.why.Detail, Beyond: gate.beyond, Waits: gate.asked.Waits,
+		Deaf: gate.refuses() && gate.book == nil}
 	return s, err
 }
 
 // MayAct returns the ticket if the act is allowed now, a *Conflict if it is not, and ErrNotFound.
 func (tx *Tx) MayAct(id int64, a TicketAct) (outbox.Ticket, error) {
+	t, _, err := tx.checkAct(id, a)
+	return t, err
+}
+
+// checkAct is MayAct. For an undo it also returns the act that is taken back.
+func (tx *Tx) checkAct(id int64, a TicketAct) (t outbox.Ticket, last outbox.OperatorAct, err error) {
 	s, err := tx.ticketFacts(id)
+	t = s.Ticket
 	if err != nil {
-		return s.ticket, err
+		return t, last, err
 	}
-	if a.Do == ActUndo {
-		if s.undoneTo, _, err = tx.beforeAct(s, a); err != nil {
-			return s.ticket, err
+	if a.Do == outbox.ActUndo {
+		last, s.Undoable, err = tx.actToUndo(s, a.Seen)
+		if err != nil {
+			return t, last, err
 		}
 	}
-	if o, state := s.against(a); o != "" {
-		why := fmt.Sprintf("ticket %d %s", id, sentences[o])
-		if o == hasQuestion || o == moreThanPaid || o == orderUnreadable {
-			why += ". The cause: " + s.gate.why
+	conflict := s.Object(outbox.Wish{Do: a.Do, SendAgain: a.SendAgain, Happened: a.Happened, Seen: a.Seen})
+	if conflict == nil {
+		return t, last, checkWay(a.Way, "")
+	}
+	if conflict.Objection == outbox.HasQuestion && s.epoch.Number != 0 {
+		warning, err := tx.warningOfGap(t)
+		if err != nil {
+			return t, last, err
 		}
-		if o == hasQuestion && s.epoch.Number != 0 {
-			warning, err := tx.warningOfGap(s.ticket)
-			if err != nil {
-				return s.ticket, err
-			}
-			why += warning
-		}
-		return s.ticket, &Conflict{State: state, Objection: o, Why: why}
+		conflict.Why += warning
 	}
-	if err := checkWay(a.Way, ""); err != nil {
-		return s.ticket, err
-	}
-	return s.ticket, nil
-}
-
-// against returns the objection to an act, or "".
-func (s ticketFacts) against(a TicketAct) (o Objection, state string) {
-	state = s.ticket.Status
-	if a.Do == ActUndo {
-		return s.againstUndo(), state
-	}
-	if a.Seen != "" && a.Seen != s.ticket.Version() {
-		return changedSince, state
-	}
-	if a.Do == ActFail && state != "processing" {
-		return s.againstFail(), state
-	}
-	switch state {
-	case "done":
-		return alreadyDone, state
-	case "discarded":
-		return alreadyDiscarded, state
-	case "processing":
-		return beingCarried, state
-	}
-	if s.inLedger && !(a.Do == ActResolve && a.Happened) {
-		return s.happened(), "in the ledger"
-	}
-	switch {
-	case a.Do == ActRetry && s.takenBack():
-		return beingTakenBack, "compensating"
-	case a.Do == ActRetry:
-		return s.againstRetry(a), state
-	case a.Do == ActSettle:
-		return s.againstSettle(a), state
-	case a.Do == ActDiscard:
-		return s.againstDiscard(), state
-	}
-	return s.againstResolve(), state
-}
-
-// takenBack: in a compensating order only the lines are not sent again; its releases and its refund may be.
-func (s ticketFacts) takenBack() bool {
-	return s.compensating && s.ticket.EffectType == outbox.TicketInventorySync
-}
-
-// happened returns the objection for a ticket whose effect is in the ledger.
-func (s ticketFacts) happened() Objection {
-	if s.mayResolve() {
-		return didHappen
-	}
-	return willBeDone
-}
-
-// againstRetry refuses a confirmation that could not be carried out, and a retry that lacks one.
-func (s ticketFacts) againstRetry(a TicketAct) Objection {
-	if s.ticket.AcceptedAt != nil { // it is never sent again, and needs no confirmation to be looked up
-		if a.SendAgain {
-			return notSentAgain
-		}
-		return ""
-	}
-	switch {
-	case s.gate.beyond && s.unknown && s.mayResolve(): // only then can its rest be sent
-		return resolveFirst
-	case s.gate.beyond && s.gate.asked.Waits:
-		return awaitsOther
-	case s.gate.beyond:
-		return moreThanPaid
-	case s.gate.why != "" && s.gate.book == nil: // the gate could not read the confirmation either
-		return orderUnreadable
-	case s.keySpent && s.mayResolve():
-		return keyIsSpent
-	case s.keySpent && a.SendAgain:
-		return findingOut
-	case s.gate.why != "" && s.ticket.Status != outbox.StatusPending && !a.SendAgain:
-		return hasQuestion
-	case s.failed() && !a.SendAgain:
-		return hasFailed
-	case s.ticket.Status == outbox.StatusReview && !a.SendAgain:
-		return underReview
-	case s.ticket.Status == outbox.StatusDead && s.unknown && !a.SendAgain:
-		return unclearSend
-	}
-	return ""
-}
-
-func (s ticketFacts) failed() bool {
-	return s.ticket.Status == outbox.StatusReview && s.effect == outbox.EffectFailed
-}
-
-func (s ticketFacts) againstFail() Objection {
-	if s.failed() {
-		return hasFailed
-	}
-	taken := (s.ticket.Status == outbox.StatusDone && !s.simulated) || s.ticket.AcceptedAt != nil
-	if !taken || !outbox.IsRefund(s.ticket.EffectType) {
-		return notConfirmed
-	}
-	return ""
-}
-
-func (s ticketFacts) againstDiscard() Objection {
-	switch {
-	case s.ticket.AtTarget():
-		return stillPending
-	case s.unknown && s.ticket.Status == outbox.StatusPending:
-		return findingOut
-	case s.unknown:
-		return resolveFirst
-	case s.ticket.Status == outbox.StatusReview:
-		return resolveIt
-	}
-	return ""
-}
-
-func (s ticketFacts) againstResolve() Objection {
-	switch {
-	case s.mayResolve():
-		return ""
-	case s.unknown:
-		return findingOut
-	}
-	return nothingOpen
-}
-
-// mayResolve reports whether a person may state the ticket's outcome.
-func (s ticketFacts) mayResolve() bool {
-	return s.ticket.Status == outbox.StatusReview || s.ticket.AcceptedAt != nil || (s.ticket.Status == outbox.StatusDead && (s.unknown || s.inLedger))
+	return t, last, conflict
 }
 
 // Act carries out an operator's act on one ticket and returns the ticket as it stands then. It returns a
 // *Conflict if the state does not allow it, or ErrNotFound.
 func (tx *Tx) Act(id int64, a TicketAct) (outbox.Ticket, error) {
-	t, err := tx.MayAct(id, a)
+	t, last, err := tx.checkAct(id, a)
 	if err != nil {
 		return t, err
 	}
-	if a.Do == ActUndo {
-		if err := cmp.Or(tx.undo(t, a), tx.followTouched()); err != nil {
-			return t, err
-		}
-		return tx.Ticket(id)
+	if a.Do == outbox.ActUndo {
+		err = tx.undo(t, last, a.Who)
+	} else {
+		err = tx.logAndDo(t, a)
 	}
-	action, do := tx.act(t, a)
-	if do == nil {
-		return t, fmt.Errorf("there is no act %q", a.Do)
-	}
-	if err := tx.Log(a.Who, action, outbox.TicketSubject(id), a.detail(t)); err != nil { // the cause before its effect
+	if err != nil {
 		return t, err
 	}
-	if undoable[action] != "" && !outbox.MovesOrder(t.EffectType) {
-		if err := outbox.KeepPlace(tx.outboxTx, id); err != nil {
-			return t, err
-		}
-	}
-	if err := do(); err != nil {
-		return t, err
-	}
-	if err := cmp.Or(tx.touchTicket(id), tx.followTouched()); err != nil {
+	if err := tx.followTouched(); err != nil {
 		return t, err
 	}
 	return tx.Ticket(id)
 }
 
-// act returns an act's name in the operator log and its function; nil for an unknown act.
-func (tx *Tx) act(t outbox.Ticket, a TicketAct) (action string, do func() error) {
+func (tx *Tx) logAndDo(t outbox.Ticket, a TicketAct) error {
+	code, do := tx.act(t, a)
+	if do == nil {
+		return fmt.Errorf("there is no act %q", a.Do)
+	}
+	remarks := outbox.Remarks{Reason: a.Reason, Reference: a.Reference, SendAgain: a.SendAgain}
+	if err := outbox.LogOnTicket(tx.outboxTx, a.Who, code, t, remarks); err != nil { // the cause before its effect
+		return err
+	}
+	if outbox.CanBeUndone(code) && !outbox.MovesOrder(t.EffectType) {
+		if err := outbox.KeepPlace(tx.outboxTx, t.ID); err != nil {
+			return err
+		}
+	}
+	if err := do(); err != nil {
+		return err
+	}
+	return tx.touchTicket(t.ID)
+}
+
+// act returns an act's code in the operator log and its function; nil for an unknown act.
+func (tx *Tx) act(t outbox.Ticket, a TicketAct) (code outbox.ActCode, do func() error) {
 	switch {
-	case a.Do == ActRetry:
-		return actionRetried, func() error { return tx.retryByOperator(t, a) }
-	case a.Do == ActSettle && a.Happened:
-		return actionByHand, func() error { return tx.itHappened(t, a) }
-	case a.Do == ActDiscard, a.Do == ActSettle:
-		return actionDiscarded, func() error { return tx.discardByOperator(t, a.Reason) }
-	case a.Do == ActFail:
-		return "ticket failed at the target", func() error { return tx.failLater(t.ID, a.Reason) }
-	case a.Do == ActResolve && a.Happened:
-		return "ticket resolved: it happened", func() error { return tx.itHappened(t, a) }
-	case a.Do == ActResolve:
-		return "ticket resolved: it did not happen", func() error { return tx.itDidNot(t, a) }
+	case a.Do == outbox.ActRetry:
+		return outbox.LogRetried, func() error { return tx.retryByOperator(t, a) }
+	case a.Do == outbox.ActSettle && a.Happened:
+		return outbox.LogDoneByHand, func() error { return tx.itHappened(t, a) }
+	case a.Do == outbox.ActDiscard, a.Do == outbox.ActSettle:
+		return outbox.LogDiscarded, func() error { return tx.giveUp(t, whyDiscarded(a.Reason)) }
+	case a.Do == outbox.ActFail:
+		failure := outbox.Failure{Ticket: t.ID, Says: a.Reason, Args: outbox.NewArgs("reason", a.Reason)}
+		return outbox.LogFailed, func() error { return tx.failLater(failure) }
+	case a.Do == outbox.ActResolve && a.Happened:
+		return outbox.LogHappened, func() error { return tx.itHappened(t, a) }
+	case a.Do == outbox.ActResolve:
+		return outbox.LogDidNotHappen, func() error { return tx.itDidNot(t, a) }
 	}
 	return "", nil
 }
 
-// detail is the act's reason and the ticket's earlier state, which a retry wipes from the ticket itself.
-func (a TicketAct) detail(was outbox.Ticket) string {
-	s := "was " + was.Status
-	if was.Detail != "" {
-		s += ": " + was.Detail
-	}
-	return s + a.remarks()
-}
-
-func (a TicketAct) remarks() (s string) {
-	if a.Reason != "" {
-		s += "; " + a.Reason
-	}
-	if a.Reference != "" {
-		s += " (reference " + a.Reference + ")"
-	}
-	if a.SendAgain {
-		s += " (send again)"
-	}
-	return s
-}
-
-// A ticket that is sent early waits from now on, unless the clock shows a time that not_before does not take.
-const sqlRetryByOperator = `UPDATE outbox SET status = 'pending', due_at = ` + outbox.EndOfOvertaker + `,
-	failures = 0, lookups = 0, crashes = 0, processed_at = NULL, detail = '',
-	not_before = CASE WHEN not_before > $3 THEN CASE WHEN $3 >= 100000000000 THEN $3 ELSE 0 END ELSE not_before END WHERE id = $1 AND status = $2`
-
-// A presumed send does not count: the original file would not have used a spent key either.
-const sqlOwnUnknown = `SELECT 1 FROM attempts WHERE ticket_id = $1 AND ` + outbox.IsUnknown + ` AND NOT ` + outbox.IsPresumed + ` LIMIT 1`
-
-// The newest send in doubt got a final answer that was a stored one, or that says that the key is taken. A first error
-// does not count: not every target stores it.
-const sqlSpentInDoubt = `SELECT final = 1 AND (replayed <> 0 OR outcome IS NOT DISTINCT FROM 'unclear') FROM attempts
-	WHERE ticket_id = $1 AND ` + outbox.IsUnknown + ` AND NOT ` + outbox.IsPresumed + ` ORDER BY id DESC LIMIT 1`
-
-// spentInDoubt reports whether a retry could only fetch the target's stored answer again, since it keeps the key of a send
-// in doubt. Only a person's word that nothing has happened makes a new key safe.
-func (tx *Tx) spentInDoubt(ticket int64) (spent bool, err error) {
-	_, err = tx.sql.Find(sqlSpentInDoubt, []any{ticket}, &spent)
-	return spent, err
-}
-
-// RetryRenewsKey reports whether a retry would send a ticket under a new key: its key is spent, and no send of it is in
-// doubt. Otherwise the same key and bytes go out.
-func (tx *Tx) RetryRenewsKey(t outbox.Ticket) (bool, error) {
-	unknown, err := tx.sql.Find(sqlOwnUnknown, []any{t.ID}, new(int64))
-	if err != nil || unknown || t.Status == outbox.StatusPending {
-		return false, err
-	}
-	return tx.Spent(t.ID)
-}
-
-// retryByOperator makes a ticket due now. One that is still pending at its target is looked up, not sent.
+// retryByOperator lifts what the person's word answers, and makes the ticket due.
 func (tx *Tx) retryByOperator(t outbox.Ticket, a TicketAct) error {
 	if err := tx.confirm(t, a); err != nil {
 		return err
@@ -348,51 +157,58 @@ func (tx *Tx) retryByOperator(t outbox.Ticket, a TicketAct) error {
 			return err
 		}
 	}
-	renew, err := tx.RetryRenewsKey(t)
-	switch {
-	case err != nil:
-	case renew:
-		if err = outbox.RetireKey(tx.outboxTx, t.ID); err == nil && a.SendAgain {
-			err = tx.CloseUnknown(t.ID)
-		}
-	case a.SendAgain:
-		err = tx.CloseUnknown(t.ID)
-	}
-	if err == nil {
-		err = outbox.Thaw(tx.outboxTx, t.ID)
-	}
-	if err == nil {
-		_, err = tx.sql.Exec(sqlReleaseHeld, t.ID)
-	}
+	newKey, err := outbox.PrepareRetry(tx.outboxTx, t, a.SendAgain)
 	if err != nil {
 		return err
 	}
-	if err := tx.retryGarbled(t, a.SendAgain && !a.followsNo, renew); err != nil {
+	if _, err := tx.sql.Exec(sqlReleaseHeld, t.ID); err != nil {
 		return err
 	}
-	_, err = tx.sql.Exec(sqlRetryByOperator, t.ID, t.Status, tx.Now())
-	outbox.MadeDue(tx.outboxTx)
-	return err
+	if err := tx.retryGarbled(t, a.SendAgain && !a.followsNo, newKey); err != nil {
+		return err
+	}
+	return outbox.RetryByPerson(tx.outboxTx, t)
 }
 
 // confirm notes that a person wants a ticket to go out in spite of the gate's question.
 func (tx *Tx) confirm(t outbox.Ticket, a TicketAct) error {
 	v, err := tx.gate(t)
-	if err != nil || v.why == "" || !a.SendAgain {
+	if err != nil {
 		return err
+	}
+	if !v.refuses() || !a.SendAgain {
+		return nil
 	}
 	v.asked.Return = t.Key
 	return tx.Remark(t.AggregateID, v.asked.No())
 }
 
-const sqlEndByOperator = `UPDATE outbox SET status = $3, processed_at = $4, detail = $5, ended_seq = $6 WHERE id = $1 AND status = $2`
+// whyDiscarded has a person's own words as its detail.
+func whyDiscarded(reason string) outbox.Why {
+	return outbox.NewWhy(reason, outbox.CauseDiscarded, "reason", reason)
+}
 
-func (tx *Tx) endByOperator(t outbox.Ticket, status, detail string) error {
-	seq, err := tx.sql.Seq()
+// giveUp discards a ticket, and gives a refund's return up with it.
+func (tx *Tx) giveUp(t outbox.Ticket, why outbox.Why) error {
+	b, err := tx.bookOfRefund(t)
 	if err != nil {
 		return err
 	}
-	if _, err := tx.sql.Exec(sqlEndByOperator, t.ID, t.Status, status, tx.Now(), detail, seq); err != nil {
+	if b == nil {
+		return tx.discard(t, why)
+	}
+	r, isReturn := b.Return(t.Key)
+	if isReturn && r.Promise == book.Stands {
+		if err := tx.setPromise(t.AggregateID, t.Key, b.afterDiscard(r.Return)); err != nil {
+			return err
+		}
+	}
+	return tx.discard(t, why)
+}
+
+// discard leaves the book as it is.
+func (tx *Tx) discard(t outbox.Ticket, why outbox.Why) error {
+	if err := outbox.Discard(tx.outboxTx, t, why); err != nil {
 		return err
 	}
 	return tx.lineEnded(t.AggregateID)

@@ -1,7 +1,6 @@
 package shop
 
 import (
-	"cmp"
 	"errors"
 
 	"comanda/store/internal/outbox"
@@ -12,33 +11,25 @@ var ErrUnpaid = errors.New("this order was never paid, so no money is refunded f
 
 // AddTicket puts an operator's ticket on the rail unless its key is taken, and returns the ticket that has the key.
 func (tx *Tx) AddTicket(n outbox.NewTicket, who string) (t outbox.Ticket, added bool, err error) {
-	if err = tx.sql.NoDraft(); err == nil {
-		added, err = tx.PutTicket(&t, n, who)
+	if err := tx.sql.NoDraft(); err != nil {
+		return t, false, err
 	}
+	added, err = tx.PutTicket(&t, n, who)
 	return t, added, err
 }
 
 // PutTicket is AddTicket for a draft, which fills a new ticket in only after its commit.
 func (tx *Tx) PutTicket(t *outbox.Ticket, n outbox.NewTicket, who string) (added bool, err error) {
 	var found bool
-	if *t, found, err = outbox.TicketByKey(tx.outboxTx, n.Key); err != nil || found {
+	*t, found, err = outbox.TicketByKey(tx.outboxTx, n.Key)
+	if err != nil {
 		return false, err
 	}
-	if n.EffectType == outbox.Centre {
-		return false, ErrReport
+	if found {
+		return false, nil
 	}
-	if err := cmp.Or(outbox.CheckEffectName(n.EffectType), tx.refuseForwarded(n.OrderID)); err != nil {
+	if err := tx.mayAddTicket(n); err != nil {
 		return false, err
-	}
-	if sold, err := tx.soldAtTill(n.OrderID); err != nil || (sold && outbox.IsRefund(n.EffectType)) {
-		return false, cmp.Or(err, ErrAtTill)
-	}
-	o, decided, err := tx.Order(n.OrderID)
-	if err != nil || (o.Unpaid && o.Deposit == "" && outbox.IsRefund(n.EffectType)) {
-		return false, cmp.Or(err, ErrUnpaid)
-	}
-	if decided && outbox.IsRefund(n.EffectType) && tx.sql.Drafted() { // the order's book reads the ticket's id
-		return false, tx.sql.NoDraft()
 	}
 	if _, err = tx.InsertTickets(n); err != nil {
 		return false, err
@@ -51,4 +42,35 @@ func (tx *Tx) PutTicket(t *outbox.Ticket, n outbox.NewTicket, who string) (added
 		return false, err
 	}
 	return true, outbox.TicketLater(tx.outboxTx, t, n.Key)
+}
+
+func (tx *Tx) mayAddTicket(n outbox.NewTicket) error {
+	if n.EffectType == outbox.Centre {
+		return ErrReport
+	}
+	if err := outbox.CheckEffectName(n.EffectType); err != nil {
+		return err
+	}
+	if err := tx.refuseForwarded(n.OrderID); err != nil {
+		return err
+	}
+	refund := outbox.IsRefund(n.EffectType)
+	sold, err := tx.soldAtTill(n.OrderID)
+	if err != nil {
+		return err
+	}
+	if refund && sold {
+		return ErrAtTill
+	}
+	o, decided, err := tx.Order(n.OrderID)
+	if err != nil {
+		return err
+	}
+	if refund && o.Unpaid && o.Deposit == "" {
+		return ErrUnpaid
+	}
+	if refund && decided && tx.sql.Drafted() { // the order's book reads the ticket's id
+		return tx.sql.NoDraft()
+	}
+	return nil
 }

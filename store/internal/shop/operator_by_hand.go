@@ -1,24 +1,22 @@
 package shop
 
 import (
-	"cmp"
-
 	"comanda/schema/book"
 	"comanda/store/internal/outbox"
 )
 
-const sqlReviewByOperator = `UPDATE outbox SET status = 'review', processed_at = NULL WHERE id = $1 AND status = 'dead'`
-
 // itHappened ends a ticket whose effect a person has brought about or seen. For a refund it books that person's word.
 func (tx *Tx) itHappened(t outbox.Ticket, a TicketAct) error {
 	b, err := tx.bookOfRefund(t)
-	if err == nil && b != nil {
-		err = tx.noteByHand(b, t, a)
-	}
 	if err != nil {
 		return err
 	}
-	return tx.doneByHand(t, a.LedgerType)
+	if b != nil {
+		if err := tx.noteByHand(b, t, a); err != nil {
+			return err
+		}
+	}
+	return outbox.DoneByHand(tx.outboxTx, t.ID, a.LedgerType)
 }
 
 // noteByHand books a refund that a person vouches for. If a send of ours is in doubt, it may be that very one.
@@ -36,19 +34,15 @@ func (tx *Tx) noteByHand(b *OrderBook, t outbox.Ticket, a TicketAct) error {
 	if b.inDoubt(t.Key) && t.WireKey != nil && a.Way != book.ByCash && a.Way != book.ByTransfer {
 		note.Key = *t.WireKey
 	}
-	return cmp.Or(tx.insertMovements(note), tx.touchPaidBy(b.payment))
+	return tx.addNotes(b, note)
 }
 
-// doneByHand writes the ledger by hand and makes the ticket done.
-func (tx *Tx) doneByHand(t outbox.Ticket, ledgerType string) error {
-	if err := tx.CloseUnknown(t.ID); err != nil {
+// addNotes books a person's notes of refunds. They count in every order that shares the payment.
+func (tx *Tx) addNotes(b *OrderBook, notes ...book.Movement) error {
+	if err := tx.insertMovements(notes...); err != nil {
 		return err
 	}
-	if _, err := tx.sql.Exec(sqlReviewByOperator, t.ID); err != nil {
-		return err
-	}
-	_, err := tx.Remember(t.ID, ledgerType, "by hand")
-	return err
+	return tx.touchPaidBy(b.payment)
 }
 
 func (tx *Tx) itDidNot(t outbox.Ticket, a TicketAct) error {
@@ -61,7 +55,10 @@ func (tx *Tx) itDidNot(t outbox.Ticket, a TicketAct) error {
 	if err := tx.sql.Do(sqlHeldNoMore, t.ID); err != nil {
 		return err
 	}
-	if err := tx.endByOperator(t, "dead", "it did not happen: "+a.Reason); err != nil {
+	if err := outbox.DidNotHappen(tx.outboxTx, t, a.Reason); err != nil {
+		return err
+	}
+	if err := tx.lineEnded(t.AggregateID); err != nil {
 		return err
 	}
 	return tx.rulesOnFailed(t.ID)

@@ -1,9 +1,7 @@
 package shop
 
 import (
-	"cmp"
 	"fmt"
-	"strings"
 
 	"comanda/schema/book"
 	"comanda/store/internal/engine"
@@ -30,39 +28,17 @@ func (tx *Tx) movedOn(orderID string, seq, at int64) (bool, error) {
 	return tx.sql.Find(sqlMovedOn, []any{orderID, seq}, new(int64))
 }
 
-// undoable maps the actions that can be undone to the state that they leave a ticket in.
-var undoable = map[string]string{actionRetried: "pending", actionDiscarded: "discarded", actionByHand: "done"}
-
-// beforeAct returns the state and detail that an undo gives a ticket; status is "" if it is too late. The undo names the
-// act's reason and reference, and the version that the act left.
-func (tx *Tx) beforeAct(s ticketFacts, a TicketAct) (status, detail string, err error) {
-	t := s.ticket
-	last, err := tx.lastAct(t.ID)
-	if err != nil || a.Seen != t.Version() || t.ClaimedSeq > last.Seq || undoable[last.Action] != t.Status {
-		return "", "", err
+// actToUndo returns a ticket's last act, and whether neither the ticket nor its order has moved on since.
+func (tx *Tx) actToUndo(s ticketFacts, seen string) (last outbox.OperatorAct, undoable bool, err error) {
+	last, err = outbox.LastOnTicket(tx.outboxTx, s.Ticket.ID)
+	if err != nil {
+		return last, false, err
 	}
-	if s.unknown || t.AcceptedAt != nil || s.inLedger != (t.Status == outbox.StatusDone) || s.takenBack() {
-		return "", "", nil
+	if !s.MayUndo(last, seen) {
+		return last, false, nil
 	}
-	if moved, err := tx.movedOn(t.AggregateID, last.Seq, last.At); err != nil || moved {
-		return "", "", err
-	}
-	was, same := strings.CutSuffix(last.Detail, TicketAct{Reason: a.Reason, Reference: a.Reference}.remarks())
-	status, detail, _ = strings.Cut(strings.TrimPrefix(was, "was "), ": ")
-	switch {
-	case !same || (last.Action == actionRetried && status != "dead"): // "send again" has closed doubts for good
-		return "", "", nil
-	case status == "pending":
-		return "dead", "a person discarded it and undid that: retry it to have it go out", nil
-	}
-	return status, detail, nil
-}
-
-func (s ticketFacts) againstUndo() Objection {
-	if s.undoneTo == "" {
-		return pastUndoing
-	}
-	return ""
+	moved, err := tx.movedOn(s.Ticket.AggregateID, last.Seq, last.At)
+	return last, !moved, err
 }
 
 // undoInBook has a discarded refund's return stand again, or strikes the note that it was paid by hand.
@@ -77,16 +53,8 @@ func (tx *Tx) undoInBook(t outbox.Ticket) error {
 	return tx.strikePayers(t, book.Person)
 }
 
-func (tx *Tx) undo(t outbox.Ticket, a TicketAct) error {
-	s, err := tx.ticketFacts(t.ID)
-	if err != nil {
-		return err
-	}
-	status, detail, err := tx.beforeAct(s, a)
-	if err != nil {
-		return err
-	}
-	if err := tx.Log(a.Who, "ticket act undone", outbox.TicketSubject(t.ID), "was "+t.Status); err != nil {
+func (tx *Tx) undo(t outbox.Ticket, last outbox.OperatorAct, who string) error {
+	if err := outbox.LogAs(tx.outboxTx, who, outbox.LogUndone, outbox.TicketSubject(t.ID), "was "+t.Status); err != nil {
 		return err
 	}
 	if err := tx.endedTicketChanged(t.ID); err != nil {
@@ -95,49 +63,51 @@ func (tx *Tx) undo(t outbox.Ticket, a TicketAct) error {
 	if err := tx.undoInBook(t); err != nil {
 		return err
 	}
-	if _, err := tx.sql.Exec(SQLUnledger, t.ID); err != nil {
+	if err := outbox.Undo(tx.outboxTx, t, last); err != nil {
 		return err
 	}
-	seq, err := tx.sql.Seq()
-	if err != nil {
-		return err
-	}
-	var ended any
-	if status == "dead" {
-		ended = tx.Now()
-	}
-	if _, err = tx.sql.Exec(sqlEndByOperator, t.ID, t.Status, status, ended, detail, seq); err != nil || outbox.MovesOrder(t.EffectType) {
-		return err
+	if outbox.MovesOrder(t.EffectType) { // those stand in no line
+		return nil
 	}
 	return tx.backInTurn(t)
 }
 
-const overtaken = "a later ticket may have gone out before this one; "
-
 // Warns in the detail of ticket $1, which ended at seq $2, if a ticket that would have waited for it was claimed since.
 // A later ticket has a higher id or a higher seq: on PostgreSQL neither alone follows the commits.
-const sqlOvertaken = `UPDATE outbox SET detail = '` + overtaken + `' || replace(detail, '` + overtaken + `', '') WHERE id = $1 AND EXISTS (
+const sqlOvertaken = `UPDATE outbox SET ` + outbox.SetOvertaken + ` WHERE id = $1 AND EXISTS (
 	SELECT 1 FROM outbox AS later WHERE aggregate_id = outbox.aggregate_id AND (id > $1 OR seq > outbox.seq) AND claimed_seq > $2
 	AND (status || '' IN ('done', 'processing') OR EXISTS (SELECT 1 FROM attempts WHERE ticket_id = later.id AND ` + outbox.IsUnknown + `))
 	AND (outbox.left_place > 0 AND +effect_type IN (SELECT effect_type FROM ordered_types) OR $3 AND ` + IsHandover + `))`
 
 // backInTurn has the unfinished tickets before and behind an ended one wait as they did before it ended.
 func (tx *Tx) backInTurn(t outbox.Ticket) error {
-	handsOn := momentOf(t) != ""
-	if err := cmp.Or(outbox.Rejoin(tx.outboxTx, t.ID), tx.sql.Do(sqlOvertaken, t.ID, t.EndedSeq, handsOn)); err != nil || !handsOn {
+	if err := outbox.Rejoin(tx.outboxTx, t.ID); err != nil {
 		return err
+	}
+	handsOn := momentOf(t) != ""
+	if err := tx.sql.Do(sqlOvertaken, t.ID, t.EndedSeq, handsOn); err != nil {
+		return err
+	}
+	if !handsOn {
+		return nil
 	}
 	rules, err := tx.orderRules()
 	if err != nil {
 		return err
 	}
 	open, err := engine.Collect(tx.sql, sqlOpenHandovers, []any{t.AggregateID}, outbox.ScanTicket)
+	if err != nil {
+		return err
+	}
 	for _, o := range open {
-		if err == nil && o.ID != t.ID && rules.related(o.EffectType, t.EffectType) {
-			err = outbox.PutTurn(tx.outboxTx, max(o.ID, t.ID), min(o.ID, t.ID))
+		if o.ID == t.ID || !rules.related(o.EffectType, t.EffectType) {
+			continue
+		}
+		if err := outbox.PutTurn(tx.outboxTx, max(o.ID, t.ID), min(o.ID, t.ID)); err != nil {
+			return err
 		}
 	}
-	return err
+	return nil
 }
 
 const sqlHoldAgain = `UPDATE deliveries SET state = 'held', reason = $2 WHERE order_id = $1 AND order_id <> '' AND state = 'closed' AND seq = $3 + 1`
@@ -145,11 +115,18 @@ const sqlHoldAgain = `UPDATE deliveries SET state = 'held', reason = $2 WHERE or
 // ReopenSale has an order wait again that a person closed at seq. False means that it is too late.
 func (tx *Tx) ReopenSale(orderID string, seq int64, who string) (bool, error) {
 	s, _, err := tx.Sale(orderID)
-	if err != nil || s.State != SaleClosed || s.Seq != seq {
+	if err != nil {
 		return false, err
 	}
-	if moved, err := tx.movedOn(orderID, seq, *s.SettledAt); err != nil || moved {
+	if s.State != SaleClosed || s.Seq != seq {
+		return false, nil
+	}
+	moved, err := tx.movedOn(orderID, seq, *s.SettledAt)
+	if err != nil {
 		return false, err
+	}
+	if moved {
+		return false, nil
 	}
 	if _, err := tx.sql.Exec(sqlHoldAgain, orderID, s.Cause, seq); err != nil {
 		return false, err
@@ -165,8 +142,12 @@ const sqlReopenRefused = `UPDATE refused_bodies SET dismissed = 0 WHERE id = $1 
 
 // ReopenRefused undoes DismissRefused.
 func (tx *Tx) ReopenRefused(id int64, who string) (bool, error) {
-	if n, err := tx.sql.Exec(sqlReopenRefused, id); err != nil || n == 0 {
+	n, err := tx.sql.Exec(sqlReopenRefused, id)
+	if err != nil {
 		return false, err
+	}
+	if n == 0 {
+		return false, nil
 	}
 	return true, tx.Log(who, "refusal reopened", fmt.Sprintf("refused body %d", id), "")
 }
@@ -176,8 +157,12 @@ const sqlReopenDelivery = `UPDATE deliveries SET state = 'aside' WHERE id = $1 A
 
 // ReopenDelivery undoes CloseDelivery, as long as the body is kept.
 func (tx *Tx) ReopenDelivery(id int64, who string) (bool, error) {
-	if n, err := tx.sql.Exec(sqlReopenDelivery, id); err != nil || n == 0 {
+	n, err := tx.sql.Exec(sqlReopenDelivery, id)
+	if err != nil {
 		return false, err
+	}
+	if n == 0 {
+		return false, nil
 	}
 	return true, tx.Log(who, "delivery reopened", fmt.Sprintf("delivery %d", id), "")
 }

@@ -209,7 +209,7 @@ func (tx *Tx) GiveBack(n NewPart) (PartResult, error) {
 	if r.Repeat {
 		return r, nil
 	}
-	if err := tx.Log(n.Who, "order part given back", n.OrderID, r.Part.Amount+" "+b.Currency+" as "+n.ID+Because(n.Reason)+TicketAct{Reference: n.Reference}.remarks()); err != nil {
+	if err := tx.Log(n.Who, "order part given back", n.OrderID, r.Part.Amount+" "+b.Currency+" as "+n.ID+Because(n.Reason)+outbox.Remarks{Reference: n.Reference}.String()); err != nil {
 		return r, err
 	}
 	if err := tx.promise(b, &promised, n.Wait); err != nil {

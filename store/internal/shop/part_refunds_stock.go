@@ -93,7 +93,7 @@ func typedQuantity(l PartLine, article book.Article) (money.Amount, error) {
 }
 
 func (tx *Tx) inLedger(key string) (bool, error) {
-	return tx.sql.Find(sqlInLedger, []any{key}, new(bool))
+	return tx.sql.Find(outbox.SQLInLedger, []any{key}, new(bool))
 }
 
 const sqlAwaitStock = `UPDATE returns SET awaits_stock = $3 WHERE order_id = $1 AND effect_key = $2 AND awaits_stock <> $3`

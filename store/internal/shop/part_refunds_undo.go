@@ -18,11 +18,20 @@ func (p Part) owns(t outbox.Ticket) bool {
 // MayUndo reports whether a part stands and none of its tickets can have left. The parts of an order that is
 // taken back stay: its rest was reckoned with them.
 func (tx *Tx) MayUndo(orderID string, p Part) (bool, error) {
-	if compensating, err := tx.Compensating(orderID); err != nil || compensating || p.promise != book.Stands {
+	compensating, err := tx.Compensating(orderID)
+	if err != nil {
 		return false, err
 	}
-	if o, _, err := tx.Order(orderID); err != nil || (p.OnAccount() && (!o.Unpaid || o.CustomerID == Forgotten)) { // its customer has paid without this part
+	if compensating || p.promise != book.Stands {
+		return false, nil
+	}
+	o, _, err := tx.Order(orderID)
+	if err != nil {
 		return false, err
+	}
+	accountSettled := !o.Unpaid || o.CustomerID == Forgotten
+	if p.OnAccount() && accountSettled { // its customer has paid without this part
+		return false, nil
 	}
 	b, err := ReadBook(tx, orderID)
 	if err != nil {
@@ -44,8 +53,12 @@ func (tx *Tx) MayUndo(orderID string, p Part) (bool, error) {
 		}
 	}
 	for _, key := range keys {
-		if left, err := tx.mayHaveLeft(key); err != nil || left {
+		left, err := tx.mayHaveLeft(key)
+		if err != nil {
 			return false, err
+		}
+		if left {
+			return false, nil
 		}
 	}
 	return true, nil
@@ -60,18 +73,24 @@ func (tx *Tx) mayHaveLeft(key string) (bool, error) {
 		return tx.inLedger(key)
 	}
 	s, err := tx.ticketFacts(t.ID)
-	return s.unknown || s.inLedger || t.Status == outbox.StatusProcessing || t.Detail == outbox.PerhapsTwice, err
+	return s.Unknown || s.InLedger || t.Status == outbox.StatusProcessing || t.Cause.Code == outbox.CausePerhapsTwice, err
 }
 
 // UndoPart takes a part refund back with all its tickets. Its id stays used. It returns a *PartRefusal or ErrNotFound.
 func (tx *Tx) UndoPart(orderID, id, who string) (PartResult, error) {
 	r, err := tx.partResult(orderID, id)
-	if r.Repeat = r.Part.promise == book.Undone; err != nil || r.Repeat {
+	if err != nil {
 		return r, err
 	}
-	if may, err := tx.MayUndo(orderID, r.Part); err != nil {
+	r.Repeat = r.Part.promise == book.Undone
+	if r.Repeat {
+		return r, nil
+	}
+	may, err := tx.MayUndo(orderID, r.Part)
+	if err != nil {
 		return r, err
-	} else if !may {
+	}
+	if !may {
 		return r, &PartRefusal{Code: "too_late", Why: "this refund can't be undone: its money, its stock or its announcement may have left, it was discarded, or its order was taken back; see `comanda order show`"}
 	}
 	if err := tx.Log(who, "order part undone", orderID, id); err != nil {
@@ -93,24 +112,13 @@ func (tx *Tx) ticketsOfPart(orderID string, p Part) ([]outbox.Ticket, error) {
 
 func (tx *Tx) discardTicketsOf(orderID string, p Part) error {
 	tickets, err := tx.ticketsOfPart(orderID, p)
-	for _, t := range tickets {
-		if err == nil {
-			err = tx.endByOperator(t, "discarded", outbox.UndoneDetail)
-		}
-	}
-	return err
-}
-
-// discardByOperator gives a ticket up, and a refund's return with it.
-func (tx *Tx) discardByOperator(t outbox.Ticket, reason string) error {
-	b, err := tx.bookOfRefund(t)
-	if err == nil && b != nil {
-		if r, is := b.Return(t.Key); is && r.Promise == book.Stands {
-			err = tx.setPromise(t.AggregateID, t.Key, b.afterDiscard(r.Return))
-		}
-	}
 	if err != nil {
 		return err
 	}
-	return tx.endByOperator(t, "discarded", reason)
+	for _, t := range tickets {
+		if err := tx.discard(t, whyUndone); err != nil {
+			return err
+		}
+	}
+	return nil
 }

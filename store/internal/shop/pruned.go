@@ -54,16 +54,9 @@ const (
 	sqlPrunedByTicket = prunedTicket + `WHERE refund IS NOT NULL AND (order_id, effect_key) = (SELECT aggregate_id, idempotency_key FROM outbox WHERE id = $1)`
 )
 
-// formerID is the ticket's id if that is still free, or else a new one, which SQLite takes for NULL.
-const formerID = `coalesce((SELECT CAST($3 AS BIGINT) WHERE NOT EXISTS (SELECT 1 FROM outbox WHERE id = $3)),
-	/*SQLite*/ NULL /*PostgreSQL nextval('outbox_id_seq')*/)`
-
 // Another client may have put a ticket under the key meanwhile. It then takes the place of the pruned one.
 var sqlRevive = []string{
-	`INSERT INTO outbox (id, aggregate_id, effect_type, payload, idempotency_key, status, created_at, processed_at, seq, ended_seq)
-	SELECT ` + formerID + `, $1,
-		CASE effect_type WHEN '` + outbox.LedgerPartRefund + `' THEN '` + outbox.TicketPartRefund + `' ELSE '` + outbox.TicketIssueRefund + `' END, $4, $2, 'done', created_at, created_at, seq, seq
-	FROM ledger WHERE effect_key = $2 AND NOT EXISTS (SELECT 1 FROM outbox WHERE idempotency_key = $2)`,
+	outbox.SQLRevive,
 	`UPDATE outbox SET wire_key = $5 WHERE idempotency_key = $2 AND wire_key IS NULL`,
 	`INSERT INTO attempts (ticket_id, claim_token, begun_at, ended_at, outcome, receipt, detail, seq, ended_seq)
 	SELECT id, 'none', $7, $7, CASE WHEN status IN ('dead', 'discarded') THEN 'rejected' ELSE '` + outbox.Confirmed + `' END, $6, 'as its pruned attempts had said', $8, $8

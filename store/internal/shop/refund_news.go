@@ -56,10 +56,10 @@ func (tx *Tx) Hear(n News) (ours bool, err error) {
 			return false, err
 		}
 		fits, err := tx.fits(n, o)
-		ours = ours || fits
 		if err != nil {
 			return false, err
 		}
+		ours = ours || fits
 		if err := tx.ApplyNews(id); err != nil {
 			return false, err
 		}
@@ -74,7 +74,9 @@ func (tx *Tx) Hear(n News) (ours bool, err error) {
 // names the intent of a payment that a ticket may know by its charge.
 func (tx *Tx) fits(n News, o outbox.Outgoing) (bool, error) {
 	payment := o.Refs()["payment"]
-	if (n.Key != "" && n.Key == o.Key) || n.Payment == "" || payment == "" || n.Payment == payment {
+	byOurKey := n.Key != "" && n.Key == o.Key
+	namesDiffer := n.Payment != "" && payment != "" && n.Payment != payment
+	if byOurKey || !namesDiffer {
 		return true, nil
 	}
 	things, err := tx.mainNamesOf([]string{payment, n.Payment})
@@ -94,20 +96,26 @@ func (tx *Tx) ApplyNews(ticket int64) error {
 	all, err := engine.Collect(tx.sql, sqlTicketNews, []any{ticket}, func(scan func(...any) error, n *News) error {
 		return scan(&n.Key, &n.Receipt, &n.Payment, (*string)(&n.Outcome), &n.Says, &n.Asked)
 	})
-	if err != nil || len(all) == 0 {
+	if err != nil {
 		return err
 	}
+	if len(all) == 0 {
+		return nil
+	}
 	o, err := tx.Outgoing(ticket, outbox.LedgerRefund)
+	if err != nil {
+		return err
+	}
 	for _, n := range all {
-		var fits bool
-		if err == nil {
-			fits, err = tx.fits(n, o)
+		fits, err := tx.fits(n, o)
+		if err != nil {
+			return err
 		}
 		if fits {
 			return tx.applyNews(ticket, n)
 		}
 	}
-	return err
+	return nil
 }
 
 // How the ticket is in the ledger, whether a failure of its key is known, and whether that key may be another shop's.
@@ -121,16 +129,18 @@ func (tx *Tx) applyNews(ticket int64, n News) error {
 	if _, err := tx.sql.Find(sqlNewsStanding, []any{ticket}, &kind, &status, &how, &failed, &foreign); err != nil {
 		return err
 	}
-	last, err := tx.lastAct(ticket)
+	last, err := outbox.LastOnTicket(tx.outboxTx, ticket)
 	if err != nil {
 		return err
 	}
-	givenUp := status == "dead" || status == "discarded"
+	paidByHand := last.Code == outbox.LogDoneByHand || last.Code == outbox.LogPaidOtherwise
+	givenUp := status == outbox.StatusDead || status == outbox.StatusDiscarded
+	failureIsNews := how == "remote" || (!failed && !givenUp)
 	switch {
-	case (last.Action == actionByHand || last.Action == actionPaidOtherwise) && !failed && !foreign:
+	case paidByHand && !failed && !foreign:
 		return tx.hearOfSettled(ticket, n)
-	case n.Outcome == outbox.Failed && (how == "remote" || (!failed && !givenUp)):
-		return tx.failLater(ticket, n.sentence())
+	case n.Outcome == outbox.Failed && failureIsNews:
+		return tx.failLater(outbox.Failure{Ticket: ticket, Says: n.sentence(), Args: outbox.NewArgs("answer", n.Says)})
 	case n.Outcome == outbox.Failed, failed, foreign, how != "":
 		return nil
 	case n.Outcome == outbox.Accepted:
@@ -151,9 +161,11 @@ const sqlNoteNews = `INSERT INTO attempts (ticket_id, claim_token, begun_at, end
 
 // NoteNews adds a gateway's news to a ticket's story.
 func NoteNews(tx *Tx, ticket int64, outcome string, n News) (seq int64, err error) {
-	if seq, err = tx.sql.Seq(); err == nil {
-		_, err = tx.sql.Exec(sqlNoteNews, ticket, tx.Now(), outcome, n.Receipt, n.sentence(), seq)
+	seq, err = tx.sql.Seq()
+	if err != nil {
+		return seq, err
 	}
+	_, err = tx.sql.Exec(sqlNoteNews, ticket, tx.Now(), outcome, n.Receipt, n.sentence(), seq)
 	return seq, err
 }
 
@@ -164,15 +176,32 @@ const sqlRetiredUnfailed = `SELECT ticket_id FROM retired_keys AS k WHERE wire_k
 // hearOfRetired asks a person if a refund was made under a key of which a look-up or a person had said that it was not.
 func (tx *Tx) hearOfRetired(n News) error {
 	ticket, found, err := engine.First(tx.sql, sqlRetiredUnfailed, []any{n.Key}, engine.ScanID)
-	if err != nil || !found {
+	if err != nil {
 		return err
 	}
+	if !found {
+		return nil
+	}
+	told := News{Says: n.Says + " of " + n.Receipt + ", under the retired key " + n.Key, Asked: n.Asked}
+	return tx.askIfTwice(ticket, told, whyPerhapsTwice)
+}
+
+// hearOfSettled applies a gateway's late news to a refund that was paid by hand. A failure leaves it paid.
+func (tx *Tx) hearOfSettled(ticket int64, n News) error {
+	if n.Outcome == outbox.Failed || n.Outcome == outbox.Accepted {
+		return nil
+	}
+	return tx.askIfTwice(ticket, n, whyPaidBothWays)
+}
+
+// askIfTwice sends a refund to review of which the news says that it may have gone out twice.
+func (tx *Tx) askIfTwice(ticket int64, n News, why outbox.Why) error {
 	if err := tx.endedTicketChanged(ticket); err != nil {
 		return err
 	}
-	seq, err := NoteNews(tx, ticket, string(outbox.Doubtful), News{Says: n.Says + " of " + n.Receipt + ", under the retired key " + n.Key, Asked: n.Asked})
-	if err == nil {
-		_, err = tx.sql.Exec(sqlReopen, ticket, outbox.PerhapsTwice, seq)
+	seq, err := NoteNews(tx, ticket, string(outbox.Doubtful), n)
+	if err != nil {
+		return err
 	}
-	return err
+	return outbox.Reopen(tx.outboxTx, ticket, why, seq)
 }

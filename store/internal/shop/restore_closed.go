@@ -1,7 +1,6 @@
 package shop
 
 import (
-	"cmp"
 	"context"
 	"slices"
 
@@ -23,11 +22,8 @@ const (
 	closedPaid      = "paid"
 )
 
-const (
-	closedBeforeDetail = "it was not sent: it had been closed in the file that a restore has replaced"
-	actionClosedAgain  = "ticket closed as before the restore"
-	byRestoring        = "restore"
-)
+// byRestoring stands in the operator log for a person.
+const byRestoring = "restore"
 
 // closedRefund is a refund that the replaced file had closed without sending it.
 type closedRefund struct {
@@ -58,7 +54,13 @@ func (tx *Tx) keepClosed(all []closedRefund) (backup.GapRefunds, error) {
 				return nil, err
 			}
 		}
-		if err := cmp.Or(tx.enterAgain(c), tx.closeAgain(c.OrderID), tx.followTouched()); err != nil {
+		if err := tx.enterAgain(c); err != nil {
+			return nil, err
+		}
+		if err := tx.closeAgain(c.OrderID); err != nil {
+			return nil, err
+		}
+		if err := tx.followTouched(); err != nil {
 			return nil, err
 		}
 		t, _, err := outbox.TicketByKey(tx.outboxTx, c.Key)
@@ -92,8 +94,12 @@ func (tx *Tx) enterAgain(c closedRefund) error {
 	if NoBook(err) {
 		return nil
 	}
-	if err != nil || b.usesID(c.part.ID) || b.mayPromise(c.part.Amount) != nil || c.part.ToAccount.Above(b.OnCredit()) {
+	if err != nil {
 		return err
+	}
+	hasRoom := b.mayPromise(c.part.Amount) == nil && !c.part.ToAccount.Above(b.OnCredit())
+	if b.usesID(c.part.ID) || !hasRoom {
+		return nil
 	}
 	return tx.promise(b, c.part, 0)
 }
@@ -101,7 +107,7 @@ func (tx *Tx) enterAgain(c closedRefund) error {
 // By remarks_order, the key of outbox, and operator_log_subject. A person may open a ticket again that was closed so.
 const sqlClosedBefore = `SELECT effect_key, word, names, amount, at FROM remarks AS r WHERE order_id = $1 AND says = 'closed'
 	AND NOT EXISTS (SELECT 1 FROM outbox AS t, operator_log AS l WHERE t.idempotency_key = r.effect_key
-		AND l.subject = 'ticket ' || CAST(t.id AS TEXT) AND l.action = '` + actionClosedAgain + `') ORDER BY seq`
+		AND l.subject = 'ticket ' || CAST(t.id AS TEXT) AND l.act = '` + string(outbox.LogClosedAgain) + `') ORDER BY seq`
 
 // closedBefore returns the remarks about an order's refunds that are still to be closed, by their key.
 func (tx *Tx) closedBefore(orderID string) (map[string][]book.Remark, error) {
@@ -116,32 +122,49 @@ func (tx *Tx) closedBefore(orderID string) (map[string][]book.Remark, error) {
 // closeAgain closes those of an order's refunds that the replaced file had closed. It leaves a claimed one to the gate.
 func (tx *Tx) closeAgain(orderID string) error {
 	closed, err := tx.closedBefore(orderID)
-	if err != nil || len(closed) == 0 {
+	if err != nil {
 		return err
 	}
+	if len(closed) == 0 {
+		return nil
+	}
 	tickets, err := engine.Collect(tx.sql, outbox.SQLOrderTickets, []any{orderID}, outbox.ScanTicket)
+	if err != nil {
+		return err
+	}
 	for _, t := range tickets {
-		if said := closed[t.Key]; err == nil && said != nil && isUnclaimed(t) {
-			err = tx.closeTicketAgain(t, said)
+		said := closed[t.Key]
+		if said == nil || !isUnclaimed(t) {
+			continue
+		}
+		if err := tx.closeTicketAgain(t, said); err != nil {
+			return err
 		}
 	}
 	for key, said := range closed {
-		if err == nil && said[0].Word == closedUndone {
-			err = tx.undoAgain(orderID, key)
+		if said[0].Word != closedUndone {
+			continue
+		}
+		if err := tx.undoAgain(orderID, key); err != nil {
+			return err
 		}
 	}
-	return err
+	return nil
 }
 
 func isUnclaimed(t outbox.Ticket) bool {
-	return slices.Contains([]string{"pending", "dead", "review"}, t.Status)
+	return slices.Contains([]string{outbox.StatusPending, outbox.StatusDead, outbox.StatusReview}, t.Status)
 }
 
 func (tx *Tx) closeTicketAgain(t outbox.Ticket, said []book.Remark) error {
-	if happened, err := tx.inLedger(t.Key); err != nil || happened {
+	happened, err := tx.inLedger(t.Key)
+	if err != nil {
 		return err
 	}
-	if err := tx.Log(byRestoring, actionClosedAgain, outbox.TicketSubject(t.ID), TicketAct{Reason: said[0].Word}.detail(t)); err != nil {
+	if happened {
+		return nil
+	}
+	if err := outbox.LogOnTicket(tx.outboxTx, byRestoring, outbox.LogClosedAgain, t, outbox.Remarks{Reason: said[0].Word}); err != nil {
 		return err
 	}
 	ours := slices.ContainsFunc(said, func(r book.Remark) bool { return r.Word == closedPaid && noteIn(r).Key != "" })
@@ -155,9 +178,9 @@ func (tx *Tx) closeTicketAgain(t outbox.Ticket, said []book.Remark) error {
 	}
 	switch said[0].Word {
 	case closedUndone:
-		return tx.endByOperator(t, "discarded", outbox.UndoneDetail)
+		return tx.discard(t, whyUndone)
 	case closedDiscarded:
-		return tx.discardByOperator(t, closedBeforeDetail)
+		return tx.giveUp(t, whyClosedBefore)
 	}
 	return tx.payAgain(t, said)
 }
@@ -169,7 +192,7 @@ func (tx *Tx) payAgain(t outbox.Ticket, said []book.Remark) error {
 		return err
 	}
 	if b == nil {
-		return tx.doneByHand(t, ruled[t.EffectType])
+		return outbox.DoneByHand(tx.outboxTx, t.ID, ruled[t.EffectType])
 	}
 	var notes []book.Movement
 	for _, r := range said {
@@ -178,7 +201,7 @@ func (tx *Tx) payAgain(t outbox.Ticket, said []book.Remark) error {
 			notes = append(notes, note)
 		}
 	}
-	if err := cmp.Or(tx.insertMovements(notes...), tx.touchPaidBy(b.payment)); err != nil {
+	if err := tx.addNotes(b, notes...); err != nil {
 		return err
 	}
 	return tx.endTicketOf(b.OrderID, t.Key, byRestoring)
@@ -200,21 +223,31 @@ func (tx *Tx) undoAgain(orderID, key string) error {
 	b, err := ReadBook(tx, orderID)
 	if NoBook(err) {
 		return nil
-	} else if err != nil {
+	}
+	if err != nil {
 		return err
 	}
 	r, found := b.Return(key)
 	if !found || r.Promise != book.Stands || !r.Paid.IsZero() || r.Status == outbox.StatusProcessing {
 		return nil
 	}
-	if err := cmp.Or(tx.Log(byRestoring, "order part undone", orderID, r.ID), tx.setPromise(orderID, key, book.Undone)); err != nil {
+	if err := tx.Log(byRestoring, "order part undone", orderID, r.ID); err != nil {
+		return err
+	}
+	if err := tx.setPromise(orderID, key, book.Undone); err != nil {
 		return err
 	}
 	tickets, err := tx.ticketsOfPart(orderID, partOf(r, ""))
+	if err != nil {
+		return err
+	}
 	for _, t := range tickets {
-		if err == nil && isUnclaimed(t) {
-			err = cmp.Or(tx.CloseUnknown(t.ID), tx.endByOperator(t, "discarded", outbox.UndoneDetail))
+		if !isUnclaimed(t) {
+			continue
+		}
+		if err := tx.clearUpAndDiscard(t, whyUndone); err != nil {
+			return err
 		}
 	}
-	return err
+	return nil
 }

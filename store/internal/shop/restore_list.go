@@ -118,24 +118,16 @@ func (tx *Tx) doubtQueuedRefunds() error {
 	return nil
 }
 
-const sqlUnparkFromGap = `UPDATE outbox SET status = 'pending', due_at = 0, failures = 0, lookups = 0, detail = '', ended_seq = $2, gap_parked_seq = 0
-	WHERE id = $1 AND status = 'review'`
-
 // unpark makes those refunds of the list pending that are in review. Each still has to pass the gate.
 func (tx *Tx) unpark(refunds backup.GapRefunds) error {
 	for _, r := range refunds {
 		if !r.NotMade {
 			continue
 		}
-		seq, err := tx.sql.Seq()
-		if err != nil {
-			return err
-		}
-		if _, err := tx.sql.Exec(sqlUnparkFromGap, r.TicketID, seq); err != nil {
+		if err := outbox.UnparkFromGap(tx.outboxTx, r.TicketID); err != nil {
 			return err
 		}
 		tx.touch(r.OrderID)
-		outbox.MadeDue(tx.outboxTx)
 	}
 	return nil
 }

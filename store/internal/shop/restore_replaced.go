@@ -17,8 +17,9 @@ import (
 // replacedFile reads the file that a restore replaces. It may be damaged or of an older schema, so it is neither opened nor
 // upgraded, and only the rows that are needed are read.
 type replacedFile struct {
-	ctx  context.Context
-	conn *sql.Conn
+	ctx      context.Context
+	conn     *sql.Conn
+	hasCodes bool // schema step 53 has filled them in; an older file has only sentences
 }
 
 func (f replacedFile) each(text string, args []any, row func(scan func(...any) error) error) error {
@@ -41,39 +42,58 @@ func (f replacedFile) has(table string) bool {
 	return f.conn.QueryRowContext(f.ctx, sqlReplacedHas, table).Scan(new(int64)) == nil
 }
 
+// The step adds this column last, in the transaction that fills the others.
+const sqlReplacedHasCodes = `SELECT 1 FROM pragma_table_info('operator_log') WHERE name = 'was_cause_args'`
+
 // closedIn lists the refunds that a file has closed without sending them. After an error it returns those that it had read.
 func closedIn(ctx context.Context, path string) (all []closedRefund, err error) {
 	err = engine.Inspect(ctx, path, func(conn *sql.Conn) error {
-		f := replacedFile{ctx, conn}
-		var faults [3]error
-		all, faults[0] = f.closedTickets()
+		f := replacedFile{ctx: ctx, conn: conn}
+		f.hasCodes = conn.QueryRowContext(ctx, sqlReplacedHasCodes).Scan(new(int64)) == nil
+		// One damaged table does not keep the others from being read.
+		var ticketsErr, partsErr, bookErr error
+		all, ticketsErr = f.closedTickets()
 		if f.has("part_refunds") {
-			all, faults[1] = f.addParts(all)
+			all, partsErr = f.addParts(all)
 		}
 		if f.has("remarks") {
-			all, faults[2] = f.addBook(all)
+			all, bookErr = f.addBook(all)
 		}
-		return cmp.Or(faults[:]...)
+		return cmp.Or(ticketsErr, partsErr, bookErr)
 	})
 	return all, err
 }
 
-const sqlClosedTickets = `SELECT t.id, t.aggregate_id, t.idempotency_key, coalesce(t.payload, ''), t.status = 'done', t.detail = $1, coalesce(t.processed_at, 0) FROM outbox AS t
+// either chooses between a statement and its twin for a file without codes.
+func (f replacedFile) either(withCodes, without string) string {
+	if f.hasCodes {
+		return withCodes
+	}
+	return without
+}
+
+const (
+	fromClosedTickets = `, t.id, t.aggregate_id, t.idempotency_key, coalesce(t.payload, ''), t.status = 'done', coalesce(t.processed_at, 0) FROM outbox AS t
 	WHERE ` + outbox.IsRefundType + ` AND (t.status = 'discarded' OR t.status = 'done' AND EXISTS (SELECT 1 FROM ledger WHERE effect_key = t.idempotency_key AND how = 'by hand')) ORDER BY t.id`
+	sqlClosedTickets    = `SELECT t.cause = '` + string(outbox.CauseReplaced) + `' AND t.cause_args = ''` + fromClosedTickets
+	sqlOldClosedTickets = `SELECT t.detail = 'it was not sent: its return is paid in another way, or under another key'` + fromClosedTickets
+)
 
 // closedTickets takes a ticket that was done by hand as paid in full, in a way that nobody named.
 func (f replacedFile) closedTickets() (all []closedRefund, err error) {
-	err = f.each(sqlClosedTickets, []any{outbox.ReplacedDetail}, func(scan func(...any) error) error {
+	err = f.each(f.either(sqlClosedTickets, sqlOldClosedTickets), nil, func(scan func(...any) error) error {
 		var c closedRefund
 		var payload string
 		var byHand, replaced bool
 		var at int64
-		if err := scan(&c.TicketID, &c.OrderID, &c.Key, &payload, &byHand, &replaced, &at); err != nil {
+		if err := scan(&replaced, &c.TicketID, &c.OrderID, &c.Key, &payload, &byHand, &at); err != nil {
 			return err
 		}
 		c.Amount, c.Currency = RefundMoney(payload)
 		said := book.Remark{Says: book.Closed, Return: c.Key, Word: closedDiscarded}
-		if amount, unread := money.Parse(c.Amount); byHand && unread == nil {
+		amount, err := money.Parse(c.Amount)
+		readable := err == nil
+		if byHand && readable {
 			said = paidBy(c.Key, amount, book.Movement{OwnID: "restored " + c.Key, At: at})
 		} else if replaced {
 			said = paidBy(c.Key, money.Amount{}, book.Movement{})
@@ -103,28 +123,44 @@ func (f replacedFile) addParts(all []closedRefund) ([]closedRefund, error) {
 			return err
 		}
 		c.remarks = []book.Remark{{Says: book.Closed, Return: c.Key, Word: closedUndone}}
-		switch i, closed := byKey[c.Key]; {
+		i, closed := byKey[c.Key]
+		switch {
 		case undone && closed:
 			all[i] = c
 		case undone:
 			all = append(all, c)
 		case closed:
-			var faults [2]error
 			r.Key = c.Key
-			r.Amount, faults[0] = money.Parse(c.Amount)
-			r.ToAccount, faults[1] = money.Parse(toAccount)
-			if cmp.Or(faults[0], faults[1], json.Unmarshal([]byte(lines), &r.Lines)) == nil {
-				all[i].part = &r
-			}
+			all[i].part = readablePart(r, c.Amount, toAccount, lines)
 		}
 		return nil
 	})
 	return all, err
 }
 
-const sqlStillToClose = `SELECT order_id, effect_key, word, names, amount, at FROM remarks AS r WHERE says = 'closed'
+// readablePart completes a part's return from its stored texts. It returns nil if one can't be read: the refund stays
+// closed all the same.
+func readablePart(r book.Return, amount, toAccount, lines string) *book.Return {
+	var err error
+	if r.Amount, err = money.Parse(amount); err != nil {
+		return nil
+	}
+	if r.ToAccount, err = money.Parse(toAccount); err != nil {
+		return nil
+	}
+	if err := json.Unmarshal([]byte(lines), &r.Lines); err != nil {
+		return nil
+	}
+	return &r
+}
+
+const (
+	stillToClose = `order_id, effect_key, word, names, amount, at FROM remarks AS r WHERE says = 'closed'
 	AND NOT EXISTS (SELECT 1 FROM outbox WHERE idempotency_key = r.effect_key AND (status = 'done' OR status = 'discarded' OR EXISTS
-		(SELECT 1 FROM operator_log WHERE subject = 'ticket ' || CAST(outbox.id AS TEXT) AND action = '` + actionClosedAgain + `'))) ORDER BY seq`
+		(SELECT 1 FROM operator_log WHERE subject = 'ticket ' || CAST(outbox.id AS TEXT) AND `
+	sqlStillToClose    = `SELECT ` + stillToClose + `act = '` + string(outbox.LogClosedAgain) + `'))) ORDER BY seq`
+	sqlOldStillToClose = `SELECT ` + stillToClose + `action = 'ticket closed as before the restore'))) ORDER BY seq`
+)
 
 func scanClosed(scan func(...any) error, r *book.Remark) (err error) {
 	var names, amount string
@@ -132,7 +168,11 @@ func scanClosed(scan func(...any) error, r *book.Remark) (err error) {
 		return err
 	}
 	r.Says = book.Closed
-	if r.Amount, err = money.Parse(amount); err == nil && names != "" {
+	r.Amount, err = money.Parse(amount)
+	if err != nil {
+		return unreadable(err, "a remark on the refund", r.Return)
+	}
+	if names != "" {
 		err = json.Unmarshal([]byte(names), &r.Names)
 	}
 	return unreadable(err, "a remark on the refund", r.Return)
@@ -152,7 +192,7 @@ func (f replacedFile) addBook(all []closedRefund) ([]closedRefund, error) {
 			all[i].remarks = payers
 		}
 	}
-	err := f.each(sqlStillToClose, nil, func(scan func(...any) error) error {
+	err := f.each(f.either(sqlStillToClose, sqlOldStillToClose), nil, func(scan func(...any) error) error {
 		var orderID string
 		var r book.Remark
 		if err := scanClosed(func(into ...any) error { return scan(append([]any{&orderID}, into...)...) }, &r); err != nil {
@@ -177,17 +217,21 @@ const (
 func (f replacedFile) payers(c closedRefund) (all []book.Remark, err error) {
 	facts := book.Facts{Order: book.Order{ID: c.OrderID, Currency: c.Currency}}
 	args := []any{c.OrderID}
-	err = cmp.Or(f.each(sqlReplacedMovements, args, func(scan func(...any) error) error {
+	err = f.each(sqlReplacedMovements, args, func(scan func(...any) error) error {
 		var m book.Movement
 		err := scanMovement(scan, &m)
 		facts.Movements = append(facts.Movements, m)
 		return err
-	}), f.each(sqlReplacedRemarks, args, func(scan func(...any) error) error {
+	})
+	if err != nil {
+		return nil, err
+	}
+	err = f.each(sqlReplacedRemarks, args, func(scan func(...any) error) error {
 		var r book.Remark
 		err := scan(&r.Seq, (*string)(&r.Says), &r.Return, &r.Refund, &r.With)
 		facts.Remarks = append(facts.Remarks, r)
 		return err
-	}))
+	})
 	if err != nil {
 		return nil, err
 	}

@@ -6,12 +6,6 @@ import "comanda/store/internal/outbox"
 // given up. So a refund of the gap is held until a person releases that very refund, from the list (restore_list.go) or
 // by a confirmation of its own. It is looked up meanwhile, and goes to review if its gateway does not know it.
 
-// AwaitsCatchUp is the detail of such a refund in review.
-const AwaitsCatchUp = nothingSent + "this file was restored, and the gateway does not know this refund. If it was paid another way or given up since, settle it; " +
-	"otherwise it goes out with `comanda restore --caught-up`"
-
-const partAfterGap = nothingSent + "this file was restored or copied, and may have forgotten other parts of this order: check the payment's refunds at the gateway, then send it again"
-
 // Conditions on a refund's row of outbox, and on an epoch e.
 const (
 	// The ticket was put in doubt while e was open. This alone tells the age of a ticket that has no order.
@@ -37,37 +31,37 @@ const (
 	sqlPartAfterGap = `SELECT 1 FROM outbox WHERE id = $1 AND EXISTS (SELECT 1 FROM attempts WHERE ticket_id = $1 AND ` + outbox.IsPresumed + `) AND ` + isPartAfterGap
 )
 
-// gateOfGap says why a refund that its order's book lets go must wait all the same, or returns "".
-func (tx *Tx) gateOfGap(t outbox.Ticket) (string, error) {
+// gateOfGap says why a refund that its order's book lets go must wait all the same, or returns the zero value.
+func (tx *Tx) gateOfGap(t outbox.Ticket) (outbox.Why, error) {
 	epoch, err := tx.Epoch()
 	if err != nil {
-		return "", err
+		return outbox.Why{}, err
 	}
 	if epoch.Number == 0 {
-		return "", nil
+		return outbox.Why{}, nil
 	}
 	closed, err := tx.closedBefore(t.AggregateID)
 	if err != nil {
-		return "", err
+		return outbox.Why{}, err
 	}
 	if len(closed[t.Key]) > 0 {
-		return closedBeforeDetail, nil
+		return whyClosedBefore, nil
 	}
 	mayRepeatPart, err := tx.sql.Find(sqlPartAfterGap, []any{t.ID}, new(int64))
 	if err != nil {
-		return "", err
+		return outbox.Why{}, err
 	}
 	if mayRepeatPart {
-		return partAfterGap, nil
+		return whyPartAfterGap, nil
 	}
 	held, err := tx.sql.Find(sqlHeld, []any{t.ID}, new(int64))
 	if err != nil {
-		return "", err
+		return outbox.Why{}, err
 	}
 	if held {
-		return AwaitsCatchUp, nil
+		return whyAwaitsCatchUp, nil
 	}
-	return "", nil
+	return outbox.Why{}, nil
 }
 
 // warningOfGap is a sentence for a person who is asked to confirm a refund for another reason, or "". That confirmation
@@ -80,7 +74,7 @@ func (tx *Tx) warningOfGap(t outbox.Ticket) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if why == "" {
+	if why.Cause.Code == "" {
 		return "", nil
 	}
 	return " (this file was restored: check too that the refund was not paid another way or given up since the backup)", nil
@@ -92,7 +86,7 @@ func (tx *Tx) stopForGap(token string, t outbox.Ticket) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	if why == AwaitsCatchUp {
+	if why.Cause.Code == outbox.CauseAwaitsCatchUp {
 		return tx.parkForGap(token, t.ID)
 	}
 	released, err := tx.Release(token, []int64{t.ID})
@@ -108,7 +102,7 @@ func (tx *Tx) stopForGap(token string, t outbox.Ticket) (bool, error) {
 const sqlParkedForGap = `UPDATE outbox SET gap_parked_seq = ended_seq WHERE id = $1`
 
 func (tx *Tx) parkForGap(token string, ticket int64) (bool, error) {
-	ours, err := tx.Park(token, ticket, AwaitsCatchUp)
+	ours, err := tx.ParkFor(token, ticket, whyAwaitsCatchUp)
 	if err != nil {
 		return false, err
 	}

@@ -17,7 +17,8 @@ const (
 	stageFailed  = "failed"
 )
 
-// ruled are the ticket types that have moments, with their name in the ledger. No rule's ticket has any, so rules can't loop.
+// ruled are the ticket types that a rule can follow, with their name in the ledger. No rule's ticket is of such a type, so
+// rules can't loop.
 var ruled = map[string]string{outbox.TicketIssueRefund: outbox.LedgerRefund, outbox.TicketPartRefund: outbox.LedgerPartRefund, outbox.TicketInventorySync: outbox.LedgerInventory}
 
 const sqlSeqOfKey = `SELECT seq FROM outbox WHERE idempotency_key = $1`
@@ -26,8 +27,11 @@ const sqlSeqOfKey = `SELECT seq FROM outbox WHERE idempotency_key = $1`
 // without their ids, which a draft does not know.
 func (tx *Tx) rulesOnDecided(tickets []outbox.NewTicket, first int64) error {
 	rules, err := tx.rulesAt(stageDecided)
-	if err != nil || len(rules) == 0 {
+	if err != nil {
 		return err
+	}
+	if len(rules) == 0 {
+		return nil
 	}
 	var causes []outbox.Ticket
 	for _, t := range tickets {
@@ -52,8 +56,11 @@ func (r Rule) follows(cause outbox.Ticket, stage string) bool {
 // rulesOnFailed applies the rules to a ticket that was refused or has failed, unless a send of it may have had its effect.
 func (tx *Tx) rulesOnFailed(id int64) error {
 	s, err := tx.ticketFacts(id)
-	if err != nil || s.unknown || s.inLedger {
+	if err != nil {
 		return err
+	}
+	if s.Unknown || s.InLedger {
+		return nil
 	}
 	return tx.applyRules(stageFailed, id)
 }
@@ -63,8 +70,11 @@ const sqlCauses = `SELECT ` + outbox.TicketColumns + ` FROM outbox WHERE id IN (
 // applyRules puts the rules' tickets on the rail for tickets that have reached a stage.
 func (tx *Tx) applyRules(stage string, ids ...int64) error {
 	rules, err := tx.rulesAt(stage)
-	if err != nil || len(rules) == 0 {
+	if err != nil {
 		return err
+	}
+	if len(rules) == 0 {
+		return nil
 	}
 	causes, err := engine.Collect(tx.sql, sqlCauses, []any{engine.IDList(ids)}, outbox.ScanTicket)
 	if err != nil {
@@ -81,15 +91,18 @@ func (tx *Tx) addRuleTickets(rules []Rule, stage string, causes []outbox.Ticket)
 			if !r.follows(cause, stage) {
 				continue
 			}
-			t := outbox.NewTicket{OrderID: cause.AggregateID, EffectType: r.Ticket}
-			var err error
-			if t.Key, err = tx.ruleKey(r, stage, cause); err == nil && t.Key != "" {
-				t.Payload, err = tx.rulePayload(r, cause)
-				tickets = append(tickets, t)
-			}
+			key, err := tx.ruleKey(r, stage, cause)
 			if err != nil {
 				return err
 			}
+			if key == "" {
+				continue
+			}
+			payload, err := tx.rulePayload(r, cause)
+			if err != nil {
+				return err
+			}
+			tickets = append(tickets, outbox.NewTicket{OrderID: cause.AggregateID, EffectType: r.Ticket, Key: key, Payload: payload})
 		}
 	}
 	_, err := tx.InsertTickets(tickets...)
@@ -102,11 +115,14 @@ func (tx *Tx) ruleKey(r Rule, stage string, cause outbox.Ticket) (string, error)
 	key := r.Ticket + ":" + stage + ":" + cause.Key
 	for n := 2; ; n++ {
 		earlier, found, err := outbox.TicketByKey(tx.outboxTx, key)
-		if err != nil || (found && !earlier.Withdrawn()) {
+		if err != nil {
 			return "", err
 		}
 		if !found {
 			return key, nil
+		}
+		if !earlier.Withdrawn() {
+			return "", nil
 		}
 		key = fmt.Sprintf("%s:%s.%d:%s", r.Ticket, stage, n, cause.Key)
 	}
@@ -142,21 +158,13 @@ func (tx *Tx) rulePayload(r Rule, cause outbox.Ticket) (string, error) {
 	return string(text), err
 }
 
-// By outbox_order_id.
-const sqlWithdraw = `UPDATE outbox SET status = 'discarded', processed_at = $3, detail = '` + outbox.WithdrawnDetail + `', ended_seq = $4
-	WHERE aggregate_id = $1 AND ` + isUnbegun + ` AND 1 IN (instr(idempotency_key, effect_type || ':` + stageDone + `:'), instr(idempotency_key, effect_type || ':` + stageDone + `.'))
-	AND substr(idempotency_key, length(idempotency_key) - length($2) + 1) = $2`
-
 // rulesOnFailedLater is rulesOnFailed for a ticket that may have been done. Unsent tickets of that moment are withdrawn.
 func (tx *Tx) rulesOnFailedLater(id, seq int64) error {
 	cause, err := tx.Ticket(id)
 	if err != nil {
 		return err
 	}
-	if err := outbox.MindGapOf(tx.outboxTx, cause.AggregateID); err != nil {
-		return err
-	}
-	if _, err := tx.sql.Exec(sqlWithdraw, cause.AggregateID, ":"+cause.Key, tx.Now(), seq); err != nil {
+	if err := outbox.Withdraw(tx.outboxTx, cause, stageDone, seq); err != nil {
 		return err
 	}
 	return tx.rulesOnFailed(id)

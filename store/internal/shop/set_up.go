@@ -2,15 +2,12 @@ package shop
 
 import (
 	"slices"
-	"strings"
+
+	"comanda/store/internal/outbox"
 )
 
 // The owner's choices are acts in the operator log, which is never pruned.
-const (
-	setUpSubject    = "set-up"
-	actionSetUp     = "set-up begun"
-	actionDismissed = "set-up step dismissed"
-)
+const setUpSubject = "set-up"
 
 // SetUp is what an owner chose on the welcome page.
 type SetUp struct {
@@ -21,12 +18,13 @@ type SetUp struct {
 
 // SetUp returns the owner's choices.
 func (tx *Tx) SetUp() (s SetUp, err error) {
-	acts, err := tx.ActsOn(setUpSubject, setUpSubject)
+	acts, err := tx.ActsOf(setUpSubject, outbox.LogSetUpBegun, outbox.LogStepDismissed)
 	for _, act := range acts {
-		switch act.Action {
-		case actionSetUp:
-			s.Way, s.Currency, _ = strings.Cut(act.Detail, " ")
-		case actionDismissed:
+		switch act.Code {
+		case outbox.LogSetUpBegun:
+			s.Way = act.Args.Get("way")
+			s.Currency = act.Args.Get("currency")
+		case outbox.LogStepDismissed:
 			s.Dismissed = append(s.Dismissed, act.Detail)
 		}
 	}
@@ -35,14 +33,18 @@ func (tx *Tx) SetUp() (s SetUp, err error) {
 
 // BeginSetUp notes that an owner has set the shop up. way is one word.
 func (tx *Tx) BeginSetUp(way, currency, who string) error {
-	return tx.Log(who, actionSetUp, setUpSubject, way+" "+currency)
+	return tx.LogAct(outbox.OperatorAct{Who: who, Code: outbox.LogSetUpBegun, Subject: setUpSubject, Detail: way + " " + currency,
+		Args: outbox.NewArgs("way", way, "currency", currency)})
 }
 
 // DismissStep takes a step off the owner's list. A repeat logs nothing.
 func (tx *Tx) DismissStep(step, who string) error {
 	s, err := tx.SetUp()
-	if err != nil || slices.Contains(s.Dismissed, step) {
+	if err != nil {
 		return err
 	}
-	return tx.Log(who, actionDismissed, setUpSubject, step)
+	if slices.Contains(s.Dismissed, step) {
+		return nil
+	}
+	return outbox.LogAs(tx.outboxTx, who, outbox.LogStepDismissed, setUpSubject, step)
 }

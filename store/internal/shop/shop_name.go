@@ -44,5 +44,5 @@ func (tx *Tx) NameShop(name, who string) error {
 	if _, err := tx.sql.Exec(sqlNameShop, name); err != nil {
 		return err
 	}
-	return tx.Log(who, outbox.ShopNamed, "", name)
+	return outbox.LogAs(tx.outboxTx, who, outbox.LogShopNamed, "", name)
 }

@@ -131,7 +131,7 @@ func (tx *Tx) touchShopLines(tickets []outbox.NewTicket) error {
 }
 
 // By outbox_order_id.
-const sqlUnbegunLines = `SELECT ` + outbox.TicketColumns + ` FROM outbox WHERE aggregate_id = $1 AND +` + isUnbegun + ` ORDER BY +id`
+const sqlUnbegunLines = `SELECT ` + outbox.TicketColumns + ` FROM outbox WHERE aggregate_id = $1 AND +` + outbox.IsUnbegun + ` ORDER BY +id`
 
 // leaveLines settles the waiting lines that are left to the shop.
 func (tx *Tx) leaveLines(b *OrderBook) error {

@@ -69,13 +69,11 @@ func (tx *Tx) refundSent(ticket int64) (s refundSent, err error) {
 
 // wayBack is how a return's goods get back into stock. The zero value is by releases that go out.
 type wayBack struct {
-	waits    bool   // for the end of the refund
-	byRefund bool   // they are back
-	ask      string // why a person must look before a release goes out
-	unfreeze int64  // the ticket whose letter would restock again if it were retried
+	waits    bool       // for the end of the refund
+	byRefund bool       // they are back
+	ask      outbox.Why // why a person must look before a release goes out
+	unfreeze int64      // the ticket whose letter would restock again if it were retried
 }
-
-const lookFirst = ": look at the shop's stock, then settle this ticket as done, or retry it"
 
 // wayBackOf chooses between a return's refund and its releases, so that only one of them puts the goods back.
 func (tx *Tx) wayBackOf(orderID string, r book.Return) (wayBack, error) {
@@ -125,20 +123,20 @@ func (tx *Tx) wayBackOf(orderID string, r book.Return) (wayBack, error) {
 
 	// The releases go out. A person looks first if the shop may have put the goods back all the same.
 	w := byReleases
-	if sent.letter.Restocks && !facts.unknown { // a key in doubt must stay, or the refund might be made twice
+	if sent.letter.Restocks && !facts.Unknown { // a key in doubt must stay, or the refund might be made twice
 		w.unfreeze = refund.ID
 	}
 	b, err := ReadBook(tx, orderID)
 	if err != nil {
 		return wayBack{}, err
 	}
-	letterMayHaveArrived := sent.letter.Restocks && (sent.recorded || facts.unknown)
+	letterMayHaveArrived := sent.letter.Restocks && (sent.recorded || facts.Unknown)
 	mayBeRefundedAtShop := sent.presumed || letterMayHaveArrived || b.paidAtShop(r.Key)
 	switch {
 	case b.GateGoods(book.LineBack, "", "", 0) != "":
-		w.ask = "the shop has cancelled this order, and may have put its stock back" + lookFirst
+		w.ask = whyRestockedByCancel
 	case mayRestock && mayBeRefundedAtShop:
-		w.ask = "a refund at the shop may have put these articles back" + lookFirst
+		w.ask = whyRestockedByRefund
 	}
 	return w, nil
 }
@@ -149,9 +147,9 @@ func mayYetBeMade(refund outbox.Ticket, facts ticketFacts) bool {
 	case outbox.StatusPending, outbox.StatusProcessing:
 		return true
 	case outbox.StatusReview:
-		return !facts.failed()
+		return !facts.Failed()
 	case outbox.StatusDead:
-		return facts.unknown
+		return facts.Unknown
 	}
 	return false
 }
@@ -185,17 +183,13 @@ func (tx *Tx) sendBack(key string, w wayBack) error {
 	if err != nil {
 		return err
 	}
-	if w.ask == "" && !can {
-		w.ask = "no refund has put these articles back, and the settings have no [release]: put them back by hand, then settle this ticket as done"
+	if w.ask.Cause.Code == "" && !can {
+		w.ask = whyNoRelease
 	}
-	if w.ask == "" {
+	if w.ask.Cause.Code == "" {
 		return nil
 	}
-	seq, err := tx.sql.Seq()
-	if err != nil {
-		return err
-	}
-	_, err = tx.sql.Exec(sqlParkRefund, t.ID, nothingSent+w.ask, seq)
+	_, err = outbox.ParkUnbegun(tx.outboxTx, t.ID, asParked(w.ask))
 	return err
 }
 

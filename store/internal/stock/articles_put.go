@@ -21,12 +21,6 @@ type ArticleChange struct {
 	Was *till.Article // nil for a new one
 }
 
-// The actions in the operator log that change articles.
-const (
-	actionSet    = "article set"
-	actionImport = "articles import"
-)
-
 // PutArticle adds or replaces an article, and leaves its stock as it is. It returns the article that stands, or a
 // *till.Refusal before anything is written.
 func (tx *Tx) PutArticle(f till.ArticleForm, who string) (_ till.Article, added bool, err error) {
@@ -47,7 +41,7 @@ func (tx *Tx) PutArticle(f till.ArticleForm, who string) (_ till.Article, added 
 		err = tx.put([]ArticleChange{c}, who)
 	}
 	if err == nil {
-		err = tx.Log(who, actionSet, c.SKU, textOf(c.Price)+" "+string(c.Currency))
+		err = outbox.LogAs(tx.outboxTx, who, outbox.LogArticleSet, c.SKU, textOf(c.Price)+" "+string(c.Currency))
 	}
 	if err != nil {
 		return c.Article, false, err
@@ -70,7 +64,7 @@ func (tx *Tx) checkCodes(a till.Article) error {
 	return nil
 }
 
-const sqlArticleSetSince = `SELECT 1 FROM operator_log WHERE seq > $1 AND action IN ('` + actionSet + `', '` + actionImport + `') LIMIT 1`
+const sqlArticleSetSince = `SELECT 1 FROM operator_log WHERE seq > $1 AND act IN ('` + string(outbox.LogArticleSet) + `', '` + string(outbox.LogArticlesImported) + `') LIMIT 1`
 
 // ImportArticles writes the changes of a list. The caller has compared it with all articles, codes included, outside this
 // transaction, since sales wait for it. mark is the StockMark from before that. If an article was set since, nothing is
@@ -84,7 +78,7 @@ func (tx *Tx) ImportArticles(changes []ArticleChange, mark int64, who string) (d
 	if err := tx.put(changes, who); err != nil {
 		return false, err
 	}
-	return true, tx.Log(who, actionImport, "", fmt.Sprintf("%d new or changed", len(changes)))
+	return true, outbox.LogAs(tx.outboxTx, who, outbox.LogArticlesImported, "", fmt.Sprintf("%d new or changed", len(changes)))
 }
 
 const (

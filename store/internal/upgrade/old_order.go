@@ -198,7 +198,7 @@ func (tx *transaction) readOldTries(r *oldRefund) (err error) {
 	if r.How != "by hand" {
 		return nil
 	}
-	acts, err := outbox.OperatorActs(tx.outboxTx, "ticket ", outbox.TicketSubject(r.ID))
+	acts, err := tx.oldActs("ticket ", outbox.TicketSubject(r.ID))
 	if err != nil {
 		return err
 	}
@@ -206,6 +206,16 @@ func (tx *transaction) readOldTries(r *oldRefund) (err error) {
 		r.lastAct = acts[len(acts)-1].Action
 	}
 	return nil
+}
+
+// By operator_log_subject. The lines of those releases have no codes yet, only their words.
+const sqlOldActs = `SELECT seq, at, who, action, detail FROM operator_log WHERE subject = $1 AND substr(action, 1, length($2)) = $2 ORDER BY id`
+
+// oldActs lists the lines of the operator log about a subject whose action begins with kind, oldest first.
+func (tx *transaction) oldActs(kind, subject string) ([]outbox.OperatorAct, error) {
+	return engine.Collect(tx.sql, sqlOldActs, []any{subject, kind}, func(scan func(...any) error, a *outbox.OperatorAct) error {
+		return scan(&a.Seq, &a.At, &a.Who, &a.Action, &a.Detail)
+	})
 }
 
 const (
@@ -221,7 +231,7 @@ func (tx *transaction) readOldWords(o *oldOrder) (err error) {
 	if err != nil {
 		return err
 	}
-	o.acts, err = outbox.OperatorActs(tx.outboxTx, "order ", o.ID)
+	o.acts, err = tx.oldActs("order ", o.ID)
 	if err != nil {
 		return err
 	}

@@ -160,13 +160,13 @@ func (tx *Tx) simulated(s *Story) error {
 		}
 		if modes == nil {
 			var err error
-			if modes, err = outbox.OperatorActs(tx.outboxTx, "target is ", outbox.LedgerRefund); err != nil || len(modes) == 0 {
+			if modes, err = tx.ActsOf(outbox.LedgerRefund, outbox.LogTargetReal, outbox.LogTargetLocal); err != nil || len(modes) == 0 {
 				return err
 			}
 		}
 		for _, m := range modes {
 			if m.Seq < l.Seq {
-				s.Simulated[l.EffectKey] = m.Action == outbox.TargetIsReal
+				s.Simulated[l.EffectKey] = m.Code == outbox.LogTargetReal
 			}
 		}
 	}

@@ -1,4 +1,4 @@
-package shop
+package outbox
 
 import (
 	"maps"
@@ -34,7 +34,7 @@ const (
 	notConfirmed     Objection = "not_confirmed" // against a later failure
 	moreThanPaid     Objection = "more_than_paid"
 	awaitsOther      Objection = "awaits_other"   // against a retry
-	hasQuestion      Objection = "question"       // against a retry
+	HasQuestion      Objection = "question"       // against a retry
 	notSentAgain     Objection = "not_sent_again" // against a confirmation
 	keyIsSpent       Objection = "key_spent"      // against a retry
 	orderUnreadable  Objection = "unreadable"     // against a retry
@@ -60,7 +60,7 @@ var sentences = map[Objection]string{
 	resolveIt:        "is in review: resolve it",
 	moreThanPaid:     "would give back more than is left of its order: send only the rest from the order's page, or discard it",
 	awaitsOther:      "waits until it is known whether another refund of its order was made: see to that one first",
-	hasQuestion:      `waits for a person's answer: to have it go out all the same, confirm with "send again" (--confirm)`,
+	HasQuestion:      `waits for a person's answer: to have it go out all the same, confirm with "send again" (--confirm)`,
 	notSentAgain: `is pending at the target, so it is not sent again: retry it without "send again" to have it looked up. ` +
 		"If the target shows it as failed, say so and retry it then: with `comanda tickets fail` for a refund, or else by resolving it",
 	keyIsSpent:      "would only get the target's stored answer again: ask the target whether it happened, and resolve it. If it did not, a retry then gets a new key",

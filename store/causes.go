@@ -1,0 +1,66 @@
+package store
+
+import "comanda/store/internal/outbox"
+
+// Why a ticket stands as it does. These types of package outbox are documented there.
+type (
+	Why         = outbox.Why
+	TicketCause = outbox.Cause
+	CauseCode   = outbox.CauseCode
+	Args        = outbox.Args
+)
+
+// The causes of tickets. Package outbox lists the arguments of each.
+const (
+	CauseOther         = outbox.CauseOther
+	CauseAfterTicket   = outbox.CauseAfterTicket
+	CauseCrashes       = outbox.CauseCrashes
+	CauseWriteRefused  = outbox.CauseWriteRefused
+	CauseImpossible    = outbox.CauseImpossible
+	CauseDiscarded     = outbox.CauseDiscarded
+	CauseDidNotHappen  = outbox.CauseDidNotHappen
+	CauseDiscardUndone = outbox.CauseDiscardUndone
+	CauseFailedLater   = outbox.CauseFailedLater
+	CausePerhapsTwice  = outbox.CausePerhapsTwice
+	CausePaidBothWays  = outbox.CausePaidBothWays
+	CauseReplaced      = outbox.CauseReplaced
+	CauseCancelled     = outbox.CauseCancelled
+	CauseUndone        = outbox.CauseUndone
+	CauseWithdrawn     = outbox.CauseWithdrawn
+	CauseLineRejected  = outbox.CauseLineRejected
+	CauseClosedBefore  = outbox.CauseClosedBefore
+	CauseQuestion      = outbox.CauseQuestion
+	CauseAwaitsOther   = outbox.CauseAwaitsOther
+	CauseNotOwed       = outbox.CauseNotOwed
+	CausePaidAlready   = outbox.CausePaidAlready
+	CauseUnreadable    = outbox.CauseUnreadable
+	CauseNoOrder       = outbox.CauseNoOrder
+	CauseAtTill        = outbox.CauseAtTill
+	CauseBadAmount     = outbox.CauseBadAmount
+	CauseOtherPayment  = outbox.CauseOtherPayment
+	CauseGoodsStopped  = outbox.CauseGoodsStopped
+	CauseAwaitsCatchUp = outbox.CauseAwaitsCatchUp
+	CausePartAfterGap  = outbox.CausePartAfterGap
+	CauseShopRestocked = outbox.CauseShopRestocked
+	CauseNoRelease     = outbox.CauseNoRelease
+	CauseOverLimit     = outbox.CauseOverLimit
+	CausePerhapsSent   = outbox.CausePerhapsSent
+	CauseStillPending  = outbox.CauseStillPending
+	CauseUnknown       = outbox.CauseUnknown
+	CauseMadeBefore    = outbox.CauseMadeBefore
+	CauseGarbledList   = outbox.CauseGarbledList
+	CauseNoPlace       = outbox.CauseNoPlace
+	CauseRefusedAlone  = outbox.CauseRefusedAlone
+	CauseFailed        = outbox.CauseFailed
+	ArgPerhapsSent     = outbox.ArgPerhapsSent
+	ArgOvertaken       = outbox.ArgOvertaken
+	ArgTooLate         = outbox.ArgTooLate
+)
+
+// NewWhy is a ticket's detail with the code of its cause. args are names and values in turn.
+func NewWhy(detail string, code CauseCode, args ...string) Why {
+	return outbox.NewWhy(detail, code, args...)
+}
+
+// NewArgs takes names and values in turn, and leaves empty values out.
+func NewArgs(namesAndValues ...string) Args { return outbox.NewArgs(namesAndValues...) }

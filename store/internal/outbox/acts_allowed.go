@@ -1,0 +1,236 @@
+package outbox
+
+import "fmt"
+
+// Wish is the act that a person asks for.
+type Wish struct {
+	Do        string // ActRetry or one of its fellows
+	SendAgain bool
+	Happened  bool
+	Seen      string // the ticket's Version as the person saw it; "" accepts any
+}
+
+// ActFacts are the facts that an act is checked against.
+type ActFacts struct {
+	Ticket   Ticket
+	Unknown  bool // a send of it may have had its effect
+	InLedger bool
+
+	effect    EffectState
+	simulated bool // its ledger row is of an effect in this file
+	keySpent  bool // a send of its own is in doubt, and the target only repeats its answer to that key
+
+	// The layer above fills in the rest.
+	TakenBack bool // it is a line of an order that is being taken back
+	Gate      GateFacts
+	Undoable  bool // its last act can still be undone
+}
+
+// GateFacts say whether a layer above would keep a ticket from going out. The zero value lets it go.
+type GateFacts struct {
+	Refuses bool
+	Says    string // the reason, for a person
+	Beyond  bool   // no confirmation lets it go
+	Waits   bool   // only for the outcome of another ticket
+	Deaf    bool   // it could not read a confirmation
+}
+
+// SQLInLedger finds the key $1 in the ledger, and says whether its effect was simulated.
+const SQLInLedger = `SELECT how = 'local' FROM ledger WHERE effect_key = $1`
+
+// The newest send in doubt got a final answer that was a stored one, or that says that the key is taken. A first error
+// does not count: not every target stores it.
+const sqlSpentInDoubt = `SELECT final = 1 AND (replayed <> 0 OR outcome IS NOT DISTINCT FROM 'unclear') FROM attempts
+	WHERE ticket_id = $1 AND ` + IsUnknown + ` AND NOT ` + IsPresumed + ` ORDER BY id DESC LIMIT 1`
+
+// ReadActFacts reads what the outbox knows of a ticket. The caller's own reads share its round trips.
+func ReadActFacts(tx *Tx, t Ticket, more ...func() error) (ActFacts, error) {
+	f := ActFacts{Ticket: t}
+	reads := []func() error{
+		func() (err error) { f.Unknown, err = tx.mayHaveHappened(t); return err },
+		func() (err error) { f.effect, err = tx.EffectState(t); return err },
+		func() (err error) { f.InLedger, err = tx.sql.Find(SQLInLedger, []any{t.Key}, &f.simulated); return err },
+		func() (err error) { _, err = tx.sql.Find(sqlSpentInDoubt, []any{t.ID}, &f.keySpent); return err },
+	}
+	err := tx.Together(append(reads, more...)...)
+	return f, err
+}
+
+// mayHaveHappened counts the presumed send that a pending ticket gets only before its first request.
+func (tx *Tx) mayHaveHappened(t Ticket) (bool, error) {
+	unknown, err := tx.HasUnknown(t.ID)
+	if err != nil {
+		return false, err
+	}
+	if unknown || t.Status != StatusPending {
+		return unknown, nil
+	}
+	return DuePresumed(tx, t.ID)
+}
+
+// Object returns the reason why an act is refused, or nil.
+func (f ActFacts) Object(w Wish) *Conflict {
+	o, state := f.against(w)
+	if o == "" {
+		return nil
+	}
+	why := fmt.Sprintf("ticket %d %s", f.Ticket.ID, sentences[o])
+	if o == HasQuestion || o == moreThanPaid || o == orderUnreadable {
+		why += ". The cause: " + f.Gate.Says
+	}
+	return &Conflict{State: state, Objection: o, Why: why}
+}
+
+// against returns the objection to an act, or "".
+func (f ActFacts) against(w Wish) (o Objection, state string) {
+	state = f.Ticket.Status
+	if w.Do == ActUndo {
+		return f.againstUndo(), state
+	}
+	if w.Seen != "" && w.Seen != f.Ticket.Version() {
+		return changedSince, state
+	}
+	if w.Do == ActFail && state != StatusProcessing {
+		return f.againstFail(), state
+	}
+	switch state {
+	case StatusDone:
+		return alreadyDone, state
+	case StatusDiscarded:
+		return alreadyDiscarded, state
+	case StatusProcessing:
+		return beingCarried, state
+	}
+	saysItHappened := w.Do == ActResolve && w.Happened
+	if f.InLedger && !saysItHappened {
+		return f.happened(), "in the ledger"
+	}
+	switch {
+	case w.Do == ActRetry && f.TakenBack:
+		return beingTakenBack, "compensating"
+	case w.Do == ActRetry:
+		return f.againstRetry(w), state
+	case w.Do == ActSettle:
+		return f.againstSettle(w), state
+	case w.Do == ActDiscard:
+		return f.againstDiscard(), state
+	}
+	return f.againstResolve(), state
+}
+
+func (f ActFacts) againstUndo() Objection {
+	if !f.Undoable {
+		return pastUndoing
+	}
+	return ""
+}
+
+// happened returns the objection for a ticket whose effect is in the ledger.
+func (f ActFacts) happened() Objection {
+	if f.mayResolve() {
+		return didHappen
+	}
+	return willBeDone
+}
+
+// againstRetry refuses a confirmation that could not be carried out, and a retry that lacks one.
+func (f ActFacts) againstRetry(w Wish) Objection {
+	if f.Ticket.AcceptedAt != nil { // it is never sent again, and needs no confirmation to be looked up
+		if w.SendAgain {
+			return notSentAgain
+		}
+		return ""
+	}
+	switch {
+	case f.Gate.Beyond && f.Unknown && f.mayResolve(): // only then can its rest be sent
+		return resolveFirst
+	case f.Gate.Beyond && f.Gate.Waits:
+		return awaitsOther
+	case f.Gate.Beyond:
+		return moreThanPaid
+	case f.Gate.Deaf:
+		return orderUnreadable
+	case f.keySpent && f.mayResolve(): // only a person's word that nothing has happened makes a new key safe
+		return keyIsSpent
+	case f.keySpent && w.SendAgain:
+		return findingOut
+	case w.SendAgain:
+		return ""
+	}
+	return f.needsConfirmation()
+}
+
+func (f ActFacts) needsConfirmation() Objection {
+	switch {
+	case f.Gate.Refuses && f.Ticket.Status != StatusPending:
+		return HasQuestion
+	case f.Failed():
+		return hasFailed
+	case f.Ticket.Status == StatusReview:
+		return underReview
+	case f.Ticket.Status == StatusDead && f.Unknown:
+		return unclearSend
+	}
+	return ""
+}
+
+// Failed reports whether the ticket is in review because its effect has failed at the target.
+func (f ActFacts) Failed() bool {
+	return f.Ticket.Status == StatusReview && f.effect == EffectFailed
+}
+
+func (f ActFacts) againstFail() Objection {
+	if f.Failed() {
+		return hasFailed
+	}
+	reallyDone := f.Ticket.Status == StatusDone && !f.simulated
+	taken := reallyDone || f.Ticket.AcceptedAt != nil
+	if !taken || !IsRefund(f.Ticket.EffectType) {
+		return notConfirmed
+	}
+	return ""
+}
+
+// againstSettle refuses a ticket that the target may yet carry out: paid by hand, or given up and refunded anew, it would
+// happen twice.
+func (f ActFacts) againstSettle(w Wish) Objection {
+	switch {
+	case f.Ticket.Status == StatusPending:
+		return onItsWay
+	case f.Unknown || f.Ticket.AcceptedAt != nil:
+		return resolveFirst
+	case w.Happened && f.TakenBack:
+		return beingTakenBack
+	}
+	return ""
+}
+
+func (f ActFacts) againstDiscard() Objection {
+	switch {
+	case f.Ticket.AtTarget():
+		return stillPending
+	case f.Unknown && f.Ticket.Status == StatusPending:
+		return findingOut
+	case f.Unknown:
+		return resolveFirst
+	case f.Ticket.Status == StatusReview:
+		return resolveIt
+	}
+	return ""
+}
+
+func (f ActFacts) againstResolve() Objection {
+	switch {
+	case f.mayResolve():
+		return ""
+	case f.Unknown:
+		return findingOut
+	}
+	return nothingOpen
+}
+
+// mayResolve reports whether a person may state the ticket's outcome.
+func (f ActFacts) mayResolve() bool {
+	deadInDoubt := f.Ticket.Status == StatusDead && (f.Unknown || f.InLedger)
+	return f.Ticket.Status == StatusReview || f.Ticket.AcceptedAt != nil || deadInDoubt
+}

@@ -1,0 +1,186 @@
+package outbox
+
+import (
+	"encoding/json"
+	"maps"
+)
+
+// A ticket's detail is an English sentence for people and for audit trails. Beside it stands its cause, and only the cause
+// is read: by rules, and by pages that say it in another language. Every statement that writes one writes the other.
+
+// Why is a ticket's detail with its cause.
+type Why struct {
+	Detail string
+	Cause  Cause
+}
+
+// NewWhy is a sentence with the code of its cause. args are names and values in turn.
+func NewWhy(detail string, code CauseCode, args ...string) Why {
+	return Why{Detail: detail, Cause: Cause{Code: code, Args: NewArgs(args...)}}
+}
+
+// Plainly is a sentence of which no cause is known.
+func Plainly(detail string) Why { return Why{Detail: detail}.orOther() }
+
+func (w Why) orOther() Why {
+	if w.Cause.Code == "" && w.Detail != "" {
+		w.Cause.Code = CauseOther
+	}
+	return w
+}
+
+// after returns a statement's first arguments, followed by the values of the columns detail, cause and cause_args.
+func (w Why) after(first ...any) []any {
+	w = w.orOther()
+	return append(first, w.Detail, string(w.Cause.Code), string(w.Cause.Args))
+}
+
+// noWhy clears those columns.
+const noWhy = `detail = '', cause = '', cause_args = ''`
+
+// Cause is why a ticket waits, or has ended as it has. The zero value means that there is nothing to say.
+type Cause struct {
+	Code CauseCode
+	Args Args
+}
+
+// Args are named texts. They are kept as a JSON object, or as "" if there are none, so that a Ticket stays comparable.
+type Args string
+
+// NewArgs takes names and values in turn, and leaves empty values out.
+func NewArgs(namesAndValues ...string) Args {
+	all := map[string]string{}
+	for i := 0; i+1 < len(namesAndValues); i += 2 {
+		all[namesAndValues[i]] = namesAndValues[i+1]
+	}
+	return argsOf(all)
+}
+
+func argsOf(all map[string]string) Args {
+	maps.DeleteFunc(all, func(_, value string) bool { return value == "" })
+	if len(all) == 0 {
+		return ""
+	}
+	text, _ := json.Marshal(all) // strings always can be
+	return Args(text)
+}
+
+// All returns the arguments by name. It is never nil.
+func (a Args) All() map[string]string {
+	all := map[string]string{}
+	if a != "" {
+		_ = json.Unmarshal([]byte(a), &all) // a damaged row still has its sentence
+	}
+	return all
+}
+
+// Get returns one argument, or "".
+func (a Args) Get(name string) string { return a.All()[name] }
+
+// veiled takes secret paths out, since a target's answer may repeat its address.
+func (a Args) veiled(effect, address string) Args {
+	if a == "" {
+		return ""
+	}
+	all := a.All()
+	for name, value := range all {
+		all[name] = Veil(effect, address, value)
+	}
+	return argsOf(all)
+}
+
+// Three warnings can be put before any detail. They leave its cause as it is, and add one of these arguments as "yes".
+const (
+	ArgPerhapsSent = "perhaps_sent" // the original of a restored file may have sent it
+	ArgOvertaken   = "overtaken"    // a later ticket may have gone out before it
+	ArgTooLate     = "too_late"     // it happened after it had ended otherwise
+)
+
+// addWarning sets the cause of a row that gets a warning. The name of the argument and endWarning follow it.
+const (
+	addWarning = `cause = CASE cause WHEN '' THEN 'other' ELSE cause END, cause_args = json_set(CASE cause_args WHEN '' THEN '{}' ELSE cause_args END, '$.`
+	endWarning = `', 'yes')`
+)
+
+// CauseCode names a cause. The codes are stored, so none is ever changed. Each is listed with its arguments. An argument may be
+// missing: a row from before schema step 53 has few, and one of a forgotten customer none.
+type CauseCode string
+
+// CauseOther is the cause of a sentence that came without one.
+const CauseOther CauseCode = "other"
+
+// The causes that the outbox finds by itself.
+const (
+	CauseAfterTicket  CauseCode = "after_ticket"  // ticket: the id of the one that it waits for
+	CauseCrashes      CauseCode = "crashes"       // times
+	CauseWriteRefused CauseCode = "write_refused" // error
+	CauseImpossible   CauseCode = "impossible"    // status: what the row said, in SQL's quotes; rule: the constraint that it broke
+)
+
+// The causes that a person's act, or a gateway's late news, gives a ticket.
+const (
+	CauseDiscarded     CauseCode = "discarded"      // reason
+	CauseDidNotHappen  CauseCode = "did_not_happen" // reason
+	CauseDiscardUndone CauseCode = "discard_undone"
+	CauseFailedLater   CauseCode = "failed_later"   // reason: a person's; or answer: the gateway's
+	CausePerhapsTwice  CauseCode = "perhaps_twice"  // it was made under an earlier key too, so no success takes it out of review
+	CausePaidBothWays  CauseCode = "paid_both_ways" // it was paid by hand, and by the gateway
+)
+
+// The causes for which a shop no longer wants a ticket.
+const (
+	CauseReplaced     CauseCode = "replaced"      // its return is paid in another way
+	CauseCancelled    CauseCode = "cancelled"     // a person cancelled its line or its order
+	CauseUndone       CauseCode = "undone"        // its part refund was undone
+	CauseWithdrawn    CauseCode = "withdrawn"     // it tells of a refund that has failed since
+	CauseLineRejected CauseCode = "line_rejected" // its order is taken back
+	CauseClosedBefore CauseCode = "closed_before" // the file that a restore replaced had closed it
+)
+
+// The causes for which a shop's gate lets a ticket not go.
+const (
+	CauseQuestion      CauseCode = "question"     // topic and hold: the book's; amount: the question's; of: the refund's; currency
+	CauseAwaitsOther   CauseCode = "awaits_other" // another refund's outcome; report: the id of the report that may be of it
+	CauseNotOwed       CauseCode = "not_owed"
+	CausePaidAlready   CauseCode = "paid_already"
+	CauseUnreadable    CauseCode = "unreadable" // error
+	CauseNoOrder       CauseCode = "no_order"
+	CauseAtTill        CauseCode = "at_till"
+	CauseBadAmount     CauseCode = "bad_amount"    // currency
+	CauseOtherPayment  CauseCode = "other_payment" // order: the one that the payment belongs to
+	CauseGoodsStopped  CauseCode = "goods_stopped" // ground: a book.Ground; hold, order and quantity as that has them
+	CauseAwaitsCatchUp CauseCode = "awaits_catch_up"
+	CausePartAfterGap  CauseCode = "part_after_gap"
+	CauseShopRestocked CauseCode = "shop_restocked" // perhaps; by: "cancellation" or "refund"
+	CauseNoRelease     CauseCode = "no_release"     // the settings have no way to put stock back
+)
+
+// The causes that a relay gives. answer is the target's own last word.
+const (
+	CauseOverLimit    CauseCode = "over_limit"    // limit
+	CausePerhapsSent  CauseCode = "perhaps_sent"  // by the original of a restored file
+	CauseStillPending CauseCode = "still_pending" // at the target; after: how long; answer
+	CauseUnknown      CauseCode = "unknown"       // whether it happened; answer
+	CauseMadeBefore   CauseCode = "made_before"   // says the target, and perhaps not by us; answer
+	CauseGarbledList  CauseCode = "garbled_list"  // the gateway's list of refunds can't be understood
+	CauseNoPlace      CauseCode = "no_place"      // the target does not know the payment or the article; answer
+	CauseRefusedAlone CauseCode = "refused_alone" // the target takes other tickets; answer
+	CauseFailed       CauseCode = "failed"        // at the target; answer
+)
+
+// Replaced reports whether a refund was discarded while its return stands, since that is paid otherwise.
+func (t Ticket) Replaced() bool { return t.discardedFor(CauseReplaced) }
+
+// Cancelled reports whether a line was discarded because a person cancelled it or its order.
+func (t Ticket) Cancelled() bool { return t.discardedFor(CauseCancelled) }
+
+// Withdrawn reports whether a rule's ticket was discarded because its cause failed after it had been done, or any
+// ticket because its part refund was undone.
+func (t Ticket) Withdrawn() bool {
+	return t.discardedFor(CauseWithdrawn) || t.discardedFor(CauseUndone)
+}
+
+// discardedFor is false for a ticket with a warning: that one has happened after all.
+func (t Ticket) discardedFor(code CauseCode) bool {
+	return t.Status == StatusDiscarded && t.Cause == Cause{Code: code}
+}

@@ -1,0 +1,91 @@
+package outbox
+
+import "strings"
+
+// ActCode says what a line of the operator log records. Rules read it, and never the line's wording. The codes are stored,
+// so none is ever changed.
+type ActCode string
+
+// The codes of lines for which no rule looks. An order may be called like a ticket or a customer, so the code tells what
+// the subject is.
+const (
+	LogOther    ActCode = ""
+	LogOnOrder  ActCode = "order"
+	logOnTicket ActCode = "ticket"
+)
+
+// The acts on a ticket.
+const (
+	LogRetried       ActCode = "ticket.retried"
+	LogDiscarded     ActCode = "ticket.discarded"
+	LogFailed        ActCode = "ticket.failed"
+	LogHappened      ActCode = "ticket.happened"
+	LogDidNotHappen  ActCode = "ticket.did_not_happen"
+	LogDoneByHand    ActCode = "ticket.done_by_hand"
+	LogPaidOtherwise ActCode = "ticket.paid_otherwise"
+	LogClosedAgain   ActCode = "ticket.closed_again"
+	LogUndone        ActCode = "ticket.undone"
+)
+
+// The other lines that the store reads.
+const (
+	LogSettingsMissing   ActCode = "settings.missing"
+	LogSettingsComplete  ActCode = "settings.complete"
+	LogTookOver          ActCode = "copy.took_over"
+	LogShopNamed         ActCode = "shop.named"
+	LogTargetReal        ActCode = "target.real"
+	LogTargetLocal       ActCode = "target.local"
+	LogTargetRemoved     ActCode = "target.removed"
+	LogCreditSet         ActCode = "credit.set"
+	LogCustomerForgotten ActCode = "customer.forgotten"
+	LogArticleSet        ActCode = "article.set"
+	LogArticlesImported  ActCode = "article.imported"
+	LogSetUpBegun        ActCode = "set_up.begun"     // way, currency
+	LogStepDismissed     ActCode = "set_up.dismissed" // its detail is the step
+)
+
+// actions are the words of those codes. Audit trails hash them.
+var actions = map[ActCode]string{
+	LogRetried:           "ticket retried",
+	LogDiscarded:         "ticket discarded",
+	LogFailed:            "ticket failed at the target",
+	LogHappened:          "ticket resolved: it happened",
+	LogDidNotHappen:      "ticket resolved: it did not happen",
+	LogDoneByHand:        "ticket resolved: done by hand",
+	LogPaidOtherwise:     "ticket resolved: paid another way",
+	LogClosedAgain:       "ticket closed as before the restore",
+	LogUndone:            "ticket act undone",
+	LogSettingsMissing:   "settings missing",
+	LogSettingsComplete:  "settings complete",
+	LogTookOver:          "copy took over",
+	LogShopNamed:         "shop named",
+	LogTargetReal:        "target is real",
+	LogTargetLocal:       "target is local",
+	LogTargetRemoved:     "target removed",
+	LogCreditSet:         "credit set",
+	LogCustomerForgotten: "customer forgotten",
+	LogArticleSet:        "article set",
+	LogArticlesImported:  "articles import",
+	LogSetUpBegun:        "set-up begun",
+	LogStepDismissed:     "set-up step dismissed",
+}
+
+// codeOfPlain is the code of a line that came without one. The first word of an action names the kind of its subject, and
+// forgetting a customer must find the lines about their orders and tickets.
+func codeOfPlain(action string) ActCode {
+	switch {
+	case strings.HasPrefix(action, "order "):
+		return LogOnOrder
+	case strings.HasPrefix(action, "ticket "):
+		return logOnTicket
+	}
+	return LogOther
+}
+
+// Conditions on a row of operator_log.
+const (
+	IsOnOrder  = `act = '` + string(LogOnOrder) + `'`
+	IsOnTicket = `substr(act, 1, 6) = '` + string(logOnTicket) + `'`
+	// IsJudgement selects the acts by which a person has stated a ticket's outcome, or has taken the risk of a second effect.
+	IsJudgement = `(confirmed = 1 OR act IN ('` + string(LogHappened) + `', '` + string(LogDidNotHappen) + `', '` + string(LogDoneByHand) + `', '` + string(LogPaidOtherwise) + `'))`
+)
