@@ -4,28 +4,36 @@ import (
 	"maps"
 	"slices"
 
-	"comanda/handlers/mapping"
 	"comanda/schema/book"
 	"comanda/store"
 )
 
 // cancel books that the shop has ended an order, or that all its money is back. An undecided sale will not be decided; for
 // a decided one the book stops what has not left.
-func (r reading) cancel(tx *store.Tx) (err error) {
-	if r.result.OrderID, err = r.endedOrder(tx); err != nil {
-		return err
-	}
-	d, report := r.delivery, *r.result.Report
-	d.State, d.OrderID, d.Reason, d.Asked = store.DeliveryGone, r.result.OrderID, r.result.Why, r.asked
-	d.PaymentID = r.result.Payment
-	if first, err := tx.SettleDelivery(d); err != nil || !first {
-		return err
-	}
-	sales, err := r.ended(tx)
+func (r reading) cancel(tx *store.Tx) error {
+	orderID, err := r.endedOrder(tx)
 	if err != nil {
 		return err
 	}
-	if len(sales) == 0 {
+	d := r.delivery
+	d.State = store.DeliveryGone
+	d.Reason = r.result.Why
+	d.OrderID = orderID
+	d.PaymentID = r.result.Payment
+	d.Asked = r.asked
+	first, err := tx.SettleDelivery(d)
+	if err != nil {
+		return err
+	}
+	if !first {
+		return nil
+	}
+	sales, err := r.endedSales(tx, orderID)
+	if err != nil {
+		return err
+	}
+	report := *r.result.Report
+	if len(sales) == 0 { // it is about a payment that none of the order's sales has
 		return tx.Book("", d.Source, report)
 	}
 	if slices.ContainsFunc(sales, isForgotten) {
@@ -33,26 +41,34 @@ func (r reading) cancel(tx *store.Tx) (err error) {
 			return err
 		}
 	}
-	if sales[0].State == "" && d.PaymentID != "" && report.Ends == book.Released { // its order may yet come, under another id
+	// The order may yet come under another id, so the payment itself is marked as given back.
+	saleIsUnknown := sales[0].State == ""
+	paymentIsReleased := d.PaymentID != "" && report.Ends == book.Released
+	if saleIsUnknown && paymentIsReleased {
 		if err := tx.Book("", d.Source, book.Report{Payments: report.Payments, AllBack: true, Original: report.Original}); err != nil {
 			return err
 		}
 	}
 	for _, row := range sales {
-		if err := r.noteCollected(tx, &row); err != nil {
-			return err
-		}
-		if err := tx.Book(row.OrderID, d.Source, report); err != nil {
-			return err
-		}
-		if err := r.endWaiting(tx, row); err != nil {
-			return err
-		}
-		if err := r.outline(tx, row); err != nil {
+		if err := r.endSale(tx, row); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// endSale books the end of one sale.
+func (r reading) endSale(tx *store.Tx, row store.Sale) error {
+	if err := r.noteCollected(tx, &row); err != nil {
+		return err
+	}
+	if err := tx.Book(row.OrderID, r.delivery.Source, *r.result.Report); err != nil {
+		return err
+	}
+	if err := r.endWaiting(tx, row); err != nil {
+		return err
+	}
+	return r.outline(tx, row)
 }
 
 // outline gives a book to a sale of which only the end is known.
@@ -69,8 +85,14 @@ func (r reading) outline(tx *store.Tx, row store.Sale) error {
 
 // noteCollected books the money of an order that was collected and ended between two of its messages.
 func (r reading) noteCollected(tx *store.Tx, row *store.Sale) error {
-	sale, unreadable := mapping.Read(row.Sale)
-	if r.result.Collected == nil || unreadable != nil || !sale.Collect || r.result.Currency != sale.Order.Currency {
+	if r.result.Collected == nil {
+		return nil
+	}
+	sale, readable := storedSale(*row)
+	if !readable {
+		return nil
+	}
+	if !sale.Collect || r.result.Currency != sale.Order.Currency {
 		return nil
 	}
 	payment := r.result.Payment
@@ -81,10 +103,12 @@ func (r reading) noteCollected(tx *store.Tx, row *store.Sale) error {
 	if err != nil {
 		return err
 	}
-	if payment != "" && row.PaymentID == nil && len(paidBy) == 0 { // the gateway's news find the order by it
+	paymentIsNew := payment != "" && len(paidBy) == 0
+	if paymentIsNew && row.PaymentID == nil { // the gateway's news find the order by it
 		refs := map[string]string{"payment": payment}
 		maps.Copy(refs, sale.Refs)
-		row.PaymentID, sale.Refs = &payment, refs
+		sale.Refs = refs
+		row.PaymentID = &payment
 	}
 	sale.Collect = false
 	row.Sale = sale.JSON()
@@ -98,31 +122,36 @@ func (r reading) noteCollected(tx *store.Tx, row *store.Sale) error {
 // source that has the payment comes first.
 func (r reading) endedOrder(tx *store.Tx) (string, error) {
 	paidBy, err := tx.OrdersPaidBy(r.result.Payment)
-	if err != nil || slices.Contains(paidBy, r.result.OrderID) {
-		return r.result.OrderID, err
+	if err != nil {
+		return "", err
+	}
+	if slices.Contains(paidBy, r.result.OrderID) {
+		return r.result.OrderID, nil
 	}
 	for _, id := range paidBy {
-		if row, known, err := tx.Sale(id); err != nil || (known && row.Source == r.delivery.Source) {
-			return id, err
+		row, known, err := tx.Sale(id)
+		if err != nil {
+			return "", err
+		}
+		if known && row.Source == r.delivery.Source {
+			return id, nil
 		}
 	}
 	return r.result.OrderID, nil
 }
 
-// ended lists the sales under the delivery's order id that it ends. News about one payment touches that payment alone.
-func (r reading) ended(tx *store.Tx) (all []store.Sale, err error) {
-	id, payment := r.result.OrderID, r.result.Payment
-	for n, known := 1, true; known; n++ {
-		var row store.Sale
-		if row, known, err = tx.Sale(idAgain(id, n)); err != nil {
-			return nil, err
-		} else if known {
-			all = append(all, row)
-		}
+// endedSales lists the sales under an order's id that the delivery ends. News about one payment touches that payment alone.
+// For an unknown order it returns a new row without a state, so that the end is known when the order comes.
+func (r reading) endedSales(tx *store.Tx, orderID string) ([]store.Sale, error) {
+	all, err := salesUnder(tx, orderID)
+	if err != nil {
+		return nil, err
 	}
+	payment := r.result.Payment
+	endsOrder := r.result.Report.Ends != ""
 	if len(all) == 0 {
-		row := store.Sale{OrderID: id, Source: r.delivery.Source, CameBy: r.delivery.CameBy}
-		if payment != "" && r.result.Report.Ends == "" {
+		row := store.Sale{OrderID: orderID, Source: r.delivery.Source, CameBy: r.delivery.CameBy}
+		if payment != "" && !endsOrder {
 			row.PaymentID = &payment
 		}
 		return []store.Sale{row}, nil
@@ -131,25 +160,55 @@ func (r reading) ended(tx *store.Tx) (all []store.Sale, err error) {
 		return all, nil
 	}
 	names, err := tx.PaymentNames(payment)
-	if i := slices.IndexFunc(all, func(s store.Sale) bool { return s.PaymentID != nil && slices.Contains(names, *s.PaymentID) }); i >= 0 {
-		return all[i : i+1], err
+	if err != nil {
+		return nil, err
 	}
-	if all[0].PaymentID == nil || r.result.Report.Ends != "" || hasRecords(*r.result.Report) {
-		return all[:1], err
+	for _, row := range all {
+		if row.PaymentID != nil && slices.Contains(names, *row.PaymentID) {
+			return []store.Sale{row}, nil
+		}
 	}
-	return nil, err
+	// No sale has this payment. The first is meant all the same if it names none, or if the message is about the order itself.
+	aboutOrder := endsOrder || listsRefunds(*r.result.Report)
+	if all[0].PaymentID == nil || aboutOrder {
+		return all[:1], nil
+	}
+	return nil, nil
 }
 
-// hasRecords reports whether a shop lists refunds of its order, whichever payment it names by now.
-func hasRecords(r book.Report) bool {
+// salesUnder lists the sales to which a shop has given one id, oldest first. See findByPayment.
+func salesUnder(tx *store.Tx, orderID string) ([]store.Sale, error) {
+	var all []store.Sale
+	for n := 1; ; n++ {
+		row, known, err := tx.Sale(idAgain(orderID, n))
+		if err != nil {
+			return nil, err
+		}
+		if !known {
+			return all, nil
+		}
+		all = append(all, row)
+	}
+}
+
+// listsRefunds reports whether a shop lists refunds of its order, whichever payment it names by now.
+func listsRefunds(r book.Report) bool {
 	return slices.ContainsFunc(r.Movements, func(m book.Movement) bool { return m.Teller == book.Shop && m.Kind == book.Refunded })
 }
 
+// endWaiting keeps an undecided sale from being decided. One that is gone already, or that a person has closed, stays so.
 func (r reading) endWaiting(tx *store.Tx, row store.Sale) error {
-	if _, decided, err := tx.Order(row.OrderID); err != nil || decided || (row.State != "" && row.State != store.SaleHeld) {
+	_, decided, err := tx.Order(row.OrderID)
+	if err != nil {
 		return err
 	}
-	row.State, row.Cause, row.DeliveryID = store.SaleGone, r.result.Why, max(row.DeliveryID, r.delivery.ID)
+	waits := row.State == "" || row.State == store.SaleHeld
+	if decided || !waits {
+		return nil
+	}
+	row.State = store.SaleGone
+	row.Cause = r.result.Why
+	row.DeliveryID = max(row.DeliveryID, r.delivery.ID)
 	if err := tx.PutSale(row); err != nil {
 		return err
 	}

@@ -21,7 +21,8 @@ var errDeadly = errors.New("the server ended twice while it mapped this message,
 
 const (
 	mostDeaths   = 2
-	mostSuspects = 100 // that are handed on to a further process
+	mostSuspects = 100  // that are handed on to a further process
+	deathBits    = 0b11 // of a mark
 )
 
 // deathWatch finds the delivery whose mapping ends the process, which no error or panic reports. Every mapping is marked
@@ -31,9 +32,9 @@ const (
 // A mark is a key, and in its lowest two bits the deaths that its being left would prove. The key is made of the digest,
 // so an item of a list has one before it is stored, and of the mapping, so a mended one is tried anew.
 type deathWatch struct {
-	marks Marks
-	salts map[string]uint64 // by source
-	turn  sync.RWMutex      // a suspect holds it alone
+	marks   Marks
+	salts   map[string]uint64 // by source
+	mapping sync.RWMutex      // held while a delivery is mapped; a suspect holds it alone
 
 	mu    sync.Mutex
 	byKey map[int64]*suspect
@@ -55,10 +56,14 @@ func newDeathWatch(marks Marks, sources map[string]*Source) *deathWatch {
 		w.salts[name] = binary.BigEndian.Uint64(sum[:])
 	}
 	for _, mark := range marks.LeftMarks() {
-		if s := w.byKey[mark&^3]; s != nil {
-			s.deaths = max(s.deaths, mark&3)
-		} else if len(w.byKey) < mostSuspects || mark&3 >= mostDeaths {
-			w.byKey[mark&^3] = &suspect{deaths: mark & 3}
+		key, deaths := mark&^deathBits, mark&deathBits
+		if s := w.byKey[key]; s != nil {
+			s.deaths = max(s.deaths, deaths)
+			continue
+		}
+		proven := deaths >= mostDeaths
+		if proven || len(w.byKey) < mostSuspects {
+			w.byKey[key] = &suspect{deaths: deaths}
 		}
 	}
 	for key, s := range w.byKey {
@@ -70,7 +75,8 @@ func newDeathWatch(marks Marks, sources map[string]*Source) *deathWatch {
 func (w *deathWatch) key(d store.Delivery) int64 {
 	var digest [8]byte
 	copy(digest[:], d.Digest)
-	return int64((binary.BigEndian.Uint64(digest[:])^w.salts[d.Source])>>5) &^ 3
+	salted := binary.BigEndian.Uint64(digest[:]) ^ w.salts[d.Source]
+	return int64(salted>>5) &^ deathBits // 59 bits, since a mark must be below 10¹⁸
 }
 
 func (w *deathWatch) deaths(key int64) int64 {
@@ -92,13 +98,19 @@ func (w *deathWatch) enter(d store.Delivery) (leave func(), err error) {
 	key := w.key(d)
 	switch w.deaths(key) {
 	case 0:
-		w.turn.RLock()
+		w.mapping.RLock()
 		end := w.marks.Mark(key | 1)
-		return func() { end(false); w.turn.RUnlock() }, nil
+		return func() {
+			end(false)
+			w.mapping.RUnlock()
+		}, nil
 	case 1:
-		w.turn.Lock()
+		w.mapping.Lock()
 		end := w.marks.Mark(key | mostDeaths)
-		return func() { end(true); w.turn.Unlock() }, nil
+		return func() {
+			end(true) // or a power cut could bring back a mark that sets a harmless delivery aside
+			w.mapping.Unlock()
+		}, nil
 	}
 	return nil, errDeadly
 }

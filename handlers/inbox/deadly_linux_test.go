@@ -147,7 +147,7 @@ func TestSuspectIsMappedAlone(t *testing.T) {
 	w.byKey[w.key(d)] = &suspect{deaths: 1}
 	leave, _ := w.enter(d)
 	defer leave()
-	if w.turn.TryRLock() {
+	if w.mapping.TryRLock() {
 		t.Error("another mapping may begin")
 	}
 }

@@ -8,11 +8,17 @@ import (
 
 // details is the sale for the rules that hand orders on. Without such a rule it is not needed, and no address is kept.
 func (s *sale) details(tx *store.Tx) (d store.Details, needed bool, err error) {
-	if needed, err = tx.HasOrderRules(); err != nil || !needed {
+	needed, err = tx.HasOrderRules()
+	if err != nil {
 		return d, false, err
 	}
-	sale, o := *s.Sale.Sale, *s.Order
-	sale.Order, o.EventID = &o, "" // the same order has another id in each message
+	if !needed {
+		return d, false, nil
+	}
+	o := *s.Order
+	o.EventID = "" // the same order has another id in each message
+	sale := *s.Sale.Sale
+	sale.Order = &o
 	d = store.Details{Source: s.source.Name, At: s.result.Report.At, Sale: string(sale.JSON())}
 	if s.Buyer != (mapping.Buyer{}) {
 		d.Buyer = strictjson.Text(s.Buyer)
@@ -22,8 +28,11 @@ func (s *sale) details(tx *store.Tx) (d store.Details, needed bool, err error) {
 
 func (s *sale) noteDetails(tx *store.Tx) error {
 	d, needed, err := s.details(tx)
-	if err != nil || !needed {
+	if err != nil {
 		return err
+	}
+	if !needed {
+		return nil
 	}
 	return tx.NoteDetails(s.Order.OrderID, d)
 }
@@ -31,8 +40,11 @@ func (s *sale) noteDetails(tx *store.Tx) error {
 // hasNewDetails reports whether noteDetails would keep anything.
 func (s *sale) hasNewDetails(tx *store.Tx) (bool, error) {
 	d, needed, err := s.details(tx)
-	if err != nil || !needed {
+	if err != nil {
 		return false, err
+	}
+	if !needed {
+		return false, nil
 	}
 	return tx.WouldNoteDetails(s.Order.OrderID, d)
 }

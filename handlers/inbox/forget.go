@@ -18,30 +18,57 @@ const defaultKeepBodies = 30 * 24 * time.Hour
 // Forget drops the bodies of deliveries that were settled long enough ago, since they hold names, addresses and e-mails.
 // It returns a line for the log.
 func (b *Inbox) Forget(ctx context.Context) (string, error) {
+	dropped, err := b.forgetAll(ctx)
+	return fmt.Sprintf("%d bodies dropped", dropped), err
+}
+
+// forgetAll goes through the sources that the file knows, also those that have left the settings.
+func (b *Inbox) forgetAll(ctx context.Context) (dropped int, err error) {
 	var known []store.Source
-	err := b.director.DB.View(ctx, func(tx *store.Tx) (err error) {
+	err = b.director.DB.View(ctx, func(tx *store.Tx) (err error) {
 		known, err = tx.Sources()
 		return err
 	})
-	total := 0
+	if err != nil {
+		return 0, err
+	}
 	for _, row := range known {
-		keep := defaultKeepBodies
-		if s := b.sources[row.Name]; s != nil {
-			keep = s.KeepBodies.Or(keep)
-		}
-		var old store.Horizon
-		if err == nil {
-			old, err = b.director.DB.Horizon(ctx, keep)
-		}
-		for n, addresses := forgetAtOnce, 0; n+addresses > 0 && err == nil; total += n {
-			time.Sleep(forgetPause)
-			err = b.director.DB.Update(ctx, func(tx *store.Tx) (err error) {
-				if n, err = tx.DropBodies(row.Name, old.Before(), forgetAtOnce); err == nil {
-					addresses, err = tx.DropAddresses(row.Name, old.Before(), forgetAtOnce)
-				}
-				return err
-			})
+		n, err := b.forgetSource(ctx, row.Name)
+		dropped += n
+		if err != nil {
+			return dropped, err
 		}
 	}
-	return fmt.Sprintf("%d bodies dropped", total), err
+	return dropped, nil
+}
+
+// forgetSource drops the old bodies and addresses of one source, and counts the bodies.
+func (b *Inbox) forgetSource(ctx context.Context, name string) (dropped int, err error) {
+	keep := defaultKeepBodies
+	if s := b.sources[name]; s != nil {
+		keep = s.KeepBodies.Or(keep)
+	}
+	old, err := b.director.DB.Horizon(ctx, keep)
+	if err != nil {
+		return 0, err
+	}
+	for {
+		time.Sleep(forgetPause)
+		var bodies, addresses int
+		err := b.director.DB.Update(ctx, func(tx *store.Tx) (err error) {
+			bodies, err = tx.DropBodies(name, old.Before(), forgetAtOnce)
+			if err != nil {
+				return err
+			}
+			addresses, err = tx.DropAddresses(name, old.Before(), forgetAtOnce)
+			return err
+		})
+		if err != nil {
+			return dropped, err
+		}
+		dropped += bodies
+		if bodies+addresses == 0 {
+			return dropped, nil
+		}
+	}
 }

@@ -52,7 +52,8 @@ func New(opt Options) *Inbox {
 	}
 	for _, s := range opt.Sources {
 		if s.Mapping != nil {
-			b.sources[s.Name], b.bells[s.Name] = s, make(chan struct{}, 1)
+			b.sources[s.Name] = s
+			b.bells[s.Name] = make(chan struct{}, 1)
 		}
 	}
 	b.deaths = newDeathWatch(opt.Marks, b.sources)
@@ -74,10 +75,11 @@ func (b *Inbox) Keep(ctx context.Context, s *Source, h http.Header, body []byte)
 		fresh, err = tx.KeepDelivery(d)
 		return err
 	})
-	if err == nil {
-		b.Wake()
+	if err != nil {
+		return fresh, err
 	}
-	return fresh, err
+	b.Wake()
+	return fresh, nil
 }
 
 // Digest is the digest that Keep gives to this delivery.
@@ -87,14 +89,20 @@ func (s *Source) Digest(h http.Header, body []byte) []byte {
 }
 
 // RunOnce decides every delivery that is due, and returns.
-func (b *Inbox) RunOnce(ctx context.Context) (err error) {
+func (b *Inbox) RunOnce(ctx context.Context) error {
 	for _, s := range b.sources {
 		l := &lane{Inbox: b, source: s}
-		for more := true; more && err == nil; {
-			more, err = l.pass(ctx)
+		for {
+			more, err := l.pass(ctx)
+			if err != nil {
+				return err
+			}
+			if !more {
+				break
+			}
 		}
 	}
-	return err
+	return nil
 }
 
 // Wake tells the lanes that a delivery is due. It never waits.

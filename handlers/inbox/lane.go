@@ -40,23 +40,28 @@ func (l *lane) run(ctx context.Context) {
 // round makes one pass, and says when the next delivery or sign of life is due.
 func (l *lane) round(ctx context.Context, _ wake.Cause) wake.Next {
 	l.soon = beatEvery
-	more, err := false, l.beat(ctx)
-	if err == nil {
-		more, err = l.pass(ctx)
-	}
-	if !more || err != nil { // a failover may give ids out again
-		l.ahead = 0
-	}
-	switch {
-	case ctx.Err() != nil:
+	more, err := l.beatAndPass(ctx)
+	if ctx.Err() != nil {
 		return wake.End()
-	case err != nil:
+	}
+	if err != nil {
+		l.ahead = 0 // a failover may give ids out again
 		l.log.Warn("messages wait: the file can't be read or written", "source", l.source.Name, "error", err)
 		return wake.Pause(passAfter)
-	case more:
+	}
+	if more {
 		return wake.In(0)
 	}
-	return wake.In(min(l.soon, beatEvery-l.now().Round(0).Sub(l.beaten).Abs()))
+	l.ahead = 0
+	sinceBeat := l.now().Round(0).Sub(l.beaten).Abs()
+	return wake.In(min(l.soon, beatEvery-sinceBeat))
+}
+
+func (l *lane) beatAndPass(ctx context.Context) (more bool, err error) {
+	if err := l.beat(ctx); err != nil {
+		return false, err
+	}
+	return l.pass(ctx)
 }
 
 // pass maps the due deliveries before it decides any, so that a later cancellation counts. more reports that due
@@ -66,8 +71,11 @@ func (l *lane) pass(ctx context.Context) (more bool, err error) {
 	var after, bytes int64
 	for len(sales) < passDeliveries && bytes < passBytes {
 		page, err := l.waiting(ctx, after)
-		if err != nil || len(page) == 0 {
+		if err != nil { // the orders that were read are decided all the same
 			return false, errors.Join(err, l.decide(ctx, sales))
+		}
+		if len(page) == 0 {
+			return false, l.decide(ctx, sales)
 		}
 		after = page[len(page)-1].ID
 		readings := l.readAll(ctx, page)
@@ -86,14 +94,17 @@ func (l *lane) pass(ctx context.Context) (more bool, err error) {
 	return true, l.decide(ctx, sales)
 }
 
-// waiting reads the next deliveries of the source that are due.
+// waiting reads the next deliveries of the source that are due. Those that it passes over shorten l.soon.
 func (l *lane) waiting(ctx context.Context, after int64) (due []store.Delivery, err error) {
 	err = l.director.DB.View(ctx, func(tx *store.Tx) error {
 		due = due[:0]
 		for len(due) == 0 {
 			page, err := tx.WaitingDeliveries(l.source.Name, after, passPage)
-			if err != nil || len(page) == 0 {
+			if err != nil {
 				return err
+			}
+			if len(page) == 0 {
+				return nil
 			}
 			after = page[len(page)-1].ID
 			for _, d := range page {
@@ -111,12 +122,15 @@ func (l *lane) waiting(ctx context.Context, after int64) (due []store.Delivery, 
 
 // readAhead settles the cancellations and refunds among the deliveries that this pass does not reach. It maps each once.
 func (l *lane) readAhead(ctx context.Context, after int64) error {
-	for after = max(after, l.ahead); ; l.ahead = after {
+	after = max(after, l.ahead)
+	for {
 		page, err := l.waiting(ctx, after)
-		if err != nil || len(page) == 0 {
+		if err != nil {
 			return err
 		}
-		after = page[len(page)-1].ID
+		if len(page) == 0 {
+			return nil
+		}
 		var back []reading
 		for _, d := range page {
 			r := reading{delivery: d, source: l.source, asked: d.Asked}
@@ -131,6 +145,8 @@ func (l *lane) readAhead(ctx context.Context, after int64) error {
 		if _, err := l.settleFirst(ctx, back); err != nil {
 			return err
 		}
+		after = page[len(page)-1].ID
+		l.ahead = after
 	}
 }
 

@@ -23,9 +23,12 @@ func linesSince(decided, now []order.Line, refunds []book.Movement) []book.Movem
 	for i, m := range slices.Backward(refunds) {
 		refunds[i].Lines = nil
 		for _, l := range m.Lines {
-			if l.Quantity = money.Min(l.Quantity, lost[l.SKU]); !l.Quantity.IsZero() {
-				refunds[i].Lines, lost[l.SKU] = append(refunds[i].Lines, l), lost[l.SKU].Sub(l.Quantity)
+			l.Quantity = money.Min(l.Quantity, lost[l.SKU])
+			if l.Quantity.IsZero() {
+				continue
 			}
+			refunds[i].Lines = append(refunds[i].Lines, l)
+			lost[l.SKU] = lost[l.SKU].Sub(l.Quantity)
 		}
 	}
 	return refunds

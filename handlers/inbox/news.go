@@ -12,17 +12,26 @@ import (
 
 // tellNews stores a vendor's news of a refund or a dispute, and books it.
 func (r reading) tellNews(tx *store.Tx) error {
-	d, news := r.delivery, r.result.News
 	orderID, paidBy, err := r.orderOfNews(tx)
 	if err != nil {
 		return err
 	}
-	d.State, d.Reason, d.OrderID, d.PaymentID, d.News = store.DeliveryNews, news.State, news.OrderID, news.Payment, strictjson.Text(news)
+	news := r.result.News
+	d := r.delivery
+	d.State = store.DeliveryNews
+	d.Reason = news.State
+	d.News = strictjson.Text(news)
+	d.PaymentID = news.Payment
+	d.OrderID = news.OrderID
 	if d.OrderID == "" && len(paidBy) > 0 {
 		d.OrderID = paidBy[0]
 	}
-	if first, err := tx.SettleDelivery(d); err != nil || !first {
+	first, err := tx.SettleDelivery(d)
+	if err != nil {
 		return err
+	}
+	if !first {
+		return nil
 	}
 	return tx.Book(orderID, d.Source, r.newsReport())
 }
@@ -34,7 +43,8 @@ func (r reading) newsReport() book.Report {
 	for i := range report.Movements {
 		m := &report.Movements[i]
 		m.Says = strings.TrimSuffix(news.State+": "+news.Says, ": ")
-		if m.Key+m.GatewayID+m.OwnID == "" {
+		hasID := m.Key != "" || m.GatewayID != "" || m.OwnID != ""
+		if !hasID {
 			m.OwnID = fmt.Sprint("delivery ", r.delivery.ID)
 		}
 	}
@@ -45,16 +55,25 @@ func (r reading) newsReport() book.Report {
 func (r reading) orderOfNews(tx *store.Tx) (orderID string, paidBy []string, err error) {
 	news := r.result.News
 	for _, name := range r.result.Report.Payments {
-		if paidBy, err = tx.OrdersPaidBy(name); err != nil || len(paidBy) > 0 {
-			if slices.Contains(paidBy, news.OrderID) {
-				orderID = news.OrderID
-			}
-			return orderID, paidBy, err
+		paidBy, err := tx.OrdersPaidBy(name)
+		if err != nil {
+			return "", nil, err
+		}
+		if slices.Contains(paidBy, news.OrderID) {
+			return news.OrderID, paidBy, nil
+		}
+		if len(paidBy) > 0 {
+			return "", paidBy, nil
 		}
 	}
 	row, _, err := tx.Sale(news.OrderID)
-	if row.PaymentID != nil && news.Payment != "" && r.result.Report.Movements[0].Teller == book.Gateway { // of another payment of that order
+	if err != nil {
 		return "", nil, err
 	}
-	return news.OrderID, nil, err
+	// No order has the payment of the news. If the named order has one, the gateway speaks of another payment of that order.
+	paymentsDiffer := row.PaymentID != nil && news.Payment != ""
+	if paymentsDiffer && r.result.Report.Movements[0].Teller == book.Gateway {
+		return "", nil, nil
+	}
+	return news.OrderID, nil, nil
 }

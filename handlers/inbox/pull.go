@@ -14,10 +14,10 @@ import (
 )
 
 // Two reads overlap, since vendors' lists lag behind and their clocks are not ours. Most reads of a list that is relied on
-// are glances with a short overlap.
+// are quick ones, with a short overlap.
 const (
 	pullOverlap   = time.Hour
-	glanceOverlap = 3 * time.Minute
+	quickOverlap  = 3 * time.Minute
 	thoroughEvery = 15 * time.Minute
 	wantedAfter   = time.Second // from a commit to the check whether a refund wants the list
 )
@@ -27,30 +27,35 @@ func (b *Inbox) keepPulling(ctx context.Context, s *Source) {
 	if !s.hasList() {
 		return
 	}
-	defer b.leaveStint(ctx, s)
+	defer b.releaseList(ctx, s)
 	var due time.Time
-	var told string // the failure that the log has
-	b.director.DB.Jobs().Run(ctx, wake.Job{Own: wantedAfter, Others: wantedAfter, Do: func(ctx context.Context, why wake.Cause) wake.Next {
-		if time.Until(due) > 0 && !why.Has(wake.Clock) && !b.listWanted(ctx, s) {
+	var logged string // the last failure, which the log need not hear again
+	pullIfDue := func(ctx context.Context, why wake.Cause) wake.Next {
+		early := time.Until(due) > 0 && !why.Has(wake.Clock)
+		if early && !b.listWanted(ctx, s) {
 			return wake.In(time.Until(due))
 		}
 		wait, err := b.pull(ctx, s)
-		switch {
-		case ctx.Err() != nil:
-		case err == nil:
-			told = ""
-		case err.Error() != told:
-			told = err.Error()
+		due = time.Now().Add(wait)
+		if ctx.Err() != nil { // being stopped is no failure
+			return wake.In(wait)
+		}
+		if err == nil {
+			logged = ""
+			return wake.In(wait)
+		}
+		if err.Error() != logged {
+			logged = err.Error()
 			b.log.Warn("the shop's list of orders could not be read whole", "source", s.Name, "error", err, "again_in", wait)
 		}
-		due = time.Now().Add(wait)
 		return wake.In(wait)
-	}})
+	}
+	b.director.DB.Jobs().Run(ctx, wake.Job{Own: wantedAfter, Others: wantedAfter, Do: pullIfDue})
 }
 
 func (s *Source) hasList() bool { return s.API != nil && s.Pulls() }
 
-// listWanted reports whether a refund wants the list read, or a server has left its stint. Either may be another process.
+// listWanted reports whether a refund wants the list read, or a server has released it. Either may be another process.
 func (b *Inbox) listWanted(ctx context.Context, s *Source) (wanted bool) {
 	_ = b.director.DB.View(ctx, func(tx *store.Tx) (err error) { // the lanes warn of a file that can't be read
 		wanted, err = tx.ListIsDue(s.Name)
@@ -62,56 +67,67 @@ func (b *Inbox) listWanted(ctx context.Context, s *Source) (wanted bool) {
 // pull reads the list once, if it is due and no other server does so. It returns how long to wait.
 func (b *Inbox) pull(ctx context.Context, s *Source) (wait time.Duration, err error) {
 	t, err := b.takeTurn(ctx, s)
-	switch {
-	case err != nil:
+	if err != nil {
 		return firstPullPause, err
-	case t.wait > 0:
+	}
+	if t.wait > 0 {
 		return t.wait, nil
 	}
 	found := 0
-	err = b.withoutRefundList(s, s.readList(ctx, t, func(item []byte, headers map[string]string) error {
+	failure := s.readList(ctx, t, func(item []byte, headers map[string]string) error {
 		fresh, err := b.keepPulled(ctx, s, t, item, headers)
 		if fresh {
 			found++
 		}
 		return err
-	}))
+	})
+	failure = b.withoutRefundList(s, failure)
 	if found > 0 {
 		b.Wake()
 		b.log.Info("orders found in the shop's list", "source", s.Name, "new_or_changed", found)
 	}
-	if wait, err = b.endTurn(ctx, s, t, err); err != nil || t.row.PullError != "" {
+	wait, err = b.endTurn(ctx, s, t, failure)
+	if err != nil {
+		b.findTroubles(ctx)
+		return wait, err
+	}
+	if t.row.PullError != "" { // the read before had failed, and that trouble is over
 		b.findTroubles(ctx)
 	}
-	return wait, err
+	return wait, nil
 }
 
-// glancer is an API that can make a read cheaper if a thorough one follows soon.
-type glancer interface {
+// quickAPI is an API that can make a read cheaper if a thorough one follows soon.
+type quickAPI interface {
 	Glance(ctx context.Context, since time.Time, take func(item []byte, headers map[string]string) error) (pages int, err error)
 }
 
-// readList asks the vendor, unless its Retry-After still holds. A read that a refund waits for is never a glance.
+// readList asks the vendor, unless its Retry-After still holds. A read that a refund waits for is never a quick one.
 func (s *Source) readList(ctx context.Context, t turn, take func([]byte, map[string]string) error) error {
 	r := &s.reader
 	if t.start.Before(r.refusedUntil) {
 		return r.refusal
 	}
-	read, overlap := s.API.Pull, pullOverlap
-	glance := t.row.ReliesOnList() && t.list == store.ListRead && t.start.Sub(r.thorough) < thoroughEvery
-	if t.first {
+	noRefundWaits := t.list == store.ListRead
+	thoroughIsDue := t.start.Sub(r.thorough) >= thoroughEvery
+	quick := t.row.ReliesOnList() && noRefundWaits && !thoroughIsDue
+	overlap := pullOverlap
+	if t.first { // there is no earlier read to overlap
 		overlap = 0
-	} else if glance {
-		overlap = glanceOverlap
+	} else if quick {
+		overlap = quickOverlap
 	}
-	if api, can := s.API.(glancer); can && glance {
+	read := s.API.Pull
+	if api, can := s.API.(quickAPI); can && quick {
 		read = api.Glance
 	}
 	_, err := read(ctx, time.UnixMilli(t.from).Add(-overlap), take)
 	if refused, is := errors.AsType[*vendor.Refused](err); is && vendor.IsOutage(err) {
-		r.refusal, r.refusedUntil = err, time.Now().Add(min(refused.RetryAfter, mostRetryAfter))
+		r.refusal = err
+		r.refusedUntil = time.Now().Add(min(refused.RetryAfter, mostRetryAfter))
 	}
-	if !glance && (err == nil || errors.Is(err, vendor.ErrRefundList)) {
+	ordersWereRead := err == nil || errors.Is(err, vendor.ErrRefundList)
+	if ordersWereRead && !quick {
 		r.thorough = t.start
 	}
 	return err
@@ -124,21 +140,16 @@ func (b *Inbox) keepPulled(ctx context.Context, s *Source, t turn, item []byte, 
 		return false, fmt.Errorf("keep the headers of a pulled order: %w", err)
 	}
 	d := store.Delivery{Source: s.Name, CameBy: store.ByPull, Headers: kept, Body: item, Digest: digestOf(kept, item)}
-	if old, err := b.saysNothingNew(ctx, s, d); err != nil || old {
+	old, err := b.saysNothingNew(ctx, s, d)
+	if err != nil {
 		return false, err
 	}
-	err = b.director.DB.Accept(ctx, func(tx *store.Tx) error {
-		if began, byShop := t.beganAt(s); began-t.from > s.CatchUp.Or(defaultCatchUp).Milliseconds() { // the shop has worked by hand meanwhile
-			row, _, err := tx.OpenSource(s.Name)
-			if err != nil {
-				return err
-			}
-			if row.BackAt < began-clocksAgree {
-				row.BackAt, row.ByShop = began, byShop
-				if err := tx.PutSource(row); err != nil {
-					return err
-				}
-			}
+	if old {
+		return false, nil
+	}
+	err = b.director.DB.Accept(ctx, func(tx *store.Tx) (err error) {
+		if err := s.noteLongStop(tx, t); err != nil {
+			return err
 		}
 		fresh, err = tx.KeepDelivery(d)
 		return err
@@ -146,16 +157,38 @@ func (b *Inbox) keepPulled(ctx context.Context, s *Source, t turn, item []byte, 
 	return fresh, err
 }
 
+// noteLongStop records the end of a long stop, if the last whole read of the list is older than the source's catch-up.
+// The shop has worked by hand meanwhile, so the orders that were paid until then wait for a person (CauseAfterStop).
+func (s *Source) noteLongStop(tx *store.Tx, t turn) error {
+	began, byShop := t.beganAt(s)
+	if began-t.from <= s.CatchUp.Or(defaultCatchUp).Milliseconds() {
+		return nil
+	}
+	row, _, err := tx.OpenSource(s.Name)
+	if err != nil {
+		return err
+	}
+	noted := row.BackAt >= began-clocksAgree
+	if noted {
+		return nil
+	}
+	row.BackAt, row.ByShop = began, byShop
+	return tx.PutSource(row)
+}
+
 // saysNothingNew reports whether an order of the list is stored already, is unpaid, or would change neither its sale nor the
 // book. It only reads. One that needs a look-up counts as new until it is stored.
 func (b *Inbox) saysNothingNew(ctx context.Context, s *Source, d store.Delivery) (bool, error) {
-	same := false
+	var stored bool
 	err := b.director.DB.View(ctx, func(tx *store.Tx) (err error) {
-		same, err = tx.HasDelivery(d.Source, d.Digest)
+		stored, err = tx.HasDelivery(d.Source, d.Digest)
 		return err
 	})
-	if err != nil || same {
-		return same, err
+	if err != nil {
+		return false, err
+	}
+	if stored {
+		return true, nil
 	}
 	if b.deaths.suspects(d) { // its lane finds out
 		return false, nil
@@ -164,17 +197,34 @@ func (b *Inbox) saysNothingNew(ctx context.Context, s *Source, d store.Delivery)
 	if !b.single(ctx, &r) {
 		return false, nil
 	}
-	if l, skipped, err := b.lookup(ctx, r); err != nil || skipped != nil || (l.Address != "" && !l.Optional) {
-		return skipped != nil, nil //nolint:nilerr // the same error sets the delivery aside, where a person sees it
+	lookup, skipped, err := b.lookup(ctx, r)
+	if skipped != nil {
+		return true, nil
 	}
-	result, err := b.mapOne(ctx, r)
-	r.result = result
-	if err != nil || result.Kind != mapping.Order {
-		return err == nil && result.Kind == mapping.Skip, nil
+	if err != nil {
+		return false, nil //nolint:nilerr // the same error sets the delivery aside, where a person sees it
+	}
+	if lookup.Address != "" && !lookup.Optional {
+		return false, nil
+	}
+	r.result, err = b.mapOne(ctx, r)
+	if err != nil {
+		return false, nil //nolint:nilerr // as above
+	}
+	return b.changesNothing(ctx, r)
+}
+
+// changesNothing reports whether a mapped item is skipped, or is an order that the file has just so. It only reads.
+func (b *Inbox) changesNothing(ctx context.Context, r reading) (known bool, err error) {
+	if r.result.Kind == mapping.Skip {
+		return true, nil
+	}
+	if r.result.Kind != mapping.Order { // its digest tells whether it has come before
+		return false, nil
 	}
 	err = b.director.DB.View(ctx, func(tx *store.Tx) (err error) {
-		same, err = b.newSale(r).isKnown(tx)
+		known, err = b.newSale(r).isKnown(tx)
 		return err
 	})
-	return same, err
+	return known, err
 }

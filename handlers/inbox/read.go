@@ -25,8 +25,8 @@ type reading struct {
 	result   mapping.Result
 	event    []byte   // the batch that it is a part of, or nil
 	parts    [][]byte // of a batch
-	asked    []byte
-	err      error // why it can't be used, or not yet
+	asked    []byte   // the shop's answer to its look-up, or nil
+	err      error    // why it can't be used, or not yet
 }
 
 // readAll maps deliveries, several at a time, and keeps their order.
@@ -111,8 +111,21 @@ func (r reading) takesBack() bool {
 	if r.err != nil {
 		return false
 	}
-	kind := r.result.Kind
-	return kind == mapping.Gone || kind == mapping.News || (kind == mapping.Order && (len(r.result.Report.Movements) > 0 || r.disputed()))
+	switch r.result.Kind {
+	case mapping.Gone, mapping.News:
+		return true
+	case mapping.Order:
+		return len(r.result.Report.Movements) > 0 || r.disputed()
+	}
+	return false
+}
+
+// isOrder reports whether the mapping has made an order of the delivery.
+func (r reading) isOrder() bool {
+	if r.err != nil {
+		return false
+	}
+	return r.result.Kind == mapping.Order
 }
 
 // disputed reports whether the shop says that a dispute of the order is open or lost.
@@ -127,7 +140,7 @@ func (b *Inbox) settleFirst(ctx context.Context, readings []reading) (paid []rea
 	var others, partly []reading
 	for _, r := range readings {
 		switch {
-		case r.err != nil || r.result.Kind != mapping.Order:
+		case !r.isOrder():
 			others = append(others, r)
 		case r.takesBack():
 			partly = append(partly, r)
@@ -135,18 +148,24 @@ func (b *Inbox) settleFirst(ctx context.Context, readings []reading) (paid []rea
 			paid = append(paid, r)
 		}
 	}
-	err = each(others, func(r reading) error {
-		err := b.director.DB.UpdateDraft(ctx, []string{r.result.OrderID}, r.settle)
-		if err == nil && errors.Is(r.err, errDeadly) {
-			b.deaths.release(r.delivery)
-			b.log.Error("a message that has ended the server twice is set aside", "source", r.source.Name, "delivery", r.delivery.ID)
-		}
-		return b.orAside(ctx, r, err)
-	})
+	err = each(others, func(r reading) error { return b.settleOne(ctx, r) })
 	if err != nil {
 		return nil, err
 	}
 	return paid, b.decide(ctx, partly)
+}
+
+// settleOne commits the new state of a delivery that is no order.
+func (b *Inbox) settleOne(ctx context.Context, r reading) error {
+	err := b.director.DB.UpdateDraft(ctx, []string{r.result.OrderID}, r.settle)
+	if err != nil {
+		return b.orAside(ctx, r, err)
+	}
+	if errors.Is(r.err, errDeadly) {
+		b.deaths.release(r.delivery)
+		b.log.Error("a message that has ended the server twice is set aside", "source", r.source.Name, "delivery", r.delivery.ID)
+	}
+	return nil
 }
 
 // orderID names the order that a delivery is about, as far as that is known. Its refunds wait for the delivery.
@@ -159,26 +178,38 @@ func (r reading) orderID() string {
 
 // settle writes the new state of a delivery that is no paid order.
 func (r reading) settle(tx *store.Tx) error {
+	if r.err != nil {
+		return r.settleFailed(tx)
+	}
+	switch r.result.Kind {
+	case "": // a batch is not mapped, only its parts are
+		return r.split(tx)
+	case mapping.Gone:
+		return r.cancel(tx)
+	case mapping.News:
+		return r.tellNews(tx)
+	}
 	d := r.delivery
+	d.State = store.DeliverySkipped
+	d.Reason = r.result.Why
+	d.Asked = r.asked
+	_, err := tx.SettleDelivery(d)
+	return err
+}
+
+// settleFailed has a delivery tried again after a pause if its failure may pass, and otherwise sets it aside for a person.
+func (r reading) settleFailed(tx *store.Tx) error {
+	d := r.delivery
+	d.OrderID = r.orderID()
 	d.Asked = r.asked
 	var notYet errNotYet
-	switch {
-	case errors.As(r.err, &notYet):
-		d.OrderID = r.orderID()
-		d.DueAt, d.Reason = tx.Now()+pauseAfter(d.Tries).Milliseconds(), notYet.Error()
+	if errors.As(r.err, &notYet) {
+		d.DueAt = tx.Now() + pauseAfter(d.Tries).Milliseconds()
+		d.Reason = notYet.Error()
 		return tx.KeepWaiting(d)
-	case r.err != nil:
-		d.State, d.Reason = store.DeliveryAside, r.err.Error()
-		d.OrderID = r.orderID()
-	case r.result.Kind == "":
-		return r.split(tx)
-	case r.result.Kind == mapping.Gone:
-		return r.cancel(tx)
-	case r.result.Kind == mapping.News:
-		return r.tellNews(tx)
-	default:
-		d.State, d.Reason = store.DeliverySkipped, r.result.Why
 	}
+	d.State = store.DeliveryAside
+	d.Reason = r.err.Error()
 	_, err := tx.SettleDelivery(d)
 	return err
 }
@@ -186,9 +217,14 @@ func (r reading) settle(tx *store.Tx) error {
 // split makes deliveries of their own of the parts of a batch, so that a bad one holds up no other.
 func (r reading) split(tx *store.Tx) error {
 	d := r.delivery
-	d.State, d.Reason = store.DeliverySplit, fmt.Sprintf("%d in it", len(r.parts))
-	if first, err := tx.SettleDelivery(d); err != nil || !first {
+	d.State = store.DeliverySplit
+	d.Reason = fmt.Sprintf("%d in it", len(r.parts))
+	first, err := tx.SettleDelivery(d)
+	if err != nil {
 		return err
+	}
+	if !first {
+		return nil
 	}
 	for _, part := range r.parts {
 		child := store.Delivery{Source: d.Source, CameBy: d.CameBy, Headers: d.Headers, Body: part, Batch: d.ID, Digest: digestOf(d.Headers, part)}

@@ -147,30 +147,47 @@ func (b *Inbox) readRecords(ctx context.Context, s *Source, orderID string) (new
 	if err != nil {
 		return nil, vendor.ErrNoRecords
 	}
-	var unusable error
+	answer := recordsAnswer{source: s, orderID: orderID}
 	err = s.API.(recordsAPI).Records(ctx, sold.Refs, func(item []byte, headers map[string]string) error {
-		kept, _ := json.Marshal(headers) // texts always marshal
-		r := reading{source: s, delivery: store.Delivery{Source: s.Name, CameBy: store.ByPull, Headers: kept, Body: item, Digest: digestOf(kept, item)}}
-		fault := b.mapRecords(ctx, &r)
-		unusable = cmp.Or(unusable, fault)
-		if r.err != nil {
-			return nil // one odd item must not hide the others
-		}
-		named := r.orderID()
-		if named != "" && named != orderID { // as a cache may answer
-			unusable = cmp.Or(unusable, errAnotherOrder)
-			return nil
-		}
-		known, err := b.knowsRecords(ctx, r)
-		if err != nil {
-			return err
-		}
-		if !known {
-			news = append(news, r.delivery)
-		}
-		return nil
+		return b.takeRecord(ctx, &answer, item, headers)
 	})
-	return news, cmp.Or(err, unusable)
+	if err != nil {
+		return answer.news, err
+	}
+	return answer.news, answer.unusable
+}
+
+// recordsAnswer collects the items with which a shop answers for one order.
+type recordsAnswer struct {
+	source   *Source
+	orderID  string
+	news     []store.Delivery // the items that say something new
+	unusable error            // the first reason for which an item was not read whole
+}
+
+// takeRecord adds one item to the answer. An odd item is no error, since it must not hide the others.
+func (b *Inbox) takeRecord(ctx context.Context, answer *recordsAnswer, item []byte, headers map[string]string) error {
+	kept, _ := json.Marshal(headers) // texts always marshal
+	d := store.Delivery{Source: answer.source.Name, CameBy: store.ByPull, Headers: kept, Body: item, Digest: digestOf(kept, item)}
+	r := reading{source: answer.source, delivery: d}
+	fault := b.mapRecords(ctx, &r)
+	answer.unusable = cmp.Or(answer.unusable, fault)
+	if r.err != nil {
+		return nil
+	}
+	named := r.orderID()
+	if named != "" && named != answer.orderID { // as a cache may answer
+		answer.unusable = cmp.Or(answer.unusable, errAnotherOrder)
+		return nil
+	}
+	known, err := b.changesNothing(ctx, r)
+	if err != nil {
+		return err
+	}
+	if !known {
+		answer.news = append(answer.news, r.delivery)
+	}
+	return nil
 }
 
 var errAnotherOrder = errors.New("the shop has answered with another order")
@@ -189,35 +206,29 @@ func (b *Inbox) mapRecords(ctx context.Context, r *reading) error {
 		r.err = err
 		return err
 	}
-	var failure error
-	if lookup.Address != "" {
-		r.asked, failure = r.source.API.Ask(ctx, lookup.Address)
+	if lookup.Address == "" {
+		r.result, r.err = b.mapOne(ctx, *r)
+		return r.err
 	}
-	if failure == nil {
-		r.result, failure = b.mapOne(ctx, *r)
+	r.result, r.err = b.mapWithAnswer(ctx, r, lookup.Address)
+	if r.err == nil {
+		r.keepAnswer()
+		return nil
 	}
-	r.err = failure
-	if failure != nil && lookup.Address != "" && lookup.Optional {
+	failure := r.err
+	if lookup.Optional {
 		r.asked = noAnswer
 		r.result, r.err = b.mapOne(ctx, *r)
-	}
-	if r.asked != nil {
-		r.delivery.Asked, r.delivery.Digest = r.asked, digestOf(r.delivery.Digest, r.asked)
+		r.keepAnswer()
 	}
 	return failure
 }
 
-// knowsRecords reports whether a mapped item would change nothing.
-func (b *Inbox) knowsRecords(ctx context.Context, r reading) (known bool, err error) {
-	if r.result.Kind == mapping.Skip {
-		return true, nil
+// keepAnswer makes the look-up's answer a part of the delivery, so that the same item with another answer is no repeat.
+func (r *reading) keepAnswer() {
+	if r.asked == nil {
+		return
 	}
-	if r.result.Kind != mapping.Order { // KeepAnswered knows it if it has come before
-		return false, nil
-	}
-	err = b.director.DB.View(ctx, func(tx *store.Tx) (err error) {
-		known, err = b.newSale(r).isKnown(tx)
-		return err
-	})
-	return known, err
+	r.delivery.Asked = r.asked
+	r.delivery.Digest = digestOf(r.delivery.Digest, r.asked)
 }

@@ -17,20 +17,7 @@ import (
 
 // decide decides orders that were read: those of one id, or of one payment, in the order in which they came.
 func (b *Inbox) decide(ctx context.Context, sales []reading) error {
-	var groups [][]reading
-	index := map[string]int{}
-	for _, r := range sales {
-		id, payment := "id "+r.result.Sale.Order.OrderID, "payment "+r.result.Sale.Refs["payment"]
-		at, known := index[id]
-		if !known && r.result.Sale.Refs["payment"] != "" {
-			at, known = index[payment]
-		}
-		if !known {
-			at, groups = len(groups), append(groups, nil)
-		}
-		groups[at], index[id], index[payment] = append(groups[at], r), at, at
-	}
-	return each(groups, func(group []reading) error {
+	return each(groupSales(sales), func(group []reading) error {
 		for _, r := range group {
 			if err := b.decideOne(ctx, r); err != nil {
 				return err
@@ -38,6 +25,28 @@ func (b *Inbox) decide(ctx context.Context, sales []reading) error {
 		}
 		return nil
 	})
+}
+
+// groupSales puts each order with the earlier ones of its id, or else with those of its payment.
+func groupSales(sales []reading) [][]reading {
+	var groups [][]reading
+	byID, byPayment := map[string]int{}, map[string]int{}
+	for _, r := range sales {
+		id := r.result.Sale.Order.OrderID
+		payment := r.result.Sale.Refs["payment"]
+		at, known := byID[id]
+		if !known && payment != "" {
+			at, known = byPayment[payment]
+		}
+		if !known {
+			at = len(groups)
+			groups = append(groups, nil)
+		}
+		groups[at] = append(groups[at], r)
+		byID[id] = at
+		byPayment[payment] = at
+	}
+	return groups
 }
 
 // decideOne asks for credit, where that is asked for outside, and decides. The delivery's new state and the decision are
@@ -51,19 +60,25 @@ func (b *Inbox) decideOne(ctx context.Context, r reading) error {
 	err = b.director.DB.AcceptDraft(ctx, nil, func(tx *store.Tx) error {
 		s := b.newSale(r) // anew, since the transaction may run more than once
 		s.verdict = verdict
-		err := s.decide(tx)
-		if err == nil && !crashed {
-			tx.WhenSure(func() { b.director.CrashAt("triage.before_commit"); crashed = true })
+		if err := s.decide(tx); err != nil {
+			return err
 		}
-		return err
+		if !crashed {
+			tx.WhenSure(func() {
+				b.director.CrashAt("triage.before_commit")
+				crashed = true
+			})
+		}
+		return nil
 	})
 	if errors.Is(err, triage.ErrNoCreditAnswer) || errors.Is(err, triage.ErrDecisionGone) {
 		return b.postpone(ctx, r, err)
 	}
-	if err == nil {
-		b.director.CrashAt("triage.after_commit")
+	if err != nil {
+		return b.orAside(ctx, r, err)
 	}
-	return b.orAside(ctx, r, err)
+	b.director.CrashAt("triage.after_commit")
+	return nil
 }
 
 // orAside sets a delivery aside that the file's rules refuse: it would be tried for ever, and hold up others.
@@ -82,14 +97,16 @@ func (b *Inbox) verdict(ctx context.Context, s *sale) (triage.Verdict, error) {
 		return nil, nil
 	}
 	if b.director.Credit != nil {
-		known := false
-		err := b.director.DB.View(ctx, func(tx *store.Tx) error {
-			_, sold, err := tx.Sale(s.Order.OrderID)
-			known = sold
+		var known bool
+		err := b.director.DB.View(ctx, func(tx *store.Tx) (err error) {
+			_, known, err = tx.Sale(s.Order.OrderID)
 			return err
 		})
-		if err != nil || known {
+		if err != nil {
 			return nil, err
+		}
+		if known {
+			return nil, nil
 		}
 	}
 	return b.director.AskCredit(ctx, s.Left())
@@ -117,14 +134,19 @@ type sale struct {
 }
 
 func (b *Inbox) newSale(r reading) *sale {
-	copied, o := *r.result.Sale, *r.result.Sale.Order // its id may become another one
+	o := *r.result.Sale.Order // a copy, since its id may become another one
+	copied := *r.result.Sale
 	copied.Order = &o
 	return &sale{Sale: triage.Sale{Sale: &copied, Source: r.source.Name, Delivery: r.delivery.ID}, reading: r, rules: b.director.Rules}
 }
 
 // noCredit reports whether the order needs no credit: it is paid at a shop that asks for none, or nothing is to pay.
 func (s *sale) noCredit() bool {
-	return (s.source.Credit != nil && !*s.source.Credit && !s.Order.Unpaid) || s.Left().Amount.IsZero()
+	asksForNone := s.source.Credit != nil && !*s.source.Credit
+	if asksForNone && !s.Order.Unpaid {
+		return true
+	}
+	return s.Left().Amount.IsZero()
 }
 
 // payment is the id of the payment, or nil.
@@ -146,6 +168,15 @@ func (s *sale) row(state, cause string) store.Sale {
 	return row
 }
 
+// storedSale reads the content of a row. A sale of which only the end is known has none, and is not readable.
+func storedSale(row store.Sale) (sale *mapping.Sale, readable bool) {
+	sale, err := mapping.Read(row.Sale)
+	if err != nil {
+		return nil, false
+	}
+	return sale, true
+}
+
 // decide is the deciding transaction.
 func (s *sale) decide(tx *store.Tx) error {
 	row, known, err := s.find(tx)
@@ -153,15 +184,19 @@ func (s *sale) decide(tx *store.Tx) error {
 		return err
 	}
 	standing, decided, err := tx.Order(s.Order.OrderID)
-	if standing.CustomerID == store.Forgotten || (known && !decided && isForgotten(row)) {
+	if err != nil {
+		return err
+	}
+	forgottenUndecided := known && !decided && isForgotten(row)
+	if standing.CustomerID == store.Forgotten || forgottenUndecided {
 		s.forgetCustomer()
 	}
+	// A later delivery can overtake this one while it waits for something, or is set aside.
+	overtaken := known && row.DeliveryID > s.delivery.ID
 	switch {
-	case err != nil:
-		return err
-	case known && row.State == store.SaleGone && row.DeliveryID > s.delivery.ID:
+	case overtaken && row.State == store.SaleGone:
 		return s.outdated(tx, row, store.DeliveryGone, "cancelled before it was decided")
-	case known && row.DeliveryID > s.delivery.ID: // this one waited for something, or was set aside
+	case overtaken:
 		return s.outdated(tx, row, store.DeliveryKnown, "a later message is known")
 	case decided:
 		return s.decidedBefore(tx, row, standing)
@@ -176,8 +211,12 @@ func (s *sale) decide(tx *store.Tx) error {
 // outdated settles a delivery that changes nothing of its sale. Its refunds count all the same, and a sale of which only the
 // end was known gets its content, so that it can wait again if that refund fails.
 func (s *sale) outdated(tx *store.Tx, row store.Sale, state, reason string) error {
-	if first, err := s.settled(tx, state, reason); err != nil || !first {
+	first, err := s.settled(tx, state, reason)
+	if err != nil {
 		return err
+	}
+	if !first {
+		return nil
 	}
 	if len(row.Sale) == 0 {
 		whole := s.row(row.State, row.Cause)
@@ -189,25 +228,20 @@ func (s *sale) outdated(tx *store.Tx, row store.Sale, state, reason string) erro
 	return tx.Book(row.OrderID, s.source.Name, s.refunds())
 }
 
-// holdAgain has an undecided sale wait with this delivery's version of it. Vendors deliver out of order, so a paid order
-// stays paid; and a lower total is no refund, so it keeps the amount that was paid.
+// holdAgain has an undecided sale wait with this delivery's version of it.
 func (s *sale) holdAgain(tx *store.Tx, row store.Sale) error {
-	before, err := mapping.Read(row.Sale)
-	if err == nil && s.Guest {
-		s.keepCustomer(before)
-	}
-	if err == nil && !before.Order.Unpaid && !before.Collect {
-		s.keepPaid(before)
-		s.Order.Unpaid, s.Collect, s.Order.Deposit = false, false, order.Amount{}
-		if before.Order.Currency == s.Order.Currency {
-			s.Order.Amount = money.Max(s.Order.Amount, before.Order.Amount)
-		}
+	if before, readable := storedSale(row); readable {
+		s.keepFromHeld(before)
 	}
 	if row.State != store.SaleGone {
 		return s.hold(tx, row.Cause)
 	}
-	if first, err := s.settled(tx, store.DeliveryHeld, CauseCameBack); err != nil || !first {
+	first, err := s.settled(tx, store.DeliveryHeld, CauseCameBack)
+	if err != nil {
 		return err
+	}
+	if !first {
+		return nil
 	}
 	if err := tx.Remark(row.OrderID, book.Remark{Says: book.Reinstated}); err != nil {
 		return err
@@ -215,29 +249,58 @@ func (s *sale) holdAgain(tx *store.Tx, row store.Sale) error {
 	return s.put(tx, store.SaleHeld, CauseCameBack)
 }
 
+// keepFromHeld leaves an undecided sale with the facts that a further message can't take from it. Vendors deliver out of
+// order, so a paid order stays paid; and a lower total is no refund, so it keeps the amount that was paid.
+func (s *sale) keepFromHeld(before *mapping.Sale) {
+	if s.Guest {
+		s.keepCustomer(before)
+	}
+	if !isPaid(before) {
+		return
+	}
+	s.keepPaid(before)
+	s.Collect = false
+	s.Order.Unpaid = false
+	s.Order.Deposit = order.Amount{}
+	if before.Order.Currency == s.Order.Currency {
+		s.Order.Amount = money.Max(s.Order.Amount, before.Order.Amount)
+	}
+}
+
+// isPaid reports whether the shop has a sale's money: it is neither on credit nor still to be collected.
+func isPaid(s *mapping.Sale) bool { return !s.Order.Unpaid && !s.Collect }
+
 // decideNew decides or holds an order that the file does not know yet.
 func (s *sale) decideNew(tx *store.Tx) error {
 	cause, err := s.cause(tx)
 	if err != nil {
 		return err
 	}
-	credit := triage.Credit{}
-	if cause == "" {
-		credit, cause, err = s.credit(tx)
+	if cause != "" {
+		return s.hold(tx, cause)
 	}
-	switch {
-	case err != nil:
+	credit, cause, err := s.credit(tx)
+	if err != nil {
 		return err
-	case cause != "":
+	}
+	if cause != "" {
 		return s.hold(tx, cause)
 	}
 	if !credit.OK {
-		if waits, err := s.waitForUnread(tx); err != nil || waits {
+		waits, err := s.waitForUnread(tx)
+		if err != nil {
 			return err
 		}
+		if waits {
+			return nil
+		}
 	}
-	if first, err := s.settled(tx, store.DeliveryDecided, ""); err != nil || !first {
+	first, err := s.settled(tx, store.DeliveryDecided, "")
+	if err != nil {
 		return err
+	}
+	if !first {
+		return nil
 	}
 	if err := s.Record(tx, credit, s.rules); err != nil {
 		return err
@@ -254,7 +317,8 @@ func (s *sale) put(tx *store.Tx, state, cause string) error {
 		return err
 	}
 	r := s.refunds()
-	if total := cmp.Or(s.result.Report.Total, &s.result.Sale.Order.Amount); !total.Equal(s.Order.Amount) {
+	total := cmp.Or(s.result.Report.Total, &s.result.Sale.Order.Amount)
+	if !total.Equal(s.Order.Amount) { // the sale is stored with another amount than the message has
 		r.Total = total
 	}
 	return tx.Book(s.Order.OrderID, s.source.Name, r)
@@ -264,8 +328,11 @@ func (s *sale) put(tx *store.Tx, state, cause string) error {
 // and it may be the shop's own refund of this one.
 func (s *sale) waitForUnread(tx *store.Tx) (waits bool, err error) {
 	later, err := tx.UnreadAfter(s.source.Name, s.delivery.ID)
-	if err != nil || later == 0 {
+	if err != nil {
 		return false, err
+	}
+	if later == 0 {
+		return false, nil
 	}
 	r := s.reading
 	r.err = errNotYet{fmt.Errorf("its refund waits until message %d can be read", later)}
@@ -273,20 +340,31 @@ func (s *sale) waitForUnread(tx *store.Tx) (waits bool, err error) {
 }
 
 // settled ends the delivery's waiting. It reports false when another server did before: then nothing else is written.
-func (s *sale) settled(tx *store.Tx, state, reason string) (bool, error) {
+func (s *sale) settled(tx *store.Tx, state, reason string) (first bool, err error) {
 	d := s.delivery
-	d.State, d.Reason, d.OrderID, d.Asked, d.Buyer = state, reason, s.Order.OrderID, s.asked, s.Buyer.Name
-	first, err := tx.SettleDelivery(d)
-	if err == nil && first && s.Order.CustomerID == store.Forgotten {
-		err = tx.DropBody(d.ID)
+	d.State = state
+	d.Reason = reason
+	d.OrderID = s.Order.OrderID
+	d.Asked = s.asked
+	d.Buyer = s.Buyer.Name
+	first, err = tx.SettleDelivery(d)
+	if err != nil {
+		return false, err
 	}
-	return first, err
+	if first && s.Order.CustomerID == store.Forgotten {
+		return true, tx.DropBody(d.ID)
+	}
+	return first, nil
 }
 
 // hold leaves the order to a person, with this delivery's version of it.
 func (s *sale) hold(tx *store.Tx, cause string) error {
-	if first, err := s.settled(tx, store.DeliveryHeld, cause); err != nil || !first {
+	first, err := s.settled(tx, store.DeliveryHeld, cause)
+	if err != nil {
 		return err
+	}
+	if !first {
+		return nil
 	}
 	return s.put(tx, store.SaleHeld, cause)
 }

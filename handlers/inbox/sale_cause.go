@@ -40,26 +40,45 @@ func (s *sale) cause(tx *store.Tx) (string, error) {
 	if s.source.Trial {
 		return CauseTrial, nil
 	}
-	if cause, err := s.timeCause(tx); err != nil || cause != "" {
-		return cause, err
+	cause, err := s.timeCause(tx)
+	if err != nil {
+		return "", err
 	}
-	if s.Order.OrderID != s.result.Sale.Order.OrderID {
+	if cause != "" {
+		return cause, nil
+	}
+	renumbered := s.Order.OrderID != s.result.Sale.Order.OrderID // by findByPayment
+	if renumbered {
 		return CauseOtherPayment, nil
 	}
+	return s.paymentCause(tx)
+}
+
+// paymentCause finds out whether another order has this one's payment, or whether money of it has gone back already.
+func (s *sale) paymentCause(tx *store.Tx) (string, error) {
 	vendorOrder := cmp.Or(s.Refs["order"], strings.TrimPrefix(s.Order.OrderID, triage.IDPrefix(s.source.Name)))
-	if other, err := tx.OrderThatNames(vendorOrder); err != nil || other != "" {
-		return CauseSamePayment, err
+	other, err := tx.OrderThatNames(vendorOrder)
+	if err != nil {
+		return "", err
 	}
-	refunded := !s.GivenBack.IsZero() || s.result.Report.AllBack || s.disputed() || slices.ContainsFunc(s.result.Report.Movements, func(m book.Movement) bool { return m.Amount == "" || m.Currency != s.Order.Currency })
-	for _, payment := range slices.Compact(append([]string{s.Refs["payment"]}, s.result.Report.Payments...)) {
-		if others, err := tx.OrdersPaidBy(payment); err != nil || len(others) > 0 {
-			return CauseSamePayment, err
-		}
-		known, err := tx.HasRefunds(s.Order.OrderID, payment)
-		refunded = refunded || known
+	if other != "" {
+		return CauseSamePayment, nil
+	}
+	refunded := s.saysGivenBack()
+	payments := append([]string{s.Refs["payment"]}, s.result.Report.Payments...)
+	for _, payment := range slices.Compact(payments) {
+		others, err := tx.OrdersPaidBy(payment)
 		if err != nil {
 			return "", err
 		}
+		if len(others) > 0 {
+			return CauseSamePayment, nil
+		}
+		booked, err := tx.HasRefunds(s.Order.OrderID, payment)
+		if err != nil {
+			return "", err
+		}
+		refunded = refunded || booked
 	}
 	if refunded {
 		return CauseGivenBack, nil
@@ -67,22 +86,36 @@ func (s *sale) cause(tx *store.Tx) (string, error) {
 	return "", nil
 }
 
+// saysGivenBack reports whether this message itself says that money has gone back, or may have.
+func (s *sale) saysGivenBack() bool {
+	report := s.result.Report
+	if !s.GivenBack.IsZero() || report.AllBack || s.disputed() {
+		return true
+	}
+	// GivenBack can't include a refund without an amount, or one in another currency.
+	return slices.ContainsFunc(report.Movements, func(m book.Movement) bool { return m.Amount == "" || m.Currency != s.Order.Currency })
+}
+
 // timeCause compares the time of payment with the source's go-live and with the end of the last long stop.
 func (s *sale) timeCause(tx *store.Tx) (string, error) {
 	known, found, err := tx.Source(s.source.Name)
-	switch {
-	case err != nil:
+	if err != nil {
 		return "", err
-	case found && known.LiveAt == nil: // another server on the file has begun a trial
-		return CauseTrial, nil
-	case !found:
+	}
+	if !found {
 		return "", errors.New("the source has no go-live: it is stored at the start") // a defect
 	}
+	if known.LiveAt == nil { // another server on the file has begun a trial
+		return CauseTrial, nil
+	}
 	paid := s.paidAt()
+	datedByOurClock := s.PaidAt.IsZero() && s.CreatedAt.IsZero()
+	ourClockIsBehind := tx.Now() < max(*known.LiveAt, known.BackAt)
 	switch {
 	case paid.IsZero():
 		return CauseNoTime, nil
-	case s.PaidAt.IsZero() && s.CreatedAt.IsZero() && tx.Now() < max(*known.LiveAt, known.BackAt): // our own clock has dated it, and is behind
+	case datedByOurClock && ourClockIsBehind: // a webhook that has just come only seems old
+		return "", nil
 	case paid.UnixMilli() < *known.LiveAt:
 		return CauseBeforeLive, nil
 	case paid.UnixMilli() < known.BackAt:
@@ -113,10 +146,11 @@ func (s *sale) credit(tx *store.Tx) (c triage.Credit, cause string, err error) {
 		return triage.Credit{OK: true, Source: triage.SourceNobody}, "", nil
 	case s.Guest:
 		c.Unknown = true
-	case s.verdict == nil:
+	case s.verdict == nil: // no credit was asked for, since a sale was known under its id
 		return c, "", triage.ErrDecisionGone
 	default:
-		if c, err = s.verdict(tx); err != nil {
+		c, err = s.verdict(tx)
+		if err != nil {
 			return c, "", err
 		}
 	}

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"comanda/handlers/mapping"
 	"comanda/handlers/order"
 	"comanda/store"
 )
@@ -13,43 +12,55 @@ import (
 // find is the sale of this order as it stands. Its articles keep the SKUs under which they are known.
 func (s *sale) find(tx *store.Tx) (row store.Sale, known bool, err error) {
 	row, known, err = s.findByPayment(tx)
+	if err != nil {
+		return store.Sale{}, false, err
+	}
 	if known && s.HasAliases() {
-		if before, err := mapping.Read(row.Sale); err == nil {
+		if before, readable := storedSale(row); readable {
 			s.KeepSKUs(before.Order.Lines)
 		}
 	}
-	return row, known, err
+	return row, known, nil
 }
 
-// findByPayment gives an order whose id comes back with another payment an id of its own, "shop/1001~2". It is the same sale
-// if it has refunds and was paid at the same moment, since some plug-ins overwrite the payment's id with a refund's. So it
-// is if the shop made it at the same moment: staff can correct that id.
-func (s *sale) findByPayment(tx *store.Tx) (row store.Sale, known bool, err error) {
+// findByPayment finds the sale that has this order's id and payment. An order whose id comes back with another payment gets
+// an id of its own, "shop/1001~2", which is then in s.Order.OrderID.
+func (s *sale) findByPayment(tx *store.Tx) (store.Sale, bool, error) {
 	id := s.Order.OrderID
 	var first store.Sale
-	for n := 2; ; n++ {
-		if row, known, err = tx.Sale(s.Order.OrderID); err != nil || (known && !otherPayment(row.PaymentID, s.payment())) {
-			return row, known, err
+	for n := 1; ; n++ {
+		s.Order.OrderID = idAgain(id, n)
+		row, known, err := tx.Sale(s.Order.OrderID)
+		if err != nil {
+			return store.Sale{}, false, err
 		}
 		if !known {
 			break
 		}
-		if names, err := tx.PaymentNames(*row.PaymentID); err != nil || slices.ContainsFunc(names, s.namesPayment) {
-			s.keepPayment(row)
-			return row, true, err
+		if !otherPayment(row.PaymentID, s.payment()) {
+			return row, true, nil
 		}
-		if n == 2 {
+		names, err := tx.PaymentNames(*row.PaymentID)
+		if err != nil {
+			return store.Sale{}, false, err
+		}
+		if slices.ContainsFunc(names, s.namesPayment) {
+			s.keepPayment(row)
+			return row, true, nil
+		}
+		if n == 1 {
 			first = row
 		}
-		s.Order.OrderID = idAgain(id, n)
 	}
+	// No sale has this payment. It is the first one all the same if the shop has only changed the payment's id there.
+	paidAtSameMoment := first.PaidAt != nil && *first.PaidAt == s.PaidAt.UnixMilli()
 	switch {
-	case first.PaidAt != nil && *first.PaidAt == s.PaidAt.UnixMilli() && hasRecords(*s.result.Report):
+	case paidAtSameMoment && listsRefunds(*s.result.Report): // some plug-ins overwrite that id with a refund's
 		s.renamed = true
-	case s.madeWith(first):
+	case s.madeWith(first): // staff can correct it
 		s.corrected = s.Refs["payment"]
 	default:
-		return row, false, nil
+		return store.Sale{}, false, nil
 	}
 	s.Order.OrderID = id
 	s.keepPayment(first)
@@ -59,14 +70,19 @@ func (s *sale) findByPayment(tx *store.Tx) (row store.Sale, known bool, err erro
 // madeWith reports whether a sale is the same order of the vendor, made at the same moment. A gateway's own ids are
 // never corrected: there a second one is a second payment, however soon it came.
 func (s *sale) madeWith(row store.Sale) bool {
-	if vendor, _, _ := strings.Cut(s.source.Preset, "@"); vendor != "" && vendor == s.Refs["gateway"] {
+	vendor, _, _ := strings.Cut(s.source.Preset, "@")
+	sourceIsGateway := vendor != "" && vendor == s.Refs["gateway"]
+	if sourceIsGateway {
 		return false
 	}
 	if len(row.Sale) == 0 || s.CreatedAt.IsZero() || s.Refs["order"] == "" {
 		return false
 	}
-	before, err := mapping.Read(row.Sale)
-	return err == nil && before.CreatedAt.Equal(s.CreatedAt) && before.Refs["order"] == s.Refs["order"]
+	before, readable := storedSale(row)
+	if !readable {
+		return false
+	}
+	return before.CreatedAt.Equal(s.CreatedAt) && before.Refs["order"] == s.Refs["order"]
 }
 
 func (s *sale) namesPayment(name string) bool {

@@ -24,9 +24,10 @@ type change struct {
 	twice      []string // the orders that were told with that payment before
 	corrects   bool     // it gives another number or another buyer's name
 	books      bool     // its report adds to the book
-	gave       string   // how much the shop has given back, if that has grown
+	gaveMore   bool     // the shop has given back more of it
 }
 
+// changeOf compares the delivery with its decided order. First it gives s the facts that a later message can't change.
 func (s *sale) changeOf(tx *store.Tx, row store.Sale, standing store.Order) (c change, err error) {
 	if standing.CustomerID == store.Forgotten {
 		s.forgetCustomer()
@@ -34,14 +35,13 @@ func (s *sale) changeOf(tx *store.Tx, row store.Sale, standing store.Order) (c c
 	before := triage.Standing(standing)
 	s.decidedLines = before.Lines
 	s.keepAmount(before)
-	if old, err := mapping.Read(row.Sale); err != nil {
-		s.keepCustomer(&mapping.Sale{Order: before})
-	} else {
-		before, c.collected = old.Order, s.followCollecting(old)
+	if old, readable := storedSale(row); readable { // the shop's last version, so that each change counts once
+		before = old.Order
+		c.collected = s.followCollecting(old)
 		s.keepCustomer(old)
-		if s.GivenBack.Above(old.GivenBack) {
-			c.gave = s.GivenBack.String() + " " + s.Order.Currency + " given back at the shop"
-		}
+		c.gaveMore = s.GivenBack.Above(old.GivenBack)
+	} else {
+		s.keepCustomer(&mapping.Sale{Order: before})
 	}
 	if err := s.keepDebt(tx, standing); err != nil {
 		return c, err
@@ -49,18 +49,21 @@ func (s *sale) changeOf(tx *store.Tx, row store.Sale, standing store.Order) (c c
 	c.corrects = s.corrects(row)
 	c.paid = standing.Unpaid && before.Unpaid && !s.Order.Unpaid
 	c.instalment = standing.Unpaid && s.Order.Unpaid && s.Order.Deposit.Above(before.Deposit)
-	if c.differs, err = triage.Differs(tx, *before, *s.Order); err != nil {
+	c.differs, err = triage.Differs(tx, *before, *s.Order)
+	if err != nil {
 		return c, err
 	}
-	c.differs = slices.DeleteFunc(c.differs, func(field string) bool { return field == "deposit" })
+	c.differs = slices.DeleteFunc(c.differs, func(field string) bool { return field == "deposit" }) // a payment contradicts nothing
 	if row.PaymentID == nil && s.payment() != nil {
 		c.payment = s.payment()
-		if c.twice, err = tx.OrdersPaidBy(*c.payment); err != nil {
+		paidBy, err := tx.OrdersPaidBy(*c.payment)
+		if err != nil {
 			return c, err
 		}
-		c.twice = slices.DeleteFunc(c.twice, func(id string) bool { return id == standing.OrderID })
+		c.twice = slices.DeleteFunc(paidBy, func(id string) bool { return id == standing.OrderID })
 	}
-	if c.reinstated, err = tx.CancelledBefore(standing.OrderID, s.result.Report.At); err != nil {
+	c.reinstated, err = tx.CancelledBefore(standing.OrderID, s.result.Report.At)
+	if err != nil {
 		return c, err
 	}
 	c.books, err = tx.WouldBook(standing.OrderID, s.source.Name, s.report(standing.Currency))
@@ -74,7 +77,9 @@ func isForgotten(row store.Sale) bool {
 
 // forgetCustomer takes the personal data out of a delivery whose order's customer was forgotten.
 func (s *sale) forgetCustomer() {
-	s.Order.CustomerID, s.Buyer, s.Order.Lines = store.Forgotten, mapping.Buyer{}, slices.Clone(s.Order.Lines)
+	s.Order.CustomerID = store.Forgotten
+	s.Buyer = mapping.Buyer{}
+	s.Order.Lines = slices.Clone(s.Order.Lines)
 	for i := range s.Order.Lines {
 		s.Order.Lines[i].Sold.Name = ""
 	}
@@ -82,14 +87,16 @@ func (s *sale) forgetCustomer() {
 
 // corrects reports whether the delivery calls a sale otherwise. A name that is no longer kept is not asked for again.
 func (s *sale) corrects(row store.Sale) bool {
-	return (row.OrderID != "" && s.Number != "" && s.Number != row.Number) || (s.Buyer.Name != "" && row.Buyer != "" && s.Buyer.Name != row.Buyer)
+	otherNumber := row.OrderID != "" && s.Number != "" && s.Number != row.Number
+	otherBuyer := s.Buyer.Name != "" && row.Buyer != "" && s.Buyer.Name != row.Buyer
+	return otherNumber || otherBuyer
 }
 
 // followCollecting reports whether the shop has collected an order's money since. Until it has, the order stays to be collected
 // or on credit, as it was decided, and a late message never takes a payment back.
 func (s *sale) followCollecting(old *mapping.Sale) bool {
 	s.keepPaid(old)
-	open := s.Collect || s.Order.Unpaid
+	open := !isPaid(s.Sale.Sale)
 	if s.Collect && old.Order.Unpaid {
 		s.Order.Unpaid, s.Order.Deposit = true, old.Order.Deposit
 	}
@@ -99,7 +106,7 @@ func (s *sale) followCollecting(old *mapping.Sale) bool {
 
 // keepPaid leaves a paid sale with its payment's ids and time if this message is from before the payment. Refunds need them.
 func (s *sale) keepPaid(known *mapping.Sale) {
-	if (s.Collect || s.Order.Unpaid) && !known.Collect && !known.Order.Unpaid {
+	if isPaid(known) && !isPaid(s.Sale.Sale) {
 		s.Refs, s.PaidAt = known.Refs, known.PaidAt
 	}
 }
@@ -113,8 +120,15 @@ func (s *sale) keepCustomer(known *mapping.Sale) {
 
 // keepAmount leaves an order with the amount that an earlier version of its mapping has read. The book learns what was paid.
 func (s *sale) keepAmount(decided *order.Order) {
-	if former := s.FormerAmount; !former.IsZero() && former.Equal(decided.Amount) && !former.Equal(s.Order.Amount) && s.Order.Currency == decided.Currency {
-		s.taken, s.Order.Amount = s.Order.Amount, decided.Amount
+	former := s.FormerAmount
+	if former.IsZero() || s.Order.Currency != decided.Currency {
+		return
+	}
+	decidedWithFormer := former.Equal(decided.Amount)
+	readOtherwiseNow := !former.Equal(s.Order.Amount)
+	if decidedWithFormer && readOtherwiseNow {
+		s.taken = s.Order.Amount
+		s.Order.Amount = decided.Amount
 	}
 }
 
@@ -125,18 +139,25 @@ func (s *sale) keepDebt(tx *store.Tx, standing store.Order) error {
 		return nil
 	}
 	source, _, err := tx.Source(s.source.Name)
+	if err != nil {
+		return err
+	}
 	if max(standing.DecidedAt, s.PaidAt.UnixMilli()) < source.MappedAt {
 		s.Order.Unpaid = true
 	}
-	return err
+	return nil
 }
 
 // any reports whether the delivery changes the file.
 func (c change) any() bool {
-	return c.reason() != "" || c.payment != nil || c.books || c.reinstated || c.corrects
+	contradicts := len(c.twice) > 0 || len(c.differs) > 0
+	moneyMoved := c.paid || c.collected || c.instalment || c.gaveMore
+	addsFacts := c.payment != nil || c.books || c.reinstated || c.corrects
+	return contradicts || moneyMoved || addsFacts
 }
 
-func (c change) reason() string {
+// reasonFor is the sentence with which the delivery is settled, or "".
+func (s *sale) reasonFor(c change) string {
 	switch {
 	case len(c.twice) > 0:
 		return CauseSamePayment
@@ -146,18 +167,17 @@ func (c change) reason() string {
 		return "paid"
 	case c.instalment:
 		return "paid in part"
+	case c.gaveMore:
+		return s.GivenBack.String() + " " + s.Order.Currency + " given back at the shop"
 	}
-	return c.gave
+	return ""
 }
 
-// report is the delivery's word on the money of an order that is decided in a currency.
+// report is the delivery's report on the money of an order that is decided in a currency. A total in another one is left out.
 func (s *sale) report(currency string) book.Report {
 	r := s.refunds()
-	r.Total = s.result.Report.Total
-	if s.Order.Currency != currency {
-		r.Total = nil
-	} else if r.Total == nil {
-		r.Total = &s.Order.Amount
+	if s.Order.Currency == currency {
+		r.Total = cmp.Or(s.result.Report.Total, &s.Order.Amount)
 	}
 	return r
 }
@@ -170,17 +190,22 @@ func (s *sale) refunds() book.Report {
 	if s.renamed {
 		r.Payments = nil
 	} else if s.corrected != "" {
-		r.Payments, r.Corrects = append([]string{s.Refs["payment"]}, r.Payments...), true
+		r.Payments = append([]string{s.Refs["payment"]}, r.Payments...)
+		r.Corrects = true
 	}
 	if s.NetLines {
 		r.Movements = linesSince(s.decidedLines, s.Order.Lines, r.Movements)
 	}
 	paid := book.Movement{Kind: book.Payment, State: book.Done, Currency: s.Order.Currency}
 	switch {
-	case !s.taken.IsZero():
-		paid.Teller, paid.GatewayID, paid.Amount = book.Gateway, cmp.Or(s.Refs["payment"], s.Order.OrderID), s.taken.String()
+	case !s.taken.IsZero(): // see keepAmount
+		paid.Teller = book.Gateway
+		paid.GatewayID = cmp.Or(s.Refs["payment"], s.Order.OrderID)
+		paid.Amount = s.taken.String()
 	case s.payment() == nil && len(r.Payments) > 0: // no refund is sent against it, but the vendor's own name it
-		paid.Teller, paid.GatewayID, paid.Amount = book.Shop, r.Payments[0], s.Order.Amount.String()
+		paid.Teller = book.Shop
+		paid.GatewayID = r.Payments[0]
+		paid.Amount = s.Order.Amount.String()
 	default:
 		return r
 	}
@@ -194,12 +219,18 @@ func (s *sale) decidedBefore(tx *store.Tx, row store.Sale, standing store.Order)
 	if err != nil {
 		return err
 	}
-	first, err := s.settled(tx, store.DeliveryKnown, c.reason())
-	if err != nil || !first {
+	first, err := s.settled(tx, store.DeliveryKnown, s.reasonFor(c))
+	if err != nil {
 		return err
 	}
-	if err := s.noteDetails(tx); err != nil || !c.any() {
+	if !first {
+		return nil
+	}
+	if err := s.noteDetails(tx); err != nil {
 		return err
+	}
+	if !c.any() {
+		return nil
 	}
 	if len(c.differs) > 0 {
 		if err := s.recordDifference(tx, standing, c.differs); err != nil {
@@ -207,7 +238,10 @@ func (s *sale) decidedBefore(tx *store.Tx, row store.Sale, standing store.Order)
 		}
 	}
 	if row.OrderID != "" { // else it was decided before this source had a mapping
-		row.Sale, row.DeliveryID, row.PaymentID, row.Number = s.JSON(), s.delivery.ID, s.payment(), s.Number
+		row.Sale = s.JSON()
+		row.DeliveryID = s.delivery.ID
+		row.PaymentID = s.payment()
+		row.Number = s.Number
 		if err := tx.PutSale(row); err != nil {
 			return err
 		}
@@ -233,22 +267,40 @@ func (s *sale) bookChange(tx *store.Tx, standing store.Order, c change) error {
 			return err
 		}
 	}
-	err := tx.Book(standing.OrderID, s.source.Name, book.Report{Total: s.report(standing.Currency).Total, At: s.result.Report.At})
-	if err == nil && c.collected {
-		err = tx.Remark(standing.OrderID, book.Remark{Says: book.Collected, Amount: s.Order.Amount})
+	total := book.Report{Total: s.report(standing.Currency).Total, At: s.result.Report.At}
+	if err := tx.Book(standing.OrderID, s.source.Name, total); err != nil {
+		return err
 	}
-	if err == nil && c.instalment {
-		err = tx.OrderPaidInPart(standing.OrderID, s.Order.Deposit)
-	}
-	if delivered := true; err == nil && c.paid {
-		if delivered, err = tx.OrderPaid(standing, "shop"); err == nil && !delivered {
-			err = tx.Remark(standing.OrderID, book.Remark{Says: book.Ask, Word: string(book.AskPaidLate), Amount: s.Order.Amount})
-		}
-	}
-	if err != nil {
+	if err := s.bookPayment(tx, standing, c); err != nil {
 		return err
 	}
 	return tx.Book(standing.OrderID, s.source.Name, s.refunds())
+}
+
+// bookPayment books the money that the shop has got since the order's last message.
+func (s *sale) bookPayment(tx *store.Tx, standing store.Order, c change) error {
+	if c.collected {
+		if err := tx.Remark(standing.OrderID, book.Remark{Says: book.Collected, Amount: s.Order.Amount}); err != nil {
+			return err
+		}
+	}
+	if c.instalment {
+		if err := tx.OrderPaidInPart(standing.OrderID, s.Order.Deposit); err != nil {
+			return err
+		}
+	}
+	if !c.paid {
+		return nil
+	}
+	delivered, err := tx.OrderPaid(standing, "shop")
+	if err != nil {
+		return err
+	}
+	if delivered {
+		return nil
+	}
+	// The customer has paid for an order that was declined, cancelled or taken back, so a person is asked.
+	return tx.Remark(standing.OrderID, book.Remark{Says: book.Ask, Word: string(book.AskPaidLate), Amount: s.Order.Amount})
 }
 
 func bookLines(lines []order.Line) []book.Line {
@@ -262,39 +314,69 @@ func bookLines(lines []order.Line) []book.Line {
 
 // recordDifference keeps a changed order as an event. A change back to the decided order settles the earlier ones.
 func (s *sale) recordDifference(tx *store.Tx, standing store.Order, differs []string) error {
-	if still, err := triage.Differs(tx, *triage.Standing(standing), *s.Order); err != nil {
+	fromDecided, err := triage.Differs(tx, *triage.Standing(standing), *s.Order)
+	if err != nil {
 		return err
-	} else if len(still) == 0 {
+	}
+	if len(fromDecided) == 0 {
 		differs = nil
 	}
 	event, err := s.Event(tx, triage.StatusAlreadyDecided, differs)
-	if err == nil {
-		_, err = tx.Record(store.Decision{Event: event})
+	if err != nil {
+		return err
 	}
+	_, err = tx.Record(store.Decision{Event: event})
 	return err
 }
 
 // isKnown reports whether the file has this very sale, so that deciding it would change nothing. It only reads.
 func (s *sale) isKnown(tx *store.Tx) (bool, error) {
 	row, known, err := s.find(tx)
-	if err != nil || !known {
+	if err != nil {
 		return false, err
+	}
+	if !known {
+		return false, nil
 	}
 	standing, decided, err := tx.Order(row.OrderID)
 	if err != nil {
 		return false, err
 	}
-	if news, err := s.hasNewDetails(tx); err != nil || (news && (decided || row.State == store.SaleHeld)) {
+	newDetails, err := s.hasNewDetails(tx)
+	if err != nil {
 		return false, err
+	}
+	takesDetails := decided || row.State == store.SaleHeld
+	if newDetails && takesDetails {
+		return false, nil
 	}
 	if decided {
 		c, err := s.changeOf(tx, row, standing)
-		return !c.any(), err
+		if err != nil {
+			return false, err
+		}
+		return !c.any(), nil
 	}
-	before, unreadable := mapping.Read(row.Sale)
-	if unreadable != nil || s.corrects(row) || len(order.Differs(before.Order, s.Order)) > 0 || (before.Order.Unpaid && !s.Order.Unpaid) || (before.Collect && !s.Collect) || before.Refs["payment"] != s.Refs["payment"] {
+	if s.changesUndecided(row) {
 		return false, nil
 	}
 	books, err := tx.WouldBook(row.OrderID, s.source.Name, s.refunds())
-	return !books, err
+	if err != nil {
+		return false, err
+	}
+	return !books, nil
+}
+
+// changesUndecided reports whether the delivery tells an undecided sale otherwise than its row does.
+func (s *sale) changesUndecided(row store.Sale) bool {
+	before, readable := storedSale(row)
+	if !readable {
+		return true
+	}
+	if s.corrects(row) || len(order.Differs(before.Order, s.Order)) > 0 {
+		return true
+	}
+	paidSince := before.Order.Unpaid && !s.Order.Unpaid
+	collectedSince := before.Collect && !s.Collect
+	return paidSince || collectedSince || before.Refs["payment"] != s.Refs["payment"]
 }

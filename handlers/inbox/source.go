@@ -54,7 +54,8 @@ func OpenSource(c source.Config, rt http.RoundTripper) (*Source, error) {
 func OpenSourceAt(c source.Config, rt http.RoundTripper, now func() time.Time) (s *Source, err error) {
 	s = &Source{Config: c}
 	if !c.ByList() {
-		if s.Signed, err = signature.OpenScheme(c.Signing(), "the secret-file of the source "+c.Name, c.SecretFile); err != nil {
+		s.Signed, err = signature.OpenScheme(c.Signing(), "the secret-file of the source "+c.Name, c.SecretFile)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -64,8 +65,10 @@ func OpenSourceAt(c source.Config, rt http.RoundTripper, now func() time.Time) (
 	if s.Mapping, err = mapping.Compile(c.Rules()); err != nil {
 		return nil, translate.Errorf("the source %s: %w", c.Name, err)
 	}
-	if c.URL != "" && (c.TokenFile != "" || c.ClientFile != "") {
-		if s.API, err = vendor.Open(vendor.Options{Source: c, Transport: c.Version().Transport(rt, s.hear), Now: now}); err != nil {
+	hasKey := c.TokenFile != "" || c.ClientFile != ""
+	if c.URL != "" && hasKey {
+		s.API, err = vendor.Open(vendor.Options{Source: c, Transport: c.Version().Transport(rt, s.hear), Now: now})
+		if err != nil {
 			return nil, translate.Errorf("the source %s: %w", c.Name, err)
 		}
 	}

@@ -48,10 +48,11 @@ func (b *Inbox) StartAfter(ctx context.Context, first func(*store.Tx) error) err
 		}
 		return nil
 	})
-	if err == nil {
-		b.findTroubles(ctx)
+	if err != nil {
+		return err
 	}
-	return err
+	b.findTroubles(ctx)
+	return nil
 }
 
 // start writes a source's row. Its list is due at once, and refunds wait for it.
@@ -66,7 +67,8 @@ func (s *Source) start(tx *store.Tx) error {
 		if row.Mapping != s.fingerprint() {
 			row.Mapping, row.MappedAt = s.fingerprint(), now
 		}
-		if row.ByList = s.ByList(); row.ByList || !s.hasList() {
+		row.ByList = s.ByList()
+		if row.ByList || !s.hasList() { // it takes both webhooks and a list to find that a webhook is missing
 			row.MissedWebhooks, row.CountFrom = 0, 0
 		}
 		if !s.hasList() {
@@ -113,15 +115,14 @@ func (b *Inbox) checkMappings(ctx context.Context) error {
 
 // checkReal applies the stricter rules for sources that hold once a target is real.
 func (b *Inbox) checkReal(tx *store.Tx) error {
-	refunds, anything := false, false
 	targets, err := tx.Targets()
-	for _, t := range targets {
-		refunds = refunds || (t.Real() && t.Name == store.LedgerRefund)
-		anything = anything || t.Real()
-	}
-	if err != nil || !anything {
+	if err != nil {
 		return err
 	}
+	if !slices.ContainsFunc(targets, store.Target.Real) {
+		return nil
+	}
+	refunds := slices.ContainsFunc(targets, func(t store.Target) bool { return t.Real() && t.Name == store.LedgerRefund })
 	b.refundsAll = refunds && len(b.order) == 0 && b.director.Credit == nil
 	settings := make([]source.Config, len(b.order))
 	for i, s := range b.order {
@@ -141,10 +142,11 @@ func (l *lane) beat(ctx context.Context) error {
 		return nil
 	}
 	err := l.director.DB.Update(ctx, func(tx *store.Tx) error { return l.source.noteAlive(tx, func(*store.Source, int64) {}) })
-	if err == nil {
-		l.beaten = now
+	if err != nil {
+		return err
 	}
-	return err
+	l.beaten = now
+	return nil
 }
 
 // noteAlive writes a source's sign of life. also may change its row further.
@@ -154,10 +156,12 @@ func (s *Source) noteAlive(tx *store.Tx, also func(row *store.Source, now int64)
 		return err
 	}
 	now := tx.Now()
-	if found && now-row.SeenAt > s.CatchUp.Or(defaultCatchUp).Milliseconds() {
+	afterLongStop := found && now-row.SeenAt > s.CatchUp.Or(defaultCatchUp).Milliseconds()
+	if afterLongStop {
 		row.BackAt = now
 	}
-	row.Name, row.SeenAt = s.Name, max(row.SeenAt, now)
+	row.Name = s.Name
+	row.SeenAt = max(row.SeenAt, now)
 	also(&row, now)
 	return tx.PutSource(row)
 }
@@ -175,16 +179,25 @@ func (b *Inbox) checkMapping(ctx context.Context, s *Source) error {
 	err := b.director.DB.View(ctx, func(tx *store.Tx) error {
 		newest = nil
 		row, found, err := tx.Source(s.Name)
-		if err != nil || !found || row.Mapping == s.fingerprint() {
+		if err != nil {
 			return err
+		}
+		changed := found && row.Mapping != s.fingerprint()
+		if !changed {
+			return nil
 		}
 		newest, err = decidedBy(tx, s.Name)
 		return err
 	})
-	for i := 0; err == nil && i < len(newest); i++ {
-		err = b.checkMapped(ctx, s, newest[i].ID)
+	if err != nil {
+		return err
 	}
-	return err
+	for _, d := range newest {
+		if err := b.checkMapped(ctx, s, d.ID); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // decidedBy lists the newest deliveries of a source whose orders were decided, or closed by a person.
@@ -194,30 +207,39 @@ func decidedBy(tx *store.Tx, source string) ([]store.Delivery, error) {
 		return nil, err
 	}
 	closed, err := tx.Deliveries(source, store.DeliveryClosed, 0, remapped)
+	if err != nil {
+		return nil, err
+	}
 	withOrder := slices.DeleteFunc(closed, func(d store.Delivery) bool { return d.OrderID == "" })
-	return append(decided, withOrder...), err
+	return append(decided, withOrder...), nil
 }
 
+// checkMapped maps one decided delivery again, and compares the ids of its order.
 func (b *Inbox) checkMapped(ctx context.Context, s *Source, id int64) error {
 	r := reading{source: s}
 	err := b.director.DB.View(ctx, func(tx *store.Tx) (err error) {
 		r.delivery, err = tx.Delivery(id)
 		return err
 	})
-	if err != nil || r.delivery.Body == nil {
+	if err != nil {
 		return err
 	}
-	r.asked, r.event = r.delivery.Asked, b.batches(ctx, []store.Delivery{r.delivery})[r.delivery.Batch]
-	b.single(ctx, &r)
-	result, err := b.mapOne(ctx, r)
-	switch {
-	case err != nil:
-		b.log.Warn("by its changed mapping a message that was decided would be set aside", "source", s.Name, "delivery", id, "error", err)
-		return nil
-	case result.Kind != mapping.Order:
+	if r.delivery.Body == nil { // Forget has dropped it
 		return nil
 	}
-	if now := result.Sale.Order.OrderID; !order.CameUnder(r.delivery.OrderID, now) {
+	r.asked = r.delivery.Asked
+	r.event = b.batches(ctx, []store.Delivery{r.delivery})[r.delivery.Batch]
+	b.single(ctx, &r) // for r.parts: a batch of one is mapped as its part
+	result, err := b.mapOne(ctx, r)
+	if err != nil {
+		b.log.Warn("by its changed mapping a message that was decided would be set aside", "source", s.Name, "delivery", id, "error", err)
+		return nil
+	}
+	if result.Kind != mapping.Order {
+		return nil
+	}
+	now := result.Sale.Order.OrderID
+	if !order.CameUnder(r.delivery.OrderID, now) {
 		return settingsError{translate.Errorf("the source %s has a changed mapping by which the order %s, which was decided, would be %s: its next message would be decided a second time. Put order_id back as it was, or give the source another name", s.Name, r.delivery.OrderID, now)}
 	}
 	return nil

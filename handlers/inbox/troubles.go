@@ -69,8 +69,11 @@ func (b *Inbox) findTroubles(ctx context.Context) {
 				all = append(all, trouble{"source " + w.Source + " missing", fmt.Sprintf("%d messages of the source %s wait, and the settings name no such source: put its [[source]] back into comanda.toml, and they are decided", w.N, w.Source)})
 			}
 		}
-		if err != nil || !b.refundsAll {
+		if err != nil {
 			return err
+		}
+		if !b.refundsAll {
+			return nil
 		}
 		known, err := tx.HasCreditLimits()
 		if !known {

@@ -17,7 +17,7 @@ func (s *Source) TryList(ctx context.Context, since time.Time) error {
 		return ErrNoList
 	}
 	read := s.API.Pull
-	if api, can := s.API.(glancer); can {
+	if api, can := s.API.(quickAPI); can {
 		read = api.Glance
 	}
 	_, err := read(ctx, since, func([]byte, map[string]string) error { return nil })

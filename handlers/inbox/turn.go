@@ -8,12 +8,13 @@ import (
 	"comanda/store"
 )
 
-// A list that is relied on is read every minute. Its server therefore holds the turn for a stint of several reads, which
-// write nothing unless they find an order or fail. Other servers wait for sources.pull_at, the end of that stint.
+// One server at a time reads a shop's list: it moves sources.pull_at ahead, and the others wait until then. A list that is
+// relied on is read every minute. Its server therefore reserves it for several reads, which write nothing unless they find
+// an order or fail.
 const (
-	stint      = 5 * time.Minute
-	stintSpare = 30 * time.Second // for the read that is under way
-	leaveIn    = 2 * time.Second  // a server that stops gives its stint back
+	reserveFor   = 5 * time.Minute
+	reserveSpare = 30 * time.Second // for the read that is under way
+	releaseIn    = 2 * time.Second  // the time that a stopping server has to give its reservation back
 
 	firstPullPause = time.Minute     // after a read that did not end whole; twice as long after each further one
 	mostPullPause  = 5 * time.Minute // of a list that is relied on, if it fails or is slow
@@ -23,8 +24,8 @@ const (
 
 // reader is what a server remembers between two reads of a list. One goroutine uses it.
 type reader struct {
-	until  int64 // the pull_at of its stint, or 0
-	from   int64 // when the last whole read of that stint began, or 0
+	until  int64 // the pull_at of its reservation, or 0
+	from   int64 // when the last whole read under that reservation began, or 0
 	byShop bool  // from is by the shop's clock
 
 	thorough     time.Time // when the last whole read with the long overlap began
@@ -49,69 +50,93 @@ const clocksAgree = 60_000
 // beganAt is the turn's beginning by the shop's clock, if that is known. A list that was asked from a time of a fast
 // clock of ours would leave orders out.
 func (t turn) beganAt(s *Source) (began int64, byShop bool) {
-	var now time.Time
-	if clock, has := s.API.(interface{ Now() (time.Time, bool) }); has {
-		now, byShop = clock.Now()
+	clock, has := s.API.(interface{ Now() (time.Time, bool) })
+	if !has {
+		return t.began, false
 	}
-	if there := now.Add(-time.Since(t.start)).UnixMilli(); byShop && max(there-t.began, t.began-there) > clocksAgree {
-		return there, true
+	shopNow, known := clock.Now()
+	if !known {
+		return t.began, false
 	}
-	return t.began, byShop
+	atShop := shopNow.Add(-time.Since(t.start)).UnixMilli()
+	apart := max(atShop-t.began, t.began-atShop)
+	if apart > clocksAgree {
+		return atShop, true
+	}
+	return t.began, true
 }
 
-// lease is how far a turn moves pull_at, and whether that is a stint.
-func (s *Source) lease(row store.Source) (d time.Duration, isStint bool) {
+// lease is how far a turn moves pull_at, and whether that reserves the list for several reads.
+func (s *Source) lease(row store.Source) (d time.Duration, reserves bool) {
 	pace := s.Pace(row.ReliesOnList())
-	if row.ReliesOnList() && pace < stint {
-		return stint + pace + stintSpare, true
+	if row.ReliesOnList() && pace < reserveFor {
+		return reserveFor + pace + reserveSpare, true
 	}
 	return pace, false
 }
 
-// holds reports whether the stint is still this server's. A step of the clock ends it, as does another server's start.
+// holds reports whether the reservation is still this server's. A step of the clock ends it, as does another server's start.
 func (r *reader) holds(row store.Source) bool { return r.until != 0 && r.until == row.PullAt }
 
-// note puts the progress of the stint into the row.
+// note puts into the row how far the reads under the reservation have come.
 func (r *reader) note(row *store.Source) {
 	if r.holds(*row) && r.from != 0 {
 		row.PulledAt, row.ByShop = r.from, r.byShop
 	}
 }
 
+// takeTurn gets the right to read the list once, or a turn that only says how long to wait.
 func (b *Inbox) takeTurn(ctx context.Context, s *Source) (t turn, err error) {
-	within := false
 	if s.reader.until != 0 {
+		var reserved bool
 		err = b.director.DB.View(ctx, func(tx *store.Tx) (err error) {
-			t, within, err = s.turnWithinStint(tx)
+			t, reserved, err = s.reservedTurn(tx)
 			return err
 		})
-	}
-	if err != nil || within {
-		return t, err
+		if err != nil {
+			return turn{}, err
+		}
+		if reserved {
+			return t, nil
+		}
 	}
 	err = b.director.DB.Update(ctx, func(tx *store.Tx) (err error) {
 		t, err = s.newTurn(tx)
 		return err
 	})
-	s.reader.until, s.reader.from = 0, 0
-	if _, isStint := s.lease(t.row); err == nil && t.wait == 0 && isStint {
+	s.reader.until, s.reader.from = 0, 0 // the old reservation is over, also after an error
+	if err != nil {
+		return turn{}, err
+	}
+	_, reserves := s.lease(t.row)
+	if reserves && t.wait == 0 {
 		s.reader.until = t.row.PullAt
 	}
-	return t, err
+	return t, nil
 }
 
-// turnWithinStint only reads. It reports false if the stint is over, or a refund waits for the list.
-func (s *Source) turnWithinStint(tx *store.Tx) (t turn, within bool, err error) {
+// reservedTurn is a further turn under this server's reservation, and only reads. It reports false if the reservation is
+// over, or a refund waits for the list.
+func (s *Source) reservedTurn(tx *store.Tx) (t turn, reserved bool, err error) {
 	t = turn{began: tx.Now(), start: time.Now(), from: s.reader.from}
-	if t.row, _, err = tx.Source(s.Name); err != nil {
+	t.row, _, err = tx.Source(s.Name)
+	if err != nil {
 		return t, false, err
 	}
 	t.list, err = tx.ListState(s.Name)
+	if err != nil {
+		return t, false, err
+	}
 	lease, _ := s.lease(t.row)
-	spent := lease - time.Duration(t.row.PullAt-t.began)*time.Millisecond
-	return t, s.reader.holds(t.row) && t.from != 0 && t.list == store.ListRead && spent >= 0 && spent < stint, err
+	left := time.Duration(t.row.PullAt-t.began) * time.Millisecond
+	spent := lease - left
+	lasts := s.reader.holds(t.row) && spent >= 0 && spent < reserveFor
+	hasReadWhole := t.from != 0
+	noRefundWaits := t.list == store.ListRead
+	return t, lasts && hasReadWhole && noRefundWaits, nil
 }
 
+// newTurn moves pull_at ahead for this server, unless the list is not due.
 func (s *Source) newTurn(tx *store.Tx) (t turn, err error) {
 	t = turn{began: tx.Now(), start: time.Now()}
 	if t.row, _, err = tx.OpenSource(s.Name); err != nil {
@@ -121,7 +146,10 @@ func (s *Source) newTurn(tx *store.Tx) (t turn, err error) {
 		return t, err
 	}
 	wait := time.Duration(t.row.PullAt-t.began) * time.Millisecond
-	if wait > 0 && wait <= max(s.Pace(false), mostRetryAfter) && t.list != store.ListWanted && !s.reader.holds(t.row) {
+	longestWait := max(s.Pace(false), mostRetryAfter) // a pull_at beyond it was written by a wrong clock
+	notDue := wait > 0 && wait <= longestWait
+	refundWaits := t.list == store.ListWanted
+	if notDue && !refundWaits && !s.reader.holds(t.row) {
 		return turn{wait: wait}, nil
 	}
 	if !t.row.ByList {
@@ -135,11 +163,16 @@ func (s *Source) newTurn(tx *store.Tx) (t turn, err error) {
 		}
 	}
 	s.reader.note(&t.row)
-	if t.from = t.row.PulledAt; t.from == 0 && t.row.LiveAt != nil {
-		t.from, t.first = *t.row.LiveAt, true
+	t.from = t.row.PulledAt
+	if t.from == 0 && t.row.LiveAt != nil {
+		t.from = *t.row.LiveAt
+		t.first = true
+	}
+	if t.from == 0 { // a trial has no go-live
+		t.from = t.began
 	}
 	lease, _ := s.lease(t.row)
-	t.from, t.row.PullAt = cmp.Or(t.from, t.began), t.began+lease.Milliseconds()
+	t.row.PullAt = t.began + lease.Milliseconds()
 	return t, tx.PutSource(t.row)
 }
 
@@ -151,19 +184,24 @@ func (s *Source) rest(t turn, failed bool) time.Duration {
 		most = max(pace, mostPullPause)
 	}
 	if failed {
-		return max(min(firstPullPause<<min(t.row.PullFailures, 10), most), time.Until(s.reader.refusedUntil))
+		backoff := min(firstPullPause<<min(t.row.PullFailures, 10), most)
+		return max(backoff, time.Until(s.reader.refusedUntil))
 	}
 	return min(max(pace, restTimes*time.Since(t.start)), most)
 }
 
 // endTurn moves the time from which the next pull asks, if this one ended whole. It returns how long to wait.
-func (b *Inbox) endTurn(ctx context.Context, s *Source, t turn, failed error) (time.Duration, error) {
-	r, rest := &s.reader, s.rest(t, failed != nil)
-	goesOn := r.until != 0 && failed == nil && rest <= max(s.Pace(true), stintSpare)
-	if failed == nil {
+func (b *Inbox) endTurn(ctx context.Context, s *Source, t turn, failure error) (time.Duration, error) {
+	r := &s.reader
+	whole := failure == nil
+	rest := s.rest(t, !whole)
+	// A failure ends the reservation. So does a slow shop, which rests longer than the reservation allows for.
+	staysReserved := r.until != 0 && whole && rest <= max(s.Pace(true), reserveSpare)
+	if whole {
 		r.from, r.byShop = t.beganAt(s)
 	}
-	if goesOn && t.list == store.ListRead && t.row.PullError == "" {
+	nothingToWrite := staysReserved && t.list == store.ListRead && t.row.PullError == ""
+	if nothingToWrite {
 		return rest, nil
 	}
 	err := b.director.DB.Update(ctx, func(tx *store.Tx) error {
@@ -172,37 +210,50 @@ func (b *Inbox) endTurn(ctx context.Context, s *Source, t turn, failed error) (t
 			return err
 		}
 		r.note(&row)
-		if failed != nil {
-			row.PullError, row.PullFailures = failed.Error(), row.PullFailures+1
+		if whole {
+			row.PulledAt, row.ByShop = r.from, r.byShop
+			row.PullError, row.PullFailures = "", 0
 		} else {
-			row.PulledAt, row.ByShop, row.PullError, row.PullFailures = r.from, r.byShop, "", 0
+			row.PullError = failure.Error()
+			row.PullFailures++
 		}
-		if !goesOn && row.PullAt == t.row.PullAt {
+		stillOurs := row.PullAt == t.row.PullAt
+		if stillOurs && !staysReserved {
 			row.PullAt = tx.Now() + rest.Milliseconds()
 		}
-		if err := endListWait(tx, s, t, failed == nil); err != nil {
+		if err := endListWait(tx, s, t, whole); err != nil {
 			return err
 		}
 		return tx.PutSource(row)
 	})
-	if !goesOn && err == nil {
+	if err != nil {
+		return rest, cmp.Or(failure, err)
+	}
+	if !staysReserved {
 		r.until = 0
 	}
-	return rest, cmp.Or(failed, err)
+	return rest, failure
 }
 
 // endListWait lets the refunds go that have waited for this pull, however it has ended. A failure that none has waited
 // for is an outage, after which the next refund wants the list again. A wish that came meanwhile stands.
 func endListWait(tx *store.Tx, s *Source, t turn, whole bool) error {
 	list, err := tx.ListState(s.Name)
-	switch {
-	case err != nil || list == store.ListWanted:
+	if err != nil {
 		return err
-	case !whole && t.list != store.ListWanted:
-		return tx.SetListState(s.Name, store.ListBehind)
-	case list != store.ListReading:
+	}
+	wantedMeanwhile := list == store.ListWanted
+	if wantedMeanwhile {
 		return nil
-	case whole: // the shop answers again
+	}
+	refundHasWaited := t.list == store.ListWanted
+	if !whole && !refundHasWaited {
+		return tx.SetListState(s.Name, store.ListBehind)
+	}
+	if list != store.ListReading {
+		return nil
+	}
+	if whole { // the shop answers again
 		if err := tx.RetryUnread(s.Name); err != nil {
 			return err
 		}
@@ -210,17 +261,20 @@ func endListWait(tx *store.Tx, s *Source, t turn, whole bool) error {
 	return tx.SetListState(s.Name, store.ListRead)
 }
 
-// leaveStint lets another server go on at once. If that fails, the stint ends by itself.
-func (b *Inbox) leaveStint(ctx context.Context, s *Source) {
+// releaseList lets another server go on at once. If that fails, the reservation ends by itself.
+func (b *Inbox) releaseList(ctx context.Context, s *Source) {
 	if s.reader.until == 0 {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaveIn)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseIn)
 	defer cancel()
 	_ = b.director.DB.Update(ctx, func(tx *store.Tx) error {
 		row, _, err := tx.OpenSource(s.Name)
-		if err != nil || !s.reader.holds(row) {
+		if err != nil {
 			return err
+		}
+		if !s.reader.holds(row) {
+			return nil
 		}
 		s.reader.note(&row)
 		row.PullAt = 0
