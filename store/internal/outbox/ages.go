@@ -19,9 +19,9 @@ const (
 const (
 	// clockPatience is how long after a boot the clock may still become synchronised: a router boots slower than a box.
 	clockPatience = time.Hour
-	// shortCut bounds a likely age. A clock that was slow makes a send look older, which is safe. One that was fast
+	// shortPowerCut bounds a likely age. A clock that was slow makes a send look older, which is safe. One that was fast
 	// deceives only if the power stayed off for just as long as its error, to within this time.
-	shortCut = 10 * time.Minute
+	shortPowerCut = 10 * time.Minute
 )
 
 // stamp is a moment on both clocks, in milliseconds.
@@ -34,7 +34,10 @@ type stamp struct {
 // Synchronised reports whether the clock that dates the rows is known to be kept right.
 func Synchronised(tx *Tx) bool {
 	yes, err := tx.db.opt.Synchronised()
-	return yes && err == nil
+	if err != nil {
+		return false
+	}
+	return yes
 }
 
 // ageOf is the time since a moment, which may lie before a power cut.
@@ -42,14 +45,22 @@ func (tx *Tx) ageOf(then stamp) (int64, Proof) {
 	if age, proven := tx.ageSince(then.boot, then.bootMS); proven {
 		return age, AgeProven
 	}
+	// Only the wall clock is left.
 	boot, up := tx.boot()
-	switch age, now := tx.now-then.wall, Synchronised(tx); {
-	case !now && then.synchronised && boot != "" && up < clockPatience.Milliseconds():
-		return 0, AgeAwaitsClock
-	case !now || age < 0:
+	if !Synchronised(tx) {
+		justBooted := boot != "" && up < clockPatience.Milliseconds()
+		if then.synchronised && justBooted {
+			return 0, AgeAwaitsClock
+		}
+		return 0, AgeUnproven
+	}
+	age := tx.now - then.wall
+	switch {
+	case age < 0:
+		return 0, AgeUnproven
 	case then.synchronised:
 		return age, AgeProven
-	case age < shortCut.Milliseconds():
+	case age < shortPowerCut.Milliseconds():
 		return age, AgeLikely
 	}
 	return 0, AgeUnproven
@@ -57,8 +68,10 @@ func (tx *Tx) ageOf(then stamp) (int64, Proof) {
 
 // ageSince is how old something is that happened at ms of boot; false when that can't be proven.
 func (tx *Tx) ageSince(boot string, ms int64) (age int64, proven bool) {
-	now, nowMS := tx.boot()
-	if boot == "" || boot != now || nowMS < ms-tx.db.AgeSlack() {
+	thisBoot, nowMS := tx.boot()
+	sameBoot := boot != "" && boot == thisBoot
+	inFuture := nowMS < ms-tx.db.AgeSlack()
+	if !sameBoot || inFuture {
 		return 0, false
 	}
 	return max(0, nowMS-ms), true

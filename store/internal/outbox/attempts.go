@@ -1,7 +1,6 @@
 package outbox
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -40,13 +39,25 @@ const sqlDrawAttempt = `SELECT /*SQLite*/ 0 /*PostgreSQL nextval('attempts_id_se
 
 // drawAttempt gives a draft the id of its attempt, which its caller needs. Elsewhere it returns 0, and the INSERT draws one.
 func (tx *Tx) drawAttempt(b Begin) (id int64, err error) {
-	if tx.sql.Drafted() {
-		err = tx.sql.Glance(func() (err error) {
-			_, err = tx.sql.Find(sqlDrawAttempt, []any{fmt.Sprint(b.Token, b.Ticket)}, &id)
-			return err
-		})
+	if !tx.sql.Drafted() {
+		return 0, nil
 	}
+	err = tx.sql.Glance(func() error {
+		_, err := tx.sql.Find(sqlDrawAttempt, []any{fmt.Sprint(b.Token, b.Ticket)}, &id)
+		return err
+	})
 	return id, err
+}
+
+// haltedBy reports whether the state of its target forbids the attempt. The arguments are the results of Scope.halt.
+func (b Begin) haltedBy(halt Halt, onlyProbe bool) bool {
+	if onlyProbe && !b.Probe {
+		return true
+	}
+	if halt == HaltOffline { // an early probe does not wait until the next one is due
+		return !b.Early
+	}
+	return halt != NotHalted
 }
 
 // BeginAttempt writes the row without which no byte leaves. The caller has made sure that its lease
@@ -58,7 +69,7 @@ func (tx *Tx) BeginAttempt(b Begin) (Begun, error) {
 		return begun, err
 	}
 	halt, probe := RealTarget(b.Target, b.Address).halt(targets, tx.now)
-	if (halt != NotHalted && !(halt == HaltOffline && b.Early)) || (probe && !b.Probe) || FailedOver(tx.db) {
+	if b.haltedBy(halt, probe) || FailedOver(tx.db) {
 		begun.Halted = true
 		return begun, nil
 	}
@@ -67,9 +78,12 @@ func (tx *Tx) BeginAttempt(b Begin) (Begun, error) {
 	}
 	letter, ours, err := tx.freeze(b)
 	begun.Letter = letter
-	if err != nil || !ours {
-		begun.Lost = !ours
+	begun.Lost = !ours
+	if err != nil {
 		return begun, err
+	}
+	if begun.Lost {
+		return begun, nil
 	}
 	tx.sql.Wrote()
 	if probe { // no other process probes meanwhile
@@ -84,10 +98,13 @@ func (tx *Tx) BeginAttempt(b Begin) (Begun, error) {
 	boot, ms := tx.boot()
 	tx.sql.Expect(1, []any{begun.ID})
 	written, err := tx.sql.Find(sqlBeginAttempt, []any{b.Ticket, b.Token, tx.now, seq, b.Kind, b.Target, b.Address, boot, ms, b.KeyTTL, b.Timeout, Synchronised(tx), begun.ID}, &begun.ID)
-	if err == nil && !written {
-		err = ErrIgnored
+	if err != nil {
+		return begun, err
 	}
-	return begun, err
+	if !written {
+		return begun, ErrIgnored
+	}
+	return begun, nil
 }
 
 // Ended is the result of an attempt.
@@ -113,10 +130,13 @@ func (tx *Tx) EndAttempt(e Ended) error {
 	}
 	_, ms := tx.boot()
 	_, err = tx.sql.Exec(sqlEndAttempt, e.ID, e.Outcome, e.Status, e.Receipt, e.Detail, tx.now, seq, ms, e.Replayed, e.Final, e.MadeBefore)
-	if err == nil && slices.Contains(fruitless, e.Outcome) {
-		err = tx.thinAttempts(e.ID)
+	if err != nil {
+		return err
 	}
-	return err
+	if slices.Contains(fruitless, e.Outcome) {
+		return tx.thinAttempts(e.ID)
+	}
+	return nil
 }
 
 // fruitless are the outcomes of the probes of an outage.
@@ -138,15 +158,22 @@ func (tx *Tx) thinAttempts(newest int64) error {
 	err := tx.sql.Each(sqlAlike, []any{newest, 2*keptAlike + 1}, func(scan func(...any) error) error {
 		var id int64
 		var alike bool
-		if err := scan(&id, &alike); err != nil || !alike {
-			return cmp.Or(err, engine.ErrEnough)
+		if err := scan(&id, &alike); err != nil {
+			return err
+		}
+		if !alike {
+			return engine.ErrEnough
 		}
 		run = append(run, id)
 		return nil
 	})
-	if err == nil && len(run) > 2*keptAlike {
-		_, err = tx.sql.Exec(`DELETE FROM attempts WHERE id = $1`, run[keptAlike])
+	if err != nil {
+		return err
 	}
+	if len(run) <= 2*keptAlike {
+		return nil
+	}
+	_, err = tx.sql.Exec(`DELETE FROM attempts WHERE id = $1`, run[keptAlike])
 	return err
 }
 

@@ -44,7 +44,8 @@ func (tx *Tx) due(kinds []string, limit int) ([]int64, error) {
 		if err != nil {
 			return nil, err
 		}
-		ids = append(append(ids, fresh...), delayed...)
+		ids = append(ids, fresh...)
+		ids = append(ids, delayed...)
 	}
 	ids = tx.unskipped(ids)
 	slices.Sort(ids)
@@ -63,12 +64,15 @@ func (tx *Tx) together(ids []int64) ([]int64, error) {
 		return tx.sql.Each(sqlSuspects, []any{engine.IDList(some), aloneAfter}, func(scan func(...any) error) error {
 			var id int64
 			var impossible bool
-			err := scan(&id, &impossible)
+			if err := scan(&id, &impossible); err != nil {
+				return err
+			}
 			if impossible {
 				return errImpossible
 			}
+			// The claim ends before this ticket, or has it alone if it is the first.
 			n = min(n, max(1, slices.Index(ids, id)))
-			return err
+			return nil
 		})
 	})
 	return ids[:n], err

@@ -2,6 +2,8 @@ package outbox
 
 import "slices"
 
+// On a server, a ticket type's floor is the id from which a claim searches for new tickets, so that it need not read past
+// finished ones.
 // No trigger lowers a floor for a row that is put back with its old id and seq, or with triggers off.
 const (
 	sqlDropWrongFloors = `SELECT /*SQLite*/ NULL /*PostgreSQL drop_wrong_floors()*/`
@@ -14,20 +16,23 @@ func (db *DB) floorsInDoubt(now int64) bool {
 }
 
 // checkFloors looks below a server's floors at a process's first claim, and then from time to time.
-func (tx *Tx) checkFloors() (err error) {
-	if tx.db.floorsInDoubt(tx.now) {
-		tx.sql.OnCommit(func() { tx.db.floorsChecked.Store(tx.now) })
-		_, err = tx.sql.Exec(sqlDropWrongFloors)
+func (tx *Tx) checkFloors() error {
+	if !tx.db.floorsInDoubt(tx.now) {
+		return nil
 	}
+	tx.sql.OnCommit(func() { tx.db.floorsChecked.Store(tx.now) })
+	_, err := tx.sql.Exec(sqlDropWrongFloors)
 	return err
 }
 
 const sqlRaiseFloors = `SELECT /*SQLite*/ NULL /*PostgreSQL raise_floors()*/`
 
 // raiseFloors lets a server's claims skip finished tickets. It does so about once in 500 claimed ones.
-func (tx *Tx) raiseFloors(claimed []int64) (err error) {
-	if tx.db.OnServer() && slices.ContainsFunc(claimed, func(id int64) bool { return id%500 == 0 }) {
-		_, err = tx.sql.Exec(sqlRaiseFloors)
+func (tx *Tx) raiseFloors(claimed []int64) error {
+	due := tx.db.OnServer() && slices.ContainsFunc(claimed, func(id int64) bool { return id%500 == 0 })
+	if !due {
+		return nil
 	}
+	_, err := tx.sql.Exec(sqlRaiseFloors)
 	return err
 }

@@ -38,11 +38,11 @@ func (tx *Tx) outlooks(scopes []Scope, targetOf map[string]string, thorough bool
 	if paused {
 		return outlooks, nil
 	}
-	_, _, step, err := tx.step()
+	clock, err := tx.compareClock()
 	if err != nil {
 		return nil, err
 	}
-	tx.now -= step // due times were written before the clock's step; only a claim shifts them
+	tx.now -= clock.step // due times were written before the clock's step; only a claim shifts them
 	all, err := tx.overview()
 	if err != nil {
 		return nil, err
@@ -93,7 +93,8 @@ func (s survey) outlook(scope Scope) (Outlook, error) {
 		if err != nil {
 			return Outlook{}, err
 		}
-		if in > 0 && (o.NextIn == 0 || in < o.NextIn) {
+		soonest := o.NextIn == 0 || in < o.NextIn
+		if in > 0 && soonest {
 			o.NextIn = in
 		}
 	}
@@ -136,14 +137,17 @@ func (s survey) head(kind string) (head, error) {
 	read := 0
 	err := s.tx.eachDue(kind, headLength, func(id int64, gateway string) error {
 		read++
-		if len(s.tx.unskipped([]int64{id})) > 0 {
+		if !s.tx.skips(id) {
 			h.gateways = append(h.gateways, gateway)
 		}
 		return nil
 	})
+	if err != nil {
+		return head{}, err
+	}
 	h.more = read == headLength
 	s.heads[kind] = h
-	return h, err
+	return h, nil
 }
 
 // The earliest future due time of a ticket type: one step in outbox_pending.
@@ -158,9 +162,12 @@ func (s survey) nextIn(kind string) (time.Duration, error) {
 	}
 	var due int64
 	found, err := s.tx.sql.Find(sqlSoonest, []any{kind, s.tx.now}, &due)
+	if err != nil {
+		return 0, err
+	}
 	if found {
 		in = time.Duration(min(due-s.tx.now, LongestWait.Milliseconds())) * time.Millisecond
 	}
 	s.waits[kind] = in
-	return in, err
+	return in, nil
 }

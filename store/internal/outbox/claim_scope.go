@@ -47,7 +47,11 @@ type overview struct {
 }
 
 func (tx *Tx) overview() (all overview, err error) {
-	if err := tx.sql.Glance(func() (err error) { all.pending, err = tx.pendingTypes(); return err }); err != nil {
+	err = tx.sql.Glance(func() (err error) {
+		all.pending, err = tx.pendingTypes()
+		return err
+	})
+	if err != nil {
 		return all, err
 	}
 	all.targets, err = tx.targetsByName()
@@ -56,20 +60,36 @@ func (tx *Tx) overview() (all overview, err error) {
 
 // typesInScope returns the ticket types that a claim may take, and sets c.Halted, c.Probe and c.Elsewhere.
 func (tx *Tx) typesInScope(all overview, r ClaimRequest, c *Claim) (kinds []string, err error) {
-	pending, targets := all.pending, all.targets
-	if r.Scope.real {
-		kinds = slices.DeleteFunc(slices.Clone(pending), func(kind string) bool { return r.TargetOf[kind] != Family(r.Scope.target) })
-		if c.Halted, c.Probe = r.Scope.halt(targets, tx.now); c.Halted == HaltOffline && r.Scope.early {
-			err = tx.sql.Glance(func() (err error) { c.early, err = tx.earlyProbe(targets[r.Scope.target], kinds); return err })
-		}
-		if c.early != 0 {
-			c.Halted, c.Probe = NotHalted, true
-		}
-		return kinds, err
+	if !r.Scope.real {
+		return localTypes(all, r, c), nil
 	}
-	for _, kind := range pending {
-		switch target := targets[cmp.Or(r.TargetOf[kind], kind)]; { // an effect of the settings has its type's name
-		case r.TargetOf[kind] == "" && kind != Centre && !IsOwnEffect(kind): // it only has a target's name, and goes to review
+	family := Family(r.Scope.target)
+	kinds = slices.DeleteFunc(slices.Clone(all.pending), func(kind string) bool { return r.TargetOf[kind] != family })
+	c.Halted, c.Probe = r.Scope.halt(all.targets, tx.now)
+	if c.Halted == HaltOffline && r.Scope.early {
+		err = tx.sql.Glance(func() (err error) {
+			c.early, err = tx.earlyProbe(all.targets[r.Scope.target], kinds)
+			return err
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	if c.early != 0 {
+		c.Halted = NotHalted
+		c.Probe = true
+	}
+	return kinds, nil
+}
+
+// localTypes is typesInScope for the targets that are not real. It adds the real ones that have tickets to c.Elsewhere.
+func localTypes(all overview, r ClaimRequest, c *Claim) (kinds []string) {
+	for _, kind := range all.pending {
+		target := all.targets[cmp.Or(r.TargetOf[kind], kind)] // an effect of the settings has its type's name
+		// A type such as "refund" only has a built-in target's name. Its tickets are claimed here, and go to review.
+		misnamed := r.TargetOf[kind] == "" && kind != Centre && !IsOwnEffect(kind)
+		switch {
+		case misnamed:
 			kinds = append(kinds, kind)
 		case target.Real():
 			c.Elsewhere = append(c.Elsewhere, target.Name)
@@ -77,7 +97,7 @@ func (tx *Tx) typesInScope(all overview, r ClaimRequest, c *Claim) (kinds []stri
 			kinds = append(kinds, kind)
 		}
 	}
-	return kinds, nil
+	return kinds
 }
 
 // halt says why nothing may be claimed for a real target. probe lets one ticket try it all the same.

@@ -17,25 +17,31 @@ const (
 	sqlSetClock = `UPDATE clock SET boot = $1, offset_ms = $2 WHERE id = 1`
 )
 
-// step is by how much the wall clock was set, in milliseconds, since the waits in the file last followed it; 0 when that
-// can't be told: after a boot, or without a boot clock.
-func (tx *Tx) step() (boot string, offset, step int64, err error) {
-	boot, offset = tx.sql.ClockOffset()
+// clockChange compares the clocks with those that the waits in the file last followed. It is zero on a machine without a
+// boot clock.
+type clockChange struct {
+	boot    string
+	offset  int64 // the wall clock minus the boot clock, in milliseconds
+	newBoot bool  // the file has the offset of another boot, from which no step can be told
+	step    int64 // by how much the wall clock was set, in milliseconds; 0 for less than ClockStep
+}
+
+func (tx *Tx) compareClock() (clockChange, error) {
+	boot, offset := tx.sql.ClockOffset()
 	if boot == "" {
-		return "", 0, 0, nil
+		return clockChange{}, nil
 	}
-	var known string
-	var before int64
-	if _, err = tx.sql.Find(sqlClock, nil, &known, &before); err != nil {
-		return "", 0, 0, err
+	var storedBoot string
+	var storedOffset int64
+	if _, err := tx.sql.Find(sqlClock, nil, &storedBoot, &storedOffset); err != nil {
+		return clockChange{}, err
 	}
-	if step = offset - before; known != boot || max(step, -step) < ClockStep.Milliseconds() {
-		step = 0
+	change := clockChange{boot: boot, offset: offset, newBoot: storedBoot != boot}
+	step := offset - storedOffset
+	if !change.newBoot && max(step, -step) >= ClockStep.Milliseconds() {
+		change.step = step
 	}
-	if known == boot && step == 0 {
-		return "", 0, 0, nil // nothing to be written down
-	}
-	return boot, offset, step, nil
+	return change, nil
 }
 
 // Shifts the end of backoffs by the clock's step. Due times more than 24 h ahead are left alone, since they
@@ -55,12 +61,19 @@ const (
 // FollowClock shifts due times after the wall clock was set, so that each wait keeps its length. It notes that in the
 // operator log: rows before that line carry the old clock's times.
 func FollowClock(tx *Tx) error {
-	boot, offset, step, err := tx.step()
-	if err != nil || boot == "" {
+	change, err := tx.compareClock()
+	if err != nil {
 		return err
 	}
-	if _, err := tx.sql.Exec(sqlSetClock, boot, offset); err != nil || step == 0 {
+	step := change.step
+	if step == 0 && !change.newBoot {
+		return nil
+	}
+	if _, err := tx.sql.Exec(sqlSetClock, change.boot, change.offset); err != nil {
 		return err
+	}
+	if step == 0 {
+		return nil
 	}
 	longest := tx.now - step + LongestWait.Milliseconds()
 	if err := tx.stepTickets(step, longest); err != nil {
@@ -69,7 +82,7 @@ func FollowClock(tx *Tx) error {
 	if _, err := tx.sql.Exec(sqlStepTargets, step, longest, tx.now-step+ClockStep.Milliseconds()); err != nil {
 		return err
 	}
-	if err := tx.hooks.ClockSet(step, boot); err != nil {
+	if err := tx.hooks.ClockSet(step, change.boot); err != nil {
 		return err
 	}
 	return tx.Log(ClockWho, "clock set", "", stepText(step)+"; times up to here were written before that")
@@ -82,7 +95,8 @@ func Since(tx *Tx, at int64) int64 { return max(tx.now-at, at-tx.now) }
 // EndOfWait is the time at which a wait that begins now ends. It follows the clock first, or a step since the last claim
 // would be added to this wait too.
 func EndOfWait(tx *Tx, ms int64) (int64, error) {
-	return tx.now + max(0, min(ms, LongestWait.Milliseconds())), FollowClock(tx)
+	wait := max(0, min(ms, LongestWait.Milliseconds()))
+	return tx.now + wait, FollowClock(tx)
 }
 
 const (
@@ -110,7 +124,8 @@ func (tx *Tx) stepTickets(step, longest int64) error {
 const ClockWho = "clock"
 
 func stepText(ms int64) string {
-	d, way := time.Duration(max(ms, -ms))*time.Millisecond, "forward"
+	d := time.Duration(max(ms, -ms)) * time.Millisecond
+	way := "forward"
 	if ms < 0 {
 		way = "back"
 	}

@@ -51,13 +51,16 @@ func Open(ctx context.Context, path string, opt engine.Options, above Above) (*D
 	if err != nil {
 		return nil, err
 	}
-	db.file, db.opt = f, f.Options()
-	if !db.OnServer() {
-		db.alone = !f.HadWAL() && len(LocksBeside(f.Path())) == 0
-		db.overwritten.Store(db.behindWatermark(ctx))
-	} else if err := db.noteDump(ctx); err != nil {
-		return nil, errors.Join(err, db.Close())
+	db.file = f
+	db.opt = f.Options()
+	if db.OnServer() {
+		if err := db.noteDump(ctx); err != nil {
+			return nil, errors.Join(err, db.Close())
+		}
+		return db, nil
 	}
+	db.alone = !f.HadWAL() && len(LocksBeside(f.Path())) == 0
+	db.overwritten.Store(db.behindWatermark(ctx))
 	return db, nil
 }
 
@@ -105,10 +108,7 @@ func (db *DB) inTx(fn func(*Tx) error) func(*engine.Tx) error {
 	return func(sql *engine.Tx) error {
 		tx := &Tx{sql: sql, db: db, now: sql.Now()}
 		tx.hooks = db.hooks(tx)
-		err := fn(tx)
-		if err == nil {
-			err = tx.hooks.BeforeCommit()
-		}
+		err := tx.run(fn)
 		if tx.wake {
 			sql.OnCommit(db.signal)
 		}
@@ -116,7 +116,15 @@ func (db *DB) inTx(fn func(*Tx) error) func(*engine.Tx) error {
 	}
 }
 
-// Wake is signalled after a commit that put tickets on the rail or made them due. It is a hint: one
+// run calls fn, and then lets the layers above finish their part.
+func (tx *Tx) run(fn func(*Tx) error) error {
+	if err := fn(tx); err != nil {
+		return err
+	}
+	return tx.hooks.BeforeCommit()
+}
+
+// Wake is signalled after a commit that added tickets or made them due. It is a hint: one
 // signal may stand for many commits.
 func (db *DB) Wake() <-chan struct{} { return db.wake }
 

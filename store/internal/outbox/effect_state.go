@@ -16,11 +16,19 @@ func (tx *Tx) EffectState(t Ticket) (EffectState, error) {
 	if t.AcceptedAt != nil {
 		return EffectPending, nil
 	}
-	if unknown, err := tx.HasUnknown(t.ID); err != nil || unknown {
+	unknown, err := tx.HasUnknown(t.ID)
+	if err != nil {
 		return EffectInDoubt, err
 	}
-	if spent, err := tx.Spent(t.ID); err != nil || spent {
+	if unknown {
+		return EffectInDoubt, nil
+	}
+	spent, err := tx.Spent(t.ID)
+	if err != nil {
 		return EffectFailed, err
+	}
+	if spent {
+		return EffectFailed, nil
 	}
 	return EffectUntaken, nil
 }

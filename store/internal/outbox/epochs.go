@@ -99,9 +99,11 @@ const EarlyCatchUp = "an old order without a time that is repeated after --caugh
 
 // CloseEpochs ends the open epochs, and counts them. It returns ErrRefused before the copy's first start.
 func CloseEpochs(tx *Tx) (int64, error) {
-	if early, err := tx.sql.Find(sqlAwaitsStart, nil, new(int64)); err != nil {
+	early, err := tx.sql.Find(sqlAwaitsStart, nil, new(int64))
+	if err != nil {
 		return 0, err
-	} else if early {
+	}
+	if early {
 		return 0, engine.Refuse("this file has not been started on its own machine since it was restored, adopted or taken over: start comanda (on a new machine with --adopt), "+
 			"and have the senders repeat their old orders first; %s", EarlyCatchUp)
 	}
@@ -119,10 +121,12 @@ const sqlDateEpochs = `UPDATE epochs SET began_at = $1 - ($3 - boot_ms), synchro
 
 // dateEpochs corrects the beginning of this boot's epochs once the clock is right. A new box often starts in the past,
 // and old orders would pass for new ones.
-func (tx *Tx) dateEpochs() (err error) {
-	if boot, ms := tx.boot(); Synchronised(tx) {
-		_, err = tx.sql.Exec(sqlDateEpochs, tx.now, boot, ms)
+func (tx *Tx) dateEpochs() error {
+	boot, ms := tx.boot()
+	if !Synchronised(tx) {
+		return nil
 	}
+	_, err := tx.sql.Exec(sqlDateEpochs, tx.now, boot, ms)
 	return err
 }
 
@@ -135,8 +139,12 @@ const (
 // TakeOver moves an epoch's beginning to the first start after it. The original may have sold on since the restore.
 func TakeOver(tx *Tx) error {
 	boot, ms := tx.boot()
-	if n, err := tx.sql.Exec(sqlTakeOver, tx.now, boot, ms, Synchronised(tx)); err != nil || n == 0 {
+	n, err := tx.sql.Exec(sqlTakeOver, tx.now, boot, ms, Synchronised(tx))
+	if err != nil {
 		return err
+	}
+	if n == 0 {
+		return nil
 	}
 	return LogAs(tx, "start", LogTookOver, "", "")
 }

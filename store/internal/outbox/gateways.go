@@ -25,24 +25,35 @@ const SeveralGateways = "several gateways"
 const sqlFamilyHasNoLane = `UPDATE targets SET offline_since = NULL, hold_until = 0, held_since = 0, missed = 0, risked = 0, paused_credential = NULL
 	WHERE name = $1 AND url = '` + SeveralGateways + `'`
 
+func (t Target) isGateway() bool { return Family(t.Name) != t.Name }
+
 func (t Target) gatewayOf(family string) bool { return t.Name != family && Family(t.Name) == family }
 
 func (tx *Tx) gateways(family string) ([]Target, error) {
 	all, err := tx.Targets()
-	return slices.DeleteFunc(all, func(t Target) bool { return !t.gatewayOf(family) }), err
+	if err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(all, func(t Target) bool { return !t.gatewayOf(family) }), nil
 }
 
 // resumeGateways resumes the gateways of a family, but for those that an operator has paused by their own name.
 func (tx *Tx) resumeGateways(family, who string) (waited bool, err error) {
 	all, err := tx.gateways(family)
+	if err != nil {
+		return false, err
+	}
 	for _, t := range all {
-		if err == nil && !t.pausedByOperator() {
-			var ended bool
-			ended, err = tx.EndWaits(t.Name, who)
-			waited = waited || ended
+		if t.pausedByOperator() {
+			continue
+		}
+		ended, err := tx.EndWaits(t.Name, who)
+		waited = waited || ended
+		if err != nil {
+			return waited, err
 		}
 	}
-	return waited, err
+	return waited, nil
 }
 
 // Serving narrows a scope to the tickets for whose refs.gateway, which may be "", serves is true. nil takes all.
@@ -63,16 +74,33 @@ func (tx *Tx) dueIn(s Scope, kinds []string, limit int) (ids []int64, err error)
 		return tx.due(kinds, limit)
 	}
 	for _, kind := range kinds {
-		var served []int64
-		for read, more := 4*limit, true; more && len(ids)+len(served) < limit; read *= 16 { // a server sends all that is asked for
-			if served, more, err = tx.servedAmong(s, kind, read, limit-len(ids)); err != nil {
-				return nil, err
-			}
+		wanted := limit - len(ids)
+		if wanted <= 0 {
+			break
+		}
+		served, err := tx.served(s, kind, 4*limit, wanted)
+		if err != nil {
+			return nil, err
 		}
 		ids = append(ids, served...)
 	}
 	slices.Sort(ids)
 	return ids, nil
+}
+
+// served returns up to limit due tickets of a type that are in the scope. A server sends all the rows that are asked for, so
+// it first looks among so many as read says, and among more only if those belong to other gateways.
+func (tx *Tx) served(s Scope, kind string, read, limit int) ([]int64, error) {
+	for {
+		ids, more, err := tx.servedAmong(s, kind, read, limit)
+		if err != nil {
+			return nil, err
+		}
+		if len(ids) == limit || !more {
+			return ids, nil
+		}
+		read *= 16
+	}
 }
 
 // servedAmong returns up to limit tickets of the scope among so many due ones, and whether there may be more of those.
@@ -82,8 +110,8 @@ func (tx *Tx) servedAmong(s Scope, kind string, read, limit int) (ids []int64, m
 			return engine.ErrEnough
 		}
 		read--
-		if s.serves(gateway) {
-			ids = append(ids, tx.unskipped([]int64{id})...)
+		if s.serves(gateway) && !tx.skips(id) {
+			ids = append(ids, id)
 		}
 		return nil
 	})
@@ -108,13 +136,14 @@ const sqlForgetTarget = `DELETE FROM targets WHERE name = $1`
 // another gateway that serves them, or to review.
 func (tx *Tx) forgetGateways(known []Target, given []TargetAddress, who string) error {
 	for _, t := range known {
-		if Family(t.Name) == t.Name || slices.ContainsFunc(given, func(m TargetAddress) bool { return m.Name == t.Name }) {
+		stillNamed := slices.ContainsFunc(given, func(m TargetAddress) bool { return m.Name == t.Name })
+		if !t.isGateway() || stillNamed {
 			continue
 		}
 		if _, err := tx.sql.Exec(sqlForgetTarget, t.Name); err != nil {
 			return err
 		}
-		if t.Paused != nil && *t.Paused == "operator" { // its tickets must not go out under another name
+		if t.pausedByOperator() { // its tickets must not go out under another name
 			if err := tx.PauseTarget(Family(t.Name), who, t.Name+" was paused when it left the settings"); err != nil {
 				return err
 			}

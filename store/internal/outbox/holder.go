@@ -71,7 +71,9 @@ func (db *DB) NewHolder(ctx context.Context, workers int) (*Holder, error) {
 	for slot := range h.slots {
 		h.free = append(h.free, slot)
 	}
-	h.free, h.freeMarks, h.left = h.free[:workers:workers], h.free[workers:], left
+	h.freeMarks = h.free[workers:]
+	h.free = h.free[:workers:workers]
+	h.left = left
 	if heard := Unheard(db); len(heard) > 0 {
 		h.missing = MissingCommits(ctx, db, heard)
 	}
@@ -129,7 +131,19 @@ func sameFile(lock *flock.Flock, path string) bool {
 		return false
 	}
 	there, err := os.Stat(path)
-	return err == nil && os.SameFile(mine, there)
+	if err != nil {
+		return false
+	}
+	return os.SameFile(mine, there)
+}
+
+// tryLock reports whether it has taken a lock. One that can't be tried counts as another process's.
+func tryLock(lock *flock.Flock) bool {
+	taken, err := lock.TryLock()
+	if err != nil {
+		return false
+	}
+	return taken
 }
 
 // NewToken returns a fresh random token, 16 hex digits.
@@ -211,8 +225,12 @@ func notesIn(path string) []int64 {
 		return nil
 	}
 	var ids []int64
-	for line := range slices.Chunk(text, slotWidth) { // a slot that was never used is a hole of zero bytes
-		if id, err := strconv.ParseInt(string(bytes.TrimSpace(line)), 10, 64); err == nil && id != 0 {
+	for line := range slices.Chunk(text, slotWidth) {
+		id, err := strconv.ParseInt(string(bytes.TrimSpace(line)), 10, 64)
+		if err != nil { // a slot that was never used is a hole of zero bytes
+			continue
+		}
+		if id != 0 {
 			ids = append(ids, id)
 		}
 	}
@@ -234,13 +252,25 @@ func (db *DB) holderOf(lockFile string) string {
 // HolderLives reports whether a holder has its lock. Another relay that asks in the same moment looks like a holder, so
 // a lock that is taken is asked for again.
 func HolderLives(db *DB, holder string) bool {
+	if db.OnServer() {
+		return mayHaveLock(db, holder)
+	}
 	for range 3 {
-		if alive, err := HasLock(db, holder); (err == nil && !alive) || db.OnServer() {
-			return alive || err != nil
+		if !mayHaveLock(db, holder) {
+			return false
 		}
 		time.Sleep(2 * time.Millisecond)
 	}
 	return true
+}
+
+// mayHaveLock is HasLock, and true if that fails: a holder must not lose its tickets on a guess.
+func mayHaveLock(db *DB, holder string) bool {
+	alive, err := HasLock(db, holder)
+	if err != nil {
+		return true
+	}
+	return alive
 }
 
 // HasLock reports whether a holder still has its lock. A missing lock file is a dead holder.
@@ -253,20 +283,20 @@ func HasLock(db *DB, holder string) (bool, error) {
 	}
 	path := LockPath(db, holder)
 	lock := flock.New(path, flock.SetFlag(os.O_RDWR)) // as a relay opens it; never made
-	ok, err := lock.TryRLock()
-	switch {
-	case errors.Is(err, os.ErrNotExist):
+	free, err := lock.TryRLock()
+	if errors.Is(err, os.ErrNotExist) {
 		return false, nil
-	case err != nil:
+	}
+	if err != nil {
 		return false, err
 	}
-	if ok {
-		err = lock.Unlock() // closes it, removes nothing
+	if !free {
+		return true, nil
 	}
-	return !ok, err
+	return false, lock.Unlock() // closes it, removes nothing
 }
 
-// sweepLocks removes lock files that no process holds, no lease names and that testify to nothing, and the rows of relays
+// sweepLocks removes lock files that no process holds, no lease names and that have no witness line, and the rows of relays
 // that have no lock file any more.
 func (db *DB) sweepLocks(ctx context.Context) error {
 	names, err := LockFiles(db)
@@ -286,12 +316,13 @@ func (db *DB) sweepLocks(ctx context.Context) error {
 			continue
 		}
 		lock := flock.New(name, flock.SetFlag(os.O_RDWR))
-		if ok, err := lock.TryLock(); err == nil && ok {
-			if seq, _ := witnessIn(name); seq == 0 {
-				_ = os.Remove(name)
-			}
-			_ = lock.Unlock()
+		if !tryLock(lock) {
+			continue
 		}
+		if seq, _ := witnessIn(name); seq == 0 {
+			_ = os.Remove(name)
+		}
+		_ = lock.Unlock()
 	}
 	return db.forgetRelays(ctx)
 }

@@ -13,7 +13,11 @@ import (
 // since machine-id(5) asks that the id be kept private.
 func Machine(name string) string {
 	for _, path := range []string{"/etc/machine-id", "/var/lib/dbus/machine-id"} {
-		if id, _ := os.ReadFile(path); name == "" && !strings.HasPrefix(string(id), "uninitialized") {
+		if name != "" {
+			break
+		}
+		id, _ := os.ReadFile(path) // a missing file gives no name
+		if !strings.HasPrefix(string(id), "uninitialized") {
 			name = strings.TrimSpace(string(id))
 		}
 	}
@@ -63,53 +67,80 @@ func (db *DB) MoveIn(ctx context.Context, h *Holder, machine string, adopt bool)
 	}
 	inode := db.Inode()
 	err = db.Update(ctx, func(tx *Tx) (err error) {
-		var cause string
-		if a, cause, err = ArrivalOf(tx, machine, inode); err != nil {
-			return err
-		}
-		record := machine
-		if a.Foreign && adopt {
-			cause = ByAdoption
-			if a.Held {
-				cause = ByRestore
-			}
-			if _, err := tx.sql.Exec(sqlSetMachine, machine); err != nil { // a machine without a name ends a hold too
-				return err
-			}
-		} else if a.Foreign {
-			record = ""
-		}
-		if cause != "" {
-			if _, err := BeginEpoch(tx, cause, 0, "start"); err != nil {
-				return err
-			}
-		}
-		if err := tx.watermarkOnCommit(); err != nil {
-			return err
-		}
-		tx.sql.OnCommit(func() { db.overwritten.Store(false) })
-		if _, err = tx.sql.Exec(sqlMoveIn, record, inode, h.ID); err != nil || (a.Foreign && !adopt) {
-			return err
-		}
-		return TakeOver(tx)
+		a, err = tx.moveIn(h, machine, inode, adopt)
+		return err
 	})
-	var unread error
-	if err != nil { // the write may not have come as far as reading
-		unread = db.View(context.WithoutCancel(ctx), func(tx *Tx) (err error) { a, _, err = ArrivalOf(tx, machine, inode); return err })
+	if err != nil {
+		// The write may not have come as far as reading.
+		readErr := db.View(context.WithoutCancel(ctx), func(tx *Tx) (err error) {
+			a, _, err = ArrivalOf(tx, machine, inode)
+			return err
+		})
+		db.groundUnrecorded(a, err)
+		surelyOriginal := readErr == nil && !a.Copied
+		db.movedIn.Store(surelyOriginal) // otherwise a clean stop would hide the copy
+		return a, err
 	}
-	switch {
-	case a.Held && (err != nil || !adopt):
+	if !adopt {
+		db.groundForeign(a)
+	}
+	db.movedIn.Store(true)
+	if db.Damage() != nil {
+		return a, nil
+	}
+	return a, db.WriteBack(ctx) // a copy without the -wal must show that the file was in use
+}
+
+// moveIn is the transaction of MoveIn. It returns the arrival beside a later error too.
+func (tx *Tx) moveIn(h *Holder, machine string, inode int64, adopt bool) (Arrival, error) {
+	a, cause, err := ArrivalOf(tx, machine, inode)
+	if err != nil {
+		return a, err
+	}
+	if a.Foreign && adopt {
+		cause = ByAdoption
+		if a.Held {
+			cause = ByRestore
+		}
+		if _, err := tx.sql.Exec(sqlSetMachine, machine); err != nil { // a machine without a name ends a hold too
+			return a, err
+		}
+	}
+	if cause != "" {
+		if _, err := BeginEpoch(tx, cause, 0, "start"); err != nil {
+			return a, err
+		}
+	}
+	if err := tx.watermarkOnCommit(); err != nil {
+		return a, err
+	}
+	tx.sql.OnCommit(func() { tx.db.overwritten.Store(false) })
+	if a.Foreign && !adopt { // the file keeps its machine, and no copy has taken over
+		_, err := tx.sql.Exec(sqlMoveIn, "", inode, h.ID)
+		return a, err
+	}
+	if _, err := tx.sql.Exec(sqlMoveIn, machine, inode, h.ID); err != nil {
+		return a, err
+	}
+	return a, TakeOver(tx)
+}
+
+// groundForeign keeps this process from claiming tickets of a file that is held, or is another machine's.
+func (db *DB) groundForeign(a Arrival) {
+	if a.Held {
 		db.grounded.Store(new(OnHold))
-	case err != nil && a != Arrival{}:
-		db.grounded.Store(new("this file is a copy, and that could not be recorded, so its relay is off: mend the cause and restart (" + err.Error() + ")"))
-	case a.Foreign && !adopt:
+	} else if a.Foreign {
 		db.grounded.Store(new(NotAdopted))
 	}
-	db.movedIn.Store(err == nil || (unread == nil && !a.Copied)) // otherwise a clean stop would hide the copy
-	if err == nil && db.Damage() == nil {
-		err = db.WriteBack(ctx) // a copy without the -wal must show that the file was in use
+}
+
+// groundUnrecorded keeps this process from claiming tickets of a copy whose epoch could not be written.
+func (db *DB) groundUnrecorded(a Arrival, failure error) {
+	if a.Held {
+		db.grounded.Store(new(OnHold))
+	} else if a.Copied || a.Foreign {
+		db.grounded.Store(new("this file is a copy, and that could not be recorded, so its relay is off: mend the cause and restart (" + failure.Error() + ")"))
 	}
-	return a, err
 }
 
 // ArrivalOf tells a copy from a crash. Both leave a file that says it is in use, but after a crash it is the same file,
@@ -123,24 +154,35 @@ func ArrivalOf(tx *Tx, machine string, inode int64) (a Arrival, cause string, er
 	if _, err := tx.sql.Find(SQLHome, nil, &was, &wasInode, &usedBy); err != nil {
 		return a, "", err
 	}
+	otherInode := inode != 0 && wasInode != 0 && inode != wasInode
 	switch {
 	case usedBy == "backup":
 		cause = ByRestore
 	case tx.db.overwritten.Load():
 		cause = ByOverwriting
-	case usedBy == "":
-	case inode != 0 && wasInode != 0 && inode != wasInode, tx.db.alone && !HolderLives(tx.db, usedBy):
+	case usedBy == "": // its last process has stopped cleanly
+	case otherInode:
+		cause = ByHandCopy
+	case tx.db.alone && !HolderLives(tx.db, usedBy):
 		cause = ByHandCopy
 	}
 	held := was == noMachine
-	return Arrival{Copied: cause != "", Foreign: held || (was != "" && machine != "" && was != machine), Held: held}, cause, nil
+	otherMachine := was != "" && machine != "" && was != machine
+	return Arrival{Copied: cause != "", Foreign: held || otherMachine, Held: held}, cause, nil
 }
 
 // moveOut notes the clean stop of the last process.
 func (tx *Tx) moveOut() error {
 	others, err := tx.processes()
-	if err != nil || !tx.db.movedIn.Load() || slices.ContainsFunc(others, func(p process) bool { return HolderLives(tx.db, p.holder) }) {
+	if err != nil {
 		return err
+	}
+	if !tx.db.movedIn.Load() { // the file may be a copy that has no epoch yet
+		return nil
+	}
+	stillInUse := slices.ContainsFunc(others, func(p process) bool { return HolderLives(tx.db, p.holder) })
+	if stillInUse {
+		return nil
 	}
 	if _, err = tx.sql.Exec(sqlMoveOut); err != nil {
 		return err
@@ -178,9 +220,13 @@ func (tx *Tx) Adopt(machine, who string) error {
 		return tx.adoptRestored(who)
 	}
 	n, err := tx.sql.Exec(sqlSetMachine, machine)
-	if err == nil && n > 0 {
-		_, err = BeginEpoch(tx, ByAdoption, 0, who)
+	if err != nil {
+		return err
 	}
+	if n == 0 {
+		return nil
+	}
+	_, err = BeginEpoch(tx, ByAdoption, 0, who)
 	return err
 }
 
@@ -188,11 +234,10 @@ func (tx *Tx) Adopt(machine, who string) error {
 func GroundIfForeign(ctx context.Context, db *DB, machine string) {
 	_ = db.View(ctx, func(tx *Tx) error { // the doctor reports a file that can't be read
 		a, _, err := ArrivalOf(tx, machine, 0)
-		if a.Held {
-			db.grounded.Store(new(OnHold))
-		} else if a.Foreign {
-			db.grounded.Store(new(NotAdopted))
+		if err != nil {
+			return err
 		}
-		return err
+		db.groundForeign(a)
+		return nil
 	})
 }

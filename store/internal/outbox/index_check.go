@@ -2,7 +2,6 @@ package outbox
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"math"
 	"time"
@@ -10,8 +9,8 @@ import (
 	"comanda/store/internal/engine"
 )
 
-// railIndex is a partial index through which claims, or a person's lists, find tickets.
-type railIndex struct {
+// ticketIndex is a partial index through which claims, or a person's lists, find tickets.
+type ticketIndex struct {
 	name    string
 	stale   string // counts the entries that no row bears out
 	missing string // counts the rows of a range of ids that have no entry
@@ -32,7 +31,7 @@ const (
 	inRange    = `outbox AS t /*SQLite*/ NOT INDEXED /*PostgreSQL*/ WHERE id > $1 AND id <= $2`
 )
 
-var railIndexes = []railIndex{
+var ticketIndexes = []ticketIndex{
 	{"outbox_pending",
 		`SELECT count(*) FROM ` + inPending + lacksRow + `status = 'pending'` + samePending,
 		`SELECT count(*) FROM ` + inRange + ` AND status = 'pending'` + lacksEntry + inPending + samePending},
@@ -49,7 +48,7 @@ var railIndexes = []railIndex{
 const sqlUnaccounted = `SELECT (SELECT coalesce(max(id), 0) FROM outbox) - (SELECT coalesce(sum(n), 0) FROM ticket_counts WHERE status = 'done')
 	- (SELECT count(*) FROM ` + inPending + `) - (SELECT count(*) FROM ` + inProcessing + `) - (SELECT count(*) FROM ` + inAside + `)`
 
-// RailCheck compares the tickets that were put on the rail with those that a claim can see. It is for one goroutine.
+// RailCheck compares the tickets in the outbox with those that a claim can see. It is for one goroutine.
 type RailCheck struct {
 	DB       *DB
 	harmless int64 // the answer of sqlUnaccounted when the table was last found to agree with the indexes
@@ -62,19 +61,24 @@ func (c *RailCheck) WrongIndexes(ctx context.Context) (names []string, err error
 		return nil, nil
 	}
 	unaccounted, err := ReadNumber(ctx, c.DB, sqlUnaccounted)
-	if err != nil && !engine.IsDamage(err) {
+	addsUp := unaccounted == c.harmless
+	if engine.IsDamage(err) {
+		addsUp = false
+	} else if err != nil {
 		return nil, fmt.Errorf("count the tickets: %w", err)
 	}
-	addsUp := err == nil && unaccounted == c.harmless
-	for _, index := range railIndexes {
-		wrong, err := ReadNumber(ctx, c.DB, index.stale)
-		if err == nil && wrong == 0 && (!addsUp || len(names) > 0) {
-			wrong, err = c.DB.missingIn(ctx, index)
+	for _, index := range ticketIndexes {
+		// One index's stale entries may make up for those that another lacks, so after a finding the sum proves nothing.
+		readTable := !addsUp || len(names) > 0
+		wrong, err := c.DB.countWrong(ctx, index, readTable)
+		if engine.IsDamage(err) {
+			names = append(names, index.name)
+			continue
 		}
-		if err != nil && !engine.IsDamage(err) {
+		if err != nil {
 			return nil, fmt.Errorf("compare %s with the tickets: %w", index.name, err)
 		}
-		if err != nil || wrong > 0 {
+		if wrong > 0 {
 			names = append(names, index.name)
 		}
 	}
@@ -84,21 +88,34 @@ func (c *RailCheck) WrongIndexes(ctx context.Context) (names []string, err error
 	return names, nil
 }
 
-// missingIn reads the table in slices, up to the first one with tickets that the index lacks, and counts these.
-func (db *DB) missingIn(ctx context.Context, index railIndex) (missing int64, err error) {
-	from := int64(math.MinInt64)
-	for more := true; more && missing == 0 && err == nil; {
-		err = db.View(ctx, func(tx *Tx) error {
-			var last *int64
-			_, err := tx.sql.Find(SQLTicketSlice, []any{from, SliceRows}, &last)
-			if more = last != nil; more {
-				_, err = tx.sql.Find(index.missing, []any{from, *last}, &missing)
-				from = *last
-			}
-			return errors.Join(err, ctx.Err())
-		})
+// countWrong counts the stale entries of an index. If there are none and readTable is set, it counts missing ones.
+func (db *DB) countWrong(ctx context.Context, index ticketIndex, readTable bool) (int64, error) {
+	stale, err := ReadNumber(ctx, db, index.stale)
+	if err != nil {
+		return 0, err
 	}
-	return missing, err
+	if stale > 0 || !readTable {
+		return stale, nil
+	}
+	return db.missingIn(ctx, index)
+}
+
+// missingIn reads the table in slices, up to the first one with tickets that the index lacks, and counts these.
+func (db *DB) missingIn(ctx context.Context, index ticketIndex) (missing int64, err error) {
+	from := int64(math.MinInt64)
+	for {
+		last, err := db.inSlice(ctx, SQLTicketSlice, from, SliceRows, func(tx *Tx, last int64) error {
+			_, err := tx.sql.Find(index.missing, []any{from, last}, &missing)
+			return err
+		})
+		if err != nil {
+			return 0, err
+		}
+		if last == nil || missing > 0 {
+			return missing, nil
+		}
+		from = *last
+	}
 }
 
 // Rebuild makes the named indexes anew, and notes each in the operator log. Other writes wait for one index at a time.
@@ -190,8 +207,19 @@ const sqlStillOpen = `SELECT 1 FROM outbox WHERE id = $1 AND (status = 'pending'
 // ForgetEnded takes tickets off the list of skipped ones that have ended, or have not failed again since their pause.
 func (c *RailCheck) ForgetEnded(ctx context.Context) {
 	for _, s := range c.DB.SkippedTickets() {
-		if a, err := c.DB.Query(ctx, sqlStillOpen, s.Ticket); (err == nil && len(a.Rows) == 0) || time.Since(s.until) > time.Minute {
+		ended := c.DB.hasEnded(ctx, s.Ticket)
+		recovered := time.Since(s.until) > time.Minute
+		if ended || recovered {
 			c.DB.skipped.forget(s.Ticket)
 		}
 	}
+}
+
+// hasEnded reports whether a ticket is known to need no relay any more.
+func (db *DB) hasEnded(ctx context.Context, ticket int64) bool {
+	open, err := db.Query(ctx, sqlStillOpen, ticket)
+	if err != nil {
+		return false
+	}
+	return len(open.Rows) == 0
 }

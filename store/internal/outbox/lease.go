@@ -120,9 +120,11 @@ const (
 func (db *DB) readLeases(ctx context.Context) (leases []Lease, err error) {
 	var ids []int64
 	err = db.ViewDraft(ctx, func(tx *Tx) (err error) {
-		if ids, err = engine.Collect(tx.sql, sqlClaimedIDs, nil, engine.ScanID); err == nil {
-			leases, err = Leases(tx)
+		ids, err = engine.Collect(tx.sql, sqlClaimedIDs, nil, engine.ScanID)
+		if err != nil {
+			return err
 		}
+		leases, err = Leases(tx)
 		return err
 	})
 	if !engine.IsDamage(err) {
@@ -132,10 +134,13 @@ func (db *DB) readLeases(ctx context.Context) (leases []Lease, err error) {
 		_ = db.View(ctx, func(tx *Tx) error {
 			var l Lease
 			found, err := tx.sql.Find(sqlLeaseOf, []any{id}, &l.Token, &l.Holder, &l.ms)
+			if err != nil {
+				return err
+			}
 			if found && !slices.Contains(leases, l) {
 				leases = append(leases, l)
 			}
-			return err
+			return nil
 		})
 	}
 	return leases, nil
@@ -154,8 +159,10 @@ func (w *Watch) Void(ctx context.Context) ([]VoidLease, error) {
 		w.woke = now.at
 	}
 	w.last = now
-	dead := map[string]*flock.Flock{}
-	alive := map[string]bool{w.mine: w.db.OnServer()} // though another process may have missed its heartbeat
+	holders := holderCheck{db: w.db, alive: map[string]bool{}, locked: map[string]bool{}}
+	if w.db.OnServer() {
+		holders.alive[w.mine] = true // though another process may have missed its heartbeat
+	}
 	current := make(map[string]reading, len(leases))
 	var void []VoidLease
 	for _, l := range leases {
@@ -168,8 +175,9 @@ func (w *Watch) Void(ctx context.Context) ([]VoidLease, error) {
 			void = append(void, VoidLease{Token: l.Token, Holder: l.Holder})
 			continue
 		}
-		switch lock := w.db.takeIfDead(l.Holder, dead, alive); {
-		case lock != nil || dead[l.Holder] != nil || !alive[l.Holder]:
+		dead, lock := holders.isDead(l.Holder)
+		switch {
+		case dead:
 			void = append(void, VoidLease{Token: l.Token, Holder: l.Holder, Dead: true, Begun: w.db.begunBy(l.Holder), lock: lock})
 		case w.age(first, now) >= time.Duration(l.ms)*time.Millisecond:
 			void = append(void, VoidLease{Token: l.Token, Holder: l.Holder})
@@ -179,31 +187,48 @@ func (w *Watch) Void(ctx context.Context) ([]VoidLease, error) {
 	return void, nil
 }
 
-// takeIfDead tries the holder's lock, once a holder. It returns the lock if that could be taken just
-// now; a missing lock file is a dead holder too (neither dead nor alive is set then).
-func (db *DB) takeIfDead(holder string, dead map[string]*flock.Flock, alive map[string]bool) *flock.Flock {
-	if dead[holder] != nil || alive[holder] {
-		return nil
+// holderCheck remembers what one call of Void has found out about the holders, since each may have several leases.
+type holderCheck struct {
+	db     *DB
+	alive  map[string]bool
+	locked map[string]bool // dead, and this call has its lock
+}
+
+// isDead is takeIfDead. It returns a holder's lock only the first time.
+func (c holderCheck) isDead(holder string) (dead bool, lock *flock.Flock) {
+	if c.alive[holder] {
+		return false, nil
 	}
+	if c.locked[holder] {
+		return true, nil
+	}
+	dead, lock = c.db.takeIfDead(holder)
+	c.alive[holder] = !dead
+	c.locked[holder] = lock != nil
+	return dead, lock
+}
+
+// takeIfDead reports whether a holder is dead, and takes its lock if it has left one. A missing lock file is a dead holder.
+func (db *DB) takeIfDead(holder string) (dead bool, lock *flock.Flock) {
 	if db.OnServer() {
-		alive[holder] = HolderLives(db, holder)
-		return nil
+		return !HolderLives(db, holder), nil
+	}
+	if strings.ContainsRune(holder, filepath.Separator) {
+		return true, nil // not a name that comanda gives
 	}
 	path := LockPath(db, holder)
-	if strings.ContainsRune(holder, filepath.Separator) {
-		return nil // not a name that comanda gives
-	}
 	if _, err := os.Stat(path); errors.Is(err, os.ErrNotExist) {
-		return nil
+		return true, nil
 	}
-	lock := flock.New(path, flock.SetFlag(os.O_RDWR))
-	ok, err := lock.TryLock()
-	if err != nil || !ok {
-		alive[holder] = !errors.Is(err, os.ErrNotExist)
-		return nil
+	lock = flock.New(path, flock.SetFlag(os.O_RDWR))
+	taken, err := lock.TryLock()
+	if err != nil { // any other error proves no death
+		return errors.Is(err, os.ErrNotExist), nil
 	}
-	dead[holder] = lock
-	return lock
+	if !taken {
+		return false, nil
+	}
+	return true, lock
 }
 
 // Done gives back the locks of dead holders; after their leases were freed it removes the files, except those with a

@@ -1,11 +1,6 @@
 package outbox
 
-import (
-	"cmp"
-	"slices"
-
-	"comanda/store/internal/engine"
-)
+import "comanda/store/internal/engine"
 
 // Leaving has the facts that an operator needs before a shop moves to another database.
 type Leaving struct {
@@ -19,32 +14,46 @@ const sqlUnknownSends = `SELECT count(DISTINCT ticket_id) FROM attempts JOIN out
 // Leave refuses another machine's file, and has a copy begin its epoch unless onlyCheck is set.
 func Leave(tx *Tx, machine, who string, onlyCheck bool) (l Leaving, err error) {
 	a, cause, err := ArrivalOf(tx, machine, tx.db.Inode())
+	if err != nil {
+		return l, err
+	}
 	if a.Foreign {
 		return l, engine.Refuse("%s comes from another machine: give --machine as for serve, or run `comanda restore --adopt` first; %s", tx.db.Path(), OldBoxOff)
 	}
-	if err == nil && tx.db.OnServer() {
-		a.Copied, err = tx.fromDump()
-	}
 	l.Copy = a.Copied
-	switch {
-	case !a.Copied || onlyCheck:
-	case tx.db.OnServer():
-		err = tx.adoptRestored(who)
-	default:
-		_, err = BeginEpoch(tx, cause, 0, who)
-		err = cmp.Or(err, tx.sql.ExecAll([]string{sqlMoveOut}))
+	if tx.db.OnServer() {
+		l.Copy, err = tx.fromDump()
+		if err != nil {
+			return l, err
+		}
 	}
-	if err == nil {
-		_, err = tx.sql.Find(sqlUnknownSends, nil, &l.UnknownSends)
+	if l.Copy && !onlyCheck {
+		if err := tx.beginEpochOfCopy(cause, who); err != nil {
+			return l, err
+		}
 	}
+	_, err = tx.sql.Find(sqlUnknownSends, nil, &l.UnknownSends)
 	return l, err
+}
+
+// beginEpochOfCopy begins the epoch that the copy's first start would, and keeps that start from beginning another.
+func (tx *Tx) beginEpochOfCopy(cause, who string) error {
+	if tx.db.OnServer() {
+		return tx.adoptRestored(who)
+	}
+	if _, err := BeginEpoch(tx, cause, 0, who); err != nil {
+		return err
+	}
+	return tx.sql.ExecAll([]string{sqlMoveOut})
 }
 
 // CheckAtRest returns ErrRefused while a server or a relay runs on the database.
 func CheckAtRest(tx *Tx) error {
 	all, err := tx.processes()
-	if i := slices.IndexFunc(all, func(p process) bool { return HolderLives(tx.db, p.holder) }); i >= 0 {
-		return engine.Refuse("%s is in use by a running comanda (process %d): stop every server and relay first", tx.db.Path(), all[i].pid)
+	for _, p := range all { // after an error, those that could be read
+		if HolderLives(tx.db, p.holder) {
+			return engine.Refuse("%s is in use by a running comanda (process %d): stop every server and relay first", tx.db.Path(), p.pid)
+		}
 	}
 	return err
 }

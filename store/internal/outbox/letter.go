@@ -72,10 +72,13 @@ func (tx *Tx) Outgoing(ticket int64, ledgerType string) (Outgoing, error) {
 	o := Outgoing{LedgerType: ledgerType}
 	found, err := tx.sql.Find(tx.db.orders.Fill(sqlOutgoing), []any{ticket}, &o.OrderID, &o.Payload, &o.EffectKey, &o.CreatedAt, &o.SaleRefs, &o.Key, &o.FrozenFor, &o.Shop, &o.Retired, &o.Receipt, &o.WentOut, &o.Private)
 	o.Payload = withPrivate(o.Payload, o.Private)
-	if err == nil && !found {
-		err = ErrNotFound
+	if err != nil {
+		return o, err
 	}
-	return o, err
+	if !found {
+		return o, ErrNotFound
+	}
+	return o, nil
 }
 
 const (
@@ -86,42 +89,62 @@ const (
 )
 
 // freeze returns the letter that a claimed ticket must send: the frozen one, or b's if none was frozen for this address.
-// A letter in comanda's own format keeps its key and body at a new address, as does any that is in doubt.
-// The look-up of a presumed send fixes only the key: a vendor may refuse the facts for a letter once it has refunded.
+// ours is false if the claim has lost the ticket.
 func (tx *Tx) freeze(b Begin) (l Letter, ours bool, err error) {
 	var was Letter
 	var head []byte
 	var private bool
-	if ours, err = tx.sql.Find(tx.db.orders.Fill(sqlFrozen), []any{b.Ticket, b.Token}, &was.Key, &was.Body, &head, &private); err != nil || !ours {
-		return l, false, err
+	ours, err = tx.sql.Find(tx.db.orders.Fill(sqlFrozen), []any{b.Ticket, b.Token}, &was.Key, &was.Body, &head, &private)
+	if err != nil {
+		return Letter{}, false, err
+	}
+	if !ours {
+		return Letter{}, false, nil
 	}
 	l = b.Letter
-	switch {
-	case b.Kind == "lookup" && was.Key != "":
-		err = json.Unmarshal(head, &was)
-		return was, true, err
-	case b.Kind == "lookup":
-		n, err := tx.sql.Exec(sqlTakeKey, b.Ticket, l.Key)
-		return l, n > 0, err
-	case was.Key != "" && (was.Body != nil || string(head) != "{}"):
-		if err := json.Unmarshal(head, &was); err != nil || was.For == b.Address {
+	if b.Kind == "lookup" {
+		if was.Key != "" {
+			err = json.Unmarshal(head, &was)
 			return was, true, err
 		}
-		doubt, err := tx.HasUnknown(b.Ticket)
-		if err != nil {
-			return l, true, err
-		}
-		if doubt || l.Key == "" || (!was.Mapped && !l.Mapped) {
-			l.Key, l.Body, l.Restocks = was.Key, was.Body, was.Restocks
-		}
+		// The look-up of a presumed send fixes only the key: a vendor may refuse the facts for a letter once it has refunded.
+		n, err := tx.sql.Exec(sqlTakeKey, b.Ticket, l.Key)
+		return l, n > 0, err
 	}
+	atMostKey := was.Body == nil && string(head) == "{}"
+	if was.Key == "" || atMostKey { // no letter is frozen yet
+		return tx.writeLetter(b, l, private)
+	}
+	if err := json.Unmarshal(head, &was); err != nil {
+		return was, true, err
+	}
+	if was.For == b.Address {
+		return was, true, nil
+	}
+	// The target has a new address. The letter keeps its key and body, unless it is surely unsent and a vendor's format
+	// asks for a new one.
+	inDoubt, err := tx.HasUnknown(b.Ticket)
+	if err != nil {
+		return l, true, err
+	}
+	hasNoNewLetter := l.Key == ""
+	inOwnFormat := !was.Mapped && !l.Mapped
+	if inDoubt || hasNoNewLetter || inOwnFormat {
+		l.Key, l.Body, l.Restocks = was.Key, was.Body, was.Restocks
+	}
+	return tx.writeLetter(b, l, private)
+}
+
+// writeLetter freezes l for b's address, and returns as freeze does. A private body is kept apart from the ticket's row.
+func (tx *Tx) writeLetter(b Begin, l Letter, private bool) (frozen Letter, ours bool, err error) {
 	l.For = b.Address
-	head, _ = json.Marshal(l) // texts always can be
+	head, _ := json.Marshal(l) // texts always can be
 	body := l.Body
 	if private {
-		if body, err = nil, tx.freezeApart(b.Ticket, l.Body); err != nil {
+		if err := tx.freezeApart(b.Ticket, l.Body); err != nil {
 			return l, true, err
 		}
+		body = nil
 	}
 	n, err := tx.sql.Exec(sqlFreeze, b.Ticket, l.Key, body, string(head))
 	return l, n > 0, err

@@ -28,7 +28,8 @@ func JudgeDamage(ctx context.Context, db *DB, pages string, lost int64) error {
 	if err != nil {
 		return fmt.Errorf("read the known losses: %w", err)
 	}
-	if n := max(missing, MissingCommits(ctx, db, Unheard(db)), lost-accepted); n > 0 {
+	unnoted := MissingCommits(ctx, db, Unheard(db))
+	if n := max(missing, unnoted, lost-accepted); n > 0 {
 		db.markLoss(n)
 		return nil
 	}

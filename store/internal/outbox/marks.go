@@ -17,10 +17,10 @@ func (h *Holder) Mark(n int64) (end func(sync bool)) {
 		return func(bool) { ended() } // PostgreSQL empties that table after a power cut
 	}
 	ended, err := h.noteInSlot(&h.freeMarks, -n)
+	if err != nil {
+		return func(bool) {}
+	}
 	return func(sync bool) {
-		if err != nil {
-			return
-		}
 		ended()
 		if sync {
 			_ = h.file.Sync() // as if the mark's work had been interrupted

@@ -54,17 +54,23 @@ func (tx *Tx) Past(t Ticket, target, address string) (p Past, err error) {
 	var refused bool
 	var accepted *int64
 	tried, err := tx.sql.Find(sqlLastRequest, []any{t.ID}, &seq, &refused, &accepted, &p.MayBeStored, &p.Restarts)
-	if err != nil || !tried {
+	if err != nil {
 		return p, err
 	}
-	p.RefusedAlone = refused && known.admittedSeq > seq && known.Paused == nil
+	if !tried {
+		return p, nil
+	}
+	tookAnotherSince := known.admittedSeq > seq && known.Paused == nil
+	p.RefusedAlone = refused && tookAnotherSince
 	p.Unreached = known.reachedSeq < seq
 	if accepted != nil { // a clock that was set back must not keep a person waiting for ever
-		p.Accepted, p.AcceptedMS = true, max(tx.now-*accepted, *accepted-tx.now)
+		p.Accepted = true
+		p.AcceptedMS = Since(tx, *accepted)
 	}
-	if err = tx.sumUnknown(&p, t.ID, target, address); err == nil {
-		err = tx.addPresumed(&p, t.ID, target, address)
+	if err := tx.sumUnknown(&p, t.ID, target, address); err != nil {
+		return p, err
 	}
+	err = tx.addPresumed(&p, t.ID, target, address)
 	return p, err
 }
 
@@ -86,21 +92,26 @@ func (tx *Tx) sumUnknown(p *Past, ticket int64, target, address string) error {
 		var u unknownSend
 		err := scan(&u.address, &u.boot, &u.bootMS, &u.wall, &u.synchronised, &u.ended, &u.endMS, &u.keyTTL, &u.timeout,
 			&p.LastStatus, &p.LastReplayed, &p.MadeBefore, &p.LastAnswer, &u.doubtful, &u.pending)
+		if err != nil {
+			return err
+		}
 		p.Accepted = p.Accepted || u.pending // also if the ticket's own row has refused the note
 		last := tx.sinceLastByte(u)
 		p.Unknown++
 		if p.Unknown == 1 {
 			p.FirstMS, p.Age = tx.ageOf(u.stamp)
-			p.KeyTTL, p.LastMS = u.keyTTL, last
+			p.KeyTTL = u.keyTTL
+			p.LastMS = last
 		}
-		p.KeyTTL, p.LastMS = min(p.KeyTTL, u.keyTTL), min(p.LastMS, last)
+		p.KeyTTL = min(p.KeyTTL, u.keyTTL)
+		p.LastMS = min(p.LastMS, last)
 		if u.address != address {
 			p.Elsewhere = Veil(target, u.address, u.address)
 		}
 		if u.doubtful && p.LastAnswer != "" {
 			p.Doubtful = p.LastAnswer
 		}
-		return err
+		return nil
 	})
 }
 

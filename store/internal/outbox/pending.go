@@ -1,6 +1,6 @@
 package outbox
 
-// PendingAtTarget is the shown state of a ticket on the rail whose effect the target has accepted and not finished. Such
+// PendingAtTarget is the shown state of a pending or claimed ticket whose effect the target has accepted and not finished. Such
 // a ticket is no backlog: it is never sent again.
 const PendingAtTarget = "pending at target"
 

@@ -14,7 +14,9 @@ import (
 // withPrivate adds the members of the JSON object private to those of a payload.
 func withPrivate(payload, private string) string {
 	rest, isObject := strings.CutPrefix(payload, `{"`)
-	if members, has := strings.CutSuffix(private, "}"); isObject && has && members != "{" {
+	members, closed := strings.CutSuffix(private, "}")
+	hasMembers := closed && members != "{"
+	if isObject && hasMembers {
 		return members + `,"` + rest
 	}
 	return payload
@@ -24,8 +26,11 @@ var word = regexp.MustCompile(`[\pL\pN]{3,}`)
 
 // Hide takes the words of a ticket's personal data out of a text, such as a target's reason for a refusal.
 func (o Outgoing) Hide(text string) string {
+	if o.Private == "" {
+		return text
+	}
 	var private any
-	if o.Private == "" || json.Unmarshal([]byte(o.Private), &private) != nil {
+	if err := json.Unmarshal([]byte(o.Private), &private); err != nil {
 		return text
 	}
 	hidden := map[string]bool{}
@@ -56,12 +61,16 @@ const (
 	sqlKeepPrivateLetter = `INSERT INTO private_letters (ticket_id, body) VALUES ($1, $2)`
 )
 
+// freezeApart replaces the private body of a ticket's letter. nil only deletes it.
 func (tx *Tx) freezeApart(ticket int64, body []byte) error {
 	return Overwriting(tx, func() error {
-		err := tx.sql.Do(sqlDropPrivateLetter, ticket)
-		if err == nil && body != nil {
-			_, err = tx.sql.Exec(sqlKeepPrivateLetter, ticket, body)
+		if err := tx.sql.Do(sqlDropPrivateLetter, ticket); err != nil {
+			return err
 		}
+		if body == nil {
+			return nil
+		}
+		_, err := tx.sql.Exec(sqlKeepPrivateLetter, ticket, body)
 		return err
 	})
 }
@@ -77,17 +86,23 @@ func DropPrivateLetters(tx *Tx, orderID string) error {
 		discarded bool
 	}
 	all, err := engine.Collect(tx.sql, sqlPrivateLetters, []any{orderID}, func(scan func(...any) error, l *letter) error { return scan(&l.ticket, &l.discarded) })
+	if err != nil {
+		return err
+	}
 	for _, l := range all {
-		if err == nil && l.discarded {
-			if err = tx.CloseUnknown(l.ticket); err == nil {
-				err = RetireKey(tx, l.ticket)
+		if l.discarded {
+			if err := tx.CloseUnknown(l.ticket); err != nil {
+				return err
+			}
+			if err := RetireKey(tx, l.ticket); err != nil {
+				return err
 			}
 		}
-		if err == nil {
-			err = tx.freezeApart(l.ticket, nil)
+		if err := tx.freezeApart(l.ticket, nil); err != nil {
+			return err
 		}
 	}
-	return err
+	return nil
 }
 
 const (

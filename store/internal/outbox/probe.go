@@ -18,19 +18,33 @@ func (n NoAnswer) Error() string { return string(n) }
 func (db *DB) Probe(within time.Duration) error {
 	ctx, cancel := context.WithTimeout(context.Background(), within)
 	defer cancel()
-	err := db.View(ctx, func(*Tx) error { return nil })
-	if err == nil && db.LastCommit() != nil {
-		err = db.Update(ctx, (*Tx).Touch)
+	if err := db.View(ctx, func(*Tx) error { return nil }); err != nil {
+		return db.explainProbe(err, within)
 	}
-	late, writer := errors.Is(err, context.DeadlineExceeded), db.Writer()
-	switch {
-	case err == nil && db.OnServer():
+	if db.LastCommit() != nil {
+		if err := db.Update(ctx, (*Tx).Touch); err != nil {
+			return db.explainProbe(err, within)
+		}
+	}
+	if db.OnServer() {
 		return db.LatelyFull()
-	case engine.FromServer(err):
+	}
+	return nil
+}
+
+// explainProbe makes a NoAnswer of a probe's error if its time ran out.
+func (db *DB) explainProbe(err error, within time.Duration) error {
+	if engine.FromServer(err) {
 		return err
-	case db.OnServer() && (late || errors.Is(err, engine.ErrTooLong)), late && writer.Doing != engine.Idle:
+	}
+	late := errors.Is(err, context.DeadlineExceeded)
+	writer := db.Writer()
+	serverIsSilent := db.OnServer() && (late || errors.Is(err, engine.ErrTooLong))
+	writerHangs := late && writer.Doing != engine.Idle
+	if serverIsSilent || writerHangs {
 		return NoAnswer(writer.Silence(within))
-	case late:
+	}
+	if late {
 		return NoAnswer("the file is busy: neither its readers nor its writer came free within " + within.String())
 	}
 	return err

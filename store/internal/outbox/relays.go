@@ -1,7 +1,6 @@
 package outbox
 
 import (
-	"cmp"
 	"os"
 	"time"
 
@@ -22,11 +21,13 @@ const sqlRelays = `SELECT holder, pid, started_at, last_pass_at FROM relays ORDE
 // pass that was noted, up to 30 s before the last one, or 10 minutes if it is idle and alone on its file.
 func (tx *Tx) Relays() ([]Relay, error) {
 	return engine.Collect(tx.sql, sqlRelays, nil, func(scan func(...any) error, r *Relay) error {
-		err := scan(&r.Holder, &r.PID, &r.StartedAt, &r.LastPassAt)
+		if err := scan(&r.Holder, &r.PID, &r.StartedAt, &r.LastPassAt); err != nil {
+			return err
+		}
 		if own, found := tx.db.passes.Load(r.Holder); found {
 			r.LastPassAt = own.(int64)
 		}
-		return err
+		return nil
 	})
 }
 
@@ -38,7 +39,7 @@ const sqlNotePass = `INSERT INTO relays (holder, pid, started_at, last_pass_at) 
 // How old the note of a pass may get. Each is a sync, and all that an idle relay writes.
 const (
 	BusyNoteAfter = 25 * time.Second // with the standard schedule, every 30 s
-	idleNoteAfter = 10 * time.Minute // of a file's only process, while the rail is empty
+	idleNoteAfter = 10 * time.Minute // of a file's only process, while no ticket waits
 )
 
 // NotePass notes a pass of a relay, unless the last note is younger than after.
@@ -51,7 +52,7 @@ func NotePass(tx *Tx, holder string, after time.Duration) error {
 }
 
 // A few steps for each type in outbox_pending, and one each in outbox_backoff and outbox_processing.
-const sqlRailIsEmpty = `SELECT NOT EXISTS (SELECT 1 FROM (` + SQLPendingTypes + `) AS types
+const sqlNothingWaits = `SELECT NOT EXISTS (SELECT 1 FROM (` + SQLPendingTypes + `) AS types
 		WHERE (SELECT min(due_at) FROM outbox WHERE status = 'pending' AND effect_type = kind) <= $1)
 	AND (SELECT min(effect_type) FROM ` + inBackoff + `) IS NULL
 	AND (SELECT min(claim_token) FROM outbox WHERE status = 'processing') IS NULL
@@ -61,17 +62,23 @@ const sqlRailIsEmpty = `SELECT NOT EXISTS (SELECT 1 FROM (` + SQLPendingTypes + 
 // it stands for a relay's whole pass.
 func (tx *Tx) PassIfEmpty(holder string) (empty bool, err error) {
 	err = tx.sql.Glance(func() error { // a ticket that comes meanwhile wakes the relay
-		_, err := tx.sql.Find(sqlRailIsEmpty, []any{tx.now}, &empty)
+		_, err := tx.sql.Find(sqlNothingWaits, []any{tx.now}, &empty)
 		return err
 	})
-	if err != nil || !empty {
+	if err != nil {
 		return false, err
+	}
+	if !empty {
+		return false, nil
 	}
 	after := idleNoteAfter
 	if tx.db.OnServer() || len(LocksBeside(tx.db.Path())) > 1 { // another process shows the note in its metrics
 		after = BusyNoteAfter
 	}
-	return true, cmp.Or(NotePass(tx, holder, tx.db.Jobs().Stretch(after)), FollowClock(tx))
+	if err := NotePass(tx, holder, tx.db.Jobs().Stretch(after)); err != nil {
+		return true, err
+	}
+	return true, FollowClock(tx)
 }
 
 func (tx *Tx) forgetRelay(holder string) error {
@@ -92,8 +99,11 @@ func (tx *Tx) Grounded() string { return tx.db.Grounded() }
 // Pause pauses or resumes every relay of the file; who is noted in the operator log.
 func (tx *Tx) Pause(paused bool, who string) error {
 	n, err := tx.sql.Exec(`UPDATE relay_state SET paused = $1 WHERE id = 1 AND paused <> $1`, paused)
-	if err != nil || n == 0 {
+	if err != nil {
 		return err
+	}
+	if n == 0 {
+		return nil
 	}
 	tx.wake = true
 	action := "relay resumed"

@@ -52,10 +52,13 @@ const sqlSchedule = `UPDATE outbox SET not_before = $3 WHERE idempotency_key = $
 func (tx *Tx) schedule(tickets []NewTicket, firstSeq int64) error {
 	for i, t := range tickets {
 		at, err := t.NotBeforeMS()
-		if at > 0 {
-			_, err = tx.sql.Exec(sqlSchedule, t.Key, firstSeq+int64(i), at)
-		}
 		if err != nil {
+			return err
+		}
+		if at == 0 {
+			continue
+		}
+		if _, err := tx.sql.Exec(sqlSchedule, t.Key, firstSeq+int64(i), at); err != nil {
 			return err
 		}
 	}

@@ -30,8 +30,12 @@ const sqlEpochSince = `SELECT 1 FROM epochs WHERE began_at > $1 LIMIT 1`
 func (tx *Tx) afterFailover() error {
 	asynchronous, seenAt := tx.db.server().Writer.Doubt()
 	if seenAt != 0 {
-		if covered, err := tx.sql.Find(sqlEpochSince, []any{seenAt}, new(int64)); covered || err != nil {
+		begunAlready, err := tx.sql.Find(sqlEpochSince, []any{seenAt}, new(int64))
+		if err != nil {
 			return err
+		}
+		if begunAlready {
+			return nil
 		}
 	}
 	cause := ByRecovery
@@ -57,7 +61,10 @@ func (tx *Tx) timeline() postgres.Timeline {
 // Outlived reports, in a write, whether a claim was made before a failover that may have lost commits. The ids of its
 // tickets and attempts may then belong to others.
 func (tx *Tx) Outlived(c Claim) bool {
-	return tx.timeline().PromotedSince(c.timeline) && (c.timeline.Alone() || FailedOver(tx.db))
+	if !tx.timeline().PromotedSince(c.timeline) {
+		return false
+	}
+	return c.timeline.Alone() || FailedOver(tx.db)
 }
 
 // FailedOver reports whether a server has lost acknowledged commits, and no operator has accepted that.

@@ -24,25 +24,30 @@ func (db *DB) noteDump(ctx context.Context) error {
 func (db *DB) moveInOnServer(ctx context.Context) (Arrival, error) {
 	err := db.Update(ctx, func(tx *Tx) error {
 		loaded, err := tx.fromDump() // again: of several starts, one begins the epoch
-		if err == nil && loaded {
-			err = tx.adoptRestored("start")
-		}
 		if err != nil {
 			return err
+		}
+		if loaded {
+			if err := tx.adoptRestored("start"); err != nil {
+				return err
+			}
 		}
 		return TakeOver(tx)
 	})
 	a := Arrival{Copied: db.overwritten.Load()}
-	if err != nil && a.Copied {
+	if err == nil {
+		return a, nil
+	}
+	if a.Copied {
 		db.grounded.Store(new("this database was loaded from a dump and its epoch could not be begun, so the relay is off: mend the cause in the log, and restart comanda"))
 	}
 	return a, err
 }
 
 func (tx *Tx) adoptRestored(who string) error {
-	_, err := tx.sql.Exec(postgres.SQLNoteRestored)
-	if err == nil {
-		_, err = BeginEpoch(tx, ByRestore, 0, who)
+	if _, err := tx.sql.Exec(postgres.SQLNoteRestored); err != nil {
+		return err
 	}
+	_, err := BeginEpoch(tx, ByRestore, 0, who)
 	return err
 }

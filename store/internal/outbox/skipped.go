@@ -41,7 +41,8 @@ func (l *skipList) add(s Setback, p Patience) (pause time.Duration, ok bool) {
 		l.tickets = map[int64]Skipped{}
 	}
 	pause = p.pause(before.failures)
-	l.tickets[s.Ticket] = Skipped{s, before.failures+1 >= p.Tries, before.failures + 1, time.Now().Add(pause)}
+	failures := before.failures + 1
+	l.tickets[s.Ticket] = Skipped{Setback: s, Lasting: failures >= p.Tries, failures: failures, until: time.Now().Add(pause)}
 	return pause, true
 }
 
@@ -79,6 +80,9 @@ func (tx *Tx) unskipped(ids []int64) []int64 {
 	}
 	return tx.db.skipped.without(ids, tx.claimBegan)
 }
+
+// skips reports whether unskipped would remove a ticket.
+func (tx *Tx) skips(id int64) bool { return len(tx.unskipped([]int64{id})) == 0 }
 
 // SkippedTickets lists by id the tickets that this process can't write. It does not ask the file.
 func (db *DB) SkippedTickets() (all []Skipped) {

@@ -12,23 +12,40 @@ import (
 // it, even none. The query has the slice's bounds as $1 and $2, and then args.
 func BySlice(ctx context.Context, db *DB, slice, query string, args []any, take func([]string) error) error {
 	const rows = 200
-	for from := int64(math.MinInt64); ; {
-		var last *int64
+	from := int64(math.MinInt64)
+	for {
 		var found []string
-		err := db.View(ctx, func(tx *Tx) (err error) {
-			if _, err = tx.sql.Find(slice, []any{from, rows}, &last); err == nil && last != nil {
-				found, err = engine.Collect(tx.sql, query, append([]any{from, *last}, args...), engine.ScanText)
-			}
-			return errors.Join(err, ctx.Err())
+		last, err := db.inSlice(ctx, slice, from, rows, func(tx *Tx, last int64) (err error) {
+			found, err = engine.Collect(tx.sql, query, append([]any{from, last}, args...), engine.ScanText)
+			return err
 		})
-		if err == nil && last != nil {
-			err = take(found)
+		if err != nil {
+			return err
 		}
-		if err != nil || last == nil {
+		if last == nil {
+			return nil
+		}
+		if err := take(found); err != nil {
 			return err
 		}
 		from = *last
 	}
+}
+
+// inSlice finds the last id of the slice of so many rows after from, and calls read on the same snapshot. At the table's end
+// it returns nil and does not call read. It also returns ctx's error, since View heeds ctx only while it waits for a connection.
+func (db *DB) inSlice(ctx context.Context, slice string, from int64, rows int, read func(tx *Tx, last int64) error) (last *int64, err error) {
+	err = db.View(ctx, func(tx *Tx) error {
+		if _, err := tx.sql.Find(slice, []any{from, rows}, &last); err != nil {
+			return errors.Join(err, ctx.Err())
+		}
+		if last == nil {
+			return ctx.Err()
+		}
+		err := read(tx, *last)
+		return errors.Join(err, ctx.Err())
+	})
+	return last, err
 }
 
 // ReadNumber reads one integer without a time limit, since a backlog may be long.

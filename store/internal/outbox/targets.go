@@ -50,7 +50,8 @@ func (t Target) State(now int64) string {
 	return "up"
 }
 
-// held: a hold that ends further ahead than the longest wait was written by a clock that was wrong.
+// held reports whether the target's wish to be left alone still stands. One that ends further ahead than the longest wait
+// was written by a clock that was wrong.
 func (t Target) held(now int64) bool {
 	return now < t.HoldUntil && t.HoldUntil <= now+LongestWait.Milliseconds()
 }
@@ -61,7 +62,12 @@ const targetColumns = `name, mode, url, paused, paused_at, paused_why, probe_at,
 func scanTarget(scan func(...any) error, t *Target) error {
 	err := scan(&t.Name, &t.Mode, &t.url, &t.Paused, &t.PausedAt, &t.PausedWhy, &t.ProbeAt, &t.HoldUntil, &t.OfflineSince, &t.provenURL, &t.credential,
 		&t.missed, &t.risked, &t.reachedSeq, &t.admittedSeq, &t.heldSince, &t.unsent)
-	t.Address, t.Proven, t.PausedWhy = Veil(t.Name, t.url, t.url), Veil(t.Name, t.provenURL, t.provenURL), Veil(t.Name, t.url, t.PausedWhy)
+	if err != nil {
+		return err
+	}
+	t.Address = Veil(t.Name, t.url, t.url)
+	t.Proven = Veil(t.Name, t.provenURL, t.provenURL)
+	t.PausedWhy = Veil(t.Name, t.url, t.PausedWhy)
 	// An impossible row is read the safe way: nothing is simulated, and a pause stands.
 	if t.Mode != "lab" {
 		t.Mode = "real"
@@ -69,7 +75,7 @@ func scanTarget(scan func(...any) error, t *Target) error {
 	if t.Paused != nil && t.PausedAt == nil {
 		t.PausedAt = new(int64)
 	}
-	return err
+	return nil
 }
 
 const sqlTargets = `SELECT ` + targetColumns + ` FROM targets ORDER BY name`
@@ -94,16 +100,19 @@ func (tx *Tx) Target(name string) (Target, error) {
 func (tx *Tx) AllTargets(names []string) ([]Target, error) {
 	known, err := tx.targetsByName()
 	inFile := slices.Sorted(maps.Keys(known))
-	all, listed := []Target{}, map[string]bool{}
+	all := []Target{}
+	listed := map[string]bool{}
 	for _, name := range slices.Concat(names, inFile) {
-		if name = Family(name); listed[name] {
+		name = Family(name)
+		if listed[name] {
 			continue
 		}
+		listed[name] = true
 		family, found := known[name]
 		if !found {
 			family = Target{Name: name, Mode: "lab"}
 		}
-		all, listed[name] = append(all, family), true
+		all = append(all, family)
 		for _, other := range inFile {
 			if t := known[other]; t.gatewayOf(name) {
 				t.familyPaused = family.pausedByOperator()
@@ -115,6 +124,8 @@ func (tx *Tx) AllTargets(names []string) ([]Target, error) {
 }
 
 func (t Target) pausedByOperator() bool { return t.Paused != nil && *t.Paused == "operator" }
+
+func (t Target) pausedByAnswer() bool { return t.Paused != nil && *t.Paused == "answer" }
 
 func (tx *Tx) targetsByName() (map[string]Target, error) {
 	byName := map[string]Target{}
@@ -145,9 +156,14 @@ func (tx *Tx) MakeReal(addresses []TargetAddress, who string) (missing []string,
 	if err != nil {
 		return nil, err
 	}
-	if missing = MissingAddresses(known, addresses); len(missing) > 0 {
-		if may, err := tx.MayLackSettings(); !may {
+	missing = MissingAddresses(known, addresses)
+	if len(missing) > 0 {
+		may, err := tx.MayLackSettings()
+		if err != nil {
 			return missing, err
+		}
+		if !may {
+			return missing, nil
 		}
 		known = nil // so no gateway is forgotten
 	}
@@ -172,8 +188,12 @@ const InCode = "a Go function"
 // missed, since an older and a newer program run side by side while one replaces the other.
 func MissingAddresses(known []Target, addresses []TargetAddress) (missing []string) {
 	for _, t := range known {
-		here := slices.ContainsFunc(addresses, func(m TargetAddress) bool { return m.Name == t.Name && m.URL != "" })
-		if t.Real() && t.Address != "" && t.Address != InCode && !here && Family(t.Name) == t.Name {
+		if t.isGateway() { // see forgetGateways
+			continue
+		}
+		inFile := t.Real() && t.Address != "" && t.Address != InCode
+		given := slices.ContainsFunc(addresses, func(m TargetAddress) bool { return m.Name == t.Name && m.URL != "" })
+		if inFile && !given {
 			missing = append(missing, t.Name)
 		}
 	}
@@ -201,8 +221,15 @@ func MakeOneReal(tx *Tx, m TargetAddress, who string) error {
 		return err
 	}
 	t, err := tx.Target(m.Name)
-	if err != nil || t.Paused == nil || *t.Paused != "answer" || bytes.Equal(t.credential, fingerprint(m.Credential)) {
+	if err != nil {
 		return err
+	}
+	if !t.pausedByAnswer() {
+		return nil
+	}
+	wasRefused := bytes.Equal(t.credential, fingerprint(m.Credential))
+	if wasRefused {
+		return nil
 	}
 	return tx.resume(m.Name, who, "started with another credential")
 }
@@ -218,8 +245,11 @@ const sqlTargetLocal = `UPDATE targets SET mode = 'lab', url = '', paused = NULL
 // TargetLocal undoes MakeReal: from now on the effect is simulated. False means that it was not real.
 func (tx *Tx) TargetLocal(name, who string) (bool, error) {
 	n, err := tx.sql.Exec(sqlTargetLocal, name)
-	if err != nil || n == 0 {
+	if err != nil {
 		return false, err
+	}
+	if n == 0 {
+		return false, nil
 	}
 	gateways, err := tx.gateways(name)
 	if err != nil {

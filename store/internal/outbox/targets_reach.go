@@ -1,7 +1,6 @@
 package outbox
 
 import (
-	"cmp"
 	"math"
 	"time"
 
@@ -22,7 +21,8 @@ type Pace struct{ Least, Most time.Duration }
 
 // After is the next wait in a state that has lasted for ms: as long again, so that waits double.
 func (p Pace) After(ms int64) time.Duration {
-	return min(p.Most, max(p.Least, time.Duration(min(ms, p.Most.Milliseconds()))*time.Millisecond))
+	lasted := time.Duration(min(ms, p.Most.Milliseconds())) * time.Millisecond // bounded first, or it could overflow
+	return min(p.Most, max(p.Least, lasted))
 }
 
 // Contact is the part of a request's outcome that concerns its target.
@@ -52,38 +52,59 @@ const (
 // NoteContact records whether a request has reached its target. A target that works costs no write.
 func (tx *Tx) NoteContact(name string, c Contact) (Reach, error) {
 	t, err := tx.Target(name)
-	switch {
-	case err != nil || !t.Real(), c.Again && t.OfflineSince == nil:
+	if err != nil {
 		return Reach{}, err
-	case c.Missed:
+	}
+	if !t.Real() {
+		return Reach{}, nil
+	}
+	wasOffline := t.OfflineSince != nil
+	if c.Again && !wasOffline { // one bad ticket must not take its target offline
+		return Reach{}, nil
+	}
+	if c.Missed {
 		return tx.noteMiss(t, c)
-	case t.heldSince != 0 && !c.NotYet && !t.held(tx.now):
-		_, err = tx.sql.Exec(sqlHoldOver, name)
 	}
-	if err != nil || (t.missed == 0 && t.OfflineSince == nil) {
-		return Reach{}, err
+	holdIsOver := t.heldSince != 0 && !c.NotYet && !t.held(tx.now)
+	if holdIsOver {
+		if _, err := tx.sql.Exec(sqlHoldOver, name); err != nil {
+			return Reach{}, err
+		}
 	}
+	if t.missed == 0 && !wasOffline {
+		return Reach{}, nil
+	}
+	return Reach{Changed: wasOffline}, tx.noteReached(name)
+}
+
+// noteReached ends a target's run of misses, and its outage.
+func (tx *Tx) noteReached(name string) error {
 	seq, err := tx.sql.Seq()
-	if err == nil {
-		_, err = tx.sql.Exec(sqlReached, name, seq)
+	if err != nil {
+		return err
 	}
-	if err == nil {
-		err = tx.Offline(name, false)
+	if _, err := tx.sql.Exec(sqlReached, name, seq); err != nil {
+		return err
 	}
-	return Reach{Changed: t.OfflineSince != nil}, err
+	return tx.Offline(name, false)
 }
 
 func (tx *Tx) noteMiss(t Target, c Contact) (Reach, error) {
-	r := Reach{Missed: t.missed + 1, Offline: t.OfflineSince != nil || t.missed+1 >= offlineAfter}
-	r.Changed = r.Offline && t.OfflineSince == nil
-	if _, err := tx.sql.Exec(sqlMissed, t.Name, c.Risked, c.Unsent); err != nil || !r.Offline {
+	wasOffline := t.OfflineSince != nil
+	r := Reach{Missed: t.missed + 1}
+	r.Offline = wasOffline || r.Missed >= offlineAfter
+	r.Changed = r.Offline && !wasOffline
+	if _, err := tx.sql.Exec(sqlMissed, t.Name, c.Risked, c.Unsent); err != nil {
 		return r, err
+	}
+	if !r.Offline {
+		return r, nil
 	}
 	if err := tx.Offline(t.Name, true); err != nil {
 		return r, err
 	}
 	var lasted int64
-	if t.OfflineSince != nil {
+	if wasOffline {
 		lasted = Since(tx, *t.OfflineSince)
 	}
 	return r, tx.ProbeIn(t.Name, c.Pace.After(lasted))
@@ -123,8 +144,12 @@ func (tx *Tx) ProbeIn(name string, wait time.Duration) error {
 
 // probeDue says whether one ticket may try a target that is offline or paused. An operator's pause is never tried.
 func (t Target) probeDue(now int64) bool {
-	probed := (t.Paused == nil && t.OfflineSince != nil) || (t.Paused != nil && *t.Paused == "answer")
-	return probed && (now >= t.ProbeAt || t.ProbeAt > now+LongestProbeWait.Milliseconds())
+	onlyOffline := t.Paused == nil && t.OfflineSince != nil
+	if !onlyOffline && !t.pausedByAnswer() {
+		return false
+	}
+	byWrongClock := t.ProbeAt > now+LongestProbeWait.Milliseconds()
+	return now >= t.ProbeAt || byWrongClock
 }
 
 // mayRisk reports whether the next probe should be a ticket that was never sent. The others may get a stored failure, or
@@ -147,9 +172,12 @@ const sqlProbe = `SELECT id FROM (SELECT id, claimed_seq, wire_key, EXISTS (SELE
 // chooseProbe picks the ticket that tries a target from the due ones.
 func (tx *Tx) chooseProbe(name string, due []int64) (id int64, err error) {
 	t, err := tx.Target(name)
-	if err == nil {
-		_, err = tx.sql.Find(sqlProbe, []any{engine.IDList(due), t.mayRisk(0), t.OfflineSince == nil}, &id)
+	if err != nil {
+		return 0, err
 	}
+	inDoubtLast := t.mayRisk(0)
+	onlyPaused := t.OfflineSince == nil
+	_, err = tx.sql.Find(sqlProbe, []any{engine.IDList(due), inDoubtLast, onlyPaused}, &id)
 	return id, err
 }
 
@@ -163,24 +191,42 @@ const spareRisks = 5
 
 // earlyProbe finds a ticket that need not wait for the next probe, or returns 0. A target that gets requests and fails
 // them may only be crashing on some aggregates, so the newest untried ticket of another one goes, as far as mayRisk allows.
-func (tx *Tx) earlyProbe(t Target, kinds []string) (found int64, err error) {
-	for _, kind := range kinds {
-		if t.unsent || !t.mayRisk(spareRisks) || found != 0 || err != nil {
-			break
-		}
-		err = tx.sql.Each(sqlNewest, []any{kind, tx.now, t.Name}, func(scan func(...any) error) error {
-			var id int64
-			var tried, suspect bool
-			switch err := scan(&id, &tried, &suspect); {
-			case err != nil, tried && !t.mayRisk(0):
-				return cmp.Or(err, engine.ErrEnough)
-			case tried, suspect, len(tx.unskipped([]int64{id})) == 0:
-				return nil
-			}
-			found = id
-			return engine.ErrEnough
-		})
+func (tx *Tx) earlyProbe(t Target, kinds []string) (int64, error) {
+	if t.unsent { // the request never arrived, so no ticket is the cause
+		return 0, nil
 	}
+	if !t.mayRisk(spareRisks) {
+		return 0, nil
+	}
+	for _, kind := range kinds {
+		id, err := tx.newestUntried(t, kind)
+		if err != nil {
+			return 0, err
+		}
+		if id != 0 {
+			return id, nil
+		}
+	}
+	return 0, nil
+}
+
+// newestUntried is earlyProbe for one ticket type.
+func (tx *Tx) newestUntried(t Target, kind string) (found int64, err error) {
+	err = tx.sql.Each(sqlNewest, []any{kind, tx.now, t.Name}, func(scan func(...any) error) error {
+		var id int64
+		var tried, aggregateInDoubt bool
+		if err := scan(&id, &tried, &aggregateInDoubt); err != nil {
+			return err
+		}
+		if tried && !t.mayRisk(0) { // only spare risks are left, and those are for tickets newer than every tried one
+			return engine.ErrEnough
+		}
+		if tried || aggregateInDoubt || tx.skips(id) {
+			return nil
+		}
+		found = id
+		return engine.ErrEnough
+	})
 	return found, err
 }
 
@@ -189,8 +235,11 @@ const sqlProven = `UPDATE targets SET proven_url = $2 WHERE name = $1 AND proven
 // ProveAddress notes that an address has answered 2xx.
 func (tx *Tx) ProveAddress(name, address string) error {
 	t, err := tx.Target(name)
-	if err != nil || t.provenURL == address {
+	if err != nil {
 		return err
+	}
+	if t.provenURL == address {
+		return nil
 	}
 	_, err = tx.sql.Exec(sqlProven, name, address)
 	return err

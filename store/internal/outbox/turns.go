@@ -1,10 +1,6 @@
 package outbox
 
-import (
-	"cmp"
-
-	"comanda/store/internal/engine"
-)
+import "comanda/store/internal/engine"
 
 // A ticket may come after others: a row of turns holds it back until that other one is done or discarded. The schema's
 // triggers keep those rows, so it does not matter by which way, or by which program, a ticket is added or ends. They give a
@@ -70,7 +66,13 @@ func Rejoin(tx *Tx, id int64) error {
 	if _, err := tx.sql.Find(sqlNeighbours, []any{id}, &before, &behind); err != nil {
 		return err
 	}
-	return cmp.Or(PutTurn(tx, id, before), PutTurn(tx, behind, id), tx.sql.Do(sqlDropTurn, behind, before))
+	if err := PutTurn(tx, id, before); err != nil {
+		return err
+	}
+	if err := PutTurn(tx, behind, id); err != nil {
+		return err
+	}
+	return tx.sql.Do(sqlDropTurn, behind, before)
 }
 
 // PutTurn has one unfinished ticket wait for another; 0 stands for none. If it is being sent, it waits before its next try.
@@ -93,21 +95,25 @@ const (
 
 // setOrdered records which of the effects are Ordered. Tickets that stand in a line stay there.
 func (tx *Tx) setOrdered(effects []TargetAddress, who string) error {
-	more := false
+	newlyOrdered := false
 	for _, e := range effects {
 		text, action := sqlUnorderType, "target is no longer ordered"
 		if e.Ordered {
 			text, action = sqlOrderType, "target is ordered"
 		}
 		n, err := tx.sql.Exec(text, e.Name)
-		if n > 0 {
-			more, err = more || e.Ordered, tx.Log(who, action, e.Name, "")
-		}
 		if err != nil {
 			return err
 		}
+		if n == 0 {
+			continue
+		}
+		newlyOrdered = newlyOrdered || e.Ordered
+		if err := tx.Log(who, action, e.Name, ""); err != nil {
+			return err
+		}
 	}
-	if !more {
+	if !newlyOrdered {
 		return nil
 	}
 	return tx.lineUpBacklog()
@@ -127,10 +133,13 @@ const (
 // lineUpBacklog puts the tickets in line that were added before their effect was ordered.
 func (tx *Tx) lineUpBacklog() error {
 	ids, err := engine.Collect(tx.sql, sqlOutOfLine, nil, engine.ScanID)
+	if err != nil {
+		return err
+	}
 	for _, id := range ids {
-		if err == nil {
-			_, err = tx.sql.Exec(sqlJoinLine, id)
+		if _, err := tx.sql.Exec(sqlJoinLine, id); err != nil {
+			return err
 		}
 	}
-	return err
+	return nil
 }

@@ -79,14 +79,17 @@ func (db *DB) inFlight(ctx context.Context) map[string][]Flight {
 		return tx.sql.Each(sqlInFlight, nil, func(scan func(...any) error) error {
 			var f Flight
 			var holder string
-			err := scan(&f.Ticket, &f.Attempts, &holder)
+			if err := scan(&f.Ticket, &f.Attempts, &holder); err != nil {
+				return err
+			}
 			flights[holder] = append(flights[holder], f)
-			return err
+			return nil
 		})
 	})
 	return flights
 }
 
+// arrive is the transaction of Arrive.
 func (db *DB) arrive(tx *Tx, h *Holder, flights map[string][]Flight, heard []Testimony) (UncleanStop, error) {
 	var stop UncleanStop
 	found := len(heard) > 0 // a clean stop leaves none, and a file that lost data may have lost the rows
@@ -105,7 +108,8 @@ func (db *DB) arrive(tx *Tx, h *Holder, flights map[string][]Flight, heard []Tes
 		}
 	}
 	for _, p := range all {
-		if !spoke(heard, p.holder) && HolderLives(db, p.holder) {
+		// This process has the locks of the dead ones in heard, so those would seem to live.
+		if !hasTestimony(heard, p.holder) && HolderLives(db, p.holder) {
 			continue
 		}
 		if _, err := tx.sql.Exec(sqlDepart, p.holder); err != nil {
@@ -114,17 +118,23 @@ func (db *DB) arrive(tx *Tx, h *Holder, flights map[string][]Flight, heard []Tes
 		found = true
 		stop.InFlight = append(stop.InFlight, flights[p.holder]...)
 	}
-	if found, err = db.takeOver(tx, &stop, found); err != nil {
+	unexamined, err := db.addUnexamined(tx, &stop)
+	if err != nil {
 		return stop, err
 	}
-	if _, err := tx.sql.Exec(sqlArrive, h.ID, os.Getpid(), tx.now); err != nil || !found {
+	if _, err := tx.sql.Exec(sqlArrive, h.ID, os.Getpid(), tx.now); err != nil {
 		return stop, err
 	}
-	return stop, tx.noteStop(&stop, h)
+	if !found && !unexamined {
+		return stop, nil
+	}
+	err = tx.noteStop(&stop, h)
+	return stop, err
 }
 
-// takeOver adds the unfinished examinations of dead processes.
-func (db *DB) takeOver(tx *Tx, stop *UncleanStop, found bool) (bool, error) {
+// addUnexamined adds to stop the earlier ones whose examination a dead process has not finished, or has found a fault in.
+// It reports whether there were any.
+func (db *DB) addUnexamined(tx *Tx, stop *UncleanStop) (found bool, err error) {
 	type open struct {
 		id                int64
 		checker, inFlight string
@@ -190,8 +200,11 @@ const sqlWhereabouts = `SELECT count(*) FILTER (WHERE o.attempts > f.attempts OR
 // Whereabouts says how many tickets that were in flight have been taken up again or are done, and how many wait
 // for a person. The others wait for a relay.
 func (tx *Tx) Whereabouts(flights []Flight) (resumed, parked int, err error) {
+	if len(flights) == 0 {
+		return 0, 0, nil
+	}
 	list, err := json.Marshal(flights)
-	if err != nil || len(flights) == 0 {
+	if err != nil {
 		return 0, 0, err
 	}
 	_, err = tx.sql.Find(sqlWhereabouts, []any{string(list)}, &resumed, &parked)

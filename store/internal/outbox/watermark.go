@@ -13,21 +13,29 @@ const watermarksPerSecond = 20
 // behindWatermark reports whether an older copy was written over the file. The watermarks are read before the snapshot, since
 // another process may commit and watermark in between.
 func (db *DB) behindWatermark(ctx context.Context) (behind bool) {
-	if all := watermarks(db.Path()); len(all) > 0 {
-		_ = db.View(ctx, func(tx *Tx) error { // other checks report a file that can't be read
-			seq, err := tx.sql.CommittedSeq()
-			behind = err == nil && seq < slices.Max(all)
-			return err
-		})
+	all := watermarks(db.Path())
+	if len(all) == 0 {
+		return false
 	}
+	_ = db.View(ctx, func(tx *Tx) error { // other checks report a file that can't be read
+		seq, err := tx.sql.CommittedSeq()
+		if err != nil {
+			return err
+		}
+		behind = seq < slices.Max(all)
+		return nil
+	})
 	return behind
 }
 
 // watermarkOnCommit watermarks the file with the state before this transaction.
 func (tx *Tx) watermarkOnCommit() error {
 	seq, err := tx.sql.CommittedSeq()
+	if err != nil {
+		return err
+	}
 	tx.sql.OnCommit(func() { watermark(tx.db.Path(), seq) })
-	return err
+	return nil
 }
 
 // recordCommits has each commit noted outside the file's bytes: in h's witness line, and in a watermark.

@@ -37,24 +37,25 @@ func (db *DB) testimonies() (heard []Testimony) {
 		if seq, _ := witnessIn(name); seq == 0 {
 			continue
 		}
-		if lock := lockOfDead(name); lock != nil {
-			heard = append(heard, Testimony{db.holderOf(name), 0, lock})
-			heard[len(heard)-1].seq, _ = witnessIn(name) // again, under the lock
+		lock := lockOfDead(name)
+		if lock == nil {
+			continue
 		}
+		seq, _ := witnessIn(name) // again, under the lock: another start may have read and removed it
+		if seq == 0 {
+			_ = lock.Unlock()
+			continue
+		}
+		heard = append(heard, Testimony{Holder: db.holderOf(name), seq: seq, lock: lock})
 	}
-	return slices.DeleteFunc(heard, func(t Testimony) bool {
-		if t.seq == 0 {
-			_ = t.lock.Unlock()
-		}
-		return t.seq == 0
-	})
+	return heard
 }
 
 // lockOfDead takes the lock of a dead process. A process that only probes it shares it for a moment, so it is tried again.
 func lockOfDead(name string) *flock.Flock {
 	lock := flock.New(name, flock.SetFlag(os.O_RDWR))
 	for range 3 {
-		if ok, err := lock.TryLock(); err == nil && ok {
+		if tryLock(lock) {
 			return lock
 		}
 		time.Sleep(2 * time.Millisecond)
@@ -81,7 +82,7 @@ func missing(heard []Testimony, reached int64) (n int64) {
 	return n
 }
 
-func spoke(heard []Testimony, holder string) bool {
+func hasTestimony(heard []Testimony, holder string) bool {
 	return slices.ContainsFunc(heard, func(t Testimony) bool { return t.Holder == holder })
 }
 
@@ -96,10 +97,11 @@ func witnessIn(name string) (seq, at int64) {
 		return 0, -1
 	}
 	digits, _, _ := bytes.Cut(text[at+int64(len(witnessPrefix)):], []byte("\n"))
-	if seq, err = strconv.ParseInt(string(digits), 10, 64); err != nil || seq <= 0 {
+	seq, err = strconv.ParseInt(string(digits), 10, 64)
+	if err != nil {
 		return 0, at
 	}
-	return seq, at
+	return max(seq, 0), at
 }
 
 // Unheard reads the testimonies of dead processes, and leaves them for the next start.
@@ -117,10 +119,11 @@ func Unheard(db *DB) (all []Testimony) {
 func MissingCommits(ctx context.Context, db *DB, heard []Testimony) (n int64) {
 	_ = db.View(ctx, func(tx *Tx) error {
 		reached, err := tx.sql.CommittedSeq()
-		if err == nil {
-			n = missing(heard, reached)
+		if err != nil {
+			return err
 		}
-		return err
+		n = missing(heard, reached)
+		return nil
 	})
 	return n
 }

@@ -41,25 +41,41 @@ type (
 func guestOf(ctx context.Context, tx any) (guest, error) {
 	switch tx := tx.(type) {
 	case sqlTx:
-		return guest{func(text string, args ...any) (int64, error) {
+		return sqlGuest(ctx, tx), nil
+	case pgxTx:
+		// No interface can name QueryRow without package pgx, which every program would then contain.
+		queryRow := reflect.ValueOf(tx).MethodByName("QueryRow")
+		if queryRow.IsValid() {
+			return pgxGuest(ctx, tx, queryRow), nil
+		}
+	}
+	return guest{}, fmt.Errorf("a %T is no transaction: give a *sql.Tx or a pgx.Tx", tx)
+}
+
+func sqlGuest(ctx context.Context, tx sqlTx) guest {
+	return guest{
+		exec: func(text string, args ...any) (int64, error) {
 			result, err := tx.ExecContext(ctx, text, args...)
 			if err != nil {
 				return 0, err
 			}
 			return result.RowsAffected()
-		}, func(text string, args ...any) scanner { return tx.QueryRowContext(ctx, text, args...) }}, nil
-	case pgxTx:
-		// No interface can name QueryRow without package pgx, which every program would then contain.
-		if queryRow := reflect.ValueOf(tx).MethodByName("QueryRow"); queryRow.IsValid() {
-			return guest{func(text string, args ...any) (int64, error) {
-				tag, err := tx.Exec(ctx, text, args...)
-				return tag.RowsAffected(), err
-			}, func(text string, args ...any) scanner {
-				return queryRow.CallSlice([]reflect.Value{reflect.ValueOf(ctx), reflect.ValueOf(text), reflect.ValueOf(args)})[0].Interface().(scanner)
-			}}, nil
-		}
+		},
+		row: func(text string, args ...any) scanner { return tx.QueryRowContext(ctx, text, args...) },
 	}
-	return guest{}, fmt.Errorf("a %T is no transaction: give a *sql.Tx or a pgx.Tx", tx)
+}
+
+func pgxGuest(ctx context.Context, tx pgxTx, queryRow reflect.Value) guest {
+	return guest{
+		exec: func(text string, args ...any) (int64, error) {
+			tag, err := tx.Exec(ctx, text, args...)
+			return tag.RowsAffected(), err
+		},
+		row: func(text string, args ...any) scanner {
+			results := queryRow.CallSlice([]reflect.Value{reflect.ValueOf(ctx), reflect.ValueOf(text), reflect.ValueOf(args)})
+			return results[0].Interface().(scanner)
+		},
+	}
 }
 
 const (
@@ -95,12 +111,18 @@ func Insert(ctx context.Context, tx any, schema string, n outbox.NewTicket) (has
 	}
 	args := []any{n.OrderID, n.EffectType, n.Payload, n.Key, notBefore}
 	rows, err := g.exec(in(sqlInsertIfSafe), args...)
-	if err != nil || rows > 0 {
-		return has, err == nil, withAdvice(err)
+	if err != nil {
+		return has, false, withAdvice(err)
+	}
+	if rows > 0 {
+		return has, true, nil
 	}
 	rows, refused, err := g.attempt(in(sqlInsert), args)
-	if err != nil || rows > 0 {
-		return has, err == nil, err
+	if err != nil {
+		return has, false, err
+	}
+	if rows > 0 {
+		return has, true, nil
 	}
 	err = g.row(in(sqlHas), n.Key).Scan(&has.AggregateID, &has.EffectType, &has.Payload, &has.NotBefore)
 	if errors.Is(err, sql.ErrNoRows) {
@@ -114,7 +136,8 @@ func (g guest) attempt(text string, args []any) (rows int64, refused, err error)
 	if _, err := g.exec(`SAVEPOINT comanda_ticket`); err != nil {
 		return 0, nil, err
 	}
-	if rows, refused = g.exec(text, args...); refused != nil {
+	rows, refused = g.exec(text, args...)
+	if refused != nil {
 		if _, err := g.exec(`ROLLBACK TO SAVEPOINT comanda_ticket`); err != nil {
 			return 0, nil, refused
 		}

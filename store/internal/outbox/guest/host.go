@@ -37,13 +37,17 @@ func HostOf(ctx context.Context, db *outbox.DB) (Host, error) {
 // other's locks (https://sqlite.org/howtocorrupt.html).
 func (h Host) Admit(ctx context.Context, tx any) error {
 	g, err := guestOf(ctx, tx)
-	if err != nil || h.file == "" {
+	if err != nil {
 		return err
 	}
+	if h.file == "" { // the host is a server
+		return nil
+	}
 	var its Host
-	switch err := g.row(sqlFile).Scan(&its.Schema, &its.sqlite, &its.file); {
-	case err != nil:
+	if err := g.row(sqlFile).Scan(&its.Schema, &its.sqlite, &its.file); err != nil {
 		return fmt.Errorf("ask whether the transaction is on %s: %w", h.file, err)
+	}
+	switch {
 	case its.file != h.file:
 		return fmt.Errorf("the transaction is on %q, and comanda runs on %q: open that file", its.file, h.file)
 	case its.sqlite != h.sqlite:

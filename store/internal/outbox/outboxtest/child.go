@@ -106,8 +106,11 @@ func InZones(t *testing.T, tests ...string) {
 			cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.v", "-test.run=^("+strings.Join(tests, "|")+")$")
 			cmd.Env = append(os.Environ(), "TZ="+zone, "STORE_TEST_ZONE="+zone)
 			out, err := cmd.CombinedOutput()
-			if passed := strings.Count(string(out), "\n--- PASS"); err != nil || passed != len(tests) {
-				t.Errorf("%d tests passed (%v):\n%s", passed, err, out)
+			if err != nil {
+				t.Fatalf("%v:\n%s", err, out)
+			}
+			if passed := strings.Count(string(out), "\n--- PASS"); passed != len(tests) {
+				t.Errorf("%d tests passed:\n%s", passed, out)
 			}
 		})
 	}

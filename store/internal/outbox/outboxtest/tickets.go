@@ -73,7 +73,7 @@ func Later[T any](ctx context.Context, db DB[T], fn func(T) error) chan error {
 	return answer
 }
 
-// Put puts n tickets of one effect type on the rail and returns their ids.
+// Put puts n tickets of one effect type into the outbox and returns their ids.
 func Put[T Tx](t testing.TB, db DB[T], effect string, n int) []int64 {
 	t.Helper()
 	first := Number(t, db, `SELECT coalesce(max(id), 0) FROM outbox`)
@@ -93,7 +93,7 @@ func Put[T Tx](t testing.TB, db DB[T], effect string, n int) []int64 {
 	return ids
 }
 
-// TicketOf puts one ticket of an order on the rail.
+// TicketOf puts one ticket of an order into the outbox.
 func TicketOf[T Tx](order string) func(T) error {
 	return func(tx T) error {
 		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: order, EffectType: "test", Payload: "{}", Key: order})
@@ -217,8 +217,12 @@ func WaitAll[T Tx](t *testing.T, db DB[T], d time.Duration) {
 	c := Claim(t, db, outbox.ClaimRequest{})
 	Update(t, db, func(tx T) error {
 		for _, id := range IDs(c.Tickets) {
-			if ok, err := tx.Retry(c.Token, id, d.Milliseconds(), "later"); err != nil || !ok {
-				return fmt.Errorf("retry %d: %t, %w", id, ok, err)
+			ok, err := tx.Retry(c.Token, id, d.Milliseconds(), "later")
+			if err != nil {
+				return fmt.Errorf("retry %d: %w", id, err)
+			}
+			if !ok {
+				return fmt.Errorf("retry %d: the claim has lost it", id)
 			}
 		}
 		return nil
@@ -230,8 +234,10 @@ func WantWrongIndexes(t *testing.T, c interface {
 	WrongIndexes(context.Context) ([]string, error)
 }, want ...string) {
 	t.Helper()
-	if got, err := c.WrongIndexes(t.Context()); err != nil || !slices.Equal(got, want) {
-		t.Fatalf("wrong indexes %v, %v, want %v", got, err, want)
+	got, err := c.WrongIndexes(t.Context())
+	NoError(t, err)
+	if !slices.Equal(got, want) {
+		t.Fatalf("wrong indexes %v, want %v", got, want)
 	}
 }
 
