@@ -256,7 +256,10 @@ func (a *Appliance) depart() error {
 	if !a.runner.Stop(time.Second) {
 		go func() {
 			<-a.runner.Stopped()
-			_ = a.holder.Close() // the next start removes a lock file that is left
+			// The database is usually closed by now. The failed departure then leaves the lock file, without which the next
+			// start would take a file that is marked as in use for a copy.
+			_ = a.db.Depart(context.Background(), a.holder)
+			_ = a.holder.Close()
 		}()
 		return nil
 	}

@@ -153,6 +153,15 @@ func TestLockOutlastsAnOverdueEffect(t *testing.T) {
 		}
 		close(effect)
 		time.Sleep(time.Minute)
+
+		ctx, stop = context.WithCancel(t.Context())
+		server.Go(func() { app.Main(ctx, []string{"serve", "--db", r.db}, r.env) })
+		time.Sleep(time.Minute)
+		stop()
+		server.Wait()
+		if strings.Contains(r.log.String(), "file restored") {
+			t.Errorf("the next start takes the file for a copy:\n%s", r.log.String())
+		}
 		r.isFree()
 	})
 }
