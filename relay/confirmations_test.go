@@ -281,6 +281,23 @@ func TestFailureInTheGapIsNotHiddenByLaterKeys(t *testing.T) {
 	})
 }
 
+// A No to a question that came up while the refund was in review retries its ticket. That retry is no release from the list.
+func TestRetryThatFollowsANoLeavesTheRefundInTheList(t *testing.T) {
+	s := newRestoredShop(t, "refund")
+	s.accept("O")
+	s.part("O", "R", "")
+	s.restore()
+	s.drain()
+	s.money(store.MoneyAct{OrderID: "O", Do: book.ActNote, Amount: "100", Way: book.ByTransfer})
+	s.money(store.MoneyAct{OrderID: "O", Do: book.ActNo})
+	s.drain()
+	s.sent()
+	s.awaiting("1 refund, 300.00 MXN in all")
+	s.catchUp()
+	s.drain()
+	s.sent("part_refund:O:R")
+}
+
 // The question did not say that the refund may have been paid in the gap, so a No to it leaves the refund in the list.
 func TestNoReleasesNoRefundOfTheGap(t *testing.T) {
 	s := newRestoredShop(t, "refund")
