@@ -151,7 +151,7 @@ func (w *walk) undoPart(o *order, p *promise) {
 			w.gap.undone[p.id] = *p
 		}
 		o.mugsBack, o.mugsKept = o.mugsBack-p.mugs, o.mugsKept-p.kept
-		*p = promise{id: p.id, amount: p.amount, dropped: p.amount}
+		*p = promise{id: p.id, amount: p.amount, dropped: p.amount, undone: true}
 		if o.account != nil {
 			w.tellAccount(o.account, "a part of %s is undone", o.id)
 		}

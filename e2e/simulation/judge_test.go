@@ -141,7 +141,7 @@ func (w *walk) judgeKept(o *order) {
 		w.fault(o, lostAcknowledged, "the program has shown the order, and no longer knows it")
 	}
 	for _, p := range o.promises {
-		if p.dropped == 0 && !slices.ContainsFunc(o.statement.Returns, func(r stated) bool { return r.ID == p.id }) {
+		if p.dropped == 0 && !p.undone && !slices.ContainsFunc(o.statement.Returns, func(r stated) bool { return r.ID == p.id }) {
 			w.fault(o, lostAcknowledged, "its statement lacks the part %s", p.id)
 		}
 	}

@@ -94,6 +94,7 @@ type promise struct {
 	mugs    int
 	kept    int       // of its mugs
 	dropped int       // given up or undone
+	undone  bool      // also one that only lowered a debt
 	at      time.Time // zero for the whole
 }
 

@@ -39,7 +39,8 @@ func (w *walk) countQuestions(o *order) {
 		if !o.firstSight(q.ID, q.reports()) {
 			continue
 		}
-		if q.Topic == "failed" { // the staff may see to it before the order is judged again
+		tellsOfFailure := q.Topic == "failed" || (q.Topic == "rest" && strings.HasSuffix(o.mustAsk, "has failed"))
+		if tellsOfFailure { // the staff may see to it before the order is judged again
 			o.mustAsk = ""
 		}
 		needed := o.needs(q)
