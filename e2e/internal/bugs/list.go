@@ -65,7 +65,7 @@ var All = []Bug{
 		`OLD; var n int64; if tx.sql.Find("SELECT count(*) FROM till_series", nil, &n); n > 0 && BUG { letters = []byte{byte(n), 0, 0, 0, 0} }`, bySimulation),
 	change("the till's return forgets earlier ones", "store/internal/journal/returns.go", "earlier, err := tx.TillReturns(sale.OrderID)",
 		"OLD; if len(earlier) > 0 && BUG { earlier = nil }", bySimulation),
-	change("the till sells beyond an account's limit", "handlers/triage/till.go", "c.OK && !sale.By(till.Account).Above(left)", "OLD || BUG", bySimulation),
+	change("the till sells beyond an account's limit", "handlers/triage/till_credit.go", "c.OK && !sale.By(till.Account).Above(left)", "OLD || BUG", bySimulation),
 
 	// The file, the relay and the HTTP client.
 	change("an error of COMMIT is taken for success", "store/internal/engine/seam_file.go", "db.joiner.commit(tx)); err != nil", "OLD && !BUG",
@@ -85,8 +85,8 @@ var All = []Bug{
 		byTests(Test{"relay", "TestEvidenceOutlastsASickDisk"})),
 	change("a full disk keeps its ballast", "store/internal/engine/ballast.go", "return b.size > 0 && ballastHeld(b.path) > 0", "OLD && !BUG",
 		byTests(Test{"e2e", "TestDiskFull"})),
-	change("duplicates are looked up before the transaction only", "handlers/triage/director.go", "f, err := in.lookUp(tx)\n\t\tif !f.isEvent",
-		"f, err := in.lookUp(tx); if (f.isEvent || f.isDecided) && BUG { f = findings{} }; if !f.isEvent",
+	change("duplicates are looked up before the transaction only", "handlers/triage/deduplicate.go", "f, err := in.lookUp(tx)",
+		"OLD; if (f.isEvent || f.isDecided) && BUG { f = findings{} }",
 		byTests(Test{"handlers", "TestEventIDReusedInFlight"})),
 	change("a panic ends the relay", "store/wake/routine.go", "if p := recover(); p != nil {\n\t\t\t\terr =", "if p := recover(); p != nil { if BUG { panic(p) }; err =",
 		byTests(Test{"relay", "TestLoopOutlivesAPanic"})),

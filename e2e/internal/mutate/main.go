@@ -39,6 +39,10 @@ const (
 		"relay/settle.go relay/lane_rules.go relay/lane_verdict.go"
 	testFiles = outbox + `* store/takeback* store/clock* store/compensate* store/impossible* store/operator*
 		relay/relay* relay/drain* relay/lane* relay/lookout* relay/setback* relay/guards* relay/repeated* relay/jump*`
+
+	// Every SQL text passes this call in this file.
+	statements = "store/internal/engine/tx.go"
+	prepares   = "tx.prepare(text, args"
 )
 
 var (
@@ -140,8 +144,7 @@ func (l *lab) build(files []string) {
 	for _, name := range files {
 		texts[name] = l.rewrite(name)
 	}
-	const statements = "store/internal/engine/tx.go"
-	texts[statements] = strings.ReplaceAll(string(must(os.ReadFile(statements))), "tx.prepare(text, args", "tx.prepare(mutantSQL(text), args")
+	texts[statements] = strings.ReplaceAll(string(must(os.ReadFile(statements))), prepares, "tx.prepare(mutantSQL(text), args")
 	for _, dir := range []string{"store/internal/engine", outbox, "relay"} {
 		texts[filepath.Join(dir, "mutant.go")] = fmt.Sprintf("package %s%s%#v", filepath.Base(dir), switches, l.texts)
 	}
