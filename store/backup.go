@@ -9,7 +9,7 @@ import (
 	"comanda/store/internal/engine"
 	"comanda/store/internal/login"
 	"comanda/store/internal/outbox"
-	"comanda/store/internal/shop"
+	"comanda/store/internal/restore"
 )
 
 // The types of package backup. They are documented there.
@@ -90,7 +90,7 @@ func NoBackup(ctx context.Context, path string, from, to int, opt Options) error
 // Restore checks and upgrades a private copy of r.From, begins an epoch in it, and only then puts it at r.To. A file that
 // was there is kept under another name. ErrRefused means that nothing was touched.
 func Restore(ctx context.Context, r RestoreRequest, opt Options) (done Restoration, err error) {
-	return backup.Restore(ctx, r, opt, backup.Above{Open: openForRestore, ReadClosed: shop.ReadClosed,
+	return backup.Restore(ctx, r, opt, backup.Above{Open: openForRestore, ReadClosed: restore.ReadClosed,
 		LetIn: func(tx *outbox.Tx, v Visitor) error { return login.In(tx).LetIn(NewSession(v)) }})
 }
 

@@ -12,6 +12,7 @@ import (
 	"comanda/store/internal/journal"
 	"comanda/store/internal/login"
 	"comanda/store/internal/outbox"
+	"comanda/store/internal/restore"
 	"comanda/store/internal/retain"
 	"comanda/store/internal/shop"
 	"comanda/store/internal/stock"
@@ -35,6 +36,7 @@ type (
 	journalTx = journal.Tx
 	backupTx  = backup.Tx
 	shopTx    = shop.Tx
+	restoreTx = restore.Tx
 	viewsTx   = views.Tx
 	centreTx  = centre.Tx
 	retainTx  = retain.Tx
@@ -60,6 +62,7 @@ type Tx struct {
 	*journalTx
 	*backupTx
 	*shopTx
+	*restoreTx
 	*viewsTx
 	*centreTx
 	*retainTx
@@ -167,6 +170,6 @@ func (db *DB) Standby(fn func(*Tx) error) (end func() (committed bool)) {
 
 func withLayers(fn func(*Tx) error) func(*outbox.Tx) error {
 	return func(tx *outbox.Tx) error {
-		return fn(&Tx{tx, login.In(tx), stock.In(tx), journal.In(tx), backup.In(tx), shop.In(tx), views.In(tx), centre.In(tx), retain.In(tx), doctor.In(tx)})
+		return fn(&Tx{tx, login.In(tx), stock.In(tx), journal.In(tx), backup.In(tx), shop.In(tx), restore.In(tx), views.In(tx), centre.In(tx), retain.In(tx), doctor.In(tx)})
 	}
 }

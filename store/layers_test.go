@@ -19,11 +19,12 @@ import (
 
 // layers is the table of who may import whom, among the packages in internal. All may use the engine.
 var layers = map[string][]string{
-	"doctor":  {"retain", "centre", "views", "journal", "shop", "stock", "backup", "login", "outbox"},
+	"doctor":  {"retain", "centre", "views", "journal", "restore", "shop", "stock", "backup", "login", "outbox"},
 	"retain":  {"centre", "views", "shop", "backup", "login", "outbox"},
 	"centre":  {"views", "shop", "outbox"},
 	"views":   {"journal", "shop", "stock", "backup", "outbox"},
 	"journal": {"shop", "stock", "backup", "outbox"},
+	"restore": {"shop", "backup", "outbox"},
 	"upgrade": {"upgrade/oldbook", "shop", "outbox"},
 	"shop":    {"stock", "backup", "outbox"},
 	"stock":   {"outbox"},

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"comanda/store/internal/outbox"
-	"comanda/store/internal/shop"
+	"comanda/store/internal/restore"
 )
 
 func checkEpoch(ctx context.Context, db *DB) (all []Check) {
@@ -29,7 +29,7 @@ func checkEpoch(ctx context.Context, db *DB) (all []Check) {
 
 // checkAwaiting is the doctor's view of the list.
 func (tx *Tx) checkAwaiting() []Check {
-	all, _ := tx.AwaitingCatchUp() // other checks report a file that can't be read
+	all, _ := restore.In(tx.outboxTx).AwaitingCatchUp() // other checks report a file that can't be read
 	if len(all) == 0 {
 		return nil
 	}
@@ -41,6 +41,6 @@ func (tx *Tx) checkAwaiting() []Check {
 	if len(all) > shown {
 		lines = append(lines, fmt.Sprint("and ", len(all)-shown, " more"))
 	}
-	return []Check{{Name: "refunds of the gap", SQL: shop.SQLAwaitingTicket, Level: LevelWarning, Answer: all.Total(),
+	return []Check{{Name: "refunds of the gap", SQL: restore.SQLAwaitingTicket, Level: LevelWarning, Answer: all.Total(),
 		Detail: "these wait since the restore: " + strings.Join(lines, "; ") + ". Settle any that were paid another way or given up; the others go out with `comanda restore --caught-up`"}}
 }

@@ -304,15 +304,16 @@ func parseRemark(r *book.Remark, amount, names string) (err error) {
 }
 
 const (
-	// firstMovementColumns are those that every file with a book has.
-	firstMovementColumns = `seq, order_id, payment, kind, teller, source, way, state, amount, currency, wire_key, gateway_id, own_id, pays, line_items, sent_seq, keyless, carried, at, known_at`
-	movementColumns      = firstMovementColumns + `, sent_at, clock_doubted, original`
+	// FirstMovementColumns are those that every file with a book has.
+	FirstMovementColumns = `seq, order_id, payment, kind, teller, source, way, state, amount, currency, wire_key, gateway_id, own_id, pays, line_items, sent_seq, keyless, carried, at, known_at`
+	movementColumns      = FirstMovementColumns + `, sent_at, clock_doubted, original`
 	// By movements_order and movements_payment.
 	sqlBookMovements = `SELECT ` + movementColumns + ` FROM movements WHERE seq IN (SELECT seq FROM movements WHERE order_id` + InTexts + `
 	UNION ALL SELECT seq FROM movements WHERE payment <> '' AND payment IN (SELECT value FROM json_each($2, '$'))) ORDER BY seq`
 )
 
-func scanMovement(scan func(...any) error, m *book.Movement) error {
+// ScanMovement reads a row of movementColumns.
+func ScanMovement(scan func(...any) error, m *book.Movement) error {
 	var lines string
 	err := scan(&m.Seq, &m.OrderID, &m.Payment, (*string)(&m.Kind), (*string)(&m.Teller), &m.Source, (*string)(&m.Way), (*string)(&m.State), &m.Amount, &m.Currency,
 		&m.Key, &m.GatewayID, &m.OwnID, &m.Pays, &lines, &m.SentSeq, &m.Keyless, &m.Carried, &m.At, &m.KnownAt, &m.SentAt, &m.ClockDoubted, &m.Original)
@@ -335,7 +336,7 @@ func (tx *Tx) readMovements(sqlMovements string, all map[string]*OrderBook, args
 	}
 	return tx.eachOfBook(sqlMovements, []any{args[0], TextList(slices.Sorted(maps.Keys(byPayment)))}, func(scan func(...any) error) error {
 		var m book.Movement
-		err := scanMovement(scan, &m)
+		err := ScanMovement(scan, &m)
 		own := all[m.OrderID]
 		if own != nil {
 			own.Rows.Movements = append(own.Rows.Movements, m)

@@ -129,7 +129,7 @@ func (tx *Tx) newMovements(b booking, mainNames []string, source string, reporte
 	if len(reported) == 0 {
 		return nil, nil
 	}
-	known, err := engine.Collect(tx.sql, sqlBookMovements, []any{TextList(nonEmpty(b.orderID)), TextList(append(mainNames, b.payment))}, scanMovement)
+	known, err := engine.Collect(tx.sql, sqlBookMovements, []any{TextList(nonEmpty(b.orderID)), TextList(append(mainNames, b.payment))}, ScanMovement)
 	if err != nil {
 		return nil, err
 	}
@@ -312,7 +312,7 @@ func (tx *Tx) HasRefunds(orderID, payment string) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	all, err := engine.Collect(tx.sql, sqlBookMovements, []any{TextList([]string{orderID}), TextList(nonEmpty(payment))}, scanMovement)
+	all, err := engine.Collect(tx.sql, sqlBookMovements, []any{TextList([]string{orderID}), TextList(nonEmpty(payment))}, ScanMovement)
 	if err != nil {
 		return false, err
 	}

@@ -39,7 +39,7 @@ func (tx *Tx) fallOfSum(orderID, source string, r book.Report) ([]book.Movement,
 	if r.NamedSum == nil || orderID == "" {
 		return nil, nil
 	}
-	known, err := engine.Collect(tx.sql, sqlBookMovements, []any{TextList([]string{orderID}), TextList(nil)}, scanMovement)
+	known, err := engine.Collect(tx.sql, sqlBookMovements, []any{TextList([]string{orderID}), TextList(nil)}, ScanMovement)
 	if err != nil {
 		return nil, err
 	}

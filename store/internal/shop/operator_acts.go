@@ -153,7 +153,7 @@ func (tx *Tx) retryByOperator(t outbox.Ticket, a TicketAct) error {
 	// Without a confirmation, a ticket that is on its way or pending at its target is only made due.
 	onlyDue := t.Status == outbox.StatusPending || t.AcceptedAt != nil
 	if (a.SendAgain || !onlyDue) && !a.followsNo {
-		if err := tx.releaseFromGap(t.ID); err != nil {
+		if err := ReleaseFromGap(tx, t.ID); err != nil {
 			return err
 		}
 	}

@@ -1,7 +1,7 @@
 package shop
 
 import (
-	"context"
+	"encoding/json"
 	"slices"
 
 	"comanda/schema/book"
@@ -14,32 +14,26 @@ import (
 // Refunds that were closed in the file that a restore replaces stay closed. The restored file keeps each as remarks, since
 // its ticket may appear only later, when a sender repeats the order.
 
-// The words of the remark book.Closed. One with closedPaid stands for one refund that paid the return: its Names are that
+// The words of the remark book.Closed. One with ClosedPaid stands for one refund that paid the return: its Names are that
 // refund's way, the gateway's id, the id of a person's act, and our key.
 const (
-	closedUndone    = "undone"
-	closedDiscarded = "discarded"
-	closedPaid      = "paid"
+	ClosedUndone    = "undone"
+	ClosedDiscarded = "discarded"
+	ClosedPaid      = "paid"
 )
 
 // byRestoring stands in the operator log for a person.
 const byRestoring = "restore"
 
-// closedRefund is a refund that the replaced file had closed without sending it.
-type closedRefund struct {
+// ClosedRefund is a refund that the replaced file had closed without sending it.
+type ClosedRefund struct {
 	backup.GapRefund
-	remarks []book.Remark
-	part    *book.Return // nil unless it is a part that was not undone
+	Remarks []book.Remark
+	Part    *book.Return // nil unless it is a part that was not undone
 }
 
-// ReadClosed is backup.Above.ReadClosed.
-func ReadClosed(ctx context.Context, path string) (backup.KeepClosed, error) {
-	closed, err := closedIn(ctx, path)
-	return func(tx *outbox.Tx) (backup.GapRefunds, error) { return In(tx).keepClosed(closed) }, err
-}
-
-// keepClosed closes the same refunds in the restored file, and returns those that were news to it.
-func (tx *Tx) keepClosed(all []closedRefund) (backup.GapRefunds, error) {
+// KeepClosed closes the same refunds in the restored file, and returns those that were news to it.
+func KeepClosed(tx *Tx, all []ClosedRefund) (backup.GapRefunds, error) {
 	kept := backup.GapRefunds{}
 	for _, c := range all {
 		ended, err := tx.hasEnded(c)
@@ -49,7 +43,7 @@ func (tx *Tx) keepClosed(all []closedRefund) (backup.GapRefunds, error) {
 		if ended {
 			continue
 		}
-		for _, r := range c.remarks {
+		for _, r := range c.Remarks {
 			if err := tx.Remark(c.OrderID, r); err != nil {
 				return nil, err
 			}
@@ -80,14 +74,14 @@ const sqlHasEnded = `SELECT 1 FROM ledger WHERE effect_key = $2
 	UNION ALL SELECT 1 FROM pruned_orders WHERE order_id = $1 AND EXISTS (SELECT 1 FROM pruned_tickets WHERE order_id = $1 AND effect_key = $2) LIMIT 1`
 
 // hasEnded reports whether the backup knows how a refund has ended.
-func (tx *Tx) hasEnded(c closedRefund) (bool, error) {
+func (tx *Tx) hasEnded(c ClosedRefund) (bool, error) {
 	return tx.sql.Find(sqlHasEnded, []any{c.OrderID, c.Key}, new(int64))
 }
 
 // enterAgain records a part that is younger than the backup, so that its money and its articles count as given back. It
 // does nothing if the restored order has no room for it.
-func (tx *Tx) enterAgain(c closedRefund) error {
-	if c.part == nil {
+func (tx *Tx) enterAgain(c ClosedRefund) error {
+	if c.Part == nil {
 		return nil
 	}
 	b, err := OpenBook(tx, c.OrderID)
@@ -97,11 +91,11 @@ func (tx *Tx) enterAgain(c closedRefund) error {
 	if err != nil {
 		return err
 	}
-	hasRoom := b.mayPromise(c.part.Amount) == nil && !c.part.ToAccount.Above(b.OnCredit())
-	if b.usesID(c.part.ID) || !hasRoom {
+	hasRoom := b.mayPromise(c.Part.Amount) == nil && !c.Part.ToAccount.Above(b.OnCredit())
+	if b.usesID(c.Part.ID) || !hasRoom {
 		return nil
 	}
-	return tx.promise(b, c.part, 0)
+	return tx.promise(b, c.Part, 0)
 }
 
 // By remarks_order, the key of outbox, and operator_log_subject. A person may open a ticket again that was closed so.
@@ -111,7 +105,7 @@ const sqlClosedBefore = `SELECT effect_key, word, names, amount, at FROM remarks
 
 // closedBefore returns the remarks about an order's refunds that are still to be closed, by their key.
 func (tx *Tx) closedBefore(orderID string) (map[string][]book.Remark, error) {
-	all, err := engine.Collect(tx.sql, sqlClosedBefore, []any{orderID}, scanClosed)
+	all, err := engine.Collect(tx.sql, sqlClosedBefore, []any{orderID}, ScanClosed)
 	byKey := map[string][]book.Remark{}
 	for _, r := range all {
 		byKey[r.Return] = append(byKey[r.Return], r)
@@ -142,7 +136,7 @@ func (tx *Tx) closeAgain(orderID string) error {
 		}
 	}
 	for key, said := range closed {
-		if said[0].Word != closedUndone {
+		if said[0].Word != ClosedUndone {
 			continue
 		}
 		if err := tx.undoAgain(orderID, key); err != nil {
@@ -167,7 +161,7 @@ func (tx *Tx) closeTicketAgain(t outbox.Ticket, said []book.Remark) error {
 	if err := outbox.LogOnTicket(tx.outboxTx, byRestoring, outbox.LogClosedAgain, t, outbox.Remarks{Reason: said[0].Word}); err != nil {
 		return err
 	}
-	ours := slices.ContainsFunc(said, func(r book.Remark) bool { return r.Word == closedPaid && noteIn(r).Key != "" })
+	ours := slices.ContainsFunc(said, func(r book.Remark) bool { return r.Word == ClosedPaid && noteIn(r).Key != "" })
 	if !ours { // what the backup had pending at the gateway has failed since
 		if err := tx.strikePayers(t, book.Comanda); err != nil {
 			return err
@@ -177,9 +171,9 @@ func (tx *Tx) closeTicketAgain(t outbox.Ticket, said []book.Remark) error {
 		return err
 	}
 	switch said[0].Word {
-	case closedUndone:
+	case ClosedUndone:
 		return tx.discard(t, whyUndone)
-	case closedDiscarded:
+	case ClosedDiscarded:
 		return tx.giveUp(t, whyClosedBefore)
 	}
 	return tx.payAgain(t, said)
@@ -207,9 +201,9 @@ func (tx *Tx) payAgain(t outbox.Ticket, said []book.Remark) error {
 	return tx.endTicketOf(b.OrderID, t.Key, byRestoring)
 }
 
-// paidBy is the remark for a refund that paid the return with a key; noteIn is its opposite.
-func paidBy(key string, amount money.Amount, m book.Movement) book.Remark {
-	return book.Remark{Says: book.Closed, Return: key, Word: closedPaid, Amount: amount, At: m.At, Names: []string{string(m.Way), m.GatewayID, m.OwnID, m.Key}}
+// PaidBy is the remark for a refund that paid the return with a key; noteIn is its opposite.
+func PaidBy(key string, amount money.Amount, m book.Movement) book.Remark {
+	return book.Remark{Says: book.Closed, Return: key, Word: ClosedPaid, Amount: amount, At: m.At, Names: []string{string(m.Way), m.GatewayID, m.OwnID, m.Key}}
 }
 
 func noteIn(r book.Remark) book.Movement {
@@ -250,4 +244,21 @@ func (tx *Tx) undoAgain(orderID, key string) error {
 		}
 	}
 	return nil
+}
+
+// ScanClosed reads a remark book.Closed: its key, word, names, amount and time.
+func ScanClosed(scan func(...any) error, r *book.Remark) (err error) {
+	var names, amount string
+	if err := scan(&r.Return, &r.Word, &names, &amount, &r.At); err != nil {
+		return err
+	}
+	r.Says = book.Closed
+	r.Amount, err = money.Parse(amount)
+	if err != nil {
+		return unreadable(err, "a remark on the refund", r.Return)
+	}
+	if names != "" {
+		err = json.Unmarshal([]byte(names), &r.Names)
+	}
+	return unreadable(err, "a remark on the refund", r.Return)
 }

@@ -3,7 +3,7 @@ package shop
 import "comanda/store/internal/outbox"
 
 // A look-up says whether a refund was sent, not whether it is still wanted: in the gap it may have been paid in cash, or
-// given up. So a refund of the gap is held until a person releases that very refund, from the list (restore_list.go) or
+// given up. So a refund of the gap is held until a person releases that very refund, from the list (package restore) or
 // by a confirmation of its own. It is looked up meanwhile, and goes to review if its gateway does not know it.
 
 // Conditions on a refund's row of outbox, and on an epoch e.
@@ -16,19 +16,20 @@ const (
 		OR EXISTS (SELECT 1 FROM sales WHERE order_id = outbox.aggregate_id AND first_at < e.caught_up_at))`
 	refundsAreReal = `EXISTS (SELECT 1 FROM targets WHERE name = '` + outbox.LedgerRefund + `' AND mode = 'real')`
 
-	isHeld = `EXISTS (SELECT 1 FROM epochs AS e WHERE outbox.gap_released_seq < e.seq
+	// IsHeldInGap selects the refunds that no person has released since an epoch put them in doubt.
+	IsHeldInGap = `EXISTS (SELECT 1 FROM epochs AS e WHERE outbox.gap_released_seq < e.seq
 		AND (` + doubtedInEpoch + ` OR (` + refundsAreReal + ` AND ` + cameBeforeCatchUp + ` AND ` + inGap + `)))`
 
-	// A part that was entered after a restore, for an order from before it, may repeat one that the file has forgotten. Only
-	// a confirmation that was given after its presumed send has seen that warning.
-	isPartAfterGap = `(outbox.effect_type || '' = '` + outbox.TicketPartRefund + `'
+	// IsPartAfterGap selects the parts that were entered after a restore, for an order from before it. They may repeat one
+	// that the file has forgotten. Only a confirmation that was given after its presumed send has seen that warning.
+	IsPartAfterGap = `(outbox.effect_type || '' = '` + outbox.TicketPartRefund + `'
 		AND EXISTS (SELECT 1 FROM epochs AS e WHERE e.seq < outbox.seq AND ` + inGap + `)
 		AND NOT EXISTS (SELECT 1 FROM attempts AS a WHERE a.ticket_id = outbox.id AND ` + outbox.IsPresumed + ` AND a.seq < outbox.gap_released_seq))`
 )
 
 const (
-	sqlHeld         = `SELECT 1 FROM outbox WHERE id = $1 AND ` + isHeld
-	sqlPartAfterGap = `SELECT 1 FROM outbox WHERE id = $1 AND EXISTS (SELECT 1 FROM attempts WHERE ticket_id = $1 AND ` + outbox.IsPresumed + `) AND ` + isPartAfterGap
+	sqlHeld         = `SELECT 1 FROM outbox WHERE id = $1 AND ` + IsHeldInGap
+	sqlPartAfterGap = `SELECT 1 FROM outbox WHERE id = $1 AND EXISTS (SELECT 1 FROM attempts WHERE ticket_id = $1 AND ` + outbox.IsPresumed + `) AND ` + IsPartAfterGap
 )
 
 // gateOfGap says why a refund that its order's book lets go must wait all the same, or returns the zero value.
@@ -118,9 +119,9 @@ const (
 	sqlReleaseFromGap = `UPDATE outbox SET gap_released_seq = $2, gap_parked_seq = 0 WHERE id = $1 AND ` + outbox.IsRefundType
 )
 
-// releaseFromGap notes that a person wants a refund to go out, whatever the file has forgotten so far. It leaves other
+// ReleaseFromGap notes that a person wants a refund to go out, whatever the file has forgotten so far. It leaves other
 // tickets alone.
-func (tx *Tx) releaseFromGap(ticket int64) error {
+func ReleaseFromGap(tx *Tx, ticket int64) error {
 	restored, err := tx.sql.Find(sqlWasRestored, nil, new(int64))
 	if err != nil {
 		return err

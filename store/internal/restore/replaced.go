@@ -1,4 +1,4 @@
-package shop
+package restore
 
 import (
 	"cmp"
@@ -12,7 +12,14 @@ import (
 	"comanda/store/internal/backup"
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
+	"comanda/store/internal/shop"
 )
+
+// ReadClosed is backup.Above.ReadClosed.
+func ReadClosed(ctx context.Context, path string) (backup.KeepClosed, error) {
+	closed, err := closedIn(ctx, path)
+	return func(tx *outbox.Tx) (backup.GapRefunds, error) { return shop.KeepClosed(shop.In(tx), closed) }, err
+}
 
 // replacedFile reads the file that a restore replaces. It may be damaged or of an older schema, so it is neither opened nor
 // upgraded, and only the rows that are needed are read.
@@ -46,7 +53,7 @@ func (f replacedFile) has(table string) bool {
 const sqlReplacedHasCodes = `SELECT 1 FROM pragma_table_info('operator_log') WHERE name = 'was_cause_args'`
 
 // closedIn lists the refunds that a file has closed without sending them. After an error it returns those that it had read.
-func closedIn(ctx context.Context, path string) (all []closedRefund, err error) {
+func closedIn(ctx context.Context, path string) (all []shop.ClosedRefund, err error) {
 	err = engine.Inspect(ctx, path, func(conn *sql.Conn) error {
 		f := replacedFile{ctx: ctx, conn: conn}
 		f.hasCodes = conn.QueryRowContext(ctx, sqlReplacedHasCodes).Scan(new(int64)) == nil
@@ -80,25 +87,25 @@ const (
 )
 
 // closedTickets takes a ticket that was done by hand as paid in full, in a way that nobody named.
-func (f replacedFile) closedTickets() (all []closedRefund, err error) {
+func (f replacedFile) closedTickets() (all []shop.ClosedRefund, err error) {
 	err = f.each(f.either(sqlClosedTickets, sqlOldClosedTickets), nil, func(scan func(...any) error) error {
-		var c closedRefund
+		var c shop.ClosedRefund
 		var payload string
 		var byHand, replaced bool
 		var at int64
 		if err := scan(&replaced, &c.TicketID, &c.OrderID, &c.Key, &payload, &byHand, &at); err != nil {
 			return err
 		}
-		c.Amount, c.Currency = RefundMoney(payload)
-		said := book.Remark{Says: book.Closed, Return: c.Key, Word: closedDiscarded}
+		c.Amount, c.Currency = shop.RefundMoney(payload)
+		said := book.Remark{Says: book.Closed, Return: c.Key, Word: shop.ClosedDiscarded}
 		amount, err := money.Parse(c.Amount)
 		readable := err == nil
 		if byHand && readable {
-			said = paidBy(c.Key, amount, book.Movement{OwnID: "restored " + c.Key, At: at})
+			said = shop.PaidBy(c.Key, amount, book.Movement{OwnID: "restored " + c.Key, At: at})
 		} else if replaced {
-			said = paidBy(c.Key, money.Amount{}, book.Movement{})
+			said = shop.PaidBy(c.Key, money.Amount{}, book.Movement{})
 		}
-		c.remarks = []book.Remark{said}
+		c.Remarks = []book.Remark{said}
 		all = append(all, c)
 		return nil
 	})
@@ -109,20 +116,20 @@ const sqlReplacedParts = `SELECT order_id, effect_key, refund_id, amount, to_acc
 	coalesce((SELECT currency FROM orders WHERE order_id = p.order_id), '') FROM part_refunds AS p ORDER BY seq`
 
 // addParts gives the closed parts their returns, and adds the undone ones that had no ticket.
-func (f replacedFile) addParts(all []closedRefund) ([]closedRefund, error) {
+func (f replacedFile) addParts(all []shop.ClosedRefund) ([]shop.ClosedRefund, error) {
 	byKey := map[string]int{}
 	for i, c := range all {
 		byKey[c.Key] = i
 	}
 	err := f.each(sqlReplacedParts, nil, func(scan func(...any) error) error {
-		var c closedRefund
+		var c shop.ClosedRefund
 		var toAccount, lines string
 		var undone bool
 		r := book.Return{Cause: book.ForPart, Promise: book.Stands}
 		if err := scan(&c.OrderID, &c.Key, &r.ID, &c.Amount, &toAccount, &lines, &r.Restock, &undone, &c.Currency); err != nil {
 			return err
 		}
-		c.remarks = []book.Remark{{Says: book.Closed, Return: c.Key, Word: closedUndone}}
+		c.Remarks = []book.Remark{{Says: book.Closed, Return: c.Key, Word: shop.ClosedUndone}}
 		i, closed := byKey[c.Key]
 		switch {
 		case undone && closed:
@@ -131,7 +138,7 @@ func (f replacedFile) addParts(all []closedRefund) ([]closedRefund, error) {
 			all = append(all, c)
 		case closed:
 			r.Key = c.Key
-			all[i].part = readablePart(r, c.Amount, toAccount, lines)
+			all[i].Part = readablePart(r, c.Amount, toAccount, lines)
 		}
 		return nil
 	})
@@ -162,26 +169,10 @@ const (
 	sqlOldStillToClose = `SELECT ` + stillToClose + `action = 'ticket closed as before the restore'))) ORDER BY seq`
 )
 
-func scanClosed(scan func(...any) error, r *book.Remark) (err error) {
-	var names, amount string
-	if err := scan(&r.Return, &r.Word, &names, &amount, &r.At); err != nil {
-		return err
-	}
-	r.Says = book.Closed
-	r.Amount, err = money.Parse(amount)
-	if err != nil {
-		return unreadable(err, "a remark on the refund", r.Return)
-	}
-	if names != "" {
-		err = json.Unmarshal([]byte(names), &r.Names)
-	}
-	return unreadable(err, "a remark on the refund", r.Return)
-}
-
 // addBook names the refunds that paid each return, and adds what an earlier restore had still to close.
-func (f replacedFile) addBook(all []closedRefund) ([]closedRefund, error) {
+func (f replacedFile) addBook(all []shop.ClosedRefund) ([]shop.ClosedRefund, error) {
 	for i, c := range all {
-		if c.remarks[0].Word != closedPaid {
+		if c.Remarks[0].Word != shop.ClosedPaid {
 			continue
 		}
 		payers, err := f.payers(c)
@@ -189,19 +180,19 @@ func (f replacedFile) addBook(all []closedRefund) ([]closedRefund, error) {
 			return all, err
 		}
 		if len(payers) > 0 {
-			all[i].remarks = payers
+			all[i].Remarks = payers
 		}
 	}
 	err := f.each(f.either(sqlStillToClose, sqlOldStillToClose), nil, func(scan func(...any) error) error {
 		var orderID string
 		var r book.Remark
-		if err := scanClosed(func(into ...any) error { return scan(append([]any{&orderID}, into...)...) }, &r); err != nil {
+		if err := shop.ScanClosed(func(into ...any) error { return scan(append([]any{&orderID}, into...)...) }, &r); err != nil {
 			return err
 		}
 		if len(all) == 0 || all[len(all)-1].Key != r.Return {
-			all = append(all, closedRefund{GapRefund: backup.GapRefund{OrderID: orderID, Key: r.Return}})
+			all = append(all, shop.ClosedRefund{GapRefund: backup.GapRefund{OrderID: orderID, Key: r.Return}})
 		}
-		all[len(all)-1].remarks = append(all[len(all)-1].remarks, r)
+		all[len(all)-1].Remarks = append(all[len(all)-1].Remarks, r)
 		return nil
 	})
 	return all, err
@@ -209,17 +200,17 @@ func (f replacedFile) addBook(all []closedRefund) ([]closedRefund, error) {
 
 const (
 	// The replaced file may be of an older release.
-	sqlReplacedMovements = `SELECT ` + firstMovementColumns + `, 0, 0, 0 FROM movements WHERE order_id = $1 ORDER BY seq`
+	sqlReplacedMovements = `SELECT ` + shop.FirstMovementColumns + `, 0, 0, 0 FROM movements WHERE order_id = $1 ORDER BY seq`
 	sqlReplacedRemarks   = `SELECT seq, says, effect_key, refund, other FROM remarks WHERE order_id = $1 AND refund <> 0 ORDER BY seq`
 )
 
 // payers are the refunds, made elsewhere or noted by a person, that pay a return.
-func (f replacedFile) payers(c closedRefund) (all []book.Remark, err error) {
+func (f replacedFile) payers(c shop.ClosedRefund) (all []book.Remark, err error) {
 	facts := book.Facts{Order: book.Order{ID: c.OrderID, Currency: c.Currency}}
 	args := []any{c.OrderID}
 	err = f.each(sqlReplacedMovements, args, func(scan func(...any) error) error {
 		var m book.Movement
-		err := scanMovement(scan, &m)
+		err := shop.ScanMovement(scan, &m)
 		facts.Movements = append(facts.Movements, m)
 		return err
 	})
@@ -239,12 +230,12 @@ func (f replacedFile) payers(c closedRefund) (all []book.Remark, err error) {
 		if !r.Counts || !slices.Contains(r.Pays, c.Key) {
 			continue
 		}
-		note := book.Movement{GatewayID: r.Reference, OwnID: "restored " + Digits(r.ID), At: r.At}
+		note := book.Movement{GatewayID: r.Reference, OwnID: "restored " + shop.Digits(r.ID), At: r.At}
 		if i := slices.IndexFunc(r.Movements, func(m book.Movement) bool { return m.Teller == book.Person }); i >= 0 {
 			m := r.Movements[i]
 			note.Way, note.GatewayID, note.OwnID, note.Key = m.Way, m.GatewayID, m.OwnID, m.Key
 		}
-		all = append(all, paidBy(c.Key, r.Amount, note))
+		all = append(all, shop.PaidBy(c.Key, r.Amount, note))
 	}
 	return all, nil
 }

@@ -1,18 +1,21 @@
-package shop
+package restore
 
 import (
 	"fmt"
 	"slices"
 	"testing"
 
+	"comanda/store/internal/outbox"
+	"comanda/store/internal/outbox/outboxtest"
 	"comanda/store/pgtest"
 )
 
 func TestClosedRefundsOfAFileOfSchema32(t *testing.T) {
 	pgtest.FileOnly(t, "backups")
-	path := emptyPath(t)
-	mustMigrate(t, path, steps(t)[:32])
-	byHand(t, path, `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, status, processed_at)
+	layer := outboxtest.OnOutbox(func(db *outbox.DB) *outbox.DB { return db })
+	path := outboxtest.EmptyPath(t)
+	layer.Migrate(t, path, outboxtest.Steps(t)[:32])
+	layer.ByHand(t, path, `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, status, processed_at)
 		SELECT 'O', 'part_refund', '{"amount":3.00,"currency":"MXN"}', column1, column2, column3
 		FROM (VALUES ('slip', 'discarded', 1), ('given up', 'discarded', 1), ('cash', 'done', 1), ('sent', 'done', 1), ('open', 'pending', NULL));
 	INSERT INTO ledger (effect_key, order_id, effect_type, status, how) VALUES ('cash', 'O', 'part_refund', 'done', 'by hand'), ('sent', 'O', 'part_refund', 'done', 'local');
@@ -21,7 +24,7 @@ func TestClosedRefundsOfAFileOfSchema32(t *testing.T) {
 	all, err := closedIn(t.Context(), path)
 	var got []string
 	for _, c := range all {
-		got = append(got, fmt.Sprint(c.Key, " ", c.remarks[0].Word, " ", c.part != nil))
+		got = append(got, fmt.Sprint(c.Key, " ", c.Remarks[0].Word, " ", c.Part != nil))
 	}
 	if want := []string{"slip undone false", "given up discarded false", "cash paid true"}; err != nil || !slices.Equal(got, want) {
 		t.Errorf("closed: %q, want %q (%v)", got, want, err)
