@@ -15,10 +15,10 @@ func CheckAddress(setting, address, insecureFlag string, plainHTTP bool) error {
 		return nil
 	}
 	err := egress.Check(address, plainHTTP)
-	switch {
-	case errors.Is(err, egress.ErrPlain):
+	if errors.Is(err, egress.ErrPlain) {
 		return translate.Errorf("%s %w: give an address with https, or %s if the way there is your own", setting, err, translate.Phrase(insecureFlag))
-	case err != nil:
+	}
+	if err != nil {
 		return fmt.Errorf("%s %w", setting, err)
 	}
 	return nil

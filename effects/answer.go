@@ -2,6 +2,7 @@ package effects
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -49,10 +50,11 @@ type answer struct {
 	secrets    []string // our secrets, to be hidden if the target echoes them
 }
 
+// read takes in a response, and at most so many bytes of its body.
 func (t *Target) read(ctx context.Context, res *http.Response, most int) *answer {
 	a := &answer{status: res.StatusCode, header: res.Header, retryAfter: retryafter.Read(res.Header, t.now()), secrets: t.secrets,
 		key: strings.Trim(res.Header.Get("Idempotency-Key"), `"`), replayed: isReplay(res.Header)}
-	if res.StatusCode >= 300 && res.StatusCode < 400 {
+	if a.isRedirect() {
 		a.location = a.hide(whereTo(res))
 	}
 	if res.StatusCode < 200 { // a switch of protocols: the body is the bare connection, which knows no deadline
@@ -60,21 +62,22 @@ func (t *Target) read(ctx context.Context, res *http.Response, most int) *answer
 		return a
 	}
 	body, err := io.ReadAll(io.LimitReader(res.Body, int64(most)+1))
-	switch {
-	case err != nil && ctx.Err() != nil:
-		a.cut = ctx.Err()
-	case err != nil:
-		a.cut = err
-	case len(body) > most:
-		a.tooLong, a.cut = true, fmt.Errorf("its answer is longer than %d KiB", most>>10)
-	default:
-		body = inUTF8(body, res.Header.Get("Content-Type"))
-		a.body, a.object = body, object(body)
-		a.json = a.object != nil || (json.Valid(body) && utf8.Valid(body))
-		if d, explains := t.conf.Dialect.(interface{ Cause(int, []byte) string }); explains && !a.ok() {
-			a.cause = d.Cause(a.status, body)
-		}
-		a.ambiguous = a.json && a.object == nil && bytes.HasPrefix(bytes.TrimSpace(body), []byte("{"))
+	if err != nil {
+		a.cut = cmp.Or(ctx.Err(), err) // the end of the time says more than the broken read that it causes
+		return a
+	}
+	if len(body) > most {
+		a.tooLong = true
+		a.cut = fmt.Errorf("its answer is longer than %d KiB", most>>10)
+		return a
+	}
+	a.body = inUTF8(body, res.Header.Get("Content-Type"))
+	a.object = object(a.body)
+	a.json = a.object != nil || (json.Valid(a.body) && utf8.Valid(a.body))
+	a.ambiguous = a.json && a.object == nil && a.beginsAsObject()
+	dialect, explains := t.conf.Dialect.(interface{ Cause(int, []byte) string })
+	if explains && !a.ok() {
+		a.cause = dialect.Cause(a.status, a.body)
 	}
 	return a
 }
@@ -85,7 +88,8 @@ func inUTF8(body []byte, contentType string) []byte {
 		return bytes.TrimPrefix(body, []byte("\ufeff"))
 	}
 	named := encoding.Nop
-	switch _, params, _ := mime.ParseMediaType(contentType); bare(params["charset"]) {
+	_, params, _ := mime.ParseMediaType(contentType) // one that can't be read names no character set
+	switch bare(params["charset"]) {
 	case "iso88591", "latin1", "windows1252":
 		named = charmap.Windows1252
 	case "utf16", "utf16le":
@@ -93,10 +97,11 @@ func inUTF8(body []byte, contentType string) []byte {
 	case "utf16be":
 		named = unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM)
 	}
-	if converted, _, err := transform.Bytes(unicode.BOMOverride(named.NewDecoder()), body); err == nil {
-		return converted
+	converted, _, err := transform.Bytes(unicode.BOMOverride(named.NewDecoder()), body)
+	if err != nil {
+		return body
 	}
-	return body
+	return converted
 }
 
 // replayHeader matches Stripe's Idempotent-Replayed and its spellings elsewhere.
@@ -113,9 +118,13 @@ func isReplay(h http.Header) bool {
 
 // whereTo is where a redirect points, without a query.
 func whereTo(res *http.Response) string {
+	const unreadable = "an address that can't be read"
 	u, err := url.Parse(res.Header.Get("Location"))
-	if err != nil || u.String() == "" {
-		return "an address that can't be read"
+	if err != nil {
+		return unreadable
+	}
+	if u.String() == "" {
+		return unreadable
 	}
 	if res.Request != nil && res.Request.URL != nil {
 		u = res.Request.URL.ResolveReference(u)
@@ -132,7 +141,8 @@ func object(body []byte) map[string]json.RawMessage {
 	o := make(map[string]json.RawMessage, len(members))
 	names := make(map[string]bool, len(members))
 	for _, m := range members {
-		o[m.name], names[m.folded] = m.value, true
+		o[m.name] = m.value
+		names[m.folded] = true
 	}
 	if len(names) < len(members) {
 		return nil
@@ -144,9 +154,20 @@ func object(body []byte) map[string]json.RawMessage {
 // reused connection, the second answer would otherwise pass for that of the next request.
 func (a *answer) isToAnother(key string) bool { return a.key != "" && a.key != key }
 
+// isJSON reports whether the body is one JSON object. The field json is true of other JSON too.
 func (a *answer) isJSON() bool { return a.object != nil }
 
 func (a *answer) ok() bool { return a.status >= 200 && a.status < 300 }
+
+func (a *answer) isRedirect() bool { return a.status >= 300 && a.status < 400 }
+
+// isWhole reports whether the body was read to its end.
+func (a *answer) isWhole() bool { return a.cut == nil }
+
+// isBlank reports whether nothing but white space was read of the body.
+func (a *answer) isBlank() bool { return len(bytes.TrimSpace(a.body)) == 0 }
+
+func (a *answer) beginsAsObject() bool { return bytes.HasPrefix(bytes.TrimSpace(a.body), []byte("{")) }
 
 // text is a member as text, without our secrets.
 func (a *answer) text(name string) string { return a.hide(scalar(a.object[name])) }
@@ -195,8 +216,10 @@ func (a *answer) says() string { return a.reason().Error() }
 
 // reason is says for a person who may speak another language.
 func (a *answer) reason() error {
-	s, cause := a.statusLine(), translate.Phrase(a.cause)
-	switch m := a.message(); {
+	s := a.statusLine()
+	cause := translate.Phrase(a.cause)
+	m := a.message()
+	switch {
 	case a.location != "" && cause == "":
 		return translate.Errorf("the target moved to %s (%s)", a.location, s)
 	case a.location != "":
@@ -229,10 +252,13 @@ func (a *answer) message() string {
 		return m
 	}
 	var inner struct{ Message string }
-	if json.Unmarshal(a.object["error"], &inner) == nil && inner.Message != "" {
-		return clean(a.hide(inner.Message), 200)
+	if err := json.Unmarshal(a.object["error"], &inner); err != nil {
+		return ""
 	}
-	return ""
+	if inner.Message == "" {
+		return ""
+	}
+	return clean(a.hide(inner.Message), 200)
 }
 
 // RetryAfter reads the header of that name.

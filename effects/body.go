@@ -16,30 +16,40 @@ import (
 // refund or of stock may name no member twice and can't overrule the three, which the gate and the ledger go by.
 func Body(payload, orderID, effectType, effectKey string) ([]byte, error) {
 	members, twice, err := objectMembers([]byte(payload))
-	own := store.IsOwnEffect(effectType)
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, undecodable("%v", err)
-	case twice && !own:
+	}
+	own := store.IsOwnEffect(effectType)
+	if twice && !own {
 		return nil, undecodable("a member stands in it twice")
 	}
 	var ours []member
-	for _, one := range [][2]string{{"order_id", orderID}, {"effect_type", effectType}, {"effect_key", effectKey}} {
-		if !utf8.ValidString(one[1]) { // JSON encoding could make two such values equal
+	for _, id := range []struct{ name, text string }{{"order_id", orderID}, {"effect_type", effectType}, {"effect_key", effectKey}} {
+		if !utf8.ValidString(id.text) { // JSON encoding could make two such values equal
 			return nil, undecodable("what names it is not valid UTF-8")
 		}
-		name, value := one[0], []byte(quoted(one[1]))
-		if own && slices.ContainsFunc(members, func(m member) bool { return m.name == name && !bytes.Equal(m.value, value) }) {
+		value := []byte(quoted(id.text))
+		overrules := func(m member) bool { return m.name == id.name && !bytes.Equal(m.value, value) }
+		if own && slices.ContainsFunc(members, overrules) {
 			continue
 		}
-		ours = append(ours, member{name: name, value: value})
+		ours = append(ours, member{name: id.name, value: value})
 		// Many receivers ignore case, and take the last.
-		members = slices.DeleteFunc(members, func(m member) bool { return m.name == name || (!own && m.folded == name) })
+		givesWay := func(m member) bool { return m.name == id.name || (!own && m.folded == id.name) }
+		members = slices.DeleteFunc(members, givesWay)
 	}
-	var body []byte
-	for _, m := range append(ours, members...) {
-		body = append(append(body, ","+quoted(m.name)+":"...), m.value...)
+	return objectOf(append(ours, members...)), nil
+}
+
+// objectOf writes members as a compact JSON object.
+func objectOf(members []member) []byte {
+	text := []byte{'{'}
+	for i, m := range members {
+		if i > 0 {
+			text = append(text, ',')
+		}
+		text = append(text, quoted(m.name)+":"...)
+		text = append(text, m.value...)
 	}
-	body[0] = '{'
-	return append(body, '}'), nil
+	return append(text, '}')
 }

@@ -11,16 +11,41 @@ import (
 // otherwise: the centre's refusal pauses the target, and anything else counts as being offline.
 func weighCentre(a *answer, l store.Letter) store.Reply {
 	r := store.Reply{Evidence: store.Unknown, Status: a.status, Detail: a.says()}
-	var said store.ReportAnswer
+	receipt := centreReceipt(a, l)
 	switch {
-	case a.ok() && json.Unmarshal(a.body, &said) == nil && said.Receipt() != "" && said.Key == scalar(object(l.Body)["effect_key"]):
-		r.Evidence, r.Receipt = store.Happened, said.Receipt()
-	case a.isJSON() && a.status >= 400 && a.status < 500 && a.status != http.StatusTooManyRequests && a.text("type") != "/problems/bad-json":
+	case receipt != "":
+		r.Evidence = store.Happened
+		r.Receipt = receipt
+	case centreRefuses(a):
 		r.Evidence = store.Denied
 	case a.ok():
-		r.Unreachable, r.Detail = true, r.Detail+": this is no answer of a centre, so check its url"
+		r.Unreachable = true
+		r.Detail += ": this is no answer of a centre, so check its url"
 	default:
 		r.Unreachable = true
 	}
 	return r
+}
+
+// centreReceipt is the receipt that a centre has given for this very report, or "".
+func centreReceipt(a *answer, l store.Letter) string {
+	if !a.ok() {
+		return ""
+	}
+	var said store.ReportAnswer
+	if err := json.Unmarshal(a.body, &said); err != nil {
+		return ""
+	}
+	if said.Key != scalar(object(l.Body)["effect_key"]) {
+		return ""
+	}
+	return said.Receipt()
+}
+
+// centreRefuses reports whether the centre itself has said no, and would say so again.
+func centreRefuses(a *answer) bool {
+	clientError := a.status >= 400 && a.status < 500
+	// A report is always JSON, so one that was not has been damaged on the way.
+	mayPass := a.status == http.StatusTooManyRequests || a.text("type") == "/problems/bad-json"
+	return a.isJSON() && clientError && !mayPass
 }

@@ -1,12 +1,8 @@
 package effects
 
 import (
-	"bytes"
 	"cmp"
-	"context"
-	"errors"
 	"net/http"
-	"strings"
 
 	"comanda/store"
 )
@@ -48,7 +44,7 @@ func (ownFormat) Found(store.Outgoing, int, http.Header, []byte) (w store.Word, 
 
 // readable reports whether a dialect may judge an answer: whole, and JSON or empty. A captive portal answers 200 too.
 func (a *answer) readable() bool {
-	return a.cut == nil && !a.ambiguous && (a.json || len(bytes.TrimSpace(a.body)) == 0)
+	return a.isWhole() && !a.ambiguous && (a.json || a.isBlank())
 }
 
 // told is a word's detail and receipt, fit for a ticket's story. An expression that failed is the word "unknown".
@@ -74,30 +70,49 @@ func (t *Target) weighWord(a *answer, key string, r store.Reply) (store.Reply, b
 		return r, false
 	}
 	r.Detail = detail
-	decisive := a.ok() || r.Evidence == store.Rejected
-	heard := decisive || a.status == http.StatusConflict || (a.status == http.StatusNotFound && a.json)
-	as := func(e store.Evidence) (store.Reply, bool) {
-		r.Evidence, r.Receipt, r.Unreachable, r.Final = e, receipt, false, e == store.Rejected || e == store.Failed
-		return r, true
-	}
+	rejectedByStatus := r.Evidence == store.Rejected
+	// The status alone would have ended the ticket.
+	decisive := a.ok() || rejectedByStatus
+	// The target itself says that it does not know something. A 404 that is no JSON may be a proxy's.
+	notFound := a.status == http.StatusNotFound && a.json
+	// The target itself has looked at the request.
+	heard := decisive || notFound || a.status == http.StatusConflict
+
 	switch {
-	case is == "done" && a.ok(), decisive && (is == "pending" || is == "failed" || is == "rejected"), heard && (is == "unclear" || is == "not yet"):
-		return as(store.Evidence(is))
+	case is == "done" && a.ok():
+		return withEvidence(r, store.Happened, receipt), true
+	case is == "pending" && decisive:
+		return withEvidence(r, store.Accepted, receipt), true
+	case is == "failed" && decisive:
+		return withEvidence(r, store.Failed, receipt), true
+	case is == "rejected" && decisive, is == "refused" && (decisive || notFound):
+		return withEvidence(r, store.Rejected, receipt), true
+	case is == "unclear" && heard:
+		return withEvidence(r, store.Doubtful, receipt), true
+	case is == "not yet" && heard:
+		return withEvidence(r, store.NotYet, receipt), true
 	case is == "offline" && (heard || a.status == http.StatusLocked):
-		as(store.NotSent)
+		r = withEvidence(r, store.NotSent, receipt)
 		r.Unreachable = true
 		return r, true
-	case is == "refused" && (decisive || (heard && a.status == http.StatusNotFound)):
-		return as(store.Rejected)
 	case is == "ask" && heard:
-		refused := r.Evidence == store.Rejected // the target keeps that answer, also if the other refund fails later
-		as(store.Unknown)
-		r.MadeBefore, r.Final = true, refused
+		r = withEvidence(r, store.Unknown, receipt)
+		r.MadeBefore = true
+		r.Final = rejectedByStatus // the target keeps that answer, also if the other refund fails later
 		return r, true
 	case decisive:
-		return as(store.Unknown) // no outage: the target may keep an error for this key alone
+		return withEvidence(r, store.Unknown, receipt), true // no outage: the target may keep an error for this key alone
 	}
 	return r, true
+}
+
+// withEvidence is a reply as the dialect's word has corrected it. Such a word shows that the target was reached.
+func withEvidence(r store.Reply, e store.Evidence, receipt string) store.Reply {
+	r.Evidence = e
+	r.Receipt = receipt
+	r.Unreachable = false
+	r.Final = e == store.Rejected || e == store.Failed
+	return r
 }
 
 // tellWord is weighWord for the answer to a lookup, which is JSON and does not concern the request.
@@ -114,58 +129,14 @@ func (t *Target) tellWord(a *answer, o store.Outgoing, f store.Finding) (store.F
 		return f, false
 	}
 	f.Detail = "the lookup answered " + detail
-	if a.ok() || (a.status == http.StatusNotFound && is == "absent") {
-		f.Knowledge, f.Receipt, f.Unreachable = cmp.Or(findings[is], store.Unclear), receipt, is == "offline"
+	statusAllowsWord := a.ok() || (a.status == http.StatusNotFound && is == "absent")
+	if statusAllowsWord {
+		f.Knowledge = cmp.Or(findings[is], store.Unclear)
+		f.Receipt = receipt
+		f.Unreachable = is == "offline"
 	}
 	return f, true
 }
 
 var findings = map[string]store.Knowledge{"done": store.Found, "pending": store.FoundPending, "failed": store.FoundFailed,
 	"rejected": store.FoundFailed, "absent": store.Absent, "not yet": store.CouldNotAsk, "offline": store.CouldNotAsk}
-
-// askedLetter is the dialect's letter after its questions.
-func (t *Target) askedLetter(ctx context.Context, o store.Outgoing) (none store.Letter, _ error) {
-	asked, err := t.ask(ctx, o, t.conf.Dialect.Question)
-	if err != nil {
-		return none, err
-	}
-	d, twice := t.conf.Dialect.(TwiceAskingDialect)
-	if !twice {
-		return t.conf.Dialect.Letter(o, asked)
-	}
-	also, err := t.ask(ctx, o, d.Also)
-	if err != nil {
-		return none, err
-	}
-	return d.LetterAfter(o, asked, also)
-}
-
-// ask puts a question of the dialect, if it has one, and returns the answer. The error is a *store.Unprepared if another
-// try may help.
-func (t *Target) ask(ctx context.Context, o store.Outgoing, question func(store.Outgoing) (store.Letter, error)) ([]byte, error) {
-	q, err := question(o)
-	if err != nil || q.URL == "" {
-		return nil, err
-	}
-	x := t.request(ctx, t.lists, q) // an order of many lines is as long as a list
-	r := x.unanswered(q.URL)
-	if a := x.answer; a != nil {
-		r = t.weighStatus(a)
-		word, _ := t.weighWord(a, o.Key, r)
-		switch {
-		case a.miss() != "":
-			r = a.outage(a.miss())
-		case word.Evidence == store.NotYet, word.Evidence == store.NotSent:
-			r = word
-		case a.ok() && a.json:
-			return a.body, nil
-		case r.Evidence != store.Denied && !r.Unreachable, a.tooLong:
-			return nil, errors.New("nothing was sent: ask was answered " + r.Detail)
-		}
-	}
-	if r.Evidence != store.NotYet && r.Evidence != store.Denied {
-		r.Evidence, r.Unreachable = store.NotSent, true
-	}
-	r.Detail = "nothing was sent, since ask failed: " + strings.TrimPrefix(r.Detail, "sent to ")
-	return nil, &store.Unprepared{Reply: r}
-}

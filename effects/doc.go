@@ -4,5 +4,6 @@
 // the request once and classifies the answer; the relay decides what follows (TestEvilGateway). Without an address the
 // effect is simulated by a row in external_effects_log.
 //
-// README.md shows how to add an effect.
+// Begin with issue_refund.go, which says where an effect is made and why it happens once. README.md shows how to add
+// an effect.
 package effects

@@ -7,10 +7,18 @@ import (
 	"comanda/store"
 )
 
-// aboveZero is a quantity as the director writes it: whole, or with up to five decimals for goods by weight.
-var aboveZero = regexp.MustCompile(`^(?:[1-9][0-9]{0,9}(?:\.[0-9]{1,5})?|0\.[0-9]{0,4}[1-9][0-9]{0,4})$`)
-
 // InventorySync takes one SKU of an order off the stock: payload {"sku":"CF-ARA-500","quantity":12}, or 1.250 by weight.
+// Its key is inventory:ORD-2041:CF-ARA-500. Without the SKU in it, the articles of an order would count as one effect.
+// This type only names the effect and checks its payload.
+//
+// Without --inventory-url the movement is simulated. It is then a row in external_effects_log, which Tx.SettleLocal
+// writes (store/internal/outbox/settle.go) in step 4 of relay/relay.go. It happens once because the same transaction
+// first inserts the key into the ledger, where it is unique, and writes the movement only if that row is new.
+//
+// With --inventory-url the warehouse changes its stock, when [Target.Send] posts the ticket to it in step 5 of
+// relay/send.go. It happens once because every repeat has the same Idempotency-Key, which the warehouse recognises. A
+// send whose answer was lost is repeated only while the warehouse surely remembers that key. After that the relay looks
+// the movement up or asks a person (Remote.plan in relay/lane_rules.go).
 type InventorySync struct{}
 
 // Kind implements relay.Effect.
@@ -20,6 +28,9 @@ func (InventorySync) Kind() store.Kind {
 		Mark: "E", Does: "changes stock", Resource: "warehouse system", SharedWith: "the stock count", Rank: 2,
 	}
 }
+
+// aboveZero is a quantity as the director writes it: whole, or with up to five decimals for goods by weight.
+var aboveZero = regexp.MustCompile(`^(?:[1-9][0-9]{0,9}(?:\.[0-9]{1,5})?|0\.[0-9]{0,4}[1-9][0-9]{0,4})$`)
 
 // Check implements relay.Checker.
 func (InventorySync) Check(payload string) error {

@@ -7,7 +7,17 @@ import (
 	"comanda/store"
 )
 
-// IssueRefund gives a deposit back: payload {"amount":2154.00,"currency":"MXN"}.
+// IssueRefund gives a deposit back: payload {"amount":2154.00,"currency":"MXN"}. Its key is refund:ORD-2041, so the
+// outbox holds one such ticket for an order. This type only names the effect and checks its payload.
+//
+// Without --refund-url the refund is simulated. It is then a row in external_effects_log, which Tx.SettleLocal writes
+// (store/internal/outbox/settle.go) in step 4 of relay/relay.go. It happens once because the same transaction first
+// inserts the key into the ledger, where it is unique, and writes the refund only if that row is new.
+//
+// With --refund-url the gateway makes the refund, when [Target.Send] posts the ticket to it in step 5 of relay/send.go.
+// No transaction reaches that far. It happens once because every repeat has the same Idempotency-Key, which the gateway
+// recognises. A send whose answer was lost is repeated only while the gateway surely remembers that key. After that
+// the relay looks the refund up or asks a person (Remote.plan in relay/lane_rules.go).
 type IssueRefund struct{}
 
 // Kind implements relay.Effect.

@@ -20,7 +20,8 @@ func keySum(o store.Outgoing, payment string) [sha256.Size]byte {
 // uuidKey is a key of 36 letters, digits and hyphens: a UUID of version 8 (RFC 9562, 5.8).
 func uuidKey(o store.Outgoing) string {
 	b := keySum(o, o.Refs()["payment"])
-	b[6], b[8] = b[6]&0x0F|0x80, b[8]&0x3F|0x80
+	b[6] = b[6]&0x0F | 0x80 // the version
+	b[8] = b[8]&0x3F | 0x80 // the variant
 	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:16])
 }
 
@@ -56,7 +57,9 @@ const maxWireKey = 255
 func WireKey(key string) string {
 	var b strings.Builder
 	for i := range len(key) {
-		if c := key[i]; c < 0x21 || c > 0x7E || c == '"' || c == '\\' {
+		c := key[i]
+		visible := c >= 0x21 && c <= 0x7E
+		if !visible || c == '"' || c == '\\' {
 			fmt.Fprintf(&b, "%%%02X", c)
 		} else {
 			b.WriteByte(c)

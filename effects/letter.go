@@ -20,15 +20,32 @@ const KeyInBody = "body"
 // says why a person must see to the ticket.
 func (t *Target) Letter(ctx context.Context, o store.Outgoing) (store.Letter, error) {
 	o.Key = t.Key(o)
-	l, err := t.askedLetter(ctx, o)
-	if err == nil && !l.Mapped {
-		l.Body, err = Body(o.Payload, o.OrderID, o.LedgerType, o.EffectKey)
-	}
-	if err == nil && t.conf.KeyHeader == KeyInBody && !bytes.Contains(l.Body, []byte(o.Key)) && !bytes.Contains(l.Body, []byte(url.QueryEscape(o.Key))) {
-		err = errors.New(`nothing was sent: key = "body", and send does not write .key into it`)
-	}
+	l, err := t.letterWithBody(ctx, o)
 	l.Key = o.Key
 	return t.addressed(l), err
+}
+
+// letterWithBody is the dialect's letter, with comanda's own body where the dialect has written none.
+func (t *Target) letterWithBody(ctx context.Context, o store.Outgoing) (store.Letter, error) {
+	l, err := t.askedLetter(ctx, o)
+	if err != nil {
+		return l, err
+	}
+	if !l.Mapped {
+		l.Body, err = Body(o.Payload, o.OrderID, o.LedgerType, o.EffectKey)
+		if err != nil {
+			return l, err
+		}
+	}
+	if t.conf.KeyHeader == KeyInBody && !hasKey(l.Body, o.Key) { // the target could not recognise a repeat
+		return l, errors.New(`nothing was sent: key = "body", and send does not write .key into it`)
+	}
+	return l, nil
+}
+
+// hasKey reports whether a body holds a key, as it is or as a form has it.
+func hasKey(body []byte, key string) bool {
+	return bytes.Contains(body, []byte(key)) || bytes.Contains(body, []byte(url.QueryEscape(key)))
 }
 
 // Key is a ticket's key on the wire, after o.Retired earlier ones.
@@ -45,12 +62,12 @@ func (t *Target) addressed(l store.Letter) store.Letter {
 	l.URL, _, _ = strings.Cut(cmp.Or(l.URL, t.conf.URL), "?")
 	header := map[string]string{"Content-Type": "application/json"}
 	maps.Copy(header, l.Header)
-	switch name := http.CanonicalHeaderKey(cmp.Or(t.conf.KeyHeader, "Idempotency-Key")); {
-	case t.conf.KeyHeader == KeyInBody:
-	case t.conf.QuoteKey:
-		header[name] = `"{key}"`
-	default:
-		header[name] = "{key}"
+	if t.conf.KeyHeader != KeyInBody {
+		name := http.CanonicalHeaderKey(cmp.Or(t.conf.KeyHeader, "Idempotency-Key"))
+		header[name] = "{key}" // filled in by posted
+		if t.conf.QuoteKey {
+			header[name] = `"{key}"`
+		}
 	}
 	l.Header = header
 	return l

@@ -1,7 +1,6 @@
 package effects
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -41,8 +40,8 @@ func (t *Target) List(ctx context.Context, o store.Outgoing) (l store.Listing) {
 	if !ok {
 		return l
 	}
-	pages := []string{""}
-	begun := false // a page of the list itself has been read
+	pages := []string{""} // how each page is asked for; a page that is read may add more
+	begun := false        // a page of the list itself has been read
 	for i := 0; i < len(pages) && l.Outage == nil && l.Unusable == ""; i++ {
 		if i == mostPages {
 			l.Unusable = fmt.Sprintf("it has more than %d pages", mostPages)
@@ -77,33 +76,41 @@ func (t *Target) readPage(ctx context.Context, d ListingDialect, o store.Outgoin
 	x := t.request(ctx, t.lists, q)
 	a := x.answer
 	if a == nil {
-		if r := x.unanswered(q.URL); r.Evidence == store.Denied { // the send will be refused too, and pauses the target
-			l.Status, l.Unusable, l.Refused = r.Status, r.Detail, store.ReadDenied
-		} else {
-			l.Outage = &store.Reply{Evidence: store.NotSent, Unreachable: true, Detail: "asked " + host(q.URL) + ": " + plain(x.err)}
+		r := x.unanswered(q.URL)
+		if r.Evidence == store.Denied { // the send will be refused too, and pauses the target
+			l.Status = r.Status
+			l.Unusable = r.Detail
+			l.Refused = store.ReadDenied
+			return none
 		}
+		l.Outage = &store.Reply{Evidence: store.NotSent, Unreachable: true, Detail: "asked " + x.failureAt(q.URL)}
 		return none
 	}
 	l.Status = a.status
+	// The gateway has answered, so a list that breaks off counts as garbled, and not as an outage.
 	halfDocument := a.ok() && errors.Is(a.cut, io.ErrUnexpectedEOF)
-	if miss := a.miss(); miss != "" && !halfDocument {
+	miss := a.miss()
+	if miss != "" && !halfDocument {
 		l.Outage = new(a.outage(miss))
 		return none
 	}
 	if !a.ok() || !a.json || a.ambiguous {
-		l.Unusable, l.Refused = "it was answered "+a.says(), a.refusesList()
+		l.Unusable = "it was answered " + a.says()
+		l.Refused = a.refusesList()
 		return none
 	}
 	page, err := d.Listed(o, number, a.status, a.header, a.body)
 	l.Rows = append(l.Rows, page.Rows...)
-	switch {
-	case err != nil:
+	if err != nil {
 		l.Unusable = clean(a.hide(err.Error()), 300)
 		return none
+	}
+	switch {
 	case page.Miss != "":
 		l.Outage = new(a.outage(page.Miss))
 	case page.Refused != "":
-		l.Unusable, l.Refused = "it was answered "+a.says(), page.Refused
+		l.Unusable = "it was answered " + a.says()
+		l.Refused = page.Refused
 	}
 	return page
 }
@@ -115,7 +122,7 @@ func (a *answer) refusesList() store.ReadCause {
 	case http.StatusUnauthorized: // whoever has said it, the send will be refused too
 		return store.ReadDenied
 	case http.StatusForbidden:
-		empty := a.cut == nil && len(bytes.TrimSpace(a.body)) == 0
+		empty := a.isWhole() && a.isBlank()
 		if a.json || empty {
 			return store.ReadDenied
 		}

@@ -13,15 +13,35 @@ import (
 
 // Lookup asks the target what has become of a ticket's key.
 func (t *Target) Lookup(ctx context.Context, o store.Outgoing) store.Finding {
-	q, err := t.lookupRequest(o)
-	f := t.lookAt(ctx, o, q, err)
-	d, pages := t.conf.Dialect.(PagingDialect)
-	for n := 1; pages && f.Next != "" && n < mostPages; n++ {
-		q, err = d.LookupPage(o, f.Next)
-		f = t.lookAt(ctx, o, q, err)
-	}
+	f := t.search(ctx, o)
 	f.Detail = t.veil(f.Detail)
 	return f
+}
+
+// search makes a lookup's request, and one for each further page that the dialect names.
+func (t *Target) search(ctx context.Context, o store.Outgoing) store.Finding {
+	q, err := t.lookupRequest(o)
+	if err != nil {
+		return unwritten(err)
+	}
+	f := t.lookAt(ctx, o, q)
+	dialect, hasPages := t.conf.Dialect.(PagingDialect)
+	if !hasPages {
+		return f
+	}
+	for n := 1; f.Next != "" && n < mostPages; n++ {
+		q, err := dialect.LookupPage(o, f.Next)
+		if err != nil {
+			return unwritten(err)
+		}
+		f = t.lookAt(ctx, o, q)
+	}
+	return f
+}
+
+// unwritten is the finding of a lookup whose request could not be written.
+func unwritten(err error) store.Finding {
+	return store.Finding{Knowledge: store.Unclear, Detail: clean(err.Error(), 300)}
 }
 
 // PagingDialect is a Dialect whose lookups may search a list of several pages.
@@ -30,25 +50,26 @@ type PagingDialect interface {
 	LookupPage(o store.Outgoing, next string) (store.Letter, error)
 }
 
-// lookAt makes one request of a lookup, unless it could not be written.
-func (t *Target) lookAt(ctx context.Context, o store.Outgoing, q store.Letter, err error) store.Finding {
-	if err != nil {
-		return store.Finding{Knowledge: store.Unclear, Detail: clean(err.Error(), 300)}
-	}
+// lookAt makes one request of a lookup.
+func (t *Target) lookAt(ctx context.Context, o store.Outgoing, q store.Letter) store.Finding {
 	x := t.request(ctx, t.lookups, q)
 	if x.answer == nil {
 		r := x.unanswered(q.URL)
-		return store.Finding{Knowledge: store.CouldNotAsk, Detail: "asked " + host(q.URL) + ": " + plain(x.err), Status: r.Status, Unreachable: r.Unreachable}
+		return store.Finding{Knowledge: store.CouldNotAsk, Detail: "asked " + x.failureAt(q.URL), Status: r.Status, Unreachable: r.Unreachable}
 	}
 	return t.tell(x.answer, o)
 }
 
+// lookupRequest is the dialect's lookup, or else a GET of LookupURL.
 func (t *Target) lookupRequest(o store.Outgoing) (store.Letter, error) {
 	q, err := t.conf.Dialect.Lookup(o)
-	switch {
-	case err != nil || q.URL != "":
+	if err != nil {
 		return q, err
-	case t.conf.LookupURL == "":
+	}
+	if q.URL != "" {
+		return q, nil
+	}
+	if t.conf.LookupURL == "" {
 		return q, errors.New("no lookup is configured")
 	}
 	return store.Letter{Method: http.MethodGet, URL: lookupAddress(t.conf.LookupURL, o)}, nil
@@ -69,49 +90,58 @@ func lookupAddress(pattern string, o store.Outgoing) string {
 // tell interprets the answer to a lookup.
 func (t *Target) tell(a *answer, o store.Outgoing) store.Finding {
 	f := store.Finding{Knowledge: store.Unclear, Status: a.status, Detail: "the lookup answered " + a.says(), RetryAfter: a.retryAfter}
-	switch miss := a.miss(); {
-	case miss != "", a.status == http.StatusUnauthorized, a.status == http.StatusForbidden:
-		f.Knowledge, f.Unreachable = store.CouldNotAsk, miss == store.NotSent
-	case a.ok() && a.tooLong: // it will be as long the next time
-	case t.conf.AcceptPlain && !a.json && !a.isPage() && (a.ok() || a.status == http.StatusNotFound):
+	miss := a.miss()
+	denied := a.status == http.StatusUnauthorized || a.status == http.StatusForbidden
+	if miss != "" || denied {
+		f.Knowledge = store.CouldNotAsk
+		f.Unreachable = miss == store.NotSent
+		return f
+	}
+	if a.ok() && a.tooLong { // it will be as long the next time
+		return f
+	}
+	notFound := a.status == http.StatusNotFound
+	plainText := t.conf.AcceptPlain && !a.json && !a.isPage()
+	if plainText && (a.ok() || notFound) {
 		return t.tellPlain(a, f)
-	case a.status >= 300 && a.status < 400, !a.json:
-		f.Knowledge, f.Unreachable = store.CouldNotAsk, true
-	default:
-		if word, judged := t.tellWord(a, o, f); judged {
-			return word
-		}
-		if a.ok() && a.isJSON() {
-			return t.tellFound(a, f)
-		}
-		if a.ok() && t.conf.AcceptPlain {
-			return t.tellPlain(a, f)
-		}
-		if a.status == http.StatusNotFound {
-			f.Knowledge = store.Absent
-		}
+	}
+	if a.isRedirect() || !a.json { // a proxy or a login may have answered in the target's place
+		f.Knowledge = store.CouldNotAsk
+		f.Unreachable = true
+		return f
+	}
+	if byWord, judged := t.tellWord(a, o, f); judged {
+		return byWord
+	}
+	switch {
+	case a.ok() && a.isJSON():
+		return t.tellFound(a, f)
+	case a.ok() && t.conf.AcceptPlain:
+		return t.tellPlain(a, f)
+	case notFound:
+		f.Knowledge = store.Absent
 	}
 	return f
 }
 
-// tellFound interprets a 2xx. It must name one effect by its id, or in the plain reading by a state of its own.
+// tellFound interprets a 2xx that is a JSON object.
 func (t *Target) tellFound(a *answer, f store.Finding) store.Finding {
 	s := t.statement(a)
-	named := s.receipt != "" || s.taught ||
-		(t.conf.AcceptPlain && (a.status == http.StatusAccepted || (s.state != stateUnnamed && !isAmong(bare(a.text("status")), envelopeWords))))
 	f.Receipt = s.receipt
 	if s.state > stateDone {
 		f.Detail += ", but " + s.because
 	}
+	if !t.namesEffect(a, s) || s.state == stateError || a.holdsNothing() {
+		return f
+	}
 	switch {
-	case !named, s.state == stateError, a.holdsNothing():
 	case s.state == stateFailed:
 		f.Knowledge = store.FoundFailed
 	case t.conf.AcceptAny, s.taught:
 		f.Knowledge = store.Found
 	case s.state == stateStrange:
 		f.Detail += t.strangeWord()
-	case s.state > stateDone, a.status == http.StatusAccepted && !t.conf.Done202:
+	case s.state > stateDone, t.onlyAccepts(a):
 		f.Knowledge = store.FoundPending
 	default:
 		f.Knowledge = store.Found
@@ -119,10 +149,26 @@ func (t *Target) tellFound(a *answer, f store.Finding) store.Finding {
 	return f
 }
 
+// namesEffect reports whether the answer to a lookup speaks of one effect, since a 2xx may also mean "nothing found". It
+// must give its id or the target's own word of success. In the plain reading a 202 or a state of its own will do.
+func (t *Target) namesEffect(a *answer, s statement) bool {
+	if s.receipt != "" || s.taught {
+		return true
+	}
+	if !t.conf.AcceptPlain {
+		return false
+	}
+	ofTheRequestAlone := isAmong(bare(a.text("status")), envelopeWords)
+	hasOwnState := s.state != stateUnnamed && !ofTheRequestAlone
+	return a.status == http.StatusAccepted || hasOwnState
+}
+
 // holdsNothing reports whether an answer has an empty place for the effect. Its id is then the request's.
 func (a *answer) holdsNothing() bool {
 	for name, value := range a.object {
-		if slices.Contains(envelopeNames, strings.TrimSuffix(bare(name), "s")) && slices.Contains([]string{"null", "[]", "{}"}, string(value)) {
+		isPlace := slices.Contains(envelopeNames, strings.TrimSuffix(bare(name), "s")) // "refund" or "refunds"
+		isEmpty := slices.Contains([]string{"null", "[]", "{}"}, string(value))
+		if isPlace && isEmpty {
 			return true
 		}
 	}

@@ -47,7 +47,8 @@ func (r *reader) value() []byte {
 	case '{':
 		r.object()
 	case '[':
-		for r.at++; r.goesOn(); {
+		r.at++ // the bracket
+		for r.goesOn() {
 			r.value()
 		}
 	case '"':
@@ -74,9 +75,11 @@ func (r *reader) goesOn() bool {
 	return c != ']' && c != '}'
 }
 
+// object passes the next value, which is an object, and returns its members.
 func (r *reader) object() (all []member) {
 	seen := map[string]bool{}
-	for r.at++; r.goesOn(); {
+	r.at++ // the brace
+	for r.goesOn() {
 		name := unquoted(r.value())
 		r.at++ // the colon
 		m := member{name, fold(name), r.value()}

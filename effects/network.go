@@ -28,14 +28,17 @@ func (n *Network) Target(c TargetConfig) *Target {
 // Transport is NewTransport on this network.
 func (n *Network) Transport(keep int) *http.Transport {
 	t := n.PooledTransport(keep)
-	t.DisableKeepAlives, t.IdleConnTimeout = keep == 0, idleLetters
+	t.DisableKeepAlives = keep == 0
+	t.IdleConnTimeout = idleLetters
 	return t
 }
 
 // PooledTransport is NewPooledTransport on this network.
 func (n *Network) PooledTransport(idle int) *http.Transport {
 	t := egress.TransportOver(n.Dial)
-	t.MaxIdleConnsPerHost, t.IdleConnTimeout, t.TLSClientConfig.Time = idle, time.Minute, n.Now
+	t.MaxIdleConnsPerHost = idle
+	t.IdleConnTimeout = time.Minute
+	t.TLSClientConfig.Time = n.Now
 	n.made = append(n.made, t)
 	return t
 }

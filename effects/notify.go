@@ -32,15 +32,16 @@ func NewNotifier(address string, plain bool, rt http.RoundTripper) *Notifier {
 
 // Notify posts one text. Anything but a 2xx is an error, which does not name the address: it may hold a secret.
 func (n *Notifier) Notify(ctx context.Context, cause, state, text string, since time.Time) error {
-	body, kind := []byte(text), "text/plain; charset=utf-8"
+	body := []byte(text)
+	kind := "text/plain; charset=utf-8"
 	if !n.Plain {
-		kind = "application/json"
-		var err error
-		if body, err = json.Marshal(map[string]string{
-			"text": text, "cause": cause, "state": state, "since": since.UTC().Format(time.RFC3339),
-		}); err != nil {
+		alert := map[string]string{"text": text, "cause": cause, "state": state, "since": since.UTC().Format(time.RFC3339)}
+		encoded, err := json.Marshal(alert)
+		if err != nil {
 			return fmt.Errorf("make the alert: %w", err)
 		}
+		body = encoded
+		kind = "application/json"
 	}
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, n.URL, bytes.NewReader(body))
 	if err != nil {

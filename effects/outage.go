@@ -17,8 +17,9 @@ func (a *answer) miss() store.Evidence {
 	case http.StatusRequestTimeout, http.StatusPaymentRequired, http.StatusLocked:
 		return store.NotSent
 	}
+	brokeOff := !a.isWhole() && !a.tooLong
 	switch {
-	case a.status >= 500, a.ok() && a.cut != nil && !a.tooLong:
+	case a.status >= 500, a.ok() && brokeOff:
 		return store.NotSent
 	case a.ok():
 		miss, _ := a.outageWithin()

@@ -8,6 +8,8 @@ type PartRefund struct{ IssueRefund }
 // Kind implements relay.Effect.
 func (p PartRefund) Kind() store.Kind {
 	k := p.IssueRefund.Kind()
-	k.Name, k.TicketType, k.LedgerType = "part-refund", store.TicketPartRefund, store.LedgerPartRefund
+	k.Name = "part-refund"
+	k.TicketType = store.TicketPartRefund
+	k.LedgerType = store.LedgerPartRefund
 	return k
 }

@@ -24,7 +24,8 @@ func (t *Target) statement(a *answer) statement {
 	}
 	s := a.statement(slices.Concat(t.conf.SuccessWords, plainWords))
 	if a.saysOneOf(t.conf.SuccessWords) {
-		s.state, s.taught = stateDone, true
+		s.state = stateDone
+		s.taught = true
 	}
 	return s
 }
@@ -38,7 +39,10 @@ func (a *answer) saysOneOf(words []string) bool {
 		if s.state == stateError {
 			return false
 		}
-		says = says || ((likeState.MatchString(bare(name)) || slices.Contains(stateNames, bare(name))) && isAmong(bare(scalar(value)), words))
+		holdsState := likeState.MatchString(bare(name)) || slices.Contains(stateNames, bare(name))
+		if holdsState && isAmong(bare(scalar(value)), words) {
+			says = true
+		}
 	}
 	return says
 }
@@ -73,12 +77,14 @@ func (a *answer) isPage() bool {
 // doubt says why a whole 2xx that names no state may not be a success, or returns "". Such an answer would come again, so the
 // request is not repeated.
 func (a *answer) doubt() string {
+	badObject := a.object == nil && a.beginsAsObject()
+	badList := listOfObjects.Match(a.body) && !json.Valid(a.body)
 	switch {
 	case a.tooLong:
 		return "it is too long to be read"
 	case a.isPage():
 		return "it is a web page, which may come from a login or a proxy"
-	case a.object == nil && bytes.HasPrefix(bytes.TrimSpace(a.body), []byte("{")), listOfObjects.Match(a.body) && !json.Valid(a.body):
+	case badObject, badList:
 		return "its JSON can't be read for certain"
 	case stateOf(bare(a.firstWord()), nil) >= stateError:
 		return "it says " + clean(a.hide(a.firstWord()), 30)
@@ -90,13 +96,14 @@ func (a *answer) doubt() string {
 func (t *Target) weighPlain(a *answer, s statement) (_ store.Evidence, but string) {
 	switch {
 	case s.taught:
+		return store.Happened, ""
 	case a.doubt() != "":
 		return store.Doubtful, a.doubt() + `: ask the target and resolve it; if it means success, give "any" to ` + t.setting("accept")
 	case s.state == stateStrange:
 		return store.Doubtful, s.because + t.strangeWord()
 	case s.state == statePending, s.state == stateReceived && !t.conf.Done202:
 		return store.Accepted, s.because + t.ifSuccess()
-	case a.status == http.StatusAccepted && !t.conf.Done202:
+	case t.onlyAccepts(a):
 		return store.Accepted, ""
 	}
 	return store.Happened, ""
@@ -104,10 +111,12 @@ func (t *Target) weighPlain(a *answer, s statement) (_ store.Evidence, but strin
 
 // tellPlain interprets the answer to a lookup that is no JSON. A 2xx without a word may mean "found" or "nothing found".
 func (t *Target) tellPlain(a *answer, f store.Finding) store.Finding {
-	switch is := stateOf(bare(a.loneWord()), slices.Concat(t.conf.SuccessWords, plainWords)); {
+	word := bare(a.loneWord())
+	is := stateOf(word, slices.Concat(t.conf.SuccessWords, plainWords))
+	switch {
 	case a.status == http.StatusNotFound:
 		f.Knowledge = store.Absent
-	case is == stateDone && !isAmong(bare(a.loneWord()), envelopeWords):
+	case is == stateDone && !isAmong(word, envelopeWords):
 		f.Knowledge = store.Found
 	case is == stateReceived, is == statePending, a.status == http.StatusAccepted:
 		f.Knowledge = store.FoundPending

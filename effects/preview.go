@@ -14,12 +14,13 @@ import (
 // the token and the signature are hidden.
 func Preview(ctx context.Context, c TargetConfig, o store.Outgoing) ([]byte, error) {
 	if c.Token != "" || c.Tokens != nil {
-		c.Token, c.Tokens = "(hidden)", nil
+		c.Token = "(hidden)"
+		c.Tokens = nil
 	}
 	var shown show
 	t := NewTarget(c, &shown)
 	letter, err := t.Letter(ctx, o)
-	if shown.text != nil {
+	if shown.text != nil { // the dialect has put a question, which got no answer
 		return append(shown.text, "\n(this only asks; the request itself is made from its answer)"...), shown.err
 	}
 	if err != nil {

@@ -23,25 +23,29 @@ type Tokens func(ctx context.Context, refused string) (string, error)
 
 // request makes one request with the target's credential, within its timeout. A 401 has done nothing, so a token that
 // expires is then renewed and the request made once more.
-func (t *Target) request(ctx context.Context, by channel, l store.Letter) (x exchange) {
+func (t *Target) request(ctx context.Context, by channel, l store.Letter) exchange {
 	ctx, cancel := context.WithTimeout(ctx, t.conf.Timeout)
 	defer cancel()
 	if t.conf.Tokens == nil {
 		return t.requestWith(ctx, by, l, t.conf.Token)
 	}
-	token := ""
-	for range 2 {
-		var err error
-		if token, err = t.conf.Tokens(ctx, token); err != nil {
-			return exchange{err: err}
-		}
-		if x = t.requestWith(ctx, by, l, token); x.answer == nil || x.answer.status != http.StatusUnauthorized {
-			break
-		}
+	token, err := t.conf.Tokens(ctx, "")
+	if err != nil {
+		return exchange{err: err}
 	}
-	return x
+	x := t.requestWith(ctx, by, l, token)
+	tokenRefused := x.answer != nil && x.answer.status == http.StatusUnauthorized
+	if !tokenRefused {
+		return x
+	}
+	renewed, err := t.conf.Tokens(ctx, token)
+	if err != nil {
+		return exchange{err: err}
+	}
+	return t.requestWith(ctx, by, l, renewed)
 }
 
+// requestWith makes one request. The token and the signature go only to the host of the target's own address.
 func (t *Target) requestWith(ctx context.Context, by channel, l store.Letter, token string) exchange {
 	req, err := http.NewRequestWithContext(ctx, l.Method, l.URL, bytes.NewReader(l.Body))
 	if err != nil {
@@ -97,19 +101,31 @@ func (t *Target) authorize(req *http.Request, token string) []string {
 // sameHost reports whether u is at the host of an address, at whatever port.
 func sameHost(u *url.URL, address string) bool {
 	a, err := url.Parse(address)
-	return err == nil && strings.EqualFold(u.Hostname(), a.Hostname())
+	if err != nil {
+		return false
+	}
+	return strings.EqualFold(u.Hostname(), a.Hostname())
 }
 
 // unanswered is the reply of an exchange that has no answer.
 func (x exchange) unanswered(address string) store.Reply {
-	var grant interface{ Later() bool }
-	switch {
-	case x.err == nil:
-		return store.Reply{}
-	case errors.As(x.err, &grant) && !grant.Later():
+	if isWrongCredential(x.err) {
 		return store.Reply{Evidence: store.Denied, Status: http.StatusUnauthorized, Detail: plain(x.err)}
-	case !x.sent:
-		return store.Reply{Evidence: store.NotSent, Detail: "not sent to " + host(address) + ": " + plain(x.err), Unreachable: true}
 	}
-	return store.Reply{Evidence: store.Unknown, Detail: "sent to " + host(address) + ": " + plain(x.err), Unreachable: true}
+	if !x.sent {
+		return store.Reply{Evidence: store.NotSent, Detail: "not sent to " + x.failureAt(address), Unreachable: true}
+	}
+	return store.Reply{Evidence: store.Unknown, Detail: "sent to " + x.failureAt(address), Unreachable: true}
+}
+
+// failureAt names the host and the error of an exchange that has no answer.
+func (x exchange) failureAt(address string) string { return host(address) + ": " + plain(x.err) }
+
+// isWrongCredential reports whether err says that Tokens will get no token, however often it tries.
+func isWrongCredential(err error) bool {
+	var grant interface{ Later() bool }
+	if !errors.As(err, &grant) {
+		return false
+	}
+	return !grant.Later()
 }

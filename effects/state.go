@@ -70,9 +70,11 @@ type statement struct {
 	taught  bool   // the target's own word of success has overruled all others
 }
 
+// note keeps the highest state that a body names.
 func (s *statement) note(is state, because string) {
 	if is > s.state {
-		s.state, s.because = is, because
+		s.state = is
+		s.because = because
 	}
 }
 
@@ -93,23 +95,38 @@ func (a *answer) statement(more []string) statement {
 	if a.json {
 		s.read(bytes.TrimSpace(a.body), more, stateDepth)
 	}
-	s.because, s.receipt = clean(a.hide(s.because), 80), clean(a.hide(s.receipt), 200)
+	s.because = clean(a.hide(s.because), 80)
+	s.receipt = clean(a.hide(s.receipt), 200)
 	return s
 }
 
+// read notes the states within a JSON value, down to depth levels below it.
 func (s *statement) read(value []byte, more []string, depth int) {
-	var items []json.RawMessage
-	if value[0] == '[' && depth > 0 && json.Unmarshal(value, &items) == nil {
-		var listed statement // a list may hold other effects, so its ids are no receipt
-		for _, item := range items {
-			listed.read(item, more, depth-1)
-		}
-		s.note(listed.state, listed.because)
+	switch value[0] {
+	case '[':
+		s.readList(value, more, depth)
+	case '{':
+		s.readObject(value, more, depth)
 	}
-	if value[0] != '{' {
+}
+
+func (s *statement) readList(value []byte, more []string, depth int) {
+	if depth == 0 {
 		return
 	}
-	members, _, _ := objectMembers(value)
+	var items []json.RawMessage
+	if err := json.Unmarshal(value, &items); err != nil {
+		return
+	}
+	var listed statement // a list may hold other effects, so its ids are no receipt
+	for _, item := range items {
+		listed.read(item, more, depth-1)
+	}
+	s.note(listed.state, listed.because)
+}
+
+func (s *statement) readObject(value []byte, more []string, depth int) {
+	members, _, _ := objectMembers(value) // it is a part of valid JSON
 	scalars := map[string]string{}
 	for _, m := range members {
 		scalars[bare(m.name)] = scalar(m.value)
@@ -119,40 +136,62 @@ func (s *statement) read(value []byte, more []string, depth int) {
 		s.receipt = cmp.Or(s.receipt, scalars[name])
 	}
 	s.amount = cmp.Or(s.amount, scalars["amount"])
-	var related statement
+
+	related := s.readBelow(members, more, depth)
+	mereEnvelope := slices.Contains(envelopeWords, bare(scalars["status"])) && s.receipt == ""
+	if s.state == stateUnnamed || mereEnvelope {
+		s.note(related.state, related.because)
+	}
+}
+
+// readBelow notes the states within the members of an object. It returns those that count only if no other is named.
+func (s *statement) readBelow(members []member, more []string, depth int) (related statement) {
+	atTop := depth == stateDepth
 	for _, m := range members {
-		switch name, text := bare(m.name), scalar(m.value); {
-		case likeState.MatchString(name) && oneWord.MatchString(text) && depth == stateDepth:
-			if is := stateOf(bare(text), more); is == stateFailed && !strings.HasPrefix(name, "order") {
-				s.note(is, "its "+m.name+" is "+text)
+		name := bare(m.name)
+		text := scalar(m.value)
+		switch {
+		case atTop && likeState.MatchString(name) && oneWord.MatchString(text):
+			is := stateOf(bare(text), more)
+			because := "its " + m.name + " is " + text
+			if is == stateFailed && !strings.HasPrefix(name, "order") { // a refunded order may well be "cancelled"
+				s.note(is, because)
 			}
-			related.note(stateOf(bare(text), more), "its "+m.name+" is "+text)
-		case depth == 0, slices.ContainsFunc(foreignNames, func(f string) bool { return strings.Contains(name, f) }):
+			related.note(is, because)
+		case depth == 0, isForeign(name):
+			continue
 		case slices.Contains(relatedNames, name):
 			related.read(m.value, more, depth-1)
 		case slices.Contains(envelopeNames, name):
 			s.read(m.value, more, depth-1)
 		default:
-			var inner statement
+			var inner statement // its state counts, and its id is no receipt
 			inner.read(m.value, more, depth-1)
 			s.note(inner.state, inner.because)
 		}
 	}
-	if s.state == stateUnnamed || (slices.Contains(envelopeWords, bare(scalars["status"])) && s.receipt == "") { // a mere envelope
-		s.note(related.state, related.because)
-	}
+	return related
 }
 
+func isForeign(name string) bool {
+	return slices.ContainsFunc(foreignNames, func(foreign string) bool { return strings.Contains(name, foreign) })
+}
+
+// readMember notes the state that one member names by itself.
 func (s *statement) readMember(m member, more []string) {
-	name, text := bare(m.name), scalar(m.value)
-	if m.value[0] == 't' || m.value[0] == 'f' {
+	name := bare(m.name)
+	text := scalar(m.value)
+	isBoolean := m.value[0] == 't' || m.value[0] == 'f'
+	if isBoolean {
 		text = string(m.value)
 	}
 	word := bare(text)
 	no := word == "false" || word == "0" || word == "no"
-	switch is := stateOf(word, more); {
+	is := stateOf(word, more)
+	switch {
 	case slices.Contains(errorNames, name):
-		if !no && !slices.Contains([]string{"null", "[]", "{}", `""`}, string(m.value)) {
+		empty := slices.Contains([]string{"null", "[]", "{}", `""`}, string(m.value))
+		if !no && !empty {
 			s.note(stateError, "it names "+m.folded)
 		}
 	case slices.Contains(okNames, name) && no:

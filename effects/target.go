@@ -104,9 +104,9 @@ func NewPooledTransport(idle int) *http.Transport { return new(Network).PooledTr
 // exchange is the outcome of one request.
 type exchange struct {
 	answer *answer // nil when there was none
-	err    error
-	sent   bool // bytes of the request may have left
-	kept   bool // on a connection that had carried another
+	err    error   // why there was none
+	sent   bool    // bytes of the request may have left
+	kept   bool    // on a connection that had carried another
 }
 
 // roundTrip makes one request. It counts as sent from the moment it gets a connection.
@@ -121,7 +121,8 @@ func (t *Target) roundTrip(ctx context.Context, by channel, req *http.Request) e
 		kept.Store(c.Reused)
 		connected.Store(true)
 	}, WroteHeaders: func() { // the headers are buffered and about to leave with the body
-		if end, limited := ctx.Deadline(); limited && !time.Now().Before(end) {
+		end, limited := ctx.Deadline()
+		if limited && !time.Now().Before(end) {
 			_ = conn.Close() // a process that resumes after SIGSTOP gets here before Go's timers fire
 		}
 	}}
@@ -130,7 +131,8 @@ func (t *Target) roundTrip(ctx context.Context, by channel, req *http.Request) e
 	res, err := by.RoundTrip(req)
 	if err != nil {
 		_, traced := by.RoundTripper.(*http.Transport)
-		return exchange{err: err, sent: connected.Load() || (!traced && !beforeFirstByte(err))}
+		mayHaveLeftUntraced := !traced && !beforeFirstByte(err)
+		return exchange{err: err, sent: connected.Load() || mayHaveLeftUntraced}
 	}
 	if t.conf.Heard != nil {
 		defer t.conf.Heard(req, res.Header) // last, so that it takes no time from reading the answer

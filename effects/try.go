@@ -12,10 +12,14 @@ import (
 // answer shows. The error says what is wrong with the address or the credential.
 func (t *Target) Try(ctx context.Context) (string, error) {
 	shows, err := t.try(ctx)
-	if err != nil && t.veil(err.Error()) != err.Error() {
-		err = veiled{err, t}
+	if err == nil {
+		return shows, nil
 	}
-	return shows, err
+	holdsSecret := t.veil(err.Error()) != err.Error()
+	if holdsSecret {
+		return "", veiled{err, t}
+	}
+	return "", err
 }
 
 // veiled is an error without the secret path of its target, in any language.
@@ -28,25 +32,38 @@ func (v veiled) Error() string { return v.In("en") }
 
 func (v veiled) In(lang string) string { return v.target.veil(translate.In(v.err, lang)) }
 
-func (t *Target) try(ctx context.Context) (string, error) {
-	q, err := t.conf.Dialect.Trial()
-	madeUp := q.URL == ""
-	if err == nil && madeUp {
-		if t.conf.LookupURL == "" {
-			return "", translate.Errorf("it has no lookup-url and no test-url, so it can't be tried without an effect: give one of them")
-		}
-		q, err = t.lookupRequest(store.Outgoing{Key: "comanda-test", SaleRefs: `{"payment":"comanda-test","order":"comanda-test"}`,
-			Work: store.Work{OrderID: "comanda-test", EffectKey: "comanda-test", Payload: "{}"}})
+// trialRequest is the dialect's trial, or else the lookup of a key that is made up.
+func (t *Target) trialRequest() (q store.Letter, madeUp bool, err error) {
+	q, err = t.conf.Dialect.Trial()
+	if err != nil {
+		return q, false, err
 	}
+	if q.URL != "" {
+		return q, false, nil
+	}
+	if t.conf.LookupURL == "" {
+		return q, false, translate.Errorf("it has no lookup-url and no test-url, so it can't be tried without an effect: give one of them")
+	}
+	q, err = t.lookupRequest(store.Outgoing{Key: "comanda-test", SaleRefs: `{"payment":"comanda-test","order":"comanda-test"}`,
+		Work: store.Work{OrderID: "comanda-test", EffectKey: "comanda-test", Payload: "{}"}})
+	return q, true, err
+}
+
+func (t *Target) try(ctx context.Context) (string, error) {
+	q, madeUp, err := t.trialRequest()
 	if err != nil {
 		return "", err
 	}
-	x, at := t.request(ctx, t.lookups, q), host(q.URL)
-	switch a := x.answer; {
-	case a == nil && x.unanswered(q.URL).Evidence == store.Denied:
+	at := host(q.URL)
+	x := t.request(ctx, t.lookups, q)
+	if isWrongCredential(x.err) {
 		return "", translate.Errorf("the client gets no token: %s", translate.Phrase(plain(x.err)))
-	case a == nil:
+	}
+	if x.err != nil {
 		return "", translate.Errorf("%s can't be reached (%s): check the address and the network", at, translate.Phrase(plain(x.err)))
+	}
+	a := x.answer
+	switch {
 	case a.cause != "":
 		return "", translate.Errorf("%s answered %s", at, a.reason())
 	case a.status == http.StatusUnauthorized:

@@ -1,7 +1,6 @@
 package effects
 
 import (
-	"bytes"
 	"net/http"
 	"regexp"
 	"slices"
@@ -20,8 +19,10 @@ func (t *Target) weigh(a *answer, l store.Letter) store.Reply {
 	if !judged && a.ok() {
 		r = t.weighSuccess(a, l, r)
 	}
+	// The address names this ticket's payment or article, so its 404 says nothing against the target.
 	if l.Own && a.status == http.StatusNotFound && r.Evidence == store.NoPlace {
-		r.OwnPlace, r.Unreachable = true, false
+		r.OwnPlace = true
+		r.Unreachable = false
 	}
 	if a.replayed {
 		r = asStored(r)
@@ -29,18 +30,25 @@ func (t *Target) weigh(a *answer, l store.Letter) store.Reply {
 	return r
 }
 
+// weighStatus is the reply that an answer's status gives. A 2xx stays unknown here, since its body decides.
 func (t *Target) weighStatus(a *answer) store.Reply {
 	r := store.Reply{Evidence: store.Unknown, Status: a.status, Detail: a.says(), RetryAfter: a.retryAfter, Unreachable: !a.isJSON()}
 	switch {
 	case a.ok():
+		return r
 	case a.status == http.StatusTooEarly, a.status == http.StatusTooManyRequests:
-		r.Evidence, r.Unreachable = store.NotYet, false
+		r.Evidence = store.NotYet
+		r.Unreachable = false
 	case a.status == http.StatusUnauthorized, a.status == http.StatusForbidden:
-		r.Evidence, r.Unreachable = store.Denied, false
+		r.Evidence = store.Denied
+		r.Unreachable = false
 	case t.rejects(a) && keyReused.Match(a.body):
-		r.Evidence, r.Detail = store.Doubtful, "the target knows this key with another request: look there whose it is. It answered "+r.Detail
+		r.Evidence = store.Doubtful
+		r.Detail = "the target knows this key with another request: look there whose it is. It answered " + r.Detail
 	case t.rejects(a):
-		r.Evidence, r.Final, r.Unreachable = store.Rejected, true, false
+		r.Evidence = store.Rejected
+		r.Final = true
+		r.Unreachable = false
 	case a.status == http.StatusNotFound, a.status == http.StatusMethodNotAllowed:
 		r.Evidence = store.NoPlace
 	case a.status >= 500, a.status < 400:
@@ -55,59 +63,88 @@ var keyReused = regexp.MustCompile(`(?i)"(idempotency_error|(idempotency_)?key_r
 // asStored corrects a reply whose answer the target had stored for the key. It was reached, and the answer says nothing
 // of its state today. A conflict or a pending effect may still end otherwise.
 func asStored(r store.Reply) store.Reply {
-	r.Replayed, r.Unreachable, r.Detail = true, false, r.Detail+" (replayed)"
-	if r.Evidence == store.NotYet || r.Evidence == store.NotSent || r.Evidence == store.Denied || r.Evidence == store.NoPlace {
+	r.Replayed = true
+	r.Unreachable = false
+	r.Detail += " (replayed)"
+	switch r.Evidence {
+	case store.NotYet, store.NotSent, store.Denied, store.NoPlace:
 		r.Evidence = store.Unknown
 	}
-	r.Final = r.Final || (r.Evidence == store.Unknown && r.Status >= 400 && r.Status != http.StatusConflict)
+	storedError := r.Evidence == store.Unknown && r.Status >= 400
+	if storedError && r.Status != http.StatusConflict {
+		r.Final = true
+	}
 	return r
 }
 
+// weighSuccess completes the reply r for a 2xx by what its body says. Where r is returned as it came, the outcome is unknown.
 func (t *Target) weighSuccess(a *answer, l store.Letter, r store.Reply) store.Reply {
 	s := t.statement(a)
-	only202 := a.status == http.StatusAccepted && !t.conf.Done202
-	is := func(e store.Evidence, but string) store.Reply {
-		r.Evidence, r.Receipt, r.Unreachable = e, s.receipt, false
-		if but != "" {
-			r.Detail += ", but " + but
-		}
-		return r
-	}
-	if t.conf.AcceptPlain && !a.isJSON() && a.cut == nil {
+	if t.conf.AcceptPlain && !a.isJSON() && a.isWhole() { // such a body is no fault there, so the story does not mention it
 		r.Detail = a.statusLine()
 	}
+
+	// What speaks against a success, whichever answers the target's settings accept.
 	switch {
 	case a.ambiguous && !t.conf.AcceptPlain:
 		return r
-	case s.state == stateFailed && s.receipt != "":
+	case s.state == stateFailed && s.receipt != "": // without an id, the word may speak of the request alone
 		r.Final = true
-		return is(store.Failed, s.because)
+		return s.reply(r, store.Failed, s.because)
 	case s.state >= stateError:
 		r.Final = s.state == stateFailed || a.replayed
-		return is(store.Unknown, s.because)
+		return s.reply(r, store.Unknown, s.because)
 	case a.replayed && otherAmount(s.amount, l):
 		r.Final = true
-		return is(store.Doubtful, "for the amount "+clean(s.amount, 30)+": look at the target whether that effect is this ticket's")
+		return s.reply(r, store.Doubtful, "for the amount "+clean(s.amount, 30)+": look at the target whether that effect is this ticket's")
+	}
+
+	switch {
 	case t.conf.AcceptAny:
-		return is(store.Happened, "")
-	case t.conf.AcceptPlain && (a.cut == nil || a.tooLong):
-		return is(t.weighPlain(a, s))
-	case a.cut != nil: // the rest may have named an error. An application's service has shown by its status that it is up
+		return s.reply(r, store.Happened, "")
+	case t.conf.AcceptPlain && (a.isWhole() || a.tooLong):
+		evidence, but := t.weighPlain(a, s)
+		return s.reply(r, evidence, but)
+	case !a.isWhole(): // the rest may have named an error. An application's service has shown by its status that it is up
 		r.Unreachable = r.Unreachable && !t.conf.AcceptPlain
 		return r
-	case only202 && len(bytes.TrimSpace(a.body)) == 0:
-		return is(store.Accepted, "")
+	}
+	return t.weighStrictly(a, s, r)
+}
+
+// weighStrictly classifies the whole 2xx of a gateway or a warehouse, which names no failure. Only a JSON object is a
+// success, since a captive portal answers 200 too.
+func (t *Target) weighStrictly(a *answer, s statement, r store.Reply) store.Reply {
+	switch {
+	case t.onlyAccepts(a) && a.isBlank():
+		return s.reply(r, store.Accepted, "")
 	case !a.isJSON():
 		r.Detail += `: if the target itself answers so, give it accept = "any"`
 		return r
 	case s.state == stateStrange:
-		return is(store.Doubtful, s.because+t.strangeWord())
+		return s.reply(r, store.Doubtful, s.because+t.strangeWord())
 	case s.state == statePending, s.state == stateReceived && a.status != http.StatusAccepted:
-		return is(store.Accepted, s.because)
-	case only202:
-		return is(store.Accepted, "")
+		return s.reply(r, store.Accepted, s.because)
+	case t.onlyAccepts(a):
+		return s.reply(r, store.Accepted, "")
 	}
-	return is(store.Happened, "")
+	return s.reply(r, store.Happened, "")
+}
+
+// onlyAccepts reports whether an answer is a 202 that means "not finished", as it does unless the settings say otherwise.
+func (t *Target) onlyAccepts(a *answer) bool {
+	return a.status == http.StatusAccepted && !t.conf.Done202
+}
+
+// reply completes r with the evidence that the statement gives. but says what keeps it from being a success, or is "".
+func (s statement) reply(r store.Reply, e store.Evidence, but string) store.Reply {
+	r.Evidence = e
+	r.Receipt = s.receipt
+	r.Unreachable = false
+	if but != "" {
+		r.Detail += ", but " + but
+	}
+	return r
 }
 
 func (t *Target) strangeWord() string {
@@ -129,11 +166,17 @@ func (t *Target) setting(key string) string {
 // otherAmount reports whether an answer names an amount that is not the letter's, in major or minor units.
 func otherAmount(amount string, l store.Letter) bool {
 	ours := scalar(object(l.Body)["amount"])
-	digits := func(s string) string {
-		whole, part, _ := strings.Cut(s, ".")
-		return strings.TrimLeft(whole, "-0") + "." + strings.TrimRight(part, "0")
+	if amount == "" || ours == "" {
+		return false
 	}
-	return amount != "" && ours != "" && digits(amount) != digits(ours) && digits(amount) != digits(strings.Replace(ours, ".", "", 1))
+	oursInMinorUnits := strings.Replace(ours, ".", "", 1)
+	return significant(amount) != significant(ours) && significant(amount) != significant(oursInMinorUnits)
+}
+
+// significant is a decimal number without its sign and without zeros at either end, so that 12.50 and -12.5 are one.
+func significant(number string) string {
+	whole, fraction, _ := strings.Cut(number, ".")
+	return strings.TrimLeft(whole, "-0") + "." + strings.TrimRight(fraction, "0")
 }
 
 // rejecting are the statuses of a final rejection, which neither time nor another credential changes.
@@ -143,11 +186,20 @@ var rejecting = []int{http.StatusBadRequest, http.StatusPaymentRequired, http.St
 // rejectingByCode are the statuses that reject only with one of RejectCodes.
 var rejectingByCode = []int{http.StatusNotFound, http.StatusMethodNotAllowed, http.StatusConflict}
 
+// rejects reports whether an answer is the target's own final no.
 func (t *Target) rejects(a *answer) bool {
 	if slices.Contains(rejectingByCode, a.status) {
-		return slices.Contains(t.conf.RejectCodes, a.text("code")) || slices.Contains(t.conf.RejectCodes, scalar(object(a.object["error"])["code"]))
+		code := a.text("code")
+		innerCode := scalar(object(a.object["error"])["code"])
+		return slices.Contains(t.conf.RejectCodes, code) || slices.Contains(t.conf.RejectCodes, innerCode)
+	}
+	if !slices.Contains(rejecting, a.status) {
+		return false
+	}
+	if a.isJSON() {
+		return true
 	}
 	// An application's own service refuses by its status, as it succeeds by it. A web page may be a proxy's.
-	plainly := (t.conf.AcceptPlain || t.conf.AcceptAny) && store.IsOwnEffect(t.conf.Name) && a.cut == nil && !a.isPage()
-	return (a.isJSON() || plainly) && slices.Contains(rejecting, a.status)
+	speaksByStatus := (t.conf.AcceptPlain || t.conf.AcceptAny) && store.IsOwnEffect(t.conf.Name)
+	return speaksByStatus && a.isWhole() && !a.isPage()
 }

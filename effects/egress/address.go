@@ -20,7 +20,8 @@ func Check(address string, plain bool) error {
 		return translate.Errorf("is not an address that can be read")
 	}
 	name := strings.TrimSuffix(u.Hostname(), ".")
-	if name == "" || (endsInNumber(name) && !isAddr(name)) {
+	oddlySpeltAddress := endsInNumber(name) && !isAddr(name)
+	if name == "" || oddlySpeltAddress {
 		return translate.Errorf("must name its host by a name or by an address as it is usually written, such as 192.168.1.5")
 	}
 	here := namesThisMachine(name)
@@ -56,5 +57,8 @@ func namesThisMachine(host string) bool {
 		return true
 	}
 	a, err := netip.ParseAddr(name)
-	return err == nil && a.Unmap().IsLoopback()
+	if err != nil {
+		return false
+	}
+	return a.Unmap().IsLoopback()
 }

@@ -77,21 +77,22 @@ func embedded(a netip.Addr) (all []netip.Addr) {
 		return nil
 	}
 	b := a.As16()
-	four := func(at ...int) { all = append(all, netip.AddrFrom4([4]byte{b[at[0]], b[at[1]], b[at[2]], b[at[3]]})) }
+	last := netip.AddrFrom4([4]byte(b[12:]))
 	switch {
 	case nat64.Contains(a):
-		four(12, 13, 14, 15)
+		all = append(all, last)
 	case localNAT64.Contains(a) && b[6] != 0: // as RFC 6052 lays it out for /48
-		four(6, 7, 9, 10)
+		all = append(all, netip.AddrFrom4([4]byte{b[6], b[7], b[9], b[10]}))
 	case localNAT64.Contains(a): // a /96 within it
-		four(12, 13, 14, 15)
+		all = append(all, last)
 	case sixToFour.Contains(a):
-		four(2, 3, 4, 5)
+		all = append(all, netip.AddrFrom4([4]byte(b[2:6])))
 	case teredo.Contains(a):
 		all = append(all, netip.AddrFrom4([4]byte{^b[12], ^b[13], ^b[14], ^b[15]}))
 	}
-	if b[8]&^2 == 0 && b[9] == 0 && b[10] == 0x5e && b[11] == 0xfe { // ISATAP, RFC 5214
-		four(12, 13, 14, 15)
+	isISATAP := b[8]&^2 == 0 && b[9] == 0 && b[10] == 0x5e && b[11] == 0xfe // RFC 5214
+	if isISATAP {
+		all = append(all, last)
 	}
 	return all
 }

@@ -57,8 +57,11 @@ func (d dialer) dial(ctx context.Context, network, address string) (net.Conn, er
 			if err != nil {
 				return err
 			}
-			if err := judge(at.Addr(), here); err != nil || d.passed == nil {
+			if err := judge(at.Addr(), here); err != nil {
 				return err
+			}
+			if d.passed == nil {
+				return nil
 			}
 			return d.passed(at.Addr())
 		}}
@@ -71,10 +74,11 @@ const dialWithin = 10 * time.Second
 // connection is judged too, before a byte is written.
 func (d dialer) dialOver(ctx context.Context, network, address string, here bool) (net.Conn, error) {
 	judgeIP := func(address string) error {
-		if at, err := netip.ParseAddrPort(address); err == nil {
-			return judge(at.Addr(), here)
+		at, err := netip.ParseAddrPort(address)
+		if err != nil {
+			return nil // it is a name
 		}
-		return nil
+		return judge(at.Addr(), here)
 	}
 	if err := judgeIP(address); err != nil {
 		return nil, err

@@ -1,0 +1,73 @@
+package effects
+
+import (
+	"context"
+	"errors"
+
+	"comanda/store"
+)
+
+// askedLetter is the dialect's letter after its questions.
+func (t *Target) askedLetter(ctx context.Context, o store.Outgoing) (none store.Letter, _ error) {
+	asked, err := t.ask(ctx, o, t.conf.Dialect.Question)
+	if err != nil {
+		return none, err
+	}
+	d, twice := t.conf.Dialect.(TwiceAskingDialect)
+	if !twice {
+		return t.conf.Dialect.Letter(o, asked)
+	}
+	also, err := t.ask(ctx, o, d.Also)
+	if err != nil {
+		return none, err
+	}
+	return d.LetterAfter(o, asked, also)
+}
+
+// ask puts a question of the dialect, if it has one, and returns the answer. The error is a *store.Unprepared if another
+// try may help.
+func (t *Target) ask(ctx context.Context, o store.Outgoing, question func(store.Outgoing) (store.Letter, error)) ([]byte, error) {
+	q, err := question(o)
+	if err != nil {
+		return nil, err
+	}
+	if q.URL == "" {
+		return nil, nil
+	}
+	x := t.request(ctx, t.lists, q) // an order of many lines is as long as a list
+	a := x.answer
+	if a == nil {
+		r := x.unanswered(q.URL)
+		if r.Evidence == store.Unknown { // only the question has left, so the story must not say "sent"
+			r.Detail = x.failureAt(q.URL)
+		}
+		return nil, unprepared(r)
+	}
+
+	byStatus := t.weighStatus(a)
+	byWord, _ := t.weighWord(a, o.Key, byStatus)
+	if miss := a.miss(); miss != "" {
+		return nil, unprepared(a.outage(miss))
+	}
+	if byWord.Evidence == store.NotYet || byWord.Evidence == store.NotSent {
+		return nil, unprepared(byWord)
+	}
+	if a.ok() && a.json {
+		return a.body, nil
+	}
+	mayPass := byStatus.Evidence == store.Denied || byStatus.Unreachable
+	if mayPass && !a.tooLong {
+		return nil, unprepared(byStatus)
+	}
+	return nil, errors.New("nothing was sent: ask was answered " + byStatus.Detail)
+}
+
+// unprepared is the error of a question that has got the reply r. Whatever became of the question, the letter was not sent.
+func unprepared(r store.Reply) error {
+	if r.Evidence != store.NotYet && r.Evidence != store.Denied {
+		r.Evidence = store.NotSent
+		r.Unreachable = true
+	}
+	r.Detail = "nothing was sent, since ask failed: " + r.Detail
+	return &store.Unprepared{Reply: r}
+}
