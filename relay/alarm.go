@@ -23,12 +23,19 @@ func (a *alarm) set(from, wall time.Time, up time.Duration) {
 // due reports whether the tick has come, and if so sets the alarm for the next.
 func (a *alarm) due(wall time.Time, up time.Duration) bool {
 	wall = wall.Round(0) // without Go's monotonic reading
-	if a.next.IsZero() || (wall.Before(a.next) && up < a.up) {
+	if a.next.IsZero() {
+		return false
+	}
+	dueByWall := !wall.Before(a.next)
+	dueByUptime := up >= a.up
+	if !dueByWall && !dueByUptime {
 		return false
 	}
 	from := wall
-	if period := a.schedule.Next(a.next).Sub(a.next); wall.Before(a.next) && a.next.Sub(wall) < period {
-		from = a.next // the clock was set back a little: this tick is not to come twice
+	period := a.schedule.Next(a.next).Sub(a.next)
+	setBackALittle := !dueByWall && a.next.Sub(wall) < period
+	if setBackALittle { // this tick is not to come twice
+		from = a.next
 	}
 	a.set(from, wall, up)
 	return true

@@ -21,7 +21,8 @@ type batch struct {
 }
 
 func newBatch(claim store.Claim) *batch {
-	n, now := len(claim.Tickets), time.Now()
+	n := len(claim.Tickets)
+	now := time.Now()
 	b := &batch{claim: claim, results: make([]result, n), tally: Tally{Claimed: n, Review: claim.Parked}, pastCrashPoint: make(map[int64]bool, n)}
 	for i := range b.results {
 		b.results[i] = result{ticket: &claim.Tickets[i], began: now}
@@ -35,13 +36,27 @@ type result struct {
 	ledgerType string
 	begun      bool
 	err        error
-	park       string    // the cause for review; "" if another try may help
+	parkAs     string    // the outcome of the attempt that sends it to review; "" if another try may help
 	began      time.Time // when its effect was called
 	took       time.Duration
 }
 
 // succeeded reports whether the ticket is to be settled as done.
-func (r result) succeeded() bool { return r.begun && r.park == "" && r.err == nil }
+func (r result) succeeded() bool {
+	if r.err != nil {
+		return false
+	}
+	return r.begun && !r.parked()
+}
+
+func (r result) parked() bool { return r.parkAs != "" }
+
+// park has the ticket sent to review.
+func (r *result) park(attemptOutcome string, why error) {
+	r.begun = true
+	r.parkAs = attemptOutcome
+	r.err = why
+}
 
 // stopGrace is how long a running effect may go on after the process was asked to stop; the whole
 // stop is given 10 s.
@@ -49,18 +64,20 @@ const stopGrace = 8 * time.Second
 
 // carryAll fills in the results of a batch. Payloads are checked in this goroutine; only a Carrier gets a worker.
 func (r *Runner) carryAll(ctx context.Context, b *batch) {
-	if ctx.Err() != nil || b.claim.Left() <= 0 {
+	if mustRelease(ctx, b.claim) {
 		return // the whole batch is released
 	}
 	var inCode []*result
 	for i := range b.results {
 		res := &b.results[i]
-		if i > 0 && res.ticket.Attempts > 1 && b.claim.Left() < r.opt.Lease/2 {
+		getsNote := res.ticket.Attempts > 1 // see check
+		if i > 0 && getsNote && b.claim.Left() < r.opt.Lease/2 {
 			break // noting each ticket on a distant server must not outlast the lease; the rest is released
 		}
 		effect := r.opt.Effects[res.ticket.EffectType]
 		r.check(effect, res)
-		if _, ok := effect.(Carrier); ok && res.succeeded() {
+		_, carries := effect.(Carrier)
+		if carries && res.succeeded() {
 			res.begun = false // until a worker takes it
 			inCode = append(inCode, res)
 		}
@@ -70,28 +87,48 @@ func (r *Runner) carryAll(ctx context.Context, b *batch) {
 	}
 }
 
-// check finds out whether a ticket may be carried out locally. For a simulated effect that is all the work.
+// mustRelease reports whether no further ticket of a claim may begin: the process stops, or the lease is over.
+func mustRelease(ctx context.Context, claim store.Claim) bool {
+	stopped := ctx.Err() != nil
+	return stopped || claim.Left() <= 0
+}
+
+// check finds out whether a ticket may be carried out locally. For a simulated effect that is all the work here: its
+// row is written when the ticket is marked done.
 func (r *Runner) check(effect Effect, res *result) {
 	checker, checks := effect.(Checker)
-	if _, carries := effect.(Carrier); !checks && !carries {
-		res.begun, res.park = true, "unknown type"
-		res.err = fmt.Errorf("no effect of this program carries out %q", res.ticket.EffectType)
+	_, carries := effect.(Carrier)
+	if !checks && !carries {
+		res.park("unknown type", fmt.Errorf("no effect of this program carries out %q", res.ticket.EffectType))
 		return
 	}
 	res.ledgerType = effect.Kind().LedgerType
-	if res.ticket.WireKey != nil && r.wasSent(res) {
+
+	sent, err := r.wasSent(res.ticket)
+	if err != nil {
+		r.opt.Log.Error("ticket not begun", "id", res.ticket.ID, "error", err)
 		return
 	}
-	switch {
-	case !checks:
-		res.begun = true
-	case res.ticket.Attempts == 1: // a first attempt skips the two writes of a note in the lock file, so a crash here is not charged
-		r.call(res, func() error { return checker.Check(res.ticket.Payload) })
-	default:
-		r.callNoted(res, func() error { return checker.Check(res.ticket.Payload) })
+	if sent { // a simulation would hide a real effect, even if an operator has confirmed a retry since
+		res.park("sent before", errSentBefore)
+		return
 	}
-	if res.err != nil && res.park == "" {
-		res.park = "undecodable"
+	if !checks {
+		res.begun = true
+		return
+	}
+
+	checkPayload := func() error { return checker.Check(res.ticket.Payload) }
+	if res.ticket.Attempts == 1 { // a first attempt skips the two writes of a note in the lock file, so a crash here is not charged
+		r.call(res, checkPayload)
+	} else {
+		r.callNoted(res, checkPayload)
+	}
+	if res.parked() { // it has panicked
+		return
+	}
+	if res.err != nil {
+		res.park("undecodable", res.err)
 	}
 }
 
@@ -102,8 +139,9 @@ func (r *Runner) carryInCode(ctx context.Context, claim store.Claim, results []*
 	pool := make(workers, r.opt.Workers)
 	var running sync.WaitGroup
 	for _, res := range results {
-		if !pool.take(ctx) || ctx.Err() != nil || claim.Left() <= 0 {
-			break // stopped, or the lease is over: the remaining tickets are released
+		gotWorker := pool.take(ctx)
+		if !gotWorker || mustRelease(ctx, claim) {
+			break // the remaining tickets are released
 		}
 		running.Go(func() {
 			defer pool.free(1)
@@ -118,7 +156,11 @@ func (r *Runner) graceful(ctx context.Context, claim store.Claim) (context.Conte
 	leased, over := timeoutAcrossSleep(context.WithoutCancel(ctx), claim.Left(), r.opt.DB.Boot)
 	effects, cancel := context.WithCancelCause(leased)
 	stop := context.AfterFunc(ctx, func() { time.AfterFunc(stopGrace, func() { cancel(errStopped) }) })
-	return effects, func() { stop(); cancel(nil); over() }
+	return effects, func() {
+		stop()
+		cancel(nil)
+		over()
+	}
 }
 
 // carry runs Carry for one ticket, unless the ledger has its key: that effect has happened already.
@@ -140,13 +182,22 @@ func (r *Runner) carry(ctx context.Context, res *result) {
 		_, err := r.opt.Effects[res.ticket.EffectType].(Carrier).Carry(ctx, workOf(res.ticket))
 		return err
 	})
-	switch {
-	case res.err == nil || res.park != "":
-	case errors.Is(res.err, store.ErrUndecodable):
-		res.park = "undecodable"
-	case context.Cause(ctx) == errStopped:
-		res.begun, res.err = false, nil // stopped, not failed
-	case ctx.Err() != nil:
+	if res.err == nil {
+		return
+	}
+	if res.parked() { // it has panicked
+		return
+	}
+	if errors.Is(res.err, store.ErrUndecodable) {
+		res.park("undecodable", res.err)
+		return
+	}
+	if context.Cause(ctx) == errStopped { // being stopped is not failing, so the ticket is released
+		res.begun = false
+		res.err = nil
+		return
+	}
+	if ctx.Err() != nil {
 		res.err = errors.New("it took longer than its lease")
 	}
 }
@@ -164,35 +215,31 @@ func (r *Runner) callNoted(res *result, method func() error) {
 
 // call runs a method of an effect and keeps its error in res. A panic parks the ticket.
 func (r *Runner) call(res *result, method func() error) {
-	res.begun, res.began = true, time.Now()
+	res.begun = true
+	res.began = time.Now()
 	defer func() {
 		res.took = time.Since(res.began)
 		if p := recover(); p != nil {
-			res.park, res.err = "panicked", fmt.Errorf("the effect panicked: %v", p)
+			res.park("panicked", fmt.Errorf("the effect panicked: %v", p))
 			r.opt.Log.Error("effect panicked", "id", res.ticket.ID, "panic", p, "stack", string(debug.Stack()))
 		}
 	}()
 	res.err = method()
 }
 
-// wasSent parks a ticket that was sent, with an unknown outcome, before its target was made local. A simulation would
-// hide a real effect, even if an operator has confirmed a retry since.
-func (r *Runner) wasSent(res *result) bool {
-	var unknown bool
-	err := r.opt.DB.View(context.Background(), func(tx *store.Tx) (err error) {
-		unknown, err = tx.WasSent(res.ticket.ID)
+// wasSent reports whether a ticket was sent, with an unknown outcome, before its target was made local.
+func (r *Runner) wasSent(t *store.Ticket) (sent bool, err error) {
+	if t.WireKey == nil { // it never had a letter
+		return false, nil
+	}
+	err = r.opt.DB.View(context.Background(), func(tx *store.Tx) (err error) {
+		sent, err = tx.WasSent(t.ID)
 		return err
 	})
-	switch {
-	case err != nil:
-		r.opt.Log.Error("ticket not begun", "id", res.ticket.ID, "error", err)
-		return true
-	case unknown:
-		res.begun, res.park = true, "sent before"
-		res.err = errors.New("sent to an address that is no longer configured, and what may have happened there is not simulated: ask there, and resolve it")
-	}
-	return unknown
+	return sent, err
 }
+
+var errSentBefore = errors.New("sent to an address that is no longer configured, and what may have happened there is not simulated: ask there, and resolve it")
 
 // errStopped is why an effect's context ends when the process was asked to stop.
 var errStopped = errors.New("the process stops")

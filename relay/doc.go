@@ -1,9 +1,15 @@
 // Package relay is the execution half: it claims tickets, carries them out and settles them. It never decides an order.
 //
-// Local effects are drained in batches (drain.go). Each real target has a lane (lane*.go), whose rules are two pure
-// functions: Remote.plan before a send, Remote.judge after it. Loop drives both, on a schedule and after each commit
-// of new tickets. Of store it calls the outbox, and the shop only through shopSide (shop.go). DESIGN.md has the flow and
-// the reasons.
+// Read these two functions first:
+//
+//   - Runner.runLocal in relay.go is the relay's four steps: pick up, mark, carry out, mark done.
+//   - lane.send in send.go takes a ticket to a real target, from loading it to recording the reply.
+//
+// The first works in batches on effects that are simulated or done in code. The second runs in the lane of its target
+// (lane.go). It calls down into the files lane_*.go, and its rules are two pure functions: Remote.plan before a send,
+// Remote.judge after it. Loop drives both, on a schedule and after each commit of new tickets.
+//
+// Of store the relay calls the outbox, and the shop only through shopSide (shop.go). DESIGN.md has the flow and the reasons.
 //
 // # Invariants, and the tests that hold them
 //

@@ -51,7 +51,8 @@ func period(schedule cron.Schedule) time.Duration {
 		if next.IsZero() {
 			break
 		}
-		longest, last = max(longest, next.Sub(last)), next
+		longest = max(longest, next.Sub(last))
+		last = next
 	}
 	return longest
 }

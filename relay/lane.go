@@ -76,10 +76,10 @@ func (l *lane) round(ctx context.Context, polled *time.Time, running *sync.WaitG
 	l.foundDue.Store(slept != nil && slept.due.Load())
 	l.failing.Store(false)
 	claimed, err := l.pass(ctx, l.r.opt.Batch, polled, &tallies{}, running)
-	switch {
-	case ctx.Err() != nil:
+	if ctx.Err() != nil {
 		return wake.End()
-	case err != nil:
+	}
+	if err != nil {
 		l.failedPasses.failed(err)
 		l.failing.Store(true)
 		return wake.Pause(l.failedPasses.wait())
@@ -112,12 +112,18 @@ func (l *lane) limit() time.Duration {
 // voidEvery is enough.
 func (l *lane) pass(ctx context.Context, limit int, polled *time.Time, sum *tallies, running *sync.WaitGroup) (claimed int, err error) {
 	mustPoll := time.Since(*polled) > voidEvery
-	scope, due := l.remote.scope(), !l.probing.Load()
-	if due && mustPoll {
-		due, err = l.poll(ctx, scope)
+	scope := l.remote.scope()
+	if l.probing.Load() {
+		return 0, nil
 	}
-	if !due {
-		return 0, err
+	if mustPoll {
+		due, err := l.poll(ctx, scope)
+		if err != nil {
+			return 0, err
+		}
+		if !due {
+			return 0, nil
+		}
 	}
 	workers := l.takeWorkers(ctx, limit)
 	if workers == 0 {
@@ -125,26 +131,32 @@ func (l *lane) pass(ctx context.Context, limit int, polled *time.Time, sum *tall
 	}
 	idle := workers
 	defer func() { l.workers.free(idle) }()
+
 	want := l.r.newRequest(workers)
 	want.Scope = scope
-	claimTickets := l.r.opt.DB.Claim
+	var claim store.Claim
 	if mustPoll {
-		claimTickets = l.r.freeAndClaim
+		claim, err = l.r.freeAndClaim(ctx, want)
+	} else {
+		claim, err = l.r.opt.DB.Claim(ctx, want)
 	}
-	claim, err := claimTickets(ctx, want)
 	n := len(claim.Tickets)
-	switch {
-	case n < workers || claim.Probe:
-		*polled = time.Time{}
-	case mustPoll:
+	moreMayBeDue := n >= workers && !claim.Probe
+	if !moreMayBeDue {
+		*polled = time.Time{} // so the next pass polls
+	} else if mustPoll {
 		*polled = time.Now()
 	}
-	if n == 0 || err != nil {
+	if err != nil {
 		l.r.watch.Drop(want.Token)
-		if err == nil && !mustPoll {
+		return 0, err
+	}
+	if n == 0 {
+		l.r.watch.Drop(want.Token)
+		if !mustPoll {
 			offer(l.poke) // the next pass polls, to learn when a ticket is due
 		}
-		return 0, err
+		return 0, nil
 	}
 	idle -= n
 	sum.add(Tally{Claimed: n})
@@ -167,7 +179,7 @@ func (l *lane) start(ctx context.Context, claim store.Claim, sum *tallies, runni
 			if claim.Probe {
 				defer l.probing.Store(false)
 			}
-			sum.add(l.carry(sends, job{claim: claim, ticket: t, stopping: ctx.Done()}))
+			sum.add(l.carry(sends, &job{claim: claim, ticket: t, stopping: ctx.Done()}))
 		})
 	}
 	running.Go(func() {
@@ -215,7 +227,8 @@ func (l *lane) outlook(ctx context.Context, scope store.Scope) (outlook store.Ou
 
 // logHalt logs once why this process has stopped sending to the target.
 func (l *lane) logHalt(why store.Halt) {
-	if before, _ := l.halted.Swap(why).(store.Halt); before == why {
+	before, _ := l.halted.Swap(why).(store.Halt)
+	if before == why {
 		return
 	}
 	switch why {

@@ -11,56 +11,79 @@ import (
 // errNothingSent means that the target was halted, or the commit failed, before a request could be sent.
 var errNothingSent = errors.New("nothing was sent")
 
-// planAndBegin reads the ticket's earlier sends and plans its next step. If that is a send, the same transaction
-// writes the attempt's row, which is on disk when planAndBegin returns nil.
-func (l *lane) planAndBegin(ctx context.Context, j *job) (next step, past store.Past, begun store.Begun, err error) {
-	mayBegin := ctx.Err() == nil
-	var through int64
-	begun, err = l.commitBegin(j, func(tx *store.Tx) (none store.Begun, err error) {
-		if past, err = tx.Past(j.ticket, l.remote.Name, l.remote.Address); err != nil {
-			return none, err
-		}
-		next = l.remote.plan(j.ticket, past, int64(l.r.opt.RetryBudget))
-		inTime := mayBegin && j.claim.Left() >= l.remote.Timeout // the lease must outlast the request
-		if (next.do == stepSend || next.do == stepLookup) && !inTime {
-			next.do = stepRelease
-		}
-		if next.do == stepSend {
-			next, err = l.atTheGate(tx, j, past, &through)
-		}
-		if err != nil || next.do != stepSend {
-			return none, err
-		}
-		return tx.BeginAttempt(l.attempt(j, "send"))
-	})
-	if err == nil && next.do == stepWait {
-		j.wait.through = through
-	}
-	return next, past, begun, err
+// planned is a ticket's next step, with the earlier sends from which it follows.
+type planned struct {
+	step
+	past    store.Past
+	attempt store.Begun // of stepSend: the attempt's row, and the frozen letter
 }
 
-// beginLookup writes a lookup's row. When it returns nil, the row is on disk and the letter is the frozen one.
-func (l *lane) beginLookup(j *job) (store.Begun, error) {
-	b := l.attempt(j, "lookup")
-	b.Letter = store.Letter{Key: l.remote.Client.Key(j.outgoing)} // for a ticket that has none yet
-	return l.commitBegin(j, func(tx *store.Tx) (store.Begun, error) { return tx.BeginAttempt(b) })
-}
-
-// commitBegin runs the transaction that precedes a request. After any error the request must not be sent.
-func (l *lane) commitBegin(j *job, begin func(*store.Tx) (store.Begun, error)) (begun store.Begun, err error) {
-	err = l.update(j, func(tx *store.Tx) (err error) {
-		begun, err = begin(tx)
+// planAndBegin chooses the ticket's next step. If that is a send, the same transaction writes the attempt's row, which
+// is on disk when planAndBegin returns no error.
+func (l *lane) planAndBegin(ctx context.Context, j *job) (planned, error) {
+	stopped := ctx.Err() != nil
+	var next planned
+	err := l.update(j, func(tx *store.Tx) (err error) {
+		next, err = l.planAndBeginIn(tx, j, stopped)
 		return err
 	})
-	switch {
-	case errors.Is(err, store.ErrUnknownOutcome) && !store.IsRowFault(err):
-		err = fmt.Errorf("%w: %w", errNothingSent, err) // if the row is on disk, it counts as an unknown send
-	case err == nil && begun.Lost:
-		err = store.ErrIgnored // orSetBack finds out whether the claim is really lost
-	case err == nil && begun.Halted:
-		err = errNothingSent
+	return next, mayRequest(next.attempt, err)
+}
+
+func (l *lane) planAndBeginIn(tx *store.Tx, j *job, stopped bool) (planned, error) {
+	past, err := tx.Past(j.ticket, l.remote.Name, l.remote.Address)
+	if err != nil {
+		return planned{}, err
 	}
-	return begun, err
+	next := l.remote.plan(j.ticket, past, int64(l.r.opt.RetryBudget))
+
+	needsRequest := next.do == stepSend || next.do == stepLookup
+	inTime := !stopped && j.claim.Left() >= l.remote.Timeout // the lease must outlast the request
+	if needsRequest && !inTime {
+		next.do = stepRelease
+	}
+	if next.do == stepSend {
+		next, err = l.atTheGate(tx, j, past)
+		if err != nil {
+			return planned{}, err
+		}
+	}
+	if next.do != stepSend {
+		return planned{step: next, past: past}, nil
+	}
+	attempt, err := tx.BeginAttempt(l.attempt(j, "send"))
+	return planned{step: next, past: past, attempt: attempt}, err
+}
+
+// beginLookup writes a lookup's row. When it returns no error, the row is on disk and the letter is the frozen one.
+func (l *lane) beginLookup(j *job) (store.Begun, error) {
+	row := l.attempt(j, "lookup")
+	row.Letter = store.Letter{Key: l.remote.Client.Key(j.outgoing)} // for a ticket that has none yet
+	var begun store.Begun
+	err := l.update(j, func(tx *store.Tx) (err error) {
+		begun, err = tx.BeginAttempt(row)
+		return err
+	})
+	return begun, mayRequest(begun, err)
+}
+
+// mayRequest reads the result of the transaction that precedes a request. If it returns an error, the request must not
+// be sent.
+func mayRequest(begun store.Begun, err error) error {
+	commitInDoubt := errors.Is(err, store.ErrUnknownOutcome) && !store.IsRowFault(err)
+	if commitInDoubt { // if the row is on disk, it counts as an unknown send
+		return fmt.Errorf("%w: %w", errNothingSent, err)
+	}
+	if err != nil {
+		return err
+	}
+	if begun.Lost {
+		return store.ErrIgnored // orSetBack finds out whether the claim is really lost
+	}
+	if begun.Halted {
+		return errNothingSent
+	}
+	return nil
 }
 
 // attempt describes the row of a request; kind is the value of attempts.kind.

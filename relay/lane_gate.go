@@ -2,57 +2,74 @@ package relay
 
 import "comanda/store"
 
+// notSentAgain begins the sentence for a ticket that is held back, and has an unknown send. The reason follows.
+const notSentAgain = "it may have gone out, so ask the target whether it happened. It is not sent again, since "
+
 // atTheGate is the step for a ticket that is ready to be sent. It runs in the transaction that begins the send.
-// through is set to that of the refund's wait.
-func (l *lane) atTheGate(tx *store.Tx, j *job, past store.Past, through *int64) (step, error) {
-	switch why, err := shopOf(tx).Gate(j.ticket); {
-	case err != nil:
+func (l *lane) atTheGate(tx *store.Tx, j *job, past store.Past) (step, error) {
+	why, err := shopOf(tx).Gate(j.ticket) // why the ticket is no longer wanted, or ""
+	if err != nil {
 		return step{}, err
-	case why != "" && past.Unknown > 0 && l.remote.CanLookup:
-		return step{stepLookup, ""}, nil
-	case why != "" && past.Unknown > 0:
-		return step{stepPark, "it may have gone out, so ask the target whether it happened. It is not sent again, since " + why}, nil
-	case why != "":
-		return step{stepStop, why}, nil
-	case !store.IsRefund(j.ticket.EffectType):
-		return step{stepSend, ""}, nil
 	}
-	return l.refundMayGo(tx, j, past, through)
+	// A ticket with an unknown send may have happened, so it can't simply be stopped.
+	switch {
+	case why != "" && past.Unknown > 0 && l.remote.CanLookup:
+		return step{do: stepLookup}, nil
+	case why != "" && past.Unknown > 0:
+		return step{do: stepPark, why: notSentAgain + why}, nil
+	case why != "":
+		return step{do: stepStop, why: why}, nil
+	}
+	if store.IsRefund(j.ticket.EffectType) {
+		return l.refundMayGo(tx, j, past)
+	}
+	return step{do: stepSend}, nil
 }
 
-// refundMayGo is the step for a refund that the gate lets through.
-func (l *lane) refundMayGo(tx *store.Tx, j *job, past store.Past, through *int64) (step, error) {
-	send := step{stepSend, ""}
-	switch w, err := shopOf(tx).WantLists(l.waiter(j, past)); {
-	case err != nil:
+// refundMayGo is the step for a refund that the gate lets through. It still needs fresh news, and room within the limits.
+func (l *lane) refundMayGo(tx *store.Tx, j *job, past store.Past) (step, error) {
+	w, err := shopOf(tx).WantLists(l.waiter(j, past))
+	if err != nil {
 		return step{}, err
+	}
+	switch {
 	case w.Why != "":
-		*through = w.Through
-		return step{stepWait, w.Why}, nil
+		return step{do: stepWait, why: w.Why, through: w.Through}, nil
 	case l.lacksRead(j, w):
-		return step{stepRelease, ""}, nil
-	case j.reads.unusable != "":
+		return step{do: stepRelease}, nil
+	case j.reads.garbledTooLong:
 		return l.withoutList(j, past), nil
 	case past.Unknown > 0: // a repeat counts against no limit again
-		return send, nil
+		return step{do: stepSend}, nil
 	}
 	limit, err := shopOf(tx).OverLimit(j.ticket, l.r.opt.RefundLimits)
-	if limit != "" {
-		return step{stepPark, "nothing was sent: it would exceed the refund limit of " + limit + ". If it is right, retry it with --confirm 'send again', or in the console"}, err
+	if err != nil {
+		return step{}, err
 	}
-	return send, err
+	if limit != "" {
+		why := "nothing was sent: it would exceed the refund limit of " + limit + ". If it is right, retry it with --confirm 'send again', or in the console"
+		return step{do: stepPark, why: why}, nil
+	}
+	return step{do: stepSend}, nil
 }
 
-// stop ends the claim of a ticket that the gate has refused, and that has no unknown send.
-func (l *lane) stop(j *job, why string) (e end, err error) {
-	outcome := dead
-	if store.IsRefund(j.ticket.EffectType) {
-		outcome = review
+// lacksRead reports whether a send would go without a read that it needs, since another step was planned a moment ago.
+func (l *lane) lacksRead(j *job, w store.Wait) bool {
+	lacksList := w.HasOrder && l.remote.canList() && !j.reads.needsList
+	lacksRecords := w.Shop != "" && !j.reads.sawShop
+	return lacksList || lacksRecords
+}
+
+// withoutList is the step, in place of a send, for a refund whose list has been garbled for too long. A person is asked
+// whether to send only once the gateway has said, if it can, that no earlier send has made the refund.
+func (l *lane) withoutList(j *job, past store.Past) step {
+	why := "the gateway's list of this payment's refunds has not been understood for an hour. See there whether the money has gone back already. " +
+		"To send it without looking, retry it with --confirm 'send again', or in the console; last: " + j.reads.whyGarbled
+	switch {
+	case past.Unknown == 0:
+		return step{do: stepAskOfList, why: "nothing was sent: " + why}
+	case l.remote.CanLookup:
+		return step{do: stepLookup}
 	}
-	err = l.write(j, func(tx *store.Tx) error {
-		ours, err := shopOf(tx).Stop(j.claim.Token, j.ticket, why)
-		e = end{orLost(ours, outcome), why}
-		return err
-	})
-	return e, err
+	return step{do: stepAskOfList, why: notSentAgain + why}
 }

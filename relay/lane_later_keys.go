@@ -14,15 +14,18 @@ func (l *lane) laterKeys(ctx context.Context, j *job, present lookupResult) (a l
 	o := j.outgoing
 	o.Receipt = ""
 	for range keyBudget {
-		if ctx.Err() != nil || j.claim.Left() < l.remote.Timeout {
-			return lookupResult{Finding: store.Finding{Knowledge: store.CouldNotAsk, Detail: "no time was left to ask for later keys"}, interrupted: ctx.Err() != nil}, nil
+		if l.noTimeLeft(ctx, j.claim) {
+			unasked := store.Finding{Knowledge: store.CouldNotAsk, Detail: "no time was left to ask for later keys"}
+			return lookupResult{Finding: unasked, interrupted: ctx.Err() != nil}, nil
 		}
 		o.Retired++
 		o.Key = l.remote.Client.Key(o)
 		keys = append(keys, o.Key)
-		switch a = l.lookup(ctx, o); {
-		case a.Knowledge == store.Absent:
-		case a.Knowledge == present.Knowledge && a.Receipt == present.Receipt: // this lookup does not go by the key
+		a = l.lookup(ctx, o)
+		ignoresKey := a.Knowledge == present.Knowledge && a.Receipt == present.Receipt // it gives every key the same answer
+		switch {
+		case a.Knowledge == store.Absent, ignoresKey:
+			continue
 		case a.Knowledge == store.Unclear && present.Knowledge == store.FoundFailed:
 			return present, keys[:1]
 		case a.Knowledge == store.CouldNotAsk, a.Knowledge == store.Unclear:
@@ -34,25 +37,31 @@ func (l *lane) laterKeys(ctx context.Context, j *job, present lookupResult) (a l
 	return present, nil
 }
 
-// skipKeys moves a ticket on to the last of keys, under which its next step looks it up.
-func (l *lane) skipKeys(j *job, attempt int64, a lookupResult, keys []string) (e end, more bool, err error) {
+// skipKeys moves a ticket on to the last of keys, and returns nil: its next step looks it up under that one.
+func (l *lane) skipKeys(j *job, attempt int64, a lookupResult, keys []string) *end {
 	last := len(keys) - 1
 	detail := a.Detail + "; the original may have gone on with the later key " + keys[last]
-	err = l.write(j, func(tx *store.Tx) (err error) {
-		failed := a.Knowledge == store.FoundFailed
-		ended := store.Ended{ID: attempt, Outcome: string(a.Knowledge), Status: a.Status, Receipt: a.Receipt, Detail: detail}
-		if err := tx.EndAttempt(ended); err != nil {
+	var ours bool
+	err := l.write(j, func(tx *store.Tx) (err error) {
+		row := store.Ended{ID: attempt, Outcome: string(a.Knowledge), Status: a.Status, Receipt: a.Receipt, Detail: detail}
+		if err := tx.EndAttempt(row); err != nil {
 			return err
 		}
-		if failed {
+		if a.Knowledge == store.FoundFailed {
 			if err := noteFailedKey(tx, j, a.Receipt); err != nil {
 				return err
 			}
 		}
-		more, err = tx.SkipKeys(j.claim.Token, j.ticket.ID, keys[:last])
+		ours, err = tx.SkipKeys(j.claim.Token, j.ticket.ID, keys[:last])
 		return err
 	})
-	return end{orLost(more, retried), detail}, more, err
+	if err != nil {
+		return &end{outcome: orLost(ours, outcomeRetried), detail: detail, err: err}
+	}
+	if !ours {
+		return &end{outcome: outcomeLost, detail: detail}
+	}
+	return nil
 }
 
 // noteFailedKey books a failure that a lookup has found, unless it is of another key or refund. Otherwise a refund that

@@ -1,7 +1,6 @@
 package relay
 
 import (
-	"context"
 	"net/http"
 	"time"
 
@@ -23,13 +22,22 @@ func (l *lane) refusedPace(status int) store.Pace {
 	return store.Pace{Least: max(time.Second, l.r.opt.RetryBase), Most: refusedProbing}
 }
 
-// contactOf is what a reply shows of its target. A 500 comes from a service itself, and not from its proxy. So at an
-// application's service it takes five different tickets to show an outage, and one that fails alone spends its attempts.
+// contactOf is what a reply shows of its target.
 func (l *lane) contactOf(j *job, past store.Past, reply store.Reply) store.Contact {
 	unsent := reply.Evidence == store.NotSent
-	return store.Contact{Missed: reply.Unreachable, NotYet: reply.Evidence == store.NotYet, Unsent: unsent,
-		Again:  l.remote.Own && !j.claim.Probe && past.Unknown > 0 && reply.Unreachable && reply.Status == http.StatusInternalServerError,
-		Risked: j.claim.Probe && past.Unknown == 0 && !unsent && !l.remote.repeatable()}
+	// A 500 comes from a service itself, and not from its proxy. So at an application's service it takes five different
+	// tickets to show an outage, and one that fails alone spends its attempts.
+	ownServiceCrashed := l.remote.Own && reply.Unreachable && reply.Status == http.StatusInternalServerError
+	ordinaryRepeat := past.Unknown > 0 && !j.claim.Probe
+	// A probe that leaves may put a ticket in doubt that was not before.
+	freshProbe := j.claim.Probe && past.Unknown == 0
+	return store.Contact{
+		Missed: reply.Unreachable,
+		NotYet: reply.Evidence == store.NotYet,
+		Unsent: unsent,
+		Again:  ownServiceCrashed && ordinaryRepeat,
+		Risked: freshProbe && !unsent && !l.remote.repeatable(),
+	}
 }
 
 // noteContact records whether a request has reached the target. An interrupted one shows nothing.
@@ -46,28 +54,38 @@ func (l *lane) noteContact(tx *store.Tx, c store.Contact, interrupted bool) (sto
 	return tx.NoteContact(l.remote.Name, c)
 }
 
-// overslept is how much later than its timeout a request must end to show that the process did not run meanwhile.
-const overslept = 500 * time.Millisecond
-
-// timeRequest starts timing a request. interrupted reports whether this process was stopped, paused or asleep during it.
-func (l *lane) timeRequest(ctx context.Context) (interrupted func() bool) {
-	up := l.r.opt.DB.Jobs().Uptime
-	began := up()
-	return func() bool {
-		return context.Cause(ctx) == errStopped || up()-began > l.remote.Timeout+overslept
+// noteListed ends an outage for a probe that has read the list and makes no further request. Before a send the list
+// shows nothing: a target that lists refunds and takes none must still go offline.
+func (l *lane) noteListed(j *job) {
+	if !j.reads.listed || !j.claim.Probe {
+		return
 	}
+	var reach store.Reach
+	err := l.write(j, func(tx *store.Tx) (err error) {
+		reach, err = l.noteContact(tx, store.Contact{}, false)
+		return err
+	})
+	if err != nil {
+		return // the next probe does it
+	}
+	l.logReach(reach, "")
 }
 
 // charged reports whether a request that told nothing counts against its ticket: only if the target was reached since the
 // ticket's last one. So an outage uses up no budget, however many processes and restarts share it.
-func charged(p store.Past, r store.Reach) bool { return r.Missed == 0 || (!r.Offline && !p.Unreached) }
+func charged(p store.Past, r store.Reach) bool {
+	answered := r.Missed == 0
+	reachedSinceLast := !r.Offline && !p.Unreached
+	return answered || reachedSinceLast
+}
 
 func (l *lane) logReach(r store.Reach, why string) {
-	switch {
-	case !r.Changed:
-	case r.Offline:
-		l.log.Warn("target is offline; tickets wait and nothing is charged", "why", l.veil(why))
-	default:
-		l.log.Info("target is back")
+	if !r.Changed {
+		return
 	}
+	if r.Offline {
+		l.log.Warn("target is offline; tickets wait and nothing is charged", "why", l.veil(why))
+		return
+	}
+	l.log.Info("target is back")
 }

@@ -2,65 +2,67 @@ package relay
 
 import (
 	"context"
-	"slices"
 
 	"comanda/store"
 )
 
 // reads is what a refund's present step needs to have read, and how far that has got.
 type reads struct {
-	// By lookAhead.
-	hasOrder bool            // without one, no list is read
-	list     bool            // the payment's refunds at the gateway
-	shop     string          // the source at which the order's own records are to be read, or ""
-	garbled  store.Garbled   // of earlier tries
-	trouble  store.ReadCause // of the target, as it stood
+	// Set by lookAhead.
+	hasOrder  bool            // without one, no list is read
+	needsList bool            // the payment's refunds at the gateway
+	shop      string          // the source at which the order's own records are to be read, or ""
+	garbled   store.Garbled   // of earlier tries
+	trouble   store.ReadCause // of the target, as it stood
 
-	listed   bool   // the gateway has answered the request for its list
-	whole    bool   // and the list was understood
-	unusable string // why it was not, once that has gone on for too long
-	sawShop  bool   // the wait for the shop's records has ended, however it has
+	// Set by readList.
+	listed         bool // the gateway has answered the request for its list
+	understood     bool // and that list could be used
+	garbledTooLong bool // it could not, for so long that a person is asked
+	whyGarbled     string
+
+	sawShop bool // the wait for the shop's records has ended, however it has
 }
 
-// readFirst gathers the news that may change the gate's answer for a refund: unread messages, the order's records at its
-// shop, and the payment's refunds at its gateway. The list comes last, to be as fresh as can be. over means that the job
-// has ended with e.
-func (l *lane) readFirst(ctx context.Context, j *job) (e end, over bool, err error) {
-	j.wait, j.reads = l.waits.take(j.ticket.ID), reads{}
-	linger := lingerFor
-	if !j.wait.since.IsZero() {
-		linger = 0
-	}
-	if e, over, err = l.awaitNews(ctx, j, linger); over {
-		return e, true, err
-	}
-	if !l.listsRecords(j.reads.shop) {
-		if e, over, err = l.readRecords(ctx, j); over {
-			return e, true, err
+// readFirst gathers what must be known before a ticket is planned, and makes its letter.
+func (l *lane) readFirst(ctx context.Context, j *job) *end {
+	if j.restored && !j.outgoing.WentOut {
+		if ended := l.askForOtherDecision(ctx, j); ended != nil {
+			return ended
 		}
 	}
-	if e, over, err = l.makeLetter(ctx, j); over {
-		return e, true, err
+	if store.IsRefund(j.ticket.EffectType) {
+		return l.readForRefund(ctx, j)
 	}
-	if e, over, err = l.readList(ctx, j); over {
-		return e, true, err
+	return l.makeLetter(ctx, j)
+}
+
+// readForRefund gathers the news that may change the gate's answer for a refund: unread messages, the order's records at
+// its shop, and the payment's refunds at its gateway. The list comes last, to be as fresh as can be.
+func (l *lane) readForRefund(ctx context.Context, j *job) *end {
+	j.reads = reads{}
+	j.wait = l.waits.take(j.ticket.ID)
+	linger := lingerFor
+	if !j.wait.since.IsZero() { // it was put back before, so its news are not of the quick kind
+		linger = 0
 	}
-	if l.listsRecords(j.reads.shop) && j.reads.whole {
+	if ended := l.awaitNews(ctx, j, linger); ended != nil {
+		return ended
+	}
+	if !l.remote.listsRecordsOf(j.reads.shop) {
+		if ended := l.readRecords(ctx, j); ended != nil {
+			return ended
+		}
+	}
+	if ended := l.makeLetter(ctx, j); ended != nil {
+		return ended
+	}
+	if ended := l.readList(ctx, j); ended != nil {
+		return ended
+	}
+	if l.remote.listsRecordsOf(j.reads.shop) && j.reads.understood {
 		j.reads.sawShop = true
 	}
-	return l.readRecords(ctx, j) // the source's key may read what the target's may not
-}
-
-// listsRecords reports whether the target's list of refunds is the list of a source's records.
-func (l *lane) listsRecords(source string) bool {
-	can, _ := l.remote.lists()
-	return can && slices.Contains(l.remote.Shops, source)
-}
-
-// lacksRead reports whether a send would go without a read that it needs, since another step was planned a moment ago.
-func (l *lane) lacksRead(j *job, w store.Wait) bool {
-	can, _ := l.remote.lists()
-	lacksList := w.HasOrder && can && !j.reads.list
-	lacksRecords := w.Shop != "" && !j.reads.sawShop
-	return lacksList || lacksRecords
+	// If the list was to show the records and did not, the source's key may read what the target's may not.
+	return l.readRecords(ctx, j)
 }

@@ -14,26 +14,26 @@ const (
 )
 
 // readRecords has a server read the order's own records at its shop, and waits until they are booked. The refund keeps
-// its claim, so the read is made for this very send, and a single pass needs no second one. over means that the job has
-// ended with e.
-func (l *lane) readRecords(ctx context.Context, j *job) (e end, over bool, err error) {
+// its claim, so the read is made for this very send, and a single pass needs no second one.
+func (l *lane) readRecords(ctx context.Context, j *job) *end {
 	if j.reads.shop == "" || j.reads.sawShop {
-		return end{}, false, nil
+		return nil
 	}
 	j.reads.sawShop = true
 	if j.wait.recordsFailed { // one failed read has ended this wait for them
-		return end{}, false, nil
+		return nil
 	}
 	wish := store.RecordWish{Ticket: j.ticket.ID, Token: j.claim.Token, Source: j.reads.shop, OrderID: j.ticket.AggregateID}
 	state, err := l.awaitRecords(j, wish)
 	if err != nil {
-		return end{}, true, err
+		return endByError(err)
 	}
-	if state == store.RecordsWanted || state == store.RecordsReading {
-		e, err = l.release(j)
-		return e, true, err
+	stillOpen := state == store.RecordsWanted || state == store.RecordsReading
+	if stillOpen {
+		return l.release(j)
 	}
 	j.wait.recordsFailed = state == store.RecordsFailed
+	// The server keeps what was new as a delivery, which must be booked too before the refund goes.
 	return l.awaitNews(ctx, j, store.SlowRecords)
 }
 
@@ -48,7 +48,8 @@ func (l *lane) awaitRecords(j *job, wish store.RecordWish) (state store.RecordSt
 	if err != nil {
 		return "", err
 	}
-	began, spare := time.Now(), l.spareTime(j)
+	began := time.Now()
+	spare := l.spareTime(j)
 	for {
 		pause := min(max(time.Since(began)/8, soonestRecords), latestRecords)
 		select {
@@ -75,13 +76,6 @@ func (l *lane) awaitRecords(j *job, wish store.RecordWish) (state store.RecordSt
 			return l.giveUpRecords(j, wish, "they were not read within "+waited.Round(100*time.Millisecond).String())
 		}
 	}
-}
-
-// spareTime is how long a job may wait and still read a list and send within its lease. The shortest lease that is
-// allowed has no time beyond two whole timeouts, so there it takes half of the first.
-func (l *lane) spareTime(j *job) time.Duration {
-	beforeSend := j.claim.Left() - l.remote.Timeout
-	return max(beforeSend-l.remote.Timeout, beforeSend/2)
 }
 
 // giveUpRecords ends a wish as failed, unless a server has ended it just now.

@@ -28,7 +28,7 @@ func TestPlan(t *testing.T) {
 		want   stepKind
 	}{
 		{"never sent", 0, false, 0, store.Past{}, stepSend},
-		{"in the ledger", 0, false, 0, store.Past{InLedger: true, Unknown: 1}, stepRemember},
+		{"in the ledger", 0, false, 0, store.Past{InLedger: true, Unknown: 1}, stepMarkDone},
 		{"unknown and fresh", 24 * time.Hour, false, 1, store.Past{Unknown: 1, FirstMS: day/2 - 1}, stepSend},
 		{"unknown and older than half the time of its key", 24 * time.Hour, false, 1, store.Past{Unknown: 1, FirstMS: day / 2}, stepPark},
 		{"the same with a lookup", 24 * time.Hour, true, 1, store.Past{Unknown: 1, FirstMS: day / 2}, stepLookup},
@@ -72,18 +72,18 @@ func TestJudge(t *testing.T) {
 		offline bool
 		want    verdict
 	}{
-		{"done", store.Reply{Evidence: store.Happened}, known, false, verdict{outcome: "done", do: doRemember, proves: true}},
-		{"done after an unknown one", store.Reply{Evidence: store.Happened}, unsure, false, verdict{outcome: "done", do: doRemember, proves: true}},
+		{"done", store.Reply{Evidence: store.Happened}, known, false, verdict{outcome: "done", do: doMarkDone, proves: true}},
+		{"done after an unknown one", store.Reply{Evidence: store.Happened}, unsure, false, verdict{outcome: "done", do: doMarkDone, proves: true}},
 		{"not sent", notSent, known, false, verdict{outcome: "not sent", do: doRequeue, requeue: store.Requeue{WaitMS: 60_000}}},
 		{"not sent, offline", notSent, known, true, verdict{outcome: "not sent", do: doRequeue}},
 		{"429", store.Reply{Evidence: store.NotYet}, known, false, verdict{outcome: "not yet", do: doRequeue, hold: time.Minute}},
 		{"429 with a wait", store.Reply{Evidence: store.NotYet, RetryAfter: 20 * time.Hour}, unsure, false, verdict{outcome: "not yet", do: doRequeue, hold: 20 * time.Hour}},
 		{"rejected", rejected, known, false, verdict{outcome: "rejected", do: doBury}},
 		{"rejected after an unknown one", rejected, unsure, false, verdict{outcome: "unknown", do: doRequeue, requeue: store.Requeue{WaitMS: 60_000, Failures: 1}}},
-		{"401", denied, unsure, false, verdict{outcome: "denied", do: doRequeue, pause: "401: who are you"}},
-		{"404 at an address that never answered", noPlace, known, false, verdict{outcome: "no place", do: doRequeue, pause: "404"}},
-		{"404 at one that did", noPlace, proven, false, verdict{outcome: "no place", do: doRequeue, pause: "404"}},
-		{"the same after an unknown one", noPlace, unsure, false, verdict{outcome: "no place", do: doRequeue, pause: "404"}},
+		{"401", denied, unsure, false, verdict{outcome: "denied", do: doRequeue, pauses: true, detail: "401: who are you"}},
+		{"404 at an address that never answered", noPlace, known, false, verdict{outcome: "no place", do: doRequeue, pauses: true, detail: "404"}},
+		{"404 at one that did", noPlace, proven, false, verdict{outcome: "no place", do: doRequeue, pauses: true, detail: "404"}},
+		{"the same after an unknown one", noPlace, unsure, false, verdict{outcome: "no place", do: doRequeue, pauses: true, detail: "404"}},
 		{"404 in HTML at one that did", html404, proven, false, verdict{outcome: "unknown", do: doRequeue, requeue: store.Requeue{WaitMS: 60_000, Failures: 1}}},
 		{"409", vague, known, false, verdict{outcome: "unknown", do: doRequeue, requeue: store.Requeue{WaitMS: 60_000, Failures: 1}}},
 		{"503 with a wait", later, known, false, verdict{outcome: "unknown", do: doRequeue, requeue: store.Requeue{WaitMS: 3 * 3600_000, Failures: 1}}},
@@ -91,7 +91,10 @@ func TestJudge(t *testing.T) {
 		{"time-out, offline", timedOut, known, true, verdict{outcome: "unknown", do: doRequeue}},
 	} {
 		got := Remote{KeyTTL: time.Hour}.judge(c.past, c.reply, time.Minute, store.Reach{Offline: c.offline})
-		got.detail, got.requeue.Detail = "", ""
+		got.requeue.Detail = ""
+		if !got.pauses { // of a pause it is what the target keeps
+			got.detail = ""
+		}
 		if diff := cmp.Diff(c.want, got, cmp.AllowUnexported(verdict{})); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", c.name, diff)
 		}

@@ -14,7 +14,7 @@ type verdict struct {
 	do      verdictKind
 	requeue store.Requeue
 	hold    time.Duration // leave the target alone for so long
-	pause   string        // why the target is to be paused; "" when it is not
+	pauses  bool          // the target is to be paused, and detail says why
 	proves  bool          // the address has taken an effect
 	detail  string
 }
@@ -22,7 +22,7 @@ type verdict struct {
 type verdictKind string
 
 const (
-	doRemember verdictKind = "remember"
+	doMarkDone verdictKind = "mark done"
 	doAwait    verdictKind = "await"
 	doRequeue  verdictKind = "requeue"
 	doPark     verdictKind = "park"
@@ -39,13 +39,16 @@ func (r Remote) judge(p store.Past, reply store.Reply, wait time.Duration, reach
 	v := verdict{outcome: reply.Evidence, final: reply.Final, do: doRequeue, detail: reply.Detail, requeue: store.Requeue{Detail: reply.Detail}}
 	switch reply.Evidence {
 	case store.Happened:
-		v.do, v.proves = doRemember, true
+		v.do = doMarkDone
+		v.proves = true
 	case store.Accepted:
-		v.do, v.proves = doAwait, true
+		v.do = doAwait
+		v.proves = true
 	case store.Rejected:
 		v.do = doBury
 	case store.Failed:
-		v.do, v.detail = doFail, hasFailed(reply.Detail)
+		v.do = doFail
+		v.detail = hasFailed(reply.Detail)
 	case store.Doubtful:
 		v.do = doPark
 	case store.NotSent:
@@ -55,19 +58,31 @@ func (r Remote) judge(p store.Past, reply store.Reply, wait time.Duration, reach
 	case store.NotYet:
 		v.hold = cmp.Or(reply.RetryAfter, wait)
 	case store.Denied, store.NoPlace:
-		switch {
-		case reply.OwnPlace && store.IsOwnEffect(r.Name):
-			v.do, v.detail = doPark, "the target does not know what the address names: check it there, and the target's url: "+reply.Detail
-		case reply.OwnPlace:
-			v.do, v.detail = doPark, "the target does not know the payment or article in the address: check the order there, and the target's url: "+reply.Detail
-		case p.RefusedAlone:
-			v.do, v.detail = doPark, "the target takes other tickets and refuses this one: "+reply.Detail
-		default:
-			v.pause = reply.Detail
-		}
+		return r.turnedAway(v, p, reply)
 	default:
 		return r.unknown(v, p, reply, wait, reach)
 	}
+	return v
+}
+
+// turnedAway completes the verdict for a reply that refuses our credential or our address. That pauses the whole target,
+// unless something shows that it concerns this ticket alone.
+func (r Remote) turnedAway(v verdict, p store.Past, reply store.Reply) verdict {
+	switch {
+	case reply.OwnPlace && store.IsOwnEffect(r.Name):
+		return v.parked("the target does not know what the address names: check it there, and the target's url: " + reply.Detail)
+	case reply.OwnPlace:
+		return v.parked("the target does not know the payment or article in the address: check the order there, and the target's url: " + reply.Detail)
+	case p.RefusedAlone:
+		return v.parked("the target takes other tickets and refuses this one: " + reply.Detail)
+	}
+	v.pauses = true
+	return v
+}
+
+func (v verdict) parked(why string) verdict {
+	v.do = doPark
+	v.detail = why
 	return v
 }
 
@@ -81,10 +96,12 @@ func inLightOf(p store.Past, reply store.Reply) store.Reply {
 	switch {
 	case reply.Replayed && !p.MayBeStored && !refusal:
 		// A look-up by this key would find the same effect, so only a person can tell whose it is.
-		reply.Evidence, reply.Final = store.Doubtful, true
+		reply.Evidence = store.Doubtful
+		reply.Final = true
 		reply.Detail = "the target knew this key before this file sent it, from another shop or a lost file: look there whether that effect is this ticket's. It answered " + reply.Detail
 	case refusal && p.Unknown > 0:
-		reply.Evidence, reply.Detail = store.Unknown, "refused, but an earlier try may have been carried out: "+reply.Detail
+		reply.Evidence = store.Unknown
+		reply.Detail = "refused, but an earlier try may have been carried out: " + reply.Detail
 	case reply.Evidence == store.NoPlace && p.Proven && reply.Unreachable: // a proxy's page, not the target's answer
 		reply.Evidence = store.Unknown
 	}
@@ -93,10 +110,12 @@ func inLightOf(p store.Past, reply store.Reply) store.Reply {
 
 // unknown completes the verdict for a reply that does not show whether the effect happened.
 func (r Remote) unknown(v verdict, p store.Past, reply store.Reply, wait time.Duration, reach store.Reach) verdict {
-	switch canList, _ := r.lists(); {
+	canAsk := r.CanLookup || r.canList()
+	canRepeat := r.KeyTTL != 0 || r.inCode()
+	switch {
 	case reply.MadeBefore: // due at once, for its lookup
-	case r.KeyTTL == 0 && !r.CanLookup && !canList && !r.inCode():
-		v.do, v.detail = doPark, "it is not known whether it happened, and the target honours no keys: ask it before it is sent again. "+reply.Detail
+	case !canAsk && !canRepeat:
+		return v.parked("it is not known whether it happened, and the target honours no keys: ask it before it is sent again. " + reply.Detail)
 	case reach.Offline:
 		v.hold = reply.RetryAfter
 	default:

@@ -12,9 +12,6 @@ import (
 	"comanda/store"
 )
 
-// waiting is the outcome of a try after which a refund waits for news.
-const waiting = "waiting"
-
 // The pace of a refund that waits for news.
 const (
 	lingerFor   = time.Second // it keeps its claim, since most deliveries are read within milliseconds
@@ -71,76 +68,97 @@ func (l *lane) running() time.Duration {
 	return time.Since(l.r.made)
 }
 
-// waiter describes a job's refund. A single pass has no memory of having waited.
+// waiter describes a job's refund to the store, which knows how long it must wait for news.
 func (l *lane) waiter(j *job, past store.Past) store.Waiter {
 	_, keyless := l.remote.lists()
 	source, _, _ := strings.Cut(j.ticket.AggregateID, "/") // the ids of a source's orders begin with its name
-	w := store.Waiter{Ticket: j.ticket, Outgoing: j.outgoing, Through: j.wait.through, Running: l.running(), Waited: math.MaxInt64,
-		Keyless: keyless && past.Unknown == 0, Records: !j.wait.recordsFailed && !l.listsRecords(source)}
+	w := store.Waiter{
+		Ticket:   j.ticket,
+		Outgoing: j.outgoing,
+		Through:  j.wait.through,
+		Running:  l.running(),
+		Waited:   math.MaxInt64, // a single pass has no memory of having waited
+		Keyless:  keyless && past.Unknown == 0,
+		Records:  !j.wait.recordsFailed && !l.remote.listsRecordsOf(source),
+	}
 	if l.looping.Load() {
 		w.Waited = time.Since(cmp.Or(j.wait.since, time.Now()))
 	}
 	return w
 }
 
-// awaitNews puts a refund back that must still wait after it has lingered for so long. over means that the job has ended with e.
-func (l *lane) awaitNews(ctx context.Context, j *job, linger time.Duration) (e end, over bool, err error) {
+// awaitNews lets a refund go on once it has no news to wait for. It keeps its claim for linger at most, and is then put back.
+func (l *lane) awaitNews(ctx context.Context, j *job, linger time.Duration) *end {
 	giveUp := time.Now().Add(min(linger, l.spareTime(j)))
 	for {
-		why, err := l.lookAhead(j)
+		w, err := l.lookAhead(j)
 		if err != nil {
-			return end{}, true, err
+			return endByError(err)
 		}
-		if why == "" {
-			return end{}, false, nil
+		if w.Why == "" {
+			return nil
 		}
-		if ctx.Err() != nil || !time.Now().Before(giveUp) {
-			e, err = l.keepWaiting(j, why)
-			return e, true, err
+		stopped := ctx.Err() != nil
+		if stopped || !time.Now().Before(giveUp) {
+			return l.keepWaiting(j, w.Why)
 		}
 		time.Sleep(lingerEvery)
 	}
 }
 
-// lookAhead finds out, before any request, what a refund's next step needs to have read, and why it must wait if it does.
-// It only reads; planAndBegin decides.
-func (l *lane) lookAhead(j *job) (why string, err error) {
-	var w store.Wait
-	err = l.r.opt.DB.ViewDraft(context.Background(), func(tx *store.Tx) error {
-		past, err := tx.Past(j.ticket, l.remote.Name, l.remote.Address)
-		if err != nil {
-			return err
-		}
-		err = tx.Together(
-			func() (err error) { w, err = shopOf(tx).RefundWait(l.waiter(j, past)); return err },
-			func() (err error) { j.reads.garbled, err = shopOf(tx).Garbled(j.ticket.ID); return err },
-			func() (err error) { j.reads.trouble, err = shopOf(tx).ListTrouble(l.remote.Name); return err })
-		if err != nil {
-			return err
-		}
-		next := l.remote.plan(j.ticket, past, int64(l.r.opt.RetryBudget))
-		if next.do != stepSend {
-			w.Why, w.Shop = "", ""
-		}
-		j.reads.hasOrder = w.HasOrder
-		j.reads.list, j.reads.shop = w.HasOrder && l.remote.readsFirst(next, past), w.Shop
-		return nil
-	})
-	j.wait.through = w.Through
-	return w.Why, err
+// spareTime is how long a job may wait and still read a list and send within its lease. The shortest lease that is
+// allowed has no time beyond two whole timeouts, so there it takes half of the first.
+func (l *lane) spareTime(j *job) time.Duration {
+	beforeSend := j.claim.Left() - l.remote.Timeout
+	return max(beforeSend-l.remote.Timeout, beforeSend/2)
 }
 
-// keepWaiting puts a refund back, with no charge, until its next look.
-func (l *lane) keepWaiting(j *job, why string) (e end, err error) {
+// lookAhead finds out, before any request, what a refund must wait for, and notes in j.reads what its next step needs to
+// have read. It only reads; planAndBegin decides.
+func (l *lane) lookAhead(j *job) (store.Wait, error) {
+	var w store.Wait
+	var past store.Past
+	err := l.r.opt.DB.ViewDraft(context.Background(), func(tx *store.Tx) (err error) {
+		past, err = tx.Past(j.ticket, l.remote.Name, l.remote.Address)
+		if err != nil {
+			return err
+		}
+		readWait := func() (err error) {
+			w, err = shopOf(tx).RefundWait(l.waiter(j, past))
+			return err
+		}
+		readGarbled := func() (err error) {
+			j.reads.garbled, err = shopOf(tx).Garbled(j.ticket.ID)
+			return err
+		}
+		readTrouble := func() (err error) {
+			j.reads.trouble, err = shopOf(tx).ListTrouble(l.remote.Name)
+			return err
+		}
+		return tx.Together(readWait, readGarbled, readTrouble)
+	})
+	if err != nil {
+		return store.Wait{}, err
+	}
+	next := l.remote.plan(j.ticket, past, int64(l.r.opt.RetryBudget))
+	if next.do != stepSend { // only a send moves money, so no other step waits for news or records
+		w.Why = ""
+		w.Shop = ""
+	}
+	j.wait.through = w.Through
+	j.reads.hasOrder = w.HasOrder
+	j.reads.needsList = w.HasOrder && l.remote.needsList(next, past)
+	j.reads.shop = w.Shop
+	return w, nil
+}
+
+// keepWaiting puts a refund back, with no charge, until its next look. Its pauses grow with the time that it has waited.
+func (l *lane) keepWaiting(j *job, why string) *end {
 	if j.wait.since.IsZero() {
 		j.wait.since = time.Now()
 	}
 	l.waits.put(j.ticket.ID, j.wait)
 	pace := store.Pace{Least: soonestLook, Most: max(soonestLook, min(latestLook, l.r.opt.RetryMax))}
-	again := store.Requeue{WaitMS: pace.After(time.Since(j.wait.since).Milliseconds() / 4).Milliseconds(), Detail: why}
-	err = l.write(j, func(tx *store.Tx) (err error) {
-		e, err = requeueIn(tx, j, waiting, again)
-		return err
-	})
-	return e, err
+	pause := pace.After(time.Since(j.wait.since).Milliseconds() / 4)
+	return l.requeue(j, outcomeWaiting, store.Requeue{WaitMS: pause.Milliseconds(), Detail: why})
 }

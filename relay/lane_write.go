@@ -22,7 +22,13 @@ func (l *lane) writeWithin(d time.Duration, j *job, fn func(*store.Tx) error) er
 	giveUp := time.Now().Add(d)
 	for again := settleAgain; ; again = min(2*again, settleSlowest) {
 		err := l.update(j, fn)
-		if err == nil || !fileUnavailable(err) || time.Now().After(giveUp) {
+		if err == nil {
+			return nil
+		}
+		if !fileUnavailable(err) {
+			return err
+		}
+		if time.Now().After(giveUp) {
 			return err
 		}
 		time.Sleep(again)
@@ -36,14 +42,18 @@ var errOutlived = errors.New("the database has failed over since the claim, so n
 func (l *lane) update(j *job, fn func(*store.Tx) error) error {
 	var outlived bool
 	err := l.r.opt.DB.UpdateDraft(context.Background(), []string{j.ticket.AggregateID}, func(tx *store.Tx) error {
-		if outlived = tx.Outlived(j.claim); !outlived {
+		outlived = tx.Outlived(j.claim)
+		if !outlived {
 			return fn(tx)
 		}
 		_, err := tx.Release(j.claim.Token, []int64{j.ticket.ID})
 		return err
 	})
-	if err == nil && outlived {
+	if err != nil {
+		return err
+	}
+	if outlived {
 		return errOutlived
 	}
-	return err
+	return nil
 }

@@ -18,5 +18,8 @@ func (r *Runner) localDue(ctx context.Context) (due bool) {
 		due = outlook.Due
 		return err
 	})
-	return due && err == nil
+	if err != nil {
+		return false // the schedule covers a missed wake-up
+	}
+	return due
 }

@@ -1,7 +1,6 @@
 package relay
 
 import (
-	"cmp"
 	"context"
 	"log/slog"
 	"sync"
@@ -34,7 +33,8 @@ func NewLoop(r *Runner, schedule cron.Schedule) *Loop {
 // Run works until ctx ends, then settles or releases its claimed tickets and returns nil. After a panic it logs and
 // restarts the loop.
 func (l *Loop) Run(ctx context.Context) error {
-	db, job := l.runner.opt.DB, wake.Job{Bell: l.runner.opt.DB.Wake(), Do: l.wakeUp, Recover: l.fell(l.log, "relay begins again")}
+	db := l.runner.opt.DB
+	job := wake.Job{Bell: db.Wake(), Do: l.wakeUp, Recover: l.fell(l.log, "relay begins again")}
 	var lanes sync.WaitGroup
 	defer lanes.Wait()
 	if every := l.runner.opt.Listen; every > 0 {
@@ -55,6 +55,7 @@ func (l *Loop) Run(ctx context.Context) error {
 	return nil
 }
 
+// fell returns the function that counts and logs a panic of one of the relay's jobs, which is then begun again.
 func (l *Loop) fell(log *slog.Logger, says string) func(error) {
 	return func(err error) {
 		l.restarts.note()
@@ -81,6 +82,7 @@ func (l *Loop) Start(ctx context.Context, stopWithin time.Duration) (ended func(
 	}
 }
 
+// offer rings a bell without waiting for its listener.
 func offer(tick chan<- struct{}) {
 	select {
 	case tick <- struct{}{}:
@@ -88,21 +90,22 @@ func offer(tick chan<- struct{}) {
 	}
 }
 
-// wakeUp makes a round if there is a reason for one. Another process's commit is one only if it has made a ticket due:
-// two relays that record their passes would keep each other awake.
+// wakeUp makes a round if there is a reason for one, and says when to come again.
 func (l *Loop) wakeUp(ctx context.Context, why wake.Cause) wake.Next {
 	db := l.runner.opt.DB
 	tick := l.alarm.due(db.Now(), db.Jobs().Uptime())
 	switch {
-	case why.Has(wake.Start | wake.Rung), why.Has(wake.Due) && l.failedPasses.failures > 0, why.Has(wake.Others) && l.runner.localDue(ctx):
+	case l.expectsTickets(ctx, why):
 		l.round(ctx, false)
 	case tick, why.Has(wake.Clock):
 		l.round(ctx, true)
 	}
-	in := l.failedPasses.wait()
+	in := l.failedPasses.wait() // 0 if no retry is needed
 	if !l.alarm.next.IsZero() {
 		untilTick := l.alarm.in(db.Now(), db.Jobs().Uptime())
-		in = min(cmp.Or(in, untilTick), untilTick)
+		if in == 0 || untilTick < in {
+			in = untilTick
+		}
 	}
 	if in == 0 {
 		return wake.Asleep()
@@ -110,36 +113,60 @@ func (l *Loop) wakeUp(ctx context.Context, why wake.Cause) wake.Next {
 	return wake.In(in)
 }
 
-// round drains the rail and goes on standby. mayBeEmpty says that no commit has asked for it.
+// expectsTickets reports whether the cause of a wake-up points to tickets that are due.
+func (l *Loop) expectsTickets(ctx context.Context, why wake.Cause) bool {
+	if why.Has(wake.Start | wake.Rung) {
+		return true
+	}
+	if why.Has(wake.Due) && l.failedPasses.failures > 0 {
+		return true
+	}
+	// Another process's commit counts only if it has made a ticket due: two relays that record their passes would keep
+	// each other awake.
+	return why.Has(wake.Others) && l.runner.localDue(ctx)
+}
+
+// round drains the outbox and goes on standby. mayBeEmpty says that no commit has asked for it.
 func (l *Loop) round(ctx context.Context, mayBeEmpty bool) {
-	claim := l.endStandby()
-	var empty bool
-	var err error
-	if mayBeEmpty && len(claim.Tickets) == 0 {
-		empty, err = l.runner.passIfEmpty(ctx)
-	}
-	if err == nil && !empty {
-		l.runner.lookout.ticketsMayBeDue()
-		if err = l.runner.runClaimed(ctx, claim); err == nil {
-			err = l.runner.drain(ctx, l.pulse.beat)
-		}
-	}
-	switch {
-	case ctx.Err() != nil:
+	err := l.drainOutbox(ctx, mayBeEmpty)
+	if ctx.Err() != nil {
 		return
-	case err == nil:
+	}
+	if err != nil {
+		l.failedPasses.failed(err)
+	} else {
 		l.failedPasses.passed()
 		l.pulse.beat()
-	default:
-		l.failedPasses.failed(err)
 	}
 	end := l.runner.onStandby(ctx)
 	l.standby = &end
 }
 
-func (l *Loop) endStandby() (claim store.Claim) {
-	if end := l.standby; end != nil && *end != nil {
-		l.standby, claim = nil, (*end)()
+// drainOutbox wakes the lanes and carries out the local effects, first those that were claimed during the standby.
+func (l *Loop) drainOutbox(ctx context.Context, mayBeEmpty bool) error {
+	claim := l.endStandby()
+	if mayBeEmpty && len(claim.Tickets) == 0 {
+		empty, err := l.runner.passIfEmpty(ctx)
+		if err != nil {
+			return err
+		}
+		if empty {
+			return nil
+		}
 	}
-	return claim
+	l.runner.lookout.ticketsMayBeDue()
+	if err := l.runner.runClaimed(ctx, claim); err != nil {
+		return err
+	}
+	return l.runner.drain(ctx, l.pulse.beat)
+}
+
+// endStandby returns the claim that was made during the standby, which may be empty.
+func (l *Loop) endStandby() store.Claim {
+	if l.standby == nil {
+		return store.Claim{}
+	}
+	end := *l.standby
+	l.standby = nil
+	return end()
 }

@@ -23,9 +23,6 @@ func (o Observer) withDefaults() Observer {
 	return o
 }
 
-// unsettled is the outcome of a try that could not be recorded.
-const unsettled = "unsettled"
-
 // targetLabel names the target of an effect type for Settled.
 func (r *Runner) targetLabel(effectType string) string {
 	if target := r.targetOf[effectType]; target != "" {

@@ -18,48 +18,75 @@ func compareAgain(t store.Ticket) time.Duration {
 
 // comparison is the result of those lookups.
 type comparison struct {
-	asked, found bool
-	wait         store.Requeue // has a detail if they could not be made
+	asked bool // the other target has answered
+	found bool // and it knows a key of the other decision
+	waits bool // it could not be asked, so the tickets are put back with wait
+	wait  store.Requeue
 }
 
-func (c comparison) letsGo() bool { return !c.found && c.wait.Detail == "" }
+func (c comparison) letsGo() bool { return !c.found && !c.waits }
+
+// isNews reports whether there is anything to record.
+func (c comparison) isNews() bool { return c.asked || c.waits }
+
+// otherDecision is the tickets that an order would have had under the other decision, and the lane that can look them up.
+type otherDecision struct {
+	tickets     []store.Outgoing
+	lane        *lane  // nil if there is nothing to ask, or no target to ask
+	targetState string // of the lane's target, as store.Target.State has it
+}
+
+func (r *Runner) readOtherDecision(tx *store.Tx, t store.Ticket) (otherDecision, error) {
+	tickets, err := shopOf(tx).OtherDecision(t)
+	if err != nil {
+		return otherDecision{}, err
+	}
+	if len(tickets) == 0 {
+		return otherDecision{}, nil
+	}
+	at := r.laneToAsk(tickets[0])
+	if at == nil {
+		return otherDecision{}, nil
+	}
+	target, err := tx.Target(at.remote.Name)
+	if err != nil {
+		return otherDecision{}, err
+	}
+	return otherDecision{tickets: tickets, lane: at, targetState: target.State(tx.Now())}, nil
+}
 
 // compare looks up the keys of the other decision on a claimed ticket's order, if that is due.
-func (r *Runner) compare(ctx context.Context, claim store.Claim, t store.Ticket) (c comparison, err error) {
-	var others []store.Outgoing
-	var at *lane
-	var state string
-	err = r.opt.DB.View(context.Background(), func(tx *store.Tx) (err error) {
-		if others, err = shopOf(tx).OtherDecision(t); err != nil || len(others) == 0 {
-			return err
-		}
-		if at = r.laneToAsk(others[0]); at != nil {
-			target, err := tx.Target(at.remote.Name)
-			state = target.State(tx.Now())
-			return err
-		}
-		return nil
+func (r *Runner) compare(ctx context.Context, claim store.Claim, t store.Ticket) (comparison, error) {
+	var other otherDecision
+	err := r.opt.DB.View(context.Background(), func(tx *store.Tx) (err error) {
+		other, err = r.readOtherDecision(tx, t)
+		return err
 	})
-	if err != nil || at == nil {
-		return c, err
+	if err != nil {
+		return comparison{}, err
 	}
-	later := func(after time.Duration, why string) (comparison, error) {
-		return comparison{wait: store.Requeue{WaitMS: min(after, r.opt.RetryMax).Milliseconds(),
-			Detail: "this file was restored: waits until " + at.remote.Name + " has said whether this order was decided the other way before; " + why}}, nil
+	at := other.lane
+	if at == nil {
+		return comparison{}, nil
 	}
-	if state == "paused" || state == "held" {
-		return later(compareAgain(t), "it is "+state)
+	later := func(after time.Duration, why string) comparison {
+		detail := "this file was restored: waits until " + at.remote.Name + " has said whether this order was decided the other way before; " + why
+		return comparison{waits: true, wait: store.Requeue{WaitMS: min(after, r.opt.RetryMax).Milliseconds(), Detail: detail}}
 	}
-	for _, o := range withLaterKeys(others) {
-		if ctx.Err() != nil || claim.Left() < at.remote.Timeout {
-			return later(time.Second, "no time was left to ask")
+	if other.targetState == "paused" || other.targetState == "held" {
+		return later(compareAgain(t), "it is "+other.targetState), nil
+	}
+	for _, o := range withLaterKeys(other.tickets) {
+		if at.noTimeLeft(ctx, claim) {
+			return later(time.Second, "no time was left to ask"), nil
 		}
 		o.Key = at.remote.Client.Key(o)
-		switch a := at.lookup(ctx, o); a.Knowledge {
+		a := at.lookup(ctx, o)
+		switch a.Knowledge {
 		case store.Found, store.FoundPending:
 			return comparison{asked: true, found: true}, nil
 		case store.CouldNotAsk:
-			return later(max(compareAgain(t), a.RetryAfter), a.Detail)
+			return later(max(compareAgain(t), a.RetryAfter), a.Detail), nil
 		}
 	}
 	return comparison{asked: true}, nil
@@ -67,7 +94,11 @@ func (r *Runner) compare(ctx context.Context, claim store.Claim, t store.Ticket)
 
 // withLaterKeys adds the keys that may have followed a refund's first.
 func withLaterKeys(others []store.Outgoing) []store.Outgoing {
-	for o := others[0]; o.LedgerType == store.LedgerRefund && o.Retired < keyBudget; {
+	o := others[0]
+	if o.LedgerType != store.LedgerRefund {
+		return others
+	}
+	for o.Retired < keyBudget {
 		o.Retired++
 		others = append(others, o)
 	}
@@ -77,7 +108,10 @@ func withLaterKeys(others []store.Outgoing) []store.Outgoing {
 // laneToAsk is the lane that would have sent a ticket, if it can look it up; otherwise nil.
 func (r *Runner) laneToAsk(o store.Outgoing) *lane {
 	for _, l := range r.lanes {
-		if store.Family(l.remote.Name) == o.LedgerType && l.remote.CanLookup && (l.remote.Serves == nil || l.remote.Serves(o.Refs()["gateway"])) {
+		if store.Family(l.remote.Name) != o.LedgerType || !l.remote.CanLookup {
+			continue
+		}
+		if l.remote.Serves == nil || l.remote.Serves(o.Refs()["gateway"]) {
 			return l
 		}
 	}
@@ -87,12 +121,11 @@ func (r *Runner) laneToAsk(o store.Outgoing) *lane {
 // record puts back the claimed tickets of an order that must not leave now, and notes the result, which stops them if the
 // other decision was found.
 func (c comparison) record(tx *store.Tx, token string, tickets ...store.Ticket) error {
-	for _, t := range tickets {
-		if c.letsGo() {
-			break
-		}
-		if _, err := tx.Requeue(token, t.ID, c.wait); err != nil {
-			return err
+	if !c.letsGo() {
+		for _, t := range tickets {
+			if _, err := tx.Requeue(token, t.ID, c.wait); err != nil {
+				return err
+			}
 		}
 	}
 	if !c.asked {
@@ -101,57 +134,95 @@ func (c comparison) record(tx *store.Tx, token string, tickets ...store.Ticket) 
 	return shopOf(tx).Compared(tickets[0].AggregateID, c.found)
 }
 
-// compareFirst runs before a job's first send. over means that the ticket was put back.
-func (l *lane) compareFirst(ctx context.Context, j *job) (e end, over bool, err error) {
-	if !j.restored || j.outgoing.WentOut {
-		return e, false, nil
-	}
+// askForOtherDecision runs before a job's first send in a restored file. It puts the ticket back unless it may leave.
+func (l *lane) askForOtherDecision(ctx context.Context, j *job) *end {
 	c, err := l.r.compare(ctx, j.claim, j.ticket)
-	if err == nil && (c.asked || !c.letsGo()) {
-		err = l.write(j, func(tx *store.Tx) error { return c.record(tx, j.claim.Token, j.ticket) })
+	putBack := end{outcome: outcomeReleased, detail: c.wait.Detail}
+	if err != nil {
+		return putBack.with(err)
 	}
-	return end{released, c.wait.Detail}, !c.letsGo(), err
+	if !c.isNews() {
+		return nil
+	}
+	err = l.write(j, func(tx *store.Tx) error { return c.record(tx, j.claim.Token, j.ticket) })
+	if err != nil {
+		return putBack.with(err)
+	}
+	if !c.letsGo() {
+		return &putBack
+	}
+	return nil
 }
 
 // compareLocal does the same for a claim of simulated effects, and returns the tickets that may be carried out.
 func (r *Runner) compareLocal(ctx context.Context, claim store.Claim) []store.Ticket {
-	if len(claim.Tickets) == 0 || !slices.ContainsFunc(r.lanes, func(l *lane) bool { return l.remote.CanLookup }) || !r.mayBeRestored() {
+	if len(claim.Tickets) == 0 {
 		return claim.Tickets
 	}
-	var orders []string
-	byOrder := map[string][]store.Ticket{}
-	for _, t := range claim.Tickets {
-		if t.EffectType == store.TicketInventorySync || t.EffectType == store.TicketIssueRefund {
-			if byOrder[t.AggregateID] = append(byOrder[t.AggregateID], t); len(byOrder[t.AggregateID]) == 1 {
-				orders = append(orders, t.AggregateID)
-			}
-		}
+	canAsk := slices.ContainsFunc(r.lanes, func(l *lane) bool { return l.remote.CanLookup })
+	if !canAsk || !r.mayBeRestored() {
+		return claim.Tickets
 	}
-	back, asking := map[int64]bool{}, ctx
-	for _, order := range orders {
-		tickets := byOrder[order]
-		c, err := r.compare(asking, claim, tickets[0])
-		if err == nil && (c.asked || !c.letsGo()) {
-			err = r.opt.DB.Update(context.Background(), func(tx *store.Tx) error { return c.record(tx, claim.Token, tickets...) })
-		}
+	asking, stopAsking := context.WithCancel(ctx)
+	defer stopAsking()
+	heldBack := map[int64]bool{}
+	for _, tickets := range decisionsAmong(claim.Tickets) {
+		c, err := r.compareAndRecord(asking, claim, tickets)
+		mayGo := c.letsGo()
 		if err != nil { // its tickets come free with the lease
-			r.opt.Log.Error("the other decision could not be looked up", "order_id", order, "error", err)
+			r.opt.Log.Error("the other decision could not be looked up", "order_id", tickets[0].AggregateID, "error", err)
+			mayGo = false
 		}
-		if c.wait.Detail != "" { // one silent target must not cost the batch a timeout an order
-			var cancel func()
-			asking, cancel = context.WithCancel(ctx)
-			cancel()
+		if c.waits { // one silent target must not cost the batch a timeout an order
+			stopAsking()
 		}
 		for _, t := range tickets {
-			back[t.ID] = err != nil || !c.letsGo()
+			heldBack[t.ID] = !mayGo
 		}
 	}
-	return slices.DeleteFunc(claim.Tickets, func(t store.Ticket) bool { return back[t.ID] })
+	return slices.DeleteFunc(claim.Tickets, func(t store.Ticket) bool { return heldBack[t.ID] })
+}
+
+// decisionsAmong groups the lines and refunds among some tickets by order. The orders keep their sequence.
+func decisionsAmong(tickets []store.Ticket) [][]store.Ticket {
+	var groups [][]store.Ticket
+	place := map[string]int{} // of each order in groups
+	for _, t := range tickets {
+		if t.EffectType != store.TicketInventorySync && t.EffectType != store.TicketIssueRefund {
+			continue
+		}
+		if _, known := place[t.AggregateID]; !known {
+			place[t.AggregateID] = len(groups)
+			groups = append(groups, nil)
+		}
+		i := place[t.AggregateID]
+		groups[i] = append(groups[i], t)
+	}
+	return groups
+}
+
+// compareAndRecord compares for the claimed tickets of one order. It returns the comparison even if that could not be recorded.
+func (r *Runner) compareAndRecord(ctx context.Context, claim store.Claim, tickets []store.Ticket) (comparison, error) {
+	c, err := r.compare(ctx, claim, tickets[0])
+	if err != nil {
+		return c, err
+	}
+	if !c.isNews() {
+		return c, nil
+	}
+	err = r.opt.DB.Update(context.Background(), func(tx *store.Tx) error { return c.record(tx, claim.Token, tickets...) })
+	return c, err
 }
 
 // mayBeRestored is false if the file has surely had no epoch.
 func (r *Runner) mayBeRestored() bool {
-	var e store.Epoch
-	err := r.opt.DB.View(context.Background(), func(tx *store.Tx) (err error) { e, err = tx.Epoch(); return err })
-	return err != nil || e.Number > 0
+	var epoch store.Epoch
+	err := r.opt.DB.View(context.Background(), func(tx *store.Tx) (err error) {
+		epoch, err = tx.Epoch()
+		return err
+	})
+	if err != nil {
+		return true
+	}
+	return epoch.Number > 0
 }

@@ -253,13 +253,15 @@ func (k *rechecker) carryOut(ctx context.Context, c recheck) error {
 	var answers []answer
 	complete := true
 	for i, a := range c.asks {
-		if i > 0 && wake.Sleep(ctx, a.gateway.remote.recheckGap()) != nil {
-			return ctx.Err()
+		if i > 0 {
+			if err := wake.Sleep(ctx, a.gateway.remote.recheckGap()); err != nil {
+				return ctx.Err()
+			}
 		}
 		got := a.request(ctx)
 		a.gateway.rest(got)
 		answers = append(answers, got)
-		if got.trouble != "" {
+		if got.incomplete {
 			complete = false
 			a.warn(ctx, c.Misses, got)
 			break

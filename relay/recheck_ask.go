@@ -17,14 +17,14 @@ type ask struct {
 
 // sharesList reports whether one list answers both questions.
 func (a ask) sharesList(other ask) bool {
-	lists, _ := a.gateway.remote.lists()
-	return lists && a.gateway == other.gateway && maps.Equal(a.refund.Outgoing.Refs(), other.refund.Outgoing.Refs())
+	return a.gateway.remote.canList() && a.gateway == other.gateway && maps.Equal(a.refund.Outgoing.Refs(), other.refund.Outgoing.Refs())
 }
 
 // answer is what a question has brought.
 type answer struct {
 	rows       []book.Report
-	trouble    string // why it is not the whole answer, or ""
+	incomplete bool   // it is not the whole answer
+	trouble    string // why not
 	away       bool   // the trouble is not this payment's alone
 	retryAfter time.Duration
 	denied     bool // the token may not read refunds
@@ -32,7 +32,7 @@ type answer struct {
 }
 
 func (a ask) request(ctx context.Context) answer {
-	if lists, _ := a.gateway.remote.lists(); lists {
+	if a.gateway.remote.canList() {
 		return a.readList(ctx)
 	}
 	return a.lookUp(ctx)
@@ -44,13 +44,15 @@ func (a ask) readList(ctx context.Context) answer {
 	defer cancel()
 	list := remote.Client.(Lister).List(ctx, a.refund.Outgoing)
 	if list.Outage != nil {
-		return answer{rows: list.Rows, trouble: "no list came: " + list.Outage.Detail, away: true, retryAfter: list.Outage.RetryAfter}
+		return answer{rows: list.Rows, incomplete: true, trouble: "no list came: " + list.Outage.Detail, away: true, retryAfter: list.Outage.RetryAfter}
 	}
 	if list.Refused == store.ReadNoList { // a clear answer, which another try would not change
 		return answer{rows: list.Rows}
 	}
 	denied := list.Refused == store.ReadDenied
-	return answer{rows: list.Rows, trouble: list.Unusable, away: denied, denied: denied, listed: list.Unusable == "" && list.Status != 0}
+	understood := list.Unusable == ""
+	wasAsked := list.Status != 0 // a dialect may have no request for this payment
+	return answer{rows: list.Rows, incomplete: !understood, trouble: list.Unusable, away: denied, denied: denied, listed: understood && wasAsked}
 }
 
 // book stores what an answer has brought. A token that may not read refunds is a standing trouble, as before a send: a
@@ -77,11 +79,11 @@ func (a ask) lookUp(ctx context.Context) answer {
 	another := found.Receipt != "" && o.Receipt != "" && found.Receipt != o.Receipt
 	switch {
 	case found.Knowledge == store.CouldNotAsk:
-		return answer{trouble: "the lookup failed: " + found.Detail, away: true, retryAfter: found.RetryAfter}
+		return answer{incomplete: true, trouble: "the lookup failed: " + found.Detail, away: true, retryAfter: found.RetryAfter}
 	case found.Knowledge == store.Unclear:
-		return answer{trouble: "the lookup does not say: " + found.Detail}
+		return answer{incomplete: true, trouble: "the lookup does not say: " + found.Detail}
 	case another:
-		return answer{trouble: "the lookup finds " + found.Receipt + ", which is another refund"}
+		return answer{incomplete: true, trouble: "the lookup finds " + found.Receipt + ", which is another refund"}
 	case found.Knowledge != store.FoundFailed:
 		return answer{}
 	}

@@ -40,7 +40,7 @@ func (r Remote) canRecheck(s store.StandingRefund) bool {
 	if r.FailsWithin == 0 {
 		return false
 	}
-	if lists, _ := r.lists(); lists {
+	if r.canList() {
 		return true
 	}
 	byKey := r.CanLookup && s.Outgoing.Key != ""

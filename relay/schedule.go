@@ -19,15 +19,26 @@ func ParseSchedule(spec string) (s cron.Schedule, err error) {
 	if s, err = cron.ParseStandard(spec); err != nil {
 		return nil, fmt.Errorf("schedule %q can't be read: %w", spec, err)
 	}
-	if every, ok := strings.CutPrefix(spec, "@every "); ok {
-		if d, err := time.ParseDuration(strings.TrimSpace(every)); err == nil && d <= 0 {
-			return nil, fmt.Errorf("schedule %q does not go forward", spec)
-		}
+	if standsStill(spec) {
+		return nil, fmt.Errorf("schedule %q does not go forward", spec)
 	}
 	if s.Next(time.Now()).IsZero() {
 		return nil, fmt.Errorf("schedule %q never comes round", spec)
 	}
 	return onTheWall(s), nil
+}
+
+// standsStill reports whether spec is an interval of zero or less, which the parser would take for one second.
+func standsStill(spec string) bool {
+	every, ok := strings.CutPrefix(spec, "@every ")
+	if !ok {
+		return false
+	}
+	interval, err := time.ParseDuration(strings.TrimSpace(every))
+	if err != nil {
+		return false
+	}
+	return interval <= 0
 }
 
 // Nightly is the schedule of the file's upkeep: 03:30 local time, when shops are closed.
@@ -85,7 +96,8 @@ func (w wall) Next(t time.Time) time.Time {
 	hour, minute, second := t.In(loc).Clock()
 	next := time.Date(year, month, day, hour, minute, second, 0, time.UTC)
 	for {
-		if next = w.shown.Next(next); next.IsZero() {
+		next = w.shown.Next(next)
+		if next.IsZero() {
 			return next
 		}
 		if at, ok := moment(next, loc); ok && at.After(t) {

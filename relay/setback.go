@@ -29,34 +29,51 @@ func (r *Runner) logSetback(s store.Setback, fate store.Fate) {
 // and the ticket would be freed and claimed again without a pause.
 func (r *Runner) setBackIgnored(token string, settled []settlement) {
 	for i, s := range settled {
-		if s.outcome != string(store.Lost) {
+		if s.outcome != outcomeLost {
 			continue
 		}
-		if outcome, err := r.setBack(token, s.ticket.ID, store.ErrIgnored); err == nil && outcome != s.outcome {
-			settled[i].outcome, settled[i].err = outcome, store.ErrIgnored
+		outcome, err := r.setBack(token, s.ticket.ID, store.ErrIgnored)
+		if err != nil {
+			continue // it stays reported as lost, and comes free with its lease
+		}
+		if outcome != outcomeLost {
+			settled[i].outcome = outcome
+			settled[i].err = store.ErrIgnored
 		}
 	}
 }
 
 // orSetBack passes on the end of a job, unless the file has refused or ignored one of its writes: then it sets the
 // ticket back.
-func (l *lane) orSetBack(j job, e end, err error) (end, error) {
-	if errors.Is(err, errOutlived) {
-		return end{outcome: string(store.Lost)}, err
+func (l *lane) orSetBack(j *job, e *end) *end {
+	if errors.Is(e.err, errOutlived) {
+		return &end{outcome: outcomeLost, err: e.err}
 	}
-	cause := err
-	if err == nil && (e.outcome == string(store.Lost) || e.outcome == string(store.TooLate)) {
-		cause = store.ErrIgnored
+	fault := e.fault()
+	if !store.IsRowFault(fault) {
+		return e
 	}
-	if !store.IsRowFault(cause) {
-		return e, err
+	outcome, err := l.r.setBack(j.claim.Token, j.ticket.ID, fault)
+	if err != nil {
+		return e
 	}
-	outcome, failed := l.r.setBack(j.claim.Token, j.ticket.ID, cause)
-	switch {
-	case failed == nil && outcome != string(store.Lost):
-		return end{outcome, cause.Error()}, nil
-	case failed == nil && errors.Is(err, store.ErrIgnored):
-		return end{outcome: outcome}, nil
+	if outcome != outcomeLost {
+		return &end{outcome: outcome, detail: fault.Error()}
 	}
-	return e, err
+	if errors.Is(e.err, store.ErrIgnored) { // the claim was really lost, which is no error
+		return &end{outcome: outcomeLost}
+	}
+	return e
+}
+
+// fault is a job's error. A write that has left the ticket as it was counts as ignored, until setBack shows that the
+// claim was really lost.
+func (e *end) fault() error {
+	if e.err != nil {
+		return e.err
+	}
+	if e.outcome == outcomeLost || e.outcome == outcomeTooLate {
+		return store.ErrIgnored
+	}
+	return nil
 }

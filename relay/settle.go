@@ -12,6 +12,37 @@ import (
 	"comanda/store"
 )
 
+// settleAndClaim settles a batch and claims the next in one transaction. After an error the batch is still to be
+// settled, and the next claim, should it be on disk, is void.
+func (r *Runner) settleAndClaim(b *batch) (next store.Claim, settled []settlement, err error) {
+	want := r.newRequest(r.opt.Batch)
+	err = r.opt.DB.Update(context.Background(), func(tx *store.Tx) (err error) {
+		settled, err = r.write(tx, b, b.results)
+		if err != nil {
+			return err
+		}
+		next, err = tx.Claim(want)
+		return err
+	})
+	if err != nil {
+		r.watch.Drop(want.Token)
+		return store.Claim{}, nil, err
+	}
+	return next, settled, nil
+}
+
+// settleLast settles a batch without claiming another.
+func (r *Runner) settleLast(ctx context.Context, b *batch) error {
+	if err := r.settle(b); err != nil {
+		return err
+	}
+	stopped := ctx.Err() != nil
+	if b.tally.settled() == 0 && !stopped {
+		r.opt.Log.Warn("a claim came to nothing", "tickets", b.tally.Claimed, "lease", r.opt.Lease)
+	}
+	return nil
+}
+
 // settle records the results of a batch in one transaction. If a row or a page makes that fail, each ticket is settled
 // alone, and those that still fail are set back.
 func (r *Runner) settle(b *batch) error {
@@ -27,19 +58,21 @@ func (r *Runner) settle(b *batch) error {
 
 func (r *Runner) settleEach(b *batch) error {
 	for _, res := range b.results {
-		res.err = r.settleSome(b, []result{res})
-		if res.err == nil {
+		fault := r.settleSome(b, []result{res})
+		if fault == nil {
 			continue
 		}
-		if !store.IsRowFault(res.err) {
-			return res.err
+		if !store.IsRowFault(fault) {
+			return fault
 		}
-		outcome, err := r.setBack(b.claim.Token, res.ticket.ID, res.err)
+		outcome, err := r.setBack(b.claim.Token, res.ticket.ID, fault)
 		if err != nil {
 			return err
 		}
-		r.count(b, []settlement{{res, outcome}})
-		r.log([]settlement{{res, outcome}})
+		res.err = fault // for the log
+		settled := []settlement{{res, outcome}}
+		r.count(b, settled)
+		r.log(settled)
 	}
 	return nil
 }
@@ -69,7 +102,10 @@ func (r *Runner) settleSome(b *batch, results []result) error {
 			r.log(settled)
 			return nil
 		}
-		if !fileUnavailable(err) || time.Now().After(giveUp) || b.claim.Left() <= 0 {
+		if !fileUnavailable(err) {
+			return err
+		}
+		if time.Now().After(giveUp) || b.claim.Left() <= 0 {
 			return err
 		}
 		time.Sleep(settleAgain)
@@ -89,6 +125,7 @@ type settlement struct {
 	outcome string // done, already_done, retried, review, released, lost, unsettled
 }
 
+// write is the transaction that settles results. The successful ones share their statements, and so do the released ones.
 func (r *Runner) write(tx *store.Tx, b *batch, results []result) ([]settlement, error) {
 	token := b.claim.Token
 	settled := make([]settlement, 0, len(results))
@@ -102,12 +139,15 @@ func (r *Runner) write(tx *store.Tx, b *batch, results []result) ([]settlement, 
 		if err != nil {
 			return nil, err
 		}
-		if outcome == released {
+		if outcome == outcomeReleased {
 			release = append(release, res.ticket.ID)
 		}
 		settled = append(settled, settlement{res, outcome})
 		if isDone(outcome) && !b.pastCrashPoint[res.ticket.ID] {
-			tx.WhenSure(func() { b.pastCrashPoint[res.ticket.ID] = true; r.opt.Crash("effect.before_commit") })
+			tx.WhenSure(func() {
+				b.pastCrashPoint[res.ticket.ID] = true
+				r.opt.Crash("effect.before_commit")
+			})
 		}
 	}
 	if len(release) == 0 {
@@ -136,43 +176,25 @@ func settleLocal(tx *store.Tx, token string, results []result) (map[int64]store.
 	return did, nil
 }
 
-// The outcomes of a ticket besides those of store.Settled.
-const (
-	retried  = "retried"
-	review   = "review"
-	released = "released"
-	dead     = "dead"
-
-	offlineOutcome = "offline" // pending again, with no failure counted
-)
-
+// writeOne returns the outcome of a result. It parks or retries a ticket that has failed, and leaves the others to write.
 func (r *Runner) writeOne(tx *store.Tx, token string, res result, did map[int64]store.Settled) (string, error) {
-	switch {
-	case res.succeeded():
+	if res.succeeded() {
 		return string(did[res.ticket.ID]), nil
-	case !res.begun:
-		return released, nil
-	case res.park != "":
-		ok, err := tx.Review(token, res.ticket.ID, res.park, res.err.Error())
-		return orLost(ok, review), err
-	case res.err != nil && res.ticket.Failures+1 >= int64(r.opt.RetryBudget):
-		ok, err := tx.Review(token, res.ticket.ID, "gave up", fmt.Sprintf("failed %d times, last: %v", r.opt.RetryBudget, res.err))
-		return orLost(ok, review), err
-	default:
-		ok, err := tx.Retry(token, res.ticket.ID, r.opt.Backoff(res.ticket.Failures).Milliseconds(), res.err.Error())
-		return orLost(ok, retried), err
 	}
-}
-
-func isDone(outcome string) bool {
-	return outcome == string(store.Done) || outcome == string(store.AlreadyDone)
-}
-
-func orLost(ok bool, outcome string) string {
-	if ok {
-		return outcome
+	if !res.begun {
+		return outcomeReleased, nil
 	}
-	return string(store.Lost)
+	if res.parked() {
+		ours, err := tx.Review(token, res.ticket.ID, res.parkAs, res.err.Error())
+		return orLost(ours, outcomeReview), err
+	}
+	budgetSpent := res.ticket.Failures+1 >= int64(r.opt.RetryBudget)
+	if budgetSpent {
+		ours, err := tx.Review(token, res.ticket.ID, "gave up", fmt.Sprintf("failed %d times, last: %v", r.opt.RetryBudget, res.err))
+		return orLost(ours, outcomeReview), err
+	}
+	ours, err := tx.Retry(token, res.ticket.ID, r.opt.Backoff(res.ticket.Failures).Milliseconds(), res.err.Error())
+	return orLost(ours, outcomeRetried), err
 }
 
 // count adds committed settlements to the tally and the metrics.
@@ -180,12 +202,12 @@ func (r *Runner) count(b *batch, settled []settlement) {
 	for _, s := range settled {
 		r.opt.Observe.Settled(r.targetLabel(s.ticket.EffectType), s.outcome, time.Since(s.began))
 		switch s.outcome {
-		case string(store.Done), string(store.AlreadyDone):
+		case outcomeDone, outcomeAlreadyDone:
 			b.tally.Done++
 			r.opt.Crash("effect.after_commit")
-		case retried, unsettled:
+		case outcomeRetried, outcomeUnsettled:
 			b.tally.Retried++
-		case review:
+		case outcomeReview:
 			b.tally.Review++
 		}
 	}
@@ -196,13 +218,12 @@ func (r *Runner) log(settled []settlement) {
 	for _, s := range settled {
 		level := slog.LevelInfo
 		switch s.outcome {
-		case retried:
+		case outcomeRetried:
 			level = slog.LevelWarn
-		case review, unsettled:
+		case outcomeReview, outcomeUnsettled:
 			level = slog.LevelError
 		}
-		attrs := []slog.Attr{slog.Int64("id", s.ticket.ID), slog.String("order_id", s.ticket.AggregateID), slog.String("effect", s.ticket.EffectType),
-			slog.String("key", s.ticket.Key), slog.Int64("attempt", s.ticket.Attempts), slog.String("outcome", s.outcome), slog.Duration("took", s.took)}
+		attrs := ticketAttrs(s.ticket, s.outcome, s.took)
 		if s.err != nil {
 			attrs = append(attrs, slog.String("error", s.err.Error()))
 		}

@@ -15,10 +15,13 @@ func (r *Runner) onStandby(ctx context.Context) (end func() store.Claim) {
 	want := r.newRequest(r.opt.Batch)
 	committed := r.opt.DB.Standby(func(tx *store.Tx) (err error) {
 		claim = store.Claim{}
+		stopped := ctx.Err() != nil
+		anotherPassRuns := len(r.local) > 0
 		// Behind another pass the lease would run out unused. For batches of one see mayGoOn.
-		if ctx.Err() == nil && len(r.local) == 0 && r.opt.Batch > 1 {
-			claim, err = tx.Claim(want)
+		if stopped || anotherPassRuns || r.opt.Batch <= 1 {
+			return nil
 		}
+		claim, err = tx.Claim(want)
 		return err
 	})
 	return func() store.Claim {
@@ -30,7 +33,7 @@ func (r *Runner) onStandby(ctx context.Context) (end func() store.Claim) {
 	}
 }
 
-// runClaimed carries out and settles a claim of onStandby. Once ctx has ended it releases the tickets.
+// runClaimed is steps 3 and 4 of runLocal for a claim of onStandby. Once ctx has ended it releases the tickets.
 func (r *Runner) runClaimed(ctx context.Context, claim store.Claim) error {
 	if len(claim.Tickets) == 0 {
 		return nil
@@ -42,6 +45,5 @@ func (r *Runner) runClaimed(ctx context.Context, claim store.Claim) error {
 		r.opt.Crash("relay.claimed")
 		r.carryAll(ctx, b)
 	}
-	_, err := r.settleLast(ctx, b)
-	return err
+	return r.settleLast(ctx, b)
 }

@@ -20,13 +20,18 @@ func timeoutAcrossSleep(parent context.Context, d time.Duration, boot store.Boot
 	timed, over := context.WithTimeout(parent, d)
 	ctx, cancel := context.WithCancelCause(timed)
 	name, began := boot()
-	end := func() { cancel(context.Canceled); over() }
-	if name == "" || d <= suspendCheck {
+	end := func() {
+		cancel(context.Canceled)
+		over()
+	}
+	hasBootClock := name != ""
+	if !hasBootClock || d <= suspendCheck {
 		return ctx, end
 	}
 	var check func()
 	check = func() {
-		if _, now := boot(); now-began >= d.Milliseconds() {
+		_, now := boot()
+		if now-began >= d.Milliseconds() {
 			cancel(errSlept)
 		}
 		if ctx.Err() == nil {
@@ -34,5 +39,8 @@ func timeoutAcrossSleep(parent context.Context, d time.Duration, boot store.Boot
 		}
 	}
 	first := time.AfterFunc(suspendCheck, check) // most requests end before it fires
-	return ctx, func() { first.Stop(); end() }
+	return ctx, func() {
+		first.Stop()
+		end()
+	}
 }

@@ -1,0 +1,27 @@
+package relay
+
+import (
+	"context"
+	"time"
+
+	"comanda/store"
+)
+
+// lookupResult is a lookup that has ended.
+type lookupResult struct {
+	store.Finding
+	interrupted bool          // the process was stopped or paused during it
+	graceLeft   time.Duration // how much of Remote.LookupGrace was left; while any is, "absent" proves nothing
+}
+
+// lookup asks the target once what has become of a key. It writes nothing.
+func (l *lane) lookup(ctx context.Context, o store.Outgoing) lookupResult {
+	began := time.Now()
+	interrupted := l.timeRequest(ctx)
+	ctx, cancel := context.WithTimeout(ctx, l.remote.Timeout)
+	defer cancel()
+	f := l.remote.Client.Lookup(ctx, o)
+	f.Detail = o.Hide(f.Detail)
+	l.r.opt.Observe.Sent(l.remote.Name, "lookup", string(f.Knowledge), time.Since(began))
+	return lookupResult{Finding: f, interrupted: f.Knowledge == store.CouldNotAsk && interrupted()}
+}

@@ -1,0 +1,178 @@
+package relay
+
+import (
+	"fmt"
+	"time"
+
+	"comanda/store"
+)
+
+// This file has every way in which a job's ticket leaves its claim, and so every place where a job writes a sentence
+// into it. A function whose name ends in In is a part of its caller's transaction. The others make their own.
+
+// end is how a job has ended. A step that may end its job returns a *end, which is nil if the job goes on.
+type end struct {
+	outcome string // see outcome.go; "" if an error came before there was one
+	detail  string // for the log
+	err     error  // a read or write of the file has failed, so the outcome may not be on disk
+}
+
+func endByError(err error) *end { return &end{err: err} }
+
+// with returns the end that a transaction has written, with that transaction's error, which may be nil.
+func (e end) with(err error) *end {
+	e.err = err
+	return &e
+}
+
+// finish ends a job by one transaction.
+func (l *lane) finish(j *job, write func(*store.Tx) (end, error)) *end {
+	var e end
+	err := l.write(j, func(tx *store.Tx) (err error) {
+		e, err = write(tx)
+		return err
+	})
+	return e.with(err)
+}
+
+// markDoneIn writes the ledger row of an effect that happened at the target, and marks its ticket done. A success is a
+// fact and needs no claim token. Every other end is fenced by it.
+func markDoneIn(tx *store.Tx, j *job) (end, error) {
+	settled, err := tx.Remember(j.ticket.ID, j.effect.Kind().LedgerType, "remote")
+	return end{outcome: string(settled)}, err
+}
+
+// closeAndMarkDoneIn is markDoneIn for a ticket with unknown sends, which the success has cleared up.
+func closeAndMarkDoneIn(tx *store.Tx, j *job) (end, error) {
+	if err := tx.CloseUnknown(j.ticket.ID); err != nil {
+		return end{}, err
+	}
+	return markDoneIn(tx, j)
+}
+
+// leaveToShop marks a line done that the shop has taken off its stock by itself.
+func (l *lane) leaveToShop(j *job) *end {
+	return l.finish(j, func(tx *store.Tx) (end, error) {
+		settled, err := tx.Remember(j.ticket.ID, store.LedgerInventory, store.ByShop)
+		return end{outcome: string(settled), detail: "left to the shop"}, err
+	})
+}
+
+// release gives the ticket back untouched.
+func (l *lane) release(j *job) *end {
+	err := l.write(j, func(tx *store.Tx) error {
+		_, err := tx.Release(j.claim.Token, []int64{j.ticket.ID})
+		return err
+	})
+	return &end{outcome: outcomeReleased, err: err}
+}
+
+// requeue makes the ticket pending again.
+func (l *lane) requeue(j *job, outcome string, again store.Requeue) *end {
+	return l.finish(j, func(tx *store.Tx) (end, error) { return requeueIn(tx, j, outcome, again) })
+}
+
+func requeueIn(tx *store.Tx, j *job, outcome string, again store.Requeue) (end, error) {
+	ours, err := tx.Requeue(j.claim.Token, j.ticket.ID, again)
+	return end{outcome: orLost(ours, outcome), detail: again.Detail}, err
+}
+
+// slowestFollowUp is the longest time between two lookups of a pending effect.
+const slowestFollowUp = time.Hour
+
+// awaitIn has a ticket whose effect is pending at the target wait for its next lookup, or for the end of PendingFor.
+// After that a person is asked. answer is the target's last word, or "".
+func (l *lane) awaitIn(tx *store.Tx, j *job, past store.Past, answer string) (end, error) {
+	if err := tx.Accepted(j.ticket.ID); err != nil {
+		return end{}, err
+	}
+	wait := l.remote.PendingFor.Milliseconds() - past.AcceptedMS
+	if wait <= 0 {
+		why := fmt.Sprintf("still pending at the target after %s: ask it how this has ended, and resolve it", l.remote.PendingFor)
+		return parkIn(tx, j, withLast(why, answer))
+	}
+	if l.remote.CanLookup || l.remote.CanFollow {
+		pace := store.Pace{Least: l.r.opt.RetryBase, Most: min(l.r.opt.RetryMax, slowestFollowUp)}
+		wait = min(wait, pace.After(past.AcceptedMS).Milliseconds())
+	}
+	again := store.Requeue{WaitMS: max(1, wait), Detail: withLast("accepted there, and not finished", answer)}
+	return requeueIn(tx, j, outcomePending, again)
+}
+
+// park sends the ticket to review when the rows of its attempts already tell the cause.
+func (l *lane) park(j *job, why string) *end {
+	return l.toReview(j, func(tx *store.Tx) (end, error) { return parkIn(tx, j, why) })
+}
+
+func parkIn(tx *store.Tx, j *job, why string) (end, error) {
+	ours, err := tx.Park(j.claim.Token, j.ticket.ID, why)
+	return end{outcome: orLost(ours, outcomeReview), detail: why}, err
+}
+
+// parkAs sends the ticket to review and adds an attempt with the given outcome to its story.
+func (l *lane) parkAs(j *job, attemptOutcome, why string) *end {
+	return l.toReview(j, func(tx *store.Tx) (end, error) {
+		ours, err := tx.Review(j.claim.Token, j.ticket.ID, attemptOutcome, why)
+		return end{outcome: orLost(ours, outcomeReview), detail: why}, err
+	})
+}
+
+// askOfList parks a refund so that a person's confirmation sends it without its list.
+func (l *lane) askOfList(j *job, why string) *end {
+	return l.toReview(j, func(tx *store.Tx) (end, error) {
+		ours, err := shopOf(tx).AskOfList(j.claim.Token, j.ticket.ID, why)
+		return end{outcome: orLost(ours, outcomeReview), detail: why}, err
+	})
+}
+
+// toReview is finish for a write that parks the ticket. It sets the ticket back by itself if the file refuses that write,
+// since after a panic nothing else would.
+func (l *lane) toReview(j *job, park func(*store.Tx) (end, error)) *end {
+	e := l.orSetBack(j, l.finish(j, park))
+	if e.err != nil {
+		return &end{detail: e.err.Error()}
+	}
+	return e
+}
+
+// parkFailedIn parks a ticket of which the target says that its effect has failed, so it is known not to have happened.
+func parkFailedIn(tx *store.Tx, j *job, why string) (end, error) {
+	ours, err := tx.ParkFailed(j.claim.Token, j.ticket.ID, why)
+	return end{outcome: orLost(ours, outcomeReview), detail: why}, err
+}
+
+// stop ends a ticket that the gate has refused, and that has no unknown send. A refund goes to review, and a line is dead.
+func (l *lane) stop(j *job, why string) *end {
+	outcome := outcomeDead
+	if store.IsRefund(j.ticket.EffectType) {
+		outcome = outcomeReview
+	}
+	return l.finish(j, func(tx *store.Tx) (end, error) {
+		ours, err := shopOf(tx).Stop(j.claim.Token, j.ticket, why)
+		return end{outcome: orLost(ours, outcome), detail: why}, err
+	})
+}
+
+// buryIn ends a ticket that the target has rejected for good.
+func (l *lane) buryIn(tx *store.Tx, j *job, past store.Past, why string) (end, error) {
+	var ours bool
+	var err error
+	outcome := outcomeDead
+	switch {
+	case j.ticket.EffectType == store.TicketInventoryRelease: // a compensation is never compensated
+		outcome = outcomeReview
+		ours, err = tx.Park(j.claim.Token, j.ticket.ID, why)
+	case l.r.opt.Compensate:
+		ours, err = shopOf(tx).BuryLine(j.claim.Token, j.ticket.ID, why)
+	default:
+		ours, err = tx.Bury(j.claim.Token, j.ticket.ID, why)
+	}
+	e := end{outcome: orLost(ours, outcome), detail: why}
+	if err != nil {
+		return e, err
+	}
+	if ours && past.Unknown > 0 { // only a function's refusal stands after unknown sends, and it clears them up
+		return e, tx.CloseUnknown(j.ticket.ID)
+	}
+	return e, nil
+}

@@ -1,0 +1,47 @@
+package relay
+
+import (
+	"context"
+	"errors"
+
+	"comanda/store"
+)
+
+// makeLetter sets j.letter, or ends a job whose letter can't be made.
+func (l *lane) makeLetter(ctx context.Context, j *job) *end {
+	interrupted := l.timeRequest(ctx)
+	if j.outgoing.FrozenFor == l.remote.Address {
+		return nil
+	}
+	if j.outgoing.WentOut { // the errors below say that nothing was sent, so this ticket is left to plan
+		return nil
+	}
+	letter, err := l.checkedLetter(ctx, j)
+	var unprepared *store.Unprepared
+	if errors.As(err, &unprepared) {
+		read := missedRead{reply: unprepared.Reply, mayCharge: true}
+		read.reply.Detail = j.outgoing.Hide(read.reply.Detail)
+		read.interrupted = interrupted()
+		return l.endByMissedRead(j, read)
+	}
+	if err != nil {
+		return l.parkAs(j, "undecodable", j.outgoing.Hide(err.Error()))
+	}
+	j.letter = letter
+	return nil
+}
+
+// checkedLetter has the effect check the payload, and the client build the letter.
+func (l *lane) checkedLetter(ctx context.Context, j *job) (store.Letter, error) {
+	var err error
+	switch effect := j.effect.(type) {
+	case Checker:
+		err = effect.Check(j.outgoing.Payload)
+	case Carrier: // it shares the key prefix of a target, and Carry is its only check
+		_, err = effect.Carry(ctx, j.outgoing.Work)
+	}
+	if err != nil {
+		return store.Letter{}, err
+	}
+	return l.remote.Client.Letter(ctx, j.outgoing)
+}

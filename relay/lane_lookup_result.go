@@ -1,0 +1,174 @@
+package relay
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+
+	"comanda/store"
+)
+
+const (
+	// lookupBudget is how many lookups may fail, while the target is reachable, before the ticket goes to review.
+	lookupBudget = 5
+	// keyBudget is how many keys of a ticket the relay retires by itself.
+	keyBudget = 5
+	// restartBudget is how often a ticket is sent anew because its target does not know it.
+	restartBudget = 12
+)
+
+// recordLookup records the result of a lookup and acts on it. It returns nil if the ticket is to be sent anew.
+func (l *lane) recordLookup(j *job, past store.Past, attempt int64, asked lookupResult) *end {
+	a := asked
+	var reach store.Reach
+	var sendAnew bool
+	var e end
+	err := l.writeEvidence(j, func(tx *store.Tx) (err error) {
+		sendAnew = false // the transaction may run more than once
+		reach, err = l.noteContact(tx, store.Contact{Missed: asked.Unreachable}, asked.interrupted)
+		if err != nil {
+			return err
+		}
+		a.Finding, err = ownFinding(tx, j, asked.Finding)
+		if err != nil {
+			return err
+		}
+		row := store.Ended{ID: attempt, Outcome: string(a.Knowledge), Status: a.Status, Receipt: a.Receipt, Detail: a.Detail,
+			Final: a.Knowledge == store.FoundFailed}
+		if err := tx.EndAttempt(row); err != nil {
+			return err
+		}
+		if l.maySendAnew(j, past, a) {
+			sendAnew, err = tx.ResetUnknownSends(j.claim.Token, j.ticket.ID) // false if the claim is lost
+			e = end{outcome: orLost(sendAnew, outcomeRetried), detail: a.Detail}
+			return err
+		}
+		e, err = l.applyLookup(tx, j, past, a, reach)
+		if err != nil {
+			return err
+		}
+		if past.Presumed {
+			if err := tx.WarnOfGap(j.ticket.ID); err != nil {
+				return err
+			}
+		}
+		return applyNews(tx, j)
+	})
+	if err != nil {
+		return e.with(err)
+	}
+	l.logReach(reach, a.Detail)
+	if !sendAnew {
+		return &e
+	}
+	j.ticket.Failures = 0
+	j.ticket.Lookups = 0
+	return nil
+}
+
+// ownFinding returns a finding, or an unclear one in its place if what it names is not this send's effect. A lookup that
+// does not go by the wire key can find such a one.
+func ownFinding(tx *store.Tx, j *job, f store.Finding) (store.Finding, error) {
+	ofEarlierKey, err := tx.OfRetiredKey(j.ticket.ID, f.Receipt)
+	if err != nil {
+		return f, err
+	}
+	if ofEarlierKey {
+		f = store.Finding{Knowledge: store.Unclear, Status: f.Status, Detail: "the lookup finds " + f.Receipt + ", which is of an earlier key"}
+	}
+	ofAnotherRefund, err := shopOf(tx).OfAnotherRefund(j.ticket, f.Receipt)
+	if err != nil {
+		return f, err
+	}
+	if ofAnotherRefund {
+		f = store.Finding{Knowledge: store.Unclear, Status: f.Status, Detail: "the lookup finds " + f.Receipt + ", which is another refund of this order"}
+	}
+	return f, nil
+}
+
+// maySendAnew reports whether a lookup ends the doubt about a ticket's sends, so that it goes out as if for the first time.
+func (l *lane) maySendAnew(j *job, past store.Past, a lookupResult) bool {
+	if past.Accepted || past.MadeBefore || a.graceLeft > 0 {
+		return false
+	}
+	if !past.Confirmed {
+		withinBudget := j.outgoing.Retired < keyBudget && past.Restarts < restartBudget
+		return a.Knowledge == store.Absent && withinBudget
+	}
+	// The budgets bound only what the relay does by itself. An answer that names no refund is no news for the person who
+	// has confirmed, if the payment's list is read before the send: the gate asks about each refund in it.
+	listWillTell := l.remote.canList() && j.reads.hasOrder && a.Receipt == ""
+	return a.Knowledge == store.Absent || (a.Knowledge == store.Unclear && listWillTell)
+}
+
+// applyLookup settles a ticket that is not to be sent now.
+func (l *lane) applyLookup(tx *store.Tx, j *job, past store.Past, a lookupResult, reach store.Reach) (end, error) {
+	switch a.Knowledge {
+	case store.Found:
+		return closeAndMarkDoneIn(tx, j)
+	case store.FoundFailed:
+		return parkFailedIn(tx, j, hasFailed(a.Detail))
+	case store.Unclear:
+		return l.applyUnclear(tx, j, past, a)
+	}
+	if a.interrupted || reach.Offline {
+		return requeueIn(tx, j, outcomeOffline, store.Requeue{Detail: a.Detail})
+	}
+	// An accepted effect stays pending until the target says otherwise. But a lookup that is denied would never learn that.
+	denied := a.Status == http.StatusUnauthorized || a.Status == http.StatusForbidden
+	stillAccepted := past.Accepted && !denied
+	if a.Knowledge == store.FoundPending || stillAccepted {
+		return l.awaitIn(tx, j, past, a.Detail)
+	}
+	if a.Knowledge == store.Absent {
+		return applyAbsent(tx, j, past, a)
+	}
+	return l.applyFailedLookup(tx, j, past, a, reach)
+}
+
+// applyUnclear settles a ticket whose target has answered the lookup, and did not say.
+func (l *lane) applyUnclear(tx *store.Tx, j *job, past store.Past, a lookupResult) (end, error) {
+	if a.graceLeft > 0 && l.remote.mayBeAtWork(past) {
+		pace := store.Pace{Least: l.r.opt.RetryBase, Most: a.graceLeft}
+		why := "the target may still be working on it, and is asked again; " + a.Detail
+		return requeueIn(tx, j, outcomeRetried, store.Requeue{WaitMS: pace.After(past.FirstMS).Milliseconds() + 1, Detail: why})
+	}
+	why := "the target was asked whether it happened and did not say: " + a.Detail
+	sendWasAnswered := past.LastStatus != 0
+	if sendWasAnswered && !past.Accepted {
+		why += ". It had answered " + past.LastAnswer
+	}
+	return parkIn(tx, j, why)
+}
+
+// mayBeAtWork reports whether the target may not have finished a recent send: it gave no answer, or only its proxy did.
+func (r Remote) mayBeAtWork(p store.Past) bool {
+	unanswered := p.LastStatus == 0 || p.LastStatus == http.StatusBadGateway || p.LastStatus >= http.StatusGatewayTimeout
+	recent := p.FirstMS < (r.LookupGrace + r.Timeout).Milliseconds()
+	return unanswered && recent && !p.Presumed && !p.Accepted
+}
+
+// applyAbsent settles a ticket that the target does not know, and that may not be sent anew all the same.
+func applyAbsent(tx *store.Tx, j *job, past store.Past, a lookupResult) (end, error) {
+	if a.graceLeft > 0 {
+		again := store.Requeue{WaitMS: a.graceLeft.Milliseconds() + 1, Detail: "the target does not know it yet; asked again after the grace"}
+		return requeueIn(tx, j, outcomeRetried, again)
+	}
+	if past.MadeBefore {
+		return parkIn(tx, j, madeBefore+a.Detail)
+	}
+	return parkIn(tx, j, "it was sent again and again, and the target does not know it: ask there why")
+}
+
+// applyFailedLookup settles a ticket whose target could not be asked, though it is not offline.
+func (l *lane) applyFailedLookup(tx *store.Tx, j *job, past store.Past, a lookupResult, reach store.Reach) (end, error) {
+	wait := cmp.Or(a.RetryAfter, l.r.opt.Backoff(max(j.ticket.Lookups, reach.Missed-1)))
+	again := store.Requeue{WaitMS: max(1, wait.Milliseconds()), Detail: a.Detail}
+	if charged(past, reach) {
+		again.Lookups = 1
+	}
+	if j.ticket.Lookups+again.Lookups >= lookupBudget {
+		return parkIn(tx, j, fmt.Sprintf("could not ask the target %d times whether it happened, last: %s", lookupBudget, a.Detail))
+	}
+	return requeueIn(tx, j, outcomeRetried, again)
+}

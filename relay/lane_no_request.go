@@ -1,0 +1,39 @@
+package relay
+
+import (
+	"time"
+
+	"comanda/store"
+)
+
+// clockPoll is how often a ticket that waits for the clock checks it.
+const clockPoll = 10 * time.Second
+
+// endWithoutRequest carries out a step that is neither a send nor a lookup.
+func (l *lane) endWithoutRequest(j *job, next step, past store.Past) *end {
+	switch next.do {
+	case stepMarkDone:
+		e := l.finish(j, func(tx *store.Tx) (end, error) { return closeAndMarkDoneIn(tx, j) })
+		e.detail = next.why
+		return e
+	case stepPark:
+		l.noteListed(j)
+		return l.park(j, next.why)
+	case stepAskOfList:
+		l.noteListed(j)
+		return l.askOfList(j, next.why)
+	case stepStop:
+		l.noteListed(j)
+		return l.stop(j, next.why)
+	case stepWait:
+		j.wait.through = next.through
+		return l.keepWaiting(j, next.why)
+	case stepAwait:
+		return l.finish(j, func(tx *store.Tx) (end, error) { return l.awaitIn(tx, j, past, "") })
+	case stepClock:
+		wait := min(clockPoll, l.r.opt.RetryMax)
+		return l.requeue(j, outcomeReleased, store.Requeue{WaitMS: wait.Milliseconds(), Detail: next.why})
+	default: // stepRelease
+		return l.release(j)
+	}
+}

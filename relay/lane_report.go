@@ -1,0 +1,44 @@
+package relay
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"time"
+)
+
+// report logs one line for a job that has ended, tells the metrics, and returns its share of the tally.
+func (l *lane) report(j *job, e *end, began time.Time) Tally {
+	var sum Tally
+	level := slog.LevelInfo
+	switch e.outcome {
+	case outcomeDone, outcomeAlreadyDone:
+		sum.Done = 1
+	case outcomeRetried:
+		sum.Retried = 1
+		level = slog.LevelWarn
+	case outcomeOffline:
+		sum.Offline = 1
+	case outcomeDead:
+		sum.Dead = 1
+		level = slog.LevelError
+	case outcomeReview:
+		sum.Review = 1
+		level = slog.LevelError
+	case outcomeTooLate, outcomeUnsettled:
+		level = slog.LevelError
+	}
+	attrs := ticketAttrs(&j.ticket, e.outcome, time.Since(began))
+	if e.detail != "" {
+		attrs = append(attrs, slog.String("detail", l.veil(e.detail)))
+	}
+	observed := cmp.Or(e.outcome, outcomeUnsettled)
+	if e.err != nil {
+		level = slog.LevelError
+		observed = outcomeUnsettled
+		attrs = append(attrs, slog.String("error", e.err.Error()))
+	}
+	l.log.LogAttrs(context.Background(), level, "ticket", attrs...)
+	l.r.opt.Observe.Settled(l.remote.Name, observed, time.Since(began))
+	return sum
+}

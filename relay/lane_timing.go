@@ -1,0 +1,26 @@
+package relay
+
+import (
+	"context"
+	"time"
+
+	"comanda/store"
+)
+
+// noTimeLeft reports whether a request must not begin: the process stops, or the lease would not outlast the request.
+func (l *lane) noTimeLeft(ctx context.Context, claim store.Claim) bool {
+	stopped := ctx.Err() != nil
+	return stopped || claim.Left() < l.remote.Timeout
+}
+
+// overslept is how much later than its timeout a request must end to show that the process did not run meanwhile.
+const overslept = 500 * time.Millisecond
+
+// timeRequest starts timing a request. interrupted reports whether this process was stopped, paused or asleep during it.
+func (l *lane) timeRequest(ctx context.Context) (interrupted func() bool) {
+	up := l.r.opt.DB.Jobs().Uptime
+	began := up()
+	return func() bool {
+		return context.Cause(ctx) == errStopped || up()-began > l.remote.Timeout+overslept
+	}
+}

@@ -1,0 +1,114 @@
+package relay
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"comanda/store"
+)
+
+// localPass is one run of runLocal. It holds the lock of local passes, and one claim at a time.
+type localPass struct {
+	r       *Runner
+	began   time.Time
+	goOnFor time.Duration
+	token   string       // of its present claim
+	next    *store.Claim // made by the transaction that has settled the batch before; nil before the first batch
+	logging sync.WaitGroup
+}
+
+// oneBatch makes runLocal return after its first batch.
+const oneBatch time.Duration = 0
+
+// beginLocalPass waits for its turn. The caller must call end.
+func (r *Runner) beginLocalPass(ctx context.Context, goOnFor time.Duration) (*localPass, error) {
+	if err := r.lockLocal(ctx); err != nil {
+		return nil, err
+	}
+	return &localPass{r: r, began: time.Now(), goOnFor: goOnFor}, nil
+}
+
+// end must run after a panic too: the claim is then void at once.
+func (p *localPass) end() {
+	p.logging.Wait()
+	p.r.watch.Drop(p.token)
+	p.r.unlockLocal()
+}
+
+// lockLocal waits until no other local pass runs. A drain gives way to a waiter after its current batch.
+func (r *Runner) lockLocal(ctx context.Context) error {
+	r.waiters.Add(1)
+	defer r.waiters.Add(-1)
+	select {
+	case r.local <- struct{}{}:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+func (r *Runner) unlockLocal() { <-r.local }
+
+// pickUpAndMark returns the next batch, whose tickets are processing on disk.
+func (p *localPass) pickUpAndMark(ctx context.Context) (*batch, error) {
+	claim, err := p.claim(ctx)
+	if err != nil {
+		return nil, err
+	}
+	p.r.noteUnaddressed(claim.Elsewhere)
+	claim.Tickets = p.r.compareLocal(ctx, claim)
+	return newBatch(claim), nil
+}
+
+// claim frees void leases and claims tickets, unless markDone has made the claim already.
+func (p *localPass) claim(ctx context.Context) (store.Claim, error) {
+	if p.next != nil {
+		return *p.next, nil
+	}
+	want := p.r.newRequest(p.r.opt.Batch)
+	p.token = want.Token
+	return p.r.freeAndClaim(ctx, want)
+}
+
+// markDone settles a batch: a ticket that has succeeded is done, and any other is put back or parked. more means that the
+// same transaction has claimed the next batch, so that a batch costs one sync and not two.
+func (p *localPass) markDone(ctx context.Context, b *batch) (more bool, err error) {
+	r := p.r
+	if !p.mayGoOn(ctx, b) {
+		return false, r.settleLast(ctx, b)
+	}
+	next, settled, err := r.settleAndClaim(b)
+	if err != nil {
+		return false, r.settleLast(ctx, b) // the fault may have been the next claim's
+	}
+	r.setBackIgnored(b.claim.Token, settled)
+	r.watch.Drop(p.token)
+	p.next = &next
+	p.token = next.Token
+	r.count(b, settled)
+	p.logging.Wait()
+	p.logging.Go(func() { r.log(settled) }) // a twentieth of the work, which the next batch need not wait for
+	return true, nil
+}
+
+// mayGoOn reports whether the next claim may share the transaction that settles b.
+func (p *localPass) mayGoOn(ctx context.Context, b *batch) bool {
+	r := p.r
+	if time.Since(p.began) >= p.goOnFor {
+		return false
+	}
+	if r.opt.Batch <= 1 { // each step then keeps a commit of its own, to be watched
+		return false
+	}
+	if r.opt.DB.Drafts() { // a draft's claim would not see what its settling has made due
+		return false
+	}
+	full := len(b.results) == r.opt.Batch
+	anyFailed := slices.ContainsFunc(b.results, func(res result) bool { return !res.succeeded() })
+	wentWell := !anyFailed && b.claim.Left() > 0
+	stopped := ctx.Err() != nil
+	anotherPassWaits := r.waiters.Load() > 0
+	return full && wentWell && !stopped && !anotherPassWaits
+}

@@ -1,0 +1,93 @@
+package relay
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"comanda/store"
+)
+
+// Client makes the requests to one real target. It never repeats one by itself.
+type Client interface {
+	// Letter builds a ticket's request. After a *store.Unprepared it is tried again; any other error sends the
+	// ticket to review.
+	Letter(ctx context.Context, o store.Outgoing) (store.Letter, error)
+	// Key is the key that Letter would give the ticket. It makes no request.
+	Key(o store.Outgoing) string
+	Send(ctx context.Context, l store.Letter) store.Reply
+	// Lookup asks what has become of a ticket's key.
+	Lookup(ctx context.Context, o store.Outgoing) store.Finding
+}
+
+// Lister is a Client whose target may be able to list a payment's refunds.
+type Lister interface {
+	// Lists reports whether it is, and whether the rows never have our key.
+	Lists() (can, keyless bool)
+	// List reads every page for a ticket. It changes nothing at the target.
+	List(ctx context.Context, o store.Outgoing) store.Listing
+}
+
+// Remote is the settings of a real target. Name, Address, Client and Timeout are required.
+type Remote struct {
+	Name        string // the key prefix of its effects, or one of that store.Family
+	Address     string // as store.Address makes it
+	Client      Client
+	Timeout     time.Duration // of one send or lookup, which the lease must outlast
+	KeyTTL      time.Duration // how long the target honours a key; 0 means that it honours none
+	CanLookup   bool
+	CanFollow   bool                      // a pending effect can be looked up by the target's own id
+	Serves      func(gateway string) bool // see store.Scope.Serving
+	LookupGrace time.Duration             // how long after a send a lookup may still miss it
+	Rate        float64                   // sends a second; 0 means as fast as they go
+	Concurrency int                       // sends at once; 0 means 4
+	Credential  string                    // after a refusal, a start with another credential resumes the target
+	PendingFor  time.Duration             // how long an effect may be pending there before a person is asked; 0 means 72 h
+	Ordered     bool                      // see store.TargetAddress
+	Own         bool                      // it is an application's own service, which single tickets may crash
+	Shops       []string                  // the sources that are this very target, so that its list of refunds shows their records
+
+	// For the checks of refunds that count.
+	FailsWithin time.Duration                     // how long a refund that is done there can still fail; 0 makes no check
+	Knows       func(refs map[string]string) bool // whether it can be asked about the payment with these ids; nil says yes
+}
+
+func (r Remote) withDefaults() Remote {
+	if r.Concurrency == 0 {
+		r.Concurrency = 4
+	}
+	if r.PendingFor == 0 {
+		r.PendingFor = 72 * time.Hour
+	}
+	return r
+}
+
+// repeatable reports whether the target takes a request again without harm, at any time and under any key.
+func (r Remote) repeatable() bool { return r.Name == store.Centre }
+
+// inCode reports whether the target is a function. It is called again under the same key however old that is, and its
+// refusal is final whatever came before.
+func (r Remote) inCode() bool { return r.Address == store.InCode }
+
+// scope is whose tickets the lane claims. Without keys, each probe that fails would need a person, so none goes early.
+func (r Remote) scope() store.Scope {
+	return store.RealTarget(r.Name, r.Address).Serving(r.Serves).ProbingEarly(r.Own && r.KeyTTL > 0)
+}
+
+// canList reports whether the target can list a payment's refunds.
+func (r Remote) canList() bool {
+	can, _ := r.lists()
+	return can
+}
+
+func (r Remote) lists() (can, keyless bool) {
+	if lister, ok := r.Client.(Lister); ok {
+		return lister.Lists()
+	}
+	return false, false
+}
+
+// listsRecordsOf reports whether the target's list of refunds is the list of a source's records.
+func (r Remote) listsRecordsOf(source string) bool {
+	return r.canList() && slices.Contains(r.Shops, source)
+}

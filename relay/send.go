@@ -1,0 +1,98 @@
+package relay
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"runtime/debug"
+	"time"
+
+	"comanda/store"
+)
+
+// job is one ticket of a real target, with the claim under which a worker sends it.
+type job struct {
+	claim    store.Claim
+	ticket   store.Ticket
+	stopping <-chan struct{} // closed when the process is told to stop
+
+	// Set by load.
+	effect      Effect
+	outgoing    store.Outgoing
+	takenByShop bool // it is a line that the target has taken off its stock by itself
+	restored    bool // the file has had an epoch
+
+	// Set by readFirst.
+	letter store.Letter // empty if an earlier try has frozen one
+	wait   wait
+	reads  reads
+}
+
+// send takes a claimed ticket to its real target, and returns how the job has ended. The process may die between any two
+// steps. From step 4 on the file says that the effect may have happened, and the next relay's plan goes by that.
+//
+// It returns nil if a lookup has cleared up the ticket's earlier sends, so that it is to be run again.
+func (l *lane) send(ctx context.Context, j *job) *end {
+	// 1. Load the ticket.
+	if err := l.load(j); err != nil {
+		return endByError(err)
+	}
+	if j.takenByShop && !j.outgoing.WentOut { // the ticket was written under other settings
+		return l.leaveToShop(j)
+	}
+
+	// 2. Read first whatever may speak against the send, and make the letter.
+	if ended := l.readFirst(ctx, j); ended != nil {
+		return ended
+	}
+
+	// The timeout starts before the attempt is written, so the attempt's row bounds the time in which bytes can leave.
+	interrupted := l.timeRequest(ctx)
+	sending, cancel := timeoutAcrossSleep(ctx, l.remote.Timeout, l.r.opt.DB.Boot)
+	defer cancel()
+
+	// 3. Plan by the earlier sends and ask the gate, and 4. write the attempt. This is one transaction, so that no
+	// news can come between the gate's answer and the attempt.
+	next, err := l.planAndBegin(ctx, j)
+	if errors.Is(err, errNothingSent) {
+		return l.release(j)
+	}
+	if err != nil {
+		return endByError(err)
+	}
+	if next.do == stepLookup {
+		return l.findOut(ctx, j, next.past)
+	}
+	if next.do != stepSend {
+		return l.endWithoutRequest(j, next.step, next.past)
+	}
+
+	// 5. Send the letter once, with no transaction open.
+	l.r.opt.Crash("effect.before_send")
+	began := time.Now()
+	reply := l.remote.Client.Send(sending, next.attempt.Letter)
+	l.r.opt.Observe.Sent(l.remote.Name, "send", string(reply.Evidence), time.Since(began))
+	l.r.opt.Crash("effect.after_send")
+	reply.Detail = j.outgoing.Hide(reply.Detail)
+
+	// 6. Judge the reply, and 7. record it. A success writes the ledger row and marks the ticket done.
+	return l.judgeAndRecord(j, next.past, next.attempt.ID, reply, interrupted())
+}
+
+// carry is a worker's whole task: it sends a ticket and reports how that has ended. A panic parks the ticket.
+func (l *lane) carry(ctx context.Context, j *job) (sum Tally) {
+	began := time.Now()
+	defer func() {
+		if p := recover(); p != nil {
+			l.log.Error("sending panicked", "id", j.ticket.ID, "panic", p, "stack", string(debug.Stack()))
+			parked := l.parkAs(j, "panicked", fmt.Sprintf("sending it panicked: %v", p))
+			sum = l.report(j, parked, began)
+		}
+	}()
+	var ended *end
+	for ended == nil {
+		ended = l.send(ctx, j)
+	}
+	ended = l.orSetBack(j, ended)
+	return l.report(j, ended, began)
+}
