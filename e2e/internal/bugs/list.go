@@ -47,7 +47,7 @@ var All = []Bug{
 	change("lines leave although the order is stopped", "schema/book/gate_goods.go", "if w.stopSeq > confirmed {",
 		`if max(w.stopSeq, w.mayBeAllBackSince()) > confirmed && BUG { return "" }; OLD`, byModel),
 	change("an order waits to be accepted although it is stopped", "store/internal/shop/book_follow.go", "closes := b.saleState == SaleHeld && b.Stopped", "OLD && !BUG", bySimulation),
-	change("the gateway's list is not read first", "relay/lane_list.go", "(next.do == stepLookup || next.do == stepPark))", "OLD && !BUG", bySimulation),
+	change("the gateway's list is not read first", "relay/lane_list.go", "return r.canList() && (next.do == stepSend || endsLostSend)", "OLD && !BUG", bySimulation),
 	change("an outside refund parks no ticket", "schema/book/gate_news.go", "if len(news) > 0", "OLD && !BUG", byModel),
 	change("Yes and No are offered while ours is unknown", "schema/book/questions.go", "case open && p.ticket.Unknown", "OLD && !BUG", byModel),
 	change("an ordinary refund's echo raises a question", "schema/book/twice.go", "func (s sending) mayBeDoubledByRecord(e *entry) bool {",

@@ -40,9 +40,9 @@ const (
 	testFiles = outbox + `* store/takeback* store/clock* store/compensate* store/impossible* store/operator*
 		relay/relay* relay/drain* relay/lane* relay/lookout* relay/setback* relay/guards* relay/repeated* relay/jump*`
 
-	// Every SQL text passes this call in this file.
+	// Every SQL text passes this function of this file.
 	statements = "store/internal/engine/tx.go"
-	prepares   = "tx.prepare(text, args"
+	prepares   = "func (tx *Tx) prepare(use postgres.Use, text string, args []any) (*sql.Stmt, error) {"
 )
 
 var (
@@ -144,7 +144,7 @@ func (l *lab) build(files []string) {
 	for _, name := range files {
 		texts[name] = l.rewrite(name)
 	}
-	texts[statements] = strings.ReplaceAll(string(must(os.ReadFile(statements))), prepares, "tx.prepare(mutantSQL(text), args")
+	texts[statements] = strings.ReplaceAll(string(must(os.ReadFile(statements))), prepares, prepares+" text = mutantSQL(text);")
 	for _, dir := range []string{"store/internal/engine", outbox, "relay"} {
 		texts[filepath.Join(dir, "mutant.go")] = fmt.Sprintf("package %s%s%#v", filepath.Base(dir), switches, l.texts)
 	}
