@@ -45,7 +45,7 @@ var All = []Bug{
 	change("a refund's send does not ask the gate", "relay/lane_gate.go", `case why != "" && past.Unknown > 0 && l.remote.CanLookup:`,
 		`case why != "" && store.IsRefund(j.ticket.EffectType) && BUG: ; OLD`, bySimulation),
 	change("lines leave although the order is stopped", "schema/book/gate_goods.go", "if w.stopSeq > confirmed {",
-		`if max(w.stopSeq, w.mayBeAllBackSince()) > confirmed && BUG { return "" }; OLD`, byModel),
+		`if max(w.stopSeq, w.mayBeAllBackSince()) > confirmed && BUG { return Stop{} }; OLD`, byModel),
 	change("an order waits to be accepted although it is stopped", "store/internal/shop/book_follow.go", "closes := b.saleState == SaleHeld && b.Stopped", "OLD && !BUG", bySimulation),
 	change("the gateway's list is not read first", "relay/lane_list.go", "return r.canList() && (next.do == stepSend || endsLostSend)", "OLD && !BUG", bySimulation),
 	change("an outside refund parks no ticket", "schema/book/gate_news.go", "if len(news) > 0", "OLD && !BUG", byModel),
