@@ -3,6 +3,7 @@ package store
 import (
 	"context"
 	"io"
+	"time"
 
 	"comanda/schema"
 	"comanda/store/internal/backup"
@@ -14,6 +15,8 @@ import (
 
 // The types of package backup. They are documented there.
 type (
+	BackupRotation = backup.Rotation
+	BackupSchedule = backup.Schedule
 	BackupState    = backup.BackupState
 	GapRefund      = backup.GapRefund
 	GapRefunds     = backup.GapRefunds
@@ -36,6 +39,11 @@ var ErrFindings = backup.ErrFindings
 
 // ErrNoRoom is [backup.ErrNoRoom].
 var ErrNoRoom = backup.ErrNoRoom
+
+// NewBackupSchedule is [backup.NewSchedule].
+func NewBackupSchedule(every time.Duration, now func() time.Time) *BackupSchedule {
+	return backup.NewSchedule(every, now)
+}
 
 // NewScratch is [backup.NewScratch].
 func NewScratch(parent string, need int64, opt Options) (Scratch, error) {

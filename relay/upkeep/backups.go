@@ -14,11 +14,11 @@ import (
 
 // Backups makes a server's backups, on a schedule and on request, one at a time.
 type Backups struct {
-	series store.Series
-	every  time.Duration // 0: on request only
-	log    *slog.Logger
-	now    func() time.Time
-	asked  chan struct{}
+	series   store.Series
+	schedule *store.BackupSchedule
+	log      *slog.Logger
+	now      func() time.Time
+	failures int // in a row; only the schedule's turn reads and writes it
 
 	mu    sync.Mutex
 	state store.BackupState
@@ -26,7 +26,6 @@ type Backups struct {
 
 const (
 	backupAgain = time.Minute      // the first pause after a failure
-	backupStuck = 6 * time.Hour    // a backup that takes longer is a warning
 	backupQuiet = 10 * time.Second // between lines of progress
 )
 
@@ -34,21 +33,23 @@ const (
 // For PostgreSQL it makes none.
 func NewBackups(db *store.DB, dir string, every time.Duration, keep int, log *slog.Logger) *Backups {
 	if db.Folder() == "" {
-		return &Backups{now: db.Now, asked: make(chan struct{}, 1)}
+		return &Backups{now: db.Now, schedule: store.NewBackupSchedule(0, db.Now)}
 	}
 	if dir == "" {
 		dir, every = db.Folder(), 0
 	}
-	return &Backups{series: store.Series{DB: db, Dir: dir, Keep: cmp.Or(keep, 1)}, every: every, log: log, now: db.Now,
-		asked: make(chan struct{}, 1), state: store.BackupState{Dir: dir, Scheduled: every > 0}}
+	return &Backups{series: store.Series{DB: db, Dir: dir, Keep: cmp.Or(keep, 1)}, log: log, now: db.Now,
+		schedule: store.NewBackupSchedule(every, db.Now), state: store.BackupState{Dir: dir, Scheduled: every > 0}}
 }
 
 // Ask has a backup made now, unless one is being made.
 func (b *Backups) Ask() {
 	b.change(func(s *store.BackupState) {
-		if s.Doing == "" && len(b.asked) == 0 {
+		if s.Doing != "" {
+			return
+		}
+		if b.schedule.Ring() {
 			s.Doing, s.Since = "beginning", b.now()
-			b.asked <- struct{}{}
 		}
 	})
 }
@@ -70,7 +71,7 @@ func (b *Backups) TroubleList() trouble.List {
 	switch s := b.State(); {
 	case s.Failure != "":
 		return trouble.List{trouble.New(trouble.BackupFailed, "", "Error", s.Failure)}
-	case s.Doing != "" && b.now().Sub(s.Since) > backupStuck:
+	case s.Doing != "" && b.schedule.Stuck(s.Since):
 		return trouble.List{trouble.New(trouble.BackupStuck, "", "Dir", s.Dir)}
 	}
 	return nil
@@ -89,40 +90,36 @@ func (b *Backups) Run(ctx context.Context) {
 	if b.series.DB == nil {
 		return
 	}
-	done := make(chan struct{})
-	go func() { defer close(done); b.loop(ctx) }()
-	<-ctx.Done()
-	select {
-	case <-done:
-	case <-time.After(2 * time.Second):
-	}
+	b.schedule.Run(ctx, b.series.DB.Jobs(), b.turn)
 }
 
-// loop reads the schedule from the directory, so it holds across restarts, and a fresh stick gets a backup at the next
-// safety look.
-func (b *Backups) loop(ctx context.Context) {
-	failures := 0
-	b.series.DB.Jobs().Run(ctx, wake.Job{Bell: b.asked, Do: func(ctx context.Context, why wake.Cause) wake.Next {
-		last, _ := b.series.Latest(ctx) // Add reports a file that can't be read
-		b.found(last)
-		age := b.now().Sub(last.MadeAt).Abs()
-		due := b.every > 0 && b.series.DB.Grounded() == "" && (failures > 0 || age >= b.every)
-		if why.Has(wake.Rung) || due {
-			failures++
-			if b.make(ctx, !due && b.every > 0) {
-				failures, age = 0, 0
-			}
+// turn reads the time of the last backup from the directory, so a fresh stick gets one at the next safety look.
+func (b *Backups) turn(ctx context.Context, why wake.Cause) wake.Next {
+	last, _ := b.series.Latest(ctx) // Add reports a file that can't be read
+	b.found(last)
+	every := b.schedule.Every
+	left := b.schedule.Left(last.MadeAt)
+	scheduled := every > 0
+	owed := b.failures > 0 || left <= 0
+	due := scheduled && owed && b.series.DB.Grounded() == ""
+	if due || why.Has(wake.Rung) {
+		extra := scheduled && !due
+		if b.make(ctx, extra) {
+			b.failures = 0
+			left = every
+		} else {
+			b.failures++
 		}
-		switch {
-		case b.every == 0:
-			return wake.Asleep()
-		case failures > 0:
-			return wake.Pause(min(b.every, backupAgain<<min(failures-1, 6)))
-		case age >= b.every: // the process is grounded
-			return wake.Asleep()
-		}
-		return wake.In(b.every - age)
-	}})
+	}
+	switch {
+	case !scheduled:
+		return wake.Asleep()
+	case b.failures > 0:
+		return wake.Pause(min(every, backupAgain<<min(b.failures-1, 6)))
+	case left <= 0: // the process is grounded
+		return wake.Asleep()
+	}
+	return wake.In(left)
 }
 
 // found notes the newest backup.

@@ -19,11 +19,11 @@ var ErrBusy = errors.New("another backup is being made: try again when it has en
 
 // Keeper makes the whole backups of a running shop.
 type Keeper struct {
-	db   *store.DB
-	line *settings.CommandLine
-	keep int
-	disk store.Options
-	bell chan struct{}
+	db       *store.DB
+	line     *settings.CommandLine
+	keep     int
+	disk     store.Options
+	schedule *store.BackupSchedule
 
 	writing, sending sync.Mutex            // to the stick, and to a browser
 	since            atomic.Int64          // when the running write began, in Unix milliseconds; 0 if none runs
@@ -32,7 +32,8 @@ type Keeper struct {
 
 // NewKeeper keeps that many daily backups on a stick, and as many of those that were asked for. line may be nil.
 func NewKeeper(db *store.DB, line *settings.CommandLine, keep int, disk store.Options) *Keeper {
-	return &Keeper{db: db, line: line, keep: max(keep, 1), disk: store.Options{Now: db.Now, Space: disk.Space}, bell: make(chan struct{}, 1)}
+	return &Keeper{db: db, line: line, keep: max(keep, 1), disk: store.Options{Now: db.Now, Space: disk.Space},
+		schedule: store.NewBackupSchedule(day, db.Now)}
 }
 
 func (k *Keeper) record(ctx context.Context) (r Record, err error) {
@@ -54,15 +55,8 @@ func (k *Keeper) take(ctx context.Context) (c *Copy, public string, err error) {
 
 // SetKey brings a recovery key into force. The stick gets a backup for it at once.
 func (k *Keeper) SetKey(ctx context.Context, public, who string) error {
-	defer k.ring()
+	defer k.schedule.Ring()
 	return k.db.Update(ctx, func(tx *store.Tx) error { return SetKey(tx, public, who) })
-}
-
-func (k *Keeper) ring() {
-	select {
-	case k.bell <- struct{}{}:
-	default:
-	}
 }
 
 // Download writes a backup to the writer that begin returns. All that can fail at this end has been tried by then.
@@ -89,7 +83,7 @@ func (k *Keeper) Download(ctx context.Context, who string, begin func(name strin
 
 // Failure is why the latest backup did not reach the stick whole, or nil. It does not block, whatever the stick does.
 func (k *Keeper) Failure() error {
-	if began := k.since.Load(); began != 0 && k.db.Now().Sub(time.UnixMilli(began)) > stuckAfter {
+	if began := k.since.Load(); began != 0 && k.schedule.Stuck(time.UnixMilli(began)) {
 		return errStuck
 	}
 	if failure := k.failure.Load(); failure != nil {
@@ -121,36 +115,28 @@ func (k *Keeper) Troubles() (causes, details []string) {
 }
 
 const (
-	day        = 24 * time.Hour
-	tryAgain   = 15 * time.Minute
-	stuckAfter = 6 * time.Hour
+	day      = 24 * time.Hour
+	tryAgain = 15 * time.Minute
 )
 
 // Run writes the daily backups until ctx ends. It does not wait for a stick that hangs.
-func (k *Keeper) Run(ctx context.Context) {
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		k.db.Jobs().Run(ctx, wake.Job{Bell: k.bell, Do: k.daily})
-	}()
-	<-ctx.Done()
-	select {
-	case <-done:
-	case <-time.After(2 * time.Second):
-	}
-}
+func (k *Keeper) Run(ctx context.Context) { k.schedule.Run(ctx, k.db.Jobs(), k.daily) }
 
+// daily reads the time of the last daily backup from the operator log, so an idle stick is not touched.
 func (k *Keeper) daily(ctx context.Context, _ wake.Cause) wake.Next {
 	r, err := k.record(ctx)
-	age := k.db.Now().Sub(time.UnixMilli(r.Daily.At)).Abs()
-	switch {
-	case err != nil:
+	if err != nil {
 		return wake.Pause(tryAgain)
-	case r.Stick.Detail == "" || k.db.Grounded() != "":
+	}
+	if r.Stick.Detail == "" || k.db.Grounded() != "" {
 		return wake.Asleep()
-	case age < day && r.Daily.ID > r.Key.ID:
-		return wake.In(day - age)
-	case !k.writing.TryLock():
+	}
+	left := k.schedule.Left(time.UnixMilli(r.Daily.At))
+	opensWithTodaysKey := r.Daily.ID > r.Key.ID
+	if left > 0 && opensWithTodaysKey {
+		return wake.In(left)
+	}
+	if !k.writing.TryLock() {
 		return wake.Pause(time.Minute)
 	}
 	defer k.writing.Unlock()

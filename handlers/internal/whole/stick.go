@@ -35,7 +35,7 @@ func (k *Keeper) Choose(ctx context.Context, dir, who string) error {
 	if !k.writing.TryLock() {
 		return ErrBusy
 	}
-	defer k.ring()
+	defer k.schedule.Ring()
 	defer k.writing.Unlock()
 	if st, err := os.Stat(dir); errors.Is(err, fs.ErrPermission) {
 		return ErrStickLocked
@@ -101,7 +101,7 @@ func (k *Keeper) write(ctx context.Context, dir, subject, who string, first func
 		return nil, err
 	}
 	defer c.Close()
-	path := filepath.Join(dir, fmt.Sprint(c.Name(), s.mark, s.last+1, Suffix))
+	path := filepath.Join(dir, fmt.Sprint(c.Name(), s.mark, s.rotation.Next(), Suffix))
 	if err := c.Save(ctx, path, public, k.disk); err != nil {
 		return nil, stickFault(dir, err)
 	}
@@ -117,17 +117,16 @@ func (k *Keeper) write(ctx context.Context, dir, subject, who string, first func
 	if flaws := c.Flaws(); len(flaws) > 0 { // it takes the place of no sound one
 		return &c.Facts, errors.Join(err, fmt.Errorf("%w: %s", ErrFlawed, strings.Join(flaws, "; ")))
 	}
-	for _, old := range s.files[:max(0, len(s.files)+1-k.keep)] {
+	for _, old := range s.rotation.Surplus(true) {
 		err = errors.Join(err, os.Remove(filepath.Join(dir, old)))
 	}
 	return &c.Facts, err
 }
 
-// series is the backups of one file and one subject in a folder. Their numbers order them, since clocks are set.
+// series is the backups of one file and one subject in a folder.
 type series struct {
-	mark  string   // stands before the number
-	files []string // oldest first
-	last  int
+	mark     string // stands before the number
+	rotation store.BackupRotation
 }
 
 // series tells this file's backups by its first recovery key, which no other file has, whatever its shop is called.
@@ -144,14 +143,21 @@ func (k *Keeper) series(ctx context.Context, dir, subject string) (s series, err
 	if err != nil {
 		return s, stickFault(dir, err)
 	}
-	ours, numbers := regexp.MustCompile(regexp.QuoteMeta(s.mark)+`(\d{1,9})`+regexp.QuoteMeta(Suffix)+`$`), map[string]int{}
+	ours := regexp.MustCompile(regexp.QuoteMeta(s.mark) + `(\d{1,9})` + regexp.QuoteMeta(Suffix) + `$`)
+	var files []string
+	numbers := map[string]int{}
 	for _, e := range entries {
 		if m := ours.FindStringSubmatch(e.Name()); m != nil {
-			numbers[e.Name()], _ = strconv.Atoi(m[1])
-			s.files, s.last = append(s.files, e.Name()), max(s.last, numbers[e.Name()])
+			numbers[e.Name()], _ = strconv.Atoi(m[1]) // nine digits always fit
+			files = append(files, e.Name())
 		}
 	}
-	slices.SortFunc(s.files, func(a, b string) int { return numbers[a] - numbers[b] })
+	slices.SortFunc(files, func(a, b string) int { return numbers[a] - numbers[b] })
+	s.rotation.Keep = k.keep
+	for _, file := range files {
+		s.rotation.Reserve(numbers[file])
+		s.rotation.Add(file, false) // only the recovery key could tell whether it is sound
+	}
 	return s, nil
 }
 

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -16,7 +15,7 @@ import (
 	"comanda/store/internal/outbox"
 )
 
-// Series is the numbered backups of one shop's file in a directory. The numbers order them, since clocks are set.
+// Series is the numbered backups of one shop's file in a directory, as plain databases.
 type Series struct {
 	DB   *DB
 	Dir  string
@@ -25,84 +24,96 @@ type Series struct {
 	Extra bool
 }
 
-// list returns this file's backups, oldest first, and the beginning of the next one's path. Another file may have had the
-// same name and shop, as after a lost disk.
-func (s Series) list(ctx context.Context) (all []Manifest, next string, err error) {
+// listing is what a directory has of a series.
+type listing struct {
+	prefix   string   // of each backup's path
+	latest   Manifest // of either kind; its File is "" if there is none
+	rotation Rotation // of those that are Extra, or of the others
+}
+
+// list finds this file's backups. Another file may have had the same name and shop, as after a lost disk.
+func (s Series) list(ctx context.Context) (listing, error) {
 	var shop, origin string
-	err = s.DB.View(ctx, func(tx *Tx) (err error) {
-		if shop, err = tx.Shop(); err == nil {
-			_, err = tx.sql.Find(sqlOrigin, nil, &origin)
+	err := s.DB.View(ctx, func(tx *Tx) (err error) {
+		shop, err = tx.Shop()
+		if err != nil {
+			return err
 		}
+		_, err = tx.sql.Find(sqlOrigin, nil, &origin)
 		return err
 	})
-	prefix := filepath.Join(s.Dir, strings.TrimSuffix(filepath.Base(s.DB.Path()), ".db")+"_"+shop+"_")
-	last := 0
-	for _, path := range outbox.PathsWithPrefix(prefix) {
-		var n int
-		if _, err := fmt.Sscanf(path[len(prefix):], "%7d_", &n); err != nil {
+	name := strings.TrimSuffix(filepath.Base(s.DB.Path()), ".db") + "_" + shop + "_"
+	l := listing{prefix: filepath.Join(s.Dir, name), rotation: Rotation{Keep: s.Keep}}
+	for _, path := range outbox.PathsWithPrefix(l.prefix) {
+		var number int
+		if _, err := fmt.Sscanf(path[len(l.prefix):], "%7d_", &number); err != nil {
 			continue
 		}
-		last = max(last, n)
-		m, err := readManifest(path)
-		if err == nil && m.Origin == "" { // an older comanda made it
-			err = engine.Inspect(ctx, path, func(c *sql.Conn) error { return m.readOrigin(ctx, c) })
+		l.rotation.Reserve(number)
+		m, unread := manifestWithOrigin(ctx, path)
+		if unread != nil {
+			continue // what can't be told to be ours is never removed
 		}
-		if err == nil && origin != "" && m.Origin == origin {
-			all = append(all, m)
+		if origin == "" || m.Origin != origin {
+			continue
+		}
+		l.latest = m
+		if m.Extra == s.Extra {
+			l.rotation.Add(m.File, m.Verified)
 		}
 	}
-	return all, fmt.Sprintf("%s%07d_", prefix, last+1), err
+	return l, err
+}
+
+func manifestWithOrigin(ctx context.Context, path string) (Manifest, error) {
+	m, err := readManifest(path)
+	if err != nil {
+		return m, err
+	}
+	if m.Origin == "" { // an older comanda made it
+		err = engine.Inspect(ctx, path, func(c *sql.Conn) error { return m.readOrigin(ctx, c) })
+	}
+	return m, err
 }
 
 // Latest returns the newest backup; its File is "" if there is none.
 func (s Series) Latest(ctx context.Context) (Manifest, error) {
-	all, _, err := s.list(ctx)
-	if len(all) == 0 {
-		return Manifest{}, err
-	}
-	return all[len(all)-1], err
+	l, err := s.list(ctx)
+	return l.latest, err
 }
 
 // Add makes a backup, and then removes the oldest beyond Keep, except the newest verified one. Without room it
 // removes those first, but never the newest.
 func (s Series) Add(ctx context.Context, progress func(string)) (Manifest, error) {
-	all, next, err := s.list(ctx)
-	if err = errors.Join(err, s.DB.CheckPath(), s.makeDir(ctx)); err != nil {
+	l, err := s.list(ctx)
+	if err := errors.Join(err, s.DB.CheckPath(), s.makeDir(ctx)); err != nil {
 		return Manifest{}, err
 	}
-	all = slices.DeleteFunc(all, func(m Manifest) bool { return m.Extra != s.Extra })
 	opt := s.DB.Options()
 	opt.Progress = progress
-	planned := Manifest{File: next + opt.Now().UTC().Format(timeInName) + ".db", Extra: s.Extra}
+	file := fmt.Sprintf("%s%07d_%s.db", l.prefix, l.rotation.Next(), opt.Now().UTC().Format(timeInName))
+	planned := Manifest{File: file, Extra: s.Extra}
 	m, err := backUpAs(ctx, s.DB.Path(), planned, opt)
-	for _, old := range s.surplus(all, false) {
-		if !errors.Is(err, ErrNoRoom) || old == all[len(all)-1].File || removeBackup(old) != nil {
+	for _, old := range l.rotation.expendable() {
+		if !errors.Is(err, ErrNoRoom) {
 			break
 		}
-		all = slices.DeleteFunc(all, func(m Manifest) bool { return m.File == old })
-		if m, err = backUpAs(ctx, s.DB.Path(), planned, opt); err != nil {
+		if removeBackup(old) != nil {
+			break
+		}
+		l.rotation.forget(old)
+		m, err = backUpAs(ctx, s.DB.Path(), planned, opt)
+		if err != nil {
 			err = fmt.Errorf("after %s was removed for room: %w", old, err)
 		}
 	}
 	if err != nil && !errors.Is(err, ErrFindings) {
 		return Manifest{}, err
 	}
-	for _, old := range s.surplus(all, m.Verified) {
+	for _, old := range l.rotation.Surplus(m.Verified) {
 		err = errors.Join(err, removeBackup(old))
 	}
 	return m, err
-}
-
-// surplus lists the backups that go once another is made, oldest first.
-func (s Series) surplus(all []Manifest, verified bool) (files []string) {
-	for i, old := range slices.Backward(all) {
-		if len(all)-i >= s.Keep && (verified || !old.Verified) {
-			files = append(files, old.File)
-		}
-		verified = verified || old.Verified
-	}
-	slices.Reverse(files)
-	return files
 }
 
 const (
