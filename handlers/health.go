@@ -3,13 +3,13 @@ package handlers
 import (
 	"errors"
 	"net/http"
-	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/labstack/echo/v4"
 
+	"comanda/schema/trouble"
 	"comanda/store"
 )
 
@@ -45,47 +45,67 @@ func (s *Server) getReady(c echo.Context) error {
 	return writeJSON(c, http.StatusOK, readiness{Ready: true, Warnings: warnings})
 }
 
-// notReady returns the reasons why the server is not ready, and warnings. It answers even if the file hangs.
+// notReady is TroubleList in English: the reasons why the server is not ready, and warnings.
 func (s *Server) notReady() (reasons, warnings []string) {
-	reason := s.fileChecks.ask(s.checkFile, s.opt.DB.Writer) // first: a commit that it tries may put things right
-	if s.opt.Watch != nil {
-		reasons, warnings = s.opt.Watch()
-	}
-	if reason != "" && !slices.Contains(reasons, reason) {
-		reasons = append(reasons, reason)
-	}
-	return reasons, warnings
+	all := s.TroubleList()
+	return all.AtLeast(trouble.Fault).Sentences(), all.Below(trouble.Fault).Sentences()
 }
 
-// checkFile says why no order can be taken, or "". It may hang with the disk.
-func (s *Server) checkFile() string {
-	if err := s.opt.DB.Damage(); err != nil {
-		return err.Error()
+// TroubleList is the troubles of the process, with what a check of the file finds now. It answers even if the file hangs.
+func (s *Server) TroubleList() trouble.List {
+	ofFile := s.fileChecks.ask(s.checkFile, s.opt.DB.Writer) // first: a commit that it tries may put things right
+	var known, quoted trouble.List
+	if s.opt.Troubles != nil {
+		known = s.opt.Troubles()
 	}
-	err := s.opt.DB.Probe(probeWait)
+	if s.opt.Watch != nil {
+		quoted = trouble.QuoteAll(s.opt.Watch())
+	}
+	return trouble.Gather(known, quoted, ofFile)
+}
+
+// checkFile has the reason why no order can be taken, if there is one. It may hang with the disk.
+func (s *Server) checkFile() trouble.List {
+	if err := s.opt.DB.Damage(); err != nil {
+		return trouble.List{trouble.New(trouble.FileDamaged, "", "Note", err)}
+	}
+	if err := s.opt.DB.Probe(probeWait); err != nil {
+		return s.whyProbeFailed(err)
+	}
+	if s.diskIsFull() {
+		return trouble.List{trouble.New(trouble.DiskFull, "")}
+	}
+	return nil
+}
+
+func (s *Server) whyProbeFailed(err error) trouble.List {
 	switch {
 	case errors.Is(err, store.ErrMoved):
-		return "the file, its -wal or its -shm was removed, moved or replaced; stop the server and put it back"
+		return trouble.List{trouble.New(trouble.FileMoved, "")}
 	case errors.Is(err, store.ErrOtherSchema):
-		return "another comanda has brought the file up to date; stop this server and start that one"
+		return trouble.List{trouble.New(trouble.FileUpgraded, "")}
 	case store.FromServer(err):
-		return serverFault(err)
+		return trouble.List{serverFault(err)}
 	case errors.As(err, new(store.NoAnswer)):
-		return err.Error()
-	case err != nil:
-		if p := problemOf(err); p.Reason != "" {
-			return "the last commit failed: " + p.Reason
-		}
-		return "the last commit failed; the log says why"
-	case s.opt.DB.Room() != nil:
-		return "the disk is full"
+		return s.opt.DB.Writer().TimedOut(probeWait)
 	}
-	if dir := s.opt.DB.Folder(); dir != "" {
-		if space, err := s.space(dir); err == nil && space.Free < leastFree {
-			return "the disk is full"
-		}
+	return trouble.List{trouble.New(trouble.CommitFailed, "", "Reason", problemOf(err).Reason)}
+}
+
+// diskIsFull is false for a disk whose space can't be measured.
+func (s *Server) diskIsFull() bool {
+	if s.opt.DB.Room() != nil {
+		return true
 	}
-	return ""
+	dir := s.opt.DB.Folder()
+	if dir == "" {
+		return false
+	}
+	space, err := s.space(dir)
+	if err != nil {
+		return false
+	}
+	return space.Free < leastFree
 }
 
 // fileChecks runs one check of the file at a time, however many callers ask.
@@ -97,20 +117,20 @@ type fileChecks struct {
 
 // fileCheck is one check, shared by all callers that ask while it runs.
 type fileCheck struct {
-	began  time.Time
-	done   chan struct{}
-	reason string // once it is done
+	began time.Time
+	done  chan struct{}
+	found trouble.List // once it is done
 }
 
 // ask returns the result of a check. If that takes too long it returns the writer's state instead.
-func (l *fileChecks) ask(find func() string, writer func() store.WriterState) string {
+func (l *fileChecks) ask(find func() trouble.List, writer func() store.WriterState) trouble.List {
 	l.mu.Lock()
 	under := l.under
 	if under == nil {
 		under = &fileCheck{began: time.Now(), done: make(chan struct{})}
 		l.under = under
 		go func() {
-			under.reason = find()
+			under.found = find()
 			l.mu.Lock()
 			l.under = nil
 			l.mu.Unlock()
@@ -120,8 +140,8 @@ func (l *fileChecks) ask(find func() string, writer func() store.WriterState) st
 	l.mu.Unlock()
 	select {
 	case <-under.done:
-		return under.reason
+		return under.found
 	case <-time.After(time.Until(under.began.Add(l.wait))):
 	}
-	return writer().Silence(time.Since(under.began))
+	return writer().Unanswered(time.Since(under.began))
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"comanda/schema/trouble"
 	"comanda/store"
 	"comanda/store/testrun"
 )
@@ -46,12 +47,12 @@ func TestLookThatNeverEnds(t *testing.T) {
 	defer close(release)
 	state := store.WriterState{Doing: store.Syncing, For: 12 * time.Second}
 	for range 3 {
-		if got := l.ask(func() string { looked <- struct{}{}; <-release; return "" }, func() store.WriterState { return state }); got != "the disk has not answered a write for 12s" {
+		if got := l.ask(func() trouble.List { looked <- struct{}{}; <-release; return nil }, func() store.WriterState { return state }).String(); got != "the disk has not answered a write for 12s" {
 			t.Errorf("said %q", got)
 		}
 	}
 	state = store.WriterState{}
-	if got := l.ask(nil, func() store.WriterState { return state }); !strings.HasPrefix(got, "the disk has not answered for ") {
+	if got := l.ask(nil, func() store.WriterState { return state }).String(); !strings.HasPrefix(got, "the disk has not answered for ") {
 		t.Errorf("said %q", got)
 	}
 	if len(looked) != 1 {

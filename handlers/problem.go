@@ -12,6 +12,7 @@ import (
 	"comanda/handlers/order"
 	"comanda/handlers/strictjson"
 	"comanda/schema/till"
+	"comanda/schema/trouble"
 	"comanda/store"
 )
 
@@ -142,23 +143,23 @@ func serverProblem(err error) *Problem {
 	case errors.Is(err, store.ErrDamaged):
 		return notNow("disk", 30, "the database lacks acknowledged changes and takes no orders"+nothingKept+", and /readyz says what to do", err)
 	case errors.Is(err, store.ErrFull):
-		return notNow("disk-full", 30, serverFault(err)+nothingKept, err)
+		return notNow("disk-full", 30, serverFault(err).String()+nothingKept, err)
 	}
-	return notNow(diskReason(err), 1, serverFault(err)+nothingKept, err)
+	return notNow(diskReason(err), 1, serverFault(err).String()+nothingKept, err)
 }
 
-func serverFault(err error) string {
+func serverFault(err error) trouble.Trouble {
 	switch {
 	case errors.Is(err, store.ErrFull):
-		return "the disk of the database server is full"
+		return trouble.New(trouble.DatabaseFull, "")
 	case errors.Is(err, store.ErrUnknownOutcome):
-		return "the database did not confirm the last commit: check the server, its disk and its synchronous standby"
+		return trouble.New(trouble.CommitUnconfirmed, "")
 	case errors.Is(err, store.ErrAway):
-		return "the database is out of reach: the log says why"
+		return trouble.New(trouble.DatabaseUnreached, "")
 	case errors.Is(err, store.ErrBusy):
-		return "another client holds the database: `comanda doctor` names it"
+		return trouble.New(trouble.DatabaseBusy, "")
 	}
-	return "the database refuses to write: see the log, or run `comanda doctor`"
+	return trouble.New(trouble.DatabaseRefuses, "")
 }
 
 // diskReason is the reason behind a write that failed.

@@ -16,6 +16,7 @@ import (
 	"comanda/handlers/classify"
 	"comanda/handlers/inbox"
 	"comanda/handlers/triage"
+	"comanda/schema/trouble"
 	"comanda/store"
 )
 
@@ -31,7 +32,11 @@ type Options struct {
 	Rules *classify.Rules
 	// RunRelay makes one claim, carries it out and settles it; nil answers 404.
 	RunRelay func(context.Context) (RelayRun, error)
-	// Watch returns the reasons why the server is not ready, and warnings, without asking the file. It may be nil.
+	// Troubles returns the troubles of the process, without asking the file. It may be nil.
+	Troubles func() trouble.List
+	// Watch returns further reasons why the server is not ready, and warnings. It may be nil.
+	//
+	// Deprecated: use Troubles.
 	Watch func() (reasons, warnings []string)
 	// TargetNames are the targets there are, by which /api/targets lists, pauses and resumes them.
 	TargetNames []string

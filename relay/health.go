@@ -1,39 +1,44 @@
 package relay
 
 import (
-	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/robfig/cron/v3"
+
+	"comanda/schema/trouble"
 )
 
-// Late describes the loop and each lane that has not finished a pass within its limit.
-func (l *Loop) Late() (late []string) {
-	over := func(what string, since, limit time.Duration) {
+// TroubleList has the loop and each lane that has not finished a pass within its limit, and a recent restart of one of them
+// after a panic. It does not block.
+func (l *Loop) TroubleList() (all trouble.List) {
+	over := func(code trouble.Code, target string, since, limit time.Duration) {
 		if since > limit {
-			late = append(late, fmt.Sprintf("%s has not come round for %s, which is longer than %s", what, since.Round(time.Second), limit.Round(time.Second)))
+			all = append(all, trouble.New(code, target, "For", since.Round(time.Second), "Limit", limit.Round(time.Second)))
 		}
 	}
-	over("the relay's loop", l.pulse.since(), l.limit())
+	over(trouble.LoopStalled, "", l.pulse.since(), l.limit())
 	for _, lane := range l.runner.lanes {
-		over("the lane of target "+lane.remote.Name, lane.pulse.since(), lane.limit())
+		over(trouble.LaneStalled, lane.remote.Name, lane.pulse.since(), lane.limit())
 	}
-	return late
+	times, ago := l.restarts.recent(restartWarnsFor)
+	if times > 0 {
+		all = append(all, trouble.New(trouble.RelayPanicked, "", "Ago", ago.Round(time.Second), "N", times))
+	}
+	return all
+}
+
+// Late is the sentences of TroubleList about the loop and the lanes that are overdue.
+func (l *Loop) Late() []string {
+	return l.TroubleList().Only(trouble.LoopStalled, trouble.LaneStalled).Sentences()
 }
 
 // restartWarnsFor is how long a restart after a panic stays a warning.
 const restartWarnsFor = 10 * time.Minute
 
-// Restarted describes a recent restart of the loop or a lane after a panic, or is "".
-func (l *Loop) Restarted() string {
-	times, ago := l.restarts.recent(restartWarnsFor)
-	if times == 0 {
-		return ""
-	}
-	return fmt.Sprintf("the relay broke off and was begun again, %s ago at the last (%d since the start): the log says why", ago.Round(time.Second), times)
-}
+// Restarted is the sentence of TroubleList about a restart, or "".
+func (l *Loop) Restarted() string { return l.TroubleList().Only(trouble.RelayPanicked).String() }
 
 // limit is the longest healthy time between two rounds of the loop.
 func (l *Loop) limit() time.Duration { return max(3*l.period, leastLimit) }

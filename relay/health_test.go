@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"comanda/relay/upkeep"
+	"comanda/schema/trouble"
 	"comanda/store"
 	"comanda/store/pgtest"
 	"comanda/store/storetest"
@@ -22,15 +23,15 @@ import (
 // warning.
 func causes(w *upkeep.Watchdog) string {
 	var all []string
-	wrong, warnings := w.Troubles()
-	for _, t := range wrong {
-		if !t.Wedged {
-			t.Cause = "(" + t.Cause + ")"
+	for _, t := range w.TroubleList() {
+		switch t.Level {
+		case trouble.Wedged:
+			all = append(all, t.Cause())
+		case trouble.Fault:
+			all = append(all, "("+t.Cause()+")")
+		default:
+			all = append(all, "?"+t.Cause())
 		}
-		all = append(all, t.Cause)
-	}
-	for _, t := range warnings {
-		all = append(all, "?"+t.Cause)
 	}
 	return strings.Join(all, ", ")
 }

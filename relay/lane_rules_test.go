@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"comanda/relay/upkeep"
+	"comanda/schema/trouble"
 	"comanda/store"
 	"comanda/store/pgtest"
 	"comanda/store/storetest"
@@ -164,8 +165,8 @@ func TestRealTargetIsNotSimulated(t *testing.T) {
 		t.Fatal(err)
 	}
 	dog := &upkeep.Watchdog{DB: db, Loop: NewLoop(r, schedule)}
-	if wrong, warnings := dog.Troubles(); len(wrong) != 0 || len(warnings) != 1 || warnings[0].Cause != "target test without address" {
-		t.Errorf("the watchdog says %+v, %+v", wrong, warnings)
+	if all := dog.TroubleList(); len(all) != 1 || all[0].Level != trouble.Warning || all[0].Cause() != "target test without address" {
+		t.Errorf("the watchdog sees %q", all.Causes())
 	}
 	if n := effectsOf(t, db, "1=1"); n != 0 || counts(t, db).Pending != 2 {
 		t.Errorf("%d simulated effects; %+v", n, counts(t, db))

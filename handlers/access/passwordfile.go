@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"comanda/handlers/secret"
+	"comanda/schema/trouble"
 	"comanda/store"
 )
 
@@ -68,8 +69,13 @@ func (p *PasswordFile) Prepare(ctx context.Context, db *store.DB) (write func(*s
 	return write, err
 }
 
-// Trouble says why the file's content is not in force, or "" if it is.
-func (p *PasswordFile) Trouble() string { return p.file.Trouble() }
+// TroubleList says why the file's content is not in force. It is empty if it is.
+func (p *PasswordFile) TroubleList() trouble.List { return p.file.TroubleList() }
+
+// Trouble is the sentence of TroubleList, or "".
+//
+// Deprecated: use TroubleList.
+func (p *PasswordFile) Trouble() string { return p.TroubleList().String() }
 
 // Watch does so whenever the file changes, until ctx ends.
 func (p *PasswordFile) Watch(ctx context.Context, log *slog.Logger) { p.file.Watch(ctx, log) }

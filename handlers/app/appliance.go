@@ -18,6 +18,7 @@ import (
 	"comanda/handlers/settings"
 	"comanda/relay"
 	"comanda/relay/upkeep"
+	"comanda/schema/trouble"
 	"comanda/store"
 )
 
@@ -32,7 +33,7 @@ type Appliance struct {
 	crash   func(string)
 	metrics *metrics.Metrics
 
-	standIn string // why config.DB is a held file in the database's place, or ""
+	standIn trouble.List // why config.DB is a held file in the database's place; empty if it is not
 
 	db       *store.DB
 	host     store.Host
@@ -194,10 +195,8 @@ func (a *Appliance) buildRelay(ctx context.Context, schedule cron.Schedule, remo
 		Observe: relay.Observer{Settled: a.metrics.Settled, Sent: a.metrics.Sent}, Listen: relay.ListenEvery,
 	})
 	a.opened(a.depart)
-	a.watchdog = &upkeep.Watchdog{DB: a.db, Rail: upkeep.NewRail(a.db, a.log), Log: a.log}
+	a.watchdog = &upkeep.Watchdog{DB: a.db, Rail: upkeep.NewRail(a.db, a.log), Log: a.log, Others: a.troubles}
 	a.versions.DB = a.db
-	a.watchdog.WarnOf(a.versions.Troubles)
-	a.watchdog.WarnOf(a.signerTroubles)
 	if a.server == nil || !a.server.config.NoRelay {
 		a.loop = relay.NewLoop(a.runner, schedule)
 		a.watchdog.Loop = a.loop
@@ -225,7 +224,7 @@ func (a *Appliance) record(ctx context.Context) (err error) {
 	} else {
 		err = a.recordServer(ctx, write)
 	}
-	if err == nil && a.standIn == "" {
+	if err == nil && len(a.standIn) == 0 {
 		settings.LogShop(ctx, a.db, a.log)
 		warnOfRules(a.log)
 	}
@@ -237,12 +236,6 @@ func (a *Appliance) record(ctx context.Context) (err error) {
 func (a *Appliance) arrive(ctx context.Context, progress func(string)) {
 	home := a.config.Home
 	a.boot = upkeep.Arrive(ctx, a.db, a.holder, cmp.Or(home.Machine, a.env.Machine), home.Adopt, a.log)
-	a.watchdog.Also = a.boot.Troubles
-	if a.standIn != "" {
-		a.watchdog.Also = func() (wrong, _ []upkeep.Trouble) {
-			return []upkeep.Trouble{{Condition: store.Condition{Cause: "file not served", Detail: a.standIn}}}, nil
-		}
-	}
 	a.boot.Before(ctx, progress)
 }
 

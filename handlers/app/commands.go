@@ -147,7 +147,7 @@ func (a *Appliance) runCommand(ctx context.Context, first bool) error {
 func (a *Appliance) runAloud(ctx context.Context, words cli.Words, first bool, opened func(base string) error) error {
 	stderr, shown := a.env.Stderr, a.server != nil && a.env.process != nil && a.env.process.logsShown
 	err := a.run(ctx, func(ctx context.Context) error {
-		if shown && first && a.standIn == "" {
+		if shown && first && len(a.standIn) == 0 {
 			cli.Banner(stderr, a.banner(ctx, words, opened != nil))
 		}
 		if opened != nil {

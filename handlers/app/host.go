@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"sync"
 	"time"
@@ -63,10 +64,10 @@ func (h *host) start(ctx context.Context, c settings.ServeConfig, before *Applia
 				held.Zone = b.Zone // or its days would end at another hour
 			}
 			a = newServer(held, h.env, h)
-			a.config.DB, a.standIn, a.env.NoBallast = standIn, h.desk.Trouble(), true
+			a.config.DB, a.standIn, a.env.NoBallast = standIn, h.desk.TroubleList(), true
 		}
 	}
-	if before != nil && before.standIn == a.standIn {
+	if before != nil && reflect.DeepEqual(before.standIn, a.standIn) {
 		a.server.keysBefore = new(before.server.keys)
 	}
 	if a, err = a.start(ctx); err == nil {

@@ -21,6 +21,7 @@ import (
 	"comanda/handlers/triage"
 	"comanda/relay"
 	"comanda/relay/upkeep"
+	"comanda/schema/trouble"
 	"comanda/store"
 )
 
@@ -44,7 +45,7 @@ type server struct {
 // openDoors reads the secrets and takes the ports. A client that connects now waits until Run.
 func (a *Appliance) openDoors(ctx context.Context) (err error) {
 	s := a.server
-	if err := s.config.CheckListeners(ctx); err != nil && a.standIn == "" { // a stand-in takes no order, and has the box's users or its code
+	if err := s.config.CheckListeners(ctx); err != nil && len(a.standIn) == 0 { // a stand-in takes no order, and has the box's users or its code
 		return err
 	}
 	if err := s.config.CheckServices(effects.CheckAddress); err != nil {
@@ -82,18 +83,14 @@ func (a *Appliance) buildServer() (err error) {
 	s.backups = upkeep.NewBackups(a.db, c.Backup.Dir, c.Backup.Every, c.Backup.Keep, a.log)
 	if a.db.Folder() != "" {
 		s.keeper = whole.NewKeeper(a.db, c.Line(), c.Backup.Keep, a.env.Disk)
-		a.watchdog.WarnOf(s.keeper.Troubles)
 	}
 	s.pages = console.New(a.consoleOptions())
 	a.opened(s.pages.Close)
 	s.handlers = handlers.New(a.handlerOptions(s.pages))
 	a.opened(s.handlers.Close)
-	if a.env.Lab.Break != nil && a.watchdog.Loop != nil {
-		a.watchdog.Loop = besideGame{a.watchdog.Loop}
+	if a.env.Lab.Break != nil && a.loop != nil {
+		a.watchdog.Loop = besideGame{a.loop}
 	}
-	a.watchdog.WarnOf(s.keys.Troubles)
-	a.watchdog.WarnOf(s.backups.Troubles)
-	a.watchdog.WarnOf(s.handlers.Inbox().Troubles)
 	for _, source := range s.keys.Sources {
 		if source.API != nil {
 			source.Heard = a.versions.Add(source.Version())
@@ -121,7 +118,7 @@ func (s *server) servers() []*http.Server {
 }
 
 // besideGame is the demo's loop. It lacks the gateway's address on purpose, since the game's own relay sends the refunds.
-type besideGame struct{ upkeep.Loop }
+type besideGame struct{ *relay.Loop }
 
 func (besideGame) Unaddressed() []string { return nil }
 
@@ -154,7 +151,7 @@ func (a *Appliance) handlerOptions(pages handlers.Pages) handlers.Options {
 	opt := handlers.Options{
 		DB: a.db, Graph: a.env.graph(c.Remote), Rules: classify.New(c.Classify), Crash: a.crash, Log: a.log, TargetNames: a.targets, LedgerTypes: a.effects.LedgerTypes(),
 		Metrics: a.metrics.Handler(), Observe: func(s handlers.Seen) { a.metrics.Request(s.Route, s.Method, s.Status, s.Accept, s.Took) },
-		Watch: c.WarnOfExposure(a.watchdog.Details), RunRelay: a.runOnce, Hosts: c.Hosts, RequireLogin: c.RequireLogin, Setup: c.Setup(), Console: pages,
+		Troubles: a.watchdog.TroubleList, RunRelay: a.runOnce, Hosts: c.Hosts, RequireLogin: c.RequireLogin, Setup: c.Setup(), Console: pages,
 		Senders: k.Senders, Sources: k.Sources, Marks: a.holder, SignatureWindow: c.Webhooks.Window, SenderRate: c.Webhooks.Rate, SenderConcurrency: c.Webhooks.Concurrency, AllowOrigins: c.Webhooks.AllowOrigins,
 		RefundsBy: c.Remote.RefundsBy(), RefundUnsigned: c.Webhooks.RefundUnsigned, NoUnsigned: c.Webhooks.Closed,
 		Zone: c.Zone, CheckPayload: a.effects.Check, Verbatim: a.isVerbatim, ClockDoubt: store.NewClockDoubt(a.db, build.Time()).Reason,
@@ -189,7 +186,7 @@ func (a *Appliance) consoleOptions() console.Options {
 		Version: build.Read().Line(), Rules: classify.New(c.Classify), Log: a.log, Backups: a.server.backups, Keeper: a.server.keeper, Break: a.env.Lab.Break,
 		Presets: creditlist.Presets(c.Sources), Missing: c.Remote.Missing,
 		Listens: a.server.endpoints[0].Addr().String(), CodeFile: settings.CodeFile(c.DB)}
-	if c.Start != nil && a.standIn == "" { // settings that were made in code are not read from comanda.toml, so editing it would change nothing
+	if c.Start != nil && len(a.standIn) == 0 { // settings that were made in code are not read from comanda.toml, so editing it would change nothing
 		opt.Setup = c.Editor(a.db, effects.CheckAddress, a.env.tryAlert)
 	}
 	if h := a.server.host; h != nil && restarts(c) {
@@ -198,6 +195,7 @@ func (a *Appliance) consoleOptions() console.Options {
 			opt.Recovery = h.desk
 		}
 	}
+	opt.Troubles = func() trouble.List { return a.server.handlers.TroubleList() } // the handlers are built after the console
 	opt.NoUnsigned = !c.Webhooks.Unsigned()
 	if sample := a.env.Lab.Sample; sample != nil && !opt.NoUnsigned {
 		opt.Sample = func(ctx context.Context) (string, error) { return sample(ctx, a.URL()) }

@@ -121,8 +121,7 @@ func (a *Appliance) report(ctx context.Context) {
 	manager := a.env.service()
 	manager.Tell(systemd.ServiceReady)
 	manager.Report(ctx, func(ctx context.Context) string {
-		wrong, _ := a.watchdog.Details()
-		return systemd.ServiceLine(ctx, a.db, wrong)
+		return systemd.ServiceLine(ctx, a.db, a.watchdog.TroubleList())
 	})
 	<-ctx.Done()
 	if !errors.Is(context.Cause(ctx), errRestart) {

@@ -109,16 +109,6 @@ func clientOf(t settings.TargetConfig, network *effects.Network) (c effects.Targ
 	return c, err
 }
 
-// signerTroubles lists the targets' files of secrets that could not be read again.
-func (a *Appliance) signerTroubles() (causes, details []string) {
-	for _, t := range a.config.Remote.Targets {
-		if t.Signer != nil && t.Signer.Trouble() != "" {
-			causes, details = append(causes, "secrets of "+t.Name+" not replaced"), append(details, t.Signer.Trouble())
-		}
-	}
-	return causes, details
-}
-
 // preview is the request by which a ticket would go to a target. It is not sent.
 func (e Env) preview(ctx context.Context, t settings.TargetConfig, o store.Outgoing) ([]byte, error) {
 	network := e.network()

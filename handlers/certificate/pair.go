@@ -3,7 +3,6 @@ package certificate
 import (
 	"cmp"
 	"crypto/tls"
-	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -13,6 +12,8 @@ import (
 	"time"
 
 	"comanda/handlers/secret"
+	"comanda/schema/translate"
+	"comanda/schema/trouble"
 )
 
 // mostBytes is how large a file with a certificate and its chain, or a key, may be.
@@ -58,20 +59,20 @@ func ReadFile(flag, path string) ([]byte, error) {
 	info, err := os.Stat(path)
 	switch {
 	case err != nil:
-		return nil, fmt.Errorf("%s can't be read: %w", flag, err)
+		return nil, translate.Errorf("%s can't be read: %w", flag, err)
 	case !info.Mode().IsRegular():
-		return nil, fmt.Errorf("%s %s is not a plain file: put the PEM into one, so that it can be read again when it changes", flag, path)
+		return nil, translate.Errorf("%s %s is not a plain file: put the PEM into one, so that it can be read again when it changes", flag, path)
 	case info.Size() > mostBytes:
-		return nil, fmt.Errorf("%s %s is larger than %d KiB, and no certificate or key is", flag, path, mostBytes>>10)
+		return nil, translate.Errorf("%s %s is larger than %d KiB, and no certificate or key is", flag, path, mostBytes>>10)
 	}
 	f, err := os.Open(path)
 	if err != nil {
-		return nil, fmt.Errorf("%s can't be read: %w", flag, err)
+		return nil, translate.Errorf("%s can't be read: %w", flag, err)
 	}
 	defer f.Close()
 	text, err := io.ReadAll(io.LimitReader(f, mostBytes))
 	if err != nil {
-		return nil, fmt.Errorf("%s can't be read: %w", flag, err)
+		return nil, translate.Errorf("%s can't be read: %w", flag, err)
 	}
 	return text, nil
 }
@@ -85,9 +86,9 @@ func (p *Pair) take(pem [][]byte) error {
 	}
 	why := strings.TrimPrefix(err.Error(), "tls: ")
 	if strings.Contains(why, "does not match") {
-		return errors.New("don't belong together: give the key that the certificate was made for")
+		return translate.Errorf("don't belong together: give the key that the certificate was made for")
 	}
-	return fmt.Errorf("can't be used (%s): give a certificate with its chain, and its key without a passphrase, both as PEM", why)
+	return translate.Errorf("can't be used (%s): give a certificate with its chain, and its key without a passphrase, both as PEM", why)
 }
 
 // Config is a server's TLS configuration. Each new connection gets the pair that is in force.
@@ -118,25 +119,31 @@ func (p *Pair) NameFor(at net.Addr) string {
 	return p.Name()
 }
 
-// Warnings are troubles that don't stop the server: each a cause, which stays the same, and a sentence.
-func (p *Pair) Warnings(now time.Time) (causes, details []string) {
-	add := func(cause, format string, args ...any) {
-		causes, details = append(causes, cause), append(details, fmt.Sprintf(format, args...))
+// TroubleList has files that could not be read again, and a certificate that is not valid or soon won't be. None of these
+// stops the server.
+func (p *Pair) TroubleList(now time.Time) (all trouble.List) {
+	if err := p.Err(); err != nil {
+		all = append(all, trouble.New(trouble.CertificateStale, "", "Error", err))
 	}
-	if why := p.Why(); why != "" {
-		add("certificate not replaced", "the certificate and key in the files %s; the ones of before are in force", why)
-	}
+	minute := func(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 UTC") }
 	leaf := p.current.Load().Leaf
-	until := leaf.NotAfter.UTC().Format("2006-01-02 15:04 UTC")
 	switch {
 	case now.After(leaf.NotAfter):
-		add("certificate expired", "the certificate of --tls-cert has expired (%s): put a new one into its file", until)
+		all = append(all, trouble.New(trouble.CertificateExpired, "", "Until", minute(leaf.NotAfter)))
 	case now.Add(soon).After(leaf.NotAfter):
-		add("certificate expires", "the certificate of --tls-cert expires soon (%s): put a new one into its file", until)
+		all = append(all, trouble.New(trouble.CertificateExpires, "", "Until", minute(leaf.NotAfter)))
 	case now.Before(leaf.NotBefore):
-		add("certificate not valid yet", "the certificate of --tls-cert is not valid before %s: is the clock right?", leaf.NotBefore.UTC().Format("2006-01-02 15:04 UTC"))
+		all = append(all, trouble.New(trouble.CertificateEarly, "", "From", minute(leaf.NotBefore)))
 	}
-	return causes, details
+	return all
+}
+
+// Warnings returns the cause and the sentence of each trouble.
+//
+// Deprecated: use TroubleList.
+func (p *Pair) Warnings(now time.Time) (causes, details []string) {
+	all := p.TroubleList(now)
+	return all.Causes(), all.Sentences()
 }
 
 // Until is when the certificate in force ends.

@@ -7,6 +7,7 @@ import (
 
 	"comanda/handlers/certificate"
 	"comanda/handlers/settings"
+	"comanda/schema/trouble"
 	"comanda/store"
 )
 
@@ -75,7 +76,7 @@ type doctorReport struct {
 	Checks   []store.Check `json:"checks"`
 }
 
-// print lists each check with its answer and what to do.
+// print lists each check with its answer and what to do, and then the summary.
 func (c *doctorCmd) print(s *session, r doctorReport) {
 	for _, check := range r.Checks {
 		s.printf("%-8s %s: %s\n", check.Level, s.show(check.Name), s.show(check.Answer))
@@ -86,7 +87,23 @@ func (c *doctorCmd) print(s *session, r doctorReport) {
 			s.printf("         → %s\n", s.show(onFile(check.Detail, c.DB)))
 		}
 	}
-	s.printf("\n%s: %d wrong, %s\n", plural(len(r.Checks), "check"), r.Wrong, plural(r.Warnings, "warning"))
+	s.printf("\n")
+	for _, t := range c.troubles(s) {
+		s.printf("%s: %s\n", s.show(t.Cause()), s.show(t.String()))
+	}
+	s.printf("%s: %d wrong, %s\n", plural(len(r.Checks), "check"), r.Wrong, plural(r.Warnings, "warning"))
+}
+
+// troubles are those in the database of which alerts tell. They need a person and say nothing against the database, so they
+// count as no check. The checks have reported a database that can't be read.
+func (c *doctorCmd) troubles(s *session) (all trouble.List) {
+	_ = s.open(c.DB, store.Options{MustExist: true}, func(db *store.DB) error {
+		return db.View(s.ctx, func(tx *store.Tx) (err error) {
+			all, err = tx.TroubleList()
+			return err
+		})
+	})
+	return all.AtLeast(trouble.Warning)
 }
 
 // checkCertificate is doctor's check of the certificate, if there is to be one.
@@ -100,8 +117,8 @@ func (c *doctorCmd) checkCertificate(now time.Time) ([]store.Check, error) {
 		return []store.Check{{Name: "certificate", Level: store.LevelWrong, Answer: err.Error()}}, nil
 	}
 	check := store.Check{Name: "certificate", Level: store.LevelOK, Answer: "good until " + pair.Until().UTC().Format("2006-01-02 15:04 UTC")}
-	if _, details := pair.Warnings(now); len(details) > 0 {
-		check.Level, check.Detail = store.LevelWarning, strings.Join(details, "; ")
+	if troubles := pair.TroubleList(now); len(troubles) > 0 {
+		check.Level, check.Detail = store.LevelWarning, troubles.String()
 	}
 	return []store.Check{check}, nil
 }

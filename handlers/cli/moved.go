@@ -14,6 +14,7 @@ import (
 	"comanda/handlers/internal/build"
 	"comanda/handlers/internal/systemd"
 	"comanda/handlers/settings"
+	"comanda/schema/trouble"
 	"comanda/store"
 )
 
@@ -142,7 +143,7 @@ func NewService() *Service { return systemd.NewService() }
 //
 // Deprecated: an appliance that app.Process runs tells the service manager.
 func ServiceLine(ctx context.Context, db *store.DB, wrong []string) string {
-	return systemd.ServiceLine(ctx, db, wrong)
+	return systemd.ServiceLine(ctx, db, trouble.QuoteAll(wrong, nil))
 }
 
 // Version is the output of `comanda version`.

@@ -7,6 +7,7 @@ import (
 
 	"comanda/handlers/acts"
 	"comanda/schema/till"
+	"comanda/schema/trouble"
 	"comanda/store"
 )
 
@@ -26,11 +27,13 @@ type attentionSheet struct {
 	Held      []causeSheet  // held orders with an urgent cause
 	Notices   []item
 	Groups    []itemGroup
-	Reasons   []string
-	Warnings  []string
+	Reasons   []sentence
+	Warnings  []sentence
 	Paused    bool // all relays
 	Missing   []missingTarget
 	Restored  *restoredSheet // nil unless a restore waits for its end
+
+	ofServer trouble.List
 }
 
 // stuckCause is a cause of stuck tickets in the shop's words.
@@ -63,7 +66,7 @@ func (c *Console) attention(v *visit) error {
 	if err != nil {
 		return err
 	}
-	s.Reasons, s.Warnings = c.ready()
+	s.ofServer = c.serverTroubles()
 	err = v.view(func(tx *store.Tx) (err error) {
 		return tx.Together(store.Into(&s.Paused, tx.Paused),
 			func() (err error) { s.Targets, err = acts.Targets(tx, c.opt.TargetNames); return err },
@@ -76,6 +79,9 @@ func (c *Console) attention(v *visit) error {
 	if err != nil {
 		return err
 	}
+	others := trouble.Gather(s.ofServer, s.troubles).Without(inOwnWords...)
+	s.Reasons = v.lang.troubleSentences(others.AtLeast(trouble.Fault))
+	s.Warnings = v.lang.troubleSentences(others.Below(trouble.Fault))
 	return v.show(http.StatusOK, "attention", sheet{Live: true, Every: 30, Needs: s.badge(), Body: &s})
 }
 

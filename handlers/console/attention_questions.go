@@ -1,7 +1,7 @@
 package console
 
 import (
-	"comanda/schema/book"
+	"comanda/schema/trouble"
 	"comanda/store"
 )
 
@@ -40,7 +40,9 @@ func (v *visit) askedOrder(tx *store.Tx, orderID string) (one askedOrder, err er
 
 // askedClauses says how many orders wait for an answer. Those of which too much has gone back come first, by themselves.
 func (l *language) askedClauses(n needs) (all []string) {
-	twice, maybe, overpaid := n.Topics[book.AskTwice], n.Topics[store.MaybeTwice], n.Topics[book.AskOverpaid]
+	twice := n.number(trouble.MoneyQuestions, "Twice")
+	maybe := n.number(trouble.MoneyQuestions, "MaybeTwice")
+	overpaid := n.number(trouble.MoneyQuestions, "Overpaid")
 	for _, c := range []struct {
 		word string
 		n    int64

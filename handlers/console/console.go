@@ -14,11 +14,14 @@ import (
 	"comanda/handlers/internal/whole"
 	"comanda/handlers/setup"
 	"comanda/schema/breakit"
+	"comanda/schema/trouble"
 	"comanda/store"
 )
 
 // Options configure the console. Only DB is required.
 type Options struct {
+	// Troubles returns the troubles of the server. If it is nil, the pages quote the English sentences that Routes is given.
+	Troubles    func() trouble.List
 	DB          *store.DB
 	Graph       graph.Graph
 	TargetNames []string          // in the order in which they are shown

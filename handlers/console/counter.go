@@ -9,6 +9,7 @@ import (
 	"comanda/handlers/acts"
 	"comanda/schema/money"
 	"comanda/schema/till"
+	"comanda/schema/trouble"
 	"comanda/store"
 )
 
@@ -58,7 +59,7 @@ func (c *Console) counter(v *visit) error {
 	if c.hold() == "lost" && access.VisitorOf(v.Context).MayOperate() {
 		return c.restorePage(v)
 	}
-	reasons, warnings := c.ready() // outside the transaction, since it may wait for the disk
+	ofServer := c.serverTroubles()
 	s := counterSheet{Host: v.Request().Host, File: c.opt.DB.Path(), Sample: c.opt.Sample != nil, Break: c.opt.Break != nil, Signed: c.opt.NoUnsigned}
 	err := v.view(func(tx *store.Tx) (err error) {
 		return tx.Together(func() (err error) { s.Left, err = c.stepsLeft(tx); return err }, func() error { return s.read(tx, c.opt) })
@@ -66,11 +67,27 @@ func (c *Console) counter(v *visit) error {
 	if err != nil {
 		return err
 	}
-	if s.empty && len(reasons) == 0 && s.Needs.badge() == "" && !v.QueryParams().Has("try") {
+	troubles := s.troubles(s.Restore.untold(ofServer, c.opt.DB.Held()))
+	untouched := s.empty && len(troubles.AtLeast(trouble.Fault)) == 0 && s.Needs.badge() == ""
+	if untouched && !v.QueryParams().Has("try") {
 		return v.show(http.StatusOK, "welcome", sheet{Live: true}) // the first order turns it into the shop's status
 	}
-	s.Says = v.sentencesAfterRestore(&s, reasons, warnings)
+	s.Says = v.sentencesAfterRestore(&s, troubles)
 	return v.show(http.StatusOK, "counter", sheet{Live: true, Every: 15, Needs: s.Needs.badge(), Body: &s})
+}
+
+// troubles gathers the server's troubles and those that the sheet has read.
+func (s *counterSheet) troubles(ofServer trouble.List) trouble.List {
+	var ofSources, unread trouble.List
+	for _, one := range s.Sources {
+		if one.Served(s.Now) { // also by another server
+			ofSources = append(ofSources, one.TroubleList()...)
+		}
+	}
+	for _, t := range s.Unread {
+		unread = append(unread, t.Trouble())
+	}
+	return trouble.Gather(ofSources, ofServer, s.Needs.troubles, unread)
 }
 
 func (s *counterSheet) read(tx *store.Tx, opt Options) (err error) {

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"comanda/handlers/acts"
+	"comanda/schema/trouble"
 	"comanda/store"
 )
 
@@ -21,8 +22,11 @@ type sentence struct {
 
 // sentences returns the status lines. The first holds a stop of everything and all that needs a person; without those,
 // the worst other news and the customers that it keeps waiting.
-func (v *visit) sentences(s *counterSheet, reasons, warnings []string) (all []sentence) {
-	l, stop := v.lang, v.stopSentence(s, reasons)
+func (v *visit) sentences(s *counterSheet, troubles trouble.List) (all []sentence) {
+	l := v.lang
+	others := troubles.Without(inOwnWords...).Without(trouble.ListFails, trouble.WebhookSilent)
+	faults, warnings := others.AtLeast(trouble.Fault), others.Below(trouble.Fault)
+	stop := v.stopSentence(s, faults)
 	waiting := l.series(l.owedClauses("say.waiting.", sumOwed(s.Waiting)))
 	needed := v.neededClauses(s, s.Stuck)
 	switch {
@@ -33,11 +37,7 @@ func (v *visit) sentences(s *counterSheet, reasons, warnings []string) (all []se
 		all = append(all, sentence{"bad", l.say("say.need_you", "N", subjects(needed), "Text", l.series(needed)), "", "/attention"})
 	}
 	calm := len(all) == 0
-	for _, r := range reasons {
-		all = append(all, sentence{"bad", "", r, "/truth"})
-	}
-	ofSources, warnings := v.sourceSentences(s, warnings)
-	all = slices.Concat(all, v.targetSentences(s), ofSources, v.unreadSentences(s))
+	all = slices.Concat(all, l.troubleSentences(faults), v.targetSentences(s, troubles), v.sourceSentences(troubles), v.unreadSentences(s, troubles))
 	if calm {
 		if len(all) == 0 {
 			all = append(all, v.calmSentence(s, warnings))
@@ -56,10 +56,7 @@ func (v *visit) sentences(s *counterSheet, reasons, warnings []string) (all []se
 	if s.Unbacked {
 		all = append(all, sentence{"warn", l.say("backups.missing"), "", backupsPath})
 	}
-	for _, w := range warnings {
-		all = append(all, sentence{"warn", "", w, "/truth"})
-	}
-	return append(all, v.centreSentences(s)...)
+	return slices.Concat(all, l.troubleSentences(warnings), v.centreSentences(s))
 }
 
 // subjects is 1 if the clauses speak of a single customer or order, and otherwise 2: a Spanish verb agrees with them.
@@ -78,11 +75,11 @@ func joined(by, text, more string) string {
 }
 
 // stopSentence says that no ticket moves at all; its text is "" if they do.
-func (v *visit) stopSentence(s *counterSheet, reasons []string) sentence {
+func (v *visit) stopSentence(s *counterSheet, faults trouble.List) sentence {
 	switch {
 	case s.Paused:
 		return sentence{"warn", v.lang.say("say.paused"), "", "/attention"}
-	case len(reasons) > 0:
+	case len(faults) > 0:
 		return sentence{"bad", v.lang.say("say.not_ready"), "", "/attention"}
 	case len(s.Waiting) > 0 && s.Oldest > patience && (s.LastPass == nil || *s.LastPass > patience):
 		return sentence{"bad", v.lang.say("say.nobody"), "", "/relay"}
@@ -90,7 +87,7 @@ func (v *visit) stopSentence(s *counterSheet, reasons []string) sentence {
 	return sentence{}
 }
 
-func (v *visit) calmSentence(s *counterSheet, warnings []string) sentence {
+func (v *visit) calmSentence(s *counterSheet, warnings trouble.List) sentence {
 	switch {
 	case len(warnings) > 0:
 		return sentence{"warn", v.lang.say("say.warning"), "", ""}
@@ -116,7 +113,7 @@ func (v *visit) neededClauses(s *counterSheet, tickets []store.OpenTicket) []str
 }
 
 // targetSentences reports targets that are not being sent to. If several real targets are all offline, it blames the network.
-func (v *visit) targetSentences(s *counterSheet) (all []sentence) {
+func (v *visit) targetSentences(s *counterSheet, troubles trouble.List) (all []sentence) {
 	l, real := v.lang, 0
 	var offline []sentence
 	line := func(level, word string, t acts.Target, at int64) sentence {
@@ -130,15 +127,18 @@ func (v *visit) targetSentences(s *counterSheet) (all []sentence) {
 		if t.Real() && t.Address != store.SeveralGateways {
 			real++
 		}
-		switch {
-		case t.Paused != nil && *t.Paused == "answer":
+		switch first := firstOfTarget(troubles, t.Name); first.Code {
+		case trouble.TargetRefuses:
 			all = append(all, line("bad", "say.target_refuses", t, 0))
-		case t.Paused != nil:
+		case trouble.TargetPaused:
 			all = append(all, line("warn", "say.target_paused", t, 0))
-		case t.OfflineSince != nil:
-			offline, since = append(offline, line("warn", "say.target_offline", t, *t.OfflineSince)), min(since, *t.OfflineSince)
-		case t.Until > 0 && t.HeldLong(s.Now):
-			all = append(all, line("warn", "say.target_held", t, t.Until))
+		case trouble.TargetOffline:
+			offline = append(offline, line("warn", "say.target_offline", t, first.Number("Since")))
+			since = min(since, first.Number("Since"))
+		case trouble.TargetHeld:
+			if until := first.Number("Until"); until > 0 {
+				all = append(all, line("warn", "say.target_held", t, until))
+			}
 		}
 	}
 	if len(offline) == real && real > 1 {
@@ -147,19 +147,35 @@ func (v *visit) targetSentences(s *counterSheet) (all []sentence) {
 	return slices.Compact(append(all, offline...)) // the warehouse has two targets
 }
 
-// unreadWords are the messages for refunds that go out without looking, by their cause.
-var unreadWords = map[store.ReadCause]string{store.ReadDenied: "say.unread_denied", store.ReadNoList: "say.unread_no_list",
-	store.ReadFailed: "say.unread_failed", store.ReadLate: "say.unread_late"}
+// firstOfTarget is the trouble that says most about a target, or the zero value. A paused family is told once, by its own name.
+func firstOfTarget(troubles trouble.List, name string) trouble.Trouble {
+	for _, t := range troubles.Only(trouble.TargetRefuses, trouble.TargetPaused, trouble.TargetOffline, trouble.TargetHeld) {
+		if t.Subject == name {
+			return t
+		}
+	}
+	return trouble.Trouble{}
+}
 
 // unreadSentences reports the gateways and shops whose refunds can't be read before a send.
-func (v *visit) unreadSentences(s *counterSheet) (all []sentence) {
+func (v *visit) unreadSentences(s *counterSheet, troubles trouble.List) (all []sentence) {
 	l := v.lang
-	for _, t := range s.Unread {
-		name := t.Name
-		if !t.OfSource() {
-			name = l.party(t.Name)
+	for _, t := range troubles {
+		var word, name string
+		switch t.Code {
+		case trouble.ReadDenied:
+			word, name = "say.unread_denied", l.party(t.Subject)
+		case trouble.ReadNoList:
+			word, name = "say.unread_no_list", l.party(t.Subject)
+		case trouble.ReadFailed:
+			word, name = "say.unread_failed", t.Subject
+		case trouble.ReadLate:
+			word, name = "say.unread_late", t.Subject
+		default:
+			continue
 		}
-		all = append(all, sentence{"warn", l.say(unreadWords[t.Cause], "Name", name, "Time", l.near(t.Since, s.Now)) + ". " + l.say("say.unread_ends"), "", "/settings"})
+		text := l.say(word, "Name", name, "Time", l.near(t.Number("Since"), s.Now)) + ". " + l.say("say.unread_ends")
+		all = append(all, sentence{"warn", text, "", "/settings"})
 	}
 	return all
 }

@@ -90,7 +90,7 @@ func TestCounterWarns(t *testing.T) {
 		"nothing waits":         {counterSheet{Oldest: long, LastPass: &long}, false},
 		"paused, which is said": {counterSheet{Waiting: make([]store.OpenTicket, 2), Oldest: long, Paused: true}, false},
 	} {
-		if said := strings.HasPrefix(v.sentences(&c.sheet, nil, nil)[0].Text, "Nothing has gone out"); said != c.says {
+		if said := strings.HasPrefix(v.sentences(&c.sheet, nil)[0].Text, "Nothing has gone out"); said != c.says {
 			t.Errorf("%s: %t", name, said)
 		}
 	}

@@ -3,8 +3,8 @@ package console
 import (
 	"net/url"
 	"slices"
-	"strings"
 
+	"comanda/schema/trouble"
 	"comanda/store"
 )
 
@@ -22,12 +22,6 @@ func (c *Console) hold() string {
 		return "foreign"
 	}
 	return ""
-}
-
-// withoutHold leaves the hold out of the reasons of /readyz, since the pages say it in the reader's language.
-func (c *Console) withoutHold(reasons []string) []string {
-	told := []string{store.OnHold, store.NotAdopted, c.opt.Recovery.Trouble()}
-	return slices.DeleteFunc(reasons, func(r string) bool { return slices.Contains(told, r) })
 }
 
 // adopt is POST /restore/adopt: the owner confirms that the old box is off.
@@ -91,25 +85,27 @@ func readMissing(tx *store.Tx, opt Options) (all []missingTarget, err error) {
 	return all, err
 }
 
-// withoutTold leaves out the warnings that the pages tell in the reader's language.
-func (a *afterRestore) withoutTold(warnings []string) []string {
-	return slices.DeleteFunc(warnings, func(w string) bool {
-		return (strings.HasPrefix(w, "this file was "+a.epoch.Cause) && a.epoch.Number > 0) ||
-			slices.ContainsFunc(a.Missing, func(m missingTarget) bool {
-				return strings.Contains(w, "tickets wait for the target "+m.Name+", which")
-			})
+// untold leaves out of the server's troubles each target that the page asks for by a form. While the file is held it leaves
+// out every warning, since nothing can be mended yet.
+func (a *afterRestore) untold(ofServer trouble.List, held bool) trouble.List {
+	if held {
+		return ofServer.AtLeast(trouble.Fault)
+	}
+	return slices.DeleteFunc(slices.Clone(ofServer), func(t trouble.Trouble) bool {
+		isMissing := slices.ContainsFunc(a.Missing, func(m missingTarget) bool { return m.Name == t.Subject })
+		return t.Code == trouble.TargetUnaddressed && isMissing
 	})
 }
 
 // sentencesAfterRestore is sentences, led by the owner's next steps after a restore.
-func (v *visit) sentencesAfterRestore(s *counterSheet, reasons, warnings []string) (all []sentence) {
+func (v *visit) sentencesAfterRestore(s *counterSheet, troubles trouble.List) (all []sentence) {
 	l, a, hold := v.lang, &s.Restore, v.console.hold()
 	if hold != "" {
 		s.Paused, s.Oldest = false, 0 // no relay is to blame
 		all = append(all, sentence{"bad", l.say("hold.is." + hold), "", "/restore"})
 	}
 	if v.console.opt.DB.Held() { // nothing can be mended yet
-		a.Missing, s.Left, warnings = nil, nil, nil
+		a.Missing, s.Left = nil, nil
 	}
 	for _, m := range a.Missing {
 		all = append(all, sentence{"bad", l.say("missing.say", "Party", l.party(m.Name)), "", "#missing"})
@@ -126,7 +122,7 @@ func (v *visit) sentencesAfterRestore(s *counterSheet, reasons, warnings []strin
 		}
 		all = append(all, sentence{"warn", text, "", "/attention#restored"})
 	}
-	others := v.sentences(s, v.console.withoutHold(reasons), a.withoutTold(warnings))
+	others := v.sentences(s, troubles)
 	if len(all) > 0 && others[0].Level != "bad" && others[0].Link == "" { // "all is well"
 		others = others[1:]
 	}

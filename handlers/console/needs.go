@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"strconv"
 
-	"comanda/schema/book"
+	"comanda/schema/trouble"
 	"comanda/store"
 )
 
@@ -13,42 +13,42 @@ const mostBadged = 999
 
 // needs counts the items that need a person.
 type needs struct {
-	Stuck   int64                // orders with a ticket that is dead or in review
-	Partial bool                 // there may be more of those
-	Asked   int64                // orders with an open question about their money; they are not among Stuck
-	Topics  map[book.Topic]int64 // Asked, by the gravest question
-	Held    int64                // held orders with an urgent cause
-	Noticed int64                // decided orders that the shop has changed since
-	Aside   int64                // deliveries that can't be used
-	Refused int64                // orders that were refused and have not arrived since
-	Differ  int64                // events that contradict their order's decision
-	Pauses  int64                // of all relays, and of targets
+	Stuck   int64 // orders with a ticket that is dead or in review
+	Partial bool  // there may be more of those
+	Asked   int64 // orders with an open question about their money; they are not among Stuck
+	Held    int64 // held orders with an urgent cause
+	Noticed int64 // decided orders that the shop has changed since
+	Aside   int64 // deliveries that can't be used
+	Refused int64 // orders that were refused and have not arrived since
+	Differ  int64 // events that contradict their order's decision
+	Pauses  int64 // of all relays, and of targets
+
+	troubles trouble.List // of the shop, as the database has them
 }
 
 func readNeeds(tx *store.Tx) (n needs, err error) {
-	var causes []causeSheet
-	var targets []store.Target
 	var paused bool
-	err = tx.Together(store.Into(&n.Noticed, tx.NoticeCount), store.Into(&n.Aside, tx.AsideCount), store.Into(&n.Refused, tx.RefusedCount),
-		store.Into(&n.Differ, tx.DifferingCount), store.Into(&n.Topics, tx.QuestionCounts), store.Into(&targets, tx.Targets), store.Into(&paused, tx.Paused),
-		func() (err error) { n.Stuck, n.Partial, err = tx.StuckOrders(); return err },
-		func() (err error) { causes, err = readCauses(tx); return err })
-	for _, orders := range n.Topics {
-		n.Asked += orders
-	}
-	n.Noticed -= n.Asked
-	for _, c := range urgent(causes) {
-		n.Held += c.N
-	}
-	for _, t := range targets {
-		if t.Paused != nil {
-			n.Pauses++
-		}
-	}
+	err = tx.Together(store.Into(&n.troubles, tx.ShopTroubles), store.Into(&n.Differ, tx.DifferingCount), store.Into(&paused, tx.Paused),
+		func() (err error) { n.Stuck, n.Partial, err = tx.StuckOrders(); return err })
+	stopped := n.number(trouble.TakenBack, "Stopped") // the pages show these as questions
+	n.Asked = n.number(trouble.MoneyQuestions, "N") + stopped
+	n.Noticed = n.number(trouble.TakenBack, "N") - stopped
+	n.Held = n.number(trouble.OrdersHeld, "N")
+	n.Aside = n.number(trouble.DeliveriesAside, "N")
+	n.Refused = n.number(trouble.OrdersRefused, "N")
+	n.Pauses = int64(len(n.troubles.Only(trouble.TargetRefuses, trouble.TargetPaused)))
 	if paused {
 		n.Pauses++
 	}
 	return n, err
+}
+
+// number is an argument of the trouble with that code, or 0 without the trouble.
+func (n needs) number(code trouble.Code, argument string) (sum int64) {
+	for _, t := range n.troubles.Only(code) {
+		sum += t.Number(argument)
+	}
+	return sum
 }
 
 // badge is the total for the tab's title and the navigation; "" for none.

@@ -38,11 +38,11 @@ func (s *attentionSheet) readRestored(v *visit, tx *store.Tx) (err error) {
 	if err := a.read(tx, v.console.opt); err != nil {
 		return err
 	}
-	s.Reasons, s.Warnings, s.Missing = v.console.withoutHold(s.Reasons), a.withoutTold(s.Warnings), a.Missing
+	s.ofServer = a.untold(s.ofServer, v.console.opt.DB.Held())
 	if v.console.opt.DB.Held() { // nothing can be mended yet
-		s.Missing, s.Warnings = nil, nil
 		return nil
 	}
+	s.Missing = a.Missing
 	waiting := a.waiting
 	if !a.epoch.Open() && len(waiting) == 0 {
 		return nil

@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"comanda/handlers/acts"
+	"comanda/schema/trouble"
 	"comanda/store"
 )
 
@@ -75,23 +76,17 @@ func readSource(tx *store.Tx, known store.Source, counts []store.DeliveryCount) 
 	return s, err
 }
 
-// sourceSentences reports failing lists and silent webhooks in the visitor's language. It returns the warnings that say
-// something else.
-func (v *visit) sourceSentences(s *counterSheet, warnings []string) (all []sentence, others []string) {
-	others = slices.Clone(warnings)
-	for _, one := range s.Sources {
-		if !one.Served(s.Now) {
-			continue
+// sourceSentences reports failing lists and silent webhooks. A source with both is told by its list, since no order arrives.
+func (v *visit) sourceSentences(troubles trouble.List) (all []sentence) {
+	for _, t := range troubles {
+		switch {
+		case t.Code == trouble.ListFails:
+			all = append(all, sentence{"bad", v.lang.say("say.list_fails", "Name", t.Subject), "", "/sources"})
+		case t.Code == trouble.WebhookSilent && !troubles.Has(trouble.ListFails, t.Subject):
+			all = append(all, sentence{"warn", v.lang.say("say.webhook_silent", "Name", t.Subject), "", "/sources"})
 		}
-		if one.ListFails() {
-			all = append(all, sentence{"bad", v.lang.say("say.list_fails", "Name", one.Name), "", "/sources"})
-		} else if one.WebhookSilent() {
-			all = append(all, sentence{"warn", v.lang.say("say.webhook_silent", "Name", one.Name), "", "/sources"})
-		}
-		_, said := one.Troubles()
-		others = slices.DeleteFunc(others, func(w string) bool { return slices.Contains(said, w) })
 	}
-	return all, others
+	return all
 }
 
 // retryDeliveries is POST /deliveries/retry. It takes a delivery's id, or a source's name for its newest set-aside

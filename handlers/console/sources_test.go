@@ -222,9 +222,7 @@ func TestNotices(t *testing.T) {
 func TestListsSpeakOnTheFirstPage(t *testing.T) {
 	t.Parallel()
 	failing := store.Source{Name: "web", ByList: true, PullFailures: 3, PullError: "401 of the shop"}
-	_, inEnglish := failing.Troubles()
-	s := newShop(t)
-	s.console.ready = func() ([]string, []string) { return nil, inEnglish }
+	s := newShop(t, func(o *Options) { o.Troubles = failing.TroubleList })
 	s.update(func(tx *store.Tx) error {
 		failing.SeenAt = tx.Now()
 		gone := store.Source{Name: "gone", ByList: true, PullFailures: 3}

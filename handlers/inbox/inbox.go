@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"comanda/handlers/triage"
+	"comanda/schema/trouble"
 	"comanda/store"
 )
 
@@ -26,7 +27,7 @@ type Inbox struct {
 	bells    map[string]chan struct{} // of the lanes, by source
 
 	refundsAll bool // real refunds follow from the local credit book alone, which nothing else limits
-	found      atomic.Pointer[[]trouble]
+	found      atomic.Pointer[trouble.List]
 	finding    sync.Mutex // so that an older check does not replace a newer one
 	large      sync.Mutex // held while a large body is mapped
 	deaths     *deathWatch

@@ -17,6 +17,7 @@ import (
 	"comanda/handlers/triage"
 	"comanda/handlers/vendor"
 	"comanda/schema/translate"
+	"comanda/schema/trouble"
 )
 
 // Source is a shop's own system. Its deliveries are kept as they come, and read and decided after the answer.
@@ -92,20 +93,27 @@ func (settingsError) Is(target error) bool { return target == ErrSettings }
 
 // apiKey is an API whose key is read from a file.
 type apiKey interface {
-	Trouble() string
+	TroubleList() trouble.List
 	Watch(ctx context.Context, log *slog.Logger)
 }
 
-// Trouble says why a changed secret file of the source is not in force, or "".
-func (s *Source) Trouble() string {
-	if s.Signed != nil && s.Signed.Trouble() != "" {
-		return s.Signed.Trouble()
+// TroubleList says why a changed secret file of the source is not in force: the webhook's, or else the key's.
+func (s *Source) TroubleList() trouble.List {
+	if s.Signed != nil {
+		if stale := s.Signed.TroubleList(); len(stale) > 0 {
+			return stale
+		}
 	}
 	if key, has := s.API.(apiKey); has {
-		return key.Trouble()
+		return key.TroubleList()
 	}
-	return ""
+	return nil
 }
+
+// Trouble is the sentence of TroubleList, or "".
+//
+// Deprecated: use TroubleList.
+func (s *Source) Trouble() string { return s.TroubleList().String() }
 
 // Watch reads the source's files of secrets again when they change, until ctx ends.
 func (s *Source) Watch(ctx context.Context, log *slog.Logger) {

@@ -2,9 +2,10 @@ package inbox
 
 import (
 	"context"
-	"fmt"
+	"slices"
 	"time"
 
+	"comanda/schema/trouble"
 	"comanda/store"
 	"comanda/store/wake"
 )
@@ -12,19 +13,21 @@ import (
 // troublesAfter is how soon after a commit the inbox checks for troubles.
 const troublesAfter = time.Minute
 
-// trouble is one thing that a person should hear of while it lasts.
-type trouble struct{ cause, detail string }
-
-// Troubles returns the result of the last check, without asking the file: causes, and a sentence for each.
-func (b *Inbox) Troubles() (causes, details []string) {
+// TroubleList returns the result of the last check, without asking the file.
+func (b *Inbox) TroubleList() trouble.List {
 	found := b.found.Load()
 	if found == nil {
-		return nil, nil
+		return nil
 	}
-	for _, t := range *found {
-		causes, details = append(causes, t.cause), append(details, t.detail)
-	}
-	return causes, details
+	return slices.Clone(*found)
+}
+
+// Troubles returns the cause and the sentence of each trouble.
+//
+// Deprecated: use TroubleList.
+func (b *Inbox) Troubles() (causes, details []string) {
+	all := b.TroubleList()
+	return all.Causes(), all.Sentences()
 }
 
 // watchTroubles checks for troubles until ctx ends.
@@ -36,19 +39,16 @@ func (b *Inbox) watchTroubles(ctx context.Context) {
 }
 
 // listTroubles finds lists that fail and webhooks that are silent.
-func (b *Inbox) listTroubles(tx *store.Tx) (all []trouble, err error) {
+func (b *Inbox) listTroubles(tx *store.Tx) (all trouble.List, err error) {
 	known, err := tx.Sources()
 	for _, row := range known {
 		s := b.sources[row.Name]
 		if s == nil {
 			continue
 		}
-		causes, details := row.Troubles()
-		for i := range causes {
-			all = append(all, trouble{causes[i], details[i]})
-		}
+		all = append(all, row.TroubleList()...)
 		if row.ReliesOnList() && s.refundListFails.Load() {
-			all = append(all, trouble{"refunds of source " + s.Name + " unread", fmt.Sprintf("refunds that are made at the source %s are not found: check that its key may read them; the log has the vendor's answer", s.Name)})
+			all = append(all, trouble.New(trouble.RefundsUnread, s.Name))
 		}
 	}
 	return all, err
@@ -57,7 +57,7 @@ func (b *Inbox) listTroubles(tx *store.Tx) (all []trouble, err error) {
 func (b *Inbox) findTroubles(ctx context.Context) {
 	b.finding.Lock()
 	defer b.finding.Unlock()
-	var all []trouble
+	var all trouble.List
 	err := b.director.DB.View(ctx, func(tx *store.Tx) error {
 		var err error
 		if all, err = b.listTroubles(tx); err != nil {
@@ -66,7 +66,7 @@ func (b *Inbox) findTroubles(ctx context.Context) {
 		waiting, err := tx.WaitingSources()
 		for _, w := range waiting {
 			if b.sources[w.Source] == nil {
-				all = append(all, trouble{"source " + w.Source + " missing", fmt.Sprintf("%d messages of the source %s wait, and the settings name no such source: put its [[source]] back into comanda.toml, and they are decided", w.N, w.Source)})
+				all = append(all, trouble.New(trouble.SourceMissing, w.Source, "N", w.N))
 			}
 		}
 		if err != nil {
@@ -77,7 +77,7 @@ func (b *Inbox) findTroubles(ctx context.Context) {
 		}
 		known, err := tx.HasCreditLimits()
 		if !known {
-			all = append(all, trouble{"no credit limits", "refunds are real and no customer has a credit limit, so every order is given back: set limits with `comanda credit set`, or say in comanda.toml what your orders need"})
+			all = append(all, trouble.New(trouble.NoCreditLimits, ""))
 		}
 		return err
 	})
@@ -85,8 +85,8 @@ func (b *Inbox) findTroubles(ctx context.Context) {
 		return // the next check tells
 	}
 	for _, s := range b.order {
-		if s.Signed != nil && s.Signed.Warning() != "" {
-			all = append(all, trouble{"secret of source " + s.Name, s.Signed.Warning()})
+		if s.Signed != nil {
+			all = append(all, s.Signed.Mistakes(s.Name)...)
 		}
 	}
 	b.found.Store(&all)

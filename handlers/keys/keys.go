@@ -16,6 +16,7 @@ import (
 	"comanda/handlers/inbox"
 	"comanda/handlers/settings"
 	"comanda/handlers/signature"
+	"comanda/schema/trouble"
 )
 
 // Set is the credentials of one server.
@@ -89,29 +90,31 @@ func (k Set) Watch(ctx context.Context, log *slog.Logger) (ended func()) {
 	return all.Wait
 }
 
-// Troubles lists the files that could not be reloaded and a certificate that expires soon, with one detail for each
-// cause.
-func (k Set) Troubles() (causes, details []string) {
+// TroubleList has the files that could not be reloaded, and a certificate that expires soon.
+func (k Set) TroubleList() (all trouble.List) {
 	if k.Pair != nil {
 		now := time.Now
 		if k.now != nil {
 			now = k.now
 		}
-		causes, details = k.Pair.Warnings(now())
-	}
-	add := func(trouble string) {
-		if trouble != "" {
-			causes, details = append(causes, "secrets not replaced"), append(details, trouble)
-		}
+		all = k.Pair.TroubleList(now())
 	}
 	if k.Admin != nil {
-		add(k.Admin.Trouble())
+		all = append(all, k.Admin.TroubleList()...)
 	}
 	for _, s := range k.Senders {
-		add(s.Secrets.Trouble())
+		all = append(all, s.Secrets.TroubleList()...)
 	}
 	for _, s := range k.Sources {
-		add(s.Trouble())
+		all = append(all, s.TroubleList()...)
 	}
-	return causes, details
+	return all
+}
+
+// Troubles returns the cause and the sentence of each trouble.
+//
+// Deprecated: use TroubleList.
+func (k Set) Troubles() (causes, details []string) {
+	all := k.TroubleList()
+	return all.Causes(), all.Sentences()
 }

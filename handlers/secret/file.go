@@ -9,6 +9,7 @@ import (
 	"os"
 
 	"comanda/schema/translate"
+	"comanda/schema/trouble"
 )
 
 // MostBytes is how large a file may be.
@@ -48,10 +49,10 @@ func Read(path string) ([]byte, error) {
 		return nil, Unread(err)
 	}
 	if !info.Mode().IsRegular() {
-		return nil, fmt.Errorf("%s is not a plain file: put the secrets into one, so that it can be read again when it changes", path)
+		return nil, translate.Errorf("%s is not a plain file: put the secrets into one, so that it can be read again when it changes", path)
 	}
 	if info.Size() > MostBytes {
-		return nil, fmt.Errorf("%s is larger than %d bytes, and no file of secrets is", path, MostBytes)
+		return nil, translate.Errorf("%s is larger than %d bytes, and no file of secrets is", path, MostBytes)
 	}
 	f, err := os.Open(path)
 	if err != nil {
@@ -63,7 +64,7 @@ func Read(path string) ([]byte, error) {
 		return nil, Unread(err)
 	}
 	if bytes.IndexByte(text, 0) >= 0 { // UTF-16, as PowerShell's > writes it
-		return nil, fmt.Errorf("%s is no plain text: save it as UTF-8 (in Notepad, Save as, Encoding)", path)
+		return nil, translate.Errorf("%s is no plain text: save it as UTF-8 (in Notepad, Save as, Encoding)", path)
 	}
 	return bytes.TrimPrefix(text, []byte("\ufeff")), nil // a byte order mark
 }
@@ -77,10 +78,17 @@ func Unread(err error) error {
 	return translate.Errorf("the file of secrets can't be read (%w): it must name a file that holds the secret and that this user may read", err)
 }
 
-// Trouble says in a sentence why the file's content is not in force, or "" if it is.
-func (f *File) Trouble() string {
-	if why := f.Why(); why != "" {
-		return fmt.Sprintf("the secrets of %s were not read again (%s); those of before stay in force", f.Setting, why)
+// TroubleList says why the file's content is not in force. It is empty if it is.
+func (f *File) TroubleList() trouble.List {
+	err := f.Err()
+	if err == nil {
+		return nil
 	}
-	return ""
+	subject := f.Setting + " " + f.Private // one setting may name a file for each sender
+	return trouble.List{trouble.New(trouble.SecretsStale, subject, "Setting", f.Setting, "Error", err)}
 }
+
+// Trouble is the sentence of TroubleList, or "".
+//
+// Deprecated: use TroubleList.
+func (f *File) Trouble() string { return f.TroubleList().String() }

@@ -24,8 +24,8 @@ type Watcher struct {
 	Private string   // the path of the file that other users should not be able to read
 	Says    Messages
 
-	failure string                 // of the last reading, or ""
-	trouble atomic.Pointer[string] // the failure that was logged
+	failure string                // of the last reading, or ""
+	logged  atomic.Pointer[error] // the failure that was logged
 }
 
 // Messages are a Watcher's lines in the log.
@@ -54,11 +54,11 @@ func (w *Watcher) Reread(log *slog.Logger) {
 		err = w.Take(texts)
 	}
 	if err != nil {
-		w.complain(log, err.Error())
+		w.complain(log, err)
 		return
 	}
 	w.InForce, w.failure = texts, ""
-	switch troubled := w.trouble.Swap(nil) != nil; {
+	switch troubled := w.logged.Swap(nil) != nil; {
 	case changed:
 		log.Info(w.Says.Changed, "setting", w.Setting)
 		w.WarnIfOpen(log)
@@ -67,19 +67,28 @@ func (w *Watcher) Reread(log *slog.Logger) {
 	}
 }
 
-func (w *Watcher) complain(log *slog.Logger, why string) {
+func (w *Watcher) complain(log *slog.Logger, err error) {
+	why := err.Error()
 	halfReplaced := len(w.InForce) > 1 && w.failure != why // one file may be new and the other not yet
 	w.failure = why
 	if !halfReplaced && w.Why() != why {
-		w.trouble.Store(&why)
+		w.logged.Store(&err)
 		log.Warn(w.Says.Refused, "setting", w.Setting, "error", why)
 	}
 }
 
-// Why says why the files' content is not in force, or "" if it is.
+// Err is why the files' content is not in force, or nil if it is.
+func (w *Watcher) Err() error {
+	if err := w.logged.Load(); err != nil {
+		return *err
+	}
+	return nil
+}
+
+// Why is the text of Err, or "".
 func (w *Watcher) Why() string {
-	if why := w.trouble.Load(); why != nil {
-		return *why
+	if err := w.Err(); err != nil {
+		return err.Error()
 	}
 	return ""
 }

@@ -13,6 +13,7 @@ import (
 	"comanda/handlers/access"
 	"comanda/handlers/classify"
 	"comanda/handlers/endpoint"
+	"comanda/schema/trouble"
 	"comanda/store"
 )
 
@@ -27,16 +28,18 @@ func (c ServeConfig) Addresses() []string {
 // Exposed reports whether --insecure was needed to listen where other machines reach it.
 func (c ServeConfig) Exposed() bool { return c.Insecure && !onlyHere(c.Addr) }
 
-const exposed = "started with --insecure: other machines reach this server, and perhaps there is no user"
+var exposed = trouble.New(trouble.Exposed, "")
 
 // WarnOfExposure adds the server's exposure to the warnings of watch.
+//
+// Deprecated: an appliance has the exposure in its list of troubles.
 func (c ServeConfig) WarnOfExposure(watch func() (reasons, warnings []string)) func() (reasons, warnings []string) {
 	if !c.Exposed() {
 		return watch
 	}
 	return func() (reasons, warnings []string) {
 		reasons, warnings = watch()
-		return reasons, append(warnings, exposed)
+		return reasons, append(warnings, exposed.String())
 	}
 }
 
@@ -44,7 +47,7 @@ func (c ServeConfig) WarnOfExposure(watch func() (reasons, warnings []string)) f
 // one that takes unsigned orders, or through which passwords are seen.
 func (c ServeConfig) LogListening(log *slog.Logger, all []endpoint.Endpoint, file string, targets map[string]string, signedOnly bool) {
 	if c.Exposed() {
-		log.Warn(exposed+"; `comanda passwd` sets one", "url", all[0].Base)
+		log.Warn(exposed.String()+"; `comanda passwd` sets one", "url", all[0].Base)
 	}
 	if !onlyHere(c.Addr) && strings.HasPrefix(all[0].Base, "http:") {
 		log.Warn("passwords, sessions and tokens cross the network in clear at this address", "url", all[0].Base)

@@ -2,7 +2,6 @@ package signature
 
 import (
 	"encoding/hex"
-	"fmt"
 	"strings"
 
 	"comanda/handlers/secret"
@@ -38,7 +37,7 @@ func (f form) parse(text []byte) ([][]byte, error) {
 	case len(secrets) == 0:
 		return nil, translate.Errorf("there is no secret in it: put one a line, %s", translate.Phrase(f.says))
 	case len(secrets) > mostSecrets:
-		return nil, fmt.Errorf("there are %d secrets in it, and each costs every order its time: keep at most %d", len(secrets), mostSecrets)
+		return nil, translate.Errorf("there are %d secrets in it, and each costs every order its time: keep at most %d", len(secrets), mostSecrets)
 	}
 	return secrets, nil
 }

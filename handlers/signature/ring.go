@@ -3,12 +3,13 @@ package signature
 import (
 	"context"
 	"encoding/base64"
-	"fmt"
 	"log/slog"
 	"strings"
 	"sync/atomic"
 
 	"comanda/handlers/secret"
+	"comanda/schema/translate"
+	"comanda/schema/trouble"
 )
 
 // The bounds of a file of secrets. Each secret costs every request one hash of its body. The specification wants 24 to 64
@@ -43,8 +44,13 @@ func (r *Ring) take(text []byte) error {
 	return err
 }
 
-// Trouble says why the file's content is not in force, or "" if it is.
-func (r *Ring) Trouble() string { return r.file.Trouble() }
+// TroubleList says why the file's content is not in force. It is empty if it is.
+func (r *Ring) TroubleList() trouble.List { return r.file.TroubleList() }
+
+// Trouble is the sentence of TroubleList, or "".
+//
+// Deprecated: use TroubleList.
+func (r *Ring) Trouble() string { return r.TroubleList().String() }
 
 // Watch reads the file again when it changes, until ctx ends, so that secrets are rotated without a restart. A file that can't
 // be read, or holds no good secrets, changes nothing and is said once.
@@ -55,9 +61,9 @@ var standardForm = form{"whsec_ and base64", func(number int, line string) ([]by
 	secret, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(line, "whsec_"))
 	switch {
 	case err != nil: // which holds nothing of the line, but would not help
-		return nil, fmt.Errorf("line %d is no secret: write whsec_ and the base64 of at least %d random bytes, such as `openssl rand -base64 32` makes", number, leastSecret)
+		return nil, translate.Errorf("line %d is no secret: write whsec_ and the base64 of at least %d random bytes, such as `openssl rand -base64 32` makes", number, leastSecret)
 	case len(secret) < leastSecret:
-		return nil, fmt.Errorf("the secret in line %d has %d bytes and can be guessed: take at least %d, such as `openssl rand -base64 32` makes", number, len(secret), leastSecret)
+		return nil, translate.Errorf("the secret in line %d has %d bytes and can be guessed: take at least %d, such as `openssl rand -base64 32` makes", number, len(secret), leastSecret)
 	}
 	return secret, nil
 }}

@@ -10,6 +10,8 @@ import (
 	"net/url"
 	"strings"
 	"time"
+
+	"comanda/schema/trouble"
 )
 
 // Verifier checks the signatures of one sender.
@@ -75,13 +77,18 @@ func (v *Verifier) Verify(r Request) error {
 // this machine alone.
 func (v *Verifier) Open() bool { return v.ring == nil }
 
-// Trouble says why the file's content is not in force, or "" if it is.
-func (v *Verifier) Trouble() string {
+// TroubleList says why the file's content is not in force. It is empty if it is.
+func (v *Verifier) TroubleList() trouble.List {
 	if v.Open() {
-		return ""
+		return nil
 	}
-	return v.ring.Trouble()
+	return v.ring.TroubleList()
 }
+
+// Trouble is the sentence of TroubleList, or "".
+//
+// Deprecated: use TroubleList.
+func (v *Verifier) Trouble() string { return v.TroubleList().String() }
 
 // Watch reads the file again when it changes, until ctx ends, as Ring's does.
 func (v *Verifier) Watch(ctx context.Context, log *slog.Logger) {
@@ -90,18 +97,21 @@ func (v *Verifier) Watch(ctx context.Context, log *slog.Logger) {
 	}
 }
 
-// Warning names a likely mistake in the secrets, or is "".
+// Warning is the sentence of Mistakes, or "".
+func (v *Verifier) Warning() string { return v.Mistakes("").String() }
+
+// Mistakes has a likely mistake in the secrets of a source.
 //
 // Stripe's endpoint secrets are "whsec_" and 32 letters and digits. Standard Webhooks would take these for base64 of 24
 // bytes, and refuse every order.
-func (v *Verifier) Warning() string {
+func (v *Verifier) Mistakes(source string) trouble.List {
 	if v.scheme.name != "standard-webhooks" {
-		return ""
+		return nil
 	}
 	for _, secret := range *v.ring.secrets.Load() {
 		if text := base64.StdEncoding.EncodeToString(secret); len(text) == 32 && !strings.ContainsAny(text, "+/=") {
-			return fmt.Sprintf("%s: a secret looks like one of Stripe's: if Stripe sends these webhooks, write signature = \"stripe\"; otherwise all is well", v.flag)
+			return trouble.List{trouble.New(trouble.SecretOfStripe, source, "Setting", v.flag)}
 		}
 	}
-	return ""
+	return nil
 }

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"comanda/schema/trouble"
 	"comanda/store"
 	"comanda/store/wake"
 )
@@ -59,12 +60,6 @@ func (a *Alerts) failingSince() time.Time {
 	}
 	return time.Now()
 }
-
-// Causes that are tracked in memory.
-const (
-	causeFull     = "disk full"
-	causeDatabase = "database unavailable"
-)
 
 // Run checks and notifies until ctx ends.
 func (a *Alerts) Run(ctx context.Context) {
@@ -196,15 +191,27 @@ func (a *Alerts) over(ctx context.Context, k store.Alert) bool {
 // withoutFile alerts about err, a fault of the file, without using the file. nil ends such alerts.
 func (a *Alerts) withoutFile(ctx context.Context, err error) {
 	now := map[string]string{}
-	switch {
-	case errors.Is(err, store.ErrFull):
-		now[causeFull] = "orders are refused for now and nothing that was accepted is lost: free some space"
-	case store.FromServer(err) && ctx.Err() == nil:
-		now[causeDatabase] = "PostgreSQL is out of reach or takes no write, so orders are refused: the log says why"
-	case err != nil && ctx.Err() == nil && !errors.Is(err, store.ErrClosed):
-		now[causeDatabase] = "the file can't be read or written: the log says why"
+	for _, t := range troublesOfError(err, ctx.Err() != nil) {
+		now[t.Cause()] = t.String()
 	}
 	a.file.tell(ctx, a, now)
+}
+
+// troublesOfError says what a failed use of the database means. Being stopped is not failing.
+func troublesOfError(err error, stopping bool) trouble.List {
+	if errors.Is(err, store.ErrFull) {
+		return trouble.List{trouble.New(trouble.NoRoomForOrders, "")}
+	}
+	if stopping {
+		return nil
+	}
+	if store.FromServer(err) {
+		return trouble.List{trouble.New(trouble.DatabaseUnavailable, "")}
+	}
+	if err == nil || errors.Is(err, store.ErrClosed) {
+		return nil
+	}
+	return trouble.List{trouble.New(trouble.FileUnavailable, "")}
 }
 
 // inMemory tracks sent alerts in memory.

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"comanda/schema/trouble"
 	"comanda/store"
 	"comanda/store/wake"
 )
@@ -133,23 +134,16 @@ func inFlight(n, resumed, parked int) string {
 	return line
 }
 
-// Troubles returns the findings for the watchdog, which learns of damage from the file.
-func (b *BootReport) Troubles() (wrong, warnings []Trouble) {
+// TroubleList has how the start found the file. Damage is left out, since the watchdog learns of it from the file.
+func (b *BootReport) TroubleList() trouble.List {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if why := b.DB.Unadopted(); why != "" {
-		wrong = append(wrong, Trouble{store.Condition{Cause: "file not adopted", Detail: why}, false})
-	}
-	if b.epoch.Open() {
-		warnings = append(warnings, Trouble{store.Condition{Cause: "file restored", Detail: b.epoch.Words()}, false})
-	}
+	all := b.DB.HomeTroubles(b.epoch)
 	if lost := b.seen.Lost + b.Stop.Missing; lost > 0 {
-		warnings = append(warnings, Trouble{store.Condition{Cause: "acknowledged orders lost",
-			Detail: fmt.Sprintf("at least %d acknowledged changes are not in the file: the disk forgot them, or the file was replaced", lost)}, false})
+		all = append(all, trouble.New(trouble.ChangesLost, "", "N", lost))
 	}
 	if b.seen.Contradicts > 0 {
-		warnings = append(warnings, Trouble{store.Condition{Cause: "rows contradict each other",
-			Detail: fmt.Sprintf("%d rows contradict others: `comanda doctor` says which", b.seen.Contradicts)}, false})
+		all = append(all, trouble.New(trouble.RowsContradict, "", "N", b.seen.Contradicts))
 	}
-	return wrong, warnings
+	return all
 }

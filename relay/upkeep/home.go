@@ -30,7 +30,7 @@ func Arrive(ctx context.Context, db *store.DB, h *store.Holder, machine string, 
 	return b
 }
 
-// readEpoch refreshes the epoch that Troubles warns of.
+// readEpoch refreshes the epoch that TroubleList warns of.
 func (b *BootReport) readEpoch(ctx context.Context) {
 	var e store.Epoch
 	err := b.DB.View(ctx, func(tx *store.Tx) (err error) { e, err = tx.Epoch(); return err })

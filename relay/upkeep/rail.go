@@ -2,13 +2,13 @@ package upkeep
 
 import (
 	"context"
-	"fmt"
 	"log/slog"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
 
+	"comanda/schema/trouble"
 	"comanda/store"
 	"comanda/store/wake"
 )
@@ -86,24 +86,20 @@ func (r *Rail) mendIndexes(ctx context.Context) error {
 	return err
 }
 
-// Troubles returns the findings for the watchdog. A restart mends none of them.
-func (r *Rail) Troubles() (wrong, warnings []Trouble) {
-	trouble := func(cause, format string, args ...any) Trouble {
-		return Trouble{Condition: store.Condition{Cause: cause, Detail: fmt.Sprintf(format, args...)}}
-	}
+// TroubleList has the findings of the last check. A restart mends none of them.
+func (r *Rail) TroubleList() (all trouble.List) {
 	if names := r.hidden.Load(); names != nil {
-		wrong = append(wrong, trouble("tickets hidden", "accepted tickets may be hidden from the relay: they disagree with the index %s; if this lasts, run `comanda doctor`", *names))
+		all = append(all, trouble.New(trouble.TicketsHidden, "", "Indexes", *names))
 	}
 	if r.check.DB.RebuiltWithin(rebuiltWarnsFor) {
-		warnings = append(warnings, trouble("index rebuilt", "an index disagreed with its table and was rebuilt; the disk may be failing: run `comanda doctor`"))
+		all = append(all, trouble.New(trouble.IndexRebuilt, ""))
 	}
-	skipped := r.check.DB.SkippedTickets()
-	unwritable := trouble("tickets unwritable", "tickets whose rows can't be written are skipped (%d); the log says which and why", len(skipped))
-	switch {
-	case slices.ContainsFunc(skipped, func(s store.Skipped) bool { return s.Lasting }):
-		wrong = append(wrong, unwritable)
-	case len(skipped) > 0:
-		warnings = append(warnings, unwritable)
+	if skipped := r.check.DB.SkippedTickets(); len(skipped) > 0 {
+		unwritable := trouble.New(trouble.TicketsUnwritable, "", "N", len(skipped))
+		if slices.ContainsFunc(skipped, func(s store.Skipped) bool { return s.Lasting }) {
+			unwritable.Level = trouble.Fault
+		}
+		all = append(all, unwritable)
 	}
-	return wrong, warnings
+	return all
 }

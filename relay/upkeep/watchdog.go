@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
-	"slices"
 	"sync/atomic"
 	"time"
 
+	"comanda/schema/trouble"
 	"comanda/store"
 	"comanda/store/wake"
 )
@@ -23,9 +23,13 @@ type Watchdog struct {
 	Log  *slog.Logger
 	// Feed pings the service manager's watchdog. It is called at every check that finds nothing wedged, and may be nil.
 	Feed        func()
-	WriterLimit time.Duration                      // how long one step of the writer may take; 0 means 10 s
-	Every       time.Duration                      // the longest time between two checks; 0 leaves them to wake.GlanceEvery
-	Also        func() (wrong, warnings []Trouble) // further findings; may be nil
+	WriterLimit time.Duration       // how long one step of the writer may take; 0 means 10 s
+	Every       time.Duration       // the longest time between two checks; 0 leaves them to wake.GlanceEvery
+	Others      func() trouble.List // the troubles that other parts of the process know; it must not block, and may be nil
+	// Also returns further findings, and may be nil.
+	//
+	// Deprecated: use Others.
+	Also func() (wrong, warnings []Trouble)
 
 	warners []func() (causes, details []string)
 	space   atomic.Pointer[store.Space] // the disk's last answer
@@ -33,111 +37,88 @@ type Watchdog struct {
 	asked   atomic.Pointer[time.Time]   // start of the unanswered question to the disk, or nil
 }
 
-// Loop is the relay's loop as the watchdog sees it. No method may block.
+// Loop is the relay's loop as the watchdog sees it. No method may block. A loop that has the method TroubleList, as the
+// relay's has, is asked for that in place of Late and Restarted.
 type Loop interface {
 	Late() []string        // one sentence for the loop, and for each lane, that is overdue
 	Restarted() string     // a sentence about a recent panic, or ""
 	Unaddressed() []string // real targets with pending tickets and no address in this process
 }
 
-// Trouble is one finding of the watchdog.
-type Trouble struct {
-	store.Condition
-	// Wedged means that the trouble will not end by itself, and a restart may help.
-	Wedged bool
-}
-
 // writerLimit is longer than an SD card's pause for garbage collection, and than a wait for the write lock.
 const writerLimit = 10 * time.Second
 
-// Troubles returns the current faults and warnings.
-func (w *Watchdog) Troubles() (wrong, warnings []Trouble) {
-	limit := w.WriterLimit
-	if limit == 0 {
-		limit = writerLimit
-	}
+// TroubleList gathers the troubles of this process. It asks neither the file nor the disk.
+func (w *Watchdog) TroubleList() trouble.List {
+	limit := cmp.Or(w.WriterLimit, writerLimit)
 	writer := w.DB.Writer()
-	stall, detail, wedged := writer.Stall(limit)
-	if stall != "" {
-		wrong = append(wrong, Trouble{store.Condition{Cause: stall, Detail: detail}, wedged})
-	}
-	if asked := w.asked.Load(); asked != nil && time.Since(*asked) > limit && writer.Doing != store.Syncing {
-		wrong = append(wrong, Trouble{store.Condition{Cause: "disk silent",
-			Detail: fmt.Sprintf("the disk has not answered for %s", time.Since(*asked).Round(time.Second))}, false})
-	}
-	if space := w.space.Load(); space != nil && space.Words() != "" {
-		cause := "disk nearly full"
-		if space.Used >= store.TooFull {
-			cause = "disk too full"
-		}
-		warnings = append(warnings, Trouble{store.Condition{Cause: cause, Detail: space.Words()}, false})
-	}
-	if err := w.damage.Load(); err != nil && *err != nil {
-		wrong = append(wrong, Trouble{store.Condition{Cause: "file damaged", Detail: (*err).Error()}, false})
-	}
-	if err := w.DB.NoBallast(); err != nil {
-		warnings = append(warnings, Trouble{store.Condition{Cause: "no ballast", Detail: "no room is kept for a full disk: " + err.Error()}, false})
-	}
-	// A loop that is late because the file can't be written recovers by itself; a restart would not help.
-	waits := w.DB.LastCommit() != nil || writer.Doing == store.Locked || (stall != "" && !wedged)
+	stall := writer.TroubleList(limit)
+	lists := []trouble.List{stall, w.diskTroubles(writer, limit)}
 	if w.Loop != nil {
-		for _, late := range w.Loop.Late() {
-			wrong = append(wrong, Trouble{store.Condition{Cause: "relay stalled", Detail: late}, !waits})
-		}
-		if again := w.Loop.Restarted(); again != "" {
-			warnings = append(warnings, Trouble{store.Condition{Cause: "relay panicked", Detail: again}, false})
-		}
-		for _, name := range w.Loop.Unaddressed() {
-			setting := "that target's table in its settings, or with its Go function"
-			if store.MovesOrder(name) {
-				setting = fmt.Sprintf("--%s-url", name)
-			}
-			warnings = append(warnings, Trouble{store.Condition{Cause: "target " + name + " without address",
-				Detail: fmt.Sprintf("tickets wait for the target %s, which this file sends to for real, and this process has no address for it: start it with %s", name, setting)}, false})
-		}
+		stallPasses := len(stall.Below(trouble.Wedged)) > 0
+		waitsForFile := w.DB.LastCommit() != nil || writer.Doing == store.Locked || stallPasses
+		lists = append(lists, w.loopTroubles(waitsForFile), w.unaddressed())
 	}
 	if w.Rail != nil {
-		railWrong, railWarnings := w.Rail.Troubles()
-		wrong, warnings = append(wrong, railWrong...), append(warnings, railWarnings...)
+		lists = append(lists, w.Rail.TroubleList())
 	}
-	if w.Also != nil {
-		alsoWrong, alsoWarnings := w.Also()
-		wrong, warnings = append(wrong, alsoWrong...), append(warnings, alsoWarnings...)
+	if w.Others != nil {
+		lists = append(lists, w.Others())
 	}
-	for _, warner := range w.warners {
-		causes, details := warner()
-		for i := range causes {
-			warnings = append(warnings, Trouble{Condition: store.Condition{Cause: causes[i], Detail: details[i]}})
-		}
-	}
-	return wrong, warnings
+	return trouble.Gather(append(lists, w.quoted())...)
 }
 
-// WarnOf adds a source of warnings, which returns one detail for each cause. Call it before the watchdog is in use.
-func (w *Watchdog) WarnOf(source func() (causes, details []string)) {
-	w.warners = append(w.warners, source)
-}
-
-// Details is Troubles as sentences.
-func (w *Watchdog) Details() (wrong, warnings []string) {
-	details := func(all []Trouble) (sentences []string) {
-		for _, t := range all {
-			sentences = append(sentences, t.Detail)
-		}
-		return sentences
+// diskTroubles are those of the disk's last answers.
+func (w *Watchdog) diskTroubles(writer store.WriterState, limit time.Duration) (all trouble.List) {
+	asked := w.asked.Load()
+	silent := asked != nil && time.Since(*asked) > limit
+	if silent && writer.Doing != store.Syncing { // a writer that syncs tells of the silence itself
+		all = append(all, trouble.New(trouble.DiskSilent, "", "For", time.Since(*asked).Round(time.Second)))
 	}
-	faults, minor := w.Troubles()
-	return details(faults), details(minor)
-}
-
-// Conditions is Troubles for Alerts.
-func (w *Watchdog) Conditions() []store.Condition {
-	var all []store.Condition
-	wrong, warnings := w.Troubles()
-	for _, t := range slices.Concat(wrong, warnings) {
-		all = append(all, t.Condition)
+	if space := w.space.Load(); space != nil {
+		all = append(all, space.TroubleList()...)
+	}
+	if damage := w.damage.Load(); damage != nil && *damage != nil {
+		all = append(all, trouble.New(trouble.FileDamaged, "", "Note", *damage))
+	}
+	if err := w.DB.NoBallast(); err != nil {
+		all = append(all, trouble.New(trouble.NoBallast, "", "Error", err))
 	}
 	return all
+}
+
+// loopTroubles are the loop's own. One that is late because it waits for the file recovers by itself; a restart would not help.
+func (w *Watchdog) loopTroubles(waitsForFile bool) (all trouble.List) {
+	for _, t := range listOfLoop(w.Loop) {
+		if waitsForFile {
+			t.Level = min(t.Level, trouble.Fault)
+		}
+		all = append(all, t)
+	}
+	return all
+}
+
+func (w *Watchdog) unaddressed() (all trouble.List) {
+	for _, name := range w.Loop.Unaddressed() {
+		flag := "" // other targets have none
+		if store.MovesOrder(name) {
+			flag = fmt.Sprintf("--%s-url", name)
+		}
+		all = append(all, trouble.New(trouble.TargetUnaddressed, name, "Flag", flag))
+	}
+	return all
+}
+
+// Conditions is the alerts' view of TroubleList.
+func (w *Watchdog) Conditions() (all []store.Condition) {
+	for _, t := range w.TroubleList().AtLeast(trouble.Warning) {
+		all = append(all, conditionOf(t))
+	}
+	return all
+}
+
+func conditionOf(t trouble.Trouble) store.Condition {
+	return store.Condition{Cause: t.Cause(), Detail: t.String()}
 }
 
 // checkAfter is how soon the watchdog checks after a commit.
@@ -149,9 +130,9 @@ func (w *Watchdog) Run(ctx context.Context) {
 	w.DB.WatchReach(ctx, min(cmp.Or(w.Every, checkAfter), checkAfter))
 	told := map[string]bool{}
 	w.watch(ctx, func() (changed bool) {
-		wrong, warnings := w.Troubles()
-		changed = w.logChanges(told, wrong, warnings)
-		if w.Feed != nil && !slices.ContainsFunc(wrong, func(t Trouble) bool { return t.Wedged }) {
+		troubles := w.TroubleList().AtLeast(trouble.Warning)
+		changed = w.logChanges(told, troubles)
+		if w.Feed != nil && len(troubles.AtLeast(trouble.Wedged)) == 0 {
 			w.Feed()
 		}
 		return changed
@@ -185,18 +166,18 @@ func (w *Watchdog) measure() (changed bool) {
 }
 
 // logChanges logs each cause once at its onset and once at its end.
-func (w *Watchdog) logChanges(told map[string]bool, wrong, warnings []Trouble) (changed bool) {
+func (w *Watchdog) logChanges(told map[string]bool, troubles trouble.List) (changed bool) {
 	now := map[string]bool{}
-	say := func(level slog.Level, all []Trouble) {
+	say := func(level slog.Level, all trouble.List) {
 		for _, t := range all {
-			now[t.Cause] = true
-			if !told[t.Cause] {
-				w.Log.Log(context.Background(), level, "watchdog", "cause", t.Cause, "detail", t.Detail)
+			now[t.Cause()] = true
+			if !told[t.Cause()] {
+				w.Log.Log(context.Background(), level, "watchdog", "cause", t.Cause(), "detail", t.String())
 			}
 		}
 	}
-	say(slog.LevelError, wrong)
-	say(slog.LevelWarn, warnings)
+	say(slog.LevelError, troubles.AtLeast(trouble.Fault))
+	say(slog.LevelWarn, troubles.Below(trouble.Fault))
 	changed = !maps.Equal(told, now)
 	for cause := range told {
 		if !now[cause] {

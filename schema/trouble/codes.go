@@ -45,6 +45,7 @@ var (
 var (
 	NotAdopted     = Code{"not_adopted", Fault, "file not adopted"}
 	OnHold         = Code{"on_hold", Fault, "file not adopted"}
+	CopyUnrecorded = Code{"copy_unrecorded", Fault, "file not adopted"}
 	BackupOpen     = Code{"backup_open", Fault, "file not served"}
 	FileGone       = Code{"file_gone", Fault, "file not served"}
 	FileRestored   = Code{"file_restored", Warning, "file restored"}

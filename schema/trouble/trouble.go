@@ -52,13 +52,7 @@ func New(code Code, subject string, pairs ...any) Trouble {
 
 // Quote returns a trouble that is known by its English sentence alone, such as one of another Go program.
 func Quote(level Level, cause, sentence string) Trouble {
-	t := New(Quoted, cause+": "+sentence, "Said", sentence)
-	t.Level, t.Args["Cause"] = level, cause
-	return t
-}
-
-// At returns the trouble at another level.
-func (t Trouble) At(level Level) Trouble {
+	t := New(Quoted, cause+": "+sentence, "Said", sentence, "Cause", cause)
 	t.Level = level
 	return t
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"comanda/handlers/order"
+	"comanda/schema/trouble"
 	"comanda/store"
 )
 
@@ -24,18 +25,18 @@ const (
 	deprecated = "deprecated"
 )
 
-// notices reads an answer's headers: Shopify's own, Sunset (RFC 8594) and Deprecation (RFC 9745). It gives a sentence for
+// notices reads an answer's headers: Shopify's own, Sunset (RFC 8594) and Deprecation (RFC 9745). It gives a clause for
 // each kind.
-func notices(req *http.Request, h http.Header) map[string]string {
-	all := map[string]string{}
+func notices(req *http.Request, h http.Header) map[string]trouble.Trouble {
+	all := map[string]trouble.Trouble{}
 	if served := h.Get("X-Shopify-API-Version"); served != "" && strings.Contains(req.URL.Path, "/api/") && !strings.Contains(req.URL.Path, "/"+served+"/") {
-		all[replaced] = "the vendor no longer serves it, and answers in " + order.Name(served)
+		all[replaced] = trouble.New(trouble.APIReplaced, "", "Served", order.Name(served))
 	}
 	if when := h.Get("Sunset"); when != "" {
-		all[sunset] = "the vendor announces its end for " + day(when)
+		all[sunset] = trouble.New(trouble.APISunset, "", "Day", day(when))
 	}
 	if why := cmp.Or(h.Get("X-Shopify-API-Deprecated-Reason"), h.Get("Deprecation")); why != "" && why != "false" {
-		all[deprecated] = "the vendor calls a request deprecated (" + day(why) + ")"
+		all[deprecated] = trouble.New(trouble.APIDeprecated, "", "Why", day(why))
 	}
 	return all
 }
@@ -81,7 +82,7 @@ type watched struct {
 }
 
 type note struct {
-	says string
+	says trouble.Trouble
 	at   time.Time
 }
 
@@ -94,7 +95,7 @@ func (w *Watch) Add(v Version) Heard {
 	return func(req *http.Request, h http.Header) {
 		for kind, says := range notices(req, h) {
 			if !v.isLeftBehind(req) && w.isNew(one, kind, says) {
-				w.keep(req.Context(), v, kind, says)
+				w.keep(req.Context(), v, kind, says.String())
 			}
 		}
 	}
@@ -110,7 +111,7 @@ func (v Version) isLeftBehind(req *http.Request) bool {
 	return v.Address(req.URL.Path) != req.URL.Path
 }
 
-func (w *Watch) isNew(one watched, kind, says string) bool {
+func (w *Watch) isNew(one watched, kind string, says trouble.Trouble) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if last, had := one.notes[kind]; had && w.Now().Sub(last.at).Abs() < noteEvery {
@@ -128,20 +129,20 @@ func (w *Watch) keep(ctx context.Context, v Version, kind, says string) {
 	}
 }
 
-// Troubles are the versions that end or have ended, for the watchdog. A mere deprecation is left to the doctor.
-func (w *Watch) Troubles() (causes, details []string) {
+// TroubleList has the versions that end or have ended. A mere deprecation is left to the doctor.
+func (w *Watch) TroubleList() (all trouble.List) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, one := range w.watched {
-		var heard []string
+		var heard trouble.List
 		for _, kind := range []string{replaced, sunset} {
 			if n, had := one.notes[kind]; had && w.Now().Sub(n.at) < noteLasts {
 				heard = append(heard, n.says)
 			}
 		}
-		if r := one.judge(w.Now(), heard); r.Warning != "" {
-			causes, details = append(causes, "API version of "+one.Of), append(details, r.Sentence())
+		if advice := one.advice(w.Now(), heard); len(advice) > 0 {
+			all = append(all, trouble.New(trouble.APIVersion, one.Of, "Version", one.Name(), "Advice", advice))
 		}
 	}
-	return causes, details
+	return all
 }

@@ -3,9 +3,9 @@ package apiversion
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
+	"comanda/schema/trouble"
 	"comanda/store"
 )
 
@@ -30,20 +30,13 @@ func (r Report) Summary() string {
 
 // Sentence is the warning with its subject.
 func (r Report) Sentence() string {
-	return strings.TrimSpace("the API version of "+r.Of+" "+bracketed(r.Version)) + " needs attention: " + r.Warning
-}
-
-func bracketed(text string) string {
-	if text == "" {
-		return ""
-	}
-	return "(" + text + ")"
+	return trouble.New(trouble.APIVersion, r.Of, "Version", r.Version, "Advice", r.Warning).String()
 }
 
 // Reports judges the versions that have a name, an end or a notice. Without tx it goes by the settings alone.
 func Reports(tx *store.Tx, versions []Version, now time.Time) (all []Report, err error) {
 	for _, v := range versions {
-		var heard []string
+		var heard trouble.List
 		if tx != nil {
 			if heard, err = v.heard(tx, now); err != nil {
 				return nil, err
@@ -57,7 +50,7 @@ func Reports(tx *store.Tx, versions []Version, now time.Time) (all []Report, err
 }
 
 // heard is the newest notice of each kind that still counts.
-func (v Version) heard(tx *store.Tx, now time.Time) (all []string, err error) {
+func (v Version) heard(tx *store.Tx, now time.Time) (all trouble.List, err error) {
 	for _, kind := range []string{replaced, sunset, deprecated} {
 		acts, err := tx.ActsOf(v.Of, codeOf(kind))
 		if err != nil {
@@ -65,29 +58,45 @@ func (v Version) heard(tx *store.Tx, now time.Time) (all []string, err error) {
 		}
 		acts = slices.DeleteFunc(acts, func(a store.OperatorAct) bool { return a.Args.Get("version") != v.Name() })
 		if n := len(acts); n > 0 && now.Sub(time.UnixMilli(acts[n-1].At)) < noteLasts {
-			all = append(all, acts[n-1].Detail)
+			all = append(all, trouble.Quote(trouble.Notice, "", acts[n-1].Detail))
 		}
 	}
 	return all, nil
 }
 
-func (v Version) judge(now time.Time, causes []string) Report {
-	r := Report{Of: v.Of, Version: v.Name()}
-	if end, err := v.end(); err == nil && !end.IsZero() {
+func (v Version) judge(now time.Time, heard trouble.List) Report {
+	r := Report{Of: v.Of, Version: v.Name(), Warning: v.advice(now, heard).String()}
+	if end, known := v.knownEnd(); known {
 		r.Ends = end.Format(time.DateOnly)
+	}
+	return r
+}
+
+func (v Version) knownEnd() (time.Time, bool) {
+	end, err := v.end()
+	if err != nil {
+		return time.Time{}, false
+	}
+	return end, !end.IsZero()
+}
+
+// advice is one clause that says why a person should act, and how. It is empty without a reason.
+func (v Version) advice(now time.Time, heard trouble.List) trouble.List {
+	reasons := heard
+	if end, known := v.knownEnd(); known {
+		day := end.Format(time.DateOnly)
 		switch {
 		case !now.Before(end):
-			causes = append(causes, "its support ended on "+r.Ends)
+			reasons = append(reasons, trouble.New(trouble.APIEnded, "", "Day", day))
 		case end.Sub(now) <= warnBefore:
-			causes = append(causes, "its support ends on "+r.Ends)
+			reasons = append(reasons, trouble.New(trouble.APIEnds, "", "Day", day))
 		}
 	}
 	switch {
-	case causes == nil:
+	case len(reasons) == 0:
+		return nil
 	case v.WrittenFor == "":
-		r.Warning = strings.Join(causes, "; ") + ". Ask the vendor what replaces it, and change the settings"
-	default:
-		r.Warning = strings.Join(causes, "; ") + `. Upgrade comanda, or write a newer api-version = "…" into its table`
+		return trouble.List{trouble.New(trouble.APIAskVendor, "", "Reasons", reasons)}
 	}
-	return r
+	return trouble.List{trouble.New(trouble.APIUpgrade, "", "Reasons", reasons)}
 }

@@ -11,6 +11,7 @@ import (
 
 	"comanda/handlers/internal/whole"
 	"comanda/handlers/settings"
+	"comanda/schema/trouble"
 	"comanda/store"
 )
 
@@ -120,15 +121,15 @@ func (d *Desk) State() (loss *Loss, looking bool) {
 	return d.loss, d.looking
 }
 
-// Trouble is State as a reason of /readyz, or "".
-func (d *Desk) Trouble() string {
+// TroubleList is State as a fault.
+func (d *Desk) TroubleList() trouble.List {
 	switch loss, looking := d.State(); {
 	case looking:
-		return "a backup is open for looking only, so nothing is sent and no order is taken: close it at /restore, or restart comanda"
+		return trouble.List{trouble.New(trouble.BackupOpen, "")}
 	case loss != nil:
-		return loss.Error()
+		return trouble.List{loss.trouble()}
 	}
-	return ""
+	return nil
 }
 
 func (d *Desk) settings() settings.ServeConfig {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -14,6 +13,7 @@ import (
 	"time"
 
 	"comanda/handlers/internal/whole"
+	"comanda/schema/trouble"
 	"comanda/store"
 )
 
@@ -76,9 +76,10 @@ type Loss struct {
 	Shop  string // its name in keys, if the trace tells
 }
 
-func (l *Loss) Error() string {
-	return fmt.Sprintf("%s is gone, and %s shows that a shop was here. A new file would not know which refunds were made: "+
-		"put the file back, or restore a backup in the console or with `comanda restore FILE`. To begin anew, use the console or start once with --shop NAME", l.File, l.Trace)
+func (l *Loss) Error() string { return l.trouble().String() }
+
+func (l *Loss) trouble() trouble.Trouble {
+	return trouble.New(trouble.FileGone, "", "File", l.File, "Trace", l.Trace)
 }
 
 // FindLoss looks for the traces of a lost database beside it and in the folder of its backups, which may be "". It returns

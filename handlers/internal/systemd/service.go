@@ -12,6 +12,7 @@ import (
 	"github.com/coreos/go-systemd/v22/daemon"
 
 	"comanda/handlers/internal/terminal"
+	"comanda/schema/trouble"
 	"comanda/store"
 	"comanda/store/wake"
 )
@@ -106,8 +107,10 @@ func (s *Service) report(ctx context.Context, after time.Duration, line func(con
 	}})
 }
 
-// ServiceLine is one line about troubles and the rail: "3 tickets under way, the oldest for 2 min; refund is offline".
-func ServiceLine(ctx context.Context, db *store.DB, wrong []string) string {
+// ServiceLine is one line about the faults among the troubles of a process, and about the rail:
+// "3 tickets under way, the oldest for 2 min; refund is offline".
+func ServiceLine(ctx context.Context, db *store.DB, troubles trouble.List) string {
+	wrong := troubles.AtLeast(trouble.Fault).Sentences()
 	words := wrong
 	ctx, cancel := context.WithTimeout(ctx, time.Second) // of the wait for a reader
 	defer cancel()
@@ -149,13 +152,28 @@ func railLine(tx *store.Tx) ([]string, error) {
 	if paused {
 		words = append(words, cmp.Or(tx.Grounded(), "the relay is paused"))
 	}
-	targets, err := tx.Targets()
-	for _, t := range targets {
-		if state := t.State(tx.Now()); state == "paused" || state == "offline" || (state == "held" && t.HeldLong(tx.Now())) {
-			words = append(words, t.Name+" is "+state)
+	ofTargets, err := tx.TargetTroubles()
+	return append(words, targetWords(ofTargets)...), err
+}
+
+// targetStates has one word for each trouble of a target.
+var targetStates = map[trouble.Code]string{
+	trouble.TargetRefuses: "paused", trouble.TargetPaused: "paused", trouble.FamilyPaused: "paused",
+	trouble.TargetOffline: "offline", trouble.TargetHeld: "held",
+}
+
+// targetWords tells the first trouble of each target.
+func targetWords(troubles trouble.List) (words []string) {
+	told := map[string]bool{}
+	for _, t := range troubles {
+		betweenHolds := t.Code == trouble.TargetHeld && t.Number("Until") == 0
+		if told[t.Subject] || betweenHolds {
+			continue
 		}
+		told[t.Subject] = true
+		words = append(words, t.Subject+" is "+cmp.Or(targetStates[t.Code], "in trouble"))
 	}
-	return words, err
+	return words
 }
 
 // waitingLine tells the age in steps so wide that the line of a rail that moves stays the same.

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"comanda/schema/trouble"
 	"comanda/store"
 	"comanda/store/testrun"
 )
@@ -105,7 +106,7 @@ func TestServiceStatus(t *testing.T) {
 	defer db.Close()
 	line := func(want string, wrong ...string) {
 		t.Helper()
-		if got := ServiceLine(t.Context(), db, wrong); got != want {
+		if got := ServiceLine(t.Context(), db, trouble.QuoteAll(wrong, nil)); got != want {
 			t.Errorf("%q, want %q", got, want)
 		}
 	}

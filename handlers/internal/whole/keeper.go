@@ -106,14 +106,6 @@ func (k *Keeper) TroubleList() trouble.List {
 	return trouble.List{trouble.New(trouble.StickFailed, "", "Error", err)}
 }
 
-// Troubles returns the cause and the sentence of each trouble.
-//
-// Deprecated: use TroubleList.
-func (k *Keeper) Troubles() (causes, details []string) {
-	all := k.TroubleList()
-	return all.Causes(), all.Sentences()
-}
-
 const (
 	day      = 24 * time.Hour
 	tryAgain = 15 * time.Minute

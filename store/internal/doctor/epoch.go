@@ -7,15 +7,17 @@ import (
 
 	"comanda/store/internal/outbox"
 	"comanda/store/internal/restore"
+	"comanda/store/internal/views"
 )
 
 func checkEpoch(ctx context.Context, db *DB) (all []Check) {
-	if why := db.Grounded(); why != "" && !outbox.FailedOver(db.outboxDB) {
-		all = append(all, Check{Name: "machine", SQL: outbox.SQLHome, Level: LevelWarning, Answer: "no ticket is carried out here", Detail: why})
+	if off := views.RelayOff(db.Grounded()); len(off) > 0 && !outbox.FailedOver(db.outboxDB) {
+		all = append(all, Check{Name: "machine", SQL: outbox.SQLHome, Level: LevelWarning, Answer: "no ticket is carried out here", Detail: off.String()})
 	}
 	_ = db.View(ctx, func(tx *Tx) error { // other checks report a file that can't be read
-		if e, _ := tx.Epoch(); e.Open() {
-			all = append(all, Check{Name: "epoch", SQL: outbox.SQLEpoch, Level: LevelWarning, Answer: fmt.Sprint(e.Number), Detail: e.Words()})
+		e, _ := tx.Epoch()
+		for _, restored := range views.Restored(e) {
+			all = append(all, Check{Name: "epoch", SQL: outbox.SQLEpoch, Level: LevelWarning, Answer: fmt.Sprint(e.Number), Detail: restored.String()})
 		}
 		all = append(all, tx.checkAwaiting()...)
 		if _, cause, _ := outbox.ArrivalOf(tx.outboxTx, "", db.Inode()); cause == outbox.ByHandCopy || cause == outbox.ByOverwriting {

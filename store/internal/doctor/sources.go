@@ -18,8 +18,8 @@ func checkSources(ctx context.Context, db *DB) (all []Check) {
 			if s.PullError != "" {
 				c.Level, c.Answer = LevelWarning, s.PullError
 			}
-			if _, details := s.Troubles(); details != nil {
-				c.Level, c.Detail = LevelWarning, details[0]
+			if troubles := s.TroubleList(); len(troubles) > 0 {
+				c.Level, c.Detail = LevelWarning, troubles[0].String()
 			}
 			all = append(all, c)
 		}

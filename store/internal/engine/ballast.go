@@ -11,6 +11,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	languages "comanda/schema/translate"
 )
 
 // The ballast, PATH.ballast, is a file that only reserves disk space. On a full disk it is given up (emptied):
@@ -92,7 +94,7 @@ func (b *ballast) refusal() error {
 func (db *DB) NoBallast() error {
 	b := &db.ballast
 	if err := b.trouble.Load(); err != nil && !b.whole() {
-		return fmt.Errorf("%s can't be made or filled: %w", b.path, *err)
+		return languages.Errorf("%s can't be made or filled: %w", b.path, *err)
 	}
 	return nil
 }

@@ -3,6 +3,8 @@ package engine
 import (
 	"fmt"
 	"path/filepath"
+
+	"comanda/schema/trouble"
 )
 
 // Space is how full a filesystem is. Free and Total are bytes; Free counts those available without privileges. Used
@@ -46,15 +48,18 @@ func (db *DB) MeasureSpace() (Space, error) {
 // Tight reports whether MeasureSpace last found the disk TooFull.
 func (db *DB) Tight() bool { return db.tight.Load() }
 
-// Words is the warning for a nearly full disk, or "".
-func (s Space) Words() string {
+// TroubleList has the warning for a nearly full disk.
+func (s Space) TroubleList() trouble.List {
 	switch {
 	case s.Used >= TooFull:
-		return fmt.Sprintf("%d %% of the disk is used: orders are taken while there is room, and optional records are not written; free some space", s.Used)
+		return trouble.List{trouble.New(trouble.DiskTooFull, "", "Percent", s.Used)}
 	case s.Used >= NearlyFull:
-		return fmt.Sprintf("%d %% of the disk is used: make room before it is full", s.Used)
+		return trouble.List{trouble.New(trouble.DiskNearlyFull, "", "Percent", s.Used)}
 	case s.UsedFiles >= NearlyFull:
-		return fmt.Sprintf("%d %% of the disk's files are used: a start may find no room for its lock file; remove some files", s.UsedFiles)
+		return trouble.List{trouble.New(trouble.TooManyFiles, "", "Percent", s.UsedFiles)}
 	}
-	return ""
+	return nil
 }
+
+// Words is the sentence of TroubleList, or "".
+func (s Space) Words() string { return s.TroubleList().String() }

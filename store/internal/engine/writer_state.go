@@ -1,8 +1,8 @@
 package engine
 
 import (
+	"cmp"
 	"errors"
-	"fmt"
 	"sync/atomic"
 	"time"
 )
@@ -29,24 +29,7 @@ type WriterState struct {
 }
 
 // String is the state in words, for a person.
-func (w WriterState) String() string {
-	took := w.For.Round(time.Second)
-	switch {
-	case w.Away:
-		return fmt.Sprintf("the database has been out of reach for %s", took)
-	case w.Doing == Locked && w.OnServer:
-		return fmt.Sprintf("the database has not granted its write lock for %s: `comanda doctor` names a client that holds it", took)
-	case w.Doing == Syncing && w.OnServer:
-		return fmt.Sprintf("the database has not confirmed a commit for %s: check the server, its disk and its synchronous standby", took)
-	case w.Doing == Locked:
-		return fmt.Sprintf("the file is busy: another program has held it for %s", took)
-	case w.Doing == Working:
-		return fmt.Sprintf("a transaction has not come to its end for %s", took)
-	case w.Doing == Syncing:
-		return fmt.Sprintf("the disk has not answered a write for %s", took)
-	}
-	return "the writer is idle"
-}
+func (w WriterState) String() string { return cmp.Or(w.wait().String(), "the writer is idle") }
 
 // activity publishes the writer's state. Activity and start time share one atomic number, so reading it never blocks.
 type activity struct {

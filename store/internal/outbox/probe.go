@@ -38,14 +38,9 @@ func (db *DB) explainProbe(err error, within time.Duration) error {
 		return err
 	}
 	late := errors.Is(err, context.DeadlineExceeded)
-	writer := db.Writer()
-	serverIsSilent := db.OnServer() && (late || errors.Is(err, engine.ErrTooLong))
-	writerHangs := late && writer.Doing != engine.Idle
-	if serverIsSilent || writerHangs {
-		return NoAnswer(writer.Silence(within))
-	}
-	if late {
-		return NoAnswer("the file is busy: neither its readers nor its writer came free within " + within.String())
+	serverIsSilent := db.OnServer() && errors.Is(err, engine.ErrTooLong)
+	if late || serverIsSilent {
+		return NoAnswer(db.Writer().TimedOut(within).String())
 	}
 	return err
 }

@@ -3,6 +3,7 @@ package shop
 import (
 	"time"
 
+	"comanda/schema/trouble"
 	"comanda/store/internal/engine"
 )
 
@@ -34,6 +35,15 @@ const (
 
 // OfSource reports whether Name is a source's.
 func (t ReadTrouble) OfSource() bool { return t.Cause == ReadFailed || t.Cause == ReadLate }
+
+var readCodes = map[ReadCause]trouble.Code{
+	ReadDenied: trouble.ReadDenied, ReadNoList: trouble.ReadNoList, ReadFailed: trouble.ReadFailed, ReadLate: trouble.ReadLate,
+}
+
+// Trouble is its entry in the list of troubles.
+func (t ReadTrouble) Trouble() trouble.Trouble {
+	return trouble.New(readCodes[t.Cause], t.Name, "Since", t.Since)
+}
 
 const (
 	sqlNoteReadTrouble = `INSERT INTO read_troubles (kind, name, cause, detail, since, last_at) VALUES ($1, $2, $3, $4, $5, $5)

@@ -3,6 +3,7 @@ package shop
 import (
 	"fmt"
 
+	"comanda/schema/trouble"
 	"comanda/store/internal/engine"
 )
 
@@ -106,15 +107,23 @@ func (tx *Tx) RefusedCount() (n int64, err error) {
 const sqlRefusedTooLarge = `SELECT source, max(body_bytes) FROM refused_bodies
 	WHERE problem = 'too-large' AND source IS NOT NULL AND id IN (` + SQLOpenRefusals + `) GROUP BY source ORDER BY source`
 
-// RefusedTooLarge has a sentence for each source with an open refusal of a body that was too large.
-func (tx *Tx) RefusedTooLarge() ([]string, error) {
-	return engine.Collect(tx.sql, sqlRefusedTooLarge, nil, func(scan func(...any) error, says *string) error {
+// BodiesTooLarge has a clause for each source with an open refusal of a body that was too large.
+func BodiesTooLarge(tx *Tx) (trouble.List, error) {
+	return engine.Collect(tx.sql, sqlRefusedTooLarge, nil, func(scan func(...any) error, clause *trouble.Trouble) error {
 		var source string
 		var size int64
 		err := scan(&source, &size)
-		*says = fmt.Sprintf("the source %s sent a body of %d KiB, and 1024 is the most: have its webhook send fewer fields", source, (size+1023)>>10)
+		*clause = trouble.New(trouble.BodyTooLarge, source, "KiB", (size+1023)>>10)
 		return err
 	})
+}
+
+// RefusedTooLarge has a sentence for each source with an open refusal of a body that was too large.
+//
+// Deprecated: the trouble OrdersRefused of TroubleList has them.
+func (tx *Tx) RefusedTooLarge() ([]string, error) {
+	all, err := BodiesTooLarge(tx)
+	return all.Sentences(), err
 }
 
 const sqlDismissRefused = `UPDATE refused_bodies AS r SET dismissed = 1 FROM (SELECT order_id, event_id FROM refused_bodies WHERE id = $1) AS shown

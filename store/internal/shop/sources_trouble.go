@@ -1,6 +1,10 @@
 package shop
 
-import "time"
+import (
+	"time"
+
+	"comanda/schema/trouble"
+)
 
 const (
 	// webhookWithin is how long after the list a webhook may bring the same order. WooCommerce sends its own from a queue.
@@ -25,17 +29,23 @@ func (s Source) ListFails() bool { return s.ReliesOnList() && s.PullFailures >= 
 // WebhookSilent reports that the list finds orders while no webhook arrives.
 func (s Source) WebhookSilent() bool { return s.MissedWebhooks >= silentFrom }
 
-// Troubles says ListFails and WebhookSilent in sentences. They quote nothing of the vendor's, since /readyz is open to all.
-func (s Source) Troubles() (causes, details []string) {
+// TroubleList has ListFails and WebhookSilent. It quotes nothing of the vendor's, since /readyz is open to all.
+func (s Source) TroubleList() (all trouble.List) {
 	if s.ListFails() {
-		causes = append(causes, "list of source "+s.Name+" fails")
-		details = append(details, "orders of the source "+s.Name+" do not arrive, because its list can't be read: `comanda source list` says why")
+		all = append(all, trouble.New(trouble.ListFails, s.Name))
 	}
 	if s.WebhookSilent() {
-		causes = append(causes, "webhook of source "+s.Name+" silent")
-		details = append(details, "the webhook of the source "+s.Name+" is silent, and its orders are found in the shop's list: check the webhook at the vendor, its secret and your tunnel")
+		all = append(all, trouble.New(trouble.WebhookSilent, s.Name))
 	}
-	return causes, details
+	return all
+}
+
+// Troubles returns the cause and the sentence of each trouble.
+//
+// Deprecated: use TroubleList.
+func (s Source) Troubles() (causes, details []string) {
+	all := s.TroubleList()
+	return all.Causes(), all.Sentences()
 }
 
 // All by ranges of the deliveries' primary key.

@@ -2,14 +2,11 @@ package views
 
 import (
 	"fmt"
-	"slices"
-	"strings"
 	"time"
 
-	"comanda/schema/book"
+	"comanda/schema/trouble"
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
-	"comanda/store/internal/shop"
 )
 
 // Condition is something that a person should hear of, while it lasts. Its detail holds counts and names of
@@ -19,40 +16,12 @@ type Condition struct {
 	Detail string
 }
 
-// Conditions reads the troubles that a person should hear of. A target that an answer has paused is among them at once,
-// since nothing goes out until a person acts.
+// Conditions is the alerts' view of TroubleList.
 func (tx *Tx) Conditions() ([]Condition, error) {
+	troubles, err := tx.TroubleList()
 	var all []Condition
-	var counts Counts
-	if err := tx.count(&counts, []string{sqlCountsRest}); err != nil {
-		return nil, err
-	}
-	if counts.Dead > 0 {
-		all = append(all, Condition{"dead letters", fmt.Sprintf("%d dead, rejected for good", counts.Dead)})
-	}
-	if counts.Review > 0 {
-		all = append(all, Condition{"review", fmt.Sprintf("%d in review, failed or in doubt, for a person to decide", counts.Review)})
-	}
-	late, err := tx.countTooLate()
-	if err != nil {
-		return nil, err
-	}
-	if late > 0 {
-		all = append(all, Condition{"happened after all", fmt.Sprintf("%d dead or discarded and yet carried out", late)})
-	}
-	if all, err = tx.sourceConditions(all); err != nil {
-		return nil, err
-	}
-	targets, err := tx.Targets()
-	for _, t := range targets {
-		switch long := outbox.LongUnreachable.Milliseconds(); {
-		case t.Paused != nil && (*t.Paused == "answer" || outbox.Since(tx.outboxTx, *t.PausedAt) > long):
-			all = append(all, Condition{"target " + t.Name + " paused", pausedBy[*t.Paused]})
-		case t.OfflineSince != nil && outbox.Since(tx.outboxTx, *t.OfflineSince) > long:
-			all = append(all, Condition{"target " + t.Name + " offline", "not reached for a while; tickets wait and nothing is lost"})
-		case t.HeldLong(tx.Now()):
-			all = append(all, Condition{"target " + t.Name + " held", "it asks for a long wait; `comanda targets resume " + t.Name + "` ends it"})
-		}
+	for _, t := range troubles.AtLeast(trouble.Warning) {
+		all = append(all, Condition{t.Cause(), t.String()})
 	}
 	return all, err
 }
@@ -74,87 +43,6 @@ func (tx *Tx) ConditionsChangeIn() (in time.Duration, err error) {
 		at(&t.HoldUntil, time.Minute)
 	}
 	return in, err
-}
-
-// quietCauses are those for which orders wait for a person without urgency.
-var quietCauses = []string{"trial", "before go-live"}
-
-// sourceConditions adds the troubles of shops' own systems.
-func (tx *Tx) sourceConditions(all []Condition) ([]Condition, error) {
-	aside, err := tx.AsideCount()
-	if err != nil {
-		return nil, err
-	}
-	if aside > 0 {
-		all = append(all, Condition{"deliveries set aside", fmt.Sprintf("%d messages can't be used as they are", aside)})
-	}
-	refused, err := tx.RefusedCount()
-	if err != nil {
-		return nil, err
-	}
-	if refused > 0 {
-		large, err := tx.RefusedTooLarge()
-		if err != nil {
-			return nil, err
-		}
-		says := fmt.Sprintf("%d refused and not sent again correctly; the console says why", refused)
-		all = append(all, Condition{"orders refused", strings.Join(append([]string{says}, large...), "; ")})
-	}
-	notices, err := tx.NoticeCount()
-	if err != nil {
-		return nil, err
-	}
-	topics, err := tx.QuestionCounts()
-	if err != nil {
-		return nil, err
-	}
-	var asked int64
-	for topic, n := range topics {
-		if topic != book.AskStopped {
-			asked += n
-		}
-	}
-	if notices > asked {
-		all = append(all, Condition{"cancelled after a decision", fmt.Sprintf("%d orders were taken back at the shop after they were decided", notices-asked)})
-	}
-	if asked > 0 {
-		says := fmt.Sprintf("%d orders have a question that only a person can answer", asked)
-		if topics[book.AskTwice] > 0 {
-			says += fmt.Sprintf("; in %d the customer was paid twice", topics[book.AskTwice])
-		}
-		if topics[shop.MaybeTwice] > 0 {
-			says += fmt.Sprintf("; in %d the customer may have been paid twice", topics[shop.MaybeTwice])
-		}
-		all = append(all, Condition{"questions about money", says})
-	}
-	held, err := tx.HeldCauses()
-	n := int64(0)
-	for _, h := range held {
-		if !slices.Contains(quietCauses, h.Cause) {
-			n += h.N
-		}
-	}
-	if n > 0 {
-		all = append(all, Condition{"orders wait for a person", fmt.Sprintf("%d orders wait for a person's decision", n)})
-	}
-	return all, err
-}
-
-// pausedBy tells who paused a target. Why is left out: it is the target's own words, or an operator's, and may
-// hold anything.
-var pausedBy = map[string]string{
-	"answer":   "it does not let us in; `comanda targets list` says what it answered",
-	"operator": "an operator paused it; `comanda targets list` says why",
-}
-
-// Tickets that ended otherwise and whose effect is in the ledger, by outbox_dead and outbox_discarded.
-const sqlTooLateCount = `SELECT
-	(SELECT count(*) FROM outbox JOIN ledger ON effect_key = idempotency_key WHERE outbox.status = 'dead') +
-	(SELECT count(*) FROM outbox JOIN ledger ON effect_key = idempotency_key WHERE outbox.status = 'discarded')`
-
-func (tx *Tx) countTooLate() (n int64, err error) {
-	_, err = tx.sql.Find(sqlTooLateCount, nil, &n)
-	return n, err
 }
 
 // Alert is a condition that a person was told of.

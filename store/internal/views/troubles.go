@@ -1,0 +1,176 @@
+package views
+
+import (
+	"slices"
+	"time"
+
+	"comanda/schema/book"
+	"comanda/schema/translate"
+	"comanda/schema/trouble"
+	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
+	"comanda/store/internal/shop"
+)
+
+// TroubleList reads the troubles that stand in the database, which are the same for every process.
+func (tx *Tx) TroubleList() (trouble.List, error) {
+	ofTickets, err := tx.ticketTroubles()
+	if err != nil {
+		return nil, err
+	}
+	ofShop, err := tx.ShopTroubles()
+	return trouble.Gather(ofTickets, ofShop), err
+}
+
+// ShopTroubles is TroubleList without the counts of tickets, for a page that tells those as customers and money.
+// Every page reads it, so each of its finders must be quick.
+func (tx *Tx) ShopTroubles() (trouble.List, error) {
+	finders := []func() (trouble.List, error){tx.asideTroubles, tx.refusedTroubles, tx.noticeTroubles, tx.heldTroubles, tx.TargetTroubles}
+	found, err := engine.Map(tx.sql, finders, func(find func() (trouble.List, error)) (trouble.List, error) { return find() })
+	return trouble.Gather(found...), err
+}
+
+// counted returns the trouble of n things, or none for 0.
+func counted(code trouble.Code, n int64, pairs ...any) trouble.List {
+	if n <= 0 {
+		return nil
+	}
+	return trouble.List{trouble.New(code, "", append(pairs, "N", n)...)}
+}
+
+// Tickets that ended otherwise and whose effect is in the ledger, by outbox_dead and outbox_discarded.
+const sqlTooLateCount = `SELECT
+	(SELECT count(*) FROM outbox JOIN ledger ON effect_key = idempotency_key WHERE outbox.status = 'dead') +
+	(SELECT count(*) FROM outbox JOIN ledger ON effect_key = idempotency_key WHERE outbox.status = 'discarded')`
+
+func (tx *Tx) ticketTroubles() (trouble.List, error) {
+	var counts Counts
+	if err := tx.count(&counts, []string{sqlCountsRest}); err != nil {
+		return nil, err
+	}
+	var late int64
+	if _, err := tx.sql.Find(sqlTooLateCount, nil, &late); err != nil {
+		return nil, err
+	}
+	return slices.Concat(
+		counted(trouble.DeadLetters, counts.Dead),
+		counted(trouble.InReview, counts.Review),
+		counted(trouble.HappenedAfterAll, late),
+	), nil
+}
+
+func (tx *Tx) asideTroubles() (trouble.List, error) {
+	aside, err := tx.AsideCount()
+	return counted(trouble.DeliveriesAside, aside), err
+}
+
+func (tx *Tx) refusedTroubles() (trouble.List, error) {
+	refused, err := tx.RefusedCount()
+	if err != nil {
+		return nil, err
+	}
+	if refused == 0 {
+		return nil, nil
+	}
+	tooLarge, err := shop.BodiesTooLarge(tx.shopTx)
+	return counted(trouble.OrdersRefused, refused, "TooLarge", tooLarge), err
+}
+
+// noticeTroubles divides the decided orders with a notice. An order whose only question is about a stopped refund counts as
+// taken back, and the argument Stopped says how many those are.
+func (tx *Tx) noticeTroubles() (trouble.List, error) {
+	var notices int64
+	var topics map[book.Topic]int64
+	if err := tx.Together(engine.Into(&notices, tx.NoticeCount), engine.Into(&topics, tx.QuestionCounts)); err != nil {
+		return nil, err
+	}
+	var asked int64
+	for topic, n := range topics {
+		if topic != book.AskStopped {
+			asked += n
+		}
+	}
+	return slices.Concat(
+		counted(trouble.TakenBack, notices-asked, "Stopped", topics[book.AskStopped]),
+		counted(trouble.MoneyQuestions, asked, "Twice", topics[book.AskTwice], "MaybeTwice", topics[shop.MaybeTwice], "Overpaid", topics[book.AskOverpaid]),
+	), nil
+}
+
+// quietCauses are those for which orders wait for a person without urgency.
+var quietCauses = []string{"trial", "before go-live"}
+
+func (tx *Tx) heldTroubles() (trouble.List, error) {
+	held, err := tx.HeldCauses()
+	var urgent int64
+	for _, h := range held {
+		if !slices.Contains(quietCauses, h.Cause) {
+			urgent += h.N
+		}
+	}
+	return counted(trouble.OrdersHeld, urgent), err
+}
+
+// TargetTroubles is the part of TroubleList that says which targets are not sent to. A target may have several troubles; the
+// first says most.
+func (tx *Tx) TargetTroubles() (all trouble.List, err error) {
+	targets, err := tx.Targets()
+	for _, t := range targets {
+		all = append(all, tx.troublesOf(t)...)
+	}
+	return all, err
+}
+
+// troublesOf makes a warning of one trouble at most, so that a target raises one alert. The others are notices, and so is one
+// that may yet pass by itself. A target that refuses us is a warning at once, since nothing goes out until a person acts.
+func (tx *Tx) troublesOf(t outbox.Target) (all trouble.List) {
+	add := func(one trouble.Trouble, worthAnAlert bool) {
+		alerted := len(all.AtLeast(trouble.Warning)) > 0
+		if alerted || !worthAnAlert {
+			one.Level = trouble.Notice
+		}
+		all = append(all, one)
+	}
+	longAgo := func(at int64) bool { return outbox.Since(tx.outboxTx, at) > outbox.LongUnreachable.Milliseconds() }
+	switch {
+	case t.Paused != nil && *t.Paused == "answer":
+		add(trouble.New(trouble.TargetRefuses, t.Name), true)
+	case t.Paused != nil:
+		add(trouble.New(trouble.TargetPaused, t.Name), longAgo(*t.PausedAt))
+	case t.State(tx.Now()) == "paused":
+		add(trouble.New(trouble.FamilyPaused, t.Name), false)
+	}
+	if t.OfflineSince != nil {
+		add(trouble.New(trouble.TargetOffline, t.Name, "Since", *t.OfflineSince), longAgo(*t.OfflineSince))
+	}
+	if t.HeldLong(tx.Now()) { // Until is 0 in the gap between two holds
+		add(trouble.New(trouble.TargetHeld, t.Name, "Until", t.HoldEnds(tx.Now())), true)
+	}
+	return all
+}
+
+// HomeTroubles has what a move or a restore has left: a relay that is off, and an epoch that is open. It does not block.
+func (db *DB) HomeTroubles(e outbox.Epoch) trouble.List {
+	return slices.Concat(RelayOff(db.Unadopted()), Restored(e))
+}
+
+// RelayOff is the trouble behind an answer of DB.Unadopted. The outbox has no codes, since it imports nothing of schema.
+func RelayOff(why string) trouble.List {
+	switch why {
+	case "":
+		return nil
+	case outbox.NotAdopted:
+		return trouble.List{trouble.New(trouble.NotAdopted, "")}
+	case outbox.OnHold:
+		return trouble.List{trouble.New(trouble.OnHold, "")}
+	}
+	return trouble.List{trouble.New(trouble.CopyUnrecorded, "", "Note", why)}
+}
+
+// Restored is the trouble of an epoch that is open.
+func Restored(e outbox.Epoch) trouble.List {
+	if !e.Open() {
+		return nil
+	}
+	at := func(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339) }
+	return trouble.List{trouble.New(trouble.FileRestored, "", "How", translate.Phrase(e.Cause), "From", at(e.KnownAt), "To", at(e.BeganAt))}
+}
